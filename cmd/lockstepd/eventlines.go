@@ -113,6 +113,14 @@ var eventLines = [event.NumKinds]eventLine{
 	event.PartitionChanged: says(loggerController, levelDebug,
 		"%s has leader %d in epoch %d: %s", partition, peer, epoch, note),
 	event.UncleanElection: {logger: loggerController, level: levelWarn, text: uncleanElection},
+	event.RecoveryWaiting: says(loggerController, levelWarn,
+		"%s has no leader and no replica that is known to be complete: %s", partition, note),
+	event.LogsCompared: says(loggerController, levelWarn,
+		"%s: elected broker %d, whose log ends at offset %d in leader epoch %d: %s",
+		partition, peer, offset, epoch, note),
+	event.CommittedSetAside: says(loggerLog, levelWarn,
+		"truncated %s to offset %d, below its high watermark: the leader lacks %d committed "+
+			"records; %s", partition, offset, length, note),
 
 	event.CoordinatorLoaded: says(loggerCoordinator, levelDebug,
 		"this broker coordinates those whose state is in %s", partition),

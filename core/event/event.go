@@ -113,6 +113,16 @@ const (
 	AccessDenied       // a client asked for what it may not do. Note: who, for what, and which ACL is missing
 	DeadLettersLost    // a share group gave up records, and they have no dead letter. Offset: the first, Len: how many offsets, Note: which group, and why
 
+	// RecoveryWaiting: a partition has no leader, and the controller waits for replicas before it
+	// compares their logs. Note: for which brokers, and what ends the wait
+	RecoveryWaiting
+	// LogsCompared: the controller elected a leader by the replicas' logs. Peer: the new leader,
+	// Offset and Epoch: the end of its log, Note: what each replica reported
+	LogsCompared
+	// CommittedSetAside: a replica truncates below its high watermark. Offset: where, Len: how many
+	// records, Note: where the copy is, or why there is none
+	CommittedSetAside
+
 	numKinds
 )
 
@@ -142,6 +152,9 @@ var kindNames = [numKinds]string{
 	ReplicaThrottled:   "replica-throttled",
 	AccessDenied:       "access-denied",
 	DeadLettersLost:    "dead-letters-lost",
+	RecoveryWaiting:    "recovery-waiting",
+	LogsCompared:       "logs-compared",
+	CommittedSetAside:  "committed-set-aside",
 }
 
 func (k Kind) String() string { return kindNames[k] }
