@@ -77,6 +77,7 @@ const (
 	FewFiles           = schedule.FewFiles
 	HangingFollower    = schedule.HangingFollower
 	ThrottledReassign  = schedule.ThrottledReassign
+	OutageAndDisk      = schedule.OutageAndDisk
 )
 
 // Build names the program, with its commit if it was built from one.

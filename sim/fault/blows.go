@@ -74,4 +74,6 @@ var blows = [schedule.NumKinds]blow{
 	schedule.FewFiles:           {begin: (*Chaos).limitFiles},
 	schedule.HangingFollower:    {begin: (*Chaos).hang},
 	schedule.ThrottledReassign:  {begin: ofPartition((*Chaos).reassignThrottled)},
+
+	schedule.OutageAndDisk: {begin: (*Chaos).outageAndDisk},
 }

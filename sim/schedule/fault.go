@@ -64,6 +64,7 @@ const (
 	FewFiles
 	HangingFollower
 	ThrottledReassign
+	OutageAndDisk
 	NumKinds
 )
 

@@ -217,6 +217,14 @@ var rows = [NumKinds]Row{
 		Name: "throttled-reassign", On: Partitions, beside: throttledReassign(),
 		Does: "a replica of the partition moves, and what is not in sync may replicate next to nothing until the end", Size: "which one, and where, and 256 times the bytes a second",
 	},
+
+	// The procedures of disaster recovery.
+	OutageAndDisk: {
+		Name: "outage-and-disk", traits: SpoilsDisk | TakesDisk | TakesMetadata, beside: outageAndDisk(),
+		Does: "all nodes die at once, and the operator replaces the disks of Target; the nodes return one by one",
+		Size: "the others are 0: killed, 1: without power, 2: without power, and lose all that was not synced; " +
+			"plus 3: Target returns first, plus 6: last",
+	},
 }
 
 // oneOf draws one of some sizes, each as often.
