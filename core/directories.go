@@ -113,11 +113,14 @@ func (b *Broker) mayRegister() bool {
 //
 // Counter-example without it: the node helps to commit a record in the moment before it ends. With its volume it is back as if it
 // had never had that record, and helps to elect a leader that has not.
-func (b *Broker) mayRejoin(all int64) bool {
+func (b *Broker) mayRejoin(view *uncommittedView, all int64) bool {
 	if !b.cfg.Broker || !b.hasNewDirectory() {
 		return true
 	}
-	return b.loader.Image().Offset() >= all && len(b.missingOfCluster()) == 0
+	if b.loader.Image().Offset() < all {
+		return b.mayRejoinUncommitted(view, all)
+	}
+	return len(b.missingOfCluster()) == 0
 }
 
 // missingOfCluster are the directories that the cluster knows of this broker and that were not found.

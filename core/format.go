@@ -136,7 +136,21 @@ type Formatting struct {
 	Voters  []raft.Voter
 	// Metadata is what the metadata log is to begin with: finalized features, metadata.version first. nil: what this release has a new cluster run.
 	Metadata []metadata.Record
+	Purpose  Purpose
 }
+
+// Purpose says whether an empty voter may begin a new cluster.
+type Purpose int8
+
+const (
+	// ForNewCluster lets a majority of empty voters begin a cluster while the other voters are down.
+	ForNewCluster Purpose = iota
+	// ForAnyCluster is for a disk that may be new or a replacement. The node begins a cluster only if
+	// all voters report empty logs.
+	ForAnyCluster
+	// ForExistingCluster is for a replaced disk or an added node. The node never begins a cluster.
+	ForExistingCluster
+)
 
 // Format makes the log directories of e ready for their node, and says so that what they had before, if anything, is gone for good.
 // Those that are formatted already stay as they are; ErrFormatted if all of them are. done gets what the one with the metadata log says.
@@ -178,6 +192,9 @@ func (w *formatter) read(done func(error)) {
 	}, func(err error) {
 		if err == nil && formatted == len(w.disks) {
 			err = ErrFormatted
+		}
+		if formatted > 0 && w.f.Purpose == ForNewCluster {
+			w.f.Purpose = ForAnyCluster // the node has been formatted before
 		}
 		done(err)
 	})
@@ -223,14 +240,19 @@ func (w *formatter) writeQuorum(done func(error)) {
 		records := metadata.MarshalAll(w.f.Metadata, metadata.DefaultVersion)
 		raft.WriteBootstrapSnapshot(w.env.Disk, raft.Bootstrap{Dynamic: w.f.Dynamic, Voters: w.f.Voters, Records: records}, w.env.Loop.UnixMilli(), next)
 	}
-	switch {
-	case w.f.Dynamic:
-		bootstrap(done)
-	case w.f.Metadata != nil:
-		inOrder([]func(func(error)){bootstrap, func(next func(error)) { raft.WriteFormatted(w.env.Disk, next) }}, done)
-	default:
-		raft.WriteFormatted(w.env.Disk, done)
+	var steps []func(func(error))
+	if w.f.Purpose != ForNewCluster { // first: a bootstrap snapshot alone means a new cluster
+		steps = append(steps, func(next func(error)) {
+			raft.WriteReplaced(w.env.Disk, w.f.Purpose == ForExistingCluster, next)
+		})
 	}
+	if w.f.Dynamic || w.f.Metadata != nil {
+		steps = append(steps, bootstrap)
+	}
+	if w.f.Purpose == ForNewCluster && !w.f.Dynamic {
+		steps = append(steps, func(next func(error)) { raft.WriteFormatted(w.env.Disk, next) })
+	}
+	inOrder(steps, done)
 }
 
 // newMetaProperties makes up a directory's identity. The nodes of a cluster must agree on its id without talking, so

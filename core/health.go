@@ -25,6 +25,9 @@ func (b *Broker) Unready() (reasons []string) {
 	} else if !b.quorum.IsCaughtUp() {
 		reasons = append(reasons, "the node is behind with the cluster's metadata")
 	}
+	if waiting := b.quorum.Waiting(); len(reasons) > 0 && waiting != "" {
+		reasons = append(reasons, waiting)
+	}
 	return reasons
 }
 
@@ -50,6 +53,16 @@ func (b *Broker) WouldMiss() (reasons []string) {
 		return len(reasons) < mostReasons
 	})
 	return reasons
+}
+
+// WouldLoseQuorum is why the metadata quorum would have no majority if this node stopped now; empty
+// if it would keep one. done may run at once.
+func (b *Broker) WouldLoseQuorum(done func(reason string)) {
+	if b.quorum == nil {
+		done("")
+		return
+	}
+	b.quorum.WouldLoseQuorum(done)
 }
 
 // mostReasons bounds how many partitions WouldMiss names.

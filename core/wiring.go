@@ -27,6 +27,7 @@ import (
 func (b *Broker) raftConfig() raft.Config {
 	log := storage.DefaultLogConfig()
 	log.SegmentBytes = b.cfg.MetadataSegment
+	view := &uncommittedView{}
 	return raft.Config{
 		NodeID:             b.cfg.NodeID,
 		ClusterID:          b.meta.ClusterID,
@@ -34,7 +35,7 @@ func (b *Broker) raftConfig() raft.Config {
 		Voters:             b.voters(),
 		Bootstrap:          b.bootstrapServers(),
 		CanBecomeVoter:     b.cfg.Controller,
-		MayRejoin:          b.mayRejoin,
+		MayRejoin:          func(all int64) bool { return b.mayRejoin(view, all) },
 		AutoJoin:           b.cfg.AutoJoin,
 		Endpoints:          Endpoints(b.cfg.ControllerEndpoints),
 		ListenerName:       b.cfg.ControllerListenerNames[0],

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/raft"
 )
 
 // eventLine is how the log tells an operator of an event.
@@ -102,6 +104,11 @@ var eventLines = [event.NumKinds]eventLine{
 	event.RaftProbation: {logger: loggerRaft, level: levelWarn, text: probation,
 		levelOf: func(_ *node, e *event.Event) level { return levelIf(e.Note == "behind", levelWarn, levelInfo) }},
 
+	event.MetadataSetAside: says(loggerRaft, levelWarn,
+		"the quorum was recovered from a log that matches this node's up to offset %d; %d later "+
+			"records are dropped. This node's metadata log was copied to %s; delete the copy when "+
+			"the cluster is healthy", offset, length, note),
+
 	event.MetadataApplied:  says(loggerServer, levelTrace, "the node knows the metadata up to offset %d", offset),
 	event.ControllerActive: says(loggerController, levelInfo, "this controller is the active one, in epoch %d", epoch),
 	event.ControllerResigned: says(loggerController, levelInfo,
@@ -162,11 +169,20 @@ var eventLines = [event.NumKinds]eventLine{
 }
 
 func logDirFailed(n *node, e *event.Event) string {
+	if n.hasDiverged() {
+		return strings.TrimPrefix(e.Note, "raft: ") + ". The node stops"
+	}
 	why := e.Note
 	if p := e.Partition.String(); p != "" {
 		why = p + ": " + why
 	}
 	return fmt.Sprintf("log directory %s failed: %s. The node stops; start it again when the disk is well", n.data, why)
+}
+
+// hasDiverged reports whether the node stops to protect its metadata, with a healthy disk.
+func (n *node) hasDiverged() bool {
+	return n.broker != nil && n.broker.Raft() != nil &&
+		errors.Is(n.broker.Raft().Failure(), raft.ErrDiverged)
 }
 
 func levelIf(so bool, then, otherwise level) level {

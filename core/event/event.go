@@ -122,6 +122,10 @@ const (
 	// CommittedSetAside: a replica truncates below its high watermark. Offset: where, Len: how many
 	// records, Note: where the copy is, or why there is none
 	CommittedSetAside
+	// MetadataSetAside: a node has copied its metadata log before it follows a recovered quorum.
+	// Offset: up to where the leader has the same records, Len: how many more the copy has, Note:
+	// where the copy is
+	MetadataSetAside
 
 	numKinds
 )
@@ -155,6 +159,7 @@ var kindNames = [numKinds]string{
 	RecoveryWaiting:    "recovery-waiting",
 	LogsCompared:       "logs-compared",
 	CommittedSetAside:  "committed-set-aside",
+	MetadataSetAside:   "metadata-set-aside",
 }
 
 func (k Kind) String() string { return kindNames[k] }

@@ -16,6 +16,8 @@ type ballot struct {
 	rejected []int32
 	decide   func() // after every answer
 	closed   bool
+	// isForgetful: a voter has granted it although a majority has lost its state.
+	isForgetful bool
 }
 
 func newBallot(n *Node, preVote bool) ballot {
@@ -75,6 +77,7 @@ func (b *ballot) onAnswer(v *Voter, resp *kmsg.VoteResponse) {
 	if b.n.learn(p.LeaderID, p.LeaderEpoch, p.ErrorCode, nodeAt(resp.NodeEndpoints, p.LeaderID, voteNode)) || p.ErrorCode != 0 || b.closed {
 		return
 	}
+	b.isForgetful = b.isForgetful || findTag(&p.UnknownTags, forgottenTag) != nil
 	b.record(v.ID, p.VoteGranted)
 	b.decide()
 }

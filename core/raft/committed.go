@@ -40,20 +40,21 @@ type committedMark struct {
 	file      disk.File
 	isWriting bool
 	isUnsaved bool // it is to be synced soon
+	isOpen    bool // the file has been compared with the log
+	// known is the end of a record in this log that a leader has reported as committed. Brokers keep
+	// it, too. offset cannot take its place: that may cover an uncommitted tail that Kafka left.
+	known SnapshotID
 }
 
 // readCommitted finds out what the file says of a directory.
 func (o *opening) readCommitted() {
-	if !o.cfg.CanBecomeVoter {
-		o.openLog()
-		return
-	}
 	storage.ReadFile(o.env.Disk, committedFile, func(b []byte, err error) {
 		switch {
 		case errors.Is(err, disk.ErrNotExist):
 			o.committed, err = committedUnknown, nil
 		case err == nil:
 			o.committed, o.votersThen = parseCommitted(b, o.cfg.DirectoryID)
+			o.known = parseKnown(b, o.cfg.DirectoryID)
 		}
 		o.check(o.openLog)(err)
 	})
@@ -62,7 +63,10 @@ func (o *opening) readCommitted() {
 // compare judges the log that was found by what is known to have been in it.
 func (o *opening) compare(n *Node) {
 	c, end := &n.committed, n.promised().EndOffset
-	c.voters = o.votersThen
+	c.voters, c.isOpen = o.votersThen, true
+	if held := min(o.known.EndOffset, end); held > 0 && n.epochBefore(held) == o.known.Epoch {
+		c.known = SnapshotID{held, o.known.Epoch}
+	}
 	if c.isKept = o.cfg.CanBecomeVoter; !c.isKept {
 		o.done(n, nil)
 		return
@@ -99,14 +103,9 @@ func (c *committedMark) isShort(end int64) bool { return c.isKept && end < c.off
 // advance writes down what is committed by now. A process that is killed leaves all of that behind, a power loss what was synced: the file
 // is synced once in a while only, as what an older one says is true as well.
 func (c *committedMark) advance() {
-	if !c.isKept || c.isWriting || c.n.gone {
+	if !c.isOpen || c.isWriting || c.n.gone || !c.catchUp() {
 		return
 	}
-	end := min(c.n.hw, c.n.synced)
-	if end <= c.offset {
-		return
-	}
-	c.offset = end
 	c.write(func(err error) {
 		if c.isFailed(err) {
 			return
@@ -114,6 +113,20 @@ func (c *committedMark) advance() {
 		c.syncSoon()
 		c.advance()
 	})
+}
+
+// catchUp moves the mark to what is committed by now, and reports whether it moved.
+func (c *committedMark) catchUp() bool {
+	end := c.n.hw
+	if c.isKept {
+		end = min(end, c.n.synced)
+		c.offset = max(c.offset, end)
+	}
+	if end <= c.known.EndOffset {
+		return false
+	}
+	c.known = c.n.SnapshotIDAt(end)
+	return true
 }
 
 // isFailed stops a node that cannot write the file: its disk is in an unknown state.
@@ -149,11 +162,11 @@ func (c *committedMark) syncSoon() {
 
 // close writes it down for the last time.
 func (c *committedMark) close(done func()) {
-	if !c.isKept || c.n.failure != nil {
+	if !c.isOpen || c.n.failure != nil {
 		done()
 		return
 	}
-	c.offset = max(c.offset, min(c.n.hw, c.n.synced))
+	c.catchUp()
 	end := func(error) {
 		if c.file != nil {
 			c.file.Close()
@@ -205,7 +218,24 @@ func (c *committedMark) content() []byte {
 		voters = voterIDs(c.n.history.votersBefore(c.offset))
 	}
 	line := fmt.Sprintf("%s %019d %s %019d", base64.RawURLEncoding.EncodeToString(c.n.cfg.DirectoryID[:]), c.offset, cmp.Or(event.IDs(voters), "-"), c.offset)
-	return fmt.Appendf(nil, "%-*s\n", committedSize-1, line)
+	return appendKnown(fmt.Appendf(nil, "%-*s\n", committedSize-1, line), c.n.cfg.DirectoryID, c.known)
+}
+
+// appendKnown appends the file's second line, which older releases neither read nor overwrite.
+func appendKnown(dst []byte, dir [16]byte, known SnapshotID) []byte {
+	return fmt.Appendf(dst, "%s %019d %010d %019d\n", base64.RawURLEncoding.EncodeToString(dir[:]),
+		known.EndOffset, known.Epoch, known.EndOffset)
+}
+
+// parseKnown reads the file's second line. It returns zero if that is absent, torn, or of another
+// directory.
+func parseKnown(b []byte, dir [16]byte) SnapshotID {
+	_, line, _ := strings.Cut(string(b), "\n")
+	offset, epoch := parseCommitted([]byte(line), dir) // the epoch stands in the voters' place
+	if len(epoch) != 1 {
+		return SnapshotID{}
+	}
+	return SnapshotID{offset, epoch[0]}
 }
 
 // parseIDs reads ids with commas between them, or a dash for none.

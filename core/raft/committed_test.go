@@ -81,7 +81,7 @@ func TestCommittedFileIsReadBackWholeOrNotAtAll(t *testing.T) {
 	if offset, voters := parseCommitted(b, dir); offset != 699 || !slices.Equal(voters, []int32{0, 12}) {
 		t.Errorf("read back: offset %d, voters %v", offset, voters)
 	}
-	if len(b) != committedSize {
+	if len(b) != committedSize+len(appendKnown(nil, dir, SnapshotID{1 << 62, 1 << 30})) {
 		t.Errorf("%d bytes, so an older and longer file shows behind a shorter one", len(b))
 	}
 	mark.offset = 69_999

@@ -54,6 +54,10 @@ func (n *Node) onFetch(req *kmsg.FetchRequest, done func(*wire.FetchResponse, fu
 		f.answerError(kerr.InvalidRequest.Code)
 		return
 	}
+	if n.hasOtherOrigin(p) {
+		f.answerError(errOtherOrigin.Code)
+		return
+	}
 	f.try(req.MaxWaitMillis > 0)
 }
 

@@ -135,6 +135,7 @@ func (n *Node) fetchRequest() kmsg.Request {
 	p.CurrentLeaderEpoch, p.FetchOffset, p.LastFetchedEpoch = n.election.epoch, end, max(0, n.epochBefore(end))
 	p.LogStartOffset, p.PartitionMaxBytes = n.log.LogStartOffset(), fetchMaxBytes
 	p.ReplicaDirectoryID, p.HighWatermark = n.cfg.DirectoryID, n.fetcher.leaderHW
+	n.tagOrigin(&p)
 	t := kmsg.NewFetchRequestTopic()
 	t.Topic, t.TopicID, t.Partitions = metadataTopic, metadataTopicID, append(t.Partitions, p)
 	r := kmsg.NewPtrFetchRequest()
@@ -196,6 +197,11 @@ func (f *fetcher) onFetched(resp *kmsg.FetchResponse, frame *network.Frame) bool
 		return false
 	}
 	p := &resp.Topics[0].Partitions[0]
+	if p.ErrorCode == errOtherOrigin.Code {
+		if f.n.onOtherOrigin(p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch); f.n.gone {
+			return false
+		}
+	}
 	if f.n.learn(p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch, p.ErrorCode, nodeAt(resp.Brokers, p.CurrentLeader.LeaderID, fetchNode)) || p.ErrorCode != 0 {
 		return false
 	}
@@ -206,7 +212,7 @@ func (f *fetcher) onFetched(resp *kmsg.FetchResponse, frame *network.Frame) bool
 	s.onHeard()
 	switch {
 	case p.DivergingEpoch.Epoch >= 0:
-		f.truncate(SnapshotID{p.DivergingEpoch.EndOffset, p.DivergingEpoch.Epoch})
+		f.truncateSafely(SnapshotID{p.DivergingEpoch.EndOffset, p.DivergingEpoch.Epoch})
 	case p.SnapshotID.Epoch >= 0:
 		f.download = &download{id: SnapshotID{p.SnapshotID.EndOffset, p.SnapshotID.Epoch}}
 	default:
@@ -236,6 +242,9 @@ func (f *fetcher) append(batches []byte, hw int64, frame *network.Frame) bool {
 		n.meter.Fetched += info.NextOffset - info.FirstOffset
 		n.foundControls(controls)
 	}
+	if hw >= 0 {
+		n.waiting = waiting{heard: n.env.Loop.Now(), hasHeard: true, stranger: none}
+	}
 	f.leaderHW = max(f.leaderHW, hw)
 	n.followHighWatermark()
 	return len(whole) > 0 || len(batches) == 0
@@ -257,11 +266,9 @@ func wholeBatches(b []byte, epoch int32) []byte {
 
 // truncate cuts what the leader does not have.
 //
-// What is committed is on a majority, and a leader has all of it. One that asks for less is not
-// the quorum's: going on would lose acknowledged records, so the node stops (KAFKA-12460).
-func (f *fetcher) truncate(leader SnapshotID) {
+// It never cuts committed records (KAFKA-12460): see truncateSafely.
+func (f *fetcher) truncate(to int64) {
 	n := f.n
-	to := truncationPoint(leader, n.log.LogStartOffset(), n.log.LogEndOffset(), n.log.EndOffsetForEpoch)
 	invariant.Check(to >= n.hw, "leader %d of epoch %d wants the metadata log truncated to %d, below the high watermark %d",
 		n.election.leader, n.election.epoch, to, n.hw)
 	n.emit(event.RaftTruncated, to, n.election.epoch)

@@ -152,17 +152,13 @@ func (f *fetcher) onChunk(resp *kmsg.FetchSnapshotResponse) bool {
 		return true
 	}
 	f.download = nil
-	return f.install(d)
+	return f.installSafely(d)
 }
 
 // install replaces the log with a whole snapshot: the file first, durably, so that no crash leaves
 // a log that begins where no snapshot ends.
-func (f *fetcher) install(d *download) bool {
+func (f *fetcher) install(d *download, s snapshotFile) {
 	n := f.n
-	s, err := readSnapshot(d.id, d.data, n.cfg.ListenerName)
-	if err != nil {
-		return false
-	}
 	invariant.Check(d.id.EndOffset >= n.hw, "leader %d sent a snapshot to %d, below the high watermark %d", n.election.leader, d.id.EndOffset, n.hw)
 	f.truncating = true // no fetch until it is in place
 	n.writeSnapshot(d.id, d.data, func(err error) {
@@ -180,7 +176,6 @@ func (f *fetcher) install(d *download) bool {
 			n.adoptVoters()
 		})
 	})
-	return true
 }
 
 // deliverSnapshot gives a snapshot that is on disk to the listener.

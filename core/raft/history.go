@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/record"
@@ -15,6 +16,7 @@ type history struct {
 	static   []Voter
 	voters   []votersAt
 	versions []versionAt
+	lineage  lineage
 }
 
 // votersAt is the voters from an offset on. Those of a snapshot are at its last offset, and those a directory was formatted with at -1.
@@ -88,7 +90,7 @@ func (h *history) controlsAt(offset int64) (c controls) {
 
 // reset starts anew from a snapshot that ends at offset.
 func (h *history) reset(c controls, end int64) {
-	h.voters, h.versions = h.voters[:0], h.versions[:0]
+	h.voters, h.versions, h.lineage = h.voters[:0], h.versions[:0], c.lineage
 	if c.version > 0 {
 		h.versions = append(h.versions, versionAt{end - 1, c.version})
 	}
@@ -119,6 +121,7 @@ func (h *history) forget(offset int64) {
 type controls struct {
 	version int16
 	voters  []Voter // nil if it does not say
+	lineage lineage
 }
 
 // records are those that a snapshot begins with, after its header.
@@ -136,20 +139,26 @@ func (c controls) records() (records []controlRecord) {
 func (h *history) add(f found) {
 	h.versions = append(h.versions, f.versions...)
 	h.voters = append(h.voters, f.voters...)
+	h.lineage.origin = cmp.Or(f.origin, h.lineage.origin)
 }
 
 // found is what the control records of some batches say, in order.
 type found struct {
 	voters   []votersAt
 	versions []versionAt
+	origin   uint64  // if the batches begin a log
+	lineage  lineage // if they are a snapshot
 }
 
 func (f *found) any() bool { return len(f.voters)+len(f.versions) > 0 }
 
 // findControls reads the control records in whole batches. listener is whose endpoint the quorum speaks to.
 func findControls(batches []byte, listener string) (f found, err error) {
+	f.origin = originOf(batches)
 	err = eachControl(batches, func(offset int64, kind int16, value []byte) error {
 		switch kind {
+		case controlSnapshotHeader:
+			f.lineage = parseLineage(value)
 		case controlKRaftVersion:
 			version, err := parseKRaftVersion(value)
 			f.versions = append(f.versions, versionAt{offset, version})

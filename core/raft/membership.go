@@ -11,8 +11,8 @@ import (
 
 // foundControls takes note of control records that the log was given.
 func (n *Node) foundControls(f found) {
+	n.history.add(f)
 	if f.any() {
-		n.history.add(f)
 		n.adoptVoters()
 	}
 }

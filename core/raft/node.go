@@ -73,6 +73,7 @@ type Node struct {
 	committed committedMark
 	feed      feed // to the listener
 	meter     meter
+	waiting   waiting
 	gone      bool // no step runs any more
 	started   bool
 	failure   error
@@ -156,7 +157,7 @@ func (n *Node) Start() {
 		n.become(n.initialState())
 		n.joiner.arm()
 		n.probation.start()
-		if n.isOnlyVoter() && !n.onProbation() {
+		if n.isOnlyVoter() && !n.onProbation() && !n.isSuperseded() {
 			n.becomeProspective()
 		}
 	})

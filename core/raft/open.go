@@ -49,6 +49,7 @@ type opening struct {
 	found        snapshotFile
 	committed    int64 // what its file says
 	votersThen   []int32
+	known        SnapshotID // see committedMark
 }
 
 // snapshotFile is a snapshot that was read, or the bootstrap snapshot, which ends at 0: who was to vote when the directory was
@@ -170,7 +171,7 @@ func newNode(e *env.Env, cfg Config, peers sender, l Listener, log metadataLog, 
 	n.fetcher = fetcher{n: n, leaderHW: -1, next: int(n.rand.Uint64N(uint64(max(1, len(cfg.Voters)))))}
 	n.fetcher.proceedFunc = n.fetcher.proceed
 	n.feed = feed{n: n, leader: none}
-	n.joiner.n = n
+	n.joiner.n, n.waiting.stranger = n, none
 	n.probation.n, n.committed.n = n, n
 	n.voters = n.history.lastVoters()
 	n.isVoter = isVoter(n.voters, n.cfg.key())

@@ -29,10 +29,11 @@ type lanes struct {
 	votes, fetches *wire.Peers
 	env            *env.Env
 	cluster        string // this node's
+	contacts       map[network.Addr]contact
 }
 
 func newLanes(e *env.Env, cluster string, p *wire.Peers) lanes {
-	return lanes{p.ControllerLane("raft"), p.ControllerLane("raft fetch"), e, cluster}
+	return lanes{p.ControllerLane("raft"), p.ControllerLane("raft fetch"), e, cluster, map[network.Addr]contact{}}
 }
 
 func (l lanes) send(to network.Addr, req kmsg.Request, timeout time.Duration, done func(reply, error)) {
@@ -43,10 +44,13 @@ func (l lanes) send(to network.Addr, req kmsg.Request, timeout time.Duration, do
 	}
 	p.Send(to, req, timeout, func(r *wire.Response, err error) {
 		if err != nil {
+			l.contacts[to] = unreachable
 			done(reply{}, err)
 			return
 		}
+		l.contacts[to] = reachable
 		if isOfAnotherCluster(r.Body) {
+			l.contacts[to] = otherCluster
 			l.env.Event.Emit(&event.Event{Kind: event.ConnectionLost, Peer: -1, Epoch: -1, Offset: -1, Note: fmt.Sprintf(
 				"the controller at %s is not of cluster %s, which this node's meta.properties names. Either a log directory was formatted with a wrong id, "+
 					"or controller.quorum.voters is not the same on all nodes", to, l.cluster)})

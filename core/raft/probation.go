@@ -21,17 +21,30 @@ const (
 	remembers memory = iota // quorum-state has its votes, and the log all that it acknowledged
 	forgotten               // there was no quorum-state: perhaps there was one on another disk
 	formatted               // the same, but an operator says that nothing was here before
+	joining                 // the same, but an operator says that the cluster exists already
 )
 
 // WriteFormatted says in a new directory of one of the static voters that an operator has formatted it. What a node has written there
 // since it found the directory empty stays.
-func WriteFormatted(d disk.Disk, done func(error)) {
+func WriteFormatted(d disk.Disk, done func(error)) { writeMemory(d, formatted, done) }
+
+// WriteReplaced is WriteFormatted for a disk that may replace a lost one, with static or dynamic
+// voters. The node begins a new cluster only if all voters are empty, and never if mustJoin is set.
+func WriteReplaced(d disk.Disk, mustJoin bool, done func(error)) {
+	if mustJoin {
+		writeMemory(d, joining, done)
+		return
+	}
+	writeMemory(d, forgotten, done)
+}
+
+func writeMemory(d disk.Disk, m memory, done func(error)) {
 	storage.ReadFile(d, quorumStateName, func(_ []byte, err error) {
 		if !errors.Is(err, disk.ErrNotExist) {
 			done(err)
 			return
 		}
-		e := electionState{leader: none, voted: none, memory: formatted}
+		e := electionState{leader: none, voted: none, memory: m}
 		writeFirst(d, quorumStateName, appendQuorumState(nil, e, quorum{}), done)
 	})
 }
@@ -49,6 +62,8 @@ func WriteFormatted(d disk.Disk, done func(error)) {
 type probation struct {
 	n     *Node
 	asked []int32 // voters that are being asked, again and again
+	// silent are the voters that did not respond to the last inquiry.
+	silent []int32
 
 	told      []testimony // of the other voters, since this process started
 	present   []int32     // the other voters that are in our epoch
@@ -76,7 +91,7 @@ func (p *probation) start() {
 		return
 	}
 	isShort := n.committed.isShort(n.synced)
-	if n.isOnlyVoter() && !isShort {
+	if n.isOnlyVoter() && !isShort && !p.mustJoin(n.promised()) {
 		n.election.memory = remembers
 		return
 	}
@@ -122,9 +137,11 @@ func (p *probation) ask(id int32) {
 	end := n.promised()
 	n.peers.send(v.Addr, n.inquiry(v), n.cfg.RequestTimeout, func(r reply, err error) {
 		if err != nil {
+			n.step(func() { p.onSilence(id) })
 			again(retryBackoff)
 			return
 		}
+		p.silent = slices.DeleteFunc(p.silent, func(s int32) bool { return s == id })
 		resp, ok := r.body.(*kmsg.VoteResponse)
 		r.release()
 		if ok {
@@ -162,6 +179,16 @@ func (p *probation) onAnswer(id int32, end SnapshotID, resp *kmsg.VoteResponse) 
 	p.meet(id)
 	if a.VoteGranted {
 		p.hear(testimony{id: id, end: end})
+	}
+}
+
+// onSilence notes that a voter cannot be reached. A new cluster may have waited only for that.
+func (p *probation) onSilence(id int32) {
+	if !slices.Contains(p.silent, id) {
+		p.silent = append(p.silent, id)
+	}
+	if p.isFirstMajority() && p.isNew() && p.mayRejoin(p.n.synced) {
+		p.end()
 	}
 }
 
@@ -222,13 +249,40 @@ func (p *probation) others() (count int) {
 //
 // What is committed with this node's help is on a majority less one of the others, and so on one of
 // any majority of the others. A newcomer may have lost it as this node has, so it counts only once
-// all other voters have answered. An operator who formats directories for a new cluster need not
-// wait for the last node: a majority of such nodes is enough.
+// all other voters have answered.
 func (p *probation) isNew() bool {
 	n, others := p.n, p.others()
 	witnesses, all := p.count(n.promised(), math.MaxInt32, none)
-	return others > 0 && !n.committed.isShort(n.synced) && (witnesses >= majority(others) || all >= others ||
-		n.election.memory == formatted && n.promised() == SnapshotID{} && all+1 >= majority(others+1))
+	return others > 0 && !n.committed.isShort(n.synced) && !p.mustJoin(n.promised()) &&
+		(witnesses >= majority(others) || all >= others || p.isFirstMajority())
+}
+
+// isFirstMajority reports whether this node may begin a cluster without the last voters. The
+// operator has formatted it for a new cluster, a majority is empty, and all other voters were asked
+// and are down. A voter that is up with a log shows that the cluster is not new.
+func (p *probation) isFirstMajority() bool {
+	n := p.n
+	if n.election.memory != formatted || n.election.epoch > 0 || n.synced > 0 {
+		return false
+	}
+	_, empty := p.count(SnapshotID{}, math.MaxInt32, none)
+	return empty+1 >= majority(p.others()+1) && !slices.ContainsFunc(n.voters, func(v Voter) bool {
+		hasTold := slices.ContainsFunc(p.told, func(t testimony) bool { return t.id == v.ID })
+		return v.ID != n.cfg.NodeID && !hasTold && !slices.Contains(p.silent, v.ID)
+	})
+}
+
+// mustJoin reports whether a log is empty although the operator has said that the cluster exists.
+func (p *probation) mustJoin(end SnapshotID) bool {
+	return p.n.election.memory == joining && end.EndOffset == 0
+}
+
+// lacksWitnesses reports whether this node grants a pre-vote only because all voters have answered.
+// Too few of them remember, so the candidate may lack committed records.
+func (p *probation) lacksWitnesses(r *kmsg.VoteRequestTopicPartition) bool {
+	end := SnapshotID{r.LastOffset, r.LastOffsetEpoch}
+	witnesses, _ := p.count(end, p.n.election.epoch+1, r.CandidateID)
+	return p.n.onProbation() && witnesses < majority(p.others())
 }
 
 // mayVoteFor reports whether a candidate, whose log ends at end, must have all that this node may
@@ -250,7 +304,7 @@ func (p *probation) mayVoteFor(candidate int32, end SnapshotID, preVote bool) bo
 			return false
 		}
 	}
-	return !n.committed.isShort(end.EndOffset) && (witnesses >= majority(others) || all >= others)
+	return !n.committed.isShort(end.EndOffset) && !p.mustJoin(end) && (witnesses >= majority(others) || all >= others)
 }
 
 // fetchesAs is the id under which this node fetches. A leader ignores the progress of a replica

@@ -38,7 +38,7 @@ func (n *Node) armToStand(d time.Duration) {
 func (n *Node) stand() {
 	switch {
 	case !n.mayStand():
-	case n.onProbation():
+	case n.onProbation() || n.isSuperseded():
 		n.arm(n.randomElectionTimeout())
 	default:
 		n.becomeProspective()
@@ -61,6 +61,9 @@ func (s *prospective) decide() {
 	case s.ballot.won() && s.n.env.Buggify.Fires(buggify.PreVoteAgain):
 		s.n.becomeProspective()
 	case s.ballot.won():
+		if s.ballot.isForgetful {
+			s.n.enterEpoch(s.n.election.epoch+forgottenEpochs, none)
+		}
 		s.n.becomeCandidate()
 	case s.ballot.lost():
 		s.giveUp()

@@ -118,7 +118,7 @@ func (j *quorumStateJSON) electionState() (electionState, error) {
 		return electionState{}, fmt.Errorf("%w: a field is missing", ErrQuorumState)
 	}
 	e := electionState{epoch: *j.LeaderEpoch, leader: *j.LeaderID, voted: *j.VotedID, memory: j.Memory}
-	if e.epoch < 0 || e.leader < none || e.voted < none || e.memory < remembers || e.memory > formatted {
+	if e.epoch < 0 || e.leader < none || e.voted < none || e.memory < remembers || e.memory > joining {
 		return electionState{}, fmt.Errorf("%w: a field is negative", ErrQuorumState)
 	}
 	if *j.DataVersion == 1 && j.VotedDirectoryID != nil {

@@ -54,7 +54,7 @@ func parseSnapshotName(name string) (id SnapshotID, ok bool) {
 // footer record (KIP-630). The voters come with the header (KIP-853).
 func appendSnapshot(dst []byte, id SnapshotID, c controls, records [][]byte, timestamp int64) []byte {
 	header := binary.BigEndian.AppendUint64([]byte{0, 0}, uint64(timestamp))
-	opening := append([]controlRecord{{controlSnapshotHeader, append(header, 0)}}, c.records()...)
+	opening := append([]controlRecord{{controlSnapshotHeader, c.lineage.appendTags(header)}}, c.records()...)
 	dst = append(dst, controlBatch(0, id.Epoch, timestamp, opening...)...)
 	offset := int64(len(opening))
 	for len(records) > 0 {
@@ -81,7 +81,7 @@ type Bootstrap struct {
 func WriteBootstrapSnapshot(d disk.Disk, s Bootstrap, timestamp int64, done func(error)) {
 	var c controls
 	if s.Dynamic {
-		c = controls{1, sortVoters(s.Voters)}
+		c = controls{version: 1, voters: sortVoters(s.Voters)}
 	}
 	writeFirst(d, metadataDir+"/"+SnapshotID{}.fileName(), appendSnapshot(nil, SnapshotID{}, c, s.Records, timestamp), done)
 }
@@ -113,6 +113,7 @@ func readSnapshot(id SnapshotID, b []byte, listener string) (s snapshotFile, err
 	if err != nil {
 		return s, fmt.Errorf("%w: %w", ErrSnapshot, err)
 	}
+	s.controls.lineage = f.lineage
 	for _, v := range f.versions {
 		s.controls.version = v.version
 	}
@@ -156,6 +157,8 @@ type snapshots struct {
 	size    int64      // of the latest's file
 	kept    int64      // bytes of the log that were there when it was written: whole segments stay
 	writing bool
+	// deleting counts the removals of old snapshots and segments that are under way.
+	deleting int
 }
 
 // LatestSnapshot is the id of the newest whole snapshot; zero if there is none.
@@ -183,7 +186,9 @@ func (n *Node) Snapshot(id SnapshotID, records [][]byte, done func(error)) {
 		done(nil)
 		return
 	}
-	b := appendSnapshot(nil, id, n.history.controlsAt(id.EndOffset), records, n.env.Loop.UnixMilli())
+	c := n.history.controlsAt(id.EndOffset)
+	c.lineage = n.lineageAt(id.EndOffset)
+	b := appendSnapshot(nil, id, c, records, n.env.Loop.UnixMilli())
 	n.snapshots.writing = true
 	write := func() { n.writeSnapshot(id, b, func(err error) { n.onSnapshot(id, int64(len(b)), err, done) }) }
 	if x := n.env.Buggify; x.Fires(buggify.SnapshotLate) {
@@ -200,6 +205,7 @@ func (n *Node) onSnapshot(id SnapshotID, size int64, err error, done func(error)
 		if err != nil {
 			n.fail(err)
 		} else if id.EndOffset > n.snapshots.latest.EndOffset {
+			n.history.lineage = n.lineageAt(id.EndOffset)
 			n.adoptSnapshot(id, size)
 			n.emit(event.SnapshotWritten, id.EndOffset, id.Epoch)
 			n.cleanLog()
@@ -214,7 +220,10 @@ func (n *Node) adoptSnapshot(id SnapshotID, size int64) {
 	n.snapshots.latest, n.snapshots.size = id, size
 	n.history.forget(id.EndOffset)
 	if old.EndOffset > 0 && old != id {
-		n.env.Disk.Remove(metadataDir+"/"+old.fileName(), func(error) {}) // left behind, it is removed by the next Open
+		n.snapshots.deleting++
+		n.env.Disk.Remove(metadataDir+"/"+old.fileName(), func(error) { // left behind, it is removed by the next Open
+			n.snapshots.deleting--
+		})
 	}
 }
 
@@ -222,7 +231,9 @@ func (n *Node) adoptSnapshot(id SnapshotID, size int64) {
 func (n *Node) cleanLog() {
 	if to := n.snapshots.latest.EndOffset; to > n.log.LogStartOffset() {
 		n.log.AdvanceLogStart(to)
+		n.snapshots.deleting++
 		n.log.DeleteOldSegments(func(err error) {
+			n.snapshots.deleting--
 			if n.isLogError(err) {
 				n.step(func() { n.fail(err) })
 			}

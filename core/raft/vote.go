@@ -33,7 +33,9 @@ func (n *Node) onVote(req *kmsg.VoteRequest) *kmsg.VoteResponse {
 		return &kmsg.VoteResponse{Version: req.Version, ErrorCode: kerr.InvalidRequest.Code}
 	}
 	granted, code := n.vote(req.VoterID, req.Version, &req.Topics[0].Partitions[0])
-	return n.voteResponse(req.Version, granted, code)
+	resp := n.voteResponse(req.Version, granted, code)
+	n.tagVoteResponse(&req.Topics[0].Partitions[0], &resp.Topics[0].Partitions[0])
+	return resp
 }
 
 // vote decides on a request of one partition and changes the node accordingly.

@@ -1,0 +1,151 @@
+package raft
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// ErrDiverged is the failure of a node that holds committed metadata which the quorum's leader
+// lacks. The node stops and leaves its metadata log as it is, because that may be the last copy.
+var ErrDiverged = errors.New("raft: the leader lacks metadata that this node holds as committed")
+
+// errOtherOrigin is a leader's response to a fetch of a log with another origin.
+var errOtherOrigin = kerr.InconsistentTopicID
+
+// refuse stops the node instead of following the leader. how completes "leader 2 of epoch 7 ...".
+func (n *Node) refuse(how string) {
+	n.fail(fmt.Errorf("%w: leader %d of epoch %d %s, and this node has committed records up to "+
+		"offset %d. A majority of the controllers has probably lost its disks. Nothing was deleted "+
+		"here. To keep this node's metadata, stop all controllers and run lockstepd recover with this "+
+		"copy. To give it up, move %s and %s out of the log directory", ErrDiverged,
+		n.election.leader, n.election.epoch, how, n.committedEnd(), metadataDir, committedFile))
+}
+
+// committedEnd is the offset below which this node knows its own records to be committed. Unlike
+// the high watermark, it survives a restart.
+func (n *Node) committedEnd() int64 { return max(n.hw, n.committed.known.EndOffset) }
+
+// lastEpoch is the epoch of the log's last record, or 0.
+func (n *Node) lastEpoch() int32 { return max(0, n.epochBefore(n.log.LogEndOffset())) }
+
+// tagOrigin adds the log's origin to a fetch, once the first batch is known to be committed.
+func (n *Node) tagOrigin(p *kmsg.FetchRequestTopicPartition) {
+	if origin := n.history.lineage.origin; origin != 0 && n.committedEnd() > 0 {
+		p.UnknownTags.Set(lineageTag, binary.BigEndian.AppendUint64(nil, origin))
+	}
+}
+
+// hasOtherOrigin reports whether this node leads and the fetching replica's log began elsewhere. A
+// replica from before a forced recovery is served: the recovery's snapshot replaces its log.
+//
+// Counter-example without it: voters 2 and 3 lose their disks and are formatted as a new cluster
+// while 1 is down. Their epoch 1 grows longer than 1's epoch 1. 1 then appends their records to its
+// own, and has an image that no other node has.
+func (n *Node) hasOtherOrigin(p *kmsg.FetchRequestTopicPartition) bool {
+	own, theirs := n.history.lineage, findTag(&p.UnknownTags, lineageTag)
+	_, leads := n.state.(*leader)
+	return leads && own.origin != 0 && len(theirs) == 8 &&
+		binary.BigEndian.Uint64(theirs) != own.origin && p.FetchOffset >= own.lastForced().forcedAt
+}
+
+// findTag returns the value of a tagged field, or nil.
+func findTag(tags *kmsg.Tags, want uint32) (value []byte) {
+	tags.Each(func(tag uint32, b []byte) {
+		if tag == want {
+			value = b
+		}
+	})
+	return value
+}
+
+// onOtherOrigin handles the response of a leader whose log has another origin. Only the leader
+// that this node follows can stop it: a stray new cluster must not stop the nodes of a healthy one.
+func (n *Node) onOtherOrigin(leader, epoch int32) {
+	n.waiting.stranger = leader
+	if _, ok := n.state.(*follower); ok && n.election.leader == leader && n.election.epoch == epoch {
+		n.refuse("has begun a new metadata log")
+	}
+}
+
+// truncateSafely truncates the log where the leader's diverges, unless that loses committed
+// records. After an election that skipped epochs, records may be committed without this node
+// knowing it, so the node keeps a copy.
+func (f *fetcher) truncateSafely(leader SnapshotID) {
+	n := f.n
+	to := truncationPoint(leader, n.log.LogStartOffset(), n.log.LogEndOffset(), n.log.EndOffsetForEpoch)
+	switch {
+	case to < n.committedEnd():
+		n.refuse(fmt.Sprintf("has this node's records only up to offset %d", to))
+	case n.election.epoch-n.lastEpoch() >= forgottenEpochs:
+		f.setAside(to, func() { f.truncate(to) })
+	default:
+		f.truncate(to)
+	}
+}
+
+// installSafely replaces the log with the leader's snapshot, unless that loses committed records.
+// A forced recovery is the operator's decision to go on without them: the node keeps a copy and
+// follows. It reports whether the snapshot could be read.
+func (f *fetcher) installSafely(d *download) bool {
+	n := f.n
+	s, err := readSnapshot(d.id, d.data, n.cfg.ListenerName)
+	if err != nil {
+		return false
+	}
+	forks := s.controls.lineage.after(n.lastEpoch())
+	isForced := slices.ContainsFunc(forks, func(f fork) bool { return f.forcedAt > 0 })
+	shared := d.id.EndOffset
+	if len(forks) > 0 {
+		shared = forks[0].from.EndOffset
+	}
+	switch end := n.log.LogEndOffset(); {
+	case d.id.EndOffset < n.committedEnd() || shared < n.committedEnd() && !isForced:
+		n.refuse(fmt.Sprintf("has this node's records only up to offset %d", shared))
+	case isForced && end > 0 || len(forks) > 0 && shared < end:
+		f.setAside(shared, func() { f.install(d, s) })
+	default:
+		f.install(d, s)
+	}
+	return true
+}
+
+// setAside copies the log's files, and then runs discard if the node still follows the same
+// leader. shared is the offset up to which the leader has the same records.
+func (f *fetcher) setAside(shared int64, discard func()) {
+	n, generation := f.n, f.generation
+	if n.snapshots.writing || n.snapshots.deleting > 0 {
+		return // files are coming and going; the leader's next response asks again
+	}
+	end := SnapshotID{n.log.LogEndOffset(), n.lastEpoch()}
+	f.truncating, n.snapshots.writing = true, true // no fetch and no snapshot meanwhile
+	keepCopy(n.env.Disk, end, func(err error) {
+		n.step(func() {
+			f.truncating, n.snapshots.writing = false, false
+			if err != nil {
+				n.fail(err)
+				return
+			}
+			n.env.Event.Emit(&event.Event{Kind: event.MetadataSetAside, Peer: n.election.leader,
+				Partition: event.MetadataPartition, TopicID: metadataTopicID, Epoch: n.election.epoch,
+				Offset: shared, Len: max(0, end.EndOffset-shared), Note: CopyDir(end)})
+			if generation == f.generation {
+				discard()
+			}
+			n.say(f.proceedFunc)
+		})
+	})
+}
+
+// isSuperseded reports whether the node has heard of an epoch that follows a forced recovery, and
+// its log does not have that recovery yet. Such a node must not stand for election.
+//
+// Counter-example without it: the operator recovers voter 1 alone. Voters 2 and 3 return, learn the
+// new epoch from 1, and elect 2 in the next one by their old voter set. 1 follows a leader that
+// lacks everything since the recovery.
+func (n *Node) isSuperseded() bool { return n.election.epoch-n.lastEpoch() >= recoveryEpochs/2 }

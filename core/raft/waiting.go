@@ -1,0 +1,140 @@
+package raft
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lockstep/lockstep/network"
+	"github.com/lockstep/lockstep/scheduler"
+)
+
+// waiting is what a node needs to explain why it has no leader. No decision depends on it.
+type waiting struct {
+	heard    scheduler.Instant // the leader's last response, if hasHeard
+	hasHeard bool
+	stranger int32 // a leader whose log has another origin; none if there was none
+}
+
+// contact is the outcome of the last request to an address.
+type contact int8
+
+const (
+	unreachable contact = iota
+	reachable
+	otherCluster
+)
+
+// Waiting explains to an operator which controllers the node waits for, and what to do. It is
+// empty while the node leads or hears a leader that commits.
+func (n *Node) Waiting() string {
+	if !n.started || n.gone || n.hasQuorum() {
+		return ""
+	}
+	missing, foreign := n.contacts(unreachable), n.contacts(otherCluster)
+	var b strings.Builder
+	b.WriteString("the metadata quorum has no leader that this node can reach")
+	if len(n.voters) > 0 {
+		fmt.Fprintf(&b, ": it needs %d of the voters %s", majority(len(n.voters)), listVoters(n.voters))
+	}
+	if len(missing) > 0 {
+		fmt.Fprintf(&b, ". Waiting for %s: no response", listVoters(missing))
+	}
+	if len(foreign) > 0 {
+		fmt.Fprintf(&b, ". Waiting for %s: the cluster id there is not %s",
+			listVoters(foreign), n.cfg.ClusterID)
+	}
+	return b.String() + ". " + n.advice(len(missing) > 0, len(foreign) > 0)
+}
+
+func (n *Node) hasQuorum() bool {
+	if s, ok := n.state.(*leader); ok {
+		return s.hw >= 0
+	}
+	w := &n.waiting
+	return w.hasHeard && n.env.Loop.Now().Sub(w.heard) < n.cfg.FetchTimeout
+}
+
+func (n *Node) advice(anyMissing, anyForeign bool) string {
+	isEmpty := n.log.LogEndOffset() == 0
+	switch {
+	case n.waiting.stranger != none:
+		return fmt.Sprintf("Controller %d leads a new metadata log that lacks this node's records. To "+
+			"keep them, stop all controllers and run lockstepd recover with this node's copy",
+			n.waiting.stranger)
+	case anyForeign && isEmpty:
+		return "If this node is new, stop it, empty its log directories, and run lockstepd format --join " +
+			"--cluster-id ID with the cluster.id in the other nodes' meta.properties"
+	case anyForeign:
+		return "If those nodes are new, stop them, empty their log directories, and run lockstepd format " +
+			"--join --cluster-id " + n.cfg.ClusterID + " there"
+	case len(n.StaleAddresses()) > 0:
+		return strings.Join(n.StaleAddresses(), "; ") + ". " + StaleAdvice
+	case n.onProbation() && isEmpty && anyMissing:
+		return "This controller's disk is new, so it votes only after the other voters have reported " +
+			"their logs. Start them. If they are lost permanently, run lockstepd recover on a survivor"
+	case n.election.memory == joining && isEmpty:
+		return "This controller was formatted with --join and begins no new cluster. If no controller " +
+			"has the metadata, run lockstepd recover --from with a broker's copy; for a new cluster, " +
+			"empty the log directories and format them without --join"
+	case anyMissing:
+		return "Start the missing controllers, or check the network. If a majority is lost permanently, " +
+			"run lockstepd recover on a survivor"
+	default:
+		return "The other controllers respond. If this lasts, compare controller.quorum.voters on all " +
+			"nodes, and read their logs"
+	}
+}
+
+// contacts returns the other controllers whose last request had an outcome.
+func (n *Node) contacts(outcome contact) []Voter {
+	l, ok := n.peers.(lanes)
+	if !ok {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(n.acquaintances()), func(v Voter) bool {
+		return v.ID == n.cfg.NodeID || l.contacts[v.Addr] != outcome
+	})
+}
+
+func listVoters(voters []Voter) string {
+	names := make([]string, len(voters))
+	for i, v := range voters {
+		if names[i] = string(v.Addr); v.ID != none {
+			names[i] = fmt.Sprintf("%d@%s", v.ID, v.Addr)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// StaleAdvice says what to do about the result of StaleAddresses.
+const StaleAdvice = "A leader updates one changed address by itself. If a majority of the addresses " +
+	"has changed, stop one controller and run lockstepd recover --voters ID@HOST:PORT,... on it"
+
+// StaleAddresses names the voters' addresses in the log if this node listens elsewhere by now.
+func (n *Node) StaleAddresses() []string {
+	if n.history.version() == 0 {
+		return nil
+	}
+	return StaleAddresses(n.voters, n.cfg)
+}
+
+// StaleAddresses compares the voters of a log with a node's configuration. A voter's address is
+// stale if it is this node's and the node listens elsewhere. It is stale, too, if the bootstrap
+// servers have none of the voters' addresses although they list as many.
+func StaleAddresses(voters []Voter, cfg Config) (stale []string) {
+	isListed := func(v Voter) bool { return slices.Contains(cfg.Bootstrap, v.Addr) }
+	allMoved := len(cfg.Bootstrap) >= len(voters) && !slices.ContainsFunc(voters, isListed)
+	own := newVoter(cfg.key(), cfg.Endpoints, supported, cfg.ListenerName)
+	for _, v := range voters {
+		switch isOwn := v.is(cfg.key()) && own.Addr != network.Addr(""); {
+		case isOwn && v.Addr != own.Addr:
+			stale = append(stale, fmt.Sprintf("the metadata log has this controller at %s, but it "+
+				"listens at %s", v.Addr, own.Addr))
+		case !isOwn && allMoved:
+			stale = append(stale, fmt.Sprintf("the metadata log has controller %d at %s, which is not "+
+				"in controller.quorum.bootstrap.servers", v.ID, v.Addr))
+		}
+	}
+	return stale
+}
