@@ -15,6 +15,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/backup"
+	"github.com/lockstep/lockstep/internal/backup/osseam"
 	"github.com/lockstep/lockstep/internal/clientconfig"
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -105,12 +106,16 @@ func (o *backupOptions) run(ctx context.Context, opts, controllerOpts []kgo.Opt,
 		return usageError(stderr, err)
 	}
 	defer client.Close()
-	b := backup.Options{Dir: o.out, Client: client, Progress: progress(stderr)}
-	if o.credentials {
-		b.Secrets = backup.Credentials(client, controllerOpts)
+	dir := osseam.BackupDir(o.out)
+	defer dir.Close()
+	b := backup.Options{
+		Host: osseam.NewHost(ctx), Dir: dir, Client: osseam.NewClient(ctx, client), Progress: progress(stderr),
 	}
-	m, err := backup.Run(ctx, b)
-	if ctx.Err() != nil {
+	if o.credentials {
+		b.Secrets = osseam.Credentials(ctx, client, controllerOpts)
+	}
+	m, err := backup.Run(b)
+	if err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("interrupted: %s is not finished. The same command begins anew", o.out)
 	}
 	if err != nil {

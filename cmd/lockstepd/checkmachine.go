@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/internal/backup"
 	"golang.org/x/sys/unix"
 )
 
@@ -38,7 +37,7 @@ func checkMachine(cfg *config.Config, now time.Time) (warnings []string, err err
 
 // checkDisk looks at the disk that a log directory is on, or will be. Each disk is looked at once.
 func checkDisk(dir string, seen map[uint64]bool) (warnings []string, err error) {
-	if backup.IsUnfinished(dir) {
+	if isUnfinishedRestore(dir) {
 		return nil, fmt.Errorf("log directory %s: %w", dir, errUnfinished)
 	}
 	at := existing(dir)

@@ -1,12 +1,16 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/backup"
+	"github.com/lockstep/lockstep/internal/backup/osseam"
 	"github.com/spf13/pflag"
 )
 
@@ -41,27 +45,50 @@ func runRestore(args []string, stdout, stderr io.Writer) int {
 	}
 	var r backup.RestoreOptions
 	if err == nil {
-		r, err = o.read(flags.Arg(0), stderr)
+		r, err = o.read(stderr)
 	}
 	if err != nil {
 		return usageError(stderr, err)
 	}
 	r.Progress = progress(stderr)
-	m, err := backup.Restore(r)
+	m, err := restoreFrom(flags.Arg(0), r)
 	if err != nil {
 		fmt.Fprintf(stderr, "lockstepd: restore: %v\n", err)
 		return exitFailed
 	}
+	for _, warning := range m.Warnings {
+		fmt.Fprintf(stderr, "lockstepd: warning: %s\n", warning)
+	}
 	return tellBackup(m, o.json, "restored", fmt.Sprintf("for node %d in %s", r.Config.NodeID, r.Config.LogDir), stdout, stderr)
 }
 
-func (o *restoreOptions) read(dir string, stderr io.Writer) (r backup.RestoreOptions, err error) {
+// restoreFrom restores a backup into the log directories of a node's configuration.
+func restoreFrom(path string, r backup.RestoreOptions) (*backup.Manifest, error) {
+	from := osseam.BackupDir(path)
+	defer from.Close()
+	r.Host, r.Dir = osseam.NewHost(context.Background()), from
+	for _, name := range backup.LogDirPaths(r.Config) {
+		dir, err := osseam.LogDir(name)
+		if err != nil {
+			return nil, err
+		}
+		defer dir.Close()
+		if dir.Contains(from) {
+			return nil, fmt.Errorf("log directory %s is not empty: it contains the backup %s. "+
+				"Move the backup out of it", name, path)
+		}
+		r.LogDirs = append(r.LogDirs, dir)
+	}
+	return backup.Restore(r)
+}
+
+func (o *restoreOptions) read(stderr io.Writer) (r backup.RestoreOptions, err error) {
 	configs, err := o.node.configs(func(warning string) { fmt.Fprintf(stderr, "lockstepd: warning: %s\n", warning) })
 	if err != nil {
 		return r, err
 	}
 	cfg := configs[0]
-	r = backup.RestoreOptions{Dir: dir, Config: cfg, Brokers: o.brokers}
+	r = backup.RestoreOptions{Config: cfg, Brokers: o.brokers}
 	if r.Brokers == nil && isAlone(cfg) {
 		r.Brokers = []int32{cfg.NodeID}
 	}
@@ -86,11 +113,17 @@ func isAlone(cfg *config.Config) bool {
 // refuseUnfinished says why a node does not start with a part of a backup.
 func refuseUnfinished(cfg *config.Config) error {
 	for _, dir := range append([]string{cfg.LogDir}, cfg.LogDirs...) {
-		if backup.IsUnfinished(dir) {
+		if isUnfinishedRestore(dir) {
 			return fmt.Errorf("log directory %s: %w", dir, errUnfinished)
 		}
 	}
 	return nil
+}
+
+// isUnfinishedRestore reports whether a restore into a log directory was not finished.
+func isUnfinishedRestore(logDir string) bool {
+	_, err := os.Lstat(filepath.Join(logDir, backup.RestoringFile))
+	return err == nil
 }
 
 var errUnfinished = errors.New("lockstepd restore has not finished there: run it again, or remove what is in it")

@@ -1,70 +1,180 @@
 package backup
 
 import (
-	"context"
-	"crypto/x509"
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/internal/backup/seam"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 const (
-	retryAfter  = 100 * time.Millisecond
-	retryFor    = 2 * time.Minute // a partition without a leader for so long ends the backup
-	fetchBytes  = 8 << 20
-	earliest    = -2 // as a timestamp of ListOffsets
-	latest      = -1
-	readerOfAll = -1 // a consumer's replica id
+	retryAfter = 100 * time.Millisecond
+	retryFor   = 2 * time.Minute // a partition without a leader for so long ends the backup
 )
 
 // cluster is a running cluster as a client sees it.
 type cluster struct {
-	client *kgo.Client
+	client seam.Client
+	host   seam.Host
+	view   *view   // the latest complete one; nil before the first
+	known  []int32 // the brokers that were listed last, even if that view was not complete
+}
 
-	mu      sync.Mutex
+// view is the cluster's metadata. It does not change.
+type view struct {
 	id      string
-	brokers []int32
+	brokers []int32 // that are not fenced, sorted
 	topics  map[string]*sourceTopic
 }
 
-// sourceTopic is a topic as the cluster describes it. It does not change.
+// sourceTopic is a topic as the cluster describes it.
 type sourceTopic struct {
-	name       string
 	id         [16]byte
 	partitions []kmsg.MetadataResponseTopicPartition // sorted by their index
 }
 
-// refresh asks for all topics.
-func (c *cluster) refresh(ctx context.Context) (map[string]*sourceTopic, error) {
+// partition returns nil if the view has no such partition in a topic of that id.
+func (v *view) partition(p event.Partition, id [16]byte) *kmsg.MetadataResponseTopicPartition {
+	t := v.topics[p.Topic]
+	if t == nil || t.id != id || p.Index < 0 || int(p.Index) >= len(t.partitions) {
+		return nil
+	}
+	return &t.partitions[p.Index]
+}
+
+func (v *view) names() []string { return slices.Sorted(maps.Keys(v.topics)) }
+
+// refresh asks every live broker for the metadata, and keeps the newest of each partition. It
+// fails unless all of them respond.
+//
+// Counter-example with one broker: a leader is cut off from the other nodes but not from the
+// backup. It still says that it leads, and its log lacks what its successor has acknowledged.
+func (c *cluster) refresh() error {
+	answers, failures := map[int32]*view{}, map[int32]error{}
+	c.askViews(c.known, answers, failures)
+	if len(answers) == 0 {
+		c.askViews([]int32{seam.AnyBroker}, answers, failures)
+		if err := failures[seam.AnyBroker]; err != nil {
+			return err
+		}
+	}
+	for {
+		merged, err := merge(answers)
+		if err != nil {
+			return err
+		}
+		c.known = merged.brokers
+		unasked := slices.DeleteFunc(slices.Clone(merged.brokers), func(id int32) bool {
+			return answers[id] != nil || failures[id] != nil
+		})
+		if len(unasked) == 0 {
+			return c.accept(merged, failures)
+		}
+		c.askViews(unasked, answers, failures)
+	}
+}
+
+func (c *cluster) accept(v *view, failures map[int32]error) error {
+	for _, id := range v.brokers {
+		if err := failures[id]; err != nil {
+			return fmt.Errorf("broker %d: %w", id, err)
+		}
+	}
+	if c.view != nil && c.view.hasNewerEpoch(v) {
+		return errors.New("the brokers that respond have outdated metadata")
+	}
+	c.view = v
+	return nil
+}
+
+func (c *cluster) askViews(brokers []int32, answers map[int32]*view, failures map[int32]error) {
+	views, errs := make([]*view, len(brokers)), make([]error, len(brokers))
+	c.host.Parallel(len(brokers), len(brokers), func(i int) {
+		views[i], errs[i] = c.askView(brokers[i])
+	})
+	for i, id := range brokers {
+		if failures[id] = errs[i]; errs[i] == nil {
+			answers[id] = views[i]
+		}
+	}
+}
+
+func (c *cluster) askView(broker int32) (*view, error) {
 	req := kmsg.NewPtrMetadataRequest() // nil topics: all that the client may describe
-	resp, err := req.RequestWith(ctx, c.client)
+	resp, err := request[*kmsg.MetadataResponse](c, broker, req)
 	if err != nil {
 		return nil, err
 	}
-	topics := map[string]*sourceTopic{}
+	if len(resp.Brokers) == 0 {
+		return nil, errors.New("the broker has not loaded the cluster's metadata yet")
+	}
+	v := &view{id: deref(resp.ClusterID), topics: map[string]*sourceTopic{}}
 	for _, t := range resp.Topics {
-		if err := kerr.ErrorForCode(t.ErrorCode); err != nil || t.Topic == nil {
+		if err := kerr.ErrorForCode(t.ErrorCode); err != nil {
 			return nil, fmt.Errorf("topic %s: %w", deref(t.Topic), err)
 		}
-		slices.SortFunc(t.Partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return int(a.Partition - b.Partition) })
-		topics[*t.Topic] = &sourceTopic{name: *t.Topic, id: t.TopicID, partitions: t.Partitions}
+		slices.SortFunc(t.Partitions, func(a, b kmsg.MetadataResponseTopicPartition) int {
+			return cmp.Compare(a.Partition, b.Partition)
+		})
+		v.topics[deref(t.Topic)] = &sourceTopic{id: t.TopicID, partitions: t.Partitions}
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.id, c.topics, c.brokers = deref(resp.ClusterID), topics, nil
 	for _, b := range resp.Brokers {
-		c.brokers = append(c.brokers, b.NodeID)
+		v.brokers = append(v.brokers, b.NodeID)
 	}
-	slices.Sort(c.brokers)
-	return topics, nil
+	return v, nil
+}
+
+// hasNewerEpoch reports whether v knows a later leader epoch of some partition than other.
+func (v *view) hasNewerEpoch(other *view) bool {
+	for name, t := range v.topics { // order: any
+		o := other.topics[name]
+		if o == nil || o.id != t.id {
+			continue
+		}
+		for i := range min(len(t.partitions), len(o.partitions)) {
+			if t.partitions[i].LeaderEpoch > o.partitions[i].LeaderEpoch {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// merge combines the views that have the newest leader epochs. They may still differ in topics,
+// partitions and brokers that came or went a moment ago: the result has all of them.
+func merge(answers map[int32]*view) (*view, error) {
+	var views []*view
+	for _, id := range slices.Sorted(maps.Keys(answers)) {
+		views = append(views, answers[id])
+	}
+	merged := &view{topics: map[string]*sourceTopic{}}
+	for _, v := range views {
+		if slices.ContainsFunc(views, func(o *view) bool { return o.hasNewerEpoch(v) }) {
+			continue
+		}
+		merged.id, merged.brokers = v.id, append(merged.brokers, v.brokers...)
+		for _, name := range v.names() {
+			switch t, had := v.topics[name], merged.topics[name]; {
+			case had != nil && had.id != t.id:
+				return nil, fmt.Errorf("the brokers disagree on the id of topic %s", name)
+			case had == nil || len(t.partitions) > len(had.partitions):
+				merged.topics[name] = t
+			}
+		}
+	}
+	if len(merged.brokers) == 0 {
+		return nil, errors.New("the brokers disagree on the leader epochs")
+	}
+	slices.Sort(merged.brokers)
+	merged.brokers = slices.Compact(merged.brokers)
+	return merged, nil
 }
 
 func deref(s *string) string {
@@ -74,167 +184,38 @@ func deref(s *string) string {
 	return *s
 }
 
-// leader returns the leader of a partition, as far as is known.
-func (c *cluster) leader(p event.Partition) (id int32, topicID [16]byte, err error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	t := c.topics[p.Topic]
-	if t == nil || int(p.Index) >= len(t.partitions) {
-		return 0, topicID, errGone
-	}
-	if id = t.partitions[p.Index].Leader; id < 0 {
-		return 0, topicID, kerr.LeaderNotAvailable
-	}
-	return id, t.id, nil
-}
+// errProgress is wrapped by the error of a try that got something done before it failed.
+var errProgress = errors.New("interrupted")
 
-// errGone is of a partition whose topic was deleted.
-var errGone = errors.New("the topic is gone")
-
-// persist runs ask until it succeeds, with fresh metadata each time. It gives up after retryFor, and at once on what no retry mends.
-func (c *cluster) persist(ctx context.Context, what string, ask func() error) error {
-	for began := time.Now(); ; {
-		err := ask()
-		if err == nil || errors.Is(err, errGone) || errors.Is(err, errWrite) {
-			return err
+// persist repeats try until it succeeds, with fresh metadata each time. It fails after retryFor
+// without progress, and at once on a permanent error.
+func (c *cluster) persist(what string, try func() error) error {
+	for since := c.host.Now(); ; {
+		err := try()
+		if errors.Is(err, errProgress) {
+			since = c.host.Now()
 		}
-		if isHopeless(err) || time.Since(began) > retryFor {
+		switch {
+		case err == nil:
+			return nil
+		case seam.IsPermanent(err) || c.host.Now().Sub(since) > retryFor:
 			return fmt.Errorf("%s: %w", what, err)
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(retryAfter):
-		}
-		_, _ = c.refresh(ctx) // if that fails so will the next try
-	}
-}
-
-// isHopeless reports whether an error is an answer that stays the same.
-func isHopeless(err error) bool {
-	for _, e := range []error{
-		kerr.TopicAuthorizationFailed, kerr.ClusterAuthorizationFailed, kerr.SaslAuthenticationFailed, kerr.UnsupportedSaslMechanism, kerr.UnsupportedVersion,
-		context.Canceled,
-	} {
-		if errors.Is(err, e) {
-			return true
-		}
-	}
-	var stranger x509.UnknownAuthorityError
-	var otherHost x509.HostnameError
-	var invalid x509.CertificateInvalidError
-	return errors.As(err, &stranger) || errors.As(err, &otherHost) || errors.As(err, &invalid)
-}
-
-// ends are offsets of partitions, for the timestamps earliest or latest. The latest is the high watermark: all below it is committed.
-func (c *cluster) ends(ctx context.Context, partitions []event.Partition, timestamp int64) (map[event.Partition]int64, error) {
-	found := map[event.Partition]int64{}
-	err := c.persist(ctx, "asking where partitions end", func() error {
-		return c.askEnds(ctx, partitions, timestamp, found)
-	})
-	return found, err
-}
-
-// askEnds asks each leader once for those of its partitions that are not found yet.
-func (c *cluster) askEnds(ctx context.Context, partitions []event.Partition, timestamp int64, found map[event.Partition]int64) error {
-	byLeader := map[int32]map[string][]int32{}
-	var failed error
-	for _, p := range partitions {
-		if _, ok := found[p]; ok {
-			continue
-		}
-		id, _, err := c.leader(p)
-		if errors.Is(err, errGone) {
+		if err := c.host.Sleep(retryAfter); err != nil {
 			return err
 		}
-		if err != nil {
-			failed = fmt.Errorf("%s: %w", p, err)
-			continue
-		}
-		if byLeader[id] == nil {
-			byLeader[id] = map[string][]int32{}
-		}
-		byLeader[id][p.Topic] = append(byLeader[id][p.Topic], p.Index)
+		_ = c.refresh() // the old view stays, and the next try reports what is wrong
 	}
-	var mu sync.Mutex
-	var all sync.WaitGroup
-	for id, topics := range byLeader {
-		all.Go(func() {
-			offsets, err := c.askLeader(ctx, id, topics, timestamp)
-			mu.Lock()
-			defer mu.Unlock()
-			maps.Copy(found, offsets)
-			failed = errors.Join(failed, err)
-		})
-	}
-	all.Wait()
-	return failed
 }
 
-func (c *cluster) askLeader(ctx context.Context, id int32, topics map[string][]int32, timestamp int64) (map[event.Partition]int64, error) {
-	req := kmsg.NewPtrListOffsetsRequest()
-	req.ReplicaID = readerOfAll
-	for name, indexes := range topics {
-		t := kmsg.NewListOffsetsRequestTopic()
-		t.Topic = name
-		for _, index := range indexes {
-			p := kmsg.NewListOffsetsRequestTopicPartition()
-			p.Partition, p.Timestamp = index, timestamp
-			t.Partitions = append(t.Partitions, p)
-		}
-		req.Topics = append(req.Topics, t)
-	}
-	resp, err := c.client.Broker(int(id)).Request(ctx, req)
-	if err != nil {
-		return nil, err
-	}
-	found := map[event.Partition]int64{}
-	for _, t := range resp.(*kmsg.ListOffsetsResponse).Topics {
-		for _, p := range t.Partitions {
-			at := event.Partition{Topic: t.Topic, Index: p.Partition}
-			if failed := kerr.ErrorForCode(p.ErrorCode); failed != nil {
-				err = fmt.Errorf("%s: %w", at, failed)
-				continue
-			}
-			found[at] = p.Offset
-		}
-	}
-	return found, err
-}
+// update waits for a complete view.
+func (c *cluster) update() error { return c.persist("asking for the topics", c.refresh) }
 
-// fetched is an answer for one partition.
-type fetched struct {
-	batches       []byte // the last one may be cut
-	highWatermark int64
-}
-
-// fetch reads batches from an offset on, committed ones and those of open transactions. A nil answer came too early: the broker holds the client back.
-func (c *cluster) fetch(ctx context.Context, p event.Partition, offset int64) (*fetched, error) {
-	id, topicID, err := c.leader(p)
+// request sends a request whose response has type R.
+func request[R kmsg.Response](c *cluster, broker int32, req kmsg.Request) (resp R, err error) {
+	got, err := c.client.Request(broker, req)
 	if err != nil {
-		return nil, err
+		return resp, err
 	}
-	part := kmsg.NewFetchRequestTopicPartition()
-	part.Partition, part.FetchOffset, part.PartitionMaxBytes = p.Index, offset, fetchBytes
-	topic := kmsg.NewFetchRequestTopic()
-	topic.Topic, topic.TopicID, topic.Partitions = p.Topic, topicID, append(topic.Partitions, part)
-	req := kmsg.NewPtrFetchRequest()
-	req.ReplicaID, req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.SessionEpoch = readerOfAll, 0, 0, fetchBytes, -1
-	req.Topics = append(req.Topics, topic)
-	answer, err := c.client.Broker(int(id)).Request(ctx, req)
-	if err != nil {
-		return nil, err
-	}
-	resp := answer.(*kmsg.FetchResponse)
-	if err := kerr.ErrorForCode(resp.ErrorCode); err != nil {
-		return nil, err
-	}
-	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, nil
-	}
-	q := &resp.Topics[0].Partitions[0]
-	if err := kerr.ErrorForCode(q.ErrorCode); err != nil {
-		return nil, err
-	}
-	return &fetched{q.RecordBatches, q.HighWatermark}, nil
+	return got.(R), nil
 }

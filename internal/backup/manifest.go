@@ -4,12 +4,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
+	"path"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/backup/seam"
 )
 
 // The files that say what a backup's directory is. A directory with unfinishedFile is not to be restored,
@@ -33,6 +33,11 @@ type Manifest struct {
 	Topics      []Topic   `json:"topics"`
 	Metadata    File      `json:"metadata"` // the records that the metadata log begins with
 	Notes       []string  `json:"notes,omitempty"`
+	// Settings are the source's values of settingKeys. Backups of earlier releases have none.
+	Settings map[string]string `json:"settings,omitempty"`
+	// Warnings are what the operator must check before starting a restored node. Only Restore
+	// sets them.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Topic is a topic of a backup.
@@ -40,6 +45,8 @@ type Topic struct {
 	Name       string      `json:"name"`
 	ID         string      `json:"id"` // as Kafka writes it
 	Partitions []Partition `json:"partitions"`
+	// Retention has the effective values of retentionKeys. Backups of earlier releases have none.
+	Retention map[string]string `json:"retention,omitempty"`
 }
 
 // Partition is the log of a partition, whose offsets are Start to End, End excluded.
@@ -87,101 +94,40 @@ func (p *Partition) size() (size int64) {
 	return size
 }
 
-// ReadManifest reads the manifest of a finished backup.
-func ReadManifest(dir string) (*Manifest, error) {
-	if _, err := os.Stat(filepath.Join(dir, unfinishedFile)); err == nil {
-		return nil, fmt.Errorf("%s: the backup there was not finished: run lockstepd backup --out %s again", dir, dir)
+// readManifest reads the manifest of a finished backup, and validates it.
+func readManifest(dir seam.Dir) (*Manifest, error) {
+	switch names, err := ownNames(dir); {
+	case err != nil:
+		return nil, err
+	case slices.Contains(names, unfinishedFile):
+		return nil, fmt.Errorf("%s: the backup there was not finished: run lockstepd backup --out %[1]s again", dir.Path())
+	case !slices.Contains(names, manifestFile):
+		return nil, fmt.Errorf("%s is not a backup: it has no %s", dir.Path(), manifestFile)
 	}
-	text, err := os.ReadFile(filepath.Join(dir, manifestFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s is not a backup: it has no %s", dir, manifestFile)
-	}
+	text, err := readFile(dir, manifestFile)
 	if err != nil {
 		return nil, err
 	}
 	m := &Manifest{}
-	if err := json.Unmarshal(text, m); err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w", filepath.Join(dir, manifestFile), err)
+	if err = json.Unmarshal(text, m); err == nil && m.Version != manifestVersion {
+		return nil, fmt.Errorf("%s: a backup of form %d, and this release reads form %d", dir.Path(), m.Version, manifestVersion)
 	}
-	if m.Version != manifestVersion {
-		return nil, fmt.Errorf("%s: a backup of form %d, and this release reads form %d", dir, m.Version, manifestVersion)
+	if err == nil {
+		err = m.validate()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s is damaged: %w. Nothing was restored: use another copy of the backup",
+			path.Join(dir.Path(), manifestFile), err)
 	}
 	return m, nil
 }
 
-func (m *Manifest) write(dir string) error {
+func (m *Manifest) write(dir seam.Dir) error {
 	text, err := json.MarshalIndent(m, "", " ")
 	if err != nil {
 		return err
 	}
-	return writeDurably(filepath.Join(dir, manifestFile), append(text, '\n'))
-}
-
-// writeDurably writes a whole file or none.
-func writeDurably(name string, content []byte) error {
-	f, err := os.OpenFile(name+".tmp", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	if _, err = f.Write(content); err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(name+".tmp", name); err != nil {
-		return err
-	}
-	return syncDir(filepath.Dir(name))
-}
-
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
-}
-
-// claim makes sure that a directory is there for a new backup: an empty one, or one with a backup that was not finished, which is removed.
-func claim(dir string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return err
-	}
-	names := map[string]bool{}
-	for _, e := range entries {
-		names[e.Name()] = true
-	}
-	switch {
-	case names[unfinishedFile]:
-		return removeUnfinished(dir, entries, unfinishedFile)
-	case names[manifestFile]:
-		return fmt.Errorf("%s has a finished backup, which stays as it is: choose another directory", dir)
-	case len(names) > 0 && !onlyLostAndFound(names):
-		return fmt.Errorf("%s is not empty: choose another directory", dir)
-	}
-	return writeDurably(filepath.Join(dir, unfinishedFile), []byte("lockstepd backup has not finished here. It begins anew when it is run again.\n"))
-}
-
-// onlyLostAndFound is of the root of a new file system.
-func onlyLostAndFound(names map[string]bool) bool { return len(names) == 1 && names["lost+found"] }
-
-// removeUnfinished removes what an unfinished backup or restore left. The marker stays until
-// another one has finished.
-func removeUnfinished(dir string, entries []fs.DirEntry, marker string) error {
-	for _, e := range entries {
-		if e.Name() == marker || e.Name() == "lost+found" {
-			continue
-		}
-		if err := os.RemoveAll(filepath.Join(dir, e.Name())); err != nil {
-			return err
-		}
-	}
-	return nil
+	return writeDurably(dir, manifestFile, append(text, '\n'))
 }
 
 // checkpoint is the content of one of Kafka's offset checkpoints.
@@ -200,10 +146,10 @@ func checkpoint(topics []Topic, offset func(*Partition) int64) []byte {
 
 // writeCheckpoints says where logs start and end. Without the recovery point a log whose last records were compacted away would
 // seem to have lost them.
-func writeCheckpoints(dir string, topics []Topic) error {
+func writeCheckpoints(dir seam.Dir, topics []Topic) error {
 	start, end := func(p *Partition) int64 { return p.Start }, func(p *Partition) int64 { return p.End }
 	return errors.Join(
-		writeDurably(filepath.Join(dir, "log-start-offset-checkpoint"), checkpoint(topics, start)),
-		writeDurably(filepath.Join(dir, "recovery-point-offset-checkpoint"), checkpoint(topics, end)),
-		writeDurably(filepath.Join(dir, "replication-offset-checkpoint"), checkpoint(topics, end)))
+		writeDurably(dir, "log-start-offset-checkpoint", checkpoint(topics, start)),
+		writeDurably(dir, "recovery-point-offset-checkpoint", checkpoint(topics, end)),
+		writeDurably(dir, "replication-offset-checkpoint", checkpoint(topics, end)))
 }

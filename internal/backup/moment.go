@@ -1,157 +1,210 @@
 package backup
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 )
 
-// momentPatience is how long the search for a moment goes on that a backup can show.
-const momentPatience = time.Minute
+const (
+	// A backup fails when it has opened leastWindows windows and momentPatience has passed.
+	momentPatience = 2 * time.Minute
+	leastWindows   = 10
+	mostRounds     = 320 // of a window
+)
 
-// copyMoment brings all logs up to ends that belong together, and gives where they start.
-//
-// It begins again when something happened that could tear what belongs together: a topic came or went, or a compacted log lost a record
-// whose successor lies behind the end.
-func (b *backup) copyMoment(ctx context.Context) (taken time.Time, starts map[event.Partition]int64, err error) {
-	for began := time.Now(); time.Since(began) < momentPatience; {
-		if err := b.follow(ctx); err != nil {
-			return taken, nil, err
+// errAgain is wrapped by the reason why a window cannot yield a consistent cut.
+var errAgain = errors.New("no consistent cut")
+
+// copyMoment brings all copies to ends that are consistent with each other.
+func (b *backup) copyMoment() error {
+	for began, windows := b.o.Host.Now(), 1; ; windows++ {
+		err := b.copyWindow()
+		if !errors.Is(err, errAgain) {
+			return err
 		}
-		taken, err = b.copyTail(ctx)
-		if err == nil {
-			starts, err = b.cluster.ends(ctx, b.partitions(), earliest)
+		if windows >= leastWindows && b.o.Host.Now().Sub(began) > momentPatience {
+			return fmt.Errorf("%d tries failed, the last with %w. "+
+				"Run the backup again when the cluster is stable", windows, err)
 		}
-		if errors.Is(err, errAgain) || errors.Is(err, errGone) {
-			continue
-		}
-		if err != nil {
-			return taken, nil, err
-		}
-		for p, l := range b.logs { // order: each for itself
-			starts[p] = min(starts[p], l.next) // a log start that has passed the moment
-		}
-		return taken, starts, nil
 	}
-	return taken, nil, fmt.Errorf("topics come and go, or are compacted, so quickly that no moment could be copied within %s", momentPatience)
 }
 
-// errAgain is of a moment that cannot be shown as it was.
-var errAgain = errors.New("something came between")
+// window is one try to cut the logs: rounds of high watermarks, and the records up to the last.
+type window struct {
+	view   *view
+	starts sample
+	rounds []sample
+}
 
-// copyTail finds a moment and copies what is missing up to it.
-func (b *backup) copyTail(ctx context.Context) (taken time.Time, err error) {
-	configs, _, err := b.describeConfigs(ctx)
+func (b *backup) copyWindow() error {
+	w, err := b.openWindow()
 	if err != nil {
-		return taken, err
+		return err
 	}
-	isCompacted := compacted(configs)
-	holes := map[event.Partition]int{}
-	for p, l := range b.logs { // order: into a map
-		holes[p] = l.holes
-	}
-	taken, ends, err := b.findMoment(ctx)
-	if err == nil {
-		err = b.copyTo(ctx, ends)
-	}
-	if err != nil {
-		return taken, err
-	}
-	for p, l := range b.logs { // order: any
-		if isCompacted[p.Topic] && l.holes > holes[p] {
-			return taken, errAgain
+	for rounds := roundsBefore + roundsAfter; rounds <= mostRounds; rounds *= 2 {
+		if err := b.extend(w, rounds); err != nil {
+			return err
+		}
+		s := newSearch(b.logs, w.rounds)
+		if err := checkGaps(s); err != nil {
+			return err
+		}
+		if c := s.find(); c != nil {
+			return b.apply(w, c)
 		}
 	}
-	known := b.topics
-	topics, err := b.cluster.refresh(ctx)
-	if err == nil && !maps.EqualFunc(known, topics, func(a, b *sourceTopic) bool { return a.id == b.id && len(a.partitions) == len(b.partitions) }) {
-		err = errAgain
-	}
-	b.topics = known
-	return taken, err
+	return fmt.Errorf("%w: the transaction markers do not match %s", errAgain, config.TransactionState)
 }
 
-// findMoment gives ends of all logs that belong together.
-//
-// Committed offsets are asked for before the records, so none is ahead of them. And no transaction may begin or end meanwhile: what
-// __transaction_state says then holds in every partition, with the markers that its coordinator still has to write.
-//
-// Counter-example without it: a transaction writes to A and B. The end of A is taken before its record there, the end of B after its
-// marker. The restored cluster has half of it, committed.
-func (b *backup) findMoment(ctx context.Context) (taken time.Time, ends map[event.Partition]int64, err error) {
-	var states, offsets, records []event.Partition
-	for _, p := range b.partitions() {
-		switch p.Topic {
-		case config.TransactionState:
-			states = append(states, p)
-		case config.ConsumerOffsets:
-			offsets = append(offsets, p)
-		default:
-			records = append(records, p)
-		}
+func (b *backup) openWindow() (w *window, err error) {
+	if err := b.follow(); err != nil {
+		return nil, err
 	}
-	for began := time.Now(); time.Since(began) < momentPatience; {
-		before, err := b.cluster.ends(ctx, states, latest)
+	w = &window{view: b.cluster.view}
+	if err := b.describeConfigs(); err != nil {
+		return nil, err
+	}
+	for _, l := range b.logs {
+		l.tail.collectNames()
+	}
+	if err := b.catchUp(); err != nil {
+		return nil, err
+	}
+	for _, l := range b.logs {
+		l.tail.openWindow(l.position())
+	}
+	// The log start offsets come before the cut. The share coordinator deletes a snapshot once it
+	// has written a newer one, which may lie after the cut.
+	b.taken = b.o.Host.Now()
+	w.starts, err = b.cluster.sample(b.logs, earliest)
+	return w, err
+}
+
+// extend adds rounds to a window, copies up to the last one, and confirms the result.
+func (b *backup) extend(w *window, rounds int) error {
+	for len(w.rounds) < rounds {
+		round, err := b.cluster.sample(b.logs, latest)
 		if err != nil {
-			return taken, nil, err
+			return err
 		}
-		taken, ends = time.Now(), map[event.Partition]int64{}
-		for _, some := range [][]event.Partition{offsets, records, states} {
-			found, err := b.cluster.ends(ctx, some, latest)
-			if err != nil {
-				return taken, nil, err
+		w.rounds = append(w.rounds, round)
+	}
+	if err := b.copyTo(w.rounds[rounds-1]); err != nil {
+		return err
+	}
+	if err := b.cluster.update(); err != nil {
+		return err
+	}
+	if err := b.checkTopics(w.view); err != nil {
+		return err
+	}
+	if err := b.dropDeleted(); err != nil {
+		return err
+	}
+	return b.checkLeaders(w)
+}
+
+// checkLeaders makes sure that all rounds came from the leaders of now, and that the copies are
+// prefixes of their logs.
+func (b *backup) checkLeaders(w *window) error {
+	for _, l := range b.logs {
+		then := w.view.partition(l.partition, l.topicID).LeaderEpoch
+		if b.cluster.view.partition(l.partition, l.topicID).LeaderEpoch != then || !l.tail.isOpen {
+			return fmt.Errorf("%w: %s changed its leader epoch", errAgain, l.partition)
+		}
+		for _, round := range w.rounds {
+			if end, ok := round[l.partition]; !ok || end.at < l.tail.begin.next || end.at > l.next {
+				return fmt.Errorf("%w: the brokers disagree on %s", errAgain, l.partition)
 			}
-			maps.Copy(ends, found)
-		}
-		if isQuiet(before, ends) {
-			return taken, ends, nil
 		}
 	}
-	return taken, nil, fmt.Errorf("transactions begin and end so often that no moment between them was found within %s: "+
-		"run the backup again when there are fewer", momentPatience)
+	return nil
 }
 
-func isQuiet(before, after map[event.Partition]int64) bool {
-	for p, end := range before { // order: any
-		if after[p] != end {
-			return false
+// checkTopics looks at the partitions that were created or deleted during the window. The backup
+// leaves them out, unless the records of a coordinator refer to them.
+func (b *backup) checkTopics(then *view) error {
+	now := b.cluster.view
+	for _, views := range [][2]*view{{now, then}, {then, now}} {
+		for _, name := range views[0].names() {
+			t := views[0].topics[name]
+			for i := range t.partitions {
+				p := event.Partition{Topic: name, Index: int32(i)}
+				if views[1].partition(p, t.id) == nil && (config.IsInternal(name) || b.isNamed(p)) {
+					return fmt.Errorf("%w: %s was created or deleted", errAgain, p)
+				}
+			}
 		}
 	}
-	return true
+	return nil
 }
 
-// checkSight makes sure that the client sees every topic, and gives the size of all records. A
-// broker does not tell a client of topics that it may not describe: they would be missing without a
-// word.
-func (b *backup) checkSight(ctx context.Context, topics map[string]*sourceTopic) (size int64, err error) {
-	for began := time.Now(); ; {
-		found, err := b.cluster.sizes(ctx)
+func (b *backup) isNamed(p event.Partition) bool {
+	for _, l := range b.logs {
+		if l.tail.named[p] {
+			return true
+		}
+	}
+	return false
+}
+
+// checkGaps rejects a window that lacks records which the cut may need.
+func checkGaps(s *search) error {
+	for _, l := range s.logs {
+		if l.tail.hasGap && (s.inTxns[l] || config.IsInternal(l.partition.Topic)) {
+			return fmt.Errorf("%w: retention or compaction removed new records of %s before they "+
+				"were copied", errAgain, l.partition)
+		}
+		if l.tail.hasShareSetup { // __consumer_offsets and __share_group_state may disagree
+			return fmt.Errorf("%w: a share group changed its partitions", errAgain)
+		}
+	}
+	return nil
+}
+
+// apply truncates the copies to a cut.
+//
+// The progress of consumers ends one round before the records. It is then never ahead of the
+// records that the consumers read, nor of those that they produced before they committed.
+func (b *backup) apply(w *window, c *cut) error {
+	for _, l := range b.logs {
+		progress := w.rounds[c.round-2][l.partition].at // w.rounds begins with round 1
+		var err error
+		switch end, isCut := c.ends[l]; {
+		case l.partition.Topic == config.ConsumerOffsets:
+			err = l.truncateOffsets(progress, end)
+		case l.partition.Topic == config.ShareGroupState:
+			err = l.truncate(progress)
+		case isCut:
+			err = l.truncate(end)
+		}
 		if err != nil {
-			return 0, err
+			return err
 		}
-		var unseen []string
-		size = 0
-		for name, largest := range found { // order: a sum, and a list of names for people
-			if topics[name] == nil {
-				unseen = append(unseen, name)
+		l.start = min(max(l.start, w.starts[l.partition].at), l.next)
+	}
+	return nil
+}
+
+// truncateOffsets truncates a partition of __consumer_offsets to the end of the consumers'
+// progress, and appends the transactional batches from there to the cut. The batches between them
+// become gaps, as compaction leaves them.
+func (l *logCopy) truncateOffsets(progress, cut int64) error {
+	batches := l.tail.batches
+	if err := l.truncate(progress); err != nil {
+		return err
+	}
+	l.tail.isOpen = false
+	for _, b := range batches {
+		if b.content != nil && b.BaseOffset >= progress && b.BaseOffset < cut {
+			if err := l.take(b.content); err != nil {
+				return err
 			}
-			size += largest
-		}
-		if len(unseen) == 0 {
-			return size, nil
-		}
-		if time.Since(began) > 10*retryAfter { // else it may have been created or deleted just now
-			return 0, fmt.Errorf("the cluster has topics that this client may not see: %s. It needs Describe, DescribeConfigs and Read on all topics", strings.Join(unseen, ", "))
-		}
-		time.Sleep(retryAfter)
-		if topics, err = b.cluster.refresh(ctx); err != nil {
-			return 0, err
 		}
 	}
+	return l.flush()
 }

@@ -3,25 +3,28 @@ package backup
 import (
 	"errors"
 	"fmt"
-	"hash/crc32"
-	"io"
 	"io/fs"
-	"os"
-	"path/filepath"
+	"path"
 	"slices"
+	"strings"
 
 	"github.com/lockstep/lockstep/core"
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/internal/backup/seam"
 )
 
-// restoringFile is in a log directory while it is being restored, so that no node starts with a part of its records.
-const restoringFile = "restore.unfinished"
+// RestoringFile is in a log directory while it is being restored, so that no node starts with a part of its records.
+const RestoringFile = "restore.unfinished"
 
 // RestoreOptions say what becomes of a backup on one node.
 type RestoreOptions struct {
-	Dir    string
+	Host   seam.Host
+	Dir    seam.Dir
 	Config *config.Config // of the node
+	// LogDirs has a directory for each path of LogDirPaths, in that order.
+	LogDirs []seam.Dir
 	// Brokers are all that the restored cluster has; the same on each node. nil: those that the backup was made of.
 	Brokers []int32
 	// Formatting names the voters. The cluster's id and the metadata are the backup's.
@@ -35,8 +38,7 @@ type restore struct {
 	o       RestoreOptions
 	from    *Manifest
 	nodes   *nodes
-	dirs    []string // log directories, that of the metadata log first
-	own     []Topic  // the partitions that this node has
+	own     []Topic // the partitions that this node has
 	written int64
 	all     int64
 }
@@ -44,11 +46,13 @@ type restore struct {
 // Restore makes a node's log directories of a backup, each of its partitions in one of them. What it restores is what it returns.
 // After an error the directories say that they are not finished, and a node does not start with them.
 func Restore(o RestoreOptions) (*Manifest, error) {
-	m, err := ReadManifest(o.Dir)
+	invariant.Check(len(o.LogDirs) == len(LogDirPaths(o.Config)), "%d log directories for %v",
+		len(o.LogDirs), LogDirPaths(o.Config))
+	m, err := readManifest(o.Dir)
 	if err != nil {
 		return nil, err
 	}
-	r := &restore{o: o, from: m, dirs: logDirs(o.Config)}
+	r := &restore{o: o, from: m}
 	if err := r.plan(); err != nil {
 		return nil, err
 	}
@@ -56,41 +60,75 @@ func Restore(o RestoreOptions) (*Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	owners := make([]owner, len(r.dirs))
-	for i, dir := range r.dirs {
-		if owners[i], err = ownerOf(dir); err != nil {
-			return nil, err
-		}
-	}
 	if err := r.claim(); err != nil {
 		return nil, err
 	}
 	if err := r.copyLogs(); err != nil {
 		return nil, err
 	}
-	f := o.Formatting
-	f.ClusterID, f.Metadata = m.Cluster, slices.Concat(records, o.Users, r.nodes.records(m.Topics, versionOf(records)))
-	if dir, ok := r.nodes.dirs[o.Config.NodeID]; ok {
-		f.DirectoryID = dir
-	}
-	if err := format(r.dirs, o.Config, f); err != nil {
+	node := newNodeConfig(o.Config, records)
+	overrides := node.overrides(m.Topics)
+	if err := r.format(slices.Concat(records, overrides)); err != nil {
 		return nil, err
 	}
-	for i, dir := range r.dirs {
-		if err := owners[i].take(dir); err != nil {
-			return nil, err
-		}
-		if err := errors.Join(os.Remove(filepath.Join(dir, restoringFile)), syncDir(dir)); err != nil {
+	for _, dir := range o.LogDirs {
+		if err := markFinished(dir, RestoringFile); err != nil {
 			return nil, err
 		}
 	}
 	restored := *m
-	restored.Topics = r.own
+	restored.Topics, restored.Warnings = r.own, r.warnings(node, overrides)
 	return &restored, nil
 }
 
-// logDirs are all log directories of a node, that of the metadata log first.
-func logDirs(cfg *config.Config) []string {
+func (r *restore) format(records []metadata.Record) error {
+	f := r.o.Formatting
+	f.ClusterID = r.from.Cluster
+	f.Metadata = slices.Concat(records, r.o.Users, r.nodes.records(r.from.Topics, versionOf(records)))
+	if dir, ok := r.nodes.dirs[r.o.Config.NodeID]; ok {
+		f.DirectoryID = dir
+	}
+	return format(r.o.Host, r.o.LogDirs, r.o.Config, f)
+}
+
+// warnings returns what the operator must check before starting the node.
+func (r *restore) warnings(node *nodeConfig, overrides []metadata.Record) (warnings []string) {
+	cfg := r.o.Config
+	if !cfg.Broker {
+		return nil
+	}
+	// Only the overrides of the first active controller take effect, and its file may differ.
+	if isAlone := cfg.Controller && len(cfg.Voters) == 1; !isAlone && overrides != nil {
+		warnings = append(warnings, "this node's configuration differs from the source's "+
+			strings.Join(describeOverrides(overrides), "; ")+". The topics keep these values only if "+
+			"every controller is restored with the same log.* keys as this node")
+	}
+	return slices.Concat(warnings, node.unknownRetentionWarnings(r.from),
+		node.settingWarnings(r.from.Settings), r.replicaWarnings())
+}
+
+// usualReplicas is the replication factor below which restore warns, if there are enough brokers.
+const usualReplicas = 3
+
+// replicaWarnings names the topics with fewer replicas than the brokers allow. Restore adds none.
+func (r *restore) replicaWarnings() []string {
+	allowed := min(len(r.nodes.brokers), usualReplicas)
+	var names []string
+	for _, t := range r.from.Topics {
+		if slices.ContainsFunc(t.Partitions, func(p Partition) bool { return len(p.Replicas) < allowed }) {
+			names = append(names, t.Name)
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("the restored cluster has %d brokers, but these topics have fewer than "+
+		"%d replicas, as in the backup: %s. Add replicas with kafka-reassign-partitions",
+		len(r.nodes.brokers), allowed, listTopics(names))}
+}
+
+// LogDirPaths are all log directories of a node, that of the metadata log first.
+func LogDirPaths(cfg *config.Config) []string {
 	all := []string{cfg.LogDir}
 	for _, dir := range cfg.LogDirs {
 		if !slices.Contains(all, dir) {
@@ -136,41 +174,22 @@ func (r *restore) plan() error {
 
 // claim makes sure that the log directories are there and empty, or were left by a restore that was not finished.
 func (r *restore) claim() error {
-	for _, dir := range r.dirs {
-		_, err := os.Stat(filepath.Join(dir, restoringFile))
-		if err == nil {
-			continue
-		}
-		used, err := isUsed(dir)
+	for _, dir := range r.o.LogDirs {
+		names, err := ownNames(dir)
 		if err != nil {
 			return err
 		}
-		if used {
-			return fmt.Errorf("log directory %s is not empty: a restore does not touch what a node has", dir)
+		isVisible := func(name string) bool { return !strings.HasPrefix(name, ".") }
+		if slices.ContainsFunc(names, isVisible) && !slices.Contains(names, RestoringFile) {
+			return fmt.Errorf("log directory %s is not empty: a restore does not touch what a node has", dir.Path())
 		}
 	}
-	for _, dir := range r.dirs {
-		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return err
-		}
-		if err := writeDurably(filepath.Join(dir, restoringFile), []byte("lockstepd restore has not finished here. It begins anew when it is run again.\n")); err != nil {
-			return err
-		}
-		entries, err := os.ReadDir(dir)
-		if err != nil {
-			return err
-		}
-		if err := removeUnfinished(dir, entries, restoringFile); err != nil {
+	for _, dir := range r.o.LogDirs {
+		if err := markUnfinished(dir, RestoringFile, "restore"); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// IsUnfinished reports whether a restore into a log directory was not finished.
-func IsUnfinished(logDir string) bool {
-	_, err := os.Stat(filepath.Join(logDir, restoringFile))
-	return err == nil
 }
 
 // copyLogs copies each partition into the directory that has the most space left, and opens them once as a broker does.
@@ -178,21 +197,22 @@ func (r *restore) copyLogs() error {
 	if len(r.own) == 0 {
 		return nil
 	}
-	dirs := r.o.Config.LogDirs
-	free := make([]int64, len(dirs))
-	for i, dir := range dirs {
-		bytes, err := freeBytes(dir)
+	var dirs []seam.Dir
+	var free []int64
+	for _, name := range r.o.Config.LogDirs {
+		dir := r.o.LogDirs[slices.Index(LogDirPaths(r.o.Config), name)]
+		bytes, err := dir.Free()
 		if err != nil {
 			return err
 		}
-		free[i] = int64(bytes)
+		dirs, free = append(dirs, dir), append(free, bytes)
 	}
 	inDir := make([][]Topic, len(dirs))
 	for _, t := range r.own {
 		for _, p := range t.Partitions {
 			at := slices.Index(free, slices.Max(free))
 			if free[at] -= p.size(); free[at] < 0 {
-				return fmt.Errorf("%s has too little space: the records of this node take %d MB", dirs[at], (r.all+1<<20-1)>>20)
+				return fmt.Errorf("%s has too little space: the records of this node take %d MB", dirs[at].Path(), (r.all+1<<20-1)>>20)
 			}
 			free[at] -= 4096 // so that small ones are spread, too
 			inDir[at] = append(inDir[at], Topic{Name: t.Name, ID: t.ID, Partitions: []Partition{p}})
@@ -204,55 +224,49 @@ func (r *restore) copyLogs() error {
 	for i, dir := range dirs {
 		err := writeCheckpoints(dir, inDir[i])
 		if err == nil { // the logs were closed when the backup was made, and have not changed: copyFile has made sure
-			err = writeDurably(filepath.Join(dir, ".kafka_cleanshutdown"), fmt.Appendf(nil, `{"version":0,"brokerEpoch":%d}`, cleanEpoch))
+			err = writeDurably(dir, ".kafka_cleanshutdown", fmt.Appendf(nil, `{"version":0,"brokerEpoch":%d}`, cleanEpoch))
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return settle(dirs, r.own)
+	return settle(r.o.Host, dirs, r.own)
 }
 
-func (r *restore) copyLog(dir, topic string, p *Partition) error {
+func (r *restore) copyLog(dir seam.Dir, topic string, p *Partition) error {
 	name := fmt.Sprintf("%s-%d", topic, p.Index)
-	if err := os.MkdirAll(filepath.Join(dir, name), 0o755); err != nil {
+	if err := dir.Mkdir(name); err != nil {
 		return err
 	}
 	for _, f := range p.Files {
-		if err := r.copyFile(filepath.Join(r.o.Dir, name, f.Name), filepath.Join(dir, name, f.Name), f); err != nil {
+		if err := r.copyFile(dir, path.Join(name, f.Name), f); err != nil {
 			return err
 		}
 	}
-	return syncDir(filepath.Join(dir, name))
+	return dir.SyncDir(name)
 }
 
 // copyFile copies a file that has to be as the manifest says.
-func (r *restore) copyFile(from, to string, want File) error {
-	in, err := os.Open(from)
-	if errors.Is(err, fs.ErrNotExist) {
+func (r *restore) copyFile(to seam.Dir, name string, want File) error {
+	changed := fmt.Errorf("%s is not as the backup has left it: it is damaged, or a node has run with it",
+		path.Join(r.o.Dir.Path(), name))
+	left := want.Size
+	got, err := scan(r.o.Dir, name, func(p []byte) error {
+		if left -= int64(len(p)); left < 0 {
+			return changed
+		}
+		if r.written += int64(len(p)); r.o.Progress != nil {
+			r.o.Progress(r.written, r.all)
+		}
+		return to.Append(name, p)
+	})
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("the backup is incomplete: %w", err)
-	}
-	if err != nil {
+	case err != nil:
 		return err
+	case got.Size != want.Size || got.CRC != want.CRC:
+		return changed
 	}
-	defer in.Close()
-	out, err := os.OpenFile(to, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o644)
-	if err != nil {
-		return err
-	}
-	sum := crc32.New(castagnoli)
-	size, err := io.Copy(io.MultiWriter(out, sum), in)
-	if err == nil {
-		err = out.Sync()
-	}
-	if err = errors.Join(err, out.Close()); err != nil {
-		return err
-	}
-	if size != want.Size || sum.Sum32() != want.CRC {
-		return fmt.Errorf("%s is not as the backup has left it: it is damaged, or a node has run with it", from)
-	}
-	if r.written += size; r.o.Progress != nil {
-		r.o.Progress(r.written, r.all)
-	}
-	return nil
+	return to.Sync(name)
 }

@@ -1,4 +1,4 @@
-package backup
+package osseam
 
 import (
 	"errors"
@@ -27,18 +27,4 @@ func ownerOf(dir string) (o owner, err error) {
 		return owner{int(s.Uid), int(s.Gid)}, nil
 	}
 	return owner{os.Getuid(), os.Getgid()}, nil
-}
-
-// take gives the owner all files that root has written: the node that is to use them runs as
-// another user.
-func (o owner) take(dir string) error {
-	if os.Getuid() != 0 || o.uid == 0 {
-		return nil
-	}
-	return filepath.WalkDir(dir, func(name string, _ fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		return os.Lchown(name, o.uid, o.gid)
-	})
 }

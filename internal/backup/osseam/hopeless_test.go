@@ -1,4 +1,4 @@
-package backup
+package osseam
 
 import (
 	"crypto/x509"

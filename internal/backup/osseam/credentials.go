@@ -1,4 +1,4 @@
-package backup
+package osseam
 
 import (
 	"context"
@@ -18,6 +18,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+const (
+	retryAfter  = 100 * time.Millisecond
+	retryFor    = 2 * time.Minute
+	fetchBytes  = 8 << 20
+	readerOfAll = -1 // a consumer's replica id
+)
+
 // metadataTopic and metadataTopicID are what Kafka calls the metadata log in requests.
 const metadataTopic = "__cluster_metadata"
 
@@ -25,8 +32,8 @@ var metadataTopicID = [16]byte{15: 1}
 
 // Credentials reads users' credentials out of the metadata log, which only controllers serve: no other request answers more than that a
 // user has some. client is of a broker, which knows where the controllers are; opts are how to log in to those.
-func Credentials(client *kgo.Client, opts []kgo.Opt) func(context.Context) ([]metadata.Record, error) {
-	return func(ctx context.Context) ([]metadata.Record, error) {
+func Credentials(ctx context.Context, client *kgo.Client, opts []kgo.Opt) func() ([]metadata.Record, error) {
+	return func() ([]metadata.Record, error) {
 		ctx, cancel := context.WithTimeout(ctx, retryFor)
 		defer cancel()
 		for {
