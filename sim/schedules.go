@@ -78,6 +78,12 @@ const (
 	HangingFollower    = schedule.HangingFollower
 	ThrottledReassign  = schedule.ThrottledReassign
 	OutageAndDisk      = schedule.OutageAndDisk
+	ReplacedDisk       = schedule.ReplacedDisk
+	ReplacedMajority   = schedule.ReplacedMajority
+	LostMajority       = schedule.LostMajority
+	NeedlessRecover    = schedule.NeedlessRecover
+	NewAddresses       = schedule.NewAddresses
+	GrowQuorum         = schedule.GrowQuorum
 )
 
 // Build names the program, with its commit if it was built from one.

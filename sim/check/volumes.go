@@ -84,3 +84,19 @@ func (s *State) Mounted(node int32, elsewhere func(p event.Partition) bool, now 
 
 // isAway reports whether a voter has synced the log up to an offset on a volume that it does not have at the moment.
 func (r *replica) isAway(offset int64) bool { return r.away != nil && r.away.required >= offset }
+
+// Replaced says that a node that is down has an empty disk in place of the one with some of its logs.
+func (s *State) Replaced(node int32, had func(p event.Partition) bool, now scheduler.Instant) {
+	s.now = now
+	n := s.node(node)
+	for _, r := range n.replicas {
+		if r != nil && had(r.part.id) {
+			s.remove(r, 0, wiped, "")
+			r.clear(0)
+			r.required = 0
+		}
+	}
+	if had(event.MetadataPartition) {
+		n.vote, n.voters = vote{epoch: -1, candidate: -1}, voters{}
+	}
+}

@@ -34,6 +34,9 @@ func (s *State) votersOf(n *node) []int32 {
 	return s.promises.Voters
 }
 
+// SetVoters says that all nodes are down, and start next with these static voters.
+func (s *State) SetVoters(ids []int32) { s.promises.Voters = ids }
+
 func (v *voters) last() *voterSet {
 	if len(v.sets) == 0 {
 		return nil

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
-	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/disk"
@@ -48,6 +47,11 @@ type Cluster struct {
 	Net      *simnet.Net
 	copies   datadir.Reader // of a rebuilt cluster
 	Machines []*Node        // by id
+
+	id     string             // the cluster's, once the operator has noted it
+	moves  int                // how often the controllers got new addresses
+	grown  *schedule.Schedule // with all voters, while schedule has only the first; else nil
+	unborn []int32            // machines that do not exist until the cluster grows
 }
 
 // New makes the nodes that a schedule names; none runs yet.
@@ -67,6 +71,9 @@ func New(s Setting) (*Cluster, error) {
 	if ms, ok := s.Schedule.Options.Live.UnixMilli(); ok {
 		s.World.StartWallClocksAt(ms)
 	}
+	if s.Schedule.BeginsWithOneVoter() {
+		c.beginSmall()
+	}
 	for _, id := range schedule.NodeIDs(o) {
 		if err := c.add(id, o); err != nil {
 			return nil, err
@@ -82,7 +89,7 @@ func readRegion(r disk.Region, p []byte) {
 	}
 }
 
-func (c *Cluster) add(id int32, o *schedule.ClusterOptions) (err error) {
+func (c *Cluster) add(id int32, o *schedule.ClusterOptions) error {
 	n := &Node{Cluster: c, ID: id, Name: schedule.NodeName(id), IsNew: true, Loop: c.World.Node(worldID(id))}
 	n.host = c.Net.Host(n.Name, n.Loop)
 	options := simdisk.Options{
@@ -100,9 +107,12 @@ func (c *Cluster) add(id int32, o *schedule.ClusterOptions) (err error) {
 			return err
 		}
 	}
-	n.config, _, err = config.Parse(n.properties(o))
 	c.Machines = append(c.Machines, n)
-	return err
+	if slices.Contains(c.unborn, id) {
+		n.Absent = true
+		return nil
+	}
+	return n.configure()
 }
 
 // Release lets the next run have the memory of the disks and the network. The cluster must not be

@@ -10,7 +10,7 @@ import (
 
 // Nodes implements check.Inspector.
 func (c *Cluster) Nodes() (ids []int32) {
-	for _, n := range c.Machines {
+	for _, n := range c.Present() {
 		ids = append(ids, n.ID)
 	}
 	return ids
@@ -122,4 +122,13 @@ func (n *Node) Moment() check.Moment {
 	return check.Moment{
 		Image: n.Cluster.Image(n.ID), At: n.Loop.Now(), UnixMilli: n.Loop.PeekUnixMilli(), ClockSets: n.Loop.WallSets(),
 	}
+}
+
+// MetadataDiskFiles are the contents of all files on the disk with a node's metadata log; read only.
+func (c *Cluster) MetadataDiskFiles(id int32) (all [][]byte) {
+	d := c.ByID(id).Disk
+	for _, name := range d.Names() {
+		all = append(all, d.Peek(name))
+	}
+	return all
 }

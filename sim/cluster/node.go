@@ -1,9 +1,7 @@
 package cluster
 
 import (
-	"encoding/binary"
 	"math/rand/v2"
-	"slices"
 	"strconv"
 	"time"
 
@@ -14,8 +12,6 @@ import (
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
-	"github.com/lockstep/lockstep/core/raft"
-	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/txn"
 	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/network/simnet"
@@ -38,8 +34,10 @@ type Node struct {
 	host    *simnet.Host
 	Disk    *simdisk.Disk
 	More    []*simdisk.Disk // of further log directories
-	Absent  bool            // there is no such machine: a rebuilt cluster has no copy of it
+	Absent  bool            // there is no such machine: a rebuilt cluster has no copy of it, or the cluster has not grown yet
+	Held    bool            // the operator has stopped the node for a procedure: Start does nothing
 	IsNew   bool            // the operator knows that nothing is on its disk, and formats it
+	Command FormatCommand   // by which the operator does that
 	config  *config.Config
 
 	Broker      *core.Broker   // nil while the process is down
@@ -72,7 +70,7 @@ func (n *Node) IsOffline() bool { return n.LogDirLost || n.Failed != nil }
 
 // Start runs a new incarnation.
 func (n *Node) Start() {
-	if n.Absent {
+	if n.Absent || n.Held {
 		return
 	}
 	n.Incarnation++
@@ -85,44 +83,6 @@ func (n *Node) Start() {
 	n.Loop.After(0, func() {
 		n.format(func() { broker.Start(func(err error) { n.onStarted(broker, err) }) })
 	})
-}
-
-// format has an operator format the disk of a node that is new. Static voters need no format for their first start, unless the cluster is to
-// begin with an old metadata.version.
-func (n *Node) format(then func()) {
-	o := &n.Cluster.schedule.Options.Cluster
-	if !n.IsNew || o.Controllers == 0 && o.Metadata == 0 && n.IsController() && n.Incarnation == 1 {
-		n.IsNew = false
-		then()
-		return
-	}
-	f := core.Formatting{Dynamic: o.Controllers > 0, Metadata: n.firstMetadata(o.Metadata)}
-	if f.Dynamic || o.Metadata != 0 {
-		f.ClusterID = "lockstep-sim"
-	}
-	if f.Dynamic && slices.Contains(schedule.VoterIDs(o), n.ID) {
-		f.DirectoryID = n.Cluster.firstDirectory(n.ID)
-		for _, id := range schedule.VoterIDs(o) {
-			at := raft.Endpoint{Name: "CONTROLLER", Host: schedule.NodeName(id), Port: ControllerPort}
-			f.Voters = append(f.Voters, raft.NewVoter(id, n.Cluster.firstDirectory(id), []raft.Endpoint{at}, at.Name))
-		}
-	}
-	e := n.env()
-	core.Format(&e, n.config, f, func(_ storage.MetaProperties, err error) {
-		if err != nil && err != core.ErrFormatted {
-			n.Cluster.observer.Note(n.ID, "format-failed", err.Error()) // and so does the start
-		}
-		n.IsNew = n.IsNew && err != nil && err != core.ErrFormatted
-		then()
-	})
-}
-
-// firstDirectory is the id of the directory that a voter is formatted with: the others need to know it.
-func (c *Cluster) firstDirectory(id int32) (dir [16]byte) {
-	r := virtual.Rand(c.schedule.Seed, "directory/"+schedule.NodeName(id))
-	binary.BigEndian.PutUint64(dir[:8], r.Uint64())
-	binary.BigEndian.PutUint64(dir[8:], r.Uint64())
-	return dir
 }
 
 // Restart runs a new incarnation, after the end of the one that may be running.

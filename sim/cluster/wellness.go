@@ -11,7 +11,7 @@ import (
 // Ailment says what keeps the cluster from being well: every node ready, a controller active, no broker fenced, every
 // partition led, every ISR full, every high watermark at the log's end and every producer known again; empty if nothing does.
 func (c *Cluster) Ailment() string {
-	for _, n := range c.Machines {
+	for _, n := range c.Present() {
 		switch {
 		case !n.Up():
 			return n.Name + " is down"

@@ -75,5 +75,11 @@ var blows = [schedule.NumKinds]blow{
 	schedule.HangingFollower:    {begin: (*Chaos).hang},
 	schedule.ThrottledReassign:  {begin: ofPartition((*Chaos).reassignThrottled)},
 
-	schedule.OutageAndDisk: {begin: (*Chaos).outageAndDisk},
+	schedule.OutageAndDisk:    {begin: asProcedure((*procedure).outageAndDisk)},
+	schedule.ReplacedDisk:     {begin: asProcedure((*procedure).replaceDisk)},
+	schedule.ReplacedMajority: {begin: asProcedure((*procedure).replaceMajority)},
+	schedule.LostMajority:     {begin: asProcedure((*procedure).loseMajority)},
+	schedule.NeedlessRecover:  {begin: asProcedure((*procedure).recoverNeedlessly)},
+	schedule.NewAddresses:     {begin: asProcedure((*procedure).changeAddresses)},
+	schedule.GrowQuorum:       {begin: asProcedure((*procedure).growQuorum)},
 }

@@ -28,6 +28,11 @@ type Witness interface {
 	Unmounted(node int32, has func(p event.Partition) bool)
 	Mounted(node int32, elsewhere func(p event.Partition) bool)
 	Swapped(node int32, isOthers bool)
+	Replaced(node int32, had func(p event.Partition) bool)
+	MajorityLost(newCluster bool)
+	Recovering(node, source, lastEpoch int32)
+	Recovered(node int32)
+	VotersConfigured(ids []int32)
 }
 
 // Setting is where faults strike, and what hears of it.

@@ -51,7 +51,7 @@ func (c *Chaos) damageMetadata(s *Strike, n *cluster.Node) {
 // mayForget. An only voter may have a bit flipped, which it can notice. It may not lose its files:
 // it could not tell that from being new.
 func (c *Chaos) mayBeDamaged(s *Strike, n *cluster.Node) bool {
-	return c.mayForget(s, n) || len(c.cluster.QuorumVoters()) == 1 && s.Fault.Size <= schedule.FlippedInQuorumState
+	return c.mayForget(s, n) || c.procedure == nil && len(c.cluster.QuorumVoters()) == 1 && s.Fault.Size <= schedule.FlippedInQuorumState
 }
 
 // planDamage finds what there is to damage while the node still knows what is committed. The damage returns the offset up to which the log is whole. Nil: there

@@ -42,6 +42,9 @@ func (c *Chaos) loseVolume(s *Strike, n *cluster.Node) {
 // a new cluster, as on the first day: nothing tells a majority that has forgotten everything from one that never was. So a majority
 // of the voters always remembers.
 func (c *Chaos) mayForget(s *Strike, n *cluster.Node) bool {
+	if c.procedure != nil {
+		return false
+	}
 	forgetful := 1
 	for _, k := range c.Active {
 		if other := c.cluster.ByName(k.target); k.Fault.Kind.Has(schedule.TakesMetadata) && other != nil && other != n && other.IsController() && !k.hasRecovered(other) {
@@ -57,7 +60,7 @@ func (c *Chaos) swapVolumes(s *Strike, n *cluster.Node) {
 	if s.Fault.Size == 1 {
 		peer = n
 	}
-	if !n.Up() || peer == nil || !peer.Up() || peer == n && len(n.More) == 0 || !c.claim(s, "process "+n.Name) || peer != n && !c.claim(s, "process "+peer.Name) {
+	if c.procedure != nil || !n.Up() || peer == nil || !peer.Up() || peer == n && len(n.More) == 0 || !c.claim(s, "process "+n.Name) || peer != n && !c.claim(s, "process "+peer.Name) {
 		return
 	}
 	one, other := n.Disk, peer.Disk

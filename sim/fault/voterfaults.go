@@ -15,7 +15,7 @@ import (
 func ofVoters(change func(c *Chaos, s *Strike, n *cluster.Node, voters []raft.Voter)) begin {
 	return func(c *Chaos, s *Strike, n *cluster.Node) {
 		leader := c.cluster.QuorumLeader()
-		if c.plan.Options.Cluster.Controllers == 0 || leader == nil {
+		if c.plan.Options.Cluster.Controllers == 0 || leader == nil || c.procedure != nil {
 			return
 		}
 		c.callOperator()
@@ -33,11 +33,17 @@ func (c *Chaos) addVoter(s *Strike, n *cluster.Node, voters []raft.Voter) {
 	if !slices.Contains(candidates, n) {
 		n = candidates[0]
 	}
+	w := c.addVoterWish(n)
+	w.To = c.doorOf(s)
+	c.wish(s, w)
+}
+
+func (c *Chaos) addVoterWish(n *cluster.Node) client.Wish {
 	req := kmsg.NewPtrAddRaftVoterRequest()
 	req.Version, req.TimeoutMillis = 1, int32(c.operator.Timeout.Milliseconds())
 	req.VoterID, req.VoterDirectoryID = n.ID, n.Broker.DirectoryID()
-	req.Listeners = append(req.Listeners, kmsg.AddRaftVoterRequestListener{Name: "CONTROLLER", Host: n.Name, Port: cluster.ControllerPort})
-	c.wish(s, client.Wish{Req: req, To: c.doorOf(s), Code: func(resp kmsg.Response) int16 { return resp.(*kmsg.AddRaftVoterResponse).ErrorCode }})
+	req.Listeners = append(req.Listeners, kmsg.AddRaftVoterRequestListener{Name: "CONTROLLER", Host: n.Name, Port: uint16(c.cluster.ControllerPort())})
+	return client.Wish{Req: req, Code: func(resp kmsg.Response) int16 { return resp.(*kmsg.AddRaftVoterResponse).ErrorCode }}
 }
 
 func (c *Chaos) removeVoter(s *Strike, n *cluster.Node, voters []raft.Voter) {
@@ -48,15 +54,21 @@ func (c *Chaos) removeVoter(s *Strike, n *cluster.Node, voters []raft.Voter) {
 	if n != nil && findVoter(voters, n.ID) != nil {
 		v = findVoter(voters, n.ID)
 	}
+	w := removeVoterWish(v)
+	w.To = c.doorOf(s)
+	c.wish(s, w)
+}
+
+func removeVoterWish(v *raft.Voter) client.Wish {
 	req := kmsg.NewPtrRemoveRaftVoterRequest()
 	req.VoterID, req.VoterDirectoryID = v.ID, v.DirectoryID
-	c.wish(s, client.Wish{Req: req, To: c.doorOf(s), Code: func(resp kmsg.Response) int16 { return resp.(*kmsg.RemoveRaftVoterResponse).ErrorCode }})
+	return client.Wish{Req: req, Code: func(resp kmsg.Response) int16 { return resp.(*kmsg.RemoveRaftVoterResponse).ErrorCode }}
 }
 
 // doorOf is the node that an operator asks for a change: the leader, even before it is the active
 // controller, or a broker, which waits for a controller.
 func (c *Chaos) doorOf(s *Strike) func() int32 {
-	if s.Fault.Size != 1 {
+	if s.Fault.Size != 1 || c.cluster.HasMoved() { // clients know only the controllers' first addresses
 		return nil
 	}
 	return func() int32 {

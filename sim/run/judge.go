@@ -21,6 +21,7 @@ type judge struct {
 	history *check.History
 	groups  *check.Groups
 	shares  *check.Shares
+	copies  *check.MetadataCopies
 
 	observation check.Observation // the latest, in memory used again
 	service     service
@@ -33,6 +34,7 @@ func (j *judge) init(r *run) {
 	}
 	o := &r.schedule.Options
 	j.state = check.NewState(r.cluster, promisesOf(r.schedule))
+	j.copies = check.NewMetadataCopies(j.state, r.cluster.MetadataDiskFiles)
 	var partitions []event.Partition
 	for _, t := range o.Topics {
 		for i := range t.Partitions {
@@ -89,6 +91,9 @@ func (j *judge) addCopiers(partitions []event.Partition) {
 func promisesOf(s *schedule.Schedule) check.Promises {
 	o := &s.Options
 	p := check.Promises{Topics: map[string]check.Topic{}, Voters: schedule.VoterIDs(&o.Cluster), Unbounded: o.Unbounded, ProducerExpiry: cluster.ProducerExpiry}
+	if s.BeginsWithOneVoter() {
+		p.Voters = p.Voters[:1]
+	}
 	strict, err := check.ParseExcuse(o.Strict)
 	if err != nil {
 		panic(cluster.HarnessError(err.Error()))
@@ -137,6 +142,9 @@ func (j *judge) observe(node int32, e *event.Event) {
 	w := j.run.world
 	o := &j.observation
 	o.Seq, o.Cause, o.T, o.Node, o.Event = w.Cause(), w.Parent(), w.Now(), node, e
+	if j.copies.Observe(o); j.copies.Forked() {
+		return
+	}
 	j.state.Observe(o)
 	switch e.Kind {
 	case event.BrokerFenced:
@@ -152,7 +160,11 @@ func (j *judge) observe(node int32, e *event.Event) {
 
 // afterTurn ends the run at the first violation.
 func (j *judge) afterTurn(node int32) {
-	if j.state != nil {
+	if j.isForked() {
+		if v := j.copies.Check(); v != nil {
+			j.run.Report(*v)
+		}
+	} else if j.state != nil {
 		now := j.run.world.Now()
 		if v := j.state.AfterTurn(node, now); v != nil {
 			j.run.Report(*v)
@@ -180,6 +192,7 @@ func (j *judge) restarted(node int32) {
 func (j *judge) wiped(node int32) {
 	if j.state != nil {
 		j.state.Wiped(node, j.run.world.Now())
+		j.Replaced(node, func(p event.Partition) bool { return p == event.MetadataPartition })
 	}
 }
 
@@ -187,6 +200,7 @@ func (j *judge) wiped(node int32) {
 func (j *judge) Unmounted(node int32, has func(p event.Partition) bool) {
 	if j.state != nil {
 		j.state.Unmounted(node, has, j.run.world.Now())
+		j.onDiskLost(node, has(event.MetadataPartition))
 	}
 }
 
@@ -215,6 +229,7 @@ func (j *judge) Restored(node int32, asItWas bool) {
 func (j *judge) Damaged(node int32, p event.Partition, offset int64) {
 	if j.state != nil {
 		j.state.Damaged(node, p, offset, j.run.world.Now())
+		j.onDiskLost(node, p == event.MetadataPartition)
 	}
 }
 
@@ -224,7 +239,11 @@ func (j *judge) atEnd() {
 		return
 	}
 	now := j.run.world.Now()
-	for _, found := range [][]Violation{j.state.Liveness(now), j.history.Liveness(now), j.state.AtEnd(now), j.history.Judge(now)} {
+	var all [][]Violation
+	if !j.isForked() {
+		all = [][]Violation{j.state.Liveness(now), j.history.Liveness(now), j.state.AtEnd(now), j.history.Judge(now)}
+	}
+	for _, found := range append(all, j.copies.AtEnd(now)) {
 		for _, v := range found {
 			j.run.Report(v)
 		}

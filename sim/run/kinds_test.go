@@ -48,6 +48,8 @@ func witness(k schedule.Kind) *schedule.Schedule {
 		s.Faults[0].Size = int64(metadata.LatestVersion)
 	case schedule.MoveLogDir:
 		s.Options.Cluster.LogDirs = 2
+	case schedule.NeedlessRecover:
+		s.Faults[0].Target = "voter"
 	case schedule.FewFiles: // a segment has to begin
 		s.Options.Topics[0].SegmentBytes = 4096
 	case schedule.ElectLeader: // there is something to do when the preferred leader was away
@@ -73,7 +75,7 @@ func TestEachKindOfFaultHasAnEffect(t *testing.T) {
 func TestEachKindOfFaultIsOverWhenItEnds(t *testing.T) {
 	for k := range schedule.NumKinds {
 		s := witness(k)
-		if k == schedule.AddPartitions || k == schedule.UpgradeCluster || k == schedule.ElectLeader || k == schedule.Reassign || k == schedule.ThrottledReassign || k.IsVoters() {
+		if k == schedule.AddPartitions || k == schedule.UpgradeCluster || k == schedule.ElectLeader || k == schedule.Reassign || k == schedule.ThrottledReassign || k == schedule.GrowQuorum || k.IsVoters() {
 			continue // what is done once is not done twice
 		}
 		s.Options.For = 12 * time.Second

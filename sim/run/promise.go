@@ -21,5 +21,6 @@ func Promises() []Promise {
 		{"P9", "any, when all faults have ended, or have nothing to do with it", "a leader everywhere, full ISRs, every produce acknowledged, consumers at the end, no open transaction, within the time to settle"},
 		{"P10", "an authorizer", "no answer reveals or changes what its principal may not see or change"},
 		{"P11", "share groups", "a record is with one member at a time; what is done is not delivered again, all else is, and none more often than the limit allows; what is given up has one dead letter"},
+		{"P12", "unclean.recovery.rule=most-complete, the default", "while a reachable disk holds a committed record, no automatic or documented step destroys it, in partitions and in the metadata log; retention, compaction, deletion and an unclean election that the operator chose are the exceptions"},
 	}
 }

@@ -130,11 +130,11 @@ func (r *run) build() bool {
 	r.judge.init(r)
 	r.encore.run = r
 	r.clients = client.New(client.Setting{
-		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Reporter: r, Watcher: r.options.Watch, Prompt: r.encore.onAnswered,
+		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Reporter: outsideReporter{r}, Watcher: r.options.Watch, Prompt: r.encore.onAnswered,
 		State: r.judge.state, History: r.judge.history, Groups: r.judge.groups, Shares: r.judge.shares,
 	})
 	setting := fault.Setting{
-		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Clients: r.clients, Reporter: r, Health: &r.judge.service, Witness: &r.judge,
+		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Clients: r.clients, Reporter: outsideReporter{r}, Health: &r.judge.service, Witness: &r.judge,
 	}
 	if r.options.Trace != nil {
 		setting.Trace = r.trace
@@ -153,7 +153,7 @@ func (r *run) build() bool {
 
 func (r *run) play() {
 	r.startAll()
-	if !r.form() || !r.struggle() || r.endsAbruptly() || !r.settle() || !r.encore.play() {
+	if !r.form() || !r.struggle() || r.endsAbruptly() || !r.settle() || !r.judge.isForked() && !r.encore.play() {
 		return
 	}
 	r.judge.atEnd()
@@ -187,7 +187,7 @@ func (r *run) struggle() bool {
 	if r.tape != nil {
 		return r.tape.play(r.schedule.Options.For)
 	}
-	return r.until(r.world.Now().Add(r.schedule.Options.For), func() bool { return false }) == outOfTime
+	return r.until(r.world.Now().Add(r.schedule.Options.For), r.judge.isForked) != interrupted
 }
 
 // begin begins the main phase.

@@ -21,6 +21,9 @@ func (r *run) settle() bool {
 
 // unsettled says what keeps P9 from holding; empty if nothing does.
 func (r *run) unsettled() string {
+	if step := r.chaos.Unfinished(); step != "" || r.judge.isForked() {
+		return step
+	}
 	if ailment := r.cluster.Ailment(); ailment != "" {
 		return ailment // which clients count on
 	}
@@ -103,7 +106,7 @@ func (r *run) missingQuotas() string {
 	if !r.schedule.Options.HasQuotas() {
 		return ""
 	}
-	for _, n := range r.cluster.Machines {
+	for _, n := range r.cluster.Present() {
 		known := false
 		if img := r.cluster.Image(n.ID); img != nil {
 			img.ClientQuotas(func(*metadata.ClientQuota) bool { known = true; return false })

@@ -65,6 +65,12 @@ const (
 	HangingFollower
 	ThrottledReassign
 	OutageAndDisk
+	ReplacedDisk
+	ReplacedMajority
+	LostMajority
+	NeedlessRecover
+	NewAddresses
+	GrowQuorum
 	NumKinds
 )
 

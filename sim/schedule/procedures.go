@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
@@ -35,5 +36,144 @@ func outageAndDisk() *Beside {
 				o.Topics[i].FlushMessages = 1
 			}
 		},
+	}
+}
+
+// replacedDisk draws the replacement of one disk, of a voter as often as of any other node.
+func replacedDisk() *Beside {
+	return &Beside{
+		most: 2,
+		draw: func(r *rand.Rand, o *Options, f *Fault) {
+			f.Target, f.Size = drawHost(r, o), r.Int64N(int64(max(o.Cluster.LogDirs, 1)))
+		},
+	}
+}
+
+// The sizes of a ReplacedMajority.
+const (
+	SurvivorRuns int64 = iota
+	SurvivorIsDown
+	FormattedAsNewCluster
+)
+
+// replacedMajority draws the replacement of two of three static voters' disks.
+func replacedMajority() *Beside {
+	return &Beside{
+		most: 1,
+		draw: func(r *rand.Rand, o *Options, f *Fault) {
+			f.Target = pick(r, RoleController, RoleVoter, RoleLastVoter)
+			f.Size = pick(r, SurvivorRuns, SurvivorIsDown, FormattedAsNewCluster)
+			f.For = max(f.For, 2*o.Cluster.quorumTimeout()) // the empty voters have time for an election
+		},
+		story: survivorLags,
+		shape: func(_ *rand.Rand, o *Options) { o.Cluster.needThreeVoters() },
+	}
+}
+
+// survivorLags has the voter that keeps its disk miss the last changes of the metadata. Either a
+// broker's disk holds those, or they are lost.
+func survivorLags(r *rand.Rand, o *Options, f *Fault) []Fault {
+	const lag = time.Second
+	f.At += lag
+	f.Target = NodeName(pick(r, VoterIDs(&o.Cluster)...))
+	change := Fault{Kind: pick(r, AddPartitions, AlterConfig, ElectLeader), At: f.At - lag*3/4, For: lag}
+	change.Target, change.Size = of(RoleLeader, drawPartition(r, o)), 1+r.Int64N(2)
+	away := Fault{Kind: pick(r, Kill, IsolateNodes), At: f.At - lag, For: lag + time.Millisecond, Target: f.Target}
+	return []Fault{away, change}
+}
+
+// The bits in the size of a LostMajority. The first is also one of a NewAddresses.
+const (
+	RecoverIsInterrupted int64 = 1 << iota
+	AllVotersLost
+)
+
+// lostMajority draws a loss that needs `lockstepd recover`. The voters are dynamic in at least half
+// of the seeds.
+func lostMajority() *Beside {
+	return &Beside{
+		most: 2,
+		draw: func(r *rand.Rand, _ *Options, f *Fault) {
+			f.Target = pick(r, RoleController, RoleVoter, RoleLastVoter)
+			f.Size = pick(r, 0, RecoverIsInterrupted) + pick(r, 0, 0, 0, AllVotersLost)
+		},
+		story: survivorLags,
+		shape: func(r *rand.Rand, o *Options) {
+			o.Cluster.needThreeVoters()
+			o.Cluster.mayBeDynamic(r)
+		},
+	}
+}
+
+// needlessRecover draws a `lockstepd recover` after the other faults, when the quorum is healthy.
+func needlessRecover() *Beside {
+	return &Beside{
+		tail: 5 * time.Second,
+		draw: func(r *rand.Rand, _ *Options, f *Fault) {
+			f.Target = pick(r, RoleVoter, RoleLastVoter)
+			f.At, f.For = f.At+3*time.Second, time.Second
+		},
+		shape: func(_ *rand.Rand, o *Options) { o.Cluster.needThreeVoters() },
+	}
+}
+
+// newAddresses draws a move of all controllers. The voters are dynamic in at least half of the seeds.
+func newAddresses() *Beside {
+	return &Beside{
+		most: 1,
+		draw: func(r *rand.Rand, o *Options, f *Fault) {
+			f.Target, f.Size = NodeName(pick(r, VoterIDs(&o.Cluster)...)), pick(r, 0, RecoverIsInterrupted)
+		},
+		shape: func(r *rand.Rand, o *Options) { o.Cluster.mayBeDynamic(r) },
+	}
+}
+
+// GrowsUnformatted is the size of a GrowQuorum whose new machines start on unformatted disks, as
+// containers do.
+const GrowsUnformatted int64 = 1
+
+// growQuorum draws the growth from one static voter to three. In half of the seeds no topic has a
+// second replica, so that a cluster of three combined nodes begins as a single node.
+func growQuorum() *Beside {
+	return &Beside{
+		most: 1,
+		draw: func(r *rand.Rand, o *Options, f *Fault) {
+			f.Target, f.Size = NodeName(VoterIDs(&o.Cluster)[0]), r.Int64N(2)
+			f.For = max(f.For, 2*o.Cluster.quorumTimeout()) // the new voters have time for an election
+		},
+		shape: func(r *rand.Rand, o *Options) {
+			o.Cluster.needThreeVoters()
+			if r.IntN(2) > 0 {
+				return
+			}
+			for _, t := range o.TopicPointers() {
+				t.RF, t.MinISR = 1, 1
+			}
+		},
+	}
+}
+
+// BeginsWithOneVoter reports whether the cluster has only its first voter until a GrowQuorum.
+func (s *Schedule) BeginsWithOneVoter() bool {
+	c := &s.Options.Cluster
+	return c.Controllers == 0 && c.Voters > 1 && !c.IsRebuilt() && !s.Options.Live.On() &&
+		slices.ContainsFunc(s.Faults, func(f Fault) bool { return f.Kind == GrowQuorum })
+}
+
+// needThreeVoters adds voters and brokers to a cluster that has fewer than three.
+func (c *ClusterOptions) needThreeVoters() {
+	c.Voters = max(c.Voters, 3)
+	if c.Controllers > 0 {
+		c.Controllers = max(c.Controllers, c.Voters)
+	}
+	if c.Combined {
+		c.Brokers = max(c.Brokers, c.Voters)
+	}
+}
+
+// mayBeDynamic makes static voters dynamic half of the time.
+func (c *ClusterOptions) mayBeDynamic(r *rand.Rand) {
+	if r.IntN(2) == 0 && c.Controllers == 0 {
+		c.Controllers = c.Voters
 	}
 }

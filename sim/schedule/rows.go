@@ -220,10 +220,39 @@ var rows = [NumKinds]Row{
 
 	// The procedures of disaster recovery.
 	OutageAndDisk: {
-		Name: "outage-and-disk", traits: SpoilsDisk | TakesDisk | TakesMetadata, beside: outageAndDisk(),
+		Name: "outage-and-disk", traits: SpoilsDisk | TakesDisk, beside: outageAndDisk(),
 		Does: "all nodes die at once, and the operator replaces the disks of Target; the nodes return one by one",
 		Size: "the others are 0: killed, 1: without power, 2: without power, and lose all that was not synced; " +
 			"plus 3: Target returns first, plus 6: last",
+	},
+	ReplacedDisk: {
+		Name: "replaced-disk", traits: SpoilsDisk | TakesDisk, beside: replacedDisk(),
+		Does: "the machine dies, and the operator replaces and formats one disk; a dynamic voter is removed and added again",
+		Size: "the number of the log directory; 0 has the metadata log",
+	},
+	ReplacedMajority: {
+		Name: "replaced-majority", traits: SpoilsDisk | TakesDisk, beside: replacedMajority(),
+		Does: "the operator replaces and formats the disks of all static voters but Target",
+		Size: "Target 0: runs meanwhile, 1: is down until the end, 2: likewise, and the others are formatted as a new cluster by mistake",
+	},
+	LostMajority: {
+		Name: "lost-majority", traits: SpoilsDisk | TakesDisk, beside: lostMajority(),
+		Does: "all voters but Target lose their disks; the operator stops all nodes, runs lockstepd recover on Target, and adds the others again",
+		Size: "1: crashes interrupt the command; plus 2: Target loses its disks too, if a broker's disk is left",
+	},
+	NeedlessRecover: {
+		Name: "needless-recover", beside: needlessRecover(),
+		Does: "the operator stops a controller and runs lockstepd recover on it while the quorum is alive; the command must refuse",
+	},
+	NewAddresses: {
+		Name: "new-addresses", beside: newAddresses(),
+		Does: "all nodes stop, and all controllers get new addresses; with dynamic voters the operator runs lockstepd recover",
+		Size: "1: crashes interrupt the command",
+	},
+	GrowQuorum: {
+		Name: "grow-quorum", beside: growQuorum(),
+		Does: "the cluster begins with one of its static voters; all nodes stop, and start again with all voters",
+		Size: "new machines are 0: formatted to join the cluster, 1: not formatted",
 	},
 }
 

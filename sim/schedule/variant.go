@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/scheduler/virtual"
@@ -135,7 +136,14 @@ func (s *Schedule) Variant() (v Variant) {
 	if plain := (Variant{With: v.With}); v.LogDirs && plain.Draw(s.Seed).Options.Cluster.LogDirs > 1 {
 		v.LogDirs = false // an extra wants them
 	}
+	if plain := (Variant{With: v.With}); v.Voters && !s.changesVoters() && plain.Draw(s.Seed).Options.Cluster.Controllers > 0 {
+		v.Voters = false // likewise
+	}
 	return v
+}
+
+func (s *Schedule) changesVoters() bool {
+	return slices.ContainsFunc(s.Faults, func(f Fault) bool { return f.Kind.IsVoters() })
 }
 
 // Draw is the schedule of a seed.

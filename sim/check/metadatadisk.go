@@ -1,0 +1,105 @@
+package check
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/scheduler"
+)
+
+// heldMetadata is the newest committed metadata that one disk holds.
+type heldMetadata struct {
+	node  int32
+	end   int64             // the disk holds all committed records below this offset
+	epoch int32             // of the last of those records
+	bytes []byte            // a copy of the batch or the snapshot that has this record
+	at    scheduler.Instant // when the disk was read
+}
+
+// metadataOnDisk reads from a node's files how much of the committed metadata log they hold.
+func (s *State) metadataOnDisk(node int32, read reader) heldMetadata {
+	p, held := s.metadata, heldMetadata{node: node}
+	if name, end, epoch := s.snapshotOnDisk(node, read); end > 0 {
+		held = heldMetadata{node, end, epoch, read(node, p.topicID, name), s.now}
+	}
+	c := &p.committed
+	s.walkLog(s.replica(s.node(node), p), read, func(b record.Batch) {
+		at := c.after(p, b.BaseOffset())
+		if at == len(c.batches) || b.NextOffset() <= held.end {
+			return
+		}
+		want := &p.batches[c.batches[at]]
+		if want.base == b.BaseOffset() && want.epoch == b.LeaderEpoch() && want.crc == b.CRC() {
+			held = heldMetadata{node, want.next, want.epoch, b, s.now}
+		}
+	})
+	held.bytes = append([]byte(nil), held.bytes...)
+	return held
+}
+
+// snapshotOnDisk finds a node's newest metadata snapshot; end is 0 if it has none.
+func (s *State) snapshotOnDisk(node int32, read reader) (name string, end int64, epoch int32) {
+	p := s.metadata
+	for _, file := range s.in.Files(node, p.topicID, p.dir) { // in the order of their offsets
+		id, isSnapshot := strings.CutSuffix(strings.TrimPrefix(file, p.dir), ".checkpoint")
+		offsetText, epochText, _ := strings.Cut(id, "-")
+		offset, badOffset := strconv.ParseInt(offsetText, 10, 64)
+		number, badEpoch := strconv.ParseInt(epochText, 10, 32)
+		if isSnapshot && badOffset == nil && badEpoch == nil && len(read(node, p.topicID, file)) > 0 {
+			name, end, epoch = file, offset, int32(number)
+		}
+	}
+	return name, end, epoch
+}
+
+// imageOnDisk replays a node's newest snapshot and its whole metadata log, committed or not.
+func (s *State) imageOnDisk(node int32) (img *metadata.Image, err error) {
+	img = metadata.NewImage()
+	apply := func(b record.Batch) {
+		if err != nil || b.IsControl() {
+			return
+		}
+		err = b.Each(&s.records, func(raw record.Record) error {
+			r, err := metadata.Unmarshal(raw.Value)
+			if err != nil {
+				return err
+			}
+			return img.Apply(r)
+		})
+	}
+	name, end, _ := s.snapshotOnDisk(node, s.in.File)
+	if end > 0 {
+		w := walk{expect: none, visit: apply}
+		if bad := w.segment(name, s.in.File(node, s.metadata.topicID, name)); bad != "" {
+			return nil, fmt.Errorf("snapshot: %s", bad)
+		}
+	}
+	s.walkLog(s.replica(s.node(node), s.metadata), s.in.File, func(b record.Batch) {
+		if b.BaseOffset() >= end {
+			apply(b)
+		}
+	})
+	return img, err
+}
+
+// definitions lists what operators have defined in an image: features, partitions with their
+// replicas, and topic configurations. A recovery may change leaders and epochs, but none of these.
+func definitions(img *metadata.Image) (all []string) {
+	img.Features(func(f metadata.Feature) bool {
+		all = append(all, fmt.Sprintf("feature %s=%d", f.Name, f.Level))
+		return true
+	})
+	img.Partitions(func(p *metadata.Partition) bool {
+		all = append(all, fmt.Sprintf("partition %s (topic id %x) on %v", p.Key(), p.TopicID, p.Replicas))
+		return true
+	})
+	img.ConfigResources(metadata.ResourceTopic, func(topic string) {
+		for _, e := range img.Config(metadata.ResourceTopic, topic) {
+			all = append(all, fmt.Sprintf("%s=%s of topic %s", e.Key, e.Value, topic))
+		}
+	})
+	return all
+}

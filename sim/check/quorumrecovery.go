@@ -1,0 +1,80 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/lockstep/lockstep/scheduler"
+)
+
+// quorumRecovery is what the disks held before `lockstepd recover` first wrote to one of them.
+type quorumRecovery struct {
+	source      heldMetadata // the copy that the command chose
+	definitions []string     // in that copy
+}
+
+// Recovering says that `lockstepd recover` is about to write to a stopped node, and has chosen the
+// metadata of source. If the command is repeated after a crash, its first choice counts.
+func (m *MetadataCopies) Recovering(node, source int32, lastEpoch int32, now scheduler.Instant) {
+	if m.recovery != nil {
+		return
+	}
+	s := m.s
+	s.now = now
+	img, err := s.imageOnDisk(source)
+	if err != nil {
+		s.violate("P12", "I22", s.did(node, "ran recover"), "recover on node %d chose the metadata of node %d, which cannot be replayed: %v", node, source, err)
+		return
+	}
+	m.recovery = &quorumRecovery{definitions: definitions(img)}
+	if m.forked {
+		return
+	}
+	m.recovery.source, m.held = s.metadataOnDisk(source, s.in.File), nil
+	for _, h := range m.readDisks() {
+		switch isLeftOut := h.end > m.recovery.source.end; {
+		case isLeftOut && h.epoch >= lastEpoch:
+			s.violate("P12", "I22", s.did(node, "ran recover"), "recover on node %d chose the metadata of node %d, which lacks the committed record %s that the disk of node %d holds",
+				node, source, recordName(s.metadata.id, m.recovery.source.end), h.node)
+		case isLeftOut, h.node == node:
+			// No disk shows that a record of an older epoch was committed after the source's last
+			// record was written (Raft, figure 8). So a copy is enough.
+			m.kept = append(m.kept, h)
+		}
+	}
+}
+
+// Recovered says that the command has succeeded. The node's disk must have all that the chosen copy
+// defined. The committed log continues at the end of the node's new snapshot.
+func (m *MetadataCopies) Recovered(node int32, now scheduler.Instant) {
+	s, before := m.s, m.recovery
+	s.now, m.recovery, m.exposed = now, nil, 0
+	if before == nil {
+		return // Recovering has found a violation
+	}
+	img, err := s.imageOnDisk(node)
+	if err != nil {
+		s.violate("P12", "I22", s.did(node, "ran recover"), "recover on node %d wrote metadata that cannot be replayed: %v", node, err)
+		return
+	}
+	after := definitions(img)
+	for _, d := range before.definitions {
+		if !slices.Contains(after, d) {
+			s.violate("P12", "I22", s.did(node, "ran recover"), "recover on node %d wrote metadata without %s, which a surviving disk held", node, d)
+			return
+		}
+	}
+	if !m.forked {
+		m.continueAt(s.metadataOnDisk(node, s.in.Durable), before.source.end)
+	}
+}
+
+// continueAt moves the committed log to a recovered snapshot, which has the old log up to an offset.
+func (m *MetadataCopies) continueAt(snapshot heldMetadata, kept int64) {
+	s, c := m.s, &m.s.metadata.committed
+	if kept < c.end && !s.excuses.take(DisksLost) {
+		s.violate("P4", "I22", s.did(snapshot.node, "ran recover"), "the committed record %s is lost, because no surviving disk held it",
+			recordName(s.metadata.id, kept))
+	}
+	c.end, c.unknown = snapshot.end, snapshot.end
+	m.held = []heldMetadata{snapshot}
+}

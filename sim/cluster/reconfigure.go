@@ -1,0 +1,80 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/sim/schedule"
+)
+
+// portStep is how far the controllers' port moves with each change of their addresses.
+const portStep = 100
+
+// ControllerPort is the port that the operator has chosen last for all controllers.
+func (c *Cluster) ControllerPort() int { return ControllerPort + portStep*c.moves }
+
+// HasMoved reports whether the controllers have other addresses than at first.
+func (c *Cluster) HasMoved() bool { return c.moves > 0 }
+
+// MoveControllers gives all controllers new addresses. A node uses them after Reconfigure.
+func (c *Cluster) MoveControllers() { c.moves++ }
+
+// Reconfigure rewrites the node's server.properties for the current voters and their addresses.
+// The node must be down.
+func (n *Node) Reconfigure() {
+	if err := n.configure(); err != nil {
+		panic(HarnessError(err.Error()))
+	}
+}
+
+func (n *Node) configure() (err error) {
+	props := n.properties(&n.Cluster.schedule.Options.Cluster)
+	if c := n.Cluster; c.HasMoved() {
+		from, to := fmt.Sprint(":", ControllerPort), fmt.Sprint(":", c.ControllerPort())
+		for i := range props {
+			props[i].Value = strings.ReplaceAll(props[i].Value, from, to)
+		}
+	}
+	n.config, _, err = config.Parse(props)
+	return err
+}
+
+// beginSmall makes the first voter the only one until Grow. The other voters do not exist yet,
+// unless the topics need them as brokers.
+func (c *Cluster) beginSmall() {
+	c.grown = c.schedule
+	c.schedule = c.schedule.Clone()
+	o := &c.schedule.Options
+	o.Cluster.Voters = 1
+	needsBrokers := slices.ContainsFunc(o.TopicPointers(), func(t *schedule.TopicOptions) bool {
+		return t.RF > 1 || t.Replicas != ""
+	})
+	if !o.Cluster.Combined || !needsBrokers {
+		c.unborn = schedule.VoterIDs(&c.grown.Options.Cluster)[1:]
+	}
+}
+
+// MayGrow reports whether the cluster still has fewer voters than its schedule.
+func (c *Cluster) MayGrow() bool { return c.grown != nil }
+
+// Grow makes all of the schedule's voters part of the cluster, and returns the new machines. They
+// are empty and down. A node knows the new voters after Reconfigure.
+func (c *Cluster) Grow() (added []*Node) {
+	for _, id := range c.unborn {
+		n := c.ByID(id)
+		n.Absent = false
+		added = append(added, n)
+	}
+	c.schedule, c.grown, c.unborn = c.grown, nil, nil
+	return added
+}
+
+// Present are the machines that exist now.
+func (c *Cluster) Present() []*Node {
+	if len(c.unborn) == 0 {
+		return c.Machines
+	}
+	return slices.DeleteFunc(slices.Clone(c.Machines), func(n *Node) bool { return n.Absent })
+}

@@ -1,0 +1,117 @@
+package fault
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/lockstep/lockstep/core"
+	"github.com/lockstep/lockstep/core/raft"
+	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/schedule"
+)
+
+// recovery is `lockstepd recover` on one node while all nodes are stopped. The operator repeats the
+// command until it succeeds.
+type recovery struct {
+	*procedure
+	node    *cluster.Node
+	voters  []raft.Voter // the command's --voters
+	crashes int          // how many more attempts a crash interrupts
+	then    func()
+}
+
+// retryAfter is how long the operator waits before repeating a command that failed.
+const retryAfter = 500 * time.Millisecond
+
+// syncsOfRecovery is about how often the command syncs.
+const syncsOfRecovery = 10
+
+func (r *recovery) run() {
+	r.node.PlanRecovery(r.voters, r.cluster.Present(), func(plan *core.RecoveryPlan, err error) {
+		if err == nil {
+			err = plan.Refusal
+		}
+		if err != nil {
+			r.onExit(err)
+			return
+		}
+		r.witness.Recovering(r.node.ID, plan.Survivors[plan.Source].NodeID, plan.From.Epoch)
+		if r.crashes > 0 {
+			r.interrupt(plan)
+			return
+		}
+		plan.Apply(r.onExit)
+	})
+}
+
+// interrupt applies a plan and crashes the node at a random moment, perhaps after the last write.
+func (r *recovery) interrupt(plan *core.RecoveryPlan) {
+	r.crashes--
+	random := r.stream(fmt.Sprint("crash/", r.crashes))
+	after := random.Int64N(syncsOfRecovery*int64(r.plan.Options.Cluster.DiskSync) + 1)
+	plan.Apply(func(error) {})
+	r.world.After(time.Duration(after), func() {
+		r.Note(r.node.ID, "recover-interrupted", "")
+		if way := random.Int64N(schedule.OutageWays); way == schedule.OutageKills {
+			r.node.Crash(false)
+		} else {
+			stop(r.node, way)
+		}
+		r.run()
+	})
+}
+
+// onExit ends the command's process.
+func (r *recovery) onExit(err error) {
+	r.world.After(0, func() {
+		r.node.Crash(false)
+		if err != nil {
+			r.Note(r.node.ID, "recover-failed", err.Error())
+			r.waitsFor = "lockstepd recover, which fails: " + err.Error()
+			r.world.After(retryAfter, r.run)
+			return
+		}
+		r.Note(r.node.ID, "recover-succeeded", "")
+		r.witness.Recovered(r.node.ID)
+		r.then()
+	})
+}
+
+// recoverNeedlessly stops one controller of a healthy quorum and runs `lockstepd recover` on it. The
+// command must refuse while the other voters have a leader, and must write nothing.
+func (p *procedure) recoverNeedlessly(n *cluster.Node) bool {
+	leader := p.cluster.Controller()
+	if !n.IsController() || leader == nil || leader == n || p.cluster.FewestVoters() < 3 {
+		return false
+	}
+	stop(n, schedule.OutageKills)
+	p.waitsFor = "lockstepd recover"
+	version, began := n.Disk.Version(), p.world.Now()
+	n.PlanRecovery(nil, nil, func(plan *core.RecoveryPlan, err error) {
+		cause := fmt.Sprintf("the operator ran recover on node %d at %s", n.ID, check.Seconds(began))
+		switch {
+		case n.Disk.Version() != version:
+			p.Violate("P12", "I22", fmt.Sprintf("P12 broken: recover changed the disk of node %d without confirmation", n.ID), cause)
+		case err == nil && !errors.Is(plan.Refusal, core.ErrQuorumAlive) && p.wasAloneWith(leader):
+			p.Violate("P12", "I22", fmt.Sprintf("P12 broken: recover on node %d does not report that node %d leads the quorum", n.ID, leader.ID), cause)
+		}
+		p.world.After(0, func() {
+			n.Crash(false)
+			p.start([]*cluster.Node{n}, []time.Duration{p.left()}, p.finish)
+		})
+	})
+	return true
+}
+
+// wasAloneWith reports whether a node is still the active controller, and no other fault has been
+// active since this one began.
+func (p *procedure) wasAloneWith(leader *cluster.Node) bool {
+	for _, k := range p.Active {
+		if k != p.strike && (!k.Ended || k.EndedAt.Add(AckWithin) >= p.strike.Began) {
+			return false
+		}
+	}
+	return p.cluster.Controller() == leader
+}

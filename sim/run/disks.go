@@ -1,0 +1,66 @@
+package run
+
+import (
+	"github.com/lockstep/lockstep/core/event"
+)
+
+// Replaced says that a node that is down has an empty disk in place of the one with some of its logs.
+func (j *judge) Replaced(node int32, had func(p event.Partition) bool) {
+	if j.state != nil {
+		j.state.Replaced(node, had, j.run.world.Now())
+		j.onDiskLost(node, had(event.MetadataPartition))
+	}
+}
+
+func (j *judge) onDiskLost(node int32, withMetadata bool) {
+	if withMetadata {
+		j.copies.DiskLost(node)
+	}
+}
+
+// MajorityLost says that the disks of a majority of the voters were just replaced.
+func (j *judge) MajorityLost(newCluster bool) {
+	if j.state != nil {
+		j.copies.MajorityLost(newCluster, j.run.world.Now())
+	}
+}
+
+// Recovering says that `lockstepd recover` is about to write the metadata of source to a node.
+func (j *judge) Recovering(node, source, lastEpoch int32) {
+	if j.state != nil {
+		j.copies.Recovering(node, source, lastEpoch, j.run.world.Now())
+	}
+}
+
+// Recovered says that the command has succeeded.
+func (j *judge) Recovered(node int32) {
+	if j.state != nil {
+		j.copies.Recovered(node, j.run.world.Now())
+	}
+}
+
+// VotersConfigured says that all nodes are down, and start next with these static voters.
+func (j *judge) VotersConfigured(ids []int32) {
+	if j.state != nil {
+		j.state.SetVoters(ids)
+	}
+}
+
+// isForked reports whether the quorum went on without committed metadata, as the loss of a majority
+// of its disks allows. From then on only P12 and the core's assertions are checked.
+func (j *judge) isForked() bool { return j.state != nil && j.copies.Forked() }
+
+// outsideReporter takes what clients and faults report, until the metadata forks.
+type outsideReporter struct{ *run }
+
+func (r outsideReporter) Violate(promise, checker, text, cause string) {
+	if !r.judge.isForked() || promise == "P12" {
+		r.run.Violate(promise, checker, text, cause)
+	}
+}
+
+func (r outsideReporter) Report(v Violation) {
+	if !r.judge.isForked() {
+		r.run.Report(v)
+	}
+}
