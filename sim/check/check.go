@@ -97,6 +97,10 @@ type Promises struct {
 	ProducerExpiry, ClockAhead time.Duration
 	Strict                     Excuse            // that does not count; NoExcuse: all do
 	Unclean                    []event.Partition // for which an operator may ask for an unclean election (KIP-460)
+
+	KafkaRule         bool          // unclean.recovery.rule=kafka: elections do not compare logs
+	RecoveryTimeout   time.Duration // unclean.recovery.timeout.ms; 0: the default
+	TruncatedMaxBytes int64         // log.truncated.max.bytes; 0: the default
 }
 
 // Topic is what a topic's configuration promises.

@@ -269,6 +269,13 @@ func (s *State) judgeLoss(r *replica, id int32, committedIn commitRun, epoch int
 	if b.next <= p.start {
 		x = Retained
 	}
+	x, holder := s.reviewLoss(r, id, x, committedIn, epoch)
+	if holder != nil {
+		if len(s.violations) == 0 {
+			s.violateLastCopy(r, holder, id, epoch)
+		}
+		return
+	}
 	if s.excuses.take(x) {
 		s.lose(x, b.next-b.base)
 		p.losses = extendLoss(p.losses, lossRange{b.base, b.next, x, s.now})

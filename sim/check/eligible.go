@@ -208,3 +208,28 @@ func (s *State) wrote(reg *metadata.Partition) string {
 func (p *partition) electedUncleanly(epoch int32) bool {
 	return slices.ContainsFunc(p.unclean, func(u uncleanElection) bool { return u.allowed && u.epoch == epoch })
 }
+
+// checkELRIsComplete runs when a leader has moved its high watermark. The newest committed
+// metadata must list no replica as eligible that lacks a committed record.
+func (s *State) checkELRIsComplete(leader *replica) {
+	p := leader.part
+	if len(p.truth.isr) >= p.topic.RF {
+		return
+	}
+	img := s.newestImage()
+	if img == nil || p.in(img) == nil || p.in(img).LeaderEpoch != leader.epoch {
+		return
+	}
+	for _, id := range p.in(img).ELR {
+		m := s.find(id, p)
+		if m == nil || m.crashed || m.node.unclean || m.node.registered < 0 {
+			continue // the controller learns of a crash when the broker registers again
+		}
+		if has := s.reached(id, leader); has < leader.hw {
+			s.violate("P1", "I6", s.did(leader.node.id, fmt.Sprintf("committed up to %d", leader.hw)),
+				"broker %d is still an eligible leader of %s, though it lacks the committed record %s",
+				id, p.id, recordName(p.id, has))
+			return
+		}
+	}
+}

@@ -148,7 +148,7 @@ func TestLossWithEligibleLeadersNeedsALastResort(t *testing.T) {
 		f := newFake(t, topic)
 		f.elr = true
 		clusterWith(f)
-		for _, id := range []int32{2, 3} {
+		for _, id := range []int32{1, 2, 3} {
 			f.crash(id, true, 1)
 			f.restart(id, 1, storage.EpochEntry{Epoch: 0, Start: 0})
 		}

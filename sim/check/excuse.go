@@ -40,6 +40,11 @@ const (
 	LetterRepeated
 	LettersLost
 	LeaderDeposed
+
+	// These three excuse a lost record that another disk still held. They are counted by record.
+	KafkaElection
+	ReplicaAbsent
+	LogsDiverged
 	NumExcuses
 )
 
@@ -82,6 +87,13 @@ var excuseRows = [NumExcuses]ExcuseRow{
 	LetterRepeated: {"letter-repeated", "P11", "a leader wrote a dead letter, and had a successor before that was stored (KIP-1191)"},
 	LeaderDeposed:  {"leader-deposed", "P11", "a leader that had a successor, and did not know it, gave a record to a member of a share group"},
 	LettersLost:    {"letters-lost", "P9", "a dead letter could not be written for half a minute (KIP-1191)"},
+
+	KafkaElection: {"kafka-election", "P12", "Apache Kafka's election rule (unclean.recovery.rule=kafka) " +
+		"chose a leader without records that another disk held"},
+	ReplicaAbsent: {"replica-absent", "P12", "the replicas that held the records were absent for " +
+		"longer than unclean.recovery.timeout.ms"},
+	LogsDiverged: {"logs-diverged", "P12", "two logs diverged, and no surviving disk showed which " +
+		"one was committed; the other one is set aside"},
 }
 
 func (x Excuse) String() string { return excuseRows[x].Name }

@@ -220,8 +220,14 @@ func (f *fake) commit(epoch int32, hw int64, nodes ...int32) {
 	}
 }
 
-// truncate cuts the log and the file of a node.
+// truncate cuts the log and the file of a node, which keeps a copy as a broker does.
 func (f *fake) truncate(id int32, offset int64) {
+	copied := fmt.Sprintf("%s/%s%020d.log", orders, truncatedDir, offset)
+	f.disks[id][copied] = f.disks[id][fmt.Sprintf("%s/%020d.log", orders, 0)]
+	f.truncateWithoutCopy(id, offset)
+}
+
+func (f *fake) truncateWithoutCopy(id int32, offset int64) {
 	log := f.logs[id][orders]
 	log.end, log.hw = offset, min(log.hw, offset)
 	for n := len(log.epochs); n > 0 && log.epochs[n-1].Start >= offset; n-- {

@@ -20,7 +20,7 @@ func (s *State) onHighWatermark(r *replica, e *event.Event) {
 	if hw < r.hw {
 		s.violate("P3", "I5", s.did(r.node.id, "moved it"), "broker %d took the high watermark of %s back from %d to %d in leader epoch %d", r.node.id, p.id, r.hw, hw, r.epoch)
 	}
-	r.hw = hw
+	r.hw, r.trusted = hw, max(r.trusted, hw)
 	s.checkBetweenBatches(r)
 	if r.role == leading && e.Epoch == r.epoch {
 		s.onLeaderHighWatermark(r)
@@ -77,6 +77,7 @@ func (s *State) checkLeaderHighWatermark(r *replica) {
 	if r.role != leading || !t.known || t.leader != r.node.id || t.leaderEpoch != r.epoch || r.epoch < r.part.committed.valid {
 		return
 	}
+	s.checkELRIsComplete(r)
 	for _, ids := range [2][]int32{t.isr, r.proposed} {
 		for _, id := range ids {
 			if has := s.reachedBy(id, r); has < r.hw {

@@ -20,6 +20,7 @@ func (s *State) onPartitionChanged(n *node, e *event.Event) {
 		p.isChanged = true
 		s.changed = append(s.changed, p)
 	}
+	s.noteVacancy(n, p, e)
 	s.checkELR(n, p, int32(e.Offset), e.Note)
 }
 

@@ -54,6 +54,7 @@ type partition struct {
 	leaders   []leadership // by epoch
 	removals  []removal    // of batches from replicas, in order
 	unclean   []uncleanElection
+	vacancies []vacancy
 	repeated  []offsetRange // of batches that repeat others
 	losses    []lossRange
 	isChanged bool    // in State.changed

@@ -31,6 +31,7 @@ type replica struct {
 	end      int64   // the next append goes here
 	written  int64   // the log end offset: what replication sees
 	hw       int64   // none: not heard since the start
+	trusted  int64   // the log's own high watermark, which outlasts leader epochs
 	lastOf   []int32 // by producer: the place of its last batch in slots; none
 
 	role     role
@@ -108,6 +109,7 @@ func (r *replica) clear(offset int64) {
 	r.lastOf = r.lastOf[:0]
 	r.txns, r.overTxns = r.txns[:0], 0
 	r.logStart, r.end, r.written = offset, offset, offset
+	r.trusted = 0
 	r.agreed, r.agreedCommit = 0, r.part.committed.after(r.part, offset)
 }
 
@@ -172,6 +174,7 @@ func (r *replica) cut(n int, offset int64) {
 	r.first = min(r.first, n)
 	r.end, r.written = offset, min(r.written, offset)
 	r.realign() // it may have been compared with what comes behind what compaction took
+	r.trusted = min(r.trusted, offset)
 	if r.hw > offset {
 		r.hw = offset
 	}
@@ -203,6 +206,7 @@ func (s *State) onAppended(r *replica, e *event.Event) {
 func (s *State) onTruncated(r *replica, e *event.Event) {
 	s.mark(r, dirtyEpochs)
 	s.checkLeaderTruncates(r, e)
+	s.checkTruncatedCopy(r, e.Offset)
 	if e.Offset > r.end { // everything goes: the next event says so
 		r.end, r.written = e.Offset, e.Offset
 		return

@@ -174,8 +174,7 @@ func (s *State) find(id int32, p *partition) *replica {
 func (s *State) Observe(o *Observation) {
 	s.now, s.seq = o.T, o.Seq
 	n, e := s.node(o.Node), o.Event
-	if e.Partition.Topic != "" && e.Kind != event.PartitionChanged && e.Kind != event.UncleanElection &&
-		e.Kind != event.DeadLettersLost {
+	if e.Partition.Topic != "" && isOfReplica(e.Kind) {
 		s.observeReplica(n, e)
 		return
 	}
@@ -203,6 +202,16 @@ func (s *State) Observe(o *Observation) {
 	case event.DeadLettersLost:
 		s.onDeadLettersLost(e)
 	}
+}
+
+// isOfReplica reports whether an event that names a partition is about the node's own replica.
+func isOfReplica(k event.Kind) bool {
+	switch k {
+	case event.PartitionChanged, event.UncleanElection, event.RecoveryWaiting, event.LogsCompared,
+		event.DeadLettersLost:
+		return false
+	}
+	return true
 }
 
 // observeReplica takes an event of a node's replica.
@@ -344,6 +353,7 @@ func (s *State) checkDirty(r *replica) {
 	}
 	if why&dirtyOpened != 0 {
 		r.startAt(log.LogStartOffset())
+		r.trusted = log.HighWatermark()
 		s.checkStable(r)
 	}
 	if why&dirtyLogStart != 0 {

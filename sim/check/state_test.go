@@ -86,7 +86,7 @@ func TestUncleanElectionFiresIfNotConfigured(t *testing.T) { // M24
 
 func TestPowerLossBeyondThePromiseIsExpected(t *testing.T) {
 	f := cluster(t, safe)
-	for _, id := range []int32{2, 3} {
+	for _, id := range []int32{1, 2, 3} {
 		f.crash(id, true, 1)
 		f.restart(id, 1, storage.EpochEntry{Epoch: 0, Start: 0})
 	}
