@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/controller"
 	"github.com/lockstep/lockstep/core/metadata"
 )
@@ -12,6 +13,8 @@ import (
 func (b *Broker) openController(done func(error)) {
 	b.quorum.ReadBootstrap(func(raw [][]byte, err error) {
 		cfg := b.controllerConfig()
+		cfg.KafkaRecovery = b.cfg.RecoveryRule() == config.RuleKafka
+		cfg.RecoveryTimeout = b.cfg.RecoveryTimeout()
 		if err == nil {
 			cfg.Bootstrap, err = parseBootstrap(raw)
 		}

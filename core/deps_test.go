@@ -103,8 +103,12 @@ var edges = map[string]map[string]string{
 		"encoding/base64": "directory ids",
 		kafka + "kmsg":    "quorum requests", kafka + "kerr": "error codes",
 	},
+	"core/internal/loginfo": {
+		kafka + "kmsg": "heartbeats carry queries and reports", kafka + "kbin": "their encoding",
+	},
 	"core/controller": {
-		"crypto/subtle": "comparing tokens", "encoding/base64": "ids of tokens",
+		"core/internal/loginfo": "elections by the replicas' logs",
+		"crypto/subtle":         "comparing tokens", "encoding/base64": "ids of tokens",
 		"core/auth":    "ACLs, SCRAM credentials",
 		"core/buggify": "names of its sites",
 		"core/env":     "timers", "core/event": "what the controller decided", "core/invariant": "assertions",
@@ -226,9 +230,10 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg": "requests and responses", kafka + "kerr": "error codes",
 	},
 	"core": {
-		"core/auth":    "logins to other nodes",
-		"core/buggify": "names of its sites",
-		"core/env":     "what a broker is given", "core/event": "starting, ready, stopped",
+		"core/internal/loginfo": "logs are described in heartbeats",
+		"core/auth":             "logins to other nodes",
+		"core/buggify":          "names of its sites",
+		"core/env":              "what a broker is given", "core/event": "starting, ready, stopped",
 		"core/api": "wiring", "core/config": "wiring", "core/dlq": "wiring", "core/group": "wiring", "core/invariant": "assertions", "core/record": "wiring", "core/share": "wiring", "core/sharestate": "wiring", "core/txn": "wiring", "core/controller": "wiring", "core/metadata": "wiring", "core/raft": "wiring",
 		"core/replica": "wiring", "core/storage": "wiring", "core/wire": "wiring",
 		"disk": "the log directory", "network": "listeners", "scheduler": "heartbeats",

@@ -2,10 +2,12 @@ package core
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/loginfo"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -34,6 +36,9 @@ type lifecycle struct {
 	untoldTimer scheduler.Timer
 	cordons     bool // a directory takes new partitions or does not any more, of which the controller has not heard
 	stopped     bool
+
+	queries []loginfo.Query // of the controller, for the next heartbeat
+	urgent  bool            // a partition lost its leader after the last heartbeat was sent
 }
 
 func newLifecycle(b *Broker, ready func()) *lifecycle {
@@ -45,6 +50,7 @@ func (l *lifecycle) start() {
 		d.OnSpaceChange(l.onSpaceChange)
 	}
 	l.timer = l.broker.env.Loop.AfterFunc(0, l.tick)
+	l.broker.loader.Subscribe(l.onLeaderless)
 }
 
 // stop ends it without a word; the session will time out.
@@ -170,6 +176,8 @@ func (l *lifecycle) heartbeat() {
 		l.cordons = false
 		req.CordonedLogDirs = l.broker.closedDirs() // no new replicas there (KIP-1066)
 	}
+	loginfo.SetReports(req, l.broker.logReports(l.queries))
+	l.urgent = false
 	told := len(req.OfflineLogDirs)
 	l.ask(req, func(resp kmsg.Response, err error) { l.onHeartbeat(resp, err, told) })
 }
@@ -259,11 +267,13 @@ func (l *lifecycle) onHeartbeat(msg kmsg.Response, err error, told int) {
 		l.ready()
 		l.ready = nil
 	}
-	if l.cordons {
+	queried := l.queries
+	l.queries = loginfo.Queries(resp)
+	if l.cordons || l.urgent || len(l.queries) > 0 && !slices.Equal(l.queries, queried) {
 		l.again(0)
 		return
 	}
-	if l.unfenced && l.released == nil && !l.untold {
+	if l.unfenced && l.released == nil && !l.untold && len(l.queries) == 0 {
 		interval := l.broker.cfg.HeartbeatInterval
 		if x := l.broker.env.Buggify; x.Fires(buggify.HeartbeatLate) {
 			interval += x.Delay(buggify.HeartbeatLate, interval)

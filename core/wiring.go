@@ -343,6 +343,7 @@ func (b *Broker) logConfig(p event.Partition) storage.LogConfig {
 		RetentionBytes:         c.Long("retention.bytes"),
 		RetentionMs:            c.Long("retention.ms"),
 		ProducerIDExpirationMs: b.dynamicLong("producer.id.expiration.ms"),
+		TruncatedMaxBytes:      b.cfg.TruncatedMaxBytes(),
 	}
 	addCleanup(&log, c)
 	return log

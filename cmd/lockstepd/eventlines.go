@@ -119,15 +119,10 @@ var eventLines = [event.NumKinds]eventLine{
 	event.BrokerUnfenced: says(loggerController, levelInfo, "broker %d serves clients", peer),
 	event.PartitionChanged: says(loggerController, levelDebug,
 		"%s has leader %d in epoch %d: %s", partition, peer, epoch, note),
-	event.UncleanElection: {logger: loggerController, level: levelWarn, text: uncleanElection},
-	event.RecoveryWaiting: says(loggerController, levelWarn,
-		"%s has no leader and no replica that is known to be complete: %s", partition, note),
-	event.LogsCompared: says(loggerController, levelWarn,
-		"%s: elected broker %d, whose log ends at offset %d in leader epoch %d: %s",
-		partition, peer, offset, epoch, note),
-	event.CommittedSetAside: says(loggerLog, levelWarn,
-		"truncated %s to offset %d, below its high watermark: the leader lacks %d committed "+
-			"records; %s", partition, offset, length, note),
+	event.UncleanElection:   {logger: loggerController, text: uncleanElection, levelOf: uncleanElectionLevel},
+	event.RecoveryWaiting:   {logger: loggerController, level: levelWarn, text: recoveryWaiting},
+	event.LogsCompared:      {logger: loggerController, level: levelWarn, text: logsCompared},
+	event.CommittedSetAside: {logger: loggerLog, level: levelWarn, text: committedSetAside},
 
 	event.CoordinatorLoaded: says(loggerCoordinator, levelDebug,
 		"this broker coordinates those whose state is in %s", partition),
@@ -219,6 +214,9 @@ func brokerFenced(n *node, e *event.Event) string {
 }
 
 func uncleanElection(_ *node, e *event.Event) string {
+	if e.Note == mostCompleteLog {
+		return fmt.Sprintf("%s is led by broker %d, which has the most complete log", e.Partition, e.Peer)
+	}
 	if e.Note != "" { // the last known leader
 		return fmt.Sprintf("%s is led by broker %d, as before all its in-sync replicas went down: "+
 			"records that it had acknowledged but not synced may be gone", e.Partition, e.Peer)

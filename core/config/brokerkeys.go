@@ -164,6 +164,12 @@ var BrokerKeys = []Key{
 	{Name: "log.roll.ms", Type: Long, Null: true, Min: 1, Max: anyLong, Doc: "Default of the topics' segment.ms."},
 	{Name: "log.segment.bytes", Type: Int, Default: "1073741824", Min: 1024, Max: math.MaxInt32, Doc: "Default of the topics' segment.bytes."},
 	{Name: "log.segment.delete.delay.ms", Inert: true, Type: Long, Default: "60000", Max: anyLong, Doc: "Default of the topics' file.delete.delay.ms."},
+	{
+		Name: "log.truncated.max.bytes", Type: Long, Default: "1073741824",
+		Min: -1, Max: math.MaxInt64,
+		Doc: "Most bytes that one replica keeps in copies of committed records that it had to " +
+			"truncate. -1: no limit. 0: no copies.",
+	},
 	{Name: "max.connection.creation.rate", Type: Int, Default: "2147483647", Max: math.MaxInt32, Doc: "Most new connections per second. More of them wait. listener.name.NAME.max.connection.creation.rate limits one listener."},
 	{Name: "max.connections", Type: Int, Default: "2147483647", Max: math.MaxInt32, Doc: "Most open connections. New ones wait until another closes; other brokers do not wait if they have a listener of their own. listener.name.NAME.max.connections limits one listener."},
 	{Name: "max.connections.per.ip", Type: Int, Default: "2147483647", Max: math.MaxInt32, Doc: "Most open connections from one address. More of them are closed at once."},
@@ -257,4 +263,17 @@ var BrokerKeys = []Key{
 	{Name: "transaction.state.log.segment.bytes", Type: Int, Default: "104857600", Min: 1024, Max: math.MaxInt32, Doc: "Segment size of __transaction_state."},
 	{Name: "transactional.id.expiration.ms", Type: Int, Default: "604800000", Min: 1, Max: math.MaxInt32, Doc: "How long an unused transactional id is kept."},
 	{Name: "unclean.leader.election.enable", Type: Boolean, Default: "false", Doc: "Default of the topics' unclean.leader.election.enable."},
+	{
+		Name: "unclean.recovery.rule", Type: String, Default: RuleMostComplete,
+		Values: []string{RuleMostComplete, RuleKafka},
+		Doc: "How the controller elects when no replica is known to have all committed records. " +
+			"most-complete compares the replicas' logs. kafka elects the last known leader, or " +
+			"in an unclean election the first live replica, as Apache Kafka does.",
+	},
+	{
+		Name: "unclean.recovery.timeout.ms", Type: Long, Default: "300000",
+		Min: -1, Max: math.MaxInt64, Not: []int64{0},
+		Doc: "How long the controller waits for absent replicas before it elects the most " +
+			"complete of the other logs. -1: until they return or an operator elects.",
+	},
 }

@@ -360,7 +360,8 @@ func isUncleanElection(r metadata.Record) bool {
 }
 
 // configRecords are the changes with what follows from them: another min.insync.replicas empties
-// the ELR that rested on the old one (KIP-966).
+// the ELR that rested on the old one (KIP-966). That includes an ELR from before the feature was
+// turned off: an operator may turn it on again.
 func (c *Controller) configRecords(a *configChanges, validateOnly bool) []metadata.Record {
 	if validateOnly {
 		return nil
@@ -368,12 +369,15 @@ func (c *Controller) configRecords(a *configChanges, validateOnly bool) []metada
 	records := a.records
 	for _, r := range a.records {
 		config := r.(*metadata.ConfigRecord)
-		if config.Name != keyMinInsyncReplicas || !c.elrEnabled() {
+		if config.Name != keyMinInsyncReplicas {
 			continue
 		}
 		clearElr := &metadata.ClearElrRecord{}
 		if config.ResourceType == metadata.ResourceTopic {
 			clearElr.TopicName = config.ResourceName
+		}
+		if !c.elrEnabled() && len(c.withElr(clearElr.TopicName)) == 0 {
+			continue // an old metadata.version has no such record
 		}
 		records = append(records, clearElr)
 		records = append(records, c.keptElr(clearElr.TopicName)...)

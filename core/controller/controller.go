@@ -62,6 +62,11 @@ type Config struct {
 	// ConfigDefault is the value of a key that is not set; APPEND and SUBTRACT start from it. nil: empty.
 	ConfigDefault func(resourceType int8, key string) string
 	Tokens        Tokens
+
+	// KafkaRecovery elects as Apache Kafka does, without comparing logs (unclean.recovery.rule).
+	KafkaRecovery bool
+	// RecoveryTimeout is unclean.recovery.timeout.ms, 5 minutes. Negative: no limit.
+	RecoveryTimeout time.Duration
 }
 
 // FeatureELR is the feature that turns on eligible leader replicas (KIP-966).
@@ -81,6 +86,7 @@ func (c Config) withDefaults() Config {
 	c.DefaultReplicationFactor = cmp.Or(c.DefaultReplicationFactor, 1)
 	c.MinInsyncReplicas = cmp.Or(c.MinInsyncReplicas, 1)
 	c.MaxBatchBytes = cmp.Or(c.MaxBatchBytes, 8<<20)
+	c.RecoveryTimeout = cmp.Or(c.RecoveryTimeout, 5*time.Minute)
 	if c.Features == nil {
 		c.Features = DefaultFeatures
 	}
@@ -107,8 +113,9 @@ type Controller struct {
 	committed  int64
 	waiting    []waiter // Invariant: offsets ascend
 
-	sessions  *sessions
-	rebalance scheduler.Timer
+	sessions   *sessions
+	rebalance  scheduler.Timer
+	recoveries *recoveries // nil while inactive
 
 	uncleanElections int64 // that this node has decided
 }
@@ -159,6 +166,7 @@ func (c *Controller) claim(epoch int32, committed *metadata.Image, inTransaction
 		}
 		return true
 	})
+	c.beginRecoveries()
 	if inTransaction {
 		c.write([]metadata.Record{&metadata.AbortTransactionRecord{}}, func(error) {})
 	}
@@ -176,6 +184,7 @@ func (c *Controller) claim(epoch int32, committed *metadata.Image, inTransaction
 func (c *Controller) resign() {
 	epoch, waiting := c.epoch, c.waiting
 	c.epoch, c.img, c.waiting = -1, nil, nil
+	c.recoveries = nil
 	c.sessions.clear()
 	if c.rebalance != nil {
 		c.rebalance.Stop()
@@ -218,6 +227,10 @@ func (c *Controller) replay(r metadata.Record) {
 	err := c.img.Apply(r)
 	invariant.Check(err == nil, "controller wrote a record that does not fit its image: %v", err)
 	emit()
+	if r, ok := r.(*metadata.PartitionChangeRecord); ok {
+		c.trackRecovery(c.img.TopicByID(r.TopicID).Partition(r.PartitionID))
+	}
+	c.recoverSoon() // a broker's state or a topic's configuration may decide a contest
 }
 
 // checkBrokerEpoch answers STALE_BROKER_EPOCH unless epoch is of the broker's living incarnation.

@@ -33,6 +33,13 @@ type partitionChange struct {
 	dirs       [][16]byte              // of the replicas so far
 	defaultDir func(id int32) [16]byte // of a new replica; not asked without one
 
+	// byLogs leaves each election that could lose records to a contest of the replicas' logs.
+	byLogs    bool
+	recovered []int32 // the winner of that contest, if there is one
+	// isWiped: the broker in uncleanShutdown has a new directory in place of the replica's.
+	isWiped    bool
+	emptiesISR bool // even without eligible leader replicas
+
 	targetELR []int32
 }
 
@@ -43,6 +50,7 @@ type partitionChange struct {
 func (b *partitionChange) build() *metadata.PartitionChangeRecord {
 	p := b.partition
 	r := metadata.NewPartitionChange(p.TopicID, p.Index)
+	b.distrustLastMember()
 	if done, isr, ok := b.target.completed(b.targetISR); ok {
 		b.target, b.targetISR = done, isr
 	}
@@ -56,7 +64,7 @@ func (b *partitionChange) build() *metadata.PartitionChangeRecord {
 		r.EligibleLeaderReplicas = orEmpty(b.targetELR)
 	}
 	// Without ELR the last member stays in the ISR: it is the only record of who has the data.
-	mayChange := !unclean && (len(b.targetISR) > 0 || b.elrEnabled)
+	mayChange := !unclean && (len(b.targetISR) > 0 || b.elrEnabled || b.emptiesISR)
 	if mayChange && !slices.Equal(b.targetISR, p.ISR) {
 		r.Isr = orEmpty(b.targetISR)
 	}
@@ -69,6 +77,23 @@ func (b *partitionChange) build() *metadata.PartitionChangeRecord {
 		return nil
 	}
 	return r
+}
+
+// comparesLogs reports whether a contest decides the elections that could lose records.
+func (b *partitionChange) comparesLogs() bool { return b.byLogs && len(b.target.replicas) > 1 }
+
+// distrustLastMember keeps the last member of an ISR from leading unchallenged after an unclean
+// shutdown: see isSuspect. A member that has lost its directory is not even remembered.
+func (b *partitionChange) distrustLastMember() {
+	if !b.comparesLogs() {
+		return
+	}
+	if isSuspect(b.partition) {
+		b.targetISR = nil
+	}
+	if !b.elrEnabled && slices.Equal(b.partition.ISR, []int32{b.uncleanShutdown}) {
+		b.recovering, b.emptiesISR = true, b.isWiped
+	}
 }
 
 func recoveryState(recovering bool) int8 {
@@ -149,10 +174,10 @@ func (b *partitionChange) onlyELRKnows() bool {
 func (b *partitionChange) nextELR() []int32 {
 	candidates := [][]int32{b.partition.ELR, b.partition.ISR}
 	switch {
-	case !b.elrEnabled:
-		candidates = candidates[:1]
 	case !b.mayHaveELR():
 		return nil
+	case !b.elrEnabled, b.comparesLogs() && isSuspect(b.partition):
+		candidates = candidates[:1]
 	}
 	var elr []int32
 	for _, ids := range candidates {
@@ -202,6 +227,12 @@ func (b *partitionChange) chooseLeader() (leader int32, unclean bool) {
 	if n := slices.IndexFunc(replicas, b.eligible); n >= 0 {
 		return replicas[n], false
 	}
+	if len(b.recovered) > 0 {
+		return b.recovered[0], true
+	}
+	if b.comparesLogs() {
+		return metadata.NoLeader, false
+	}
 	if b.mayElectLastKnown() {
 		return p.LastKnownELR[0], true
 	}
@@ -240,6 +271,14 @@ func (b *partitionChange) noteLastKnownLeader(r *metadata.PartitionChangeRecord)
 		r.LastKnownElr = []int32{b.partition.Leader}
 	case r.Leader == metadata.NoLeaderChange && b.partition.Leader == metadata.NoLeader && len(b.partition.ISR) == 1 && len(b.targetISR) == 0:
 		r.LastKnownElr = b.partition.ISR
+	}
+	if wiped := []int32{b.uncleanShutdown}; b.isWiped && b.comparesLogs() {
+		switch { // no controller may fall back on an empty log
+		case slices.Equal(r.LastKnownElr, wiped):
+			r.LastKnownElr = nil
+		case slices.Equal(b.partition.LastKnownELR, wiped):
+			r.LastKnownElr = []int32{}
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/scheduler"
 )
 
 // The election types of the protocol.
@@ -28,8 +29,55 @@ func (c *Controller) ElectLeaders(req *kmsg.ElectLeadersRequest, done func(*kmsg
 		answer(c, nil, electionsRefused(req, kerr.InvalidRequest), electLeadersError, done)
 		return
 	}
-	resp, records := c.electLeaders(req)
-	answerInParts(c, records, resp, electLeadersError, done)
+	timeout := time.Duration(req.TimeoutMillis) * time.Millisecond
+	c.electWhenReported(req, c.env.Loop.Now().Add(timeout), done)
+}
+
+// reportPoll is how often an unclean election looks whether the live replicas have reported.
+const reportPoll = 50 * time.Millisecond
+
+// electWhenReported holds an unclean election until all live replicas have described their logs.
+func (c *Controller) electWhenReported(req *kmsg.ElectLeadersRequest, deadline scheduler.Instant, done func(*kmsg.ElectLeadersResponse)) {
+	if req.ElectionType != uncleanElection || c.env.Loop.Now() >= deadline || !c.awaitsReports(req) {
+		resp, records := c.electLeaders(req)
+		answerInParts(c, records, resp, electLeadersError, done)
+		return
+	}
+	epoch := c.epoch
+	c.env.Loop.AfterFunc(reportPoll, func() {
+		if c.epoch != epoch {
+			done(electLeadersError(kerr.NotController))
+			return
+		}
+		c.electWhenReported(req, deadline, done)
+	})
+}
+
+// awaitsReports reports whether a live replica of a requested partition has not reported yet.
+func (c *Controller) awaitsReports(req *kmsg.ElectLeadersRequest) (awaits bool) {
+	look := func(p *metadata.Partition) bool {
+		if r := c.recoveryOf(p); r != nil {
+			awaits = awaits || c.contestOf(r, p, true).awaitsLive()
+		}
+		return !awaits
+	}
+	if req.Topics == nil {
+		c.img.Partitions(look)
+	}
+	for _, rt := range req.Topics {
+		if t := c.img.Topic(rt.Topic); t != nil {
+			for _, p := range partitionsOf(t, rt.Partitions) {
+				look(p)
+			}
+		}
+	}
+	return awaits
+}
+
+// errNotReported fails an unclean election that could pass over the most complete live log.
+var errNotReported = &kerr.Error{
+	Message: kerr.RequestTimedOut.Message, Code: kerr.RequestTimedOut.Code, Retriable: true,
+	Description: "a live replica has not reported its log yet: retry, or stop that broker",
 }
 
 func electLeadersError(err *kerr.Error) *kmsg.ElectLeadersResponse {
@@ -114,6 +162,16 @@ func (c *Controller) electLeader(topic string, index int32, kind int8) (metadata
 	}
 	if !needed {
 		return nil, kerr.ElectionNotNeeded
+	}
+	if r := c.recoveryOf(p); r != nil && kind == uncleanElection {
+		k := c.contestOf(r, p, true)
+		if election := c.recover(r, p, k); election != nil {
+			return election, nil
+		}
+		if k.awaitsLive() {
+			return nil, errNotReported
+		}
+		return nil, unavailable
 	}
 	if r := b.build(); r != nil {
 		return r, nil

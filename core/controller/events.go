@@ -32,7 +32,11 @@ func (c *Controller) emitPartitionChange(old *metadata.Partition, r *metadata.Pa
 	p := c.img.TopicByID(r.TopicID).Partition(r.PartitionID)
 	if by := uncleanly(old, p, r); by != metadata.NoLeader {
 		note := ""
-		if slices.Equal(old.LastKnownELR, []int32{by}) && !c.uncleanElection(p.Topic) {
+		switch {
+		case c.uncleanElection(p.Topic):
+		case !c.cfg.KafkaRecovery && len(p.Replicas) > 1 && len(completeReplicas(old)) == 0:
+			note = "most complete log"
+		case slices.Equal(old.LastKnownELR, []int32{by}):
 			note = "last known leader"
 		}
 		c.uncleanElections++

@@ -18,6 +18,8 @@ type leaderUpdate struct {
 	add             int32 // may lead from now on, though the image still has it fenced
 	uncleanShutdown int32 // leaves all ISRs, ELRs and leaderships
 	home            *home // where its replicas are from now on; nil: where they were
+	// replaced are the directories of uncleanShutdown in whose place it has new ones.
+	replaced [][16]byte
 }
 
 // home is the only directory that a broker has registered.
@@ -37,10 +39,15 @@ func (h *home) lacks(p *metadata.Partition) bool {
 
 // concerns reports whether a partition has to be looked at.
 func (u leaderUpdate) concerns(p *metadata.Partition) bool {
-	return u.home.lacks(p) ||
+	return u.home.lacks(p) || u.wipes(p) ||
 		u.remove != none && slices.Contains(p.ISR, u.remove) ||
 		u.add != none && p.Leader == metadata.NoLeader ||
 		u.uncleanShutdown != none && (slices.Contains(p.ISR, u.uncleanShutdown) || slices.Contains(p.ELR, u.uncleanShutdown))
+}
+
+// wipes reports whether the broker returns with a new directory in place of the replica's.
+func (u leaderUpdate) wipes(p *metadata.Partition) bool {
+	return slices.Contains(u.replaced, p.Dir(u.uncleanShutdown))
 }
 
 // leaderUpdates appends the changes of all partitions that an update concerns, each on its own.
@@ -55,7 +62,7 @@ func (c *Controller) leaderUpdatesOf(records []metadata.Record, u leaderUpdate, 
 		}
 		b := c.changeOf(p)
 		b.targetISR = without(without(p.ISR, u.remove), u.uncleanShutdown)
-		b.uncleanShutdown = u.uncleanShutdown
+		b.uncleanShutdown, b.isWiped = u.uncleanShutdown, u.wipes(p)
 		b.acceptable = func(id int32) bool {
 			return id != u.remove && id != u.uncleanShutdown && c.mayLead(p, id, id == u.add)
 		}
@@ -75,6 +82,7 @@ func (c *Controller) changeOf(p *metadata.Partition) *partitionChange {
 	b := &partitionChange{
 		partition: p, targetISR: p.ISR, recovering: p.Recovering, target: assignmentOf(p), dirs: p.Dirs, defaultDir: c.defaultDir,
 		minISR: c.minISR(p.Topic), elrEnabled: c.elrEnabled(), uncleanShutdown: none,
+		byLogs:     !c.cfg.KafkaRecovery,
 		acceptable: func(id int32) bool { return c.mayLead(p, id, false) },
 	}
 	if c.uncleanElection(p.Topic) {

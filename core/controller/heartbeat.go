@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep/lockstep/core/internal/loginfo"
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
@@ -42,7 +43,10 @@ func (c *Controller) BrokerHeartbeat(req *kmsg.BrokerHeartbeatRequest, done func
 	}
 	records = c.cordonRecords(records, b, req)
 	s.metadataOffset = req.CurrentMetadataOffset
-	answerInParts(c, records, heartbeatResponse(b, req, next), heartbeatError, done)
+	c.takeReports(req)
+	resp := heartbeatResponse(b, req, next)
+	loginfo.SetQueries(resp, c.queriesFor(b))
+	answerInParts(c, records, resp, heartbeatError, done)
 	c.noteShutdown(s, next)
 }
 

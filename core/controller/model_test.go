@@ -26,7 +26,7 @@ func (w *world) checkPromises(elr bool, before *metadata.Image) {
 			w.t.Fatalf("%v: leader %d is not in the ISR %v", p.Key(), p.Leader, p.ISR)
 		case p.Leader >= 0 && !w.committed.Broker(p.Leader).Active():
 			w.t.Fatalf("%v: leader %d is not active", p.Key(), p.Leader)
-		case len(p.ISR) == 0 && !elr:
+		case len(p.ISR) == 0 && !elr && w.cfg.KafkaRecovery:
 			w.t.Fatalf("%v: the ISR is empty without ELR", p.Key())
 		case slices.ContainsFunc(p.ELR, func(id int32) bool { return slices.Contains(p.ISR, id) }):
 			w.t.Fatalf("%v: ISR %v and ELR %v overlap", p.Key(), p.ISR, p.ELR)
@@ -51,7 +51,7 @@ func (w *world) checkEpochs(old, p *metadata.Partition) {
 		w.t.Fatalf("%v: epochs went back", p.Key())
 	case p.Leader != old.Leader && p.LeaderEpoch == old.LeaderEpoch:
 		w.t.Fatalf("%v: two leaders in epoch %d", p.Key(), p.LeaderEpoch)
-	case p.Recovering && !old.Recovering && w.count(event.UncleanElection) == 0:
+	case p.Recovering && !old.Recovering && !isSuspect(p) && w.count(event.UncleanElection) == 0:
 		w.t.Fatalf("%v: recovering without an unclean election", p.Key())
 	}
 }
@@ -60,10 +60,14 @@ func TestWhateverHappensTheControllerKeepsItsPromises(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		elr := rapid.Bool().Draw(t, "elr")
 		w := newWorld(t, func(c *Config) {
+			c.KafkaRecovery = rapid.Bool().Draw(t, "Kafka's rule")
 			if !elr {
 				c.Features = DefaultFeatures[:1]
 			}
 		})
+		for id := range rapid.Int32Range(0, 3).Draw(t, "brokers that report") {
+			w.logs[id+1] = logTo(int64(id))
+		}
 		w.up(1, 2, 3)
 		w.topicOf("a", []int32{1, 2, 3}, []int32{2, 3, 1})
 		w.topic("b", 3)

@@ -93,7 +93,11 @@ func (c *Controller) beginReassignment(p *metadata.Partition, b *partitionChange
 		return refuse(kerr.InvalidReplicationFactor, "the replication factor would change")
 	}
 	b.election = electOnline
-	b.target = b.target.to(slices.Clone(target), slices.Concat(p.ISR, p.ELR))
+	synced := slices.Concat(p.ISR, p.ELR)
+	if b.byLogs && p.Leader == metadata.NoLeader {
+		synced = p.Replicas // any of them may turn out to have the last copy
+	}
+	b.target = b.target.to(slices.Clone(target), synced)
 	return nil
 }
 
@@ -104,11 +108,16 @@ func (c *Controller) cancelReassignment(p *metadata.Partition, b *partitionChang
 		return refuse(kerr.NoReassignmentInProgress, "") // as Kafka, which has no words for it
 	}
 	original, isr := b.target.original(), minus(p.ISR, p.Adding)
+	if b.byLogs && isSuspect(p) {
+		isr = nil
+	}
 	switch {
 	case len(original) == 0:
 		return refuse(kerr.InvalidReplicaAssignment, "all replicas are new")
 	case len(isr) == 0 && !c.uncleanElection(p.Topic):
 		return refuse(kerr.InvalidReplicaAssignment, "going back would take an unclean election")
+	case len(isr) == 0 && b.byLogs && len(original) > 1:
+		b.emptiesISR = true // a contest finds the leader
 	case len(isr) == 0 && !b.elrEnabled: // an ISR needs somebody; with ELR the election finds who is there
 		isr, b.recovering = original[:1], true
 	}

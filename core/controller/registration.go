@@ -70,8 +70,11 @@ func (c *Controller) endIncarnation(old *metadata.Broker, req *kmsg.BrokerRegist
 	}
 	unclean := u
 	unclean.remove, unclean.uncleanShutdown = none, req.BrokerID
+	if unclean.replaced = replacedDirs(old, req); len(unclean.replaced) > 0 {
+		c.recoveries.replaced[req.BrokerID] = true
+	}
 	switch {
-	case !c.elrEnabled():
+	case !c.elrEnabled() && c.cfg.KafkaRecovery:
 		return c.leaderUpdates(nil, u)
 	case req.Version < 3 || req.PreviousBrokerEpoch != oldEpoch:
 		return c.leaderUpdates(nil, unclean)
@@ -79,6 +82,21 @@ func (c *Controller) endIncarnation(old *metadata.Broker, req *kmsg.BrokerRegist
 	lost := func(p *metadata.Partition) bool { return hasLost(req, p) }
 	records := c.leaderUpdatesOf(nil, u, func(p *metadata.Partition) bool { return !lost(p) && u.concerns(p) })
 	return c.leaderUpdatesOf(records, unclean, func(p *metadata.Partition) bool { return lost(p) && unclean.concerns(p) })
+}
+
+// replacedDirs are the directories that a broker no longer has, if it registers new ones. Without a
+// new one a missing directory may only be offline.
+func replacedDirs(old *metadata.Broker, req *kmsg.BrokerRegistrationRequest) (dirs [][16]byte) {
+	isNew := func(dir [16]byte) bool { return !slices.Contains(old.Dirs, dir) }
+	if old == nil || !slices.ContainsFunc(req.LogDirs, isNew) {
+		return nil
+	}
+	for _, dir := range old.Dirs {
+		if !slices.Contains(req.LogDirs, dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs
 }
 
 // hasLost reports whether the registering broker comes without the directory that had its replica.

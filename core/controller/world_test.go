@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/loginfo"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 )
@@ -120,6 +121,8 @@ type world struct {
 	events    []event.Event
 	last      []metadata.Record // the batch that committed last
 	epochs    map[int32]int64
+	// logs are what brokers report of every partition. A broker without one cannot be queried.
+	logs map[int32]loginfo.Log
 }
 
 func (w *world) Emit(e *event.Event) { w.events = append(w.events, *e) }
@@ -134,7 +137,7 @@ type fataler interface {
 }
 
 func newWorld(t fataler, change func(*Config)) *world {
-	w := &world{t: t, committed: metadata.NewImage(), epochs: map[int32]int64{}}
+	w := &world{t: t, committed: metadata.NewImage(), epochs: map[int32]int64{}, logs: map[int32]loginfo.Log{}}
 	cfg := Config{NodeID: self, MinInsyncReplicas: 2}
 	if change != nil {
 		change(&cfg)
@@ -178,6 +181,7 @@ func got[Req, Resp any](w *world, call func(Req, func(Resp)), req Req) Resp {
 	var resp Resp
 	answered := 0
 	call(req, func(r Resp) { resp = r; answered++ })
+	w.loop.advance(0) // contests run in a turn of their own
 	w.commit()
 	if answered != 1 {
 		w.t.Fatalf("%T was answered %d times", req, answered)
@@ -213,6 +217,20 @@ func (w *world) heartbeat(id int32, change ...func(*kmsg.BrokerHeartbeatRequest)
 	for _, f := range change {
 		f(req)
 	}
+	log, reports := w.logs[id]
+	if !reports {
+		return got(w, w.BrokerHeartbeat, req)
+	}
+	loginfo.SetReports(req, nil)
+	resp := got(w, w.BrokerHeartbeat, req)
+	var all []loginfo.Report
+	for _, q := range loginfo.Queries(resp) {
+		all = append(all, loginfo.Report{Query: q, Log: log})
+	}
+	if len(all) == 0 {
+		return resp
+	}
+	loginfo.SetReports(req, all)
 	return got(w, w.BrokerHeartbeat, req)
 }
 

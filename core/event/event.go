@@ -117,10 +117,10 @@ const (
 	// compares their logs. Note: for which brokers, and what ends the wait
 	RecoveryWaiting
 	// LogsCompared: the controller elected a leader by the replicas' logs. Peer: the new leader,
-	// Offset and Epoch: the end of its log, Note: what each replica reported
+	// Note: what each replica reported
 	LogsCompared
-	// CommittedSetAside: a replica truncates below its high watermark. Offset: where, Len: how many
-	// records, Note: where the copy is, or why there is none
+	// CommittedSetAside: a follower truncates records that may be committed. Offset: where, Peer: the
+	// leader, Len: records below the high watermark, Note: where the copy is, or why there is none
 	CommittedSetAside
 	// MetadataSetAside: a node has copied its metadata log before it follows a recovered quorum.
 	// Offset: up to where the leader has the same records, Len: how many more the copy has, Note:

@@ -37,6 +37,9 @@ type following struct {
 	sent      fetchPosition
 
 	leaderHW int64 // from the last answer
+
+	copy         tailCopy
+	doubtsLeader bool // the leader was elected uncleanly, and has not confirmed this log yet
 }
 
 // fetchPosition is what a fetch says of a partition.
@@ -63,6 +66,7 @@ func (p *Partition) becomeFollower(reg *metadata.Partition) {
 	p.lead = nil
 	p.leaderID, p.leaderEpoch, p.partitionEpoch = reg.Leader, reg.LeaderEpoch, reg.PartitionEpoch
 	p.follow.leaderHW = unknownOffset
+	p.follow.doubtsLeader = p.follow.doubtsLeader || reg.Recovering
 	p.emit(event.BecameFollower, reg.Leader, -1, "")
 	p.failWaiting(p.refusal())
 	if reg.Leader >= 0 {
@@ -75,7 +79,7 @@ func (p *Partition) becomeFollower(reg *metadata.Partition) {
 // leader and is still writing would be overtaken.
 func (f *following) isReady() bool {
 	p := f.p
-	return f.state == fetching && !p.held && p.isOnline() && p.log.NextOffset() == p.log.LogEndOffset()
+	return f.state == fetching && !f.copy.running && !p.held && p.isOnline() && p.log.NextOffset() == p.log.LogEndOffset()
 }
 
 // position is where to go on. The last fetched epoch always comes from the log: remembered from the last response it would
@@ -145,6 +149,7 @@ func (f *following) onAnswer(a *kmsg.FetchResponseTopicPartition, frame *network
 	case a.DivergingEpoch.EndOffset >= 0 && a.DivergingEpoch.Epoch >= 0:
 		f.truncate(wire.EpochEnd{Epoch: a.DivergingEpoch.Epoch, EndOffset: a.DivergingEpoch.EndOffset}, a.LogStartOffset)
 	default:
+		f.doubtsLeader = false
 		if p.m.env.Buggify.Fires(buggify.FollowerHWLate) {
 			f.fetcher.session.restart() // whose answer tells it again
 		} else {
@@ -236,13 +241,21 @@ func (f *following) takeLogStart(leaderLogStart int64) {
 // comes before the log start may be other records, and other producers' sequences, than the leader's were. So all goes.
 func (f *following) truncate(leader wire.EpochEnd, leaderLogStart int64) {
 	p := f.p
-	p.emit(event.Diverged, p.leaderID, leader.EndOffset, "")
-	if leaderLogStart > 0 && leader.EndOffset <= leaderLogStart {
-		f.startAt(leaderLogStart)
+	own, ownEnd := p.log.EndOffsetForEpoch(leader.Epoch)
+	offset := truncationOffset(leader, wire.EpochEnd{Epoch: own, EndOffset: ownEnd}, p.log.LogEndOffset())
+	isForgotten := leaderLogStart > 0 && leader.EndOffset <= leaderLogStart
+	if isForgotten {
+		offset = leaderLogStart
+	}
+	if !f.mayDrop(offset) {
 		return
 	}
-	own, ownEnd := p.log.EndOffsetForEpoch(leader.Epoch)
-	f.truncateTo(truncationOffset(leader, wire.EpochEnd{Epoch: own, EndOffset: ownEnd}, p.log.LogEndOffset()))
+	p.emit(event.Diverged, p.leaderID, leader.EndOffset, "")
+	if isForgotten {
+		f.startAt(offset)
+		return
+	}
+	f.truncateTo(offset)
 	f.takeLogStart(leaderLogStart) // with the next fetch we may be in sync, and soon lead
 }
 

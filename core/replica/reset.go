@@ -24,7 +24,9 @@ func (f *following) reset() {
 	f.changed()
 	f.ask(latestTimestamp, func(end int64) {
 		if end < f.p.log.LogEndOffset() {
-			f.truncateTo(end)
+			if f.mayDrop(end) {
+				f.truncateTo(end)
+			}
 			f.resume()
 			return
 		}

@@ -57,6 +57,8 @@ type LogConfig struct {
 	MinCleanableRatio  int64 // min.cleanable.dirty.ratio, in millionths
 	MinCompactionLagMs int64
 	MaxCompactionLagMs int64 // Never: no limit
+
+	TruncatedMaxBytes int64 // log.truncated.max.bytes; -1: no limit
 }
 
 // DefaultLogConfig is Kafka's.
@@ -76,6 +78,7 @@ func DefaultLogConfig() LogConfig {
 		DeleteRetentionMs:      24 * 3600 * 1000,
 		MinCleanableRatio:      million / 2,
 		MaxCompactionLagMs:     Never,
+		TruncatedMaxBytes:      1 << 30,
 	}
 }
 

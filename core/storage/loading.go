@@ -99,6 +99,7 @@ func (m *Manager) onLoaded(d *LogDir, err error) error {
 func (m *Manager) opened(err error, done func(*Manager, error)) {
 	for _, d := range m.dirs {
 		d.starts, d.cleaned = nil, nil
+		m.distrustCleanShutdown(d)
 	}
 	if err != nil {
 		done(nil, err)

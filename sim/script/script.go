@@ -12,6 +12,7 @@
 //	seed 3
 //	cluster brokers=3 voters=3 combined=true …   as in a schedule
 //	topic name=t rf=3 partitions=1 min.isr=2 replicas=1,2,3 …
+//	property unclean.recovery.rule=kafka         a line of every node's server.properties
 //	show KIND…            which kinds of events to print, instead of those that most stories want
 //	start                 everything up and well; its events are not printed
 //
@@ -98,7 +99,7 @@ func (s *story) command(words []string) error {
 	switch {
 	case s.stage != nil:
 		return s.act(verb, args)
-	case verb == "seed" || verb == "cluster" || verb == "topic":
+	case verb == "seed" || verb == "cluster" || verb == "topic" || verb == "property":
 		s.text.WriteString(strings.Join(words, " ") + "\n")
 		return nil
 	case verb == "show":

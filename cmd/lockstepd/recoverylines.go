@@ -1,0 +1,38 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/lockstep/lockstep/core/event"
+)
+
+// The log lines of elections that may lose records, and of the truncations that follow them.
+
+// mostCompleteLog is the note of an UncleanElection event that follows a LogsCompared event.
+const mostCompleteLog = "most complete log"
+
+func recoveryWaiting(_ *node, e *event.Event) string {
+	return fmt.Sprintf("%s has no leader, because no live replica is known to have all committed "+
+		"records: %s. Start those brokers, with an empty disk if theirs is dead. To end the wait and "+
+		"accept that records may be lost, run kafka-leader-election --election-type unclean "+
+		"--topic %s --partition %d", e.Partition, e.Note, e.Partition.Topic, e.Partition.Index)
+}
+
+func logsCompared(_ *node, e *event.Event) string {
+	return fmt.Sprintf("%s: elected broker %d after comparing the replicas' logs: %s",
+		e.Partition, e.Peer, e.Note)
+}
+
+// uncleanElectionLevel hides the event where logsCompared has said all.
+func uncleanElectionLevel(_ *node, e *event.Event) level {
+	return levelIf(e.Note == mostCompleteLog, levelDebug, levelWarn)
+}
+
+func committedSetAside(_ *node, e *event.Event) string {
+	if e.Len == 0 {
+		return fmt.Sprintf("truncated %s to offset %d after the unclean election of broker %d; the "+
+			"truncated records were not known to be committed; %s", e.Partition, e.Offset, e.Peer, e.Note)
+	}
+	return fmt.Sprintf("truncated %s to offset %d, below its high watermark: leader %d lacks %d "+
+		"committed records; %s", e.Partition, e.Offset, e.Peer, e.Len, e.Note)
+}

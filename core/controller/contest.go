@@ -1,0 +1,157 @@
+package controller
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lockstep/lockstep/core/internal/loginfo"
+)
+
+// contest decides an election by logs. It is a pure function of its fields.
+type contest struct {
+	candidates []candidate // all replicas, the preferred one first
+	lastLeader int32       // none if it is unknown, or has lost its log directory
+	lastEpoch  int32       // the last leader epoch with a leader
+	hasELR     bool        // an absent replica is known to have all committed records
+	unclean    bool        // the topic or an operator allows an unclean election
+	forced     bool        // an operator requested it for this partition
+	overdue    bool        // unclean.recovery.timeout.ms has passed
+}
+
+// candidate is a replica, as far as the controller knows it.
+type candidate struct {
+	id       int32
+	live     bool         // its broker may lead now
+	log      *loginfo.Log // nil: not reported
+	mute     bool         // it is live and cannot be queried: Apache Kafka, or an older release
+	replaced bool         // its broker has registered a new directory in place of another
+}
+
+func (c candidate) isAwaited() bool { return c.log == nil && !c.mute }
+func (c candidate) isSlow() bool    { return c.live && c.isAwaited() }
+func (c candidate) hasData() bool   { return c.log != nil && !c.log.IsEmpty() }
+
+// decide returns the leader, or none and the brokers that the election waits for.
+func (k *contest) decide() (leader int32, waitsFor []int32) {
+	last := k.filter(func(c candidate) bool { return c.id == k.lastLeader })
+	switch {
+	case k.hasELR && !k.unclean:
+		return none, nil
+	case len(last) == 1 && last[0].mute:
+		return k.lastLeader, nil // Kafka's rule: no report could be shown to be better
+	case k.unclean:
+		return k.decideAmongLive()
+	case len(last) == 1 && last[0].log == nil:
+		return none, k.ids(func(c candidate) bool { return c.isAwaited() || c.id == k.lastLeader })
+	}
+	return k.decideAmongAll()
+}
+
+// decideAmongAll elects the most complete log of all replicas. It gives up on absent replicas
+// after the timeout, but never in favor of an empty log.
+func (k *contest) decideAmongAll() (leader int32, waitsFor []int32) {
+	best := k.mostComplete(k.candidates)
+	hasData := len(best) > 0 && best[0].hasData()
+	if awaited := k.ids(candidate.isAwaited); len(awaited) > 0 && !(k.overdue && hasData) {
+		return none, awaited
+	}
+	// Beside a broker that cannot be queried, only the last leader's log vouches for a choice.
+	vouched := hasData && slices.ContainsFunc(k.candidates, func(c candidate) bool {
+		return c.id == k.lastLeader && c.hasData()
+	})
+	if mute := k.ids(func(c candidate) bool { return c.mute }); len(mute) > 0 && !vouched {
+		return none, mute
+	}
+	for _, c := range best {
+		if c.live {
+			return c.id, nil
+		}
+		waitsFor = append(waitsFor, c.id)
+	}
+	return none, waitsFor
+}
+
+// decideAmongLive is an unclean election: it elects the most complete log of the live replicas. An
+// empty log waits for replicas that may have data, until the timeout or an operator's request.
+func (k *contest) decideAmongLive() (leader int32, waitsFor []int32) {
+	if k.awaitsLive() {
+		return none, k.ids(candidate.isSlow)
+	}
+	live := k.filter(func(c candidate) bool { return c.live })
+	best := k.mostComplete(live)
+	if len(best) > 0 && best[0].hasData() {
+		return best[0].id, nil
+	}
+	unknown := func(c candidate) bool { return c.log == nil && !c.replaced }
+	if at := slices.IndexFunc(live, unknown); at >= 0 {
+		return live[at].id, nil
+	}
+	absent := k.ids(func(c candidate) bool { return !c.live && (c.log == nil || c.hasData()) })
+	if len(live) == 0 || len(absent) > 0 && !k.overdue && !k.forced {
+		return none, absent
+	}
+	return live[0].id, nil
+}
+
+// awaitsLive reports whether an unclean election still waits for the report of a live replica.
+func (k *contest) awaitsLive() bool {
+	return !k.overdue && slices.ContainsFunc(k.candidates, candidate.isSlow)
+}
+
+// mostComplete returns the candidates with the best reported log: the last leader first.
+func (k *contest) mostComplete(among []candidate) (best []candidate) {
+	var logs []*loginfo.Log
+	var lastLeader *loginfo.Log
+	for _, c := range among {
+		if c.log != nil {
+			logs = append(logs, c.log)
+		}
+		if c.id == k.lastLeader {
+			lastLeader = c.log
+		}
+	}
+	logs = loginfo.MostComplete(logs, lastLeader, k.lastEpoch)
+	for _, c := range among {
+		switch {
+		case !slices.Contains(logs, c.log):
+		case c.id == k.lastLeader:
+			best = slices.Insert(best, 0, c)
+		default:
+			best = append(best, c)
+		}
+	}
+	return best
+}
+
+func (k *contest) filter(keep func(candidate) bool) (kept []candidate) {
+	for _, c := range k.candidates {
+		if keep(c) {
+			kept = append(kept, c)
+		}
+	}
+	return kept
+}
+
+func (k *contest) ids(keep func(candidate) bool) (ids []int32) {
+	for _, c := range k.filter(keep) {
+		ids = append(ids, c.id)
+	}
+	return ids
+}
+
+// String lists what each replica has reported, for the log.
+func (k *contest) String() string {
+	parts := make([]string, len(k.candidates))
+	for i, c := range k.candidates {
+		switch {
+		case c.log != nil:
+			parts[i] = fmt.Sprintf("broker %d has %s", c.id, c.log)
+		case c.mute:
+			parts[i] = fmt.Sprintf("broker %d cannot be queried", c.id)
+		default:
+			parts[i] = fmt.Sprintf("broker %d has not reported", c.id)
+		}
+	}
+	return strings.Join(parts, ", ")
+}

@@ -1,0 +1,267 @@
+package controller
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/google/btree"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/loginfo"
+	"github.com/lockstep/lockstep/core/invariant"
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/scheduler"
+)
+
+// Unclean recovery (KIP-966): the controller queries the replicas of every leaderless partition
+// for their logs. If no replica is known to be complete, a contest elects among those logs.
+//
+// None of this is in the metadata log: the next controller queries again, and waits again.
+
+const (
+	recoveryTick   = time.Second // between checks of timeouts
+	firstReminder  = 2 * time.Second
+	reminderPeriod = time.Minute // between log lines about one waiting partition
+)
+
+// recovery is one leader epoch of a partition without a leader.
+type recovery struct {
+	id          event.Partition
+	topicID     [16]byte
+	leaderEpoch int32
+	since       scheduler.Instant
+	remindAt    scheduler.Instant
+	reports     map[incarnation]*loginfo.Log
+}
+
+// incarnation is one process of a broker. A report ends with it: a crash may shorten the log.
+type incarnation struct {
+	broker int32
+	epoch  int64
+}
+
+// recoveries is the state of all recoveries in one controller epoch.
+type recoveries struct {
+	all      *btree.BTreeG[*recovery]
+	mute     map[int32]int64 // by broker: the broker epoch whose heartbeats have no reports
+	replaced map[int32]bool  // brokers that registered a new directory in place of another
+	due      bool            // a turn of its own will look at all recoveries
+	ticking  bool
+}
+
+func newRecoveries() *recoveries {
+	less := func(a, b *recovery) bool { return a.id.Compare(b.id) < 0 }
+	return &recoveries{all: btree.NewG(16, less), mute: map[int32]int64{}, replaced: map[int32]bool{}}
+}
+
+// beginRecoveries finds the leaderless partitions when the controller becomes active.
+func (c *Controller) beginRecoveries() {
+	c.recoveries = newRecoveries()
+	c.img.Partitions(func(p *metadata.Partition) bool {
+		c.trackRecovery(p)
+		return true
+	})
+}
+
+// trackRecovery follows a partition that was written.
+func (c *Controller) trackRecovery(p *metadata.Partition) {
+	if c.cfg.KafkaRecovery || p.Leader != metadata.NoLeader || len(p.Replicas) < 2 {
+		return
+	}
+	if c.recoveryOf(p) == nil {
+		now := c.env.Loop.Now()
+		c.recoveries.all.ReplaceOrInsert(&recovery{
+			id: p.Key(), topicID: p.TopicID, leaderEpoch: p.LeaderEpoch,
+			since: now, remindAt: now.Add(firstReminder), reports: map[incarnation]*loginfo.Log{},
+		})
+	}
+	c.recoverSoon()
+}
+
+// recoveryOf returns the recovery of a partition's current leader epoch, or nil.
+func (c *Controller) recoveryOf(p *metadata.Partition) *recovery {
+	r, found := c.recoveries.all.Get(&recovery{id: p.Key()})
+	if !found || !r.isOf(p) {
+		return nil
+	}
+	return r
+}
+
+func (r *recovery) isOf(p *metadata.Partition) bool {
+	return p != nil && p.TopicID == r.topicID && p.LeaderEpoch == r.leaderEpoch
+}
+
+// takeReports stores the reports in a broker's heartbeat.
+func (c *Controller) takeReports(req *kmsg.BrokerHeartbeatRequest) {
+	reports, ok := loginfo.Reports(req)
+	if epoch, known := c.recoveries.mute[req.BrokerID]; !ok && (!known || epoch != req.BrokerEpoch) {
+		c.recoveries.mute[req.BrokerID] = req.BrokerEpoch
+		c.recoverSoon()
+	}
+	for i := range reports {
+		report := &reports[i]
+		topic := c.img.TopicByID(report.TopicID)
+		if topic == nil || topic.Partition(report.Partition) == nil {
+			continue
+		}
+		r := c.recoveryOf(topic.Partition(report.Partition))
+		if r != nil && r.leaderEpoch == report.LeaderEpoch {
+			r.reports[incarnation{req.BrokerID, req.BrokerEpoch}] = &report.Log
+			c.recoverSoon()
+		}
+	}
+}
+
+// queriesFor lists the replicas of a broker that have not reported yet.
+func (c *Controller) queriesFor(b *metadata.Broker) (queries []loginfo.Query) {
+	if c.isMute(b) {
+		return nil
+	}
+	c.recoveries.all.Ascend(func(r *recovery) bool {
+		p := c.img.Partition(r.id)
+		if r.isOf(p) && p.HasReplica(b.ID) && b.HasOnlineDir(p.Dir(b.ID)) &&
+			r.reports[incarnation{b.ID, b.Epoch}] == nil {
+			queries = append(queries,
+				loginfo.Query{TopicID: r.topicID, Partition: r.id.Index, LeaderEpoch: r.leaderEpoch})
+		}
+		return len(queries) < loginfo.MaxQueries
+	})
+	return queries
+}
+
+func (c *Controller) isMute(b *metadata.Broker) bool {
+	epoch, known := c.recoveries.mute[b.ID]
+	return known && epoch == b.Epoch
+}
+
+// recoverSoon runs the contests in a turn of their own, after the change that is being written.
+func (c *Controller) recoverSoon() {
+	if all := c.recoveries; all.all.Len() > 0 {
+		c.recoverAfter(0, &all.due)
+	}
+}
+
+func (c *Controller) recoverAfter(d time.Duration, armed *bool) {
+	if *armed {
+		return
+	}
+	*armed = true
+	all := c.recoveries
+	c.env.Loop.AfterFunc(d, func() {
+		*armed = false
+		if c.recoveries == all {
+			c.recoverAll()
+		}
+	})
+}
+
+// recoverAll elects a leader wherever the reports allow it.
+func (c *Controller) recoverAll() {
+	var records []metadata.Record
+	var ended []*recovery
+	all := c.recoveries
+	all.all.Ascend(func(r *recovery) bool {
+		p := c.img.Partition(r.id)
+		if !r.isOf(p) {
+			ended = append(ended, r)
+		} else if election := c.recover(r, p, c.contestOf(r, p, false)); election != nil {
+			records = append(records, election)
+		}
+		return true
+	})
+	for _, r := range ended {
+		all.all.Delete(r)
+	}
+	if all.all.Len() > 0 {
+		c.recoverAfter(recoveryTick, &all.ticking)
+	}
+	if len(records) > 0 {
+		c.writeInParts(records, func(error) {})
+	}
+}
+
+// contestOf collects what the controller knows of a partition's replicas.
+func (c *Controller) contestOf(r *recovery, p *metadata.Partition, forced bool) *contest {
+	k := &contest{
+		lastLeader: none, lastEpoch: p.LeaderEpoch - 1, hasELR: len(completeReplicas(p)) > 0,
+		unclean: forced || c.uncleanElection(p.Topic), forced: forced,
+		overdue: c.cfg.RecoveryTimeout > 0 && c.env.Loop.Now().Sub(r.since) >= c.cfg.RecoveryTimeout,
+	}
+	if last := slices.Concat(p.ISR, p.LastKnownELR); len(last) > 0 {
+		k.lastLeader = last[0]
+	}
+	for _, id := range p.Replicas {
+		x := candidate{id: id, live: c.mayLead(p, id, false), replaced: c.recoveries.replaced[id]}
+		if b := c.img.Broker(id); b != nil {
+			x.log, x.mute = r.reports[incarnation{id, b.Epoch}], x.live && c.isMute(b)
+		}
+		k.candidates = append(k.candidates, x)
+	}
+	return k
+}
+
+// completeReplicas are the replicas of a leaderless partition that have all committed records.
+func completeReplicas(p *metadata.Partition) []int32 {
+	switch {
+	case isSuspect(p):
+		return nil
+	case len(p.ISR) > 0:
+		return p.ISR
+	}
+	return p.ELR
+}
+
+// recover returns the election that a contest decides, or nil if the partition has to wait.
+func (c *Controller) recover(r *recovery, p *metadata.Partition, k *contest) metadata.Record {
+	change := c.changeOf(p)
+	if slices.ContainsFunc(completeReplicas(p), change.acceptable) {
+		if election := change.build(); election != nil {
+			return election
+		}
+		return nil
+	}
+	leader, waitsFor := k.decide()
+	if leader == none {
+		c.remind(r, k, slices.Concat(completeReplicas(p), waitsFor))
+		return nil
+	}
+	change.recovered = []int32{leader}
+	election := change.build()
+	invariant.Check(election != nil && election.Leader == leader,
+		"%s: broker %d has the most complete log and was not elected", r.id, leader)
+	e := event.Event{Kind: event.LogsCompared, Partition: r.id, TopicID: r.topicID, Peer: leader}
+	e.Epoch, e.Offset, e.Note = -1, -1, k.String()
+	c.env.Event.Emit(&e)
+	return election
+}
+
+// remind logs which brokers a partition waits for, if a live replica could lead it.
+func (c *Controller) remind(r *recovery, k *contest, waitsFor []int32) {
+	now := c.env.Loop.Now()
+	if now < r.remindAt || !slices.ContainsFunc(k.candidates, func(x candidate) bool { return x.live }) {
+		return
+	}
+	r.remindAt = now.Add(reminderPeriod)
+	slices.Sort(waitsFor)
+	late, limit := *k, "without a time limit"
+	late.overdue = true
+	if leader, _ := late.decide(); leader != none && c.cfg.RecoveryTimeout > 0 {
+		left := c.cfg.RecoveryTimeout - now.Sub(r.since)
+		limit = fmt.Sprintf("for another %s (unclean.recovery.timeout.ms)", left.Round(time.Second))
+	}
+	c.env.Event.Emit(&event.Event{
+		Kind: event.RecoveryWaiting, Partition: r.id, TopicID: r.topicID, Peer: -1, Epoch: -1, Offset: -1,
+		Note: fmt.Sprintf("waiting for brokers [%s] %s; %s", event.IDs(slices.Compact(waitsFor)), limit, k),
+	})
+}
+
+// isSuspect reports whether the last member of a partition's ISR may lack committed records.
+//
+// Without eligible leader replicas the last member stays in the ISR. The controller marks the
+// partition as recovering when that broker returns from an unclean shutdown. Kafka's controller
+// does not know the mark, and elects the broker as it would without it.
+func isSuspect(p *metadata.Partition) bool {
+	return p.Leader == metadata.NoLeader && p.Recovering && len(p.ISR) == 1
+}

@@ -1,0 +1,71 @@
+package replica
+
+import (
+	"fmt"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/storage"
+)
+
+// A follower that has to truncate committed records may hold their last copy: its leader was
+// elected without them. It copies them first.
+
+// tailCopy is what a follower knows of the copy of its log's tail.
+type tailCopy struct {
+	running bool
+	// The durable copy: of which log, and which part of it.
+	log       *storage.Log
+	from, end int64
+	lastEpoch int32
+	result    storage.TailCopy
+}
+
+// mayDrop reports whether the follower may drop its records from offset on now. If not, it copies
+// them and fetches again, and the leader repeats its response.
+//
+// After an unclean election the follower also copies records above its high watermark. They may be
+// committed, because a follower learns of the high watermark late.
+func (f *following) mayDrop(offset int64) bool {
+	p, log, c := f.p, f.p.log, &f.copy
+	offset = max(offset, log.LogStartOffset())
+	end := log.LogEndOffset()
+	if offset >= end || offset >= log.HighWatermark() && !f.doubtsLeader {
+		return true
+	}
+	if c.running {
+		return false
+	}
+	if c.log == log && c.from <= offset && c.end == end && c.lastEpoch == log.EpochAt(end-1) {
+		f.reportCopy(offset)
+		return true
+	}
+	*c = tailCopy{running: true, from: offset, end: end, lastEpoch: log.EpochAt(end - 1)}
+	f.changed()
+	log.CopyTail(offset, log.Config().TruncatedMaxBytes, func(result storage.TailCopy, err error) {
+		if c.running = false; err == nil {
+			c.log, c.result = log, result
+		}
+		p.onLogError(log, err)
+		f.changed()
+	})
+	return false
+}
+
+// reportCopy warns of a truncation that is about to happen.
+func (f *following) reportCopy(offset int64) {
+	p, result := f.p, f.copy.result
+	f.copy = tailCopy{}
+	note := fmt.Sprintf("%d records are copied to %s; delete that file when they are not needed",
+		result.Records, result.Path)
+	if result.Path == "" {
+		note = "nothing is copied"
+	}
+	if result.LeftOut > 0 {
+		note += fmt.Sprintf("; %d records did not fit into log.truncated.max.bytes=%d and are deleted",
+			result.LeftOut, p.log.Config().TruncatedMaxBytes)
+	}
+	p.m.env.Event.Emit(&event.Event{
+		Kind: event.CommittedSetAside, Partition: p.id, TopicID: p.topicID, Peer: p.leaderID,
+		Epoch: p.leaderEpoch, Offset: offset, Len: result.Committed, Note: note,
+	})
+}
