@@ -45,6 +45,8 @@ const (
 	KafkaElection
 	ReplicaAbsent
 	LogsDiverged
+
+	MetadataForked
 	NumExcuses
 )
 
@@ -94,6 +96,8 @@ var excuseRows = [NumExcuses]ExcuseRow{
 		"longer than unclean.recovery.timeout.ms"},
 	LogsDiverged: {"logs-diverged", "P12", "two logs diverged, and no surviving disk showed which " +
 		"one was committed; the other one is set aside"},
+
+	MetadataForked: {"metadata-forked", "P4", "a majority of the voters lost their disks and went on without committed metadata; from then on only P12 is checked"},
 }
 
 func (x Excuse) String() string { return excuseRows[x].Name }

@@ -103,7 +103,7 @@ func (m *MetadataCopies) onLeaderLacks(leader int32, has int64) {
 			m.kept = append(m.kept, h)
 		}
 	}
-	if !s.excuses.take(DisksLost) {
+	if !s.excuses.take(MetadataForked) {
 		s.violate("P4", "I22", cause, "node %d leads the quorum without the committed record %s",
 			leader, recordName(s.metadata.id, has))
 	}
