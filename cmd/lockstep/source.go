@@ -20,6 +20,7 @@ func variantFlags(f *pflag.FlagSet, v *sim.Variant) {
 	f.BoolVar(&v.Streams, "streams", false, "each run has a streams group, whose members come and go")
 	f.Var((*extras)(&v.With), "with", "kinds of fault that every run has, with commas between them: "+sim.ExtraKinds())
 	f.Var((*strict)(&v.Strict), "strict", "the excuse that does not count, so that what it excuses is a violation; see lockstep promises --excuses")
+	f.Var((*electionRule)(&v.Rule), "election-rule", "unclean.recovery.rule in each run: most-complete or kafka. Default: drawn from the seed")
 	f.BoolVar(&v.Logins, "logins", false, "brokers and controllers log in to each other, and again whenever their sessions end")
 	f.BoolVar(&v.Guests, "guests", false, "access is controlled in each run, and a client asks for what it may do and what it may not")
 	f.BoolVar(&v.Tokens, "tokens", false, "clients make delegation tokens in each run, and log in by them; access is controlled")
@@ -51,6 +52,19 @@ func (e *strict) Set(s string) error {
 	*e = strict(s)
 	_, err := check.ParseExcuse(s)
 	return err
+}
+
+// electionRule is a value of unclean.recovery.rule as a flag.
+type electionRule string
+
+func (e *electionRule) String() string { return string(*e) }
+
+func (e *electionRule) Type() string { return "rule" }
+
+// Set implements pflag.Value.
+func (e *electionRule) Set(s string) error {
+	*e = electionRule(s)
+	return schedules.CheckRule(s)
 }
 
 // source is where a schedule comes from: --seed N, or a file.

@@ -58,7 +58,9 @@ func (p *procedure) watchMajority(survivor *cluster.Node) {
 // The operator stops the other nodes and runs `lockstepd recover` with copies of their directories.
 func (p *procedure) loseMajority(n *cluster.Node) bool {
 	survivor, lost := p.splitVoters(n)
-	hasObserver := len(p.cluster.Present()) > len(lost)+1
+	hasObserver := slices.ContainsFunc(p.cluster.Present(), func(n *cluster.Node) bool {
+		return n != survivor && !slices.Contains(lost, n) && n.Ready && !n.Forgetful
+	})
 	if hasObserver && (len(lost) == 0 || p.strike.Fault.Size&schedule.AllVotersLost != 0) {
 		lost = append(lost, survivor)
 	}

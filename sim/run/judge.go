@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
@@ -99,6 +100,7 @@ func promisesOf(s *schedule.Schedule) check.Promises {
 		panic(cluster.HarnessError(err.Error()))
 	}
 	p.Strict = strict
+	promiseRecovery(&p, o)
 	for i := range s.Faults {
 		switch f := &s.Faults[i]; {
 		case f.Kind == schedule.ElectLeader && f.Size == 1:
@@ -114,6 +116,14 @@ func promisesOf(s *schedule.Schedule) check.Promises {
 		promiseToLive(&p, s)
 	}
 	return p
+}
+
+// promiseRecovery adds how the nodes are configured to elect without an eligible replica.
+func promiseRecovery(p *check.Promises, o *schedule.Options) {
+	p.KafkaRule = o.Property(schedule.KeyRecoveryRule) == config.RuleKafka
+	ms, _ := strconv.ParseInt(o.Property(schedule.KeyRecoveryTimeout), 10, 64) // 0 if it is not set
+	p.RecoveryTimeout = time.Duration(ms) * time.Millisecond
+	p.TruncatedMaxBytes, _ = strconv.ParseInt(o.Property(schedule.KeyTruncatedMaxBytes), 10, 64)
 }
 
 // promiseToLive adds what live clients are promised: of the topics that they create, and of clocks

@@ -177,3 +177,6 @@ func (c *ClusterOptions) mayBeDynamic(r *rand.Rand) {
 		c.Controllers = c.Voters
 	}
 }
+
+// IsProcedure reports whether the fault is a procedure of disaster recovery.
+func (k Kind) IsProcedure() bool { return OutageAndDisk <= k && k <= GrowQuorum }

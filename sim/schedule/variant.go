@@ -1,26 +1,29 @@
 package schedule
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
 // Variant is what a campaign wants of every schedule that it draws. The zero value takes them as they come.
 type Variant struct {
-	Length    time.Duration `json:"length,omitempty"`    // of the main phase, simulated, in ns; 0: as drawn
-	Unbounded bool          `json:"unbounded,omitempty"` // losses of power and disks beyond what the promises survive
-	Voters    bool          `json:"voters,omitempty"`    // voters come and go in all, not only in some
-	LogDirs   bool          `json:"logDirs,omitempty"`   // every node has two log directories, likewise
-	Logins    bool          `json:"logins,omitempty"`    // nodes log in to each other, likewise
-	Guests    bool          `json:"guests,omitempty"`    // access is controlled in all, likewise
-	Tokens    bool          `json:"tokens,omitempty"`    // clients log in by delegation tokens in all, and access is controlled
-	Groups    bool          `json:"groups,omitempty"`    // consumer groups in all, likewise
-	Shares    bool          `json:"shares,omitempty"`    // a share group in all, likewise
-	Streams   bool          `json:"streams,omitempty"`   // a streams group in all, and consumer groups
-	With      string        `json:"with,omitempty"`      // kinds of fault that all have, not only some: "missing-volume,…"
-	Strict    string        `json:"strict,omitempty"`    // the excuse that does not count
+	Length    time.Duration `json:"length,omitempty"`       // of the main phase, simulated, in ns; 0: as drawn
+	Unbounded bool          `json:"unbounded,omitempty"`    // losses of power and disks beyond what the promises survive
+	Voters    bool          `json:"voters,omitempty"`       // voters come and go in all, not only in some
+	LogDirs   bool          `json:"logDirs,omitempty"`      // every node has two log directories, likewise
+	Logins    bool          `json:"logins,omitempty"`       // nodes log in to each other, likewise
+	Guests    bool          `json:"guests,omitempty"`       // access is controlled in all, likewise
+	Tokens    bool          `json:"tokens,omitempty"`       // clients log in by delegation tokens in all, and access is controlled
+	Groups    bool          `json:"groups,omitempty"`       // consumer groups in all, likewise
+	Shares    bool          `json:"shares,omitempty"`       // a share group in all, likewise
+	Streams   bool          `json:"streams,omitempty"`      // a streams group in all, and consumer groups
+	With      string        `json:"with,omitempty"`         // kinds of fault that all have, not only some: "missing-volume,…"
+	Strict    string        `json:"strict,omitempty"`       // the excuse that does not count
+	Rule      string        `json:"electionRule,omitempty"` // unclean.recovery.rule of all; empty: as drawn
 }
 
 // Draw is the schedule of a seed.
@@ -63,6 +66,7 @@ func (v Variant) Draw(seed uint64) *Schedule {
 	if o.Cluster.Metadata > 0 {
 		o.Cluster.Threads = 0 // an operator formatted the cluster without the feature
 	}
+	o.Properties = append(o.Properties, v.drawRecoveryProperties(seed)...)
 	s.Options = o
 	SortFaults(s.Faults)
 	return s
@@ -113,6 +117,9 @@ func (v Variant) Flags() (flags string) {
 	if v.Strict != "" {
 		flags += " --strict " + v.Strict
 	}
+	if v.Rule != "" {
+		flags += " --election-rule " + v.Rule
+	}
 	return flags
 }
 
@@ -122,6 +129,9 @@ func (s *Schedule) Variant() (v Variant) {
 	v.With, v.Strict = s.extrasIn(), s.Options.Strict
 	if length := s.Options.For - tailOf(extrasOf(s.Seed, v.With)); length != options.For {
 		v.Length = length
+	}
+	if rule := s.Options.Property(KeyRecoveryRule); rule != drawRule(s.Seed, v.With) {
+		v.Rule = cmp.Or(rule, config.RuleMostComplete)
 	}
 	v.Unbounded = s.Options.Unbounded && !options.Unbounded
 	v.Groups = len(s.Options.Groups) > 0 && len(options.Groups) == 0
