@@ -84,6 +84,7 @@ const (
 	NeedlessRecover    = schedule.NeedlessRecover
 	NewAddresses       = schedule.NewAddresses
 	GrowQuorum         = schedule.GrowQuorum
+	LostPartitionLog   = schedule.LostPartitionLog
 )
 
 // Build names the program, with its commit if it was built from one.

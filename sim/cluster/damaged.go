@@ -58,7 +58,9 @@ func (n *Node) LastSegments() (last []segmentFile) {
 }
 
 // IsSegment reports whether a file holds a log's records.
-func IsSegment(name string) bool { return strings.HasSuffix(name, ".log") }
+func IsSegment(name string) bool {
+	return strings.HasSuffix(name, ".log") && !strings.Contains(name, "/truncated/")
+}
 
 // LastSegment is the name of a partition's last segment; empty if it has none.
 func (n *Node) LastSegment(p event.Partition) (last string) {

@@ -82,4 +82,6 @@ var blows = [schedule.NumKinds]blow{
 	schedule.NeedlessRecover:  {begin: asProcedure((*procedure).recoverNeedlessly)},
 	schedule.NewAddresses:     {begin: asProcedure((*procedure).changeAddresses)},
 	schedule.GrowQuorum:       {begin: asProcedure((*procedure).growQuorum)},
+
+	schedule.LostPartitionLog: {begin: asProcedure((*procedure).loseLog)},
 }

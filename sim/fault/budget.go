@@ -60,7 +60,7 @@ func (b *budget) allows(n *cluster.Node, k schedule.Kind) bool {
 // forgive forgets the losses of those that have caught up, and whose disk does not forget.
 func (b *budget) forgive() {
 	for _, n := range b.cluster.Machines {
-		if n.Lost != cluster.LostNothing && !n.Forgetful && b.cluster.CaughtUp(n) {
+		if n.Lost != cluster.LostNothing && !n.Forgetful && !n.Held && b.cluster.CaughtUp(n) {
 			n.Lost = cluster.LostNothing
 		}
 	}

@@ -188,3 +188,16 @@ func drawHost(r *rand.Rand, o *Options) string {
 	p := drawPartition(r, o)
 	return pick(r, of(RoleLeader, p), of(RoleFollower, p), RoleController, pick(r, NodeNames(&o.Cluster)...))
 }
+
+// LostHalfSegment is the size of a LostPartitionLog that cuts the last segment to half its length.
+const LostHalfSegment int64 = 1
+
+// lostPartitionLog draws a log that gets shorter while its broker is down after a clean shutdown.
+func lostPartitionLog() *Beside {
+	return &Beside{
+		draw: func(r *rand.Rand, o *Options, f *Fault) {
+			f.Target = of(pick(r, RoleLeader, RoleFollower), drawPartition(r, o))
+			f.At, f.Size = f.At+500*time.Millisecond, r.Int64N(2)
+		},
+	}
+}

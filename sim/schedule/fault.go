@@ -71,6 +71,7 @@ const (
 	NeedlessRecover
 	NewAddresses
 	GrowQuorum
+	LostPartitionLog
 	NumKinds
 )
 

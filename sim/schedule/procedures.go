@@ -21,7 +21,7 @@ const (
 // often the last leader of a partition, which Kafka's rule elects again although it is empty.
 func outageAndDisk() *Beside {
 	return &Beside{
-		most: 2,
+		oneIn: 12, most: 2,
 		draw: func(r *rand.Rand, o *Options, f *Fault) {
 			leader := of(RoleLeader, drawPartition(r, o))
 			f.Target = pick(r, leader, leader, drawHost(r, o))
@@ -42,7 +42,7 @@ func outageAndDisk() *Beside {
 // replacedDisk draws the replacement of one disk, of a voter as often as of any other node.
 func replacedDisk() *Beside {
 	return &Beside{
-		most: 2,
+		oneIn: 24, most: 2,
 		draw: func(r *rand.Rand, o *Options, f *Fault) {
 			f.Target, f.Size = drawHost(r, o), r.Int64N(int64(max(o.Cluster.LogDirs, 1)))
 		},

@@ -254,6 +254,12 @@ var rows = [NumKinds]Row{
 		Does: "the cluster begins with one of its static voters; all nodes stop, and start again with all voters",
 		Size: "new machines are 0: formatted to join the cluster, 1: not formatted",
 	},
+
+	LostPartitionLog: {
+		Name: "lost-log", On: Brokers, traits: SpoilsDisk | TakesDisk, beside: lostPartitionLog(),
+		Does: "all replicas of a partition shut down cleanly; Target loses its log of the partition and returns first",
+		Size: "0: the log's directory is deleted, 1: the second half of its last segment",
+	},
 }
 
 // oneOf draws one of some sizes, each as often.
