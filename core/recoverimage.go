@@ -10,12 +10,9 @@ import (
 	"github.com/lockstep/lockstep/core/raft"
 )
 
-// The lost end of the metadata log may have handed out leader epochs, partition epochs and producer
-// ids. Partition logs and clients still hold them, so a recovery skips this many.
-const (
-	skippedEpochs      = 1_000_000
-	skippedProducerIDs = 1_000_000_000
-)
+// skippedProducerIDs is how many producer ids a recovery skips. The lost end of the metadata log may
+// have handed some out, and producers still use them.
+const skippedProducerIDs = 1_000_000_000
 
 // replay builds the image of a snapshot and the batches after it. An open metadata transaction at
 // the end is left out.
@@ -42,8 +39,8 @@ func recoveredRecords(img *metadata.Image) []metadata.Record {
 		case *metadata.RegisterBrokerRecord:
 			r.Fenced, r.InControlledShutdown = true, false
 		case *metadata.PartitionRecord:
-			r.LeaderEpoch += skippedEpochs
-			r.PartitionEpoch += skippedEpochs
+			r.LeaderEpoch += metadata.RecoveryEpochs
+			r.PartitionEpoch += metadata.RecoveryEpochs
 			if img.Feature(controller.FeatureELR) > 0 {
 				forgetISR(r)
 			}

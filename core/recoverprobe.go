@@ -3,13 +3,18 @@ package core
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/network"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/twmb/franz-go/pkg/kerr"
 )
+
+const probeBackoff = 50 * time.Millisecond
 
 // quorumProbe asks every controller that the configuration or the log knows of, all at once.
 type quorumProbe struct {
@@ -71,7 +76,7 @@ func (q *quorumProbe) ask(id int32, addr network.Addr) {
 	p.Survivors = append(p.Survivors,
 		Survivor{NodeID: id, Addr: addr, Epoch: -1, End: raft.SnapshotID{EndOffset: -1}, Committed: -1})
 	q.pending++
-	raft.Probe(q.node.peers, p.meta.ClusterID, addr, p.cfg.QuorumRequest, func(r raft.Standing, err error) {
+	q.insist(addr, p.env.Loop.Now().Add(p.cfg.QuorumRequest), func(r raft.Standing, err error) {
 		defer q.onAnswered()
 		s := &p.Survivors[at]
 		if s.Err = err; err != nil {
@@ -84,6 +89,20 @@ func (q *quorumProbe) ask(id int32, addr network.Addr) {
 			q.voting = append(q.voting, addr)
 		}
 		q.ask(-1, r.LeaderAddr)
+	})
+}
+
+// insist probes an address until it responds or the deadline has passed. One closed connection
+// does not show that a controller is down.
+func (q *quorumProbe) insist(addr network.Addr, deadline scheduler.Instant,
+	done func(raft.Standing, error)) {
+	p := q.plan
+	raft.Probe(q.node.peers, p.meta.ClusterID, addr, p.cfg.QuorumRequest, func(r raft.Standing, err error) {
+		if err == nil || err == kerr.InconsistentClusterID || p.env.Loop.Now() >= deadline {
+			done(r, err)
+			return
+		}
+		p.env.Loop.AfterFunc(probeBackoff, func() { q.insist(addr, deadline, done) })
 	})
 }
 

@@ -43,6 +43,8 @@ type cluster struct {
 	// upgradable is how many static voters there are that could be in the log.
 	upgradable int
 	appended   int
+	// mayDiverge: a majority has lost its disks, so a node may stop with ErrDiverged.
+	mayDiverge bool
 
 	leaders   map[int32]int32    // epoch → leader
 	votes     map[[2]int32]int32 // node, epoch → for whom
@@ -338,6 +340,10 @@ func (s sink) Emit(e *event.Event) {
 			c.fail("vote of node %d is not on its disk", m.id)
 		}
 	case event.LogDirFailed:
+		if c.mayDiverge && errors.Is(s.p.raft.Failure(), ErrDiverged) {
+			m.refused = s.p.raft.Failure()
+			return
+		}
 		c.fail("node %d failed: %s", m.id, e.Note)
 	}
 }

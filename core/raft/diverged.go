@@ -19,12 +19,12 @@ var ErrDiverged = errors.New("raft: the leader lacks metadata that this node hol
 var errOtherOrigin = kerr.InconsistentTopicID
 
 // refuse stops the node instead of following the leader. how completes "leader 2 of epoch 7 ...".
-func (n *Node) refuse(how string) {
+func (n *Node) refuse(leader int32, how string) {
 	n.fail(fmt.Errorf("%w: leader %d of epoch %d %s, and this node has committed records up to "+
 		"offset %d. A majority of the controllers has probably lost its disks. Nothing was deleted "+
 		"here. To keep this node's metadata, stop all controllers and run lockstepd recover with this "+
 		"copy. To give it up, move %s and %s out of the log directory", ErrDiverged,
-		n.election.leader, n.election.epoch, how, n.committedEnd(), metadataDir, committedFile))
+		leader, n.election.epoch, how, n.committedEnd(), metadataDir, committedFile))
 }
 
 // committedEnd is the offset below which this node knows its own records to be committed. Unlike
@@ -64,12 +64,13 @@ func findTag(tags *kmsg.Tags, want uint32) (value []byte) {
 	return value
 }
 
-// onOtherOrigin handles the response of a leader whose log has another origin. Only the leader
-// that this node follows can stop it: a stray new cluster must not stop the nodes of a healthy one.
+// onOtherOrigin handles the response of a leader whose log has another origin. The node stops if
+// that is its leader, or a voter that leads the same epoch. A leader of an older epoch only makes it
+// unready: a stray new cluster must not stop the nodes of a healthy one.
 func (n *Node) onOtherOrigin(leader, epoch int32) {
-	n.waiting.stranger = leader
-	if _, ok := n.state.(*follower); ok && n.election.leader == leader && n.election.epoch == epoch {
-		n.refuse("has begun a new metadata log")
+	n.waiting.stranger, n.fetcher.leaderHW = leader, -1
+	if n.election.epoch == epoch && (n.election.leader == leader || n.voter(leader) != nil) {
+		n.refuse(leader, "has begun a new metadata log")
 	}
 }
 
@@ -81,7 +82,7 @@ func (f *fetcher) truncateSafely(leader SnapshotID) {
 	to := truncationPoint(leader, n.log.LogStartOffset(), n.log.LogEndOffset(), n.log.EndOffsetForEpoch)
 	switch {
 	case to < n.committedEnd():
-		n.refuse(fmt.Sprintf("has this node's records only up to offset %d", to))
+		n.refuse(n.election.leader, fmt.Sprintf("has this node's records only up to offset %d", to))
 	case n.election.epoch-n.lastEpoch() >= forgottenEpochs:
 		f.setAside(to, func() { f.truncate(to) })
 	default:
@@ -106,7 +107,7 @@ func (f *fetcher) installSafely(d *download) bool {
 	}
 	switch end := n.log.LogEndOffset(); {
 	case d.id.EndOffset < n.committedEnd() || shared < n.committedEnd() && !isForced:
-		n.refuse(fmt.Sprintf("has this node's records only up to offset %d", shared))
+		n.refuse(n.election.leader, fmt.Sprintf("has this node's records only up to offset %d", shared))
 	case isForced && end > 0 || len(forks) > 0 && shared < end:
 		f.setAside(shared, func() { f.install(d, s) })
 	default:

@@ -91,7 +91,7 @@ func (p *probation) start() {
 		return
 	}
 	isShort := n.committed.isShort(n.synced)
-	if n.isOnlyVoter() && !isShort && !p.mustJoin(n.promised()) {
+	if n.isOnlyVoter() && !isShort && !p.mustJoin(n.promised()) && !p.looksForCluster() {
 		n.election.memory = remembers
 		return
 	}
@@ -101,6 +101,23 @@ func (p *probation) start() {
 		p.emit("began")
 	}
 	p.inquire()
+}
+
+// looksForCluster reports whether an only voter first asks the bootstrap servers for a leader. Its
+// empty disk may replace that of a standalone controller whose cluster has grown since.
+func (p *probation) looksForCluster() bool {
+	n := p.n
+	return n.isOnlyVoter() && n.election.memory == forgotten && n.synced == 0 &&
+		!n.committed.isShort(0) && len(n.acquaintances()) > 1
+}
+
+// maybeBeginAlone ends the probation of such a voter when it has asked each server, and none has
+// heard of an election.
+func (p *probation) maybeBeginAlone() {
+	n := p.n
+	if p.looksForCluster() && n.election.epoch == 0 && n.fetcher.failures >= len(n.acquaintances())-1 {
+		p.end()
+	}
 }
 
 func (p *probation) emit(note string) {

@@ -36,6 +36,7 @@ func (n *Node) armToStand(d time.Duration) {
 
 // stand asks for votes, unless the node has heard meanwhile that it is no voter any more. One on probation waits on.
 func (n *Node) stand() {
+	n.probation.maybeBeginAlone()
 	switch {
 	case !n.mayStand():
 	case n.onProbation() || n.isSuperseded():

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/scheduler"
 )
 
@@ -119,21 +118,20 @@ func (n *Node) StaleAddresses() []string {
 	return StaleAddresses(n.voters, n.cfg)
 }
 
-// StaleAddresses compares the voters of a log with a node's configuration. A voter's address is
-// stale if it is this node's and the node listens elsewhere. It is stale, too, if the bootstrap
-// servers have none of the voters' addresses although they list as many.
+// StaleAddresses compares the voters of a log with a node's configuration. It returns nothing
+// unless this node is a voter that listens elsewhere than the log says. It then also names the
+// other voters whose addresses are not among the bootstrap servers.
 func StaleAddresses(voters []Voter, cfg Config) (stale []string) {
-	isListed := func(v Voter) bool { return slices.Contains(cfg.Bootstrap, v.Addr) }
-	allMoved := len(cfg.Bootstrap) >= len(voters) && !slices.ContainsFunc(voters, isListed)
-	own := newVoter(cfg.key(), cfg.Endpoints, supported, cfg.ListenerName)
+	was, own := findVoter(voters, cfg.NodeID), newVoter(cfg.key(), cfg.Endpoints, supported, cfg.ListenerName)
+	if was == nil || !was.is(cfg.key()) || own.Addr == "" || was.Addr == own.Addr {
+		return nil
+	}
+	stale = append(stale, fmt.Sprintf("the metadata log has this controller at %s, but it listens at %s",
+		was.Addr, own.Addr))
 	for _, v := range voters {
-		switch isOwn := v.is(cfg.key()) && own.Addr != network.Addr(""); {
-		case isOwn && v.Addr != own.Addr:
-			stale = append(stale, fmt.Sprintf("the metadata log has this controller at %s, but it "+
-				"listens at %s", v.Addr, own.Addr))
-		case !isOwn && allMoved:
-			stale = append(stale, fmt.Sprintf("the metadata log has controller %d at %s, which is not "+
-				"in controller.quorum.bootstrap.servers", v.ID, v.Addr))
+		if v.ID != cfg.NodeID && len(cfg.Bootstrap) > 0 && !slices.Contains(cfg.Bootstrap, v.Addr) {
+			stale = append(stale, fmt.Sprintf("it has controller %d at %s, which is not in "+
+				"controller.quorum.bootstrap.servers", v.ID, v.Addr))
 		}
 	}
 	return stale

@@ -40,7 +40,8 @@ func (m *Manager) isDeleted(l *storage.Log) bool {
 		return false
 	}
 	reg := t.Partition(l.Partition().Index)
-	return reg != nil && !reg.HasReplica(m.cfg.NodeID)
+	// Recovered metadata may lack the reassignment that brought the log here.
+	return reg != nil && !reg.HasReplica(m.cfg.NodeID) && !reg.WasRecoveredSince(l.LatestEpoch())
 }
 
 // isUnnamed reports whether a log with records does not say of which topic it is, and can only be p's: it has p's name, and the metadata knows no other topic that
