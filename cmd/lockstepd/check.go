@@ -82,7 +82,7 @@ func foresee(o *options) (*forecast, int) {
 	f.LogDirs, err = foreseeLogDirs(cfg)
 	soon, ended := checkCertificates(cfg, time.Now())
 	short, missing := checkMachine(cfg, time.Now())
-	f.Warnings = slices.Concat(f.Warnings, soon, short, checkNames(cfg))
+	f.Warnings = slices.Concat(f.Warnings, soon, short, checkNames(cfg), checkVoterAddresses(cfg))
 	if err = errors.Join(err, missing, checkPorts(cfg), ended); err != nil {
 		f.Errors = strings.Split(err.Error(), "\n")
 		return f, exitFailed

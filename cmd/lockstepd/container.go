@@ -86,6 +86,10 @@ func runContainer(args []string, _, stderr io.Writer) int {
 		log.answer(levelFatal, err.Error())
 		return exitFailed
 	}
+	if err := recoverContainer(configs[0], variables[recoverVariable], log); err != nil {
+		log.answer(levelFatal, err.Error())
+		return exitFailed
+	}
 	tuneMemory()
 	return serve(service{configs: configs, again: read, inContainer: true}, log)
 }
@@ -228,7 +232,7 @@ func prepareDirectories(cfg *config.Config, cluster, arguments string, stderr io
 		return nameCluster(cfg, cluster)
 	}
 	o := &formatOptions{}
-	if err := o.flags(io.Discard).Parse(strings.Fields(strings.NewReplacer("'", "", `"`, "").Replace(arguments))); err != nil {
+	if err := o.flags(io.Discard).Parse(splitArguments(arguments)); err != nil {
 		return fmt.Errorf("STORAGE_FORMAT_ARGS: %w", err)
 	}
 	o.clusterID, o.ignore = cluster, true
@@ -243,6 +247,11 @@ func prepareDirectories(cfg *config.Config, cluster, arguments string, stderr io
 		return errors.New("the log directories could not be formatted")
 	}
 	return nil
+}
+
+// splitArguments reads a variable that holds a command's arguments. Quotes are dropped.
+func splitArguments(s string) []string {
+	return strings.Fields(strings.NewReplacer("'", "", `"`, "").Replace(s))
 }
 
 // nameCluster gives new log directories the cluster's id. They stay new. Formatting them would say

@@ -38,7 +38,7 @@ func parseFlags(args []string, stdout io.Writer) (*options, error) {
 	logLevels := flags.StringArray("log-level", nil, "log no more than this `LEVEL`, or LOGGER=LEVEL for one logger; may be repeated")
 	version := flags.Bool("version", false, "print the version and exit")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Lockstep is a Kafka-compatible broker.\n\nUsage: lockstepd [flags]\n       lockstepd format -c FILE -t ID [-s | -I VOTERS | -N]\n       lockstepd check FILE\n       lockstepd backup --bootstrap-server HOST:PORT --out DIR\n       lockstepd restore DIR [--config FILE]\n       lockstepd reload -c FILE PID\n       lockstepd certificates HOST...\n       lockstepd random-uuid\n       lockstepd kafka-topics.sh, kafka-configs.sh, kafka-acls.sh or kafka-broker-api-versions.sh, with Kafka's flags\n\nEach has --help. Without flags: one node on 127.0.0.1:%d, data in ./lockstep-data.\n\n%s", firstPort, flags.FlagUsages())
+		fmt.Fprintf(stdout, "Lockstep is a Kafka-compatible broker.\n\nUsage: lockstepd [flags]\n       lockstepd format -c FILE -t ID [-s | -I VOTERS | -N]\n       lockstepd check FILE\n       lockstepd recover -c FILE\n       lockstepd backup --bootstrap-server HOST:PORT --out DIR\n       lockstepd restore DIR [--config FILE]\n       lockstepd reload -c FILE PID\n       lockstepd certificates HOST...\n       lockstepd random-uuid\n       lockstepd kafka-topics.sh, kafka-configs.sh, kafka-acls.sh or kafka-broker-api-versions.sh, with Kafka's flags\n\nEach has --help. Without flags: one node on 127.0.0.1:%d, data in ./lockstep-data.\n\n%s", firstPort, flags.FlagUsages())
 	}
 	if err := flags.Parse(args); err != nil {
 		return nil, err

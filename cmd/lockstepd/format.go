@@ -29,6 +29,7 @@ import (
 type formatOptions struct {
 	config, clusterID, initial      string
 	ignore, standalone, noneInitial bool
+	newCluster, join                bool
 	scram                           []string
 }
 
@@ -65,13 +66,17 @@ func (o *formatOptions) flags(stdout io.Writer) *pflag.FlagSet {
 	flags.SetOutput(stdout)
 	flags.StringVarP(&o.config, "config", "c", "", "the node's server.properties `file`")
 	flags.StringVarP(&o.clusterID, "cluster-id", "t", "", "the cluster's `id`; lockstepd random-uuid makes one. Not needed with static voters, or if another log directory has it")
-	flags.BoolVarP(&o.ignore, "ignore-formatted", "g", false, "leave directories alone that are formatted already, and format the others, as after a disk was replaced")
+	flags.BoolVarP(&o.ignore, "ignore-formatted", "g", false, "leave directories alone that are formatted already, and format the others. The node begins a new cluster only if all voters are up and empty")
+	flags.BoolVar(&o.join, "join", false, "the cluster exists already: for a replaced disk or an "+
+		"added node. The node never begins a new cluster. Implies --ignore-formatted")
+	flags.BoolVar(&o.newCluster, "new-cluster", false, "a majority of empty voters may begin the "+
+		"cluster while the others are down. The default without --ignore-formatted and --join")
 	flags.BoolVarP(&o.standalone, "standalone", "s", false, "this controller is the only voter to begin with")
 	flags.StringVarP(&o.initial, "initial-controllers", "I", "", "the first voters, the same on all nodes: `id@host:port:directory,...`")
 	flags.BoolVarP(&o.noneInitial, "no-initial-controllers", "N", false, "the voters are found by controller.quorum.bootstrap.servers")
 	flags.StringArrayVarP(&o.scram, "add-scram", "S", nil, "a user that the cluster has from the beginning: `'SCRAM-SHA-256=[name=NAME,password=PASSWORD]'`; may be repeated. Give it to all controllers")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Make a node's log directories ready, as kafka-storage does, and say so that what was on their disks before is gone for good.\n\nUsage: lockstepd format -c FILE [-t ID] [-s | -I VOTERS | -N] [-g] [-S USER]\n\n%s", flags.FlagUsages())
+		fmt.Fprintf(stdout, "Make a node's log directories ready, as kafka-storage does, and say so that what was on their disks before is gone for good.\n\nUsage: lockstepd format -c FILE [-t ID] [-s | -I VOTERS | -N] [-g] [--join | --new-cluster] [-S USER]\n\n%s", flags.FlagUsages())
 	}
 	return flags
 }
@@ -111,16 +116,20 @@ func (o *formatOptions) formatting(cfg *config.Config) (f core.Formatting, err e
 			said++
 		}
 	}
-	f = core.Formatting{ClusterID: o.clusterID, Dynamic: !static}
+	o.ignore = o.ignore || o.join
+	f = core.Formatting{ClusterID: o.clusterID, Dynamic: !static, Purpose: o.purpose()}
 	switch {
+	case o.join && (o.newCluster || o.standalone):
+		return f, errors.New("format: --join is for an existing cluster, and --new-cluster and " +
+			"--standalone begin a new one")
 	case said > 1:
 		return f, errors.New("format: only one of --standalone, --initial-controllers and --no-initial-controllers")
 	case static && (o.standalone || o.initial != ""):
 		return f, errors.New("format: controller.quorum.voters says who votes; for voters that can change set controller.quorum.bootstrap.servers instead")
 	case o.clusterID == "" && !static && !o.isReplacement(cfg):
 		return f, errors.New("format: --config and --cluster-id are needed")
-	case !static && cfg.Controller && said == 0 && !o.isReplacement(cfg):
-		return f, errors.New("format: controller.quorum.voters does not say who votes: one of --standalone, --initial-controllers and --no-initial-controllers has to")
+	case !static && cfg.Controller && said == 0 && !o.join && !o.isReplacement(cfg):
+		return f, errors.New("format: controller.quorum.voters does not say who votes: one of --standalone, --initial-controllers and --no-initial-controllers has to, or --join if the cluster exists")
 	case o.standalone && !cfg.Controller:
 		return f, errors.New("format: --standalone is for a controller")
 	case o.standalone:
@@ -130,6 +139,18 @@ func (o *formatOptions) formatting(cfg *config.Config) (f core.Formatting, err e
 		return f, o.parseInitial(cfg, &f)
 	}
 	return f, nil
+}
+
+// purpose tells a new cluster from a new disk. Scripts pass --ignore-formatted for both.
+func (o *formatOptions) purpose() core.Purpose {
+	switch {
+	case o.join:
+		return core.ForExistingCluster
+	case o.ignore && !o.newCluster:
+		return core.ForAnyCluster
+	default:
+		return core.ForNewCluster
+	}
 }
 
 // addUsers has the metadata log begin with users, behind the features that a new cluster runs.

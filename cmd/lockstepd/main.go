@@ -27,7 +27,7 @@ const (
 
 // commands do something else than run a node.
 var commands = map[string]func(args []string, stdout, stderr io.Writer) int{
-	"format": runFormat, "check": runCheck, "backup": runBackup, "restore": runRestore, "reload": runReload, "container": runContainer, "certificates": runCertificates, "random-uuid": runRandomUUID,
+	"format": runFormat, "check": runCheck, "recover": runRecover, "backup": runBackup, "restore": runRestore, "reload": runReload, "container": runContainer, "certificates": runCertificates, "random-uuid": runRandomUUID,
 	"kafka-topics.sh": runTopics, "kafka-configs.sh": runConfigs, "kafka-acls.sh": runACLs, "kafka-broker-api-versions.sh": runAPIVersions,
 }
 

@@ -91,7 +91,7 @@ func (m *monitor) handler() http.Handler {
 	mux.HandleFunc("GET /livez", answerHealth(m.stuck))
 	mux.HandleFunc("GET /startupz", answerHealth(m.starting))
 	mux.HandleFunc("GET /readyz", answerHealth(func() []string { return m.ask((*core.Broker).Unready) }))
-	mux.HandleFunc("GET /healthz/restart-safe", answerHealth(func() []string { return m.ask((*core.Broker).WouldMiss) }))
+	mux.HandleFunc("GET /healthz/restart-safe", answerHealth(m.unsafeToRestart))
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, "node %d of Lockstep\n\n/metrics\n/livez\n/startupz\n/readyz\n/healthz/restart-safe\n", m.node.cfg.NodeID)
 	})

@@ -167,7 +167,10 @@ func (n *node) start() {
 		n.loop.Run(context.Background())
 		close(n.ran)
 	}()
-	n.loop.Post(func() { n.broker.Start(n.onStarted) })
+	n.loop.Post(func() {
+		n.broker.Start(n.onStarted)
+		watchQuorum(n)
+	})
 }
 
 func (n *node) onStarted(err error) {
@@ -193,6 +196,9 @@ func (n *node) onStarted(err error) {
 }
 
 func (n *node) fail(err error) {
+	if n.hasDiverged() {
+		err = errors.New("the leader of the quorum lacks this node's committed metadata")
+	}
 	select {
 	case n.ended <- fmt.Errorf("node %d: %w", n.cfg.NodeID, err):
 	default: // somebody else failed first

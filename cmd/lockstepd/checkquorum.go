@@ -1,0 +1,33 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/lockstep/lockstep/core"
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/raft"
+	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/network"
+)
+
+// checkVoterAddresses warns of addresses in the metadata log that the configuration contradicts.
+// A log that cannot be read is left to the start, which reports it.
+func checkVoterAddresses(cfg *config.Config) (warnings []string) {
+	m, err := storage.ParseMetaProperties(os.ReadFile(filepath.Join(cfg.LogDir, storage.MetaPropertiesFile)))
+	if err != nil {
+		return nil
+	}
+	own := raft.Config{NodeID: cfg.NodeID, DirectoryID: m.DirectoryID,
+		Endpoints: core.Endpoints(cfg.ControllerEndpoints), ListenerName: cfg.ControllerListenerNames[0]}
+	for _, l := range cfg.BootstrapServers {
+		own.Bootstrap = append(own.Bootstrap, network.Addr(l.Addr()))
+	}
+	raft.Inspect(readOnlyDisk{root: cfg.LogDir}, m.DirectoryID, own.ListenerName, func(c *raft.Copy, err error) {
+		if stale := raft.StaleAddresses(c.Voters, own); err == nil && len(stale) > 0 {
+			warnings = append(warnings, strings.Join(stale, "; ")+". "+raft.StaleAdvice)
+		}
+	})
+	return warnings
+}

@@ -1,0 +1,80 @@
+package main
+
+import (
+	"strings"
+	"time"
+
+	"github.com/lockstep/lockstep/core"
+)
+
+const (
+	quorumCheckEvery = time.Second
+	// An ordinary election is over before the first warning.
+	quorumWarnAfter = 5 * time.Second
+	quorumWarnEvery = 30 * time.Second
+)
+
+// quorumWatch logs which controllers a node without a quorum waits for. It runs on the node's loop.
+type quorumWatch struct {
+	node     *node
+	waited   time.Duration // without a quorum
+	nextWarn time.Duration
+}
+
+func watchQuorum(n *node) {
+	w := &quorumWatch{node: n, nextWarn: quorumWarnAfter}
+	n.loop.AfterFunc(quorumCheckEvery, w.check)
+}
+
+func (w *quorumWatch) check() {
+	n := w.node
+	n.loop.AfterFunc(quorumCheckEvery, w.check)
+	quorum := n.broker.Raft()
+	if quorum == nil || n.stops {
+		return
+	}
+	waiting := quorum.Waiting()
+	if waiting == "" {
+		if w.nextWarn > quorumWarnAfter {
+			n.logf(levelInfo, "the metadata quorum has a leader again, after %s", w.waited)
+		}
+		w.waited, w.nextWarn = 0, quorumWarnAfter
+		return
+	}
+	if w.waited += quorumCheckEvery; w.waited >= w.nextWarn {
+		w.nextWarn += quorumWarnEvery
+		n.logf(levelWarn, "%s", n.withContainerHint(waiting))
+	}
+}
+
+// withContainerHint adds the variable that stands for a command in text: a container that does not
+// run takes no command.
+func (n *node) withContainerHint(text string) string {
+	if !n.inContainer {
+		return text
+	}
+	if strings.Contains(text, "lockstepd format") {
+		text += ". In a container, set STORAGE_FORMAT_ARGS=--join for one start instead of running " +
+			"format; CLUSTER_ID is the cluster's id"
+	}
+	if strings.Contains(text, "lockstepd recover") {
+		text += ". In a container, set " + recoverVariable + "=--dry-run instead of running recover"
+	}
+	return text
+}
+
+// unsafeToRestart is the reasons of /healthz/restart-safe: partitions first, then the quorum.
+func (m *monitor) unsafeToRestart() []string {
+	reasons := m.ask((*core.Broker).WouldMiss)
+	answer := make(chan string, 1)
+	m.node.loop.Post(func() { m.node.broker.WouldLoseQuorum(func(reason string) { answer <- reason }) })
+	select {
+	case reason := <-answer:
+		if reason != "" {
+			reasons = append(reasons, reason)
+		}
+		return reasons
+	case <-time.After(loopPatience):
+		return append(reasons, "the state of the metadata quorum is not known within "+loopPatience.String())
+	}
+}
