@@ -189,7 +189,7 @@ func (b *Broker) missDirectories(missing [][16]byte) {
 
 func missingError(path string, missing [][16]byte) error {
 	return fmt.Errorf("%w: %s. %s is new and empty instead. Mount the volume and start the node again or, if that disk is gone for good, "+
-		"say so with lockstepd format --ignore-formatted", ErrMissingDirectory, storage.JoinIDs(missing), path)
+		"say so with lockstepd format --ignore-formatted --join", ErrMissingDirectory, storage.JoinIDs(missing), path)
 }
 
 // onRegistered makes the directories the node's own, for good, and has each of them remember the

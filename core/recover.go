@@ -41,6 +41,8 @@ type Survivor struct {
 	End       raft.SnapshotID // of its log; the offset is -1 if unknown
 	Committed int64           // a directory once had committed records up to here; -1 if unknown
 	Leads     bool
+	// Diverged: the directory has committed records of another history than the source's.
+	Diverged bool
 }
 
 // RecoveryPlan is what a recovery has found, and what it would do.
@@ -138,7 +140,7 @@ func (p *RecoveryPlan) inspect(i int, d disk.Disk, done func(error)) {
 }
 
 // chooseSource takes the most complete copy by Raft's rule, which has every record that is
-// committed in any other copy.
+// committed in any other copy of the same history.
 func (p *RecoveryPlan) chooseSource() (err error) {
 	for i, c := range p.copies {
 		if c.End.IsAhead(p.copies[p.Source].End) {
@@ -146,6 +148,9 @@ func (p *RecoveryPlan) chooseSource() (err error) {
 		}
 	}
 	source := p.copies[p.Source]
+	for i, c := range p.copies {
+		p.Survivors[i].Diverged = source.HasForkedFrom(c)
+	}
 	p.forced.Own, p.forced.Source = p.copies[0], source
 	p.From, p.OldVoters = source.End, source.Voters
 	if from, ok := source.RecoveredFrom(); ok {
@@ -216,7 +221,8 @@ func (p *RecoveryPlan) finish() (err error) {
 	if p.Refusal != nil {
 		return nil
 	}
-	p.forced.Records = metadata.MarshalAll(recoveredRecords(p.Image), p.Image.MetadataVersion())
+	records := recoveredRecords(p.Image, p.cfg.RecoveryRule() != config.RuleKafka)
+	p.forced.Records = metadata.MarshalAll(records, p.Image.MetadataVersion())
 	p.At, err = p.forced.At()
 	return err
 }

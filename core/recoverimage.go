@@ -29,7 +29,7 @@ func replay(e *env.Env, id raft.SnapshotID, records [][]byte, batches []byte) (i
 
 // recoveredRecords returns the metadata that follows a recovery from img, whose last changes may be
 // lost. All brokers are fenced and all partitions are without a leader.
-func recoveredRecords(img *metadata.Image) []metadata.Record {
+func recoveredRecords(img *metadata.Image, comparesLogs bool) []metadata.Record {
 	records := img.Records()
 	ids := &metadata.ProducerIdsRecord{BrokerID: -1, BrokerEpoch: -1,
 		NextProducerID: img.NextProducerID() + skippedProducerIDs}
@@ -41,23 +41,27 @@ func recoveredRecords(img *metadata.Image) []metadata.Record {
 		case *metadata.PartitionRecord:
 			r.LeaderEpoch += metadata.RecoveryEpochs
 			r.PartitionEpoch += metadata.RecoveryEpochs
-			if img.Feature(controller.FeatureELR) > 0 {
-				forgetISR(r)
-			}
-			r.Leader = metadata.NoLeader
+			depose(r, comparesLogs, img.Feature(controller.FeatureELR) > 0)
 		}
 	}
 	return append(records, ids)
 }
 
-// forgetISR empties the ISR and the ELR, so that the controller compares the replicas' logs.
+// depose leaves a partition without a leader. The controller then compares the replicas' logs, or
+// under Kafka's rule elects the last known leader.
 //
-// Counter-example without it: a lost record took broker 1 out of the ISR, and the leader committed
-// more. The recovered ISR still has 1, which is elected and truncates the others.
-func forgetISR(r *metadata.PartitionRecord) {
+// Counter-example to keeping the ISR: a lost record took broker 1 out of it, and the leader
+// committed more. The recovered ISR still has 1, which is elected and truncates the others.
+func depose(r *metadata.PartitionRecord, comparesLogs, hasELR bool) {
 	known := slices.Concat([]int32{r.Leader}, r.LastKnownElr, r.Isr, r.EligibleLeaderReplicas)
-	if at := slices.IndexFunc(known, func(id int32) bool { return id >= 0 }); at >= 0 {
-		r.LastKnownElr = known[at : at+1]
+	known = slices.DeleteFunc(known, func(id int32) bool { return !slices.Contains(r.Replicas, id) })
+	last := known[:min(1, len(known))]
+	r.Leader, r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr = metadata.NoLeader, []int32{}, nil, nil
+	switch {
+	case comparesLogs && len(r.Replicas) > 1:
+	case hasELR:
+		r.LastKnownElr = last
+	default:
+		r.Isr = last // without ELR, the ISR's last member is the last known leader
 	}
-	r.Isr, r.EligibleLeaderReplicas = []int32{}, nil
 }

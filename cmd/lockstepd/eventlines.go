@@ -47,9 +47,10 @@ var eventLines = [event.NumKinds]eventLine{
 	event.NodeStopping: says(loggerServer, levelInfo, "shutting down: other brokers take over what this one leads"),
 	event.NodeStopped:  says(loggerServer, levelInfo, "the shutdown is complete"),
 	event.LogDirFailed: {logger: loggerLog, level: levelFatal, text: logDirFailed},
-	event.LogDirOffline: says(loggerLog, levelError,
-		"a log directory is offline, and what is in it: %s. The node goes on with its others; "+
-			"restart it when the disk is well", note),
+	event.LogDirOffline: {logger: loggerLog, level: levelError, text: func(n *node, e *event.Event) string {
+		return fmt.Sprintf("a log directory is offline, and what is in it: %s. The node goes on with its "+
+			"others; restart it when the disk is well", n.withContainerHint(e.Note))
+	}},
 	event.BadRequest:      says(loggerNetwork, levelWarn, "%s", note),
 	event.AccessDenied:    says(loggerAuthorizer, levelInfo, "%s", note),
 	event.RequestAnswered: says(loggerRequests, levelDebug, "%s", note),
@@ -165,13 +166,13 @@ var eventLines = [event.NumKinds]eventLine{
 
 func logDirFailed(n *node, e *event.Event) string {
 	if n.hasDiverged() {
-		return strings.TrimPrefix(e.Note, "raft: ") + ". The node stops"
+		return n.withContainerHint(strings.TrimPrefix(e.Note, "raft: ")) + ". The node stops"
 	}
 	why := e.Note
 	if p := e.Partition.String(); p != "" {
 		why = p + ": " + why
 	}
-	return fmt.Sprintf("log directory %s failed: %s. The node stops; start it again when the disk is well", n.data, why)
+	return fmt.Sprintf("log directory %s failed: %s. The node stops; start it again when the disk is well", n.data, n.withContainerHint(why))
 }
 
 // hasDiverged reports whether the node stops to protect its metadata, with a healthy disk.

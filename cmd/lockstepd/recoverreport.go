@@ -78,6 +78,8 @@ func survivorState(s core.Survivor) string {
 		return "running, leads the quorum"
 	case s.Addr != "":
 		return "running"
+	case s.Diverged:
+		return "stopped, diverged"
 	case s.Committed > s.End.EndOffset:
 		return "stopped, corrupt"
 	default:
@@ -97,7 +99,11 @@ func mayBeLost(p *core.RecoveryPlan) []string {
 		"topics and partitions, reassignments, configs, ACLs and credentials. Brokers keep the records "+
 		"of partitions that become unknown, in directories named *-stray.", p.From.EndOffset)}
 	for _, s := range p.Survivors {
-		if s.Committed > p.Survivors[p.Source].End.EndOffset {
+		if s.Diverged {
+			lost = append(lost, fmt.Sprintf("Node %d has committed records of another history, which are "+
+				"certainly lost. To continue that one, leave the chosen copy out: omit its --from, or move "+
+				"%s out of this node's log directory.", s.NodeID, raft.MetadataDir))
+		} else if s.Committed > p.Survivors[p.Source].End.EndOffset {
 			lost = append(lost, fmt.Sprintf("Node %d once had committed records up to offset %d, so %d "+
 				"records are certainly lost.", s.NodeID, s.Committed, s.Committed-p.From.EndOffset))
 		}

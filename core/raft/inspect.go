@@ -87,6 +87,7 @@ func (i *inspection) readSnapshot(done func(error)) {
 			c.Records = s.records
 		}
 		i.history.reset(s.controls, c.End.EndOffset)
+		c.lineage = s.controls.lineage
 		done(nil)
 	})
 }
@@ -117,6 +118,9 @@ func (c *Copy) extend(b []byte) (rest []byte) {
 		}
 		if batch.BaseOffset() == c.End.EndOffset && batch.LeaderEpoch() >= c.End.Epoch &&
 			batch.CheckCRC() {
+			if c.End.EndOffset > 0 && batch.LeaderEpoch()-c.End.Epoch >= forgottenEpochs {
+				c.lineage.forks = append(c.lineage.forks, fork{from: c.End, epoch: batch.LeaderEpoch()})
+			}
 			c.Batches = append(c.Batches, batch...)
 			c.End = SnapshotID{batch.NextOffset(), batch.LeaderEpoch()}
 		}
@@ -128,7 +132,8 @@ func (i *inspection) readVoters(done func(error)) {
 	c := &i.copy
 	f, err := findControls(c.Batches, i.listener)
 	i.history.add(f)
-	c.Dynamic, c.Voters, c.lineage = i.history.version() > 0, i.history.lastVoters(), i.history.lineage
+	c.Dynamic, c.Voters = i.history.version() > 0, i.history.lastVoters()
+	c.lineage.origin = i.history.lineage.origin
 	done(err)
 }
 
@@ -153,6 +158,17 @@ func (i *inspection) readCommitted(done func(error)) {
 func (c *Copy) RecoveredFrom() (from SnapshotID, ok bool) {
 	f := c.lineage.lastForced()
 	return f.from, f.forcedAt > 0 && f.forcedAt == c.End.EndOffset && c.Epoch == c.End.Epoch
+}
+
+// HasForkedFrom reports whether c went on without records that other holds as committed, so that
+// its later epoch does not make it the more complete log.
+func (c *Copy) HasForkedFrom(other *Copy) bool {
+	held := min(other.Committed, other.End.EndOffset)
+	if forks := c.lineage.after(other.End.Epoch); len(forks) > 0 {
+		return forks[0].from.EndOffset < held
+	}
+	own, theirs := c.lineage.origin, other.lineage.origin
+	return held > 0 && own != 0 && theirs != 0 && own != theirs
 }
 
 // IsAhead reports whether a log that ends at id is more complete than one that ends at other.
