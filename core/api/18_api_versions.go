@@ -95,6 +95,9 @@ func (k *call) addFeatures(resp *kmsg.ApiVersionsResponse) {
 		}
 		resp.SupportedFeatures = append(resp.SupportedFeatures, kmsg.ApiVersionsResponseSupportedFeature{Name: f.Name, MinVersion: f.Min, MaxVersion: f.Max})
 	}
+	if !k.server.isInformed() {
+		return // the epoch -1 tells the client that the finalized features are unknown (KIP-584)
+	}
 	resp.FinalizedFeaturesEpoch = k.server.Image().Offset() - 1
 	for _, f := range features {
 		if level := k.server.finalized(f.Name); level > 0 {

@@ -51,8 +51,7 @@ type listener struct {
 	nextAt         scheduler.Instant // before that the first in line is not served; 0: not known yet
 	net            network.Listener
 	pausing        bool // the network leaves new connections with the operating system
-	early          bool // serves before the ACLs are known
-	looking        bool // whether they are known will be looked at again
+	early          bool // clients can authenticate while the node starts
 }
 
 // address counts the connections of a client's address.
@@ -177,9 +176,6 @@ func (a *admission) serveLine(l *listener) {
 
 // isTurn reports whether the first in line may be served now. If only time is missing, serveLine runs again.
 func (a *admission) isTurn(l *listener) bool {
-	if !l.early && !a.isInformed(l) {
-		return false
-	}
 	now := a.server.Env.Loop.Now()
 	if l.nextAt == 0 {
 		wait := a.slowDown(l, now)
@@ -190,26 +186,6 @@ func (a *admission) isTurn(l *listener) bool {
 		}
 	}
 	return now >= l.nextAt && a.hasPlace(l)
-}
-
-// aclsInterval is how often a listener that waits for the ACLs looks whether they are known.
-const aclsInterval = 50 * time.Millisecond
-
-// isInformed reports whether this node knows the ACLs and the users' credentials. If not, serveLine
-// runs again later. A client that was served before would be told that it has no rights, or that
-// its password is wrong, and would give up.
-func (a *admission) isInformed(l *listener) bool {
-	if a.server.authorizer == nil && !l.guard.asksMetadata() || a.server.isInformed() {
-		return true
-	}
-	if !l.looking {
-		l.looking = true
-		a.server.Env.Loop.AfterFunc(aclsInterval, func() {
-			l.looking = false
-			a.serveLine(l)
-		})
-	}
-	return false
 }
 
 // Reasons to tell an operator of.

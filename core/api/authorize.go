@@ -43,12 +43,6 @@ func (s *Server) acls() *auth.ACLs {
 	return s.Image().ACLs()
 }
 
-// isInformed reports whether this node has had all metadata that was committed when it started.
-func (s *Server) isInformed() bool {
-	s.informed = s.informed || s.Quorum.IsCaughtUp()
-	return s.informed
-}
-
 // may reports whether the client may do with a resource what the request's API does with resources
 // of that type.
 func (k *call) may(kind auth.ResourceType, name string) bool {
@@ -149,6 +143,10 @@ func (k *call) isAdmitted() bool {
 	for _, s := range k.subjects() {
 		if !k.may(s.kind, s.name) && !k.mayOtherwise() {
 			k.tellRefused(s.kind, s.name)
+			if k.conn != nil && !k.server.isInformed() {
+				k.disconnect() // the ACLs may allow it, and a denial is final
+				return false
+			}
 			k.refuse(refusalOf(s.kind))
 			return false
 		}

@@ -29,6 +29,7 @@ type conn struct {
 	mutedUntil     scheduler.Instant // a quota is used up
 	paused         bool              // what SetReading was told
 	closed         bool              // by either side
+	deferred       []*call           // wait until the node has loaded its state
 	hold           hold
 	login          login
 	lastUsed       scheduler.Instant
@@ -91,6 +92,7 @@ func (c *conn) receiveEarly() {
 func (c *conn) Closed(_ network.Conn, err error) {
 	c.closed = true
 	c.receiveEarly()
+	c.dropDeferred()
 	c.server.remove(c)
 	c.server.admission.leave(c)
 	for _, k := range c.waiting {

@@ -97,7 +97,8 @@ func (a byController[Q, R]) handle(k *call) {
 
 func (a byController[Q, R]) answer(k *call) {
 	req := k.req.Body.(Q)
-	if k.server.Controller == nil {
+	// Until the node knows the ACLs, it would deny each topic or resource of the request.
+	if k.server.Controller == nil || !k.server.isInformed() && !k.isAboutCluster() {
 		k.reply(a.refusal(req, kerr.NotController))
 		return
 	}

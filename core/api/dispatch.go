@@ -100,7 +100,7 @@ func (s *Server) served(a wire.API, controllerSide bool) bool {
 // dispatch hands a request to its handler, if this listener serves it.
 func (k *call) dispatch() {
 	key := k.req.Key
-	if k.conn != nil && !k.conn.isLetIn(k) {
+	if k.conn != nil && (k.conn.defers(k) || !k.conn.isLetIn(k)) {
 		return
 	}
 	a, known := wire.Lookup(key)

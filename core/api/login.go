@@ -51,11 +51,6 @@ func newPeerUser(own *config.Login, random *rand.Rand) *peerUser {
 	return &peerUser{own.User, own.Mechanism, auth.NewCredential(own.Mechanism, salted, salt, auth.MinIterations)}
 }
 
-// asksMetadata reports whether users are in the metadata log.
-func (g *guard) asksMetadata() bool {
-	return g.sasl != nil && slices.ContainsFunc(g.sasl.Mechanisms, auth.IsScram)
-}
-
 // login is how far a client is on a listener that asks for SASL.
 type login struct {
 	mechanism string                          // of the latest SaslHandshake
@@ -287,10 +282,15 @@ func (c *conn) openSession(lifetime time.Duration) {
 func (k *call) refuseLogin(why error, resp kmsg.Response) {
 	c := k.conn
 	c.login.failed, c.login.exchange, c.login.byToken = true, nil, false
+	// SCRAM credentials and delegation tokens are in the metadata, and a failure is final for clients.
+	isUnsure := auth.IsScram(c.login.mechanism) && !k.server.isInformed()
+	if isUnsure {
+		why = fmt.Errorf("%w; this node is starting and may not know the user yet", why)
+	}
 	c.complain("a login failed: " + why.Error())
 	k.server.Env.Loop.AfterFunc(k.server.Config.FailedLoginDelay, func() {
-		if k.req.Token {
-			k.disconnect() // there is no form for an error
+		if k.req.Token || isUnsure {
+			k.disconnect() // there is no form for an error, or none that clients retry
 			return
 		}
 		k.one[0].Bytes = wire.AppendResponse(nil, k.req, resp)

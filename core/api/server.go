@@ -94,7 +94,7 @@ type Server struct {
 	itself            client           // who this node's own requests come from
 	authorizer        *auth.Authorizer // nil: everybody may do everything
 	access            []access         // by API key
-	informed          bool
+	startup           startup
 	secrets           *rand.Rand
 	logsRequests      bool
 	complaints        complaints

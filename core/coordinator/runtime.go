@@ -60,15 +60,16 @@ type Config struct {
 
 // Runtime has a machine for each partition of the topic that this broker leads.
 type Runtime struct {
-	env    *env.Env
-	cfg    Config
-	image  func() *metadata.Image
-	shards []*Shard // by partition: led here, loading or loaded
+	env      *env.Env
+	cfg      Config
+	image    func() *metadata.Image
+	replicas *replica.Manager
+	shards   []*Shard // by partition: led here, loading or loaded
 }
 
 // New makes the runtime of a topic. It must be called before the first replicas.Apply.
 func New(e *env.Env, cfg Config, image func() *metadata.Image, replicas *replica.Manager) *Runtime {
-	r := &Runtime{env: e, cfg: cfg, image: image}
+	r := &Runtime{env: e, cfg: cfg, image: image, replicas: replicas}
 	replicas.Watch(cfg.Topic, r)
 	return r
 }
@@ -110,7 +111,7 @@ func (r *Runtime) ShardAt(partition int32) (*Shard, error) {
 
 // Each calls f for each loaded shard, by partition, and reports whether none is still loading.
 func (r *Runtime) Each(f func(*Shard)) (all bool) {
-	all = true
+	all = !r.lacksShard()
 	for _, s := range slices.Clone(r.shards) {
 		if s.loaded {
 			f(s)
@@ -119,6 +120,19 @@ func (r *Runtime) Each(f func(*Shard)) (all bool) {
 		}
 	}
 	return all
+}
+
+// lacksShard reports whether this broker was elected for a partition that it has not begun to load.
+// No other broker lists the groups or transactions of that partition.
+func (r *Runtime) lacksShard() bool {
+	t := r.image().Topic(r.cfg.Topic)
+	return t != nil && slices.ContainsFunc(t.Partitions, func(p *metadata.Partition) bool {
+		if p == nil || !r.replicas.IsElected(p) {
+			return false
+		}
+		_, found := r.find(p.Index)
+		return !found
+	})
 }
 
 func (r *Runtime) find(partition int32) (at int, found bool) {

@@ -1,0 +1,157 @@
+package api
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/core/invariant"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// A node that has just started has empty or old metadata. A response from it would report that
+// topics, brokers, users and ACLs do not exist, and clients treat such responses as final. The node
+// therefore defers every request until it has loaded its state, except those of servedAtStart.
+//
+// The wait cannot deadlock. A node loads its state by requests that it sends itself, to controller
+// listeners, and all of those are in servedAtStart. None of them waits for a broker listener.
+
+const (
+	startPoll   = 50 * time.Millisecond // between checks whether the node has caught up
+	startNotice = 5 * time.Second       // of deferring, after which the node logs it
+)
+
+// startup is how far a node has loaded its state, with the connections that wait for it.
+// Neither flag is ever cleared.
+type startup struct {
+	informed bool    // see Server.isInformed
+	joined   bool    // see Server.hasJoined
+	conns    []*conn // those with deferred requests, in order of arrival
+	since    scheduler.Instant
+	polling  bool
+}
+
+// isInformed reports whether this node has applied all metadata that was committed when it started.
+func (s *Server) isInformed() bool {
+	x := &s.startup
+	x.informed = x.informed || s.Quorum.IsCaughtUp() || s.activeHere() || s.hasJoined()
+	return x.informed
+}
+
+// hasJoined reports whether the metadata has shown this incarnation of the broker as unfenced.
+//
+// Having caught up is not enough for a broker. Until its registration is in the metadata, it hosts
+// no replica and no coordinator. Until it is unfenced, the metadata may have no live broker.
+func (s *Server) hasJoined() bool {
+	x := &s.startup
+	if !x.joined && s.Replicas != nil {
+		b := s.Image().Broker(s.Config.NodeID)
+		x.joined = b != nil && b.Epoch == s.BrokerEpoch() && !b.Fenced
+	}
+	return x.joined
+}
+
+// isLoaded reports whether the node has the state that the requests of this connection read.
+func (c *conn) isLoaded() bool {
+	if c.controllerSide {
+		return c.server.isInformed()
+	}
+	return c.server.hasJoined()
+}
+
+// servedAtStart reports whether the node serves a request before it has loaded its state. The
+// response to such a request must not depend on the metadata, or must say that it is unknown.
+func (k *call) servedAtStart() bool {
+	switch kmsg.Key(k.req.Key) {
+	case kmsg.ApiVersions, kmsg.SASLHandshake, kmsg.SASLAuthenticate:
+		return k.conn.arrivedOn.early // see addFeatures and refuseLogin
+	case kmsg.Vote, kmsg.BeginQuorumEpoch, kmsg.EndQuorumEpoch, kmsg.Fetch, kmsg.FetchSnapshot,
+		kmsg.UpdateRaftVoter, kmsg.Envelope:
+		return k.controllerSide // see isAdmitted
+	}
+	// A node that is not the active controller says so at once, and the sender tries another one.
+	return k.controllerSide && k.server.controllerAPI(k.req.Key) != nil
+}
+
+// defers keeps a request until the node has loaded its state, and reports whether it did. Later
+// requests of the connection wait behind it.
+func (c *conn) defers(k *call) bool {
+	if len(c.deferred) == 0 && (c.isLoaded() || k.servedAtStart()) {
+		return false
+	}
+	s, x := c.server, &c.server.startup
+	if len(c.deferred) == 0 {
+		x.conns = append(x.conns, c)
+	}
+	c.deferred = append(c.deferred, k)
+	if !x.polling {
+		x.polling, x.since = true, s.Env.Loop.Now()
+		s.Env.Loop.AfterFunc(startPoll, s.pollStart)
+	}
+	return true
+}
+
+// noteProgress runs after each change of the image. It checks each time, because a follower of a
+// busy quorum is caught up only now and then.
+func (s *Server) noteProgress() {
+	s.hasJoined()
+	if s.isInformed() && slices.ContainsFunc(s.startup.conns, (*conn).isLoaded) {
+		s.Env.Loop.Defer(s.resumeDeferred) // the controller has not seen this commit yet
+	}
+}
+
+// pollStart runs while requests are deferred. A node can catch up without a change of its image.
+func (s *Server) pollStart() {
+	x := &s.startup
+	s.resumeDeferred()
+	if x.polling = len(x.conns) > 0; !x.polling {
+		return
+	}
+	if now := s.Env.Loop.Now(); now.Sub(x.since) >= startNotice {
+		x.since = now
+		s.admission.tell("start", fmt.Sprintf("requests wait: this node is starting and %s", s.awaited()))
+	}
+	s.Env.Loop.AfterFunc(startPoll, s.pollStart)
+}
+
+// awaited names what a starting node waits for.
+func (s *Server) awaited() string {
+	if !s.isInformed() {
+		return "has not caught up with the metadata log; check that the controller quorum has a leader"
+	}
+	return "the controller has not registered and unfenced it yet"
+}
+
+// resumeDeferred dispatches the deferred requests of each connection whose state is loaded now.
+func (s *Server) resumeDeferred() {
+	for _, c := range slices.Clone(s.startup.conns) {
+		if !c.isLoaded() {
+			continue
+		}
+		for _, k := range c.takeDeferred() {
+			if c.closed {
+				k.disconnect()
+				continue
+			}
+			k.dispatch()
+		}
+	}
+}
+
+// dropDeferred ends the deferred requests of a closed connection without serving them.
+func (c *conn) dropDeferred() {
+	invariant.Check(c.closed, "requests of an open connection on %s were dropped", c.listener)
+	for _, k := range c.takeDeferred() {
+		k.disconnect()
+	}
+}
+
+func (c *conn) takeDeferred() []*call {
+	calls, x := c.deferred, &c.server.startup
+	if len(calls) > 0 {
+		c.deferred = nil
+		x.conns = slices.DeleteFunc(x.conns, func(other *conn) bool { return other == c })
+	}
+	return calls
+}
