@@ -29,6 +29,7 @@ func ExampleStage() {
 	_, err = stage.Begin(sim.Fault{Label: "crash", Kind: sim.Kill, Target: "n1"})
 	check(err)
 	check(stage.WaitFor("another leader", 30*time.Second, sim.LeaderIs(orders, 2)))
+	check(stage.Run(time.Second)) // until its follower has fetched, and the high watermark is known
 
 	values, err := stage.Fetch(orders, 0)
 	check(err)

@@ -1,12 +1,14 @@
 package client
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/txn"
+	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -29,7 +31,19 @@ func (a *admin) CreateTopics() {
 	}
 }
 
+// isStarting reports whether a broker that runs has not joined yet. Such a broker would defer the
+// request until the first moment that it is unfenced, and lead all partitions.
+func (a *admin) isStarting() bool {
+	return slices.ContainsFunc(a.all.cluster.Machines, func(n *cluster.Node) bool {
+		return n.Up() && n.IsBroker() && !n.Ready && n.Failed == nil
+	})
+}
+
 func (a *admin) ask() {
+	if a.isStarting() {
+		a.Loop.After(RetryBackoff, a.ask)
+		return
+	}
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.Version, req.TimeoutMillis = 7, int32(a.Timeout.Milliseconds())
 	for _, t := range a.all.schedule.Options.TopicPointers() {

@@ -19,6 +19,7 @@ type Setting struct {
 	Cluster  *cluster.Cluster
 	Reporter check.Reporter
 	Watcher  Watcher // may be nil
+	Probes   bool    // a client queries each node that restarts; see Clients.Restarted
 	// Prompt is told how long an answered batch was under way when it was sent last, or NeverAnswered; may be nil.
 	Prompt func(b *Batch, took time.Duration)
 	// Who compares what clients were told with what is so; nil in a run without checkers.
@@ -49,6 +50,7 @@ type Clients struct {
 	Admin       *admin
 	guest       *guest  // nil: access is not controlled
 	tokens      *tokens // nil: no client logs in by a delegation token
+	prober      *prober // nil: no client queries starting nodes
 	sharers     []*sharer
 	sharing     bool // the share group has its start offsets
 	threads     *threads
@@ -86,6 +88,9 @@ func New(s Setting) *Clients {
 			a.tokens = newTokens(a)
 		}
 	}
+	if s.Probes {
+		a.prober = newProber(a)
+	}
 	a.threads = newThreads(a, s.Schedule.Options.Cluster.Threads)
 	if s.Schedule.Options.Live.On() {
 		a.Live = newLive(a)
@@ -116,6 +121,9 @@ func (a *Clients) Start() {
 	if a.tokens != nil {
 		a.tokens.start()
 	}
+	if a.prober != nil {
+		a.prober.start()
+	}
 	a.threads.start()
 }
 
@@ -144,6 +152,9 @@ func (a *Clients) Stop() {
 	}
 	if a.tokens != nil {
 		a.tokens.stop()
+	}
+	if a.prober != nil {
+		a.prober.active = false
 	}
 	a.threads.stop()
 }
