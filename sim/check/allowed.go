@@ -1,7 +1,5 @@
 package check
 
-import "slices"
-
 // allowedLoss is why the leader of epoch may miss a batch that was committed in an earlier one, NoExcuse if it may not.
 //
 // A topic may elect uncleanly, and did. KIP-966 cannot tell a kill from a power loss: when all who were safe come back from
@@ -12,7 +10,7 @@ import "slices"
 func (s *State) allowedLoss(r *replica, id int32, committed commitRun, epoch int32) Excuse {
 	p := r.part
 	if p == s.metadata {
-		return s.allowedMetadataLoss(r.node, id)
+		return NoExcuse // I22 sees a leader first that may lack committed metadata
 	}
 	power, disks := s.copiesLost(p, id)
 	if p.topic.FlushEveryAppend {
@@ -40,12 +38,9 @@ func (s *State) allowedLoss(r *replica, id int32, committed commitRun, epoch int
 	return NoExcuse
 }
 
-// copiesLost counts the replicas, of some brokers or of all, that had a batch, lost it with their power or their disk and have not got it back.
-func (s *State) copiesLost(p *partition, id int32, among ...int32) (power, disks int) {
+// copiesLost counts the replicas that had a batch, lost it with their power or their disk and have not got it back.
+func (s *State) copiesLost(p *partition, id int32) (power, disks int) {
 	for _, r := range p.replicas {
-		if among != nil && !slices.Contains(among, r.node.id) {
-			continue
-		}
 		m := s.lastRemoval(p, r.node.id, id)
 		switch {
 		case m != nil && m.kind == powerLost, r.crashed && r.powerLoss && s.isGoneFromDisk(r, id):

@@ -90,7 +90,7 @@ func (s *State) checkMajority(r *replica) {
 		if id == r.node.id || s.reachedInAnyEpoch(id, r) >= r.hw {
 			have++
 		}
-		if m := s.find(id, s.metadata); m != nil && (m.node.hasOthersDisk || s.durableEnd(m) >= r.hw || m.isAway(r.hw)) {
+		if m := s.find(id, s.metadata); m != nil && (m.node.hasOthersDisk || s.durableEnd(m) >= r.hw || m.isAway(r.hw) || s.lostWithDisk(id, r)) {
 			synced++
 		}
 	}
@@ -103,10 +103,20 @@ func (s *State) checkMajority(r *replica) {
 	}
 }
 
-// hasLostDisk reports whether one of the voters has lost what it had synced.
+// lostWithDisk reports whether a voter had the leader's last committed batch when its disk was replaced.
+func (s *State) lostWithDisk(id int32, leader *replica) bool {
+	at := leader.slotAt(leader.hw - 1)
+	if at == len(leader.slots) {
+		return false
+	}
+	m := s.lastRemoval(s.metadata, id, leader.slots[at].batch)
+	return m != nil && m.kind == wiped
+}
+
+// hasLostDisk reports whether corruption took from one of the voters what it had synced.
 func (s *State) hasLostDisk(voters []int32) bool {
 	return slices.ContainsFunc(s.metadata.removals, func(m removal) bool {
-		return (m.kind == wiped || m.kind == damaged || m.kind == spoiled) && slices.Contains(voters, m.node)
+		return (m.kind == damaged || m.kind == spoiled) && slices.Contains(voters, m.node)
 	})
 }
 
@@ -130,14 +140,4 @@ func (s *State) durableEnd(r *replica) int64 {
 		}
 	}
 	return end
-}
-
-// allowedMetadataLoss: votes and acknowledgements are synced, so only lost disks excuse the quorum.
-func (s *State) allowedMetadataLoss(n *node, id int32) Excuse {
-	voters := s.votersOf(n)
-	_, disks := s.copiesLost(s.metadata, id, voters...)
-	if n := len(voters); n > 0 && 2*disks >= n {
-		return DisksLost
-	}
-	return NoExcuse
 }

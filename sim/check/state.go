@@ -65,6 +65,7 @@ type node struct {
 	unclean       bool              // an incarnation that was a broker ended uncleanly, and no later one is known to all yet
 	returned      int64             // the broker epoch of the one that ended, then of the later one when it was registered; none
 	began, ended  scheduler.Instant // of the last incarnation that did
+	replaced      scheduler.Instant // when it last lost the disk with its metadata log; 0: never
 	fenced        scheduler.Instant // when a controller fenced it, or saw it begin to shut down
 	last          *partition        // the last event's
 	voters        voters            // as its log has them
@@ -446,16 +447,7 @@ func (s *State) begin(n *node) {
 
 // Wiped says that a node that is down lost its whole disk.
 func (s *State) Wiped(node int32, now scheduler.Instant) {
-	s.now = now
-	n := s.node(node)
-	for _, r := range n.replicas {
-		if r != nil {
-			s.remove(r, 0, wiped, "")
-			r.clear(0)
-			r.required = 0
-		}
-	}
-	n.vote = vote{epoch: -1, candidate: -1}
+	s.Replaced(node, func(event.Partition) bool { return true }, now)
 }
 
 // Damaged says that records on the disk of a node that is down were spoiled: of its log nothing need be left from offset on. A

@@ -97,6 +97,6 @@ func (s *State) Replaced(node int32, had func(p event.Partition) bool, now sched
 		}
 	}
 	if had(event.MetadataPartition) {
-		n.vote, n.voters = vote{epoch: -1, candidate: -1}, voters{}
+		n.vote, n.voters, n.replaced = vote{epoch: -1, candidate: -1}, voters{}, now
 	}
 }

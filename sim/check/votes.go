@@ -21,7 +21,7 @@ func (s *State) checkVotes(r *replica, epoch int32) {
 	voters := s.votersOf(r.node)
 	votes, n := 0, len(voters)
 	for _, id := range voters {
-		if s.hasVoted(id, r, epoch) {
+		if s.hasVoted(id, r, epoch) || s.node(id).replaced > r.node.vote.t { // the vote went with the disk
 			votes++
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/schedule"
 )
 
 // growQuorum turns one static voter into all voters of the schedule. The operator stops the
@@ -16,8 +15,7 @@ func (p *procedure) growQuorum(*cluster.Node) bool {
 	p.cluster.NoteClusterID()
 	p.stopAll()
 	for _, n := range p.cluster.Grow() {
-		n.Held = true
-		n.IsNew, n.Command = p.strike.Fault.Size != schedule.GrowsUnformatted, cluster.FormatJoin
+		n.Held, n.Command = true, p.drawFormat()
 	}
 	p.witness.VotersConfigured(p.cluster.QuorumVoters())
 	nodes := slices.Clone(p.cluster.Machines)

@@ -2,6 +2,7 @@ package fault
 
 import (
 	"slices"
+	"time"
 
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/sim/cluster"
@@ -39,10 +40,18 @@ func (p *procedure) replaceMajority(n *cluster.Node) bool {
 	return true
 }
 
+// noticeWithin is how long an operator takes to notice a mistaken format. A broker in a later epoch
+// than the new cluster's does not stop; it only stays unready.
+const noticeWithin = 10 * time.Second
+
 // watchMajority waits until all nodes have the same metadata. A node stops instead if it has
 // committed metadata that the new leader lacks. The operator then runs `lockstepd recover`.
 func (p *procedure) watchMajority(survivor *cluster.Node) {
-	hasDiverged := func() bool { return slices.ContainsFunc(p.cluster.Present(), (*cluster.Node).HasDiverged) }
+	deadline := p.world.Now().Add(noticeWithin)
+	hasDiverged := func() bool {
+		isNoticed := p.strike.Fault.Size == schedule.FormattedAsNewCluster && p.world.Now() >= deadline
+		return isNoticed || slices.ContainsFunc(p.cluster.Present(), (*cluster.Node).HasDiverged)
+	}
 	isSettled := func() bool { return hasDiverged() || p.cluster.HasOneImage() }
 	p.await("all nodes to have the same metadata", isSettled, func() {
 		if !hasDiverged() {

@@ -202,7 +202,7 @@ func (j *judge) restarted(node int32) {
 func (j *judge) wiped(node int32) {
 	if j.state != nil {
 		j.state.Wiped(node, j.run.world.Now())
-		j.Replaced(node, func(p event.Partition) bool { return p == event.MetadataPartition })
+		j.copies.DiskLost(node)
 	}
 }
 

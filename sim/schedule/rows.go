@@ -252,7 +252,6 @@ var rows = [NumKinds]Row{
 	GrowQuorum: {
 		Name: "grow-quorum", beside: growQuorum(),
 		Does: "the cluster begins with one of its static voters; all nodes stop, and start again with all voters",
-		Size: "new machines are 0: formatted to join the cluster, 1: not formatted",
 	},
 
 	LostPartitionLog: {
