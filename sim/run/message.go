@@ -49,6 +49,8 @@ func (r *run) hostID(name string) int32 {
 		return client.LiveNode
 	case client.TokenHost:
 		return client.TokenNode
+	case client.ProberHost:
+		return client.ProberNode
 	case client.StewardHost:
 		return client.StewardNode
 	}
@@ -88,6 +90,8 @@ func HostName(o *schedule.Options, id int32) string {
 		return schedule.Clients
 	case id == client.TokenNode:
 		return client.TokenHost
+	case id == client.ProberNode:
+		return client.ProberHost
 	case id == client.StewardNode:
 		return client.StewardHost
 	case id <= client.ThreadNode && id > client.ThreadNode-schedule.MaxThreads:

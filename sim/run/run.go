@@ -132,6 +132,7 @@ func (r *run) build() bool {
 	r.clients = client.New(client.Setting{
 		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Reporter: outsideReporter{r}, Watcher: r.options.Watch, Prompt: r.encore.onAnswered,
 		State: r.judge.state, History: r.judge.history, Groups: r.judge.groups, Shares: r.judge.shares,
+		Probes: r.schedule.Options.Cluster.Probes > 0,
 	})
 	setting := fault.Setting{
 		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Clients: r.clients, Reporter: outsideReporter{r}, Health: &r.judge.service, Witness: &r.judge,
@@ -255,7 +256,10 @@ func (r *run) Observe(node int32, e *event.Event) {
 func (r *run) afterTurn(node int32) { r.judge.afterTurn(node) }
 
 // Restarted implements Observer.
-func (r *run) Restarted(node int32) { r.judge.restarted(node) }
+func (r *run) Restarted(node int32) {
+	r.judge.restarted(node)
+	r.clients.Restarted(node)
+}
 
 // Wiped implements Observer.
 func (r *run) Wiped(node int32) { r.judge.wiped(node) }

@@ -58,6 +58,7 @@ type ClusterOptions struct {
 	Login          time.Duration // brokers and controllers log in to each other, and again after so long; 0: they need not
 	Guests         int           // 1: access is controlled, and a client asks for what it may do and what it may not
 	Tokens         int           // 1: clients log in by delegation tokens, where access is controlled
+	Probes         int           // 1: a client queries each node while it starts
 	Threads        int           // members of a streams group, which come and go
 	DialTimeout    time.Duration
 	RequestTimeout time.Duration // of clients

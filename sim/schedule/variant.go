@@ -58,6 +58,7 @@ func (v Variant) Draw(seed uint64) *Schedule {
 	if v.Tokens {
 		o.Cluster.Tokens = 1
 	}
+	o.Cluster.Probes = virtual.Rand(seed, "options/probes").IntN(2)
 	if v.Streams {
 		o.Cluster.Threads = 2 + virtual.Rand(seed, "options/threads").IntN(3)
 	}
