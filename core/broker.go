@@ -197,7 +197,7 @@ func (b *Broker) openLogs(done func(error)) {
 				b.cordon(img) // before partitions are put anywhere
 			}
 		})
-		b.loader.Subscribe(b.replicas.Apply)
+		b.loader.Subscribe((&tieredGuard{broker: b}).before(b.replicas.Apply))
 		b.loader.Subscribe(b.groups.Apply)
 		b.loader.Subscribe(b.shareState.Apply)
 		done(nil)

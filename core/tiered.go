@@ -1,0 +1,83 @@
+package core
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/metadata"
+)
+
+// ErrTieredStorage is wrapped by the error of a broker that refuses a topic with tiered storage
+// (KIP-405). The broker would take the first local offset as the log start and drop the older
+// leader epochs. Apache Kafka deletes the remote segments of epochs that its leader does not know.
+var ErrTieredStorage = errors.New("tiered storage is not supported")
+
+// tieredGuard stops a broker before it hosts a replica of a tiered topic. Such a topic comes from a
+// controller of Apache Kafka: this project's controller rejects remote.storage.enable=true.
+type tieredGuard struct {
+	broker *Broker
+	topics []string // with remote.storage.enable=true
+	joined bool     // the metadata has had the registration of this incarnation
+}
+
+// isTiered reports whether a topic exists and has tiered storage.
+func isTiered(img *metadata.Image, topic string) bool {
+	value, _ := img.ConfigValue(metadata.ResourceTopic, topic, "remote.storage.enable")
+	return strings.EqualFold(strings.TrimSpace(value), "true") && img.Topic(topic) != nil
+}
+
+// before returns a publisher that passes an image on to apply unless the broker has to stop.
+func (g *tieredGuard) before(apply metadata.Publisher) metadata.Publisher {
+	return func(img *metadata.Image, d *metadata.Delta) {
+		b := g.broker
+		if errors.Is(b.failure, ErrTieredStorage) {
+			return
+		}
+		err := g.check(img, d)
+		if err == nil {
+			apply(img, d)
+			return
+		}
+		b.fail(err)
+		b.emit(event.LogDirFailed, err.Error())
+	}
+}
+
+// check ignores the images before the broker's registration: they are history, and the broker
+// hosts nothing by them. A broker does not join a cluster with any tiered topic. After it has
+// joined, it stops only for a replica of its own, so that one new topic does not stop all brokers.
+func (g *tieredGuard) check(img *metadata.Image, d *metadata.Delta) error {
+	for _, key := range d.Configs {
+		if key.Type == metadata.ResourceTopic && isTiered(img, key.Name) &&
+			!slices.Contains(g.topics, key.Name) {
+			g.topics = append(g.topics, key.Name)
+		}
+	}
+	g.topics = slices.DeleteFunc(g.topics, func(t string) bool { return !isTiered(img, t) })
+	id := g.broker.cfg.NodeID
+	if !g.joined {
+		own := img.Broker(id)
+		g.joined = own != nil && own.IncarnationID == g.broker.incarnation
+		if g.joined && len(g.topics) > 0 {
+			return fmt.Errorf("%w: topic %s has remote.storage.enable=true. Run Apache Kafka on "+
+				"this node while the cluster has such a topic", ErrTieredStorage, g.topics[0])
+		}
+		return nil
+	}
+	for _, topic := range g.topics {
+		for _, p := range img.Topic(topic).Partitions {
+			if p != nil && p.HasReplica(id) {
+				return fmt.Errorf("%w: topic %s has remote.storage.enable=true, and broker %d is a "+
+					"replica of %s. Run Apache Kafka on this node while the cluster has such a "+
+					"topic", ErrTieredStorage, topic, id, p.Key())
+			}
+		}
+	}
+	return nil
+}
+
+// Failure returns the error that stopped the node, or nil.
+func (b *Broker) Failure() error { return b.failure }
