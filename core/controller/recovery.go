@@ -21,9 +21,9 @@ import (
 // None of this is in the metadata log: the next controller queries again, and waits again.
 
 const (
-	recoveryTick   = time.Second // between checks of timeouts
-	firstReminder  = 2 * time.Second
-	reminderPeriod = time.Minute // between log lines about one waiting partition
+	recoveryTick   = time.Second     // between checks of timeouts
+	firstReminder  = 2 * time.Second // from a change of the wait to the log line about it
+	reminderPeriod = time.Minute     // between log lines about a wait that does not change
 )
 
 // recovery is one leader epoch of a partition without a leader.
@@ -32,8 +32,10 @@ type recovery struct {
 	topicID     [16]byte
 	leaderEpoch int32
 	since       scheduler.Instant
-	remindAt    scheduler.Instant
 	reports     map[incarnation]*loginfo.Log
+
+	waitsFor []int32 // sorted; nil while no replica is live
+	remindAt scheduler.Instant
 }
 
 // incarnation is one process of a broker. A report ends with it: a crash may shorten the log.
@@ -71,10 +73,9 @@ func (c *Controller) trackRecovery(p *metadata.Partition) {
 		return
 	}
 	if c.recoveryOf(p) == nil {
-		now := c.env.Loop.Now()
 		c.recoveries.all.ReplaceOrInsert(&recovery{
 			id: p.Key(), topicID: p.TopicID, leaderEpoch: p.LeaderEpoch,
-			since: now, remindAt: now.Add(firstReminder), reports: map[incarnation]*loginfo.Log{},
+			since: c.env.Loop.Now(), reports: map[incarnation]*loginfo.Log{},
 		})
 	}
 	c.recoverSoon()
@@ -240,11 +241,18 @@ func (c *Controller) recover(r *recovery, p *metadata.Partition, k *contest) met
 // remind logs which brokers a partition waits for, if a live replica could lead it.
 func (c *Controller) remind(r *recovery, k *contest, waitsFor []int32) {
 	now := c.env.Loop.Now()
-	if now < r.remindAt || !slices.ContainsFunc(k.candidates, func(x candidate) bool { return x.live }) {
+	slices.Sort(waitsFor)
+	waitsFor = slices.Compact(waitsFor)
+	if !slices.ContainsFunc(k.candidates, func(x candidate) bool { return x.live }) {
+		waitsFor = nil
+	}
+	if !slices.Equal(waitsFor, r.waitsFor) {
+		r.waitsFor, r.remindAt = waitsFor, now.Add(firstReminder)
+	}
+	if len(waitsFor) == 0 || now < r.remindAt {
 		return
 	}
 	r.remindAt = now.Add(reminderPeriod)
-	slices.Sort(waitsFor)
 	late, limit := *k, "without a time limit"
 	late.overdue = true
 	if leader, _ := late.decide(); leader != none && c.cfg.RecoveryTimeout > 0 {
@@ -253,7 +261,7 @@ func (c *Controller) remind(r *recovery, k *contest, waitsFor []int32) {
 	}
 	c.env.Event.Emit(&event.Event{
 		Kind: event.RecoveryWaiting, Partition: r.id, TopicID: r.topicID, Peer: -1, Epoch: -1, Offset: -1,
-		Note: fmt.Sprintf("waiting for brokers [%s] %s; %s", event.IDs(slices.Compact(waitsFor)), limit, k),
+		Note: fmt.Sprintf("waiting for brokers [%s] %s; %s", event.IDs(waitsFor), limit, k),
 	})
 }
 

@@ -158,8 +158,8 @@ func (s *State) cannotTellBranches(leader *replica, holders []*replica, id int32
 func (s *State) violateLastCopy(leader, holder *replica, id int32, epoch int32) {
 	p := leader.part
 	b := &p.batches[id]
-	cause := fmt.Sprintf("broker %d became leader in epoch %d at %s with a log that ends at %d",
-		leader.node.id, epoch, Seconds(s.now), leader.end)
+	cause := fmt.Sprintf("broker %d, whose log ends at %d, became leader in epoch %d at %s",
+		leader.node.id, leader.end, epoch, Seconds(s.now))
 	s.violate("P12", "I21", cause,
 		"record %s (%s) is on the disk of broker %d, which must now truncate it: leader %d lacks it",
 		recordName(p.id, b.base), s.knownAs(p, b), holder.node.id, leader.node.id)
