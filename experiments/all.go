@@ -12,7 +12,7 @@ func All() []*Experiment {
 
 		// Partitions, power and clocks.
 		splitBrain(), oneWayCuts(), powerLoss(), syncCost(), pacelc(), clocks(),
-		lastReplicaStanding(), uncleanElection(),
+		lastReplicaStanding(), uncleanElection(), electionRules(),
 
 		// Clients.
 		lagAndRetention(), retries(), commitOrder(), commitInterval(), exactlyOnce(),

@@ -144,7 +144,7 @@ func (t *Table) link(x cellName) string {
 		for column, c := range e.Columns {
 			for seed, value := range row.values[column] {
 				if c.Name == x.column && row.played[seed] && value > 0 {
-					return newPlan(e, &e.Cases[i], t.From+uint64(seed)).Link()
+					return newPlan(e, &e.Cases[i], t.From+uint64(seed), t.ElectionRule).Link()
 				}
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/experiments/present"
+	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/spf13/pflag"
 )
@@ -30,6 +31,7 @@ func (e *Experiment) Main(args []string, out, errOut io.Writer, interrupted func
 	f.Uint64Var(&o.Seeds, "seeds", e.seeds(), "how many seeds to run of each case")
 	f.Uint64Var(&o.From, "seed-from", 1, "the first of them")
 	f.IntVar(&o.Workers, "workers", runtime.NumCPU(), "how many runs at once")
+	f.Var((*electionrule.Flag)(&o.ElectionRule), "election-rule", electionrule.Usage)
 	f.BoolVar(&o.JSON, "json", false, "print the table as JSON")
 	f.StringVar(&o.SVG, "svg", "", "draw the picture into this file")
 	f.BoolVar(&o.schedule, "schedule", false,
@@ -84,7 +86,7 @@ func (e *Experiment) printSchedules(out io.Writer, o *flags) error {
 	}
 	for i := range e.Cases {
 		if c := &e.Cases[i]; o.name == "" || c.Name == o.name {
-			fmt.Fprintf(out, "# %s: %s\n%s\n", e.Name, c.Name, newPlan(e, c, o.From).Schedule)
+			fmt.Fprintf(out, "# %s: %s\n%s\n", e.Name, c.Name, newPlan(e, c, o.From, o.ElectionRule).Schedule)
 		}
 	}
 	return nil

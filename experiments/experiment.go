@@ -20,6 +20,8 @@ type Experiment struct {
 	Quick    uint64 // of each case, in a test; 0: 4
 	Traced   bool   // columns ask for Run.Events
 	Points   bool   // the picture has a point for each case, the first column against the second
+
+	ownRules bool // each case chooses its election rule
 }
 
 // Case is a row: what is different from the usual cluster.

@@ -90,7 +90,7 @@ func TestSchedulesOfExperimentsReplay(t *testing.T) {
 		}
 		names[e.Name] = true
 		for i := range e.Cases {
-			s := newPlan(e, &e.Cases[i], 7).Schedule
+			s := newPlan(e, &e.Cases[i], 7, "").Schedule
 			if again, err := sim.ParseSchedule(s.String()); err != nil ||
 				again.String() != s.String() {
 				t.Errorf("%s, %s: %v", e.Name, e.Cases[i].Name, err)

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/sim"
 )
@@ -25,7 +26,7 @@ const (
 	follower = "follower:t0/0"
 )
 
-func newPlan(e *Experiment, c *Case, seed uint64) *Plan {
+func newPlan(e *Experiment, c *Case, seed uint64, rule string) *Plan {
 	o := sim.Options{
 		Cluster: sim.Canonical().Cluster, For: 30 * time.Second, Settle: 2 * time.Minute,
 		Unbounded: true,
@@ -39,6 +40,7 @@ func newPlan(e *Experiment, c *Case, seed uint64) *Plan {
 	s := &sim.Schedule{Build: sim.Build(), Scenario: e.Name, Seed: seed, Options: o}
 	p := &Plan{Schedule: s, Rand: virtual.Rand(seed, "experiment")}
 	c.Make(p)
+	p.Options.Properties = electionrule.With(p.Options.Properties, rule)
 	sim.SortFaults(p.Faults)
 	return p
 }

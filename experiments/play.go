@@ -25,6 +25,8 @@ type Options struct {
 	Workers     int
 	Interrupted func() bool       // may be nil
 	Progress    func(done uint64) // is told how many runs are done; may be nil
+
+	ElectionRule string // unclean.recovery.rule; empty: Apache Kafka's
 }
 
 func (o *Options) isInterrupted() bool { return o.Interrupted != nil && o.Interrupted() }
@@ -36,7 +38,7 @@ func (e *Experiment) Play(o Options) *Table {
 	cases := uint64(len(e.Cases))
 	many := run.Many{Runs: cases * o.Seeds, Workers: o.Workers, Interrupted: o.Interrupted, Progress: o.Progress}
 	run.Each(many, func(i uint64, options sim.RunOptions) *Run {
-		return e.runOf(newPlan(e, &e.Cases[i%cases], o.From+i/cases).Schedule, options)
+		return e.runOf(newPlan(e, &e.Cases[i%cases], o.From+i/cases, o.ElectionRule).Schedule, options)
 	}, func(i uint64, r *Run) { t.Rows[i%cases].take(t, i/cases, r) })
 	t.finish(o.isInterrupted(), time.Since(began))
 	return t

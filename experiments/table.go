@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/measure"
 	"github.com/olekukonko/tablewriter"
@@ -22,7 +23,9 @@ type Table struct {
 	Failures    []Failure `json:"failures,omitempty"`
 	WallSeconds float64   `json:"wallSeconds"`
 	Interrupted bool      `json:"interrupted,omitempty"`
-	experiment  *Experiment
+	// ElectionRule is unclean.recovery.rule of all runs; empty if the cases differ in it.
+	ElectionRule string `json:"electionRule,omitempty"`
+	experiment   *Experiment
 }
 
 // Row is a case.
@@ -53,9 +56,12 @@ type Judged struct {
 
 func newTable(e *Experiment, o *Options) *Table {
 	t := &Table{Name: e.Name, Question: e.Question, From: o.From, Seeds: o.Seeds, experiment: e}
+	if !e.ownRules {
+		t.ElectionRule = electionrule.OrKafka(o.ElectionRule)
+	}
 	for i := range e.Cases {
 		row := &Row{Case: e.Cases[i].Name, Cells: make([]Cell, len(e.Columns)),
-			played: make([]bool, o.Seeds), Link: newPlan(e, &e.Cases[i], o.From).Link()}
+			played: make([]bool, o.Seeds), Link: newPlan(e, &e.Cases[i], o.From, o.ElectionRule).Link()}
 		for j, c := range e.Columns {
 			row.Cells[j].Column = c.Name
 			row.values = append(row.values, make([]float64, o.Seeds))
@@ -188,6 +194,9 @@ func (t *Table) Print(w io.Writer) {
 	t.printFailures(w)
 	fmt.Fprintf(w, "\n%s of each case in %.1f s; in brackets where a number lies at 95 %%\n",
 		sim.Count(t.Seeds, "seed"), t.WallSeconds)
+	if t.ElectionRule != "" {
+		fmt.Fprintln(w, electionrule.Describe(t.ElectionRule))
+	}
 }
 
 // mostFailures is how many are told one by one.
@@ -201,9 +210,9 @@ func (t *Table) printFailures(w io.Writer) {
 		}
 		fmt.Fprintf(w, "\nnot counted: seed %d of %s: %s: %s\n", f.Seed, f.Case, f.Verdict,
 			f.Reason)
-		fmt.Fprintf(w, "    lockstep experiment %s --case '%s' --seed-from %d --schedule "+
-			">seed.txt\n",
-			t.Name, f.Case, f.Seed)
+		fmt.Fprintf(w, "    lockstep experiment %s --case '%s' --seed-from %d "+
+			"--election-rule %s --schedule >seed.txt\n",
+			t.Name, f.Case, f.Seed, electionrule.OrKafka(t.ElectionRule))
 	}
 }
 

@@ -33,6 +33,7 @@ func (l *Lesson) Grade(s *schedule.Schedule, limit Limit) (g Grade, err error) {
 	if l.Task == nil {
 		return g, errNoTask
 	}
+	s = withRule(s)
 	if err := l.Task.check(l.Begin(s.Seed), s); err != nil {
 		return g, err
 	}

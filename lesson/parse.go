@@ -134,7 +134,10 @@ func (p *parser) endBlock() (err error) {
 		_, err = p.lesson.Solve(p.lesson.Schedule.Seed)
 		return err
 	}
-	p.lesson.Schedule, err = schedule.ParseSchedule(text)
+	s, err := schedule.ParseSchedule(text)
+	if err == nil {
+		p.lesson.Schedule = withRule(s)
+	}
 	return err
 }
 

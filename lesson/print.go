@@ -5,11 +5,14 @@ import (
 	"io"
 	"strings"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/electionrule"
 )
 
 // Print writes the lesson as students read it, for the lesson's author.
 func (p *Played) Print(w io.Writer) {
 	fmt.Fprintf(w, "%s\n%s\n", p.Title, p.Fill(p.Claim, atEnd))
+	fmt.Fprintln(w, electionrule.Describe(p.ElectionRule()))
 	for _, s := range p.Steps {
 		fmt.Fprintf(w, "\n%s", p.at(s))
 		for _, text := range []string{s.Text, s.Question} {

@@ -72,7 +72,7 @@ func (l *Lesson) Begin(seed uint64) *schedule.Schedule {
 
 // IsBegun reports whether a schedule is a task as it begins, without a student's change.
 func (l *Lesson) IsBegun(s *schedule.Schedule) bool {
-	begun := l.Begin(s.Seed)
+	begun, s := l.Begin(s.Seed), withRule(s)
 	return slices.Equal(begun.Faults, s.Faults) && slices.Equal(optionLines(begun), optionLines(s))
 }
 

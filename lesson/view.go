@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/electionrule"
 )
 
 // View is a lesson as a page shows it: what its texts say of the run is filled in.
@@ -14,6 +16,7 @@ type View struct {
 	Schedule string     `json:"schedule"` // text
 	Steps    []StepView `json:"steps"`
 	Task     *TaskView  `json:"task"` // null if it has none
+	Rule     string     `json:"rule"` // a sentence that names the election rule
 }
 
 // StepView is a step. Texts are paragraphs.
@@ -69,6 +72,7 @@ func (l *Lesson) View(limit Limit) (*View, error) {
 		return nil, fmt.Errorf("its run does not show what it says: %s", strings.Join(p.Wrong, "; "))
 	}
 	v := &View{ID: l.ID, Title: l.Title, Claim: p.Fill(l.Claim, atEnd), Schedule: l.Schedule.String()}
+	v.Rule = electionrule.Describe(l.ElectionRule())
 	for _, s := range l.Steps {
 		v.Steps = append(v.Steps, p.viewStep(s))
 	}

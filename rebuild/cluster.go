@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/disk/datadir"
+	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -180,7 +181,8 @@ func addresses(endpoints []metadata.Endpoint) string {
 }
 
 // Schedule is the cluster as the simulator takes it: the nodes start from their copies, at the time
-// of the latest record of the metadata log.
+// of the latest record of the metadata log. They elect by Apache Kafka's rule, unless the properties
+// set unclean.recovery.rule.
 func (c *Cluster) Schedule(seed uint64, properties []string) *schedule.Schedule {
 	s := &schedule.Schedule{Scenario: "rebuild", Seed: seed}
 	o := &s.Options
@@ -193,6 +195,6 @@ func (c *Cluster) Schedule(seed uint64, properties []string) *schedule.Schedule 
 	}
 	o.Live.Brokers = strings.Join(doors, ",")
 	o.Live.Clock = time.UnixMilli(c.meta.timestamp).UTC().Format(time.RFC3339Nano)
-	s.Set(properties...)
+	s.Set(electionrule.With(properties, "")...)
 	return s
 }

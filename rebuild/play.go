@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
@@ -16,7 +17,7 @@ import (
 // Future is what comes after the start.
 type Future struct {
 	Seed       uint64
-	Properties []string         // "key=value" of each node's server.properties
+	Properties []string         // "key=value" of each node's server.properties; Kafka's election rule by default
 	Faults     []schedule.Fault // times count from when the cluster has started
 	For        time.Duration    // how long producers write; 0: not at all
 	Options    run.RunOptions
@@ -218,7 +219,7 @@ func (c *Cluster) Play(f *Future, settings []string) (*Report, *schedule.Schedul
 		Cluster: c.copies[0].Meta.ClusterID, LastAlive: time.UnixMilli(c.meta.timestamp).UTC(),
 		Nodes: asIs.nodes, Topics: c.options.Topics, Partitions: asIs.partitions,
 		Hindsight: hindsight(asIs.partitions), Played: []Outcome{asIs.outcome},
-		Digest: asIs.recording.Expected.Digest,
+		Digest: asIs.recording.Expected.Digest, ElectionRule: electionrule.Of(asIs.recording.Options.Properties),
 	}
 	if r.Orders, err = c.playOrders(f, asIs.partitions); err != nil {
 		return nil, nil, err

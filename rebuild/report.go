@@ -13,6 +13,8 @@ type Report struct {
 	Hindsight  []Advice    `json:"hindsight"`
 	Played     []Outcome   `json:"played"` // as it is, then under each other setting
 	Digest     string      `json:"digest"` // of the run as it is
+
+	ElectionRule string `json:"electionRule"` // unclean.recovery.rule of the run as it is
 }
 
 // Node is a node of the cluster.

@@ -3,6 +3,8 @@ package verdict
 import (
 	"slices"
 	"strings"
+
+	"github.com/lockstep/lockstep/internal/electionrule"
 )
 
 // role is the part of a cluster that obeys a key.
@@ -28,6 +30,7 @@ var obeyed = map[string]role{
 	"broker.heartbeat.interval.ms":             brokers,
 	"broker.session.timeout.ms":                controllers,
 	"controller.quorum.fetch.timeout.ms":       controllers,
+	electionrule.Key:                           controllers,
 }
 
 // shaping are the keys that say which nodes a cluster has. Only numbers are kept of their values.

@@ -25,6 +25,9 @@ type Question struct {
 	Topic   map[string]string `json:"topic"`   // the topic's own settings, and replication.factor
 	Acks    string            `json:"acks"`    // empty: as a producer's file says
 	Away    time.Duration     `json:"away"`    // of what died, in ns; 0: longer than a client waits
+
+	// ElectionRule is unclean.recovery.rule; empty: as the files say, else Apache Kafka's.
+	ElectionRule string `json:"electionRule,omitempty"`
 }
 
 // Reading is what became of a question.
@@ -35,6 +38,8 @@ type Reading struct {
 	Used    []Used        `json:"settings"`        // that the runs obey
 	Idle    []string      `json:"notModelled"`     // keys of Kafka's in the files that no run knows
 	Notes   []string      `json:"notes,omitempty"` // what counts in another way than it stands there
+
+	ElectionRule string `json:"electionRule"` // unclean.recovery.rule of the runs
 
 	servers []string // names of the files of brokers and controllers
 	client  string   // the name of the producer's file; may be empty
@@ -72,7 +77,7 @@ func Read(q *Question) (*Reading, error) {
 	}
 	a := &answer{reader: r, question: q, out: &Reading{client: r.client, ofTopic: len(r.topic) > 0}}
 	for _, step := range []func() error{
-		a.agree, a.readTopics, a.readMachines, a.readTimes, a.readProducer, a.bound,
+		a.agree, a.readTopics, a.readMachines, a.readTimes, a.readRule, a.readProducer, a.bound,
 	} {
 		if err := step(); err != nil {
 			return nil, err

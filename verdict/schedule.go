@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -45,6 +46,7 @@ func (s *Setup) Schedule(t Trouble, away time.Duration, seed uint64) *schedule.S
 		Producers: s.producers(at),
 		Consumers: []schedule.ConsumerOptions{{Wait: fetchWait, MaxBytes: 1 << 20, Version: 13}},
 	}
+	o.Properties = electionrule.With(nil, s.ElectionRule)
 	switch t {
 	case Offsets:
 		replicas = s.place(r, s.Offsets.RF)

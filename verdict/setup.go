@@ -17,6 +17,8 @@ type Setup struct {
 	FetchWait     time.Duration // replica.fetch.wait.max.ms
 	QuorumTimeout time.Duration // controller.quorum.fetch.timeout.ms
 
+	ElectionRule string // unclean.recovery.rule, one of its two values; empty: Apache Kafka's
+
 	// RacksAreKnown says that brokers have a broker.rack. Else the controller places replicas as if
 	// there were no racks.
 	RacksAreKnown bool

@@ -22,6 +22,8 @@ type playedLesson struct {
 	Title  string   `json:"title"`
 	Digest string   `json:"digest"`
 	Wrong  []string `json:"wrong,omitempty"`
+
+	ElectionRule string `json:"electionRule,omitempty"`
 }
 
 func (p *program) lesson(args []string) int {
@@ -101,7 +103,9 @@ func (p *program) playLessons(lessons []*lesson.Lesson, asJSON, facts bool) int 
 		if facts && !asJSON {
 			fmt.Fprintln(p.out, strings.Join(x.Seen.Changes(), "\n"))
 		}
-		played = append(played, playedLesson{l.ID, l.Title, x.Seen.Result.Expected().Digest, x.Wrong})
+		played = append(played, playedLesson{
+			l.ID, l.Title, x.Seen.Result.Expected().Digest, x.Wrong, l.ElectionRule(),
+		})
 		if len(x.Wrong) > 0 {
 			code = sim.Violated.ExitCode()
 		}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/internal/textfile"
 	"github.com/lockstep/lockstep/rebuild"
 	"github.com/lockstep/lockstep/sim"
@@ -36,6 +37,7 @@ type rebuildFlags struct {
 	out     string
 	all     bool
 	json    bool
+	rule    electionrule.Flag
 }
 
 func (p *program) rebuild(args []string) int {
@@ -45,6 +47,7 @@ func (p *program) rebuild(args []string) int {
 	f.StringVar(&o.config, "config", "", "a server.properties of the cluster, for what no directory says")
 	f.StringArrayVar(&o.set, "set", nil,
 		"play it again with KEY=VALUE of brokers or topics, or replication.factor=N; may be repeated")
+	f.Var(&o.rule, "election-rule", electionrule.Usage)
 	f.StringArrayVar(&o.faults, "fault", nil,
 		`what comes next, as "kind=power-loss target=n1 at=5s for=20s"; may be repeated`)
 	f.StringVar(&o.file, "schedule", "", "take the faults of this schedule `file`")
@@ -102,6 +105,9 @@ func (o *rebuildFlags) read() error {
 		if err != nil {
 			return err
 		}
+	}
+	if o.rule != "" { // the last value of a key counts
+		o.future.Properties = append(o.future.Properties, electionrule.Key+"="+string(o.rule))
 	}
 	texts := o.faults
 	if o.file != "" {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/rebuild"
 	"github.com/lockstep/lockstep/sim"
 )
@@ -28,7 +29,7 @@ func printRebuilt(w io.Writer, r *rebuild.Report, all bool) {
 	if len(r.Played) > 1 || r.Played[0].Next != nil {
 		printPlayed(w, r)
 	}
-	fmt.Fprintf(w, "\ndigest %s\n", r.Digest)
+	fmt.Fprintf(w, "\n%s\ndigest %s\n", electionrule.Describe(r.ElectionRule), r.Digest)
 }
 
 func printPartitions(w io.Writer, r *rebuild.Report, all bool) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/internal/textfile"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/run"
@@ -23,6 +24,7 @@ type verdictOptions struct {
 	seeds, workers int
 	json           bool
 	page           string
+	rule           electionrule.Flag
 }
 
 func (p *program) verdict(args []string) int {
@@ -33,6 +35,7 @@ func (p *program) verdict(args []string) int {
 	f.StringArrayVar(&o.topic, "topic", nil, "the topic's own settings, as `min.insync.replicas=2,replication.factor=3`")
 	f.StringVar(&o.acks, "acks", "", "what producers wait for: 0, 1 or all. Default: as their file says, or all")
 	f.Var((*duration)(&o.away), "away", "how long what died stays away. Default: longer than anything waits for it")
+	f.Var(&o.rule, "election-rule", electionrule.Usage)
 	f.IntVar(&o.seeds, "seeds", verdict.DefaultSeeds, "how many runs each trouble gets")
 	f.IntVar(&o.workers, "workers", runtime.NumCPU(), "how many runs at once")
 	f.BoolVar(&o.json, "json", false, "print the answer as JSON")
@@ -74,6 +77,7 @@ func (o *verdictOptions) read(files []string) (*verdict.Reading, error) {
 		return nil, errors.New("--seeds and --workers are at least 1")
 	}
 	q := &verdict.Question{Brokers: o.brokers, Racks: o.racks, Acks: o.acks, Away: o.away}
+	q.ElectionRule = string(o.rule)
 	q.Topic = map[string]string{}
 	for _, setting := range strings.Split(strings.Join(o.topic, ","), ",") {
 		if setting == "" {

@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/measure"
 	"github.com/lockstep/lockstep/verdict"
@@ -35,6 +36,7 @@ func printTroubles(w io.Writer, r *verdict.Report) {
 	}
 	fmt.Fprintf(w, "What dies leads the partition that clients use, and is back after %.0f s.\n",
 		r.AwaySeconds)
+	fmt.Fprintln(w, electionrule.Describe(r.ElectionRule))
 }
 
 // printRest prints what would help, the links, and what the runs know of the configuration.

@@ -24,6 +24,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/measure"
 	"github.com/lockstep/lockstep/sim/run"
@@ -87,6 +88,8 @@ type Report struct {
 	Findings    []Finding `json:"findings"`
 	WallSeconds float64   `json:"wallSeconds"`
 	Interrupted bool      `json:"interrupted,omitempty"`
+
+	ElectionRule string `json:"electionRule"` // unclean.recovery.rule of the runs
 }
 
 // tally gathers a configuration's runs.
@@ -135,6 +138,7 @@ func newReport(o *Options, tallies []*tally, wall time.Duration) *Report {
 	report := &Report{From: o.From, Seeds: o.Seeds, WallSeconds: wall.Seconds(), Interrupted: o.isInterrupted()}
 	for _, t := range tallies {
 		report.Rows = append(report.Rows, t.row())
+		report.ElectionRule = electionrule.OrKafka(t.config.rule)
 	}
 	report.Findings = findings(report)
 	return report

@@ -7,6 +7,7 @@ import (
 	"runtime"
 
 	"github.com/lockstep/lockstep/experiments/present"
+	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/spf13/pflag"
 )
@@ -18,6 +19,7 @@ type flags struct {
 	workers     int
 	rows        string
 	schedule    bool
+	rule        electionrule.Flag
 }
 
 // Doc is the experiment in a line.
@@ -33,6 +35,7 @@ func Main(args []string, out, errOut io.Writer, interrupted func() bool) int {
 	f.Uint64Var(&o.from, "seed-from", 1, "the first of them")
 	f.IntVar(&o.workers, "workers", runtime.NumCPU(), "how many runs at once")
 	f.StringVar(&o.rows, "rows", "", "only the rows whose name matches this regular expression, such as ^rf3-isr2-one")
+	f.Var(&o.rule, "election-rule", electionrule.Usage)
 	f.BoolVar(&o.JSON, "json", false, "print the report as JSON")
 	f.StringVar(&o.SVG, "svg", "", "draw the picture into this file")
 	f.BoolVar(&o.schedule, "schedule", false, "print the first seed's schedule of each row, for lockstep replay FILE, and run nothing")
@@ -70,7 +73,7 @@ func (o *flags) configs(args []string) (configs []Config, err error) {
 		return nil, err
 	}
 	for _, c := range Configs() {
-		if match.MatchString(c.Name()) {
+		if c.rule = string(o.rule); match.MatchString(c.Name()) {
 			configs = append(configs, c)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/sim"
 )
@@ -23,6 +24,8 @@ type Config struct {
 	Power    bool // they lose power; else they are shut down in a controlled way
 	Combined bool // the brokers are the controllers too; else a node that nobody stops is
 	Patient  bool // clients wait 30 s for an answer, as Kafka's do by default; else 5 s
+
+	rule string // unclean.recovery.rule; empty: Apache Kafka's
 }
 
 // The producers of every run, side by side: what is a line each in the table.
@@ -144,6 +147,7 @@ func (c Config) length() time.Duration {
 // simulator leaves to chance: delays, sync times, what a power loss takes.
 func (c Config) Schedule(seed uint64) *sim.Schedule {
 	o := sim.Options{Cluster: sim.Canonical().Cluster, For: c.length(), Settle: 120 * time.Second, Unbounded: true}
+	o.Properties = electionrule.With(nil, c.rule)
 	o.Cluster.Voters, o.Cluster.Combined = 1, c.Combined
 	if c.Combined {
 		o.Cluster.Voters = 3

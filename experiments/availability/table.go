@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/measure"
 	"github.com/lockstep/lockstep/sim/words"
@@ -29,6 +30,7 @@ func (r *Report) Print(w io.Writer) {
 	}
 	r.printFailures(w)
 	fmt.Fprintf(w, "\n%s\n", r.summary())
+	fmt.Fprintln(w, electionrule.Describe(r.ElectionRule))
 }
 
 func (r *Report) printMeasures(w io.Writer) {

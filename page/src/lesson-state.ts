@@ -12,6 +12,7 @@ export interface Lesson {
   id: string;
   title: string;
   claim: string;
+  rule: string;
   schedule: string;
   steps: Step[];
   task: Task | null;

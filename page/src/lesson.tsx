@@ -89,6 +89,7 @@ function Page() {
     <section class={`lesson ${inTask.value ? "task" : "telling"}`} aria-label="Lesson">
       <h2 ref={heading} tabIndex={-1}>{l.title} <span>{inTask.value ? "Your task" : `${String(at.value + 1)} of ${String(l.steps.length)}`}</span></h2>
       {at.value === 0 && <p class="claim">{l.claim}</p>}
+      {at.value === 0 && <p><small>{l.rule}</small></p>}
       <div aria-live="polite">{s?.text.map((p) => <p key={p}>{p}</p>)}</div>
       {s?.question && <Question of={s} />}
       {inTask.value && l.task && <TaskView task={l.task} />}

@@ -72,6 +72,7 @@ function Answer({ report }: { report: Report }) {
   return (
     <>
       <p>{report.configuration}</p>
+      <p><small>Election rule: {report.electionRule} (<code>unclean.recovery.rule</code>)</small></p>
       <div class="scroll">
         <table>
           <thead><tr><th scope="col">When</th><th scope="col">No writes for</th><th scope="col">No reads for</th><th scope="col">Acknowledged records lost</th></tr></thead>

@@ -13,6 +13,7 @@ export interface Step { key: string; value: string; where: string; allPower: boo
 /** What page/wasm says of a question. */
 export interface Report {
   configuration: string;
+  electionRule: string;
   troubles: Row[];
   advice?: { steps: Step[] | null };
   notes?: string[];

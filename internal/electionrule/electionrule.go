@@ -1,0 +1,70 @@
+// Package electionrule selects and names the election rule of a simulated cluster
+// (unclean.recovery.rule). Lessons, experiments, verdict and rebuild describe Apache Kafka, so they
+// use its rule unless the user chooses the other one.
+package electionrule
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lockstep/lockstep/core/config"
+)
+
+// Key is the broker configuration key.
+const Key = "unclean.recovery.rule"
+
+// Usage is the help text of a flag that defaults to Kafka's rule.
+const Usage = "the `rule` of elections after an outage: kafka (default), or most-complete as in lockstepd"
+
+// Check returns an error unless rule is the name of a rule.
+func Check(rule string) error { return config.FindBroker(Key).Check(rule) }
+
+// Flag is a command-line flag that holds a rule. It is empty until it is set.
+type Flag string
+
+// Set implements pflag.Value.
+func (f *Flag) Set(rule string) error {
+	*f = Flag(rule)
+	return Check(rule)
+}
+
+func (f *Flag) String() string { return string(*f) }
+
+// Type implements pflag.Value.
+func (*Flag) Type() string { return "rule" }
+
+// Of returns the rule that a cluster with these "key=value" properties uses.
+func Of(properties []string) string {
+	for _, p := range slices.Backward(properties) {
+		if rule, found := strings.CutPrefix(p, Key+"="); found {
+			return rule
+		}
+	}
+	return config.RuleMostComplete
+}
+
+// With returns the properties with a rule, unless they name one already. An empty rule is Kafka's.
+func With(properties []string, rule string) []string {
+	if slices.ContainsFunc(properties, func(p string) bool { return strings.HasPrefix(p, Key+"=") }) {
+		return properties
+	}
+	return append(slices.Clip(properties), Key+"="+OrKafka(rule))
+}
+
+// OrKafka returns the rule, or Kafka's if it is empty.
+func OrKafka(rule string) string {
+	if rule == "" {
+		return config.RuleKafka
+	}
+	return rule
+}
+
+// Describe names a rule in a sentence.
+func Describe(rule string) string {
+	if rule == config.RuleKafka {
+		return fmt.Sprintf("Election rule: %s, as in Apache Kafka. By default lockstepd uses %s.",
+			rule, config.RuleMostComplete)
+	}
+	return fmt.Sprintf("Election rule: %s, lockstepd's default. Apache Kafka does not compare logs.", rule)
+}

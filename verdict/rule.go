@@ -1,0 +1,21 @@
+package verdict
+
+import (
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/electionrule"
+)
+
+// readRule chooses the election rule. A file without the key may be Apache Kafka's, which has no
+// other rule, so lockstepd's default does not apply.
+func (a *answer) readRule() error {
+	rule, from := config.RuleKafka, "default"
+	if nodes := a.of(controllers); len(nodes) > 0 && nodes[0].given[electionrule.Key] != "" {
+		rule, from = nodes[0].value(electionrule.Key), nodes[0].given[electionrule.Key]
+	}
+	if a.question.ElectionRule != "" {
+		rule, from = a.question.ElectionRule, "--election-rule"
+	}
+	a.use(electionrule.Key, rule, from)
+	a.out.Setup.ElectionRule, a.out.ElectionRule = rule, rule
+	return electionrule.Check(rule)
+}
