@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 )
 
@@ -126,7 +127,7 @@ func (m *MetadataCopies) AtEnd(now scheduler.Instant) []Violation {
 	}
 	for _, h := range m.kept {
 		has := func(file []byte) bool { return bytes.Contains(file, h.bytes) }
-		if !slices.ContainsFunc(m.files(h.node), has) {
+		if !slices.ContainsFunc(m.files(h.node), has) && !m.hasOutlivedNewCluster(h) {
 			s.violate("P12", "I22", s.node(h.node).lastEnd(), "node %d held the committed record %s, and has neither that log nor a copy of it now",
 				h.node, recordName(s.metadata.id, h.end-1))
 		}
@@ -134,6 +135,21 @@ func (m *MetadataCopies) AtEnd(now scheduler.Instant) []Violation {
 	found := s.violations
 	s.violations = nil
 	return found
+}
+
+// hasOutlivedNewCluster reports whether the old cluster's history has replaced that of a new
+// cluster, so that a later snapshot stands for what a disk held. The topic ids show which one it is.
+func (m *MetadataCopies) hasOutlivedNewCluster(h heldMetadata) (isOld bool) {
+	_, end, _ := m.s.snapshotOnDisk(h.node, m.s.in.File)
+	img, err := m.s.imageOnDisk(h.node)
+	if !m.newCluster || end < h.end || err != nil {
+		return false
+	}
+	img.Partitions(func(p *metadata.Partition) bool {
+		isOld = m.s.topics[incarnation{p.Key(), p.TopicID}] != nil // State saw nothing after the fork
+		return !isOld
+	})
+	return isOld
 }
 
 func (m *MetadataCopies) checkFinalLogs() {

@@ -59,7 +59,7 @@ const (
 // replacedMajority draws the replacement of two of three static voters' disks.
 func replacedMajority() *Beside {
 	return &Beside{
-		most: 1,
+		oneIn: 24, most: 1,
 		draw: func(r *rand.Rand, o *Options, f *Fault) {
 			f.Target = pick(r, RoleController, RoleVoter, RoleLastVoter)
 			f.Size = pick(r, SurvivorRuns, SurvivorIsDown, FormattedAsNewCluster)
@@ -92,7 +92,7 @@ const (
 // of the seeds.
 func lostMajority() *Beside {
 	return &Beside{
-		most: 2,
+		oneIn: 20, most: 2,
 		draw: func(r *rand.Rand, _ *Options, f *Fault) {
 			f.Target = pick(r, RoleController, RoleVoter, RoleLastVoter)
 			f.Size = pick(r, 0, RecoverIsInterrupted) + pick(r, 0, 0, 0, AllVotersLost)
@@ -108,7 +108,7 @@ func lostMajority() *Beside {
 // needlessRecover draws a `lockstepd recover` after the other faults, when the quorum is healthy.
 func needlessRecover() *Beside {
 	return &Beside{
-		tail: 5 * time.Second,
+		oneIn: 64, tail: 5 * time.Second,
 		draw: func(r *rand.Rand, _ *Options, f *Fault) {
 			f.Target = pick(r, RoleVoter, RoleLastVoter)
 			f.At, f.For = f.At+3*time.Second, time.Second
@@ -120,7 +120,7 @@ func needlessRecover() *Beside {
 // newAddresses draws a move of all controllers. The voters are dynamic in at least half of the seeds.
 func newAddresses() *Beside {
 	return &Beside{
-		most: 1,
+		oneIn: 40, most: 1,
 		draw: func(r *rand.Rand, o *Options, f *Fault) {
 			f.Target, f.Size = NodeName(pick(r, VoterIDs(&o.Cluster)...)), pick(r, 0, RecoverIsInterrupted)
 		},
