@@ -85,6 +85,7 @@ const (
 	NewAddresses       = schedule.NewAddresses
 	GrowQuorum         = schedule.GrowQuorum
 	LostPartitionLog   = schedule.LostPartitionLog
+	Restore            = schedule.Restore
 )
 
 // Build names the program, with its commit if it was built from one.

@@ -109,7 +109,8 @@ func (o *backupOptions) run(ctx context.Context, opts, controllerOpts []kgo.Opt,
 	dir := osseam.BackupDir(o.out)
 	defer dir.Close()
 	b := backup.Options{
-		Host: osseam.NewHost(ctx), Dir: dir, Client: osseam.NewClient(ctx, client), Progress: progress(stderr),
+		Host: osseam.NewHost(ctx), Dir: dir, Client: osseam.NewClient(ctx, client),
+		Progress: progress(stderr), Retrying: retryLines(stderr),
 	}
 	if o.credentials {
 		b.Secrets = osseam.Credentials(ctx, client, controllerOpts)
@@ -167,6 +168,17 @@ func progress(stderr io.Writer) func(written, all int64) {
 		if now := time.Now(); now.Sub(last) >= time.Second {
 			last = now
 			fmt.Fprintf(f, "%d of about %d MB\n", written>>20, all>>20)
+		}
+	}
+}
+
+// retryLines says why a backup is delayed, at most once in five seconds.
+func retryLines(stderr io.Writer) func(reason error) {
+	last := time.Now()
+	return func(reason error) {
+		if now := time.Now(); now.Sub(last) >= 5*time.Second {
+			last = now
+			fmt.Fprintf(stderr, "lockstepd: backup: retrying: %v\n", reason)
 		}
 	}
 }

@@ -26,6 +26,8 @@ type Options struct {
 	// Progress is called now and then with how many bytes of records are written, and about how
 	// many there are. It may be nil.
 	Progress func(written, all int64)
+	// Retrying is called with the reason whenever a step has to be repeated. It may be nil.
+	Retrying func(reason error)
 }
 
 // backup is one under way.
@@ -44,7 +46,10 @@ type backup struct {
 // Everything acknowledged before Run began is in it. Its logs are consistent: no committed offset
 // or share state is ahead of its records, and each transaction is there as a whole or not at all.
 func Run(o Options) (m *Manifest, err error) {
-	b := &backup{o: o, cluster: &cluster{client: o.Client, host: o.Host}}
+	if o.Retrying == nil {
+		o.Retrying = func(error) {}
+	}
+	b := &backup{o: o, cluster: &cluster{client: o.Client, host: o.Host, retrying: o.Retrying}}
 	if err := b.cluster.refresh(); err != nil && b.cluster.known == nil {
 		return nil, fmt.Errorf("asking for the topics: %w", err) // a wrong address: do not retry
 	}

@@ -21,10 +21,11 @@ const (
 
 // cluster is a running cluster as a client sees it.
 type cluster struct {
-	client seam.Client
-	host   seam.Host
-	view   *view   // the latest complete one; nil before the first
-	known  []int32 // the brokers that were listed last, even if that view was not complete
+	client   seam.Client
+	host     seam.Host
+	retrying func(reason error)
+	view     *view   // the latest complete one; nil before the first
+	known    []int32 // the brokers that were listed last, even if that view was not complete
 }
 
 // view is the cluster's metadata. It does not change.
@@ -201,6 +202,7 @@ func (c *cluster) persist(what string, try func() error) error {
 		case seam.IsPermanent(err) || c.host.Now().Sub(since) > retryFor:
 			return fmt.Errorf("%s: %w", what, err)
 		}
+		c.retrying(fmt.Errorf("%s: %w", what, err))
 		if err := c.host.Sleep(retryAfter); err != nil {
 			return err
 		}

@@ -30,6 +30,7 @@ func (b *backup) copyMoment() error {
 			return fmt.Errorf("%d tries failed, the last with %w. "+
 				"Run the backup again when the cluster is stable", windows, err)
 		}
+		b.o.Retrying(err)
 	}
 }
 

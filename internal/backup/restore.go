@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,6 +13,7 @@ import (
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/internal/backup/seam"
 )
 
@@ -60,18 +62,16 @@ func Restore(o RestoreOptions) (*Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := r.claim(); err != nil {
-		return nil, err
-	}
-	if err := r.copyLogs(); err != nil {
-		return nil, err
-	}
 	node := newNodeConfig(o.Config, records)
 	overrides := node.overrides(m.Topics)
-	if err := r.format(slices.Concat(records, overrides)); err != nil {
-		return nil, err
+	marked := r.leftSealed()
+	if marked == nil {
+		marked = o.LogDirs
+		if err := r.write(slices.Concat(records, overrides)); err != nil {
+			return nil, err
+		}
 	}
-	for _, dir := range o.LogDirs {
+	for _, dir := range marked {
 		if err := markFinished(dir, RestoringFile); err != nil {
 			return nil, err
 		}
@@ -79,6 +79,52 @@ func Restore(o RestoreOptions) (*Manifest, error) {
 	restored := *m
 	restored.Topics, restored.Warnings = r.own, r.warnings(node, overrides)
 	return &restored, nil
+}
+
+// write fills the log directories, and then seals their markers.
+func (r *restore) write(records []metadata.Record) error {
+	if err := r.claim(); err != nil {
+		return err
+	}
+	if err := r.copyLogs(); err != nil {
+		return err
+	}
+	if err := r.format(records); err != nil {
+		return err
+	}
+	for _, dir := range r.o.LogDirs {
+		if err := errors.Join(dir.Append(RestoringFile, r.seal()), dir.Sync(RestoringFile)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// seal is the last line of a marker when only the removal of the markers is left to do.
+func (r *restore) seal() []byte {
+	return fmt.Appendf(nil, "Node %d of brokers %v has all of the backup of cluster %s from %d.\n",
+		r.o.Config.NodeID, r.nodes.brokers, r.from.Cluster, r.from.Taken.UnixMilli())
+}
+
+// leftSealed returns the directories that still have a marker if the same restore was interrupted
+// while it removed the markers, or else nil. It cannot begin again then: a directory without its
+// marker looks like one that a node has used.
+func (r *restore) leftSealed() (marked []seam.Dir) {
+	for _, dir := range r.o.LogDirs {
+		marker, err := readFile(dir, RestoringFile)
+		if err == nil && bytes.HasSuffix(marker, r.seal()) {
+			marked = append(marked, dir)
+			continue
+		}
+		_, unformatted := readFile(dir, storage.MetaPropertiesFile)
+		if !errors.Is(err, fs.ErrNotExist) || unformatted != nil {
+			return nil
+		}
+	}
+	if len(marked) == len(r.o.LogDirs) {
+		return nil
+	}
+	return marked
 }
 
 func (r *restore) format(records []metadata.Record) error {
@@ -201,11 +247,11 @@ func (r *restore) copyLogs() error {
 	var free []int64
 	for _, name := range r.o.Config.LogDirs {
 		dir := r.o.LogDirs[slices.Index(LogDirPaths(r.o.Config), name)]
-		bytes, err := dir.Free()
+		space, err := dir.Free()
 		if err != nil {
 			return err
 		}
-		dirs, free = append(dirs, dir), append(free, bytes)
+		dirs, free = append(dirs, dir), append(free, space)
 	}
 	inDir := make([][]Topic, len(dirs))
 	for _, t := range r.own {

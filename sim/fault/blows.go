@@ -84,4 +84,5 @@ var blows = [schedule.NumKinds]blow{
 	schedule.GrowQuorum:       {begin: asProcedure((*procedure).growQuorum)},
 
 	schedule.LostPartitionLog: {begin: asProcedure((*procedure).loseLog)},
+	schedule.Restore:          {begin: (*Chaos).backUp},
 }

@@ -43,6 +43,9 @@ type Chaos struct {
 	procedure *procedure       // the one under way; nil: none
 	Drawn     [schedule.NumKinds]int
 	Effects   [schedule.NumKinds]int
+
+	Backups       []*Backup      // in the order they began
+	BackupChecker *check.Backups // nil: backups are not checked
 }
 
 // ambush is a fault that waits for an event.

@@ -145,6 +145,7 @@ func (r *run) build() bool {
 		setting.End = r.tape.endLater
 	}
 	r.chaos = fault.New(setting)
+	r.watchBackups()
 	if turn := r.options.Turn; turn != nil {
 		r.world.OnTurn(func(node int32) { turn(r.world, node) })
 	}
@@ -158,6 +159,9 @@ func (r *run) play() {
 		return
 	}
 	r.judge.atEnd()
+	if !r.judge.isForked() {
+		r.restoreBackups()
+	}
 }
 
 // startAll starts the nodes, and has the topics created as soon as that can be.
@@ -216,6 +220,7 @@ func (r *run) finish(wall time.Duration) {
 	s.Simulated, s.Wall, s.Events = time.Duration(r.world.Now()), wall, r.world.Stats()
 	if r.chaos != nil {
 		s.Drawn, s.Effective = r.chaos.Drawn, r.chaos.Effects
+		r.chaos.StopBackups()
 	}
 	s.Features = r.sightings.used(&r.schedule.Options)
 	r.result.Behaviours = r.behaviours.seen

@@ -72,6 +72,7 @@ const (
 	NewAddresses
 	GrowQuorum
 	LostPartitionLog
+	Restore
 	NumKinds
 )
 

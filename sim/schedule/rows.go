@@ -259,6 +259,10 @@ var rows = [NumKinds]Row{
 		Does: "all replicas of a partition shut down cleanly; Target loses its log of the partition and returns first",
 		Size: "0: the log's directory is deleted, 1: the second half of its last segment",
 	},
+	Restore: {
+		Name: "restore", On: Cluster, traits: LeavesOthers, beside: restore(),
+		Does: "the operator makes a backup, and after the run restores it on new nodes", Size: "the backup's round trip in ms",
+	},
 }
 
 // oneOf draws one of some sizes, each as often.

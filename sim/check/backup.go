@@ -1,0 +1,140 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/scheduler"
+)
+
+// I23, backups (P12): a restored cluster has every record that was committed before the backup
+// began, at its offset, also after retention has run. It has no record that the source had
+// truncated. Transactions are whole or absent. No committed offset or share state is ahead of its
+// records. This file notes what the source had; restored.go compares a restored cluster with it.
+
+// Backups checks the backups of one run.
+type Backups struct {
+	state        *State
+	keepsForEver bool // the source's file turns the default retention off
+	// ordinals says for each transactional batch how many transactions of its producer had been
+	// decided when it was written.
+	ordinals map[batchKey]int
+}
+
+// batchKey identifies a batch without its partition.
+type batchKey struct {
+	base int64
+	crc  uint32
+}
+
+// NewBackups must be called after NewHistory and before any client writes.
+func NewBackups(s *State, keepsForEver bool) *Backups {
+	all := &Backups{state: s, keepsForEver: keepsForEver, ordinals: map[batchKey]int{}}
+	txnOf := s.txnOf
+	s.txnOf = func(b record.Batch) int32 {
+		all.ordinals[batchKey{b.BaseOffset(), b.CRC()}] = len(s.decisions.ends[b.ProducerID()])
+		return txnOf(b)
+	}
+	return all
+}
+
+// Backup is what the source had while one backup was made.
+type Backup struct {
+	*Backups
+	began, ended scheduler.Instant
+	before       map[*partition][]int32 // the committed batches when it began
+	decided      []int                  // by producer: the transactions decided when it began
+	shares       map[shareKey]bool      // that had a state when it began and when it ended
+	sources      []*source
+}
+
+// source is a partition when a backup ended.
+type source struct {
+	*partition
+	batchesThen []int32 // the committed ones
+	required    int     // how many of them were committed before the backup began
+	startThen   int64   // retention was allowed to delete what lies below
+	validThen   int32   // leaders of earlier epochs may have had records that were lost since
+
+	isCopied bool
+	epoch    int32 // of the leader that was copied
+	end      int64 // of the copy
+}
+
+// Begin notes what is committed when a backup begins.
+func (all *Backups) Begin(now scheduler.Instant) *Backup {
+	s := all.state
+	b := &Backup{Backups: all, began: now, before: map[*partition][]int32{}, shares: all.shareKeys()}
+	for _, p := range s.partitions {
+		b.before[p] = slices.Clone(p.committed.batches)
+	}
+	for _, id := range s.ids {
+		b.decided = append(b.decided, len(s.decisions.ends[id]))
+	}
+	return b
+}
+
+// Finish notes what is committed when the backup ends.
+func (b *Backup) Finish(now scheduler.Instant) {
+	b.ended = now
+	for _, p := range b.state.partitions {
+		if p == b.state.metadata || p.deleted || b.state.names[p.id] != p {
+			continue
+		}
+		x := &source{partition: p, batchesThen: slices.Clone(p.committed.batches), startThen: p.start, validThen: p.committed.valid}
+		for before := b.before[p]; x.required < min(len(before), len(x.batchesThen)) && before[x.required] == x.batchesThen[x.required]; {
+			x.required++
+		}
+		b.sources = append(b.sources, x)
+	}
+	still := b.shareKeys()
+	for key := range b.shares { // order: each for itself
+		if !still[key] {
+			delete(b.shares, key)
+		}
+	}
+}
+
+// Copied takes a partition of the backup's manifest, after Finish.
+func (b *Backup) Copied(id event.Partition, leaderEpoch int32, end int64) {
+	if x := b.source(id); x != nil {
+		x.isCopied, x.epoch, x.end = true, leaderEpoch, end
+	}
+}
+
+func (b *Backup) source(id event.Partition) *source {
+	for _, x := range b.sources {
+		if x.id == id {
+			return x
+		}
+	}
+	return nil
+}
+
+// shareKeys returns the share partitions that have a state in the source now.
+func (all *Backups) shareKeys() map[shareKey]bool {
+	keys := map[shareKey]bool{}
+	for _, p := range all.state.partitions {
+		if p.id.Topic != config.ShareGroupState || !p.truth.known || p.truth.leader < 0 {
+			continue
+		}
+		if log := readLog(all.state.in, p.truth.leader, p.id); log != nil {
+			for key := range log.shareStates() { // order: into a map
+				keys[key] = true
+			}
+		}
+	}
+	return keys
+}
+
+// MayHang reports whether the source lost records of transactions, so that the restored cluster
+// need not be able to end them all.
+func (b *Backup) MayHang() bool { return b.state.MayHang() }
+
+// Cause names the backup in a violation.
+func (b *Backup) Cause(label string) string {
+	return fmt.Sprintf("backup %s was made from %s to %s", label, Seconds(b.began), Seconds(b.ended))
+}
