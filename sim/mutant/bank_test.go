@@ -3,6 +3,7 @@ package mutant
 import (
 	"context"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -26,8 +27,9 @@ func TestEveryPatchApplies(t *testing.T) {
 			t.Error(err)
 		}
 		for name := range files { // order: independent checks
-			if !strings.HasPrefix(name, "core/") && !strings.HasPrefix(name, "sim/client/") {
-				t.Errorf("%s changes %s, which is neither of the core nor a client", m.ID, name)
+			isBackup := path.Dir(name) == "internal/backup"
+			if !strings.HasPrefix(name, "core/") && !strings.HasPrefix(name, "sim/client/") && !isBackup {
+				t.Errorf("%s changes %s, which is not of the core, a client or backup", m.ID, name)
 			}
 		}
 	}
