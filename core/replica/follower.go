@@ -222,6 +222,9 @@ func (f *following) onProgress(leaderLogStart int64) {
 	if hw > before {
 		p.emit(event.HighWatermark, -1, hw, "")
 		p.consumerFetches.wake(hw, p.log.LastStableOffset())
+		if hw == f.leaderHW {
+			p.noteInheritedCommit(hw)
+		}
 	}
 }
 

@@ -182,6 +182,7 @@ func (p *Partition) maybeAdvanceHighWatermark() {
 	}
 	p.log.SetHighWatermark(hw)
 	p.emit(event.HighWatermark, -1, hw, "")
+	p.noteInheritedCommit(hw)
 	p.onHighWatermark(hw)
 }
 

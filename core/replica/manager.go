@@ -114,6 +114,8 @@ type Manager struct {
 	cleaner    *storage.Cleaner
 	verifies   bool // what Config.TransactionVerification said
 
+	checkpointDue bool // see noteInheritedCommit
+
 	throttles       throttles
 	past            Traffic // of partitions that are gone
 	changes         ISRChanges

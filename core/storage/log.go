@@ -53,6 +53,7 @@ type Log struct {
 	snapshots     []int64         // offsets of the snapshot files, sorted
 
 	setAside    int64 // records that its recovery took out
+	shortened   bool  // it was opened without the end that it was closed with
 	cleaned     int64 // what lies below was compacted
 	cleaning    *cleaning
 	uncleanable bool       // a batch cannot be read

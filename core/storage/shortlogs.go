@@ -1,22 +1,27 @@
 package storage
 
-import "github.com/lockstep/lockstep/core/event"
+import "slices"
 
 // distrustCleanShutdown withdraws a directory's claim of a clean shutdown if one of its logs is
 // shorter than the shutdown left it, or is missing: an operator removed files, or the disk did. The
 // controller then takes the broker off the eligible leaders, so that the short log cannot lead and
 // make complete replicas truncate.
 func (m *Manager) distrustCleanShutdown(d *LogDir) {
-	isShort := func(p event.Partition, committed int64) bool {
-		if committed == 0 || m.strays.all.Has(&stray{home: d, name: p.Topic}) {
-			return false
+	for p, synced := range d.points { // order: whether there is any
+		if m.strays.all.Has(&stray{home: d, name: p.Topic}) {
+			continue
 		}
-		l := m.Get(p)
-		return l == nil || l.written < committed
-	}
-	for p, committed := range d.highWatermarks { // order: whether there is any
-		if isShort(p, committed) {
+		if l := m.Get(p); l == nil || l.written < synced || l.shortened {
 			d.cleanEpoch = -1
 		}
 	}
+}
+
+// lacksItsEnd reports whether an opened log ends before its last close. A close writes a producer
+// snapshot at the end offset. The recovery point lies before the last record, so it cannot tell.
+func (p *opener) lacksItsEnd() bool {
+	return p.cut > 0 || slices.ContainsFunc(p.names, func(name string) bool {
+		at, isSnapshot := parseFileName(name, snapshotSuffix)
+		return isSnapshot && at > p.log.next
+	})
 }

@@ -82,8 +82,7 @@ func TestACleanShutdownDoesNotVouchForAShortLog(t *testing.T) {
 		n.must("create", func(done func(error)) {
 			m.Create(m.Dirs()[0], testPartition, [16]byte{1}, DefaultLogConfig(), func(_ *Log, err error) { done(err) })
 		})
-		n.append(m.Get(testPartition), batch(0, 0, 3, 50, 1), 0)
-		m.Get(testPartition).SetHighWatermark(3)
+		n.append(m.Get(testPartition), batch(0, 0, 1, 50, 1), 0)
 		m.SetBrokerEpoch(7)
 		n.must("shut down", m.Shutdown)
 		if c.remove != "" {

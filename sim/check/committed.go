@@ -270,12 +270,6 @@ func (s *State) judgeLoss(r *replica, id int32, committedIn commitRun, epoch int
 		x = Retained
 	}
 	x, holder := s.reviewLoss(r, id, x, committedIn, epoch)
-	if holder != nil {
-		if len(s.violations) == 0 {
-			s.violateLastCopy(r, holder, id, epoch)
-		}
-		return
-	}
 	if s.excuses.take(x) {
 		s.lose(x, b.next-b.base)
 		p.losses = extendLoss(p.losses, lossRange{b.base, b.next, x, s.now})
@@ -284,6 +278,10 @@ func (s *State) judgeLoss(r *replica, id int32, committedIn commitRun, epoch int
 	}
 	if len(s.violations) > 0 {
 		return // one is enough
+	}
+	if holder != nil {
+		s.violateLastCopy(r, holder, id, epoch)
+		return
 	}
 	promise := r.safety(p.topic.promise())
 	s.violate(promise, commitChecker(r, "I1"), s.causeOfLoss(r, id),

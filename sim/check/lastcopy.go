@@ -87,7 +87,7 @@ func (s *State) isAssigned(r *replica) bool {
 }
 
 // reviewLoss narrows the excuse x for a batch that a new leader lacks. It returns the excuse that
-// holds, or the replica whose copy the election should have kept.
+// holds, if any, and a replica whose copy of the batch needs that excuse.
 func (s *State) reviewLoss(leader *replica, id int32, x Excuse, in commitRun, epoch int32) (Excuse, *replica) {
 	p := leader.part
 	if x == NoExcuse || x == Retained || p == s.metadata {
@@ -98,13 +98,16 @@ func (s *State) reviewLoss(leader *replica, id int32, x Excuse, in commitRun, ep
 	case len(holders) == 0:
 		return x, nil
 	case x == UncleanElection:
-		return x, s.passedOver(leader, holders, epoch)
+		if r := s.passedOver(leader, holders, epoch); r != nil {
+			return NoExcuse, r
+		}
+		return x, nil
 	case s.promises.KafkaRule:
-		return KafkaElection, nil
+		return KafkaElection, holders[0]
 	case s.hasWaitedInVain(p, in.epoch, epoch) && leader.end > 0:
-		return ReplicaAbsent, nil
+		return ReplicaAbsent, holders[0]
 	case s.cannotTellBranches(leader, holders, id):
-		return LogsDiverged, nil
+		return LogsDiverged, holders[0]
 	}
 	return NoExcuse, holders[0]
 }

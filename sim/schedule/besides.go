@@ -195,6 +195,7 @@ const LostHalfSegment int64 = 1
 // lostPartitionLog draws a log that gets shorter while its broker is down after a clean shutdown.
 func lostPartitionLog() *Beside {
 	return &Beside{
+		oneIn: 32,
 		draw: func(r *rand.Rand, o *Options, f *Fault) {
 			f.Target = of(pick(r, RoleLeader, RoleFollower), drawPartition(r, o))
 			f.At, f.Size = f.At+500*time.Millisecond, r.Int64N(2)
