@@ -141,6 +141,7 @@ func (o *opening) readElection() {
 		case err == nil:
 			o.election, err = parseQuorumState(b)
 			o.fileVersion = quorumStateVersion(b)
+			o.election = afterVoterChange(o.election, StaticVoters(b), o.cfg)
 		}
 		o.check(o.readCommitted)(err)
 	})
