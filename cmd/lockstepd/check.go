@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/takeover"
 	"github.com/spf13/pflag"
 )
 
@@ -83,7 +84,7 @@ func foresee(o *options) (*forecast, int) {
 	soon, ended := checkCertificates(cfg, time.Now())
 	short, missing := checkMachine(cfg, time.Now())
 	f.Warnings = slices.Concat(f.Warnings, soon, short, checkNames(cfg), checkVoterAddresses(cfg))
-	if err = errors.Join(err, missing, checkPorts(cfg), ended); err != nil {
+	if err = errors.Join(err, takeover.Check(cfg), missing, checkPorts(cfg), ended); err != nil {
 		f.Errors = strings.Split(err.Error(), "\n")
 		return f, exitFailed
 	}

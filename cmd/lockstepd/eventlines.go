@@ -168,6 +168,9 @@ func logDirFailed(n *node, e *event.Event) string {
 	if n.hasDiverged() {
 		return n.withContainerHint(strings.TrimPrefix(e.Note, "raft: ")) + ". The node stops"
 	}
+	if n.refusesTieredTopic() {
+		return e.Note + ". The node stops"
+	}
 	why := e.Note
 	if p := e.Partition.String(); p != "" {
 		why = p + ": " + why

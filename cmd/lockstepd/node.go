@@ -20,6 +20,7 @@ import (
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/osdisk"
+	"github.com/lockstep/lockstep/internal/takeover"
 	"github.com/lockstep/lockstep/internal/tokens"
 	"github.com/lockstep/lockstep/network/tcpnet"
 	"github.com/lockstep/lockstep/scheduler/wall"
@@ -47,6 +48,9 @@ func newNode(cfg *config.Config, log *logger, files *openFiles, ended chan<- err
 	n := &node{cfg: cfg, log: log, loop: wall.New(clock.New(), wall.Options{}), ended: ended, ran: make(chan struct{})}
 	n.data = strings.Join(cfg.LogDirs, " and ")
 	if err := refuseUnfinished(cfg); err != nil {
+		return nil, err
+	}
+	if err := takeover.Check(cfg); err != nil {
 		return nil, err
 	}
 	n.levels = newLogLevels(log.levels)
@@ -196,6 +200,9 @@ func (n *node) onStarted(err error) {
 }
 
 func (n *node) fail(err error) {
+	if n.refusesTieredTopic() {
+		err = core.ErrTieredStorage
+	}
 	if n.hasDiverged() {
 		err = errors.New("the leader of the quorum lacks this node's committed metadata")
 	}
