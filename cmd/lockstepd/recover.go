@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/takeover"
 	"github.com/spf13/pflag"
 )
 
@@ -129,6 +130,9 @@ func (o *recoverOptions) run(cfg *config.Config, voters []raft.Voter, progress f
 	defer w.close()
 	dirs := append([]string{cfg.LogDir}, o.from...)
 	copies, err := openCopies(o.from)
+	if err == nil {
+		err = takeover.Check(cfg)
+	}
 	if err == nil {
 		err = w.lock(cfg.LogDir)
 	}
