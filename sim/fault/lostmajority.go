@@ -99,7 +99,7 @@ func (p *procedure) recoverOn(n *cluster.Node, voters []raft.Voter, then func())
 			p.await("all nodes to have the same metadata", p.cluster.HasOneImage, then)
 		})
 	}}
-	if f := p.strike.Fault; f.Kind != schedule.ReplacedMajority && f.Size&schedule.RecoverIsInterrupted != 0 {
+	if p.isInterrupted() {
 		r.crashes = 1 + p.stream("crashes").IntN(2)
 	}
 	p.waitsFor = "lockstepd recover"

@@ -32,10 +32,8 @@ func (p *procedure) outageAndDisk(replaced *cluster.Node) bool {
 	return true
 }
 
-// mayExceedBudget reports whether any number of brokers may lose data now. That needs eligible
-// leader replicas (KIP-966): without them a broker that lost records stays in the ISR.
+// mayExceedBudget refuses the fault unless any number of brokers may lose data.
 func (p *procedure) mayExceedBudget() bool {
-	img := p.cluster.NewestImage()
-	p.strike.Refused = !p.budget.unbounded && (img == nil || p.budget.suspended || !hasELR(img))
-	return !p.strike.Refused
+	p.strike.Refused = !p.mayLosePower
+	return p.mayLosePower
 }

@@ -17,6 +17,10 @@ type procedure struct {
 	*Chaos
 	strike   *Strike
 	waitsFor string // what the operator waits for now
+
+	// mayLosePower: any number of brokers may lose data. That needs eligible leader replicas
+	// (KIP-966): without them a broker that lost records stays in the ISR.
+	mayLosePower bool
 }
 
 // pollEvery is how often the operator looks at the cluster.
@@ -31,7 +35,8 @@ func asProcedure(run func(p *procedure, n *cluster.Node) bool) begin {
 			if s.Ended || n.Absent {
 				return
 			}
-			c.procedure = p
+			img, b := c.cluster.NewestImage(), &c.budget
+			c.procedure, p.mayLosePower = p, b.unbounded || img != nil && !b.suspended && hasELR(img)
 			if s.did = happened; !run(p, n) {
 				c.procedure, s.did = nil, func() bool { return false }
 			}

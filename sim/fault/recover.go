@@ -3,6 +3,7 @@ package fault
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"github.com/lockstep/lockstep/core"
@@ -46,6 +47,12 @@ func (r *recovery) run() {
 	})
 }
 
+// isInterrupted reports whether the fault asks for crashes during the command.
+func (p *procedure) isInterrupted() bool {
+	f := p.strike.Fault
+	return f.Kind != schedule.ReplacedMajority && f.Size&schedule.RecoverIsInterrupted != 0
+}
+
 // interrupt applies a plan and crashes the node at a random moment, perhaps after the last write.
 func (r *recovery) interrupt(plan *core.RecoveryPlan) {
 	r.crashes--
@@ -54,26 +61,36 @@ func (r *recovery) interrupt(plan *core.RecoveryPlan) {
 	plan.Apply(func(error) {})
 	r.world.After(time.Duration(after), func() {
 		r.Note(r.node.ID, "recover-interrupted", "")
-		if way := random.Int64N(schedule.OutageWays); way == schedule.OutageKills {
-			r.node.Crash(false)
-		} else {
-			stop(r.node, way)
-		}
+		r.crash(random)
 		r.run()
 	})
 }
 
-// onExit ends the command's process.
+// crash ends the command's process. If the budget allows it, the machine may lose its power too.
+func (r *recovery) crash(random *rand.Rand) {
+	if way := random.Int64N(schedule.OutageWays); way != schedule.OutageKills && r.mayLosePower {
+		stop(r.node, way)
+		return
+	}
+	r.node.Crash(false)
+}
+
+// onExit ends the command's process. What a successful command wrote must survive a power loss.
 func (r *recovery) onExit(err error) {
 	r.world.After(0, func() {
-		r.node.Crash(false)
 		if err != nil {
+			r.node.Crash(false)
 			r.Note(r.node.ID, "recover-failed", err.Error())
 			r.waitsFor = "lockstepd recover, which fails: " + err.Error()
 			r.world.After(retryAfter, r.run)
 			return
 		}
 		r.Note(r.node.ID, "recover-succeeded", "")
+		if r.isInterrupted() {
+			r.crash(r.stream("exit"))
+		} else {
+			r.node.Crash(false)
+		}
 		r.witness.Recovered(r.node.ID)
 		r.then()
 	})
@@ -94,7 +111,9 @@ func (p *procedure) recoverNeedlessly(n *cluster.Node) bool {
 		switch {
 		case n.Disk.Version() != version:
 			p.Violate("P12", "I22", fmt.Sprintf("P12 broken: recover changed the disk of node %d without confirmation", n.ID), cause)
-		case err == nil && !errors.Is(plan.Refusal, core.ErrQuorumAlive) && p.wasAloneWith(leader):
+		case err == nil && errors.Is(plan.Refusal, core.ErrQuorumAlive):
+			p.Note(n.ID, "recover-refused", plan.Refusal.Error())
+		case err == nil && p.wasAloneWith(leader):
 			p.Violate("P12", "I22", fmt.Sprintf("P12 broken: recover on node %d does not report that node %d leads the quorum", n.ID, leader.ID), cause)
 		}
 		p.world.After(0, func() {
