@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
+	"time"
 
 	"github.com/lockstep/lockstep/core"
 	"github.com/lockstep/lockstep/core/raft"
@@ -19,6 +21,7 @@ const (
 	FormatFirst           FormatCommand = iota // as on the cluster's first day
 	FormatIgnoreFormatted                      // --ignore-formatted
 	FormatJoin                                 // --ignore-formatted --join --cluster-id ID
+	FormatAsContainer                          // none: the container's entry point writes only meta.properties
 )
 
 // format has the operator format the disk of a node that is new. Static voters need no format for
@@ -31,6 +34,10 @@ func (n *Node) format(then func()) {
 		then()
 		return
 	}
+	if n.Command == FormatAsContainer {
+		n.nameCluster(then)
+		return
+	}
 	e := n.env()
 	core.Format(&e, n.config, n.formatting(o), func(_ storage.MetaProperties, err error) {
 		n.IsNew = n.IsNew && err != nil && err != core.ErrFormatted
@@ -39,6 +46,30 @@ func (n *Node) format(then func()) {
 		}
 		then()
 	})
+}
+
+// nameCluster gives each empty disk the meta.properties that a container with CLUSTER_ID writes.
+func (n *Node) nameCluster(then func()) {
+	for i, d := range n.Disks() {
+		if d.Peek(storage.MetaPropertiesFile) != nil {
+			continue
+		}
+		random := virtual.Rand(n.Cluster.schedule.Seed, fmt.Sprint("container/", n.Name, "/", i))
+		m := storage.MetaProperties{Version: 1, ClusterID: n.Cluster.id, NodeID: n.ID, IsNew: n.IsBroker()}
+		binary.BigEndian.PutUint64(m.DirectoryID[:8], random.Uint64())
+		binary.BigEndian.PutUint64(m.DirectoryID[8:], random.Uint64())
+		storage.WriteMetaProperties(d, m, func(err error) {
+			if err != nil {
+				n.Cluster.observer.Note(n.ID, "format-failed", err.Error())
+				n.Loop.After(time.Second, func() { n.nameCluster(then) }) // the container is restarted
+				return
+			}
+			n.nameCluster(then)
+		})
+		return
+	}
+	n.IsNew = false
+	then()
 }
 
 // formatting is what the flags of the node's format command say.

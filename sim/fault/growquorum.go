@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/schedule"
 )
 
 // growQuorum turns one static voter into all voters of the schedule. The operator stops the
@@ -16,6 +17,9 @@ func (p *procedure) growQuorum(*cluster.Node) bool {
 	p.stopAll()
 	for _, n := range p.cluster.Grow() {
 		n.Held, n.Command = true, p.drawFormat()
+		if p.strike.Fault.Size == schedule.GrowsByContainers {
+			n.Command = cluster.FormatAsContainer
+		}
 	}
 	p.witness.VotersConfigured(p.cluster.QuorumVoters())
 	nodes := slices.Clone(p.cluster.Machines)

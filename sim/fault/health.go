@@ -28,6 +28,12 @@ type Witness interface {
 	Unmounted(node int32, has func(p event.Partition) bool)
 	Mounted(node int32, elsewhere func(p event.Partition) bool)
 	Swapped(node int32, isOthers bool)
+}
+
+// RecoveryWitness is a Witness that is also told what the procedures of disaster recovery do.
+// With another Witness these faults have no effect.
+type RecoveryWitness interface {
+	Witness
 	Replaced(node int32, had func(p event.Partition) bool)
 	MajorityLost(newCluster bool)
 	Recovering(node, source, lastEpoch int32)

@@ -15,6 +15,7 @@ import (
 // runs at a time, and meanwhile no other fault takes metadata or changes the voters.
 type procedure struct {
 	*Chaos
+	witness  RecoveryWitness
 	strike   *Strike
 	waitsFor string // what the operator waits for now
 
@@ -30,7 +31,11 @@ const pollEvery = 50 * time.Millisecond
 // of its fault. run reports false if the procedure does not apply, and has changed nothing.
 func asProcedure(run func(p *procedure, n *cluster.Node) bool) begin {
 	return func(c *Chaos, s *Strike, n *cluster.Node) {
-		p := &procedure{Chaos: c, strike: s}
+		witness, ok := c.witness.(RecoveryWitness)
+		if !ok {
+			return
+		}
+		p := &procedure{Chaos: c, witness: witness, strike: s}
 		p.await("other faults to end", func() bool { return s.Ended || c.isReadyForProcedure() }, func() {
 			if s.Ended || n.Absent {
 				return

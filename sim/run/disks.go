@@ -2,7 +2,10 @@ package run
 
 import (
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/sim/fault"
 )
+
+var _ fault.RecoveryWitness = (*judge)(nil)
 
 // Replaced says that a node that is down has an empty disk in place of the one with some of its logs.
 func (j *judge) Replaced(node int32, had func(p event.Partition) bool) {

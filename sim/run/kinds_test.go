@@ -48,6 +48,9 @@ func witness(k schedule.Kind) *schedule.Schedule {
 		s.Faults[0].Size = int64(metadata.LatestVersion)
 	case schedule.MoveLogDir:
 		s.Options.Cluster.LogDirs = 2
+	case schedule.LostPartitionLog: // the broker has to catch up before it may lose a log again
+		s.Options.Cluster.Session, s.Options.Cluster.Heartbeat = 1500*time.Millisecond, 300*time.Millisecond
+		s.Options.Cluster.QuorumTimeout = time.Second
 	case schedule.NeedlessRecover:
 		s.Faults[0].Target = "voter"
 	case schedule.FewFiles: // a segment has to begin

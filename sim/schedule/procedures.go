@@ -128,13 +128,17 @@ func newAddresses() *Beside {
 	}
 }
 
+// GrowsByContainers is the size of a GrowQuorum whose new machines are not formatted. They start
+// as containers do, and know only the cluster's id.
+const GrowsByContainers int64 = 1
+
 // growQuorum draws the growth from one static voter to three. In half of the seeds no topic has a
 // second replica, so that a cluster of three combined nodes begins as a single node.
 func growQuorum() *Beside {
 	return &Beside{
-		most: 1,
+		oneIn: 24, most: 1,
 		draw: func(r *rand.Rand, o *Options, f *Fault) {
-			f.Target = NodeName(VoterIDs(&o.Cluster)[0])
+			f.Target, f.Size = NodeName(VoterIDs(&o.Cluster)[0]), r.Int64N(2)
 			f.For = max(f.For, 2*o.Cluster.quorumTimeout()) // the new voters have time for an election
 		},
 		shape: func(r *rand.Rand, o *Options) {
