@@ -252,6 +252,7 @@ var rows = [NumKinds]Row{
 	GrowQuorum: {
 		Name: "grow-quorum", beside: growQuorum(),
 		Does: "the cluster begins with one of its static voters; all nodes stop, and start again with all voters",
+		Size: "new machines 0: are formatted, 1: start as containers do",
 	},
 
 	LostPartitionLog: {
@@ -261,7 +262,7 @@ var rows = [NumKinds]Row{
 	},
 	Restore: {
 		Name: "restore", On: Cluster, traits: LeavesOthers, beside: restore(),
-		Does: "the operator makes a backup, and after the run restores it on new nodes", Size: "the backup's round trip in ms",
+		Does: "the operator makes a backup, and after the run restores it on new nodes", Size: "the round trip of its ListOffsets requests in ms",
 	},
 }
 
