@@ -23,6 +23,7 @@ The exit code is 1 if the numbers refute a sentence, or a run breaks a promise. 
 [measure](../sim/measure/measure.go) has one definition. Brokers have Kafka's default timeouts;
 clients wait 5 s for an answer, not 30. Computing takes no time in the simulator. A run has one
 cluster, so none of them is about a copy at a second site, as MirrorMaker keeps it.
+Elections follow Apache Kafka's rule; ` + "`--election-rule most-complete`" + ` uses [that of lockstepd](recovery.md#elections-after-an-outage).
 [Common claims](CLAIMS.md) are judged by these experiments.
 
 Each names a bug of the [bank](simulator.md#the-bank-of-bugs) that turns its result over: with it in

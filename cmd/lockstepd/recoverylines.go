@@ -15,7 +15,8 @@ func recoveryWaiting(_ *node, e *event.Event) string {
 	return fmt.Sprintf("%s has no leader, because no live replica is known to have all committed "+
 		"records: %s. Start those brokers, with an empty disk if theirs is dead. To end the wait and "+
 		"accept that records may be lost, run kafka-leader-election --election-type unclean "+
-		"--topic %s --partition %d", e.Partition, e.Note, e.Partition.Topic, e.Partition.Index)
+		"--topic %s --partition %d, or set unclean.leader.election.enable=true on the topic",
+		e.Partition, e.Note, e.Partition.Topic, e.Partition.Index)
 }
 
 func logsCompared(_ *node, e *event.Event) string {
