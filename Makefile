@@ -124,6 +124,10 @@ kubernetes-test: image ## a Kubernetes API server takes the manifests, and their
 lint: ## staticcheck, which is downloaded, on files that are newer than the linter
 	GO=$(GO) scripts/lint
 
+.PHONY: apidiff
+apidiff: ## fail if the exported Go API is incompatible with that of the last release; apidiff is downloaded
+	GO=$(GO) scripts/apidiff
+
 .PHONY: fmt
 fmt: ## format the code
 	gofmt -w .

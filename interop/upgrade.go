@@ -12,18 +12,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// released is the commit of the release that a cluster is upgraded from, and goes back to.
-const released = "50a58d4"
+// releases are the commits of the releases that a cluster is upgraded from, and goes back to.
+var releases = []string{"50a58d4", "61ac4f1"}
 
 // upgrades are lockstepd with itself.
 func upgrades() *suite {
-	return &suite{client: "lockstepd", isOpen: true, version: func() string { return "" }, patience: 5 * time.Minute, cases: []testCase{
-		{"upgrade from " + released + " under load, and back", rollingUpgrade},
-	}}
+	s := &suite{client: "lockstepd", isOpen: true, version: func() string { return "" }, patience: 5 * time.Minute}
+	for _, released := range releases {
+		s.cases = append(s.cases, testCase{
+			"upgrade from " + released + " under load, and back",
+			func(ctx context.Context, e *env) error { return rollingUpgrade(ctx, e, released) },
+		})
+	}
+	return s
 }
 
 // buildReleased builds lockstepd as it was released, once.
-func buildReleased(ctx context.Context, cache string) (string, error) {
+func buildReleased(ctx context.Context, cache, released string) (string, error) {
 	dir := filepath.Join(cache, "lockstepd-"+released)
 	binary := filepath.Join(dir, "lockstepd")
 	if _, err := os.Stat(binary); err == nil {
@@ -53,11 +58,11 @@ func buildReleased(ctx context.Context, cache string) (string, error) {
 
 // rollingUpgrade replaces the nodes of a cluster one at a time, first by this lockstepd and then by the released one again, while a
 // producer writes. Every record that was acknowledged is there in the end, once and in order.
-func rollingUpgrade(ctx context.Context, e *env) error {
+func rollingUpgrade(ctx context.Context, e *env, released string) error {
 	if e.nodes != 3 || e.binary == "" {
 		return fmt.Errorf("%w: it takes three nodes of its own", errSkip)
 	}
-	old, err := buildReleased(ctx, e.cache)
+	old, err := buildReleased(ctx, e.cache, released)
 	if err != nil {
 		return err
 	}
