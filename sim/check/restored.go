@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"sort"
 
@@ -101,6 +102,11 @@ func (r *restored) judgeKeys(x *source) string {
 			latest[key] = b.BaseOffset() + int64(rec.OffsetDelta) + 1
 		}
 	})
+	for text, key := range x.cleaned.keys { // order: into a map
+		if x.id.Topic == config.ConsumerOffsets && !isOffsetKey([]byte(text)) {
+			latest[key] = math.MaxInt64 // the coordinator deletes the members, which never come back
+		}
+	}
 	for _, id := range x.batchesThen {
 		for _, k := range x.cleaned.records[id] {
 			if k.tombstone && k.offset < x.end {
@@ -201,6 +207,9 @@ func (r *restored) whole(x *source) *source {
 	return x
 }
 
+// isOffsetKey reports whether a key of __consumer_offsets is that of a committed offset.
+func isOffsetKey(key []byte) bool { return len(key) > 2 && key[0] == 0 && key[1] <= 1 }
+
 // judgeOffsets compares the offsets of groups with the logs that they are about.
 func (r *restored) judgeOffsets() (wrong string) {
 	for _, offsets := range r.sources {
@@ -209,7 +218,7 @@ func (r *restored) judgeOffsets() (wrong string) {
 		}
 		r.logs[offsets].each(func(b record.Batch, rec record.Record) {
 			k, v := kmsg.NewOffsetCommitKey(), kmsg.NewOffsetCommitValue()
-			isCommit := len(rec.Key) > 2 && rec.Key[1] <= 1 && k.ReadFrom(rec.Key) == nil && v.ReadFrom(rec.Value) == nil
+			isCommit := isOffsetKey(rec.Key) && k.ReadFrom(rec.Key) == nil && v.ReadFrom(rec.Value) == nil
 			if !isCommit || b.IsTransactional() && r.logs[offsets].outcomes[b.BaseOffset()] != Committed {
 				return
 			}

@@ -26,7 +26,7 @@ func readLog(in Inspector, node int32, id event.Partition) *diskLog {
 	l := &diskLog{start: r.LogStartOffset(), outcomes: map[int64]Outcome{}}
 	next, open := l.start, map[int64][]int64{}
 	for _, name := range in.Files(node, r.TopicID(), id.String()+"/") {
-		if !strings.HasSuffix(name, ".log") {
+		if !strings.HasSuffix(strings.TrimSuffix(name, ".swap"), ".log") {
 			continue
 		}
 		b, rest, err := record.Parse(in.File(node, r.TopicID(), name))

@@ -21,7 +21,7 @@ const (
 type BackupClient struct {
 	*Client
 	Host     *simseam.Host
-	distance time.Duration // added to each round trip
+	distance time.Duration // added to the round trip of each ListOffsets request
 }
 
 // NewBackupClient returns the client of the i-th backup of a run, on a host of its own.
@@ -37,13 +37,19 @@ func (c *BackupClient) Request(broker int32, req kmsg.Request) (resp kmsg.Respon
 	}
 	api, _ := wire.Lookup(req.Key())
 	req.SetVersion(min(api.Max, req.MaxVersion()))
-	there := time.Duration(c.rand.Int64N(int64(c.distance) + 1)) // so brokers respond at different times
+	// The leaders take the high watermarks of one round at different times. Other requests are
+	// fast, so that most backups end while the clients still work.
+	var there, back time.Duration
+	if req.Key() == kmsg.ListOffsets.Int16() {
+		there = time.Duration(c.rand.Int64N(int64(c.distance) + 1))
+		back = c.distance - there
+	}
 	c.Host.Await(func(done func()) {
 		answered := func(lent kmsg.Response, failure error) {
 			if err = failure; err == nil {
 				resp = cloneResponse(req, lent)
 			}
-			c.Loop.After(c.distance-there, done)
+			c.Loop.After(back, done)
 		}
 		c.Loop.After(there, func() { c.Send(broker, req, c.Timeout, AskerFunc(answered), false) })
 	})

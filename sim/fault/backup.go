@@ -18,7 +18,7 @@ type Backup struct {
 	Label    string
 	Disk     *simdisk.Disk
 	Manifest *backup.Manifest // nil until the backup has finished
-	Written int64 // bytes of records so far
+	Written  int64            // bytes of records so far
 	Failure  error            // the last one
 	Promised *check.Backup    // nil in a run without checkers
 

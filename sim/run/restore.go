@@ -99,6 +99,8 @@ func restoredSchedule(source *schedule.Schedule, r *rand.Rand) *schedule.Schedul
 	}
 	o.Live, o.Cluster.RetentionCheck = schedule.LiveOptions{}, firstRetention
 	o.Properties = slices.DeleteFunc(slices.Clone(o.Properties), func(p string) bool { return p == schedule.KeepForEver })
+	// Transactional ids would rightly expire after so long, and the checker could not look for them.
+	o.Properties = append(o.Properties, "transaction.remove.expired.transaction.cleanup.interval.ms=3600000")
 	return s
 }
 

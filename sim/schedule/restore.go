@@ -1,10 +1,12 @@
 package schedule
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/event"
 )
 
 // KeepForEver is the line of the brokers' file with which topics keep their records by default.
@@ -17,13 +19,18 @@ func restore() *Beside {
 	return &Beside{
 		oneIn: 10, most: 2,
 		draw: func(r *rand.Rand, o *Options, f *Fault) {
-			f.Target, f.Size = of(RoleLeader, drawPartition(r, o)), pick[int64](r, 0, 2, 10, 40, 100)
+			f.Target, f.Size = of(RoleLeader, drawPartition(r, o)), pick[int64](r, 0, 10, 40, 100, 100)
 		},
-		story: truncatedDuringBackup,
+		story: leaderFailsAtBackup,
 		shape: func(r *rand.Rand, o *Options) {
 			o.Properties = append(o.Properties, KeepForEver)
 			if r.IntN(2) == 0 {
 				o.addBusyTransactions(r)
+			} else if r.IntN(2) == 0 {
+				o.addUnsyncedTopic()
+			}
+			if r.IntN(4) == 0 && !o.HasShares() && o.Cluster.Metadata == 0 {
+				o.drawShares(r.Uint64())
 			}
 		},
 	}
@@ -42,18 +49,24 @@ func (o *Options) addBusyTransactions(r *rand.Rand) {
 	o.Txns = append(o.Txns, x)
 }
 
-// truncatedDuringBackup: the followers of a topic with unclean elections fall behind. When the
-// backup has copied the leader's log, the leader dies and a follower takes over without its end.
-func truncatedDuringBackup(r *rand.Rand, o *Options, f *Fault) []Fault {
-	p := ParsePlace(f.Target).Partition
-	if t := o.Topic(p.Topic); !t.Unclean || t.RF < 2 {
+// addUnsyncedTopic adds a topic that loses its latest records with the power of one broker.
+func (o *Options) addUnsyncedTopic() {
+	name := fmt.Sprintf("t%d", len(o.Topics))
+	o.Topics = append(o.Topics, TopicOptions{Name: name, Partitions: 1, RF: 1, MinISR: 1, SegmentBytes: 1 << 20})
+}
+
+// leaderFailsAtBackup draws a fault that a backup must notice. A leader loses records that the
+// backup has copied; or a leader is replaced before the backup begins, and does not know it.
+func leaderFailsAtBackup(r *rand.Rand, o *Options, f *Fault) []Fault {
+	if t := o.Topics[len(o.Topics)-1]; t.RF == 1 && t.FlushMessages == 0 {
+		f.Target, f.Size = of(RoleLeader, event.Partition{Topic: t.Name}), 100
+		dies := f.At + span{200 * time.Millisecond, 800 * time.Millisecond}.draw(r)
+		return []Fault{{Kind: PowerLoss, At: dies, For: 100 * time.Millisecond, Target: f.Target, Size: 1}}
+	}
+	replaced := o.Cluster.Session + 2*time.Second
+	if replaced > o.For/2 || r.IntN(2) == 0 {
 		return nil
 	}
-	behind := min(o.Cluster.ReplicaLag, o.Cluster.Session) + time.Second
-	f.At, f.Size = max(f.At, behind), 100
-	dies := f.At + time.Second + drawUpTo(r, time.Second).Truncate(time.Millisecond)
-	return []Fault{
-		{Kind: Kill, At: f.At - behind, For: dies - f.At + behind, Target: of(RoleFollower, p)},
-		{Kind: Kill, At: dies, For: 2 * o.Cluster.Session, Target: f.Target},
-	}
+	f.At = max(f.At, replaced)
+	return []Fault{{Kind: IsolateNodes, At: f.At - replaced, For: replaced + time.Second, Target: f.Target}}
 }

@@ -136,7 +136,8 @@ func (s *Schedule) Variant() (v Variant) {
 	}
 	v.Unbounded = s.Options.Unbounded && !options.Unbounded
 	v.Groups = len(s.Options.Groups) > 0 && len(options.Groups) == 0
-	v.Shares = s.Options.HasShares()
+	// A restore may bring a share group of its own.
+	v.Shares = s.Options.HasShares() && s.Options.Shares != Variant{With: v.With}.Draw(s.Seed).Options.Shares
 	v.Streams = s.Options.Cluster.Threads > 0
 	v.Groups = v.Groups && !v.Streams
 	v.Voters = s.Options.Cluster.Controllers > 0 && !drawn.Voters
