@@ -36,7 +36,7 @@ func (p *procedure) replaceMajority(n *cluster.Node) bool {
 		}
 		delays[len(lost)] = p.left()
 	}
-	p.start(nodes, delays, func() { p.watchMajority(survivor) })
+	p.start(nodes, delays, func() { p.watchMajority(survivor, lost) })
 	return true
 }
 
@@ -46,7 +46,7 @@ const noticeWithin = 10 * time.Second
 
 // watchMajority waits until all nodes have the same metadata. A node stops instead if it has
 // committed metadata that the new leader lacks. The operator then runs `lockstepd recover`.
-func (p *procedure) watchMajority(survivor *cluster.Node) {
+func (p *procedure) watchMajority(survivor *cluster.Node, replaced []*cluster.Node) {
 	deadline := p.world.Now().Add(noticeWithin)
 	hasDiverged := func() bool {
 		isNoticed := p.strike.Fault.Size == schedule.FormattedAsNewCluster && p.world.Now() >= deadline
@@ -59,6 +59,9 @@ func (p *procedure) watchMajority(survivor *cluster.Node) {
 			return
 		}
 		p.stopAll()
+		if p.strike.Fault.Size == schedule.FormattedAsNewCluster {
+			p.ignored = replaced
+		}
 		p.recoverOn(survivor, nil, p.finish)
 	})
 }

@@ -22,6 +22,7 @@ type procedure struct {
 	// mayLosePower: any number of brokers may lose data. That needs eligible leader replicas
 	// (KIP-966): without them a broker that lost records stays in the ISR.
 	mayLosePower bool
+	ignored      []*cluster.Node // the operator passes no copy of their logs to `lockstepd recover`
 }
 
 // pollEvery is how often the operator looks at the cluster.

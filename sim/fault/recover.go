@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core"
@@ -30,7 +31,10 @@ const retryAfter = 500 * time.Millisecond
 const syncsOfRecovery = 10
 
 func (r *recovery) run() {
-	r.node.PlanRecovery(r.voters, r.cluster.Present(), func(plan *core.RecoveryPlan, err error) {
+	from := slices.DeleteFunc(slices.Clone(r.cluster.Present()), func(n *cluster.Node) bool {
+		return slices.Contains(r.ignored, n)
+	})
+	r.node.PlanRecovery(r.voters, from, func(plan *core.RecoveryPlan, err error) {
 		if err == nil {
 			err = plan.Refusal
 		}

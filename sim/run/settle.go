@@ -21,10 +21,10 @@ func (r *run) settle() bool {
 
 // unsettled says what keeps P9 from holding; empty if nothing does.
 func (r *run) unsettled() string {
-	if step := r.chaos.Unfinished(); step != "" || r.judge.isForked() {
+	if step := r.chaos.Unfinished(); step != "" {
 		return step
 	}
-	if ailment := r.cluster.Ailment(); ailment != "" {
+	if ailment := r.cluster.Ailment(); ailment != "" || r.judge.isForked() {
 		return ailment // which clients count on
 	}
 	return r.clients.Unsettled()
