@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/schedule"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // replaceDisk replaces one disk of a node while the other nodes run. Unlike a wiped-disk fault, it
@@ -74,6 +75,7 @@ func (p *procedure) rejoin(nodes []*cluster.Node) {
 		case v.DirectoryID != n.Broker.DirectoryID():
 			p.askOnce(removeVoterWish(v), nodes)
 		case !p.areVotersCommitted():
+			p.waitsFor = "the commit of the new voters"
 			p.world.After(pollEvery, func() { p.rejoin(nodes) })
 		default:
 			p.rejoin(nodes[1:])
@@ -81,12 +83,15 @@ func (p *procedure) rejoin(nodes []*cluster.Node) {
 	})
 }
 
-// askOnce sends one request for a change of the voters, and then goes on with rejoin.
+// askOnce sends one request for a change of the voters, and then goes on with rejoin. It does
+// not rely on a response: another fault may hang up the operator's connection, which drops the call.
 func (p *procedure) askOnce(w client.Wish, nodes []*cluster.Node) {
-	asked := 0
+	asked, isDone, deadline := 0, false, p.world.Now().Add(p.operator.Timeout)
 	w.Over = func() bool { asked++; return asked > 1 }
-	w.Done = func(bool) { p.world.After(pollEvery, func() { p.rejoin(nodes) }) }
+	w.Done = func(bool) { isDone = true }
 	p.operator.Ask(w)
+	isOver := func() bool { return isDone || p.world.Now() >= deadline }
+	p.await("the success of "+kmsg.NameForKey(w.Req.Key()), isOver, func() { p.rejoin(nodes) })
 }
 
 // areVotersCommitted reports whether the active controller has committed its whole log, and so its
