@@ -73,7 +73,7 @@ func (s *Start) Check(img *metadata.Image, now scheduler.Instant) *Violation {
 func (s *Start) Wrong(api, claim string, at scheduler.Instant) *Violation {
 	return &Violation{
 		Promise: "P3", Checker: "I24", T: at,
-		Text: fmt.Sprintf("P3 broken: starting node %d responded to %s %s", s.node, api, claim),
+		Text: fmt.Sprintf("P3 broken: node %d responded to %s %s", s.node, api, claim),
 		FirstCause: fmt.Sprintf("node %d responded at %s, before it had loaded its state",
 			s.node, Seconds(at)),
 	}

@@ -9,13 +9,16 @@ import (
 type Loads map[event.Partition]load
 
 // load is when a leader began to load its partition, and when one had loaded it, in whatever epoch.
-type load struct{ begun, done scheduler.Instant }
+type load struct {
+	begun, done scheduler.Instant
+	epoch       int32 // of the leader that began
+}
 
 // Observe notes that a partition has another leader, or is loaded.
 func (l Loads) Observe(e *event.Event, now scheduler.Instant) {
 	x := l[e.Partition]
 	if e.Kind == event.BecameLeader {
-		x.begun = now
+		x.begun, x.epoch = now, e.Epoch
 	} else {
 		x.done = now
 	}

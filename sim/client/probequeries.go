@@ -116,7 +116,8 @@ func (x *probe) transactionList() query {
 }
 
 // listing checks that a coordinator returns no list as complete while its own metadata makes it
-// the leader of a partition of the internal topic that no broker has loaded since the node started.
+// the leader of a partition of the internal topic that it is still loading, or that no broker has
+// loaded since the node started.
 func (x *probe) listing(req kmsg.Request, topic string, code func(kmsg.Response) int16) query {
 	asked := x.ledPartitions(topic)
 	return query{req, func(resp kmsg.Response) {
@@ -127,7 +128,9 @@ func (x *probe) listing(req kmsg.Request, topic string, code func(kmsg.Response)
 			isSame := func(q metadata.Partition) bool {
 				return q.Index == p.Index && q.LeaderEpoch == p.LeaderEpoch
 			}
-			if slices.ContainsFunc(asked, isSame) && x.all.Loads[p.Key()].done < x.began {
+			l := x.all.Loads[p.Key()]
+			isLoading := l.epoch == p.LeaderEpoch && l.begun > l.done
+			if slices.ContainsFunc(asked, isSame) && (isLoading || l.done < x.began) {
 				claim := "with a list that lacks all of " + p.Key().String()
 				x.report(x.start.Wrong(kmsg.NameForKey(req.Key()), claim, x.all.world.Now()))
 				return

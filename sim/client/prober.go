@@ -16,8 +16,9 @@ const (
 )
 
 const (
-	probePause  = 40 * time.Millisecond // at most, between two rounds
-	readyRounds = 10                    // of a probe after its node is ready and has caught up
+	probePause  = 40 * time.Millisecond  // at most, between two rounds
+	listPause   = 150 * time.Millisecond // between two lists of groups
+	readyRounds = 10                     // of a probe after its node is ready and has caught up
 )
 
 // prober queries each node that restarts, on the broker and the controller listener, from its first
@@ -49,6 +50,32 @@ func newProber(a *Clients) *prober {
 func (p *prober) start() {
 	p.active = true
 	p.remember()
+	if len(p.all.schedule.Options.Groups) > 0 {
+		p.Loop.After(listPause, p.listGroups)
+	}
+}
+
+// listGroups queries a group coordinator all the time, because a coordinator also loads when it
+// takes over from a broker that failed.
+func (p *prober) listGroups() {
+	if !p.active {
+		return
+	}
+	again := func() { p.Loop.After(listPause, p.listGroups) }
+	o := &p.all.schedule.Options
+	n := p.all.cluster.Leader(o.OffsetsPartition(p.rand.IntN(len(o.Groups))))
+	if n == nil {
+		again()
+		return
+	}
+	x := &probe{prober: p, node: n, incarnation: n.Incarnation, start: check.NewStart(n.ID, nil)}
+	q := x.groupList()
+	p.Send(n.ID, q.req, p.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
+		if err == nil && x.isCurrent() && p.all.state != nil {
+			q.check(resp)
+		}
+		again()
+	}), false)
 }
 
 func (p *prober) remember() {
