@@ -16,7 +16,7 @@ const (
 
 // checkTruncatedCopy runs when a replica truncates to offset, before the model follows.
 func (s *State) checkTruncatedCopy(r *replica, offset int64) {
-	if r.part == s.metadata || r.part.deleted || offset >= r.trusted {
+	if r.part == s.metadata || r.part.deleted || offset >= r.trusted && s.promises.TruncatedMaxBytes <= 0 {
 		return
 	}
 	copied, size := s.readTruncatedCopies(r)

@@ -29,6 +29,7 @@ func DrawFaults(seed uint64, o Options) []Fault {
 	for i := range p.groups {
 		faults = append(faults, p.drawGroup(virtual.Rand(seed, "fault/group/"+strconv.Itoa(i)), i)...)
 	}
+	faults = append(faults, p.drawChangedEligibility(virtual.Rand(seed, "faults/eligibility"))...)
 	SortFaults(faults)
 	return faults
 }

@@ -31,8 +31,8 @@ func (v Variant) drawRecoveryProperties(seed uint64) (props []string) {
 	if timeout := pick(r, 500, 2000); r.IntN(4) == 0 {
 		props = append(props, fmt.Sprint(KeyRecoveryTimeout, "=", timeout))
 	}
-	if r.IntN(8) == 0 {
-		props = append(props, KeyTruncatedMaxBytes+"=2000")
+	if limit := pick(r, 100, 2000); r.IntN(3) == 0 {
+		props = append(props, fmt.Sprint(KeyTruncatedMaxBytes, "=", limit))
 	}
 	if rule := cmp.Or(v.Rule, drawRule(seed, v.With)); rule != "" {
 		props = append(props, KeyRecoveryRule+"="+rule)

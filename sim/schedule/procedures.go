@@ -21,7 +21,7 @@ const (
 // often the last leader of a partition, which Kafka's rule elects again although it is empty.
 func outageAndDisk() *Beside {
 	return &Beside{
-		oneIn: 12, most: 2,
+		oneIn: 12, most: 2, story: deposeBeforeOutage,
 		draw: func(r *rand.Rand, o *Options, f *Fault) {
 			leader := of(RoleLeader, drawPartition(r, o))
 			f.Target = pick(r, leader, leader, drawHost(r, o))
