@@ -46,7 +46,7 @@ var BrokerKeys = []Key{
 	{Name: "delegation.token.max.lifetime.ms", Type: Long, Default: "604800000", Min: 1, Max: anyLong, Doc: "How long a delegation token can be renewed."},
 	{Name: "delegation.token.secret.key", Type: Password, Null: true, Doc: "What delegation tokens are made with: the same on all nodes. Without it there are none."},
 	{Name: "delete.topic.enable", Type: Boolean, Default: "true", Doc: "Whether topics can be deleted."},
-	{Name: "early.start.listeners", Type: List, Null: true, Doc: "Listeners that serve before the node knows the ACLs. Those of controllers always do."},
+	{Name: "early.start.listeners", Type: List, Null: true, Doc: "Listeners on which clients can authenticate while the node starts, if there is an authorizer. Those of controllers always are."},
 	{
 		Name: "errors.deadletterqueue.auto.create.topics.enable", Type: Boolean, Default: "false",
 		Doc: "Whether brokers create the dead-letter topics that share groups name.",
