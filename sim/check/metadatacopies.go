@@ -97,7 +97,9 @@ func (m *MetadataCopies) onLeaderLacks(leader int32, has int64) {
 		switch {
 		case h.end <= has:
 		case slices.Contains(voters, h.node) && !m.newCluster:
-			s.violate("P12", "I22", cause, "node %d leads the quorum without the committed record %s, which the disk of voter %d holds",
+			s.violate("P12", "I22", cause,
+				"node %d leads the quorum without the committed record %s, which the disk of "+
+					"voter %d holds",
 				leader, recordName(s.metadata.id, has), h.node)
 			return
 		default:
@@ -114,7 +116,8 @@ func (m *MetadataCopies) onLeaderLacks(leader int32, has int64) {
 // Check returns a violation that was found since the last call, or nil. It replaces
 // State.AfterTurn after a fork.
 func (m *MetadataCopies) Check() *Violation {
-	m.s.violations = slices.DeleteFunc(m.s.violations, func(v Violation) bool { return v.Checker != "I22" })
+	m.s.violations = slices.DeleteFunc(m.s.violations,
+		func(v Violation) bool { return v.Checker != "I22" })
 	return m.s.takeViolation()
 }
 
@@ -128,7 +131,9 @@ func (m *MetadataCopies) AtEnd(now scheduler.Instant) []Violation {
 	for _, h := range m.kept {
 		has := func(file []byte) bool { return bytes.Contains(file, h.bytes) }
 		if !slices.ContainsFunc(m.files(h.node), has) && !m.hasOutlivedNewCluster(h) {
-			s.violate("P12", "I22", s.node(h.node).lastEnd(), "node %d held the committed record %s, and has neither that log nor a copy of it now",
+			s.violate("P12", "I22", s.node(h.node).lastEnd(),
+				"node %d held the committed record %s, and has neither that log nor a copy of it "+
+					"now",
 				h.node, recordName(s.metadata.id, h.end-1))
 		}
 	}

@@ -48,7 +48,8 @@ func (s *State) snapshotOnDisk(node int32, read reader) (name string, end int64,
 		offsetText, epochText, _ := strings.Cut(id, "-")
 		offset, badOffset := strconv.ParseInt(offsetText, 10, 64)
 		number, badEpoch := strconv.ParseInt(epochText, 10, 32)
-		if isSnapshot && badOffset == nil && badEpoch == nil && len(read(node, p.topicID, file)) > 0 {
+		if isSnapshot && badOffset == nil && badEpoch == nil && len(read(node, p.topicID,
+			file)) > 0 {
 			name, end, epoch = file, offset, int32(number)
 		}
 	}
@@ -93,7 +94,8 @@ func definitions(img *metadata.Image) (all []string) {
 		return true
 	})
 	img.Partitions(func(p *metadata.Partition) bool {
-		all = append(all, fmt.Sprintf("partition %s (topic id %x) on %v", p.Key(), p.TopicID, p.Replicas))
+		all = append(all, fmt.Sprintf("partition %s (topic id %x) on %v", p.Key(), p.TopicID,
+			p.Replicas))
 		return true
 	})
 	img.ConfigResources(metadata.ResourceTopic, func(topic string) {

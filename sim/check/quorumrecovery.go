@@ -22,7 +22,9 @@ func (m *MetadataCopies) Recovering(node, source int32, lastEpoch int32, now sch
 	s.now = now
 	img, err := s.imageOnDisk(source)
 	if err != nil {
-		s.violate("P12", "I22", s.did(node, "ran recover"), "recover on node %d chose the metadata of node %d, which cannot be replayed: %v", node, source, err)
+		s.violate("P12", "I22", s.did(node, "ran recover"),
+			"recover on node %d chose the metadata of node %d, which cannot be replayed: %v",
+			node, source, err)
 		return
 	}
 	m.recovery = &quorumRecovery{definitions: definitions(img)}
@@ -33,7 +35,9 @@ func (m *MetadataCopies) Recovering(node, source int32, lastEpoch int32, now sch
 	for _, h := range m.readDisks() {
 		switch isLeftOut := h.end > m.recovery.source.end; {
 		case isLeftOut && h.epoch >= lastEpoch:
-			s.violate("P12", "I22", s.did(node, "ran recover"), "recover on node %d chose the metadata of node %d, which lacks the committed record %s that the disk of node %d holds",
+			s.violate("P12", "I22", s.did(node, "ran recover"),
+				"recover on node %d chose the metadata of node %d, which lacks the committed "+
+					"record %s that the disk of node %d holds",
 				node, source, recordName(s.metadata.id, m.recovery.source.end), h.node)
 		case isLeftOut, h.node == node:
 			// No disk shows that a record of an older epoch was committed after the source's last
@@ -53,13 +57,16 @@ func (m *MetadataCopies) Recovered(node int32, now scheduler.Instant) {
 	}
 	img, err := s.imageOnDisk(node)
 	if err != nil {
-		s.violate("P12", "I22", s.did(node, "ran recover"), "recover on node %d wrote metadata that cannot be replayed: %v", node, err)
+		s.violate("P12", "I22", s.did(node, "ran recover"),
+			"recover on node %d wrote metadata that cannot be replayed: %v", node, err)
 		return
 	}
 	after := definitions(img)
 	for _, d := range before.definitions {
 		if !slices.Contains(after, d) {
-			s.violate("P12", "I22", s.did(node, "ran recover"), "recover on node %d wrote metadata without %s, which a surviving disk held", node, d)
+			s.violate("P12", "I22", s.did(node, "ran recover"),
+				"recover on node %d wrote metadata without %s, which a surviving disk held",
+				node, d)
 			return
 		}
 	}
@@ -72,7 +79,8 @@ func (m *MetadataCopies) Recovered(node int32, now scheduler.Instant) {
 func (m *MetadataCopies) continueAt(snapshot heldMetadata, kept int64) {
 	s, c := m.s, &m.s.metadata.committed
 	if kept < c.end && !s.excuses.take(DisksLost) {
-		s.violate("P4", "I22", s.did(snapshot.node, "ran recover"), "the committed record %s is lost, because no surviving disk held it",
+		s.violate("P4", "I22", s.did(snapshot.node, "ran recover"),
+			"the committed record %s is lost, because no surviving disk held it",
 			recordName(s.metadata.id, kept))
 	}
 	c.end, c.unknown = snapshot.end, snapshot.end

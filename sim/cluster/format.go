@@ -55,7 +55,8 @@ func (n *Node) nameCluster(then func()) {
 			continue
 		}
 		random := virtual.Rand(n.Cluster.schedule.Seed, fmt.Sprint("container/", n.Name, "/", i))
-		m := storage.MetaProperties{Version: 1, ClusterID: n.Cluster.id, NodeID: n.ID, IsNew: n.IsBroker()}
+		m := storage.MetaProperties{Version: 1, ClusterID: n.Cluster.id, NodeID: n.ID,
+			IsNew: n.IsBroker()}
 		binary.BigEndian.PutUint64(m.DirectoryID[:8], random.Uint64())
 		binary.BigEndian.PutUint64(m.DirectoryID[8:], random.Uint64())
 		storage.WriteMetaProperties(d, m, func(err error) {
@@ -98,7 +99,8 @@ func (n *Node) formatting(o *schedule.ClusterOptions) core.Formatting {
 
 // Voter is a controller at its current address.
 func (c *Cluster) Voter(id int32, directory [16]byte) raft.Voter {
-	at := raft.Endpoint{Name: "CONTROLLER", Host: schedule.NodeName(id), Port: uint16(c.ControllerPort())}
+	at := raft.Endpoint{Name: "CONTROLLER", Host: schedule.NodeName(id),
+		Port: uint16(c.ControllerPort())}
 	return raft.NewVoter(id, directory, []raft.Endpoint{at}, at.Name)
 }
 

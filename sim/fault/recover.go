@@ -111,14 +111,19 @@ func (p *procedure) recoverNeedlessly(n *cluster.Node) bool {
 	p.waitsFor = "lockstepd recover"
 	version, began := n.Disk.Version(), p.world.Now()
 	n.PlanRecovery(nil, nil, func(plan *core.RecoveryPlan, err error) {
-		cause := fmt.Sprintf("the operator ran recover on node %d at %s", n.ID, check.Seconds(began))
+		cause := fmt.Sprintf("the operator ran recover on node %d at %s", n.ID,
+			check.Seconds(began))
 		switch {
 		case n.Disk.Version() != version:
-			p.Violate("P12", "I22", fmt.Sprintf("P12 broken: recover changed the disk of node %d without confirmation", n.ID), cause)
+			p.Violate("P12", "I22",
+				fmt.Sprintf("P12 broken: recover changed the disk of node %d without "+
+					"confirmation", n.ID), cause)
 		case err == nil && errors.Is(plan.Refusal, core.ErrQuorumAlive):
 			p.Note(n.ID, "recover-refused", plan.Refusal.Error())
 		case err == nil && p.wasAloneWith(leader):
-			p.Violate("P12", "I22", fmt.Sprintf("P12 broken: recover on node %d does not report that node %d leads the quorum", n.ID, leader.ID), cause)
+			p.Violate("P12", "I22",
+				fmt.Sprintf("P12 broken: recover on node %d does not report that node %d leads "+
+					"the quorum", n.ID, leader.ID), cause)
 		}
 		p.world.After(0, func() {
 			n.Crash(false)

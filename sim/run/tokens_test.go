@@ -9,6 +9,7 @@ import (
 func TestClientsMakeTokensAndLogInByThem(t *testing.T) {
 	s := calmGroup(schedule.PlainGroup())
 	s.Options.Cluster.Guests, s.Options.Cluster.Tokens = 1, 1
+	s.Options.For *= 2 // a session has to end several times
 	r, seen := notes(s)
 	if r.Verdict() != Passed {
 		t.Errorf("%s: %s\n%s", r.Verdict(), r.Reason(), r.Stack)

@@ -21,6 +21,7 @@ for 1s
 unbounded true
 cluster brokers=3 voters=3 session=1s heartbeat=200ms lag=2s
 live brokers=a:1,a:2,a:3
+property unclean.recovery.rule=kafka
 topic name=t partitions=1 rf=2 min.isr=1 unclean=true replicas=1,2
 topic name=others partitions=1 rf=3 min.isr=2
 `)
