@@ -60,7 +60,8 @@ func TestRestoreRejectsAnInvalidManifestAndWritesNothing(t *testing.T) {
 		write(t, file, string(text))
 		into := t.TempDir()
 		code, out := runCommand(t, into, "restore", dir)
-		if left, _ := os.ReadDir(into); code != exitFailed || !strings.Contains(out, c.says) || len(left) > 0 {
+		if left, _ := os.ReadDir(into); code != exitFailed || !strings.Contains(out, c.says) ||
+			len(left) > 0 {
 			t.Errorf("%s: exit code %d, wrote %v: %s", c.says, code, left, out)
 		}
 	}
@@ -82,7 +83,8 @@ func TestRestoreReadsOnlyRegularFilesWithinTheBackup(t *testing.T) {
 		dir, moved := earlierBackup(t), filepath.Join(t.TempDir(), "moved")
 		name := filepath.Join(dir, c.name)
 		mustSucceed(t, os.Rename(name, moved), c.replace(moved, name))
-		if code, out := runCommand(t, t.TempDir(), "restore", dir); code != exitFailed || !strings.Contains(out, c.says) {
+		if code, out := runCommand(t, t.TempDir(), "restore", dir); code != exitFailed ||
+			!strings.Contains(out, c.says) {
 			t.Errorf("%s: exit code %d: %s", c.name, code, out)
 		}
 	}
@@ -91,7 +93,8 @@ func TestRestoreReadsOnlyRegularFilesWithinTheBackup(t *testing.T) {
 func TestRestoreFollowsNoLinkOutOfALogDirectory(t *testing.T) {
 	t.Parallel()
 	dir := earlierBackup(t)
-	for _, link := range []string{"restore.unfinished", "restore.unfinished.tmp", ".lock", "events-0", "meta.properties"} {
+	for _, link := range []string{"restore.unfinished", "restore.unfinished.tmp", ".lock",
+		"events-0", "meta.properties"} {
 		home := t.TempDir()
 		data, other := filepath.Join(home, "lockstep-data"), filepath.Join(home, "other")
 		write(t, other, "not the broker's")
@@ -102,7 +105,8 @@ func TestRestoreFollowsNoLinkOutOfALogDirectory(t *testing.T) {
 		}
 		mustSucceed(t, os.Symlink(other, filepath.Join(data, link)))
 		code, out := runCommand(t, home, "restore", dir)
-		if read(t, other) != "not the broker's" || read(t, filepath.Join(data, ".notes")) != "the operator's" {
+		if read(t, other) != "not the broker's" || read(t,
+			filepath.Join(data, ".notes")) != "the operator's" {
 			t.Errorf("with the link %s, restore changed a file that is not its own: %s", link, out)
 		}
 		if code != exitOK && link != "restore.unfinished" {
@@ -118,7 +122,8 @@ func TestRestoreDoesNotDeleteABackupWithinTheLogDirectory(t *testing.T) {
 	data := filepath.Dir(dir)
 	write(t, filepath.Join(data, "restore.unfinished"), "")
 	code, out := runCommand(t, t.TempDir(), "restore", dir, "--set", "log.dirs="+data)
-	if code != exitFailed || !strings.Contains(out, "contains the backup") || read(t, filepath.Join(dir, "backup.json")) == "" {
+	if code != exitFailed || !strings.Contains(out, "contains the backup") ||
+		read(t, filepath.Join(dir, "backup.json")) == "" {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 }
@@ -130,7 +135,8 @@ func TestRestoreThatWasInterruptedBetweenTwoDirectoriesFinishes(t *testing.T) {
 	mustRun(t, home, args...)
 	marker := filepath.Join(home, "b", "restore.unfinished")
 	write(t, marker, "of another restore\n")
-	if code, out := runCommand(t, home, args...); code != exitFailed || !strings.Contains(out, "a is not empty") {
+	if code, out := runCommand(t, home, args...); code != exitFailed ||
+		!strings.Contains(out, "a is not empty") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 	write(t, marker, "Node 1 of brokers [1] has all of the backup of cluster rQkyQhx0RXK1G344OU8ZPA "+
@@ -169,14 +175,16 @@ func TestOnlyTheOwnerCanReadCredentials(t *testing.T) {
 		fmt.Sprintf("listeners=PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d", ports[0], ports[1]))
 	out := t.TempDir()
 	mustSucceed(t, os.Mkdir(p.data(), 0o755), os.Chmod(p.data(), 0o755), os.Chmod(out, 0o755))
-	mustRun(t, p.dir, "restore", earlierBackup(t), "--add-scram", "SCRAM-SHA-256=[name="+user+",password=pw]")
+	mustRun(t, p.dir, "restore", earlierBackup(t), "--add-scram",
+		"SCRAM-SHA-256=[name="+user+",password=pw]")
 	p.start()
 	p.awaitReady()
 	mustRun(t, ".", "backup", "--bootstrap-server", p.addr(), "--out", out, "--credentials")
 	p.terminate()
 	for _, dir := range []string{p.data(), out} {
 		if names := exposed(t, dir, user); !mentions(t, dir, user) || names != nil {
-			t.Errorf("%s has the credentials: %v; other users can read %v", dir, mentions(t, dir, user), names)
+			t.Errorf("%s has the credentials: %v; other users can read %v", dir, mentions(t, dir, user),
+				names)
 		}
 	}
 }

@@ -99,7 +99,8 @@ func TestProcedureRestoreFromABackup(t *testing.T) {
 		out := mustRun(t, p.dir, "restore", dir, "--config", "server.properties")
 		mustMention(t, out, "warning: this node has offsets.retention.minutes=10080",
 			"set offsets.retention.minutes=525600")
-		if strings.Contains(out, "lacks") || strings.Contains(out, "differs") || strings.Contains(out, "replicas") {
+		if strings.Contains(out, "lacks") || strings.Contains(out, "differs") ||
+			strings.Contains(out, "replicas") {
 			t.Errorf("a needless warning:\n%s", out)
 		}
 		write(t, file, read(t, file)+"offsets.retention.minutes=525600\n")
@@ -130,7 +131,8 @@ func TestRestoreKeepsTheSourcesDefaultsOnAStricterNode(t *testing.T) {
 	mustRun(t, q.dir, append([]string{"restore", dir}, stricter...)...)
 	q.start()
 	q.awaitReady()
-	described, err := kadm.NewClient(newClient(t, []string{q.addr()})).DescribeTopicConfigs(deadline(t), topic)
+	described, err := kadm.NewClient(newClient(t,
+		[]string{q.addr()})).DescribeTopicConfigs(deadline(t), topic)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,8 +170,10 @@ func TestBackupOfAnEarlierReleaseIsRestoredWithAWarning(t *testing.T) {
 	t.Parallel()
 	p := newProc(t, "restored", "--set", "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
 		"--set", "log.retention.hours=-1", "--set", "offsets.retention.minutes=100000000")
-	mustMention(t, mustRun(t, p.dir, "restore", earlierBackup(t)), "warning: the backup lacks the retention",
-		"retention.ms=604800000 for events", "warning: the backup lacks the source's offsets.retention.minutes")
+	mustMention(t, mustRun(t, p.dir, "restore", earlierBackup(t)),
+		"warning: the backup lacks the retention",
+		"retention.ms=604800000 for events", "warning: the backup lacks the source's "+
+			"offsets.retention.minutes")
 	p.start()
 	p.awaitReady()
 	if got := readCommitted(t, []string{p.addr()}); len(got[0]) != 5 || len(got[1]) != 5 {

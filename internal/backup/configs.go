@@ -105,7 +105,8 @@ func (b *backup) configResources(c *configs) (map[int32][]resource, error) {
 		}
 	}
 	if resp.Version < 1 { // Kafka before 4.1
-		c.notes = append(c.notes, "the brokers are too old to say which groups have configs: those are not in the backup")
+		c.notes = append(c.notes, "the brokers are too old to say which groups have configs: those "+
+			"are not in the backup")
 	}
 	return all, nil
 }

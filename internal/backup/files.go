@@ -102,14 +102,16 @@ func markFinished(dir seam.Dir, marker string) error {
 	return dir.SyncDir(".")
 }
 
-// claim makes sure that a directory is there for a new backup: an empty one, or one with a backup that was not finished, which is removed.
+// claim makes sure that a directory is there for a new backup: an empty one, or one with a backup
+// that was not finished, which is removed.
 func claim(dir seam.Dir) error {
 	switch names, err := ownNames(dir); {
 	case err != nil:
 		return err
 	case slices.Contains(names, unfinishedFile):
 	case slices.Contains(names, manifestFile):
-		return fmt.Errorf("%s has a finished backup, which stays as it is: choose another directory", dir.Path())
+		return fmt.Errorf("%s has a finished backup, which stays as it is: choose another directory",
+			dir.Path())
 	case len(names) > 0:
 		return fmt.Errorf("%s is not empty: choose another directory", dir.Path())
 	}

@@ -138,12 +138,14 @@ func (n *nodeConfig) unknownRetentionWarnings(m *Manifest) (warnings []string) {
 			_, isOwn := n.topics[t.Name][key]
 			if t.Retention == nil && !isOwn && !config.IsInternal(t.Name) {
 				value := n.topic(t.Name).Value(key)
-				inherited = append(inherited, &metadata.ConfigRecord{ResourceName: t.Name, Name: key, Value: &value})
+				inherited = append(inherited, &metadata.ConfigRecord{ResourceName: t.Name, Name: key,
+					Value: &value})
 			}
 		}
 	}
 	if inherited != nil {
-		warnings = append(warnings, "the backup lacks the retention and cleanup policy from the source's "+
+		warnings = append(warnings, "the backup lacks the retention and cleanup policy from the "+
+			"source's "+
 			"server.properties. This node will apply "+strings.Join(describeOverrides(inherited), "; ")+
 			". If the source kept more, copy its log.retention.*, log.cleanup.policy and log.cleaner.* "+
 			"keys to every broker before you start one")

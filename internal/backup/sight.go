@@ -47,7 +47,8 @@ func (b *backup) checkSight() (size int64, err error) {
 	}
 }
 
-// sizes are those of the topics' records, each partition counted once, by what all brokers have on their disks.
+// sizes are those of the topics' records, each partition counted once, by what all brokers have on
+// their disks.
 func (c *cluster) sizes() (map[string]int64, error) {
 	largest := map[event.Partition]int64{}
 	for _, id := range c.view.brokers {
@@ -79,7 +80,8 @@ func (c *cluster) sizes() (map[string]int64, error) {
 func checkRoom(dir seam.Dir, need int64) error {
 	free, err := dir.Free()
 	if err == nil && free < need {
-		err = fmt.Errorf("%s has %d MB free, and the records take %d MB", dir.Path(), free>>20, (need+1<<20-1)>>20)
+		err = fmt.Errorf("%s has %d MB free, and the records take %d MB", dir.Path(), free>>20,
+			(need+1<<20-1)>>20)
 	}
 	return err
 }

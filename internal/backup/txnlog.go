@@ -73,7 +73,8 @@ func isPrepared(s kmsg.TransactionState) bool {
 	return s == kmsg.TransactionStatePrepareCommit || s == kmsg.TransactionStatePrepareAbort
 }
 
-func (x *transaction) update(v *kmsg.TxnMetadataValue, at, ms int64, named map[event.Partition]bool) {
+func (x *transaction) update(v *kmsg.TxnMetadataValue, at, ms int64,
+	named map[event.Partition]bool) {
 	before := x.added
 	x.producer, x.epoch, x.added = v.ProducerID, v.ProducerEpoch, map[event.Partition]int64{}
 	for _, t := range v.Topics {

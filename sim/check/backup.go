@@ -84,8 +84,9 @@ func (b *Backup) Finish(now scheduler.Instant) {
 		if p == b.state.metadata || p.deleted || b.state.names[p.id] != p {
 			continue
 		}
-		x := &source{partition: p, batchesThen: slices.Clone(p.committed.batches), startThen: p.start, validThen: p.committed.valid}
-		for before := b.before[p]; x.required < min(len(before), len(x.batchesThen)) && before[x.required] == x.batchesThen[x.required]; {
+		before, now := b.before[p], slices.Clone(p.committed.batches)
+		x := &source{partition: p, batchesThen: now, startThen: p.start, validThen: p.committed.valid}
+		for x.required < min(len(before), len(now)) && before[x.required] == now[x.required] {
 			x.required++
 		}
 		b.sources = append(b.sources, x)

@@ -32,7 +32,8 @@ func (b *Backup) Judge(in Inspector, img *metadata.Image, retentionRan bool) (wr
 		case x.isCopied && p != nil && img.Topic(x.id.Topic).ID == x.topicID:
 			r.logs[x] = readLog(in, p.Leader, x.id)
 		case x.required > 0 && !x.deleted:
-			return fmt.Sprintf("%s had records before the backup began, and the restored cluster lacks it", x.id)
+			return fmt.Sprintf("%s had records before the backup began, and the restored cluster lacks it",
+				x.id)
 		}
 	}
 	for _, x := range b.sources {
@@ -51,7 +52,9 @@ func (r *restored) judgeExtra(x *source) string {
 		if base >= x.end || base < x.committed.unknown || x.committed.isHole(base) {
 			continue
 		}
-		i := sort.Search(len(x.batchesThen), func(i int) bool { return x.batches[x.batchesThen[i]].base >= base })
+		i := sort.Search(len(x.batchesThen), func(i int) bool {
+			return x.batches[x.batchesThen[i]].base >= base
+		})
 		if i < len(x.batchesThen) {
 			own := &x.batches[x.batchesThen[i]]
 			isSame := x.topic.Compact || own.crc == b.CRC()
@@ -59,7 +62,8 @@ func (r *restored) judgeExtra(x *source) string {
 				continue
 			}
 		}
-		return fmt.Sprintf("the restored cluster has record %s of leader epoch %d, which the source had truncated",
+		return fmt.Sprintf("the restored cluster has record %s of leader epoch %d, which the source "+
+			"had truncated",
 			recordName(x.id, base), b.LeaderEpoch())
 	}
 	return ""
@@ -80,7 +84,8 @@ func (r *restored) judgeMissing(x *source) string {
 		switch {
 		case r.mayDelete(x, b.next):
 		case b.next > x.end:
-			return fmt.Sprintf("record %s (%s) was committed before the backup began, and the backup ends at %d",
+			return fmt.Sprintf("record %s (%s) was committed before the backup began, and the backup "+
+				"ends at %d",
 				recordName(x.id, b.base), r.state.knownAs(x.partition, b), x.end)
 		case !x.topic.Compact && r.logs[x].batchAt(b.base) == nil:
 			return fmt.Sprintf("record %s (%s) is gone from the restored cluster, whose log starts at %d",
@@ -134,7 +139,8 @@ func (b *Backup) ordinal(x *batch) int { return b.ordinals[batchKey{x.base, x.cr
 
 // wasCommittedBefore reports whether a batch's transaction was committed before the backup began.
 func (r *restored) wasCommittedBefore(x *source, b *batch) bool {
-	return x.outcome(b) == Committed && int(b.producer) < len(r.decided) && r.ordinal(b) < r.decided[b.producer]
+	return x.outcome(b) == Committed && int(b.producer) < len(r.decided) &&
+		r.ordinal(b) < r.decided[b.producer]
 }
 
 // hasSoundTransactions reports whether the source itself kept its transactions atomic.
@@ -180,18 +186,21 @@ func (r *restored) judgeTransactions() string {
 			switch {
 			case !isKnown:
 			case o == Committed && x.outcome(b) != Committed:
-				return fmt.Sprintf("record %s is committed in the restored cluster, and was aborted in the source", name)
+				return fmt.Sprintf("record %s is committed in the restored cluster, and was aborted in the "+
+					"source", name)
 			case x.outcome(b) != Committed, open[b.producer] != key.ordinal: // or a retry after the decision
 			case o == Committed:
 				committed[key] = name
 			case r.wasCommittedBefore(x, b):
-				return fmt.Sprintf("the transaction of record %s was committed before the backup began, and is not "+
+				return fmt.Sprintf("the transaction of record %s was committed before the backup began, and "+
+					"is not "+
 					"in the restored cluster", name)
 			default:
 				dropped[key] = name
 			}
 			if committed[key] != "" && dropped[key] != "" {
-				return fmt.Sprintf("the restored cluster has committed record %s, but not %s of the same transaction",
+				return fmt.Sprintf("the restored cluster has committed record %s, but not %s of the same "+
+					"transaction",
 					committed[key], dropped[key])
 			}
 		}
@@ -232,7 +241,8 @@ func (r *restored) judgeOffsets() (wrong string) {
 
 func (r *restored) judgeOffset(x *source, group string, offset int64, inTransaction bool) string {
 	if offset > x.end {
-		return fmt.Sprintf("group %s has committed offset %d of %s, and the backup of that log ends at %d",
+		return fmt.Sprintf("group %s has committed offset %d of %s, and the backup of that log ends "+
+			"at %d",
 			group, offset, x.id, x.end)
 	}
 	if !inTransaction || !r.hasSoundTransactions() {
@@ -244,7 +254,8 @@ func (r *restored) judgeOffset(x *source, group string, offset int64, inTransact
 	for _, id := range read[max(len(read)-recent, 0):] {
 		b := &x.batches[id]
 		if o, isKnown := r.outcomeOf(x, b); isKnown && o == Aborted && x.outcome(b) == Committed {
-			return fmt.Sprintf("group %s has copied record %s in a transaction, and the restored cluster has "+
+			return fmt.Sprintf("group %s has copied record %s in a transaction, and the restored cluster "+
+				"has "+
 				"aborted that record", group, recordName(x.id, b.base))
 		}
 	}
@@ -265,19 +276,24 @@ func (r *restored) judgeShares() string {
 	}
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(r.shares)), maps.Keys(states))
 	slices.SortFunc(keys, func(a, b shareKey) int {
-		return cmp.Or(cmp.Compare(a.group, b.group), slices.Compare(a.topic[:], b.topic[:]), cmp.Compare(a.partition, b.partition))
+		return cmp.Or(cmp.Compare(a.group, b.group), slices.Compare(a.topic[:], b.topic[:]),
+			cmp.Compare(a.partition, b.partition))
 	})
 	for _, key := range keys {
-		i := slices.IndexFunc(r.sources, func(x *source) bool { return x.topicID == key.topic && x.id.Index == key.partition })
+		i := slices.IndexFunc(r.sources, func(x *source) bool {
+			return x.topicID == key.topic && x.id.Index == key.partition
+		})
 		if i < 0 || r.whole(r.sources[i]) == nil {
 			continue
 		}
 		x := r.sources[i]
 		switch reached, exists := states[key]; {
 		case !exists:
-			return fmt.Sprintf("the restored cluster has lost the state of share group %s for %s", key.group, x.id)
+			return fmt.Sprintf("the restored cluster has lost the state of share group %s for %s",
+				key.group, x.id)
 		case reached > x.end:
-			return fmt.Sprintf("share group %s has reached offset %d of %s, and the backup of that log ends at %d",
+			return fmt.Sprintf("share group %s has reached offset %d of %s, and the backup of that log "+
+				"ends at %d",
 				key.group, reached, x.id, x.end)
 		}
 	}

@@ -60,7 +60,8 @@ func cloneResponse(req kmsg.Request, lent kmsg.Response) kmsg.Response {
 	resp := req.ResponseKind()
 	resp.SetVersion(req.GetVersion())
 	if err := resp.ReadFrom(lent.AppendTo(nil)); err != nil {
-		panic(cluster.HarnessError(fmt.Sprintf("copying a %s response: %v", wire.KeyName(req.Key()), err)))
+		panic(cluster.HarnessError(fmt.Sprintf("copying a %s response: %v", wire.KeyName(req.Key()),
+			err)))
 	}
 	return resp
 }

@@ -21,9 +21,11 @@ type Restore struct {
 	from *simdisk.Disk // the node's copy of the backup
 }
 
-// RestoreBackup begins to restore the node from the disk of a backup, which may be of another world.
+// RestoreBackup begins to restore the node from the disk of a backup, which may be of another
+// world.
 func (n *Node) RestoreBackup(from *simdisk.Disk) *Restore {
-	r := &Restore{node: n, host: simseam.NewHost(n.Loop), from: simdisk.New(n.Loop, 0, simdisk.Options{})}
+	r := &Restore{node: n, host: simseam.NewHost(n.Loop),
+		from: simdisk.New(n.Loop, 0, simdisk.Options{})}
 	for _, name := range from.Names() {
 		if _, exists := r.from.Dir(path.Dir(name)); !exists {
 			r.from.TakeDir(path.Dir(name))

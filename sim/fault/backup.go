@@ -31,7 +31,8 @@ func (c *Chaos) backUp(s *Strike, _ *cluster.Node) {
 		return
 	}
 	b := &Backup{Label: s.Fault.Label}
-	b.client = client.NewBackupClient(c.clients, len(c.Backups), time.Duration(s.Fault.Size)*time.Millisecond)
+	b.client = client.NewBackupClient(c.clients, len(c.Backups),
+		time.Duration(s.Fault.Size)*time.Millisecond)
 	b.Disk = simdisk.New(b.client.Loop, c.plan.Seed, simdisk.Options{})
 	c.Backups, s.did = append(c.Backups, b), happened
 	b.client.Host.Go(func() {
@@ -59,7 +60,8 @@ func (c *Chaos) tryBackup(b *Backup) {
 		_ = host.Sleep(time.Second) // nothing interrupts it
 		return
 	}
-	c.Note(b.client.Loop.ID(), "backed-up", fmt.Sprintf("%d topics, %d bytes", len(b.Manifest.Topics), b.Manifest.Size()))
+	c.Note(b.client.Loop.ID(), "backed-up", fmt.Sprintf("%d topics, %d bytes",
+		len(b.Manifest.Topics), b.Manifest.Size()))
 	b.Disk.WorstPowerLoss() // a finished backup is durable
 	if b.Promised == nil {
 		return

@@ -39,7 +39,8 @@ func (r *run) restoreBackups() {
 		}
 		switch r.awaitBackup(b) {
 		case outOfTime:
-			r.Violate("P12", "I23", fmt.Sprintf("P12 broken: backup %s has made no progress for %s in a healthy "+
+			r.Violate("P12", "I23", fmt.Sprintf("P12 broken: backup %s has made no progress for %s in a "+
+				"healthy "+
 				"cluster; its last error: %v", b.Label, backupPatience, b.Failure), "")
 		case reached:
 			if b.Promised != nil {
@@ -68,7 +69,8 @@ type restoration struct {
 
 func (r *run) restore(b *fault.Backup) {
 	r.phase("restore")
-	x := &restoration{world: virtual.New(r.schedule.Seed), rand: virtual.Rand(r.schedule.Seed, "restore/"+b.Label)}
+	x := &restoration{world: virtual.New(r.schedule.Seed),
+		rand: virtual.Rand(r.schedule.Seed, "restore/"+b.Label)}
 	x.world.StartWallClocksAt(b.Manifest.Taken.Add(restoredAfter).UnixMilli())
 	var err error
 	x.cluster, err = cluster.New(cluster.Setting{
@@ -98,7 +100,8 @@ func restoredSchedule(source *schedule.Schedule, r *rand.Rand) *schedule.Schedul
 		o.Cluster.Brokers, o.Cluster.Voters, o.Cluster.Controllers, o.Cluster.Combined = 1, 1, 0, true
 	}
 	o.Live, o.Cluster.RetentionCheck = schedule.LiveOptions{}, firstRetention
-	o.Properties = slices.DeleteFunc(slices.Clone(o.Properties), func(p string) bool { return p == schedule.KeepForEver })
+	isRetention := func(p string) bool { return p == schedule.KeepForEver }
+	o.Properties = slices.DeleteFunc(slices.Clone(o.Properties), isRetention)
 	// Transactional ids would rightly expire after so long, and the checker could not look for them.
 	o.Properties = append(o.Properties, "transaction.remove.expired.transaction.cleanup.interval.ms=3600000")
 	return s
@@ -139,14 +142,16 @@ func (x *restoration) startAndJudge(promised *check.Backup) (wrong string) {
 		if ailment := x.settle(promised.MayHang()); ailment != "" {
 			return fmt.Sprintf("%s after the start of the restored cluster, %s", formTimeout, ailment)
 		}
-		if wrong := promised.Judge(x.cluster, x.cluster.NewestImage(), x.world.Now() >= retention); wrong != "" {
+		retentionRan := x.world.Now() >= retention
+		if wrong := promised.Judge(x.cluster, x.cluster.NewestImage(), retentionRan); wrong != "" {
 			return wrong
 		}
 	}
 	return ""
 }
 
-// settle returns what keeps the cluster from being healthy after formTimeout; empty if nothing does.
+// settle returns what keeps the cluster from being healthy after formTimeout; empty if nothing
+// does.
 func (x *restoration) settle(mayHang bool) (ailment string) {
 	for end := x.world.Now().Add(formTimeout); x.world.Now() < end; {
 		x.world.RunUntil(x.world.Now().Add(slice))

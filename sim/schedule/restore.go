@@ -39,7 +39,8 @@ func restore() *Beside {
 // addBusyTransactions adds producers that commit faster than a distant backup gets responses.
 func (o *Options) addBusyTransactions(r *rand.Rand) {
 	if !o.HasTransactions() {
-		o.Transactions = TransactionOptions{Log: drawOffsets(r, o.Cluster.Brokers), Version: pick(r, 1, 2)}
+		o.Transactions = TransactionOptions{Log: drawOffsets(r, o.Cluster.Brokers),
+			Version: pick(r, 1, 2)}
 		o.Transactions.Log.Name = config.TransactionState
 		o.Consumers[0].Committed = true
 	}
@@ -52,7 +53,8 @@ func (o *Options) addBusyTransactions(r *rand.Rand) {
 // addUnsyncedTopic adds a topic that loses its latest records with the power of one broker.
 func (o *Options) addUnsyncedTopic() {
 	name := fmt.Sprintf("t%d", len(o.Topics))
-	o.Topics = append(o.Topics, TopicOptions{Name: name, Partitions: 1, RF: 1, MinISR: 1, SegmentBytes: 1 << 20})
+	o.Topics = append(o.Topics, TopicOptions{Name: name, Partitions: 1, RF: 1, MinISR: 1,
+		SegmentBytes: 1 << 20})
 }
 
 // leaderFailsAtBackup draws a fault that a backup must notice. A leader loses records that the
@@ -61,12 +63,14 @@ func leaderFailsAtBackup(r *rand.Rand, o *Options, f *Fault) []Fault {
 	if t := o.Topics[len(o.Topics)-1]; t.RF == 1 && t.FlushMessages == 0 {
 		f.Target, f.Size = of(RoleLeader, event.Partition{Topic: t.Name}), 100
 		dies := f.At + span{200 * time.Millisecond, 800 * time.Millisecond}.draw(r)
-		return []Fault{{Kind: PowerLoss, At: dies, For: 100 * time.Millisecond, Target: f.Target, Size: 1}}
+		return []Fault{{Kind: PowerLoss, At: dies, For: 100 * time.Millisecond, Target: f.Target,
+			Size: 1}}
 	}
 	replaced := o.Cluster.Session + 2*time.Second
 	if replaced > o.For/2 || r.IntN(2) == 0 {
 		return nil
 	}
 	f.At = max(f.At, replaced)
-	return []Fault{{Kind: IsolateNodes, At: f.At - replaced, For: replaced + time.Second, Target: f.Target}}
+	return []Fault{{Kind: IsolateNodes, At: f.At - replaced, For: replaced + time.Second,
+		Target: f.Target}}
 }
