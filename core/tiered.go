@@ -31,6 +31,9 @@ func isTiered(img *metadata.Image, topic string) bool {
 
 // before returns a publisher that passes an image on to apply unless the broker has to stop.
 func (g *tieredGuard) before(apply metadata.Publisher) metadata.Publisher {
+	if allowed, _ := g.broker.cfg.Value("internal.tiered.topics.allowed"); strings.EqualFold(allowed, "true") {
+		return apply
+	}
 	return func(img *metadata.Image, d *metadata.Delta) {
 		b := g.broker
 		if errors.Is(b.failure, ErrTieredStorage) {

@@ -195,6 +195,7 @@ func (c *Cluster) Schedule(seed uint64, properties []string) *schedule.Schedule 
 	}
 	o.Live.Brokers = strings.Join(doors, ",")
 	o.Live.Clock = time.UnixMilli(c.meta.timestamp).UTC().Format(time.RFC3339Nano)
+	s.Set("internal.tiered.topics.allowed=true") // Apache Kafka would start, and the copies stay as they are
 	s.Set(electionrule.With(properties, "")...)
 	return s
 }

@@ -55,3 +55,12 @@ func TestOnlyAReplicaOfATieredTopicStops(t *testing.T) {
 		t.Errorf("tiering is only in the history of the metadata log: %v", err)
 	}
 }
+
+func TestASimulationOfCopiesMayHostATieredTopic(t *testing.T) {
+	c := start(t, 1, "internal.tiered.topics.allowed=true")
+	c.code("create", ask[*kmsg.CreateTopicsResponse](c.client(), createRequest("orders", 1, 1)).Topics[0].ErrorCode, nil)
+	c.setTiered("orders", "true")
+	if err := c.nodes[0].broker.Failure(); err != nil {
+		t.Error(err)
+	}
+}

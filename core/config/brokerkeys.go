@@ -117,6 +117,11 @@ var BrokerKeys = []Key{
 		Name: "internal.share.version", Type: Short, Default: "1", Max: 2,
 		Doc: "The level of share.version that a new cluster runs, for tests.",
 	},
+	{
+		Name: "internal.tiered.topics.allowed", Type: Boolean, Default: "false",
+		Doc: "Whether a running broker hosts topics with tiered storage, from their local segments " +
+			"alone. For lockstep rebuild, which works on copies; on real data it loses remote records.",
+	},
 	{Name: "leader.imbalance.check.interval.seconds", Type: Long, Default: "300", Min: 1, Max: math.MaxInt32, Doc: "How often the controller looks for preferred replicas that do not lead."},
 	{Name: "listener.security.protocol.map", Type: String, Default: "SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT", Doc: "Security protocol of each listener name: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL."},
 	{Name: "listeners", Type: List, Default: "PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093", Doc: "What this node listens on: NAME://host:port,... Port 0 takes a free one."},
