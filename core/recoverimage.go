@@ -10,8 +10,8 @@ import (
 	"github.com/lockstep/lockstep/core/raft"
 )
 
-// skippedProducerIDs is how many producer ids a recovery skips. The lost end of the metadata log may
-// have handed some out, and producers still use them.
+// skippedProducerIDs is how many producer ids a recovery skips. The lost end of the metadata log
+// may have handed some out, and producers still use them.
 const skippedProducerIDs = 1_000_000_000
 
 // replay builds the image of a snapshot and the batches after it. An open metadata transaction at

@@ -50,7 +50,8 @@ func (q *quorumProbe) askAll() {
 	for _, v := range slices.Concat(p.Voters, q.node.voters(), p.OldVoters) {
 		q.ask(v.ID, v.Addr)
 	}
-	p.Image.Controllers(func(c *metadata.Controller) bool { // static voters that are not configured now
+	// Static voters that the configuration no longer lists are still registered.
+	p.Image.Controllers(func(c *metadata.Controller) bool {
 		for _, e := range c.Endpoints {
 			if e.Name == p.cfg.ControllerListenerNames[0] && e.Host != "" {
 				q.ask(c.ID, network.Addr(config.Listener{Host: e.Host, Port: int(e.Port)}.Addr()))
@@ -97,7 +98,8 @@ func (q *quorumProbe) ask(id int32, addr network.Addr) {
 func (q *quorumProbe) insist(addr network.Addr, deadline scheduler.Instant,
 	done func(raft.Standing, error)) {
 	p := q.plan
-	raft.Probe(q.node.peers, p.meta.ClusterID, addr, p.cfg.QuorumRequest, func(r raft.Standing, err error) {
+	timeout := p.cfg.QuorumRequest
+	raft.Probe(q.node.peers, p.meta.ClusterID, addr, timeout, func(r raft.Standing, err error) {
 		if err == nil || err == kerr.InconsistentClusterID || p.env.Loop.Now() >= deadline {
 			done(r, err)
 			return
@@ -119,7 +121,8 @@ func (q *quorumProbe) objection() error {
 	for _, s := range p.Survivors {
 		if s.Leads {
 			return fmt.Errorf("%w: the controller at %s leads epoch %d. Start this node to join it. If "+
-				"that quorum has lost metadata, stop all its controllers first", ErrQuorumAlive, s.Addr, s.Epoch)
+				"that quorum has lost metadata, stop all its controllers first",
+				ErrQuorumAlive, s.Addr, s.Epoch)
 		}
 	}
 	voters := p.OldVoters

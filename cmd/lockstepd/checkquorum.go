@@ -15,7 +15,8 @@ import (
 // checkVoterAddresses warns of addresses in the metadata log that the configuration contradicts.
 // A log that cannot be read is left to the start, which reports it.
 func checkVoterAddresses(cfg *config.Config) (warnings []string) {
-	m, err := storage.ParseMetaProperties(os.ReadFile(filepath.Join(cfg.LogDir, storage.MetaPropertiesFile)))
+	file := filepath.Join(cfg.LogDir, storage.MetaPropertiesFile)
+	m, err := storage.ParseMetaProperties(os.ReadFile(file))
 	if err != nil {
 		return nil
 	}
@@ -24,7 +25,8 @@ func checkVoterAddresses(cfg *config.Config) (warnings []string) {
 	for _, l := range cfg.BootstrapServers {
 		own.Bootstrap = append(own.Bootstrap, network.Addr(l.Addr()))
 	}
-	raft.Inspect(readOnlyDisk{root: cfg.LogDir}, m.DirectoryID, own.ListenerName, func(c *raft.Copy, err error) {
+	d := readOnlyDisk{root: cfg.LogDir}
+	raft.Inspect(d, m.DirectoryID, own.ListenerName, func(c *raft.Copy, err error) {
 		if stale := raft.StaleAddresses(c.Voters, own); err == nil && len(stale) > 0 {
 			warnings = append(warnings, strings.Join(stale, "; ")+". "+raft.StaleAdvice)
 		}

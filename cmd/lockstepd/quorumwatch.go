@@ -67,7 +67,9 @@ func (n *node) withContainerHint(text string) string {
 func (m *monitor) unsafeToRestart() []string {
 	reasons := m.ask((*core.Broker).WouldMiss)
 	answer := make(chan string, 1)
-	m.node.loop.Post(func() { m.node.broker.WouldLoseQuorum(func(reason string) { answer <- reason }) })
+	m.node.loop.Post(func() {
+		m.node.broker.WouldLoseQuorum(func(reason string) { answer <- reason })
+	})
 	select {
 	case reason := <-answer:
 		if reason != "" {
@@ -75,6 +77,6 @@ func (m *monitor) unsafeToRestart() []string {
 		}
 		return reasons
 	case <-time.After(loopPatience):
-		return append(reasons, "the state of the metadata quorum is not known within "+loopPatience.String())
+		return append(reasons, "the metadata quorum did not respond within "+loopPatience.String())
 	}
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-const recoverUsage = `Continue the cluster's metadata log on this controller, after a majority of the voters
-is lost or has changed its addresses. Run it on one stopped controller only.
+const recoverUsage = `Continue the cluster's metadata log on this controller, after a
+majority of the voters is lost or has changed its addresses. Run it on one stopped controller only.
 
 Without --confirm it shows each survivor's epoch and offset and what may be lost, and changes
 nothing. It keeps a copy of the log, and can be interrupted and repeated. The exit code is 0 if
@@ -38,8 +38,8 @@ type recoverOptions struct {
 
 func (o *recoverOptions) flags() *pflag.FlagSet {
 	flags := pflag.NewFlagSet("lockstepd recover", pflag.ContinueOnError)
-	flags.StringArrayVar(&o.from, "from", nil, "the log `directory` of another stopped node, or a copy "+
-		"of it, as a further survivor; a broker's counts, too. May be repeated")
+	flags.StringArrayVar(&o.from, "from", nil, "the log `directory` of another stopped node, or a "+
+		"copy of it, as a further survivor; a broker's counts, too. May be repeated")
 	flags.StringVar(&o.voters, "voters", "", "the dynamic voters from now on: "+
 		"`id@host:port[:directory],...`. Default: this controller alone")
 	flags.StringVar(&o.confirm, "confirm", "", "recover, with the `code` that a run without this "+
@@ -124,7 +124,8 @@ func (o *recoverOptions) parseVoters(cfg *config.Config) (voters []raft.Voter, e
 }
 
 // run plans the recovery, and applies it if the operator has confirmed that very plan.
-func (o *recoverOptions) run(cfg *config.Config, voters []raft.Voter, progress func(string)) *recoveryReport {
+func (o *recoverOptions) run(cfg *config.Config, voters []raft.Voter,
+	progress func(string)) *recoveryReport {
 	r := &recoveryReport{Node: cfg.NodeID, Status: statusFailed}
 	w := newToolWorld()
 	defer w.close()

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/core/raft"
+	"github.com/lockstep/lockstep/internal/testcerts"
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
@@ -75,6 +76,10 @@ func TestProcedureForALostMajorityOfDynamicVoters(t *testing.T) {
 
 	done := s.recover(survivor, statusRecovered, "--confirm", plan.Confirm)
 	wantSameFiles(t, segments, filepath.Join(survivor.dir, done.Copy), ".log")
+	if r := s.recover(s.nodes[1], statusUnconfirmed, "--from",
+		filepath.Join(survivor.dir, done.Copy)); r.Survivors[1].EndOffset != plan.Survivors[0].EndOffset {
+		t.Errorf("the copy as a survivor: %+v, want %+v", r.Survivors[1], plan.Survivors[0])
+	}
 	after := hashFiles(t, survivor.data(), "")
 	s.recover(survivor, statusRecovered, "--confirm", plan.Confirm)
 	wantSameFiles(t, after, survivor.data(), "")
@@ -208,7 +213,8 @@ func TestTwoReplacedDisksWaitForTheSurvivor(t *testing.T) {
 	}
 	s.nodes[1].start()
 	s.nodes[2].start()
-	s.nodes[1].awaitLog(fmt.Sprintf("Waiting for 1@%s: no response. This controller's disk is new", s.controller(0)))
+	s.nodes[1].awaitLog(fmt.Sprintf("Waiting for 1@%s: no response. This controller's disk is new",
+		s.controller(0)))
 	startAll(s.nodes[:1])
 	s.nodes[1].awaitReady()
 	s.nodes[2].awaitReady()
@@ -237,7 +243,8 @@ func (s *site) asContainers(variables ...string) {
 		if err != nil {
 			s.t.Fatal(err)
 		}
-		p.args = append([]string{"container", "LOG_FORMAT=text", "KAFKA_LOG_DIRS=lockstep-data"}, variables...)
+		p.args = append([]string{"container", "LOG_FORMAT=text", "KAFKA_LOG_DIRS=lockstep-data"},
+			variables...)
 		for _, line := range strings.Fields(string(text)) {
 			key, value, _ := strings.Cut(line, "=")
 			p.args = append(p.args, "KAFKA_"+strings.ToUpper(strings.ReplaceAll(key, ".", "_"))+"="+value)
@@ -284,6 +291,13 @@ func TestContainersGrowAndRecoverByVariables(t *testing.T) {
 	s.nodes[0].kill() // the variable is still set
 	startAll(s.nodes[:1])
 	wantText(t, s.nodes[0].logged(), "Refused, and nothing was changed")
+}
+
+func TestRecoverAuthenticatesToFindALiveQuorum(t *testing.T) {
+	t.Parallel()
+	nodes := securedCluster(t, testcerts.New("test authority"), quickElections)
+	nodes[0].kill()
+	wantText(t, (&site{t: t}).recover(nodes[0], statusRefused).Error, "quorum is alive")
 }
 
 func TestRecoverAndFormatRejectBadArguments(t *testing.T) {

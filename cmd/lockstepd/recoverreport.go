@@ -134,7 +134,8 @@ func (r *recoveryReport) text() string {
 		if r.Copy != "" {
 			fmt.Fprintf(&b, "The old log is kept in %s.\n", r.Copy)
 		}
-		fmt.Fprintf(&b, "Recovered. Start node %d, then the others. Do not run recover on them.\n", r.Node)
+		fmt.Fprintf(&b, "Recovered. Start node %d, then the others. Do not run recover on them.\n",
+			r.Node)
 	case statusUnconfirmed:
 		fmt.Fprintf(&b, "Nothing was changed. To recover, repeat this with --confirm %s\n", r.Confirm)
 	case statusRefused:

@@ -32,7 +32,8 @@ func newSite(t *testing.T, n int) *site {
 	s := &site{t: t, brokers: freePorts(t, n), controllers: freePorts(t, n),
 		id: strings.TrimSpace(mustRun(t, t.TempDir(), "random-uuid"))}
 	for i := range n {
-		s.nodes = append(s.nodes, newProc(t, fmt.Sprintf("node %d", i+1), "--config", "server.properties"))
+		s.nodes = append(s.nodes, newProc(t, fmt.Sprintf("node %d", i+1),
+			"--config", "server.properties"))
 	}
 	return s
 }

@@ -65,8 +65,8 @@ func findTag(tags *kmsg.Tags, want uint32) (value []byte) {
 }
 
 // onOtherOrigin handles the response of a leader whose log has another origin. The node stops if
-// that is its leader, or a voter that leads the same epoch. A leader of an older epoch only makes it
-// unready: a stray new cluster must not stop the nodes of a healthy one.
+// that is its leader, or a voter that leads the same epoch. A leader of an older epoch only makes
+// it unready: a stray new cluster must not stop the nodes of a healthy one.
 func (n *Node) onOtherOrigin(leader, epoch int32) {
 	n.waiting.stranger, n.fetcher.leaderHW = leader, -1
 	if n.election.epoch == epoch && (n.election.leader == leader || n.voter(leader) != nil) {
@@ -79,7 +79,8 @@ func (n *Node) onOtherOrigin(leader, epoch int32) {
 // knowing it, so the node keeps a copy.
 func (f *fetcher) truncateSafely(leader SnapshotID) {
 	n := f.n
-	to := truncationPoint(leader, n.log.LogStartOffset(), n.log.LogEndOffset(), n.log.EndOffsetForEpoch)
+	to := truncationPoint(leader, n.log.LogStartOffset(), n.log.LogEndOffset(),
+		n.log.EndOffsetForEpoch)
 	switch {
 	case to < n.committedEnd():
 		n.refuse(n.election.leader, fmt.Sprintf("has this node's records only up to offset %d", to))

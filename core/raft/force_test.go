@@ -123,8 +123,8 @@ func openAlone(t failer, w *virtual.World, d disk.Disk, cfg Config) (n *Node) {
 	return n
 }
 
-// Voter 0 lags and is recovered alone. The old majority returns with longer logs, and learns the new
-// epoch while 0 cannot lead it yet.
+// Voter 0 lags and is recovered alone. The old majority returns with longer logs, and learns the
+// new epoch while 0 cannot lead it yet.
 func TestOldMajorityKeepsACopyAndFollowsARecovery(t *testing.T) {
 	for seed := range uint64(10) {
 		c := newDynamicCluster(t, seed, 3, 0, true)
@@ -141,7 +141,8 @@ func TestOldMajorityKeepsACopyAndFollowsARecovery(t *testing.T) {
 		longer, files := inspect(t, c.world, c.machines[1].disk), segmentsOf(c.machines[1].disk)
 
 		for _, m := range c.machines[1:] {
-			state := appendQuorumState(nil, electionState{epoch: at.Epoch, leader: none, voted: none}, quorum{})
+			heard := electionState{epoch: at.Epoch, leader: none, voted: none}
+			state := appendQuorumState(nil, heard, quorum{})
 			complete(t, c.world, func(done func(error)) { writeFirst(m.disk, quorumStateName, state, done) })
 			m.start(0)
 		}
@@ -179,7 +180,8 @@ func TestSurvivorDoesNotFollowANewCluster(t *testing.T) {
 		c.run(2 * time.Second)
 		survivor := c.machines[(c.leader().m.id+1)%3]
 		survivor.stop(true)
-		others := slices.DeleteFunc(slices.Clone(c.machines), func(m *machine) bool { return m == survivor })
+		others := slices.DeleteFunc(slices.Clone(c.machines),
+			func(m *machine) bool { return m == survivor })
 		for _, m := range others {
 			m.wipe()
 		}
@@ -245,7 +247,7 @@ func TestEmptyVotersBeginAClusterOnlyAsFormatted(t *testing.T) {
 	}
 }
 
-// The survivor is up, and slow to stand. Two disks that were formatted for a new cluster wait for it.
+// The survivor is up, and slow to stand. Two disks formatted for a new cluster wait for it.
 func TestNewClusterDoesNotBeginNextToARunningSurvivor(t *testing.T) {
 	for seed := range uint64(10) {
 		c := newControllers(t, seed, 3, 3, true)

@@ -20,7 +20,7 @@ func CopyDir(end SnapshotID) string {
 	return fmt.Sprintf("%s/before-recovery-%d-%d", metadataDir, end.Epoch, end.EndOffset)
 }
 
-// keepCopy copies the segments, snapshots and quorum-state of the metadata log, and meta.properties,
+// keepCopy copies the metadata log's segments, snapshots and quorum-state, and meta.properties,
 // to CopyDir. The directory gets its name only when the copy is durable. An existing copy stays.
 func keepCopy(d disk.Disk, end SnapshotID, done func(error)) {
 	final := CopyDir(end)

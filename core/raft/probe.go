@@ -21,7 +21,7 @@ const (
 
 // Standing is what a running controller reports to Probe.
 type Standing struct {
-	NodeID     int32      // -1 if it does not say, as with Apache Kafka. End and Votes are then unknown
+	NodeID     int32      // -1 from Apache Kafka and older releases; End and Votes are then unknown
 	End        SnapshotID // of its log
 	Votes      bool       // it is a voter and not on probation
 	Epoch      int32
@@ -68,7 +68,8 @@ func probeRequest(cluster string) kmsg.Request {
 }
 
 // tagVoteResponse adds the tagged fields to the response to p.
-func (n *Node) tagVoteResponse(p *kmsg.VoteRequestTopicPartition, a *kmsg.VoteResponseTopicPartition) {
+func (n *Node) tagVoteResponse(p *kmsg.VoteRequestTopicPartition,
+	a *kmsg.VoteResponseTopicPartition) {
 	if isInquiry(p) && p.CandidateID == none {
 		b := appendSnapshotID(binary.BigEndian.AppendUint32(nil, uint32(n.cfg.NodeID)), n.promised())
 		votes := byte(0)
@@ -100,7 +101,8 @@ func readStanding(resp *kmsg.VoteResponse) (Standing, error) {
 
 func describeRequest() *kmsg.DescribeQuorumRequest {
 	t := kmsg.NewDescribeQuorumRequestTopic()
-	t.Topic, t.Partitions = metadataTopic, append(t.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
+	p := kmsg.NewDescribeQuorumRequestTopicPartition()
+	t.Topic, t.Partitions = metadataTopic, append(t.Partitions, p)
 	r := kmsg.NewPtrDescribeQuorumRequest()
 	r.Version, r.Topics = -1, append(r.Topics, t)
 	return r

@@ -62,11 +62,11 @@ func (n *Node) advice(anyMissing, anyForeign bool) string {
 			"keep them, stop all controllers and run lockstepd recover with this node's copy",
 			n.waiting.stranger)
 	case anyForeign && isEmpty:
-		return "If this node is new, stop it, empty its log directories, and run lockstepd format --join " +
-			"--cluster-id ID with the cluster.id in the other nodes' meta.properties"
+		return "If this node is new, stop it, empty its log directories, and run lockstepd format " +
+			"--join --cluster-id ID with the cluster.id in the other nodes' meta.properties"
 	case anyForeign:
-		return "If those nodes are new, stop them, empty their log directories, and run lockstepd format " +
-			"--join --cluster-id " + n.cfg.ClusterID + " there"
+		return "If those nodes are new, stop them, empty their log directories, and run lockstepd " +
+			"format --join --cluster-id " + n.cfg.ClusterID + " there"
 	case len(n.StaleAddresses()) > 0:
 		return strings.Join(n.StaleAddresses(), "; ") + ". " + StaleAdvice
 	case n.onProbation() && isEmpty && anyMissing:
@@ -77,8 +77,8 @@ func (n *Node) advice(anyMissing, anyForeign bool) string {
 			"has the metadata, run lockstepd recover --from with a broker's copy; for a new cluster, " +
 			"empty the log directories and format them without --join"
 	case anyMissing:
-		return "Start the missing controllers, or check the network. If a majority is lost permanently, " +
-			"run lockstepd recover on a survivor"
+		return "Start the missing controllers, or check the network. If a majority is lost " +
+			"permanently, run lockstepd recover on a survivor"
 	default:
 		return "The other controllers respond. If this lasts, compare controller.quorum.voters on all " +
 			"nodes, and read their logs"
@@ -107,7 +107,7 @@ func listVoters(voters []Voter) string {
 }
 
 // StaleAdvice says what to do about the result of StaleAddresses.
-const StaleAdvice = "A leader updates one changed address by itself. If a majority of the addresses " +
+const StaleAdvice = "A leader updates one changed address by itself. If a majority " +
 	"has changed, stop one controller and run lockstepd recover --voters ID@HOST:PORT,... on it"
 
 // StaleAddresses names the voters' addresses in the log if this node listens elsewhere by now.
@@ -122,12 +122,13 @@ func (n *Node) StaleAddresses() []string {
 // unless this node is a voter that listens elsewhere than the log says. It then also names the
 // other voters whose addresses are not among the bootstrap servers.
 func StaleAddresses(voters []Voter, cfg Config) (stale []string) {
-	was, own := findVoter(voters, cfg.NodeID), newVoter(cfg.key(), cfg.Endpoints, supported, cfg.ListenerName)
+	was := findVoter(voters, cfg.NodeID)
+	own := newVoter(cfg.key(), cfg.Endpoints, supported, cfg.ListenerName)
 	if was == nil || !was.is(cfg.key()) || own.Addr == "" || was.Addr == own.Addr {
 		return nil
 	}
-	stale = append(stale, fmt.Sprintf("the metadata log has this controller at %s, but it listens at %s",
-		was.Addr, own.Addr))
+	stale = append(stale, fmt.Sprintf("the metadata log has this controller at %s, but it "+
+		"listens at %s", was.Addr, own.Addr))
 	for _, v := range voters {
 		if v.ID != cfg.NodeID && len(cfg.Bootstrap) > 0 && !slices.Contains(cfg.Bootstrap, v.Addr) {
 			stale = append(stale, fmt.Sprintf("it has controller %d at %s, which is not in "+
