@@ -3,6 +3,7 @@ package check
 import (
 	"slices"
 
+	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 )
 
@@ -72,6 +73,7 @@ func (m *MetadataCopies) Recovered(node int32, now scheduler.Instant) {
 	}
 	if !m.forked {
 		m.continueAt(s.metadataOnDisk(node, s.in.Durable), before.source.end)
+		s.undoLostChanges(img)
 	}
 }
 
@@ -85,4 +87,29 @@ func (m *MetadataCopies) continueAt(snapshot heldMetadata, kept int64) {
 	}
 	c.end, c.unknown = snapshot.end, snapshot.end
 	m.held = []heldMetadata{snapshot}
+}
+
+// undoLostChanges follows a recovered image that lacks the last changes to the set of partitions.
+// A deleted topic that is back promises nothing of its old records. An added partition that is gone
+// from all disks may be added again, with the same topic id and from leader epoch 0.
+func (s *State) undoLostChanges(img *metadata.Image) {
+	hasRecords := func(r *replica) bool { return len(r.slots) > 0 }
+	for _, p := range s.partitions {
+		switch exists := p.in(img) != nil; {
+		case p == s.metadata || img.TopicByID(p.topicID) == nil:
+		case exists && p.deleted:
+			p.forgetCommitted(0, p.committed.lastLeader(p)+1)
+		case !exists && !slices.ContainsFunc(p.replicas, hasRecords):
+			s.retire(p)
+		}
+	}
+}
+
+// retire makes later events of a partition's name and topic id those of a new partition.
+func (s *State) retire(p *partition) {
+	delete(s.topics, incarnation{p.id, p.topicID})
+	delete(s.names, p.id)
+	s.known = nil
+	p.deleted = true
+	p.topicID[0] ^= 0xff // so that no event and no image matches it
 }
