@@ -74,6 +74,7 @@ func (m *MetadataCopies) Recovered(node int32, now scheduler.Instant) {
 	if !m.forked {
 		m.continueAt(s.metadataOnDisk(node, s.in.Durable), before.source.end)
 		s.undoLostChanges(img)
+		s.noteVacancies(img)
 	}
 }
 
@@ -112,4 +113,13 @@ func (s *State) retire(p *partition) {
 	s.known = nil
 	p.deleted = true
 	p.topicID[0] ^= 0xff // so that no event and no image matches it
+}
+
+// noteVacancies tells I21 since when the recovered partitions have no leader. No event says so.
+func (s *State) noteVacancies(img *metadata.Image) {
+	for _, p := range s.partitions {
+		if reg := p.in(img); reg != nil && reg.Leader < 0 && p.vacancy(reg.LeaderEpoch) == nil {
+			p.vacancies = append(p.vacancies, vacancy{epoch: reg.LeaderEpoch, since: s.now})
+		}
+	}
 }
