@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"strings"
 	"slices"
 
 	"golang.org/x/sys/unix"
@@ -93,7 +94,7 @@ func (r *directory) mkdir(name string) error {
 	if name == "." {
 		return nil
 	}
-	err := r.do("mkdir", name, func() error { return unix.Mkdirat(r.fd(), name, 0o755) })
+	err := r.do("mkdir", name, func() error { return unix.Mkdirat(r.fd(), name, dirMode(name)) })
 	switch {
 	case errors.Is(err, unix.ENOENT) && path.Dir(name) != ".":
 		if err := r.mkdir(path.Dir(name)); err != nil {
@@ -104,6 +105,14 @@ func (r *directory) mkdir(name string) error {
 		return nil
 	}
 	return err
+}
+
+// dirMode keeps other users out of the metadata log, which has SCRAM credentials and secret configs.
+func dirMode(name string) uint32 {
+	if strings.HasPrefix(name, "__cluster_metadata-") {
+		return 0o750
+	}
+	return 0o755
 }
 
 func (r *directory) isDir(name string) bool {

@@ -227,3 +227,21 @@ func TestDirectoriesMadeForTheRootAreKnown(t *testing.T) {
 		t.Errorf("%v are still missing", got)
 	}
 }
+
+func TestOtherUsersCannotEnterTheMetadataLog(t *testing.T) {
+	root, p := t.TempDir(), newTurns()
+	d, err := New(root, p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	d.Mkdir("__cluster_metadata-0/before-recovery", func(failure error) { err = failure })
+	p.run(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	info, err := os.Stat(filepath.Join(root, "__cluster_metadata-0"))
+	if err != nil || info.Mode().Perm()&0o007 != 0 {
+		t.Errorf("%v, %v", info, err)
+	}
+}
