@@ -3,6 +3,7 @@ package fault
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -63,8 +64,8 @@ func (p *procedure) shutDown(nodes []*cluster.Node, then func()) {
 // shorten deletes a partition's directory on a stopped node, or the second half of its last segment.
 func (p *procedure) shorten(n *cluster.Node, id event.Partition) {
 	name := n.LastSegment(id)
-	if name == "" {
-		return // the replica has moved meanwhile
+	if name == "" || hasSecondCopy(n, id) {
+		return // the replica has moved meanwhile, or is moving
 	}
 	if p.strike.Fault.Size != schedule.LostHalfSegment {
 		n.Disk.Lose(id.String())
@@ -80,4 +81,16 @@ func (p *procedure) shorten(n *cluster.Node, id event.Partition) {
 		panic(cluster.HarnessError(err.Error()))
 	}
 	p.witness.Damaged(n.ID, id, cluster.BatchAt(was, int64(len(was)/2)))
+}
+
+// hasSecondCopy reports whether a further disk of a node has a partition's log or its future log.
+func hasSecondCopy(n *cluster.Node, id event.Partition) bool {
+	for _, d := range n.More {
+		for _, name := range d.Names() {
+			if strings.HasPrefix(name, id.String()+"/") || strings.HasPrefix(name, id.String()+".") {
+				return true
+			}
+		}
+	}
+	return false
 }
