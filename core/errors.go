@@ -27,6 +27,10 @@ func (b *Broker) rejected(what string, err error) {
 	case errors.Is(err, kerr.UnsupportedVersion):
 		reason += b.missingFeatures()
 	}
+	if refusal := new(*kerr.Error); !errors.As(err, refusal) {
+		b.emit(event.ConnectionLost, "this broker's "+what+" did not reach the controller: "+reason)
+		return
+	}
 	b.emit(event.ConnectionLost, "the controller refused this broker's "+what+": "+reason)
 }
 

@@ -213,7 +213,7 @@ func brokerFenced(n *node, e *event.Event) string {
 	if n.hasSaidGoodbye(e.Peer) {
 		return fmt.Sprintf("broker %d shuts down, as it was told to", e.Peer)
 	}
-	return fmt.Sprintf("broker %d is fenced, and others lead its partitions: it shuts down, or was silent for "+
+	return fmt.Sprintf("broker %d is fenced and leads no partition now: it shuts down, or was silent for "+
 		"broker.session.timeout.ms. If it does not come back, its own log says why", e.Peer)
 }
 
@@ -225,8 +225,8 @@ func uncleanElection(_ *node, e *event.Event) string {
 		return fmt.Sprintf("%s is led by broker %d, as before all its in-sync replicas went down: "+
 			"records that it had acknowledged but not synced may be gone", e.Partition, e.Peer)
 	}
-	return fmt.Sprintf("%s is led by broker %d, which was not in sync: acknowledged records may be gone. "+
-		"With unclean.leader.election.enable=false a partition waits for a broker that has them", e.Partition, e.Peer)
+	return fmt.Sprintf("%s is led by broker %d, which was not in sync: acknowledged records may be lost. "+
+		"An operator requested this unclean election, or unclean.leader.election.enable allows it", e.Partition, e.Peer)
 }
 
 func recovered(_ *node, e *event.Event) string {

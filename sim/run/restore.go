@@ -40,8 +40,8 @@ func (r *run) restoreBackups() {
 		switch r.awaitBackup(b) {
 		case outOfTime:
 			r.Violate("P12", "I23", fmt.Sprintf("P12 broken: backup %s has made no progress for %s in a "+
-				"healthy "+
-				"cluster; its last error: %v", b.Label, backupPatience, b.Failure), "")
+				"healthy cluster; its last error: %v", b.Label, backupPatience, b.Failure),
+				"nothing was copied until "+check.Seconds(r.world.Now()))
 		case reached:
 			if b.Promised != nil {
 				r.restore(b)
