@@ -223,7 +223,7 @@ func uncleanElection(_ *node, e *event.Event) string {
 	}
 	if e.Note != "" { // the last known leader
 		return fmt.Sprintf("%s is led by broker %d, as before all its in-sync replicas went down: "+
-			"records that it had acknowledged but not synced may be gone", e.Partition, e.Peer)
+			"if it crashed, unsynced records may be lost; if its disk was replaced, all of them are", e.Partition, e.Peer)
 	}
 	return fmt.Sprintf("%s is led by broker %d, which was not in sync: acknowledged records may be lost. "+
 		"An operator requested this unclean election, or unclean.leader.election.enable allows it", e.Partition, e.Peer)

@@ -46,11 +46,10 @@ func TestNodeNamesTheFeaturesThatItDoesNotServe(t *testing.T) {
 		"--set", "group.coordinator.rebalance.protocols=classic,consumer")
 }
 
-// With a feature of a later release the controller lets no broker in that does not know it; both sides would only say
-// UNSUPPORTED_VERSION for ever.
+// A node refuses a directory with a feature of a later release: it would skip that feature's records.
 func TestNodeNamesTheFeaturesThatItDoesNotHave(t *testing.T) {
 	t.Parallel()
-	startsWithFeature(t, "later.version", "The cluster uses features that this node does not have: later.version 1.")
+	startsWithFeature(t, "later.version", "the cluster runs later.version=1, and this node supports at most level 0")
 }
 
 // startsWithFeature starts a node whose cluster runs level 1 of a feature, and waits for what it says.

@@ -13,7 +13,8 @@ const mostCompleteLog = "most complete log"
 
 func recoveryWaiting(_ *node, e *event.Event) string {
 	return fmt.Sprintf("%s has no leader, because no live replica is known to have all committed "+
-		"records: %s. Start those brokers, with an empty disk if theirs is dead. To end the wait and "+
+		"records: %s. Start the brokers that are down (with an empty disk only if theirs is dead), and "+
+		"upgrade those that cannot be queried. To end the wait and "+
 		"accept that records may be lost, run kafka-leader-election --election-type unclean "+
 		"--topic %s --partition %d, or set unclean.leader.election.enable=true on the topic",
 		e.Partition, e.Note, e.Partition.Topic, e.Partition.Index)
@@ -31,8 +32,9 @@ func uncleanElectionLevel(_ *node, e *event.Event) level {
 
 func committedSetAside(_ *node, e *event.Event) string {
 	if e.Len == 0 {
-		return fmt.Sprintf("truncated %s to offset %d after the unclean election of broker %d; the "+
-			"truncated records were not known to be committed; %s", e.Partition, e.Offset, e.Peer, e.Note)
+		return fmt.Sprintf("truncated %s to offset %d for leader %d, after an election that may "+
+			"have been unclean; the records may have been committed; %s",
+			e.Partition, e.Offset, e.Peer, e.Note)
 	}
 	return fmt.Sprintf("truncated %s to offset %d, below its high watermark: leader %d lacks %d "+
 		"committed records; %s", e.Partition, e.Offset, e.Peer, e.Len, e.Note)

@@ -17,6 +17,8 @@ type contest struct {
 	unclean    bool        // the topic or an operator allows an unclean election
 	forced     bool        // an operator requested it for this partition
 	overdue    bool        // unclean.recovery.timeout.ms has passed
+	// lostISR: lockstepd recover has cleared the ISR, so any absent replica may have been in it.
+	lostISR bool
 }
 
 // candidate is a replica, as far as the controller knows it.
@@ -29,39 +31,32 @@ type candidate struct {
 }
 
 func (c candidate) isAwaited() bool { return c.log == nil && !c.mute }
+func (c candidate) isMute() bool    { return c.mute }
 func (c candidate) isSlow() bool    { return c.live && c.isAwaited() }
 func (c candidate) hasData() bool   { return c.log != nil && !c.log.IsEmpty() }
 
 // decide returns the leader, or none and the brokers that the election waits for.
 func (k *contest) decide() (leader int32, waitsFor []int32) {
-	last := k.filter(func(c candidate) bool { return c.id == k.lastLeader })
 	switch {
-	case k.hasELR && !k.unclean:
-		return none, nil
-	case len(last) == 1 && last[0].mute:
-		return k.lastLeader, nil // Kafka's rule: no report could be shown to be better
 	case k.unclean:
 		return k.decideAmongLive()
-	case len(last) == 1 && last[0].log == nil:
-		return none, k.ids(func(c candidate) bool { return c.isAwaited() || c.id == k.lastLeader })
+	case k.hasELR:
+		return none, nil
+	case slices.ContainsFunc(k.candidates, candidate.isMute):
+		return k.decideWithoutLogs()
 	}
 	return k.decideAmongAll()
 }
 
-// decideAmongAll elects the most complete log of all replicas. It gives up on absent replicas
-// after the timeout, but never in favor of an empty log.
+// decideAmongAll elects the most complete log of all replicas. After the timeout it gives up on
+// absent replicas, but never on the last leader, and never in favor of an empty log.
 func (k *contest) decideAmongAll() (leader int32, waitsFor []int32) {
 	best := k.mostComplete(k.candidates)
-	hasData := len(best) > 0 && best[0].hasData()
-	if awaited := k.ids(candidate.isAwaited); len(awaited) > 0 && !(k.overdue && hasData) {
+	awaited := k.ids(candidate.isAwaited)
+	mayGiveUp := k.overdue && !k.lostISR && len(best) > 0 && best[0].hasData() &&
+		!slices.Contains(awaited, k.lastLeader)
+	if len(awaited) > 0 && !mayGiveUp {
 		return none, awaited
-	}
-	// Beside a broker that cannot be queried, only the last leader's log vouches for a choice.
-	vouched := hasData && slices.ContainsFunc(k.candidates, func(c candidate) bool {
-		return c.id == k.lastLeader && c.hasData()
-	})
-	if mute := k.ids(func(c candidate) bool { return c.mute }); len(mute) > 0 && !vouched {
-		return none, mute
 	}
 	for _, c := range best {
 		if c.live {
@@ -72,19 +67,37 @@ func (k *contest) decideAmongAll() (leader int32, waitsFor []int32) {
 	return none, waitsFor
 }
 
+// decideWithoutLogs handles a live replica that cannot be queried. Where no replica can, the last
+// leader leads as in Kafka, unless it has lost its disk. Where some can, neither choice is safe:
+// the partition waits until the broker is upgraded, or for an unclean election.
+func (k *contest) decideWithoutLogs() (leader int32, waitsFor []int32) {
+	mute := k.ids(candidate.isMute)
+	unknown := k.ids(func(c candidate) bool { return c.log == nil })
+	areAllMute := len(mute) == len(k.candidates) || k.overdue && len(unknown) == len(k.candidates)
+	if areAllMute && slices.Contains(mute, k.lastLeader) {
+		return k.lastLeader, nil
+	}
+	return none, unknown
+}
+
 // decideAmongLive is an unclean election: it elects the most complete log of the live replicas. An
 // empty log waits for replicas that may have data, until the timeout or an operator's request.
+//
+// A replica that cannot be queried goes first. It would truncate without a copy, and the others
+// keep one.
 func (k *contest) decideAmongLive() (leader int32, waitsFor []int32) {
 	if k.awaitsLive() {
 		return none, k.ids(candidate.isSlow)
+	}
+	if mute := k.ids(func(c candidate) bool { return c.mute && !c.replaced }); len(mute) > 0 {
+		return mute[max(0, slices.Index(mute, k.lastLeader))], nil
 	}
 	live := k.filter(func(c candidate) bool { return c.live })
 	best := k.mostComplete(live)
 	if len(best) > 0 && best[0].hasData() {
 		return best[0].id, nil
 	}
-	unknown := func(c candidate) bool { return c.log == nil && !c.replaced }
-	if at := slices.IndexFunc(live, unknown); at >= 0 {
+	if at := slices.IndexFunc(live, candidate.isSlow); at >= 0 {
 		return live[at].id, nil
 	}
 	absent := k.ids(func(c candidate) bool { return !c.live && (c.log == nil || c.hasData()) })
@@ -148,7 +161,7 @@ func (k *contest) String() string {
 		case c.log != nil:
 			parts[i] = fmt.Sprintf("broker %d has %s", c.id, c.log)
 		case c.mute:
-			parts[i] = fmt.Sprintf("broker %d cannot be queried", c.id)
+			parts[i] = fmt.Sprintf("broker %d runs Apache Kafka or an older release and cannot be queried", c.id)
 		default:
 			parts[i] = fmt.Sprintf("broker %d has not reported", c.id)
 		}

@@ -199,6 +199,7 @@ func (c *Controller) contestOf(r *recovery, p *metadata.Partition, forced bool) 
 			x.log, x.mute = r.reports[incarnation{id, b.Epoch}], x.live && c.isMute(b)
 		}
 		k.candidates = append(k.candidates, x)
+		k.lostISR = k.lostISR || x.hasData() && p.WasRecoveredSince(x.log.LastEpoch())
 	}
 	return k
 }

@@ -136,6 +136,14 @@ func TestTheWaitDoesNotEndWhereDataWouldSurelyBePassedOver(t *testing.T) {
 			w.crashed(1, 5)
 			w.crashed(2, 7)
 		},
+		"a recovery of the quorum has cleared the ISR": func(w *world) {
+			r := w.partition("a").Record()
+			r.LeaderEpoch, r.EligibleLeaderReplicas, r.LastKnownElr = metadata.RecoveryEpochs, nil, nil
+			w.write([]metadata.Record{r}, func(error) {})
+			w.commit()
+			w.failOver(3)
+			w.crashed(2, 7)
+		},
 		"an eligible replica is absent": func(w *world) { w.crashed(1, 5); w.crashed(3, 7) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -232,6 +240,23 @@ func TestBrokersThatCannotBeQueriedNeverLoseToANewDirectory(t *testing.T) {
 			w.electUncleanly(1000)
 			w.expectLeader(2)
 		})
+	}
+}
+
+func TestAMixOfOldAndNewBrokersWaitsForTheOperator(t *testing.T) {
+	for _, old := range []int32{1, 3} { // the last leader, and a follower
+		w := outage(t, nil)
+		for id := int32(1); id <= 3; id++ {
+			if id != old {
+				w.logs[id] = logTo(9)
+			}
+			w.register(registration(id, 1))
+			w.heartbeat(id)
+		}
+		w.wait(10 * time.Minute)
+		w.expectLeader(metadata.NoLeader)
+		w.electUncleanly(1000)
+		w.expectLeader(old) // the others keep a copy of what they truncate
 	}
 }
 

@@ -20,6 +20,15 @@ type Delta struct {
 	Quotas      bool              // a client quota changed
 	ProducerIDs bool              // a block of producer ids was handed out
 	Snapshot    bool              // the image was replaced; the lists are its difference to the old one
+
+	Unclean []UncleanElection // in the order of the log; a snapshot has none
+}
+
+// UncleanElection is a leader epoch whose leader may lack committed records.
+type UncleanElection struct {
+	TopicID     [16]byte
+	Index       int32
+	LeaderEpoch int32
 }
 
 // TopicRef is one incarnation of a topic.
@@ -42,6 +51,7 @@ func (d *Delta) note(img *Image, r Record) {
 		d.noteCreated(img, r.TopicID, r.PartitionID)
 	case *PartitionChangeRecord:
 		d.notePartition(img, r.TopicID, r.PartitionID)
+		d.noteUnclean(img, r)
 	case *RemoveTopicRecord:
 		if t := img.TopicByID(r.TopicID); t != nil {
 			d.noteDeleted(img, t)
@@ -80,6 +90,16 @@ func (d *Delta) notePartition(img *Image, topicID [16]byte, index int32) {
 	if t := img.TopicByID(topicID); t != nil {
 		d.Topics = append(d.Topics, t.Name)
 		d.Partitions = append(d.Partitions, event.Partition{Topic: t.Name, Index: index})
+	}
+}
+
+func (d *Delta) noteUnclean(img *Image, r *PartitionChangeRecord) {
+	t := img.TopicByID(r.TopicID)
+	if r.Leader < 0 || t == nil || t.Partition(r.PartitionID) == nil {
+		return
+	}
+	if p := t.Partition(r.PartitionID).merge(r); p.Recovering {
+		d.Unclean = append(d.Unclean, UncleanElection{p.TopicID, p.Index, p.LeaderEpoch})
 	}
 }
 

@@ -73,15 +73,17 @@ func (n *Node) advice(anyMissing, anyForeign bool) string {
 		return "This controller's disk is new, so it votes only after the other voters have reported " +
 			"their logs. Start them. If they are lost permanently, run lockstepd recover on a survivor"
 	case n.election.memory == joining && isEmpty:
-		return "This controller was formatted with --join and begins no new cluster. If no controller " +
-			"has the metadata, run lockstepd recover --from with a broker's copy; for a new cluster, " +
-			"empty the log directories and format them without --join"
+		return "This controller was formatted with --join and begins no new cluster. If a majority has " +
+			"new disks, run lockstepd recover on a survivor, or here with --from and a broker's copy. " +
+			"Only if there never was a cluster, empty this node's log directories and format them " +
+			"without --join"
 	case anyMissing:
 		return "Start the missing controllers, or check the network. If a majority is lost " +
 			"permanently, run lockstepd recover on a survivor"
 	default:
-		return "The other controllers respond. If this lasts, compare controller.quorum.voters on all " +
-			"nodes, and read their logs"
+		return "The other controllers respond. If this lasts, read their logs, and compare the " +
+			"controller.quorum settings of all nodes. If a majority has new disks, run lockstepd " +
+			"recover on a survivor"
 	}
 }
 

@@ -25,6 +25,7 @@ func (m *Manager) Apply(img *metadata.Image, d *metadata.Delta) {
 	m.applying = true
 	defer m.goOnWithNews()
 	m.image = img
+	m.noteUncleanElections(d)
 	m.noteDeletedTopics(d)
 	defer m.forgetDeletedTopics()
 	if !m.started {
@@ -207,6 +208,7 @@ func comparePartition(p *Partition, id event.Partition) int { return p.id.Compar
 // drop stops hosting p and dismisses its log.
 func (m *Manager) drop(p *Partition) {
 	m.byID.remove(p.id)
+	delete(m.uncleanEpochs, p.key())
 	if at, found := slices.BinarySearchFunc(m.partitions, p.id, comparePartition); found {
 		m.partitions = slices.Delete(m.partitions, at, at+1)
 		m.past.Add(&p.traffic)

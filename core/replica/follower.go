@@ -38,8 +38,7 @@ type following struct {
 
 	leaderHW int64 // from the last answer
 
-	copy         tailCopy
-	doubtsLeader bool // the leader was elected uncleanly, and has not confirmed this log yet
+	copy tailCopy
 }
 
 // fetchPosition is what a fetch says of a partition.
@@ -66,7 +65,6 @@ func (p *Partition) becomeFollower(reg *metadata.Partition) {
 	p.lead = nil
 	p.leaderID, p.leaderEpoch, p.partitionEpoch = reg.Leader, reg.LeaderEpoch, reg.PartitionEpoch
 	p.follow.leaderHW = unknownOffset
-	p.follow.doubtsLeader = p.follow.doubtsLeader || reg.Recovering
 	p.emit(event.BecameFollower, reg.Leader, -1, "")
 	p.failWaiting(p.refusal())
 	if reg.Leader >= 0 {
@@ -149,7 +147,6 @@ func (f *following) onAnswer(a *kmsg.FetchResponseTopicPartition, frame *network
 	case a.DivergingEpoch.EndOffset >= 0 && a.DivergingEpoch.Epoch >= 0:
 		f.truncate(wire.EpochEnd{Epoch: a.DivergingEpoch.Epoch, EndOffset: a.DivergingEpoch.EndOffset}, a.LogStartOffset)
 	default:
-		f.doubtsLeader = false
 		if p.m.env.Buggify.Fires(buggify.FollowerHWLate) {
 			f.fetcher.session.restart() // whose answer tells it again
 		} else {

@@ -114,7 +114,8 @@ type Manager struct {
 	cleaner    *storage.Cleaner
 	verifies   bool // what Config.TransactionVerification said
 
-	checkpointDue bool // see noteInheritedCommit
+	checkpointDue bool                   // see noteInheritedCommit
+	uncleanEpochs map[partitionKey]int32 // see noteUncleanElections
 
 	throttles       throttles
 	past            Traffic // of partitions that are gone
@@ -141,6 +142,7 @@ func NewManager(e *env.Env, cfg Config, logs *storage.Manager, peers *wire.Peers
 		busy:          map[event.Partition]bool{},
 		preferred:     map[event.Partition]*storage.LogDir{},
 		deletedTopics: map[[16]byte]deletedTopic{},
+		uncleanEpochs: map[partitionKey]int32{},
 		purgatory:     newPurgatory(e.Loop),
 		throttles:     newThrottles(cfg.Throttle),
 	}

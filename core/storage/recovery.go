@@ -457,7 +457,9 @@ func (p *opener) begin(next func(error)) {
 	}
 	gone := l.dropSegments(0)
 	for _, g := range gone {
-		p.cut += g.size
+		if l.partition != event.MetadataPartition { // whose snapshot replaces them
+			p.cut += g.size
+		}
 	}
 	slices.Reverse(gone)
 	l.recent.releaseAll()

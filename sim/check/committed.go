@@ -271,6 +271,8 @@ func (s *State) judgeLoss(r *replica, id int32, committedIn commitRun, epoch int
 	}
 	x, holder := s.reviewLoss(r, id, x, committedIn, epoch)
 	if s.excuses.take(x) {
+		b.givenUp = x == ReplicaAbsent || x == LogsDiverged || x == UncleanElection
+		p.hasGivenUp = p.hasGivenUp || b.givenUp
 		s.lose(x, b.next-b.base)
 		p.losses = extendLoss(p.losses, lossRange{b.base, b.next, x, s.now})
 		p.committed.cutReason = x

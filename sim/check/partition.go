@@ -27,6 +27,7 @@ type batch struct {
 	txn           int32   // of the history, in which it was sent; none
 	gone          bool    // compaction took it from some replica
 	forms         []form  // what compaction left of it
+	givenUp       bool    // it was committed, and an election passed over a disk that held it
 	stranger      bool    // its leader knew nothing of its producer, as it may
 	repeats       bool    // so, or it follows such a one: and an older batch has its sequence
 }
@@ -48,24 +49,25 @@ type partition struct {
 	deleted   bool                   // with its topic: nothing is promised any more
 	replicas  []*replica             // of all nodes that ever had one
 
-	batches   []batch    // of all leaders
-	epochs    []epochLog // sorted
-	committed committed
-	leaders   []leadership // by epoch
-	removals  []removal    // of batches from replicas, in order
-	unclean   []uncleanElection
-	vacancies []vacancy
-	repeated  []offsetRange // of batches that repeat others
-	losses    []lossRange
-	isChanged bool    // in State.changed
-	adding    []int32 // who was to get a replica when a controller wrote it last
-	truth     truth
-	cleaned   cleaned
-	hasTxns   bool // somebody wrote to it in a transaction
-	txns      txnsOf
-	decided   map[int32][]decision // by batch, of __transaction_state: those that are not committed yet
-	written   registration         // by a controller
-	proposed  proposal
+	batches    []batch    // of all leaders
+	epochs     []epochLog // sorted
+	committed  committed
+	leaders    []leadership // by epoch
+	removals   []removal    // of batches from replicas, in order
+	unclean    []uncleanElection
+	vacancies  []vacancy
+	hasGivenUp bool          // some batch is givenUp
+	repeated   []offsetRange // of batches that repeat others
+	losses     []lossRange
+	isChanged  bool    // in State.changed
+	adding     []int32 // who was to get a replica when a controller wrote it last
+	truth      truth
+	cleaned    cleaned
+	hasTxns    bool // somebody wrote to it in a transaction
+	txns       txnsOf
+	decided    map[int32][]decision // by batch, of __transaction_state: those that are not committed yet
+	written    registration         // by a controller
+	proposed   proposal
 }
 
 // epochLog is what the leader of one epoch wrote, by offset.

@@ -6,8 +6,9 @@ import (
 	"github.com/lockstep/lockstep/core/record"
 )
 
-// I21, copies of truncated records (P12): before a replica truncates below its own high watermark,
-// it has a durable copy of the records. The copies stay within log.truncated.max.bytes.
+// I21, copies of truncated records (P12): before a replica truncates below its own high watermark, or
+// records that an election gave up, it has a durable copy of them.
+// The copies stay within log.truncated.max.bytes.
 
 const (
 	truncatedDir             = "truncated/"
@@ -16,7 +17,8 @@ const (
 
 // checkTruncatedCopy runs when a replica truncates to offset, before the model follows.
 func (s *State) checkTruncatedCopy(r *replica, offset int64) {
-	if r.part == s.metadata || r.part.deleted || offset >= r.trusted && s.promises.TruncatedMaxBytes <= 0 {
+	mayMatter := offset < r.trusted || r.part.hasGivenUp || s.promises.TruncatedMaxBytes > 0
+	if r.part == s.metadata || r.part.deleted || !mayMatter {
 		return
 	}
 	copied, size := s.readTruncatedCopies(r)
@@ -27,14 +29,17 @@ func (s *State) checkTruncatedCopy(r *replica, offset int64) {
 			"and log.truncated.max.bytes is %d", r.node.id, size, r.part.id, limit)
 		return
 	}
-	for i := r.slotAt(max(offset, r.logStart)); i < len(r.slots) && r.at(i).next <= r.trusted; i++ {
+	for i := r.slotAt(max(offset, r.logStart)); i < len(r.slots) && r.at(i).next <= r.written; i++ {
 		b := r.at(i)
+		if b.next > r.trusted && !b.givenUp {
+			return
+		}
 		if b.gone || copied[batchName{b.base, b.epoch}] {
 			continue
 		}
 		if limit < 0 || size+int64(b.size) <= limit {
-			s.violate("P12", "I21", cause, "broker %d truncated record %s, which is below its high "+
-				"watermark %d, and has no copy", r.node.id, recordName(r.part.id, b.base), r.trusted)
+			s.violate("P12", "I21", cause, "broker %d truncated record %s, which was committed, "+
+				"and has no copy; its high watermark was %d", r.node.id, recordName(r.part.id, b.base), r.trusted)
 		}
 		return
 	}

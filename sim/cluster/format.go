@@ -43,6 +43,8 @@ func (n *Node) format(then func()) {
 		n.IsNew = n.IsNew && err != nil && err != core.ErrFormatted
 		if err != nil && err != core.ErrFormatted {
 			n.Cluster.observer.Note(n.ID, "format-failed", err.Error()) // and so does the start
+			n.Loop.After(time.Second, func() { n.format(then) })        // the operator repeats the command
+			return
 		}
 		then()
 	})
