@@ -54,7 +54,7 @@ func (k *contest) decideAmongAll() (leader int32, waitsFor []int32) {
 	best := k.mostComplete(k.candidates)
 	awaited := k.ids(candidate.isAwaited)
 	mayGiveUp := k.overdue && !k.lostISR && len(best) > 0 && best[0].hasData() &&
-		!slices.Contains(awaited, k.lastLeader)
+		!slices.Contains(awaited, k.lastLeader) && !slices.ContainsFunc(k.candidates, candidate.isSlow)
 	if len(awaited) > 0 && !mayGiveUp {
 		return none, awaited
 	}

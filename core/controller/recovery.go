@@ -31,7 +31,7 @@ type recovery struct {
 	id          event.Partition
 	topicID     [16]byte
 	leaderEpoch int32
-	since       scheduler.Instant
+	since       scheduler.Instant // of the last change of the partition, such as a shorter ELR
 	reports     map[incarnation]*loginfo.Log
 
 	waitsFor []int32 // sorted; nil while no replica is live
@@ -75,9 +75,12 @@ func (c *Controller) trackRecovery(p *metadata.Partition) {
 	if c.recoveryOf(p) == nil {
 		c.recoveries.all.ReplaceOrInsert(&recovery{
 			id: p.Key(), topicID: p.TopicID, leaderEpoch: p.LeaderEpoch,
-			since: c.env.Loop.Now(), reports: map[incarnation]*loginfo.Log{},
+			reports: map[incarnation]*loginfo.Log{},
 		})
 	}
+	// The timeout starts again. A member of the ELR that returns from a crash after a long time leaves
+	// the ELR before it can report, and must not count as absent.
+	c.recoveryOf(p).since = c.env.Loop.Now()
 	c.recoverSoon()
 }
 

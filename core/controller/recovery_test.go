@@ -161,6 +161,15 @@ func TestTheWaitDoesNotEndWhereDataWouldSurelyBePassedOver(t *testing.T) {
 	}
 }
 
+func TestAnEligibleReplicaThatReturnsLateGetsTimeToReport(t *testing.T) {
+	w := outage(t, nil)
+	w.crashed(1, 5)
+	w.crashed(3, 5)
+	w.wait(10 * time.Minute)
+	w.crashed(2, 9)
+	w.expectLeader(2)
+}
+
 func TestANegativeTimeoutWaitsForAll(t *testing.T) {
 	w := outage(t, func(c *Config) { c.RecoveryTimeout = -1 })
 	w.crashed(1, 5)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -29,8 +30,11 @@ type vacancy struct {
 // noteVacancy takes a partition change that a controller wrote.
 func (s *State) noteVacancy(controller *node, p *partition, e *event.Event) {
 	if e.Peer < 0 {
-		if p.vacancy(e.Epoch) == nil {
+		switch v := p.vacancy(e.Epoch); {
+		case v == nil:
 			p.vacancies = append(p.vacancies, vacancy{epoch: e.Epoch, since: s.now})
+		case !s.isDeposed(controller) && !strings.HasSuffix(e.Note, event.Forgotten):
+			v.since = s.now // a replica that leaves the ELR has just been heard of
 		}
 		return
 	}
