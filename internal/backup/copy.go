@@ -130,7 +130,11 @@ func (b *backup) verify(l *logCopy, lead leadership) error {
 	isPrefix := false
 	if l.epoch >= 0 {
 		var err error
-		if isPrefix, err = b.cluster.hasPrefix(lead, l.epoch, l.next); err != nil {
+		isPrefix, err = b.cluster.hasPrefix(lead, l.epoch, l.next)
+		if isPrefix && err == nil {
+			isPrefix, err = b.cluster.hasBatchAt(lead, l.next-1)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -157,4 +158,23 @@ func (c *cluster) hasPrefix(lead leadership, epoch int32, end int64) (bool, erro
 	}
 	p := &resp.Topics[0].Partitions[0]
 	return p.LeaderEpoch == epoch && p.EndOffset >= end, kerr.ErrorForCode(p.ErrorCode)
+}
+
+// hasBatchAt reports whether the leader's log has a batch at an offset. Without one, hasPrefix
+// proves nothing: a leader extends an epoch over the records that compaction or retention removed
+// after it, although they may be those of a later epoch.
+func (c *cluster) hasBatchAt(lead leadership, at int64) (bool, error) {
+	got, err := c.fetch(lead, at)
+	switch {
+	case errors.Is(err, kerr.OffsetOutOfRange):
+		return false, nil
+	case err != nil:
+		return false, err
+	case got == nil:
+		return false, errors.New("the broker throttles the backup")
+	case len(got.RecordBatches) == 0 && got.HighWatermark <= at:
+		return false, errors.New("the new leader's high watermark is still behind")
+	}
+	b, _, err := record.Parse(got.RecordBatches)
+	return err == nil && b.BaseOffset() <= at, nil
 }
