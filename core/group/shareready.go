@@ -1,11 +1,13 @@
 package group
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // shareReady is which partitions of a share group the share coordinator has a state for. Members get
@@ -137,7 +139,9 @@ func (c *shareGroup) begin(epoch int32, missing []topicPartition, names map[[16]
 			start = 0 // the topic has grown: none of what is written there is old
 		}
 		c.share().Prepare(c.group.id, p.topic, p.index, epoch, start, func(err error) {
-			failed = failed || err != nil
+			// A state of a higher epoch exists already, for example because __consumer_offsets lost
+			// the group's records. The group continues with it: no retry could replace it.
+			failed = failed || err != nil && !errors.Is(err, kerr.FencedStateEpoch)
 			if left--; left > 0 {
 				return
 			}
