@@ -45,7 +45,7 @@ func (s *Shares) Wrote(partition int, offset int64, l Letter, now scheduler.Inst
 	r.letters = append(r.letters, l)
 	successors := s.leadersSince(partition, r.lastAskedOfLeader())
 	switch repeated := len(r.letters) - 1; {
-	case r.accepted:
+	case r.accepted && !s.isDeleted(partition, offset):
 		return s.letterViolation(partition, now, "%s was accepted, and has a dead letter", name)
 	case repeated > 0 && repeated <= successors && s.state.excuses.take(LetterRepeated):
 	case repeated > 0:

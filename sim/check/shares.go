@@ -152,7 +152,7 @@ func (s *Shares) Acknowledged(member string, partition int, offset int64, a Ackn
 				recordName(s.partitions[partition], offset), member, Seconds(mine.at), d.member, Seconds(d.at))
 		}
 	}
-	if r.accepted && len(r.letters) > 0 {
+	if r.accepted && len(r.letters) > 0 && !s.isDeleted(partition, offset) {
 		return s.letterViolation(partition, now, "%s was accepted, and has a dead letter",
 			recordName(s.partitions[partition], offset))
 	}
