@@ -22,6 +22,9 @@ func (c *Chaos) damageMetadata(s *Strike, n *cluster.Node) {
 	if damage == nil || !c.claim(s, "process "+n.Name) || !c.claim(s, "disk "+n.Name) {
 		return
 	}
+	if !c.claim(s, "shutdown "+n.Name) { // a node that is stopped cannot refuse to start
+		return
+	}
 	s.logs = n.OwnLogs()
 	n.Crash(false)
 	dir := event.MetadataPartition.String() + "/"
