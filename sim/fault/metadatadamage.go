@@ -38,7 +38,8 @@ func (c *Chaos) damageMetadata(s *Strike, n *cluster.Node) {
 	n.Start()
 	s.did = happened
 	s.undo = func() {
-		refused := n.Failed != nil
+		// A node that has not opened its log yet has not used the damaged files.
+		refused := n.Failed != nil || n.Up() && (n.Broker.Raft() == nil || n.Broker.Raft().Log() == nil)
 		if refused {
 			n.Crash(false)
 			n.Restore(dir, before)
