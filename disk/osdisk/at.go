@@ -8,8 +8,8 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"strings"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
