@@ -53,9 +53,14 @@ func build(out string, well bool) error {
 	fmt.Fprintln(os.Stderr, "page: compiling the simulator; the first time takes a minute or two")
 	wasm := filepath.Join("out", "lockstep.wasm")
 	target := []string{"GOOS=js", "GOARCH=wasm"}
-	// Inlined code in Kafka's messages would be 0.3 MB of what people download.
-	small := "-gcflags=github.com/twmb/franz-go/pkg/kmsg=-l"
-	if err := run(target, "go", "build", "-ldflags=-s -w", small, "-o", wasm, "./wasm"); err != nil {
+	// Inlining adds to the download, so only the runtime and the simulator's inner loop keep it.
+	args := []string{
+		"build", "-ldflags=-s -w", "-o", wasm,
+		"-gcflags=github.com/...=-l",
+		"-gcflags=github.com/lockstep/lockstep/scheduler/...=",
+		"./wasm",
+	}
+	if err := run(target, "go", args...); err != nil {
 		return err
 	}
 	packed, err := pack(wasm, well)
