@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/group"
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/raft"
@@ -118,7 +119,7 @@ func (b *Broker) Start(done func(error)) {
 	b.loader = metadata.NewLoader(&b.env)
 	b.loader.OnFailure(b.onUnreadableMetadata)
 	steps := []func(func(error)){b.secure, b.openLogDirs, b.keepReserves, b.openQuorum, b.openLogs, b.listen}
-	inOrder(steps, func(err error) {
+	async.InOrder(steps, func(err error) {
 		switch {
 		case b.failure != nil:
 			b.halt() // again: the listeners may have come after the failure
@@ -128,21 +129,6 @@ func (b *Broker) Start(done func(error)) {
 		default:
 			b.join(done)
 		}
-	})
-}
-
-// inOrder runs steps one after the other until one fails.
-func inOrder(steps []func(done func(error)), done func(error)) {
-	if len(steps) == 0 {
-		done(nil)
-		return
-	}
-	steps[0](func(err error) {
-		if err != nil {
-			done(err)
-			return
-		}
-		inOrder(steps[1:], done)
 	})
 }
 

@@ -91,8 +91,9 @@ var edges = map[string]map[string]string{
 		kafka + "kbin":            "metadata records are written by hand",
 	},
 	"core/raft": {
-		"core/buggify": "names of its sites",
-		"core/env":     "all three seams", "core/event": "elections, commits", "core/invariant": "assertions",
+		"core/internal/async": "disk operations in order",
+		"core/buggify":        "names of its sites",
+		"core/env":            "all three seams", "core/event": "elections, commits", "core/invariant": "assertions",
 		"core/record":  "control records: leader change, voters",
 		"core/storage": "the metadata log is a log like any other",
 		"core/wire":    "peers",
@@ -103,6 +104,7 @@ var edges = map[string]map[string]string{
 		"encoding/base64": "directory ids",
 		kafka + "kmsg":    "quorum requests", kafka + "kerr": "error codes",
 	},
+	"core/internal/async": {},
 	"core/internal/loginfo": {
 		kafka + "kmsg": "heartbeats carry queries and reports", kafka + "kbin": "their encoding",
 	},
@@ -230,6 +232,7 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg": "requests and responses", kafka + "kerr": "error codes",
 	},
 	"core": {
+		"core/internal/async":   "disk operations in order",
 		"core/internal/loginfo": "logs are described in heartbeats",
 		"core/auth":             "logins to other nodes",
 		"core/buggify":          "names of its sites",

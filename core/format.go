@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/env"
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/storage"
@@ -117,7 +118,7 @@ func inTurn(n int, step func(i int, next func(error)), done func(error)) {
 	for i := range steps {
 		steps[i] = func(next func(error)) { step(i, next) }
 	}
-	inOrder(steps, done)
+	async.InOrder(steps, done)
 }
 
 // ErrNotFormatted and ErrFormatted are of a log directory.
@@ -162,7 +163,7 @@ func Format(e *env.Env, cfg *config.Config, f Formatting, done func(storage.Meta
 		}
 	}
 	w.found = make([]storage.MetaProperties, len(w.disks))
-	inOrder([]func(func(error)){w.read, w.write}, func(err error) { done(w.found[0], err) })
+	async.InOrder([]func(func(error)){w.read, w.write}, func(err error) { done(w.found[0], err) })
 }
 
 // formatter is a Format under way.
@@ -227,7 +228,7 @@ func (w *formatter) write(done func(error)) {
 		w.found[i] = m
 		meta := func(next func(error)) { storage.WriteMetaProperties(w.disks[i], m, next) }
 		if i == 0 && w.cfg.Controller {
-			inOrder([]func(func(error)){w.writeQuorum, meta}, next)
+			async.InOrder([]func(func(error)){w.writeQuorum, meta}, next)
 			return
 		}
 		meta(next)
@@ -252,7 +253,7 @@ func (w *formatter) writeQuorum(done func(error)) {
 	if w.f.Purpose == ForNewCluster && !w.f.Dynamic {
 		steps = append(steps, func(next func(error)) { raft.WriteFormatted(w.env.Disk, next) })
 	}
-	inOrder(steps, done)
+	async.InOrder(steps, done)
 }
 
 // newMetaProperties makes up a directory's identity. The nodes of a cluster must agree on its id without talking, so

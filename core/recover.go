@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/env"
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/raft"
@@ -69,7 +70,7 @@ type RecoveryPlan struct {
 func PlanRecovery(e *env.Env, cfg *config.Config, r Recovery, done func(*RecoveryPlan, error)) {
 	p := &RecoveryPlan{env: e, cfg: cfg}
 	disks := append([]disk.Disk{e.Disk}, r.Copies...)
-	inOrder([]func(func(error)){
+	async.InOrder([]func(func(error)){
 		func(next func(error)) { next(p.checkRole()) },
 		func(next func(error)) {
 			inTurn(len(disks), func(i int, next func(error)) { p.inspect(i, disks[i], next) }, next)

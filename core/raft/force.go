@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
@@ -74,7 +75,7 @@ func (f *Forced) Write(d disk.Disk, timestamp int64, done func(error)) {
 	// The node is off probation: the operator has decided that its log is all there is.
 	state := appendQuorumState(nil, electionState{epoch: at.Epoch, leader: none, voted: none},
 		quorum{version: c.version})
-	inOrder(append(steps, func(next func(error)) {
+	async.InOrder(append(steps, func(next func(error)) {
 		storage.WriteFileAtomic(d, quorumStateName, state, next)
 	}), done)
 }

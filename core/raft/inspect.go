@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
@@ -34,7 +35,7 @@ type Copy struct {
 // which controllers reach each other. A directory without a log gives the zero Copy.
 func Inspect(d disk.Disk, directoryID [16]byte, listener string, done func(*Copy, error)) {
 	i := &inspection{disk: d, dir: metadataDir, listener: listener, directoryID: directoryID}
-	inOrder([]func(func(error)){i.list, i.readSnapshot, i.readSegments, i.readVoters, i.readEpoch,
+	async.InOrder([]func(func(error)){i.list, i.readSnapshot, i.readSegments, i.readVoters, i.readEpoch,
 		i.readCommitted}, func(err error) { done(&i.copy, err) })
 }
 
@@ -105,7 +106,7 @@ func (i *inspection) readSegments(done func(error)) {
 		}
 		steps = append(steps, func(next func(error)) { eachChunk(i.disk, i.path(name), visit, next) })
 	}
-	inOrder(steps, done)
+	async.InOrder(steps, done)
 }
 
 // extend adds the batches in b that continue the copy, and returns the bytes after the last whole

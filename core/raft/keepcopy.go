@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
 )
@@ -49,7 +50,7 @@ func keepCopy(d disk.Disk, end SnapshotID, done func(error)) {
 				})
 			}
 		}
-		inOrder(append(steps,
+		async.InOrder(append(steps,
 			func(next func(error)) { d.SyncDir(part, next) },
 			func(next func(error)) { d.Rename(part, final, next) },
 			syncParent), done)
@@ -75,7 +76,7 @@ func copyFile(d disk.Disk, from, to string, done func(error)) {
 			return
 		}
 		write := func(b []byte, pos int64, next func(error)) { out.WriteAt([][]byte{b}, pos, next) }
-		inOrder([]func(func(error)){
+		async.InOrder([]func(func(error)){
 			func(next func(error)) { eachChunk(d, from, write, next) },
 			out.Sync,
 		}, func(err error) {
@@ -106,25 +107,10 @@ func eachChunk(d disk.Disk, name string, visit func(b []byte, pos int64, next fu
 				})
 			})
 		}
-		inOrder(steps, func(err error) {
+		async.InOrder(steps, func(err error) {
 			f.Close()
 			done(err)
 		})
-	})
-}
-
-// inOrder runs steps one after the other until one fails.
-func inOrder(steps []func(next func(error)), done func(error)) {
-	if len(steps) == 0 {
-		done(nil)
-		return
-	}
-	steps[0](func(err error) {
-		if err != nil {
-			done(err)
-			return
-		}
-		inOrder(steps[1:], done)
 	})
 }
 
