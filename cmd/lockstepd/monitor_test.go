@@ -102,8 +102,13 @@ func TestHealthSaysWhyNot(t *testing.T) {
 	eventually(t, "a second node must not stop", func() bool {
 		code, body := get(t, at+"/healthz/restart-safe")
 		var h health
-		return code == http.StatusServiceUnavailable && json.Unmarshal([]byte(body), &h) == nil && len(h.Reasons) > 0 &&
-			strings.Contains(h.Reasons[len(h.Reasons)-1], "would have 1 replicas in sync, and min.insync.replicas is 2")
+		if code != http.StatusServiceUnavailable || json.Unmarshal([]byte(body), &h) != nil {
+			return false
+		}
+		// Both reasons last as long as the node is down, whichever controller is active.
+		reasons := strings.Join(h.Reasons, "\n")
+		return strings.Contains(reasons, "would have 1 replicas in sync, and min.insync.replicas is 2") &&
+			strings.Contains(reasons, "the metadata quorum would have 1 of 3 voters")
 	})
 	if code, body := get(t, at+"/readyz"); code != http.StatusOK {
 		t.Errorf("the others serve: %d %s", code, body)
