@@ -121,6 +121,19 @@ func (t *Token) JudgeNew(r *kmsg.CreateDelegationTokenResponse, lifetime int64) 
 	return ""
 }
 
+// JudgeRemoval says what is wrong when a user was allowed to expire the token at once; empty:
+// nothing. As in Kafka, the controller also removes a token that has expired already, and responds
+// with its current time, which may be after the token's maximum lifetime.
+func (t *Token) JudgeRemoval(user string, before []TokenSight) string {
+	if user != t.Owner && !slices.Contains(t.Renewers, user) {
+		return user + " removed a token without being its owner or a renewer"
+	}
+	if slices.ContainsFunc(before, func(s TokenSight) bool { return s.removed }) {
+		return "a token was removed twice"
+	}
+	return ""
+}
+
 // JudgeChange says what is wrong when a user was allowed to renew the token, or to let it expire, which then ends at ends. All
 // that may be the active controller were looked at.
 func (t *Token) JudgeChange(user string, before, after []TokenSight, ends int64) string {

@@ -136,3 +136,17 @@ func TestNewTokenIsOfWhomItWasAskedFor(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyOwnersAndRenewersRemoveATokenOnce(t *testing.T) {
+	token := &Token{Owner: "User:alice", Renewers: []string{"User:bob"}}
+	for _, c := range []struct {
+		user           string
+		removed, wrong bool
+	}{{"User:alice", false, false}, {"User:bob", false, false}, {"User:eve", false, true},
+		{"User:alice", true, true}} {
+		got := token.JudgeRemoval(c.user, []TokenSight{{}, {removed: c.removed}})
+		if (got != "") != c.wrong {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}

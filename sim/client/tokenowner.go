@@ -109,9 +109,6 @@ func (o *tokenOwner) change(token *check.Token) {
 		if code == 0 {
 			o.tokens.note("token-changed", token)
 			o.tokens.judge(token.JudgeChange(o.principal, before, seenBy(controllers, token), ends), o.link.Broker)
-			if ends < 0 {
-				token.TakenBack(o.all.cluster.MetadataEnd())
-			}
 		}
 		o.nextLater()
 	}
@@ -131,7 +128,14 @@ func (o *tokenOwner) change(token *check.Token) {
 	}
 	o.ask(expire, func(resp kmsg.Response) {
 		r := resp.(*kmsg.ExpireDelegationTokenResponse)
-		answered(r.ErrorCode, r.ExpiryTimestamp)
+		if r.ErrorCode != 0 || expire.ExpiryPeriodMillis >= 0 {
+			answered(r.ErrorCode, r.ExpiryTimestamp)
+			return
+		}
+		o.tokens.note("token-removed", token)
+		o.tokens.judge(token.JudgeRemoval(o.principal, before), o.link.Broker)
+		token.TakenBack(o.all.cluster.MetadataEnd())
+		o.nextLater()
 	})
 }
 
