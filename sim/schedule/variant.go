@@ -29,6 +29,12 @@ type Variant struct {
 // Draw is the schedule of a seed.
 func (v Variant) Draw(seed uint64) *Schedule {
 	o := DrawOptions(seed)
+	drawn := drawVariant(seed, &o)
+	if drawn.Shares || drawn.Streams || drawn.Tokens {
+		o.Producers = o.Producers[:1] // pays for the additional clients
+	}
+	v.Shares, v.Streams = v.Shares || drawn.Shares, v.Streams || drawn.Streams
+	v.Tokens = v.Tokens || drawn.Tokens
 	if v.Length > 0 {
 		o.For = v.Length
 	}
@@ -40,7 +46,6 @@ func (v Variant) Draw(seed uint64) *Schedule {
 		o.drawShares(seed)
 	}
 	s := &Schedule{Build: Build(), Scenario: "fuzz", Seed: seed}
-	drawn := drawVariant(seed)
 	if v.Voters || drawn.Voters {
 		o.Cluster.drawControllers(seed)
 		s.Faults = drawVoterFaults(seed, &o)
@@ -75,9 +80,17 @@ func (v Variant) Draw(seed uint64) *Schedule {
 
 // drawVariant is what a seed is of itself: of sixteen, three have voters that come and go, two others
 // have several log directories, in one nodes log in to each other, and another one controls access.
-func drawVariant(seed uint64) Variant {
+//
+// Share groups, streams groups and tokens are costly, so only short seeds have them. A streams
+// group joins seeds that have a group coordinator already. o is the result of DrawOptions.
+func drawVariant(seed uint64, o *Options) Variant {
 	n := virtual.Rand(seed, "options/variant").IntN(16)
-	return Variant{Voters: n < 3, LogDirs: n == 3 || n == 4, Logins: n == 5, Guests: n == 6}
+	v := Variant{Voters: n < 3, LogDirs: n == 3 || n == 4, Logins: n == 5, Guests: n == 6}
+	if r := virtual.Rand(seed, "options/variant/clients"); o.For <= 15*time.Second {
+		v.Shares, v.Streams, v.Tokens = r.IntN(8) == 0, r.IntN(5) == 0, r.IntN(32) == 0
+		v.Streams = v.Streams && len(o.Groups) > 0
+	}
+	return v
 }
 
 // Flags are the variant as flags of lockstep, each after a blank.
@@ -126,7 +139,8 @@ func (v Variant) Flags() (flags string) {
 
 // Variant is how the schedule differs from what its seed draws by default.
 func (s *Schedule) Variant() (v Variant) {
-	options, drawn := DrawOptions(s.Seed), drawVariant(s.Seed)
+	options := DrawOptions(s.Seed)
+	drawn := drawVariant(s.Seed, &options)
 	v.With, v.Strict = s.extrasIn(), s.Options.Strict
 	if length := s.Options.For - tailOf(extrasOf(s.Seed, v.With)); length != options.For {
 		v.Length = length
@@ -137,18 +151,19 @@ func (s *Schedule) Variant() (v Variant) {
 	v.Unbounded = s.Options.Unbounded && !options.Unbounded
 	v.Groups = len(s.Options.Groups) > 0 && len(options.Groups) == 0
 	// A restore may bring a share group of its own.
-	v.Shares = s.Options.HasShares() && s.Options.Shares != Variant{With: v.With}.Draw(s.Seed).Options.Shares
-	v.Streams = s.Options.Cluster.Threads > 0
+	plain := Variant{With: v.With}.Draw(s.Seed).Options
+	v.Shares = s.Options.HasShares() && s.Options.Shares != plain.Shares
+	v.Streams = s.Options.Cluster.Threads > 0 && !drawn.Streams
 	v.Groups = v.Groups && !v.Streams
 	v.Voters = s.Options.Cluster.Controllers > 0 && !drawn.Voters
 	v.LogDirs = s.Options.Cluster.LogDirs > 1 && !drawn.LogDirs
 	v.Logins = s.Options.Cluster.Login > 0 && !drawn.Logins
-	v.Tokens = s.Options.Cluster.Tokens > 0
-	v.Guests = s.Options.Cluster.Guests > 0 && !drawn.Guests && !v.Tokens
-	if plain := (Variant{With: v.With}); v.LogDirs && plain.Draw(s.Seed).Options.Cluster.LogDirs > 1 {
+	v.Tokens = s.Options.Cluster.Tokens > 0 && !drawn.Tokens
+	v.Guests = s.Options.Cluster.Guests > 0 && plain.Cluster.Guests == 0 && !v.Tokens
+	if v.LogDirs && plain.Cluster.LogDirs > 1 {
 		v.LogDirs = false // an extra wants them
 	}
-	if plain := (Variant{With: v.With}); v.Voters && !s.changesVoters() && plain.Draw(s.Seed).Options.Cluster.Controllers > 0 {
+	if v.Voters && !s.changesVoters() && plain.Cluster.Controllers > 0 {
 		v.Voters = false // likewise
 	}
 	return v
