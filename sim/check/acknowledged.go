@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // acknowledged takes what a producer was told with acks=all, and returns the batch that is committed there, or none. P1 begins
@@ -12,6 +13,7 @@ import (
 func (s *State) acknowledged(id event.Partition, offset, records int64, producer int, t scheduler.Instant) int32 {
 	p := s.intern(id)
 	c := &p.committed
+	s.compared(checks.I1)
 	if offset+records > c.end {
 		if !s.excuses.takeIf(RecordsLost, !c.isWhole(p)) {
 			s.violate(p.topic.promise(), "I1", s.did(p.truth.leader, fmt.Sprintf("answered, with %d committed,", c.end)), "record %s was acknowledged to producer %d at %s with acks=all before it was committed",

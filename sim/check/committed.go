@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // I1, the committed-prefix oracle: what a leader's high watermark has passed stays, at the same offset with the same epoch
@@ -168,6 +169,7 @@ func (c *committed) offsetOf(p *partition, i int) int64 {
 // checkPrefix compares a replica's log below its own high watermark with what is committed.
 func (s *State) checkPrefix(r *replica) {
 	c := &r.part.committed
+	s.compared(checks.I1)
 	if r.epoch < c.valid || r.agree() {
 		return
 	}
@@ -201,6 +203,7 @@ func (s *State) checkLeaderHasCommitted(r *replica, epoch int32) {
 	if r.agreed == len(r.slots) {
 		has = max(has, c.after(p, r.logStart))
 	}
+	s.compared(checks.I1)
 	missing := c.committedBefore(epoch) - has
 	if missing <= 0 || epoch < c.valid {
 		if epoch > c.leaderEpoch {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // H2, cycles of committed transactions that depend on each other, as Elle names them (Kingsbury and Alvaro, VLDB 2021), in linear time. One depends on
@@ -15,6 +16,7 @@ func (h *History) judgeCycles(now scheduler.Instant) {
 	if len(h.txns) == 0 {
 		return
 	}
+	h.compared(checks.H2)
 	if cycle := firstCycle(len(h.txns), h.readEdges()); cycle != nil {
 		a, b := &h.txns[cycle[0]], &h.txns[cycle[1]]
 		h.violate("P6", "H2", "G1c", now, fmt.Sprintf("producer %d committed the later one before %s", b.producer, Seconds(max(a.decided, b.decided))),

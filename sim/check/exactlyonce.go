@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // P6, exactly once: of each record that a group read to copy it there is one copy among those that were committed, whoever crashed, was fenced or lost its
@@ -118,6 +119,7 @@ func (h *History) countCopies(g *copyingGroup, now scheduler.Instant) [][]uint8 
 			continue
 		}
 		n := &counts[c.from.lane][c.from.counter]
+		h.compared(checks.ExactlyOnce)
 		if *n++; *n == 2 && h.producers[int(c.from.lane)/len(h.partitions)].Idempotent && !h.mayCopyOtherwise(g) &&
 			!h.excuses.takeIf(RecordsLost, !h.isWholeAt(c.from) || !h.isWholeAt(c.to)) {
 			h.violate("P6", "P6", "", now, fmt.Sprintf("producer %d committed the second before %s", h.txns[c.txn].producer, Seconds(h.txns[c.txn].decided)),
@@ -141,6 +143,7 @@ func (h *History) isWholeAt(v value) bool {
 func (h *History) judgeMissing(g *copyingGroup, partition int, counts [][]uint8, now scheduler.Instant) {
 	p := h.partitions[partition]
 	for offset := max(p.start, h.startOf(partition)); offset < p.end(); offset++ {
+		h.compared(checks.ExactlyOnce)
 		v := p.read[offset]
 		if v.lane < 0 || counts[v.lane][v.counter] > 0 || h.isCopier(int(v.lane)/len(h.partitions)) {
 			continue

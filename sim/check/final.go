@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // Judge judges the history: by itself (workload.go), and against the final leaders' logs, which are read from their disks. A partition
@@ -159,6 +160,7 @@ func (h *History) judgeSent(f *finalLog, producer, partition int, b *sent, now s
 	if b.fate != acked {
 		return
 	}
+	h.compared(checks.H1)
 	lost, first := int64(0), int64(none)
 	for i := range int64(b.count) {
 		at := f.places[producer][b.first+i]
@@ -272,6 +274,7 @@ func (h *History) judgeReads(f *finalLog, partition int, now scheduler.Instant) 
 		if v.lane < 0 || offset < f.start {
 			continue
 		}
+		h.compared(checks.H1)
 		if at := f.at(offset); at.lane == v.lane && at.counter == v.counter {
 			continue
 		}

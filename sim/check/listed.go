@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // The answers to ListOffsets (H3).
@@ -72,6 +73,7 @@ func (s *State) Listed(q *Question, a Listed, client string, now scheduler.Insta
 	if !q.before.known || !after.known || q.before.epoch != after.epoch || q.before.incarnation != after.incarnation {
 		return // the broker may have answered before it led, or in another epoch
 	}
+	s.compared(checks.H3)
 	if wrong := q.judge(a, &after); wrong != "" {
 		s.violate("P3", "H3", fmt.Sprintf("leader %d answered so before %s", q.broker, Seconds(now)),
 			"%s asked for %s of %s and was told offset %d, though %s", client, q.what(), q.replica.part.id, a.Offset, wrong)

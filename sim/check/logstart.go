@@ -6,15 +6,18 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // I14: a log starts at most at its high watermark; the metadata log at most where a snapshot ends.
 
 func (s *State) checkLogStart(r *replica, log Replica) {
 	start, hw, end := log.LogStartOffset(), log.HighWatermark(), log.LogEndOffset()
+	s.compared(checks.I14)
 	if start > hw || hw > end {
 		s.violate(r.safety("P3"), "I14", s.did(r.node.id, fmt.Sprintf("started its log at %d", start)), "%s on broker %d starts at %d, has its high watermark at %d and ends at %d", r.part.id, r.node.id, start, hw, end)
 	}
+	s.compared(checks.I10)
 	if r.part.id == event.MetadataPartition && start > 0 && s.newestSnapshot(r) < start {
 		s.violate("P4", "I10", s.did(r.node.id, fmt.Sprintf("started its log at %d", start)), "the metadata log of node %d starts at %d, but no snapshot reaches there", r.node.id, start)
 	}
@@ -30,6 +33,7 @@ func (s *State) checkFirstSegment(r *replica, log Replica) {
 		if !ok {
 			continue
 		}
+		s.compared(checks.I14)
 		if start := log.LogStartOffset(); base > start {
 			s.violate(r.safety("P3"), "I14", s.causeInFiles(r, base), "%s on broker %d starts at %d, but its first segment begins at %d", r.part.id, r.node.id, start, base)
 		}

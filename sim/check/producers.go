@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // I8: in a log, the batches of an idempotent producer follow each other without a gap and none comes twice (P5), also where what
@@ -46,6 +47,7 @@ func (s *State) checkSequence(r *replica, slot int) {
 		return
 	}
 	name := recordName(r.part.id, b.base)
+	s.compared(checks.I8)
 	switch {
 	case b.producerEpoch < a.producerEpoch:
 		s.violate("P5", "I8", s.did(r.node.id, "appended it"), "record %s on broker %d is of producer epoch %d, after epoch %d of the same producer at %d",
@@ -129,6 +131,7 @@ func (s *State) checkProducerState(r *replica, log Replica, settled bool) {
 		}
 		s.compareProducer(r, &states[i], r.lastOf[dense])
 	}
+	s.compared(checks.I8)
 	if living := s.livingProducers(r); known < living {
 		s.violate("P5", "I8", s.causeOfProducers(r), "broker %d knows %d of the %d producers that wrote to %s", r.node.id, known, living, r.part.id)
 	}
@@ -205,6 +208,7 @@ func (s *State) compareProducer(r *replica, p *storage.ProducerState, last int32
 	for r.slots[last].gone && !knowsBatch(p, r.at(int(last))) && r.slots[last].previous >= int32(r.first) {
 		last = r.slots[last].previous // compaction took it before what came after it was truncated
 	}
+	s.compared(checks.I8)
 	if b := r.at(int(last)); b.producerEpoch != p.Epoch {
 		if b.producerEpoch < p.Epoch && r.part.tookOfEpoch(b, p.Epoch) {
 			return // a snapshot has it still
@@ -226,6 +230,7 @@ func (s *State) compareProducer(r *replica, p *storage.ProducerState, last int32
 		if m := batches[i]; m.LastOffset >= b.next && m.LastOffset < r.part.cleaned.to {
 			continue // compaction took it, when a later one was in the log that was lost since: a snapshot has it still
 		}
+		s.compared(checks.I8)
 		if m := batches[i]; m.LastSequence != b.lastSequence || m.LastOffset != b.next-1 || b.sequence >= 0 && m.FirstSequence() != b.sequence { // a coordinator's have none
 			s.violate("P5", "I8", s.causeOfProducers(r), "broker %d remembers sequences %d to %d of producer %d at offset %d of %s; its log has %d to %d at %d",
 				r.node.id, m.FirstSequence(), m.LastSequence, p.ProducerID, m.LastOffset, r.part.id, b.sequence, b.lastSequence, b.next-1)
@@ -233,6 +238,7 @@ func (s *State) compareProducer(r *replica, p *storage.ProducerState, last int32
 		}
 		slot = r.slots[slot].previous
 	}
+	s.compared(checks.I8)
 	if len(batches) == 0 && !r.at(int(last)).control {
 		s.violate("P5", "I8", s.causeOfProducers(r), "broker %d forgot the batches of producer %d of %s", r.node.id, p.ProducerID, r.part.id)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // I13, recovery: a log that is opened is a prefix of what it was before the crash, it has everything that was written (after a
@@ -33,6 +34,7 @@ func (s *State) checkCleanMark(n *node) {
 	if n.registered < 0 || !n.serves || n.stopping || n.hasOthersDisk {
 		return
 	}
+	s.compared(checks.I13)
 	if s.in.File(n.id, [16]byte{}, cleanMark) != nil || s.in.Durable(n.id, [16]byte{}, cleanMark) != nil {
 		s.violate("P8", "I13", s.did(n.id, "died"), "broker %d died, and its log directory says that it was shut down in order", n.id)
 	}
@@ -93,6 +95,7 @@ func (s *State) requireDurable(r *replica) {
 		r.required, r.requiredWhy = r.writtenRecords(), "written with flush.messages=1"
 		return
 	}
+	s.compared(checks.I13)
 	if !r.crashed && end < r.writtenRecords() && r.part.topic.FlushEveryAppend && r.part != s.metadata {
 		s.violate("P2", "I13", s.did(r.node.id, "lost its power"), "record %s was answered as written by broker %d, but flush.messages=1 and it was not synced",
 			recordName(r.part.id, end), r.node.id)
@@ -130,6 +133,7 @@ func (s *State) onRecovered(r *replica, e *event.Event) {
 		n++
 	}
 	found = found[:n]
+	s.compared(checks.I13)
 	if n := len(found); n > 0 && found[n-1].next != e.Offset && bad != "" {
 		s.violate(r.safety("P8"), "I13", r.node.lastEnd(), "broker %d opened %s with its end at %d, but %s", r.node.id, r.part.id, e.Offset, bad)
 	}
@@ -144,6 +148,7 @@ func (s *State) onRecovered(r *replica, e *event.Event) {
 
 // checkKept: whatever was required is there.
 func (s *State) checkKept(r *replica, found []logBatch, end int64) {
+	s.compared(checks.I13)
 	if !r.crashed || end >= r.required {
 		return
 	}
@@ -167,6 +172,7 @@ func (s *State) identify(r *replica, found []logBatch) []int32 {
 		if id < 0 {
 			id = r.truncatedBefore(f)
 		}
+		s.compared(checks.I13)
 		if id < 0 {
 			s.violate(r.safety("P8"), "I13", r.node.lastEnd(), "broker %d recovered record %s of epoch %d, which its log did not have before it %s",
 				r.node.id, recordName(r.part.id, f.base), f.epoch, r.howItDied())
@@ -264,6 +270,7 @@ func (s *State) checkFiles(r *replica) {
 			at++
 			continue
 		}
+		s.compared(checks.I13)
 		if f.base < r.written {
 			s.violate(r.safety("P8"), "I13", s.causeInFiles(r, f.base), "the files of %s on broker %d have another record at %d than its log", r.part.id, r.node.id, f.base)
 		}
@@ -272,6 +279,7 @@ func (s *State) checkFiles(r *replica) {
 	for at < len(r.slots) && r.slots[at].gone {
 		at++
 	}
+	s.compared(checks.I13)
 	if at < len(r.slots) && r.at(at).next <= r.written {
 		s.violate(r.safety("P8"), "I13", s.causeInFiles(r, r.at(at).base), "record %s is in the log of broker %d, but not in its files%s",
 			recordName(r.part.id, r.at(at).base), r.node.id, because(bad))

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // I14, retention: what leaves a log at its start is what retention.ms or retention.bytes no longer keep, by the clock of the
@@ -71,6 +72,7 @@ func (s *State) checkRetention(r *replica, start int64) {
 		if r.slots[i].gone {
 			continue
 		}
+		s.compared(checks.I14)
 		if b.next > p.start && b.next <= start && !keep.drops(r.slots[i].newest, now, size) {
 			s.violate(r.safety(p.topic.promise()), "I14", s.did(r.node.id, fmt.Sprintf("started its log at %d", start)),
 				"record %s (%s) was dropped by broker %d, though retention.ms=%d and retention.bytes=%d keep it", recordName(p.id, b.base), s.knownAs(p, b), r.node.id, keep.ms, keep.bytes)

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // State is all state checkers of one run.
@@ -31,6 +32,7 @@ type State struct {
 	violations  []Violation
 	losses      []Loss
 	excuses     Excuses
+	counter     checks.Counter
 	lostLetters []lostLetters
 	describe    func(p event.Partition, offset int64) string    // what a client knows of a record; may be nil
 	txnOf       func(b record.Batch) int32                      // the transaction that a batch was sent in; may be nil

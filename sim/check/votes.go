@@ -3,6 +3,8 @@ package check
 import (
 	"encoding/json"
 	"slices"
+
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // I10, durable votes: a voter answers when its vote is synced, so that it never votes twice in an epoch. Therefore, when somebody
@@ -25,6 +27,7 @@ func (s *State) checkVotes(r *replica, epoch int32) {
 			votes++
 		}
 	}
+	s.compared(checks.I10)
 	if 2*votes <= n && n > 0 && !s.hasLostDisk(voters) && !s.hasVolumeAway(voters, epoch) {
 		s.violate("P4", "I10", s.did(r.node.id, "became leader"), "node %d leads the quorum in epoch %d, but only %d of %d voters have synced their votes", r.node.id, epoch, votes, n)
 	}

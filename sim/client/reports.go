@@ -7,6 +7,7 @@ import (
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 func (a *Clients) txnRead(number int32, in origin) {
@@ -125,6 +126,7 @@ func (a *Clients) corrupted(c *consumer, p *Position) {
 }
 
 func (a *Clients) read(c *consumer, p *Position, offset int64, producer int, counter int64) {
+	a.Compared(checks.Client)
 	a.Counts.Read++
 	if h := a.historyOf(c); h != nil {
 		h.Read(c.index, p.Ordinal, offset, producer, counter, 0, a.world.Now())

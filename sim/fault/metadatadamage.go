@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -106,6 +107,7 @@ func (c *Chaos) watchLogs(s *Strike, n *cluster.Node, now scheduler.Instant) {
 		return reg == nil || reg.TopicID != l.TopicID || !slices.Equal(reg.Replicas, l.Replicas)
 	})
 	for _, l := range s.logs {
+		c.clients.Compared(checks.I13)
 		if l.Dir.IsLinked() {
 			continue
 		}

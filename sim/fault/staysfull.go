@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // cram leaves a disk no space, and restarts its node after a while.
@@ -43,6 +44,7 @@ func (c *Chaos) stopCrammed(s *Strike, n *cluster.Node) {
 		})
 	})
 	c.world.After(shutdownWithin, func() {
+		c.clients.Compared(checks.LV)
 		if !s.Ended && n.Broker == broker && n.Stopping && c.health.Calm() <= began.Add(LookEvery) && c.health.HasHealthyQuorum() {
 			c.Violate("P9", "LV", fmt.Sprintf("P9 broken: broker %d, whose disk is full, has not shut down for %s", n.ID, shutdownWithin),
 				fmt.Sprintf("it was told to at %s", check.Seconds(began)))
@@ -81,6 +83,7 @@ func (c *Chaos) watchCrammed(s *Strike, n *cluster.Node, now scheduler.Instant) 
 			since = now
 		}
 		s.led[p.Key()] = since
+		c.clients.Compared(checks.LV)
 		if now.Sub(since) <= patience {
 			return true
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/client"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -99,6 +100,7 @@ func (e *encore) judge() {
 		for _, l := range p.Lanes {
 			taken := e.taken[i*len(p.Lanes)+l.Ordinal]
 			slices.Sort(taken)
+			e.run.clients.Compared(checks.LV)
 			if most := promptness(&e.run.schedule.Options, l.Part.ID.Topic); len(taken) > 1 && taken[1] > most {
 				e.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: %d of %d records of %s for %s took %s or longer to be acknowledged, though nothing is wrong; %s is enough",
 					len(taken)-1, len(taken), p.Name, l.Part.ID, taken[1], most), "it was so before "+check.Seconds(e.run.world.Now()))

@@ -274,6 +274,7 @@ func (j *judge) finish(s *Stats) {
 	if j.state == nil {
 		return
 	}
+	s.Compared = j.state.Counter().Named()
 	for x, taken := range j.state.Excuses().Taken {
 		s.Excuses[x] = asInt(taken)
 	}

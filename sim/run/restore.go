@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -37,6 +38,7 @@ func (r *run) restoreBackups() {
 		if len(r.result.Violations) > 0 {
 			return
 		}
+		r.clients.Compared(checks.I23)
 		switch r.awaitBackup(b) {
 		case outOfTime:
 			r.Violate("P12", "I23", fmt.Sprintf("P12 broken: backup %s has made no progress for %s in a "+
@@ -86,6 +88,7 @@ func (r *run) restore(b *fault.Backup) {
 		wrong = x.startAndJudge(b.Promised)
 	}
 	r.world.Mix(x.world.Digest())
+	r.clients.Compared(checks.I23)
 	if wrong != "" {
 		r.Violate("P12", "I23", "P12 broken: "+wrong, b.Promised.Cause(b.Label))
 	}

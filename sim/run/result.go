@@ -68,7 +68,8 @@ type Stats struct {
 	Unknown         int64               `json:"unknown"` // records whose producer gave up on knowing
 	Transactions    client.TxnCounts    `json:"transactions,omitzero"`
 	Losses          []Loss              `json:"losses"`
-	Excuses         ExcuseCounts        `json:"excuses,omitzero"` // runs in which a checker took an excuse
+	Excuses         ExcuseCounts        `json:"excuses,omitzero"`   // runs in which a checker took an excuse
+	Compared        map[string]int64    `json:"compared,omitempty"` // comparisons, by the name of the checker
 }
 
 // Loss is how many records were lost as the configuration allows, and why.
@@ -113,6 +114,12 @@ func (s *Stats) Add(o *Stats) {
 	s.Transactions.Add(&o.Transactions)
 	for x := range s.Excuses {
 		s.Excuses[x] += o.Excuses[x]
+	}
+	if s.Compared == nil {
+		s.Compared = map[string]int64{}
+	}
+	for name, n := range o.Compared { // order: sums
+		s.Compared[name] += n
 	}
 	for _, l := range o.Losses {
 		s.addLoss(l)

@@ -15,6 +15,7 @@ import (
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -140,6 +141,7 @@ func (s *service) checkProducers(now scheduler.Instant) {
 			if reg == nil || now.Sub(s.ableSince(l.Ordinal, reg, now)) < 2*fault.AckWithin || s.isTouched(p.Name) || s.hasNobody(p) || p.IsLimited() {
 				continue
 			}
+			s.run.clients.Compared(checks.LV)
 			if len(l.Batches) > 0 && !s.isBehindOthers(l, img, now) && s.stands(l.Ordinal, reg, now) && p.Loop.UnixMilli()-max(l.Batches[0].Timestamp, l.Moved) > fault.AckWithin.Milliseconds() {
 				s.onWaiting(l, reg)
 				return
@@ -242,6 +244,7 @@ func (s *service) onFenced(by int32, e *event.Event, now scheduler.Instant) {
 		return
 	}
 	b := c.ByID(e.Peer)
+	s.run.clients.Compared(checks.LV)
 	if b != nil && s.IsHealthy(b) && s.touched[slices.Index(c.Machines, b)] < long && !s.hasMissed(long, active, b) {
 		s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: controller %d fenced broker %d, which has had nothing wrong with it for two sessions", by, e.Peer),
 			fmt.Sprintf("controller %d fenced broker %d at %s", by, e.Peer, check.Seconds(now)))
@@ -320,6 +323,7 @@ func (s *service) onLogDirFailed(node int32, e *event.Event, now scheduler.Insta
 	spoiled := slices.ContainsFunc(s.run.chaos.Active, func(k *fault.Strike) bool {
 		return (k.Fault.Kind.Has(schedule.SpoilsDisk) || k.Fault.Kind.Has(schedule.FillsDisk) && n.Stopping) && k.Strikes(n.Name) // one that stops does not wait for space
 	})
+	s.run.clients.Compared(checks.LV)
 	if !spoiled {
 		s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: broker %d gave up its log directory (%s), though nothing has been wrong with its disk", node, e.Note),
 			fmt.Sprintf("broker %d gave it up at %s", node, check.Seconds(now)))

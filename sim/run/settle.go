@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/txn"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // settle ends all faults and gives the cluster time to become well (P9).
@@ -47,6 +48,7 @@ func (r *run) mustBecome(d time.Duration, what string, ailment func() string) bo
 			return last == ""
 		})
 	}
+	r.clients.Compared(checks.LV)
 	switch {
 	case outcome == outOfTime && r.mayHang():
 		return true // the checkers know what may be open

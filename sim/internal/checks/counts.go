@@ -1,0 +1,32 @@
+package checks
+
+// Counter counts the comparisons of one run. It is an array because checkers count on hot paths.
+type Counter [numCheckers]int64
+
+// Count records one comparison. A nil Counter belongs to a run without checkers.
+func (c *Counter) Count(id ID) {
+	if c != nil {
+		c[id]++
+	}
+}
+
+// Named returns the counts by checker name, without the checkers that compared nothing.
+func (c *Counter) Named() map[string]int64 {
+	named := map[string]int64{}
+	for id, n := range c {
+		if n > 0 {
+			named[ID(id).String()] = n
+		}
+	}
+	return named
+}
+
+// Idle returns the names of the built-in checkers that compared nothing, in table order.
+func Idle(compared map[string]int64) (names []string) {
+	for _, row := range table {
+		if compared[row.Name] == 0 {
+			names = append(names, row.Name)
+		}
+	}
+	return names
+}

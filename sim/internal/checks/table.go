@@ -1,0 +1,102 @@
+// Package checks is the table of the built-in checkers, and counts how often each compared
+// something. `lockstep promises --checkers` and docs/simulator.md are printed from the table.
+package checks
+
+// ID identifies a row of the table. Only the row's name is stable: JSON and mutants use it.
+type ID uint8
+
+// The checkers, in the order of the table.
+const (
+	I1 ID = iota
+	I2
+	I3
+	I4
+	I5
+	I6
+	I7
+	I8
+	I9
+	I10
+	I11
+	I12
+	I13
+	I14
+	I15
+	I16
+	I17
+	I18
+	I19
+	I20
+	I21
+	I22
+	I23
+	I24
+
+	H1
+	H2
+	H3
+	ExactlyOnce
+	Client
+
+	LV
+
+	numCheckers
+)
+
+// Row describes a checker.
+type Row struct {
+	Name     string `json:"name"`     // as a violation reports it
+	Promises string `json:"promises"` // the promises that it guards
+	Compares string `json:"compares"`
+}
+
+var table = [numCheckers]Row{
+	I1: {"I1", "P1 P2 P3", "records below a high watermark, or acknowledged with acks=all, with " +
+		"every later leader's log"},
+	I2: {"I2", "P3", "two replicas that have a batch of the same epoch at the same offset"},
+	I3: {"I3", "P3", "leaders with their epochs: one leader per epoch, and no epoch goes back"},
+	I4: {"I4", "P3", "a log's epochs with its epoch cache"},
+	I5: {"I5", "P1 P3", "a high watermark with the logs of all members of the ISR"},
+	I6: {"I6", "P1 P3", "elections with the replicas that were eligible (KIP-966)"},
+	I7: {"I7", "P6", "the last stable offset with the open transactions"},
+	I8: {"I8", "P5", "the sequence numbers of idempotent producers, in each log"},
+	I9: {"I9", "P6", "a transaction's records and markers, in all partitions, with the " +
+		"responses to its producer"},
+	I10: {"I10", "P4", "votes, voters and commits of the quorum"},
+	I11: {"I11", "P1 P3 P5 P6", "a compacted log with the log before compaction"},
+	I12: {"I12", "P7", "the members of a group, their partitions and their committed offsets"},
+	I13: {"I13", "P2 P8", "a log after a restart with the bytes that were written and fsynced"},
+	I14: {"I14", "P1 P3", "the log start offset with retention and snapshots"},
+	I15: {"I15", "P4", "the metadata at one offset on all nodes"},
+	I16: {"I16", "P10", "the responses to a client with few permissions with the ACLs of the " +
+		"node that decided"},
+	I17: {"I17", "P9", "throttled replicas with the ISR: a throttle never delays an in-sync replica"},
+	I18: {"I18", "P11", "the records delivered to a share group with its earlier acknowledgements"},
+	I19: {"I19", "P10", "each use of a delegation token with the deciding node's metadata"},
+	I20: {"I20", "P11", "a share group's dead-letter topic with the records that it archived"},
+	I21: {"I21", "P12", "a new leader's log with the disks of all replicas; a truncation below " +
+		"a high watermark with its copy"},
+	I22: {"I22", "P4 P12", "the metadata log after a lost disk or `lockstepd recover` with the " +
+		"surviving disks"},
+	I23: {"I23", "P12", "a restored cluster with the records, transactions, offsets and share " +
+		"state that were committed before its backup began"},
+	I24: {"I24", "P3", "the responses of a starting node or loading coordinator with the " +
+		"topics, features and partitions that existed all the time"},
+
+	H1: {"H1", "P1 P3 P5 P6", "the responses to clients with the final logs"},
+	H2: {"H2", "P6", "the order of transactions: it has no cycle"},
+	H3: {"H3", "P3", "a leader's responses with its log: offsets of acks=1 writes, start and " +
+		"end offsets, lookups by timestamp"},
+	ExactlyOnce: {"P6", "P6", "the output of a consume-transform-produce group with its input: " +
+		"each record appears once"},
+	Client: {"client", "P3 P6 P7 P8 P9", "each response with what the protocol allows in the " +
+		"client's state: error codes, checksums, throttle times"},
+
+	LV: {"LV", "P9", "liveness: every operation that no active fault affects makes progress"},
+}
+
+// Rows returns the table. The index of a row is its ID.
+func Rows() []Row { return append([]Row(nil), table[:]...) }
+
+// String returns the checker's name.
+func (id ID) String() string { return table[id].Name }
