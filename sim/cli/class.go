@@ -1,0 +1,162 @@
+package cli
+
+import (
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"strconv"
+	"time"
+
+	"github.com/lockstep/lockstep/internal/textfile"
+	"github.com/lockstep/lockstep/lesson"
+	"github.com/lockstep/lockstep/lesson/class"
+	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/table"
+	"github.com/spf13/pflag"
+)
+
+// classFlags are the flags of lockstep class.
+type classFlags struct {
+	lesson, students, out, page string
+	seed                        uint64
+	limit                       time.Duration
+	json, csv                   bool
+}
+
+const classUsage = `class new --lesson L --students FILE | class grade FOLDER
+
+  new     give each student a link with a seed of their own, and write them to a folder
+  grade   run what the students have put into that folder, and print who has solved the task
+`
+
+func (p *program) class(args []string) int {
+	var o classFlags
+	f := p.classFlags(&o)
+	if code, ended := parse(f, args); ended {
+		return code
+	}
+	switch {
+	case f.Arg(0) == "new" && f.NArg() == 1 && o.lesson != "" && o.students != "":
+		return p.newClass(&o)
+	case f.Arg(0) == "grade" && f.NArg() == 2:
+		return p.gradeClass(f.Arg(1), &o)
+	}
+	fmt.Fprintln(p.err, "lockstep: class takes new, with --lesson and --students, or grade and a folder; "+
+		"see lockstep class --help")
+	return exitUsage
+}
+
+func (p *program) classFlags(o *classFlags) *pflag.FlagSet {
+	f := p.flags("class", classUsage)
+	f.StringVar(&o.lesson, "lesson", "", "new: a lesson's number or name, or a file of your own")
+	f.StringVar(&o.students, "students", "", "new: a list of names, one a line")
+	f.StringVar(&o.out, "out", "class", "new: the folder of the class; whoever is in it keeps their link")
+	f.StringVar(&o.page, "page", "", "new: the address of the page, which begins each link")
+	f.Uint64Var(&o.seed, "seed", 0, "new: the first seed. Default: drawn")
+	f.DurationVar(&o.limit, "limit", lesson.DefaultLimit.Time, "grade: how long one run may take")
+	f.BoolVar(&o.csv, "csv", false, "print the table as CSV, for spreadsheets")
+	f.BoolVar(&o.json, "json", false, "print the table as JSON")
+	return f
+}
+
+func (p *program) newClass(o *classFlags) int {
+	text, err := textfile.Read(o.students)
+	if err != nil {
+		return p.failed(err)
+	}
+	names, err := class.ReadNames(text)
+	if err != nil {
+		return p.failed(fmt.Errorf("%s: %w", o.students, err))
+	}
+	c, err := p.openClass(o)
+	if err == nil {
+		limit := lesson.DefaultLimit
+		limit.Interrupted = p.interrupted
+		err = c.Add(names, o.firstSeed(), o.page, limit)
+	}
+	if err == nil {
+		err = c.Save(o.out)
+	}
+	if err != nil {
+		return p.exitCode(p.failed(err))
+	}
+	fmt.Fprintf(p.err, "%s. Give each their link, and put what they hand in into the folder %s\n",
+		sim.Count(len(c.Students), "student"), o.out)
+	rows := [][]string{{"student", "link"}}
+	for _, s := range c.Students {
+		rows = append(rows, []string{s.Name, s.Link})
+	}
+	return p.printRows(rows, c.Students, o)
+}
+
+// openClass is the class in the folder, or a new one.
+func (p *program) openClass(o *classFlags) (*class.Class, error) {
+	l, err := findLesson(o.lesson)
+	if err != nil {
+		return nil, err
+	}
+	c, err := class.Open(o.out)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return &class.Class{Lesson: l}, nil
+	case err == nil && c.Lesson.ID != l.ID:
+		return nil, fmt.Errorf("%s is a class with lesson %s: choose another --out", o.out, c.Lesson.ID)
+	}
+	return c, err
+}
+
+// firstSeed is where the seeds of a class begin.
+func (o *classFlags) firstSeed() uint64 {
+	if o.seed != 0 {
+		return o.seed
+	}
+	return 1000 + rand.Uint64N(1_000_000_000)
+}
+
+func (p *program) gradeClass(folder string, o *classFlags) int {
+	c, err := class.Open(folder)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%s is no folder that lockstep class new has made: %w", folder, err)
+	}
+	if err != nil {
+		return p.failed(err)
+	}
+	limit := lesson.DefaultLimit
+	limit.Time, limit.Interrupted = o.limit, p.interrupted
+	marks, err := c.Grade(folder, limit)
+	if err != nil {
+		return p.failed(err)
+	}
+	rows := [][]string{{"student", "outcome", "why", "note", "file", "seed"}}
+	for _, m := range marks {
+		seed := ""
+		if m.Seed != 0 {
+			seed = strconv.FormatUint(m.Seed, 10)
+		}
+		rows = append(rows, []string{m.Student, string(m.Outcome), m.Why, m.Note, m.File, seed})
+	}
+	return p.exitCode(p.printRows(rows, marks, o))
+}
+
+// printRows prints a table, whose first row is its header, or the same as JSON.
+func (p *program) printRows(rows [][]string, asJSON any, o *classFlags) int {
+	switch {
+	case o.json:
+		p.printJSON(asJSON)
+	case o.csv:
+		for _, row := range rows {
+			for i := range row {
+				row[i] = class.TextCell(row[i])
+			}
+		}
+		_ = csv.NewWriter(p.out).WriteAll(rows) // p.out knows what could not be written
+	default:
+		t := table.NewText(p.out)
+		t.Header(rows[0])
+		_ = t.Bulk(rows[1:])
+		_ = t.Render()
+	}
+	return exitOK
+}

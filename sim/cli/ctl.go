@@ -1,0 +1,311 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/lockstep/lockstep/serve"
+	"github.com/lockstep/lockstep/sim"
+	"github.com/spf13/pflag"
+)
+
+// ctlFlags are the flags of lockstep ctl.
+type ctlFlags struct {
+	ctx     context.Context // of the program
+	at      string
+	json    bool
+	fault   serve.Fault
+	lasts   time.Duration
+	wait    serve.Condition
+	timeout time.Duration
+	args    []string // after the verb
+}
+
+const ctlUsage = `ctl VERB [ARGUMENTS]
+
+  state                        brokers, topics, groups and faults as they are now
+  records                      what was acknowledged to clients, and what is lost of that
+  kill|power-loss|freeze NODE  or any other fault of lockstep faults, until heal; NODE is n1, controller, leader:TOPIC/0
+  cut NODE PEER                nothing gets from one to the other, nor back; clients is the host of all clients
+  heal [NODE | LABEL]          faults end, and what was killed starts again; all, if nothing is named
+  restart NODE                 a broker is killed and starts at once
+  move-leader TOPIC/0          another broker leads the partition
+  wait well|leader|isr|group|committed [TOPIC/0]
+  advance 30s                  time passes at once, and timeouts strike
+  jump 168h                    the wall clocks of all brokers jump: retention, and what expires
+  speed wall|manual|N          how fast time passes
+  record FILE                  write the run so far; lockstep replay FILE runs it again
+  stop                         the cluster ends
+
+`
+
+func (p *program) ctl(args []string) int {
+	o := ctlFlags{ctx: p.ctx}
+	f := p.ctlFlags(&o)
+	if code, ended := parse(f, args); ended {
+		return code
+	}
+	if f.NArg() == 0 {
+		return p.failed(errors.New("ctl needs a verb; see lockstep ctl --help"))
+	}
+	o.args, o.fault.For, o.wait.Timeout = f.Args()[1:], serve.Duration(o.lasts), serve.Duration(o.timeout)
+	do, err := o.command(f.Arg(0))
+	if err == nil {
+		err = o.find()
+	}
+	if err == nil {
+		err = do(p, &o)
+	}
+	switch {
+	case err != nil && p.interrupted():
+		return exitInterrupted
+	case err != nil:
+		return p.failed(err)
+	}
+	return exitOK
+}
+
+func (p *program) ctlFlags(o *ctlFlags) *pflag.FlagSet {
+	f := p.flags("ctl", ctlUsage)
+	f.StringVar(&o.at, "at", os.Getenv("LOCKSTEP_CONTROL"), "the cluster's control address. Default: $LOCKSTEP_CONTROL, or the only one that runs")
+	f.DurationVar(&o.lasts, "for", 0, "a fault: how long it lasts, in the cluster's time. Default: until heal")
+	f.Int64Var(&o.fault.Size, "size", 0, "a fault: what lockstep faults says of its size")
+	f.StringVar(&o.fault.Label, "label", "", "a fault: its name")
+	f.StringVar(&o.wait.Node, "node", "", "wait leader: who is to lead")
+	f.StringVar(&o.wait.Group, "group", "", "wait group and committed: the consumer group")
+	f.IntVar(&o.wait.Count, "count", 0, "wait isr and group: how many replicas or members")
+	f.Int64Var(&o.wait.Offset, "offset", 0, "wait committed: at least up to there")
+	f.DurationVar(&o.timeout, "timeout", time.Minute, "wait: how long, in the cluster's time")
+	f.BoolVar(&o.json, "json", false, "print the answer as JSON")
+	return f
+}
+
+// command finds what a verb does.
+func (o *ctlFlags) command(said string) (func(*program, *ctlFlags) error, error) {
+	commands := map[string]struct {
+		least, most int // arguments
+		do          func(*program, *ctlFlags) error
+	}{
+		"state": {0, 0, (*program).ctlState}, "records": {0, 0, (*program).ctlRecords},
+		"heal": {0, 1, (*program).ctlHeal}, "restart": {1, 1, (*program).ctlRestart},
+		"move-leader": {1, 1, (*program).ctlMoveLeader},
+		"wait":        {1, 2, (*program).ctlWait}, "record": {1, 1, (*program).ctlRecord}, "stop": {0, 0, (*program).ctlStop},
+		"advance": {1, 1, turn("advance")}, "jump": {1, 1, turn("jump")}, "speed": {1, 1, turn("speed")},
+	}
+	c, known := commands[said]
+	verb := said
+	switch verb { // as people say it
+	case "freeze":
+		verb = "pause"
+	case "cut":
+		verb = "partition"
+	}
+	if kind, err := sim.ParseKind(verb); err == nil {
+		o.fault.Kind = verb
+		c.do, c.least, c.most = (*program).ctlStrike, 1, 1
+		switch {
+		case kind.HasPeer():
+			c.least, c.most = 2, 2
+		case kind.Row().On.String() == "the cluster":
+			c.least, c.most = 0, 0
+		}
+	} else if !known {
+		return nil, fmt.Errorf("ctl has no verb %q, and there is no such fault; see lockstep ctl --help and lockstep faults", said)
+	}
+	if n := len(o.args); n < c.least || n > c.most {
+		return nil, fmt.Errorf("%s takes %s, not %d; see lockstep ctl --help", said, arguments(c.least, c.most), n)
+	}
+	return c.do, nil
+}
+
+func arguments(least, most int) string {
+	if least == most {
+		return sim.Count(uint64(least), "argument")
+	}
+	return fmt.Sprintf("%d or %d arguments", least, most)
+}
+
+// find finds the cluster if only one runs.
+func (o *ctlFlags) find() error {
+	if o.at != "" {
+		if !strings.Contains(o.at, "://") {
+			o.at = "http://" + o.at
+		}
+		return nil
+	}
+	var running []string
+	for _, n := range serve.Notices() {
+		client := http.Client{Timeout: time.Second}
+		resp, err := client.Get(n.Control + "/openapi.json")
+		switch {
+		case err == nil:
+			resp.Body.Close()
+			running = append(running, n.Control)
+		case errors.Is(err, syscall.ECONNREFUSED):
+			n.Remove() // it was killed
+		}
+	}
+	switch len(running) {
+	case 0:
+		return errors.New("no cluster runs; lockstep serve starts one")
+	case 1:
+		o.at = running[0]
+		return nil
+	}
+	return fmt.Errorf("%d clusters run; name one with --at: %s", len(running), strings.Join(running, ", "))
+}
+
+// ask sends a request to the control API, and has out take its answer.
+func (o *ctlFlags) ask(method, path string, body, out any) error {
+	var sent io.Reader
+	if body != nil {
+		text, err := json.Marshal(body)
+		if err != nil {
+			return err
+		}
+		sent = bytes.NewReader(text)
+	}
+	req, err := http.NewRequestWithContext(o.ctx, method, strings.TrimSuffix(o.at, "/")+path, sent)
+	if err != nil {
+		return err
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return fmt.Errorf("no cluster answers at %s, which --at or $LOCKSTEP_CONTROL names; "+
+			"the line of lockstep serve has its address as control: %w", o.at, errors.Unwrap(err))
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	if err != nil {
+		return err
+	}
+	if resp.StatusCode != http.StatusOK {
+		var failed struct{ Error string }
+		if json.Unmarshal(text, &failed) != nil || failed.Error == "" {
+			failed.Error = resp.Status
+		}
+		return errors.New(failed.Error)
+	}
+	if s, isText := out.(*string); isText {
+		*s = string(text)
+		return nil
+	}
+	return json.Unmarshal(text, out)
+}
+
+func (p *program) ctlStrike(o *ctlFlags) error {
+	if len(o.args) > 0 {
+		o.fault.Target = o.args[0]
+	}
+	if len(o.args) > 1 {
+		o.fault.Peer = o.args[1]
+	}
+	kind, err := sim.ParseKind(o.fault.Kind)
+	isPartition := strings.Contains(o.fault.Target, "/") && !strings.Contains(o.fault.Target, ":")
+	if err == nil && kind.Row().On.String() == "a partition" && isPartition {
+		o.fault.Target = "leader:" + o.fault.Target
+	}
+	var begun serve.Fault
+	if err := o.ask("POST", "/faults", o.fault, &begun); err != nil {
+		return err
+	}
+	if o.json {
+		p.printJSON(begun)
+		return nil
+	}
+	if begun.Kind == "reset" { // is over
+		fmt.Fprintln(p.out, describeFault(&begun))
+		return nil
+	}
+	fmt.Fprintf(p.out, "%s: lockstep ctl heal %s ends it\n", describeFault(&begun), begun.Label)
+	return nil
+}
+
+func describeFault(f *serve.Fault) string {
+	words := []string{f.Kind, f.Target, f.Peer}
+	if f.For > 0 {
+		words = append(words, "for "+f.For.String())
+	}
+	return strings.Join(slices.DeleteFunc(words, func(s string) bool { return s == "" }), " ")
+}
+
+func (p *program) ctlHeal(o *ctlFlags) error {
+	var healed []serve.Fault
+	path := "/faults"
+	if len(o.args) > 0 {
+		path += "?of=" + url.QueryEscape(o.args[0])
+	}
+	if err := o.ask("DELETE", path, nil, &healed); err != nil {
+		return err
+	}
+	if o.json {
+		p.printJSON(healed)
+		return nil
+	}
+	for i := range healed {
+		fmt.Fprintf(p.out, "over: %s\n", describeFault(&healed[i]))
+	}
+	return nil
+}
+
+// done tells that an order that has no answer was carried out.
+func (p *program) done(o *ctlFlags, err error) error {
+	if err == nil && o.json {
+		p.printJSON(struct{}{})
+	}
+	return err
+}
+
+func (p *program) ctlRestart(o *ctlFlags) error {
+	return p.done(o, o.ask("POST", "/restart", map[string]string{"node": o.args[0]}, &struct{}{}))
+}
+
+func (p *program) ctlMoveLeader(o *ctlFlags) error {
+	return p.done(o, o.ask("POST", "/move-leader", map[string]string{"partition": o.args[0]}, &struct{}{}))
+}
+
+// turn changes the time.
+func turn(what string) func(*program, *ctlFlags) error {
+	return func(p *program, o *ctlFlags) error {
+		if what != "speed" {
+			if err := new(serve.Duration).UnmarshalText([]byte(o.args[0])); err != nil {
+				return err
+			}
+		}
+		return p.done(o, o.ask("POST", "/time", map[string]string{what: o.args[0]}, &struct{}{}))
+	}
+}
+
+func (p *program) ctlWait(o *ctlFlags) error {
+	if o.wait.For = o.args[0]; len(o.args) > 1 {
+		o.wait.Partition = o.args[1]
+	}
+	if o.wait.Group == "" && (o.wait.For == "group" || o.wait.For == "committed") {
+		return fmt.Errorf("wait %s needs --group ID", o.wait.For)
+	}
+	return p.done(o, o.ask("POST", "/wait", o.wait, &struct{}{}))
+}
+
+func (p *program) ctlRecord(o *ctlFlags) error {
+	var text string
+	if err := o.ask("GET", "/recording", nil, &text); err != nil {
+		return err
+	}
+	return p.done(o, os.WriteFile(o.args[0], []byte(text), 0o644))
+}
+
+func (p *program) ctlStop(o *ctlFlags) error {
+	var text string
+	return p.done(o, o.ask("POST", "/stop", nil, &text))
+}

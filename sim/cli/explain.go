@@ -1,0 +1,72 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/lockstep/lockstep/sim"
+)
+
+// explained is explain's answer in JSON.
+type explained struct {
+	Verdict   string         `json:"verdict"`
+	Reason    string         `json:"reason"`
+	Violation *sim.Violation `json:"violation,omitempty"`
+	Causes    []sim.Cause    `json:"causes"`
+	Left      int            `json:"left"`
+	Odds      []sim.Odds     `json:"odds,omitempty"`
+	Repro     string         `json:"repro"`
+	Link      string         `json:"link"` // to the page
+}
+
+func (p *program) explain(args []string) int {
+	var from source
+	o := sim.BlameOptions{Interrupted: p.interrupted}
+	f := p.flags("explain", "explain FILE | --seed N")
+	from.flags(f)
+	f.IntVar(&o.Points, "points", 11, "number of moments at which to measure how likely the violation is; 0: none")
+	f.IntVar(&o.Runs, "runs", 20, "number of runs per moment")
+	var page string
+	pageFlag(f, &page)
+	asJSON := f.Bool("json", false, "print the explanation as JSON")
+	if code, ended := parse(f, args); ended {
+		return code
+	}
+	s, repro, err := from.load(f)
+	if err != nil {
+		return p.failed(err)
+	}
+	x := sim.Explain(s, p.interrupted)
+	if !*asJSON {
+		x.Print(p.out)
+	}
+	row := p.odds(s, x, o)
+	if *asJSON {
+		p.printExplained(x, row, repro, page)
+		return p.exitCode(x.Result.Verdict().ExitCode())
+	}
+	if len(row) > 0 {
+		fmt.Fprintln(p.out, "\nhow often the violation happens when everything after a moment is drawn anew:")
+		sim.PrintOdds(p.out, row)
+	}
+	p.printLink(x.Result, page)
+	return p.exitCode(x.Result.Verdict().ExitCode())
+}
+
+func (p *program) odds(s *sim.Schedule, x *sim.Explanation, o sim.BlameOptions) []sim.Odds {
+	if len(x.Result.Violations) == 0 || o.Points == 0 {
+		return nil
+	}
+	progress := sim.NewProgress(p.err, uint64(o.Points*o.Runs))
+	o.Progress = func(done, _ int) { progress.Show(uint64(done), "runs drawn anew") }
+	row := sim.Blame(s, o)
+	progress.Clear()
+	return row
+}
+
+func (p *program) printExplained(x *sim.Explanation, row []sim.Odds, repro, page string) {
+	out := explained{Verdict: x.Result.Verdict().String(), Reason: x.Verdict(), Causes: x.Causes, Left: x.Left, Odds: row, Repro: repro, Link: x.Result.Link(page)}
+	if len(x.Result.Violations) > 0 {
+		out.Violation = &x.Result.Violations[0]
+	}
+	p.printJSON(out)
+}

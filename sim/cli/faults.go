@@ -1,0 +1,34 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/lockstep/lockstep/sim"
+)
+
+// faults prints what a schedule can do to a cluster.
+func (p *program) faults(args []string) int {
+	f := p.flags("faults", "faults [--json]")
+	asJSON := f.Bool("json", false, "print them as JSON")
+	if code, ended := parse(f, args); ended {
+		return code
+	}
+	if *asJSON {
+		rows := make([]any, 0, len(sim.Kinds()))
+		for _, k := range sim.Kinds() {
+			rows = append(rows, k.Row())
+		}
+		p.printJSON(rows)
+		return exitOK
+	}
+	fmt.Fprintf(p.out, "A schedule's line has at= and for=, and:\n    fault label=kill/0 kind=kill at=1s for=2s target=n1\n\n")
+	for _, k := range sim.Kinds() {
+		row := k.Row()
+		fmt.Fprintf(p.out, "%s (%s)\n    %s\n", k, row.On, row.Does)
+		if row.Size != "" {
+			fmt.Fprintf(p.out, "    size: %s\n", strings.ReplaceAll(row.Size, "; ", "\n          "))
+		}
+	}
+	return exitOK
+}

@@ -1,0 +1,189 @@
+// Package cli is the lockstep command as a library, for programs that add their own properties.
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"runtime/debug"
+	"syscall"
+	"time"
+
+	"github.com/lockstep/lockstep/sim"
+)
+
+// The exit codes that are no verdict.
+const (
+	exitOK          = 0
+	exitUsage       = 2
+	exitInterrupted = 130
+)
+
+// memoryLimit is when the collector starts to run: until then nothing is collected, which makes the
+// simulator twice as fast.
+const memoryLimit = 1 << 30
+
+// launched is when the process began.
+var launched = time.Now()
+
+// program is one call of lockstep.
+type program struct {
+	in       io.Reader
+	out, err io.Writer
+	ctx      context.Context // ends when the user interrupts
+}
+
+func (p *program) interrupted() bool { return p.ctx.Err() != nil }
+
+// exitCode is the exit code of work that has one, unless the user ended it before.
+func (p *program) exitCode(code int) int {
+	if p.interrupted() {
+		return exitInterrupted
+	}
+	return code
+}
+
+// verb is a command.
+type verb struct {
+	name, args, doc string
+	run             func(p *program, args []string) int
+}
+
+func verbs() []verb {
+	return []verb{
+		{"fuzz", "--seeds N", "run many seeds and print a summary", (*program).fuzz},
+		{"replay", "--seed N | FILE", "run one schedule and print its trace", (*program).replay},
+		{"serve", "[FILE]", "a simulated cluster that any Kafka client can use", (*program).serve},
+		{"ctl", "VERB", "break, watch and steer a cluster that lockstep serve runs", (*program).ctl},
+		{"campaign", "--topic T", "fuzz on many machines through a Kafka cluster", (*program).campaign},
+		{"shrink", "--seed N | FILE", "find the smallest schedule that fails in the same way", (*program).shrink},
+		{"convert", "FILE", "convert between a schedule and a fail file of rapid", (*program).convert},
+		{"explain", "--seed N | FILE", "explain how a violation came about", (*program).explain},
+		{"verify", "FILE", "say whether a bug report is true, also for git bisect run", (*program).verify},
+		{"report", "--seed N | FILE", "write a run as one HTML file, as for a failed CI job", (*program).report},
+		{"diff", "A B", "find where two runs differ first", (*program).diff},
+		{"merge", "FILE...", "combine the results of several fuzz --out", (*program).merge},
+		{"mutants", "[ID...]", "build known bugs into the core and hunt them", (*program).mutants},
+		{"verdict", "server.properties", "say what a configuration loses, and for how long nothing works", (*program).verdict},
+		{"rebuild", "DATA-DIR...", "start copies of a real cluster's directories, and say what is lost", (*program).rebuild},
+		{"promises", "", "print the promises that every run is checked for", (*program).promises},
+		{"faults", "", "list the faults that a schedule can have, and what each does", (*program).faults},
+		{"experiment", "NAME", "measure what a configuration costs", (*program).experiment},
+		{"class", "new | grade FOLDER", "give each student a task, and grade what they hand in", (*program).class},
+		{"lesson", "[LESSON...]", "list the lessons, and compare what they say with their runs", (*program).lesson},
+		{"version", "", "print the version", (*program).version},
+		{"help", "", "print this", (*program).help},
+	}
+}
+
+// Main runs the lockstep command with the arguments of the process, and exits.
+func Main() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(-1)
+	}
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(memoryLimit)
+	}
+	p := &program{in: os.Stdin, out: os.Stdout, err: os.Stderr, ctx: untilInterrupted()}
+	os.Exit(p.main(os.Args[1:]))
+}
+
+// untilInterrupted lets the first Ctrl-C or SIGTERM end the work with its summary, and the second end the process.
+func untilInterrupted() context.Context {
+	ctx, cancel := context.WithCancel(context.Background())
+	signals := make(chan os.Signal, 2)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	go func() {
+		<-signals
+		cancel()
+		<-signals
+		os.Exit(exitInterrupted)
+	}()
+	return ctx
+}
+
+// main runs one command. A command whose answer could not be written has failed, whatever it found.
+func (p *program) main(args []string) int {
+	out := &output{to: p.out}
+	p.out = out
+	code := p.command(args)
+	if out.err != nil {
+		return p.failed(fmt.Errorf("the output is incomplete: %w", out.err))
+	}
+	return code
+}
+
+func (p *program) command(args []string) int {
+	if len(args) == 0 {
+		p.help(nil)
+		return exitUsage
+	}
+	name := args[0]
+	if name == "--help" || name == "-h" {
+		name = "help"
+	}
+	if name == "--version" {
+		name = "version"
+	}
+	for _, v := range verbs() {
+		if v.name == name {
+			return v.run(p, args[1:])
+		}
+	}
+	fmt.Fprintf(p.err, "lockstep: unknown command %q; see lockstep help\n", name)
+	return exitUsage
+}
+
+func (p *program) help(args []string) int {
+	f := p.flags("help", "help")
+	asJSON := f.Bool("json", false, "print the commands as JSON")
+	if code, ended := parse(f, args); ended {
+		return code
+	}
+	if *asJSON {
+		p.helpAsJSON()
+		return exitOK
+	}
+	fmt.Fprintln(p.out, "lockstep runs a Kafka cluster in a simulated world, from a seed.")
+	fmt.Fprintln(p.out)
+	for _, v := range verbs() {
+		fmt.Fprintf(p.out, "  lockstep %-28s %s\n", v.name+" "+v.args, v.doc)
+	}
+	fmt.Fprintln(p.out)
+	fmt.Fprintln(p.out, "lockstep COMMAND --help lists a command's flags. Exit codes: 0 passed, 1 violation, 2 usage, 3 inconclusive,")
+	fmt.Fprintln(p.out, "4 nondeterminism or a bug of the harness, 130 interrupted.")
+	return exitOK
+}
+
+func (p *program) helpAsJSON() {
+	type command struct {
+		Name string `json:"name"`
+		Args string `json:"args,omitempty"`
+		Doc  string `json:"doc"`
+	}
+	var all []command
+	for _, v := range verbs() {
+		all = append(all, command{v.name, v.args, v.doc})
+	}
+	p.printJSON(all)
+}
+
+// failed tells an error and returns its exit code: seeds with two digests are a verdict.
+func (p *program) failed(err error) int {
+	fmt.Fprintf(p.err, "lockstep: %v\n", err)
+	if errors.Is(err, sim.ErrTwoDigests) || errors.Is(err, errBlind) {
+		return sim.Broken.ExitCode()
+	}
+	return exitUsage
+}
+
+// printJSON prints a value for machines, indented.
+func (p *program) printJSON(v any) {
+	e := json.NewEncoder(p.out)
+	e.SetIndent("", "  ")
+	_ = e.Encode(v)
+}

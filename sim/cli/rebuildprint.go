@@ -1,0 +1,172 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/lockstep/lockstep/internal/electionrule"
+	"github.com/lockstep/lockstep/rebuild"
+	"github.com/lockstep/lockstep/sim"
+)
+
+// mostListed is how many partitions are listed that have everything.
+const mostListed = 40
+
+func printRebuilt(w io.Writer, r *rebuild.Report, all bool) {
+	fmt.Fprintf(w, "cluster %s, last alive at %s\n\n", r.Cluster, r.LastAlive.Format(time.RFC3339))
+	nodes := newLeftTable(w, "node", "roles", "copy", "after the start")
+	for _, n := range r.Nodes {
+		_ = nodes.Append(n.ID, n.Roles, strings.Join(n.Copies, "\n"), n.State)
+	}
+	_ = nodes.Render()
+	printPartitions(w, r, all)
+	printLost(w, r)
+	printOffline(w, r)
+	printOrders(w, r)
+	printHindsight(w, r)
+	if len(r.Played) > 1 || r.Played[0].Next != nil {
+		printPlayed(w, r)
+	}
+	fmt.Fprintf(w, "\n%s\ndigest %s\n", electionrule.Describe(r.ElectionRule), r.Digest)
+}
+
+func printPartitions(w io.Writer, r *rebuild.Report, all bool) {
+	t := newLeftTable(w, "partition", "ISR", "offsets in the copies", "leader then", "offsets")
+	whole := 0
+	for i := range r.Partitions {
+		p := &r.Partitions[i]
+		if p.IsWhole() {
+			if whole++; whole > mostListed && !all {
+				continue
+			}
+		}
+		leader, offsets := "none", "nobody can read them"
+		if p.After.Node >= 0 {
+			leader = fmt.Sprint(p.After.Node)
+			offsets = fmt.Sprintf("%d to %d", p.After.Start, p.After.End)
+		}
+		name := fmt.Sprintf("%s-%d", p.Topic, p.Index)
+		_ = t.Append(name, idList(p.ISR), describeCopies(p), leader, offsets)
+	}
+	_ = t.Render()
+	if whole > mostListed && !all {
+		fmt.Fprintf(w, "%s more that have everything: --all lists them\n",
+			sim.Count(whole-mostListed, "partition"))
+	}
+}
+
+func idList(ids []int32) string {
+	return strings.Trim(strings.ReplaceAll(fmt.Sprint(ids), " ", ","), "[]")
+}
+
+// describeCopies has a line for each replica.
+func describeCopies(p *rebuild.Partition) string {
+	var lines []string
+	for _, id := range p.Replicas {
+		line := fmt.Sprintf("%d: no copy", id)
+		for _, b := range p.Before {
+			if b.Node != id {
+				continue
+			}
+			line = fmt.Sprintf("%d: %d to %d, epoch %d", id, b.Start, b.End, b.Epoch)
+			if b.Damaged > 0 {
+				line += fmt.Sprintf(", then %s of no record", sim.Count(b.Damaged, "byte"))
+			}
+		}
+		lines = append(lines, line)
+	}
+	return strings.Join(lines, "\n")
+}
+
+// printLost says which records the leaders do not have, and where they are.
+func printLost(w io.Writer, r *rebuild.Report) {
+	const begin = "\nRecords that no leader has any more:\n"
+	if !r.Played[0].HasController {
+		fmt.Fprintln(w, "\nNo controller was elected: too few of the quorum's voters have a copy.")
+		return
+	}
+	head := begin
+	for i := range r.Partitions {
+		p := &r.Partitions[i]
+		for _, l := range p.Lost {
+			fmt.Fprintf(w, "%s  %s-%d: %s, offsets %d to %d", head,
+				p.Topic, p.Index, sim.Count(l.Records(), "record"), l.From, l.To-1)
+			head = ""
+			if l.Committed > 0 {
+				fmt.Fprintf(w, ", %d of them certainly acknowledged", l.Committed)
+			}
+			if l.Uncommitted {
+				fmt.Fprint(w, ", which the replicas in sync did not have yet: only acks=1 promises them")
+			}
+			fmt.Fprintf(w, "; the copy of node %d has them: %s\n", l.Node, l.Path)
+		}
+	}
+	if head != "" {
+		fmt.Fprintln(w, "\nNo leader lacks a record that a copy has.")
+	}
+}
+
+// printOffline says what can be done for partitions that have copies and no leader.
+func printOffline(w io.Writer, r *rebuild.Report) {
+	waiting := 0
+	for i := range r.Partitions {
+		if p := &r.Partitions[i]; p.After.Node < 0 && len(p.Before) > 0 {
+			waiting++
+		}
+	}
+	if waiting > 0 {
+		fmt.Fprintf(w, "\n%s with a copy, but the replica that may lead has none, or its node does not start. "+
+			"--set unclean.leader.election.enable=true shows what another one has.\n",
+			sim.Count(waiting, "partition"))
+	}
+}
+
+// printOrders says which node should start last.
+func printOrders(w io.Writer, r *rebuild.Report) {
+	if len(r.Orders) == 0 {
+		return
+	}
+	fmt.Fprintln(w, "\nA machine has lost committed records and may still lead, "+
+		"so the order of the start matters:")
+	t := newLeftTable(w, "node that starts last", "records lost", "partitions without a leader")
+	for _, o := range r.Orders {
+		_ = t.Append(o.Last, o.Lost, o.Offline)
+	}
+	_ = t.Render()
+}
+
+func printHindsight(w io.Writer, r *rebuild.Report) {
+	for i, a := range r.Hindsight {
+		if i == 0 {
+			fmt.Fprintln(w, "\nWhat would have helped:")
+		}
+		fmt.Fprintf(w, "  %s: %s (%s)\n", a.Setting, a.Because, strings.Join(a.Partitions, ", "))
+	}
+}
+
+// printPlayed compares the settings.
+func printPlayed(w io.Writer, r *rebuild.Report) {
+	fmt.Fprintln(w)
+	header := []string{"played", "partitions without a leader", "records lost at the start"}
+	if r.Played[0].Next != nil {
+		header = append(header, "then acknowledged", "of these lost", "refused", "longest silence")
+	}
+	t := newLeftTable(w, header...)
+	for _, o := range r.Played {
+		name := o.Setting
+		if name == "" {
+			name = "as it is"
+		}
+		row := []any{name, o.Offline, o.Lost}
+		if n := o.Next; n != nil {
+			row = append(row, n.Acknowledged, n.Gone, n.Refused, fmt.Sprintf("%.1f s", n.SilentFor))
+		}
+		_ = t.Append(row...)
+	}
+	_ = t.Render()
+	if n := r.Played[0].Next; n != nil && len(n.Idle) > 0 {
+		fmt.Fprintf(w, "Changed nothing: %s\n", strings.Join(n.Idle, ", "))
+	}
+}

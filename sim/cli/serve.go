@@ -1,0 +1,191 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"runtime/debug"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/lockstep/lockstep/serve"
+	"github.com/lockstep/lockstep/sim"
+	"github.com/spf13/pflag"
+)
+
+// serveFlags are the flags of lockstep serve.
+type serveFlags struct {
+	brokers, port int
+	seed          uint64
+	speed         speed
+	topics, set   []string
+	out           string
+	attached      bool
+}
+
+const serveUsage = `serve [FILE | LINK] [--brokers N]
+
+A simulated cluster that any Kafka client can use, until ^C or lockstep ctl stop. A schedule's file, or a link
+of the page, says what else is in it: topics, clients and faults. The only line that is printed is JSON: brokers
+is for bootstrap.servers, and control is the address of the API that lockstep ctl speaks to.
+
+`
+
+// speed is how fast time passes, as a flag.
+type speed serve.Speed
+
+func (s *speed) String() string { return serve.Speed(*s).String() }
+
+func (s *speed) Type() string { return "wall|manual|N" }
+
+// Set implements pflag.Value.
+func (s *speed) Set(text string) error {
+	parsed, err := serve.ParseSpeed(text)
+	*s = speed(parsed)
+	return err
+}
+
+func (p *program) serve(args []string) int {
+	o := serveFlags{speed: speed(serve.Wall)}
+	f := p.flags("serve", serveUsage)
+	f.IntVar(&o.brokers, "brokers", 3, "number of brokers, 1 to 9")
+	f.IntVar(&o.port, "port", 9092, "port of the first broker; the others and the control API follow. 0: free ports")
+	f.Var(&o.speed, "time", "time passes with the wall clock, N times as fast, or only when lockstep ctl says so")
+	f.StringArrayVar(&o.topics, "topic", nil, "create a topic, NAME or NAME:PARTITIONS")
+	f.StringArrayVar(&o.set, "set", nil, "KEY=VALUE of every broker's server.properties")
+	f.Uint64Var(&o.seed, "seed", 1, "the luck of the simulated network and disks")
+	f.StringVar(&o.out, "record", "", "write the recording to this file at the end; lockstep replay runs it again")
+	f.BoolVar(&o.attached, "attached", false, "end when standard input ends, as it does with the program at its other end")
+	f.Bool("json", true, "the line is JSON in any case")
+	if code, ended := parse(f, args); ended {
+		return code
+	}
+	s, err := o.schedule(f)
+	if err == nil {
+		err = checkWritable(o.out)
+	}
+	if err != nil {
+		return p.failed(err)
+	}
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(50) // this process is to be small
+	}
+	if o.attached {
+		ctx, end := context.WithCancel(p.ctx)
+		defer end()
+		p.ctx = ctx
+		go func() {
+			_, _ = io.Copy(io.Discard, p.in)
+			end()
+		}()
+	}
+	return p.serveCluster(s, &o)
+}
+
+// schedule is the cluster to serve.
+func (o *serveFlags) schedule(f *pflag.FlagSet) (*sim.Schedule, error) {
+	var s *sim.Schedule
+	switch {
+	case f.NArg() > 1:
+		return nil, errors.New("serve takes one file or link; see lockstep serve --help")
+	case f.NArg() == 1 && f.Changed("brokers"):
+		return nil, errors.New("a schedule says itself how many --brokers there are")
+	case f.NArg() == 1:
+		from, _, err := new(source).load(f)
+		if err != nil {
+			return nil, err
+		}
+		s = serve.Adopt(from)
+		if f.Changed("seed") {
+			s.Seed = o.seed
+		}
+	case o.brokers < 1 || o.brokers > 9:
+		return nil, fmt.Errorf("--brokers %d: between 1 and 9", o.brokers)
+	default:
+		s = serve.Plain(o.brokers, o.seed)
+	}
+	if last := o.port + s.Options.Cluster.Brokers; o.port < 0 || last > 65535 {
+		return nil, fmt.Errorf("--port %d: ports go up to 65535, and this needs %d", o.port, last)
+	}
+	if err := serve.SetProperties(s, o.set...); err != nil {
+		return nil, fmt.Errorf("--set: %w", err)
+	}
+	for _, t := range o.topics {
+		if err := addTopic(s, t); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// addTopic adds NAME or NAME:PARTITIONS.
+func addTopic(s *sim.Schedule, text string) error {
+	name, count, has := strings.Cut(text, ":")
+	n := 0
+	if has {
+		var err error
+		if n, err = strconv.Atoi(count); err != nil || n < 1 {
+			return fmt.Errorf("--topic %s: %q is no number of partitions", text, count)
+		}
+	}
+	serve.AddTopic(s, name, n)
+	return nil
+}
+
+func (p *program) serveCluster(s *sim.Schedule, o *serveFlags) int {
+	n := s.Options.Cluster.Brokers
+	doors, err := serve.Doors(n, o.port)
+	if err != nil {
+		return p.failed(fmt.Errorf("%w; --port 0 takes free ports", err))
+	}
+	controlPort := 0
+	if o.port != 0 {
+		controlPort = o.port + n
+	}
+	l, err := net.Listen("tcp4", fmt.Sprintf("127.0.0.1:%d", controlPort))
+	if err != nil {
+		return p.failed(fmt.Errorf("the control API: %w; --port 0 takes free ports", err))
+	}
+	c, err := serve.Start(serve.Options{Schedule: s, Doors: doors, Speed: serve.Speed(o.speed)})
+	if err != nil {
+		return p.failed(err)
+	}
+	notice := serve.Notice{
+		Brokers: strings.Join(c.Brokers(), ","), Control: "http://" + l.Addr().String(),
+		Seed: s.Seed, Time: o.speed.String(), PID: os.Getpid(),
+	}
+	remove, err := notice.Leave()
+	defer remove()
+	if err != nil {
+		fmt.Fprintf(p.err, "lockstep: lockstep ctl needs --at %s: %v\n", notice.Control, err)
+	}
+	control := &http.Server{Handler: c.Control(), ReadHeaderTimeout: 10 * time.Second}
+	go func() { _ = control.Serve(l) }()
+	_ = json.NewEncoder(p.out).Encode(notice)
+	select {
+	case <-p.ctx.Done():
+	case <-c.Done():
+	}
+	return p.endServing(c, control, o.out)
+}
+
+// endServing stops the cluster, and writes what was recorded.
+func (p *program) endServing(c *serve.Server, control *http.Server, out string) int {
+	recording, err := c.Stop()
+	lastMoment, cancel := context.WithTimeout(context.Background(), 10*time.Second) // for the answer to a stop
+	defer cancel()
+	_ = control.Shutdown(lastMoment)
+	if err == nil && out != "" {
+		err = os.WriteFile(out, []byte(recording.String()), 0o644)
+	}
+	if err != nil {
+		return p.failed(err)
+	}
+	return exitOK
+}

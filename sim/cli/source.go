@@ -1,0 +1,96 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/check"
+	schedules "github.com/lockstep/lockstep/sim/schedule"
+	"github.com/spf13/pflag"
+)
+
+// variantFlags are the flags that say how schedules are drawn.
+func variantFlags(f *pflag.FlagSet, v *sim.Variant) {
+	f.Var((*duration)(&v.Length), "length", "simulated time with clients and faults. Default: drawn from the seed")
+	f.BoolVar(&v.Unbounded, "unbounded", false, "allow more faults than the promises survive, and check only what must hold even then")
+	f.BoolVar(&v.Voters, "voters", false, "controllers join and leave the quorum in each run")
+	f.BoolVar(&v.Groups, "groups", false, "each run has consumer groups, whose members come and go")
+	f.BoolVar(&v.Shares, "share", false, "each run has a share group, whose members come and go")
+	f.BoolVar(&v.Streams, "streams", false, "each run has a streams group, whose members come and go")
+	f.Var((*extras)(&v.With), "with", "kinds of fault that every run has, with commas between them: "+sim.ExtraKinds())
+	f.Var((*strict)(&v.Strict), "strict", "the excuse that does not count, so that what it excuses is a violation; see lockstep promises --excuses")
+	f.Var((*electionRule)(&v.Rule), "election-rule", "unclean.recovery.rule in each run: most-complete or kafka. Default: drawn from the seed")
+	f.BoolVar(&v.Logins, "logins", false, "brokers and controllers log in to each other, and again whenever their sessions end")
+	f.BoolVar(&v.Guests, "guests", false, "access is controlled in each run, and a client asks for what it may do and what it may not")
+	f.BoolVar(&v.Tokens, "tokens", false, "clients make delegation tokens in each run, and log in by them; access is controlled")
+	f.BoolVar(&v.LogDirs, "log-dirs", false, "each broker has two log directories: one may fail, and replicas move between them")
+}
+
+// extras is a list of kinds of fault as a flag.
+type extras string
+
+func (e *extras) String() string { return string(*e) }
+
+func (e *extras) Type() string { return "kinds" }
+
+// Set implements pflag.Value.
+func (e *extras) Set(s string) error {
+	*e = extras(s)
+	return sim.CheckExtras(s)
+}
+
+// strict is the name of an excuse as a flag.
+type strict string
+
+func (e *strict) String() string { return string(*e) }
+
+func (e *strict) Type() string { return "excuse" }
+
+// Set implements pflag.Value.
+func (e *strict) Set(s string) error {
+	*e = strict(s)
+	_, err := check.ParseExcuse(s)
+	return err
+}
+
+// electionRule is a value of unclean.recovery.rule as a flag.
+type electionRule string
+
+func (e *electionRule) String() string { return string(*e) }
+
+func (e *electionRule) Type() string { return "rule" }
+
+// Set implements pflag.Value.
+func (e *electionRule) Set(s string) error {
+	*e = electionRule(s)
+	return schedules.CheckRule(s)
+}
+
+// source is where a schedule comes from: --seed N, or a file.
+type source struct {
+	seed    uint64
+	variant sim.Variant
+}
+
+func (s *source) flags(f *pflag.FlagSet) {
+	f.Uint64Var(&s.seed, "seed", 0, "take the schedule of this seed")
+	variantFlags(f, &s.variant)
+}
+
+// load finds the schedule and the command that replays it.
+func (s *source) load(f *pflag.FlagSet) (schedule *sim.Schedule, repro string, err error) {
+	switch hasSeed := f.Changed("seed"); {
+	case hasSeed && f.NArg() == 0:
+		return s.variant.Draw(s.seed), fmt.Sprintf("lockstep replay --seed %d%s", s.seed, s.variant.Flags()), nil
+	case !hasSeed && f.NArg() == 1 && s.variant != (sim.Variant{}):
+		return nil, "", fmt.Errorf("a schedule file says itself what is run:%s only goes with --seed", s.variant.Flags())
+	case !hasSeed && f.NArg() == 1 && schedules.IsLink(f.Arg(0)):
+		schedule, err := schedules.ParseLink(f.Arg(0))
+		return schedule, fmt.Sprintf("lockstep replay '%s'", f.Arg(0)), err
+	case !hasSeed && f.NArg() == 1:
+		schedule, err := readSchedule(f.Arg(0))
+		return schedule, "lockstep replay " + f.Arg(0), err
+	}
+	return nil, "", errors.New("give --seed N, one schedule file or a link of the page; see lockstep help")
+}

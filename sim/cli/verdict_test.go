@@ -1,0 +1,50 @@
+package cli
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/lockstep/lockstep/verdict"
+)
+
+func TestVerdictOfAFileThatNotepadSaved(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "server.properties")
+	text := "\ufeffbroker.id=0\r\nzookeeper.connect=zk.example.com:2181\r\nssl.key.password hunter2\r\n"
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	code, out, stderr := call("verdict", file, "--seeds", "1")
+	if code != exitOK || stderr != "" {
+		t.Fatalf("exit code %d: %s", code, stderr)
+	}
+	for _, want := range []string{"1 broker", "a machine loses power", "What would help most", "lockstep replay lockstep.html#s="} {
+		if !strings.Contains(out, want) {
+			t.Errorf("no %q in\n%s", want, out)
+		}
+	}
+	for _, secret := range []string{"hunter2", "example.com", filepath.Dir(file)} {
+		if strings.Contains(out, secret) {
+			t.Errorf("%q in\n%s", secret, out)
+		}
+	}
+}
+
+func TestSameQuestionHasTheSameAnswer(t *testing.T) {
+	producer := filepath.Join(t.TempDir(), "producer.properties")
+	if err := os.WriteFile(producer, []byte("request.timeout.ms=9000"), 0o600); err != nil { // less to try
+		t.Fatal(err)
+	}
+	args := []string{"verdict", producer, "--brokers", "1", "--seeds", "1", "--json", "--workers"}
+	code, out, stderr := call(append(args, "1")...)
+	_, again, _ := call(append(args, "3")...)
+	var r verdict.Report
+	if err := json.Unmarshal([]byte(out), &r); code != exitOK || err != nil || len(r.Rows) != 4 {
+		t.Fatalf("exit code %d, %v: %s%s", code, err, out, stderr)
+	}
+	if out != again {
+		t.Errorf("%s\nis not\n%s", out, again)
+	}
+}

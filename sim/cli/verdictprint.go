@@ -1,0 +1,149 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/lockstep/lockstep/internal/electionrule"
+	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/measure"
+	"github.com/lockstep/lockstep/verdict"
+	"github.com/olekukonko/tablewriter"
+	"github.com/olekukonko/tablewriter/tw"
+)
+
+// printTroubles prints what each trouble costs.
+func printTroubles(w io.Writer, r *verdict.Report) {
+	fmt.Fprintf(w, "%s\n\n", r.Summary)
+	clients := newLeftTable(w, "when", "no writes for", "no reads for", "acknowledged records lost")
+	coordinators := newLeftTable(w, "when", "no commits for", "commits lost")
+	hasCoordinators := false
+	for _, row := range r.Rows {
+		switch {
+		case row.Runs == 0:
+			_ = clients.Append(row.Title, "not run", "", "")
+		case row.Reads == nil:
+			_ = coordinators.Append(row.Title, row.Writes.Text, row.Loss.Text)
+			hasCoordinators = true
+		default:
+			_ = clients.Append(row.Title, row.Writes.Text, row.Reads.Text, row.Loss.Text)
+		}
+	}
+	_ = clients.Render()
+	if hasCoordinators {
+		_ = coordinators.Render()
+	}
+	fmt.Fprintf(w, "What dies leads the partition that clients use, and is back after %.0f s.\n",
+		r.AwaySeconds)
+	fmt.Fprintln(w, electionrule.Describe(r.ElectionRule))
+}
+
+// printRest prints what would help, the links, and what the runs know of the configuration.
+func printRest(w io.Writer, r *verdict.Report, page string) {
+	if r.Advice != nil {
+		printAdvice(w, r.Advice)
+	}
+	printLinks(w, r, page)
+	printSettings(w, r)
+}
+
+func newLeftTable(w io.Writer, header ...string) *tablewriter.Table {
+	return sim.NewTable(w, tablewriter.WithHeaderAutoFormat(tw.Off),
+		tablewriter.WithHeaderAlignment(tw.AlignLeft), tablewriter.WithRowAlignment(tw.AlignLeft),
+		tablewriter.WithHeader(header))
+}
+
+// printAdvice prints what would help most, and what else was tried.
+func printAdvice(w io.Writer, a *verdict.Advice) {
+	if len(a.Steps) == 0 {
+		fmt.Fprintln(w, "\nNone of the settings that were tried would help.")
+	}
+	for i, s := range a.Steps {
+		began := "After that"
+		switch {
+		case s.ForAll:
+			began = "Against the loss of all power"
+		case i == 0:
+			began = "What would help most"
+		}
+		fmt.Fprintf(w, "\n%s: %s=%s %s\n", began, s.Key, s.Value, s.Where)
+		printEffects(w, &s)
+	}
+	fmt.Fprintln(w)
+	t := newLeftTable(w, "tried, each alone", "seconds of writes lost", "seconds down")
+	add := func(name string, c verdict.Cost) {
+		_ = t.Append(name, measure.Number(c.Lost), measure.Number(c.Down))
+	}
+	add("as it is", a.AsIs)
+	for _, s := range a.Tried {
+		add(s.Key+"="+s.Value, s.Cost)
+	}
+	_ = t.Render()
+	fmt.Fprintln(w, "Means of a run, summed over what can die, but not for the loss of all power.")
+}
+
+// printEffects prints what a step changes. Writes and reads that change alike have one line.
+func printEffects(w io.Writer, s *verdict.Step) {
+	for i := 0; i < len(s.Effects); i++ {
+		e, what := s.Effects[i], s.Effects[i].What
+		if i+1 < len(s.Effects) {
+			next := s.Effects[i+1]
+			if next.Trouble == e.Trouble && next.Before == e.Before && next.After == e.After {
+				what += " and " + next.What
+				i++
+			}
+		}
+		verb := map[bool]string{true: "", false: "no "}[what == "lost"]
+		fmt.Fprintf(w, "  when %s, %s%s: %s, instead of %s\n",
+			e.Trouble.Title(), verb, what, e.After, e.Before)
+	}
+	if s.Latency != "" {
+		fmt.Fprintf(w, "  %s\n", s.Latency)
+	}
+}
+
+// printLinks prints the command that shows each number happen. page is where a page is
+// that opens them, too.
+func printLinks(w io.Writer, r *verdict.Report, page string) {
+	fmt.Fprintln(w, "\nSee it happen:")
+	show := func(title, what, link string) {
+		fmt.Fprintf(w, "  %s: %s\n    lockstep replay %s\n", title, what, page+link)
+	}
+	for _, row := range r.Rows {
+		switch {
+		case row.Runs == 0:
+		case row.Loss.Link == "" || row.Loss.Link == row.Writes.Link:
+			show(row.Title, "a usual run", row.Writes.Link)
+		default:
+			show(row.Title, "a usual run", row.Writes.Link)
+			show(row.Title, "the one that lost most", row.Loss.Link)
+		}
+	}
+	for _, f := range r.Failures {
+		show(f.Trouble.Title(), "not counted, "+f.Reason, f.Link)
+	}
+}
+
+// printSettings says what the runs know of the configuration, and what they do not.
+func printSettings(w io.Writer, r *verdict.Report) {
+	var given, defaults []string
+	for _, u := range r.Used {
+		if u.From == "default" {
+			defaults = append(defaults, u.Key+"="+u.Value)
+		} else {
+			given = append(given, fmt.Sprintf("%s=%s (%s)", u.Key, u.Value, u.From))
+		}
+	}
+	for _, line := range []struct {
+		label string
+		items []string
+	}{{"The runs obey", given}, {"By default", defaults}, {"Not modelled", r.Idle}} {
+		if len(line.items) > 0 {
+			fmt.Fprintf(w, "\n%s: %s\n", line.label, strings.Join(line.items, ", "))
+		}
+	}
+	for _, n := range r.Notes {
+		fmt.Fprintf(w, "note: %s\n", n)
+	}
+}

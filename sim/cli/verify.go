@@ -1,0 +1,123 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/lockstep/lockstep/sim"
+)
+
+// exitUntestable tells git bisect run to try another commit.
+const exitUntestable = 125
+
+// verified is verify's answer in JSON.
+type verified struct {
+	True    bool   `json:"true"`
+	Says    string `json:"says"`    // the report: "passed", or the promise that was broken, as P1
+	Is      string `json:"is"`      // this build
+	Reason  string `json:"reason"`  // what this build shows, in a sentence
+	Digest  string `json:"digest"`  // of its run
+	Told    string `json:"told"`    // the digest that the report has; empty: none
+	Same    bool   `json:"same"`    // the digest is the report's: the run is the same to the bit
+	Build   string `json:"build"`   // this one
+	Written string `json:"written"` // the build that wrote the report
+}
+
+const verifyUsage = `verify FILE [--bisect]
+
+Runs the schedule or the recording of a bug report, and says whether it ends as the report's last lines say: with
+exit code 0 if so, and 1 if not. For git bisect run, --bisect exits with 0 if this build does not have the bug, with 1
+if it has, and with 125 if it cannot tell.
+
+`
+
+// verify checks a bug report by itself.
+func (p *program) verify(args []string) int {
+	f := p.flags("verify", verifyUsage)
+	bisect := f.Bool("bisect", false, "exit as git bisect run wants it")
+	asJSON := f.Bool("json", false, "print the answer as JSON")
+	if code, ended := parse(f, args); ended {
+		return code
+	}
+	s, _, err := new(source).load(f)
+	if err == nil && s.Expected.Outcome == "" {
+		err = fmt.Errorf("%s does not say how its run ended, as in its last line: outcome P1", f.Arg(0))
+	}
+	if err == nil && *bisect && s.Expected.Outcome == sim.Passed.String() {
+		err = fmt.Errorf("%s is of a run without a bug: there is nothing to bisect", f.Arg(0))
+	}
+	if err != nil {
+		if code := p.failed(err); !*bisect {
+			return code
+		}
+		return exitUntestable
+	}
+	r := p.run(s, sim.RunOptions{}, false)
+	if r.Verdict() == sim.Interrupted {
+		return exitInterrupted
+	}
+	v := compareReport(s, r)
+	if *asJSON {
+		p.printJSON(v)
+	} else {
+		p.printVerified(v)
+	}
+	switch {
+	case *bisect:
+		return bisectCode(v, r.Verdict())
+	case r.Verdict() == sim.Broken:
+		return sim.Broken.ExitCode()
+	case v.True:
+		return exitOK
+	}
+	return sim.Violated.ExitCode()
+}
+
+// compareReport compares a run with what its schedule says of an earlier one. Of the same build the
+// digest has to be the same, too.
+func compareReport(s *sim.Schedule, r *sim.Result) *verified {
+	is := r.Expected()
+	v := &verified{
+		Says: s.Expected.Outcome, Is: is.Outcome, Reason: r.Reason(), Digest: is.Digest, Told: s.Expected.Digest,
+		Same: s.Expected.Digest == is.Digest, Build: sim.Build(), Written: s.Build,
+	}
+	v.True = v.Says == v.Is && (v.Same || s.Expected.Digest == "" || v.Written != v.Build)
+	return v
+}
+
+// bisectCode is 1 for a build that has the report's bug, and 0 for one that passes. One that fails
+// otherwise tells nothing.
+func bisectCode(v *verified, verdict sim.Verdict) int {
+	switch {
+	case v.Says == v.Is:
+		return 1
+	case verdict == sim.Passed:
+		return 0
+	}
+	return exitUntestable
+}
+
+func (p *program) printVerified(v *verified) {
+	answer := "true"
+	if !v.True {
+		answer = "not true"
+	}
+	if v.True == (v.Says == v.Is) {
+		fmt.Fprintf(p.out, "%s: the report says %s, and this build ends with %s", answer, v.Says, v.Is)
+	} else {
+		fmt.Fprintf(p.out, "%s: this build ends with %s, too, but in another way", answer, v.Is)
+	}
+	if v.Reason != "" {
+		fmt.Fprintf(p.out, ": %s", v.Reason)
+	}
+	fmt.Fprintln(p.out)
+	switch {
+	case v.Same:
+		fmt.Fprintf(p.out, "the run is the same to the bit, digest %s\n", v.Digest)
+	case v.Written != v.Build:
+		fmt.Fprintf(p.out, "the report was written by %s, this is %s: the runs differ, digest %s\n", v.Written, v.Build, v.Digest)
+	case v.Told == "":
+		fmt.Fprintf(p.out, "digest %s\n", v.Digest)
+	default:
+		fmt.Fprintf(p.out, "the run is another one: digest %s, and the report says %s\n", v.Digest, v.Told)
+	}
+}

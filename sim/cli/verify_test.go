@@ -1,0 +1,56 @@
+package cli
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/lockstep/lockstep/sim"
+)
+
+func TestVerifySaysWhetherAReportIsTrue(t *testing.T) {
+	// Acknowledged without a replica, and lost: that counts as a bug here, so that this core has one.
+	text, err := os.ReadFile("../../sim/testdata/excuses/acks-0.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	report := func(lines string) string {
+		t.Helper()
+		name := filepath.Join(t.TempDir(), "report.txt")
+		if err := os.WriteFile(name, append(text, lines...), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		return name
+	}
+	const bug = "strict acks-0\n"
+	_, out, _ := call("replay", report(bug), "--quiet", "--json")
+	var run outcome
+	if err := json.Unmarshal([]byte(out), &run); err != nil || run.Verdict != "violation" {
+		t.Fatalf("%v: %s", err, out)
+	}
+	own := "build " + sim.Build() + "\ndigest " + run.Digest + "\noutcome P1\n"
+	for _, c := range []struct {
+		name, lines    string
+		plain, bisects int
+	}{
+		{"true", own, 0, 1},
+		{"another promise", "outcome P5\n", 1, exitUntestable},
+		{"another digest of the same build", strings.Replace(own, run.Digest, "0123456789abcdef", 1), 1, 1},
+		{"another digest of another build", "build old-1\ndigest 0123456789abcdef\noutcome P1\n", 0, 1},
+		{"no outcome", "", exitUsage, exitUntestable},
+		{"a run that passed", "outcome passed\n", 1, exitUntestable},
+	} {
+		file := report(bug + c.lines)
+		if code, out, stderr := call("verify", file); code != c.plain {
+			t.Errorf("%s: exit code %d: %s%s", c.name, code, out, stderr)
+		}
+		if code, out, stderr := call("verify", file, "--bisect"); code != c.bisects {
+			t.Errorf("%s, bisected: exit code %d: %s%s", c.name, code, out, stderr)
+		}
+	}
+	if code, out, _ := call("verify", report("outcome P1\n"), "--bisect"); code != 0 {
+		t.Errorf("a build without the bug: exit code %d: %s", code, out)
+	}
+}
