@@ -130,6 +130,34 @@ var eventLines = [event.NumKinds]eventLine{
 	event.CoordinatorUnloaded: says(loggerCoordinator, levelDebug,
 		"this broker no longer coordinates those whose state is in %s", partition),
 
+	event.MemberJoined: says(loggerCoordinator, levelDebug, "member %s joined %s", memberOf, groupOf),
+	event.MemberLeft:   {logger: loggerCoordinator, level: levelDebug, text: memberLeft},
+	event.MemberExpired: says(loggerCoordinator, levelInfo,
+		"a member of %s expired: %s", groupOf, reasonOf),
+	event.RebalanceBegan: says(loggerCoordinator, levelInfo,
+		"%s began a rebalance in epoch %d: %s", groupOf, epoch, reasonOf),
+	event.GroupAssigned: says(loggerCoordinator, levelDebug,
+		"%s has a new assignment in epoch %d (members: %d)", groupOf, epoch, length),
+	event.GroupStable: says(loggerCoordinator, levelInfo,
+		"%s rebalanced and is stable in epoch %d (members: %d)", groupOf, epoch, length),
+	event.GroupEmpty:   says(loggerCoordinator, levelInfo, "%s is empty in epoch %d", groupOf, epoch),
+	event.GroupDeleted: says(loggerCoordinator, levelInfo, "deleted %s: %s", groupOf, reasonOf),
+
+	event.TransactionBegan: says(loggerCoordinator, levelDebug,
+		"began a transaction of %s", transactionOf),
+	event.TransactionCommitted: says(loggerCoordinator, levelDebug,
+		"committed the transaction of %s (partitions: %d)", transactionOf, length),
+	event.TransactionAborted: transactionAborted(),
+	event.TransactionCompleted: says(loggerCoordinator, levelDebug,
+		"wrote all transaction markers of %s (partitions: %d)", transactionOf, length),
+
+	event.TopicCreated: says(loggerController, levelInfo,
+		"created topic %s (partitions: %d)", topicOf, length),
+	event.TopicDeleted: says(loggerController, levelInfo,
+		"deleted topic %s (partitions: %d)", topicOf, length),
+	event.PartitionsAdded: says(loggerController, levelInfo,
+		"added partitions to topic %s (new partitions: %d)", topicOf, length),
+
 	event.DiskFull: {logger: loggerLog, level: levelError, text: func(n *node, e *event.Event) string {
 		return fmt.Sprintf("no space left for log directory %s: nothing new is written until there is some (%s)",
 			n.data, e.Note)

@@ -104,8 +104,12 @@ func (c *Controller) appendBatch(records []metadata.Record, marshalled [][]byte)
 		}
 		return false
 	}
+	topics := c.topicEvents(records)
 	for _, r := range records {
 		c.replay(r)
+	}
+	for i := range topics {
+		c.env.Event.Emit(&topics[i])
 	}
 	c.nextOffset = next
 	c.img.SetOffset(next, epoch)

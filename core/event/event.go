@@ -127,6 +127,33 @@ const (
 	// where the copy is
 	MetadataSetAside
 
+	// Events of groups have Group and GroupType. Like those of transactions and topics they name no
+	// Partition, and come from the coordinator or active controller that makes the change, when it
+	// appends the records: a failover can still undo the change.
+
+	MemberJoined  // Member. Reason: ReasonReplaced if a static member is back, else none
+	MemberLeft    // Member, Reason
+	MemberExpired // the coordinator removed Member. Reason: which timeout
+	// RebalanceBegan: Reason, and Member if one caused it. Epoch: the new group epoch; of a classic
+	// group the generation that ends, and there is no second event while members rejoin
+	RebalanceBegan
+	GroupAssigned // the group has a new target assignment. Epoch: group epoch or generation, Len: members
+	GroupStable   // all members have their target assignment; once in an Epoch. Len: members
+	GroupEmpty    // a rebalance ended without members. Epoch
+	GroupDeleted  // Reason
+
+	// Events of transactions have TransactionalID, ProducerID, the producer's Epoch before the
+	// change, and in Len the number of partitions.
+
+	TransactionBegan
+	TransactionCommitted // the commit is decided; the markers follow
+	TransactionAborted   // the abort is decided. Reason
+	TransactionCompleted // each partition has its marker
+
+	TopicCreated    // Topic, TopicID, Len: partitions
+	TopicDeleted    // Topic, TopicID, Len: partitions
+	PartitionsAdded // Topic, TopicID, Len: how many were added
+
 	numKinds
 )
 
@@ -160,6 +187,13 @@ var kindNames = [numKinds]string{
 	LogsCompared:       "logs-compared",
 	CommittedSetAside:  "committed-set-aside",
 	MetadataSetAside:   "metadata-set-aside",
+
+	MemberJoined: "member-joined", MemberLeft: "member-left", MemberExpired: "member-expired",
+	RebalanceBegan: "rebalance-began", GroupAssigned: "group-assigned", GroupStable: "group-stable",
+	GroupEmpty: "group-empty", GroupDeleted: "group-deleted",
+	TransactionBegan: "transaction-began", TransactionCommitted: "transaction-committed",
+	TransactionAborted: "transaction-aborted", TransactionCompleted: "transaction-completed",
+	TopicCreated: "topic-created", TopicDeleted: "topic-deleted", PartitionsAdded: "partitions-added",
 }
 
 func (k Kind) String() string { return kindNames[k] }
@@ -177,7 +211,7 @@ func ParseKind(name string) (Kind, bool) {
 type Event struct {
 	Kind      Kind
 	Partition Partition // zero if none
-	TopicID   [16]byte  // of Partition, if it is known: a topic may be deleted and created again. Not in the text form
+	TopicID   [16]byte  // of Partition or Topic, if it is known: a topic may be deleted and created again. Not in the text form
 	Peer      int32     // a node id; -1 if none (0 is a valid node id)
 	Epoch     int32     // -1 if none
 	Offset    int64     // -1 if none
@@ -185,6 +219,15 @@ type Event struct {
 	Note      string // Build it without cost on hot paths: a constant, or empty
 	// Batch is the bytes of an appended batch, for checkers. Valid during Emit only; not in the text form.
 	Batch []byte
+
+	// The fields below are zero except in events of groups, transactions and topics.
+	Group           string
+	Member          string // member id
+	TransactionalID string
+	ProducerID      int64
+	Topic           string
+	GroupType       GroupType
+	Reason          Reason
 }
 
 // String is the event's one stable text form: golden traces and digests depend on it.
@@ -193,6 +236,9 @@ func (e Event) String() string {
 	b.WriteString(e.Kind.String())
 	if e.Partition.Topic != "" {
 		b.WriteString(" " + e.Partition.String())
+	}
+	if subject := e.Subject(); subject != "" {
+		b.WriteString(" " + subject)
 	}
 	if e.Peer >= 0 {
 		fmt.Fprintf(&b, " peer=%d", e.Peer)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -122,6 +123,12 @@ func (c *classic) protocolType() string { return c.typ }
 func (c *classic) isEmpty() bool        { return c.state == empty }
 func (c *classic) size() int            { return len(c.members) }
 
+func (c *classic) groupType() event.GroupType { return event.ClassicGroup }
+
+func (c *classic) report() reporter {
+	return reporter{c.machine.coordinator.events, c.group.id, event.ClassicGroup}
+}
+
 // isSimple: there is nothing but offsets that somebody has committed who is in no group. No record tells of it.
 func (c *classic) isSimple() bool { return c.state == empty && len(c.pending) == 0 && c.typ == "" }
 
@@ -170,7 +177,8 @@ func (c *classic) support(mb *member, by int) {
 }
 
 // drop takes a member out of the group; if it is alive, it will hear of it and join anew. Whoever was next becomes leader in its place.
-func (c *classic) drop(mb *member) {
+func (c *classic) drop(mb *member, why event.Reason) {
+	c.report().removed(mb.id, why)
 	mb.stop()
 	c.answerJoin(mb, joinError("", kerr.UnknownMemberID))
 	answerSync(mb, syncError(kerr.UnknownMemberID))
@@ -271,10 +279,10 @@ func (c *classic) load() {
 		c.heard(mb)
 	}
 	if len(c.members) > c.machine.coordinator.cfg.MaxSize {
-		c.prepareRebalance()
+		c.prepareRebalance("", event.ReasonGroupFull)
 	}
 	if c.isDue && c.state == stable {
-		c.prepareRebalance()
+		c.prepareRebalance("", event.ReasonMigration)
 	}
 	c.isDue = false
 }

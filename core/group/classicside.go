@@ -2,6 +2,7 @@ package group
 
 import (
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -101,6 +102,7 @@ func (j *classicJoin) run(done func(*kmsg.JoinGroupResponse)) error {
 	if err := j.machine.log.Append(j.records, j.answer(done)); err != nil {
 		return appendError(err)
 	}
+	j.move.report(j.consumerGroup)
 	j.after()
 	return nil
 }
@@ -159,7 +161,7 @@ func (j *classicJoin) joinAndDowngrade(owned partitionSet, done func(*kmsg.JoinG
 			return err
 		}
 	}
-	return appendError(j.downgrade([]*consumerMember{j.replaces}, j.is, rebalance, j.answer(done)))
+	return appendError(j.downgrade([]*consumerMember{j.replaces}, event.ReasonReplaced, j.is, rebalance, j.answer(done)))
 }
 
 // answer tells a member its generation. It gets its partitions with SyncGroup.
@@ -180,7 +182,7 @@ func (j *classicJoin) after() {
 	t := j.timers.of(id)
 	stopAll(t.join, t.sync, t.rebalance)
 	j.heard(id, millis(j.req.SessionTimeoutMillis))
-	t.join, t.sync = nil, j.machine.after(millis(j.is.rebalanceTimeout), func() { j.fence(id) })
+	t.join, t.sync = nil, j.machine.after(millis(j.is.rebalanceTimeout), func() { j.fence(id, event.ReasonSyncTimeout) })
 	if j.checked {
 		j.checkedAt = j.machine.coordinator.topicsAt
 	}
@@ -275,7 +277,7 @@ func (c *consumerGroup) isWaiting(mb *consumerMember) bool {
 func (c *consumerGroup) expectJoin(mb *consumerMember) {
 	t, id := c.timers.of(mb.id), mb.id
 	if t.join == nil {
-		t.join = c.machine.after(millis(mb.rebalanceTimeout), func() { c.fence(id) })
+		t.join = c.machine.after(millis(mb.rebalanceTimeout), func() { c.fence(id, event.ReasonRebalanceTimeout) })
 	}
 }
 
@@ -291,7 +293,7 @@ func (c *consumerGroup) leaveGroup(leaving []kmsg.LeaveGroupRequestMember, answe
 			gone = append(gone, mb)
 		}
 	}
-	return errs, c.remove(gone, answer)
+	return errs, c.remove(gone, event.ReasonLeft, answer)
 }
 
 // named is the member of an id, or of an instance id with which an id need not come.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -35,10 +36,11 @@ type consumerGroup struct {
 	matched map[string]int // members by the regular expression that they subscribe to
 
 	// What follows is in no record.
-	timers    memberTimers
-	checkedAt int64 // the version of the topics with which metadataHash was last compared
-	resolving bool  // regular expressions are being resolved
-	gone      bool  // the group is of another kind now, or another broker's
+	timers      memberTimers
+	checkedAt   int64 // the version of the topics with which metadataHash was last compared
+	stableEpoch int32
+	resolving   bool // regular expressions are being resolved
+	gone        bool // the group is of another kind now, or another broker's
 }
 
 // firstEpoch is that of a group before anybody has joined, and that of its empty assignment.
@@ -152,6 +154,14 @@ func (c *consumerGroup) image() *metadata.Image { return c.machine.coordinator.i
 
 // kind implements members.
 func (c *consumerGroup) kind() string { return "consumer" }
+
+func (c *consumerGroup) groupType() event.GroupType { return event.ConsumerGroup }
+
+func (c *consumerGroup) report() reporter {
+	return reporter{c.machine.coordinator.events, c.group.id, event.ConsumerGroup}
+}
+
+func (c *consumerGroup) isSettled() bool { return c.stateName() == "Stable" }
 
 func (c *consumerGroup) protocolType() string { return consumerType }
 

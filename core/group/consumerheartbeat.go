@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -132,6 +133,7 @@ type move struct {
 	replaces *consumerMember // the static member whose place it takes, or nil
 	epoch    int32           // the group's
 	regex    regexChange
+	news     beatNews
 	checked  bool // topics were compared with the group's hash
 	behind   bool // the member has missed the answer with its epoch, and comes with the one before
 }
@@ -154,6 +156,7 @@ func (b *beat) run(committed func(error)) (*kmsg.ConsumerGroupHeartbeatResponse,
 	if err := b.log.Append(b.records, committed); err != nil {
 		return nil, appendError(err)
 	}
+	b.move.report(b.consumer(b.req.Group))
 	b.after()
 	return b.answer(), nil
 }
@@ -337,6 +340,7 @@ func (b *beat) subscribe() (err error) {
 
 // wants stores what the member says about itself, if it is news.
 func (v *move) wants(c *consumerGroup, records *[]coordinator.Record) {
+	v.news.isNew = v.replaces == nil && c.members[v.was.id] == nil
 	if v.was.previousEpoch == -1 && c.members[v.was.id] == nil || !v.is.sameMetadata(v.was) {
 		*records = append(*records, c.memberRecord(v.is))
 	}
@@ -363,7 +367,11 @@ func (v *move) maybeRaise(c *consumerGroup, bump bool, records *[]coordinator.Re
 		s.regexes = without(s.regexes, v.regex.gone)
 	}
 	hash := s.hash()
-	if bump || hash != c.metadataHash || c.hasLostTargets(s) {
+	why := firstReason(0, bump && v.news.isNew, event.ReasonJoined)
+	why = firstReason(why, bump, event.ReasonSubscription)
+	why = firstReason(why, hash != c.metadataHash, event.ReasonTopics)
+	why = firstReason(why, why == 0 && c.hasLostTargets(s), event.ReasonLostAssignment)
+	if v.news.bumped = why; why != 0 {
 		v.epoch++
 		*records = append(*records, c.epochRecord(v.epoch, hash))
 	}
@@ -401,7 +409,7 @@ func without(regexes map[string]*resolvedRegex, gone string) map[string]*resolve
 func (v *move) reconcile(c *consumerGroup, owned partitionSet, records *[]coordinator.Record) error {
 	epoch, target := c.assignmentEpoch, v.oldTarget(c, v.is.id)
 	if c.assignmentEpoch < v.epoch && c.mayAssign() {
-		epoch = v.epoch
+		epoch, v.news.assigned = v.epoch, true
 		target = v.assign(c, records)[v.is.id]
 	}
 	return v.step(c, epoch, target, owned, records)
@@ -472,6 +480,14 @@ func (v *move) step(c *consumerGroup, epoch int32, target, owned partitionSet, r
 	}
 	v.is = next
 	return nil
+}
+
+func (v *move) report(c *consumerGroup) {
+	v.news.member, v.news.moved = v.is.id, !v.is.sameAssignment(v.was)
+	if v.replaces != nil {
+		v.news.replaced = v.replaces.id
+	}
+	c.report().beat(v.news, c.epoch, len(c.members), &c.stableEpoch, c.isSettled)
 }
 
 // after does what is in no record. The group that was decided upon may have been made by replaying the records, and be another value.

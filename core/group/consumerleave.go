@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -21,10 +22,13 @@ func (m *machine) consumerLeave(req *kmsg.ConsumerGroupHeartbeatRequest, committ
 	if req.MemberEpoch == leaveStaticEpoch {
 		err = m.log.Append([]coordinator.Record{c.currentRecord(mb.away())}, committed)
 	} else {
-		err = c.remove([]*consumerMember{mb}, committed)
+		err = c.remove([]*consumerMember{mb}, event.ReasonLeft, committed)
 	}
 	if err != nil {
 		return nil, appendError(err)
+	}
+	if req.MemberEpoch == leaveStaticEpoch {
+		c.report().removed(mb.id, event.ReasonAway)
 	}
 	resp := kmsg.NewPtrConsumerGroupHeartbeatResponse()
 	resp.MemberID, resp.MemberEpoch = &req.MemberID, req.MemberEpoch
@@ -42,11 +46,18 @@ func (c *consumerGroup) leaving(id string, instanceID *string) (mb *consumerMemb
 
 // remove takes members out of the group. answer is called when that is committed. If those that are left all speak the classic protocol, it becomes
 // a classic group.
-func (c *consumerGroup) remove(gone []*consumerMember, answer func(error)) error {
+func (c *consumerGroup) remove(gone []*consumerMember, why event.Reason, answer func(error)) error {
 	if len(gone) > 0 && c.mayDowngrade(gone) {
-		return c.downgrade(gone, nil, true, answer)
+		return c.downgrade(gone, why, nil, true, answer)
 	}
-	return c.machine.log.Append(c.removal(gone), answer)
+	if err := c.machine.log.Append(c.removal(gone), answer); err != nil || len(gone) == 0 {
+		return err
+	}
+	for _, mb := range gone {
+		c.report().removed(mb.id, why)
+	}
+	c.report().departed(gone[0].id, why, c.epoch, len(c.members))
+	return nil
 }
 
 // removal are the records that take members out. A new assignment is due then; of nobody it is done at once.

@@ -3,6 +3,7 @@ package group
 import (
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 )
 
@@ -51,7 +52,7 @@ func (all memberTimers) heard(m *machine, id string, timeout time.Duration, fenc
 
 // heard begins a member's session anew.
 func (c *consumerGroup) heard(id string, timeout time.Duration) {
-	c.timers.heard(c.machine, id, timeout, c.fence)
+	c.timers.heard(c.machine, id, timeout, func(id string) { c.fence(id, event.ReasonSessionTimeout) })
 }
 
 // sessionTimeout is how long a member may be silent.
@@ -68,18 +69,18 @@ func (c *consumerGroup) expectRevocation(mb *consumerMember) {
 	stopAll(t.rebalance)
 	t.rebalance = c.machine.after(millis(mb.rebalanceTimeout), func() {
 		if now := c.members[id]; now != nil && now.epoch == epoch {
-			c.fence(id)
+			c.fence(id, event.ReasonRebalanceTimeout)
 		}
 	})
 }
 
 // fence takes a member out of the group. If that cannot be stored now, it is tried again.
-func (c *consumerGroup) fence(id string) {
+func (c *consumerGroup) fence(id string, why event.Reason) {
 	mb := c.members[id]
 	if mb == nil || c.gone {
 		return
 	}
-	if err := c.remove([]*consumerMember{mb}, nil); err != nil {
+	if err := c.remove([]*consumerMember{mb}, why, nil); err != nil {
 		c.heard(id, retryFencing)
 	}
 }

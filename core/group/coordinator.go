@@ -25,6 +25,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/env"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/replica"
@@ -81,6 +82,7 @@ type Coordinator struct {
 	runtime *coordinator.Runtime
 	rand    *rand.Rand // member ids
 	image   func() *metadata.Image
+	events  event.Sink
 
 	topicsAt    int64 // offset of the metadata when a topic last changed
 	newTopicsAt int64 // and when one was created
@@ -89,7 +91,7 @@ type Coordinator struct {
 
 // New makes the coordinator. It must be called before the first replicas.Apply.
 func New(e *env.Env, cfg Config, image func() *metadata.Image, replicas *replica.Manager) *Coordinator {
-	c := &Coordinator{cfg: cfg, rand: e.Rand("group"), image: image}
+	c := &Coordinator{cfg: cfg, rand: e.Rand("group"), image: image, events: e.Event}
 	c.runtime = coordinator.New(e, coordinator.Config{
 		Topic: cfg.Topic, WriteTimeout: cfg.CommitTimeout, LoadBytes: cfg.LoadBufferSize, Codec: cfg.Codec, IsStale: cfg.IsStale,
 		NewMachine: func(s *coordinator.Shard) coordinator.Machine { return newMachine(c, s) },

@@ -2,6 +2,7 @@ package group
 
 import (
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -80,6 +81,7 @@ func (m *machine) deleteGroup(id string, done func(error)) {
 	}
 	records := append(g.offsetTombstones(), g.members.tombstones()...)
 	m.appendInPieces(records, func(err error) { done(appendError(err)) })
+	m.reportIfDeleted(g, event.ReasonRequested)
 }
 
 // offsetTombstones delete all offsets, also those that are pending.

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -24,7 +25,10 @@ func (c *consumerGroup) mayDowngradeFor(replaced *consumerMember) bool {
 
 // downgrade makes a classic group of the members that are left, and joined if it is not nil, which all speak that protocol. They keep what they are
 // to have; if that is not what is due they are to join again. answer is called when it is committed.
-func (c *consumerGroup) downgrade(gone []*consumerMember, joined *consumerMember, rebalance bool, answer func(error)) error {
+func (c *consumerGroup) downgrade(
+	gone []*consumerMember, why event.Reason, joined *consumerMember, rebalance bool,
+	answer func(error),
+) error {
 	s := c.subscriptions(joined, gone...)
 	d := newClassic(c.machine, c.group)
 	d.typ, d.generation, d.state, d.previous = consumerType, c.epoch, stable, completingRebalance
@@ -47,6 +51,13 @@ func (c *consumerGroup) downgrade(gone []*consumerMember, joined *consumerMember
 	}
 	// The records have deleted the consumer group; of a classic one a record tells nothing that the machine does not know.
 	c.machine.groups[g.id], g.members = g, d
+	if joined != nil {
+		c.report().joined(joined.id, gone[0].id)
+	} else {
+		for _, mb := range gone {
+			c.report().removed(mb.id, why)
+		}
+	}
 	d.load()
 	return nil
 }

@@ -2,6 +2,7 @@ package group
 
 import (
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
@@ -9,7 +10,8 @@ import (
 func (m *machine) onCleanup() {
 	m.cleanup.Reset(m.coordinator.cfg.RetentionCheckInterval)
 	var records []coordinator.Record
-	for _, g := range m.sorted() {
+	groups := m.sorted()
+	for _, g := range groups {
 		expired, all := m.expired(g)
 		for _, at := range expired {
 			records = append(records, offsetTombstone(g.id, at))
@@ -19,6 +21,9 @@ func (m *machine) onCleanup() {
 		}
 	}
 	m.appendInPieces(records, func(error) {}) // what could not be written is found again next time
+	for _, g := range groups {
+		m.reportIfDeleted(g, event.ReasonRetention)
+	}
 }
 
 // expired are the partitions whose offsets go, and whether no offset is left then, pending ones included.

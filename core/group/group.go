@@ -2,6 +2,7 @@ package group
 
 import (
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -17,6 +18,8 @@ type Group struct {
 type members interface {
 	// kind is the group's type as ListGroups tells it: "classic", "consumer".
 	kind() string
+	// groupType is the same for events.
+	groupType() event.GroupType
 	// stateName is the group's state as Kafka names it.
 	stateName() string
 	// protocolType is "consumer", "connect" or whatever the members said; empty if nobody did yet.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -125,7 +126,7 @@ func (c *classic) hasRoomFor(id string) bool {
 
 func (c *classic) forget(id string) {
 	if mb := c.byID[id]; mb != nil {
-		c.drop(mb)
+		c.drop(mb, event.ReasonGroupFull)
 	} else if c.pending[id] != nil {
 		c.dropPending(id)
 	}
@@ -198,8 +199,12 @@ func (j *joiner) joinKnown() {
 		// The answer to its last request was lost, or it is a follower with nothing new to say.
 		j.done(j.joined(mb))
 	default: // news; or the leader, who wants a rebalance for reasons of its own
+		why := event.ReasonSubscription
+		if same {
+			why = event.ReasonRejoined
+		}
 		j.update(mb)
-		j.rebalanceOrComplete()
+		j.rebalanceOrComplete(id, why)
 	}
 }
 
@@ -241,7 +246,8 @@ func (j *joiner) enter(id string) {
 	}
 	j.add(mb)
 	j.expect(mb, newMemberTimeout)
-	j.rebalanceOrComplete()
+	j.report().joined(id, "")
+	j.rebalanceOrComplete(id, event.ReasonJoined)
 }
 
 // joined is the answer to a member that is in the current generation. The leader is told of all.

@@ -1,6 +1,9 @@
 package group
 
 import (
+	"cmp"
+
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -34,17 +37,17 @@ func (m *machine) leaveGroup(req *kmsg.LeaveGroupRequest, done func(*kmsg.LeaveG
 		return
 	}
 	c := m.classic(req.Group)
-	resp, left := kmsg.NewPtrLeaveGroupResponse(), false
+	resp, left := kmsg.NewPtrLeaveGroupResponse(), "" // the first member that left
 	for i := range leaving {
-		err := error(kerr.UnknownMemberID)
+		id, err := "", error(kerr.UnknownMemberID)
 		if c != nil {
-			err = c.leave(leaving[i].MemberID, leaving[i].InstanceID)
+			id, err = c.leave(leaving[i].MemberID, leaving[i].InstanceID)
 		}
-		left = left || err == nil
+		left = cmp.Or(left, id)
 		resp.Members = append(resp.Members, hasLeft(leaving[i], err))
 	}
-	if left {
-		c.onLeft()
+	if left != "" {
+		c.onLeft(left)
 	}
 	asOldVersion(req.Version, resp)
 	m.log.WhenCommitted(func(err error) {
@@ -87,29 +90,30 @@ func (m *machine) leaveConsumer(c *consumerGroup, version int16, leaving []kmsg.
 	asOldVersion(version, resp)
 }
 
-// leave takes a member out; the group goes on in onLeft.
-func (c *classic) leave(id string, instanceID *string) error {
+// leave removes a member and returns its id; the group continues in onLeft.
+func (c *classic) leave(id string, instanceID *string) (string, error) {
 	switch {
 	case id == "":
 		if instanceID == nil || c.byIns[*instanceID] == nil {
-			return kerr.UnknownMemberID
+			return "", kerr.UnknownMemberID
 		}
-		c.drop(c.byIns[*instanceID])
-		return nil
+		mb := c.byIns[*instanceID]
+		c.drop(mb, event.ReasonLeft)
+		return mb.id, nil
 	case c.pending[id] != nil:
 		c.dropPending(id)
-		return nil
+		return id, nil
 	}
 	if err := c.check(id, instanceID); err != nil {
-		return err
+		return "", err
 	}
-	c.drop(c.byID[id])
-	return nil
+	c.drop(c.byID[id], event.ReasonLeft)
+	return id, nil
 }
 
-func (c *classic) onLeft() {
+func (c *classic) onLeft(member string) {
 	if c.state == stable || c.state == completingRebalance {
-		c.prepareRebalance()
+		c.prepareRebalance(member, event.ReasonLeft)
 	} else {
 		c.maybeCompleteJoin()
 	}

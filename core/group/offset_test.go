@@ -378,7 +378,7 @@ func TestLoadedOffsetsExpireNoSooner(t *testing.T) {
 	w.fails("commit", w.commitOffset(commitRequest("", -1, 2)), nil)
 	w.epoch++
 	w.machine.Unloaded()
-	w.machine = newMachine(&Coordinator{cfg: w.cfg, rand: w.machine.coordinator.rand}, &shard{w, w.epoch})
+	w.machine = newMachine(&Coordinator{cfg: w.cfg, rand: w.machine.coordinator.rand, events: w}, &shard{w, w.epoch})
 	w.replay(0, w.log[0])
 	w.pass(3 * time.Hour) // it loads slowly
 	w.replay(1, w.log[1])

@@ -4,13 +4,14 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // rebalanceOrComplete begins a rebalance, or ends one for which everybody is there now.
-func (c *classic) rebalanceOrComplete() {
+func (c *classic) rebalanceOrComplete(member string, why event.Reason) {
 	if c.canRebalance() {
-		c.prepareRebalance()
+		c.prepareRebalance(member, why)
 	} else {
 		c.maybeCompleteJoin()
 	}
@@ -18,7 +19,8 @@ func (c *classic) rebalanceOrComplete() {
 
 // prepareRebalance has all members join again. Those of an empty group are waited for longer, so that a group that is started is
 // not rebalanced for each of its members.
-func (c *classic) prepareRebalance() {
+func (c *classic) prepareRebalance(member string, why event.Reason) {
+	c.report().rebalances(member, why, c.generation)
 	if c.state == completingRebalance {
 		c.resetAssignment(kerr.RebalanceInProgress)
 	}
@@ -95,7 +97,7 @@ func (c *classic) dropAbsent() {
 		}
 	}
 	for _, mb := range absent {
-		c.drop(mb)
+		c.drop(mb, event.ReasonRebalanceTimeout)
 	}
 }
 
@@ -120,6 +122,7 @@ func (c *classic) becomeEmpty() {
 	c.topics = c.subscribedTopics()
 	c.become(empty)
 	_ = c.machine.log.Append([]coordinator.Record{c.record()}, nil)
+	c.report().reached(event.GroupEmpty, c.generation, 0)
 }
 
 func (c *classic) becomeCompleting() {
@@ -149,10 +152,10 @@ func (c *classic) onSyncExpired(generation int32) {
 		}
 	}
 	for _, mb := range silent {
-		c.drop(mb)
+		c.drop(mb, event.ReasonSyncTimeout)
 	}
 	if len(silent) > 0 {
-		c.prepareRebalance()
+		c.prepareRebalance(silent[0].id, event.ReasonSyncTimeout)
 	}
 }
 
@@ -180,8 +183,8 @@ func (c *classic) onSessionExpired(mb *member) {
 	if c.byID[mb.id] != mb || mb.isExcused() {
 		return // its session goes on when its request is answered
 	}
-	c.drop(mb)
-	c.onGone()
+	c.drop(mb, event.ReasonSessionTimeout)
+	c.onExpired(mb.id)
 }
 
 // onPendingExpired: who was given an id has not come back with it.
@@ -192,11 +195,11 @@ func (c *classic) onPendingExpired(id string) {
 	}
 }
 
-// onGone goes on without a member that is not there any more.
-func (c *classic) onGone() {
+// onExpired continues without a member whose session has ended.
+func (c *classic) onExpired(member string) {
 	switch {
 	case c.state == stable || c.state == completingRebalance:
-		c.prepareRebalance()
+		c.prepareRebalance(member, event.ReasonSessionTimeout)
 	case c.state == preparingRebalance && c.allJoined():
 		c.completeJoin()
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -180,8 +181,11 @@ func (c *consumerGroup) onResolved(resolved map[string]*resolvedRegex) {
 		records = append(records, c.regexRecord(regex, r))
 	}
 	s.regexes = after
+	epoch := c.epoch
 	if hash := s.hash(); news || hash != c.metadataHash {
 		records = append(records, c.epochRecord(c.epoch+1, hash))
 	}
-	_ = c.machine.log.Append(records, nil)
+	if c.machine.log.Append(records, nil) == nil && c.epoch != epoch {
+		c.report().rebalances("", event.ReasonTopics, c.epoch)
+	}
 }

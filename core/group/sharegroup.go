@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -26,10 +27,11 @@ type shareGroup struct {
 	ready           shareReady
 
 	// What follows is in no record.
-	timers    map[string]scheduler.Timer
-	checkedAt int64 // the version of the topics with which metadataHash was last compared
-	preparing bool  // the share coordinator begins or deletes states of the group
-	gone      bool
+	timers      map[string]scheduler.Timer
+	checkedAt   int64 // the version of the topics with which metadataHash was last compared
+	stableEpoch int32
+	preparing   bool // the share coordinator begins or deletes states of the group
+	gone        bool
 }
 
 // shareMember is a member of a share group. It is not changed: what happens to it makes another.
@@ -67,6 +69,21 @@ func (c *shareGroup) image() *metadata.Image { return c.machine.coordinator.imag
 
 // kind implements members.
 func (c *shareGroup) kind() string { return shareType }
+
+func (c *shareGroup) groupType() event.GroupType { return event.ShareGroup }
+
+func (c *shareGroup) report() reporter {
+	return reporter{c.machine.coordinator.events, c.group.id, event.ShareGroup}
+}
+
+func (c *shareGroup) isSettled() bool {
+	for _, mb := range c.members { // order: any will do
+		if mb.epoch != c.assignmentEpoch {
+			return false
+		}
+	}
+	return c.epoch <= c.assignmentEpoch
+}
 
 func (c *shareGroup) protocolType() string { return shareType }
 func (c *shareGroup) isEmpty() bool        { return len(c.members) == 0 }
@@ -160,17 +177,19 @@ func (c *shareGroup) fence(id string) {
 	if c.members[id] == nil || c.gone {
 		return
 	}
-	if err := c.remove(id, nil); err != nil {
+	if err := c.remove(id, event.ReasonSessionTimeout, nil); err != nil {
 		c.timers[id] = c.machine.after(retryFencing, func() { c.fence(id) })
 	}
 }
 
 // remove takes a member out. The others get what it had with their next heartbeats.
-func (c *shareGroup) remove(id string, answer func(error)) error {
+func (c *shareGroup) remove(id string, why event.Reason, answer func(error)) error {
 	records := append(c.memberTombstones(id), c.epochRecord(c.epoch+1, c.metadataHash))
 	if err := c.machine.log.Append(records, answer); err != nil {
 		return err
 	}
 	c.stopTimer(id)
+	c.report().removed(id, why)
+	c.report().departed(id, why, c.epoch, len(c.members))
 	return nil
 }

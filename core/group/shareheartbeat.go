@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -70,6 +71,7 @@ func checkShareHeartbeat(req *kmsg.ShareGroupHeartbeatRequest) error {
 type shareBeat struct {
 	*shareGroup
 	was, is *shareMember
+	news    beatNews
 	records []coordinator.Record
 }
 
@@ -95,7 +97,7 @@ func (m *machine) shareHeartbeat(
 	}
 	if req.MemberEpoch == leaveEpoch {
 		resp.MemberEpoch = leaveEpoch
-		return appendError(b.remove(req.MemberID, committed))
+		return appendError(b.remove(req.MemberID, event.ReasonLeft, committed))
 	}
 	b.said(req, from.Client)
 	epoch := b.assign()
@@ -104,6 +106,8 @@ func (m *machine) shareHeartbeat(
 		return appendError(err)
 	}
 	c := m.share(req.GroupID) // replaying has made it, if it is new
+	b.news.member, b.news.moved = b.is.id, b.is.epoch != b.was.epoch
+	c.report().beat(b.news, c.epoch, len(c.members), &c.stableEpoch, c.isSettled)
 	c.checkedAt = m.coordinator.topicsAt
 	c.heard(req.MemberID)
 	c.prepare()
@@ -167,7 +171,12 @@ func (b *shareBeat) assign() int32 {
 		hash = b.hash()
 		hasLostTargets = !isNew && epoch == b.assignmentEpoch && len(together(b.target)) < len(together(b.shared()))
 	}
-	if isNew || hash != b.metadataHash || epoch == 0 || hasLostTargets {
+	b.news.isNew = b.members[b.is.id] == nil
+	why := firstReason(0, b.news.isNew, event.ReasonJoined)
+	why = firstReason(why, isNew, event.ReasonSubscription)
+	why = firstReason(why, hash != b.metadataHash, event.ReasonTopics)
+	why = firstReason(why, epoch == 0 || hasLostTargets, event.ReasonLostAssignment)
+	if b.news.bumped = why; why != 0 {
 		epoch++
 		b.records = append(b.records, b.epochRecord(epoch, hash))
 	}
@@ -175,6 +184,7 @@ func (b *shareBeat) assign() int32 {
 		return b.assignmentEpoch
 	}
 	target := b.shared()
+	b.news.assigned = true
 	for _, id := range sortedKeys(target) {
 		if !target[id].samePartitions(b.target[id]) || b.target[id] == nil {
 			b.records = append(b.records, b.targetRecord(id, target[id]))

@@ -2,6 +2,7 @@ package group
 
 import (
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -309,6 +310,7 @@ func (m *machine) deleteShareGroup(c *shareGroup, done func(error)) {
 			return
 		}
 		m.appendInPieces(c.tombstones(), func(err error) { done(appendError(err)) })
+		m.reportIfDeleted(c.group, event.ReasonRequested)
 	})
 	if err != nil {
 		done(err)

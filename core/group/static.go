@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -18,8 +19,10 @@ func (j *joiner) replace(old *member, id string) {
 	case j.state == stable && *j.protocol == j.choose():
 		j.storeReplaced(mb, old, formerLeader)
 	case j.state == stable || j.state == completingRebalance:
-		j.prepareRebalance()
+		j.report().joined(id, old.id)
+		j.prepareRebalance(id, event.ReasonReplaced)
 	default:
+		j.report().joined(id, old.id)
 		j.maybeCompleteJoin()
 	}
 }
@@ -65,7 +68,9 @@ func (j *joiner) storeReplaced(mb, old *member, formerLeader string) {
 		mb.protocols, mb.rebalanceTimeout, mb.sessionTimeout = old.protocols, old.rebalanceTimeout, old.sessionTimeout
 		j.swap(mb, old.id)
 		j.done(j.notReplaced(formerLeader, err))
+		return
 	}
+	j.report().joined(mb.id, old.id)
 }
 
 func (c *classic) notReplaced(leader string, err error) *kmsg.JoinGroupResponse {

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/streams"
 	"github.com/lockstep/lockstep/scheduler"
@@ -46,6 +47,7 @@ type streamsGroup struct {
 	offsets      map[string]taskOffsets
 	endpoints    int32  // epoch of what members know about each other's endpoints
 	shutdownBy   string // the member that wants all to end
+	stableEpoch  int32
 	gone         bool
 }
 
@@ -148,6 +150,14 @@ func (c *streamsGroup) own() StreamsSettings { return c.config().Settings(c.grou
 
 // kind implements members.
 func (c *streamsGroup) kind() string { return streamsType }
+
+func (c *streamsGroup) groupType() event.GroupType { return event.StreamsGroup }
+
+func (c *streamsGroup) report() reporter {
+	return reporter{c.machine.coordinator.events, c.group.id, event.StreamsGroup}
+}
+
+func (c *streamsGroup) isSettled() bool { return c.stateName() == "Stable" }
 
 func (c *streamsGroup) protocolType() string { return streamsType }
 func (c *streamsGroup) isEmpty() bool        { return len(c.members) == 0 }
@@ -296,7 +306,7 @@ func (c *streamsGroup) unload(error) {
 
 // heard begins a member's session anew.
 func (c *streamsGroup) heard(id string) {
-	c.timers.heard(c.machine, id, c.own().Session, c.fence)
+	c.timers.heard(c.machine, id, c.own().Session, c.expire)
 }
 
 // expectRevocation removes a member from the group if it has not given up its tasks in time: other
@@ -306,29 +316,36 @@ func (c *streamsGroup) expectRevocation(mb *streamsMember) {
 	stopAll(t.rebalance)
 	t.rebalance = c.machine.after(millis(mb.rebalanceTimeout), func() {
 		if now := c.members[id]; now != nil && now.State == streams.Unrevoked && now.Epoch == epoch {
-			c.fence(id)
+			c.fence(id, event.ReasonRebalanceTimeout)
 		}
 	})
 }
 
+func (c *streamsGroup) expire(id string) { c.fence(id, event.ReasonSessionTimeout) }
+
 // fence takes a member out of the group. If that cannot be stored now, it is tried again.
-func (c *streamsGroup) fence(id string) {
+func (c *streamsGroup) fence(id string, why event.Reason) {
 	if c.members[id] == nil || c.gone {
 		return
 	}
-	if err := c.remove(id, nil); err != nil {
-		c.timers.heard(c.machine, id, retryFencing, c.fence)
+	if err := c.remove(id, why, nil); err != nil {
+		c.timers.heard(c.machine, id, retryFencing, c.expire)
 	}
 }
 
 // remove takes a member out, which makes a new assignment due. If it was the last member, that
 // assignment is empty, and complete at once.
-func (c *streamsGroup) remove(id string, answer func(error)) error {
+func (c *streamsGroup) remove(id string, why event.Reason, answer func(error)) error {
 	next := *c
 	next.epoch++
 	records := append(c.memberTombstones(id), next.epochRecord())
 	if len(c.members) == 1 {
 		records = append(records, c.targetMetadataRecord(next.epoch, 0))
 	}
-	return c.machine.log.Append(records, answer)
+	if err := c.machine.log.Append(records, answer); err != nil {
+		return err
+	}
+	c.report().removed(id, why)
+	c.report().departed(id, why, c.epoch, len(c.members))
+	return nil
 }

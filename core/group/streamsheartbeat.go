@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/streams"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -149,6 +150,7 @@ type streamsBeat struct {
 	delayed    string // why no assignment is made now
 	// hasLostTargets: no member is to run some task though nothing has changed; see consumerGroup.
 	hasLostTargets bool
+	news           beatNews
 	records        []coordinator.Record
 }
 
@@ -383,10 +385,13 @@ func (b *streamsBeat) raise() {
 		b.records = append(b.records, c.memberRecord(b.is))
 	}
 	b.now.settings = b.settings.counting()
-	if isNew || isNews && b.is.instanceID == nil || b.is.matters(b.was) ||
-		b.now.metadataHash != c.metadataHash ||
-		b.now.validatedEpoch != c.validatedEpoch || !slices.Equal(b.now.settings, c.settings) ||
-		b.hasLostTargets {
+	b.news.isNew = isNew
+	why := firstReason(0, isNew, event.ReasonJoined)
+	why = firstReason(why, isNews && b.is.instanceID == nil || b.is.matters(b.was), event.ReasonSubscription)
+	why = firstReason(why, b.now.metadataHash != c.metadataHash || b.now.validatedEpoch != c.validatedEpoch, event.ReasonTopics)
+	why = firstReason(why, !slices.Equal(b.now.settings, c.settings), event.ReasonSettings)
+	why = firstReason(why, b.hasLostTargets, event.ReasonLostAssignment)
+	if b.news.bumped = why; why != 0 {
 		b.now.epoch++
 		b.records = append(b.records, b.now.epochRecord())
 	}
@@ -412,6 +417,7 @@ func (b *streamsBeat) assign() (epoch int32, target streams.Tasks) {
 		return c.assignmentEpoch, b.oldTarget(b.is.id)
 	}
 	targets := b.share()
+	b.news.assigned = true
 	for _, id := range sortedKeys(targets) {
 		old, had := c.target[id]
 		if b.replaces != nil && id == b.is.id {
@@ -519,6 +525,11 @@ func (b *streamsBeat) holders(role streams.Role, process string, t streams.Task)
 // another value.
 func (b *streamsBeat) after() *streamsGroup {
 	c := b.streams(b.req.Group)
+	b.news.member, b.news.moved = b.is.id, !b.is.isAt(b.was)
+	if b.replaces != nil {
+		b.news.replaced = b.replaces.id
+	}
+	c.report().beat(b.news, c.epoch, len(c.members), &c.stableEpoch, c.isSettled)
 	offsets := b.offsetsOf(b.is.id)
 	c.checkedAt, c.configured, c.delayedUntil = b.coordinator.topicsAt, b.configured,
 		b.now.delayedUntil

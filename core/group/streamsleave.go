@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -27,10 +28,13 @@ func (m *machine) streamsLeave(
 	if req.MemberEpoch == leaveStaticEpoch {
 		err = m.log.Append([]coordinator.Record{c.currentRecord(mb.away())}, committed)
 	} else {
-		err = c.remove(mb.id, committed)
+		err = c.remove(mb.id, event.ReasonLeft, committed)
 	}
 	if err != nil {
 		return nil, appendError(err)
+	}
+	if req.MemberEpoch == leaveStaticEpoch {
+		c.report().removed(mb.id, event.ReasonAway)
 	}
 	resp := kmsg.NewPtrStreamsGroupHeartbeatResponse()
 	resp.MemberID, resp.MemberEpoch = req.MemberID, req.MemberEpoch

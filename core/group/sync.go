@@ -2,6 +2,7 @@ package group
 
 import (
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -120,10 +121,12 @@ func (c *classic) assign(assignments []kmsg.SyncGroupRequestGroupAssignment) {
 	}
 	if err := c.machine.log.Append([]coordinator.Record{c.record()}, nil); err != nil {
 		c.resetAssignment(err)
-		c.rebalanceOrComplete()
+		c.rebalanceOrComplete("", event.ReasonWriteFailed)
 		return
 	}
 	c.become(stable)
+	c.report().reached(event.GroupAssigned, c.generation, len(c.members))
+	c.report().reached(event.GroupStable, c.generation, len(c.members))
 	for _, mb := range c.members {
 		if done := mb.syncing; done != nil {
 			mb.syncing = nil

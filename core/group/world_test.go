@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/env"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/scheduler/virtual"
@@ -31,7 +32,11 @@ type world struct {
 	most    int                    // records that Append takes at once; 0: any
 	stuck   bool                   // nothing is committed
 	waiting []func(error)
+	events  []event.Event
 }
+
+// Emit implements event.Sink.
+func (w *world) Emit(e *event.Event) { w.events = append(w.events, *e) }
 
 func defaultConfig() Config {
 	return Config{
@@ -63,7 +68,7 @@ func (w *world) reload() {
 	}
 	w.epoch++
 	e := &env.Env{Rand: func(purpose string) *rand.Rand { return virtual.Rand(1, fmt.Sprint(purpose, w.epoch)) }}
-	w.machine = newMachine(&Coordinator{cfg: w.cfg, rand: e.Rand("group"), image: func() *metadata.Image { return w.image }}, &shard{w, w.epoch})
+	w.machine = newMachine(&Coordinator{cfg: w.cfg, rand: e.Rand("group"), image: func() *metadata.Image { return w.image }, events: w}, &shard{w, w.epoch})
 	w.machine.coordinator.noteTopics(w.image, nil)
 	for i, r := range w.log {
 		w.replay(i, r)

@@ -3,6 +3,7 @@ package txn
 import (
 	"math"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -153,10 +154,10 @@ func (m *machine) tellWhenCommitted(t *transaction) {
 }
 
 // fence aborts the transaction of a producer that is not to go on. done gets nil when that is decided.
-func (m *machine) fence(t *transaction, done func(error)) {
+func (m *machine) fence(t *transaction, why event.Reason, done func(error)) {
 	version := m.coordinator.version()
 	if version < 2 || !isLast(t.producer.Epoch) {
-		m.fenceWith(t, version, -1, done)
+		m.fenceWith(t, why, version, -1, done)
 		return
 	}
 	m.coordinator.needs.NewProducerID(func(id int64, err error) {
@@ -168,13 +169,15 @@ func (m *machine) fence(t *transaction, done func(error)) {
 		case m.get(t.id) != t:
 			done(kerr.ConcurrentTransactions) // it has moved on meanwhile
 		default:
-			m.fenceWith(t, version, id, done)
+			m.fenceWith(t, why, version, id, done)
 		}
 	})
 }
 
-func (m *machine) fenceWith(t *transaction, version int16, nextID int64, done func(error)) {
-	if err := m.prepare(t.fenced(version, nextID, m.nowMs()), done); err != nil {
+func (m *machine) fenceWith(
+	t *transaction, why event.Reason, version int16, nextID int64, done func(error),
+) {
+	if err := m.prepare(t.fenced(why, version, nextID, m.nowMs()), done); err != nil {
 		done(err)
 	}
 }

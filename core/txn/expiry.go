@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -26,7 +27,7 @@ func (c *Coordinator) abortLate() {
 	c.shards.each(func(m *machine) {
 		for _, t := range m.list(func(t *transaction) bool { return t.state == Ongoing }) {
 			if t.isLate(m.nowMs()) {
-				m.fence(t, func(error) {}) // refused: the next time
+				m.fence(t, event.ReasonTransactionTimeout, func(error) {}) // refused: the next time
 			}
 			c.watch(t)
 		}

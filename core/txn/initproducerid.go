@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/lockstep/lockstep/core/buggify"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -66,7 +67,7 @@ func (i *initialization) try() {
 	case !i.isExpected(t):
 		m.answer(kerr.ProducerFenced, i.refuse)
 	case t.state == Ongoing:
-		m.fence(t, func(err error) {
+		m.fence(t, event.ReasonFenced, func(err error) {
 			if err == nil {
 				err = kerr.ConcurrentTransactions // until it is aborted
 			}

@@ -74,10 +74,12 @@ func (m *machine) nowMs() int64 { return m.log.Loop().UnixMilli() }
 
 // write makes t what is known of its id; see coordinator.Shard.Append.
 func (m *machine) write(t *transaction, answer func(error)) error {
+	was := m.get(t.id)
 	err := m.log.Append([]coordinator.Record{t.record(m.coordinator.version())}, answer)
 	switch {
 	case err == nil:
 		m.get(t.id).lastEpoch = t.lastEpoch
+		m.emitChange(was, t)
 	case isTooLarge(err):
 		return kerr.UnknownServerError
 	}

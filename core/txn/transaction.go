@@ -57,6 +57,8 @@ type transaction struct {
 
 	// lastEpoch is the producer's before the last one, if a retry may still ask for it; -1. No record has it.
 	lastEpoch int16
+	// abortReason is why the coordinator decided to abort, for the event. No record has it.
+	abortReason event.Reason
 }
 
 // next is a copy to be changed.
@@ -106,7 +108,7 @@ func (t *transaction) ended(commit bool, version int16, nextID, nowMs int64) *tr
 		state = PrepareCommit
 	}
 	n := t.next(state, nowMs)
-	n.version, n.nextID = version, -1
+	n.version, n.nextID, n.abortReason = version, -1, event.ReasonRequested
 	if version >= 2 {
 		n.lastEpoch, n.nextID = t.producer.Epoch, nextID
 		n.raiseEpoch()
@@ -118,8 +120,9 @@ func (t *transaction) ended(commit bool, version int16, nextID, nowMs int64) *tr
 }
 
 // fenced is ended for a transaction that is taken from its producer: whatever the version, that one's epoch is over.
-func (t *transaction) fenced(version int16, nextID, nowMs int64) *transaction {
+func (t *transaction) fenced(why event.Reason, version int16, nextID, nowMs int64) *transaction {
 	n := t.ended(false, version, nextID, nowMs)
+	n.abortReason = why
 	if version < 2 {
 		n.lastEpoch = -1
 		n.raiseEpoch()

@@ -1,6 +1,8 @@
 package run
 
 import (
+	"cmp"
+
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/trace"
 )
@@ -8,7 +10,7 @@ import (
 func entryOf(node int32, e *event.Event) trace.Entry {
 	return trace.Entry{
 		Kind: e.Kind.String(), Node: node, Peer: e.Peer, Partition: e.Partition.String(), Offset: e.Offset, Len: e.Len,
-		Epoch: e.Epoch, Note: e.Note,
+		Epoch: e.Epoch, Note: cmp.Or(e.Note, e.Subject()),
 	}
 }
 
