@@ -28,13 +28,15 @@ type mutantOptions struct {
 
 func (p *program) mutants(args []string) int {
 	var o mutantOptions
-	f := p.flags("mutants", "mutants [ID…]")
+	f := p.flags("mutants", "mutants [ID | FILE.patch | DIRECTORY]…")
 	f.StringVar(&o.tier, "tier", "", "hunt all mutants of this tier: A, B, C or equivalent")
 	f.DurationVar(&o.hunt.Budget, "budget", time.Minute, "processor time to spend on each mutant")
 	f.Uint64Var(&o.hunt.Seeds, "seeds", 100_000, "most seeds to run for each mutant")
 	f.Uint64Var(&o.hunt.From, "seed-from", 1, "first seed")
 	f.IntVar(&o.jobs, "jobs", runtime.NumCPU(), "number of mutants to hunt in parallel")
 	f.BoolVar(&o.hunt.Shrink, "shrink", false, "find the smallest schedule that shows each bug")
+	f.BoolVar(&o.hunt.DefaultSeeds, "default-seeds", false,
+		"use a patch's With, Share and Run only after default seeds miss it")
 	f.BoolVar(&o.check, "check", false, "only check that every patch applies and compiles")
 	f.StringVar(&o.build, "build", "", "only build the simulator with one mutant, as this file")
 	f.StringVar(&o.out, "out", "", "write one line of JSON per mutant to this file, and skip the mutants that it already has")
@@ -52,10 +54,7 @@ func (p *program) mutants(args []string) int {
 }
 
 func (p *program) runMutants(w *mutant.Workshop, o *mutantOptions) int {
-	bank, err := w.Bank()
-	if err == nil {
-		bank, err = mutant.Select(bank, o.ids, o.tier)
-	}
+	bank, err := w.Choose(o.ids, o.tier)
 	if err != nil {
 		return p.failed(err)
 	}
@@ -82,7 +81,7 @@ func (p *program) runMutants(w *mutant.Workshop, o *mutantOptions) int {
 // huntInto hunts and keeps the reports in a file, if there is one.
 func (p *program) huntInto(file *mutant.ReportsFile, w *mutant.Workshop, bank []*mutant.Mutant, o *mutantOptions) (code int) {
 	var err error
-	if o.hunt.Clean, err = w.Build(p.ctx, "clean"); err != nil {
+	if o.hunt.Clean, err = w.BuildShared(p.ctx, bank); err != nil {
 		return p.exitCode(p.failed(err))
 	}
 	reports, err := p.huntAll(file, w, bank, o)

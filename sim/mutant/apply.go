@@ -2,7 +2,9 @@ package mutant
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +18,9 @@ func (m *Mutant) Apply(root string) (map[string][]byte, error) {
 	files := map[string][]byte{}
 	for _, f := range m.files {
 		source, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(f.OldName)))
+		if f.IsNew && errors.Is(err, fs.ErrNotExist) {
+			err = nil
+		}
 		if err != nil {
 			return nil, fmt.Errorf("mutant %s: %w", m.ID, err)
 		}
@@ -27,8 +32,10 @@ func (m *Mutant) Apply(root string) (map[string][]byte, error) {
 }
 
 func applyFile(f *gitdiff.File, source []byte) ([]byte, error) {
-	if err := relocate(f, strings.SplitAfter(string(source), "\n")); err != nil {
-		return nil, err
+	if !f.IsNew {
+		if err := relocate(f, strings.SplitAfter(string(source), "\n")); err != nil {
+			return nil, err
+		}
 	}
 	var out bytes.Buffer
 	err := gitdiff.Apply(&out, bytes.NewReader(source), f)

@@ -40,7 +40,8 @@ type Mutant struct {
 	Wrong    string   // what goes wrong
 	Path     string   // the patch's file
 
-	files []*gitdiff.File
+	files   []*gitdiff.File
+	outside bool // named by its path: its header may be incomplete
 }
 
 // Load reads all patches of a directory, by id.
@@ -82,6 +83,10 @@ func parse(path string, text []byte) (*Mutant, error) {
 	if err := m.check(); err != nil {
 		return nil, err
 	}
+	return m, m.parseDiff(diff)
+}
+
+func (m *Mutant) parseDiff(diff []byte) error {
 	files, _, err := gitdiff.Parse(bytes.NewReader(diff))
 	if err == nil && len(files) == 0 {
 		err = fmt.Errorf("no diff")
@@ -89,9 +94,12 @@ func parse(path string, text []byte) (*Mutant, error) {
 	for _, f := range files {
 		f.NewName = stripPrefix(f.NewName)
 		f.OldName = f.NewName
+		if !filepath.IsLocal(f.NewName) {
+			return fmt.Errorf("the diff deletes a file, or changes one outside the tree: %q", f.NewName)
+		}
 	}
 	m.files = files
-	return m, err
+	return err
 }
 
 // stripPrefix takes off the a/ or b/ that a diff without a git header still has.
@@ -169,7 +177,23 @@ func (m *Mutant) check() error {
 }
 
 // Expects reports whether a property is one of those that are to notice the mutant.
-func (m *Mutant) Expects(checker string) bool { return slices.Contains(m.Checkers, checker) }
+func (m *Mutant) Expects(checker string) bool {
+	return slices.Contains(m.Checkers, checker) || m.outside && len(m.Checkers) == 0
+}
+
+// flags are the flags of lockstep fuzz that the header asks for.
+func (m *Mutant) flags() (flags []string) {
+	if m.Share {
+		flags = append(flags, "--share")
+	}
+	if m.Run != "" {
+		flags = append(flags, "--"+m.Run)
+	}
+	if m.With != "" {
+		flags = append(flags, "--with", m.With)
+	}
+	return flags
+}
 
 // Select returns the mutants of the bank with these ids, or of this tier; none of either means all but equivalent ones.
 func Select(bank []*Mutant, ids []string, tier string) (chosen []*Mutant, err error) {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +19,8 @@ type Workshop struct {
 	Root string // of the source tree
 	Dir  string // of binaries and patched files; a temporary one
 	tool string
+	// shared are the mutants in the program of BuildShared. The pointer keeps Workshop comparable.
+	shared *[]*Mutant
 }
 
 // ErrNoSource says that mutants cannot be built here.
@@ -48,7 +51,7 @@ func (w *Workshop) Bank() ([]*Mutant, error) { return Load(filepath.Join(w.Root,
 // there is none.
 func (w *Workshop) Schedule(m *Mutant) string {
 	name := filepath.Join(w.Root, "sim", "mutant", "schedules", m.ID+".txt")
-	if _, err := os.Stat(name); err != nil {
+	if _, err := os.Stat(name); err != nil || m.outside {
 		return ""
 	}
 	return name
@@ -91,7 +94,21 @@ func (w *Workshop) Compile(ctx context.Context, name string, mutants ...*Mutant)
 }
 
 func (w *Workshop) compile(ctx context.Context, name string, mutants []*Mutant, args ...string) error {
-	overlay, err := w.overlay(name, mutants)
+	files := map[string][]byte{}
+	for _, m := range mutants {
+		patched, err := m.Apply(w.Root)
+		if err != nil {
+			return err
+		}
+		maps.Copy(files, patched)
+	}
+	return w.compileFiles(ctx, name, files, args...)
+}
+
+// compileFiles runs go build on the tree with some files replaced.
+func (w *Workshop) compileFiles(ctx context.Context, name string, files map[string][]byte,
+	args ...string) error {
+	overlay, err := w.overlay(name, files)
 	if err != nil {
 		return err
 	}
@@ -104,22 +121,16 @@ func (w *Workshop) compile(ctx context.Context, name string, mutants []*Mutant, 
 }
 
 // overlay writes the patched files and the list of what they replace.
-func (w *Workshop) overlay(name string, mutants []*Mutant) (file string, err error) {
+func (w *Workshop) overlay(name string, files map[string][]byte) (file string, err error) {
 	dir := filepath.Join(w.Dir, name+".src")
 	replace := map[string]string{}
-	for _, m := range mutants {
-		files, err := m.Apply(w.Root)
-		if err != nil {
+	for path, content := range files { // order: each is a file of its own
+		path = filepath.FromSlash(path)
+		to := filepath.Join(dir, path)
+		if err := write(to, content); err != nil {
 			return "", err
 		}
-		for path, content := range files { // order: each is a file of its own
-			path = filepath.FromSlash(path)
-			to := filepath.Join(dir, path)
-			if err := write(to, content); err != nil {
-				return "", err
-			}
-			replace[filepath.Join(w.Root, path)] = to
-		}
+		replace[filepath.Join(w.Root, path)] = to
 	}
 	text, err := json.Marshal(map[string]any{"Replace": replace})
 	if err != nil {

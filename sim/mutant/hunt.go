@@ -8,7 +8,10 @@ import (
 	"os"
 	"os/exec"
 	"strconv"
+	"strings"
 	"time"
+
+	"github.com/lockstep/lockstep/sim/internal/schemata"
 )
 
 // Hunt is how long to look for a mutant, and what to do with what is found.
@@ -18,6 +21,9 @@ type Hunt struct {
 	Seeds  uint64        `json:"seeds"`    // the most seeds
 	Shrink bool          `json:"shrink"`
 	Clean  string        `json:"-"` // the program without a mutant: what fails there as well proves nothing
+
+	// DefaultSeeds ignores the headers With, Share and Run, unless default seeds miss the mutant.
+	DefaultSeeds bool `json:"defaultSeeds,omitempty"`
 }
 
 // String is the hunt as flags of lockstep mutants.
@@ -25,6 +31,9 @@ func (h Hunt) String() string {
 	text := fmt.Sprintf("--budget %s --seed-from %d --seeds %d", h.Budget, h.From, h.Seeds)
 	if h.Shrink {
 		text += " --shrink"
+	}
+	if h.DefaultSeeds {
+		text += " --default-seeds"
 	}
 	return text
 }
@@ -48,25 +57,35 @@ type Report struct {
 	Operations  *int     `json:"operations,omitempty"`
 	Shrinking   *float64 `json:"shrinkingCoreSeconds,omitempty"`
 	Error       string   `json:"error,omitempty"`
+
+	ByDefault bool   `json:"foundByDefaultSeeds"`
+	Flags     string `json:"flags,omitempty"` // of lockstep fuzz, if the seeds were not default ones
+	// MissedSeeds is the number of default seeds that missed the mutant before Flags were tried.
+	MissedSeeds uint64 `json:"defaultSeedsMissed,omitempty"`
+	OwnBuild    bool   `json:"ownBuild,omitempty"` // the mutant was not in a shared build
 }
 
 // hunt is a hunt under way.
 type hunt struct {
 	Hunt
 	mutant  *Mutant
-	program string
+	program simulator
 	report  *Report
 	used    time.Duration
+	limit   time.Duration // the search ends when used reaches it
 }
 
 // Run builds a mutant and looks for a seed that shows it.
 func (w *Workshop) Run(ctx context.Context, m *Mutant, o Hunt) *Report {
 	r := &Report{ID: m.ID, Title: m.Title, Tier: m.Tier}
-	program, err := w.Build(ctx, m.ID, m)
+	program, err := w.simulator(ctx, m)
+	r.OwnBuild = program.active == ""
 	if err == nil {
 		h := hunt{Hunt: o, mutant: m, program: program, report: r}
 		err = h.run(ctx, w.Schedule(m))
-		_ = os.Remove(program)
+	}
+	if r.OwnBuild {
+		_ = os.Remove(program.path)
 	}
 	if err != nil {
 		r.Error = err.Error()
@@ -80,7 +99,15 @@ func (h *hunt) run(ctx context.Context, schedule string) error {
 			return err
 		}
 	}
-	if err := h.search(ctx); err != nil {
+	err := h.search(ctx)
+	if err == nil && !h.report.Found && h.DefaultSeeds && len(h.mutant.flags()) > 0 {
+		h.report.MissedSeeds = h.report.Seeds
+		h.DefaultSeeds, h.used = false, 0
+		err = h.search(ctx)
+	}
+	h.report.Flags = strings.Join(h.with(), " ")
+	h.report.ByDefault = h.report.Found && h.report.Flags == ""
+	if err != nil {
 		return err
 	}
 	if h.report.Found && h.Shrink {
@@ -93,17 +120,19 @@ func (h *hunt) run(ctx context.Context, schedule string) error {
 func (h *hunt) direct(ctx context.Context, schedule string) error {
 	_, code, err := h.exec(ctx, h.program, time.Minute, "replay", schedule, "--quiet", "--json")
 	h.report.Directed = "passes"
-	if code == 1 || code == 4 {
-		h.report.Directed = "fails"
+	if code == 1 || code == 4 || errors.Is(err, errCrashed) {
+		h.report.Directed, err = "fails", nil
 	}
 	return err
 }
 
 // search runs seeds, some at a time, until one fails that does not without the mutant, by a checker that is to notice. The
 // first that fails otherwise counts if no such comes: a mutant also moves what happens, into another bug perhaps.
+// The search waits for the expected checker for at most a tenth of the budget.
 func (h *hunt) search(ctx context.Context) error {
 	next, end, n := h.From, h.From+h.Seeds, uint64(16)
-	for next < end && h.used < h.Budget {
+	h.limit = h.Budget
+	for next < end && h.used < h.limit {
 		n = min(n, end-next)
 		before := h.used
 		failure, err := h.fuzz(ctx, next, n)
@@ -125,6 +154,10 @@ func (h *hunt) search(ctx context.Context) error {
 			h.report.Dirty = append(h.report.Dirty, failure.Seed)
 			continue
 		}
+		if !h.report.Found {
+			h.limit = min(h.limit, h.used+h.Budget/10)
+			n = min(n, 16)
+		}
 		if !h.report.Found || h.mutant.Expects(failure.checker()) {
 			h.take(failure)
 		}
@@ -141,7 +174,7 @@ func (h *hunt) search(ctx context.Context) error {
 // pace is how many seeds to run next, after n took so long: some seconds' worth, within the budget.
 func (h *hunt) pace(n uint64, took time.Duration) uint64 {
 	each := max(took/time.Duration(n), time.Millisecond)
-	return uint64(max(min(10*time.Second, h.Budget-h.used)/each, 1))
+	return uint64(max(min(10*time.Second, h.limit-h.used)/each, 1))
 }
 
 // crash stands for a checker where the run itself broke: a panic that is no assertion of the core.
@@ -162,21 +195,18 @@ func (f *failure) checker() string {
 
 // with adds to a command what all seeds have for this mutant.
 func (h *hunt) with(args ...string) []string {
-	if h.mutant.Share {
-		args = append(args, "--share")
+	if h.DefaultSeeds {
+		return args
 	}
-	if h.mutant.Run != "" {
-		args = append(args, "--"+h.mutant.Run)
-	}
-	if h.mutant.With != "" {
-		args = append(args, "--with", h.mutant.With)
-	}
-	return args
+	return append(args, h.mutant.flags()...)
 }
 
 func (h *hunt) fuzz(ctx context.Context, from, seeds uint64) (*failure, error) {
 	out, code, err := h.exec(ctx, h.program, 10*h.Budget, h.with("fuzz", "--json", "--fail-fast", "--no-canary", "--workers", "1",
 		"--seed-from", strconv.FormatUint(from, 10), "--seeds", strconv.FormatUint(seeds, 10))...)
+	if errors.Is(err, errCrashed) {
+		return h.findCrash(ctx, from, seeds, err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -190,12 +220,24 @@ func (h *hunt) fuzz(ctx context.Context, from, seeds uint64) (*failure, error) {
 	return &summary.Failures[0], nil
 }
 
+// findCrash bisects seeds of which one has ended the process, which then printed no summary.
+func (h *hunt) findCrash(ctx context.Context, from, seeds uint64, cause error) (*failure, error) {
+	if seeds == 1 {
+		return &failure{Seed: from, Reason: cause.Error()}, nil
+	}
+	half := seeds / 2
+	if f, err := h.fuzz(ctx, from, half); f != nil || err != nil {
+		return f, err
+	}
+	return h.fuzz(ctx, from+half, seeds-half)
+}
+
 // isDirty reports whether a seed fails without the mutant too. It costs the mutant nothing.
 func (h *hunt) isDirty(ctx context.Context, seed uint64) bool {
 	used := h.used
-	_, code, _ := h.exec(ctx, h.Clean, time.Minute, h.with("replay", "--quiet", "--json", "--seed", strconv.FormatUint(seed, 10))...)
+	_, code, err := h.exec(ctx, simulator{path: h.Clean}, time.Minute, h.with("replay", "--quiet", "--json", "--seed", strconv.FormatUint(seed, 10))...)
 	h.used = used
-	return code == 1 || code == 4
+	return code == 1 || code == 4 || errors.Is(err, errCrashed)
 }
 
 func (h *hunt) take(f *failure) {
@@ -218,11 +260,11 @@ func (h *hunt) shrink(ctx context.Context) {
 }
 
 // exec runs a program on one core and adds the core time that it took to what is used.
-func (h *hunt) exec(ctx context.Context, program string, limit time.Duration, args ...string) (out []byte, code int, err error) {
+func (h *hunt) exec(ctx context.Context, program simulator, limit time.Duration, args ...string) (out []byte, code int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, max(limit, 5*time.Minute)) // of a busy machine; a mutant may also hang
 	defer cancel()
-	c := exec.CommandContext(ctx, program, args...)
-	c.Env = append(os.Environ(), "GOMAXPROCS=1")
+	c := exec.CommandContext(ctx, program.path, args...)
+	c.Env = append(os.Environ(), "GOMAXPROCS=1", schemata.Variable+"="+program.active)
 	out, err = c.Output()
 	if c.ProcessState != nil {
 		h.used += c.ProcessState.UserTime() + c.ProcessState.SystemTime()
@@ -230,10 +272,23 @@ func (h *hunt) exec(ctx context.Context, program string, limit time.Duration, ar
 	}
 	var exit *exec.ExitError
 	if errors.As(err, &exit) && exit.Exited() {
-		err = nil // the code says it all
+		err = crashOf(exit) // otherwise the code says it all
 	}
 	if ctx.Err() != nil {
 		err = fmt.Errorf("%s: %w", args[0], ctx.Err())
 	}
 	return out, code, err
+}
+
+var errCrashed = errors.New("the simulator crashed")
+
+// crashOf returns errCrashed if the Go runtime ended the process, as after a stack overflow.
+func crashOf(exit *exec.ExitError) error {
+	for line := range strings.Lines(string(exit.Stderr)) {
+		isFatal := strings.HasPrefix(line, "fatal error: ") || strings.HasPrefix(line, "panic: ")
+		if isFatal && exit.ExitCode() == 2 {
+			return fmt.Errorf("%w: %s", errCrashed, strings.TrimSpace(line))
+		}
+	}
+	return nil
 }

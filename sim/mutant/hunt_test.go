@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/lockstep/lockstep/sim/internal/schemata"
 )
 
 // The test program plays a simulator in which seed 5 fails with the mutant and without it, seed 9 with it, and seed 40, if a
@@ -27,6 +29,9 @@ func fake(verb string, args []string) (code int) {
 	switch verb {
 	case "fuzz":
 		from := number("--seed-from")
+		if code, handled := fakeRareBug(from, number("--seeds"), args); handled {
+			return code
+		}
 		for _, f := range []struct {
 			seed    int
 			checker string
@@ -47,11 +52,59 @@ func fake(verb string, args []string) (code int) {
 	return 0
 }
 
+// fakeRareBug plays a bug that only seed 23 shows: with --share, or by ending the process.
+func fakeRareBug(from, seeds int, args []string) (code int, handled bool) {
+	kind := os.Getenv("LOCKSTEP_FAKE_RARE")
+	reached := from <= 23 && 23 < from+seeds && os.Getenv(schemata.Variable) == "M99"
+	switch {
+	case kind == "":
+		return 0, false
+	case reached && kind == "crash":
+		fmt.Fprintln(os.Stderr, "fatal error: stack overflow")
+		return 2, true
+	case reached && slices.Contains(args, "--share"):
+		fmt.Print(`{"failures":[{"seed":23,"checker":"I1"}]}`)
+		return 1, true
+	}
+	fmt.Print(`{}`)
+	return 0, true
+}
+
+func TestDefaultSeedsIgnoreTheHeader(t *testing.T) {
+	h := newHunt(t, "I1")
+	h.DefaultSeeds, h.mutant.Share = true, true
+	if err := h.run(t.Context(), ""); err != nil || !h.report.ByDefault || h.report.Flags != "" {
+		t.Errorf("%+v, %v", h.report, err)
+	}
+}
+
+func TestHeaderIsTriedAfterDefaultSeedsMiss(t *testing.T) {
+	t.Setenv("LOCKSTEP_FAKE_RARE", "share")
+	h := newHunt(t, "I1")
+	h.DefaultSeeds, h.mutant.Share = true, true
+	err := h.run(t.Context(), "")
+	if r := h.report; err != nil || !r.Found || r.ByDefault || r.MissedSeeds != 100 ||
+		r.Seeds != 23 || r.outcome() != "with --share" {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
+func TestSeedThatEndsTheProcessFindsAMutant(t *testing.T) {
+	t.Setenv("LOCKSTEP_FAKE_RARE", "crash")
+	h := newHunt(t)
+	h.mutant.outside = true
+	err := h.run(t.Context(), "")
+	if r := h.report; err != nil || r.Seed != 23 || r.Checker != crash || !r.Expected ||
+		r.Reason != "the simulator crashed: fatal error: stack overflow" {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
 func newHunt(t *testing.T, checkers ...string) *hunt {
 	t.Helper()
 	t.Setenv("LOCKSTEP_FAKE", "1")
 	o := Hunt{Budget: 10 * time.Second, From: 1, Seeds: 100, Shrink: true, Clean: os.Args[0]}
-	return &hunt{Hunt: o, mutant: &Mutant{Checkers: checkers}, program: os.Args[0], report: &Report{}}
+	return &hunt{Hunt: o, mutant: &Mutant{Checkers: checkers}, program: simulator{os.Args[0], "M99"}, report: &Report{}}
 }
 
 func TestSeedThatFailsWithoutTheMutantDoesNotCount(t *testing.T) {

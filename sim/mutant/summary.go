@@ -13,6 +13,7 @@ type Summary struct {
 	Build       string    `json:"build"` // of the program that hunted, with its commit if it was built from one
 	Mutants     int       `json:"mutants"`
 	Found       int       `json:"found"`
+	ByDefault   int       `json:"foundByDefaultSeeds"`
 	Missed      []string  `json:"missed"` // that must be found
 	CoreSeconds float64   `json:"coreSeconds"`
 	Faults      *int      `json:"medianFaults,omitempty"` // of the shrunk schedules
@@ -30,6 +31,9 @@ func Summarize(reports []*Report) *Summary {
 	for _, r := range reports {
 		if r.Found {
 			s.Found++
+		}
+		if r.ByDefault {
+			s.ByDefault++
 		}
 		s.CoreSeconds += r.CoreSeconds
 		faults, operations, shrinking = add(faults, r.Faults), add(operations, r.Operations), add(shrinking, r.Shrinking)
@@ -61,6 +65,9 @@ func median[T cmp.Ordered](list []T) *T {
 // String is one line: how many were found, and how small they became.
 func (s *Summary) String() string {
 	line := fmt.Sprintf("%d of %d found", s.Found, s.Mutants)
+	if s.ByDefault > 0 {
+		line += fmt.Sprintf(", %d by default seeds", s.ByDefault)
+	}
 	if s.Faults != nil {
 		line += "; the median schedule has " + sim.Count(*s.Faults, "fault") + " and " + sim.Count(*s.Operations, "operation")
 	}

@@ -37,6 +37,8 @@ func (r *Report) outcome() string {
 	switch {
 	case r.Error != "":
 		return "error"
+	case r.Found && r.Flags != "":
+		return "with " + r.Flags
 	case r.Found:
 		return "yes"
 	case r.Directed == "fails":
@@ -66,7 +68,7 @@ func number(n *int) string {
 // Missed are the mutants that must be found and were not.
 func Missed(reports []*Report) (missed []string) {
 	for _, r := range reports {
-		if !r.Found && (r.Tier == TierA || r.Tier == TierB) || r.Error != "" {
+		if !r.Found && (r.Tier == TierA || r.Tier == TierB || r.Tier == "") || r.Error != "" {
 			missed = append(missed, r.ID)
 		}
 	}

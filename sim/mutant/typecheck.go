@@ -16,6 +16,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -30,7 +31,7 @@ type typeChecker struct {
 
 // newTypeChecker builds the tree as it is.
 func newTypeChecker(ctx context.Context, w *Workshop) (*typeChecker, error) {
-	list := exec.CommandContext(ctx, w.tool, "list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", "./core/...", "./sim")
+	list := exec.CommandContext(ctx, w.tool, "list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", "./core/...", "./sim", "os")
 	list.Dir = w.Root
 	list.Stderr = new(bytes.Buffer)
 	out, err := list.Output()
@@ -59,6 +60,14 @@ func (c *typeChecker) check(m *Mutant) error {
 	if err != nil {
 		return err
 	}
+	if err := c.checkFiles(patched); err != nil {
+		return fmt.Errorf("mutant %s: %w", m.ID, err)
+	}
+	return nil
+}
+
+// checkFiles checks the packages of files that replace those of the tree, or add to them.
+func (c *typeChecker) checkFiles(patched map[string][]byte) error {
 	done := map[string]bool{}
 	for name := range patched { // order: any error is one
 		dir := path.Dir(name)
@@ -67,7 +76,7 @@ func (c *typeChecker) check(m *Mutant) error {
 		}
 		done[dir] = true
 		if err := c.checkPackage(dir, patched); err != nil {
-			return fmt.Errorf("mutant %s: %w", m.ID, err)
+			return err
 		}
 	}
 	return nil
@@ -77,6 +86,11 @@ func (c *typeChecker) checkPackage(dir string, patched map[string][]byte) error 
 	p, err := build.ImportDir(filepath.Join(c.root, filepath.FromSlash(dir)), 0)
 	if err != nil {
 		return err
+	}
+	for name := range patched { // order: the types do not depend on it
+		if path.Dir(name) == dir && !slices.Contains(p.GoFiles, path.Base(name)) {
+			p.GoFiles = append(p.GoFiles, path.Base(name))
+		}
 	}
 	var files []*ast.File
 	for _, base := range p.GoFiles {

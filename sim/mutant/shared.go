@@ -1,0 +1,72 @@
+package mutant
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+
+	"github.com/lockstep/lockstep/sim/internal/schemata"
+)
+
+// sharedName is the file name of the shared build. No mutant has it as its id.
+const sharedName = "shared build"
+
+// simulator is a build of lockstep, and the mutant to switch on in it.
+type simulator struct {
+	path   string
+	active string // empty: none, or the build has no switch
+}
+
+// BuildShared builds one simulator that contains many mutants, each behind a switch. With no mutant
+// switched on, that program behaves like the unchanged tree: use it as Hunt.Clean.
+//
+// Run then uses the program for these mutants. It still makes a separate build for a mutant that a
+// switch cannot express, such as one that changes a constant or a signature.
+func (w *Workshop) BuildShared(ctx context.Context, mutants []*Mutant) (program string, err error) {
+	program = filepath.Join(w.Dir, sharedName)
+	if err = w.buildShared(ctx, program, mutants); err == nil || ctx.Err() != nil {
+		return program, err
+	}
+	// One mutant that does not compile must not stop the others. Its separate build reports it.
+	checker, err := newTypeChecker(ctx, w)
+	if err != nil {
+		return "", err
+	}
+	sound := slices.DeleteFunc(slices.Clone(mutants), func(m *Mutant) bool {
+		files, _ := w.merge([]*Mutant{m})
+		return checker.checkFiles(files) != nil
+	})
+	if err = w.buildShared(ctx, program, sound); err == nil || ctx.Err() != nil {
+		return program, err
+	}
+	return program, w.buildShared(ctx, program, nil)
+}
+
+func (w *Workshop) buildShared(ctx context.Context, program string, mutants []*Mutant) error {
+	files, merged := w.merge(mutants)
+	err := w.compileFiles(ctx, sharedName, files, "-o", program, "./cmd/lockstep")
+	if w.shared = nil; err == nil {
+		w.shared = &merged
+	}
+	return err
+}
+
+// merge returns the files of a tree with those mutants that a switch can express.
+func (w *Workshop) merge(mutants []*Mutant) (files map[string][]byte, merged []*Mutant) {
+	tree := schemata.New(w.Root)
+	for _, m := range mutants {
+		if patched, err := m.Apply(w.Root); err == nil && tree.Add(m.ID, patched) == nil {
+			merged = append(merged, m)
+		}
+	}
+	return tree.Files(), merged
+}
+
+// simulator returns the shared build if it has the mutant, and otherwise makes a separate build.
+func (w *Workshop) simulator(ctx context.Context, m *Mutant) (simulator, error) {
+	if w.shared != nil && slices.Contains(*w.shared, m) {
+		return simulator{filepath.Join(w.Dir, sharedName), m.ID}, nil
+	}
+	program, err := w.Build(ctx, m.ID, m)
+	return simulator{path: program}, err
+}
