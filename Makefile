@@ -4,7 +4,7 @@ GO ?= go
 
 .PHONY: help
 help: ## print the targets
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-12s %s\n", $$1, $$2}'
+	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-17s %s\n", $$1, $$2}'
 
 .PHONY: run
 run: ## fuzz a thousand seeds in the simulator
@@ -25,6 +25,15 @@ test: ## all tests; Go and make are enough
 	GO=$(GO) scripts/digests
 	$(GO) run ./cmd/lockstep mutants K01 K06 M16 --seeds 40
 
+.PHONY: reach
+reach: ## fail if 1,000 default seeds cover too little of the core, or miss a feature, API or checker
+	$(GO) run ./internal/reach -go $(GO) $(REACH)
+
+.PHONY: modes
+modes: ## every mode of fuzz, and the tests of the packages with costly invariants, with those on
+	$(GO) test -tags invariants ./sim/cli -run EveryModeOfFuzz -mode-seeds 36
+	$(GO) test -tags invariants $$(grep -rl --include='*.go' 'invariant\.Costly' . | sed 's,/[^/]*$$,,' | sort -u)
+
 .PHONY: mutants
 mutants: ## build each real bug of the bank into the core and see that the simulator finds it
 	$(GO) run ./cmd/lockstep mutants --shrink
@@ -36,13 +45,22 @@ experiments: ## build into the core, for each experiment, the bug that must turn
 RECORD ?= $(or $(TMPDIR),/tmp)/lockstep-record
 SEEDS ?= 1..100000
 
-.PHONY: record
-record: ## run the campaign and the bank whose outcomes are kept in sim/testdata; hours, and it goes on where it was ended
+HUNT ?= --shrink
+
+.PHONY: record record-campaign record-mutants
+record: record-campaign record-mutants ## both records in sim/testdata, of one build; takes hours, and resumes after an interruption
+
+record-campaign: $(RECORD)/lockstep ## run SEEDS=1..100000 and write sim/testdata/campaign.json
+	$< fuzz --seeds $(SEEDS) --out $(RECORD)/campaign.ndjson --json >$(RECORD)/campaign.json
+	cp $(RECORD)/campaign.json sim/testdata/
+
+record-mutants: $(RECORD)/lockstep ## hunt all mutants with the flags in HUNT and write sim/testdata/bank.json
+	$< mutants --default-seeds $(HUNT) --out $(RECORD)/bank.ndjson --json >$(RECORD)/bank.json || test $$? = 1 # missed mutants are on record, too
+	cp $(RECORD)/bank.json sim/testdata/
+
+$(RECORD)/lockstep:
 	mkdir -p $(RECORD)
-	test -x $(RECORD)/lockstep || $(GO) build -buildvcs=true -o $(RECORD)/lockstep ./cmd/lockstep
-	$(RECORD)/lockstep fuzz --seeds $(SEEDS) --out $(RECORD)/campaign.ndjson --json >$(RECORD)/campaign.json
-	$(RECORD)/lockstep mutants --shrink --out $(RECORD)/bank.ndjson --json >$(RECORD)/bank.json || test $$? = 1 # what is not found is on record, too
-	cp $(RECORD)/campaign.json $(RECORD)/bank.json sim/testdata/
+	$(GO) build -buildvcs=true -o $@ ./cmd/lockstep
 
 .PHONY: interop
 interop: ## stock clients and tools of five languages against one real node, three, and three that are secured; what cannot be installed is skipped

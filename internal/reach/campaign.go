@@ -60,8 +60,9 @@ func runCampaign(o *options) (*campaign, error) {
 	}
 	defer os.RemoveAll(dir)
 	program := filepath.Join(dir, "lockstep")
+	// The costly invariants share this campaign, because they change no digest.
 	// A program writes its counters only if its main package is instrumented, too.
-	_, err = output(exec.Command(o.goTool, "build", "-cover",
+	_, err = output(exec.Command(o.goTool, "build", "-tags=invariants", "-cover",
 		"-coverpkg=./core/...,./cmd/lockstep", "-o", program, "./cmd/lockstep"))
 	if err != nil {
 		return nil, err

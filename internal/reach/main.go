@@ -1,8 +1,9 @@
 // Reach measures how much of the core default seeds run, and fails if they reach too little.
 //
-// It builds lockstep with statement coverage of core/..., runs one campaign, and compares each
-// package with its floor in floors.txt. It also fails if the campaign never used a feature, never
-// sent an API version, or has a checker that compared nothing. Run it with "make reach".
+// It builds lockstep with statement coverage of core/... and with the costly invariants, runs one
+// campaign, and compares each package with its floor in floors.txt. It also fails if the campaign
+// never used a feature, never sent an API version, or has a checker that compared nothing.
+// Run it with "make reach".
 package main
 
 import (
