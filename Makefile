@@ -24,6 +24,7 @@ test: ## all tests; Go and make are enough
 	$(GO) run ./cmd/lockstep fuzz --seeds 200 --twice
 	GO=$(GO) scripts/digests
 	$(GO) run ./cmd/lockstep mutants K01 K06 M16 --seeds 40
+	$(GO) test ./sim/mutant -run SharedBuild -compare K01,M16
 
 .PHONY: reach
 reach: ## fail if 1,000 default seeds cover too little of the core, or miss a feature, API or checker

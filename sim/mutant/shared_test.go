@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-var compared = flag.String("compare", "K01,M16",
+var compared = flag.String("compare", "",
 	"mutants whose separate builds are compared with the shared build, with commas between them")
 
 func workshop(t *testing.T, dir string) *Workshop {
@@ -42,8 +42,8 @@ func digestOf(t *testing.T, s simulator) string {
 }
 
 func TestSharedBuildOfTheSuiteRunsLikeSeparateBuilds(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the core several times")
+	if *compared == "" {
+		t.Skip("builds the core several times: make test runs it with -compare")
 	}
 	w, all := workshop(t, "."), bank(t)
 	shared, err := w.BuildShared(t.Context(), all)
