@@ -232,6 +232,7 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg": "requests and responses", kafka + "kerr": "error codes",
 	},
 	"core": {
+		"core/coordinator":      "the state of a coordinator as records, for the simulator",
 		"core/internal/async":   "disk operations in order",
 		"core/internal/loginfo": "logs are described in heartbeats",
 		"core/auth":             "logins to other nodes",
