@@ -51,6 +51,8 @@ type Clients struct {
 	guest       *guest  // nil: access is not controlled
 	tokens      *tokens // nil: no client logs in by a delegation token
 	prober      *prober // nil: no client queries starting nodes
+	sweeper     *sweeper
+	responses   responseCounts
 	sharers     []*sharer
 	sharing     bool // the share group has its start offsets
 	threads     *threads
@@ -92,6 +94,7 @@ func New(s Setting) *Clients {
 		a.prober = newProber(a)
 	}
 	a.threads = newThreads(a, s.Schedule.Options.Cluster.Threads)
+	a.sweeper = newSweeper(a)
 	if s.Schedule.Options.Live.On() {
 		a.Live = newLive(a)
 	}
@@ -124,6 +127,7 @@ func (a *Clients) Start() {
 	if a.prober != nil {
 		a.prober.start()
 	}
+	a.sweeper.start()
 	a.threads.start()
 }
 
@@ -156,6 +160,7 @@ func (a *Clients) Stop() {
 	if a.prober != nil {
 		a.prober.active = false
 	}
+	a.sweeper.stop()
 	a.threads.stop()
 }
 
@@ -178,6 +183,9 @@ func (a *Clients) Unsettled() string {
 		return s
 	}
 	if s := a.threads.unsettled(); s != "" {
+		return s
+	}
+	if s := a.sweeper.unsettled(); s != "" {
 		return s
 	}
 	return a.membersUnsettled()

@@ -65,6 +65,8 @@ type Link struct {
 	meter  meter // of a client with a quota
 	logsIn bool  // it leads to the listener where clients log in
 
+	adjust func(*network.Addr, *network.Protocol) // before each dial; may be nil
+
 	failures int
 	retryAt  scheduler.Instant
 	timer    scheduler.Timer
@@ -170,7 +172,11 @@ func (l *Link) dial() {
 	if l.Client.all.schedule.Options.Cluster.Guests > 0 {
 		proto.TLS = "PLAINTEXT" // so that the broker knows who it is
 	}
-	l.Client.host.Dial(cluster.BrokerAddr(l.Broker), proto, d, d.onDialled)
+	addr := cluster.BrokerAddr(l.Broker)
+	if l.adjust != nil {
+		l.adjust(&addr, &proto)
+	}
+	l.Client.host.Dial(addr, proto, d, d.onDialled)
 }
 
 func (d *dialled) onDialled(conn network.Conn, err error) {
@@ -218,6 +224,7 @@ func (d *dialled) Receive(_ network.Conn, msg any, f *network.Frame) {
 	l.waiting[n] = nil
 	l.waiting = l.waiting[:n]
 	l.failures = 0
+	l.Client.all.responses.count(r.Key, r.Version)
 	if resp, ok := r.Body.(*kmsg.ProduceResponse); ok {
 		l.onProduced(len(k.buf), resp)
 	}

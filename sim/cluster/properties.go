@@ -154,6 +154,7 @@ func (n *Node) properties(o *schedule.ClusterOptions) (props []config.Property) 
 	if n.Cluster.schedule.Options.Live.On() && n.IsBroker() {
 		props = n.listenLive(props)
 	}
+	props = withSweep(props, &n.Cluster.schedule.Options)
 	return append(props, ownProperties(&n.Cluster.schedule.Options)...)
 }
 

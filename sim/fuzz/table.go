@@ -30,8 +30,10 @@ type Summary struct {
 	SimulatedHours  float64             `json:"simulatedHours"`
 	Events          uint64              `json:"events"`
 	Faults          []FaultCount        `json:"faults"`
-	RarePaths       schedule.SiteCounts `json:"buggify"`      // by site, how often it fired
-	RarePathsUnused []string            `json:"buggifyNever"` // sites that did not fire
+	RarePaths       schedule.SiteCounts `json:"buggify"`       // by site, how often it fired
+	RarePathsUnused []string            `json:"buggifyNever"`  // sites that did not fire
+	Requests        run.RequestCounts   `json:"requests"`      // by API and version
+	RequestsNever   []string            `json:"requestsNever"` // versions without a response
 	Elections       int                 `json:"elections"`
 	QuorumElections int                 `json:"quorumElections"`
 	ISRChanges      int                 `json:"isrChanges"`
@@ -65,6 +67,7 @@ func (f *Fuzz) Summary() *Summary {
 		Build: f.Build, Missing: f.Missing, First: min(f.First, f.Last), Last: f.Last, Variant: f.Options.Variant,
 		Seeds: f.Runs, Passed: f.Verdicts[run.Passed], Inconclusive: f.Verdicts[run.Inconclusive], Violated: f.Verdicts[run.Violated], Broken: f.Verdicts[run.Broken],
 		SimulatedHours: s.Simulated.Hours(), Events: s.Events, Faults: faultCounts(s),
+		Requests: s.Requests, RequestsNever: s.Requests.Never(),
 		RarePaths: s.Buggify, RarePathsUnused: s.Buggify.Never(),
 		Elections: s.Elections, QuorumElections: s.QuorumElections, ISRChanges: s.ISRChanges, Truncations: s.Truncations,
 		RecordsAcked: s.Acked, RecordsRead: s.Read, ExpectedLosses: s.Losses, Excuses: s.Excuses, Violations: f.Broken, Failures: f.Failures, Coverage: f.Coverage.JSON(), Novelty: f.Novelty.JSON(),

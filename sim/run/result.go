@@ -67,6 +67,7 @@ type Stats struct {
 	Read            int64               `json:"read"`
 	Unknown         int64               `json:"unknown"` // records whose producer gave up on knowing
 	Transactions    client.TxnCounts    `json:"transactions,omitzero"`
+	Requests        RequestCounts       `json:"requests,omitempty"`
 	Losses          []Loss              `json:"losses"`
 	Excuses         ExcuseCounts        `json:"excuses,omitzero"`   // runs in which a checker took an excuse
 	Compared        map[string]int64    `json:"compared,omitempty"` // comparisons, by the name of the checker
@@ -111,6 +112,7 @@ func (s *Stats) Add(o *Stats) {
 	s.Acked += o.Acked
 	s.Read += o.Read
 	s.Unknown += o.Unknown
+	s.Requests.addAll(o.Requests)
 	s.Transactions.Add(&o.Transactions)
 	for x := range s.Excuses {
 		s.Excuses[x] += o.Excuses[x]

@@ -226,6 +226,7 @@ func (r *run) finish(wall time.Duration) {
 	r.result.Behaviours = r.behaviours.seen
 	if r.clients != nil {
 		s.take(&r.clients.Counts)
+		s.Requests = requestCounts(r.clients)
 		for _, p := range r.clients.Producers {
 			r.result.Made = append(r.result.Made, p.Made)
 		}

@@ -59,6 +59,7 @@ type ClusterOptions struct {
 	Guests         int           // 1: access is controlled, and a client asks for what it may do and what it may not
 	Tokens         int           // 1: clients log in by delegation tokens, where access is controlled
 	Probes         int           // 1: a client queries each node while it starts
+	Sweep          time.Duration // mean pause of a client that sends every API in every version; 0: none
 	Threads        int           // members of a streams group, which come and go
 	DialTimeout    time.Duration
 	RequestTimeout time.Duration // of clients
