@@ -120,28 +120,6 @@ type CoverageJSON struct {
 	Holes    []string                     `json:"holes"`
 }
 
-// unreached are the features that no run used and the kinds of fault that never had an effect.
-func (j *CoverageJSON) unreached() string {
-	var names []string
-	for f := range run.NumFeatures {
-		if j.Features[f.String()] == 0 {
-			names = append(names, f.String())
-		}
-	}
-	for k := range schedule.NumKinds {
-		if j.Faults[k.String()] == 0 {
-			names = append(names, k.String())
-		}
-	}
-	if more := len(names) - mostNamed; more > 0 {
-		return fmt.Sprintf("%s and %d more, see --coverage", strings.Join(names[:mostNamed], ", "), more)
-	}
-	return strings.Join(names, ", ")
-}
-
-// mostNamed is how many names a line has.
-const mostNamed = 5
-
 // JSON is the matrix by names; what is zero is left out.
 func (c *Coverage) JSON() *CoverageJSON {
 	j := &CoverageJSON{Features: map[string]uint64{}, Faults: map[string]uint64{}, Together: map[string]map[string]uint64{}, Holes: c.Holes()}

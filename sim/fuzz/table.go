@@ -44,6 +44,7 @@ type Summary struct {
 	Excuses         run.ExcuseCounts    `json:"excuses"` // runs in which a checker took each
 	Violations      map[string]uint64   `json:"violationsByPromise"`
 	Coverage        *CoverageJSON       `json:"coverage"`
+	Unreached       Unreached           `json:"unreached"`
 	Novelty         *NoveltyJSON        `json:"novelty,omitempty"`
 	Failures        []Record            `json:"failures"`
 	WallSeconds     float64             `json:"wallSeconds"`
@@ -71,6 +72,7 @@ func (f *Fuzz) Summary() *Summary {
 		RarePaths: s.Buggify, RarePathsUnused: s.Buggify.Never(),
 		Elections: s.Elections, QuorumElections: s.QuorumElections, ISRChanges: s.ISRChanges, Truncations: s.Truncations,
 		RecordsAcked: s.Acked, RecordsRead: s.Read, ExpectedLosses: s.Losses, Excuses: s.Excuses, Violations: f.Broken, Failures: f.Failures, Coverage: f.Coverage.JSON(), Novelty: f.Novelty.JSON(),
+		Unreached:   unreachedOf(s),
 		WallSeconds: wall, EventsPerSecond: float64(f.ran.Events) / wall, SimPerSecond: f.ran.Simulated.Seconds() / wall,
 		Digest: fmt.Sprintf("%016x", f.Digest), Verdict: f.Verdict().String(),
 	}
@@ -87,7 +89,10 @@ func faultCounts(s *run.Stats) (counts []FaultCount) {
 func (s *Summary) Print(w io.Writer) {
 	t := table.NewLeft(w)
 	for _, row := range s.rows() {
-		_ = t.Append(row[0], row[1])
+		for _, line := range wrap(row[1]) {
+			_ = t.Append(row[0], line)
+			row[0] = ""
+		}
 	}
 	_ = t.Render()
 }
@@ -116,9 +121,7 @@ func (s *Summary) rows() (rows [][2]string) {
 	if taken := s.Excuses.String(); taken != "" {
 		add("excuses", "%s", taken)
 	}
-	if missing := s.Coverage.unreached(); missing != "" {
-		add("never reached", "%s", missing)
-	}
+	rows = append(rows, s.Unreached.rows()...)
 	if s.Novelty != nil {
 		add("chance", "%s", s.Novelty)
 	}
