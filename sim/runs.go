@@ -12,6 +12,8 @@ import (
 
 // Runs and stages are in the package run.
 type (
+	Check         = run.Check
+	Checker       = run.Checker
 	Cluster       = cluster.Cluster
 	Feature       = run.Feature
 	FeatureCounts = run.FeatureCounts
@@ -29,6 +31,7 @@ type (
 	Verdict       = run.Verdict
 	Violation     = run.Violation
 	Watcher       = run.Watcher
+	Workload      = run.Workload
 )
 
 // The verdicts.
@@ -75,6 +78,12 @@ const (
 
 // Run plays a schedule to its end, or to its first violation.
 func Run(s *Schedule, o RunOptions) *Result { return run.Run(s, o) }
+
+// WithCheckers returns a copy of s that also runs the checkers. Run, Shrink, Explain and Blame
+// honour them.
+func WithCheckers(s *Schedule, checkers ...Checker) *Schedule {
+	return run.WithCheckers(s, checkers...)
+}
 
 // NewStage builds the cluster of a schedule, to be played step by step.
 func NewStage(s *Schedule, t Tracer) (*Stage, error) { return run.NewStage(s, t) }

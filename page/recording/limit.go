@@ -21,6 +21,10 @@ func parse(text string) (*schedule.Schedule, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(s.Checkers) > 0 {
+		return nil, fmt.Errorf("the page cannot run the custom checker %q: the report command of "+
+			"the program that defines it writes the run as a file", s.Checkers[0].Name)
+	}
 	return s, check(&s.Options)
 }
 

@@ -63,6 +63,7 @@ func (p *program) campaignFlags(o *campaignFlags) *pflag.FlagSet {
 	f.Var(&o.seeds, "seeds", "seeds to enqueue: a number, or a range")
 	f.Uint64Var(&o.batch, "batch", 100, "number of seeds that a worker takes at a time")
 	variantFlags(f, &o.variant)
+	p.checkersFlag(f, &o.variant.Checkers)
 	f.IntVar(&o.workers, "workers", runtime.NumCPU(), "number of seeds to run in parallel")
 	f.DurationVar(&o.idle, "idle", 30*time.Second, "end a worker after this time without new work")
 	f.StringVar(&o.out, "out", "", "write the results to this file, too, one line of JSON per seed")
@@ -87,7 +88,11 @@ func (p *program) work(o *campaignFlags) error {
 		return errBlind
 	}
 	w := campaign.Worker{Options: o.Options, Build: sim.Build(), Idle: o.idle, Run: func(ctx context.Context, r campaign.Range, write func(*sim.Record)) error {
-		p.runFuzzOf(ctx, r, o.workers, write)
+		checkers, err := p.variantCheckers(&r.Variant)
+		if err != nil {
+			return err
+		}
+		p.runFuzzOf(ctx, r, o.workers, checkers, write)
 		return ctx.Err()
 	}}
 	n, err := w.Work(p.ctx)
@@ -96,11 +101,14 @@ func (p *program) work(o *campaignFlags) error {
 }
 
 // runFuzzOf runs a range; a run that the context ended has no record.
-func (p *program) runFuzzOf(ctx context.Context, r campaign.Range, workers int, write func(*sim.Record)) {
+func (p *program) runFuzzOf(ctx context.Context, r campaign.Range, workers int,
+	checkers []sim.Checker, write func(*sim.Record),
+) {
 	progress := sim.NewProgress(p.err, r.To-r.From+1)
 	defer progress.Clear()
 	sim.RunFuzz(sim.FuzzOptions{
 		From: r.From, Seeds: r.To - r.From + 1, Variant: r.Variant, Workers: workers,
+		Checkers:    checkers,
 		Interrupted: func() bool { return ctx.Err() != nil },
 		Record:      func(r *sim.Record) error { write(r); return nil },
 		Progress:    func(f *sim.Fuzz, _ *sim.Result) { progress.Show(f.Runs, fmt.Sprintf("seeds of %d..%d", r.From, r.To)) },

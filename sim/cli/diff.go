@@ -67,11 +67,11 @@ func (p *program) compare(a, b string, traces bool, around int) (d compared, nam
 		ra, rb = recorded(a), recorded(b)
 		names = sim.HostNames(&sim.Schedule{})
 	} else {
-		sa, err := scheduleOf(a)
+		sa, err := p.scheduleOf(a)
 		if err != nil {
 			return d, nil, err
 		}
-		sb, err := scheduleOf(b)
+		sb, err := p.scheduleOf(b)
 		if err != nil {
 			return d, nil, err
 		}
@@ -88,11 +88,15 @@ func recorded(file string) sim.Replayable {
 }
 
 // scheduleOf is the schedule of a seed, or in a file.
-func scheduleOf(arg string) (*sim.Schedule, error) {
+func (p *program) scheduleOf(arg string) (*sim.Schedule, error) {
 	if seed, err := strconv.ParseUint(arg, 10, 64); err == nil {
-		return sim.Draw(seed), nil
+		return p.bind(sim.Draw(seed), p.checkerNames())
 	}
-	return readSchedule(arg)
+	s, err := readSchedule(arg)
+	if err != nil {
+		return nil, err
+	}
+	return p.bind(s, "")
 }
 
 func (d *compared) print(w io.Writer, names func(int32) string) {

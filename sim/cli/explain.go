@@ -22,7 +22,7 @@ func (p *program) explain(args []string) int {
 	var from source
 	o := sim.BlameOptions{Interrupted: p.interrupted}
 	f := p.flags("explain", "explain FILE | --seed N")
-	from.flags(f)
+	p.sourceFlags(f, &from)
 	f.IntVar(&o.Points, "points", 11, "number of moments at which to measure how likely the violation is; 0: none")
 	f.IntVar(&o.Runs, "runs", 20, "number of runs per moment")
 	var page string
@@ -31,7 +31,7 @@ func (p *program) explain(args []string) int {
 	if code, ended := parse(f, args); ended {
 		return code
 	}
-	s, repro, err := from.load(f)
+	s, repro, err := p.load(f, from)
 	if err != nil {
 		return p.failed(err)
 	}

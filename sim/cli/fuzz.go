@@ -61,6 +61,7 @@ func (p *program) fuzz(args []string) int {
 	f.Var((*duration)(&o.Limit), "for", "start no new seed after this time")
 	f.IntVar(&o.Workers, "workers", runtime.NumCPU(), "number of seeds to run in parallel")
 	variantFlags(f, &o.Variant)
+	p.checkersFlag(f, &o.Variant.Checkers)
 	f.BoolVar(&o.Twice, "twice", false, "run each seed twice and compare the digests")
 	f.BoolVar(&o.FailFast, "fail-fast", false, "stop at the first failure")
 	f.StringVar(&flags.shard, "shard", "", "run one of n equal parts: i/n, with i from 0. Default: what Kubernetes, Slurm or Bazel set in the environment")
@@ -77,6 +78,9 @@ func (p *program) fuzz(args []string) int {
 	err := flags.check(f, &o)
 	if err == nil {
 		o.Shard, err = flags.theShard()
+	}
+	if err == nil {
+		o.Checkers, err = p.variantCheckers(&o.Variant)
 	}
 	if err != nil {
 		return p.failed(err)
@@ -161,7 +165,10 @@ func reproOf(o *sim.FuzzOptions) string {
 
 // tellFailure says at once what was found; on stderr, so that --json stays JSON.
 func (p *program) tellFailure(r *sim.Result, page string) {
-	fmt.Fprintf(p.err, "seed %d: %s\n    %s\n    %s\n", r.Schedule.Seed, r.Reason(), r.Repro(), r.Link(page))
+	fmt.Fprintf(p.err, "seed %d: %s\n    %s\n", r.Schedule.Seed, r.Reason(), r.Repro())
+	if link := r.Link(page); link != "" {
+		fmt.Fprintf(p.err, "    %s\n", link)
+	}
 }
 
 func (p *program) printFuzz(f *sim.Fuzz, repro string, how report) {
@@ -184,7 +191,7 @@ func (p *program) printFuzz(f *sim.Fuzz, repro string, how report) {
 			break
 		}
 		fmt.Fprintf(p.out, "seed %d: %s\n    %s\n", failure.Seed, failure.Reason, failure.Repro)
-		if how.page != "" {
+		if how.page != "" && failure.Checkers == "" {
 			fmt.Fprintf(p.out, "    %s\n", failure.Link(how.page))
 		}
 	}

@@ -1,4 +1,4 @@
-// Package cli is the lockstep command as a library, for programs that add their own properties.
+// Package cli is the lockstep command as a library, for programs that add their own checkers.
 package cli
 
 import (
@@ -35,6 +35,7 @@ type program struct {
 	in       io.Reader
 	out, err io.Writer
 	ctx      context.Context // ends when the user interrupts
+	checkers []sim.Checker   // of the program that calls Main
 }
 
 func (p *program) interrupted() bool { return p.ctx.Err() != nil }
@@ -80,8 +81,9 @@ func verbs() []verb {
 	}
 }
 
-// Main runs the lockstep command with the arguments of the process, and exits.
-func Main() {
+// Main runs the lockstep command with the arguments of the process, and exits. Every schedule that
+// fuzz, replay, shrink, explain, report or a campaign runs has the checkers.
+func Main(checkers ...sim.Checker) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(-1)
 	}
@@ -89,6 +91,7 @@ func Main() {
 		debug.SetMemoryLimit(memoryLimit)
 	}
 	p := &program{in: os.Stdin, out: os.Stdout, err: os.Stderr, ctx: untilInterrupted()}
+	p.checkers = checkers
 	os.Exit(p.main(os.Args[1:]))
 }
 
@@ -110,6 +113,9 @@ func untilInterrupted() context.Context {
 func (p *program) main(args []string) int {
 	out := &output{to: p.out}
 	p.out = out
+	if err := p.validateOwnCheckers(); err != nil {
+		return p.failed(err)
+	}
 	code := p.command(args)
 	if out.err != nil {
 		return p.failed(fmt.Errorf("the output is incomplete: %w", out.err))

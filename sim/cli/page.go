@@ -16,9 +16,14 @@ func pageFlag(f *pflag.FlagSet, page *string) {
 // printLink prints how to see a run in a page.
 func (p *program) printLink(r *sim.Result, page string) {
 	if v := r.Verdict(); v != sim.Interrupted && v != sim.Broken {
-		fmt.Fprintf(p.out, "in a page: %s\n", cmp.Or(r.Link(page), tooLongForLink))
+		fmt.Fprintf(p.out, "in a page: %s\n", cmp.Or(r.Link(page), withoutLink(r)))
 	}
 }
 
-// tooLongForLink stands where a link would be.
-const tooLongForLink = "open the file there, it is too long for a link"
+// withoutLink stands in the place of a link that the run cannot have.
+func withoutLink(r *sim.Result) string {
+	if len(r.Schedule.Checkers) > 0 {
+		return "use the report command; a link cannot carry custom checkers"
+	}
+	return "open the file there, it is too long for a link"
+}

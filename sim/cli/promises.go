@@ -5,17 +5,25 @@ import (
 
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // promises prints what a run is judged by.
 func (p *program) promises(args []string) int {
-	f := p.flags("promises", "promises [--excuses]")
+	f := p.flags("promises", "promises [--excuses | --checkers]")
 	asJSON := f.Bool("json", false, "print them as JSON")
 	excuses := f.Bool("excuses", false, "print what may look like a broken promise and is none")
+	checkers := f.Bool("checkers", false, "print the checkers and what each compares")
 	if code, ended := parse(f, args); ended {
 		return code
 	}
 	switch {
+	case *checkers && *asJSON:
+		p.printJSON(p.checkerRows())
+	case *checkers:
+		for _, c := range p.checkerRows() {
+			fmt.Fprintf(p.out, "%s (%s)\n    %s\n", c.Name, c.Promises, c.Compares)
+		}
 	case *excuses && *asJSON:
 		p.printJSON(check.ExcuseRows())
 	case *excuses:
@@ -28,4 +36,13 @@ func (p *program) promises(args []string) int {
 		sim.PrintPromises(p.out)
 	}
 	return exitOK
+}
+
+// checkerRows lists the built-in checkers, then those of the program.
+func (p *program) checkerRows() []checks.Row {
+	rows := checks.Rows()
+	for _, c := range p.checkers {
+		rows = append(rows, checks.Row{Name: c.Name, Promises: "custom", Compares: c.Compares})
+	}
+	return rows
 }

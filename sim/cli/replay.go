@@ -27,7 +27,7 @@ type replayOptions struct {
 func (p *program) replay(args []string) int {
 	var o replayOptions
 	f := p.flags("replay", "replay --seed N | FILE")
-	o.flags(f)
+	p.sourceFlags(f, &o.source)
 	f.BoolVar(&o.twice, "twice", false, "run it twice and compare the digests")
 	f.BoolVar(&o.json, "json", false, "print the trace as JSON, one object per line, and the verdict as the last")
 	f.BoolVar(&o.all, "all", false, "trace every append and every high watermark, too")
@@ -40,7 +40,7 @@ func (p *program) replay(args []string) int {
 	if code, ended := parse(f, args); ended {
 		return code
 	}
-	s, repro, err := o.load(f)
+	s, repro, err := p.load(f, o.source)
 	if err == nil {
 		err = checkWritable(o.metrics)
 	}
@@ -159,5 +159,5 @@ func (o *outcome) print(out *bufio.Writer, r *sim.Result) {
 	if o.Surprise != "" {
 		fmt.Fprintf(out, "\nunexpected: %s", o.Surprise)
 	}
-	fmt.Fprintf(out, "\n%.3f simulated seconds, %s, digest %s\nin a page: %s\n%s\n", o.Simulated, sim.Count(o.Events, "event"), o.Digest, cmp.Or(o.Link, tooLongForLink), o.Repro)
+	fmt.Fprintf(out, "\n%.3f simulated seconds, %s, digest %s\nin a page: %s\n%s\n", o.Simulated, sim.Count(o.Events, "event"), o.Digest, cmp.Or(o.Link, withoutLink(r)), o.Repro)
 }

@@ -16,14 +16,14 @@ func (p *program) report(args []string) int {
 	var from source
 	var page string
 	f := p.flags("report", "report --seed N | FILE [--out run.html]")
-	from.flags(f)
+	p.sourceFlags(f, &from)
 	file := f.String("out", "report.html", "write the report to this file")
 	pageFlag(f, &page)
 	asJSON := f.Bool("json", false, "print the outcome as JSON")
 	if code, ended := parse(f, args); ended {
 		return code
 	}
-	s, repro, err := from.load(f)
+	s, repro, err := p.load(f, from)
 	if err == nil {
 		err = checkWritable(*file)
 	}

@@ -101,6 +101,10 @@ func (o *serveFlags) schedule(f *pflag.FlagSet) (*sim.Schedule, error) {
 		if err != nil {
 			return nil, err
 		}
+		if len(from.Checkers) > 0 {
+			return nil, fmt.Errorf("serve runs no custom checkers: remove the line \"checker %s\"",
+				from.Checkers[0].Name)
+		}
 		s = serve.Adopt(from)
 		if f.Changed("seed") {
 			s.Seed = o.seed

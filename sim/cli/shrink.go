@@ -29,7 +29,7 @@ func (p *program) shrink(args []string) int {
 	var from source
 	var o sim.ShrinkOptions
 	f := p.flags("shrink", "shrink FILE | --seed N")
-	from.flags(f)
+	p.sourceFlags(f, &from)
 	f.DurationVar(&o.Budget, "budget", 30*time.Second, "processor time to spend; 0: as much as it takes")
 	file := f.String("out", "", "write the schedule to this file")
 	var page string
@@ -38,7 +38,7 @@ func (p *program) shrink(args []string) int {
 	if code, ended := parse(f, args); ended {
 		return code
 	}
-	s, repro, err := from.load(f)
+	s, repro, err := p.load(f, from)
 	if err == nil {
 		err = checkWritable(*file)
 	}

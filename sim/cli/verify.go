@@ -38,7 +38,7 @@ func (p *program) verify(args []string) int {
 	if code, ended := parse(f, args); ended {
 		return code
 	}
-	s, _, err := new(source).load(f)
+	s, _, err := p.load(f, source{})
 	if err == nil && s.Expected.Outcome == "" {
 		err = fmt.Errorf("%s does not say how its run ended, as in its last line: outcome P1", f.Arg(0))
 	}

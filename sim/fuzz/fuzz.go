@@ -20,6 +20,7 @@ type FuzzOptions struct {
 	From, Seeds uint64
 	Shard       Shard // which of them; the zero value is all
 	Variant     schedule.Variant
+	Checkers    []run.Checker // run in each seed, in addition to the built-in ones
 	Limit       time.Duration // no seed is begun after this much real time; 0: none
 	Workers     int
 	Twice       bool // run each seed a second time and compare the digests
@@ -149,11 +150,11 @@ func (q *fuzzing) ran(r *run.Result) {
 
 // run runs one seed, in a world that others used before it.
 func (o *FuzzOptions) run(seed uint64, world *virtual.World) *run.Result {
-	r := run.Run(o.Variant.Draw(seed), run.RunOptions{World: world, Interrupted: o.Interrupted})
+	r := run.Run(run.WithCheckers(o.Variant.Draw(seed), o.Checkers...), run.RunOptions{World: world, Interrupted: o.Interrupted})
 	if !o.Twice || r.Interrupted {
 		return r
 	}
-	again := run.Run(o.Variant.Draw(seed), run.RunOptions{World: world, Interrupted: o.Interrupted})
+	again := run.Run(run.WithCheckers(o.Variant.Draw(seed), o.Checkers...), run.RunOptions{World: world, Interrupted: o.Interrupted})
 	if !again.Interrupted && again.Digest != r.Digest {
 		r.Bug = fmt.Sprintf("nondeterminism: digest %016x, then %016x", r.Digest, again.Digest)
 	}

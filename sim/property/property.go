@@ -90,10 +90,5 @@ func drawProducer(t *rapid.T, p *sim.ProducerOptions) {
 // failure counts too.
 func Check(t rapid.TB, length time.Duration) {
 	t.Helper()
-	rapid.Check(t, func(t *rapid.T) {
-		s := Schedule(length).Draw(t, "schedule")
-		if r := sim.Run(s, sim.RunOptions{}); r.Verdict() == sim.Violated || r.Verdict() == sim.Broken {
-			t.Fatalf("%s: %s", r.Verdict(), r.Reason())
-		}
-	})
+	CheckWith(t, length)
 }

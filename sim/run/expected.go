@@ -21,8 +21,11 @@ func (r *Result) Expected() schedule.Expected {
 const longestLink = 16 << 10
 
 // Link shows the run in a page, with the build and the digest that it ended with. It is empty if the
-// schedule is too long for a link.
+// schedule is too long for a link, or has custom checkers, which the page cannot run.
 func (r *Result) Link(page string) string {
+	if len(r.Schedule.Checkers) > 0 {
+		return ""
+	}
 	told := *r.Schedule
 	told.Build, told.Expected = schedule.Build(), r.Expected()
 	link := told.Link()

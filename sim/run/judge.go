@@ -26,6 +26,10 @@ type judge struct {
 
 	observation check.Observation // the latest, in memory used again
 	service     service
+
+	hooks     hooks
+	custom    []*Check
+	workloads workloads
 }
 
 func (j *judge) init(r *run) {
@@ -156,6 +160,9 @@ func (j *judge) observe(node int32, e *event.Event) {
 		return
 	}
 	j.state.Observe(o)
+	for _, f := range j.hooks.onEvent {
+		f(o)
+	}
 	switch e.Kind {
 	case event.BrokerFenced:
 		j.service.onFenced(node, e, w.Now())
@@ -180,6 +187,9 @@ func (j *judge) afterTurn(node int32) {
 			j.run.Report(*v)
 		}
 		j.service.look(now)
+		for _, f := range j.hooks.onTurn {
+			f(node)
+		}
 	}
 	if len(j.run.result.Violations) > 0 {
 		panic(stopRun{})
@@ -258,6 +268,11 @@ func (j *judge) atEnd() {
 			j.run.Report(v)
 		}
 	}
+	if !j.isForked() {
+		for _, f := range j.hooks.atEnd {
+			f()
+		}
+	}
 }
 
 // whyStuck is what the state checkers know of why a cluster is not well, in brackets; empty if they know nothing.
@@ -274,7 +289,11 @@ func (j *judge) finish(s *Stats) {
 	if j.state == nil {
 		return
 	}
+	j.workloads.release()
 	s.Compared = j.state.Counter().Named()
+	for _, c := range j.custom {
+		s.Compared[c.name] = c.compared
+	}
 	for x, taken := range j.state.Excuses().Taken {
 		s.Excuses[x] = asInt(taken)
 	}

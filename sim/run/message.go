@@ -54,6 +54,9 @@ func (r *run) hostID(name string) int32 {
 	case client.StewardHost:
 		return client.StewardNode
 	}
+	if id, ok := workloadNode(name); ok {
+		return id
+	}
 	number, _ := strconv.Atoi(name[1:])
 	switch name[0] {
 	case 'p':
@@ -74,6 +77,9 @@ func (r *run) hostID(name string) int32 {
 
 // HostName is the name of the host with a node id; "world" for what belongs to none.
 func HostName(o *schedule.Options, id int32) string {
+	if host, ok := workloadHostOf(id); ok {
+		return host
+	}
 	producers, members, transactors := int32(len(o.Producers)), schedule.MemberNode(o, 0), schedule.TransactorNode(o, 0)
 	switch {
 	case id < 0:

@@ -150,6 +150,11 @@ func (r *run) build() bool {
 		r.world.OnTurn(func(node int32) { turn(r.world, node) })
 	}
 	r.world.OnTurn(r.afterTurn)
+	if err := ValidateCheckers(r.schedule); err != nil {
+		r.result.Bug = err.Error()
+		return false
+	}
+	r.judge.startCheckers()
 	return true
 }
 
@@ -200,6 +205,7 @@ func (r *run) begin() {
 	r.clients.Watching.Began(r.world.Now())
 	r.switchBuggify(true)
 	r.clients.Start()
+	r.judge.workloads.start()
 	if r.options.lie != nil {
 		r.options.lie(r)
 	}

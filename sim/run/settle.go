@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -17,6 +18,7 @@ func (r *run) settle() bool {
 	r.switchBuggify(false)
 	r.chaos.Heal()
 	r.clients.Stop()
+	r.judge.workloads.stop()
 	return r.mustBecome(r.schedule.Options.Settle, "after the heal", r.unsettled)
 }
 
@@ -28,7 +30,7 @@ func (r *run) unsettled() string {
 	if ailment := r.cluster.Ailment(); ailment != "" || r.judge.isForked() {
 		return ailment // which clients count on
 	}
-	return r.clients.Unsettled()
+	return cmp.Or(r.clients.Unsettled(), r.judge.workloads.unsettled())
 }
 
 // mostPatience is how often there is more time.

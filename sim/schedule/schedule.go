@@ -17,6 +17,7 @@ type Schedule struct {
 	Faults   []Fault // by time
 	Inputs   []Input // of live clients, by time
 	Expected Expected
+	Checkers []CustomChecker
 }
 
 // Expected is how a run of the schedule ended, for whoever runs it again. It decides nothing.
@@ -42,6 +43,9 @@ func (s *Schedule) String() string {
 	}
 	if o.Encore {
 		b.WriteString("encore true\n")
+	}
+	for _, c := range s.Checkers {
+		fmt.Fprintf(&b, "checker %s\n", c.Name)
 	}
 	fmt.Fprintf(&b, "cluster %s\n", formatFields(o.Cluster.fields()))
 	for i := range o.Cluster.Nodes {
@@ -192,6 +196,9 @@ func (s *Schedule) parseScalar(verb, value string) (err error) {
 		s.Options.For, err = time.ParseDuration(value)
 	case "unbounded":
 		s.Options.Unbounded, err = strconv.ParseBool(value)
+	case "checker":
+		err = ValidateCheckerName(value)
+		s.addChecker(value)
 	case "strict":
 		s.Options.Strict = value
 	case "encore":

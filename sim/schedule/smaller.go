@@ -150,6 +150,7 @@ func (s *Schedule) Clone() *Schedule {
 	c.Options.Txns = append([]TxnOptions(nil), s.Options.Txns...)
 	c.Faults = append([]Fault(nil), s.Faults...)
 	c.Inputs = append([]Input(nil), s.Inputs...)
+	c.Checkers = slices.Clone(s.Checkers)
 	return &c
 }
 

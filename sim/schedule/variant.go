@@ -24,6 +24,7 @@ type Variant struct {
 	With      string        `json:"with,omitempty"`         // kinds of fault that all have, not only some: "missing-volume,…"
 	Strict    string        `json:"strict,omitempty"`       // the excuse that does not count
 	Rule      string        `json:"electionRule,omitempty"` // unclean.recovery.rule of all; empty: as drawn
+	Checkers  string        `json:"checkers,omitempty"`     // names of custom checkers, with commas between them
 }
 
 // Draw is the schedule of a seed.
@@ -74,6 +75,7 @@ func (v Variant) Draw(seed uint64) *Schedule {
 	}
 	o.Properties = append(o.Properties, v.drawRecoveryProperties(seed)...)
 	s.Options = o
+	s.addCheckers(v.Checkers)
 	SortFaults(s.Faults)
 	return s
 }
@@ -134,11 +136,15 @@ func (v Variant) Flags() (flags string) {
 	if v.Rule != "" {
 		flags += " --election-rule " + v.Rule
 	}
+	if v.Checkers != "" {
+		flags += " --checkers " + v.Checkers
+	}
 	return flags
 }
 
 // Variant is how the schedule differs from what its seed draws by default.
 func (s *Schedule) Variant() (v Variant) {
+	v.Checkers = s.checkerNames()
 	options := DrawOptions(s.Seed)
 	drawn := drawVariant(s.Seed, &options)
 	v.With, v.Strict = s.extrasIn(), s.Options.Strict

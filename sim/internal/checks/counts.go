@@ -1,5 +1,10 @@
 package checks
 
+import (
+	"maps"
+	"slices"
+)
+
 // Counter counts the comparisons of one run. It is an array because checkers count on hot paths.
 type Counter [numCheckers]int64
 
@@ -21,11 +26,17 @@ func (c *Counter) Named() map[string]int64 {
 	return named
 }
 
-// Idle returns the names of the built-in checkers that compared nothing, in table order.
+// Idle returns the names of the checkers that compared nothing: the built-in ones in table order,
+// then the custom ones, which have an entry even if it is zero.
 func Idle(compared map[string]int64) (names []string) {
 	for _, row := range table {
 		if compared[row.Name] == 0 {
 			names = append(names, row.Name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(compared)) {
+		if compared[name] == 0 && !slices.Contains(names, name) {
+			names = append(names, name)
 		}
 	}
 	return names
