@@ -45,14 +45,17 @@ func TestTraceFilePartsWhereALineWasChanged(t *testing.T) {
 	var b bytes.Buffer
 	run.Run(schedule.DrawFor(5, time.Second), run.RunOptions{Trace: trace.NewJSONTracer(&b)})
 	lines := bytes.SplitAfter(b.Bytes(), []byte("\n"))
-	lines[777] = bytes.Replace(lines[777], []byte(`"len":`), []byte(`"len":9`), 1)
-	lines[777] = bytes.Replace(lines[777], []byte(`"offset":`), []byte(`"offset":9`), 1)
+	at := len(lines) / 2
+	for !bytes.Contains(lines[at], []byte(`"len":`)) {
+		at++
+	}
+	lines[at] = bytes.Replace(lines[at], []byte(`"len":`), []byte(`"len":9`), 1)
 	changed := bytes.Join(lines, nil)
 	read := func(text []byte) Replayable {
 		return Recorded(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(text)), nil })
 	}
 	partings, err := DiffTraces(read(b.Bytes()), read(changed), 3)
-	if err != nil || len(partings) != 2 || partings[0].Common != 777 {
+	if err != nil || len(partings) != 2 || partings[0].Common != at {
 		t.Errorf("%v, %+v", err, partings)
 	}
 }
