@@ -63,13 +63,13 @@ func guestProperties(o *schedule.ClusterOptions) (props []config.Property) {
 	if o.Login > 0 {
 		protocols = "PLAINTEXT:SSL,INNER:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT"
 	}
-	if o.Tokens > 0 {
+	if o.HasLoginListener() {
 		protocols += ",LOGIN:SASL_PLAINTEXT"
 	}
 	return schedule.Properties([][2]string{
 		{"listener.security.protocol.map", protocols},
 		{"ssl.keystore.location", "own.pem"},
-		{"ssl.principal.mapping.rules", "RULE:^CN=" + schedule.Guest + "$/" + schedule.Guest + "/,RULE:^.*$/family/"},
+		{"ssl.principal.mapping.rules", auditorRule + "RULE:^CN=" + schedule.Guest + "$/" + schedule.Guest + "/,RULE:^.*$/family/"},
 		{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
 		{"super.users", "User:family;User:node"},
 	})
@@ -145,7 +145,7 @@ func (n *Node) properties(o *schedule.ClusterOptions) (props []config.Property) 
 	if o.Guests > 0 {
 		props = append(props, guestProperties(o)...)
 	}
-	if o.Tokens > 0 {
+	if o.HasLoginListener() {
 		props = append(props, tokenProperties()...)
 	}
 	if o.CleanerBackoff > 0 {
@@ -182,7 +182,7 @@ func (n *Node) roles(o *schedule.ClusterOptions) (roles, listeners []string) {
 		if o.Login > 0 {
 			listeners = append(listeners, n.innerListener())
 		}
-		if o.Tokens > 0 {
+		if o.HasLoginListener() {
 			listeners = append(listeners, fmt.Sprintf("LOGIN://%s:%d", n.Name, loginPort))
 		}
 	}

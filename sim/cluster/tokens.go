@@ -13,6 +13,12 @@ var Owners = []string{"alice", "bob"}
 
 const Password = "secret"
 
+// Auditor is the user of all clients whose host is an address in 10.0.0.0/8. It has only the
+// permissions that ACLs give it.
+const Auditor = "auditor"
+
+const auditorRule = "RULE:^CN=10[.].*$/" + Auditor + "/,"
+
 // The times of delegation tokens are short, so that a run sees tokens end.
 func tokenProperties() (props []config.Property) {
 	users := ""

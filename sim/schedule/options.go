@@ -66,6 +66,8 @@ type ClusterOptions struct {
 	MetadataAge    time.Duration // of clients, after which they ask again; 0: 10 s
 	Retransmit     time.Duration // how long a connection bears silence of the other host; 0: simnet's default, which is short
 
+	Admin AdminOptions
+
 	Nodes []NodeOptions // of a cluster that is rebuilt from copies of its log directories; none otherwise
 }
 
@@ -83,6 +85,8 @@ type TopicOptions struct {
 	Compact        bool          // cleanup.policy has compact, and records have keys
 	Replicas       string        // of each partition, the preferred leader first: "1,2,3/2,3,1"; empty: the controller's choice
 	FlushTime      time.Duration // flush.ms; 0: never
+	Compression    string        // compression.type; empty: the default
+	Timestamps     string        // message.timestamp.type; empty: the default
 }
 
 // ProducerOptions is a producer. It writes to every partition of every topic.
@@ -97,6 +101,9 @@ type ProducerOptions struct {
 	Keep       string        // which of its produces happen: "3,7-9", by number from 1; empty: all
 	Quota      int           // producer_byte_rate, in bytes a second; 0: none
 	Spread     int           // to how many partitions each produce writes: a request has a batch of each that its broker leads; 0: one
+	Codec      string        // that compresses its batches; empty: none
+	Headers    int           // most headers of a record
+	Jitter     time.Duration // how much older than their batch the records' timestamps are at most
 }
 
 // ConsumerOptions is a consumer. It reads every partition of every topic from its start.

@@ -112,20 +112,20 @@ func ParseValue(s string, at any) (err error) {
 }
 
 func (c *ClusterOptions) fields() []field {
-	return []field{
+	return append([]field{
 		{"brokers", &c.Brokers}, {"voters", &c.Voters}, {"combined", &c.Combined}, {"controllers", &c.Controllers}, {"auto.join", &c.AutoJoin},
 		{"session", &c.Session}, {"heartbeat", &c.Heartbeat}, {"lag", &c.ReplicaLag}, {"fetch.wait", &c.FetchWait},
 		{"snapshot.bytes", &c.SnapshotBytes}, {"metadata.segment.bytes", &c.SegmentBytes}, {"quorum.timeout", &c.QuorumTimeout}, {"link.delay", &c.MaxLinkDelay}, {"disk.sync", &c.DiskSync},
 		{"rebalance", &c.AutoRebalance}, {"dial.timeout", &c.DialTimeout}, {"request.timeout", &c.RequestTimeout},
 		{"metadata.age", &c.MetadataAge}, {"retransmit", &c.Retransmit}, {"retention.check", &c.RetentionCheck}, {"cleaner.backoff", &c.CleanerBackoff}, {"log.dirs", &c.LogDirs}, {"login", &c.Login}, {"guests", &c.Guests}, {"tokens", &c.Tokens}, {"threads", &c.Threads}, {"probes", &c.Probes}, {"sweep", &c.Sweep}, {"metadata.version", &c.Metadata},
-	}
+	}, c.Admin.fields()...)
 }
 
 func (t *TopicOptions) fields() []field {
 	return []field{
 		{"name", &t.Name}, {"partitions", &t.Partitions}, {"rf", &t.RF}, {"min.isr", &t.MinISR}, {"unclean", &t.Unclean},
 		{"flush.messages", &t.FlushMessages}, {"segment.bytes", &t.SegmentBytes}, {"retention", &t.Retention}, {"retention.bytes", &t.RetentionBytes}, {"compact", &t.Compact}, {"replicas", &t.Replicas},
-		{"flush", &t.FlushTime},
+		{"flush", &t.FlushTime}, {"compression", &t.Compression}, {"timestamps", &t.Timestamps},
 	}
 }
 
@@ -133,6 +133,7 @@ func (p *ProducerOptions) fields() []field {
 	return []field{
 		{"acks", &p.Acks}, {"idempotent", &p.Idempotent}, {"interval", &p.Interval}, {"records", &p.Records},
 		{"size", &p.Size}, {"version", &p.Version}, {"keep", &p.Keep}, {"only", &p.Only}, {"spread", &p.Spread}, {"quota", &p.Quota},
+		{"codec", &p.Codec}, {"headers", &p.Headers}, {"jitter", &p.Jitter},
 	}
 }
 

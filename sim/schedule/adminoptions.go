@@ -1,0 +1,71 @@
+package schedule
+
+import (
+	"errors"
+	"time"
+
+	"github.com/lockstep/lockstep/scheduler/virtual"
+)
+
+// AdminOptions are the admin clients that work beside producers and consumers. Each field is the
+// mean pause between two steps of one client. With 0 the run does not have that client.
+type AdminOptions struct {
+	DeleteRecords time.Duration // deletes records of the schedule's topics
+	ACLs          time.Duration // changes ACLs and tests their effect; it replaces the guest
+	Credentials   time.Duration // changes SCRAM credentials and authenticates with them
+	Features      time.Duration // upgrades and downgrades features
+	Configs       time.Duration // changes topic and broker configs and tests their effect
+}
+
+func (a *AdminOptions) fields() []field {
+	return []field{
+		{"delete.records", &a.DeleteRecords}, {"acls", &a.ACLs}, {"credentials", &a.Credentials},
+		{"features", &a.Features}, {"configs", &a.Configs},
+	}
+}
+
+// HasLoginListener reports whether brokers have a SASL listener for clients.
+func (c *ClusterOptions) HasLoginListener() bool { return c.Tokens > 0 || c.Admin.Credentials > 0 }
+
+func (c *ClusterOptions) checkAdmin() error {
+	switch a := &c.Admin; {
+	case (a.ACLs > 0 || a.Credentials > 0) && c.Guests == 0:
+		return errors.New("cluster: acls and credentials need guests=1")
+	case a.ACLs > 0 && c.Tokens > 0:
+		return errors.New("cluster: acls needs tokens=0")
+	}
+	return nil
+}
+
+// KeyAllowEveryone opens resources without ACLs to all principals.
+const KeyAllowEveryone = "allow.everyone.if.no.acl.found"
+
+// drawAdmin gives a share of the seeds each admin client. A run of minutes has none.
+func (o *Options) drawAdmin(seed uint64) {
+	r, c := virtual.Rand(seed, "options/admin"), &o.Cluster
+	if o.For > time.Minute {
+		return
+	}
+	if pause := pickMillis(r, 200, 500, 2000); r.IntN(8) == 0 {
+		c.Admin.DeleteRecords = pause
+	}
+	if c.Sweep > 0 {
+		return // that client writes the same metadata as the other admin clients
+	}
+	if r.IntN(16) == 0 {
+		c.Admin.Configs = 150 * time.Millisecond
+	}
+	if r.IntN(16) == 0 {
+		c.Admin.Features = 300 * time.Millisecond
+	}
+	if r.IntN(16) > 0 || c.Guests > 0 {
+		return
+	}
+	c.Guests, c.Admin.ACLs, c.Admin.Credentials = 1, 80*time.Millisecond, 300*time.Millisecond
+	if r.IntN(2) == 0 {
+		c.Admin.Features = 300 * time.Millisecond // ACLs for networks need a newer metadata.version
+	}
+	if r.IntN(3) == 0 {
+		o.Properties = append(o.Properties, KeyAllowEveryone+"=true")
+	}
+}
