@@ -74,9 +74,9 @@ var excuseRows = [NumExcuses]ExcuseRow{
 	// that, and a late TxnOffsetCommit takes its offsets back. Version 2 raises the epoch at each end.
 	LateRequest: {"late-request", "P6", "transaction.version 1: a late request was taken for one of the producer's next transaction (KIP-890)"},
 
-	RecordsLost:      {"records-lost", "P2", "the partition has lost records, as its configuration allows, and has others in their place"},
+	RecordsLost:      {"records-lost", "P2", "the partition has lost the records at that offset, or records of that transaction, as its configuration allows"},
 	OffsetsLost:      {"offsets-lost", "P7", "__consumer_offsets has lost records, as its configuration allows"},
-	DecisionsLost:    {"decisions-lost", "P6", "__transaction_state has lost records, as its configuration allows"},
+	DecisionsLost:    {"decisions-lost", "P6", "__transaction_state has lost records of that transactional id, as its configuration allows"},
 	TransactionHangs: {"transaction-hangs", "P9", "a transaction stays open, because records of it or decisions about it are lost, as the configuration allows"},
 	MemberMisled:     {"member-misled", "P6", "a coordinator that has a successor, and does not know it, told a member an old offset"},
 
@@ -97,7 +97,7 @@ var excuseRows = [NumExcuses]ExcuseRow{
 	LogsDiverged: {"logs-diverged", "P12", "two logs diverged, and no surviving disk showed which " +
 		"one was committed; the other one is set aside"},
 
-	MetadataForked: {"metadata-forked", "P4", "a majority of the voters lost their disks and went on without committed metadata; from then on only P12 is checked"},
+	MetadataForked: {"metadata-forked", "P4", "a majority of the voters lost their disks and went on without committed metadata; the run is cut short, and only I22, I25, I26, I27 and the cluster's health are checked"},
 }
 
 func (x Excuse) String() string { return excuseRows[x].Name }

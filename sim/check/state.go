@@ -33,11 +33,15 @@ type State struct {
 	losses      []Loss
 	excuses     Excuses
 	counter     checks.Counter
+	exemptions  checks.Exemptions
 	lostLetters []lostLetters
 	describe    func(p event.Partition, offset int64) string    // what a client knows of a record; may be nil
 	txnOf       func(b record.Batch) int32                      // the transaction that a batch was sent in; may be nil
 	onMarker    func(p *partition, ended []int32, marker int32) // is told of the end of transactions in the committed log; may be nil
 	decisions   decisions
+
+	lostTxnRecords bool // some partition lost a transactional batch or a marker
+	hangs          bool // the run ended with the excuse TransactionHangs
 
 	dirty      []*replica
 	changed    []*partition // which a controller wrote
@@ -333,7 +337,7 @@ func (s *State) takeViolation() *Violation {
 func (s *State) checkDirty(r *replica) {
 	why := r.dirty
 	r.dirty = 0
-	if !r.node.up || r.part.deleted {
+	if !r.node.up || s.exempt(checks.TopicDeleted, r.part.deleted) {
 		return
 	}
 	if why&dirtyLeader != 0 {
@@ -472,7 +476,7 @@ func (s *State) AtEnd(now scheduler.Instant) []Violation {
 	s.AfterTurn(-1, now)
 	for _, p := range s.partitions {
 		for _, r := range p.replicas {
-			if r.node.up && !p.deleted {
+			if r.node.up && !s.exempt(checks.TopicDeleted, p.deleted) {
 				s.audit(r)
 			}
 		}
@@ -487,7 +491,7 @@ func (s *State) audit(r *replica) {
 	if log == nil {
 		return
 	}
-	if !log.IsTruncating() {
+	if !s.exempt(checks.FilesChanging, log.IsTruncating()) {
 		s.checkFiles(r)
 	}
 	s.checkLogStart(r, log)

@@ -30,6 +30,10 @@ func (p *program) promises(args []string) int {
 		for _, x := range check.ExcuseRows() {
 			fmt.Fprintf(p.out, "%s %s\n    %s\n", x.Promise, x.Name, x.Text)
 		}
+		fmt.Fprint(p.out, "\nExemptions, with which a checker skips a comparison:\n\n")
+		for _, x := range checks.ExemptionRows() {
+			fmt.Fprintf(p.out, "%s (%s)\n    %s\n", x.Name, x.Checkers, x.Text)
+		}
 	case *asJSON:
 		p.printJSON(sim.Promises())
 	default:

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
+	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/table"
@@ -41,7 +43,8 @@ type Summary struct {
 	RecordsAcked    int64               `json:"recordsAcknowledged"`
 	RecordsRead     int64               `json:"recordsRead"`
 	ExpectedLosses  []run.Loss          `json:"expectedLosses"`
-	Excuses         run.ExcuseCounts    `json:"excuses"` // runs in which a checker took each
+	Excuses         run.ExcuseCounts    `json:"excuses"`              // runs in which a checker took each
+	Exemptions      map[string]int64    `json:"exemptions,omitempty"` // runs in which a checker used each
 	Violations      map[string]uint64   `json:"violationsByPromise"`
 	Coverage        *CoverageJSON       `json:"coverage"`
 	Unreached       Unreached           `json:"unreached"`
@@ -73,6 +76,7 @@ func (f *Fuzz) Summary() *Summary {
 		Elections: s.Elections, QuorumElections: s.QuorumElections, ISRChanges: s.ISRChanges, Truncations: s.Truncations,
 		RecordsAcked: s.Acked, RecordsRead: s.Read, ExpectedLosses: s.Losses, Excuses: s.Excuses, Violations: f.Broken, Failures: f.Failures, Coverage: f.Coverage.JSON(), Novelty: f.Novelty.JSON(),
 		Unreached:   unreachedOf(s),
+		Exemptions:  s.Exemptions,
 		WallSeconds: wall, EventsPerSecond: float64(f.ran.Events) / wall, SimPerSecond: f.ran.Simulated.Seconds() / wall,
 		Digest: fmt.Sprintf("%016x", f.Digest), Verdict: f.Verdict().String(),
 	}
@@ -120,6 +124,12 @@ func (s *Summary) rows() (rows [][2]string) {
 	}
 	if taken := s.Excuses.String(); taken != "" {
 		add("excuses", "%s", taken)
+	}
+	if n := s.Excuses[check.MetadataForked]; n > 0 {
+		add("cut short", "%s: most checks end with metadata-forked", words.Count(n, "run"))
+	}
+	if len(s.Exemptions) > 0 {
+		add("exemptions", "%s", checks.FormatExemptions(s.Exemptions))
 	}
 	rows = append(rows, s.Unreached.rows()...)
 	if s.Novelty != nil {

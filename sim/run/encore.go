@@ -93,7 +93,7 @@ func (e *encore) judge() {
 	for _, taken := range e.taken {
 		answered += len(taken)
 	}
-	if e.logEnds()-e.ends > int64(answered) {
+	if e.run.judge.exempt(checks.OtherWrites, e.logEnds()-e.ends > int64(answered)) {
 		return
 	}
 	for i, p := range e.run.clients.Producers {

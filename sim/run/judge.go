@@ -291,6 +291,7 @@ func (j *judge) finish(s *Stats) {
 	}
 	j.workloads.release()
 	s.Compared = j.state.Counter().Named()
+	s.Exemptions = j.state.Exemptions().Runs()
 	for _, c := range j.custom {
 		s.Compared[c.name] = c.compared
 	}

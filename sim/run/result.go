@@ -69,8 +69,9 @@ type Stats struct {
 	Transactions    client.TxnCounts    `json:"transactions,omitzero"`
 	Requests        RequestCounts       `json:"requests,omitempty"`
 	Losses          []Loss              `json:"losses"`
-	Excuses         ExcuseCounts        `json:"excuses,omitzero"`   // runs in which a checker took an excuse
-	Compared        map[string]int64    `json:"compared,omitempty"` // comparisons, by the name of the checker
+	Excuses         ExcuseCounts        `json:"excuses,omitzero"`     // runs in which a checker took an excuse
+	Compared        map[string]int64    `json:"compared,omitempty"`   // comparisons, by the name of the checker
+	Exemptions      map[string]int64    `json:"exemptions,omitempty"` // runs that used each, by its name
 }
 
 // Loss is how many records were lost as the configuration allows, and why.
@@ -119,6 +120,12 @@ func (s *Stats) Add(o *Stats) {
 	}
 	if s.Compared == nil {
 		s.Compared = map[string]int64{}
+	}
+	if s.Exemptions == nil {
+		s.Exemptions = map[string]int64{}
+	}
+	for name, n := range o.Exemptions { // order: sums
+		s.Exemptions[name] += n
 	}
 	for name, n := range o.Compared { // order: sums
 		s.Compared[name] += n

@@ -131,14 +131,15 @@ func (s *service) IsHealthy(n *cluster.Node) bool {
 // checkProducers looks for records that wait though they need not.
 func (s *service) checkProducers(now scheduler.Instant) {
 	img := s.run.cluster.NewestImage()
-	if img == nil || !s.HasHealthyQuorum() {
+	if img == nil || s.run.judge.exempt(checks.FaultActive, !s.HasHealthyQuorum()) {
 		s.able = s.able[:0]
 		return
 	}
 	for _, p := range s.run.clients.Producers {
 		for _, l := range p.Lanes {
 			reg := img.Partition(l.Part.ID)
-			if reg == nil || now.Sub(s.ableSince(l.Ordinal, reg, now)) < 2*fault.AckWithin || s.isTouched(p.Name) || s.hasNobody(p) || p.IsLimited() {
+			if reg == nil || now.Sub(s.ableSince(l.Ordinal, reg, now)) < 2*fault.AckWithin || p.IsLimited() ||
+				s.run.judge.exempt(checks.FaultActive, s.isTouched(p.Name) || s.hasNobody(p)) {
 				continue
 			}
 			s.run.clients.Compared(checks.LV)
@@ -165,7 +166,7 @@ func (s *service) ableSince(ordinal int, reg *metadata.Partition, now scheduler.
 		s.able = append(s.able, ability{since: now, epoch: reg.PartitionEpoch})
 	}
 	a := &s.able[ordinal]
-	if a.epoch != reg.PartitionEpoch || !s.canAcknowledge(reg) {
+	if a.epoch != reg.PartitionEpoch || s.run.judge.exempt(checks.FaultActive, !s.canAcknowledge(reg)) {
 		*a = ability{since: now, epoch: reg.PartitionEpoch}
 	}
 	return a.since
@@ -241,11 +242,13 @@ func (s *service) onFenced(by int32, e *event.Event, now scheduler.Instant) {
 	c := s.run.cluster
 	active := c.ByID(by)
 	if s.touched == nil || active != s.led || active != c.Controller() || s.since > long || !s.hadQuorum(active, long) || s.holdsHeartbeats() || s.losesSight(active, long) {
+		s.run.judge.exempt(checks.FencingExplained, true)
 		return
 	}
 	b := c.ByID(e.Peer)
 	s.run.clients.Compared(checks.LV)
-	if b != nil && s.IsHealthy(b) && s.touched[slices.Index(c.Machines, b)] < long && !s.hasMissed(long, active, b) {
+	wasHealthy := s.IsHealthy(b) && s.touched[slices.Index(c.Machines, b)] < long && !s.hasMissed(long, active, b)
+	if !s.run.judge.exempt(checks.FencingExplained, !wasHealthy) {
 		s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: controller %d fenced broker %d, which has had nothing wrong with it for two sessions", by, e.Peer),
 			fmt.Sprintf("controller %d fenced broker %d at %s", by, e.Peer, check.Seconds(now)))
 	}
@@ -324,7 +327,7 @@ func (s *service) onLogDirFailed(node int32, e *event.Event, now scheduler.Insta
 		return (k.Fault.Kind.Has(schedule.SpoilsDisk) || k.Fault.Kind.Has(schedule.FillsDisk) && n.Stopping) && k.Strikes(n.Name) // one that stops does not wait for space
 	})
 	s.run.clients.Compared(checks.LV)
-	if !spoiled {
+	if !s.run.judge.exempt(checks.DiskFaulty, spoiled) {
 		s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: broker %d gave up its log directory (%s), though nothing has been wrong with its disk", node, e.Note),
 			fmt.Sprintf("broker %d gave it up at %s", node, check.Seconds(now)))
 	}

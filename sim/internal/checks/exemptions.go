@@ -1,0 +1,137 @@
+package checks
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Exemption is a reason for which a checker skips or weakens a comparison: a fault, or a loss that
+// the configuration allows. An excuse (sim/check) explains a difference that a checker has found.
+// An exemption applies before that, so the run might have passed without it.
+type Exemption uint8
+
+// The exemptions, in the order of the table.
+const (
+	LeaderSuperseded Exemption = iota
+	ControllerDeposed
+	EligibleCrashed
+	VoterDiskLost
+	VolumeSwapped
+	TopicDeleted
+
+	FilesChanging
+	FileCorrupt
+	ProducerExpired
+	BatchCompacted
+	CleaningInterrupted
+	AbortMarkerCompacted
+
+	LeaderChanged
+	OffsetUnknown
+	LateTransaction
+	LooseCommits
+	BackupSourceLost
+
+	FaultActive
+	FencingExplained
+	DiskFaulty
+	OtherWrites
+
+	numExemptions
+)
+
+// ExemptionRow describes an exemption.
+type ExemptionRow struct {
+	Name     string `json:"name"`
+	Checkers string `json:"checkers"`
+	Text     string `json:"text"` // the condition, and the comparison that is skipped
+}
+
+var exemptions = [numExemptions]ExemptionRow{
+	LeaderSuperseded: {"leader-superseded", "I1 I5 I6", "a replica is in a leader epoch from " +
+		"before an unclean election: its high watermark is not compared with the committed log"},
+	ControllerDeposed: {"controller-deposed", "I6", "a controller has a successor and cannot " +
+		"commit: its ISR expansions and reassignments are not checked"},
+	EligibleCrashed: {"eligible-crashed", "I6", "an eligible leader replica has crashed and not " +
+		"registered again: its log need not be complete"},
+	VoterDiskLost: {"voter-disk-lost", "I10", "a voter's metadata disk was corrupted, replaced or " +
+		"not mounted: a majority of fsynced votes is not required"},
+	VolumeSwapped: {"volume-swapped", "I13", "a broker has another node's volume: the clean " +
+		"shutdown file there is not checked"},
+	TopicDeleted: {"topic-deleted", "I4 I7 I8 I13 I14", "a topic was deleted: the logs that " +
+		"are left of it are not checked"},
+
+	FilesChanging: {"files-changing", "I13 I14 I25 I26 H1", "a log was changing its files when " +
+		"the run ended: the final audit skips them"},
+	FileCorrupt: {"file-corrupt", "I25 I26", "a segment fails its checksums, or a crash tore a " +
+		"producer snapshot: nothing is rebuilt from that file or compared with it"},
+	ProducerExpired: {"producer-expired", "I8 I11 I26", "a producer's timestamp is older than " +
+		"producer.id.expiration.ms by the broker's clock: the broker need not know the producer"},
+	BatchCompacted: {"batch-compacted", "I8 H1 H3", "compaction may have removed the batch that " +
+		"a producer's epoch, an acks=0 write or a timestamp lookup would be compared with"},
+	CleaningInterrupted: {"cleaning-interrupted", "I11", "a restart may have hidden the first " +
+		"cleaning of a marker: its delete horizon is not checked"},
+	AbortMarkerCompacted: {"abort-marker-compacted", "I11", "a replica was away until an abort " +
+		"marker had been compacted: it may treat that transaction's records as committed"},
+
+	LeaderChanged: {"leader-changed", "H3", "the leader changed or restarted during a " +
+		"ListOffsets request: the response is not checked"},
+	OffsetUnknown: {"offset-unknown", "I1", "a record was acknowledged without an offset, and " +
+		"retention has run: the final log need not have it"},
+	LateTransaction: {"late-transaction", "H2 I23", "with transaction.version 1, a late request " +
+		"may have changed a transaction: H2 leaves it out, and I23 compares no transactions"},
+	LooseCommits: {"loose-commits", "P6", "a group also commits offsets outside of its " +
+		"transactions: its copies are not counted"},
+	BackupSourceLost: {"backup-source-lost", "I23", "the source of a backup lost records: the " +
+		"restored copy of that partition, or the restored transactions, are not compared"},
+
+	FaultActive: {"fault-active", "LV", "a fault affects a producer, its partition or the " +
+		"quorum: there is no deadline for the acknowledgement"},
+	FencingExplained: {"fencing-explained", "LV", "a fault affected the broker, the controller or " +
+		"the quorum within two sessions: the controller may fence the broker"},
+	DiskFaulty: {"disk-faulty", "LV", "a fault has affected a node's disk: the node may take " +
+		"a log directory offline"},
+	OtherWrites: {"other-writes", "LV", "the brokers wrote other records during the last " +
+		"probe of a run: its latency is not checked"},
+}
+
+func (x Exemption) String() string { return exemptions[x].Name }
+
+// ExemptionRows returns the table of exemptions.
+func ExemptionRows() []ExemptionRow { return exemptions[:] }
+
+// Exemptions records which exemptions one run has used.
+type Exemptions [numExemptions]bool
+
+// If records an exemption if it applies, and returns applies. A nil receiver records nothing.
+func (e *Exemptions) If(x Exemption, applies bool) bool {
+	if applies && e != nil {
+		e[x] = true
+	}
+	return applies
+}
+
+// Runs returns the count 1 for each exemption that the run has used, by name.
+func (e *Exemptions) Runs() map[string]int64 {
+	runs := map[string]int64{}
+	for x, used := range e {
+		if used {
+			runs[Exemption(x).String()] = 1
+		}
+	}
+	return runs
+}
+
+// FormatExemptions lists exemptions with their numbers of runs, the most frequent first.
+func FormatExemptions(runs map[string]int64) string {
+	names := slices.SortedFunc(maps.Keys(runs), func(a, b string) int {
+		return cmp.Or(cmp.Compare(runs[b], runs[a]), strings.Compare(a, b))
+	})
+	for i, name := range names {
+		names[i] = fmt.Sprintf("%s %d", name, runs[name])
+	}
+	return strings.Join(names, ", ")
+}
