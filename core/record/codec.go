@@ -27,7 +27,7 @@ type Codec int8
 const (
 	None Codec = iota
 	Gzip
-	Snappy // its encoder's bytes differ between machines: not for what a simulation digests
+	Snappy
 	Lz4
 	Zstd
 )

@@ -5,7 +5,6 @@ import (
 	"io"
 
 	"github.com/klauspost/compress/gzip"
-	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
 )
@@ -100,7 +99,7 @@ func (w *snappyWriter) Write(p []byte) (int, error) {
 	}
 	for rest := p; len(rest) > 0; {
 		n := min(len(rest), snappyBlock)
-		block := s2.EncodeSnappy(nil, rest[:n])
+		block := appendSnappy(nil, rest[:n])
 		w.to.Write(binary.BigEndian.AppendUint32(nil, uint32(len(block))))
 		w.to.Write(block)
 		rest = rest[n:]

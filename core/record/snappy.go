@@ -17,10 +17,6 @@ const xerialHeader = 16
 // maxSnappyRatio bounds what a block may claim to hold: a copy of two bytes yields at most 64.
 const maxSnappyRatio = 32
 
-func appendSnappy(dst, src []byte) []byte {
-	return append(dst, s2.EncodeSnappy(nil, src)...)
-}
-
 func readSnappy(dst, src []byte, limit int) ([]byte, error) {
 	if !bytes.HasPrefix(src, xerialMagic) {
 		return readSnappyBlock(dst, src, limit)
