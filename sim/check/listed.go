@@ -151,10 +151,14 @@ func (q *Question) judgeLatest(a Listed, after *extent) string {
 		if b.maxTimestamp <= latest {
 			continue
 		}
+		at := b.firstSince(b.maxTimestamp, b.base)
+		if at < after.start && b.timestamps != nil {
+			return "" // the latest record of a partly deleted batch is gone, which its header does not show
+		}
 		if latest = b.maxTimestamp; b.next > q.before.written && a.Offset == best { // it was the latest until this one came
 			return q.judgeRecord(a)
 		}
-		best = max(b.base, after.start)
+		best = max(at, after.start)
 	}
 	if a.Offset != best {
 		return fmt.Sprintf("it is record %d", best)
@@ -165,18 +169,18 @@ func (q *Question) judgeLatest(a Listed, after *extent) string {
 // judgeRecord compares the time and the epoch with those of the record.
 func (q *Question) judgeRecord(a Listed) string {
 	r := q.replica
-	if i := r.slotAt(a.Offset); a.Offset >= 0 && i < len(r.slots) && (r.at(i).maxTimestamp != a.Timestamp || r.at(i).epoch != a.Epoch) {
-		return fmt.Sprintf("that has time %d and epoch %d, not %d and %d", r.at(i).maxTimestamp, r.at(i).epoch, a.Timestamp, a.Epoch)
+	if i := r.slotAt(a.Offset); a.Offset >= 0 && i < len(r.slots) && (r.at(i).timestampAt(a.Offset) != a.Timestamp || r.at(i).epoch != a.Epoch) {
+		return fmt.Sprintf("that has time %d and epoch %d, not %d and %d", r.at(i).timestampAt(a.Offset), r.at(i).epoch, a.Timestamp, a.Epoch)
 	}
 	return ""
 }
 
-// firstSince is the first record from an offset on that is not older than a time: all records of a batch have the same. It is beyond all others if there
-// is none.
+// firstSince is the first record from an offset on that is not older than a time. It is beyond all
+// others if there is none.
 func (r *replica) firstSince(timestamp, from int64) int64 {
 	for i := r.slotAt(from); i < len(r.slots); i++ {
-		if b := r.at(i); b.maxTimestamp >= timestamp {
-			return max(b.base, from)
+		if offset := r.at(i).firstSince(timestamp, from); offset != none {
+			return offset
 		}
 	}
 	return math.MaxInt64

@@ -14,6 +14,7 @@ import (
 type batch struct {
 	base, next    int64
 	maxTimestamp  int64
+	timestamps    []int64 // of its records; nil: all have maxTimestamp
 	crc           uint32
 	size          int32
 	epoch         int32
@@ -152,7 +153,7 @@ func (s *State) batchOf(b record.Batch) batch {
 		base: b.BaseOffset(), next: b.NextOffset(), maxTimestamp: b.MaxTimestamp(), crc: b.CRC(), size: int32(len(b)),
 		epoch: b.LeaderEpoch(), producer: s.dense(b.ProducerID()), producerEpoch: b.ProducerEpoch(),
 		sequence: b.BaseSequence(), lastSequence: b.LastSequence(), control: b.IsControl(), transactional: b.IsTransactional(),
-		txn: none,
+		txn: none, timestamps: timestampsOf(b),
 	}
 }
 

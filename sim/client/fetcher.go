@@ -263,8 +263,10 @@ func (p *Position) Read(answer *kmsg.FetchResponseTopicPartition) {
 func (p *Position) readBatch(b record.Batch, from int64) {
 	c, base := p.consumer, b.BaseOffset()
 	if !b.IsControl() {
+		format := c.all.formatOf(p.part.ID.Topic)
 		err := b.Each(&c.scratch, func(r record.Record) error {
 			if offset := base + int64(r.OffsetDelta); offset >= from {
+				p.checkContent(b, r, format)
 				p.readRecord(offset, check.ValueOf(r))
 			}
 			return nil

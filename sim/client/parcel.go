@@ -87,6 +87,7 @@ func (k *parcel) answered(resp kmsg.Response, err error) {
 				return
 			}
 			k.batches = slices.DeleteFunc(k.batches, func(x *Batch) bool { return x == b })
+			b.appendTime = answer.LogAppendTime
 			b.told(answer.BaseOffset, kerr.ErrorForCode(answer.ErrorCode))
 		}
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/words"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -33,6 +32,7 @@ type Producer struct {
 	keep    schedule.Operations
 	Made    []int // the ticks that made a batch
 	builder record.Builder
+	codec   record.Codec
 	value   []byte
 	posted  []*Batch // in this instant, see parcel
 }
@@ -49,6 +49,8 @@ type Lane struct {
 	Moved    int64 // when a batch was last done with, by the producer's clock
 	free     []*Batch
 	req      *kmsg.ProduceRequest
+
+	timestamps []int64 // of its records, by counter
 
 	// The session: the producer id and an epoch, in which sequences count from 0 (KIP-360).
 	session  int
@@ -73,6 +75,11 @@ type Batch struct {
 	attempts  int
 	abandoned bool // its session ended: it is never sent again
 	awaited   awaited
+
+	maxTimestamp int64  // of its records
+	appendTime   int64  // in the last response; -1: none
+	leaderTime   int64  // the leader's wall clock when the batch was sent last
+	clockSets    uint64 // how often that clock had been set
 }
 
 // awaited is the leadership that had to take a batch when it was sent; the zero value is none.
@@ -86,7 +93,7 @@ func newProducer(a *Clients, index int) *Producer {
 		Client: newClient(a, fmt.Sprintf("p%d", index), schedule.ClientNode+int32(index)),
 		o:      a.schedule.Options.Producers[index], index: index, id: record.NoProducerID,
 	}
-	p.Home, p.quota = int32(p.o.Only), p.o.Quota
+	p.Home, p.quota, p.codec = int32(p.o.Only), p.o.Quota, codecOf(p.o.Codec)
 	for i, part := range p.partitions() {
 		p.Lanes = append(p.Lanes, &Lane{Producer: p, Part: part, Ordinal: i, id: record.NoProducerID, req: p.newRequest(part)})
 	}
@@ -166,6 +173,7 @@ func (l *Lane) Add(count int) {
 	b := l.newBatch()
 	*b = Batch{Lane: l, First: l.Counter, Count: count, session: -1, data: b.data[:0], Timestamp: p.Loop.UnixMilli(), made: p.Loop.Now()}
 	l.Counter += int64(count)
+	l.stamp(b)
 	l.Batches = append(l.Batches, b)
 	p.all.Attempted(p, b)
 }
@@ -186,15 +194,12 @@ func (l *Lane) seal(b *Batch) {
 	l.sequence = record.IncrementSequence(l.sequence, int32(b.Count))
 	b.data = slices.Grow(b.data[:0], record.HeaderSize+b.Count*(len(p.value)+schedule.RecordOverhead))
 	p.builder.Reset(b.data, record.BatchOptions{
-		LeaderEpoch: -1, ProducerID: l.id, ProducerEpoch: l.epoch, BaseSequence: b.sequence, BaseTimestamp: b.Timestamp,
+		LeaderEpoch: -1, ProducerID: l.id, ProducerEpoch: l.epoch, BaseSequence: b.sequence,
+		Codec: p.codec, BaseTimestamp: l.timestamps[b.First],
 	})
-	for i := range b.Count {
-		check.AppendValue(p.value[:0], p.index, l.Ordinal, b.First+int64(i))
-		if key, counter := l.key(b.First+int64(i)), b.First+int64(i); key != nil && counter%tombstoneEvery == 0 {
-			p.builder.Append(b.Timestamp, key, nil, record.RecordHeader{Key: []byte("value"), Value: p.value[:schedule.MinValue]})
-		} else {
-			p.builder.Append(b.Timestamp, key, p.value)
-		}
+	for counter := b.First; counter < b.First+int64(b.Count); counter++ {
+		c := l.content(counter)
+		p.builder.Append(l.timestamps[counter], c.key, c.value, c.headers...)
 	}
 	p.builder.Build()
 	b.data = p.builder.Bytes() // with all its room
@@ -284,6 +289,9 @@ func (l *Lane) send(b *Batch) {
 	}
 	b.inFlight, b.broker, b.sent = true, l.Part.Leader, p.all.world.Now()
 	b.awaited = awaited{}
+	if leader := p.all.cluster.ByID(b.broker); leader != nil {
+		b.leaderTime, b.clockSets = leader.Loop.PeekUnixMilli(), leader.Loop.WallSets()
+	}
 	if b.attempts++; p.o.Idempotent {
 		b.awaited = p.all.awaited(l.Part.Leader, l, b)
 	}
@@ -303,6 +311,7 @@ func (b *Batch) answered(resp kmsg.Response, err error) {
 	if err == nil && resp != nil {
 		answer := &resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0]
 		offset, err = answer.BaseOffset, kerr.ErrorForCode(answer.ErrorCode)
+		b.appendTime = answer.LogAppendTime
 	}
 	b.told(offset, err)
 }

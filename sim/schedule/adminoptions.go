@@ -27,6 +27,9 @@ func (a *AdminOptions) fields() []field {
 // HasLoginListener reports whether brokers have a SASL listener for clients.
 func (c *ClusterOptions) HasLoginListener() bool { return c.Tokens > 0 || c.Admin.Credentials > 0 }
 
+// hasGuest reports whether the run has the guest client.
+func (c *ClusterOptions) hasGuest() bool { return c.Guests > 0 && c.Admin.ACLs == 0 }
+
 func (c *ClusterOptions) checkAdmin() error {
 	switch a := &c.Admin; {
 	case (a.ACLs > 0 || a.Credentials > 0) && c.Guests == 0:
@@ -57,15 +60,5 @@ func (o *Options) drawAdmin(seed uint64) {
 	}
 	if r.IntN(16) == 0 {
 		c.Admin.Features = 300 * time.Millisecond
-	}
-	if r.IntN(16) > 0 || c.Guests > 0 {
-		return
-	}
-	c.Guests, c.Admin.ACLs, c.Admin.Credentials = 1, 80*time.Millisecond, 300*time.Millisecond
-	if r.IntN(2) == 0 {
-		c.Admin.Features = 300 * time.Millisecond // ACLs for networks need a newer metadata.version
-	}
-	if r.IntN(3) == 0 {
-		o.Properties = append(o.Properties, KeyAllowEveryone+"=true")
 	}
 }

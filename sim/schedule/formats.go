@@ -47,6 +47,15 @@ func (o *Options) checkFormats() error {
 	return nil
 }
 
+var lowestLevels = []string{
+	"compression.gzip.level=1", "compression.lz4.level=1", "compression.zstd.level=1",
+}
+
+// VariesFeature reports whether a property is one that seeds draw to vary compression or ACLs.
+func VariesFeature(property string) bool {
+	return slices.Contains(lowestLevels, property) || property == KeyAllowEveryone+"=true"
+}
+
 // drawFormats draws how producers build their batches, and how topics store them.
 func (o *Options) drawFormats(seed uint64) {
 	r := virtual.Rand(seed, "options/formats")
@@ -75,8 +84,7 @@ func (o *Options) drawFormats(seed uint64) {
 		}
 	}
 	if compresses && r.IntN(4) == 0 {
-		o.Properties = append(o.Properties,
-			"compression.gzip.level=1", "compression.lz4.level=1", "compression.zstd.level=1")
+		o.Properties = append(o.Properties, lowestLevels...)
 	}
 	if o.Cluster.Admin.Configs == 0 {
 		return

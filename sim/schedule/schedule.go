@@ -47,7 +47,7 @@ func (s *Schedule) String() string {
 	for _, c := range s.Checkers {
 		fmt.Fprintf(&b, "checker %s\n", c.Name)
 	}
-	fmt.Fprintf(&b, "cluster %s\n", formatFields(o.Cluster.fields()))
+	fmt.Fprintf(&b, "cluster %s\n", formatFields(newAreGiven(o.Cluster.fields(), "delete.records")))
 	for i := range o.Cluster.Nodes {
 		fmt.Fprintf(&b, "node %s\n", formatFields(newAreGiven(o.Cluster.Nodes[i].fields(), "voter")))
 	}

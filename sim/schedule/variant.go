@@ -74,6 +74,8 @@ func (v Variant) Draw(seed uint64) *Schedule {
 		o.Cluster.Threads = 0 // an operator formatted the cluster without the feature
 	}
 	o.Properties = append(o.Properties, v.drawRecoveryProperties(seed)...)
+	o.drawAdmin(seed)
+	o.drawFormats(seed)
 	s.Options = o
 	s.addCheckers(v.Checkers)
 	SortFaults(s.Faults)
@@ -165,7 +167,7 @@ func (s *Schedule) Variant() (v Variant) {
 	v.LogDirs = s.Options.Cluster.LogDirs > 1 && !drawn.LogDirs
 	v.Logins = s.Options.Cluster.Login > 0 && !drawn.Logins
 	v.Tokens = s.Options.Cluster.Tokens > 0 && !drawn.Tokens
-	v.Guests = s.Options.Cluster.Guests > 0 && plain.Cluster.Guests == 0 && !v.Tokens
+	v.Guests = s.Options.Cluster.hasGuest() && !plain.Cluster.hasGuest() && !v.Tokens
 	if v.LogDirs && plain.Cluster.LogDirs > 1 {
 		v.LogDirs = false // an extra wants them
 	}

@@ -151,7 +151,7 @@ func (k *shrinker) dropInputs() (gave bool) {
 
 // simplifyOptions tries less of everything, then the plain value of each option that has another.
 func (k *shrinker) simplifyOptions() (gave bool) {
-	for _, pass := range []func() bool{k.dropTxns, k.dropGroups, k.dropMembers, k.dropConsumers, k.dropProducers, k.dropTopics, k.dropPartitions, k.dropNodes, k.dropBuggify, k.plain} {
+	for _, pass := range []func() bool{k.dropShares, k.dropProperties, k.dropTxns, k.dropGroups, k.dropMembers, k.dropConsumers, k.dropProducers, k.dropTopics, k.dropPartitions, k.dropNodes, k.dropBuggify, k.plain} {
 		gave = pass() || gave
 	}
 	return gave
@@ -163,6 +163,26 @@ func (k *shrinker) dropConsumers() bool {
 
 func (k *shrinker) dropGroups() bool {
 	return dropSome(k, 0, func(c *schedule.Schedule) *[]schedule.GroupOptions { return &c.Options.Groups })
+}
+
+// dropShares tries the run without its share group, then without the group's dead-letter topic.
+func (k *shrinker) dropShares() bool {
+	o := &k.best.Options
+	return o.HasShares() && k.reduceBy(func(c *schedule.Schedule) {
+		c.Options.Shares = schedule.ShareOptions{}
+		c.Retarget()
+	}) || o.HasDeadLetters() && k.reduceBy(func(c *schedule.Schedule) {
+		c.Options.Shares.Letters = schedule.TopicOptions{}
+		c.Retarget()
+	})
+}
+
+// dropProperties tries the run without the properties that only vary a feature. The others may
+// change what the run promises.
+func (k *shrinker) dropProperties() bool {
+	kept := slices.DeleteFunc(slices.Clone(k.best.Options.Properties), schedule.VariesFeature)
+	return len(kept) < len(k.best.Options.Properties) &&
+		k.change(func(c *schedule.Schedule) { c.Options.Properties = kept })
 }
 
 func (k *shrinker) dropTxns() bool {

@@ -31,6 +31,10 @@ const (
 	I22
 	I23
 	I24
+	I34
+	I35
+	I36
+	I37
 
 	H1
 	H2
@@ -82,6 +86,13 @@ var table = [numCheckers]Row{
 		"state that were committed before its backup began"},
 	I24: {"I24", "P3", "the responses of a starting node or loading coordinator with the " +
 		"topics, features and partitions that existed all the time"},
+	I34: {"I34", "P3 P8", "each consumed record's key, value, headers, timestamp and codec with " +
+		"what was produced and with the topic's config; log append times with the leader's clock"},
+	I35: {"I35", "P1 P3", "the log start offsets of all replicas with the DeleteRecords requests"},
+	I36: {"I36", "P10", "ACL changes, filters and decisions with a model of Kafka's rules; SCRAM " +
+		"authentication with the broker's credentials"},
+	I37: {"I37", "P4", "feature updates with a model of Kafka's rules; config changes with " +
+		"DescribeConfigs and with the batches that a leader accepts and stores"},
 
 	H1: {"H1", "P1 P3 P5 P6", "the responses to clients with the final logs"},
 	H2: {"H2", "P6", "the order of transactions: it has no cycle"},
