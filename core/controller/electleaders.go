@@ -21,12 +21,13 @@ const (
 // ElectLeaders elects the preferred leader of partitions, or, uncleanly if need be, any leader for
 // those that have none (KIP-183, KIP-460). Without topics it does so for all partitions.
 func (c *Controller) ElectLeaders(req *kmsg.ElectLeadersRequest, done func(*kmsg.ElectLeadersResponse)) {
+	failed := electionsRefused(req)
 	if !c.Active() {
-		done(electLeadersError(kerr.NotController))
+		done(failed(kerr.NotController))
 		return
 	}
 	if req.ElectionType != preferredElection && req.ElectionType != uncleanElection {
-		answer(c, nil, electionsRefused(req, kerr.InvalidRequest), electLeadersError, done)
+		answer(c, nil, failed(kerr.InvalidRequest), failed, done)
 		return
 	}
 	timeout := time.Duration(req.TimeoutMillis) * time.Millisecond
@@ -40,13 +41,13 @@ const reportPoll = 50 * time.Millisecond
 func (c *Controller) electWhenReported(req *kmsg.ElectLeadersRequest, deadline scheduler.Instant, done func(*kmsg.ElectLeadersResponse)) {
 	if req.ElectionType != uncleanElection || c.env.Loop.Now() >= deadline || !c.awaitsReports(req) {
 		resp, records := c.electLeaders(req)
-		answerInParts(c, records, resp, electLeadersError, done)
+		answerInParts(c, records, resp, electionsRefused(req), done)
 		return
 	}
 	epoch := c.epoch
 	c.env.Loop.AfterFunc(reportPoll, func() {
 		if c.epoch != epoch {
-			done(electLeadersError(kerr.NotController))
+			done(electionsRefused(req)(kerr.NotController))
 			return
 		}
 		c.electWhenReported(req, deadline, done)
@@ -80,24 +81,22 @@ var errNotReported = &kerr.Error{
 	Description: "a live replica has not reported its log yet: retry, or stop that broker",
 }
 
-func electLeadersError(err *kerr.Error) *kmsg.ElectLeadersResponse {
-	resp := kmsg.NewPtrElectLeadersResponse()
-	resp.ErrorCode = err.Code
-	return resp
-}
-
-// electionsRefused has the error for each partition that is named, too.
-func electionsRefused(req *kmsg.ElectLeadersRequest, err *kerr.Error) *kmsg.ElectLeadersResponse {
-	resp := electLeadersError(err)
-	for _, t := range req.Topics {
-		rt := kmsg.NewElectLeadersResponseTopic()
-		rt.Topic = t.Topic
-		for _, index := range t.Partitions {
-			rt.Partitions = append(rt.Partitions, electionResult(index, err))
+// electionsRefused makes the response to a request that fails as a whole. Each named partition has
+// the error too, because version 0 has no other place for it.
+func electionsRefused(req *kmsg.ElectLeadersRequest) func(*kerr.Error) *kmsg.ElectLeadersResponse {
+	return func(err *kerr.Error) *kmsg.ElectLeadersResponse {
+		resp := kmsg.NewPtrElectLeadersResponse()
+		resp.ErrorCode = err.Code
+		for _, t := range req.Topics {
+			rt := kmsg.NewElectLeadersResponseTopic()
+			rt.Topic = t.Topic
+			for _, index := range t.Partitions {
+				rt.Partitions = append(rt.Partitions, electionResult(index, err))
+			}
+			resp.Topics = append(resp.Topics, rt)
 		}
-		resp.Topics = append(resp.Topics, rt)
+		return resp
 	}
-	return resp
 }
 
 func (c *Controller) electLeaders(req *kmsg.ElectLeadersRequest) (*kmsg.ElectLeadersResponse, []metadata.Record) {
