@@ -1,12 +1,241 @@
 package client
 
-// sweeper is the client that sends every API in every version; nil in a run without it.
-type sweeper struct{}
+import (
+	"fmt"
+	"slices"
+	"time"
 
-func newSweeper(*Clients) *sweeper { return nil }
+	"github.com/lockstep/lockstep/core/wire"
+	"github.com/lockstep/lockstep/network"
+	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/sweep"
+	"github.com/lockstep/lockstep/sim/schedule"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
 
-func (s *sweeper) start() {}
+const (
+	sweepNode    = StewardNode - 60 // and the one below it
+	sweepTimeout = time.Second      // while faults last
+	// A healthy cluster gets calmTries times calmTimeout for a response. A broker that has just
+	// recovered may still wait for the timeout of its own request to another node.
+	calmTimeout = 10 * time.Second
+	calmTries   = 5
+)
 
-func (s *sweeper) stop() {}
+// sweeper is the client that sends every API in every version, one request at a time. Package sweep
+// draws the requests and checks the responses (I32, I33). A fault may swallow a request, so the
+// sweeper sends each one without a response again when the cluster is healthy.
+type sweeper struct {
+	*Client
+	denied *Client // has no ACLs
+	sweep  *sweep.Sweep
+	routes map[sweepRoute]*Link
 
-func (s *sweeper) unsettled() string { return "" }
+	active bool
+	busy   bool             // a request is under way
+	owed   []*sweep.Request // still without a proper response
+	tries  int              // of owed[0] in a healthy cluster
+}
+
+type sweepRoute struct {
+	node               int32
+	controller, denied bool
+}
+
+// newSweeper returns nil for a run without a sweep.
+func newSweeper(a *Clients) *sweeper {
+	o := &a.schedule.Options
+	if o.Cluster.Sweep == 0 {
+		return nil
+	}
+	s := &sweeper{
+		Client: newClient(a, "sweep", sweepNode), routes: map[sweepRoute]*Link{},
+		denied: newClient(a, cluster.DeniedHost, sweepNode-1),
+	}
+	s.asking, s.denied.asking = true, true // they need no metadata of their own
+	s.sweep = sweep.New(s.rand)
+	s.sweep.HasAuthorizer = o.Cluster.Guests > 0
+	for i := range o.Groups {
+		s.sweep.Groups = append(s.sweep.Groups, schedule.GroupID(i))
+	}
+	if o.HasShares() {
+		s.sweep.Groups = append(s.sweep.Groups, schedule.ShareGroup)
+	}
+	for i := range o.TransactorCount() {
+		s.sweep.TransactionalIDs = append(s.sweep.TransactionalIDs, schedule.TransactionalID(i))
+	}
+	return s
+}
+
+func (s *sweeper) start() {
+	if s != nil {
+		s.active = true
+		s.Loop.After(0, s.next)
+	}
+}
+
+func (s *sweeper) stop() {
+	if s != nil {
+		s.active = false
+	}
+}
+
+func (s *sweeper) unsettled() string {
+	switch {
+	case s == nil:
+	case len(s.owed) > 0:
+		return "the sweep has no response to its " + s.owed[0].Name()
+	case s.busy:
+		return "the sweep waits for a response"
+	}
+	return ""
+}
+
+// view returns nil while no node has metadata.
+func (s *sweeper) view() *sweep.View {
+	c := s.all.cluster
+	v := &sweep.View{
+		At: time.Duration(s.all.world.Now()), UnixMilli: s.Loop.UnixMilli(), Newest: c.NewestImage(),
+	}
+	active, hasLogins := c.Controller(), s.all.schedule.Options.Cluster.Login > 0
+	for _, n := range c.Machines {
+		if img := c.Image(n.ID); img != nil && n.Up() {
+			v.ClusterID = n.Broker.ClusterID()
+			v.Nodes = append(v.Nodes, sweep.Node{
+				ID: n.ID, Incarnation: n.Incarnation, Image: img, Active: n == active,
+				Broker: n.IsBroker(), Controller: n.IsController() && !hasLogins,
+			})
+		}
+	}
+	if v.Newest == nil {
+		return nil
+	}
+	return v
+}
+
+func (s *sweeper) later() {
+	pause := s.all.schedule.Options.Cluster.Sweep
+	s.Loop.After(time.Duration(s.rand.Int64N(2*int64(pause)+1)), s.next)
+}
+
+func (s *sweeper) next() {
+	if !s.active {
+		s.collect()
+		return
+	}
+	var r *sweep.Request
+	if v := s.view(); v != nil {
+		r = s.sweep.Next(v)
+	}
+	if r == nil {
+		s.later()
+		return
+	}
+	s.send(r, sweepTimeout, func(problem string) {
+		if problem != "" {
+			s.owed = append(s.owed, r)
+		}
+		s.later()
+	})
+}
+
+// collect sends the owed requests again, each when the cluster is healthy.
+func (s *sweeper) collect() {
+	if len(s.owed) == 0 {
+		return
+	}
+	if s.all.cluster.Ailment() != "" {
+		s.Loop.After(RetryBackoff, s.collect)
+		return
+	}
+	v := s.view()
+	r := s.owed[0].Again(v)
+	if !slices.ContainsFunc(v.Nodes, func(n sweep.Node) bool { return n.ID == r.Node }) {
+		s.owed = s.owed[1:] // the operator has retired the node
+		s.collect()
+		return
+	}
+	s.linkOf(r).hangUp() // its other end may be an earlier incarnation
+	s.send(r, calmTimeout, func(problem string) {
+		if problem == "" {
+			s.owed, s.tries = s.owed[1:], 0
+			s.Loop.After(0, s.collect)
+			return
+		}
+		if s.tries++; s.tries == calmTries {
+			s.violate(checks.I32, r, fmt.Sprintf("%s %d times in a healthy cluster", problem, s.tries))
+		}
+		s.Loop.After(calmTimeout/4, s.collect)
+	})
+}
+
+// send calls done with what a fault may have caused, or with "" after a proper response.
+func (s *sweeper) send(r *sweep.Request, timeout time.Duration, done func(problem string)) {
+	l := s.linkOf(r)
+	s.busy = true
+	l.Client.SendOn(l, r.Body, timeout, AskerFunc(func(resp kmsg.Response, err error) {
+		problem := ""
+		if v := s.view(); err != nil || v == nil {
+			s.sweep.Unanswered(r)
+			problem = "got no response"
+		} else if o := s.sweep.Check(r, resp, v); o.Retry {
+			problem = "returned UNKNOWN_SERVER_ERROR"
+		} else {
+			s.report(r, o)
+		}
+		s.busy = false
+		done(problem)
+	}), false)
+}
+
+func (s *sweeper) report(r *sweep.Request, o sweep.Outcome) {
+	s.all.Compared(checks.I32)
+	if o.ComparedState {
+		s.all.Compared(checks.I33)
+	}
+	if o.Form != "" {
+		s.violate(checks.I32, r, o.Form)
+	} else if o.State != "" {
+		s.violate(checks.I33, r, o.State)
+	}
+}
+
+func (s *sweeper) violate(checker checks.ID, r *sweep.Request, what string) {
+	if s.all.state != nil {
+		s.all.Violate(sweepPromise, checker.String(),
+			fmt.Sprintf("%s broken: %s %s", sweepPromise, r.Name(), what),
+			fmt.Sprintf("node %d handled it before %s", r.Node, check.Seconds(s.all.world.Now())))
+	}
+}
+
+const sweepPromise = "P3"
+
+func (s *sweeper) linkOf(r *sweep.Request) *Link {
+	route := sweepRoute{r.Node, r.ToController, r.Denied}
+	if l := s.routes[route]; l != nil {
+		return l
+	}
+	l := &Link{Client: s.Client, Broker: r.Node}
+	if r.Denied {
+		l.Client = s.denied
+	}
+	l.adjust = func(addr *network.Addr, proto *network.Protocol) {
+		if proto.Decode = s.decode; route.controller {
+			port := s.all.cluster.ControllerPort()
+			*addr = network.Addr(fmt.Sprintf("%s:%d", schedule.NodeName(route.node), port))
+		}
+	}
+	s.routes[route] = l
+	return l
+}
+
+// decode is wire.DecodeResponse for a client that accepts no missing or extra byte.
+func (s *sweeper) decode(frame []byte) (any, error) {
+	if err := sweep.CheckFrame(frame); err != nil && s.all.state != nil {
+		s.all.Violate(sweepPromise, checks.I32.String(), sweepPromise+" broken: "+err.Error(),
+			"it arrived at "+check.Seconds(s.all.world.Now()))
+	}
+	return wire.DecodeResponse(frame)
+}

@@ -74,6 +74,7 @@ func (v Variant) Draw(seed uint64) *Schedule {
 		o.Cluster.Threads = 0 // an operator formatted the cluster without the feature
 	}
 	o.Properties = append(o.Properties, v.drawRecoveryProperties(seed)...)
+	o.drawSweep(seed)
 	o.drawAdmin(seed)
 	o.drawFormats(seed)
 	s.Options = o

@@ -31,6 +31,8 @@ const (
 	I22
 	I23
 	I24
+	I32
+	I33
 	I34
 	I35
 	I36
@@ -86,6 +88,10 @@ var table = [numCheckers]Row{
 		"state that were committed before its backup began"},
 	I24: {"I24", "P3", "the responses of a starting node or loading coordinator with the " +
 		"topics, features and partitions that existed all the time"},
+	I32: {"I32", "P3", "a request of any API and version with its response: it decodes, and each " +
+		"part has one result, which an invalid part does not spoil"},
+	I33: {"I33", "P3", "describe responses with the node's metadata; the metadata with changes " +
+		"that were acknowledged, rejected or only validated"},
 	I34: {"I34", "P3 P8", "each consumed record's key, value, headers, timestamp and codec with " +
 		"what was produced and with the topic's config; log append times with the leader's clock"},
 	I35: {"I35", "P1 P3", "the log start offsets of all replicas with the DeleteRecords requests"},
