@@ -39,6 +39,7 @@ type State struct {
 	txnOf       func(b record.Batch) int32                      // the transaction that a batch was sent in; may be nil
 	onMarker    func(p *partition, ended []int32, marker int32) // is told of the end of transactions in the committed log; may be nil
 	decisions   decisions
+	deletions   *deletions
 
 	lostTxnRecords bool // some partition lost a transactional batch or a marker
 	hangs          bool // the run ended with the excuse TransactionHangs
@@ -181,6 +182,9 @@ func (s *State) find(id int32, p *partition) *replica {
 func (s *State) Observe(o *Observation) {
 	s.now, s.seq = o.T, o.Seq
 	n, e := s.node(o.Node), o.Event
+	if s.deletions != nil {
+		s.observeDeletions(n, e)
+	}
 	if e.Partition.Topic != "" && isOfReplica(e.Kind) {
 		s.observeReplica(n, e)
 		return
@@ -359,6 +363,7 @@ func (s *State) checkDirty(r *replica) {
 		return
 	}
 	if why&dirtyOpened != 0 {
+		s.checkStartKept(r, log)
 		r.startAt(log.LogStartOffset())
 		r.trusted = log.HighWatermark()
 		s.checkStable(r)

@@ -85,6 +85,12 @@ func newTopicRequest(o *schedule.TopicOptions) kmsg.CreateTopicsRequestTopic {
 		set("cleanup.policy", o.CleanupPolicy())
 		set("delete.retention.ms", "2000")
 	}
+	if o.Compression != "" {
+		set(keyCompression, o.Compression)
+	}
+	if o.Timestamps != "" {
+		set(keyTimestampType, o.Timestamps)
+	}
 	if o.FlushMessages > 0 {
 		set("flush.messages", strconv.FormatInt(o.FlushMessages, 10))
 	}

@@ -60,6 +60,8 @@ type Clients struct {
 	Counts      Counts
 	Copied      int            // transactions in which members have copied what they read
 	commits     map[[2]int]int // of an unchecked run: how many there were, by group and partition
+
+	administrators []*administrator
 }
 
 // Counts are what clients have done.
@@ -84,7 +86,8 @@ func New(s Setting) *Clients {
 	a.addTransactors()
 	a.addSharers()
 	a.Admin = newAdmin(a)
-	if s.Schedule.Options.Cluster.Guests > 0 && len(s.Schedule.Options.Topics) > 0 {
+	a.addAdministrators()
+	if o := &s.Schedule.Options; o.Cluster.Guests > 0 && o.Cluster.Admin.ACLs == 0 && len(o.Topics) > 0 {
 		a.guest = newGuest(a)
 		if s.Schedule.Options.Cluster.Tokens > 0 {
 			a.tokens = newTokens(a)
@@ -118,6 +121,9 @@ func (a *Clients) Start() {
 	for _, s := range a.sharers {
 		s.Loop.After(0, s.start)
 	}
+	for _, x := range a.administrators {
+		x.next()
+	}
 	if a.guest != nil {
 		a.guest.start()
 	}
@@ -150,6 +156,9 @@ func (a *Clients) Stop() {
 		if s.active = false; i == 0 {
 			s.Loop.After(0, s.verify)
 		}
+	}
+	for _, x := range a.administrators {
+		x.stopped = true
 	}
 	if a.guest != nil {
 		a.guest.stop()

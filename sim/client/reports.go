@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/internal/checks"
@@ -49,8 +48,8 @@ func (a *Clients) Acked(p *Producer, b *Batch, offset int64) {
 		a.Watching.Placed(b.broker, b.Lane.Part.ID, offset, b.Count, a.world.Now())
 		a.prompt(b)
 	}
-	if offset >= 0 && p.o.Acks == 1 && a.state != nil {
-		a.state.Placed(b.broker, b.Lane.Part.ID, offset, record.Batch(b.data).CRC(), p.index, a.world.Now())
+	if offset >= 0 && a.state != nil {
+		a.checkStored(p, b, offset)
 	}
 	if h := a.history; h != nil {
 		h.Acked(p.index, b.Lane.Ordinal, b.First, b.Count, offset, a.world.Now())

@@ -61,4 +61,14 @@ func (o *Options) drawAdmin(seed uint64) {
 	if r.IntN(16) == 0 {
 		c.Admin.Features = 300 * time.Millisecond
 	}
+	if r.IntN(16) > 0 || c.Guests > 0 {
+		return
+	}
+	c.Guests, c.Admin.ACLs, c.Admin.Credentials = 1, 80*time.Millisecond, 300*time.Millisecond
+	if r.IntN(2) == 0 {
+		c.Admin.Features = 300 * time.Millisecond // ACLs for networks need a newer metadata.version
+	}
+	if r.IntN(3) == 0 {
+		o.Properties = append(o.Properties, KeyAllowEveryone+"=true")
+	}
 }

@@ -1,0 +1,154 @@
+package client
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/schedule"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// configAdmin changes configs of its own topic, of single brokers and of all brokers (KIP-226).
+// I37: a valid change is stored and an invalid one is not; DescribeConfigs and Produce follow the
+// most specific value in the broker's metadata.
+type configAdmin struct {
+	*administrator
+	created bool
+	probes  int
+}
+
+const (
+	configTopic = "configured"
+	dayMs       = 24 * 3_600_000
+)
+
+// dynamicKey is a topic config with its broker synonym. The brokers' values also apply to the
+// topics of other clients, so they reject nothing that those clients send.
+type dynamicKey struct {
+	topic, broker             string // topic is empty for a config of brokers only
+	fallback                  string // Kafka's default
+	topicValues, brokerValues []string
+}
+
+var (
+	compressionTypes = append(schedule.Codecs(), schedule.ProducerCodec, schedule.Uncompressed)
+	timestampTypes   = []string{schedule.CreateTime, schedule.CreateTime, schedule.LogAppendTime}
+	month            = []string{strconv.Itoa(30 * dayMs)}
+
+	compressionKey = dynamicKey{keyCompression, keyCompression, schedule.ProducerCodec,
+		compressionTypes, compressionTypes}
+	timestampTypeKey = dynamicKey{keyTimestampType, "log." + keyTimestampType, schedule.CreateTime,
+		timestampTypes, timestampTypes}
+	beforeMaxKey = dynamicKey{"message.timestamp.before.max.ms", "log.message.timestamp.before.max.ms",
+		"9223372036854775807", []string{"60000"}, month}
+	afterMaxKey = dynamicKey{"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms",
+		"3600000", []string{"60000"}, month}
+	maxBytesKey = dynamicKey{"max.message.bytes", "message.max.bytes", "1048588",
+		[]string{"600"}, []string{"2000000"}}
+
+	dynamicKeys = []dynamicKey{
+		compressionKey, compressionKey, timestampTypeKey, beforeMaxKey, afterMaxKey, maxBytesKey,
+		{"segment.index.bytes", "log.index.size.max.bytes", "10485760",
+			[]string{"24"}, []string{"1048576"}},
+		{"", "max.connections", "2147483647", nil, []string{"10000"}},
+		{"", "max.connections.per.ip", "2147483647", nil, []string{"10000"}},
+		{"", "max.connection.creation.rate", "2147483647", nil, []string{"100000"}},
+	}
+)
+
+// effective is the key's value for the admin's topic on a broker.
+func (x *configAdmin) effective(k dynamicKey, img *metadata.Image, broker int32) string {
+	ofTopic, _ := img.ConfigValue(metadata.ResourceTopic, configTopic, k.topic)
+	ofBroker, _ := img.ConfigValue(metadata.ResourceBroker, strconv.Itoa(int(broker)), k.broker)
+	ofCluster, _ := img.ConfigValue(metadata.ResourceBroker, "", k.broker)
+	return cmp.Or(ofTopic, ofBroker, ofCluster, x.all.schedule.Options.Property(k.broker), k.fallback)
+}
+
+func newConfigAdmin(a *administrator) func() { return (&configAdmin{administrator: a}).step }
+
+func (x *configAdmin) step() {
+	n, k := x.readyBroker(), draw(x.administrator, dynamicKeys...)
+	switch at := x.rand.IntN(8); {
+	case !x.created:
+		x.create(n)
+	case at < 3:
+		x.alter(n, k)
+	case at < 4:
+		x.describe(n, k)
+	default:
+		x.produce()
+	}
+}
+
+func (x *configAdmin) create(n *cluster.Node) {
+	t := schedule.TopicOptions{Name: configTopic, Partitions: 1, RF: min(3, len(x.brokers)), MinISR: 1}
+	req, code := CreateRequest(&t, x.Timeout)
+	x.Send(n.ID, req, x.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
+		x.created = err == nil && (code(resp) == 0 || code(resp) == kerr.TopicAlreadyExists.Code)
+		x.next()
+	}), false)
+}
+
+// alter sets or deletes a key for the topic, for one broker or for all brokers.
+func (x *configAdmin) alter(n *cluster.Node, k dynamicKey) {
+	const invalid = "invalid"
+	kind, name, key, values := int8(metadata.ResourceTopic), configTopic, k.topic, k.topicValues
+	if k.topic == "" || x.rand.IntN(2) == 0 {
+		kind, key, values = metadata.ResourceBroker, k.broker, k.brokerValues
+		name = draw(x.administrator, "", strconv.Itoa(int(n.ID)))
+	}
+	valid := draw(x.administrator, values...)
+	value := draw(x.administrator, valid, valid, valid, valid, "", "", invalid)
+	req, code := ConfigRequest(name, key, value)
+	req.(*kmsg.IncrementalAlterConfigsRequest).Resources[0].ResourceType = kmsg.ConfigResourceType(kind)
+	metadataWrite[string]{req: req, code: code,
+		read: func(img *metadata.Image) string {
+			v, _ := img.ConfigValue(kind, name, key)
+			return v
+		},
+		compare: func(resp kmsg.Response, before, after string) {
+			want, wrong := value, ""
+			if value == invalid {
+				want = before
+			}
+			if after != want || (code(resp) != 0) != (value == invalid) {
+				wrong = fmt.Sprintf("setting %s of %s %q to %q returned the error code %d and left %q",
+					key, kmsg.ConfigResourceType(kind), name, value, code(resp), after)
+			}
+			x.report(checks.I37, "P4", n.ID, wrong)
+		},
+	}.send(x.administrator, n)
+}
+
+func (x *configAdmin) describe(n *cluster.Node, k dynamicKey) {
+	resource := kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic,
+		ResourceName: configTopic, ConfigNames: []string{k.topic}}
+	if k.topic == "" {
+		resource = kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeBroker,
+			ResourceName: strconv.Itoa(int(n.ID)), ConfigNames: []string{k.broker}}
+	}
+	req := kmsg.NewPtrDescribeConfigsRequest()
+	req.Version, req.IncludeSynonyms = 4, true
+	req.Resources = append(req.Resources, resource)
+	x.query(x.Client, n, req, func(resp kmsg.Response, img *metadata.Image) {
+		if k.topic != "" && img.Topic(configTopic) == nil {
+			return // the broker does not know the topic yet
+		}
+		got, want, wrong := "", x.effective(k, img, n.ID), ""
+		for _, c := range resp.(*kmsg.DescribeConfigsResponse).Resources[0].Configs {
+			if c.Value != nil {
+				got += *c.Value
+			}
+		}
+		if got != want {
+			wrong = fmt.Sprintf("DescribeConfigs returned %s=%q, but the broker's metadata gives %q",
+				resource.ConfigNames[0], got, want)
+		}
+		x.report(checks.I37, "P4", n.ID, wrong)
+	})
+}

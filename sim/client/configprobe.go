@@ -1,0 +1,132 @@
+package client
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"strconv"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/schedule"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+var configPartition = event.Partition{Topic: configTopic}
+
+// produceLimits are the effective configs that decide whether a leader accepts a batch.
+type produceLimits struct {
+	format
+	beforeMs, afterMs, maxBytes int64
+}
+
+func (x *configAdmin) limits(img *metadata.Image, broker int32) produceLimits {
+	number := func(k dynamicKey) int64 {
+		n, _ := strconv.ParseInt(x.effective(k, img, broker), 10, 64) // the controller has checked it
+		return n
+	}
+	return produceLimits{
+		format{x.effective(compressionKey, img, broker), x.effective(timestampTypeKey, img, broker)},
+		number(beforeMaxKey), number(afterMaxKey), number(maxBytesKey),
+	}
+}
+
+// verdict is the error for a batch of a size, one of whose records is ageMs older than the leader's
+// clock.
+func (l produceLimits) verdict(size int, ageMs int64) error {
+	switch {
+	case int64(size) > l.maxBytes:
+		return kerr.MessageTooLarge
+	case l.timestamps == schedule.CreateTime && (ageMs > l.beforeMs || -ageMs > l.afterMs):
+		return kerr.InvalidTimestamp
+	}
+	return nil
+}
+
+// drawBatch builds a batch that is either large or has a record that is ageMs old. Its sizes and
+// ages are far from every limit, so neither compression nor a request's duration matters.
+func (x *configAdmin) drawBatch(now int64) (b record.Batch, value []byte, ageMs int64) {
+	x.probes++
+	value = strconv.AppendInt(nil, int64(x.probes), 10)
+	ageMs = draw[int64](x.administrator, 0, 0, 600_000, 45*dayMs, -600_000, -dayMs, -45*dayMs)
+	for large := ageMs == 0 && x.rand.IntN(2) == 0; large && len(value) < 1000; {
+		value = binary.BigEndian.AppendUint64(value, x.rand.Uint64())
+	}
+	builder := record.NewBuilder(nil, record.BatchOptions{LeaderEpoch: -1,
+		ProducerID: record.NoProducerID, Codec: codecOf(draw(x.administrator, compressionTypes...))})
+	odd := x.rand.IntN(3)
+	for i := range 3 {
+		if i == odd {
+			builder.Append(now-ageMs, nil, value)
+		} else {
+			builder.Append(now, nil, nil)
+		}
+	}
+	return builder.Build(), value, ageMs
+}
+
+// produce sends a batch to the admin's topic, and compares the response with the limits.
+func (x *configAdmin) produce() {
+	n := x.all.cluster.Leader(configPartition)
+	if n == nil {
+		x.next()
+		return
+	}
+	before, steady := n.Moment(), steadyImage(n)
+	b, value, ageMs := x.drawBatch(before.UnixMilli)
+	req := ProduceOne(configPartition, -1, x.Timeout/2, before.UnixMilli, nil)
+	req.Topics[0].Partitions[0].Records = b
+	x.Send(n.ID, req, x.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
+		img, after := steady(), n.Moment()
+		if err != nil || img == nil || after.ClockSets != before.ClockSets {
+			x.next()
+			return
+		}
+		answer := &resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0]
+		limits, got := x.limits(img, n.ID), kerr.ErrorForCode(answer.ErrorCode)
+		if !isTransient(answer.ErrorCode) {
+			wrong := ""
+			if want := limits.verdict(len(b), ageMs); got != want {
+				wrong = fmt.Sprintf("a batch of %d bytes with a record %d ms old got the error %v "+
+					"instead of %v, with the configs %+v", len(b), ageMs, got, want, limits)
+			}
+			x.report(checks.I37, "P4", n.ID, wrong)
+		}
+		if got != nil {
+			x.next()
+			return
+		}
+		x.fetch(n, answer.BaseOffset, value, func(stored record.Batch) string {
+			return limits.judge(stored, b.Codec())
+		})
+	}), false)
+}
+
+// fetch reads the batch with a value back, and reports what judge finds wrong with it.
+func (x *configAdmin) fetch(n *cluster.Node, offset int64, value []byte, judge func(record.Batch) string) {
+	req := FetchOne(configPartition)
+	req.ReplicaID, req.Topics[0].Partitions[0].FetchOffset = -1, offset
+	x.query(x.Client, n, req, func(resp kmsg.Response, _ *metadata.Image) {
+		if fetchedCode(resp) != 0 {
+			return
+		}
+		b, _, err := record.Parse(resp.(*kmsg.FetchResponse).Topics[0].Partitions[0].RecordBatches)
+		if err != nil {
+			return // a new leader may not serve the offset yet
+		}
+		_ = b.Each(nil, func(r record.Record) error { // I34 checks that batches can be read
+			if bytes.Equal(r.Value, value) {
+				wrong := judge(b)
+				if wrong != "" {
+					wrong = fmt.Sprintf("the batch at %s@%d %s", configPartition, offset, wrong)
+				}
+				x.report(checks.I37, "P4", n.ID, wrong)
+			}
+			return nil
+		})
+	})
+}
