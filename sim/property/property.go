@@ -77,6 +77,7 @@ func drawOptions(t *rapid.T, length time.Duration) sim.Options {
 	for i := range o.Producers {
 		drawProducer(t, &o.Producers[i])
 	}
+	drawFeatures(t, &o)
 	return o
 }
 
