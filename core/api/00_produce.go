@@ -29,6 +29,13 @@ func (k *call) produce() {
 	p.append()
 }
 
+func produceAPI() descriptor {
+	return descriptor{
+		handle: (*call).produce,
+		needs:  access{auth.TransactionalIDResource: auth.Write, auth.TopicResource: auth.Write},
+	}
+}
+
 func (p *produceCall) append() {
 	if len(p.entries) == 0 {
 		p.answer()

@@ -35,6 +35,20 @@ func (k *call) fetch() {
 	k.server.Replicas.Fetch(f.params(), f.onDone)
 }
 
+func fetchAPI() descriptor {
+	return descriptor{
+		handle: (*call).fetch,
+		needs: access{ // followers and consumers
+			auth.ClusterResource: auth.ClusterAction,
+			auth.TopicResource:   auth.Read,
+		},
+		refuse: func(k *call, err *kerr.Error) {
+			k.replyFetched(&wire.FetchResponse{ErrorCode: err.Code}, nil)
+		},
+		atStart: onControllerListener,
+	}
+}
+
 func (k *call) replyFetched(resp *wire.FetchResponse, release func()) {
 	k.head, k.sending = wire.AppendFetch(k.head, k.sending, resp, k.req.Version, k.req.CorrelationID)
 	k.replyChunks(k.sending, release)

@@ -3,6 +3,7 @@ package api
 import (
 	"math"
 
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/wire"
@@ -26,6 +27,13 @@ func (k *call) listOffsets() {
 		l.listTopic(named, &req.Topics[i])
 	}
 	l.finish()
+}
+
+func listOffsetsAPI() descriptor {
+	return descriptor{
+		handle: (*call).listOffsets,
+		needs:  access{auth.TopicResource: auth.Describe},
+	}
 }
 
 // listTopic answers for each partition once; for one that is named several times with an error.

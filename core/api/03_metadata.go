@@ -38,6 +38,15 @@ func (k *call) metadata() {
 	k.reply(resp)
 }
 
+func metadataAPI() descriptor {
+	return descriptor{
+		handle: (*call).metadata,
+		needs: access{ // and what CreateTopics needs where it creates one
+			auth.TopicResource: auth.Describe,
+		},
+	}
+}
+
 // isNameless reports whether a topic has an id, or no name.
 func isNameless(t kmsg.MetadataRequestTopic) bool { return t.Topic == nil || t.TopicID != [16]byte{} }
 

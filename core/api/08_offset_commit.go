@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -23,6 +24,21 @@ func (k *call) offsetCommit() {
 		merge(resp, committed)
 		k.reply(resp)
 	})
+}
+
+func offsetCommitAPI() descriptor {
+	return descriptor{
+		handle: (*call).offsetCommit,
+		needs:  access{auth.GroupResource: auth.Read, auth.TopicResource: auth.Read},
+		about: about(func(req *kmsg.OffsetCommitRequest) []subject {
+			return aboutGroup(req.Group)
+		}),
+		refuse: refusing(func(
+			req *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err *kerr.Error,
+		) {
+			*resp = *commitError(req, err)
+		}),
+	}
 }
 
 // splitCommit parts a request in what the coordinator may have and the answers to the rest.

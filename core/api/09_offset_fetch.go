@@ -30,6 +30,13 @@ func (k *call) offsetFetch() {
 	}
 }
 
+func offsetFetchAPI() descriptor {
+	return descriptor{
+		handle: (*call).offsetFetch,
+		needs:  access{auth.GroupResource: auth.Describe, auth.TopicResource: auth.Describe},
+	}
+}
+
 // fetchedGroups are the groups of a request of any version.
 func fetchedGroups(req *kmsg.OffsetFetchRequest) []kmsg.OffsetFetchRequestGroup {
 	if req.Version >= 8 {

@@ -43,6 +43,17 @@ func (k *call) findCoordinator() {
 	k.reply(resp)
 }
 
+func findCoordinatorAPI() descriptor {
+	return descriptor{
+		handle: (*call).findCoordinator,
+		needs: access{
+			auth.GroupResource:           auth.Describe,
+			auth.TransactionalIDResource: auth.Describe,
+			auth.ClusterResource:         auth.ClusterAction,
+		},
+	}
+}
+
 // coordinator answers for one key.
 func (k *call) coordinator(kind int8, key string) kmsg.FindCoordinatorResponseCoordinator {
 	c := kmsg.NewFindCoordinatorResponseCoordinator()

@@ -3,7 +3,9 @@ package api
 import (
 	"strings"
 
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/group"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -15,6 +17,21 @@ func (k *call) joinGroup() {
 	from := k.groupSender()
 	k.server.Groups.JoinGroup(req, from, func(resp *kmsg.JoinGroupResponse) { k.reply(resp) })
 	k.letGoOfFrame()
+}
+
+func joinGroupAPI() descriptor {
+	return descriptor{
+		handle: (*call).joinGroup,
+		needs:  access{auth.GroupResource: auth.Read},
+		about: about(func(req *kmsg.JoinGroupRequest) []subject {
+			return aboutGroup(req.Group)
+		}),
+		refuse: refusing(func(
+			req *kmsg.JoinGroupRequest, resp *kmsg.JoinGroupResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode, resp.Generation, resp.MemberID = err.Code, -1, req.MemberID
+		}),
+	}
 }
 
 // groupSender is who asks, as a group's members are described.

@@ -1,7 +1,9 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/wire"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -12,4 +14,19 @@ func (k *call) heartbeat() {
 		resp.ErrorCode = wire.Code(err)
 		k.reply(resp)
 	})
+}
+
+func heartbeatAPI() descriptor {
+	return descriptor{
+		handle: (*call).heartbeat,
+		needs:  access{auth.GroupResource: auth.Read},
+		about: about(func(req *kmsg.HeartbeatRequest) []subject {
+			return aboutGroup(req.Group)
+		}),
+		refuse: refusing(func(
+			_ *kmsg.HeartbeatRequest, resp *kmsg.HeartbeatResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode = err.Code
+		}),
+	}
 }

@@ -30,6 +30,13 @@ func (k *call) describeGroups() {
 	}
 }
 
+func describeGroupsAPI() descriptor {
+	return descriptor{
+		handle: (*call).describeGroups,
+		needs:  access{auth.GroupResource: auth.Describe},
+	}
+}
+
 func (k *call) describeGroup(name string, version int16, done func(kmsg.DescribeGroupsResponseGroup)) {
 	if k.may(auth.GroupResource, name) {
 		k.server.Groups.DescribeGroup(name, version, done)

@@ -21,3 +21,13 @@ func (k *call) listGroups() {
 		k.reply(resp)
 	})
 }
+
+func listGroupsAPI() descriptor {
+	return descriptor{
+		handle: (*call).listGroups,
+		needs: access{ // one of them
+			auth.ClusterResource: auth.Describe,
+			auth.GroupResource:   auth.Describe,
+		},
+	}
+}

@@ -31,3 +31,11 @@ func (k *call) saslHandshake() {
 		k.reply(resp)
 	}
 }
+
+func saslHandshakeAPI() descriptor {
+	return descriptor{
+		handle:  (*call).saslHandshake,
+		needs:   free,
+		atStart: beforeLogin,
+	}
+}

@@ -35,6 +35,14 @@ func (k *call) apiVersions() {
 	k.reply(resp)
 }
 
+func apiVersionsAPI() descriptor {
+	return descriptor{
+		handle:  (*call).apiVersions,
+		needs:   free,
+		atStart: beforeLogin,
+	}
+}
+
 // isMeant reports whether this is the node that a client wants to speak to.
 func (s *Server) isMeant(cluster string, node int32) bool {
 	return cluster == s.ClusterID && node == s.Config.NodeID
@@ -62,23 +70,27 @@ func (k *call) addKeys(resp *kmsg.ApiVersionsResponse) {
 	}
 }
 
-// advertised leaves out what brokers of a quorum with static voters refuse anyway (KIP-853), and what is of use only where the consumer
-// protocol is (group.coordinator.rebalance.protocols). Clients are asked for their metrics only while somebody has subscribed to some: librdkafka
-// logs a line when it is given an id for them. Those that ask unbidden are answered all the same.
+// advertised reports whether ApiVersions lists an API. One that it leaves out is still served.
 func (s *Server) advertised(a wire.API, controllerSide bool) bool {
-	switch kmsg.Key(a.Key) {
-	case kmsg.AddRaftVoter, kmsg.RemoveRaftVoter, kmsg.UpdateRaftVoter:
-		return (controllerSide || s.Quorum.IsDynamic()) && s.served(a, controllerSide)
-	case kmsg.ConsumerGroupHeartbeat, kmsg.ConsumerGroupDescribe:
-		return s.Config.Groups.Consumer && s.served(a, controllerSide)
-	case kmsg.StreamsGroupHeartbeat, kmsg.StreamsGroupDescribe,
-		kmsg.StreamsGroupTopologyDescriptionUpdate:
-		return s.Config.Groups.Streams && s.served(a, controllerSide)
-	case kmsg.GetTelemetrySubscriptions, kmsg.PushTelemetry:
-		return s.wantsMetrics() && s.served(a, controllerSide)
+	if !s.served(a, controllerSide) {
+		return false
 	}
-	return s.served(a, controllerSide)
+	isUseful := s.apis[a.Key].advertised
+	return isUseful == nil || isUseful(s, controllerSide)
 }
+
+// changesVoters hides what the brokers of a quorum with static voters reject anyway (KIP-853).
+func changesVoters(s *Server, controllerSide bool) bool {
+	return controllerSide || s.Quorum.IsDynamic()
+}
+
+// hasConsumerProtocol and hasStreamsProtocol follow group.coordinator.rebalance.protocols.
+func hasConsumerProtocol(s *Server, _ bool) bool { return s.Config.Groups.Consumer }
+func hasStreamsProtocol(s *Server, _ bool) bool  { return s.Config.Groups.Streams }
+
+// hasSubscriptions asks clients for metrics only while there is a subscription: librdkafka logs a
+// line when it gets an instance id.
+func hasSubscriptions(s *Server, _ bool) bool { return s.wantsMetrics() }
 
 func advertisedMin(a wire.API) int16 {
 	if a.Key == int16(kmsg.Produce) {

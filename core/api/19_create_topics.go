@@ -13,6 +13,10 @@ import (
 // 5 the answer holds the effective configuration of each new topic (KIP-525).
 func createTopics() controllerAPI {
 	return byController[*kmsg.CreateTopicsRequest, *kmsg.CreateTopicsResponse]{
+		needs: access{ // one of them
+			auth.ClusterResource: auth.Create,
+			auth.TopicResource:   auth.Create,
+		},
 		serve: func(k *call, req *kmsg.CreateTopicsRequest, done func(*kmsg.CreateTopicsResponse)) {
 			charged := k.mutations(6)
 			allowed, refused := k.splitCreation(req)

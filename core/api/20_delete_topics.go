@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -10,6 +11,10 @@ import (
 // DeleteTopics (key 20), versions 1 to 6: decided by the active controller, to which brokers forward it.
 func deleteTopics() controllerAPI {
 	return byController[*kmsg.DeleteTopicsRequest, *kmsg.DeleteTopicsResponse]{
+		needs: access{ // one of them
+			auth.ClusterResource: auth.Delete,
+			auth.TopicResource:   auth.Delete,
+		},
 		serve: func(k *call, req *kmsg.DeleteTopicsRequest, done func(*kmsg.DeleteTopicsResponse)) {
 			charged := k.mutations(5)
 			allowed, refused := k.splitDeletion(req)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/replica"
@@ -28,6 +29,13 @@ func (k *call) deleteRecords() {
 		}
 	}
 	d.finish()
+}
+
+func deleteRecordsAPI() descriptor {
+	return descriptor{
+		handle: (*call).deleteRecords,
+		needs:  access{auth.TopicResource: auth.Delete},
+	}
 }
 
 // deleteRecordsCall is one DeleteRecords on its way.

@@ -34,6 +34,16 @@ func (k *call) initProducerID() {
 	}
 }
 
+func initProducerIDAPI() descriptor {
+	return descriptor{
+		handle: (*call).initProducerID,
+		needs: access{ // one of them
+			auth.TransactionalIDResource: auth.Write,
+			auth.ClusterResource:         auth.IdempotentWrite,
+		},
+	}
+}
+
 // producerRefusal is why a client may not have a producer id, or nil. Without a transactional id it may if there is anything that it may
 // write to.
 func (k *call) producerRefusal(transactionalID *string) error {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -43,4 +44,14 @@ func (k *call) offsetForLeaderEpoch() {
 		resp.Topics = append(resp.Topics, told)
 	}
 	w.end()
+}
+
+func offsetForLeaderEpochAPI() descriptor {
+	return descriptor{
+		handle: (*call).offsetForLeaderEpoch,
+		needs: access{ // one of them
+			auth.ClusterResource: auth.ClusterAction,
+			auth.TopicResource:   auth.Describe,
+		},
+	}
 }

@@ -46,6 +46,17 @@ func (k *call) addPartitionsToTxn() {
 	}
 }
 
+func addPartitionsToTxnAPI() descriptor {
+	return descriptor{
+		handle: (*call).addPartitionsToTxn,
+		needs: access{ // from clients, and from brokers
+			auth.TransactionalIDResource: auth.Write,
+			auth.TopicResource:           auth.Write,
+			auth.ClusterResource:         auth.ClusterAction,
+		},
+	}
+}
+
 // oldTransaction is the one transaction of a request before version 4.
 func oldTransaction(req *kmsg.AddPartitionsToTxnRequest) *kmsg.AddPartitionsToTxnRequestTransaction {
 	t := kmsg.NewAddPartitionsToTxnRequestTransaction()

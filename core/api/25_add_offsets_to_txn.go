@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/txn"
@@ -25,4 +26,19 @@ func (k *call) addOffsetsToTxn() {
 	}
 	p := txn.Producer{ID: req.ProducerID, Epoch: req.ProducerEpoch}
 	k.server.Transactions.AddPartitions(req.TransactionalID, p, []event.Partition{offsets}, 0, reply)
+}
+
+func addOffsetsToTxnAPI() descriptor {
+	return descriptor{
+		handle: (*call).addOffsetsToTxn,
+		needs:  access{auth.TransactionalIDResource: auth.Write, auth.GroupResource: auth.Read},
+		about: about(func(req *kmsg.AddOffsetsToTxnRequest) []subject {
+			return append(aboutTransaction(req.TransactionalID), aboutGroup(req.Group)...)
+		}),
+		refuse: refusing(func(
+			_ *kmsg.AddOffsetsToTxnRequest, resp *kmsg.AddOffsetsToTxnResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode = err.Code
+		}),
+	}
 }

@@ -1,7 +1,9 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/txn"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -16,4 +18,17 @@ func (k *call) endTxn() {
 		resp.ErrorCode, resp.ProducerID, resp.ProducerEpoch = k.fencedCode(err, 2), next.ID, next.Epoch
 		k.reply(resp)
 	})
+}
+
+func endTxnAPI() descriptor {
+	return descriptor{
+		handle: (*call).endTxn,
+		needs:  access{auth.TransactionalIDResource: auth.Write},
+		about: about(func(req *kmsg.EndTxnRequest) []subject {
+			return aboutTransaction(req.TransactionalID)
+		}),
+		refuse: refusing(func(_ *kmsg.EndTxnRequest, resp *kmsg.EndTxnResponse, err *kerr.Error) {
+			resp.ErrorCode, resp.ProducerID, resp.ProducerEpoch = err.Code, -1, -1
+		}),
+	}
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
@@ -34,6 +35,32 @@ func (k *call) writeTxnMarkers() {
 		})
 	}
 	w.finish()
+}
+
+func writeTxnMarkersAPI() descriptor {
+	return descriptor{
+		handle:      (*call).writeTxnMarkers,
+		needs:       isAmongBrokers,
+		orOnCluster: auth.Alter,
+		refuse: refusing(func(
+			req *kmsg.WriteTxnMarkersRequest, resp *kmsg.WriteTxnMarkersResponse, err *kerr.Error,
+		) {
+			for i := range req.Markers {
+				m := kmsg.WriteTxnMarkersResponseMarker{ProducerID: req.Markers[i].ProducerID}
+				for _, t := range req.Markers[i].Topics {
+					told := kmsg.WriteTxnMarkersResponseMarkerTopic{Topic: t.Topic}
+					for _, index := range t.Partitions {
+						result := kmsg.WriteTxnMarkersResponseMarkerTopicPartition{
+							Partition: index, ErrorCode: err.Code,
+						}
+						told.Partitions = append(told.Partitions, result)
+					}
+					m.Topics = append(m.Topics, told)
+				}
+				resp.Markers = append(resp.Markers, m)
+			}
+		}),
+	}
 }
 
 // markersCall is one WriteTxnMarkers on its way.

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/txn"
@@ -53,6 +54,25 @@ func (k *call) txnOffsetCommit() {
 		})
 	}
 	k.server.verify(v)
+}
+
+func txnOffsetCommitAPI() descriptor {
+	return descriptor{
+		handle: (*call).txnOffsetCommit,
+		needs: access{
+			auth.TransactionalIDResource: auth.Write,
+			auth.GroupResource:           auth.Read,
+			auth.TopicResource:           auth.Read,
+		},
+		about: about(func(req *kmsg.TxnOffsetCommitRequest) []subject {
+			return append(aboutTransaction(req.TransactionalID), aboutGroup(req.Group)...)
+		}),
+		refuse: refusing(func(
+			req *kmsg.TxnOffsetCommitRequest, resp *kmsg.TxnOffsetCommitResponse, err *kerr.Error,
+		) {
+			*resp = *txnCommitError(req, err)
+		}),
+	}
 }
 
 // splitTxnCommit parts a request in what the coordinator may have and the answers to the rest.

@@ -33,6 +33,18 @@ func (k *call) describeAcls() {
 	k.reply(resp)
 }
 
+func describeAclsAPI() descriptor {
+	return descriptor{
+		handle: (*call).describeAcls,
+		needs:  describesCluster,
+		refuse: refusing(func(
+			_ *kmsg.DescribeACLsRequest, resp *kmsg.DescribeACLsResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode, resp.ErrorMessage = err.Code, messageOf(err)
+		}),
+	}
+}
+
 // describeACL adds an ACL to those of its pattern, which is the last one if there are any: they come in that order.
 func describeACL(resp *kmsg.DescribeACLsResponse, a *auth.ACL) {
 	kind, pattern := kmsg.ACLResourceType(a.Type), kmsg.ACLResourcePatternType(a.Pattern)

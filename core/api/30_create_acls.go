@@ -11,6 +11,7 @@ import (
 // refused.
 func createAcls() controllerAPI {
 	return byController[*kmsg.CreateACLsRequest, *kmsg.CreateACLsResponse]{
+		needs: altersCluster,
 		serve: withAuthorizer((*controller.Controller).CreateACLs),
 		refuse: func(req *kmsg.CreateACLsRequest, resp *kmsg.CreateACLsResponse, f failure) {
 			for range req.Creations {

@@ -11,6 +11,7 @@ import (
 // refused.
 func deleteAcls() controllerAPI {
 	return byController[*kmsg.DeleteACLsRequest, *kmsg.DeleteACLsResponse]{
+		needs: altersCluster,
 		serve: withAuthorizer((*controller.Controller).DeleteACLs),
 		refuse: func(req *kmsg.DeleteACLsRequest, resp *kmsg.DeleteACLsResponse, f failure) {
 			for range req.Filters {

@@ -35,6 +35,17 @@ func (k *call) describeConfigs() {
 	k.reply(resp)
 }
 
+func describeConfigsAPI() descriptor {
+	return descriptor{
+		handle: (*call).describeConfigs,
+		needs: access{
+			auth.ClusterResource: auth.DescribeConfigs,
+			auth.TopicResource:   auth.DescribeConfigs,
+			auth.GroupResource:   auth.DescribeConfigs,
+		},
+	}
+}
+
 // maxDescribed bounds the configs in one answer: every name is that of a group, or of a subscription.
 const maxDescribed = 50_000
 

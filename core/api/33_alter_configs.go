@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -13,6 +14,11 @@ import (
 // loggers cannot be replaced.
 func alterConfigs() controllerAPI {
 	return byController[*kmsg.AlterConfigsRequest, *kmsg.AlterConfigsResponse]{
+		needs: access{
+			auth.ClusterResource: auth.AlterConfigs,
+			auth.TopicResource:   auth.AlterConfigs,
+			auth.GroupResource:   auth.AlterConfigs,
+		},
 		serve: func(k *call, req *kmsg.AlterConfigsRequest, done func(*kmsg.AlterConfigsResponse)) {
 			rest := *req
 			var refused []error

@@ -3,6 +3,7 @@ package api
 import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/wire"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -38,4 +39,27 @@ func (k *call) alterReplicaLogDirs() {
 		resp.Topics[t].Partitions = append(resp.Topics[t].Partitions, rp)
 	}
 	k.reply(resp)
+}
+
+func alterReplicaLogDirsAPI() descriptor {
+	return descriptor{
+		handle: (*call).alterReplicaLogDirs,
+		needs:  altersCluster,
+		refuse: refusing(func(
+			req *kmsg.AlterReplicaLogDirsRequest, resp *kmsg.AlterReplicaLogDirsResponse, err *kerr.Error,
+		) {
+			for _, d := range req.Dirs {
+				for _, t := range d.Topics {
+					told := kmsg.AlterReplicaLogDirsResponseTopic{Topic: t.Topic}
+					for _, index := range t.Partitions {
+						result := kmsg.AlterReplicaLogDirsResponseTopicPartition{
+							Partition: index, ErrorCode: err.Code,
+						}
+						told.Partitions = append(told.Partitions, result)
+					}
+					resp.Topics = append(resp.Topics, told)
+				}
+			}
+		}),
+	}
 }

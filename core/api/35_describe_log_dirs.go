@@ -19,6 +19,18 @@ func (k *call) describeLogDirs() {
 	k.describeNextLogDir(resp, dirs, asked)
 }
 
+func describeLogDirsAPI() descriptor {
+	return descriptor{
+		handle: (*call).describeLogDirs,
+		needs:  describesCluster,
+		refuse: refusing(func(
+			_ *kmsg.DescribeLogDirsRequest, resp *kmsg.DescribeLogDirsResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode = err.Code
+		}),
+	}
+}
+
 // describeNextLogDir describes the first of dirs when its disk has told its size, and then the others.
 func (k *call) describeNextLogDir(resp *kmsg.DescribeLogDirsResponse, dirs []*storage.LogDir, asked map[event.Partition]bool) {
 	if len(dirs) == 0 {

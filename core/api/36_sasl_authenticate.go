@@ -35,6 +35,14 @@ func (k *call) saslAuthenticate() {
 	})
 }
 
+func saslAuthenticateAPI() descriptor {
+	return descriptor{
+		handle:  (*call).saslAuthenticate,
+		needs:   free,
+		atStart: beforeLogin,
+	}
+}
+
 // replyToken answers a message that came without a header. That to the last message of PLAIN is empty.
 func (k *call) replyToken(answer []byte) {
 	k.replyChunks([]network.Chunk{{Bytes: append([]byte{}, answer...)}}, nil)

@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -10,6 +11,7 @@ import (
 // CreatePartitions (key 37), versions 0 to 3: decided by the active controller, to which brokers forward it.
 func createPartitions() controllerAPI {
 	return byController[*kmsg.CreatePartitionsRequest, *kmsg.CreatePartitionsResponse]{
+		needs: access{auth.TopicResource: auth.Alter},
 		serve: func(k *call, req *kmsg.CreatePartitionsRequest, done func(*kmsg.CreatePartitionsResponse)) {
 			charged := k.mutations(3)
 			allowed := *req

@@ -10,7 +10,8 @@ import (
 // CreateDelegationToken (key 38), versions 1 to 3: decided by the active controller, to which brokers
 // forward it (KIP-48). A token for another user needs an ACL for that user (KIP-373).
 func createDelegationToken() controllerAPI {
-	return tokenAPI(func(k *call, req *kmsg.CreateDelegationTokenRequest, done func(*kmsg.CreateDelegationTokenResponse)) {
+	needs := access{auth.UserResource: auth.CreateTokens} // for another than who asks
+	return tokenAPI(needs, func(k *call, req *kmsg.CreateDelegationTokenRequest, done func(*kmsg.CreateDelegationTokenResponse)) {
 		from := k.client.principal
 		owner := ownerOf(from, req)
 		if owner != from && !k.may(auth.UserResource, owner.String()) {

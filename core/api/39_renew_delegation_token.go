@@ -4,7 +4,8 @@ import "github.com/twmb/franz-go/pkg/kmsg"
 
 // RenewDelegationToken (key 39), versions 1 and 2: decided by the active controller. The owner and those whom the token names may.
 func renewDelegationToken() controllerAPI {
-	return tokenAPI(func(k *call, req *kmsg.RenewDelegationTokenRequest, done func(*kmsg.RenewDelegationTokenResponse)) {
+	needs := free // those who may are named in the token
+	return tokenAPI(needs, func(k *call, req *kmsg.RenewDelegationTokenRequest, done func(*kmsg.RenewDelegationTokenResponse)) {
 		k.server.Controller.RenewDelegationToken(k.client.principal, req, done)
 	}, func(_ *kmsg.RenewDelegationTokenRequest, resp *kmsg.RenewDelegationTokenResponse, f failure) {
 		resp.ErrorCode, resp.ExpiryTimestamp = f.code, -1

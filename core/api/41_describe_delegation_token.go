@@ -30,6 +30,16 @@ func (k *call) describeDelegationToken() {
 	k.reply(resp)
 }
 
+func describeDelegationTokenAPI() descriptor {
+	return descriptor{
+		handle: (*call).describeDelegationToken,
+		needs: access{
+			auth.DelegationTokenResource: auth.Describe,
+			auth.UserResource:            auth.DescribeTokens,
+		},
+	}
+}
+
 // isAskedFor: without a list all tokens are.
 func isAskedFor(t *metadata.DelegationTokenRecord, owners []kmsg.DescribeDelegationTokenRequestOwner) bool {
 	return owners == nil || slices.ContainsFunc(owners, func(o kmsg.DescribeDelegationTokenRequestOwner) bool {

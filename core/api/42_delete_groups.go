@@ -23,6 +23,13 @@ func (k *call) deleteGroups() {
 	})
 }
 
+func deleteGroupsAPI() descriptor {
+	return descriptor{
+		handle: (*call).deleteGroups,
+		needs:  access{auth.GroupResource: auth.Delete},
+	}
+}
+
 func (k *call) deleteGroup(name string, done func(error)) {
 	if !k.may(auth.GroupResource, name) {
 		done(kerr.GroupAuthorizationFailed)

@@ -9,6 +9,7 @@ import (
 // partitions; version 0 knows the preferred leader only, and has no error of its own (KIP-183, KIP-460).
 func electLeaders() controllerAPI {
 	return byController[*kmsg.ElectLeadersRequest, *kmsg.ElectLeadersResponse]{
+		needs: altersCluster,
 		serve: decide((*controller.Controller).ElectLeaders),
 		refuse: func(req *kmsg.ElectLeadersRequest, resp *kmsg.ElectLeadersResponse, f failure) {
 			resp.ErrorCode = f.code

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -15,6 +16,11 @@ import (
 // controller.
 func incrementalAlterConfigs() controllerAPI {
 	return byController[*kmsg.IncrementalAlterConfigsRequest, *kmsg.IncrementalAlterConfigsResponse]{
+		needs: access{
+			auth.ClusterResource: auth.AlterConfigs,
+			auth.TopicResource:   auth.AlterConfigs,
+			auth.GroupResource:   auth.AlterConfigs,
+		},
 		serve: func(k *call, req *kmsg.IncrementalAlterConfigsRequest, done func(*kmsg.IncrementalAlterConfigsResponse)) {
 			rest := *req
 			_, refused := mayAlter(req.Resources, func(r *kmsg.IncrementalAlterConfigsRequestResource) error {

@@ -9,6 +9,7 @@ import (
 // (KIP-455, KIP-860).
 func alterPartitionReassignments() controllerAPI {
 	return byController[*kmsg.AlterPartitionAssignmentsRequest, *kmsg.AlterPartitionAssignmentsResponse]{
+		needs: altersCluster,
 		serve: decide((*controller.Controller).AlterPartitionReassignments),
 		refuse: func(_ *kmsg.AlterPartitionAssignmentsRequest, resp *kmsg.AlterPartitionAssignmentsResponse, f failure) {
 			resp.ErrorCode, resp.ErrorMessage = f.code, f.message

@@ -9,6 +9,7 @@ import (
 // tool sees the reassignment that it has just begun (KIP-455).
 func listPartitionReassignments() controllerAPI {
 	return byController[*kmsg.ListPartitionReassignmentsRequest, *kmsg.ListPartitionReassignmentsResponse]{
+		needs: describesCluster,
 		serve: decide((*controller.Controller).ListPartitionReassignments),
 		refuse: func(_ *kmsg.ListPartitionReassignmentsRequest, resp *kmsg.ListPartitionReassignmentsResponse, f failure) {
 			resp.ErrorCode, resp.ErrorMessage = f.code, f.message

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,6 +21,21 @@ func (k *call) offsetDelete() {
 		mergeDeleted(resp, deleted)
 		k.reply(resp)
 	})
+}
+
+func offsetDeleteAPI() descriptor {
+	return descriptor{
+		handle: (*call).offsetDelete,
+		needs:  access{auth.GroupResource: auth.Delete, auth.TopicResource: auth.Read},
+		about: about(func(req *kmsg.OffsetDeleteRequest) []subject {
+			return aboutGroup(req.Group)
+		}),
+		refuse: refusing(func(
+			_ *kmsg.OffsetDeleteRequest, resp *kmsg.OffsetDeleteResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode = err.Code
+		}),
+	}
 }
 
 // splitOffsetDelete parts a request in what the coordinator may have and the answers to the rest.

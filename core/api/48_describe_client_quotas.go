@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -26,6 +27,18 @@ func (k *call) describeClientQuotas() {
 		return true
 	})
 	k.reply(resp)
+}
+
+func describeClientQuotasAPI() descriptor {
+	return descriptor{
+		handle: (*call).describeClientQuotas,
+		needs:  access{auth.ClusterResource: auth.DescribeConfigs},
+		refuse: refusing(func(
+			_ *kmsg.DescribeClientQuotasRequest, resp *kmsg.DescribeClientQuotasResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode, resp.ErrorMessage = err.Code, messageBut(err, refusedByACLs...)
+		}),
+	}
 }
 
 func checkQuotaFilter(components []kmsg.DescribeClientQuotasRequestComponent) error {

@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/controller"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -10,6 +11,7 @@ import (
 // AlterClientQuotas (key 49), versions 0 and 1: decided by the active controller, to which brokers forward it (KIP-546).
 func alterClientQuotas() controllerAPI {
 	return byController[*kmsg.AlterClientQuotasRequest, *kmsg.AlterClientQuotasResponse]{
+		needs: access{auth.ClusterResource: auth.AlterConfigs},
 		serve: decide((*controller.Controller).AlterClientQuotas),
 		refuse: func(req *kmsg.AlterClientQuotasRequest, resp *kmsg.AlterClientQuotasResponse, f failure) {
 			for _, e := range req.Entries {

@@ -40,6 +40,19 @@ func (k *call) describeUserScramCredentials() {
 	k.reply(resp)
 }
 
+func describeUserScramCredentialsAPI() descriptor {
+	return descriptor{
+		handle: (*call).describeUserScramCredentials,
+		needs:  describesCluster,
+		refuse: refusing(func(
+			_ *kmsg.DescribeUserSCRAMCredentialsRequest,
+			resp *kmsg.DescribeUserSCRAMCredentialsResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode, resp.ErrorMessage = err.Code, messageBut(err, refusedByACLs...)
+		}),
+	}
+}
+
 func (k *call) describeScram(user string) kmsg.DescribeUserSCRAMCredentialsResponseResult {
 	r := kmsg.NewDescribeUserSCRAMCredentialsResponseResult()
 	r.User = user

@@ -11,6 +11,7 @@ import (
 // them.
 func alterUserScramCredentials() controllerAPI {
 	return byController[*kmsg.AlterUserSCRAMCredentialsRequest, *kmsg.AlterUserSCRAMCredentialsResponse]{
+		needs: altersCluster,
 		serve: decide((*controller.Controller).AlterUserScramCredentials),
 		refuse: func(req *kmsg.AlterUserSCRAMCredentialsRequest, resp *kmsg.AlterUserSCRAMCredentialsResponse, f failure) {
 			add := func(user string) {

@@ -6,6 +6,7 @@ import "github.com/twmb/franz-go/pkg/kmsg"
 // leader knows; brokers forward.
 func describeQuorum() controllerAPI {
 	return byController[*kmsg.DescribeQuorumRequest, *kmsg.DescribeQuorumResponse]{
+		needs: describesCluster,
 		serve: func(k *call, req *kmsg.DescribeQuorumRequest, done func(*kmsg.DescribeQuorumResponse)) {
 			k.server.Quorum.HandleDescribeQuorum(req, done)
 		},

@@ -9,6 +9,7 @@ import (
 // client without version 2 gets a result for each feature.
 func updateFeatures() controllerAPI {
 	return byController[*kmsg.UpdateFeaturesRequest, *kmsg.UpdateFeaturesResponse]{
+		needs: altersCluster,
 		serve: decide((*controller.Controller).UpdateFeatures),
 		refuse: func(_ *kmsg.UpdateFeaturesRequest, resp *kmsg.UpdateFeaturesResponse, f failure) {
 			resp.ErrorCode, resp.ErrorMessage = f.code, f.message

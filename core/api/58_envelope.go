@@ -35,3 +35,14 @@ func (k *call) envelope() {
 		k.reply(resp)
 	})
 }
+
+func envelopeAPI() descriptor {
+	return descriptor{
+		handle: (*call).envelope,
+		needs:  isAmongBrokers,
+		refuse: refusing(func(_ *kmsg.EnvelopeRequest, resp *kmsg.EnvelopeResponse, err *kerr.Error) {
+			resp.ErrorCode = err.Code
+		}),
+		atStart: onControllerListener,
+	}
+}

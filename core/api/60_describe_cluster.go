@@ -42,6 +42,13 @@ func (k *call) describeCluster() {
 	k.reply(resp)
 }
 
+func describeClusterAPI() descriptor {
+	return descriptor{
+		handle: (*call).describeCluster,
+		needs:  free, // of controllers: ALTER
+	}
+}
+
 // checkEndpointType refuses a client that wants to see the other side of the cluster.
 func (k *call) checkEndpointType(req *kmsg.DescribeClusterRequest) (err *kerr.Error, why string) {
 	here := int8(endpointBrokers)

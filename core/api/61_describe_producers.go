@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/storage"
@@ -22,6 +23,13 @@ func (k *call) describeProducers() {
 		resp.Topics = append(resp.Topics, told)
 	}
 	k.reply(resp)
+}
+
+func describeProducersAPI() descriptor {
+	return descriptor{
+		handle: (*call).describeProducers,
+		needs:  access{auth.TopicResource: auth.Read},
+	}
 }
 
 func (k *call) describeProducersOf(id event.Partition) kmsg.DescribeProducersResponseTopicPartition {

@@ -8,6 +8,7 @@ import (
 // BrokerRegistration (key 62), versions 0 to 4: a broker joins the cluster (KIP-631).
 func brokerRegistration() controllerAPI {
 	return byController[*kmsg.BrokerRegistrationRequest, *kmsg.BrokerRegistrationResponse]{
+		needs: isAmongBrokers,
 		serve: decide((*controller.Controller).RegisterBroker),
 		refuse: func(_ *kmsg.BrokerRegistrationRequest, resp *kmsg.BrokerRegistrationResponse, f failure) {
 			resp.ErrorCode, resp.BrokerEpoch = f.code, -1

@@ -9,6 +9,7 @@ import (
 // still alive registers again (KIP-500).
 func unregisterBroker() controllerAPI {
 	return byController[*kmsg.UnregisterBrokerRequest, *kmsg.UnregisterBrokerResponse]{
+		needs: altersCluster,
 		serve: decide((*controller.Controller).UnregisterBroker),
 		refuse: func(_ *kmsg.UnregisterBrokerRequest, resp *kmsg.UnregisterBrokerResponse, f failure) {
 			resp.ErrorCode, resp.ErrorMessage = f.code, f.message

@@ -37,6 +37,16 @@ func (k *call) describeTransactions() {
 	finish()
 }
 
+func describeTransactionsAPI() descriptor {
+	return descriptor{
+		handle: (*call).describeTransactions,
+		needs: access{
+			auth.TransactionalIDResource: auth.Describe,
+			auth.TopicResource:           auth.Describe,
+		},
+	}
+}
+
 func describedTransaction(id string, d *txn.Description, err error) kmsg.DescribeTransactionsResponseTransactionState {
 	told := kmsg.NewDescribeTransactionsResponseTransactionState()
 	told.TransactionalID = id

@@ -43,3 +43,10 @@ func (k *call) listTransactions() {
 	}
 	k.reply(resp)
 }
+
+func listTransactionsAPI() descriptor {
+	return descriptor{
+		handle: (*call).listTransactions,
+		needs:  access{auth.TransactionalIDResource: auth.Describe},
+	}
+}

@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/group"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -27,6 +28,23 @@ func (k *call) consumerGroupHeartbeat() {
 		return
 	}
 	k.server.Groups.ConsumerGroupHeartbeat(req, k.groupSender(), func(resp *kmsg.ConsumerGroupHeartbeatResponse) { k.reply(resp) })
+}
+
+func consumerGroupHeartbeatAPI() descriptor {
+	return descriptor{
+		handle: (*call).consumerGroupHeartbeat,
+		needs:  access{auth.GroupResource: auth.Read, auth.TopicResource: auth.Describe},
+		about: about(func(req *kmsg.ConsumerGroupHeartbeatRequest) []subject {
+			return aboutGroup(req.Group)
+		}),
+		refuse: refusing(func(
+			_ *kmsg.ConsumerGroupHeartbeatRequest,
+			resp *kmsg.ConsumerGroupHeartbeatResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode, resp.ErrorMessage = err.Code, messageBut(err, refusedByACLs...)
+		}),
+		advertised: hasConsumerProtocol,
+	}
 }
 
 // hasConsumerGroups reports whether the cluster has agreed on the consumer protocol. A broker that has just started and knows nothing yet

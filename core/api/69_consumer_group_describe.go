@@ -23,6 +23,14 @@ func (k *call) consumerGroupDescribe() {
 	})
 }
 
+func consumerGroupDescribeAPI() descriptor {
+	return descriptor{
+		handle:     (*call).consumerGroupDescribe,
+		needs:      access{auth.GroupResource: auth.Describe, auth.TopicResource: auth.Describe},
+		advertised: hasConsumerProtocol,
+	}
+}
+
 func (k *call) describeConsumerGroup(name string, done func(kmsg.ConsumerGroupDescribeResponseGroup)) {
 	refuse := func(err *kerr.Error) {
 		told := kmsg.NewConsumerGroupDescribeResponseGroup()

@@ -9,6 +9,7 @@ import (
 // what it supports (KIP-919). Needs metadata.version 3.7-IV0.
 func controllerRegistration() controllerAPI {
 	return byController[*kmsg.ControllerRegistrationRequest, *kmsg.ControllerRegistrationResponse]{
+		needs: isAmongBrokers,
 		serve: decide((*controller.Controller).RegisterController),
 		refuse: func(_ *kmsg.ControllerRegistrationRequest, resp *kmsg.ControllerRegistrationResponse,
 			f failure) {

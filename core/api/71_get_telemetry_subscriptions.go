@@ -26,3 +26,11 @@ func (k *call) getTelemetrySubscriptions() {
 	resp.RequestedMetrics = i.metrics
 	k.reply(resp)
 }
+
+func getTelemetrySubscriptionsAPI() descriptor {
+	return descriptor{
+		handle:     (*call).getTelemetrySubscriptions,
+		needs:      free,
+		advertised: hasSubscriptions,
+	}
+}

@@ -13,3 +13,11 @@ func (k *call) pushTelemetry() {
 	}
 	k.reply(resp)
 }
+
+func pushTelemetryAPI() descriptor {
+	return descriptor{
+		handle:     (*call).pushTelemetry,
+		needs:      free,
+		advertised: hasSubscriptions,
+	}
+}

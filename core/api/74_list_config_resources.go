@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -30,6 +31,18 @@ func (k *call) listConfigResources() {
 		}
 	}
 	k.reply(resp)
+}
+
+func listConfigResourcesAPI() descriptor {
+	return descriptor{
+		handle: (*call).listConfigResources,
+		needs:  access{auth.ClusterResource: auth.DescribeConfigs},
+		refuse: refusing(func(
+			_ *kmsg.ListConfigResourcesRequest, resp *kmsg.ListConfigResourcesResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode = err.Code
+		}),
+	}
 }
 
 func (k *call) listResources(resp *kmsg.ListConfigResourcesResponse, kind int8) {

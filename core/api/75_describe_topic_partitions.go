@@ -35,6 +35,13 @@ func (k *call) describeTopicPartitions() {
 	k.reply(page.resp)
 }
 
+func describeTopicPartitionsAPI() descriptor {
+	return descriptor{
+		handle: (*call).describeTopicPartitions,
+		needs:  access{auth.TopicResource: auth.Describe},
+	}
+}
+
 // topicPage fills one answer.
 type topicPage struct {
 	*call

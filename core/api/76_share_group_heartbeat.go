@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -28,6 +29,21 @@ func (k *call) shareGroupHeartbeat() {
 		k.server.Groups.ShareGroupHeartbeat(req, k.groupSender(), func(resp *kmsg.ShareGroupHeartbeatResponse) {
 			k.reply(resp)
 		})
+	}
+}
+
+func shareGroupHeartbeatAPI() descriptor {
+	return descriptor{
+		handle: (*call).shareGroupHeartbeat,
+		needs:  access{auth.GroupResource: auth.Read, auth.TopicResource: auth.Describe},
+		about: about(func(req *kmsg.ShareGroupHeartbeatRequest) []subject {
+			return aboutGroup(req.GroupID)
+		}),
+		refuse: refusing(func(
+			_ *kmsg.ShareGroupHeartbeatRequest, resp *kmsg.ShareGroupHeartbeatResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode, resp.ErrorMessage = err.Code, messageBut(err, refusedByACLs...)
+		}),
 	}
 }
 

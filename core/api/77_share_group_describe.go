@@ -26,6 +26,13 @@ func (k *call) shareGroupDescribe() {
 	w.end()
 }
 
+func shareGroupDescribeAPI() descriptor {
+	return descriptor{
+		handle: (*call).shareGroupDescribe,
+		needs:  access{auth.GroupResource: auth.Describe, auth.TopicResource: auth.Describe},
+	}
+}
+
 func (k *call) describeShareGroup(name string, done func(kmsg.ShareGroupDescribeResponseGroup)) {
 	refuse := func(err *kerr.Error) {
 		told := kmsg.NewShareGroupDescribeResponseGroup()

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/group"
 	"github.com/lockstep/lockstep/core/share"
@@ -55,6 +56,21 @@ func (k *call) shareFetch() {
 		}
 	}
 	k.server.Shares.Serve(r, k.replyShareFetched)
+}
+
+func shareFetchAPI() descriptor {
+	return descriptor{
+		handle: (*call).shareFetch,
+		needs:  access{auth.GroupResource: auth.Read, auth.TopicResource: auth.Read},
+		about: about(func(req *kmsg.ShareFetchRequest) []subject {
+			return aboutGroup(deref(req.GroupID))
+		}),
+		refuse: refusing(func(
+			_ *kmsg.ShareFetchRequest, resp *kmsg.ShareFetchResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode, resp.ErrorMessage = err.Code, messageBut(err, refusedByACLs...)
+		}),
+	}
 }
 
 // shareRequest is what requests of share consumers have in common.

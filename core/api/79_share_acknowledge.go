@@ -1,8 +1,10 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/share"
 	"github.com/lockstep/lockstep/core/sharestate"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -28,6 +30,21 @@ func (k *call) shareAcknowledge() {
 		}
 	}
 	k.server.Shares.Serve(r, k.replyShareAcknowledged)
+}
+
+func shareAcknowledgeAPI() descriptor {
+	return descriptor{
+		handle: (*call).shareAcknowledge,
+		needs:  access{auth.GroupResource: auth.Read, auth.TopicResource: auth.Read},
+		about: about(func(req *kmsg.ShareAcknowledgeRequest) []subject {
+			return aboutGroup(deref(req.GroupID))
+		}),
+		refuse: refusing(func(
+			_ *kmsg.ShareAcknowledgeRequest, resp *kmsg.ShareAcknowledgeResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode, resp.ErrorMessage = err.Code, messageBut(err, refusedByACLs...)
+		}),
+	}
 }
 
 func (k *call) replyShareAcknowledged(answers []share.Answer, err error) {

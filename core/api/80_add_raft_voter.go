@@ -7,6 +7,8 @@ import "github.com/twmb/franz-go/pkg/kmsg"
 // advertise the key.
 func addRaftVoter() controllerAPI {
 	return byController[*kmsg.AddRaftVoterRequest, *kmsg.AddRaftVoterResponse]{
+		needs:      altersCluster,
+		advertised: changesVoters,
 		serve: func(k *call, req *kmsg.AddRaftVoterRequest, done func(*kmsg.AddRaftVoterResponse)) {
 			k.server.Quorum.HandleAddRaftVoter(req, done)
 		},

@@ -5,6 +5,8 @@ import "github.com/twmb/franz-go/pkg/kmsg"
 // RemoveRaftVoter (key 81), version 0: a controller stops being a voter (KIP-853), the leader too. Brokers forward.
 func removeRaftVoter() controllerAPI {
 	return byController[*kmsg.RemoveRaftVoterRequest, *kmsg.RemoveRaftVoterResponse]{
+		needs:      altersCluster,
+		advertised: changesVoters,
 		serve: func(k *call, req *kmsg.RemoveRaftVoterRequest, done func(*kmsg.RemoveRaftVoterResponse)) {
 			k.server.Quorum.HandleRemoveRaftVoter(req, done)
 		},

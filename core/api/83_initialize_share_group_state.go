@@ -2,6 +2,7 @@ package api
 
 import (
 	"github.com/lockstep/lockstep/core/sharestate"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -28,6 +29,28 @@ func (k *call) initializeShareGroupState() {
 		}
 	}
 	w.end()
+}
+
+func initializeShareGroupStateAPI() descriptor {
+	return descriptor{
+		handle: (*call).initializeShareGroupState,
+		needs:  isAmongBrokers,
+		refuse: refusing(func(
+			req *kmsg.InitializeShareGroupStateRequest,
+			resp *kmsg.InitializeShareGroupStateResponse, err *kerr.Error,
+		) {
+			for _, t := range req.Topics {
+				told := kmsg.InitializeShareGroupStateResponseTopic{TopicID: t.TopicID}
+				for _, p := range t.Partitions {
+					result := kmsg.InitializeShareGroupStateResponseTopicPartition{
+						Partition: p.Partition, ErrorCode: err.Code, ErrorMessage: messageOf(err),
+					}
+					told.Partitions = append(told.Partitions, result)
+				}
+				resp.Topics = append(resp.Topics, told)
+			}
+		}),
+	}
 }
 
 // waiter calls its function when all that was begun has ended.

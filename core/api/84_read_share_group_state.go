@@ -2,6 +2,7 @@ package api
 
 import (
 	"github.com/lockstep/lockstep/core/sharestate"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -29,6 +30,27 @@ func (k *call) readShareGroupState() {
 		}
 	}
 	w.end()
+}
+
+func readShareGroupStateAPI() descriptor {
+	return descriptor{
+		handle: (*call).readShareGroupState,
+		needs:  isAmongBrokers,
+		refuse: refusing(func(
+			req *kmsg.ReadShareGroupStateRequest, resp *kmsg.ReadShareGroupStateResponse, err *kerr.Error,
+		) {
+			for _, t := range req.Topics {
+				told := kmsg.ReadShareGroupStateResponseTopic{TopicID: t.TopicID}
+				for _, p := range t.Partitions {
+					result := kmsg.ReadShareGroupStateResponseTopicPartition{
+						Partition: p.Partition, ErrorCode: err.Code, ErrorMessage: messageOf(err),
+					}
+					told.Partitions = append(told.Partitions, result)
+				}
+				resp.Topics = append(resp.Topics, told)
+			}
+		}),
+	}
 }
 
 func tellShareState(to *kmsg.ReadShareGroupStateResponseTopicPartition, s *sharestate.State) {

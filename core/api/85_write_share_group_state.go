@@ -2,6 +2,7 @@ package api
 
 import (
 	"github.com/lockstep/lockstep/core/sharestate"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -28,6 +29,28 @@ func (k *call) writeShareGroupState() {
 		}
 	}
 	w.end()
+}
+
+func writeShareGroupStateAPI() descriptor {
+	return descriptor{
+		handle: (*call).writeShareGroupState,
+		needs:  isAmongBrokers,
+		refuse: refusing(func(
+			req *kmsg.WriteShareGroupStateRequest,
+			resp *kmsg.WriteShareGroupStateResponse, err *kerr.Error,
+		) {
+			for _, t := range req.Topics {
+				told := kmsg.WriteShareGroupStateResponseTopic{TopicID: t.TopicID}
+				for _, p := range t.Partitions {
+					result := kmsg.WriteShareGroupStateResponseTopicPartition{
+						Partition: p.Partition, ErrorCode: err.Code, ErrorMessage: messageOf(err),
+					}
+					told.Partitions = append(told.Partitions, result)
+				}
+				resp.Topics = append(resp.Topics, told)
+			}
+		}),
+	}
 }
 
 func shareWrite(p *kmsg.WriteShareGroupStateRequestTopicPartition) *sharestate.Write {

@@ -2,6 +2,7 @@ package api
 
 import (
 	"github.com/lockstep/lockstep/core/sharestate"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -28,4 +29,26 @@ func (k *call) deleteShareGroupState() {
 		}
 	}
 	w.end()
+}
+
+func deleteShareGroupStateAPI() descriptor {
+	return descriptor{
+		handle: (*call).deleteShareGroupState,
+		needs:  isAmongBrokers,
+		refuse: refusing(func(
+			req *kmsg.DeleteShareGroupStateRequest,
+			resp *kmsg.DeleteShareGroupStateResponse, err *kerr.Error,
+		) {
+			for _, t := range req.Topics {
+				told := kmsg.DeleteShareGroupStateResponseTopic{TopicID: t.TopicID}
+				for _, p := range t.Partitions {
+					result := kmsg.DeleteShareGroupStateResponseTopicPartition{
+						Partition: p.Partition, ErrorCode: err.Code, ErrorMessage: messageOf(err),
+					}
+					told.Partitions = append(told.Partitions, result)
+				}
+				resp.Topics = append(resp.Topics, told)
+			}
+		}),
+	}
 }

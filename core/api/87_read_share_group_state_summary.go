@@ -2,6 +2,7 @@ package api
 
 import (
 	"github.com/lockstep/lockstep/core/sharestate"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -35,4 +36,27 @@ func (k *call) readShareGroupStateSummary() {
 		}
 	}
 	w.end()
+}
+
+func readShareGroupStateSummaryAPI() descriptor {
+	return descriptor{
+		handle: (*call).readShareGroupStateSummary,
+		needs:  isAmongBrokers,
+		refuse: refusing(func(
+			req *kmsg.ReadShareGroupStateSummaryRequest,
+			resp *kmsg.ReadShareGroupStateSummaryResponse, err *kerr.Error,
+		) {
+			for _, t := range req.Topics {
+				told := kmsg.ReadShareGroupStateSummaryResponseTopic{TopicID: t.TopicID}
+				for _, p := range t.Partitions {
+					result := kmsg.ReadShareGroupStateSummaryResponseTopicPartition{
+						Partition: p.Partition, ErrorCode: err.Code, ErrorMessage: messageOf(err),
+						DeliveryCompleteCount: -1,
+					}
+					told.Partitions = append(told.Partitions, result)
+				}
+				resp.Topics = append(resp.Topics, told)
+			}
+		}),
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/group"
 	"github.com/lockstep/lockstep/core/metadata"
@@ -33,6 +34,27 @@ func (k *call) streamsGroupHeartbeat() {
 		}
 		k.reply(a.Response)
 	})
+}
+
+func streamsGroupHeartbeatAPI() descriptor {
+	return descriptor{
+		handle: (*call).streamsGroupHeartbeat,
+		needs: access{ // and what CreateTopics needs
+			auth.GroupResource: auth.Read,
+			auth.TopicResource: auth.Describe,
+		},
+		about: about(func(req *kmsg.StreamsGroupHeartbeatRequest) []subject {
+			return aboutGroup(req.Group)
+		}),
+		refuse: refusing(func(
+			_ *kmsg.StreamsGroupHeartbeatRequest,
+			resp *kmsg.StreamsGroupHeartbeatResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode, resp.ErrorMessage = err.Code, messageBut(err, refusedByACLs...)
+			resp.Status = []kmsg.StreamsGroupHeartbeatResponseStatus{} // not null, as Kafka
+		}),
+		advertised: hasStreamsProtocol,
+	}
 }
 
 // hasStreamsGroups reports whether the cluster has agreed on streams groups; see hasConsumerGroups.

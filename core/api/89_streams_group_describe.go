@@ -34,6 +34,14 @@ func (k *call) streamsGroupDescribe() {
 	})
 }
 
+func streamsGroupDescribeAPI() descriptor {
+	return descriptor{
+		handle:     (*call).streamsGroupDescribe,
+		needs:      access{auth.GroupResource: auth.Describe, auth.TopicResource: auth.Describe},
+		advertised: hasStreamsProtocol,
+	}
+}
+
 func (k *call) describeStreamsGroup(
 	name string, done func(kmsg.StreamsGroupDescribeResponseGroup),
 ) {

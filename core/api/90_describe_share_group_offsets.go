@@ -27,6 +27,13 @@ func (k *call) describeShareGroupOffsets() {
 	w.end()
 }
 
+func describeShareGroupOffsetsAPI() descriptor {
+	return descriptor{
+		handle: (*call).describeShareGroupOffsets,
+		needs:  access{auth.GroupResource: auth.Describe, auth.TopicResource: auth.Describe},
+	}
+}
+
 func (k *call) describeShareOffsets(
 	asked *kmsg.DescribeShareGroupOffsetsRequestGroup, told *kmsg.DescribeShareGroupOffsetsResponseGroup, w *waiter,
 ) {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -40,4 +41,20 @@ func (k *call) alterShareGroupOffsets() {
 		}
 		k.reply(resp)
 	})
+}
+
+func alterShareGroupOffsetsAPI() descriptor {
+	return descriptor{
+		handle: (*call).alterShareGroupOffsets,
+		needs:  access{auth.GroupResource: auth.Read, auth.TopicResource: auth.Read},
+		about: about(func(req *kmsg.AlterShareGroupOffsetsRequest) []subject {
+			return aboutGroup(req.GroupID)
+		}),
+		refuse: refusing(func(
+			_ *kmsg.AlterShareGroupOffsetsRequest,
+			resp *kmsg.AlterShareGroupOffsetsResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode, resp.ErrorMessage = err.Code, messageOf(err)
+		}),
+	}
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -34,4 +35,20 @@ func (k *call) deleteShareGroupOffsets() {
 		}
 		k.reply(resp)
 	})
+}
+
+func deleteShareGroupOffsetsAPI() descriptor {
+	return descriptor{
+		handle: (*call).deleteShareGroupOffsets,
+		needs:  access{auth.GroupResource: auth.Delete, auth.TopicResource: auth.Read},
+		about: about(func(req *kmsg.DeleteShareGroupOffsetsRequest) []subject {
+			return aboutGroup(req.GroupID)
+		}),
+		refuse: refusing(func(
+			_ *kmsg.DeleteShareGroupOffsetsRequest,
+			resp *kmsg.DeleteShareGroupOffsetsResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode, resp.ErrorMessage = err.Code, messageOf(err)
+		}),
+	}
 }

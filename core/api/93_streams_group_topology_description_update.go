@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -13,4 +14,21 @@ func (k *call) streamsGroupTopologyDescriptionUpdate() {
 	resp.ErrorCode = kerr.UnsupportedVersion.Code
 	resp.ErrorMessage = kmsg.StringPtr("the broker keeps no descriptions of topologies")
 	k.reply(resp)
+}
+
+func streamsGroupTopologyDescriptionUpdateAPI() descriptor {
+	return descriptor{
+		handle: (*call).streamsGroupTopologyDescriptionUpdate,
+		needs:  access{auth.GroupResource: auth.Read},
+		about: about(func(req *kmsg.StreamsGroupTopologyDescriptionUpdateRequest) []subject {
+			return aboutGroup(req.Group)
+		}),
+		refuse: refusing(func(
+			_ *kmsg.StreamsGroupTopologyDescriptionUpdateRequest,
+			resp *kmsg.StreamsGroupTopologyDescriptionUpdateResponse, err *kerr.Error,
+		) {
+			resp.ErrorCode, resp.ErrorMessage = err.Code, messageBut(err, refusedByACLs...)
+		}),
+		advertised: hasStreamsProtocol,
+	}
 }

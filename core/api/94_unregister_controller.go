@@ -10,6 +10,7 @@ import (
 // metadata.version 4.4-IV2.
 func unregisterController() controllerAPI {
 	return byController[*kmsg.UnregisterControllerRequest, *kmsg.UnregisterControllerResponse]{
+		needs: altersCluster,
 		serve: decide((*controller.Controller).UnregisterController),
 		refuse: func(_ *kmsg.UnregisterControllerRequest, resp *kmsg.UnregisterControllerResponse,
 			f failure) {

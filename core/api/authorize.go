@@ -6,7 +6,6 @@ import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/controller"
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -14,10 +13,6 @@ import (
 
 // initAccess makes the authorizer, if one is configured, and has it look at requests before their handlers do.
 func (s *Server) initAccess() {
-	s.access = accessTable()
-	for key, handler := range s.handlers {
-		invariant.Check(handler == nil || key < len(s.access) && s.access[key] != access{}, "%s has no line in accessTable", kmsg.NameForKey(int16(key)))
-	}
 	a := s.Config.Authorizer
 	if a == nil {
 		return
@@ -46,10 +41,10 @@ func (s *Server) acls() *auth.ACLs {
 // may reports whether the client may do with a resource what the request's API does with resources
 // of that type.
 func (k *call) may(kind auth.ResourceType, name string) bool {
-	return k.mayDo(k.server.access[k.req.Key][kind], kind, name)
+	return k.mayDo(k.api().needs[kind], kind, name)
 }
 
-// mayDo is may for an operation that is not the one in accessTable.
+// mayDo is may for an operation that is not the one in the API's descriptor.
 func (k *call) mayDo(op auth.Operation, kind auth.ResourceType, name string) bool {
 	a := k.server.authorizer
 	return a == nil || k.client.isNode || k.client.rightsBy(a).Allowed(op, kind, name)
@@ -84,42 +79,8 @@ type subject struct {
 // subjects are what a request is about as a whole, in the order in which Kafka looks at them. Requests that name many things of a kind
 // have none of it here.
 func (k *call) subjects() []subject {
-	group := func(name string) []subject { return []subject{{auth.GroupResource, name}} }
-	switch req := k.req.Body.(type) {
-	case *kmsg.OffsetCommitRequest:
-		return group(req.Group)
-	case *kmsg.JoinGroupRequest:
-		return group(req.Group)
-	case *kmsg.HeartbeatRequest:
-		return group(req.Group)
-	case *kmsg.LeaveGroupRequest:
-		return group(req.Group)
-	case *kmsg.SyncGroupRequest:
-		return group(req.Group)
-	case *kmsg.OffsetDeleteRequest:
-		return group(req.Group)
-	case *kmsg.ConsumerGroupHeartbeatRequest:
-		return group(req.Group)
-	case *kmsg.ShareGroupHeartbeatRequest:
-		return group(req.GroupID)
-	case *kmsg.ShareFetchRequest:
-		return group(deref(req.GroupID))
-	case *kmsg.ShareAcknowledgeRequest:
-		return group(deref(req.GroupID))
-	case *kmsg.AlterShareGroupOffsetsRequest:
-		return group(req.GroupID)
-	case *kmsg.DeleteShareGroupOffsetsRequest:
-		return group(req.GroupID)
-	case *kmsg.StreamsGroupHeartbeatRequest:
-		return group(req.Group)
-	case *kmsg.StreamsGroupTopologyDescriptionUpdateRequest:
-		return group(req.Group)
-	case *kmsg.AddOffsetsToTxnRequest:
-		return []subject{{auth.TransactionalIDResource, req.TransactionalID}, {auth.GroupResource, req.Group}}
-	case *kmsg.EndTxnRequest:
-		return []subject{{auth.TransactionalIDResource, req.TransactionalID}}
-	case *kmsg.TxnOffsetCommitRequest:
-		return []subject{{auth.TransactionalIDResource, req.TransactionalID}, {auth.GroupResource, req.Group}}
+	if about := k.api().about; about != nil {
+		return about(k.req.Body)
 	}
 	if k.isAboutCluster() {
 		return []subject{{auth.ClusterResource, auth.ClusterName}}
@@ -129,8 +90,7 @@ func (k *call) subjects() []subject {
 
 // isAboutCluster reports whether an API needs something of the cluster and of nothing else. All of the quorum's do.
 func (k *call) isAboutCluster() bool {
-	needs := k.server.access[k.req.Key]
-	return needs == access{auth.ClusterResource: needs[auth.ClusterResource]} || k.controllerSide && k.req.Key == int16(kmsg.Fetch)
+	return k.api().needs.isOnlyCluster() || k.controllerSide && k.req.Key == int16(kmsg.Fetch)
 }
 
 // isAdmitted checks the client's rights to what a request is about as a whole, and refuses the
@@ -161,14 +121,15 @@ func (k *call) tellRefused(kind auth.ResourceType, name string) {
 		return
 	}
 	k.isRefusalTold = true
-	op := k.server.access[k.req.Key][kind]
+	op := k.api().needs[kind]
 	k.server.complain(event.AccessDenied, fmt.Sprintf("%.249q at %s was refused a %s, which needs an ACL for %s on %s %.249q",
 		k.client.principal, k.client.host, wire.KeyName(k.req.Key), op, kind, name))
 }
 
 // mayOtherwise is for requests that need one of two operations on the cluster.
 func (k *call) mayOtherwise() bool {
-	return k.req.Key == int16(kmsg.WriteTxnMarkers) && k.mayDo(auth.Alter, auth.ClusterResource, auth.ClusterName)
+	op := k.api().orOnCluster
+	return op != 0 && k.mayDo(op, auth.ClusterResource, auth.ClusterName)
 }
 
 // refusalOf returns the error for a client that lacks the right to a resource.

@@ -7,44 +7,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// controllerTable has the APIs that the active controller answers, by key; nil: it is no such API.
-func controllerTable() []controllerAPI {
-	return []controllerAPI{
-		kmsg.CreateTopics:               createTopics(),
-		kmsg.DeleteTopics:               deleteTopics(),
-		kmsg.AlterConfigs:               alterConfigs(),
-		kmsg.CreateACLs:                 createAcls(),
-		kmsg.DeleteACLs:                 deleteAcls(),
-		kmsg.CreatePartitions:           createPartitions(),
-		kmsg.ElectLeaders:               electLeaders(),
-		kmsg.IncrementalAlterConfigs:    incrementalAlterConfigs(),
-		kmsg.AlterPartitionAssignments:  alterPartitionReassignments(),
-		kmsg.ListPartitionReassignments: listPartitionReassignments(),
-		kmsg.AlterClientQuotas:          alterClientQuotas(),
-		kmsg.CreateDelegationToken:      createDelegationToken(),
-		kmsg.RenewDelegationToken:       renewDelegationToken(),
-		kmsg.ExpireDelegationToken:      expireDelegationToken(),
-		kmsg.AlterUserSCRAMCredentials:  alterUserScramCredentials(),
-		kmsg.DescribeQuorum:             describeQuorum(),
-		kmsg.AlterPartition:             alterPartition(),
-		kmsg.UpdateFeatures:             updateFeatures(),
-		kmsg.BrokerRegistration:         brokerRegistration(),
-		kmsg.BrokerHeartbeat:            brokerHeartbeat(),
-		kmsg.UnregisterBroker:           unregisterBroker(),
-		kmsg.ControllerRegistration:     controllerRegistration(),
-		kmsg.UnregisterController:       unregisterController(),
-		kmsg.AllocateProducerIDs:        allocateProducerIDs(),
-		kmsg.AssignReplicasToDirs:       assignReplicasToDirs(),
-		kmsg.AddRaftVoter:               addRaftVoter(),
-		kmsg.RemoveRaftVoter:            removeRaftVoter(),
-	}
-}
-
 // controllerAPI is what the rest of the package asks of an API that the active controller answers.
 // The API's own file has all of it, as a byController.
 type controllerAPI interface {
-	// handle answers a request that came to a listener.
-	handle(k *call)
+	// describe returns the API's line in apiTable.
+	describe() descriptor
 	// answer has the controller of this node answer.
 	answer(k *call)
 	// refusal is the answer to a request that failed as a whole.
@@ -58,6 +25,9 @@ type controllerAPI interface {
 
 // byController is such an API, with its requests and answers.
 type byController[Q kmsg.Request, R kmsg.Response] struct {
+	// needs and advertised: see descriptor.
+	needs      access
+	advertised func(s *Server, controllerSide bool) bool
 	// serve has this node's controller, or its quorum, answer.
 	serve func(k *call, req Q, done func(R))
 	// refuse puts a failure of the whole request where the answer has room for it: at the top or in
@@ -82,6 +52,15 @@ type failure struct {
 // decide is byController.serve for an API of which nothing but the controller has a say.
 func decide[Q kmsg.Request, R kmsg.Response](f func(*controller.Controller, Q, func(R))) func(*call, Q, func(R)) {
 	return func(k *call, req Q, done func(R)) { f(k.server.Controller, req, done) }
+}
+
+func (a byController[Q, R]) describe() descriptor {
+	return descriptor{
+		handle: a.handle, controller: a, needs: a.needs, advertised: a.advertised,
+		refuse: func(k *call, err *kerr.Error) { k.reply(a.refusal(k.req.Body, err)) },
+		// A node that is not the active controller says so at once, and the sender tries another one.
+		atStart: onControllerListener,
+	}
 }
 
 func (a byController[Q, R]) handle(k *call) {
@@ -129,10 +108,10 @@ func (s *Server) refusal(req kmsg.Request, err error) kmsg.Response {
 
 // controllerAPI is nil for a key that the controller does not answer.
 func (s *Server) controllerAPI(key int16) controllerAPI {
-	if int(key) >= len(s.controllerAPIs) {
+	if int(key) >= len(s.apis) {
 		return nil
 	}
-	return s.controllerAPIs[key]
+	return s.apis[key].controller
 }
 
 func replyTo[R kmsg.Response](k *call) func(R) {

@@ -14,7 +14,8 @@ import (
 // a request that failed: both look where the answer has its error codes.
 func TestEveryControllerAPITellsOfItsFailures(t *testing.T) {
 	count := 0
-	for key, a := range controllerTable() {
+	for key, d := range apiTable() {
+		a := d.controller
 		if a == nil {
 			continue
 		}

@@ -66,34 +66,32 @@ type Node struct {
 // Server answers the requests of all connections of a node.
 type Server struct {
 	Node
-	handlers []func(*call) // by API key
-	// controllerAPIs are those that the active controller answers, by key.
-	controllerAPIs []controllerAPI
-	conns          []*conn // in no order but a repeatable one
-	stalled        []*conn // not read until bytes in flight fall; in order of stalling
-	bytesInFlight  int
-	sessions       sessions
-	producerIDs    producerIDs
-	verifying      map[string][]*verification // by transactional id; the first of each waits for the coordinator
-	creating       map[string]bool            // topics that the controller was asked for
-	uncreated      map[string]string          // why those could not be created that failed of late
-	closing        bool
-	lastAsked      network.Addr   // of the controllers; empty: none
-	calls          []*call        // free
-	produces       []*produceCall // free
-	fetches        []*fetchCall   // free
-	topic          topicMemo
-	news           news
-	telemetry      telemetry
-	quotas         *quota.Manager
-	admission      admission
-	meters         []Meter // by API key
+	apis          []descriptor  // by API key
+	handlers      []func(*call) // by API key, behind the authorizer
+	conns         []*conn       // in no order but a repeatable one
+	stalled       []*conn       // not read until bytes in flight fall; in order of stalling
+	bytesInFlight int
+	sessions      sessions
+	producerIDs   producerIDs
+	verifying     map[string][]*verification // by transactional id; the first of each waits for the coordinator
+	creating      map[string]bool            // topics that the controller was asked for
+	uncreated     map[string]string          // why those could not be created that failed of late
+	closing       bool
+	lastAsked     network.Addr   // of the controllers; empty: none
+	calls         []*call        // free
+	produces      []*produceCall // free
+	fetches       []*fetchCall   // free
+	topic         topicMemo
+	news          news
+	telemetry     telemetry
+	quotas        *quota.Manager
+	admission     admission
+	meters        []Meter // by API key
 	// maxMessageDefault is max.message.bytes of a topic that does not say.
 	maxMessageDefault int
 	nodeName          string           // of this node as a config resource
 	itself            client           // who this node's own requests come from
 	authorizer        *auth.Authorizer // nil: everybody may do everything
-	access            []access         // by API key
 	startup           startup
 	secrets           *rand.Rand
 	logsRequests      bool
@@ -102,9 +100,9 @@ type Server struct {
 
 // NewServer makes the server of a node. It accepts nothing until Listen.
 func NewServer(n Node) *Server {
-	ofController := controllerTable()
+	apis := apiTable()
 	s := &Server{
-		Node: n, handlers: handlers(ofController), controllerAPIs: ofController,
+		Node: n, apis: apis, handlers: handlers(apis),
 		creating: map[string]bool{}, uncreated: map[string]string{},
 		verifying: map[string][]*verification{},
 	}

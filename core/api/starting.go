@@ -7,7 +7,6 @@ import (
 
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A node that has just started has empty or old metadata. A response from it would report that
@@ -60,19 +59,17 @@ func (c *conn) isLoaded() bool {
 	return c.server.hasJoined()
 }
 
-// servedAtStart reports whether the node serves a request before it has loaded its state. The
-// response to such a request must not depend on the metadata, or must say that it is unknown.
+// servedAtStart reports whether the node serves a request before it has loaded its state.
 func (k *call) servedAtStart() bool {
-	switch kmsg.Key(k.req.Key) {
-	case kmsg.ApiVersions, kmsg.SASLHandshake, kmsg.SASLAuthenticate:
-		return k.conn.arrivedOn.early // see addFeatures and refuseLogin
-	case kmsg.Vote, kmsg.BeginQuorumEpoch, kmsg.EndQuorumEpoch, kmsg.Fetch, kmsg.FetchSnapshot,
-		kmsg.UpdateRaftVoter, kmsg.Envelope:
-		return k.controllerSide // see isAdmitted
-	}
-	// A node that is not the active controller says so at once, and the sender tries another one.
-	return k.controllerSide && k.server.controllerAPI(k.req.Key) != nil
+	return int(k.req.Key) < len(k.server.apis) && k.api().atStart != nil && k.api().atStart(k)
 }
+
+// beforeLogin is descriptor.atStart for the requests that open a connection: see addFeatures and
+// refuseLogin.
+func beforeLogin(k *call) bool { return k.conn.arrivedOn.early }
+
+// onControllerListener is descriptor.atStart for the requests by which nodes start: see isAdmitted.
+func onControllerListener(k *call) bool { return k.controllerSide }
 
 // defers keeps a request until the node has loaded its state, and reports whether it did. Later
 // requests of the connection wait behind it.

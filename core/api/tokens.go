@@ -17,10 +17,10 @@ func (k *call) mayHaveTokens() bool {
 
 // tokenAPI is byController for delegation tokens, which need a client that may have them.
 func tokenAPI[Q kmsg.Request, R kmsg.Response](
-	serve func(*call, Q, func(R)), refuse func(Q, R, failure), codeOf func(R) int16,
+	needs access, serve func(*call, Q, func(R)), refuse func(Q, R, failure), codeOf func(R) int16,
 ) controllerAPI {
 	a := byController[Q, R]{
-		refuse: refuse, forwarded: true, needsSpace: func(Q) bool { return true },
+		needs: needs, refuse: refuse, forwarded: true, needsSpace: func(Q) bool { return true },
 		says: func(resp R, code int16) bool { return codeOf(resp) == code },
 	}
 	a.serve = func(k *call, req Q, done func(R)) {
