@@ -68,9 +68,9 @@ func (s *State) DeletionAnswered(
 	at := slices.Index(open, d.offset)
 	s.deletions.requested[d.part] = slices.Delete(open, at, at+1)
 	before, after := d.before, s.extentOf(d.leader, false)
-	if !before.known || !after.known || before.epoch != after.epoch ||
-		before.incarnation != after.incarnation {
-		return // the broker may have responded in another leader epoch
+	if s.exempt(checks.LeaderChanged, !before.known || !after.known || before.epoch != after.epoch ||
+		before.incarnation != after.incarnation) {
+		return
 	}
 	s.compared(checks.I35)
 	wrong := d.judge(err, lowWatermark, &after)

@@ -76,19 +76,24 @@ func (a *administrator) report(id checks.ID, promise string, broker int32, wrong
 	}
 }
 
+func (a *administrator) exempt(x checks.Exemption, applies bool) bool {
+	return a.all.state.Exemptions().If(x, applies)
+}
+
 // steadyImage returns a function that returns the node's metadata if that has not changed since
 // this call, and nil otherwise. A response from that time follows from exactly this metadata.
-func steadyImage(n *cluster.Node) func() *metadata.Image {
+func (a *administrator) steadyImage(n *cluster.Node) func() *metadata.Image {
 	img := n.Cluster.Image(n.ID)
 	if img == nil || !n.Ready {
 		return func() *metadata.Image { return nil }
 	}
 	process, offset := n.Broker, img.Offset()
 	return func() *metadata.Image {
-		if now := n.Cluster.Image(n.ID); now != nil && n.Broker == process && now.Offset() == offset {
-			return now
+		now := n.Cluster.Image(n.ID)
+		if a.exempt(checks.MetadataChanged, now == nil || n.Broker != process || now.Offset() != offset) {
+			return nil
 		}
-		return nil
+		return now
 	}
 }
 
@@ -97,7 +102,7 @@ func steadyImage(n *cluster.Node) func() *metadata.Image {
 func (a *administrator) query(
 	from *Client, n *cluster.Node, req kmsg.Request, compare func(kmsg.Response, *metadata.Image),
 ) {
-	steady := steadyImage(n)
+	steady := a.steadyImage(n)
 	from.Send(n.ID, req, a.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
 		if img := steady(); err == nil && img != nil {
 			compare(resp, img)
@@ -132,7 +137,8 @@ func (w metadataWrite[T]) send(a *administrator, n *cluster.Node) {
 	a.Send(n.ID, w.req, a.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
 		isSteady := a.all.cluster.Controller() == active && active.Broker.Controller() == controller &&
 			controller.Epoch() == epoch && a.Loop.Now().Sub(began) < promptWrite
-		if a.inDoubt = a.inDoubt || err != nil || !isSteady || isTransient(w.code(resp)); !a.inDoubt {
+		a.inDoubt = a.inDoubt || err != nil || !isSteady || isTransient(w.code(resp))
+		if !a.exempt(checks.WriteInDoubt, a.inDoubt) {
 			w.compare(resp, before, w.read(controller.Image()))
 		}
 		a.next()

@@ -76,13 +76,14 @@ func (x *configAdmin) produce() {
 		x.next()
 		return
 	}
-	before, steady := n.Moment(), steadyImage(n)
+	before, steady := n.Moment(), x.steadyImage(n)
 	b, value, ageMs := x.drawBatch(before.UnixMilli)
 	req := ProduceOne(configPartition, -1, x.Timeout/2, before.UnixMilli, nil)
 	req.Topics[0].Partitions[0].Records = b
 	x.Send(n.ID, req, x.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
 		img, after := steady(), n.Moment()
-		if err != nil || img == nil || after.ClockSets != before.ClockSets {
+		if err != nil || img == nil ||
+			x.exempt(checks.MetadataChanged, after.ClockSets != before.ClockSets) {
 			x.next()
 			return
 		}

@@ -161,7 +161,7 @@ func (p *Position) checkContent(b record.Batch, r record.Record, f format) {
 
 // checkStored compares the acknowledgement of a batch with the batch in the leader's log.
 func (a *Clients) checkStored(p *Producer, b *Batch, offset int64) {
-	if p.o.Idempotent && b.attempts > 1 {
+	if a.state.Exemptions().If(checks.BatchRetried, p.o.Idempotent && b.attempts > 1) {
 		return // the leader may respond to a duplicate with the data of an earlier leader
 	}
 	id, timestamp := b.Lane.Part.ID, b.maxTimestamp

@@ -100,7 +100,7 @@ func (x *featureAdmin) update(n *cluster.Node, f feature) {
 			if f.name == model.MetadataVersion {
 				after.metadataVersion = before.metadataVersion
 			}
-			if after != before {
+			if x.exempt(checks.MetadataChanged, after != before) {
 				return // a node has registered meanwhile
 			}
 			u := model.FeatureUpdate{Name: f.name, From: before.level, To: to, Downgrade: way != Upgrade,

@@ -51,7 +51,7 @@ func (d recordDeleter) send(leader *cluster.Node, id event.Partition, offset int
 	if state != nil {
 		deletion = state.Deleting(leader.ID, id, offset)
 	}
-	steady := steadyImage(leader)
+	steady := d.steadyImage(leader)
 	d.Send(leader.ID, req, d.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
 		defer d.next()
 		if err != nil || state == nil {

@@ -89,7 +89,7 @@ func (x *scramAdmin) change(n *cluster.Node, u scramUser, password int) {
 }
 
 func (x *scramAdmin) authenticate(n *cluster.Node, u scramUser, password int) {
-	session, steady := newSASLSession(x.Client, n.ID, x.next), steadyImage(n)
+	session, steady := newSASLSession(x.Client, n.ID, x.next), x.steadyImage(n)
 	login := &scramLogin{scramUser: u, password: password, nonce: strconv.FormatUint(x.rand.Uint64(), 36)}
 	session.logIn(login, func() {}, func(_ time.Duration, code int16) {
 		if img := steady(); img != nil {

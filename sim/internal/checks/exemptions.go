@@ -35,6 +35,11 @@ const (
 	LooseCommits
 	BackupSourceLost
 
+	LatestDeleted
+	BatchRetried
+	MetadataChanged
+	WriteInDoubt
+
 	FaultActive
 	FencingExplained
 	DiskFaulty
@@ -77,8 +82,8 @@ var exemptions = [numExemptions]ExemptionRow{
 	AbortMarkerCompacted: {"abort-marker-compacted", "I11", "a replica was away until an abort " +
 		"marker had been compacted: it may treat that transaction's records as committed"},
 
-	LeaderChanged: {"leader-changed", "H3", "the leader changed or restarted during a " +
-		"ListOffsets request: the response is not checked"},
+	LeaderChanged: {"leader-changed", "H3 I35", "the leader changed or restarted during a " +
+		"ListOffsets or DeleteRecords request: the response is not checked"},
 	OffsetUnknown: {"offset-unknown", "I1", "a record was acknowledged without an offset, and " +
 		"retention has run: the final log need not have it"},
 	LateTransaction: {"late-transaction", "H2 I23", "with transaction.version 1, a late request " +
@@ -87,6 +92,15 @@ var exemptions = [numExemptions]ExemptionRow{
 		"transactions: its copies are not counted"},
 	BackupSourceLost: {"backup-source-lost", "I23", "the source of a backup lost records: the " +
 		"restored copy of that partition, or the restored transactions, are not compared"},
+
+	LatestDeleted: {"latest-deleted", "H3", "DeleteRecords has deleted the latest record of a " +
+		"batch, but not the batch: the offset of the latest timestamp is not checked"},
+	BatchRetried: {"batch-retried", "I34", "an idempotent producer has sent a batch again: the " +
+		"timestamp in the response to a possible duplicate is not checked"},
+	MetadataChanged: {"metadata-changed", "I35 I36 I37", "a node's metadata or wall clock changed " +
+		"during a request: the response is not compared with them"},
+	WriteInDoubt: {"write-in-doubt", "I36 I37", "an admin request was slow, failed or met a new " +
+		"controller, and may take effect later: that client's writes are no longer checked"},
 
 	FaultActive: {"fault-active", "LV", "a fault affects a producer, its partition or the " +
 		"quorum: there is no deadline for the acknowledgement"},
