@@ -46,7 +46,9 @@ func (s *State) checkPartitions(img *metadata.Image) {
 	img.Partitions(func(p *metadata.Partition) bool {
 		if p.Leader < 0 {
 			s.stuck(s.sinceWhen(p), "partition %s has no leader", p.Key())
-		} else if len(p.ISR) < len(p.Replicas) {
+		} else if slices.ContainsFunc(s.in.Nodes(), func(id int32) bool {
+			return p.HasReplica(id) && !contains(p.ISR, id)
+		}) {
 			s.stuck(s.sinceWhen(p), "partition %s has an ISR of %v of its replicas %v", p.Key(), p.ISR, p.Replicas)
 		}
 		return true

@@ -24,6 +24,8 @@ func variantFlags(f *pflag.FlagSet, v *sim.Variant) {
 	f.BoolVar(&v.Logins, "logins", false, "brokers and controllers log in to each other, and again whenever their sessions end")
 	f.BoolVar(&v.Guests, "guests", false, "access is controlled in each run, and a client asks for what it may do and what it may not")
 	f.BoolVar(&v.Tokens, "tokens", false, "clients make delegation tokens in each run, and log in by them; access is controlled")
+	f.BoolVar(&v.Availability, "availability", false, "each run has a light load and long or permanent faults, not only one in five; overrides the flags that add features or faults")
+	f.BoolVar(&v.Ordinary, "ordinary", false, "no run is such an availability run")
 	f.BoolVar(&v.LogDirs, "log-dirs", false, "each broker has two log directories: one may fail, and replicas move between them")
 }
 

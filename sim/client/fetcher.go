@@ -24,6 +24,7 @@ type fetcher struct {
 	session      []sessionPart // what the broker's session holds; of a full fetch, what was asked for
 	current      []*Position   // what is to be fetched now
 	req          kmsg.FetchRequest
+	received     receivedBytes
 }
 
 // sessionPart is a partition as the session has it.
@@ -147,6 +148,7 @@ func (f *fetcher) answered(msg kmsg.Response, err error) {
 		return
 	}
 	resp := msg.(*kmsg.FetchResponse)
+	f.received.count(resp)
 	f.advanceSession(resp)
 	if len(resp.Topics) == 0 {
 		f.consumer.fetched(0) // in a session: nothing is new

@@ -49,18 +49,23 @@ func (l *Link) onProduced(size int, resp *kmsg.ProduceResponse) {
 	}
 }
 
-// limitProducers sets the quotas of those producers that have one, or takes them back.
+// limitProducers sets the quotas of the producers and consumers that have one, or takes them back.
 func (a *admin) limitProducers(on bool, done func()) {
 	req := kmsg.NewPtrAlterClientQuotasRequest()
-	for i, o := range a.all.schedule.Options.Producers {
-		if o.Quota == 0 {
-			continue
+	limit := func(name, key string, quota int) {
+		if quota == 0 {
+			return
 		}
-		name := fmt.Sprintf("p%d", i)
 		e := kmsg.NewAlterClientQuotasRequestEntry()
 		e.Entity = append(e.Entity, kmsg.AlterClientQuotasRequestEntryEntity{Type: "client-id", Name: &name})
-		e.Ops = append(e.Ops, kmsg.AlterClientQuotasRequestEntryOp{Key: "producer_byte_rate", Value: float64(o.Quota), Remove: !on})
+		e.Ops = append(e.Ops, kmsg.AlterClientQuotasRequestEntryOp{Key: key, Value: float64(quota), Remove: !on})
 		req.Entries = append(req.Entries, e)
+	}
+	for _, p := range a.all.Producers {
+		limit(p.Name, "producer_byte_rate", p.o.Quota)
+	}
+	for _, c := range a.all.Consumers {
+		limit(c.Name, "consumer_byte_rate", c.o.Quota)
 	}
 	if len(req.Entries) == 0 {
 		done()

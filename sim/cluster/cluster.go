@@ -48,10 +48,11 @@ type Cluster struct {
 	copies   datadir.Reader // of a rebuilt cluster
 	Machines []*Node        // by id
 
-	id     string             // the cluster's, once the operator has noted it
-	moves  int                // how often the controllers got new addresses
-	grown  *schedule.Schedule // with all voters, while schedule has only the first; else nil
-	unborn []int32            // machines that do not exist until the cluster grows
+	id      string             // the cluster's, once the operator has noted it
+	moves   int                // how often the controllers got new addresses
+	grown   *schedule.Schedule // with all voters, while schedule has only the first; else nil
+	unborn  []int32            // machines that do not exist until the cluster grows
+	retired []int32            // machines that a permanent fault has taken
 }
 
 // New makes the nodes that a schedule names; none runs yet.

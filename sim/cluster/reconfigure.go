@@ -73,7 +73,7 @@ func (c *Cluster) Grow() (added []*Node) {
 
 // Present are the machines that exist now.
 func (c *Cluster) Present() []*Node {
-	if len(c.unborn) == 0 {
+	if len(c.unborn)+len(c.retired) == 0 {
 		return c.Machines
 	}
 	return slices.DeleteFunc(slices.Clone(c.Machines), func(n *Node) bool { return n.Absent })

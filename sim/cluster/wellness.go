@@ -34,7 +34,7 @@ func (c *Cluster) Ailment() string {
 func (c *Cluster) fenced() (id int32) {
 	id = -1
 	c.NewestImage().Brokers(func(b *metadata.Broker) bool {
-		if b.Fenced {
+		if b.Fenced && !c.isRetired(b.ID) {
 			id = b.ID
 		}
 		return id < 0
@@ -67,7 +67,7 @@ func (c *Cluster) ailmentOf(p event.Partition, reg *metadata.Partition) string {
 		return fmt.Sprintf("%s has no leader; replicas %v, ISR %v, ELR %v", p, reg.Replicas, reg.ISR, reg.ELR)
 	case len(reg.Adding)+len(reg.Removing) > 0:
 		return fmt.Sprintf("the reassignment of %s is not over: replicas %v, adding %v, removing %v", p, reg.Replicas, reg.Adding, reg.Removing)
-	case len(reg.ISR) != len(reg.Replicas):
+	case len(reg.ISR) != len(c.surviving(reg.Replicas)) || slices.ContainsFunc(reg.ISR, c.isRetired):
 		return fmt.Sprintf("the ISR of %s is %v of %v; the leader is %d", p, reg.ISR, reg.Replicas, reg.Leader)
 	}
 	leader := c.ByID(reg.Leader).Broker.Replicas().Partition(p)
@@ -77,7 +77,7 @@ func (c *Cluster) ailmentOf(p event.Partition, reg *metadata.Partition) string {
 	case leader.HighWatermark() != leader.Log().LogEndOffset():
 		return fmt.Sprintf("the high watermark of %s is %d, its log ends at %d", p, leader.HighWatermark(), leader.Log().LogEndOffset())
 	}
-	for _, id := range reg.Replicas {
+	for _, id := range c.surviving(reg.Replicas) {
 		switch r := c.ByID(id).Broker.Replicas().Partition(p); {
 		case r == nil || r.Log() == nil:
 		case r.Log().IsRebuilding():

@@ -178,10 +178,10 @@ func (c *Chaos) Begin(f *schedule.Fault, target string) *Strike {
 		c.struck = target
 	}
 	c.Active = append(c.Active, s)
-	if f.Kind != schedule.Reset {
-		c.end(s, f.For)
-	} else {
+	if f.Kind == schedule.Reset {
 		c.End(s)
+	} else if !f.Permanent {
+		c.end(s, f.For)
 	}
 	c.goOn(f)
 	return s
@@ -206,10 +206,11 @@ func (c *Chaos) End(s *Strike) {
 	s.undo()
 }
 
-// Heal ends all faults; none begins after it.
+// Heal ends all faults; none begins after it. Nodes with a permanent fault do not return.
 func (c *Chaos) Heal() {
 	c.Healing = true
 	c.Armed = [event.NumKinds][]*ambush{}
+	c.retireNodes()
 	for _, s := range c.Active {
 		c.End(s)
 	}

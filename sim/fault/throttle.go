@@ -25,6 +25,7 @@ func (c *Chaos) reassignThrottled(s *Strike, p event.Partition, reg *metadata.Pa
 	lift := func() { c.liftThrottle(p.Topic, looksAtThrottle) }
 	isAnswered := false
 	req, code := client.ThrottleRequest(p.Topic, s.Fault.Size/schedule.WaysToReassign)
+	client.ThrottleOneSide(req, s.Fault.Side)
 	c.operator.Ask(client.Wish{Req: req, Code: code, Over: s.isOver, Done: func(bool) {
 		if isAnswered = true; s.Ended {
 			lift()

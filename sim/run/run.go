@@ -52,20 +52,21 @@ type stopRun struct{}
 
 // run is one run under way.
 type run struct {
-	schedule   *schedule.Schedule
-	options    RunOptions
-	world      *virtual.World
-	cluster    *cluster.Cluster
-	chaos      *fault.Chaos
-	buggify    *buggify.Plan // nil: nothing armed
-	clients    *client.Clients
-	judge      judge
-	result     *Result
-	sightings  sightings
-	behaviours behaviours
-	encore     encore
-	tape       *tape             // nil: nothing comes from outside
-	measureAt  scheduler.Instant // the next time
+	schedule     *schedule.Schedule
+	options      RunOptions
+	world        *virtual.World
+	cluster      *cluster.Cluster
+	chaos        *fault.Chaos
+	buggify      *buggify.Plan // nil: nothing armed
+	clients      *client.Clients
+	judge        judge
+	result       *Result
+	sightings    sightings
+	behaviours   behaviours
+	encore       encore
+	availability availability
+	tape         *tape             // nil: nothing comes from outside
+	measureAt    scheduler.Instant // the next time
 }
 
 // Run plays a schedule to its end, or to its first violation.
@@ -206,6 +207,7 @@ func (r *run) begin() {
 	r.switchBuggify(true)
 	r.clients.Start()
 	r.judge.workloads.start()
+	r.availability.begin(r)
 	if r.options.lie != nil {
 		r.options.lie(r)
 	}
@@ -259,13 +261,17 @@ func (r *run) Observe(node int32, e *event.Event) {
 		r.trace(entryOf(node, e))
 	}
 	r.judge.observe(node, e)
+	r.availability.observe(node, e, r.world.Now())
 	if len(r.chaos.Armed[e.Kind]) > 0 {
 		r.chaos.Observe(node, e)
 	}
 }
 
 // afterTurn lets the state checkers look at what a turn has changed.
-func (r *run) afterTurn(node int32) { r.judge.afterTurn(node) }
+func (r *run) afterTurn(node int32) {
+	r.availability.look(r.world.Now())
+	r.judge.afterTurn(node)
+}
 
 // Restarted implements Observer.
 func (r *run) Restarted(node int32) {

@@ -78,5 +78,6 @@ const QuotaWindows = 3
 
 // HasQuotas reports whether any client has one.
 func (o *Options) HasQuotas() bool {
-	return slices.ContainsFunc(o.Producers, func(p ProducerOptions) bool { return p.Quota > 0 })
+	return slices.ContainsFunc(o.Producers, func(p ProducerOptions) bool { return p.Quota > 0 }) ||
+		slices.ContainsFunc(o.Consumers, func(c ConsumerOptions) bool { return c.Quota > 0 })
 }

@@ -109,6 +109,11 @@ type Fault struct {
 	Target string        // see place
 	Peer   string        // the same, if the kind has two hosts
 	Size   int64
+
+	// Permanent: the fault never ends, and the final checks apply to the other nodes. For is 0.
+	Permanent bool
+	// Side of a ThrottledReassign: only the "leader" or the "follower" throttles. Empty: both do.
+	Side string
 }
 
 // Check finds what no run could do.

@@ -114,6 +114,7 @@ type ConsumerOptions struct {
 	Version   int           // of Fetch
 	Committed bool          // read_committed
 	Asks      time.Duration // mean time between questions for offsets that the consumer has no use for; 0: there are none
+	Quota     int           // consumer_byte_rate, in bytes a second; 0: none
 }
 
 // Kafka's defaults, where a run does not draw something faster.

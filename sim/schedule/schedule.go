@@ -88,7 +88,7 @@ func (s *Schedule) String() string {
 		fmt.Fprintf(&b, "letters %s\n", formatFields(given(o.Shares.Letters.fields()[1:])))
 	}
 	for i := range s.Faults {
-		fmt.Fprintf(&b, "fault %s\n", formatFields(given(s.Faults[i].fields())))
+		fmt.Fprintf(&b, "fault %s\n", formatFields(newAreGiven(s.Faults[i].fields(), "label")))
 	}
 	for i := range s.Inputs {
 		fmt.Fprintf(&b, "%s\n", &s.Inputs[i])

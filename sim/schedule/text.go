@@ -138,12 +138,12 @@ func (p *ProducerOptions) fields() []field {
 }
 
 func (c *ConsumerOptions) fields() []field {
-	return []field{{"wait", &c.Wait}, {"max.bytes", &c.MaxBytes}, {"sessions", &c.Sessions}, {"version", &c.Version}, {"committed", &c.Committed}, {"asks", &c.Asks}}
+	return []field{{"wait", &c.Wait}, {"max.bytes", &c.MaxBytes}, {"sessions", &c.Sessions}, {"version", &c.Version}, {"committed", &c.Committed}, {"asks", &c.Asks}, {"quota", &c.Quota}}
 }
 
 func (f *Fault) fields() []field {
 	return []field{
 		{"label", &f.Label}, {"kind", &f.Kind}, {"at", &f.At}, {"on", &f.On}, {"series", &f.Series}, {"delay", &f.Delay}, {"for", &f.For}, {"ended", &f.Ended}, {"target", &f.Target},
-		{"peer", &f.Peer}, {"size", &f.Size},
+		{"peer", &f.Peer}, {"size", &f.Size}, {"permanent", &f.Permanent}, {"side", &f.Side},
 	}
 }

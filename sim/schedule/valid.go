@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -183,7 +184,7 @@ func (s *Schedule) checkFaults() error {
 	labels := map[string]bool{}
 	for i := range s.Faults {
 		f := &s.Faults[i]
-		if err := f.Check(&s.Options); err != nil {
+		if err := cmp.Or(f.Check(&s.Options), f.checkSide(), s.checkPermanent(f)); err != nil {
 			return fmt.Errorf("fault %s: %w", f.Label, err)
 		}
 		if labels[f.Label] {

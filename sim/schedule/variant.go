@@ -25,10 +25,18 @@ type Variant struct {
 	Strict    string        `json:"strict,omitempty"`       // the excuse that does not count
 	Rule      string        `json:"electionRule,omitempty"` // unclean.recovery.rule of all; empty: as drawn
 	Checkers  string        `json:"checkers,omitempty"`     // names of custom checkers, with commas between them
+
+	// Availability makes every seed an availability seed: light load, and long or permanent faults.
+	// Of the other fields only Length, Strict, Rule and Checkers apply then.
+	Availability bool `json:"availability,omitempty"`
+	Ordinary     bool `json:"ordinary,omitempty"` // no seed is an availability seed
 }
 
 // Draw is the schedule of a seed.
 func (v Variant) Draw(seed uint64) *Schedule {
+	if v.isAvailability(seed) {
+		return v.drawAvailability(seed)
+	}
 	o := DrawOptions(seed)
 	drawn := drawVariant(seed, &o)
 	if drawn.Shares || drawn.Streams || drawn.Tokens {
@@ -130,6 +138,12 @@ func (v Variant) Flags() (flags string) {
 	if v.Streams {
 		flags += " --streams"
 	}
+	if v.Availability {
+		flags += " --availability"
+	}
+	if v.Ordinary {
+		flags += " --ordinary"
+	}
 	if v.With != "" {
 		flags += " --with " + v.With
 	}
@@ -147,6 +161,9 @@ func (v Variant) Flags() (flags string) {
 
 // Variant is how the schedule differs from what its seed draws by default.
 func (s *Schedule) Variant() (v Variant) {
+	if s.Scenario == availabilityScenario {
+		return s.availabilityVariant()
+	}
 	v.Checkers = s.checkerNames()
 	options := DrawOptions(s.Seed)
 	drawn := drawVariant(s.Seed, &options)
@@ -160,7 +177,7 @@ func (s *Schedule) Variant() (v Variant) {
 	v.Unbounded = s.Options.Unbounded && !options.Unbounded
 	v.Groups = len(s.Options.Groups) > 0 && len(options.Groups) == 0
 	// A restore may bring a share group of its own.
-	plain := Variant{With: v.With}.Draw(s.Seed).Options
+	plain := Variant{With: v.With, Ordinary: true}.Draw(s.Seed).Options
 	v.Shares = s.Options.HasShares() && s.Options.Shares != plain.Shares
 	v.Streams = s.Options.Cluster.Threads > 0 && !drawn.Streams
 	v.Groups = v.Groups && !v.Streams
@@ -175,6 +192,7 @@ func (s *Schedule) Variant() (v Variant) {
 	if v.Voters && !s.changesVoters() && plain.Cluster.Controllers > 0 {
 		v.Voters = false // likewise
 	}
+	v.Ordinary = v.isAvailability(s.Seed)
 	return v
 }
 

@@ -220,7 +220,7 @@ func (c *cone) weighKind(e *trace.Entry, passed map[int32]bool) (int, string) {
 	if c.isOurs(e) {
 		return c.weighOurs(e, passed)
 	}
-	return 0, ""
+	return c.weighReaction(e)
 }
 
 // weighOurs weighs an entry about the violation's partition.

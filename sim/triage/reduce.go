@@ -341,6 +341,9 @@ func usualOptions(o *schedule.Options) *schedule.Options {
 // roundNumbers tries round times and small sizes of each fault.
 func (k *shrinker) roundNumbers() (gave bool) {
 	for i := range k.best.Faults {
+		gave = k.best.Faults[i].Permanent && k.change(func(c *schedule.Schedule) {
+			c.Faults[i].Permanent, c.Faults[i].For = false, c.Options.For
+		}) || gave
 		gave = k.roundTime(func(s *schedule.Schedule) *time.Duration { return &s.Faults[i].For }, true) || gave
 		gave = k.roundTime(func(s *schedule.Schedule) *time.Duration { return &s.Faults[i].At }, false) || gave
 		gave = k.smaller(func(s *schedule.Schedule) *int64 { return &s.Faults[i].Size }) || gave

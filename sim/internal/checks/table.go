@@ -45,6 +45,17 @@ const (
 	Client
 
 	LV
+	A1
+	A2
+	A3
+	A4
+	A5
+	A6
+	A7
+	A8
+	A9
+	A10
+	A11
 
 	numCheckers
 )
@@ -110,6 +121,18 @@ var table = [numCheckers]Row{
 		"client's state: error codes, checksums, throttle times"},
 
 	LV: {"LV", "P9", "liveness: every operation that no active fault affects makes progress"},
+	A1: {"A1", "P9", "the time until a dead broker is fenced, and a healthy one unfenced, with its bound"},
+	A2: {"A2", "P9", "the time until the quorum has a controller that all nodes know with its bound"},
+	A3: {"A3", "P9", "the time until a partition has a leader that all brokers know with its bound"},
+	A4: {"A4", "P9", "the time until a lagging follower leaves the ISR with its bound"},
+	A5: {"A5", "P9", "the time until a healthy ISR acknowledges a write with its bound"},
+	A6: {"A6", "P9", "the times until a group is loaded, a dead member expires and a rebalance " +
+		"ends with their bounds"},
+	A7:  {"A7", "P9", "the time until an abandoned transaction is aborted with its bound"},
+	A8:  {"A8", "P9", "each election, fencing and ISR shrink with the faults: none lacks a cause"},
+	A9:  {"A9", "P9", "each rebalance and expiry with the group's members: none lacks a cause"},
+	A10: {"A10", "P9", "the bytes that a client moves with its quota, from above and from below"},
+	A11: {"A11", "P9", "the bytes that a new replica copies with its replication throttle, likewise"},
 }
 
 // Rows returns the table. The index of a row is its ID.

@@ -1,0 +1,181 @@
+package run
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/sim/schedule"
+)
+
+// lightCluster has brokers n1 to n4, controllers of their own, and one partition that n1 leads.
+const lightCluster = `
+seed 1
+for 24s
+settle 90s
+cluster brokers=4 voters=3 combined=false session=6s heartbeat=1s request.timeout=2s
+topic name=t0 partitions=1 rf=3 min.isr=2 segment.bytes=1048576 replicas=1,2,3
+`
+
+const (
+	slowProducer  = "producer interval=300ms\n"
+	plainGroup    = "offsets\ngroup members=2 session=1500ms rebalance=1s commit=2s\n"
+	quotaClients  = "producer interval=100ms size=400 quota=2000\nconsumer max.bytes=500 quota=700\n"
+	throttledMove = `
+property replica.fetch.max.bytes=1200
+property replication.quota.window.num=3
+producer interval=25ms size=1000 keep=1-100
+fault label=move kind=throttled-reassign at=4s for=20s target=leader:t0/0 size=512004 side=leader
+`
+)
+
+func lightSchedule(t *testing.T, lines string) *schedule.Schedule {
+	t.Helper()
+	s, err := schedule.ParseSchedule(lightCluster + lines)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// secretly does something that no fault accounts for, when the cluster has been calm for a while.
+func secretly(do func(r *run)) func(r *run) {
+	return func(r *run) { r.world.After(8*time.Second, func() { do(r) }) }
+}
+
+// Each case passes as it is written. It must fail when the nodes get a property that the bounds
+// are not told of, or when something happens that no fault accounts for.
+func TestEachAvailabilityCheckerFires(t *testing.T) {
+	for _, c := range []struct {
+		checker, says, lines string
+		hidden               string
+		lie                  func(r *run)
+	}{
+		{
+			checker: "A1", says: "has not fenced broker 4",
+			lines:  slowProducer + "fault label=f kind=kill at=1s target=n4 permanent=true",
+			hidden: "broker.session.timeout.ms=8000",
+		}, {
+			checker: "A1", says: "has kept the healthy broker 4 fenced",
+			lines: slowProducer + "fault label=f kind=kill at=1s target=n3 permanent=true",
+			lie:   func(r *run) { r.cluster.Net.Clog("n4", r.cluster.Controller().Name) },
+		}, {
+			checker: "A2", says: "no active controller",
+			lines:  slowProducer + "fault label=f kind=kill at=1s target=controller permanent=true",
+			hidden: "controller.quorum.fetch.timeout.ms=15000",
+		}, {
+			checker: "A2", says: "has not found the active controller",
+			lines:  slowProducer + "fault label=f kind=pause at=1s target=controller permanent=true",
+			hidden: "controller.quorum.request.timeout.ms=20000",
+		}, {
+			checker: "A3", says: "t0-0 has had no leader",
+			lines: slowProducer + "fault label=f kind=clean-restart at=9s target=n1 permanent=true",
+			lie:   secretly(func(r *run) { r.cluster.Net.Clog(r.cluster.Controller().Name, "n4") }),
+		}, {
+			checker: "A4", says: "has kept broker 2 in the ISR",
+			lines:  slowProducer + "cluster lag=1s\nfault label=f kind=frozen-disk at=1s for=20s target=n2",
+			hidden: "replica.lag.time.max.ms=5000",
+		}, {
+			checker: "A5", says: "has not acknowledged", lines: slowProducer,
+			lie: secretly(func(r *run) { r.cluster.Net.Clog("n1", "p0") }),
+		}, {
+			checker: "A6", says: "has kept a member of group g0",
+			lines: slowProducer + "offsets\ngroup members=2 session=15s rebalance=1s protocol=consumer\n" +
+				"fault label=f kind=isolate at=7s for=17s target=m0",
+			lie: func(r *run) { r.availability.groups[0].session = 3 * time.Second },
+		}, {
+			checker: "A6", says: "the rebalance of group g0 has not finished",
+			lines:  slowProducer + "offsets\ngroup members=2 session=1500ms rebalance=1s protocol=consumer\n",
+			hidden: "group.consumer.assignment.interval.ms=15000",
+		}, {
+			checker: "A7", says: "has been open", lines: "transactions\ntxn timeout=1s hold=60s",
+			hidden: "transaction.abort.timed.out.transaction.cleanup.interval.ms=20000",
+		}, {
+			checker: "A8", says: "became resigned", lines: slowProducer,
+			lie: secretly(func(r *run) {
+				n := r.cluster.Controller()
+				n.Loop.After(0, func() { n.Broker.Raft().Resign(n.Broker.Controller().Epoch()) })
+			}),
+		}, {
+			checker: "A8", says: "shrank from [1 2 3] to [1 3]", lines: slowProducer + "cluster lag=1s",
+			lie: secretly(func(r *run) { r.cluster.Net.Clog("n1", "n2") }),
+		}, {
+			checker: "A8", says: "fenced the healthy broker 4", lines: slowProducer,
+			lie: secretly(func(r *run) { r.cluster.Net.Clog("n4", r.cluster.Controller().Name) }),
+		}, {
+			checker: "A9", says: "rebalanced group g0", lines: slowProducer + plainGroup,
+			lie: secretly(func(r *run) {
+				r.Observe(1, &event.Event{Kind: event.RebalanceBegan, Group: "g0", Reason: event.ReasonTopics})
+			}),
+		}, {
+			checker: "A9", says: "expired the live member", lines: slowProducer + plainGroup,
+			lie: secretly(func(r *run) {
+				g := r.availability.groups[0]
+				r.Observe(r.cluster.Leader(g.home).ID,
+					&event.Event{Kind: event.MemberExpired, Group: "g0", Member: g.members[0].ID})
+			}),
+		}, {
+			checker: "A10", says: "let c0 move", lines: "producer interval=100ms size=400\n" +
+				"consumer max.bytes=500 quota=700", hidden: "quota.window.size.seconds=1000",
+		}, {
+			checker: "A10", says: "starved p0", lines: quotaClients,
+			lie: func(r *run) { r.cluster.Net.SetBandwidth("p0", "n1", 600) },
+		}, {
+			checker: "A11", says: "broker 4 copied", lines: throttledMove,
+			hidden: "replication.quota.window.size.seconds=1000",
+		}, {
+			checker: "A11", says: "broker 4 is starved", lines: throttledMove,
+			lie: func(r *run) { r.cluster.Net.SetBandwidth("n1", "n4", 500) },
+		},
+	} {
+		t.Run(c.checker+" "+c.says, func(t *testing.T) {
+			var honest bounds
+			s := lightSchedule(t, c.lines)
+			r := Run(s, RunOptions{lie: func(r *run) { honest = r.availability.bounds }})
+			if len(r.Violations) > 0 || r.Bug != "" || r.Stats.Compared[c.checker] == 0 {
+				t.Fatalf("as written: %s %s, compared %v", r.Verdict(), r.Reason(), r.Stats.Compared)
+			}
+			if c.hidden != "" {
+				s = lightSchedule(t, c.lines+"\nproperty "+c.hidden)
+			}
+			r = Run(s, RunOptions{lie: func(r *run) {
+				r.availability.bounds, r.availability.hold = honest, true
+				if c.lie != nil {
+					c.lie(r)
+				}
+			}})
+			if len(r.Violations) == 0 || r.Violations[0].Checker != c.checker ||
+				!strings.Contains(r.Violations[0].Text, c.says) {
+				t.Errorf("%s: %s", r.Verdict(), r.Reason())
+			}
+		})
+	}
+}
+
+func TestAPermanentFaultLastsIfTheClusterSurvivesIt(t *testing.T) {
+	for lines, want := range map[string]string{
+		"fault label=a kind=kill at=1s target=n1 permanent=true":          "n1",
+		"fault label=a kind=power-loss at=1s target=n1 permanent=true":    "n1",
+		"fault label=a kind=pause at=1s target=n2 permanent=true":         "n2",
+		"fault label=a kind=isolate at=1s target=n101 permanent=true":     "n101",
+		"fault label=a kind=clean-restart at=1s target=n1 permanent=true": "n1",
+		"fault label=a kind=failing-disk at=1s target=n1 permanent=true":  "n1",
+		"fault label=a kind=kill at=1s for=1h target=n1":                  "",
+		// The partition needs two of its three replicas.
+		"fault label=a kind=kill at=1s target=n1 permanent=true\n" +
+			"fault label=b kind=kill at=2s target=n2 permanent=true": "n1",
+	} {
+		var played *run
+		r := Run(lightSchedule(t, slowProducer+"consumer\n"+lines), RunOptions{lie: func(r *run) { played = r }})
+		var down []string
+		for _, n := range played.cluster.Machines {
+			if !n.Up() {
+				down = append(down, n.Name)
+			}
+		}
+		if r.Verdict() != Passed || strings.Join(down, ",") != want {
+			t.Errorf("%s: %s %s; down at the end: %v", lines, r.Verdict(), r.Reason(), down)
+		}
+	}
+}

@@ -1,0 +1,183 @@
+package run
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/sim/schedule"
+)
+
+// The core's timeouts that no configuration key changes. They are repeated here, not imported:
+// a change of the core must not move the bounds that check it.
+const (
+	quorumFetchWait   = 500 * time.Millisecond // the quorum's leader holds an idle fetch
+	reconnectBackoff  = 1200 * time.Millisecond
+	controllerRequest = 5 * time.Second  // a broker waits for the controller's response
+	markerRequest     = 15 * time.Second // a coordinator waits for a leader's response
+	longestBuggify    = 2 * time.Second  // delay of a buggify site
+)
+
+// mostCandidacies is how many split votes the quorum may have in a row. Two election timeouts
+// collide in less than one round of five, so a correct quorum needs more once in 10^8 elections.
+const mostCandidacies = 12
+
+// bounds derives from a run's configuration how long the cluster may take to react to a fault.
+// docs/simulator.md has the same formulas.
+type bounds struct {
+	options *schedule.Options
+	node    *config.Config // all nodes have the same timeouts
+}
+
+// step bounds an operation that waits for no timer: a few round trips and fsyncs.
+func (b bounds) step() time.Duration {
+	return 10 * (b.options.Cluster.MaxLinkDelay + b.options.Cluster.DiskSync)
+}
+
+// reaction bounds how long a decision takes to be committed and known to all healthy nodes.
+func (b bounds) reaction() time.Duration { return reconnectBackoff + quorumFetchWait + 3*b.step() }
+
+// fence is the bound of A1. The controller needs no other node to decide.
+func (b bounds) fence() time.Duration { return b.node.SessionTimeout + time.Second }
+
+// unfence is the other bound of A1: the broker's last heartbeat may have been lost.
+func (b bounds) unfence() time.Duration {
+	return controllerRequest + b.node.HeartbeatInterval + b.reaction()
+}
+
+// candidacy is the bound of A2 for one round. The voter with the longest log times out, loses a
+// pre-vote to voters that still hear the old leader, follows it again, and times out again. A
+// leader that resigned waits for two election timeouts, each up to twice the configured one.
+func (b bounds) candidacy() time.Duration {
+	return 2*b.node.QuorumFetchTimeout + 4*b.node.ElectionTimeout + b.reaction()
+}
+
+// discovery is the bound of A2 for a node to find the new leader. The node asks the old leader and
+// another controller in turn, and may try each dead controller first. A dynamic quorum's
+// controllers are known twice, as voters and as bootstrap servers.
+func (b bounds) discovery(deadControllers int) time.Duration {
+	if b.options.Cluster.Controllers > 0 {
+		deadControllers *= 2
+	}
+	turn := quorumFetchWait + b.node.QuorumRequest + b.node.QuorumFetchTimeout/4
+	return time.Duration(1+deadControllers)*turn + b.reaction()
+}
+
+// shrink is the bound of A4: a leader checks its ISR twice in replica.lag.time.max.ms.
+func (b bounds) shrink() time.Duration { return 3*b.node.ReplicaLagTimeMax/2 + b.reaction() }
+
+// replication bounds how long healthy followers take to fetch from a leader that is new.
+func (b bounds) replication() time.Duration { return b.node.ReplicaFetchBackoff + b.reaction() }
+
+// acknowledgement is the bound of A5: a request may still wait at the old leader.
+func (b bounds) acknowledgement() time.Duration {
+	return b.options.Cluster.RequestTimeout + b.replication()
+}
+
+// expiry is the bound of A6 for a silent member. A classic member has no session while it waits
+// for JoinGroup or SyncGroup, and each of the two responses starts a new one.
+func (b bounds) expiry(g *watchedGroup) time.Duration {
+	if g.hasClassic {
+		return 2*(g.session+g.rebalance) + b.reaction()
+	}
+	return g.session + b.reaction()
+}
+
+// rebalance is the bound of A6 for one rebalance: each member hears of it or expires, revokes or
+// rejoins, and then takes its assignment or expires.
+func (b bounds) rebalance(g *watchedGroup) time.Duration {
+	return 2*(g.session+g.rebalance) + b.replication()
+}
+
+// abort is the bound of A7. A request for a marker may still wait at a silent broker.
+func (b bounds) abort(hasSilentNode bool) time.Duration {
+	var timeout time.Duration
+	for i := range b.options.Txns {
+		timeout = max(timeout, b.options.Txns[i].Timeout)
+	}
+	for i := range b.options.Groups {
+		timeout = max(timeout, b.options.Groups[i].Timeout)
+	}
+	if hasSilentNode {
+		timeout = max(timeout, markerRequest)
+	}
+	return timeout + b.node.Transactions.AbortInterval + 2*b.replication()
+}
+
+// calm is how long after its last change the cluster has finished reacting (A8, A9).
+func (b bounds) calm() time.Duration { return b.node.HeartbeatInterval + b.replication() }
+
+// staleRequests bounds how long a request to a controller can hang after its fault has ended.
+func (b bounds) staleRequests() time.Duration {
+	return max(b.options.Cluster.DialTimeout, controllerRequest) + reconnectBackoff
+}
+
+// staleFetches is the same for the requests of followers and clients.
+func (b bounds) staleFetches() time.Duration {
+	return max(b.staleRequests(), b.node.ReplicaSocketTimeout+b.replication())
+}
+
+// rate is the range of bytes that A10 and A11 allow in a time. A broker measures over a sliding
+// window, so it may be one whole window ahead or behind, and one burst in each window.
+func (bounds) rate(limit, burst int64, window, elapsed time.Duration) (least, most int64) {
+	bursts := burst * (2 + int64(elapsed/window))
+	least = limit * (elapsed - window).Milliseconds() / 1000
+	most = limit * (elapsed + window).Milliseconds() / 1000
+	return least*3/4 - bursts, most*5/4 + bursts
+}
+
+// clientWindow is the longest time over which a broker measures a client's rate.
+func (b bounds) clientWindow() time.Duration {
+	return time.Duration(b.node.QuotaWindows+1) * b.node.QuotaWindow
+}
+
+// replicationWindow is the same for throttled replication.
+func (b bounds) replicationWindow() time.Duration {
+	windows, seconds := b.number("replication.quota.window.num"), "replication.quota.window.size.seconds"
+	return time.Duration((windows+1)*b.number(seconds)) * time.Second
+}
+
+// number returns the value of a numeric broker key.
+func (b bounds) number(key string) int64 {
+	value, _ := b.node.Value(key)
+	n, _ := strconv.ParseInt(value, 10, 64) // the node has parsed it
+	return n
+}
+
+// modelledKeys are the prefixes of the properties that the bounds account for, or do not depend on.
+var modelledKeys = []string{
+	"unclean.recovery.", "log.truncated.", "replication.quota.", "replica.fetch.max.bytes",
+	"replica.socket.timeout.ms",
+}
+
+// hold reports whether the bounds beyond A1's fencing apply. They do not if a schedule sets a key
+// that they know nothing of, or timeouts that a healthy node can miss.
+func (b bounds) hold() bool {
+	for _, property := range b.options.Properties {
+		isPrefix := func(key string) bool { return strings.HasPrefix(property, key) }
+		if !slices.ContainsFunc(modelledKeys, isPrefix) {
+			return false
+		}
+	}
+	n, step := b.node, b.step()
+	return 2*n.HeartbeatInterval+step <= n.SessionTimeout &&
+		n.ReplicaFetchWaitMax+step <= min(n.ReplicaLagTimeMax, n.ReplicaSocketTimeout) &&
+		quorumFetchWait+step <= n.QuorumFetchTimeout && 2*step <= n.ElectionTimeout &&
+		2*step <= min(b.options.Cluster.RequestTimeout, b.options.Cluster.DialTimeout)
+}
+
+// isLight reports whether the disks keep up with the clients even if they sync every batch.
+func (b bounds) isLight() bool {
+	var batches int64 // in a minute
+	for i := range b.options.Producers {
+		p := &b.options.Producers[i]
+		batches += int64(time.Minute/p.Interval) * int64(max(p.Spread, 1))
+	}
+	for i := range b.options.Txns {
+		x := &b.options.Txns[i]
+		batches += int64(time.Minute/(x.Interval+x.Hold/2)) * int64(x.IDs*x.Twins*(x.Batches+3))
+	}
+	return time.Duration(batches)*b.options.Cluster.DiskSync <= time.Minute/2
+}

@@ -1,0 +1,287 @@
+package run
+
+import (
+	"slices"
+
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/raft"
+	"github.com/lockstep/lockstep/core/replica"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/client"
+	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/schedule"
+)
+
+// checkFencing (A1) requires the active controller to fence a dead broker after one session. A
+// new controller starts a new session, and so does one whose timers were late. The rule needs no
+// stretch: it holds whatever other faults do.
+func (a *availability) checkFencing() {
+	active := a.controller
+	if active == nil || !a.stretch.isHealthy(active.ID) {
+		return
+	}
+	for i, n := range a.run.cluster.Machines {
+		if a.stretch.conditions[i] != dead || !n.IsBroker() {
+			continue
+		}
+		heard := a.run.cluster.Net.LastHeard(n.Name, active.Name)
+		since := max(a.stretch.entered[i], heard, a.controllerSince, a.punctualSince(active))
+		if a.now.Sub(since) <= a.bounds.fence() {
+			continue
+		}
+		a.compared(checks.A1)
+		if b := active.Broker.Controller().Image().Broker(n.ID); b != nil && !b.Fenced {
+			a.violate(checks.A1, "controller %d has not fenced broker %d, which has been dead for "+
+				"more than %s", active.ID, n.ID, a.bounds.fence())
+		}
+	}
+}
+
+// punctualSince is since when a node's timers have been armed and run on time.
+func (a *availability) punctualSince(n *cluster.Node) (since scheduler.Instant) {
+	for _, k := range a.run.chaos.Active {
+		kind := k.Fault.Kind
+		switch {
+		case kind != schedule.Pause && kind != schedule.HangingFollower && kind != schedule.ClockDrift:
+		case k.Target() != n.Name:
+		case !k.Ended || kind == schedule.ClockDrift: // a timer of then may still be armed
+			return a.now
+		default:
+			since = max(since, k.EndedAt)
+		}
+	}
+	return since
+}
+
+// checkUnfencing (A1) requires the controller to unfence a healthy broker. It reports whether
+// exactly the dead brokers are fenced.
+func (a *availability) checkUnfencing(img *metadata.Image) (isDone bool) {
+	isDone = true
+	img.Brokers(func(b *metadata.Broker) bool {
+		switch c := a.stretch.of(b.ID); {
+		case c == leaving || c == dead && !b.Fenced:
+			isDone = false
+		case c == healthy && b.Fenced:
+			isDone = false
+			a.compared(checks.A1)
+			if a.waited(wait{checker: checks.A1, id: b.ID}, 0) > a.bounds.unfence() {
+				a.violate(checks.A1, "controller %d has kept the healthy broker %d fenced for more "+
+					"than %s", a.controller.ID, b.ID, a.bounds.unfence())
+			}
+		}
+		return true
+	})
+	return isDone
+}
+
+// candidacies counts the epochs that healthy voters have opened while they had no controller.
+type candidacies struct {
+	epoch int32 // the highest
+	count int
+}
+
+// checkQuorum (A2) requires a healthy majority of the voters to elect a controller, and all
+// healthy nodes to find it. It reports whether they have.
+func (a *availability) checkQuorum() bool {
+	deadControllers, isUndecided := 0, false
+	for _, n := range a.run.cluster.Controllers() {
+		c := a.stretch.of(n.ID)
+		if c == healthy && !a.hasMajority(n.Broker.Raft().Voters()) {
+			return false
+		}
+		deadControllers += asInt(c != healthy)
+		isUndecided = isUndecided || c == hanging || c == leaving
+	}
+	if a.controller != nil && a.stretch.isHealthy(a.controller.ID) {
+		a.candidacies.count = 0
+		return a.checkDiscovery(deadControllers)
+	}
+	if !isUndecided && deadControllers < len(a.run.cluster.Controllers()) {
+		a.checkElection()
+	}
+	return false
+}
+
+func (a *availability) hasMajority(voters []raft.Voter) bool {
+	count := 0
+	for i := range voters {
+		count += asInt(a.stretch.isHealthy(voters[i].ID))
+	}
+	return 2*count > len(voters)
+}
+
+func (a *availability) checkElection() {
+	a.compared(checks.A2)
+	waited := a.waited(wait{checker: checks.A2, id: -1}, int64(a.candidacies.epoch))
+	switch {
+	case waited > a.bounds.candidacy():
+		a.violate(checks.A2, "the healthy majority of the voters has had no active controller and "+
+			"no new candidate for more than %s", a.bounds.candidacy())
+	case a.candidacies.count > mostCandidacies:
+		a.violate(checks.A2, "the healthy majority of the voters has no active controller after "+
+			"%d elections", mostCandidacies)
+	}
+}
+
+func (a *availability) checkDiscovery(deadControllers int) (isDone bool) {
+	isDone = true
+	for i, n := range a.run.cluster.Machines {
+		if c := a.stretch.conditions[i]; c != healthy && c != leaving {
+			continue
+		}
+		leader, epoch := n.Broker.Raft().LeaderAndEpoch()
+		if leader == a.controller.ID && epoch == a.controllerEpoch {
+			continue
+		}
+		isDone = false
+		a.compared(checks.A2)
+		bound := a.bounds.discovery(deadControllers)
+		if a.waited(wait{checker: checks.A2, id: n.ID}, int64(a.controllerEpoch)) > bound {
+			a.violate(checks.A2, "node %d has not found the active controller %d within %s",
+				n.ID, a.controller.ID, bound)
+		}
+	}
+	return isDone
+}
+
+// checkPartition runs A3 and A4. It reports whether the partition has finished reacting: its
+// leader and ISR are healthy, or it has no replica that could lead.
+func (a *availability) checkPartition(img *metadata.Image, p *metadata.Partition) (isDone bool) {
+	mayLead := func(id int32) bool { return a.stretch.isHealthy(id) && img.Broker(id).Active() }
+	switch c := a.stretch.of(p.Leader); {
+	case c == hanging || c == dead && !img.Broker(p.Leader).Fenced:
+		return false // the controller does not know
+	case !slices.ContainsFunc(p.ISR, mayLead):
+		return p.Leader < 0
+	}
+	if slices.ContainsFunc(p.Replicas, a.isUnhealthy) {
+		a.compared(checks.A3)
+	}
+	leader := a.knownLeader(p)
+	if leader == nil {
+		if a.waited(wait{checker: checks.A3, partition: p.Key()}, 0) > a.bounds.reaction() {
+			a.violate(checks.A3, "%s has had no leader that all healthy brokers know for more than "+
+				"%s; the controller has leader %d and ISR %v",
+				p.Key(), a.bounds.reaction(), p.Leader, p.ISR)
+		}
+		return false
+	}
+	return a.checkShrink(p, leader)
+}
+
+func (a *availability) isUnhealthy(id int32) bool { return !a.stretch.isHealthy(id) }
+
+// knownLeader returns the replica that leads a partition, if it is healthy, and all healthy
+// brokers would send clients to it. Otherwise it returns nil.
+func (a *availability) knownLeader(p *metadata.Partition) *replica.Partition {
+	if !a.stretch.isHealthy(p.Leader) {
+		return nil
+	}
+	for i, n := range a.run.cluster.Machines {
+		if a.stretch.conditions[i] != healthy || !n.IsBroker() {
+			continue
+		}
+		if known := n.Broker.Image().Partition(p.Key()); known == nil || known.Leader != p.Leader {
+			return nil
+		}
+	}
+	leader := a.run.cluster.ByID(p.Leader).Broker.Replicas().Partition(p.Key())
+	if leader == nil || !leader.IsLeader() || leader.LeaderEpoch() != p.LeaderEpoch {
+		return nil
+	}
+	return leader
+}
+
+// logEnd is where a leader's log ended at the first look of a stretch or of a leader epoch.
+type logEnd struct {
+	stretch scheduler.Instant
+	epoch   int32
+	offset  int64
+}
+
+// checkShrink (A4) requires a leader to drop a follower that has stopped fetching. The time counts
+// from the next append: a follower that has every record stays in the ISR. It reports whether the
+// whole ISR is healthy.
+func (a *availability) checkShrink(p *metadata.Partition, leader *replica.Partition) (isDone bool) {
+	at := slices.IndexFunc(p.ISR, a.isUnhealthy)
+	if at < 0 {
+		return true
+	}
+	end, first := leader.Log().LogEndOffset(), a.logEnds[p.Key()]
+	if first.stretch != a.stretch.start || first.epoch != p.LeaderEpoch {
+		a.logEnds[p.Key()] = logEnd{a.stretch.start, p.LeaderEpoch, end}
+		return false
+	}
+	if id := p.ISR[at]; end > first.offset && a.stretch.of(id) != leaving {
+		a.compared(checks.A4)
+		if a.waited(wait{checker: checks.A4, partition: p.Key(), id: id}, 0) > a.bounds.shrink() {
+			a.violate(checks.A4, "leader %d has kept broker %d in the ISR of %s, though that broker "+
+				"has lagged for more than %s", p.Leader, id, p.Key(), a.bounds.shrink())
+		}
+	}
+	return false
+}
+
+// canCommit reports whether a partition's leader is known, and has a healthy ISR of at least
+// min.insync.replicas.
+func (a *availability) canCommit(p *metadata.Partition) bool {
+	if p == nil || slices.ContainsFunc(p.ISR, a.isUnhealthy) || a.knownLeader(p) == nil {
+		return false
+	}
+	t := a.run.schedule.Options.Topic(p.Topic)
+	return t == nil || len(p.ISR) >= min(t.MinISR, len(p.Replicas))
+}
+
+// checkProducers (A5) requires a partition that can commit to acknowledge a producer that knows
+// its leader. A broker responds in order, so the producer's other partitions there count too.
+func (a *availability) checkProducers(img *metadata.Image) {
+	for _, p := range a.run.clients.Producers {
+		if p.IsLimited() || a.stretch.suffers(p.Name, schedule.Isolate, schedule.IsolateNodes) {
+			continue
+		}
+		for _, l := range p.Lanes {
+			blocks := func(other *client.Lane) bool {
+				reg := img.Partition(other.Part.ID)
+				return other.Part.Leader == l.Part.Leader &&
+					(!a.canCommit(reg) || reg.Leader != other.Part.Leader)
+			}
+			if !l.IsSending() || slices.ContainsFunc(p.Lanes, blocks) {
+				continue
+			}
+			a.compared(checks.A5)
+			w := wait{checker: checks.A5, partition: l.Part.ID, id: int32(p.Index())}
+			if bound := a.bounds.acknowledgement(); a.waited(w, l.Batches[0].First) > bound {
+				a.violate(checks.A5, "leader %d of %s has not acknowledged record %d of %s within %s, "+
+					"though its ISR is healthy", l.Part.Leader, l.Part.ID, l.Batches[0].First, p.Name, bound)
+			}
+		}
+	}
+}
+
+// checkTransactions (A7) requires a transaction to end after its timeout, if every partition can
+// commit. The last stable offset moves when the oldest open transaction ends.
+func (a *availability) checkTransactions(img *metadata.Image) {
+	if !a.run.schedule.Options.HasTransactions() || a.stretch.hasWrongClock {
+		return
+	}
+	var all []*metadata.Partition
+	img.Partitions(func(p *metadata.Partition) bool { all = append(all, p); return true })
+	if slices.ContainsFunc(all, func(p *metadata.Partition) bool { return !a.canCommit(p) }) {
+		return
+	}
+	for _, p := range all {
+		log := a.knownLeader(p).Log()
+		stable := log.LastStableOffset()
+		if stable == log.HighWatermark() {
+			continue
+		}
+		a.compared(checks.A7)
+		bound := a.bounds.abort(a.stretch.hasSilentNode)
+		waited := a.waited(wait{checker: checks.A7, partition: p.Key()}, stable)
+		if waited > bound && !a.run.judge.state.MayHang() { // the final checks take that excuse
+			a.violate(checks.A7, "the transaction at %s@%d has been open for more than %s",
+				p.Key(), stable, bound)
+		}
+	}
+}

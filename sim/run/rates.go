@@ -1,0 +1,169 @@
+package run
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/client"
+	"github.com/lockstep/lockstep/sim/fault"
+	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/schedule"
+)
+
+// rates is the state of A10 and A11, which compare the bytes moved under a limit with the limit.
+type rates struct {
+	uses    []client.QuotaUse // scratch
+	clients map[quotaOf]*quotaMeters
+	copy    throttledCopy
+	// lastOther is when a replica last appended a batch, but for the throttled copy.
+	lastOther scheduler.Instant
+}
+
+type quotaOf struct {
+	client string
+	broker int32
+}
+
+// quotaMeters measure a client at a broker: since the cluster became calm, and since the client
+// last had no backlog.
+type quotaMeters struct {
+	calm, backlog meter
+	seen          scheduler.Instant
+}
+
+// meter is the start of a measurement.
+type meter struct {
+	since scheduler.Instant
+	bytes int64
+}
+
+// checkQuotas (A10) runs at each look at a calm cluster.
+func (a *availability) checkQuotas() {
+	if !a.run.schedule.Options.HasQuotas() || a.run.chaos.Healing { // the heal lifts the quotas
+		return
+	}
+	r := &a.rates
+	r.uses = r.uses[:0]
+	for _, id := range schedule.BrokerIDs(&a.run.schedule.Options.Cluster) {
+		r.uses = a.run.clients.QuotaUses(r.uses, id)
+	}
+	for i := range r.uses {
+		if u := &r.uses[i]; u.Bytes > 0 && a.stretch.isHealthy(u.Broker) {
+			a.checkQuota(u, r.metersOf(u))
+		}
+	}
+}
+
+func (r *rates) metersOf(u *client.QuotaUse) *quotaMeters {
+	key := quotaOf{u.Client, u.Broker}
+	if r.clients == nil {
+		r.clients = map[quotaOf]*quotaMeters{}
+	}
+	if r.clients[key] == nil {
+		r.clients[key] = &quotaMeters{seen: -1}
+	}
+	return r.clients[key]
+}
+
+func (a *availability) checkQuota(u *client.QuotaUse, m *quotaMeters) {
+	here := meter{a.now, u.Bytes}
+	if m.seen != a.last {
+		m.calm, m.backlog = here, here
+	}
+	if m.seen = a.now; !a.couldExceed(u) {
+		m.backlog = here
+	}
+	a.compared(checks.A10)
+	window, calm, backlog := a.bounds.clientWindow(), a.now.Sub(m.calm.since), a.now.Sub(m.backlog.since)
+	if _, most := a.bounds.rate(u.Limit, u.Burst, window, calm); u.Bytes-m.calm.bytes > most {
+		a.violate(checks.A10, "broker %d let %s move %d bytes in %s, with a quota of %d bytes a "+
+			"second", u.Broker, u.Client, u.Bytes-m.calm.bytes, calm.Round(time.Millisecond), u.Limit)
+	}
+	if least, _ := a.bounds.rate(u.Limit, u.Burst, window, backlog); u.Bytes-m.backlog.bytes < least {
+		a.violate(checks.A10, "broker %d starved %s: it moved only %d bytes in %s, with a quota of "+
+			"%d bytes a second", u.Broker, u.Client, u.Bytes-m.backlog.bytes,
+			backlog.Round(time.Millisecond), u.Limit)
+	}
+}
+
+// couldExceed reports whether only the quota holds a client back: one request at a time would
+// move more, and no fault or other partition delays its requests.
+func (a *availability) couldExceed(u *client.QuotaUse) bool {
+	o := &a.run.schedule.Options
+	if len(a.run.chaos.Active) > 0 || o.HasTransactions() || u.Backlog > u.Limit {
+		return false
+	}
+	var slowest time.Duration
+	for i := range o.Topics {
+		slowest = max(slowest, promptness(o, o.Topics[i].Name))
+	}
+	return u.Backlog*1000 > u.Limit*slowest.Milliseconds()
+}
+
+// throttledCopy measures what a new replica copies under a replication throttle.
+type throttledCopy struct {
+	partition      event.Partition
+	follower       int32
+	since          scheduler.Instant // of the first batch; 0: none has come
+	bytes, largest int64
+}
+
+// throttle returns a run's throttled reassignment while it lasts, if it is the only fault so far.
+func (a *availability) throttle() *fault.Strike {
+	active := a.run.chaos.Active
+	if len(active) != 1 || active[0].Ended || active[0].Fault.Kind != schedule.ThrottledReassign {
+		return nil
+	}
+	return active[0]
+}
+
+// onAppended counts the batches that the new replica appends before it joins the ISR.
+func (r *rates) onAppended(a *availability, node int32, e *event.Event) {
+	k := a.throttle()
+	if k == nil || e.Partition == event.MetadataPartition {
+		return
+	}
+	p, c := a.run.cluster.Image(node).Partition(e.Partition), &r.copy
+	if e.Partition != schedule.ParsePlace(k.Fault.Target).Partition ||
+		p == nil || !slices.Contains(p.Adding, node) || slices.Contains(p.ISR, node) {
+		r.lastOther = a.run.world.Now()
+		return
+	}
+	if c.since == 0 {
+		*c = throttledCopy{partition: e.Partition, follower: node, since: a.run.world.Now()}
+	}
+	c.bytes, c.largest = c.bytes+int64(len(e.Batch)), max(c.largest, int64(len(e.Batch)))
+}
+
+// checkThrottle (A11) compares the new replica's progress with the throttle. What in-sync
+// followers fetch uses up the throttle too, so starvation counts only while producers are idle.
+func (a *availability) checkThrottle() {
+	k, c := a.throttle(), &a.rates.copy
+	if k == nil || c.since == 0 {
+		return
+	}
+	a.compared(checks.A11)
+	limit, elapsed := k.Fault.Size/schedule.WaysToReassign, a.now.Sub(c.since)
+	burst := max(int64(a.bounds.node.ReplicaFetchMaxBytes), c.largest)
+	least, most := a.bounds.rate(limit, burst, a.bounds.replicationWindow(), elapsed)
+	switch {
+	case c.bytes > most:
+		a.violate(checks.A11, "broker %d copied %d bytes of %s in %s, with a throttle of %d bytes a "+
+			"second", c.follower, c.bytes, c.partition, elapsed.Round(time.Millisecond), limit)
+	case c.bytes < least && a.isCopyingAlone(k):
+		a.violate(checks.A11, "broker %d is starved: it copied only %d bytes of %s in %s, with a "+
+			"throttle of %d bytes a second", c.follower, c.bytes, c.partition,
+			elapsed.Round(time.Millisecond), limit)
+	}
+}
+
+// isCopyingAlone reports whether the new replica still lags, and nothing else has been replicated
+// or delayed since the throttle began.
+func (a *availability) isCopyingAlone(k *fault.Strike) bool {
+	c := &a.rates.copy
+	p := a.run.cluster.NewestImage().Partition(c.partition)
+	return a.hold && a.stretch.delays == 0 && a.rates.lastOther < k.Began &&
+		slices.Contains(p.Adding, c.follower) && !slices.Contains(p.ISR, c.follower)
+}

@@ -1,0 +1,191 @@
+package run
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/group"
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/schedule"
+)
+
+// watchedGroup is a group of any type, as A6 and A9 see it.
+type watchedGroup struct {
+	id                 string
+	home               event.Partition // of __consumer_offsets
+	session, rebalance time.Duration   // the longest timeouts of its members
+	shortestSession    time.Duration   // of a plain group
+	hasClassic         bool            // some members use the classic protocol
+	isStatic           bool
+	hasFixedTopics     bool // no subscription is a pattern
+	// isPlain: the members change nothing, and stop sending heartbeats only when they die.
+	isPlain bool
+
+	members     []group.MemberView // at the last look
+	rebalances  int64              // that have begun
+	changed     scheduler.Instant  // when a member last joined, left or expired
+	stableSince scheduler.Instant
+	seen        scheduler.Instant // the last look that found the group stable
+}
+
+// watchGroups lists the groups of a schedule.
+func watchGroups(b bounds) (all []*watchedGroup) {
+	o := b.options
+	millis := func(key string) time.Duration { return time.Duration(b.number(key)) * time.Millisecond }
+	for i := range o.Groups {
+		x := &o.Groups[i]
+		g := &watchedGroup{
+			id: schedule.GroupID(i), session: x.Session, rebalance: x.Rebalance,
+			hasClassic: x.Protocol != schedule.NativeProtocol, isPlain: isPlainGroup(x),
+			shortestSession: x.Session, isStatic: x.Static,
+		}
+		if x.HasNatives() {
+			g.session = max(g.session, millis("group.consumer.session.timeout.ms"))
+		}
+		all = append(all, g)
+	}
+	if o.HasShares() {
+		session := millis("group.share.session.timeout.ms")
+		all = append(all, &watchedGroup{id: schedule.ShareGroup, session: session, hasFixedTopics: true})
+	}
+	if o.Cluster.Threads > 0 && o.Offsets.Partitions > 0 {
+		session := millis("group.streams.session.timeout.ms")
+		all = append(all, &watchedGroup{
+			id: schedule.StreamsGroup, session: session, rebalance: session, hasFixedTopics: true,
+		})
+	}
+	for _, g := range all {
+		g.home = o.HomeOf(g.id)
+	}
+	return all
+}
+
+// isPlainGroup lists the options that keep a group plain, so that a new option does not.
+func isPlainGroup(x *schedule.GroupOptions) bool {
+	return x.Session >= time.Second && x.Rebalance >= time.Second && *x == schedule.GroupOptions{
+		Members: x.Members, Topics: x.Topics, Session: x.Session, Rebalance: x.Rebalance,
+		Static: x.Static, Commit: x.Commit, Version: x.Version, Protocol: x.Protocol,
+		Retention: x.Retention, First: x.First, Deaths: x.Deaths,
+	}
+}
+
+// checkGroups (A6) requires a coordinator whose partition can commit to load it, to expire silent
+// members, and to finish each rebalance.
+func (a *availability) checkGroups(img *metadata.Image) {
+	for _, g := range a.groups {
+		home := img.Partition(g.home)
+		if !a.canCommit(home) {
+			continue
+		}
+		a.compared(checks.A6)
+		coordinator := a.run.cluster.ByID(home.Leader)
+		view, isLoaded := coordinator.Broker.InspectGroup(g.id)
+		if isLoaded {
+			g.members = view.Members
+			a.checkMembers(g, coordinator, view.Members, home.LeaderEpoch)
+			a.checkRebalance(g, &view, home.LeaderEpoch)
+			continue
+		}
+		w := wait{checker: checks.A6, partition: g.home, member: g.id}
+		if a.waited(w, int64(home.LeaderEpoch)) > a.bounds.replication() {
+			a.violate(checks.A6, "broker %d has not loaded group %s from %s within %s",
+				home.Leader, g.id, g.home, a.bounds.replication())
+		}
+	}
+}
+
+// checkMembers looks for a member that has outlived its session. A member is dead if the
+// coordinator has received nothing from its host, or if its host has another member in the group.
+func (a *availability) checkMembers(
+	g *watchedGroup, coordinator *cluster.Node, members []group.MemberView, epoch int32,
+) {
+	progress, bound := int64(epoch), a.bounds.expiry(g)
+	if g.hasClassic && g.isStatic {
+		progress += g.rebalances << 32 // each rebalance renews the session of a static member
+	}
+	var old []string // the hosts of members that have been in the group for longer than the bound
+	for _, m := range members {
+		if a.waited(wait{checker: checks.A6, partition: g.home, id: 1, member: g.id + " " + m.ID}, progress) <= bound {
+			continue
+		}
+		heard := a.run.cluster.Net.LastHeard(m.ClientID, coordinator.Name)
+		if a.now.Sub(heard) > bound || slices.Contains(old, m.ClientID) {
+			a.violate(checks.A6, "coordinator %d has kept a member of group %s that has been silent "+
+				"for more than %s (on %s)", coordinator.ID, g.id, bound, m.ClientID)
+		}
+		old = append(old, m.ClientID)
+	}
+}
+
+func (a *availability) checkRebalance(g *watchedGroup, view *group.View, epoch int32) {
+	if view.State == "Stable" {
+		if g.seen != a.last {
+			g.stableSince = a.now
+		}
+		if g.seen = a.now; a.isGroupCalm(g, a.now) {
+			a.compared(checks.A9) // no event has come since the last look
+		}
+		return
+	}
+	if len(view.Members) == 0 || view.State == "NotReady" { // the group waits for its topics
+		return
+	}
+	w := wait{checker: checks.A6, partition: g.home, id: 2, member: g.id}
+	if bound := a.bounds.rebalance(g); a.waited(w, g.rebalances<<32+int64(epoch)) > bound {
+		a.violate(checks.A6, "the rebalance of group %s has not finished within %s: the group is %s",
+			g.id, bound, view.State)
+	}
+}
+
+// isGroupCalm reports whether a group has been stable in a calm cluster for a whole session.
+func (a *availability) isGroupCalm(g *watchedGroup, now scheduler.Instant) bool {
+	return g.seen == a.now && now.Sub(max(g.stableSince, g.changed)) > g.session && a.isCalm(now)
+}
+
+// onGroupEvent (A9) requires a cause for a calm group's rebalance: a member has joined, left or
+// expired. A member of a plain group expires only if its host has been silent.
+func (a *availability) onGroupEvent(node int32, e *event.Event, now scheduler.Instant) {
+	at := slices.IndexFunc(a.groups, func(g *watchedGroup) bool { return g.id == e.Group })
+	if at < 0 {
+		return
+	}
+	g := a.groups[at]
+	if a.isGroupCalm(g, now) {
+		a.stretch.observe(now) // a fault may have begun since the last look
+	}
+	if a.isGroupCalm(g, now) && a.stretch.isHealthy(node) {
+		a.checkGroupCause(g, node, e, now)
+	}
+	g.changed = now
+	if e.Kind == event.RebalanceBegan {
+		g.rebalances++
+	}
+}
+
+func (a *availability) checkGroupCause(g *watchedGroup, node int32, e *event.Event, now scheduler.Instant) {
+	switch {
+	case e.Kind == event.RebalanceBegan && g.isNeedless(e.Reason):
+		a.violate(checks.A9, "coordinator %d rebalanced group %s (%s), though its members and "+
+			"topics are unchanged", node, g.id, e.Reason)
+	case e.Kind == event.MemberExpired && g.isPlain:
+		at := slices.IndexFunc(g.members, func(m group.MemberView) bool { return m.ID == e.Member })
+		if at < 0 {
+			return
+		}
+		// A member dies at most one heartbeat interval, a third of its session, after a heartbeat.
+		host := g.members[at].ClientID
+		if now.Sub(a.run.cluster.Net.LastHeard(host, schedule.NodeName(node))) < g.shortestSession/2 {
+			a.violate(checks.A9, "coordinator %d expired the live member of group %s on %s (%s)",
+				node, g.id, host, e.Reason)
+		}
+	}
+}
+
+// isNeedless reports whether a calm group's members cannot have caused a rebalance with a reason.
+func (g *watchedGroup) isNeedless(why event.Reason) bool {
+	return g.isPlain || g.hasFixedTopics && (why == event.ReasonTopics || why == event.ReasonLostAssignment)
+}

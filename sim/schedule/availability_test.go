@@ -1,0 +1,46 @@
+package schedule
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAvailabilitySeedsAreAFifthAndCanBeDrawnAgain(t *testing.T) {
+	count, permanent := 0, 0
+	for seed := range uint64(200) {
+		for _, v := range []Variant{{}, {Availability: true}, {Ordinary: true}, {Groups: true}} {
+			s := v.Draw(seed)
+			if is := s.Scenario == availabilityScenario; is && (v.Ordinary || v.Groups) || !is && v.Availability {
+				t.Fatalf("seed %d%s has the scenario %s", seed, v.Flags(), s.Scenario)
+			}
+			if again := s.Variant().Draw(seed); !v.Groups && again.String() != s.String() {
+				t.Fatalf("seed %d%s is another schedule with%s", seed, v.Flags(), s.Variant().Flags())
+			}
+			if read, err := ParseSchedule(s.String()); err != nil || read.String() != s.String() {
+				t.Fatalf("seed %d%s does not survive its text form: %v", seed, v.Flags(), err)
+			}
+		}
+		text := Draw(seed).String()
+		count += strings.Count(text, "scenario "+availabilityScenario)
+		permanent += strings.Count(text, "permanent=true")
+	}
+	if count < 25 || count > 55 || permanent < 10 {
+		t.Errorf("200 seeds have %d availability seeds and %d permanent faults", count, permanent)
+	}
+}
+
+func TestImpossiblePermanentFaultsAndSidesAreRejected(t *testing.T) {
+	const head = "for 5s\ntopic name=t partitions=1 rf=3 min.isr=2\nproducer\nfault label=a "
+	for line, want := range map[string]string{
+		"kind=slow-disk target=n1 permanent=true":                                           "slow-disk cannot be permanent",
+		"kind=kill target=n1 for=1s permanent=true":                                         "contradict",
+		"kind=isolate target=p0 permanent=true":                                             "p0 is a client",
+		"kind=kill target=n1 side=leader":                                                   "only throttled-reassign",
+		"kind=throttled-reassign target=leader:t/0 side=both":                               "side=both",
+		"kind=kill target=n1 permanent=true\nfault label=b kind=reassign target=leader:t/0": "b may need",
+	} {
+		if _, err := ParseSchedule(head + line); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", line, err, want)
+		}
+	}
+}

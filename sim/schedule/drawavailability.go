@@ -1,0 +1,196 @@
+package schedule
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/scheduler/virtual"
+)
+
+// An availability seed has a light load, no buggify site, and at most two faults that are long or
+// permanent. The cluster has time to react to them, so the checkers A1 to A11 can time the
+// reaction, and can require that nothing happens after it.
+
+// availabilityScenario is the Scenario of such a seed's schedule.
+const availabilityScenario = "availability"
+
+// drawsAvailability reports whether a seed is an availability seed by default: one in five is.
+func drawsAvailability(seed uint64) bool {
+	return virtual.Rand(seed, "options/availability").IntN(5) == 0
+}
+
+// isAvailability reports whether the variant makes a seed an availability seed. A variant that
+// asks for a feature in every seed has none of its own accord.
+func (v Variant) isAvailability(seed uint64) bool {
+	isPlain := v == Variant{Strict: v.Strict, Rule: v.Rule, Checkers: v.Checkers}
+	return v.Availability || isPlain && drawsAvailability(seed)
+}
+
+// availabilityVariant is Schedule.Variant for an availability seed.
+func (s *Schedule) availabilityVariant() Variant {
+	o, drawn := &s.Options, &Variant{}.drawAvailability(s.Seed).Options
+	v := Variant{Strict: o.Strict, Rule: o.Property(KeyRecoveryRule), Checkers: s.checkerNames()}
+	if o.For != drawn.For {
+		v.Length = o.For
+	}
+	v.Availability = !v.isAvailability(s.Seed)
+	return v
+}
+
+func (v Variant) drawAvailability(seed uint64) *Schedule {
+	r := virtual.Rand(seed, "availability")
+	s := &Schedule{Build: Build(), Scenario: availabilityScenario, Seed: seed}
+	s.Options = drawLightOptions(r)
+	o := &s.Options
+	switch n := r.IntN(16); {
+	case n < 2:
+		o.drawQuotas(r)
+	case n < 4:
+		s.drawThrottle(r)
+	case n < 10:
+		s.drawLongFaults(r, drawPartition(r, o))
+	default:
+		s.drawCoordinated(r)
+	}
+	o.For, o.Strict = cmp.Or(v.Length, o.For), v.Strict
+	if v.Rule != "" {
+		o.Properties = append(o.Properties, KeyRecoveryRule+"="+v.Rule)
+	}
+	s.addCheckers(v.Checkers)
+	SortFaults(s.Faults)
+	return s
+}
+
+// drawLightOptions draws a cluster that survives the loss of any node, and two slow clients.
+func drawLightOptions(r *rand.Rand) Options {
+	c := drawCluster(r)
+	c.Brokers, c.Voters = pick(r, 3, 3, 4, 5), 3
+	if c.Brokers == 5 && c.Combined {
+		c.Voters = 5
+	}
+	c.Session = pickMillis(r, 1500, 3000, 3000, 6000, 9000)
+	c.Heartbeat, c.ReplicaLag = c.Session/4, pickMillis(r, 1000, 1000, 3000, 30_000)
+	c.FetchWait, c.RetentionCheck, c.CleanerBackoff = 500*time.Millisecond, 0, 0
+	c.RequestTimeout, c.DialTimeout = 2*time.Second, 2*time.Second
+	topic := TopicOptions{
+		Name: "t0", Partitions: pick(r, 1, 2, 3), RF: 3, MinISR: pick(r, 1, 2, 2, 2),
+		SegmentBytes: 1 << 20,
+	}
+	producer, consumer := plainProducer(), PlainConsumer()
+	producer.Interval, producer.Idempotent = 400*time.Millisecond, r.IntN(2) == 0
+	consumer.Wait, consumer.Sessions = 2*time.Second, true
+	return Options{
+		Cluster: c, Topics: []TopicOptions{topic},
+		Producers: []ProducerOptions{producer}, Consumers: []ConsumerOptions{consumer},
+		For: 16 * time.Second, Settle: 90 * time.Second,
+		// A follower then gives up a fetch from a silent leader soon enough for a short run.
+		Properties: []string{"replica.socket.timeout.ms=4000"},
+	}
+}
+
+// drawLongFaults draws no, one or two faults around a partition, and makes the run long enough
+// for the reaction and a calm stretch after it. The second fault begins during the reaction to the
+// first, or after it.
+func (s *Schedule) drawLongFaults(r *rand.Rand, p event.Partition) {
+	o := &s.Options
+	at := span{2 * time.Second, 5 * time.Second}.draw(r)
+	reaction := o.Cluster.Session + 4*time.Second
+	for i := range pick(r, 0, 1, 1, 1, 1, 1, 2, 2, 2, 2) {
+		f := drawLongFault(r, p)
+		f.Label, f.At = fmt.Sprintf("%s/%d", f.Kind, i), at
+		if f.Permanent = slices.Contains(permanentKinds, f.Kind) && r.IntN(3) > 0; !f.Permanent {
+			f.For = reaction + span{0, 6 * time.Second}.draw(r)
+		}
+		s.Faults = append(s.Faults, f)
+		o.For = max(o.For, (at + max(f.For, reaction) + 12*time.Second).Truncate(time.Second))
+		at += pick(r, span{0, o.Cluster.Session}, span{reaction, 2 * reaction}).draw(r)
+	}
+}
+
+func drawLongFault(r *rand.Rand, p event.Partition) Fault {
+	leader, follower := of(RoleLeader, p), of(RoleFollower, p)
+	f := Fault{
+		Kind: pick(r, Kill, Kill, PowerLoss, Pause, Isolate, IsolateNodes, CleanRestart,
+			FailingDisk, FrozenDisk),
+		Target: pick(r, leader, leader, follower, RoleController),
+	}
+	switch f.Kind {
+	case FrozenDisk: // the controller does not replace a leader whose disk hangs
+		f.Target = follower
+	case FailingDisk: // an idle controller would not notice
+		f.Target = pick(r, leader, follower)
+	}
+	return f
+}
+
+// drawCoordinated adds a group or transactions. Their coordinator fails, or one of their clients.
+func (s *Schedule) drawCoordinated(r *rand.Rand) {
+	o := &s.Options
+	o.Offsets = PlainOffsets()
+	o.Producers[0].Interval = time.Second
+	home, client := o.HomeOf(ShareGroup), ""
+	switch r.IntN(7) {
+	case 0:
+		o.Shares, client = PlainShares(), SharerName(1)
+	case 1:
+		o.Cluster.Threads = 2
+		fallthrough
+	case 2, 3, 4:
+		o.Groups = []GroupOptions{drawLightGroup(r)}
+		client = MemberName(0)
+	default:
+		o.Offsets, o.Transactions = TopicOptions{}, PlainTransactions()
+		o.Transactions.Version = pick(r, 1, 2, 2)
+		x := PlainTxn()
+		x.Interval, x.Timeout, x.Hold = 300*time.Millisecond, 2*time.Second, 1500*time.Millisecond
+		o.Txns, o.Consumers[0].Committed = []TxnOptions{x}, true
+		home, client = o.transactionPartition(TransactionalID(0)), TransactorName(0)
+	}
+	s.drawLongFaults(r, home)
+	o.For = max(o.For, 24*time.Second)
+	if len(s.Faults) < 2 && r.IntN(2) == 0 {
+		at := span{3 * time.Second, 6 * time.Second}.draw(r)
+		s.Faults = append(s.Faults, Fault{
+			Label: Isolate.String() + "/client", Kind: Isolate, At: at, For: o.For - at, Target: client,
+		})
+	}
+}
+
+func drawLightGroup(r *rand.Rand) GroupOptions {
+	g := PlainGroup()
+	g.Members, g.Deaths, g.Commit = pick(r, 2, 3), r.IntN(2), 2*time.Second
+	g.Session, g.Rebalance = pickMillis(r, 1500, 3000), pickMillis(r, 1000, 2000)
+	g.Protocol = pick(r, "", "", NativeProtocol, NativeProtocol, BothProtocols)
+	g.Static = g.Protocol != BothProtocols && r.IntN(3) == 0
+	return g
+}
+
+// drawQuotas has the producer and the consumer want more than their quotas allow.
+func (o *Options) drawQuotas(r *rand.Rand) {
+	o.Topics[0].Partitions, o.For = 1, 24*time.Second
+	p, c := &o.Producers[0], &o.Consumers[0]
+	p.Interval, p.Size, p.Quota = 100*time.Millisecond, 400, pick(r, 2000, 3000)
+	c.MaxBytes, c.Quota = 500, pick(r, 700, 1000)
+}
+
+// drawThrottle moves a replica that holds more than the throttle lets it copy during the run.
+func (s *Schedule) drawThrottle(r *rand.Rand) {
+	o := &s.Options
+	o.Cluster.Brokers, o.Topics[0].Partitions = max(o.Cluster.Brokers, 4), 1
+	o.For, o.Consumers = 28*time.Second, nil
+	o.Properties = append(o.Properties,
+		"replica.fetch.max.bytes=1200", fmt.Sprint("replication.quota.window.num=", QuotaWindows))
+	p := &o.Producers[0]
+	p.Interval, p.Size, p.Keep = 25*time.Millisecond, 1000, "1-100"
+	s.Faults = []Fault{{
+		Label: ThrottledReassign.String() + "/0", Kind: ThrottledReassign,
+		At: 4 * time.Second, For: o.For - 4*time.Second,
+		Target: of(RoleLeader, drawPartition(r, o)),
+		Size:   r.Int64N(WaysToReassign) + WaysToReassign*pick[int64](r, 2000, 3000),
+		Side:   pick(r, RoleLeader, RoleFollower),
+	}}
+}
