@@ -1,7 +1,6 @@
 package group
 
 import (
-	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -13,11 +12,9 @@ import (
 
 // classicJoin is a JoinGroup to a consumer group being worked on.
 type classicJoin struct {
-	*consumerGroup
-	req     *kmsg.JoinGroupRequest
-	from    Sender
-	records []coordinator.Record
-	move
+	consumerSteps
+	req  *kmsg.JoinGroupRequest
+	from Sender
 }
 
 // joinGroup lets a member of the classic protocol in, or moves it on.
@@ -30,7 +27,7 @@ func (c *consumerGroup) joinGroup(req *kmsg.JoinGroupRequest, from Sender, done 
 		done(joinError(c.machine.coordinator.newKafkaUUID(), kerr.MemberIDRequired))
 		return
 	}
-	j := &classicJoin{consumerGroup: c, req: req, from: from}
+	j := &classicJoin{consumerSteps: consumerSteps{group: c}, req: req, from: from}
 	if err := j.run(done); err != nil {
 		done(joinError("", err))
 	}
@@ -69,76 +66,53 @@ func (c *consumerGroup) supports(protocols []protocol) bool {
 	return false
 }
 
+// run takes the steps of a heartbeat, without the check of the epoch: JoinGroup has none.
 func (j *classicJoin) run(done func(*kmsg.JoinGroupResponse)) error {
-	id := j.req.MemberID
-	if id == "" {
-		id = j.machine.coordinator.newKafkaUUID()
+	c, req := j.group, j.req
+	j.modern, j.memberRequest = c.modernGroup, memberRequest{
+		groupID: req.Group, memberID: req.MemberID, instanceID: req.InstanceID, client: j.from.Client,
+		rebalanceTimeout: rebalanceTimeoutAsked(req),
+		classic:          &classicSide{sessionTimeout: req.SessionTimeoutMillis, protocols: protocolsOf(req)},
 	}
-	if err := j.checkJoin(j.req, id); err != nil {
+	if j.memberID == "" {
+		j.memberID = c.machine.coordinator.newKafkaUUID()
+	}
+	if err := c.checkJoin(req, j.memberID); err != nil {
 		return err
 	}
-	if err := j.find(id); err != nil {
+	if err := j.find(req.MemberID == "" || req.InstanceID == nil); err != nil {
 		return err
 	}
-	said, err := j.says()
-	if err != nil {
+	if err := j.subscribe(j); err != nil {
 		return err
 	}
-	j.wants(j.consumerGroup, &j.records)
-	if j.regex, err = j.changeRegex(j.was.regex, ""); err != nil {
+	if c.mayDowngradeFor(j.replaces) {
+		return j.joinAndDowngrade(done)
+	}
+	if err := j.follow(j); err != nil {
 		return err
 	}
-	if j.regex.gone != "" {
-		j.records = append(j.records, tombstone(memberKey(keyRegularExpression, j.group.id, j.regex.gone)))
-	}
-	j.maybeRaise(j.consumerGroup, j.regex.changed || !sameTopics(j.was, j.is), &j.records)
-	owned := ownedByName(said.OwnedPartitions, j.image())
-	if j.mayDowngradeFor(j.replaces) {
-		return j.joinAndDowngrade(owned, done)
-	}
-	if err := j.reconcile(j.consumerGroup, owned, &j.records); err != nil {
+	if err := j.commit(j.answer(done)); err != nil {
 		return err
 	}
-	if err := j.machine.log.Append(j.records, j.answer(done)); err != nil {
-		return appendError(err)
-	}
-	j.move.report(j.consumerGroup)
-	j.after()
+	t := c.timers.of(j.is.id)
+	stopAll(t.join, t.sync, t.rebalance)
+	c.resetSession(j.is)
+	t.join, t.sync = nil, c.fenceAfter(millis(j.is.rebalanceTimeout), j.is.id, event.ReasonSyncTimeout)
+	j.maybeResolve(j.from)
 	return nil
 }
 
-func sameTopics(a, b *consumerMember) bool {
-	return (&subscriptions{members: []*consumerMember{a, b}}).sameAsBefore(1)
-}
-
-func (j *classicJoin) find(id string) (err error) {
-	if j.req.InstanceID == nil {
-		j.was, err = j.dynamicMember(id, true)
-		return err
-	}
-	j.was, j.replaces, err = j.staticMemberFor(id, *j.req.InstanceID, j.req.MemberID == "", true)
-	if err == nil && j.replaces != nil {
-		j.records = append(j.records, j.replacement(j.replaces, j.was)...)
-	}
-	return err
-}
-
-// says takes what the member says about itself.
-func (j *classicJoin) says() (*kmsg.ConsumerMemberMetadata, error) {
-	protocols := protocolsOf(j.req)
-	said, ok := readConsumer(protocols[0].metadata)
+// update implements heartbeatSteps. The classic protocol has no regular expressions.
+func (j *classicJoin) update() error {
+	said, ok := readConsumer(j.classic.protocols[0].metadata)
 	if !ok {
-		return nil, kerr.InconsistentGroupProtocol
+		return kerr.InconsistentGroupProtocol
 	}
-	u := *j.was
-	u.client, u.regex, u.topics = j.from.Client, "", distinct(said.Topics)
-	u.instanceID, u.rackID = orString(j.req.InstanceID, u.instanceID), orString(notEmpty(said.Rack), u.rackID)
-	if timeout := rebalanceTimeoutAsked(j.req); timeout != -1 {
-		u.rebalanceTimeout = timeout
-	}
-	u.classic = &classicSide{sessionTimeout: j.req.SessionTimeoutMillis, protocols: protocols}
-	j.is = &u
-	return said, nil
+	j.is.meta.regex, j.is.meta.topics = "", distinct(said.Topics)
+	j.is.rackID = orString(notEmpty(said.Rack), j.is.rackID)
+	j.owned = ownedByName(said.OwnedPartitions, j.group.image())
+	return nil
 }
 
 func ownedByName(owned []kmsg.ConsumerMemberMetadataOwnedPartition, image *metadata.Image) partitionSet {
@@ -154,14 +128,16 @@ func ownedByName(owned []kmsg.ConsumerMemberMetadataOwnedPartition, image *metad
 }
 
 // joinAndDowngrade is for a static member that was the last one of the consumer protocol and is back with the classic one.
-func (j *classicJoin) joinAndDowngrade(owned partitionSet, done func(*kmsg.JoinGroupResponse)) error {
-	rebalance := j.assignmentEpoch < j.move.epoch
+func (j *classicJoin) joinAndDowngrade(done func(*kmsg.JoinGroupResponse)) error {
+	c := j.group
+	rebalance := c.assignmentEpoch < j.epoch
 	if !rebalance {
-		if err := j.step(j.consumerGroup, j.assignmentEpoch, j.oldTarget(j.consumerGroup, j.is.id), owned, &j.records); err != nil {
+		if err := j.step(j, c.assignmentEpoch, j.oldTarget(j.is.id)); err != nil {
 			return err
 		}
 	}
-	return appendError(j.downgrade([]*consumerMember{j.replaces}, event.ReasonReplaced, j.is, rebalance, j.answer(done)))
+	gone := []*consumerMember{j.replaces}
+	return appendError(c.downgrade(gone, event.ReasonReplaced, j.is, rebalance, j.answer(done)))
 }
 
 // answer tells a member its generation. It gets its partitions with SyncGroup.
@@ -174,20 +150,6 @@ func (j *classicJoin) answer(done func(*kmsg.JoinGroupResponse)) func(error) {
 			resp = joinError("", appendError(err))
 		}
 		done(resp)
-	}
-}
-
-func (j *classicJoin) after() {
-	id := j.is.id
-	t := j.timers.of(id)
-	stopAll(t.join, t.sync, t.rebalance)
-	j.heard(id, millis(j.req.SessionTimeoutMillis))
-	t.join, t.sync = nil, j.machine.after(millis(j.is.rebalanceTimeout), func() { j.fence(id, event.ReasonSyncTimeout) })
-	if j.checked {
-		j.checkedAt = j.machine.coordinator.topicsAt
-	}
-	if len(j.regex.resolve) > 0 && !j.resolving {
-		j.resolve(j.regex.resolve, j.from.Sees)
 	}
 }
 
@@ -220,7 +182,7 @@ func (c *consumerGroup) syncGroup(req *kmsg.SyncGroupRequest, done func(*kmsg.Sy
 	}
 	t := c.timers.of(mb.id)
 	stopAll(t.sync)
-	c.heard(mb.id, millis(mb.classic.sessionTimeout))
+	c.resetSession(mb)
 	resp := kmsg.NewPtrSyncGroupResponse()
 	resp.ProtocolType, resp.Protocol = req.ProtocolType, req.Protocol
 	resp.MemberAssignment = c.writeAssignment(mb.assigned, mb.classic.protocols[0].metadata)
@@ -249,7 +211,7 @@ func (c *consumerGroup) heartbeat(req *kmsg.HeartbeatRequest) error {
 	if err != nil {
 		return err
 	}
-	c.heard(mb.id, millis(mb.classic.sessionTimeout))
+	c.resetSession(mb)
 	if mb.epoch < c.assignmentEpoch || mb.state == unrevoked || mb.state == unreleased && !c.isWaiting(mb) || c.isUnassigned() {
 		c.expectJoin(mb)
 		return kerr.RebalanceInProgress
@@ -275,9 +237,8 @@ func (c *consumerGroup) isWaiting(mb *consumerMember) bool {
 
 // expectJoin takes a member out that does not join again in time.
 func (c *consumerGroup) expectJoin(mb *consumerMember) {
-	t, id := c.timers.of(mb.id), mb.id
-	if t.join == nil {
-		t.join = c.machine.after(millis(mb.rebalanceTimeout), func() { c.fence(id, event.ReasonRebalanceTimeout) })
+	if t := c.timers.of(mb.id); t.join == nil {
+		t.join = c.fenceAfter(millis(mb.rebalanceTimeout), mb.id, event.ReasonRebalanceTimeout)
 	}
 }
 

@@ -29,7 +29,7 @@ func (c *Coordinator) DescribeConsumerGroup(id string, done func(kmsg.ConsumerGr
 func (c *consumerGroup) tell() kmsg.ConsumerGroupDescribeResponseGroup {
 	told := kmsg.NewConsumerGroupDescribeResponseGroup()
 	told.Group, told.State, told.Epoch, told.AssignmentEpoch = c.group.id, c.stateName(), c.epoch, c.assignmentEpoch
-	told.AssignorName = c.subscriptions(nil).preferredAssignor(c.machine.coordinator.cfg.Assignors[0])
+	told.AssignorName = c.assignorOf(c.subscriptions(nil))
 	for _, mb := range c.sorted() {
 		told.Members = append(told.Members, c.tellMember(mb))
 	}
@@ -46,7 +46,7 @@ const (
 func (c *consumerGroup) tellMember(mb *consumerMember) kmsg.ConsumerGroupDescribeResponseGroupMember {
 	m := kmsg.NewConsumerGroupDescribeResponseGroupMember()
 	m.MemberID, m.InstanceID, m.RackID, m.MemberEpoch, m.ClientID, m.ClientHost = mb.id, mb.instanceID, mb.rackID, mb.epoch, mb.client.ID, mb.client.Host
-	m.SubscribedTopics, m.SubscribedTopicRegex = mb.topics, &mb.regex
+	m.SubscribedTopics, m.SubscribedTopicRegex = mb.meta.topics, &mb.meta.regex
 	m.Assignment.TopicPartitions = c.tellPartitions(mb.assigned.union(mb.revoking))
 	m.TargetAssignment.TopicPartitions = c.tellPartitions(c.target[mb.id])
 	m.MemberType = consumerMemberType

@@ -50,11 +50,6 @@ func appendLongTag(v []byte, x int64) []byte {
 	return kbin.AppendInt64(append(v, 1, 0, 8), x)
 }
 
-func (c *consumerGroup) targetMetadataRecord(epoch int32, at int64) coordinator.Record {
-	v := kbin.AppendInt32(newValue(), epoch)
-	return coordinator.Record{Key: consumerKey(keyTargetAssignmentMetadata, c.group.id), Value: appendLongTag(v, at)}
-}
-
 func (c *consumerGroup) targetRecord(member string, target partitionSet) coordinator.Record {
 	topics := target.byTopic()
 	v := kbin.AppendCompactArrayLen(newValue(), len(topics))
@@ -99,10 +94,10 @@ func (c *consumerGroup) memberRecord(mb *consumerMember) coordinator.Record {
 	v := kbin.AppendCompactNullableString(newValue(), mb.instanceID)
 	v = kbin.AppendCompactNullableString(v, mb.rackID)
 	v = kbin.AppendCompactString(kbin.AppendCompactString(v, mb.client.ID), mb.client.Host)
-	v = appendStrings(v, mb.topics)
-	v = kbin.AppendCompactString(v, mb.regex)
+	v = appendStrings(v, mb.meta.topics)
+	v = kbin.AppendCompactString(v, mb.meta.regex)
 	v = kbin.AppendInt32(v, mb.rebalanceTimeout)
-	v = kbin.AppendCompactNullableString(v, mb.assignor)
+	v = kbin.AppendCompactNullableString(v, mb.meta.assignor)
 	if mb.isClassic() {
 		classic := mb.classic.append(nil)
 		v = append(kbin.AppendUvarint(append(v, 1, 0), uint32(len(classic))), classic...)
@@ -134,6 +129,10 @@ func (c *consumerGroup) regexRecord(regex string, r *resolvedRegex) coordinator.
 	v := appendStrings(newValue(), r.topics)
 	v = kbin.AppendInt64(kbin.AppendInt64(v, r.version), r.at)
 	return coordinator.Record{Key: memberKey(keyRegularExpression, c.group.id, regex), Value: append(v, noTags)}
+}
+
+func (c *consumerGroup) regexTombstone(regex string) coordinator.Record {
+	return tombstone(memberKey(keyRegularExpression, c.group.id, regex))
 }
 
 // valueReader walks a record's value. Once it runs dry all that it returns is zero, and ok is false.
@@ -193,12 +192,27 @@ func (r *valueReader) strings() (all []string) {
 	return all
 }
 
-// readEpochRecord is the group's epoch and the hash of its topics.
-func readEpochRecord(value []byte) (epoch int32, hash uint64, ok bool) {
+func (c *consumerGroup) readEpoch(value []byte) bool {
 	r := readValue(value)
-	epoch = r.b.Int32()
+	epoch, hash := r.b.Int32(), uint64(0)
 	r.tags(func(f *valueReader) { hash = uint64(f.b.Int64()) })
-	return epoch, hash, r.done()
+	if r.done() {
+		c.epoch, c.metadataHash = epoch, hash
+	}
+	return r.done()
+}
+
+func (c *consumerGroup) replayOwn(key int16, regex string, value []byte) {
+	switch {
+	case key == keyPartitionMetadata:
+		c.oldMetadata = value != nil
+	case value == nil:
+		delete(c.regexes, regex)
+	default:
+		if r, ok := readRegex(value); ok {
+			c.regexes[regex] = r
+		}
+	}
 }
 
 func readTargetMetadata(value []byte) (epoch int32, at int64, ok bool) {
@@ -208,28 +222,35 @@ func readTargetMetadata(value []byte) (epoch int32, at int64, ok bool) {
 	return epoch, at, r.done()
 }
 
-func readTarget(value []byte) (target partitionSet, ok bool) {
+func (c *consumerGroup) readTarget(value []byte) (partitionSet, bool) { return readPartitions(value) }
+
+// readPartitions reads a value that has only partitions.
+func readPartitions(value []byte) (partitionSet, bool) {
 	r := readValue(value)
-	target = partitionSet{}
+	s := r.topicPartitions()
+	r.noTags()
+	return s, r.done()
+}
+
+func (r *valueReader) topicPartitions() partitionSet {
+	s := partitionSet{}
 	r.array(func() {
 		topic := r.b.Uuid()
 		for _, p := range r.ints() {
-			target[topicPartition{topic, p}] = 0
+			s[topicPartition{topic, p}] = 0
 		}
 		r.noTags()
 	})
-	r.noTags()
-	return target, r.done()
+	return s
 }
 
-// readCurrent puts a member where a record says that it is.
-func (mb *consumerMember) readCurrent(value []byte) (*consumerMember, bool) {
-	r, u := readValue(value), *mb
+func (c *consumerGroup) readCurrent(u *consumerMember, value []byte) bool {
+	r := readValue(value)
 	u.epoch, u.previousEpoch, u.state = r.b.Int32(), r.b.Int32(), memberStateOf(r.b.Int8())
 	u.assigned = r.partitionEpochs(u.epoch)
 	u.revoking = r.partitionEpochs(u.epoch)
 	r.noTags()
-	return &u, r.done()
+	return r.done()
 }
 
 // partitionEpochs reads partitions; those without epochs, of before KIP-1251, are as old as the member's epoch.
@@ -250,21 +271,20 @@ func (r *valueReader) partitionEpochs(memberEpoch int32) partitionSet {
 	return s
 }
 
-// readMember has a member be what a record says.
-func (mb *consumerMember) readMember(value []byte) (*consumerMember, bool) {
-	r, u := readValue(value), *mb
+func (c *consumerGroup) readMember(u *consumerMember, value []byte) bool {
+	r := readValue(value)
 	u.instanceID, u.rackID = r.b.CompactNullableString(), r.b.CompactNullableString()
 	u.client.ID, u.client.Host = r.b.CompactString(), r.b.CompactString()
-	u.topics = distinct(r.strings())
-	u.regex = ""
+	u.meta.topics = distinct(r.strings())
+	u.meta.regex = ""
 	if regex := r.b.CompactNullableString(); regex != nil {
-		u.regex = *regex
+		u.meta.regex = *regex
 	}
 	u.rebalanceTimeout = r.b.Int32()
-	u.assignor = r.b.CompactNullableString()
+	u.meta.assignor = r.b.CompactNullableString()
 	u.classic = nil
 	r.tags(func(f *valueReader) { u.classic = f.classicSide() })
-	return &u, r.done()
+	return r.done()
 }
 
 func (r *valueReader) classicSide() *classicSide {
@@ -294,6 +314,7 @@ func readKey(key []byte) (group, member string, ok bool) {
 	group = r.String()
 	switch int16(binary.BigEndian.Uint16(key)) {
 	case keyConsumerGroup, keyPartitionMetadata, keyTargetAssignmentMetadata,
+		keyShareGroup, keyShareTargetMetadata, keyShareReady,
 		keyStreamsGroup, keyStreamsTargetMetadata, keyStreamsTopology:
 	default:
 		member = r.String()

@@ -228,8 +228,8 @@ func checkConsumers(t rapidTB, c *consumerGroup) {
 				t.Fatalf("instance %s is %s, not %s", *mb.instanceID, c.static[*mb.instanceID], mb.id)
 			}
 		}
-		if mb.regex != "" {
-			matched[mb.regex]++
+		if mb.meta.regex != "" {
+			matched[mb.meta.regex]++
 		}
 	}
 	if len(owners) != len(c.owners) || static != len(c.static) || len(matched) != len(c.matched) {
@@ -248,7 +248,7 @@ func (c *consumerGroup) state() string {
 	fmt.Fprintf(&b, "epoch %d hash %d, assigned %d at %d, old %v\n", c.epoch, c.metadataHash, c.assignmentEpoch, c.assignedAt, c.oldMetadata)
 	for _, mb := range c.sorted() {
 		fmt.Fprintf(&b, "%s: epoch %d after %d, state %d, %s, revoking %s, target %s, %v %v %v %q\n",
-			mb.id, mb.epoch, mb.previousEpoch, mb.state, named(mb.assigned), named(mb.revoking), named(c.target[mb.id]), mb.client, mb.topics, mb.rebalanceTimeout, mb.regex)
+			mb.id, mb.epoch, mb.previousEpoch, mb.state, named(mb.assigned), named(mb.revoking), named(c.target[mb.id]), mb.client, mb.meta.topics, mb.rebalanceTimeout, mb.meta.regex)
 		for _, p := range mb.assigned.sorted() {
 			fmt.Fprint(&b, " ", mb.assigned[p])
 		}

@@ -6,17 +6,17 @@
 //
 //   - classic: members join, one of them assigns, all sync (JoinGroup, SyncGroup). Of the members only those of the last completed rebalance are
 //     in a record; what is under way is lost with the machine.
-//   - streamsGroup: KIP-1071. The same for tasks of a Kafka Streams application, whose topics the
-//     coordinator has made; core/streams shares the tasks.
-//   - consumerGroup: KIP-848. Members send heartbeats, the coordinator assigns (assignor.go), and each member is moved towards its target on its
-//     own (reconcile.go). All is in records: a request decides, and replaying what it appended changes the group.
+//   - modernGroup: members send heartbeats, the coordinator assigns, and each member moves towards
+//     its target on its own. All of it is in records. The files modern*.go have this state machine,
+//     and three types build on it: consumerGroup (KIP-848; assignor.go, reconcile.go), shareGroup
+//     (KIP-932) and streamsGroup (KIP-1071; core/streams assigns its tasks).
 //
 // A group changes its kind when it is empty, or online: upgrade.go, downgrade.go. Requests come in at Coordinator,
 // one file each (join.go, commit.go, …), which finds the machine and the group and answers by a callback, at once or
 // when what the answer tells of is committed. Errors in answers are Kafka's, by code; core/api adds what concerns topics.
 //
-// Another kind of group would be another type that implements members, with entry points of its own on Coordinator and a branch
-// where the requests of the others find their group.
+// Another type of group with heartbeats would embed modernGroup, and implement modernType and
+// heartbeatSteps.
 package group
 
 import (

@@ -65,7 +65,7 @@ func moreThanCode(err error) *string {
 	return kmsg.StringPtr(textOf(err))
 }
 
-// describe implements members. What members say and get is told of a stable group only.
+// describe answers DescribeGroups. What members say and get is told of a stable group only.
 func (c *classic) describe(to *kmsg.DescribeGroupsResponseGroup) {
 	to.State, to.ProtocolType = c.stateName(), c.typ
 	if c.state == stable {

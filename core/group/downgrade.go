@@ -33,7 +33,7 @@ func (c *consumerGroup) downgrade(
 	d := newClassic(c.machine, c.group)
 	d.typ, d.generation, d.state, d.previous = consumerType, c.epoch, stable, completingRebalance
 	for _, mb := range s.members {
-		d.add(mb.downgraded())
+		d.add(downgraded(mb))
 	}
 	chosen := d.choose()
 	d.protocol = &chosen
@@ -63,7 +63,7 @@ func (c *consumerGroup) downgrade(
 }
 
 // downgraded is the member as one of a classic group.
-func (mb *consumerMember) downgraded() *member {
+func downgraded(mb *consumerMember) *member {
 	return &member{
 		id: mb.id, instanceID: mb.instanceID, client: mb.client, rebalanceTimeout: millis(mb.rebalanceTimeout),
 		sessionTimeout: millis(mb.classic.sessionTimeout), protocols: mb.classic.protocols,

@@ -43,17 +43,20 @@ func (m *machine) dumpMembers(id string) []coordinator.Record {
 	return nil // the first rebalance has not chosen a protocol yet
 }
 
-func (c *consumerGroup) dump() []coordinator.Record {
-	records := []coordinator.Record{
-		c.epochRecord(c.epoch, c.metadataHash),
-		c.targetMetadataRecord(c.assignmentEpoch, c.assignedAt),
-	}
-	for _, id := range sortedKeys(c.members) {
-		records = append(records, c.memberRecord(c.members[id]), c.currentRecord(c.members[id]))
+// dumpMembership returns the records of the members and their target assignment.
+func (c *modernGroup[A, X]) dumpMembership() []coordinator.Record {
+	records := []coordinator.Record{c.targetMetadataRecord(c.assignmentEpoch, c.assignedAt)}
+	for _, mb := range c.sorted() {
+		records = append(records, c.typ.memberRecord(mb), c.typ.currentRecord(mb))
 	}
 	for _, id := range sortedKeys(c.target) {
-		records = append(records, c.targetRecord(id, c.target[id]))
+		records = append(records, c.typ.targetRecord(id, c.target[id]))
 	}
+	return records
+}
+
+func (c *consumerGroup) dump() []coordinator.Record {
+	records := append(c.dumpMembership(), c.epochRecord(c.epoch, c.metadataHash))
 	for _, regex := range sortedKeys(c.regexes) {
 		records = append(records, c.regexRecord(regex, c.regexes[regex]))
 	}
@@ -61,32 +64,13 @@ func (c *consumerGroup) dump() []coordinator.Record {
 }
 
 func (c *shareGroup) dump() []coordinator.Record {
-	records := []coordinator.Record{
-		c.epochRecord(c.epoch, c.metadataHash),
-		c.targetMetadataRecord(c.assignmentEpoch, c.assignedAt),
-		c.readyRecord(c.ready),
-	}
-	for _, id := range sortedKeys(c.members) {
-		records = append(records, c.memberRecord(c.members[id]), c.currentRecord(c.members[id]))
-	}
-	for _, id := range sortedKeys(c.target) {
-		records = append(records, c.targetRecord(id, c.target[id]))
-	}
-	return records
+	return append(c.dumpMembership(), c.epochRecord(c.epoch, c.metadataHash), c.readyRecord(c.ready))
 }
 
 func (c *streamsGroup) dump() []coordinator.Record {
-	records := []coordinator.Record{
-		c.epochRecord(), c.targetMetadataRecord(c.assignmentEpoch, c.assignedAt),
-	}
+	records := append(c.dumpMembership(), c.epochRecord(c.epoch, c.metadataHash, c.streamsEpoch))
 	if c.topology != nil {
 		records = append(records, c.topologyRecord(c.topology))
-	}
-	for _, id := range sortedKeys(c.members) {
-		records = append(records, c.memberRecord(c.members[id]), c.currentRecord(c.members[id]))
-	}
-	for _, id := range sortedKeys(c.target) {
-		records = append(records, c.targetRecord(id, c.target[id]))
 	}
 	return records
 }

@@ -16,7 +16,7 @@ func (m *machine) onCleanup() {
 		for _, at := range expired {
 			records = append(records, offsetTombstone(g.id, at))
 		}
-		if all && g.members.isEmpty() && g.members.kind() != shareType { // a share group has no offsets here
+		if all && g.members.isEmpty() && g.members.groupType() != event.ShareGroup { // a share group has no offsets here
 			records = append(records, g.members.tombstones()...)
 		}
 	}

@@ -3,7 +3,6 @@ package group
 import (
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // Group is a group's offsets and members.
@@ -42,8 +41,6 @@ type members interface {
 	offsetsAge(o *offset) (since int64, ok bool)
 	// tombstones are the records that delete the group; it is empty.
 	tombstones() []coordinator.Record
-	// describe answers DescribeGroups.
-	describe(to *kmsg.DescribeGroupsResponseGroup)
 	// load starts the timers of a group that has been replayed.
 	load()
 	// unload stops all timers, and answers with err whoever waits.

@@ -61,11 +61,7 @@ func (m *machine) create(id string) *Group {
 
 // classic is the group's members if they are of the classic kind; else, or if there is no group, nil.
 func (m *machine) classic(id string) *classic {
-	g := m.groups[id]
-	if g == nil {
-		return nil
-	}
-	c, _ := g.members.(*classic)
+	c, _ := membersOf[*classic](m, id)
 	return c
 }
 
@@ -91,12 +87,12 @@ func (m *machine) Replay(r coordinator.Replayed) {
 	case keyGroup:
 		m.replayGroup(r)
 	case keyConsumerGroup, keyPartitionMetadata, keyMemberMetadata, keyTargetAssignmentMetadata, keyTargetAssignmentMember, keyCurrentAssignment, keyRegularExpression:
-		m.replayConsumer(keyKind(r.Key), r)
+		replayModern(m, r, newConsumerGroup)
 	case keyShareMember, keyShareGroup, keyShareTargetMetadata, keyShareTargetMember, keyShareCurrent, keyShareReady:
-		m.replayShare(keyKind(r.Key), r)
+		replayModern(m, r, newShareGroup)
 	case keyStreamsGroup, keyStreamsMember, keyStreamsTargetMetadata,
 		keyStreamsTargetMember, keyStreamsCurrent, keyStreamsTopology:
-		m.replayStreams(keyKind(r.Key), r)
+		replayModern(m, r, newStreamsGroup)
 	}
 }
 

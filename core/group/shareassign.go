@@ -5,24 +5,24 @@ import (
 	"slices"
 )
 
-// shared is who is to fetch which partitions: each partition has somebody, and each member has
+// assign implements heartbeatSteps: each partition has a member, and each member has
 // something as long as there is anything. Where there are more members than partitions, several
 // share one.
-func (b *shareBeat) shared() map[string]partitionSet {
-	members := b.wanting()
+func (b *shareBeat) assign(members []*shareMember) map[string]partitionSet {
+	c := b.group
 	target := make(map[string]partitionSet, len(members))
 	readers := map[[16]byte][]string{}
-	for _, id := range sortedKeys(members) {
-		target[id] = partitionSet{}
-		for _, name := range members[id].topics {
-			if t := b.image().Topic(name); t != nil && b.ready.topics[t.ID] != nil {
-				readers[t.ID] = append(readers[t.ID], id)
+	for _, mb := range members {
+		target[mb.id] = partitionSet{}
+		for _, name := range mb.meta.topics {
+			if t := c.image().Topic(name); t != nil && c.ready.topics[t.ID] != nil {
+				readers[t.ID] = append(readers[t.ID], mb.id)
 			}
 		}
 	}
 	next := 0 // so that one partition of each of many topics does not go to the same member
-	for _, topic := range sortedIDs(b.ready.topics) {
-		who, partitions := readers[topic], b.ready.topics[topic].partitions
+	for _, topic := range sortedIDs(c.ready.topics) {
+		who, partitions := readers[topic], c.ready.topics[topic].partitions
 		if len(who) == 0 {
 			continue
 		}

@@ -35,7 +35,7 @@ func (c *Coordinator) DescribeShareGroup(id string, done func(kmsg.ShareGroupDes
 	})
 }
 
-// shareAssignor is what shared does, by Kafka's name.
+// shareAssignor is what assign does, by Kafka's name.
 const shareAssignor = "simple"
 
 func (c *shareGroup) tell(to *kmsg.ShareGroupDescribeResponseGroup) {
@@ -45,7 +45,7 @@ func (c *shareGroup) tell(to *kmsg.ShareGroupDescribeResponseGroup) {
 		mb := c.members[id]
 		m := kmsg.NewShareGroupDescribeResponseGroupMember()
 		m.MemberID, m.RackID, m.MemberEpoch = mb.id, mb.rackID, mb.epoch
-		m.ClientID, m.ClientHost, m.SubscribedTopicNames = mb.client.ID, mb.client.Host, mb.topics
+		m.ClientID, m.ClientHost, m.SubscribedTopicNames = mb.client.ID, mb.client.Host, mb.meta.topics
 		for _, t := range mb.assigned.byTopic() {
 			topic := c.image().TopicByID(t.topic)
 			if topic == nil {

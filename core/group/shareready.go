@@ -161,7 +161,7 @@ func (c *shareGroup) share() *Share { return &c.machine.coordinator.cfg.Share }
 func (c *shareGroup) missing() (missing []topicPartition, names map[[16]byte]string) {
 	wanted := map[string]bool{}
 	for _, mb := range c.members { // order: a map
-		for _, name := range mb.topics {
+		for _, name := range mb.meta.topics {
 			wanted[name] = true
 		}
 	}

@@ -23,13 +23,8 @@ func (c *shareGroup) epochRecord(epoch int32, hash uint64) coordinator.Record {
 func (c *shareGroup) memberRecord(mb *shareMember) coordinator.Record {
 	v := kbin.AppendCompactNullableString(newValue(), mb.rackID)
 	v = kbin.AppendCompactString(kbin.AppendCompactString(v, mb.client.ID), mb.client.Host)
-	v = append(appendStrings(v, mb.topics), noTags)
+	v = append(appendStrings(v, mb.meta.topics), noTags)
 	return coordinator.Record{Key: memberKey(keyShareMember, c.group.id, mb.id), Value: v}
-}
-
-func (c *shareGroup) targetMetadataRecord(epoch int32, at int64) coordinator.Record {
-	v := appendLongTag(kbin.AppendInt32(newValue(), epoch), at)
-	return coordinator.Record{Key: consumerKey(keyShareTargetMetadata, c.group.id), Value: v}
 }
 
 func (c *shareGroup) targetRecord(member string, target partitionSet) coordinator.Record {
@@ -97,108 +92,36 @@ func (r *valueReader) topic() ([16]byte, *readyTopic) {
 	return id, t
 }
 
-// replayShare applies a record of a share group; see replayConsumer.
-func (m *machine) replayShare(kind int16, r coordinator.Replayed) {
-	id, member, ok := readShareKey(kind, r.Key)
-	if !ok {
-		return
-	}
-	g := m.groups[id]
-	if g == nil && r.Value == nil {
-		return
-	}
-	if g == nil {
-		g = m.create(id)
-	}
-	if old, ok := g.members.(*classic); ok && r.Value != nil && old.isSimple() {
-		g.members = newShareGroup(m, g)
-	}
-	if c, ok := g.members.(*shareGroup); ok && r.Value != nil {
-		c.replay(kind, member, r.Value)
-	} else if ok {
-		c.replayTombstone(kind, member)
-	}
-}
-
-func readShareKey(kind int16, key []byte) (group, member string, ok bool) {
-	r := kbin.Reader{Src: key[2:]}
-	group = r.String()
-	if kind == keyShareMember || kind == keyShareTargetMember || kind == keyShareCurrent {
-		member = r.String()
-	}
-	return group, member, r.Ok()
-}
-
-func (c *shareGroup) replay(kind int16, member string, value []byte) {
+func (c *shareGroup) readEpoch(value []byte) bool {
 	r := readValue(value)
-	switch kind {
-	case keyShareGroup:
-		if epoch, hash := r.b.Int32(), r.b.Int64(); r.done() {
-			c.epoch, c.metadataHash = epoch, uint64(hash)
-		}
-	case keyShareTargetMetadata:
-		if epoch, at, ok := readTargetMetadata(value); ok {
-			c.assignmentEpoch, c.assignedAt = epoch, at
-		}
-	case keyShareTargetMember:
-		if target, ok := readTarget(value); ok {
-			c.target[member] = target
-		}
-	case keyShareReady:
-		if ready, ok := readReady(value); ok {
-			c.ready = ready
-		}
-	case keyShareMember:
-		u := c.copyOf(member)
-		u.rackID = r.b.CompactNullableString()
-		u.client.ID, u.client.Host = r.b.CompactString(), r.b.CompactString()
-		if u.topics = distinct(r.strings()); r.done() {
-			c.members[member] = u
-		}
-	case keyShareCurrent:
-		u := c.copyOf(member)
-		u.epoch, u.previousEpoch = r.b.Int32(), r.b.Int32()
-		r.b.Int8() // there is one state
-		if assigned, ok := r.topicPartitions(); ok {
-			u.assigned = assigned
-			c.members[member] = u
-		}
+	if epoch, hash := r.b.Int32(), r.b.Int64(); r.done() {
+		c.epoch, c.metadataHash = epoch, uint64(hash)
 	}
+	return r.done()
 }
 
-func (r *valueReader) topicPartitions() (partitionSet, bool) {
-	s := partitionSet{}
-	r.array(func() {
-		topic := r.b.Uuid()
-		for _, p := range r.ints() {
-			s[topicPartition{topic, p}] = 0
-		}
-		r.noTags()
-	})
-	return s, r.done()
+func (c *shareGroup) readMember(u *shareMember, value []byte) bool {
+	r := readValue(value)
+	u.rackID = r.b.CompactNullableString()
+	u.client.ID, u.client.Host = r.b.CompactString(), r.b.CompactString()
+	u.meta.topics = distinct(r.strings())
+	return r.done()
 }
 
-// copyOf is a member to be changed, or a new one.
-func (c *shareGroup) copyOf(id string) *shareMember {
-	if mb := c.members[id]; mb != nil {
-		u := *mb
-		return &u
-	}
-	return &shareMember{id: id, previousEpoch: -1, assigned: partitionSet{}}
+func (c *shareGroup) readCurrent(u *shareMember, value []byte) bool {
+	r := readValue(value)
+	u.epoch, u.previousEpoch = r.b.Int32(), r.b.Int32()
+	r.b.Int8() // there is one state
+	u.assigned = r.topicPartitions()
+	return r.done()
 }
 
-func (c *shareGroup) replayTombstone(kind int16, member string) {
-	switch kind {
-	case keyShareGroup:
-		c.machine.remove(c.group.id)
-	case keyShareTargetMetadata:
-		c.assignmentEpoch, c.assignedAt = 0, 0
-	case keyShareTargetMember:
-		delete(c.target, member)
-	case keyShareReady:
+func (c *shareGroup) readTarget(value []byte) (partitionSet, bool) { return readPartitions(value) }
+
+func (c *shareGroup) replayOwn(_ int16, _ string, value []byte) {
+	if value == nil {
 		c.ready = shareReady{}
-	case keyShareMember:
-		delete(c.members, member)
-		c.stopTimer(member)
+	} else if ready, ok := readReady(value); ok {
+		c.ready = ready
 	}
 }

@@ -146,7 +146,7 @@ func (w *world) streamsState() string {
 	for _, id := range sortedKeys(c.members) {
 		mb := c.members[id]
 		fmt.Fprintf(&b, "%s: after %d %+v target %v, %v %v %+v\n",
-			id, mb.previousEpoch, mb.Place, c.target[id], mb.client, mb.processID, *mb.endpoint)
+			id, mb.previousEpoch, placeOf(mb), c.target[id], mb.client, mb.meta.processID, *mb.meta.endpoint)
 	}
 	return b.String()
 }

@@ -11,12 +11,12 @@ import (
 // group is, and where the state of the application can be asked for.
 func (b *streamsBeat) answer(c *streamsGroup) *kmsg.StreamsGroupHeartbeatResponse {
 	resp := kmsg.NewPtrStreamsGroupHeartbeatResponse()
-	resp.MemberID, resp.MemberEpoch = b.is.id, b.is.Epoch
+	resp.MemberID, resp.MemberEpoch = b.is.id, b.is.epoch
 	resp.HeartbeatIntervalMillis = int32(b.settings.Heartbeat.Milliseconds())
 	resp.TaskOffsetIntervalMillis = int32(b.settings.TaskOffsetInterval.Milliseconds())
 	resp.AcceptableRecoveryLag = b.settings.AcceptableRecoveryLag
-	if b.req.MemberEpoch == 0 || !b.is.Assigned.Equal(&b.was.Assigned) || b.hasMissed() {
-		has := &b.is.Assigned
+	if b.req.MemberEpoch == 0 || !b.is.assigned.equal(b.was.assigned) || b.hasMissed() {
+		has := &b.is.assigned
 		resp.ActiveTasks, resp.StandbyTasks, resp.WarmupTasks = has[streams.Active].IDs(),
 			has[streams.Standby].IDs(), has[streams.Warmup].IDs()
 	}
@@ -29,13 +29,12 @@ func (b *streamsBeat) answer(c *streamsGroup) *kmsg.StreamsGroupHeartbeatRespons
 }
 
 // hasMissed reports whether the member says that it has other tasks than it was told to have; see
-// beat.hasMissed.
+// consumerBeat.hasMissed.
 //
 // Counter-example if only too few tasks counted: a member is told to give up a task, and the answer
 // is lost. It runs the task until it is fenced for that, while another member waits for it.
 func (b *streamsBeat) hasMissed() bool {
-	owned := ownedTasks(b.req)
-	return owned != nil && !owned.SameTasks(&b.is.Assigned)
+	return b.owned != nil && !b.owned.SameTasks(b.is.assigned.tasks())
 }
 
 // status is what is wrong with the group, as far as the member can know of it.
@@ -46,13 +45,18 @@ func (b *streamsBeat) status(c *streamsGroup) []kmsg.StreamsGroupHeartbeatRespon
 			status, kmsg.StreamsGroupHeartbeatResponseStatus{StatusCode: code, StatusDetail: detail},
 		)
 	}
-	if b.is.topologyEpoch < b.topology.Epoch {
+	if b.is.meta.topologyEpoch < b.topology.Epoch {
 		add(streams.StaleTopology,
 			fmt.Sprintf("the member runs the topology of epoch %d, the group that of epoch %d",
-				b.is.topologyEpoch, b.topology.Epoch))
+				b.is.meta.topologyEpoch, b.topology.Epoch))
 	}
-	if b.delayed != "" {
-		add(streams.AssignmentDelayed, b.delayed)
+	if b.isDelayed {
+		add(streams.AssignmentDelayed,
+			"a new group waits for more members (streams.initial.rebalance.delay.ms)")
+	}
+	if b.isThrottled {
+		add(streams.AssignmentDelayed,
+			"the last assignment is too recent (streams.assignment.interval.ms)")
 	}
 	if p := b.configured.Problem; p != nil {
 		add(p.Code, p.Detail)
@@ -63,7 +67,7 @@ func (b *streamsBeat) status(c *streamsGroup) []kmsg.StreamsGroupHeartbeatRespon
 	}
 	var missing []string
 	for _, tag := range b.settings.RackAwareTags {
-		if !b.is.hasTag(tag) {
+		if !b.is.meta.hasTag(tag) {
 			missing = append(missing, tag)
 		}
 	}
@@ -82,18 +86,18 @@ func (c *streamsGroup) tellEndpoints() []partitionsByEndpoint {
 	told := []partitionsByEndpoint{}
 	for _, id := range sortedKeys(c.members) {
 		mb := c.members[id]
-		if mb.endpoint == nil {
+		if mb.meta.endpoint == nil {
 			continue
 		}
 		by := kmsg.NewStreamsGroupHeartbeatResponsePartitionsByUserEndpoint()
-		by.UserEndpoint = *mb.endpoint
-		for _, t := range c.inputOf(mb.Assigned[streams.Active]) {
+		by.UserEndpoint = *mb.meta.endpoint
+		for _, t := range c.inputOf(mb.assigned[streams.Active]) {
 			by.ActivePartitions = append(by.ActivePartitions,
 				kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpointActivePartition{
 					Topic: t.topic, Partitions: t.partitions,
 				})
 		}
-		for _, t := range c.inputOf(mb.Assigned[streams.Standby], mb.Assigned[streams.Warmup]) {
+		for _, t := range c.inputOf(mb.assigned[streams.Standby], mb.assigned[streams.Warmup]) {
 			by.StandbyPartitions = append(by.StandbyPartitions,
 				kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpointStandbyPartition{
 					Topic: t.topic, Partitions: t.partitions,

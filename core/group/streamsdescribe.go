@@ -76,26 +76,26 @@ func tellInternal(topics []streams.InternalTopic) (told []kmsg.TopicInfo) {
 
 func (c *streamsGroup) tellMember(mb *streamsMember) kmsg.StreamsGroupDescribeResponseGroupMember {
 	m := kmsg.NewStreamsGroupDescribeResponseGroupMember()
-	m.MemberID, m.MemberEpoch, m.InstanceID, m.RackID = mb.id, mb.Epoch, mb.instanceID, mb.rackID
+	m.MemberID, m.MemberEpoch, m.InstanceID, m.RackID = mb.id, mb.epoch, mb.instanceID, mb.rackID
 	m.ClientID, m.ClientHost, m.TopologyEpoch, m.ProcessID = mb.client.ID, mb.client.Host,
-		mb.topologyEpoch, mb.processID
-	if e := mb.endpoint; e != nil {
+		mb.meta.topologyEpoch, mb.meta.processID
+	if e := mb.meta.endpoint; e != nil {
 		m.UserEndpoint = &kmsg.StreamsGroupDescribeResponseGroupMemberUserEndpoint{
 			Host: e.Host, Port: e.Port,
 		}
 	}
-	for _, t := range mb.tags {
+	for _, t := range mb.meta.tags {
 		m.ClientTags = append(
 			m.ClientTags, kmsg.StreamsGroupDescribeResponseGroupMemberClientTag{Key: t.Key, Value: t.Value},
 		)
 	}
 	offsets := c.offsets[mb.id]
 	m.TaskOffsets, m.TaskEndOffsets = offsets.has, offsets.end
-	m.Assignment, m.TargetAssignment = tellTasks(mb.Assigned), tellTasks(c.target[mb.id])
+	m.Assignment, m.TargetAssignment = tellTasks(mb.assigned), tellTasks(c.target[mb.id])
 	return m
 }
 
-func tellTasks(tasks streams.Tasks) kmsg.StreamsAssignment {
+func tellTasks(tasks roleTasks) kmsg.StreamsAssignment {
 	return kmsg.StreamsAssignment{
 		ActiveTasks: tasks[streams.Active].IDs(), StandbyTasks: tasks[streams.Standby].IDs(),
 		WarmupTasks: tasks[streams.Warmup].IDs(),

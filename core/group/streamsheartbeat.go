@@ -3,15 +3,14 @@ package group
 import (
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/streams"
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -86,21 +85,12 @@ func checkStreamsHeartbeat(req *kmsg.StreamsGroupHeartbeatRequest) error {
 			return invalid("who joins must have no tasks")
 		}
 	}
-	switch {
-	case isBlank(&req.MemberID):
+	if isBlank(&req.MemberID) {
 		return invalid("MemberId must not be empty")
-	case isBlank(&req.Group):
-		return invalid("GroupId must not be empty")
-	case isBlank(req.InstanceID):
-		return invalid("InstanceId must not be empty")
-	case isBlank(req.RackID):
-		return invalid("RackId must not be empty")
-	case req.MemberEpoch < leaveStaticEpoch:
-		return invalid("MemberEpoch %d makes no sense", req.MemberEpoch)
-	case req.MemberEpoch == leaveStaticEpoch && req.InstanceID == nil:
-		return invalid("only a member with an InstanceId can leave for a while")
-	case len(req.Group) > math.MaxInt16 || len(req.MemberID) > math.MaxInt16:
-		return invalid("a key of a record cannot be as long as that")
+	}
+	switch err := streamsRequest(req, Client{}).check(leaveStaticEpoch); {
+	case err != nil:
+		return err
 	case missing != 0 && missing != 3:
 		return invalid("tasks must be given of all roles or of none")
 	case joins && req.RebalanceTimeoutMillis == -1:
@@ -125,162 +115,79 @@ func (m *machine) streamsHeartbeat(
 	if req.MemberEpoch < 0 {
 		answer.Response, err = m.streamsLeave(req, committed)
 	} else {
-		b := &streamsBeat{machine: m, req: req, from: from}
-		answer, err = b.run(committed)
+		answer, err = m.streamsBeat(req, from, committed)
 	}
 	if err != nil {
 		done(streamsError(err))
 	}
 }
 
-// streamsBeat is a heartbeat of a member of a streams group being worked on. All that it decides
-// becomes records, which are appended at once or not at all.
-type streamsBeat struct {
-	*machine
-	req  *kmsg.StreamsGroupHeartbeatRequest
-	from Client
-
-	group      *streamsGroup // one that is not there yet if it is new
-	now        streamsGroup  // the group as it will be; only what a record of its epoch tells
-	was, is    *streamsMember
-	replaces   *streamsMember // the static member whose place it takes, or nil
-	settings   StreamsSettings
-	topology   *streams.Topology
-	configured *streams.Configured
-	delayed    string // why no assignment is made now
-	// hasLostTargets: no member is to run some task though nothing has changed; see consumerGroup.
-	hasLostTargets bool
-	news           beatNews
-	records        []coordinator.Record
+func streamsRequest(req *kmsg.StreamsGroupHeartbeatRequest, from Client) *memberRequest {
+	return &memberRequest{
+		groupID: req.Group, memberID: req.MemberID, memberEpoch: req.MemberEpoch, client: from,
+		instanceID: req.InstanceID, rackID: req.RackID, rebalanceTimeout: req.RebalanceTimeoutMillis,
+	}
 }
 
-// run appends what the heartbeat decides, has committed called when that is committed, and returns
-// the answer to be given then.
-func (b *streamsBeat) run(committed func(error)) (StreamsAnswer, error) {
-	for _, step := range []func() error{b.find, b.agree, b.configure, b.checkOwned} {
-		if err := step(); err != nil {
-			return StreamsAnswer{}, err
-		}
+// streamsBeat is a StreamsGroupHeartbeat request in progress.
+type streamsBeat struct {
+	heartbeat[roleTasks, streamsMetadata]
+	group    *streamsGroup
+	req      *kmsg.StreamsGroupHeartbeatRequest
+	owned    *streams.Tasks // that the member reports; nil: it does not report them
+	settings StreamsSettings
+
+	// The group as it will be.
+	next         streamsEpoch
+	hash         uint64
+	topology     *streams.Topology
+	configured   *streams.Configured
+	delayedUntil scheduler.Instant
+	// hasLostTargets: no member is to run some task though nothing has changed; see consumerGroup.
+	hasLostTargets bool
+}
+
+// streamsBeat appends what the heartbeat decides, and returns the response to send once committed
+// has run.
+func (m *machine) streamsBeat(
+	req *kmsg.StreamsGroupHeartbeatRequest, from Client, committed func(error),
+) (StreamsAnswer, error) {
+	b := &streamsBeat{req: req, owned: ownedTasks(req)}
+	c, err := groupFor(m, req.Group, req.MemberEpoch == 0, &b.records, newStreamsGroup)
+	if err != nil {
+		return StreamsAnswer{}, fencedBefore(req.MemberEpoch, err)
 	}
-	b.raise()
-	if err := b.follow(b.assign()); err != nil {
+	b.memberRequest, b.modern, b.group = *streamsRequest(req, from), c.modernGroup, c
+	b.settings, b.next, b.hash, b.delayedUntil = c.own(), c.streamsEpoch, c.metadataHash, c.delayedUntil
+	if err := b.run(b, committed); err != nil {
 		return StreamsAnswer{}, err
 	}
-	if err := b.log.Append(b.records, committed); err != nil {
-		return StreamsAnswer{}, appendError(err)
-	}
-	c := b.after()
+	c = m.streams(req.Group)
+	b.remember(c)
 	return StreamsAnswer{b.answer(c), b.configured.Missing}, nil
 }
 
-// find looks up the group and the member, and takes what the member says about itself.
-func (b *streamsBeat) find() (err error) {
-	joins := b.req.MemberEpoch == 0
-	if b.group, err = b.streamsFor(b.req.Group, joins, &b.records); err != nil {
-		return fencedBefore(b.req.MemberEpoch, err)
-	}
-	c := b.group
-	if err := c.checkRoom(b.req.MemberID, b.req.InstanceID); joins && err != nil {
-		return err
-	}
-	if b.req.InstanceID == nil {
-		b.was, err = c.dynamicMember(b.req.MemberID, joins)
-	} else {
-		b.was, b.replaces, err = c.staticMemberFor(b.req.MemberID, *b.req.InstanceID, joins)
-	}
-	if err == nil {
-		err = b.was.checkEpoch(b.req)
-	}
-	if err != nil {
-		return err
-	}
-	if b.replaces != nil {
-		b.records = append(append(b.records, c.memberTombstones(b.replaces.id)...),
-			c.memberRecord(b.was), c.targetRecord(b.was.id, c.target[b.replaces.id]), c.currentRecord(b.was))
-	}
-	b.is = b.was.said(b.req, b.from)
-	b.now, b.settings = *c, c.own()
-	return nil
+// mayBeBehind implements heartbeatSteps. A member that has not heard of its new epoch may name a
+// task as a copy that is active in it now. Kafka fences it, and it gives up all its tasks.
+func (b *streamsBeat) mayBeBehind() bool {
+	place := placeOf(b.was)
+	return b.owned != nil && place.MayFollow(b.owned)
 }
 
-// streamsFor is the streams group of that id. For a member that joins it is made, in the place of
-// an empty classic one if there is such.
-func (m *machine) streamsFor(
-	id string, joins bool, records *[]coordinator.Record,
-) (*streamsGroup, error) {
-	g := m.groups[id]
-	if g == nil && joins {
-		return newStreamsGroup(m, &Group{id: id}), nil
-	}
-	if c := m.streams(id); c != nil {
-		return c, nil
-	}
-	if old := m.classic(id); old != nil && joins && old.isEmpty() {
-		*records = append(*records, old.tombstones()...)
-		return newStreamsGroup(m, &Group{id: id}), nil
-	}
-	return nil, refusal{kerr.GroupIDNotFound, fmt.Sprintf("there is no streams group %q", id)}
-}
-
-// checkRoom is why a member may not join with regard to group.streams.max.size.
-func (c *streamsGroup) checkRoom(id string, instanceID *string) error {
-	isBack := instanceID != nil && c.static[*instanceID] != ""
-	if limit := c.config().MaxSize; !isBack && len(c.members) >= limit && c.members[id] == nil {
-		return refusal{kerr.GroupMaxSizeReached, fmt.Sprintf("the group has its %d members", limit)}
-	}
-	return nil
-}
-
-// dynamicMember is the member of that id; a new one if it joins.
-func (c *streamsGroup) dynamicMember(id string, joins bool) (*streamsMember, error) {
-	switch mb := c.members[id]; {
-	case mb != nil:
-		return mb, nil
-	case joins:
-		return newStreamsMember(id), nil
-	}
-	return nil, refusal{
-		kerr.UnknownMemberID, fmt.Sprintf("%s is not a member of group %s", id, c.group.id),
-	}
-}
-
-// staticMemberFor is the member of an instance id. One that joins takes the place of the one before
-// it, which must have left. A member may join again under its own id: its answer was lost, or it was
-// fenced. Kafka refuses that, and the client ends.
-func (c *streamsGroup) staticMemberFor(
-	id, instanceID string, joins bool,
-) (mb, replaces *streamsMember, err error) {
-	old := c.members[c.static[instanceID]]
-	switch {
-	case old == nil && joins:
-		mb, err = c.dynamicMember(id, true)
-		return mb, nil, err
-	case old == nil:
-		return nil, nil, refusal{
-			kerr.UnknownMemberID, fmt.Sprintf("instance id %s is unknown", instanceID),
+// update implements heartbeatSteps.
+func (b *streamsBeat) update() error {
+	b.is.meta.update(b.req)
+	for _, step := range []func() error{b.agree, b.configure, b.checkOwned} {
+		if err := step(); err != nil {
+			return err
 		}
-	case joins && old.Epoch == leaveStaticEpoch:
-		return old.as(id), old, nil
-	case joins && old.id != id:
-		return nil, nil, refusal{kerr.UnreleasedInstanceID, fmt.Sprintf(
-			"instance id %s is that of member %s, which has not left", instanceID, old.id,
-		)}
-	case old.id != id:
-		return nil, nil, refusal{kerr.FencedInstanceID, fmt.Sprintf(
-			"instance id %s is that of member %s now", instanceID, old.id,
-		)}
 	}
-	return old, nil, nil
-}
-
-// checkEpoch is why a member is fenced that comes with another epoch than its own; see checkEpoch
-// of consumers. A member that has not heard of its new epoch may name a task as a copy that is
-// active in it now. Kafka fences it, and it gives up all its tasks.
-func (mb *streamsMember) checkEpoch(req *kmsg.StreamsGroupHeartbeatRequest) error {
-	return checkEpoch(req.MemberEpoch, mb.Epoch, mb.previousEpoch, func() bool {
-		owned := ownedTasks(req)
-		return owned != nil && mb.MayFollow(owned)
-	})
+	now := b.group.machine.log.Loop().Now()
+	if b.group.isEmpty() && b.settings.InitialDelay > 0 {
+		b.delayedUntil = now.Add(b.settings.InitialDelay)
+	}
+	b.isDelayed = now < b.delayedUntil
+	return nil
 }
 
 // ownedTasks are those that a member says that it has; nil: it does not say.
@@ -312,7 +219,7 @@ func (b *streamsBeat) agree() error {
 	switch {
 	case b.topology == nil:
 		b.topology = said
-		b.records = append(b.records, b.group.topologyRecord(said))
+		b.add(b.group.topologyRecord(said))
 	case said.Epoch >= b.topology.Epoch && !said.Equal(b.topology):
 		return invalid("the group runs another topology, and cannot change to a new one yet")
 	}
@@ -326,12 +233,11 @@ func hasRegex(s kmsg.StreamsGroupHeartbeatRequestTopologySubtopology) bool {
 // configure looks which topics there are, if that may have changed.
 func (b *streamsBeat) configure() error {
 	c := b.group
-	if b.configured = c.configured; b.configured != nil && c.checkedAt == b.coordinator.topicsAt &&
-		c.topology == b.topology {
+	if b.configured = c.configured; b.configured != nil && !b.topicsMayDiffer() && c.topology == b.topology {
 		return nil
 	}
 	image := c.image()
-	b.now.metadataHash = hashTopics(b.topology.Topics(), image)
+	b.hash = hashTopics(b.topology.Topics(), image)
 	configured, err := streams.Configure(b.topology, func(topic string) int32 {
 		if t := image.Topic(topic); t != nil {
 			return int32(len(t.Partitions))
@@ -341,9 +247,9 @@ func (b *streamsBeat) configure() error {
 	if err != nil {
 		return refusal{kerr.StreamsInvalidTopology, err.Error()}
 	}
-	b.configured, b.now.validatedEpoch = configured, -1
+	b.configured, b.next.validatedEpoch = configured, -1
 	if configured.Problem == nil {
-		b.now.validatedEpoch = b.topology.Epoch
+		b.next.validatedEpoch = b.topology.Epoch
 		b.hasLostTargets = c.epoch == c.assignmentEpoch && c.targetTasks() < configured.NumTasks()
 	}
 	return nil
@@ -360,11 +266,10 @@ func (c *streamsGroup) targetTasks() int {
 
 // checkOwned refuses tasks that the topology does not have.
 func (b *streamsBeat) checkOwned() error {
-	owned := ownedTasks(b.req)
-	if b.configured.Problem != nil || owned == nil {
+	if b.configured.Problem != nil || b.owned == nil {
 		return nil
 	}
-	for _, set := range owned {
+	for _, set := range b.owned {
 		for _, t := range set.Sorted() {
 			if !b.configured.Has(t) {
 				return invalid("there is no task %s_%d", t.Subtopology, t.Partition)
@@ -374,105 +279,46 @@ func (b *streamsBeat) checkOwned() error {
 	return nil
 }
 
-// raise stores what the member says about itself, and raises the group's epoch if an assignment is
-// due. As in Kafka, a static member that changes what does not matter to the assignment does not
-// cause one.
-func (b *streamsBeat) raise() {
+// maybeBump implements heartbeatSteps. As in Kafka, a static member that changes what does not
+// matter to the assignment causes no rebalance.
+func (b *streamsBeat) maybeBump() error {
 	c := b.group
-	isNew := b.replaces == nil && c.members[b.is.id] == nil
-	isNews := isNew || !b.is.sameMetadata(b.was)
-	if isNews {
-		b.records = append(b.records, c.memberRecord(b.is))
+	b.next.settings = b.settings.counting()
+	var why event.Reason
+	switch {
+	case b.isNew, b.is.instanceID == nil && !b.is.sameMetadata(b.was),
+		!b.is.meta.sameForAssignor(b.was.meta), !sameString(b.is.rackID, b.was.rackID):
+		why = event.ReasonSubscription
+	case b.hash != c.metadataHash, b.next.validatedEpoch != c.validatedEpoch:
+		why = event.ReasonTopics
+	case !slices.Equal(b.next.settings, c.settings):
+		why = event.ReasonSettings
+	case b.hasLostTargets:
+		why = event.ReasonLostAssignment
+	default:
+		return nil
 	}
-	b.now.settings = b.settings.counting()
-	b.news.isNew = isNew
-	why := firstReason(0, isNew, event.ReasonJoined)
-	why = firstReason(why, isNews && b.is.instanceID == nil || b.is.matters(b.was), event.ReasonSubscription)
-	why = firstReason(why, b.now.metadataHash != c.metadataHash || b.now.validatedEpoch != c.validatedEpoch, event.ReasonTopics)
-	why = firstReason(why, !slices.Equal(b.now.settings, c.settings), event.ReasonSettings)
-	why = firstReason(why, b.hasLostTargets, event.ReasonLostAssignment)
-	if b.news.bumped = why; why != 0 {
-		b.now.epoch++
-		b.records = append(b.records, b.now.epochRecord())
-	}
+	b.bump(why, c.epochRecord(c.epoch+1, b.hash, b.next))
+	return nil
 }
 
-// assign computes the target assignment if one is due and may be made now. It returns the target's
-// epoch and the member's tasks.
-func (b *streamsBeat) assign() (epoch int32, target streams.Tasks) {
-	c := b.group
-	wall := b.log.Loop().Now()
-	if c.isEmpty() && b.settings.InitialDelay > 0 {
-		b.now.delayedUntil = wall.Add(b.settings.InitialDelay)
-	}
-	if wall < b.now.delayedUntil {
-		b.delayed = "a new group waits for more members (streams.initial.rebalance.delay.ms)"
-		return c.assignmentEpoch, streams.NoTasks()
-	}
-	if c.assignmentEpoch >= b.now.epoch {
-		return c.assignmentEpoch, b.oldTarget(b.is.id)
-	}
-	if !b.mayAssign(c.assignedAt, b.settings.Timing) {
-		b.delayed = "the last assignment is too recent (streams.assignment.interval.ms)"
-		return c.assignmentEpoch, b.oldTarget(b.is.id)
-	}
-	targets := b.share()
-	b.news.assigned = true
-	for _, id := range sortedKeys(targets) {
-		old, had := c.target[id]
-		if b.replaces != nil && id == b.is.id {
-			old, had = b.oldTarget(id), true // find has stored it
-		}
-		if target := targets[id]; !had || !old.SameTasks(&target) {
-			b.records = append(b.records, c.targetRecord(id, target))
-		}
-	}
-	b.records = append(b.records, c.targetMetadataRecord(b.now.epoch, b.machine.now()))
-	return b.now.epoch, targets[b.is.id]
-}
-
-// oldTarget returns a member's target until now. A member that takes a static member's place takes
-// its target.
-func (b *streamsBeat) oldTarget(id string) streams.Tasks {
-	if b.replaces != nil && id == b.is.id {
-		id = b.replaces.id
-	}
-	if target, ok := b.group.target[id]; ok {
-		return target
-	}
-	return streams.NoTasks()
-}
-
-// share assigns the tasks to the members as they will be. While topics are missing, no member gets
-// a task.
-func (b *streamsBeat) share() map[string]streams.Tasks {
-	members := b.members()
+// assign implements heartbeatSteps. While topics are missing, no member gets a task.
+func (b *streamsBeat) assign(members []*streamsMember) map[string]roleTasks {
 	if b.configured.Problem != nil {
-		targets := make(map[string]streams.Tasks, len(members))
-		for _, mb := range members {
-			targets[mb.id] = streams.NoTasks()
-		}
-		return targets
+		return nil
 	}
 	runners := make([]streams.Runner, len(members))
 	for i, mb := range members {
 		runners[i] = streams.Runner{
-			ID: mb.id, Process: mb.processID, Has: mb.Assigned, Offsets: b.offsetsOf(mb.id).byTask(),
+			ID: mb.id, Process: mb.meta.processID, Has: streams.Tasks(mb.assigned),
+			Offsets: b.offsetsOf(mb.id).byTask(),
 		}
 	}
-	return streams.Sticky(b.configured, runners, b.settings.Standbys)
-}
-
-// members are those of the group by id, with the member as it is now.
-func (b *streamsBeat) members() (members []*streamsMember) {
-	for id, mb := range b.group.members { // order: sorted below
-		if id != b.is.id && (b.replaces == nil || id != b.replaces.id) {
-			members = append(members, mb)
-		}
+	targets := make(map[string]roleTasks, len(members))
+	for id, tasks := range streams.Sticky(b.configured, runners, b.settings.Standbys) { // order: a map
+		targets[id] = roleTasks(tasks)
 	}
-	members = append(members, b.is)
-	slices.SortFunc(members, compareStreamsMembers)
-	return members
+	return targets
 }
 
 // offsetsOf is what a member has said last about its tasks' state.
@@ -487,68 +333,47 @@ func (b *streamsBeat) offsetsOf(id string) taskOffsets {
 	return o
 }
 
-// follow moves the member a step towards its target.
-func (b *streamsBeat) follow(epoch int32, target streams.Tasks) error {
+// reconcile implements heartbeatSteps.
+func (b *streamsBeat) reconcile(epoch int32, target roleTasks) (*streamsMember, error) {
 	r := &streams.Reconciliation{
-		From: b.is.Place, Process: b.is.processID, Epoch: epoch, Target: target, Owned: ownedTasks(b.req),
-		Holders: b.holders,
+		From: placeOf(b.is), Process: b.is.meta.processID, Epoch: epoch, Target: streams.Tasks(target),
+		Owned: b.owned, Holders: b.holders,
 	}
-	next, err := r.Next()
+	to, err := r.Next()
 	if err != nil {
-		return refusal{kerr.FencedMemberEpoch, fmt.Sprintf(
+		return nil, refusal{kerr.FencedMemberEpoch, fmt.Sprintf(
 			"member %s is in a state that is not known here and must join anew without tasks", b.is.id,
 		)}
 	}
-	moved := b.is.at(next)
-	if isBehind(b.req.MemberEpoch, b.was.Epoch) {
-		moved.previousEpoch = b.is.previousEpoch
+	next := b.is.moved(to.Epoch, stateOfStreams(to.State), roleTasks(to.Assigned), roleTasks(to.Revoking))
+	if next.samePlace(b.is) {
+		return b.is, nil
 	}
-	if !moved.isAt(b.is) {
-		b.records = append(b.records, b.group.currentRecord(moved))
-		b.is = moved
-	}
-	return nil
+	return next, nil
 }
 
 // holders is how many members of a process, or of any if it is empty, have a task in a role. The
 // member counts in the process that it is in now: a static one may have left from another.
 func (b *streamsBeat) holders(role streams.Role, process string, t streams.Task) int {
 	n := b.group.holders[holding{role, process, t}]
-	hasTask := b.was.Assigned[role].Has(t) || b.was.Revoking[role].Has(t)
-	if process != "" && process == b.is.processID && process != b.was.processID && hasTask {
+	hasTask := b.was.assigned[role].Has(t) || b.was.revoking[role].Has(t)
+	if process != "" && process == b.is.meta.processID && process != b.was.meta.processID && hasTask {
 		n++
 	}
 	return n
 }
 
-// after does what is in no record. The group may have been made by replaying the records, and be
-// another value.
-func (b *streamsBeat) after() *streamsGroup {
-	c := b.streams(b.req.Group)
-	b.news.member, b.news.moved = b.is.id, !b.is.isAt(b.was)
-	if b.replaces != nil {
-		b.news.replaced = b.replaces.id
-	}
-	c.report().beat(b.news, c.epoch, len(c.members), &c.stableEpoch, c.isSettled)
-	offsets := b.offsetsOf(b.is.id)
-	c.checkedAt, c.configured, c.delayedUntil = b.coordinator.topicsAt, b.configured,
-		b.now.delayedUntil
-	if offsets.has != nil || offsets.end != nil {
+// remember stores in the group what is in no record.
+func (b *streamsBeat) remember(c *streamsGroup) {
+	c.configured, c.delayedUntil = b.configured, b.delayedUntil
+	if offsets := b.offsetsOf(b.is.id); offsets.has != nil || offsets.end != nil {
 		c.offsets[b.is.id] = offsets
-	}
-	c.heard(b.is.id)
-	if !b.is.isAt(b.was) {
-		stopAll(c.timers.of(b.is.id).rebalance)
-		if b.is.State == streams.Unrevoked {
-			c.expectRevocation(b.is)
-		}
 	}
 	if b.req.ShutdownApplication && c.shutdownBy == "" {
 		c.shutdownBy = b.is.id
 	}
-	isMoved := !b.is.Assigned.Equal(&b.was.Assigned)
-	if !b.is.sameEndpoint(b.was) || isMoved && b.is.endpoint != nil {
+	isMoved := !b.is.assigned.equal(b.was.assigned)
+	if !b.is.meta.sameEndpoint(b.was.meta) || isMoved && b.is.meta.endpoint != nil {
 		c.endpoints++
 	}
-	return c
 }

@@ -178,7 +178,7 @@ func (m *application) commitOffset(*rapid.T) {
 		return
 	}
 	for id, mb := range m.w.machine.streams("g").members { // order: any fails
-		if id != c.id && mb.Assigned[streams.Active].Has(task) {
+		if id != c.id && mb.assigned[streams.Active].Has(task) {
 			m.Fatalf("%s commits in epoch %d for %v of %s", c.id, c.epoch, task, id)
 		}
 	}

@@ -42,26 +42,25 @@ func (t *valueTags) appendTo(v []byte) []byte {
 	)
 }
 
-func (c *streamsGroup) epochRecord() coordinator.Record {
-	v := kbin.AppendInt64(kbin.AppendInt32(newValue(), c.epoch), int64(c.metadataHash))
+func (c *streamsGroup) epochRecord(epoch int32, hash uint64, x streamsEpoch) coordinator.Record {
+	v := kbin.AppendInt64(kbin.AppendInt32(newValue(), epoch), int64(hash))
 	var tags valueTags
-	tags.addInt(0, c.validatedEpoch)
-	if c.settings != nil {
-		all := kbin.AppendCompactArrayLen(nil, len(c.settings))
-		for _, s := range c.settings {
+	tags.addInt(0, x.validatedEpoch)
+	if x.settings != nil {
+		all := kbin.AppendCompactArrayLen(nil, len(x.settings))
+		for _, s := range x.settings {
 			all = append(kbin.AppendCompactString(kbin.AppendCompactString(all, s.key), s.value), noTags)
 		}
 		tags.add(1, all)
 	}
-	tags.addInt(2, c.described)
-	tags.addInt(3, c.undescribable)
+	tags.addInt(2, x.described)
+	tags.addInt(3, x.undescribable)
 	return coordinator.Record{Key: consumerKey(keyStreamsGroup, c.group.id), Value: tags.appendTo(v)}
 }
 
-func (c *streamsGroup) readEpochRecord(value []byte) {
-	r, u := readValue(value), *c
-	u.epoch, u.metadataHash = r.b.Int32(), uint64(r.b.Int64())
-	u.validatedEpoch, u.settings, u.described, u.undescribable = -1, nil, -1, -1
+func (c *streamsGroup) readEpoch(value []byte) bool {
+	r, u := readValue(value), newStreamsEpoch()
+	epoch, hash := r.b.Int32(), uint64(r.b.Int64())
 	r.eachTag(func(tag uint32, f *valueReader) {
 		switch tag {
 		case 0:
@@ -79,7 +78,18 @@ func (c *streamsGroup) readEpochRecord(value []byte) {
 		}
 	})
 	if r.done() {
-		*c = u
+		c.epoch, c.metadataHash, c.streamsEpoch = epoch, hash, u
+	}
+	return r.done()
+}
+
+func (c *streamsGroup) replayOwn(_ int16, _ string, value []byte) {
+	if value == nil {
+		c.topology = nil
+	} else if len(value) > 2 && value[0] == 0 && value[1] == 0 { // of version 0
+		if t, ok := streams.ReadTopology(value[2:]); ok {
+			c.topology = t
+		}
 	}
 }
 
@@ -89,25 +99,20 @@ func (c *streamsGroup) topologyRecord(t *streams.Topology) coordinator.Record {
 	}
 }
 
-func (c *streamsGroup) targetMetadataRecord(epoch int32, at int64) coordinator.Record {
-	v := appendLongTag(kbin.AppendInt32(newValue(), epoch), at)
-	return coordinator.Record{Key: consumerKey(keyStreamsTargetMetadata, c.group.id), Value: v}
-}
-
 func (c *streamsGroup) memberRecord(mb *streamsMember) coordinator.Record {
 	v := kbin.AppendCompactNullableString(newValue(), mb.instanceID)
 	v = kbin.AppendCompactNullableString(v, mb.rackID)
 	v = kbin.AppendCompactString(kbin.AppendCompactString(v, mb.client.ID), mb.client.Host)
-	v = kbin.AppendInt32(kbin.AppendInt32(v, mb.rebalanceTimeout), mb.topologyEpoch)
-	v = kbin.AppendCompactString(v, mb.processID)
-	if e := mb.endpoint; e != nil {
+	v = kbin.AppendInt32(kbin.AppendInt32(v, mb.rebalanceTimeout), mb.meta.topologyEpoch)
+	v = kbin.AppendCompactString(v, mb.meta.processID)
+	if e := mb.meta.endpoint; e != nil {
 		v = kbin.AppendCompactString(append(v, 1), e.Host)
 		v = append(kbin.AppendUint16(v, e.Port), noTags)
 	} else {
 		v = kbin.AppendInt8(v, -1)
 	}
-	v = kbin.AppendCompactArrayLen(v, len(mb.tags))
-	for _, t := range mb.tags {
+	v = kbin.AppendCompactArrayLen(v, len(mb.meta.tags))
+	for _, t := range mb.meta.tags {
 		v = append(kbin.AppendCompactString(kbin.AppendCompactString(v, t.Key), t.Value), noTags)
 	}
 	return coordinator.Record{
@@ -115,28 +120,27 @@ func (c *streamsGroup) memberRecord(mb *streamsMember) coordinator.Record {
 	}
 }
 
-// readMember has a member be what a record says.
-func (mb *streamsMember) readMember(value []byte) (*streamsMember, bool) {
-	r, u := readValue(value), *mb
+func (c *streamsGroup) readMember(u *streamsMember, value []byte) bool {
+	r := readValue(value)
 	u.instanceID, u.rackID = r.b.CompactNullableString(), r.b.CompactNullableString()
 	u.client.ID, u.client.Host = r.b.CompactString(), r.b.CompactString()
-	u.rebalanceTimeout, u.topologyEpoch, u.processID = r.b.Int32(), r.b.Int32(), r.b.CompactString()
-	u.endpoint, u.tags = nil, nil
+	u.rebalanceTimeout, u.meta.topologyEpoch, u.meta.processID = r.b.Int32(), r.b.Int32(), r.b.CompactString()
+	u.meta.endpoint, u.meta.tags = nil, nil
 	if r.b.Int8() > 0 {
-		u.endpoint = &kmsg.Endpoint{Host: r.b.CompactString(), Port: r.b.Uint16()}
+		u.meta.endpoint = &kmsg.Endpoint{Host: r.b.CompactString(), Port: r.b.Uint16()}
 		r.noTags()
 	}
 	r.array(func() {
-		u.tags = append(
-			u.tags, kmsg.TopicInfoConfig{Key: r.b.CompactString(), Value: r.b.CompactString()},
+		u.meta.tags = append(
+			u.meta.tags, kmsg.TopicInfoConfig{Key: r.b.CompactString(), Value: r.b.CompactString()},
 		)
 		r.noTags()
 	})
 	r.noTags()
-	return &u, r.done()
+	return r.done()
 }
 
-func (c *streamsGroup) targetRecord(member string, target streams.Tasks) coordinator.Record {
+func (c *streamsGroup) targetRecord(member string, target roleTasks) coordinator.Record {
 	v := newValue()
 	for _, set := range target {
 		v = appendTaskIDs(v, set, false)
@@ -167,8 +171,8 @@ func appendTaskIDs(v []byte, set streams.TaskSet, withEpochs bool) []byte {
 
 // readTasks reads the tasks of all roles. Active ones without epochs are as old as the member's
 // epoch.
-func (r *valueReader) readTasks(memberEpoch int32) streams.Tasks {
-	tasks := streams.NoTasks()
+func (r *valueReader) readTasks(memberEpoch int32) roleTasks {
+	tasks := roleTasks(streams.NoTasks())
 	for role, set := range tasks {
 		r.array(func() {
 			subtopology, partitions := r.b.CompactString(), r.ints()
@@ -189,7 +193,7 @@ func (r *valueReader) readTasks(memberEpoch int32) streams.Tasks {
 	return tasks
 }
 
-func readStreamsTarget(value []byte) (streams.Tasks, bool) {
+func (c *streamsGroup) readTarget(value []byte) (roleTasks, bool) {
 	r := readValue(value)
 	tasks := r.readTasks(0)
 	r.noTags()
@@ -197,9 +201,9 @@ func readStreamsTarget(value []byte) (streams.Tasks, bool) {
 }
 
 func (c *streamsGroup) currentRecord(mb *streamsMember) coordinator.Record {
-	v := kbin.AppendInt32(kbin.AppendInt32(newValue(), mb.Epoch), mb.previousEpoch)
-	v = kbin.AppendInt8(v, int8(mb.State))
-	for _, tasks := range []streams.Tasks{mb.Assigned, mb.Revoking} {
+	v := kbin.AppendInt32(kbin.AppendInt32(newValue(), mb.epoch), mb.previousEpoch)
+	v = kbin.AppendInt8(v, int8(streamsStateOf(mb.state)))
+	for _, tasks := range []roleTasks{mb.assigned, mb.revoking} {
 		for role, set := range tasks {
 			v = appendTaskIDs(v, set, role == int(streams.Active))
 		}
@@ -209,11 +213,11 @@ func (c *streamsGroup) currentRecord(mb *streamsMember) coordinator.Record {
 	}
 }
 
-// readCurrent puts a member where a record says that it is.
-func (mb *streamsMember) readCurrent(value []byte) (*streamsMember, bool) {
-	r, u := readValue(value), *mb
-	u.Epoch, u.previousEpoch, u.State = r.b.Int32(), r.b.Int32(), streams.StateOf(r.b.Int8())
-	u.Assigned, u.Revoking = r.readTasks(u.Epoch), r.readTasks(u.Epoch)
+func (c *streamsGroup) readCurrent(u *streamsMember, value []byte) bool {
+	r := readValue(value)
+	u.epoch, u.previousEpoch = r.b.Int32(), r.b.Int32()
+	u.state = stateOfStreams(streams.StateOf(r.b.Int8()))
+	u.assigned, u.revoking = r.readTasks(u.epoch), r.readTasks(u.epoch)
 	r.noTags()
-	return &u, r.done()
+	return r.done()
 }

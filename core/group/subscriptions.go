@@ -15,28 +15,16 @@ type subscriptions struct {
 
 // subscriptions are those of the members but for gone, and with joined in the place of whoever has its id.
 func (c *consumerGroup) subscriptions(joined *consumerMember, gone ...*consumerMember) *subscriptions {
-	members := make(map[string]*consumerMember, len(c.members)+1)
-	for id, mb := range c.members { // order: a map
-		members[id] = mb
-	}
-	for _, mb := range gone {
-		if mb != nil {
-			delete(members, mb.id)
-		}
-	}
-	if joined != nil {
-		members[joined.id] = joined
-	}
-	return &subscriptions{members: sortedMembers(members), regexes: c.regexes, image: c.image()}
+	return &subscriptions{members: c.membersAfter(joined, gone...), regexes: c.regexes, image: c.image()}
 }
 
 // of are the names of the topics that a member wants. A regular expression that is not resolved yet wants none.
 func (s *subscriptions) of(mb *consumerMember) []string {
-	r := s.regexes[mb.regex]
-	if mb.regex == "" || r == nil {
-		return mb.topics
+	r := s.regexes[mb.meta.regex]
+	if mb.meta.regex == "" || r == nil {
+		return mb.meta.topics
 	}
-	return distinct(append(slices.Clone(mb.topics), r.topics...))
+	return distinct(append(slices.Clone(mb.meta.topics), r.topics...))
 }
 
 // topics are the names of the topics that somebody wants, in order.
@@ -56,7 +44,7 @@ func (s *subscriptions) topics() []string {
 // sameAsBefore reports whether a member wants what the one before it wants.
 func (s *subscriptions) sameAsBefore(i int) bool {
 	mb, before := s.members[i], s.members[i-1]
-	return mb.regex == before.regex && slices.Equal(mb.topics, before.topics)
+	return mb.meta.regex == before.meta.regex && slices.Equal(mb.meta.topics, before.meta.topics)
 }
 
 // alike reports whether all members want the same.
@@ -73,8 +61,8 @@ func (s *subscriptions) alike() bool {
 func (s *subscriptions) preferredAssignor(fallback string) string {
 	votes := map[string]int{}
 	for _, mb := range s.members {
-		if mb.assignor != nil {
-			votes[*mb.assignor]++
+		if mb.meta.assignor != nil {
+			votes[*mb.meta.assignor]++
 		}
 	}
 	best := fallback

@@ -67,11 +67,11 @@ func (c *classic) upgraded(old *member, image *metadata.Image) (*consumerMember,
 	if !ok || !readable {
 		return nil, false
 	}
-	mb := newConsumerMember(old.id)
+	mb := &consumerMember{id: old.id, assigned: partitionSet{}}
 	mb.epoch, mb.previousEpoch = c.generation, c.generation
 	mb.instanceID, mb.rackID, mb.client = old.instanceID, notEmpty(said.Rack), old.client
 	mb.rebalanceTimeout = int32(old.rebalanceTimeout.Milliseconds())
-	mb.topics = distinct(said.Topics)
+	mb.meta.topics = distinct(said.Topics)
 	for p := range assigned { // order: each on its own
 		mb.assigned[p] = c.generation
 	}

@@ -1,0 +1,53 @@
+package group
+
+import (
+	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
+)
+
+// leave removes a member that sent a negative epoch. A static member that will be back keeps its
+// place until its session ends.
+func (c *modernGroup[A, X]) leave(mb *modernMember[A, X], epoch int32, committed func(error)) error {
+	if epoch != leaveStaticEpoch {
+		return appendError(c.typ.remove([]*modernMember[A, X]{mb}, event.ReasonLeft, committed))
+	}
+	err := c.machine.log.Append([]coordinator.Record{c.typ.currentRecord(mb.away())}, committed)
+	if err == nil {
+		c.report().removed(mb.id, event.ReasonAway)
+	}
+	return appendError(err)
+}
+
+// remove removes members, which makes a new assignment due. answer runs when that is committed.
+func (c *modernGroup[A, X]) remove(
+	gone []*modernMember[A, X], why event.Reason, answer func(error),
+) error {
+	if len(gone) == 0 {
+		return c.machine.log.Append(nil, answer)
+	}
+	var records []coordinator.Record
+	for _, mb := range gone {
+		records = append(records, c.memberTombstones(mb.id)...)
+	}
+	if err := c.machine.log.Append(append(records, c.typ.removal(gone)...), answer); err != nil {
+		return err
+	}
+	r := c.report()
+	for _, mb := range gone {
+		r.removed(mb.id, why)
+	}
+	r.rebalances(gone[0].id, why, c.epoch)
+	if c.isEmpty() {
+		r.reached(event.GroupEmpty, c.epoch, 0)
+	}
+	return nil
+}
+
+// emptyAssignment returns the record that completes the next assignment at once, if the last
+// members are leaving.
+func (c *modernGroup[A, X]) emptyAssignment(leaving int) []coordinator.Record {
+	if leaving < len(c.members) {
+		return nil
+	}
+	return []coordinator.Record{c.targetMetadataRecord(c.epoch+1, 0)}
+}
