@@ -45,6 +45,7 @@ type Summary struct {
 	ExpectedLosses  []run.Loss          `json:"expectedLosses"`
 	Excuses         run.ExcuseCounts    `json:"excuses"`              // runs in which a checker took each
 	Exemptions      map[string]int64    `json:"exemptions,omitempty"` // runs in which a checker used each
+	Compared        map[string]int64    `json:"compared"`             // comparisons, by checker
 	Violations      map[string]uint64   `json:"violationsByPromise"`
 	Coverage        *CoverageJSON       `json:"coverage"`
 	Unreached       Unreached           `json:"unreached"`
@@ -75,6 +76,7 @@ func (f *Fuzz) Summary() *Summary {
 		RarePaths: s.Buggify, RarePathsUnused: s.Buggify.Never(),
 		Elections: s.Elections, QuorumElections: s.QuorumElections, ISRChanges: s.ISRChanges, Truncations: s.Truncations,
 		RecordsAcked: s.Acked, RecordsRead: s.Read, ExpectedLosses: s.Losses, Excuses: s.Excuses, Violations: f.Broken, Failures: f.Failures, Coverage: f.Coverage.JSON(), Novelty: f.Novelty.JSON(),
+		Compared:    s.Compared,
 		Unreached:   unreachedOf(s),
 		Exemptions:  s.Exemptions,
 		WallSeconds: wall, EventsPerSecond: float64(f.ran.Events) / wall, SimPerSecond: f.ran.Simulated.Seconds() / wall,

@@ -43,6 +43,29 @@ const (
 	Transactions
 	ReadCommitted
 	Copies
+	classicGroups
+	consumerGroups
+	shareGroups
+	streamsGroups
+	memberExpiry
+	staticReplacement
+	groupDeletion
+	topicDeletion
+	dynamicVoters
+	severalLogDirs
+	nodeAuthentication
+	accessControl
+	delegationTokens
+	gzipBatches
+	snappyBatches
+	lz4Batches
+	zstdBatches
+	logAppendTime
+	recordDeletion
+	aclChanges
+	credentialChanges
+	featureUpgrades
+	configChanges
 	NumFeatures
 )
 
@@ -51,6 +74,11 @@ var featureNames = [NumFeatures]string{
 	"truncation", "diverging", "recovery", "torn-tail", "roll", "retention", "replica-gone", "fenced", "shutdown", "dir-failed",
 	"quorum", "prevote", "raft-truncation", "snapshot", "snapshot-load",
 	"transaction", "read-committed", "exactly-once",
+	"classic-group", "consumer-group", "share-group", "streams-group", "member-expired",
+	"static-member", "group-deleted", "topic-deleted",
+	"dynamic-voters", "log-dirs", "node-authentication", "authorizer", "tokens",
+	"gzip", "snappy", "lz4", "zstd", "log-append-time",
+	"delete-records", "acl-changes", "credential-changes", "feature-upgrades", "config-changes",
 }
 
 func (f Feature) String() string { return featureNames[f] }
@@ -84,6 +112,12 @@ func (s *sightings) see(e *event.Event) {
 	case event.RaftBecame:
 		s.saw(QuorumElections, e.Note == "leader")
 		s.saw(Prevotes, e.Note == "prospective")
+	case event.MemberJoined:
+		s.saw(classicGroups, e.GroupType == event.ClassicGroup)
+		s.saw(consumerGroups, e.GroupType == event.ConsumerGroup)
+		s.saw(shareGroups, e.GroupType == event.ShareGroup)
+		s.saw(streamsGroups, e.GroupType == event.StreamsGroup)
+		s.saw(staticReplacement, e.Reason == event.ReasonReplaced)
 	}
 }
 
@@ -108,6 +142,9 @@ var featureEvents = [NumFeatures]event.Kind{
 	FencedBrokers: event.BrokerFenced, ControlledShutdowns: event.NodeStopped, FailedLogDirs: event.LogDirFailed,
 	QuorumTruncations: event.RaftTruncated, SnapshotsWritten: event.SnapshotWritten, SnapshotsLoaded: event.SnapshotLoaded,
 	Recoveries: event.Recovered,
+
+	memberExpiry: event.MemberExpired, groupDeletion: event.GroupDeleted,
+	topicDeletion: event.TopicDeleted,
 }
 
 // FeatureCounts is for each feature the number of runs that used it.
@@ -144,10 +181,37 @@ func (s *sightings) used(o *schedule.Options) (used FeatureCounts) {
 	for i := range o.Groups {
 		s.saw(Copies, o.Groups[i].Copies())
 	}
+	s.seeCluster(&o.Cluster)
+	s.seeFormats(o)
 	for f, yes := range s.features {
 		if yes {
 			used[f] = 1
 		}
 	}
 	return used
+}
+
+func (s *sightings) seeCluster(c *schedule.ClusterOptions) {
+	s.saw(dynamicVoters, c.Controllers > 0)
+	s.saw(severalLogDirs, c.LogDirs > 1)
+	s.saw(nodeAuthentication, c.Login > 0)
+	s.saw(accessControl, c.Guests > 0)
+	s.saw(delegationTokens, c.Tokens > 0)
+	s.saw(recordDeletion, c.Admin.DeleteRecords > 0)
+	s.saw(aclChanges, c.Admin.ACLs > 0)
+	s.saw(credentialChanges, c.Admin.Credentials > 0)
+	s.saw(featureUpgrades, c.Admin.Features > 0)
+	s.saw(configChanges, c.Admin.Configs > 0)
+}
+
+func (s *sightings) seeFormats(o *schedule.Options) {
+	for _, p := range o.Producers {
+		s.saw(gzipBatches, p.Codec == "gzip")
+		s.saw(snappyBatches, p.Codec == "snappy")
+		s.saw(lz4Batches, p.Codec == "lz4")
+		s.saw(zstdBatches, p.Codec == "zstd")
+	}
+	for _, t := range o.Topics {
+		s.saw(logAppendTime, t.Timestamps == schedule.LogAppendTime)
+	}
 }
