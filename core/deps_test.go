@@ -84,8 +84,9 @@ var edges = map[string]map[string]string{
 		"encoding/json":           "the clean-shutdown mark is JSON", "encoding/hex": "names of deleted directories", "path": "names of files",
 	},
 	"core/metadata": {
-		"core/auth": "ACLs",
-		"core/env":  "where to say what was applied", "core/event": "partitions' names",
+		"core/invariant": "assertions",
+		"core/auth":      "ACLs",
+		"core/env":       "where to say what was applied", "core/event": "partitions' names",
 		"core/record":             "batches of the metadata log",
 		"github.com/google/btree": "persistent trees: an image is a copy-on-write clone",
 		kafka + "kbin":            "metadata records are written by hand",

@@ -1,12 +1,20 @@
 package metadata
 
-import "github.com/lockstep/lockstep/core/auth"
+import (
+	"github.com/lockstep/lockstep/core/auth"
+	"github.com/lockstep/lockstep/core/invariant"
+)
 
 // Records returns the records that rebuild the image, in the order Kafka writes a snapshot:
 // metadata.version first, then the other features, nodes, topics, configs, quotas, producer ids, ACLs, credentials, tokens and what
 // is not understood. Each fits the cluster's metadata.version.
 func (i *Image) Records() []Record {
+	invariant.Check(i.topics.Len() == i.topicIDs.Len(), "metadata: %d topic names for %d topic ids",
+		i.topics.Len(), i.topicIDs.Len())
 	out := i.stateRecords()
+	if invariant.Costly {
+		i.checkSnapshot(out)
+	}
 	v := i.MetadataVersion()
 	for _, r := range out {
 		v.Fit(r)

@@ -325,9 +325,11 @@ func (l *Log) readIndexes(g *segment, done func(offsetIndex, timeIndex, error)) 
 // buildIndex makes a segment's indexes from its batches and stores them.
 func (l *Log) buildIndex(g *segment, done func(error)) {
 	g.builds++
+	l.indexBuilds++
 	answer := done
 	done = func(err error) {
 		g.builds--
+		l.indexBuilds--
 		answer(err)
 	}
 	made := newSegment(g.base, g.createdMs)

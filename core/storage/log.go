@@ -58,6 +58,7 @@ type Log struct {
 	cleaning    *cleaning
 	uncleanable bool       // a batch cannot be read
 	paused      bool       // it is not to be compacted for now
+	indexBuilds int        // of all segments, under way
 	truncating  int        // truncations that the files have not followed yet
 	moving      bool       // its directory is about to get another name
 	afterMove   []func()   // what waits for that

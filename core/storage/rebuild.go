@@ -39,6 +39,8 @@ func (l *Log) queueRebuild(done func(error)) {
 				next(err)
 				return
 			}
+			invariant.Check(l.rebuilding && len(l.producers.states) == 0,
+				"%s: a rebuild replaces live producer state", l.partition)
 			p.recall(l.remembered, l.segments.first().base)
 			var snapshot []byte
 			if l.segments.floor(upTo).base == upTo {
@@ -59,6 +61,9 @@ func (l *Log) adoptProducers(p producers) {
 		l.applyToProducers(b)
 	}
 	l.missed, l.remembered = nil, nil
+	if invariant.Costly {
+		l.checkDerived()
+	}
 }
 
 // loadProducers derives the producer states at offset upTo from the disk: those of the last readable

@@ -32,6 +32,9 @@ func (s *producers) recall(known []ProducerState, start int64) {
 			s.states[k.ProducerID] = k
 		case p.Epoch == k.Epoch && (p.count == 0 || p.batches[p.count-1].LastOffset < last):
 			k.TxnFirstOffset = p.TxnFirstOffset
+			if p.CoordinatorEpoch >= 0 && p.count == 0 { // the log still has a marker after the batch
+				k.CoordinatorEpoch, k.LastTimestamp = p.CoordinatorEpoch, p.LastTimestamp
+			}
 			s.states[k.ProducerID] = k
 		}
 	}

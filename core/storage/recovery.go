@@ -356,7 +356,7 @@ func (p *opener) loadLast(g *segment, next func(error)) {
 		size := g.size
 		g.size, g.since = g.index.lastPosition(), 0
 		p.walk(g, size, false, func(err error) {
-			if err == nil && g.size < size {
+			if err == nil && (g.size < size || p.wasLonger(g)) {
 				p.o.Clean = false // it was not, after all
 				g.size, p.expect = size, g.base
 				p.recover(g, next)

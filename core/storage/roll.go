@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/disk"
 )
 
@@ -20,6 +21,9 @@ type settling struct {
 // roll begins a new segment at the next offset. Appends go on as soon as its file is there: the old one is settled behind them, so the
 // last segments, not the last alone, may have bytes that a power loss takes away.
 func (l *Log) roll() {
+	if invariant.Costly {
+		l.checkDerived()
+	}
 	old := l.active
 	old.seal()
 	old.stored = false

@@ -25,3 +25,11 @@ func (p *opener) lacksItsEnd() bool {
 		return isSnapshot && at > p.log.next
 	})
 }
+
+// wasLonger reports whether the files of a cleanly closed log describe batches that its last
+// segment does not have: the segment was shortened since, exactly between two batches.
+func (p *opener) wasLonger(g *segment) bool {
+	last := g.times.last()
+	return last.timestamp >= 0 && g.base+int64(last.relative) >= p.expect ||
+		slices.ContainsFunc(p.log.snapshots, func(at int64) bool { return at > p.expect })
+}

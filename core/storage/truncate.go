@@ -223,6 +223,8 @@ func (l *Log) cutSealed(c *cut, done func(error)) {
 
 // findEnd makes a segment end with the last batch below offset.
 func (l *Log) findEnd(g *segment, file disk.File, offset int64, done func(error)) {
+	invariant.Check(g.cuts > 0 && g != l.active,
+		"%s: segment %d is cut while it takes appends", l.partition, g.base)
 	made := *g
 	made.index.truncate(offset-g.base, g.size)
 	made.times.truncate(offset - g.base)

@@ -1,0 +1,39 @@
+package storage
+
+// SegmentIndexes is what a log has derived from one segment. The indexes have the formats of the
+// .index, .timeindex and .txnindex files.
+type SegmentIndexes struct {
+	BaseOffset, Size int64
+	MaxTimestamp     int64
+	IsActive         bool
+	InMemory         bool // otherwise Offsets and Times are empty, and a read loads the files
+	Offsets, Times   []byte
+	Aborted          []byte
+}
+
+// Indexes returns a copy of the indexes of the segments that may hold offsets of [from, upTo).
+func (l *Log) Indexes(from, upTo int64) (all []SegmentIndexes) {
+	l.segments.between(from, upTo, func(g *segment) bool {
+		all = append(all, SegmentIndexes{
+			BaseOffset: g.base, Size: g.size, MaxTimestamp: g.maxTimestamp,
+			IsActive: g == l.active, InMemory: g.indexed,
+			Offsets: g.index.marshal(), Times: g.times.marshal(),
+			Aborted: marshalAborted(g.aborted.entries),
+		})
+		return true
+	})
+	return all
+}
+
+// IsIdle reports whether the log is online and has no disk operation under way or waiting. Its
+// files then have all that it has in memory, except the indexes of the active segment.
+func (l *Log) IsIdle() bool {
+	p, u := &l.pipeline, &l.upkeep
+	if p.busy || u.busy || len(p.tasks)+len(u.tasks)+len(l.leaving) > 0 || l.written < l.next {
+		return false
+	}
+	return l.indexBuilds == 0 && !l.moving && !l.rebuilding && l.down() == nil
+}
+
+// IsOnline reports whether the log is open and has not failed.
+func (l *Log) IsOnline() bool { return l.down() == nil }

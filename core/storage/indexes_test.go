@@ -1,0 +1,50 @@
+package storage
+
+import (
+	"testing"
+
+	"github.com/lockstep/lockstep/core/record"
+)
+
+// A segment that lost its last batches while the broker was down may end exactly between two.
+func TestIndexesOfACleanLogThatLostWholeBatchesAreRebuilt(t *testing.T) {
+	n := newNode(t, 1)
+	o := n.options(smallConfig())
+	o.Config.IndexIntervalBytes = 1 << 20
+	l := n.open(o)
+	n.append(l, batch(0, 0, 1, 10, 100), 0)
+	size := l.Size()
+	n.append(l, batch(1, 0, 1, 10, 200), 0)
+	n.must("close", l.Close)
+	name := l.pathOf(0, logSuffix)
+	kept := string(n.disk.Peek(name)[:size])
+	n.disk.Lose(name)
+	if err := n.disk.Put(name, []byte(kept)); err != nil {
+		t.Fatal(err)
+	}
+	o.Clean = true
+	l = n.open(o)
+	if x := l.Indexes(0, 1)[0]; l.NextOffset() != 1 || x.MaxTimestamp != 100 {
+		t.Errorf("the log ends at %d, and its latest timestamp is %d", l.NextOffset(), x.MaxTimestamp)
+	}
+	l.checkDerived()
+}
+
+// Retention took a producer's last batch, and a truncation took the second of its markers.
+func TestRecallKeepsWhatTheRemainingMarkerSays(t *testing.T) {
+	marker := func(offset int64, coordinatorEpoch int32) record.Batch {
+		b := record.BuildMarker(7, 0, record.Marker{CoordinatorEpoch: coordinatorEpoch}, 100+offset)
+		b.SetBaseOffset(offset)
+		return b
+	}
+	before := producers{states: map[int64]*ProducerState{}}
+	before.update(producerBatch(0, 0, 1, 10, 100, 7, 0, 0))
+	before.update(marker(1, 3))
+	before.update(marker(2, 4))
+	after := producers{states: map[int64]*ProducerState{}}
+	after.update(marker(1, 3))
+	after.recall(knownBelow(before.sorted(), 2), 1)
+	if p := after.get(7); p.LastSequence() != 0 || p.CoordinatorEpoch != 3 || p.LastTimestamp != 101 {
+		t.Errorf("got %+v", p)
+	}
+}
