@@ -116,11 +116,14 @@ func (m *MetadataCopies) onLeaderLacks(leader int32, has int64) {
 	m.forked, m.exposed, m.held = true, 0, nil
 }
 
+// checkedAfterFork are the checkers that do not depend on one history of the metadata.
+var checkedAfterFork = []string{"I22", "I25", "I26", "I27"}
+
 // Check returns a violation that was found since the last call, or nil. It replaces
 // State.AfterTurn after a fork.
 func (m *MetadataCopies) Check() *Violation {
 	m.s.violations = slices.DeleteFunc(m.s.violations,
-		func(v Violation) bool { return v.Checker != "I22" })
+		func(v Violation) bool { return !slices.Contains(checkedAfterFork, v.Checker) })
 	return m.s.takeViolation()
 }
 

@@ -159,11 +159,16 @@ func (s *State) isLiving(r *replica, last int32) bool {
 // mayHaveExpired reports whether a log may have forgotten a producer since one of its batches: producer.id.expiration.ms
 // have passed by the node's clock, which may have been ahead for a while.
 func (s *State) mayHaveExpired(r *replica, b *batch) bool {
+	return s.isBeyondExpiry(r.node.id, b.maxTimestamp)
+}
+
+func (s *State) isBeyondExpiry(node int32, timestamp int64) bool {
 	expiry := int64(24 * time.Hour / time.Millisecond)
 	if s.promises.ProducerExpiry > 0 {
 		expiry = s.promises.ProducerExpiry.Milliseconds()
 	}
-	return s.in.UnixMilli(r.node.id)+s.promises.ClockAhead.Milliseconds()-b.maxTimestamp > expiry
+	latest := s.in.UnixMilli(node) + s.promises.ClockAhead.Milliseconds()
+	return s.exempt(checks.ProducerExpired, timestamp <= latest-expiry)
 }
 
 // rememberedBatches is how many of a producer's last batches a broker knows again.
@@ -210,7 +215,7 @@ func (s *State) compareProducer(r *replica, p *storage.ProducerState, last int32
 	}
 	s.compared(checks.I8)
 	if b := r.at(int(last)); b.producerEpoch != p.Epoch {
-		if b.producerEpoch < p.Epoch && r.part.tookOfEpoch(b, p.Epoch) {
+		if b.producerEpoch < p.Epoch && s.exempt(checks.BatchCompacted, r.part.tookOfEpoch(b, p.Epoch)) {
 			return // a snapshot has it still
 		}
 		s.violate("P5", "I8", s.causeOfProducers(r), "broker %d thinks that producer %d of %s is in epoch %d; its last batch, at %d, has %d",

@@ -23,6 +23,7 @@ type judge struct {
 	groups  *check.Groups
 	shares  *check.Shares
 	copies  *check.MetadataCopies
+	derived *check.Derived
 
 	observation check.Observation // the latest, in memory used again
 	service     service
@@ -40,6 +41,7 @@ func (j *judge) init(r *run) {
 	o := &r.schedule.Options
 	j.state = check.NewState(r.cluster, promisesOf(r.schedule))
 	j.copies = check.NewMetadataCopies(j.state, r.cluster.MetadataDiskFiles)
+	j.derived = check.NewDerived(j.state)
 	var partitions []event.Partition
 	for _, t := range o.Topics {
 		for i := range t.Partitions {
@@ -156,6 +158,7 @@ func (j *judge) observe(node int32, e *event.Event) {
 	w := j.run.world
 	o := &j.observation
 	o.Seq, o.Cause, o.T, o.Node, o.Event = w.Cause(), w.Parent(), w.Now(), node, e
+	j.derived.Observe(o)
 	if j.copies.Observe(o); j.copies.Forked() {
 		return
 	}
@@ -177,6 +180,9 @@ func (j *judge) observe(node int32, e *event.Event) {
 
 // afterTurn ends the run at the first violation.
 func (j *judge) afterTurn(node int32) {
+	if j.state != nil {
+		j.derived.AfterTurn(node, j.run.world.Now())
+	}
 	if j.isForked() {
 		if v := j.copies.Check(); v != nil {
 			j.run.Report(*v)
@@ -263,7 +269,7 @@ func (j *judge) atEnd() {
 	if !j.isForked() {
 		all = [][]Violation{j.state.Liveness(now), j.history.Liveness(now), j.state.AtEnd(now), j.history.Judge(now)}
 	}
-	for _, found := range append(all, j.copies.AtEnd(now)) {
+	for _, found := range append(all, j.copies.AtEnd(now), j.derived.AtEnd(now)) {
 		for _, v := range found {
 			j.run.Report(v)
 		}

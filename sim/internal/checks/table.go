@@ -31,6 +31,9 @@ const (
 	I22
 	I23
 	I24
+	I25
+	I26
+	I27
 	I32
 	I33
 	I34
@@ -99,6 +102,11 @@ var table = [numCheckers]Row{
 		"state that were committed before its backup began"},
 	I24: {"I24", "P3", "the responses of a starting node or loading coordinator with the " +
 		"topics, features and partitions that existed all the time"},
+	I25: {"I25", "P3 P6", "offset, time and transaction indexes, in memory and on disk, and the " +
+		"leader epoch checkpoint with an independent reading of the segments"},
+	I26: {"I26", "P5", "producer state and producer snapshots with an independent replay of the log"},
+	I27: {"I27", "P4", "the metadata image and metadata snapshots with an independent replay of " +
+		"the metadata log"},
 	I32: {"I32", "P3", "a request of any API and version with its response: it decodes, and each " +
 		"part has one result, which an invalid part does not spoil"},
 	I33: {"I33", "P3", "describe responses with the node's metadata; the metadata with changes " +

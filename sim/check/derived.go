@@ -1,0 +1,154 @@
+package check
+
+import (
+	"math"
+	"slices"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/oracle"
+)
+
+// Derived compares the state that nodes derive from their logs with independent rebuilds: indexes
+// (I25), producer state (I26) and the metadata image (I27). It reads the files of each node and
+// does not use State's model of the logs, so it continues after the metadata has forked.
+//
+// An event makes a log due. The comparison waits until the log is idle, because its files lag
+// behind its memory until then.
+type Derived struct {
+	s       *State // has the violations and the counts
+	nodes   []*derivedNode
+	decoder oracle.Decoder
+	applied int64 // the highest offset of any node's image
+}
+
+// derivedNode is the rebuilds of one node.
+type derivedNode struct {
+	id   int32
+	logs map[event.Partition]*derivedLog
+	due  []*derivedLog
+	derivedImage
+}
+
+// NewDerived starts the checkers. Their violations are returned by s.
+func NewDerived(s *State) *Derived { return &Derived{s: s, decoder: oracle.Decoder{}} }
+
+func (d *Derived) node(id int32) *derivedNode {
+	for int(id) >= len(d.nodes) {
+		d.nodes = append(d.nodes, nil)
+	}
+	if d.nodes[id] == nil {
+		d.nodes[id] = &derivedNode{id: id, logs: map[event.Partition]*derivedLog{}}
+	}
+	return d.nodes[id]
+}
+
+// Observe takes an event.
+func (d *Derived) Observe(o *Observation) {
+	switch e := o.Event; e.Kind {
+	case event.Recovered, event.Truncated, event.SegmentRolled, event.CleaningBegan,
+		event.SegmentsReplaced, event.BecameLeader, event.BecameFollower, event.RaftBecame:
+		d.observeLog(d.node(o.Node), e, o.T)
+	case event.NodeStarting, event.SnapshotLoaded:
+		d.node(o.Node).derivedImage = derivedImage{}
+	case event.MetadataApplied:
+		n := d.node(o.Node)
+		n.isImageDue = n.isImageDue || n.replay == nil || e.Offset > d.applied
+		d.applied = max(d.applied, e.Offset)
+	case event.SnapshotWritten:
+		d.s.now, d.s.seq = o.T, o.Seq
+		d.checkMetadataSnapshot(d.node(o.Node), e.Offset, e.Epoch)
+	}
+}
+
+func (d *Derived) observeLog(n *derivedNode, e *event.Event, now scheduler.Instant) {
+	l := n.log(e.Partition)
+	switch e.Kind {
+	case event.Recovered:
+		l.open, l.openedEnd = nil, e.Offset
+		l.restart("opened the log", now)
+	case event.Truncated:
+		l.restart("truncated the log", now)
+	case event.SegmentRolled:
+		l.await(l.next, "rolled a segment", now)
+	case event.CleaningBegan:
+		l.compactedTo = max(l.compactedTo, e.Offset+e.Len)
+	case event.SegmentsReplaced:
+		l.await(e.Offset, "compacted the log", now)
+	}
+	if l.dueFrom != notDue && !slices.Contains(n.due, l) {
+		n.due = append(n.due, l)
+	}
+}
+
+func (n *derivedNode) log(id event.Partition) *derivedLog {
+	l := n.logs[id]
+	if l == nil {
+		l = &derivedLog{node: n.id, id: id, dir: id.String() + "/", dueFrom: notDue}
+		n.logs[id] = l
+	}
+	return l
+}
+
+// notDue is beyond all offsets.
+const notDue = math.MaxInt64
+
+// AfterTurn makes the comparisons that are due on the node whose turn has ended.
+func (d *Derived) AfterTurn(node int32, now scheduler.Instant) {
+	if node < 0 || int(node) >= len(d.nodes) || d.nodes[node] == nil {
+		return
+	}
+	n := d.nodes[node]
+	if n.isImageDue {
+		d.s.now = now
+		d.checkImage(n, false)
+	}
+	if len(n.due) > 0 {
+		d.s.now = now
+		n.due = slices.DeleteFunc(n.due, d.tryLog)
+	}
+}
+
+// tryLog checks a log if it is idle. It returns false if the log is to be tried after the next turn.
+// A log that no replica has opened yet waits for the event that gives the replica its role.
+func (d *Derived) tryLog(l *derivedLog) (done bool) {
+	if l.open != nil && !l.open.IsIdle() && l.open.IsOnline() {
+		return false
+	}
+	l.open, _ = d.s.in.Replica(l.node, l.id).(indexedLog)
+	if l.open == nil || !l.open.IsOnline() {
+		return true
+	}
+	if !l.open.IsIdle() {
+		return false
+	}
+	d.checkLog(l)
+	return true
+}
+
+// AtEnd checks the image of each node, and what each log has appended since its last check.
+func (d *Derived) AtEnd(now scheduler.Instant) []Violation {
+	s := d.s
+	s.now = now
+	for _, id := range s.in.Nodes() {
+		n := d.node(id)
+		d.checkImage(n, true)
+		for _, l := range n.sortedLogs() {
+			l.await(l.next, "still had the log", now)
+			s.exempt(checks.FilesChanging, !d.tryLog(l))
+		}
+	}
+	found := s.violations
+	s.violations = nil
+	return found
+}
+
+func (n *derivedNode) sortedLogs() []*derivedLog {
+	all := make([]*derivedLog, 0, len(n.logs))
+	for _, l := range n.logs { // order: sorted below
+		all = append(all, l)
+	}
+	slices.SortFunc(all, func(a, b *derivedLog) int { return a.id.Compare(b.id) })
+	return all
+}
