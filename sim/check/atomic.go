@@ -26,25 +26,46 @@ type endedBatch struct {
 
 // onTxnCommitted takes a batch, of a transaction or a marker, that is committed now.
 func (s *State) onTxnCommitted(p *partition, id int32) {
-	b := &p.batches[id]
-	if !b.control {
+	b, lost := &p.batches[id], &p.committed.lost
+	if !b.control && lost.pending[b.producer] {
+		p.affect(id)
+	}
+	if ended := p.applyTxnBatch(id); len(ended) > 0 {
+		s.checkDecided(p, b)
+		if s.onMarker != nil {
+			s.onMarker(p, ended, id)
+		}
+	}
+	if b.marker != Open {
+		delete(lost.pending, b.producer)
+	}
+}
+
+// applyTxnBatch opens, continues or ends a transaction. It returns the batches that a marker ends.
+func (p *partition) applyTxnBatch(id int32) (ended []int32) {
+	switch b := &p.batches[id]; {
+	case !b.control:
 		if p.txns.open == nil {
 			p.txns.open = map[int32][]int32{}
 		}
 		p.txns.open[b.producer] = append(p.txns.open[b.producer], id)
-		return
+	case b.marker != Open:
+		ended = p.txns.open[b.producer]
+		delete(p.txns.open, b.producer)
+		for _, of := range ended {
+			p.txns.add(endedBatch{p.batches[of].base, p.batches[of].next, b.marker})
+		}
 	}
-	open := p.txns.open[b.producer]
-	if b.marker == Open || len(open) == 0 {
-		return // it ends nothing
-	}
-	delete(p.txns.open, b.producer)
-	for _, of := range open {
-		p.txns.add(endedBatch{p.batches[of].base, p.batches[of].next, b.marker})
-	}
-	s.checkDecided(p, b)
-	if s.onMarker != nil && p.committed.isWhole(p) {
-		s.onMarker(p, open, id)
+	return ended
+}
+
+// replayTxns derives the transactions again, from a committed log that has lost its end.
+func (p *partition) replayTxns() {
+	p.txns = txnsOf{}
+	for _, id := range p.committed.batches {
+		if p.batches[id].transactional {
+			p.applyTxnBatch(id)
+		}
 	}
 }
 
@@ -57,9 +78,6 @@ func (t *txnsOf) add(b endedBatch) {
 	t.ended = slices.Insert(t.ended, at, b)
 }
 
-// forgetTxns takes the committed log as it is: some of it was lost.
-func (p *partition) forgetTxns() { p.txns = txnsOf{} }
-
 // outcome is how the transaction of a batch in the committed log ended; Committed for one of none.
 func (p *partition) outcome(b *batch) Outcome {
 	if !b.transactional || b.control {
@@ -68,14 +86,9 @@ func (p *partition) outcome(b *batch) Outcome {
 	return p.txns.outcomeAt(b.base)
 }
 
-// isUncommitted reports whether a batch is of a transaction that is not committed; of one whose end is lost nobody knows.
-func (p *partition) isUncommitted(b *batch) bool {
-	return p.committed.isWhole(p) && p.outcome(b) != Committed
-}
-
-// mayBeAborted reports whether a batch is of a transaction that was aborted, or may have been.
-func (p *partition) mayBeAborted(b *batch) bool {
-	return p.outcome(b) == Aborted || b.transactional && !p.committed.isWhole(p)
+// isUncommitted reports whether a batch is of a transaction that is known not to be committed.
+func (p *partition) isUncommitted(id int32) bool {
+	return p.outcome(&p.batches[id]) != Committed && !p.committed.lost.batches[id]
 }
 
 // outcomeAt is how the transaction of a record ended; Open if it has not.
@@ -98,6 +111,10 @@ func (h *History) onMarker(p *partition, ended []int32, marker int32) {
 	if at < 0 {
 		return
 	}
+	isAffected := func(id int32) bool { return p.committed.lost.batches[id] }
+	if h.excuses.takeIf(RecordsLost, slices.ContainsFunc(ended, isAffected)) {
+		return
+	}
 	outcome, first := p.batches[marker].marker, p.batches[ended[0]].txn
 	for _, id := range ended {
 		b := &p.batches[id]
@@ -105,7 +122,7 @@ func (h *History) onMarker(p *partition, ended []int32, marker int32) {
 			continue
 		}
 		if b.txn != first && first >= 0 && !h.isLate(b.txn, b.next-b.base) && !h.isLate(first, 0) {
-			h.violateTorn(p, "marker %s ends what producer %d wrote in two transactions, the first from %s on and another from %s on",
+			h.violateTorn(p, b.txn, "marker %s ends what producer %d wrote in two transactions, the first from %s on and another from %s on",
 				recordName(p.id, p.batches[marker].base), h.txns[first].producer, recordName(p.id, p.batches[ended[0]].base), recordName(p.id, b.base))
 		}
 		h.noteOutcome(p, b.txn, at, outcome, p.batches[marker].base)
@@ -125,24 +142,24 @@ func (h *History) noteOutcome(p *partition, id int32, partition int, o Outcome, 
 	case x.torn:
 	case x.committedIn >= 0 && x.abortedIn >= 0:
 		if x.torn = true; !h.isLate(id, 1) {
-			h.violateTorn(p, "a transaction of producer %d, begun at %s, is committed in %s and aborted in %s", x.producer, Seconds(x.began),
+			h.violateTorn(p, id, "a transaction of producer %d, begun at %s, is committed in %s and aborted in %s", x.producer, Seconds(x.began),
 				h.partitions[x.committedIn].id, h.partitions[x.abortedIn].id)
 		}
 	case x.fate == Committed && o == Aborted, x.fate == Aborted && o == Committed:
 		if x.torn = true; !h.isLate(id, 1) {
-			h.violateTorn(p, "a transaction of producer %d, which was told at %s that it is %s, is %s by the marker %s", x.producer, Seconds(x.decided),
+			h.violateTorn(p, id, "a transaction of producer %d, which was told at %s that it is %s, is %s by the marker %s", x.producer, Seconds(x.decided),
 				x.fate.verb(), o.verb(), h.record(partition, marker))
 		}
 	case o == Committed && !x.asked && x.began > 0:
 		if x.torn = true; !h.isLate(id, 1) {
-			h.violateTorn(p, "a transaction of producer %d, begun at %s, is committed by the marker %s, and nobody has asked for that", x.producer, Seconds(x.began), h.record(partition, marker))
+			h.violateTorn(p, id, "a transaction of producer %d, begun at %s, is committed by the marker %s, and nobody has asked for that", x.producer, Seconds(x.began), h.record(partition, marker))
 		}
 	}
 }
 
 // violateTorn notes a transaction that is not what it was to be, when the turn ends.
-func (h *History) violateTorn(p *partition, format string, args ...any) {
-	if h.excuses.takeIf(DecisionsLost, !h.state.decisionsWhole()) {
+func (h *History) violateTorn(p *partition, id int32, format string, args ...any) {
+	if h.excuses.takeIf(DecisionsLost, h.decisionsLost(int(h.txns[id].producer))) {
 		return // a coordinator may have forgotten what it had decided
 	}
 	h.state.violate("P6", "I9", h.state.did(p.truth.leader, "committed the marker"), format, args...)

@@ -133,7 +133,7 @@ func (all *Backups) shareKeys() map[shareKey]bool {
 
 // MayHang reports whether the source lost records of transactions, so that the restored cluster
 // need not be able to end them all.
-func (b *Backup) MayHang() bool { return b.state.MayHang() }
+func (b *Backup) MayHang() bool { return b.state.hasLostTransactions() }
 
 // Cause names the backup in a violation.
 func (b *Backup) Cause(label string) string {

@@ -25,6 +25,7 @@ type committed struct {
 	valid       int32 // commits of older epochs are ignored
 	cut         int64 // from where on, and why
 	cutReason   Excuse
+	lost        lostRecords
 }
 
 // commitRun says that the batches from a place on were committed in an epoch, by at least minISR replicas.
@@ -115,8 +116,9 @@ func (r *replica) agreedEnd() int64 {
 func (s *State) commit(r *replica, hw int64, epoch int32) {
 	p := r.part
 	c := &p.committed
-	if epoch < c.valid {
+	if s.isSuperseded(p, epoch) {
 		p.losses = extendLoss(p.losses, lossRange{c.cut, hw, c.cutReason, s.now})
+		s.noteSupersededCommit(r, hw)
 		return
 	}
 	if !r.agree() {
@@ -146,6 +148,13 @@ func (s *State) commit(r *replica, hw int64, epoch int32) {
 	c.end = max(c.end, hw)
 }
 
+// isSuperseded reports whether a leader epoch is from before an unclean election. Its leader may not
+// know that yet, and commit records that the new leader will never have. A replica without a role
+// has no epoch to compare.
+func (s *State) isSuperseded(p *partition, epoch int32) bool {
+	return epoch == none || s.exempt(checks.LeaderSuperseded, epoch < p.committed.valid)
+}
+
 // isHole reports whether nobody will know what was committed at an offset.
 func (c *committed) isHole(offset int64) bool {
 	return slices.ContainsFunc(c.holes, func(h offsetRange) bool { return h.from <= offset && offset < h.to })
@@ -170,7 +179,7 @@ func (c *committed) offsetOf(p *partition, i int) int64 {
 func (s *State) checkPrefix(r *replica) {
 	c := &r.part.committed
 	s.compared(checks.I1)
-	if r.epoch < c.valid || r.agree() {
+	if s.isSuperseded(r.part, r.epoch) || r.agree() {
 		return
 	}
 	if at := c.offsetOf(r.part, r.agreedCommit); at < r.hw {
@@ -205,7 +214,7 @@ func (s *State) checkLeaderHasCommitted(r *replica, epoch int32) {
 	}
 	s.compared(checks.I1)
 	missing := c.committedBefore(epoch) - has
-	if missing <= 0 || epoch < c.valid {
+	if missing <= 0 || s.isSuperseded(p, epoch) {
 		if epoch > c.leaderEpoch {
 			p.ignoreOlderLeaders(epoch)
 		}
@@ -234,7 +243,7 @@ func (s *State) checkLeaderHasCommitted(r *replica, epoch int32) {
 		for has > 0 && p.batches[c.batches[has-1]].next > own { // compaction had taken it
 			has--
 		}
-		p.forgetCommitted(has, epoch)
+		s.forgetCommitted(p, has, epoch)
 		c.leaderEpoch = epoch
 	}
 }
@@ -306,8 +315,9 @@ func (s *State) knownAs(p *partition, b *batch) string {
 }
 
 // forgetCommitted cuts the committed log to its first n batches; only leaders from epoch on add to it.
-func (p *partition) forgetCommitted(n int, epoch int32) {
+func (s *State) forgetCommitted(p *partition, n int, epoch int32) {
 	c := &p.committed
+	lost, end := c.batches[n:], c.end
 	c.batches = c.batches[:n]
 	for len(c.runs) > 0 && c.runs[len(c.runs)-1].from >= n {
 		c.runs = c.runs[:len(c.runs)-1]
@@ -318,7 +328,11 @@ func (p *partition) forgetCommitted(n int, epoch int32) {
 		c.end = p.batches[c.batches[n-1]].next
 	}
 	c.valid, c.cut = epoch, c.end
-	p.forgetTxns()
+	c.lost.addOffsets(c.end, end)
+	p.replayTxns()
+	for _, id := range lost {
+		s.noteLost(p, id)
+	}
 	for _, r := range p.replicas {
 		if over := r.agreedCommit - n; over > 0 {
 			r.agreed = max(0, r.agreed-over)

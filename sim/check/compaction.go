@@ -178,7 +178,7 @@ func (t Topic) deleteRetention() int64 {
 // onSegmentsReplaced takes what a cleaner wrote in place of what the log had.
 func (s *State) onSegmentsReplaced(r *replica, e *event.Event) {
 	from, to := e.Offset, e.Offset+e.Len
-	latest := r.latestOffsets()
+	latest := s.latestOffsets(r)
 	var all []retained
 	for _, k := range r.cleaning.retained {
 		if k.base >= from && k.next <= to {
@@ -253,7 +253,7 @@ func (s *State) checkEndKept(r *replica, all []retained, to int64) {
 
 // latestOffsets is the last committed record of each key in a log. What was committed, and lost as the configuration allows, counts:
 // the cleaner goes by it until the log is truncated.
-func (r *replica) latestOffsets() []int64 {
+func (s *State) latestOffsets(r *replica) []int64 {
 	c := &r.cleaning
 	for len(c.latest) < len(r.part.cleaned.keys) {
 		c.latest = append(c.latest, none)
@@ -263,7 +263,8 @@ func (r *replica) latestOffsets() []int64 {
 		end = max(end, l.to)
 	}
 	for ; c.seen < len(r.slots) && r.at(c.seen).next <= end; c.seen++ {
-		if r.part.isUncommitted(r.at(c.seen)) && !r.takesForCommitted(c.seen) {
+		if r.part.isUncommitted(r.slots[c.seen].batch) &&
+			!s.exempt(checks.AbortMarkerCompacted, r.takesForCommitted(c.seen)) {
 			continue // it replaces nothing
 		}
 		for _, k := range r.part.cleaned.records[r.slots[c.seen].batch] {
@@ -299,7 +300,8 @@ func (s *State) checkRemoved(r *replica, i int, left *retained, latest []int64) 
 		}
 		s.compared(checks.I11)
 		overdue := k.tombstone && r.slots[i].horizon > 0 && r.slots[i].horizon <= now
-		if k.key == none || p.mayBeAborted(r.at(i)) || latest[k.key] > k.offset || overdue {
+		if k.key == none || p.outcome(r.at(i)) == Aborted || latest[k.key] > k.offset || overdue ||
+			s.excuses.takeIf(RecordsLost, r.at(i).transactional && p.committed.lost.batches[r.slots[i].batch]) {
 			p.cleaned.superseded.add(k.offset)
 			continue
 		}
@@ -400,7 +402,7 @@ func (s *State) dropGone(r *replica, found []logBatch) {
 	if len(found) == 0 {
 		return
 	}
-	last, n, under, latest := found[len(found)-1].base, 0, r.underWay(), r.latestOffsets()
+	last, n, under, latest := found[len(found)-1].base, 0, r.underWay(), s.latestOffsets(r)
 	kept := r.slots[:0]
 	for i := range r.slots {
 		x, b := r.slots[i], r.at(i)
@@ -499,7 +501,8 @@ func (s *State) checkMarkerKept(r *replica, i int, left *retained) {
 		return
 	}
 	s.compared(checks.I11)
-	if h := r.slots[i].horizon; h > r.cleaning.began || h == 0 && r.node.incarnation <= 1 { // of what a crash interrupted it is not known
+	if h := r.slots[i].horizon; h > r.cleaning.began ||
+		h == 0 && !s.exempt(checks.CleaningInterrupted, r.node.incarnation > 1) {
 		s.violate("P6", "I11", s.did(r.node.id, "compacted its log"), "the marker %s was compacted away by broker %d at %d ms, and was to stay until %d (0: longer)", recordName(r.part.id, m.base), r.node.id, r.cleaning.began, h)
 	}
 	for at := r.slots[i].previous; at >= int32(r.first) && !r.at(int(at)).control; at = r.slots[at].previous {

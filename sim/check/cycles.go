@@ -32,11 +32,12 @@ func (h *History) judgeCycles(now scheduler.Instant) {
 func (h *History) readEdges() [][]int32 {
 	edges := make([][]int32, len(h.txns))
 	for reader := range h.txns {
-		if !h.txns[reader].isCommitted() || h.txns[reader].late {
+		if !h.txns[reader].isCommitted() || h.state.exempt(checks.LateTransaction, h.txns[reader].late) {
 			continue
 		}
 		for _, v := range h.txns[reader].reads {
-			if writer := h.lanes[v.lane].find(v.counter).txn; writer >= 0 && !h.txns[writer].late {
+			if writer := h.lanes[v.lane].find(v.counter).txn; writer >= 0 &&
+				!h.state.exempt(checks.LateTransaction, h.txns[writer].late) {
 				edges[writer] = addEdge(edges[writer], int32(reader))
 			}
 		}

@@ -50,6 +50,8 @@ var nextTxnStates = [...][]int8{
 type decisions struct {
 	latest map[string]decision    // by transactional id
 	ends   map[int64][]decidedEnd // by producer id, in order
+	owners map[int64]string       // the transactional id of each producer id, also of uncommitted records
+	lost   map[string]bool        // the transactional ids that have lost a record
 }
 
 type decidedEnd struct {
@@ -58,7 +60,7 @@ type decidedEnd struct {
 }
 
 // noteDecisions remembers the records of a batch of __transaction_state.
-func (p *partition) noteDecisions(id int32, b record.Batch) {
+func (s *State) noteDecisions(p *partition, id int32, b record.Batch) {
 	if p.id.Topic != config.TransactionState || b.IsControl() {
 		return
 	}
@@ -73,6 +75,14 @@ func (p *partition) noteDecisions(id int32, b record.Batch) {
 		p.decided = map[int32][]decision{}
 	}
 	p.decided[id] = all
+	if s.decisions.owners == nil {
+		s.decisions.owners = map[int64]string{}
+	}
+	for _, d := range all {
+		if !d.gone {
+			s.decisions.owners[d.producer] = d.id
+		}
+	}
 }
 
 func parseDecision(r record.Record) (d decision, ok bool) {
@@ -108,7 +118,7 @@ func (s *State) onDecided(p *partition, id int32) {
 			delete(s.decisions.latest, d.id)
 			continue
 		}
-		if known && p.committed.isWhole(p) {
+		if known {
 			s.checkTransition(p, &before, &d)
 		}
 		s.compared(checks.I9)
@@ -123,18 +133,21 @@ func (s *State) onDecided(p *partition, id int32) {
 			s.decisions.ends[d.producer] = append(s.decisions.ends[d.producer], decidedEnd{d.epoch, Aborted})
 		}
 	}
-	delete(p.decided, id)
 }
 
 func (s *State) checkTransition(p *partition, before, d *decision) {
-	cause := s.did(p.truth.leader, "wrote it")
+	violate := func(format string, args ...any) {
+		if !s.excuses.takeIf(DecisionsLost, s.decisions.lost[d.id]) {
+			s.violate("P6", "I9", s.did(p.truth.leader, "wrote it"), format, args...)
+		}
+	}
 	s.compared(checks.I9)
 	if !slices.Contains(nextTxnStates[before.state], d.state) {
-		s.violate("P6", "I9", cause, "transactional id %s went from %s to %s", d.id, txnStateNames[before.state], txnStateNames[d.state])
+		violate("transactional id %s went from %s to %s", d.id, txnStateNames[before.state], txnStateNames[d.state])
 	}
 	s.compared(checks.I9)
 	if d.producer == before.producer && (d.epoch < before.epoch || int(d.epoch) > int(before.epoch)+1 && d.epoch != coordinator.LeapEpoch) {
-		s.violate("P6", "I9", cause, "transactional id %s went from producer epoch %d to %d", d.id, before.epoch, d.epoch)
+		violate("transactional id %s went from producer epoch %d to %d", d.id, before.epoch, d.epoch)
 	}
 	if d.state < txnCompleteCommit {
 		return
@@ -143,8 +156,8 @@ func (s *State) checkTransition(p *partition, before, d *decision) {
 		x := s.intern(id)
 		dense, known := s.producers[before.producer]
 		s.compared(checks.I9)
-		if open := x.txns.open[dense]; known && len(open) > 0 && !x.deleted && !s.excuses.takeIf(RecordsLost, !x.committed.isWhole(x)) {
-			s.violate("P6", "I9", cause, "transactional id %s is in %s, though what its producer wrote to %s from %d on has no marker", d.id, txnStateNames[d.state], id, x.batches[open[0]].base)
+		if open := x.txns.open[dense]; known && len(open) > 0 && !x.deleted && !s.excuses.takeIf(RecordsLost, x.committed.lost.pending[dense]) {
+			violate("transactional id %s is in %s, though what its producer wrote to %s from %d on has no marker", d.id, txnStateNames[d.state], id, x.batches[open[0]].base)
 		}
 	}
 }
@@ -156,16 +169,10 @@ func (s *State) checkDecided(p *partition, marker *batch) {
 	}
 	decided := slices.Contains(s.decisions.ends[s.ids[marker.producer]], decidedEnd{marker.producerEpoch, marker.marker})
 	s.compared(checks.I9)
-	if !decided && !s.excuses.takeIf(RecordsLost, !p.committed.isWhole(p)) && !s.excuses.takeIf(DecisionsLost, !s.decisionsWhole()) {
+	if !decided && !s.excuses.takeIf(DecisionsLost, s.decisions.areLost(s.ids[marker.producer])) {
 		s.violate("P6", "I9", s.did(p.truth.leader, "took it"), "the marker %s, of producer epoch %d, ends a transaction in a way that its coordinator has not decided",
 			recordName(p.id, marker.base), marker.producerEpoch)
 	}
-}
-
-// MayHang reports whether a transaction may stay open for ever: records of it, its markers, or what its coordinator knew are lost as the
-// configuration allows.
-func (s *State) MayHang() bool {
-	return !s.decisionsWhole() || slices.ContainsFunc(s.partitions, func(p *partition) bool { return p.hasTxns && !p.committed.isWhole(p) })
 }
 
 // decisionsWhole reports whether the coordinators have all that was ever decided.

@@ -62,7 +62,7 @@ func (s *State) noteUnclean(n *node) {
 // dead. The next controller may also write another one at the offset at which its predecessor wrote one that never committed.
 func (s *State) onBrokerRegistered(controller *node, e *event.Event) {
 	b := s.node(e.Peer)
-	if e.Offset == b.returned || s.isDeposed(controller) {
+	if e.Offset == b.returned || s.exempt(checks.ControllerDeposed, s.isDeposed(controller)) {
 		b.registeredAt = s.seq
 		return
 	}
@@ -227,7 +227,8 @@ func (s *State) checkELRIsComplete(leader *replica) {
 	}
 	for _, id := range p.in(img).ELR {
 		m := s.find(id, p)
-		if m == nil || m.crashed || m.node.unclean || m.node.registered < 0 {
+		if m == nil ||
+			s.exempt(checks.EligibleCrashed, m.crashed || m.node.unclean || m.node.registered < 0) {
 			continue // the controller learns of a crash when the broker registers again
 		}
 		s.compared(checks.I6)

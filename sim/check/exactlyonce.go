@@ -80,7 +80,7 @@ func (h *History) judgeCopies(now scheduler.Instant) {
 	h.findOpen()
 	for i := range h.copies.groups {
 		g := &h.copies.groups[i]
-		if g.loose {
+		if h.state.exempt(checks.LooseCommits, g.loose) {
 			continue
 		}
 		counts := h.countCopies(g, now)
@@ -98,7 +98,12 @@ func (h *History) mayCopyOtherwise(g *copyingGroup) bool {
 	}
 	if h.state != nil {
 		_, whole := h.state.committedEnd(g.home)
-		if h.excuses.takeIf(OffsetsLost, !whole) || h.excuses.takeIf(DecisionsLost, !h.state.decisionsWhole()) {
+		if h.excuses.takeIf(OffsetsLost, !whole) {
+			return true
+		}
+	}
+	for member := g.first; member < g.next; member++ {
+		if h.excuses.takeIf(DecisionsLost, h.decisionsLost(member)) {
 			return true
 		}
 	}
@@ -121,7 +126,7 @@ func (h *History) countCopies(g *copyingGroup, now scheduler.Instant) [][]uint8 
 		n := &counts[c.from.lane][c.from.counter]
 		h.compared(checks.ExactlyOnce)
 		if *n++; *n == 2 && h.producers[int(c.from.lane)/len(h.partitions)].Idempotent && !h.mayCopyOtherwise(g) &&
-			!h.excuses.takeIf(RecordsLost, !h.isWholeAt(c.from) || !h.isWholeAt(c.to)) {
+			!h.excuses.takeIf(RecordsLost, h.mayHaveReset(c.from)) {
 			h.violate("P6", "P6", "", now, fmt.Sprintf("producer %d committed the second before %s", h.txns[c.txn].producer, Seconds(h.txns[c.txn].decided)),
 				"%s was copied twice by group %s", []any{h.valueIn(c.from), g.name})
 			return counts
@@ -130,13 +135,10 @@ func (h *History) countCopies(g *copyingGroup, now scheduler.Instant) [][]uint8 
 	return counts
 }
 
-// isWholeAt reports whether all is there that was ever committed where a record was sent.
-func (h *History) isWholeAt(v value) bool {
-	if h.state == nil {
-		return true
-	}
-	_, whole := h.state.committedEnd(h.partitions[int(v.lane)%len(h.partitions)].id)
-	return whole
+// mayHaveReset reports whether the partition of a record has lost records. The group's offset may
+// then have been beyond the log end, and a member has read the whole log again.
+func (h *History) mayHaveReset(v value) bool {
+	return len(h.lostIn(int(v.lane)%len(h.partitions)).offsets) > 0
 }
 
 // judgeMissing looks for records that were read by consumers, and not copied.
@@ -148,13 +150,16 @@ func (h *History) judgeMissing(g *copyingGroup, partition int, counts [][]uint8,
 		if v.lane < 0 || counts[v.lane][v.counter] > 0 || h.isCopier(int(v.lane)/len(h.partitions)) {
 			continue
 		}
-		if b := h.lanes[v.lane].find(v.counter); b.txn >= 0 && (h.outcomeOf(partition, offset, b) != Committed || h.isLate(b.txn, 1)) {
+		b := h.lanes[v.lane].find(v.counter)
+		if b.txn >= 0 && (h.outcomeOf(partition, offset, b) != Committed || h.isLate(b.txn, 1)) {
 			continue
 		}
-		if h.excuses.takeIf(RecordsLost, !h.isWholeAt(v) || h.copies.open[v]) || h.excuses.takeIf(Compacted, h.isSuperseded(partition, offset)) {
+		lost := h.lostIn(partition)
+		if h.excuses.takeIf(RecordsLost, lost.has(offset) || lost.txns[b.txn] || h.copies.open[v]) ||
+			h.excuses.takeIf(Compacted, h.isSuperseded(partition, offset)) {
 			continue
 		}
-		if h.mayCopyOtherwise(g) {
+		if h.mayCopyOtherwise(g) || h.excuses.takeIf(TransactionHangs, h.state != nil && h.state.hangs) {
 			return
 		}
 		h.violate("P6", "P6", "", now, fmt.Sprintf("producer %d, and all others of the group, were past it before %s", g.first, Seconds(now)),
@@ -164,11 +169,11 @@ func (h *History) judgeMissing(g *copyingGroup, partition int, counts [][]uint8,
 }
 
 // findOpen finds the records with a copy of whose transaction nobody knows the end: its producer
-// was not told, and its marker is in a partition that has lost something, as the configuration allows.
+// was not told, and a partition has lost records of the transaction, as the configuration allows.
 func (h *History) findOpen() {
 	h.copies.open = map[value]bool{}
 	for _, c := range h.copies.made {
-		if h.txns[c.txn].fate == Undecided && !h.isWholeAt(c.to) {
+		if h.txns[c.txn].fate == Undecided && h.lostIn(int(c.to.lane) % len(h.partitions)).txns[c.txn] {
 			h.copies.open[c.from] = true
 		}
 	}

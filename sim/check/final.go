@@ -73,7 +73,7 @@ func (h *History) readFinal(partition int, now scheduler.Instant) (f finalLog) {
 	}
 	log := s.in.Replica(reg.Leader, h.partitions[partition].id)
 	r := s.find(reg.Leader, s.intern(h.partitions[partition].id))
-	if log == nil || r == nil || s.isBeingReplaced(r) {
+	if log == nil || r == nil || s.exempt(checks.FilesChanging, s.isBeingReplaced(r)) {
 		return f
 	}
 	f = h.newFinal(partition, reg.Leader, log.LogStartOffset())
@@ -164,7 +164,7 @@ func (h *History) judgeSent(f *finalLog, producer, partition int, b *sent, now s
 	lost, first := int64(0), int64(none)
 	for i := range int64(b.count) {
 		at := f.places[producer][b.first+i]
-		there := at >= 0 || b.offset < 0 && h.isCompacted(partition)
+		there := at >= 0 || b.offset < 0 && h.state.exempt(checks.BatchCompacted, h.isCompacted(partition))
 		if b.offset >= 0 {
 			there = b.offset+i < f.start || h.isSuperseded(partition, b.offset+i) || f.at(b.offset+i) == value{lane: int32(h.laneOf(producer, partition)), counter: b.first + i}
 		}
@@ -196,12 +196,12 @@ func (h *History) judgeLost(f *finalLog, producer, partition int, b *sent, first
 	offset := b.offset
 	if offset >= 0 {
 		offset += first
-	} else if f.start > 0 {
+	} else if h.state.exempt(checks.OffsetUnknown, f.start > 0) {
 		return // it may have gone with the start of the log
 	}
 	h.lose(producer, lost)
 	x, cause := h.whyGone(partition, offset, b.batch)
-	if x == NoExcuse && h.excuses.takeIf(EpochForgotten, b.txn >= 0 && h.state != nil && !h.state.decisionsWhole()) {
+	if x == NoExcuse && h.excuses.takeIf(EpochForgotten, b.txn >= 0 && h.decisionsLost(producer)) {
 		x = EpochForgotten
 	}
 	if x != NoExcuse {
@@ -331,7 +331,7 @@ func (h *History) checkAtEnd(i int, now scheduler.Instant) {
 	}
 	at := max(h.pollers[i].position, h.pollers[i].passed, 0)
 	waits := !h.uncommitted[i/len(h.partitions)] && log.LastStableOffset() < log.HighWatermark()
-	if at < log.LogEndOffset() && !(waits && h.excuses.takeIf(TransactionHangs, h.state.MayHang())) {
+	if at < log.LogEndOffset() && !(waits && h.excuses.takeIf(TransactionHangs, h.state.mayHangIn(h.state.intern(id)))) {
 		h.violateFinal("P9", "LV", now, fmt.Sprintf("consumer %d was there before %s", i/len(h.partitions), Seconds(now)), "consumer %d is at %d of %s, which ends at %d", i/len(h.partitions), at, id, log.LogEndOffset())
 	}
 }

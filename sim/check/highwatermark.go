@@ -30,7 +30,7 @@ func (s *State) onHighWatermark(r *replica, e *event.Event) {
 		return
 	}
 	s.compared(checks.I5)
-	if hw > p.committed.end && r.epoch >= p.committed.valid {
+	if hw > p.committed.end && !s.isSuperseded(p, r.epoch) {
 		s.violate("P3", "I5", s.did(r.node.id, "moved it"), "follower %d put the high watermark of %s at %d, beyond all leaders' %d", r.node.id, p.id, hw, p.committed.end)
 	}
 	s.checkPrefix(r)
@@ -80,7 +80,7 @@ func (s *State) onISRProposed(r *replica, e *event.Event) {
 // the controller committed, and those that the leader has asked for, whom the controller may have taken in already.
 func (s *State) checkLeaderHighWatermark(r *replica) {
 	t := &r.part.truth
-	if r.role != leading || !t.known || t.leader != r.node.id || t.leaderEpoch != r.epoch || r.epoch < r.part.committed.valid {
+	if r.role != leading || !t.known || t.leader != r.node.id || t.leaderEpoch != r.epoch || s.isSuperseded(r.part, r.epoch) {
 		return
 	}
 	s.checkELRIsComplete(r)

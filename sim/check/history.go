@@ -238,7 +238,8 @@ func (h *History) checkCommitted(consumer, partition int, offset int64, t schedu
 	if h.state == nil {
 		return
 	}
-	if end, known := h.state.committedEnd(h.partitions[partition].id); offset >= end && !h.excuses.takeIf(RecordsLost, !known) {
+	c := &h.state.intern(h.partitions[partition].id).committed
+	if end := c.end; offset >= end && !h.excuses.takeIf(RecordsLost, c.lost.has(offset)) {
 		h.violateAs("", "P3", t, readAt(consumer, t), "consumer %d read %s, though only what is below %d is committed", consumer, h.record(partition, offset), end)
 	}
 }

@@ -44,11 +44,11 @@ func (s *State) onMetadataApplied(n *node, e *event.Event) {
 	}
 }
 
-// checkApplied: only what is committed is applied. What was committed and lost as the configuration allows was.
+// checkApplied: only what is committed is applied.
 func (s *State) checkApplied(n *node, e *event.Event) {
 	c := &s.metadata.committed
 	s.compared(checks.I15)
-	if e.Offset > c.end && c.end > 0 && c.isWhole(s.metadata) {
+	if e.Offset > c.end && c.end > 0 {
 		s.violate("P4", "I15", s.did(n.id, fmt.Sprintf("applied the records below %d", e.Offset)), "node %d applied the metadata below %d, of which only what is below %d is committed",
 			n.id, e.Offset, c.end)
 	}

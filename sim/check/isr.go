@@ -65,7 +65,7 @@ func (s *State) checkISR(p *partition) {
 // checkAdded judges the end of a reassignment: a broker that was to get a replica is in sync then, unless another reassignment takes the
 // replica away again. What a controller writes that has a successor, and does not know it, counts for nothing.
 func (s *State) checkAdded(p *partition, img *metadata.Image, reg *metadata.Partition) {
-	if s.isDeposed(s.node(s.controller)) {
+	if s.exempt(checks.ControllerDeposed, s.isDeposed(s.node(s.controller))) {
 		return
 	}
 	for _, id := range p.adding {
@@ -91,7 +91,8 @@ func (s *State) checkMember(p *partition, img *metadata.Image, reg *metadata.Par
 	case b == nil || !b.Active():
 		s.violate("P3", "I6", s.causeOfFencing(reg, id), "controller %d left broker %d in the ISR of %s (partition epoch %d), though it is fenced or shutting down",
 			s.controller, id, p.id, reg.PartitionEpoch)
-	case p.truth.known && p.truth.leaderEpoch == reg.LeaderEpoch && !contains(p.truth.isr, id) && s.leadsQuorum(s.controller):
+	case p.truth.known && p.truth.leaderEpoch == reg.LeaderEpoch && !contains(p.truth.isr, id) &&
+		!s.exempt(checks.ControllerDeposed, !s.leadsQuorum(s.controller)):
 		s.checkJoins(p, reg, b)
 	}
 }
@@ -117,7 +118,7 @@ func (s *State) knownToLeader(p *partition, reg *metadata.Partition) int64 {
 // does not know is gone, what it had counts. What an earlier controller knew may never have been committed.
 func (s *State) checkJoins(p *partition, reg *metadata.Partition, b *metadata.Broker) {
 	c := &p.committed
-	if reg.LeaderEpoch < c.valid || reg.LeaderEpoch != c.lastLeader(p) {
+	if s.isSuperseded(p, reg.LeaderEpoch) || reg.LeaderEpoch != c.lastLeader(p) {
 		return
 	}
 	m := s.find(b.ID, p)

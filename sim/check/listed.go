@@ -70,8 +70,13 @@ func (s *State) Ask(broker int32, id event.Partition, timestamp int64, committed
 func (s *State) Listed(q *Question, a Listed, client string, now scheduler.Instant) {
 	s.now = now
 	after := s.extentOf(q.replica, q.committed)
-	if !q.before.known || !after.known || q.before.epoch != after.epoch || q.before.incarnation != after.incarnation {
+	if !q.before.known || s.exempt(checks.LeaderChanged,
+		!after.known || q.before.epoch != after.epoch || q.before.incarnation != after.incarnation) {
 		return // the broker may have answered before it led, or in another epoch
+	}
+	isSearch := q.timestamp >= 0 || q.timestamp == MaxTimestamp
+	if p := q.replica.part; s.exempt(checks.BatchCompacted, isSearch && (p.topic.Compact || p.cleaned.to > 0)) {
+		return // the cleaner may take the record at any moment
 	}
 	s.compared(checks.H3)
 	if wrong := q.judge(a, &after); wrong != "" {
@@ -103,9 +108,6 @@ func (q *Question) judge(a Listed, after *extent) string {
 		return outside(a.Offset, least, after.end, "end")
 	case Earliest, EarliestLocal:
 		return outside(a.Offset, before.start, after.start, "start")
-	}
-	if q.replica.part.topic.Compact || q.replica.part.cleaned.to > 0 {
-		return "" // the cleaner may take the record at any moment
 	}
 	if q.timestamp == MaxTimestamp {
 		return q.judgeLatest(a, after)

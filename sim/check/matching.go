@@ -23,7 +23,7 @@ func (s *State) match(r *replica, b record.Batch, e *event.Event) int32 {
 		}
 		id = p.write(s.batchOf(b))
 		p.noteKeys(id, b)
-		p.noteDecisions(id, b)
+		s.noteDecisions(p, id, b)
 		if b.IsTransactional() {
 			s.noteTxn(p, id, b)
 		}

@@ -97,7 +97,8 @@ func (s *State) checkMajority(r *replica) {
 		if id == r.node.id || s.reachedInAnyEpoch(id, r) >= r.hw {
 			have++
 		}
-		if m := s.find(id, s.metadata); m != nil && (m.node.hasOthersDisk || s.durableEnd(m) >= r.hw || m.isAway(r.hw) || s.lostWithDisk(id, r)) {
+		if m := s.find(id, s.metadata); m != nil && (s.durableEnd(m) >= r.hw || m.isAway(r.hw) ||
+			s.exempt(checks.VoterDiskLost, m.node.hasOthersDisk || s.lostWithDisk(id, r))) {
 			synced++
 		}
 	}

@@ -105,7 +105,7 @@ func (s *State) undoLostChanges(img *metadata.Image) {
 		switch exists := p.in(img) != nil; {
 		case p == s.metadata || img.TopicByID(p.topicID) == nil:
 		case exists && p.deleted:
-			p.forgetCommitted(0, p.committed.lastLeader(p)+1)
+			s.forgetCommitted(p, 0, p.committed.lastLeader(p)+1)
 		case !exists && !slices.ContainsFunc(p.replicas, hasRecords):
 			s.retire(p)
 		}

@@ -31,7 +31,8 @@ const cleanMark = ".kafka_cleanshutdown"
 // checkCleanMark judges a broker that dies while it serves: the next start must not take its logs for closed, and trust what no sync has
 // made durable.
 func (s *State) checkCleanMark(n *node) {
-	if n.registered < 0 || !n.serves || n.stopping || n.hasOthersDisk {
+	if n.registered < 0 || !n.serves || n.stopping ||
+		s.exempt(checks.VolumeSwapped, n.hasOthersDisk) {
 		return
 	}
 	s.compared(checks.I13)
@@ -49,7 +50,7 @@ func (s *State) crash(r *replica, powerLoss bool) {
 		r.required, r.requiredWhy = r.writtenRecords(), "written"
 	}
 	switch {
-	case r.part.deleted:
+	case s.exempt(checks.TopicDeleted, r.part.deleted):
 		r.required = 0
 	case powerLoss:
 		s.requireDurable(r) // also of a node that was down already
@@ -255,7 +256,7 @@ func (s *State) isGoneFromDisk(r *replica, id int32) bool {
 // checkFiles compares the files of a running node with the model: all that is written is there.
 func (s *State) checkFiles(r *replica) {
 	found, bad := s.readLog(r, s.in.File)
-	if s.isBeingReplaced(r) {
+	if s.exempt(checks.FilesChanging, s.isBeingReplaced(r)) {
 		return
 	}
 	at := r.first

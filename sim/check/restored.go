@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -38,7 +39,7 @@ func (b *Backup) Judge(in Inspector, img *metadata.Image, retentionRan bool) (wr
 	}
 	for _, x := range b.sources {
 		// A backup cannot know of a loss that happened after it had confirmed the leader.
-		if r.logs[x] != nil && x.epoch >= x.validThen {
+		if r.logs[x] != nil && !b.state.exempt(checks.BackupSourceLost, x.epoch < x.validThen) {
 			wrong = cmp.Or(wrong, r.judgeExtra(x), r.judgeMissing(x), r.judgeKeys(x))
 		}
 	}
@@ -98,7 +99,7 @@ func (r *restored) judgeMissing(x *source) string {
 // judgeKeys is judgeMissing for a compacted log: each key has its last value from before the
 // backup, or a later one, unless a tombstone has deleted it.
 func (r *restored) judgeKeys(x *source) string {
-	if !x.topic.Compact || !x.committed.isWhole(x.partition) {
+	if !x.topic.Compact || r.whole(x) == nil {
 		return ""
 	}
 	latest := map[int32]int64{} // by key: one more than the offset of its last record or tombstone
@@ -145,7 +146,7 @@ func (r *restored) wasCommittedBefore(x *source, b *batch) bool {
 
 // hasSoundTransactions reports whether the source itself kept its transactions atomic.
 func (r *restored) hasSoundTransactions() bool {
-	return !r.MayHang() && !r.state.excuses.Taken[LateRequest]
+	return !r.MayHang() && !r.state.exempt(checks.LateTransaction, r.state.excuses.Taken[LateRequest])
 }
 
 // outcomeOf returns how a transactional batch of the source has ended in the restored cluster. A
@@ -210,7 +211,8 @@ func (r *restored) judgeTransactions() string {
 
 // whole returns a copied partition that has never lost records, or nil.
 func (r *restored) whole(x *source) *source {
-	if x == nil || r.logs[x] == nil || !x.committed.isWhole(x.partition) {
+	if x == nil || r.logs[x] == nil ||
+		r.state.exempt(checks.BackupSourceLost, len(x.committed.lost.offsets) > 0) {
 		return nil
 	}
 	return x

@@ -104,7 +104,7 @@ func (r *replica) hasMarkerBetween(producer int32, from, to int64) bool {
 // isOpenBelow reports whether a transaction that began below an offset was open there. Its records may have gone with retention, and then a log that
 // was opened later knows it from its snapshot of the producers, or does not.
 func (p *partition) isOpenBelow(offset int64) bool {
-	if len(p.losses) > 0 {
+	if p.committed.lost.hasBelow(offset) {
 		return true // for all that is known: what is committed is another log by now
 	}
 	open := map[int32]bool{}

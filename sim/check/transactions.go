@@ -132,7 +132,7 @@ func (h *History) checkFenced(id int32) {
 	for _, i := range h.inits[last+1:] {
 		h.compared(checks.H1)
 		if i.producer != x.producer && i.id == h.inits[last].id && i.epoch > h.inits[last].epoch && i.t < x.ending {
-			if h.excuses.takeIf(DecisionsLost, h.state != nil && !h.state.decisionsWhole()) {
+			if h.excuses.takeIf(DecisionsLost, h.decisionsLost(int(x.producer))) {
 				return
 			}
 			h.violate("P6", "H1", "", x.decided, "producer "+itoa(int(i.producer))+" became the one of the transactional id at "+Seconds(i.t),
@@ -175,8 +175,8 @@ func (h *History) isLate(id int32, records int64) bool {
 // mayDiffer reports whether a transaction may have ended otherwise in a partition than it was to: records of it are lost as the configuration allows, or
 // decisions of its coordinator, or a late request has changed it.
 func (h *History) mayDiffer(id int32, partition int, records int64) bool {
-	return h.excuses.takeIf(RecordsLost, !h.isWholeLog(partition)) ||
-		h.excuses.takeIf(DecisionsLost, h.state != nil && !h.state.decisionsWhole()) || h.isLate(id, records)
+	return h.excuses.takeIf(RecordsLost, h.lostIn(partition).txns[id]) ||
+		h.excuses.takeIf(DecisionsLost, h.decisionsLost(int(h.txns[id].producer))) || h.isLate(id, records)
 }
 
 // outcomeOf is how the transaction of a batch ended, as the log says or, without one, the producer knows.
@@ -196,7 +196,8 @@ func (h *History) isHidden(consumer, partition int, offset int64, v value) bool 
 		return false
 	}
 	b := h.lanes[v.lane].find(v.counter)
-	return b.txn >= 0 && h.outcomeOf(partition, offset, b) != Committed || h.isMarker(partition, offset)
+	return b.txn >= 0 && h.outcomeOf(partition, offset, b) != Committed || h.isMarker(partition, offset) ||
+		h.excuses.takeIf(RecordsLost, h.lostIn(partition).txns[b.txn])
 }
 
 // isMarker reports whether there is the end of a transaction now at an offset where a record was that is lost, as the configuration allows.
@@ -223,22 +224,13 @@ func (h *History) judgeTxn(producer, partition int, l *lane, i int, known offset
 		return
 	}
 	switch {
-	case b.offset < a.next() && h.excuses.takeIf(RecordsLost, !h.isWholeLog(partition)): // the log was cut, and went on from there
+	case b.offset < a.next() && h.excuses.takeIf(RecordsLost, h.lostIn(partition).txns[b.txn]): // the log was cut, and went on from there
 	case b.offset < a.next():
 		h.violateAs("int-nonmonotonic-send", "P5", now, ackedAt(producer, b), "producer %d sent %s after %s in one transaction",
 			producer, h.record(partition, b.offset), h.record(partition, a.offset))
 	case known.between(a.next(), b.offset) > 0:
 		h.counts.SendSkips++
 	}
-}
-
-// isWholeLog reports whether a partition has all that was ever committed to it.
-func (h *History) isWholeLog(partition int) bool {
-	if h.state == nil {
-		return true
-	}
-	_, whole := h.state.committedEnd(h.partitions[partition].id)
-	return whole
 }
 
 // judgeAborted: of a transaction that was aborted nothing is read.

@@ -69,8 +69,8 @@ func (h *History) checkSeen(now scheduler.Instant) {
 			if b.offset < 0 || offset < max(p.end(), p.start) {
 				continue
 			}
-			if h.state != nil && h.excuses.takeIf(TransactionHangs, len(h.txns) > 0 && h.state.MayHang()) {
-				return
+			if h.state != nil && h.excuses.takeIf(TransactionHangs, h.state.mayHangIn(h.state.intern(p.id))) {
+				break
 			}
 			if x, _ := h.whyGone(i%len(h.partitions), offset, b.batch); x != NoExcuse || b.txn >= 0 && h.mayDiffer(b.txn, i%len(h.partitions), 1) {
 				continue

@@ -23,12 +23,14 @@ func (s *State) checkVotes(r *replica, epoch int32) {
 	voters := s.votersOf(r.node)
 	votes, n := 0, len(voters)
 	for _, id := range voters {
-		if s.hasVoted(id, r, epoch) || s.node(id).replaced > r.node.vote.t { // the vote went with the disk
+		if s.hasVoted(id, r, epoch) ||
+			s.exempt(checks.VoterDiskLost, s.node(id).replaced > r.node.vote.t) { // with its vote
 			votes++
 		}
 	}
 	s.compared(checks.I10)
-	if 2*votes <= n && n > 0 && !s.hasLostDisk(voters) && !s.hasVolumeAway(voters, epoch) {
+	if 2*votes <= n && n > 0 &&
+		!s.exempt(checks.VoterDiskLost, s.hasLostDisk(voters) || s.hasVolumeAway(voters, epoch)) {
 		s.violate("P4", "I10", s.did(r.node.id, "became leader"), "node %d leads the quorum in epoch %d, but only %d of %d voters have synced their votes", r.node.id, epoch, votes, n)
 	}
 }

@@ -93,7 +93,7 @@ func (r *run) mayHang() bool {
 	}
 	// The cluster need be well only for a moment: clients that try again keep the logs busy.
 	well := func() bool { return r.cluster.Ailment() == "" }
-	return r.until(r.world.Now().Add(5*time.Second), well) == reached
+	return r.until(r.world.Now().Add(5*time.Second), well) == reached && r.judge.state.ExcuseHang()
 }
 
 // wrongTransactionVersion says that the cluster does not speak the transaction.version that the run is to have; empty if it does.
