@@ -116,11 +116,14 @@ func (d *Derived) tryLog(l *derivedLog) (done bool) {
 	if l.open != nil && !l.open.IsIdle() && l.open.IsOnline() {
 		return false
 	}
-	l.open, _ = d.s.in.Replica(l.node, l.id).(indexedLog)
-	if l.open == nil || !l.open.IsOnline() {
+	open, _ := d.s.in.Replica(l.node, l.id).(indexedLog)
+	if open == nil || !open.IsOnline() {
 		return true
 	}
-	if !l.open.IsIdle() {
+	if l.open != nil && l.open != open { // a copy has its own state, and no event tells of it
+		l.restart("used a copy from another log directory", d.s.now)
+	}
+	if l.open = open; !open.IsIdle() {
 		return false
 	}
 	d.checkLog(l)
