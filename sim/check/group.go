@@ -6,12 +6,17 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
-// I12, consumer groups (P7): a partition has one owner in a generation; a commit of a generation that is over is refused; and whoever asks how far the
-// group has come is told a commit that no other has replaced for sure. What one was told is committed, so nobody is told anything older later,
-// whoever coordinates the group by then. In a group of the consumer protocol (KIP-848) members are in epochs of their own: there a partition has one owner at
-// a time, and a commit is refused if another was given the partition since the sender was. Where the configuration allows that records of __consumer_offsets are lost, and some were, nothing is judged.
+// I12, consumer groups (P7): a partition has one owner in a generation; a commit of a generation
+// that is over is rejected; and a fetched offset is a commit that no other has replaced for sure,
+// whichever broker coordinates the group by then. In a group of the consumer or streams protocol
+// members are in epochs of their own: there a partition has one owner at a time, and a commit is
+// rejected if another member was given the partition since the sender was.
+//
+// It compares what members were told, because records do not say who sent a commit. The committed
+// records say when the group or an offset was deleted, and which of its records were lost.
 
 // Fate is what a member knows of a commit.
 type Fate uint8
@@ -43,21 +48,15 @@ type group struct {
 	home        event.Partition // of __consumer_offsets
 	generations []generation    // in which somebody got its share, by number
 	offsets     [][]committedOffset
-	kept        bool // there is a commit: from then on brokers do not forget the group
-	keptSince   scheduler.Instant
 	instances   map[string]*instance
 	GroupKind
-	given  [][]gift // by partition, in time; of native groups
-	doubts []doubt  // while nobody has committed
-}
+	given [][]gift // by partition, in time; of native groups
 
-// doubt is a second owner of a partition in a generation, of a group that brokers may have forgotten meanwhile: then both generations have the number. It was
-// not forgotten if the first owner goes on in it.
-type doubt struct {
-	number        int32
-	partition     int
-	first, second string
-	since         scheduler.Instant
+	// beganAt is when the group was last deleted, or lost records. Its generations may be used
+	// again since, so responses to earlier requests are not compared with later ones.
+	beganAt   scheduler.Instant
+	deposedAt scheduler.Instant // when a response last came from a deposed coordinator
+	misledAt  scheduler.Instant // when an assignment last came from one after a loss
 }
 
 // GroupKind is what a group's members are like.
@@ -112,19 +111,89 @@ func (g *Groups) Add(id string, home event.Partition, kind GroupKind) {
 	})
 }
 
-// isExcused reports whether the coordinators may lack something that was committed of the group.
-func (g *Groups) isExcused(of *group) bool {
-	_, whole := g.state.committedEnd(of.home)
-	return g.state.excuses.takeIf(OffsetsLost, !whole) || g.state.excuses.takeIf(DecisionsLost, of.Transactional && !g.state.decisionsWhole())
+// records returns a group's committed records.
+func (g *Groups) records(of *group) (*coordinatorLog, *groupLog) {
+	l := g.state.coordinatorLog(g.state.intern(of.home))
+	g.state.followCommitted(l)
+	return l, l.group(of.id)
+}
+
+// group returns a group. If its records say that it has begun again, it forgets the generations.
+func (g *Groups) group(at int) *group {
+	of := g.groups[at]
+	_, log := g.records(of)
+	began := log.restartedAt
+	if log.lostAt > max(began, of.beganAt) && g.state.excuses.take(OffsetsLost) {
+		began = log.lostAt
+	}
+	if began > of.beganAt {
+		of.beganAt, of.generations = began, nil
+		clear(of.given)
+		for _, i := range of.instances { // order: each on its own
+			i.known = ""
+		}
+	}
+	return of
+}
+
+// isDeposedAfterLoss reports whether the response that has come now is from a deposed coordinator
+// whose records its successor may not have.
+func (g *Groups) isDeposedAfterLoss(of *group, now scheduler.Instant) bool {
+	p := g.state.intern(of.home)
+	return g.state.excuses.takeIf(OffsetsLost, of.deposedAt == now && !p.committed.isWhole(p))
+}
+
+// isOutdated reports whether a response may be about the group as it was before it began again.
+func (g *Groups) isOutdated(of *group, asked, now scheduler.Instant) bool {
+	earlier := of.beganAt > 0 && (asked <= of.beganAt || of.deposedAt == now)
+	return g.state.exempt(checks.GroupRecreated, earlier) || g.isDeposedAfterLoss(of, now)
+}
+
+// isGiftLost reports whether a member has had a partition since before records of the group's
+// members were lost.
+func (g *Groups) isGiftLost(of *group, since scheduler.Instant) bool {
+	_, log := g.records(of)
+	return g.state.excuses.takeIf(OffsetsLost, since <= max(log.lostAt, of.misledAt))
+}
+
+// isCommitLost reports whether a commit that was acknowledged is lost as the configuration allows.
+func (g *Groups) isCommitLost(of *group, partition, number int) bool {
+	l, log := g.records(of)
+	metadata := commitMetadata(of.offsets[partition][number].generation, number)
+	missing := !log.hasCommit(g.partitions[partition], metadata)
+	return g.state.isIncomplete(l, of.id) ||
+		g.state.excuses.takeIf(OffsetsLost, missing && !l.part.committed.isWhole(l.part)) ||
+		g.isDecisionLost(of)
+}
+
+// isDecisionLost reports whether a transaction with offsets of the group may have ended otherwise
+// than its producer was told.
+func (g *Groups) isDecisionLost(of *group) bool {
+	return g.state.excuses.takeIf(DecisionsLost, of.Transactional && !g.state.decisionsWhole())
 }
 
 func (g *Groups) violate(of *group, t scheduler.Instant, cause, format string, args ...any) {
-	if g.isExcused(of) {
+	if g.isDeposedAfterLoss(of, t) {
 		return
 	}
 	g.violations = append(g.violations, Violation{
 		Promise: "P7", Checker: "I12", Text: "P7 broken: " + fmt.Sprintf(format, args...), T: t, FirstCause: cause,
 	})
+}
+
+// refusedCommitWasTold is a violation unless the commit's transaction may have ended otherwise.
+func (g *Groups) refusedCommitWasTold(of *group, p int, offset int64, t scheduler.Instant, cause string) {
+	l, _ := g.records(of)
+	lostMarker := of.Transactional && !l.part.committed.isWhole(l.part)
+	if !g.isDecisionLost(of) && !g.state.isIncomplete(l, of.id) &&
+		!g.state.excuses.takeIf(OffsetsLost, lostMarker) {
+		g.violate(of, t, cause, "group %s was told offset %d of %s, whose commit was refused",
+			of.id, offset, g.partitions[p])
+	}
+}
+
+func commitMetadata(generation int32, number int) string {
+	return fmt.Sprintf("%d/%d", generation, number)
 }
 
 func (g *Groups) take() (found []Violation) {
@@ -134,23 +203,19 @@ func (g *Groups) take() (found []Violation) {
 
 // Owns says that a member, or the instance that it is, which asked then, was told now its share in a generation.
 func (g *Groups) Owns(at int, number int32, owner string, partitions []int, asked, t scheduler.Instant) []Violation {
-	of := g.groups[at]
+	of := g.group(at)
+	if g.isOutdated(of, asked, t) {
+		if _, log := g.records(of); log.lostAt >= of.beganAt {
+			of.misledAt = t
+		}
+		return nil
+	}
+	g.state.compared(checks.I12)
 	if of.Native {
 		g.give(of, number, owner, partitions, asked, t)
 		return g.take()
 	}
-	if !of.kept && of.isOlder(number) {
-		of.generations = nil // nobody had committed when all were gone: the group was forgotten, and began anew
-	}
 	n := of.generation(number, len(g.partitions), t)
-	if !of.kept && n.contradicts(owner, partitions) {
-		of.doubt(n, owner, partitions, asked, t)
-		of.generations = nil // so, and it has come as far again
-		n = of.generation(number, len(g.partitions), t)
-	}
-	if asked < of.keptSince && n.contradicts(owner, partitions) {
-		return nil // told late of its share in a group that was forgotten since
-	}
 	again := slices.Contains(n.synced, owner)
 	for _, p := range partitions {
 		if other := n.owners[p]; other != "" && other != owner {
@@ -166,42 +231,29 @@ func (g *Groups) Owns(at int, number int32, owner string, partitions []int, aske
 	return g.take()
 }
 
-// doubt notes what is wrong with a share unless the group was forgotten.
-func (of *group) doubt(n *generation, owner string, partitions []int, asked, t scheduler.Instant) {
-	for _, p := range partitions {
-		if first := n.owners[p]; first != "" && first != owner && n.told[p] < asked {
-			of.doubts = append(of.doubts, doubt{n.number, p, first, owner, t})
-		}
-	}
-}
+// Doubtful says that the response that has come now may be from a coordinator that has a
+// successor. It is called before the response is reported.
+func (g *Groups) Doubtful(at int, now scheduler.Instant) { g.groups[at].deposedAt = now }
 
-// Doubtful says that whoever was told its share now may have been told so by a coordinator that has a successor: that proves nothing.
-func (g *Groups) Doubtful(at int, now scheduler.Instant) {
-	of := g.groups[at]
-	of.doubts = slices.DeleteFunc(of.doubts, func(d doubt) bool { return d.since == now })
-}
-
-// GoesOn says that a member that is no static one sent a heartbeat then, in a generation of the classic protocol, and was told now that all is well.
+// GoesOn says that a member sent a heartbeat then, in a generation of the classic protocol, and was
+// told now that all is well. So no later generation had begun when it was sent.
 func (g *Groups) GoesOn(at int, number int32, owner string, sent, now scheduler.Instant) []Violation {
-	of := g.groups[at]
-	for _, d := range of.doubts {
-		if d.number == number && d.first == owner && d.since < sent {
-			g.violate(of, now, fmt.Sprintf("%s was told so at %s", d.second, Seconds(d.since)), "%s has two owners in generation %d of group %s, %s and %s",
-				g.partitions[d.partition], number, of.id, owner, d.second)
-			break
-		}
+	of := g.group(at)
+	g.state.compared(checks.I12)
+	over, known := of.over(number)
+	if known && over < sent && !g.state.exempt(checks.CoordinatorDeposed, of.deposedAt == now) {
+		g.violate(of, now, "a member was told its share in a later generation at "+Seconds(over),
+			"a heartbeat of %s in generation %d of group %s, sent at %s, was accepted, though that was over",
+			owner, number, of.id, Seconds(sent))
 	}
 	return g.take()
 }
 
 // give is Owns for a group with members of the consumer protocol. They get their shares a little at a time, in the same epoch or several.
 func (g *Groups) give(of *group, number int32, owner string, partitions []int, asked, t scheduler.Instant) {
-	if !of.kept {
-		of.generations = nil
-	}
 	n := of.generation(number, len(g.partitions), t)
 	for _, p := range partitions {
-		if other := n.owners[p]; other != "" && other != owner && asked >= of.keptSince && !of.Mixed {
+		if other := n.owners[p]; other != "" && other != owner && !g.state.exempt(checks.GroupMigrates, of.Mixed) {
 			g.violate(of, t, fmt.Sprintf("%s was told so after %s", other, Seconds(n.since)), "%s has two owners in epoch %d of group %s, %s and %s", g.partitions[p], number, of.id, other, owner)
 		}
 		n.owners[p] = owner
@@ -212,30 +264,19 @@ func (g *Groups) give(of *group, number int32, owner string, partitions []int, a
 // Has says that a member that was told to have a partition then, and has had it ever since, sent a heartbeat at another time and was told now that all
 // is well. So nobody else was given the partition in between.
 func (g *Groups) Has(at, partition int, owner string, since, sent, now scheduler.Instant) []Violation {
-	of := g.groups[at]
+	of := g.group(at)
+	g.state.compared(checks.I12)
 	for _, x := range slices.Backward(of.given[partition]) {
 		if x.at <= since {
 			break
 		}
-		if x.owner != owner && x.asked > since && x.at < sent {
+		if x.owner != owner && x.asked > since && x.at < sent && !g.isGiftLost(of, since) {
 			g.violate(of, now, fmt.Sprintf("%s was told at %s to have it", x.owner, Seconds(x.at)), "%s had two owners at %s in group %s: %s, who had it from %s to %s, and %s",
 				g.partitions[partition], Seconds(x.at), of.id, owner, Seconds(since), Seconds(sent), x.owner)
 			break
 		}
 	}
 	return g.take()
-}
-
-// contradicts reports whether a share is not the one of the generation.
-func (n *generation) contradicts(owner string, partitions []int) bool {
-	return slices.ContainsFunc(partitions, func(p int) bool { return n.owners[p] != "" && n.owners[p] != owner }) ||
-		slices.Contains(n.synced, owner) && slices.ContainsFunc(partitions, func(p int) bool { return n.owners[p] == "" })
-}
-
-// isOlder reports whether somebody got a share in a later generation.
-func (of *group) isOlder(number int32) bool {
-	n := len(of.generations)
-	return n > 0 && of.generations[n-1].number > number
 }
 
 // generation finds a generation, or makes it.
@@ -279,7 +320,7 @@ func (g *Groups) Sent(at, partition int, offset int64, generation int32, by stri
 	of := g.groups[at]
 	of.offsets[partition] = append(of.offsets[partition], committedOffset{offset: offset, generation: generation, by: by, since: since, sent: t})
 	n := len(of.offsets[partition]) - 1
-	return Commit{partition, n, fmt.Sprintf("%d/%d", generation, n)}
+	return Commit{partition, n, commitMetadata(generation, n)}
 }
 
 // Taken says that the coordinator has a commit of a transaction that is still open. When that ends, it counts as of now: what was committed later stays.
@@ -289,25 +330,24 @@ func (g *Groups) Taken(at int, c Commit, t scheduler.Instant) {
 
 // Answered says what the member was told of a commit.
 func (g *Groups) Answered(at int, c Commit, f Fate, t scheduler.Instant) []Violation {
-	of := g.groups[at]
+	of := g.group(at)
 	o := &of.offsets[c.Partition][c.Number]
+	if f != Unknown {
+		g.state.compared(checks.I12)
+	}
 	switch over, known := of.overFor(c.Partition, o); {
+	case f == Acknowledged && known && over < o.sent && of.Native && g.isGiftLost(of, o.since):
 	case f == Acknowledged && known && over < o.sent && of.Native:
 		g.violate(of, t, fmt.Sprintf("somebody else was told at %s to have it", Seconds(over)), "a commit of %s by %s of group %s, sent at %s, was accepted, though it was another's by then",
 			g.partitions[c.Partition], o.by, of.id, Seconds(o.sent))
-	case f == Acknowledged && known && over < o.sent && !of.kept:
-		of.forgetAfter(o.generation) // they were of the group before this one: those who had a share in it heard of it late
 	case f == Acknowledged && known && over < o.sent:
 		g.violate(of, t, fmt.Sprintf("somebody was told its share in a later generation at %s", Seconds(over)), "a commit of generation %d of group %s, sent at %s, was accepted, though that was over",
 			o.generation, of.id, Seconds(o.sent))
 	case f == Refused && o.fate == Acknowledged:
-		g.violate(of, t, fmt.Sprintf("it was told so before %s", Seconds(o.ended)), "group %s was told offset %d of %s, whose commit was refused", of.id, o.offset, g.partitions[c.Partition])
+		g.refusedCommitWasTold(of, c.Partition, o.offset, t, "it was told so before "+Seconds(o.ended))
 	}
 	if o.fate == Unknown && f != Unknown {
 		o.fate, o.ended = f, t
-		if f == Acknowledged {
-			of.keep(t)
-		}
 	}
 	return g.take()
 }
@@ -315,10 +355,11 @@ func (g *Groups) Answered(at int, c Commit, f Fate, t scheduler.Instant) []Viola
 // Fetched says that somebody who asked then how far the group has come in a partition was told so now. It need not be the latest if it may be a
 // coordinator that told it which has a successor: one that leads nothing any more, and does not know, tells what was true once, and Kafka's does too.
 func (g *Groups) Fetched(at, partition int, offset int64, metadata string, latest bool, asked, now scheduler.Instant) []Violation {
-	of := g.groups[at]
+	of := g.group(at)
 	if offset < 0 && !latest {
 		return nil
 	}
+	g.state.compared(checks.I12)
 	if offset < 0 {
 		g.checkReplaced(of, partition, -1, -1, "nothing", asked, now)
 		return g.take()
@@ -332,32 +373,15 @@ func (g *Groups) Fetched(at, partition int, offset int64, metadata string, lates
 	}
 	o := &all[number]
 	if o.fate == Refused {
-		g.violate(of, now, fmt.Sprintf("it was refused at %s", Seconds(o.ended)), "group %s was told offset %d of %s, whose commit was refused", of.id, offset, g.partitions[partition])
+		g.refusedCommitWasTold(of, partition, offset, now, "it was refused at "+Seconds(o.ended))
 	}
 	if latest {
 		g.checkReplaced(of, partition, number, of.end(partition, o), fmt.Sprintf("offset %d, sent at %s,", offset, Seconds(o.sent)), asked, now)
 	}
 	if o.fate == Unknown {
 		o.fate, o.ended = Acknowledged, now
-		of.keep(now)
 	}
 	return g.take()
-}
-
-// keep says that brokers do not forget the group any more. What was told of a native one before may have been of another of that name.
-func (of *group) keep(t scheduler.Instant) {
-	if of.kept {
-		return
-	}
-	if of.Native {
-		of.generations = nil
-	}
-	of.kept, of.keptSince = true, t
-}
-
-// forgetAfter leaves out the generations after one.
-func (of *group) forgetAfter(number int32) {
-	of.generations = slices.DeleteFunc(of.generations, func(n generation) bool { return n.number > number })
 }
 
 // forever is later than any run.
@@ -384,6 +408,11 @@ func (g *Groups) checkReplaced(of *group, partition, told int, ended scheduler.I
 		if i == told || o.fate != Acknowledged || o.sent <= ended || o.ended >= asked {
 			continue
 		}
+		_, log := g.records(of)
+		if told < 0 && log.isOffsetDeleted(g.partitions[partition], o.sent) ||
+			g.isCommitLost(of, partition, i) {
+			continue
+		}
 		g.violate(of, now, fmt.Sprintf("that commit was answered at %s", Seconds(o.ended)), "group %s was told %s of %s, though the commit of %d in generation %d, sent at %s, came later and was acknowledged",
 			of.id, what, g.partitions[partition], o.offset, o.generation, Seconds(o.sent))
 		return
@@ -405,11 +434,12 @@ func (g *Groups) Joining(at int, name string) {
 func (g *Groups) Joined(at int, name string) { g.groups[at].instances[name].waiting-- }
 
 // Synced says that it got its share under that id: the coordinator's log has it.
-func (g *Groups) Synced(at int, name, id string) { g.groups[at].instances[name].known = id }
+func (g *Groups) Synced(at int, name, id string) { g.group(at).instances[name].known = id }
 
 // Fenced says that it was told that another has taken its place.
 func (g *Groups) Fenced(at int, name, id string, t scheduler.Instant) []Violation {
-	of := g.groups[at]
+	of := g.group(at)
+	g.state.compared(checks.I12)
 	if i := of.instances[name]; i.waiting == 0 && id != "" && i.known == id {
 		g.violate(of, t, fmt.Sprintf("it was told so at %s", Seconds(t)), "%s of group %s, which had its share as %s, was fenced, though nobody else came in its place", name, of.id, id)
 	}

@@ -30,25 +30,12 @@ func TestPartitionHasOneOwnerInAGeneration(t *testing.T) {
 	g := newGroups(t)
 	wants(t, g.Owns(0, 1, "a", []int{0}, 1, 1), "")
 	wants(t, g.Owns(0, 1, "b", []int{1}, 2, 2), "")
-	wants(t, g.Answered(0, g.Sent(0, 0, 5, 1, "a", 1, 3), Acknowledged, 4), "") // from now on the group is not forgotten
-	wants(t, g.Owns(0, 1, "b", []int{1}, 5, 5), "")                             // the same again
+	wants(t, g.Owns(0, 1, "b", []int{1}, 5, 5), "") // the same again
 	wants(t, g.Owns(0, 2, "b", []int{0, 1}, 6, 6), "")
 	wants(t, g.Owns(0, 1, "c", []int{1}, 7, 7), "t-1 has two owners in generation 1 of group g0, b and c")
 	wants(t, g.Owns(0, 1, "a", []int{0}, 8, 8), "")
 	wants(t, g.Owns(0, 3, "a", nil, 9, 9), "")
 	wants(t, g.Owns(0, 3, "a", []int{1}, 10, 10), "a was told two shares in generation 3")
-}
-
-func TestGroupThatWasForgottenBeginsAnew(t *testing.T) {
-	g := newGroups(t)
-	wants(t, g.Owns(0, 1, "a", []int{0, 1}, 1, 1), "")
-	wants(t, g.Owns(0, 2, "a", []int{0, 1}, 2, 2), "")
-	wants(t, g.Owns(0, 1, "b", []int{0, 1}, 3, 3), "")
-	wants(t, g.Owns(0, 2, "a", []int{0, 1}, 4, 4), "") // told late
-	wants(t, g.Answered(0, g.Sent(0, 0, 5, 1, "b", 1, 5), Acknowledged, 6), "")
-	wants(t, g.Owns(0, 2, "b", []int{0, 1}, 7, 7), "")
-	wants(t, g.Owns(0, 2, "a", []int{0, 1}, 2, 8), "") // told late
-	wants(t, g.Owns(0, 2, "c", []int{0}, 7, 8), "has two owners")
 }
 
 func TestCommitOfAGenerationThatIsOverIsNotAccepted(t *testing.T) {
@@ -113,15 +100,7 @@ func TestInstanceIsFencedOnlyByAnother(t *testing.T) {
 	wants(t, g.Fenced(0, "i", "i-3", 3), "i of group g0, which had its share as i-3, was fenced")
 }
 
-func TestGroupIsNotJudgedWhenItsRecordsWereLost(t *testing.T) {
-	g := newGroups(t)
-	p := g.state.intern(offsetsHome)
-	p.losses = append(p.losses, lossRange{0, 1, UncleanElection, 0})
-	wants(t, g.Answered(0, g.Sent(0, 0, 5, 1, "a", 1, 1), Acknowledged, 2), "")
-	wants(t, g.Fetched(0, 0, -1, "", true, 3, 4), "")
-}
-
-// nativeGroups is newGroups of the consumer protocol, whose first commit has come: nobody forgets it.
+// nativeGroups is newGroups of the consumer protocol.
 func nativeGroups(t *testing.T) *Groups {
 	g := NewGroups(NewState(&fake{}, Promises{}), []event.Partition{{Topic: "t", Index: 0}, {Topic: "t", Index: 1}})
 	g.Add("g0", offsetsHome, GroupKind{Native: true})
@@ -170,17 +149,13 @@ func TestCommitThatCameDuringATransactionStays(t *testing.T) {
 	wants(t, g.Fetched(0, 0, 5, within.Metadata, true, 9, 10), "was told offset 5")
 }
 
-// Before anybody has committed a group may be forgotten, and begin anew with the same generations. It was not if the first owner is still in it.
-func TestSecondOwnerIsNoticedBeforeAnybodyHasCommitted(t *testing.T) {
+func TestHeartbeatOfAGenerationThatIsOverIsNotAccepted(t *testing.T) {
 	g := newGroups(t)
 	wants(t, g.Owns(0, 1, "a", []int{0}, 1, 2), "")
-	wants(t, g.Owns(0, 1, "b", []int{0}, 3, 4), "")
-	wants(t, g.GoesOn(0, 1, "b", 5, 6), "") // the group was forgotten, perhaps
+	wants(t, g.Owns(0, 2, "b", []int{0}, 3, 4), "")
+	wants(t, g.GoesOn(0, 2, "b", 5, 6), "")
 	wants(t, g.GoesOn(0, 1, "a", 3, 6), "") // it was sent before
-	wants(t, g.GoesOn(0, 1, "a", 5, 6), "t-0 has two owners in generation 1 of group g0, a and b")
-	g = newGroups(t)
-	wants(t, g.Owns(0, 1, "a", []int{0}, 1, 2), "")
-	wants(t, g.Owns(0, 1, "b", []int{0}, 3, 4), "")
-	g.Doubtful(0, 4)
-	wants(t, g.GoesOn(0, 1, "a", 5, 6), "")
+	wants(t, g.GoesOn(0, 1, "a", 5, 6), "a heartbeat of a in generation 1")
+	g.Doubtful(0, 8)
+	wants(t, g.GoesOn(0, 1, "a", 7, 8), "")
 }

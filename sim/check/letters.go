@@ -3,10 +3,13 @@ package check
 import (
 	"slices"
 	"sort"
+	"strconv"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // I20, dead-letter topics of share groups (P11, KIP-1191): each record that the group gives up has a dead
@@ -44,12 +47,13 @@ func (s *Shares) Wrote(partition int, offset int64, l Letter, now scheduler.Inst
 	}
 	r.letters = append(r.letters, l)
 	successors := s.leadersSince(partition, r.lastAskedOfLeader())
+	s.state.compared(checks.I20)
 	switch repeated := len(r.letters) - 1; {
 	case r.accepted && !s.isDeleted(partition, offset):
-		return s.letterViolation(partition, now, "%s was accepted, and has a dead letter", name)
+		return s.letterViolation(partition, offset, now, "%s was accepted, and has a dead letter", name)
 	case repeated > 0 && repeated <= successors && s.state.excuses.take(LetterRepeated):
-	case repeated > 0:
-		return s.letterViolation(partition, now, "%s has %d dead letters, and since its last delivery the leader "+
+	case repeated > 0 && !s.isAppendLost(r):
+		return s.letterViolation(partition, offset, now, "%s has %d dead letters, and since its last delivery the leader "+
 			"has changed %d times", name, len(r.letters), successors)
 	}
 	return nil
@@ -91,19 +95,61 @@ func (s *Shares) Unwritten(partition int, start, end int64) int64 {
 		r := s.at(partition, offset)
 		if r.accepts == 0 && len(r.letters) == 0 && s.isOver(partition, r) && s.isRecord(partition, offset) &&
 			!s.isLetterLost(partition, offset, r.lastAsked()) && !s.isCompacted(partition, offset) &&
-			!s.areLettersDeleted() && !s.isDeleted(partition, offset) {
+			!s.isLetterDeleted(r) && !s.isDeleted(partition, offset) &&
+			!s.isAppendLost(r) && !s.IsLost(partition, offset) {
 			return offset
 		}
 	}
 	return -1
 }
 
-// areLettersDeleted reports whether retention has taken letters before a client read them, as it does
-// where the clocks of the brokers are days apart.
-func (s *Shares) areLettersDeleted() bool {
-	return slices.ContainsFunc(s.state.partitions, func(p *partition) bool {
-		return p.id.Topic == s.letterTopic && s.state.excuses.takeIf(Retained, p.start > 0)
+// onAppended notes where a leader of the dead-letter topic has put letters. A client does not
+// read those that are lost or deleted first.
+func (s *Shares) onAppended(r *replica, e *event.Event) {
+	if r.role != leading || r.part.id.Topic != s.letterTopic {
+		return
+	}
+	_ = record.Batch(e.Batch).Each(nil, func(x record.Record) error {
+		partition, offset := -1, -1
+		for _, h := range x.Headers {
+			switch n, err := strconv.Atoi(string(h.Value)); {
+			case err != nil:
+			case string(h.Key) == "__dlq.errors.partition":
+				partition = n
+			case string(h.Key) == "__dlq.errors.offset":
+				offset = n
+			}
+		}
+		if offset >= 0 && partition >= 0 && partition < len(s.partitions) {
+			of := s.at(partition, int64(offset))
+			at := e.Offset + int64(x.OffsetDelta)
+			of.appended = append(of.appended, Letter{Partition: int(r.part.id.Index), Offset: at})
+		}
+		return nil
 	})
+}
+
+// anyLetter reports whether a test holds for one of the letters that were appended for a record.
+func (s *Shares) anyLetter(r *sharedRecord, test func(p *partition, offset int64) bool) bool {
+	return slices.ContainsFunc(r.appended, func(l Letter) bool {
+		id := event.Partition{Topic: s.letterTopic, Index: int32(l.Partition)}
+		return test(s.state.intern(id), l.Offset)
+	})
+}
+
+// isLetterDeleted reports whether retention has taken a record's letter before a client read it,
+// as it does where the clocks of the brokers are days apart.
+func (s *Shares) isLetterDeleted(r *sharedRecord) bool {
+	deleted := s.anyLetter(r, func(p *partition, offset int64) bool { return offset < p.start })
+	return s.state.excuses.takeIf(Retained, deleted)
+}
+
+// isAppendLost reports whether a record's letter is at an offset at which the dead-letter topic
+// has lost a record. Then it is lost itself, or the client had read beyond it already.
+func (s *Shares) isAppendLost(r *sharedRecord) bool {
+	return s.state.excuses.takeIf(RecordsLost, s.anyLetter(r, func(p *partition, offset int64) bool {
+		return p.expectedLoss(offset) != NoExcuse
+	}))
 }
 
 // isRecord reports whether a client has written what is at an offset: not a coordinator, whose markers
@@ -132,13 +178,8 @@ func (s *Shares) isLetterLost(partition int, offset int64, since scheduler.Insta
 	})
 }
 
-// letterViolation is none where the dead-letter topic has lost records as its configuration allows.
 func (s *Shares) letterViolation(
-	partition int, t scheduler.Instant, format string, args ...any,
+	partition int, offset int64, t scheduler.Instant, format string, args ...any,
 ) []Violation {
-	found := s.violation(partition, t, format, args...)
-	for i := range found {
-		found[i].Checker = "I20"
-	}
-	return found
+	return as("I20", s.violation(partition, offset, t, format, args...))
 }

@@ -3,14 +3,14 @@ package check
 import (
 	"fmt"
 
-	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // I18, share groups (P11): a record is with one member at a time; what a member was told is done is never delivered again, nor more
 // often than the limit allows; and a delivery that was given back counts, whoever leads the partition by then. It compares what members
-// were told. Where the configuration allows that records of the topic, or of __share_group_state, are lost, and some were, nothing is judged.
+// were told. An offset is excused if its record, or its state, was lost as the configuration allows.
 
 // Shares is what the members of a share group saw.
 type Shares struct {
@@ -21,6 +21,7 @@ type Shares struct {
 	limit      int16
 	// letterTopic is the group's dead-letter topic; empty if it has none.
 	letterTopic string
+	group       string // its id; empty: the history is not compared with committed records
 }
 
 // sharedRecord is what is known of an offset.
@@ -33,6 +34,7 @@ type sharedRecord struct {
 	accepts    int // times that a member may have accepted it
 	accepted   bool
 	letters    []Letter
+	appended   []Letter // that any leader of the dead-letter topic has appended, read or not
 }
 
 // delivery is that of a record to a member, which asked and was answered then.
@@ -72,6 +74,11 @@ func NewShares(state *State, partitions []event.Partition, limit int, letterTopi
 	}
 }
 
+// Follow has the history be compared with the committed records of the group with that id.
+func (s *Shares) Follow(group string) {
+	s.group, s.state.coordinators.letters = group, s
+}
+
 func (s *Shares) at(partition int, offset int64) *sharedRecord {
 	for int64(len(s.records[partition])) <= offset {
 		s.records[partition] = append(withRoom(s.records[partition]), sharedRecord{})
@@ -87,14 +94,15 @@ func (s *Shares) Delivered(
 	d := delivery{member, count, asked, now, s.isDeposed(partition, broker)}
 	r.deliveries = append(r.deliveries, d)
 	wasDone, wasGivenBack := r.done > 0 && r.done < asked, r.since > 0 && r.since < asked && count <= r.least
+	s.state.compared(checks.I18)
 	switch {
 	case (wasDone || wasGivenBack) && s.state.excuses.takeIf(LeaderDeposed, d.isByDeposed):
 	case wasDone:
-		return s.violation(partition, now, "%s was given %s, which was done at %s", member, name, Seconds(r.done))
+		return s.violation(partition, offset, now, "%s was given %s, which was done at %s", member, name, Seconds(r.done))
 	case count > s.limit:
-		return s.violation(partition, now, "%s was delivered %d times, and the limit is %d", name, count, s.limit)
+		return s.violation(partition, offset, now, "%s was delivered %d times, and the limit is %d", name, count, s.limit)
 	case wasGivenBack:
-		return s.violation(partition, now, "%s was given back after delivery %d, and the next one is said to be number %d", name, r.least, count)
+		return s.violation(partition, offset, now, "%s was given back after delivery %d, and the next one is said to be number %d", name, r.least, count)
 	}
 	return nil
 }
@@ -130,9 +138,10 @@ func (s *Shares) Refused(partition int, offset int64, a Acknowledgement) {
 func (s *Shares) Acknowledged(member string, partition int, offset int64, a Acknowledgement, asked, now scheduler.Instant) []Violation {
 	r := s.at(partition, offset)
 	var mine *delivery
+	least := s.limit // the acknowledgement may be of any of the member's deliveries
 	for i := range r.deliveries {
 		if r.deliveries[i].member == member {
-			mine = &r.deliveries[i]
+			mine, least = &r.deliveries[i], min(least, r.deliveries[i].count)
 		}
 	}
 	if mine == nil {
@@ -144,16 +153,23 @@ func (s *Shares) Acknowledged(member string, partition int, offset int64, a Ackn
 	} else {
 		r.least, r.since = mine.count, now
 	}
+	if s.group != "" {
+		if err := s.checkStored(partition, offset, a, least); err != nil && !s.isDeleted(partition, offset) {
+			return as("I29", s.violation(partition, offset, now, "%s has acknowledged %s, but %v",
+				member, recordName(s.partitions[partition], offset), err))
+		}
+	}
+	s.state.compared(checks.I18)
 	for i := range r.deliveries {
 		if d := &r.deliveries[i]; d.member != member && d.asked > mine.at && d.at < asked &&
 			!s.isDeleted(partition, offset) &&
 			!s.state.excuses.takeIf(LeaderDeposed, d.isByDeposed || mine.isByDeposed) {
-			return s.violation(partition, now, "%s was with %s since %s, and was given to %s at %s",
+			return s.violation(partition, offset, now, "%s was with %s since %s, and was given to %s at %s",
 				recordName(s.partitions[partition], offset), member, Seconds(mine.at), d.member, Seconds(d.at))
 		}
 	}
 	if r.accepted && len(r.letters) > 0 && !s.isDeleted(partition, offset) {
-		return s.letterViolation(partition, now, "%s was accepted, and has a dead letter",
+		return s.letterViolation(partition, offset, now, "%s was accepted, and has a dead letter",
 			recordName(s.partitions[partition], offset))
 	}
 	return nil
@@ -167,7 +183,8 @@ func (s *Shares) isDeleted(partition int, offset int64) bool {
 // Missing is the first offset from start to end that still has to be given to somebody; -1 if there is none.
 func (s *Shares) Missing(partition int, start, end int64) int64 {
 	for offset := start; offset < end; offset++ {
-		if r := s.at(partition, offset); !s.isOver(partition, r) && !s.isDeleted(partition, offset) {
+		if r := s.at(partition, offset); !s.isOver(partition, r) && !s.isDeleted(partition, offset) &&
+			!s.IsLost(partition, offset) {
 			return offset
 		}
 	}
@@ -184,29 +201,44 @@ func (s *Shares) isOver(partition int, r *sharedRecord) bool {
 	if n := len(r.deliveries); n > 0 {
 		count, since = int(r.deliveries[n-1].count), r.deliveries[n-1].asked
 	}
+	if count >= int(s.limit) {
+		return true
+	}
 	for _, t := range s.unheard[partition] {
 		if t >= since {
 			count++
 		}
 	}
-	return count >= int(s.limit)
+	return s.state.exempt(checks.FetchUnanswered, count >= int(s.limit))
 }
 
-func (s *Shares) violation(partition int, t scheduler.Instant, format string, args ...any) []Violation {
-	if s.IsExcused(partition) {
+func (s *Shares) violation(
+	partition int, offset int64, t scheduler.Instant, format string, args ...any,
+) []Violation {
+	if s.IsLost(partition, offset) {
 		return nil
 	}
 	return []Violation{{Promise: "P11", Checker: "I18", Text: "P11 broken: " + fmt.Sprintf(format, args...), T: t}}
 }
 
-// IsExcused reports whether something that is known of a partition, or something in it, is lost as the configuration allows.
-func (s *Shares) IsExcused(partition int) bool {
-	for _, p := range s.state.partitions {
-		isOurs := p.id == s.partitions[partition] || p.id.Topic == config.ShareGroupState || p.id.Topic == config.ConsumerOffsets ||
-			p.id.Topic == s.letterTopic
-		if isOurs && s.state.excuses.takeIf(RecordsLost, !p.committed.isWhole(p)) {
-			return true
-		}
+// as attributes violations to another checker.
+func as(checker string, found []Violation) []Violation {
+	for i := range found {
+		found[i].Checker = checker
 	}
-	return false
+	return found
+}
+
+// IsLost reports whether the record at an offset, or the group's state of it, was lost as the
+// configuration allows. Another record may be at that offset now.
+func (s *Shares) IsLost(partition int, offset int64) bool {
+	p := s.state.intern(s.partitions[partition])
+	lost := p.expectedLoss(offset) != NoExcuse || s.stored(partition).isLost(offset)
+	return s.state.excuses.takeIf(RecordsLost, lost)
+}
+
+// IsExcused reports whether a partition has lost its whole state as the configuration allows, and
+// the group has not initialized it again.
+func (s *Shares) IsExcused(partition int) bool {
+	return s.state.excuses.takeIf(RecordsLost, s.stored(partition).isLost(unbounded-1))
 }

@@ -39,7 +39,9 @@ type State struct {
 	txnOf       func(b record.Batch) int32                      // the transaction that a batch was sent in; may be nil
 	onMarker    func(p *partition, ended []int32, marker int32) // is told of the end of transactions in the committed log; may be nil
 	decisions   decisions
-	deletions   *deletions
+
+	coordinators coordinators
+	deletions    *deletions
 
 	lostTxnRecords bool // some partition lost a transactional batch or a marker
 	hangs          bool // the run ended with the excuse TransactionHangs
@@ -279,6 +281,7 @@ func (s *State) observeReplica(n *node, e *event.Event) {
 	case event.RaftVoters:
 		s.onRaftVoters(r, e)
 	}
+	s.observeCoordinatorLog(r, e)
 }
 
 // Reasons to look at a replica at the end of a turn.
@@ -503,6 +506,7 @@ func (s *State) audit(r *replica) {
 	s.checkFirstSegment(r, log)
 	s.checkEpochs(r, log)
 	s.checkProducerState(r, log, true)
+	s.auditCoordinator(r)
 }
 
 // newestImage is the committed image of the node that has applied most; nil if there is none.

@@ -25,6 +25,7 @@ func (m *member) commitBesides(x *offsetsOfTxn) {
 		all = append(all, c)
 	}
 	if len(all) > 0 {
-		m.SendOn(m.coordinator, req, m.Timeout, AskerFunc(func(resp kmsg.Response, err error) { _ = m.onCommitted(all, resp, err) }), false)
+		sent := m.exchange()
+		m.SendOn(m.coordinator, req, m.Timeout, AskerFunc(func(resp kmsg.Response, err error) { _ = m.onCommitted(sent, all, resp, err) }), false)
 	}
 }

@@ -13,6 +13,8 @@ import (
 //
 // it leaves, and comes back;
 //
+// it subscribes to other topics, if the options say so;
+//
 // it stalls: a zombie that sends no heartbeats, and when it wakes commits what it believes to own, or
 //
 // it dies for good, if the options say so: nobody comes in its place, so the group has to notice by itself.
@@ -30,6 +32,10 @@ func (m *member) trouble() {
 	what, d := m.churn.IntN(4), m.o.Session/4+time.Duration(m.churn.Int64N(2*int64(m.o.Session)))
 	m.troubleLater()
 	if !m.active || m.stalled || m.state == out {
+		return
+	}
+	if m.o.Resubscribe && m.native && m.features.IntN(2) == 0 {
+		m.resubscribe()
 		return
 	}
 	switch {
@@ -84,8 +90,8 @@ func (m *member) end() {
 func (m *member) leave(d time.Duration) {
 	m.all.Note(m.Loop.ID(), "member-leaves", m.id)
 	m.commit()
-	if m.native != nil {
-		m.leaveNative()
+	if m.native {
+		m.heartbeats.leave()
 		m.Loop.After(d, m.enter)
 		return
 	}

@@ -56,6 +56,7 @@ type Clients struct {
 	sharers     []*sharer
 	sharing     bool // the share group has its start offsets
 	threads     *threads
+	groupAdmin  *groupAdmin
 	Live        *Live // nil: nobody from outside uses the cluster
 	Counts      Counts
 	Copied      int            // transactions in which members have copied what they read
@@ -97,6 +98,7 @@ func New(s Setting) *Clients {
 		a.prober = newProber(a)
 	}
 	a.threads = newThreads(a, s.Schedule.Options.Cluster.Threads)
+	a.groupAdmin = newGroupAdmin(a)
 	a.sweeper = newSweeper(a)
 	if s.Schedule.Options.Live.On() {
 		a.Live = newLive(a)
@@ -135,6 +137,7 @@ func (a *Clients) Start() {
 	}
 	a.sweeper.start()
 	a.threads.start()
+	a.groupAdmin.start()
 }
 
 // Stop has the clients finish what they have begun, and begin nothing new.
@@ -171,6 +174,7 @@ func (a *Clients) Stop() {
 	}
 	a.sweeper.stop()
 	a.threads.stop()
+	a.groupAdmin.stop()
 }
 
 // Unsettled says what the clients still wait for; empty if they are at rest.
@@ -206,8 +210,8 @@ func (a *Clients) addMembers() {
 		for n := range g.Members {
 			m := newMember(a, i, len(a.members))
 			m.mortal = n >= g.Members-g.Deaths
-			if g.IsNative(n) {
-				m.native = &nativeSide{}
+			if m.native = g.IsNative(n); m.native || g.Migrate {
+				m.useHeartbeats(n)
 			}
 			a.members = append(a.members, m)
 		}

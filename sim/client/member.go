@@ -4,37 +4,32 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"time"
 
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // member is a consumer that shares partitions with the others of its group: it joins, reads what it is given from where the group
 // has come to, commits how far it has read, and joins again when the coordinator says so.
 type member struct {
 	*consumer
-	o       *schedule.GroupOptions
-	group   int
-	native  *nativeSide // nil: it speaks the classic protocol
-	state   memberState
-	turn    int // counts what makes answers under way mean nothing any more
-	stalled bool
-	mortal  bool // it dies for good in the main phase
-	dead    bool // it has
-	active  bool // troubles happen
-	churn   *rand.Rand
+	groupClient
+	o      *schedule.GroupOptions
+	mortal bool // it dies for good in the main phase
+	dead   bool // it has
+	active bool // troubles happen
+	churn  *rand.Rand
+	// features decides about subscriptions and protocols, so that the other troubles stay the same.
+	features *rand.Rand
 
-	coordinator  *Link   // nil: not known
-	coordinators []*Link // connections to those that were, by broker id
-	id           string
-	instance     *string
-	generation   int32
-	newcomer     bool              // it has asked to join without an id, and has no answer
-	asked        scheduler.Instant // for its share
-	shares       []*share          // by ordinal
+	native     bool         // it speaks the consumer protocol now, else the classic one
+	heartbeats *heartbeater // nil: it never does
+	protocol   *consumerProtocol
+	topicNames []string // to which it subscribes by the consumer protocol
+	byRegex    bool
+
+	shares       []*share // by ordinal
 	beat, saving scheduler.Timer
 	beats        int
 	verifying    bool // asks, at the end, whether what was committed is there
@@ -53,25 +48,17 @@ type share struct {
 	unprocessed
 }
 
-type memberState uint8
-
-const (
-	out memberState = iota
-	joining
-	syncing
-	starting // asks from where to read
-	steady
-)
-
-var memberStates = [...]string{"out", "joining", "syncing", "starting", "steady"}
-
 func newMember(a *Clients, group, n int) *member {
 	o := &a.schedule.Options
 	name := schedule.MemberName(n)
-	m := &member{o: &o.Groups[group], group: group, churn: a.world.Stream(a.schedule.Seed, "churn/"+name)}
+	m := &member{o: &o.Groups[group], churn: a.world.Stream(a.schedule.Seed, "churn/"+name)}
 	how := schedule.PlainConsumer()
 	how.Committed = m.o.Copies()
 	m.consumer = consumerOn(newClient(a, name, schedule.MemberNode(o, n)), how, -1)
+	m.groupClient = groupClient{client: m.Client, groupID: schedule.GroupID(group), history: a.groups, group: group}
+	if m.o.Resubscribe || m.o.Migrate {
+		m.features = a.world.Stream(a.schedule.Seed, "features/"+name)
+	}
 	if m.o.Static {
 		m.instance = &name
 	}
@@ -100,74 +87,27 @@ func (m *member) start() {
 }
 
 // stop ends the troubles; the member stays in its group.
-func (m *member) stop() { m.active = false }
+func (m *member) stop() {
+	if m.active = false; m.o.Resubscribe && m.heartbeats != nil {
+		m.subscribeToAll()
+	}
+}
 
 // enter joins the group as somebody who was never in it.
 func (m *member) enter() {
 	if m.dead {
 		return
 	}
-	m.forget()
-	m.join()
-}
-
-// forget has the member be somebody who was never in the group.
-func (m *member) forget() {
+	if m.o.Migrate && m.id != "" && m.features.IntN(2) == 0 {
+		m.native = !m.native
+		m.heartbeats.stopTimer()
+	}
+	if m.native {
+		m.heartbeats.enter()
+		return
+	}
 	m.id, m.generation = "", -1
-	if m.native != nil {
-		m.native.renew(m)
-	}
-}
-
-// ask asks the coordinator, and is answered unless the member has gone on meanwhile.
-func (m *member) ask(req kmsg.Request, d time.Duration, answered AskerFunc) {
-	turn := m.turn
-	m.SendOn(m.coordinator, req, d, AskerFunc(func(resp kmsg.Response, err error) {
-		if m.turn == turn {
-			answered(resp, err)
-		}
-	}), false)
-}
-
-// later calls f after the retry backoff, unless the member has gone on.
-func (m *member) later(f func()) {
-	turn := m.turn
-	m.Loop.After(RetryBackoff, func() {
-		if m.turn == turn {
-			f()
-		}
-	})
-}
-
-// seek asks who the coordinator is, and goes on when it knows.
-func (m *member) seek(found func()) {
-	turn := m.turn
-	m.find(groupCoordinator(schedule.GroupID(m.group)), func(broker int32, err error) {
-		switch {
-		case m.turn != turn:
-		case err != nil:
-			m.later(func() { m.seek(found) })
-		default:
-			m.coordinator = m.coordinatorLink(broker)
-			found()
-		}
-	})
-}
-
-// coordinatorLink is a connection apart from that for fetches: a JoinGroup may take long to be answered, and what is behind it too.
-func (m *member) coordinatorLink(broker int32) *Link {
-	for len(m.coordinators) <= int(broker) {
-		m.coordinators = append(m.coordinators, nil)
-	}
-	if m.coordinators[broker] == nil {
-		m.coordinators[broker] = &Link{Client: m.Client, Broker: broker}
-	}
-	return m.coordinators[broker]
-}
-
-// isCoordinatorLost reports whether an error says that the coordinator is another one, or cannot be reached.
-func isCoordinatorLost(err error) bool {
-	return isSilence(err) || err == kerr.NotCoordinator || err == kerr.CoordinatorNotAvailable
+	m.join()
 }
 
 // disown gives up all partitions.
@@ -203,40 +143,48 @@ func (m *member) hold(owned []*share) {
 	}
 }
 
-// become goes on to a state; what was asked before means nothing any more.
-func (m *member) become(s memberState) {
-	m.state = s
-	m.turn++
-}
-
 // onTrouble goes on after an error that concerns the membership.
 func (m *member) onTrouble(err error) {
+	if m.native {
+		m.heartbeats.rejoin(err)
+		return
+	}
 	m.all.Note(m.Loop.ID(), "group-trouble", err.Error())
 	switch {
 	case isCoordinatorLost(err):
 		m.coordinator = nil
 	case err == kerr.FencedInstanceID:
-		m.all.fenced(m)
-		m.forget()
-	case m.native != nil && m.native.isKnown(err):
-		m.generation = 0
+		m.reportFenced()
+		m.id, m.generation = "", -1
 	case err == kerr.UnknownMemberID:
 		m.id, m.generation = "", -1
-	case err == kerr.IllegalGeneration, err == kerr.RebalanceInProgress, err == kerr.CoordinatorLoadInProgress:
 	default:
-		m.all.Violate("P7", "client", fmt.Sprintf("P7 broken: %s was answered %v while it was %s", m.Name, err, memberStates[m.state]),
-			m.answeredBy(m.askedLast()))
+		m.checkError(err, err == kerr.IllegalGeneration || err == kerr.RebalanceInProgress ||
+			err == kerr.CoordinatorLoadInProgress)
 	}
 	m.disown()
 	m.become(joining)
 	m.later(m.join)
 }
 
-func (m *member) askedLast() int32 {
-	if m.coordinator == nil {
-		return -1
+func ordinals(shares []*share) (all []int) {
+	for _, s := range shares {
+		all = append(all, s.Ordinal)
 	}
-	return m.coordinator.Broker
+	return all
+}
+
+// reportAllKept notes a heartbeat that has succeeded.
+func (m *member) reportAllKept(sent scheduler.Instant) {
+	if m.o.HasNatives() {
+		for _, s := range m.shares {
+			if s.held {
+				m.reportKept(s.Ordinal, s.since, sent)
+			}
+		}
+	} else if m.history != nil && m.asksTheLeader() {
+		m.all.reportAll(m.history.GoesOn(m.group, m.generation, m.owner(), sent, m.all.world.Now()))
+	}
 }
 
 // unsettled says what is not well with a member; empty if nothing is.

@@ -5,8 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/coordlog"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -25,10 +26,6 @@ func (m *member) join() {
 		m.seek(m.join)
 		return
 	}
-	if m.native != nil {
-		m.joinNative()
-		return
-	}
 	req := kmsg.NewPtrJoinGroupRequest()
 	req.Version, req.Group, req.MemberID, req.InstanceID = int16(m.o.Version), schedule.GroupID(m.group), m.id, m.instance
 	req.SessionTimeoutMillis, req.RebalanceTimeoutMillis = int32(m.o.Session.Milliseconds()), int32(m.o.Rebalance.Milliseconds())
@@ -36,8 +33,8 @@ func (m *member) join() {
 	p := kmsg.NewJoinGroupRequestProtocol()
 	p.Name, p.Metadata = assignor, m.subscription()
 	req.Protocols = append(req.Protocols, p)
-	if m.newcomer = m.id == ""; m.newcomer {
-		m.all.joining(m)
+	if m.newcomer = false; m.id == "" {
+		m.reportJoining()
 	}
 	m.ask(req, m.o.Rebalance+joinGrace, m.onJoined)
 }
@@ -55,9 +52,7 @@ func (m *member) onJoined(msg kmsg.Response, err error) {
 	}
 	resp := msg.(*kmsg.JoinGroupResponse)
 	err = kerr.ErrorForCode(resp.ErrorCode)
-	if m.newcomer && !isCoordinatorLost(err) {
-		m.all.joined(m)
-	}
+	m.reportJoined(err)
 	switch err {
 	case nil:
 		m.id, m.generation = strings.Clone(resp.MemberID), resp.Generation
@@ -114,12 +109,12 @@ func assignment(shares []*share) []byte {
 // sync asks for the member's share.
 func (m *member) sync(assignments []kmsg.SyncGroupRequestGroupAssignment) {
 	m.become(syncing)
-	m.asked = m.all.world.Now()
+	x := m.exchange()
 	req := kmsg.NewPtrSyncGroupRequest()
 	req.Version, req.Group, req.MemberID, req.InstanceID, req.Generation = m.syncVersion(), schedule.GroupID(m.group), m.id, m.instance, m.generation
 	req.ProtocolType, req.Protocol = kmsg.StringPtr("consumer"), kmsg.StringPtr(assignor)
 	req.GroupAssignment = assignments
-	m.ask(req, m.o.Rebalance+joinGrace, m.onSynced)
+	m.ask(req, m.o.Rebalance+joinGrace, func(resp kmsg.Response, err error) { m.onSynced(x, resp, err) })
 }
 
 func (m *member) syncVersion() int16 {
@@ -132,7 +127,7 @@ func (m *member) syncVersion() int16 {
 	return 2
 }
 
-func (m *member) onSynced(msg kmsg.Response, err error) {
+func (m *member) onSynced(x exchange, msg kmsg.Response, err error) {
 	if err == nil {
 		err = kerr.ErrorForCode(msg.(*kmsg.SyncGroupResponse).ErrorCode)
 	}
@@ -140,9 +135,11 @@ func (m *member) onSynced(msg kmsg.Response, err error) {
 		m.onTrouble(err)
 		return
 	}
-	owned := m.parse(msg.(*kmsg.SyncGroupResponse).MemberAssignment)
+	assigned := msg.(*kmsg.SyncGroupResponse).MemberAssignment
+	m.response(x).Assignment(m.id, m.generation, coordlog.ReadClassicAssignment(assigned))
+	owned := m.parse(assigned)
 	m.hold(owned)
-	m.all.synced(m, owned)
+	m.reportOwned(ordinals(owned), x.sent)
 	if m.copier != nil {
 		m.copier.renounce()
 	}
@@ -204,32 +201,31 @@ func (s *share) begin(t fetchedOffset) {
 	s.prepare()
 }
 
-// beatLater has the next heartbeat come in time: also to hear of a rebalance before that is over.
-func (m *member) beatLater() {
-	m.beatIn(min(m.o.Session, m.o.Rebalance) / 3)
-}
+// beatInterval is short enough to hear of a rebalance before that is over.
+func (m *member) beatInterval() time.Duration { return min(m.o.Session, m.o.Rebalance) / 3 }
 
-func (m *member) beatIn(d time.Duration) {
+// beatLater has the next heartbeat of the classic protocol come in time.
+func (m *member) beatLater() {
 	if m.beat == nil {
-		m.beat = m.Loop.AfterFunc(d, m.onBeat)
+		m.beat = m.Loop.AfterFunc(m.beatInterval(), m.onBeat)
 		return
 	}
-	m.beat.Reset(d)
+	m.beat.Reset(m.beatInterval())
 }
 
 func (m *member) onBeat() {
-	if m.state != steady && m.state != starting {
+	if m.native || m.state != steady && m.state != starting {
 		return
 	}
 	m.beatLater()
 	if m.stalled || m.coordinator == nil {
 		return
 	}
-	if m.native != nil {
-		m.beatNative()
-	} else {
-		m.sendBeat()
-	}
+	m.sendBeat()
+	m.onInterval()
+}
+
+func (m *member) onInterval() {
 	if m.beats++; m.beats%recheckEvery == 0 {
 		m.recheck(false, func(bool) {})
 	}
@@ -238,8 +234,8 @@ func (m *member) onBeat() {
 func (m *member) sendBeat() {
 	req := kmsg.NewPtrHeartbeatRequest()
 	req.Version, req.Group, req.MemberID, req.InstanceID, req.Generation = m.beatVersion(), schedule.GroupID(m.group), m.id, m.instance, m.generation
-	sent := m.all.world.Now()
-	m.ask(req, m.Timeout, func(resp kmsg.Response, err error) { m.onBeatAnswer(sent, resp, err) })
+	x := m.exchange()
+	m.ask(req, m.Timeout, func(resp kmsg.Response, err error) { m.onBeatAnswer(x, resp, err) })
 }
 
 func (m *member) beatVersion() int16 {
@@ -253,14 +249,16 @@ func (m *member) beatVersion() int16 {
 }
 
 // onBeatAnswer: when the others join again the member commits and joins too. A coordinator that is gone has a successor, which knows the group.
-func (m *member) onBeatAnswer(sent scheduler.Instant, resp kmsg.Response, err error) {
+func (m *member) onBeatAnswer(x exchange, resp kmsg.Response, err error) {
 	if err == nil {
 		err = kerr.ErrorForCode(resp.(*kmsg.HeartbeatResponse).ErrorCode)
 	}
 	switch {
 	case err == nil:
-		if m.all.Loads.Since(m.all.schedule.Options.OffsetsPartition(m.group), sent) {
-			m.all.has(m, sent)
+		loading := !m.all.Loads.Since(m.home(), x.sent)
+		if !m.all.state.Exemptions().If(checks.CoordinatorLoading, loading) {
+			m.response(x)
+			m.reportAllKept(x.sent)
 		}
 	case m.stalled:
 	case isCoordinatorLost(err):
@@ -272,13 +270,4 @@ func (m *member) onBeatAnswer(sent scheduler.Instant, resp kmsg.Response, err er
 	default:
 		m.onTrouble(err)
 	}
-}
-
-// loseCoordinator looks for the new one; until then the member goes on.
-func (m *member) loseCoordinator() {
-	if m.coordinator == nil {
-		return
-	}
-	m.coordinator = nil
-	m.later(func() { m.seek(func() {}) })
 }

@@ -33,12 +33,12 @@ func (m *member) fetchOffsets(shares []*share, told func([]fetchedOffset)) {
 		m.seek(func() { m.fetchOffsets(shares, told) })
 		return
 	}
-	asked, broker := m.Loop.Now(), m.coordinator.Broker
+	x := m.exchange()
 	m.ask(m.offsetsRequest(shares), m.Timeout, func(resp kmsg.Response, err error) {
 		offsets, err := m.readOffsets(shares, resp, err)
 		switch {
 		case err == nil:
-			m.all.fetchedOffsets(m, offsets, m.hearsTheLatest(broker), asked)
+			m.reportFetched(x, offsets, m.hearsTheLatest(x.broker))
 			told(offsets)
 		case isCoordinatorLost(err):
 			m.coordinator = nil
@@ -79,7 +79,7 @@ func (m *member) offsetsRequest(shares []*share) *kmsg.OffsetFetchRequest {
 		t := &g.Topics[len(g.Topics)-1]
 		t.Partitions = append(t.Partitions, s.part.ID.Index)
 	}
-	if m.native != nil {
+	if m.native {
 		req.Version, g.MemberID, g.MemberEpoch = 9, &m.id, m.generation
 		req.Groups = append(req.Groups, g)
 		return req
@@ -138,11 +138,11 @@ func (m *member) recheck(latest bool, done func(ok bool)) {
 			all = append(all, s)
 		}
 	}
-	asked := m.Loop.Now()
+	x := m.exchange()
 	m.SendOn(m.coordinator, m.offsetsRequest(all), m.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
 		offsets, err := m.readOffsets(all, resp, err)
 		if err == nil {
-			m.all.fetchedOffsets(m, offsets, latest, asked)
+			m.reportFetched(x, offsets, latest)
 		}
 		done(err == nil)
 	}), false)
@@ -202,9 +202,9 @@ func (m *member) commit() {
 	if len(all) == 0 {
 		return
 	}
-	turn := m.turn
+	turn, x := m.turn, m.exchange()
 	m.SendOn(m.coordinator, req, m.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
-		err = m.onCommitted(all, resp, err)
+		err = m.onCommitted(x, all, resp, err)
 		if err != nil && m.turn == turn && !m.stalled {
 			m.onCommitTrouble(err)
 		}
@@ -216,7 +216,7 @@ const lastRetentionVersion = 4
 
 func (m *member) commitVersion() int16 {
 	switch {
-	case m.native != nil:
+	case m.native:
 		return 9
 	case m.o.Retention > 0:
 		return lastRetentionVersion
@@ -241,11 +241,14 @@ func addCommit(req *kmsg.OffsetCommitRequest, s *share, metadata string) {
 }
 
 // onCommitted takes what became of the commits of a request, whoever the member is by now.
-func (m *member) onCommitted(all []saved, msg kmsg.Response, err error) (first error) {
+func (m *member) onCommitted(x exchange, all []saved, msg kmsg.Response, err error) (first error) {
 	for _, c := range all {
 		e := err
 		if err == nil {
 			e = kerr.ErrorForCode(codeOf(msg.(*kmsg.OffsetCommitResponse), c.share))
+		}
+		if e == nil {
+			m.response(x).Offset(c.share.part.ID, c.offset, c.commit.Metadata)
 		}
 		m.all.committed(m, c.commit, fateOf(e))
 		m.all.answered(&c, e == nil)
@@ -295,12 +298,14 @@ func (m *member) onCommitTrouble(err error) {
 
 // What members report.
 
-// owner is whom the checkers know the member as.
-func (m *member) owner() string {
-	if m.instance != nil {
-		return *m.instance
+func (m *member) reportFetched(x exchange, told []fetchedOffset, latest bool) {
+	r := m.response(x)
+	for _, t := range told {
+		if r.Offset(t.share.part.ID, t.offset, t.metadata); m.history != nil {
+			m.all.reportAll(m.history.Fetched(
+				m.group, t.share.Ordinal, t.offset, t.metadata, latest, x.sent, m.all.world.Now()))
+		}
 	}
-	return m.id
 }
 
 // unchecked is as many bytes as a commit's name has in a run that is checked: what is measured without checkers is the same run.

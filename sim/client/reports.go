@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/internal/checks"
 )
@@ -132,73 +131,6 @@ func (a *Clients) read(c *consumer, p *Position, offset int64, producer int, cou
 	}
 }
 
-func (a *Clients) joining(m *member) {
-	if g := a.groups; g != nil && m.instance != nil {
-		g.Joining(m.group, *m.instance)
-	}
-}
-
-func (a *Clients) joined(m *member) {
-	if g := a.groups; g != nil && m.instance != nil {
-		g.Joined(m.group, *m.instance)
-	}
-}
-
-// fenced judges that a static member was told that another has its place. A coordinator that does not know its successor yet may say so.
-func (a *Clients) fenced(m *member) {
-	now := a.cluster.Leader(a.schedule.Options.OffsetsPartition(m.group))
-	if m.coordinator != nil && (now == nil || now.ID != m.coordinator.Broker) {
-		return
-	}
-	if g := a.groups; g != nil {
-		a.reportAll(g.Fenced(m.group, *m.instance, m.id, a.world.Now()))
-	}
-}
-
-func (a *Clients) synced(m *member, owned []*share) {
-	g := a.groups
-	if g == nil {
-		return
-	}
-	var partitions []int
-	for _, s := range owned {
-		partitions = append(partitions, s.Ordinal)
-	}
-	if m.instance != nil {
-		g.Synced(m.group, *m.instance, m.id)
-	}
-	a.reportAll(g.Owns(m.group, m.generation, m.owner(), partitions, m.asked, a.world.Now()))
-	if !m.asksTheLeader() {
-		g.Doubtful(m.group, a.world.Now())
-	}
-}
-
-// asksTheLeader reports whether the member's coordinator has no successor.
-func (m *member) asksTheLeader() bool {
-	leader := m.all.cluster.Leader(m.all.schedule.Options.OffsetsPartition(m.group))
-	return leader != nil && m.coordinator != nil && m.coordinator.Broker == leader.ID
-}
-
-// has says that a heartbeat was answered well, of which those partitions are still the member's that
-// it had when it was sent. A coordinator that does not know its successor yet may say so, too.
-func (a *Clients) has(m *member, sent scheduler.Instant) {
-	g := a.groups
-	if g == nil || !m.asksTheLeader() {
-		return
-	}
-	if !m.o.HasNatives() {
-		if m.instance == nil {
-			a.reportAll(g.GoesOn(m.group, m.generation, m.owner(), sent, a.world.Now()))
-		}
-		return
-	}
-	for _, s := range m.shares {
-		if s.held && s.since < sent {
-			a.reportAll(g.Has(m.group, s.Ordinal, m.owner(), s.since, sent, a.world.Now()))
-		}
-	}
-}
-
 func (a *Clients) committing(m *member, ordinal int, offset int64) check.Commit {
 	if g := a.groups; g != nil {
 		return g.Sent(m.group, ordinal, offset, m.generation, m.owner(), m.shares[ordinal].since, a.world.Now())
@@ -209,16 +141,6 @@ func (a *Clients) committing(m *member, ordinal int, offset int64) check.Commit 
 func (a *Clients) committed(m *member, c check.Commit, f check.Fate) {
 	if g := a.groups; g != nil {
 		a.reportAll(g.Answered(m.group, c, f, a.world.Now()))
-	}
-}
-
-func (a *Clients) fetchedOffsets(m *member, told []fetchedOffset, latest bool, asked scheduler.Instant) {
-	g := a.groups
-	if g == nil {
-		return
-	}
-	for _, t := range told {
-		a.reportAll(g.Fetched(m.group, t.share.Ordinal, t.offset, t.metadata, latest, asked, a.world.Now()))
 	}
 }
 

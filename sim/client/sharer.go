@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/api"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/coordlog"
 	"github.com/lockstep/lockstep/sim/schedule"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -19,16 +21,12 @@ type sharer struct {
 	topic *topic
 	churn *rand.Rand
 
-	coordinator int32 // 0: not known
-	lives       int
-	id          string
-	epoch       int32 // of the member
-	assigned    []int32
-	flying      bool            // a heartbeat has no answer
-	isUnheard   bool            // the last answer was lost, perhaps with an assignment: the member asks anew
-	sessions    []*shareSession // by broker
-	active      bool            // troubles happen
-	verified    string          // what is missing of the last look at the group's offsets, at the end
+	heartbeats *heartbeater
+	admin      groupClient // sets and describes the group's offsets
+	assigned   []int32
+	sessions   []*shareSession // by broker
+	active     bool            // troubles happen
+	verified   string          // what is missing of the last look at the group's offsets, at the end
 }
 
 const sharerBeat = 300 * time.Millisecond
@@ -40,11 +38,18 @@ func newSharer(a *Clients, i int) *sharer {
 	s.topic = s.topics[0]
 	s.topics = s.topics[:1]
 	s.verified = "nobody has looked"
-	s.rebirth()
+	s.admin = groupClient{client: s.Client, groupID: schedule.ShareGroup}
+	s.heartbeats = &heartbeater{
+		groupClient: &groupClient{client: s.Client, groupID: schedule.ShareGroup},
+		protocol:    &shareProtocol{[]string{s.topic.name}}, assignee: s, interval: sharerBeat,
+	}
 	return s
 }
 
 func (a *Clients) addSharers() {
+	if a.shares != nil {
+		a.shares.Follow(schedule.ShareGroup)
+	}
 	for i := range a.schedule.Options.Shares.Members {
 		a.sharers = append(a.sharers, newSharer(a, i))
 	}
@@ -52,8 +57,7 @@ func (a *Clients) addSharers() {
 
 // rebirth has the member be somebody who was never in the group, and has no connection.
 func (s *sharer) rebirth() {
-	s.lives++
-	s.id, s.epoch, s.assigned = fmt.Sprintf("%s-%d", s.Name, s.lives), 0, nil
+	s.heartbeats.quit()
 	old := s.sessions
 	s.sessions = nil
 	for broker, session := range old {
@@ -62,6 +66,7 @@ func (s *sharer) rebirth() {
 			s.link(int32(broker)).cut()
 		}
 	}
+	s.heartbeats.enter()
 }
 
 // start begins the group at the start of the topic, and then the member's life.
@@ -76,7 +81,7 @@ func (s *sharer) start() {
 	default:
 		s.begin()
 	}
-	s.beat()
+	s.enterWhenReady()
 	s.dieLater()
 }
 
@@ -85,38 +90,10 @@ func (s *sharer) dieLater() {
 		if !s.active {
 			return
 		}
-		if s.all.sharing {
+		if s.heartbeats.state != out {
 			s.rebirth()
 		}
 		s.dieLater()
-	})
-}
-
-// ask sends a request to the coordinator, once it is known. Whoever does not answer may be none any more.
-func (s *sharer) ask(req kmsg.Request, code func(kmsg.Response) int16, done func(kmsg.Response, error)) {
-	if s.coordinator == 0 {
-		s.seek(func() { s.ask(req, code, done) })
-		return
-	}
-	s.Send(s.coordinator, req, s.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
-		if err == nil {
-			err = kerr.ErrorForCode(code(resp))
-		}
-		if isSilence(err) || isCoordinatorLost(err) {
-			s.coordinator = 0
-		}
-		done(resp, err)
-	}), false)
-}
-
-func (s *sharer) seek(then func()) {
-	s.find(groupCoordinator(schedule.ShareGroup), func(broker int32, err error) {
-		if err != nil {
-			s.Loop.After(RetryBackoff, func() { s.seek(then) })
-			return
-		}
-		s.coordinator = broker
-		then()
 	})
 }
 
@@ -129,7 +106,7 @@ func (s *sharer) begin() {
 		t.Partitions = append(t.Partitions, kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: p.ID.Index})
 	}
 	req.GroupID, req.Topics = schedule.ShareGroup, append(req.Topics, t)
-	s.ask(req, func(resp kmsg.Response) int16 {
+	s.admin.call(req, func(resp kmsg.Response) int16 {
 		r := resp.(*kmsg.AlterShareGroupOffsetsResponse)
 		for i := range r.Topics {
 			for _, p := range r.Topics[i].Partitions {
@@ -139,7 +116,7 @@ func (s *sharer) begin() {
 			}
 		}
 		return r.ErrorCode
-	}, func(_ kmsg.Response, err error) {
+	}, func(_ exchange, _ kmsg.Response, err error) {
 		if err != nil {
 			s.Loop.After(RetryBackoff, s.begin)
 			return
@@ -148,37 +125,28 @@ func (s *sharer) begin() {
 	})
 }
 
-// beat tells the coordinator that the member lives, again and again.
-func (s *sharer) beat() {
-	s.Loop.After(sharerBeat, s.beat)
-	if !s.all.sharing || s.flying {
+// enterWhenReady joins once the group has its start offsets.
+func (s *sharer) enterWhenReady() {
+	if !s.all.sharing {
+		s.Loop.After(sharerBeat, s.enterWhenReady)
 		return
 	}
-	s.flying = true
-	req := kmsg.NewPtrShareGroupHeartbeatRequest()
-	req.Version, req.GroupID, req.MemberID, req.MemberEpoch = 1, schedule.ShareGroup, s.id, s.epoch
-	if s.epoch == 0 || s.isUnheard {
-		req.SubscribedTopicNames = []string{s.topic.name}
-	}
-	life := s.lives
-	s.ask(req, func(resp kmsg.Response) int16 { return resp.(*kmsg.ShareGroupHeartbeatResponse).ErrorCode }, func(resp kmsg.Response, err error) {
-		s.flying, s.isUnheard = false, err != nil
-		switch {
-		case life != s.lives:
-		case err == nil:
-			s.obey(resp.(*kmsg.ShareGroupHeartbeatResponse))
-		case err == kerr.UnknownMemberID || err == kerr.FencedMemberEpoch || err == kerr.GroupIDNotFound:
-			s.epoch, s.assigned = 0, nil
-		}
-	})
+	s.heartbeats.enter()
 }
 
-func (s *sharer) obey(resp *kmsg.ShareGroupHeartbeatResponse) {
-	s.epoch = resp.MemberEpoch
-	if resp.Assignment != nil {
+// owned is empty: members of a share group do not report their partitions.
+func (s *sharer) owned() []coordlog.Unit { return nil }
+
+func (s *sharer) onInterval() {}
+
+func (s *sharer) disown() { s.assigned = nil }
+
+// onHeartbeat fetches the assigned partitions from their leaders.
+func (s *sharer) onHeartbeat(_ scheduler.Instant, resp heartbeatResponse, _ bool) {
+	if resp.assigns {
 		s.assigned = nil
-		for _, t := range resp.Assignment.TopicPartitions {
-			s.assigned = append(s.assigned, t.Partitions...)
+		for _, u := range resp.assignment {
+			s.assigned = append(s.assigned, u.Index)
 		}
 	}
 	for _, index := range s.assigned {
@@ -198,7 +166,7 @@ func (s *sharer) session(broker int32) *shareSession {
 		s.sessions = append(s.sessions, nil)
 	}
 	if s.sessions[broker] == nil {
-		s.sessions[broker] = &shareSession{sharer: s, broker: broker}
+		s.sessions[broker] = &shareSession{sharer: s, id: s.heartbeats.id, broker: broker}
 	}
 	return s.sessions[broker]
 }
@@ -209,9 +177,9 @@ func (s *sharer) verify() {
 	g.GroupID = schedule.ShareGroup
 	req := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
 	req.Version, req.Groups = 1, append(req.Groups, g)
-	s.ask(req, func(resp kmsg.Response) int16 {
+	s.admin.call(req, func(resp kmsg.Response) int16 {
 		return resp.(*kmsg.DescribeShareGroupOffsetsResponse).Groups[0].ErrorCode
-	}, func(resp kmsg.Response, err error) {
+	}, func(_ exchange, resp kmsg.Response, err error) {
 		if err == nil {
 			s.verified = s.missing(&resp.(*kmsg.DescribeShareGroupOffsetsResponse).Groups[0])
 		}
@@ -219,20 +187,23 @@ func (s *sharer) verify() {
 	})
 }
 
+// missing says which partition the group has not finished, by its offsets.
 func (s *sharer) missing(g *kmsg.DescribeShareGroupOffsetsResponseGroup) string {
-	told := 0
+	told := map[int32]kmsg.DescribeShareGroupOffsetsResponseGroupTopicPartition{}
 	for _, t := range g.Topics {
 		for _, p := range t.Partitions {
-			if int(p.Partition) >= len(s.topic.partitions) {
-				continue
-			}
-			if told++; p.Lag != 0 {
-				return fmt.Sprintf("%s has start offset %d and lag %d for the share group", s.topic.partitions[p.Partition].ID, p.StartOffset, p.Lag)
-			}
+			told[p.Partition] = p
 		}
 	}
-	if told < len(s.topic.partitions) {
-		return fmt.Sprintf("the share group knows %d partitions of %d", told, len(s.topic.partitions))
+	history := s.all.shares
+	for i, part := range s.topic.partitions {
+		switch p, known := told[part.ID.Index]; {
+		case known && p.Lag == 0, history != nil && history.IsExcused(i):
+		case !known:
+			return fmt.Sprintf("the share group does not know %s", part.ID)
+		case history == nil || !history.IsLost(i, p.StartOffset) && !history.IsLost(i, p.StartOffset-1):
+			return fmt.Sprintf("%s has start offset %d and lag %d for the share group", part.ID, p.StartOffset, p.Lag)
+		}
 	}
 	return ""
 }
@@ -253,7 +224,7 @@ func (a *Clients) sharesUnsettled() string {
 			continue
 		}
 		if a.shares.IsExcused(i) {
-			return ""
+			continue
 		}
 		if offset := a.shares.Missing(i, log.Log().LogStartOffset(), log.HighWatermark()); offset >= 0 {
 			return fmt.Sprintf("%s@%d is not done, and nobody of the share group has it", p.ID, offset)
@@ -261,6 +232,7 @@ func (a *Clients) sharesUnsettled() string {
 		if !a.schedule.Options.HasDeadLetters() {
 			continue
 		}
+		a.Compared(checks.I20)
 		if offset := a.shares.Unwritten(i, log.Log().LogStartOffset(), log.HighWatermark()); offset >= 0 {
 			return fmt.Sprintf("the share group gave up %s@%d, which has no dead letter", p.ID, offset)
 		}

@@ -14,6 +14,7 @@ import (
 // shareSession is what a member of the share group fetches from one broker, one request at a time.
 type shareSession struct {
 	*sharer
+	id     string // of the member
 	broker int32
 	epoch  int32
 	born   int // counts sessions with the broker

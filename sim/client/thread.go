@@ -3,13 +3,14 @@ package client
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/internal/coordlog"
 	"github.com/lockstep/lockstep/sim/schedule"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -19,24 +20,19 @@ const ThreadNode = LiveNode - 1
 // threads are the members of a streams group (KIP-1071). They run no tasks, but tell the coordinator
 // which ones they have, as a Kafka Streams application does, and come and go.
 type threads struct {
-	all    *Clients
-	each   []*thread
-	groups *check.Groups // nil in a run without checkers
+	each []*thread
 }
 
 // thread is one member; two are of one process.
 type thread struct {
 	*Client
-	of          *threads
-	number      int
-	churn       *rand.Rand
-	coordinator int32 // -1: not known
-	lives       int
-	epoch       int32
-	tasks       [schedule.StreamsTasks]heldTask
-	turn        int // counts what makes answers and timers mean nothing any more
-	away        bool
-	over        bool // no more troubles
+	heartbeater
+	protocol streamsProtocol
+	number   int
+	churn    *rand.Rand
+	assigned []coordlog.Unit                 // its tasks, in all roles
+	tasks    [schedule.StreamsTasks]heldTask // the active ones that read the repartition topic
+	over     bool                            // no more troubles
 }
 
 // heldTask is an active task that a thread has.
@@ -48,34 +44,73 @@ type heldTask struct {
 const (
 	threadPause   = 300 * time.Millisecond // between heartbeats
 	threadTrouble = 4 * time.Second        // between troubles, at most
+	// repartitionReader is the subtopology that reads the repartition topic.
+	repartitionReader = "0"
 )
 
+func taskInput(task int) event.Partition {
+	return event.Partition{Topic: schedule.StreamsInput, Index: int32(task)}
+}
+
 func newThreads(a *Clients, n int) *threads {
-	s := &threads{all: a}
-	if n == 0 {
-		return s
+	s, o := &threads{}, &a.schedule.Options
+	var history *check.Groups
+	if a.state != nil && n > 0 {
+		var inputs []event.Partition
+		for i := range schedule.StreamsTasks {
+			inputs = append(inputs, taskInput(i))
+		}
+		history = check.NewGroups(a.state, inputs)
+		history.Add(schedule.StreamsGroup, o.HomeOf(schedule.StreamsGroup), check.GroupKind{Native: true})
+		a.watchGroup(schedule.StreamsGroup)
 	}
 	for i := range n {
 		name := schedule.ThreadName(i)
-		t := &thread{Client: newClient(a, name, ThreadNode-int32(i)), of: s, number: i, coordinator: -1}
+		t := &thread{Client: newClient(a, name, ThreadNode-int32(i)), number: i}
 		t.churn, t.asking = a.world.Stream(a.schedule.Seed, "churn/"+name), true // it needs no metadata
-		s.each = append(s.each, t)
-	}
-	if a.state != nil {
-		var tasks []event.Partition
-		for i := range schedule.StreamsTasks {
-			tasks = append(tasks, event.Partition{Topic: "task", Index: int32(i)})
+		t.heartbeater = heartbeater{
+			groupClient: &groupClient{client: t.Client, groupID: schedule.StreamsGroup, history: history},
+			protocol:    &t.protocol, assignee: t, interval: threadPause,
 		}
-		s.groups = check.NewGroups(a.state, tasks)
-		home := a.schedule.Options.HomeOf(schedule.StreamsGroup)
-		s.groups.Add(schedule.StreamsGroup, home, check.GroupKind{Native: true})
+		t.protocol.subtopologies = threadTopology(o)
+		if i < o.Cluster.StaticThreads {
+			t.instance = &name
+		}
+		if o.Cluster.ThreadState > 0 {
+			t.protocol.endpoint = &userEndpoint{Host: name, Port: 80}
+		}
+		s.each = append(s.each, t)
 	}
 	return s
 }
 
+// threadTopology has a subtopology that writes its own input, so no topic of the run has to exist.
+// With state that one has a changelog, and a second, stateless one reads the run's first topic.
+func threadTopology(o *schedule.Options) []subtopology {
+	copies := int16(min(len(schedule.BrokerIDs(&o.Cluster)), 3))
+	first := subtopology{
+		SubtopologyID: repartitionReader, RepartitionSinkTopics: []string{schedule.StreamsInput},
+		RepartitionSourceTopics: []kmsg.TopicInfo{{
+			Topic: schedule.StreamsInput, NumPartitions: schedule.StreamsTasks, ReplicationFactor: copies,
+		}},
+	}
+	if o.Cluster.ThreadState == 0 {
+		return []subtopology{first}
+	}
+	first.StateChangelogTopics = []kmsg.TopicInfo{{Topic: schedule.StreamsChangelog, ReplicationFactor: 1}}
+	first.CopartitionGroups = []copartitionGroup{{RepartitionSourceTopics: []int16{0}}}
+	second := subtopology{
+		SubtopologyID: "1", SourceTopics: []string{o.Topics[0].Name},
+		CopartitionGroups: []copartitionGroup{{SourceTopics: []int16{0}}},
+	}
+	return []subtopology{first, second}
+}
+
+type copartitionGroup = kmsg.StreamsGroupHeartbeatRequestTopologySubtopologyCopartitionGroup
+
 func (s *threads) start() {
 	for _, t := range s.each {
-		t.Loop.After(0, t.enter)
+		t.Loop.After(0, t.begin)
 		t.troubleLater()
 	}
 }
@@ -93,7 +128,7 @@ func (s *threads) unsettled() string {
 	}
 	owners := [schedule.StreamsTasks]string{}
 	for _, t := range s.each {
-		if t.away || t.epoch <= 0 {
+		if t.state != steady || t.stalled {
 			return t.Name + " is not in its streams group"
 		}
 		for i := range t.tasks {
@@ -114,172 +149,69 @@ func (s *threads) unsettled() string {
 	return ""
 }
 
-func (t *thread) id() string { return fmt.Sprintf("%s-%d", t.Name, t.lives) }
-
-// enter joins as a member that was never there.
-func (t *thread) enter() {
-	t.lives++
-	t.forget()
-	t.beat()
+// begin joins as a new member, in a new process.
+func (t *thread) begin() {
+	t.protocol.process = fmt.Sprintf("%d-%d", t.number/2, t.lives+1)
+	t.enter()
 }
 
-// forget has the thread give up all tasks and join anew.
-func (t *thread) forget() {
-	t.turn++
-	t.epoch, t.away, t.tasks = 0, false, [schedule.StreamsTasks]heldTask{}
-}
+func (t *thread) owned() []coordlog.Unit { return t.assigned }
 
-// later calls f unless the thread has gone on meanwhile.
-func (t *thread) later(d time.Duration, f func()) {
-	turn := t.turn
-	t.Loop.After(d, func() {
-		if t.turn == turn {
-			f()
-		}
-	})
-}
+func (t *thread) disown() { t.assigned, t.tasks = nil, [schedule.StreamsTasks]heldTask{} }
 
-func (t *thread) seek() {
-	turn := t.turn
-	t.find(groupCoordinator(schedule.StreamsGroup), func(broker int32, err error) {
-		if t.turn != turn {
-			return
-		}
-		if err == nil {
-			t.coordinator = broker
-		}
-		t.later(RetryBackoff, t.beat)
-	})
-}
-
-func (t *thread) ask(broker int32, req kmsg.Request, answered func(sent scheduler.Instant, resp kmsg.Response, err error)) {
-	turn, sent := t.turn, t.all.world.Now()
-	t.Send(broker, req, t.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
-		if t.turn == turn {
-			answered(sent, resp, err)
-		}
-	}), false)
-}
-
-// beat sends a heartbeat and the next one after its answer.
-func (t *thread) beat() {
-	if t.coordinator < 0 {
-		t.seek()
-		return
-	}
-	t.ask(t.coordinator, t.heartbeat(), func(sent scheduler.Instant, msg kmsg.Response, err error) {
-		if err == nil {
-			resp := msg.(*kmsg.StreamsGroupHeartbeatResponse)
-			if err = kerr.ErrorForCode(resp.ErrorCode); err == nil {
-				t.onTold(sent, resp)
-			}
-		}
-		switch {
-		case err == nil, err == kerr.CoordinatorLoadInProgress:
-		case isCoordinatorLost(err):
-			t.coordinator = -1
-		case err == kerr.UnknownMemberID, err == kerr.FencedMemberEpoch, err == kerr.GroupIDNotFound:
-			t.forget()
-		default:
-			t.all.Violate("P7", "client", fmt.Sprintf("P7 broken: %s was answered %v", t.Name, err),
-				t.answeredBy(t.coordinator))
-		}
-		t.later(threadPause, t.beat)
-	})
-}
-
-func (t *thread) heartbeat() *kmsg.StreamsGroupHeartbeatRequest {
-	req := kmsg.NewPtrStreamsGroupHeartbeatRequest()
-	req.Version, req.Group, req.MemberID, req.MemberEpoch = 1, schedule.StreamsGroup, t.id(), t.epoch
-	req.ActiveTasks, req.StandbyTasks, req.WarmupTasks = []kmsg.TaskIDs{}, []kmsg.TaskIDs{}, []kmsg.TaskIDs{}
-	var has []int32
-	for i := range t.tasks {
-		if t.tasks[i].held {
-			has = append(has, int32(i))
-		}
-	}
-	if len(has) > 0 {
-		req.ActiveTasks = []kmsg.TaskIDs{{SubtopologyID: "0", Partitions: has}}
-	}
-	if t.epoch == 0 {
-		process := fmt.Sprintf("%d-%d", t.number/2, t.lives)
-		req.RebalanceTimeoutMillis, req.ProcessID, req.Topology = 60_000, &process, t.topology()
-	}
-	return req
-}
-
-// topology has one subtopology, whose input it writes itself: no topic of the run's has to be there.
-func (t *thread) topology() *kmsg.StreamsGroupHeartbeatRequestTopology {
-	s := kmsg.NewStreamsGroupHeartbeatRequestTopologySubtopology()
-	copies := int16(min(len(t.brokers), 3))
-	s.SubtopologyID, s.RepartitionSinkTopics = "0", []string{schedule.StreamsInput}
-	s.RepartitionSourceTopics = []kmsg.TopicInfo{{
-		Topic: schedule.StreamsInput, NumPartitions: schedule.StreamsTasks, ReplicationFactor: copies,
-	}}
-	return &kmsg.StreamsGroupHeartbeatRequestTopology{
-		Subtopologies: []kmsg.StreamsGroupHeartbeatRequestTopologySubtopology{s},
-	}
-}
-
-// onTold takes the epoch and the tasks that the thread is to run, and drops others.
-func (t *thread) onTold(sent scheduler.Instant, resp *kmsg.StreamsGroupHeartbeatResponse) {
-	t.epoch = resp.MemberEpoch
-	now := t.all.world.Now()
-	told := [schedule.StreamsTasks]bool{}
-	for _, ids := range resp.ActiveTasks {
-		for _, p := range ids.Partitions {
-			told[p] = true
-		}
+// onHeartbeat takes the tasks that the thread is to run, and drops others.
+func (t *thread) onHeartbeat(sent scheduler.Instant, resp heartbeatResponse, _ bool) {
+	if resp.assigns {
+		t.assigned = resp.assignment
 	}
 	var gained []int
 	for i := range t.tasks {
 		h := &t.tasks[i]
-		if resp.ActiveTasks != nil && told[i] != h.held {
-			*h = heldTask{told[i], now}
-			if told[i] {
+		held := slices.Contains(t.assigned, coordlog.Unit{Name: repartitionReader, Index: int32(i)})
+		if held != h.held {
+			if *h = (heldTask{held, t.all.world.Now()}); held {
 				gained = append(gained, i)
 			}
 		}
-		if h.held && h.since < sent && t.of.groups != nil {
-			t.all.reportAll(t.of.groups.Has(0, i, t.id(), h.since, sent, now))
+		if held {
+			t.reportKept(i, h.since, sent)
 		}
 	}
-	if len(gained) > 0 && t.of.groups != nil {
-		t.all.reportAll(t.of.groups.Owns(0, t.epoch, t.id(), gained, sent, now))
+	if resp.assigns {
+		t.reportOwned(gained, sent)
 	}
 }
 
-// troubleLater has the thread die, leave or be silent for a while, again and again.
+// troubleLater has the thread die, leave or stall for a while, again and again.
 func (t *thread) troubleLater() {
 	t.Loop.After(time.Duration(t.churn.Int64N(int64(threadTrouble))), func() {
 		if t.over {
 			return
 		}
-		back := time.Duration(t.churn.Int64N(int64(2 * time.Second)))
-		trouble := t.churn.IntN(4)
-		if t.away {
-			trouble = -1 // it has enough
-		}
-		switch trouble {
-		case 0: // it dies: nobody is told
-			t.leave(back, t.enter)
-		case 1:
-			req := t.heartbeat()
-			req.MemberEpoch, req.Topology = -1, nil
-			if t.coordinator >= 0 && t.epoch > 0 {
-				t.Send(t.coordinator, req, t.Timeout, AskerFunc(func(kmsg.Response, error) {}), false)
-			}
-			t.leave(back, t.enter)
-		case 2: // it is silent, and goes on with what it had
-			t.turn++
-			t.later(back, t.beat)
+		back, trouble := time.Duration(t.churn.Int64N(int64(2*time.Second))), t.churn.IntN(4)
+		switch {
+		case t.state == out || t.stalled:
+		case trouble == 0:
+			t.quit()
+			t.after(back, t.begin)
+		case trouble == 1:
+			t.leave()
+			t.after(back, t.begin)
+		case trouble == 2 && t.state == steady:
+			t.stall(back)
 		}
 		t.troubleLater()
 	})
 }
 
-func (t *thread) leave(d time.Duration, back func()) {
-	t.forget()
-	t.away = true
-	t.later(d, back)
+// stall has the thread be silent, and continue with the tasks that it had. One that commits may
+// stall for longer than its session, and commits before it hears that it is fenced.
+func (t *thread) stall(d time.Duration) {
+	if t.stalled = true; t.all.schedule.Options.Cluster.ThreadCommits > 0 {
+		d *= 3
+	}
+	t.Loop.After(d, func() {
+		t.stalled = false
+		t.commit()
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
@@ -32,6 +33,27 @@ type GroupOptions struct {
 	First     bool          // members commit what they have read before they process it
 	Besides   bool          // members that copy also commit outside of their transactions, while one is open; the copies are not judged then
 	Deaths    int           // how many members, the last ones, die in the main phase, and nobody comes in their place
+
+	// The rest is about members of the consumer protocol.
+	Assignors   string // that they ask for, in turn: "range,uniform,any"; empty: none does
+	Regex       bool   // two in three subscribe by a regular expression
+	Resubscribe bool   // one of their troubles is to subscribe to other topics
+	Migrate     bool   // where both protocols are spoken, a member may return with the other one
+}
+
+// AssignorOf returns the server-side assignor that the n-th member asks for, or nil.
+func (g *GroupOptions) AssignorOf(n int) *string {
+	wishes := strings.Split(g.Assignors, ",")
+	if wish := wishes[n%len(wishes)]; wish != "" && wish != anyAssignor {
+		return &wish
+	}
+	return nil
+}
+
+const anyAssignor = "any"
+
+func isUnknownAssignor(name string) bool {
+	return !slices.Contains([]string{"", anyAssignor, "uniform", "range"}, name)
 }
 
 // The protocols of a group's members.
@@ -59,6 +81,7 @@ func (g *GroupOptions) fields() []field {
 		{"commit", &g.Commit}, {"churn", &g.Churn}, {"version", &g.Version},
 		{"into", &g.Into}, {"timeout", &g.Timeout},
 		{"protocol", &g.Protocol}, {"retention", &g.Retention}, {"first", &g.First}, {"deaths", &g.Deaths}, {"besides", &g.Besides},
+		{"assignors", &g.Assignors}, {"regex", &g.Regex}, {"resubscribe", &g.Resubscribe}, {"migrate", &g.Migrate},
 	}
 }
 
@@ -96,6 +119,10 @@ func (g *GroupOptions) check(o *Options) error {
 		return errors.New("only members of the classic protocol copy")
 	case g.HasNatives() && g.Protocol != NativeProtocol && g.Protocol != BothProtocols:
 		return fmt.Errorf("no protocol %q", g.Protocol)
+	case g.Migrate && g.Protocol != BothProtocols:
+		return fmt.Errorf("migrate needs protocol=%s", BothProtocols)
+	case slices.ContainsFunc(strings.Split(g.Assignors, ","), isUnknownAssignor):
+		return fmt.Errorf("assignors is %q, not a list of uniform, range and any", g.Assignors)
 	case g.Static && g.Version < FirstStaticVersion:
 		return fmt.Errorf("static members need version %d", FirstStaticVersion)
 	}
@@ -117,6 +144,9 @@ func PlainOffsets() TopicOptions {
 
 // checkGroups finds groups that cannot be.
 func (o *Options) checkGroups() error {
+	if o.Cluster.ThreadState > 0 && len(o.Topics) == 0 || o.Cluster.GroupAdmin < 0 {
+		return errors.New("cluster: threads.state needs a topic, and group.admin must not be negative")
+	}
 	if len(o.Groups) == 0 {
 		return nil
 	}

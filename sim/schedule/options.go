@@ -61,6 +61,10 @@ type ClusterOptions struct {
 	Probes         int           // 1: a client queries each node while it starts
 	Sweep          time.Duration // mean pause of a client that sends every API in every version; 0: none
 	Threads        int           // members of a streams group, which come and go
+	StaticThreads  int           // how many of them, the first ones, are static members
+	ThreadCommits  int           // 1: they commit offsets
+	ThreadState    int           // 1: their topology has state, and so standby tasks
+	GroupAdmin     time.Duration // mean pause of a client that deletes groups and offsets; 0: none
 	DialTimeout    time.Duration
 	RequestTimeout time.Duration // of clients
 	MetadataAge    time.Duration // of clients, after which they ask again; 0: 10 s

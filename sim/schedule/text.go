@@ -118,6 +118,8 @@ func (c *ClusterOptions) fields() []field {
 		{"snapshot.bytes", &c.SnapshotBytes}, {"metadata.segment.bytes", &c.SegmentBytes}, {"quorum.timeout", &c.QuorumTimeout}, {"link.delay", &c.MaxLinkDelay}, {"disk.sync", &c.DiskSync},
 		{"rebalance", &c.AutoRebalance}, {"dial.timeout", &c.DialTimeout}, {"request.timeout", &c.RequestTimeout},
 		{"metadata.age", &c.MetadataAge}, {"retransmit", &c.Retransmit}, {"retention.check", &c.RetentionCheck}, {"cleaner.backoff", &c.CleanerBackoff}, {"log.dirs", &c.LogDirs}, {"login", &c.Login}, {"guests", &c.Guests}, {"tokens", &c.Tokens}, {"threads", &c.Threads}, {"probes", &c.Probes}, {"sweep", &c.Sweep}, {"metadata.version", &c.Metadata},
+		{"threads.static", &c.StaticThreads}, {"threads.commit", &c.ThreadCommits},
+		{"threads.state", &c.ThreadState}, {"group.admin", &c.GroupAdmin},
 	}, c.Admin.fields()...)
 }
 

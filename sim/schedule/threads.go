@@ -12,8 +12,10 @@ import (
 const (
 	StreamsGroup = "threads"
 	StreamsInput = "threads-repartition" // which the brokers create
-	StreamsTasks = 4
-	MaxThreads   = 8
+	// StreamsChangelog is the topic for the state of its tasks, if they have any.
+	StreamsChangelog = "threads-changelog"
+	StreamsTasks     = 4
+	MaxThreads       = 8
 )
 
 // ThreadName is what a member of the streams group is called.

@@ -83,6 +83,7 @@ func (v Variant) Draw(seed uint64) *Schedule {
 	}
 	o.Properties = append(o.Properties, v.drawRecoveryProperties(seed)...)
 	o.drawSweep(seed)
+	o.drawGroupFeatures(seed)
 	o.drawAdmin(seed)
 	o.drawFormats(seed)
 	s.Options = o

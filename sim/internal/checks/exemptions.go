@@ -40,6 +40,13 @@ const (
 	MetadataChanged
 	WriteInDoubt
 
+	CoordinatorDeposed
+	CoordinatorLoading
+	TombstoneMissed
+	GroupRecreated
+	GroupMigrates
+	FetchUnanswered
+
 	FaultActive
 	FencingExplained
 	DiskFaulty
@@ -101,6 +108,20 @@ var exemptions = [numExemptions]ExemptionRow{
 		"during a request: the response is not compared with them"},
 	WriteInDoubt: {"write-in-doubt", "I36 I37", "an admin request was slow, failed or met a new " +
 		"controller, and may take effect later: that client's writes are no longer checked"},
+
+	CoordinatorDeposed: {"coordinator-deposed", "I12 I30 I31", "a coordinator has a successor " +
+		"and does not know it: its state and responses may be out of date"},
+	CoordinatorLoading: {"coordinator-loading", "I12", "a coordinator was loading: it accepts " +
+		"every classic heartbeat"},
+	TombstoneMissed: {"tombstone-missed", "I12 I28 I29 I30 I31", "a tombstone or abort marker " +
+		"was removed before a replica or a loading coordinator read it: that group's or " +
+		"transactional id's records need not be consistent"},
+	GroupRecreated: {"group-recreated", "I12", "a group was deleted or lost records during a " +
+		"request: the assignment is compared with the records, not with other members'"},
+	GroupMigrates: {"group-migrates", "I12", "a group has members of both protocols, so an epoch " +
+		"may be used twice: owners are compared by time, not by epoch"},
+	FetchUnanswered: {"fetch-unanswered", "I18", "share fetches got no response, and may have " +
+		"used up a record's deliveries: no member need have seen it"},
 
 	FaultActive: {"fault-active", "LV", "a fault affects a producer, its partition or the " +
 		"quorum: there is no deadline for the acknowledgement"},

@@ -34,6 +34,10 @@ const (
 	I25
 	I26
 	I27
+	I28
+	I29
+	I30
+	I31
 	I32
 	I33
 	I34
@@ -107,6 +111,14 @@ var table = [numCheckers]Row{
 	I26: {"I26", "P5", "producer state and producer snapshots with an independent replay of the log"},
 	I27: {"I27", "P4", "the metadata image and metadata snapshots with an independent replay of " +
 		"the metadata log"},
+	I28: {"I28", "P7", "a group's committed records with its earlier ones: epochs, owners, the " +
+		"assignor's promises, deletions"},
+	I29: {"I29", "P11", "a share-partition's committed state with its earlier state and with " +
+		"the acknowledgements that succeeded"},
+	I30: {"I30", "P6 P7 P8 P11", "a coordinator's state, after loading and at the end, with an " +
+		"independent replay of its log; that log with all committed records"},
+	I31: {"I31", "P7", "the epochs, assignments, offsets and deletions in a group coordinator's " +
+		"responses with its committed records"},
 	I32: {"I32", "P3", "a request of any API and version with its response: it decodes, and each " +
 		"part has one result, which an invalid part does not spoil"},
 	I33: {"I33", "P3", "describe responses with the node's metadata; the metadata with changes " +

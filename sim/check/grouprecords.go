@@ -1,0 +1,202 @@
+package check
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/coordlog"
+)
+
+// I28, the committed records of groups (P7): epochs do not go back, and rise when a member leaves
+// or subscribes anew; a partition or task has one owner; a target assignment is what its assignor
+// promises for the subscriptions; a member gains only what its target has; and neither a group
+// nor an offset is deleted while members use it.
+
+// watchedGroup is a group whose clients report each deletion that they request.
+type watchedGroup struct {
+	retention time.Duration // the least that offsets.retention.minutes may be
+	deleting  bool          // a client has requested to delete the group or some of its offsets
+}
+
+// WatchGroup says that the offsets of a group may only disappear when they have expired, with
+// their topic, or after a call of DeletingGroup.
+func (s *State) WatchGroup(id string, retention time.Duration) {
+	if s.coordinators.watched == nil {
+		s.coordinators.watched = map[string]*watchedGroup{}
+	}
+	s.coordinators.watched[id] = &watchedGroup{retention: retention}
+}
+
+// DeletingGroup says that a client requests to delete a watched group or some of its offsets.
+func (s *State) DeletingGroup(id string) { s.coordinators.watched[id].deleting = true }
+
+// groupBatch is what one batch has done to one group.
+type groupBatch struct {
+	*groupLog
+	id        string
+	was       *coordlog.Group // nil: the batch has only offsets of the group
+	assigned  bool            // it has a new target assignment
+	deletions []coordlog.Change
+	err       error
+}
+
+func (s *State) onGroupsCommitted(l *coordinatorLog, batch int32, changes []coordlog.Change) {
+	var touched []*groupBatch
+	for _, c := range changes {
+		k := coordlog.ParseKey(c.Key)
+		at := slices.IndexFunc(touched, func(b *groupBatch) bool { return b.id == k.Group })
+		if at < 0 {
+			at, touched = len(touched), append(touched, &groupBatch{groupLog: l.group(k.Group), id: k.Group})
+		}
+		b := touched[at]
+		b.note(k, c)
+		if !s.applyToGroup(b.groupLog, k, c, batch) {
+			b.err = fmt.Errorf("%s cannot be decoded", k)
+		}
+	}
+	for _, b := range touched {
+		b.notePresence(s.now)
+		if b.was != nil && b.was.Exists() && !b.Exists() {
+			b.restartedAt = s.now
+		}
+		if err := s.checkGroupBatch(b, l.topics[batch]); err != nil && !s.isIncomplete(l, b.id) {
+			s.violate("P7", "I28", s.did(l.part.truth.leader, "committed it"),
+				"in group %s after record %s, %v", b.id,
+				recordName(l.part.id, l.part.batches[batch].next-1), err)
+		}
+	}
+	delete(l.topics, batch)
+}
+
+// note runs before a change is applied.
+func (b *groupBatch) note(k coordlog.Key, c coordlog.Change) {
+	switch {
+	case k.Part == coordlog.OffsetPart && c.New == nil && c.Old != nil:
+		b.deletions = append(b.deletions, c)
+	case k.Part != coordlog.OffsetPart && b.was == nil:
+		was := *b.Group
+		was.Members, was.Current = maps.Clone(was.Members), maps.Clone(was.Current)
+		b.was = &was
+	}
+	b.assigned = b.assigned || k.Part == coordlog.TargetEpochPart && c.New != nil
+}
+
+// checkGroupBatch returns the first broken invariant. Topics are nil for a batch that is committed
+// a second time after a loss: it was checked the first time.
+func (s *State) checkGroupBatch(b *groupBatch, topics map[string]coordlog.Topic) error {
+	if b.err != nil {
+		return b.err
+	}
+	for _, c := range b.deletions {
+		if err := s.checkOffsetDeletion(b, c, topics); err != nil {
+			return err
+		}
+	}
+	if b.was == nil {
+		return nil
+	}
+	s.compared(checks.I28)
+	if err := errors.Join(b.checkDeletion(), b.checkEpochs()); err != nil || b.Classic != nil {
+		return err
+	}
+	if err := b.CheckOwners(s.unitText); err != nil || b.was.Classic != nil && b.was.Size() > 0 {
+		return err // a migrated group begins with the assignment that a member has made
+	}
+	if b.assigned && len(b.Members) > 0 && topics != nil {
+		s.compared(checks.I28)
+		if err := b.CheckTargets(topics, s.unitText); err != nil {
+			return fmt.Errorf("the target assignment of epoch %d is wrong: %w", b.TargetEpoch, err)
+		}
+	}
+	return b.checkMembers(s.unitText)
+}
+
+// checkDeletion: a group with members is not deleted. A classic group's record may still list
+// members that have left, so its clients check that.
+func (b *groupBatch) checkDeletion() error {
+	if !b.Exists() && len(b.was.Members) > 0 {
+		return fmt.Errorf("the group is deleted, though it had %d members", len(b.was.Members))
+	}
+	return nil
+}
+
+func (b *groupBatch) checkEpochs() error {
+	was := b.was
+	switch {
+	case b.Classic != nil && was.Classic != nil && b.Classic.Generation < was.Classic.Generation:
+		return fmt.Errorf("the generation went back from %d to %d",
+			was.Classic.Generation, b.Classic.Generation)
+	case b.Classic != nil || !b.Exists():
+	case b.Epoch < was.Epoch:
+		return fmt.Errorf("the group epoch went back from %d to %d", was.Epoch, b.Epoch)
+	case b.TargetEpoch < was.TargetEpoch || b.TargetEpoch > max(b.Epoch, 1):
+		return fmt.Errorf("the assignment epoch went from %d to %d, in group epoch %d",
+			was.TargetEpoch, b.TargetEpoch, b.Epoch)
+	case len(b.Members) < len(was.Members) && b.Epoch == was.Epoch:
+		return fmt.Errorf("a member is removed, and the group epoch is still %d", b.Epoch)
+	}
+	return nil
+}
+
+// staticLeaveEpoch is the epoch of a static member that has left and will return.
+const staticLeaveEpoch = -2
+
+func (b *groupBatch) checkMembers(name coordlog.Namer) error {
+	for _, id := range slices.Sorted(maps.Keys(b.Members)) {
+		if was := b.was.Members[id]; was != nil && b.Epoch == b.was.Epoch &&
+			!slices.Equal(was.Topics, b.Members[id].Topics) {
+			return fmt.Errorf("%s subscribes to other topics, and the group epoch is still %d", id, b.Epoch)
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(b.Current)) {
+		was, is := b.was.Current[id], b.Current[id]
+		switch {
+		case b.Members[id] == nil:
+			return fmt.Errorf("%s has an assignment and is no member", id)
+		case is.Epoch > max(b.TargetEpoch, 1):
+			return fmt.Errorf("%s is in epoch %d, beyond the assignment epoch %d",
+				id, is.Epoch, b.TargetEpoch)
+		case was == nil || was == is:
+			continue // a new member may have taken the place of a static one
+		case is.Epoch < was.Epoch && is.Epoch != staticLeaveEpoch && is.Epoch != 0:
+			return fmt.Errorf("%s went back from epoch %d to %d", id, was.Epoch, is.Epoch)
+		}
+		for _, u := range is.Assigned {
+			if !slices.Contains(was.Assigned, u) && !slices.Contains(b.Targets[id], u) {
+				return fmt.Errorf("%s gains %s, which is not in its target assignment", id, name(u))
+			}
+		}
+	}
+	return nil
+}
+
+// checkOffsetDeletion: an offset is deleted with its topic, or else only if no member reads the
+// topic, and it has expired or a client has requested that.
+func (s *State) checkOffsetDeletion(
+	b *groupBatch, c coordlog.Change, topics map[string]coordlog.Topic,
+) error {
+	k, o := coordlog.ParseKey(c.Key), coordlog.ReadOffset(c.Old.Value)
+	if topic, exists := topics[k.Name]; !exists || o.TopicID != "" && o.TopicID != topic.ID {
+		return nil
+	}
+	s.compared(checks.I28)
+	if member := b.Subscriber(k.Name); member != "" {
+		return fmt.Errorf("%s is deleted, though %s reads the topic", k, member)
+	}
+	w := s.coordinators.watched[b.id]
+	if w == nil || w.deleting {
+		return nil
+	}
+	if o.ExpiresAt < 0 {
+		o.ExpiresAt = o.CommittedAt + w.retention.Milliseconds()
+	}
+	if c.Timestamp < o.ExpiresAt {
+		return fmt.Errorf("%s is deleted %d ms before it expires, though no client has requested that",
+			k, o.ExpiresAt-c.Timestamp)
+	}
+	return nil
+}
