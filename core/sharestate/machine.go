@@ -113,7 +113,9 @@ func (m *machine) write(k Key, w *Write, done func(error)) error {
 	if w.StateEpoch < s.StateEpoch {
 		return kerr.FencedStateEpoch
 	}
-	return m.log.Append([]coordinator.Record{m.record(k, s, w)}, done)
+	forward := *w
+	forward.Batches = s.withoutRegressions(w.Batches)
+	return m.log.Append([]coordinator.Record{m.record(k, s, &forward)}, done)
 }
 
 // of is the state of a key as the leader of an epoch may have it.

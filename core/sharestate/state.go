@@ -57,6 +57,29 @@ func (s *State) with(w *Write) *State {
 	return &u
 }
 
+// withoutRegressions returns a leader's batches, with what is stored in the place of each part
+// that would make a finished record deliverable again or lower a delivery count.
+//
+// Counter-example: a write that acknowledges offset 10 is committed, but its response is lost. The
+// leader takes the record for acquired again, and writes that it is available when the lock ends.
+// A write that was sent twice may also arrive after a later one. Either way the next leader would
+// deliver a record that the group has finished.
+func (s *State) withoutRegressions(batches []Batch) []Batch {
+	batches = Merge(nil, batches, 0)
+	var kept []Batch
+	for _, b := range batches {
+		for _, old := range s.Batches {
+			old.First, old.Last = max(old.First, b.First), min(old.Last, b.Last)
+			if old.First <= old.Last && !b.isFinished() && (old.isFinished() || old.Count > b.Count) {
+				kept = append(kept, old)
+			}
+		}
+	}
+	return Merge(batches, kept, 0)
+}
+
+func (b Batch) isFinished() bool { return b.Delivery == Acknowledged || b.Delivery == Archived }
+
 // Merge lays newer batches over older ones. What lies below start goes, and neighbours of which the
 // same is known become one. The result is in order and has no overlaps.
 func Merge(older, newer []Batch, start int64) []Batch {
