@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/internal/checks"
+)
+
+var update = flag.Bool("update", false, "rewrite the generated parts of docs/")
+
+// requireGenerated compares the part of a page between two markers with what the program prints.
+// The first marker is part of it; the second one may be the end of the page.
+func requireGenerated(t *testing.T, page, from, to, want string) {
+	t.Helper()
+	name := "../../docs/" + page
+	text, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, rest, isFound := strings.Cut(string(text), from)
+	if !isFound {
+		t.Fatalf("%s has no %q", page, from)
+	}
+	got, after := rest, ""
+	if end := strings.Index(rest, to); end >= 0 {
+		got, after = rest[:end], rest[end:]
+	}
+	switch {
+	case strings.TrimSuffix(got, "\n") == want:
+	case *update:
+		updated := strings.TrimSuffix(before+from+want+after, "\n") + "\n"
+		if err := os.WriteFile(name, []byte(updated), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	default:
+		t.Errorf("%s is outdated after %q: go test ./sim/cli -run Docs -update", page, from)
+	}
+}
+
+func TestDocsListEveryChecker(t *testing.T) {
+	var rows strings.Builder
+	for _, c := range checks.Rows() {
+		if c.Name == "" || c.Promises == "" || c.Compares == "" {
+			t.Errorf("incomplete row in the table of checkers: %+v", c)
+		}
+		fmt.Fprintf(&rows, "\n| %s | %s | %s |", c.Name, c.Promises, c.Compares)
+	}
+	requireGenerated(t, "checkers.md", "What it compares |\n|---|---|---|", "\n\n", rows.String())
+}
+
+func TestDocsListEveryPromise(t *testing.T) {
+	var rows strings.Builder
+	for _, p := range sim.Promises() {
+		fmt.Fprintf(&rows, "\n| %s | %s | %s |", p.ID, p.With, p.Holds)
+	}
+	requireGenerated(t, "simulator.md", "What holds |\n|---|---|---|", "\n\n", rows.String())
+}
+
+func TestDocsShowTheExampleChecker(t *testing.T) {
+	source, err := os.ReadFile("../../examples/checker/main.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, code, _ := strings.Cut(string(source), "\n)\n\n") // after the imports
+	requireGenerated(t, "checkers.md", "```go", "\n```", "\n"+strings.TrimSpace(code))
+}
