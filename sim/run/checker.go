@@ -24,6 +24,7 @@ type Checker struct {
 // Check is one checker in one run.
 type Check struct {
 	run      *run
+	hooks    *hooks
 	name     string
 	compared int64
 }
@@ -51,20 +52,17 @@ func (c *Check) OnEvent(f func(node int32, e *event.Event)) {
 }
 
 func (c *Check) onObservation(f func(o *check.Observation)) {
-	h := &c.run.judge.hooks
-	h.onEvent = append(h.onEvent, f)
+	c.hooks.onEvent = append(c.hooks.onEvent, f)
 }
 
 // OnTurn calls f after each step of a node or client. A run has tens of thousands of steps.
 func (c *Check) OnTurn(f func(node int32)) {
-	h := &c.run.judge.hooks
-	h.onTurn = append(h.onTurn, f)
+	c.hooks.onTurn = append(c.hooks.onTurn, f)
 }
 
 // AtEnd calls f when the faults have ended, the cluster has recovered and the clients are idle.
 func (c *Check) AtEnd(f func()) {
-	h := &c.run.judge.hooks
-	h.atEnd = append(h.atEnd, f)
+	c.hooks.atEnd = append(c.hooks.atEnd, f)
 }
 
 // Go adds a client that runs f while faults are injected, concurrently with all other clients.
@@ -97,6 +95,24 @@ type hooks struct {
 	atEnd   []func()
 }
 
+func (h *hooks) observe(o *check.Observation) {
+	for _, f := range h.onEvent {
+		f(o)
+	}
+}
+
+func (h *hooks) afterTurn(node int32) {
+	for _, f := range h.onTurn {
+		f(node)
+	}
+}
+
+func (h *hooks) end() {
+	for _, f := range h.atEnd {
+		f()
+	}
+}
+
 // ValidateCheckers reports why the custom checkers of s cannot run; nil if they can.
 func ValidateCheckers(s *schedule.Schedule) error {
 	for _, custom := range s.Checkers {
@@ -123,13 +139,20 @@ func isReserved(name string) bool {
 		slices.ContainsFunc(Promises(), func(p Promise) bool { return p.ID == name })
 }
 
-// startCheckers starts the checkers of the schedule.
+// startCheckers starts the built-in checkers, then those of the schedule.
 func (j *judge) startCheckers() {
 	if j.state == nil {
 		return
 	}
+	for _, b := range builtIns() {
+		c := &Check{run: j.run, hooks: &j.untilFork}
+		if b.outlivesFork {
+			c.hooks = &j.always
+		}
+		b.start(j, c)
+	}
 	for _, custom := range j.run.schedule.Checkers {
-		c := &Check{run: j.run, name: custom.Name}
+		c := &Check{run: j.run, hooks: &j.untilFork, name: custom.Name}
 		j.custom = append(j.custom, c)
 		custom.Code.(Checker).Start(c)
 	}

@@ -28,9 +28,9 @@ type judge struct {
 	observation check.Observation // the latest, in memory used again
 	service     service
 
-	hooks     hooks
-	custom    []*Check
-	workloads workloads
+	always, untilFork hooks // of all checkers; most stop after the excuse metadata-forked
+	custom            []*Check
+	workloads         workloads
 }
 
 func (j *judge) init(r *run) {
@@ -158,44 +158,17 @@ func (j *judge) observe(node int32, e *event.Event) {
 	w := j.run.world
 	o := &j.observation
 	o.Seq, o.Cause, o.T, o.Node, o.Event = w.Cause(), w.Parent(), w.Now(), node, e
-	j.derived.Observe(o)
-	if j.copies.Observe(o); j.copies.Forked() {
-		return
-	}
-	j.state.Observe(o)
-	for _, f := range j.hooks.onEvent {
-		f(o)
-	}
-	switch e.Kind {
-	case event.BrokerFenced:
-		j.service.onFenced(node, e, w.Now())
-	case event.LogDirFailed, event.LogDirOffline:
-		j.service.onLogDirFailed(node, e, w.Now())
-	case event.BecameLeader, event.CoordinatorLoaded:
-		j.run.clients.Loads.Observe(e, w.Now())
-	case event.RaftBecame, event.RaftVoters:
-		j.service.quorum.observe(node, e, w.Now())
+	j.always.observe(o)
+	if !j.isForked() {
+		j.untilFork.observe(o)
 	}
 }
 
 // afterTurn ends the run at the first violation.
 func (j *judge) afterTurn(node int32) {
-	if j.state != nil {
-		j.derived.AfterTurn(node, j.run.world.Now())
-	}
-	if j.isForked() {
-		if v := j.copies.Check(); v != nil {
-			j.run.Report(*v)
-		}
-	} else if j.state != nil {
-		now := j.run.world.Now()
-		if v := j.state.AfterTurn(node, now); v != nil {
-			j.run.Report(*v)
-		}
-		j.service.look(now)
-		for _, f := range j.hooks.onTurn {
-			f(node)
-		}
+	j.always.afterTurn(node)
+	if !j.isForked() {
+		j.untilFork.afterTurn(node)
 	}
 	if len(j.run.result.Violations) > 0 {
 		panic(stopRun{})
@@ -261,24 +234,10 @@ func (j *judge) Damaged(node int32, p event.Partition, offset int64) {
 
 // atEnd audits what is left when everything is well again.
 func (j *judge) atEnd() {
-	if j.state == nil {
-		return
-	}
-	now := j.run.world.Now()
-	var all [][]Violation
 	if !j.isForked() {
-		all = [][]Violation{j.state.Liveness(now), j.history.Liveness(now), j.state.AtEnd(now), j.history.Judge(now)}
+		j.untilFork.end()
 	}
-	for _, found := range append(all, j.copies.AtEnd(now), j.derived.AtEnd(now)) {
-		for _, v := range found {
-			j.run.Report(v)
-		}
-	}
-	if !j.isForked() {
-		for _, f := range j.hooks.atEnd {
-			f()
-		}
-	}
+	j.always.end()
 }
 
 // whyStuck is what the state checkers know of why a cluster is not well, in brackets; empty if they know nothing.

@@ -1,0 +1,84 @@
+package run
+
+import (
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/sim/check"
+)
+
+// builtIn is a group of the rows of sim/internal/checks that share one model of the run. It
+// registers with a Check as a custom checker does. Clients and faults call the other rows.
+type builtIn struct {
+	start        func(j *judge, c *Check)
+	outlivesFork bool // it also runs after the excuse metadata-forked
+}
+
+// builtIns are in the order in which they see an event.
+func builtIns() []builtIn {
+	return []builtIn{
+		{(*judge).checkDerivedState, true},
+		{(*judge).checkMetadataCopies, true},
+		{(*judge).checkLogs, false},
+		{(*judge).checkHistory, false},
+		{(*judge).checkService, false},
+	}
+}
+
+func (j *judge) checkDerivedState(c *Check) {
+	c.onObservation(j.derived.Observe)
+	c.OnTurn(func(node int32) { j.derived.AfterTurn(node, j.run.world.Now()) })
+	c.AtEnd(func() { j.reportAll(j.derived.AtEnd(j.run.world.Now())) })
+}
+
+func (j *judge) checkMetadataCopies(c *Check) {
+	c.onObservation(j.copies.Observe)
+	c.OnTurn(func(int32) {
+		if j.isForked() { // until then, checkLogs collects the violations
+			j.report(j.copies.Check())
+		}
+	})
+	c.AtEnd(func() { j.reportAll(j.copies.AtEnd(j.run.world.Now())) })
+}
+
+func (j *judge) checkLogs(c *Check) {
+	c.onObservation(j.state.Observe)
+	c.OnTurn(func(node int32) { j.report(j.state.AfterTurn(node, j.run.world.Now())) })
+	c.AtEnd(func() {
+		j.reportAll(j.state.Liveness(j.run.world.Now()))
+		j.reportAll(j.state.AtEnd(j.run.world.Now()))
+	})
+}
+
+func (j *judge) checkHistory(c *Check) {
+	c.AtEnd(func() {
+		j.reportAll(j.history.Liveness(j.run.world.Now()))
+		j.reportAll(j.history.Judge(j.run.world.Now()))
+	})
+}
+
+func (j *judge) checkService(c *Check) {
+	c.onObservation(func(o *check.Observation) {
+		switch e := o.Event; e.Kind {
+		case event.BrokerFenced:
+			j.service.onFenced(o.Node, e, o.T)
+		case event.LogDirFailed, event.LogDirOffline:
+			j.service.onLogDirFailed(o.Node, e, o.T)
+		case event.BecameLeader, event.CoordinatorLoaded:
+			j.run.clients.Loads.Observe(e, o.T)
+		case event.RaftBecame, event.RaftVoters:
+			j.service.quorum.observe(o.Node, e, o.T)
+		}
+	})
+	c.OnTurn(func(int32) { j.service.look(j.run.world.Now()) })
+}
+
+func (j *judge) report(v *Violation) {
+	if v != nil {
+		j.run.Report(*v)
+	}
+}
+
+func (j *judge) reportAll(found []Violation) {
+	for _, v := range found {
+		j.run.Report(v)
+	}
+}
