@@ -29,6 +29,7 @@ type keyed struct {
 	offset    int64
 	key       int32 // its number; none: it has no key
 	tombstone bool
+	digest    uint64 // see digestOf
 }
 
 // offsetSet is a set of offsets, 64 neighbours in a word.
@@ -70,7 +71,7 @@ func (p *partition) noteKeys(id int32, b record.Batch) {
 	}
 	all := make([]keyed, 0, b.Count())
 	_ = b.Each(nil, func(r record.Record) error {
-		all = append(all, keyed{b.BaseOffset() + int64(r.OffsetDelta), c.number(r.Key), r.Value == nil})
+		all = append(all, keyed{b.BaseOffset() + int64(r.OffsetDelta), c.number(r.Key), r.Value == nil, digestOf(b, r)})
 		return nil
 	})
 	c.records[id] = all
@@ -138,6 +139,7 @@ func (s *State) onBatchRetained(r *replica, e *event.Event) {
 	if old := r.at(i); !old.hasForm(k.form) {
 		old.forms = append(old.forms, k.form)
 	}
+	s.checkRetained(r, r.part.cleaned.records[r.slots[i].batch], b)
 	s.checkHorizon(r, i, &k)
 }
 

@@ -104,3 +104,15 @@ func TestLookupByTimestampFindsARecordWithinABatch(t *testing.T) {
 		}
 	}
 }
+
+func TestCompactionMayNotChangeARecord(t *testing.T) {
+	for _, value := range []string{"m1", "other"} {
+		f := cluster(t, Topic{RF: 3, MinISR: 2, Compact: true})
+		f.emit(1, event.Event{Kind: event.BatchRetained, Partition: orders, Batch: write(0, 1, value)})
+		if value == "m1" {
+			f.silent()
+		} else {
+			f.fires("I34", "P8", "record orders-2@1 has another timestamp, key, value or header")
+		}
+	}
+}

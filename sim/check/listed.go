@@ -78,6 +78,9 @@ func (s *State) Listed(q *Question, a Listed, client string, now scheduler.Insta
 	if p := q.replica.part; s.exempt(checks.BatchCompacted, isSearch && (p.topic.Compact || p.cleaned.to > 0)) {
 		return // the cleaner may take the record at any moment
 	}
+	if s.exempt(checks.LatestDeleted, q.timestamp == MaxTimestamp && q.replica.lostLatest(after.start)) {
+		return
+	}
 	s.compared(checks.H3)
 	if wrong := q.judge(a, &after); wrong != "" {
 		s.violate("P3", "H3", fmt.Sprintf("leader %d answered so before %s", q.broker, Seconds(now)),
@@ -154,9 +157,6 @@ func (q *Question) judgeLatest(a Listed, after *extent) string {
 			continue
 		}
 		at := b.firstSince(b.maxTimestamp, b.base)
-		if at < after.start && b.timestamps != nil {
-			return "" // the latest record of a partly deleted batch is gone, which its header does not show
-		}
 		if latest = b.maxTimestamp; b.next > q.before.written && a.Offset == best { // it was the latest until this one came
 			return q.judgeRecord(a)
 		}

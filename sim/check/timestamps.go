@@ -38,6 +38,16 @@ func (b *batch) firstSince(timestamp, from int64) int64 {
 	return none
 }
 
+// lostLatest reports whether a log starts within a batch, after that batch's latest record.
+func (r *replica) lostLatest(start int64) bool {
+	i := r.slotAt(start)
+	if i == len(r.slots) {
+		return false
+	}
+	b := r.at(i)
+	return b.timestamps != nil && b.firstSince(b.maxTimestamp, b.base) < start
+}
+
 // StoredAs returns the checksum of a batch that a broker wrote as leader, found by its base offset,
 // record count and latest timestamp. A topic that recompresses batches or stamps them with the
 // broker's time stores another checksum than the producer sent.

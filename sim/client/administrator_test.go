@@ -48,6 +48,14 @@ func TestComparisonsOfRecordsAndAdminResultsFire(t *testing.T) {
 		"authentication": {
 			judgeLogin(carol, 1, 2, rejected), judgeLogin(carol, 1, 2, 0), judgeLogin(carol, 2, 2, rejected),
 		},
+		"OAuth": {
+			(&oauthToken{}).judge(0), (&oauthToken{}).judge(rejected),
+			(&oauthToken{flaw: "has expired"}).judge(0),
+		},
+		"mutation quota": {
+			(&mutations{sent: 16, accepted: 8}).judge(true, 0),
+			(&mutations{sent: 24, accepted: 16}).judge(true, 0), (&mutations{sent: 8}).judge(false, 0),
+		},
 		"feature": {
 			judgeUpdate(upgrade, true, false, false, 2), judgeUpdate(upgrade, true, false, true, 2),
 			judgeUpdate(upgrade, false, false, false, 1), judgeUpdate(unsupported, true, false, false, 2),

@@ -20,6 +20,9 @@ type configAdmin struct {
 	*administrator
 	created bool
 	probes  int
+	huge    bool // one of its next batches is to be huge
+
+	mutations map[int32]*mutations // by controller
 }
 
 const (
@@ -69,17 +72,22 @@ func (x *configAdmin) effective(k dynamicKey, img *metadata.Image, broker int32)
 	return cmp.Or(ofTopic, ofBroker, ofCluster, x.all.schedule.Options.Property(k.broker), k.fallback)
 }
 
-func newConfigAdmin(a *administrator) func() { return (&configAdmin{administrator: a}).step }
+func newConfigAdmin(a *administrator) func() {
+	x := &configAdmin{administrator: a, huge: a.rand.IntN(3) == 0, mutations: map[int32]*mutations{}}
+	return x.step
+}
 
 func (x *configAdmin) step() {
 	n, k := x.readyBroker(), draw(x.administrator, dynamicKeys...)
-	switch at := x.rand.IntN(8); {
+	switch at := x.rand.IntN(9); {
 	case !x.created:
 		x.create(n)
 	case at < 3:
 		x.alter(n, k)
 	case at < 4:
 		x.describe(n, k)
+	case at < 5:
+		x.mutate(n)
 	default:
 		x.produce()
 	}

@@ -47,23 +47,33 @@ func (l produceLimits) verdict(size int, ageMs int64) error {
 	return nil
 }
 
-// drawBatch builds a batch that is either large or has a record that is ageMs old. Its sizes and
-// ages are far from every limit, so neither compression nor a request's duration matters.
+// hugeRecords is the number of records of 64 KiB that make a batch larger than the 4 MiB that a
+// broker decompresses at once.
+const hugeRecords = 65
+
+// drawBatch builds a batch that is large, or huge but compressed, or has a record that is ageMs
+// old. Its sizes and ages are far from every limit, so neither the choice of a codec nor a request's
+// duration matters.
 func (x *configAdmin) drawBatch(now int64) (b record.Batch, value []byte, ageMs int64) {
 	x.probes++
 	value = strconv.AppendInt(nil, int64(x.probes), 10)
 	ageMs = draw[int64](x.administrator, 0, 0, 600_000, 45*dayMs, -600_000, -dayMs, -45*dayMs)
-	for large := ageMs == 0 && x.rand.IntN(2) == 0; large && len(value) < 1000; {
+	large := ageMs == 0 && x.rand.IntN(2) == 0
+	codec, count, filler := codecOf(draw(x.administrator, compressionTypes...)), 3, []byte(nil)
+	if x.huge && x.probes > 3 && codec != record.None {
+		x.huge, large, ageMs, count, filler = false, true, 0, 1+hugeRecords, make([]byte, 64<<10)
+	}
+	for large && len(value) < 1000 {
 		value = binary.BigEndian.AppendUint64(value, x.rand.Uint64())
 	}
-	builder := record.NewBuilder(nil, record.BatchOptions{LeaderEpoch: -1,
-		ProducerID: record.NoProducerID, Codec: codecOf(draw(x.administrator, compressionTypes...))})
-	odd := x.rand.IntN(3)
-	for i := range 3 {
+	builder := record.NewBuilder(make([]byte, 0, count*(len(filler)+16)), record.BatchOptions{
+		LeaderEpoch: -1, ProducerID: record.NoProducerID, Codec: codec})
+	odd := x.rand.IntN(count)
+	for i := range count {
 		if i == odd {
 			builder.Append(now-ageMs, nil, value)
 		} else {
-			builder.Append(now, nil, nil)
+			builder.Append(now, nil, filler, extraHeaders[:i%3]...)
 		}
 	}
 	return builder.Build(), value, ageMs
@@ -90,10 +100,13 @@ func (x *configAdmin) produce() {
 		answer := &resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0]
 		limits, got := x.limits(img, n.ID), kerr.ErrorForCode(answer.ErrorCode)
 		if !isTransient(answer.ErrorCode) {
-			wrong := ""
-			if want := limits.verdict(len(b), ageMs); got != want {
+			size, wrong := len(b), ""
+			if b.Count() > hugeRecords && limits.compression == schedule.Uncompressed {
+				size = hugeRecords * 64 << 10
+			}
+			if want := limits.verdict(size, ageMs); got != want {
 				wrong = fmt.Sprintf("a batch of %d bytes with a record %d ms old got the error %v "+
-					"instead of %v, with the configs %+v", len(b), ageMs, got, want, limits)
+					"instead of %v, with the configs %+v", size, ageMs, got, want, limits)
 			}
 			x.report(checks.I37, "P4", n.ID, wrong)
 		}

@@ -18,6 +18,9 @@ import (
 type featureAdmin struct {
 	*administrator
 	features []feature
+	// keepsVoters: no fault replaces a voter or its disk, for which the operator's steps depend on
+	// kraft.version.
+	keepsVoters bool
 }
 
 type feature struct {
@@ -31,6 +34,10 @@ func newFeatureAdmin(a *administrator) func() {
 	has := func(k schedule.Kind) bool {
 		return slices.ContainsFunc(a.all.schedule.Faults, func(f schedule.Fault) bool { return f.Kind == k })
 	}
+	x.keepsVoters = !slices.ContainsFunc(a.all.schedule.Faults, func(f schedule.Fault) bool {
+		return f.Kind.IsProcedure() ||
+			f.Kind.Has(schedule.TakesDisk|schedule.TakesMetadata|schedule.SpoilsDisk)
+	})
 	x.features = []feature{
 		{"transaction.version", []int16{0, 1, 2, 3}, o.HasTransactions()},
 		{"share.version", []int16{0, 1, 2, 3}, o.HasShares()},
@@ -51,11 +58,33 @@ func newFeatureAdmin(a *administrator) func() {
 }
 
 func (x *featureAdmin) step() {
-	if n := x.readyBroker(); x.rand.IntN(4) == 0 {
+	switch n, at := x.readyBroker(), x.rand.IntN(8); {
+	case at < 2:
 		x.describe(n)
-	} else {
+	case at < 3:
+		x.updateKRaftVersion(n)
+	default:
 		x.update(n, draw(x.administrator, x.features...))
 	}
+}
+
+// updateKRaftVersion turns static voters into dynamic ones (KIP-853), or tries to undo that. The
+// quorum keeps this level, and may reject an upgrade until it has heard from all voters.
+func (x *featureAdmin) updateKRaftVersion(n *cluster.Node) {
+	u := model.FeatureUpdate{Name: model.KRaftVersion, To: draw[int16](x.administrator, 0, 1, 1, 2), Max: 1}
+	way := int8(Upgrade)
+	if u.Downgrade = u.To == 0; u.Downgrade {
+		way = UnsafeDowngrade
+	}
+	req, code := FeatureRequest(u.Name, u.To, way)
+	req.(*kmsg.UpdateFeaturesRequest).ValidateOnly = !x.keepsVoters
+	metadataWrite[int16]{req: req, code: code,
+		read: func(*metadata.Image) int16 { return x.all.cluster.Controller().Broker.Raft().KRaftVersion() },
+		compare: func(resp kmsg.Response, before, after int16) {
+			u.From = before
+			x.report(checks.I37, "P4", n.ID, judgeUpdate(u, code(resp) == 0, true, !x.keepsVoters, after))
+		},
+	}.send(x.administrator, n)
 }
 
 // featureState is what the controller knows of a feature.

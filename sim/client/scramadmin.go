@@ -13,7 +13,8 @@ import (
 )
 
 // scramAdmin sets and deletes SCRAM credentials (KIP-554), and authenticates with current and old
-// passwords. I36: a broker accepts exactly the password that its metadata has.
+// passwords. I36: a broker accepts exactly the password that its metadata has. Between those steps
+// it authenticates with OAuth tokens.
 //
 // Passwords are numbered from 1, and the salt of each is its number.
 type scramAdmin struct {
@@ -45,7 +46,9 @@ func newScramAdmin(a *administrator) func() {
 func (x *scramAdmin) step() {
 	n := x.readyBroker()
 	u := draw(x.administrator, scramUser{"carol", 1}, scramUser{"carol", 2}, scramUser{"d=a,n", 1})
-	switch at, used := x.rand.IntN(8), x.used[u]; {
+	switch at, used := x.rand.IntN(10), x.used[u]; {
+	case at >= 8:
+		x.authenticateByOAuth(n)
 	case at == 0:
 		x.change(n, u, 0)
 	case at < 3 || len(used) == 0:

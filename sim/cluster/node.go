@@ -120,7 +120,8 @@ func (n *Node) env() env.Env {
 	seed, prefix := n.Cluster.schedule.Seed, n.Name+"/"+strconv.Itoa(n.Incarnation)+"/"
 	stream := func(purpose string) *rand.Rand { return n.Cluster.World.Stream(seed, prefix+purpose) }
 	n.Rare = n.Cluster.sites(stream)
-	return env.Env{Loop: n.Loop, Disk: n.Disk, Disks: n.envDisks(), Net: n.host, Rand: stream, Event: n, Buggify: n.Rare, Stopwatch: newStopwatch()}
+	return env.Env{Loop: n.Loop, Disk: n.Disk, Disks: n.envDisks(), Net: n.host, Rand: stream, Event: n, Buggify: n.Rare, Stopwatch: newStopwatch(),
+		Tokens: oauthVerifier{n.Loop}}
 }
 
 // workBetweenLooks is how long a node works, as it seems, between two looks at its stopwatch.

@@ -30,7 +30,10 @@ func tokenProperties() (props []config.Property) {
 		{"delegation.token.max.lifetime.ms", "6000"},
 		{"delegation.token.expiry.time.ms", "2500"},
 		{"delegation.token.expiry.check.interval.ms", "1500"},
-		{"listener.name.login.sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512"},
+		{"listener.name.login.sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER"},
+		{"sasl.oauthbearer.jwks.endpoint.url", "file:keys.json"}, // oauthVerifier never opens it
+		{"sasl.oauthbearer.expected.issuer", OAuthIssuer},
+		{"sasl.oauthbearer.expected.audience", OAuthAudience},
 		{"listener.name.login.plain.sasl.jaas.config", "PlainLoginModule required" + users + ";"},
 	})
 }

@@ -3,6 +3,7 @@ package model
 // Names of features.
 const (
 	MetadataVersion = "metadata.version"
+	KRaftVersion    = "kraft.version"
 	ELRVersion      = "eligible.leader.replicas.version"
 )
 
@@ -22,6 +23,8 @@ func (u FeatureUpdate) Refusal() string {
 		return "a node does not support that level"
 	case u.To < u.From && !u.Downgrade:
 		return "the request does not allow a downgrade"
+	case u.To < u.From && u.Name == KRaftVersion:
+		return "dynamic voters cannot become static again"
 	case u.To > u.From && u.Downgrade:
 		return "the request allows only a downgrade"
 	case u.Name == ELRVersion && u.To > 0 && u.MetadataVersion < 23:
