@@ -42,9 +42,10 @@ func (l *Lane) content(counter int64) content {
 	return c
 }
 
-// stamp gives the records of a new batch their timestamps. With jitter the first record is the
-// oldest, and the others follow in any order.
-func (l *Lane) stamp(b *Batch) {
+// Number gives the records of a new batch their counters and timestamps. With jitter the first
+// record is the oldest, and the others follow in any order.
+func (l *Lane) Number(b *Batch) {
+	l.Counter += int64(b.Count)
 	jitter := l.Producer.o.Jitter.Milliseconds()
 	for i := range int64(b.Count) {
 		age := jitter

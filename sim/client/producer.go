@@ -172,8 +172,7 @@ func (l *Lane) Add(count int) {
 	p := l.Producer
 	b := l.newBatch()
 	*b = Batch{Lane: l, First: l.Counter, Count: count, session: -1, data: b.data[:0], Timestamp: p.Loop.UnixMilli(), made: p.Loop.Now()}
-	l.Counter += int64(count)
-	l.stamp(b)
+	l.Number(b)
 	l.Batches = append(l.Batches, b)
 	p.all.Attempted(p, b)
 }

@@ -60,7 +60,7 @@ func forgeAnAcknowledgement(r *run) {
 		p := r.clients.Producers[0]
 		l := p.Lanes[0]
 		b := &client.Batch{Lane: l, First: l.Counter, Count: 1}
-		l.Counter++
+		l.Number(b)
 		r.clients.Attempted(p, b)
 		r.clients.Acked(p, b, -1)
 	})
