@@ -2,6 +2,7 @@ package client
 
 import (
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -11,8 +12,11 @@ type QuotaUse struct {
 	Client string
 	Broker int32
 	Limit  int64 // bytes per second
-	Bytes  int64 // since the run began
-	Burst  int64 // the most bytes that the client moves before the broker can throttle it
+	Bytes  int64 // since Connected
+	// Connected is when a producer's connection began. A broker throttles by muting a connection,
+	// so a new one is read at once. It is 0 for a consumer, whose throttled fetches get no records.
+	Connected time.Duration
+	Burst     int64 // the most bytes that the client moves before the broker can throttle it
 	// Backlog is a lower bound of the bytes in the client's next request or response, if the
 	// client has enough waiting for the next second. Otherwise it is 0.
 	Backlog int64
@@ -39,7 +43,7 @@ func (p *Producer) quotaUse(broker int32) QuotaUse {
 		return u
 	}
 	m := &p.links[broker].meter
-	u.Bytes, u.Burst = m.ever, m.burst
+	u.Bytes, u.Burst, u.Connected = m.answered, m.burst, m.began
 	for _, l := range p.Lanes {
 		if l.Part.Leader == broker && len(l.Batches) > maxBacklog/2 {
 			u.Backlog = int64(len(l.Batches[0].data))

@@ -90,7 +90,12 @@ func (a *availability) look(now scheduler.Instant) {
 	a.observeController()
 	a.checkFencing()
 	a.checkThrottle()
-	if !a.hold || a.stretch.isAltered || now <= a.stretch.start || !a.checkQuorum() {
+	if a.exempt(checks.BoundsUnknown, !a.hold) || a.exempt(checks.ClusterAltered, a.stretch.isAltered) ||
+		a.exempt(checks.FaultLingers, now <= a.stretch.start) {
+		a.steadySince = now
+		return
+	}
+	if a.checkShutdowns(); !a.checkQuorum() {
 		a.steadySince = now
 		return
 	}
@@ -103,7 +108,7 @@ func (a *availability) look(now scheduler.Instant) {
 	if !isSteady {
 		a.steadySince = now
 	}
-	if a.isLight && now > a.stretch.replicating {
+	if !a.exempt(checks.HeavyLoad, !a.isLight) && now > a.stretch.replicating {
 		a.checkClients(img)
 	}
 }
@@ -127,6 +132,8 @@ func (a *availability) observe(node int32, e *event.Event, now scheduler.Instant
 	switch e.Kind {
 	case event.RaftBecame, event.BrokerFenced, event.BrokerUnfenced, event.PartitionChanged:
 		a.onDecision(node, e, now)
+	case event.NodeStopped:
+		a.onStopped(node, now)
 	case event.RaftVoters:
 		a.stretch.restart(now)
 	case event.Appended:
@@ -163,6 +170,10 @@ func (a *availability) waited(w wait, progress int64) time.Duration {
 }
 
 func (a *availability) compared(id checks.ID) { a.run.clients.Compared(id) }
+
+func (a *availability) exempt(x checks.Exemption, applies bool) bool {
+	return a.run.judge.exempt(x, applies)
+}
 
 func (a *availability) violate(id checks.ID, format string, args ...any) {
 	a.run.Violate("P9", id.String(), "P9 broken: "+fmt.Sprintf(format, args...), a.stretch.cause())

@@ -73,6 +73,16 @@ func TestEachAvailabilityCheckerFires(t *testing.T) {
 			lines: slowProducer + "fault label=f kind=clean-restart at=9s target=n1 permanent=true",
 			lie:   secretly(func(r *run) { r.cluster.Net.Clog(r.cluster.Controller().Name, "n4") }),
 		}, {
+			checker: "A3", says: "still leads t0-0 after its controlled shutdown",
+			lines:  slowProducer + "fault label=f kind=clean-restart at=9s target=n1 permanent=true",
+			hidden: "controlled.shutdown.enable=false",
+		}, {
+			checker: "A3", says: "controlled shutdown of node 1 has not ended",
+			lines: slowProducer + "fault label=f kind=clean-restart at=9s target=n1 permanent=true",
+			lie: func(r *run) {
+				r.world.After(9*time.Second, r.cluster.ByID(1).Disk.Freeze)
+			},
+		}, {
 			checker: "A4", says: "has kept broker 2 in the ISR",
 			lines:  slowProducer + "cluster lag=1s\nfault label=f kind=frozen-disk at=1s for=20s target=n2",
 			hidden: "replica.lag.time.max.ms=5000",

@@ -65,6 +65,12 @@ func (b bounds) discovery(deadControllers int) time.Duration {
 	return time.Duration(1+deadControllers)*turn + b.reaction()
 }
 
+// shutdown is the bound of A3 for a controlled shutdown. The other brokers report by heartbeat
+// that they know the new leaders, and a leader of the quorum waits for its successor.
+func (b bounds) shutdown() time.Duration {
+	return 2*b.node.HeartbeatInterval + 2*b.node.ElectionTimeout + 2*b.reaction()
+}
+
 // shrink is the bound of A4: a leader checks its ISR twice in replica.lag.time.max.ms.
 func (b bounds) shrink() time.Duration { return 3*b.node.ReplicaLagTimeMax/2 + b.reaction() }
 
@@ -149,7 +155,7 @@ func (b bounds) number(key string) int64 {
 // modelledKeys are the prefixes of the properties that the bounds account for, or do not depend on.
 var modelledKeys = []string{
 	"unclean.recovery.", "log.truncated.", "replication.quota.", "replica.fetch.max.bytes",
-	"replica.socket.timeout.ms",
+	"replica.socket.timeout.ms", "compression.",
 }
 
 // hold reports whether the bounds beyond A1's fencing apply. They do not if a schedule sets a key

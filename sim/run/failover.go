@@ -193,6 +193,40 @@ func (a *availability) knownLeader(p *metadata.Partition) *replica.Partition {
 	return leader
 }
 
+// isOnlyFault reports whether a fault of a kind is all that has disturbed the cluster so far.
+func (a *availability) isOnlyFault(kind schedule.Kind) bool {
+	active := a.run.chaos.Active
+	return len(active) == 1 && active[0].Fault.Kind == kind && a.stretch.delays == 0
+}
+
+// checkShutdowns (A3) requires a controlled shutdown in a healthy cluster to end soon.
+func (a *availability) checkShutdowns() {
+	at := slices.Index(a.stretch.conditions, leaving)
+	if at < 0 || !a.isOnlyFault(schedule.CleanRestart) {
+		return
+	}
+	a.compared(checks.A3)
+	if a.now.Sub(a.stretch.entered[at]) > a.bounds.shutdown() {
+		a.violate(checks.A3, "the controlled shutdown of node %d has not ended within %s",
+			a.run.cluster.Machines[at].ID, a.bounds.shutdown())
+	}
+}
+
+// onStopped (A3) requires such a shutdown to leave no partition waiting for a session to expire.
+func (a *availability) onStopped(node int32, now scheduler.Instant) {
+	a.stretch.observe(now)
+	if !a.hold || a.stretch.isAltered || !a.isOnlyFault(schedule.CleanRestart) {
+		return
+	}
+	a.compared(checks.A3)
+	a.run.cluster.NewestImage().Partitions(func(p *metadata.Partition) bool {
+		if p.Leader == node {
+			a.violate(checks.A3, "broker %d still leads %s after its controlled shutdown", node, p.Key())
+		}
+		return p.Leader != node
+	})
+}
+
 // logEnd is where a leader's log ended at the first look of a stretch or of a leader epoch.
 type logEnd struct {
 	stretch scheduler.Instant
@@ -262,7 +296,8 @@ func (a *availability) checkProducers(img *metadata.Image) {
 // checkTransactions (A7) requires a transaction to end after its timeout, if every partition can
 // commit. The last stable offset moves when the oldest open transaction ends.
 func (a *availability) checkTransactions(img *metadata.Image) {
-	if !a.run.schedule.Options.HasTransactions() || a.stretch.hasWrongClock {
+	if !a.run.schedule.Options.HasTransactions() ||
+		a.exempt(checks.TransactionMayHang, a.stretch.hasWrongClock) {
 		return
 	}
 	var all []*metadata.Partition
@@ -279,7 +314,7 @@ func (a *availability) checkTransactions(img *metadata.Image) {
 		a.compared(checks.A7)
 		bound := a.bounds.abort(a.stretch.hasSilentNode)
 		waited := a.waited(wait{checker: checks.A7, partition: p.Key()}, stable)
-		if waited > bound && !a.run.judge.state.MayHang() { // the final checks take that excuse
+		if waited > bound && !a.exempt(checks.TransactionMayHang, a.run.judge.state.MayHang()) {
 			a.violate(checks.A7, "the transaction at %s@%d has been open for more than %s",
 				p.Key(), stable, bound)
 		}

@@ -31,6 +31,7 @@ type quotaOf struct {
 type quotaMeters struct {
 	calm, backlog meter
 	seen          scheduler.Instant
+	connected     time.Duration
 }
 
 // meter is the start of a measurement.
@@ -69,8 +70,8 @@ func (r *rates) metersOf(u *client.QuotaUse) *quotaMeters {
 
 func (a *availability) checkQuota(u *client.QuotaUse, m *quotaMeters) {
 	here := meter{a.now, u.Bytes}
-	if m.seen != a.last {
-		m.calm, m.backlog = here, here
+	if m.seen != a.last || m.connected != u.Connected {
+		m.calm, m.backlog, m.connected = here, here, u.Connected
 	}
 	if m.seen = a.now; !a.couldExceed(u) {
 		m.backlog = here
@@ -141,13 +142,15 @@ func (r *rates) onAppended(a *availability, node int32, e *event.Event) {
 // followers fetch uses up the throttle too, so starvation counts only while producers are idle.
 func (a *availability) checkThrottle() {
 	k, c := a.throttle(), &a.rates.copy
-	if k == nil || c.since == 0 {
+	if k == nil || c.since == 0 || a.exempt(checks.ClusterAltered, a.run.hasAdminClient()) {
 		return
 	}
-	a.compared(checks.A11)
 	limit, elapsed := k.Fault.Size/schedule.WaysToReassign, a.now.Sub(c.since)
 	burst := max(int64(a.bounds.node.ReplicaFetchMaxBytes), c.largest)
 	least, most := a.bounds.rate(limit, burst, a.bounds.replicationWindow(), elapsed)
+	if c.bytes > burst || least > 0 { // no throttle holds back the first fetch
+		a.compared(checks.A11)
+	}
 	switch {
 	case c.bytes > most:
 		a.violate(checks.A11, "broker %d copied %d bytes of %s in %s, with a throttle of %d bytes a "+

@@ -18,16 +18,16 @@ type watchedGroup struct {
 	id                 string
 	home               event.Partition // of __consumer_offsets
 	session, rebalance time.Duration   // the longest timeouts of its members
-	shortestSession    time.Duration   // of a plain group
 	hasClassic         bool            // some members use the classic protocol
-	isStatic           bool
-	hasFixedTopics     bool // no subscription is a pattern
+	// renewsSessions: a rebalance or a migration renews the session of a silent member.
+	renewsSessions bool
+	hasFixedTopics bool // no subscription is a pattern
 	// isPlain: the members change nothing, and stop sending heartbeats only when they die.
 	isPlain bool
 
 	members     []group.MemberView // at the last look
-	rebalances  int64              // that have begun
-	changed     scheduler.Instant  // when a member last joined, left or expired
+	changes     int64              // how many members have joined, left or expired, and rebalances begun
+	changed     scheduler.Instant  // when the last of those was
 	stableSince scheduler.Instant
 	seen        scheduler.Instant // the last look that found the group stable
 }
@@ -41,7 +41,7 @@ func watchGroups(b bounds) (all []*watchedGroup) {
 		g := &watchedGroup{
 			id: schedule.GroupID(i), session: x.Session, rebalance: x.Rebalance,
 			hasClassic: x.Protocol != schedule.NativeProtocol, isPlain: isPlainGroup(x),
-			shortestSession: x.Session, isStatic: x.Static,
+			renewsSessions: x.Static && !x.HasNatives() || x.Protocol == schedule.BothProtocols,
 		}
 		if x.HasNatives() {
 			g.session = max(g.session, millis("group.consumer.session.timeout.ms"))
@@ -52,7 +52,7 @@ func watchGroups(b bounds) (all []*watchedGroup) {
 		session := millis("group.share.session.timeout.ms")
 		all = append(all, &watchedGroup{id: schedule.ShareGroup, session: session, hasFixedTopics: true})
 	}
-	if o.Cluster.Threads > 0 && o.Offsets.Partitions > 0 {
+	if o.Cluster.Threads > 0 && len(all) > 0 { // else the brokers create __consumer_offsets
 		session := millis("group.streams.session.timeout.ms")
 		all = append(all, &watchedGroup{
 			id: schedule.StreamsGroup, session: session, rebalance: session, hasFixedTopics: true,
@@ -98,22 +98,24 @@ func (a *availability) checkGroups(img *metadata.Image) {
 	}
 }
 
-// checkMembers looks for a member that has outlived its session. A member is dead if the
-// coordinator has received nothing from its host, or if its host has another member in the group.
+// checkMembers looks for a member that has outlived its session. A member is silent if it has
+// died, if nothing from its host reaches the coordinator, or if its host has a newer member.
 func (a *availability) checkMembers(
 	g *watchedGroup, coordinator *cluster.Node, members []group.MemberView, epoch int32,
 ) {
 	progress, bound := int64(epoch), a.bounds.expiry(g)
-	if g.hasClassic && g.isStatic {
-		progress += g.rebalances << 32 // each rebalance renews the session of a static member
+	if g.renewsSessions {
+		progress += g.changes << 32
 	}
 	var old []string // the hosts of members that have been in the group for longer than the bound
 	for _, m := range members {
-		if a.waited(wait{checker: checks.A6, partition: g.home, id: 1, member: g.id + " " + m.ID}, progress) <= bound {
+		hasDied := a.run.clients.HasDied(m.ClientID)
+		w := wait{checker: checks.A6, partition: g.home, id: int32(asInt(hasDied)), member: m.ID}
+		if a.waited(w, progress) <= bound {
 			continue
 		}
 		heard := a.run.cluster.Net.LastHeard(m.ClientID, coordinator.Name)
-		if a.now.Sub(heard) > bound || slices.Contains(old, m.ClientID) {
+		if hasDied || a.now.Sub(heard) > bound || slices.Contains(old, m.ClientID) {
 			a.violate(checks.A6, "coordinator %d has kept a member of group %s that has been silent "+
 				"for more than %s (on %s)", coordinator.ID, g.id, bound, m.ClientID)
 		}
@@ -135,7 +137,7 @@ func (a *availability) checkRebalance(g *watchedGroup, view *group.View, epoch i
 		return
 	}
 	w := wait{checker: checks.A6, partition: g.home, id: 2, member: g.id}
-	if bound := a.bounds.rebalance(g); a.waited(w, g.rebalances<<32+int64(epoch)) > bound {
+	if bound := a.bounds.rebalance(g); a.waited(w, g.changes<<32+int64(epoch)) > bound {
 		a.violate(checks.A6, "the rebalance of group %s has not finished within %s: the group is %s",
 			g.id, bound, view.State)
 	}
@@ -147,7 +149,7 @@ func (a *availability) isGroupCalm(g *watchedGroup, now scheduler.Instant) bool 
 }
 
 // onGroupEvent (A9) requires a cause for a calm group's rebalance: a member has joined, left or
-// expired. A member of a plain group expires only if its host has been silent.
+// expired. A member of a plain group expires only if it has died or is cut off.
 func (a *availability) onGroupEvent(node int32, e *event.Event, now scheduler.Instant) {
 	at := slices.IndexFunc(a.groups, func(g *watchedGroup) bool { return g.id == e.Group })
 	if at < 0 {
@@ -160,10 +162,7 @@ func (a *availability) onGroupEvent(node int32, e *event.Event, now scheduler.In
 	if a.isGroupCalm(g, now) && a.stretch.isHealthy(node) {
 		a.checkGroupCause(g, node, e, now)
 	}
-	g.changed = now
-	if e.Kind == event.RebalanceBegan {
-		g.rebalances++
-	}
+	g.changed, g.changes = now, g.changes+1
 }
 
 func (a *availability) checkGroupCause(g *watchedGroup, node int32, e *event.Event, now scheduler.Instant) {
@@ -176,9 +175,10 @@ func (a *availability) checkGroupCause(g *watchedGroup, node int32, e *event.Eve
 		if at < 0 {
 			return
 		}
-		// A member dies at most one heartbeat interval, a third of its session, after a heartbeat.
+		// After a whole calm session, the member has found its coordinator.
 		host := g.members[at].ClientID
-		if now.Sub(a.run.cluster.Net.LastHeard(host, schedule.NodeName(node))) < g.shortestSession/2 {
+		isCut := a.stretch.suffers(host, schedule.Isolate, schedule.IsolateNodes)
+		if !isCut && !a.run.clients.HasDied(host) && a.isCalm(now.Add(-g.session)) {
 			a.violate(checks.A9, "coordinator %d expired the live member of group %s on %s (%s)",
 				node, g.id, host, e.Reason)
 		}

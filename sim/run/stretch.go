@@ -79,9 +79,14 @@ func (s *stretch) observeFault(k *fault.Strike, now scheduler.Instant) {
 	}
 	s.hasSilentNode = s.hasSilentNode || s.run.cluster.ByName(k.Target()) != nil
 	if k.Ended || !s.isModelled(kind) {
-		s.replicating = max(s.replicating, end.Add(s.bounds.staleFetches()))
-		s.restart(end.Add(s.bounds.staleRequests()))
+		s.linger(end)
 	}
+}
+
+// linger waits for the requests that were sent before a fault's end to time out.
+func (s *stretch) linger(end scheduler.Instant) {
+	s.replicating = max(s.replicating, end.Add(s.bounds.staleFetches()))
+	s.restart(end.Add(s.bounds.staleRequests()))
 }
 
 // isModelled reports whether a node's condition describes all that a kind of fault does.
@@ -97,6 +102,9 @@ func (s *stretch) isModelled(kind schedule.Kind) bool {
 func (s *stretch) observeNode(i int, c condition, now scheduler.Instant) {
 	if i == len(s.conditions) {
 		s.conditions, s.entered = append(s.conditions, c), append(s.entered, now)
+	}
+	if s.conditions[i] == dead && c != dead && s.hasSilentNode {
+		s.linger(now) // another fault may have restarted the node
 	}
 	if c != s.conditions[i] || c == unknown {
 		s.conditions[i], s.entered[i] = c, now

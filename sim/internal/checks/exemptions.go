@@ -52,6 +52,12 @@ const (
 	DiskFaulty
 	OtherWrites
 
+	FaultLingers
+	ClusterAltered
+	BoundsUnknown
+	HeavyLoad
+	TransactionMayHang
+
 	numExemptions
 )
 
@@ -131,6 +137,17 @@ var exemptions = [numExemptions]ExemptionRow{
 		"a log directory offline"},
 	OtherWrites: {"other-writes", "LV", "the brokers wrote other records during the last " +
 		"probe of a run: its latency is not checked"},
+
+	FaultLingers: {"fault-lingers", "A2 A3 A4 A5 A6 A7 A8 A9 A10", "a node is starting, a buggify " +
+		"site has fired, or a fault is partial or has just ended: no bound runs meanwhile"},
+	ClusterAltered: {"cluster-altered", "A2 A3 A4 A5 A6 A7 A8 A9 A10 A11", "an admin client may " +
+		"change the cluster, or a disk has lost fsynced data: only fencing has a bound"},
+	BoundsUnknown: {"bounds-unknown", "A2 A3 A4 A5 A6 A7 A8 A9 A10", "a schedule sets other broker " +
+		"keys, or timeouts that a healthy node can miss: only fencing has a bound"},
+	HeavyLoad: {"heavy-load", "A5 A6 A7 A8 A9 A10", "the clients may write more than the disks can " +
+		"fsync: replication has no bound"},
+	TransactionMayHang: {"transaction-may-hang", "A7", "a wall clock was wrong, or the " +
+		"configuration has let a transaction's records be lost: its abort has no bound"},
 }
 
 func (x Exemption) String() string { return exemptions[x].Name }
