@@ -138,7 +138,7 @@ const (
 	// group the generation that ends, and there is no second event while members rejoin
 	RebalanceBegan
 	GroupAssigned // the group has a new target assignment. Epoch: group epoch or generation, Len: members
-	GroupStable   // all members have their target assignment; once in an Epoch. Len: members
+	GroupStable   // all members have their target assignment; a coordinator emits it once in an Epoch. Len: members
 	GroupEmpty    // a rebalance ended without members. Epoch
 	GroupDeleted  // Reason
 

@@ -228,7 +228,7 @@ func (c *consumerGroup) isUnassigned() bool {
 // isWaiting reports whether somebody else still has what a member is to have.
 func (c *consumerGroup) isWaiting(mb *consumerMember) bool {
 	for p := range c.target[mb.id] { // order: any will do
-		if owner, owned := c.owners[p]; owned && owner != mb.id {
+		if c.othersOwn(p, mb) {
 			return true
 		}
 	}

@@ -15,14 +15,14 @@ type consumerGroup struct {
 
 	oldMetadata bool // there is a record of ConsumerGroupPartitionMetadata, which Kafka 4.1 gave up
 	regexes     map[string]*resolvedRegex
-	owners      map[topicPartition]string
-	matched     map[string]int // members by the regular expression that they subscribe to
-	resolving   bool           // regular expressions are being resolved; in no record
+	owners      map[topicPartition]int // members; during a load, stale records may make it more than 1
+	matched     map[string]int         // members by the regular expression that they subscribe to
+	resolving   bool                   // regular expressions are being resolved; in no record
 }
 
 func newConsumerGroup(m *machine, g *Group) *consumerGroup {
 	c := &consumerGroup{
-		regexes: map[string]*resolvedRegex{}, owners: map[topicPartition]string{},
+		regexes: map[string]*resolvedRegex{}, owners: map[topicPartition]int{},
 		matched: map[string]int{},
 	}
 	c.modernGroup = newModernGroup(m, g, c, modernFormat{event.ConsumerGroup, 1, recordKeys{
@@ -48,15 +48,27 @@ func (c *consumerGroup) index(mb *consumerMember, delta int) {
 			delete(c.matched, regex)
 		}
 	}
-	for _, s := range []partitionSet{mb.assigned, mb.revoking} {
-		for p := range s { // order: each on its own
-			if delta > 0 {
-				c.owners[p] = mb.id
-			} else if c.owners[p] == mb.id {
-				delete(c.owners, p)
-			}
+	own := func(p topicPartition) {
+		if c.owners[p] += delta; c.owners[p] == 0 {
+			delete(c.owners, p)
 		}
 	}
+	for p := range mb.assigned { // order: sums
+		own(p)
+	}
+	for p := range mb.revoking { // order: sums
+		if !mb.assigned.has(p) {
+			own(p)
+		}
+	}
+}
+
+// othersOwn reports whether a member other than mb has a partition, or must still revoke it.
+func (c *consumerGroup) othersOwn(p topicPartition, mb *consumerMember) bool {
+	if mb.assigned.has(p) || mb.revoking.has(p) {
+		return c.owners[p] > 1
+	}
+	return c.owners[p] > 0
 }
 
 // numClassic is how many members speak the classic protocol.

@@ -186,8 +186,8 @@ func (m *natives) commitOffset(*rapid.T) {
 	before := len(m.w.log)
 	m.w.machine.commitOffsets(req, func(*kmsg.OffsetCommitResponse, error) {})
 	if g := m.w.machine.consumer("g"); len(m.w.log) > before {
-		if owner, owned := g.owners[p]; owned && owner != c.id && g.members[c.id].epoch != c.epoch {
-			m.Fatalf("%s commits %s of %s in epoch %d", c.id, named(partitionSet{p: 0}), owner, c.epoch)
+		if mb := g.members[c.id]; g.othersOwn(p, mb) && mb.epoch != c.epoch {
+			m.Fatalf("%s commits %s of another member in epoch %d", c.id, named(partitionSet{p: 0}), c.epoch)
 		}
 	}
 }

@@ -112,10 +112,7 @@ func (v *consumerSteps) reconcile(epoch int32, target partitionSet) (*consumerMe
 	r := &reconciliation{
 		member: v.is, epoch: epoch, target: target, owned: v.owned, resubscribed: resubscribed,
 		subscribed: func(topic [16]byte) bool { return wanted[topic] },
-		isFree: func(p topicPartition) bool {
-			owner, owned := c.owners[p]
-			return !owned || owner == v.is.id || v.replaces != nil && owner == v.replaces.id
-		},
+		isFree:     func(p topicPartition) bool { return !c.othersOwn(p, v.was) },
 	}
 	return r.next()
 }

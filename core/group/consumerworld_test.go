@@ -235,9 +235,9 @@ func checkConsumers(t rapidTB, c *consumerGroup) {
 	if len(owners) != len(c.owners) || static != len(c.static) || len(matched) != len(c.matched) {
 		t.Fatalf("%d owners, kept %d; %d static, kept %d; %v, kept %v", len(owners), len(c.owners), static, len(c.static), matched, c.matched)
 	}
-	for p, id := range c.owners {
-		if owners[p] != id {
-			t.Fatalf("%v is %s's, kept as %s's", p, owners[p], id)
+	for p, n := range c.owners {
+		if owners[p] == "" || n != 1 {
+			t.Fatalf("%v is %q's, kept with %d owners", p, owners[p], n)
 		}
 	}
 }

@@ -233,3 +233,53 @@ func TestTheRebalanceTimeoutSparesAMemberThatHasRevokedInTheSameEpoch(t *testing
 		t.Errorf("state %d, epoch %d after %d, %d members", state, a.epoch, epoch, w.size())
 	}
 }
+
+func TestHeartbeatsDoNotSaveAMemberWhoseExpiryCouldNotBeAppended(t *testing.T) {
+	revokingWorlds(t, func(w *world, stall func(), _ func(int32) error) {
+		w.events, w.refuse = nil, kerr.CoordinatorNotAvailable
+		w.pass(11 * time.Second)
+		stall()
+		w.refuse = nil
+		w.pass(retryFencing)
+		w.expectEvents("member-expired a rebalance-timeout; rebalance-began a rebalance-timeout")
+	})
+}
+
+func TestAStaticMemberThatLeftWhileRevokingHasItsWholeSessionAfterAFailover(t *testing.T) {
+	revokingWorlds(t, func(w *world, _ func(), leave func(int32) error) {
+		w.fails("leave", leave(leaveStaticEpoch), nil)
+		w.reload()
+		w.events = nil
+		w.pass(44 * time.Second)
+		w.expectEvents("")
+	})
+}
+
+func TestAnUnrelatedTopicCausesNoRebalanceAfterAShareMemberLeft(t *testing.T) {
+	w := shareWorld(t)
+	w.setTopic("other", 1)
+	w.shareWith("b", 0, "other")
+	epoch := w.settled("a")
+	w.must("b", leaveEpoch)
+	epoch = w.must("a", epoch)
+	w.events = nil
+	w.setTopic("unrelated", 1)
+	w.must("a", epoch)
+	w.expectEvents("")
+}
+
+// A coordinator that loads while the cleaner runs may read an old record of member a, and not the
+// one in which a revoked the partition before b got it.
+func TestAPartitionKeepsItsOwnerWhenAStaleRecordIsSuperseded(t *testing.T) {
+	w := consumerWorld(t)
+	w.native("b", "t").join()
+	c := w.consumer()
+	stale := c.members["b"].as("a")
+	w.fails("append", w.machine.log.Append([]coordinator.Record{c.currentRecord(stale)}, nil), nil)
+	w.fails("append", w.machine.log.Append(c.memberTombstones("a"), nil), nil)
+	w.reload()
+	w.pass(time.Second)
+	if other := w.native("c", "t").join(); other.reads() != "" {
+		t.Errorf("c reads %s, which b has not revoked", other.reads())
+	}
+}

@@ -205,7 +205,7 @@ func (h *heartbeat[A, X]) commit(committed func(error)) error {
 	stored, ok := membersOf[interface{ modern() *modernGroup[A, X] }](m, h.groupID)
 	invariant.Check(ok, "the records of a heartbeat have not created group %q", h.groupID)
 	c := stored.modern()
-	if c != h.modern && c.id == event.ConsumerGroup {
+	if c != h.modern && c.size() > 1 {
 		c.startTimers() // of the members that a classic group has left to it
 	}
 	h.modern, c.checkedAt = c, m.coordinator.topicsAt

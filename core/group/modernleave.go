@@ -11,8 +11,10 @@ func (c *modernGroup[A, X]) leave(mb *modernMember[A, X], epoch int32, committed
 	if epoch != leaveStaticEpoch {
 		return appendError(c.typ.remove([]*modernMember[A, X]{mb}, event.ReasonLeft, committed))
 	}
-	err := c.machine.log.Append([]coordinator.Record{c.typ.currentRecord(mb.away())}, committed)
+	away := mb.away()
+	err := c.machine.log.Append([]coordinator.Record{c.typ.currentRecord(away)}, committed)
 	if err == nil {
+		c.resetRevocation(away)
 		c.report().removed(mb.id, event.ReasonAway)
 	}
 	return appendError(err)

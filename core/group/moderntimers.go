@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/scheduler"
 )
 
@@ -50,34 +51,34 @@ func (c *modernGroup[A, X]) resetSession(mb *modernMember[A, X]) {
 }
 
 // resetRevocation gives a member that must revoke its rebalance timeout to do so: other members
-// wait for what it has. A classic member has the join timer instead.
+// wait for what it has. Each change of the member's place calls it.
 func (c *modernGroup[A, X]) resetRevocation(mb *modernMember[A, X]) {
 	t := c.timers.of(mb.id)
 	stopAll(t.rebalance)
-	if mb.state != unrevoked || mb.isClassic() {
-		return
+	// A classic member has the join timer instead. A static member that is away has revoked.
+	if mb.state == unrevoked && !mb.isClassic() && mb.epoch != leaveStaticEpoch {
+		t.rebalance = c.fenceAfter(millis(mb.rebalanceTimeout), mb.id, event.ReasonRebalanceTimeout)
 	}
-	id, epoch := mb.id, mb.epoch
-	t.rebalance = c.machine.after(millis(mb.rebalanceTimeout), func() {
-		if now := c.members[id]; now != nil && now.state == unrevoked && now.epoch == epoch {
-			c.fence(id, event.ReasonRebalanceTimeout)
+}
+
+// fenceAfter returns a timer that removes a member. If the removal cannot be appended, the same
+// timer retries, so only what would have stopped it in time still saves the member.
+//
+// Counter-example if the session timer retried: a member does not revoke, and its removal fails.
+// Its next heartbeat resets the session, and other members wait for its partitions for ever.
+func (c *modernGroup[A, X]) fenceAfter(
+	d time.Duration, id string, why event.Reason,
+) (timer scheduler.Timer) {
+	return c.machine.after(d, func() {
+		if c.gone {
+			return
+		}
+		mb := c.members[id]
+		invariant.Check(mb != nil, "a timer outlived member %q of group %q", id, c.group.id)
+		if c.typ.remove([]*modernMember[A, X]{mb}, why, nil) != nil {
+			timer.Reset(retryFencing)
 		}
 	})
-}
-
-func (c *modernGroup[A, X]) fenceAfter(d time.Duration, id string, why event.Reason) scheduler.Timer {
-	return c.machine.after(d, func() { c.fence(id, why) })
-}
-
-// fence removes a member, and retries if that cannot be appended now.
-func (c *modernGroup[A, X]) fence(id string, why event.Reason) {
-	mb := c.members[id]
-	if mb == nil || c.gone {
-		return
-	}
-	if c.typ.remove([]*modernMember[A, X]{mb}, why, nil) != nil {
-		c.timers.of(id).session.Reset(retryFencing)
-	}
 }
 
 // startTimers gives each member one session to show that it is alive.

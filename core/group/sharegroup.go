@@ -79,6 +79,6 @@ func (c *shareGroup) tombstones() []coordinator.Record {
 }
 
 // removal implements modernType.
-func (c *shareGroup) removal([]*shareMember) []coordinator.Record {
-	return []coordinator.Record{c.epochRecord(c.epoch+1, c.metadataHash)}
+func (c *shareGroup) removal(gone []*shareMember) []coordinator.Record {
+	return []coordinator.Record{c.epochRecord(c.epoch+1, c.hash(c.membersAfter(nil, gone...)))}
 }

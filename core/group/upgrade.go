@@ -49,7 +49,7 @@ func (c *classic) cannotUpgrade() string {
 // first one's.
 func (c *consumerGroup) leaveToOwners(mb *consumerMember) {
 	for p := range mb.assigned { // order: each on its own
-		if _, owned := c.owners[p]; owned {
+		if c.owners[p] > 0 {
 			delete(mb.assigned, p)
 		}
 	}

@@ -56,7 +56,7 @@ type runs struct {
 // load begins with what the coordinator has kept.
 func (r *runs) load(start int64, batches []sharestate.Batch) {
 	*r = runs{start: start, end: start}
-	for _, b := range batches {
+	for _, b := range sharestate.Merge(nil, batches, start) { // a peer may return them in any order
 		r.all = append(r.all, run{first: b.First, last: b.Last, state: b.Delivery, count: b.Count})
 		r.end = max(r.end, b.Last+1)
 	}
