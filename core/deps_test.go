@@ -192,7 +192,8 @@ var edges = map[string]map[string]string{
 		kafka + "kerr":    "error codes",
 	},
 	"core/txn": {
-		"core/buggify": "names of its sites", "core/coordinator": "shards of __transaction_state",
+		"core/invariant": "assertions",
+		"core/buggify":   "names of its sites", "core/coordinator": "shards of __transaction_state",
 		"core/env": "timers", "core/event": "partitions' names",
 		"core/metadata":           "who leads the partitions that are to have markers",
 		"core/replica":            "the runtime's partitions",

@@ -146,6 +146,16 @@ func (c *classic) tombstones() []coordinator.Record {
 
 func (c *classic) become(s state) {
 	invariant.Check(slices.Contains(follows[s], c.state), "group %s: %s after %s", c.group.id, s, c.state)
+	if s != preparingRebalance {
+		invariant.Check((s == empty) == (len(c.members) == 0), "group %q is %s with %d members",
+			c.group.id, s, len(c.members))
+		invariant.Check(s == empty || c.protocol != nil && c.byID[c.leader] != nil,
+			"group %q is %s without a protocol or a leader", c.group.id, s)
+	}
+	invariant.Check(s != stable || c.joining == 0, "group %q is stable while members join", c.group.id)
+	if invariant.Costly {
+		c.checkInvariants()
+	}
 	c.previous, c.state, c.since = c.state, s, c.machine.now()
 }
 

@@ -62,6 +62,11 @@ type modernType[A assignable[A], X memberMetadata[X]] interface {
 	remove(gone []*modernMember[A, X], why event.Reason, answer func(error)) error
 	// removal returns the records that follow the members' tombstones. They bump the epoch.
 	removal(gone []*modernMember[A, X]) []coordinator.Record
+
+	// checkIndex asserts that the index matches the members.
+	checkIndex()
+	// checkExclusive asserts that a heartbeat has given no member what another one has or is to have.
+	checkExclusive(was, is *modernMember[A, X], hasAssigned bool)
 }
 
 func newModernGroup[A assignable[A], X memberMetadata[X]](

@@ -71,6 +71,9 @@ func (h *heartbeat[A, X]) run(s heartbeatSteps[A, X], committed func(error)) err
 	if h.hasMoved {
 		h.modern.resetRevocation(h.is)
 	}
+	if invariant.Costly {
+		h.checkInvariants()
+	}
 	return nil
 }
 
@@ -165,6 +168,7 @@ func (h *heartbeat[A, X]) storeTargets(s heartbeatSteps[A, X]) map[string]A {
 	c := h.modern
 	members := c.membersAfter(h.is, h.replaces)
 	targets := s.assign(members)
+	invariant.Check(len(targets) <= len(members), "group %q: a target is for no member", h.groupID)
 	for _, mb := range members {
 		_, isStored := c.target[mb.id]
 		isStored = isStored || h.replaces != nil && mb == h.is // by find
@@ -183,6 +187,8 @@ func (h *heartbeat[A, X]) step(s heartbeatSteps[A, X], epoch int32, target A) er
 	if err != nil || next == h.is {
 		return err
 	}
+	invariant.Check(next.epoch == epoch || next.epoch == h.is.epoch,
+		"group %q: a member goes from epoch %d to %d, not %d", h.groupID, h.is.epoch, next.epoch, epoch)
 	if h.isBehind {
 		next.previousEpoch = h.is.previousEpoch // it may miss this response, too
 	}
@@ -208,6 +214,8 @@ func (h *heartbeat[A, X]) commit(committed func(error)) error {
 	if c != h.modern && c.size() > 1 {
 		c.startTimers() // of the members that a classic group has left to it
 	}
+	invariant.Check(c.epoch == h.epoch, "group %q has epoch %d, not %d", h.groupID, c.epoch, h.epoch)
+	invariant.Check(c.members[h.is.id] != nil, "group %q has not stored its member", h.groupID)
 	h.modern, c.checkedAt = c, m.coordinator.topicsAt
 	h.emitEvents()
 	return nil

@@ -3,6 +3,7 @@ package group
 import (
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/invariant"
 )
 
 // leave removes a member that sent a negative epoch. A static member that will be back keeps its
@@ -36,11 +37,15 @@ func (c *modernGroup[A, X]) remove(
 	}
 	r := c.report()
 	for _, mb := range gone {
+		invariant.Check(c.members[mb.id] == nil, "group %q keeps a removed member", c.group.id)
 		r.removed(mb.id, why)
 	}
 	r.rebalances(gone[0].id, why, c.epoch)
 	if c.isEmpty() {
 		r.reached(event.GroupEmpty, c.epoch, 0)
+	}
+	if invariant.Costly {
+		c.checkInvariants()
 	}
 	return nil
 }

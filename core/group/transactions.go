@@ -3,6 +3,8 @@ package group
 import (
 	"maps"
 	"slices"
+
+	"github.com/lockstep/lockstep/core/invariant"
 )
 
 // transactions are the offsets that producers have sent and not yet committed, by producer id. They do not count until the
@@ -50,6 +52,9 @@ func (m *machine) endTransaction(producer int64, f func(g *Group, at offsetKey, 
 			delete(g.pending, key.offsetKey)
 		}
 		f(g, key.offsetKey, o)
+	}
+	if invariant.Costly && len(sent) > 0 {
+		m.checkPending()
 	}
 }
 

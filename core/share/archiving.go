@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/dlq"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/sharestate"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -74,6 +75,7 @@ func (p *Partition) archived(first, last int64) {
 		case err != nil:
 			p.m.env.Loop.AfterFunc(storeAgainAfter, func() { p.archived(first, last) })
 		default:
+			invariant.Check(p.letters > 0, "share partition %s has no dead letter under way", p.id)
 			p.letters--
 			p.endIfUnused()
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep/lockstep/core/dlq"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/sharestate"
@@ -145,6 +146,7 @@ func (p *Partition) load() {
 
 // begin goes on at an offset, unless the log begins later.
 func (p *Partition) begin(s *sharestate.State, start int64) {
+	invariant.Check(p.loading, "share partition %s is loaded twice", p.id)
 	p.stateEpoch, p.loading, p.writer.start = s.StateEpoch, false, s.Start
 	p.runs.load(start, s.Batches)
 	if leads := p.m.replicas.Partition(p.id); leads != nil {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/sharestate"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -198,6 +199,7 @@ func (p *Partition) reach(from, to int64, l *limits) int64 {
 // acquire gives a member what it may have of the offsets in [from, to), which were read: up to most of
 // them, or all. The last batch then goes beyond the limits, rather than to be sent again for its rest.
 func (p *Partition) acquire(r *Request, from, to, most int64) []sharestate.Batch {
+	invariant.Check(!p.loading && !p.gone, "share partition %s acquires while it is not active", p.id)
 	l := p.limits()
 	if r.WholeBatches {
 		most = to - from
@@ -207,6 +209,9 @@ func (p *Partition) acquire(r *Request, from, to, most int64) []sharestate.Batch
 	}
 	to = p.reach(from, to, &l)
 	got := p.runs.acquire(r.Member, p.m.now().Add(l.lock), from, to, most)
+	if invariant.Costly {
+		p.checkInvariants()
+	}
 	p.arm()
 	return got
 }

@@ -3,6 +3,7 @@ package share
 import (
 	"slices"
 
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/sharestate"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -75,6 +76,7 @@ func (r *runs) settle() {
 
 // startAt takes everything below an offset for done.
 func (r *runs) startAt(offset int64) {
+	invariant.Check(offset >= r.start, "the share start offset goes back from %d to %d", r.start, offset)
 	for len(r.all) > 0 && r.all[0].last < offset {
 		r.all = slices.Delete(r.all, 0, 1)
 	}

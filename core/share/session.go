@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/sharestate"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -92,6 +93,7 @@ func (s *session) rotate() {
 // release ends a session. told is called for each partition that gets back what the member had.
 func (m *Manager) release(k sessionKey, told func(sharestate.Key, error)) {
 	s := m.sessions[k]
+	invariant.Check(s != nil && m.members[k.group] > 0, "a share session of group %q ends twice", k.group)
 	delete(m.sessions, k)
 	if m.members[k.group]--; m.members[k.group] == 0 {
 		delete(m.members, k.group)

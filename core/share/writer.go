@@ -1,6 +1,7 @@
 package share
 
 import (
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/sharestate"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -32,6 +33,9 @@ func (p *Partition) store(changes []sharestate.Batch, done func(error)) {
 
 // storeStart has the start stored, and the changes so far.
 func (p *Partition) storeStart() {
+	if invariant.Costly {
+		p.checkInvariants()
+	}
 	p.writer.due = true
 	p.flush()
 }
@@ -45,6 +49,8 @@ func (p *Partition) flush() {
 
 func (p *Partition) write() {
 	w := &p.writer
+	invariant.Check(!p.loading, "share partition %s writes before it is loaded", p.id)
+	invariant.Check(len(w.sent) == 0 && len(w.waiting) == 0, "share partition %s has two writes", p.id)
 	w.busy, w.due = true, false
 	w.sent, w.changes = w.changes, nil
 	w.waiting, w.told = w.told, nil
@@ -71,6 +77,7 @@ func (p *Partition) written(err error) {
 	if p.gone {
 		return
 	}
+	invariant.Check(w.busy, "share partition %s has a response without a write", p.id)
 	if err == kerr.FencedLeaderEpoch || err == kerr.FencedStateEpoch ||
 		err == kerr.UnknownTopicOrPartition || err == kerr.InvalidRequest {
 		p.end(err)
@@ -79,6 +86,9 @@ func (p *Partition) written(err error) {
 	stored, waiting := w.sent, w.waiting
 	p.runs.stored(stored, err != nil)
 	w.busy, w.sent, w.waiting = false, nil, nil
+	if invariant.Costly {
+		p.checkInvariants()
+	}
 	if err == nil {
 		p.writeDeadLetters(stored)
 	}

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -155,6 +156,7 @@ func (m *machine) tellWhenCommitted(t *transaction) {
 
 // fence aborts the transaction of a producer that is not to go on. done gets nil when that is decided.
 func (m *machine) fence(t *transaction, why event.Reason, done func(error)) {
+	invariant.Check(t.state == Ongoing, "fencing transactional id %q, which is %s", t.id, t.state)
 	version := m.coordinator.version()
 	if version < 2 || !isLast(t.producer.Epoch) {
 		m.fenceWith(t, why, version, -1, done)

@@ -3,6 +3,7 @@ package txn
 import (
 	"github.com/google/btree"
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -75,6 +76,10 @@ func (m *machine) nowMs() int64 { return m.log.Loop().UnixMilli() }
 // write makes t what is known of its id; see coordinator.Shard.Append.
 func (m *machine) write(t *transaction, answer func(error)) error {
 	was := m.get(t.id)
+	checkChange(was, t)
+	if invariant.Costly {
+		m.checkEndings()
+	}
 	err := m.log.Append([]coordinator.Record{t.record(m.coordinator.version())}, answer)
 	switch {
 	case err == nil:

@@ -248,9 +248,10 @@ func (s *stage) state() State { return s.m.get("id").state }
 // put makes t what is known of "id".
 func (s *stage) put(t *transaction) {
 	t.id = "id"
-	if err := s.m.write(t, nil); err != nil {
+	if err := s.Append([]coordinator.Record{t.record(s.c.version())}, nil); err != nil {
 		s.Fatalf("%v", err)
 	}
+	s.m.get(t.id).lastEpoch = t.lastEpoch
 	s.commit()
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -27,6 +28,7 @@ type ending struct {
 
 // tell sends the markers of a decision that is committed.
 func (m *machine) tell(t *transaction) {
+	invariant.Check(t.state.isPrepared(), "markers for transactional id %q, which is %s", t.id, t.state)
 	e := &ending{m: m, t: t, waiting: slices.Clone(t.partitions)}
 	m.endings[t.id] = e
 	e.send(t.partitions)
