@@ -85,7 +85,9 @@ func (b Batch) isFinished() bool { return b.Delivery == Acknowledged || b.Delive
 func Merge(older, newer []Batch, start int64) []Batch {
 	merged := slices.Clone(older)
 	for _, b := range newer {
-		merged = lay(merged, b)
+		if b.First <= b.Last { // a request may have any numbers
+			merged = lay(merged, b)
+		}
 	}
 	result := merged[:0]
 	for _, b := range merged {
