@@ -162,6 +162,7 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg": "requests, responses and records", kafka + "kerr": "error codes", kafka + "kbin": "records that kmsg does not have",
 	},
 	"core/sharestate": {
+		"core/invariant":   "assertions",
 		"core/coordinator": "shards of __share_group_state",
 		"core/env":         "timers", "core/event": "names of partitions",
 		"core/metadata":   "which topics there are, and who leads the coordinator's",

@@ -102,7 +102,7 @@ func (m *machine) read(k Key, leaderEpoch int32, done func(*State, error)) error
 		return nil
 	}
 	w := &Write{StateEpoch: s.StateEpoch, LeaderEpoch: leaderEpoch, Start: s.Start, Complete: s.Complete}
-	return m.log.Append([]coordinator.Record{m.record(k, s, w)}, answer)
+	return m.change(k, s, w, answer)
 }
 
 func (m *machine) write(k Key, w *Write, done func(error)) error {
@@ -115,7 +115,16 @@ func (m *machine) write(k Key, w *Write, done func(error)) error {
 	}
 	forward := *w
 	forward.Batches = s.withoutRegressions(w.Batches)
-	return m.log.Append([]coordinator.Record{m.record(k, s, &forward)}, done)
+	return m.change(k, s, &forward, done)
+}
+
+// change appends a write to the state s of a key.
+func (m *machine) change(k Key, s *State, w *Write, done func(error)) error {
+	err := m.log.Append([]coordinator.Record{m.record(k, s, w)}, done)
+	if err == nil {
+		checkChange(s, m.states[k], w)
+	}
+	return err
 }
 
 // of is the state of a key as the leader of an epoch may have it.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
@@ -17,6 +18,9 @@ func (m *machine) onPrune() {
 	if upTo := m.redundant(); upTo > m.pruned {
 		m.log.WhenCommitted(func(err error) {
 			if err == nil {
+				if invariant.Costly {
+					m.checkPrunable(upTo)
+				}
 				m.pruned = upTo
 				m.prune(upTo)
 			}
