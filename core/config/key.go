@@ -5,6 +5,7 @@ package config
 import (
 	"fmt"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 )
@@ -156,7 +157,8 @@ func SplitList(v string) []string {
 
 // find looks a name up in keys sorted by name.
 func find(keys []Key, name string) *Key {
-	i, ok := slices.BinarySearchFunc(keys, name, func(k Key, n string) int { return strings.Compare(k.Name, n) })
+	// slices.BinarySearchFunc would copy a whole Key for each comparison.
+	i, ok := sort.Find(len(keys), func(i int) int { return strings.Compare(name, keys[i].Name) })
 	if !ok {
 		return nil
 	}
