@@ -84,6 +84,9 @@ func probeMetadata(string) (kmsg.Request, decoder) {
 	}
 	return req, func(resp kmsg.Response) (all []decision) {
 		for _, t := range resp.(*kmsg.MetadataResponse).Topics {
+			if t.ErrorCode == kerr.LeaderNotAvailable.Code {
+				continue // a broker with stale metadata responds so for every name, without a decision
+			}
 			all = append(all, decision{
 				kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, *t.Topic, !isRefused(t.ErrorCode)})
 			if t.ErrorCode == 0 {

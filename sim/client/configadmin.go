@@ -114,19 +114,26 @@ func (x *configAdmin) alter(n *cluster.Node, k dynamicKey) {
 	value := draw(x.administrator, valid, valid, valid, valid, "", "", invalid)
 	req, code := ConfigRequest(name, key, value)
 	req.(*kmsg.IncrementalAlterConfigsRequest).Resources[0].ResourceType = kmsg.ConfigResourceType(kind)
-	metadataWrite[string]{req: req, code: code,
-		read: func(img *metadata.Image) string {
+	type stored struct {
+		value      string
+		registered bool // the controller rejects the configs of a broker that it does not know
+	}
+	metadataWrite[stored]{req: req, code: code,
+		read: func(img *metadata.Image) stored {
 			v, _ := img.ConfigValue(kind, name, key)
-			return v
+			return stored{v, img.Broker(n.ID) != nil}
 		},
-		compare: func(resp kmsg.Response, before, after string) {
+		compare: func(resp kmsg.Response, before, after stored) {
+			if x.exempt(checks.MetadataChanged, !before.registered || !after.registered) {
+				return
+			}
 			want, wrong := value, ""
 			if value == invalid {
-				want = before
+				want = before.value
 			}
-			if after != want || (code(resp) != 0) != (value == invalid) {
+			if after.value != want || (code(resp) != 0) != (value == invalid) {
 				wrong = fmt.Sprintf("setting %s of %s %q to %q returned the error code %d and left %q",
-					key, kmsg.ConfigResourceType(kind), name, value, code(resp), after)
+					key, kmsg.ConfigResourceType(kind), name, value, code(resp), after.value)
 			}
 			x.report(checks.I37, "P4", n.ID, wrong)
 		},
