@@ -48,14 +48,30 @@ func drawGroups(t *rapid.T, o *sim.Options) {
 		g.Protocol = rapid.SampledFrom([]string{"", schedule.NativeProtocol, schedule.BothProtocols}).
 			Draw(t, "protocol")
 		g.Static, g.Churn = has(t, "static"), pause(t, "churn", time.Second)
+		if g.HasNatives() {
+			g.Assignors, g.Regex = oneOf(t, "assignors", "uniform", "range"), has(t, "regex")
+			g.Resubscribe = g.Churn > 0 && rapid.Bool().Draw(t, "resubscribe")
+			g.Migrate = g.Churn > 0 && g.Protocol == schedule.BothProtocols && rapid.Bool().Draw(t, "migrate")
+		}
 		o.Groups, o.Offsets = append(o.Groups, g), schedule.PlainOffsets()
-		o.Cluster.Threads = oneOf(t, "streams group", 2, 3)
+		drawStreams(t, &o.Cluster)
 	}
 	if has(t, "share group") {
 		o.Shares, o.Offsets = schedule.PlainShares(), schedule.PlainOffsets()
 		if rapid.Bool().Draw(t, "dead letters") {
 			o.Shares.Letters = schedule.PlainLetters()
 		}
+	}
+	if len(o.Groups) > 0 || o.HasShares() {
+		o.Cluster.GroupAdmin = pause(t, "group.admin", 100*time.Millisecond)
+	}
+}
+
+func drawStreams(t *rapid.T, c *schedule.ClusterOptions) {
+	if c.Threads = oneOf(t, "streams group", 2, 3); c.Threads > 0 {
+		c.ThreadCommits = rapid.IntRange(0, 1).Draw(t, "streams commits")
+		c.ThreadState = rapid.IntRange(0, 1).Draw(t, "standby tasks")
+		c.StaticThreads = rapid.IntRange(0, c.Threads).Draw(t, "static streams members")
 	}
 }
 

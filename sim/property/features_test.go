@@ -13,6 +13,8 @@ var features = [][2]string{
 	{"group", "members="}, {"group", "protocol=consumer"}, {"group", "protocol=both"},
 	{"group", "static=true"}, {"group", "into="}, {"txn", "ids="},
 	{"shares", "members="}, {"letters", "partitions="}, {"cluster", "threads=2"},
+	{"group", "assignors=range"}, {"group", "assignors=uniform"}, {"group", "regex=true"},
+	{"cluster", "threads.state=1"}, {"cluster", "group.admin=100ms"},
 	{"cluster", "guests=1"}, {"cluster", "tokens=1"}, {"cluster", "login=3s"},
 	{"cluster", "log.dirs=2"}, {"cluster", "probes=1"},
 	{"cluster", "delete.records="}, {"cluster", "acls="}, {"cluster", "credentials="},

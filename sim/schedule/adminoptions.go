@@ -55,18 +55,21 @@ func (o *Options) drawAdmin(seed uint64) {
 	if c.Sweep > 0 {
 		return // that client writes the same metadata as the other admin clients
 	}
-	if r.IntN(16) == 0 {
-		c.Admin.Configs = 150 * time.Millisecond
+	steps := func(n time.Duration) time.Duration { // so a long seed costs no more than a short one
+		return max(o.For/n, 50*time.Millisecond).Truncate(time.Millisecond)
 	}
 	if r.IntN(16) == 0 {
-		c.Admin.Features = 300 * time.Millisecond
+		c.Admin.Configs = steps(60)
+	}
+	if r.IntN(16) == 0 {
+		c.Admin.Features = steps(40)
 	}
 	if r.IntN(16) > 0 || c.Guests > 0 {
 		return
 	}
-	c.Guests, c.Admin.ACLs, c.Admin.Credentials = 1, 80*time.Millisecond, 300*time.Millisecond
+	c.Guests, c.Admin.ACLs, c.Admin.Credentials = 1, steps(100), steps(40)
 	if r.IntN(2) == 0 {
-		c.Admin.Features = 300 * time.Millisecond // ACLs for networks need a newer metadata.version
+		c.Admin.Features = steps(40) // ACLs for networks need a newer metadata.version
 	}
 	if r.IntN(3) == 0 {
 		o.Properties = append(o.Properties, KeyAllowEveryone+"=true")

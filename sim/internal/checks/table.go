@@ -127,9 +127,9 @@ var table = [numCheckers]Row{
 		"what was produced and with the topic's config; log append times with the leader's clock"},
 	I35: {"I35", "P1 P3", "the log start offsets of all replicas with the DeleteRecords requests"},
 	I36: {"I36", "P10", "ACL changes, filters and decisions with a model of Kafka's rules; SCRAM " +
-		"authentication with the broker's credentials"},
+		"and OAuth authentication with the broker's credentials and rules"},
 	I37: {"I37", "P4", "feature updates with a model of Kafka's rules; config changes with " +
-		"DescribeConfigs and with the batches that a leader accepts and stores"},
+		"DescribeConfigs and with the batches that a leader accepts and stores; mutation quotas"},
 
 	H1: {"H1", "P1 P3 P5 P6", "the responses to clients with the final logs"},
 	H2: {"H2", "P6", "the order of transactions: it has no cycle"},
