@@ -78,6 +78,17 @@ func TestResigningAnswersNotControllerToAllWaiting(t *testing.T) {
 	}
 }
 
+func TestAnInactiveControllerFailsEachPartitionOfAnElection(t *testing.T) {
+	w := newWorld(t, nil)
+	w.OnLeader(self+1, 2, w.committed, false)
+	req := kmsg.NewPtrElectLeadersRequest() // version 0 has no error code at the top
+	req.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: "a", Partitions: []int32{0}}}
+	resp := got(w, w.ElectLeaders, req)
+	if len(resp.Topics) != 1 || resp.Topics[0].Partitions[0].ErrorCode != kerr.NotController.Code {
+		t.Errorf("the response has the topics %+v", resp.Topics)
+	}
+}
+
 func TestAFailedAppendResigns(t *testing.T) {
 	w := newWorld(t, nil)
 	w.q.err = errDisk

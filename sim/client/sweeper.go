@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	sweepNode    = StewardNode - 60 // and the one below it
-	sweepTimeout = time.Second      // while faults last
+	sweepNode    = StewardNode - 60       // and the one below it
+	sweepTimeout = 600 * time.Millisecond // while faults last
 	// A healthy cluster gets calmTries times calmTimeout for a response. A broker that has just
 	// recovered may still wait for the timeout of its own request to another node.
 	calmTimeout = 10 * time.Second
@@ -51,7 +51,7 @@ func newSweeper(a *Clients) *sweeper {
 		return nil
 	}
 	s := &sweeper{
-		Client: newClient(a, "sweep", sweepNode), routes: map[sweepRoute]*Link{},
+		Client: newClient(a, sweep.ClientID, sweepNode), routes: map[sweepRoute]*Link{},
 		denied: newClient(a, cluster.DeniedHost, sweepNode-1),
 	}
 	s.asking, s.denied.asking = true, true // they need no metadata of their own

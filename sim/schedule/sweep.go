@@ -6,17 +6,18 @@ import (
 	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
-// sweepRequests is about how many requests the sweep sends in a run without faults.
-const sweepRequests = 250
+// sweepPauses is how many of the sweep's pauses fit into the main phase. The sweep sends fewer
+// requests, because it waits for each response.
+const sweepPauses = 600
 
-// drawSweep gives some seeds the client that sends every API in every version. It prefers seeds with
-// an authorizer, where some of its requests are denied.
+// drawSweep gives some seeds the client that sends every API in every version. It prefers seeds
+// with an authorizer, where some of its requests are denied.
 func (o *Options) drawSweep(seed uint64) {
-	oneIn := 12
+	oneIn := 20
 	if o.Cluster.Guests > 0 {
-		oneIn = 4
+		oneIn = 5
 	}
 	if virtual.Rand(seed, "options/sweep").IntN(oneIn) == 0 {
-		o.Cluster.Sweep = (o.For / sweepRequests).Truncate(time.Millisecond)
+		o.Cluster.Sweep = (o.For / sweepPauses).Truncate(time.Microsecond)
 	}
 }

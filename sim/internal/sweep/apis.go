@@ -11,14 +11,15 @@ type api struct {
 	reads  bool   // it changes nothing, so it may name the run's topics and groups, and null lists
 	group  string // the scratch group of its protocol
 	to     route
+	after  []kmsg.Key // the APIs that prepare for it
 	then   []kmsg.Key // the APIs that continue its protocol
 	refine func(*draw, kmsg.Request)
 
-	atomic        bool // one invalid part fails all parts
-	lenient       bool // a part that does not exist is no error
-	omits         bool // the results are not those of the request's parts
-	failsInFaults bool // it returns UNKNOWN_SERVER_ERROR when another node does not respond
-	describe      func(*exchange, *metadata.Image, *facts)
+	atomic     bool // one invalid part fails all parts
+	lenient    bool // a part that does not exist is no error
+	omits      bool // the results are not those of the request's parts
+	asksOthers bool // it depends on other brokers, and returns UNKNOWN_SERVER_ERROR if they fail
+	describe   func(*exchange, *metadata.Image, *facts)
 }
 
 // route is which broker serves a request. By default it is the coordinator of its transactional
@@ -73,19 +74,19 @@ var (
 	afterCreate = []kmsg.Key{kmsg.Metadata, kmsg.CreatePartitions, kmsg.DeleteTopics}
 )
 
-func then(keys ...kmsg.Key) []kmsg.Key { return keys }
+func keys(all ...kmsg.Key) []kmsg.Key { return all }
 
 var apis = map[kmsg.Key]api{
 	// Records
 	kmsg.Produce: {
-		to: partitionLeader, refine: refines(produce), then: then(kmsg.Fetch, kmsg.DescribeProducers),
+		to: partitionLeader, refine: refines(produce), then: keys(kmsg.Fetch, kmsg.DescribeProducers),
 	},
 	kmsg.Fetch:                {reads: true, refine: refines(fetch)},
 	kmsg.ListOffsets:          {reads: true},
 	kmsg.OffsetForLeaderEpoch: {reads: true},
 	kmsg.DescribeProducers:    {reads: true},
 	kmsg.DeleteRecords:        {refine: refines(deleteRecords)},
-	kmsg.AlterReplicaLogDirs:  {refine: refines(alterLogDirs), then: then(kmsg.DescribeLogDirs)},
+	kmsg.AlterReplicaLogDirs:  {refine: refines(alterLogDirs), then: keys(kmsg.DescribeLogDirs)},
 	kmsg.DescribeLogDirs:      {reads: true, omits: true},
 
 	// Topics and the cluster
@@ -101,7 +102,7 @@ var apis = map[kmsg.Key]api{
 	kmsg.DeleteTopics:            {refine: refines(deleteTopics)},
 	kmsg.ElectLeaders:            {refine: refines(electLeaders)},
 	kmsg.AlterPartitionAssignments: {
-		refine: refines(reassign), then: then(kmsg.ListPartitionReassignments, kmsg.ElectLeaders),
+		refine: refines(reassign), then: keys(kmsg.ListPartitionReassignments, kmsg.ElectLeaders),
 	},
 	kmsg.ListPartitionReassignments: {reads: true},
 	kmsg.UpdateFeatures:             {refine: refines(updateFeatures)},
@@ -110,36 +111,53 @@ var apis = map[kmsg.Key]api{
 	kmsg.DescribeConfigs: {
 		reads: true, refine: refines(configsRequest), describe: describes(describeConfigs),
 	},
-	kmsg.AlterConfigs: {refine: refines(alterConfigs), then: then(kmsg.DescribeConfigs)},
+	kmsg.AlterConfigs: {refine: refines(alterConfigs), then: keys(kmsg.DescribeConfigs)},
 	kmsg.IncrementalAlterConfigs: {
 		refine: refines(incrementalAlterConfigs),
-		then:   then(kmsg.DescribeConfigs, kmsg.IncrementalAlterConfigs, kmsg.ListConfigResources),
+		then:   keys(kmsg.DescribeConfigs, kmsg.IncrementalAlterConfigs, kmsg.ListConfigResources),
 	},
 	kmsg.ListConfigResources: {reads: true, describe: describes(describeResources)},
-	kmsg.AlterClientQuotas:   {refine: refines(alterQuotas), then: then(kmsg.DescribeClientQuotas)},
+	kmsg.AlterClientQuotas: {
+		refine: refines(alterQuotas),
+		then:   keys(kmsg.DescribeClientQuotas, kmsg.CreateTopics),
+	},
 	kmsg.DescribeClientQuotas: {
 		reads: true, refine: refines(quotasRequest), describe: describes(describeQuotas),
 	},
 	kmsg.AlterUserSCRAMCredentials: {
 		refine: refines(alterCredentials),
-		then:   then(kmsg.DescribeUserSCRAMCredentials, kmsg.AlterUserSCRAMCredentials),
+		then:   keys(kmsg.DescribeUserSCRAMCredentials, kmsg.AlterUserSCRAMCredentials),
 	},
 	kmsg.DescribeUserSCRAMCredentials: {
 		reads: true, refine: refines(credentialsRequest), describe: describes(describeCredentials),
 	},
-	kmsg.CreateACLs: {refine: refines(createACLs), then: then(kmsg.DescribeACLs, kmsg.DeleteACLs)},
+	kmsg.CreateACLs: {refine: refines(createACLs), then: keys(kmsg.DescribeACLs, kmsg.DeleteACLs)},
 	kmsg.DeleteACLs: {refine: refines(deleteACLs)},
 	kmsg.DescribeACLs: {
 		reads: true, refine: refines(aclsRequest), describe: describes(describeACLs),
 	},
-	kmsg.GetTelemetrySubscriptions: {refine: onFirstBroker, then: then(kmsg.PushTelemetry)},
-	kmsg.PushTelemetry:             {refine: onFirstBroker, then: then(kmsg.PushTelemetry)},
+	kmsg.GetTelemetrySubscriptions: {
+		after: keys(kmsg.AlterConfigs), refine: onFirstBroker, then: keys(kmsg.PushTelemetry),
+	},
+	kmsg.PushTelemetry: {
+		after:  keys(kmsg.AlterConfigs, kmsg.GetTelemetrySubscriptions),
+		refine: onFirstBroker, then: keys(kmsg.PushTelemetry),
+	},
 
 	// Groups
-	kmsg.JoinGroup:      {group: classicGroup, refine: refines(joinGroup), then: inClassicGroup},
-	kmsg.SyncGroup:      {group: classicGroup, then: inClassicGroup},
-	kmsg.Heartbeat:      {group: classicGroup},
-	kmsg.LeaveGroup:     {group: classicGroup},
+	kmsg.JoinGroup: {group: classicGroup, refine: refines(joinGroup), then: inClassicGroup},
+	kmsg.SyncGroup: {
+		after: keys(kmsg.JoinGroup),
+		group: classicGroup, then: inClassicGroup,
+	},
+	kmsg.Heartbeat: {
+		after: keys(kmsg.JoinGroup, kmsg.SyncGroup),
+		group: classicGroup,
+	},
+	kmsg.LeaveGroup: {
+		after: keys(kmsg.JoinGroup),
+		group: classicGroup,
+	},
 	kmsg.OffsetCommit:   {refine: refines(commitOffsets), then: afterCommit},
 	kmsg.OffsetFetch:    {reads: true, lenient: true},
 	kmsg.DescribeGroups: {reads: true},
@@ -155,45 +173,76 @@ var apis = map[kmsg.Key]api{
 	kmsg.StreamsGroupTopologyDescriptionUpdate: {group: streamsGroup},
 
 	// Share groups
-	kmsg.ShareGroupHeartbeat: {group: shareGroup, refine: refines(shareHeartbeat), then: inShareGroup},
-	kmsg.ShareGroupDescribe:  {reads: true, group: shareGroup},
+	kmsg.ShareGroupHeartbeat: {
+		group: shareGroup, refine: refines(shareHeartbeat), then: inShareGroup,
+	},
+	kmsg.ShareGroupDescribe: {reads: true, group: shareGroup},
 	kmsg.ShareFetch: {
+		after: keys(kmsg.AlterShareGroupOffsets),
 		group: shareGroup, to: partitionLeader, refine: refines(shareFetch), omits: true,
-		failsInFaults: true, then: then(kmsg.ShareFetch, kmsg.ShareAcknowledge),
+		asksOthers: true, then: keys(kmsg.ShareFetch, kmsg.ShareAcknowledge),
 	},
-	kmsg.ShareAcknowledge: {group: shareGroup, to: partitionLeader, refine: refines(shareAcknowledge)},
+	kmsg.ShareAcknowledge: {
+		after: keys(kmsg.Produce, kmsg.ShareFetch),
+		group: shareGroup, to: partitionLeader, refine: refines(shareAcknowledge),
+	},
 	kmsg.DescribeShareGroupOffsets: {
-		reads: true, group: shareGroup, lenient: true, failsInFaults: true,
+		reads: true, group: shareGroup, lenient: true, asksOthers: true,
 	},
-	kmsg.AlterShareGroupOffsets:     {group: shareGroup, then: inShareGroup},
-	kmsg.DeleteShareGroupOffsets:    {group: shareGroup},
-	kmsg.InitializeShareGroupState:  {group: stateGroup, to: shareCoordinator, then: inShareState},
-	kmsg.WriteShareGroupState:       {group: stateGroup, to: shareCoordinator, then: inShareState},
-	kmsg.ReadShareGroupState:        {group: stateGroup, to: shareCoordinator},
+	kmsg.AlterShareGroupOffsets: {group: shareGroup, then: inShareGroup},
+	kmsg.DeleteShareGroupOffsets: {
+		after: keys(kmsg.AlterShareGroupOffsets),
+		group: shareGroup,
+	},
+	kmsg.InitializeShareGroupState: {
+		group: stateGroup, to: shareCoordinator, refine: onePartition, then: inShareState,
+	},
+	kmsg.WriteShareGroupState: {
+		after: keys(kmsg.InitializeShareGroupState),
+		group: stateGroup, to: shareCoordinator, refine: onePartition, then: inShareState,
+	},
+	kmsg.ReadShareGroupState: {
+		after: keys(kmsg.InitializeShareGroupState),
+		group: stateGroup, to: shareCoordinator, refine: onePartition,
+	},
 	kmsg.ReadShareGroupStateSummary: {group: stateGroup, to: shareCoordinator},
 	kmsg.DeleteShareGroupState:      {group: stateGroup, to: shareCoordinator, lenient: true},
 
 	// Transactions
-	kmsg.InitProducerID:       {refine: refines(initProducerID), then: inTransaction},
-	kmsg.AddPartitionsToTxn:   {atomic: true, refine: refines(addPartitions), then: inTransaction},
-	kmsg.AddOffsetsToTxn:      {group: simpleGroup, then: then(kmsg.TxnOffsetCommit)},
-	kmsg.TxnOffsetCommit:      {to: groupCoordinator, then: then(kmsg.EndTxn, kmsg.OffsetFetch)},
-	kmsg.EndTxn:               {then: then(kmsg.EndTxn, kmsg.InitProducerID, kmsg.DescribeTransactions)},
+	kmsg.InitProducerID: {refine: refines(initProducerID), then: inTransaction},
+	kmsg.AddPartitionsToTxn: {
+		after:  keys(kmsg.InitProducerID),
+		atomic: true, refine: refines(addPartitions), then: inTransaction,
+	},
+	kmsg.AddOffsetsToTxn: {
+		after: keys(kmsg.InitProducerID),
+		group: simpleGroup, then: keys(kmsg.TxnOffsetCommit),
+	},
+	kmsg.TxnOffsetCommit: {
+		after: keys(kmsg.InitProducerID, kmsg.AddOffsetsToTxn),
+		to:    groupCoordinator, then: keys(kmsg.EndTxn, kmsg.OffsetFetch),
+	},
+	kmsg.EndTxn: {
+		after: keys(kmsg.InitProducerID, kmsg.AddPartitionsToTxn),
+		then:  keys(kmsg.EndTxn, kmsg.InitProducerID, kmsg.DescribeTransactions),
+	},
 	kmsg.WriteTxnMarkers:      {refine: refines(writeMarkers)},
 	kmsg.DescribeTransactions: {reads: true},
 	kmsg.ListTransactions:     {reads: true},
 
 	// Between nodes
-	kmsg.Vote:                   {refine: staleEpochs},
-	kmsg.BeginQuorumEpoch:       {refine: staleEpochs},
-	kmsg.EndQuorumEpoch:         {refine: staleEpochs},
-	kmsg.FetchSnapshot:          {refine: staleEpochs},
-	kmsg.DescribeQuorum:         {refine: aboutMetadataLog},
-	kmsg.Envelope:               {refine: refines(envelope)},
-	kmsg.BrokerRegistration:     {refine: refines(registerBroker)},
-	kmsg.ControllerRegistration: {refine: refines(registerController), then: then(kmsg.UnregisterController)},
-	kmsg.UnregisterBroker:       {refine: refines(unregisterBroker)},
-	kmsg.UnregisterController:   {refine: refines(unregisterController)},
-	kmsg.AlterPartition:         {refine: refines(alterPartition)},
-	kmsg.AssignReplicasToDirs:   {refine: refines(assignDirs)},
+	kmsg.Vote:               {refine: staleEpochs},
+	kmsg.BeginQuorumEpoch:   {refine: staleEpochs},
+	kmsg.EndQuorumEpoch:     {refine: staleEpochs},
+	kmsg.FetchSnapshot:      {refine: staleEpochs},
+	kmsg.DescribeQuorum:     {refine: aboutMetadataLog},
+	kmsg.Envelope:           {refine: refines(envelope)},
+	kmsg.BrokerRegistration: {refine: refines(registerBroker)},
+	kmsg.ControllerRegistration: {
+		refine: refines(registerController), then: keys(kmsg.UnregisterController),
+	},
+	kmsg.UnregisterBroker:     {refine: refines(unregisterBroker)},
+	kmsg.UnregisterController: {refine: refines(unregisterController)},
+	kmsg.AlterPartition:       {refine: refines(alterPartition)},
+	kmsg.AssignReplicasToDirs: {refine: refines(assignDirs)},
 }

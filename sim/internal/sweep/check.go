@@ -32,7 +32,7 @@ func (s *Sweep) Check(r *Request, resp kmsg.Response, now *View) (o Outcome) {
 	x.code = codeOf(reflect.ValueOf(resp).Elem())
 	s.last = r
 	s.memory.learn(r, resp)
-	if o.Form = x.unknownError(); o.Form != "" && r.api.failsInFaults {
+	if o.Form = x.unknownError(); o.Form != "" && r.api.asksOthers {
 		return Outcome{Retry: true}
 	}
 	o.Form = cmp.Or(o.Form, x.checkResults(), x.checkRepeated())
@@ -162,9 +162,12 @@ var partErrors = []*kerr.Error{
 // suspect has a part sent again alone if it failed next to an invalid one.
 func (x *exchange) suspect(p *part, code int16) {
 	hasInvalid := slices.ContainsFunc(x.parts, func(p part) bool { return p.invalid })
-	if !hasInvalid || x.api.atomic || x.whole != nil || !x.isSteady() || x.repeat != nil ||
-		!slices.Contains(partErrors, kerr.TypedErrorForCode(code)) {
+	if !hasInvalid || x.api.atomic || x.api.asksOthers || x.whole != nil || x.repeat != nil ||
+		!x.isSteady() || !slices.Contains(partErrors, kerr.TypedErrorForCode(code)) {
 		return
+	}
+	if slices.ContainsFunc(x.changes, func(c change) bool { return c.at == p.at && x.hasRival(&c) }) {
+		return // the part repeats another one
 	}
 	alone := *x.Request
 	alone.Body, alone.changes, alone.whole, alone.failure = only(x.Body, p), nil, x.Request, code
@@ -179,8 +182,9 @@ func (x *exchange) checkRepeated() string {
 	if x.whole == nil || !isSame(x.whole.sent, x.sent, x.Node) {
 		return ""
 	}
-	// The part is valid only if the node knew its topic when it got the first request.
-	if n := x.whole.sent.node(x.Node); n.Image.Offset() != x.whole.sent.Newest.Offset() {
+	// A node that lags may not know the part's topic, and the request may have reached any node.
+	lags := func(n Node) bool { return n.Image.Offset() != x.sent.Newest.Offset() }
+	if slices.ContainsFunc(x.whole.sent.Nodes, lags) {
 		return ""
 	}
 	for i := range x.parts {
@@ -243,10 +247,16 @@ func (x *exchange) checkChanges() string {
 	return ""
 }
 
+// hasRival reports whether another part of the request changes the same setting.
+func (x *exchange) hasRival(c *change) bool {
+	return slices.ContainsFunc(x.changes, func(o change) bool {
+		return o.setting == c.setting && o.at != c.at
+	})
+}
+
 func (x *exchange) checkChange(c *change, p *part, code int16) string {
-	isRival := func(o change) bool { return o.setting == c.setting && o.at != c.at }
-	if x.doubtful[c.setting] || countKey(x.parts, p.key) > 1 ||
-		slices.ContainsFunc(x.changes, isRival) || c.isIn(x.sent.Newest) {
+	if x.doubtful[c.setting] || countKey(x.parts, p.key) > 1 || x.hasRival(c) ||
+		c.isIn(x.sent.Newest) {
 		return ""
 	}
 	x.compared = true

@@ -100,9 +100,33 @@ func (d *draw) settings(kind kmsg.ConfigResourceType, anything bool) (all []sett
 	return all
 }
 
+// specialKeys have rules of their own. Their defaults here are values that reach those rules.
+var specialKeys = map[kmsg.ConfigResourceType][]config.Key{
+	topicConfigs: {
+		{Name: "cleanup.policy", Default: "compact"},
+		{Name: "leader.replication.throttled.replicas", Default: "0:1"},
+	},
+	groupConfigs: {
+		{Name: "share.auto.offset.reset", Default: "by_duration:P1DT2H"},
+		{Name: "consumer.heartbeat.interval.ms", Default: "100000"},
+	},
+	brokerConfigs: {
+		{Name: config.CordonedLogDirs, Default: "d0"},
+		{Name: "min.insync.replicas", Default: "2"},
+		{Name: "log.cleanup.policy", Default: "compact"},
+		{Name: "max.connections.per.ip.overrides", Default: scratchAddress + ":5"},
+		{Name: "listener.name.plaintext.max.connections", Default: "100"},
+		{Name: "listener.name.plaintext.sasl.enabled.mechanisms", Default: "PLAIN"},
+		{Name: "ssl.keystore.location", Default: "other.pem"},
+	},
+}
+
 // key returns a key of a resource type. It prefers the broker keys that can change at run time.
 func (d *draw) key(kind kmsg.ConfigResourceType) *config.Key {
 	keys := keysOf(kind)
+	if special := specialKeys[kind]; len(special) > 0 && d.oneIn(3) {
+		return &special[d.rand.IntN(len(special))]
+	}
 	k := &keys[d.rand.IntN(len(keys))]
 	for tries := 0; kind == brokerConfigs && tries < 8 && !config.IsDynamic(k.Name); tries++ {
 		k = &keys[d.rand.IntN(len(keys))]
@@ -144,14 +168,15 @@ func (d *draw) alteration(at any, validates bool) (kmsg.ConfigResourceType, stri
 }
 
 func alterConfigs(d *draw, req *kmsg.AlterConfigsRequest) {
-	req.ValidateOnly = d.oneIn(2)
+	req.ValidateOnly = d.oneIn(2) && len(d.plan) == 0
 	for i := range req.Resources {
 		r := &req.Resources[i]
 		var all []setting
 		r.ResourceType, r.ResourceName, all = d.alteration(r, req.ValidateOnly)
 		r.Configs = nil
 		for _, s := range all {
-			r.Configs = append(r.Configs, kmsg.AlterConfigsRequestResourceConfig{Name: s.key, Value: s.value})
+			c := kmsg.AlterConfigsRequestResourceConfig{Name: s.key, Value: s.value}
+			r.Configs = append(r.Configs, c)
 		}
 	}
 }
@@ -166,8 +191,8 @@ func incrementalAlterConfigs(d *draw, req *kmsg.IncrementalAlterConfigsRequest) 
 		for j, s := range all {
 			c := kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: s.key, Value: s.value}
 			isMarker := j == 0 && markers[r.ResourceType].key != ""
-			if !isMarker && !slices.Contains(d.invalid, any(r)) && d.oneIn(3) {
-				c.Op = kmsg.IncrementalAlterConfigOp(1 + d.rand.IntN(4)) // 4 is no operation
+			if !isMarker && !slices.Contains(d.invalid, any(r)) && d.oneIn(2) {
+				c.Op = pick[kmsg.IncrementalAlterConfigOp](d, 1, 2, 2, 3, 3, 4) // 4 is no operation
 			}
 			r.Configs = append(r.Configs, c)
 		}

@@ -70,7 +70,8 @@ func liveLeader(img *metadata.Image, p *metadata.Partition) int32 {
 }
 
 func describeMetadata(
-	_ *exchange, req *kmsg.MetadataRequest, resp *kmsg.MetadataResponse, img *metadata.Image, f *facts,
+	_ *exchange, req *kmsg.MetadataRequest, resp *kmsg.MetadataResponse,
+	img *metadata.Image, f *facts,
 ) {
 	if len(resp.Brokers) == 0 {
 		return // the node rejected the request, or knows that its metadata is stale
@@ -95,7 +96,8 @@ func describeMetadata(
 		isIt := func(t kmsg.MetadataRequestTopic) bool {
 			return text(t.Topic) == p.Topic || t.TopicID == p.TopicID
 		}
-		if req.Topics == nil || v == 0 && len(req.Topics) == 0 || slices.ContainsFunc(req.Topics, isIt) {
+		all := req.Topics == nil || v == 0 && len(req.Topics) == 0
+		if all || slices.ContainsFunc(req.Topics, isIt) {
 			f.expect(p.Topic, p.Index, "leader", liveLeader(img, p), since(v, 10, p.TopicID),
 				since(v, 7, p.LeaderEpoch), since(v, 1, p.Replicas), since(v, 1, p.ISR))
 		}
@@ -174,7 +176,9 @@ func describeCoordinators(
 ) {
 	found := resp.Coordinators
 	if req.Version < 4 {
-		found = []kmsg.FindCoordinatorResponseCoordinator{{Key: req.CoordinatorKey, NodeID: resp.NodeID}}
+		found = []kmsg.FindCoordinatorResponseCoordinator{
+			{Key: req.CoordinatorKey, NodeID: resp.NodeID},
+		}
 	}
 	for _, c := range found {
 		if c.ErrorCode != 0 {

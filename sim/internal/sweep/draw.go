@@ -50,9 +50,9 @@ func (d *draw) unique() int64 {
 }
 
 // request draws a request of one API and version.
-func (d *draw) request(c card) *Request {
+func (d *draw) request(c card, spoils bool) *Request {
 	body := kmsg.RequestForKey(c.key)
-	d.api, d.spoils = apiOf(c.key), d.oneIn(2)
+	d.api, d.spoils = apiOf(c.key), spoils
 	d.fill(reflect.ValueOf(body).Elem())
 	body.SetVersion(c.version)
 	if d.api.refine != nil {
@@ -69,7 +69,8 @@ func (d *draw) finish(body kmsg.Request) *Request {
 	if n == nil {
 		return nil
 	}
-	r.Node, r.ToController, r.Denied = n.ID, toController, d.HasAuthorizer && d.oneIn(4)
+	r.Node, r.ToController, r.Denied = n.ID, toController, d.HasAuthorizer && d.oneIn(3) &&
+		len(d.plan) == 0
 	r.parts, r.changes = partsOf(body), d.changes
 	for i := range r.parts {
 		p := &r.parts[i]
@@ -94,7 +95,7 @@ func (d *draw) destination(key int16) (n *Node, toController bool) {
 			continue
 		}
 		isRight := toController && n.Active || !toController && serving != nil && serving.Leader == n.ID
-		if isRight && !d.oneIn(8) {
+		if isRight && !d.spoil(4) {
 			return n, toController
 		}
 		all = append(all, n)
@@ -157,7 +158,7 @@ func (d *draw) field(name string, f reflect.Value) {
 	}
 }
 
-// list fills a list with up to three elements. A null list often means "all", so only reads get one.
+// list fills a list with up to three elements. Null often means "all", so only reads get it.
 func (d *draw) list(name string, f reflect.Value) {
 	if d.api.reads && d.oneIn(6) {
 		return

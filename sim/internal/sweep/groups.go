@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"cmp"
+	"reflect"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -96,11 +97,23 @@ func streamsHeartbeat(d *draw, req *kmsg.StreamsGroupHeartbeatRequest) {
 	req.ShutdownApplication = d.oneIn(16)
 }
 
+// onePartition mostly keeps only the first partition, whose coordinator gets the request.
+func onePartition(d *draw, req kmsg.Request) {
+	if d.spoil(2) {
+		return
+	}
+	eachStruct(reflect.ValueOf(req).Elem(), func(v reflect.Value) {
+		if list := fieldOf(v, "Topics", "Partitions"); list.IsValid() && list.Len() > 1 {
+			list.SetLen(1)
+		}
+	})
+}
+
 func initProducerID(d *draw, req *kmsg.InitProducerIDRequest) {
 	if d.oneIn(2) {
 		req.ProducerID, req.ProducerEpoch = -1, -1
 	}
-	if d.oneIn(6) {
+	if d.spoil(3) {
 		req.TransactionalID = nil
 	}
 }

@@ -19,11 +19,11 @@ func aboutMetadataLog(d *draw, req kmsg.Request) {
 	if topics.Len() == 0 || d.spoil(2) {
 		return
 	}
-	topics.Set(topics.Slice(0, 1))
+	topics.SetLen(1)
 	set(fieldOf(topics.Index(0), "Topic"), event.MetadataPartition.Topic)
 	set(fieldOf(topics.Index(0), "TopicID"), [16]byte{15: 1})
 	if partitions := fieldOf(topics.Index(0), "Partitions"); partitions.Len() > 0 {
-		partitions.Set(partitions.Slice(0, 1))
+		partitions.SetLen(1)
 		set(fieldOf(partitions.Index(0), "Partition"), 0)
 	}
 }

@@ -16,6 +16,11 @@ const (
 
 func (d *draw) user() string { return scratch + "-user-" + pick(d, "a", "b", "c") }
 
+type (
+	quotaOp     = kmsg.AlterClientQuotasRequestEntryOp
+	quotaEntity = kmsg.AlterClientQuotasRequestEntryEntity
+)
+
 func alterQuotas(d *draw, req *kmsg.AlterClientQuotasRequest) {
 	for i := range req.Entries {
 		e := &req.Entries[i]
@@ -25,15 +30,18 @@ func alterQuotas(d *draw, req *kmsg.AlterClientQuotasRequest) {
 		entity := pick(d, []metadata.EntityPart{user}, []metadata.EntityPart{client},
 			[]metadata.EntityPart{client, user}, []metadata.EntityPart{{Type: "client-id"}, user},
 			[]metadata.EntityPart{address})
-		op := kmsg.AlterClientQuotasRequestEntryOp{Value: float64(1000 + d.unique()), Remove: d.oneIn(5)}
+		op := quotaOp{Value: float64(1000 + d.unique()), Remove: d.oneIn(5)}
 		op.Key = pick(d, "producer_byte_rate", "consumer_byte_rate", "request_percentage",
 			"controller_mutation_rate")
 		if entity[0] == address {
 			op.Key = "connection_creation_rate"
 		}
-		e.Entity, e.Ops = nil, []kmsg.AlterClientQuotasRequestEntryOp{op}
+		if d.oneIn(3) {
+			entity, op.Key, op.Value = d.ownQuota()
+		}
+		e.Entity, e.Ops = nil, []quotaOp{op}
 		for _, p := range entity {
-			e.Entity = append(e.Entity, kmsg.AlterClientQuotasRequestEntryEntity{Type: p.Type, Name: p.Name})
+			e.Entity = append(e.Entity, quotaEntity{Type: p.Type, Name: p.Name})
 		}
 		if d.spoil(3) {
 			d.spoilQuota(e)
@@ -43,21 +51,29 @@ func alterQuotas(d *draw, req *kmsg.AlterClientQuotasRequest) {
 			if q := img.ClientQuota(entity); q != nil {
 				value, isSet = q.Value(op.Key)
 			}
-			return op.Remove && !isSet || !op.Remove && int64(value) == int64(op.Value)
+			return op.Remove && !isSet || !op.Remove && value == op.Value
 		})
 	}
 }
 
+// ownQuota limits the sweep's own client id, so little that no response is late for long.
+func (d *draw) ownQuota() (entity []metadata.EntityPart, key string, value float64) {
+	entity = []metadata.EntityPart{{Type: "client-id", Name: kmsg.StringPtr(ClientID)}}
+	if d.oneIn(3) {
+		return entity, pick(d, "consumer_byte_rate", "request_percentage"), float64(1e6 + d.unique())
+	}
+	return entity, "controller_mutation_rate", 1 + float64(d.unique())/1024
+}
+
 func (d *draw) spoilQuota(e *kmsg.AlterClientQuotasRequestEntry) {
-	type op = kmsg.AlterClientQuotasRequestEntryOp
-	type entity = kmsg.AlterClientQuotasRequestEntryEntity
 	if d.invalid = append(d.invalid, e); d.oneIn(2) {
-		e.Ops = append(e.Ops, pick(d, e.Ops[0], op{Key: scratch, Value: 1},
-			op{Key: "producer_byte_rate", Value: pick(d, -1, 0.5, 1e30)}))
+		e.Ops = append(e.Ops, pick(d, e.Ops[0], quotaOp{Key: scratch, Value: 1},
+			quotaOp{Key: "producer_byte_rate", Value: pick(d, -1, 0.5, 1e30)}))
 		return
 	}
-	e.Entity = append(e.Entity, pick(d, entity{Type: scratch}, entity{Type: "user", Name: new(string)},
-		entity{Type: "ip", Name: kmsg.StringPtr("no address")}))
+	e.Entity = append(e.Entity, pick(d, quotaEntity{Type: scratch},
+		quotaEntity{Type: "user", Name: new(string)},
+		quotaEntity{Type: "ip", Name: kmsg.StringPtr("no address")}))
 }
 
 func quotasRequest(d *draw, req *kmsg.DescribeClientQuotasRequest) {

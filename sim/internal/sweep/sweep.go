@@ -70,6 +70,7 @@ type Sweep struct {
 
 	rand   *rand.Rand
 	deck   []card   // the versions left in this round
+	plan   []card   // the next requests: the last one is from the deck
 	last   *Request // nil after a request without a response
 	repeat *Request // to be sent next
 	serial int64    // makes names and values unique
@@ -101,13 +102,31 @@ func (s *Sweep) Next(v *View) *Request {
 		d.api = &api{}
 		return d.finish(body)
 	}
-	c, follows := s.followUp()
-	if follows {
+	if len(s.plan) == 0 {
+		if c, ok := s.followUp(); ok {
+			d.group = s.last.group
+			return d.request(c, d.oneIn(2))
+		}
+		s.plan = s.prepare(s.deal())
+	} else if s.last != nil {
 		d.group = s.last.group
-	} else {
-		c = s.deal()
 	}
-	return d.request(c)
+	c := s.plan[0]
+	s.plan = s.plan[1:]
+	return d.request(c, len(s.plan) == 0 && d.oneIn(2))
+}
+
+// prepare often puts the requests before a card that make it succeed, as JoinGroup does for
+// Heartbeat. They start a new member, producer or session.
+func (s *Sweep) prepare(c card) (plan []card) {
+	if a := apiOf(c.key); len(a.after) > 0 && s.rand.IntN(3) > 0 {
+		s.memory = newMemory()
+		for _, key := range a.after {
+			first, _ := wire.Lookup(key.Int16())
+			plan = append(plan, card{first.Key, first.Min})
+		}
+	}
+	return append(plan, c)
 }
 
 // deal returns each version of each API once per round, in a random order.
@@ -127,7 +146,7 @@ func (s *Sweep) deal() card {
 
 // followUp often continues the protocol of the last request, as SyncGroup does after JoinGroup.
 func (s *Sweep) followUp() (c card, ok bool) {
-	if s.last == nil || len(s.last.api.then) == 0 || s.rand.IntN(4) == 0 {
+	if s.last == nil || len(s.last.api.then) == 0 || s.rand.IntN(3) == 0 {
 		return c, false
 	}
 	a, _ := wire.Lookup(s.last.api.then[s.rand.IntN(len(s.last.api.then))].Int16())

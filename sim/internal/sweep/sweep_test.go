@@ -38,7 +38,7 @@ func newSweep() *Sweep { return New(rand.New(rand.NewPCG(1, 2))) }
 
 func TestOneRoundHasEveryVersionOfEveryAPI(t *testing.T) {
 	s, v, drawn := newSweep(), viewOf(t), map[card]bool{}
-	for ok := true; ok; ok = len(s.deck) > 0 || len(drawn) < 10 {
+	for ok := true; ok; ok = len(s.deck)+len(s.plan) > 0 || len(drawn) < 10 {
 		r := s.Next(v)
 		if _, err := wire.DecodeRequest(wire.AppendRequest(nil, r.Body, 1, "test")); err != nil {
 			t.Fatalf("%s: %v", r.Name(), err)
@@ -79,7 +79,7 @@ func TestAnAPIWithoutARowIsFilledByItsFieldNames(t *testing.T) {
 	}
 	s, v, valid, invalid := newSweep(), viewOf(t), 0, 0
 	for range 50 {
-		for _, p := range s.newDraw(v).request(card{kmsg.OffsetDelete.Int16(), 0}).parts {
+		for _, p := range s.newDraw(v).request(card{kmsg.OffsetDelete.Int16(), 0}, true).parts {
 			if p.invalid {
 				invalid++
 			} else if p.key == "/"+stableTopic+"/0" {
@@ -130,8 +130,8 @@ func TestEachPartNeedsOneFittingResult(t *testing.T) {
 	valid, invalid := [2]int32{0, 0}, [2]int32{-1, 3}
 	for want, resp := range map[string]kmsg.Response{ // order: independent cases
 		"":                              producers(valid, invalid),
-		"no result for /orders/-1":        producers(valid),
-		"2 results for /orders/0":         producers(valid, valid, invalid),
+		"no result for /orders/-1":      producers(valid),
+		"2 results for /orders/0":       producers(valid, valid, invalid),
 		"no error for the invalid part": producers(valid, [2]int32{-1, 0}),
 		"the request does not name":     producers(valid, invalid, [2]int32{7, 0}),
 		"UNKNOWN_SERVER_ERROR":          producers(valid, [2]int32{-1, -1}),
@@ -167,7 +167,7 @@ func TestTheMetadataMustHaveExactlyTheAcknowledgedChanges(t *testing.T) {
 		{applied: true, code: kerr.TopicAlreadyExists.Code, slow: true},
 		{want: "acknowledged a change"},
 		{validates: true, applied: true, want: "only to be validated"},
-		{applied: true, code: kerr.InvalidConfig.Code, want: "INVALID_CONFIG for topic new, and changed"},
+		{applied: true, code: kerr.InvalidConfig.Code, want: "and changed it"},
 	} {
 		s, before, after := newSweep(), viewOf(t), viewOf(t)
 		if c.applied {
@@ -177,10 +177,13 @@ func TestTheMetadataMustHaveExactlyTheAcknowledgedChanges(t *testing.T) {
 			after.At = time.Second
 		}
 		req := &kmsg.CreateTopicsRequest{
-			Version: 7, ValidateOnly: c.validates, Topics: []kmsg.CreateTopicsRequestTopic{{Topic: "new"}},
+			Version: 7, ValidateOnly: c.validates,
+			Topics: []kmsg.CreateTopicsRequestTopic{{Topic: "new"}},
 		}
 		r := sent(s, before, req, func(d *draw) {
-			d.expect(&req.Topics[0], "topic new", func(i *metadata.Image) bool { return i.Topic("new") != nil })
+			d.expect(&req.Topics[0], "topic new", func(i *metadata.Image) bool {
+				return i.Topic("new") != nil
+			})
 		})
 		resp := &kmsg.CreateTopicsResponse{
 			Topics: []kmsg.CreateTopicsResponseTopic{{Topic: "new", ErrorCode: c.code}},

@@ -23,6 +23,11 @@ func metadataRequest(d *draw, req *kmsg.MetadataRequest) {
 	}
 }
 
+type (
+	assignment  = kmsg.CreateTopicsRequestTopicReplicaAssignment
+	topicConfig = kmsg.CreateTopicsRequestTopicConfig
+)
+
 func createTopics(d *draw, req *kmsg.CreateTopicsRequest) {
 	req.ValidateOnly = req.ValidateOnly || len(d.topics()) >= mostTopics
 	req.Topics = make([]kmsg.CreateTopicsRequestTopic, 1+d.rand.IntN(2))
@@ -32,10 +37,10 @@ func createTopics(d *draw, req *kmsg.CreateTopicsRequest) {
 		t.Topic, t.NumPartitions, t.ReplicationFactor = name, 1, d.replicationFactor()
 		if d.oneIn(3) {
 			t.NumPartitions, t.ReplicationFactor = -1, -1
-			t.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: d.replicas()}}
+			t.ReplicaAssignment = []assignment{{Replicas: d.replicas()}}
 		}
 		for _, s := range d.settings(kmsg.ConfigResourceTypeTopic, req.ValidateOnly) {
-			t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: s.key, Value: s.value})
+			t.Configs = append(t.Configs, topicConfig{Name: s.key, Value: s.value})
 		}
 		if d.spoil(2) {
 			d.spoilTopic(t)
@@ -47,7 +52,6 @@ func createTopics(d *draw, req *kmsg.CreateTopicsRequest) {
 }
 
 func (d *draw) spoilTopic(t *kmsg.CreateTopicsRequestTopic) {
-	type assignment = kmsg.CreateTopicsRequestTopicReplicaAssignment
 	d.invalid = append(d.invalid, t)
 	switch d.rand.IntN(6) {
 	case 0:
@@ -64,7 +68,7 @@ func (d *draw) spoilTopic(t *kmsg.CreateTopicsRequestTopic) {
 		t.ReplicaAssignment = []assignment{{Partition: 1, Replicas: d.replicas()}}
 	case 5:
 		s := d.invalidSetting(kmsg.ConfigResourceTypeTopic)
-		t.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: s.key, Value: s.value}}
+		t.Configs = []topicConfig{{Name: s.key, Value: s.value}}
 	}
 }
 
@@ -105,7 +109,8 @@ func createPartitions(d *draw, req *kmsg.CreatePartitionsRequest) {
 
 // deleteTopics spares the stable topic. It names all topics by name or all by id.
 func deleteTopics(d *draw, req *kmsg.DeleteTopicsRequest) {
-	req.TopicNames = slices.DeleteFunc(req.TopicNames, func(n string) bool { return n == stableTopic })
+	isStable := func(name string) bool { return name == stableTopic }
+	req.TopicNames = slices.DeleteFunc(req.TopicNames, isStable)
 	req.Topics = make([]kmsg.DeleteTopicsRequestTopic, len(req.TopicNames))
 	byID := d.oneIn(2)
 	for i, name := range req.TopicNames {
@@ -151,7 +156,8 @@ func updateFeatures(d *draw, req *kmsg.UpdateFeaturesRequest) {
 	req.ValidateOnly = true
 	for i := range req.FeatureUpdates {
 		u := &req.FeatureUpdates[i]
-		u.Feature, u.UpgradeType = pick(d, append(d.features(), scratch)...), pick[int8](d, 1, 1, 2, 3, 0)
+		u.Feature = pick(d, append(d.features(), scratch)...)
+		u.UpgradeType = pick[int8](d, 1, 1, 2, 3, 0)
 		u.MaxVersionLevel = d.view.Newest.Feature(u.Feature) + pick[int16](d, 0, 0, 1, -1, -10)
 		if req.Version == 0 {
 			u.MaxVersionLevel = pick[int16](d, -1, 1000)

@@ -10,6 +10,9 @@ import (
 	"github.com/lockstep/lockstep/core/sharestate"
 )
 
+// ClientID is the client id that the sweep expects its requests to have.
+const ClientID = scratch
+
 // Scratch resources, and names and ids that no cluster has.
 const (
 	scratch       = "sweep"
@@ -25,7 +28,7 @@ const (
 	otherCluster  = "b3RoZXItY2x1c3Rlci1pZA"
 	strangerID    = 900 // of a node
 	hugeIndex     = 1 << 30
-	timeoutMs     = 500
+	timeoutMs     = 300
 )
 
 var (
@@ -40,7 +43,7 @@ func isScratch(name string) bool { return strings.HasPrefix(name, scratch) }
 var constants = map[string]any{
 	"Acks": -1, "TimeoutMillis": timeoutMs, "MaxWaitMillis": 20, "MinBytes": 1,
 	"MaxBytes": 4096, "PartitionMaxBytes": 2048, "MaxRecords": 5, "BatchSize": 5,
-	"SessionTimeoutMillis": 1000, "RebalanceTimeoutMillis": 150, "TransactionTimeoutMillis": 1000,
+	"SessionTimeoutMillis": 300, "RebalanceTimeoutMillis": 150, "TransactionTimeoutMillis": 1000,
 	"ReplicaID": -1, "ProtocolType": "consumer", "Protocol": "range", "Name": "range",
 	"Reason": "sweep", "ProcessID": scratch, "SubtopologyID": "0",
 	"ClientSoftwareName": "lockstep-sweep", "ClientSoftwareVersion": "1", "Mechanism": "PLAIN",
@@ -82,7 +85,7 @@ func (d *draw) value(name string) any {
 	case "EndpointType":
 		return pick(d, 1, 1, 2)
 	case "InstanceID", "RackID":
-		return pick[any](d, nil, nil, nil, scratch)
+		return pick[any](d, nil, nil, nil, nil, nil, scratch)
 	case "ServerAssignor":
 		return pick[any](d, nil, nil, "range", "uniform")
 	case "TransactionalIDPattern":
@@ -154,7 +157,7 @@ func (d *draw) chooseTopic() {
 		id := missingTopicID
 		id[15] += byte(d.rand.IntN(100))
 		d.choose(&metadata.Topic{Name: pick(d, missingTopic, pick(d, illegalTopics...)), ID: id})
-	case slices.Contains(fresh, stable) && d.oneIn(2):
+	case slices.Contains(fresh, stable) && (!d.api.reads || d.oneIn(2)):
 		d.choose(stable) // the requests of one protocol should meet in one partition
 	default:
 		d.choose(pick(d, fresh...))
@@ -192,7 +195,7 @@ func (d *draw) chooseGroup() string {
 	case d.bad || d.spoil(12):
 		name = pick(d, "", scratch+"-unknown", name)
 	case d.named["group"]:
-	case d.api.group != "" && !d.oneIn(12):
+	case d.api.group != "" && !d.spoil(6):
 		name = d.api.group
 	case d.group != "":
 		name = d.group
