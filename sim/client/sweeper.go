@@ -18,25 +18,27 @@ import (
 const (
 	sweepNode    = StewardNode - 60       // and the one below it
 	sweepTimeout = 600 * time.Millisecond // while faults last
+	// sweepPatience is how long the next request waits for the response to this one.
+	sweepPatience = 60 * time.Millisecond
 	// A healthy cluster gets calmTries times calmTimeout for a response. A broker that has just
 	// recovered may still wait for the timeout of its own request to another node.
 	calmTimeout = 10 * time.Second
 	calmTries   = 5
 )
 
-// sweeper is the client that sends every API in every version, one request at a time. Package sweep
-// draws the requests and checks the responses (I32, I33). A fault may swallow a request, so the
+// sweeper is the client that sends every API in every version. Package sweep draws the
+// requests and checks the responses (I32, I33). A fault may swallow a request, so the
 // sweeper sends each one without a response again when the cluster is healthy.
 type sweeper struct {
 	*Client
 	denied *Client // has no ACLs
 	sweep  *sweep.Sweep
-	routes map[sweepRoute]*Link
+	idle   map[sweepRoute][]*Link // connections without a request
 
-	active bool
-	busy   bool             // a request is under way
-	owed   []*sweep.Request // still without a proper response
-	tries  int              // of owed[0] in a healthy cluster
+	active  bool
+	pending int              // requests under way
+	owed    []*sweep.Request // still without a proper response
+	tries   int              // of owed[0] in a healthy cluster
 }
 
 type sweepRoute struct {
@@ -51,7 +53,7 @@ func newSweeper(a *Clients) *sweeper {
 		return nil
 	}
 	s := &sweeper{
-		Client: newClient(a, sweep.ClientID, sweepNode), routes: map[sweepRoute]*Link{},
+		Client: newClient(a, sweep.ClientID, sweepNode), idle: map[sweepRoute][]*Link{},
 		denied: newClient(a, cluster.DeniedHost, sweepNode-1),
 	}
 	s.asking, s.denied.asking = true, true // they need no metadata of their own
@@ -87,7 +89,7 @@ func (s *sweeper) unsettled() string {
 	case s == nil:
 	case len(s.owed) > 0:
 		return "the sweep has no response to its " + s.owed[0].Name()
-	case s.busy:
+	case s.pending > 0:
 		return "the sweep waits for a response"
 	}
 	return ""
@@ -104,14 +106,15 @@ func (s *sweeper) view() *sweep.View {
 		if img := c.Image(n.ID); img != nil && n.Up() {
 			v.ClusterID = n.Broker.ClusterID()
 			v.Nodes = append(v.Nodes, sweep.Node{
-				ID: n.ID, Incarnation: n.Incarnation, Image: img, Active: n == active,
-				Broker: n.IsBroker(), Controller: n.IsController() && !hasLogins,
+				ID: n.ID, Incarnation: n.Incarnation, Image: img, Offset: img.Offset(),
+				Active: n == active, Broker: n.IsBroker(), Controller: n.IsController() && !hasLogins,
 			})
 		}
 	}
 	if v.Newest == nil {
 		return nil
 	}
+	v.Offset = v.Newest.Offset()
 	return v
 }
 
@@ -133,20 +136,33 @@ func (s *sweeper) next() {
 		s.later()
 		return
 	}
+	waits := true
 	s.send(r, sweepTimeout, func(problem string) {
 		if problem != "" {
 			s.owed = append(s.owed, r)
 		}
-		s.later()
+		if waits {
+			waits = false
+			s.later()
+		}
 	})
+	if !r.Prepares {
+		s.Loop.After(sweepPatience, func() {
+			if waits {
+				waits = false
+				s.sweep.Unanswered(r)
+				s.later()
+			}
+		})
+	}
 }
 
 // collect sends the owed requests again, each when the cluster is healthy.
 func (s *sweeper) collect() {
-	if len(s.owed) == 0 {
+	if len(s.owed) == 0 && s.pending == 0 {
 		return
 	}
-	if s.all.cluster.Ailment() != "" {
+	if s.pending > 0 || s.all.cluster.Ailment() != "" {
 		s.Loop.After(RetryBackoff, s.collect)
 		return
 	}
@@ -157,7 +173,6 @@ func (s *sweeper) collect() {
 		s.collect()
 		return
 	}
-	s.linkOf(r).hangUp() // its other end may be an earlier incarnation
 	s.send(r, calmTimeout, func(problem string) {
 		if problem == "" {
 			s.owed, s.tries = s.owed[1:], 0
@@ -166,15 +181,18 @@ func (s *sweeper) collect() {
 		}
 		if s.tries++; s.tries == calmTries {
 			s.violate(checks.I32, r, fmt.Sprintf("%s %d times in a healthy cluster", problem, s.tries))
+			s.owed, s.tries = nil, 0
+			return
 		}
-		s.Loop.After(calmTimeout/4, s.collect)
+		s.Loop.After(RetryBackoff<<(2*s.tries-2), s.collect)
 	})
 }
 
 // send calls done with what a fault may have caused, or with "" after a proper response.
 func (s *sweeper) send(r *sweep.Request, timeout time.Duration, done func(problem string)) {
-	l := s.linkOf(r)
-	s.busy = true
+	route := sweepRoute{r.Node, r.ToController, r.Denied}
+	l := s.takeLink(route)
+	s.pending++
 	l.Client.SendOn(l, r.Body, timeout, AskerFunc(func(resp kmsg.Response, err error) {
 		problem := ""
 		if v := s.view(); err != nil || v == nil {
@@ -185,7 +203,8 @@ func (s *sweeper) send(r *sweep.Request, timeout time.Duration, done func(proble
 		} else {
 			s.report(r, o)
 		}
-		s.busy = false
+		s.pending--
+		s.idle[route] = append(s.idle[route], l)
 		done(problem)
 	}), false)
 }
@@ -212,13 +231,17 @@ func (s *sweeper) violate(checker checks.ID, r *sweep.Request, what string) {
 
 const sweepPromise = "P3"
 
-func (s *sweeper) linkOf(r *sweep.Request) *Link {
-	route := sweepRoute{r.Node, r.ToController, r.Denied}
-	if l := s.routes[route]; l != nil {
+// takeLink returns a connection without a request, because a node responds to a connection in order.
+func (s *sweeper) takeLink(route sweepRoute) *Link {
+	if idle := s.idle[route]; len(idle) > 0 {
+		l := idle[len(idle)-1]
+		if s.idle[route] = idle[:len(idle)-1]; !s.active && s.tries > 0 {
+			l.hangUp() // its other end may be an earlier incarnation
+		}
 		return l
 	}
-	l := &Link{Client: s.Client, Broker: r.Node}
-	if r.Denied {
+	l := &Link{Client: s.Client, Broker: route.node}
+	if route.denied {
 		l.Client = s.denied
 	}
 	l.adjust = func(addr *network.Addr, proto *network.Protocol) {
@@ -227,7 +250,6 @@ func (s *sweeper) linkOf(r *sweep.Request) *Link {
 			*addr = network.Addr(fmt.Sprintf("%s:%d", schedule.NodeName(route.node), port))
 		}
 	}
-	s.routes[route] = l
 	return l
 }
 

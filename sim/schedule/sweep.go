@@ -8,16 +8,18 @@ import (
 
 // sweepPauses is how many of the sweep's pauses fit into the main phase. The sweep sends fewer
 // requests, because it waits for each response.
-const sweepPauses = 600
+const sweepPauses = 1500
 
 // drawSweep gives some seeds the client that sends every API in every version. It prefers seeds
 // with an authorizer, where some of its requests are denied.
 func (o *Options) drawSweep(seed uint64) {
-	oneIn := 20
+	oneIn := 16
 	if o.Cluster.Guests > 0 {
 		oneIn = 5
 	}
-	if virtual.Rand(seed, "options/sweep").IntN(oneIn) == 0 {
-		o.Cluster.Sweep = (o.For / sweepPauses).Truncate(time.Microsecond)
+	if virtual.Rand(seed, "options/sweep").IntN(oneIn) > 0 || o.HasQuotas() {
+		return
 	}
+	o.Cluster.Sweep = (o.For / sweepPauses).Truncate(time.Microsecond)
+	o.Thin(200 * time.Millisecond) // pays for the sweep
 }

@@ -30,8 +30,10 @@ type Outcome struct {
 func (s *Sweep) Check(r *Request, resp kmsg.Response, now *View) (o Outcome) {
 	x := &exchange{Sweep: s, Request: r, resp: resp, now: now, results: resultsOf(r.Body, resp)}
 	x.code = codeOf(reflect.ValueOf(resp).Elem())
-	s.last = r
-	s.memory.learn(r, resp)
+	if !r.isLate {
+		s.last = r
+		s.memory.learn(r, resp)
+	}
 	if o.Form = x.unknownError(); o.Form != "" && r.api.asksOthers {
 		return Outcome{Retry: true}
 	}
@@ -163,7 +165,7 @@ var partErrors = []*kerr.Error{
 func (x *exchange) suspect(p *part, code int16) {
 	hasInvalid := slices.ContainsFunc(x.parts, func(p part) bool { return p.invalid })
 	if !hasInvalid || x.api.atomic || x.api.asksOthers || x.whole != nil || x.repeat != nil ||
-		!x.isSteady() || !slices.Contains(partErrors, kerr.TypedErrorForCode(code)) {
+		x.isLate || !x.isSteady() || !slices.Contains(partErrors, kerr.TypedErrorForCode(code)) {
 		return
 	}
 	if slices.ContainsFunc(x.changes, func(c change) bool { return c.at == p.at && x.hasRival(&c) }) {
@@ -183,7 +185,7 @@ func (x *exchange) checkRepeated() string {
 		return ""
 	}
 	// A node that lags may not know the part's topic, and the request may have reached any node.
-	lags := func(n Node) bool { return n.Image.Offset() != x.sent.Newest.Offset() }
+	lags := func(n Node) bool { return n.Offset != x.sent.Offset }
 	if slices.ContainsFunc(x.whole.sent.Nodes, lags) {
 		return ""
 	}
@@ -200,7 +202,7 @@ func (x *exchange) checkRepeated() string {
 func isSame(before, after *View, node int32) bool {
 	a, b := before.node(node), after.node(node)
 	return a != nil && b != nil && a.Incarnation == b.Incarnation &&
-		a.Image.Offset() == b.Image.Offset() && before.Newest.Offset() == after.Newest.Offset()
+		a.Offset == b.Offset && before.Offset == after.Offset
 }
 
 // isSteady reports whether the node had one image from the request to the response.
@@ -211,11 +213,12 @@ type change struct {
 	at      any    // the part
 	setting string // what it overwrites
 	isIn    func(*metadata.Image) bool
+	wasIn   bool // before the request
 }
 
 // expect records that a part sets something. isIn reports whether an image has the new value.
 func (d *draw) expect(at any, setting string, isIn func(*metadata.Image) bool) {
-	d.changes = append(d.changes, change{at, setting, isIn})
+	d.changes = append(d.changes, change{at, setting, isIn, isIn(d.view.Newest)})
 }
 
 // forwardBackoff is the least time after which a broker forwards a request a second time.
@@ -255,8 +258,7 @@ func (x *exchange) hasRival(c *change) bool {
 }
 
 func (x *exchange) checkChange(c *change, p *part, code int16) string {
-	if x.doubtful[c.setting] || countKey(x.parts, p.key) > 1 || x.hasRival(c) ||
-		c.isIn(x.sent.Newest) {
+	if x.doubtful[c.setting] || countKey(x.parts, p.key) > 1 || x.hasRival(c) || c.wasIn {
 		return ""
 	}
 	x.compared = true

@@ -71,6 +71,7 @@ func (d *draw) finish(body kmsg.Request) *Request {
 	}
 	r.Node, r.ToController, r.Denied = n.ID, toController, d.HasAuthorizer && d.oneIn(3) &&
 		len(d.plan) == 0
+	r.Prepares = len(d.plan) > 0 || body.Key() == kmsg.JoinGroup.Int16()
 	r.parts, r.changes = partsOf(body), d.changes
 	for i := range r.parts {
 		p := &r.parts[i]

@@ -18,12 +18,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// View is the cluster at one moment.
+// View is the cluster at one moment. Nodes change their images in place, so only the offsets of an
+// earlier view still describe that moment.
 type View struct {
 	At        time.Duration // simulated time
 	UnixMilli int64
 	ClusterID string
 	Newest    *metadata.Image // the newest committed image of a running node
+	Offset    int64           // of Newest
 	Nodes     []Node          // the running nodes
 }
 
@@ -34,6 +36,7 @@ type Node struct {
 	Broker, Controller bool // the listeners that the client can use
 	Active             bool // it is the active controller
 	Image              *metadata.Image
+	Offset             int64 // of Image
 }
 
 func (v *View) node(id int32) *Node {
@@ -49,6 +52,7 @@ type Request struct {
 	Node         int32
 	ToController bool // to the node's controller listener
 	Denied       bool // from a principal without ACLs
+	Prepares     bool // the next request needs its response
 
 	api     *api
 	sent    *View
@@ -58,6 +62,7 @@ type Request struct {
 	whole   *Request // of which this request repeats one part; nil otherwise
 	failure int16    // the error of that part in whole's response
 
+	isLate     bool // later requests may have overtaken it
 	isRepeated bool // an earlier copy may have taken effect
 }
 
@@ -129,12 +134,20 @@ func (s *Sweep) prepare(c card) (plan []card) {
 	return append(plan, c)
 }
 
-// deal returns each version of each API once per round, in a random order.
+// leastCards gives APIs with few versions and many rules their share of a round.
+const leastCards = 5
+
+// deal returns each version of each API in each round, in a random order.
 func (s *Sweep) deal() card {
 	if len(s.deck) == 0 {
 		for _, a := range wire.APIs {
-			for v := a.Min; v <= a.Max; v++ {
-				s.deck = append(s.deck, card{a.Key, v})
+			versions := a.Max - a.Min + 1
+			cards := versions
+			if row := apiOf(a.Key); row.describe != nil || row.refine != nil && a.Broker {
+				cards = max(versions, leastCards)
+			}
+			for i := range cards {
+				s.deck = append(s.deck, card{a.Key, a.Min + i%versions})
 			}
 		}
 	}
@@ -191,9 +204,10 @@ func coordinatorIn(img *metadata.Image, topic, key string) *metadata.Partition {
 	return t.Partition(coordinator.PartitionFor(key, len(t.Partitions)))
 }
 
-// Unanswered records that a request got no response. It may still take effect at any time.
+// Unanswered records that the client stops waiting for a response. The request may still take effect
+// at any time, and a late response may still be checked.
 func (s *Sweep) Unanswered(r *Request) {
-	s.last = nil
+	s.last, r.isLate = nil, true
 	for i := range r.changes {
 		s.doubtful[r.changes[i].setting] = true
 	}

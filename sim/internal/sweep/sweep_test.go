@@ -31,7 +31,8 @@ func viewOf(t *testing.T, more ...metadata.Record) *View {
 	}
 	img.SetOffset(int64(len(records)), 1)
 	node := Node{ID: 1, Broker: true, Controller: true, Active: true, Image: img}
-	return &View{Newest: img, Nodes: []Node{node}}
+	node.Offset = img.Offset()
+	return &View{Newest: img, Offset: img.Offset(), Nodes: []Node{node}}
 }
 
 func newSweep() *Sweep { return New(rand.New(rand.NewPCG(1, 2))) }
@@ -170,9 +171,7 @@ func TestTheMetadataMustHaveExactlyTheAcknowledgedChanges(t *testing.T) {
 		{applied: true, code: kerr.InvalidConfig.Code, want: "and changed it"},
 	} {
 		s, before, after := newSweep(), viewOf(t), viewOf(t)
-		if c.applied {
-			after = viewOf(t, &metadata.TopicRecord{Name: "new", TopicID: [16]byte{9}})
-		}
+		after.Newest = before.Newest // a node changes its image in place
 		if c.slow {
 			after.At = time.Second
 		}
@@ -185,6 +184,12 @@ func TestTheMetadataMustHaveExactlyTheAcknowledgedChanges(t *testing.T) {
 				return i.Topic("new") != nil
 			})
 		})
+		if c.applied {
+			created := &metadata.TopicRecord{Name: "new", TopicID: [16]byte{9}}
+			if err := after.Newest.Apply(created); err != nil {
+				t.Fatal(err)
+			}
+		}
 		resp := &kmsg.CreateTopicsResponse{
 			Topics: []kmsg.CreateTopicsResponseTopic{{Topic: "new", ErrorCode: c.code}},
 		}

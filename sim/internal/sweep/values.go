@@ -81,7 +81,7 @@ func (d *draw) value(name string) any {
 	case "IsolationLevel", "ShareAcquireMode", "CoordinatorType", "CompressionType":
 		return d.rand.IntN(2)
 	case "ResponsePartitionLimit":
-		return pick(d, 1, 2, 100)
+		return pick(d, 1, 1, 2, 3, 100)
 	case "EndpointType":
 		return pick(d, 1, 1, 2)
 	case "InstanceID", "RackID":
