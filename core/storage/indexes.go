@@ -1,5 +1,7 @@
 package storage
 
+import "slices"
+
 // SegmentIndexes is what a log has derived from one segment. The indexes have the formats of the
 // .index, .timeindex and .txnindex files.
 type SegmentIndexes struct {
@@ -11,17 +13,19 @@ type SegmentIndexes struct {
 	Aborted          []byte
 }
 
-// Indexes returns a copy of the indexes of the segments that may hold offsets of [from, upTo).
-func (l *Log) Indexes(from, upTo int64) (all []SegmentIndexes) {
-	l.segments.between(from, upTo, func(g *segment) bool {
+// Indexes returns a copy of the indexes of the last segments, oldest first: at most that many, and
+// none that lies wholly below the offset from.
+func (l *Log) Indexes(from int64, most int) (all []SegmentIndexes) {
+	l.segments.tree.Descend(func(g *segment) bool {
 		all = append(all, SegmentIndexes{
 			BaseOffset: g.base, Size: g.size, MaxTimestamp: g.maxTimestamp,
 			IsActive: g == l.active, InMemory: g.indexed,
 			Offsets: g.index.marshal(), Times: g.times.marshal(),
 			Aborted: marshalAborted(g.aborted.entries),
 		})
-		return true
+		return g.base > from && len(all) < most
 	})
+	slices.Reverse(all)
 	return all
 }
 

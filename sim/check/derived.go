@@ -15,13 +15,22 @@ import (
 // does not use State's model of the logs, so it continues after the metadata has forked.
 //
 // An event makes a log due. The comparison waits until the log is idle, because its files lag
-// behind its memory until then.
+// behind its memory until then. Each start and truncation is checked. Rolls, compactions and
+// metadata changes are so frequent in some runs that they are sampled.
 type Derived struct {
 	s       *State // has the violations and the counts
 	nodes   []*derivedNode
 	decoder oracle.Decoder
-	applied int64 // the highest offset of any node's image
+	sampled int64 // the offset of the last image that was sampled
 }
+
+// The limits that keep the comparisons cheap.
+const (
+	firstChanges = 4  // so many rolls and compactions of a log are checked after each restart
+	changeEvery  = 32 // and one in so many from then on
+	mostSegments = 8  // one comparison reads so many of the last segments
+	imageEvery   = 24 // offsets of the metadata log between two sampled images
+)
 
 // derivedNode is the rebuilds of one node.
 type derivedNode struct {
@@ -54,8 +63,10 @@ func (d *Derived) Observe(o *Observation) {
 		d.node(o.Node).derivedImage = derivedImage{}
 	case event.MetadataApplied:
 		n := d.node(o.Node)
-		n.isImageDue = n.isImageDue || n.replay == nil || e.Offset > d.applied
-		d.applied = max(d.applied, e.Offset)
+		if e.Offset >= d.sampled+imageEvery {
+			n.isImageDue, d.sampled = true, e.Offset
+		}
+		n.isImageDue = n.isImageDue || n.replay == nil
 	case event.SnapshotWritten:
 		d.s.now, d.s.seq = o.T, o.Seq
 		d.checkMetadataSnapshot(d.node(o.Node), e.Offset, e.Epoch)
@@ -67,15 +78,17 @@ func (d *Derived) observeLog(n *derivedNode, e *event.Event, now scheduler.Insta
 	switch e.Kind {
 	case event.Recovered:
 		l.open, l.openedEnd = nil, e.Offset
-		l.restart("opened the log", now)
+		if l.restart("opened the log", now); e.Offset == 0 {
+			l.dueFrom = notDue // a new log
+		}
 	case event.Truncated:
 		l.restart("truncated the log", now)
 	case event.SegmentRolled:
-		l.await(l.next, "rolled a segment", now)
+		l.sample(l.next, "rolled a segment", now)
 	case event.CleaningBegan:
 		l.compactedTo = max(l.compactedTo, e.Offset+e.Len)
 	case event.SegmentsReplaced:
-		l.await(e.Offset, "compacted the log", now)
+		l.sample(e.Offset, "compacted the log", now)
 	}
 	if l.dueFrom != notDue && !slices.Contains(n.due, l) {
 		n.due = append(n.due, l)
@@ -102,7 +115,7 @@ func (d *Derived) AfterTurn(node int32, now scheduler.Instant) {
 	n := d.nodes[node]
 	if n.isImageDue {
 		d.s.now = now
-		d.checkImage(n, false)
+		d.checkImage(n)
 	}
 	if len(n.due) > 0 {
 		d.s.now = now
@@ -120,7 +133,7 @@ func (d *Derived) tryLog(l *derivedLog) (done bool) {
 	if open == nil || !open.IsOnline() {
 		return true
 	}
-	if l.open != nil && l.open != open { // a copy has its own state, and no event tells of it
+	if l.open != nil && l.open != open { // the log has moved, and no event tells of that
 		l.restart("used a copy from another log directory", d.s.now)
 	}
 	if l.open = open; !open.IsIdle() {
@@ -130,13 +143,16 @@ func (d *Derived) tryLog(l *derivedLog) (done bool) {
 	return true
 }
 
-// AtEnd checks the image of each node, and what each log has appended since its last check.
+// AtEnd checks the newest image, and what each log has appended since its last check.
 func (d *Derived) AtEnd(now scheduler.Instant) []Violation {
 	s := d.s
 	s.now = now
+	newest := s.newestImage()
 	for _, id := range s.in.Nodes() {
 		n := d.node(id)
-		d.checkImage(n, true)
+		if s.in.Image(id) == newest {
+			d.checkImage(n)
+		}
 		for _, l := range n.sortedLogs() {
 			l.await(l.next, "still had the log", now)
 			s.exempt(checks.FilesChanging, !d.tryLog(l))

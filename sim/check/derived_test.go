@@ -26,7 +26,7 @@ type indexedFake struct {
 
 func (l *indexedFake) IsOnline() bool { return true }
 func (l *indexedFake) IsIdle() bool   { return !l.busy }
-func (l *indexedFake) Indexes(_, _ int64) []storage.SegmentIndexes {
+func (l *indexedFake) Indexes(int64, int) []storage.SegmentIndexes {
 	return []storage.SegmentIndexes{l.segment}
 }
 

@@ -14,9 +14,9 @@ import (
 // I27: a node's metadata image, and each metadata snapshot that it writes, is the result of
 // replaying its previous snapshot and its log (P4). I10 checks that this log is the committed one.
 //
-// The checker compares the image of the first node that applies a change; I15 holds the other nodes
-// to that one. It compares every node's image after a start, after a snapshot from the leader, and
-// at the end of the run.
+// The checker compares each node's image after a start and after a snapshot from the leader. In
+// between, and at the end of the run, it samples the first node that gets to an offset; I15 holds
+// the other nodes to that one.
 
 // derivedImage is the replay of one node's metadata log.
 type derivedImage struct {
@@ -26,14 +26,14 @@ type derivedImage struct {
 	isImageDue bool
 }
 
-func (d *Derived) checkImage(n *derivedNode, always bool) {
+func (d *Derived) checkImage(n *derivedNode) {
 	n.isImageDue = false
 	img := d.s.in.Image(n.id)
 	if img == nil {
 		return
 	}
 	ok := d.replayTo(n, img.Offset(), img.Offset())
-	if !ok || !always && n.compared == n.replay.Changes {
+	if !ok || n.compared == n.replay.Changes {
 		return
 	}
 	n.compared = n.replay.Changes

@@ -28,7 +28,7 @@ type indexedLog interface {
 	Replica
 	IsOnline() bool
 	IsIdle() bool
-	Indexes(from, upTo int64) []storage.SegmentIndexes
+	Indexes(from int64, most int) []storage.SegmentIndexes
 }
 
 // derivedLog is the rebuild of one node's log of a partition.
@@ -42,6 +42,7 @@ type derivedLog struct {
 	act     string // what made them due
 	actedAt scheduler.Instant
 
+	changes     int               // rolls and compactions since the replay began
 	producers   *oracle.Producers // nil: the replay begins again
 	next        int64             // the replay has all batches below this offset
 	compactedTo int64             // below it, the node's cleaner may have removed batches
@@ -55,9 +56,16 @@ func (l *derivedLog) await(from int64, act string, now scheduler.Instant) {
 	l.dueFrom = min(l.dueFrom, from)
 }
 
+// sample is await for some of the rolls and compactions.
+func (l *derivedLog) sample(from int64, act string, now scheduler.Instant) {
+	if l.changes++; l.changes <= firstChanges || l.changes%changeEvery == 0 {
+		l.await(from, act, now)
+	}
+}
+
 // restart discards the replay, as the log has discarded its own state.
 func (l *derivedLog) restart(act string, now scheduler.Instant) {
-	l.producers, l.dueFrom = nil, notDue
+	l.producers, l.dueFrom, l.changes = nil, notDue, 0
 	l.await(0, act, now)
 }
 
@@ -102,12 +110,17 @@ func (d *Derived) checkLog(l *derivedLog) {
 }
 
 func (c *logCheck) run() *difference {
-	all := c.open.Indexes(min(c.dueFrom, c.next), math.MaxInt64)
-	// Retention or compaction may have taken batches before the replay has read them.
-	if from := max(all[0].BaseOffset, c.compactedTo); c.producers == nil || c.next < from {
+	all := c.open.Indexes(min(c.dueFrom, c.next), mostSegments)
+	isRestart := c.producers == nil
+	// The replay cannot continue over batches that were deleted, compacted or left out.
+	if from := max(all[0].BaseOffset, c.compactedTo); isRestart || c.next < from {
 		c.producers, c.next = oracle.NewProducers(from), from
 	}
-	c.listSnapshots()
+	if isRestart {
+		c.listSnapshots()
+	} else {
+		c.findSnapshots(all)
+	}
 	for i := range all {
 		end := int64(math.MaxInt64)
 		if i+1 < len(all) {
@@ -143,6 +156,15 @@ func (c *logCheck) listSnapshots() {
 		c.snapshots = append(c.snapshots, offset)
 	}
 	slices.Reverse(c.snapshots)
+}
+
+// findSnapshots is a cheaper listSnapshots for a log that has only rolled since its last check.
+func (c *logCheck) findSnapshots(segments []storage.SegmentIndexes) {
+	for i := range segments {
+		if base := segments[i].BaseOffset; base >= c.next && c.file(base, ".snapshot") != nil {
+			c.snapshots = append(c.snapshots, base)
+		}
+	}
 }
 
 // checkSegment checks the indexes of a segment that ends at end, and replays its new batches.
