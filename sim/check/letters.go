@@ -148,7 +148,7 @@ func (s *Shares) isLetterDeleted(r *sharedRecord) bool {
 // has lost a record. Then it is lost itself, or the client had read beyond it already.
 func (s *Shares) isAppendLost(r *sharedRecord) bool {
 	return s.state.excuses.takeIf(RecordsLost, s.anyLetter(r, func(p *partition, offset int64) bool {
-		return p.expectedLoss(offset) != NoExcuse
+		return p.committed.lost.has(offset)
 	}))
 }
 
@@ -162,7 +162,7 @@ func (s *Shares) isRecord(partition int, offset int64) bool {
 		return true
 	}
 	b := &p.batches[c.batches[i]]
-	return b.base <= offset && !b.control && !b.gone
+	return b.base <= offset && !b.control && !b.gone && s.withheld(partition, offset) == none
 }
 
 // isCompacted reports whether the record may have been compacted before its letter was written.

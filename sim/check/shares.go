@@ -22,6 +22,7 @@ type Shares struct {
 	// letterTopic is the group's dead-letter topic; empty if it has none.
 	letterTopic string
 	group       string // its id; empty: the history is not compared with committed records
+	committed   bool   // it reads only records of committed transactions
 }
 
 // sharedRecord is what is known of an offset.
@@ -74,9 +75,37 @@ func NewShares(state *State, partitions []event.Partition, limit int, letterTopi
 	}
 }
 
-// Follow has the history be compared with the committed records of the group with that id.
-func (s *Shares) Follow(group string) {
-	s.group, s.state.coordinators.letters = group, s
+// Follow has the history be compared with the committed records of the group with that id, and
+// says whether its share.isolation.level is read_committed.
+func (s *Shares) Follow(group string, readCommitted bool) {
+	s.group, s.committed, s.state.coordinators.letters = group, readCommitted, s
+}
+
+// withheld returns the batch at an offset if the group must not get it: the group reads committed
+// records, and the batch's transaction is aborted or open. Otherwise it returns none.
+func (s *Shares) withheld(partition int, offset int64) int32 {
+	if !s.committed {
+		return none
+	}
+	p := s.state.intern(s.partitions[partition])
+	id := p.committed.at(p, offset)
+	if id == none || !p.batches[id].transactional || p.batches[id].control {
+		return none
+	}
+	if p.txns.outcomeAt(offset) == Committed &&
+		!s.state.excuses.takeIf(RecordsLost, p.committed.lost.batches[id]) {
+		return none
+	}
+	return id
+}
+
+// isUncommitted reports whether a record that was delivered should have been withheld. A range of
+// acquired offsets also covers the records that compaction has removed.
+func (s *Shares) isUncommitted(partition int, offset int64) bool {
+	p, id := s.state.intern(s.partitions[partition]), s.withheld(partition, offset)
+	return id != none && !s.state.excuses.takeIf(RecordsLost, p.committed.lost.batches[id]) &&
+		!s.state.exempt(checks.AbortMarkerCompacted, offset < p.cleaned.to) &&
+		!s.isDeleted(partition, offset)
 }
 
 func (s *Shares) at(partition int, offset int64) *sharedRecord {
@@ -99,6 +128,8 @@ func (s *Shares) Delivered(
 	case (wasDone || wasGivenBack) && s.state.excuses.takeIf(LeaderDeposed, d.isByDeposed):
 	case wasDone:
 		return s.violation(partition, offset, now, "%s was given %s, which was done at %s", member, name, Seconds(r.done))
+	case s.isUncommitted(partition, offset):
+		return s.violation(partition, offset, now, "%s was given %s, whose transaction is not committed", member, name)
 	case count > s.limit:
 		return s.violation(partition, offset, now, "%s was delivered %d times, and the limit is %d", name, count, s.limit)
 	case wasGivenBack:
@@ -184,7 +215,7 @@ func (s *Shares) isDeleted(partition int, offset int64) bool {
 func (s *Shares) Missing(partition int, start, end int64) int64 {
 	for offset := start; offset < end; offset++ {
 		if r := s.at(partition, offset); !s.isOver(partition, r) && !s.isDeleted(partition, offset) &&
-			!s.IsLost(partition, offset) {
+			s.withheld(partition, offset) == none && !s.IsLost(partition, offset) {
 			return offset
 		}
 	}
@@ -233,7 +264,7 @@ func as(checker string, found []Violation) []Violation {
 // configuration allows. Another record may be at that offset now.
 func (s *Shares) IsLost(partition int, offset int64) bool {
 	p := s.state.intern(s.partitions[partition])
-	lost := p.expectedLoss(offset) != NoExcuse || s.stored(partition).isLost(offset)
+	lost := p.committed.lost.has(offset) || s.stored(partition).isLost(offset)
 	return s.state.excuses.takeIf(RecordsLost, lost)
 }
 

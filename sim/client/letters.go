@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/schedule"
@@ -103,46 +102,3 @@ func (l *letters) tell(r record.Record, letter check.Letter) {
 	l.all.reportAll(l.all.shares.Wrote(partition, offset, letter, l.all.world.Now()))
 }
 
-// wantsLetters gives the group its dead-letter topic.
-func (s *sharer) wantsLetters(then func()) {
-	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	r := kmsg.NewIncrementalAlterConfigsRequestResource()
-	r.ResourceType, r.ResourceName = kmsg.ConfigResourceTypeGroupConfig, schedule.ShareGroup
-	for _, kv := range [][2]string{
-		{"errors.deadletterqueue.topic.name", schedule.DeadLetterTopic},
-		{"errors.deadletterqueue.copy.record.enable", "true"},
-	} {
-		c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-		c.Name, c.Value = kv[0], &kv[1]
-		r.Configs = append(r.Configs, c)
-	}
-	req.Version, req.Resources = 1, append(req.Resources, r)
-	s.Send(s.AnyBroker(), req, s.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
-		if err == nil {
-			err = kerr.ErrorForCode(resp.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode)
-		}
-		if err != nil {
-			s.Loop.After(RetryBackoff, func() { s.wantsLetters(then) })
-			return
-		}
-		s.awaitWish(then)
-	}), false)
-}
-
-// awaitWish waits until each broker knows of the dead-letter topic. A leader that has yet to hear of it
-// gives up records without a letter.
-func (s *sharer) awaitWish(then func()) {
-	for _, n := range s.all.cluster.Machines {
-		if !n.IsBroker() || n.Up() && n.Failed == nil && n.Broker.Image() != nil && hasWish(n.Broker.Image()) {
-			continue
-		}
-		s.Loop.After(RetryBackoff, func() { s.awaitWish(then) })
-		return
-	}
-	then()
-}
-
-func hasWish(img *metadata.Image) bool {
-	_, ok := img.ConfigValue(metadata.ResourceGroup, schedule.ShareGroup, "errors.deadletterqueue.topic.name")
-	return ok
-}

@@ -60,9 +60,36 @@ func (g *scratchGroup) consumerLife() []step {
 }
 
 func (g *scratchGroup) streamsLife() []step {
-	reader := subtopology{SubtopologyID: "0", SourceTopics: []string{g.partition().Topic}}
-	p := &streamsProtocol{process: g.client.Name, subtopologies: []subtopology{reader}}
+	p := &streamsProtocol{process: g.client.Name, subtopologies: g.drawTopology()}
 	return g.offsetsLife(g.heartbeatSteps(p))
+}
+
+// drawTopology returns a topology that reads the first topic. Some cannot run: a source topic is
+// missing, or joined topics have different numbers of partitions.
+func (g *scratchGroup) drawTopology() []subtopology {
+	const repartition = "scratch-repartition"
+	first := subtopology{SubtopologyID: "0", SourceTopics: []string{g.partition().Topic}}
+	last := g.client.topics[len(g.client.topics)-1].name
+	switch g.client.rand.IntN(4) {
+	case 0:
+		first.SourceTopics = append(first.SourceTopics, "absent")
+	case 1:
+		if last != g.partition().Topic {
+			first.SourceTopics = append(first.SourceTopics, last)
+			first.CopartitionGroups = []copartitionGroup{{SourceTopics: []int16{0, 1}}}
+		}
+	case 2: // the coordinator derives the partitions of a repartition topic that is joined
+		first.RepartitionSinkTopics = []string{repartition}
+		copies := int16(min(len(g.client.brokers), 3))
+		return []subtopology{first, {
+			SubtopologyID: "1", SourceTopics: []string{last},
+			RepartitionSourceTopics: []kmsg.TopicInfo{{Topic: repartition, ReplicationFactor: copies}},
+			CopartitionGroups: []copartitionGroup{
+				{SourceTopics: []int16{0}, RepartitionSourceTopics: []int16{0}},
+			},
+		}}
+	}
+	return []subtopology{first}
 }
 
 func (g *scratchGroup) shareLife() []step {

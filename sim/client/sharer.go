@@ -48,7 +48,7 @@ func newSharer(a *Clients, i int) *sharer {
 
 func (a *Clients) addSharers() {
 	if a.shares != nil {
-		a.shares.Follow(schedule.ShareGroup)
+		a.shares.Follow(schedule.ShareGroup, a.schedule.Options.Shares.Committed > 0)
 	}
 	for i := range a.schedule.Options.Shares.Members {
 		a.sharers = append(a.sharers, newSharer(a, i))
@@ -73,13 +73,11 @@ func (s *sharer) rebirth() {
 func (s *sharer) start() {
 	s.active = true
 	s.refresh()
-	switch {
-	case s.index > 0:
-	case s.all.schedule.Options.HasDeadLetters():
+	if s.index == 0 && s.all.schedule.Options.HasDeadLetters() {
 		s.readLetters()
-		s.wantsLetters(s.begin)
-	default:
-		s.begin()
+	}
+	if s.index == 0 {
+		s.configure(s.begin)
 	}
 	s.enterWhenReady()
 	s.dieLater()

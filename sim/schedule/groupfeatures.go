@@ -32,6 +32,9 @@ func (o *Options) drawGroupFeatures(seed uint64) {
 	if hasCoordinator && c.Metadata == 0 && o.For <= 30*time.Second && r.IntN(2) == 0 {
 		c.GroupAdmin = pickMillis(r, 100, 300)
 	}
+	if o.HasShares() && o.HasTransactions() {
+		o.Shares.Committed = min(r.IntN(4), 1)
+	}
 }
 
 // LeastOffsetsRetention is a lower bound of the brokers' offsets.retention.minutes.

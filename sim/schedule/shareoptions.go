@@ -16,10 +16,12 @@ type ShareOptions struct {
 	Lock    time.Duration // share.record.lock.duration.ms
 	Log     TopicOptions  // __share_group_state
 	Letters TopicOptions  // the group's dead-letter topic (KIP-1191); without partitions: it has none
+	// Committed is 1 if the group's share.isolation.level is read_committed.
+	Committed int
 }
 
 func (s *ShareOptions) fields() []field {
-	return append([]field{{"members", &s.Members}, {"lock", &s.Lock}}, s.Log.fields()[1:]...)
+	return append([]field{{"members", &s.Members}, {"lock", &s.Lock}, {"committed", &s.Committed}}, s.Log.fields()[1:]...)
 }
 
 // PlainShares is a share group of which a schedule's line says nothing else.
