@@ -101,4 +101,3 @@ func (l *letters) tell(r record.Record, letter check.Letter) {
 	}
 	l.all.reportAll(l.all.shares.Wrote(partition, offset, letter, l.all.world.Now()))
 }
-
