@@ -77,7 +77,8 @@ func (a *availability) begin(r *run) {
 // configurations without a fault that shows it.
 func (r *run) hasAdminClient() bool {
 	c := &r.schedule.Options.Cluster
-	return c.Sweep > 0 || c.Admin.Configs > 0 || c.Admin.Features > 0 || len(r.judge.workloads.all) > 0
+	return c.Sweep > 0 || c.Admin.Configs > 0 || c.Admin.Features > 0 ||
+		len(r.judge.workloads.all) > 0
 }
 
 // look is called after each turn, and checks a few times a simulated second.
@@ -90,7 +91,8 @@ func (a *availability) look(now scheduler.Instant) {
 	a.observeController()
 	a.checkFencing()
 	a.checkThrottle()
-	if a.exempt(checks.BoundsUnknown, !a.hold) || a.exempt(checks.ClusterAltered, a.stretch.isAltered) ||
+	if a.exempt(checks.BoundsUnknown, !a.hold) ||
+		a.exempt(checks.ClusterAltered, a.stretch.isAltered) ||
 		a.exempt(checks.FaultLingers, now <= a.stretch.start) {
 		a.steadySince = now
 		return

@@ -109,7 +109,7 @@ func (b bounds) abort(hasSilentNode bool) time.Duration {
 	if hasSilentNode {
 		timeout = max(timeout, markerRequest)
 	}
-	return timeout + b.node.Transactions.AbortInterval + 2*b.replication()
+	return timeout + b.node.Transactions.AbortInterval + b.replication() + 2*b.step()
 }
 
 // calm is how long after its last change the cluster has finished reacting (A8, A9).
@@ -141,8 +141,8 @@ func (b bounds) clientWindow() time.Duration {
 
 // replicationWindow is the same for throttled replication.
 func (b bounds) replicationWindow() time.Duration {
-	windows, seconds := b.number("replication.quota.window.num"), "replication.quota.window.size.seconds"
-	return time.Duration((windows+1)*b.number(seconds)) * time.Second
+	length := time.Duration(b.number("replication.quota.window.size.seconds")) * time.Second
+	return time.Duration(b.number("replication.quota.window.num")+1) * length
 }
 
 // number returns the value of a numeric broker key.

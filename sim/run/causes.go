@@ -27,7 +27,8 @@ func (a *availability) onDecision(node int32, e *event.Event, now scheduler.Inst
 		a.checkCause(node, e)
 	}
 	a.steadySince = now
-	if c := &a.candidacies; e.Kind == event.RaftBecame && e.Note == "candidate" && e.Epoch > c.epoch {
+	c := &a.candidacies
+	if e.Kind == event.RaftBecame && e.Note == "candidate" && e.Epoch > c.epoch {
 		if c.epoch, c.count = e.Epoch, c.count+1; now <= a.stretch.start {
 			c.count = 0
 		}
@@ -56,12 +57,15 @@ func (a *availability) checkCause(node int32, e *event.Event) {
 // changed for a while, so that is the state before this change.
 func (a *availability) checkPartitionCause(node int32, e *event.Event) {
 	c := a.run.cluster
-	before, after := c.NewestImage().Partition(e.Partition), c.ControllerImage(node).Partition(e.Partition)
+	before := c.NewestImage().Partition(e.Partition)
+	after := c.ControllerImage(node).Partition(e.Partition)
 	if before == nil || before.Leader < 0 || before.TopicID != e.TopicID ||
 		a.run.schedule.Options.Topic(e.Partition.Topic) == nil { // the schedule's topics only
 		return
 	}
-	isDropped := func(id int32) bool { return a.stretch.isHealthy(id) && !slices.Contains(after.ISR, id) }
+	isDropped := func(id int32) bool {
+		return a.stretch.isHealthy(id) && !slices.Contains(after.ISR, id)
+	}
 	isPreferred := after.Leader != before.Leader && after.Leader == after.Replicas[0]
 	switch {
 	case slices.ContainsFunc(before.ISR, isDropped):

@@ -43,7 +43,8 @@ func (a *availability) punctualSince(n *cluster.Node) (since scheduler.Instant) 
 	for _, k := range a.run.chaos.Active {
 		kind := k.Fault.Kind
 		switch {
-		case kind != schedule.Pause && kind != schedule.HangingFollower && kind != schedule.ClockDrift:
+		case !kind.Has(schedule.StopsTime) && kind != schedule.HangingFollower &&
+			kind != schedule.ClockDrift:
 		case k.Target() != n.Name:
 		case !k.Ended || kind == schedule.ClockDrift: // a timer of then may still be armed
 			return a.now
@@ -66,8 +67,8 @@ func (a *availability) checkUnfencing(img *metadata.Image) (isDone bool) {
 			isDone = false
 			a.compared(checks.A1)
 			if a.waited(wait{checker: checks.A1, id: b.ID}, 0) > a.bounds.unfence() {
-				a.violate(checks.A1, "controller %d has kept the healthy broker %d fenced for more "+
-					"than %s", a.controller.ID, b.ID, a.bounds.unfence())
+				a.violate(checks.A1, "controller %d has kept the healthy broker %d fenced for "+
+					"more than %s", a.controller.ID, b.ID, a.bounds.unfence())
 			}
 		}
 		return true
@@ -161,8 +162,8 @@ func (a *availability) checkPartition(img *metadata.Image, p *metadata.Partition
 	leader := a.knownLeader(p)
 	if leader == nil {
 		if a.waited(wait{checker: checks.A3, partition: p.Key()}, 0) > a.bounds.reaction() {
-			a.violate(checks.A3, "%s has had no leader that all healthy brokers know for more than "+
-				"%s; the controller has leader %d and ISR %v",
+			a.violate(checks.A3, "%s has had no leader that all healthy brokers know for "+
+				"more than %s; the controller has leader %d and ISR %v",
 				p.Key(), a.bounds.reaction(), p.Leader, p.ISR)
 		}
 		return false
@@ -221,7 +222,8 @@ func (a *availability) onStopped(node int32, now scheduler.Instant) {
 	a.compared(checks.A3)
 	a.run.cluster.NewestImage().Partitions(func(p *metadata.Partition) bool {
 		if p.Leader == node {
-			a.violate(checks.A3, "broker %d still leads %s after its controlled shutdown", node, p.Key())
+			a.violate(checks.A3, "broker %d still leads %s after its controlled shutdown",
+				node, p.Key())
 		}
 		return p.Leader != node
 	})
@@ -250,8 +252,9 @@ func (a *availability) checkShrink(p *metadata.Partition, leader *replica.Partit
 	if id := p.ISR[at]; end > first.offset && a.stretch.of(id) != leaving {
 		a.compared(checks.A4)
 		if a.waited(wait{checker: checks.A4, partition: p.Key(), id: id}, 0) > a.bounds.shrink() {
-			a.violate(checks.A4, "leader %d has kept broker %d in the ISR of %s, though that broker "+
-				"has lagged for more than %s", p.Leader, id, p.Key(), a.bounds.shrink())
+			a.violate(checks.A4, "leader %d has kept broker %d in the ISR of %s, though that "+
+				"broker has lagged for more than %s",
+				p.Leader, id, p.Key(), a.bounds.shrink())
 		}
 	}
 	return false
@@ -271,7 +274,7 @@ func (a *availability) canCommit(p *metadata.Partition) bool {
 // its leader. A broker responds in order, so the producer's other partitions there count too.
 func (a *availability) checkProducers(img *metadata.Image) {
 	for _, p := range a.run.clients.Producers {
-		if p.IsLimited() || a.stretch.suffers(p.Name, schedule.Isolate, schedule.IsolateNodes) {
+		if p.IsLimited() || a.stretch.isCutOff(p.Name) {
 			continue
 		}
 		for _, l := range p.Lanes {
@@ -286,8 +289,9 @@ func (a *availability) checkProducers(img *metadata.Image) {
 			a.compared(checks.A5)
 			w := wait{checker: checks.A5, partition: l.Part.ID, id: int32(p.Index())}
 			if bound := a.bounds.acknowledgement(); a.waited(w, l.Batches[0].First) > bound {
-				a.violate(checks.A5, "leader %d of %s has not acknowledged record %d of %s within %s, "+
-					"though its ISR is healthy", l.Part.Leader, l.Part.ID, l.Batches[0].First, p.Name, bound)
+				a.violate(checks.A5, "leader %d of %s has not acknowledged record %d of %s "+
+					"within %s, though its ISR is healthy",
+					l.Part.Leader, l.Part.ID, l.Batches[0].First, p.Name, bound)
 			}
 		}
 	}

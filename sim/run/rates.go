@@ -34,10 +34,14 @@ type quotaMeters struct {
 	connected     time.Duration
 }
 
-// meter is the start of a measurement.
+// meter is how many bytes a client had moved at an instant.
 type meter struct {
 	since scheduler.Instant
 	bytes int64
+}
+
+func (m meter) until(end meter) (bytes int64, elapsed time.Duration) {
+	return end.bytes - m.bytes, end.since.Sub(m.since).Round(time.Millisecond)
 }
 
 // checkQuotas (A10) runs at each look at a calm cluster.
@@ -77,15 +81,16 @@ func (a *availability) checkQuota(u *client.QuotaUse, m *quotaMeters) {
 		m.backlog = here
 	}
 	a.compared(checks.A10)
-	window, calm, backlog := a.bounds.clientWindow(), a.now.Sub(m.calm.since), a.now.Sub(m.backlog.since)
-	if _, most := a.bounds.rate(u.Limit, u.Burst, window, calm); u.Bytes-m.calm.bytes > most {
+	window := a.bounds.clientWindow()
+	moved, elapsed := m.calm.until(here)
+	if _, most := a.bounds.rate(u.Limit, u.Burst, window, elapsed); moved > most {
 		a.violate(checks.A10, "broker %d let %s move %d bytes in %s, with a quota of %d bytes a "+
-			"second", u.Broker, u.Client, u.Bytes-m.calm.bytes, calm.Round(time.Millisecond), u.Limit)
+			"second", u.Broker, u.Client, moved, elapsed, u.Limit)
 	}
-	if least, _ := a.bounds.rate(u.Limit, u.Burst, window, backlog); u.Bytes-m.backlog.bytes < least {
-		a.violate(checks.A10, "broker %d starved %s: it moved only %d bytes in %s, with a quota of "+
-			"%d bytes a second", u.Broker, u.Client, u.Bytes-m.backlog.bytes,
-			backlog.Round(time.Millisecond), u.Limit)
+	moved, elapsed = m.backlog.until(here)
+	if least, _ := a.bounds.rate(u.Limit, u.Burst, window, elapsed); moved < least {
+		a.violate(checks.A10, "broker %d starved %s: it moved only %d bytes in %s, with a quota "+
+			"of %d bytes a second", u.Broker, u.Client, moved, elapsed, u.Limit)
 	}
 }
 
@@ -153,8 +158,9 @@ func (a *availability) checkThrottle() {
 	}
 	switch {
 	case c.bytes > most:
-		a.violate(checks.A11, "broker %d copied %d bytes of %s in %s, with a throttle of %d bytes a "+
-			"second", c.follower, c.bytes, c.partition, elapsed.Round(time.Millisecond), limit)
+		a.violate(checks.A11, "broker %d copied %d bytes of %s in %s, with a throttle of %d "+
+			"bytes a second",
+			c.follower, c.bytes, c.partition, elapsed.Round(time.Millisecond), limit)
 	case c.bytes < least && a.isCopyingAlone(k):
 		a.violate(checks.A11, "broker %d is starved: it copied only %d bytes of %s in %s, with a "+
 			"throttle of %d bytes a second", c.follower, c.bytes, c.partition,

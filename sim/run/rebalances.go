@@ -26,7 +26,7 @@ type watchedGroup struct {
 	isPlain bool
 
 	members     []group.MemberView // at the last look
-	changes     int64              // how many members have joined, left or expired, and rebalances begun
+	changes     int64              // joins, departures and rebalances so far
 	changed     scheduler.Instant  // when the last of those was
 	stableSince scheduler.Instant
 	seen        scheduler.Instant // the last look that found the group stable
@@ -35,7 +35,9 @@ type watchedGroup struct {
 // watchGroups lists the groups of a schedule.
 func watchGroups(b bounds) (all []*watchedGroup) {
 	o := b.options
-	millis := func(key string) time.Duration { return time.Duration(b.number(key)) * time.Millisecond }
+	millis := func(key string) time.Duration {
+		return time.Duration(b.number(key)) * time.Millisecond
+	}
 	for i := range o.Groups {
 		x := &o.Groups[i]
 		g := &watchedGroup{
@@ -50,7 +52,9 @@ func watchGroups(b bounds) (all []*watchedGroup) {
 	}
 	if o.HasShares() {
 		session := millis("group.share.session.timeout.ms")
-		all = append(all, &watchedGroup{id: schedule.ShareGroup, session: session, hasFixedTopics: true})
+		all = append(all, &watchedGroup{
+			id: schedule.ShareGroup, session: session, hasFixedTopics: true,
+		})
 	}
 	if o.Cluster.Threads > 0 && len(all) > 0 { // else the brokers create __consumer_offsets
 		session := millis("group.streams.session.timeout.ms")
@@ -116,8 +120,8 @@ func (a *availability) checkMembers(
 		}
 		heard := a.run.cluster.Net.LastHeard(m.ClientID, coordinator.Name)
 		if hasDied || a.now.Sub(heard) > bound || slices.Contains(old, m.ClientID) {
-			a.violate(checks.A6, "coordinator %d has kept a member of group %s that has been silent "+
-				"for more than %s (on %s)", coordinator.ID, g.id, bound, m.ClientID)
+			a.violate(checks.A6, "coordinator %d has kept a member of group %s that has been "+
+				"silent for more than %s (on %s)", coordinator.ID, g.id, bound, m.ClientID)
 		}
 		old = append(old, m.ClientID)
 	}
@@ -138,8 +142,8 @@ func (a *availability) checkRebalance(g *watchedGroup, view *group.View, epoch i
 	}
 	w := wait{checker: checks.A6, partition: g.home, id: 2, member: g.id}
 	if bound := a.bounds.rebalance(g); a.waited(w, g.changes<<32+int64(epoch)) > bound {
-		a.violate(checks.A6, "the rebalance of group %s has not finished within %s: the group is %s",
-			g.id, bound, view.State)
+		a.violate(checks.A6, "the rebalance of group %s has not finished within %s: the group "+
+			"is %s", g.id, bound, view.State)
 	}
 }
 
@@ -156,36 +160,48 @@ func (a *availability) onGroupEvent(node int32, e *event.Event, now scheduler.In
 		return
 	}
 	g := a.groups[at]
-	if a.isGroupCalm(g, now) {
+	if a.isCalm(now) {
 		a.stretch.observe(now) // a fault may have begun since the last look
 	}
-	if a.isGroupCalm(g, now) && a.stretch.isHealthy(node) {
-		a.checkGroupCause(g, node, e, now)
+	switch {
+	case !a.isCalm(now) || !a.stretch.isHealthy(node):
+	case e.Kind == event.RebalanceBegan && a.isGroupCalm(g, now) && g.isNeedless(e.Reason):
+		a.violate(checks.A9, "coordinator %d rebalanced group %s (%s), though its members and "+
+			"topics are unchanged", node, g.id, e.Reason)
+	case e.Kind == event.MemberExpired && g.isPlain && a.haveMembersSettled(g, e.Reason, now):
+		a.checkExpiry(g, node, e)
 	}
 	g.changed, g.changes = now, g.changes+1
 }
 
-func (a *availability) checkGroupCause(g *watchedGroup, node int32, e *event.Event, now scheduler.Instant) {
-	switch {
-	case e.Kind == event.RebalanceBegan && g.isNeedless(e.Reason):
-		a.violate(checks.A9, "coordinator %d rebalanced group %s (%s), though its members and "+
-			"topics are unchanged", node, g.id, e.Reason)
-	case e.Kind == event.MemberExpired && g.isPlain:
-		at := slices.IndexFunc(g.members, func(m group.MemberView) bool { return m.ID == e.Member })
-		if at < 0 {
-			return
-		}
-		// After a whole calm session, the member has found its coordinator.
-		host := g.members[at].ClientID
-		isCut := a.stretch.suffers(host, schedule.Isolate, schedule.IsolateNodes)
-		if !isCut && !a.run.clients.HasDied(host) && a.isCalm(now.Add(-g.session)) {
-			a.violate(checks.A9, "coordinator %d expired the live member of group %s on %s (%s)",
-				node, g.id, host, e.Reason)
-		}
+// haveMembersSettled reports whether the members that lost their coordinator during a fault, and
+// the ids that they left behind, have expired by now. During a rebalance, a live member may also
+// miss a short rebalance timeout.
+func (a *availability) haveMembersSettled(
+	g *watchedGroup, why event.Reason, now scheduler.Instant,
+) bool {
+	if a.isGroupCalm(g, now) {
+		return a.isCalm(now.Add(-g.session))
+	}
+	return why == event.ReasonSessionTimeout && !g.renewsSessions &&
+		a.isCalm(now.Add(-a.bounds.expiry(g)))
+}
+
+func (a *availability) checkExpiry(g *watchedGroup, node int32, e *event.Event) {
+	at := slices.IndexFunc(g.members, func(m group.MemberView) bool { return m.ID == e.Member })
+	if at < 0 {
+		return
+	}
+	a.compared(checks.A9)
+	host := g.members[at].ClientID
+	if !a.run.clients.HasDied(host) && !a.stretch.isCutOff(host) {
+		a.violate(checks.A9, "coordinator %d expired the live member of group %s on %s (%s)",
+			node, g.id, host, e.Reason)
 	}
 }
 
 // isNeedless reports whether a calm group's members cannot have caused a rebalance with a reason.
 func (g *watchedGroup) isNeedless(why event.Reason) bool {
-	return g.isPlain || g.hasFixedTopics && (why == event.ReasonTopics || why == event.ReasonLostAssignment)
+	return g.isPlain ||
+		g.hasFixedTopics && (why == event.ReasonTopics || why == event.ReasonLostAssignment)
 }

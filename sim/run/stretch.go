@@ -116,7 +116,7 @@ func (s *stretch) conditionOf(n *cluster.Node) condition {
 	switch {
 	case !n.Up() || n.Broker.Failure() != nil || n.Loop.Paused():
 		return dead
-	case s.suffers(n.Name, schedule.Isolate, schedule.IsolateNodes):
+	case s.isCutOff(n.Name):
 		return dead
 	case !n.Ready || n.LogDirLost || n.IsController() && !n.Broker.Raft().MayVote():
 		return unknown
@@ -131,8 +131,14 @@ func (s *stretch) conditionOf(n *cluster.Node) condition {
 // suffers reports whether a fault of one of some kinds is under way on a host.
 func (s *stretch) suffers(host string, kinds ...schedule.Kind) bool {
 	return slices.ContainsFunc(s.run.chaos.Active, func(k *fault.Strike) bool {
-		return !k.Ended && k.Held == nil && k.Target() == host && slices.Contains(kinds, k.Fault.Kind)
+		return !k.Ended && k.Held == nil && k.Target() == host &&
+			slices.Contains(kinds, k.Fault.Kind)
 	})
+}
+
+// isCutOff reports whether a host can reach no node.
+func (s *stretch) isCutOff(host string) bool {
+	return s.suffers(host, schedule.Isolate, schedule.IsolateNodes)
 }
 
 // countDelays sums the hits of the buggify sites, but for those that only change how a log is
@@ -144,8 +150,8 @@ func (s *stretch) countDelays() (hits uint64) {
 			buggify.IndexEvicted, buggify.RecoverAll, buggify.DistrustClean, buggify.DistrustEpochs,
 			buggify.CheckpointSkip, buggify.RetentionNow, buggify.CleanNow, buggify.CleanMapFull,
 			buggify.CleanAbandon, buggify.EarlyEmpty, buggify.SessionReset, buggify.ISRCheckEarly,
-			buggify.RaftEmptyEarly, buggify.DeliverOne, buggify.RebalanceNow, buggify.SessionEvicted,
-			buggify.SessionRefused:
+			buggify.RaftEmptyEarly, buggify.DeliverOne, buggify.RebalanceNow,
+			buggify.SessionEvicted, buggify.SessionRefused:
 		default:
 			hits += s.run.buggify.Hits[a.Site]
 		}

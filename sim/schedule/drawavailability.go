@@ -51,7 +51,7 @@ func (v Variant) drawAvailability(seed uint64) *Schedule {
 		o.drawQuotas(r)
 	case n < 4:
 		s.drawThrottle(r)
-	case n < 10:
+	case n < 9:
 		s.drawLongFaults(r, drawPartition(r, o))
 	default:
 		s.drawCoordinated(r)
@@ -150,12 +150,16 @@ func (s *Schedule) drawCoordinated(r *rand.Rand) {
 		o.Txns, o.Consumers[0].Committed = []TxnOptions{x}, true
 		home, client = o.transactionPartition(TransactionalID(0)), TransactorName(0)
 	}
-	s.drawLongFaults(r, home)
-	o.For = max(o.For, 24*time.Second)
-	if len(s.Faults) < 2 && r.IntN(2) == 0 {
+	o.For = 24 * time.Second
+	cutsClient := r.IntN(2) == 0
+	if !cutsClient || r.IntN(3) == 0 {
+		s.drawLongFaults(r, home)
+	}
+	if cutsClient && len(s.Faults) < 2 {
 		at := span{3 * time.Second, 6 * time.Second}.draw(r)
 		s.Faults = append(s.Faults, Fault{
-			Label: Isolate.String() + "/client", Kind: Isolate, At: at, For: o.For - at, Target: client,
+			Label: Isolate.String() + "/client", Kind: Isolate, Target: client,
+			At: at, For: o.For - at,
 		})
 	}
 }
