@@ -8,16 +8,17 @@ import (
 
 // sweepPauses is how many of the sweep's pauses fit into the main phase. The sweep sends fewer
 // requests, because it waits for each response.
-const sweepPauses = 1500
+const sweepPauses = 1200
 
-// drawSweep gives some seeds the client that sends every API in every version. It prefers seeds
-// with an authorizer, where some of its requests are denied.
+// drawSweep gives some short seeds the client that sends every API in every version. It prefers
+// seeds with an authorizer, where some of its requests are denied.
 func (o *Options) drawSweep(seed uint64) {
 	oneIn := 16
 	if o.Cluster.Guests > 0 {
 		oneIn = 5
 	}
-	if virtual.Rand(seed, "options/sweep").IntN(oneIn) > 0 || o.HasQuotas() {
+	isCheap := o.For <= 15*time.Second && !o.HasQuotas() // a quota needs its producer's full rate
+	if virtual.Rand(seed, "options/sweep").IntN(oneIn) > 0 || !isCheap {
 		return
 	}
 	o.Cluster.Sweep = (o.For / sweepPauses).Truncate(time.Microsecond)

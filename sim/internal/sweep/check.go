@@ -184,8 +184,10 @@ func (x *exchange) checkRepeated() string {
 	if x.whole == nil || !isSame(x.whole.sent, x.sent, x.Node) {
 		return ""
 	}
-	// A node that lags may not know the part's topic, and the request may have reached any node.
-	lags := func(n Node) bool { return n.Offset != x.sent.Offset }
+	// A node that lags may not know the part's topic. A group's coordinator may ask any other node.
+	lags := func(n Node) bool {
+		return n.Offset != x.sent.Offset && (n.ID == x.Node || x.group != "")
+	}
 	if slices.ContainsFunc(x.whole.sent.Nodes, lags) {
 		return ""
 	}
