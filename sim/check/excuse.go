@@ -75,7 +75,7 @@ var excuseRows = [NumExcuses]ExcuseRow{
 	LateRequest: {"late-request", "P6", "transaction.version 1: a late request was taken for one of the producer's next transaction (KIP-890)"},
 
 	RecordsLost:      {"records-lost", "P2", "the partition has lost the records at that offset, or records of that transaction, as its configuration allows"},
-	OffsetsLost:      {"offsets-lost", "P7", "__consumer_offsets has lost records, as its configuration allows"},
+	OffsetsLost:      {"offsets-lost", "P7", "__consumer_offsets has lost that commit, or records of that group's members, as its configuration allows"},
 	DecisionsLost:    {"decisions-lost", "P6", "__transaction_state has lost records of that transactional id, as its configuration allows"},
 	TransactionHangs: {"transaction-hangs", "P9", "a transaction stays open, because records of it or decisions about it are lost, as the configuration allows"},
 	MemberMisled:     {"member-misled", "P6", "a coordinator that has a successor, and does not know it, told a member an old offset"},
