@@ -51,6 +51,7 @@ var edges = map[string]map[string]string{
 		"sync":                      "pools of codecs: validation runs on many goroutines, off the loop",
 		compress + "gzip":           "codec 1",
 		compress + "s2":             "codec 2; the decoder only: the encoder differs between machines",
+		"github.com/golang/snappy":  "codec 2; the encoder only",
 		"github.com/pierrec/lz4/v4": "codec 3",
 		compress + "zstd":           "codec 4",
 		kafka + "kerr":              "verdicts on a batch are Kafka's errors",

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/golang/snappy"
 	"github.com/klauspost/compress/s2"
 )
 
@@ -16,6 +17,12 @@ const xerialHeader = 16
 
 // maxSnappyRatio bounds what a block may claim to hold: a copy of two bytes yields at most 64.
 const maxSnappyRatio = 32
+
+// appendSnappy appends src as one block. s2's encoder writes other bytes on amd64 than on other
+// machines, so a simulation that used it would not replay everywhere.
+func appendSnappy(dst, src []byte) []byte {
+	return append(dst, snappy.Encode(nil, src)...)
+}
 
 func readSnappy(dst, src []byte, limit int) ([]byte, error) {
 	if !bytes.HasPrefix(src, xerialMagic) {
