@@ -19,6 +19,7 @@ import (
 type configAdmin struct {
 	*administrator
 	created bool
+	keys    []dynamicKey // a few, so that the values of topic, broker and cluster meet
 	probes  int
 	huge    bool // one of its next batches is to be huge
 
@@ -52,15 +53,15 @@ var (
 	afterMaxKey = dynamicKey{"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms",
 		"3600000", []string{"60000"}, month}
 	maxBytesKey = dynamicKey{"max.message.bytes", "message.max.bytes", "1048588",
-		[]string{"600"}, []string{"2000000"}}
+		[]string{"600"}, []string{"2000000", "3000000"}}
 
 	dynamicKeys = []dynamicKey{
 		compressionKey, compressionKey, timestampTypeKey, beforeMaxKey, afterMaxKey, maxBytesKey,
 		{"segment.index.bytes", "log.index.size.max.bytes", "10485760",
-			[]string{"24"}, []string{"1048576"}},
-		{"", "max.connections", "2147483647", nil, []string{"10000"}},
-		{"", "max.connections.per.ip", "2147483647", nil, []string{"10000"}},
-		{"", "max.connection.creation.rate", "2147483647", nil, []string{"100000"}},
+			[]string{"24"}, []string{"1048576", "2097152"}},
+		{"", "max.connections", "2147483647", nil, []string{"10000", "20000"}},
+		{"", "max.connections.per.ip", "2147483647", nil, []string{"10000", "20000"}},
+		{"", "max.connection.creation.rate", "2147483647", nil, []string{"100000", "200000"}},
 	}
 )
 
@@ -73,12 +74,15 @@ func (x *configAdmin) effective(k dynamicKey, img *metadata.Image, broker int32)
 }
 
 func newConfigAdmin(a *administrator) func() {
-	x := &configAdmin{administrator: a, huge: a.rand.IntN(3) == 0, mutations: map[int32]*mutations{}}
+	x := &configAdmin{administrator: a, huge: a.rand.IntN(3) > 0, mutations: map[int32]*mutations{}}
+	for range 3 {
+		x.keys = append(x.keys, draw(a, dynamicKeys...))
+	}
 	return x.step
 }
 
 func (x *configAdmin) step() {
-	n, k := x.readyBroker(), draw(x.administrator, dynamicKeys...)
+	n, k := x.readyBroker(), draw(x.administrator, x.keys...)
 	switch at := x.rand.IntN(9); {
 	case !x.created:
 		x.create(n)

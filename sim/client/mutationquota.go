@@ -16,12 +16,16 @@ import (
 
 // The config admin gives itself a controller_mutation_rate (KIP-599), and validates the creation of
 // topics, which counts against the quota. I37: the controller accepts a request only while the
-// client's token bucket is not overdrawn, and never rejects the first one.
+// client's token bucket is not overdrawn, and accepts the first copy of the first one.
 const (
 	mutationRate       = 1  // partitions per second
 	mutationBurst      = 11 // the rate over the default of controller.quota.window.num
 	mutationPartitions = 8  // in each request
 )
+
+// forwardBackoff is the least time after which a broker forwards a request again. Each copy counts
+// against the quota.
+const forwardBackoff = 100 * time.Millisecond
 
 // mutations is what the client has asked of one controller process.
 type mutations struct {
@@ -40,7 +44,7 @@ func (m *mutations) judge(accepted bool, now scheduler.Instant) string {
 	case accepted && earlier > mutationBurst+mutationRate*int64(elapsed/time.Second+1):
 		return fmt.Sprintf("a client with controller_mutation_rate=%d was not throttled after %d "+
 			"partitions in %s", mutationRate, earlier, elapsed)
-	case !accepted && m.sent == mutationPartitions:
+	case !accepted && m.sent == mutationPartitions && elapsed < forwardBackoff:
 		return "a client's first CreateTopics exceeded its controller_mutation_rate"
 	}
 	return ""
