@@ -68,7 +68,8 @@ func memberLeft(_ *node, e *event.Event) string {
 
 // transactionAborted is logged at INFO unless the producer itself aborted, which is routine.
 func transactionAborted() eventLine {
-	line := says(loggerCoordinator, levelInfo, "aborted the transaction of %s: %s", transactionOf, reasonOf)
+	line := says(loggerCoordinator, levelInfo, "aborted the transaction of %s: %s",
+		transactionOf, reasonOf)
 	line.levelOf = func(_ *node, e *event.Event) level {
 		return levelIf(e.Reason == event.ReasonRequested, levelDebug, levelInfo)
 	}

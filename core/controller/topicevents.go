@@ -10,7 +10,8 @@ import (
 func (c *Controller) topicEvents(records []metadata.Record) (events []event.Event) {
 	add := func(kind event.Kind, name string, id [16]byte, partitions int) {
 		events = append(events, event.Event{
-			Kind: kind, Topic: name, TopicID: id, Len: int64(partitions), Peer: -1, Epoch: -1, Offset: -1,
+			Kind: kind, Topic: name, TopicID: id, Len: int64(partitions), Peer: -1, Epoch: -1,
+			Offset: -1,
 		})
 	}
 	for _, r := range records {

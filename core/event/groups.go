@@ -18,7 +18,8 @@ const (
 )
 
 var groupTypeNames = [...]string{
-	ClassicGroup: "classic", ConsumerGroup: "consumer", ShareGroup: "share", StreamsGroup: "streams",
+	ClassicGroup: "classic", ConsumerGroup: "consumer", ShareGroup: "share",
+	StreamsGroup: "streams",
 }
 
 // String returns the type's name in ListGroups.

@@ -70,8 +70,9 @@ func (c *consumerGroup) assignorOf(s *subscriptions) string {
 	return s.preferredAssignor(c.machine.coordinator.cfg.Assignors[0])
 }
 
-// hasLostTargets reports whether partitions are assigned to no member though nothing has changed. The group's log
-// has lost records then, in an unclean election or behind a compaction of what was lost later.
+// hasLostTargets reports whether partitions are assigned to no member though nothing has
+// changed. The group's log has lost records then, in an unclean election or after a compaction of
+// what was lost later.
 func (c *consumerGroup) hasLostTargets(s *subscriptions) bool {
 	if c.epoch != c.assignmentEpoch {
 		return false

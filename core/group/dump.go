@@ -64,7 +64,8 @@ func (c *consumerGroup) dump() []coordinator.Record {
 }
 
 func (c *shareGroup) dump() []coordinator.Record {
-	return append(c.dumpMembership(), c.epochRecord(c.epoch, c.metadataHash), c.readyRecord(c.ready))
+	return append(c.dumpMembership(), c.epochRecord(c.epoch, c.metadataHash),
+		c.readyRecord(c.ready))
 }
 
 func (c *streamsGroup) dump() []coordinator.Record {

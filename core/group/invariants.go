@@ -25,7 +25,8 @@ func (c *modernGroup[A, X]) checkInvariants() {
 			"group %q: member %q has no session", id, mb.id)
 	}
 	for _, member := range sortedKeys(c.timers) {
-		invariant.Check(c.members[member] != nil, "group %q: %q has timers and is no member", id, member)
+		invariant.Check(c.members[member] != nil,
+			"group %q: %q has timers and is no member", id, member)
 	}
 	c.typ.checkIndex()
 }
@@ -61,7 +62,8 @@ func (c *consumerGroup) checkIndex() {
 func (c *consumerGroup) checkExclusive(was, is *consumerMember, hasAssigned bool) {
 	for _, p := range is.assigned.sorted() {
 		invariant.Check(was.assigned.has(p) || c.owners[p] == 1,
-			"group %q: member %q got partition %d, which another member has", c.group.id, is.id, p.index)
+			"group %q: member %q got partition %d, which another member has", c.group.id, is.id,
+			p.index)
 	}
 	if hasAssigned {
 		checkDisjoint(c.modernGroup, func(s partitionSet) map[topicPartition]int32 { return s })
@@ -79,8 +81,10 @@ func (c *streamsGroup) checkIndex() {
 
 func (c *streamsGroup) checkExclusive(was, is *streamsMember, hasAssigned bool) {
 	for _, t := range is.assigned[streams.Active].Sorted() {
-		invariant.Check(was.assigned[streams.Active].Has(t) || c.holders[holding{streams.Active, "", t}] == 1,
-			"group %q: member %q got task %v, which is active in another member", c.group.id, is.id, t)
+		holders := c.holders[holding{streams.Active, "", t}]
+		invariant.Check(was.assigned[streams.Active].Has(t) || holders == 1,
+			"group %q: member %q got task %v, which is active in another member", c.group.id,
+			is.id, t)
 	}
 	if hasAssigned {
 		checkDisjoint(c.modernGroup, func(t roleTasks) map[streams.Task]int32 { return t[streams.Active] })
@@ -111,10 +115,12 @@ func (c *classic) checkInvariants() {
 			supported[p.name]++
 		}
 	}
-	invariant.Check(joining == c.joining, "group %q: %d members wait, not %d", id, joining, c.joining)
+	invariant.Check(joining == c.joining,
+		"group %q: %d members wait, not %d", id, joining, c.joining)
 	invariant.Check(maps.Equal(supported, c.supported), "group %q: wrong counts of protocols", id)
 	for _, mb := range append(sortedValues(c.byID), sortedValues(c.byIns)...) {
-		invariant.Check(slices.Contains(c.members, mb), "group %q: %q is indexed and no member", id, mb.id)
+		invariant.Check(slices.Contains(c.members, mb),
+			"group %q: %q is indexed and no member", id, mb.id)
 	}
 }
 

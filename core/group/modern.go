@@ -65,7 +65,8 @@ type modernType[A assignable[A], X memberMetadata[X]] interface {
 
 	// checkIndex asserts that the index matches the members.
 	checkIndex()
-	// checkExclusive asserts that a heartbeat has given no member what another one has or is to have.
+	// checkExclusive asserts that a heartbeat has given no member what another one has or is
+	// to have.
 	checkExclusive(was, is *modernMember[A, X], hasAssigned bool)
 }
 

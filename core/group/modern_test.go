@@ -49,13 +49,18 @@ func shareWorld(t *testing.T) *modernWorld {
 			resp := w.shareWith(member, epoch, "t")
 			return resp.MemberEpoch, kerr.ErrorForCode(resp.ErrorCode)
 		},
-		func(member string) (int32, bool, int32) { return placeIn(w.machine.share("g").modern(), member) },
+		func(member string) (int32, bool, int32) {
+			return placeIn(w.machine.share("g").modern(), member)
+		},
 	}
 }
 
-func (w *world) shareWith(member string, epoch int32, topics ...string) *kmsg.ShareGroupHeartbeatResponse {
+func (w *world) shareWith(
+	member string, epoch int32, topics ...string,
+) *kmsg.ShareGroupHeartbeatResponse {
 	req := kmsg.NewPtrShareGroupHeartbeatRequest()
-	req.GroupID, req.MemberID, req.MemberEpoch, req.SubscribedTopicNames = "g", member, epoch, topics
+	req.GroupID, req.MemberID, req.MemberEpoch, req.SubscribedTopicNames =
+		"g", member, epoch, topics
 	c := &call[*kmsg.ShareGroupHeartbeatResponse]{w: w, what: "heartbeat of " + member}
 	if err := w.machine.shareHeartbeat(req, Sender{}, c.take); err != nil {
 		return shareHeartbeatError(err)
@@ -76,7 +81,9 @@ func streamsWorld(t *testing.T) *modernWorld {
 			resp := c.send(c.request())
 			return resp.MemberEpoch, kerr.ErrorForCode(resp.ErrorCode)
 		},
-		func(member string) (int32, bool, int32) { return placeIn(w.machine.streams("g").modern(), member) },
+		func(member string) (int32, bool, int32) {
+			return placeIn(w.machine.streams("g").modern(), member)
+		},
 	}
 }
 
@@ -178,7 +185,8 @@ func TestATombstoneAloneResetsWhatItsRecordHad(t *testing.T) {
 		}, nil), nil)
 		epoch, has, assignmentEpoch := w.place("a")
 		if epoch != leaveEpoch || has || assignmentEpoch != w.format.firstEpoch {
-			w.Errorf("epoch %d, has partitions %v, assignment epoch %d", epoch, has, assignmentEpoch)
+			w.Errorf("epoch %d, has partitions %v, assignment epoch %d", epoch, has,
+				assignmentEpoch)
 		}
 	})
 }

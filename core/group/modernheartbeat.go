@@ -107,7 +107,8 @@ func (h *heartbeat[A, X]) checkEpoch(s heartbeatSteps[A, X]) error {
 		return nil
 	}
 	return refusal{kerr.FencedMemberEpoch, fmt.Sprintf(
-		"the member's epoch is %d, not %d: it must give up all partitions and join anew", want, got)}
+		"the member's epoch is %d, not %d: it must give up all partitions and join anew", want,
+		got)}
 }
 
 // subscribe stores what the member reports about itself, and bumps the group epoch if an assignment
@@ -188,7 +189,8 @@ func (h *heartbeat[A, X]) step(s heartbeatSteps[A, X], epoch int32, target A) er
 		return err
 	}
 	invariant.Check(next.epoch == epoch || next.epoch == h.is.epoch,
-		"group %q: a member goes from epoch %d to %d, not %d", h.groupID, h.is.epoch, next.epoch, epoch)
+		"group %q: a member goes from epoch %d to %d, not %d", h.groupID, h.is.epoch,
+		next.epoch, epoch)
 	if h.isBehind {
 		next.previousEpoch = h.is.previousEpoch // it may miss this response, too
 	}
@@ -214,7 +216,8 @@ func (h *heartbeat[A, X]) commit(committed func(error)) error {
 	if c != h.modern && c.size() > 1 {
 		c.startTimers() // of the members that a classic group has left to it
 	}
-	invariant.Check(c.epoch == h.epoch, "group %q has epoch %d, not %d", h.groupID, c.epoch, h.epoch)
+	invariant.Check(c.epoch == h.epoch,
+		"group %q has epoch %d, not %d", h.groupID, c.epoch, h.epoch)
 	invariant.Check(c.members[h.is.id] != nil, "group %q has not stored its member", h.groupID)
 	h.modern, c.checkedAt = c, m.coordinator.topicsAt
 	h.emitEvents()

@@ -8,7 +8,9 @@ import (
 
 // leave removes a member that sent a negative epoch. A static member that will be back keeps its
 // place until its session ends.
-func (c *modernGroup[A, X]) leave(mb *modernMember[A, X], epoch int32, committed func(error)) error {
+func (c *modernGroup[A, X]) leave(
+	mb *modernMember[A, X], epoch int32, committed func(error),
+) error {
 	if epoch != leaveStaticEpoch {
 		return appendError(c.typ.remove([]*modernMember[A, X]{mb}, event.ReasonLeft, committed))
 	}

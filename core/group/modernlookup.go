@@ -67,7 +67,8 @@ func membersOf[G any](m *machine, id string) (found G, ok bool) {
 // machine does not have until its first record is replayed. Unless records is nil, the new group
 // may replace an empty classic group, whose tombstones records then gets.
 func groupFor[G members](
-	m *machine, id string, joins bool, records *[]coordinator.Record, create func(*machine, *Group) G,
+	m *machine, id string, joins bool, records *[]coordinator.Record,
+	create func(*machine, *Group) G,
 ) (G, error) {
 	found, ok := membersOf[G](m, id)
 	if ok {

@@ -102,7 +102,8 @@ func (mb *modernMember[A, X]) moved(
 	epoch int32, state memberState, assigned, revoking A,
 ) *modernMember[A, X] {
 	u := *mb
-	u.previousEpoch, u.epoch, u.state, u.assigned, u.revoking = mb.epoch, epoch, state, assigned, revoking
+	u.previousEpoch, u.epoch, u.state, u.assigned, u.revoking =
+		mb.epoch, epoch, state, assigned, revoking
 	return &u
 }
 

@@ -13,10 +13,13 @@ func (r *runs) checkInvariants() {
 	next := r.start
 	for i := range r.all {
 		x := &r.all[i]
-		invariant.Check(next <= x.first && x.first <= x.last, "run %+v overlaps offset %d", *x, next-1)
+		invariant.Check(next <= x.first && x.first <= x.last,
+			"run %+v overlaps offset %d", *x, next-1)
 		invariant.Check(x.first < r.end, "run %+v is after the end, %d", *x, r.end)
-		invariant.Check(x.first > r.start || !x.isDone(), "the start has not moved over run %+v", *x)
-		invariant.Check(x.state != sharestate.Acquired || !x.storing, "acquired run %+v is stored", *x)
+		invariant.Check(x.first > r.start || !x.isDone(),
+			"the start has not moved over run %+v", *x)
+		invariant.Check(x.state != sharestate.Acquired || !x.storing,
+			"acquired run %+v is stored", *x)
 		next = x.last + 1
 	}
 }
@@ -32,6 +35,7 @@ func (p *Partition) checkInvariants() {
 	for i := range p.runs.all {
 		x := &p.runs.all[i]
 		covers := func(b sharestate.Batch) bool { return b.First <= x.first && x.last <= b.Last }
-		invariant.Check(!x.storing || slices.ContainsFunc(writes, covers), "no write has run %+v", *x)
+		invariant.Check(!x.storing || slices.ContainsFunc(writes, covers),
+			"no write has run %+v", *x)
 	}
 }

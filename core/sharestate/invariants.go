@@ -6,11 +6,13 @@ import "github.com/lockstep/lockstep/core/invariant"
 func checkChange(was, is *State, w *Write) {
 	invariant.Check(is != nil && is.StateEpoch == was.StateEpoch, "a write changes the state epoch")
 	invariant.Check(is.LeaderEpoch == w.LeaderEpoch && is.LeaderEpoch >= was.LeaderEpoch,
-		"leader epoch %d after %d and a write in %d", is.LeaderEpoch, was.LeaderEpoch, w.LeaderEpoch)
+		"leader epoch %d after %d and a write in %d", is.LeaderEpoch, was.LeaderEpoch,
+		w.LeaderEpoch)
 	invariant.Check(is.Start == max(was.Start, w.Start),
 		"start offset %d after %d and a write of %d", is.Start, was.Start, w.Start)
 	if invariant.Costly { // a snapshot of another implementation may be in any order
-		invariant.Check(is.isOrdered() || !was.isOrdered(), "batches %v after %v", is.Batches, was.Batches)
+		invariant.Check(is.isOrdered() || !was.isOrdered(),
+			"batches %v after %v", is.Batches, was.Batches)
 	}
 }
 

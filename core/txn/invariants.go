@@ -34,12 +34,14 @@ func checkChange(was, is *transaction) {
 
 	switch {
 	case was.state == Ongoing:
-		invariant.Check(is.startedMs == was.startedMs, "transactional id %q: its timeout restarts", is.id)
+		invariant.Check(is.startedMs == was.startedMs,
+			"transactional id %q: its timeout restarts", is.id)
 		if invariant.Costly {
 			invariant.Check(is.has(was.partitions), "transactional id %q loses partitions", is.id)
 		}
 	case is.state != Ongoing && !is.state.isPrepared():
-		invariant.Check(len(is.partitions) == 0, "transactional id %q is %s with partitions", is.id, is.state)
+		invariant.Check(len(is.partitions) == 0,
+			"transactional id %q is %s with partitions", is.id, is.state)
 	}
 }
 

@@ -8,7 +8,8 @@ import (
 )
 
 func TestAChangeThatNoRequestCausesBreaksAnInvariant(t *testing.T) {
-	was := &transaction{id: "id", producer: Producer{7, 3}, nextID: -1, state: Ongoing, startedMs: 5}
+	was := &transaction{id: "id", producer: Producer{7, 3}, nextID: -1, state: Ongoing,
+		startedMs: 5}
 	checkChange(was, was.ended(true, 2, -1, 9))
 	for want, change := range map[string]func(*transaction){
 		"CompleteCommit after Ongoing": func(is *transaction) { is.state = CompleteCommit },
