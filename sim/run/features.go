@@ -66,6 +66,11 @@ const (
 	credentialChanges
 	featureUpgrades
 	configChanges
+	regexSubscriptions
+	rangeAssignor
+	uniformAssignor
+	standbyTasks
+	groupAdministration
 	NumFeatures
 )
 
@@ -79,6 +84,7 @@ var featureNames = [NumFeatures]string{
 	"dynamic-voters", "log-dirs", "node-authentication", "authorizer", "tokens",
 	"gzip", "snappy", "lz4", "zstd", "log-append-time",
 	"delete-records", "acl-changes", "credential-changes", "feature-upgrades", "config-changes",
+	"regex", "range-assignor", "uniform-assignor", "standby-tasks", "group-admin",
 }
 
 func (f Feature) String() string { return featureNames[f] }
@@ -180,6 +186,9 @@ func (s *sightings) used(o *schedule.Options) (used FeatureCounts) {
 	s.saw(Transactions, o.HasTransactions())
 	for i := range o.Groups {
 		s.saw(Copies, o.Groups[i].Copies())
+		s.saw(regexSubscriptions, o.Groups[i].Regex)
+		s.saw(rangeAssignor, strings.Contains(o.Groups[i].Assignors, "range"))
+		s.saw(uniformAssignor, strings.Contains(o.Groups[i].Assignors, "uniform"))
 	}
 	s.seeCluster(&o.Cluster)
 	s.seeFormats(o)
@@ -202,6 +211,8 @@ func (s *sightings) seeCluster(c *schedule.ClusterOptions) {
 	s.saw(credentialChanges, c.Admin.Credentials > 0)
 	s.saw(featureUpgrades, c.Admin.Features > 0)
 	s.saw(configChanges, c.Admin.Configs > 0)
+	s.saw(standbyTasks, c.Threads > 0 && c.ThreadState > 0)
+	s.saw(groupAdministration, c.GroupAdmin > 0)
 }
 
 func (s *sightings) seeFormats(o *schedule.Options) {
