@@ -14,6 +14,8 @@ import (
 // campaign is the result of running default seeds in a build that records coverage.
 type campaign struct {
 	packages []*coverage
+	blocks   []block // of the core, and of the packages that have sites
+	sites    []site
 	summary  summary
 }
 
@@ -59,15 +61,19 @@ func runCampaign(o *options) (*campaign, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
+	c := new(campaign)
+	if c.sites, err = findSites(os.DirFS(".")); err != nil {
+		return nil, err
+	}
 	program := filepath.Join(dir, "lockstep")
 	// The costly invariants share this campaign, because they change no digest.
 	// A program writes its counters only if its main package is instrumented, too.
+	instrumented := append(packagesOf(c.sites), "./core/...", "./cmd/lockstep")
 	_, err = output(exec.Command(o.goTool, "build", "-tags=invariants", "-cover",
-		"-coverpkg=./core/...,./cmd/lockstep", "-o", program, "./cmd/lockstep"))
+		"-coverpkg="+strings.Join(instrumented, ","), "-o", program, "./cmd/lockstep"))
 	if err != nil {
 		return nil, err
 	}
-	c := new(campaign)
 	if err := c.fuzz(o, program, dir); err != nil {
 		return nil, err
 	}
@@ -104,7 +110,8 @@ func (c *campaign) readCounters(goTool, dir string) error {
 	if err != nil {
 		return err
 	}
-	c.packages, err = parseProfile(string(profile), strings.Fields(string(paths)))
+	c.blocks, err = parseProfile(string(profile))
+	c.packages = byPackage(c.blocks, strings.Fields(string(paths)))
 	return err
 }
 

@@ -2,7 +2,7 @@
 //
 // It builds lockstep with statement coverage of core/... and with the costly invariants, runs one
 // campaign, and compares each package with its floor in floors.txt. It also fails if the campaign
-// never used a feature, never sent an API version, or has a checker that compared nothing.
+// never used a feature, never sent an API version, or never reached a comparison of a checker.
 // Run it with "make reach".
 package main
 
@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 )
 
 const floorsFile = "internal/reach/floors.txt"
@@ -64,7 +65,8 @@ func run(o *options) error {
 		}
 	}
 	printCoverage(os.Stdout, table, measured)
-	return errors.Join(append(table.check(measured), c.summary.check()...)...)
+	return errors.Join(slices.Concat(
+		table.check(measured), c.summary.check(), checkSites(c.sites, c.blocks))...)
 }
 
 func printCoverage(w io.Writer, table *floors, measured []*coverage) {

@@ -3,10 +3,12 @@ package main
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 // In this profile core/a has 90 % of 1,000 statements covered, and core/b 50 % of 100.
@@ -32,11 +34,11 @@ func measure(t *testing.T, text string, more ...string) (*floors, []*coverage) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	packages, err := parseProfile(profile, append(more, "core/a", "core/b", "core/support"))
+	blocks, err := parseProfile(profile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return table, table.counted(packages)
+	return table, table.counted(byPackage(blocks, append(more, "core/a", "core/b", "core/support")))
 }
 
 // expectOnly checks that there is one failure with this text, or none if the text is empty.
@@ -126,8 +128,10 @@ func TestUncoveredFunctionsAreListedLargestFirst(t *testing.T) {
 	dir := t.TempDir()
 	source, list := filepath.Join(dir, "a.go"), filepath.Join(dir, "uncovered.txt")
 	err := os.WriteFile(source, []byte("package a\nfunc small() {\n}\nfunc large() {\n}\n"), 0o644)
-	c := &coverage{name: "core/a", statements: 10, covered: 3,
-		uncovered: []block{{source, 2, 3}, {source, 4, 2}, {source, 5, 2}}}
+	c := &coverage{name: "core/a", statements: 3, covered: 3}
+	for _, b := range []struct{ line, statements int }{{2, 3}, {4, 2}, {5, 2}} {
+		c.add(block{file: source, start: position{b.line, 1}, statements: b.statements})
+	}
 	if err := errors.Join(err, writeUncovered(list, []*coverage{c})); err != nil {
 		t.Fatal(err)
 	}
@@ -138,5 +142,25 @@ func TestUncoveredFunctionsAreListedLargestFirst(t *testing.T) {
 `
 	if got, err := os.ReadFile(list); err != nil || string(got) != want {
 		t.Errorf("got\n%s%v", got, err)
+	}
+}
+
+func TestComparisonThatNoSeedReachedFires(t *testing.T) {
+	source := &fstest.MapFile{Data: []byte(`func f() {
+	s.compared(checks.I1)
+	if rare { a.Compared(checks.I1) }
+	// s.compared(checks.I2)
+}`)}
+	sites, err := findSites(fstest.MapFS{"sim/check/a.go": source, "sim/run/a_test.go": source})
+	if got := packagesOf(sites); err != nil || len(got) != 1 || got[0] != "./sim/check" {
+		t.Fatalf("packages %q, %v", got, err)
+	}
+	for count, want := range []string{"sim/check/a.go:3: no seed reached", ""} {
+		blocks, err := parseProfile(fmt.Sprintf(
+			"sim/check/a.go:1.10,3.10 2 1\nsim/check/a.go:3.10,3.35 1 %d\n", count))
+		if err != nil {
+			t.Fatal(err)
+		}
+		expectOnly(t, checkSites(sites, blocks), want)
 	}
 }

@@ -51,10 +51,10 @@ func gapsOf(blocks []block) (found []*gap, err error) {
 		}
 		decls := files[b.file].Decls
 		i := slices.IndexFunc(decls, func(d ast.Decl) bool {
-			return fset.Position(d.End()).Line >= b.line
+			return fset.Position(d.End()).Line >= b.start.line
 		})
 		if i < 0 {
-			return nil, fmt.Errorf("%s changed during the campaign: it has no line %d", b.file, b.line)
+			return nil, fmt.Errorf("%s changed during the campaign", b.file)
 		}
 		g := byDecl[decls[i]]
 		if g == nil {
@@ -65,8 +65,10 @@ func gapsOf(blocks []block) (found []*gap, err error) {
 			found, byDecl[decls[i]] = append(found, g), g
 		}
 		g.statements += b.statements
-		g.lines = append(g.lines, b.line)
+		g.lines = append(g.lines, b.start.line)
 	}
-	slices.SortStableFunc(found, func(a, b *gap) int { return cmp.Compare(b.statements, a.statements) })
+	slices.SortStableFunc(found, func(a, b *gap) int {
+		return cmp.Compare(b.statements, a.statements)
+	})
 	return found, nil
 }
