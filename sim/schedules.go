@@ -86,6 +86,7 @@ const (
 	GrowQuorum         = schedule.GrowQuorum
 	LostPartitionLog   = schedule.LostPartitionLog
 	Restore            = schedule.Restore
+	Resize             = schedule.Resize
 )
 
 // Build names the program, with its commit if it was built from one.

@@ -59,7 +59,7 @@ func TestELRViolationsFire(t *testing.T) {
 func TestANextTermMayKnowLessThanTheLastOneWrote(t *testing.T) {
 	f := cluster(t, safe)
 	active := func(epoch int32) {
-		f.emit(1, event.Event{Kind: event.ControllerActive, Peer: -1, Epoch: epoch, Offset: -1})
+		f.s.node(1).term = epoch
 	}
 	active(1)
 	f.changed(f.withELR(1, 1, []int32{1, 2}, nil))

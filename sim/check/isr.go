@@ -23,6 +23,33 @@ func (s *State) onPartitionChanged(n *node, e *event.Event) {
 	}
 	s.noteVacancy(n, p, e)
 	s.checkELR(n, p, int32(e.Offset), e.Note)
+	s.checkFewerReplicas(n, p, int32(e.Offset))
+}
+
+// checkFewerReplicas checks a record that lowers the replication factor: every replica that stays
+// must be in sync, or the partition would lose copies that it still needs. An unclean election in
+// the same record leaves only the leader in the ISR. The record's predecessor comes from the
+// committed metadata of the controller's node, which has it unless both were written in a row.
+func (s *State) checkFewerReplicas(n *node, p *partition, partitionEpoch int32) {
+	committed, written := s.in.Image(n.id), s.in.ControllerImage(n.id)
+	if committed == nil || written == nil {
+		return
+	}
+	old, reg := p.in(committed), p.in(written)
+	if old == nil || reg == nil ||
+		old.PartitionEpoch != partitionEpoch-1 || reg.PartitionEpoch != partitionEpoch ||
+		len(reg.Replicas) >= len(old.Replicas)-len(old.Adding) {
+		return
+	}
+	s.compared(checks.I6)
+	for _, id := range reg.Replicas {
+		if !contains(reg.ISR, id) && !(reg.Recovering && contains(old.ISR, id)) {
+			s.violate("P3", "I6", s.did(n.id, "ended the reassignment"), "controller %d reduced "+
+				"the replicas of %s from %v to %v, though broker %d is not in the ISR %v",
+				n.id, p.id, old.Replicas, reg.Replicas, id, reg.ISR)
+			return
+		}
+	}
 }
 
 func (s *State) onUncleanElection(n *node, e *event.Event) {

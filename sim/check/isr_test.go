@@ -31,3 +31,22 @@ func TestAReassignmentEndsWithTheNewReplicaInSync(t *testing.T) {
 	f.changed(f.adding(6, []int32{}, 1, 2))
 	f.fires("I6", "P3", "ended the reassignment of orders-2, though broker 3, which gets a replica, is not in the ISR")
 }
+
+func TestAReassignmentToFewerReplicasEndsWithAllOfThemInSync(t *testing.T) {
+	for _, stays := range []int32{2, 3} {
+		f := cluster(t, safe)
+		f.images[1] = f.image(1, 0, 1, 1, 2)
+		fewer := f.image(1, 0, 1, 1, 2)
+		change := metadata.NewPartitionChange(ordersID, orders.Index)
+		change.Replicas, change.Directories = []int32{1, stays}, make([][16]byte, 2)
+		if stays == 3 {
+			change.Isr = []int32{1}
+		}
+		f.must(fewer.Apply(change))
+		if f.changed(fewer); stays == 2 {
+			f.silent()
+		} else {
+			f.fires("I6", "P3", "from [1 2 3] to [1 3], though broker 3 is not in the ISR")
+		}
+	}
+}

@@ -21,6 +21,7 @@ type vote struct {
 
 func (s *State) onRaftBecame(r *replica, e *event.Event) {
 	s.checkVoters(r)
+	s.checkControllerResigned(r)
 	r.role = idle
 	switch e.Note {
 	case "leader":

@@ -76,6 +76,7 @@ type node struct {
 	began, ended  scheduler.Instant // of the last incarnation that did
 	replaced      scheduler.Instant // when it last lost the disk with its metadata log; 0: never
 	fenced        scheduler.Instant // when a controller fenced it, or saw it begin to shut down
+	ledUntil      scheduler.Instant // when it last stopped leading the quorum
 	last          *partition        // the last event's
 	voters        voters            // as its log has them
 	votersAway    voters            // as the log on a volume has them that is not there
@@ -203,7 +204,7 @@ func (s *State) Observe(o *Observation) {
 	case event.NodeStopping:
 		n.stopping = true
 	case event.ControllerActive:
-		n.term = e.Epoch
+		s.onControllerActive(n, e)
 	case event.BrokerRegistered:
 		s.onBrokerRegistered(n, e)
 	case event.BrokerFenced:

@@ -141,6 +141,12 @@ func (x *aclAdmin) compareACLs(broker int32, what string, got, want []model.ACL)
 
 func (x *aclAdmin) create(n *cluster.Node) {
 	req, acls := kmsg.NewPtrCreateACLsRequest(), []model.ACL{x.drawACL(), x.drawACL()}
+	if x.rand.IntN(3) == 0 { // nested prefixes: both ACLs apply to the longer one's resources
+		for i, name := range []string{draw(x.administrator, "t", "t0"), "t0a"} {
+			acls[i].Type, acls[i].Name = kmsg.ACLResourceTypeTopic, name
+			acls[i].Pattern = kmsg.ACLResourcePatternTypePrefixed
+		}
+	}
 	req.Version = 3
 	for _, a := range acls {
 		req.Creations = append(req.Creations, kmsg.CreateACLsRequestCreation{

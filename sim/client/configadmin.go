@@ -21,7 +21,8 @@ type configAdmin struct {
 	created bool
 	keys    []dynamicKey // a few, so that the values of topic, broker and cluster meet
 	probes  int
-	huge    bool // one of its next batches is to be huge
+	huge    bool     // one of its next batches is to be huge
+	planned []func() // the next steps
 
 	mutations map[int32]*mutations // by controller
 }
@@ -86,8 +87,14 @@ func (x *configAdmin) step() {
 	switch at := x.rand.IntN(9); {
 	case !x.created:
 		x.create(n)
+	case len(x.planned) > 0:
+		next := x.planned[0]
+		x.planned = x.planned[1:]
+		next()
+	case at < 1:
+		x.alterBothBrokerLevels(n, k)
 	case at < 3:
-		x.alter(n, k)
+		x.alterAnyLevel(n, k)
 	case at < 4:
 		x.describe(n, k)
 	case at < 5:
@@ -106,13 +113,30 @@ func (x *configAdmin) create(n *cluster.Node) {
 	}), false)
 }
 
-// alter sets or deletes a key for the topic, for one broker or for all brokers.
-func (x *configAdmin) alter(n *cluster.Node, k dynamicKey) {
-	const invalid = "invalid"
-	kind, name, key, values := int8(metadata.ResourceTopic), configTopic, k.topic, k.topicValues
+// alterAnyLevel alters a key for the topic, for one broker or for all brokers.
+func (x *configAdmin) alterAnyLevel(n *cluster.Node, k dynamicKey) {
+	name := configTopic
 	if k.topic == "" || x.rand.IntN(2) == 0 {
-		kind, key, values = metadata.ResourceBroker, k.broker, k.brokerValues
 		name = draw(x.administrator, "", strconv.Itoa(int(n.ID)))
+	}
+	x.alter(n, k, name)
+}
+
+// alterBothBrokerLevels alters a key for all brokers and for one, and then asks that one for it.
+func (x *configAdmin) alterBothBrokerLevels(n *cluster.Node, k dynamicKey) {
+	x.planned = []func(){
+		func() { x.alter(n, k, strconv.Itoa(int(n.ID))) },
+		func() { x.describe(n, k) },
+	}
+	x.alter(n, k, "")
+}
+
+// alter sets or deletes a key of a resource: the topic, a broker, or with no name all brokers.
+func (x *configAdmin) alter(n *cluster.Node, k dynamicKey, name string) {
+	const invalid = "invalid"
+	kind, key, values := int8(metadata.ResourceTopic), k.topic, k.topicValues
+	if name != configTopic {
+		kind, key, values = metadata.ResourceBroker, k.broker, k.brokerValues
 	}
 	valid := draw(x.administrator, values...)
 	value := draw(x.administrator, valid, valid, valid, valid, "", "", invalid)

@@ -54,6 +54,7 @@ var blows = [schedule.NumKinds]blow{
 	schedule.ClockJump:   {begin: wrongClock((*Chaos).jumpClock)},
 	schedule.ClockFreeze: {begin: wrongClock((*Chaos).freezeClock)},
 
+	schedule.Resize:         {begin: ofPartition((*Chaos).resize)},
 	schedule.Reassign:       {begin: ofPartition((*Chaos).reassign)},
 	schedule.ElectLeader:    {begin: ofPartition((*Chaos).electLeader)},
 	schedule.AlterConfig:    {begin: ofPartition((*Chaos).alterConfig)},

@@ -119,12 +119,7 @@ func (c *Chaos) reassign(s *Strike, p event.Partition, reg *metadata.Partition) 
 
 func (c *Chaos) otherReplicas(reg *metadata.Partition, size int64) []int32 {
 	replicas := slices.Clone(reg.Replicas)
-	var free []int32
-	for _, n := range c.cluster.Machines {
-		if n.IsBroker() && !reg.HasReplica(n.ID) {
-			free = append(free, n.ID)
-		}
-	}
+	free := c.brokersWithout(reg)
 	at := int(size/2) % len(replicas)
 	if len(free) == 0 {
 		return append(replicas[at:], replicas[:at]...)

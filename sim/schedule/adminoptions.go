@@ -75,3 +75,18 @@ func (o *Options) drawAdmin(seed uint64) {
 		o.Properties = append(o.Properties, KeyAllowEveryone+"=true")
 	}
 }
+
+// drawRestartAfterDeletions restarts a broker cleanly in half of the seeds with DeleteRecords. The
+// broker must keep its log start offsets.
+func (o *Options) drawRestartAfterDeletions(seed uint64) []Fault {
+	r := virtual.Rand(seed, "fault/admin")
+	if o.Cluster.Admin.DeleteRecords == 0 || r.IntN(2) == 0 {
+		return nil
+	}
+	main := min(o.For, DrawOptions(seed).For) // an extra fault may need the time after it for itself
+	return []Fault{{
+		Label: CleanRestart.String() + "/deletions", Kind: CleanRestart,
+		At: span{main / 3, main * 2 / 3}.draw(r), For: main / 8,
+		Target: of(RoleLeader, drawPartition(r, o)),
+	}}
+}

@@ -73,6 +73,7 @@ const (
 	GrowQuorum
 	LostPartitionLog
 	Restore
+	Resize
 	NumKinds
 )
 

@@ -217,6 +217,11 @@ var rows = [NumKinds]Row{
 		Name: "throttled-reassign", On: Partitions, beside: throttledReassign(),
 		Does: "a replica of the partition moves, and what is not in sync may replicate next to nothing until the end", Size: "which one, and where, and 256 times the bytes a second",
 	},
+	Resize: {
+		Name: "resize", On: Partitions, beside: resize(),
+		Does: "the partition gets one more replica, and loses one at the end",
+		Size: "which one it loses, and where the new one is",
+	},
 
 	// The procedures of disaster recovery.
 	OutageAndDisk: {

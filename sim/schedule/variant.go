@@ -85,6 +85,7 @@ func (v Variant) Draw(seed uint64) *Schedule {
 	o.drawSweep(seed)
 	o.drawGroupFeatures(seed)
 	o.drawAdmin(seed)
+	s.Faults = append(s.Faults, o.drawRestartAfterDeletions(seed)...)
 	o.drawFormats(seed)
 	s.Options = o
 	s.addCheckers(v.Checkers)

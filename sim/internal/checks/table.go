@@ -81,12 +81,14 @@ var table = [numCheckers]Row{
 	I3: {"I3", "P3", "leaders with their epochs: one leader per epoch, and no epoch goes back"},
 	I4: {"I4", "P3", "a log's epochs with its epoch cache"},
 	I5: {"I5", "P1 P3", "a high watermark with the logs of all members of the ISR"},
-	I6: {"I6", "P1 P3", "elections with the replicas that were eligible (KIP-966)"},
+	I6: {"I6", "P1 P3", "elections with the replicas that were eligible (KIP-966); the end of " +
+		"a reassignment with the ISR"},
 	I7: {"I7", "P6", "the last stable offset with the open transactions"},
 	I8: {"I8", "P5", "the sequence numbers of idempotent producers, in each log"},
 	I9: {"I9", "P6", "a transaction's records and markers, in all partitions, with the " +
 		"responses to its producer"},
-	I10: {"I10", "P4", "votes, voters and commits of the quorum"},
+	I10: {"I10", "P4", "votes, voters and commits of the quorum; the active controller with " +
+		"the quorum's leader"},
 	I11: {"I11", "P1 P3 P5 P6", "a compacted log with the log before compaction"},
 	I12: {"I12", "P7", "the members of a group, their partitions and their committed offsets"},
 	I13: {"I13", "P2 P8", "a log after a restart with the bytes that were written and fsynced"},

@@ -169,8 +169,13 @@ func (d *draw) list(name string, f reflect.Value) {
 		count = 0
 	}
 	list := reflect.MakeSlice(f.Type(), 0, count+1)
-	for range count {
+	// An error is most likely to spread from an invalid partition to the one after it.
+	beginsInvalid := name == "Partitions" && count > 1 && d.spoil(2)
+	for i := range count {
 		d.bad, d.exhausted = d.spoil(3), false
+		if beginsInvalid && i < 2 {
+			d.bad = i == 0
+		}
 		if list = list.Slice(0, list.Len()+1); list.Type().Elem().Kind() == reflect.Struct {
 			d.fill(list.Index(list.Len() - 1))
 		} else {
