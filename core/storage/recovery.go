@@ -461,6 +461,11 @@ func (p *opener) begin(next func(error)) {
 			p.cut += g.size
 		}
 	}
+	if l.partition != event.MetadataPartition {
+		// The batches that survived end below the log start. Their epochs have replaced later ones
+		// in the cache, and the log would claim the last of them for the offsets that it lost.
+		l.epochs.entries = slices.Clone(p.stored)
+	}
 	slices.Reverse(gone)
 	l.recent.releaseAll()
 	l.next = p.o.LogStartOffset
