@@ -11,7 +11,11 @@ import (
 )
 
 // rooms are the packages of the simulator. Each may import those before it.
-var rooms = []string{"words", "table", "schedule", "trace", "check", "cluster", "client", "fault", "run", "measure", "triage", "fuzz"}
+var rooms = []string{
+	"internal/checks", "internal/oracle", "internal/coordlog", "internal/model", "internal/sweep",
+	"words", "table", "schedule", "trace", "check", "cluster", "client", "fault", "run", "measure",
+	"triage", "fuzz",
+}
 
 func TestImportsRunFromLaterRoomsToEarlierOnes(t *testing.T) {
 	const prefix = "github.com/lockstep/lockstep/sim"

@@ -74,7 +74,10 @@ func (c *Check) Go(f func(w *Workload)) { c.run.judge.workloads.add(c.run, c.nam
 func (c *Check) Expect(ok bool, format string, args ...any) {
 	c.compared++
 	if !ok && len(c.run.result.Violations) == 0 && !c.run.judge.isForked() {
-		c.run.Violate(c.name, c.name, c.name+" broken: "+fmt.Sprintf(format, args...), "")
+		c.run.Report(Violation{ // without a first cause, shrinking tells failures apart by the text
+			Promise: c.name, Checker: c.name, Text: c.name + " broken: " + fmt.Sprintf(format, args...),
+			Seq: c.run.world.Cause(), T: c.run.world.Now(),
+		})
 	}
 }
 

@@ -46,7 +46,7 @@ func TestTraceFilePartsWhereALineWasChanged(t *testing.T) {
 	run.Run(schedule.DrawFor(5, time.Second), run.RunOptions{Trace: trace.NewJSONTracer(&b)})
 	lines := bytes.SplitAfter(b.Bytes(), []byte("\n"))
 	at := len(lines) / 2
-	for !bytes.Contains(lines[at], []byte(`"len":`)) {
+	for !bytes.Contains(lines[at], []byte(`"len":1`)) || !bytes.Contains(lines[at], []byte("appended")) {
 		at++
 	}
 	lines[at] = bytes.Replace(lines[at], []byte(`"len":`), []byte(`"len":9`), 1)

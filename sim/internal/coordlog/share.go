@@ -100,7 +100,8 @@ func (s *ShareState) End() int64 {
 func (s *ShareState) Regression(next *ShareState) (offset int64, found bool) {
 	for _, at := range boundaries(slices.Concat(s.spans, next.spans), max(s.Start, next.Start)) {
 		was, is := s.At(at), next.At(at)
-		if was.IsFinished() && !is.IsFinished() || is.Count < was.Count && !is.IsFinished() {
+		if was.IsFinished() && !is.IsFinished() || is.Count < was.Count && was.Count > 0 &&
+			!is.IsFinished() {
 			return at, true
 		}
 	}
