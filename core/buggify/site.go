@@ -84,6 +84,8 @@ const (
 	ForwardLate    // a request is forwarded to the controller late
 	ForwardTwice   // a forwarded request is sent again though it was answered
 
+	TxnMarkerError // a marker was written, but its response has a retriable error
+
 	NumSites
 )
 
@@ -102,6 +104,7 @@ var names = [NumSites]string{
 	"txn/markers-late", "txn/markers-twice", "txn/complete-late", "txn/epoch-leap", "txn/verify-late",
 	"api/answer-late", "api/mute", "api/stall-early", "api/idle-close", "api/session-evicted", "api/session-refused", "api/forward-late",
 	"api/forward-twice",
+	"txn/marker-error",
 }
 
 func (s Site) String() string { return names[s] }

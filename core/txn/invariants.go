@@ -45,6 +45,21 @@ func checkChange(was, is *transaction) {
 	}
 }
 
+// checkReplayed asserts that the replay of a state's record gives that state: the next coordinator
+// has only the record. Before transaction.version 1 a record has no tagged fields.
+func checkReplayed(written, replayed *transaction, transactionVersion int16) {
+	w, r := written, replayed
+	same := w.producer == r.producer && w.state == r.state && w.timeoutMs == r.timeoutMs &&
+		w.updatedMs == r.updatedMs && w.startedMs == r.startedMs &&
+		slices.Equal(w.partitions, r.partitions)
+	if transactionVersion >= 1 {
+		same = same && w.previousID == r.previousID && w.nextID == r.nextID && w.version == r.version
+	}
+	if !same {
+		invariant.Check(false, "transactional id %q: the record of %+v replays as %+v", w.id, *w, *r)
+	}
+}
+
 // checkEndings asserts that markers are under way only for decisions that are the current state.
 func (m *machine) checkEndings() {
 	for id, e := range m.endings { // order: all are checked

@@ -29,3 +29,23 @@ func TestAChangeThatNoRequestCausesBreaksAnInvariant(t *testing.T) {
 		}()
 	}
 }
+
+func TestARecordThatLosesAFieldBreaksAnInvariant(t *testing.T) {
+	written := &transaction{id: "id", producer: Producer{7, 3}, previousID: 6, nextID: 8,
+		state: PrepareCommit, version: 2}
+	replay := func(version int16) *transaction {
+		_, replayed, err := parse(written.record(version))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return replayed
+	}
+	checkReplayed(written, replay(0), 0)
+	checkReplayed(written, replay(2), 2)
+	defer func() {
+		if v, _ := recover().(invariant.Violation); !strings.Contains(v.Text, "replays as") {
+			t.Errorf("got violation %q", v.Text)
+		}
+	}()
+	checkReplayed(written, replay(0), 2)
+}

@@ -80,7 +80,11 @@ func (m *machine) write(t *transaction, answer func(error)) error {
 	if invariant.Costly {
 		m.checkEndings()
 	}
-	err := m.log.Append([]coordinator.Record{t.record(m.coordinator.version())}, answer)
+	version := m.coordinator.version()
+	err := m.log.Append([]coordinator.Record{t.record(version)}, answer)
+	if err == nil {
+		checkReplayed(t, m.get(t.id), version)
+	}
 	switch {
 	case err == nil:
 		m.get(t.id).lastEpoch = t.lastEpoch

@@ -221,6 +221,12 @@ func (p *parcel) marker() kmsg.WriteTxnMarkersRequestMarker {
 	return marker
 }
 
+// passingErrors are what a partition's leader may return for a marker while a fault lasts.
+var passingErrors = [...]*kerr.Error{
+	kerr.KafkaStorageError, kerr.NotLeaderForPartition, kerr.UnknownTopicOrPartition,
+	kerr.NotEnoughReplicas, kerr.NotEnoughReplicasAfterAppend, kerr.RequestTimedOut,
+}
+
 func (p *parcel) onAnswer(resp kmsg.Response, err error) {
 	var codes map[event.Partition]int16
 	if err == nil {
@@ -230,6 +236,9 @@ func (p *parcel) onAnswer(resp kmsg.Response, err error) {
 		code, ok := codes[partition]
 		if !ok {
 			code = kerr.RequestTimedOut.Code // not answered: nobody knows
+		}
+		if x := p.e.m.coordinator.env.Buggify; code == 0 && x.Fires(buggify.TxnMarkerError) {
+			code = passingErrors[x.Pick(buggify.TxnMarkerError, len(passingErrors))-1].Code
 		}
 		p.e.onAnswer(partition, code)
 	}

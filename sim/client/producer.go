@@ -207,15 +207,10 @@ func (l *Lane) seal(b *Batch) {
 // tombstoneEvery is how many records of a compacted topic make one tombstone.
 const tombstoneEvery = 6
 
-// keysOf is how many keys a producer writes to a compacted topic's partition.
-const keysOf = 5
-
 // key is that of a record, which a compacted topic's must have: each comes again soon.
 func (l *Lane) key(counter int64) []byte {
-	if !l.Producer.all.schedule.Options.Topic(l.Part.ID.Topic).Compact {
-		return nil
-	}
-	return []byte{byte(l.Producer.index), byte(counter * counter % keysOf)}
+	topic := l.Producer.all.schedule.Options.Topic(l.Part.ID.Topic)
+	return recordKey(topic, l.Producer.index, counter)
 }
 
 func (p *Producer) pumpAll() {

@@ -161,10 +161,7 @@ func (l *txnLane) seal(b *txnBatch) {
 
 // key is that of a record, which a compacted topic's must have: each comes again soon.
 func (l *txnLane) key(counter int64) []byte {
-	if !l.t.all.schedule.Options.Topic(l.part.ID.Topic).Compact {
-		return nil
-	}
-	return []byte{byte(l.t.index), byte(counter * counter % keysOf)}
+	return recordKey(l.t.all.schedule.Options.Topic(l.part.ID.Topic), l.t.index, counter)
 }
 
 func (l *txnLane) send(b *txnBatch) {

@@ -91,6 +91,7 @@ type TopicOptions struct {
 	FlushTime      time.Duration // flush.ms; 0: never
 	Compression    string        // compression.type; empty: the default
 	Timestamps     string        // message.timestamp.type; empty: the default
+	SharedKeys     int           // one in so many keys is a marker's, or empty; 0: none
 }
 
 // ProducerOptions is a producer. It writes to every partition of every topic.

@@ -128,6 +128,7 @@ func (t *TopicOptions) fields() []field {
 		{"name", &t.Name}, {"partitions", &t.Partitions}, {"rf", &t.RF}, {"min.isr", &t.MinISR}, {"unclean", &t.Unclean},
 		{"flush.messages", &t.FlushMessages}, {"segment.bytes", &t.SegmentBytes}, {"retention", &t.Retention}, {"retention.bytes", &t.RetentionBytes}, {"compact", &t.Compact}, {"replicas", &t.Replicas},
 		{"flush", &t.FlushTime}, {"compression", &t.Compression}, {"timestamps", &t.Timestamps},
+		{"shared.keys", &t.SharedKeys},
 	}
 }
 

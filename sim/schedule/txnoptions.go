@@ -167,6 +167,11 @@ func (o *Options) drawTransactions(seed uint64) {
 		o.drawCopies(seed)
 	}
 	o.armTransactions(seed)
+	for i := range o.Topics {
+		if t := &o.Topics[i]; t.Compact {
+			t.SharedKeys = 5
+		}
+	}
 	o.Consumers[0].Committed = true
 	for i := range o.Consumers[1:] {
 		o.Consumers[1+i].Committed = r.IntN(2) == 0
@@ -175,7 +180,10 @@ func (o *Options) drawTransactions(seed uint64) {
 
 // armTransactions arms half of the rare paths of transactions that are not yet: few seeds have a use for them.
 func (o *Options) armTransactions(seed uint64) {
-	for s := buggify.TxnMarkersLate; s <= buggify.TxnVerifyLate; s++ {
+	for _, s := range []buggify.Site{
+		buggify.TxnMarkersLate, buggify.TxnMarkersTwice, buggify.TxnCompleteLate,
+		buggify.TxnEpochLeap, buggify.TxnVerifyLate, buggify.TxnMarkerError,
+	} {
 		r := virtual.Rand(seed, "options/transactions/"+s.String())
 		isArmed := slices.ContainsFunc(o.Buggify, func(a buggify.Armed) bool { return a.Site == s })
 		if r.IntN(2) == 0 && !isArmed {
