@@ -40,6 +40,7 @@ func TestASearchByTimestampAnswersAsAWalkWould(t *testing.T) {
 		c.IndexIntervalBytes = int32(rapid.IntRange(0, 300).Draw(t, "interval"))
 		l := n.open(n.options(c))
 		clock := int64(100)
+		compacted := false
 		t.Repeat(map[string]func(*rapid.T){
 			"append": func(t *rapid.T) {
 				codec := rapid.SampledFrom([]record.Codec{0, 0, record.Zstd}).Draw(t, "codec")
@@ -61,7 +62,7 @@ func TestASearchByTimestampAnswersAsAWalkWould(t *testing.T) {
 				l.SetHighWatermark(l.LogEndOffset())
 			},
 			"roll":  func(*rapid.T) { n.roll(l) },
-			"clean": func(*rapid.T) { n.clean(l) },
+			"clean": func(*rapid.T) { n.clean(l); compacted = true },
 			"truncate": func(t *rapid.T) {
 				ends := []int64{l.LogEndOffset()} // of batches: leader epochs end there
 				for _, b := range n.content(l) {
@@ -110,10 +111,33 @@ func TestASearchByTimestampAnswersAsAWalkWould(t *testing.T) {
 				n.must("search", func(done func(error)) {
 					l.MaxTimestampOffset(l.LogEndOffset(), take(&got, done))
 				})
-				if got != latest && got.offset >= 0 { // none, as Kafka: the batch that had it is empty
+				// None, as in Kafka, if the batch that had the latest timestamp is empty.
+				if got != latest && (got.offset >= 0 || !compacted) {
 					t.Fatalf("latest: %v, want %v of %v", got, latest, all)
 				}
 			},
 		})
 	})
+}
+
+func TestTheLargestTimestampIsOfARecordThatIsNotDeleted(t *testing.T) {
+	n := newNode(t, 1)
+	c := smallConfig()
+	c.SegmentBytes = 1 << 20
+	l := n.open(n.options(c))
+	for _, timestamp := range []int64{900, 10, 70, 70, 30} {
+		n.append(l, batch(0, 0, 1, 20, timestamp), 0)
+	}
+	l.SetHighWatermark(l.LogEndOffset())
+	for start, want := range []int64{0, 2, 2, 3, 4, -1} {
+		l.AdvanceLogStart(int64(start))
+		n.must("search", func(done func(error)) {
+			l.MaxTimestampOffset(l.LogEndOffset(), func(offset, _ int64, _ int32, err error) {
+				if offset != want {
+					t.Errorf("log start %d: offset %d, want %d", start, offset, want)
+				}
+				done(err)
+			})
+		})
+	}
 }

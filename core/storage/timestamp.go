@@ -56,6 +56,16 @@ func (l *Log) MaxTimestampOffset(upTo int64, done func(offset, timestamp int64, 
 			latest, from = g.maxTimestamp, g
 		}
 	}
+	if from != nil && from.base < l.logStart { // the segment's latest record may be deleted
+		l.bisectTimestamp(-1, latest, latest, func(largest int64, err error) {
+			if err != nil || largest < 0 {
+				done(-1, -1, -1, err)
+				return
+			}
+			l.OffsetForTimestamp(largest, upTo, done)
+		})
+		return
+	}
 	if from == nil {
 		done(-1, -1, -1, l.down())
 		return
@@ -147,4 +157,21 @@ func firstRecord(b record.Batch, ts, from int64) (found, error) {
 		err = nil
 	}
 	return hit, err
+}
+
+// bisectTimestamp finds the largest timestamp of the records from the log start on, or -1. It lies
+// in [low, high], and probe is the timestamp to try first.
+func (l *Log) bisectTimestamp(low, high, probe int64, done func(largest int64, err error)) {
+	l.OffsetForTimestamp(probe, l.LogEndOffset(), func(offset, timestamp int64, _ int32, err error) {
+		if offset >= 0 {
+			low = timestamp
+		} else {
+			high = probe - 1
+		}
+		if err != nil || low >= high {
+			done(low, err)
+			return
+		}
+		l.bisectTimestamp(low, high, high-(high-low-1)/2, done)
+	})
 }
