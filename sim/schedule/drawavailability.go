@@ -157,6 +157,9 @@ func (s *Schedule) drawCoordinated(r *rand.Rand) {
 	}
 	if cutsClient && len(s.Faults) < 2 {
 		at := span{3 * time.Second, 6 * time.Second}.draw(r)
+		if len(o.Txns) > 0 { // a cut rarely meets an open transaction, so the client abandons some
+			o.Txns[0].Hold, at = 20*time.Second, at+9*time.Second
+		}
 		s.Faults = append(s.Faults, Fault{
 			Label: Isolate.String() + "/client", Kind: Isolate, Target: client,
 			At: at, For: o.For - at,
