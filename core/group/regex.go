@@ -174,7 +174,9 @@ func (c *consumerGroup) onResolved(resolved map[string]*resolvedRegex) {
 			continue
 		}
 		r := resolved[regex]
-		if old := after[regex]; old == nil && len(r.topics) > 0 || old != nil && !slices.Equal(old.topics, r.topics) {
+		// A first result counts even if it is empty: the target of a member may still have the
+		// topics of its previous regular expression.
+		if old := after[regex]; old == nil || !slices.Equal(old.topics, r.topics) {
 			news = true
 		}
 		after[regex] = r
