@@ -16,7 +16,8 @@ type groupLog struct {
 	assignments map[string]timeline          // by member: epoch and assignment
 	offsets     map[event.Partition]timeline // offset and metadata
 	numOffsets  int
-	presence    timeline // absent, or the number of members
+	presence    timeline         // absent, or the number of members
+	readySince  map[string]int32 // by topic id: the epoch since which a share group has state of it
 
 	restartedAt scheduler.Instant // when it was last deleted; epochs may be used again since
 	lostAt      scheduler.Instant // when records of its members were last lost
@@ -96,8 +97,23 @@ func (s *State) applyToGroup(g *groupLog, k coordlog.Key, c coordlog.Change, bat
 		assign(k.Name, g.Current[k.Name].Epoch, g.Current[k.Name].Assigned)
 	case k.Part == coordlog.CurrentPart:
 		assign(k.Name, absent, nil)
+	case k.Part == coordlog.ReadyPart:
+		g.noteReady()
 	}
 	return ok
+}
+
+// noteReady runs when the initialized share-partitions have changed.
+func (g *groupLog) noteReady() {
+	since := map[string]int32{}
+	for _, u := range g.Ready {
+		epoch, known := g.readySince[u.Name]
+		if !known {
+			epoch = g.Epoch
+		}
+		since[u.Name] = epoch
+	}
+	g.readySince = since
 }
 
 func (g *groupLog) setOffset(k coordlog.Key, c coordlog.Change, v version) {

@@ -80,6 +80,7 @@ func (b *groupBatch) note(k coordlog.Key, c coordlog.Change) {
 	case k.Part != coordlog.OffsetPart && b.was == nil:
 		was := *b.Group
 		was.Members, was.Current = maps.Clone(was.Members), maps.Clone(was.Current)
+		was.Regexes = maps.Clone(was.Regexes)
 		b.was = &was
 	}
 	b.assigned = b.assigned || k.Part == coordlog.TargetEpochPart && c.New != nil
@@ -145,10 +146,32 @@ func (b *groupBatch) checkEpochs() error {
 // staticLeaveEpoch is the epoch of a static member that has left and will return.
 const staticLeaveEpoch = -2
 
+// hasResubscribed reports whether a member names other topics than before, or reads others because
+// of its regular expression. One that is not resolved yet needs no new assignment.
+func (b *groupBatch) hasResubscribed(id string) bool {
+	was, is := b.was.Members[id], b.Members[id]
+	if was == nil {
+		return false
+	}
+	if !slices.Equal(was.Topics, is.Topics) {
+		return true
+	}
+	matched, resolved := b.Regexes[is.Regex]
+	if is.Regex != "" && !resolved {
+		return false
+	}
+	if _, known := b.was.Regexes[is.Regex]; resolved && !known {
+		return true // the target may have the topics of the member's previous expression
+	}
+	all := func(matched []string) []string {
+		return slices.Compact(slices.Sorted(slices.Values(slices.Concat(is.Topics, matched))))
+	}
+	return !slices.Equal(all(b.was.Regexes[was.Regex]), all(matched))
+}
+
 func (b *groupBatch) checkMembers(name coordlog.Namer) error {
 	for _, id := range slices.Sorted(maps.Keys(b.Members)) {
-		if was := b.was.Members[id]; was != nil && b.Epoch == b.was.Epoch &&
-			!slices.Equal(was.Topics, b.Members[id].Topics) {
+		if b.Epoch == b.was.Epoch && b.hasResubscribed(id) {
 			return fmt.Errorf("%s subscribes to other topics, and the group epoch is still %d", id, b.Epoch)
 		}
 	}

@@ -120,6 +120,30 @@ func (r *GroupResponse) Unused() {
 		func() string { return "it has no members" })
 }
 
+// Used checks the rejection of a request because the group has members, or one that reads a topic.
+// The caller knows that no member has joined without a committed record.
+func (r *GroupResponse) Used() {
+	if r == nil {
+		return
+	}
+	r.check(r.log.group(r.id).presence,
+		func(v *version) bool { return v.number > 0 },
+		func() string { return "it has members" })
+}
+
+// Rebalanced compares two offsets that were fetched during the one rebalance of a classic group
+// that this response ends. No client has committed or deleted an offset between them.
+func (r *GroupResponse) Rebalanced(p event.Partition, first, second int64) {
+	if r == nil || first == absent {
+		return
+	}
+	s := r.state
+	if s.compared(checks.I31); second == absent {
+		s.violate("P7", "I31", s.did(r.broker, "deleted it"),
+			"offset %d of %s expired while group %s was rebalancing", first, p, r.id)
+	}
+}
+
 // InUse reports a deletion that succeeded though the client's own member of a classic group, which
 // has a session longer than any run, has neither left nor lost its record.
 func (r *GroupResponse) InUse(what string) {

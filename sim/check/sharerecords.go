@@ -12,7 +12,8 @@ import (
 
 // I29, the committed state of share-partitions (P11): within a state epoch a finished record stays
 // finished, and neither the start offset, the leader epoch nor a delivery count goes back. An
-// acknowledgement that succeeded is in that state.
+// acknowledgement that succeeded is in that state. A partition that is added to a topic which the
+// group reads does not start by the group's reset policy.
 
 // shareLog is what the committed records say about a share-partition.
 type shareLog struct {
@@ -89,6 +90,9 @@ func (s *State) onSharesCommitted(l *coordinatorLog, changes []coordlog.Change) 
 		if !continues && was != nil && s.hasLostGroup(x.key.Group) {
 			x.lost = append(x.lost, offsetRange{0, unbounded}) // the group has initialized it again
 		}
+		if !continues {
+			s.checkAddedPartition(l, x)
+		}
 		s.boundLost(x)
 		if was == nil {
 			continue
@@ -97,6 +101,33 @@ func (s *State) onSharesCommitted(l *coordinatorLog, changes []coordlog.Change) 
 		if err := checkShareChange(was, x.state); err != nil && !s.isIncomplete(l, x.key.Group) {
 			s.violate("P11", "I29", s.did(l.part.truth.leader, "committed it"),
 				"in %s after record %s, %v", l.keyText(c.Key), recordName(l.part.id, c.New.Offset), err)
+		}
+	}
+}
+
+// checkAddedPartition takes a share-partition that was initialized. Its state epoch is the group
+// epoch in which the group coordinator decided that. If the group had state of the topic in an
+// earlier epoch, the reset policy could skip records that were written while the group read it.
+func (s *State) checkAddedPartition(l *coordinatorLog, x *shareLog) {
+	id := x.key.Group
+	if s.coordinators.watched[id] == nil {
+		return // its client may ask for any start offset
+	}
+	for _, home := range s.coordinators.logs {
+		if home == nil || home.groups[id] == nil {
+			continue
+		}
+		g := home.groups[id]
+		since, known := g.readySince[x.key.TopicID]
+		if !known || x.state.StateEpoch <= since || g.restartedAt > 0 {
+			continue // the epochs of a deleted group say nothing about their order
+		}
+		s.compared(checks.I29)
+		if x.state.Start < 0 && !s.isIncomplete(home, id) && !s.isIncomplete(l, id) &&
+			!s.excuses.takeIf(OffsetsLost, s.hasLostGroup(id)) {
+			s.violate("P11", "I29", s.did(l.part.truth.leader, "committed it"),
+				"share group %s has read the topic since epoch %d, but initializes the added "+
+					"partition %d without a start offset", id, since, x.key.Partition)
 		}
 	}
 }

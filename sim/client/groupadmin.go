@@ -19,11 +19,12 @@ const groupAdminNode = StewardNode - 80
 // groupAdmin takes groups of every type through their lives, one after the other: it joins,
 // commits, tries to delete the group and its offsets while they are in use, leaves, and deletes
 // them or lets them expire. It also tries to delete the run's other groups. Every success is
-// compared with the committed records (I28, I31); a rejection needs no proof.
+// compared with the committed records (I28, I31), and so is a rejection because of members.
 type groupAdmin struct {
 	*Client
-	active bool
-	groups []*scratchGroup
+	active  bool
+	groups  []*scratchGroup
+	members []*scratchMember
 }
 
 // scratchGroup is a group that only the admin uses.
@@ -33,6 +34,9 @@ type scratchGroup struct {
 	member      *scratchMember // nil: it is a classic group, or one without members
 	inUse       bool           // the admin is a member of the classic protocol
 	commits     int64
+	// joins counts the requests that may add a member. After a second one the group may have a
+	// member that no committed record shows: the first may arrive at any time.
+	joins int
 }
 
 // step is a part of a group's life. It calls next when it is over, whatever came of it.
@@ -46,6 +50,9 @@ func newGroupAdmin(a *Clients) *groupAdmin {
 	o := &a.schedule.Options
 	for i := range o.Groups {
 		a.watchGroup(schedule.GroupID(i))
+	}
+	if o.HasShares() {
+		a.watchGroup(schedule.ShareGroup)
 	}
 	if o.Cluster.GroupAdmin == 0 || len(o.Groups) == 0 && !o.HasShares() {
 		return nil
@@ -74,10 +81,14 @@ func (d *groupAdmin) stop() {
 		return
 	}
 	d.active = false
-	for _, g := range d.groups {
-		if g.member != nil {
-			g.member.quit()
-		}
+	for _, m := range d.members {
+		m.quit()
+	}
+}
+
+func (d *groupAdmin) ifActive(f func()) {
+	if d.active {
+		f()
 	}
 }
 
@@ -103,13 +114,13 @@ func (d *groupAdmin) nextGroup() {
 	d.groups = append(d.groups, g)
 	var lives []func() []step
 	if len(o.Groups) > 0 {
-		lives = append(lives, g.simpleLife, g.classicLife)
+		lives = append(lives, g.expiringLife, g.classicLife)
 	}
 	if o.HasNatives() {
-		lives = append(lives, g.consumerLife)
+		lives = append(lives, g.consumerLife, g.resubscribingLife, g.resubscribingLife)
 	}
 	if o.Cluster.Threads > 0 {
-		lives = append(lives, g.streamsLife)
+		lives = append(lives, g.streamsLife, g.streamsLife, g.streamsLife)
 	}
 	if o.HasShares() {
 		lives = append(lives, g.shareLife, g.shareLife)
@@ -154,8 +165,12 @@ func (g *scratchGroup) nextOffset() int64 {
 	return g.commits
 }
 
-// simpleLife is that of a consumer that assigns partitions to itself. Its offset expires.
-func (g *scratchGroup) simpleLife() []step {
+// expiringLife is that of a consumer that assigns partitions to itself. Its offset expires, unless
+// a member joins and the group rebalances.
+func (g *scratchGroup) expiringLife() []step {
+	if g.client.rand.IntN(2) == 0 {
+		return []step{g.rebalanceSlowly, g.leaveClassic, g.fetchOffsets}
+	}
 	expire := func(next func()) { g.commitFor(time.Second, next) }
 	wait := func(next func()) { g.client.Loop.After(time.Second, next) }
 	return []step{expire, g.fetchOffsets, wait, g.fetchOffsets}
@@ -165,8 +180,8 @@ func (g *scratchGroup) simpleLife() []step {
 func (g *scratchGroup) offsetsLife(join, leave step) []step {
 	return []step{
 		join, g.commit, g.admin.oneOf(g.deleteGroup, g.deleteOffsets), g.fetchOffsets, leave,
-		g.admin.oneOf(g.deleteGroup, g.deleteOffsets, g.commit), g.fetchOffsets, g.deleteGroup,
-		g.fetchOffsets,
+		g.admin.oneOf(g.deleteGroup, g.deleteOffsets, g.deleteOffsets, g.commit), g.fetchOffsets,
+		g.deleteGroup, g.fetchOffsets,
 	}
 }
 
@@ -178,19 +193,33 @@ func (g *scratchGroup) request(
 ) {
 	var try func(left int)
 	try = func(left int) {
+		if req.Key() == kmsg.JoinGroup.Int16() {
+			g.joins++
+		}
 		g.call(req, code, func(x exchange, resp kmsg.Response, err error) {
 			if left > 0 && g.admin.active &&
 				(isCoordinatorLost(err) || err == kerr.CoordinatorLoadInProgress) {
 				g.later(func() { try(left - 1) })
 				return
 			}
-			if err == nil {
+			switch err {
+			case nil:
 				succeeded(g.response(x), resp)
+			case kerr.NonEmptyGroup, kerr.GroupSubscribedToTopic:
+				if g.joins > 0 && g.hasJoinedOnce() { // the run's other groups have other members
+					g.response(x).Used()
+				}
 			}
 			next()
 		})
 	}
 	try(scratchTries)
+}
+
+// hasJoinedOnce reports whether the admin knows of every member that the group may have. If not,
+// the caller skips a comparison.
+func (g *scratchGroup) hasJoinedOnce() bool {
+	return !g.client.all.state.Exemptions().If(checks.JoinUncertain, g.joins > 1)
 }
 
 func (g *scratchGroup) commit(next func()) { g.commitFor(0, next) }
@@ -220,7 +249,10 @@ func (g *scratchGroup) commitFor(retention time.Duration, next func()) {
 }
 
 // fetchOffsets asks for all offsets of the group.
-func (g *scratchGroup) fetchOffsets(next func()) {
+func (g *scratchGroup) fetchOffsets(next func()) { g.fetchOffset(func(int64) {}, next) }
+
+// fetchOffset is fetchOffsets, and passes on the offset of a successful response; -1: none.
+func (g *scratchGroup) fetchOffset(fetched func(int64), next func()) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.Version, req.Groups = 9, []kmsg.OffsetFetchRequestGroup{{Group: g.groupID, MemberEpoch: -1}}
 	g.request(req, func(resp kmsg.Response) int16 {
@@ -231,6 +263,7 @@ func (g *scratchGroup) fetchOffsets(next func()) {
 			offset, metadata = t.Partitions[0].Offset, strings.Clone(*t.Partitions[0].Metadata)
 		}
 		r.Offset(g.partition(), offset, metadata)
+		fetched(offset)
 	}, next)
 }
 

@@ -12,11 +12,11 @@ import (
 
 // This file is the group admin's members, one for each protocol.
 
-// scratchMember is the only member of a consumer, share or streams group. It reads nothing.
+// scratchMember is a member of a consumer, share or streams group. It reads nothing.
 type scratchMember struct {
 	heartbeater
 	assigned      []coordlog.Unit
-	joined        func() // is called once
+	joined        func() // is called once, after the next successful heartbeat
 	topicID       [16]byte
 	hasShareState bool // a request has initialized partition 0 of that topic
 }
@@ -39,19 +39,67 @@ func (m *scratchMember) onInterval() {}
 
 // heartbeatSteps returns the steps in which a member of a protocol joins and leaves.
 func (g *scratchGroup) heartbeatSteps(p heartbeatProtocol) (join, leave step) {
-	as := g.admin.groupClient(g.groupID)
-	g.member = &scratchMember{}
-	g.member.heartbeater = heartbeater{
-		groupClient: &as, protocol: p, assignee: g.member, interval: threadPause,
+	g.member = g.newMember(p)
+	return g.member.enterStep, g.member.leaveStep
+}
+
+func (g *scratchGroup) newMember(p heartbeatProtocol) *scratchMember {
+	as, m := g.admin.groupClient(g.groupID), &scratchMember{}
+	m.heartbeater = heartbeater{
+		groupClient: &as, protocol: joinCounter{p, &g.joins}, assignee: m, interval: threadPause,
 	}
-	join = func(next func()) {
-		g.member.joined = next
-		g.member.enter()
+	g.admin.members = append(g.admin.members, m)
+	return m
+}
+
+func (m *scratchMember) enterStep(next func()) {
+	m.joined = next
+	m.enter()
+}
+
+func (m *scratchMember) leaveStep(next func()) {
+	m.leave()
+	next()
+}
+
+// joinCounter counts the heartbeats of a protocol with which a member joins.
+type joinCounter struct {
+	heartbeatProtocol
+	joins *int
+}
+
+func (c joinCounter) request(h heartbeat) kmsg.Request {
+	if h.epoch == 0 {
+		*c.joins++
 	}
-	return join, func(next func()) {
-		g.member.leave()
-		next()
+	return c.heartbeatProtocol.request(h)
+}
+
+// resubscribingLife has a member that changes its topic names or its regular expression, one at a
+// time. A second member reads the topic throughout, so the topics of the group stay the same.
+func (g *scratchGroup) resubscribingLife() []step {
+	topic, r := g.partition().Topic, g.client.rand
+	other := g.newMember(&consumerProtocol{topics: []string{topic}, rebalance: time.Minute})
+	other.lives = 1000 // for another member id
+	p := &consumerProtocol{topics: []string{}, regex: &topic, rebalance: time.Minute}
+	join, leave := g.heartbeatSteps(p)
+	var change func(left int, next func())
+	change = func(left int, next func()) {
+		if left == 0 {
+			next()
+			return
+		}
+		if r.IntN(4) == 0 {
+			p.topics = [][]string{{}, {topic}}[r.IntN(2)]
+		} else {
+			p.regex = &[]string{"", topic, "absent-.*"}[r.IntN(3)]
+		}
+		g.member.joined = func() { change(left-1, next) }
+		g.member.resend()
+		g.member.beatIn(20 * time.Millisecond)
 	}
+	changes := func(next func()) { change(12, next) }
+	return []step{other.enterStep, join, changes, leave, other.leaveStep}
 }
 
 func (g *scratchGroup) consumerLife() []step {
@@ -147,7 +195,48 @@ func (g *scratchGroup) classicLife() []step {
 }
 
 func (g *scratchGroup) joinClassic(next func()) {
-	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{g.partition().Topic}}
+	g.joinFor(g.partition().Topic, func() {
+		g.syncClassic(func(*check.GroupResponse) { g.inUse = true }, func() {
+			if !g.inUse {
+				g.joins++ // no record has the member
+			}
+			next()
+		})
+	})
+}
+
+// rebalanceSlowly has a rebalance last beyond the retention of an offset, and beyond the
+// coordinator's next search for expired ones. No member reads the topic yet, but until the group
+// is stable one may come that does. A SyncGroup that succeeds proves that the rebalance has lasted:
+// no other coordinator knows the member.
+func (g *scratchGroup) rebalanceSlowly(next func()) {
+	const retention, wait = 600 * time.Millisecond, 1200 * time.Millisecond
+	var offsets []int64
+	var joinedAt *Link
+	fetch := func(next func()) {
+		g.fetchOffset(func(offset int64) {
+			if g.coordinator == joinedAt {
+				offsets = append(offsets, offset)
+			}
+		}, next)
+	}
+	synced := func(r *check.GroupResponse) {
+		if len(offsets) == 2 && g.coordinator == joinedAt && g.hasJoinedOnce() {
+			r.Rebalanced(g.partition(), offsets[0], offsets[1])
+		}
+	}
+	sync := func() { fetch(func() { g.syncClassic(synced, next) }) }
+	g.commitFor(retention, func() {
+		g.joinFor("absent", func() {
+			joinedAt = g.coordinator
+			fetch(func() { g.client.Loop.After(wait, func() { g.admin.ifActive(sync) }) })
+		})
+	})
+}
+
+// joinFor joins with the classic protocol, as a consumer of a topic.
+func (g *scratchGroup) joinFor(topic string, next func()) {
+	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{topic}}
 	g.instance = &g.client.Name
 	req := kmsg.NewPtrJoinGroupRequest()
 	req.Version, req.Group, req.InstanceID, req.ProtocolType = 5, g.groupID, g.instance, "consumer"
@@ -158,10 +247,10 @@ func (g *scratchGroup) joinClassic(next func()) {
 	}, func(_ *check.GroupResponse, msg kmsg.Response) {
 		resp := msg.(*kmsg.JoinGroupResponse)
 		g.id, g.generation = strings.Clone(resp.MemberID), resp.Generation
-	}, func() { g.syncClassic(next) })
+	}, next)
 }
 
-func (g *scratchGroup) syncClassic(next func()) {
+func (g *scratchGroup) syncClassic(synced func(*check.GroupResponse), next func()) {
 	req := kmsg.NewPtrSyncGroupRequest()
 	req.Version, req.Group, req.Generation = 3, g.groupID, g.generation
 	req.MemberID, req.InstanceID = g.id, g.instance
@@ -169,7 +258,7 @@ func (g *scratchGroup) syncClassic(next func()) {
 		return resp.(*kmsg.SyncGroupResponse).ErrorCode
 	}, func(r *check.GroupResponse, _ kmsg.Response) {
 		r.Assignment(g.id, g.generation, nil)
-		g.inUse = true
+		synced(r)
 	}, next)
 }
 

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
@@ -35,6 +36,21 @@ func (o *Options) drawGroupFeatures(seed uint64) {
 	if o.HasShares() && o.HasTransactions() {
 		o.Shares.Committed = min(r.IntN(4), 1)
 	}
+}
+
+// drawSharedTopicGrowth adds a partition to the topic of a third of the share groups, halfway
+// through the run: by then the group reads the topic.
+func drawSharedTopicGrowth(seed uint64, o *Options) []Fault {
+	r := virtual.Rand(seed, "faults/shared-topic-growth")
+	if !o.HasShares() || r.IntN(3) > 0 {
+		return nil
+	}
+	f := Fault{
+		Kind: AddPartitions, Label: "add-partitions/shares", Size: 1, For: time.Second,
+		At:     (o.For / 2).Truncate(time.Millisecond),
+		Target: of(RoleLeader, event.Partition{Topic: o.Topics[0].Name}),
+	}
+	return []Fault{f}
 }
 
 // LeastOffsetsRetention is a lower bound of the brokers' offsets.retention.minutes.

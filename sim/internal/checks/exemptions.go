@@ -45,6 +45,7 @@ const (
 	TombstoneMissed
 	GroupRecreated
 	GroupMigrates
+	JoinUncertain
 	FetchUnanswered
 
 	FaultActive
@@ -126,6 +127,8 @@ var exemptions = [numExemptions]ExemptionRow{
 		"request: the assignment is compared with the records, not with other members'"},
 	GroupMigrates: {"group-migrates", "I12", "a group has members of both protocols, so an epoch " +
 		"may be used twice: owners are compared by time, not by epoch"},
+	JoinUncertain: {"join-uncertain", "I31", "the group admin has joined a group twice, or has not " +
+		"completed its join: the group may have a member that no committed record shows"},
 	FetchUnanswered: {"fetch-unanswered", "I18", "share fetches got no response, and may have " +
 		"used up a record's deliveries: no member need have seen it"},
 
