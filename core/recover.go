@@ -102,6 +102,19 @@ func (p *RecoveryPlan) checkRole() error {
 	return nil
 }
 
+// preferLongerHistory replaces a source whose log began elsewhere than a longer one. Epochs of two
+// such logs cannot be compared: controllers that were formatted as a new cluster by mistake soon
+// have a later epoch, and a broker without committed metadata copies their log.
+func (p *RecoveryPlan) preferLongerHistory() {
+	latest := p.copies[p.Source]
+	for i, c := range p.copies {
+		isLonger := c.HasOtherOrigin(latest) && c.End.EndOffset > latest.End.EndOffset
+		if source := p.copies[p.Source]; isLonger && (source == latest || c.End.IsAhead(source.End)) {
+			p.Source = i
+		}
+	}
+}
+
 // inspect reads the i-th directory. The first is this node's.
 func (p *RecoveryPlan) inspect(i int, d disk.Disk, done func(error)) {
 	name := p.cfg.LogDir
@@ -148,6 +161,7 @@ func (p *RecoveryPlan) chooseSource() (err error) {
 			p.Source = i
 		}
 	}
+	p.preferLongerHistory()
 	source := p.copies[p.Source]
 	for i, c := range p.copies {
 		p.Survivors[i].Diverged = source.HasForkedFrom(c)

@@ -136,7 +136,7 @@ func (q *quorumProbe) objection() error {
 		return fmt.Errorf("%w: %d of %d voters respond, and can elect a leader. Start this node to join "+
 			"them", ErrQuorumAlive, len(up), len(voters))
 	}
-	for _, s := range p.Survivors {
+	for _, s := range p.Survivors[len(p.copies):] { // chooseSource has compared the copies
 		if own := p.Survivors[p.Source].End; s.End.EndOffset > 0 && s.End.IsAhead(own) {
 			return fmt.Errorf("%w: node %d at %s has offset %d in epoch %d, and this one offset %d in "+
 				"epoch %d. Stop that node and run recover there", ErrBetterSurvivor, s.NodeID, s.Addr,

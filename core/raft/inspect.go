@@ -168,8 +168,13 @@ func (c *Copy) HasForkedFrom(other *Copy) bool {
 	if forks := c.lineage.after(other.End.Epoch); len(forks) > 0 {
 		return forks[0].from.EndOffset < held
 	}
+	return held > 0 && c.HasOtherOrigin(other)
+}
+
+// HasOtherOrigin reports whether the two logs are known to have begun with different records.
+func (c *Copy) HasOtherOrigin(other *Copy) bool {
 	own, theirs := c.lineage.origin, other.lineage.origin
-	return held > 0 && own != 0 && theirs != 0 && own != theirs
+	return own != 0 && theirs != 0 && own != theirs
 }
 
 // IsAhead reports whether a log that ends at id is more complete than one that ends at other.
