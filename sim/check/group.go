@@ -434,12 +434,14 @@ func (g *Groups) Joining(at int, name string) {
 func (g *Groups) Joined(at int, name string) { g.groups[at].instances[name].waiting-- }
 
 // Synced says that it got its share under that id: the coordinator's log has it.
-func (g *Groups) Synced(at int, name, id string) { g.group(at).instances[name].known = id }
+func (g *Groups) Synced(at int, name, id string) {
+	g.state.compared(checks.I12) // the other outcome is Fenced
+	g.group(at).instances[name].known = id
+}
 
 // Fenced says that it was told that another has taken its place.
 func (g *Groups) Fenced(at int, name, id string, t scheduler.Instant) []Violation {
 	of := g.group(at)
-	g.state.compared(checks.I12)
 	if i := of.instances[name]; i.waiting == 0 && id != "" && i.known == id {
 		g.violate(of, t, fmt.Sprintf("it was told so at %s", Seconds(t)), "%s of group %s, which had its share as %s, was fenced, though nobody else came in its place", name, of.id, id)
 	}

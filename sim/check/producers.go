@@ -30,6 +30,7 @@ func (s *State) checkSequence(r *replica, slot int) {
 	}
 	a := r.at(int(before))
 	want := nextSequence(a, b)
+	s.compared(checks.I8)
 	switch {
 	case a.lastSequence < 0, b.producerEpoch >= a.producerEpoch && b.sequence == want:
 		if isWriter && a.repeats {
@@ -47,7 +48,6 @@ func (s *State) checkSequence(r *replica, slot int) {
 		return
 	}
 	name := recordName(r.part.id, b.base)
-	s.compared(checks.I8)
 	switch {
 	case b.producerEpoch < a.producerEpoch:
 		s.violate("P5", "I8", s.did(r.node.id, "appended it"), "record %s on broker %d is of producer epoch %d, after epoch %d of the same producer at %d",

@@ -267,11 +267,11 @@ func (s *State) checkFiles(r *replica) {
 		for at < len(r.slots) && r.slots[at].gone {
 			at++
 		}
+		s.compared(checks.I13)
 		if at < len(r.slots) && r.at(at).same(f) && r.slots[at].form == (form{f.crc, f.size}) {
 			at++
 			continue
 		}
-		s.compared(checks.I13)
 		if f.base < r.written {
 			s.violate(r.safety("P8"), "I13", s.causeInFiles(r, f.base), "the files of %s on broker %d have another record at %d than its log", r.part.id, r.node.id, f.base)
 		}

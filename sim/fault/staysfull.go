@@ -75,6 +75,7 @@ func (c *Chaos) watchCrammed(s *Strike, n *cluster.Node, now scheduler.Instant) 
 	img.Partitions(func(p *metadata.Partition) bool {
 		at := slices.IndexFunc(p.ISR, func(id int32) bool { return id != n.ID && health.IsHealthy(c.cluster.ByID(id)) })
 		own := n.Broker.Replicas().Partition(p.Key())
+		c.clients.Compared(checks.LV)
 		if p.Leader != n.ID || at < 0 || own == nil || own.Log() == nil || !own.Log().IsFull() {
 			return true
 		}
@@ -83,7 +84,6 @@ func (c *Chaos) watchCrammed(s *Strike, n *cluster.Node, now scheduler.Instant) 
 			since = now
 		}
 		s.led[p.Key()] = since
-		c.clients.Compared(checks.LV)
 		if now.Sub(since) <= patience {
 			return true
 		}

@@ -113,8 +113,11 @@ func (w *Workload) Sleep(d time.Duration) bool {
 	return !w.isStopping
 }
 
-// AnyBroker draws a broker, usually one that the workload can reach.
-func (w *Workload) AnyBroker() int32 { return w.client.AnyBroker() }
+// AnyBroker draws one of the brokers, which may be down.
+func (w *Workload) AnyBroker() int32 {
+	brokers := schedule.BrokerIDs(&w.run.schedule.Options.Cluster)
+	return brokers[w.rand.IntN(len(brokers))]
+}
 
 // Rand is the workload's source of randomness, derived from the seed.
 func (w *Workload) Rand() *rand.Rand { return w.rand }

@@ -2,6 +2,7 @@
 package schedule
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -172,10 +173,15 @@ func (s *Schedule) parseLine(verb string, words []string) (err error) {
 		return err
 	}
 	if len(words) != 1 {
+		if err := new(Schedule).parseScalar(verb, ""); errors.Is(err, errUnknownLine) {
+			return err
+		}
 		return fmt.Errorf("%q takes one value", verb)
 	}
 	return s.parseScalar(verb, words[0])
 }
+
+var errUnknownLine = errors.New("unknown line")
 
 func (s *Schedule) parseScalar(verb, value string) (err error) {
 	switch verb {
@@ -206,7 +212,7 @@ func (s *Schedule) parseScalar(verb, value string) (err error) {
 	case "settle":
 		s.Options.Settle, err = time.ParseDuration(value)
 	default:
-		err = fmt.Errorf("unknown line %q", verb)
+		err = fmt.Errorf("%w %q", errUnknownLine, verb)
 	}
 	return err
 }

@@ -26,17 +26,17 @@ func (c *Counter) Named() map[string]int64 {
 	return named
 }
 
-// Idle returns the names of the checkers that compared nothing: the built-in ones in table order,
-// then the custom ones, which have an entry even if it is zero.
+// Idle returns the names of the checkers that compared nothing. Custom checkers, which have an
+// entry even if it is zero, come first, so that an abridged list has them.
 func Idle(compared map[string]int64) (names []string) {
-	for _, row := range table {
-		if compared[row.Name] == 0 {
-			names = append(names, row.Name)
+	for _, name := range slices.Sorted(maps.Keys(compared)) {
+		if compared[name] == 0 {
+			names = append(names, name)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(compared)) {
-		if compared[name] == 0 && !slices.Contains(names, name) {
-			names = append(names, name)
+	for _, row := range table {
+		if _, hasEntry := compared[row.Name]; !hasEntry {
+			names = append(names, row.Name)
 		}
 	}
 	return names
