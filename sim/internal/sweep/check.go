@@ -120,7 +120,8 @@ func (x *exchange) checkResults() string {
 			return fmt.Sprintf("returned %d results for %s", got, p.key)
 		case got == 0 && code == 0 && !omits:
 			return "returned no result for " + p.key
-		case got > 0 && asked == 1 && code == 0 && x.isInvalid(p) && !x.api.lenient:
+		case got > 0 && asked == 1 && code == 0 && x.isInvalid(p) && !x.api.lenient &&
+			!x.hasFailedAcknowledgement():
 			return "returned no error for the invalid part " + p.key
 		case got > 0 && asked == 1 && code != 0 && !p.invalid:
 			x.suspect(p, code)
@@ -132,6 +133,23 @@ func (x *exchange) checkResults() string {
 		}
 	}
 	return ""
+}
+
+// hasFailedAcknowledgement reports whether a ShareFetch has an error in its second error field. A
+// request that closes its session or renews locks fetches nothing, so it has no other error.
+func (x *exchange) hasFailedAcknowledgement() bool {
+	req, isShareFetch := x.Body.(*kmsg.ShareFetchRequest)
+	if !isShareFetch || req.ShareSessionEpoch != -1 && !req.IsRenewAck {
+		return false
+	}
+	for _, t := range x.resp.(*kmsg.ShareFetchResponse).Topics {
+		for i := range t.Partitions {
+			if t.Partitions[i].AcknowledgeErrorCode != 0 {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // isInvalid allows for brokers that create missing topics.
