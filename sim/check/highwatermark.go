@@ -30,7 +30,8 @@ func (s *State) onHighWatermark(r *replica, e *event.Event) {
 		return
 	}
 	s.compared(checks.I5)
-	if hw > p.committed.end && !s.isSuperseded(p, r.epoch) {
+	if hw > p.committed.end && !s.isSuperseded(p, r.epoch) &&
+		!s.exempt(checks.TopicDeleted, p.deleted) { // recover may have brought the topic back
 		s.violate("P3", "I5", s.did(r.node.id, "moved it"), "follower %d put the high watermark of %s at %d, beyond all leaders' %d", r.node.id, p.id, hw, p.committed.end)
 	}
 	s.checkPrefix(r)

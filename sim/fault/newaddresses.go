@@ -9,6 +9,9 @@ import (
 // only the new server.properties. Dynamic voters have their addresses in the metadata log, so the
 // operator runs `lockstepd recover --voters` on one of them.
 func (p *procedure) changeAddresses(n *cluster.Node) bool {
+	if p.hasDynamicVoters() && p.cluster.QuorumLeader() == nil {
+		return false // the operator needs the current voters, which only a leader reports
+	}
 	first, others := p.splitVoters(n)
 	p.cluster.NoteClusterID()
 	p.cluster.MoveControllers()

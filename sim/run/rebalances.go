@@ -192,6 +192,10 @@ func (a *availability) checkExpiry(g *watchedGroup, node int32, e *event.Event) 
 	if at < 0 {
 		return
 	}
+	home := a.run.cluster.Registration(g.home)
+	if a.exempt(checks.MemberSearching, a.stretch.hasSilentNode && !a.canCommit(home)) {
+		return
+	}
 	a.compared(checks.A9)
 	host := g.members[at].ClientID
 	if !a.run.clients.HasDied(host) && !a.stretch.isCutOff(host) {

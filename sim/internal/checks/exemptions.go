@@ -58,6 +58,7 @@ const (
 	BoundsUnknown
 	HeavyLoad
 	TransactionMayHang
+	MemberSearching
 
 	numExemptions
 )
@@ -147,6 +148,8 @@ var exemptions = [numExemptions]ExemptionRow{
 		"change the cluster, or a disk has lost fsynced data: only fencing has a bound"},
 	BoundsUnknown: {"bounds-unknown", "A2 A3 A4 A5 A6 A7 A8 A9 A10", "a schedule sets other broker " +
 		"keys, or timeouts that a healthy node can miss: only fencing has a bound"},
+	MemberSearching: {"member-searching", "A9", "a group's partition cannot commit and a broker is " +
+		"silent: a member may wait there for FindCoordinator, and miss its session"},
 	HeavyLoad: {"heavy-load", "A5 A6 A7 A8 A9 A10", "the clients may write more than the disks can " +
 		"fsync: replication has no bound"},
 	TransactionMayHang: {"transaction-may-hang", "A7", "a wall clock was wrong, or the " +

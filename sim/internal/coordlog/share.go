@@ -177,7 +177,9 @@ func ReadShareRecord(r *oracle.Record) *ShareState {
 		x := span{c.int64(), c.int64() + 1, Delivery{c.int8(), c.int16()}}
 		state.spans = append(state.spans, x)
 	})
-	state.spans = flatten(state.spans, state.Start)
+	if isSnapshot { // an update keeps its spans of undelivered records, which replace older ones
+		state.spans = flatten(state.spans, state.Start)
+	}
 	return state
 }
 
