@@ -90,7 +90,7 @@ func lastAt(spans []span, offset int64) Delivery {
 // End is the offset after the last one of which anything is stored.
 func (s *ShareState) End() int64 {
 	if n := len(s.spans); n > 0 {
-		return s.spans[n-1].to
+		return max(s.spans[n-1].to, s.Start)
 	}
 	return max(s.Start, 0)
 }
