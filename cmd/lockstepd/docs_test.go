@@ -10,13 +10,13 @@ import (
 
 // Operators copy the example, so it must work.
 func TestExampleOfASecuredNodeIsTaken(t *testing.T) {
-	page, err := os.ReadFile("../../docs/running.md")
+	page, err := os.ReadFile("../../docs/security.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, example, _ := strings.Cut(string(page), "```properties\n")
 	example, _, found := strings.Cut(example, "```")
-	props, err := config.ParseProperties("running.md", example)
+	props, err := config.ParseProperties("security.md", example)
 	if err != nil || !found {
 		t.Fatal(err, found)
 	}
