@@ -13,10 +13,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/backup"
 	"github.com/lockstep/lockstep/internal/backup/osseam"
 	"github.com/lockstep/lockstep/internal/clientconfig"
+	"github.com/lockstep/lockstep/internal/kafkatools"
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -48,11 +48,11 @@ func runBackup(args []string, stdout, stderr io.Writer) int {
 	}
 	var opts []kgo.Opt
 	if err == nil {
-		opts, err = clientOptions(o.config)
+		opts, err = clientconfig.FromFile(o.config)
 	}
 	controllerOpts := opts
 	if err == nil && o.controllerConfig != "" {
-		controllerOpts, err = clientOptions(o.controllerConfig)
+		controllerOpts, err = clientconfig.FromFile(o.controllerConfig)
 	}
 	if err != nil {
 		return usageError(stderr, err)
@@ -72,30 +72,6 @@ func (o *backupOptions) check(flags *pflag.FlagSet) error {
 		return errors.New("backup: --controller-config is for --credentials")
 	}
 	return nil
-}
-
-// clientOptions reads a file as --command-config names it.
-func clientOptions(file string) ([]kgo.Opt, error) {
-	if file == "" {
-		return nil, nil
-	}
-	props, err := readClientProperties(file)
-	if err != nil {
-		return nil, err
-	}
-	opts, err := clientconfig.Options(props)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	return opts, nil
-}
-
-func readClientProperties(file string) ([]config.Property, error) {
-	props, err := secrets.File(file)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	return config.Resolve(props, secrets)
 }
 
 func (o *backupOptions) run(ctx context.Context, opts, controllerOpts []kgo.Opt, stdout, stderr io.Writer) int {
@@ -120,7 +96,7 @@ func (o *backupOptions) run(ctx context.Context, opts, controllerOpts []kgo.Opt,
 		err = fmt.Errorf("interrupted: %s is not finished. The same command begins anew", o.out)
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "lockstepd: backup: %v\n", explained(err))
+		fmt.Fprintf(stderr, "lockstepd: backup: %v\n", kafkatools.Explain(err))
 		return exitFailed
 	}
 	return tellBackup(m, o.json, "backed up", "in "+o.out, stdout, stderr)

@@ -20,7 +20,7 @@ import (
 // runCommand runs one of lockstepd's commands to its end.
 func runCommand(t *testing.T, dir string, args ...string) (code int, out string) {
 	t.Helper()
-	cmd := exec.Command(daemon, args...)
+	cmd := exec.Command(program, args...)
 	cmd.Dir = dir
 	text, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {

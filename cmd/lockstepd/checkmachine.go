@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/daemon"
 	"golang.org/x/sys/unix"
 )
 
@@ -32,13 +33,13 @@ func checkMachine(cfg *config.Config, now time.Time) (warnings []string, err err
 		}
 	}
 	warnings = append(warnings, checkClock(cfg, now)...)
-	return append(warnings, checkOpenFiles(openFileLimit())...), err
+	return append(warnings, checkOpenFiles(daemon.OpenFileLimit())...), err
 }
 
 // checkDisk looks at the disk that a log directory is on, or will be. Each disk is looked at once.
 func checkDisk(dir string, seen map[uint64]bool) (warnings []string, err error) {
-	if isUnfinishedRestore(dir) {
-		return nil, fmt.Errorf("log directory %s: %w", dir, errUnfinished)
+	if daemon.IsUnfinishedRestore(dir) {
+		return nil, fmt.Errorf("log directory %s: %w", dir, daemon.ErrUnfinished)
 	}
 	at := existing(dir)
 	if unix.Access(at, unix.W_OK|unix.X_OK) != nil {
@@ -70,7 +71,7 @@ func gigabytes(n uint64) float64 { return float64(n) / (1 << 30) }
 
 // existing is a directory or, as long as it does not exist, the nearest one above it that does.
 func existing(dir string) string {
-	dir = absolute(dir)
+	dir = daemon.Absolute(dir)
 	for {
 		if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == filepath.Dir(dir) {
 			return dir
@@ -99,8 +100,8 @@ func stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 
 // checkOpenFiles says how many clients there is room for, if those are few.
 func checkOpenFiles(limit uint64) []string {
-	if files := shareFiles(limit, 1, nil); files.connections < leastClients {
-		return []string{fmt.Sprintf("a process of this user may have %d open files, which leaves room for %d connections: ulimit -n, or LimitNOFILE of systemd, says so", files.limit, files.connections)}
+	if clients := daemon.MaxConnections(limit); clients < leastClients {
+		return []string{fmt.Sprintf("a process of this user may have %d open files, which leaves room for %d connections: ulimit -n, or LimitNOFILE of systemd, says so", limit, clients)}
 	}
 	return nil
 }

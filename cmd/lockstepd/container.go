@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/internal/daemon"
 	"github.com/lockstep/lockstep/internal/textfile"
 )
 
@@ -58,24 +59,22 @@ func runContainer(args []string, _, stderr io.Writer) int {
 		}
 		variables[name] = value
 	}
-	o := &options{}
-	if err := o.setContainerLog(variables); err != nil {
+	logOptions, err := containerLog(variables)
+	if err != nil {
 		return usageError(stderr, err)
 	}
-	log := newLogger(stderr, o.form, o.levels)
-	defer log.flush()
+	log := daemon.NewLogger(stderr, logOptions)
+	defer log.Flush()
 	read := func() ([]*config.Config, error) {
 		cfg, warnings, err := containerConfig(variables)
 		for _, w := range warnings {
-			log.answer(levelWarn, "warning: "+w)
+			log.Warn("warning: " + w)
 		}
 		return []*config.Config{cfg}, err
 	}
 	configs, err := read()
 	if err != nil {
-		for text := range strings.SplitSeq(err.Error(), "\n") {
-			log.answer(levelFatal, text)
-		}
+		log.Fatal(err)
 		return exitUsage
 	}
 	cluster := variables["CLUSTER_ID"]
@@ -83,20 +82,19 @@ func runContainer(args []string, _, stderr io.Writer) int {
 		cluster = defaultCluster
 	}
 	if err := prepareDirectories(configs[0], cluster, variables["STORAGE_FORMAT_ARGS"], stderr); err != nil {
-		log.answer(levelFatal, err.Error())
+		log.Fatal(err)
 		return exitFailed
 	}
-	if err := recoverContainer(configs[0], variables[recoverVariable], log); err != nil {
-		log.answer(levelFatal, err.Error())
+	if err := recoverContainer(configs[0], variables[daemon.RecoverVariable], log); err != nil {
+		log.Fatal(err)
 		return exitFailed
 	}
-	tuneMemory()
-	return serve(service{configs: configs, again: read, inContainer: true}, log)
+	return daemon.Serve(daemon.Service{Configs: configs, Reload: read, InContainer: true}, log)
 }
 
-// setContainerLog has the node log lines of JSON, which log collectors understand, unless
+// containerLog has the node log lines of JSON, which log collectors understand, unless
 // LOG_FORMAT=text.
-func (o *options) setContainerLog(variables map[string]string) error {
+func containerLog(variables map[string]string) (daemon.LogOptions, error) {
 	format, levels := variables["LOG_FORMAT"], []string{}
 	if format == "" {
 		format = "json"
@@ -104,7 +102,7 @@ func (o *options) setContainerLog(variables map[string]string) error {
 	if level := variables["KAFKA_LOG4J_ROOT_LOGLEVEL"]; level != "" {
 		levels = append(levels, level)
 	}
-	return o.setLog(format, levels)
+	return daemon.ParseLogOptions(format, levels)
 }
 
 func containerConfig(variables map[string]string) (*config.Config, []string, error) {
@@ -274,13 +272,4 @@ func nameCluster(cfg *config.Config, cluster string) error {
 		}
 	}
 	return nil
-}
-
-// sayAsKafka writes the lines by which tests and scripts that start containers know that Kafka is
-// up.
-func (n *node) sayAsKafka() {
-	if n.cfg.Broker {
-		n.say(levelInfo, "The broker has been unfenced. Transitioning from RECOVERY to RUNNING.")
-	}
-	n.say(levelInfo, "Kafka Server started")
 }

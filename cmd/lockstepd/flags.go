@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/daemon"
 	"github.com/lockstep/lockstep/internal/textfile"
 	"github.com/spf13/pflag"
 )
@@ -22,8 +23,7 @@ type options struct {
 	set    []string
 	dev    int
 	port   int
-	form   func(*entry) string // of the log
-	levels map[string]level
+	log    daemon.LogOptions
 }
 
 func parseFlags(args []string, stdout io.Writer) (*options, error) {
@@ -47,20 +47,9 @@ func parseFlags(args []string, stdout io.Writer) (*options, error) {
 		fmt.Fprintln(stdout, "lockstepd "+versionText())
 		return nil, pflag.ErrHelp
 	}
-	return o, errors.Join(o.check(flags), o.setLog(*logFormat, *logLevels))
-}
-
-func (o *options) setLog(format string, levels []string) (err error) {
-	switch format {
-	case "text":
-		o.form = asText
-	case "json":
-		o.form = asJSON
-	default:
-		return fmt.Errorf("--log-format %s: text or json", format)
-	}
-	o.levels, err = parseLevels(levels)
-	return err
+	var err error
+	o.log, err = daemon.ParseLogOptions(*logFormat, *logLevels)
+	return o, errors.Join(o.check(flags), err)
 }
 
 func (o *options) check(flags *pflag.FlagSet) error {

@@ -21,6 +21,8 @@ import (
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/osdisk"
+	"github.com/lockstep/lockstep/internal/daemon"
+	"github.com/lockstep/lockstep/internal/providers"
 	"github.com/lockstep/lockstep/scheduler/wall"
 	"github.com/spf13/pflag"
 )
@@ -99,7 +101,7 @@ func (o *formatOptions) read() (*config.Config, error) {
 // resolveUsers has --add-scram refer to secrets as the file does: in the command itself everybody on the machine would see them.
 func (o *formatOptions) resolveUsers(props []config.Property) error {
 	for i, argument := range o.scram {
-		resolved, err := config.Resolve(append(slices.Clone(props), config.Property{Key: "user", Value: argument, Origin: "--add-scram"}), secrets)
+		resolved, err := config.Resolve(append(slices.Clone(props), config.Property{Key: "user", Value: argument, Origin: "--add-scram"}), providers.Readers())
 		if err != nil {
 			return err
 		}
@@ -261,9 +263,9 @@ func refuseFormatted(known []string) error {
 
 // formatAll runs core.Format to its end.
 func formatAll(loop *wall.Loop, disks []disk.Disk, cfg *config.Config, f core.Formatting) error {
-	seed := randomSeed()
+	seed := daemon.RandomSeed()
 	e := &env.Env{Loop: loop, Disk: disks[0], Disks: disks, Event: event.Discard,
-		Rand: randomOf(seed)}
+		Rand: daemon.RandomOf(seed)}
 	ran, ended := make(chan struct{}), make(chan error, 1)
 	go func() {
 		loop.Run(context.Background())

@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/internal/daemon"
 )
 
 // scramNumbers are the mechanisms of --add-scram.
@@ -59,7 +60,7 @@ func scramRecord(mechanism string, number int8, values map[string]string) (*meta
 		}
 		iterations = n
 	}
-	salt := auth.NewSalt(randomOf(0)(env.Secret + "salt"))
+	salt := auth.NewSalt(daemon.RandomOf(0)(env.Secret + "salt"))
 	if text, ok := values["salt"]; ok {
 		var err error
 		if salt, err = base64.StdEncoding.DecodeString(text); err != nil {

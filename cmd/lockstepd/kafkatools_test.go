@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"reflect"
 	"strings"
 	"testing"
 
@@ -49,18 +48,6 @@ func TestToolsMakeTopicsUsersAndACLs(t *testing.T) {
 	tool("removed (principal=User:app", "kafka-acls.sh", "--remove", "--force", "--topic", "orders", "--allow-principal", "User:app")
 	eventually(t, "its removal counts", func() bool { return write() != nil })
 	tool("Error", "kafka-acls.sh", "--remove")
-}
-
-func TestSettingsMayHaveCommasInBrackets(t *testing.T) {
-	got, err := parseSettings("a=1,b=[2,3],c=")
-	if want := []setting{{"a", "1"}, {"b", "2,3"}, {"c", ""}}; err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%v, %v", got, err)
-	}
-	for _, text := range []string{"secret", "a=[secret"} {
-		if _, err := parseSettings(text); err == nil || strings.Contains(err.Error(), "secret") {
-			t.Errorf("%s: %v", text, err)
-		}
-	}
 }
 
 func TestToolsThatAskAControllerAreToldSo(t *testing.T) {

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/daemon"
+	"github.com/lockstep/lockstep/internal/providers"
 )
 
 // lookupPatience bounds how long the machine's own name may take to resolve.
@@ -35,7 +37,7 @@ const loopback = "127.0.0.1"
 
 // parseConfig is config.Parse on this machine, where values may refer to secrets that it has. It looks the machine's name up only where a listener needs it.
 func parseConfig(props []config.Property) (*config.Config, []string, error) {
-	props, err := config.Resolve(props, secrets)
+	props, err := config.Resolve(props, providers.Readers())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -65,7 +67,7 @@ func warnRelative(c *config.Config, props []config.Property) (warnings []string)
 	}
 	for _, dir := range dirs {
 		if !filepath.IsAbs(dir) {
-			warnings = append(warnings, fmt.Sprintf("log directory %s is %s now, and another one when the node is started in another folder: write its whole path in log.dirs", dir, absolute(dir)))
+			warnings = append(warnings, fmt.Sprintf("log directory %s is %s now, and another one when the node is started in another folder: write its whole path in log.dirs", dir, daemon.Absolute(dir)))
 		}
 	}
 	return warnings

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// daemon is the program under test, built once.
-var daemon string
+// program is the path of the lockstepd under test, built once.
+var program string
 
 func TestMain(m *testing.M) { os.Exit(buildAndRun(m)) }
 
@@ -20,8 +20,8 @@ func buildAndRun(m *testing.M) int {
 		return exitFailed
 	}
 	defer os.RemoveAll(dir)
-	daemon = filepath.Join(dir, "lockstepd")
-	if out, err := exec.Command("go", "build", "-o", daemon, ".").CombinedOutput(); err != nil {
+	program = filepath.Join(dir, "lockstepd")
+	if out, err := exec.Command("go", "build", "-o", program, ".").CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "building lockstepd: %v\n%s", err, out)
 		return exitFailed
 	}

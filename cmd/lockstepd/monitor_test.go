@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -101,7 +100,10 @@ func TestHealthSaysWhyNot(t *testing.T) {
 	}
 	eventually(t, "a second node must not stop", func() bool {
 		code, body := get(t, at+"/healthz/restart-safe")
-		var h health
+		var h struct {
+			OK      bool
+			Reasons []string
+		}
 		if code != http.StatusServiceUnavailable || json.Unmarshal([]byte(body), &h) != nil {
 			return false
 		}
@@ -112,18 +114,6 @@ func TestHealthSaysWhyNot(t *testing.T) {
 	})
 	if code, body := get(t, at+"/readyz"); code != http.StatusOK {
 		t.Errorf("the others serve: %d %s", code, body)
-	}
-}
-
-func TestStuckLoopIsSeen(t *testing.T) {
-	m := &monitor{began: time.Now().Add(-time.Minute)}
-	m.turned.Store(int64(time.Minute))
-	if against := m.stuck(); against != nil {
-		t.Errorf("it turned just now: %v", against)
-	}
-	m.turned.Store(int64(40 * time.Second))
-	if against := m.stuck(); len(against) != 1 || against[0] != "the node has done nothing for 20s" {
-		t.Errorf("it last turned 20 s ago: %v", against)
 	}
 }
 

@@ -82,7 +82,7 @@ func (p *proc) start() {
 	p.mu.Lock()
 	p.from = p.log.Len()
 	p.mu.Unlock()
-	p.cmd = exec.Command(daemon, p.args...)
+	p.cmd = exec.Command(program, p.args...)
 	p.cmd.Dir = p.dir
 	stderr, err := p.cmd.StderrPipe()
 	if err == nil {
@@ -176,7 +176,7 @@ func (p *proc) terminate() int {
 // format says of the node's empty log directories that they are meant to be.
 func (p *proc) format() {
 	p.t.Helper()
-	cmd := exec.Command(daemon, "format", "--ignore-formatted", "--config", "server.properties")
+	cmd := exec.Command(program, "format", "--ignore-formatted", "--config", "server.properties")
 	cmd.Dir = p.dir
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "Formatted ") {
 		p.t.Fatalf("lockstepd format: %v: %s", err, out)

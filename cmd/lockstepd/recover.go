@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/daemon"
 	"github.com/lockstep/lockstep/internal/takeover"
 	"github.com/spf13/pflag"
 )
@@ -182,13 +183,10 @@ func openCopies(dirs []string) (copies []disk.Disk, err error) {
 	return copies, nil
 }
 
-// recoverVariable has the arguments of a recovery that a container runs before it starts its node.
-const recoverVariable = "RECOVER_ARGS"
-
 // recoverContainer runs the recovery that RECOVER_ARGS asks for, and logs its report. The node then
 // starts unless the recovery failed. A confirmation code fits one node and one state of its log, so
 // the variable may be the same on all nodes and may outlive the recovery.
-func recoverContainer(cfg *config.Config, arguments string, log *logger) error {
+func recoverContainer(cfg *config.Config, arguments string, log *daemon.Logger) error {
 	if arguments == "" || !cfg.Controller {
 		return nil
 	}
@@ -204,9 +202,9 @@ func recoverContainer(cfg *config.Config, arguments string, log *logger) error {
 		voters, err = o.parseVoters(cfg)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", recoverVariable, err)
+		return fmt.Errorf("%s: %w", daemon.RecoverVariable, err)
 	}
-	say := func(line string) { log.answer(levelWarn, recoverVariable+": "+line) }
+	say := func(line string) { log.Warn(daemon.RecoverVariable + ": " + line) }
 	report := o.run(cfg, voters, say)
 	for line := range strings.Lines(report.text()) {
 		if line = strings.TrimSpace(line); line != "" {
@@ -214,7 +212,7 @@ func recoverContainer(cfg *config.Config, arguments string, log *logger) error {
 		}
 	}
 	if report.Status == statusFailed {
-		return fmt.Errorf("%s: the recovery failed: %s", recoverVariable, report.Error)
+		return fmt.Errorf("%s: the recovery failed: %s", daemon.RecoverVariable, report.Error)
 	}
 	return nil
 }

@@ -7,15 +7,10 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"syscall"
 
-	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/daemon"
 	"github.com/spf13/pflag"
 )
-
-// reloadSignal has a running lockstepd read its configuration again. SIGHUP, which many programs
-// take for that, ends it, as it ends Kafka.
-const reloadSignal = syscall.SIGUSR2
 
 // runReload is "lockstepd reload": it has a running node take from its file what may change while it runs. A file with a mistake in it
 // does not get that far.
@@ -38,7 +33,7 @@ func runReload(args []string, stdout, stderr io.Writer) int {
 	}
 	process, err := os.FindProcess(pid)
 	if err == nil {
-		err = process.Signal(reloadSignal)
+		err = process.Signal(daemon.ReloadSignal)
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "lockstepd: reload: process %d: %v\n", pid, err)
@@ -62,29 +57,4 @@ func checkReload(file string, args []string) (pid int, err error) {
 		_, _, err = parseConfig(props)
 	}
 	return pid, err
-}
-
-// reloadAll takes the configuration anew, as far as it may change while the nodes run.
-func reloadAll(nodes []*node, again func() ([]*config.Config, error), log *logger) {
-	configs, err := again()
-	if err != nil || len(configs) != len(nodes) {
-		log.printf(levelError, "the configuration stays as it is: %v", err)
-		return
-	}
-	for i, n := range nodes {
-		n.loop.Post(func() { n.reload(configs[i]) })
-	}
-}
-
-func (n *node) reload(newer *config.Config) {
-	changed, waiting := n.broker.Reload(newer)
-	switch {
-	case len(changed) > 0:
-		n.logf(levelInfo, "reloaded: %s", strings.Join(changed, ", "))
-	case len(waiting) == 0:
-		n.logf(levelInfo, "reloaded: nothing has changed")
-	}
-	if len(waiting) > 0 {
-		n.logf(levelWarn, "reloaded: what has changed of %s waits for a restart", strings.Join(waiting, ", "))
-	}
 }

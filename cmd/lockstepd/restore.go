@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/backup"
@@ -109,21 +107,3 @@ func (o *restoreOptions) read(stderr io.Writer) (r backup.RestoreOptions, err er
 func isAlone(cfg *config.Config) bool {
 	return cfg.Broker && cfg.Controller && cfg.HasStaticVoters() && len(cfg.Voters) == 1
 }
-
-// refuseUnfinished says why a node does not start with a part of a backup.
-func refuseUnfinished(cfg *config.Config) error {
-	for _, dir := range append([]string{cfg.LogDir}, cfg.LogDirs...) {
-		if isUnfinishedRestore(dir) {
-			return fmt.Errorf("log directory %s: %w", dir, errUnfinished)
-		}
-	}
-	return nil
-}
-
-// isUnfinishedRestore reports whether a restore into a log directory was not finished.
-func isUnfinishedRestore(logDir string) bool {
-	_, err := os.Lstat(filepath.Join(logDir, backup.RestoringFile))
-	return err == nil
-}
-
-var errUnfinished = errors.New("lockstepd restore has not finished there: run it again, or remove what is in it")

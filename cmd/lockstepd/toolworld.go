@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk/osdisk"
+	"github.com/lockstep/lockstep/internal/daemon"
 	"github.com/lockstep/lockstep/internal/tokens"
 	"github.com/lockstep/lockstep/network/tcpnet"
 	"github.com/lockstep/lockstep/scheduler/wall"
@@ -29,7 +30,7 @@ type toolWorld struct {
 func newToolWorld() *toolWorld {
 	w := &toolWorld{loop: wall.New(clock.New(), wall.Options{}), ran: make(chan struct{})}
 	w.net = tcpnet.New(w.loop, tcpnet.Options{})
-	w.env = env.Env{Loop: w.loop, Net: w.net, Event: event.Discard, Rand: randomOf(randomSeed()),
+	w.env = env.Env{Loop: w.loop, Net: w.net, Event: event.Discard, Rand: daemon.RandomOf(daemon.RandomSeed()),
 		OwnTokens: tokens.NewSource()}
 	go func() {
 		w.loop.Run(context.Background())

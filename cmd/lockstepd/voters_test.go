@@ -61,7 +61,7 @@ func newVoters(t *testing.T, n, initial int, extra string) *voters {
 }
 
 func (v *voters) run(p *proc, args ...string) string {
-	cmd := exec.Command(daemon, args...)
+	cmd := exec.Command(program, args...)
 	cmd.Dir = p.dir
 	out, err := cmd.CombinedOutput()
 	if err != nil {

@@ -1,4 +1,4 @@
-package main
+package kafkatools
 
 import (
 	"context"
@@ -9,18 +9,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
-
-// Two of Kafka's tools, for the health checks and the first topics of containers, which have no Java. Flags and answers are Kafka's.
-
-const toolPatience = 60 * time.Second // as Kafka's tools wait
 
 type topicsOptions struct {
 	create, list, remove, describe     bool
@@ -50,51 +44,6 @@ func runTopics(args []string, stdout, stderr io.Writer) int {
 	return runTool(flags, args, &o.servers, &o.config, stderr, func(ctx context.Context, client *kgo.Client) error {
 		return o.run(ctx, client, stdout)
 	})
-}
-
-func newToolFlags(name string, servers, config *string, stdout io.Writer) *pflag.FlagSet {
-	flags := pflag.NewFlagSet(name, pflag.ContinueOnError)
-	flags.SetOutput(stdout) // of --help alone
-	flags.StringVar(servers, "bootstrap-server", "", "brokers: `host:port,...`")
-	flags.StringVar(config, "command-config", "", "a `file` that says how to log in")
-	return flags
-}
-
-func runTool(flags *pflag.FlagSet, args []string, servers, config *string, stderr io.Writer, run func(context.Context, *kgo.Client) error) int {
-	err := flags.Parse(args)
-	if errors.Is(err, pflag.ErrHelp) {
-		return exitOK
-	}
-	if err == nil && *servers == "" {
-		err = errors.New("--bootstrap-server is needed")
-	}
-	var opts []kgo.Opt
-	if err == nil {
-		opts, err = clientOptions(*config)
-	}
-	if err == nil {
-		var client *kgo.Client
-		if client, err = kgo.NewClient(append(opts, kgo.SeedBrokers(strings.Split(*servers, ",")...), kgo.RetryTimeout(toolPatience))...); err == nil {
-			defer client.Close()
-			ctx, cancel := context.WithTimeout(context.Background(), toolPatience)
-			defer cancel()
-			err = run(ctx, client)
-		}
-	}
-	if err != nil {
-		fmt.Fprintf(stderr, "Error while executing %s: %v\n", flags.Name(), explained(err))
-		return exitFailed
-	}
-	return exitOK
-}
-
-// explained adds what the client cannot know: the client takes a port that serves none of its requests for one that wants a login.
-func explained(err error) error {
-	var closed *kgo.ErrFirstReadEOF
-	if errors.As(err, &closed) {
-		return fmt.Errorf("%w Or is it a controller's port? --bootstrap-server takes a broker's", err)
-	}
-	return err
 }
 
 func (o *topicsOptions) run(ctx context.Context, client *kgo.Client, stdout io.Writer) error {
@@ -181,37 +130,4 @@ func describeTopic(w io.Writer, t *kmsg.MetadataResponseTopic) {
 
 func joinIDs(ids []int32) string {
 	return strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ",")
-}
-
-// runAPIVersions is "kafka-broker-api-versions.sh": whether each broker answers, and what it serves.
-func runAPIVersions(args []string, stdout, stderr io.Writer) int {
-	var servers, config string
-	flags := newToolFlags("kafka-broker-api-versions.sh", &servers, &config, stdout)
-	return runTool(flags, args, &servers, &config, stderr, func(ctx context.Context, client *kgo.Client) error {
-		admin := kadm.NewClient(client)
-		brokers, err := admin.ListBrokers(ctx)
-		if err != nil {
-			return err
-		}
-		versions, err := admin.ApiVersions(ctx)
-		if err != nil {
-			return err
-		}
-		for _, b := range brokers {
-			v := versions[b.NodeID]
-			if v.Err != nil {
-				return fmt.Errorf("broker %d: %w", b.NodeID, v.Err)
-			}
-			rack := "null"
-			if b.Rack != nil {
-				rack = *b.Rack
-			}
-			fmt.Fprintf(stdout, "%s:%d (id: %d rack: %s isFenced: false) -> (\n", b.Host, b.Port, b.NodeID, rack)
-			v.EachKeySorted(func(key, least, most int16) {
-				fmt.Fprintf(stdout, "\t%s(%d): %d to %d\n", kmsg.NameForKey(key), key, least, most)
-			})
-			fmt.Fprintln(stdout, ")")
-		}
-		return nil
-	})
 }

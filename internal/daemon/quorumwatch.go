@@ -1,7 +1,6 @@
-package main
+package daemon
 
 import (
-	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core"
@@ -45,22 +44,6 @@ func (w *quorumWatch) check() {
 		w.nextWarn += quorumWarnEvery
 		n.logf(levelWarn, "%s", n.withContainerHint(waiting))
 	}
-}
-
-// withContainerHint adds the variable that stands for a command in text: a container that does not
-// run takes no command.
-func (n *node) withContainerHint(text string) string {
-	if !n.inContainer {
-		return text
-	}
-	if strings.Contains(text, "lockstepd format") {
-		text += ". In a container, set STORAGE_FORMAT_ARGS=--join for one start instead of running " +
-			"format; CLUSTER_ID is the cluster's id"
-	}
-	if strings.Contains(text, "lockstepd recover") {
-		text += ". In a container, set " + recoverVariable + "=--dry-run instead of running recover"
-	}
-	return text
 }
 
 // unsafeToRestart is the reasons of /healthz/restart-safe: partitions first, then the quorum.

@@ -1,6 +1,6 @@
 //go:build !linux
 
-package main
+package daemon
 
 // forgetPages is for systems that tell which pages are unchanged.
 func forgetPages() {}

@@ -1,16 +1,17 @@
-package main
+package daemon
 
 import (
 	"io"
 	"testing"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 )
 
 // BenchmarkEventThatNobodyWantsToKnow measures what an event below its logger's level costs on the
 // loop: each append has one.
 func BenchmarkEventThatNobodyWantsToKnow(b *testing.B) {
-	cfg, _, err := parseConfig(nil)
+	cfg, _, err := config.Parse(nil)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package main
+package daemon
 
 import (
 	"math"
@@ -28,7 +28,7 @@ type openFiles struct {
 }
 
 // shareFiles divides a limit between the nodes of the process.
-func shareFiles(limit uint64, nodes int, log *logger) *openFiles {
+func shareFiles(limit uint64, nodes int, log *Logger) *openFiles {
 	total := int(min(limit, math.MaxInt32))
 	reserved := min(reservedFiles+reservedPerNode*(nodes-1), total/4)
 	half := (total - reserved) / 2
@@ -37,8 +37,11 @@ func shareFiles(limit uint64, nodes int, log *logger) *openFiles {
 	return files
 }
 
-// openFileLimit is what the operating system lets the process have. The Go runtime has raised it as far as it may.
-func openFileLimit() uint64 {
+// MaxConnections is how many connections a single node accepts under a limit of open files.
+func MaxConnections(limit uint64) int { return shareFiles(limit, 1, nil).connections }
+
+// OpenFileLimit is what the operating system lets the process have. The Go runtime has raised it as far as it may.
+func OpenFileLimit() uint64 {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		return 1024 // the usual one of old
@@ -47,7 +50,7 @@ func openFileLimit() uint64 {
 }
 
 // report has what is wrong with the logs' files said, the same thing once in a while. It may be called by any goroutine.
-func (s *openFiles) report(log *logger) func(problem string) {
+func (s *openFiles) report(log *Logger) func(problem string) {
 	var mu sync.Mutex
 	var last time.Time
 	return func(problem string) {

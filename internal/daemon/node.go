@@ -1,14 +1,10 @@
-package main
+package daemon
 
 import (
 	"context"
-	crand "crypto/rand"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"math"
-	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -29,7 +25,7 @@ import (
 // node is one core.Broker and its world: a loop on a goroutine of its own, sockets and a disk.
 type node struct {
 	cfg    *config.Config
-	log    *logger
+	log    *Logger
 	levels *logLevels
 	loop   *wall.Loop
 	data   string         // the log directories, as configured
@@ -44,10 +40,10 @@ type node struct {
 	inContainer bool
 }
 
-func newNode(cfg *config.Config, log *logger, files *openFiles, ended chan<- error) (*node, error) {
+func newNode(cfg *config.Config, log *Logger, files *openFiles, ended chan<- error) (*node, error) {
 	n := &node{cfg: cfg, log: log, loop: wall.New(clock.New(), wall.Options{}), ended: ended, ran: make(chan struct{})}
 	n.data = strings.Join(cfg.LogDirs, " and ")
-	if err := refuseUnfinished(cfg); err != nil {
+	if err := RefuseUnfinished(cfg); err != nil {
 		return nil, err
 	}
 	if err := takeover.Check(cfg); err != nil {
@@ -61,7 +57,7 @@ func newNode(cfg *config.Config, log *logger, files *openFiles, ended chan<- err
 		return nil, err
 	}
 	n.net = tcpnet.New(n.loop, tcpnet.Options{IdleTimeout: idleTimeout(cfg)})
-	seed := randomSeed()
+	seed := RandomSeed()
 	n.logf(levelInfo, "data in %s, seed %d", strings.Join(cfg.LogDirs, " and "), seed)
 	began := time.Now()
 	n.broker = core.New(env.Env{
@@ -70,7 +66,7 @@ func newNode(cfg *config.Config, log *logger, files *openFiles, ended chan<- err
 		Disks:          all,
 		Net:            n.net,
 		MaxConnections: files.connections,
-		Rand:           randomOf(seed),
+		Rand:           RandomOf(seed),
 		Tokens:         &tokenVerifier{tokens.New(), n.loop},
 		OwnTokens:      tokens.NewSource(),
 		Loggers:        n.levels,
@@ -101,9 +97,9 @@ func (n *node) openDisks(files *osdisk.Descriptors) (metadata disk.Disk, all []d
 		all = append(all, d)
 	}
 	all = all[len(dirs)-len(n.cfg.LogDirs):]
-	n.cfg.LogDir = absolute(n.cfg.LogDir)
+	n.cfg.LogDir = Absolute(n.cfg.LogDir)
 	for i, dir := range n.cfg.LogDirs {
-		n.cfg.LogDirs[i] = absolute(dir)
+		n.cfg.LogDirs[i] = Absolute(dir)
 	}
 	return metadata, all, nil
 }
@@ -116,40 +112,12 @@ func idleTimeout(cfg *config.Config) time.Duration {
 	return cfg.ConnectionsMaxIdle
 }
 
-// absolute is a directory's path as Kafka tells it to clients.
-func absolute(dir string) string {
+// Absolute is a directory's path as Kafka tells it to clients.
+func Absolute(dir string) string {
 	if path, err := filepath.Abs(dir); err == nil {
 		return path
 	}
 	return dir
-}
-
-func randomSeed() uint64 {
-	var b [8]byte
-	crand.Read(b[:]) // never fails
-	return binary.LittleEndian.Uint64(b[:])
-}
-
-// randomOf gives a stream for each purpose. What protects something does not follow from the seed, which is in the log.
-func randomOf(seed uint64) func(purpose string) *rand.Rand {
-	return func(purpose string) *rand.Rand {
-		if strings.HasPrefix(purpose, env.Secret) {
-			return rand.New(unguessable{})
-		}
-		return rand.New(rand.NewPCG(seed, hash(purpose)))
-	}
-}
-
-// unguessable is the random numbers of the system.
-type unguessable struct{}
-
-// Uint64 implements rand.Source.
-func (unguessable) Uint64() uint64 { return randomSeed() }
-
-func hash(s string) uint64 {
-	h := fnv.New64a()
-	h.Write([]byte(s))
-	return h.Sum64()
 }
 
 // logf writes a line about the node that no event stands for.

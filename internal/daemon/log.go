@@ -1,16 +1,17 @@
-package main
+package daemon
 
 import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 )
 
-// logger writes lines from any goroutine without ever making the caller wait for the terminal.
-type logger struct {
+// Logger writes lines from any goroutine without ever making the caller wait for the terminal.
+type Logger struct {
 	format  func(*entry) string
 	levels  map[string]level // what --log-level says
 	own     *logLevels       // of what belongs to no node
@@ -59,8 +60,31 @@ func asJSON(l *entry) string {
 	return string(text) + "\n"
 }
 
-func newLogger(w io.Writer, format func(*entry) string, levels map[string]level) *logger {
-	l := &logger{
+// LogOptions is what --log-format and --log-level specify.
+type LogOptions struct {
+	format func(*entry) string
+	levels map[string]level
+}
+
+// ParseLogOptions reads the values of --log-format and --log-level.
+func ParseLogOptions(format string, levels []string) (o LogOptions, err error) {
+	switch format {
+	case "text":
+		o.format = asText
+	case "json":
+		o.format = asJSON
+	default:
+		return o, fmt.Errorf("--log-format %s: must be text or json", format)
+	}
+	o.levels, err = parseLevels(levels)
+	return o, err
+}
+
+// NewLogger starts a log that writes to w. The caller calls Flush before the process exits.
+func NewLogger(w io.Writer, o LogOptions) *Logger { return newLogger(w, o.format, o.levels) }
+
+func newLogger(w io.Writer, format func(*entry) string, levels map[string]level) *Logger {
+	l := &Logger{
 		format: format, levels: levels, own: newLogLevels(levels),
 		lines: make(chan *entry, logBacklog), stop: make(chan struct{}), done: make(chan struct{}),
 	}
@@ -69,7 +93,7 @@ func newLogger(w io.Writer, format func(*entry) string, levels map[string]level)
 }
 
 // write is the logger's goroutine. What was said before flush is still written after it.
-func (l *logger) write(w io.Writer) {
+func (l *Logger) write(w io.Writer) {
 	defer close(l.done)
 	for {
 		select {
@@ -83,7 +107,7 @@ func (l *logger) write(w io.Writer) {
 }
 
 // drain writes what waits.
-func (l *logger) drain(w io.Writer) {
+func (l *Logger) drain(w io.Writer) {
 	for {
 		select {
 		case line := <-l.lines:
@@ -94,7 +118,7 @@ func (l *logger) drain(w io.Writer) {
 	}
 }
 
-func (l *logger) writeLine(w io.Writer, x *entry) {
+func (l *Logger) writeLine(w io.Writer, x *entry) {
 	io.WriteString(w, l.format(x))
 	if n := l.dropped.Swap(0); n > 0 {
 		text := fmt.Sprintf("%d lines were dropped here: they came faster than they could be written", n)
@@ -103,7 +127,7 @@ func (l *logger) writeLine(w io.Writer, x *entry) {
 }
 
 // say queues a line. After flush it does nothing.
-func (l *logger) say(x *entry) {
+func (l *Logger) say(x *entry) {
 	x.Time = time.Now().Format(logTime)
 	select {
 	case l.lines <- x:
@@ -113,19 +137,26 @@ func (l *logger) say(x *entry) {
 }
 
 // printf says something about the process.
-func (l *logger) printf(at level, format string, args ...any) {
+func (l *Logger) printf(at level, format string, args ...any) {
 	if l.own.allow(loggerServer, at) {
 		l.say(&entry{Level: at, Logger: loggerServer, Message: fmt.Sprintf(format, args...)})
 	}
 }
 
-// answer says what is wrong with the command line or the configuration.
-func (l *logger) answer(at level, text string) {
-	l.say(&entry{Level: at, Logger: loggerServer, Message: text, isAnswer: true})
+// Warn reports a doubtful argument or setting.
+func (l *Logger) Warn(text string) {
+	l.say(&entry{Level: levelWarn, Logger: loggerServer, Message: text, isAnswer: true})
 }
 
-// flush waits until all lines are out, or the terminal is hopeless.
-func (l *logger) flush() {
+// Fatal reports why no node starts, with a line for each error that err joins.
+func (l *Logger) Fatal(err error) {
+	for text := range strings.SplitSeq(err.Error(), "\n") {
+		l.say(&entry{Level: levelFatal, Logger: loggerServer, Message: text, isAnswer: true})
+	}
+}
+
+// Flush waits until all lines are out, or the terminal is hopeless.
+func (l *Logger) Flush() {
 	l.once.Do(func() { close(l.stop) })
 	select {
 	case <-l.done:

@@ -1,0 +1,37 @@
+package daemon
+
+import (
+	"strings"
+	"syscall"
+
+	"github.com/lockstep/lockstep/core/config"
+)
+
+// ReloadSignal has a running lockstepd read its configuration again. SIGHUP, which many programs
+// take for that, ends it, as it ends Kafka.
+const ReloadSignal = syscall.SIGUSR2
+
+// reloadAll takes the configuration anew, as far as it may change while the nodes run.
+func reloadAll(nodes []*node, again func() ([]*config.Config, error), log *Logger) {
+	configs, err := again()
+	if err != nil || len(configs) != len(nodes) {
+		log.printf(levelError, "the configuration stays as it is: %v", err)
+		return
+	}
+	for i, n := range nodes {
+		n.loop.Post(func() { n.reload(configs[i]) })
+	}
+}
+
+func (n *node) reload(newer *config.Config) {
+	changed, waiting := n.broker.Reload(newer)
+	switch {
+	case len(changed) > 0:
+		n.logf(levelInfo, "reloaded: %s", strings.Join(changed, ", "))
+	case len(waiting) == 0:
+		n.logf(levelInfo, "reloaded: nothing has changed")
+	}
+	if len(waiting) > 0 {
+		n.logf(levelWarn, "reloaded: what has changed of %s waits for a restart", strings.Join(waiting, ", "))
+	}
+}
