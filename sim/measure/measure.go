@@ -6,12 +6,12 @@
 //	result := sim.Run(s, sim.RunOptions{Watch: w})
 //	p := w.Producer(0, result)
 //
-// The *window* is the time from the first fault's start to the last one's end, or the whole run if
-// there is none. The clients' time ends with the schedule's For, when everything is healed.
+// The *window* is the time during which at least one fault is active, or the whole run if there is
+// no fault. The clients' time ends with the schedule's For, when everything is healed.
 //
-//   - Availability is the share of operations, begun at a steady rate within the window, that
-//     succeed within the client's request timeout. A write begins when the producer makes a batch.
-//     A read begins every 100 ms, and succeeds with the next fetch that is answered without error.
+//   - Availability is the share of requests, begun at a steady rate within the window, that succeed
+//     within Deadline, which is 1 s. A write begins when the producer makes a batch. A read begins
+//     every 100 ms, and succeeds with the next fetch response that has no error.
 //   - Unavailable is the longest time without a success, from the window's start to the clients'
 //     end.
 //   - Latency is the time of the writes that were acknowledged: median and 99th percentile.
@@ -21,6 +21,8 @@
 //     one.
 //   - Stale is the most by which the newest record that a reader has seen was older than the newest
 //     one acknowledged anywhere, whenever a broker told the reader that there is nothing newer.
+//   - StaleReads is the share of the fetch responses within the window that had no records, although
+//     the consumer lacked a record that had been acknowledged more than Deadline before.
 package measure
 
 import (
@@ -31,6 +33,11 @@ import (
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
+
+// Deadline is how long a request may take and still count as available. It does not depend on the
+// client's timeouts: a client that is willing to wait longer is not served any better. A consumer
+// whose fetches wait for more than half of it gets its fetch.max.wait.ms plus half of it.
+const Deadline = time.Second
 
 // readEvery is the time from one read of the measure's to the next.
 const readEvery = 100 * time.Millisecond
@@ -46,6 +53,8 @@ type Watch struct {
 	consumers []reader
 	newest    scheduler.Instant // when the newest acknowledged record was made
 	owned     []ownership       // by partition
+	recent    []write           // acknowledged within Deadline, oldest first
+	settled   scheduler.Instant // as newest, of the records acknowledged before those
 }
 
 // write is one write of a producer.
@@ -59,6 +68,7 @@ type reader struct {
 	answers []scheduler.Instant // of its fetches, without an error
 	seen    scheduler.Instant   // when the newest record that it has read was made
 	stale   time.Duration
+	staleAt []scheduler.Instant // the responses that were stale reads
 	records int64
 }
 
@@ -85,6 +95,7 @@ func (w *Watch) Wrote(producer int, began, t scheduler.Instant, ok bool) {
 	w.producers[producer] = append(w.producers[producer], write{began, t, ok})
 	if ok {
 		w.newest = max(w.newest, began)
+		w.recent = append(w.recent, write{began, t, ok})
 	}
 }
 
@@ -104,7 +115,21 @@ func (w *Watch) Fetched(consumer, records int, t scheduler.Instant) {
 	c.answers = append(c.answers, t)
 	if records == 0 && t <= w.end() {
 		c.stale = max(c.stale, w.newest.Sub(max(c.seen, w.began)))
+		if w.settledBy(t).Sub(max(c.seen, w.began)) > timestampUnit {
+			c.staleAt = append(c.staleAt, t)
+		}
 	}
+}
+
+// timestampUnit is the precision with which a consumer knows when a record was made.
+const timestampUnit = time.Millisecond
+
+// settledBy is when the newest record was made that had been acknowledged Deadline before t.
+func (w *Watch) settledBy(t scheduler.Instant) scheduler.Instant {
+	for len(w.recent) > 0 && t.Sub(w.recent[0].ended) > Deadline {
+		w.settled, w.recent = max(w.settled, w.recent[0].began), w.recent[1:]
+	}
+	return w.settled
 }
 
 // Service is what a client got.
@@ -126,6 +151,8 @@ type Consumer struct {
 	Service
 	Stale time.Duration
 	Read  int64 // records, those that were lost later too
+
+	StaleReads float64 // 0 to 1
 }
 
 // Producer is the measures of the i-th producer, when the run is over.
@@ -133,13 +160,13 @@ func (w *Watch) Producer(i int, r *run.Result) Producer {
 	writes := w.producers[i]
 	p := Producer{Acked: w.acked[i], Errors: w.errors[i], Lost: at(r.Lost, i)}
 	p.Duplicates, p.Reordered = at(r.Duplicates, i), at(r.Reordered, i)
-	from, to := w.window()
+	window := w.window()
 	var tried, good int
 	var successes []scheduler.Instant
 	var took []time.Duration
 	for _, x := range writes {
-		within := x.ok && x.ended.Sub(x.began) <= w.schedule.Options.Cluster.RequestTimeout
-		if x.began >= from && x.began < to {
+		within := x.ok && x.ended.Sub(x.began) <= Deadline
+		if window.has(x.began) {
 			tried++
 			if within {
 				good++
@@ -152,44 +179,37 @@ func (w *Watch) Producer(i int, r *run.Result) Producer {
 	}
 	slices.Sort(took)
 	p.P50, p.P99 = Quantile(took, 0.5), Quantile(took, 0.99)
-	p.Service = Service{share(good, tried), longest(successes, from, w.end())}
+	p.Service = Service{share(good, tried), longest(successes, window.start(), w.end())}
 	return p
 }
 
 // Consumer is the measures of the i-th consumer, when the run is over.
 func (w *Watch) Consumer(i int) Consumer {
 	c := &w.consumers[i]
-	from, to := w.window()
+	window := w.window()
+	deadline := max(Deadline, w.schedule.Options.Consumers[i].Wait+Deadline/2)
 	tried, good, next := 0, 0, 0
-	for t := from; t < to; t = t.Add(readEvery) {
+	for t := window.start(); t < w.end(); t = t.Add(readEvery) {
+		if !window.has(t) {
+			continue
+		}
 		for next < len(c.answers) && c.answers[next] < t {
 			next++
 		}
 		tried++
-		if next < len(c.answers) &&
-			c.answers[next].Sub(t) <= w.schedule.Options.Cluster.RequestTimeout {
+		if next < len(c.answers) && c.answers[next].Sub(t) <= deadline {
 			good++
 		}
 	}
-	return Consumer{Service{share(good, tried), longest(c.answers, from, w.end())}, c.stale,
-		c.records}
+	return Consumer{
+		Service: Service{share(good, tried), longest(c.answers, window.start(), w.end())},
+		Stale:   c.stale, Read: c.records,
+		StaleReads: float64(window.count(c.staleAt)) / float64(max(window.count(c.answers), 1)),
+	}
 }
 
 // end is when the clients' time is over.
 func (w *Watch) end() scheduler.Instant { return w.began.Add(w.schedule.Options.For) }
-
-// window is from the first fault's start to the last one's end.
-func (w *Watch) window() (from, to scheduler.Instant) {
-	if len(w.schedule.Faults) == 0 {
-		return w.began, w.end()
-	}
-	from, to = w.end(), w.began
-	for i := range w.schedule.Faults {
-		f := &w.schedule.Faults[i]
-		from, to = min(from, w.began.Add(f.At)), max(to, w.began.Add(f.At+f.For))
-	}
-	return from, min(to, w.end())
-}
 
 // longest is the longest time from one success to the next, within [from, to].
 func longest(successes []scheduler.Instant, from, to scheduler.Instant) (d time.Duration) {

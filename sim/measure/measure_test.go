@@ -42,7 +42,7 @@ func TestAvailabilityIsTheShareThatSucceedsInTime(t *testing.T) {
 		w.Acked(0, 2, ended)
 	}
 	p := w.Producer(0, &run.Result{Lost: []int64{3}, Duplicates: []int64{2}, Reordered: []int64{1}})
-	if p.Availability != 0.7 { // of ten writes, those of 5, 6 and 7 s take longer than 2 s
+	if p.Availability != 0.6 { // of ten writes, those of 5 to 8 s take longer than 1 s
 		t.Errorf("availability %v", p.Availability)
 	}
 	if p.Unavailable != 5*time.Second { // from the fault's start on
@@ -81,7 +81,7 @@ func TestReadsSucceedWithTheNextAnswer(t *testing.T) {
 		}
 	}
 	c := w.Consumer(0)
-	if c.Availability != 0.5 { // those begun before 10 s wait longer than 2 s for the answer at 12 s
+	if c.Availability != 0.4 { // those begun before 11 s wait over 1 s for the response at 12 s
 		t.Errorf("availability %v", c.Availability)
 	}
 	if c.Unavailable != 7*time.Second {
