@@ -20,6 +20,8 @@ type member struct {
 	dead   bool // it has
 	active bool // troubles happen
 	churn  *rand.Rand
+	// wasKilled: a fault has crashed the member at some time.
+	wasKilled bool
 	// features decides about subscriptions and protocols, so that the other troubles stay the same.
 	features *rand.Rand
 

@@ -97,6 +97,9 @@ func (n *Node) properties(o *schedule.ClusterOptions) (props []config.Property) 
 		add("controller.quorum.bootstrap.servers", controllerList(o))
 		add("controller.quorum.auto.join.enable", strconv.FormatBool(o.AutoJoin && n.IsController()))
 	}
+	if rack := schedule.RackOf(o, n.ID); rack != "" && n.IsBroker() {
+		add("broker.rack", rack)
+	}
 	add("auto.create.topics.enable", "false")
 	number("broker.session.timeout.ms", o.Session.Milliseconds())
 	number("broker.heartbeat.interval.ms", o.Heartbeat.Milliseconds())

@@ -173,6 +173,8 @@ func (c *Chaos) Begin(f *schedule.Fault, target string) *Strike {
 	n, needsNode := c.cluster.ByName(target), f.Kind.Row().On == schedule.Nodes || f.Kind.Row().On == schedule.Brokers
 	if f.Kind.IsOperators() || target != "" && (n != nil || !needsNode) {
 		blows[f.Kind].begin(c, s, n)
+	} else if f.Kind == schedule.Kill && c.plan.Options.IsMember(target) {
+		c.killMember(s)
 	}
 	if target != "" && !f.Kind.IsOperators() {
 		c.struck = target

@@ -33,7 +33,19 @@ func toAndFromNodes(c *Chaos, s *Strike) []direction {
 	return s.toAndFrom(schedule.NodeNames(&c.plan.Options.Cluster))
 }
 
-func acrossSplit(c *Chaos, s *Strike) []direction  { return c.between(s.Fault.Size, "") }
+func acrossSplit(c *Chaos, s *Strike) (ways []direction) {
+	if s.Fault.Side == "" {
+		return c.between(s.Fault.Size, "")
+	}
+	named, others := s.Fault.Sides(&c.plan.Options)
+	for _, a := range named {
+		for _, b := range others {
+			ways = bothWays(ways, a, b)
+		}
+	}
+	return ways
+}
+
 func acrossBridge(c *Chaos, s *Strike) []direction { return c.between(s.Fault.Size, s.target) }
 
 func (s *Strike) toAndFrom(hosts []string) (ways []direction) {

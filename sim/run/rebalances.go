@@ -198,7 +198,7 @@ func (a *availability) checkExpiry(g *watchedGroup, node int32, e *event.Event) 
 	}
 	a.compared(checks.A9)
 	host := g.members[at].ClientID
-	if !a.run.clients.HasDied(host) && !a.stretch.isCutOff(host) {
+	if c := a.run.clients; !c.HasDied(host) && !c.WasKilled(host) && !a.stretch.isCutOff(host) {
 		a.violate(checks.A9, "coordinator %d expired the live member of group %s on %s (%s)",
 			node, g.id, host, e.Reason)
 	}

@@ -35,7 +35,7 @@ func TestImpossiblePermanentFaultsAndSidesAreRejected(t *testing.T) {
 		"kind=slow-disk target=n1 permanent=true":                                           "slow-disk cannot be permanent",
 		"kind=kill target=n1 for=1s permanent=true":                                         "contradict",
 		"kind=isolate target=p0 permanent=true":                                             "p0 is a client",
-		"kind=kill target=n1 side=leader":                                                   "only throttled-reassign",
+		"kind=kill target=n1 side=leader":                                                   "only split and throttled-reassign",
 		"kind=throttled-reassign target=leader:t/0 side=both":                               "side=both",
 		"kind=kill target=n1 permanent=true\nfault label=b kind=reassign target=leader:t/0": "b may need",
 	} {

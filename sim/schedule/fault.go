@@ -90,6 +90,7 @@ func (k Kind) checkTarget(target string, o *Options) error {
 	case k.IsVoters() || k.Row().On == Cluster:
 	case k.IsOperators() && p.Partition.Topic == "":
 		return fmt.Errorf("it is about a partition, as in leader:t0/0, not about %s", target)
+	case k == Kill && o.IsMember(target):
 	case k.Row().On != Hosts && p.Role == "" && slices.Contains(clientNames(o), p.Host):
 		return fmt.Errorf("it strikes nodes, not the client %s", target)
 	}
@@ -114,6 +115,7 @@ type Fault struct {
 	// Permanent: the fault never ends, and the final checks apply to the other nodes. For is 0.
 	Permanent bool
 	// Side of a ThrottledReassign: only the "leader" or the "follower" throttles. Empty: both do.
+	// Side of a Split: the nodes and clients on one side, "n1,p0,c0"; see Sides.
 	Side string
 }
 

@@ -85,6 +85,16 @@ func clientNames(o *Options) (names []string) {
 // MemberName is the host of a member, counted through all groups.
 func MemberName(i int) string { return fmt.Sprintf("m%d", i) }
 
+// IsMember reports whether a host is a member of a consumer group.
+func (o *Options) IsMember(host string) bool {
+	for i := range o.memberCount() {
+		if MemberName(i) == host {
+			return true
+		}
+	}
+	return false
+}
+
 // TransactorName is the host of a transactional producer.
 func TransactorName(i int) string { return fmt.Sprintf("x%d", i) }
 

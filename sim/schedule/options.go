@@ -64,6 +64,7 @@ type ClusterOptions struct {
 	StaticThreads  int           // how many of them, the first ones, are static members
 	ThreadCommits  int           // 1: they commit offsets
 	ThreadState    int           // 1: their topology has state, and so standby tasks
+	Racks          int           // nodes are spread over this many racks, see RackOf; 0: no broker.rack
 	GroupAdmin     time.Duration // mean pause of a client that deletes groups and offsets; 0: none
 	DialTimeout    time.Duration
 	RequestTimeout time.Duration // of clients

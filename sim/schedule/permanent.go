@@ -42,13 +42,15 @@ func (s *Schedule) checkPermanent(f *Fault) error {
 	return nil
 }
 
-// checkSide rejects a side that no replication throttle has.
-func (f *Fault) checkSide() error {
+// checkSide rejects a side that no split and no replication throttle has.
+func (f *Fault) checkSide(o *Options) error {
 	switch {
 	case f.Side == "":
 		return nil
+	case f.Kind == Split:
+		return f.checkSplitSide(o)
 	case f.Kind != ThrottledReassign:
-		return fmt.Errorf("only %s has a side", ThrottledReassign)
+		return fmt.Errorf("side=%s: only %s and %s have a side", f.Side, Split, ThrottledReassign)
 	case f.Side != RoleLeader && f.Side != RoleFollower:
 		return fmt.Errorf("side=%s is neither %s nor %s", f.Side, RoleLeader, RoleFollower)
 	}

@@ -31,7 +31,7 @@ var rows = [NumKinds]Row{
 	},
 	Split: {
 		Name: "split", On: Hosts, weight: 2, draw: below(1 << 12),
-		Does: "some nodes and the others are cut off from each other; clients still reach all", Size: "the set of nodes on one side, a bit for each",
+		Does: "some nodes and the others are cut off from each other; clients reach all, unless Side lists the nodes and clients of one side", Size: "the set of nodes on one side, a bit for each",
 	},
 	Bridge: {
 		Name: "bridge", weight: 2, draw: below(1 << 12),
@@ -53,7 +53,7 @@ var rows = [NumKinds]Row{
 	// Processes and machines. At the end they start again.
 	Kill: {
 		Name: "kill", weight: 7, traits: LeavesOthers,
-		Does: "the process dies; what it had written survives",
+		Does: "the process of a node or a group member dies; what it had written survives",
 	},
 	PowerLoss: {
 		Name: "power-loss", weight: 9, traits: LeavesOthers, draw: below(2),

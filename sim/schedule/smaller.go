@@ -61,6 +61,7 @@ func (s *Schedule) Retarget() {
 	hosts := HostNames(&s.Options)
 	for i := range s.Faults {
 		f := &s.Faults[i]
+		f.dropMissingFromSide(&s.Options)
 		f.Peer = s.standInTarget(f.Peer, hosts)
 		f.Target = s.standInTarget(f.Target, hosts)
 		if name, place, ok := strings.Cut(f.On, "@"); ok {
@@ -123,6 +124,9 @@ func (o *Options) Line(n int) []field {
 func (s *Schedule) Become(i int, k Kind, least time.Duration) {
 	f := &s.Faults[i]
 	f.Label = s.freeLabel(k)
+	if f.Kind == Split {
+		f.Side = ""
+	}
 	f.Kind, f.For, f.Peer, f.Size = k, max(f.For, least), "", 0
 	if k == PowerLoss {
 		f.Size = 1

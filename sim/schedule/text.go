@@ -120,7 +120,7 @@ func (c *ClusterOptions) fields() []field {
 		{"metadata.age", &c.MetadataAge}, {"retransmit", &c.Retransmit}, {"retention.check", &c.RetentionCheck}, {"cleaner.backoff", &c.CleanerBackoff}, {"log.dirs", &c.LogDirs}, {"login", &c.Login}, {"guests", &c.Guests}, {"tokens", &c.Tokens}, {"threads", &c.Threads}, {"probes", &c.Probes}, {"sweep", &c.Sweep}, {"metadata.version", &c.Metadata},
 		{"threads.static", &c.StaticThreads}, {"threads.commit", &c.ThreadCommits},
 		{"threads.state", &c.ThreadState}, {"group.admin", &c.GroupAdmin},
-	}, c.Admin.fields()...)
+	}, append(c.Admin.fields(), field{"racks", &c.Racks})...)
 }
 
 func (t *TopicOptions) fields() []field {

@@ -41,6 +41,8 @@ func (c *ClusterOptions) check() error {
 	switch {
 	case c.Metadata != 0 && metadata.Version(c.Metadata).Check() != nil:
 		return metadata.Version(c.Metadata).Check()
+	case c.Racks > 9:
+		return fmt.Errorf("cluster: racks=%d is above the limit of 9", c.Racks)
 	case c.LogDirs > 4:
 		return errors.New("cluster: log.dirs must be at most 4")
 	case c.Threads < 0 || c.Threads > MaxThreads:
@@ -184,7 +186,7 @@ func (s *Schedule) checkFaults() error {
 	labels := map[string]bool{}
 	for i := range s.Faults {
 		f := &s.Faults[i]
-		if err := cmp.Or(f.Check(&s.Options), f.checkSide(), s.checkPermanent(f)); err != nil {
+		if err := cmp.Or(f.Check(&s.Options), f.checkSide(&s.Options), s.checkPermanent(f)); err != nil {
 			return fmt.Errorf("fault %s: %w", f.Label, err)
 		}
 		if labels[f.Label] {
