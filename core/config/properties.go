@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
 )
 
 // Property is one key = value as somebody gave it.
@@ -79,13 +81,26 @@ func unescape(s string) string {
 		if at := strings.IndexByte("tnrf", s[i]); at >= 0 {
 			b.WriteByte("\t\n\r\f"[at])
 		} else if r, ok := codeUnit(s[i:]); ok {
-			b.WriteRune(r)
 			i += len("uXXXX") - 1
+			if pair, ok := surrogatePair(r, s[i+1:]); ok {
+				r = pair
+				i += len(`\uXXXX`)
+			}
+			b.WriteRune(r)
 		} else {
 			b.WriteByte(s[i])
 		}
 	}
 	return b.String()
+}
+
+// surrogatePair combines a UTF-16 high surrogate with the \uXXXX that rest begins with. Java writes
+// each character above U+FFFF as such a pair.
+func surrogatePair(high rune, rest string) (r rune, ok bool) {
+	rest, isEscape := strings.CutPrefix(rest, `\`)
+	low, isUnit := codeUnit(rest)
+	r = utf16.DecodeRune(high, low)
+	return r, isEscape && isUnit && r != utf8.RuneError
 }
 
 // codeUnit reads the uXXXX that s begins with.
