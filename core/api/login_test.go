@@ -97,7 +97,7 @@ func TestClientsBrokersAndControllersLogIn(t *testing.T) {
 // they log in is in their configuration.
 func TestControllersLogInToEachOtherBySCRAM(t *testing.T) {
 	c := start(t, 3, append(slices.Clone(saslEverywhere), "sasl.mechanism.controller.protocol=SCRAM-SHA-512",
-		"listener.name.controller.scram-sha-512.sasl.jaas.config=a.ScramLoginModule required username=peer password=pe3r;")...)
+		"listener.name.controller.scram-sha-512.sasl.jaas.config=ScramLoginModule required username=peer password=pe3r;")...)
 	for _, port := range []int{clientPort, controllerPort} {
 		for _, password := range []string{"pe3r", "guess"} {
 			x := c.dial(2, port)

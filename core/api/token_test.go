@@ -44,7 +44,7 @@ var nodesByToken = []string{
 	"sasl.oauthbearer.jwks.endpoint.url=file:///keys", "sasl.oauthbearer.expected.audience=kafka", "sasl.oauthbearer.expected.issuer=id",
 	"sasl.oauthbearer.token.endpoint.url=https://id", "listener.name.controller.sasl.oauthbearer.client.credentials.client.id=node",
 	"listener.name.controller.sasl.oauthbearer.client.credentials.client.secret=node",
-	"listener.name.plaintext.oauthbearer.sasl.jaas.config=a.OAuthBearerLoginModule required clientId=node clientSecret=node;",
+	"listener.name.plaintext.oauthbearer.sasl.jaas.config=OAuthBearerLoginModule required clientId=node clientSecret=node;",
 }
 
 func TestNodesLogInToEachOtherByToken(t *testing.T) {

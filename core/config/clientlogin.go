@@ -19,19 +19,13 @@ func ParseClientLogin(mechanism, jaas string) (ClientLogin, error) {
 	if loginModules[mechanism] == "" {
 		return ClientLogin{}, fmt.Errorf("sasl.mechanism: %q is not supported; there are %s, %s and %s", mechanism, auth.Plain, auth.ScramSHA256, auth.ScramSHA512)
 	}
-	modules, err := parseJaas(jaas)
+	options, err := jaasOptions(jaas, mechanism)
 	if err != nil {
 		return ClientLogin{}, fmt.Errorf("%s: %w", saslJaasConfig, err)
 	}
-	for _, m := range modules {
-		if !m.serves(mechanism) {
-			continue
-		}
-		l := ClientLogin{User: m.options["username"], Password: m.options["password"], IsToken: m.options["tokenauth"] == "true"}
-		if l.User == "" || l.Password == "" {
-			return ClientLogin{}, errors.New(saslJaasConfig + ": the username or the password is missing")
-		}
-		return l, nil
+	l := ClientLogin{User: options["username"], Password: options["password"], IsToken: isTrue(options["tokenauth"])}
+	if l.User == "" || l.Password == "" {
+		return ClientLogin{}, errors.New(saslJaasConfig + ": the username or the password is missing")
 	}
-	return ClientLogin{}, fmt.Errorf("%s: not set, or without a %s, which %s needs", saslJaasConfig, loginModules[mechanism], mechanism)
+	return l, nil
 }

@@ -3,107 +3,69 @@ package config
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/lockstep/lockstep/core/auth"
+	"github.com/lockstep/lockstep/internal/jaas"
 )
 
-// loginModule is one statement of a sasl.jaas.config: a class with its options. Nothing is loaded by
-// that name; it says what the options are for.
-type loginModule struct {
-	class   string
-	options map[string]string
-}
-
-// The classes that operators' files name, by their last part.
+// loginModules are the classes of the login modules, by mechanism. No class is loaded: its name
+// only selects the options that belong to a mechanism.
 var loginModules = map[string]string{
-	auth.Plain: "PlainLoginModule", auth.ScramSHA256: "ScramLoginModule", auth.ScramSHA512: "ScramLoginModule",
-	auth.OAuthBearer: "OAuthBearerLoginModule",
+	auth.Plain: jaas.Plain, auth.ScramSHA256: jaas.Scram, auth.ScramSHA512: jaas.Scram,
+	auth.OAuthBearer: jaas.OAuthBearer,
 }
 
-// serves reports whether the module is that of a mechanism.
-func (m *loginModule) serves(mechanism string) bool {
-	return m.class[strings.LastIndexByte(m.class, '.')+1:] == loginModules[mechanism]
+// kerberosModule matters only to GSSAPI, which cannot be enabled. Shared JAAS files often have it.
+const kerberosModule = "com.sun.security.auth.module.Krb5LoginModule"
+
+var errNoLoginModule = errors.New("login module not found")
+
+// jaasOptions returns the options of a mechanism's login module in a value of sasl.jaas.config.
+// The error wraps errNoLoginModule if the value is valid and has no such module.
+func jaasOptions(value, mechanism string) (map[string]string, error) {
+	modules, err := jaas.Parse(value)
+	if err != nil {
+		return nil, err
+	}
+	known := []string{jaas.Plain, jaas.Scram, jaas.OAuthBearer, kerberosModule}
+	for i, m := range modules {
+		if !slices.ContainsFunc(known, m.Is) {
+			// Misplaced quotes can turn a part of a password into a class name, so it is not printed.
+			return nil, fmt.Errorf("login module %d is not one of Apache Kafka's, and Lockstep "+
+				"cannot load classes; %s uses %s", i+1, mechanism, loginModules[mechanism])
+		}
+	}
+	options, found := jaas.Options(modules, loginModules[mechanism])
+	if !found {
+		return nil, fmt.Errorf("%w: %s needs %s", errNoLoginModule, mechanism, loginModules[mechanism])
+	}
+	return options, nil
 }
 
-var errJaas = errors.New(`not of the form CLASS required NAME="VALUE" …;`)
-
-// parseJaas reads "class required username="a" password="b";", once or several times. Errors never
-// say what was there: it may be a password.
-func parseJaas(text string) (modules []loginModule, err error) {
-	t := jaasTokens{text}
-	for {
-		class, _, ok := t.next()
-		if !ok {
-			return modules, nil
-		}
-		m := loginModule{class, map[string]string{}}
-		flag, _, _ := t.next()
-		switch strings.ToLower(flag) {
-		case "required", "requisite", "sufficient", "optional":
-		default:
-			return nil, errJaas
-		}
-		for {
-			name, quoted, ok := t.next()
-			if !ok || quoted {
-				return nil, errJaas
-			}
-			if name == ";" {
-				break
-			}
-			equals, _, _ := t.next()
-			value, quoted, ok := t.next()
-			if equals != "=" || !ok || !quoted && (value == ";" || value == "=") {
-				return nil, errJaas
-			}
-			if _, twice := m.options[name]; twice {
-				return nil, fmt.Errorf("the option %s is there twice", name)
-			}
-			m.options[name] = value
-		}
-		modules = append(modules, m)
+// loginOptions returns the options of a mechanism's login module on a listener.
+func (c *Config) loginOptions(listener, mechanism string) (map[string]string, error) {
+	key := c.mechanismKey(listener, mechanism, saslJaasConfig)
+	options, err := jaasOptions(c.listenerValue(listener, key), mechanism)
+	if errors.Is(err, errNoLoginModule) {
+		own := strings.ToLower(listenerPrefix + listener + "." + mechanism + "." + saslJaasConfig)
+		return nil, fmt.Errorf("listener %s: %w in %s, or in the KafkaServer section of the JAAS "+
+			"file that KAFKA_OPTS names", listener, err, own)
 	}
+	if err != nil {
+		return nil, fmt.Errorf("listener %s: %s: %w", listener, key, err)
+	}
+	return options, nil
 }
 
-// jaasTokens are the words, quoted texts and signs that are left of a text.
-type jaasTokens struct{ rest string }
-
-func (t *jaasTokens) next() (token string, quoted, ok bool) {
-	t.rest = strings.TrimLeft(t.rest, " \t\r\n\f")
-	if t.rest == "" {
-		return "", false, false
-	}
-	switch c := t.rest[0]; c {
-	case ';', '=':
-		t.rest = t.rest[1:]
-		return string(c), false, true
-	case '"', '\'':
-		return t.quoted(c)
-	}
-	end := strings.IndexAny(t.rest, " \t\r\n\f;=\"'")
-	if end < 0 {
-		end = len(t.rest)
-	}
-	token, t.rest = t.rest[:end], t.rest[end:]
-	return token, false, true
-}
-
-// quoted reads up to the closing quote. A backslash protects the letter behind it.
-func (t *jaasTokens) quoted(quote byte) (token string, quoted, ok bool) {
-	var b strings.Builder
-	for i := 1; i < len(t.rest); i++ {
-		switch c := t.rest[i]; {
-		case c == quote:
-			t.rest = t.rest[i+1:]
-			return b.String(), true, true
-		case c == '\\' && i+1 < len(t.rest):
-			i++
-			b.WriteByte(t.rest[i])
-		default:
-			b.WriteByte(c)
+// checkLoginModules rejects a JAAS configuration of a listener that is not understood completely.
+// Only PLAIN needs a module, for its users.
+func (c *Config) checkLoginModules(listener string, mechanisms []string) error {
+	for _, m := range mechanisms {
+		if _, err := c.loginOptions(listener, m); err != nil && !errors.Is(err, errNoLoginModule) {
+			return err
 		}
 	}
-	t.rest = ""
-	return "", true, false
+	return nil
 }

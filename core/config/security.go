@@ -187,6 +187,9 @@ func (c *Config) readSASL(listener string) (*SASL, error) {
 		ms, _ := strconv.ParseInt(c.mechanismValue(listener, m, saslMaxReauth), 10, 64) // checked
 		s.MaxReauth[m] = Duration(ms, time.Millisecond)
 	}
+	if err := c.checkLoginModules(listener, s.Mechanisms); err != nil {
+		return nil, err
+	}
 	if slices.Contains(s.Mechanisms, auth.OAuthBearer) {
 		var err error
 		if s.Tokens, err = c.readTokens(listener); err != nil {
@@ -196,11 +199,11 @@ func (c *Config) readSASL(listener string) (*SASL, error) {
 	if !slices.Contains(s.Mechanisms, auth.Plain) {
 		return s, nil
 	}
-	m, err := c.loginModule(listener, auth.Plain)
+	options, err := c.loginOptions(listener, auth.Plain)
 	if err != nil {
 		return nil, err
 	}
-	for name, value := range m.options { // order: another map
+	for name, value := range options { // order: another map
 		if user, ok := strings.CutPrefix(name, "user_"); ok {
 			s.Users[user] = value
 		}
@@ -228,22 +231,6 @@ func (c *Config) readTokens(listener string) (*Tokens, error) {
 		return nil, fmt.Errorf("listener %s: %s is not set: a token of anybody else would be taken; %s=true allows that", listener, tokenIssuer, tokenAnyIssuer)
 	}
 	return t, nil
-}
-
-// loginModule is what sasl.jaas.config says of a mechanism on a listener.
-func (c *Config) loginModule(listener, mechanism string) (*loginModule, error) {
-	key := c.mechanismKey(listener, mechanism, saslJaasConfig)
-	full := listenerPrefix + strings.ToLower(listener) + "." + strings.ToLower(mechanism) + "." + saslJaasConfig
-	modules, err := parseJaas(c.listenerValue(listener, key))
-	if err != nil {
-		return nil, fmt.Errorf("listener %s: %s: %w", listener, key, err)
-	}
-	for i := range modules {
-		if modules[i].serves(mechanism) {
-			return &modules[i], nil
-		}
-	}
-	return nil, fmt.Errorf("%s: not set, or without a %s: who logs in by %s stands there", full, loginModules[mechanism], mechanism)
 }
 
 // NameRules are what clients are called that show a certificate on a listener.
@@ -301,11 +288,11 @@ func (c *Config) readLogin(listener, key string) (*Login, error) {
 	if l.Mechanism == auth.OAuthBearer {
 		return l, c.readTokenRequest(listener, &l.Tokens)
 	}
-	m, err := c.loginModule(listener, l.Mechanism)
+	options, err := c.loginOptions(listener, l.Mechanism)
 	if err != nil {
 		return nil, err
 	}
-	if l.User, l.Password = m.options["username"], m.options["password"]; l.User == "" || l.Password == "" {
+	if l.User, l.Password = options["username"], options["password"]; l.User == "" || l.Password == "" {
 		return nil, fmt.Errorf("listener %s: %s of %s has no username and password, by which this node logs in to others", listener, saslJaasConfig, l.Mechanism)
 	}
 	return l, nil
@@ -314,9 +301,9 @@ func (c *Config) readLogin(listener, key string) (*Login, error) {
 // readTokenRequest reads how this node identifies itself to an identity provider. Older files have
 // that in the login module instead of in keys.
 func (c *Config) readTokenRequest(listener string, r *auth.TokenRequest) error {
-	options := map[string]string{}
-	if m, err := c.loginModule(listener, auth.OAuthBearer); err == nil {
-		options = m.options
+	options, err := c.loginOptions(listener, auth.OAuthBearer)
+	if err != nil && !errors.Is(err, errNoLoginModule) {
+		return err
 	}
 	value := func(key, option string) string {
 		return cmp.Or(c.mechanismValue(listener, auth.OAuthBearer, key), options[option])

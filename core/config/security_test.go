@@ -7,8 +7,6 @@ import (
 	"time"
 )
 
-const plainModule = "org.apache.kafka.common.security.plain.PlainLoginModule"
-
 // secured is a file as operators write it: clients come by SASL_SSL, and so do brokers, each with a
 // listener of its own.
 const secured = `
@@ -82,9 +80,9 @@ func TestHalfSecuredFilesDoNotStart(t *testing.T) {
 		"sasl.enabled.mechanisms=":                                                                               "BROKER: sasl.enabled.mechanisms is empty",
 		"sasl.mechanism.inter.broker.protocol=PLAIN":                                                             "PLAIN is not among sasl.enabled.mechanisms of listener BROKER",
 		"sasl.mechanism.inter.broker.protocol=GSSAPI":                                                            "sasl.mechanism.inter.broker.protocol: GSSAPI is not supported",
-		"listener.name.client.plain.sasl.jaas.config=":                                                           "listener.name.client.plain.sasl.jaas.config: not set",
-		"listener.name.client.plain.sasl.jaas.config=s3cret":                                                     "CLIENT: plain.sasl.jaas.config: not of the form",
-		"listener.name.broker.scram-sha-512.sasl.jaas.config=a.ScramLoginModule required;":                       "has no username and password",
+		"listener.name.client.plain.sasl.jaas.config=":                                                           "PlainLoginModule in listener.name.client.plain.sasl.jaas.config",
+		"listener.name.client.plain.sasl.jaas.config=s3cret":                                                     "CLIENT: plain.sasl.jaas.config: JAAS syntax error at line 1, column 7",
+		"listener.name.broker.scram-sha-512.sasl.jaas.config=ScramLoginModule required;":                         "has no username and password",
 		"listener.security.protocol.map=CLIENT:SASL_SSL,BROKER:SSL":                                              "the controllers' listener CONTROLLER has no protocol",
 		"listener.security.protocol.map=CLIENT:TLS,BROKER:SSL":                                                   "there is no security protocol TLS",
 		"principal.builder.class=com.example.Builder":                                                            "principal.builder.class: com.example.Builder would have no effect",
@@ -95,6 +93,8 @@ func TestHalfSecuredFilesDoNotStart(t *testing.T) {
 		"listener.name.client.sasl.enabled.mechanisms=OAUTHBEARER\nsasl.oauthbearer.jwks.endpoint.url=file:///x": "sasl.oauthbearer.expected.audience is not set",
 		"listener.name.client.sasl.enabled.mechanisms=OAUTHBEARER\nsasl.oauthbearer.jwks.endpoint.url=file:///x\nsasl.oauthbearer.expected.audience=a": "sasl.oauthbearer.expected.issuer is not set",
 		"sasl.enabled.mechanisms=OAUTHBEARER\nsasl.mechanism.inter.broker.protocol=OAUTHBEARER":                                                        "sasl.oauthbearer.token.endpoint.url: this node needs a URL",
+		"listener.name.client.plain.sasl.jaas.config=s3cret.PlainLoginModule required;":                                                                "login module 1 is not one of Apache Kafka's",
+		"listener.name.client.scram-sha-256.sasl.jaas.config=ScramLoginModule required; com.example.LDAP required;":                                    "login module 2 is not",
 		"ssl.client.auth=yes":                `"yes" is not one of required, requested, none`,
 		"security.inter.broker.protocol=SSL": "only one of it and inter.broker.listener.name",
 	} {
@@ -118,32 +118,5 @@ func TestProtocolChoosesTheBrokersListener(t *testing.T) {
 	}
 	if _, _, err := parse(t, file+"security.inter.broker.protocol=SASL_SSL"); err == nil || !strings.Contains(err.Error(), "no advertised listener speaks SASL_SSL") {
 		t.Error(err)
-	}
-}
-
-func TestJaasIsReadAsJavaReadsIt(t *testing.T) {
-	for text, want := range map[string]map[string]string{
-		plainModule + ` required username="a" password="b";`:                {"username": "a", "password": "b"},
-		plainModule + " Required\n\tusername = a\n\tpassword='it''s'\n;":    nil,
-		plainModule + " required\n\tusername = a\n\tpassword=\"it's;=\"\n;": {"username": "a", "password": "it's;="},
-		plainModule + ` required user_a="\"\\";`:                            {"user_a": `"\`},
-		plainModule + " required;":                                          {},
-		plainModule:                                                         nil,
-		plainModule + " maybe;":                                             nil,
-		plainModule + ` required username="a`:                               nil,
-		plainModule + ` required username="a" password=;`:                   nil,
-		plainModule + ` required username="a" username="b";`:                nil,
-		plainModule + ` required username="a"`:                              nil,
-	} {
-		modules, err := parseJaas(text)
-		if want == nil {
-			if err == nil {
-				t.Errorf("%s is taken: %v", text, modules)
-			}
-			continue
-		}
-		if err != nil || len(modules) != 1 || !modules[0].serves("PLAIN") || !maps.Equal(modules[0].options, want) {
-			t.Errorf("%s: %v, %v", text, modules, err)
-		}
 	}
 }
