@@ -25,8 +25,8 @@ func document(file string, results []result, found []differential.Difference, co
 	clients, others := split(rows(ofBroker), func(r row) bool { return !slices.Contains(servers, r.client) })
 	fmt.Fprintf(&b, `# Compatibility with Apache Kafka
 
-%s speaks the protocol of Apache Kafka 4.4 and keeps its data in Kafka's formats. This page says which clients and tools
-were tried with it, how data and nodes move between the two, and where they differ.
+%s speaks the protocol of Apache Kafka 4.4 and keeps its data in Kafka's formats. This page lists the clients and tools that
+were tested with it, how data and nodes move between the two, and where they differ.
 
 %s writes the page from a run of all of this; do not edit it. %s
 
@@ -35,7 +35,7 @@ were tried with it, how data and nodes move between the two, and where they diff
 	documentServers(&b, others)
 	documentTrouble(&b, append(clients, others...))
 	b.WriteString(onPurpose)
-	b.WriteString("\n## Answers compared with Apache Kafka 4.4.0\n\n")
+	b.WriteString("\n## Responses compared with Apache Kafka 4.4.0\n\n")
 	if compared {
 		documentDifferences(&b, found)
 	} else {
@@ -58,12 +58,12 @@ func verdict(results []result) string {
 
 // documentClients has a line for each client with the features that work on every cluster that they were tried on.
 func documentClients(b *strings.Builder, all []row) {
-	b.WriteString("## Clients and tools\n\nEach feature was tried on one node (`lockstepd --dev 1`) and on three (`lockstepd --dev 3`).\n")
+	b.WriteString("## Clients and tools\n\nEach feature was tested on one node (`lockstepd --dev 1`) and on three (`lockstepd --dev 3`).\n")
 	if slices.ContainsFunc(all, func(r row) bool { return r.by[place{3, true}].Outcome == pass }) {
-		b.WriteString("Clients were also tried on three nodes that ask for a login by SCRAM over TLS, and have ACLs.\n")
+		b.WriteString("Clients were also tested on three nodes with TLS, SCRAM authentication and ACLs.\n")
 	}
 	b.WriteString("\n")
-	b.WriteString("| Client | Version | What works |\n|---|---|---|\n")
+	b.WriteString("| Client | Version | Features that work |\n|---|---|---|\n")
 	for len(all) > 0 {
 		first := all[0]
 		var works []string
@@ -80,8 +80,8 @@ func documentClients(b *strings.Builder, all []row) {
 
 // documentServers has a line for each case.
 func documentServers(b *strings.Builder, all []row) {
-	b.WriteString("\n## Data, upgrades and mixed clusters\n\nRun with real servers and their directories. Kafka is of version 4.4 where no other is named.\n\n")
-	b.WriteString("| What | Works |\n|---|---|\n")
+	b.WriteString("\n## Data, upgrades and mixed clusters\n\nTested with real servers and their directories. Kafka's version is 4.4 unless a row names another.\n\n")
+	b.WriteString("| Case | Works |\n|---|---|\n")
 	for _, r := range all {
 		fmt.Fprintf(b, "| %s | %s |\n", escape(r.feature), map[bool]string{true: "yes", false: "see below"}[r.works()])
 	}
@@ -158,8 +158,8 @@ func escape(s string) string {
 // documentDifferences lists the reasons, each with the requests that it is about; what nobody has explained comes first, one by one.
 func documentDifferences(b *strings.Builder, found []differential.Difference) {
 	b.WriteString("The same requests went to both, in every version that both know, well-formed and not. Error codes and all fields that are not an id, a time\n" +
-		"or an address were compared. With access control, each API was asked as users without rights, with useless rights and with the right ones.\n" +
-		"All answers are equal but for what follows. The rules behind the tables, with versions, fields and values, are in\n" +
+		"or an address were compared. With access control, each API was called by users with no ACL, with irrelevant ACLs and with the required ones.\n" +
+		"All responses are equal except for the following. The rules for these tables, with versions, fields and values, are in\n" +
 		"[known.txt](../interop/differential/known.txt).\n")
 	about := map[string][]differential.Difference{}
 	var reasons, sections []string

@@ -42,7 +42,7 @@ func TestWhatFailedOrIsNotExplainedIsWrittenDown(t *testing.T) {
 		"| a | 1 | g, h |",
 		`| a | f | 3 | **fails**: broke \| down |`,
 		"| a | i | 3, secured | **fails**: denied |",
-		"Clients were also tried on three nodes that ask for a login",
+		"Clients were also tested on three nodes with TLS",
 		"| b | all | 1 | not tried: no Java |",
 		"| an upgrade | yes |",
 		"### One\n\nit is so\n",
@@ -56,5 +56,16 @@ func TestWhatFailedOrIsNotExplainedIsWrittenDown(t *testing.T) {
 	}
 	if strings.Contains(string(text), "another cluster") {
 		t.Error("a difference of the two clusters is in the page")
+	}
+}
+
+// A row that only the stored page has would be lost at the next make compatibility.
+func TestStoredPageHasTheDifferencesOnPurpose(t *testing.T) {
+	stored, err := os.ReadFile("../docs/COMPATIBILITY.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(stored), onPurpose+"\n## ") {
+		t.Error("docs/COMPATIBILITY.md and onpurpose.md differ: make the same change in both")
 	}
 }

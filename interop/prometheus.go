@@ -22,7 +22,7 @@ import (
 // prometheus scrapes the cluster, and is asked what the dashboard and the alert rules ask it.
 func prometheus() *suite {
 	return &suite{client: "Prometheus", version: prometheusVersion, need: needPrometheus, cases: []testCase{
-		{"the dashboard and the alert rules have answers", prometheusAnswers},
+		{"the queries of the dashboard and the alert rules return data", prometheusAnswers},
 	}}
 }
 

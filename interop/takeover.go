@@ -19,11 +19,11 @@ const serversOfKafka = "Apache Kafka's servers"
 // javaServers are Apache Kafka's own servers, before and after lockstepd or beside it.
 func javaServers() *suite {
 	return &suite{client: serversOfKafka, isOpen: true, version: func() string { return pinned(javaPackages, "<kafka.version>") }, need: needJava, patience: withServers, cases: []testCase{
-		{"its data, taken over and given back", javaTakeOver},
+		{"data of Apache Kafka 4.4, taken over and given back", javaTakeOver},
 		{"data of Apache Kafka 4.1, taken over and given back", javaTakeOverOlder},
-		{"what kafka-storage format chose", javaFormatted},
-		{"a broker of lockstepd among Kafka's", javaMixedUnderKafka},
-		{"a broker of Kafka among lockstepd's", javaMixedUnderLockstepd},
+		{"features and users from kafka-storage format", javaFormatted},
+		{"a lockstepd broker in a Kafka cluster", javaMixedUnderKafka},
+		{"a Kafka broker in a lockstepd cluster", javaMixedUnderLockstepd},
 	}}
 }
 

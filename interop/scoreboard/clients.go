@@ -58,7 +58,7 @@ var settings = map[string][]Settings{
 	}},
 	"kafka-go": {{
 		Name: defaults, Producer: none, Says: "https://pkg.go.dev/github.com/segmentio/kafka-go#Writer",
-		Words: "`RequiredAcks=RequireNone`: the writer waits for no answer. The consumer calls `ReadMessage`",
+		Words: "`RequiredAcks=RequireNone`: the producer waits for no response. The consumer calls `ReadMessage`",
 	}, {
 		Name: safe, Producer: json.RawMessage(`{"RequiredAcks": "all"}`), Careful: true,
 		Says:  "https://pkg.go.dev/github.com/segmentio/kafka-go#Writer",

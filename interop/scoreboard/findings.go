@@ -7,49 +7,58 @@ type finding struct {
 }
 
 var findings = []finding{{
-	title: "All: a reader waits for a machine that has lost its power",
-	text: `A machine without power says no good-bye. A consumer that has asked it for records sends nothing more, so it does not notice that nobody
-will answer, also not when the machine is back. It waits until its request times out: 30 seconds with most clients, 60 with librdkafka. Meanwhile it
-reads nothing from that broker. In the recording a Java consumer waits 28 seconds. A process that is killed, but not its machine, makes nobody wait.
+	title: "All: a consumer waits for a machine that has lost power",
+	text: `A machine without power closes no connection. A consumer with a fetch in flight sends nothing more,
+so it does not notice the failure, even when the machine is back. It reads nothing from that broker
+until its request times out: 30 seconds with most clients, 60 with librdkafka. In the recording a
+Java consumer waits 28 seconds. A killed process on a running machine causes no such wait.
 
-A shorter time-out helps: ` + "`request.timeout.ms`, or `socket.timeout.ms`" + ` of librdkafka.`,
+A shorter timeout helps: ` + "`request.timeout.ms`" + `, or librdkafka's ` + "`socket.timeout.ms`" + `.`,
 	recording: "a-reader-waits-for-a-dead-machine",
 }, {
-	title: "librdkafka: an idempotent producer may write records twice",
-	text: `A broker writes a record and stops before it answers. The next leader refuses the repetition, since too few replicas are in sync. librdkafka
-takes this for a proof that the record is not written. If another partition then needs a new epoch of the producer, all records that wait get
-new numbers, and brokers cannot know them again. This was in one of 300 outages, with three records.`,
+	title: "librdkafka: an idempotent producer may duplicate records",
+	text: `A broker writes a record and stops before it responds. The next leader rejects the retry, because
+too few replicas are in sync. librdkafka concludes that the record was not written. If another
+partition then needs a new producer epoch, all queued records get new sequence numbers, and brokers
+cannot deduplicate them. This happened in one of 300 outages, to three records.`,
 	recording: "librdkafka-writes-twice",
 }, {
 	title: "kafkajs: an idempotent producer loses acknowledged records if sends overlap",
-	text: `A program calls ` + "`send`" + ` for a record before an earlier ` + "`send`" + ` of the partition has ended. A connection breaks after the leader has written the
-earlier record, and before its answer arrives. kafkajs gives the sequence number of that record to the next one. To a broker
-this is a repetition: it answers with success, and writes nothing. The next record is acknowledged and in no log, and the earlier one is sent
-again with a new number, so it is there twice. The recording is of an outage that was made for this: followers answer slowly, four
-connections to the leader break, and records 25, 30 and 37 are lost. On Apache Kafka outage 6 has lost a record, too.
+	text: `A program calls ` + "`send`" + ` before an earlier ` + "`send`" + ` to the partition has completed. A
+connection breaks after the leader has written the earlier record, and before its response arrives.
+kafkajs reuses that record's sequence number for the next one. The broker takes it for a duplicate:
+it returns success and writes nothing. So the next record is lost, and the earlier one, retried with
+a new sequence number, is duplicated. The recording is of a constructed outage: followers respond
+slowly, four connections to the leader break, and records 25, 30 and 37 are lost. The loss also
+occurs on Apache Kafka: one record with seed 6.
 
-Far fewer records are lost if a program awaits ` + "`send`" + ` before it sends the next record of the same key. One was in 300 outages: kafkajs had given
-up a record that was written, told the program so, and gave its number to the next one.`,
+Far fewer records are lost if a program awaits ` + "`send`" + ` before it sends the next record of
+the same key: one in 300 outages. There kafkajs reported a written record as failed, and reused its
+sequence number.`,
 	recording: "kafkajs-loses-acknowledged",
 }, {
-	title: "kafkajs: a producer calls records written that it has not sent",
-	text: `When brokers come back, kafkajs may take one broker's connection for that of another. It then finds no record that belongs
-there, sends a request without any, and calls the records written when that is answered. This lasts until it refreshes its metadata, five
-minutes unless ` + "`metadataMaxAge`" + ` says otherwise. In the recording two brokers die one after the other. From 12.8 seconds on all requests
+	title: "kafkajs: a producer acknowledges records that it has not sent",
+	text: `When brokers return, kafkajs may mistake one broker's connection for another's. It then finds no
+record for that broker, sends an empty request, and reports the records as written when the response
+arrives. This lasts until it refreshes its metadata after ` + "`metadataMaxAge`" + `, five minutes by
+default. In the recording two brokers die one after the other. From 12.8 seconds on all requests
 are empty, and 262 records are lost.
 
-A program can notice it: ` + "`send`" + ` returns an empty list.`,
+A program can detect it: ` + "`send`" + ` returns an empty list.`,
 	recording: "kafkajs-sends-nothing",
 }, {
-	title: "kafka-go: `ReadMessage` passes over a record whose commit fails",
-	text: `In a consumer group ` + "`ReadMessage`" + ` commits the offset of a record before it returns the record. When the commit fails, as it does while
-the group has no coordinator, the program gets the error and not the record; the next call returns the next one. The library's
-documentation recommends ` + "`FetchMessage` and `CommitMessages`" + ` for more control: with these no record was passed over.`,
+	title: "kafka-go: `ReadMessage` skips a record whose commit fails",
+	text: `In a consumer group ` + "`ReadMessage`" + ` commits a record's offset before it returns the record.
+When the commit fails, as it does while the group has no coordinator, the program gets the error
+and not the record, and the next call returns the next record. The library's documentation
+recommends ` + "`FetchMessage`" + ` and ` + "`CommitMessages`" + ` for more control. With these no record
+was skipped.`,
 	recording: "kafka-go-passes-over",
 }, {
-	title: "kafka-go: a reader waits half a minute for itself",
-	text: `When the coordinator of its group has died, a reader joins again as a new member. The coordinator still knows the former one, and waits for it
-until its session is over, which is 30 seconds unless ` + "`SessionTimeout`" + ` says otherwise. Nothing is read in the meantime. The recording
-above shows this, too: the reader asks to join at 24 seconds, and is let in at 51.`,
+	title: "kafka-go: a consumer waits for its own old session",
+	text: `After its group coordinator has died, a consumer rejoins as a new member. The coordinator still has
+the old member, and waits until its session expires: ` + "`SessionTimeout`" + `, 30 seconds by
+default. The consumer reads nothing meanwhile. In the same recording as above it sends JoinGroup at
+24 seconds, and gets the response at 51.`,
 	recording: "kafka-go-passes-over",
 }}

@@ -109,71 +109,71 @@ func Page(clients []string, results []Result) string {
 const pageHead = `# Clients in an outage
 
 Client libraries of several languages face the same outages here: brokers are killed, frozen or cut off, lose their power, or have a
-slow or full disk, one to three of these at a time. Meanwhile a program writes numbered records, and another part of it reads them
-in a consumer group. When all is well again, the brokers' logs say what became of each record.
+slow or full disk, one to three of these at a time. Meanwhile a program produces numbered records and consumes them
+in a consumer group. When the cluster has recovered, the brokers' logs show the outcome for each record.
 
 ` + "`make scoreboard`" + ` writes this page; do not edit it.
 
-## What became of the records
+## Lost, duplicated and reordered records
 
 Each row is from the same %d outages. "3 in 2" are 3 records in 2 outages.
 
-| Client | Settings | Acknowledged | Lost | Twice | Out of order | Not read | Given up |
+| Client | Settings | Acknowledged | Lost | Duplicated | Out of order | Skipped | Failed |
 |---|---|---|---|---|---|---|---|
 `
 
 const pageColumns = `
-| Column | What it counts |
+| Column | Records that it counts |
 |---|---|
-| Acknowledged | the library told the program that the record was written |
+| Acknowledged | the library reported the record as written |
 | Lost | acknowledged, and in no log |
-| Twice | in the log more than once |
-| Out of order | in the log behind a record of the same key that was sent later |
-| Not read | the consumer got later records of the partition, and never this one |
-| Given up | the library told the program that it had failed to write the record. The program does not try again, so this is no loss: it knows |
+| Duplicated | in the log more than once |
+| Out of order | in the log after a record of the same key that was sent later |
+| Skipped | the consumer got later records of the partition, and never this one |
+| Failed | the library reported an error. The program does not retry, and this is not counted as a loss |
 
-## How long they stood still
+## Stalls after recovery
 
-How long a client still pauses when the cluster is well again: up to so many seconds in half of the
-outages, and in nine of ten. A writer pauses while the library owes an answer to records of a partition. A
-reader pauses while it gets none of a partition's acknowledged records. All ran on two cores of an AMD EPYC
-that other programs used, so a difference of a second or two says nothing.
+The time that a client still stalls after the cluster has recovered: the median and the 90th percentile of the
+outages. A producer stalls while records of a partition have no result. A
+consumer stalls while it gets none of a partition's acknowledged records. All ran on two shared cores of an AMD EPYC,
+so a difference of a second or two is noise.
 
-| Client | Settings | Writer | Reader |
+| Client | Settings | Producer | Consumer |
 |---|---|---|---|
 `
 
 const pageSettings = `
 ## Settings
 
-Nothing else is set, but that consumers begin with the first record. "Safe" is what the client's documentation names. A row of
-its own for the defaults is missing where they are the same.
+Consumers start at the earliest offset; nothing else is set. "Safe" is what the client's documentation recommends. There is
+no row for the defaults where they are the safe settings.
 
-| Client | Settings | They mean | Source |
+| Client | Settings | Meaning | Source |
 |---|---|---|---|
 `
 
 const pageFindings = `
 ## Findings
 
-Settings decide most of this table. With ` + "`acks=1`" + ` a record is acknowledged when one broker has it, and is gone when another one leads
-before it was copied; a retry without idempotence may write a record twice, or behind later ones. That is what such settings
-choose, and no mistake of a library.
+Settings decide most of this table. With ` + "`acks=1`" + ` a record is acknowledged when one broker has it, and is lost if another one becomes leader
+before it is replicated. A retry without idempotence may duplicate or reorder a record. Such results follow from
+the settings, and are no bug of a library.
 
-What follows was looked at record by record. Each has a recording of the cluster, which runs again without the client.
+The following cases were traced record by record. Each has a recording of the cluster, which replays without the client.
 `
 
 const pageMethod = `
-## How it is done
+## Method
 
 The cluster is [` + "`lockstep serve`" + `](testing.md) with three brokers, topics of three replicas and ` + "`min.insync.replicas=2`" + `. Its time is the wall
-clock's, so all time-outs are those that the libraries have. A fault is aimed at a broker, most often at one that leads a partition, and lasts half a
-second to six seconds. A power loss comes alone, for records are promised to survive one machine. A client has 75 seconds after
+clock's, so the libraries keep their default timeouts. A fault targets a broker, most often a partition leader, and lasts half a
+second to six seconds. A power loss is the only fault of its outage, because durability is guaranteed for one machine. A client has 75 seconds after
 each outage.
 
-The seed of an outage decides its faults. It does not decide what a client does at which moment, so a run can end otherwise the next time;
-its recording does not.
+The seed of an outage decides its faults. It does not decide the client's timing, so a second run can have another result;
+a recording always replays the same.
 
-    $ make scoreboard                                                     # 20 outages; it goes on where it was ended
+    $ make scoreboard                                                     # 20 outages; resumes after an interruption
     $ cd interop && go run . --scoreboard --clients kafkajs --seed 7 --outages 1
 `
