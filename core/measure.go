@@ -1,6 +1,8 @@
 package core
 
 import (
+	"math"
+
 	"github.com/lockstep/lockstep/core/api"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/group"
@@ -8,6 +10,7 @@ import (
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/share"
+	"github.com/lockstep/lockstep/core/sharestate"
 )
 
 // Measure is a node's state in numbers, for monitoring. The loop fills it in and keeps no reference
@@ -37,6 +40,22 @@ type Measure struct {
 	// without a leader, as the active controller knows.
 	UncleanElections int64
 	Leaderless       []PartitionMeasure
+
+	FailedAuthentications map[string]int64 // by listener
+	CertificateExpiry     map[string]int64 // Unix ms, by listener with TLS
+	LogDirs               []LogDirMeasure  // of a broker
+	// ShareGroups are the share partitions whose state this broker coordinates.
+	ShareGroups []sharestate.Progress
+	// OmittedGroups and OmittedShareGroups count the groups that exceeded MeasureWithin's limit.
+	OmittedGroups, OmittedShareGroups int
+	// ActiveBrokers and FencedBrokers count registered brokers, on the active controller.
+	ActiveBrokers, FencedBrokers int
+}
+
+// LogDirMeasure is the state of a log directory.
+type LogDirMeasure struct {
+	Path          string
+	Offline, Full bool
 }
 
 // PartitionMeasure is a replica in numbers.
@@ -49,10 +68,39 @@ type PartitionMeasure struct {
 	MinISR                     int
 	Start, HighWatermark, Size int64
 	Traffic                    replica.Traffic
+
+	// Only on the leader.
+	LastStableOffsetLag int64 // offsets between the last stable offset and the high watermark
+	HasLateTransaction  bool
 }
+
+// lateTransactionMarginMs is how long after transaction.max.timeout.ms an open transaction counts
+// as late (KIP-664).
+const lateTransactionMarginMs = 5 * 60 * 1000
 
 // Measure measures the node. A node that has not opened its logs yet has little to tell.
 func (b *Broker) Measure() *Measure {
+	m := b.measureNode()
+	if b.replicas != nil {
+		m.Groups = b.groups.Progress()
+		m.ShareGroups, _ = b.shareState.Progress(math.MaxInt)
+	}
+	return m
+}
+
+// MeasureWithin is Measure with at most limit partitions of consumer groups, and as many of share
+// groups. Clients decide how many there are, and the loop has to copy each one.
+func (b *Broker) MeasureWithin(limit int) *Measure {
+	m := b.measureNode()
+	if b.replicas != nil {
+		m.Groups, m.OmittedGroups = b.groups.ProgressWithin(limit)
+		m.ShareGroups, m.OmittedShareGroups = b.shareState.Progress(limit)
+	}
+	return m
+}
+
+// measureNode measures everything but groups.
+func (b *Broker) measureNode() *Measure {
 	m := &Measure{Node: b.cfg.NodeID, Leader: -1, Vote: -1, IsBroker: b.cfg.Broker, IsController: b.cfg.Controller}
 	if b.quorum != nil {
 		m.State, m.Raft, m.Vote = b.quorum.State(), b.quorum.Meter(), b.quorum.Vote()
@@ -61,12 +109,15 @@ func (b *Broker) Measure() *Measure {
 	}
 	if b.server != nil {
 		m.Connections, m.APIs = b.server.Connections(), b.server.Meters()
+		m.FailedAuthentications = b.server.FailedAuthentications()
 	}
+	m.CertificateExpiry = b.certificateExpiry()
 	if b.controller != nil {
 		m.UncleanElections = b.controller.UncleanElections()
 	}
 	if b.controller != nil && b.controller.Active() {
 		m.IsActive = true
+		m.ActiveBrokers, m.FencedBrokers = b.countBrokers()
 		b.Image().Partitions(func(p *metadata.Partition) bool {
 			if p.Leader == metadata.NoLeader {
 				m.Leaderless = append(m.Leaderless, b.measureMetadata(p))
@@ -75,7 +126,10 @@ func (b *Broker) Measure() *Measure {
 		})
 	}
 	if b.replicas != nil {
-		m.Traffic, m.ISRChanges, m.Groups = b.replicas.Traffic(), b.replicas.ISRChanges(), b.groups.Progress()
+		m.Traffic, m.ISRChanges = b.replicas.Traffic(), b.replicas.ISRChanges()
+		for _, d := range b.dirs {
+			m.LogDirs = append(m.LogDirs, LogDirMeasure{d.Path, !d.IsOnline(), d.IsFull()})
+		}
 		m.Throttled, m.Shares = b.replicas.ThrottledRates(), b.shares.Meter()
 		b.replicas.Partitions(func(p *replica.Partition) { m.Partitions = append(m.Partitions, b.measurePartition(p)) })
 	}
@@ -100,6 +154,32 @@ func (b *Broker) measurePartition(p *replica.Partition) (m PartitionMeasure) {
 	}
 	if log := p.Log(); log != nil {
 		m.Start, m.HighWatermark, m.Size = log.LogStartOffset(), log.HighWatermark(), log.Size()
+		if m.Leads {
+			lateBefore := b.env.Loop.UnixMilli() - int64(b.cfg.Transactions.MaxTimeoutMs) -
+				lateTransactionMarginMs
+			m.LastStableOffsetLag = m.HighWatermark - log.LastStableOffset()
+			m.HasLateTransaction = log.HasTransactionIdleSince(lateBefore)
+		}
 	}
 	return m
+}
+
+func (b *Broker) countBrokers() (active, fenced int) {
+	b.Image().Brokers(func(r *metadata.Broker) bool {
+		if r.Fenced {
+			fenced++
+		}
+		return true
+	})
+	return b.Image().NumBrokers() - fenced, fenced
+}
+
+func (b *Broker) certificateExpiry() map[string]int64 {
+	expiry := map[string]int64{}
+	for _, s := range b.secured {
+		if s.ends != 0 {
+			expiry[s.listener] = s.ends
+		}
+	}
+	return expiry
 }

@@ -50,8 +50,9 @@ type listener struct {
 	line           []*conn
 	nextAt         scheduler.Instant // before that the first in line is not served; 0: not known yet
 	net            network.Listener
-	pausing        bool // the network leaves new connections with the operating system
-	early          bool // clients can authenticate while the node starts
+	pausing        bool  // the network leaves new connections with the operating system
+	early          bool  // clients can authenticate while the node starts
+	failedAuth     int64 // connections that failed to authenticate, by TLS or SASL
 }
 
 // address counts the connections of a client's address.

@@ -52,6 +52,7 @@ func (c *conn) Receive(_ network.Conn, msg any, f *network.Frame) {
 	}
 	if !c.asked {
 		if err := c.identify(); err != nil {
+			c.arrivedOn.failedAuth++
 			c.complain(err.Error())
 			f.Release()
 			c.close()
@@ -107,6 +108,9 @@ func (c *conn) Closed(_ network.Conn, err error) {
 	}
 	if errors.Is(err, network.ErrClosed) || errors.Is(err, network.ErrReset) {
 		return
+	}
+	if isAuthenticationFailure(err) {
+		c.arrivedOn.failedAuth++
 	}
 	if why := misunderstood(err); why != "" {
 		c.complain(why)

@@ -83,6 +83,7 @@ func (c *conn) isLetIn(k *call) bool {
 		return true
 	case !x.isDone:
 		c.complain(fmt.Sprintf("%s came before the client had logged in", wire.KeyName(k.req.Key)))
+		c.arrivedOn.failedAuth++
 	case x.ends != 0 && c.server.Env.Loop.Now() >= x.ends:
 		c.complain("the session has ended, and the client has not logged in again")
 	default:
@@ -282,6 +283,7 @@ func (c *conn) openSession(lifetime time.Duration) {
 func (k *call) refuseLogin(why error, resp kmsg.Response) {
 	c := k.conn
 	c.login.failed, c.login.exchange, c.login.byToken = true, nil, false
+	c.arrivedOn.failedAuth++
 	// SCRAM credentials and delegation tokens are in the metadata, and a failure is final for clients.
 	isUnsure := auth.IsScram(c.login.mechanism) && !k.server.isInformed()
 	if isUnsure {

@@ -185,6 +185,16 @@ var BrokerKeys = []Key{
 	{Name: "metadata.log.dir", Type: String, Null: true, Doc: "The directory of the metadata log. Default: the first of log.dirs."},
 	{Name: "metadata.log.max.record.bytes.between.snapshots", Type: Long, Default: "20971520", Min: 1, Max: anyLong, Doc: "Bytes of new metadata after which a snapshot is taken."},
 	{Name: "metadata.log.segment.bytes", Type: Int, Default: "1073741824", Min: 8 << 20, Max: math.MaxInt32, Doc: "Size of a metadata log segment."},
+	{
+		Name: "metrics.max.group.partitions", Type: Int, Default: "25000", Max: math.MaxInt32,
+		Doc: "Maximum number of group and partition pairs that this broker reports in /metrics, " +
+			"for consumer groups and for share groups each. Groups beyond the limit are omitted.",
+	},
+	{
+		Name: "metrics.max.partitions", Type: Int, Default: "10000", Max: math.MaxInt32,
+		Doc: "Maximum number of partitions, and of topics, with series of their own in this " +
+			"node's /metrics. Totals always include all partitions.",
+	},
 	{Name: "min.insync.replicas", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32, Doc: "Default of the topics' min.insync.replicas."},
 	{Name: "node.id", Type: Int, Default: "1", Min: 0, Max: math.MaxInt32, Doc: "The id of this node. No two nodes of a cluster have the same."},
 	{Name: "num.partitions", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32, Doc: "Number of partitions of topics that are created without one."},

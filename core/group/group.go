@@ -11,6 +11,8 @@ type Group struct {
 	offsets offsetTable
 	pending map[offsetKey][]int64 // producers with a transaction under way that has an offset for the partition
 	members members
+
+	lastCommit int64 // Unix ms of the latest offset commit; only metrics read it
 }
 
 // members are those of a group, of one kind, and how they share the partitions.

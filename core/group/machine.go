@@ -121,7 +121,7 @@ func (m *machine) replayOffset(r coordinator.Replayed) {
 		m.transactions.add(r.ProducerID, g, at, o)
 		return
 	}
-	g.offsets[at] = o
+	g.offsets[at], g.lastCommit = o, max(g.lastCommit, o.committedAt)
 }
 
 // replayGroup makes the group that a record tells of. When a record was appended just now the group is as it says already.

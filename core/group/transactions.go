@@ -18,6 +18,7 @@ type pendingKey struct {
 
 // add takes an offset that a transaction has sent.
 func (t transactions) add(producer int64, g *Group, at offsetKey, o *offset) {
+	g.lastCommit = max(g.lastCommit, o.committedAt)
 	if t[producer] == nil {
 		t[producer] = map[pendingKey]*offset{}
 	}
