@@ -22,6 +22,7 @@ type campaignFlags struct {
 	idle    time.Duration
 	out     string
 	json    bool
+	details bool
 	verdict sim.Verdict // of the results, once they were read
 }
 
@@ -67,6 +68,7 @@ func (p *program) campaignFlags(o *campaignFlags) *pflag.FlagSet {
 	f.IntVar(&o.workers, "workers", runtime.NumCPU(), "number of seeds to run in parallel")
 	f.DurationVar(&o.idle, "idle", 30*time.Second, "end a worker after this time without new work")
 	f.StringVar(&o.out, "out", "", "write the results to this file, too, one line of JSON per seed")
+	detailsFlag(f, &o.details)
 	f.BoolVar(&o.json, "json", false, "print the summary as JSON")
 	return f
 }
@@ -127,7 +129,7 @@ func (p *program) status(o *campaignFlags) error {
 	}
 	sum := s.Results.Sum()
 	sum.Missing = s.Missing()
-	p.printFuzz(sum, fmt.Sprintf("%d of %s of campaign %s", s.Results.Len(), sim.Count(s.Seeds, "seed"), o.Topic), report{json: o.json})
+	p.printFuzz(sum, fmt.Sprintf("%d of %s of campaign %s", s.Results.Len(), sim.Count(s.Seeds, "seed"), o.Topic), report{json: o.json, details: o.details})
 	o.verdict = sum.Verdict()
 	return nil
 }

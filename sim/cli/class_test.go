@@ -33,7 +33,7 @@ func TestAClassIsMadeAndGraded(t *testing.T) {
 	if rows[1][0] != "Müller, Anna" || rows[1][1] != "not yet" || rows[2][0] != "'=1+1" || rows[2][1] != "not handed in" {
 		t.Errorf("%q", rows)
 	}
-	if code, out, _ := call("class", "grade", folder); code != exitOK || !strings.Contains(out, "the goal is lost of writer 1 = 0, and it is ") {
+	if code, out, _ := call("class", "grade", folder); code != exitOK || !strings.Contains(out, "nothing was changed") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 }

@@ -26,7 +26,7 @@ func (p *program) explain(args []string) int {
 	f.IntVar(&o.Points, "points", 11, "number of moments at which to measure how likely the violation is; 0: none")
 	f.IntVar(&o.Runs, "runs", 20, "number of runs per moment")
 	var page string
-	pageFlag(f, &page)
+	p.pageFlag(f, &page)
 	asJSON := f.Bool("json", false, "print the explanation as JSON")
 	if code, ended := parse(f, args); ended {
 		return code

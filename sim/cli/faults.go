@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/table"
 )
 
 // faults prints what a schedule can do to a cluster.
@@ -25,9 +26,13 @@ func (p *program) faults(args []string) int {
 	fmt.Fprintf(p.out, "A schedule's line has at= and for=, and:\n    fault label=kill/0 kind=kill at=1s for=2s target=n1\n\n")
 	for _, k := range sim.Kinds() {
 		row := k.Row()
-		fmt.Fprintf(p.out, "%s (%s)\n    %s\n", k, row.On, row.Does)
+		p.printDefinition(fmt.Sprintf("%s (%s)", k, row.On), row.Does)
 		if row.Size != "" {
-			fmt.Fprintf(p.out, "    size: %s\n", strings.ReplaceAll(row.Size, "; ", "\n          "))
+			prefix := "    size: "
+			for meaning := range strings.SplitSeq(row.Size, "; ") {
+				table.Paragraph(p.out, prefix, meaning)
+				prefix = strings.Repeat(" ", len(prefix))
+			}
 		}
 	}
 	return exitOK

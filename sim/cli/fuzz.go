@@ -5,20 +5,19 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"strings"
 
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/table"
 	"github.com/spf13/pflag"
 )
-
-// maxFailures is how many failures are told in full.
-const maxFailures = 20
 
 func (p *program) flags(name, usage string) *pflag.FlagSet {
 	f := pflag.NewFlagSet(name, pflag.ContinueOnError)
 	f.SetOutput(p.err)
 	f.SortFlags = false
 	f.Usage = func() {
-		fmt.Fprintf(p.out, "usage: lockstep %s\n%s", usage, f.FlagUsages())
+		fmt.Fprintf(p.out, "usage: lockstep %s\n%s", usage, f.FlagUsagesWrapped(table.Width(p.out)))
 	}
 	return f
 }
@@ -46,12 +45,6 @@ type fuzzFlags struct {
 	report report
 }
 
-// report is how a fuzz's numbers are printed.
-type report struct {
-	json, buggify, coverage bool
-	page                    string // empty: no links
-}
-
 func (p *program) fuzz(args []string) int {
 	var o sim.FuzzOptions
 	flags := fuzzFlags{seeds: seedRange{from: 1, count: 1000}}
@@ -67,10 +60,11 @@ func (p *program) fuzz(args []string) int {
 	f.StringVar(&flags.shard, "shard", "", "run one of n equal parts: i/n, with i from 0. Default: what Kubernetes, Slurm or Bazel set in the environment")
 	f.Uint64Var(&flags.shards, "shards", 0, "number of parts, if the environment has only the index")
 	f.StringVar(&flags.out, "out", "", "write one line of JSON per seed to this file, and skip the seeds that it already has")
+	detailsFlag(f, &flags.report.details)
 	f.BoolVar(&flags.report.buggify, "buggify", false, "print how often each rare code path ran")
 	f.BoolVar(&flags.report.coverage, "coverage", false, "print which features and faults occurred together, and which never did")
 	f.BoolVar(&flags.blind, "no-canary", false, "skip the checkers' self-test")
-	pageFlag(f, &flags.report.page)
+	p.pageFlag(f, &flags.report.page)
 	f.BoolVar(&flags.report.json, "json", false, "print the summary as JSON")
 	if code, ended := parse(f, args); ended {
 		return code
@@ -136,8 +130,8 @@ func (p *program) runFuzz(o sim.FuzzOptions, how report) int {
 	o.Progress = func(f *sim.Fuzz, r *sim.Result) {
 		if v := r.Verdict(); v == sim.Violated || v == sim.Broken {
 			progress.Clear()
-			if f.Verdicts[sim.Violated]+f.Verdicts[sim.Broken] <= maxFailures {
-				p.tellFailure(r, how.page)
+			if f.Verdicts[sim.Violated]+f.Verdicts[sim.Broken] <= uint64(how.listedFailures()) {
+				p.tellFailure(r, how)
 			}
 		}
 		progress.Show(f.Runs, fmt.Sprintf("seeds, %d failed", f.Verdicts[sim.Violated]+f.Verdicts[sim.Broken]))
@@ -148,6 +142,11 @@ func (p *program) runFuzz(o sim.FuzzOptions, how report) int {
 	}
 	f := sim.RunFuzz(o)
 	progress.Clear()
+	more := o
+	more.From += o.Seeds
+	if f.Runs == o.Shard.Share(o.Seeds) {
+		how.next = strings.TrimPrefix(reproOf(&more), "lockstep ")
+	}
 	p.printFuzz(f, repro, how)
 	if f.Err != nil {
 		return p.failed(f.Err)
@@ -161,39 +160,4 @@ func reproOf(o *sim.FuzzOptions) string {
 		s += " --shard " + o.Shard.String()
 	}
 	return s
-}
-
-// tellFailure says at once what was found; on stderr, so that --json stays JSON.
-func (p *program) tellFailure(r *sim.Result, page string) {
-	fmt.Fprintf(p.err, "seed %d: %s\n    %s\n", r.Schedule.Seed, r.Reason(), r.Repro())
-	if link := r.Link(page); link != "" {
-		fmt.Fprintf(p.err, "    %s\n", link)
-	}
-}
-
-func (p *program) printFuzz(f *sim.Fuzz, repro string, how report) {
-	s := f.Summary()
-	s.What = repro
-	if how.json {
-		p.printJSON(s)
-		return
-	}
-	s.Print(p.out)
-	if how.buggify {
-		s.PrintBuggify(p.out)
-	}
-	if how.coverage {
-		f.Coverage.Print(p.out)
-	}
-	for i, failure := range s.Failures {
-		if i == maxFailures {
-			fmt.Fprintf(p.out, "and %d more\n", len(s.Failures)-maxFailures)
-			break
-		}
-		fmt.Fprintf(p.out, "seed %d: %s\n    %s\n", failure.Seed, failure.Reason, failure.Repro)
-		if how.page != "" && failure.Checkers == "" {
-			fmt.Fprintf(p.out, "    %s\n", failure.Link(how.page))
-		}
-	}
-	fmt.Fprintf(p.out, "%s: %s\n", s.Verdict, repro)
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/table"
 )
 
 // The exit codes that are no verdict.
@@ -36,6 +37,8 @@ type program struct {
 	out, err io.Writer
 	ctx      context.Context // ends when the user interrupts
 	checkers []sim.Checker   // of the program that calls Main
+
+	printsLinks bool // --links or --page
 }
 
 func (p *program) interrupted() bool { return p.ctx.Err() != nil }
@@ -111,8 +114,8 @@ func untilInterrupted() context.Context {
 
 // main runs one command. A command whose answer could not be written has failed, whatever it found.
 func (p *program) main(args []string) int {
-	out := &output{to: p.out}
-	p.out = out
+	out := newOutput(p.out)
+	p.out, p.err = out, newOutput(p.err)
 	if err := p.validateOwnCheckers(); err != nil {
 		return p.failed(err)
 	}
@@ -157,11 +160,11 @@ func (p *program) help(args []string) int {
 	fmt.Fprintln(p.out, "lockstep runs a Kafka cluster in a simulated world, from a seed.")
 	fmt.Fprintln(p.out)
 	for _, v := range verbs() {
-		fmt.Fprintf(p.out, "  lockstep %-28s %s\n", v.name+" "+v.args, v.doc)
+		table.Paragraph(p.out, fmt.Sprintf("  lockstep %-26s ", v.name+" "+v.args), v.doc)
 	}
 	fmt.Fprintln(p.out)
-	fmt.Fprintln(p.out, "lockstep COMMAND --help lists a command's flags. Exit codes: 0 passed, 1 violation, 2 usage, 3 inconclusive,")
-	fmt.Fprintln(p.out, "4 nondeterminism or a bug of the harness, 130 interrupted.")
+	table.Paragraph(p.out, "", "lockstep COMMAND --help lists a command's flags. Exit codes: 0 passed, "+
+		"1 violation, 2 usage, 3 inconclusive, 4 nondeterminism or a bug of the harness, 130 interrupted.")
 	return exitOK
 }
 

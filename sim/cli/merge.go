@@ -12,6 +12,8 @@ func (p *program) merge(args []string) int {
 	f := p.flags("merge", "merge FILE... [--out FILE]")
 	out := f.String("out", "", "write the records here, a line for each seed, lowest first")
 	asJSON := f.Bool("json", false, "print the summary as JSON")
+	var details bool
+	detailsFlag(f, &details)
 	if code, ended := parse(f, args); ended {
 		return code
 	}
@@ -31,7 +33,7 @@ func (p *program) merge(args []string) int {
 		}
 	}
 	sum := all.Sum()
-	p.printFuzz(sum, "lockstep merge", report{json: *asJSON})
+	p.printFuzz(sum, "lockstep merge", report{json: *asJSON, details: details})
 	return sum.Verdict().ExitCode()
 }
 

@@ -5,20 +5,33 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"sync"
+
+	"github.com/lockstep/lockstep/internal/safetext"
 )
 
 // output is where a command prints its answer. It remembers the first write that failed, so that a full disk or a closed
 // file is not taken for success.
 type output struct {
-	to  io.Writer
-	err error
+	to     io.Writer
+	failed sync.Once
+	err    error
 }
+
+// newOutput escapes control characters: clients, students and files choose much of the text.
+func newOutput(to io.Writer) *output { return &output{to: safetext.NewWriter(to)} }
+
+// Unwrap returns the writer under o.
+func (o *output) Unwrap() io.Writer { return o.to }
+
+// Columns is the width that tables fit into, or 0 for the default.
+func (o *output) Columns() int { return terminalColumns(o) }
 
 // Write implements io.Writer.
 func (o *output) Write(b []byte) (int, error) {
 	n, err := o.to.Write(b)
-	if err != nil && o.err == nil {
-		o.err = err
+	if err != nil {
+		o.failed.Do(func() { o.err = err })
 	}
 	return n, err
 }

@@ -50,8 +50,8 @@ func TestWhatFuzzFindsHasItsLink(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out, told bytes.Buffer
-	p := &program{out: &out, err: &told, ctx: context.Background()}
-	p.tellFailure(sim.Run(s, sim.RunOptions{}), "x.html")
+	p := &program{out: &out, err: &told, ctx: context.Background(), printsLinks: true}
+	p.tellFailure(sim.Run(s, sim.RunOptions{}), report{page: "x.html"})
 	if code, _, _ := call("replay", linkIn(t, told.String(), "x.html"), "--quiet"); code != 1 {
 		t.Errorf("exit code %d of the link in %s", code, &told)
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/table"
 )
 
 // promises prints what a run is judged by.
@@ -22,17 +23,17 @@ func (p *program) promises(args []string) int {
 		p.printJSON(p.checkerRows())
 	case *checkers:
 		for _, c := range p.checkerRows() {
-			fmt.Fprintf(p.out, "%s (%s)\n    %s\n", c.Name, c.Promises, c.Compares)
+			p.printDefinition(c.Name+" ("+c.Promises+")", c.Compares)
 		}
 	case *excuses && *asJSON:
 		p.printJSON(check.ExcuseRows())
 	case *excuses:
 		for _, x := range check.ExcuseRows() {
-			fmt.Fprintf(p.out, "%s %s\n    %s\n", x.Promise, x.Name, x.Text)
+			p.printDefinition(x.Promise+" "+x.Name, x.Text)
 		}
 		fmt.Fprint(p.out, "\nExemptions, with which a checker skips a comparison:\n\n")
 		for _, x := range checks.ExemptionRows() {
-			fmt.Fprintf(p.out, "%s (%s)\n    %s\n", x.Name, x.Checkers, x.Text)
+			p.printDefinition(x.Name+" ("+x.Checkers+")", x.Text)
 		}
 	case *asJSON:
 		p.printJSON(sim.Promises())
@@ -40,6 +41,12 @@ func (p *program) promises(args []string) int {
 		sim.PrintPromises(p.out)
 	}
 	return exitOK
+}
+
+// printDefinition prints a term, and its text indented under it.
+func (p *program) printDefinition(term, text string) {
+	table.Paragraph(p.out, "", term)
+	table.Paragraph(p.out, "    ", text)
 }
 
 // checkerRows lists the built-in checkers, then those of the program.

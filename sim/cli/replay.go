@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bufio"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -36,7 +35,7 @@ func (p *program) replay(args []string) int {
 	f.StringVar(&o.export, "export", "", "write the trace with all messages to a file: .jsonl, .json (for Perfetto), .shiviz or .mmd (Mermaid). A bare jsonl, chrome, shiviz or mermaid prints it")
 	f.StringVar(&o.metrics, "metrics", "", "write what Prometheus would have scraped, each simulated second, to a `file` of OpenMetrics")
 	f.IntSliceVar(&o.nodes, "node", nil, "trace only these nodes")
-	pageFlag(f, &o.page)
+	p.pageFlag(f, &o.page)
 	if code, ended := parse(f, args); ended {
 		return code
 	}
@@ -89,7 +88,7 @@ func (p *program) play(s *sim.Schedule, repro string, o *replayOptions, export s
 	if o.json {
 		_ = json.NewEncoder(out).Encode(end)
 	} else {
-		end.print(out, r)
+		end.print(out, r, p.linkLine(r, o.page))
 	}
 	return r.Verdict().ExitCode()
 }
@@ -145,7 +144,7 @@ func newOutcome(r *sim.Result, repro, page string) *outcome {
 	return o
 }
 
-func (o *outcome) print(out *bufio.Writer, r *sim.Result) {
+func (o *outcome) print(out *bufio.Writer, r *sim.Result, linkLine string) {
 	fmt.Fprintf(out, "\n%s", o.Verdict)
 	if o.Reason != "" {
 		fmt.Fprintf(out, ": %s", o.Reason)
@@ -159,5 +158,5 @@ func (o *outcome) print(out *bufio.Writer, r *sim.Result) {
 	if o.Surprise != "" {
 		fmt.Fprintf(out, "\nunexpected: %s", o.Surprise)
 	}
-	fmt.Fprintf(out, "\n%.3f simulated seconds, %s, digest %s\nin a page: %s\n%s\n", o.Simulated, sim.Count(o.Events, "event"), o.Digest, cmp.Or(o.Link, withoutLink(r)), o.Repro)
+	fmt.Fprintf(out, "\n%.3f simulated seconds, %s, digest %s\n%s%s\n", o.Simulated, sim.Count(o.Events, "event"), o.Digest, linkLine, o.Repro)
 }

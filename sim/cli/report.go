@@ -18,7 +18,7 @@ func (p *program) report(args []string) int {
 	f := p.flags("report", "report --seed N | FILE [--out run.html]")
 	p.sourceFlags(f, &from)
 	file := f.String("out", "report.html", "write the report to this file")
-	pageFlag(f, &page)
+	p.pageFlag(f, &page)
 	asJSON := f.Bool("json", false, "print the outcome as JSON")
 	if code, ended := parse(f, args); ended {
 		return code

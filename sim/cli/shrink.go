@@ -33,7 +33,7 @@ func (p *program) shrink(args []string) int {
 	f.DurationVar(&o.Budget, "budget", 30*time.Second, "processor time to spend; 0: as much as it takes")
 	file := f.String("out", "", "write the schedule to this file")
 	var page string
-	pageFlag(f, &page)
+	p.pageFlag(f, &page)
 	asJSON := f.Bool("json", false, "print the outcome as JSON")
 	if code, ended := parse(f, args); ended {
 		return code

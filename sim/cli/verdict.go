@@ -39,7 +39,7 @@ func (p *program) verdict(args []string) int {
 	f.IntVar(&o.seeds, "seeds", verdict.DefaultSeeds, "how many runs each trouble gets")
 	f.IntVar(&o.workers, "workers", runtime.NumCPU(), "how many runs at once")
 	f.BoolVar(&o.json, "json", false, "print the answer as JSON")
-	pageFlag(f, &o.page)
+	p.pageFlag(f, &o.page)
 	if code, ended := parse(f, args); ended {
 		return code
 	}
@@ -63,7 +63,7 @@ func (p *program) verdict(args []string) int {
 	if o.json {
 		p.printJSON(report)
 	} else {
-		printRest(p.out, report, o.page)
+		printRest(p.out, report, o.page, p.printsLinks)
 	}
 	return p.exitCode(report.Verdict().ExitCode())
 }

@@ -16,7 +16,7 @@ func TestVerdictOfAFileThatNotepadSaved(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	code, out, stderr := call("verdict", file, "--seeds", "1")
+	code, out, stderr := call("verdict", file, "--seeds", "1", "--links")
 	if code != exitOK || stderr != "" {
 		t.Fatalf("exit code %d: %s", code, stderr)
 	}

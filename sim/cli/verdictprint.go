@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/measure"
+	"github.com/lockstep/lockstep/sim/table"
 	"github.com/lockstep/lockstep/verdict"
 	"github.com/olekukonko/tablewriter"
 	"github.com/olekukonko/tablewriter/tw"
@@ -15,7 +16,8 @@ import (
 
 // printTroubles prints what each trouble costs.
 func printTroubles(w io.Writer, r *verdict.Report) {
-	fmt.Fprintf(w, "%s\n\n", r.Summary)
+	table.Paragraph(w, "", r.Summary)
+	fmt.Fprintln(w)
 	clients := newLeftTable(w, "when", "no writes for", "no reads for", "acknowledged records lost")
 	coordinators := newLeftTable(w, "when", "no commits for", "commits lost")
 	hasCoordinators := false
@@ -36,15 +38,19 @@ func printTroubles(w io.Writer, r *verdict.Report) {
 	}
 	fmt.Fprintf(w, "What dies leads the partition that clients use, and is back after %.0f s.\n",
 		r.AwaySeconds)
-	fmt.Fprintln(w, electionrule.Describe(r.ElectionRule))
+	table.Paragraph(w, "", electionrule.Describe(r.ElectionRule))
 }
 
 // printRest prints what would help, the links, and what the runs know of the configuration.
-func printRest(w io.Writer, r *verdict.Report, page string) {
+func printRest(w io.Writer, r *verdict.Report, page string, withLinks bool) {
 	if r.Advice != nil {
 		printAdvice(w, r.Advice)
 	}
-	printLinks(w, r, page)
+	if withLinks {
+		printLinks(w, r, page)
+	} else {
+		fmt.Fprintln(w, "\nWith --links, each row has a command that replays one of its runs.")
+	}
 	printSettings(w, r)
 }
 
@@ -95,11 +101,11 @@ func printEffects(w io.Writer, s *verdict.Step) {
 			}
 		}
 		verb := map[bool]string{true: "", false: "no "}[what == "lost"]
-		fmt.Fprintf(w, "  when %s, %s%s: %s, instead of %s\n",
-			e.Trouble.Title(), verb, what, e.After, e.Before)
+		table.Paragraph(w, "  when ", fmt.Sprintf("%s, %s%s: %s, instead of %s",
+			e.Trouble.Title(), verb, what, e.After, e.Before))
 	}
 	if s.Latency != "" {
-		fmt.Fprintf(w, "  %s\n", s.Latency)
+		table.Paragraph(w, "  ", s.Latency)
 	}
 }
 
@@ -140,10 +146,11 @@ func printSettings(w io.Writer, r *verdict.Report) {
 		items []string
 	}{{"The runs obey", given}, {"By default", defaults}, {"Not modelled", r.Idle}} {
 		if len(line.items) > 0 {
-			fmt.Fprintf(w, "\n%s: %s\n", line.label, strings.Join(line.items, ", "))
+			fmt.Fprintln(w)
+			table.Paragraph(w, line.label+": ", strings.Join(line.items, ", "))
 		}
 	}
 	for _, n := range r.Notes {
-		fmt.Fprintf(w, "note: %s\n", n)
+		table.Paragraph(w, "note: ", n)
 	}
 }

@@ -86,7 +86,7 @@ func (c *Coverage) Print(w io.Writer) {
 		fmt.Fprintf(w, "%s: %s (%d)\n", letter(f), f, c.Features[f])
 	}
 	for _, hole := range c.Holes() {
-		fmt.Fprintln(w, hole)
+		table.Paragraph(w, "", hole)
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"io"
 	"os"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/safetext"
 )
 
 // Progress is one line on a terminal that tells how far long work is; elsewhere it is nothing.
@@ -22,7 +24,7 @@ type Progress struct {
 // NewProgress begins to watch work of so many steps.
 func NewProgress(w io.Writer, of uint64) *Progress {
 	p := &Progress{of: of, began: time.Now()}
-	if file, ok := w.(*os.File); ok && isTerminal(file) {
+	if file, ok := safetext.Innermost(w).(*os.File); ok && isTerminal(file) {
 		p.w = file
 	}
 	return p

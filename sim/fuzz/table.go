@@ -95,10 +95,7 @@ func faultCounts(s *run.Stats) (counts []FaultCount) {
 func (s *Summary) Print(w io.Writer) {
 	t := table.NewLeft(w)
 	for _, row := range s.rows() {
-		for _, line := range wrap(row[1]) {
-			_ = t.Append(row[0], line)
-			row[0] = ""
-		}
+		_ = t.Append(row[0], row[1])
 	}
 	_ = t.Render()
 }

@@ -73,15 +73,3 @@ func abridge(names []string) string {
 	}
 	return text
 }
-
-// wrap breaks a list after its commas into lines that fit into valueWidth.
-func wrap(list string) (lines []string) {
-	for _, item := range strings.SplitAfter(list, ", ") {
-		if last := len(lines) - 1; last >= 0 && len(lines[last])+len(item) <= valueWidth {
-			lines[last] += item
-		} else {
-			lines = append(lines, item)
-		}
-	}
-	return lines
-}

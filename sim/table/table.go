@@ -10,9 +10,14 @@ import (
 )
 
 // New is a table without lines, as all of this program's are; options add to that or overrule it.
+// It fits the Width of w.
 func New(w io.Writer, options ...tablewriter.Option) *tablewriter.Table {
+	withoutLines := tw.Rendition{
+		Borders:  tw.BorderNone,
+		Settings: tw.Settings{Separators: tw.SeparatorsNone, Lines: tw.LinesNone},
+	}
 	return tablewriter.NewTable(w, append([]tablewriter.Option{
-		tablewriter.WithRenderer(renderer.NewBlueprint(tw.Rendition{Borders: tw.BorderNone, Settings: tw.Settings{Separators: tw.SeparatorsNone, Lines: tw.LinesNone}})),
+		tablewriter.WithRenderer(&fitted{Blueprint: renderer.NewBlueprint(withoutLines), to: w}),
 		tablewriter.WithRowAutoWrap(tw.WrapNone),
 	}, options...)...)
 }
