@@ -11,13 +11,13 @@ type Authorizer struct {
 	isOpen     bool         // every principal may use a resource without ACLs
 	acls       func() *ACLs // nil: not known yet, and only super users may do anything
 	rights     map[requester]*Rights
+	cache      decisionCache
 }
 
 // requester is the principal and the host of a request, as ACLs name them.
 type requester struct{ principal, host string }
 
-// maxRequesters bounds the requesters whose decisions are remembered. Beyond it the authorizer
-// forgets them all and begins anew.
+// maxRequesters bounds the requesters whose Rights are kept. Beyond it the authorizer drops them all.
 const maxRequesters = 10_000
 
 // NewAuthorizer makes an authorizer. The super users may do everything. With openWithoutACL every
@@ -66,9 +66,8 @@ type Rights struct {
 	who        requester
 	isSuper    bool
 
-	decidedBy *ACLs // the decisions below are by these
+	decidedBy *ACLs // the ACLs of the last decision
 	last      decision
-	decisions map[action]bool
 }
 
 type action struct {
@@ -79,11 +78,8 @@ type action struct {
 
 type decision struct {
 	action
-	allowed bool
+	isSet, allowed bool
 }
-
-// maxDecisions bounds what is remembered of one requester.
-const maxDecisions = 10_000
 
 // Allowed reports whether an operation on a resource is allowed. It runs for each topic of each Produce and Fetch.
 func (r *Rights) Allowed(op Operation, kind ResourceType, name string) bool {
@@ -93,20 +89,15 @@ func (r *Rights) Allowed(op Operation, kind ResourceType, name string) bool {
 	if !r.refresh() {
 		return false
 	}
-	if r.last.operation == op && r.last.kind == kind && r.last.name == name {
+	what := action{op, kind, name}
+	if r.last.isSet && r.last.action == what {
 		return r.last.allowed
 	}
-	what := action{op, kind, name}
-	allowed, known := r.decisions[what]
-	if !known {
-		if len(r.decisions) >= maxDecisions {
-			clear(r.decisions)
-		}
-		what.name = strings.Clone(name) // which may lie in a request
-		allowed = r.decide(what)
-		r.decisions[what] = allowed
+	q := question{who: r.who, action: what}
+	allowed := r.authorizer.cache.get(r.decidedBy, q, func() bool { return r.decide(what) })
+	if len(name) <= maxCachedName {
+		r.last = decision{what, true, allowed}
 	}
-	r.last = decision{what, allowed}
 	return allowed
 }
 
@@ -114,7 +105,7 @@ func (r *Rights) Allowed(op Operation, kind ResourceType, name string) bool {
 func (r *Rights) refresh() bool {
 	acls := r.authorizer.acls()
 	if r.decidedBy != acls {
-		r.decidedBy, r.last, r.decisions = acls, decision{}, map[action]bool{}
+		r.decidedBy, r.last = acls, decision{}
 	}
 	return acls != nil
 }
@@ -145,13 +136,8 @@ func (r *Rights) AllowedAny(op Operation, kind ResourceType) bool {
 	if !r.refresh() {
 		return false
 	}
-	what := action{op, kind, ""}
-	allowed, known := r.decisions[what]
-	if !known {
-		allowed = r.decideAny(op, kind)
-		r.decisions[what] = allowed
-	}
-	return allowed
+	q := question{who: r.who, action: action{operation: op, kind: kind}, anyResource: true}
+	return r.authorizer.cache.get(r.decidedBy, q, func() bool { return r.decideAny(op, kind) })
 }
 
 // decideAny looks for an ACL that allows, and that no denial covers whole.
