@@ -57,6 +57,7 @@ func (k *call) readOwnProduce() {
 	msg, err := wire.DecodeRequest(wire.AppendRequest(nil, k.req.Body, 0, ""))
 	invariant.Check(err == nil, "a produce of our own cannot be read: %v", err)
 	k.req = msg.(*wire.Request)
+	invariant.Check(k.req.Exceeded == nil, "a produce of our own is too large: %v", k.req.Exceeded)
 }
 
 // brokerAddr is where brokers speak to a broker that is registered and not fenced.

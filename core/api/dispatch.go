@@ -24,6 +24,10 @@ func (k *call) dispatch() {
 		k.disconnect()
 		return
 	}
+	if k.req.Exceeded != nil {
+		k.rejectTooLarge()
+		return
+	}
 	if k.conn != nil && k.conn.holds(k) {
 		return
 	}

@@ -155,7 +155,7 @@ func (s *Server) serveForwarded(frame []byte, from *client, done func(data []byt
 	}
 	req := msg.(*wire.Request)
 	a := s.controllerAPI(req.Key)
-	if a == nil || !a.isForwarded() { // an Envelope above all
+	if a == nil || !a.isForwarded() || req.Exceeded != nil { // an Envelope above all
 		done(nil, kerr.InvalidRequest)
 		return
 	}

@@ -18,6 +18,16 @@ const (
 	fetchPartitionSize = 33
 )
 
+// maxUnmeasuredFetch is the largest body that decodeFetch gets without a walk before it. The smallest
+// element takes four bytes, so such a body is within the limits.
+const maxUnmeasuredFetch = 1 << 20
+
+// Decoded sizes, as in the schema of Fetch.
+const (
+	decodedFetchTopic     = 64
+	decodedFetchPartition = 72
+)
+
 // fetchRequest is memory for a Fetch.
 type fetchRequest struct {
 	Request
@@ -40,15 +50,20 @@ func decodeFetch(b []byte, head Request) *Request {
 	v.MaxWaitMillis, v.MinBytes, v.MaxBytes, v.IsolationLevel = r.int32(), r.int32(), r.int32(), r.int8()
 	v.SessionID, v.SessionEpoch = r.int32(), r.int32()
 	f.topics, f.partitions = f.topics[:0], f.partitions[:0]
+	var t tally
 	for n := r.elements(fetchTopicSize); n > 0 && !r.bad; n-- {
 		f.topics = append(f.topics, kmsg.FetchRequestTopic{})
 		f.partitions = r.fetchTopic(&f.topics[len(f.topics)-1], f.partitions)
+		t.addArray(len(f.topics[len(f.topics)-1].Partitions), decodedFetchPartition, 0)
 	}
 	v.Topics = f.topics
 	for n := r.elements(fetchTopicSize); n > 0 && !r.bad; n-- {
 		v.ForgottenTopics = append(v.ForgottenTopics, kmsg.FetchRequestForgottenTopic{})
 		r.forgottenTopic(&v.ForgottenTopics[len(v.ForgottenTopics)-1])
+		t.addArray(len(v.ForgottenTopics[len(v.ForgottenTopics)-1].Partitions), 4, 0)
 	}
+	t.addArray(len(v.Topics)+len(v.ForgottenTopics), decodedFetchTopic, 0)
+	f.Cost = t.cost()
 	if rack := r.stringBytes(true); len(rack) > 0 {
 		v.Rack = string(rack)
 	} else if rack == nil {

@@ -1,15 +1,20 @@
 package wire
 
+import "math"
+
 // kmsg believes the number of tagged fields a message claims: twelve bytes cost it a minute and a
 // half. It also takes memory for as many elements of an array as there are bytes left, many times
 // the bytes. So every body is walked first, by the schema of its key and version (schema.go), and
 // only what is all there, and takes bounded memory, is decoded.
 
-// maxDecoded bounds the memory that a message may take decoded, beyond its frame.
-const maxDecoded = 64 << 20
+// maxDecodedResponse bounds the structs of a decoded response. Requests have Limits.
+const maxDecodedResponse = 64 << 20
 
 // tagCost is what kmsg takes for a tagged field that it does not know: an entry of a map.
 const tagCost = 384
+
+// stringCost is the size of a string header.
+const stringCost = 16
 
 // The operations of a schema: a message's fields in order.
 const (
@@ -21,25 +26,24 @@ const (
 	opTags     = 't' // n: tagged fields (KIP-482), of which n are known: of each its number, len and as many bytes of schema
 )
 
-// guardRequest says whether b is a body of the request that kmsg can decode at a bounded cost.
-func guardRequest(b []byte, a *API, version int16) bool {
-	return guard(b, &requestSchemas, a, version)
-}
-
-// guardResponse is guardRequest for responses.
-func guardResponse(b []byte, a *API, version int16) bool {
-	return guard(b, &responseSchemas, a, version)
-}
-
-func guard(b []byte, schemas *[len(places)][]schema, a *API, version int16) bool {
-	for i := range schemas[a.Key] {
-		if s := &schemas[a.Key][i]; s.from <= version && version <= s.to {
-			w := walker{reader: reader{b: b}, flexible: version >= a.flexible}
-			w.walk(s.ops)
-			return !w.bad
-		}
+// measureRequest walks the body of a request. If ok, kmsg can decode it within the API's limits.
+// Otherwise it exceeds the limit that is returned, or is malformed.
+func measureRequest(b []byte, a *API, version int16) (_ tally, exceeded *LimitError, ok bool) {
+	w := walker{reader: reader{b: b}, flexible: version >= a.flexible, limits: LimitsOf(a.Key)}
+	if most := w.limits.Bytes; most > 0 && len(b) > most {
+		return tally{}, &LimitError{a.Key, "bytes", len(b), most}, false
 	}
-	return false
+	w.isRequest = true
+	w.walkMessage(requestSchemas[a.Key], version)
+	return w.tally, w.excess(a.Key, &w.limits), !w.bad
+}
+
+// guardResponse reports whether b is a body of the response that kmsg can decode at a bounded cost.
+func guardResponse(b []byte, a *API, version int16) bool {
+	w := walker{reader: reader{b: b}, flexible: version >= a.flexible}
+	w.limits = Limits{Elements: math.MaxInt32, Tags: math.MaxInt32, Expanded: maxDecodedResponse}
+	w.walkMessage(responseSchemas[a.Key], version)
+	return !w.bad
 }
 
 // schema is what messages of some versions consist of.
@@ -52,8 +56,21 @@ type schema struct {
 // schema: each step of a loop consumes a byte at least, or the loop ends.
 type walker struct {
 	reader
-	flexible bool
-	cost     int // of decoding, in bytes of memory
+	tally
+	limits    Limits
+	flexible  bool
+	isRequest bool // the bytes of strings count
+	names     int  // bytes of the strings so far in the enclosing structs
+}
+
+func (w *walker) walkMessage(schemas []schema, version int16) {
+	for i := range schemas {
+		if s := &schemas[i]; s.from <= version && version <= s.to {
+			w.walk(s.ops)
+			return
+		}
+	}
+	w.fail()
 }
 
 func (w *walker) walk(ops string) {
@@ -63,8 +80,7 @@ func (w *walker) walk(ops string) {
 			w.skip(int(ops[1]))
 			ops = ops[2:]
 		case opString:
-			w.spend(16)
-			w.skip(max(w.stringLen(w.flexible), 0))
+			w.string()
 			ops = ops[1:]
 		case opBytes:
 			w.skip(max(w.bytesLen(w.flexible), 0))
@@ -81,9 +97,20 @@ func (w *walker) walk(ops string) {
 	}
 }
 
-func (w *walker) spend(cost int) {
-	w.cost += cost
-	if w.cost > maxDecoded {
+func (w *walker) string() {
+	n := max(w.stringLen(w.flexible), 0)
+	w.skip(n)
+	if w.isRequest {
+		w.names += n
+		w.expanded += int64(n)
+	}
+	w.spend(stringCost)
+}
+
+// spend counts bytes of decoded memory, and stops the walk if any limit is exceeded.
+func (w *walker) spend(bytes int) {
+	w.expanded += int64(bytes)
+	if !w.isWithin(&w.limits) {
 		w.fail()
 	}
 }
@@ -92,14 +119,16 @@ func (w *walker) array(ops string) string {
 	element := ops[5 : 5+word(ops[3:])]
 	n := w.arrayLen(w.flexible)
 	if n > 0 {
-		w.spend(n * word(ops[1:]))
+		w.addArray(n, word(ops[1:]), w.names)
+		w.spend(0)
 	}
 	if len(element) == 2 && element[0] == opFixed {
 		w.skip(max(n, 0) * int(element[1]))
 		n = 0
 	}
-	for ; n > 0 && !w.bad; n-- {
+	for names := w.names; n > 0 && !w.bad; n-- {
 		w.walk(element)
+		w.names = names
 	}
 	return ops[5+len(element):]
 }
@@ -139,11 +168,14 @@ func (w *walker) tag(known string) {
 		}
 		outer := w.reader
 		w.reader = reader{b: content, bad: outer.bad}
+		w.tally.elements++ // a request can repeat the field
+		w.spend(0)
 		w.walk(known[3 : 3+word(known[1:])])
 		outer.bad = outer.bad || w.bad
 		w.reader = outer
 		return
 	}
+	w.tally.tags++
 	w.spend(tagCost)
 }
 

@@ -93,7 +93,7 @@ func TestGuardWalksToTheEndOfWhatKmsgWrites(t *testing.T) {
 		for range 50 {
 			randomMessage(r, m, version)
 			b := m.AppendTo(nil)
-			w := walker{reader: reader{b: b}, flexible: version >= a.flexible}
+			w := walker{reader: reader{b: b}, flexible: version >= a.flexible, limits: LimitsOf(keyFetch)}
 			for _, s := range list {
 				if s.from <= version && version <= s.to {
 					w.walk(s.ops)
@@ -142,13 +142,9 @@ func TestNoStringIsLongerThanAnInt16Tells(t *testing.T) {
 	}
 }
 
-func TestGuardRefusesWhatTakesTooMuchMemory(t *testing.T) {
-	req := kmsg.NewPtrMetadataRequest()
-	req.Version = 12
-	req.Topics = make([]kmsg.MetadataRequestTopic, 3<<20)
-	if _, err := DecodeRequest(AppendRequest(nil, req, 1, "client")); err == nil {
-		t.Error("decoded")
-	}
+func guardRequest(b []byte, a *API, version int16) bool {
+	_, _, ok := measureRequest(b, a, version)
+	return ok
 }
 
 // budget says how many bytes decoding b took and for how long.

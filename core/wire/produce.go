@@ -34,6 +34,15 @@ const (
 	produceZstd     = 7
 )
 
+// Decoded sizes, as in the schema of Produce.
+const (
+	decodedProduceTopic     = 64
+	decodedProducePartition = 40
+)
+
+// produceLimits is read only.
+var produceLimits = LimitsOf(keyProduce)
+
 // produceRequest holds the usual request, of one partition, in one piece of memory.
 type produceRequest struct {
 	Request
@@ -50,9 +59,13 @@ func decodeProduce(r *reader, head Request) (any, error) {
 	p.Request.Produce, p.Request.pooled = &p.produce, p
 	w := produceWalk{reader: *r, version: head.Version, topics: p.topics[:0], partitions: p.partitions[:0]}
 	w.walk(&p.produce)
+	if !w.isWithin(&produceLimits) {
+		return tooLarge(head, w.excess(keyProduce, &produceLimits)), nil
+	}
 	if w.bad {
 		return nil, malformed(head.Key, head.Version)
 	}
+	p.Cost = w.cost()
 	if w.topicCount > 1 || w.partitionCount > 1 {
 		w = produceWalk{
 			reader: *r, version: head.Version,
@@ -70,6 +83,8 @@ func decodeProduce(r *reader, head Request) (any, error) {
 // produceWalk walks a body. It counts all topics and partitions and keeps as many as there is room for.
 type produceWalk struct {
 	reader
+	tally
+	idBytes                    int // of the transactional id
 	version                    int16
 	topics                     []ProduceTopic
 	partitions                 []ProducePartition
@@ -80,16 +95,41 @@ func (w *produceWalk) walk(p *Produce) {
 	flexible := w.version >= produceFlexible
 	if id := w.stringBytes(flexible); id != nil {
 		s := string(id)
-		p.TransactionalID = &s
+		p.TransactionalID, w.idBytes = &s, len(s)
 	}
 	p.Acks, p.TimeoutMs = w.int16(), w.int32()
-	for n := w.arrayLen(flexible); n > 0 && !w.bad; n-- {
+	for n := w.array(flexible, decodedProduceTopic, w.idBytes); n > 0 && !w.bad; n-- {
 		w.topic(flexible)
 	}
 	if flexible {
-		w.skipTags()
+		w.countTags()
 	}
 	p.Topics = w.topics
+}
+
+// array reads and counts the length of an array. It stops the walk if that exceeds a limit.
+func (w *produceWalk) array(flexible bool, size, names int) int {
+	n := max(w.arrayLen(flexible), 0)
+	if w.addArray(n, size, names); !w.isWithin(&produceLimits) {
+		w.fail()
+	}
+	return n
+}
+
+// countTags skips tagged fields. It stops the walk if there are too many.
+func (w *produceWalk) countTags() {
+	if len(w.b) > 0 && w.b[0] == 0 {
+		w.b = w.b[1:]
+		return
+	}
+	ahead := w.reader
+	if n := int(ahead.uvarint()); n <= len(ahead.b)/2 {
+		w.tags += n
+	}
+	if !w.isWithin(&produceLimits) {
+		w.fail()
+	}
+	w.skipTags()
 }
 
 func (w *produceWalk) topic(flexible bool) {
@@ -100,11 +140,13 @@ func (w *produceWalk) topic(flexible bool) {
 		w.fail() // not nullable
 	}
 	start := len(w.partitions)
-	for n := w.arrayLen(flexible); n > 0 && !w.bad; n-- {
+	w.expanded += int64(len(name))
+	n := w.array(flexible, decodedProducePartition, w.idBytes+len(name))
+	for ; n > 0 && !w.bad; n-- {
 		w.partition(flexible)
 	}
 	if flexible {
-		w.skipTags()
+		w.countTags()
 	}
 	w.topicCount++
 	if len(w.topics) == cap(w.topics) {
@@ -124,7 +166,7 @@ func (w *produceWalk) partition(flexible bool) {
 	index := w.int32()
 	records := w.nullableBytes(flexible)
 	if flexible {
-		w.skipTags()
+		w.countTags()
 	}
 	w.partitionCount++
 	if len(w.partitions) < cap(w.partitions) {

@@ -8,9 +8,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// maxBody bounds the body of any request but Produce: decoded it takes many times its size.
-const maxBody = 16 << 20
-
 // Request is a request as a server received it. ClientID, byte slices of Body and the batches of
 // Produce alias the frame; strings do not.
 type Request struct {
@@ -23,6 +20,12 @@ type Request struct {
 	Unsupported   bool     // ApiVersions of a version we do not know: there is no body, the answer is of version 0 (KIP-511)
 	Size          int      // of the frame, in bytes
 	pooled        pooled   // what Recycle gives back; may be nil
+
+	// Cost estimates the bytes that the request needs in addition to its frame: decoded, in its
+	// handler and in its response. Records and other state in the response are not included.
+	Cost int
+	// Exceeded is set for a request beyond its Limits. It was not decoded, and Body is empty.
+	Exceeded *LimitError
 }
 
 // DecodeRequest is the network.Decoder of servers: it returns a *Request. An error means that the
@@ -39,17 +42,24 @@ func DecodeRequest(frame []byte) (any, error) {
 	if a == nil || !a.has(version) {
 		return unsupported(frame, key, version, id, clientID)
 	}
+	req := Request{Key: key, Version: version, CorrelationID: id, ClientID: clientID, Size: len(frame)}
 	if version >= a.flexible {
-		r.skipTags()
+		if exceeded := skipHeaderTags(&r, key); exceeded != nil {
+			return tooLarge(req, exceeded), nil
+		}
 	}
 	if r.bad {
 		return nil, malformed(key, version)
 	}
-	req := Request{Key: key, Version: version, CorrelationID: id, ClientID: clientID, Size: len(frame)}
 	if key == keyProduce {
 		return decodeProduce(&r, req)
 	}
-	if key == keyFetch && version >= fetchTopicID && len(r.b) <= maxBody {
+	if key == keyFetch && version >= fetchTopicID {
+		if len(r.b) > maxUnmeasuredFetch {
+			if _, exceeded, _ := measureRequest(r.b, a, version); exceeded != nil {
+				return tooLarge(req, exceeded), nil
+			}
+		}
 		if f := decodeFetch(r.b, req); f != nil {
 			return f, nil
 		}
@@ -79,27 +89,39 @@ func DecodeToken(frame []byte) (any, error) {
 }
 
 func decodeByKmsg(b []byte, head Request) (any, error) {
-	body, err := decodeBody(b, head.Key, head.Version)
-	if err != nil {
-		return nil, err
+	t, exceeded, ok := measureRequest(b, lookup(head.Key), head.Version)
+	if exceeded != nil {
+		return tooLarge(head, exceeded), nil
 	}
-	head.Body = body
+	head.Body, head.Cost = emptyBody(&head), t.cost()
+	if !ok || head.Body.ReadFrom(b) != nil {
+		return nil, malformed(head.Key, head.Version)
+	}
 	return &head, nil
 }
 
-func decodeBody(b []byte, key, version int16) (kmsg.Request, error) {
-	if len(b) > maxBody {
-		return nil, fmt.Errorf("%w: %s of %d bytes", ErrMalformed, KeyName(key), len(b))
+func emptyBody(head *Request) kmsg.Request {
+	body := kmsg.RequestForKey(head.Key)
+	body.SetVersion(head.Version)
+	return body
+}
+
+func tooLarge(head Request, exceeded *LimitError) *Request {
+	head.Body, head.Exceeded = emptyBody(&head), exceeded
+	return &head
+}
+
+// skipHeaderTags skips the tagged fields of a request header, unless there are too many.
+func skipHeaderTags(r *reader, key int16) *LimitError {
+	ahead := *r
+	if n := ahead.uvarint(); n > 0 && int(n) <= len(ahead.b)/2 {
+		t, limits := tally{tags: int(n)}, LimitsOf(key)
+		if exceeded := t.excess(key, &limits); exceeded != nil {
+			return exceeded
+		}
 	}
-	if !guardRequest(b, lookup(key), version) {
-		return nil, malformed(key, version)
-	}
-	body := kmsg.RequestForKey(key)
-	body.SetVersion(version)
-	if body.ReadFrom(b) != nil {
-		return nil, malformed(key, version)
-	}
-	return body, nil
+	r.skipTags()
+	return nil
 }
 
 // unsupported answers what we do not know: only ApiVersions may be asked in any version.
