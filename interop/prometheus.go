@@ -47,6 +47,10 @@ scrape_configs:
     static_configs: [{targets: ["%s"]}]
 `
 
+// mayBeEmpty matches queries without a result on a healthy cluster that has no TLS and no share
+// group. monitoring/alerts_test.yml tests the rules among them.
+var mayBeEmpty = regexp.MustCompile(`^absent\(|lockstep_certificate_|kafka_sharegroup_`)
+
 // prometheusAnswers has a group read a part of a topic, so that nothing is zero for want of traffic.
 func prometheusAnswers(ctx context.Context, e *env) error {
 	p, err := e.startPrometheus(ctx)
@@ -83,7 +87,7 @@ func prometheusAnswers(ctx context.Context, e *env) error {
 		}
 		silent = nil
 		for _, query := range append(queries, rules...) {
-			if n, err := p.ask(ctx, query); err != nil || n == 0 {
+			if n, err := p.ask(ctx, query); err != nil || n == 0 && !mayBeEmpty.MatchString(query) {
 				silent = append(silent, fmt.Sprintf("%s (%v)", query, err))
 			}
 		}

@@ -1,107 +1,188 @@
-// Package metrics publishes what a node measures to Prometheus, under the names that dashboards for Apache Kafka
-// have: those of jmx_exporter with Strimzi's rules, and of kafka_exporter.
+// Package metrics publishes what a node measures to Prometheus, under the names that dashboards for
+// Apache Kafka use: those of jmx_exporter with Strimzi's rules, and of kafka_exporter.
 package metrics
 
-import "github.com/prometheus/client_golang/prometheus"
+import dto "github.com/prometheus/client_model/go"
 
-// family is a metric with its help; its labels are those that its samples come with.
+// family is a metric with its help; its labels are those that its series come with.
 type family struct {
 	name, help string
-	kind       prometheus.ValueType
+	kind       dto.MetricType
 }
 
-func counter(name, help string) family { return family{name, help, prometheus.CounterValue} }
-func gauge(name, help string) family   { return family{name, help, prometheus.GaugeValue} }
+func counter(name, help string) family   { return family{name, help, dto.MetricType_COUNTER} }
+func gauge(name, help string) family     { return family{name, help, dto.MetricType_GAUGE} }
+func histogram(name, help string) family { return family{name, help, dto.MetricType_HISTOGRAM} }
 
-// Of a broker, for each topic and for all together.
+// Traffic of a broker, for each topic and in total.
 var (
-	messagesIn      = counter("kafka_server_brokertopicmetrics_messagesin_total", "Records that producers have written.")
-	bytesIn         = counter("kafka_server_brokertopicmetrics_bytesin_total", "Bytes of those records.")
-	bytesOut        = counter("kafka_server_brokertopicmetrics_bytesout_total", "Bytes of records that consumers have read.")
-	produceRequests = counter("kafka_server_brokertopicmetrics_totalproducerequests_total", "Produce requests, counted for each partition.")
-	failedProduces  = counter("kafka_server_brokertopicmetrics_failedproducerequests_total", "Those that failed.")
-	fetchRequests   = counter("kafka_server_brokertopicmetrics_totalfetchrequests_total", "Fetch requests of consumers, counted for each partition.")
-	failedFetches   = counter("kafka_server_brokertopicmetrics_failedfetchrequests_total", "Those that failed.")
+	messagesIn = counter("kafka_server_brokertopicmetrics_messagesin_total",
+		"Records that producers appended.")
+	bytesIn = counter("kafka_server_brokertopicmetrics_bytesin_total",
+		"Bytes of records that producers appended.")
+	bytesOut = counter("kafka_server_brokertopicmetrics_bytesout_total",
+		"Bytes of records that consumers fetched.")
+	produceRequests = counter("kafka_server_brokertopicmetrics_totalproducerequests_total",
+		"Produce requests, counted once for each partition.")
+	failedProduces = counter("kafka_server_brokertopicmetrics_failedproducerequests_total",
+		"Failed produce requests, counted once for each partition.")
+	fetchRequests = counter("kafka_server_brokertopicmetrics_totalfetchrequests_total",
+		"Fetch requests of consumers, counted once for each partition.")
+	failedFetches = counter("kafka_server_brokertopicmetrics_failedfetchrequests_total",
+		"Failed fetch requests of consumers, counted once for each partition.")
 )
 
-// Of a broker's replicas.
+// Replicas and log directories of a broker.
 var (
-	partitionCount    = gauge("kafka_server_replicamanager_partitioncount", "Partitions that the broker has a replica of.")
-	leaderCount       = gauge("kafka_server_replicamanager_leadercount", "Partitions that the broker leads.")
-	underReplicated   = gauge("kafka_server_replicamanager_underreplicatedpartitions", "Partitions that the broker leads, and of which a replica is not in sync.")
-	underMinISRCount  = gauge("kafka_server_replicamanager_underminisrpartitioncount", "Partitions that the broker leads with fewer replicas in sync than min.insync.replicas.")
-	atMinISRCount     = gauge("kafka_server_replicamanager_atminisrpartitioncount", "Partitions that the broker leads with just min.insync.replicas in sync.")
-	isrShrinks        = counter("kafka_server_replicamanager_isrshrinks_total", "Replicas that fell out of sync, of partitions that the broker leads.")
-	isrExpands        = counter("kafka_server_replicamanager_isrexpands_total", "Replicas that came back in sync.")
-	leaderRate        = gauge("kafka_server_leaderreplication_byte_rate", "Bytes a second that the broker sends to followers for throttled replicas.")
-	followerRate      = gauge("kafka_server_followerreplication_byte_rate", "Bytes a second that it fetches for throttled replicas.")
-	logDirsRate       = gauge("kafka_server_alterlogdirsreplication_byte_rate", "Bytes a second that it copies between its log directories.")
-	partitionAtMinISR = gauge("kafka_cluster_partition_atminisr", "Whether just min.insync.replicas are in sync.")
-	partitionUnder    = gauge("kafka_cluster_partition_underminisr", "Whether fewer are.")
-	partitionReplicas = gauge("kafka_cluster_partition_replicascount", "Replicas of the partition.")
-	logSize           = gauge("kafka_log_log_size", "Bytes of the partition's log on this broker.")
+	partitionCount = gauge("kafka_server_replicamanager_partitioncount",
+		"Partitions with a replica on this broker.")
+	leaderCount = gauge("kafka_server_replicamanager_leadercount",
+		"Partitions that this broker leads.")
+	underReplicated = gauge("kafka_server_replicamanager_underreplicatedpartitions",
+		"Partitions led by this broker with a replica outside the ISR.")
+	underMinISRCount = gauge("kafka_server_replicamanager_underminisrpartitioncount",
+		"Partitions led by this broker with an ISR smaller than min.insync.replicas.")
+	atMinISRCount = gauge("kafka_server_replicamanager_atminisrpartitioncount",
+		"Partitions led by this broker with an ISR of exactly min.insync.replicas.")
+	lateTransactions = gauge(
+		"kafka_server_replicamanager_partitionswithlatetransactionscount",
+		"Partitions led by this broker whose oldest open transaction has been idle for 5 "+
+			"minutes longer than transaction.max.timeout.ms.")
+	isrShrinks = counter("kafka_server_replicamanager_isrshrinks_total",
+		"Replicas removed from the ISR of partitions that this broker leads.")
+	isrExpands = counter("kafka_server_replicamanager_isrexpands_total",
+		"Replicas added to the ISR of partitions that this broker leads.")
+	leaderRate = gauge("kafka_server_leaderreplication_byte_rate",
+		"Bytes per second sent to followers for throttled replicas.")
+	followerRate = gauge("kafka_server_followerreplication_byte_rate",
+		"Bytes per second fetched from leaders for throttled replicas.")
+	logDirsRate = gauge("kafka_server_alterlogdirsreplication_byte_rate",
+		"Bytes per second copied between this broker's log directories.")
+	partitionAtMinISR = gauge("kafka_cluster_partition_atminisr",
+		"1 if the ISR has exactly min.insync.replicas members.")
+	partitionUnder = gauge("kafka_cluster_partition_underminisr",
+		"1 if the ISR is smaller than min.insync.replicas.")
+	partitionReplicas = gauge("kafka_cluster_partition_replicascount",
+		"Replicas of the partition.")
+	lastStableOffsetLag = gauge("kafka_cluster_partition_laststableoffsetlag",
+		"High watermark minus last stable offset: what open transactions hide from "+
+			"read_committed consumers.")
+	logSize = gauge("kafka_log_log_size",
+		"Size of the partition's log on this broker, in bytes.")
+	offlineLogDirs = gauge("kafka_log_logmanager_offlinelogdirectorycount",
+		"Log directories of this broker that are offline.")
+	logDirOffline = gauge("kafka_log_logmanager_logdirectoryoffline",
+		"1 if the log directory is offline.")
+	logDirFull = gauge("lockstep_log_directory_full",
+		"1 if the log directory has no space for records.")
 )
 
-// Of share groups, at the leaders of their partitions.
+// Share groups.
 var (
-	shareAcks = counter(
-		"kafka_server_sharegroupmetrics_recordacknowledgements_total",
-		"Records that members of share groups have acknowledged, by type.",
-	)
-	deadLetters = counter(
-		"kafka_server_sharegroupmetrics_deadletterqueuerecordcount_count",
-		"Records that the group has given up and that its dead-letter topic has.",
-	)
+	shareStartOffset = gauge("kafka_sharegroup_start_offset",
+		"Share-partition start offset: the group has finished all earlier records.")
+	shareLag = gauge("kafka_sharegroup_lag",
+		"Offsets of the partition that the share group has not finished: its backlog.")
+	shareAcks = counter("kafka_server_sharegroupmetrics_recordacknowledgements_total",
+		"Records that share consumers acknowledged, by acknowledgement type.")
+	deadLetters = counter("kafka_server_sharegroupmetrics_deadletterqueuerecordcount_count",
+		"Records of the share group that were written to its dead-letter topic.")
 	deadLetterProduces = counter(
 		"kafka_server_sharegroupmetrics_deadletterqueuetotalproducerequests_total",
-		"Produce requests with such records.",
-	)
+		"Produce requests to the share group's dead-letter topic.")
 	failedDeadLetterProduces = counter(
 		"kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total",
-		"Those that failed. The broker tries again for 30 seconds.",
-	)
+		"Failed produce requests to the dead-letter topic. The broker retries for 30 seconds.")
 )
 
-// Of the controller and the quorum.
+// The controller and the metadata quorum.
 var (
-	activeController  = gauge("kafka_controller_kafkacontroller_activecontrollercount", "Whether this node is the active controller.")
-	offlinePartitions = gauge("kafka_controller_kafkacontroller_offlinepartitionscount", "Partitions without a leader, as the active controller knows.")
-	uncleanElections  = counter("kafka_controller_controllerstats_uncleanleaderelections_total", "Leaders that were elected though they may lack records.")
-	raftState         = gauge("kafka_server_raftmetrics_current_state", "The state in which this node is; it has the value 1.")
-	raftLeader        = gauge("kafka_server_raftmetrics_current_leader", "Who leads the quorum; -1: nobody that this node knows.")
-	raftVote          = gauge("kafka_server_raftmetrics_current_vote", "Whom this node has voted for; -1: nobody.")
-	raftEpoch         = gauge("kafka_server_raftmetrics_current_epoch", "The quorum's epoch.")
-	raftHighWatermark = gauge("kafka_server_raftmetrics_high_watermark", "Up to where this node knows the metadata log to be committed.")
-	raftLogEnd        = gauge("kafka_server_raftmetrics_log_end_offset", "Where this node's metadata log ends.")
-	raftAppendRate    = gauge("kafka_server_raftmetrics_append_records_rate", "Records a second that this node wrote as the quorum's leader, in the last minute.")
-	raftFetchRate     = gauge("kafka_server_raftmetrics_fetch_records_rate", "Records a second that it fetched from the leader, in the last minute.")
-	raftCommitLatency = gauge("kafka_server_raftmetrics_commit_latency_avg", "Milliseconds from a leader's append to its commit, in the last minute.")
-	raftBytesIn       = counter("kafka_server_raftchannelmetrics_incoming_byte_total", "Bytes that other controllers have answered.")
-	raftBytesOut      = counter("kafka_server_raftchannelmetrics_outgoing_byte_total", "Bytes that this node has asked them.")
-	raftRequests      = counter("kafka_server_raftchannelmetrics_request_total", "Requests to other controllers.")
-	raftResponses     = counter("kafka_server_raftchannelmetrics_response_total", "Their answers.")
+	activeController = gauge("kafka_controller_kafkacontroller_activecontrollercount",
+		"1 if this node is the active controller.")
+	offlinePartitions = gauge("kafka_controller_kafkacontroller_offlinepartitionscount",
+		"Partitions without a leader. 0 on a standby controller.")
+	activeBrokers = gauge("kafka_controller_kafkacontroller_activebrokercount",
+		"Registered brokers that are not fenced. 0 on a standby controller.")
+	fencedBrokers = gauge("kafka_controller_kafkacontroller_fencedbrokercount",
+		"Registered brokers that are fenced. 0 on a standby controller.")
+	uncleanElections = counter("kafka_controller_controllerstats_uncleanleaderelections_total",
+		"Unclean leader elections, which can lose committed records.")
+	raftState = gauge("kafka_server_raftmetrics_current_state",
+		"Always 1. The label is this node's state in the metadata quorum.")
+	raftLeader = gauge("kafka_server_raftmetrics_current_leader",
+		"Node id of the quorum leader, or -1 if unknown.")
+	raftVote = gauge("kafka_server_raftmetrics_current_vote",
+		"Node id that this node voted for, or -1.")
+	raftEpoch = gauge("kafka_server_raftmetrics_current_epoch",
+		"Epoch of the metadata quorum.")
+	raftHighWatermark = gauge("kafka_server_raftmetrics_high_watermark",
+		"High watermark of the metadata log on this node.")
+	raftLogEnd = gauge("kafka_server_raftmetrics_log_end_offset",
+		"Log end offset of the metadata log on this node.")
+	raftAppendRate = gauge("kafka_server_raftmetrics_append_records_rate",
+		"Metadata records per second appended as leader, over the last minute.")
+	raftFetchRate = gauge("kafka_server_raftmetrics_fetch_records_rate",
+		"Metadata records per second fetched from the leader, over the last minute.")
+	raftCommitLatency = gauge("kafka_server_raftmetrics_commit_latency_avg",
+		"Average time from append to commit on the leader over the last minute, in ms.")
+	raftBytesIn = counter("kafka_server_raftchannelmetrics_incoming_byte_total",
+		"Bytes of responses from other controllers.")
+	raftBytesOut = counter("kafka_server_raftchannelmetrics_outgoing_byte_total",
+		"Bytes of requests to other controllers.")
+	raftRequests = counter("kafka_server_raftchannelmetrics_request_total",
+		"Requests sent to other controllers.")
+	raftResponses = counter("kafka_server_raftchannelmetrics_response_total",
+		"Responses received from other controllers.")
 )
 
-// Of requests, connections and the machine.
+// Requests, connections and the process.
 var (
-	connectionCount = gauge("kafka_server_socket_server_metrics_connection_count", "Open connections of clients and other nodes.")
-	networkIdle     = gauge("kafka_network_socketserver_networkprocessoravgidle_percent", "The part of the time in which the broker's loop had nothing to do, from 0 to 1, in the last minute.")
-	handlerIdle     = gauge("kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent", "The same: one loop does both.")
-	diskRead        = gauge("kafka_server_kafkaserver_linux_disk_read_bytes", "Bytes that the process has read from disks.")
-	diskWritten     = gauge("kafka_server_kafkaserver_linux_disk_write_bytes", "Bytes that it has written to them.")
-	requestTime     = family{name: "kafka_network_requestmetrics_totaltimems", help: "Milliseconds from a request's arrival to its answer."}
+	connectionCount = gauge("kafka_server_socket_server_metrics_connection_count",
+		"Open connections from clients and other nodes.")
+	failedAuthentications = counter(
+		"kafka_server_socket_server_metrics_failed_authentication_total",
+		"Connections that failed the TLS handshake or SASL authentication, or sent a request "+
+			"before it.")
+	certificateExpiry = gauge("lockstep_certificate_expiry_timestamp_seconds",
+		"Unix time at which the first certificate in the listener's chain expires.")
+	networkIdle = gauge("kafka_network_socketserver_networkprocessoravgidle_percent",
+		"Idle fraction of the event loop over the last minute, from 0 to 1.")
+	handlerIdle = gauge("kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",
+		"Idle fraction of the event loop, which is also the request handler.")
+	diskRead = gauge("kafka_server_kafkaserver_linux_disk_read_bytes",
+		"Bytes that the process has read from disks.")
+	diskWritten = gauge("kafka_server_kafkaserver_linux_disk_write_bytes",
+		"Bytes that the process has written to disks.")
+	requestTime = histogram("kafka_network_requestmetrics_totaltimems",
+		"Time from the arrival of a request to its response, in ms.")
+	responsive = gauge("lockstep_node_responsive",
+		"1 if the event loop responded to this scrape. If 0, the node's other metrics are "+
+			"missing.")
+	omitted = gauge("lockstep_metrics_omitted",
+		"Groups, topics or partitions without series because of metrics.max.group.partitions or "+
+			"metrics.max.partitions.")
 )
 
-// As kafka_exporter has them: each partition's come from its leader, and a group's from its coordinator.
+// As in kafka_exporter. A partition's leader and a group's coordinator report them.
 var (
-	topicPartitions    = gauge("kafka_topic_partitions", "Partitions of the topic.")
-	currentOffset      = gauge("kafka_topic_partition_current_offset", "Where the partition ends for consumers.")
-	oldestOffset       = gauge("kafka_topic_partition_oldest_offset", "Where it begins.")
-	exporterReplicas   = gauge("kafka_topic_partition_replicas", "Replicas of the partition.")
-	exporterInSync     = gauge("kafka_topic_partition_in_sync_replica", "Replicas in sync.")
-	exporterPreferred  = gauge("kafka_topic_partition_leader_is_preferred", "Whether the preferred replica leads.")
-	exporterUnder      = gauge("kafka_topic_partition_under_replicated_partition", "Whether a replica is not in sync.")
-	groupMembers       = gauge("kafka_consumergroup_members", "Members of the group.")
-	groupCurrentOffset = gauge("kafka_consumergroup_current_offset", "The group's committed offset.")
-	groupLag           = gauge("kafka_consumergroup_lag", "Records between the group's committed offset and the partition's end.")
+	topicPartitions = gauge("kafka_topic_partitions",
+		"Partitions of the topic.")
+	currentOffset = gauge("kafka_topic_partition_current_offset",
+		"High watermark of the partition.")
+	oldestOffset = gauge("kafka_topic_partition_oldest_offset",
+		"Log start offset of the partition.")
+	exporterReplicas = gauge("kafka_topic_partition_replicas",
+		"Replicas of the partition.")
+	exporterInSync = gauge("kafka_topic_partition_in_sync_replica",
+		"In-sync replicas of the partition.")
+	exporterPreferred = gauge("kafka_topic_partition_leader_is_preferred",
+		"1 if the preferred replica is the leader.")
+	exporterUnder = gauge("kafka_topic_partition_under_replicated_partition",
+		"1 if a replica is outside the ISR.")
+	groupMembers = gauge("kafka_consumergroup_members",
+		"Members of the group.")
+	groupCurrentOffset = gauge("kafka_consumergroup_current_offset",
+		"Committed offset of the group.")
+	groupLag = gauge("kafka_consumergroup_lag",
+		"High watermark of the partition minus the group's committed offset.")
 )

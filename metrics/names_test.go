@@ -6,10 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep/lockstep/core"
-	"github.com/lockstep/lockstep/core/api"
-	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/core/group"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 )
@@ -55,7 +51,7 @@ func TestOurDashboardAndAlertsFindTheirMetrics(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		names := regexp.MustCompile(`\b(kafka|process)_[a-z_]+`).FindAllString(string(text), -1)
+		names := regexp.MustCompile(`\b(kafka|lockstep|process)_[a-z_]+`).FindAllString(string(text), -1)
 		if len(names) < 5 {
 			t.Errorf("%s has only %d names", file, len(names))
 		}
@@ -69,14 +65,8 @@ func TestOurDashboardAndAlertsFindTheirMetrics(t *testing.T) {
 
 // servedNames are those of a node that has some of everything.
 func servedNames(t *testing.T) map[string]bool {
-	orders := event.Partition{Topic: "orders"}
-	node := &core.Measure{
-		IsBroker: true, IsController: true, State: "leader", Connections: map[string]int{"PLAINTEXT": 1}, APIs: []api.Meter{{API: "Produce", Requests: 1}},
-		Partitions: []core.PartitionMeasure{{ID: orders, InTopic: 1, Leads: true, Replicas: 1, ISR: 1, MinISR: 1}},
-		Groups:     []group.Progress{{Group: "readers", Offsets: []group.Committed{{Partition: orders}}}},
-	}
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(Collector{func() *Sample { return &Sample{Measure: node} }}, collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	registry.MustRegister(Collector{fullSample}, collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)
@@ -86,4 +76,19 @@ func servedNames(t *testing.T) map[string]bool {
 		served[f.GetName()] = true
 	}
 	return served
+}
+
+// promtool runs these cases; see "make alerts-test".
+func TestEveryAlertHasATestInWhichItFires(t *testing.T) {
+	rules, err := os.ReadFile("../monitoring/alerts.yml")
+	tests, testsErr := os.ReadFile("../monitoring/alerts_test.yml")
+	alerts := regexp.MustCompile(`alert: (\w+)`).FindAllStringSubmatch(string(rules), -1)
+	if err != nil || testsErr != nil || len(alerts) == 0 {
+		t.Fatal(err, testsErr, len(alerts))
+	}
+	for _, alert := range alerts {
+		if !strings.Contains(string(tests), `alertname="`+alert[1]+`"`) {
+			t.Errorf("%s has no test", alert[1])
+		}
+	}
 }

@@ -1,14 +1,62 @@
-# Alert rules for Prometheus. Each says what to do.
+# Prometheus rules for Lockstep. Each alert has an action. "make alerts-test" tests them.
 groups:
   - name: lockstep
     rules:
+      # "up" of the targets that are nodes: those whose job name contains "lockstep", and those
+      # that have served a node's metrics. The last term remembers such a target while it is down.
+      - record: lockstep:node_up
+        expr: >-
+          up{job=~".*lockstep.*"}
+          or (up and kafka_server_raftmetrics_current_epoch)
+          or (up and last_over_time(lockstep:node_up[1h]))
+
+      - alert: NodeDown
+        expr: lockstep:node_up < 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}"
+          action: Start the node. If it is running, check http.listeners and the network.
+      - alert: ClusterDown
+        expr: max by (job) (lockstep:node_up) < 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "All nodes of job {{ $labels.job }} are down"
+          action: Start the controllers, then the brokers. The other alerts are blind until then.
+      # Service discovery drops stopped pods, and then there is no "up" that could be 0.
+      - alert: NoNodeDiscovered
+        expr: absent(lockstep:node_up)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: Prometheus has no node to scrape
+          action: Start the cluster, or correct the scrape configuration.
+      - alert: NodeUnresponsive
+        expr: lockstep_node_responsive < 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The event loop of {{ $labels.instance }} does not respond"
+          action: Check the node's CPU, memory and log. Restart it if /livez fails.
+      - alert: BrokerFenced
+        expr: max(kafka_controller_kafkacontroller_fencedbrokercount) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} brokers are fenced"
+          action: >-
+            kafka-cluster.sh list-endpoints --include-fenced-brokers names them. Start them, or
+            unregister those that were removed permanently.
       - alert: PartitionsWithoutLeader
         expr: max(kafka_controller_kafkacontroller_offlinepartitionscount) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} partitions have no leader: nobody can write to them or read them"
-          action: Start the brokers that have their replicas. kafka-topics --describe --unavailable-partitions names them.
+          summary: "{{ $value }} partitions have no leader, so clients cannot produce or consume"
+          action: >-
+            Start the brokers that have their replicas.
+            kafka-topics.sh --describe --unavailable-partitions names the partitions.
       - alert: NoActiveController
         expr: sum(kafka_controller_kafkacontroller_activecontrollercount) < 1
         for: 1m
@@ -21,32 +69,99 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} partitions refuse producers with acks=all"
-          action: Start the brokers that are down, or look why their replicas are not in sync.
+          summary: "{{ $value }} partitions reject producers with acks=all"
+          action: Start the brokers that are down, or find out why their replicas are out of sync.
       - alert: UnderReplicatedPartitions
         expr: sum(kafka_server_replicamanager_underreplicatedpartitions) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} partitions lack a replica in sync"
-          action: Look for a broker that is down, slow or full.
+          summary: "{{ $value }} partitions are under-replicated"
+          action: Look for a broker that is down, slow or out of disk space.
       - alert: UncleanLeaderElection
         expr: sum(increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m])) > 0
         labels: {severity: critical}
         annotations:
           summary: A leader was elected that may lack records
-          action: Records that were acknowledged may be gone. unclean.leader.election.enable=false prevents it.
+          action: Acknowledged records may be lost. unclean.leader.election.enable=false prevents it.
+      - alert: LogDirectoryOffline
+        expr: kafka_log_logmanager_logdirectoryoffline > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} is offline"
+          action: The node's log has the I/O error. Repair or replace the disk, then restart the node.
+      - alert: LogDirectoryFull
+        expr: lockstep_log_directory_full > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} is full"
+          action: Enlarge the volume, shorten the retention, or delete topics.
+      - alert: CertificateExpiresSoon
+        expr: (lockstep_certificate_expiry_timestamp_seconds - time()) / 86400 < 14
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The certificate of listener {{ $labels.listener }} on {{ $labels.instance }} expires in
+            {{ $value | printf "%.0f" }} days
+          action: Replace the keystore file. No restart is needed.
+      - alert: CertificateExpired
+        expr: lockstep_certificate_expiry_timestamp_seconds < time()
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of listener {{ $labels.listener }} on {{ $labels.instance }} has expired"
+          action: Replace the keystore file. No restart is needed.
+      - alert: AuthenticationFailures
+        expr: increase(kafka_server_socket_server_metrics_failed_authentication_total[5m]) > 10
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Clients keep failing to authenticate on listener {{ $labels.listener }} of {{ $labels.instance }}"
+          action: The node's log has their addresses and the reasons.
+      - alert: LateTransactions
+        expr: sum(kafka_server_replicamanager_partitionswithlatetransactionscount) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hanging transactions block read_committed consumers of {{ $value }} partitions"
+          action: >-
+            kafka_cluster_partition_laststableoffsetlag shows the partitions. Use find-hanging and
+            abort of Apache Kafka's kafka-transactions.sh.
       - alert: ConsumerLagGrows
-        expr: sum by (consumergroup, topic) (deriv(kafka_consumergroup_lag[15m])) > 0 and sum by (consumergroup, topic) (kafka_consumergroup_lag) > 10000
+        expr: >-
+          sum by (consumergroup, topic) (deriv(kafka_consumergroup_lag[15m])) > 0
+          and sum by (consumergroup, topic) (kafka_consumergroup_lag) > 10000
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.consumergroup }} is {{ $value }} records a second slower than {{ $labels.topic }} grows"
-          action: Start more consumers, or look what slows them.
+          summary: >-
+            The lag of {{ $labels.consumergroup }} on {{ $labels.topic }} grows by
+            {{ $value | humanize }} records per second
+          action: Start more consumers, or find out what slows them.
+      - alert: ShareGroupBacklogGrows
+        expr: >-
+          sum by (group, topic) (deriv(kafka_sharegroup_lag[15m])) > 0
+          and sum by (group, topic) (kafka_sharegroup_lag) > 10000
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The backlog of share group {{ $labels.group }} on {{ $labels.topic }} grows by
+            {{ $value | humanize }} records per second
+          action: Start more share consumers, or find out what slows them.
       - alert: BrokerBusy
         expr: kafka_network_socketserver_networkprocessoravgidle_percent < 0.2
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has little idle time"
-          action: Move partitions to other brokers, or add one.
+          action: Move partitions to other brokers, or add a broker.
+      - alert: MetricsOmitted
+        expr: lockstep_metrics_omitted > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} omits the metrics of {{ $value }} {{ $labels.kind }}"
+          action: >-
+            Delete unused groups or topics, or increase metrics.max.group.partitions or
+            metrics.max.partitions.

@@ -15,6 +15,9 @@ const (
 	reservedFiles = 64
 	// reservedPerNode is the same for each further node of the process.
 	reservedPerNode = 32
+	// minHTTPConnections are a part of the reserved files; further ones are reserved in addition.
+	minHTTPConnections = 16
+	maxHTTPConnections = 128
 	// repeatAfter is how long the same kind of trouble with open files is not told again.
 	repeatAfter = time.Minute
 )
@@ -31,10 +34,16 @@ type openFiles struct {
 func shareFiles(limit uint64, nodes int, log *Logger) *openFiles {
 	total := int(min(limit, math.MaxInt32))
 	reserved := min(reservedFiles+reservedPerNode*(nodes-1), total/4)
+	reserved += nodes * max(httpConnections(limit)-minHTTPConnections, 0)
 	half := (total - reserved) / 2
 	files := &openFiles{limit: total, connections: max(half/nodes, 1)}
 	files.descriptors = osdisk.NewDescriptors(max(half, 1), files.report(log))
 	return files
+}
+
+// httpConnections is how many connections a node's HTTP port keeps under a limit of open files.
+func httpConnections(limit uint64) int {
+	return int(min(max(limit/64, minHTTPConnections), maxHTTPConnections))
 }
 
 // MaxConnections is how many connections a single node accepts under a limit of open files.

@@ -6,15 +6,11 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"sync"
+	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/lockstep/lockstep/core"
-	"github.com/lockstep/lockstep/metrics"
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
 const (
@@ -22,21 +18,17 @@ const (
 	turnWithin   = 10 * time.Second // a loop that has not turned for so long is stuck
 	loopPatience = 2 * time.Second  // longest wait for the loop to answer a request
 	endsPatience = 3 * time.Second  // and for other brokers to say where partitions end
-	httpPatience = 10 * time.Second // longest time for a request to arrive
 )
 
 // monitor tells over HTTP how a node is. It only reads.
 type monitor struct {
 	node    *node
-	server  *http.Server
+	port    *httpPort // nil without http.listeners
 	began   time.Time
 	turned  atomic.Int64 // when the loop last turned, in ns since began
 	started atomic.Bool
 	opened  atomic.Int64 // logs, in percent, while the node starts
 	stop    chan struct{}
-
-	scraping sync.Mutex
-	rates    metrics.Meter
 }
 
 // newMonitor listens where http.listeners says. A node runs without it, too: what cannot be is a line in the log.
@@ -47,14 +39,15 @@ func newMonitor(n *node, address string) *monitor {
 	}
 	l, err := net.Listen("tcp", address)
 	if err != nil {
-		n.logf(levelWarn, "no metrics and no health over HTTP: %v. http.listeners=HOST:PORT says where", err)
+		n.logf(levelWarn, "no metrics and no health over HTTP: %v. "+
+			"Set http.listeners to a free HOST:PORT", err)
 		return m
 	}
-	m.server = &http.Server{Handler: m.handler(), ReadHeaderTimeout: httpPatience, ReadTimeout: httpPatience, MaxHeaderBytes: 16 << 10}
+	m.port = newHTTPPort(l, httpConnections(OpenFileLimit()), m.handler())
 	n.logf(levelInfo, "metrics on http://%s/metrics, health on /livez, /startupz, /readyz and /healthz/restart-safe", l.Addr())
 	go func() {
-		if err := m.server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-			n.logf(levelError, "metrics and health over HTTP ended: %v", err)
+		if err := m.port.serve(); !errors.Is(err, http.ErrServerClosed) {
+			n.logf(levelError, "the HTTP server for metrics and health checks stopped: %v", err)
 		}
 	}()
 	go m.watch()
@@ -63,8 +56,8 @@ func newMonitor(n *node, address string) *monitor {
 
 func (m *monitor) close() {
 	close(m.stop)
-	if m.server != nil {
-		m.server.Close()
+	if m.port != nil {
+		m.port.server.Close()
 	}
 }
 
@@ -83,15 +76,12 @@ func (m *monitor) watch() {
 }
 
 func (m *monitor) handler() http.Handler {
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(metrics.Collector{Sample: m.sample}, collectors.NewGoCollector(),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4}))
+	mux.Handle("GET /metrics", newScraper(newSampler(m).gather))
 	mux.HandleFunc("GET /livez", answerHealth(m.stuck))
 	mux.HandleFunc("GET /startupz", answerHealth(m.starting))
-	mux.HandleFunc("GET /readyz", answerHealth(func() []string { return m.ask((*core.Broker).Unready) }))
-	mux.HandleFunc("GET /healthz/restart-safe", answerHealth(m.unsafeToRestart))
+	mux.HandleFunc("GET /readyz", answerHealth(m.probe((*core.Broker).Unready)))
+	mux.HandleFunc("GET /healthz/restart-safe", answerHealth(m.restartProbe()))
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, "node %d of Lockstep\n\n/metrics\n/livez\n/startupz\n/readyz\n/healthz/restart-safe\n", m.node.cfg.NodeID)
 	})
@@ -133,48 +123,41 @@ func (m *monitor) starting() []string {
 	return []string{fmt.Sprintf("the node is starting: %d %% of its logs are open", m.opened.Load())}
 }
 
-// ask has the loop answer.
-func (m *monitor) ask(question func(*core.Broker) []string) []string {
-	answer := make(chan []string, 1)
-	m.node.loop.Post(func() { answer <- question(m.node.broker) })
-	select {
-	case reasons := <-answer:
+// probe returns a health check that the loop evaluates.
+func (m *monitor) probe(check func(*core.Broker) []string) func() []string {
+	checks := onLoop(m, func(b *core.Broker, done func([]string)) { done(check(b)) })
+	return func() []string {
+		reasons, ok := checks.join().wait(loopPatience)
+		if !ok {
+			return []string{fmt.Sprintf("the event loop did not respond within %s", loopPatience)}
+		}
 		return reasons
-	case <-time.After(loopPatience):
-		return []string{fmt.Sprintf("the node is too busy to answer within %s", loopPatience)}
 	}
 }
 
-// sample measures the node, and asks other brokers where the partitions end that its groups read; nil if the loop does
-// not answer.
-func (m *monitor) sample() *metrics.Sample {
-	m.scraping.Lock()
-	defer m.scraping.Unlock()
-	measured := make(chan *core.Measure, 1)
-	m.node.loop.Post(func() { measured <- m.node.broker.Measure() })
-	select {
-	case measure := <-measured:
-		s := &metrics.Sample{Measure: measure, Host: readHost(), Ends: m.ends(measure)}
-		s.Rates = m.rates.Rates(time.Since(m.began), m.node.loop.Busy(), measure.Raft)
-		return s
-	case <-time.After(loopPatience):
-		return nil
+// restartProbe returns the check of /healthz/restart-safe: partitions first, then the quorum.
+func (m *monitor) restartProbe() func() []string {
+	partitions, quorum := m.probe((*core.Broker).WouldMiss), onLoop(m, (*core.Broker).WouldLoseQuorum)
+	return func() []string {
+		reasons := partitions()
+		reason, ok := quorum.join().wait(loopPatience)
+		if !ok {
+			reason = "the metadata quorum did not respond within " + loopPatience.String()
+		}
+		if reason != "" {
+			return append(slices.Clip(reasons), reason) // other requests share the slice
+		}
+		return reasons
 	}
 }
 
-func (m *monitor) ends(of *core.Measure) []core.EndOffset {
-	unknown := metrics.Unknown(of)
-	if len(unknown) == 0 {
-		return nil
-	}
-	found := make(chan []core.EndOffset, 1)
-	m.node.loop.Post(func() {
-		m.node.broker.EndOffsets(unknown, func(ends []core.EndOffset) { found <- ends })
-	})
-	select {
-	case ends := <-found:
-		return ends
-	case <-time.After(endsPatience):
-		return nil
-	}
+// onLoop returns a coalescer that runs query on the node's loop. It has at most one query in the
+// loop's queue, so HTTP requests neither keep the loop busy nor pile up while it is stalled. If
+// the node stops first, the callers time out.
+func onLoop[T any](m *monitor, query func(b *core.Broker, done func(T))) *coalescer[T] {
+	return &coalescer[T]{compute: func() T {
+		result := make(chan T, 1)
+		m.node.loop.Post(func() { query(m.node.broker, func(r T) { result <- r }) })
+		return <-result
+	}}
 }

@@ -2,8 +2,6 @@ package daemon
 
 import (
 	"time"
-
-	"github.com/lockstep/lockstep/core"
 )
 
 const (
@@ -43,23 +41,5 @@ func (w *quorumWatch) check() {
 	if w.waited += quorumCheckEvery; w.waited >= w.nextWarn {
 		w.nextWarn += quorumWarnEvery
 		n.logf(levelWarn, "%s", n.withContainerHint(waiting))
-	}
-}
-
-// unsafeToRestart is the reasons of /healthz/restart-safe: partitions first, then the quorum.
-func (m *monitor) unsafeToRestart() []string {
-	reasons := m.ask((*core.Broker).WouldMiss)
-	answer := make(chan string, 1)
-	m.node.loop.Post(func() {
-		m.node.broker.WouldLoseQuorum(func(reason string) { answer <- reason })
-	})
-	select {
-	case reason := <-answer:
-		if reason != "" {
-			reasons = append(reasons, reason)
-		}
-		return reasons
-	case <-time.After(loopPatience):
-		return append(reasons, "the metadata quorum did not respond within "+loopPatience.String())
 	}
 }

@@ -1,0 +1,165 @@
+package metrics
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/lockstep/lockstep/core/api"
+	dto "github.com/prometheus/client_model/go"
+)
+
+// Limits bound the series whose number clients control.
+type Limits struct {
+	Partitions      int // metrics.max.partitions
+	GroupPartitions int // metrics.max.group.partitions, as given to core.Broker.MeasureWithin
+}
+
+// Families returns the node's metrics, sorted by name. A nil Sample stands for a node whose event
+// loop did not respond. Series share their labels, so the caller must not modify them.
+//
+// Families does not go through a prometheus.Registry, which allocates several times as much for
+// each series and fails the whole scrape for a single bad one.
+func (s *Sample) Families(limits Limits) []*dto.MetricFamily {
+	w := &writer{
+		Sample: s, limits: limits,
+		families: map[string]*dto.MetricFamily{}, pairs: map[[2]string]*dto.LabelPair{},
+	}
+	w.flag(responsive, s != nil, nil)
+	if s != nil {
+		w.all()
+	}
+	var all []*dto.MetricFamily
+	for _, name := range slices.Sorted(maps.Keys(w.families)) {
+		all = append(all, w.families[name])
+	}
+	return all
+}
+
+// writer turns a Sample into metric families.
+type writer struct {
+	*Sample
+	limits   Limits
+	families map[string]*dto.MetricFamily
+	pairs    map[[2]string]*dto.LabelPair // by name and original value
+}
+
+func (w *writer) add(f family, series *dto.Metric) {
+	to := w.families[f.name]
+	if to == nil {
+		name, help := f.name, f.help
+		to = &dto.MetricFamily{Name: &name, Help: &help, Type: f.kind.Enum()}
+		w.families[name] = to
+	}
+	to.Metric = append(to.Metric, series)
+}
+
+func (w *writer) emit(f family, value float64, of labels) {
+	if f.kind == dto.MetricType_COUNTER {
+		w.add(f, &dto.Metric{Label: of, Counter: &dto.Counter{Value: &value}})
+	} else {
+		w.add(f, &dto.Metric{Label: of, Gauge: &dto.Gauge{Value: &value}})
+	}
+}
+
+func (w *writer) count(f family, n int64, of labels) { w.emit(f, float64(n), of) }
+
+func (w *writer) flag(f family, is bool, of labels) { w.count(f, one(is), of) }
+
+// omit reports how many groups, topics or partitions exceeded a limit.
+func (w *writer) omit(kind string, n int) { w.count(omitted, int64(n), w.label("kind", kind)) }
+
+func (w *writer) all() {
+	w.quorum()
+	w.server()
+	if w.IsBroker {
+		w.traffic(&w.Traffic, nil)
+		w.topics()
+		w.replicaTotals()
+		w.logDirs()
+		ends := w.ends()
+		w.consumerGroups(ends)
+		w.shareGroups(ends)
+		w.shareTraffic()
+	}
+	if w.IsController {
+		w.controller()
+	}
+	w.partitions()
+}
+
+func (w *writer) quorum() {
+	if w.State == "" {
+		return
+	}
+	w.count(raftState, 1, w.label("current_state", w.State))
+	w.count(raftLeader, int64(w.Leader), nil)
+	w.count(raftVote, int64(w.Vote), nil)
+	w.count(raftEpoch, int64(w.Epoch), nil)
+	w.count(raftHighWatermark, w.HighWatermark, nil)
+	w.count(raftLogEnd, w.LogEnd, nil)
+	w.emit(raftAppendRate, w.Rates.Appended, nil)
+	w.emit(raftFetchRate, w.Rates.Fetched, nil)
+	w.emit(raftCommitLatency, w.Rates.CommitMs, nil)
+	w.count(raftBytesIn, w.Raft.Peers.BytesIn, nil)
+	w.count(raftBytesOut, w.Raft.Peers.BytesOut, nil)
+	w.count(raftRequests, w.Raft.Peers.Requests, nil)
+	w.count(raftResponses, w.Raft.Peers.Responses, nil)
+}
+
+func (w *writer) server() {
+	for _, name := range slices.Sorted(maps.Keys(w.Connections)) {
+		listener := w.label("listener", name)
+		w.count(connectionCount, int64(w.Connections[name]), listener)
+		w.count(failedAuthentications, w.FailedAuthentications[name], listener)
+	}
+	for _, name := range slices.Sorted(maps.Keys(w.CertificateExpiry)) {
+		w.count(certificateExpiry, w.CertificateExpiry[name]/1000, w.label("listener", name))
+	}
+	w.emit(networkIdle, w.Rates.Idle, nil)
+	w.emit(handlerIdle, w.Rates.Idle, nil)
+	w.count(diskRead, w.Host.DiskRead, nil)
+	w.count(diskWritten, w.Host.DiskWritten, nil)
+	for i := range w.APIs {
+		m := &w.APIs[i]
+		w.add(requestTime, &dto.Metric{Label: w.label("request", m.API), Histogram: latencies(m)})
+	}
+}
+
+func latencies(m *api.Meter) *dto.Histogram {
+	h := &dto.Histogram{
+		SampleCount: new(uint64(m.Requests)),
+		SampleSum:   new(float64(m.Total.Microseconds()) / 1000),
+	}
+	sum := uint64(0)
+	for i, n := range m.Within {
+		sum += uint64(n)
+		bound := float64(api.LatencyBounds[i])
+		h.Bucket = append(h.Bucket, &dto.Bucket{UpperBound: &bound, CumulativeCount: new(sum)})
+	}
+	return h
+}
+
+func (w *writer) logDirs() {
+	offline := int64(0)
+	for _, d := range w.LogDirs {
+		offline += one(d.Offline)
+		w.flag(logDirOffline, d.Offline, w.label("logDirectory", d.Path))
+		w.flag(logDirFull, d.Full, w.label("logDirectory", d.Path))
+	}
+	w.count(offlineLogDirs, offline, nil)
+}
+
+func (w *writer) controller() {
+	w.flag(activeController, w.IsActive, nil)
+	w.count(offlinePartitions, int64(len(w.Leaderless)), nil)
+	w.count(uncleanElections, w.UncleanElections, nil)
+	w.count(activeBrokers, int64(w.ActiveBrokers), nil)
+	w.count(fencedBrokers, int64(w.FencedBrokers), nil)
+}
+
+func one(is bool) int64 {
+	if is {
+		return 1
+	}
+	return 0
+}

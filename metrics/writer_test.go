@@ -1,0 +1,161 @@
+package metrics
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/lockstep/lockstep/core"
+	"github.com/lockstep/lockstep/core/api"
+	"github.com/lockstep/lockstep/core/dlq"
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/group"
+	"github.com/lockstep/lockstep/core/share"
+	"github.com/lockstep/lockstep/core/sharestate"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/common/expfmt"
+)
+
+var (
+	unlimited = Limits{Partitions: math.MaxInt, GroupPartitions: math.MaxInt}
+	orders    = event.Partition{Topic: "orders"}
+)
+
+// fullSample is a node that has some of everything.
+func fullSample() *Sample {
+	return &Sample{Measure: &core.Measure{
+		IsBroker: true, IsController: true, State: "leader",
+		Connections:           map[string]int{"SSL": 1},
+		FailedAuthentications: map[string]int64{"SSL": 3},
+		CertificateExpiry:     map[string]int64{"SSL": 86_400_999},
+		APIs:                  []api.Meter{{API: "Produce", Requests: 1}},
+		LogDirs:               []core.LogDirMeasure{{Path: "/a", Full: true}, {Path: "/b", Offline: true}},
+		Partitions: []core.PartitionMeasure{{
+			ID: orders, InTopic: 1, Leads: true, Replicas: 2, ISR: 1, MinISR: 1, HighWatermark: 20,
+			LastStableOffsetLag: 4, HasLateTransaction: true,
+		}},
+		Groups:      []group.Progress{{Group: "readers", Offsets: []group.Committed{{Partition: orders}}}},
+		ShareGroups: []sharestate.Progress{{Group: "workers", Partition: orders, Start: 10, Complete: 3}},
+		Shares:      share.Meter{DeadLetters: []dlq.Meter{{Group: "workers"}}},
+	}}
+}
+
+// expectSeries checks the text of a scrape. A line that starts with "!" must not begin any line.
+func expectSeries(t *testing.T, s *Sample, limits Limits, lines ...string) {
+	t.Helper()
+	var text strings.Builder
+	for _, f := range s.Families(limits) {
+		if _, err := expfmt.MetricFamilyToText(&text, f); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, line := range lines {
+		if prefix, absent := strings.CutPrefix(line, "!"); absent {
+			if strings.Contains(text.String(), "\n"+prefix) {
+				t.Errorf("%s is served", prefix)
+			}
+		} else if !strings.Contains(text.String(), "\n"+line+"\n") {
+			t.Errorf("%s is missing", line)
+		}
+	}
+}
+
+func TestMetricsForAlertsHaveTheMeasuredValues(t *testing.T) {
+	expectSeries(t, fullSample(), unlimited,
+		`kafka_log_logmanager_offlinelogdirectorycount 1`,
+		`kafka_log_logmanager_logdirectoryoffline{logDirectory="/b"} 1`,
+		`lockstep_log_directory_full{logDirectory="/a"} 1`,
+		`lockstep_certificate_expiry_timestamp_seconds{listener="SSL"} 86400`,
+		`kafka_server_socket_server_metrics_failed_authentication_total{listener="SSL"} 3`,
+		`kafka_server_replicamanager_partitionswithlatetransactionscount 1`,
+		`kafka_cluster_partition_laststableoffsetlag{partition="0",topic="orders"} 4`,
+		`kafka_sharegroup_lag{group="workers",partition="0",topic="orders"} 7`,
+		`lockstep_node_responsive 1`)
+	expectSeries(t, nil, unlimited, `lockstep_node_responsive 0`, `!kafka_`)
+}
+
+func TestLimitsOmitSeriesButNotTotals(t *testing.T) {
+	s := fullSample()
+	second := s.Partitions[0]
+	second.ID.Topic = "payments"
+	s.Partitions = append(s.Partitions, second)
+	s.Leaderless = []core.PartitionMeasure{{ID: event.Partition{Topic: "offline"}}}
+	s.OmittedGroups, s.OmittedShareGroups = 5, 6
+	expectSeries(t, s, Limits{Partitions: 1},
+		`kafka_topic_partition_current_offset{partition="0",topic="orders"} 20`,
+		`!kafka_topic_partition_current_offset{partition="0",topic="payments"}`,
+		`!kafka_server_brokertopicmetrics_bytesin_total{topic="payments"}`,
+		`!kafka_topic_partitions{topic="offline"}`,
+		`!kafka_server_sharegroupmetrics_deadletter`,
+		`kafka_server_replicamanager_underreplicatedpartitions 2`,
+		`kafka_controller_kafkacontroller_offlinepartitionscount 1`,
+		`lockstep_metrics_omitted{kind="partitions"} 2`,
+		`lockstep_metrics_omitted{kind="topics"} 1`,
+		`lockstep_metrics_omitted{kind="consumer_groups"} 5`,
+		`lockstep_metrics_omitted{kind="share_groups"} 6`,
+		`lockstep_metrics_omitted{kind="dead_letter_groups"} 1`)
+}
+
+func TestLagOfShareGroupsUsesEndOffsetsOfOtherBrokers(t *testing.T) {
+	s, remote := fullSample(), event.Partition{Topic: "remote"}
+	s.ShareGroups[0].Partition = remote
+	if got := Unknown(s.Measure); !slices.Equal(got, []event.Partition{remote}) {
+		t.Errorf("unknown end offsets: %v", got)
+	}
+	expectSeries(t, s, unlimited, `!kafka_sharegroup_lag`)
+	s.Ends = []core.EndOffset{{Partition: remote, Offset: 15}}
+	expectSeries(t, s, unlimited, `kafka_sharegroup_lag{group="workers",partition="0",topic="remote"} 2`)
+}
+
+// gatherStrictly fails for a label that is not UTF-8, and for a series that appears twice.
+func gatherStrictly(t *testing.T, s *Sample) {
+	t.Helper()
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(Collector{func() *Sample { return s }})
+	if _, err := registry.Gather(); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestNoSeriesAppearsTwice(t *testing.T) {
+	s := fullSample()
+	s.Leaderless = s.Partitions
+	s.Groups = slices.Repeat(s.Groups, 2)
+	s.ShareGroups = slices.Repeat(s.ShareGroups, 2)
+	gatherStrictly(t, s)
+}
+
+func TestOrdinaryNamesAreTheirOwnLabels(t *testing.T) {
+	for _, name := range []string{"", "a b", "bücher", "a\"b\\c\nd", "\ufffd", strings.Repeat("x", 255)} {
+		if got := labelValue(name); got != name {
+			t.Errorf("%q became %q", name, got)
+		}
+	}
+}
+
+func FuzzAnyGroupNamesGiveDistinctValidSeries(f *testing.F) {
+	long := strings.Repeat("ü", 16000)
+	f.Add("b\xfccher", "b\xfdcher")
+	f.Add("b\xfccher", `b\xfccher`)
+	f.Add(long+"a", long+"b")
+	f.Add("\x1b[2J", "")
+	f.Fuzz(func(t *testing.T, a, b string) {
+		names := []string{a, b, labelValue(a), labelValue(b)}
+		slices.Sort(names)
+		s := fullSample()
+		s.Groups, s.ShareGroups, s.Shares.DeadLetters = nil, nil, nil
+		for _, name := range slices.Compact(names) {
+			value := labelValue(name)
+			if len(value) > maxLabelBytes || !utf8.ValidString(value) || strings.Contains(value, "\x1b") {
+				t.Errorf("%q became %q", name, value)
+			}
+			offsets := []group.Committed{{Partition: orders}}
+			s.Groups = append(s.Groups, group.Progress{Group: name, Offsets: offsets})
+			s.ShareGroups = append(s.ShareGroups, sharestate.Progress{Group: name, Partition: orders})
+			s.Shares.DeadLetters = append(s.Shares.DeadLetters, dlq.Meter{Group: name})
+		}
+		gatherStrictly(t, s)
+	})
+}

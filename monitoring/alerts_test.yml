@@ -1,0 +1,209 @@
+# Tests of alerts.yml for "promtool test rules". Each case lists all alerts that fire at a time.
+rule_files: [alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: one node is down for longer than any lookback, and returns; other targets do not count
+    interval: 1m
+    input_series:
+      - {series: 'up{job="kafka",instance="a"}', values: '1x200'}
+      - {series: 'kafka_server_raftmetrics_current_epoch{job="kafka",instance="a"}', values: '1x200'}
+      - {series: 'up{job="kafka",instance="b"}', values: '1 1 0x150 1x50'}
+      - {series: 'kafka_server_raftmetrics_current_epoch{job="kafka",instance="b"}', values: '1 1 stale'}
+      - {series: 'up{job="kafka",instance="not-a-node"}', values: '0x200'}
+    promql_expr_test:
+      - eval_time: 3m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 5m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="NodeDown"}', value: 1}
+      - eval_time: 150m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="NodeDown"}', value: 1}
+      - eval_time: 160m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+  - name: all nodes are down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="kafka",instance="a"}', values: '1 1 0x60'}
+      - {series: 'kafka_server_raftmetrics_current_epoch{job="kafka",instance="a"}', values: '1 1 stale'}
+      - {series: 'up{job="kafka",instance="b"}', values: '1 1 0x60'}
+      - {series: 'kafka_server_raftmetrics_current_epoch{job="kafka",instance="b"}', values: '1 1 stale'}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 40m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="ClusterDown"}', value: 1}
+          - {labels: '{alertname="NodeDown"}', value: 2}
+  - name: the nodes of a job named lockstep never started
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '0x10'}
+    promql_expr_test:
+      - eval_time: 5m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="ClusterDown"}', value: 1}
+          - {labels: '{alertname="NodeDown"}', value: 1}
+  - name: service discovery has dropped all nodes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="kafka",instance="a"}', values: '1 1 stale'}
+      - {series: 'kafka_server_raftmetrics_current_epoch{job="kafka",instance="a"}', values: '1 1 stale'}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 10m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="NoNodeDiscovered"}', value: 1}
+  - name: the event loop stalls
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x90'}
+      - {series: 'lockstep_node_responsive{job="lockstep",instance="a"}', values: '1x9 0x20'}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 12m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="NodeUnresponsive"}', value: 1}
+  - name: brokers and controllers fail
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x90'}
+      - {series: 'kafka_controller_kafkacontroller_fencedbrokercount{job="lockstep",instance="a"}', values: '0x9 1x30'}
+      - {series: 'kafka_controller_kafkacontroller_offlinepartitionscount{job="lockstep",instance="a"}', values: '0x9 2x30'}
+      - {series: 'kafka_controller_kafkacontroller_activecontrollercount{job="lockstep",instance="a"}', values: '1x9 0x30'}
+      - {series: 'kafka_server_replicamanager_underminisrpartitioncount{job="lockstep",instance="a"}', values: '0x9 2x30'}
+      - {series: 'kafka_server_replicamanager_underreplicatedpartitions{job="lockstep",instance="a"}', values: '0x9 2x30'}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 25m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="BrokerFenced"}', value: 1}
+          - {labels: '{alertname="PartitionsWithoutLeader"}', value: 1}
+          - {labels: '{alertname="NoActiveController"}', value: 1}
+          - {labels: '{alertname="PartitionsBelowMinISR"}', value: 1}
+          - {labels: '{alertname="UnderReplicatedPartitions"}', value: 1}
+  - name: an unclean election
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x90'}
+      - {series: 'kafka_controller_controllerstats_uncleanleaderelections_total{job="lockstep",instance="a"}', values: '0x9 1x30'}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 11m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="UncleanLeaderElection"}', value: 1}
+      - eval_time: 30m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+  - name: one log directory fails and another fills up
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x90'}
+      - {series: 'kafka_log_logmanager_logdirectoryoffline{job="lockstep",instance="a",logDirectory="/a"}', values: '0x9 1x9'}
+      - {series: 'lockstep_log_directory_full{job="lockstep",instance="a",logDirectory="/b"}', values: '0x9 1x9'}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 12m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="LogDirectoryOffline"}', value: 1}
+          - {labels: '{alertname="LogDirectoryFull"}', value: 1}
+  - name: one certificate expires in 14 days and 10 minutes, and another is replaced by an expired one
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x90'}
+      - {series: 'lockstep_certificate_expiry_timestamp_seconds{job="lockstep",instance="a",listener="A"}', values: '1210200x30'}
+      - {series: 'lockstep_certificate_expiry_timestamp_seconds{job="lockstep",instance="a",listener="B"}', values: '9999999x19 60x10'}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 12m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="CertificateExpiresSoon"}', value: 1}
+      - eval_time: 22m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="CertificateExpiresSoon"}', value: 2}
+          - {labels: '{alertname="CertificateExpired"}', value: 1}
+  - name: lasting authentication failures alert, a short burst does not
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x90'}
+      - {series: 'kafka_server_socket_server_metrics_failed_authentication_total{job="lockstep",instance="a",listener="A"}', values: '0+5x30'}
+      - {series: 'kafka_server_socket_server_metrics_failed_authentication_total{job="lockstep",instance="a",listener="B"}', values: '0x11 50x20'}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 15m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="AuthenticationFailures"}', value: 1}
+  - name: a transaction hangs
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x90'}
+      - {series: 'kafka_server_replicamanager_partitionswithlatetransactionscount{job="lockstep",instance="a"}', values: '0x9 1x20'}
+    promql_expr_test:
+      - eval_time: 12m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 16m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="LateTransactions"}', value: 1}
+  - name: a growing lag alerts, a constant one does not
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x90'}
+      - {series: 'kafka_consumergroup_lag{job="lockstep",instance="a",consumergroup="slow",topic="t"}', values: '20000+600x60'}
+      - {series: 'kafka_consumergroup_lag{job="lockstep",instance="a",consumergroup="steady",topic="t"}', values: '20000x60'}
+      - {series: 'kafka_sharegroup_lag{job="lockstep",instance="a",group="slow",topic="t"}', values: '20000+600x60'}
+      - {series: 'kafka_sharegroup_lag{job="lockstep",instance="a",group="steady",topic="t"}', values: '20000x60'}
+    promql_expr_test:
+      - eval_time: 20m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 40m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="ConsumerLagGrows"}', value: 1}
+          - {labels: '{alertname="ShareGroupBacklogGrows"}', value: 1}
+  - name: a busy broker with too many groups
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x90'}
+      - {series: 'kafka_network_socketserver_networkprocessoravgidle_percent{job="lockstep",instance="a"}', values: '0.9x9 0.1x30'}
+      - {series: 'lockstep_metrics_omitted{job="lockstep",instance="a",kind="consumer_groups"}', values: '0x9 7x30'}
+    promql_expr_test:
+      - eval_time: 15m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 30m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="BrokerBusy"}', value: 1}
+          - {labels: '{alertname="MetricsOmitted"}', value: 1}
