@@ -139,6 +139,10 @@ engine-test: image ## run the image in Podman, by compose and by testcontainers;
 kubernetes-test: image ## a Kubernetes API server takes the manifests, and their pods run; needs root, and micromamba or kube-apiserver
 	packaging/kubernetes/test
 
+.PHONY: alerts-test
+alerts-test: ## test the alert rules with promtool, which is downloaded on Debian and Ubuntu
+	scripts/alerts-test
+
 .PHONY: lint
 lint: ## staticcheck, which is downloaded, on files that are newer than the linter
 	GO=$(GO) scripts/lint
