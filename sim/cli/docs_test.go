@@ -58,7 +58,25 @@ func TestDocsListEveryPromise(t *testing.T) {
 	for _, p := range sim.Promises() {
 		fmt.Fprintf(&rows, "\n| %s | %s | %s |", p.ID, p.With, p.Holds)
 	}
-	requireGenerated(t, "simulator.md", "What holds |\n|---|---|---|", "\n\n", rows.String())
+	requireGenerated(t, "simulator.md", "Guarantee |\n|---|---|---|", "\n\n", rows.String())
+}
+
+func TestDocsListEveryCommand(t *testing.T) {
+	var rows strings.Builder
+	for _, v := range verbs() {
+		usage := strings.TrimSpace("lockstep " + v.name + " " + v.args)
+		fmt.Fprintf(&rows, "\n| `%s` | %s |", strings.ReplaceAll(usage, "|", `\|`), v.doc)
+	}
+	requireGenerated(t, "simulator.md", "Purpose |\n|---|---|", "\n\n", rows.String())
+}
+
+func TestDocsListEveryKindOfFault(t *testing.T) {
+	var rows strings.Builder
+	for _, k := range sim.Kinds() {
+		row := k.Row()
+		fmt.Fprintf(&rows, "\n| `%s` | %s | %s | %s |", k, row.On, row.Does, row.Size)
+	}
+	requireGenerated(t, "schedules.md", "Size |\n|---|---|---|---|", "\n\n", rows.String())
 }
 
 func TestDocsShowTheExampleChecker(t *testing.T) {

@@ -7,31 +7,31 @@ var rows = [NumKinds]Row{
 	// The network.
 	Delay: {
 		Name: "delay", On: Hosts, weight: 3, traits: HoldsMessages, draw: oneOf(5_000, 50_000, 400_000, 2_000_000),
-		Does: "what Target sends and receives takes longer", Size: "the longest delay in µs",
+		Does: "all messages from and to Target are delayed", Size: "the longest delay in µs",
 	},
 	Reset: {
 		Name: "reset", On: Hosts, Peer: true, weight: 2, traits: HoldsMessages,
-		Does: "the connections between Target and Peer end",
+		Does: "the connections between Target and Peer are closed",
 	},
 	PartitionOne: {
 		Name: "partition-one-way", On: Hosts, Peer: true, weight: 3, traits: LeavesOthers,
-		Does: "nothing gets from Target to Peer",
+		Does: "messages from Target to Peer are dropped",
 	},
 	PartitionTwo: {
 		Name: "partition", On: Hosts, Peer: true, weight: 5, traits: LeavesOthers,
-		Does: "nothing gets from Target to Peer, nor back",
+		Does: "messages between Target and Peer are dropped, both ways",
 	},
 	Isolate: {
 		Name: "isolate", On: Hosts, weight: 6,
-		Does: "Target and all others are cut off from each other",
+		Does: "Target is partitioned from all nodes and clients",
 	},
 	IsolateNodes: {
 		Name: "isolate-from-nodes", On: Hosts, weight: 5,
-		Does: "Target and the other nodes are cut off from each other; clients still reach it",
+		Does: "Target is partitioned from the other nodes; clients still reach it",
 	},
 	Split: {
 		Name: "split", On: Hosts, weight: 2, draw: below(1 << 12),
-		Does: "some nodes and the others are cut off from each other; clients reach all, unless Side lists the nodes and clients of one side", Size: "the set of nodes on one side, a bit for each",
+		Does: "a network partition between two sets of nodes; clients reach all, unless Side lists the nodes and clients of one side", Size: "the set of nodes on one side, a bit for each",
 	},
 	Bridge: {
 		Name: "bridge", weight: 2, draw: below(1 << 12),
@@ -39,33 +39,33 @@ var rows = [NumKinds]Row{
 	},
 	HalfOpen: {
 		Name: "half-open", On: Hosts, Peer: true, weight: 2, traits: LeavesOthers,
-		Does: "the connections between Target and Peer lead nowhere, and are reset at the end; new ones work",
+		Does: "the connections between Target and Peer silently drop messages, and are reset at the end; new ones work",
 	},
 	SlowLink: {
 		Name: "slow-link", On: Hosts, Peer: true, weight: 2, traits: LeavesOthers | HoldsMessages, draw: oneOf(1<<10, 10<<10, 100<<10),
-		Does: "the link between Target and Peer is slow, both ways", Size: "bytes a second",
+		Does: "the link between Target and Peer is slow, both ways", Size: "bytes per second",
 	},
 	Clog: {
 		Name: "clog", On: Hosts, Peer: true, weight: 2, traits: LeavesOthers | HoldsMessages,
-		Does: "what goes from Target to Peer is held until the end, and arrives then",
+		Does: "messages from Target to Peer are held, and delivered at the end",
 	},
 
 	// Processes and machines. At the end they start again.
 	Kill: {
 		Name: "kill", weight: 7, traits: LeavesOthers,
-		Does: "the process of a node or a group member dies; what it had written survives",
+		Does: "the process of a node or a group member dies; its written data survives",
 	},
 	PowerLoss: {
 		Name: "power-loss", weight: 9, traits: LeavesOthers, draw: below(2),
-		Does: "the machine dies; what was not synced may be lost", Size: "1: all of that is lost",
+		Does: "the machine dies; data that was not fsynced may be lost", Size: "1: all such data is lost",
 	},
 	Blackout: {
 		Name: "blackout", weight: 2, draw: below(2),
-		Does: "all nodes lose their power at once", Size: "1: all that was not synced is lost",
+		Does: "all nodes lose power at once", Size: "1: all data that was not fsynced is lost",
 	},
 	RenameNotDurable: {
 		Name: "rename-not-durable", weight: 2, traits: LeavesOthers,
-		Does: "the machine dies; files keep their bytes, but what was created, renamed and removed since the last sync is undone",
+		Does: "the machine dies; files keep their bytes, but creations, renames and deletions since the last fsync are undone",
 	},
 	WipedDisk: {
 		Name: "wiped-disk", On: Brokers, weight: 2, traits: LeavesOthers | SpoilsDisk | TakesDisk,
@@ -73,15 +73,15 @@ var rows = [NumKinds]Row{
 	},
 	BitRot: {
 		Name: "bit-rot", On: Brokers, weight: 1, traits: LeavesOthers | SpoilsDisk | TakesDisk,
-		Does: "the machine dies; a bit of its records flips, synced or not",
+		Does: "the machine dies; a bit in its records is corrupted, fsynced or not",
 	},
 	MisdirectedWrite: {
 		Name: "misdirected-write", On: Brokers, weight: 1, traits: LeavesOthers | SpoilsDisk | TakesDisk,
-		Does: "the machine dies; a sector of its records has landed on another",
+		Does: "the machine dies; a sector of its records was written to the wrong place",
 	},
 	Pause: {
 		Name: "pause", weight: 4, traits: LeavesOthers | StopsTime, draw: below(2),
-		Does: "the process stands still, and goes on as if nothing had been", Size: "1: then its timers come before its sockets",
+		Does: "the process is paused, and resumes at the end", Size: "1: its timers then fire before it reads its sockets",
 	},
 	CleanRestart: {
 		Name: "clean-restart", weight: 4,
@@ -103,16 +103,16 @@ var rows = [NumKinds]Row{
 	// Disks.
 	SlowDisk: {
 		Name: "slow-disk", weight: 2, traits: LeavesOthers | SlowsDisk, draw: oneOf(10, 100, 1000),
-		Does: "the disk is slower", Size: "how many times",
+		Does: "the disk is slower", Size: "the factor",
 	},
 	FrozenDisk: {
 		Name: "frozen-disk", weight: 2, traits: LeavesOthers | SlowsDisk,
-		Does: "no read, write or sync completes until the end",
+		Does: "no read, write or fsync completes until the end",
 	},
 	FailingDisk: {
 		Name: "failing-disk", weight: 4, traits: SpoilsDisk, draw: drawFailure,
 		Does: "operations fail; the node is restarted with the disk repaired",
-		Size: "0: writes, 1: syncs, 2: one write, 3: one sync, 4: one sync, whose bytes are lost though the next succeeds, 5 and more: one write of a kind of file beside the records",
+		Size: "0: writes, 1: fsyncs, 2: one write, 3: one fsync, 4: one fsync, whose bytes are lost though the next succeeds, 5 and more: one write to a kind of file other than segments",
 	},
 	FullDisk: {
 		Name: "full-disk", weight: 1, traits: FillsDisk,
@@ -126,15 +126,15 @@ var rows = [NumKinds]Row{
 	},
 	ClockDrift: {
 		Name: "clock-drift", weight: 1, traits: LeavesOthers | BendsClock, draw: oneOf(-100_000, -1000, 1000, 100_000),
-		Does: "the wall clock gains; the timers of one that loses fire late", Size: "how many parts in a million",
+		Does: "the wall clock drifts; if it is slow, timers fire late", Size: "parts per million",
 	},
 	ClockJump: {
 		Name: "clock-jump", weight: 1, traits: BendsClock, draw: clockError,
-		Does: "the wall clock goes forth or back, again and again", Size: "by how many ms",
+		Does: "the wall clock jumps forward or back repeatedly", Size: "by how many ms",
 	},
 	ClockFreeze: {
 		Name: "clock-freeze", weight: 1, traits: LeavesOthers | BendsClock,
-		Does: "the wall clock stands still",
+		Does: "the wall clock stops",
 	},
 
 	// What operators do.
@@ -144,12 +144,12 @@ var rows = [NumKinds]Row{
 	},
 	ElectLeader: {
 		Name: "elect-leader", On: Partitions, weight: 3, draw: below(2),
-		Does: "the preferred leader of the partition is elected, another than now",
+		Does: "another replica becomes the partition's preferred leader, and is elected",
 		Size: "1: uncleanly, 2: another replica in sync is preferred if that one cannot lead",
 	},
 	AlterConfig: {
 		Name: "alter-config", On: Partitions, weight: 5, draw: below(256),
-		Does: "a setting of the topic is changed, and taken back at the end", Size: "which one",
+		Does: "a config of the topic is changed, and restored at the end", Size: "which one",
 	},
 	AddPartitions: {
 		Name: "add-partitions", On: Partitions, weight: 2, draw: from(1, 3),
@@ -157,7 +157,7 @@ var rows = [NumKinds]Row{
 	},
 	RecreateTopic: {
 		Name: "recreate-topic", On: Cluster, weight: 3, draw: from(1, 3),
-		Does: "a topic of the operator is created, written to and deleted", Size: "how often",
+		Does: "the operator creates a topic, writes to it and deletes it", Size: "how often",
 	},
 	UpdateFeatures: {
 		Name: "update-features", On: Cluster, weight: 4,
@@ -165,11 +165,11 @@ var rows = [NumKinds]Row{
 	},
 	AddVoter: {
 		Name: "add-voter", On: Controllers,
-		Does: "a controller becomes a voter, if the voters can change", Size: "1: the leader of the quorum is asked, not a broker",
+		Does: "a controller becomes a voter, if the quorum is dynamic", Size: "1: the request goes to the quorum's leader, not to a broker",
 	},
 	RemoveVoter: {
 		Name: "remove-voter", On: Controllers,
-		Does: "a controller is a voter no more, if the voters can change", Size: "1: the leader of the quorum is asked, not a broker",
+		Does: "a voter is removed, if the quorum is dynamic", Size: "1: the request goes to the quorum's leader, not to a broker",
 	},
 	MoveLogDir: {
 		Name: "move-log-dir", On: Partitions,
@@ -179,7 +179,7 @@ var rows = [NumKinds]Row{
 	// What some seeds have beside the faults of their plan.
 	MissingVolume: {
 		Name: "missing-volume", traits: LeavesOthers | SpoilsDisk | TakesDisk | TakesMetadata, beside: missingVolume(),
-		Does: "the process dies, and starts without the volume of a log directory, which is there again at the end", Size: "twice the directory's number, and 1 if the machine dies with the process",
+		Does: "the process dies, and starts without the volume of a log directory, which returns at the end", Size: "twice the directory's number, and 1 if the machine dies with the process",
 	},
 	SwappedVolumes: {
 		Name: "swapped-volumes", Peer: true, traits: LeavesOthers, beside: swappedVolumes(),
@@ -187,16 +187,16 @@ var rows = [NumKinds]Row{
 	},
 	DiskStaysFull: {
 		Name: "disk-stays-full", traits: LeavesOthers | FillsDisk, beside: diskStaysFull(),
-		Does: "the disk has no space for long, and a producer knows this broker alone", Size: "1: the node is killed meanwhile, 2: it is shut down; it starts on the full disk",
+		Does: "the disk stays full for long, and a producer knows only this broker", Size: "1: the node is killed meanwhile, 2: it is shut down; it starts on the full disk",
 	},
 	DamagedMetadata: {
 		Name: "damaged-metadata", traits: LeavesOthers | SpoilsDisk | TakesMetadata, beside: damagedMetadata(),
-		Does: "the process dies; meanwhile its metadata is damaged; if the node does not start so, all is as it was at the end",
+		Does: "the process dies, and its metadata is corrupted; if the node then does not start, the files are restored at the end",
 		Size: "a bit flips in 0: the log, 1: the snapshot, 2: quorum-state; lost are 3: the log, 4: the snapshot, 5: quorum-state, 6: all",
 	},
 	UpgradeCluster: {
 		Name: "upgrade-cluster", On: Partitions, beside: upgradeCluster(),
-		Does: "metadata.version is raised, in a cluster that began at an old one", Size: "to which",
+		Does: "metadata.version is upgraded, in a cluster that began at an old one", Size: "the new level",
 	},
 	CreateWhileStopped: {
 		Name: "create-while-stopped", traits: LeavesOthers, beside: createWhileStopped(),
@@ -208,14 +208,14 @@ var rows = [NumKinds]Row{
 	},
 	FewFiles: {
 		Name: "few-files", traits: LeavesOthers, beside: fewFiles(),
-		Does: "the process has as many files open as it may", Size: "1: it is killed meanwhile and starts so",
+		Does: "the process is at its limit of open files", Size: "1: it is killed meanwhile, and starts with that limit",
 	},
 	HangingFollower: {
 		Name: "hanging-follower", On: Brokers, traits: LeavesOthers, beside: hangingFollower(),
-		Does: "the process stands still as the follower of a topic whose leader gets many large records, beside other topics",
+		Does: "a follower hangs while its leader receives many large records and serves other topics",
 	}, ThrottledReassign: {
 		Name: "throttled-reassign", On: Partitions, beside: throttledReassign(),
-		Does: "a replica of the partition moves, and what is not in sync may replicate next to nothing until the end", Size: "which one, and where, and 256 times the bytes a second",
+		Does: "a replica of the partition moves, with a very low replication throttle until the end", Size: "which one, and where, and 256 times the bytes per second",
 	},
 	Resize: {
 		Name: "resize", On: Partitions, beside: resize(),
@@ -227,7 +227,7 @@ var rows = [NumKinds]Row{
 	OutageAndDisk: {
 		Name: "outage-and-disk", traits: SpoilsDisk | TakesDisk, beside: outageAndDisk(),
 		Does: "all nodes die at once, and the operator replaces the disks of Target; the nodes return one by one",
-		Size: "the others are 0: killed, 1: without power, 2: without power, and lose all that was not synced; " +
+		Size: "the others are 0: killed, 1: without power, 2: without power, and lose all data that was not fsynced; " +
 			"plus 3: Target returns first, plus 6: last",
 	},
 	ReplacedDisk: {
@@ -247,7 +247,7 @@ var rows = [NumKinds]Row{
 	},
 	NeedlessRecover: {
 		Name: "needless-recover", beside: needlessRecover(),
-		Does: "the operator stops a controller and runs lockstepd recover on it while the quorum is alive; the command must refuse",
+		Does: "the operator stops a controller and runs lockstepd recover on it while the quorum is alive; the command must fail",
 	},
 	NewAddresses: {
 		Name: "new-addresses", beside: newAddresses(),
