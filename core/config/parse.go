@@ -41,6 +41,9 @@ func ParseOn(machine string, props []Property) (*Config, []string, error) {
 	if err := c.derive(); err != nil {
 		return nil, warnings, err
 	}
+	if err := c.CheckUnknown(props); err != nil {
+		return nil, warnings, err
+	}
 	return c, slices.Concat(warnMisread(props), warnings, c.warnAdvertised(), c.warnConnections(), c.warnAuthorizer(), c.warnSecurity()), nil
 }
 
