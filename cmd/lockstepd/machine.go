@@ -12,6 +12,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/daemon"
+	"github.com/lockstep/lockstep/internal/javaopts"
 	"github.com/lockstep/lockstep/internal/providers"
 )
 
@@ -37,18 +38,28 @@ const loopback = "127.0.0.1"
 
 // parseConfig is config.Parse on this machine, where values may refer to secrets that it has. It looks the machine's name up only where a listener needs it.
 func parseConfig(props []config.Property) (*config.Config, []string, error) {
+	return parseConfigWith(props, javaopts.Read(os.Getenv))
+}
+
+// parseConfigWith also reads the JAAS file that the JVM options name.
+func parseConfigWith(props []config.Property, java javaopts.Properties) (*config.Config, []string, error) {
 	props, err := config.Resolve(props, providers.Readers())
 	if err != nil {
 		return nil, nil, err
 	}
-	c, warnings, err := config.Parse(props)
-	if err == nil && c.AdvertisesMachine() {
-		c, warnings, err = config.ParseOn(machineName(), props)
-	}
+	c, warnings, err := java.ParseNode(props, parseOnMachine)
 	if err != nil {
 		return nil, warnings, err
 	}
 	return c, append(warnings, warnRelative(c, props)...), nil
+}
+
+func parseOnMachine(props []config.Property) (*config.Config, []string, error) {
+	c, warnings, err := config.Parse(props)
+	if err == nil && c.AdvertisesMachine() {
+		return config.ParseOn(machineName(), props)
+	}
+	return c, warnings, err
 }
 
 // warnRelative names log directories that depend on where a node with a configuration file is started: from elsewhere it would begin

@@ -2,8 +2,11 @@ package clientconfig
 
 import (
 	"fmt"
+	"os"
+	"strings"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/javaopts"
 	"github.com/lockstep/lockstep/internal/providers"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -30,5 +33,27 @@ func ReadFile(file string) ([]config.Property, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	return config.Resolve(props, providers.Readers())
+	if props, err = config.Resolve(props, providers.Readers()); err != nil {
+		return nil, err
+	}
+	return withJAASFile(props)
+}
+
+// withJAASFile gives a SASL client that has no sasl.jaas.config the KafkaClient section of the JAAS
+// file that KAFKA_OPTS names.
+func withJAASFile(props []config.Property) ([]config.Property, error) {
+	const key = "sasl.jaas.config"
+	values := map[string]string{}
+	for _, p := range props {
+		values[p.Key] = strings.TrimSpace(p.Value)
+	}
+	protocol := config.SecurityProtocol(strings.ToUpper(values["security.protocol"]))
+	if !protocol.SASL() || values[key] != "" {
+		return props, nil
+	}
+	value, err := javaopts.Read(os.Getenv).ClientJAAS()
+	if err != nil {
+		return nil, err
+	}
+	return append(props, config.Property{Key: key, Value: value, Origin: "KAFKA_OPTS"}), nil
 }
