@@ -7,11 +7,11 @@ import (
 	"path/filepath"
 	"runtime/debug"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/daemon"
+	"github.com/lockstep/lockstep/internal/defaults"
 	"github.com/lockstep/lockstep/internal/textfile"
 	"github.com/spf13/pflag"
 )
@@ -38,7 +38,7 @@ func parseFlags(args []string, stdout io.Writer) (*options, error) {
 	logLevels := flags.StringArray("log-level", nil, "log no more than this `LEVEL`, or LOGGER=LEVEL for one logger; may be repeated")
 	version := flags.Bool("version", false, "print the version and exit")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Lockstep is a Kafka-compatible broker.\n\nUsage: lockstepd [flags]\n       lockstepd format -c FILE -t ID [-s | -I VOTERS | -N]\n       lockstepd check FILE\n       lockstepd recover -c FILE\n       lockstepd backup --bootstrap-server HOST:PORT --out DIR\n       lockstepd restore DIR [--config FILE]\n       lockstepd reload -c FILE PID\n       lockstepd certificates HOST...\n       lockstepd random-uuid\n       lockstepd kafka-topics.sh, kafka-configs.sh, kafka-acls.sh or kafka-broker-api-versions.sh, with Kafka's flags\n\nEach has --help. Without flags: one node on 127.0.0.1:%d, data in ./lockstep-data.\n\n%s", firstPort, flags.FlagUsages())
+		fmt.Fprintf(stdout, "Lockstep is a Kafka-compatible broker.\n\nUsage: lockstepd [flags]\n       lockstepd format -c FILE -t ID [-s | -I VOTERS | -N]\n       lockstepd check FILE\n       lockstepd recover -c FILE\n       lockstepd backup --bootstrap-server HOST:PORT --out DIR\n       lockstepd restore DIR [--config FILE]\n       lockstepd reload -c FILE PID\n       lockstepd certificates HOST...\n       lockstepd container [NAME=VALUE...]\n       lockstepd random-uuid\n       lockstepd kafka-topics.sh, kafka-configs.sh, kafka-acls.sh or kafka-broker-api-versions.sh, with Kafka's flags\n\nEach has --help. Without flags: one node on 127.0.0.1:%d, data in ./lockstep-data.\n\n%s", firstPort, flags.FlagUsages())
 	}
 	if err := flags.Parse(args); err != nil {
 		return nil, err
@@ -169,29 +169,13 @@ func isOneOf(overrides []config.Property) bool {
 	})
 }
 
-// coordinatorProperties let the coordinators' topics be on as many brokers as there are, as the server.properties that comes with
-// Kafka does: its defaults, three replicas, would have a single node wait for ever. And nobody else is waited for.
-func coordinatorProperties(props []config.Property, origin string, factor int) []config.Property {
-	for _, kv := range [][2]string{
-		{"offsets.topic.replication.factor", strconv.Itoa(factor)},
-		{"transaction.state.log.replication.factor", strconv.Itoa(factor)},
-		{"transaction.state.log.min.isr", strconv.Itoa(max(1, factor-1))},
-		{"share.coordinator.state.topic.replication.factor", strconv.Itoa(factor)},
-		{"share.coordinator.state.topic.min.isr", strconv.Itoa(max(1, factor-1))},
-		{"group.initial.rebalance.delay.ms", "0"},
-	} {
-		props = append(props, config.Property{Key: kv[0], Value: kv[1], Origin: origin})
-	}
-	return props
-}
-
 // ofOneNode are the settings of a node that is started without a file. Metrics and health are on the port after its
 // listeners, where those are the default ones: beside others the next port may be another node's.
 func ofOneNode(overrides []config.Property) (props []config.Property) {
 	if !slices.ContainsFunc(overrides, func(p config.Property) bool { return p.Key == "listeners" }) {
 		props = append(props, config.Property{Key: "http.listeners", Value: fmt.Sprintf("127.0.0.1:%d", firstPort+2), Origin: "one node"})
 	}
-	return coordinatorProperties(props, "one node", 1)
+	return append(props, defaults.Development(1, "one node")...)
 }
 
 // nodesOwnKeys differ from node to node: --dev N sets them for each, and one value for all cannot be right.
@@ -242,5 +226,5 @@ func devProperties(o *options, i int, voters string) []config.Property {
 	for _, quick := range devTimeouts {
 		set(quick[0], "%s", quick[1])
 	}
-	return coordinatorProperties(props, "--dev", factor)
+	return append(props, defaults.Development(o.dev, "--dev")...)
 }

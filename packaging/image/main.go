@@ -150,6 +150,7 @@ func (a *archive) end() ([]byte, error) {
 // writable are the folders that any user may have to write to, and its group 0 in any case.
 var writable = map[string]int64{
 	"tmp": 0o1777, "opt/kafka/config": 0o777, "var/lib/kafka/data": 0o777, "etc/kafka/secrets": 0o775, "mnt/shared/config": 0o775,
+	"bitnami/kafka": 0o777,
 }
 
 // tarOf is the root as a layer. Files belong to root, whichever user has built it.
