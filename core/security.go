@@ -23,6 +23,8 @@ type secured struct {
 	settings map[string]string
 	ends     int64 // Unix ms, of the certificate; 0: none was read yet
 	subject  string
+	informed bool         // of a node that is only a controller: it has caught up with the metadata log
+	change   *storeChange // being validated, or waiting for a retry; nil: none
 }
 
 const (
@@ -34,7 +36,7 @@ const (
 // and the controllers' that it connects to.
 func (b *Broker) secure(done func(error)) {
 	b.peers.Secure(b.access(b.cfg.InterBrokerListener, b.cfg.BrokerLogin()), b.access(b.cfg.ControllerListener(), b.cfg.ControllerLogin()))
-	names := b.encrypted()
+	names := b.cfg.TLSListeners()
 	if len(names) == 0 {
 		done(nil)
 		return
@@ -46,22 +48,10 @@ func (b *Broker) secure(done func(error)) {
 	}, func(err error) {
 		if err == nil {
 			b.announceEnds()
+			b.awaitMetadata()
 		}
 		done(err)
 	})
-}
-
-// encrypted are the listeners that need certificates.
-func (b *Broker) encrypted() (names []string) {
-	for _, l := range b.cfg.Listeners {
-		if b.cfg.Protocol(l.Name).TLS() {
-			names = append(names, l.Name)
-		}
-	}
-	if name := b.cfg.ControllerListener(); !b.cfg.Controller && b.cfg.Protocol(name).TLS() {
-		names = append(names, name)
-	}
-	return names
 }
 
 // readCertificate has the network read what a listener's settings name. done, if not nil, gets the first answer; later ones, for
@@ -89,9 +79,11 @@ func (b *Broker) onCertificate(s *secured, done func(error)) func(network.Certif
 		case first != nil && err != nil:
 			err = fmt.Errorf("listener %s: %w", s.listener, err)
 		case err != nil:
-			b.emit(event.Certificate, fmt.Sprintf("listener %s goes on with the certificate that it has, for the new one cannot be used: %v", s.listener, err))
+			b.emit(event.Certificate, fmt.Sprintf("listener %s: rejected the new TLS stores and keeps the current ones: %v", s.listener, err))
+		case first == nil && s.ends == 0:
+			b.emit(event.Certificate, fmt.Sprintf("listener %s: reloaded the truststore", s.listener))
 		case first == nil:
-			b.emit(event.Certificate, fmt.Sprintf("listener %s has a new certificate, of %s, which ends on %s", s.listener, s.subject, day(s.ends)))
+			b.emit(event.Certificate, fmt.Sprintf("listener %s: reloaded the TLS stores; certificate %s expires on %s", s.listener, s.subject, day(s.ends)))
 		}
 		if first != nil {
 			first(err)
@@ -109,9 +101,9 @@ func (b *Broker) announceEnds() {
 		switch {
 		case s.ends == 0 || s.ends-now > announceBefore.Milliseconds():
 		case s.ends > now:
-			b.emit(event.Certificate, fmt.Sprintf("the certificate of listener %s, of %s, ends on %s: replace the file, and it is read", s.listener, s.subject, day(s.ends)))
+			b.emit(event.Certificate, fmt.Sprintf("listener %s: certificate %s expires on %s; replace the file, no restart is needed", s.listener, s.subject, day(s.ends)))
 		default:
-			b.emit(event.Certificate, fmt.Sprintf("the certificate of listener %s, of %s, has ended on %s: clients refuse it; replace the file, and it is read", s.listener, s.subject, day(s.ends)))
+			b.emit(event.Certificate, fmt.Sprintf("listener %s: certificate %s expired on %s and clients reject it; replace the file, no restart is needed", s.listener, s.subject, day(s.ends)))
 		}
 	}
 	b.env.Loop.AfterFunc(announceEvery, b.announceEnds)
@@ -119,14 +111,77 @@ func (b *Broker) announceEnds() {
 
 func day(unixMilli int64) string { return time.UnixMilli(unixMilli).UTC().Format(time.DateOnly) }
 
-// secureAgain follows what was set while the node runs.
+// storeChange is new settings of a listener that are not in use yet.
+type storeChange struct {
+	settings map[string]string
+	reported string // the latest error that was logged
+}
+
+// retryStores is the time after which rejected settings are validated again: their files may
+// have appeared or been corrected.
+const retryStores = 10 * time.Second
+
+// secureAgain applies the TLS settings that changed while the node runs.
 func (b *Broker) secureAgain() {
 	for _, s := range b.secured {
-		if settings := b.cfg.TLSSettings(s.listener, b.dynamicConfig()); !maps.Equal(settings, s.settings) {
-			s.settings = settings
-			b.readCertificate(s, nil)
+		settings := b.cfg.TLSSettings(s.listener, b.dynamicConfig())
+		switch {
+		case maps.Equal(settings, s.settings):
+			s.change = nil
+		case s.change == nil || !maps.Equal(settings, s.change.settings):
+			s.change = &storeChange{settings: settings}
+			b.replaceStores(s, s.change)
 		}
 	}
+}
+
+// awaitMetadata notes when a node that is only a controller has caught up. Unlike a broker, it is
+// ready before that.
+func (b *Broker) awaitMetadata() {
+	if _, ok := b.env.Net.(network.StoreValidator); !ok || b.cfg.Broker || b.stopping {
+		return
+	}
+	if !b.ready || !b.server.IsInformed() {
+		b.env.Loop.AfterFunc(100*time.Millisecond, b.awaitMetadata)
+		return
+	}
+	for _, s := range b.secured {
+		s.informed = true
+	}
+}
+
+// replaceStores applies a change if its stores may replace the current ones.
+//
+// A starting node skips the comparison. It reads the stores of its file and then those of the
+// metadata log, which may be several valid renewals apart.
+func (b *Broker) replaceStores(s *secured, change *storeChange) {
+	apply := func() {
+		s.settings, s.change = change.settings, nil
+		b.readCertificate(s, nil)
+	}
+	validator, ok := b.env.Net.(network.StoreValidator)
+	if !ok || !b.ready || !b.cfg.Broker && !s.informed {
+		apply()
+		return
+	}
+	validator.ValidateStores(s.listener, change.settings, func(err error) {
+		if b.stopping || s.change != change {
+			return
+		}
+		if err == nil {
+			apply()
+			return
+		}
+		if err.Error() != change.reported {
+			change.reported = err.Error()
+			b.onCertificate(s, nil)(network.Certificate{}, err)
+		}
+		b.env.Loop.AfterFunc(retryStores, func() {
+			if !b.stopping && s.change == change {
+				b.replaceStores(s, change)
+			}
+		})
+	})
 }
 
 // access is what another node's listener demands of this node.
@@ -148,7 +203,7 @@ func (b *Broker) access(listener string, login *config.Login) wire.Access {
 	return a
 }
 
-var errNoToken = errors.New("nobody gives this node tokens")
+var errNoToken = errors.New("this node has no source of OAuth tokens")
 
 // ownToken runs off the loop.
 func (b *Broker) ownToken(login *config.Login) (string, error) {

@@ -20,12 +20,14 @@ func alterConfigs() controllerAPI {
 			auth.GroupResource:   auth.AlterConfigs,
 		},
 		serve: func(k *call, req *kmsg.AlterConfigsRequest, done func(*kmsg.AlterConfigsResponse)) {
-			rest := *req
-			var refused []error
-			rest.Resources, refused = mayAlter(req.Resources, func(r *kmsg.AlterConfigsRequestResource) error {
+			_, refused := mayAlter(req.Resources, func(r *kmsg.AlterConfigsRequestResource) error {
 				return cmp.Or(k.configsRefusal(r.ResourceType, r.ResourceName), k.replacementFault(r))
 			})
-			k.server.Controller.AlterConfigs(&rest, func(resp *kmsg.AlterConfigsResponse) { done(mergeAlterConfigs(req, refused, resp)) })
+			k.validateReplacedStores(req, refused, func() {
+				rest := *req
+				rest.Resources = withoutFaults(req.Resources, refused)
+				k.server.Controller.AlterConfigs(&rest, func(resp *kmsg.AlterConfigsResponse) { done(mergeAlterConfigs(req, refused, resp)) })
+			})
 		},
 		refuse: func(req *kmsg.AlterConfigsRequest, resp *kmsg.AlterConfigsResponse, f failure) {
 			for _, r := range req.Resources {
@@ -59,12 +61,12 @@ func (k *call) alterConfigsOnBroker() {
 		if faults[i] == nil {
 			faults[i] = k.replacementFault(&req.Resources[i])
 		}
-		if faults[i] == nil {
-			rest.Resources = append(rest.Resources, req.Resources[i])
-		}
 	}
-	k.forwardRest(rest, len(rest.Resources), func(resp kmsg.Response) {
-		k.reply(mergeAlterConfigs(req, faults, resp.(*kmsg.AlterConfigsResponse)))
+	k.validateReplacedStores(req, faults, func() {
+		rest.Resources = withoutFaults(req.Resources, faults)
+		k.forwardRest(rest, len(rest.Resources), func(resp kmsg.Response) {
+			k.reply(mergeAlterConfigs(req, faults, resp.(*kmsg.AlterConfigsResponse)))
+		})
 	})
 }
 

@@ -26,13 +26,15 @@ func incrementalAlterConfigs() controllerAPI {
 			_, refused := mayAlter(req.Resources, func(r *kmsg.IncrementalAlterConfigsRequestResource) error {
 				return cmp.Or(k.configsRefusal(r.ResourceType, r.ResourceName), k.alterationFault(r))
 			})
-			rest.Resources = k.alterLoggers(req, refused)
-			if len(rest.Resources) == 0 && len(req.Resources) > 0 {
-				done(mergeIncrementalAlterConfigs(req, refused, kmsg.NewPtrIncrementalAlterConfigsResponse()))
-				return
-			}
-			k.server.Controller.IncrementalAlterConfigs(&rest, func(resp *kmsg.IncrementalAlterConfigsResponse) {
-				done(mergeIncrementalAlterConfigs(req, refused, resp))
+			k.validateAlteredStores(req, refused, func() {
+				rest.Resources = k.alterLoggers(req, refused)
+				if len(rest.Resources) == 0 && len(req.Resources) > 0 {
+					done(mergeIncrementalAlterConfigs(req, refused, kmsg.NewPtrIncrementalAlterConfigsResponse()))
+					return
+				}
+				k.server.Controller.IncrementalAlterConfigs(&rest, func(resp *kmsg.IncrementalAlterConfigsResponse) {
+					done(mergeIncrementalAlterConfigs(req, refused, resp))
+				})
 			})
 		},
 		refuse: func(req *kmsg.IncrementalAlterConfigsRequest, resp *kmsg.IncrementalAlterConfigsResponse, f failure) {
@@ -70,9 +72,11 @@ func (k *call) incrementalAlterConfigsOnBroker() {
 			faults[i] = k.alterationFault(r)
 		}
 	}
-	rest.Resources = k.alterLoggers(req, faults)
-	k.forwardRest(rest, len(rest.Resources), func(resp kmsg.Response) {
-		k.reply(mergeIncrementalAlterConfigs(req, faults, resp.(*kmsg.IncrementalAlterConfigsResponse)))
+	k.validateAlteredStores(req, faults, func() {
+		rest.Resources = k.alterLoggers(req, faults)
+		k.forwardRest(rest, len(rest.Resources), func(resp kmsg.Response) {
+			k.reply(mergeIncrementalAlterConfigs(req, faults, resp.(*kmsg.IncrementalAlterConfigsResponse)))
+		})
 	})
 }
 

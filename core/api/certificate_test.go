@@ -31,21 +31,21 @@ func TestCertificateIsAnnouncedEachDayBeforeItEnds(t *testing.T) {
 		t.Errorf("a certificate that lasts: %s", said)
 	}
 	n.host.Certify("PLAINTEXT", n.loop.UnixMilli()+(31*day).Milliseconds(), nil)
-	if said := c.noted(time.Hour); !strings.Contains(said, "listener PLAINTEXT has a new certificate, of CN=n1") {
+	if said := c.noted(time.Hour); !strings.Contains(said, "listener PLAINTEXT: reloaded the TLS stores; certificate CN=n1") {
 		t.Errorf("a new one: %q", said)
 	}
 	for range 2 {
-		if said := c.noted(4 * day); !strings.Contains(said, "the certificate of listener PLAINTEXT, of CN=n1, ends on") {
+		if said := c.noted(4 * day); !strings.Contains(said, "listener PLAINTEXT: certificate CN=n1 expires on") {
 			t.Errorf("one that ends soon: %q", said)
 		}
 	}
 	n.host.Certify("PLAINTEXT", 0, errors.New("no file"))
-	if said := c.noted(time.Hour); !strings.Contains(said, "goes on with the certificate that it has") {
+	if said := c.noted(time.Hour); !strings.Contains(said, "keeps the current ones") {
 		t.Errorf("one that cannot be read: %q", said)
 	}
 	n.host.Certify("PLAINTEXT", n.loop.UnixMilli()-1, nil)
 	c.noted(time.Hour)
-	if said := c.noted(2 * day); !strings.Contains(said, "has ended on") {
+	if said := c.noted(2 * day); !strings.Contains(said, "expired on") {
 		t.Errorf("one that has ended: %q", said)
 	}
 }

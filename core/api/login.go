@@ -289,6 +289,7 @@ func (k *call) refuseLogin(why error, resp kmsg.Response) {
 	if isUnsure {
 		why = fmt.Errorf("%w; this node is starting and may not know the user yet", why)
 	}
+	isUnsure = isUnsure || errors.Is(why, auth.ErrKeysUnavailable)
 	c.complain("a login failed: " + why.Error())
 	k.server.Env.Loop.AfterFunc(k.server.Config.FailedLoginDelay, func() {
 		if k.req.Token || isUnsure {

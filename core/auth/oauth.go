@@ -15,6 +15,10 @@ import (
 // (RFC 7628).
 const OAuthBearer = "OAUTHBEARER"
 
+// ErrKeysUnavailable means that a token could not be verified, because the provider's keys could
+// not be fetched. The token may be valid, so the client must not get a fatal error.
+var ErrKeysUnavailable = errors.New("the OAuth provider's keys are unavailable")
+
 // BearerToken takes the token out of a client's message, "n,,\x01auth=Bearer TOKEN\x01\x01". acting
 // is the user that the client wants to act for; empty: itself.
 func BearerToken(message []byte) (token, acting string, err error) {
@@ -60,40 +64,53 @@ func (r *TokenRules) Judge(claims []byte, now int64) (t Token, err error) {
 	d := json.NewDecoder(bytes.NewReader(claims))
 	d.UseNumber()
 	if d.Decode(&all) != nil {
-		return t, errors.New("the token's claims cannot be read")
+		return t, errors.New("the token's claims are not a JSON object")
 	}
 	ends, hasEnd := instant(all["exp"])
 	begins, hasBegin := instant(all["nbf"])
 	issued, isDated := instant(all["iat"])
 	skew := r.Skew.Milliseconds()
 	switch {
-	case !hasEnd || !isDated:
-		return t, errors.New("the token does not say when it was issued, and when it ends")
+	case !hasEnd:
+		return t, errors.New("the token's exp claim is missing or not a time")
+	case !isDated:
+		return t, errors.New("the token's iat claim is missing or not a time")
+	case !hasBegin && all["nbf"] != nil:
+		return t, errors.New("the token's nbf claim is not a time")
 	case now-skew >= ends:
-		return t, errors.New("the token has ended")
+		return t, errors.New("the token has expired")
 	case ends < issued || hasBegin && ends < begins:
-		return t, errors.New("the token ends before it begins")
+		return t, errors.New("the token's exp claim is before its iat or nbf claim")
 	case hasBegin && now+skew < begins: // one that was issued later than now is taken, as Kafka takes it
-		return t, errors.New("the token is not valid yet: do the clocks agree?")
+		return t, errors.New("the token is not valid yet: check the clocks")
 	case r.Issuer != "" && all["iss"] != r.Issuer:
-		return t, errors.New("the token is of another issuer than sasl.oauthbearer.expected.issuer")
+		return t, errors.New("the token's iss claim is not sasl.oauthbearer.expected.issuer")
 	case r.Audience != nil && !slices.ContainsFunc(texts(all["aud"]), func(a string) bool { return slices.Contains(r.Audience, a) }):
-		return t, errors.New("the token is for others than sasl.oauthbearer.expected.audience")
+		return t, errors.New("the token's aud claim has none of sasl.oauthbearer.expected.audience")
 	}
 	user, _ := all[r.UserClaim].(string)
 	if strings.TrimSpace(user) == "" {
-		return t, fmt.Errorf("the token names nobody: it has no claim %s", r.UserClaim)
+		return t, fmt.Errorf("the token has no principal: its %s claim is missing or not a string", r.UserClaim)
 	}
 	return Token{user, ends}, nil
 }
 
-// instant is a claim in seconds, which may have a fraction, in milliseconds.
+// instant converts a NumericDate (RFC 7519, section 2) to milliseconds. That is any JSON number
+// of seconds, such as 1.7e9. A fraction of a second is dropped.
 func instant(claim any) (ms int64, ok bool) {
 	n, ok := claim.(json.Number)
 	if !ok {
 		return 0, false
 	}
-	whole, _, _ := strings.Cut(n.String(), ".")
+	mantissa, exponent, _ := strings.Cut(strings.ToLower(n.String()), "e")
+	whole, fraction, _ := strings.Cut(mantissa, ".")
+	if exponent != "" {
+		shift, err := strconv.ParseInt(exponent, 10, 8)
+		if err != nil || shift < 0 {
+			return 0, false
+		}
+		whole += (fraction + strings.Repeat("0", int(shift)))[:shift]
+	}
 	seconds, err := strconv.ParseInt(whole, 10, 53)
 	return seconds * 1000, err == nil
 }

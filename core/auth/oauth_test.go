@@ -32,11 +32,14 @@ func TestTokenHasToSayWhatTheRulesAsk(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for change, want := range map[string]string{
-		`"exp":2000.5 "exp":969`: "has ended", `"exp":2000.5 "exp":971`: "", `"exp":2000.5 "x":1`: "when it ends", `"iat":900 "x":1`: "when it was issued", `"iat":900 "iat":1031`: "",
-		`"iat":900 "iat":2001`: "before it begins", `"iat":900 "iat":900,"nbf":2001`: "before it begins",
-		`"iat":900 "iat":900,"nbf":1031`: "not valid yet", `"iss":"https://id" "iss":"https://id.evil"`: "another issuer", `"iss":"https://id" "iss":["https://id"]`: "another issuer",
-		`"aud":["a","kafka"] "aud":"kafka"`: "", `"aud":["a","kafka"] "aud":["a"]`: "for others", `"aud":["a","kafka"] "aud":["a",{"kafka":1}]`: "for others", `"sub":"alice" "sub":""`: "names nobody",
-		`"sub":"alice" "sub":["alice"]`: "names nobody", `{"iss" "iss"`: "cannot be read", `"exp":2000.5 "exp":"2000"`: "when it ends", `"exp":2000.5 "exp":99999999999999999999`: "when it ends",
+		`"exp":2000.5 "exp":969`: "has expired", `"exp":2000.5 "exp":971`: "", `"exp":2000.5 "x":1`: "exp claim is missing", `"iat":900 "x":1`: "iat claim is missing", `"iat":900 "iat":1031`: "",
+		`"iat":900 "iat":2001`: "is before its", `"iat":900 "iat":900,"nbf":2001`: "is before its",
+		`"iat":900 "iat":900,"nbf":1031`: "not valid yet", `"iss":"https://id" "iss":"https://id.evil"`: "iss claim", `"iss":"https://id" "iss":["https://id"]`: "iss claim",
+		`"aud":["a","kafka"] "aud":"kafka"`: "", `"aud":["a","kafka"] "aud":["a"]`: "aud claim", `"aud":["a","kafka"] "aud":["a",{"kafka":1}]`: "aud claim", `"sub":"alice" "sub":""`: "no principal",
+		`"sub":"alice" "sub":["alice"]`: "no principal", `{"iss" "iss"`: "not a JSON object", `"exp":2000.5 "exp":"2000"`: "exp claim is missing", `"exp":2000.5 "exp":99999999999999999999`: "exp claim is missing",
+		`"iat":900 "iat":900,"nbf":"1031"`: "nbf claim is not", `"iat":900 "iat":900,"nbf":null`: "",
+		`"iat":900 "iat":900,"nbf":1.031e3`: "not valid yet", `"exp":2000.5 "exp":2E+3`: "",
+		`"exp":2000.5 "exp":9.69e2`: "has expired", `"exp":2000.5 "exp":1e999`: "exp claim is missing",
 	} {
 		old, new, _ := strings.Cut(change, " ")
 		got, err := strict.Judge([]byte(strings.Replace(good, old, new, 1)), now)

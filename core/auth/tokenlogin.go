@@ -6,6 +6,7 @@ import "fmt"
 type TokenRequest struct {
 	URL                   string // where an identity provider gives tokens out; file: is a file with a token
 	Client, Secret, Scope string // for which it does
+	Listener              string // whose other OAuth settings apply
 }
 
 // tokenLogin is the client's side of OAUTHBEARER.
@@ -21,7 +22,7 @@ func NewTokenLogin(token func() (string, error)) Login { return &tokenLogin{toke
 func (l *tokenLogin) Next(challenge []byte) ([]byte, bool, error) {
 	if l.begun {
 		if len(challenge) > 0 {
-			return nil, false, fmt.Errorf("the server does not take the token: %.200q", challenge)
+			return nil, false, fmt.Errorf("the server rejected the token: %.200q", challenge)
 		}
 		return nil, true, nil
 	}

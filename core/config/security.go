@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -48,6 +47,7 @@ const (
 
 // tlsKeys are the keys that say how a listener encrypts. A listener may have each for itself.
 var tlsKeys = []string{
+	"ssl.allow.dn.changes", "ssl.allow.san.changes",
 	"ssl.cipher.suites", "ssl.client.auth", "ssl.enabled.protocols", "ssl.endpoint.identification.algorithm", "ssl.key.password",
 	"ssl.keystore.certificate.chain", "ssl.keystore.key", "ssl.keystore.location", "ssl.keystore.password", "ssl.keystore.type",
 	"ssl.principal.mapping.rules", "ssl.truststore.certificates", "ssl.truststore.location", "ssl.truststore.password", "ssl.truststore.type",
@@ -62,26 +62,6 @@ var storeKeys = []string{
 // saslKeys are those that a listener may have for itself, and a mechanism of it.
 var saslKeys = []string{saslMaxReauth, saslMechanisms, saslJaasConfig, saslMaxReceive}
 
-// tokenKeys are those of OAUTHBEARER.
-var tokenKeys = []string{
-	tokenURL, "sasl.oauthbearer.jwks.endpoint.refresh.ms", tokenAudience, tokenAnyAudience, tokenIssuer, tokenAnyIssuer,
-	"sasl.oauthbearer.clock.skew.seconds", "sasl.oauthbearer.sub.claim.name",
-	tokenEndpoint, tokenClient, tokenSecret, tokenScope,
-}
-
-const (
-	tokenURL         = "sasl.oauthbearer.jwks.endpoint.url"
-	tokenAudience    = "sasl.oauthbearer.expected.audience"
-	tokenAnyAudience = "sasl.oauthbearer.allow.unverified.audience"
-	tokenIssuer      = "sasl.oauthbearer.expected.issuer"
-	tokenAnyIssuer   = "sasl.oauthbearer.allow.unverified.issuer"
-
-	tokenEndpoint = "sasl.oauthbearer.token.endpoint.url"
-	tokenClient   = "sasl.oauthbearer.client.credentials.client.id"
-	tokenSecret   = "sasl.oauthbearer.client.credentials.client.secret"
-	tokenScope    = "sasl.oauthbearer.scope"
-)
-
 // refusedKeys restrict which clients get in, and have no effect here. A listener to which one
 // applies does not start, unless the value is harmless.
 var refusedKeys = []struct {
@@ -89,16 +69,54 @@ var refusedKeys = []struct {
 	applies  func(SecurityProtocol) bool
 	harmless []string // the values that change nothing
 }{
-	{"principal.builder.class", func(SecurityProtocol) bool { return true }, []string{"org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder"}},
+	{"principal.builder.class", func(SecurityProtocol) bool { return true }, []string{
+		securityPackage + "authenticator.DefaultKafkaPrincipalBuilder",
+	}},
 	{"sasl.server.callback.handler.class", SecurityProtocol.SASL, []string{
-		"org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler",
-		"org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerValidatorCallbackHandler",
+		oauthPackage + "OAuthBearerValidatorCallbackHandler",
+		oauthPackage + "secured.OAuthBearerValidatorCallbackHandler",
+		securityPackage + "plain.internals.PlainServerCallbackHandler",
+		securityPackage + "scram.internals.ScramServerCallbackHandler",
 	}},
 	{"sasl.login.callback.handler.class", SecurityProtocol.SASL, []string{
-		"org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler",
-		"org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerLoginCallbackHandler",
+		oauthPackage + "OAuthBearerLoginCallbackHandler",
+		oauthPackage + "secured.OAuthBearerLoginCallbackHandler",
 	}},
-	{"ssl.engine.factory.class", SecurityProtocol.TLS, []string{"org.apache.kafka.common.security.ssl.DefaultSslEngineFactory"}},
+	{"sasl.client.callback.handler.class", SecurityProtocol.SASL, []string{
+		oauthPackage + "internals.OAuthBearerSaslClientCallbackHandler",
+		securityPackage + "authenticator.SaslClientCallbackHandler",
+	}},
+	{"sasl.login.class", SecurityProtocol.SASL, []string{
+		oauthPackage + "internals.OAuthBearerRefreshingLogin",
+		securityPackage + "authenticator.DefaultLogin",
+	}},
+	{"ssl.engine.factory.class", SecurityProtocol.TLS, []string{
+		securityPackage + "ssl.DefaultSslEngineFactory",
+	}},
+	{"ssl.trustmanager.algorithm", SecurityProtocol.TLS, []string{
+		"PKIX", "SunPKIX", "SunX509", "X509", "X.509", "IbmPKIX", "IbmX509",
+	}},
+}
+
+const securityPackage = "org.apache.kafka.common.security."
+
+// isHarmless reports whether a value of one of the refusedKeys is unset or one of Kafka's own.
+func isHarmless(value string, harmless []string) bool {
+	return value == "" ||
+		slices.ContainsFunc(harmless, func(h string) bool { return strings.EqualFold(h, value) })
+}
+
+// CheckClientClasses returns an error if a client's properties name a class that would change how
+// it connects or authenticates.
+func CheckClientClasses(p SecurityProtocol, values map[string]string) error {
+	for _, key := range refusedKeys {
+		isBrokers := key.name == "principal.builder.class" || strings.HasPrefix(key.name, "sasl.server.")
+		if v := values[key.name]; !isBrokers && key.applies(p) && !isHarmless(v, key.harmless) {
+			return fmt.Errorf("%s: %s would have no effect, because Lockstep cannot load classes",
+				key.name, v)
+		}
+	}
+	return nil
 }
 
 // Protocol is the security protocol of a listener: one of this node's, or the controllers'.
@@ -145,7 +163,38 @@ func (c *Config) TLSSettings(listener string, dynamic Dynamic) map[string]string
 	if _, own := c.values[listenerPrefix+strings.ToLower(listener)+".ssl.client.auth"]; !own && c.Protocol(listener).SASL() {
 		settings["ssl.client.auth"] = "none"
 	}
+	settings[tlsRole] = c.tlsRole(listener)
 	return settings
+}
+
+// tlsRole is the entry of TLSSettings that says how the node uses a listener's stores. It is not
+// a configuration key.
+const tlsRole = "role"
+
+// tlsRole is "client" if this node only connects to the listener of other nodes, "peer" if it also
+// has that listener, and "server" if only clients connect to it.
+func (c *Config) tlsRole(listener string) string {
+	switch {
+	case !c.hasListener(listener):
+		return "client"
+	case c.isController(listener) || c.Broker && strings.EqualFold(listener, c.InterBrokerListener):
+		return "peer"
+	}
+	return "server"
+}
+
+// TLSListeners returns the listeners whose stores this node reads: its own that use TLS, and the
+// controllers' listener to which a broker connects.
+func (c *Config) TLSListeners() (names []string) {
+	for _, l := range c.Listeners {
+		if c.Protocol(l.Name).TLS() {
+			names = append(names, l.Name)
+		}
+	}
+	if name := c.ControllerListener(); !c.Controller && c.Protocol(name).TLS() {
+		names = append(names, name)
+	}
+	return names
 }
 
 // SASL is how clients log in on a listener.
@@ -178,11 +227,11 @@ func (c *Config) readSASL(listener string) (*SASL, error) {
 	s := &SASL{Mechanisms: SplitList(c.listenerValue(listener, saslMechanisms)), Users: map[string]string{}, MaxReauth: map[string]time.Duration{}}
 	s.MaxReceive, _ = strconv.Atoi(c.listenerValue(listener, saslMaxReceive)) // checked
 	if len(s.Mechanisms) == 0 {
-		return nil, fmt.Errorf("listener %s: %s is empty, so that nobody could log in", listener, saslMechanisms)
+		return nil, fmt.Errorf("listener %s: %s is empty, so no client could authenticate", listener, saslMechanisms)
 	}
 	for _, m := range s.Mechanisms {
 		if !slices.Contains(mechanisms, m) {
-			return nil, fmt.Errorf("listener %s: %s: %s is not supported; there are %s", listener, saslMechanisms, m, strings.Join(mechanisms, ", "))
+			return nil, fmt.Errorf("listener %s: %s: %s is not supported; use %s", listener, saslMechanisms, m, strings.Join(mechanisms, ", "))
 		}
 		ms, _ := strconv.ParseInt(c.mechanismValue(listener, m, saslMaxReauth), 10, 64) // checked
 		s.MaxReauth[m] = Duration(ms, time.Millisecond)
@@ -209,28 +258,6 @@ func (c *Config) readSASL(listener string) (*SASL, error) {
 		}
 	}
 	return s, nil
-}
-
-// readTokens: as in Kafka a token is taken only if it is meant for this cluster, or the file says that it need not be.
-func (c *Config) readTokens(listener string) (*Tokens, error) {
-	value := func(key string) string { return c.mechanismValue(listener, auth.OAuthBearer, key) }
-	number := func(key string, unit time.Duration) time.Duration {
-		n, _ := strconv.ParseInt(value(key), 10, 64) // checked
-		return Duration(n, unit)
-	}
-	t := &Tokens{URL: value(tokenURL), Refresh: number("sasl.oauthbearer.jwks.endpoint.refresh.ms", time.Millisecond)}
-	t.Rules = auth.TokenRules{Issuer: value(tokenIssuer), UserClaim: value("sasl.oauthbearer.sub.claim.name"), Skew: number("sasl.oauthbearer.clock.skew.seconds", time.Second)}
-	t.Rules.Audience = SplitList(value(tokenAudience))
-	scheme, _, _ := strings.Cut(t.URL, ":")
-	switch {
-	case !slices.Contains([]string{"file", "http", "https"}, strings.ToLower(scheme)):
-		return nil, fmt.Errorf("listener %s: %s: OAUTHBEARER needs the URL of the keys that sign tokens, which begins with file:, http: or https: here", listener, tokenURL)
-	case t.Rules.Audience == nil && !strings.EqualFold(value(tokenAnyAudience), "true"):
-		return nil, fmt.Errorf("listener %s: %s is not set: a token for anybody else would be taken; %s=true allows that", listener, tokenAudience, tokenAnyAudience)
-	case t.Rules.Issuer == "" && !strings.EqualFold(value(tokenAnyIssuer), "true"):
-		return nil, fmt.Errorf("listener %s: %s is not set: a token of anybody else would be taken; %s=true allows that", listener, tokenIssuer, tokenAnyIssuer)
-	}
-	return t, nil
 }
 
 // NameRules are what clients are called that show a certificate on a listener.
@@ -280,7 +307,7 @@ func (c *Config) readLogin(listener, key string) (*Login, error) {
 	}
 	l := &Login{Mechanism: c.text(key)}
 	if !slices.Contains(mechanisms, l.Mechanism) {
-		return nil, fmt.Errorf("%s: %s is not supported; there are %s", key, l.Mechanism, strings.Join(mechanisms, ", "))
+		return nil, fmt.Errorf("%s: %s is not supported; use %s", key, l.Mechanism, strings.Join(mechanisms, ", "))
 	}
 	if own := c.hasListener(listener); own && !slices.Contains(SplitList(c.listenerValue(listener, saslMechanisms)), l.Mechanism) {
 		return nil, fmt.Errorf("%s: %s is not among %s of listener %s", key, l.Mechanism, saslMechanisms, listener)
@@ -293,32 +320,9 @@ func (c *Config) readLogin(listener, key string) (*Login, error) {
 		return nil, err
 	}
 	if l.User, l.Password = options["username"], options["password"]; l.User == "" || l.Password == "" {
-		return nil, fmt.Errorf("listener %s: %s of %s has no username and password, by which this node logs in to others", listener, saslJaasConfig, l.Mechanism)
+		return nil, fmt.Errorf("listener %s: %s of %s has no username and password, with which this node authenticates to other nodes", listener, saslJaasConfig, l.Mechanism)
 	}
 	return l, nil
-}
-
-// readTokenRequest reads how this node identifies itself to an identity provider. Older files have
-// that in the login module instead of in keys.
-func (c *Config) readTokenRequest(listener string, r *auth.TokenRequest) error {
-	options, err := c.loginOptions(listener, auth.OAuthBearer)
-	if err != nil && !errors.Is(err, errNoLoginModule) {
-		return err
-	}
-	value := func(key, option string) string {
-		return cmp.Or(c.mechanismValue(listener, auth.OAuthBearer, key), options[option])
-	}
-	r.URL = c.mechanismValue(listener, auth.OAuthBearer, tokenEndpoint)
-	r.Client, r.Secret, r.Scope = value(tokenClient, "clientId"), value(tokenSecret, "clientSecret"), value(tokenScope, "scope")
-	scheme, _, _ := strings.Cut(strings.ToLower(r.URL), ":")
-	switch {
-	case scheme == "file":
-	case scheme != "http" && scheme != "https":
-		return fmt.Errorf("listener %s: %s: this node needs a URL that gives it tokens, to log in to others by OAUTHBEARER", listener, tokenEndpoint)
-	case r.Client == "" || r.Secret == "":
-		return fmt.Errorf("listener %s: %s and %s say who this node is at %s", listener, tokenClient, tokenSecret, r.URL)
-	}
-	return nil
 }
 
 // deriveProtocols finds the protocol of each of this node's listeners, and of the controllers'
@@ -353,7 +357,7 @@ func (c *Config) deriveProtocols() error {
 	}
 	isSecure := slices.ContainsFunc(slices.Sorted(maps.Values(c.protocols)), func(p SecurityProtocol) bool { return p != Plaintext })
 	if isSecure && len(unnamed) > 0 {
-		return fmt.Errorf("listener.security.protocol.map: the controllers' listener %s has no protocol, and others are secured: say which it is to have", unnamed[0])
+		return fmt.Errorf("listener.security.protocol.map: the controllers' listener %s has no protocol, and others are secured: add it to the map", unnamed[0])
 	}
 	return nil
 }
@@ -370,8 +374,8 @@ func (c *Config) checkSecurity() error {
 		p := c.protocols[name]
 		for _, refused := range refusedKeys {
 			for _, v := range c.allValues(name, refused.name) {
-				if v != "" && !slices.Contains(refused.harmless, v) && refused.applies(p) {
-					errs = append(errs, fmt.Errorf("%s: %s would have no effect on listener %s; classes are not loaded here", refused.name, v, name))
+				if !isHarmless(v, refused.harmless) && refused.applies(p) {
+					errs = append(errs, fmt.Errorf("%s: %s would have no effect on listener %s, because Lockstep cannot load classes", refused.name, v, name))
 				}
 			}
 		}
@@ -434,5 +438,5 @@ func (c *Config) interBrokerByProtocol() (string, error) {
 			return l.Name, nil
 		}
 	}
-	return "", fmt.Errorf("%s: no advertised listener speaks %s", interBrokerProtocol, p)
+	return "", fmt.Errorf("%s: no advertised listener uses %s", interBrokerProtocol, p)
 }

@@ -76,7 +76,7 @@ func TestTypesOfStoresAreInAnyCase(t *testing.T) {
 func TestHalfSecuredFilesDoNotStart(t *testing.T) {
 	for change, want := range map[string]string{
 		"ssl.keystore.location=":                                                                                 "CLIENT: ssl.keystore.location is not set",
-		"listener.name.client.sasl.enabled.mechanisms=GSSAPI":                                                    "GSSAPI is not supported; there are PLAIN",
+		"listener.name.client.sasl.enabled.mechanisms=GSSAPI":                                                    "GSSAPI is not supported; use PLAIN",
 		"sasl.enabled.mechanisms=":                                                                               "BROKER: sasl.enabled.mechanisms is empty",
 		"sasl.mechanism.inter.broker.protocol=PLAIN":                                                             "PLAIN is not among sasl.enabled.mechanisms of listener BROKER",
 		"sasl.mechanism.inter.broker.protocol=GSSAPI":                                                            "sasl.mechanism.inter.broker.protocol: GSSAPI is not supported",
@@ -89,10 +89,10 @@ func TestHalfSecuredFilesDoNotStart(t *testing.T) {
 		"listener.name.client.plain.sasl.server.callback.handler.class=com.example.LDAP":                         "sasl.server.callback.handler.class: com.example.LDAP would have no effect",
 		"ssl.engine.factory.class=com.example.Factory":                                                           "ssl.engine.factory.class: com.example.Factory would have no effect",
 		"ssl.principal.mapping.rules=RULE:(/x/":                                                                  "ssl.principal.mapping.rules: ",
-		"listener.name.client.sasl.enabled.mechanisms=OAUTHBEARER":                                               "sasl.oauthbearer.jwks.endpoint.url: OAUTHBEARER needs the URL",
+		"listener.name.client.sasl.enabled.mechanisms=OAUTHBEARER":                                               "sasl.oauthbearer.jwks.endpoint.url must be the file:",
 		"listener.name.client.sasl.enabled.mechanisms=OAUTHBEARER\nsasl.oauthbearer.jwks.endpoint.url=file:///x": "sasl.oauthbearer.expected.audience is not set",
 		"listener.name.client.sasl.enabled.mechanisms=OAUTHBEARER\nsasl.oauthbearer.jwks.endpoint.url=file:///x\nsasl.oauthbearer.expected.audience=a": "sasl.oauthbearer.expected.issuer is not set",
-		"sasl.enabled.mechanisms=OAUTHBEARER\nsasl.mechanism.inter.broker.protocol=OAUTHBEARER":                                                        "sasl.oauthbearer.token.endpoint.url: this node needs a URL",
+		"sasl.enabled.mechanisms=OAUTHBEARER\nsasl.mechanism.inter.broker.protocol=OAUTHBEARER":                                                        "sasl.oauthbearer.token.endpoint.url must be a file:, http: or https: URL",
 		"listener.name.client.plain.sasl.jaas.config=s3cret.PlainLoginModule required;":                                                                "login module 1 is not one of Apache Kafka's",
 		"listener.name.client.scram-sha-256.sasl.jaas.config=ScramLoginModule required; com.example.LDAP required;":                                    "login module 2 is not",
 		"ssl.client.auth=yes":                `"yes" is not one of required, requested, none`,
@@ -116,7 +116,7 @@ func TestProtocolChoosesTheBrokersListener(t *testing.T) {
 			t.Errorf("%s: %v, %v", protocol, c, err)
 		}
 	}
-	if _, _, err := parse(t, file+"security.inter.broker.protocol=SASL_SSL"); err == nil || !strings.Contains(err.Error(), "no advertised listener speaks SASL_SSL") {
+	if _, _, err := parse(t, file+"security.inter.broker.protocol=SASL_SSL"); err == nil || !strings.Contains(err.Error(), "no advertised listener uses SASL_SSL") {
 		t.Error(err)
 	}
 }
