@@ -41,10 +41,11 @@ var edges = map[string]map[string]string{
 		"math/rand/v2": "streams of random numbers, one a purpose",
 	},
 	"core/config": {
-		"core/auth":     "principals in super.users, mechanisms, rules for the names of certificates",
-		"internal/jaas": "the parser of sasl.jaas.config",
-		"unicode/utf16": "surrogate pairs in properties files",
-		"net/url":       "voters and listeners are URLs", "net/netip": "limits of single addresses",
+		"core/auth":         "principals in super.users, mechanisms, rules for the names of certificates",
+		"internal/jaas":     "the parser of sasl.jaas.config",
+		"internal/safetext": "URLs without their credentials",
+		"unicode/utf16":     "surrogate pairs in properties files",
+		"net/url":           "voters and listeners are URLs", "net/netip": "limits of single addresses",
 		"regexp": "the clients that a metrics subscription is for", "regexp/syntax": "how large an expression is",
 	},
 	"core/record": {

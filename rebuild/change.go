@@ -33,7 +33,7 @@ func newChange(settings []string) (*change, error) {
 	for _, s := range settings {
 		key, value, ok := strings.Cut(s, "=")
 		if !ok {
-			return nil, fmt.Errorf("%s is not key=value", s)
+			return nil, fmt.Errorf("%s is not key=value", config.Quotable(s))
 		}
 		if err := c.add(strings.TrimSpace(key), strings.TrimSpace(value)); err != nil {
 			return nil, err

@@ -87,7 +87,7 @@ func SetProperties(s *schedule.Schedule, properties ...string) error {
 	for _, p := range properties {
 		key, _, isProperty := strings.Cut(p, "=")
 		if !isProperty || key == "" {
-			return fmt.Errorf("%s is not KEY=VALUE", p)
+			return fmt.Errorf("%s is not KEY=VALUE", config.Quotable(p))
 		}
 		if !config.HasSettings([]config.Property{{Key: key}}) {
 			return fmt.Errorf("no broker has the key %s", key)

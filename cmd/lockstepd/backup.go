@@ -17,6 +17,7 @@ import (
 	"github.com/lockstep/lockstep/internal/backup/osseam"
 	"github.com/lockstep/lockstep/internal/clientconfig"
 	"github.com/lockstep/lockstep/internal/kafkatools"
+	"github.com/lockstep/lockstep/internal/safetext"
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -129,7 +130,7 @@ func tellBackup(m *backup.Manifest, asJSON bool, done, where string, stdout, std
 
 // progress writes how far long work is, once a second, if stderr is a terminal.
 func progress(stderr io.Writer) func(written, all int64) {
-	f, ok := stderr.(*os.File)
+	f, ok := safetext.Innermost(stderr).(*os.File)
 	if !ok {
 		return nil
 	}

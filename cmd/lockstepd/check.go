@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/safetext"
 	"github.com/lockstep/lockstep/internal/takeover"
 	"github.com/spf13/pflag"
 )
@@ -158,7 +159,7 @@ func checkPorts(cfg *config.Config) (err error) {
 func (f *forecast) text() string {
 	var b strings.Builder
 	line := func(label, format string, args ...any) {
-		fmt.Fprintf(&b, "%-12s %s\n", label, fmt.Sprintf(format, args...))
+		fmt.Fprintf(&b, "%-12s %s\n", label, safetext.Line(fmt.Sprintf(format, args...)))
 	}
 	if len(f.Roles) > 0 {
 		line("node", "%d, %s", f.Node, strings.Join(f.Roles, " and "))

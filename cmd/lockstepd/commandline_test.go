@@ -31,7 +31,7 @@ func TestCommandLineErrorsAreOneClearLineEach(t *testing.T) {
 		{name: "two errors", file: "num.partitions=many\nnode.id=-7\n",
 			says: []string{`lockstepd: server.properties:1: num.partitions: "many" is not a number of type int`, `lockstepd: server.properties:2: node.id: -7 is below its least value 0`}},
 		{name: "a line that is none", file: "= what is this\n",
-			says: []string{`lockstepd: server.properties:1: "= what is this" has no key before its value`}},
+			says: []string{`lockstepd: server.properties:1: the line has no key before its value`}},
 		{name: "an authorizer", file: "authorizer.class.name=x.Y\n",
 			says: []string{`lockstepd: authorizer.class.name: there is no x.Y here, only org.apache.kafka.metadata.authorizer.StandardAuthorizer`}},
 		{name: "one id for several nodes", args: []string{"--dev", "3", "--set", "node.id=7"},

@@ -53,6 +53,9 @@ func parseFlags(args []string, stdout io.Writer) (*options, error) {
 }
 
 func (o *options) check(flags *pflag.FlagSet) error {
+	if _, err := o.overrides(); err != nil { // after "--set KEY VALUE" the argument may be a password
+		return err
+	}
 	switch {
 	case flags.NArg() > 0 && !strings.ContainsAny(flags.Arg(0), "./"):
 		return fmt.Errorf("there is no command %q; lockstepd --help names them", flags.Arg(0))
@@ -113,7 +116,7 @@ func (o *options) overrides() ([]config.Property, error) {
 	for _, s := range o.set {
 		key, value, ok := strings.Cut(s, "=")
 		if !ok || key == "" {
-			return nil, fmt.Errorf("--set %s: not of the form key=value", s)
+			return nil, fmt.Errorf("--set %s: not of the form key=value", config.Quotable(s))
 		}
 		props = append(props, config.Property{Key: strings.TrimSpace(key), Value: value, Origin: "--set"})
 	}

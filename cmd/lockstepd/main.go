@@ -15,6 +15,7 @@ import (
 	"github.com/lockstep/lockstep/internal/daemon"
 	"github.com/lockstep/lockstep/internal/exitcode"
 	"github.com/lockstep/lockstep/internal/kafkatools"
+	"github.com/lockstep/lockstep/internal/safetext"
 	"github.com/spf13/pflag"
 )
 
@@ -33,11 +34,14 @@ var commands = map[string]func(args []string, stdout, stderr io.Writer) int{
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 
 func run(args []string, stdout, stderr io.Writer) int {
+	stderr = safetext.NewMessageWriter(stderr)
+	if len(args) > 0 && kafkatools.Commands()[args[0]] != nil {
+		// A tool's output may be records, so the tool escapes the names in it.
+		return kafkatools.Commands()[args[0]](args[1:], stdout, stderr)
+	}
+	stdout = safetext.NewMessageWriter(stdout)
 	if len(args) > 0 && commands[args[0]] != nil {
 		return commands[args[0]](args[1:], stdout, stderr)
-	}
-	if len(args) > 0 && kafkatools.Commands()[args[0]] != nil {
-		return kafkatools.Commands()[args[0]](args[1:], stdout, stderr)
 	}
 	o, err := parseFlags(args, stdout)
 	if errors.Is(err, pflag.ErrHelp) {

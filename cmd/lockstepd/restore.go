@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/backup"
 	"github.com/lockstep/lockstep/internal/backup/osseam"
+	"github.com/lockstep/lockstep/internal/safetext"
 	"github.com/spf13/pflag"
 )
 
@@ -51,7 +52,7 @@ func runRestore(args []string, stdout, stderr io.Writer) int {
 	r.Progress = progress(stderr)
 	m, err := restoreFrom(flags.Arg(0), r)
 	if err != nil {
-		fmt.Fprintf(stderr, "lockstepd: restore: %v\n", err)
+		fmt.Fprintf(stderr, "lockstepd: restore: %s\n", safetext.Line(err.Error()))
 		return exitFailed
 	}
 	for _, warning := range m.Warnings {

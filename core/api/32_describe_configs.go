@@ -254,12 +254,12 @@ func (d *describer) wants(key string) bool {
 
 func (d *describer) add(key *config.Key, value *string, chain []config.Entry, readOnly bool) {
 	c := kmsg.NewDescribeConfigsResponseResourceConfig()
-	c.Name, c.Value, c.ReadOnly, c.IsSensitive = key.Name, shown(key, value), readOnly, key.Sensitive()
+	c.Name, c.Value, c.ReadOnly, c.IsSensitive = key.Name, key.Shown(value), readOnly, key.Sensitive()
 	c.Source = kmsg.ConfigSource(sourceOf(chain))
 	c.ConfigType = kmsg.ConfigType(key.Type)
 	if d.req.IncludeSynonyms {
 		for _, e := range chain {
-			c.ConfigSynonyms = append(c.ConfigSynonyms, kmsg.DescribeConfigsResponseResourceConfigConfigSynonym{Name: e.Name, Value: shown(key, &e.Value), Source: kmsg.ConfigSource(e.Source)})
+			c.ConfigSynonyms = append(c.ConfigSynonyms, kmsg.DescribeConfigsResponseResourceConfigConfigSynonym{Name: e.Name, Value: key.Shown(&e.Value), Source: kmsg.ConfigSource(e.Source)})
 		}
 	}
 	if d.req.IncludeDocumentation {
@@ -267,14 +267,6 @@ func (d *describer) add(key *config.Key, value *string, chain []config.Entry, re
 		c.Documentation = &doc
 	}
 	d.configs = append(d.configs, c)
-}
-
-// shown is a value, unless it is a secret.
-func shown(key *config.Key, value *string) *string {
-	if key.Sensitive() {
-		return nil
-	}
-	return value
 }
 
 // sourceOf is where the effective value of a chain comes from.

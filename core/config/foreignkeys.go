@@ -38,14 +38,18 @@ const namedAtMost = 5
 func foreignWarning(props []Property) string {
 	var names []string
 	for _, p := range props {
-		if name := fmt.Sprintf("%.80q (%s)", p.Key, p.Origin); len(names) < namedAtMost {
+		name := p.Origin
+		if looksLikeKey(p.Key) {
+			name = fmt.Sprintf("%.80q (%s)", p.Key, p.Origin)
+		}
+		if len(names) < namedAtMost {
 			names = append(names, name)
 		}
 	}
 	if more := len(props) - len(names); more > 0 {
 		names = append(names, fmt.Sprintf("and %d more", more))
 	}
-	return "no effect, for they are no keys of Kafka's: " + strings.Join(names, ", ")
+	return "unknown keys have no effect: " + strings.Join(names, ", ")
 }
 
 // didYouMean names the known key nearest to an unknown one.

@@ -18,6 +18,10 @@ func warnMisread(props []Property) (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("%s: %s is set in line %s, too; line %s counts", p.Origin, p.Key, strings.TrimPrefix(before.Origin, file+":"), line))
 		}
 		latest[p.Key] = p
+		if isCutPEM(p.Value) {
+			warnings = append(warnings, fmt.Sprintf("%s: the value of %s has no END line; "+
+				"end each line of the PEM text but the last with a backslash", p.Origin, p.Key))
+		}
 		if hasComment(p) {
 			warnings = append(warnings, fmt.Sprintf("%s: the value of %s goes on behind its #, for a comment needs a line of its own", p.Origin, p.Key))
 		}

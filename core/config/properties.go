@@ -30,11 +30,16 @@ func ParseProperties(name, text string) ([]Property, error) {
 		}
 		for goesOn(line) && i+1 < len(lines) {
 			i++
-			line = line[:len(line)-1] + strings.TrimLeft(lines[i], blanks)
+			next := strings.TrimLeft(lines[i], blanks)
+			if key, ok := secretKeyOf(next); ok { // it would become a part of a value that is shown
+				return nil, fmt.Errorf("%s:%d: the line before %s ends in a backslash; remove it",
+					name, i+1, key)
+			}
+			line = line[:len(line)-1] + next
 		}
 		key, value := cutKey(line)
 		if key == "" {
-			return nil, fmt.Errorf("%s: %q has no key before its value", origin, line)
+			return nil, fmt.Errorf("%s: the line has no key before its value", origin)
 		}
 		props = append(props, Property{strings.TrimSpace(unescape(key)), strings.TrimSpace(unescape(value)), origin})
 	}

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/safetext"
 )
 
 // Logger writes lines from any goroutine without ever making the caller wait for the terminal.
@@ -42,16 +44,16 @@ type entry struct {
 // logTime is ISO 8601 with milliseconds and the zone.
 const logTime = "2006-01-02T15:04:05.000Z07:00"
 
-// asText is a line for people.
+// asText is a line for people. A name in its message cannot begin another line.
 func asText(l *entry) string {
 	if l.isAnswer {
-		return "lockstepd: " + l.Message + "\n"
+		return "lockstepd: " + safetext.Line(l.Message) + "\n"
 	}
 	who := "lockstepd"
 	if l.Node != nil {
 		who = fmt.Sprintf("node %d", *l.Node)
 	}
-	return fmt.Sprintf("%s %-5s %s: %s\n", l.Time, l.Level, who, l.Message)
+	return fmt.Sprintf("%s %-5s %s: %s\n", l.Time, l.Level, who, safetext.Line(l.Message))
 }
 
 // asJSON is a line for programs.
@@ -119,6 +121,7 @@ func (l *Logger) drain(w io.Writer) {
 }
 
 func (l *Logger) writeLine(w io.Writer, x *entry) {
+	x.Message = safetext.HideURLSecrets(x.Message)
 	io.WriteString(w, l.format(x))
 	if n := l.dropped.Swap(0); n > 0 {
 		text := fmt.Sprintf("%d lines were dropped here: they came faster than they could be written", n)

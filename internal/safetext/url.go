@@ -28,7 +28,7 @@ func HideURLSecrets(text string) string {
 		if end < 0 {
 			end = len(rest)
 		}
-		url := strings.TrimRight(rest[:end], ":,.;)") // punctuation of the sentence
+		url := strings.TrimRight(rest[:end], `:,.;)\`) // of the sentence, or of JSON's \"
 		out.WriteString(withoutSecrets(url))
 		text = rest[len(url):]
 	}

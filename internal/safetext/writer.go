@@ -10,7 +10,8 @@ import (
 // output and error in one, so that no message can carry an escape sequence to a terminal. JSON
 // keeps its meaning. Several goroutines may write.
 type Writer struct {
-	to io.Writer
+	to        io.Writer
+	hidesURLs bool
 
 	mu      sync.Mutex
 	partial []byte // the start of a character that the next Write completes
@@ -20,13 +21,19 @@ type Writer struct {
 // NewWriter returns a Writer that writes to w.
 func NewWriter(w io.Writer) *Writer { return &Writer{to: w} }
 
+// NewMessageWriter returns a Writer that also applies HideURLSecrets to each Write.
+func NewMessageWriter(w io.Writer) *Writer { return &Writer{to: w, hidesURLs: true} }
+
 // Write implements io.Writer.
 func (w *Writer) Write(p []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	text := p
+	if w.hidesURLs {
+		text = []byte(HideURLSecrets(string(p)))
+	}
 	if len(w.partial) > 0 {
-		text = append(w.partial, p...)
+		text = append(w.partial, text...)
 	}
 	whole := wholeCharacters(text)
 	w.escaped = appendEscaped(w.escaped[:0], text[:whole], true)

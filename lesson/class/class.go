@@ -134,21 +134,16 @@ func (c *Class) Save(folder string) error {
 // bom has spreadsheets read a file as UTF-8.
 const bom = "\ufeff"
 
-// formula is how cells begin that spreadsheets take for a formula, and how TextCell writes them.
-var formula = regexp.MustCompile(`^'*[=+\-@\t\r]`)
+// formula matches the start of a cell that a spreadsheet takes for a formula, and what TextCell
+// makes of it. Where the list separator is ";" or a tab, a spreadsheet also begins a cell there.
+var formula = regexp.MustCompile(`(^|[;\t])('*[ "\t\r]*[=+\-@]|^'*[\t\r])`)
 
-// TextCell writes a cell so that no spreadsheet takes it for a formula.
-func TextCell(cell string) string {
-	if formula.MatchString(cell) {
-		return "'" + cell
-	}
-	return cell
-}
+// TextCell writes a cell so that no spreadsheet takes it, or a part of it, for a formula.
+func TextCell(cell string) string { return formula.ReplaceAllString(cell, "$1'$2") }
 
 // plainCell reads what TextCell wrote.
 func plainCell(cell string) string {
-	if strings.HasPrefix(cell, "'") && formula.MatchString(cell) {
-		return cell[1:]
-	}
-	return cell
+	return formula.ReplaceAllStringFunc(cell, func(start string) string {
+		return strings.Replace(start, "'", "", 1)
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/safetext"
 	"github.com/lockstep/lockstep/internal/textfile"
 	"github.com/lockstep/lockstep/lesson"
 	"github.com/lockstep/lockstep/lesson/class"
@@ -148,7 +149,7 @@ func (p *program) printRows(rows [][]string, asJSON any, o *classFlags) int {
 	case o.csv:
 		for _, row := range rows {
 			for i := range row {
-				row[i] = class.TextCell(row[i])
+				row[i] = class.TextCell(safetext.Line(row[i]))
 			}
 		}
 		_ = csv.NewWriter(p.out).WriteAll(rows) // p.out knows what could not be written

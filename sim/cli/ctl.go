@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/safetext"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/spf13/pflag"
@@ -228,7 +229,7 @@ func (p *program) ctlStrike(o *ctlFlags) error {
 		fmt.Fprintln(p.out, describeFault(&begun))
 		return nil
 	}
-	fmt.Fprintf(p.out, "%s: lockstep ctl heal %s ends it\n", describeFault(&begun), begun.Label)
+	fmt.Fprintf(p.out, "%s: lockstep ctl heal %s ends it\n", describeFault(&begun), safetext.Line(begun.Label))
 	return nil
 }
 

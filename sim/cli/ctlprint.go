@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/safetext"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/table"
@@ -36,10 +37,12 @@ func (p *program) ctlState(o *ctlFlags) error {
 	_ = t.Render()
 	p.printTopics(&s)
 	for _, g := range s.Groups {
-		fmt.Fprintf(p.out, "group %s: %s, %s\n", g.ID, g.State, sim.Count(uint64(g.Members), "member"))
+		fmt.Fprintf(p.out, "group %s: %s, %s\n", safetext.Line(g.ID), g.State,
+			sim.Count(uint64(g.Members), "member"))
 	}
 	for i := range s.Faults {
-		fmt.Fprintf(p.out, "fault %s: %s\n", s.Faults[i].Label, describeFault(&s.Faults[i]))
+		fmt.Fprintf(p.out, "fault %s: %s\n", safetext.Line(s.Faults[i].Label),
+			describeFault(&s.Faults[i]))
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"strings"
 	"syscall"
 	"time"
 
@@ -183,7 +184,9 @@ func (p *program) helpAsJSON() {
 
 // failed tells an error and returns its exit code: seeds with two digests are a verdict.
 func (p *program) failed(err error) int {
-	fmt.Fprintf(p.err, "lockstep: %v\n", err)
+	for line := range strings.SplitSeq(err.Error(), "\n") {
+		fmt.Fprintf(p.err, "lockstep: %s\n", line)
+	}
 	if errors.Is(err, sim.ErrTwoDigests) || errors.Is(err, errBlind) {
 		return sim.Broken.ExitCode()
 	}

@@ -72,6 +72,7 @@ func TestDiffOfTwoTracesNamesTheFirstDifference(t *testing.T) {
 }
 
 func TestExplainPrintsAtMostFortyLinesAndTheVerdict(t *testing.T) {
+	t.Setenv("COLUMNS", "400") // no line wraps
 	code, out, _ := call("explain", brokenFile(t), "--points", "3", "--runs", "2", "--json")
 	var x explained
 	if err := json.Unmarshal([]byte(out), &x); err != nil || code != 1 || len(x.Causes) == 0 || len(x.Causes) > 40 || len(x.Odds) != 3 {

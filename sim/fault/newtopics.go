@@ -2,6 +2,7 @@ package fault
 
 import (
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
 	"time"
@@ -48,7 +49,11 @@ func (c *Chaos) createWithout(s *Strike, n *cluster.Node) {
 
 // topicName is that of the i-th topic of a fault, which no other has.
 func (s *Strike) topicName(i int) string {
-	return fmt.Sprintf("%s.%d", strings.ReplaceAll(s.Fault.Label, "/", "."), i)
+	label := strings.ReplaceAll(s.Fault.Label, "/", ".")
+	if name := fmt.Sprintf("%s.%d", label, i); metadata.TopicNameFault(name) == "" {
+		return name
+	}
+	return fmt.Sprintf("fault-%08x.%d", crc32.ChecksumIEEE([]byte(label)), i) // a label is any text
 }
 
 // mustCreate asks once for a topic of up to three replicas. A refusal breaks P9, unless something else than the stopped broker is wrong.

@@ -143,6 +143,7 @@ func (l *Live) Take(in schedule.Input) error {
 	}
 	l.open = true
 	in.At = l.Now()
+	in.HideSecrets()
 	l.r.tape.acted = l.r.world.Now()
 	l.r.guard(func() { l.r.tape.take(&in) })
 	if l.size += len(in.Frame); l.size <= l.most {

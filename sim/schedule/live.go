@@ -78,7 +78,8 @@ func (s *Schedule) checkLive() error {
 	return nil
 }
 
-// Set gives every node properties, "key=value" each, above those that it has.
+// Set gives every node properties, "key=value" each, above those that it has. It replaces
+// the value of a password with a placeholder.
 func (s *Schedule) Set(properties ...string) {
 	s.Options.Properties = slices.Clone(s.Options.Properties)
 	for _, p := range properties {
@@ -86,7 +87,7 @@ func (s *Schedule) Set(properties ...string) {
 		s.Options.Properties = slices.DeleteFunc(s.Options.Properties, func(old string) bool {
 			return strings.HasPrefix(old, key+"=")
 		})
-		s.Options.Properties = append(s.Options.Properties, p)
+		s.Options.Properties = append(s.Options.Properties, withoutSecret(p))
 	}
 }
 

@@ -31,10 +31,10 @@ type Expected struct {
 func (s *Schedule) String() string {
 	var b strings.Builder
 	if s.Build != "" {
-		fmt.Fprintf(&b, "build %s\n", s.Build)
+		fmt.Fprintf(&b, "build %s\n", quoteWord(s.Build))
 	}
 	if s.Scenario != "" {
-		fmt.Fprintf(&b, "scenario %s\n", s.Scenario)
+		fmt.Fprintf(&b, "scenario %s\n", quoteWord(s.Scenario))
 	}
 	fmt.Fprintf(&b, "seed %d\n", s.Seed)
 	o := &s.Options
@@ -56,7 +56,7 @@ func (s *Schedule) String() string {
 		fmt.Fprintf(&b, "live %s\n", formatFields(given(o.Live.fields())))
 	}
 	for _, p := range o.Properties {
-		fmt.Fprintf(&b, "property %s\n", p)
+		fmt.Fprintf(&b, "property %s\n", quoteProperty(withoutSecret(p)))
 	}
 	if len(o.Buggify) > 0 {
 		fmt.Fprintf(&b, "buggify %s\n", formatBuggify(o.Buggify))
@@ -131,7 +131,7 @@ func (s *Schedule) parseLine(verb string, words []string) (err error) {
 	case "live":
 		return parseFields(words, o.Live.fields())
 	case "property":
-		o.Properties = append(o.Properties, strings.Join(words, " "))
+		o.Properties = append(o.Properties, withoutSecret(unquoteWord(strings.Join(words, " "))))
 		return nil
 	case "buggify":
 		o.Buggify, err = parseBuggify(words)
@@ -178,7 +178,7 @@ func (s *Schedule) parseLine(verb string, words []string) (err error) {
 		}
 		return fmt.Errorf("%q takes one value", verb)
 	}
-	return s.parseScalar(verb, words[0])
+	return s.parseScalar(verb, unquoteWord(words[0]))
 }
 
 var errUnknownLine = errors.New("unknown line")

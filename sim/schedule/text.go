@@ -14,11 +14,17 @@ type field struct {
 	At  any
 }
 
-// formatFields writes "key=value key=value"; values hold no blanks.
+// isText reports whether the user chooses the value freely: "0", "false" and "-a" are names then.
+func (f field) isText() bool {
+	_, ok := f.At.(*string)
+	return ok
+}
+
+// formatFields writes "key=value key=value".
 func formatFields(fields []field) string {
 	parts := make([]string, len(fields))
 	for i, f := range fields {
-		parts[i] = f.Key + "=" + FormatValue(f.At)
+		parts[i] = f.Key + "=" + quoteWord(FormatValue(f.At))
 	}
 	return strings.Join(parts, " ")
 }
@@ -26,7 +32,7 @@ func formatFields(fields []field) string {
 // given leaves out what a line without it means: empty words and zeros.
 func given(fields []field) (rest []field) {
 	for _, f := range fields {
-		if s := FormatValue(f.At); s != "" && s != "0" && s != "0s" {
+		if s := FormatValue(f.At); s != "" && (f.isText() || s != "0" && s != "0s") {
 			rest = append(rest, f)
 		}
 	}
@@ -38,7 +44,7 @@ func newAreGiven(fields []field, from string) []field {
 	at := slices.IndexFunc(fields, func(f field) bool { return f.Key == from })
 	rest := fields[:at:at]
 	for _, f := range given(fields[at:]) {
-		if FormatValue(f.At) != "false" {
+		if f.isText() || FormatValue(f.At) != "false" {
 			rest = append(rest, f)
 		}
 	}
@@ -71,7 +77,7 @@ func parseFields(words []string, fields []field) error {
 		if !ok {
 			return fmt.Errorf("%q is not key=value", word)
 		}
-		if err := parseField(key, value, fields); err != nil {
+		if err := parseField(key, unquoteWord(value), fields); err != nil {
 			return err
 		}
 	}

@@ -83,7 +83,7 @@ func (o *Options) checkSigns() error {
 	}
 	for n := range o.Lines() {
 		for _, f := range o.Line(n) {
-			if f.Key != "acks" && strings.HasPrefix(FormatValue(f.At), "-") {
+			if f.Key != "acks" && !f.isText() && strings.HasPrefix(FormatValue(f.At), "-") {
 				return fmt.Errorf("%s=%s is negative", f.Key, FormatValue(f.At))
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/safetext"
 	"github.com/lockstep/lockstep/scheduler"
 )
 
@@ -77,7 +78,7 @@ func (e *Entry) String() string {
 	if e.Note != "" {
 		fmt.Fprintf(&b, " (%s)", e.Note)
 	}
-	return b.String()
+	return safetext.Line(b.String()) // labels and notes have names that users chose
 }
 
 // IsNews reports whether an entry is more than one of the many that say that records flow.

@@ -9,11 +9,15 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/olekukonko/tablewriter"
+	"github.com/olekukonko/tablewriter/tw"
+
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
+	"github.com/lockstep/lockstep/sim/table"
 	"github.com/lockstep/lockstep/sim/trace"
 	"github.com/lockstep/lockstep/sim/words"
 )
@@ -173,7 +177,7 @@ func messageText(o *schedule.Options, e *trace.Entry) string {
 func (c *cone) weigh(e *trace.Entry, passed map[int32]bool) (weight int, why string) {
 	weight, why = c.weighKind(e, passed)
 	if step, ok := c.chain[e.Seq]; ok && e.Kind != "violation" {
-		link := fmt.Sprintf("led to the violation, %s before", words.Count(step, "event"))
+		link := fmt.Sprintf("cause, %s earlier", words.Count(step, "event"))
 		if weight == 0 && step < 100 {
 			return linkWeight(e), link
 		}
@@ -256,14 +260,18 @@ func (c *cone) weighOurs(e *trace.Entry, passed map[int32]bool) (int, string) {
 
 // Print writes the explanation for people; the verdict is its last line.
 func (x *Explanation) Print(w io.Writer) {
+	columns := []tw.Align{tw.AlignRight, tw.AlignLeft, tw.AlignLeft, tw.AlignLeft}
+	t := table.New(w, tablewriter.WithRowAlignmentConfig(tw.CellAlignment{PerColumn: columns}))
 	for i := range x.Causes {
 		c := &x.Causes[i]
-		fmt.Fprintf(w, "%14s  %-6s %-70s %s\n", trace.Clock(c.T), c.Node, c.What, c.Why)
+		_ = t.Append(trace.Clock(c.T), c.Node, c.What, c.Why)
 	}
+	_ = t.Render()
 	if x.Left > 0 {
 		fmt.Fprintf(w, "%s with less relevant events omitted\n", words.Count(x.Left, "line"))
 	}
-	fmt.Fprintf(w, "\n%s\n", x.Verdict())
+	fmt.Fprintln(w)
+	table.Paragraph(w, "", x.Verdict())
 }
 
 // Verdict is the violation in a sentence, with its first cause.
