@@ -15,16 +15,19 @@ serve: ## run one broker on 127.0.0.1:9092, its data in ./lockstep-data
 	$(GO) run ./cmd/lockstepd
 
 .PHONY: test
-test: ## all tests; Go and make are enough
+test: ## the tests of the simulator and the broker; Go and make are enough
 	$(GO) vet ./...
-	$(GO) test ./...
+	$(GO) test $$($(GO) list ./... | grep -v '/sim/mutant$$')
+
+.PHONY: test-more
+test-more: ## the tests that need further builds: other modules, fuzz targets, -race, WebAssembly, mutants
 	cd bench && $(GO) vet ./... && $(GO) test ./...
 	cd interop && $(GO) vet ./... && $(GO) test -parallel 4 ./... # clients mostly wait
 	GO=$(GO) scripts/fuzz-short
 	$(GO) run ./cmd/lockstep fuzz --seeds 200 --twice
 	GO=$(GO) scripts/digests
 	$(GO) run ./cmd/lockstep mutants K01 K06 M16 --seeds 40
-	$(GO) test ./sim/mutant -run SharedBuild -compare K01,M16
+	$(GO) test ./sim/mutant -compare K01,M16
 
 .PHONY: reach
 reach: ## fail if 1,000 default seeds cover too little of the core, or miss a feature, API or checker
