@@ -10,40 +10,20 @@ import (
 	"strings"
 )
 
-// headers are what people call the column with names, in small letters.
-var headers = []string{
-	"name", "names", "student", "students", "student name", "full name", "pupil", "learner",
-	"schüler", "schülerin", "schüler/in", "schüler*in", "teilnehmer", "teilnehmerin",
-	"nom", "élève", "étudiant", "nombre", "alumno", "estudiante", "nome", "studente", "aluno",
-	"naam", "leerling", "namn", "navn", "nimi", "imię i nazwisko", "uczeń", "jméno",
-}
-
-// givenNames and familyNames are what people call the columns of a name in two parts.
-var (
-	givenNames = []string{
-		"first name", "firstname", "given name", "forename", "vorname", "prénom", "voornaam",
-		"förnamn", "fornavn", "etunimi", "imię", "křestní jméno",
-	}
-	familyNames = []string{
-		"last name", "lastname", "surname", "family name", "nachname", "familienname", "apellido",
-		"apellidos", "cognome", "apelido", "sobrenome", "achternaam", "efternamn", "efternavn",
-		"etternavn", "sukunimi", "nazwisko", "příjmení",
-	}
-)
-
 // ReadNames reads a list of students: one name a line, as people type it and as spreadsheets save
 // it. A header, a title above it, empty rows and empty cells mean nothing. Names stay as they are
-// written.
+// written. A table is an error unless its header says which columns hold the whole name.
 func ReadNames(text string) (names []string, err error) {
 	rows, err := readRows(text)
 	if err != nil {
 		return nil, err
 	}
+	var header row
 	var columns []int
-	for i, r := range rows {
-		if columns = r.columns(); columns != nil {
-			rows = rows[i+1:]
-			break
+	if i := slices.IndexFunc(rows, func(r row) bool { return r.columns() != nil }); i >= 0 {
+		header, columns, rows = rows[i], rows[i].columns(), rows[i+1:]
+		if err := header.checkHeader(columns); err != nil {
+			return nil, err
 		}
 	}
 	for _, r := range rows {
@@ -51,7 +31,7 @@ func ReadNames(text string) (names []string, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if name != "" {
+		if name != "" && !r.isCanvasRow(&header, name) {
 			names = append(names, name)
 		}
 	}
@@ -59,30 +39,6 @@ func ReadNames(text string) (names []string, err error) {
 		return nil, errors.New("there are no names in it: write one a line")
 	}
 	return names, nil
-}
-
-// isIn reports whether a list has a cell's text, whatever its capitals.
-func isIn(list []string) func(cell string) bool {
-	return func(cell string) bool { return slices.Contains(list, strings.ToLower(cell)) }
-}
-
-// columns are those with names if the row is the header: the given name first, if it has two. In
-// some languages the word for one of them is that for a name.
-func (r *row) columns() []int {
-	name := slices.IndexFunc(r.cells, isIn(headers))
-	given := slices.IndexFunc(r.cells, isIn(givenNames))
-	family := slices.IndexFunc(r.cells, isIn(familyNames))
-	switch {
-	case given >= 0 && family >= 0:
-		return []int{given, family}
-	case given >= 0 && name >= 0:
-		return []int{given, name}
-	case name >= 0 && family >= 0:
-		return []int{name, family}
-	case max(name, given, family) >= 0:
-		return []int{max(name, given, family)} // there is only this one
-	}
-	return nil
 }
 
 // row is a line of a list.
@@ -109,8 +65,8 @@ func (r *row) name(columns []int) (string, error) {
 	case len(filled) == 1:
 		return filled[0], nil
 	}
-	return "", fmt.Errorf("line %d has %d cells: keep the one with names, or write Name above it",
-		r.line, len(filled))
+	return "", fmt.Errorf("line %d has %d cells, and no known header says which is the name: %s",
+		r.line, len(filled), headerAdvice)
 }
 
 // filled are the cells that are not empty.
@@ -139,12 +95,16 @@ func readRows(text string) (rows []row, err error) {
 		return nil, err
 	}
 	for i := range rows {
-		if r := &rows[i]; len(r.filled()) > 1 { // the comma belongs to the name
+		if r := &rows[i]; len(r.filled()) > 1 && nameWithComma.MatchString(r.whole) {
 			r.cells = []string{strings.TrimSpace(strings.TrimRight(r.whole, ","))}
 		}
 	}
 	return rows, nil
 }
+
+// nameWithComma matches "King, Martin" and "King, Martin, Jr.". A comma without a blank after it, a
+// digit or an address belongs to a table.
+var nameWithComma = regexp.MustCompile(`^[^,@\d]+, [^,@\d]+(, ([JS]r\.?|[IV]+))?[,\s]*$`)
 
 // lineEnds are those of Windows and of old Macs.
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")

@@ -61,3 +61,38 @@ func TestAListThatCouldMeanTwoThingsIsAsked(t *testing.T) {
 		t.Error("a list without names is taken")
 	}
 }
+
+func TestExportsOfCanvasAndMoodleGiveWholeNames(t *testing.T) {
+	for text, want := range map[string]string{
+		"Student,ID,Section,Quiz (5)\n,,,Manual Posting\n    Points Possible,,,10.00\n" +
+			"\"Stone, Ada\",101,A,9\n\"Student, Test\",102,A,\n": "Stone, Ada",
+		"LastName,FirstName,ID,Section\n    Points Possible,,,\nStone,Ada,101,A\nStudent,Test,102,A\n": "Ada Stone",
+		"Student;ID;Sektion\n    Möjliga poäng;;\nStone, Ada;101;A\n":                                  "Stone, Ada",
+		"name,canvas_user_id,login_id,group_name\nAda Stone,1,ada,A\n":                                 "Ada Stone",
+		"user_id,first_name,last_name,email\n1,Ada,Stone,a@example.org\n":                              "Ada Stone",
+		"Nombre,Apellido(s),\"Dirección de correo\",Grupos\nAda,Stone,a@example.org,A\n":               "Ada Stone",
+		"Prénom,\"Nom de famille\",\"Adresse de courriel\"\nAda,Stone,a@example.org\n":                 "Ada Stone",
+		"Имя,Фамилия,Группы\nAda,Stone,A\n":                                                            "Ada Stone",
+		"Identifier,\"Full name\",Status\n\"Participant 1\",\"Ada Stone\",Submitted\n":                 "Ada Stone",
+		"First name,Email\nAda,a@example.org\n":                                                        "Ada",
+		"King, Martin, Jr.\n":                                                                          "King, Martin, Jr.",
+	} {
+		if names, err := ReadNames(text); err != nil || !slices.Equal(names, []string{want}) {
+			t.Errorf("%q: %q, %v", text, names, err)
+		}
+	}
+}
+
+func TestUnknownHeaderIsRejected(t *testing.T) {
+	for _, text := range []string{
+		"Vardas,Pavardė\nAda,Stone\n",
+		"uid, who\n1, Ada Stone\n",
+		"Ada Stone, a@example.org\n",
+		"First name,Pavardė\nAda,Stone\n",
+		"Nombre,Primer apellido\nAda,Stone\n",
+	} {
+		if names, err := ReadNames(text); err == nil || !strings.Contains(err.Error(), headerAdvice) {
+			t.Errorf("%q: %q, %v", text, names, err)
+		}
+	}
+}
