@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -44,26 +45,71 @@ func (r *reader) read(f File) error {
 	if err != nil {
 		return fmt.Errorf("%s is no properties file: a line has no key before its value", f.Name)
 	}
+	if err := readYAMLLines(f.Name, props); err != nil {
+		return err
+	}
+	return r.readProperties(f.Name, props)
+}
+
+// readYAMLLines makes properties of lines that were copied from one service of a compose file. It
+// rejects what only a YAML parser can read, which the web UI does not have.
+func readYAMLLines(name string, props []config.Property) error {
+	seen := map[string]bool{}
 	for i := range props {
 		p := &props[i]
-		if p.Key == "-" { // an item of a list in YAML
+		if p.Key == "-" || keyOf(p.Key) != p.Key {
+			p.Value, _, _ = strings.Cut(p.Value, " #")
+			p.Value = strings.TrimSpace(p.Value)
+		}
+		if p.Key == "-" { // an item of a list
 			p.Key, p.Value, _ = strings.Cut(plain(p.Value), "=")
 		}
-		p.Key, p.Value = keyOf(p.Key), plain(p.Value)
+		key := keyOf(p.Key)
+		identifies := key != p.Key && slices.Contains([]string{"node.id", "broker.id", "process.roles"}, key)
+		if identifies && seen[key] || p.Key == "<<" {
+			return fmt.Errorf("%s has several nodes or merge keys: give the variables of each node "+
+				"separately, or run lockstep verdict on the compose file", name)
+		}
+		seen[key] = true
+	}
+	return nil
+}
+
+var errNoSettings = errors.New("has no settings of a broker or a producer")
+
+// readSources fails for want of settings only if no source has any.
+func (r *reader) readSources(sources []Source) error {
+	var errs, empty []error
+	for _, s := range sources {
+		if err := r.readProperties(s.Name, slices.Clone(s.Properties)); errors.Is(err, errNoSettings) {
+			empty = append(empty, err)
+		} else {
+			errs = append(errs, err)
+		}
+	}
+	if len(errs) == 0 {
+		return errors.Join(empty...)
+	}
+	return errors.Join(errs...)
+}
+
+func (r *reader) readProperties(name string, props []config.Property) error {
+	for i, p := range props {
+		props[i].Key, props[i].Value = keyOf(p.Key), plain(p.Value)
 	}
 	has := func(is func(key string) bool) bool {
 		return slices.ContainsFunc(props, func(p config.Property) bool { return is(p.Key) })
 	}
 	switch {
 	case has(isServers):
-		return r.readServer(f.Name, props)
+		return r.readServer(name, props)
 	case has(func(key string) bool { return slices.Contains(workerMarks, key) }):
-		return fmt.Errorf("%s is of Kafka Connect; a broker's server.properties is needed", f.Name)
+		return fmt.Errorf("%s is of Kafka Connect; a broker's server.properties is needed", name)
 	case has(func(key string) bool { return slices.Contains(clientMarks, key) }):
-		r.readClient(f.Name, props)
+		r.readClient(name, props)
 		return nil
 	}
-	return fmt.Errorf("%s has no settings of a broker or a producer", f.Name)
+	return fmt.Errorf("%s %w", name, errNoSettings)
 }
 
 // readClient takes over what a producer's properties say.

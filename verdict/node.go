@@ -3,6 +3,7 @@ package verdict
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 
@@ -23,6 +24,9 @@ type node struct {
 	given              map[string]string // those that the file has, with their lines
 }
 
+// voterIDs matches voters whose ids are given, even if their hosts are placeholders.
+var voterIDs = regexp.MustCompile(`^\d+@[^,]+(,\s*\d+@[^,]+)*$`)
+
 // readServer takes over what a server.properties says.
 func (r *reader) readServer(name string, props []config.Property) error {
 	n := &node{file: name, id: -1, given: map[string]string{}}
@@ -38,7 +42,10 @@ func (r *reader) readServer(name string, props []config.Property) error {
 			r.pass(p)
 			continue
 		}
-		value, isFilled := r.fill(p)
+		value, isFilled := p.Value, true
+		if p.Key != "controller.quorum.voters" || !voterIDs.MatchString(p.Value) {
+			value, isFilled = r.fill(p)
+		}
 		switch {
 		case !isFilled:
 		case isObeyed:

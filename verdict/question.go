@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/sim/words"
 )
 
@@ -28,6 +29,16 @@ type Question struct {
 
 	// ElectionRule is unclean.recovery.rule; empty: as the files say, else Apache Kafka's.
 	ElectionRule string `json:"electionRule,omitempty"`
+
+	// Sources are settings that the caller has found in YAML. A source that has none of a broker or
+	// a producer is skipped.
+	Sources []Source `json:"-"`
+}
+
+// Source is the settings of one node or client: keys, or a container's variables.
+type Source struct {
+	Name       string
+	Properties []config.Property
 }
 
 // Reading is what became of a question.
@@ -69,7 +80,7 @@ func Read(q *Question) (*Reading, error) {
 		}
 		errs = append(errs, r.read(f))
 	}
-	if err := errors.Join(errs...); err != nil {
+	if err := errors.Join(append(errs, r.readSources(q.Sources))...); err != nil {
 		return nil, err
 	}
 	for key, value := range q.Topic { // order: into a map

@@ -85,7 +85,7 @@ func TestNumberOfNodes(t *testing.T) {
 		"racks":                    {Question{Files: files(broker+"node.id=1\nbroker.rack=x", broker+"node.id=2\nbroker.rack=y")}, 2, 1, 2},
 		"more than fit into a run": {Question{Brokers: 30, Racks: 3}, 9, 3, 3},
 		"more replicas than that":  {Question{Brokers: 30, Topic: map[string]string{"replication.factor": "12"}}, 9, 3, 0},
-		"a container's variables":  {Question{Files: files("KAFKA_NODE_ID: 1\nKAFKA_PROCESS_ROLES: 'broker,controller'\nKAFKA_CONTROLLER_QUORUM_VOTERS: '1@k:9093'")}, 1, 1, 0},
+		"a container's variables":  {Question{Files: files("KAFKA_NODE_ID: 1 # the first\nKAFKA_PROCESS_ROLES: 'broker,controller'\nKAFKA_CONTROLLER_QUORUM_VOTERS: '1@k:9093'")}, 1, 1, 0},
 		"a topic as Kafka tells it": {Question{Files: files("Topic: orders\tTopicId: x\tPartitionCount: 6\t" +
 			"ReplicationFactor: 4\tConfigs: min.insync.replicas=2,segment.bytes=1\n\tTopic: orders\tPartition: 0\n")}, 4, 3, 0},
 		"a list of variables": {Question{Files: files("environment:\n  - KAFKA_NODE_ID=1\n" +
@@ -111,6 +111,7 @@ func TestMistakesAreNamed(t *testing.T) {
 		"controller.quorum.voters names others":            {Files: files("node.id=1\ncontroller.quorum.voters=1@a:1", "node.id=2\ncontroller.quorum.voters=2@a:1")},
 		"a.properties:1: min.insync.replicas":              {Files: files("min.insync.replicas=two")},
 		"is of Kafka Connect":                              {Files: files("bootstrap.servers=x:1\nkey.converter=y")},
+		"has several nodes":                                {Files: files("a:\n environment:\n  KAFKA_NODE_ID: 1\nb:\n environment:\n  - KAFKA_NODE_ID=2")},
 		"no settings of a broker":                          {Files: files("hello=world")},
 		"3 replicas need as many brokers, and there are 2": {Brokers: 2, Topic: map[string]string{"replication.factor": "3"}},
 		"acks is 0, 1 or all":                              {Acks: "2"},

@@ -3,13 +3,11 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/internal/electionrule"
-	"github.com/lockstep/lockstep/internal/textfile"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/verdict"
@@ -29,7 +27,7 @@ type verdictOptions struct {
 
 func (p *program) verdict(args []string) int {
 	var o verdictOptions
-	f := p.flags("verdict", "verdict [server.properties...] [producer.properties]")
+	f := p.flags("verdict", "verdict [server.properties... | compose.yaml] [producer.properties]")
 	f.IntVar(&o.brokers, "brokers", 0, "how many brokers there are. Default: as the files say, or 3")
 	f.IntVar(&o.racks, "racks", 0, "how many racks they are in. Default: as broker.rack says")
 	f.StringArrayVar(&o.topic, "topic", nil, "the topic's own settings, as `min.insync.replicas=2,replication.factor=3`")
@@ -89,14 +87,16 @@ func (o *verdictOptions) read(files []string) (*verdict.Reading, error) {
 		}
 		q.Topic[strings.TrimSpace(key)] = strings.TrimSpace(value)
 	}
-	for _, name := range files {
-		text, err := textfile.Read(name)
-		if err != nil {
-			return nil, err
-		}
-		q.Files = append(q.Files, verdict.File{Name: filepath.Base(name), Text: text})
+	notes, err := addVerdictFiles(q, files)
+	if err != nil {
+		return nil, err
 	}
-	return verdict.Read(q)
+	reading, err := verdict.Read(q)
+	if err != nil {
+		return nil, err
+	}
+	reading.Notes = append(reading.Notes, notes...)
+	return reading, nil
 }
 
 // do does some of the plan's runs, several at once.
