@@ -10,7 +10,7 @@ import (
 // harmless says why ignoring a key loses no data, for each key without effect but lossyKeys.
 var harmless = []struct{ why, patterns string }{
 	{
-		"it matters only for a tiered topic, and a node refuses those",
+		"it matters only for a tiered topic, on which a broker does not start",
 		`remote.* log.remote.* local.retention.* log.local.retention.* follower.fetch.last.tiered.*`,
 	},
 	{
@@ -46,7 +46,7 @@ var harmless = []struct{ why, patterns string }{
 	},
 	{"it decides which member gets which work", `*.assignors *.warmup.replicas`},
 	{
-		"it concerns access and stores nothing; Parse rejects values that would widen access",
+		"it concerns access and stores nothing; values that would widen access are rejected",
 		`sasl.* ssl.* security.providers principal.builder.class *.policy.class.name`,
 	},
 	{
@@ -54,7 +54,7 @@ var harmless = []struct{ why, patterns string }{
 		`inter.broker.protocol.version log.message.format.version log.message.downconversion.enable
 		offsets.commit.required.acks reserved.broker.max.id`,
 	},
-	{"a node refuses the feature levels that it permits", `unstable.*`},
+	{"a node does not start on the feature levels that it permits", `unstable.*`},
 }
 
 func keysWithoutEffect() []string {

@@ -3,14 +3,17 @@ package config
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"math"
 	"os"
+	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write docs/configuration.md anew")
+var update = flag.Bool("update", false, "regenerate docs/configuration.md")
 
 const referencePage = "../../docs/configuration.md"
 
@@ -27,45 +30,90 @@ func TestConfigurationPageHasEveryKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(stored) != page {
-		t.Errorf("%s is out of date; write it anew: go test ./core/config -run Page -update", referencePage)
+		t.Errorf("%s is out of date; regenerate it: go test ./core/config -run Page -update", referencePage)
 	}
+}
+
+const referenceHead = `# Configuration reference
+
+Names and values are Kafka's. So are the defaults, except those with which a node starts without a file: ´listeners´,
+´controller.listener.names´, ´process.roles´, ´node.id´ and ´log.dir´. [Running lockstepd](running.md#configuration) describes the
+file format. ´go test ./core/config -run Page -update´ generates this page.
+`
+
+const withoutEffectHead = `
+## Keys without effect
+
+Lockstep accepts these keys so that Kafka's files and tools work, and ignores them. In ´server.properties´ they cause a warning.
+Values that would [lose data](migration.md#blockers) or [widen access](security.md) if ignored stop the start.
+
+| Keys | Why ignoring a key loses no data |
+|---|---|
+`
+
+var referenceSections = []struct {
+	title, text string
+	keys        *[]Key
+}{
+	{"Brokers and controllers", "Set in ´server.properties´, or with ´--set key=value´.", &BrokerKeys},
+	{"Dynamic-only broker keys", "Set only with ´kafka-configs --entity-type brokers´. " +
+		"´kafka-reassign-partitions --throttle´ sets them, and ´--verify´ removes them.", &dynamicOnlyKeys},
+	{"Topics", "Set with ´kafka-configs --entity-type topics´, or at creation. The default comes from " +
+		"the broker key in the description, or from the one of the same name.", &TopicKeys},
+	{"Groups", "Set with ´kafka-configs --entity-type groups´.", &GroupKeys},
+	{"Client metrics", "Set with ´kafka-configs --entity-type client-metrics´.", &ClientMetricsKeys},
 }
 
 func reference() string {
 	var b strings.Builder
-	b.WriteString(`# Configuration keys
-
-Names, defaults and values are Kafka's. Generated from core/config: do not edit, but run
-` + "`go test ./core/config -run Page -update`" + `. How a file is read stands in [Running lockstepd](running.md).
-`)
-	for _, section := range []struct {
-		title, text string
-		keys        []Key
-	}{
-		{"Brokers and controllers", "In `server.properties`, or with `--set key=value`.", BrokerKeys},
-		{"Brokers while they run", "With `kafka-configs --entity-type brokers` alone. `kafka-reassign-partitions --throttle` sets them, and `--verify` takes them back.", dynamicOnlyKeys},
-		{"Topics", "With `kafka-configs --entity-type topics`, or when a topic is created. A topic that does not set a key takes the value of the broker key named behind it.", TopicKeys},
-		{"Groups", "With `kafka-configs --entity-type groups`.", GroupKeys},
-		{"Client metrics", "With `kafka-configs --entity-type client-metrics`.", ClientMetricsKeys},
-	} {
-		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| Key | Default | Values | What it does |\n|---|---|---|---|\n", section.title, section.text)
-		var inert []string
-		for i := range section.keys {
-			k := &section.keys[i]
-			if strings.HasPrefix(k.Name, "internal.") {
-				continue
-			}
+	b.WriteString(referenceHead)
+	ignored, described := slices.Clone(inertKeys), map[string]bool{}
+	for _, section := range referenceSections {
+		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n", section.title, section.text)
+		b.WriteString("| Key | Default | Values | Description |\n|---|---|---|---|\n")
+		for _, k := range *section.keys {
 			if k.Inert || k.Doc == "" {
-				inert = append(inert, "`"+k.Name+"`")
-				continue
+				ignored = append(ignored, k.Name)
+			} else if !strings.HasPrefix(k.Name, "internal.") {
+				described[k.Name] = true
+				fmt.Fprintf(&b, "| `%s` | %s | %s | %s%s |\n",
+					k.Name, defaultOf(&k), valuesOf(&k), cell(k.Doc), brokerKeyOf(&k))
 			}
-			fmt.Fprintf(&b, "| `%s` | %s | %s | %s%s |\n", k.Name, defaultOf(k), valuesOf(k), cell(k.Doc), brokerKeyOf(k))
-		}
-		if len(inert) > 0 {
-			fmt.Fprintf(&b, "\nAccepted and checked, without effect yet: %s.\n", strings.Join(inert, ", "))
 		}
 	}
-	return b.String()
+	slices.Sort(ignored)
+	ignored = slices.DeleteFunc(slices.Compact(ignored), func(name string) bool { return described[name] })
+	b.WriteString(withoutEffectHead)
+	writeIgnored(&b, ignored)
+	return strings.ReplaceAll(b.String(), "´", "`")
+}
+
+// writeIgnored writes a row for each reason for which keys can be ignored.
+func writeIgnored(b *strings.Builder, names []string) {
+	const lossy = "only safe values are accepted"
+	byReason := map[string][]string{}
+	for _, name := range names {
+		why := whyHarmless(name)
+		if slices.ContainsFunc(lossyKeys, func(k lossyKey) bool { return k.name == name }) {
+			why = lossy
+		}
+		byReason[why] = append(byReason[why], "`"+name+"`")
+	}
+	for _, why := range slices.Sorted(maps.Keys(byReason)) {
+		fmt.Fprintf(b, "| %s | %s |\n", strings.Join(byReason[why], ", "), why)
+	}
+}
+
+// whyHarmless returns the first reason of the table harmless that covers a key.
+func whyHarmless(name string) string {
+	for _, group := range harmless {
+		for _, pattern := range strings.Fields(group.patterns) {
+			if ok, _ := path.Match(pattern, name); ok {
+				return group.why
+			}
+		}
+	}
+	return ""
 }
 
 func cell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
