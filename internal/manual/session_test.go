@@ -1,0 +1,125 @@
+package manual
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+const (
+	firstPort = 9092 // of lockstepd --dev
+	devNodes  = 3
+	devPorts  = 3 * devNodes // broker, controller and HTTP
+	patience  = 5 * time.Minute
+)
+
+// session runs commands as a reader of the README would, in the repository's root.
+type session struct {
+	owner *testing.T // stops the daemon when it ends
+	bin   string     // GOBIN, and the first entry of PATH
+	port  int        // stands in for firstPort
+	ports *strings.Replacer
+}
+
+func newSession(t *testing.T) *session {
+	s := &session{owner: t, bin: t.TempDir(), port: freePorts(t)}
+	var pairs []string
+	for i := range devPorts {
+		pairs = append(pairs, fmt.Sprint(":", firstPort+i), fmt.Sprint(":", s.port+i))
+	}
+	s.ports = strings.NewReplacer(pairs...)
+	return s
+}
+
+// freePorts returns the first of devPorts free ports in a row, below the ephemeral range.
+func freePorts(t *testing.T) int {
+	for range 100 {
+		if first := 10000 + rand.IntN(9000); areFree(first) {
+			return first
+		}
+	}
+	t.Fatal("no free ports between 10000 and 19000")
+	return 0
+}
+
+func areFree(first int) bool {
+	for i := range devPorts {
+		l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", first+i))
+		if err != nil {
+			return false
+		}
+		l.Close()
+	}
+	return true
+}
+
+// run runs a command of the README, or a cheaper one with the same flags, and returns its output.
+func (s *session) run(t *testing.T, command string) string {
+	switch {
+	case command == "make test": // this test is a part of it
+		return s.shell(t, "make -n test", 0)
+	case command == "make run":
+		recipe := s.shell(t, "make -n --no-print-directory run", 0)
+		return s.shell(t, strings.TrimSpace(recipe)+" --seeds 3", 0)
+	case strings.HasPrefix(command, "lockstepd --dev "):
+		return s.startDaemon(t, strings.Fields(command)[1:])
+	case strings.HasPrefix(command, "lockstep experiment "):
+		return s.shell(t, command+" --seeds 2", 0)
+	case strings.HasPrefix(command, "lockstep explain "):
+		return s.shell(t, command, 1) // a violation
+	case strings.Contains(command, "kcat "):
+		if _, err := exec.LookPath("kcat"); err != nil {
+			t.Skip("kcat is not installed")
+		}
+	}
+	return s.shell(t, s.ports.Replace(command), 0)
+}
+
+func (s *session) shell(t *testing.T, command string, wantCode int) string {
+	t.Helper()
+	cmd := exec.Command("sh", "-c", command)
+	cmd.Dir = root
+	cmd.Env = append(os.Environ(), "GOBIN="+s.bin, "PATH="+s.bin+":"+os.Getenv("PATH"))
+	output, err := cmd.CombinedOutput()
+	if cmd.ProcessState.ExitCode() != wantCode {
+		t.Fatalf("%s: %v, want exit code %d\n%s", command, err, wantCode, output)
+	}
+	return string(output)
+}
+
+// startDaemon returns the log up to the line with which the last node is ready.
+func (s *session) startDaemon(t *testing.T, args []string) string {
+	cmd := exec.Command(s.bin+"/lockstepd", append(args, "--port", strconv.Itoa(s.port))...)
+	cmd.Dir = s.owner.TempDir()
+	pipe, err := cmd.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd.Stderr = cmd.Stdout
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	s.owner.Cleanup(func() {
+		cmd.Process.Kill()
+		cmd.Wait()
+	})
+	defer time.AfterFunc(patience, func() { cmd.Process.Kill() }).Stop()
+	var log strings.Builder
+	for lines := bufio.NewScanner(pipe); lines.Scan(); {
+		fmt.Fprintln(&log, lines.Text())
+		if strings.Count(log.String(), "ready on") == devNodes {
+			go io.Copy(io.Discard, pipe)
+			return log.String()
+		}
+	}
+	t.Fatalf("lockstepd exited or hung before %d nodes were ready:\n%s", devNodes, &log)
+	return ""
+}
