@@ -45,6 +45,9 @@ func TestToolsMakeTopicsUsersAndACLs(t *testing.T) {
 	tool("principal=User:app, host=*, operation=WRITE", "kafka-acls.sh", "--add", "--allow-principal", "User:app", "--producer", "--topic", "orders")
 	eventually(t, "the ACL counts", func() bool { return write() == nil })
 	tool("operation=DESCRIBE", "kafka-acls.sh", "--list", "--topic", "orders")
+	tool("operation=READ", "kafka-acls.sh", "--add", "--allow-principal", "User:app", "--consumer", "--topic", "orders")
+	tool("operation=READ", "kafka-acls.sh", "--remove", "--allow-principal", "User:app", "--consumer", "--topic", "orders")
+	tool("operation=WRITE", "kafka-acls.sh", "--list", "--topic", "orders") // not a consumer's, so it stays
 	tool("removed (principal=User:app", "kafka-acls.sh", "--remove", "--force", "--topic", "orders", "--allow-principal", "User:app")
 	eventually(t, "its removal counts", func() bool { return write() != nil })
 	tool("Error", "kafka-acls.sh", "--remove")

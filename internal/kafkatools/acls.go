@@ -17,30 +17,40 @@ type aclsOptions struct {
 	add, remove, list, force, producer, consumer, cluster bool
 	allow, deny, allowHosts, denyHosts, operations        []string
 	topics, groups, transactionalIDs                      []string
-	pattern, servers, config                              string
+	pattern                                               string
 }
 
 // runACLs is "kafka-acls.sh".
 func runACLs(args []string, stdout, stderr io.Writer) int {
 	o := &aclsOptions{}
-	flags := newToolFlags("kafka-acls.sh", &o.servers, &o.config, stdout)
+	t := newTool("kafka-acls.sh", "(--add | --list | --remove) [flags]", stdout, stderr)
+	flags := t.flags
 	flags.BoolVar(&o.add, "add", false, "add ACLs")
 	flags.BoolVar(&o.remove, "remove", false, "remove the ACLs that match")
 	flags.BoolVar(&o.list, "list", false, "list the ACLs that match")
-	flags.BoolVar(&o.force, "force", false, "as for Kafka's tool, which asks before it removes; this one does not")
-	flags.BoolVar(&o.producer, "producer", false, "what a producer needs: Write, Describe and Create on its topics")
-	flags.BoolVar(&o.consumer, "consumer", false, "what a consumer needs: Read and Describe on its topics, Read on its groups")
-	flags.StringArrayVar(&o.allow, "allow-principal", nil, "who may, as `User:NAME`; may be repeated")
-	flags.StringArrayVar(&o.deny, "deny-principal", nil, "who may not")
-	flags.StringArrayVar(&o.allowHosts, "allow-host", nil, "from which `address`; default: any")
-	flags.StringArrayVar(&o.denyHosts, "deny-host", nil, "likewise")
-	flags.StringArrayVar(&o.operations, "operation", nil, "what: Read, Write, Describe, …; default: All; may be repeated")
-	flags.StringArrayVar(&o.topics, "topic", nil, "a topic's name; * is all; may be repeated")
-	flags.StringArrayVar(&o.groups, "group", nil, "a group's id")
-	flags.StringArrayVar(&o.transactionalIDs, "transactional-id", nil, "a transactional id")
-	flags.BoolVar(&o.cluster, "cluster", false, "the cluster itself")
-	flags.StringVar(&o.pattern, "resource-pattern-type", "literal", "literal or prefixed; with --list and --remove any and match, too")
-	return runTool(flags, args, &o.servers, &o.config, stderr, func(ctx context.Context, client *kgo.Client) error {
+	flags.BoolVar(&o.force, "force", false, "no effect: --remove never prompts for confirmation")
+	flags.BoolVar(&o.producer, "producer", false,
+		"the ACLs of a producer: Write, Describe and Create on its topics")
+	flags.BoolVar(&o.consumer, "consumer", false,
+		"the ACLs of a consumer: Read and Describe on its topics, Read on its groups")
+	flags.StringArrayVar(&o.allow, "allow-principal", nil, "`User:NAME` to allow; may be repeated")
+	flags.StringArrayVar(&o.deny, "deny-principal", nil, "`User:NAME` to deny; may be repeated")
+	flags.StringArrayVar(&o.allowHosts, "allow-host", nil, "client `address` to allow; default: any")
+	flags.StringArrayVar(&o.denyHosts, "deny-host", nil, "client `address` to deny; default: any")
+	flags.StringArrayVar(&o.operations, "operation", nil,
+		"`operation` such as Read, Write or Describe; default: All; may be repeated")
+	flags.StringArrayVar(&o.topics, "topic", nil, "topic `name`, or * for all; may be repeated")
+	flags.StringArrayVar(&o.groups, "group", nil, "group `id`; may be repeated")
+	flags.StringArrayVar(&o.transactionalIDs, "transactional-id", nil,
+		"transactional `id`; may be repeated")
+	flags.BoolVar(&o.cluster, "cluster", false, "the cluster resource")
+	flags.StringVar(&o.pattern, "resource-pattern-type", "literal",
+		"`type`: literal or prefixed; with --list and --remove also any or match")
+	check := func() error {
+		_, err := t.exactlyOne("add", "list", "remove")
+		return err
+	}
+	return t.main(args, check, func(ctx context.Context, client *kgo.Client) error {
 		return o.run(ctx, kadm.NewClient(client), stdout)
 	})
 }
@@ -51,10 +61,8 @@ func (o *aclsOptions) run(ctx context.Context, admin *kadm.Client, stdout io.Wri
 		return o.addACLs(ctx, admin, stdout)
 	case o.list:
 		return o.listACLs(ctx, admin, stdout)
-	case o.remove:
-		return o.removeACLs(ctx, admin, stdout)
 	}
-	return errors.New("one of --add, --list and --remove is needed")
+	return o.removeACLs(ctx, admin, stdout)
 }
 
 // grants are the ACLs to add, as one set for each kind of resource.
@@ -100,7 +108,8 @@ func (o *aclsOptions) grants() (all []*kadm.ACLBuilder, err error) {
 		}
 	}
 	if len(all) == 0 || len(o.allow)+len(o.deny) == 0 {
-		return nil, errors.New("--add needs a resource, as --topic, and --allow-principal or --deny-principal")
+		return nil, errors.New("a resource such as --topic is required, and " +
+			"--allow-principal or --deny-principal")
 	}
 	return all, nil
 }
@@ -159,7 +168,7 @@ func (o *aclsOptions) addACLs(ctx context.Context, admin *kadm.Client, stdout io
 }
 
 func tellACL(w io.Writer, done string, kind kmsg.ACLResourceType, name string, pattern kmsg.ACLResourcePatternType, principal, host string, operation kmsg.ACLOperation, permission kmsg.ACLPermissionType) {
-	fmt.Fprintf(w, "%s (principal=%s, host=%s, operation=%s, permissionType=%s) of resource (resourceType=%s, name=%s, patternType=%s)\n",
+	printf(w, "%s (principal=%s, host=%s, operation=%s, permissionType=%s) of resource (resourceType=%s, name=%s, patternType=%s)\n",
 		done, principal, host, operation, permission, kind, name, pattern)
 }
 
@@ -223,12 +232,25 @@ func (o *aclsOptions) listACLs(ctx context.Context, admin *kadm.Client, stdout i
 
 func (o *aclsOptions) removeACLs(ctx context.Context, admin *kadm.Client, stdout io.Writer) error {
 	if !o.namesResource() {
-		return errors.New("--remove needs a resource, as --topic")
+		return errors.New("--remove requires a resource such as --topic")
 	}
 	b, err := o.filter()
+	filters := []*kadm.ACLBuilder{b}
+	if o.producer || o.consumer { // only the operations that --add grants to that role
+		filters, err = o.grants()
+	}
 	if err != nil {
 		return err
 	}
+	for _, b := range filters {
+		if err := deleteACLs(ctx, admin, b, stdout); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func deleteACLs(ctx context.Context, admin *kadm.Client, b *kadm.ACLBuilder, stdout io.Writer) error {
 	results, err := admin.DeleteACLs(ctx, b)
 	if err != nil {
 		return err

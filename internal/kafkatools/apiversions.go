@@ -12,9 +12,10 @@ import (
 
 // runAPIVersions is "kafka-broker-api-versions.sh": whether each broker answers, and what it serves.
 func runAPIVersions(args []string, stdout, stderr io.Writer) int {
-	var servers, config string
-	flags := newToolFlags("kafka-broker-api-versions.sh", &servers, &config, stdout)
-	return runTool(flags, args, &servers, &config, stderr, func(ctx context.Context, client *kgo.Client) error {
+	t := newTool("kafka-broker-api-versions.sh", "[flags]", stdout, stderr)
+	t.failFast = true // as Kafka's, which health checks call for that reason
+	check := func() error { return nil }
+	return t.main(args, check, func(ctx context.Context, client *kgo.Client) error {
 		admin := kadm.NewClient(client)
 		brokers, err := admin.ListBrokers(ctx)
 		if err != nil {
@@ -29,11 +30,8 @@ func runAPIVersions(args []string, stdout, stderr io.Writer) int {
 			if v.Err != nil {
 				return fmt.Errorf("broker %d: %w", b.NodeID, v.Err)
 			}
-			rack := "null"
-			if b.Rack != nil {
-				rack = *b.Rack
-			}
-			fmt.Fprintf(stdout, "%s:%d (id: %d rack: %s isFenced: false) -> (\n", b.Host, b.Port, b.NodeID, rack)
+			printf(stdout, "%s:%d (id: %d rack: %s isFenced: false) -> (\n",
+				b.Host, b.Port, b.NodeID, orElse(b.Rack, "null"))
 			v.EachKeySorted(func(key, least, most int16) {
 				fmt.Fprintf(stdout, "\t%s(%d): %d to %d\n", kmsg.NameForKey(key), key, least, most)
 			})

@@ -1,69 +1,179 @@
 package kafkatools
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/lockstep/lockstep/core/auth"
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/textfile"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-type configsOptions struct {
-	alter, describe, byDefault  bool
-	kind, name, servers, config string
-	topic, user, broker         string // --topic NAME is --entity-type topics --entity-name NAME
-	addConfig, deleteConfig     string
+// entity is one --entity-type with its name. A quota can belong to two: a user and a client id.
+type entity struct {
+	kind  string
+	name  string // empty with named: the default entity
+	named bool   // false: all entities of the type
 }
 
-// runConfigs is "kafka-configs.sh", for users' passwords and for the configs of topics, brokers and groups.
+type configsTool struct {
+	*tool
+	kinds, names       []string // of --entity-type and --entity-name, paired by position
+	entities           []entity
+	addConfig, addFile string
+	deleteConfig       string
+	add                []setting
+	remove             []string
+}
+
+// runConfigs is "kafka-configs.sh".
 func runConfigs(args []string, stdout, stderr io.Writer) int {
-	o := &configsOptions{}
-	flags := newToolFlags("kafka-configs.sh", &o.servers, &o.config, stdout)
-	flags.BoolVar(&o.alter, "alter", false, "set or delete configs")
-	flags.BoolVar(&o.describe, "describe", false, "list the configs that were set")
-	flags.StringVar(&o.kind, "entity-type", "", "`users`, topics, brokers or groups")
-	flags.StringVar(&o.name, "entity-name", "", "whose configs")
-	flags.BoolVar(&o.byDefault, "entity-default", false, "those of all brokers")
-	flags.StringVar(&o.topic, "topic", "", "a topic's")
-	flags.StringVar(&o.user, "user", "", "a user's")
-	flags.StringVar(&o.broker, "broker", "", "a broker's")
-	flags.StringVar(&o.addConfig, "add-config", "", "`key=value,...`; a value with commas is in square brackets, as in SCRAM-SHA-512=[iterations=8192,password=PASSWORD]")
-	flags.StringVar(&o.deleteConfig, "delete-config", "", "`key,...`")
-	return runTool(flags, args, &o.servers, &o.config, stderr, func(ctx context.Context, client *kgo.Client) error {
-		return o.run(ctx, client, stdout)
+	const usage = "(--alter | --describe) --entity-type TYPE [flags]"
+	t := &configsTool{tool: newTool("kafka-configs.sh", usage, stdout, stderr)}
+	f := t.flags
+	f.Bool("alter", false, "set or delete configs, quotas or SCRAM credentials")
+	f.Bool("describe", false, "print the configs that were set")
+	f.Bool("all", false, "with --describe: also print static and default configs")
+	f.StringArrayVar(&t.kinds, "entity-type", nil, "`type`: "+strings.Join(entityTypes(), ", "))
+	f.Func("entity-name", "`name` of the entity", func(name string) error {
+		if t.names = append(t.names, name); name == "" {
+			return errors.New("the name is empty; for the default entity use --entity-default")
+		}
+		return nil
 	})
+	f.BoolFunc("entity-default", "the default of all brokers, users, clients or ips",
+		func(string) error {
+			t.names = append(t.names, "")
+			return nil
+		})
+	t.defineShorthands()
+	f.StringVar(&t.addConfig, "add-config", "", "`key=value,...`; put a value with commas in "+
+		"square brackets, as in SCRAM-SHA-512=[iterations=8192,password=PASSWORD]")
+	f.StringVar(&t.addFile, "add-config-file", "", "properties `file` with configs to set")
+	f.StringVar(&t.deleteConfig, "delete-config", "", "`key,...`")
+	return t.main(args, t.check, t.run)
 }
 
-func (o *configsOptions) run(ctx context.Context, client *kgo.Client, stdout io.Writer) error {
-	for _, short := range [][2]string{{o.topic, "topics"}, {o.user, "users"}, {o.broker, "brokers"}} {
-		if short[0] != "" {
-			o.name, o.kind = short[0], short[1]
+func entityTypes() []string {
+	return []string{
+		"topics", "brokers", "broker-loggers", "groups", "client-metrics", "users", "clients", "ips",
+	}
+}
+
+func hasQuotas(kind string) bool { return kind == "users" || kind == "clients" || kind == "ips" }
+
+func hasDefault(kind string) bool { return hasQuotas(kind) || kind == "brokers" }
+
+// defineShorthands defines --topic NAME, --user-defaults and so on.
+func (t *configsTool) defineShorthands() {
+	for _, kind := range entityTypes() {
+		flag := strings.TrimSuffix(kind, "s")
+		if kind == "client-metrics" {
+			flag = kind
+		}
+		t.flags.Func(flag, "same as --entity-type "+kind+" --entity-name `name`", func(name string) error {
+			if t.entities = append(t.entities, entity{kind, name, true}); name == "" {
+				return errors.New("the name is empty")
+			}
+			return nil
+		})
+		if hasDefault(kind) {
+			t.flags.BoolFunc(flag+"-defaults", "same as --entity-type "+kind+" --entity-default",
+				func(string) error {
+					t.entities = append(t.entities, entity{kind, "", true})
+					return nil
+				})
 		}
 	}
-	kinds := map[string]kmsg.ConfigResourceType{"topics": 2, "brokers": 4, "groups": 32, "users": 0}
-	kind, known := kinds[o.kind]
-	switch {
-	case !known:
-		return errors.New("--entity-type: users, topics, brokers or groups; Apache Kafka's own tools do more")
-	case o.alter == o.describe:
-		return errors.New("one of --alter and --describe is needed")
-	case o.name == "" && !(o.byDefault && o.kind == "brokers"):
-		return errors.New("--entity-name is needed")
-	case o.kind == "users":
-		return o.users(ctx, kadm.NewClient(client), stdout)
-	case o.describe:
-		return o.describeConfigs(ctx, client, kind, stdout)
-	}
-	return o.alterConfigs(ctx, client, kind, stdout)
 }
+
+func (t *configsTool) check() error {
+	_, err := t.exactlyOne("alter", "describe")
+	return cmp.Or(err, t.onlyWith("alter", "add-config", "add-config-file", "delete-config"),
+		t.resolveEntities(), t.readChanges())
+}
+
+func (t *configsTool) resolveEntities() error {
+	if len(t.names) > len(t.kinds) {
+		return errors.New("each --entity-name and --entity-default requires an --entity-type")
+	}
+	for i, kind := range t.kinds {
+		if i < len(t.names) {
+			t.entities = append(t.entities, entity{kind, t.names[i], true})
+		} else if !slices.ContainsFunc(t.entities, func(e entity) bool { return e.kind == kind }) {
+			t.entities = append(t.entities, entity{kind: kind})
+		}
+	}
+	var kinds []string
+	for _, e := range t.entities {
+		switch {
+		case !slices.Contains(entityTypes(), e.kind):
+			return fmt.Errorf("--entity-type %s: not one of %s", e.kind, strings.Join(entityTypes(), ", "))
+		case e.named && e.name == "" && !hasDefault(e.kind):
+			return fmt.Errorf("--entity-default does not apply to %s", e.kind)
+		case !e.named && (t.has("alter") || !hasDefault(e.kind) && e.kind != "topics"):
+			return fmt.Errorf("--entity-type %s requires --entity-name", e.kind)
+		}
+		kinds = append(kinds, e.kind)
+	}
+	if slices.Sort(kinds); len(kinds) != 1 && !slices.Equal(kinds, []string{"clients", "users"}) {
+		return errors.New("one --entity-type is required, or users together with clients")
+	}
+	return nil
+}
+
+func (t *configsTool) readChanges() (err error) {
+	if t.add, err = parseSettings(t.addConfig); err != nil {
+		return err
+	}
+	if t.addFile != "" {
+		text, err := textfile.Read(t.addFile)
+		if err != nil {
+			return err
+		}
+		props, err := config.ParseProperties(t.addFile, text)
+		if err != nil {
+			return err
+		}
+		for _, p := range props {
+			t.add = append(t.add, setting{p.Key, p.Value})
+		}
+	}
+	t.remove = splitList(t.deleteConfig)
+	if t.has("alter") && len(t.add)+len(t.remove) == 0 {
+		return errors.New("--alter requires --add-config, --add-config-file or --delete-config")
+	}
+	return nil
+}
+
+func (t *configsTool) run(ctx context.Context, client *kgo.Client) (err error) {
+	first := t.entities[0]
+	switch {
+	case t.has("describe") && hasQuotas(first.kind):
+		return t.describeClients(ctx, client)
+	case t.has("describe"):
+		return t.describeResources(ctx, client, first)
+	case hasQuotas(first.kind):
+		err = t.alterClients(ctx, client)
+	default:
+		err = t.alterResource(ctx, client, first)
+	}
+	switch {
+	case err != nil:
+	case first.name == "":
+		printf(t.stdout, "Completed updating default config for %s in the cluster.\n", first.kind)
+	default:
+		printf(t.stdout, "Completed updating config for %s %s.\n", singular(first.kind), first.name)
+	}
+	return err
+}
+
+func singular(kind string) string { return strings.TrimSuffix(kind, "s") }
 
 // setting is a part of --add-config.
 type setting struct{ key, value string }
@@ -88,130 +198,4 @@ func parseSettings(text string) (all []setting, err error) {
 		all, text = append(all, setting{strings.TrimSpace(key), value}), more
 	}
 	return all, nil
-}
-
-// keysToDelete are those of --delete-config.
-func (o *configsOptions) keysToDelete() []string {
-	return slices.DeleteFunc(strings.Split(o.deleteConfig, ","), func(key string) bool { return key == "" })
-}
-
-func (o *configsOptions) users(ctx context.Context, admin *kadm.Client, stdout io.Writer) error {
-	if o.describe {
-		found, err := admin.DescribeUserSCRAMs(ctx, o.name)
-		if err == nil {
-			err = found.Error()
-		}
-		if err != nil {
-			return err
-		}
-		for _, c := range found[o.name].CredInfos {
-			fmt.Fprintf(stdout, "SCRAM credential configs for user-principal '%s' are %s=iterations=%d\n", o.name, c.Mechanism, c.Iterations)
-		}
-		return nil
-	}
-	mechanisms := map[string]kadm.ScramMechanism{auth.ScramSHA256: kadm.ScramSha256, auth.ScramSHA512: kadm.ScramSha512}
-	settings, err := parseSettings(o.addConfig)
-	if err != nil {
-		return err
-	}
-	var upsert []kadm.UpsertSCRAM
-	for _, s := range settings {
-		u := kadm.UpsertSCRAM{User: o.name, Mechanism: mechanisms[s.key], Iterations: auth.MinIterations}
-		for part := range strings.SplitSeq(s.value, ",") {
-			switch key, value, _ := strings.Cut(part, "="); key {
-			case "password":
-				u.Password = value
-			case "iterations":
-				n, err := strconv.ParseInt(value, 10, 32)
-				if err != nil {
-					return errors.New("--add-config: iterations are a number")
-				}
-				u.Iterations = int32(n)
-			}
-		}
-		if u.Mechanism == 0 || u.Password == "" {
-			return errors.New("--add-config: for users it is SCRAM-SHA-256=[password=PASSWORD] or the same with 512")
-		}
-		upsert = append(upsert, u)
-	}
-	var remove []kadm.DeleteSCRAM
-	for _, key := range o.keysToDelete() {
-		remove = append(remove, kadm.DeleteSCRAM{User: o.name, Mechanism: mechanisms[key]})
-	}
-	altered, err := admin.AlterUserSCRAMs(ctx, remove, upsert)
-	if err == nil {
-		err = altered.Error()
-	}
-	if err == nil {
-		fmt.Fprintf(stdout, "Completed updating config for user %s.\n", o.name)
-	}
-	return err
-}
-
-func (o *configsOptions) alterConfigs(ctx context.Context, client *kgo.Client, kind kmsg.ConfigResourceType, stdout io.Writer) error {
-	settings, err := parseSettings(o.addConfig)
-	if err != nil {
-		return err
-	}
-	x := kmsg.NewIncrementalAlterConfigsRequestResource()
-	x.ResourceType, x.ResourceName = kind, o.name
-	add := func(key string, value *string, op kmsg.IncrementalAlterConfigOp) {
-		c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-		c.Name, c.Value, c.Op = key, value, op
-		x.Configs = append(x.Configs, c)
-	}
-	for _, s := range settings {
-		add(s.key, &s.value, kmsg.IncrementalAlterConfigOpSet)
-	}
-	for _, key := range o.keysToDelete() {
-		add(key, nil, kmsg.IncrementalAlterConfigOpDelete)
-	}
-	if len(x.Configs) == 0 {
-		return errors.New("--alter needs --add-config or --delete-config")
-	}
-	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	req.Resources = append(req.Resources, x)
-	resp, err := req.RequestWith(ctx, client)
-	if err != nil {
-		return err
-	}
-	for _, r := range resp.Resources {
-		if err := kerr.ErrorForCode(r.ErrorCode); err != nil {
-			message := ""
-			if r.ErrorMessage != nil {
-				message = *r.ErrorMessage
-			}
-			return fmt.Errorf("%w %s", err, message)
-		}
-	}
-	fmt.Fprintf(stdout, "Completed updating config for %s %s.\n", strings.TrimSuffix(o.kind, "s"), o.name)
-	return nil
-}
-
-func (o *configsOptions) describeConfigs(ctx context.Context, client *kgo.Client, kind kmsg.ConfigResourceType, stdout io.Writer) error {
-	x := kmsg.NewDescribeConfigsRequestResource()
-	x.ResourceType, x.ResourceName = kind, o.name
-	req := kmsg.NewPtrDescribeConfigsRequest()
-	req.Resources = append(req.Resources, x)
-	resp, err := req.RequestWith(ctx, client)
-	if err != nil {
-		return err
-	}
-	for _, r := range resp.Resources {
-		if err := kerr.ErrorForCode(r.ErrorCode); err != nil {
-			return err
-		}
-		fmt.Fprintf(stdout, "Dynamic configs for %s %s are:\n", strings.TrimSuffix(o.kind, "s"), o.name)
-		for _, c := range r.Configs {
-			if c.Source == kmsg.ConfigSourceDefaultConfig || c.Source == kmsg.ConfigSourceStaticBrokerConfig {
-				continue
-			}
-			value := "(secret)"
-			if c.Value != nil {
-				value = *c.Value
-			}
-			fmt.Fprintf(stdout, "  %s=%s\n", c.Name, value)
-		}
-	}
-	return nil
 }

@@ -1,5 +1,5 @@
 // Package kafkatools has Kafka's command-line tools for containers and machines without Java.
-// Their flags and output are Kafka's.
+// Their flags and output are Kafka's; docs/tools.md lists the differences.
 package kafkatools
 
 import (
@@ -10,9 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/clientconfig"
 	"github.com/lockstep/lockstep/internal/exitcode"
+	"github.com/lockstep/lockstep/internal/safetext"
 	"github.com/spf13/pflag"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -22,52 +23,137 @@ type Command = func(args []string, stdout, stderr io.Writer) int
 // Commands returns the tools by the names of Kafka's scripts.
 func Commands() map[string]Command {
 	return map[string]Command{
-		"kafka-topics.sh":              runTopics,
-		"kafka-configs.sh":             runConfigs,
 		"kafka-acls.sh":                runACLs,
 		"kafka-broker-api-versions.sh": runAPIVersions,
+		"kafka-cluster.sh":             runCluster,
+		"kafka-configs.sh":             runConfigs,
+		"kafka-consumer-groups.sh":     runConsumerGroups,
+		"kafka-metadata-quorum.sh":     runMetadataQuorum,
+		"kafka-topics.sh":              runTopics,
 	}
 }
 
-const toolPatience = 60 * time.Second // as Kafka's tools wait
+// tool is what all tools have in common: flags, a connection, and output.
+type tool struct {
+	flags          *pflag.FlagSet
+	stdout, stderr io.Writer
 
-func newToolFlags(name string, servers, config *string, stdout io.Writer) *pflag.FlagSet {
-	flags := pflag.NewFlagSet(name, pflag.ContinueOnError)
-	flags.SetOutput(stdout) // of --help alone
-	flags.StringVar(servers, "bootstrap-server", "", "brokers: `host:port,...`")
-	flags.StringVar(config, "command-config", "", "a `file` that says how to log in")
-	return flags
+	servers, controllers, commandConfig string
+
+	timeout  time.Duration // of the whole command; 0: default.api.timeout.ms
+	failFast bool          // do not wait for a server to start
+	options  []kgo.Opt     // from commandConfig
 }
 
-func runTool(flags *pflag.FlagSet, args []string, servers, config *string, stderr io.Writer, run func(context.Context, *kgo.Client) error) int {
-	err := flags.Parse(args)
+// newTool defines the common flags. usage is what follows the name in the help.
+func newTool(name, usage string, stdout, stderr io.Writer) *tool {
+	t := &tool{flags: pflag.NewFlagSet(name, pflag.ContinueOnError), stdout: stdout, stderr: stderr}
+	t.flags.SetOutput(stdout)
+	t.flags.Usage = func() {
+		fmt.Fprintf(stdout, "Usage: %s --bootstrap-server HOST:PORT %s\n\n%s",
+			name, usage, t.flags.FlagUsagesWrapped(100))
+	}
+	t.flags.StringVarP(&t.servers, "bootstrap-server", "b", "", "brokers: `host:port,...`")
+	t.flags.StringVarP(&t.commandConfig, "command-config", "c", "",
+		"`file` with client properties, such as TLS and SASL settings")
+	return t
+}
+
+// acceptControllers is for tools whose requests a controller's listener serves.
+func (t *tool) acceptControllers() {
+	t.flags.StringVarP(&t.controllers, "bootstrap-controller", "C", "",
+		"controllers, instead of brokers: `host:port,...`")
+}
+
+// main parses the flags, checks them before it connects, and runs the tool. As in Kafka, a wrong
+// command line has the same exit code as any other failure.
+func (t *tool) main(
+	args []string, check func() error, run func(context.Context, *kgo.Client) error,
+) int {
+	err := t.flags.Parse(args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return exitcode.OK
 	}
-	if err == nil && *servers == "" {
-		err = errors.New("--bootstrap-server is needed")
-	}
-	var opts []kgo.Opt
 	if err == nil {
-		opts, err = clientconfig.FromFile(*config)
+		err = check()
 	}
 	if err == nil {
-		var client *kgo.Client
-		if client, err = kgo.NewClient(append(opts, kgo.SeedBrokers(strings.Split(*servers, ",")...), kgo.RetryTimeout(toolPatience))...); err == nil {
-			defer client.Close()
-			ctx, cancel := context.WithTimeout(context.Background(), toolPatience)
-			defer cancel()
-			err = run(ctx, client)
-		}
+		err = t.withClient(run)
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "Error while executing %s: %v\n", flags.Name(), Explain(err))
+		printf(t.stderr, "Error while executing %s: %v\n", t.flags.Name(), Explain(err))
 		return exitcode.Failed
 	}
 	return exitcode.OK
 }
 
-// Explain adds what the client cannot know: the client takes a port that serves none of its requests for one that wants a login.
+// given returns the named flags that are on the command line. --flag=false does not count.
+func (t *tool) given(names ...string) (found []string) {
+	for _, name := range names {
+		f := t.flags.Lookup(name)
+		if f.Changed && (f.Value.Type() != "bool" || f.Value.String() == "true") {
+			found = append(found, name)
+		}
+	}
+	return found
+}
+
+func (t *tool) has(names ...string) bool { return len(t.given(names...)) > 0 }
+
+// exactlyOne returns the one of the named flags that is on the command line.
+func (t *tool) exactlyOne(names ...string) (string, error) {
+	found := t.given(names...)
+	if len(found) != 1 {
+		return "", fmt.Errorf("exactly one of --%s is required", strings.Join(names, ", --"))
+	}
+	return found[0], nil
+}
+
+// onlyWith rejects flags that the action would ignore.
+func (t *tool) onlyWith(action string, names ...string) error {
+	if found := t.given(names...); len(found) > 0 && !t.has(action) {
+		return fmt.Errorf("--%s requires --%s", found[0], action)
+	}
+	return nil
+}
+
+// printf prints with strings and errors escaped: clients choose names, and brokers repeat them.
+func printf(w io.Writer, format string, args ...any) {
+	escaped := make([]any, len(args))
+	for i, arg := range args {
+		switch arg := arg.(type) {
+		case string:
+			escaped[i] = safetext.Line(arg)
+		case error:
+			escaped[i] = safetext.Line(arg.Error())
+		default:
+			escaped[i] = arg
+		}
+	}
+	fmt.Fprintf(w, format, escaped...)
+}
+
+// responseError is the error of a response with the broker's message, or nil.
+func responseError(code int16, message *string) error {
+	return withMessage(kerr.ErrorForCode(code), orElse(message, ""))
+}
+
+func withMessage(err error, message string) error {
+	if err == nil || message == "" {
+		return err
+	}
+	return fmt.Errorf("%w %s", err, message)
+}
+
+func orElse(s *string, fallback string) string {
+	if s == nil {
+		return fallback
+	}
+	return *s
+}
+
+// Explain adds a cause that the client library cannot know: it takes a port that closes the
+// connection after the first request for one that requires authentication.
 func Explain(err error) error {
 	var closed *kgo.ErrFirstReadEOF
 	if errors.As(err, &closed) {

@@ -1,0 +1,177 @@
+package kafkatools
+
+import (
+	"cmp"
+	"context"
+	"encoding/csv"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/lockstep/lockstep/internal/safetext"
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+// resetOffsets plans for all groups before it commits for any, so that a wrong topic or a
+// partition without a leader changes nothing.
+func (t *groupsTool) resetOffsets(ctx context.Context, groups []*consumerGroup) (err error) {
+	if !t.has("dry-run", "execute") {
+		fmt.Fprintln(t.stderr, "WARN: No offset is changed without --execute.")
+	}
+	plans := make([]offsetPlan, len(groups))
+	for i, g := range groups {
+		if g.state != "Empty" && g.state != "Dead" {
+			t.reportGroup("Assignments can only be reset if the group '%s' is inactive, "+
+				"but the current state is %s.", g.id, g.state)
+		} else if plans[i], err = t.plan(ctx, g.id); err != nil {
+			return fmt.Errorf("group %s: %w", g.id, err)
+		}
+	}
+	out := table{columns: []column{{"GROUP", 15}, {"TOPIC", 15}, {"PARTITION", 10}, {"NEW-OFFSET", 0}}}
+	for i, g := range groups {
+		if err = t.commit(ctx, g.id, plans[i]); err != nil {
+			break // the output has the groups that were reset
+		}
+		for _, p := range slices.SortedFunc(maps.Keys(plans[i]), topicPartition.compare) {
+			out.add(g.id, p.topic, p.index, plans[i][p])
+		}
+	}
+	if t.has("export") {
+		return cmp.Or(err, t.export(&out))
+	}
+	t.show(&out)
+	return err
+}
+
+func (t *groupsTool) commit(ctx context.Context, group string, plan offsetPlan) error {
+	if !t.has("execute") || len(plan) == 0 {
+		return nil
+	}
+	var offsets kadm.Offsets
+	for p, offset := range plan {
+		offsets.AddOffset(p.topic, p.index, offset, -1)
+	}
+	if err := t.admin.CommitAllOffsets(ctx, group, offsets); err != nil {
+		return fmt.Errorf("committing the offsets of group %s: %w", group, err)
+	}
+	return nil
+}
+
+// export prints what --from-file reads. As in Kafka, the lines of a single --group omit it.
+func (t *groupsTool) export(out *table) error {
+	if t.has("group") && len(t.groups) == 1 {
+		out.without("GROUP")
+	}
+	w := csv.NewWriter(t.stdout)
+	var lines [][]string
+	for _, row := range out.rows {
+		var line []string
+		for _, cell := range row {
+			line = append(line, safetext.Line(fmt.Sprint(cell)))
+		}
+		lines = append(lines, line)
+	}
+	return w.WriteAll(lines)
+}
+
+// plan computes a group's new offsets.
+func (t *groupsTool) plan(ctx context.Context, group string) (offsetPlan, error) {
+	committed, err := t.committed(ctx, group)
+	if err != nil {
+		return nil, err
+	}
+	o := &t.reset
+	fromFile := o.plans[safetext.Line(group)]
+	var partitions []topicPartition
+	switch {
+	case o.scenario == "from-file":
+		if partitions = slices.SortedFunc(maps.Keys(fromFile), topicPartition.compare); fromFile == nil {
+			t.reportGroup("No reset plan for group %s found.", group)
+		}
+	case t.has("all-topics"):
+		partitions = slices.SortedFunc(maps.Keys(committed), topicPartition.compare)
+	default:
+		if partitions, err = t.namedPartitions(ctx); err != nil {
+			return nil, err
+		}
+	}
+	logs, err := t.logRanges(ctx, partitions)
+	if err != nil {
+		return nil, err
+	}
+	plan := offsetPlan{}
+	for _, p := range partitions {
+		current, isCommitted := committed[p]
+		switch log := logs[p]; {
+		case o.scenario == "to-earliest":
+			plan[p] = log.start
+		case o.scenario == "to-current" && isCommitted:
+			plan[p] = current.At
+		case o.scenario == "to-offset":
+			plan[p] = t.clamp(p, o.offset, log)
+		case o.scenario == "from-file":
+			plan[p] = t.clamp(p, fromFile[p], log)
+		case o.scenario == "shift-by" && !isCommitted:
+			return nil, fmt.Errorf("cannot shift partition %s: it has no committed offset", p)
+		case o.scenario == "shift-by":
+			plan[p] = t.clamp(p, current.At+min(o.shift, math.MaxInt64-current.At), log)
+		case log.atTime >= 0:
+			plan[p] = log.atTime
+		default:
+			if plan[p] = log.end; t.has("to-datetime", "by-duration") {
+				printf(t.stderr, "Warn: %s has no record at or after that time; using its latest offset.\n",
+					p.String())
+			}
+		}
+	}
+	return plan, nil
+}
+
+// logRange is the offsets of a partition that a reset depends on.
+type logRange struct {
+	start, end int64
+	atTime     int64 // of the first record at or after the requested time; -1: none
+}
+
+func (t *groupsTool) logRanges(
+	ctx context.Context, partitions []topicPartition,
+) (map[topicPartition]logRange, error) {
+	available, err := t.withLeader(ctx, partitions)
+	if err != nil {
+		return nil, err
+	}
+	for i, p := range partitions {
+		if i == len(available) || available[i] != p {
+			return nil, fmt.Errorf("partition %s does not exist or has no leader", p)
+		}
+	}
+	starts, err := t.listOffsets(ctx, partitions, earliestOffset)
+	if err != nil {
+		return nil, err
+	}
+	// The end comes before the time: a record that arrives in between is then not skipped.
+	ends, err := t.listOffsets(ctx, partitions, latestOffset)
+	var atTime map[topicPartition]int64
+	if err == nil && t.has("to-datetime", "by-duration") {
+		atTime, err = t.listOffsets(ctx, partitions, t.reset.timestamp)
+	}
+	ranges := map[topicPartition]logRange{}
+	for _, p := range partitions {
+		at, found := atTime[p]
+		if !found {
+			at = -1
+		}
+		ranges[p] = logRange{starts[p], ends[p], at}
+	}
+	return ranges, err
+}
+
+func (t *groupsTool) clamp(p topicPartition, offset int64, log logRange) int64 {
+	clamped := min(max(offset, log.start), log.end)
+	if clamped != offset {
+		printf(t.stderr, "Warn: offset %d is outside %s, which has %d to %d; using %d.\n",
+			offset, p.String(), log.start, log.end, clamped)
+	}
+	return clamped
+}
