@@ -10,17 +10,19 @@ import (
 func acksLevels() *Experiment {
 	e := &Experiment{
 		Name: "acks", Varies: "acks", Mutant: "K15", Quick: 8,
-		Question: "What does waiting for more acknowledgements cost, and what does it save?",
-		Columns:  []Column{p50("p50 (ms)", 0), lost("lost", 0), unavailable("writes wait (s)", 0)},
+		Question: "The leader loses power. What does each acks setting cost, and what does it " +
+			"save?",
+		Columns: []Column{p50("p50 (ms)", 0), lost("lost", 0), unavailable("writes wait (s)", 0)},
 		Shape: []Claim{
-			{"Latency: none, then the leader, then all.", func(t *Table) bool {
+			{"Latency rises from acks=0 to acks=1 to acks=all.", func(t *Table) bool {
 				return t.At("0", "p50 (ms)") < t.At("1", "p50 (ms)") &&
 					t.At("1", "p50 (ms)") < t.At("all", "p50 (ms)")
 			}},
-			{"Loss: most with 0, some with 1, nothing with all.", func(t *Table) bool {
-				return t.At("0", "lost") > 3*t.At("1", "lost") && t.At("1", "lost") > 0 &&
-					t.At("all", "lost") == 0
-			}},
+			{"acks=0 loses the most records, acks=1 a few, and acks=all none.",
+				func(t *Table) bool {
+					return t.At("0", "lost") > 3*t.At("1", "lost") && t.At("1", "lost") > 0 &&
+						t.At("all", "lost") == 0
+				}},
 		},
 	}
 	for _, acks := range []int{acksNone, acksOne, acksAll} {

@@ -3,7 +3,7 @@ package experiments
 // All are the experiments, in the order of the documentation.
 func All() []*Experiment {
 	return []*Experiment{
-		capPoints(), lossTable(),
+		capPoints(), durability(), lossTable(),
 
 		// Replication.
 		rf1Outage(), failover(), replicationFactor(), minInsync(), ambiguousError(), isrLag(),

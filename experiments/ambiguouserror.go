@@ -17,8 +17,8 @@ func ambiguousError() *Experiment {
 		}
 	}
 	return &Experiment{
-		Name: "ambiguous-error", Varies: "the producer is told", Mutant: "M16",
-		Question: "A write fails. Is the record absent?",
+		Name: "ambiguous-error", Varies: "error", Mutant: "M16",
+		Question: "A produce request fails. Does that prove that the record is not in the log?",
 		Cases: []Case{
 			{"disconnected", when(func(p *Plan) {
 				for i := range 20 {
@@ -40,11 +40,12 @@ func ambiguousError() *Experiment {
 		Columns: []Column{refused("errors", 0), again("records that were there", 0),
 			lost("lost", 0)},
 		Shape: []Claim{
-			{"Each of these errors may be told of a record that is there.", func(t *Table) bool {
-				return t.least("records that were there") > 0
-			}},
-			{"Nor do they prove that it is there: some connections end too early, and most " +
-				"leaders look at the ISR first.",
+			{"No: each of these errors can be returned for a record that was written.",
+				func(t *Table) bool {
+					return t.least("records that were there") > 0
+				}},
+			{"Nor does an error prove that it was written: a connection may close before the " +
+				"request arrives, and the leader checks the ISR before it appends.",
 				func(t *Table) bool {
 					there := func(name string) float64 {
 						return t.At(name, "records that were there") / t.At(name, "errors")

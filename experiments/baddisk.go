@@ -19,7 +19,8 @@ func badDisk() *Experiment {
 	}
 	return &Experiment{
 		Name: "bad-disk", Varies: "the leader's disk", Mutant: "K14", Seeds: 50,
-		Question: "A disk returns other bytes than were written. Does anybody read them?",
+		Question: "The leader's disk fails, or corrupts records while the broker is down. Do " +
+			"consumers receive corrupt records?",
 		Cases: []Case{
 			{"a bit flips", spoiled(sim.BitRot, 3)},
 			{"a write lands elsewhere", spoiled(sim.MisdirectedWrite, 0)},
@@ -27,11 +28,11 @@ func badDisk() *Experiment {
 		},
 		Columns: []Column{unavailable(wait, 0), unread("reads wait (s)", 0), lost("lost", 0)},
 		Shape: []Claim{
-			{"No: checksums find the damage, and the other replicas have the records.",
+			{"No: checksums detect the corruption, and the other replicas have the records.",
 				func(t *Table) bool {
 					return t.most("lost") == 0
 				}},
-			{"It costs a failover, as any crash.", func(t *Table) bool {
+			{"Clients wait for one failover, as after any crash.", func(t *Table) bool {
 				return t.least(wait) > 5 && t.most(wait) < 16
 			}},
 		},

@@ -54,16 +54,15 @@ func (o *opinion) verdict(measured map[string]*Table) string {
 }
 
 // ClaimsDoc is what Claims does, in a line.
-const ClaimsDoc = "What is so of common claims? Writes docs/CLAIMS.md, which says what runs have " +
-	"shown."
+const ClaimsDoc = "Which common claims about Kafka are true? Prints docs/CLAIMS.md."
 
 // Claims judges all opinions as a command, and returns the exit code.
 func Claims(args []string, out, errOut io.Writer, interrupted func() bool) int {
 	o, seeds := Options{From: 1, Interrupted: interrupted}, uint64(0)
 	f := pflag.NewFlagSet("claims", pflag.ContinueOnError)
 	f.SetOutput(errOut)
-	f.Uint64Var(&seeds, "seeds", 50, "how many seeds to run of each case, at most")
-	f.IntVar(&o.Workers, "workers", runtime.NumCPU(), "how many runs at once")
+	f.Uint64Var(&seeds, "seeds", 50, "maximum number of seeds for each case")
+	f.IntVar(&o.Workers, "workers", runtime.NumCPU(), "number of concurrent runs")
 	f.Usage = func() {
 		fmt.Fprintf(errOut, "usage: lockstep experiment claims >docs/CLAIMS.md\n%s", f.FlagUsages())
 	}
@@ -72,7 +71,7 @@ func Claims(args []string, out, errOut io.Writer, interrupted func() bool) int {
 		return present.ExitOK
 	case err != nil || f.NArg() > 0 || seeds < 1 || o.Workers < 1:
 		fmt.Fprintln(errOut,
-			"lockstep: claims takes flags only, and at least one seed and one worker")
+			"lockstep: claims accepts only flags; --seeds and --workers must be at least 1")
 		return present.ExitUsage
 	}
 	measured := map[string]*Table{}
@@ -111,11 +110,12 @@ func judged() (names []string) {
 
 const claimsHead = `# Common claims about Kafka
 
-Runs of the production core in the simulator judge each claim, up to %d seeds a case. In brackets
-is where a number lies at 95 %%. ` + "`lockstep replay 'LINK'`" + ` plays a run that shows it, and the
-page of ` + "`make play`" + ` opens the same link. The [experiments](experiments.md) tell more.
+Runs of the production core in the simulator check each claim, with up to %d seeds per case.
+Brackets are 95 %% confidence intervals. ` + "`lockstep replay 'LINK'`" + ` replays one run that shows the
+result, and the web UI (` + "`make play`" + `) opens the same link. The [experiments](experiments.md) have more.
+If all N runs show 0, another result may still occur with a probability of up to 3/N.
 
-` + "`lockstep experiment claims >docs/CLAIMS.md`" + ` writes this page.
+` + "`lockstep experiment claims >docs/CLAIMS.md`" + ` generates this file.
 `
 
 // writeClaims writes the page.
@@ -129,7 +129,7 @@ func writeClaims(w io.Writer, measured map[string]*Table, seeds uint64) {
 			continue
 		}
 		shown := o.cells[0]
-		fmt.Fprintf(w, "\n`lockstep experiment %s`, and a run of it:\n\n    lockstep replay '%s'\n",
+		fmt.Fprintf(w, "\n`lockstep experiment %s`, and one of its runs:\n\n    lockstep replay '%s'\n",
 			shown.experiment, measured[shown.experiment].link(shown))
 	}
 }

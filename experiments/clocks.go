@@ -24,7 +24,7 @@ func clocks() *Experiment {
 	}
 	return &Experiment{
 		Name: "clocks", Varies: "the leader's clock", Mutant: "X46", Seeds: 50, Traced: true,
-		Question: "What depends on a broker's clock?",
+		Question: "What depends on a broker's wall clock?",
 		Cases: []Case{
 			{"is right", clock(sim.Kill, 0)},
 			{"is 50 minutes behind", clock(sim.ClockOffset, -50*60*1000)},
@@ -36,10 +36,11 @@ func clocks() *Experiment {
 			{gone, func(r *Run) float64 { return float64(r.Events.retained()) }, Mean},
 		},
 		Shape: []Claim{
-			{"Neither service nor safety.", func(t *Table) bool {
-				return t.most("writes wait (s)") < 0.5 && t.most("lost") == 0
-			}},
-			{"But retention: with a clock that is ahead, records go before their time.",
+			{"Neither availability nor durability, for an error of up to 50 minutes.",
+				func(t *Table) bool {
+					return t.most("writes wait (s)") < 0.5 && t.most("lost") == 0
+				}},
+			{"Retention does: a broker whose clock is ahead deletes records early.",
 				func(t *Table) bool {
 					return t.At("is 50 minutes ahead", gone) > 50 &&
 						t.At("is right", gone)+t.At("is 50 minutes behind", gone) == 0

@@ -5,10 +5,12 @@ import (
 	"io"
 	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/lockstep/lockstep/experiments/present"
 	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/table"
 	"github.com/spf13/pflag"
 )
 
@@ -28,18 +30,19 @@ func (e *Experiment) Main(args []string, out, errOut io.Writer, interrupted func
 	f := pflag.NewFlagSet(e.Name, pflag.ContinueOnError)
 	f.SetOutput(errOut)
 	f.SortFlags = false
-	f.Uint64Var(&o.Seeds, "seeds", e.seeds(), "how many seeds to run of each case")
-	f.Uint64Var(&o.From, "seed-from", 1, "the first of them")
-	f.IntVar(&o.Workers, "workers", runtime.NumCPU(), "how many runs at once")
+	f.Uint64Var(&o.Seeds, "seeds", e.seeds(), "number of seeds to run for each case")
+	f.Uint64Var(&o.From, "seed-from", 1, "first seed")
+	f.IntVar(&o.Workers, "workers", runtime.NumCPU(), "number of concurrent runs")
 	f.Var((*electionrule.Flag)(&o.ElectionRule), "election-rule", electionrule.Usage)
 	f.BoolVar(&o.JSON, "json", false, "print the table as JSON")
-	f.StringVar(&o.SVG, "svg", "", "draw the picture into this file")
+	f.StringVar(&o.SVG, "svg", "", "write the picture to this `file`")
 	f.BoolVar(&o.schedule, "schedule", false,
-		"print the first seed's schedules, for lockstep replay FILE, and run nothing")
-	f.StringVar(&o.name, "case", "", "with --schedule: only of this case")
+		"only print the first seed's schedules, for lockstep replay FILE")
+	f.StringVar(&o.name, "case", "", "with --schedule: only the case with this `name`")
 	f.Usage = func() {
-		fmt.Fprintf(errOut, "usage: lockstep experiment %s [--seeds N]\n%s\n%s", e.Name, e.Question,
-			f.FlagUsages())
+		fmt.Fprintf(errOut, "usage: lockstep experiment %s [--seeds N]\n", e.Name)
+		table.Paragraph(errOut, "", e.Question)
+		fmt.Fprint(errOut, f.FlagUsagesWrapped(table.Width(errOut)))
 	}
 	err := f.Parse(args)
 	switch {
@@ -70,26 +73,38 @@ func (e *Experiment) seeds() uint64 {
 
 func (o *flags) check(args []string) error {
 	switch {
-	case len(args) > 0 || o.Workers < 1 || o.Seeds < 1:
-		return fmt.Errorf("an experiment takes flags only, and at least one seed and one worker")
+	case len(args) > 0:
+		return fmt.Errorf("unexpected argument %q: an experiment accepts only flags", args[0])
+	case o.Workers < 1 || o.Seeds < 1:
+		return fmt.Errorf("--seeds %d, --workers %d: both must be at least 1", o.Seeds, o.Workers)
 	case o.name != "" && !o.schedule:
-		return fmt.Errorf("--case is for --schedule; an experiment compares all of its cases")
+		return fmt.Errorf("--case %q needs --schedule: an experiment always runs all cases", o.name)
 	}
 	return nil
 }
 
 func (e *Experiment) printSchedules(out io.Writer, o *flags) error {
-	if o.name != "" && !slices.ContainsFunc(e.Cases, func(c Case) bool {
-		return c.Name == o.name
-	}) {
-		return fmt.Errorf("%s has no case %q", e.Name, o.name)
-	}
-	for i := range e.Cases {
-		if c := &e.Cases[i]; o.name == "" || c.Name == o.name {
-			fmt.Fprintf(out, "# %s: %s\n%s\n", e.Name, c.Name, newPlan(e, c, o.From, o.ElectionRule).Schedule)
+	cases := e.casesCalled(o.name)
+	if len(cases) == 0 {
+		var names strings.Builder
+		for _, c := range e.Cases {
+			names.WriteString("\n  " + c.Name)
 		}
+		return fmt.Errorf("--case %q: %s has no such case. Its cases are:%s",
+			o.name, e.Name, &names)
+	}
+	for _, c := range cases {
+		s := newPlan(e, &c, o.From, o.ElectionRule).Schedule
+		fmt.Fprintf(out, "# %s: %s\n%s\n", e.Name, c.Name, s)
 	}
 	return nil
+}
+
+// casesCalled returns the case with a name, or else with that label; all cases for "".
+func (e *Experiment) casesCalled(name string) []Case {
+	return slices.DeleteFunc(slices.Clone(e.Cases), func(c Case) bool {
+		return name != "" && name != c.Name && name != labelOf(c.Name)
+	})
 }
 
 func (e *Experiment) play(o *flags, out, errOut io.Writer) int {

@@ -7,20 +7,20 @@ import (
 	"github.com/lockstep/lockstep/sim"
 )
 
-// commitInterval has members of a group crash, leave and stand still, each every 10 s on average. They
-// commit only what they have read.
+// commitInterval has members of a group crash. They commit only what they have processed.
 func commitInterval() *Experiment {
 	const twice = "read again (%)"
 	e := &Experiment{
-		Name: "commit-interval", Varies: "from one commit to the next", Mutant: "G02", Seeds: 30, Quick: 8,
-		Question: "A member processes records, then commits. What if it crashes in between?",
+		Name: "commit-interval", Varies: "commit interval", Mutant: "G02", Seeds: 30, Quick: 8,
+		Question: "A consumer processes records, then commits their offsets. What if it crashes " +
+			"in between?",
 		Columns: []Column{{twice, func(r *Run) float64 {
 			return 100 * (float64(r.Stats.Read)/float64(r.Producers[0].Acked) - 1)
 		}, Mean}},
 		Shape: []Claim{
-			{"Its successor reads again what was not committed, never less than all.",
+			{"The partition's next owner reads the uncommitted records again.",
 				func(t *Table) bool { return t.least(twice) > 0 }},
-			{"So the longer the interval, the more comes twice.", func(t *Table) bool {
+			{"The longer the commit interval, the more duplicates.", func(t *Table) bool {
 				return t.At("5 s", twice) > 1.5*t.At("0.2 s", twice)
 			}},
 		},
@@ -32,11 +32,21 @@ func commitInterval() *Experiment {
 			p.Options.Offsets = sim.PlainOffsets()
 			p.Options.Groups = []sim.GroupOptions{{
 				Members: 3, Session: 3 * time.Second, Rebalance: 3 * time.Second, Version: 9,
-				Commit: time.Duration(s * float64(time.Second)), Churn: 10 * time.Second,
+				Commit: time.Duration(s * float64(time.Second)),
 			}}
 			p.Options.Consumers = nil // so that all reads are members'
 			p.write(acksAll)
+			p.crashMembers()
 		})
 	}
 	return e
+}
+
+// crashMembers kills the three members of the group in turn, one every 10 s, each for 5 s. Nothing
+// else happens to them.
+func (p *Plan) crashMembers() {
+	for i := range 5 {
+		at := time.Duration(5+10*i)*time.Second + time.Duration(p.Rand.IntN(4000))*time.Millisecond
+		p.strikeAt(sim.Kill, at, 5*time.Second, fmt.Sprintf("m%d", i%3))
+	}
 }

@@ -21,16 +21,16 @@ func compaction() *Experiment {
 	}
 	return &Experiment{
 		Name: "compaction", Varies: "cleanup.policy", Mutant: "M43", Seeds: 30,
-		Question: "What is left of a compacted topic?",
+		Question: "What does log compaction keep?",
 		Cases:    []Case{{"delete", kept(false)}, {"compact", kept(true)}},
 		Columns: []Column{{read, func(r *Run) float64 {
 			return 100 * float64(r.Stats.Read) / float64(r.Producers[0].Acked)
 		}, Mean}, lost("last values lost", 0)},
 		Shape: []Claim{
-			{"Far fewer records.", func(t *Table) bool {
+			{"A new consumer reads less than half of the records.", func(t *Table) bool {
 				return t.At("compact", read) < 50 && t.At("delete", read) > 99
 			}},
-			{"But the last one of each key.", func(t *Table) bool {
+			{"The latest record of each key is kept.", func(t *Table) bool {
 				return t.At("compact", "last values lost") == 0
 			}},
 		},

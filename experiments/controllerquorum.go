@@ -12,22 +12,24 @@ func controllerQuorum() *Experiment {
 	const wait, dies = "writes wait (s)", "%d of %d, and the leader dies"
 	e := &Experiment{
 		Name: "controller-quorum", Varies: "controllers down", Mutant: "K17", Seeds: 30,
-		Question: "How many controllers may fail, and who notices?",
+		Question: "How many controllers can fail before clients notice?",
 		Columns:  []Column{unavailable(wait, 0), lost("lost", 0)},
 		Shape: []Claim{
-			{"Leaders serve on without a controller.", func(t *Table) bool {
+			{"Partition leaders keep serving without an active controller.", func(t *Table) bool {
 				return t.At("2 of 3", wait) < 1 && t.At("1 of 1", wait) < 1
 			}},
-			{"While a majority is up, a dead leader is replaced after its session.",
+			{"While a majority of the controllers is up, a failed leader is replaced after the " +
+				"session timeout.",
 				func(t *Table) bool {
 					return t.At("1 of 3, and the leader dies", wait) < 14 &&
 						t.At("2 of 5, and the leader dies", wait) < 14
 				}},
-			{"Without one it is not, until controllers are back.", func(t *Table) bool {
-				return t.At("1 of 1, and the leader dies", wait) > 18 &&
-					t.At("2 of 3, and the leader dies", wait) > 18 &&
-					t.At("3 of 5, and the leader dies", wait) > 18
-			}},
+			{"Without a majority, no leader is elected until the controllers return.",
+				func(t *Table) bool {
+					return t.At("1 of 1, and the leader dies", wait) > 18 &&
+						t.At("2 of 3, and the leader dies", wait) > 18 &&
+						t.At("3 of 5, and the leader dies", wait) > 18
+				}},
 			{"A fourth controller adds nothing: two of four are no majority.", func(t *Table) bool {
 				return t.At("2 of 4, and the leader dies", wait) > 18
 			}},

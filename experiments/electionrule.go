@@ -14,8 +14,9 @@ func electionRules() *Experiment {
 	const wait = "writes wait (s)"
 	e := &Experiment{
 		Name: "election-rule", Varies: electionrule.Key, Mutant: "R01", Seeds: 50, ownRules: true,
-		Question: "All replicas crash, and the leader's disk is dead. Are the two intact copies kept?",
-		Columns:  []Column{lost("lost", 0), unavailable(wait, 0)},
+		Question: "All replicas crash, and the leader's disk is lost. Are the two intact copies " +
+			"kept?",
+		Columns: []Column{lost("lost", 0), unavailable(wait, 0)},
 		Shape: []Claim{
 			{"Not with Apache Kafka's rule: the last leader is elected on its empty disk.",
 				func(t *Table) bool { return t.At(config.RuleKafka, "lost") > 0 }},

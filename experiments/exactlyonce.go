@@ -11,19 +11,20 @@ import (
 func exactlyOnce() *Experiment {
 	const copies = "copies it reads of 100 records"
 	e := &Experiment{
-		Name: "exactly-once", Varies: "isolation.level of the reader", Mutant: "G02", Seeds: 30,
-		Traced:   true,
-		Question: "Members of a group copy records and crash. Does each record arrive once?",
+		Name: "exactly-once", Varies: "isolation.level of the consumer", Mutant: "G02", Seeds: 30,
+		Traced: true,
+		Question: "A consumer group copies a topic in transactions while its members crash, " +
+			"leave and stall. Is each record copied exactly once?",
 		Columns: []Column{{copies, func(r *Run) float64 {
 			copied := r.Consumers[0].Read - r.Producers[0].Acked // of both topics
 			return 100 * float64(copied) / float64(r.Events.Appended[replica{1, "t0-0"}])
 		}, Mean}},
 		Shape: []Claim{
-			{"Yes, for who reads only what is committed.", func(t *Table) bool {
+			{"Yes, for a consumer with read_committed.", func(t *Table) bool {
 				return t.At("read_committed", copies) == 100
 			}},
-			{"Others read some twice: what a crashed member had copied was aborted, and is " +
-				"copied again.",
+			{"With read_uncommitted, a consumer also reads aborted transactions, and so sees " +
+				"duplicates.",
 				func(t *Table) bool { return t.At("read_uncommitted", copies) > 101 }},
 		},
 	}

@@ -22,6 +22,10 @@ type Experiment struct {
 	Points   bool   // the picture has a point for each case, the first column against the second
 
 	ownRules bool // each case chooses its election rule
+
+	notes     string     // printed below the table and the picture
+	scenarios []scenario // group the cases; none: one group
+	plot      *plot      // what Points shows instead of the first two columns; may be nil
 }
 
 // Case is a row: what is different from the usual cluster.

@@ -7,6 +7,8 @@ import (
 	"github.com/lockstep/lockstep/sim"
 )
 
+const fourBrokers = "crashes, 9 s, four brokers"
+
 // failover takes the leader away in each way there is. A crashed process leaves a host that refuses
 // connections; a frozen one leaves clients to their timeout, and wakes up as a zombie.
 func failover() *Experiment {
@@ -20,12 +22,12 @@ func failover() *Experiment {
 	}
 	e := &Experiment{
 		Name: "failover", Varies: "the leader", Mutant: "K17",
-		Question: "How long do clients wait when the leader goes away?",
+		Question: "How long do clients wait when the leader fails?",
 		Cases:    []Case{{"stops cleanly", gone(sim.CleanRestart, 9*time.Second)}},
 		Columns: []Column{unavailable("writes wait (s)", 0), unread("reads wait (s)", 0),
 			lost("lost", 0)},
 		Shape: []Claim{
-			{"A clean stop costs less than half a second.", func(t *Table) bool {
+			{"A controlled shutdown costs less than half a second.", func(t *Table) bool {
 				return t.At("stops cleanly", "writes wait (s)") < 0.5
 			}},
 			{"A crash costs the session timeout, and little more.", func(t *Table) bool {
@@ -38,11 +40,17 @@ func failover() *Experiment {
 				}
 				return true
 			}},
-			{"A frozen process costs as much, and the client's timeout.", func(t *Table) bool {
+			{"A frozen process costs the session timeout, rounded up to the client's request " +
+				"timeout.", func(t *Table) bool {
 				frozen := t.At("freezes, session timeout 9 s", "writes wait (s)")
 				return frozen > 7 && frozen < 9+2*5
 			}},
-			{"Nothing acknowledged is lost.", func(t *Table) bool { return t.most("lost") == 0 }},
+			{"An even number of brokers fails over as fast as an odd one.", func(t *Table) bool {
+				const wait = "writes wait (s)"
+				return t.At(fourBrokers, wait) < t.At("crashes, session timeout 9 s", wait)+1.5
+			}},
+			{"With acks=all, no acknowledged record is lost.",
+				func(t *Table) bool { return t.most("lost") == 0 }},
 		},
 	}
 	for _, s := range []int{3, 9, 18} {
@@ -50,5 +58,9 @@ func failover() *Experiment {
 			gone(sim.Kill, time.Duration(s)*time.Second))
 	}
 	e.add("freezes, session timeout 9 s", gone(sim.Pause, 9*time.Second))
+	e.add(fourBrokers, func(p *Plan) {
+		gone(sim.Kill, 9*time.Second)(p)
+		p.Options.Cluster.Brokers, p.Options.Topics[0] = 4, topic("t0", 4, 2)
+	})
 	return e
 }

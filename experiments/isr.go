@@ -11,8 +11,8 @@ import (
 func isrLag() *Experiment {
 	e := &Experiment{
 		Name: "isr", Varies: "replica.lag.time.max.ms", Mutant: "M15",
-		Question: "A follower stutters. How long should the leader wait before it drops it from " +
-			"the ISR?",
+		Question: "A follower pauses for 2 s again and again. How soon should the leader remove " +
+			"it from the ISR?",
 		Columns: []Column{
 			p50("p50 (ms)", 0), p99("p99 (ms)", 0),
 			{"changes of the ISR", func(r *Run) float64 {
@@ -20,10 +20,10 @@ func isrLag() *Experiment {
 			}, Median},
 		},
 		Shape: []Claim{
-			{"A short limit flaps: the ISR changes at each stutter.", func(t *Table) bool {
+			{"With a short limit, the ISR shrinks and expands at each pause.", func(t *Table) bool {
 				return t.At("0.5 s", "changes of the ISR") > 2*t.At("30 s", "changes of the ISR")
 			}},
-			{"A long limit stalls: writes wait as long as the follower stands still.",
+			{"With a long limit, writes with acks=all wait for the whole pause.",
 				func(t *Table) bool {
 					return t.At("30 s", "p99 (ms)") > 1500 && t.At("0.5 s", "p99 (ms)") < 1200
 				}},

@@ -11,16 +11,17 @@ import (
 func lagAndRetention() *Experiment {
 	const missed = "records it never saw (%)"
 	e := &Experiment{
-		Name: "lag-and-retention", Varies: "the reader is away for", Mutant: "X46", Seeds: 50,
-		Question: "A reader lags behind. Does it miss anything?",
+		Name: "lag-and-retention", Varies: "the consumer is disconnected for", Mutant: "X46",
+		Seeds:    50,
+		Question: "A consumer lags on a topic with a retention of 10 s. Does it miss records?",
 		Columns: []Column{{missed, func(r *Run) float64 {
 			return 100 * (1 - float64(r.Consumers[0].Read)/float64(r.Producers[0].Acked))
 		}, Mean}, lost("lost otherwise", 0)},
 		Shape: []Claim{
-			{"Nothing, while it lags by less than the retention.", func(t *Table) bool {
+			{"None, while it lags by less than the retention time.", func(t *Table) bool {
 				return t.At("0 s", missed) == 0 && t.At("8 s", missed) == 0
 			}},
-			{"What is older, after that.", func(t *Table) bool {
+			{"Beyond that, it misses the records that retention has deleted.", func(t *Table) bool {
 				return t.At("20 s", missed) > 5 && t.At("40 s", missed) > t.At("20 s", missed)
 			}},
 		},

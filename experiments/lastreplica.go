@@ -12,15 +12,17 @@ func lastReplicaStanding() *Experiment {
 	const wait = "writes wait (s)"
 	e := &Experiment{
 		Name: "last-replica-standing", Varies: "eligible leader replicas (KIP-966)", Mutant: "M24",
-		Seeds:    50,
-		Question: "The last replica in sync loses its power. Who may lead, and what is lost?",
-		Columns:  []Column{lost("lost", 0), unavailable(wait, 0)},
+		Seeds: 50,
+		Question: "The last replica in the ISR loses power. Which replica becomes leader, and " +
+			"what is lost?",
+		Columns: []Column{lost("lost", 0), unavailable(wait, 0)},
 		Shape: []Claim{
-			{"With them nothing: replicas that stopped in order have all that was committed, and " +
-				"lead.", func(t *Table) bool {
+			{"With eligible leader replicas no record is lost: a replica that shut down cleanly " +
+				"has every committed record and becomes leader.", func(t *Table) bool {
 				return t.At("are kept", "lost") == 0
 			}},
-			{"Without them the last one has to lead, with what its disk has kept.",
+			{"Without them the last ISR member becomes leader, and has lost what it had not " +
+				"fsynced.",
 				func(t *Table) bool {
 					return t.At("are not kept", "lost") > 0
 				}},

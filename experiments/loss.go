@@ -21,17 +21,24 @@ func lossTable() *Experiment {
 			t.At(lossCase(how, 3, 2), all)
 	}
 	e.Shape = []Claim{
-		{"A leader's failure costs acks=all nothing, if there are two replicas or more.",
+		{"If the leader loses power, acks=all loses nothing with two or more replicas.",
 			func(t *Table) bool {
 				return all3(t, "the leader") == 0 && t.At(lossCase("the leader", 1, 1), all) > 0
 			}},
-		{"The failure of all costs every one, with any number of replicas.",
+		{"If all brokers lose power, acks=all loses records, with any number of replicas.",
 			func(t *Table) bool {
 				return t.At(lossCase("all", 3, 3), all) > 0 && all3(t, "all") > 0
 			}},
-		{"With a sync before the acknowledgement, acks=all loses nothing by it.",
+		{"With an fsync before the acknowledgement (synced: flush.messages=1), acks=all loses " +
+			"nothing.",
 			func(t *Table) bool { return all3(t, "all, synced") == 0 }},
-		{"acks=0 loses always.", func(t *Table) bool { return t.least(none) > 0 }},
+		{"min.insync.replicas makes no difference here, because the ISR is full when the power " +
+			"fails. The cap experiment shows where it matters.", func(t *Table) bool {
+			one, two := t.At(lossCase("all", 3, 1), all), t.At(lossCase("all", 3, 2), all)
+			return max(one, two) <= 1.2*min(one, two)
+		}},
+		{"acks=0 loses records in every case.",
+			func(t *Table) bool { return t.least(none) > 0 }},
 	}
 	for _, how := range []string{"the leader", "all", "all, synced"} {
 		for _, c := range [][2]int{{1, 1}, {2, 1}, {2, 2}, {3, 1}, {3, 2}, {3, 3}} {

@@ -14,7 +14,7 @@ func manyLeaders() *Experiment {
 	e := &Experiment{
 		Name: "many-leaders", Varies: "partitions that it led", Mutant: "K17", Seeds: 10, Quick: 1,
 		Traced:   true,
-		Question: "A broker crashes that led many partitions. Does each cost time?",
+		Question: "The leader of many partitions crashes. Does each election add to the outage?",
 		Columns: []Column{
 			{"detected after (s)", func(r *Run) float64 {
 				return r.Events.between("killed", "broker-fenced").Seconds()
@@ -24,10 +24,11 @@ func manyLeaders() *Experiment {
 			}, Median},
 		},
 		Shape: []Claim{
-			{"Detection takes most of the time, however many there are.", func(t *Table) bool {
-				return t.least("detected after (s)") > 7 &&
-					t.most("then all have leaders after (ms)") < 500
-			}},
+			{"Failure detection takes most of the time, for any number of partitions.",
+				func(t *Table) bool {
+					return t.least("detected after (s)") > 7 &&
+						t.most("then all have leaders after (ms)") < 500
+				}},
 			{"A hundred times as many leaders take less than ten times as long: they are elected " +
 				"in one batch.",
 				func(t *Table) bool {

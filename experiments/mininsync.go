@@ -19,7 +19,7 @@ func minInsync() *Experiment {
 	}
 	return &Experiment{
 		Name: "min-insync", Varies: "min.insync.replicas", Mutant: "M16",
-		Question: "Two replicas, and one is lost: who can go on?",
+		Question: "One of two replicas fails. Which clients can continue?",
 		Cases:    []Case{{"1 of 2", without(1)}, {"2 of 2", without(2)}},
 		Columns: []Column{
 			unavailable("acks=all waits (s)", 0), unavailable("acks=1 waits (s)", 1),
@@ -30,8 +30,10 @@ func minInsync() *Experiment {
 				return t.At("2 of 2", "acks=all waits (s)") > 20 &&
 					t.At("1 of 2", "acks=all waits (s)") < 12
 			}},
-			{"acks=1 goes on.", func(t *Table) bool { return t.most("acks=1 waits (s)") < 1 }},
-			{"But nobody can read what it writes.", func(t *Table) bool {
+			{"Producers with acks=1 continue.",
+				func(t *Table) bool { return t.most("acks=1 waits (s)") < 1 }},
+			{"With 2 of 2, consumers do not see those records: the high watermark does not " +
+				"advance.", func(t *Table) bool {
 				return t.At("2 of 2", "readers are behind by (s)") > 20 &&
 					t.At("1 of 2", "readers are behind by (s)") < 12
 			}},

@@ -12,14 +12,15 @@ import (
 func oneWayCuts() *Experiment {
 	const wait = "writes wait (s)"
 	e := &Experiment{
-		Name: "one-way-cuts", Varies: "nodes, and the cut", Mutant: "K15", Seeds: 200,
-		Question: "Is there a cut between nodes that loses what acks=all acknowledged, or two " +
-			"leaders of one epoch?",
+		Name: "one-way-cuts", Varies: "nodes, direction", Mutant: "K15", Seeds: 200,
+		Question: "Can a partition between nodes, one-way or two-way, lose a write with acks=all " +
+			"or elect two leaders in one epoch?",
 		Columns: []Column{available("writes available (%)", 0), unavailable(wait, 0),
 			lost("lost", 0)},
 		Shape: []Claim{
-			{"No cut loses anything.", func(t *Table) bool { return t.most("lost") == 0 }},
-			{"But many cost availability, of one way or both.", func(t *Table) bool {
+			{"No partition loses an acknowledged record.",
+				func(t *Table) bool { return t.most("lost") == 0 }},
+			{"Both one-way and two-way partitions reduce availability.", func(t *Table) bool {
 				return t.most("writes available (%)") < 95
 			}},
 		},

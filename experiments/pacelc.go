@@ -9,10 +9,11 @@ import (
 func pacelc() *Experiment {
 	e := &Experiment{
 		Name: "pacelc", Varies: "longest delay of a link", Mutant: "X46", Seeds: 20,
-		Question: "Nothing fails. What does consistency cost?",
+		Question: "Nothing fails. How much latency does acks=all add (the ELC of PACELC)?",
 		Columns:  []Column{p50("acks=1, p50 (ms)", 0), p50("acks=all, p50 (ms)", 1)},
 		Shape: []Claim{
-			{"With acks=all a write takes at least another round trip, at any distance.",
+			{"A write with acks=all takes at least 1.5 times as long as with acks=1, at any " +
+				"distance.",
 				func(t *Table) bool {
 					for _, row := range t.Rows {
 						if t.At(row.Case, "acks=all, p50 (ms)") < 1.5*t.At(row.Case,
@@ -22,7 +23,7 @@ func pacelc() *Experiment {
 					}
 					return true
 				}},
-			{"So between continents it is what a write costs.", func(t *Table) bool {
+			{"With links of up to 100 ms, replication adds more than 50 ms.", func(t *Table) bool {
 				return t.At("100 ms", "acks=all, p50 (ms)")-t.At("100 ms", "acks=1, p50 (ms)") > 50
 			}},
 		},

@@ -6,38 +6,86 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/lockstep/lockstep/experiments/availability"
 )
 
-var update = flag.Bool("update", false, "write the page of experiments anew")
+var update = flag.Bool("update", false, "regenerate docs/experiments.md")
 
+// pageHead has ' for the backquote.
 const pageHead = `# Experiments
 
-Each asks the production core one question, in runs of the [simulator](simulator.md).
+Each experiment answers one question about Kafka with runs of the production core in the
+[simulator](simulator.md). It prints a table, and checks its statements against the numbers.
 
-    $ lockstep experiment failover                  # a table, and whether it bears out what is said below
-    $ lockstep experiment cap --svg cap.svg         # its picture
-    $ lockstep experiment loss --seeds 1000 --json  # narrower bounds, and a link to a run of each case
+    $ lockstep experiment cap                       # the table
+    $ lockstep experiment cap --svg cap.svg         # the picture
+    $ lockstep experiment loss --seeds 1000 --json  # narrower intervals, and a link to a run of each case
     $ lockstep experiment acks --case all --schedule >run.txt && lockstep replay run.txt
 
-The exit code is 1 if the numbers refute a sentence, or a run breaks a promise. Each
-[measure](../sim/measure/measure.go) has one definition. Brokers have Kafka's default timeouts;
-clients wait 5 s for an answer, not 30. Computing takes no time in the simulator. A run has one
-cluster, so none of them is about a copy at a second site, as MirrorMaker keeps it.
-Elections follow Apache Kafka's rule; ` + "`--election-rule most-complete`" + ` uses [that of lockstepd](recovery.md#elections-after-an-outage).
-[Common claims](CLAIMS.md) are judged by these experiments.
+The exit code is 1 if the numbers refute a statement or a run violates a guarantee. In the JSON,
+'case' and 'column' are stable names, and 'label' is the text of the table. [Common claims](CLAIMS.md)
+are checked with these experiments.
 
-Each names a bug of the [bank](simulator.md#the-bank-of-bugs) that turns its result over: with it in
-the core the experiment ends with 1. ` + "`make experiments`" + ` checks that.
+## CAP: network partitions
 
-| Name | Question | What it showed | Bug |
+'lockstep experiment cap' splits the network in two for 60 s. No process fails. Side A has the
+original leader and side B both followers. Each side has a producer and a consumer.
+
+| Scenario | Controllers | Setting that decides | Effect |
+|---|---|---|---|
+| 1. The leader is isolated | side B | 'acks' | With 'acks=1' side A stays available, and all its writes are lost. With 'acks=all' it is unavailable, and nothing is lost. |
+| 2. The followers are isolated | side A | 'min.insync.replicas' | With 1, 'acks=all' continues on side A. With 2 it stops, and consumers do not see writes with 'acks=1'. |
+| 3. First 2, then 1 | side A, then B | 'unclean.leader.election.enable' | With 'true' side B elects an out-of-sync leader, and even writes with 'acks=all' are lost. With 'false' it waits. |
+
+| Preset | 'acks' | 'min.insync.replicas' | 'unclean.leader.election.enable' | 'flush.messages' |
+|---|---|---|---|---|
+| AP | 1 | 1 | true | default |
+| CP | all | 2 | false | default |
+| CP+D | all | 2 | false | 1 |
+
+The names are shorthand. CP loses no acknowledged write, but its reads are not linearizable: an
+isolated leader serves stale reads. AP is not available on a side that has no leader.
+
+Power loss is a different failure, which CAP does not cover. 'lockstep experiment durability' shows
+it: when all replicas lose power at once, only an fsync before the acknowledgement (CP+D) helps.
+
+## Measures
+
+The experiments, the lessons and the web UI share these [definitions](../sim/measure/measure.go).
+
+| Measure | Definition |
+|---|---|
+| availability | Share of the requests begun while a fault is active that succeed within 1 s. A write begins when the producer creates a batch; a read begins every 100 ms. A consumer whose fetches wait longer than 500 ms gets that wait plus 500 ms. |
+| longest outage | Longest time without a successful request, from the first fault until the clients stop. |
+| lost | Acknowledged records that no consumer can read after all faults have healed. With 'acks=0', a sent record counts as acknowledged. |
+| stale reads | Share of the fetch responses during a fault that are empty, although a record newer than the consumer has seen was acknowledged more than 1 s before. |
+| consumer lag | Largest age difference between the newest acknowledged record and the newest one that the consumer has seen, at an empty fetch response. |
+| latency | Time from creating a batch to its acknowledgement: median (p50) or 99th percentile (p99). |
+
+## Setup
+
+Unless a case changes it, the cluster has three brokers, three dedicated controllers, and one
+partition with replication factor 3 and 'min.insync.replicas=2'. Brokers have the default timeouts
+of Kafka. Clients have 'request.timeout.ms=5000' instead of 30000. Computation takes no simulated time.
+A run has one cluster, so no experiment covers replication to a second site (MirrorMaker).
+
+Elections follow the rule of Apache Kafka. '--election-rule most-complete' selects
+[that of lockstepd](recovery.md#elections-after-an-outage).
+
+## All experiments
+
+Each experiment names a [mutant](mutants.md), a planted bug. With that bug in the core, the
+experiment must exit with 1. 'make experiments' checks that.
+
+| Name | Question | Statements | Mutant |
 |---|---|---|---|
 `
 
 func page() string {
 	var b strings.Builder
-	b.WriteString(pageHead)
-	b.WriteString("| `availability` | Brokers stop, in order or by power loss. Who is without service, " +
-		"and what is lost? | a table of 28 configurations | |\n")
+	b.WriteString(strings.ReplaceAll(pageHead, "'", "`"))
+	fmt.Fprintf(&b, "| `availability` | %s | A table of 28 configurations. | |\n", availability.Doc)
 	for _, e := range All() {
 		var shape []string
 		for _, c := range e.Shape {
@@ -57,6 +105,6 @@ func TestPageOfExperimentsIsUpToDate(t *testing.T) {
 		}
 	}
 	if is, err := os.ReadFile(name); err != nil || string(is) != page() {
-		t.Errorf("%v; write it anew: go test ./experiments -run Page -update", err)
+		t.Errorf("%v; regenerate it: go test ./experiments -run Page -update", err)
 	}
 }

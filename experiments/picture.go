@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/sim/measure"
+	"github.com/lockstep/lockstep/sim/words"
 )
 
 // The picture's measures, in pixels.
@@ -36,6 +37,9 @@ func (t *Table) WriteSVG(w io.Writer) error {
 	p.text(margin, 28, 17, "start", black, t.Name)
 	p.text(margin, 48, 12, "start", grey, t.Question)
 	p.width = max(p.width, 2*margin+letter*len(t.Question))
+	if notes := t.experiment.notes; notes != "" {
+		p.height = p.lines(margin, p.height+margin, 12, (p.width-2*margin)/letter, grey, notes)
+	}
 	_, err := fmt.Fprintf(w, svgHead+"%[3]s</svg>\n", p.width, p.height, p.String())
 	return err
 }
@@ -55,21 +59,21 @@ type picture struct {
 func (p *picture) bars(t *Table) {
 	x := 2 * margin
 	for _, row := range t.Rows {
-		x = max(x, 2*margin+letter*len(row.Case))
+		x = max(x, 2*margin+letter*len(row.Label))
 	}
 	for i, row := range t.Rows {
-		p.text(x-8, headHeight+rowHeight*i+barHeight+margin, 12, "end", black, row.Case)
+		p.text(x-8, headHeight+rowHeight*i+barHeight+margin, 12, "end", black, row.Label)
 	}
 	for j, c := range t.experiment.Columns {
 		most := 0.0
 		for _, row := range t.Rows {
 			most = max(most, row.Cells[j].High)
 		}
-		p.text(x, headHeight, 12, "start", grey, c.Name)
+		p.text(x, headHeight, 12, "start", grey, labelOf(c.Name))
 		for i, row := range t.Rows {
 			p.bar(x, headHeight+rowHeight*i+margin, most, &row.Cells[j])
 		}
-		x += max(panelWidth+valueWidth, letter*len(c.Name)+margin)
+		x += max(panelWidth+valueWidth, letter*len(labelOf(c.Name))+margin)
 	}
 	p.width, p.height = x+margin, headHeight+rowHeight*len(t.Rows)+2*margin
 }
@@ -77,11 +81,24 @@ func (p *picture) bars(t *Table) {
 // bar is a number from 0 to most, with its bounds.
 func (p *picture) bar(x, y int, most float64, c *Cell) {
 	at := func(value float64) int { return int(panelWidth * value / max(most, 1e-9)) }
-	fmt.Fprintf(p, `<rect x="%d" y="%d" width="%d" height="%d" fill="%s"/>`+"\n", x, y,
-		max(at(c.Value), 1), barHeight, blue)
+	p.rect(x, y, max(at(c.Value), 1), blue)
 	p.line(x+at(c.Low), y+barHeight/2, x+at(c.High), y+barHeight/2, black)
 	p.text(x+max(at(c.High), at(c.Value))+6, y+barHeight-1, 11, "start", black,
 		measure.Number(c.Value))
+}
+
+func (p *picture) rect(x, y, width int, colour string) {
+	fmt.Fprintf(p, `<rect x="%d" y="%d" width="%d" height="%d" fill="%s"/>`+"\n",
+		x, y, width, barHeight, colour)
+}
+
+// lines writes a text in lines of at most so many letters, and returns the y of the next line.
+func (p *picture) lines(x, y, size, letters int, colour, text string) int {
+	for line := range strings.SplitSeq(words.Wrap(text, letters+1, ""), "\n") {
+		p.text(x, y, size, "start", colour, line)
+		y += size + 4
+	}
+	return y
 }
 
 func (p *picture) line(x1, y1, x2, y2 int, colour string) {

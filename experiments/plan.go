@@ -88,11 +88,7 @@ func (p *Plan) strikeAt(k sim.Kind, at, d time.Duration, target string) *sim.Fau
 	return &p.Faults[len(p.Faults)-1]
 }
 
-// cut parts each host of a set from each of another, both ways.
-func (p *Plan) cut(at, d time.Duration, some, others []string) {
-	for _, a := range some {
-		for _, b := range others {
-			p.strikeAt(sim.PartitionTwo, at, d, a).Peer = b
-		}
-	}
+// split separates the hosts of a side from all other nodes and clients.
+func (p *Plan) split(at, d time.Duration, side string) {
+	p.strikeAt(sim.Split, at, d, "n1").Side = side
 }

@@ -30,15 +30,17 @@ func powerLoss() *Experiment {
 			return float64(r.Producers[0].Lost)
 		}, Share}},
 		Shape: []Claim{
-			{"Yes, while one replica has power.", func(t *Table) bool {
+			{"Yes, while one in-sync replica has power.", func(t *Table) bool {
 				return t.At("the leader", "lost") == 0 && t.At("two of three", "lost") == 0
 			}},
-			{"No, if all lose it at once: nothing was synced.", func(t *Table) bool {
-				return t.At("all replicas", "lost") > 0
-			}},
-			{"Yes again, if records are synced before they are acknowledged.", func(t *Table) bool {
-				return t.At("all replicas, flush.messages=1", "lost") == 0
-			}},
+			{"No, if all lose power at once: Kafka acknowledges before an fsync.",
+				func(t *Table) bool {
+					return t.At("all replicas", "lost") > 0
+				}},
+			{"Yes, with flush.messages=1, which fsyncs each record before the acknowledgement.",
+				func(t *Table) bool {
+					return t.At("all replicas, flush.messages=1", "lost") == 0
+				}},
 		},
 	}
 }

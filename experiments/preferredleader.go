@@ -10,16 +10,16 @@ import (
 func preferredLeader() *Experiment {
 	e := &Experiment{
 		Name: "preferred-leader", Varies: "acks", Mutant: "K15", Seeds: 50, Quick: 3,
-		Question: "Does moving a partition to its preferred leader lose messages?",
+		Question: "Does a preferred leader election lose records?",
 		Columns:  []Column{lost("lost of 13 moves", 0), unavailable("writes wait (s)", 0)},
 		Shape: []Claim{
-			{"Some that were written with acks=0 and acks=1.", func(t *Table) bool {
+			{"Yes, a few with acks=0 and acks=1.", func(t *Table) bool {
 				return t.At("0", "lost of 13 moves") > 0 && t.At("1", "lost of 13 moves") > 0
 			}},
 			{"None with acks=all.", func(t *Table) bool {
 				return t.At("all", "lost of 13 moves") == 0
 			}},
-			{"Each move takes less than half a second.", func(t *Table) bool {
+			{"Each election pauses writes for less than half a second.", func(t *Table) bool {
 				return t.most("writes wait (s)") < 0.5
 			}},
 		},

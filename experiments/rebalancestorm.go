@@ -12,15 +12,18 @@ func rebalanceStorm() *Experiment {
 	const unread = "a partition is unread for (s)"
 	e := &Experiment{
 		Name: "rebalance-storm", Varies: "protocol, and members", Mutant: "G02", Seeds: 30,
-		Quick:    6,
-		Question: "Members of a group come and go. Who stops reading?",
-		Columns:  []Column{{unread, func(r *Run) float64 { return r.Unowned.Seconds() }, Mean}},
+		Quick: 6,
+		Question: "Members of a consumer group crash, leave and stall. Which partitions stop " +
+			"being consumed?",
+		Columns: []Column{{unread, func(r *Run) float64 { return r.Unowned.Seconds() }, Mean}},
 		Shape: []Claim{
-			{"With the classic protocol all do, at each rebalance: more members make it worse.",
+			{"With the classic protocol and an eager assignor, all do at each rebalance, so more " +
+				"members make it worse.",
 				func(t *Table) bool {
 					return t.At("classic, 12", unread) > 1.5*t.At("classic, 4", unread)
 				}},
-			{"With KIP-848 only partitions that move are unread, however many members there are.",
+			{"With the consumer protocol (KIP-848), only partitions that move do, for any number " +
+				"of members.",
 				func(t *Table) bool {
 					few, many := t.At("consumer, 4", unread), t.At("consumer, 12", unread)
 					return many > 0 && many < 1.5*few && many < t.At("classic, 12", unread)/2

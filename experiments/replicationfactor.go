@@ -19,19 +19,21 @@ func replicationFactor() *Experiment {
 	}
 	return &Experiment{
 		Name: "replication-factor", Varies: "disks lost of three", Mutant: "M24",
-		Question: "How many lost brokers do writes survive, and how many do records survive?",
+		Question: "Brokers fail and lose their disks. How many failures do availability and " +
+			"durability survive?",
 		Cases: []Case{
 			{"one", gone("n1")}, {"two", gone("n1", "n2")}, {"three", gone("n1", "n2", "n3")},
 		},
 		Columns: []Column{unavailable("writes wait (s)", 0), unread("reads wait (s)", 0),
 			lost("lost", 0)},
 		Shape: []Claim{
-			{"Writes survive as many as the replication factor is above min.insync.replicas: one.",
+			{"Writes survive the replication factor minus min.insync.replicas: one failure.",
 				func(t *Table) bool {
 					return t.At("one", "writes wait (s)") < 10 &&
 						t.At("two", "writes wait (s)") > 19
 				}},
-			{"Records survive all losses but the last: two.", func(t *Table) bool {
+			{"Records survive as long as one in-sync replica does: two failures if the ISR was " +
+				"full.", func(t *Table) bool {
 				return t.At("two", "lost") == 0 && t.At("three", "lost") > 0
 			}},
 		},

@@ -10,13 +10,13 @@ import (
 func retries() *Experiment {
 	e := &Experiment{
 		Name: "retries", Varies: "the producer", Mutant: "K15", Seeds: 50,
-		Question: "What do a producer's retries do to a log?",
+		Question: "Do a producer's retries duplicate records?",
 		Columns:  []Column{refused("errors", 0), again("duplicates", 0), lost("lost", 0)},
 		Shape: []Claim{
-			{"Without idempotence, some records come twice.", func(t *Table) bool {
+			{"Without idempotence, some records are written twice.", func(t *Table) bool {
 				return t.At("is not idempotent", "duplicates") > 0
 			}},
-			{"With it, none does.", func(t *Table) bool {
+			{"With enable.idempotence=true, none is.", func(t *Table) bool {
 				return t.At("is idempotent", "duplicates") == 0
 			}},
 		},

@@ -18,7 +18,7 @@ func rf1Outage() *Experiment {
 	const wait = "writes wait (s)"
 	return &Experiment{
 		Name: "rf1-outage", Varies: "the only replica's broker", Mutant: "X46",
-		Question: "What does a broker's absence cost with replication factor 1?",
+		Question: "What does a broker outage cost with replication factor 1?",
 		Cases: []Case{
 			{"stops cleanly, away for 5 s", away(sim.CleanRestart, 5*time.Second)},
 			{"is killed, away for 5 s", away(sim.Kill, 5*time.Second)},
@@ -27,21 +27,23 @@ func rf1Outage() *Experiment {
 		},
 		Columns: []Column{unavailable(wait, 0), unread("reads wait (s)", 0), lost("lost", 0)},
 		Shape: []Claim{
-			{"The service is gone for as long as the broker.", func(t *Table) bool {
-				short, long := t.At("stops cleanly, away for 5 s", wait),
-					t.At("is killed, away for 20 s", wait)
-				return short > 5 && short < 6 && long > 20 && long < 22
-			}},
-			{"After a crash it is gone for the session timeout at least: before, the broker may " +
-				"not register again.",
+			{"The partition is unavailable for as long as the broker is down.",
+				func(t *Table) bool {
+					short, long := t.At("stops cleanly, away for 5 s", wait),
+						t.At("is killed, away for 20 s", wait)
+					return short > 5 && short < 6 && long > 20 && long < 22
+				}},
+			{"After a crash, it is unavailable until the old session expires: the broker cannot " +
+				"register earlier.",
 				func(t *Table) bool {
 					crash := t.At("is killed, away for 5 s", wait)
 					return crash > 7 && crash < 10
 				}},
-			{"Its records are lost with its power, acks=all or not.", func(t *Table) bool {
-				return t.At("loses power, away for 20 s", "lost") > 0 &&
-					t.At("is killed, away for 20 s", "lost") == 0
-			}},
+			{"A power failure loses acknowledged records, even with acks=all.",
+				func(t *Table) bool {
+					return t.At("loses power, away for 20 s", "lost") > 0 &&
+						t.At("is killed, away for 20 s", "lost") == 0
+				}},
 		},
 	}
 }

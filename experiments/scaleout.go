@@ -40,10 +40,10 @@ func scaleOut() *Experiment {
 			return 100 * float64(its) / float64(all)
 		}, Mean}, unavailable("writes wait (s)", 0)},
 		Shape: []Claim{
-			{"Not by itself: it stays empty.", func(t *Table) bool {
+			{"Not by itself: it gets no replica of an existing partition.", func(t *Table) bool {
 				return t.At("is started", got) == 0
 			}},
-			{"But once an operator moves partitions to it, while clients go on.",
+			{"It does after a partition reassignment, during which clients keep working.",
 				func(t *Table) bool {
 					return t.At("is started, and partitions are moved to it", got) > 5 &&
 						t.most("writes wait (s)") < 1

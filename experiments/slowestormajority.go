@@ -22,7 +22,7 @@ func slowestOrMajority() *Experiment {
 	}
 	return &Experiment{
 		Name: "slowest-or-majority", Varies: "one follower of two", Mutant: "M15",
-		Question: "Does a write with acks=all wait for a majority, or for the slowest?",
+		Question: "Does a write with acks=all wait for a majority, or for the slowest replica?",
 		Cases: []Case{
 			{"is as near as the other", with(func(*Plan) {})},
 			{"is up to 20 ms away", away(20 * time.Millisecond)},
@@ -34,14 +34,14 @@ func slowestOrMajority() *Experiment {
 		Columns: []Column{p50("p50 (ms)", 0), p99("p99 (ms)", 0),
 			unavailable("writes wait (s)", 0)},
 		Shape: []Claim{
-			{"For the slowest that is in sync: latency follows the distance of one.",
+			{"It waits for the slowest replica in the ISR: one distant follower sets the latency.",
 				func(t *Table) bool {
 					near, far := t.At("is up to 20 ms away", "p50 (ms)"),
 						t.At("is up to 100 ms away", "p50 (ms)")
 					return near > 5*t.At("is as near as the other", "p50 (ms)") && far > 3*near
 				}},
-			{"Until it is dropped from the ISR, after replica.lag.time.max.ms (10 s) or the " +
-				"session timeout (9 s).",
+			{"A frozen follower blocks writes until it leaves the ISR, after " +
+				"replica.lag.time.max.ms (10 s) or the session timeout (9 s).",
 				func(t *Table) bool {
 					wait := t.At("stands still", "writes wait (s)")
 					return wait > 6 && wait < 16

@@ -10,17 +10,18 @@ import (
 func syncCost() *Experiment {
 	e := &Experiment{
 		Name: "sync-cost", Varies: "producers, and flush.messages", Mutant: "X46", Seeds: 10, Quick: 1,
-		Question: "What does it cost to sync records before they are acknowledged?",
+		Question: "What does an fsync before each acknowledgement cost?",
 		Columns: []Column{p50("p50 (ms)", 0), {"records a second", func(r *Run) float64 {
 			return float64(r.Stats.Acked) / r.Schedule.Options.For.Seconds()
 		}, Median}},
 		Shape: []Claim{
-			{"A producer alone writes much less: each write waits for the leader's disk, then " +
-				"for a follower's.", func(t *Table) bool {
+			{"One producer's throughput drops: each write waits for the leader's disk, then for " +
+				"the followers'.", func(t *Table) bool {
 				return t.At("1, synced", "records a second") < 0.8*t.At("1, not synced",
 					"records a second")
 			}},
-			{"Many share the syncs: ten producers write nearly ten times as much as one.",
+			{"Producers share fsyncs (group commit): ten producers write nearly ten times as " +
+				"much as one.",
 				func(t *Table) bool {
 					return t.At("10, synced", "records a second") > 8*t.At("1, synced",
 						"records a second")

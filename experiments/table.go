@@ -2,14 +2,11 @@ package experiments
 
 import (
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/measure"
-	"github.com/olekukonko/tablewriter"
-	"github.com/olekukonko/tablewriter/tw"
 )
 
 // Table is what an experiment has shown.
@@ -30,10 +27,14 @@ type Table struct {
 
 // Row is a case.
 type Row struct {
-	Case   string `json:"case"`
-	Seeds  uint64 `json:"seeds"` // that passed: the numbers are theirs
-	Cells  []Cell `json:"cells"`
-	Link   string `json:"link"` // plays the first seed, as lockstep replay and the page take it
+	Case  string `json:"case"`
+	Seeds uint64 `json:"seeds"` // that passed: the numbers are theirs
+	Cells []Cell `json:"cells"`
+	Link  string `json:"link"` // plays the first seed, as lockstep replay and the page take it
+	// Label is the case as tables and pictures show it, under the title of its Scenario.
+	Label    string `json:"label"`
+	Scenario string `json:"scenario,omitempty"`
+
 	values [][]float64
 	played []bool
 }
@@ -46,6 +47,8 @@ type Cell struct {
 	High   float64 `json:"high"`
 	// Runs are those in which the number was above 0.
 	Runs measure.Rate `json:"runs"`
+	// Label is the column's heading in tables and pictures.
+	Label string `json:"label"`
 }
 
 // Judged is a claim, and whether the numbers bear it out.
@@ -62,8 +65,9 @@ func newTable(e *Experiment, o *Options) *Table {
 	for i := range e.Cases {
 		row := &Row{Case: e.Cases[i].Name, Cells: make([]Cell, len(e.Columns)),
 			played: make([]bool, o.Seeds), Link: newPlan(e, &e.Cases[i], o.From, o.ElectionRule).Link()}
+		row.Scenario, row.Label = e.describe(row.Case)
 		for j, c := range e.Columns {
-			row.Cells[j].Column = c.Name
+			row.Cells[j].Column, row.Cells[j].Label = c.Name, labelOf(c.Name)
 			row.values = append(row.values, make([]float64, o.Seeds))
 		}
 		t.Rows = append(t.Rows, row)
@@ -129,17 +133,24 @@ func (t *Table) least(column string) float64 {
 
 func (t *Table) cell(name, column string) *Cell {
 	for _, row := range t.Rows {
-		for i := range row.Cells {
-			if row.Case == name && row.Cells[i].Column == column {
-				return &row.Cells[i]
-			}
+		if row.Case == name {
+			return row.cell(column)
 		}
 	}
-	panic(fmt.Sprintf("experiments: %s has no %q of %q", t.Name, column, name))
+	panic(fmt.Sprintf("experiments: %s has no case %q", t.Name, name))
+}
+
+func (row *Row) cell(column string) *Cell {
+	for i := range row.Cells {
+		if row.Cells[i].Column == column {
+			return &row.Cells[i]
+		}
+	}
+	panic(fmt.Sprintf("experiments: case %q has no column %q", row.Case, column))
 }
 
 // keepsPromises is a claim of every experiment.
-const keepsPromises = "No run breaks a promise of its configuration."
+const keepsPromises = "No run violates a guarantee of its configuration."
 
 // judge compares the shape with the numbers.
 func (t *Table) judge() {
@@ -165,57 +176,6 @@ func (t *Table) Holds() bool {
 	return true
 }
 
-// Print writes the table for people.
-func (t *Table) Print(w io.Writer) {
-	fmt.Fprintf(w, "%s\n\n", t.Question)
-	header := []string{t.experiment.Varies}
-	for _, c := range t.experiment.Columns {
-		header = append(header, c.Name)
-	}
-	table := sim.NewTable(w, tablewriter.WithHeaderAutoFormat(tw.Off),
-		tablewriter.WithHeader(header),
-		tablewriter.WithHeaderAlignment(tw.AlignLeft), tablewriter.WithRowAlignment(tw.AlignLeft))
-	for _, row := range t.Rows {
-		cells := []string{row.Case}
-		for i := range row.Cells {
-			cells = append(cells, row.Cells[i].String())
-		}
-		_ = table.Append(cells)
-	}
-	_ = table.Render()
-	fmt.Fprintln(w)
-	for _, j := range t.Shape {
-		mark := "holds:"
-		if !j.Holds {
-			mark = "REFUTED:"
-		}
-		fmt.Fprintf(w, "%-8s %s\n", mark, j.Text)
-	}
-	t.printFailures(w)
-	fmt.Fprintf(w, "\n%s of each case in %.1f s; in brackets where a number lies at 95 %%\n",
-		sim.Count(t.Seeds, "seed"), t.WallSeconds)
-	if t.ElectionRule != "" {
-		fmt.Fprintln(w, electionrule.Describe(t.ElectionRule))
-	}
-}
-
-// mostFailures is how many are told one by one.
-const mostFailures = 3
-
-func (t *Table) printFailures(w io.Writer) {
-	for i, f := range t.Failures {
-		if i == mostFailures {
-			fmt.Fprintf(w, "and %s\n", sim.Count(len(t.Failures)-i, "more run"))
-			return
-		}
-		fmt.Fprintf(w, "\nnot counted: seed %d of %s: %s: %s\n", f.Seed, f.Case, f.Verdict,
-			f.Reason)
-		fmt.Fprintf(w, "    lockstep experiment %s --case '%s' --seed-from %d "+
-			"--election-rule %s --schedule >seed.txt\n",
-			t.Name, f.Case, f.Seed, electionrule.OrKafka(t.ElectionRule))
-	}
-}
-
 // String is the number, and where it lies. What no run has shown may still happen, but not often.
 func (c *Cell) String() string {
 	value, low, high := measure.Number(c.Value), measure.Number(c.Low), measure.Number(c.High)
@@ -223,8 +183,7 @@ func (c *Cell) String() string {
 	case c.Runs.Of == 0:
 		return "no run"
 	case c.Runs.Seen == 0:
-		_, most := c.Runs.Bounds()
-		return fmt.Sprintf("0 (in at most %s %% of runs)", measure.Number(100*most))
+		return fmt.Sprintf("0 (in all %d runs)", c.Runs.Of)
 	case c.High-c.Low <= c.Value/100:
 		return value
 	}

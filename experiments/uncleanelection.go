@@ -13,14 +13,15 @@ func uncleanElection() *Experiment {
 	e := &Experiment{
 		Name: "unclean-election", Varies: "unclean.leader.election.enable", Mutant: "M24",
 		Seeds:    50,
-		Question: "Only a replica that missed something is left. Elect it, or wait?",
+		Question: "Only an out-of-sync replica is up. Elect it, or wait for the last leader?",
 		Columns:  []Column{unavailable(wait, 0), unread("reads wait (s)", 0), lost("lost", 0)},
 		Shape: []Claim{
-			{"Waiting loses nothing, and takes as long as the last leader is away.",
+			{"Waiting loses nothing, and takes as long as the last leader is down.",
 				func(t *Table) bool {
 					return t.At("false", "lost") == 0 && t.At("false", wait) > 25
 				}},
-			{"Electing it is faster, and loses what it had missed, acks=all or not.",
+			{"An unclean election is faster, and loses the records that the replica lacks, even " +
+				"with acks=all.",
 				func(t *Table) bool {
 					return t.At("true", wait) < t.At("false", wait)-10 && t.At("true", "lost") > 50
 				}},

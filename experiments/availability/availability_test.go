@@ -189,6 +189,14 @@ func TestPauseLongerThanNoiseCountsInFull(t *testing.T) {
 	}
 }
 
+func TestAProducerWithAcks0HasNoOutageWhileItKeepsSending(t *testing.T) {
+	c := Config{RF: 3, MinISR: 2, Stopped: 1}
+	result, w := play(c, 1, sim.RunOptions{})
+	if outage := w.producers[0].without; result.Verdict() != sim.Passed || outage > time.Second {
+		t.Errorf("%s: %s: an outage of %s", c.Name(), result.Verdict(), outage)
+	}
+}
+
 func TestSpreadIsMedianPercentileAndMost(t *testing.T) {
 	var d []time.Duration
 	for i := range 100 {

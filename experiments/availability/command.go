@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/experiments/present"
 	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/table"
 	"github.com/spf13/pflag"
 )
 
@@ -23,7 +24,7 @@ type flags struct {
 }
 
 // Doc is the experiment in a line.
-const Doc = "create and stop a cluster: who is without service for how long, and what is lost"
+const Doc = "Brokers shut down or lose power. How long is each client blocked, and what is lost?"
 
 // Main runs the experiment as a command and returns the exit code.
 func Main(args []string, out, errOut io.Writer, interrupted func() bool) int {
@@ -31,16 +32,17 @@ func Main(args []string, out, errOut io.Writer, interrupted func() bool) int {
 	f := pflag.NewFlagSet("availability", pflag.ContinueOnError)
 	f.SetOutput(errOut)
 	f.SortFlags = false
-	f.Uint64Var(&o.seeds, "seeds", 1000, "how many seeds a row")
-	f.Uint64Var(&o.from, "seed-from", 1, "the first of them")
-	f.IntVar(&o.workers, "workers", runtime.NumCPU(), "how many runs at once")
+	f.Uint64Var(&o.seeds, "seeds", 1000, "number of seeds for each row")
+	f.Uint64Var(&o.from, "seed-from", 1, "first seed")
+	f.IntVar(&o.workers, "workers", runtime.NumCPU(), "number of concurrent runs")
 	f.StringVar(&o.rows, "rows", "", "only the rows whose name matches this regular expression, such as ^rf3-isr2-one")
 	f.Var(&o.rule, "election-rule", electionrule.Usage)
 	f.BoolVar(&o.JSON, "json", false, "print the report as JSON")
-	f.StringVar(&o.SVG, "svg", "", "draw the picture into this file")
+	f.StringVar(&o.SVG, "svg", "", "write the picture to this `file`")
 	f.BoolVar(&o.schedule, "schedule", false, "print the first seed's schedule of each row, for lockstep replay FILE, and run nothing")
 	f.Usage = func() {
-		fmt.Fprintf(errOut, "usage: lockstep experiment availability [--seeds N]\n%s", f.FlagUsages())
+		fmt.Fprintf(errOut, "usage: lockstep experiment availability [--seeds N]\n%s",
+			f.FlagUsagesWrapped(table.Width(errOut)))
 	}
 	switch err := f.Parse(args); {
 	case err == pflag.ErrHelp:

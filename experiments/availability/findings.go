@@ -16,7 +16,7 @@ type Finding struct {
 
 func (f *Finding) heading() string {
 	if f.Claim == "" {
-		return "What the article does not say:"
+		return "Not covered by these claims:"
 	}
 	return fmt.Sprintf("“%s” — %s:", f.Claim, f.Verdict)
 }
@@ -128,10 +128,13 @@ func oneReplica(r *Report) (Finding, bool) {
 		power.lasts(power.acks("1").Unavailable) && power.lasts(power.acks("all").Unavailable) && power.lasts(power.Unavailable)
 	return judge("Replication factor of 1: when the broker becomes unavailable, the partition is also unavailable and the cluster cannot serve consumers or producers.",
 		[]bool{down},
-		statement{down, fmt.Sprintf("With the broker away for %.0f s, producers with acks=all were without it for %.1f s (median; power loss: %.1f s), consumers for %.1f s (%.1f s).",
+		statement{down, fmt.Sprintf("With the broker down for %.0f s, producers with acks=all "+
+			"were blocked for %.1f s (median; power loss: %.1f s), consumers for %.1f s (%.1f s).",
 			clean.Config.down().Seconds(), clean.acks("all").Unavailable.Median, power.acks("all").Unavailable.Median, clean.Unavailable.Median, power.Unavailable.Median)},
 		statement{!clean.loses("all"), "A controlled shutdown costs time only: with acks=all " + clean.loss("all") + "."},
-		statement{power.loses("all"), "A power loss costs more than time, with acks=all too, for acks=all of one replica waits for nobody and for no disk: " + power.loss("all") + "."},
+		statement{power.loses("all"), "A power loss costs more than time, with acks=all too, " +
+			"because with one replica it waits for no follower and no " +
+			"fsync: " + power.loss("all") + "."},
 	), true
 }
 
@@ -143,16 +146,25 @@ func threeReplicas(r *Report) (Finding, bool) {
 	clean, power := rows[0], rows[1]
 	stop, crash := clean.acks("all").Unavailable, power.acks("all").Unavailable
 	statements := []statement{
-		{stop.Max < brief && clean.Unavailable.Max < brief, fmt.Sprintf("For a controlled shutdown that is nearly so: leadership moves first, and clients pause for one retry and a look at the metadata: producers %.2f s, consumers %.2f s (at most %.2f s and %.2f s).",
+		{stop.Max < brief && clean.Unavailable.Max < brief, fmt.Sprintf("For a controlled "+
+			"shutdown that is nearly so: leadership moves first, and clients pause for one retry "+
+			"and a metadata request: producers %.2f s, consumers %.2f s (at most %.2f s and %.2f "+
+			"s).",
 			stop.Median, clean.Unavailable.Median, stop.Max, clean.Unavailable.Max)},
-		{crash.Median > brief && power.Unavailable.Median > brief, fmt.Sprintf("A power loss is downtime: producers were without a leader for %.1f s (95th percentile %.1f s), consumers for %.1f s. That is detection (no heartbeat for the 9 s of broker.session.timeout.ms), the election, and the client's way to find out: its request has to time out (here after 5 s, and the next one too if nobody was elected yet) before it asks for metadata.",
+		{crash.Median > brief && power.Unavailable.Median > brief, fmt.Sprintf("A power loss is "+
+			"downtime: producers were without a leader for %.1f s (95th percentile %.1f s), "+
+			"consumers for %.1f s. That is detection (no heartbeat for the 9 s of "+
+			"broker.session.timeout.ms), the election, and the client's timeout: its request has "+
+			"to time out (here after 5 s, and the next one too if there is no leader yet) before "+
+			"it refreshes its metadata.",
 			crash.Median, crash.P95, power.Unavailable.Median)},
 		{power.ends(crash) && power.ends(power.Unavailable), fmt.Sprintf("It ends by itself, before the broker is back after %.0f s.", power.Config.down().Seconds())},
 	}
 	if patient, ok := r.rows("rf3-isr2-one-power-patient"); ok {
 		p := patient[0].acks("all").Unavailable
 		statements = append(statements, statement{p.Median > crash.Median && p.Median < 1.1*30+brief,
-			fmt.Sprintf("With Kafka's default request.timeout.ms of 30 s it is %.1f s: then it is not the cluster that takes the time but clients, who wait for a dead broker.", p.Median)})
+			fmt.Sprintf("With Kafka's default request.timeout.ms of 30 s it is %.1f s: clients "+
+				"keep waiting for the dead broker after the cluster has recovered.", p.Median)})
 	}
 	return judge("Replication factor of 3, with other in-sync replicas: the cluster can operate normally and there is no downtime for consumers or producers.",
 		[]bool{stop.Max < brief && clean.Unavailable.Max < brief, crash.P95 < brief && power.Unavailable.P95 < brief}, statements...), true
@@ -167,11 +179,17 @@ func twoOfTwo(r *Report) (Finding, bool) {
 	all, one := row.acks("all"), row.acks("1")
 	return judge("Two replicas, min.insync.replicas 2: if you lose a broker, neither the producer nor the consumer will be able to work.",
 		[]bool{row.lasts(all.Unavailable), row.lasts(one.Unavailable), row.lasts(row.Unavailable)},
-		statement{row.lasts(all.Unavailable), fmt.Sprintf("Producers with acks=all stop: %.1f s of the %.0f s that the broker is away, answered %s.",
+		statement{row.lasts(all.Unavailable), fmt.Sprintf("Producers with acks=all stop: %.1f s "+
+			"of the %.0f s that the broker is down, with the error %s.",
 			all.Unavailable.Median, row.Config.down().Seconds(), mostFrequent(all.Errors))},
-		statement{row.ends(one.Unavailable), fmt.Sprintf("Producers with acks=1 do not: they were back after %.1f s, for min.insync.replicas binds acks=all only.", one.Unavailable.Median)},
-		statement{row.ends(row.Unavailable), fmt.Sprintf("Consumers do not either: their fetches were answered again after %.1f s, up to the high watermark.", row.Unavailable.Median)},
-		statement{row.lasts(row.News), fmt.Sprintf("But the high watermark stands still while the ISR is below the minimum (KIP-966), so they read nothing new for %.1f s, not even what acks=1 was told is written.", row.News.Median)},
+		statement{row.ends(one.Unavailable), fmt.Sprintf("Producers with acks=1 do not: they "+
+			"were back after %.1f s, because min.insync.replicas applies only to acks=all.",
+			one.Unavailable.Median)},
+		statement{row.ends(row.Unavailable), fmt.Sprintf("Consumers do not either: their fetches "+
+			"succeeded again after %.1f s, up to the high watermark.", row.Unavailable.Median)},
+		statement{row.lasts(row.News), fmt.Sprintf("But the high watermark does not advance "+
+			"while the ISR is below the minimum (KIP-966), so they read nothing new for %.1f s, "+
+			"not even records acknowledged with acks=1.", row.News.Median)},
 	), true
 }
 
@@ -189,10 +207,13 @@ func moreBrokersThanMinISR(r *Report) (Finding, bool) {
 	right := three.lasts(three.acks("all").Unavailable) && two.ends(two.acks("all").Unavailable)
 	return judge("The number of brokers must be greater than the minimum size of the synchronous replica.",
 		[]bool{right},
-		statement{right, fmt.Sprintf("With three replicas and one broker without power, acks=all was away for %.1f s with min.insync.replicas 3 and for %.1f s with 2. To be exact: not the brokers count, but the replicas.",
+		statement{right, fmt.Sprintf("With three replicas and one broker without power, acks=all "+
+			"was unavailable for %.1f s with min.insync.replicas 3 and for %.1f s with 2. The "+
+			"number of replicas matters, not the number of brokers.",
 			three.acks("all").Unavailable.Median, two.acks("all").Unavailable.Median)},
 		statement{twoGone.acks("all").Unavailable.Median > twoGone.acks("1").Unavailable.Median && !twoGone.loses("all"),
-			fmt.Sprintf("With two brokers gone, acks=all stops (%.1f s) while acks=1 goes on with the last replica (%.1f s); with acks=all %s.",
+			fmt.Sprintf("With two brokers down, acks=all stops (%.1f s) while acks=1 continues "+
+				"with the last replica (%.1f s); with acks=all %s.",
 				twoGone.acks("all").Unavailable.Median, twoGone.acks("1").Unavailable.Median, twoGone.loss("all"))},
 	), true
 }
@@ -220,13 +241,21 @@ func waitingThroughPowerLoss(r *Report) (Finding, bool) {
 	row := rows[0]
 	statements := []statement{
 		{row.loses("all"), "Waiting for the leader keeps everything only if its disk did. Two replicas of two lose power, unclean election off, acks=all: " + row.loss("all") + "."},
-		{row.lastKnownLeaders() > 0, fmt.Sprintf("With eligible leader replicas (KIP-966) a broker that comes back from an unclean shutdown is not eligible any more; when the whole ISR and ELR went down that way, the last known leader is elected all the same, though unclean election is off, and the partition goes on with what that disk has kept (%d committed records lost in that way, in all seeds).", row.lastKnownLeaders())},
+		{row.lastKnownLeaders() > 0, fmt.Sprintf("With eligible leader replicas (KIP-966) a "+
+			"broker that comes back from an unclean shutdown is not eligible any more; when the "+
+			"whole ISR and ELR went down that way, the last known leader is elected all the "+
+			"same, though unclean election is off, and the partition continues with the records "+
+			"on that disk (%d committed records lost in that way, in all seeds).",
+			row.lastKnownLeaders())},
 	}
 	if three, ok := r.rows("rf3-isr2-three-power", "rf3-isr2-three-clean"); ok {
 		power, clean := three[0], three[1]
 		statements = append(statements,
 			statement{power.loses("all"), "Three replicas with min.insync.replicas 2 that all lose power: " + power.loss("all") + "."},
-			statement{!clean.loses("all") && clean.loses("1"), fmt.Sprintf("All three shut down: with acks=all %s; with acks=1 %s, for an eligible replica has all that is committed, and below the minimum ISR nothing is.", clean.loss("all"), clean.loss("1"))})
+			statement{!clean.loses("all") && clean.loses("1"), fmt.Sprintf("All three shut down: "+
+				"with acks=all %s; with acks=1 %s, because an eligible replica has only the "+
+				"committed records for certain, and below min.insync.replicas nothing is "+
+				"committed.", clean.loss("all"), clean.loss("1"))})
 	}
 	return tell(statements...), true
 }
@@ -265,14 +294,17 @@ func acknowledgements(r *Report) (Finding, bool) {
 	if row.loses("1") {
 		one += ", those that the next leader had not fetched yet"
 	} else {
-		one += ", what is at stake is only what followers have not fetched yet, here a round trip of about a millisecond"
+		one += "; only records that followers have not fetched yet are at risk, here a round " +
+			"trip of about a millisecond"
 	}
 	one += "; in a controlled shutdown " + clean.loss("1")
 	if clean.loses("1") {
-		one += ", taken by the old leader after the new one was elected and before it knew"
+		one += ", accepted by the old leader before it learned of the election"
 	}
 	return tell(
-		statement{row.loses("0"), fmt.Sprintf("Its requirements tolerate a failure with acks=all only. Three replicas, min.insync.replicas 2, one power loss; acks=0: %s, and the producer saw %s errors a seed: it goes on writing into a dead connection.",
+		statement{row.loses("0"), fmt.Sprintf("The recommended settings tolerate a failure with "+
+			"acks=all only. Three replicas, min.insync.replicas 2, one power loss; acks=0: %s, "+
+			"and the producer saw %s errors per seed: it keeps writing into a dead connection.",
 			strings.Replace(row.loss("0"), "acknowledged records", "records that were sent", 1), number(sumOf(row.acks("0").Errors)))},
 		statement{row.acks("1").LostMean <= row.acks("0").LostMean, one + "."},
 		statement{!row.loses("all"), "acks=all: " + row.loss("all") + "."},
@@ -294,7 +326,11 @@ func sharedQuorum(r *Report) (Finding, bool) {
 	apart, combined := rows[0], rows[1]
 	a, c := apart.acks("1").Unavailable, combined.acks("1").Unavailable
 	return tell(
-		statement{c.Median > a.Median, fmt.Sprintf("Three brokers that are the controllers too do not survive two stops. Two of three without power, one in-sync replica left: with a controller elsewhere acks=1 was back after %.1f s, with the brokers as the quorum after %.1f s, when a second voter was. One voter of three elects nobody, neither a controller nor a leader.",
+		statement{c.Median > a.Median, fmt.Sprintf("Three nodes in combined mode do not survive "+
+			"two failures. Two of three without power, one in-sync replica left: with a "+
+			"controller elsewhere acks=1 was back after %.1f s, with the brokers as the quorum "+
+			"after %.1f s, when a second voter had returned. One voter of three can elect "+
+			"neither a controller nor a partition leader.",
 			a.Median, c.Median)},
 	), true
 }

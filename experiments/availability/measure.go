@@ -21,11 +21,16 @@ func (e errorCounts) add(other errorCounts) {
 type service struct {
 	without time.Duration
 	last    scheduler.Instant
+	slack   time.Duration // by which the client may learn of a success late; it adds to noise
 }
+
+// sendSlack is how late the simulated network may report that a request was sent. For a producer
+// with acks=0 that report is the success, so without slack a steady producer would seem to pause.
+const sendSlack = 100 * time.Millisecond
 
 func (s *service) answered(at, end scheduler.Instant) {
 	at = min(at, end)
-	if pause := at.Sub(s.last); pause > noise {
+	if pause := at.Sub(s.last); pause > noise+s.slack {
 		s.without += pause
 	}
 	s.last = max(s.last, at)
@@ -49,6 +54,9 @@ func newWatcher(c Config) *watcher {
 	m := &watcher{length: c.length(), consumerErrors: errorCounts{}}
 	for i := range m.producerErrors {
 		m.producerErrors[i] = errorCounts{}
+		if acksOfProducers[i] == 0 {
+			m.producers[i].slack = sendSlack
+		}
 	}
 	return m
 }

@@ -23,7 +23,7 @@ const (
 // bar is one line of a row: a client.
 type bar struct{ name, colour string }
 
-var bars = []bar{{"acks=0", "#9aa0a6"}, {"acks=1", "#e8863a"}, {"acks=all", "#2b6cb0"}, {"consumer, without news", "#3a9d5d"}}
+var bars = []bar{{"acks=0", "#9aa0a6"}, {"acks=1", "#e8863a"}, {"acks=all", "#2b6cb0"}, {"consumer, new records", "#3a9d5d"}}
 
 // picture is an SVG under construction.
 type picture struct {
@@ -76,7 +76,7 @@ func (r *Report) longest() float64 {
 
 func (p *picture) head(r *Report) {
 	p.text(12, 24, "bold 17px", "start", "#111", "Unavailability and loss by configuration")
-	p.text(12, 44, "12px", "start", "#555", fmt.Sprintf("%s a row; each broker is away for %.0f s", sim.Count(r.Seeds, "seed"), Config{}.down().Seconds()))
+	p.text(12, 44, "12px", "start", "#555", fmt.Sprintf("%s per row; each broker is down for %.0f s", sim.Count(r.Seeds, "seed"), Config{}.down().Seconds()))
 	x := 12
 	for _, b := range bars { // the legend
 		fmt.Fprintf(p, `<rect x="%d" y="58" width="12" height="10" fill="%s"/>`+"\n", x, b.colour)
@@ -84,7 +84,7 @@ func (p *picture) head(r *Report) {
 		x += 30 + 6*len(b.name)
 	}
 	p.text(labelWidth, 44, "bold 13px", "start", "#222", "seconds without service (bar: median, line: 95th percentile)")
-	p.text(labelWidth+panelWidth+valueWidth, 44, "bold 13px", "start", "#222", "seeds that lost acknowledged records (mean records a seed)")
+	p.text(labelWidth+panelWidth+valueWidth, 44, "bold 13px", "start", "#222", "seeds that lost acknowledged records (mean records per seed)")
 }
 
 // grid draws a panel's scale.

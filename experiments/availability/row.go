@@ -42,7 +42,7 @@ const (
 
 // leftOut says which configurations would teach nothing more.
 const leftOut = "Left out: unclean election where an in-sync replica is left, which is elected either way (one stop; RF 3 and two stops); " +
-	"two stops with RF 1, for the second broker has no replica, and with min ISR 3, for which one is enough; " +
+	"two stops with RF 1, because the second broker has no replica, and with min ISR 3, for which one is enough; " +
 	"three stops with min ISR 1, which are as two of two replicas, and with min ISR 3, as one."
 
 // Configs are those of which each teaches something; leftOut says which are not among them.

@@ -12,39 +12,62 @@ import (
 	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/measure"
-	"github.com/lockstep/lockstep/sim/words"
+	"github.com/lockstep/lockstep/sim/table"
 	"github.com/olekukonko/tablewriter"
 	"github.com/olekukonko/tablewriter/tw"
 )
 
 // Print writes the report for people: what was measured, the errors, and what that says of the article.
 func (r *Report) Print(w io.Writer) {
-	fmt.Fprintln(w, "Seconds without service are median / 95th percentile / most over the seeds. Lost are acknowledged records: mean (most) a seed.")
+	table.Paragraph(w, "", "Outages are in seconds: median / 95th percentile / maximum over the "+
+		"seeds. Lost are acknowledged records per seed: mean (maximum). "+
+		"An outage is the sum of all pauses longer than 0.1 s; that of new records is the time in "+
+		"which the consumer read none.")
 	r.printMeasures(w)
-	fmt.Fprintln(w, words.Wrap(leftOut, 140, ""))
-	fmt.Fprintln(w, "\nErrors seen by clients, a seed:")
+	table.Paragraph(w, "", leftOut)
+	fmt.Fprintln(w, "\nErrors seen by clients, per seed:")
 	r.printErrors(w)
-	fmt.Fprintln(w, "\nThe article, and what was measured:")
+	fmt.Fprintln(w, "\nCommon claims, and what was measured:")
 	for _, f := range r.Findings {
-		fmt.Fprintf(w, "\n  %s\n    %s\n", words.Wrap(f.heading(), 112, "  "), words.Wrap(f.Text, 110, "    "))
+		fmt.Fprintln(w)
+		table.Paragraph(w, "  ", f.heading())
+		table.Paragraph(w, "    ", f.Text)
 	}
 	r.printFailures(w)
-	fmt.Fprintf(w, "\n%s\n", r.summary())
-	fmt.Fprintln(w, electionrule.Describe(r.ElectionRule))
+	fmt.Fprintln(w)
+	table.Paragraph(w, "", r.summary())
+	table.Paragraph(w, "", electionrule.Describe(r.ElectionRule))
 }
 
+// printMeasures writes a table for each kind of failure.
 func (r *Report) printMeasures(w io.Writer) {
-	t := newTable(w, "brokers", "configuration", "acks", "producer without", "lost", "seeds with a loss", "consumer without", "without news")
-	for _, row := range r.Rows {
-		for i, p := range row.Producers {
-			cells := []string{"", "", p.Acks, p.Unavailable.String(), p.lost(), p.lossShare(row.Seeds), "", ""}
-			if i == 0 {
-				cells[0], cells[1], cells[6], cells[7] = row.Trouble, row.Title, row.Unavailable.String(), row.News.String()
+	for _, rows := range r.byFailure() {
+		fmt.Fprintf(w, "\nBrokers: %s\n", rows[0].Trouble)
+		t := newTable(w, "configuration", "client", "outage", "lost", "seeds with a loss")
+		for _, row := range rows {
+			title := row.Title
+			for _, p := range row.Producers {
+				_ = t.Append(title, "acks="+p.Acks, p.Unavailable.String(), p.lost(),
+					p.lossShare(row.Seeds))
+				title = ""
 			}
-			_ = t.Append(cells)
+			_ = t.Append("", "consumer", row.Unavailable.String(), "", "")
+			_ = t.Append("", "new records", row.News.String(), "", "")
 		}
+		_ = t.Render()
 	}
-	_ = t.Render()
+	fmt.Fprintln(w)
+}
+
+// byFailure groups consecutive rows in which the same happens to the brokers.
+func (r *Report) byFailure() (groups [][]*Row) {
+	for i, row := range r.Rows {
+		if i == 0 || row.Trouble != r.Rows[i-1].Trouble {
+			groups = append(groups, nil)
+		}
+		groups[len(groups)-1] = append(groups[len(groups)-1], row)
+	}
+	return groups
 }
 
 func (r *Report) printErrors(w io.Writer) {
@@ -80,8 +103,12 @@ func (r *Report) printFailures(w io.Writer) {
 				fmt.Fprintf(w, "  and %s of %s\n", sim.Count(len(row.Failures)-i, "more seed"), row.Name)
 				break
 			}
-			fmt.Fprintf(w, "\nnot counted: seed %d of %s: %s\n    lockstep experiment availability --rows '^%s$' --seed-from %d --schedule > seed.txt; lockstep replay seed.txt\n",
-				f.Seed, row.Name, f.Reason, row.Name, f.Seed)
+			fmt.Fprintln(w)
+			table.Paragraph(w, "not counted: ",
+				fmt.Sprintf("seed %d of %s: %s", f.Seed, row.Name, f.Reason))
+			fmt.Fprintf(w, "    lockstep experiment availability --rows '^%s$' \\\n"+
+				"      --seed-from %d --schedule > seed.txt; lockstep replay seed.txt\n",
+				row.Name, f.Seed)
 		}
 	}
 }
@@ -101,7 +128,7 @@ func (r *Report) summary() string {
 
 // String is the spread in seconds: median, 95th percentile and most.
 func (s Spread) String() string {
-	return fmt.Sprintf("%5.2f / %5.2f / %5.2f", s.Median, s.P95, s.Max)
+	return fmt.Sprintf("%.2f/%.2f/%.2f", s.Median, s.P95, s.Max)
 }
 
 func (p *Producer) lost() string {

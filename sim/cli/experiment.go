@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/experiments"
 	"github.com/lockstep/lockstep/experiments/availability"
+	"github.com/lockstep/lockstep/sim/table"
 )
 
 // experiment is one question. run gets its arguments and returns the exit code.
@@ -46,8 +47,8 @@ func (p *program) experiment(args []string) int {
 func (p *program) listExperiments(out io.Writer) {
 	fmt.Fprintln(out, "usage: lockstep experiment NAME; there are:")
 	for _, e := range allExperiments() {
-		fmt.Fprintf(out, "  %-22s %s\n", e.name, e.doc)
+		table.Paragraph(out, fmt.Sprintf("  %-22s ", e.name), e.doc)
 	}
-	fmt.Fprintf(out, "  %-22s %s\n", "mutants", mutantsDoc)
+	table.Paragraph(out, fmt.Sprintf("  %-22s ", "mutants"), mutantsDoc)
 	fmt.Fprintln(out, "lockstep experiment NAME --help lists an experiment's flags.")
 }

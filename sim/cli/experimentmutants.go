@@ -9,11 +9,12 @@ import (
 	"github.com/lockstep/lockstep/experiments"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/mutant"
+	"github.com/lockstep/lockstep/sim/table"
 )
 
 // mutantsDoc is what experimentMutants does, in a line.
-const mutantsDoc = "Would the experiments notice a bug? Runs each, or those named, with its bug " +
-	"in the core."
+const mutantsDoc = "Would the experiments detect a bug? Runs each, or the named ones, with its " +
+	"mutant in the core."
 
 // seeing is an experiment that was run with its bug in the core.
 type seeing struct {
@@ -26,7 +27,7 @@ type seeing struct {
 // that it names.
 func (p *program) experimentMutants(args []string) int {
 	f := p.flags("experiment mutants", "experiment mutants [NAME…]")
-	seeds := f.Uint64("seeds", 4, "how many seeds to run of each case")
+	seeds := f.Uint64("seeds", 4, "number of seeds to run for each case")
 	asJSON := f.Bool("json", false, "print the result as JSON")
 	if code, ended := parse(f, args); ended {
 		return code
@@ -114,7 +115,7 @@ func (p *program) printSeeing(results []seeing) {
 		}
 		fmt.Fprintf(p.out, "%s with %s refutes:\n", s.Experiment, s.Mutant)
 		for _, text := range s.Refuted {
-			fmt.Fprintf(p.out, "    %s\n", text)
+			table.Paragraph(p.out, "    ", text)
 		}
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/olekukonko/tablewriter/tw"
 )
 
-// fitted renders a table no wider than its terminal. It first wraps the widest columns at their
-// spaces. If the table is still too wide, it prints the columns in several parts, and each part
-// repeats the first column. It never breaks a word, so a link stays whole.
+// fitted renders a table no wider than its terminal. It first wraps the headers, and then the
+// widest columns, at their spaces. If the table is still too wide, it prints the columns in several
+// parts, and each part repeats the first column. It never breaks a word, so a link stays whole.
 type fitted struct {
 	*renderer.Blueprint
 	to      io.Writer
@@ -70,13 +70,14 @@ func (f *fitted) Close() error {
 		return nil
 	}
 	limit := Width(f.to)
-	natural, least := f.widths()
+	natural, values, least := f.widths()
 	var out strings.Builder
 	for i, part := range splitColumns(least, limit) {
 		if i > 0 {
 			out.WriteByte('\n')
 		}
-		widths := shrink(pick(natural, part), pick(least, part), limit)
+		widths := shrink(pick(natural, part), pick(values, part), limit)
+		widths = shrink(widths, pick(least, part), limit)
 		for _, row := range f.rows {
 			writeRow(&out, pick(row, part), widths)
 		}
@@ -85,21 +86,25 @@ func (f *fitted) Close() error {
 	return err
 }
 
-// widths returns each column's width without wrapping, and with as much wrapping as stays readable.
-func (f *fitted) widths() (natural, least []int) {
-	natural, least = make([]int, len(f.rows[0])), make([]int, len(f.rows[0]))
+// widths returns each column's width without wrapping, with only its header wrapped, and with as
+// much wrapping as stays readable.
+func (f *fitted) widths() (natural, values, least []int) {
+	n := len(f.rows[0])
+	natural, values, least = make([]int, n), make([]int, n), make([]int, n)
 	for r, row := range f.rows {
 		for i, c := range row {
 			natural[i] = max(natural[i], twwidth.Width(c.text))
 			if r >= f.headers {
+				values[i] = max(values[i], twwidth.Width(c.text))
 				least[i] = max(least[i], min(twwidth.Width(c.text), narrowestProse))
 			}
 			for word := range strings.FieldsSeq(c.text) {
 				least[i] = max(least[i], twwidth.Width(word))
 			}
+			values[i] = max(values[i], least[i])
 		}
 	}
-	return natural, least
+	return natural, values, least
 }
 
 // splitColumns groups the columns into parts that fit. Each part begins with column 0. A column
