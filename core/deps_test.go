@@ -26,8 +26,9 @@ const (
 
 // edges are the other imports, direct ones, with the reason of each.
 var edges = map[string]map[string]string{
-	"core/event":     {},
-	"core/invariant": {},
+	"core/event":             {},
+	"core/invariant":         {},
+	"core/internal/freelist": {},
 	"core/buggify": {
 		"math/rand/v2": "streams of random numbers, one a site",
 	},
@@ -127,8 +128,9 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg":            "requests and responses", kafka + "kerr": "error codes",
 	},
 	"core/replica": {
-		"core/buggify": "names of its sites",
-		"core/env":     "timers", "core/event": "leaderships, high watermarks", "core/invariant": "assertions",
+		"core/internal/freelist": "bounds the structures that are kept for reuse",
+		"core/buggify":           "names of its sites",
+		"core/env":               "timers", "core/event": "leaderships, high watermarks", "core/invariant": "assertions",
 		"core/metadata": "images and deltas to follow",
 		"core/quota":    "rates of throttled replication",
 		"core/record":   "batches",
@@ -220,9 +222,10 @@ var edges = map[string]map[string]string{
 		"crypto/subtle": "comparing secrets", "encoding/base64": "SCRAM's messages", "encoding/json": "claims of tokens",
 	},
 	"core/api": {
-		"core/auth":   "who asks",
-		"core/txn":    "the transaction coordinator",
-		"core/record": "markers", "core/storage": "guards and producer states",
+		"core/internal/freelist": "bounds the structures that are kept for reuse",
+		"core/auth":              "who asks",
+		"core/txn":               "the transaction coordinator",
+		"core/record":            "markers", "core/storage": "guards and producer states",
 		"core/coordinator": "which partition a group belongs to", "core/group": "the group coordinator",
 		"core/share": "share groups' records", "core/sharestate": "the share coordinator",
 		"core/dlq":     "names of settings",

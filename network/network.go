@@ -68,9 +68,11 @@ func (c Chunk) Len() int {
 // simnet poisons it, so that a use after release is a checksum failure in some seed. A frame is
 // counted on the loop only.
 type Frame struct {
-	Bytes []byte
-	refs  int32
-	free  func(*Frame)
+	Bytes  []byte
+	refs   int32
+	pins   int32
+	free   func(*Frame)
+	charge charge
 }
 
 // NewFrame is for network implementations: a frame with one reference. free, if not nil, gets the
@@ -100,7 +102,11 @@ func (f *Frame) Release() {
 	if f.refs < 0 {
 		panic("network: frame released twice")
 	}
-	if f.refs == 0 && f.free != nil {
+	if f.refs > 0 {
+		return
+	}
+	f.Settle()
+	if f.free != nil {
 		f.free(f)
 	}
 }
@@ -136,6 +142,15 @@ type Protocol struct {
 	// TLS has the connection encrypted by the settings of that name, which Securer.Secure was given.
 	// Empty: it is not encrypted.
 	TLS string
+
+	// Cost and Classify matter only to a network with a memory budget, and may be nil. Like Decode
+	// they are pure.
+
+	// Cost returns the bytes that a frame will take decoded, beyond its own.
+	Cost func(frame []byte) int
+	// Classify returns the class of a connection from the first bytes of a frame, until
+	// Budgeted.SetClass is called. Without it the class is Client.
+	Classify func(head []byte) Class
 }
 
 // Handler gets what happens on a connection, on the loop.

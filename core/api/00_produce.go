@@ -4,6 +4,7 @@ import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/freelist"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/quota"
 	"github.com/lockstep/lockstep/core/record"
@@ -76,9 +77,7 @@ func (p *produceCall) free() {
 	clear(p.results)
 	clear(p.entries)
 	p.call, p.results, p.entries, p.slots = nil, p.results[:0], p.entries[:0], p.slots[:0]
-	if cap(p.results) <= maxKept {
-		s.produces = append(s.produces, p)
-	}
+	s.produces = freelist.Put(s.produces, p, cap(p.results))
 }
 
 // admit makes entries of what can be appended and fills in the results of the rest.

@@ -3,15 +3,13 @@ package api
 import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/buggify"
+	"github.com/lockstep/lockstep/core/internal/freelist"
 	"github.com/lockstep/lockstep/core/quota"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
-
-// maxFetchBytes bounds the records of an answer; the first batch may exceed it (KIP-74). Kafka's default of fetch.max.bytes.
-const maxFetchBytes = 55 << 20
 
 // Fetch (key 1), versions 4 to 18, for consumers, followers and, on the controller's listener, the metadata log's
 // voters and observers. Sessions are KIP-227's; topics are named by id from version 13; a wrong leader
@@ -92,9 +90,7 @@ func (f *fetchCall) free() {
 	}
 	f.resp.Topics, f.resp.NodeEndpoints = f.resp.Topics[:0], nil
 	f.call, f.fetch, f.session, f.incremental = nil, nil, nil, false
-	if cap(f.entries) <= maxKept {
-		s.fetches = append(s.fetches, f)
-	}
+	s.fetches = freelist.Put(s.fetches, f, cap(f.entries))
 }
 
 // refuseUnauthorized marks the partitions that the client may not read: for a consumer those of some topics, for a follower
@@ -143,7 +139,7 @@ func (f *fetchCall) open() *kerr.Error {
 	}
 	x.update(req, s)
 	f.coverSession(x)
-	if len(x.parts) == 0 || s.sessions.isFull() { // nothing is left to remember, or too much
+	if len(x.parts) == 0 || s.sessions.isFull(x) { // nothing is left to remember, or too much
 		s.sessions.remove(x.id)
 		f.parts = f.parts[:0]
 		return nil
@@ -172,10 +168,14 @@ func (f *fetchCall) startSession() {
 	if x == nil {
 		return
 	}
-	f.session, f.epoch = x, x.epoch
 	for i := range f.entries {
 		x.put(f.entries[i])
 	}
+	if f.server.sessions.isFull(x) {
+		f.server.sessions.remove(x.id)
+		return
+	}
+	f.session, f.epoch = x, x.epoch
 	f.entries = f.entries[:0] // some may have been named twice
 	f.coverSession(x)
 }
@@ -212,9 +212,9 @@ func (f *fetchCall) params() replica.FetchParams {
 	p := replica.FetchParams{
 		ReplicaID:     req.ReplicaID,
 		ReplicaEpoch:  -1,
-		MaxWait:       patience(req.MaxWaitMillis),
-		MinBytes:      min(int(req.MinBytes), maxFetchBytes),
-		MaxBytes:      min(int(req.MaxBytes), maxFetchBytes),
+		MaxWait:       f.pollFor(req.MaxWaitMillis, len(f.parts)),
+		MinBytes:      min(int(req.MinBytes), f.server.maxFetchBytes),
+		MaxBytes:      min(int(req.MaxBytes), f.server.maxFetchBytes),
 		ReadCommitted: req.IsolationLevel == 1,
 		AnyReplica:    req.Version >= 11,
 		Rack:          req.Rack,

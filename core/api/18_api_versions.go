@@ -27,7 +27,7 @@ func (k *call) apiVersions() {
 		resp.ErrorCode = kerr.RebootstrapRequired.Code
 	default:
 		if req.Version >= 3 && k.conn != nil {
-			k.conn.softwareName, k.conn.softwareVersion = req.ClientSoftwareName, req.ClientSoftwareVersion
+			k.conn.softwareName, k.conn.softwareVersion = shortened(req.ClientSoftwareName), shortened(req.ClientSoftwareVersion)
 		}
 		k.addKeys(resp)
 		k.addFeatures(resp)

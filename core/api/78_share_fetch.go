@@ -35,8 +35,8 @@ func (k *call) shareFetch() {
 		return
 	}
 	r.Renews = req.IsRenewAck
-	r.MaxWait = patience(req.MaxWaitMillis)
-	r.MaxBytes, r.MaxRecords = min(int(req.MaxBytes), maxFetchBytes), int(req.MaxRecords)
+	r.MaxWait = k.pollFor(req.MaxWaitMillis, 0)
+	r.MaxBytes, r.MaxRecords = min(int(req.MaxBytes), k.server.maxFetchBytes), int(req.MaxRecords)
 	r.MinBytes, r.WholeBatches = min(int(req.MinBytes), r.MaxBytes), req.ShareAcquireMode == batchOptimized
 	for i := range req.Topics {
 		t := &req.Topics[i]

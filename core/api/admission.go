@@ -225,7 +225,8 @@ func (a *admission) hasPlace(l *listener) bool {
 		a.tell(maxNotice, fmt.Sprintf("connections wait: there are as many as max.connections (%d) allows", a.limits.Max))
 		return false
 	case a.open[0]+a.open[1] >= a.capacity(side):
-		a.tell(capacityNotice, fmt.Sprintf("connections wait: there are %d, as many as the limit of open files leaves room for", a.open[0]+a.open[1]))
+		a.tell(capacityNotice, fmt.Sprintf("connections wait: there are %d, as many as %s leaves room for",
+			a.open[0]+a.open[1], a.server.connectionLimit()))
 		a.makeRoom()
 		return false
 	}

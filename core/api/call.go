@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
+	"github.com/lockstep/lockstep/core/internal/freelist"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/network"
@@ -28,6 +29,8 @@ type call struct {
 	req            *wire.Request
 	frame          *network.Frame
 	bytes          int
+	held           int   // see holdResponse
+	polling        int64 // see pollFor
 	came           scheduler.Instant
 	work           work
 	listener       string
@@ -64,6 +67,9 @@ func comesBack(req *wire.Request) bool {
 // maxKeptHead is the largest memory for the head of a fetch's answer that is used again.
 const maxKeptHead = 64 << 10
 
+// headPerPartition is about what a partition takes of it, with the room that append leaves.
+const headPerPartition = 64
+
 // sent ends a call whose answer held memory until now.
 func (k *call) sent(error) {
 	k.finish()
@@ -81,7 +87,7 @@ func (k *call) comeBack() {
 	k.conn, k.client, k.req, k.frame = nil, nil, nil, nil
 	k.chunks, k.one[0].Bytes, k.release = nil, nil, nil
 	k.state, k.hangUp, k.isRefusalTold = open, false, false // bytes, listener and side are set with the next request
-	k.server.calls = append(k.server.calls, k)
+	k.server.calls = freelist.Put(k.server.calls, k, cap(k.head)/headPerPartition)
 }
 
 // isAbandoned reports that nobody is there to be answered.
@@ -126,10 +132,13 @@ func (k *call) answer() {
 	k.state = answered
 	k.server.measure(k)
 	k.letGoOfFrame()
+	k.endPoll()
 	if k.conn.closed {
 		k.finish()
 		return
 	}
+	k.classify() // this may be the response that ends the authentication
+	k.holdResponse()
 	if x := k.server.Env.Buggify; x.Fires(buggify.AnswerLate) {
 		k.server.Env.Loop.AfterFunc(x.Delay(buggify.AnswerLate, 100*time.Millisecond), k.conn.flush)
 		return
@@ -144,6 +153,7 @@ func (k *call) letGoOfFrame() {
 		if k.state == open {
 			k.req.ClientID = bytes.Clone(k.req.ClientID)
 		}
+		k.frame.Settle()
 		k.frame.Release()
 		k.frame = nil
 		k.server.discharge(k)

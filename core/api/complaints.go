@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
@@ -14,12 +15,24 @@ type complaints struct{ told map[string]*notice }
 // maxComplaints bounds those that are remembered.
 const maxComplaints = 1000
 
+// maxKeptText bounds a text that a client has chosen and that outlives its request, in bytes.
+const maxKeptText = 1024
+
+// shortened returns text, or its beginning in memory of its own.
+func shortened(text string) string {
+	if len(text) <= maxKeptText {
+		return text
+	}
+	return strings.ToValidUTF8(text[:maxKeptText], "") + "..."
+}
+
 // complain tells what is wrong with this client: at once, and then once in a while how often it was so again.
 func (c *conn) complain(why string) {
 	c.server.complain(event.BadRequest, hostOf(c.net.Remote())+" on listener "+c.listener+": "+why)
 }
 
 func (s *Server) complain(kind event.Kind, note string) {
+	note = shortened(note)
 	now := s.Env.Loop.Now()
 	missed, due := s.complaints.notice(note, now).isDue(now)
 	if !due {

@@ -37,6 +37,11 @@ type conn struct {
 	index          int  // in server.conns
 	// What the client said of itself in ApiVersions.
 	softwareName, softwareVersion string
+
+	budget     network.Budgeted // nil: the network has no memory budget
+	class      network.Class
+	classified bool // class is final
+	hasNodeID  bool // see classify
 }
 
 // Receive implements network.Handler.
@@ -64,6 +69,7 @@ func (c *conn) Receive(_ network.Conn, msg any, f *network.Frame) {
 	k.conn, k.frame, k.bytes, k.listener, k.controllerSide = c, f, len(f.Bytes), c.listener, c.controllerSide
 	k.client, k.came = &c.client, c.lastUsed
 	c.waiting = append(c.waiting, k)
+	k.classify()
 	c.server.admit(k)
 	if x := c.server.Env.Buggify; x.Fires(buggify.Mute) {
 		c.mute(x.Delay(buggify.Mute, 200*time.Millisecond))
@@ -136,7 +142,7 @@ func misunderstood(err error) string {
 		return foreign + " arrived on a port with TLS"
 	case errors.As(err, &handshake):
 		return err.Error()
-	case errors.Is(err, wire.ErrTooEarly):
+	case errors.Is(err, wire.ErrTooEarly), errors.Is(err, network.ErrMemory):
 		return err.Error()
 	}
 	return ""
@@ -195,6 +201,7 @@ func (c *conn) flush() {
 }
 
 func (c *conn) send(k *call) {
+	k.releaseResponse()
 	switch {
 	case c.closed:
 		k.finish()

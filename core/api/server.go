@@ -30,7 +30,6 @@ import (
 // Bounds at admission: what a broker takes in before it stops reading.
 const (
 	maxCallsPerConn = 64              // requests of one connection that wait for their answer; for their bytes see admit
-	maxKept         = 1024            // partitions of a request whose memory is used again
 	maxPatience     = 5 * time.Minute // longest time that a client can make its request wait here
 )
 
@@ -71,6 +70,8 @@ type Server struct {
 	conns         []*conn       // in no order but a repeatable one
 	stalled       []*conn       // not read until bytes in flight fall; in order of stalling
 	bytesInFlight int
+	polling       int64 // see pollFor
+	maxFetchBytes int   // fetch.max.bytes; the first batch of a response may exceed it (KIP-74)
 	sessions      sessions
 	producerIDs   producerIDs
 	verifying     map[string][]*verification // by transactional id; the first of each waits for the coordinator
@@ -111,6 +112,8 @@ func NewServer(n Node) *Server {
 	s.itself.isNode = true
 	s.initAccess()
 	s.sessions.init(n.Config.FetchSessionSlots, n.Env.Loop, n.Env.Rand("api"))
+	s.sessions.limitTo(n.Env.Memory.FetchSessions)
+	s.maxFetchBytes = n.Config.FetchMaxBytes()
 	s.telemetry.init(s)
 	s.news.server = s
 	s.secrets = n.Env.Rand(env.Secret + "login")
@@ -143,6 +146,7 @@ func (s *Server) Listen(l config.Listener) (network.Listener, error) {
 	bound, err := s.Env.Net.Listen(network.Addr(l.Addr()), s.firstProtocol(at), func(nc network.Conn) network.Handler {
 		c := &conn{server: s, net: nc, arrivedOn: at, listener: l.Name, controllerSide: at.controllerSide, lastUsed: s.Env.Loop.Now()}
 		c.client = client{principal: auth.Anonymous, host: config.AddressName(hostOf(nc.Remote()))}
+		c.budget, _ = nc.(network.Budgeted)
 		s.add(c)
 		s.admission.arrive(c)
 		return c
@@ -154,6 +158,10 @@ func (s *Server) Listen(l config.Listener) (network.Listener, error) {
 // protocol is how the requests of clients are read that are let in.
 func (s *Server) protocol(l *listener) network.Protocol {
 	p := network.Protocol{Decode: wire.DecodeRequest, MaxFrame: s.Config.MaxRequestBytes}
+	p.Cost = wire.CostToReserve
+	if s.servesNodes(l) {
+		p.Classify = classOfFirstRequest
+	}
 	if l.guard.protocol.TLS() {
 		p.TLS = l.name
 	}
@@ -165,6 +173,7 @@ func (s *Server) firstProtocol(l *listener) network.Protocol {
 	p := s.protocol(l)
 	if sasl := l.guard.sasl; sasl != nil {
 		p.Decode, p.MaxFrame = wire.DecodeEarlyRequest, min(p.MaxFrame, sasl.MaxReceive)
+		p.Classify = classBeforeAuthentication
 	}
 	return p
 }

@@ -23,21 +23,29 @@ const (
 // (min.incremental.fetch.session.eviction.ms).
 const sessionEviction = 2 * time.Minute
 
-// maxSessionParts bounds the partitions that all sessions of a broker remember.
+// maxSessionParts bounds the partitions that the sessions of all consumers remember, and likewise
+// those of all followers.
 const maxSessionParts = 1 << 18
+
+const (
+	sessionPartCost = 256 // bytes, with its entry in the index
+	// A longer name is of no topic. A session does not keep it.
+	longestTopicName = 249
+)
 
 // session is a client's incremental fetch (KIP-227): what it fetches and what it was last told of it, so that requests
 // and answers name only what changed.
 type session struct {
-	cache    *sessions
-	id       int32
-	epoch    int32 // expected of the next request
-	byID     bool  // topics are named by id (v13+)
-	follower bool
-	owner    *conn
-	parts    []*sessionPart // in the order in which they are served
-	index    map[sessionKey]*sessionPart
-	lastUsed scheduler.Instant
+	cache       *sessions
+	id          int32
+	epoch       int32 // expected of the next request
+	byID        bool  // topics are named by id (v13+)
+	follower    bool
+	hasLongName bool // see longestTopicName
+	owner       *conn
+	parts       []*sessionPart // in the order in which they are served
+	index       map[sessionKey]*sessionPart
+	lastUsed    scheduler.Instant
 }
 
 // sessionKey is a partition as the session's requests name it: by the topic's id or else its name.
@@ -66,24 +74,45 @@ func (p *sessionPart) needsAnswer(r *wire.FetchPartition) bool {
 	return news
 }
 
+// sessionParts counts the partitions of some sessions.
+type sessionParts struct{ held, limit int }
+
+// counted returns where the session's partitions count.
+func (x *session) counted() *sessionParts {
+	if x.follower {
+		return &x.cache.followers
+	}
+	return &x.cache.consumers
+}
+
 // sessions caches the fetch sessions of a broker.
 type sessions struct {
 	byID  map[int32]*session
 	slots int
-	held  int // partitions of all sessions
-	clock scheduler.Clock
-	rand  *rand.Rand
+	// The partitions of all sessions. Consumers cannot take the room of followers.
+	consumers, followers sessionParts
+	clock                scheduler.Clock
+	rand                 *rand.Rand
 }
 
 func (s *sessions) init(slots int, clock scheduler.Clock, rand *rand.Rand) {
 	s.byID, s.slots, s.clock, s.rand = map[int32]*session{}, slots, clock, rand
+	s.consumers.limit, s.followers.limit = maxSessionParts, maxSessionParts
+}
+
+// limitTo gives consumers and followers half of so many bytes each; 0 changes nothing.
+func (s *sessions) limitTo(bytes int64) {
+	if bytes > 0 {
+		parts := int(min(bytes/2/sessionPartCost, maxSessionParts))
+		s.consumers.limit, s.followers.limit = parts, parts
+	}
 }
 
 // create makes a session, or returns nil if all slots are taken by sessions that may not be evicted for it.
 func (s *sessions) create(owner *conn, req *kmsg.FetchRequest) *session {
 	x := &session{cache: s, epoch: 1, byID: req.Version >= 13, owner: owner, index: map[sessionKey]*sessionPart{}, lastUsed: s.clock.Now()}
 	x.follower = req.ReplicaID >= 0 || req.Version >= 15 && req.ReplicaState.ID >= 0
-	if s.isFull() || len(s.byID) >= s.slots && !s.evictFor(x) {
+	if s.isFull(x) || len(s.byID) >= s.slots && !s.evictFor(x) {
 		return nil
 	}
 	for x.id == 0 || s.byID[x.id] != nil {
@@ -120,13 +149,15 @@ func (x *session) isLessWorthThan(y *session) bool {
 
 func (s *sessions) remove(id int32) {
 	if x := s.byID[id]; x != nil {
-		s.held -= len(x.parts)
+		x.counted().held -= len(x.parts)
 		delete(s.byID, id)
 	}
 }
 
-// isFull reports that no partition more can be remembered.
-func (s *sessions) isFull() bool { return s.held >= maxSessionParts }
+// isFull reports that there is no room for x. Its client then sends full fetch requests.
+func (s *sessions) isFull(x *session) bool {
+	return x.hasLongName || x.counted().held >= x.counted().limit
+}
 
 // closed ends the sessions of a connection. Kafka keeps them until they are evicted, but no client goes on with one: librdkafka has
 // none, the others and our followers begin anew, with a full fetch, on another connection.
@@ -197,7 +228,8 @@ func (x *session) put(entry replica.FetchEntry) {
 	part := &sessionPart{entry: entry}
 	x.index[key] = part
 	x.parts = append(x.parts, part)
-	x.cache.held++
+	x.counted().held++
+	x.hasLongName = x.hasLongName || len(entry.Partition.Topic) > longestTopicName
 }
 
 // fewParts is how many partitions are sooner compared than hashed.
@@ -231,7 +263,7 @@ func (x *session) dropForgotten() {
 			kept = append(kept, part)
 		}
 	}
-	x.cache.held -= len(x.parts) - len(kept)
+	x.counted().held -= len(x.parts) - len(kept)
 	clear(x.parts[len(kept):])
 	x.parts = kept
 }

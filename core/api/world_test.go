@@ -33,11 +33,12 @@ const (
 // cluster is brokers in the virtual world, and clients that speak bytes to them.
 type cluster struct {
 	testing.TB
-	world *virtual.World
-	net   *simnet.Net
-	nodes []*node // node n is at n-1
-	hosts int32   // of clients so far
-	most  int     // Env.MaxConnections of nodes that start from now on
+	world  *virtual.World
+	net    *simnet.Net
+	nodes  []*node    // node n is at n-1
+	hosts  int32      // of clients so far
+	most   int        // Env.MaxConnections of nodes that start from now on
+	memory env.Memory // likewise
 	// What nodes find at their stopwatches, and how much more at the next look; 0: 20 µs.
 	worked, slowness time.Duration
 }
@@ -197,7 +198,7 @@ func (c *cluster) env(n *node) env.Env {
 	}
 	return env.Env{
 		Loop: n.loop, Disk: n.disk, Disks: disks, Net: n.host, Event: n, MaxConnections: c.most, Tokens: signatures{n.loop},
-		Loggers: n.levels, OwnTokens: ownTokens{n.loop}, Stopwatch: c.stopwatch,
+		Loggers: n.levels, OwnTokens: ownTokens{n.loop}, Stopwatch: c.stopwatch, Memory: c.memory,
 		Rand: func(purpose string) *rand.Rand { return virtual.Rand(1, fmt.Sprint(n.id, "/", n.starts, purpose)) },
 	}
 }

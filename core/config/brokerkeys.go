@@ -55,6 +55,10 @@ var BrokerKeys = []Key{
 		Name: "errors.deadletterqueue.topic.name.prefix", Type: String, Default: "dlq.",
 		Doc: "How the names of dead-letter topics of share groups begin. Empty: anyhow.",
 	},
+	{
+		Name: "fetch.max.bytes", Type: Int, Default: "57671680", Min: 1024, Max: math.MaxInt32,
+		Doc: "Maximum bytes of records in a Fetch or ShareFetch response. The first batch may be larger.",
+	},
 	{Name: "group.consumer.assignment.interval.ms", Type: Int, Default: "1000", Max: math.MaxInt32, Doc: "Shortest time between two assignments of a consumer group."},
 	{Name: "group.consumer.assignors", Type: List, Default: "uniform,range", Values: []string{"range", "uniform", rangeAssignor, uniformAssignor}, Doc: "Assignors that members of consumer groups can choose. The first is the default."},
 	{Name: "group.consumer.heartbeat.interval.ms", Type: Int, Default: "5000", Min: 1, Max: math.MaxInt32, Doc: "How often members of consumer groups send heartbeats."},
@@ -181,6 +185,11 @@ var BrokerKeys = []Key{
 	{Name: "max.connections.per.ip.overrides", Type: String, Default: "", Doc: "max.connections.per.ip for single addresses: address:limit,..."},
 	{Name: "max.decompressed.message.bytes", Type: Int, Default: "2147483639", Min: 1, Max: maxJavaArray, Doc: "Default of the topics' max.decompressed.message.bytes."},
 	{Name: "max.incremental.fetch.session.cache.slots", Type: Int, Default: "1000", Max: math.MaxInt32, Doc: "Number of fetch sessions that the broker keeps."},
+	{
+		Name: "memory.max.bytes", Type: Long, Null: true, Min: 64 << 20, Max: anyLong,
+		Doc: "Memory budget of the process, in bytes. " +
+			"Default: the cgroup's memory limit, or else the machine's memory.",
+	},
 	{Name: "message.max.bytes", Type: Int, Default: "1048588", Max: math.MaxInt32, Doc: "Default of the topics' max.message.bytes."},
 	{Name: "metadata.log.dir", Type: String, Null: true, Doc: "The directory of the metadata log. Default: the first of log.dirs."},
 	{Name: "metadata.log.max.record.bytes.between.snapshots", Type: Long, Default: "20971520", Min: 1, Max: anyLong, Doc: "Bytes of new metadata after which a snapshot is taken."},
@@ -209,6 +218,11 @@ var BrokerKeys = []Key{
 	{Name: "offsets.topic.segment.bytes", Type: Int, Default: "104857600", Min: 1024, Max: math.MaxInt32, Doc: "Segment size of __consumer_offsets."},
 	{Name: "process.roles", Type: List, Default: "broker,controller", Values: []string{"broker", "controller"}, Doc: "The roles of this node: broker, controller, or both."},
 	{Name: "producer.id.expiration.ms", Type: Int, Default: "86400000", Min: 1, Max: math.MaxInt32, Doc: "Time after which the state of a silent producer is forgotten."},
+	{
+		Name: "queued.max.request.bytes", Type: Long, Default: "-1", Min: math.MinInt64, Max: anyLong,
+		Doc: "Maximum bytes of client requests in memory; further requests are not read. " +
+			"It can only lower their share of memory.max.bytes. -1: that share.",
+	},
 	{Name: "quota.window.num", Type: Int, Default: "11", Min: 1, Max: math.MaxInt32, Doc: "Number of windows in which the use of quotas is counted."},
 	{Name: "quota.window.size.seconds", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32, Doc: "Length of each window of quota.window.num."},
 	{Name: "replica.fetch.backoff.ms", Type: Int, Default: "1000", Max: math.MaxInt32, Doc: "How long a follower waits after a failed fetch."},

@@ -43,6 +43,15 @@ type Loggers interface {
 // Secret begins the purposes of random numbers that protect something.
 const Secret = "secret/"
 
+// Memory is the part of a node's memory budget that the core enforces, in bytes; 0: no limit.
+type Memory struct {
+	RecentBatches int64 // frames that logs keep for their followers
+	FetchSessions int64
+	WaitingPolls  int64 // Fetch and ShareFetch requests of consumers that wait for records
+	// LimitsConnections says that Env.MaxConnections comes from the budget, not from open files.
+	LimitsConnections bool
+}
+
 // Env is everything outside a broker. The same core runs on any implementation of it.
 type Env struct {
 	Loop scheduler.Loop
@@ -52,6 +61,7 @@ type Env struct {
 	Net   network.Network
 	// MaxConnections is how many connections the node can carry, as the limit of open files has it; 0: any number.
 	MaxConnections int
+	Memory         Memory
 	// Rand returns the stream of random numbers for a purpose: independent of all others, so that
 	// a new draw in one place shifts no other. Each call restarts the purpose's stream's numbering
 	// at a new incarnation of the broker only; keep what it returns. Nobody can guess what is drawn for

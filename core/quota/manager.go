@@ -1,6 +1,8 @@
 package quota
 
 import (
+	"encoding/binary"
+
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 )
@@ -18,6 +20,21 @@ const (
 
 // meter is what uses up a limit: a user, a client id, or both.
 type meter struct{ user, client string }
+
+// maxMeterID bounds the client id that a meter keeps, in bytes. An id may have 32 KiB.
+const maxMeterID = 256
+
+// meterID returns id, or its beginning and a hash (FNV-1a) of the whole if it is too long.
+func meterID(id []byte) []byte {
+	if len(id) <= maxMeterID {
+		return id
+	}
+	hash := uint64(14695981039346656037)
+	for _, b := range id {
+		hash = (hash ^ uint64(b)) * 1099511628211
+	}
+	return binary.BigEndian.AppendUint64(id[:maxMeterID:maxMeterID], hash)
+}
 
 // Manager knows the limits of this node's clients and what they have used.
 type Manager struct {
@@ -112,6 +129,7 @@ func (m *Manager) rate(kind Kind, c Client, used scope, now scheduler.Instant) *
 	} else if used == ofUser {
 		c.ID = nil
 	}
+	c.ID = meterID(c.ID)
 	if r := rates[meter{c.User, string(c.ID)}]; r != nil {
 		return r
 	}
@@ -166,7 +184,7 @@ func (m *Manager) Mutate(c Client, now scheduler.Instant, partitions int, strict
 }
 
 func (m *Manager) bucket(c Client, used scope) *tokenBucket {
-	of := meter{c.User, string(c.ID)}
+	of := meter{c.User, string(meterID(c.ID))}
 	switch {
 	case used == ofUser:
 		of.client = ""

@@ -64,13 +64,9 @@ func inspectProduce(b Batch) (f ProduceFacts, err error) {
 	if b.Codec() == None {
 		return b.inspectRecords(b.Payload())
 	}
-	s := scratches.Get().(*Scratch)
-	defer s.put()
-	payload, err := b.decompress(s)
-	switch err {
-	case nil:
-		f, err = b.inspectRecords(payload)
-	case ErrTooLarge:
+	if f, err = b.inspectWhole(); err == ErrTooLarge {
+		largeBatches.enter()
+		defer largeBatches.leave()
 		f, err = b.inspectPieces()
 	}
 	switch err {
@@ -82,6 +78,19 @@ func inspectProduce(b Batch) (f ProduceFacts, err error) {
 	}
 	f.IsCompressed = true
 	return f, nil
+}
+
+// inspectWhole is inspectRecords of a compressed batch; ErrTooLarge if that exceeds wholeLimit.
+func (b Batch) inspectWhole() (ProduceFacts, error) {
+	wholeBatches.enter()
+	defer wholeBatches.leave()
+	s := scratches.Get().(*Scratch)
+	defer s.put()
+	payload, err := b.decompress(s)
+	if err != nil {
+		return ProduceFacts{}, err
+	}
+	return b.inspectRecords(payload)
 }
 
 func (s *Scratch) put() {

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"github.com/lockstep/lockstep/core/buggify"
+	"github.com/lockstep/lockstep/core/internal/freelist"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/wire"
@@ -226,5 +227,5 @@ func (op *delayedFetch) release() {
 	op.drop()
 	clear(op.parts) // they hold on to chunks
 	op.params.Entries = nil
-	op.m.fetches = append(op.m.fetches, op)
+	op.m.fetches = freelist.Put(op.m.fetches, op, cap(op.parts))
 }

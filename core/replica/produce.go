@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/freelist"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/wire"
@@ -321,7 +322,7 @@ func (op *delayedProduce) maybeFree() {
 		op.waits[i].p = nil
 	}
 	op.free = true
-	op.m.produces = append(op.m.produces, op)
+	op.m.produces = freelist.Put(op.m.produces, op, cap(op.waits))
 }
 
 // expire answers with REQUEST_TIMED_OUT; the records stay and may yet be committed.

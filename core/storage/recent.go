@@ -18,8 +18,10 @@ const (
 
 // heldMemory is the bytes that the logs of a broker keep.
 type heldMemory struct {
-	bytes   int
-	windows [][]byte // of cold reads that are over, for the next ones
+	bytes int
+	// pinned is the memory behind bytes: a small batch keeps the whole frame that it came in.
+	pinned, maxPinned int64    // 0: no limit
+	windows           [][]byte // of cold reads that are over, for the next ones
 }
 
 // mostWindows is how many there are for later: a fetch reads several partitions at the same time.
@@ -82,7 +84,11 @@ func (r *recent) push(b record.Batch, seg *segment, pos int32, hold bool, frame 
 	if !hold {
 		return
 	}
-	frame.Retain()
+	if frame != nil {
+		r.all.pinned += int64(frame.Pin())
+	} else {
+		r.all.pinned += int64(len(b))
+	}
 	e.bytes, e.frame = b, frame
 	r.held++
 	r.bytes += len(b)
@@ -93,6 +99,9 @@ func (r *recent) push(b record.Batch, seg *segment, pos int32, hold bool, frame 
 }
 
 func (r *recent) holdsTooMuch() bool {
+	if r.held > 0 && r.all.maxPinned > 0 && r.all.pinned > r.all.maxPinned {
+		return true
+	}
 	return r.bytes > mostBytes || r.bytes > ownBytes && r.all.bytes > allBytes
 }
 
@@ -113,7 +122,11 @@ func (r *recent) releaseOldest() {
 func (r *recent) release(e *recentBatch) {
 	r.bytes -= len(e.bytes)
 	r.all.bytes -= len(e.bytes)
-	e.frame.Release()
+	if e.frame != nil {
+		r.all.pinned -= int64(e.frame.Unpin())
+	} else {
+		r.all.pinned -= int64(len(e.bytes))
+	}
 	e.bytes, e.frame = nil, nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/osdisk"
+	"github.com/lockstep/lockstep/internal/budget"
 	"github.com/lockstep/lockstep/internal/takeover"
 	"github.com/lockstep/lockstep/internal/tokens"
 	"github.com/lockstep/lockstep/network/tcpnet"
@@ -31,6 +32,7 @@ type node struct {
 	data   string         // the log directories, as configured
 	disks  []*osdisk.Disk // of them all
 	net    *tcpnet.Net
+	budget *budget.Budget
 	broker *core.Broker
 	ended  chan<- error // told when the node cannot go on
 	ran    chan struct{}
@@ -40,7 +42,7 @@ type node struct {
 	inContainer bool
 }
 
-func newNode(cfg *config.Config, log *Logger, files *openFiles, ended chan<- error) (*node, error) {
+func newNode(cfg *config.Config, log *Logger, files *openFiles, memory processMemory, ended chan<- error) (*node, error) {
 	n := &node{cfg: cfg, log: log, loop: wall.New(clock.New(), wall.Options{}), ended: ended, ran: make(chan struct{})}
 	n.data = strings.Join(cfg.LogDirs, " and ")
 	if err := RefuseUnfinished(cfg); err != nil {
@@ -56,16 +58,20 @@ func newNode(cfg *config.Config, log *Logger, files *openFiles, ended chan<- err
 		n.closeDisks()
 		return nil, err
 	}
-	n.net = tcpnet.New(n.loop, tcpnet.Options{IdleTimeout: idleTimeout(cfg)})
+	n.budget = memory.budgetOf(cfg)
+	connections := min(files.connections, n.budget.Connections)
+	n.net = tcpnet.New(n.loop, tcpnet.Options{IdleTimeout: idleTimeout(cfg), Budget: n.budget})
 	seed := RandomSeed()
 	n.logf(levelInfo, "data in %s, seed %d", strings.Join(cfg.LogDirs, " and "), seed)
+	n.logf(levelInfo, "%s", memory.describe(n.budget, connections))
 	began := time.Now()
 	n.broker = core.New(env.Env{
 		Loop:           n.loop,
 		Disk:           metadata,
 		Disks:          all,
 		Net:            n.net,
-		MaxConnections: files.connections,
+		MaxConnections: connections,
+		Memory:         coreMemory(n.budget, files),
 		Rand:           RandomOf(seed),
 		Tokens:         &tokenVerifier{tokens.New(), n.loop},
 		OwnTokens:      tokens.NewSource(),

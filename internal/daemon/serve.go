@@ -32,8 +32,9 @@ func Serve(s Service, log *Logger) int {
 	ended := make(chan error, len(s.Configs))
 	var nodes []*node
 	files := shareFiles(OpenFileLimit(), len(s.Configs), log)
+	memory := limitMemory(s.Configs, log)
 	for _, cfg := range s.Configs {
-		n, err := newNode(cfg, log, files, ended)
+		n, err := newNode(cfg, log, files, memory, ended)
 		if err != nil {
 			log.say(&entry{Level: levelFatal, Logger: loggerServer, Node: &cfg.NodeID, Message: fmt.Sprintf("cannot start: %v", err)})
 			shutDownAll(nodes, log, signals)

@@ -34,7 +34,8 @@ type outgoing struct {
 	done   func(error)
 }
 
-func (b *batch) add(frame []network.Chunk, done func(error)) {
+// add appends a frame and returns the memory that it holds.
+func (b *batch) add(frame []network.Chunk, done func(error)) int {
 	size, memory := 0, frameCost
 	for i := range frame {
 		size += frame[i].Len()
@@ -46,6 +47,7 @@ func (b *batch) add(frame []network.Chunk, done func(error)) {
 	b.tell = b.tell || done != nil
 	b.size += size
 	b.memory += memory
+	return memory
 }
 
 // appendTo appends the frames as they go out; there are no regions.
@@ -94,12 +96,19 @@ func (c *conn) takeSpare() *batch {
 	return b
 }
 
+// maxSpareChunks bounds the batch that an idle connection keeps.
+const maxSpareChunks = 1024
+
 // recycle keeps b for the next sends.
 func (c *conn) recycle(b *batch) {
+	memory := b.memory
 	b.reset()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.spare = b
+	if cap(b.chunks) <= maxSpareChunks {
+		c.spare = b
+	}
+	c.dischargeResponses(memory)
 }
 
 // complete reports a batch as written or failed.

@@ -1,6 +1,7 @@
 package tcpnet
 
 import (
+	"context"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -30,7 +31,15 @@ type conn struct {
 	sealed *sealed // sock beneath TLS; nil: the connection is not encrypted
 	remote network.Addr
 	proto  atomic.Pointer[network.Protocol]
-	dialed bool // by us
+	dialed bool            // by us
+	ctx    context.Context // ends with the connection
+	cancel context.CancelFunc
+
+	account  atomic.Pointer[account] // nil: the connection is not counted; changes under mu
+	classSet atomic.Bool             // SetClass was called
+	// By the watchdog's clock: when the peer has stalled in sending an unfinished frame (0: there is
+	// none), and when in reading its responses.
+	sendDue, readDue atomic.Int64
 
 	mu       sync.Mutex
 	room     sync.Cond // the reader waits here to be allowed to go on
@@ -48,6 +57,9 @@ type conn struct {
 	endErr   error // why, if ended
 	running  int   // goroutines
 
+	responses responses
+	pausedFor int // checks of the watchdog that found it paused, since it was last read
+
 	// The loop's own.
 	handler   network.Handler
 	held      []received // taken from in, not delivered before heldNext
@@ -58,6 +70,8 @@ type conn struct {
 	deliverFn func()
 	finishFn  func()
 	flushFn   func()
+
+	mayBeBlocked bool // see isBlocked
 }
 
 // received is a decoded frame on its way to the loop.
@@ -70,6 +84,8 @@ func newConn(n *Net, sock *net.TCPConn, s *sealed, p network.Protocol, dialed bo
 	sock.SetNoDelay(true)
 	c := &conn{net: n, sock: sock, sealed: s, remote: network.Addr(sock.RemoteAddr().String()), dialed: dialed, running: 2}
 	c.proto.Store(&p)
+	c.ctx, c.cancel = context.WithCancel(context.Background())
+	c.openAccount(network.Client)
 	c.room.L, c.work.L = &c.mu, &c.mu
 	c.deliverFn, c.finishFn, c.flushFn = c.deliver, c.finish, c.flush
 	c.direct.init(sock)
@@ -107,7 +123,11 @@ func (c *conn) Send(frame []network.Chunk, done func(error)) {
 	if first {
 		c.out = c.takeSpare()
 	}
-	c.out.add(frame, done)
+	memory := c.out.add(frame, done)
+	c.responses.sent += memory
+	if err := c.chargeResponse(memory); err != nil {
+		c.endLocked(err) // before the writer can take it
+	}
 	direct := first && c.lone && !c.writing && c.out.isShort()
 	if first && !direct {
 		c.work.Signal() // once for all that is queued until the writer comes
@@ -126,6 +146,7 @@ func (c *conn) SetReading(on bool) {
 	if !on || c.gone {
 		return
 	}
+	c.pausedFor = 0
 	c.room.Signal()
 	if !c.inPosted {
 		c.inPosted = true
@@ -143,10 +164,15 @@ func (c *conn) Close() {
 func (c *conn) end(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.endLocked(err)
+}
+
+func (c *conn) endLocked(err error) {
 	if c.ended {
 		return
 	}
 	c.ended, c.endErr = true, err
+	c.cancel()
 	if c.sealed != nil && !c.writing {
 		c.sayGoodbye()
 	}
@@ -217,8 +243,11 @@ func (c *conn) queue(frames []received, lone bool, err error) bool {
 // deliver calls Receive for each frame that has arrived. When all were delivered and the reader has
 // ended, so does the connection. On the loop.
 func (c *conn) deliver() {
+	if c.isBlocked() {
+		return // without take, so that the reader stops too
+	}
 	readErr := c.take()
-	for c.heldNext < len(c.held) && !c.closing && !c.isPaused() {
+	for c.heldNext < len(c.held) && !c.closing && !c.isPaused() && !c.isBlocked() {
 		r := c.held[c.heldNext]
 		c.held[c.heldNext] = received{}
 		c.heldNext++
@@ -264,5 +293,10 @@ func (c *conn) finish() {
 	if c.out != nil {
 		c.out.finish(c.endErr)
 	}
+	c.mu.Lock()
+	c.out, c.spare = nil, nil // a request in progress may keep c alive for minutes
+	c.responses.over, c.responses.blocked = true, false
+	c.dischargeResponses(0)
+	c.mu.Unlock()
 	c.handler.Closed(c, c.endErr)
 }

@@ -21,6 +21,8 @@ type patience struct {
 // begin is for when a write begins, or goes on after the peer took something.
 func (p *patience) begin() {
 	now := time.Now()
+	w := &p.conn.net.watchdog
+	p.conn.readDue.Store(int64(now.Sub(w.began) + w.net.opts.StallTimeout))
 	p.conn.sock.SetWriteDeadline(now.Add(p.conn.net.opts.WriteTimeout))
 	if p.counted != 0 {
 		p.conn.net.stuck.Add(-p.counted)

@@ -8,11 +8,11 @@ import (
 	"github.com/lockstep/lockstep/network"
 )
 
-// Buffers come in powers of two from 1 KiB to 128 MiB. From headroomFrom on each has room for a
+// Buffers come in powers of two from 1 KiB to 16 MiB; larger ones are not kept. From headroomFrom on each has room for a
 // request's head more, since clients fill batches up to a power of two.
 const (
 	minClass     = 10
-	maxClass     = 27
+	maxClass     = 24
 	headroomFrom = 16
 	headroom     = 4 << 10
 	poison       = 0xDB
@@ -44,6 +44,14 @@ func classOf(n int) int {
 		class--
 	}
 	return class
+}
+
+// capacityFor is the memory of a frame of n bytes.
+func capacityFor(n int) int {
+	if class := classOf(n); class <= maxClass {
+		return classSize(class)
+	}
+	return n
 }
 
 // get returns a frame of n bytes of unknown content with one reference.

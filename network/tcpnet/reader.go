@@ -18,6 +18,7 @@ const (
 	bigBuffer   = 64 << 10
 	firstAlloc  = 64 << 10
 	growth      = 4
+	lastStep    = 4 << 20
 )
 
 // maxLone is the largest request for which a switch of goroutines is worth saving.
@@ -35,15 +36,27 @@ func (c *conn) read() {
 	r := newFrameReader(c.input(), c.net.pool, &c.proto)
 	defer r.shrink()
 	var batch []received
+	r.buffers.conn = c
+	r.memory = &reservation{conn: c, deliver: func() {
+		if len(batch) > 0 && c.queue(batch, false, nil) {
+			c.net.loop.Post(c.deliverFn)
+		}
+		clear(batch)
+		batch = batch[:0]
+	}}
 	for {
 		f, err := r.next()
 		if err == nil {
 			var msg any
-			if msg, err = decode(c.proto.Load().Decode, f.Bytes); err == nil {
+			if msg, err = decode(c.proto.Load(), r.memory, f.Bytes); err == nil {
+				r.memory.handOver(f)
 				batch = append(batch, received{msg, f})
 			} else {
 				c.net.pool.put(f)
 			}
+		}
+		if err != nil {
+			r.memory.cancel()
 		}
 		if err == nil && len(batch) < maxFramesAhead && r.ready() {
 			continue
@@ -58,13 +71,16 @@ func (c *conn) read() {
 }
 
 // decode runs the decoder; a panic of it on hostile bytes costs the connection, not the broker.
-func decode(d network.Decoder, b []byte) (msg any, err error) {
+func decode(proto *network.Protocol, memory *reservation, b []byte) (msg any, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("network: decoder panicked: %v", p)
 		}
 	}()
-	return d(b)
+	if err := memory.reserveDecoded(proto, b); err != nil {
+		return nil, err
+	}
+	return proto.Decode(b)
 }
 
 // frameReader cuts a byte stream into frames.
@@ -78,6 +94,9 @@ type frameReader struct {
 	from  int
 	to    int
 	full  bool // the last read left no room: there is more
+
+	memory  *reservation // nil: frames are not counted
+	buffers buffers      // counts big
 }
 
 func newFrameReader(sock io.Reader, pool *framePool, proto *atomic.Pointer[network.Protocol]) *frameReader {
@@ -127,7 +146,7 @@ func (r *frameReader) want(n int) error {
 func (r *frameReader) makeRoom() {
 	old := r.buf[r.from:r.to]
 	switch {
-	case r.full && r.big == nil:
+	case r.full && r.big == nil && r.buffers.take(bigBuffer):
 		r.big = r.pool.get(bigBuffer)
 		r.buf = r.big.Bytes
 	case !r.full && len(old) == 0:
@@ -141,6 +160,7 @@ func (r *frameReader) shrink() {
 	if r.big != nil {
 		r.pool.put(r.big)
 		r.big, r.buf = nil, r.small
+		r.buffers.release()
 	}
 }
 
@@ -148,12 +168,18 @@ func (r *frameReader) body(size int) (*network.Frame, error) {
 	if err := r.want(min(size, smallBuffer)); err != nil {
 		return nil, err
 	}
+	if err := r.memory.reserveFrame(size, r.buf[r.from:min(r.to, r.from+size)]); err != nil {
+		return nil, err
+	}
 	f := r.pool.get(min(size, firstAlloc))
 	n := copy(f.Bytes, r.buf[r.from:r.to])
 	r.from += n
+	if n < size {
+		r.memory.awaitRest(size)
+	}
 	for n < size {
 		if n == len(f.Bytes) {
-			f = r.pool.grow(f, min(size, growth*n))
+			f = r.pool.grow(f, nextSize(n, size))
 		}
 		m, err := r.sock.Read(f.Bytes[n:])
 		if err != nil {
@@ -161,6 +187,16 @@ func (r *frameReader) body(size int) (*network.Frame, error) {
 			return nil, connError(err)
 		}
 		n += m
+		r.memory.arrived(m, n == size)
 	}
 	return f, nil
+}
+
+// nextSize is the memory for a frame of size bytes, of which n have arrived and fill what it has.
+// From lastStep on it is the whole: the copies would take more memory than the budget counts.
+func nextSize(n, size int) int {
+	if n >= lastStep {
+		return size
+	}
+	return min(size, growth*n)
 }

@@ -97,7 +97,7 @@ func TestFrameReaderCutsWhateverTheReadsBring(t *testing.T) {
 
 func TestPoolFindsTheClassABufferWasMadeFor(t *testing.T) {
 	p := newFramePool()
-	for _, n := range []int{0, 1, 1 << 10, 1<<10 + 1, 64 << 10, 68 << 10, 68<<10 + 1, 1 << 20, 1<<20 + 100, 128<<20 + headroom} {
+	for _, n := range []int{0, 1, 1 << 10, 1<<10 + 1, 64 << 10, 68 << 10, 68<<10 + 1, 1 << 20, 1<<20 + 100, 16<<20 + headroom} {
 		f := p.get(n)
 		if class := classOf(cap(f.Bytes)); len(f.Bytes) != n || classSize(class) != cap(f.Bytes) {
 			t.Errorf("%d bytes: length %d, capacity %d, class of %d", n, len(f.Bytes), cap(f.Bytes), classSize(class))

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/budget"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/scheduler"
 )
@@ -31,6 +32,11 @@ type Options struct {
 	MaxStuck int64
 	// FilesCheck is how often the files of keys and certificates are looked at: a stat of each. 10 s.
 	FilesCheck time.Duration
+	// Budget bounds the memory of accepted connections. Nil: nothing does.
+	Budget *budget.Budget
+	// StallTimeout is how long a connection may hold memory without progress while other
+	// connections need that memory. 2 s.
+	StallTimeout time.Duration
 }
 
 func (o Options) withDefaults() Options {
@@ -49,6 +55,9 @@ func (o Options) withDefaults() Options {
 	if o.FilesCheck == 0 {
 		o.FilesCheck = filesCheck
 	}
+	if o.StallTimeout == 0 {
+		o.StallTimeout = 2 * time.Second
+	}
 	return o
 }
 
@@ -64,6 +73,8 @@ type Net struct {
 	wg     sync.WaitGroup // every goroutine of this Net
 	stuck  atomic.Int64   // see patience
 
+	watchdog watchdog
+
 	mu        sync.Mutex
 	closed    bool
 	listeners map[*listener]struct{}
@@ -76,10 +87,15 @@ type Net struct {
 func New(loop scheduler.Poster, o Options) *Net {
 	ctx, cancel := context.WithCancel(context.Background())
 	lend, _ := loop.(lender)
-	return &Net{
+	n := &Net{
 		loop: loop, lend: lend, opts: o.withDefaults(), pool: newFramePool(), ctx: ctx, cancel: cancel,
 		listeners: make(map[*listener]struct{}), conns: make(map[*conn]struct{}), identities: make(map[string]*identity),
 	}
+	n.watchdog = watchdog{net: n, began: time.Now(), wake: make(chan struct{}, 1)}
+	if o.Budget != nil {
+		n.wg.Go(n.watchdog.run)
+	}
+	return n
 }
 
 // lender is a loop that may run turns on the goroutine that brings it work.

@@ -16,6 +16,8 @@ import (
 const (
 	// scratchSize is the buffer in which small chunks and small regions are gathered.
 	scratchSize = 64 << 10
+	// smallScratch replaces it while the memory budget has no room for large buffers.
+	smallScratch = 8 << 10
 	// maxCopied is up to which size a chunk is copied into it: an iovec costs as much.
 	maxCopied = 2 << 10
 	// maxWrite bounds one write, and so what WriteTimeout means.
@@ -57,6 +59,7 @@ var errNoHandle = errors.New("network: region of a file without a handle")
 func (c *conn) write() {
 	defer c.leave()
 	w := frameWriter{sock: c.sock, sealed: c.sealed, pool: c.net.pool, patience: patience{conn: c}}
+	w.forBatch.conn, w.forRegion.conn = c, c
 	defer w.patience.end()
 	for {
 		b := c.waitForWork()
@@ -114,6 +117,8 @@ type frameWriter struct {
 	pool   *framePool
 	patience
 
+	forBatch, forRegion buffers
+
 	lent    *network.Frame // the memory of scratch, while a batch is written
 	scratch []byte
 	cut     int // scratch before it is in iov
@@ -124,10 +129,18 @@ type frameWriter struct {
 
 func (w *frameWriter) writeBatch(b *batch) error {
 	w.batch = b
-	w.lent = w.pool.get(scratchSize)
+	size, count := scratchSize, 1
+	if w.sealed != nil {
+		count = 2
+	}
+	if !w.forBatch.take(count * size) {
+		size = smallScratch
+	}
+	defer w.forBatch.release()
+	w.lent = w.pool.get(size)
 	w.scratch = w.lent.Bytes[:0]
 	if w.sealed != nil {
-		memory := w.pool.get(scratchSize)
+		memory := w.pool.get(size)
 		w.sealed.lend(memory.Bytes)
 		defer w.pool.put(memory)
 		defer w.sealed.takeBack()
@@ -272,11 +285,9 @@ func (w *frameWriter) writeAll(p []byte) (written int, err error) {
 	}
 }
 
-// maxSeal is how many bytes are encrypted before they are written: with what TLS adds, scratchSize holds them.
-const maxSeal = 48 << 10
-
 // writeSealed encrypts iov and writes it, and first what an earlier write has left.
 func (w *frameWriter) writeSealed() error {
+	maxSeal := len(w.lent.Bytes) / 4 * 3 // with what TLS adds, they fit into as much as scratch has
 	room := maxSeal
 	for _, p := range w.iov {
 		for len(p) > 0 {
@@ -318,28 +329,39 @@ func (w *frameWriter) region(r disk.Region) error {
 }
 
 func (w *frameWriter) regionOf(r disk.Region) error {
+	canSendfile := haveSendfile && w.sealed == nil
+	defer w.forRegion.release()
 	switch {
 	case r.Len < minSendfile:
 		return w.gather(r)
-	case r.Len <= maxSendfile && haveSendfile && w.sealed == nil:
+	case (r.Len > maxSendfile || !canSendfile) && w.forRegion.take(capacityFor(min(r.Len, maxWrite))):
+		return w.readAndWrite(r)
+	case canSendfile:
 		if err := w.flush(); err != nil {
 			return err
 		}
 		return w.sendfile(r)
 	default:
-		return w.readAndWrite(r)
+		return w.gather(r)
 	}
 }
 
-// gather reads a small region into scratch.
+// gather reads a region into scratch, in pieces if it is larger.
 func (w *frameWriter) gather(r disk.Region) error {
-	if err := w.reserve(r.Len); err != nil {
-		return err
+	for done := 0; done < r.Len; {
+		n := min(r.Len-done, cap(w.scratch))
+		if err := w.reserve(n); err != nil {
+			return err
+		}
+		at := len(w.scratch)
+		w.scratch = w.scratch[:at+n]
+		w.pending += n
+		if err := readFull(r, w.scratch[at:], done); err != nil {
+			return err
+		}
+		done += n
 	}
-	at := len(w.scratch)
-	w.scratch = w.scratch[:at+r.Len]
-	w.pending += r.Len
-	return readFull(r, w.scratch[at:], 0)
+	return nil
 }
 
 // readAndWrite sends a large region through a pooled buffer.

@@ -1,0 +1,15 @@
+package config
+
+// MemoryMaxBytes is memory.max.bytes; 0 if it is not set.
+func (c *Config) MemoryMaxBytes() int64 {
+	if _, ok := c.Value("memory.max.bytes"); !ok {
+		return 0
+	}
+	return c.long("memory.max.bytes")
+}
+
+// QueuedMaxRequestBytes is queued.max.request.bytes. A value below 1 sets no limit.
+func (c *Config) QueuedMaxRequestBytes() int64 { return c.long("queued.max.request.bytes") }
+
+// FetchMaxBytes is fetch.max.bytes.
+func (c *Config) FetchMaxBytes() int { return int(c.long("fetch.max.bytes")) }

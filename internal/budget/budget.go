@@ -1,0 +1,87 @@
+// Package budget divides the memory of a node into shares, and counts what connections hold of
+// each. docs/limits.md describes it for operators.
+package budget
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/lockstep/lockstep/network"
+)
+
+// Minimum is the smallest budget, in bytes.
+const Minimum = 64 << 20
+
+// Budget is the memory of one node.
+//
+// The shares add up to less than HeapLimit. The rest of the heap is for the state of partitions,
+// groups and metadata, and for garbage.
+type Budget struct {
+	Total   int64
+	classes [3]Class // by network.Class
+
+	// Buffers counts the large read and write buffers, without which a connection is only slower.
+	Buffers *Share
+
+	// The core enforces these limits itself. All but Connections are in bytes.
+	RecentBatches int64
+	FetchSessions int64
+	WaitingPolls  int64
+	Connections   int
+}
+
+// Class is the shares of one network.Class of connections. A request takes from Received first and
+// from Decoded second, so requests never wait for each other in a cycle.
+type Class struct{ Received, Decoded, Responses *Share }
+
+// connectionCost is about what an idle connection takes: two stacks and a read buffer.
+const connectionCost = 16 << 10
+
+// New divides total bytes. A positive maxQueued is queued.max.request.bytes.
+func New(total, maxQueued int64) *Budget {
+	part := func(n int64) int64 { return total / 128 * n }
+	share := func(name string, n int64) *Share {
+		return newShare(name, part(n), fmt.Sprintf("%d/128 of memory.max.bytes=%d", n, total))
+	}
+	class := func(name string, received, decoded, responses int64) Class {
+		return Class{
+			Received:  share(name+"_requests", received),
+			Decoded:   share(name+"_decoded", decoded),
+			Responses: share(name+"_responses", responses),
+		}
+	}
+	clients, nodes := class("client", 28, 8, 8), class("node", 4, 4, 8)
+	if maxQueued > 0 && maxQueued < clients.Received.limit {
+		clients.Received = newShare("client_requests", maxQueued, "queued.max.request.bytes")
+	}
+	clients.Decoded.largest = part(24)
+	// A broker forwards requests of any legal size, and has no way to make them smaller.
+	nodes.Received.largest, nodes.Decoded.largest = math.MaxInt64, math.MaxInt64
+	b := &Budget{
+		Total:         total,
+		Buffers:       share("buffers", 4),
+		RecentBatches: part(8),
+		FetchSessions: part(4),
+		WaitingPolls:  min(clients.Received.limit, clients.Decoded.limit) / 2,
+		Connections:   int(part(16) / connectionCost),
+	}
+	b.classes[network.Client], b.classes[network.Node] = clients, nodes
+	b.classes[network.Unauthenticated] = class("unauthenticated", 1, 1, 1)
+	return b
+}
+
+// HeapLimit is Go's memory limit for a process with a budget of total bytes. That limit is soft,
+// and it does not count the program's code or the kernel's socket buffers.
+func HeapLimit(total int64) int64 { return total / 4 * 3 }
+
+// Class returns the shares of a class of connections.
+func (b *Budget) Class(c network.Class) *Class { return &b.classes[c] }
+
+// Shares returns all shares, always in the same order.
+func (b *Budget) Shares() []*Share {
+	var all []*Share
+	for _, c := range b.classes {
+		all = append(all, c.Received, c.Decoded, c.Responses)
+	}
+	return append(all, b.Buffers)
+}
