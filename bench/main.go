@@ -9,6 +9,7 @@
 //	go run . --metrics                                lockstepd whose metrics are read each second, and without any
 //	go run . --acknowledgements                       how long acknowledgements take at 80 MB/s, for two minutes
 //	go run . --restart 5000                           how long a broker of 5,000 partitions takes to start
+//	go run . --memory 512                             peak memory and another client's latency, with this budget in MiB
 //
 // With --acknowledgements there are no rows: one request after the other is sent at a steady rate, and the median,
 // the 99.9th percentile and the worst time to its answer are printed. --topic-config segment.bytes=33554432 and the like make rolls, retention and
@@ -64,6 +65,7 @@ func main() {
 	pflag.IntVar(&a.partitions, "partitions", 1, "partitions that it sends to in turn")
 	pflag.StringToStringVar(&a.topic, "topic-config", nil, "configuration of its topic")
 	pflag.IntVar(&o.restart, "restart", 0, "measure starts of a broker with so many partitions, in place of the rows")
+	pflag.IntVar(&o.memory, "memory", 0, "measure a node with this memory budget in MiB under heavy loads, in place of the rows")
 	pflag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -94,7 +96,7 @@ type options struct {
 	scale             float64
 	timeout           time.Duration
 	acknowledgements  acknowledgements
-	restart           int
+	restart, memory   int
 	tls, metrics      bool
 }
 
@@ -116,6 +118,9 @@ func run(ctx context.Context, o *options) error {
 	defer os.RemoveAll(dir)
 	if o.acknowledgements.on {
 		return measureAcknowledgements(ctx, o, dir)
+	}
+	if o.memory > 0 {
+		return measureMemory(ctx, o, dir)
 	}
 	if o.restart > 0 {
 		return measureRestarts(ctx, o, dir)
