@@ -77,10 +77,10 @@ func Start(t testing.TB, opts ...Option) *Cluster {
 		option(&o)
 	}
 	if o.brokers < 1 || o.brokers > 9 {
-		t.Fatalf("kafkatest: %d brokers: between 1 and 9", o.brokers)
+		t.Fatalf("kafkatest: %d brokers: must be between 1 and 9", o.brokers)
 	}
 	if !(o.speed >= 0) {
-		t.Fatalf("kafkatest: a speed of %v: time does not pass backwards", float64(o.speed))
+		t.Fatalf("kafkatest: the speed %v must not be negative", float64(o.speed))
 	}
 	c := &Cluster{t: t}
 	plan, err := o.schedule()

@@ -38,7 +38,7 @@ type Condition struct {
 // Conditions are the names of what one can wait for, each with what it means.
 var Conditions = [][2]string{
 	{"well", "every broker is ready, every partition has a leader, and every ISR is full"},
-	{"leader", "a partition has a leader that is alive, or node leads it"},
+	{"leader", "a partition has a live leader, which is node if that is given"},
 	{"isr", "the ISR of a partition has all replicas, or count of them"},
 	{"group", "a consumer group is stable, with count members if that is given"},
 	{"committed", "a consumer group has committed an offset in a partition"},
@@ -81,19 +81,19 @@ func (c *Condition) check() error {
 	case isGroups && c.Group == "":
 		return fmt.Errorf("%s needs the id of a group", c.For)
 	case !isGroups && c.Group != "":
-		return fmt.Errorf("%s is not about a group", c.For)
+		return fmt.Errorf("%s takes no group", c.For)
 	case c.For == "committed" && c.Partition == "":
 		return fmt.Errorf("committed needs a partition, as in orders/0")
 	case (c.For == "group" || c.For == "well") && c.Partition != "":
-		return fmt.Errorf("%s is not about a partition", c.For)
+		return fmt.Errorf("%s takes no partition", c.For)
 	case c.Node != "" && c.For != "leader":
-		return fmt.Errorf("%s is not about a node", c.For)
+		return fmt.Errorf("%s takes no node", c.For)
 	case c.Count != 0 && c.For != "isr" && c.For != "group":
-		return fmt.Errorf("%s has no count", c.For)
+		return fmt.Errorf("%s takes no count", c.For)
 	case c.Offset != 0 && c.For != "committed":
-		return fmt.Errorf("%s has no offset", c.For)
+		return fmt.Errorf("%s takes no offset", c.For)
 	case c.Count < 0 || c.Offset < 0 || c.Timeout < 0:
-		return fmt.Errorf("a count, an offset or a timeout is negative")
+		return fmt.Errorf("count, offset and timeout must not be negative")
 	}
 	return nil
 }
@@ -132,7 +132,7 @@ func parsePartition(s string) (p event.Partition, all bool, err error) {
 	}
 	n, err := strconv.ParseInt(index, 10, 32)
 	if err != nil || n < 0 || topic == "" {
-		return p, false, fmt.Errorf("%q is no partition such as orders/0", s)
+		return p, false, fmt.Errorf("%q is not a partition such as orders/0", s)
 	}
 	return event.Partition{Topic: topic, Index: int32(n)}, false, nil
 }

@@ -45,10 +45,11 @@ type led struct {
 func routes() []route {
 	return []route{
 		{
-			method: "GET", path: "/state", doc: "brokers, topics, groups and faults as they are now", gives: &State{},
+			method: "GET", path: "/state", doc: "the current brokers, topics, groups and faults", gives: &State{},
 			handle: func(s *Server, _ *http.Request) (any, error) { return s.State() },
 		}, {
-			method: "GET", path: "/records", doc: "what was acknowledged to clients, and what is lost of that",
+			method: "GET", path: "/records", doc: "the acknowledged records, and the lost ones " +
+				"among them",
 			gives:  &Records{},
 			handle: func(s *Server, _ *http.Request) (any, error) { return s.Records() },
 		}, {
@@ -62,37 +63,39 @@ func routes() []route {
 				return recording.String(), nil
 			},
 		}, {
-			method: "POST", path: "/faults", doc: "a fault begins; lockstep faults lists the kinds", takes: Fault{},
+			method: "POST", path: "/faults", doc: "injects a fault; lockstep faults lists the kinds", takes: Fault{},
 			gives: Fault{},
 			handle: body(func(_ context.Context, s *Server, f Fault) (any, error) {
 				return s.Strike(f)
 			}),
 		}, {
-			method: "DELETE", path: "/faults", doc: "faults end, and what was killed starts again", gives: []Fault{},
+			method: "DELETE", path: "/faults", doc: "ends faults and starts killed nodes", gives: []Fault{},
 			query:  []parameter{{"of", "a fault's label, or a host; all if it is missing"}},
 			handle: func(s *Server, r *http.Request) (any, error) { return s.Heal(r.URL.Query().Get("of")) },
 		}, {
-			method: "POST", path: "/restart", doc: "a broker is killed and starts at once", takes: named{},
+			method: "POST", path: "/restart", doc: "kills a broker and starts it at once", takes: named{},
 			gives:  ended{},
 			handle: body(func(_ context.Context, s *Server, n named) (any, error) { return ended{}, s.Restart(n.Node) }),
 		}, {
-			method: "POST", path: "/move-leader", doc: "another broker leads a partition", takes: led{}, gives: ended{},
+			method: "POST", path: "/move-leader", doc: "makes another broker a partition's leader", takes: led{}, gives: ended{},
 			handle: body(func(ctx context.Context, s *Server, p led) (any, error) {
 				return ended{}, s.MoveLeader(ctx, p.Partition)
 			}),
 		}, {
-			method: "POST", path: "/time", doc: "time passes, wall clocks jump, or the speed changes",
+			method: "POST", path: "/time", doc: "advances time, moves the wall clocks, or " +
+				"changes the speed",
 			takes: clockwork{}, gives: ended{}, handle: body(func(ctx context.Context, s *Server, c clockwork) (any, error) {
 				return s.turn(ctx, c)
 			}),
 		}, {
-			method: "POST", path: "/wait", doc: "answers when a condition holds, or with 504 when time is over",
+			method: "POST", path: "/wait", doc: "responds when a condition holds, or with 504 " +
+				"after the timeout",
 			takes: Condition{}, gives: ended{},
 			handle: body(func(ctx context.Context, s *Server, c Condition) (any, error) {
 				return ended{}, s.Wait(ctx, c)
 			}),
 		}, {
-			method: "POST", path: "/stop", doc: "the cluster ends; the answer is its recording", gives: "",
+			method: "POST", path: "/stop", doc: "stops the cluster and returns its recording", gives: "",
 			handle: func(s *Server, _ *http.Request) (any, error) {
 				recording, err := s.Stop()
 				if err != nil {
@@ -116,11 +119,11 @@ func body[T any](f func(ctx context.Context, s *Server, v T) (any, error)) func(
 			err = errors.New("it is empty")
 		case err == nil:
 			if _, after := d.Token(); !errors.Is(after, io.EOF) {
-				err = errors.New("something follows it")
+				err = errors.New("text follows the JSON value")
 			}
 		}
 		if err != nil {
-			return nil, fmt.Errorf("the body is not as /openapi.json says: %w", err)
+			return nil, fmt.Errorf("the body does not match /openapi.json: %w", err)
 		}
 		return f(r.Context(), s, v)
 	}
@@ -139,7 +142,7 @@ func (s *Server) turn(ctx context.Context, c clockwork) (any, error) {
 		}
 		return ended{}, s.SetSpeed(speed)
 	}
-	return nil, errors.New("give one of advance, jump and speed")
+	return nil, errors.New("specify exactly one of advance, jump and speed")
 }
 
 // Control is the control API as an HTTP handler.
@@ -229,7 +232,7 @@ func statusOf(err error) int {
 func onlyLocal(h http.Handler) http.Handler {
 	protection := http.NewCrossOriginProtection()
 	protection.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		refuse(w, http.StatusForbidden, "not for pages of the web")
+		refuse(w, http.StatusForbidden, "requests from web pages are not allowed")
 	}))
 	guarded := protection.Handler(h)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -238,7 +241,8 @@ func onlyLocal(h http.Handler) http.Handler {
 			host = r.Host
 		}
 		if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-			refuse(w, http.StatusForbidden, "only for programs on this machine, at 127.0.0.1")
+			refuse(w, http.StatusForbidden, "only programs on this machine may connect, at "+
+				"127.0.0.1")
 			return
 		}
 		guarded.ServeHTTP(w, r)

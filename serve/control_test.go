@@ -134,10 +134,10 @@ func TestRefusedRequestsSayWhyInJSON(t *testing.T) {
 		{"PUT", "/faults", "", 405, "/faults takes POST and DELETE, not PUT"},
 		{"DELETE", "/faults?off=n2", "", 400, "has no parameter off"},
 		{"POST", "/faults", "", 400, "it is empty"},
-		{"POST", "/faults", `{"kind":"kill","target":"n1"} {}`, 400, "something follows it"},
-		{"POST", "/time", `{"jump":"7d"}`, 400, `"7d" is no duration such as 30s or 168h`},
+		{"POST", "/faults", `{"kind":"kill","target":"n1"} {}`, 400, "text follows the JSON value"},
+		{"POST", "/time", `{"jump":"7d"}`, 400, `"7d" is not a duration such as 30s or 168h`},
 		{"POST", "/wait", `{"for":"leader","node":"n9","timeout":"1s"}`, 400, `no node "n9"; there are n1, n2, n3`},
-		{"POST", "/wait", `{"for":"well","group":"g"}`, 400, "well is not about a group"},
+		{"POST", "/wait", `{"for":"well","group":"g"}`, 400, "well takes no group"},
 		{"POST", "/wait", `{"for":"group","group":"g","count":-1}`, 400, "negative"},
 	} {
 		a.ask(c.method, c.path, c.body)

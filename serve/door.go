@@ -57,7 +57,8 @@ func (s *Server) attend() error {
 		case listens && e.listener == nil:
 			l, err := e.Open()
 			if err != nil {
-				return fmt.Errorf("broker %d is back, and its port is not: %w", e.broker, err)
+				return fmt.Errorf("broker %d has restarted, but cannot listen on its port "+
+					"again: %w", e.broker, err)
 			}
 			e.listener = l
 			s.all.Go(func() { s.accept(l, e.broker) })

@@ -115,9 +115,9 @@ func whyIdle(l *run.Live, k *fault.Strike) string {
 	case k.Refused && n != nil && n.IsController():
 		return fmt.Sprintf("%s: it is a controller, and the quorum would not survive that", name)
 	case k.Refused:
-		return name + ": what the topics promise would not survive that"
+		return name + ": the topics' guarantees would not survive that"
 	case k.Held != nil && (isIdle || !kind.IsOperators()):
-		return fmt.Sprintf("%s: %s has it already; heal that first", name, k.Held.Fault.Label)
+		return fmt.Sprintf("%s: the fault %s is already active there; heal it first", name, k.Held.Fault.Label)
 	case !isIdle:
 		return ""
 	case k.Target() == "":
@@ -136,7 +136,7 @@ func checkExists(l *run.Live, place string) error {
 	case p.Topic == "" || img != nil && img.Partition(p) != nil:
 		return nil
 	case img == nil || l.Cluster().Controller() == nil:
-		return fmt.Errorf("no controller is elected, so nobody knows who %s is", place)
+		return fmt.Errorf("no controller is elected, so %s cannot be resolved", place)
 	case img.Topic(p.Topic) == nil:
 		return fmt.Errorf("there is no topic %s", p.Topic)
 	}
@@ -180,7 +180,7 @@ func (s *Server) Heal(what string) (healed []Fault, err error) {
 			healed = append(healed, f)
 		}
 		if len(healed) == 0 && what != "" {
-			return fmt.Errorf("%w: no fault that lasts is called %s or strikes it", ErrNoEffect, host)
+			return fmt.Errorf("%w: no active fault has the label or target %s", ErrNoEffect, host)
 		}
 		return nil
 	})
@@ -264,7 +264,7 @@ func (s *Server) SetSpeed(speed Speed) error {
 func (s *Server) MoveLeader(ctx context.Context, partition string) error {
 	p, all, err := parsePartition(partition)
 	if err == nil && all {
-		err = fmt.Errorf("%q is no partition such as orders/0", partition)
+		err = fmt.Errorf("%q is not a partition such as orders/0", partition)
 	}
 	if err != nil {
 		return err

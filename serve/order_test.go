@@ -142,15 +142,15 @@ func TestFaultWithoutEffectNamesTheCause(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, f := range map[string]Fault{ // order: each alone
-		"slow has it already":          {Kind: "full-disk", Target: "n1"},
-		"of n1: slow has it":           {Kind: "failing-disk", Target: "n1"},
+		"slow is already active":       {Kind: "full-disk", Target: "n1"},
+		"of n1: the fault slow":        {Kind: "failing-disk", Target: "n1"},
 		"of n2, which is down":         {Kind: "kill", Target: "n2"},
 		"it is a controller":           {Kind: "wiped-disk", Target: "n3"},
-		"if the voters can change":     {Kind: "add-voter", Target: "n1"},
+		"if the quorum is dynamic":     {Kind: "add-voter", Target: "n1"},
 		"there is no topic nothing":    {Kind: "kill", Target: "leader:nothing/0"},
 		"no partition orders-7":        {Kind: "kill", Target: "leader:orders/7"},
 		"there are n1, n2, n3, client": {Kind: "kill", Target: "n7"},
-		"needs a size: how many times": {Kind: "slow-disk", Target: "n3"},
+		"needs a size: the factor":     {Kind: "slow-disk", Target: "n3"},
 		"cannot last for -5s":          {Kind: "kill", Target: "n3", For: Duration(-5 * time.Second)},
 	} {
 		if _, err := s.Strike(f); err == nil || !strings.Contains(err.Error(), want) {

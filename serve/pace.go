@@ -29,7 +29,7 @@ func ParseSpeed(s string) (Speed, error) {
 	}
 	n, err := strconv.ParseFloat(s, 64)
 	if err != nil || !(n > 0 && n <= mostSpeed) {
-		return 0, fmt.Errorf("%q is neither wall nor manual, nor how many times as fast time passes", s)
+		return 0, fmt.Errorf("%q must be wall, manual or a speed factor", s)
 	}
 	return Speed(n), nil
 }

@@ -97,7 +97,8 @@ const mostAdvance = 24 * time.Hour
 // could not send anything meanwhile.
 func (s *Server) Advance(ctx context.Context, d time.Duration) error {
 	if d < 0 || d > mostAdvance {
-		return fmt.Errorf("time advances by 0s to %s at once, not by %s; a jump moves the clocks further, or back",
+		return fmt.Errorf("time advances by 0s to %s at once, not by %s; use a jump to move "+
+			"the clocks further or back",
 			mostAdvance, d)
 	}
 	err := s.wait(ctx, &waiter{missing: func(*run.Live) lack { return lack{what: "advancing"} }}, d)

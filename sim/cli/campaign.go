@@ -29,7 +29,7 @@ type campaignFlags struct {
 const campaignUsage = `campaign [enqueue|work|status] --bootstrap-server HOST:PORT --topic TOPIC [--seeds A..B]
 
   enqueue   write ranges of seeds to the topic
-  work      run ranges until none is left; start as many as you have machines, end any of them at any time
+  work      run ranges until none is left; start one worker per machine, and stop any at any time
   status    sum up the results so far
   (none)    all three
 `
@@ -66,7 +66,7 @@ func (p *program) campaignFlags(o *campaignFlags) *pflag.FlagSet {
 	variantFlags(f, &o.variant)
 	p.checkersFlag(f, &o.variant.Checkers)
 	f.IntVar(&o.workers, "workers", runtime.NumCPU(), "number of seeds to run in parallel")
-	f.DurationVar(&o.idle, "idle", 30*time.Second, "end a worker after this time without new work")
+	f.DurationVar(&o.idle, "idle", 30*time.Second, "stop a worker after this time without new work")
 	f.StringVar(&o.out, "out", "", "write the results to this file, too, one line of JSON per seed")
 	detailsFlag(f, &o.details)
 	f.BoolVar(&o.json, "json", false, "print the summary as JSON")
@@ -137,7 +137,7 @@ func (p *program) status(o *campaignFlags) error {
 // campaignFailed tells an error and returns its exit code.
 func (p *program) campaignFailed(err error) int {
 	if errors.Is(err, context.Canceled) {
-		fmt.Fprintln(p.err, "lockstep: interrupted; another worker will run the seeds that were under way")
+		fmt.Fprintln(p.err, "lockstep: interrupted; another worker will run the unfinished seeds")
 		return exitInterrupted
 	}
 	return p.failed(err)

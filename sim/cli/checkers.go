@@ -15,7 +15,7 @@ import (
 // a command that was copied from another program then gets an error that names the checker.
 func (p *program) checkersFlag(f *pflag.FlagSet, names *string) {
 	f.StringVar(names, "checkers", p.checkerNames(),
-		"custom checkers to run, with commas between them")
+		"comma-separated list of custom checkers to run")
 	f.Lookup("checkers").Hidden = len(p.checkers) == 0
 }
 

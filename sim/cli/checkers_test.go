@@ -39,7 +39,7 @@ func TestEveryCommandHonoursCustomCheckers(t *testing.T) {
 	}
 	out := violated("--checkers first-leader",
 		"fuzz", "--seeds", "20", "--fail-fast", "--no-canary", "--workers", "1", "--length", "4s")
-	_, repro, _ := strings.Cut(out, "    lockstep replay ")
+	_, repro, _ := strings.Cut(out, " failed: lockstep replay ")
 	repro, _, _ = strings.Cut(repro, "\n")
 	seed := strings.Fields(repro)
 

@@ -35,8 +35,8 @@ type converted struct {
 // convert turns a fail file of rapid into a schedule and a schedule into a fail file.
 func (p *program) convert(args []string) int {
 	f := p.flags("convert", "convert FILE [--out FILE]")
-	out := f.String("out", "", "write here instead of printing it")
-	asJSON := f.Bool("json", false, "print it as JSON, with its format")
+	out := f.String("out", "", "write the result to this file instead of printing it")
+	asJSON := f.Bool("json", false, "print the result and its format as JSON")
 	if code, ended := parse(f, args); ended {
 		return code
 	}

@@ -35,19 +35,21 @@ type ctlFlags struct {
 
 const ctlUsage = `ctl VERB [ARGUMENTS]
 
-  state                        brokers, topics, groups and faults as they are now
-  records                      what was acknowledged to clients, and what is lost of that
-  kill|power-loss|freeze NODE  or any other fault of lockstep faults, until heal; NODE is n1, controller, leader:TOPIC/0
-  cut NODE PEER                nothing gets from one to the other, nor back; clients is the host of all clients
-  heal [NODE | LABEL]          faults end, and what was killed starts again; all, if nothing is named
-  restart NODE                 a broker is killed and starts at once
-  move-leader TOPIC/0          another broker leads the partition
+  state                        print the current brokers, topics, groups and faults
+  records                      count the acknowledged records, and list the lost ones
+  kill|power-loss|freeze NODE  inject this or any other fault of lockstep faults, until heal;
+                               NODE is n1, controller or leader:TOPIC/0
+  cut NODE PEER                partition two hosts; clients is the host of all clients
+  heal [NODE | LABEL]          end faults and start killed nodes; without an argument, all
+  restart NODE                 kill a broker and start it at once
+  move-leader TOPIC/0          make another broker the partition's leader
   wait well|leader|isr|group|committed [TOPIC/0]
-  advance 30s                  time passes at once, and timeouts strike
-  jump 168h                    the wall clocks of all brokers jump: retention, and what expires
-  speed wall|manual|N          how fast time passes
+                               wait for a condition; well means that the cluster is healthy
+  advance 30s                  let simulated time pass at once; timeouts expire
+  jump 168h                    move the wall clocks of all brokers, for retention and expiry
+  speed wall|manual|N          set the speed of simulated time
   record FILE                  write the run so far; lockstep replay FILE runs it again
-  stop                         the cluster ends
+  stop                         stop the cluster
 
 `
 
@@ -79,16 +81,19 @@ func (p *program) ctl(args []string) int {
 
 func (p *program) ctlFlags(o *ctlFlags) *pflag.FlagSet {
 	f := p.flags("ctl", ctlUsage)
-	f.StringVar(&o.at, "at", os.Getenv("LOCKSTEP_CONTROL"), "the cluster's control address. Default: $LOCKSTEP_CONTROL, or the only one that runs")
-	f.DurationVar(&o.lasts, "for", 0, "a fault: how long it lasts, in the cluster's time. Default: until heal")
-	f.Int64Var(&o.fault.Size, "size", 0, "a fault: what lockstep faults says of its size")
-	f.StringVar(&o.fault.Label, "label", "", "a fault: its name")
-	f.StringVar(&o.wait.Node, "node", "", "wait leader: who is to lead")
-	f.StringVar(&o.wait.Group, "group", "", "wait group and committed: the consumer group")
-	f.IntVar(&o.wait.Count, "count", 0, "wait isr and group: how many replicas or members")
-	f.Int64Var(&o.wait.Offset, "offset", 0, "wait committed: at least up to there")
-	f.DurationVar(&o.timeout, "timeout", time.Minute, "wait: how long, in the cluster's time")
-	f.BoolVar(&o.json, "json", false, "print the answer as JSON")
+	f.StringVar(&o.at, "at", os.Getenv("LOCKSTEP_CONTROL"), "address of the cluster's control "+
+		"API. Default: $LOCKSTEP_CONTROL, or the only running cluster")
+	f.DurationVar(&o.lasts, "for", 0, "for a fault: its duration in simulated time. Default: "+
+		"until heal")
+	f.Int64Var(&o.fault.Size, "size", 0, "for a fault: its size, as lockstep faults describes it")
+	f.StringVar(&o.fault.Label, "label", "", "for a fault: its name")
+	f.StringVar(&o.wait.Node, "node", "", "for wait leader: the broker that must be the leader")
+	f.StringVar(&o.wait.Group, "group", "", "for wait group and wait committed: the consumer group")
+	f.IntVar(&o.wait.Count, "count", 0, "for wait isr and wait group: the number of replicas "+
+		"or members")
+	f.Int64Var(&o.wait.Offset, "offset", 0, "for wait committed: the lowest acceptable offset")
+	f.DurationVar(&o.timeout, "timeout", time.Minute, "for wait: the timeout in simulated time")
+	f.BoolVar(&o.json, "json", false, "print the result as JSON")
 	return f
 }
 
@@ -159,12 +164,12 @@ func (o *ctlFlags) find() error {
 	}
 	switch len(running) {
 	case 0:
-		return errors.New("no cluster runs; lockstep serve starts one")
+		return errors.New("no cluster is running; start one with lockstep serve")
 	case 1:
 		o.at = running[0]
 		return nil
 	}
-	return fmt.Errorf("%d clusters run; name one with --at: %s", len(running), strings.Join(running, ", "))
+	return fmt.Errorf("%d clusters are running; choose one with --at: %s", len(running), strings.Join(running, ", "))
 }
 
 // ask sends a request to the control API, and has out take its answer.
@@ -183,8 +188,8 @@ func (o *ctlFlags) ask(method, path string, body, out any) error {
 	}
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return fmt.Errorf("no cluster answers at %s, which --at or $LOCKSTEP_CONTROL names; "+
-			"the line of lockstep serve has its address as control: %w", o.at, errors.Unwrap(err))
+		return fmt.Errorf("no cluster responds at %s (from --at or $LOCKSTEP_CONTROL); "+
+			"lockstep serve prints the address as \"control\": %w", o.at, errors.Unwrap(err))
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)

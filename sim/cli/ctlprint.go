@@ -19,12 +19,12 @@ func (p *program) ctlState(o *ctlFlags) error {
 		p.printJSON(s)
 		return nil
 	}
-	wrong := "all is well"
+	wrong := "the cluster is healthy"
 	if s.Wrong != "" {
 		wrong = s.Wrong
 	}
 	clock := s.Clock.Format("2006-01-02 15:04:05 MST")
-	fmt.Fprintf(p.out, "%s after %s, by the clock %s\n\n", wrong, s.Now, clock)
+	fmt.Fprintf(p.out, "%s after %s; its clock shows %s\n\n", wrong, s.Now, clock)
 	t := table.NewText(p.out)
 	t.Header("broker", "address", "state")
 	for _, b := range s.Brokers {
@@ -78,7 +78,7 @@ func (p *program) ctlRecords(o *ctlFlags) error {
 	}
 	fmt.Fprintf(p.out, "%s acknowledged, %d lost\n", sim.Count(uint64(r.Acknowledged), "record"), r.Lost)
 	for _, m := range r.Missing {
-		fmt.Fprintf(p.out, "lost: %s/%d from offset %d on, %s, acks=%s\n",
+		fmt.Fprintf(p.out, "lost: %s/%d from offset %d, %s, acks=%s\n",
 			m.Topic, m.Partition, m.Offset.Offset, sim.Count(uint64(m.Records), "record"), m.Acks)
 	}
 	return nil

@@ -28,7 +28,7 @@ type difference struct {
 func (p *program) diff(args []string) int {
 	f := p.flags("diff", "diff A B, each a seed or the file of a schedule; or diff --trace A.jsonl B.jsonl")
 	traces := f.Bool("trace", false, "A and B are traces that replay --export wrote as JSON lines, perhaps by two builds")
-	around := f.Int("context", 6, "how many entries before and after to print")
+	around := f.Int("context", 6, "number of entries to print before and after the difference")
 	asJSON := f.Bool("json", false, "print the difference as JSON")
 	if code, ended := parse(f, args); ended {
 		return code

@@ -20,7 +20,7 @@ func (d *duration) String() string {
 func (d *duration) Set(text string) error {
 	t, err := time.ParseDuration(text)
 	if err == nil && t < 0 {
-		err = errors.New("the time is negative")
+		err = errors.New("the duration must not be negative")
 	}
 	*d = duration(t)
 	return err

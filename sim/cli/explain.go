@@ -45,7 +45,8 @@ func (p *program) explain(args []string) int {
 		return p.exitCode(x.Result.Verdict().ExitCode())
 	}
 	if len(row) > 0 {
-		fmt.Fprintln(p.out, "\nhow often the violation happens when everything after a moment is drawn anew:")
+		fmt.Fprintln(p.out, "\nhow often the violation recurs when the run continues with "+
+			"other random seeds from each moment:")
 		sim.PrintOdds(p.out, row)
 	}
 	p.printLink(x.Result, page)
@@ -57,7 +58,7 @@ func (p *program) odds(s *sim.Schedule, x *sim.Explanation, o sim.BlameOptions) 
 		return nil
 	}
 	progress := sim.NewProgress(p.err, uint64(o.Points*o.Runs))
-	o.Progress = func(done, _ int) { progress.Show(uint64(done), "runs drawn anew") }
+	o.Progress = func(done, _ int) { progress.Show(uint64(done), "runs with other random seeds") }
 	row := sim.Blame(s, o)
 	progress.Clear()
 	return row

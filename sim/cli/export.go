@@ -22,7 +22,8 @@ func (p *program) exportRun(s *sim.Schedule, repro string, o *replayOptions) int
 	}
 	format := sim.ExportFormat(o.export)
 	if format == "" {
-		fmt.Fprintf(p.err, "lockstep: %s has no known ending; there are .jsonl, .json, .shiviz and .mmd\n", o.export)
+		fmt.Fprintf(p.err, "lockstep: %s has an unknown extension; use .jsonl, .json, .shiviz "+
+			"or .mmd\n", o.export)
 		return exitUsage
 	}
 	file, err := os.Create(o.export)

@@ -11,7 +11,7 @@ import (
 // faults prints what a schedule can do to a cluster.
 func (p *program) faults(args []string) int {
 	f := p.flags("faults", "faults [--json]")
-	asJSON := f.Bool("json", false, "print them as JSON")
+	asJSON := f.Bool("json", false, "print the faults as JSON")
 	if code, ended := parse(f, args); ended {
 		return code
 	}
@@ -23,7 +23,8 @@ func (p *program) faults(args []string) int {
 		p.printJSON(rows)
 		return exitOK
 	}
-	fmt.Fprintf(p.out, "A schedule's line has at= and for=, and:\n    fault label=kill/0 kind=kill at=1s for=2s target=n1\n\n")
+	fmt.Fprintf(p.out, "A fault is one line of a schedule, for example:\n    fault "+
+		"label=kill/0 kind=kill at=1s for=2s target=n1\n\n")
 	for _, k := range sim.Kinds() {
 		row := k.Row()
 		p.printDefinition(fmt.Sprintf("%s (%s)", k, row.On), row.Does)

@@ -61,7 +61,8 @@ func (p *program) fuzz(args []string) int {
 	f.Uint64Var(&flags.shards, "shards", 0, "number of parts, if the environment has only the index")
 	f.StringVar(&flags.out, "out", "", "write one line of JSON per seed to this file, and skip the seeds that it already has")
 	detailsFlag(f, &flags.report.details)
-	f.BoolVar(&flags.report.buggify, "buggify", false, "print how often each rare code path ran")
+	f.BoolVar(&flags.report.buggify, "buggify", false, "print how often each buggify site (a "+
+		"rare but legal code path) ran")
 	f.BoolVar(&flags.report.coverage, "coverage", false, "print which features and faults occurred together, and which never did")
 	f.BoolVar(&flags.blind, "no-canary", false, "skip the checkers' self-test")
 	p.pageFlag(f, &flags.report.page)
@@ -94,7 +95,7 @@ func (f *fuzzFlags) check(set *pflag.FlagSet, o *sim.FuzzOptions) error {
 	case o.Workers < 1:
 		return errors.New("--workers must be above 0")
 	case f.seeds.isRange && set.Changed("seed-from"):
-		return errors.New("--seeds A..B says where to begin: leave --seed-from out")
+		return errors.New("--seeds A..B already specifies the first seed; remove --seed-from")
 	}
 	return nil
 }

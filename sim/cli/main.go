@@ -62,24 +62,24 @@ func verbs() []verb {
 	return []verb{
 		{"fuzz", "--seeds N", "run many seeds and print a summary", (*program).fuzz},
 		{"replay", "--seed N | FILE", "run one schedule and print its trace", (*program).replay},
-		{"serve", "[FILE]", "a simulated cluster that any Kafka client can use", (*program).serve},
-		{"ctl", "VERB", "break, watch and steer a cluster that lockstep serve runs", (*program).ctl},
+		{"serve", "[FILE]", "run a simulated cluster that any Kafka client can use", (*program).serve},
+		{"ctl", "VERB", "inspect a served cluster, and inject faults into it", (*program).ctl},
 		{"campaign", "--topic T", "fuzz on many machines through a Kafka cluster", (*program).campaign},
 		{"shrink", "--seed N | FILE", "find the smallest schedule that fails in the same way", (*program).shrink},
 		{"convert", "FILE", "convert between a schedule and a fail file of rapid", (*program).convert},
-		{"explain", "--seed N | FILE", "explain how a violation came about", (*program).explain},
-		{"verify", "FILE", "say whether a bug report is true, also for git bisect run", (*program).verify},
-		{"report", "--seed N | FILE", "write a run as one HTML file, as for a failed CI job", (*program).report},
-		{"diff", "A B", "find where two runs differ first", (*program).diff},
+		{"explain", "--seed N | FILE", "explain the events that led to a violation", (*program).explain},
+		{"verify", "FILE", "check that a bug report reproduces, also for git bisect run", (*program).verify},
+		{"report", "--seed N | FILE", "write a run as one HTML file, for example in a failed CI job", (*program).report},
+		{"diff", "A B", "find the first difference between two runs", (*program).diff},
 		{"merge", "FILE...", "combine the results of several fuzz --out", (*program).merge},
-		{"mutants", "[ID...]", "build known bugs into the core and hunt them", (*program).mutants},
-		{"verdict", "server.properties", "say what a configuration loses, and for how long nothing works", (*program).verdict},
-		{"rebuild", "DATA-DIR...", "start copies of a real cluster's directories, and say what is lost", (*program).rebuild},
-		{"promises", "", "print the promises that every run is checked for", (*program).promises},
+		{"mutants", "[ID...]", "plant known bugs in the core and check that seeds find them", (*program).mutants},
+		{"verdict", "server.properties", "report the data loss and downtime of a configuration", (*program).verdict},
+		{"rebuild", "DATA-DIR...", "start copies of real data directories, and report lost records", (*program).rebuild},
+		{"promises", "", "print the guarantees that every run is checked for", (*program).promises},
 		{"faults", "", "list the faults that a schedule can have, and what each does", (*program).faults},
-		{"experiment", "NAME", "measure what a configuration costs", (*program).experiment},
-		{"class", "new | grade FOLDER", "give each student a task, and grade what they hand in", (*program).class},
-		{"lesson", "[LESSON...]", "list the lessons, and compare what they say with their runs", (*program).lesson},
+		{"experiment", "NAME", "measure a trade-off, such as CAP, acks or fail-over", (*program).experiment},
+		{"class", "new | grade DIR", "give each student a task, and grade the submissions", (*program).class},
+		{"lesson", "[LESSON...]", "list the lessons, and check their statements against their runs", (*program).lesson},
 		{"version", "", "print the version", (*program).version},
 		{"help", "", "print this", (*program).help},
 	}
@@ -158,7 +158,7 @@ func (p *program) help(args []string) int {
 		p.helpAsJSON()
 		return exitOK
 	}
-	fmt.Fprintln(p.out, "lockstep runs a Kafka cluster in a simulated world, from a seed.")
+	fmt.Fprintln(p.out, "lockstep runs a deterministic simulation of a Kafka cluster from a seed.")
 	fmt.Fprintln(p.out)
 	for _, v := range verbs() {
 		table.Paragraph(p.out, fmt.Sprintf("  lockstep %-26s ", v.name+" "+v.args), v.doc)

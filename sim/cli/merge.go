@@ -10,7 +10,8 @@ import (
 // merge puts results files together: in any order, and as often as one likes.
 func (p *program) merge(args []string) int {
 	f := p.flags("merge", "merge FILE... [--out FILE]")
-	out := f.String("out", "", "write the records here, a line for each seed, lowest first")
+	out := f.String("out", "", "write the merged results to this file, one line per seed in "+
+		"ascending order")
 	asJSON := f.Bool("json", false, "print the summary as JSON")
 	var details bool
 	detailsFlag(f, &details)

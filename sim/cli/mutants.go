@@ -29,16 +29,17 @@ type mutantOptions struct {
 func (p *program) mutants(args []string) int {
 	var o mutantOptions
 	f := p.flags("mutants", "mutants [ID | FILE.patch | DIRECTORY]…")
-	f.StringVar(&o.tier, "tier", "", "hunt all mutants of this tier: A, B, C or equivalent")
-	f.DurationVar(&o.hunt.Budget, "budget", time.Minute, "processor time to spend on each mutant")
-	f.Uint64Var(&o.hunt.Seeds, "seeds", 100_000, "most seeds to run for each mutant")
+	f.StringVar(&o.tier, "tier", "", "test all mutants of this tier: A, B, C or equivalent")
+	f.DurationVar(&o.hunt.Budget, "budget", time.Minute, "CPU time to spend on each mutant")
+	f.Uint64Var(&o.hunt.Seeds, "seeds", 100_000, "maximum number of seeds to run for each mutant")
 	f.Uint64Var(&o.hunt.From, "seed-from", 1, "first seed")
-	f.IntVar(&o.jobs, "jobs", runtime.NumCPU(), "number of mutants to hunt in parallel")
+	f.IntVar(&o.jobs, "jobs", runtime.NumCPU(), "number of mutants to test in parallel")
 	f.BoolVar(&o.hunt.Shrink, "shrink", false, "find the smallest schedule that shows each bug")
 	f.BoolVar(&o.hunt.DefaultSeeds, "default-seeds", false,
 		"use a patch's With, Share and Run only after default seeds miss it")
 	f.BoolVar(&o.check, "check", false, "only check that every patch applies and compiles")
-	f.StringVar(&o.build, "build", "", "only build the simulator with one mutant, as this file")
+	f.StringVar(&o.build, "build", "", "only build the simulator with one mutant, and write it "+
+		"to this file")
 	f.StringVar(&o.out, "out", "", "write one line of JSON per mutant to this file, and skip the mutants that it already has")
 	f.BoolVar(&o.json, "json", false, "print the result as JSON")
 	if code, ended := parse(f, args); ended {

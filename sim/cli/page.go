@@ -40,5 +40,5 @@ func withoutLink(r *sim.Result) string {
 	if len(r.Schedule.Checkers) > 0 {
 		return "use the report command; a link cannot carry custom checkers"
 	}
-	return "open the file there, it is too long for a link"
+	return "open the schedule's file in it; the schedule is too long for a link"
 }

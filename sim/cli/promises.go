@@ -12,8 +12,9 @@ import (
 // promises prints what a run is judged by.
 func (p *program) promises(args []string) int {
 	f := p.flags("promises", "promises [--excuses | --checkers]")
-	asJSON := f.Bool("json", false, "print them as JSON")
-	excuses := f.Bool("excuses", false, "print what may look like a broken promise and is none")
+	asJSON := f.Bool("json", false, "print the list as JSON")
+	excuses := f.Bool("excuses", false, "print the allowed anomalies, which look like "+
+		"violations but are not")
 	checkers := f.Bool("checkers", false, "print the checkers and what each compares")
 	if code, ended := parse(f, args); ended {
 		return code

@@ -15,12 +15,13 @@ import (
 
 const rebuildUsage = `rebuild DATA-DIR... [--set KEY=VALUE]
 
-Starts copies of a Kafka cluster's log directories in the simulator, and says which records are there
-afterwards, which are not, and whose copy still has them. Nothing in the directories is changed. Name those
-of all nodes that there are; a node without a copy stays down. They are those of Apache Kafka 4 or lockstepd.
+Starts copies of a Kafka cluster's log directories in the simulator. It reports which records
+survive, which are lost, and which copy still has the lost ones. It never changes the directories.
+Name the directories of all nodes that you have; a node without a copy stays down. The directories
+may be those of Apache Kafka 4 or of lockstepd.
 
-Exit code 0: each partition has a leader with all committed records that any copy has. 1: one has not.
-3: no controller is elected, or a fault changed nothing.
+Exit codes: 0 each partition's leader has all committed records that any copy has, 1 a leader lacks
+some, 3 no controller was elected or a fault had no effect.
 
 `
 
@@ -43,22 +44,25 @@ type rebuildFlags struct {
 func (p *program) rebuild(args []string) int {
 	var o rebuildFlags
 	f := p.flags("rebuild", rebuildUsage)
-	f.StringArrayVar(&o.options.Topics, "topic", nil, "take only this topic; may be repeated")
-	f.StringVar(&o.config, "config", "", "a server.properties of the cluster, for what no directory says")
+	f.StringArrayVar(&o.options.Topics, "topic", nil, "rebuild only this topic; may be repeated")
+	f.StringVar(&o.config, "config", "", "the cluster's server.properties, for settings that "+
+		"the directories do not record")
 	f.StringArrayVar(&o.set, "set", nil,
-		"play it again with KEY=VALUE of brokers or topics, or replication.factor=N; may be repeated")
+		"run again with this KEY=VALUE for brokers or topics, or replication.factor=N; may be "+
+			"repeated")
 	f.Var(&o.rule, "election-rule", electionrule.Usage)
 	f.StringArrayVar(&o.faults, "fault", nil,
 		`what comes next, as "kind=power-loss target=n1 at=5s for=20s"; may be repeated`)
-	f.StringVar(&o.file, "schedule", "", "take the faults of this schedule `file`")
+	f.StringVar(&o.file, "schedule", "", "inject the faults of this schedule `file`")
 	f.Var((*duration)(&o.lasts), "for",
 		"how long producers write to all partitions after the start. Default: until the faults are over")
-	f.Uint64Var(&o.future.Seed, "seed", 1, "the luck of the simulated network and disks")
-	f.Int64Var(&o.limit, "limit", rebuild.DefaultMost>>20, "the most `MiB` that all files may have")
+	f.Uint64Var(&o.future.Seed, "seed", 1, "random seed of the simulated network and disks")
+	f.Int64Var(&o.limit, "limit", rebuild.DefaultMost>>20, "maximum total size of the files, "+
+		"in `MiB`")
 	f.StringVar(&o.out, "out", "",
 		"write the run to a file for lockstep replay, which needs the directories, too")
-	f.BoolVar(&o.all, "all", false, "list all partitions that have everything")
-	f.BoolVar(&o.json, "json", false, "print the answer as JSON")
+	f.BoolVar(&o.all, "all", false, "also list the partitions that lost nothing")
+	f.BoolVar(&o.json, "json", false, "print the report as JSON")
 	if code, ended := parse(f, args); ended {
 		return code
 	}
@@ -91,7 +95,7 @@ func (p *program) rebuild(args []string) int {
 // read takes the files and faults that flags name.
 func (o *rebuildFlags) read() error {
 	if o.limit < 1 {
-		return errors.New("--limit is at least 1")
+		return errors.New("--limit must be at least 1")
 	}
 	o.options.Most = o.limit << 20
 	if err := rebuild.CheckSettings(o.set); err != nil {

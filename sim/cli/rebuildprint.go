@@ -42,7 +42,7 @@ func printPartitions(w io.Writer, r *rebuild.Report, all bool) {
 				continue
 			}
 		}
-		leader, offsets := "none", "nobody can read them"
+		leader, offsets := "none", "not readable"
 		if p.After.Node >= 0 {
 			leader = fmt.Sprint(p.After.Node)
 			offsets = fmt.Sprintf("%d to %d", p.After.Start, p.After.End)
@@ -52,7 +52,7 @@ func printPartitions(w io.Writer, r *rebuild.Report, all bool) {
 	}
 	_ = t.Render()
 	if whole > mostListed && !all {
-		fmt.Fprintf(w, "%s more that have everything: --all lists them\n",
+		fmt.Fprintf(w, "%s more lost nothing: --all lists them\n",
 			sim.Count(whole-mostListed, "partition"))
 	}
 }
@@ -82,7 +82,7 @@ func describeCopies(p *rebuild.Partition) string {
 
 // printLost says which records the leaders do not have, and where they are.
 func printLost(w io.Writer, r *rebuild.Report) {
-	const begin = "\nRecords that no leader has any more:\n"
+	const begin = "\nRecords that no leader has:\n"
 	if !r.Played[0].HasController {
 		fmt.Fprintln(w, "\nNo controller was elected: too few of the quorum's voters have a copy.")
 		return
@@ -98,7 +98,8 @@ func printLost(w io.Writer, r *rebuild.Report) {
 				fmt.Fprintf(w, ", %d of them certainly acknowledged", l.Committed)
 			}
 			if l.Uncommitted {
-				fmt.Fprint(w, ", which the replicas in sync did not have yet: only acks=1 promises them")
+				fmt.Fprint(w, ", which were not replicated to the ISR yet: only acks=1 "+
+					"acknowledged them")
 			}
 			fmt.Fprintf(w, "; the copy of node %d has them: %s\n", l.Node, l.Path)
 		}
@@ -117,8 +118,9 @@ func printOffline(w io.Writer, r *rebuild.Report) {
 		}
 	}
 	if waiting > 0 {
-		fmt.Fprintf(w, "\n%s with a copy, but the replica that may lead has none, or its node does not start. "+
-			"--set unclean.leader.election.enable=true shows what another one has.\n",
+		fmt.Fprintf(w, "\n%s with a copy, but the eligible replica has no copy, or its node "+
+			"does not start. --set unclean.leader.election.enable=true shows what another "+
+			"replica has.\n",
 			sim.Count(waiting, "partition"))
 	}
 }
@@ -128,8 +130,8 @@ func printOrders(w io.Writer, r *rebuild.Report) {
 	if len(r.Orders) == 0 {
 		return
 	}
-	fmt.Fprintln(w, "\nA machine has lost committed records and may still lead, "+
-		"so the order of the start matters:")
+	fmt.Fprintln(w, "\nA node has lost committed records but is still eligible to lead, so the "+
+		"start order matters:")
 	t := newLeftTable(w, "node that starts last", "records lost", "partitions without a leader")
 	for _, o := range r.Orders {
 		_ = t.Append(o.Last, o.Lost, o.Offline)
@@ -140,7 +142,7 @@ func printOrders(w io.Writer, r *rebuild.Report) {
 func printHindsight(w io.Writer, r *rebuild.Report) {
 	for i, a := range r.Hindsight {
 		if i == 0 {
-			fmt.Fprintln(w, "\nWhat would have helped:")
+			fmt.Fprintln(w, "\nSettings that would have helped:")
 		}
 		fmt.Fprintf(w, "  %s: %s (%s)\n", a.Setting, a.Because, strings.Join(a.Partitions, ", "))
 	}
@@ -157,7 +159,7 @@ func printPlayed(w io.Writer, r *rebuild.Report) {
 	for _, o := range r.Played {
 		name := o.Setting
 		if name == "" {
-			name = "as it is"
+			name = "current settings"
 		}
 		row := []any{name, o.Offline, o.Lost}
 		if n := o.Next; n != nil {

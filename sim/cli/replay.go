@@ -33,7 +33,8 @@ func (p *program) replay(args []string) int {
 	f.BoolVar(&o.quiet, "quiet", false, "print only the verdict")
 	f.BoolVar(&o.schedule, "schedule", false, "print the schedule and do not run it")
 	f.StringVar(&o.export, "export", "", "write the trace with all messages to a file: .jsonl, .json (for Perfetto), .shiviz or .mmd (Mermaid). A bare jsonl, chrome, shiviz or mermaid prints it")
-	f.StringVar(&o.metrics, "metrics", "", "write what Prometheus would have scraped, each simulated second, to a `file` of OpenMetrics")
+	f.StringVar(&o.metrics, "metrics", "", "write the metrics of each simulated second to this "+
+		"`file`, in OpenMetrics format")
 	f.IntSliceVar(&o.nodes, "node", nil, "trace only these nodes")
 	p.pageFlag(f, &o.page)
 	if code, ended := parse(f, args); ended {

@@ -31,9 +31,9 @@ type serveFlags struct {
 
 const serveUsage = `serve [FILE | LINK] [--brokers N]
 
-A simulated cluster that any Kafka client can use, until ^C or lockstep ctl stop. A schedule's file, or a link
-of the page, says what else is in it: topics, clients and faults. The only line that is printed is JSON: brokers
-is for bootstrap.servers, and control is the address of the API that lockstep ctl speaks to.
+Runs a simulated cluster that any Kafka client can use, until ^C or lockstep ctl stop. A schedule
+file or a link of the web UI adds topics, clients and faults. The command prints one line of JSON:
+"brokers" is the value for bootstrap.servers, and "control" is the address for lockstep ctl.
 
 `
 
@@ -56,13 +56,15 @@ func (p *program) serve(args []string) int {
 	f := p.flags("serve", serveUsage)
 	f.IntVar(&o.brokers, "brokers", 3, "number of brokers, 1 to 9")
 	f.IntVar(&o.port, "port", 9092, "port of the first broker; the others and the control API follow. 0: free ports")
-	f.Var(&o.speed, "time", "time passes with the wall clock, N times as fast, or only when lockstep ctl says so")
+	f.Var(&o.speed, "time", "speed of simulated time: wall clock, N times as fast, or only by "+
+		"lockstep ctl advance")
 	f.StringArrayVar(&o.topics, "topic", nil, "create a topic, NAME or NAME:PARTITIONS")
 	f.StringArrayVar(&o.set, "set", nil, "KEY=VALUE of every broker's server.properties")
-	f.Uint64Var(&o.seed, "seed", 1, "the luck of the simulated network and disks")
+	f.Uint64Var(&o.seed, "seed", 1, "random seed of the simulated network and disks")
 	f.StringVar(&o.out, "record", "", "write the recording to this file at the end; lockstep replay runs it again")
-	f.BoolVar(&o.attached, "attached", false, "end when standard input ends, as it does with the program at its other end")
-	f.Bool("json", true, "the line is JSON in any case")
+	f.BoolVar(&o.attached, "attached", false, "exit when standard input is closed, for example "+
+		"because the parent process exited")
+	f.Bool("json", true, "no effect: the output is always JSON")
 	if code, ended := parse(f, args); ended {
 		return code
 	}
@@ -95,7 +97,8 @@ func (o *serveFlags) schedule(f *pflag.FlagSet) (*sim.Schedule, error) {
 	case f.NArg() > 1:
 		return nil, errors.New("serve takes one file or link; see lockstep serve --help")
 	case f.NArg() == 1 && f.Changed("brokers"):
-		return nil, errors.New("a schedule says itself how many --brokers there are")
+		return nil, errors.New("--brokers cannot be used with a schedule, which specifies its " +
+			"own brokers")
 	case f.NArg() == 1:
 		from, _, err := new(source).load(f)
 		if err != nil {
@@ -110,12 +113,12 @@ func (o *serveFlags) schedule(f *pflag.FlagSet) (*sim.Schedule, error) {
 			s.Seed = o.seed
 		}
 	case o.brokers < 1 || o.brokers > 9:
-		return nil, fmt.Errorf("--brokers %d: between 1 and 9", o.brokers)
+		return nil, fmt.Errorf("--brokers %d: must be between 1 and 9", o.brokers)
 	default:
 		s = serve.Plain(o.brokers, o.seed)
 	}
 	if last := o.port + s.Options.Cluster.Brokers; o.port < 0 || last > 65535 {
-		return nil, fmt.Errorf("--port %d: ports go up to 65535, and this needs %d", o.port, last)
+		return nil, fmt.Errorf("--port %d: the highest port is 65535, and the cluster needs %d", o.port, last)
 	}
 	if err := serve.SetProperties(s, o.set...); err != nil {
 		return nil, fmt.Errorf("--set: %w", err)
@@ -135,7 +138,7 @@ func addTopic(s *sim.Schedule, text string) error {
 	if has {
 		var err error
 		if n, err = strconv.Atoi(count); err != nil || n < 1 {
-			return fmt.Errorf("--topic %s: %q is no number of partitions", text, count)
+			return fmt.Errorf("--topic %s: %q is not a number of partitions", text, count)
 		}
 	}
 	serve.AddTopic(s, name, n)
@@ -146,7 +149,7 @@ func (p *program) serveCluster(s *sim.Schedule, o *serveFlags) int {
 	n := s.Options.Cluster.Brokers
 	doors, err := serve.Doors(n, o.port)
 	if err != nil {
-		return p.failed(fmt.Errorf("%w; --port 0 takes free ports", err))
+		return p.failed(fmt.Errorf("%w; --port 0 chooses free ports", err))
 	}
 	controlPort := 0
 	if o.port != 0 {
@@ -154,7 +157,7 @@ func (p *program) serveCluster(s *sim.Schedule, o *serveFlags) int {
 	}
 	l, err := net.Listen("tcp4", fmt.Sprintf("127.0.0.1:%d", controlPort))
 	if err != nil {
-		return p.failed(fmt.Errorf("the control API: %w; --port 0 takes free ports", err))
+		return p.failed(fmt.Errorf("the control API: %w; --port 0 chooses free ports", err))
 	}
 	c, err := serve.Start(serve.Options{Schedule: s, Doors: doors, Speed: serve.Speed(o.speed)})
 	if err != nil {

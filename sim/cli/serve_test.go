@@ -141,12 +141,12 @@ func TestInterruptedWaitEnds(t *testing.T) {
 	if is := <-code; is != exitInterrupted {
 		t.Errorf("exit code %d", is)
 	}
-	if _, _, refused := call("ctl", "state", "--at", s.notice.Brokers); !strings.Contains(refused, "address as control") {
+	if _, _, refused := call("ctl", "state", "--at", s.notice.Brokers); !strings.Contains(refused, `address as "control"`) {
 		t.Errorf("at a broker: %s", refused)
 	}
 	s.ctl("stop", "--at", strings.TrimPrefix(s.notice.Control, "http://"))
 	s.end()
-	if _, _, refused := call("ctl", "state", "--at", s.notice.Control); !strings.Contains(refused, "no cluster answers at") {
+	if _, _, refused := call("ctl", "state", "--at", s.notice.Control); !strings.Contains(refused, "no cluster responds at") {
 		t.Error(refused)
 	}
 }
@@ -182,15 +182,15 @@ func TestServeAndCtlNameWhatIsWrong(t *testing.T) {
 	for want, args := range map[string][]string{
 		"between 1 and 9":                 {"serve", "--brokers", "10"},
 		"port " + taken + " for broker 1": {"serve", "--port", taken},
-		"ports go up to 65535":            {"serve", "--port", "65534"},
-		"neither wall nor manual":         {"serve", "--time", "never"},
-		"no number of partitions":         {"serve", "--topic", "a:b"},
+		"the highest port is 65535":       {"serve", "--port", "65534"},
+		"must be wall, manual or":         {"serve", "--time", "never"},
+		"not a number of partitions":      {"serve", "--topic", "a:b"},
 		"min.insync.replicas":             {"serve", "--port", "0", "--set", "min.insync.replicas=none"},
 		"no broker has the key colour":    {"serve", "--set", "colour=blue"},
 		"a character other than":          {"serve", "--port", "0", "--topic", "a b"},
 		"10001 partitions":                {"serve", "--port", "0", "--topic", "a:10001"},
 		"4 replicas on 3 brokers":         {"serve", "--port", "0", "--topic", "a", "--set", "default.replication.factor=4"},
-		"no cluster runs":                 {"ctl", "state"},
+		"no cluster is running":           {"ctl", "state"},
 		"no verb \"fly\"":                 {"ctl", "fly"},
 		"kill takes 1 argument":           {"ctl", "kill"},
 		"cut takes 2 arguments":           {"ctl", "cut", "n1"},

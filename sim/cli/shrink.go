@@ -30,7 +30,7 @@ func (p *program) shrink(args []string) int {
 	var o sim.ShrinkOptions
 	f := p.flags("shrink", "shrink FILE | --seed N")
 	p.sourceFlags(f, &from)
-	f.DurationVar(&o.Budget, "budget", 30*time.Second, "processor time to spend; 0: as much as it takes")
+	f.DurationVar(&o.Budget, "budget", 30*time.Second, "CPU time to spend; 0: no limit")
 	file := f.String("out", "", "write the schedule to this file")
 	var page string
 	p.pageFlag(f, &page)

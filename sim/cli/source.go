@@ -15,17 +15,23 @@ func variantFlags(f *pflag.FlagSet, v *sim.Variant) {
 	f.Var((*duration)(&v.Length), "length", "simulated time with clients and faults. Default: drawn from the seed")
 	f.BoolVar(&v.Unbounded, "unbounded", false, "allow more faults than the promises survive, and check only what must hold even then")
 	f.BoolVar(&v.Voters, "voters", false, "controllers join and leave the quorum in each run")
-	f.BoolVar(&v.Groups, "groups", false, "each run has consumer groups, whose members come and go")
-	f.BoolVar(&v.Shares, "share", false, "each run has a share group, whose members come and go")
-	f.BoolVar(&v.Streams, "streams", false, "each run has a streams group, whose members come and go")
-	f.Var((*extras)(&v.With), "with", "kinds of fault that every run has, with commas between them: "+sim.ExtraKinds())
-	f.Var((*strict)(&v.Strict), "strict", "the excuse that does not count, so that what it excuses is a violation; see lockstep promises --excuses")
+	f.BoolVar(&v.Groups, "groups", false, "each run has consumer groups, whose members join "+
+		"and leave")
+	f.BoolVar(&v.Shares, "share", false, "each run has a share group, whose members join and leave")
+	f.BoolVar(&v.Streams, "streams", false, "each run has a streams group, whose members join "+
+		"and leave")
+	f.Var((*extras)(&v.With), "with", "comma-separated kinds of fault that every run has: "+sim.ExtraKinds())
+	f.Var((*strict)(&v.Strict), "strict", "treat this allowed anomaly as a violation; see "+
+		"lockstep promises --excuses")
 	f.Var((*electionRule)(&v.Rule), "election-rule", "unclean.recovery.rule in each run: most-complete or kafka. Default: drawn from the seed")
-	f.BoolVar(&v.Logins, "logins", false, "brokers and controllers log in to each other, and again whenever their sessions end")
-	f.BoolVar(&v.Guests, "guests", false, "access is controlled in each run, and a client asks for what it may do and what it may not")
-	f.BoolVar(&v.Tokens, "tokens", false, "clients make delegation tokens in each run, and log in by them; access is controlled")
+	f.BoolVar(&v.Logins, "logins", false, "brokers and controllers authenticate to each other, "+
+		"and re-authenticate when a session expires")
+	f.BoolVar(&v.Guests, "guests", false, "each run has ACLs, and a client that sends both "+
+		"permitted and denied requests")
+	f.BoolVar(&v.Tokens, "tokens", false, "clients create delegation tokens in each run and "+
+		"authenticate with them; implies ACLs")
 	f.BoolVar(&v.Availability, "availability", false, "each run has a light load and long or permanent faults, not only one in five; overrides the flags that add features or faults")
-	f.BoolVar(&v.Ordinary, "ordinary", false, "no run is such an availability run")
+	f.BoolVar(&v.Ordinary, "ordinary", false, "draw no availability runs")
 	f.BoolVar(&v.LogDirs, "log-dirs", false, "each broker has two log directories: one may fail, and replicas move between them")
 }
 
@@ -76,7 +82,7 @@ type source struct {
 }
 
 func (s *source) flags(f *pflag.FlagSet) {
-	f.Uint64Var(&s.seed, "seed", 0, "take the schedule of this seed")
+	f.Uint64Var(&s.seed, "seed", 0, "use the schedule of this seed")
 	variantFlags(f, &s.variant)
 }
 
@@ -86,7 +92,7 @@ func (s *source) load(f *pflag.FlagSet) (schedule *sim.Schedule, repro string, e
 	case hasSeed && f.NArg() == 0:
 		return s.variant.Draw(s.seed), fmt.Sprintf("lockstep replay --seed %d%s", s.seed, s.variant.Flags()), nil
 	case !hasSeed && f.NArg() == 1 && s.variant != (sim.Variant{}):
-		return nil, "", fmt.Errorf("a schedule file says itself what is run:%s only goes with --seed", s.variant.Flags())
+		return nil, "", fmt.Errorf("a schedule file specifies the whole run:%s requires --seed", s.variant.Flags())
 	case !hasSeed && f.NArg() == 1 && schedules.IsLink(f.Arg(0)):
 		schedule, err := schedules.ParseLink(f.Arg(0))
 		return schedule, fmt.Sprintf("lockstep replay '%s'", f.Arg(0)), err
@@ -94,5 +100,6 @@ func (s *source) load(f *pflag.FlagSet) (schedule *sim.Schedule, repro string, e
 		schedule, err := readSchedule(f.Arg(0))
 		return schedule, "lockstep replay " + f.Arg(0), err
 	}
-	return nil, "", errors.New("give --seed N, one schedule file or a link of the page; see lockstep help")
+	return nil, "", errors.New("specify --seed N, one schedule file or a link of the web UI; " +
+		"see lockstep help")
 }

@@ -36,7 +36,7 @@ func printTroubles(w io.Writer, r *verdict.Report) {
 	if hasCoordinators {
 		_ = coordinators.Render()
 	}
-	fmt.Fprintf(w, "What dies leads the partition that clients use, and is back after %.0f s.\n",
+	fmt.Fprintf(w, "The failed node leads the clients' partition, and returns after %.0f s.\n",
 		r.AwaySeconds)
 	table.Paragraph(w, "", electionrule.Describe(r.ElectionRule))
 }
@@ -81,12 +81,12 @@ func printAdvice(w io.Writer, a *verdict.Advice) {
 	add := func(name string, c verdict.Cost) {
 		_ = t.Append(name, measure.Number(c.Lost), measure.Number(c.Down))
 	}
-	add("as it is", a.AsIs)
+	add("current settings", a.AsIs)
 	for _, s := range a.Tried {
 		add(s.Key+"="+s.Value, s.Cost)
 	}
 	_ = t.Render()
-	fmt.Fprintln(w, "Means of a run, summed over what can die, but not for the loss of all power.")
+	fmt.Fprintln(w, "Means per run, summed over all failures except the loss of all power.")
 }
 
 // printEffects prints what a step changes. Writes and reads that change alike have one line.
@@ -112,7 +112,7 @@ func printEffects(w io.Writer, s *verdict.Step) {
 // printLinks prints the command that shows each number happen. page is where a page is
 // that opens them, too.
 func printLinks(w io.Writer, r *verdict.Report, page string) {
-	fmt.Fprintln(w, "\nSee it happen:")
+	fmt.Fprintln(w, "\nReplay these runs:")
 	show := func(title, what, link string) {
 		fmt.Fprintf(w, "  %s: %s\n    lockstep replay %s\n", title, what, page+link)
 	}
@@ -123,7 +123,7 @@ func printLinks(w io.Writer, r *verdict.Report, page string) {
 			show(row.Title, "a usual run", row.Writes.Link)
 		default:
 			show(row.Title, "a usual run", row.Writes.Link)
-			show(row.Title, "the one that lost most", row.Loss.Link)
+			show(row.Title, "the run that lost most", row.Loss.Link)
 		}
 	}
 	for _, f := range r.Failures {
@@ -144,7 +144,7 @@ func printSettings(w io.Writer, r *verdict.Report) {
 	for _, line := range []struct {
 		label string
 		items []string
-	}{{"The runs obey", given}, {"By default", defaults}, {"Not modelled", r.Idle}} {
+	}{{"Modelled", given}, {"By default", defaults}, {"Not modelled", r.Idle}} {
 		if len(line.items) > 0 {
 			fmt.Fprintln(w)
 			table.Paragraph(w, line.label+": ", strings.Join(line.items, ", "))

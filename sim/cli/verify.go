@@ -24,26 +24,26 @@ type verified struct {
 
 const verifyUsage = `verify FILE [--bisect]
 
-Runs the schedule or the recording of a bug report, and says whether it ends as the report's last lines say: with
-exit code 0 if so, and 1 if not. For git bisect run, --bisect exits with 0 if this build does not have the bug, with 1
-if it has, and with 125 if it cannot tell.
+Runs the schedule or recording of a bug report. The exit code is 0 if the run ends as the report's
+last lines specify, and 1 if not. For git bisect run, --bisect exits with 0 if this build does not
+have the bug, with 1 if it does, and with 125 if the result is inconclusive.
 
 `
 
 // verify checks a bug report by itself.
 func (p *program) verify(args []string) int {
 	f := p.flags("verify", verifyUsage)
-	bisect := f.Bool("bisect", false, "exit as git bisect run wants it")
-	asJSON := f.Bool("json", false, "print the answer as JSON")
+	bisect := f.Bool("bisect", false, "use the exit codes of git bisect run")
+	asJSON := f.Bool("json", false, "print the result as JSON")
 	if code, ended := parse(f, args); ended {
 		return code
 	}
 	s, _, err := p.load(f, source{})
 	if err == nil && s.Expected.Outcome == "" {
-		err = fmt.Errorf("%s does not say how its run ended, as in its last line: outcome P1", f.Arg(0))
+		err = fmt.Errorf("%s has no expected outcome; add a last line such as: outcome P1", f.Arg(0))
 	}
 	if err == nil && *bisect && s.Expected.Outcome == sim.Passed.String() {
-		err = fmt.Errorf("%s is of a run without a bug: there is nothing to bisect", f.Arg(0))
+		err = fmt.Errorf("%s reports a run without a violation: there is nothing to bisect", f.Arg(0))
 	}
 	if err != nil {
 		if code := p.failed(err); !*bisect {
@@ -112,12 +112,12 @@ func (p *program) printVerified(v *verified) {
 	fmt.Fprintln(p.out)
 	switch {
 	case v.Same:
-		fmt.Fprintf(p.out, "the run is the same to the bit, digest %s\n", v.Digest)
+		fmt.Fprintf(p.out, "the run is identical, digest %s\n", v.Digest)
 	case v.Written != v.Build:
 		fmt.Fprintf(p.out, "the report was written by %s, this is %s: the runs differ, digest %s\n", v.Written, v.Build, v.Digest)
 	case v.Told == "":
 		fmt.Fprintf(p.out, "digest %s\n", v.Digest)
 	default:
-		fmt.Fprintf(p.out, "the run is another one: digest %s, and the report says %s\n", v.Digest, v.Told)
+		fmt.Fprintf(p.out, "the run differs: digest %s, and the report has %s\n", v.Digest, v.Told)
 	}
 }
