@@ -34,7 +34,8 @@ func runCertificates(args []string, stdout, stderr io.Writer) int {
 	flags := pflag.NewFlagSet("lockstepd certificates", pflag.ContinueOnError)
 	out := flags.String("out", "certificates", "the `directory` for the files")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Make a key and certificate for each host, HOST.pem, and the authority that vouches for them, ca.pem. Run again it renews them; keep ca.key safe.\n\n"+
+		fmt.Fprintf(stdout, "Create a key and certificate for each host (HOST.pem), and the certificate authority\n"+
+			"that signs them (ca.pem). Run it again to renew them. Keep ca.key secret.\n\n"+
 			"Usage: lockstepd certificates [--out DIR] HOST[,OTHER NAME OR ADDRESS...]...\n\n%s", flags.FlagUsages())
 	}
 	err := flags.Parse(args)
@@ -42,7 +43,7 @@ func runCertificates(args []string, stdout, stderr io.Writer) int {
 		return exitOK
 	}
 	if err == nil && flags.NArg() == 0 {
-		err = errors.New("certificates: the names of hosts are needed, as clients use them")
+		err = errors.New("certificates: specify the host names that clients connect to")
 	}
 	if err != nil {
 		return usageError(stderr, err)
@@ -88,7 +89,7 @@ func openAuthority(dir string) (*authority, error) {
 	keyText, err := os.ReadFile(filepath.Join(dir, authorityKey))
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err := os.Stat(filepath.Join(dir, authorityCertificate)); err == nil {
-			return nil, fmt.Errorf("%s has an authority's certificate and not its key, %s: nobody can sign with it", dir, authorityKey)
+			return nil, fmt.Errorf("%s has the CA's certificate but not its key %s, which is needed to sign", dir, authorityKey)
 		}
 		return newAuthority(dir)
 	}
@@ -111,7 +112,7 @@ func openAuthority(dir string) (*authority, error) {
 	}
 	ours, ok := key.(*ecdsa.PrivateKey)
 	if err == nil && (!ok || !ours.PublicKey.Equal(a.cert.PublicKey)) {
-		err = errors.New("the key is not that of the certificate")
+		err = errors.New("the CA's key does not match its certificate")
 	}
 	a.key = ours
 	return a, err
@@ -154,7 +155,7 @@ func (a *authority) issue(names []string) (text []byte, ends time.Time, err erro
 		if ip := net.ParseIP(name); ip != nil {
 			template.IPAddresses = append(template.IPAddresses, ip)
 		} else if name == "" || strings.ContainsAny(name, "/ :") {
-			return nil, ends, fmt.Errorf("%q is no host's name", name)
+			return nil, ends, fmt.Errorf("%q is not a host name", name)
 		} else {
 			template.DNSNames = append(template.DNSNames, name)
 		}

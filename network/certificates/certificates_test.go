@@ -182,7 +182,7 @@ func TestErrorsNameTheKeyAndNoSecret(t *testing.T) {
 		"no keystore":              {"PKCS12", keystoreLocation, "", keystoreLocation},
 		"a file that is missing":   {"PKCS12", keystoreLocation, "/nowhere/own.p12", "/nowhere/own.p12"},
 		"a folder":                 {"PKCS12", truststoreLocation, os.TempDir(), "not a file"},
-		"a password of PKCS12":     {"PKCS12", keystorePassword, "s3cret", "the password is not that of the store"},
+		"a password of PKCS12":     {"PKCS12", keystorePassword, "s3cret", "the store password is incorrect"},
 		"a password of JKS":        {"JKS", keystorePassword, "s3cret", keystoreLocation},
 		"a key's password of JKS":  {"JKS", keyPassword, "s3cret", keystoreLocation},
 		"a password of a PEM key":  {"PEM with an encrypted key", keyPassword, "s3cret", keyPassword},
@@ -239,7 +239,6 @@ func TestStateChangesWithTheFiles(t *testing.T) {
 	if err := os.WriteFile(file, a.Issue("another").PEM(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	os.Chtimes(file, time.Now(), time.Now().Add(time.Second))
 	if StateOf(settings) == before {
 		t.Error("a new file looks like the old one")
 	}

@@ -57,7 +57,7 @@ func chooseSuites(c *tls.Config, names string) error {
 		c.MinVersion = max(c.MinVersion, tls.VersionTLS13)
 	}
 	if c.MinVersion > c.MaxVersion {
-		return fmt.Errorf("%s: none of %s is known here and of an enabled protocol", cipherSuites, names)
+		return fmt.Errorf("%s: none of %s is a supported suite of an enabled protocol", cipherSuites, names)
 	}
 	return nil
 }

@@ -1,13 +1,14 @@
-// Package certificates makes TLS configurations of what Kafka's ssl.* keys say: PEM, PKCS12 and JKS
+// Package certificates makes TLS configurations of what Kafka's ssl.* keys say: key and trust
 // stores, protocols, cipher suites, and whether clients have to show a certificate.
 package certificates
 
 import (
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
+	"slices"
 	"time"
 )
 
@@ -27,14 +28,23 @@ const (
 	cipherSuites        = "ssl.cipher.suites"
 	clientAuth          = "ssl.client.auth"
 	endpointIdentifying = "ssl.endpoint.identification.algorithm"
+	allowDNChanges      = "ssl.allow.dn.changes"
+	allowSANChanges     = "ssl.allow.san.changes"
+)
+
+// role is an optional setting that says how a node uses a listener's stores. Without it, only
+// clients connect to the listener.
+const (
+	role       = "role"
+	rolePeer   = "peer"   // nodes also connect to each other on it
+	roleClient = "client" // this side only connects, so it needs no keystore
 )
 
 // Set is what a listener's settings stand for: its own key and certificates, the authorities that
 // it trusts, and how it speaks TLS. It does not change.
 type Set struct {
-	own     tls.Certificate
-	trusted *x509.CertPool // nil: the authorities that the system trusts
-	anchors []*x509.Certificate
+	own     []tls.Certificate // empty only on a side that only connects
+	trusted *x509.CertPool    // nil: the authorities that the system trusts
 	server  *tls.Config
 	client  *tls.Config
 	byName  bool // a server's certificate must have its host's name
@@ -42,40 +52,30 @@ type Set struct {
 
 // Read reads the files that the settings name. Errors name keys and files, never a value.
 func Read(settings map[string]string) (*Set, error) {
-	own, err := readKeystore(settings)
-	if err != nil {
-		return nil, err
-	}
-	return readWith(own, settings)
+	return read(settings, settings[role] == roleClient)
 }
 
-// ReadClient is Read for a side that only connects to others, and so need not have a key. Subject
-// and Ends are not for its Set.
-func ReadClient(settings map[string]string) (*Set, error) {
-	if settings[keystoreLocation] == "" && settings[keystoreKey] == "" && settings[keystoreChain] == "" {
-		return readWith(tls.Certificate{}, settings)
-	}
-	return Read(settings)
-}
+// ReadClient is Read for a side that only connects to others, and so need not have a key.
+func ReadClient(settings map[string]string) (*Set, error) { return read(settings, true) }
 
-func readWith(own tls.Certificate, settings map[string]string) (*Set, error) {
-	s := &Set{own: own}
+func read(settings map[string]string, isClient bool) (*Set, error) {
+	s := &Set{}
 	var err error
-	if s.anchors, err = readTruststore(settings); err != nil {
-		return nil, err
-	}
-	if s.anchors != nil {
-		s.trusted = x509.NewCertPool()
-		for _, c := range s.anchors {
-			s.trusted.AddCert(c)
+	if !isClient || hasKeystore(settings) {
+		if s.own, err = readKeystore(settings); err != nil {
+			return nil, err
 		}
+	}
+	verifies := isClient || settings[role] == rolePeer || settings[clientAuth] == "required"
+	if s.trusted, err = readTruststore(settings, verifies); err != nil {
+		return nil, err
 	}
 	base, err := configOf(settings)
 	if err != nil {
 		return nil, err
 	}
 	s.server, s.client = base.Clone(), base
-	s.server.Certificates, s.server.ClientCAs = []tls.Certificate{s.own}, s.trusted
+	s.server.Certificates, s.server.ClientCAs = s.own, s.trusted
 	switch mode := settings[clientAuth]; mode {
 	case "required":
 		s.server.ClientAuth = tls.RequireAndVerifyClientCert
@@ -85,10 +85,26 @@ func readWith(own tls.Certificate, settings map[string]string) (*Set, error) {
 	default:
 		return nil, fmt.Errorf("%s: %q is not one of required, requested, none", clientAuth, mode)
 	}
-	s.client.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &s.own, nil }
+	s.client.GetClientCertificate = func(r *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		return s.clientCertificate(r), nil
+	}
 	s.client.InsecureSkipVerify = true // verify does it, and takes names as Java takes them
 	s.byName = settings[endpointIdentifying] != ""
 	return s, nil
+}
+
+// clientCertificate selects the first certificate that fits a server's request, which may be nil.
+func (s *Set) clientCertificate(r *tls.CertificateRequestInfo) *tls.Certificate {
+	for i := range s.own {
+		c := &s.own[i]
+		if allows(c.Leaf, x509.ExtKeyUsageClientAuth) && (r == nil || r.SupportsCertificate(c) == nil) {
+			return c
+		}
+	}
+	if len(s.own) == 0 {
+		return &tls.Certificate{}
+	}
+	return &s.own[0]
 }
 
 // Server is the configuration of a listener.
@@ -102,24 +118,28 @@ func (s *Set) Client(host string) *tls.Config {
 	return c
 }
 
-var errNameless = errors.New("the server has shown no certificate")
+var errNameless = errors.New("the server sent no certificate")
 
 // verify checks the certificates that a server has shown, the host's own first.
 func (s *Set) verify(host string, chain []*x509.Certificate) error {
 	if len(chain) == 0 {
 		return errNameless
 	}
-	o := x509.VerifyOptions{Roots: s.trusted, Intermediates: x509.NewCertPool()}
-	for _, c := range chain[1:] {
-		o.Intermediates.AddCert(c)
-	}
-	if _, err := chain[0].Verify(o); err != nil {
+	if err := s.verifyChain(chain, x509.ExtKeyUsageServerAuth, time.Now()); err != nil {
 		return err
 	}
 	if !s.byName {
 		return nil
 	}
 	return verifyHost(chain[0], host)
+}
+
+func (s *Set) verifyChain(chain []*x509.Certificate, usage x509.ExtKeyUsage, now time.Time) error {
+	_, err := chain[0].Verify(x509.VerifyOptions{
+		Roots: s.trusted, Intermediates: poolOf(chain[1:]), CurrentTime: now,
+		KeyUsages: []x509.ExtKeyUsage{usage},
+	})
+	return err
 }
 
 // verifyHost is VerifyHostname for certificates as keytool makes them: one without any alternative DNS
@@ -138,35 +158,38 @@ func verifyHost(c *x509.Certificate, host string) error {
 // signed it. Peers may trust other authorities, so the last check runs only if the settings name
 // some.
 func (s *Set) CheckOwn(hosts []string, now time.Time) error {
-	if own := s.own.Leaf; now.Before(own.NotBefore) {
-		return fmt.Errorf("it is not valid before %s", own.NotBefore.UTC().Format("2006-01-02 15:04 UTC"))
+	own := &s.own[0]
+	if now.Before(own.Leaf.NotBefore) {
+		return fmt.Errorf("it is not valid before %s", minute(own.Leaf.NotBefore))
 	}
 	var err error
 	for _, host := range hosts {
-		err = errors.Join(err, verifyHost(s.own.Leaf, host))
-	}
-	if err != nil || s.anchors == nil {
-		return err
-	}
-	o := x509.VerifyOptions{Roots: s.trusted, Intermediates: x509.NewCertPool(), CurrentTime: now}
-	for _, raw := range s.own.Certificate[1:] {
-		if c, err := x509.ParseCertificate(raw); err == nil {
-			o.Intermediates.AddCert(c)
+		isFor := func(c tls.Certificate) bool { return verifyHost(c.Leaf, host) == nil }
+		if !slices.ContainsFunc(s.own, isFor) {
+			err = errors.Join(err, verifyHost(own.Leaf, host))
 		}
 	}
-	_, err = s.own.Leaf.Verify(o)
-	return err
+	if err != nil || s.trusted == nil {
+		return err
+	}
+	return s.verifyChain(chainOf(own), x509.ExtKeyUsageServerAuth, now)
 }
 
-// Subject is the name of this side's certificate.
-func (s *Set) Subject() string { return Name(s.own.Leaf.RawSubject) }
+// Subject is the name of this side's first certificate; empty if it has none.
+func (s *Set) Subject() string {
+	if len(s.own) == 0 {
+		return ""
+	}
+	return Name(s.own[0].Leaf.RawSubject)
+}
 
-// Ends is when the first certificate of this side's chain ends.
-func (s *Set) Ends() time.Time {
-	ends := s.own.Leaf.NotAfter
-	for _, raw := range s.own.Certificate[1:] {
-		if c, err := x509.ParseCertificate(raw); err == nil && c.NotAfter.Before(ends) {
-			ends = c.NotAfter
+// Ends is the earliest expiry in this side's chains; the zero time if it has none.
+func (s *Set) Ends() (ends time.Time) {
+	for i := range s.own {
+		for _, c := range chainOf(&s.own[i]) {
+			if ends.IsZero() || c.NotAfter.Before(ends) {
+				ends = c.NotAfter
+			}
 		}
 	}
 	return ends
@@ -175,12 +198,13 @@ func (s *Set) Ends() time.Time {
 // FilesState changes when a file does.
 type FilesState [2]string
 
-// StateOf looks at the files that settings name, without reading them.
+// StateOf hashes the files that settings name. Size and modification time would not do: a renewed
+// store often has the same size, and cp -p and image layers keep the time.
 func StateOf(settings map[string]string) (state FilesState) {
 	for i, key := range []string{keystoreLocation, truststoreLocation} {
 		if name := settings[key]; name != "" {
-			if info, err := os.Stat(name); err == nil {
-				state[i] = fmt.Sprint(info.Size(), info.ModTime().UnixNano())
+			if content, err := readFile(name); err == nil {
+				state[i] = fmt.Sprintf("%x", sha256.Sum256(content))
 			}
 		}
 	}

@@ -14,18 +14,21 @@ import (
 	"github.com/lockstep/lockstep/network/certificates"
 )
 
-// filesCheck is how often the files that keys and certificates were read from are looked at: a stat
-// of each.
+// filesCheck is how often the files of keys and certificates are checked for a change.
 const filesCheck = 10 * time.Second
 
-var _ network.Securer = (*Net)(nil)
+var (
+	_ network.Securer        = (*Net)(nil)
+	_ network.StoreValidator = (*Net)(nil)
+)
 
 // identity is what a name of Protocol.TLS stands for. Connections take the set that is in use when
 // they begin.
 type identity struct {
-	mu  sync.Mutex
-	set *certificates.Set // nil: none could be read yet
-	gen int               // of Secure, so that an older one does not go on watching its files
+	mu      sync.Mutex
+	set     *certificates.Set // nil: none could be read yet
+	gen     int               // of Secure, so that an older one does not go on watching its files
+	recheck chan struct{}     // makes the watcher check its files now
 }
 
 func (i *identity) use(set *certificates.Set, gen int) (isLatest bool) {
@@ -52,7 +55,7 @@ func (n *Net) identity(name string) *identity {
 	defer n.mu.Unlock()
 	i := n.identities[name]
 	if i == nil {
-		i = &identity{}
+		i = &identity{recheck: make(chan struct{}, 1)}
 		n.identities[name] = i
 	}
 	return i
@@ -71,27 +74,70 @@ func (n *Net) Secure(name string, settings map[string]string, told func(network.
 	}
 }
 
+// ValidateStores implements network.StoreValidator. It also has the files in use checked at once,
+// because operators set a store's location to its current value to make Kafka reload it.
+func (n *Net) ValidateStores(name string, settings map[string]string, done func(error)) {
+	i := n.identity(name)
+	ok := n.spawn(func() {
+		_, err := i.current().ReadReplacement(settings)
+		select {
+		case i.recheck <- struct{}{}:
+		default:
+		}
+		n.loop.Post(func() { done(err) })
+	})
+	if !ok {
+		n.loop.Post(func() { done(network.ErrClosed) })
+	}
+}
+
 // watch reads the files, and again whenever they have changed, until the next Secure of that name.
+// Changed files must pass as a replacement. Rejected ones are tried again at each check, because a
+// certificate may become valid; they are reported once.
 func (n *Net) watch(i *identity, gen int, settings map[string]string, told func(network.Certificate, error)) {
+	read := certificates.Read
+	var rejected *certificates.FilesState
 	for {
 		state := certificates.StateOf(settings)
-		set, err := certificates.Read(settings)
+		set, err := read(settings)
 		if !i.use(set, gen) {
 			return
 		}
-		n.loop.Post(func() {
-			if err != nil {
-				told(network.Certificate{}, err)
+		if err == nil {
+			rejected = nil
+			n.loop.Post(func() { told(describe(set), nil) })
+		} else if rejected == nil || *rejected != state {
+			rejected = &state
+			n.loop.Post(func() { told(network.Certificate{}, err) })
+		}
+		for {
+			if !n.awaitCheck(i) || !i.use(nil, gen) {
 				return
 			}
-			told(network.Certificate{Subject: set.Subject(), Ends: set.Ends().UnixMilli()}, nil)
-		})
-		for certificates.StateOf(settings) == state {
-			if !n.pause(n.opts.FilesCheck) || !i.use(nil, gen) {
-				return
+			if err != nil || certificates.StateOf(settings) != state {
+				break
 			}
 		}
+		read = i.current().ReadReplacement
 	}
+}
+
+// awaitCheck waits until files are to be checked. It returns false if the network was closed.
+func (n *Net) awaitCheck(i *identity) bool {
+	select {
+	case <-time.After(n.opts.FilesCheck):
+	case <-i.recheck:
+	case <-n.ctx.Done():
+		return false
+	}
+	return true
+}
+
+func describe(set *certificates.Set) network.Certificate {
+	if set.Ends().IsZero() {
+		return network.Certificate{}
+	}
+	return network.Certificate{Subject: set.Subject(), Ends: set.Ends().UnixMilli()}
 }
 
 var errNoCertificate = errors.New("network: there is no certificate to encrypt with")

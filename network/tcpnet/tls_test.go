@@ -112,7 +112,7 @@ func TestChangedCertificateIsUsedAndABrokenOneIsNot(t *testing.T) {
 	writeFile(t, file, a.Issue("first").PEM())
 	h := newHandler(release)
 	h.closed = make(chan error, 10)
-	told, addr := tlsServer(t, file, h)
+	told, addr := tlsServer(t, file, h, "ssl.allow.dn.changes", "true", "ssl.allow.san.changes", "true")
 	if name := shownBy(t, a, addr); name != "first" {
 		t.Fatalf("it is %s", name)
 	}
