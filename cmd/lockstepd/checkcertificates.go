@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/tokens"
 	"github.com/lockstep/lockstep/network/certificates"
 )
 
@@ -21,18 +22,19 @@ func checkCertificates(cfg *config.Config, now time.Time) (warnings []string, er
 		case failed != nil:
 			err = errors.Join(err, fmt.Errorf("listener %s: %w", l.Name, failed))
 		case s.Ends().Before(now):
-			err = errors.Join(err, fmt.Errorf("listener %s: the certificate of %s has ended on %s", l.Name, s.Subject(), s.Ends().UTC().Format(time.DateOnly)))
+			err = errors.Join(err, fmt.Errorf("listener %s: certificate %s expired on %s", l.Name, s.Subject(), s.Ends().UTC().Format(time.DateOnly)))
 		case s.Ends().Before(now.AddDate(0, 0, 30)):
-			warnings = append(warnings, fmt.Sprintf("listener %s: the certificate of %s ends on %s", l.Name, s.Subject(), s.Ends().UTC().Format(time.DateOnly)))
+			warnings = append(warnings, fmt.Sprintf("listener %s: certificate %s expires on %s", l.Name, s.Subject(), s.Ends().UTC().Format(time.DateOnly)))
 		}
 		if failed == nil && !s.Ends().Before(now) {
 			if refused := s.CheckOwn(hostsOf(cfg, l), now); refused != nil {
 				reasons := strings.ReplaceAll(refused.Error(), "\n", "; ")
-				warnings = append(warnings, fmt.Sprintf("listener %s: others will refuse the certificate of %s: %s", l.Name, s.Subject(), reasons))
+				warnings = append(warnings, fmt.Sprintf("listener %s: clients will reject certificate %s: %s", l.Name, s.Subject(), reasons))
 			}
 		}
 	}
-	return warnings, err
+	_, oauth := tokens.NewNode(cfg) // reads the provider's truststore and the key of assertions
+	return warnings, errors.Join(err, oauth)
 }
 
 // hostsOf are the names and addresses under which clients and other nodes reach a listener, as far

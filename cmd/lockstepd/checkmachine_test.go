@@ -73,7 +73,7 @@ func TestCheckSeesCertificatesThatOthersRefuse(t *testing.T) {
 	} {
 		f, code := checked(t, text, "--set", c.set)
 		all := strings.Join(f.Warnings, "\n")
-		if code != exitOK || strings.Contains(all, "others will refuse") != (c.says != "") || !strings.Contains(all, c.says) {
+		if code != exitOK || strings.Contains(all, "clients will reject") != (c.says != "") || !strings.Contains(all, c.says) {
 			t.Errorf("%s: exit code %d: %q, %q", name, code, f.Warnings, f.Errors)
 		}
 	}

@@ -138,6 +138,9 @@ func (o *recoverOptions) run(cfg *config.Config, voters []raft.Voter,
 	if err == nil {
 		err = w.lock(cfg.LogDir)
 	}
+	if err == nil {
+		err = w.useOAuth(cfg)
+	}
 	if err != nil {
 		r.Error = err.Error()
 		return r

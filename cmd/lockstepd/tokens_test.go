@@ -64,7 +64,7 @@ func TestClientsLogInByTheTokenOfAnIdentityProvider(t *testing.T) {
 			t.Error("the log has a token")
 		}
 	}
-	p.awaitLog("the token is for others than sasl.oauthbearer.expected.audience")
+	p.awaitLog("the token's aud claim has none of sasl.oauthbearer.expected.audience")
 }
 
 func TestNodesLogInToEachOtherByToken(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 
 	"github.com/benbjohnson/clock"
+	"github.com/lockstep/lockstep/core/auth"
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/storage"
@@ -30,13 +32,41 @@ type toolWorld struct {
 func newToolWorld() *toolWorld {
 	w := &toolWorld{loop: wall.New(clock.New(), wall.Options{}), ran: make(chan struct{})}
 	w.net = tcpnet.New(w.loop, tcpnet.Options{})
-	w.env = env.Env{Loop: w.loop, Net: w.net, Event: event.Discard, Rand: daemon.RandomOf(daemon.RandomSeed()),
-		OwnTokens: tokens.NewSource()}
+	w.env = env.Env{Loop: w.loop, Net: w.net, Event: event.Discard, Rand: daemon.RandomOf(daemon.RandomSeed())}
 	go func() {
 		w.loop.Run(context.Background())
 		close(w.ran)
 	}()
 	return w
+}
+
+// useOAuth lets the command authenticate to controllers that require OAUTHBEARER.
+func (w *toolWorld) useOAuth(cfg *config.Config) error {
+	login := cfg.ControllerLogin()
+	if login == nil || login.Mechanism != auth.OAuthBearer {
+		return nil
+	}
+	source, err := tokens.NewSource(cfg.OAuthSettings(login.Tokens.Listener))
+	if err != nil {
+		return err
+	}
+	// Fetched before any connection, so that a slow provider does not make a controller look down.
+	_, err = source.Token(context.Background())
+	w.env.OwnTokens = toolTokens{source, err}
+	return nil
+}
+
+// toolTokens implements env.TokenSource.
+type toolTokens struct {
+	source *tokens.Source
+	failed error // of the first request; each connection reports it
+}
+
+func (t toolTokens) Token(auth.TokenRequest) (string, error) {
+	if t.failed != nil {
+		return "", t.failed
+	}
+	return t.source.Token(context.Background())
 }
 
 // lock opens a formatted log directory as env.Disk. No node can run in it until close.

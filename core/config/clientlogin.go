@@ -3,8 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
-
-	"github.com/lockstep/lockstep/core/auth"
+	"strings"
 )
 
 // ClientLogin is the user that a client's sasl.jaas.config names. With IsToken it is the id of a
@@ -17,7 +16,7 @@ type ClientLogin struct {
 // ParseClientLogin reads the sasl.jaas.config of a client that logs in by one of Kafka's mechanisms. Errors never repeat a value.
 func ParseClientLogin(mechanism, jaas string) (ClientLogin, error) {
 	if loginModules[mechanism] == "" {
-		return ClientLogin{}, fmt.Errorf("sasl.mechanism: %q is not supported; there are %s, %s and %s", mechanism, auth.Plain, auth.ScramSHA256, auth.ScramSHA512)
+		return ClientLogin{}, fmt.Errorf("sasl.mechanism: %q is not supported; use %s", mechanism, strings.Join(mechanisms, ", "))
 	}
 	options, err := jaasOptions(jaas, mechanism)
 	if err != nil {

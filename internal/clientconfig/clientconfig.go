@@ -31,7 +31,10 @@ func Options(props []config.Property) ([]kgo.Opt, error) {
 	protocol := config.SecurityProtocol(strings.ToUpper(values["security.protocol"]))
 	known := []config.SecurityProtocol{config.Plaintext, config.SSL, config.SaslPlaintext, config.SaslSSL}
 	if !slices.Contains(known, protocol) {
-		return nil, fmt.Errorf("security.protocol: there is no %q; there are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL", values["security.protocol"])
+		return nil, fmt.Errorf("security.protocol: %q is not one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL", values["security.protocol"])
+	}
+	if err := config.CheckClientClasses(protocol, values); err != nil {
+		return nil, err
 	}
 	var opts []kgo.Opt
 	if protocol.TLS() {
@@ -64,6 +67,9 @@ func dialTLS(set *certificates.Set) func(ctx context.Context, network, address s
 
 func login(values map[string]string) (sasl.Mechanism, error) {
 	mechanism := values["sasl.mechanism"]
+	if mechanism == auth.OAuthBearer {
+		return oauthMechanism(values)
+	}
 	l, err := config.ParseClientLogin(mechanism, values["sasl.jaas.config"])
 	if err != nil {
 		return nil, err

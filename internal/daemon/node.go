@@ -33,6 +33,7 @@ type node struct {
 	disks  []*osdisk.Disk // of them all
 	net    *tcpnet.Net
 	budget *budget.Budget
+	oauth  *tokens.Node
 	broker *core.Broker
 	ended  chan<- error // told when the node cannot go on
 	ran    chan struct{}
@@ -49,6 +50,10 @@ func newNode(cfg *config.Config, log *Logger, files *openFiles, memory processMe
 		return nil, err
 	}
 	if err := takeover.Check(cfg); err != nil {
+		return nil, err
+	}
+	var err error
+	if n.oauth, err = tokens.NewNode(cfg); err != nil {
 		return nil, err
 	}
 	n.levels = newLogLevels(log.levels)
@@ -73,8 +78,8 @@ func newNode(cfg *config.Config, log *Logger, files *openFiles, memory processMe
 		MaxConnections: connections,
 		Memory:         coreMemory(n.budget, files),
 		Rand:           RandomOf(seed),
-		Tokens:         &tokenVerifier{tokens.New(), n.loop},
-		OwnTokens:      tokens.NewSource(),
+		Tokens:         &tokenVerifier{n.oauth, n.loop},
+		OwnTokens:      n.oauth,
 		Loggers:        n.levels,
 		Stopwatch:      func() time.Duration { return time.Since(began) },
 		Event:          newEventLog(n),
@@ -141,6 +146,7 @@ func (n *node) say(at level, text string) {
 func (n *node) start() {
 	address, _ := n.cfg.Value("http.listeners")
 	n.monitor = newMonitor(n, address)
+	n.oauth.Start(n.logOAuth)
 	go func() {
 		n.loop.Run(context.Background())
 		close(n.ran)
@@ -194,6 +200,7 @@ func (n *node) shutDown(done chan<- error) {
 // close ends the node's goroutines.
 func (n *node) close() {
 	n.monitor.close()
+	n.oauth.Close()
 	n.net.Close()
 	n.loop.Stop()
 	<-n.ran

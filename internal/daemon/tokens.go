@@ -9,7 +9,7 @@ import (
 
 // tokenVerifier implements env.TokenVerifier: it may wait for the network, so each token has a goroutine.
 type tokenVerifier struct {
-	keys *tokens.Verifier
+	keys *tokens.Node
 	loop scheduler.Poster
 }
 
@@ -18,4 +18,13 @@ func (v *tokenVerifier) Verify(url string, refresh time.Duration, token string, 
 		claims, err := v.keys.Verify(url, refresh, token)
 		v.loop.Post(func() { done(claims, err) })
 	}()
+}
+
+// logOAuth writes what the background refresh of OAuth keys and tokens reports.
+func (n *node) logOAuth(isWarning bool, text string) {
+	at := levelInfo
+	if isWarning {
+		at = levelWarn
+	}
+	n.say(at, text)
 }

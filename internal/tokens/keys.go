@@ -3,12 +3,13 @@ package tokens
 import (
 	"crypto/ecdsa"
 	"crypto/ed25519"
-	"crypto/elliptic"
 	"crypto/rsa"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"math/big"
+	"slices"
+	"strings"
+
+	"github.com/MicahParks/jwkset"
 )
 
 // key is a public key of a JWKS.
@@ -17,74 +18,47 @@ type key struct {
 	public any
 }
 
-// leastRSA is the smallest RSA key that is taken, in bits.
-const leastRSA = 2048
+// minRSABits is the limit of RFC 7518, section 3.3.
+const minRSABits = 2048
 
-// parseKeys reads a JWKS (RFC 7517). Keys of other kinds than those that sign here, and weak ones, are left out.
+// parseKeys reads a JWKS. It skips each key that cannot verify a signature (RFC 7517, section 5).
+// A set without keys is valid: the provider has withdrawn them all.
 func parseKeys(text []byte) (keys []key, err error) {
-	var all struct {
-		Keys []struct{ Kid, Kty, Use, Crv, N, E, X, Y string }
+	var set struct{ Keys []json.RawMessage }
+	if json.Unmarshal(text, &set) != nil || set.Keys == nil {
+		return nil, errors.New(`the content is not a JWKS: expected a JSON object with "keys"`)
 	}
-	if err := json.Unmarshal(text, &all); err != nil {
-		return nil, errors.New("it is no JWKS")
-	}
-	for _, k := range all.Keys {
-		if k.Use != "" && k.Use != "sig" {
-			continue
+	for _, raw := range set.Keys {
+		if k, ok := parseKey(raw); ok {
+			keys = append(keys, k)
 		}
-		var public any
-		switch k.Kty {
-		case "RSA":
-			public = rsaKey(k.N, k.E)
-		case "EC":
-			public = ecKey(k.Crv, k.X, k.Y)
-		case "OKP":
-			if x := decode(k.X); k.Crv == "Ed25519" && len(x) == ed25519.PublicKeySize {
-				public = ed25519.PublicKey(x)
-			}
-		}
-		if public != nil {
-			keys = append(keys, key{k.Kid, public})
-		}
-	}
-	if len(keys) == 0 {
-		return nil, errors.New("there is no public key in it")
 	}
 	return keys, nil
 }
 
-func decode(text string) []byte {
-	b, _ := base64.RawURLEncoding.DecodeString(text)
-	return b
-}
-
-func rsaKey(n, e string) any {
-	exponent := new(big.Int).SetBytes(decode(e))
-	k := &rsa.PublicKey{N: new(big.Int).SetBytes(decode(n)), E: int(exponent.Int64())}
-	if k.N.BitLen() < leastRSA || !exponent.IsInt64() || k.E < 3 || exponent.BitLen() > 31 {
-		return nil
+func parseKey(raw []byte) (key, bool) {
+	var m jwkset.JWKMarshal
+	if json.Unmarshal(raw, &m) != nil || m.USE != "" && m.USE != jwkset.UseSig ||
+		len(m.KEYOPS) > 0 && !slices.Contains(m.KEYOPS, jwkset.KeyOpsVerify) {
+		return key{}, false
 	}
-	return k
-}
-
-func ecKey(curve, x, y string) any {
-	c := map[string]elliptic.Curve{"P-256": elliptic.P256(), "P-384": elliptic.P384(), "P-521": elliptic.P521()}[curve]
-	if c == nil {
-		return nil
+	// Only the key's numbers count. Providers send x5c and x5t in forms that do not validate, and
+	// some send standard base64.
+	base64URL := strings.NewReplacer("+", "-", "/", "_").Replace
+	numbers := jwkset.JWKMarshal{
+		KTY: m.KTY, CRV: m.CRV,
+		N: base64URL(m.N), E: base64URL(m.E), X: base64URL(m.X), Y: base64URL(m.Y),
 	}
-	size := (c.Params().BitSize + 7) / 8
-	point := append([]byte{4}, pad(decode(x), size)...)
-	k, err := ecdsa.ParseUncompressedPublicKey(c, append(point, pad(decode(y), size)...))
+	jwk, err := jwkset.NewJWKFromMarshal(
+		numbers, jwkset.JWKMarshalOptions{}, jwkset.JWKValidateOptions{SkipAll: true})
 	if err != nil {
-		return nil
+		return key{}, false
 	}
-	return k
-}
-
-// pad gives a number the length that it has in a point.
-func pad(b []byte, size int) []byte {
-	if len(b) >= size {
-		return b
+	switch public := jwk.Key().(type) {
+	case *rsa.PublicKey:
+		return key{m.KID, public}, public.N.BitLen() >= minRSABits
+	case *ecdsa.PublicKey, ed25519.PublicKey:
+		return key{m.KID, public}, true
 	}
-	return append(make([]byte, size-len(b)), b...)
+	return key{}, false
 }

@@ -1,166 +1,126 @@
-// Package tokens verifies the signatures of JSON web tokens with the keys of a JWKS, which is a
-// file or comes from a server over HTTP.
+// Package tokens is the part of OAUTHBEARER that uses the network and the clock (KIP-768). It
+// verifies signatures with an OAuth provider's JWKS, and gets tokens from its token endpoint.
+//
+// The settings are those of config.OAuthSettings. No error contains a token, a secret, or the user
+// info or query of a URL.
 package tokens
 
 import (
-	"encoding/base64"
+	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
-	"net/url"
-	"os"
-	"slices"
-	"strings"
 	"sync"
 	"time"
 
-	"github.com/golang-jwt/jwt/v5"
+	"github.com/lockstep/lockstep/core/auth"
+	"github.com/lockstep/lockstep/core/config"
 )
 
-const (
-	maxKeys     = 1 << 20          // bytes of a JWKS
-	fetchTime   = 10 * time.Second // longest wait for it
-	fetchAgain  = 10 * time.Second // shortest time until it is looked at again, for a key that is not there
-	readAgain   = time.Second      // likewise of a file
-	defaultRest = time.Hour
-)
-
-// signed are the algorithms that are taken: none that a public key could be mistaken for a secret of, and not "none".
-var signed = []string{"RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"}
-
-// Verifier keeps the keys that it has seen. It is for use by many goroutines.
-type Verifier struct {
-	client http.Client
-	mu     sync.Mutex
-	sets   map[string]*set
+// Node has the key sets of a node's listeners and the sources of its own tokens. It is safe for
+// concurrent use.
+type Node struct {
+	keySets map[jwksID]*keySet
+	sources map[string]*Source // by listener
+	stop    context.CancelFunc
+	running sync.WaitGroup
 }
 
-// New knows no key yet.
-func New() *Verifier {
-	return &Verifier{client: http.Client{Timeout: fetchTime}, sets: map[string]*set{}}
+// jwksID identifies a key set. Listeners with the same URL and interval share one.
+type jwksID struct {
+	url     string
+	refresh time.Duration
 }
 
-// set is what a URL has answered.
-type set struct {
-	mu     sync.Mutex
-	keys   []key
-	asked  time.Time     // the latest time
-	answer chan struct{} // closed when it is there; nil: no request is under way
-	err    error         // of the latest answer
+// Log writes a line to the node's log.
+type Log func(isWarning bool, text string)
+
+// NewNode checks the OAuth settings and the files that they name. It sends no request.
+func NewNode(cfg *config.Config) (*Node, error) {
+	n := &Node{keySets: map[jwksID]*keySet{}, sources: map[string]*Source{}, stop: func() {}}
+	for _, l := range cfg.Listeners {
+		sasl := cfg.SASL(l.Name)
+		if sasl == nil || sasl.Tokens == nil {
+			continue
+		}
+		set, err := newKeySet(cfg.OAuthSettings(l.Name))
+		if err != nil {
+			return nil, fmt.Errorf("listener %s: %w", l.Name, err)
+		}
+		id := jwksID{sasl.Tokens.URL, sasl.Tokens.Refresh}
+		if other := n.keySets[id]; other == nil || other.endpoint.ssl == nil {
+			n.keySets[id] = set
+		}
+	}
+	logins := []*config.Login{cfg.ControllerLogin()}
+	if cfg.Broker {
+		logins = append(logins, cfg.BrokerLogin())
+	}
+	for _, login := range logins {
+		if login == nil || login.Mechanism != auth.OAuthBearer {
+			continue
+		}
+		listener := login.Tokens.Listener
+		source, err := NewSource(cfg.OAuthSettings(listener))
+		if err != nil {
+			return nil, fmt.Errorf("listener %s: %w", listener, err)
+		}
+		n.sources[listener] = source
+	}
+	return n, nil
 }
 
-// Verify gives the claims of a token, as they are in it, if one of the keys at a URL has signed them. Keys are asked for again after
-// refresh, and for a token of an unknown key. It may wait for the network.
-func (v *Verifier) Verify(where string, refresh time.Duration, token string) (claims []byte, err error) {
-	if refresh <= 0 {
-		refresh = defaultRest
+// startWait is how long Start waits for the provider.
+const startWait = 3 * time.Second
+
+// Start refreshes keys and tokens in the background until Close. It waits briefly for the first
+// responses, but a provider that is down does not keep the node from starting.
+func (n *Node) Start(log Log) {
+	ctx, stop := context.WithCancel(context.Background())
+	n.stop = stop
+	var loops []*refresher
+	for _, set := range n.keySets {
+		loops = append(loops, set.refresher)
 	}
-	s := v.set(where)
-	find := func(t *jwt.Token) (any, error) {
-		id, _ := t.Header["kid"].(string)
-		return s.find(id, refresh, where, func() ([]byte, error) { return v.fetch(where) })
+	for _, source := range n.sources {
+		if source.refresher != nil {
+			loops = append(loops, source.refresher)
+		}
 	}
-	parser := jwt.NewParser(jwt.WithValidMethods(signed), jwt.WithoutClaimsValidation())
-	if _, err := parser.ParseWithClaims(token, jwt.MapClaims{}, find); err != nil {
-		return nil, fmt.Errorf("the token's signature is not that of a key in %s: %w", where, err)
+	for _, r := range loops {
+		n.running.Go(func() { r.run(ctx, log) })
 	}
-	return base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[1])
+	starting, cancel := context.WithTimeout(ctx, startWait)
+	defer cancel()
+	for _, r := range loops {
+		select {
+		case <-r.tried:
+		case <-starting.Done():
+		}
+	}
 }
 
-func againAfter(where string) time.Duration {
-	if strings.HasPrefix(where, "file:") {
-		return readAgain
-	}
-	return fetchAgain
+// Close ends the background work.
+func (n *Node) Close() {
+	n.stop()
+	n.running.Wait()
 }
 
-func (v *Verifier) set(where string) *set {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	s := v.sets[where]
-	if s == nil {
-		s = &set{}
-		v.sets[where] = s
+// Verify returns the claims of a token that a key of a listener's JWKS has signed. It may wait a
+// few seconds for the provider. The error wraps auth.ErrKeysUnavailable if the token may be valid.
+func (n *Node) Verify(url string, refresh time.Duration, token string) ([]byte, error) {
+	set := n.keySets[jwksID{url, refresh}]
+	if set == nil {
+		return nil, errors.New("no listener has this JWKS")
 	}
-	return s
+	return set.verify(token)
 }
 
-var errUnknownKey = errors.New("no such key")
-
-// find looks for a key. It returns a known one at once, also while its successors are asked for.
-// For an unknown one all callers wait for the same answer.
-func (s *set) find(id string, refresh time.Duration, where string, fetch func() ([]byte, error)) (any, error) {
-	s.mu.Lock()
-	found, age := s.named(id), time.Since(s.asked)
-	isDue := s.answer == nil && (s.asked.IsZero() || age >= againAfter(where))
-	if isDue && (found == nil || age >= refresh) {
-		s.answer, s.asked = make(chan struct{}), time.Now()
-		go s.ask(fetch)
+// Token implements env.TokenSource. It never waits for the provider, because it occupies one of the
+// few workers that also serve produce requests.
+func (n *Node) Token(r auth.TokenRequest) (string, error) {
+	source := n.sources[r.Listener]
+	if source == nil {
+		return "", fmt.Errorf("listener %s has no token endpoint", r.Listener)
 	}
-	answer := s.answer
-	s.mu.Unlock()
-	if found != nil {
-		return found, nil
-	}
-	if answer != nil {
-		<-answer
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if found = s.named(id); found != nil {
-		return found, nil
-	}
-	if s.err != nil {
-		return nil, s.err
-	}
-	return nil, errUnknownKey
-}
-
-// ask gets the keys anew. Without an answer the old ones stay.
-func (s *set) ask(fetch func() ([]byte, error)) {
-	text, err := fetch()
-	var keys []key
-	if err == nil {
-		keys, err = parseKeys(text)
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.err = err; err == nil {
-		s.keys = keys
-	}
-	close(s.answer)
-	s.answer = nil
-}
-
-// named is the key of an id. A token without one is signed by the only key that there is.
-func (s *set) named(id string) any {
-	if id == "" && len(s.keys) == 1 {
-		return s.keys[0].public
-	}
-	at := slices.IndexFunc(s.keys, func(k key) bool { return k.id == id && id != "" })
-	if at < 0 {
-		return nil
-	}
-	return s.keys[at].public
-}
-
-// fetch reads a JWKS. file: means a file of this machine.
-func (v *Verifier) fetch(where string) ([]byte, error) {
-	u, err := url.Parse(where)
-	if err != nil {
-		return nil, err
-	}
-	if u.Scheme == "file" {
-		return os.ReadFile(u.Path)
-	}
-	resp, err := v.client.Get(where)
-	if err != nil {
-		return nil, err
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("it answers %s", resp.Status)
-	}
-	return io.ReadAll(io.LimitReader(resp.Body, maxKeys))
+	return source.current()
 }
