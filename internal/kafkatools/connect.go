@@ -22,6 +22,8 @@ const (
 	optionalTimeout = 5 * time.Second
 	// resourcesPerRequest keeps requests about all topics or groups below the broker's limits.
 	resourcesPerRequest = 500
+	// offsetGroupsPerRequest is smaller because the response has all partitions of each group.
+	offsetGroupsPerRequest = 20
 )
 
 // withClient connects, and runs the tool within its timeout.

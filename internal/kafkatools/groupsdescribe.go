@@ -6,9 +6,17 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-func (t *groupsTool) describe(ctx context.Context, groups []*consumerGroup) error {
+func (t *groupsTool) describe(ctx context.Context, groups []*consumerGroup) (err error) {
+	var ends map[topicPartition]int64
+	if !t.has("members", "state") {
+		if ends, err = t.offsetsAndEnds(ctx, groups); err != nil {
+			return err
+		}
+	}
 	for _, g := range groups {
 		switch g.state {
 		case "Dead":
@@ -26,45 +34,54 @@ func (t *groupsTool) describe(ctx context.Context, groups []*consumerGroup) erro
 		case t.has("state"):
 			t.showState(g)
 		default:
-			if err := t.showOffsets(ctx, g); err != nil {
-				return err
-			}
+			t.showOffsets(g, ends)
 		}
 	}
 	return nil
 }
 
+// offsetsAndEnds fetches the groups' offsets, and returns the end offsets of their partitions. It
+// requests the ends last, so that no lag is negative.
+func (t *groupsTool) offsetsAndEnds(
+	ctx context.Context, groups []*consumerGroup,
+) (map[topicPartition]int64, error) {
+	if err := t.fetchOffsets(ctx, groups); err != nil {
+		return nil, err
+	}
+	all := map[topicPartition]kadm.Offset{}
+	for _, g := range groups {
+		maps.Copy(all, g.committed)
+		for _, m := range g.members {
+			for _, p := range m.assigned {
+				all[p] = kadm.Offset{}
+			}
+		}
+	}
+	available, err := t.withLeader(ctx, sortedKeys(all))
+	if err != nil {
+		return nil, err
+	}
+	return t.listOffsets(ctx, available, latestOffset)
+}
+
 // showOffsets prints the partitions of each member, and then the offsets that have no member.
-func (t *groupsTool) showOffsets(ctx context.Context, g *consumerGroup) error {
-	committed, err := t.committed(ctx, g.id)
-	if err != nil {
-		return err
-	}
-	owners, unassigned := slices.Clone(g.members), maps.Clone(committed)
-	slices.SortStableFunc(owners, func(a, b groupMember) int { return len(b.assigned) - len(a.assigned) })
-	var all []topicPartition
+func (t *groupsTool) showOffsets(g *consumerGroup, ends map[topicPartition]int64) {
+	owners, unassigned := slices.Clone(g.members), maps.Clone(g.committed)
+	slices.SortStableFunc(owners, func(a, b groupMember) int {
+		return len(b.assigned) - len(a.assigned)
+	})
 	for _, m := range owners {
-		all = append(all, m.assigned...)
-	}
-	for _, p := range all {
-		delete(unassigned, p)
-	}
-	rest := slices.SortedFunc(maps.Keys(unassigned), topicPartition.compare)
-	available, err := t.withLeader(ctx, append(all, rest...))
-	if err != nil {
-		return err
-	}
-	ends, err := t.listOffsets(ctx, available, latestOffset)
-	if err != nil {
-		return err
+		for _, p := range m.assigned {
+			delete(unassigned, p)
+		}
 	}
 	out := table{columns: []column{
 		{"GROUP", 15}, {"TOPIC", 15}, {"PARTITION", 10}, {"LEADER-EPOCH", 15}, {"CURRENT-OFFSET", 15},
 		{"LOG-END-OFFSET", 15}, {"LAG", 15}, {"CONSUMER-ID", 15}, {"HOST", 15}, {"CLIENT-ID", 0},
 	}}
-	for _, m := range append(owners, groupMember{assigned: rest}) {
+	for _, m := range append(owners, groupMember{assigned: sortedKeys(unassigned)}) {
 		for _, p := range m.assigned {
-			o, hasOffset := committed[p]
+			o, hasOffset := g.committed[p]
 			end, hasEnd := ends[p]
 			out.add(g.id, p.topic, p.index, known(o.LeaderEpoch, hasOffset && o.LeaderEpoch >= 0),
 				known(o.At, hasOffset), known(end, hasEnd), known(end-o.At, hasOffset && hasEnd),
@@ -77,7 +94,6 @@ func (t *groupsTool) showOffsets(ctx context.Context, g *consumerGroup) error {
 	if len(out.rows) > 0 {
 		t.show(&out)
 	}
-	return nil
 }
 
 // known is a table cell that may have no value.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +23,7 @@ type consumerGroup struct {
 	coordinator         kadm.BrokerDetail
 	epoch, targetEpoch  any
 	members             []groupMember
+	committed           map[topicPartition]kadm.Offset // after fetchOffsets
 }
 
 type groupMember struct {
@@ -114,21 +116,33 @@ func flatten(set kadm.TopicsSet) (all []topicPartition) {
 	return all
 }
 
-// committed returns a group's offsets; none if the group does not exist.
-func (t *groupsTool) committed(
-	ctx context.Context, group string,
-) (map[topicPartition]kadm.Offset, error) {
-	fetched, err := t.admin.FetchOffsets(ctx, group)
-	if err = cmp.Or(err, fetched.Error()); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
-		return nil, fmt.Errorf("offsets of group %s: %w", group, err)
-	}
-	offsets := map[topicPartition]kadm.Offset{}
-	fetched.Each(func(o kadm.OffsetResponse) {
-		if o.At >= 0 {
-			offsets[topicPartition{o.Topic, o.Partition}] = o.Offset
+// fetchOffsets fills in the committed offsets of groups, with few requests.
+func (t *groupsTool) fetchOffsets(ctx context.Context, groups []*consumerGroup) error {
+	for batch := range slices.Chunk(groups, offsetGroupsPerRequest) {
+		var ids []string
+		for _, g := range batch {
+			ids = append(ids, g.id)
 		}
-	})
-	return offsets, nil
+		fetched := t.admin.FetchManyOffsets(ctx, ids...)
+		for _, g := range batch {
+			r := fetched[g.id]
+			if err := cmp.Or(r.Err, r.Fetched.Error()); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+				return fmt.Errorf("offsets of group %s: %w", g.id, err)
+			}
+			g.committed = map[topicPartition]kadm.Offset{}
+			r.Fetched.Each(func(o kadm.OffsetResponse) {
+				if o.At >= 0 {
+					g.committed[topicPartition{o.Topic, o.Partition}] = o.Offset
+				}
+			})
+		}
+	}
+	return nil
+}
+
+// sortedKeys returns the partitions of a map in order.
+func sortedKeys[V any](of map[topicPartition]V) []topicPartition {
+	return slices.SortedFunc(maps.Keys(of), topicPartition.compare)
 }
 
 // namedPartitions returns the partitions that --topic names, sorted. All of them exist.

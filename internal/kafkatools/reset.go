@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/csv"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 
@@ -15,25 +14,28 @@ import (
 
 // resetOffsets plans for all groups before it commits for any, so that a wrong topic or a
 // partition without a leader changes nothing.
-func (t *groupsTool) resetOffsets(ctx context.Context, groups []*consumerGroup) (err error) {
+func (t *groupsTool) resetOffsets(ctx context.Context, groups []*consumerGroup) error {
 	if !t.has("dry-run", "execute") {
 		fmt.Fprintln(t.stderr, "WARN: No offset is changed without --execute.")
 	}
-	plans := make([]offsetPlan, len(groups))
-	for i, g := range groups {
-		if g.state != "Empty" && g.state != "Dead" {
+	groups = slices.DeleteFunc(groups, func(g *consumerGroup) bool {
+		isActive := g.state != "Empty" && g.state != "Dead"
+		if isActive {
 			t.reportGroup("Assignments can only be reset if the group '%s' is inactive, "+
 				"but the current state is %s.", g.id, g.state)
-		} else if plans[i], err = t.plan(ctx, g.id); err != nil {
-			return fmt.Errorf("group %s: %w", g.id, err)
 		}
+		return isActive
+	})
+	plans, err := t.plans(ctx, groups)
+	if err != nil {
+		return err
 	}
 	out := table{columns: []column{{"GROUP", 15}, {"TOPIC", 15}, {"PARTITION", 10}, {"NEW-OFFSET", 0}}}
 	for i, g := range groups {
 		if err = t.commit(ctx, g.id, plans[i]); err != nil {
 			break // the output has the groups that were reset
 		}
-		for _, p := range slices.SortedFunc(maps.Keys(plans[i]), topicPartition.compare) {
+		for _, p := range sortedKeys(plans[i]) {
 			out.add(g.id, p.topic, p.index, plans[i][p])
 		}
 	}
@@ -75,34 +77,57 @@ func (t *groupsTool) export(out *table) error {
 	return w.WriteAll(lines)
 }
 
-// plan computes a group's new offsets.
-func (t *groupsTool) plan(ctx context.Context, group string) (offsetPlan, error) {
-	committed, err := t.committed(ctx, group)
+// plans computes the new offsets of each group.
+func (t *groupsTool) plans(ctx context.Context, groups []*consumerGroup) ([]offsetPlan, error) {
+	if err := t.fetchOffsets(ctx, groups); err != nil {
+		return nil, err
+	}
+	named, err := t.namedPartitions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	o := &t.reset
-	fromFile := o.plans[safetext.Line(group)]
-	var partitions []topicPartition
+	scopes, all := make([][]topicPartition, len(groups)), map[topicPartition]bool{}
+	for i, g := range groups {
+		scopes[i] = t.scope(g, named)
+		for _, p := range scopes[i] {
+			all[p] = true
+		}
+	}
+	logs, err := t.logRanges(ctx, sortedKeys(all))
+	if err != nil {
+		return nil, err
+	}
+	plans := make([]offsetPlan, len(groups))
+	for i, g := range groups {
+		if plans[i], err = t.plan(g, scopes[i], logs); err != nil {
+			return nil, fmt.Errorf("group %s: %w", g.id, err)
+		}
+	}
+	return plans, nil
+}
+
+// scope returns the partitions to reset. named are those of --topic.
+func (t *groupsTool) scope(g *consumerGroup, named []topicPartition) []topicPartition {
 	switch {
-	case o.scenario == "from-file":
-		if partitions = slices.SortedFunc(maps.Keys(fromFile), topicPartition.compare); fromFile == nil {
-			t.reportGroup("No reset plan for group %s found.", group)
+	case t.reset.scenario == "from-file":
+		fromFile := t.reset.plans[safetext.Line(g.id)]
+		if fromFile == nil {
+			t.reportGroup("No reset plan for group %s found.", g.id)
 		}
+		return sortedKeys(fromFile)
 	case t.has("all-topics"):
-		partitions = slices.SortedFunc(maps.Keys(committed), topicPartition.compare)
-	default:
-		if partitions, err = t.namedPartitions(ctx); err != nil {
-			return nil, err
-		}
+		return sortedKeys(g.committed)
 	}
-	logs, err := t.logRanges(ctx, partitions)
-	if err != nil {
-		return nil, err
-	}
-	plan := offsetPlan{}
+	return named
+}
+
+func (t *groupsTool) plan(
+	g *consumerGroup, partitions []topicPartition, logs map[topicPartition]logRange,
+) (offsetPlan, error) {
+	o, plan := &t.reset, offsetPlan{}
+	fromFile := o.plans[safetext.Line(g.id)]
 	for _, p := range partitions {
-		current, isCommitted := committed[p]
+		current, isCommitted := g.committed[p]
 		switch log := logs[p]; {
 		case o.scenario == "to-earliest":
 			plan[p] = log.start
