@@ -15,6 +15,17 @@ type Sample struct {
 	Ends  []core.EndOffset // of partitions that groups of this broker read, and of which it has no replica
 	Host  Host
 	Rates Rates
+
+	MemoryBudget int64 // bytes; 0: the node has none, as in the simulator
+	MemoryShares []MemoryShare
+}
+
+// MemoryShare is the state of one share of the memory budget.
+type MemoryShare struct {
+	Name        string
+	Used, Limit int64 // bytes
+	Waiting     int   // connections that are not read until the share has room
+	Closed      int64 // connections that were closed because of the share
 }
 
 // Host is what the machine says of the process.

@@ -163,6 +163,20 @@ var (
 			"metrics.max.partitions.")
 )
 
+// The memory budget.
+var (
+	memoryBudget = gauge("lockstep_memory_budget_bytes",
+		"The node's memory budget.")
+	memoryUsed = gauge("lockstep_memory_share_used_bytes",
+		"Bytes in use of a share of the memory budget.")
+	memoryLimit = gauge("lockstep_memory_share_limit_bytes",
+		"Size of a share of the memory budget.")
+	memoryWaiting = gauge("lockstep_memory_share_waiting_connections",
+		"Connections that the node does not read until the share has room.")
+	memoryClosed = counter("lockstep_memory_share_closed_connections_total",
+		"Connections that the node closed because of the share's limit.")
+)
+
 // As in kafka_exporter. A partition's leader and a group's coordinator report them.
 var (
 	topicPartitions = gauge("kafka_topic_partitions",

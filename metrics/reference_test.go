@@ -35,6 +35,7 @@ var sections = []struct{ title, names, intro string }{
 		"The share coordinator reports the lag and the start offset, also while a group has no " +
 			"members.\nPartition leaders report the other metrics."},
 	{"Controller and metadata quorum", `^kafka_controller_|^kafka_server_raft`, ""},
+	{"Memory budget", `^lockstep_memory_`, "[Limits](limits.md) describes the budget and its shares."},
 	{"Requests, connections and the node", ``, ""},
 }
 

@@ -71,6 +71,7 @@ func (w *writer) omit(kind string, n int) { w.count(omitted, int64(n), w.label("
 func (w *writer) all() {
 	w.quorum()
 	w.server()
+	w.memory()
 	if w.IsBroker {
 		w.traffic(&w.Traffic, nil)
 		w.topics()
@@ -137,6 +138,19 @@ func latencies(m *api.Meter) *dto.Histogram {
 		h.Bucket = append(h.Bucket, &dto.Bucket{UpperBound: &bound, CumulativeCount: new(sum)})
 	}
 	return h
+}
+
+func (w *writer) memory() {
+	if w.MemoryBudget > 0 {
+		w.count(memoryBudget, w.MemoryBudget, nil)
+	}
+	for _, s := range w.MemoryShares {
+		of := w.label("share", s.Name)
+		w.count(memoryUsed, s.Used, of)
+		w.count(memoryLimit, s.Limit, of)
+		w.count(memoryWaiting, int64(s.Waiting), of)
+		w.count(memoryClosed, s.Closed, of)
+	}
 }
 
 func (w *writer) logDirs() {

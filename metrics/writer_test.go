@@ -39,7 +39,7 @@ func fullSample() *Sample {
 		Groups:      []group.Progress{{Group: "readers", Offsets: []group.Committed{{Partition: orders}}}},
 		ShareGroups: []sharestate.Progress{{Group: "workers", Partition: orders, Start: 10, Complete: 3}},
 		Shares:      share.Meter{DeadLetters: []dlq.Meter{{Group: "workers"}}},
-	}}
+	}, MemoryBudget: 512, MemoryShares: []MemoryShare{{"buffers", 5, 64, 2, 1}}}
 }
 
 // expectSeries checks the text of a scrape. A line that starts with "!" must not begin any line.
@@ -72,6 +72,8 @@ func TestMetricsForAlertsHaveTheMeasuredValues(t *testing.T) {
 		`kafka_server_replicamanager_partitionswithlatetransactionscount 1`,
 		`kafka_cluster_partition_laststableoffsetlag{partition="0",topic="orders"} 4`,
 		`kafka_sharegroup_lag{group="workers",partition="0",topic="orders"} 7`,
+		`lockstep_memory_share_used_bytes{share="buffers"} 5`,
+		`lockstep_memory_share_waiting_connections{share="buffers"} 2`,
 		`lockstep_node_responsive 1`)
 	expectSeries(t, nil, unlimited, `lockstep_node_responsive 0`, `!kafka_`)
 }

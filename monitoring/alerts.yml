@@ -156,6 +156,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has little idle time"
           action: Move partitions to other brokers, or add a broker.
+      - alert: MemoryBudgetExhausted
+        expr: >-
+          lockstep_memory_share_waiting_connections > 0
+          or increase(lockstep_memory_share_closed_connections_total[2m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} delays or closes connections for lack of memory in {{ $labels.share }}"
+          action: Find the client in the node's log, or give the node more memory. See docs/limits.md.
       - alert: MetricsOmitted
         expr: lockstep_metrics_omitted > 0
         for: 15m

@@ -207,3 +207,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="BrokerBusy"}', value: 1}
           - {labels: '{alertname="MetricsOmitted"}', value: 1}
+  - name: connections keep waiting for memory or being closed; a single closed one does not alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x90'}
+      - {series: 'lockstep_memory_share_waiting_connections{job="lockstep",instance="a",share="a"}', values: '0x9 3x20'}
+      - {series: 'lockstep_memory_share_closed_connections_total{job="lockstep",instance="a",share="b"}', values: '0x9 1+1x20'}
+      - {series: 'lockstep_memory_share_closed_connections_total{job="lockstep",instance="a",share="c"}', values: '0x9 1x20'}
+    promql_expr_test:
+      - eval_time: 12m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 16m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="MemoryBudgetExhausted"}', value: 2}

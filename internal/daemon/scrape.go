@@ -137,10 +137,18 @@ func (s *sampler) sample() *metrics.Sample {
 	s.warnOnce("metrics.max.partitions", s.limits.Partitions, "partitions",
 		len(measure.Partitions)+len(measure.Leaderless)-s.limits.Partitions)
 	m := s.monitor
-	return &metrics.Sample{
+	sample := &metrics.Sample{
 		Measure: measure, Host: readHost(), Ends: s.endOffsets(measure),
-		Rates: s.rates.Rates(time.Since(m.began), m.node.loop.Busy(), measure.Raft),
+		Rates:        s.rates.Rates(time.Since(m.began), m.node.loop.Busy(), measure.Raft),
+		MemoryBudget: m.node.budget.Total,
 	}
+	for _, share := range m.node.budget.Shares() {
+		u := share.Usage()
+		sample.MemoryShares = append(sample.MemoryShares, metrics.MemoryShare{
+			Name: u.Name, Used: u.Used, Limit: u.Limit, Waiting: u.Waiting, Closed: u.Closed,
+		})
+	}
+	return sample
 }
 
 func (s *sampler) warnOnce(key string, limit int, kind string, omitted int) {
