@@ -17,9 +17,9 @@ import (
 )
 
 func main() {
-	out := pflag.String("out", "out", "the folder for the page")
-	quick := pflag.Bool("quick", false, "make a larger page, half a minute sooner")
-	serve := pflag.String("serve", "", "show the page at this address, as 127.0.0.1:8080")
+	out := pflag.String("out", "out", "output directory")
+	quick := pflag.Bool("quick", false, "compress less: a larger download, built half a minute sooner")
+	serve := pflag.String("serve", "", "serve the web UI at this address, such as 127.0.0.1:8080")
 	pflag.Parse()
 	if err := build(*out, !*quick); err != nil {
 		fmt.Fprintln(os.Stderr, "page:", err)
@@ -37,7 +37,7 @@ func main() {
 // build works in the folder page, which has the packages that it needs.
 func build(out string, well bool) error {
 	if _, err := exec.LookPath("npm"); err != nil {
-		return errors.New("the page needs Node.js with npm: install it, and try again")
+		return errors.New("building the web UI needs Node.js with npm: install it and try again")
 	}
 	if err := os.MkdirAll("out", 0o755); err != nil {
 		return err

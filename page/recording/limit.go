@@ -22,8 +22,8 @@ func parse(text string) (*schedule.Schedule, error) {
 		return nil, err
 	}
 	if len(s.Checkers) > 0 {
-		return nil, fmt.Errorf("the page cannot run the custom checker %q: the report command of "+
-			"the program that defines it writes the run as a file", s.Checkers[0].Name)
+		return nil, fmt.Errorf("the web UI cannot run the custom checker %q: use the report "+
+			"command of the program that defines it", s.Checkers[0].Name)
 	}
 	return s, check(&s.Options)
 }
@@ -41,16 +41,16 @@ func check(o *schedule.Options) error {
 	clients := len(o.Producers) + len(o.Consumers) + len(o.Groups) + o.TransactorCount()
 	switch {
 	case partitions > mostPartitions:
-		return tooMuch("%d partitions", partitions)
+		return tooMuch("%d partitions (the limit is %d)", partitions, mostPartitions)
 	case clients > mostClients:
-		return tooMuch("%d clients", clients)
+		return tooMuch("%d clients (the limit is %d)", clients, mostClients)
 	case written > mostBytes:
-		return tooMuch("%.0f MB of records", written/1e6)
+		return tooMuch("%.0f MiB of records (the limit is %d)", written/(1<<20), mostBytes>>20)
 	}
 	return nil
 }
 
-func tooMuch(what string, n any) error {
-	const format = "a run with %s is too much for a page: `lockstep report` makes a file of it"
-	return fmt.Errorf(format, fmt.Sprintf(what, n))
+func tooMuch(what string, args ...any) error {
+	const format = "a run with %s is too large for the web UI: `lockstep report` writes it to a file"
+	return fmt.Errorf(format, fmt.Sprintf(what, args...))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/trace"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // Run is a recording. Its lists of numbers are tables without names, one row after the other, as
@@ -41,6 +42,12 @@ type Run struct {
 	// leader's log in the end.
 	Acked []int64 `json:"acked"`
 	Lost  []int64 `json:"lost"`
+	// Deadline is the time in µs within which a request must succeed to count as available. A
+	// recording without it used the clients' request timeout.
+	Deadline int64 `json:"deadline,omitempty"`
+	// Batches numbers the batch that each row of Fates is about. An offset does not identify it:
+	// during a network partition two leaders can acknowledge the same offset.
+	Batches []int64 `json:"batches,omitempty"`
 }
 
 // Host is a node or a client.
@@ -48,6 +55,7 @@ type Host struct {
 	ID       int32  `json:"id"`
 	Name     string `json:"name"`
 	IsBroker bool   `json:"isBroker,omitempty"`
+	Rack     string `json:"rack,omitempty"`
 }
 
 // The columns of the tables.
@@ -110,6 +118,7 @@ type recorder struct {
 	began    scheduler.Instant
 	now      scheduler.Instant
 	fates    *fates
+	commits  map[commitKey]*kmsg.OffsetCommitRequest // that have no response yet
 }
 
 // way is a message on its way between two hosts.
@@ -122,7 +131,13 @@ func newRecorder(s *schedule.Schedule) *recorder {
 	r := &recorder{Watch: measure.New(s), schedule: s}
 	r.out = &Run{Clients: []int64{}, Fates: []int64{}} // the page reads no null
 	r.words, r.hosts, r.sent = map[string]int64{}, map[int32]bool{}, map[way]int{}
+	r.commits = map[commitKey]*kmsg.OffsetCommitRequest{}
+	batches := map[*acked]int64{}
 	r.fates = newFates(func(partition string, a *acked) {
+		if batches[a] == 0 {
+			batches[a] = int64(len(batches)) + 1
+		}
+		r.out.Batches = append(r.out.Batches, batches[a])
 		r.out.Fates = append(r.out.Fates,
 			micros(r.now), r.word(partition), a.offset, a.records, int64(a.fate))
 	})
@@ -130,6 +145,7 @@ func newRecorder(s *schedule.Schedule) *recorder {
 	r.out.Acked = make([]int64, len(s.Options.Producers))
 	for _, id := range schedule.NodeIDs(&s.Options.Cluster) {
 		r.host(id)
+		r.out.Hosts[len(r.out.Hosts)-1].Rack = schedule.RackOf(&s.Options.Cluster, id)
 	}
 	return r
 }
@@ -153,7 +169,7 @@ func (r *recorder) host(id int32) int64 {
 		r.hosts[id] = true
 		o := &r.schedule.Options
 		isBroker := id >= 1 && int(id) <= o.Cluster.Brokers
-		r.out.Hosts = append(r.out.Hosts, Host{id, run.HostName(o, id), isBroker})
+		r.out.Hosts = append(r.out.Hosts, Host{ID: id, Name: run.HostName(o, id), IsBroker: isBroker})
 	}
 	return int64(id)
 }
@@ -186,6 +202,7 @@ func (r *recorder) message(e *trace.Entry, frame []byte) {
 		if strings.HasPrefix(what, "Fetch ") && bytes.Contains(frame, metadataID) {
 			what += " (metadata)"
 		}
+		r.seeCommit(e, frame)
 		r.leaveOut()
 		r.sent[way{e.Node, e.Peer, e.Offset}] = r.left + len(r.out.Messages)/MessageColumns
 		r.out.Messages = append(r.out.Messages,

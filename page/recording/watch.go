@@ -114,7 +114,8 @@ type Writer struct {
 // Reader is what a consumer got.
 type Reader struct {
 	Service
-	Stale int64 `json:"stale"`
+	Stale      int64   `json:"stale"`
+	StaleReads float64 `json:"staleReads"` // 0 to 1
 }
 
 func serviceOf(s *measure.Service) Service {
@@ -122,6 +123,7 @@ func serviceOf(s *measure.Service) Service {
 }
 
 func (r *recorder) measure(result *run.Result) {
+	r.out.Deadline = measure.Deadline.Microseconds()
 	for i := range r.schedule.Options.Producers {
 		p := r.Producer(i, result)
 		r.out.Writers = append(r.out.Writers, Writer{
@@ -131,6 +133,8 @@ func (r *recorder) measure(result *run.Result) {
 	}
 	for i := range r.schedule.Options.Consumers {
 		c := r.Consumer(i)
-		r.out.Readers = append(r.out.Readers, Reader{serviceOf(&c.Service), c.Stale.Microseconds()})
+		r.out.Readers = append(r.out.Readers, Reader{
+			serviceOf(&c.Service), c.Stale.Microseconds(), c.StaleReads,
+		})
 	}
 }
