@@ -1,16 +1,19 @@
 // The page: a cluster that runs, and what one can do to it.
 
 import { render } from "preact";
+import { Comparison } from "./compare.tsx";
 import { Engine } from "./engine.ts";
+import { Header } from "./header.tsx";
 import { onKey } from "./keys.ts";
 import { Lessons } from "./lesson.tsx";
 import { Links } from "./links.tsx";
 import { Open } from "./open.tsx";
 import { Paper } from "./paper.tsx";
+import { Partition } from "./partition.tsx";
 import { usePlayback } from "./playback.ts";
 import { Settings } from "./settings.tsx";
 import { helper, player } from "./simulator.ts";
-import { begin, busy, schedule, surprise } from "./state.ts";
+import { apRun, begin, busy, run, schedule, surprise } from "./state.ts";
 import { Telling } from "./telling.tsx";
 import { searchAlways } from "./turn.ts";
 import { Verdict } from "./verdict.tsx";
@@ -18,16 +21,17 @@ import { Details, Picture } from "./view.tsx";
 
 function App() {
   usePlayback();
+  const comparison = apRun.value && run.value && <Comparison ap={apRun.value} cp={run.value} />;
   return (
-    <main>
-      <h1>Lockstep</h1>
+    <main class={comparison ? "wide" : ""}>
+      <Header />
       <Lessons />
-      <Telling />
-      <Picture />
+      {comparison ?? <><Telling /><Picture /></>}
       <Settings />
+      <Partition />
       <Links />
       {surprise.value && <p class="note" role="status">{surprise.value}</p>}
-      <Details />
+      {!comparison && <Details />}
       <Verdict />
       <Open />
       <Paper />

@@ -13,7 +13,7 @@ interface Point { x: number; y: number }
 interface Place { left: number; right: number; y: number }
 
 /** Where the hosts are on the page. */
-function usePlaces(svg: preact.RefObject<SVGSVGElement | null>): Map<number, Place> {
+function usePlaces(svg: preact.RefObject<SVGSVGElement | null>, layout: string): Map<number, Place> {
   const [places, setPlaces] = useState(new Map<number, Place>());
   useLayoutEffect(() => {
     const all = svg.current!.parentElement!;
@@ -28,7 +28,7 @@ function usePlaces(svg: preact.RefObject<SVGSVGElement | null>): Map<number, Pla
     observer.observe(all);
     measure();
     return () => { observer.disconnect(); };
-  }, [recording.value?.hosts]);
+  }, [recording.value?.hosts, layout]);
   return places;
 }
 
@@ -46,11 +46,12 @@ function path(a: Place, b: Place, isBack: boolean): string {
   if (a.right <= b.left) [from.x, to.x] = [a.right, b.left];
   else if (b.right <= a.left) [from.x, to.x] = [a.left, b.right];
   else {
-    const isShared = (x: number, y: number): boolean => Math.abs(x - y) < 1;
-    const isLeft = isShared(a.left, b.left) && (isBack || !isShared(a.right, b.right));
-    const side = isLeft ? a.left : a.right;
+    const closer = Math.abs(a.left - b.left) - Math.abs(a.right - b.right);
+    const isLeft = Math.abs(closer) < 1 ? isBack : closer < 0;
+    [from.x, to.x] = isLeft ? [a.left, b.left] : [a.right, b.right];
+    const side = (isLeft ? Math.min : Math.max)(from.x, to.x);
     const bow = (isLeft ? -1 : 1) * bowOf(Math.abs(to.y - from.y));
-    return `M${String(side)},${String(from.y)} C${String(side + bow)},${String(from.y)} ${String(side + bow)},${String(to.y)} ${String(side)},${String(to.y)}`;
+    return `M${String(from.x)},${String(from.y)} C${String(side + bow)},${String(from.y)} ${String(side + bow)},${String(to.y)} ${String(to.x)},${String(to.y)}`;
   }
   const middle = (from.x + to.x) / 2;
   return `M${String(from.x)},${String(from.y + shift)} C${String(middle)},${String(from.y + shift)} ${String(middle)},${String(to.y + shift)} ${String(to.x)},${String(to.y + shift)}`;
@@ -71,9 +72,10 @@ function Arc({ message: m, places }: { message: Message; places: Map<number, Pla
   );
 }
 
-export function Arcs() {
+/** layout changes whenever hosts move to other places. */
+export function Arcs({ layout }: { layout: string }) {
   const svg = useRef<SVGSVGElement>(null);
-  const places = usePlaces(svg);
+  const places = usePlaces(svg, layout);
   return (
     <svg ref={svg} class="arcs" aria-hidden="true">
       <defs><marker id="arrow" viewBox="0 0 6 6" refX="5" refY="3" markerWidth="5" markerHeight="5" orient="auto"><path d="M0,0 L6,3 L0,6 z" /></marker></defs>

@@ -1,49 +1,87 @@
-// The writers and readers, each with how it gets on.
+// Producers, consumers and group members, each with its progress.
 
-import type { Sight } from "./recording.ts";
-import { now, recording, seen } from "./state.ts";
-import { clientsOf, records, seconds } from "./story.ts";
+import { Button } from "./button.tsx";
+import { count, seconds } from "./format.ts";
+import { kindOf, type ClientKind } from "./hosts.ts";
+import type { Host } from "./recording.ts";
+import type { Run } from "./run.ts";
+import { canPlay, now, strike } from "./state.ts";
+import { noticed } from "./story.ts";
 
-/** So long without an answer is worth a word, in µs. */
-const quiet = 750_000;
+interface Props { run: Run; host: Host }
 
-function progress(all: Sight[], host: number): { count: number; last: number } {
-  let count = 0;
+/** How many records a client has had acknowledged or has read by now, and when the last ones. */
+function progress({ run, host }: Props): { records: number; last: number } {
+  let records = 0;
   let last = 0;
-  for (const s of all) {
+  for (const s of run.seen) {
     if (s.at > now.value) break;
-    if (s.host !== host || s.records === 0) continue;
-    count += s.records;
+    if (s.host !== host.id || s.records === 0) continue;
+    records += s.records;
     last = s.at;
   }
-  return { count, last };
+  return { records, last };
 }
 
-/** What a client does when it does not wait. */
-function workOf(name: string): string {
-  if (name === "clients") return "at work"; // from outside: they write and read
-  return name.startsWith("Writer") ? "writes" : "reads";
+/** What a lesson calls a client: "producer", "producer 2". */
+function thingOf({ run, host }: Props): string {
+  return run.name(host.name).toLowerCase().replace(/ 1$/, "");
 }
 
-function Client({ id, name }: { id: number; name: string }) {
-  const { count, last } = progress(seen.value, id);
-  const waits = now.value - last > quiet;
+function Client(props: Props) {
+  const name = props.run.name(props.host.name);
+  const { records, last } = progress(props);
+  const waits = now.value - last > noticed;
+  const kind = kindOf(props.host.name);
+  const lacks = kind === "p" ? "no ack" : "no records";
+  const done = kind ? `${String(records)} ${kind === "p" ? "acked" : "read"}` : count(records, "record");
   return (
-    <section class={`client ${waits ? "waits" : ""}`} data-thing={name.toLowerCase()} data-host={id} aria-label={name}>
-      <h2>{name} <span>{waits ? `waits, ${seconds(now.value - last)}` : workOf(name)}</span></h2>
-      <p class="count">{records(count)}</p>
+    <section class={`client ${waits ? "waits" : ""}`} data-thing={thingOf(props)}
+      data-host={props.host.id} aria-label={name}>
+      <h2>{name}</h2>
+      <p class="count">{done}</p>
+      <p class="count state">{waits ? `${lacks} for ${seconds(now.value - last)}` : "✓ active"}</p>
     </section>
   );
 }
 
-/** The clients of one kind: p for producers, c for consumers. */
-export function Clients({ kind }: { kind: "p" | "c" }) {
-  const r = recording.value;
-  if (!r) return <div class="clients" />;
+function Member({ run, host }: Props) {
+  const c = run.cluster.value;
+  const name = run.name(host.name);
+  const group = c.groups.find((g) => g.members.includes(host.id));
+  const assigned = [...group?.owners ?? []].filter(([, o]) => o.has(host.id)).map(([p]) => p).sort();
+  const isDown = c.troubles.stateOf(host.name) === "killed";
+  return (
+    <section class={`client member ${isDown ? "down waits" : ""}`} data-host={host.id}
+      aria-label={name}>
+      <h2>
+        {name}
+        {canPlay.value && (
+          <Button idle={isDown} label={`Kill ${name}`}
+            onClick={() => { strike("kill", host.name); }}>Kill</Button>
+        )}
+      </h2>
+      <p class="count state">{isDown ? "✕ down" : assigned.join(", ") || "no partitions"}</p>
+    </section>
+  );
+}
+
+function TransactionalProducer({ run, host }: Props) {
+  const name = run.name(host.name);
+  return <section class="client" data-host={host.id} aria-label={name}><h2>{name}</h2></section>;
+}
+
+const cards = { p: Client, c: Client, m: Member, x: TransactionalProducer };
+
+/** The clients of some kinds, if they are among the names. */
+export function Clients({ run, kinds, names }: { run: Run; kinds: ClientKind[]; names: string[] }) {
   return (
     <div class="clients">
-      {clientsOf(r, kind).map((c) => <Client key={c.id} id={c.id} name={c.name} />)}
-      {kind === "p" && clientsOf(r, "x").map((c) => <section key={c.id} class="client" data-host={c.id} aria-label={c.name}><h2>{c.name} <span>makes transactions</span></h2></section>)}
+      {kinds.flatMap((kind) => {
+        const Card = cards[kind];
+        return run.clients(kind).filter((h) => names.includes(h.name))
+          .map((h) => <Card key={h.id} run={run} host={h} />);
+      })}
     </div>
   );
 }

@@ -1,5 +1,7 @@
 // The cluster at a moment: what its events up to then add up to.
 
+import { groupsOf, seeGroupEvent, type Group } from "./groups.ts";
+import { isNode } from "./hosts.ts";
 import { append, emptyLog, truncate, type Log } from "./log.ts";
 import type { Happening, Recording } from "./recording.ts";
 import { Troubles } from "./troubles.ts";
@@ -7,6 +9,8 @@ import { Troubles } from "./troubles.ts";
 export interface Broker {
   id: number;
   name: string; // as in schedules: n1
+  rack: string;
+  leads: Set<string>; // the partitions that it believes to lead
   state: "up" | "down" | "starting";
   isController: boolean; // the active one
   logs: Map<string, Log>; // by partition
@@ -22,6 +26,8 @@ export interface Partition {
 
 export interface Cluster {
   brokers: Map<number, Broker>;
+  controllers: Map<number, Broker>; // dedicated ones, which have no logs
+  groups: Group[];
   partitions: Map<string, Partition>;
   troubles: Troubles;
 }
@@ -67,9 +73,17 @@ export class Film {
   }
 
   #begin(): Cluster {
-    const brokers = this.#recording.hosts.filter((h) => h.isBroker).map((h): [number, Broker] =>
-      [h.id, { id: h.id, name: h.name, state: "starting", isController: false, logs: new Map() }]);
-    return { brokers: new Map(brokers), partitions: new Map(), troubles: new Troubles(this.#recording.schedule) };
+    const { hosts, schedule } = this.#recording;
+    const nodes = hosts.filter((h) => h.isBroker ?? isNode(h.name));
+    const stateOf = (isBroker: boolean): Map<number, Broker> => new Map(
+      nodes.filter((h) => Boolean(h.isBroker) === isBroker).map((h) => [h.id, {
+        id: h.id, name: h.name, rack: h.rack ?? "", leads: new Set(), state: "starting",
+        isController: false, logs: new Map(),
+      }]));
+    return {
+      brokers: stateOf(true), controllers: stateOf(false), partitions: new Map(),
+      groups: groupsOf(schedule, hosts), troubles: new Troubles(schedule, nodes.map((h) => h.name)),
+    };
   }
 
   /** The cluster when all events up to a time have happened. The value is another one each time; what it holds goes on changing. */
@@ -84,14 +98,17 @@ export class Film {
 
   #see(e: Happening): void {
     const c = this.#cluster;
-    const broker = c.brokers.get(e.host);
+    const broker = c.brokers.get(e.host) ?? c.controllers.get(e.host);
+    if (seeGroupEvent(c.groups, e)) return;
     if (e.kind === "fault") c.troubles.see(e);
     else if (e.kind === "partition-changed" && isShown(e.partition)) {
       c.partitions.set(e.partition, { name: e.partition, leader: e.peer, epoch: e.epoch, isr: listOf(e.note, "isr"), elr: listOf(e.note, "elr") });
-    } else if (broker && isShown(e.partition)) {
+    } else if (broker && c.brokers.has(e.host) && isShown(e.partition)) {
       let log = broker.logs.get(e.partition);
       if (!log) broker.logs.set(e.partition, log = emptyLog());
       onLog(log, e);
+      if (e.kind === "became-leader") broker.leads.add(e.partition);
+      if (e.kind === "became-follower" || e.kind === "replica-removed") broker.leads.delete(e.partition);
     } else if (broker) onNode(c, broker, e);
   }
 }
@@ -99,6 +116,9 @@ export class Film {
 function onNode(c: Cluster, b: Broker, e: Happening): void {
   b.state = states[e.kind] ?? b.state;
   if (e.kind === "wiped") b.logs.clear();
-  if (e.kind === "controller-active") for (const other of c.brokers.values()) other.isController = other === b;
+  if (b.state === "down") b.leads.clear();
+  if (e.kind === "controller-active") {
+    for (const n of [...c.brokers.values(), ...c.controllers.values()]) n.isController = n === b;
+  }
   if (e.kind === "controller-resigned" || b.state === "down") b.isController = false;
 }

@@ -2,10 +2,9 @@
 
 import { signal } from "@preact/signals";
 import { Button } from "./button.tsx";
-import { span } from "./marks.ts";
 import { toggle } from "./playback.ts";
 import { faults, first, upTo, withoutLastFault } from "./schedule.ts";
-import { act, busy, canPlay, cluster, earlier, goOn, now, play, playing, schedule, stop } from "./state.ts";
+import { act, busy, canPlay, earlier, goOn, now, play, playing, run, schedule, span, stop } from "./state.ts";
 
 /** Takes back what was done last; in a run that came by a link, the last fault. */
 export function undo(): void {
@@ -22,7 +21,7 @@ function canUndo(): boolean {
 /** Another future from here on: what was done at later moments has not happened. */
 function Fork() {
   const past = upTo(schedule.value, now.value);
-  return <Button idle={faults(past).length === faults(schedule.value).length} onClick={() => { void act(past); }}>Forget what comes later</Button>;
+  return <Button idle={faults(past).length === faults(schedule.value).length} onClick={() => { void act(past); }}>Remove later faults</Button>;
 }
 
 const copied = signal(false);
@@ -42,7 +41,7 @@ function startOver(): void {
 function Keys() {
   return (
     <p class="count keys">
-      Keys: {canPlay.value && <><kbd>1</kbd> to <kbd>{cluster.value.brokers.size}</kbd> kill a broker, <kbd>u</kbd> undoes, </>}
+      Keys: {canPlay.value && <><kbd>1</kbd> to <kbd>{run.value?.cluster.value.brokers.size}</kbd> kill a broker, <kbd>u</kbd> undoes, </>}
       <kbd>space</kbd> plays and pauses, <kbd>←</kbd> <kbd>→</kbd> move in time
     </p>
   );
@@ -53,7 +52,7 @@ export function Controls() {
   return (
     <>
       <div class="controls">
-        <button type="button" onClick={toggle}>{playing.value ? "Pause" : isOver ? "Play again" : "Play"}</button>
+        <button type="button" onClick={toggle}>{playing.value ? "Pause" : isOver ? "Replay" : "Play"}</button>
         {canPlay.value && (
           <>
             <Button idle={!canUndo()} onClick={undo}>Undo</Button>

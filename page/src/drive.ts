@@ -17,7 +17,7 @@ export function moveTo(at: number): void {
   now.value = Math.min(at * 1e6, recording.value?.length ?? 0);
 }
 
-/** What the page points at: the value of an attribute data-thing, as "broker 1", "writer", "tape". Empty: nothing. */
+/** What the page points at: the value of an attribute data-thing, as "broker 1", "producer", "timeline". Empty: nothing. */
 export const pointed = signal("");
 
 // A rule holds whatever is drawn anew meanwhile; a class on the element would not.

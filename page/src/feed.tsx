@@ -1,11 +1,16 @@
 // The latest events, as sentences.
 
 import { computed } from "@preact/signals";
+import { seconds } from "./format.ts";
 import { sentenceOf } from "./sentences.ts";
-import { events, now } from "./state.ts";
-import { seconds } from "./story.ts";
+import { now, run } from "./state.ts";
 
-const told = computed(() => events.value.filter((e) => e.at >= 0).map((e) => ({ at: e.at, text: sentenceOf(e) })).filter((e) => e.text));
+const told = computed(() => {
+  const r = run.value;
+  if (!r) return [];
+  return r.events.filter((e) => e.at >= 0).map((e) => ({ at: e.at, text: sentenceOf(r, e) }))
+    .filter((e) => e.text);
+});
 
 const shown = 4;
 

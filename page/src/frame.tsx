@@ -1,8 +1,9 @@
 // The Kafka frame behind a message, field by field.
 
 import { useEffect, useRef } from "preact/hooks";
-import { close, frame, nameOf, open, step, type Field, type Frame } from "./traffic.ts";
-import { seconds } from "./story.ts";
+import { close, frame, open, step, type Field, type Frame } from "./traffic.ts";
+import { nameOf } from "./state.ts";
+import { seconds } from "./format.ts";
 
 function Value({ field }: { field: Field }) {
   return <>{field.value !== undefined && <code>{field.value}</code>}{field.type && <small> {field.type}</small>}</>;
@@ -58,12 +59,12 @@ export function FrameView() {
             sent at {seconds(m.at, 4)}, {m.bytes} bytes, {m.took < 0 ? <b class="bad">never arrived</b> : `arrived ${m.took < 1_000_000 ? `${(m.took / 1000).toFixed(2)} ms` : seconds(m.took)} later`}
           </p>
           <div class="controls">
-            <button type="button" onClick={() => { step(-1); }}>Message before</button>
-            <button type="button" onClick={() => { step(1); }}>Message after</button>
+            <button type="button" onClick={() => { step(-1); }}>Previous message</button>
+            <button type="button" onClick={() => { step(1); }}>Next message</button>
             <button type="button" onClick={close}>Close</button>
           </div>
           <div class="fields" tabIndex={0} role="region" aria-label="Fields">
-            {f === null && <p>The cluster runs again up to this message…</p>}
+            {f === null && <p>Replaying the run up to this message…</p>}
             {typeof f === "string" && <p class="bad" role="alert">{f}</p>}
             {f !== null && typeof f !== "string" && <Fields frame={f} />}
           </div>

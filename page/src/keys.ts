@@ -1,9 +1,8 @@
 // What keys do. Buttons, lists and fields keep their own.
 
 import { toggle } from "./playback.ts";
-import { span } from "./marks.ts";
 import { undo } from "./controls.tsx";
-import { cluster, now, playing, strike } from "./state.ts";
+import { now, playing, run, span, strike } from "./state.ts";
 
 function move(by: number): void {
   playing.value = false;
@@ -25,7 +24,7 @@ function isTaken(e: KeyboardEvent): boolean {
 
 export function onKey(e: KeyboardEvent): void {
   if (isTaken(e)) return;
-  const broker = cluster.value.brokers.get(Number(e.key));
+  const broker = run.value?.cluster.value.brokers.get(Number(e.key));
   const action = broker ? () => { strike("kill", broker.name); } : keys[e.key];
   if (!action) return;
   e.preventDefault();

@@ -3,11 +3,10 @@
 
 import { Button } from "./button.tsx";
 import type { Broker, Cluster, Partition } from "./cluster.ts";
-import { hostName } from "./hosts.ts";
 import { epochAt, type Log } from "./log.ts";
+import type { Run } from "./run.ts";
 import { strikes, type Strike } from "./schedule.ts";
-import { canPlay, cluster, now, strike } from "./state.ts";
-import { records } from "./story.ts";
+import { canPlay, now, strike } from "./state.ts";
 
 /** How many records a lane shows, the newest ones. */
 const cells = 30;
@@ -54,60 +53,86 @@ function longest(c: Cluster, partition: string): number {
   return Math.max(...ends);
 }
 
-/** What the cluster says that a broker is to a partition: it takes a while until a broker that is down is missed. */
+/** A replica's role according to the controller, which fences a broker only after a timeout. */
 export function roleOf(p: Partition, broker: Broker): string {
-  if (p.leader === broker.id) return broker.state === "up" ? "♛ leads" : "♛ not missed yet";
-  if (p.isr.includes(broker.id)) return broker.state === "up" ? "● in sync" : "● not missed yet";
-  return p.elr.includes(broker.id) ? "◐ may still lead" : "○ behind";
+  const unfenced = broker.state === "up" ? "" : ", not fenced";
+  if (p.leader === broker.id) return `♛ leader${unfenced}`;
+  if (broker.leads.has(p.name)) return "♕ stale leader";
+  if (p.isr.includes(broker.id)) return `● in ISR${unfenced}`;
+  return p.elr.includes(broker.id) ? "◐ in ELR" : "○ out of sync";
 }
 
-function Replica({ broker, partition: p }: { broker: Broker; partition: Partition }) {
+interface Props { run: Run; broker: Broker }
+
+function Replica({ run, broker, partition: p }: Props & { partition: Partition }) {
   const log = broker.logs.get(p.name);
   if (!log) return null;
   return (
     <div class={`replica ${p.leader === broker.id ? "leads" : ""}`}>
       <span class="partition">{p.name}</span>
-      <Cells log={log} to={longest(cluster.value, p.name)} />
+      <Cells log={log} to={longest(run.cluster.value, p.name)} />
       <span class="role">{roleOf(p, broker)}</span>
-      <span class="count">{records(log.end)}</span>
+      <span class="count" title="log end offset">end {log.end}</span>
     </div>
   );
 }
 
 export function stateOf(c: Cluster, b: Broker): string {
-  if (b.state === "down") return "✕ is down";
-  if (b.state === "starting") return "… starts";
+  if (b.state === "down") return "✕ down";
+  if (b.state === "starting") return "… starting";
   const trouble = c.troubles.stateOf(b.name);
-  if (trouble === "frozen") return "❄ stands still";
-  if (trouble === "cut off") return "✂ is cut off";
-  return b.isController ? "controller" : "";
+  if (trouble === "paused") return "❄ paused";
+  if (trouble === "isolated") return "✂ isolated";
+  return b.isController ? "active controller" : "";
 }
 
-function Strikes({ broker }: { broker: Broker }) {
-  const c = cluster.value;
-  const isIdle = broker.state !== "up" || c.troubles.stateOf(broker.name) !== null;
-  const name = hostName(broker.name);
+const meanings: Record<Strike, string> = {
+  kill: "Kill the process; the page cache survives",
+  power: "Cut the machine's power; data without fsync can be lost",
+  cut: "Isolate it from the other nodes; clients still reach it",
+  freeze: "Pause the process, like a long GC pause",
+};
+
+export function Strikes({ run, broker }: Props) {
+  const isIdle = broker.state !== "up" || run.cluster.value.troubles.stateOf(broker.name) !== null;
   return (
     <div class="strikes">
       {(Object.keys(strikes) as Strike[]).map((how) => (
-        <Button key={how} idle={isIdle} label={`${strikes[how].verb} ${name}`} title={how === "kill" ? `key ${String(broker.id)}` : undefined}
+        <Button key={how} idle={isIdle} label={`${strikes[how].verb} ${run.name(broker.name)}`}
+          title={`${meanings[how]} (${String(strikes[how].seconds)} s)`}
           onClick={() => { strike(how, broker.name); }}>{strikes[how].verb}</Button>
       ))}
     </div>
   );
 }
 
-export function Lane({ broker }: { broker: Broker }) {
-  const c = cluster.value;
-  const name = hostName(broker.name);
+function lookOf(c: Cluster, b: Broker): string {
+  return b.state === "up" ? c.troubles.stateOf(b.name) ?? "up" : b.state;
+}
+
+export function Lane({ run, broker, hasButtons }: Props & { hasButtons: boolean }) {
+  const c = run.cluster.value;
+  const name = run.name(broker.name);
   const hosted = [...c.partitions.values()].filter((p) => broker.logs.has(p.name));
   const isLeader = hosted.some((p) => p.leader === broker.id);
-  const trouble = broker.state === "up" ? c.troubles.stateOf(broker.name)?.replace(" ", "-") ?? "up" : broker.state;
   return (
-    <section class={`lane ${trouble} ${isLeader ? "leader" : ""}`} data-thing={name.toLowerCase()} data-host={broker.id} aria-label={name}>
-      <h2>{name} <span>{stateOf(c, broker)}</span></h2>
-      {hosted.map((p) => <Replica key={p.name} broker={broker} partition={p} />)}
-      {canPlay.value && <Strikes broker={broker} />}
+    <section class={`lane ${lookOf(c, broker)} ${isLeader ? "leader" : ""}`}
+      data-thing={name.toLowerCase()} data-host={broker.id} aria-label={name}>
+      <div class="head">
+        <h2>{name} <span>{stateOf(c, broker)}</span></h2>
+        {hasButtons && canPlay.value && <Strikes run={run} broker={broker} />}
+      </div>
+      {hosted.map((p) => <Replica key={p.name} run={run} broker={broker} partition={p} />)}
     </section>
+  );
+}
+
+/** A dedicated controller. */
+export function Controller({ run, node }: { run: Run; node: Broker }) {
+  const c = run.cluster.value;
+  return (
+    <p class={`controller ${lookOf(c, node)}`} data-host={node.id}>
+      {run.name(node.name)} <span>{stateOf(c, node).replace(" controller", "")}</span>
+    </p>
   );
 }

@@ -5,7 +5,7 @@ import told from "../out/lessons.txt";
 import { moveTo, pointed, show } from "./drive.ts";
 import { helper } from "./simulator.ts";
 import { busy, goOn, now, playing, recording, schedule } from "./state.ts";
-import { withoutEnd } from "./schedule.ts";
+import { normalized, withoutEnd } from "./schedule.ts";
 
 /** The lesson package's View in Go. */
 export interface Lesson {
@@ -106,7 +106,7 @@ export async function goTo(n: number): Promise<void> {
     await beginTask();
     return;
   }
-  if (withoutEnd(schedule.value) !== l.schedule) {
+  if (withoutEnd(schedule.value) !== normalized(l.schedule)) {
     moveTo(0);
     await show(l.schedule, n === 0 ? 0 : s.at);
   }
@@ -132,7 +132,7 @@ function beginning(task: Task): string {
 export async function beginTask(): Promise<void> {
   const l = lesson.value;
   if (!l?.task) return;
-  begun = withoutEnd(beginning(l.task));
+  begun = withoutEnd(normalized(beginning(l.task)));
   grade.value = null;
   await show(begun);
   goOn();
@@ -155,7 +155,7 @@ async function openLinked(): Promise<void> {
   if (!found?.task || schedule.value !== text) return;
   source = own || id;
   linked = /^seed (\d+)$/m.exec(text)?.[1] ?? "";
-  begun = withoutEnd(beginning(found.task));
+  begun = withoutEnd(normalized(beginning(found.task)));
   lesson.value = found;
   at.value = found.steps.length;
 }

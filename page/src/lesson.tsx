@@ -18,8 +18,8 @@ function Chooser() {
       <ol>
         {lessons.map(({ id, title }) => <li key={id}><button type="button" onClick={() => { void open(id); }}>{title}</button></li>)}
       </ol>
-      <label>A lesson of your own <input type="file" accept=".txt,text/plain" onChange={(e) => { void openFile(e.currentTarget.files?.[0]); }} /></label>
-      {loading.value && <p role="status">The simulator runs it…</p>}
+      <label>Open your own lesson <input type="file" accept=".txt,text/plain" onChange={(e) => { void openFile(e.currentTarget.files?.[0]); }} /></label>
+      {loading.value && <p role="status">Running the lesson…</p>}
     </details>
   );
 }
@@ -53,10 +53,10 @@ function Change({ of }: { of: Setting }) {
 
 function Graded() {
   const g = grade.value;
-  if (!g) return <p role="status">{loading.value ? "The checkers look at your run…" : ""}</p>;
+  if (!g) return <p role="status">{loading.value ? "Checking your run…" : ""}</p>;
   return (
     <div role="status">
-      <p><strong class={g.passed ? "good" : "bad"}>{g.passed ? "✓ Solved! The address of this page is your answer." : "✗ Not yet."}</strong></p>
+      <p><strong class={g.passed ? "good" : "bad"}>{g.passed ? "✓ Solved! Hand in the link in the address bar." : "✗ Not yet."}</strong></p>
       <ul>
         {g.goals?.map((goal) => <li key={goal.goal}>{goal.met ? "✓" : "✗"} {goal.goal}: it is {goal.is}</li>)}
         {!g.passed && g.why?.filter((why) => !why.startsWith("the goal")).map((why) => <li key={why}>✗ {why}</li>)}
@@ -69,10 +69,10 @@ function TaskView({ task }: { task: Task }) {
   return (
     <>
       {task.text.map((p) => <p key={p}><strong>{p}</strong></p>)}
-      {task.faults && <p>Move to a moment, and strike a broker there.</p>}
+      {task.faults && <p>Move to a moment, and inject a fault there.</p>}
       <div class="changes">{task.settings.map((s) => <Change key={s.verb + s.key} of={s} />)}</div>
       <Graded />
-      {task.hint && <details><summary>A hint</summary><p>{task.hint}</p></details>}
+      {task.hint && <details><summary>Hint</summary><p>{task.hint}</p></details>}
     </>
   );
 }
@@ -96,7 +96,7 @@ function Page() {
       <div class="controls">
         <button type="button" disabled={at.value === 0} onClick={() => { void goTo(at.value - 1); }}>Back</button>
         {inTask.value
-          ? <button type="button" onClick={() => { void beginTask(); }}>Begin again</button>
+          ? <button type="button" onClick={() => { void beginTask(); }}>Restart the task</button>
           : <button type="button" disabled={at.value >= last} onClick={() => { void goTo(at.value + 1); }}>{at.value === last - 1 && l.task ? "To your task" : "Next"}</button>}
         <button type="button" onClick={close}>Close the lesson</button>
       </div>

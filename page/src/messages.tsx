@@ -1,9 +1,9 @@
 // The messages up to now as a list: the twin of the arcs between the lanes.
 
-import { kind, kinds, latest, look, nameOf, type Kind } from "./traffic.ts";
-import { recording } from "./state.ts";
+import { kind, kinds, latest, look, type Kind } from "./traffic.ts";
+import { nameOf, recording } from "./state.ts";
 import type { Message } from "./recording.ts";
-import { seconds } from "./story.ts";
+import { seconds } from "./format.ts";
 
 const shown = 12;
 
@@ -24,14 +24,14 @@ export function Messages() {
   return (
     <section class="messages" data-thing="messages" aria-labelledby="messages-name">
       <h2 id="messages-name">Messages</h2>
-      <label>Show those{" "}
+      <label>Show{" "}
         <select value={kind.value} onChange={(e) => { kind.value = e.currentTarget.value as Kind; }}>
           {Object.entries(kinds).map(([name, k]) => <option key={name} value={name}>{k.name}</option>)}
         </select>
       </label>
       <div class="scroll" tabIndex={0} role="region" aria-label="Messages up to now">
         <table>
-          <thead><tr><th scope="col">Sent</th><th scope="col">From → to</th><th scope="col">What it is: open its frame</th><th scope="col">Size</th><th scope="col">On its way</th></tr></thead>
+          <thead><tr><th scope="col">Sent</th><th scope="col">From → to</th><th scope="col">Request or response (opens the frame)</th><th scope="col">Size</th><th scope="col">Transit time</th></tr></thead>
           <tbody>{all.map((m) => <Line key={`${String(m.from)}/${String(m.to)}/${String(m.number)}`} message={m} />)}</tbody>
         </table>
         {(recording.value?.leftOut ?? 0) > 0 && <p class="count">{recording.value?.leftOut} earlier messages are not in this file.</p>}

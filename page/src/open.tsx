@@ -19,7 +19,7 @@ export async function openFile(file: File): Promise<void> {
   if (packed) showRecording(await unpack(packed));
   else if (/^cluster /m.test(text)) await act(text);
   else if (text.includes("#s=")) await begin(text); // what a student hands in
-  else trouble.value = `${file.name} is neither a report of lockstep nor a schedule.`;
+  else trouble.value = `${file.name} is not a Lockstep report, a schedule or a link.`;
 }
 
 addEventListener("dragover", (e) => { e.preventDefault(); isOver.value = true; });

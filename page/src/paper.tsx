@@ -8,7 +8,7 @@ export function Paper() {
   return (
     <section class="paper" aria-hidden="true">
       <h2>This run</h2>
-      <p>Build {r.build}, digest {r.digest}. <code>lockstep replay FILE</code> plays it, with this file:</p>
+      <p>Build {r.build}, digest {r.digest}. <code>lockstep replay FILE</code> replays it from this schedule:</p>
       <pre>{r.schedule}</pre>
     </section>
   );

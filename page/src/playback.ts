@@ -1,8 +1,7 @@
 // Time goes on while the page plays.
 
 import { useEffect } from "preact/hooks";
-import { span } from "./marks.ts";
-import { busy, now, playing, recording } from "./state.ts";
+import { busy, now, playing, recording, span } from "./state.ts";
 
 /** The time from one picture to the next, in ms: more of them would show nothing more. */
 const tick = 40;

@@ -8,7 +8,7 @@ export interface Recording {
   reason: string;
   length: number; // µs, as all times
   end: number;
-  hosts: { id: number; name: string; isBroker?: boolean }[];
+  hosts: Host[];
   words: string[];
   events: number[];
   messages: number[];
@@ -20,7 +20,11 @@ export interface Recording {
   causes?: { at: number; host: string; what: string; why: string }[];
   acked: number[];
   lost: number[] | null;
+  deadline?: number; // of availability; older recordings used the request timeout
+  batches?: number[]; // for each row of fates, the batch that it is about
 }
+
+export interface Host { id: number; name: string; isBroker?: boolean; rack?: string }
 
 /** Reads a recording as Go packs it: JSON, deflated, in base64. */
 export async function unpack(text: string): Promise<Recording> {
@@ -32,7 +36,7 @@ export async function unpack(text: string): Promise<Recording> {
 /** What a client got, as sim/measure in Go defines it. */
 export interface Service { availability: number; unavailable: number }
 export interface Writer extends Service { p50: number; p99: number; acked: number; lost: number; duplicates: number; reordered: number }
-export interface Reader extends Service { stale: number }
+export interface Reader extends Service { stale: number; staleReads?: number }
 
 /** A row of the table of events. */
 export interface Happening {

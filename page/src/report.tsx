@@ -15,7 +15,7 @@ function Origin() {
   return (
     <section aria-labelledby="origin-name">
       <h2 id="origin-name">This run</h2>
-      <p>Build {r?.build}, digest {r?.digest}. <a href={link}>Open it in the page</a> to change it, or replay it:</p>
+      <p>Build {r?.build}, digest {r?.digest}. <a href={link}>Open it in the web UI</a> to change it, or replay it:</p>
       <p><code>lockstep replay schedule.txt</code> with this schedule:</p>
       <pre class="scroll" tabIndex={0}>{r?.schedule}</pre>
     </section>

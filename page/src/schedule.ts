@@ -10,16 +10,26 @@ export const first = text;
 export const strikes = {
   kill: { verb: "Kill", kind: "kill", seconds: 8 },
   power: { verb: "Cut power", kind: "power-loss", seconds: 8 },
-  cut: { verb: "Cut off", kind: "isolate-from-nodes", seconds: 8 }, // clients still reach it
-  freeze: { verb: "Freeze", kind: "pause", seconds: 8 },
+  cut: { verb: "Isolate", kind: "isolate-from-nodes", seconds: 8 }, // clients still reach it
+  freeze: { verb: "Pause", kind: "pause", seconds: 8 },
 } as const;
 
 export type Strike = keyof typeof strikes;
 
 /** Adds a fault at a time, in seconds; what it strikes is written as in a schedule: "target=n1". */
 export function withFault(text: string, kind: string, whom: string, at: number, seconds: number): string {
-  const number = faults(text).length + 1;
+  let number = faults(text).length + 1;
+  while (text.includes(`label=hand/${String(number)} `)) number++;
   return `${withoutEnd(text).trimEnd()}\nfault label=hand/${String(number)} kind=${kind} at=${at.toFixed(2)}s for=${String(seconds)}s ${whom}\n`;
+}
+
+/** Whether the schedule is the task of a lesson, in which a student may change only some things. */
+export const isTask = (text: string): boolean => /^scenario lesson\//m.test(text);
+
+/** The schedule in which the simulator injects every power loss, even one that loses data. */
+export function unbounded(text: string): string {
+  if (/^unbounded true$/m.test(text)) return text;
+  return `${mapLines(withoutEnd(text), "unbounded", () => null)}unbounded true\n`;
 }
 
 /** Time for what comes of a fault when it has ended, in seconds. */
@@ -27,14 +37,31 @@ const aftermath = 10;
 
 /** The schedule, going on for long enough to show what comes of a fault that ends at a time, in seconds. A task keeps its length. */
 export function goingOn(text: string, end: number): string {
-  const isTask = /^scenario lesson\//m.test(text);
   const length = microseconds(/^for (\S+)$/m.exec(text)?.[1] ?? "0s") / 1e6;
-  return isTask || length >= end + aftermath ? text : text.replace(/^for .*$/m, `for ${String(Math.ceil(end + aftermath))}s`);
+  return isTask(text) || length >= end + aftermath ? text : text.replace(/^for .*$/m, `for ${String(Math.ceil(end + aftermath))}s`);
+}
+
+const hasVerb = (line: string, verb: string): boolean => line.split(" ", 1)[0] === verb;
+
+/** The lines that begin with a verb. */
+export function linesOf(text: string, verb: string): string[] {
+  return text.split("\n").filter((line) => hasVerb(line, verb));
+}
+
+/** Replaces each line that begins with a verb; null removes the line. */
+export function mapLines(text: string, verb: string, to: (line: string) => string | null): string {
+  return text.split("\n").flatMap((line) => (hasVerb(line, verb) ? to(line) ?? [] : line)).join("\n");
+}
+
+/** The text with Unix line ends and single blanks, as the functions here expect it. */
+export function normalized(text: string): string {
+  return text.split(/\r?\n/)
+    .map((line) => (line.startsWith("#") ? line : line.trim().replace(/\s+/g, " "))).join("\n");
 }
 
 /** The lines of faults. */
 export function faults(text: string): string[] {
-  return text.split("\n").filter((line) => line.startsWith("fault "));
+  return linesOf(text, "fault");
 }
 
 /** Takes the last fault away. */
@@ -69,13 +96,15 @@ export function setting(text: string, verb: string, key: string): string {
   return field.slice(key.length + 1);
 }
 
+/** Sets a key of a line; an empty value removes the key. */
+export function withField(line: string, key: string, value: string): string {
+  const fields = line.split(" ").filter((f) => !f.startsWith(`${key}=`));
+  return [...fields, ...value ? [`${key}=${value}`] : []].join(" ");
+}
+
 /** Changes a key on all lines that begin with a verb. */
 export function withSetting(text: string, verb: string, key: string, value: string): string {
-  return withoutEnd(text).split("\n").map((line) => {
-    if (!line.startsWith(`${verb} `)) return line;
-    const fields = line.split(" ").filter((f) => !f.startsWith(`${key}=`));
-    return [...fields, `${key}=${value}`].join(" ");
-  }).join("\n");
+  return mapLines(withoutEnd(text), verb, (line) => withField(line, key, value));
 }
 
 /** The digest that a schedule says its run ends with; empty if it says none. */
@@ -117,7 +146,7 @@ export async function fromFragment(fragment: string): Promise<string | null> {
     const { done, value } = await reader.read();
     if (done) break;
     size += value.length;
-    if (size > longest) throw new Error("the link holds more than a schedule");
+    if (size > longest) throw new Error("the link holds more than 1 MiB");
     parts.push(value);
   }
   return new Blob(parts as BlobPart[]).text();

@@ -1,36 +1,49 @@
-// What happens in a cluster, in plain words.
+// The events of a cluster as sentences.
 
+import { groupIn, reasonIn } from "./groups.ts";
+import { count } from "./format.ts";
 import type { Happening } from "./recording.ts";
+import type { Run } from "./run.ts";
 
-const broker = (id: number): string => `broker ${String(id)}`;
-const list = (note: string, name: string): string => (new RegExp(`${name}=([\\d,]*)`).exec(note)?.[1] ?? "").split(",").filter(Boolean).sort().join(", ");
-
-function inSync(e: Happening): string {
-  const brokers = list(e.note, "isr");
-  if (brokers) return `In sync for ${e.partition}: ${brokers}`;
-  const eligible = list(e.note, "elr");
-  return eligible ? `Nobody is in sync for ${e.partition}; these may still lead: ${eligible}` : `Nobody is in sync for ${e.partition}`;
+function list(note: string, name: string): string {
+  const ids = new RegExp(`${name}=([\\d,]*)`).exec(note)?.[1] ?? "";
+  return ids.split(",").filter(Boolean).sort().join(", ");
 }
 
-const sentences: Record<string, ((e: Happening) => string) | undefined> = {
-  "killed": (e) => `${broker(e.host)} is killed`,
-  "lost-power": (e) => `${broker(e.host)} loses its power`,
-  "wiped": (e) => `${broker(e.host)} loses its disk`,
-  "node-starting": (e) => `${broker(e.host)} starts`,
-  "node-ready": (e) => `${broker(e.host)} is ready`,
-  "broker-fenced": (e) => `The controller misses ${broker(e.peer)}`,
-  "broker-unfenced": (e) => `The controller counts on ${broker(e.peer)} again`,
-  "controller-active": (e) => `${broker(e.host)} becomes the controller`,
-  "became-leader": (e) => `${broker(e.host)} leads ${e.partition} from record ${String(e.offset)} on, in epoch ${String(e.epoch)}`,
-  "unclean-election": (e) => `${broker(e.peer)} leads ${e.partition}, though it may lack records`,
-  "truncated": (e) => `${broker(e.host)} cuts ${e.partition} off at record ${String(e.offset)}, as the leader has it`,
-  "partition-changed": inSync,
-  "log-dir-failed": (e) => `${broker(e.host)}'s disk fails`,
-  "violation": (e) => `A promise is broken: ${e.note}`,
-};
+function isr(e: Happening): string {
+  const brokers = list(e.note, "isr");
+  if (brokers) return `ISR of ${e.partition}: ${brokers}`;
+  const eligible = list(e.note, "elr");
+  return `The ISR of ${e.partition} is empty${eligible && `; eligible leader replicas: ${eligible}`}`;
+}
 
-/** An event as a sentence; empty if it takes an expert to read it. */
-export function sentenceOf(e: Happening): string {
-  const text = e.partition.startsWith("__") ? "" : sentences[e.kind]?.(e) ?? "";
-  return text && text[0].toUpperCase() + text.slice(1);
+/** Each function gets the event, and the names of its host and its peer. */
+const sentences = new Map<string, (e: Happening, host: string, peer: string) => string>([
+  ["killed", (_, host) => `${host} is killed`],
+  ["lost-power", (_, host) => `${host} loses power`],
+  ["wiped", (_, host) => `${host} loses its disk`],
+  ["node-starting", (_, host) => `${host} starts`],
+  ["node-ready", (_, host) => `${host} is ready`],
+  ["broker-fenced", (_, __, peer) => `The controller fences ${peer}`],
+  ["broker-unfenced", (_, __, peer) => `The controller unfences ${peer}`],
+  ["controller-active", (_, host) => `${host} becomes the active controller`],
+  ["became-leader", (e, host) =>
+    `${host} leads ${e.partition} from offset ${String(e.offset)}, leader epoch ${String(e.epoch)}`],
+  ["unclean-election", (e, _, peer) =>
+    `Unclean leader election: ${peer} leads ${e.partition} and may lack records`],
+  ["truncated", (e, host) => `${host} truncates ${e.partition} to offset ${String(e.offset)}`],
+  ["partition-changed", isr],
+  ["log-dir-failed", (_, host) => `A log directory of ${host} fails`],
+  ["member-crashed", (_, host) => `${host} is killed`],
+  ["member-died", (_, host) => `${host} is killed permanently`],
+  ["rebalance-began", (e) => `Group ${groupIn(e)} rebalances: ${reasonIn(e)}`],
+  ["group-stable", (e) => `Group ${groupIn(e)} is stable with ${count(e.length, "member")}`],
+  ["partition-assigned", (e, host) => `${host} is assigned ${e.partition}`],
+  ["violation", (e) => `Violation: ${e.note}`],
+]);
+
+/** An event as a sentence; empty for internal topics and for events that only experts read. */
+export function sentenceOf(run: Run, e: Happening): string {
+  if (e.partition.startsWith("__")) return "";
+  return sentences.get(e.kind)?.(e, run.name(e.host), run.name(e.peer)) ?? "";
 }

@@ -1,15 +1,21 @@
 // What the page shows, as signals: the schedule, the run that it gives, and the moment that is looked at.
 
-import { computed, signal } from "@preact/signals";
-import { Film, type Cluster } from "./cluster.ts";
-import { happenings, sights, unpack, type Recording } from "./recording.ts";
-import { digestOf, first, fromFragment, goingOn, signed, strikes, toFragment, withFault, type Strike } from "./schedule.ts";
+import { batch, computed, signal } from "@preact/signals";
+import { hostName } from "./hosts.ts";
+import { isComparison, withPreset } from "./presets.ts";
+import { unpack, type Recording } from "./recording.ts";
+import { Run } from "./run.ts";
+import {
+  digestOf, first, fromFragment, goingOn, isTask, normalized, signed, strikes, toFragment,
+  unbounded, withFault, type Strike,
+} from "./schedule.ts";
 import { player } from "./simulator.ts";
-import { story } from "./story.ts";
-import { Troubles } from "./troubles.ts";
 
 export const schedule = signal(first);
+/** In a comparison, the recording of the CP run. */
 export const recording = signal<Recording | null>(null);
+/** The recording of the AP run; null unless the UI shows a comparison. */
+const apRecording = signal<Recording | null>(null);
 export const trouble = signal("");
 export const busy = signal(false);
 export const now = signal(0); // µs
@@ -28,33 +34,60 @@ export const surprise = signal("");
 /** Whether the page has the simulator: a report has only its recording. */
 export const canPlay = computed(() => player.value !== null);
 
-export const events = computed(() => (recording.value ? happenings(recording.value) : []));
-export const seen = computed(() => (recording.value ? sights(recording.value) : []));
-export const told = computed(() => (recording.value ? story(recording.value, seen.value) : null));
+export const run = computed(() => (recording.value ? new Run(recording.value, now) : null));
+export const apRun = computed(() => (apRecording.value ? new Run(apRecording.value, now) : null));
 
-const film = computed(() => (recording.value ? new Film(recording.value, events.value) : null));
-const nothing: Cluster = { brokers: new Map(), partitions: new Map(), troubles: new Troubles("") };
-export const cluster = computed(() => film.value?.at(now.value) ?? nothing);
+/** The time that the timeline spans, in µs. */
+export function span(): number {
+  return Math.max(run.value?.span ?? 30_000_000, apRun.value?.span ?? 0);
+}
+
+/** The UI's name for a host of the run, given by its id or by its name in schedules. */
+export function nameOf(host: number | string): string {
+  return run.value?.name(host) ?? hostName(String(host), []);
+}
 
 /** Shows a recording that was made elsewhere. */
 export function showRecording(r: Recording): void {
-  schedule.value = r.schedule;
-  recording.value = r;
+  batch(() => {
+    schedule.value = r.schedule;
+    recording.value = r;
+    apRecording.value = null;
+  });
 }
 
-/** Runs a schedule and looks at its result from where the page is. */
-export async function play(text: string): Promise<void> {
+/** Runs a schedule, or both runs of a comparison; null if the user stopped it. */
+async function simulate(text: string): Promise<{ main: Recording; ap: Recording | null } | null> {
+  const ask = async (t: string): Promise<Recording | null> =>
+    await player.value?.ask<Recording>("run", t) ?? null;
+  if (!isComparison(text)) {
+    const main = await ask(text);
+    return main && { main, ap: null };
+  }
+  const [ap, main] = await Promise.all([ask(withPreset(text, "AP")), ask(withPreset(text, "CP"))]);
+  return ap && main && { main, ap };
+}
+
+/** Runs a schedule and shows its result at the current moment. */
+export async function play(given: string): Promise<void> {
+  const text = normalized(given);
   schedule.value = text;
   busy.value = true;
   trouble.value = "";
   try {
     player.value?.stop();
-    const result = await player.value?.ask<Recording>("run", text);
+    const result = await simulate(text);
     if (!result) return;
-    const address = await toFragment(signed(text, result.build, result.digest));
-    history.replaceState(null, "", address); // before anybody sees the result, and copies the link
-    surprise.value = surpriseOf(text, result);
-    recording.value = result;
+    const { main, ap } = result;
+    const played = ap ? withPreset(text, "CP") : text;
+    const address = await toFragment(signed(played, main.build, main.digest));
+    if (schedule.value !== text) return;
+    history.replaceState(null, "", address); // before the user sees the result and copies the link
+    batch(() => {
+      surprise.value = surpriseOf(text, main);
+      recording.value = main;
+      apRecording.value = ap;
+    });
   } catch (e) {
     trouble.value = e instanceof Error ? e.message : String(e);
   }
@@ -77,17 +110,26 @@ function surpriseOf(text: string, r: Recording): string {
   return `The link was made by ${build}, and this is ${r.build}: the run differs (digest ${expected} there, ${r.digest} here).`;
 }
 
-/** Does something to the cluster now: the run up to now stays as it was, what comes after it is new. */
-export function strikeWith(kind: string, whom: string, seconds: number): void {
+/** Injects a fault now, once for each "target=n1". The run up to now stays as it was. */
+export function strikeWith(kind: string, targets: string[], seconds: number): void {
   if (!canPlay.value) return;
   const at = now.value / 1e6;
-  void act(withFault(goingOn(schedule.value, at + seconds), kind, whom, at, seconds));
+  let text = goingOn(schedule.value, at + seconds);
+  if (kind === "power-loss" && !isTask(text)) text = unbounded(text);
+  for (const target of targets) text = withFault(text, kind, target, at, seconds);
+  void act(text);
   goOn();
 }
 
-/** Strikes a broker, by its name in schedules. */
-export function strike(how: Strike, broker: string): void {
-  strikeWith(strikes[how].kind, `target=${broker}`, strikes[how].seconds);
+/** Injects a fault into a host, by its name in schedules. */
+export function strike(how: Strike, host: string): void {
+  strikeWith(strikes[how].kind, [`target=${host}`], strikes[how].seconds);
+}
+
+/** Cuts the power of a rack's nodes. A task cannot be made unbounded, so there they are killed. */
+export function failRack(nodes: string[]): void {
+  const { kind, seconds } = isTask(schedule.value) ? strikes.kill : strikes.power;
+  strikeWith(kind, nodes.map((n) => `target=${n}`), seconds);
 }
 
 export function stop(): void {
@@ -111,7 +153,7 @@ export async function begin(link = location.hash): Promise<void> {
       return;
     }
   } catch {
-    trouble.value = "The link holds no schedule: it may have been cut short. This is the first cluster instead.";
+    trouble.value = "The link holds no valid schedule: it may have been cut short. The default cluster is shown instead.";
   }
   const inside = document.getElementById("recording")?.textContent;
   if (inside) showRecording(await unpack(inside));

@@ -1,76 +1,67 @@
-// What became of the clients, in plain words.
+// What happened to the clients, in a few sentences.
 
-import { hostName } from "./hosts.ts";
+import { count, seconds, sum } from "./format.ts";
+import { gapsOf, groupsOf } from "./groups.ts";
 import type { Recording, Sight } from "./recording.ts";
+import type { Run } from "./run.ts";
 import { faults, fieldsOf, microseconds } from "./schedule.ts";
 
-/** A time in which a client got nothing done, in µs. */
+/** A time in which a client got no successful response, in µs. */
 export interface Wait { from: number; to: number }
 
-/** Shorter gaps are how the cluster works. */
-const noticed = 1_000_000;
+/** Shorter gaps are normal operation, in µs. */
+export const noticed = 1_000_000;
 
-/** The waits of a client: gaps between answers without an error, from when something went wrong up to the end. */
-export function waits(all: Sight[], host: number, r: Recording): Wait[] {
+/** The waits of a client, from the first fault to the end. */
+export function waits(run: Run, host: number): Wait[] {
   const found: Wait[] = [];
-  const [from, to] = [firstFault(r), r.length];
+  const [from, to] = [firstFault(run.recording), run.recording.length];
+  const successes = run.seen.filter((s) => s.host === host && isSuccess(s));
   let last = from;
-  for (const s of [...all.filter((x) => x.host === host && isAnswer(x) && x.at > from && x.at <= to), { at: to }]) {
+  for (const s of [...successes.filter((x) => x.at > from && x.at <= to), { at: to }]) {
     if (s.at - last > noticed) found.push({ from: last, to: s.at });
     last = s.at;
   }
   return found;
 }
 
-function isAnswer(s: Sight): boolean {
+function isSuccess(s: Sight): boolean {
   return s.what === "acked" || s.what === "read";
 }
 
-export interface Client { id: number; name: string }
+const length = (w: Wait): number => w.to - w.from;
 
-/** The writers, the readers or the transactors of a run: p, c or x, as schedules name them. */
-export function clientsOf(r: Recording, kind: "p" | "c" | "x"): Client[] {
-  const all = r.hosts.filter((h) => h.name.startsWith(kind)).sort((a, b) => a.id - b.id);
-  return all.map((h) => ({ id: h.id, name: hostName(h.name) }));
-}
-
-export function seconds(us: number, digits = 1): string {
-  return `${(us / 1e6).toFixed(digits)}\u00a0s`;
-}
-
-/** "1 record", "2 records". */
-export function records(n: number): string {
-  return `${String(n)} ${n === 1 ? "record" : "records"}`;
-}
-
-function sum(numbers: number[] | null): number {
-  return (numbers ?? []).reduce((a, b) => a + b, 0);
-}
-
-/** Which one of some clients waited longest. */
-function waited(r: Recording, all: Sight[], kind: "p" | "c"): string {
-  const clients = clientsOf(r, kind);
-  const who = (c: Client): string => (clients.length === 1 ? `The ${c.name.toLowerCase()}` : c.name);
-  const found = clients.flatMap((c) => waits(all, c.id, r).map((w) => ({ ...w, who: who(c) })));
-  const behind = kind === "c" ? Math.max(0, ...(r.readers ?? []).map((x) => x.stale)) : 0;
+/** The longest wait of the producers or the consumers. */
+function waited(run: Run, kind: "p" | "c"): string {
+  const clients = run.clients(kind);
   if (clients.length === 0) return "";
-  if (found.length > 0) {
-    const longest = found.reduce((a, b) => (b.to - b.from > a.to - a.from ? b : a));
-    return `${longest.who} waited ${seconds(longest.to - longest.from)}, from ${seconds(longest.from)} on.`;
+  const noun = kind === "p" ? "producer" : "consumer";
+  const isOne = clients.length === 1;
+  const who = (id: number): string => (isOne ? `The ${run.name(id).toLowerCase()}` : run.name(id));
+  const longest = clients.flatMap((c) => waits(run, c.id).map((w) => ({ ...w, id: c.id })))
+    .sort((a, b) => length(b) - length(a)).at(0);
+  if (longest) {
+    return `${who(longest.id)} waited ${seconds(length(longest))}, from ${seconds(longest.from)} on.`;
   }
-  const one = clients.length === 1 ? who(clients[0]) : kind === "c" ? "No reader" : "No writer";
-  // A reader may be answered all the time, and not be told of what is new.
-  if (behind > noticed) return `${clients.length === 1 ? one : "A reader"} was up to ${seconds(behind)} behind.`;
-  return clients.length === 1 ? `${one} never waited.` : `${one} waited.`;
+  // A consumer can get a response to every fetch and still miss new records.
+  const stale = kind === "c" ? Math.max(0, ...(run.recording.readers ?? []).map((x) => x.stale)) : 0;
+  if (stale > noticed) return `${isOne ? "The" : "A"} consumer was up to ${seconds(stale)} behind.`;
+  return isOne ? `${who(clients[0].id)} never waited.` : `No ${noun} waited.`;
 }
 
-/** What became of the records that were acknowledged. */
+/** The longest time for which a group left a partition without a consumer, if it is noticeable. */
+function unassigned(run: Run): string {
+  const r = run.recording;
+  const gaps = groupsOf(r.schedule, r.hosts).flatMap((g) => gapsOf(g, run.events, r.length));
+  const longest = Math.max(0, ...gaps.map(length));
+  return longest > noticed ? `A partition had no group member for ${seconds(longest)}.` : "";
+}
+
 function fateOf(acked: number, lost: number): string {
-  if (lost > 0) return `${String(lost)} of ${String(acked)} records that were acknowledged are lost.`;
-  return acked > 0 ? `All ${String(acked)} acknowledged records are there.` : "Nothing was acknowledged.";
+  if (lost > 0) return `${String(lost)} of ${count(acked, "acknowledged record")} were lost.`;
+  if (acked === 0) return "No record was acknowledged.";
+  return `None of ${count(acked, "acknowledged record")} was lost.`;
 }
-
-export interface Story { writer: string; reader: string; fate: string; isLoss: boolean }
 
 /** When the first fault began, in µs. */
 export function firstFault(r: Recording): number {
@@ -78,9 +69,14 @@ export function firstFault(r: Recording): number {
   return times.length > 0 ? Math.min(...times) : 0;
 }
 
-/** The run in three sentences. */
-export function story(r: Recording, all: Sight[]): Story {
+export interface Story { clients: string; fate: string; isLoss: boolean }
+
+export function story(run: Run): Story {
+  const r = run.recording;
   const lost = sum(r.lost);
-  const fate = r.acked.length > 0 ? fateOf(sum(r.acked), lost) : "";
-  return { writer: waited(r, all, "p"), reader: waited(r, all, "c"), fate, isLoss: lost > 0 };
+  return {
+    clients: [waited(run, "p"), waited(run, "c"), unassigned(run)].filter(Boolean).join(" "),
+    fate: r.acked.length > 0 ? fateOf(sum(r.acked), lost) : "",
+    isLoss: lost > 0,
+  };
 }

@@ -1,11 +1,14 @@
-// The tape: the whole run at a glance, and the moment that the page shows.
+// The timeline: one or two whole runs at a glance, and the moment that the UI shows.
 
 import type { ComponentChildren } from "preact";
-import { marks, partitions, reigns, signs, span } from "./marks.ts";
 import { Curve } from "./curve.tsx";
-import { now, playing, recording, seen } from "./state.ts";
-import type { Recording } from "./recording.ts";
-import { clientsOf, seconds, waits, type Client } from "./story.ts";
+import { lostWrites } from "./fates.ts";
+import { seconds } from "./format.ts";
+import { gapsOf, groupsOf, type Gap } from "./groups.ts";
+import { marksOf, partitionsOf, reigns, signs } from "./marks.ts";
+import type { Run } from "./run.ts";
+import { now, playing, span } from "./state.ts";
+import { noticed, waits } from "./story.ts";
 
 const percent = (at: number): string => `${String((100 * at) / span())}%`;
 
@@ -17,58 +20,85 @@ function Row({ name, children }: { name: string; children: ComponentChildren }) 
   return <><span class="row-name">{name}</span><div class="row">{children}</div></>;
 }
 
-function Leaders({ partition }: { partition: string }) {
+function Leaders({ run, partition }: { run: Run; partition: string }) {
   return (
     <Row name={partition}>
-      {reigns(partition).map((r) => (
-        <b key={r.from} class={r.leader < 0 ? "nobody" : `epoch${String(r.epoch % 6)}`} style={place(r.from, r.to)}>{r.leader < 0 ? "–" : `♛${String(r.leader)}`}</b>
+      {reigns(run, partition).map((r) => (
+        <b key={r.from} class={r.leader < 0 ? "nobody" : `epoch${String(r.epoch % 6)}`}
+          style={place(r.from, r.to)}>{r.leader < 0 ? "no leader" : `♛${String(r.leader)}`}</b>
       ))}
     </Row>
   );
 }
 
-/** When a client was served. One of its kind has no number. */
-function Served({ client, name, recording: r }: { client: Client; name: string; recording: Recording }) {
-  return (
-    <Row name={name}>
-      <b class="served" style={place(0, r.length)} />
-      {waits(seen.value, client.id, r).map((w) => <b key={w.from} class="waited" style={place(w.from, w.to)}>{w.to - w.from > span() / 16 && seconds(w.to - w.from)}</b>)}
-    </Row>
-  );
-}
-
-function Marks() {
-  return (
-    <Row name="events">
-      {marks.value.map((m, i) => <i key={i} class={`mark ${m.sort}`} style={{ left: percent(m.at) }} title={`${seconds(m.at)}: ${m.what}`}>{signs[m.sort].sign}</i>)}
-    </Row>
-  );
-}
-
-function Legend() {
-  const sorts = [...new Set(marks.value.map((m) => m.sort))];
-  return <p class="legend">{sorts.map((s) => <span key={s}><i class={`mark-sign ${s}`}>{signs[s].sign}</i> {signs[s].name}</span>)}</p>;
-}
-
-/** As many partitions, writers and readers as the tape has room for. */
-const shown = 3;
-
-function Clients({ kind, one }: { kind: "p" | "c"; one: string }) {
-  const r = recording.value;
-  const all = r ? clientsOf(r, kind) : [];
-  return <>{r && all.slice(0, shown).map((c) => <Served key={c.id} client={c} name={all.length === 1 ? one : c.name} recording={r} />)}</>;
-}
-
-/** What does not change while time passes: only what reads the time is drawn anew. */
-function Track() {
+/** Stretches with a text, which is left out where it has no room. */
+function Stretches({ all, look, text }: { all: Gap[]; look: string; text: (g: Gap) => string }) {
   return (
     <>
-      {partitions.value.slice(0, shown).map((p) => <Leaders key={p} partition={p} />)}
-      <Clients kind="p" one="writes" />
-      <Clients kind="c" one="reads" />
-      <Marks />
-      <Curve />
+      {all.map((g) => (
+        <b key={g.from} class={look} style={place(g.from, g.to)}>
+          {g.to - g.from > span() / 16 && text(g)}
+        </b>
+      ))}
     </>
+  );
+}
+
+const lengthOf = (g: Gap): string => seconds(g.to - g.from);
+
+function Service({ run, name, gaps, lost = [] }: {
+  run: Run; name: string; gaps: Gap[]; lost?: Gap[];
+}) {
+  return (
+    <Row name={name}>
+      <b class="served" style={place(0, run.recording.length)} />
+      <Stretches all={gaps} look="waited" text={lengthOf} />
+      <Stretches all={lost} look="lost" text={() => "acked, then lost"} />
+    </Row>
+  );
+}
+
+/** How many partitions, producers, consumers and groups the timeline has room for. */
+const shown = 3;
+
+/** The rows of a run. They do not read the time, so playback does not draw them again. */
+function Track({ run, label }: { run: Run; label: string }) {
+  const r = run.recording;
+  const clients = [...run.clients("p").slice(0, shown), ...run.clients("c").slice(0, shown)];
+  return (
+    <>
+      <Row name={label || "events"}>
+        {marksOf(run).map((m, i) => (
+          <i key={i} class={`mark ${m.sort}`} style={{ left: percent(m.at) }}
+            title={`${seconds(m.at)}: ${m.what}`}>{signs[m.sort].sign}</i>
+        ))}
+      </Row>
+      {partitionsOf(run).slice(0, shown).map((p) => <Leaders key={p} run={run} partition={p} />)}
+      {clients.map((c) => (
+        <Service key={c.id} run={run} name={run.name(c.id)} gaps={waits(run, c.id)}
+          lost={lostWrites(run, c.id)} />
+      ))}
+      {groupsOf(r.schedule, r.hosts).slice(0, shown).map((g) => (
+        <Service key={g.id} run={run} name={`Group ${g.id}`} gaps={gapsOf(g, run.events, r.length)} />
+      ))}
+      {!label && <Curve />}
+    </>
+  );
+}
+
+function Legend({ runs }: { runs: Run[] }) {
+  const sorts = [...new Set(runs.flatMap(marksOf).map((m) => m.sort))];
+  const hasGroups = runs.some((run) => run.clients("m").length > 0);
+  return (
+    <p class="legend">
+      {sorts.map((s) => (
+        <span key={s}><i class={`mark-sign ${s}`}>{signs[s].sign}</i> {signs[s].name}</span>
+      ))}
+      <span>
+        <i class="swatch waited" /> no successful response for over {seconds(noticed, 0)}
+        {hasGroups && "; group: a partition has no member"}
+      </span>
+    </p>
   );
 }
 
@@ -80,21 +110,25 @@ function Scrub() {
   return (
     <div class="scrub">
       <span class="time">{seconds(now.value)}</span>
-      <input type="range" min="0" max={span()} step="100000" value={now.value} aria-label="Moment" aria-valuetext={seconds(now.value)}
+      <input type="range" min="0" max={span()} step="100000" value={now.value} aria-label="Moment"
+        aria-valuetext={seconds(now.value)}
         onInput={(e) => { playing.value = false; now.value = Number(e.currentTarget.value); }} />
     </div>
   );
 }
 
-export function Tape() {
+/** A single run has an empty label. */
+export function Timeline({ runs }: { runs: { label: string; run: Run }[] }) {
   return (
-    <div class="tape" data-thing="tape">
-      <div class="track" aria-hidden="true">
-        <Track />
+    <div class="tape" data-thing="timeline">
+      <div class="tracks" aria-hidden="true">
+        {runs.map(({ label, run }) => (
+          <div key={label} class={`track ${label && "labelled"}`}><Track run={run} label={label} /></div>
+        ))}
         <Needle />
       </div>
       <Scrub />
-      <Legend />
+      <Legend runs={runs.map((r) => r.run)} />
     </div>
   );
 }

@@ -1,28 +1,50 @@
-// The run in plain words, above all else.
+// The result of the run, at the top of the UI.
 
+import { computed } from "@preact/signals";
+import { isComparison } from "./presets.ts";
 import { faults } from "./schedule.ts";
-import { canPlay, recording, schedule, told, trouble } from "./state.ts";
+import { membersOf } from "./shape.ts";
+import { canPlay, run, schedule, trouble } from "./state.ts";
+import { story } from "./story.ts";
+
+const told = computed(() => (run.value ? story(run.value) : null));
+
+function Invitation({ played }: { played: string }) {
+  if (membersOf(played) > 0) {
+    return (
+      <>
+        The members of a consumer group share the partitions and commit their offsets.{" "}
+        {canPlay.value && <strong>Kill a member.</strong>}
+      </>
+    );
+  }
+  return (
+    <>
+      A producer sends records, brokers replicate them, a consumer reads them.{" "}
+      {canPlay.value && <strong>Kill a broker.</strong>}
+    </>
+  );
+}
+
+function Result() {
+  const r = run.value?.recording;
+  const s = told.value;
+  if (!r || !s) return <>The cluster is starting…</>;
+  const isOutdated = faults(schedule.value).length !== faults(r.schedule).length;
+  if (canPlay.value && (isOutdated || isComparison(schedule.value))) {
+    return <>Running the schedule…</>;
+  }
+  if (r.verdict === "violation") {
+    return <><strong class="bad">A guarantee was violated.</strong> {r.reason}</>;
+  }
+  if (faults(r.schedule).length === 0) return <Invitation played={r.schedule} />;
+  if (r.reason.startsWith("no fault")) {
+    return <><strong>The fault had no effect.</strong> Try it at another moment.</>;
+  }
+  return <>{s.clients} <strong class={s.isLoss ? "bad" : "good"}>{s.fate}</strong></>;
+}
 
 export function Telling() {
   if (trouble.value) return <p class="story bad" role="alert">{trouble.value}</p>;
-  const s = told.value;
-  const played = recording.value?.schedule ?? "";
-  if (!s) return <p class="story">Three brokers are starting…</p>;
-  if (canPlay.value && faults(schedule.value).length !== faults(played).length) {
-    return <p class="story" aria-live="polite">Let us see what comes of that…</p>;
-  }
-  if (recording.value?.verdict === "violation") {
-    return <p class="story" aria-live="polite"><strong class="bad">A promise was broken.</strong> {recording.value.reason}</p>;
-  }
-  if (faults(played).length === 0) {
-    return <p class="story" aria-live="polite">A writer sends records, three brokers keep them, a reader gets them. <strong>Kill a broker.</strong></p>;
-  }
-  if (recording.value?.reason.startsWith("no fault")) {
-    return <p class="story" aria-live="polite"><strong>That changed nothing.</strong> Try it at another moment.</p>;
-  }
-  return (
-    <p class="story" aria-live="polite">
-      {s.writer} {s.reader} <strong class={s.isLoss ? "bad" : "good"}>{s.fate}</strong>
-    </p>
-  );
+  return <p class="story" aria-live="polite"><Result /></p>;
 }

@@ -1,15 +1,15 @@
 // The messages between hosts that the page shows at a moment, and the one whose frame is open.
 
 import { computed, signal } from "@preact/signals";
-import { hostName } from "./hosts.ts";
 import { messages, type Message } from "./recording.ts";
 import { helper } from "./simulator.ts";
 import { now, playing, recording } from "./state.ts";
 
 /** Kinds of messages that can be looked at alone. */
 export const kinds = {
-  records: { name: "with records", has: (m: Message) => /^(Produce|Fetch) v\d+ \w+$/.test(m.what) },
-  quorum: { name: "about the cluster", has: (m: Message) => /metadata|^(Vote|BeginQuorumEpoch|EndQuorumEpoch|AlterPartition|ElectLeaders|BrokerRegistration|BrokerHeartbeat|ControllerRegistration) /.test(m.what) },
+  records: { name: "Produce and Fetch", has: (m: Message) => /^(Produce|Fetch) v\d+ \w+$/.test(m.what) },
+  groups: { name: "consumer groups", has: (m: Message) => /^(FindCoordinator|(Join|Sync|Leave)Group|(ConsumerGroup)?Heartbeat|Offset(Commit|Fetch)) /.test(m.what) },
+  quorum: { name: "controllers and metadata", has: (m: Message) => /metadata|^(Vote|BeginQuorumEpoch|EndQuorumEpoch|AlterPartition|ElectLeaders|BrokerRegistration|BrokerHeartbeat|ControllerRegistration) /.test(m.what) },
   all: { name: "all", has: () => true },
 } as const;
 
@@ -36,10 +36,6 @@ export function latest(count: number, since = -Infinity): Message[] {
   return sent.value.slice(Math.max(0, end - count), end).filter((m) => m.at >= since);
 }
 
-export function nameOf(host: number): string {
-  return hostName(recording.value?.hosts.find((h) => h.id === host)?.name ?? "?");
-}
-
 /** A field of a frame, as page/frame in Go gives it. */
 export interface Field { name: string; type?: string; value?: string; about?: string; fields?: Field[] }
 export interface Frame { name: string; version: number; size: number; header: Field[]; body: Field[] }
@@ -54,7 +50,7 @@ export async function look(m: Message): Promise<void> {
   frame.value = null;
   try {
     const found = await helper.value?.ask<Frame>("frame", recording.value?.schedule, m.from, m.to, m.number);
-    if (open.value === m) frame.value = found ?? "Only the simulator knows what the message says: open this run in the page.";
+    if (open.value === m) frame.value = found ?? "A report does not contain the frames: open this run in the web UI.";
   } catch (e) {
     frame.value = e instanceof Error ? e.message : String(e);
   }

@@ -1,46 +1,71 @@
-// The faults of a schedule that last, and whom they strike at a moment.
+// The faults of a schedule that are active at a moment, and the links that they cut.
 
+import { isNode } from "./hosts.ts";
 import type { Happening } from "./recording.ts";
 import { faults, fieldsOf } from "./schedule.ts";
 
-/** A fault under way. Hosts are named as in schedules: n1, p0. */
-export interface Trouble { label: string; kind: string; host: string; peer: string }
+/** An active fault. Hosts are named as in schedules: n1, p0. */
+interface Trouble { kind: string; host: string; peer: string; side: string[]; size: number }
 
 export class Troubles {
   readonly #lines: Map<string, Record<string, string | undefined>>;
-  readonly now = new Map<string, Trouble>();
+  readonly #nodes: string[];
+  readonly #active = new Map<string, Trouble>();
 
-  constructor(schedule: string) {
-    this.#lines = new Map(faults(schedule).map((line) => [fieldsOf(line).label ?? "", fieldsOf(line)]));
+  constructor(schedule: string, nodes: string[]) {
+    this.#lines = new Map(faults(schedule).map(fieldsOf).map((f) => [f.label ?? "", f]));
+    this.#nodes = nodes;
   }
 
-  /** Takes a row of the recording that says "kill/0 begins on n1", or "kill/0 ends". */
+  /** Takes an event such as "kill/0 begins on n1" or "kill/0 ends". */
   see(e: Happening): void {
     const [label, what, , on] = e.note.split(" ");
-    const line = this.#lines.get(label);
-    if (what === "begins" && line) this.now.set(label, { label, kind: line.kind ?? "", host: on || (line.target ?? ""), peer: line.peer ?? "" });
-    if (what === "ends") this.now.delete(label);
+    const f = this.#lines.get(label);
+    if (what === "ends") this.#active.delete(label);
+    if (what !== "begins" || !f) return;
+    this.#active.set(label, {
+      kind: f.kind ?? "", host: on || (f.target ?? ""), peer: f.peer ?? "",
+      side: f.side?.split(",") ?? [], size: Number(f.size ?? 0),
+    });
   }
 
-  /** Whether a host is cut off from the nodes, or stands still. */
-  stateOf(host: string): "cut off" | "frozen" | null {
-    for (const t of this.now.values()) {
+  stateOf(host: string): "isolated" | "paused" | "killed" | null {
+    for (const t of this.#active.values()) {
       if (t.host !== host) continue;
-      if (t.kind === "isolate" || t.kind === "isolate-from-nodes") return "cut off";
-      if (t.kind === "pause") return "frozen";
+      if (t.kind === "isolate" || t.kind === "isolate-from-nodes") return "isolated";
+      if (t.kind === "pause") return "paused";
+      if (t.kind === "kill") return "killed";
     }
     return null;
   }
 
-  /** Whether nothing gets from one host to another. */
+  /** Whether no message gets from one host to another. */
   isCut(from: string, to: string): boolean {
-    return [...this.now.values()].some((t) => {
-      const isWay = t.host === from && t.peer === to;
-      const isBack = t.host === to && t.peer === from;
-      if (t.kind === "partition-one-way") return isWay;
-      if (t.kind === "partition") return isWay || isBack;
-      if (t.kind === "isolate") return t.host === from || t.host === to;
-      return t.kind === "isolate-from-nodes" && (t.host === from || t.host === to) && from.startsWith("n") && to.startsWith("n");
-    });
+    return from !== to && [...this.#active.values()].some((t) => this.#cuts(t, from, to));
   }
+
+  #cuts(t: Trouble, from: string, to: string): boolean {
+    const isTarget = t.host === from || t.host === to;
+    const areNodes = isNode(from) && isNode(to);
+    switch (t.kind) {
+      case "partition-one-way": return t.host === from && t.peer === to;
+      case "partition": return isTarget && (t.peer === from || t.peer === to) && t.host !== t.peer;
+      case "isolate": return isTarget;
+      case "isolate-from-nodes": return isTarget && isNode(t.host === from ? to : from);
+      case "bridge":
+        return areNodes && !isTarget
+          && isAcross(this.#nodes.filter((n) => n !== t.host), t.size, from, to);
+      case "split":
+        if (t.side.length > 0) return t.side.includes(from) !== t.side.includes(to);
+        return areNodes && isAcross(this.#nodes, t.size, from, to);
+      default: return false;
+    }
+  }
+}
+
+/** A bit for each node selects its side. If all are on one side, the last is on the other. */
+function isAcross(nodes: string[], bits: number, a: string, b: string): boolean {
+  const selected = nodes.filter((_, i) => (bits >> i & 1) === 1);
+  const side = selected.length % nodes.length === 0 ? nodes.slice(-1) : selected;
+  return side.includes(a) !== side.includes(b);
 }

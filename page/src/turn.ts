@@ -3,7 +3,7 @@
 import { effect, signal } from "@preact/signals";
 import { helper } from "./simulator.ts";
 import { faults, setting, withSetting } from "./schedule.ts";
-import { recording } from "./state.ts";
+import { apRun, recording } from "./state.ts";
 import type { Recording, Writer } from "./recording.ts";
 
 /** What one setting decides, and what a person calls a value. */
@@ -13,24 +13,16 @@ const settings: Setting[] = [
   { verb: "producer", key: "acks", values: { "-1": "acks=all", "1": "acks=1" } },
   { verb: "topic", key: "min.isr", values: { 1: "min.insync.replicas=1", 2: "min.insync.replicas=2" } },
   { verb: "topic", key: "unclean", values: { true: "unclean.leader.election.enable=true", false: "unclean.leader.election.enable=false" } },
-  { verb: "topic", key: "flush.messages", values: { 1: "flush.messages=1", 0: "no sync before the acknowledgement" } },
+  { verb: "topic", key: "flush.messages", values: { 1: "flush.messages=1", 0: "no fsync before the acknowledgement" } },
   { verb: "cluster", key: "session", values: { "1s": "broker.session.timeout.ms=1000", "3s": "broker.session.timeout.ms=3000" } },
 ];
-
-/** Which brokers have each partition, the first one leading: each partition begins with the next broker. */
-function replicas(text: string, partitions: number): string {
-  const brokers = Number(setting(text, "cluster", "brokers"));
-  const copies = Number(setting(text, "topic", "rf"));
-  const of = (p: number): string => Array.from({ length: copies }, (_, i) => 1 + ((p + i) % brokers)).join(",");
-  return Array.from({ length: partitions }, (_, p) => of(p)).join("/");
-}
 
 /** A schedule with a setting changed, and what has to change along. */
 export function change(text: string, verb: string, key: string, value: string): string {
   const changed = withSetting(text, verb, key, value);
   // A producer that does not wait for all cannot be idempotent.
-  if (key === "acks") return withSetting(changed, "producer", "idempotent", String(value === "-1"));
-  return key === "partitions" ? withSetting(changed, "topic", "replicas", replicas(text, Number(value))) : changed;
+  if (key !== "acks") return changed;
+  return withSetting(changed, "producer", "idempotent", String(value === "-1"));
 }
 
 /** Another outcome, and the setting that gives it. */
@@ -64,7 +56,7 @@ function isOther(a: Outcome, b: Outcome): boolean {
 export async function search(isWanted: boolean): Promise<void> {
   const r = recording.value;
   turns.value = { tried: 0, found: [], state: "done" };
-  if (!r || !helper.value || faults(r.schedule).length === 0 || r.verdict === "violation") return;
+  if (!r || apRun.value || !helper.value || faults(r.schedule).length === 0 || r.verdict === "violation") return;
   if (isLong(r) && !isWanted) {
     turns.value = { tried: 0, found: [], state: "waits" };
     return;

@@ -50,7 +50,7 @@ function Line({ row }: { row: Row }) {
 }
 
 function Advice({ step, isFirst, titles }: { step: Step; isFirst: boolean; titles: Map<string, string> }) {
-  const began = step.allPower ? "Against the loss of all power" : isFirst ? "What would help most" : "After that";
+  const began = step.allPower ? "Against a power loss of all brokers" : isFirst ? "Most effective change" : "Next";
   return (
     <li>
       {began}: <strong>{step.key}={step.value}</strong> {step.where}
@@ -75,7 +75,7 @@ function Answer({ report }: { report: Report }) {
       <p><small>Election rule: {report.electionRule} (<code>unclean.recovery.rule</code>)</small></p>
       <div class="scroll">
         <table>
-          <thead><tr><th scope="col">When</th><th scope="col">No writes for</th><th scope="col">No reads for</th><th scope="col">Acknowledged records lost</th></tr></thead>
+          <thead><tr><th scope="col">Failure</th><th scope="col">No writes for</th><th scope="col">No reads for</th><th scope="col">Acknowledged records lost</th></tr></thead>
           <tbody>{report.troubles.map((row) => <Line key={row.trouble} row={row} />)}</tbody>
         </table>
       </div>
@@ -92,13 +92,13 @@ function Form() {
       <label>Your server.properties
         <textarea rows={6} spellcheck={false} value={pasted.value} onInput={(e) => { pasted.value = e.currentTarget.value; }} />
       </label>
-      <p class="note">Or several files, a producer's too. Nothing leaves this page.</p>
+      <p class="note">Or several files, a producer's too. The files stay in your browser.</p>
       <label>Files <input type="file" multiple onChange={(e) => { void choose(e.currentTarget); }} /></label>
-      <label>Brokers <input name="brokers" type="number" min="0" placeholder="as it says" /></label>
-      <label>Racks <input name="racks" type="number" min="0" placeholder="as it says" /></label>
-      <label>Producers wait for{" "}
+      <label>Brokers <input name="brokers" type="number" min="0" placeholder="from file" /></label>
+      <label>Racks <input name="racks" type="number" min="0" placeholder="from file" /></label>
+      <label>Producer acks{" "}
         <select name="acks">
-          <option value="">as their file says</option><option value="all">acks=all</option><option value="1">acks=1</option><option value="0">acks=0</option>
+          <option value="">from the producer's file</option><option value="all">acks=all</option><option value="1">acks=1</option><option value="0">acks=0</option>
         </select>
       </label>
       <button type="submit">Get the verdict</button>
@@ -112,10 +112,10 @@ export function Verdict() {
   const p = progress.value;
   return (
     <details class="verdict">
-      <summary>What would your own configuration cost?</summary>
+      <summary>Check your own configuration</summary>
       <Form />
       {mistake.value && <p class="bad" role="alert">{mistake.value}</p>}
-      {isAsking.value && <p role="status">{p ? `${String(p.done)} runs of at least ${String(p.known)} are done.` : "The first runs have begun."}</p>}
+      {isAsking.value && <p role="status">{p ? `${String(p.done)} runs of at least ${String(p.known)} are done.` : "Starting the first runs…"}</p>}
       {p && <Answer report={p.report} />}
     </details>
   );

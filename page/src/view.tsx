@@ -1,4 +1,4 @@
-// What a run shows, whether the page plays it or only has its recording.
+// What one run shows, whether the UI simulates it or only has its recording.
 
 import { Brokers } from "./brokers.tsx";
 import { Causes } from "./causes.tsx";
@@ -6,16 +6,28 @@ import { Controls } from "./controls.tsx";
 import { Blame } from "./curve.tsx";
 import { Feed } from "./feed.tsx";
 import { FrameView } from "./frame.tsx";
+import { Groups } from "./group.tsx";
 import { Key } from "./key.tsx";
 import { Messages } from "./messages.tsx";
 import { Meters } from "./meters.tsx";
+import { run } from "./state.ts";
 import { Tables } from "./table.tsx";
-import { Tape } from "./tape.tsx";
+import { Timeline } from "./tape.tsx";
 
 export function Picture() {
-  return <><Brokers /><Key /><Tape /><Controls /><Feed /></>;
+  const r = run.value;
+  return (
+    <>
+      {r && <><Brokers run={r} /><Key /><Groups run={r} /></>}
+      <Timeline runs={r ? [{ label: "", run: r }] : []} />
+      <Controls />
+      <Feed />
+    </>
+  );
 }
 
 export function Details() {
-  return <><Causes /><Blame /><Meters /><Messages /><Tables /><FrameView /></>;
+  const r = run.value;
+  if (!r) return null;
+  return <><Causes /><Blame /><Meters run={r} /><Messages /><Tables run={r} /><FrameView /></>;
 }

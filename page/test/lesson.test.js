@@ -68,7 +68,7 @@ async function isAccessible(tab) {
 
 async function solved(tab) {
   await tab.getByText("✓ Solved!").waitFor();
-  await tab.getByText("The address of this page is your answer").waitFor();
+  await tab.getByText("Hand in the link in the address bar").waitFor();
 }
 
 test("a broker is taken away by keyboard, and the checkers see it", async () => {
@@ -82,7 +82,7 @@ test("a broker is taken away by keyboard, and the checkers see it", async () => 
   await tab.keyboard.press("1"); // it leads, so this is not yet what the task wants
   await tab.getByText("✗ Not yet.").waitFor();
   await tab.getByText("✗ leaders of orders-0 = 1: it is 2").waitFor();
-  await reach(tab, /^Begin again$/, "Shift+Tab");
+  await reach(tab, /^Restart the task$/, "Shift+Tab");
   await tab.keyboard.press("Enter");
   await tab.getByText("✗ Not yet.").waitFor({ state: "detached" });
   await reach(tab, /^Moment$/);
@@ -130,9 +130,9 @@ test("a lesson of one's own says where it is wrong, and opens when it is right",
   const text = "lesson: Mine\nschedule:\nseed 1\nfor 5s\nsettle 1m\ntopic name=orders partitions=1 rf=3 min.isr=2 segment.bytes=1048576\n"
     + "producer interval=250ms\nat 2s:\nlook: writer\nThere are {acked} orders.\n";
   const file = (t) => ({ name: "mine.txt", mimeType: "text/plain", buffer: Buffer.from(t) });
-  await tab.getByLabel("A lesson of your own").setInputFiles(file(text.replace("acked", "akced")));
+  await tab.getByLabel("Open your own lesson").setInputFiles(file(text.replace("acked", "akced")));
   await tab.getByText('lesson, line 10: {akced}: no run has "akced"').waitFor();
-  await tab.getByLabel("A lesson of your own").setInputFiles(file(text));
+  await tab.getByLabel("Open your own lesson").setInputFiles(file(text));
   await tab.getByText(/^There are \d+ orders\.$/).waitFor();
-  assert.match(await tab.locator("style").last().textContent(), /writer/);
+  assert.match(await tab.locator("style").last().textContent(), /producer/);
 });

@@ -42,12 +42,12 @@ test("killing the leader costs time, and no record", async () => {
   await moveTo(tab, 5);
   await tab.getByRole("button", { name: /^Kill Broker/ }).and(tab.locator(".leader button")).click();
   const story = await says(tab, /acknowledged/);
-  assert.match(story, /The writer waited \d+\.\d\ss, from [45]\.\d\ss on\./);
-  assert.match(story, /All \d+ acknowledged records are there\./);
-  const [, waited] = /The writer waited (\d+\.\d\ss)/.exec(story);
-  assert.equal(await tab.getByRole("row", { name: /^Writer/ }).locator("td").nth(1).textContent(), waited, "the story and the measures say the same");
+  assert.match(story, /The producer waited \d+\.\d\ss, from [45]\.\d\ss on\./);
+  assert.match(story, /None of \d+ acknowledged records was lost\./);
+  const [, waited] = /The producer waited (\d+\.\d\ss)/.exec(story);
+  assert.equal(await tab.getByRole("row", { name: /^Producer/ }).locator("td").nth(1).textContent(), waited, "the story and the measures say the same");
   await moveTo(tab, 30);
-  assert.match(await tab.getByRole("list", { name: "The latest events" }).innerText(), /In sync for orders-0: 1, 2, 3/);
+  assert.match(await tab.getByRole("list", { name: "The latest events" }).innerText(), /ISR of orders-0: 1, 2, 3/);
   assert.equal(await tab.locator(".mark.crash").count(), 1);
   assert.equal(await tab.locator(".mark.election").count(), 1);
   assert.equal(await tab.locator(".leader").count(), 1);
@@ -65,21 +65,21 @@ test("keys do what buttons do, and Undo takes it back", async () => {
 
 test("who does not wait for the others loses what a leader wrote alone, and one setting would turn that over", async () => {
   const tab = await open();
-  await tab.getByLabel("The writer waits for").selectOption("1");
+  await tab.getByLabel(/^acks/).selectOption("1");
   await moveTo(tab, 5);
-  await tab.locator(".leader").getByRole("button", { name: /^Cut off/ }).click();
-  const [, lost] = /(\d+) of \d+ records that were acknowledged are lost\./.exec(await says(tab, /acknowledged/));
+  await tab.locator(".leader").getByRole("button", { name: /^Isolate/ }).click();
+  const [, lost] = /(\d+) of \d+ acknowledged records were lost\./.exec(await says(tab, /acknowledged/));
   await moveTo(tab, 30);
   assert.match(await tab.locator(".fates").innerText(), new RegExp(`✕ ${lost} lost`));
   await tab.getByRole("button", { name: "Try acks=all" }).click();
-  await says(tab, /All \d+ acknowledged records are there\./);
+  await says(tab, /None of \d+ acknowledged records was lost\./);
 });
 
 test("a broker that is killed when the run is over is missed, too", async () => {
   const tab = await open();
   await moveTo(tab, 30);
   await tab.locator(".leader button").first().click();
-  assert.match(await says(tab, /acknowledged/), /The writer waited \d+\.\d\ss, from (29|30)\.\d\ss on\./);
+  assert.match(await says(tab, /acknowledged/), /The producer waited \d+\.\d\ss, from (29|30)\.\d\ss on\./);
 });
 
 test("another future begins at an earlier moment, and all can be undone", async () => {
@@ -89,9 +89,9 @@ test("another future begins at an earlier moment, and all can be undone", async 
   await tab.getByRole("button", { name: "Kill Broker 2" }).click();
   await crashes(1);
   await moveTo(tab, 5);
-  await tab.getByRole("button", { name: "Forget what comes later" }).click();
+  await tab.getByRole("button", { name: "Remove later faults" }).click();
   await crashes(0);
-  await tab.getByLabel("The writer waits for").selectOption("1");
+  await tab.getByLabel(/^acks/).selectOption("1");
   await tab.keyboard.press("Escape");
   await tab.getByRole("button", { name: "Undo" }).click();
   await tab.waitForFunction(() => document.querySelector(".settings select").value === "-1");
@@ -102,7 +102,7 @@ test("another future begins at an earlier moment, and all can be undone", async 
 test("a link can be cut one way", async () => {
   const tab = await open();
   await moveTo(tab, 5);
-  await tab.getByText("Cut a link").click();
+  await tab.getByText("Cut a single link").click();
   await tab.getByLabel("both ways").uncheck();
   await tab.getByRole("button", { name: "Cut Broker 2 → Broker 1" }).click();
   await says(tab, /acknowledged/);
@@ -165,7 +165,7 @@ test("a report that a job wrote opens by itself, and in the page", async () => {
   const alone = await context.newPage();
   await alone.goto(pathToFileURL(report).href);
   const story = await says(alone, /acknowledged/);
-  assert.match(story, /The writer waited/);
+  assert.match(story, /The producer waited/);
   const tab = await open();
   await tab.getByLabel("Open a report").setInputFiles(report);
   assert.equal(await says(tab, /acknowledged/), story);

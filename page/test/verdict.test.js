@@ -17,7 +17,7 @@ async function openVerdict() {
   tab.setDefaultTimeout(patience);
   tab.on("pageerror", (e) => { throw e; });
   await tab.goto(page.href);
-  await tab.getByText("What would your own configuration cost?").click();
+  await tab.getByText("Check your own configuration").click();
   return tab;
 }
 
@@ -30,7 +30,7 @@ test("a pasted file gets its verdict, and a number shows how it happens", async 
   assert.match(await row.innerText(), /\d+ s/);
   await tab.getByRole("button", { name: "Stop", exact: true }).click();
   await row.getByRole("button", { name: "See it: a broker's process is killed" }).click();
-  await tab.waitForFunction(() => /acknowledged records are there/.test(document.querySelector(".story").textContent), null, { timeout: patience });
+  await tab.waitForFunction(() => /acknowledged records was lost/.test(document.querySelector(".story").textContent), null, { timeout: patience });
   const schedule = inflateRawSync(Buffer.from(tab.url().split("#s=")[1], "base64url")).toString();
   assert.match(schedule, /^scenario verdict\/process$/m);
   assert.ok(!(schedule + await tab.locator("body").innerText()).includes("hunter2"));
