@@ -97,6 +97,11 @@ play: ## a cluster in your browser, on loopback; needs Node.js
 page: ## the same as a folder for a web server, page/out, with one file in it that works offline
 	cd page && $(GO) run ./build
 
+.PHONY: screenshot
+screenshot: ## regenerate the README's picture of the web UI, docs/images/web-ui.png; needs Chromium
+	cd page && $(GO) run ./build --quick
+	cd page && CHROMIUM=$$(../scripts/browser) node build/screenshot.js ../docs/images/web-ui.png
+
 .PHONY: page-test
 page-test: page ## type checker, linter, and the page in Chromium, which root on Debian need not install before
 	cd page && npm run check && CHROMIUM=$$(../scripts/browser) npm test
