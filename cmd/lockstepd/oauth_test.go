@@ -102,7 +102,7 @@ func TestToolsAuthenticateWithOAuth(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		write(t, filepath.Join(dir, "client.properties"), client+more)
-		for _, tool := range [][]string{{"backup", "--out", "copy"}, {"kafka-topics", "--list"}} {
+		for _, tool := range [][]string{{"backup", "--out", "copy"}, {"kafka-topics.sh", "--list"}} {
 			code, out := runCommand(t, dir, append(tool,
 				"--bootstrap-server", p.addr(), "--command-config", "client.properties")...)
 			if (code == 0) != (want == "") || !strings.Contains(out, want) || strings.Contains(out, "guess") {
