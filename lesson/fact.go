@@ -22,7 +22,7 @@ const atEnd time.Duration = -1
 // kind is a kind of fact.
 type kind struct {
 	name string
-	of   string // what it can be about: writer, reader, client, broker, topic; empty: nothing
+	of   string // what it can be about: producer, consumer, client, member, broker, topic; empty: nothing
 	unit unit
 	end  bool // only the whole run has it
 	doc  string
@@ -30,31 +30,40 @@ type kind struct {
 
 // kinds are all there are, as the page for teachers lists them.
 var kinds = []kind{
-	{"acked", "writer", count, false, "records that were acknowledged"},
-	{"lost", "writer", count, true, "acknowledged records that nobody can read in the end"},
-	{"duplicates", "writer", count, true, "records that are in the log twice in the end"},
-	{"errors", "client", count, false, "answers that were errors, or did not come"},
-	{"read", "reader", count, false, "records that were read"},
-	{"stale", "reader", seconds, true, "how far a reader was behind the newest acknowledged record"},
-	{"quiet", "reader", seconds, true, "the longest time without a new record"},
-	{"unavailable", "client", seconds, true, "the longest time without success since the first fault"},
-	{"availability", "client", share, true, "how much of what was tried during faults succeeded"},
-	{"latency", "writer", seconds, true, "the time until half of the records were acknowledged"},
-	{"leader", "topic", word, false, "the number of the broker that leads, or none"},
-	{"isr", "topic", word, false, "the brokers in sync, as 1,2,3"},
-	{"in sync", "topic", count, false, "how many they are"},
-	{"least in sync", "topic", count, false, "the fewest that they ever were"},
-	{"leaders", "topic", count, false, "how many brokers have led"},
+	{"acked", "producer", count, false, "records that were acknowledged"},
+	{"lost", "producer", count, true, "acknowledged records that are not in the final log"},
+	{"duplicates", "producer", count, true, "records that are in the final log more than once"},
+	{"errors", "client", count, false, "requests that failed or timed out"},
+	{"read", "consumer", count, false, "records that were read"},
+	{"stale", "consumer", seconds, true, "the most by which a consumer lagged the newest " +
+		"acknowledged record"},
+	{"stale reads", "consumer", share, true, "fetch responses during faults that lacked a record " +
+		"acknowledged over 1 s before"},
+	{"quiet", "consumer", seconds, true, "the longest time without a new record"},
+	{"unavailable", "client", seconds, true, "the longest time without a successful request " +
+		"since the first fault"},
+	{"availability", "client", share, true, "requests begun during faults that succeeded within " +
+		"1 s"},
+	{"latency", "producer", seconds, true, "the median time from a write to its acknowledgement"},
+	{"leader", "topic", word, false, "the leader's broker id, or none"},
+	{"isr", "topic", word, false, "the in-sync replicas, as 1,2,3"},
+	{"in sync", "topic", count, false, "the size of the ISR"},
+	{"least in sync", "topic", count, false, "the smallest size of the ISR so far"},
+	{"leaders", "topic", count, false, "how many different brokers have been the leader"},
 	{"epoch", "topic", count, false, "the leader epoch"},
 	{"elections", "topic", count, false, "how often a broker became the leader"},
-	{"controller", "", word, false, "the number of the active controller, or none"},
+	{"controller", "", word, false, "the id of the active controller, or none"},
 	{"log end", "broker", count, false, "the log end offset"},
 	{"high watermark", "broker", count, false, "the high watermark"},
-	{"truncated", "broker", count, false, "records that the broker cut from its log"},
+	{"truncated", "broker", count, false, "records that the broker truncated from its log"},
 	{"state", "broker", word, false, "up or down"},
 	{"faults", "", count, true, "how many faults the schedule has"},
 	{"committed", "", count, true, "transactions that were committed"},
-	{"torn", "", count, true, "records of transactions that a late request has changed"},
+	{"torn", "", count, true, "records of transactions that a delayed request has ended"},
+	{"assigned", "member", count, false, "partitions that the group member reads"},
+	{"unowned", "", seconds, true, "how long a partition had no owner in its group, on average"},
+	{"reprocessed", "", count, true, "records that each group processed, minus all acknowledged " +
+		"records"},
 }
 
 // factText takes a fact apart: its name, what it is about, and when.
@@ -67,7 +76,7 @@ func parseFact(text string, s *schedule.Schedule, at time.Duration) (f Fact, err
 		return f, fmt.Errorf("there is no fact")
 	}
 	if f.kind = kindOf(m[1]); f.kind == nil {
-		return f, fmt.Errorf("no run has %q; there are: %s", m[1], kindNames())
+		return f, fmt.Errorf("no run has %q; the facts are: %s", m[1], kindNames())
 	}
 	if f.of, err = f.kind.parseOf(m[2], s); err != nil {
 		return f, err

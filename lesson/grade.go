@@ -48,7 +48,8 @@ func (l *Lesson) Grade(s *schedule.Schedule, limit Limit) (g Grade, err error) {
 	case g.Idle:
 		g.Why = append(g.Why, "nothing was changed")
 	case r.Verdict() == run.Violated: // a bug of the core, or more faults than its promises survive
-		g.Why = append(g.Why, "the cluster broke a promise, show it to your teacher: "+r.Reason())
+		g.Why = append(g.Why, "the cluster violated a guarantee, please show this to your "+
+			"teacher: "+r.Reason())
 	case r.Verdict() == run.Inconclusive:
 		g.Why = append(g.Why, "the run proves nothing: "+r.Reason())
 	}

@@ -19,23 +19,33 @@ func (s *Seen) Began(t scheduler.Instant) {
 
 // Acked implements run.Watcher.
 func (s *Seen) Acked(producer, records int, t scheduler.Instant) {
-	s.add("acked", fmt.Sprintf("writer %d", producer+1), t, int64(records))
+	s.add("acked", fmt.Sprintf("producer %d", producer+1), t, int64(records))
 }
 
 // Fetched implements run.Watcher.
 func (s *Seen) Fetched(consumer, records int, t scheduler.Instant) {
 	s.Watch.Fetched(consumer, records, t)
-	s.add("read", fmt.Sprintf("reader %d", consumer+1), t, int64(records))
+	s.add("read", fmt.Sprintf("consumer %d", consumer+1), t, int64(records))
 }
 
 // ProducerFailed implements run.Watcher.
 func (s *Seen) ProducerFailed(producer int, _ string, t scheduler.Instant) {
-	s.add("errors", fmt.Sprintf("writer %d", producer+1), t, 1)
+	s.add("errors", fmt.Sprintf("producer %d", producer+1), t, 1)
 }
 
 // ConsumerFailed implements run.Watcher.
 func (s *Seen) ConsumerFailed(consumer int, _ string, t scheduler.Instant) {
-	s.add("errors", fmt.Sprintf("reader %d", consumer+1), t, 1)
+	s.add("errors", fmt.Sprintf("consumer %d", consumer+1), t, 1)
+}
+
+// Owned implements run.Watcher.
+func (s *Seen) Owned(member, partition int, yes bool, t scheduler.Instant) {
+	s.Watch.Owned(member, partition, yes, t)
+	change := int64(-1)
+	if yes {
+		change = 1
+	}
+	s.add("assigned", fmt.Sprintf("member %d", member+1), t, change)
 }
 
 // Trace implements trace.Tracer.

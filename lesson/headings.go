@@ -3,10 +3,11 @@ package lesson
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/lockstep/lockstep/sim/schedule"
 )
 
 // headings are the words with which a line can begin, in the order of a lesson.
@@ -91,8 +92,8 @@ func (p *parser) parseOfStep(word, rest string) error {
 	}
 	switch {
 	case word == "look":
-		s.Look = strings.ToLower(rest)
-		return checkThing(s.Look, p.lesson.Schedule.Options.Cluster.Brokers)
+		s.Look = firstClient.Replace(synonyms.Replace(strings.ToLower(rest)))
+		return checkThing(s.Look, &p.lesson.Schedule.Options)
 	case word == "question":
 		return p.begin(&s.Question, rest)
 	case s.Question == "":
@@ -106,23 +107,23 @@ func (p *parser) parseOfStep(word, rest string) error {
 	return p.begin(&s.Answers[len(s.Answers)-1].Because, rest)
 }
 
-// broker is a broker by its number.
-var broker = regexp.MustCompile(`^broker ([1-9])$`)
-
-// checkThing finds what the page cannot point at.
-func checkThing(name string, brokers int) error {
+// checkThing rejects a name that the web UI cannot point at.
+func checkThing(name string, o *schedule.Options) error {
 	switch name {
-	case "writer", "reader", "tape", "settings":
+	case "producer", "consumer", "group", "timeline", "settings", "meters":
 		return nil
 	}
-	if m := broker.FindStringSubmatch(name); m != nil {
-		if n, _ := strconv.Atoi(m[1]); n <= brokers {
+	if m := numbered.FindStringSubmatch(name); m != nil && m[1] != "member" {
+		if n, err := strconv.Atoi(m[2]); err == nil && n <= countOf(m[1], o) {
 			return nil
 		}
 	}
-	return fmt.Errorf("the page has no %q: look at writer, reader, tape, settings or broker 1 to %d",
-		name, brokers)
+	return fmt.Errorf("the web UI has no %q: look at producer, consumer, group, timeline, "+
+		"settings, meters or broker 1 to %d", name, o.Cluster.Brokers)
 }
+
+// firstClient is how a lesson may name the clients that the web UI calls producer and consumer.
+var firstClient = strings.NewReplacer("producer 1", "producer", "consumer 1", "consumer")
 
 func (s *Step) check() error {
 	rights := 0
@@ -136,7 +137,7 @@ func (s *Step) check() error {
 	}
 	switch {
 	case s.Text == "" && s.Question == "":
-		return errors.New("says nothing")
+		return errors.New("has no text and no question")
 	case s.Question != "" && (len(s.Answers) < 2 || rights == 0):
 		return fmt.Errorf("has a question that needs two answers, and %q before one of them", "right:")
 	}

@@ -59,7 +59,7 @@ func (l Limit) watch(s *schedule.Schedule) (*Seen, error) {
 		runtime.GC() // the next run is not to pay for what this one had
 		return nil, why
 	case r.Verdict() == run.Broken:
-		return nil, fmt.Errorf("the simulator failed, show it to whoever teaches: %s", r.Bug)
+		return nil, fmt.Errorf("the simulator failed, please show this to your teacher: %s", r.Bug)
 	}
 	return seen, nil
 }
@@ -71,9 +71,11 @@ func (l Limit) exceeded(began time.Time) error {
 	case l.Interrupted != nil && l.Interrupted():
 		return errInterrupted
 	case l.Time > 0 && time.Since(began) > l.Time:
-		return fmt.Errorf("it asks for too much: its run was ended after %s", l.Time)
+		return fmt.Errorf("it is too expensive: its run was stopped at the time limit of %s",
+			l.Time)
 	case sample[0].Value.Uint64() > l.Memory && l.Memory > 0:
-		return fmt.Errorf("it asks for too much: its run was ended at %d MB of memory", l.Memory>>20)
+		return fmt.Errorf("it is too expensive: its run was stopped at the memory limit of %d MB",
+			l.Memory>>20)
 	}
 	return nil
 }
@@ -81,16 +83,19 @@ func (l Limit) exceeded(began time.Time) error {
 // checkSize refuses a schedule that costs too much before its run could be stopped.
 func checkSize(s *schedule.Schedule) error {
 	if len(s.Faults) > mostFaults {
-		return fmt.Errorf("it asks for too much: %d faults; %d are the most", len(s.Faults), mostFaults)
+		return fmt.Errorf("it is too expensive: %d faults; the limit is %d",
+			len(s.Faults), mostFaults)
 	}
 	for _, p := range s.Options.Producers {
 		if p.Records > mostRecords || p.Size > mostBytes/p.Records {
-			return fmt.Errorf("it asks for too much: batches of %d records of %d bytes", p.Records, p.Size)
+			return fmt.Errorf("it is too expensive: batches of %d records of %d bytes; the limit "+
+				"is %d records and %d bytes in all", p.Records, p.Size, mostRecords, mostBytes)
 		}
 	}
 	for _, t := range s.Options.Topics {
 		if t.Partitions > mostPartitions {
-			return fmt.Errorf("it asks for too much: %d partitions of topic %s", t.Partitions, t.Name)
+			return fmt.Errorf("it is too expensive: %d partitions of topic %s; the limit is %d",
+				t.Partitions, t.Name, mostPartitions)
 		}
 	}
 	return nil

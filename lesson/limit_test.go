@@ -22,8 +22,8 @@ func TestARunThatAsksForTooMuchIsEnded(t *testing.T) {
 		text  string
 		want  string
 	}{
-		{Limit{Time: 100 * time.Millisecond}, greedy, "its run was ended after 100ms"},
-		{Limit{Memory: 50 << 20, Time: 20 * time.Second}, greedy, "its run was ended at 50 MB of memory"},
+		{Limit{Time: 100 * time.Millisecond}, greedy, "the time limit of 100ms"},
+		{Limit{Memory: 50 << 20, Time: 20 * time.Second}, greedy, "the memory limit of 50 MB"},
 		{Limit{Interrupted: func() bool { return true }}, greedy, "interrupted"},
 		{Limit{}, strings.Replace(greedy, "size=10000", "size=100000000", 1), "batches of 100 records of 100000000 bytes"},
 		{Limit{}, strings.Replace(greedy, "partitions=1", "partitions=1000000", 1), "topic orders: 1000000 partitions"},

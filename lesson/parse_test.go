@@ -58,7 +58,7 @@ func TestALessonHasWhatItsFileSays(t *testing.T) {
 	if len(s.Answers) != 2 || s.Answers[0].Right || !s.Answers[1].Right || s.Answers[1].Because != "Yes, at {leader}." {
 		t.Errorf("%+v", s)
 	}
-	if k := l.Task; k.Text != "Do it." || k.Hint != "Think." || len(k.Change) != 2 || k.Goals[0].String() != "lost of writer 1 >= 1" {
+	if k := l.Task; k.Text != "Do it." || k.Hint != "Think." || len(k.Change) != 2 || k.Goals[0].String() != "lost of producer 1 >= 1" {
 		t.Errorf("%+v", k)
 	}
 	if b := l.Begin(7); b.Seed != 7 || b.Scenario != "lesson/small" || len(b.Faults) != 0 {
@@ -101,12 +101,12 @@ func TestErrorsNameTheLineAndTheCause(t *testing.T) {
 		{"lost = 0", "lost", `small, line 12: "lost" compares nothing`},
 		{"lost = 0", "lost = none", `small, line 12: "none" is no number`},
 		{"lost = 0", "lost at 3s = 0", "small, line 12: lost is known in the end only"},
-		{"lost = 0", "lost of writer 2 = 0", "small, line 12: there is no writer 2"},
+		{"lost = 0", "lost of writer 2 = 0", "small, line 12: there is no producer 2"},
 		{"lost = 0", "log end = 0", "small, line 12: log end needs a broker"},
 		{"lost = 0", "isr < 1", "small, line 12: isr can be = or !="},
 		{"at 2s:", "at noon:", `small, line 14: "noon" is no time`},
 		{"at 2s:", "at 12s:", "small, line 14: the run is over after 10s"},
-		{"look: Broker 1", "look: broker 4", `small, line 15: the page has no "broker 4"`},
+		{"look: Broker 1", "look: broker 4", `small, line 15: the web UI has no "broker 4"`},
 		{"{acked}", "{asked}", `small, line 17: {asked}: no run has "asked"`},
 		{"right: That.", "answer: That.", "small: the step at 2s has a question that needs two answers"},
 		{"because: No.\n", "", `small: the step at 2s has an answer without "because:"`},

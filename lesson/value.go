@@ -35,6 +35,9 @@ func (v Value) String() string {
 	case count:
 		return strconv.FormatFloat(v.number, 'f', -1, 64)
 	case seconds:
+		if ms := time.Duration(v.number).Round(time.Millisecond); ms > 0 && ms < time.Second {
+			return fmt.Sprintf("%d ms", ms.Milliseconds())
+		}
 		return strconv.FormatFloat(time.Duration(v.number).Seconds(), 'f', 1, 64) + " s"
 	case share:
 		return strconv.FormatFloat(100*v.number, 'f', 0, 64) + " %"

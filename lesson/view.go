@@ -69,7 +69,7 @@ func (l *Lesson) View(limit Limit) (*View, error) {
 		return nil, err
 	}
 	if len(p.Wrong) > 0 {
-		return nil, fmt.Errorf("its run does not show what it says: %s", strings.Join(p.Wrong, "; "))
+		return nil, fmt.Errorf("its run contradicts its text: %s", strings.Join(p.Wrong, "; "))
 	}
 	v := &View{ID: l.ID, Title: l.Title, Claim: p.Fill(l.Claim, atEnd), Schedule: l.Schedule.String()}
 	v.Rule = electionrule.Describe(l.ElectionRule())

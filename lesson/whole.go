@@ -17,11 +17,14 @@ func (s *Seen) atEnd(f Fact) Value {
 	if f.of != "" {
 		number = int(f.of[len(f.of)-1] - '1')
 	}
-	if strings.HasPrefix(f.of, "reader") {
+	if strings.HasPrefix(f.of, "consumer") {
 		if f.kind.name == "quiet" {
 			return lasting(s.quiet(f.of))
 		}
 		c := s.Consumer(number)
+		if f.kind.name == "stale reads" {
+			return Value{unit: share, number: c.StaleReads}
+		}
 		return clientValue(f.kind.name, c.Service, c.Stale)
 	}
 	if f.kind.of != "" {
@@ -32,8 +35,22 @@ func (s *Seen) atEnd(f Fact) Value {
 		return counted(len(s.schedule.Faults))
 	case "committed":
 		return counted(s.Result.Stats.Transactions.Committed)
+	case "unowned":
+		return lasting(s.Unowned())
+	case "reprocessed":
+		groups := int64(len(s.schedule.Options.Groups))
+		return counted(s.readByMembers() - groups*s.Result.Stats.Acked)
 	}
 	return counted(s.torn())
+}
+
+// readByMembers is how many records the members of all groups have processed.
+func (s *Seen) readByMembers() int64 {
+	read := s.Result.Stats.Read
+	for i := range s.schedule.Options.Consumers {
+		read -= s.Consumer(i).Read
+	}
+	return read
 }
 
 func (s *Seen) ofWriter(fact string, p measure.Producer) Value {

@@ -107,7 +107,7 @@ func (c *Class) claim(m *Mark) error {
 	owner := c.seeded(m.Seed)
 	switch {
 	case owner < 0:
-		return fmt.Errorf("its seed %d is nobody's: it does not come from a link of this class", m.Seed)
+		return fmt.Errorf("its seed %d belongs to no student of this class", m.Seed)
 	case m.student < 0:
 		m.student = owner
 	case m.student != owner && c.Students[m.student].Name != c.Students[owner].Name:

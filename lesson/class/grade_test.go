@@ -95,13 +95,13 @@ func TestEachStudentIsGradedAlone(t *testing.T) {
 		"Cem Öz":        {Invalid, "it is the task of Müller, Anna", "has the seed of Müller, Anna"},
 		"Dana":          {NotYet, "the goal is leaders of orders-0 = 1, and it is 2", ""},
 		"Eve":           {NotYet, "the run proves nothing", ""},
-		"Fay":           {Invalid, "it asks for too much", ""},
+		"Fay":           {Invalid, "it is too expensive", ""},
 		"Gil":           {Invalid, "it is no text", ""},
 		"Hal":           {Invalid, `topic min.isr is "1", not "2", and the task does not let you change it`, ""},
 		"=Ida":          {Passed, "", "same answer as"},
 		"Jo":            {NotYet, "nothing was changed; the goal is", ""},
 		"Kim":           {Missing, "", ""},
-		"who knows.txt": {Invalid, "its seed 3 is nobody's", ""},
+		"who knows.txt": {Invalid, "its seed 3 belongs to no student", ""},
 	} {
 		if m := got[name]; m.Outcome != want.outcome || !strings.HasPrefix(m.Why, want.why) || !strings.Contains(m.Note, want.note) {
 			t.Errorf("%s: %+v", name, m)
@@ -166,7 +166,7 @@ func TestWhoeverComesLaterGetsALinkAndTheOthersKeepTheirs(t *testing.T) {
 
 // The page has no file of a teacher's own lesson, so the link has it, but for the solution.
 func TestALinkHasALessonOfOnesOwn(t *testing.T) {
-	l, err := lesson.Parse("mine", strings.Replace(lesson.Find("3").Source, "What is a promise worth?", "Mine", 1))
+	l, err := lesson.Parse("mine", strings.Replace(lesson.Find("3").Source, lesson.Find("3").Title, "Mine", 1))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,10 +26,10 @@ type classFlags struct {
 	json, csv                   bool
 }
 
-const classUsage = `class new --lesson L --students FILE | class grade FOLDER
+const classUsage = `class new --lesson L --students FILE | class grade DIRECTORY
 
-  new     give each student a link with a seed of their own, and write them to a folder
-  grade   run what the students have put into that folder, and print who has solved the task
+  new     give each student a link with a seed of their own, and save them in a directory
+  grade   run the answers in that directory, and print which students have solved the task
 `
 
 func (p *program) class(args []string) int {
@@ -44,7 +44,8 @@ func (p *program) class(args []string) int {
 	case f.Arg(0) == "grade" && f.NArg() == 2:
 		return p.gradeClass(f.Arg(1), &o)
 	}
-	fmt.Fprintln(p.err, "lockstep: class takes new, with --lesson and --students, or grade and a folder; "+
+	fmt.Fprintln(p.err, "lockstep: class needs new with --lesson and --students, or grade with a "+
+		"directory; "+
 		"see lockstep class --help")
 	return exitUsage
 }
@@ -53,8 +54,9 @@ func (p *program) classFlags(o *classFlags) *pflag.FlagSet {
 	f := p.flags("class", classUsage)
 	f.StringVar(&o.lesson, "lesson", "", "new: a lesson's number or name, or a file of your own")
 	f.StringVar(&o.students, "students", "", "new: a list of names, one a line")
-	f.StringVar(&o.out, "out", "class", "new: the folder of the class; whoever is in it keeps their link")
-	f.StringVar(&o.page, "page", "", "new: the address of the page, which begins each link")
+	f.StringVar(&o.out, "out", "class", "new: the directory of the class; its students keep "+
+		"their links")
+	f.StringVar(&o.page, "page", "", "new: the address of the web UI, which begins each link")
 	f.Uint64Var(&o.seed, "seed", 0, "new: the first seed. Default: drawn")
 	f.DurationVar(&o.limit, "limit", lesson.DefaultLimit.Time, "grade: how long one run may take")
 	f.BoolVar(&o.csv, "csv", false, "print the table as CSV, for spreadsheets")
@@ -83,7 +85,7 @@ func (p *program) newClass(o *classFlags) int {
 	if err != nil {
 		return p.exitCode(p.failed(err))
 	}
-	fmt.Fprintf(p.err, "%s. Give each their link, and put what they hand in into the folder %s\n",
+	fmt.Fprintf(p.err, "%s. Give each their link, and put their answers into the directory %s\n",
 		sim.Count(len(c.Students), "student"), o.out)
 	rows := [][]string{{"student", "link"}}
 	for _, s := range c.Students {
@@ -119,7 +121,7 @@ func (o *classFlags) firstSeed() uint64 {
 func (p *program) gradeClass(folder string, o *classFlags) int {
 	c, err := class.Open(folder)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("%s is no folder that lockstep class new has made: %w", folder, err)
+		err = fmt.Errorf("%s is not a directory created by lockstep class new: %w", folder, err)
 	}
 	if err != nil {
 		return p.failed(err)

@@ -45,11 +45,11 @@ func TestAClassThatCannotBeMadeSaysWhy(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, args := range map[string][]string{ // order: each alone
-		"line 1 has 2 cells":       {"new", "--lesson", "3", "--students", list, "--out", dir},
-		"neither a lesson nor":     {"new", "--lesson", "none", "--students", "class_test.go", "--out", dir},
-		"no such file":             {"new", "--lesson", "3", "--students", filepath.Join(dir, "none")},
-		"is no folder that":        {"grade", dir},
-		"takes new, with --lesson": {"new", "--lesson", "3"},
+		"line 1 has 2 cells":      {"new", "--lesson", "3", "--students", list, "--out", dir},
+		"neither a lesson nor":    {"new", "--lesson", "none", "--students", "class_test.go", "--out", dir},
+		"no such file":            {"new", "--lesson", "3", "--students", filepath.Join(dir, "none")},
+		"is not a directory":      {"grade", dir},
+		"needs new with --lesson": {"new", "--lesson", "3"},
 	} {
 		if code, _, err := call(append([]string{"class"}, args...)...); code != exitUsage || !strings.Contains(err, want) {
 			t.Errorf("%v: exit code %d: %s", args, code, err)

@@ -8,12 +8,13 @@ import (
 	"github.com/lockstep/lockstep/internal/textfile"
 	"github.com/lockstep/lockstep/lesson"
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/table"
 )
 
 const lessonUsage = `lesson [--all | LESSON...]
 
-Without a lesson it lists those there are. A lesson is a number, a name or a file of your own: it is run, and
-what it says is compared with what the run shows. What is wrong is named, and the exit code is 1.
+Without arguments, lists the lessons. LESSON is a number, a name or a file of your own. The command
+runs it, prints it, and checks its statements against the run. If one is false, the exit code is 1.
 `
 
 // playedLesson is a lesson that was run, in JSON.
@@ -29,8 +30,8 @@ type playedLesson struct {
 func (p *program) lesson(args []string) int {
 	f := p.flags("lesson", lessonUsage)
 	all := f.Bool("all", false, "run all lessons")
-	facts := f.Bool("facts", false, "list what a lesson can ask of its run")
-	asJSON := f.Bool("json", false, "print the answer as JSON")
+	facts := f.Bool("facts", false, "list the facts that a lesson can use")
+	asJSON := f.Bool("json", false, "print the result as JSON")
 	if code, ended := parse(f, args); ended {
 		return code
 	}
@@ -129,7 +130,7 @@ func (p *program) listFacts(asJSON bool) int {
 		return exitOK
 	}
 	for _, f := range facts {
-		fmt.Fprintf(p.out, "  %-16s %s\n", f.Name, f.Doc)
+		table.Paragraph(p.out, fmt.Sprintf("  %-16s ", f.Name), f.Doc)
 	}
 	return exitOK
 }

@@ -36,7 +36,9 @@ func TestTablesFitTheTerminal(t *testing.T) {
 	t.Setenv("COLUMNS", strconv.Itoa(columns))
 	for _, command := range [][]string{
 		{"help"}, {"promises"}, {"promises", "--excuses"}, {"promises", "--checkers"}, {"faults"},
-		{"lesson"},
+		{"lesson"}, {"lesson", "--facts"}, {"lesson", "cap"}, {"experiment", "--help"},
+		{"experiment", "racks", "--seeds", "1"},
+		{"experiment", "availability", "--seeds", "1", "--rows", "rf3-isr2-one-clean$"},
 		{"fuzz", "--seeds", "2", "--no-canary", "--details", "--buggify", "--coverage"},
 	} {
 		code, out, stderr := call(command...)
