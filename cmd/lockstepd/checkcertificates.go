@@ -33,6 +33,11 @@ func checkCertificates(cfg *config.Config, now time.Time) (warnings []string, er
 			}
 		}
 	}
+	if name := cfg.ControllerListener(); !cfg.Controller && cfg.Protocol(name).TLS() {
+		if _, failed := certificates.Read(cfg.TLSSettings(name, config.Dynamic{})); failed != nil {
+			err = errors.Join(err, fmt.Errorf("listener %s: %w", name, failed))
+		}
+	}
 	_, oauth := tokens.NewNode(cfg) // reads the provider's truststore and the key of assertions
 	return warnings, errors.Join(err, oauth)
 }

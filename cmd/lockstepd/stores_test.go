@@ -96,3 +96,16 @@ func TestClientWithoutPermissionLearnsNothingAboutStores(t *testing.T) {
 		t.Error(said)
 	}
 }
+
+func TestCheckReadsTheStoresWithWhichABrokerConnectsToControllers(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	write(t, filepath.Join(dir, "server.properties"), "node.id=2\nprocess.roles=broker\n"+
+		"listeners=PLAINTEXT://127.0.0.1:0\ncontroller.listener.names=CONTROLLER\n"+
+		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SSL\n"+
+		"controller.quorum.voters=1@127.0.0.1:9093\nssl.truststore.location=missing.pem\n")
+	code, out := runCommand(t, dir, "check", "server.properties")
+	if code == 0 || !strings.Contains(out, "listener CONTROLLER: ssl.truststore.location") {
+		t.Errorf("exit code %d: %s", code, out)
+	}
+}
