@@ -1,8 +1,8 @@
 package main
 
 import (
-	"bufio"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -43,7 +43,7 @@ type memoryReport struct {
 // measureMemory puts each of memoryLoads on a fresh node, while another client produces. It fails
 // if the node exceeds its budget or that client's 99th percentile exceeds p99Goal.
 func measureMemory(ctx context.Context, o *options, dir string) error {
-	binary, err := buildLockstepd(dir)
+	program, err := buildLockstepd(dir)
 	if err != nil {
 		return err
 	}
@@ -55,7 +55,7 @@ func measureMemory(ctx context.Context, o *options, dir string) error {
 		}
 		fmt.Fprintln(os.Stderr, l.name)
 		err := within(ctx, o.timeout, func(ctx context.Context) error {
-			m, err := l.measure(ctx, binary, dir, o.memory)
+			m, err := l.measure(ctx, program, dir, o.memory)
 			r.Results = append(r.Results, m)
 			if m.PeakMiB >= o.memory || m.P99Ms >= p99Goal {
 				missed = append(missed, fmt.Errorf("%s: the goal is below %d MiB and %d ms", l.name, o.memory, p99Goal))
@@ -70,9 +70,9 @@ func measureMemory(ctx context.Context, o *options, dir string) error {
 	return errors.Join(append(missed, write(o.out, &r))...)
 }
 
-func (l memoryLoad) measure(ctx context.Context, binary, dir string, budgetMiB int) (underLoad, error) {
+func (l memoryLoad) measure(ctx context.Context, program, dir string, budgetMiB int) (underLoad, error) {
 	m := underLoad{Load: l.name}
-	p, t, err := startWithBudget(ctx, binary, dir, budgetMiB)
+	p, t, err := startWithBudget(ctx, program, dir, budgetMiB)
 	if err != nil {
 		return m, err
 	}
@@ -83,11 +83,16 @@ func (l memoryLoad) measure(ctx context.Context, binary, dir string, budgetMiB i
 	if err != nil {
 		return m, err
 	}
+	other, err := connect(ctx, t.open)
+	if err != nil {
+		return m, err
+	}
+	defer other.Close()
 	loading, stop := context.WithTimeout(ctx, memoryLoadTime)
 	defer stop()
 	ended := make(chan struct{})
 	go func() { run(loading); close(ended) }()
-	took, err := probe(ctx, t.open)
+	took, err := probe(other)
 	<-ended
 	if err != nil {
 		return m, fmt.Errorf("the other client failed: %w", err)
@@ -102,7 +107,7 @@ func (l memoryLoad) measure(ctx context.Context, binary, dir string, budgetMiB i
 // one user, who has no ACL.
 type target struct{ open, sasl string }
 
-func startWithBudget(ctx context.Context, binary, dir string, mib int) (*process, target, error) {
+func startWithBudget(ctx context.Context, program, dir string, mib int) (*process, target, error) {
 	port, err := freePorts(2)
 	if err != nil {
 		return nil, target{}, err
@@ -123,7 +128,7 @@ func startWithBudget(ctx context.Context, binary, dir string, mib int) (*process
 	}
 	p := &process{}
 	if p.dir, err = os.MkdirTemp(dir, "data-"); err == nil {
-		err = p.startLockstepd(ctx, binary, 1, flags...)
+		err = p.startLockstepd(ctx, program, 1, flags...)
 	}
 	if err != nil {
 		p.stop()
@@ -133,20 +138,21 @@ func startWithBudget(ctx context.Context, binary, dir string, mib int) (*process
 
 // probe produces 1 KiB at a steady rate. It measures from when each request was due, so a pause of
 // the node counts for every request that it delays.
-func probe(ctx context.Context, addr string) (took []time.Duration, err error) {
-	c, err := connect(ctx, addr)
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
+func probe(c net.Conn) (took []time.Duration, err error) {
 	frame, _ := produceFrame(row{Size: 1 << 10, Acks: 1})
-	r, began := bufio.NewReader(c), time.Now()
+	response, began := make([]byte, 1<<10), time.Now()
 	for at := time.Duration(0); at < memoryLoadTime; at += probeInterval {
 		time.Sleep(time.Until(began.Add(at)))
 		if _, err := c.Write(frame); err != nil {
 			return nil, err
 		}
-		checkProduced(readAnswer(r))
+		if _, err := io.ReadFull(c, response[:4]); err != nil {
+			return nil, err
+		}
+		if _, err := io.ReadFull(c, response[:binary.BigEndian.Uint32(response)]); err != nil {
+			return nil, err
+		}
+		checkProduced(response)
 		took = append(took, time.Since(began.Add(at)))
 	}
 	return took, nil

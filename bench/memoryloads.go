@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"net"
 	"sync"
@@ -35,6 +36,9 @@ var memoryLoads = []memoryLoad{
 	{"denied group names of 32 kB", deniedNames},
 	{"500 clients that read no responses", unreadResponses},
 	{"abandoned long polls", abandonedPolls},
+	{"200 producers of 1 MB batches", largeBatches},
+	{"100 producers of batches that decompress to 64 MB", compressedBatches},
+	{"4,000 idle connections", idleConnections},
 }
 
 // clients is connections that each repeat a step. One that fails connects again.
@@ -201,6 +205,39 @@ func abandonedPolls(_ context.Context, t target) (func(context.Context), error) 
 		}
 		return io.EOF
 	}}.run, nil
+}
+
+// produceTo is a Produce for a partition that is not the other client's.
+func produceTo(batch []byte) []byte {
+	partitions := []kmsg.ProduceRequestTopicPartition{{Partition: 1, Records: batch}}
+	topics := []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: partitions}}
+	return frameOf(&kmsg.ProduceRequest{Version: 9, Acks: 1, TimeoutMillis: 30_000, Topics: topics})
+}
+
+func largeBatches(_ context.Context, t target) (func(context.Context), error) {
+	step := exchange(produceTo(rawBatch(1_000_000)))
+	return clients{count: 200, addr: t.open, pause: time.Second, step: step}.run, nil
+}
+
+func compressedBatches(_ context.Context, t target) (func(context.Context), error) {
+	const header, attributesAt = 61, 22
+	plain := rawBatch(64_000_000)
+	compressor, err := kgo.DefaultCompressor(kgo.ZstdCompression())
+	if err != nil {
+		return nil, err
+	}
+	records, codec := compressor.Compress(new(bytes.Buffer), plain[header:])
+	batch := append(plain[:header:header], records...)
+	batch[attributesAt] = byte(codec)
+	binary.BigEndian.PutUint32(batch[8:], uint32(len(batch)-12))
+	binary.BigEndian.PutUint32(batch[17:], crc32.Checksum(batch[batchBodyFrom:], castagnoli))
+	step := exchange(produceTo(batch))
+	return clients{count: 100, addr: t.open, pause: time.Second, step: step}.run, nil
+}
+
+func idleConnections(_ context.Context, t target) (func(context.Context), error) {
+	step := exchange(frameOf(&kmsg.ApiVersionsRequest{}))
+	return clients{count: 4000, addr: t.open, pause: time.Minute, step: step}.run, nil
 }
 
 // longPoll is a Fetch that waits five minutes on all partitions but that of the other client.

@@ -13,6 +13,9 @@ import (
 func (b *Broker) cleanerConfig() storage.CleanerConfig {
 	c := b.cfg.Cleaner(b.dynamicConfig())
 	cleaner := storage.CleanerConfig{DedupeBufferBytes: c.DedupeBufferBytes, LoadPercent: c.LoadPercent, IOBufferBytes: c.IOBufferBytes}
+	if limit := b.env.Memory.CleanerKeys; limit > 0 {
+		cleaner.DedupeBufferBytes = min(cleaner.DedupeBufferBytes, limit)
+	}
 	if c.Enabled {
 		cleaner.Backoff = c.Backoff
 	}

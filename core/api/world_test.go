@@ -33,12 +33,13 @@ const (
 // cluster is brokers in the virtual world, and clients that speak bytes to them.
 type cluster struct {
 	testing.TB
-	world  *virtual.World
-	net    *simnet.Net
-	nodes  []*node    // node n is at n-1
-	hosts  int32      // of clients so far
-	most   int        // Env.MaxConnections of nodes that start from now on
-	memory env.Memory // likewise
+	world     *virtual.World
+	net       *simnet.Net
+	nodes     []*node    // node n is at n-1
+	hosts     int32      // of clients so far
+	most      int        // Env.MaxConnections of nodes that start from now on
+	memory    env.Memory // likewise
+	hasBudget bool       // likewise: their connections are network.Budgeted
 	// What nodes find at their stopwatches, and how much more at the next look; 0: 20 µs.
 	worked, slowness time.Duration
 }
@@ -54,6 +55,8 @@ type node struct {
 	broker *core.Broker
 	events []event.Event
 	levels levels
+
+	accepted []*budgetedConn // if the cluster hasBudget
 }
 
 // levels are those of a node's loggers. One without a level has that of root.
@@ -197,7 +200,7 @@ func (c *cluster) env(n *node) env.Env {
 		disks = append(disks, d)
 	}
 	return env.Env{
-		Loop: n.loop, Disk: n.disk, Disks: disks, Net: n.host, Event: n, MaxConnections: c.most, Tokens: signatures{n.loop},
+		Loop: n.loop, Disk: n.disk, Disks: disks, Net: c.networkOf(n), Event: n, MaxConnections: c.most, Tokens: signatures{n.loop},
 		Loggers: n.levels, OwnTokens: ownTokens{n.loop}, Stopwatch: c.stopwatch, Memory: c.memory,
 		Rand: func(purpose string) *rand.Rand { return virtual.Rand(1, fmt.Sprint(n.id, "/", n.starts, purpose)) },
 	}

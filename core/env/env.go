@@ -48,6 +48,7 @@ type Memory struct {
 	RecentBatches int64 // frames that logs keep for their followers
 	FetchSessions int64
 	WaitingPolls  int64 // Fetch and ShareFetch requests of consumers that wait for records
+	CleanerKeys   int64 // lowers log.cleaner.dedupe.buffer.size
 	// LimitsConnections says that Env.MaxConnections comes from the budget, not from open files.
 	LimitsConnections bool
 }

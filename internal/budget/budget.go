@@ -14,8 +14,8 @@ const Minimum = 64 << 20
 
 // Budget is the memory of one node.
 //
-// The shares add up to less than HeapLimit. The rest of the heap is for the state of partitions,
-// groups and metadata, and for garbage.
+// The shares, the caches and the connections add up to less than HeapLimit. What they do not use
+// is for the state of partitions, groups and metadata, for compaction, and for garbage.
 type Budget struct {
 	Total   int64
 	classes [3]Class // by network.Class
@@ -27,6 +27,7 @@ type Budget struct {
 	RecentBatches int64
 	FetchSessions int64
 	WaitingPolls  int64
+	CleanerKeys   int64
 	Connections   int
 }
 
@@ -56,13 +57,16 @@ func New(total, maxQueued int64) *Budget {
 	}
 	clients.Decoded.largest = part(24)
 	// A broker forwards requests of any legal size, and has no way to make them smaller.
-	nodes.Received.largest, nodes.Decoded.largest = math.MaxInt64, math.MaxInt64
+	for _, s := range []*Share{nodes.Received, nodes.Decoded, nodes.Responses} {
+		s.largest = math.MaxInt64
+	}
 	b := &Budget{
 		Total:         total,
 		Buffers:       share("buffers", 4),
 		RecentBatches: part(8),
 		FetchSessions: part(4),
 		WaitingPolls:  min(clients.Received.limit, clients.Decoded.limit) / 2,
+		CleanerKeys:   part(8),
 		Connections:   int(part(16) / connectionCost),
 	}
 	b.classes[network.Client], b.classes[network.Node] = clients, nodes

@@ -88,7 +88,11 @@ func (s *Share) IsFull() bool { return s.used.Load() >= s.limit }
 
 // Admits reports whether n bytes that are allocated already, a response, may stay in memory.
 func (s *Share) Admits(n int64) bool {
-	return !s.IsFull() || n <= s.limit/32 && s.used.Load() < 2*s.limit
+	used := s.used.Load()
+	if s.largest > s.limit {
+		return used < 4*s.limit // the responses to followers mostly refer to the same batches
+	}
+	return used < s.limit || n <= s.limit/32 && used < 2*s.limit
 }
 
 // Add counts n bytes that cannot wait, or returns them if n is negative. It wakes no waiter, so it
@@ -175,7 +179,8 @@ func (h *Holding) TryTake(n int64) bool {
 }
 
 // Take waits until it has taken n bytes. It returns false, with nothing taken, if ctx ends first.
-func (h *Holding) Take(ctx context.Context, n int64) bool {
+// It calls queued once HasWaiters counts this request.
+func (h *Holding) Take(ctx context.Context, n int64, queued func()) bool {
 	w := &waiter{holding: h, n: n, granted: make(chan struct{})}
 	h.waits.Store(true)
 	defer h.waits.Store(false)
@@ -183,6 +188,7 @@ func (h *Holding) Take(ctx context.Context, n int64) bool {
 	h.waiters = append(h.waiters, w)
 	h.grant()
 	h.mu.Unlock()
+	queued()
 	select {
 	case <-w.granted:
 		return true

@@ -12,11 +12,9 @@ const mib = 1 << 20
 
 // takeLater returns when h waits for n bytes. The channel gets the result.
 func takeLater(ctx context.Context, h *Holding, n int64) <-chan bool {
-	before, result := h.Usage().Waiting, make(chan bool, 1)
-	go func() { result <- h.Take(ctx, n) }()
-	for h.Usage().Waiting == before {
-		runtime.Gosched()
-	}
+	queued, result := make(chan struct{}), make(chan bool, 1)
+	go func() { result <- h.Take(ctx, n, func() { close(queued) }) }()
+	<-queued
 	return result
 }
 
@@ -74,7 +72,7 @@ func TestConcurrentRequestsAllFinishWithinTheLimit(t *testing.T) {
 			for range 2000 {
 				n := 1 + random.Int64N(mib>>random.IntN(12))
 				if !h.TryTake(n) {
-					h.Take(t.Context(), n)
+					h.Take(t.Context(), n, func() {})
 				}
 				if used := s.used.Load(); used > mib+mib/4 {
 					t.Errorf("%d bytes are in use", used)

@@ -50,6 +50,6 @@ func (m processMemory) describe(b *budget.Budget, connections int) string {
 func coreMemory(b *budget.Budget, files *openFiles) env.Memory {
 	return env.Memory{
 		RecentBatches: b.RecentBatches, FetchSessions: b.FetchSessions, WaitingPolls: b.WaitingPolls,
-		LimitsConnections: b.Connections < files.connections,
+		CleanerKeys: b.CleanerKeys, LimitsConnections: b.Connections < files.connections,
 	}
 }

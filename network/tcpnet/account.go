@@ -127,11 +127,10 @@ func (r *reservation) take(h *budget.Holding, n int64) error {
 		return nil
 	}
 	r.deliver()
-	r.conn.net.watchdog.alert()
 	ctx, cancel := context.WithTimeout(r.conn.ctx, maxMemoryWait)
 	defer cancel()
 	switch {
-	case h.Take(ctx, n):
+	case h.Take(ctx, n, r.conn.net.watchdog.alert):
 		return nil
 	case r.conn.ctx.Err() != nil:
 		return network.ErrClosed

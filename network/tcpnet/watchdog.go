@@ -29,7 +29,7 @@ func (w *watchdog) now() int64 { return int64(time.Since(w.began)) }
 // deadline is when a connection that makes progress now counts as stalled.
 func (w *watchdog) deadline() int64 { return w.now() + int64(w.net.opts.StallTimeout) }
 
-// alert says that a share is full, or is about to have a waiter.
+// alert says that a share is full, or has a waiter.
 func (w *watchdog) alert() {
 	select {
 	case w.wake <- struct{}{}:
@@ -88,7 +88,7 @@ func (c *conn) stalledIn(now int64) (share *budget.Share, why string) {
 			return h.Share, unread
 		case c.paused:
 			if c.pausedFor++; c.pausedFor > pausedChecks {
-				return h.Share, "the client is throttled and its requests hold memory that others wait for"
+				return h.Share, "the connection is throttled or waits for replication while others wait"
 			}
 		}
 	}
