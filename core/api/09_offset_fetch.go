@@ -32,8 +32,9 @@ func (k *call) offsetFetch() {
 
 func offsetFetchAPI() descriptor {
 	return descriptor{
-		handle: (*call).offsetFetch,
-		needs:  access{auth.GroupResource: auth.Describe, auth.TopicResource: auth.Describe},
+		handle:       (*call).offsetFetch,
+		mergeRepeats: merging(mergeOffsetFetch),
+		needs:        access{auth.GroupResource: auth.Describe, auth.TopicResource: auth.Describe},
 	}
 }
 
@@ -173,4 +174,23 @@ func fetchAnswer(req *kmsg.OffsetFetchRequest, groups []kmsg.OffsetFetchResponse
 		resp.Topics = append(resp.Topics, told)
 	}
 	return resp
+}
+
+func mergeOffsetFetch(req *kmsg.OffsetFetchRequest) {
+	type (
+		oldTopic = kmsg.OffsetFetchRequestTopic
+		group    = kmsg.OffsetFetchRequestGroup
+		topic    = kmsg.OffsetFetchRequestGroupTopic
+	)
+	req.Topics = mergeTopics(req.Topics,
+		func(t *oldTopic) string { return t.Topic },
+		func(t *oldTopic) *[]int32 { return &t.Partitions })
+	req.Groups = mergeGroups(req.Groups,
+		func(g *group) string { return g.Group },
+		func(g *group) *[]topic { return &g.Topics })
+	for i := range req.Groups {
+		req.Groups[i].Topics = mergeTopics(req.Groups[i].Topics,
+			func(t *topic) topicRef { return topicRef{id: t.TopicID, name: t.Topic} },
+			func(t *topic) *[]int32 { return &t.Partitions })
+	}
 }

@@ -33,8 +33,9 @@ func (k *call) deleteRecords() {
 
 func deleteRecordsAPI() descriptor {
 	return descriptor{
-		handle: (*call).deleteRecords,
-		needs:  access{auth.TopicResource: auth.Delete},
+		handle:       (*call).deleteRecords,
+		mergeRepeats: merging(mergeDeleteRecords),
+		needs:        access{auth.TopicResource: auth.Delete},
 	}
 }
 
@@ -65,5 +66,21 @@ func (d *deleteRecordsCall) delete(topic string, asked *kmsg.DeleteRecordsReques
 func (d *deleteRecordsCall) finish() {
 	if d.open--; d.open == 0 {
 		d.reply(&d.resp)
+	}
+}
+
+// mergeDeleteRecords keeps the last offset of a repeated partition.
+func mergeDeleteRecords(req *kmsg.DeleteRecordsRequest) {
+	type (
+		topic     = kmsg.DeleteRecordsRequestTopic
+		partition = kmsg.DeleteRecordsRequestTopicPartition
+	)
+	req.Topics = mergeNested(req.Topics,
+		func(t *topic) string { return t.Topic },
+		func(t *topic) *[]partition { return &t.Partitions })
+	for i := range req.Topics {
+		req.Topics[i].Partitions = mergeBy(req.Topics[i].Partitions,
+			func(p *partition) int32 { return p.Partition },
+			func(kept, repeat *partition) { kept.Offset = repeat.Offset })
 	}
 }

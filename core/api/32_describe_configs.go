@@ -21,15 +21,20 @@ func (k *call) describeConfigs() {
 	req := k.req.Body.(*kmsg.DescribeConfigsRequest)
 	resp := kmsg.NewPtrDescribeConfigsResponse()
 	unknown := slices.IndexFunc(req.Resources, func(r kmsg.DescribeConfigsRequestResource) bool { return !isConfigResource(r.ResourceType) })
-	left := maxDescribed
+	var topics, others int // configs so far
 	seen := make(map[configResource]bool, len(req.Resources))
 	for i := range req.Resources {
 		asked := &req.Resources[i]
 		// Each is answered once: the answer is a thousand times the size of the question.
 		if r := (configResource{asked.ResourceType, asked.ResourceName}); !seen[r] {
 			seen[r] = true
-			resp.Resources = append(resp.Resources, k.describeResource(req, asked, left, unknown >= 0))
-			left -= len(resp.Resources[len(resp.Resources)-1].Configs)
+			described, limit := &others, maxDescribed
+			if r.kind == kmsg.ConfigResourceTypeTopic {
+				described, limit = &topics, maxDescribedOfTopics
+			}
+			told := k.describeResource(req, asked, *described, limit, unknown >= 0)
+			resp.Resources = append(resp.Resources, told)
+			*described += len(told.Configs)
 		}
 	}
 	k.reply(resp)
@@ -46,8 +51,12 @@ func describeConfigsAPI() descriptor {
 	}
 }
 
-// maxDescribed bounds the configs in one answer: every name is that of a group, or of a subscription.
-const maxDescribed = 50_000
+// Bounds of the configs in one response. MirrorMaker describes all topics at once. The bound of other
+// resources is lower, because any name is valid for a group or a metrics subscription.
+const (
+	maxDescribedOfTopics = 500_000
+	maxDescribed         = 50_000
+)
 
 type configResource struct {
 	kind kmsg.ConfigResourceType
@@ -63,17 +72,24 @@ func isConfigResource(kind kmsg.ConfigResourceType) bool {
 }
 
 // describeResource answers for one resource, if there is something left that may be told. One of a type that is unknown spoils the whole request.
-func (k *call) describeResource(req *kmsg.DescribeConfigsRequest, asked *kmsg.DescribeConfigsRequestResource, left int, spoilt bool) kmsg.DescribeConfigsResponseResource {
+func (k *call) describeResource(
+	req *kmsg.DescribeConfigsRequest, asked *kmsg.DescribeConfigsRequestResource,
+	described, limit int, spoilt bool,
+) kmsg.DescribeConfigsResponseResource {
 	told := kmsg.NewDescribeConfigsResponseResource()
 	told.ResourceType, told.ResourceName = asked.ResourceType, asked.ResourceName
-	d := describer{req: req, asked: asked}
+	d := describer{req: req, asked: asked, names: map[string]bool{}}
+	for _, name := range asked.ConfigNames {
+		d.names[name] = true
+	}
 	err := error(kerr.InvalidRequest)
 	switch {
 	case spoilt:
 	case k.configsRefusal(asked.ResourceType, asked.ResourceName) != nil:
 		err = k.configsRefusal(asked.ResourceType, asked.ResourceName)
-	case left <= 0:
-		err = fmt.Errorf("too many resources in one request: %w", kerr.PolicyViolation)
+	case described >= limit:
+		err = fmt.Errorf("the response has reached its limit of %d configs; describe fewer resources: %w",
+			limit, kerr.PolicyViolation)
 	default:
 		err = d.describe(k.server)
 	}
@@ -111,6 +127,7 @@ func (k *call) configsRefusal(kind kmsg.ConfigResourceType, name string) error {
 type describer struct {
 	req     *kmsg.DescribeConfigsRequest
 	asked   *kmsg.DescribeConfigsRequestResource
+	names   map[string]bool // asked.ConfigNames
 	configs []kmsg.DescribeConfigsResponseResourceConfig
 }
 
@@ -249,7 +266,7 @@ func (d *describer) group(s *Server) {
 
 // wants reports whether a key was asked for: all are if none is named.
 func (d *describer) wants(key string) bool {
-	return len(d.asked.ConfigNames) == 0 || slices.Contains(d.asked.ConfigNames, key)
+	return len(d.asked.ConfigNames) == 0 || d.names[key]
 }
 
 func (d *describer) add(key *config.Key, value *string, chain []config.Entry, readOnly bool) {

@@ -20,8 +20,12 @@ func (k *call) describeDelegationToken() {
 	case secret == "":
 		resp.ErrorCode = kerr.DelegationTokenAuthDisabled.Code
 	default:
+		owners := map[string]bool{}
+		for _, o := range req.Owners {
+			owners[auth.Principal{Type: o.PrincipalType, Name: o.PrincipalName}.String()] = true
+		}
 		k.server.Image().DelegationTokens(func(t *metadata.DelegationTokenRecord) bool {
-			if isAskedFor(t, req.Owners) && k.maySee(t) {
+			if (req.Owners == nil || isOfAny(t, owners)) && k.maySee(t) {
 				resp.TokenDetails = append(resp.TokenDetails, describedToken(t, secret))
 			}
 			return true
@@ -40,11 +44,10 @@ func describeDelegationTokenAPI() descriptor {
 	}
 }
 
-// isAskedFor: without a list all tokens are.
-func isAskedFor(t *metadata.DelegationTokenRecord, owners []kmsg.DescribeDelegationTokenRequestOwner) bool {
-	return owners == nil || slices.ContainsFunc(owners, func(o kmsg.DescribeDelegationTokenRequestOwner) bool {
-		return isOf(t, auth.Principal{Type: o.PrincipalType, Name: o.PrincipalName}.String())
-	})
+// isOfAny is isOf for a set of principals.
+func isOfAny(t *metadata.DelegationTokenRecord, principals map[string]bool) bool {
+	return principals[t.Owner] || principals[t.Requester] ||
+		slices.ContainsFunc(t.Renewers, func(renewer string) bool { return principals[renewer] })
 }
 
 // isOf reports whether a principal owns a token, has asked for it, or may renew it.

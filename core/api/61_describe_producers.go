@@ -27,8 +27,9 @@ func (k *call) describeProducers() {
 
 func describeProducersAPI() descriptor {
 	return descriptor{
-		handle: (*call).describeProducers,
-		needs:  access{auth.TopicResource: auth.Read},
+		handle:       (*call).describeProducers,
+		mergeRepeats: merging(mergeDescribeProducers),
+		needs:        access{auth.TopicResource: auth.Read},
 	}
 }
 
@@ -60,4 +61,10 @@ func (k *call) producersOf(id event.Partition) ([]storage.ProducerState, error) 
 		return nil, kerr.TopicAuthorizationFailed
 	}
 	return k.server.Replicas.Producers(id)
+}
+
+func mergeDescribeProducers(req *kmsg.DescribeProducersRequest) {
+	req.Topics = mergeTopics(req.Topics,
+		func(t *kmsg.DescribeProducersRequestTopic) string { return t.Topic },
+		func(t *kmsg.DescribeProducersRequestTopic) *[]int32 { return &t.Partitions })
 }

@@ -39,7 +39,8 @@ func (k *call) describeTransactions() {
 
 func describeTransactionsAPI() descriptor {
 	return descriptor{
-		handle: (*call).describeTransactions,
+		handle:       (*call).describeTransactions,
+		mergeRepeats: merging(mergeDescribeTransactions),
 		needs: access{
 			auth.TransactionalIDResource: auth.Describe,
 			auth.TopicResource:           auth.Describe,
@@ -64,4 +65,8 @@ func describedTransaction(id string, d *txn.Description, err error) kmsg.Describ
 		last.Partitions = append(last.Partitions, p.Index)
 	}
 	return told
+}
+
+func mergeDescribeTransactions(req *kmsg.DescribeTransactionsRequest) {
+	req.TransactionalIDs = mergeBy(req.TransactionalIDs, itself, nil)
 }

@@ -34,8 +34,9 @@ func (k *call) readShareGroupState() {
 
 func readShareGroupStateAPI() descriptor {
 	return descriptor{
-		handle: (*call).readShareGroupState,
-		needs:  isAmongBrokers,
+		handle:       (*call).readShareGroupState,
+		mergeRepeats: merging(mergeReadShareGroupState),
+		needs:        isAmongBrokers,
 		refuse: refusing(func(
 			req *kmsg.ReadShareGroupStateRequest, resp *kmsg.ReadShareGroupStateResponse, err *kerr.Error,
 		) {
@@ -59,5 +60,21 @@ func tellShareState(to *kmsg.ReadShareGroupStateResponseTopicPartition, s *share
 		x := kmsg.NewReadShareGroupStateResponseTopicPartitionStateBatch()
 		x.FirstOffset, x.LastOffset, x.DeliveryState, x.DeliveryCount = b.First, b.Last, int8(b.Delivery), b.Count
 		to.StateBatches = append(to.StateBatches, x)
+	}
+}
+
+// mergeReadShareGroupState keeps the highest leader epoch of a repeated partition.
+func mergeReadShareGroupState(req *kmsg.ReadShareGroupStateRequest) {
+	type (
+		topic     = kmsg.ReadShareGroupStateRequestTopic
+		partition = kmsg.ReadShareGroupStateRequestTopicPartition
+	)
+	req.Topics = mergeNested(req.Topics,
+		func(t *topic) [16]byte { return t.TopicID },
+		func(t *topic) *[]partition { return &t.Partitions })
+	for i := range req.Topics {
+		req.Topics[i].Partitions = mergeBy(req.Topics[i].Partitions,
+			func(p *partition) int32 { return p.Partition },
+			func(kept, repeat *partition) { kept.LeaderEpoch = max(kept.LeaderEpoch, repeat.LeaderEpoch) })
 	}
 }

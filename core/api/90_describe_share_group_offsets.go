@@ -29,8 +29,9 @@ func (k *call) describeShareGroupOffsets() {
 
 func describeShareGroupOffsetsAPI() descriptor {
 	return descriptor{
-		handle: (*call).describeShareGroupOffsets,
-		needs:  access{auth.GroupResource: auth.Describe, auth.TopicResource: auth.Describe},
+		handle:       (*call).describeShareGroupOffsets,
+		mergeRepeats: merging(mergeDescribeShareGroupOffsets),
+		needs:        access{auth.GroupResource: auth.Describe, auth.TopicResource: auth.Describe},
 	}
 }
 
@@ -151,4 +152,19 @@ func (s *Server) latestOffset(id event.Partition, done func(int64, error)) {
 		answer := &r.Topics[0].Partitions[0]
 		done(answer.Offset, kerr.ErrorForCode(answer.ErrorCode))
 	})
+}
+
+func mergeDescribeShareGroupOffsets(req *kmsg.DescribeShareGroupOffsetsRequest) {
+	type (
+		group = kmsg.DescribeShareGroupOffsetsRequestGroup
+		topic = kmsg.DescribeShareGroupOffsetsRequestGroupTopic
+	)
+	req.Groups = mergeGroups(req.Groups,
+		func(g *group) string { return g.GroupID },
+		func(g *group) *[]topic { return &g.Topics })
+	for i := range req.Groups {
+		req.Groups[i].Topics = mergeTopics(req.Groups[i].Topics,
+			func(t *topic) string { return t.Topic },
+			func(t *topic) *[]int32 { return &t.Partitions })
+	}
 }

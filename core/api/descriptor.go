@@ -25,6 +25,10 @@ type descriptor struct {
 	// permissions, or if its handler calls call.refuse.
 	refuse func(*call, *kerr.Error)
 
+	// mergeRepeats merges the repeated elements of a request before the handler runs. An API needs it
+	// if the work or the response for one element grows with the broker's state.
+	mergeRepeats func(kmsg.Request)
+
 	// atStart reports whether a node serves the request before it has loaded its state; nil: never.
 	// The response must then not depend on the metadata, or must say that it is unknown.
 	atStart func(*call) bool

@@ -28,6 +28,9 @@ func (k *call) dispatch() {
 		k.rejectTooLarge()
 		return
 	}
+	if merge := k.api().mergeRepeats; merge != nil && k.conn != nil {
+		merge(k.req.Body)
+	}
 	if k.conn != nil && k.conn.holds(k) {
 		return
 	}

@@ -72,3 +72,13 @@ func (a *ACL) Fault() string {
 
 // IsFromNetwork reports whether an ACL is about a network of hosts (KIP-1276).
 func (a *ACL) IsFromNetwork() bool { return strings.Contains(a.Host, "/") }
+
+// Candidates calls visit for each ACL that the filter may take, in the order of Each, until visit
+// returns false. It skips the other resources if the filter names exactly one.
+func (s *ACLs) Candidates(f *Filter, visit func(*ACL) bool) {
+	if f.Name != nil && f.Type != AnyResource && (f.Pattern == Literal || f.Pattern == Prefixed) {
+		s.named(f.Type, f.Pattern, *f.Name, visit)
+		return
+	}
+	s.Each(visit)
+}

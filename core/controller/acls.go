@@ -11,7 +11,12 @@ import (
 // maxACLsPerRequest bounds what one request may create or delete: it becomes one batch.
 const maxACLsPerRequest = 10_000
 
+// maxACLComparisons bounds the work of one DeleteAcls: filters times the ACLs that each may take.
+const maxACLComparisons = 10_000_000
+
 var (
+	errTooManyComparisons = refuse(kerr.InvalidRequest,
+		"the filters of a request may be compared with at most 10000000 ACLs; send fewer filters")
 	errTooManyACLs        = refuse(kerr.PolicyViolation, "a request may create at most 10000 ACLs")
 	errTooManyACLsDeleted = refuse(kerr.InvalidRequest, "a request may delete at most 10000 ACLs")
 	errNoNetworks         = refuse(kerr.UnsupportedVersion, "ACLs for networks need metadata.version 4.4-IV1")
@@ -90,14 +95,14 @@ func (c *Controller) DeleteACLs(req *kmsg.DeleteACLsRequest, done func(*kmsg.Del
 	}
 	resp := kmsg.NewPtrDeleteACLsResponse()
 	var records []metadata.Record
-	left, told := c.img.ACLs(), 0
+	left, told, compared := c.img.ACLs(), 0, 0
 	for i := range req.Filters {
 		result, filter := kmsg.NewDeleteACLsResponseResult(), deletionFilter(&req.Filters[i])
 		if !filter.IsKnown() {
 			result.ErrorCode, result.ErrorMessage = kerr.InvalidRequest.Code, &kerr.InvalidRequest.Description
 		} else {
-			c.img.ACLs().Each(func(a *auth.ACL) bool {
-				if !filter.Takes(a) {
+			c.img.ACLs().Candidates(&filter, func(a *auth.ACL) bool {
+				if compared++; !filter.Takes(a) {
 					return true
 				}
 				told++
@@ -108,6 +113,10 @@ func (c *Controller) DeleteACLs(req *kmsg.DeleteACLsRequest, done func(*kmsg.Del
 				}
 				return told <= maxACLsPerRequest
 			})
+		}
+		if compared > maxACLComparisons {
+			done(deleteACLsError(req, errTooManyComparisons))
+			return
 		}
 		resp.Results = append(resp.Results, result)
 	}

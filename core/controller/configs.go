@@ -332,14 +332,22 @@ func alterList(list, items string, add bool) string {
 	if list != "" {
 		now = strings.Split(list, ",")
 	}
-	for item := range strings.SplitSeq(items, ",") {
-		at := slices.Index(now, item)
-		switch {
-		case add && at < 0:
-			now = append(now, item)
-		case !add && at >= 0:
-			now = slices.Delete(now, at, at+1)
+	times := map[string]int{} // how often the list has an item, or how often to subtract it
+	if add {
+		for _, item := range now {
+			times[item]++
 		}
+	}
+	for item := range strings.SplitSeq(items, ",") {
+		if times[item]++; add && times[item] == 1 {
+			now = append(now, item)
+		}
+	}
+	if !add {
+		now = slices.DeleteFunc(now, func(item string) bool {
+			times[item]--
+			return times[item] >= 0
+		})
 	}
 	return strings.Join(now, ",")
 }

@@ -30,7 +30,11 @@ type readyTopic struct {
 
 func (r shareReady) has(p topicPartition) bool {
 	t := r.topics[p.topic]
-	return t != nil && slices.Contains(t.partitions, p.index)
+	if t == nil {
+		return false
+	}
+	_, found := slices.BinarySearch(t.partitions, p.index)
+	return found
 }
 
 func (r shareReady) clone() shareReady {
@@ -44,9 +48,9 @@ func (r shareReady) clone() shareReady {
 // withBeginning is r while the states of more partitions are being begun.
 func (r shareReady) withBeginning(more []topicPartition, names map[[16]byte]string) shareReady {
 	u := r.clone()
-	for _, p := range more {
-		delete(u.deleting, p.topic)
-		addPartition(u.beginning, p, names[p.topic])
+	for id, indexes := range indexesByTopic(more) { // order: independent topics
+		delete(u.deleting, id)
+		addPartitions(u.beginning, id, names[id], indexes)
 	}
 	return u
 }
@@ -54,10 +58,10 @@ func (r shareReady) withBeginning(more []topicPartition, names map[[16]byte]stri
 // with is r and more partitions. Whoever gives them has had their states begun.
 func (r shareReady) with(more []topicPartition, names map[[16]byte]string) shareReady {
 	u := r.clone()
-	for _, p := range more {
-		delete(u.deleting, p.topic)
-		addPartition(u.topics, p, names[p.topic])
-		removePartition(u.beginning, p)
+	for id, indexes := range indexesByTopic(more) { // order: independent topics
+		delete(u.deleting, id)
+		addPartitions(u.topics, id, names[id], indexes)
+		removePartitions(u.beginning, id, indexes)
 	}
 	return u
 }
@@ -68,28 +72,40 @@ func (r shareReady) mayHaveState(topic [16]byte) bool {
 	return isGoing || r.topics[topic] != nil || r.beginning[topic] != nil
 }
 
-// addPartition adds p to its topic, which is replaced: others may have the old one.
-func addPartition(to map[[16]byte]*readyTopic, p topicPartition, name string) {
-	t := &readyTopic{name: name, partitions: []int32{p.index}}
-	if old := to[p.topic]; old != nil {
-		if slices.Contains(old.partitions, p.index) {
-			return
-		}
-		t.partitions = append(slices.Clone(old.partitions), p.index)
-		slices.Sort(t.partitions)
+// indexesByTopic returns the sorted partition indexes of each topic.
+func indexesByTopic(partitions []topicPartition) map[[16]byte][]int32 {
+	by := map[[16]byte][]int32{}
+	for _, p := range partitions {
+		by[p.topic] = append(by[p.topic], p.index)
 	}
-	to[p.topic] = t
+	for _, indexes := range by { // order: independent topics
+		slices.Sort(indexes)
+	}
+	return by
 }
 
-// removePartition takes p out of its topic, and the topic with its last partition.
-func removePartition(from map[[16]byte]*readyTopic, p topicPartition) {
-	old := from[p.topic]
+// addPartitions adds partitions to a topic. It replaces the topic, because clones share the old one.
+func addPartitions(to map[[16]byte]*readyTopic, id [16]byte, name string, indexes []int32) {
+	all := slices.Clone(indexes)
+	if old := to[id]; old != nil {
+		all = append(all, old.partitions...)
+	}
+	slices.Sort(all)
+	to[id] = &readyTopic{name, slices.Compact(all)}
+}
+
+// removePartitions removes sorted indexes from a topic, and the topic with its last partition.
+func removePartitions(from map[[16]byte]*readyTopic, id [16]byte, indexes []int32) {
+	old := from[id]
 	if old == nil {
 		return
 	}
-	left := slices.DeleteFunc(slices.Clone(old.partitions), func(i int32) bool { return i == p.index })
-	if from[p.topic] = (&readyTopic{old.name, left}); len(left) == 0 {
-		delete(from, p.topic)
+	left := slices.DeleteFunc(slices.Clone(old.partitions), func(i int32) bool {
+		_, found := slices.BinarySearch(indexes, i)
+		return found
+	})
+	if from[id] = (&readyTopic{old.name, left}); len(left) == 0 {
+		delete(from, id)
 	}
 }
 

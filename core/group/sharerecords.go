@@ -1,6 +1,8 @@
 package group
 
 import (
+	"slices"
+
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/twmb/franz-go/pkg/kbin"
 )
@@ -88,6 +90,7 @@ func readReady(value []byte) (ready shareReady, ok bool) {
 func (r *valueReader) topic() ([16]byte, *readyTopic) {
 	id := r.b.Uuid()
 	t := &readyTopic{name: r.b.CompactString(), partitions: r.ints()}
+	slices.Sort(t.partitions) // Kafka writes them in any order
 	r.noTags()
 	return id, t
 }

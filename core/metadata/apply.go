@@ -161,6 +161,9 @@ func (i *Image) applyTopic(r *TopicRecord) error {
 	}
 	t := &Topic{Name: r.Name, ID: r.TopicID, owner: i.owner, hash: i.hashRecord(r)}
 	i.putTopic(t)
+	if canCollide(t.Name) {
+		i.collidable.ReplaceOrInsert(t.Name)
+	}
 	i.hash += t.hash
 	return nil
 }
@@ -230,6 +233,7 @@ func (i *Image) applyRemoveTopic(r *RemoveTopicRecord) error {
 	}
 	i.topics.Delete(t)
 	i.topicIDs.Delete(t)
+	i.collidable.Delete(t.Name)
 	i.hash -= t.hash
 	for _, p := range t.Partitions {
 		i.hash -= p.hash

@@ -2,7 +2,6 @@ package metadata
 
 import (
 	"bytes"
-	"strings"
 
 	"github.com/google/btree"
 
@@ -26,6 +25,7 @@ type Image struct {
 	controllers *btree.BTreeG[*Controller]
 	topics      *btree.BTreeG[*Topic]
 	topicIDs    *btree.BTreeG[*Topic]
+	collidable  *btree.BTreeG[string] // names of topics; see canCollide
 	configs     *btree.BTreeG[*ConfigResource]
 	features    *btree.BTreeG[Feature]
 	quotas      *btree.BTreeG[*ClientQuota]
@@ -61,6 +61,7 @@ func NewImage() *Image {
 		controllers: btree.NewG(degree, func(a, b *Controller) bool { return a.ID < b.ID }),
 		topics:      btree.NewG(degree, func(a, b *Topic) bool { return a.Name < b.Name }),
 		topicIDs:    btree.NewG(degree, func(a, b *Topic) bool { return bytes.Compare(a.ID[:], b.ID[:]) < 0 }),
+		collidable:  btree.NewG(degree, lessByMetricName),
 		configs:     btree.NewG(degree, func(a, b *ConfigResource) bool { return a.key().Compare(b.key()) < 0 }),
 		features:    btree.NewG(degree, func(a, b Feature) bool { return a.Name < b.Name }),
 		quotas:      btree.NewG(degree, func(a, b *ClientQuota) bool { return compareQuotas(a, b) < 0 }),
@@ -76,6 +77,7 @@ func (i *Image) Clone() *Image {
 	c := *i
 	c.brokers, c.controllers = i.brokers.Clone(), i.controllers.Clone()
 	c.topics, c.topicIDs = i.topics.Clone(), i.topicIDs.Clone()
+	c.collidable = i.collidable.Clone()
 	c.configs, c.features = i.configs.Clone(), i.features.Clone()
 	c.quotas, c.scram, c.tokens = i.quotas.Clone(), i.scram.Clone(), i.tokens.Clone()
 	c.owner, c.scratch = new(owner), nil
@@ -146,20 +148,6 @@ func (i *Image) Topics(f func(*Topic) bool) { i.topics.Ascend(f) }
 
 // NumTopics counts topics.
 func (i *Image) NumTopics() int { return i.topics.Len() }
-
-// TopicWithCollision returns a topic other than name whose metric name is the same ('.' and '_'
-// collide), or nil. It walks the topics.
-func (i *Image) TopicWithCollision(name string) *Topic {
-	var found *Topic
-	normal := strings.ReplaceAll(name, ".", "_")
-	i.topics.Ascend(func(t *Topic) bool {
-		if t.Name != name && len(t.Name) == len(name) && strings.ReplaceAll(t.Name, ".", "_") == normal {
-			found = t
-		}
-		return found == nil
-	})
-	return found
-}
 
 // Partition returns a partition; nil if there is none.
 func (i *Image) Partition(p event.Partition) *Partition {

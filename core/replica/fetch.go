@@ -72,6 +72,7 @@ func (op *delayedFetch) read(first bool) {
 		op.parts = make([]wire.FetchPartition, n)
 	}
 	op.parts, op.bytes, op.throttled, op.stale = op.parts[:n], 0, 0, op.isStale()
+	op.m.readPass++
 	op.reading++ // ours: whatever ends meanwhile, the answer waits for all entries
 	for i := range op.params.Entries {
 		if err := op.readPartition(i, first); err != nil {
@@ -85,6 +86,7 @@ func (op *delayedFetch) read(first bool) {
 // has moved, and there is only something to read where the fetch was told so.
 func (op *delayedFetch) readMoved() {
 	op.bytes, op.throttled, op.stale = 0, 0, op.isStale()
+	op.m.readPass++
 	op.reading++
 	for i := range op.waits {
 		w := &op.waits[i]
@@ -215,6 +217,10 @@ func (op *delayedFetch) readLog(i int, p *Partition, upTo int64) error {
 	case x.Fires(buggify.OneBatch):
 		room = min(room, 1)
 	}
+	if p.readPass == op.m.readPass {
+		return nil // the request repeats the partition, and an earlier entry has its records
+	}
+	p.readPass = op.m.readPass
 	read := storage.ReadRequest{Offset: e.Offset, MaxBytes: max(room, 0), UpTo: upTo, MinOneBatch: op.bytes == 0}
 	slice := op.nextSlice()
 	err := p.log.ReadInto(slice, read)

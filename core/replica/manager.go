@@ -107,6 +107,7 @@ type Manager struct {
 	fetchers   []*fetcher // by leader
 	woken      []*delayedFetch
 	produces   []*delayedProduce // free
+	readPass   uint64            // counts the passes of fetches over their entries
 	fetches    []*delayedFetch   // free
 	appends    []*followerAppend // free
 	onWoken    func()            // flushWoken, bound once

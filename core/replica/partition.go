@@ -21,6 +21,8 @@ type Partition struct {
 	offline bool         // its log directory failed
 	isNew   bool         // it has no log yet, in no directory but perhaps one that failed since the start
 
+	readPass uint64 // Manager.readPass when a fetch last read records here
+
 	reg            *metadata.Partition // the newest registration accepted; taken on once the log is open
 	leaderID       int32               // taken on; -1: none
 	leaderEpoch    int32               // Invariant: never goes back

@@ -39,17 +39,18 @@ type Persister interface {
 
 // Manager has the partitions of share groups that this broker leads, and the sessions of consumers.
 type Manager struct {
-	env        *env.Env
-	cfg        Config
-	image      func() *metadata.Image
-	replicas   *replica.Manager
-	persister  Persister
-	letters    *dlq.Writer
-	partitions map[sharestate.Key]*Partition
-	byID       map[event.Partition][]*Partition
-	sessions   map[sessionKey]*session
-	members    map[string]int      // sessions of a group
-	acked      [ackRenew + 1]int64 // records, by type of acknowledgement
+	env         *env.Env
+	cfg         Config
+	image       func() *metadata.Image
+	replicas    *replica.Manager
+	persister   Persister
+	letters     *dlq.Writer
+	partitions  map[sharestate.Key]*Partition
+	byID        map[event.Partition][]*Partition
+	sessions    map[sessionKey]*session
+	sessionKeys int                 // partitions in all sessions
+	members     map[string]int      // sessions of a group
+	acked       [ackRenew + 1]int64 // records, by type of acknowledgement
 }
 
 // New makes the manager.

@@ -2,6 +2,7 @@ package share
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"time"
 
@@ -60,7 +61,7 @@ type Answer struct {
 // time is over. The answers' slices are the caller's to release.
 func (m *Manager) Serve(r *Request, done func([]Answer, error)) {
 	s, err := m.enter(r)
-	if err == kerr.ShareSessionLimitReached { // the client will try again as soon as it is told
+	if errors.Is(err, kerr.ShareSessionLimitReached) { // the client will try again as soon as it is told
 		m.env.Loop.AfterFunc(r.MaxWait, func() { done(nil, err) })
 		return
 	}
@@ -85,17 +86,20 @@ type collector struct {
 	session *session
 	open    int // parts that are under way
 	answers []Answer
+	places  map[topicPartition]int // of the answers
 	done    func([]Answer, error)
 }
 
 func (c *collector) answer(k sharestate.Key) *Answer {
-	for i := range c.answers {
-		if c.answers[i].Key == k {
-			return &c.answers[i]
+	at, found := c.places[partitionOf(k)]
+	if !found {
+		if c.places == nil {
+			c.places = map[topicPartition]int{}
 		}
+		at, c.answers = len(c.answers), append(c.answers, Answer{Key: k})
+		c.places[partitionOf(k)] = at
 	}
-	c.answers = append(c.answers, Answer{Key: k})
-	return &c.answers[len(c.answers)-1]
+	return &c.answers[at]
 }
 
 func (c *collector) acknowledge() {

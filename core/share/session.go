@@ -2,6 +2,7 @@ package share
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -27,6 +28,12 @@ type session struct {
 	untold []sharestate.Key
 }
 
+// maxSessionKeys bounds the partitions in all share sessions of a broker.
+const maxSessionKeys = 500_000
+
+var errTooManyKeys = fmt.Errorf("the share sessions of a broker can have at most %d partitions: %w",
+	maxSessionKeys, kerr.ShareSessionLimitReached)
+
 // The epochs of requests that are not within a session.
 const (
 	epochOpens  = 0
@@ -49,6 +56,8 @@ func (m *Manager) enter(r *Request) (*session, error) {
 		}
 		if s == nil {
 			m.members[r.Group]++
+		} else {
+			m.sessionKeys -= len(s.keys)
 		}
 		s = &session{conn: r.Conn}
 		m.sessions[k] = s
@@ -65,8 +74,14 @@ func (m *Manager) enter(r *Request) (*session, error) {
 	if s.epoch++; s.epoch == math.MaxInt32 {
 		s.epoch = 1
 	}
-	if !r.OnlyAcks {
-		s.update(r)
+	if r.OnlyAcks {
+		return s, nil
+	}
+	before := len(s.keys)
+	s.update(r)
+	if m.sessionKeys += len(s.keys) - before; m.sessionKeys > maxSessionKeys {
+		m.release(k, func(sharestate.Key, error) {})
+		return nil, errTooManyKeys
 	}
 	return s, nil
 }
@@ -74,13 +89,37 @@ func (m *Manager) enter(r *Request) (*session, error) {
 // update adds what a fetch names to the session, and then takes out what it forgets: a partition is both if
 // the member acknowledges the last that it had of it.
 func (s *session) update(r *Request) {
-	for i := range r.Parts {
-		if k := r.Parts[i].Key; !slices.Contains(s.keys, k) {
-			s.keys, s.untold = append(s.keys, k), append(s.untold, k)
+	if len(r.Parts) > 0 {
+		has := setOf(s.keys)
+		for i := range r.Parts {
+			if k := r.Parts[i].Key; !has[partitionOf(k)] {
+				has[partitionOf(k)] = true
+				s.keys, s.untold = append(s.keys, k), append(s.untold, k)
+			}
 		}
 	}
-	isForgotten := func(k sharestate.Key) bool { return slices.Contains(r.Forgotten, k) }
+	if len(r.Forgotten) == 0 {
+		return
+	}
+	forgotten := setOf(r.Forgotten)
+	isForgotten := func(k sharestate.Key) bool { return forgotten[partitionOf(k)] }
 	s.keys, s.untold = slices.DeleteFunc(s.keys, isForgotten), slices.DeleteFunc(s.untold, isForgotten)
+}
+
+// topicPartition is a key without its group, which is the same throughout a session.
+type topicPartition struct {
+	topic [16]byte
+	index int32
+}
+
+func partitionOf(k sharestate.Key) topicPartition { return topicPartition{k.Topic, k.Partition} }
+
+func setOf(keys []sharestate.Key) map[topicPartition]bool {
+	set := make(map[topicPartition]bool, len(keys))
+	for _, k := range keys {
+		set[partitionOf(k)] = true
+	}
+	return set
 }
 
 // rotate has another partition be served first next time.
@@ -95,6 +134,7 @@ func (m *Manager) release(k sessionKey, told func(sharestate.Key, error)) {
 	s := m.sessions[k]
 	invariant.Check(s != nil && m.members[k.group] > 0, "a share session of group %q ends twice", k.group)
 	delete(m.sessions, k)
+	m.sessionKeys -= len(s.keys)
 	if m.members[k.group]--; m.members[k.group] == 0 {
 		delete(m.members, k.group)
 	}

@@ -67,8 +67,15 @@ func (s *State) with(w *Write) *State {
 func (s *State) withoutRegressions(batches []Batch) []Batch {
 	batches = Merge(nil, batches, 0)
 	var kept []Batch
+	stored := flattened(s.Batches)
 	for _, b := range batches {
-		for _, old := range s.Batches {
+		for len(stored) > 0 && stored[0].Last < b.First {
+			stored = stored[1:]
+		}
+		for _, old := range stored {
+			if old.First > b.Last {
+				break
+			}
 			old.First, old.Last = max(old.First, b.First), min(old.Last, b.Last)
 			if old.First <= old.Last && !b.isFinished() && (old.isFinished() || old.Count > b.Count) {
 				kept = append(kept, old)
@@ -83,12 +90,7 @@ func (b Batch) isFinished() bool { return b.Delivery == Acknowledged || b.Delive
 // Merge lays newer batches over older ones. What lies below start goes, and neighbours of which the
 // same is known become one. The result is in order and has no overlaps.
 func Merge(older, newer []Batch, start int64) []Batch {
-	merged := slices.Clone(older)
-	for _, b := range newer {
-		if b.First <= b.Last { // a request may have any numbers
-			merged = lay(merged, b)
-		}
-	}
+	merged := overlay(flattened(older), flattened(newer))
 	result := merged[:0]
 	for _, b := range merged {
 		b.First = max(b.First, start)
@@ -108,22 +110,39 @@ func (b Batch) continues(next Batch) bool {
 	return b.Last+1 == next.First && b.Delivery == next.Delivery && b.Count == next.Count
 }
 
-// lay puts a batch over others, which keep what sticks out.
-func lay(all []Batch, b Batch) []Batch {
-	from := slices.IndexFunc(all, func(x Batch) bool { return x.Last >= b.First })
-	if from < 0 {
-		return append(all, b)
+// flattened returns batches in order and without overlaps; a later batch covers earlier ones. A
+// request may have any numbers. The result may be the argument.
+func flattened(all []Batch) []Batch {
+	isFlat := true
+	for i, b := range all {
+		isFlat = isFlat && b.First <= b.Last && (i == 0 || all[i-1].Last < b.First)
 	}
-	to := from
-	var left, right []Batch
-	for ; to < len(all) && all[to].First <= b.Last; to++ {
-		x := all[to]
-		if x.First < b.First {
-			left = append(left, Batch{x.First, b.First - 1, x.Delivery, x.Count})
+	switch {
+	case isFlat:
+		return all
+	case len(all) == 1:
+		return nil
+	}
+	return overlay(flattened(all[:len(all)/2]), flattened(all[len(all)/2:]))
+}
+
+// overlay returns upper and the parts of lower that it does not cover. Both are flat.
+func overlay(lower, upper []Batch) []Batch {
+	all := slices.Grow([]Batch(nil), len(lower)+len(upper))
+	for _, x := range lower {
+		isCovered := false
+		for !isCovered && len(upper) > 0 && upper[0].First <= x.Last {
+			b := upper[0]
+			if x.First < b.First {
+				all = append(all, Batch{x.First, b.First - 1, x.Delivery, x.Count})
+			}
+			if isCovered = b.Last >= x.Last; !isCovered { // otherwise b may cover the next one too
+				all, upper, x.First = append(all, b), upper[1:], max(x.First, b.Last+1)
+			}
 		}
-		if x.Last > b.Last {
-			right = append(right, Batch{b.Last + 1, x.Last, x.Delivery, x.Count})
+		if !isCovered {
+			all = append(all, x)
 		}
 	}
-	return slices.Replace(all, from, to, append(append(left, b), right...)...)
+	return append(all, upper...)
 }

@@ -110,13 +110,24 @@ func Configure(t *Topology, partitions func(topic string) int32) (*Configured, e
 	if p := c.copartition(); p != nil {
 		return &Configured{Problem: p}, nil
 	}
-	done := &Configured{}
+	done, tasks := &Configured{}, int64(0)
 	for i := range t.Subtopologies {
 		s := &t.Subtopologies[i]
 		done.Subtopologies = append(done.Subtopologies, c.subtopology(s, c.tasks(s)))
+		tasks += int64(done.Subtopologies[i].Tasks)
+	}
+	if tasks > maxTasks {
+		return nil, fmt.Errorf("the topology has %d tasks; the limit is %d", tasks, maxTasks)
 	}
 	return c.checkInternal(done), nil
 }
+
+const (
+	// maxTasks bounds a topology. A few bytes of a subtopology make a task for each input partition.
+	maxTasks = 100_000
+	// maxChain bounds the passes over a topology, and so the repartition topics that follow each other.
+	maxChain = 100
+)
 
 // configuring is a topology whose topics are being looked at.
 type configuring struct {
@@ -154,7 +165,10 @@ func (c *configuring) decideRepartitions() error {
 			}
 		}
 	}
-	for {
+	for pass := 1; ; pass++ {
+		if pass > maxChain {
+			return fmt.Errorf("the topology has a chain of more than %d repartition topics", maxChain)
+		}
 		progress, unknown := c.decideSinks()
 		if unknown && !progress {
 			return fmt.Errorf(
@@ -180,11 +194,12 @@ func (c *configuring) decideRepartitions() error {
 func (c *configuring) decideSinks() (progress, unknown bool) {
 	for i := range c.topology.Subtopologies {
 		s := &c.topology.Subtopologies[i]
+		n := c.widestKnown(s)
 		for _, sink := range s.RepartitionSinkTopics {
 			if c.decided[sink] != 0 {
 				continue
 			}
-			if n := c.widestKnown(s); n != 0 {
+			if n != 0 {
 				c.decided[sink], progress = n, true
 			} else {
 				unknown = true

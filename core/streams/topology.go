@@ -14,6 +14,8 @@ import (
 type Topology struct {
 	Epoch         int32
 	Subtopologies []Subtopology
+
+	readers map[string]string // for Reader, which fills it on its first call
 }
 
 // Subtopology is a part of a topology that runs by itself: there is a task for each partition of
@@ -90,13 +92,16 @@ func (t *Topology) Topics() (names []string) {
 
 // Reader is the id of the subtopology that reads a topic.
 func (t *Topology) Reader(topic string) (id string, ok bool) {
-	for i := range t.Subtopologies {
-		s := &t.Subtopologies[i]
-		if slices.Contains(sourcesOf(s), topic) {
-			return s.SubtopologyID, true
+	if t.readers == nil {
+		t.readers = map[string]string{}
+		for i := range slices.Backward(t.Subtopologies) { // the first reader wins
+			for _, source := range sourcesOf(&t.Subtopologies[i]) {
+				t.readers[source] = t.Subtopologies[i].SubtopologyID
+			}
 		}
 	}
-	return "", false
+	id, ok = t.readers[topic]
+	return id, ok
 }
 
 // sourcesOf are the topics that a subtopology reads, also those that other subtopologies write.

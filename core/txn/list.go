@@ -58,10 +58,25 @@ func (f *Filter) UnknownStates() (unknown []string) {
 	return unknown
 }
 
-func (f *Filter) matches(t *transaction, nowMs int64) bool {
+// selector is a Filter with sets for its lists.
+type selector struct {
+	*Filter
+	producers map[int64]bool
+	states    map[string]bool
+}
+
+func setOf[E comparable](list []E) map[E]bool {
+	set := map[E]bool{}
+	for _, e := range list {
+		set[e] = true
+	}
+	return set
+}
+
+func (f *selector) matches(t *transaction, nowMs int64) bool {
 	switch {
-	case len(f.Producers) > 0 && !slices.Contains(f.Producers, t.producer.ID),
-		len(f.States) > 0 && !slices.Contains(f.States, t.state.String()),
+	case len(f.Producers) > 0 && !f.producers[t.producer.ID],
+		len(f.States) > 0 && !f.states[t.state.String()],
 		f.DurationMs >= 0 && nowMs-t.startedMs <= f.DurationMs,
 		f.Pattern != nil && !f.Pattern.MatchString(t.id):
 		return false
@@ -71,8 +86,9 @@ func (f *Filter) matches(t *transaction, nowMs int64) bool {
 
 // List is the transactional ids that this broker coordinates; COORDINATOR_LOAD_IN_PROGRESS while there are some that it cannot name.
 func (c *Coordinator) List(f *Filter) (all []Description, err error) {
+	s := selector{f, setOf(f.Producers), setOf(f.States)}
 	loaded := c.shards.each(func(m *machine) {
-		for _, t := range m.list(func(t *transaction) bool { return f.matches(t, m.nowMs()) }) {
+		for _, t := range m.list(func(t *transaction) bool { return s.matches(t, m.nowMs()) }) {
 			all = append(all, m.describe(t))
 		}
 	})
