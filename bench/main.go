@@ -82,6 +82,8 @@ func runChild(role, arg string) bool {
 		serveKfake()
 	case "serve-ceiling":
 		serveCeiling(arg)
+	case "probe":
+		runProbe(arg)
 	case "load":
 		load(arg)
 	default:

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -18,17 +17,14 @@ import (
 	"github.com/olekukonko/tablewriter"
 )
 
-const (
-	memoryLoadTime = 6 * time.Second
-	probeInterval  = 5 * time.Millisecond
-	p99Goal        = 100 // ms
-)
+const p99Goal = 100 // ms
 
 // underLoad is one measurement of a node with a memory budget.
 type underLoad struct {
-	Load           string
-	PeakMiB        int // resident
-	P99Ms, WorstMs float64
+	Load    string
+	PeakMiB int // resident
+	latency
+	CPUSeconds float64 // of the node
 }
 
 // memoryReport is what goes to the JSON file.
@@ -49,7 +45,7 @@ func measureMemory(ctx context.Context, o *options, dir string) error {
 	}
 	r := memoryReport{Go: runtime.Version(), CPUs: runtime.NumCPU(), Time: time.Now(), BudgetMiB: o.memory}
 	var missed []error
-	for _, l := range memoryLoads {
+	for _, l := range append(slices.Clip(memoryLoads), allLoads) {
 		if !strings.Contains(l.name, o.only) {
 			continue
 		}
@@ -57,7 +53,7 @@ func measureMemory(ctx context.Context, o *options, dir string) error {
 		err := within(ctx, o.timeout, func(ctx context.Context) error {
 			m, err := l.measure(ctx, program, dir, o.memory)
 			r.Results = append(r.Results, m)
-			if m.PeakMiB >= o.memory || m.P99Ms >= p99Goal {
+			if m.PeakMiB >= o.memory || m.P99Ms >= p99Goal && l.name != allLoads.name {
 				missed = append(missed, fmt.Errorf("%s: the goal is below %d MiB and %d ms", l.name, o.memory, p99Goal))
 			}
 			return err
@@ -83,23 +79,24 @@ func (l memoryLoad) measure(ctx context.Context, program, dir string, budgetMiB 
 	if err != nil {
 		return m, err
 	}
-	other, err := connect(ctx, t.open)
-	if err != nil {
-		return m, err
-	}
-	defer other.Close()
-	loading, stop := context.WithTimeout(ctx, memoryLoadTime)
-	defer stop()
+	loading, stop := context.WithCancel(ctx)
 	ended := make(chan struct{})
-	go func() { run(loading); close(ended) }()
-	took, err := probe(other)
+	go func() {
+		defer close(ended)
+		sleep(loading, probeStart)
+		run(loading)
+	}()
+	m.latency, err = probe(ctx, t.open)
+	stop()
 	<-ended
 	if err != nil {
 		return m, fmt.Errorf("the other client failed: %w", err)
 	}
-	slices.Sort(took)
-	m.P99Ms, m.WorstMs = took[len(took)*99/100].Seconds()*1000, took[len(took)-1].Seconds()*1000
-	m.PeakMiB, err = p.peakMiB()
+	if m.PeakMiB, err = p.peakMiB(); err != nil {
+		return m, err
+	}
+	cpu, err := p.cpu()
+	m.CPUSeconds = cpu.Seconds()
 	return m, err
 }
 
@@ -134,28 +131,6 @@ func startWithBudget(ctx context.Context, program, dir string, mib int) (*proces
 		p.stop()
 	}
 	return p, t, err
-}
-
-// probe produces 1 KiB at a steady rate. It measures from when each request was due, so a pause of
-// the node counts for every request that it delays.
-func probe(c net.Conn) (took []time.Duration, err error) {
-	frame, _ := produceFrame(row{Size: 1 << 10, Acks: 1})
-	response, began := make([]byte, 1<<10), time.Now()
-	for at := time.Duration(0); at < memoryLoadTime; at += probeInterval {
-		time.Sleep(time.Until(began.Add(at)))
-		if _, err := c.Write(frame); err != nil {
-			return nil, err
-		}
-		if _, err := io.ReadFull(c, response[:4]); err != nil {
-			return nil, err
-		}
-		if _, err := io.ReadFull(c, response[:binary.BigEndian.Uint32(response)]); err != nil {
-			return nil, err
-		}
-		checkProduced(response)
-		took = append(took, time.Since(began.Add(at)))
-	}
-	return took, nil
 }
 
 // connect dials a connection that is closed when ctx ends.
@@ -194,9 +169,9 @@ func (p *process) killAbove(mib int) {
 
 func (r *memoryReport) print(w io.Writer) {
 	table := tablewriter.NewWriter(w)
-	table.Header("load", "peak resident MiB", "other client: p99 ms", "worst ms")
+	table.Header("load", "peak resident MiB", "other client: p99 ms", "worst ms", "node CPU s")
 	for _, m := range r.Results {
-		table.Append(m.Load, fmt.Sprint(m.PeakMiB), short(m.P99Ms), short(m.WorstMs))
+		table.Append(m.Load, fmt.Sprint(m.PeakMiB), short(m.P99Ms), short(m.WorstMs), short(m.CPUSeconds))
 	}
 	table.Render()
 }

@@ -41,6 +41,25 @@ var memoryLoads = []memoryLoad{
 	{"4,000 idle connections", idleConnections},
 }
 
+// allLoads has the goal for memory only: it saturates the CPU, which quotas limit and no budget.
+var allLoads = memoryLoad{"all loads at once", func(ctx context.Context, t target) (func(context.Context), error) {
+	var runs []func(context.Context)
+	for _, l := range memoryLoads {
+		run, err := l.prepare(ctx, t)
+		if err != nil {
+			return nil, err
+		}
+		runs = append(runs, run)
+	}
+	return func(ctx context.Context) {
+		var wg sync.WaitGroup
+		for _, run := range runs {
+			wg.Go(func() { run(ctx) })
+		}
+		wg.Wait()
+	}, nil
+}}
+
 // clients is connections that each repeat a step. One that fails connects again.
 type clients struct {
 	count        int
@@ -181,20 +200,20 @@ func deniedNames(_ context.Context, t target) (func(context.Context), error) {
 // unreadResponses has each response list all partitions, in 13 kB.
 func unreadResponses(_ context.Context, t target) (func(context.Context), error) {
 	frame := frameOf(&kmsg.MetadataRequest{Version: 9})
-	poll := longPoll()
+	poll := longPoll(1)
 	return clients{count: 500, addr: t.open, pause: time.Minute, step: func(c net.Conn) error {
 		// The poll comes first, so the responses stay in the node and not in the kernel's buffers.
 		for err := sendOnly(poll)(c); ; err = sendOnly(frame)(c) {
 			if err != nil {
 				return err
 			}
-			time.Sleep(50 * time.Millisecond)
+			time.Sleep(250 * time.Millisecond)
 		}
 	}}.run, nil
 }
 
 func abandonedPolls(_ context.Context, t target) (func(context.Context), error) {
-	poll := longPoll()
+	poll := longPoll(loadPartitions - 1)
 	return clients{count: 100, addr: t.open, step: func(c net.Conn) error {
 		defer c.Close()
 		for range 10 {
@@ -240,12 +259,12 @@ func idleConnections(_ context.Context, t target) (func(context.Context), error)
 	return clients{count: 4000, addr: t.open, pause: time.Minute, step: step}.run, nil
 }
 
-// longPoll is a Fetch that waits five minutes on all partitions but that of the other client.
-func longPoll() []byte {
+// longPoll is a Fetch that waits five minutes, on partitions that are not the other client's.
+func longPoll(partitions int32) []byte {
 	req := kmsg.NewPtrFetchRequest()
 	req.Version, req.MaxWaitMillis, req.MinBytes, req.SessionEpoch = 12, 300_000, 1, -1
 	req.Topics = []kmsg.FetchRequestTopic{{Topic: topic}}
-	for index := int32(1); index < loadPartitions; index++ {
+	for index := int32(1); index <= partitions; index++ {
 		p := kmsg.NewFetchRequestTopicPartition()
 		p.Partition = index
 		req.Topics[0].Partitions = append(req.Topics[0].Partitions, p)
