@@ -40,8 +40,8 @@ func failover() *Experiment {
 				}
 				return true
 			}},
-			{"A frozen process costs the session timeout, rounded up to the client's request " +
-				"timeout.", func(t *Table) bool {
+			{"A frozen process costs the session timeout, rounded up to a multiple of the " +
+				"client's request timeout.", func(t *Table) bool {
 				frozen := t.At("freezes, session timeout 9 s", "writes wait (s)")
 				return frozen > 7 && frozen < 9+2*5
 			}},

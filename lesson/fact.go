@@ -22,7 +22,7 @@ const atEnd time.Duration = -1
 // kind is a kind of fact.
 type kind struct {
 	name string
-	of   string // what it can be about: producer, consumer, client, member, broker, topic; empty: nothing
+	of   string // its subject: producer, consumer, client, member, broker, topic; empty: none
 	unit unit
 	end  bool // only the whole run has it
 	doc  string

@@ -21,8 +21,8 @@
 //     one.
 //   - Stale is the most by which the newest record that a reader has seen was older than the newest
 //     one acknowledged anywhere, whenever a broker told the reader that there is nothing newer.
-//   - StaleReads is the share of the fetch responses within the window that had no records, although
-//     the consumer lacked a record that had been acknowledged more than Deadline before.
+//   - StaleReads is the share of the fetch responses within the window that had no records,
+//     although the consumer lacked a record that had been acknowledged more than Deadline before.
 package measure
 
 import (
