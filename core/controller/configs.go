@@ -3,6 +3,7 @@ package controller
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -209,7 +210,8 @@ func (c *Controller) changed(key metadata.ResourceKey, ops []configOp) (records 
 			f = refuse(kerr.InvalidConfig, o.key+" needs metadata.version 4.3-IV0")
 		}
 		if f == nil && value != nil && len(*value) > maxConfigValue {
-			f = refuse(kerr.InvalidConfig, "the value of "+o.key+" is too long")
+			f = refuse(kerr.InvalidConfig, fmt.Sprintf("the value of %s has %d bytes; the limit is %d",
+				o.key, len(*value), maxConfigValue))
 		}
 		if f != nil {
 			return nil, f

@@ -76,7 +76,7 @@ func (c *Controller) createPartitions(t *kmsg.CreatePartitionsRequestTopic, time
 	case added <= 0:
 		return nil, refuse(kerr.InvalidPartitions, "the new number of partitions must be more than there are")
 	case added > left:
-		return nil, refuse(kerr.PolicyViolation, "too many partitions in one request")
+		return nil, errTooManyPartitions
 	case t.Assignment != nil && len(t.Assignment) != added:
 		return nil, refuse(kerr.InvalidReplicaAssignment, "there must be one assignment for each new partition")
 	}

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -40,6 +41,8 @@ func (c *Controller) AlterPartitionReassignments(req *kmsg.AlterPartitionAssignm
 	}
 	if len(records) > maxPartitionsPerRequest {
 		records, resp = nil, reassignmentsError(kerr.PolicyViolation)
+		resp.ErrorMessage = kmsg.StringPtr(
+			fmt.Sprintf("a request may reassign at most %d partitions", maxPartitionsPerRequest))
 	}
 	answer(c, records, resp, reassignmentsError, done)
 }

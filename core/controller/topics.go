@@ -2,6 +2,7 @@ package controller
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
 	"strconv"
 
@@ -14,6 +15,9 @@ import (
 
 // maxPartitionsPerRequest bounds what one request may create: it becomes one batch.
 const maxPartitionsPerRequest = 10_000
+
+var errTooManyPartitions = refuse(kerr.PolicyViolation,
+	fmt.Sprintf("a request may create at most %d partitions", maxPartitionsPerRequest))
 
 // fault is an error with what to tell the client.
 type fault struct {
@@ -172,7 +176,7 @@ func (c *Controller) newAssignment(t *kmsg.CreateTopicsRequestTopic, left int) (
 		factor = c.cfg.DefaultReplicationFactor
 	}
 	if int(n) > left {
-		return nil, refuse(kerr.PolicyViolation, "too many partitions in one request")
+		return nil, errTooManyPartitions
 	}
 	return c.placeReplicas(int(n), int(factor))
 }
@@ -218,7 +222,7 @@ func (c *Controller) manualAssignment(t *kmsg.CreateTopicsRequestTopic, left int
 	case t.ReplicationFactor != -1 || t.NumPartitions != -1:
 		return nil, refuse(kerr.InvalidRequest, "with a replica assignment, partitions and replication factor must be -1")
 	case len(t.ReplicaAssignment) > left:
-		return nil, refuse(kerr.PolicyViolation, "too many partitions in one request")
+		return nil, errTooManyPartitions
 	}
 	replicas := make([][]int32, len(t.ReplicaAssignment))
 	for _, a := range t.ReplicaAssignment {
