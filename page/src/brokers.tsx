@@ -20,7 +20,7 @@ function Nodes({ run, isCompact, names }: Props & { names: string[] }) {
   return (
     <>
       {[...c.brokers.values()].filter((b) => names.includes(b.name))
-        .map((b) => <Lane key={b.id} run={run} broker={b} hasButtons={!isCompact} />)}
+        .map((b) => <Lane key={b.id} run={run} broker={b} isCompact={isCompact} />)}
       {controllers.length > 0 && (
         <div class="controllers">
           {controllers.map((n) => <Controller key={n.id} run={run} node={n} />)}

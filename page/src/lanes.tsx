@@ -9,7 +9,7 @@ import { strikes, type Strike } from "./schedule.ts";
 import { canPlay, now, strike } from "./state.ts";
 
 /** How many records a lane shows, the newest ones. */
-const cells = 30;
+const cells = { wide: 30, compact: 14 };
 
 /** How long cut-off records stay to be seen, in simulated µs. */
 const lasting = 3_000_000;
@@ -29,8 +29,8 @@ function cellsOf(log: Log, from: number, to: number): Cell[] {
   });
 }
 
-function Cells({ log, to }: { log: Log; to: number }) {
-  const from = Math.max(0, to - cells);
+function Cells({ log, to, most }: { log: Log; to: number; most: number }) {
+  const from = Math.max(0, to - most);
   let last = -1;
   return (
     <div class="log" aria-hidden="true">
@@ -64,13 +64,15 @@ export function roleOf(p: Partition, broker: Broker): string {
 
 interface Props { run: Run; broker: Broker }
 
-function Replica({ run, broker, partition: p }: Props & { partition: Partition }) {
+function Replica({ run, broker, partition: p, most }: Props & {
+  partition: Partition; most: number;
+}) {
   const log = broker.logs.get(p.name);
   if (!log) return null;
   return (
     <div class={`replica ${p.leader === broker.id ? "leads" : ""}`}>
       <span class="partition">{p.name}</span>
-      <Cells log={log} to={longest(run.cluster.value, p.name)} />
+      <Cells log={log} to={longest(run.cluster.value, p.name)} most={most} />
       <span class="role">{roleOf(p, broker)}</span>
       <span class="count" title="log end offset">end {log.end}</span>
     </div>
@@ -110,7 +112,7 @@ function lookOf(c: Cluster, b: Broker): string {
   return b.state === "up" ? c.troubles.stateOf(b.name) ?? "up" : b.state;
 }
 
-export function Lane({ run, broker, hasButtons }: Props & { hasButtons: boolean }) {
+export function Lane({ run, broker, isCompact }: Props & { isCompact?: boolean }) {
   const c = run.cluster.value;
   const name = run.name(broker.name);
   const hosted = [...c.partitions.values()].filter((p) => broker.logs.has(p.name));
@@ -120,9 +122,12 @@ export function Lane({ run, broker, hasButtons }: Props & { hasButtons: boolean 
       data-thing={name.toLowerCase()} data-host={broker.id} aria-label={name}>
       <div class="head">
         <h2>{name} <span>{stateOf(c, broker)}</span></h2>
-        {hasButtons && canPlay.value && <Strikes run={run} broker={broker} />}
+        {!isCompact && canPlay.value && <Strikes run={run} broker={broker} />}
       </div>
-      {hosted.map((p) => <Replica key={p.name} run={run} broker={broker} partition={p} />)}
+      {hosted.map((p) => (
+        <Replica key={p.name} run={run} broker={broker} partition={p}
+          most={isCompact ? cells.compact : cells.wide} />
+      ))}
     </section>
   );
 }
