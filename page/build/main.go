@@ -55,7 +55,7 @@ func build(out string, well bool) error {
 	target := []string{"GOOS=js", "GOARCH=wasm"}
 	// Inlining adds to the download, so only the runtime and the simulator's inner loop keep it.
 	args := []string{
-		"build", "-ldflags=-s -w", "-o", wasm,
+		"build", "-tags=webui", "-trimpath", "-ldflags=-s -w", "-o", wasm,
 		"-gcflags=github.com/...=-l",
 		"-gcflags=github.com/lockstep/lockstep/scheduler/...=",
 		"./wasm",

@@ -3,21 +3,16 @@ package triage
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/olekukonko/tablewriter"
-	"github.com/olekukonko/tablewriter/tw"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
-	"github.com/lockstep/lockstep/sim/table"
 	"github.com/lockstep/lockstep/sim/trace"
 	"github.com/lockstep/lockstep/sim/words"
 )
@@ -256,22 +251,6 @@ func (c *cone) weighOurs(e *trace.Entry, passed map[int32]bool) (int, string) {
 		return 48, "who counts"
 	}
 	return 0, ""
-}
-
-// Print writes the explanation for people; the verdict is its last line.
-func (x *Explanation) Print(w io.Writer) {
-	columns := []tw.Align{tw.AlignRight, tw.AlignLeft, tw.AlignLeft, tw.AlignLeft}
-	t := table.New(w, tablewriter.WithRowAlignmentConfig(tw.CellAlignment{PerColumn: columns}))
-	for i := range x.Causes {
-		c := &x.Causes[i]
-		_ = t.Append(trace.Clock(c.T), c.Node, c.What, c.Why)
-	}
-	_ = t.Render()
-	if x.Left > 0 {
-		fmt.Fprintf(w, "%s with less relevant events omitted\n", words.Count(x.Left, "line"))
-	}
-	fmt.Fprintln(w)
-	table.Paragraph(w, "", x.Verdict())
 }
 
 // Verdict is the violation in a sentence, with its first cause.
