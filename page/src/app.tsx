@@ -2,6 +2,7 @@
 
 import { render } from "preact";
 import { Comparison } from "./compare.tsx";
+import { pointed } from "./drive.ts";
 import { Engine } from "./engine.ts";
 import { Header } from "./header.tsx";
 import { onKey } from "./keys.ts";
@@ -26,12 +27,12 @@ function App() {
     <main class={comparison ? "wide" : ""}>
       <Header />
       <Lessons />
-      {comparison ?? <><Telling /><Picture /></>}
+      {comparison ?? <><Telling /><Picture pointed={pointed.value} /></>}
       <Settings />
       <Partition />
       <Links />
       {surprise.value && <p class="note" role="status">{surprise.value}</p>}
-      {!comparison && <Details />}
+      {!comparison && <Details pointed={pointed.value} />}
       <Verdict />
       <Open />
       <Paper />

@@ -66,6 +66,7 @@ export function MeterTable({ run }: { run: Run }) {
   return (
     <div class="scroll" tabIndex={0} role="region" aria-label="Metrics">
       <table>
+        <caption>The whole run</caption>
         <thead>
           <tr>
             <th scope="col">Client</th>

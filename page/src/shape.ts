@@ -80,14 +80,17 @@ function limited(line: string, brokers: number, rf = Number(fieldsOf(line).rf ??
 /** Places the replicas of all topics on the schedule's brokers and racks. */
 export function withPlacement(text: string): string {
   const brokers = brokersOf(text);
-  const placed = mapLines(text, "topic", (original) => {
+  let placed = mapLines(text, "topic", (original) => {
     const line = limited(original, brokers);
     const f = fieldsOf(line);
     const replicas = range(Number(f.partitions))
       .map((p) => placement(p, Number(f.rf), brokers, racksOf(text)).join(","));
     return withField(line, "replicas", replicas.join("/"));
   });
-  return withoutOrphans(mapLines(placed, "offsets", (line) => limited(line, brokers, 3)));
+  for (const internal of ["offsets", "transactions", "shares", "letters"]) {
+    placed = mapLines(placed, internal, (l) => withField(limited(l, brokers, 3), "replicas", ""));
+  }
+  return withoutOrphans(placed);
 }
 
 export function withCluster(text: string, key: string, value: string): string {

@@ -14,11 +14,17 @@ import { run } from "./state.ts";
 import { Tables } from "./table.tsx";
 import { Timeline } from "./tape.tsx";
 
-export function Picture() {
+/** What a lesson points at moves up, so that it is on the screen with the lesson's text. */
+interface Props { pointed?: string }
+
+export function Picture({ pointed }: Props) {
   const r = run.value;
   return (
     <>
-      {r && <><Brokers run={r} /><Key /><Groups run={r} /></>}
+      {r && pointed === "meters" && <Meters run={r} />}
+      {r && pointed === "group" && <Groups run={r} />}
+      {r && <><Brokers run={r} /><Key /></>}
+      {r && pointed !== "group" && <Groups run={r} />}
       <Timeline runs={r ? [{ label: "", run: r }] : []} />
       <Controls />
       <Feed />
@@ -26,8 +32,17 @@ export function Picture() {
   );
 }
 
-export function Details() {
+export function Details({ pointed }: Props) {
   const r = run.value;
   if (!r) return null;
-  return <><Causes /><Blame /><Meters run={r} /><Messages /><Tables run={r} /><FrameView /></>;
+  return (
+    <>
+      <Causes />
+      <Blame />
+      {pointed !== "meters" && <Meters run={r} />}
+      <Messages />
+      <Tables run={r} />
+      <FrameView />
+    </>
+  );
 }

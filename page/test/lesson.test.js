@@ -73,7 +73,7 @@ async function solved(tab) {
 
 test("a broker is taken away by keyboard, and the checkers see it", async () => {
   const tab = await open();
-  await takeLesson(tab, /^What is a replica\?$/, [/^The other two still have them\.$/]);
+  await takeLesson(tab, /^Replication and the ISR$/, [/^The other two replicas still have them\.$/]);
   await reach(tab, /^Moment$/);
   await tab.keyboard.press("Home");
   await tab.keyboard.press("PageUp");
@@ -95,7 +95,7 @@ test("a broker is taken away by keyboard, and the checkers see it", async () => 
 
 test("a setting is changed by keyboard, and saves all records", async () => {
   const tab = await open();
-  await takeLesson(tab, /^When all lights go out$/, [/^Only what was on a disk by then\.$/]);
+  await takeLesson(tab, /^Durability and fsync$/, [/^Only the records that had reached a disk\.$/]);
   await reach(tab, /^topic flush\.messages/);
   await tab.keyboard.press("ControlOrMeta+A");
   await tab.keyboard.type("1");
@@ -105,7 +105,7 @@ test("a setting is changed by keyboard, and saves all records", async () => {
 
 test("a list is changed by keyboard, and no record is there twice", async () => {
   const tab = await open();
-  await takeLesson(tab, /^Why is it there twice\?$/, [/^Send the order again/]);
+  await takeLesson(tab, /^Retries and idempotent producers$/, [/^Retry, at the risk/]);
   await reach(tab, /^producer idempotent/);
   await tab.keyboard.press("ArrowDown");
   await solved(tab);
@@ -135,4 +135,18 @@ test("a lesson of one's own says where it is wrong, and opens when it is right",
   await tab.getByLabel("Open your own lesson").setInputFiles(file(text));
   await tab.getByText(/^There are \d+ orders\.$/).waitFor();
   assert.match(await tab.locator("style").last().textContent(), /producer/);
+});
+
+test("a lesson that points at the group or the metrics shows them with its text", async () => {
+  const lessons = JSON.parse(await readFile(new URL("../out/lessons.txt", import.meta.url), "utf8"));
+  for (const thing of ["group", "meters"]) {
+    const stepOf = (l) => l.steps.findIndex((s) => s.look === thing);
+    const lesson = lessons.find((l) => stepOf(l) >= 0);
+    const tab = await open();
+    await tab.getByText("Lessons", { exact: true }).click();
+    await tab.getByRole("button", { name: lesson.title }).click();
+    for (let i = 0; i < stepOf(lesson); i++) await tab.getByRole("button", { name: "Next" }).click();
+    const box = await tab.locator(`[data-thing="${thing}"]`).boundingBox();
+    assert.ok(box.y < 600, `${thing} begins at ${box.y} px`);
+  }
 });
