@@ -26,7 +26,7 @@ func TestTheHarmIsDoneWhereTheChancesRise(t *testing.T) {
 func TestTooMuchForAPageIsRefused(t *testing.T) {
 	for want, change := range map[string][2]string{ // order: each alone
 		"partitions":          {"partitions=1", "partitions=5000"},
-		"MiB of records":       {"size=20 ", "size=900000000 "},
+		"MiB of records":      {"size=20 ", "size=900000000 "},
 		"events and messages": {"for 20s", "for 8h"},
 	} {
 		text := strings.Replace(killed, change[0], change[1], 1)
