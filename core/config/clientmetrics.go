@@ -9,8 +9,8 @@ import (
 
 // ClientMetricsKeys are the keys of a client metrics subscription, sorted by name (KIP-714).
 var ClientMetricsKeys = []Key{
-	{Name: "interval.ms", Type: Int, Default: "300000", Min: 100, Max: 3_600_000, Doc: "How often clients push the metrics."},
-	{Name: "match", Type: List, Default: "", Doc: "The clients that push: name=pattern,... All patterns must match. Empty: every client."},
+	{Name: "interval.ms", Type: Int, Default: "300000", Min: 100, Max: 3_600_000, Doc: "Interval at which clients push the metrics."},
+	{Name: "match", Type: List, Default: "", Doc: "Clients that push the metrics: name=pattern,... All patterns must match. Empty: every client."},
 	{Name: "metrics", Type: List, Default: "", Doc: "Name prefixes of the metrics that clients push. *: all metrics."},
 }
 

@@ -130,9 +130,9 @@ var perBrokerKeys = []string{
 
 // dynamicOnlyKeys can be set while brokers run and not in their files, sorted by name.
 var dynamicOnlyKeys = []Key{
-	{Name: "follower.replication.throttled.rate", Type: Long, Default: "9223372036854775807", Max: anyLong, Doc: "Bytes a second that a broker fetches for the replicas in follower.replication.throttled.replicas."},
-	{Name: "leader.replication.throttled.rate", Type: Long, Default: "9223372036854775807", Max: anyLong, Doc: "Bytes a second that a broker sends to followers for the replicas in leader.replication.throttled.replicas."},
-	{Name: "replica.alter.log.dirs.io.max.bytes.per.second", Type: Long, Default: "9223372036854775807", Max: anyLong, Doc: "Bytes a second that a broker copies from one log directory to another."},
+	{Name: "follower.replication.throttled.rate", Type: Long, Default: "9223372036854775807", Max: anyLong, Doc: "Bytes per second that a broker fetches for the replicas in follower.replication.throttled.replicas."},
+	{Name: "leader.replication.throttled.rate", Type: Long, Default: "9223372036854775807", Max: anyLong, Doc: "Bytes per second that a broker sends to followers for the replicas in leader.replication.throttled.replicas."},
+	{Name: "replica.alter.log.dirs.io.max.bytes.per.second", Type: Long, Default: "9223372036854775807", Max: anyLong, Doc: "Bytes per second that a broker copies between its log directories."},
 }
 
 // FindSettable returns the broker key of that name, be it settable in a file or only while brokers run, or nil.

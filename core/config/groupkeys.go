@@ -11,53 +11,53 @@ import (
 // GroupKeys are the keys of a group, of whatever protocol, sorted by name (Kafka's GroupConfig). Each that is the default of all
 // groups has a broker key as its synonym.
 var GroupKeys = []Key{
-	{Name: "consumer.assignment.interval.ms", Type: Int, Default: "1000", Max: math.MaxInt32, Doc: "Shortest time between two assignments of the group.", Synonyms: same("group.consumer.assignment.interval.ms")},
+	{Name: "consumer.assignment.interval.ms", Type: Int, Default: "1000", Max: math.MaxInt32, Doc: "Minimum time between two assignments of the group.", Synonyms: same("group.consumer.assignment.interval.ms")},
 	{Name: "consumer.assignor.offload.enable", Type: Boolean, Default: "true", Inert: true, Hidden: true},
-	{Name: "consumer.heartbeat.interval.ms", Type: Int, Default: "5000", Min: 1, Max: math.MaxInt32, Doc: "How often members of the group send heartbeats.", Synonyms: same("group.consumer.heartbeat.interval.ms")},
-	{Name: "consumer.session.timeout.ms", Type: Int, Default: "45000", Min: 1, Max: math.MaxInt32, Doc: "Time after which a silent member of the group is removed.", Synonyms: same("group.consumer.session.timeout.ms")},
+	{Name: "consumer.heartbeat.interval.ms", Type: Int, Default: "5000", Min: 1, Max: math.MaxInt32, Doc: "Heartbeat interval of members of the group.", Synonyms: same("group.consumer.heartbeat.interval.ms")},
+	{Name: "consumer.session.timeout.ms", Type: Int, Default: "45000", Min: 1, Max: math.MaxInt32, Doc: "Time without a heartbeat after which a member of the group expires.", Synonyms: same("group.consumer.session.timeout.ms")},
 	{
 		Name: "errors.deadletterqueue.copy.record.enable", Type: Boolean, Default: "false",
-		Doc: "Whether a dead letter has the key and value of the record that a share group gave up.",
+		Doc: "Whether a dead letter includes the key and value of the archived record.",
 	},
 	{
 		Name: "errors.deadletterqueue.topic.name", Type: String, Default: "",
-		Doc: "The topic for records that a share group gives up: rejected ones, and those that have reached " +
-			"share.delivery.count.limit. Empty: they are gone for the group.",
+		Doc: "Dead-letter topic for records that the share group archives: rejected ones, and " +
+			"those that reached share.delivery.count.limit. Empty: none.",
 	},
-	{Name: "share.assignment.interval.ms", Type: Int, Default: "1000", Max: math.MaxInt32, Doc: "Shortest time between two assignments of the group.", Synonyms: same("group.share.assignment.interval.ms")},
+	{Name: "share.assignment.interval.ms", Type: Int, Default: "1000", Max: math.MaxInt32, Doc: "Minimum time between two assignments of the group.", Synonyms: same("group.share.assignment.interval.ms")},
 	{Name: "share.assignor.offload.enable", Type: Boolean, Default: "true", Inert: true, Hidden: true},
 	{
 		Name: "share.auto.offset.reset", Type: String, Default: "latest",
-		Doc: "Where the group begins: earliest, latest, or by_duration: and an ISO 8601 duration.",
+		Doc: "Where the group starts in a new partition: earliest, latest, or by_duration: and an ISO 8601 duration.",
 	},
-	{Name: "share.delivery.count.limit", Type: Int, Default: "5", Min: 2, Max: math.MaxInt32, Doc: "How often a record is delivered at most.", Synonyms: same("group.share.delivery.count.limit")},
-	{Name: "share.heartbeat.interval.ms", Type: Int, Default: "5000", Min: 1, Max: math.MaxInt32, Doc: "How often members of the group send heartbeats.", Synonyms: same("group.share.heartbeat.interval.ms")},
+	{Name: "share.delivery.count.limit", Type: Int, Default: "5", Min: 2, Max: math.MaxInt32, Doc: "Maximum number of deliveries of a record.", Synonyms: same("group.share.delivery.count.limit")},
+	{Name: "share.heartbeat.interval.ms", Type: Int, Default: "5000", Min: 1, Max: math.MaxInt32, Doc: "Heartbeat interval of members of the group.", Synonyms: same("group.share.heartbeat.interval.ms")},
 	{
 		Name: "share.isolation.level", Type: String, Default: "read_uncommitted",
 		Values: []string{"read_committed", "read_uncommitted"},
-		Doc:    "Whether the group gets the records of transactions that were aborted, or are open.",
+		Doc:    "read_committed withholds the records of aborted and open transactions.",
 	},
-	{Name: "share.partition.max.record.locks", Type: Int, Default: "2000", Min: 100, Max: math.MaxInt32, Doc: "How many records of a partition the members can have at once.", Synonyms: same("group.share.partition.max.record.locks")},
-	{Name: "share.record.lock.duration.ms", Type: Int, Default: "30000", Min: 1000, Max: math.MaxInt32, Doc: "How long a member may keep a record.", Synonyms: same("group.share.record.lock.duration.ms")},
+	{Name: "share.partition.max.record.locks", Type: Int, Default: "2000", Min: 100, Max: math.MaxInt32, Doc: "Maximum number of records of a partition that the group has in flight.", Synonyms: same("group.share.partition.max.record.locks")},
+	{Name: "share.record.lock.duration.ms", Type: Int, Default: "30000", Min: 1000, Max: math.MaxInt32, Doc: "Time after which a member's lock on an acquired record expires.", Synonyms: same("group.share.record.lock.duration.ms")},
 	{
 		Name: "share.renew.acknowledge.enable", Type: Boolean, Default: "true",
-		Doc: "Whether a member may ask to keep a record for longer (KIP-1222).",
+		Doc: "Whether a member may renew its lock on a record (KIP-1222).",
 	},
-	{Name: "share.session.timeout.ms", Type: Int, Default: "45000", Min: 1, Max: math.MaxInt32, Doc: "Time after which a silent member of the group is removed.", Synonyms: same("group.share.session.timeout.ms")},
-	{Name: "streams.acceptable.recovery.lag", Type: Long, Default: "10000", Max: anyLong, Doc: "Records that a restored task may lack to become an active one.", Hidden: true, Synonyms: same("group.streams.acceptable.recovery.lag")},
-	{Name: "streams.assignment.interval.ms", Type: Int, Default: "1000", Max: math.MaxInt32, Doc: "Shortest time between two assignments of the group.", Synonyms: same("group.streams.assignment.interval.ms")},
+	{Name: "share.session.timeout.ms", Type: Int, Default: "45000", Min: 1, Max: math.MaxInt32, Doc: "Time without a heartbeat after which a member of the group expires.", Synonyms: same("group.share.session.timeout.ms")},
+	{Name: "streams.acceptable.recovery.lag", Type: Long, Default: "10000", Max: anyLong, Doc: "Maximum lag, in records, with which a restored task can become active.", Hidden: true, Synonyms: same("group.streams.acceptable.recovery.lag")},
+	{Name: "streams.assignment.interval.ms", Type: Int, Default: "1000", Max: math.MaxInt32, Doc: "Minimum time between two assignments of the group.", Synonyms: same("group.streams.assignment.interval.ms")},
 	{
 		Name: "streams.assignor.name", Type: String, Default: "sticky", Values: []string{"sticky"},
-		Doc: "How tasks are given to members.", Synonyms: same("group.streams.assignors"),
+		Doc: "Task assignor of the group.", Synonyms: same("group.streams.assignors"),
 	},
 	{Name: "streams.assignor.offload.enable", Type: Boolean, Default: "true", Inert: true, Hidden: true},
-	{Name: "streams.heartbeat.interval.ms", Type: Int, Default: "5000", Min: 1, Max: math.MaxInt32, Doc: "How often members of the group send heartbeats.", Synonyms: same("group.streams.heartbeat.interval.ms")},
-	{Name: "streams.initial.rebalance.delay.ms", Type: Int, Default: "3000", Max: math.MaxInt32, Doc: "How long the group waits for more members before its first assignment.", Synonyms: same("group.streams.initial.rebalance.delay.ms")},
-	{Name: "streams.num.standby.replicas", Type: Int, Default: "0", Max: math.MaxInt32, Doc: "Copies of the state of each task.", Synonyms: same("group.streams.num.standby.replicas")},
+	{Name: "streams.heartbeat.interval.ms", Type: Int, Default: "5000", Min: 1, Max: math.MaxInt32, Doc: "Heartbeat interval of members of the group.", Synonyms: same("group.streams.heartbeat.interval.ms")},
+	{Name: "streams.initial.rebalance.delay.ms", Type: Int, Default: "3000", Max: math.MaxInt32, Doc: "Time that the group waits for more members before its first assignment.", Synonyms: same("group.streams.initial.rebalance.delay.ms")},
+	{Name: "streams.num.standby.replicas", Type: Int, Default: "0", Max: math.MaxInt32, Doc: "Number of standby replicas of each task.", Synonyms: same("group.streams.num.standby.replicas")},
 	{Name: "streams.num.warmup.replicas", Type: Int, Default: "2", Max: math.MaxInt32, Inert: true, Hidden: true},
-	{Name: "streams.rack.aware.assignment.tags", Type: List, Default: "", Doc: "Tags that clients are to have; a client without them is told so.", Synonyms: same("group.streams.rack.aware.assignment.tags")},
-	{Name: "streams.session.timeout.ms", Type: Int, Default: "45000", Min: 1, Max: math.MaxInt32, Doc: "Time after which a silent member of the group is removed.", Synonyms: same("group.streams.session.timeout.ms")},
-	{Name: "streams.task.offset.interval.ms", Type: Int, Default: "60000", Min: 1, Max: math.MaxInt32, Doc: "How often members tell how far they have restored their tasks.", Hidden: true, Synonyms: same("group.streams.task.offset.interval.ms")},
+	{Name: "streams.rack.aware.assignment.tags", Type: List, Default: "", Doc: "Client tags that members should set. A member without them gets a status in its heartbeat response.", Synonyms: same("group.streams.rack.aware.assignment.tags")},
+	{Name: "streams.session.timeout.ms", Type: Int, Default: "45000", Min: 1, Max: math.MaxInt32, Doc: "Time without a heartbeat after which a member of the group expires.", Synonyms: same("group.streams.session.timeout.ms")},
+	{Name: "streams.task.offset.interval.ms", Type: Int, Default: "60000", Min: 1, Max: math.MaxInt32, Doc: "Interval at which members report their task offsets.", Hidden: true, Synonyms: same("group.streams.task.offset.interval.ms")},
 }
 
 // groupBound keeps a group's value between two values of the broker's; an empty key is no bound.
