@@ -41,6 +41,7 @@ type options struct {
 	inMemory bool
 	topics   []schedule.TopicOptions
 	set      []string
+	observer serve.Observer // set by Fuzz, which stops the cluster itself
 }
 
 // Brokers is how many brokers there are, 1 to 9. Default: 3.
@@ -89,12 +90,16 @@ func Start(t testing.TB, opts ...Option) *Cluster {
 		doors, err = c.doors(&o)
 	}
 	if err == nil {
-		c.server, err = serve.Start(serve.Options{Schedule: plan, Doors: doors, Speed: o.speed})
+		c.server, err = serve.Start(serve.Options{
+			Schedule: plan, Doors: doors, Speed: o.speed, Observer: o.observer,
+		})
 	}
 	if err != nil {
 		t.Fatalf("kafkatest: %v", err)
 	}
-	t.Cleanup(c.end)
+	if o.observer == nil {
+		t.Cleanup(c.end)
+	}
 	return c
 }
 

@@ -13,6 +13,7 @@ import (
 type conn struct {
 	server *Server
 	id     int
+	broker int
 	socket net.Conn
 	taken  chan struct{} // the loop has what was read last; has room for one
 
@@ -38,7 +39,7 @@ func (s *Server) accept(l net.Listener, broker int) {
 			return
 		}
 		c := &conn{
-			server: s, socket: socket,
+			server: s, socket: socket, broker: broker,
 			taken: make(chan struct{}, 1), wake: make(chan struct{}, 1),
 		}
 		if !s.register(c) {

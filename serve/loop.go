@@ -84,6 +84,7 @@ func (s *Server) handle(a *arrival) {
 		s.conns[a.conn.id] = a.conn
 	}
 	if a.input.Kind == schedule.Request {
+		s.observe(a)
 		s.pace.asked(s.live.Now())
 	}
 	if s.conns[a.conn.id] != nil { // else the broker was faster

@@ -163,6 +163,9 @@ func faultOf(k *fault.Strike) Fault {
 func (s *Server) Heal(what string) (healed []Fault, err error) {
 	healed = []Fault{}
 	err = s.Do(func(l *run.Live) error {
+		if what == "" && s.observer != nil {
+			s.observer.OnHealAll()
+		}
 		host := what
 		if schedule.ParsePlace(what).Role != "" {
 			if host, err = hostAt(l, what); err != nil {

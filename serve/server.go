@@ -24,11 +24,13 @@ type Options struct {
 	Speed    Speed
 	// MostRecorded is how many bytes of requests are kept for the recording. 0: 64 MiB.
 	MostRecorded int
+	Observer     Observer // may be nil
 }
 
 // Server is a simulated cluster that programs can use.
 type Server struct {
 	addresses []string
+	observer  Observer    // may be nil
 	entrances []*entrance // the loop's, as are the next four
 	live      *run.Live
 	pace      pace
@@ -63,7 +65,7 @@ var ErrStopped = errors.New("the cluster has been stopped")
 func Start(o Options) (*Server, error) {
 	s := &Server{
 		conns: map[int]*conn{}, sockets: map[*conn]struct{}{},
-		wake: make(chan struct{}, 1), done: make(chan struct{}),
+		wake: make(chan struct{}, 1), done: make(chan struct{}), observer: o.Observer,
 	}
 	for i, id := range schedule.BrokerIDs(&o.Schedule.Options.Cluster) {
 		d := o.Doors[i]

@@ -1,0 +1,20 @@
+package serve
+
+import "github.com/lockstep/lockstep/sim/run"
+
+// Observer follows what clients do, and may inject faults in response. The server calls it on the
+// simulation's loop, so it must not call the server's methods.
+type Observer interface {
+	// OnRequest is called just before a request takes effect. The frame has no size prefix, and
+	// has not been validated.
+	OnRequest(l *run.Live, broker int32, frame []byte)
+	// OnHealAll is called when a caller heals all faults.
+	OnHealAll()
+}
+
+// observe shows a request to the observer, unless the broker has closed its connection.
+func (s *Server) observe(a *arrival) {
+	if s.observer != nil && s.conns[a.conn.id] != nil {
+		s.observer.OnRequest(s.live, int32(a.conn.broker), a.input.Frame)
+	}
+}
