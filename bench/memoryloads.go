@@ -32,7 +32,8 @@ var memoryLoads = []memoryLoad{
 	{"20 unfinished requests of 100 MB", unfinished(20, 100_000_000)},
 	{"1,000 unfinished requests of 1 MB", unfinished(1000, 1_000_000)},
 	{"OffsetFetch that repeats a group", repeatedGroup},
-	{"ShareFetch of 100,000 partitions", largeShareFetch},
+	{"ShareFetch of 300,000 partitions", shareFetchOf(300_000)},
+	{"ShareFetch of 24,000 partitions, within the limit", shareFetchOf(24_000)},
 	{"denied group names of 32 kB", deniedNames},
 	{"500 clients that read no responses", unreadResponses},
 	{"abandoned long polls", abandonedPolls},
@@ -178,15 +179,22 @@ func repeatedGroup(ctx context.Context, t target) (func(context.Context), error)
 	return x.run, kadm.NewClient(client).CommitAllOffsets(ctx, "g", offsets)
 }
 
-func largeShareFetch(_ context.Context, t target) (func(context.Context), error) {
+func shareFetchOf(partitions int32) func(context.Context, target) (func(context.Context), error) {
+	return func(_ context.Context, t target) (func(context.Context), error) {
+		step := exchange(shareFetchFrame(partitions))
+		return clients{count: 1, addr: t.open, pause: time.Second, step: step}.run, nil
+	}
+}
+
+func shareFetchFrame(partitions int32) []byte {
 	req := kmsg.NewPtrShareFetchRequest()
 	req.Version, req.GroupID, req.MemberID = 1, kmsg.StringPtr("g"), kmsg.StringPtr("m")
 	req.MaxBytes, req.MaxRecords = 1<<20, 500
 	req.Topics = []kmsg.ShareFetchRequestTopic{{TopicID: [16]byte{1}}}
-	for p := range int32(100_000) {
+	for p := range partitions {
 		req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.ShareFetchRequestTopicPartition{Partition: p})
 	}
-	return clients{count: 1, addr: t.open, pause: time.Second, step: exchange(frameOf(req))}.run, nil
+	return frameOf(req)
 }
 
 func deniedNames(_ context.Context, t target) (func(context.Context), error) {

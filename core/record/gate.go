@@ -6,9 +6,11 @@ import "sync"
 // take megabytes to decompress, so these gates bound how many do so at a time. Batches that
 // decompress to more than wholeLimit may take seconds, so they have a gate of their own.
 var (
-	wholeBatches = newGate(16)
-	largeBatches = newGate(2)
+	wholeBatches = newGate(maxWholeBatches)
+	largeBatches = newGate(maxLargeBatches)
 )
+
+const maxWholeBatches, maxLargeBatches = 16, 2
 
 // gate admits a limited number of goroutines. It decides nothing: they only wait.
 type gate struct {

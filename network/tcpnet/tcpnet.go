@@ -56,7 +56,7 @@ func (o Options) withDefaults() Options {
 		o.FilesCheck = filesCheck
 	}
 	if o.StallTimeout == 0 {
-		o.StallTimeout = 2 * time.Second
+		o.StallTimeout = defaultStallTimeout
 	}
 	return o
 }

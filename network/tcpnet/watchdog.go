@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	checksPerStall = 8 // how often the watchdog looks within Options.StallTimeout
+	defaultStallTimeout = 2 * time.Second
+	checksPerStall      = 8 // how often the watchdog looks within Options.StallTimeout
 	// pausedChecks is for how many checks a connection that the handler has paused, for instance by
 	// a quota, may keep memory that other connections wait for.
 	pausedChecks = 5 * checksPerStall
