@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/dlq"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -83,6 +84,9 @@ func (s *Server) noteUncreated(resp *kmsg.CreateTopicsResponse) {
 		name, why := t.Topic, err.Message
 		if t.ErrorMessage != nil {
 			why = *t.ErrorMessage
+		}
+		if _, isReported := s.uncreated[name]; !isReported && config.IsInternal(name) {
+			s.reportInternalTopic(name, err, why)
 		}
 		s.uncreated[name] = why
 		s.Env.Loop.AfterFunc(forwardPatience, func() { delete(s.uncreated, name) })

@@ -153,6 +153,9 @@ const (
 	TopicCreated    // Topic, TopicID, Len: partitions
 	TopicDeleted    // Topic, TopicID, Len: partitions
 	PartitionsAdded // Topic, TopicID, Len: how many were added
+	// InternalTopicFailed: the controller rejected this broker's request to create an internal
+	// topic. Topic, Len: the replication factor, Note: the error, and the key to set
+	InternalTopicFailed
 
 	numKinds
 )
@@ -194,6 +197,7 @@ var kindNames = [numKinds]string{
 	TransactionBegan: "transaction-began", TransactionCommitted: "transaction-committed",
 	TransactionAborted: "transaction-aborted", TransactionCompleted: "transaction-completed",
 	TopicCreated: "topic-created", TopicDeleted: "topic-deleted", PartitionsAdded: "partitions-added",
+	InternalTopicFailed: "internal-topic-failed",
 }
 
 func (k Kind) String() string { return kindNames[k] }

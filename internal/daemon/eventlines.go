@@ -157,6 +157,10 @@ var eventLines = [event.NumKinds]eventLine{
 		"deleted topic %s (partitions: %d)", topicOf, length),
 	event.PartitionsAdded: says(loggerController, levelInfo,
 		"added partitions to topic %s (new partitions: %d)", topicOf, length),
+	event.InternalTopicFailed: {logger: loggerCoordinator, level: levelWarn, repeats: true,
+		text: func(_ *node, e *event.Event) string {
+			return fmt.Sprintf("cannot create internal topic %s: %s", e.Topic, e.Note)
+		}},
 
 	event.DiskFull: {logger: loggerLog, level: levelError, text: func(n *node, e *event.Event) string {
 		return fmt.Sprintf("no space left for log directory %s: nothing new is written until there is some (%s)",

@@ -1,0 +1,30 @@
+package api
+
+import (
+	"fmt"
+
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// reportInternalTopic emits why an internal topic was not created. Clients only see that their
+// coordinator is not available, and retry without an error.
+func (s *Server) reportInternalTopic(name string, err *kerr.Error, message string) {
+	users, key := "consumer groups", "offsets.topic.replication.factor"
+	switch name {
+	case config.TransactionState:
+		users, key = "transactions", "transaction.state.log.replication.factor"
+	case config.ShareGroupState:
+		users, key = "share groups", "share.coordinator.state.topic.replication.factor"
+	}
+	factor := s.Config.Internal(name).ReplicationFactor
+	note := fmt.Sprintf("%s; %s do not work until the topic exists", message, users)
+	if err == kerr.InvalidReplicationFactor {
+		note += fmt.Sprintf(". %s is %d: start that many brokers, or lower it", key, factor)
+	}
+	s.Env.Event.Emit(&event.Event{
+		Kind: event.InternalTopicFailed, Peer: -1, Epoch: -1, Offset: -1,
+		Topic: name, Len: int64(factor), Note: note,
+	})
+}
