@@ -36,7 +36,7 @@ func (a *answer) agree() error {
 					other.file, n.file, n.id))
 			}
 			if len(n.voters) > 0 && len(other.voters) > 0 && !slices.Equal(n.voters, other.voters) {
-				errs = append(errs, fmt.Errorf("controller.quorum.voters names others in %s than in %s",
+				errs = append(errs, fmt.Errorf("controller.quorum.voters has different ids in %s and %s",
 					other.file, n.file))
 			}
 		}
@@ -57,7 +57,7 @@ func (a *answer) agreeOn(key string) error {
 	for _, n := range nodes[min(1, len(nodes)):] {
 		first, value := nodes[0].value(key), n.value(key)
 		if value != first {
-			return fmt.Errorf("%s is %s in %s and %s in %s; Kafka obeys whoever leads: make them the same",
+			return fmt.Errorf("%s is %s in %s and %s in %s; the value of the current leader applies, so make them the same",
 				key, first, nodes[0].origin(key), value, n.origin(key))
 		}
 	}

@@ -43,7 +43,7 @@ func (r *reader) read(f File) error {
 	}
 	props, err := config.ParseProperties(f.Name, f.Text)
 	if err != nil {
-		return fmt.Errorf("%s is no properties file: a line has no key before its value", f.Name)
+		return fmt.Errorf("%s is not a properties file: a line has no key before its value", f.Name)
 	}
 	if err := readYAMLLines(f.Name, props); err != nil {
 		return err
@@ -104,7 +104,7 @@ func (r *reader) readProperties(name string, props []config.Property) error {
 	case has(isServers):
 		return r.readServer(name, props)
 	case has(func(key string) bool { return slices.Contains(workerMarks, key) }):
-		return fmt.Errorf("%s is of Kafka Connect; a broker's server.properties is needed", name)
+		return fmt.Errorf("%s configures Kafka Connect; a broker's server.properties is needed", name)
 	case has(func(key string) bool { return slices.Contains(clientMarks, key) }):
 		r.readClient(name, props)
 		return nil

@@ -81,7 +81,7 @@ func (a *answer) addBrokers() error {
 	have := s.brokers()
 	switch {
 	case asked > 0 && asked < have:
-		return fmt.Errorf("the files speak of %d brokers, and --brokers of %d", have, asked)
+		return fmt.Errorf("the files describe %d brokers, but --brokers is %d", have, asked)
 	case asked > 0:
 		s.grow(asked, s.brokers, Machine{Broker: true})
 	case have <= 1 && !a.isAlone():

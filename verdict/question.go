@@ -112,7 +112,7 @@ func (a *answer) use(key, value, from string) {
 // finish says what the Setup came from.
 func (a *answer) finish() {
 	if a.foreign > 0 {
-		a.note("no key of Kafka's: %s of the files", words.Count(a.foreign, "line"))
+		a.note("unknown keys: %s of the files", words.Count(a.foreign, "line"))
 	}
 	for _, n := range a.nodes {
 		a.out.servers = append(a.out.servers, n.file)

@@ -108,16 +108,16 @@ func TestMistakesAreNamed(t *testing.T) {
 		"both have node.id 1":                              {Files: files("node.id=1", "node.id=1")},
 		"min.insync.replicas is 2 in a.properties:2":       {Files: files("node.id=1\nmin.insync.replicas=2", "node.id=2")},
 		"a.properties and a.properties (2) both":           {Files: []File{files("node.id=1")[0], files("node.id=1")[0]}},
-		"controller.quorum.voters names others":            {Files: files("node.id=1\ncontroller.quorum.voters=1@a:1", "node.id=2\ncontroller.quorum.voters=2@a:1")},
+		"controller.quorum.voters has different ids":       {Files: files("node.id=1\ncontroller.quorum.voters=1@a:1", "node.id=2\ncontroller.quorum.voters=2@a:1")},
 		"a.properties:1: min.insync.replicas":              {Files: files("min.insync.replicas=two")},
-		"is of Kafka Connect":                              {Files: files("bootstrap.servers=x:1\nkey.converter=y")},
+		"configures Kafka Connect":                         {Files: files("bootstrap.servers=x:1\nkey.converter=y")},
 		"has several nodes":                                {Files: files("a:\n environment:\n  KAFKA_NODE_ID: 1\nb:\n environment:\n  - KAFKA_NODE_ID=2")},
 		"no settings of a broker":                          {Files: files("hello=world")},
 		"3 replicas need as many brokers, and there are 2": {Brokers: 2, Topic: map[string]string{"replication.factor": "3"}},
 		"acks is 0, 1 or all":                              {Acks: "2"},
 		"needs acks=all":                                   {Files: files("acks=1\nenable.idempotence=true")},
 		`not "retention.ms"`:                               {Topic: map[string]string{"retention.ms": "1"}},
-		"the files speak of 2 brokers":                     {Brokers: 1, Files: files("node.id=1", "node.id=2")},
+		"the files describe 2 brokers":                     {Brokers: 1, Files: files("node.id=1", "node.id=2")},
 	} {
 		if _, err := Read(&q); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", want, err)

@@ -38,7 +38,7 @@ func checkTopic(topic map[string]setting) (err error) {
 			k = config.FindBroker("default.replication.factor")
 		}
 		if !slices.Contains(known, key) {
-			err = errors.Join(err, fmt.Errorf("topics: the runs obey %s, not %q", strings.Join(known, ", "), key))
+			err = errors.Join(err, fmt.Errorf("topics: the runs model %s, not %q", strings.Join(known, ", "), key))
 			continue
 		}
 		err = errors.Join(err, k.Check(topic[key].value))

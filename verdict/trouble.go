@@ -34,7 +34,7 @@ func (t Trouble) MarshalText() ([]byte, error) { return []byte(t.String()), nil 
 func (t *Trouble) UnmarshalText(text []byte) error {
 	i := slices.Index(troubleNames[:], string(text))
 	if i < 0 {
-		return fmt.Errorf("no trouble %q", text)
+		return fmt.Errorf("unknown failure %q", text)
 	}
 	*t = Trouble(i)
 	return nil

@@ -34,7 +34,7 @@ func (p *program) verdict(args []string) int {
 	f.StringVar(&o.acks, "acks", "", "what producers wait for: 0, 1 or all. Default: as their file says, or all")
 	f.Var((*duration)(&o.away), "away", "how long what died stays away. Default: longer than anything waits for it")
 	f.Var(&o.rule, "election-rule", electionrule.Usage)
-	f.IntVar(&o.seeds, "seeds", verdict.DefaultSeeds, "how many runs each trouble gets")
+	f.IntVar(&o.seeds, "seeds", verdict.DefaultSeeds, "runs per failure")
 	f.IntVar(&o.workers, "workers", runtime.NumCPU(), "how many runs at once")
 	f.BoolVar(&o.json, "json", false, "print the answer as JSON")
 	p.pageFlag(f, &o.page)
