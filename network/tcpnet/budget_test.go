@@ -2,16 +2,22 @@ package tcpnet_test
 
 import (
 	"bufio"
+	"bytes"
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"io"
+	"math/rand/v2"
 	"net"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/lockstep/lockstep/internal/budget"
+	"github.com/lockstep/lockstep/internal/testcerts"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/network/tcpnet"
 )
@@ -236,14 +242,31 @@ func TestUnreadResponsesAreDroppedWhenTheShareIsFull(t *testing.T) {
 func TestRecordsAreSentWithoutLargeBuffers(t *testing.T) {
 	s := startBudgeted(t, -1, never)
 	s.Buffers.Add(s.Buffers.Limit())
-	for _, size := range []int{100, 20 << 10, mib} {
-		c := s.send(order{size: 200 << 10, response: size, isRegion: true}.frame())
-		got, want := make([]byte, 4+size), make([]byte, size)
-		if _, err := io.ReadFull(c, got); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := s.regions.Handle().ReadAt(want, 0); err != nil || string(got[4:]) != string(want) {
-			t.Errorf("a region of %d bytes has changed: %v", size, err)
+	records := make([]byte, mib)
+	rand.NewChaCha8([32]byte{}).Read(records)
+	if err := os.WriteFile(s.regions.Handle().Name(), records, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	encrypted := tls.Client(dial(t, s.listenWithTLS()), &tls.Config{InsecureSkipVerify: true})
+	for _, c := range []net.Conn{dial(t, s.addr), encrypted} {
+		for _, size := range []int{100, 20 << 10, mib} {
+			c.Write(order{size: 200 << 10, response: size, isRegion: true}.frame())
+			got := make([]byte, 4+size)
+			if _, err := io.ReadFull(c, got); err != nil || !bytes.Equal(got[4:], records[:size]) {
+				t.Fatalf("%T: a region of %d bytes has changed: %v", c, size, err)
+			}
 		}
 	}
+}
+
+func (s *budgeted) listenWithTLS() network.Addr {
+	pem := filepath.Join(s.t.TempDir(), "own.pem")
+	writeFile(s.t, pem, testcerts.New("test CA").Issue("x").PEM())
+	p := network.Protocol{Decode: raw, MaxFrame: mib, TLS: "TLS"}
+	accept := func(network.Conn) network.Handler { return handler{s.serve, s.closed} }
+	l, n, addr := server(s.t, tcpnet.Options{Budget: s.Budget}, p, accept)
+	if err := <-secure(s.t, l, n, p.TLS, pem); err != nil {
+		s.t.Fatal(err)
+	}
+	return addr
 }
