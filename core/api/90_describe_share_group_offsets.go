@@ -96,7 +96,9 @@ func (k *call) tellShareOffsets(
 				p.ErrorCode, p.ErrorMessage = err.Code, &err.Description
 			case t != nil:
 				answer.TopicID = t.ID
-				k.tellShareOffset(told.GroupID, t, p, w.add())
+				if hasPartition(t, index) {
+					k.tellShareOffset(told.GroupID, t, p, w.add())
+				}
 			}
 		}
 	}

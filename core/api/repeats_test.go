@@ -47,16 +47,17 @@ func TestShareSessionsHaveALimitOfPartitions(t *testing.T) {
 	open := func(member string) int16 {
 		req := shared(0, "s", [16]byte{1})
 		req.MemberID = &member
-		req.Topics[0].Partitions = make([]kmsg.ShareFetchRequestTopicPartition, 170_000)
+		req.Topics[0].Partitions = make([]kmsg.ShareFetchRequestTopicPartition, 24_000)
 		for i := range req.Topics[0].Partitions {
 			req.Topics[0].Partitions[i].Partition = int32(i)
 		}
 		return ask[*kmsg.ShareFetchResponse](x, req).ErrorCode
 	}
-	x.code("first", open("a"), nil)
-	x.code("second", open("b"), nil)
-	x.code("third", open("c"), kerr.ShareSessionLimitReached)
-	x.code("a session that replaces the first", open("a"), nil)
+	for i := range 20 {
+		x.code("within the limit", open(fmt.Sprint(i)), nil)
+	}
+	x.code("past the limit", open("20"), kerr.ShareSessionLimitReached)
+	x.code("a session that replaces the first", open("0"), nil)
 }
 
 func TestTopologiesHaveALimitOfTasksAndOfChainedTopics(t *testing.T) {

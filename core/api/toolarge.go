@@ -11,7 +11,8 @@ import (
 func (k *call) rejectTooLarge() {
 	why := k.req.Exceeded.Error()
 	k.conn.complain(why)
-	if resp := wire.ErrorResponse(k.req.Key, k.req.Version, kerr.InvalidRequest.Code, why); resp != nil {
+	resp := wire.ErrorResponse(k.req.Key, k.req.Version, kerr.InvalidRequest.Code, why)
+	if resp != nil {
 		k.reply(resp)
 		return
 	}

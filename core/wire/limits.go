@@ -42,6 +42,9 @@ func LimitsOf(key int16) Limits {
 		l.Elements = 500_000
 	case kmsg.AlterPartition: // each partition lists its ISR
 		l.Elements = 1_000_000
+	case kmsg.ShareFetch, kmsg.ShareAcknowledge, kmsg.DescribeShareGroupOffsets,
+		kmsg.AlterShareGroupOffsets: // each partition can cost a request to the share coordinator
+		l.Elements = 25_000
 	case kmsg.JoinGroup, kmsg.ListGroups, kmsg.CreateDelegationToken, kmsg.DescribeDelegationToken,
 		kmsg.DescribeClientQuotas, kmsg.UpdateFeatures, kmsg.ListConfigResources,
 		kmsg.Vote, kmsg.BeginQuorumEpoch, kmsg.EndQuorumEpoch, kmsg.DescribeQuorum,
