@@ -53,7 +53,9 @@ func normalHeader(cell string) string {
 
 // column is the index of the row's first cell that is one of the headers, or -1.
 func (r *row) column(headers ...string) int {
-	return slices.IndexFunc(r.cells, func(cell string) bool { return slices.Contains(headers, normalHeader(cell)) })
+	return slices.IndexFunc(r.cells, func(cell string) bool {
+		return slices.Contains(headers, normalHeader(cell))
+	})
 }
 
 // columns are those with names if the row is the header: the given name first, if there are two.
@@ -85,7 +87,8 @@ func (r *row) checkHeader(columns []int) error {
 	}
 	for i, cell := range r.cells {
 		other := normalHeader(cell)
-		if i == columns[0] || other == "" || notName.MatchString(other) || slices.Contains(wholeNames, other) {
+		isKnown := notName.MatchString(other) || slices.Contains(wholeNames, other)
+		if i == columns[0] || other == "" || isKnown {
 			continue
 		}
 		if !slices.Contains(anyNames, known) || mayBeName.MatchString(other) {
@@ -96,7 +99,8 @@ func (r *row) checkHeader(columns []int) error {
 	return nil
 }
 
-const headerAdvice = `call the column with the names "Full name", or its two parts "First name" and "Last name"`
+const headerAdvice = `call the column with the names "Full name", ` +
+	`or its two parts "First name" and "Last name"`
 
 // pointsPossible is how Canvas labels the row with the maximum scores.
 var pointsPossible = []string{
@@ -104,13 +108,14 @@ var pointsPossible = []string{
 }
 
 // isCanvasRow reports whether Canvas has added the row to a gradebook with this header: the maximum
-// scores, which are indented and have no ID in any language, or the test student.
+// scores, which are indented and have no ID in any language, or the test student. Teachers
+// add a total.
 func (r *row) isCanvasRow(header *row, name string) bool {
 	id := header.column("id")
 	hasNoID := id >= 0 && (id >= len(r.cells) || r.cells[id] == "")
 	isIndented := strings.HasPrefix(strings.TrimPrefix(r.whole, `"`), "    ")
-	return slices.Contains(pointsPossible, strings.ToLower(name)) || hasNoID && isIndented ||
-		id >= 0 && isTestStudent(name)
+	return slices.Contains(pointsPossible, normalHeader(name)) || id >= 0 && isTestStudent(name) ||
+		hasNoID && (isIndented || normalHeader(name) == "total")
 }
 
 func isTestStudent(name string) bool { return name == "Student, Test" || name == "Test Student" }

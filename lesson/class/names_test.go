@@ -68,6 +68,7 @@ func TestExportsOfCanvasAndMoodleGiveWholeNames(t *testing.T) {
 			"\"Stone, Ada\",101,A,9\n\"Student, Test\",102,A,\n": "Stone, Ada",
 		"LastName,FirstName,ID,Section\n    Points Possible,,,\nStone,Ada,101,A\nStudent,Test,102,A\n": "Ada Stone",
 		"Student;ID;Sektion\n    Möjliga poäng;;\nStone, Ada;101;A\n":                                  "Stone, Ada",
+		"Student,ID\nPoints\u00a0Possible,\nAda Stone,1\nTotal,\n":                                     "Ada Stone",
 		"name,canvas_user_id,login_id,group_name\nAda Stone,1,ada,A\n":                                 "Ada Stone",
 		"user_id,first_name,last_name,email\n1,Ada,Stone,a@example.org\n":                              "Ada Stone",
 		"Nombre,Apellido(s),\"Dirección de correo\",Grupos\nAda,Stone,a@example.org,A\n":               "Ada Stone",
