@@ -15,8 +15,8 @@ import (
 	"github.com/lockstep/lockstep/internal/daemon"
 )
 
-const containerUsage = `Run a node that is configured by environment variables, as in the images apache/kafka and
-bitnami/kafka. This is the entry point of Lockstep's image.
+const containerUsage = `Run a node that is configured by environment variables,
+as in the images apache/kafka and bitnami/kafka. This is the entry point of Lockstep's image.
 
 Usage: lockstepd container [NAME=VALUE...]
 
@@ -72,7 +72,8 @@ func runContainer(args []string, stdout, stderr io.Writer) int {
 		node, _, err := container.Load(env)
 		return []*config.Config{node.Config}, err
 	}
-	return daemon.Serve(daemon.Service{Configs: []*config.Config{node.Config}, Reload: reload, InContainer: true}, log)
+	configs := []*config.Config{node.Config}
+	return daemon.Serve(daemon.Service{Configs: configs, Reload: reload, InContainer: true}, log)
 }
 
 // containerVariables returns the environment, overridden by the arguments.

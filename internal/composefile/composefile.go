@@ -116,7 +116,8 @@ func parse(path, text string) (roots []*yaml.Node, err error) {
 			continue
 		}
 		problem := "check its indentation, quotes and anchors"
-		if match := errorLine.FindStringSubmatch(err.Error()); match != nil && !strings.Contains(match[1], "anchor") {
+		match := errorLine.FindStringSubmatch(err.Error())
+		if match != nil && !strings.Contains(match[1], "anchor") {
 			problem = match[1]
 		}
 		return nil, fmt.Errorf("%s is not valid YAML: %s", path, problem)

@@ -100,7 +100,8 @@ func (f *file) origin(line int) string { return fmt.Sprintf("%s:%d", filepath.Ba
 // "- key=value", Kubernetes' name and value, and the lines of an embedded properties file.
 func (f *file) settings(n *yaml.Node, depth int) (props []config.Property) {
 	add := func(key, value string, line int) {
-		if strings.HasPrefix(key, "KAFKA_") || strings.Contains(key, ".") || key == "acks" || key == "listeners" {
+		isKey := strings.Contains(key, ".") || key == "acks" || key == "listeners"
+		if isKey || strings.HasPrefix(key, "KAFKA_") {
 			props = append(props, config.Property{Key: key, Value: value, Origin: f.origin(line)})
 		}
 	}
@@ -125,8 +126,10 @@ func (f *file) settings(n *yaml.Node, depth int) (props []config.Property) {
 			add(name.Value, strings.TrimSpace(value.Value), name.Line)
 		}
 		for _, e := range f.entries(n, depth) {
-			if e.value.Kind == yaml.ScalarNode && !strings.Contains(strings.TrimSpace(e.value.Value), "\n") && !strings.HasSuffix(e.key.Value, ".properties") {
-				add(e.key.Value, strings.TrimSpace(e.value.Value), e.key.Line)
+			value := strings.TrimSpace(e.value.Value)
+			isFile := strings.Contains(value, "\n") || strings.HasSuffix(e.key.Value, ".properties")
+			if e.value.Kind == yaml.ScalarNode && !isFile {
+				add(e.key.Value, value, e.key.Line)
 			} else {
 				props = append(props, f.settings(e.value, depth+1)...)
 			}

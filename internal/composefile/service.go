@@ -175,7 +175,9 @@ func (s *service) properties() (props []config.Property) {
 	}
 	if seen["KAFKA_CFG_PROCESS_ROLES"] || seen["KAFKA_CFG_ZOOKEEPER_CONNECT"] {
 		props = defaults.InternalTopics(1, "bitnami/kafka's default")
-		props = slices.DeleteFunc(props, func(p config.Property) bool { return strings.HasPrefix(p.Key, "share.") })
+		props = slices.DeleteFunc(props, func(p config.Property) bool {
+			return strings.HasPrefix(p.Key, "share.") // the verdict does not model share groups
+		})
 	}
 	slices.Reverse(bitnami)
 	slices.Reverse(apache)
@@ -194,6 +196,7 @@ var nodeMarks = []string{
 func (s *service) isNode() bool {
 	return slices.ContainsFunc(s.properties(), func(p config.Property) bool {
 		name := strings.TrimPrefix(strings.TrimPrefix(p.Key, "KAFKA_"), "CFG_")
-		return (slices.Contains(nodeMarks, name) || p.Key == "KAFKA_CFG_ZOOKEEPER_CONNECT") && p.Value != "ignored"
+		isMark := slices.Contains(nodeMarks, name) || p.Key == "KAFKA_CFG_ZOOKEEPER_CONNECT"
+		return isMark && p.Value != "ignored"
 	})
 }

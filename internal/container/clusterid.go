@@ -21,8 +21,10 @@ func (l *loader) clusterID(cfg *config.Config) string {
 		bitnamis = cmp.Or(l.Variables["KAFKA_CLUSTER_ID"], l.Variables["KAFKA_KRAFT_CLUSTER_ID"])
 	}
 	// A directory that is new or unreadable has no id. The node reports the latter when it starts.
-	meta, _ := storage.ParseMetaProperties(os.ReadFile(filepath.Join(cfg.LogDir, storage.MetaPropertiesFile)))
-	return cmp.Or(storable(l.Variables["CLUSTER_ID"]), meta.ClusterID, storable(bitnamis), defaultClusterID)
+	file := filepath.Join(cfg.LogDir, storage.MetaPropertiesFile)
+	meta, _ := storage.ParseMetaProperties(os.ReadFile(file))
+	given := storable(l.Variables["CLUSTER_ID"])
+	return cmp.Or(given, meta.ClusterID, storable(bitnamis), defaultClusterID)
 }
 
 // storable removes the characters that would not be read back from meta.properties.

@@ -100,7 +100,8 @@ func respell(key string, listeners []string) string {
 	for _, listener := range listeners {
 		for _, mechanism := range []string{"", "plain.", "scram-sha-256.", "scram-sha-512.", "oauthbearer."} {
 			prefix := listenerPrefix(listener) + mechanism
-			if rest, ok := strings.CutPrefix(dots.Replace(key), dots.Replace(prefix)); ok && config.IsKnown(rest) {
+			rest, ok := strings.CutPrefix(dots.Replace(key), dots.Replace(prefix))
+			if ok && config.IsKnown(rest) {
 				return prefix + rest
 			}
 		}

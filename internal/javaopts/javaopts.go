@@ -34,7 +34,9 @@ type Property struct{ Value, Variable string }
 func Read(getenv func(name string) string) Properties {
 	p := Properties{"file.separator": {Value: "/"}, "java.io.tmpdir": {Value: "/tmp"}}
 	dir, _ := os.Getwd() // without it ${user.dir} is undefined
-	for name, value := range map[string]string{"user.dir": dir, "user.home": getenv("HOME"), "user.name": getenv("USER")} {
+	for name, value := range map[string]string{
+		"user.dir": dir, "user.home": getenv("HOME"), "user.name": getenv("USER"),
+	} {
 		if value != "" {
 			p[name] = Property{Value: value}
 		}
