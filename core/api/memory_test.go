@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/env"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -86,5 +87,22 @@ func TestFetchSessionKeepsNoOverlongTopicName(t *testing.T) {
 		if id := ask[*kmsg.FetchResponse](x, req).SessionID; (id != 0) != isKept {
 			t.Errorf("a name of %d bytes got session %d", length, id)
 		}
+	}
+}
+
+func TestShareSessionsFollowTheMemoryBudget(t *testing.T) {
+	x := quickShares(t, 1)
+	x.memory = env.Memory{FetchSessions: 100 << 10}
+	if err := x.restart(1); err != nil {
+		t.Fatal(err)
+	}
+	x = x.beside(1, clientPort)
+	for partitions, want := range map[int]*kerr.Error{200: nil, 201: kerr.ShareSessionLimitReached} {
+		req := shared(0, "s", [16]byte{1})
+		req.Topics[0].Partitions = make([]kmsg.ShareFetchRequestTopicPartition, partitions)
+		for i := range req.Topics[0].Partitions {
+			req.Topics[0].Partitions[i].Partition = int32(i)
+		}
+		x.code("open", ask[*kmsg.ShareFetchResponse](x, req).ErrorCode, want)
 	}
 }

@@ -31,8 +31,15 @@ type session struct {
 // maxSessionKeys bounds the partitions in all share sessions of a broker.
 const maxSessionKeys = 500_000
 
-var errTooManyKeys = fmt.Errorf("the share sessions of a broker can have at most %d partitions: %w",
-	maxSessionKeys, kerr.ShareSessionLimitReached)
+// sessionKeyLimit is maxSessionKeys, or as many partitions as the memory budget allows the fetch
+// sessions of consumers, if those are fewer.
+func (m *Manager) sessionKeyLimit() int {
+	const bytesPerKey = 512
+	if bytes := m.env.Memory.FetchSessions; bytes > 0 {
+		return int(min(bytes/bytesPerKey, maxSessionKeys))
+	}
+	return maxSessionKeys
+}
 
 // The epochs of requests that are not within a session.
 const (
@@ -79,9 +86,10 @@ func (m *Manager) enter(r *Request) (*session, error) {
 	}
 	before := len(s.keys)
 	s.update(r)
-	if m.sessionKeys += len(s.keys) - before; m.sessionKeys > maxSessionKeys {
+	if m.sessionKeys += len(s.keys) - before; m.sessionKeys > m.sessionKeyLimit() {
 		m.release(k, func(sharestate.Key, error) {})
-		return nil, errTooManyKeys
+		return nil, fmt.Errorf("the share sessions of this broker can have at most %d partitions: %w",
+			m.sessionKeyLimit(), kerr.ShareSessionLimitReached)
 	}
 	return s, nil
 }
