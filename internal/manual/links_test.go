@@ -85,7 +85,8 @@ func TestBrokenLinksAreFound(t *testing.T) {
 		"docs/a.md": {Data: []byte(page)}, "e.go": {},
 		"docs/g.md": {Data: []byte("## H\n```\n# I\n```")},
 	}
-	if got, want := fmt.Sprint(brokenLinks(files, "docs/a.md", page)), "[#d f.md g.md#i]"; got != want {
+	got, want := fmt.Sprint(brokenLinks(files, "docs/a.md", page)), "[#d f.md g.md#i]"
+	if got != want {
 		t.Errorf("broken links: %s, want %s", got, want)
 	}
 }

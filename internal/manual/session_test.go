@@ -87,7 +87,9 @@ func (s *session) shell(t *testing.T, command string, wantCode int) string {
 	t.Helper()
 	cmd := exec.Command("sh", "-c", command)
 	cmd.Dir = root
-	cmd.Env = append(os.Environ(), "GOBIN="+s.bin, "PATH="+s.bin+":"+os.Getenv("PATH"))
+	cmd.Env = append(os.Environ(), "GOBIN="+s.bin, "PATH="+s.bin+":"+os.Getenv("PATH"),
+		// The profile of cmd/lockstep would have every dependency compiled again.
+		"GOFLAGS="+os.Getenv("GOFLAGS")+" -pgo=off")
 	output, err := cmd.CombinedOutput()
 	if cmd.ProcessState.ExitCode() != wantCode {
 		t.Fatalf("%s: %v, want exit code %d\n%s", command, err, wantCode, output)

@@ -7,7 +7,9 @@ import (
 )
 
 // enforced are the paths in which CI accepts no finding.
-var enforced = []string{"docs/tools.md"}
+var enforced = []string{
+	"README.md", "docs", "lesson", "page", "monitoring", "serve", "kafkatest", "metrics", "examples",
+}
 
 func TestUsersTextHasKafkasTerms(t *testing.T) {
 	t.Chdir("../..")
