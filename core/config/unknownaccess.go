@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/lockstep/lockstep/core/auth"
 )
 
 // restriction is a key without which a node accepts more than its operator intended.
@@ -33,6 +35,8 @@ var restrictions = []restriction{
 	{"sasl.server.callback.handler.class", SecurityProtocol.SASL},
 	{"sasl.oauthbearer.expected.audience", SecurityProtocol.SASL},
 	{"sasl.oauthbearer.expected.issuer", SecurityProtocol.SASL},
+	{"sasl.oauthbearer.jwks.endpoint.url", SecurityProtocol.SASL},
+	{"sasl.oauthbearer.jwt.validator.class", SecurityProtocol.SASL},
 }
 
 // strayPrefixes are words that other distributions and templates put before a broker's key. Any
@@ -44,7 +48,8 @@ var strayPrefixes = []string{
 
 // CheckUnknown returns an error for each property that has no effect although it looks like an
 // access restriction: a misspelled key, or one with a wrong prefix, listener or mechanism. Such a
-// property is harmless if no listener needs the restriction, or if the right key is set as well.
+// property is harmless if no listener needs the restriction, if the right key is set as well, or if
+// its value applies anyway.
 //
 // Parse checks its own properties. CheckUnknown is for those that a caller withheld from Parse.
 func (c *Config) CheckUnknown(props []Property) error {
@@ -110,7 +115,7 @@ func dotted(key string) string {
 
 func (r restriction) isMeantBy(key string) bool {
 	words := strings.Split(dotted(key), ".")
-	isListeners := strings.HasPrefix(words[0], "listener") && len(words) > 1 && strings.HasPrefix(words[1], "name")
+	isListeners := strings.HasPrefix(words[0], "listener")
 	const mostPrefixWords, mostTypos = 12, 3
 	for i := range min(len(words), mostPrefixWords) {
 		if !isListeners && !slices.Contains(strayPrefixes, strings.Join(words[:i], ".")) {
@@ -132,9 +137,12 @@ func (r restriction) isMeantBy(key string) bool {
 
 // missingKey returns the key that p was meant to be, if the node needs that key and lacks it.
 func (c *Config) missingKey(r restriction, p Property) string {
-	key := dotted(p.Key)
+	key, value := dotted(p.Key), strings.TrimSpace(p.Value)
+	if r.key == "ssl.client.auth" && strings.EqualFold(value, "none") {
+		return ""
+	}
 	isListeners := strings.HasPrefix(key, "listener") && r.key != "listener.security.protocol.map"
-	contradicts := strings.HasSuffix(key, r.key) && c.values[r.key] != strings.TrimSpace(p.Value)
+	contradicts := strings.HasSuffix(key, r.key) && c.values[r.key] != value
 	if !isListeners && c.values[r.key] != "" && !contradicts {
 		return ""
 	}
@@ -149,7 +157,15 @@ func (c *Config) missingKey(r restriction, p Property) string {
 	}
 	for _, l := range listeners {
 		switch {
-		case !r.appliesTo(c.Protocol(l.Name)) || c.hasOwnValue(l.Name, r.key):
+		case !r.appliesTo(c.Protocol(l.Name)) || c.IsSet(prefixOfListener(l.Name)+r.key):
+		case c.valueInEffect(l.Name, r.key) == value:
+		case isMechanismsKey(r.key):
+			switch m := c.mechanismWithout(l.Name, r.key, key); {
+			case m != "" && isListeners:
+				return prefixOfListener(l.Name) + strings.ToLower(m) + "." + r.key
+			case m != "":
+				return r.key
+			}
 		case isListeners:
 			return prefixOfListener(l.Name) + r.key
 		default:
@@ -159,11 +175,28 @@ func (c *Config) missingKey(r restriction, p Property) string {
 	return ""
 }
 
-// hasOwnValue reports whether a key is set for a listener, or for each of its mechanisms.
-func (c *Config) hasOwnValue(listener, key string) bool {
-	enabled := SplitList(c.listenerValue(listener, saslMechanisms))
-	lacks := func(mechanism string) bool { return c.mechanismKey(listener, mechanism, key) == key }
-	return c.IsSet(prefixOfListener(listener)+key) || isMechanismsKey(key) && !slices.ContainsFunc(enabled, lacks)
+func (c *Config) valueInEffect(listener, key string) string {
+	if slices.Contains(tlsKeys, key) {
+		return c.TLSSettings(listener, Dynamic{})[key]
+	}
+	return c.listenerValue(listener, key)
+}
+
+// mechanismWithout returns an enabled mechanism of a listener that key restricts, and that has no
+// value of its own. If the dotted key as written names a mechanism, only that one counts.
+func (c *Config) mechanismWithout(listener, key, written string) string {
+	isNamed := func(m string) bool { return strings.Contains("."+written, "."+dotted(m)+".") }
+	namesOne := isNamed("GSSAPI") || slices.ContainsFunc(mechanisms, isNamed)
+	for _, m := range SplitList(c.listenerValue(listener, saslMechanisms)) {
+		switch {
+		case namesOne && !isNamed(m):
+		case key == saslJaasConfig && m != auth.Plain && m != auth.OAuthBearer:
+			// The users of SCRAM are in the metadata log.
+		case c.mechanismKey(listener, m, key) == key:
+			return m
+		}
+	}
+	return ""
 }
 
 // IsZooKeeperKey reports whether only a cluster with ZooKeeper uses a key.
