@@ -82,6 +82,22 @@ func TestFileThatIsNotUnderstoodStopsOnlyANodeWithSASL(t *testing.T) {
 	}
 }
 
+func TestUnusableFileIsAWarningIfEachMechanismHasItsOwnKey(t *testing.T) {
+	const module = "sasl.jaas.config=PlainLoginModule required username=a password=b user_a=b;\n"
+	const inside = twoListeners + "listener.name.inside.plain." + module
+	const broken = "outside.KafkaServer {"
+	_, warnings, err := parseNode(t, inside+"listener.name.outside.plain."+module, broken, "")
+	if err != nil || !strings.Contains(fmt.Sprint(warnings), "JAAS syntax error") {
+		t.Errorf("%v, warnings %q", err, warnings)
+	}
+	// The file's sections override these keys.
+	for _, prefix := range []string{"", "listener.name.outside."} {
+		if _, _, err := parseNode(t, inside+prefix+module, broken, ""); err == nil {
+			t.Errorf("the node starts with %ssasl.jaas.config", prefix)
+		}
+	}
+}
+
 func TestFileIsFoundInEachFormOfTheOption(t *testing.T) {
 	const client = `KafkaClient { M required a=b; };`
 	file, spaced := writeJAAS(t, "jaas.conf", client), writeJAAS(t, "my jaas.conf", client)
