@@ -56,9 +56,23 @@ func (l *loader) detectBitnami() {
 		}
 		text, err := textfile.Read(file)
 		if err != nil {
-			l.failf("%s_FILE must name a file that holds the value: %v", name, cause(err))
+			report := l.failf
+			if strings.Contains(name, "_USER") || strings.Contains(name, "_PASSWORD") {
+				report = l.failIfBitnamif
+			}
+			report("%s_FILE must name a file that holds the value: %v", name, cause(err))
 		}
 		l.Variables[name] = strings.TrimRight(text, "\r\n")
+	}
+}
+
+// failIfBitnamif reports a wrong variable of bitnami's that restricts nothing. It is a warning in a
+// container of apache/kafka, which would start with it.
+func (l *loader) failIfBitnamif(format string, args ...any) {
+	if l.isBitnami {
+		l.failf(format, args...)
+	} else {
+		l.warnf(format, args...)
 	}
 }
 

@@ -2,6 +2,7 @@ package container
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -71,8 +72,8 @@ func (l *loader) clients() (users []user) {
 		names = []string{"user"}
 	}
 	if len(names) != len(passwords) {
-		l.failf("%s has %d users, but %s has %d passwords; commas, semicolons and blanks separate them",
-			clientUsers, len(names), clientPasswords, len(passwords))
+		l.failIfBitnamif("%s has %d users, but %s has %d passwords; commas, semicolons and "+
+			"blanks separate them", clientUsers, len(names), clientPasswords, len(passwords))
 		return nil
 	}
 	for i := range names {
@@ -116,7 +117,7 @@ func (l *loader) addLoginModule(key, mechanism string, users []user, own nodeUse
 			}
 			m.Options["user_"+u.name] = u.password
 		}
-		if len(users) == 0 && l.isBitnami {
+		if len(users) == 0 && l.isBitnami && errors.Join(l.errs...) == nil {
 			l.failf("%s and %s are not set, and Lockstep has no default password", clientUsers, clientPasswords)
 		}
 	}

@@ -152,12 +152,28 @@ func TestAccessVariableWithoutEffectStopsTheNode(t *testing.T) {
 		"KAFKA_CFG_SSL_CLIENT_AUTH=yes":                                              "ssl.client.auth",
 		"KAFKA_LISTENER_SECURITY_PROTOCOL_MAPS=PLAINTEXT:SSL":                        "set listener.security.protocol.map",
 		"ALLOW_PLAINTEXT_LISTENER=no":                                                "listener PLAINTEXT uses PLAINTEXT",
-		"KAFKA_CLIENT_PASSWORDS_FILE=s3cret":                                         "KAFKA_CLIENT_PASSWORDS_FILE must name a file",
+		"KAFKA_TLS_CLIENT_AUTH_FILE=s3cret":                                          "KAFKA_TLS_CLIENT_AUTH_FILE must name a file",
 		"KAFKA_LISTENERS=SSL://:1,CONTROLLER://:2\nKAFKA_SSL_KEY_CREDENTIALS=s3cret": "must name a file in /etc/kafka/secrets",
 	} {
 		expectError(t, apache+variables, want)
 	}
 	expectError(t, "KAFKA_ZOOKEEPER_CONNECT=zk:2181", "zookeeper.connect")
+}
+
+func TestIncompleteBitnamiUsersAreAWarningForApacheKafka(t *testing.T) {
+	for _, name := range []string{clientUsers, clientPasswords + "_FILE", "KAFKA_BROKER_USER"} {
+		node, _, warnings, err := load(t, apacheSASL+name+"=s3cret")
+		if err != nil || !strings.Contains(warnings, "KAFKA_CLIENT_") {
+			t.Fatalf("%s: %v, warnings:\n%s", name, err, warnings)
+		}
+		if users := node.Config.SASL("SASL_PLAINTEXT").Users; len(users) != 1 || len(node.FormatArgs) > 0 {
+			t.Errorf("%s: users %v, format %q", name, users, node.FormatArgs)
+		}
+	}
+	expectError(t, bitnamiSASL+"KAFKA_CLIENT_PASSWORDS_FILE=s3cret", "must name a file")
+	if _, _, _, err := load(t, bitnamiSASL+"KAFKA_CLIENT_USERS=ann"); strings.Contains(err.Error(), "not set") {
+		t.Errorf("the error calls variables unset that are set: %v", err)
+	}
 }
 
 func TestClusterIDIsAnyText(t *testing.T) {
