@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/keystores"
 	"github.com/lockstep/lockstep/network/certificates"
 )
 
@@ -165,6 +166,9 @@ func withoutURL(err error) error {
 }
 
 func readFile(name string) ([]byte, error) {
+	if err := keystores.CheckFileName(name); err != nil {
+		return nil, err
+	}
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, err

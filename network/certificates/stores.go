@@ -93,6 +93,9 @@ func allows(c *x509.Certificate, usage x509.ExtKeyUsage) bool {
 }
 
 func readFile(name string) ([]byte, error) {
+	if err := keystores.CheckFileName(name); err != nil {
+		return nil, err
+	}
 	info, err := os.Stat(name)
 	switch {
 	case err != nil:
