@@ -159,7 +159,7 @@ func (o *aclsOptions) addACLs(ctx context.Context, admin *kadm.Client, stdout io
 		}
 		for _, a := range made {
 			if a.Err != nil {
-				return fmt.Errorf("%s %s: %w %s", a.Type, a.Name, a.Err, a.ErrMessage)
+				return fmt.Errorf("%s %s: %w", a.Type, a.Name, withMessage(a.Err, a.ErrMessage))
 			}
 			tellACL(stdout, "added", a.Type, a.Name, a.Pattern, a.Principal, a.Host, a.Operation, a.Permission)
 		}
@@ -217,7 +217,7 @@ func (o *aclsOptions) listACLs(ctx context.Context, admin *kadm.Client, stdout i
 	var lines []string
 	for _, f := range found {
 		if f.Err != nil {
-			return fmt.Errorf("%w %s", f.Err, f.ErrMessage)
+			return withMessage(f.Err, f.ErrMessage)
 		}
 		for _, a := range f.Described {
 			var line strings.Builder
@@ -257,7 +257,7 @@ func deleteACLs(ctx context.Context, admin *kadm.Client, b *kadm.ACLBuilder, std
 	}
 	for _, r := range results {
 		if r.Err != nil {
-			return fmt.Errorf("%w %s", r.Err, r.ErrMessage)
+			return withMessage(r.Err, r.ErrMessage)
 		}
 		for _, a := range r.Deleted {
 			tellACL(stdout, "removed", a.Type, a.Name, a.Pattern, a.Principal, a.Host, a.Operation, a.Permission)

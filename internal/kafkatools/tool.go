@@ -138,12 +138,25 @@ func responseError(code int16, message *string) error {
 	return withMessage(kerr.ErrorForCode(code), orElse(message, ""))
 }
 
+// withMessage replaces the general description of an error code with the broker's message, which
+// may end with that description too.
 func withMessage(err error, message string) error {
 	if err == nil || message == "" {
 		return err
 	}
+	if code, ok := err.(*kerr.Error); ok {
+		return brokerError{code, strings.TrimSuffix(message, ": "+code.Error())}
+	}
 	return fmt.Errorf("%w %s", err, message)
 }
+
+type brokerError struct {
+	code    *kerr.Error
+	message string
+}
+
+func (e brokerError) Error() string { return e.code.Message + ": " + e.message }
+func (e brokerError) Unwrap() error { return e.code }
 
 func orElse(s *string, fallback string) string {
 	if s == nil {

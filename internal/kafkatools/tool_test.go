@@ -1,6 +1,7 @@
 package kafkatools
 
 import (
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/internal/exitcode"
+	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // None of these commands names a server: they must fail before they would connect.
@@ -130,5 +132,14 @@ a\u001b\u000a\u009b -
 `
 	if text.String() != want {
 		t.Errorf("got\n%swant\n%s", &text, want)
+	}
+}
+
+func TestBrokersMessageReplacesTheDescriptionOfItsCode(t *testing.T) {
+	for _, message := range []string{"no key", "no key: " + kerr.InvalidRequest.Error()} {
+		err := responseError(kerr.InvalidRequest.Code, &message)
+		if err.Error() != "INVALID_REQUEST: no key" || !errors.Is(err, kerr.InvalidRequest) {
+			t.Errorf("%q: %v", message, err)
+		}
 	}
 }
