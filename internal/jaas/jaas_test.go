@@ -26,7 +26,7 @@ var optionForms = map[string]string{
 	`a="pässwörd𠮷"`:               "pässwörd𠮷",
 	`a="old" a="new"`:             "new",
 	"a=x // a=\"y\"; it's };\r":   "x",
-	"a=x//y\n":                    "x",
+	"a=x// y\n":                   "x",
 	`/*/ a="y" **/ a/**/=/**/"x"`: "x",
 	`a="<${pw}${/}>"`:             `<s"3${x}/>`,
 	`a="${{pw}}${pw"`:             "${{pw}}${pw",

@@ -112,10 +112,20 @@ func (p *parser) module() Module {
 		name := p.name("an option name")
 		p.expect('=', "= after the option name; is a quote or a ; missing before it?")
 		position := p.token.position
+		p.checkNotCut()
 		m.Options[name] = p.expand(p.value("a value after ="), position) // the last one wins
 	}
 	p.expect(';', "; after the module's options")
 	return m
+}
+
+// checkNotCut rejects an unquoted value with // inside, such as a password in base64. Java takes the
+// rest of the line for a comment, and so accepts the first part alone as the password.
+func (p *parser) checkNotCut() {
+	rest, isCut := strings.CutPrefix(p.text[p.position:], "//")
+	if p.token.kind == word && isCut && rest != "" && rest[0] > ' ' {
+		p.fail(p.position, "// would cut the value off; quote the value, or put a blank before the comment")
+	}
 }
 
 // expand replaces system properties as Java does: ${/} is the file separator, and both ${{name}}
