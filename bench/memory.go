@@ -43,7 +43,9 @@ func measureMemory(ctx context.Context, o *options, dir string) error {
 	if err != nil {
 		return err
 	}
-	r := memoryReport{Go: runtime.Version(), CPUs: runtime.NumCPU(), Time: time.Now(), BudgetMiB: o.memory}
+	r := memoryReport{
+		Go: runtime.Version(), CPUs: runtime.NumCPU(), Time: time.Now(), BudgetMiB: o.memory,
+	}
 	var missed []error
 	for _, l := range append(slices.Clip(memoryLoads), allLoads) {
 		if !strings.Contains(l.name, o.only) {
@@ -54,7 +56,8 @@ func measureMemory(ctx context.Context, o *options, dir string) error {
 			m, err := l.measure(ctx, program, dir, o.memory)
 			r.Results = append(r.Results, m)
 			if m.PeakMiB >= o.memory || m.P99Ms >= p99Goal && l.name != allLoads.name {
-				missed = append(missed, fmt.Errorf("%s: the goal is below %d MiB and %d ms", l.name, o.memory, p99Goal))
+				missed = append(missed, fmt.Errorf("%s: the goal is below %d MiB and %d ms",
+					l.name, o.memory, p99Goal))
 			}
 			return err
 		})
@@ -66,7 +69,9 @@ func measureMemory(ctx context.Context, o *options, dir string) error {
 	return errors.Join(append(missed, write(o.out, &r))...)
 }
 
-func (l memoryLoad) measure(ctx context.Context, program, dir string, budgetMiB int) (underLoad, error) {
+func (l memoryLoad) measure(
+	ctx context.Context, program, dir string, budgetMiB int,
+) (underLoad, error) {
 	m := underLoad{Load: l.name}
 	p, t, err := startWithBudget(ctx, program, dir, budgetMiB)
 	if err != nil {

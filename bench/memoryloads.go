@@ -43,7 +43,9 @@ var memoryLoads = []memoryLoad{
 }
 
 // allLoads has the goal for memory only: it saturates the CPU, which quotas limit and no budget.
-var allLoads = memoryLoad{"all loads at once", func(ctx context.Context, t target) (func(context.Context), error) {
+var allLoads = memoryLoad{"all loads at once", together}
+
+func together(ctx context.Context, t target) (func(context.Context), error) {
 	var runs []func(context.Context)
 	for _, l := range memoryLoads {
 		run, err := l.prepare(ctx, t)
@@ -59,7 +61,7 @@ var allLoads = memoryLoad{"all loads at once", func(ctx context.Context, t targe
 		}
 		wg.Wait()
 	}, nil
-}}
+}
 
 // clients is connections that each repeat a step. One that fails connects again.
 type clients struct {
@@ -147,10 +149,12 @@ func manyTags(_ context.Context, t target) (func(context.Context), error) {
 
 func manyPartitions(_ context.Context, t target) (func(context.Context), error) {
 	const partitions = 5_000_000
-	req := &kmsg.ProduceRequest{Version: 9, Acks: 1, Topics: []kmsg.ProduceRequestTopic{{Topic: topic}}}
+	req := &kmsg.ProduceRequest{Version: 9, Acks: 1}
+	req.Topics = []kmsg.ProduceRequestTopic{{Topic: topic}}
 	// The frame ends with the empty array of partitions and the tags of the topic and the request.
 	frame := withBody(req, 3, binary.AppendUvarint(nil, partitions+1), make([]byte, 6*partitions+2))
-	return clients{count: 1, addr: t.sasl, authenticate: true, pause: time.Second, step: exchange(frame)}.run, nil
+	x := clients{count: 1, addr: t.sasl, authenticate: true, pause: time.Second, step: exchange(frame)}
+	return x.run, nil
 }
 
 func unfinished(count, size int) func(context.Context, target) (func(context.Context), error) {
@@ -192,7 +196,8 @@ func shareFetchFrame(partitions int32) []byte {
 	req.MaxBytes, req.MaxRecords = 1<<20, 500
 	req.Topics = []kmsg.ShareFetchRequestTopic{{TopicID: [16]byte{1}}}
 	for p := range partitions {
-		req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.ShareFetchRequestTopicPartition{Partition: p})
+		partition := kmsg.ShareFetchRequestTopicPartition{Partition: p}
+		req.Topics[0].Partitions = append(req.Topics[0].Partitions, partition)
 	}
 	return frameOf(req)
 }
@@ -201,7 +206,8 @@ func deniedNames(_ context.Context, t target) (func(context.Context), error) {
 	names := 0
 	return clients{count: 1, addr: t.sasl, authenticate: true, step: func(c net.Conn) error {
 		names++
-		return exchange(frameOf(&kmsg.FindCoordinatorRequest{CoordinatorKey: fmt.Sprintf("%032000d", names)}))(c)
+		req := &kmsg.FindCoordinatorRequest{CoordinatorKey: fmt.Sprintf("%032000d", names)}
+		return exchange(frameOf(req))(c)
 	}}.run, nil
 }
 

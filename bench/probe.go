@@ -56,7 +56,8 @@ func runProbe(addr string) {
 		ms = append(ms, time.Since(began.Add(due)).Seconds()*1000)
 	}
 	slices.Sort(ms)
-	if err := json.NewEncoder(os.Stdout).Encode(latency{ms[len(ms)*99/100], ms[len(ms)-1]}); err != nil {
+	l := latency{ms[len(ms)*99/100], ms[len(ms)-1]}
+	if err := json.NewEncoder(os.Stdout).Encode(l); err != nil {
 		log.Fatal(err)
 	}
 }

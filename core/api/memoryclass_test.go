@@ -67,7 +67,8 @@ func apiVersionsFrom(clientID string) []byte {
 }
 
 func TestOnlyAnAuthorizedNodeGetsTheMemoryOfNodes(t *testing.T) {
-	c := startWithBudget(t, 1, append([]string{authorized, "super.users=User:node"}, saslEverywhere...)...)
+	settings := append([]string{authorized, "super.users=User:node"}, saslEverywhere...)
+	c := startWithBudget(t, 1, settings...)
 	for _, want := range []struct {
 		clientID, user, password string
 		class                    network.Class

@@ -26,7 +26,8 @@ func TestOnlyTheUsualProduceReservesNothing(t *testing.T) {
 			req := &kmsg.ProduceRequest{Version: version, TransactionID: c.id}
 			for range c.topics {
 				partitions := make([]kmsg.ProduceRequestTopicPartition, c.partitions)
-				req.Topics = append(req.Topics, kmsg.ProduceRequestTopic{Topic: c.topic, Partitions: partitions})
+				topic := kmsg.ProduceRequestTopic{Topic: c.topic, Partitions: partitions}
+				req.Topics = append(req.Topics, topic)
 			}
 			frame := AppendRequest(nil, req, 1, "client")
 			want := RequestCost(frame)
@@ -34,7 +35,8 @@ func TestOnlyTheUsualProduceReservesNothing(t *testing.T) {
 				want = 0
 			}
 			if got := CostToReserve(frame); got != want || !c.isFree && got == 0 {
-				t.Errorf("version %d, %d topics of %d partitions: %d, want %d", version, c.topics, c.partitions, got, want)
+				t.Errorf("version %d, %d topics of %d partitions: %d, want %d",
+					version, c.topics, c.partitions, got, want)
 			}
 			for n := range min(len(frame), 100) {
 				CostToReserve(frame[:n:n]) // must not panic

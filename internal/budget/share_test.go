@@ -26,7 +26,8 @@ func TestLargeRequestsLeaveRoomForSmallerOnes(t *testing.T) {
 		}
 		return count
 	}
-	if large, medium, small := fill(8*mib), fill(mib), fill(4<<10); large != 7 || medium != 8 || small != 4096 {
+	large, medium, small := fill(8*mib), fill(mib), fill(4<<10)
+	if large != 7 || medium != 8 || small != 4096 {
 		t.Errorf("admitted %d large, %d medium and %d small requests", large, medium, small)
 	}
 }

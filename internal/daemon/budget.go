@@ -21,7 +21,8 @@ func limitMemory(configs []*config.Config, log *Logger) processMemory {
 	m := processMemory{budget.Detect(os.DirFS("/")), len(configs)}
 	if set := configs[0].MemoryMaxBytes(); set > 0 {
 		if set > m.Bytes {
-			log.printf(levelWarn, "memory.max.bytes=%d is above %s, %d bytes: the process can run out of memory",
+			log.printf(levelWarn,
+				"memory.max.bytes=%d is above %s, %d bytes: the process can run out of memory",
 				set, m.Origin, m.Bytes)
 		}
 		m.Limit = budget.Limit{Bytes: set, Origin: "memory.max.bytes"}
@@ -43,7 +44,8 @@ func (m processMemory) describe(b *budget.Budget, connections int) string {
 	if m.nodes > 1 {
 		origin += fmt.Sprintf(", divided among %d nodes", m.nodes)
 	}
-	return fmt.Sprintf("memory budget %d MiB (%s), at most %d connections", b.Total>>20, origin, connections)
+	return fmt.Sprintf("memory budget %d MiB (%s), at most %d connections",
+		b.Total>>20, origin, connections)
 }
 
 // coreMemory is the part of a budget that the core enforces.

@@ -69,7 +69,8 @@ func startBudgeted(t *testing.T, maxQueued int64, stall time.Duration) *budgeted
 		Classify: func(b []byte) network.Class { return network.Class(b[8]) },
 	}
 	o := tcpnet.Options{Budget: s.Budget, StallTimeout: stall}
-	_, _, s.addr = server(t, o, p, func(network.Conn) network.Handler { return handler{s.serve, s.closed} })
+	accept := func(network.Conn) network.Handler { return handler{s.serve, s.closed} }
+	_, _, s.addr = server(t, o, p, accept)
 	return s
 }
 
