@@ -36,15 +36,14 @@ func mergeNested[E, N any, K comparable](all []E, key func(*E) K, nested func(*E
 	})
 }
 
-// mergeGroups is mergeNested for groups, in which a null array of topics means all topics.
+// mergeGroups is mergeNested for groups, in which a null array of topics means all topics. A group
+// that is named both ways stays twice: "all" omits the named partitions that have no offset.
 func mergeGroups[G, T any](groups []G, id func(*G) string, topics func(*G) *[]T) []G {
-	return mergeBy(groups, id, func(kept, repeat *G) {
-		if *topics(kept) == nil || *topics(repeat) == nil {
-			*topics(kept) = nil
-		} else {
-			*topics(kept) = append(*topics(kept), *topics(repeat)...)
-		}
-	})
+	type key struct {
+		id    string
+		isAll bool
+	}
+	return mergeNested(groups, func(g *G) key { return key{id(g), *topics(g) == nil} }, topics)
 }
 
 // mergeTopics leaves each topic once, and in it each partition index once.

@@ -22,7 +22,7 @@ func TestOffsetFetchMergesRepeatsAndLosesNoPartition(t *testing.T) {
 	}
 	for want, groups := range map[string][]kmsg.OffsetFetchRequestGroup{
 		"g: t 1=-1 0=7 2=-1;h: t 0=-1;": {group("g", 1, 0, 1), group("h", 0), group("g", 0, 2)},
-		"g: t 0=7;":                     {group("g", 1), group("g"), group("g", 2)},
+		"g: t 1=-1 2=-1;g: t 0=7;":      {group("g", 1), group("g"), group("g", 2), group("g")},
 	} {
 		var got strings.Builder
 		req := &kmsg.OffsetFetchRequest{Version: 9, Groups: groups}
