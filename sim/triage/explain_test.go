@@ -12,13 +12,18 @@ import (
 	"github.com/lockstep/lockstep/sim/trace"
 )
 
+// wideTerminal wraps no line.
+type wideTerminal struct{ strings.Builder }
+
+func (*wideTerminal) Columns() int { return 1000 }
+
 func TestExplanationEndsWithTheViolationAndNamesTheFault(t *testing.T) {
 	s := brokenSchedule()
 	s.Options.Cluster.Session, s.Options.Cluster.ReplicaLag = 20*time.Second, time.Second
 	s.Faults[0] = schedule.Fault{Label: "isolate/0", Kind: schedule.IsolateNodes, At: 1100 * time.Millisecond, For: 10 * time.Second, Target: "follower:t0/0"}                      // it leaves the ISR
 	s.Faults = append(s.Faults, schedule.Fault{Label: "restart-storm/0", Kind: schedule.RestartStorm, At: 50 * time.Millisecond, For: time.Second, Target: "leader:t0/0", Size: 6}) // there is much to tell
 	x := Explain(s, nil)
-	var printed strings.Builder
+	var printed wideTerminal
 	x.Print(&printed)
 	if n := strings.Count(printed.String(), "\n"); x.Left == 0 || n != explainLines-1 { // the link comes last
 		t.Fatalf("%d lines, and %d causes left out", n, x.Left)
