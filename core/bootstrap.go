@@ -19,7 +19,7 @@ func (b *Broker) openController(done func(error)) {
 			cfg.Bootstrap, err = parseBootstrap(raw)
 		}
 		if err != nil {
-			done(fmt.Errorf("the beginning of the metadata log: %w", err))
+			done(fmt.Errorf("bootstrapping the metadata log: %w", err))
 			return
 		}
 		b.controller = controller.New(&b.env, cfg, b.quorum)

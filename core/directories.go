@@ -51,13 +51,15 @@ func CheckDirectories(cfg *config.Config, all []Directory) error {
 		case isFormatted && m.ClusterID != cluster:
 			return fmt.Errorf("meta.properties: log directory %s belongs to cluster %s, another one to %s", d.Path, m.ClusterID, cluster)
 		case !isFormatted && d.IsMetadata && d.HasMetadataLog && cfg.Broker: // the file is written before the log
-			return fmt.Errorf("log directory %s: %w. Put that file back, or have lockstepd format --ignore-formatted write another one, which leaves the records as they are", d.Path, ErrLostMetaProperties)
+			return fmt.Errorf("log directory %s: %w. Restore that file, or run lockstepd "+
+				"format --ignore-formatted, which writes a new one and keeps the records", d.Path, ErrLostMetaProperties)
 		case d.HasMetadataLog && elsewhere == "" && !d.IsMetadata:
 			elsewhere = d.Path
 		}
 		for _, other := range all[:i] {
 			if other.Meta.DirectoryID == m.DirectoryID && m.ClusterID != "" && other.Meta.ClusterID != "" {
-				return fmt.Errorf("meta.properties: log directories %s and %s have one directory.id: one is a copy of the other", other.Path, d.Path)
+				return fmt.Errorf("meta.properties: log directories %s and %s have the same "+
+					"directory.id: one is a copy of the other", other.Path, d.Path)
 			}
 		}
 	}
@@ -79,8 +81,9 @@ func clusterOf(all []Directory) string {
 }
 
 func misplacedError(found, wanted string) error {
-	return fmt.Errorf("%w: it is in %s, and metadata.log.dir (or else the first of log.dirs) is %s, which has none. Mount the volumes in "+
-		"their places, or set metadata.log.dir=%s", ErrMisplacedMetadata, found, wanted, found)
+	return fmt.Errorf("%w: it is in %s, and metadata.log.dir (or else the first of log.dirs) "+
+		"is %s, which has none. Mount each volume at its original path, or set "+
+		"metadata.log.dir=%s", ErrMisplacedMetadata, found, wanted, found)
 }
 
 func (b *Broker) hasNewDirectory() bool {
@@ -188,8 +191,9 @@ func (b *Broker) missDirectories(missing [][16]byte) {
 }
 
 func missingError(path string, missing [][16]byte) error {
-	return fmt.Errorf("%w: %s. %s is new and empty instead. Mount the volume and start the node again or, if that disk is gone for good, "+
-		"say so with lockstepd format --ignore-formatted --join", ErrMissingDirectory, storage.JoinIDs(missing), path)
+	return fmt.Errorf("%w: %s. %s is new and empty instead. Mount the volume and restart the "+
+		"node or, if that disk is lost permanently, run lockstepd format "+
+		"--ignore-formatted --join", ErrMissingDirectory, storage.JoinIDs(missing), path)
 }
 
 // onRegistered makes the directories the node's own, for good, and has each of them remember the

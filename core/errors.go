@@ -21,7 +21,7 @@ func (b *Broker) rejected(what string, err error) {
 	reason := err.Error()
 	switch {
 	case errors.Is(err, kerr.DuplicateBrokerRegistration):
-		reason += " If it was this node before a crash, its session ends soon."
+		reason += " If that was this node before a crash, its session expires soon."
 	case errors.Is(err, kerr.UnsupportedVersion) && b.Image().IsEmpty():
 		return // which features the cluster runs is in the metadata that is still to come
 	case errors.Is(err, kerr.UnsupportedVersion):
@@ -31,7 +31,7 @@ func (b *Broker) rejected(what string, err error) {
 		b.emit(event.ConnectionLost, "this broker's "+what+" did not reach the controller: "+reason)
 		return
 	}
-	b.emit(event.ConnectionLost, "the controller refused this broker's "+what+": "+reason)
+	b.emit(event.ConnectionLost, "the controller rejected this broker's "+what+": "+reason)
 }
 
 // missingFeatures tells of the cluster's features that this node does not have, as far as it knows the metadata.
@@ -46,7 +46,7 @@ func (b *Broker) missingFeatures() (told string) {
 		return true
 	})
 	if told != "" {
-		told = " The cluster uses features that this node does not have: " + told[2:] +
+		told = " The cluster uses features that this node does not support: " + told[2:] +
 			". Turn them off with kafka-features, --bootstrap-controller and downgrade --feature NAME=0."
 	}
 	return told

@@ -21,9 +21,9 @@ func (b *Broker) Unready() (reasons []string) {
 		reasons = append(reasons, "the controller has fenced the broker, or not unfenced it yet")
 	}
 	if leader, _ := b.quorum.LeaderAndEpoch(); leader < 0 {
-		reasons = append(reasons, "the quorum has no leader that this node knows")
+		reasons = append(reasons, "this node knows no leader of the metadata quorum")
 	} else if !b.quorum.IsCaughtUp() {
-		reasons = append(reasons, "the node is behind with the cluster's metadata")
+		reasons = append(reasons, "the node has not caught up with the metadata log")
 	}
 	if waiting := b.quorum.Waiting(); len(reasons) > 0 && waiting != "" {
 		reasons = append(reasons, waiting)

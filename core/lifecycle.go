@@ -226,7 +226,7 @@ func (b *Broker) offlineDirs() (ids [][16]byte) {
 
 // onUntoldFailure stops the broker.
 func (b *Broker) onUntoldFailure(err error) {
-	err = fmt.Errorf("the controller could not be told that a log directory failed: %w", err)
+	err = fmt.Errorf("could not report a failed log directory to the controller: %w", err)
 	b.env.Event.Emit(&event.Event{Kind: event.LogDirFailed, Peer: -1, Epoch: -1, Offset: -1, Note: err.Error()})
 	b.fail(err)
 }

@@ -96,8 +96,8 @@ func (p *RecoveryPlan) Apply(done func(error)) {
 
 func (p *RecoveryPlan) checkRole() error {
 	if !p.cfg.Controller {
-		return fmt.Errorf("node %d is no controller (process.roles): run recover on a controller, and "+
-			"pass a copy of this node's log directory with --from", p.cfg.NodeID)
+		return fmt.Errorf("node %d is not a controller (process.roles): run recover on a "+
+			"controller, and pass a copy of this node's log directory with --from", p.cfg.NodeID)
 	}
 	return nil
 }
@@ -129,7 +129,7 @@ func (p *RecoveryPlan) inspect(i int, d disk.Disk, done func(error)) {
 		case i == 0 && errors.Is(err, disk.ErrNotExist):
 			err = errors.New("it is not formatted: run lockstepd format --join --cluster-id ID first")
 		case errors.Is(err, disk.ErrNotExist):
-			err = errors.New("it has no meta.properties, so it is no log directory")
+			err = errors.New("it has no meta.properties, so it is not a log directory")
 		case err != nil:
 		case i == 0 && m.NodeID != p.cfg.NodeID:
 			err = fmt.Errorf("it belongs to node %d, but node.id is %d", m.NodeID, p.cfg.NodeID)
@@ -216,8 +216,8 @@ func (p *RecoveryPlan) completeVoter(v *raft.Voter) error {
 		v.DirectoryID = p.meta.DirectoryID
 	case isGiven:
 	case old < 0:
-		return fmt.Errorf("voter %d is not in the metadata log: give it as id@host:port:directory, "+
-			"with the directory.id of its meta.properties", v.ID)
+		return fmt.Errorf("voter %d is not in the metadata log: specify it as "+
+			"id@host:port:directory, with the directory.id of its meta.properties", v.ID)
 	default:
 		v.DirectoryID = p.OldVoters[old].DirectoryID
 	}

@@ -20,7 +20,7 @@ var (
 	ErrTooManyFiles = errors.New("disk: too many open files")
 	// ErrPoisoned is what every call on a file answers after one of its Syncs failed: what is
 	// durable is unknown from then on, so nothing may be retried.
-	ErrPoisoned = errors.New("disk: file poisoned by a failed sync")
+	ErrPoisoned = errors.New("disk: file unusable after a failed fsync")
 	ErrClosed   = errors.New("disk: file closed")
 )
 

@@ -34,7 +34,7 @@ type FrameSizeError struct {
 }
 
 func (e *FrameSizeError) Error() string {
-	return fmt.Sprintf("network: announced frame of %d bytes, at most %d allowed", e.Size, e.Max)
+	return fmt.Sprintf("network: frame size is %d bytes; the limit is %d", e.Size, e.Max)
 }
 
 // HandshakeError ends a connection that was to be encrypted and could not be. Prefix is what the peer began with if that

@@ -38,7 +38,7 @@ func TestScheduleNamesTheLineThatIsWrong(t *testing.T) {
 		{"unknown host", "fault label=x kind=kill target=n77", `no host "n77"`},
 		{"impossible topic", "topic name=x partitions=1 rf=9 min.isr=1", `topic x: 9 replicas on 3 brokers`},
 		{"topic without a partition", "topic name=x partitions=0 rf=1 min.isr=1", `topic x: 0 partitions; all topics have 1 to 10000`},
-		{"topic that no broker creates", "topic name=x/y partitions=1 rf=1 min.isr=1", `topic "x/y": the topic name holds a character other than`},
+		{"topic that no broker creates", "topic name=x/y partitions=1 rf=1 min.isr=1", `topic "x/y": the topic name contains a character other than`},
 	} {
 		_, err := schedule.ParseSchedule(good + c.line + "\n")
 		if err == nil || !strings.Contains(err.Error(), c.want) {

@@ -209,7 +209,7 @@ func TestANodeOfAnotherClusterSaysSo(t *testing.T) {
 				p.start()
 				nodes = append(nodes, p)
 			}
-			nodes[1].awaitLog(fmt.Sprintf("the controller at 127.0.0.1:%d is not of cluster ", ports[0]))
+			nodes[1].awaitLog(fmt.Sprintf("the controller at 127.0.0.1:%d does not belong to cluster ", ports[0]))
 		})
 	}
 }

@@ -23,7 +23,7 @@ func (k *call) saslHandshake() {
 	switch {
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
 		resp.ErrorCode = kerr.UnsupportedSaslMechanism.Code
-		k.refuseLogin(fmt.Errorf("%.40q is not among the mechanisms of listener %s", req.Mechanism, k.listener), resp)
+		k.refuseLogin(fmt.Errorf("SASL mechanism %.40q is not enabled on listener %s", req.Mechanism, k.listener), resp)
 	case err != nil:
 		resp.ErrorCode = kerr.IllegalSaslState.Code
 		k.refuseLogin(err, resp)

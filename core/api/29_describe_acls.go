@@ -7,7 +7,7 @@ import (
 )
 
 // noAuthorizer says why there are no ACLs.
-var noAuthorizer = "there is no authorizer here: everybody may do everything"
+var noAuthorizer = "no authorizer is configured (authorizer.class.name), so every request is allowed"
 
 // DescribeAcls (key 29), versions 1 to 3, from the committed image. Without an authorizer there are none.
 func (k *call) describeAcls() {

@@ -152,12 +152,12 @@ func (d *describer) describe(s *Server) error {
 		d.loggers(s)
 	case kmsg.ConfigResourceTypeClientMetrics:
 		if name == "" {
-			return fmt.Errorf("a client metrics resource is the name of a subscription: %w", kerr.InvalidRequest)
+			return fmt.Errorf("the name of a client metrics resource must not be empty: %w", kerr.InvalidRequest)
 		}
 		d.clientMetrics(s)
 	case kmsg.ConfigResourceTypeGroupConfig:
 		if name == "" {
-			return fmt.Errorf("a group resource is the name of a group: %w", kerr.InvalidRequest)
+			return fmt.Errorf("the name of a group resource must not be empty: %w", kerr.InvalidRequest)
 		}
 		d.group(s)
 	}

@@ -11,7 +11,7 @@ import (
 func (k *call) saslAuthenticate() {
 	resp := kmsg.NewPtrSASLAuthenticateResponse()
 	if k.conn == nil || !k.conn.login.isUnderWay() {
-		why := "there was no SaslHandshake before, or this listener does not ask for SASL"
+		why := "SaslAuthenticate needs a SaslHandshake first, on a listener that uses SASL"
 		resp.ErrorCode, resp.ErrorMessage = kerr.IllegalSaslState.Code, &why
 		k.reply(resp)
 		return

@@ -46,20 +46,21 @@ func checkQuotaFilter(components []kmsg.DescribeClientQuotasRequestComponent) er
 	for _, c := range components {
 		switch {
 		case c.EntityType == "":
-			return fmt.Errorf("a component has no type: %w", kerr.InvalidRequest)
+			return fmt.Errorf("the entity type of a filter component must not be empty: %w", kerr.InvalidRequest)
 		case seen[c.EntityType]:
-			return fmt.Errorf("type %q appears twice: %w", c.EntityType, kerr.InvalidRequest)
+			return fmt.Errorf("entity type %q appears twice in the filter: %w", c.EntityType, kerr.InvalidRequest)
 		case c.EntityType != "user" && c.EntityType != "client-id" && c.EntityType != "ip":
-			return fmt.Errorf("there are no quotas of a %q: %w", c.EntityType, kerr.UnsupportedVersion)
+			return fmt.Errorf("unsupported quota entity type %q: %w", c.EntityType, kerr.UnsupportedVersion)
 		case c.MatchType < 0 || c.MatchType > kmsg.QuotasMatchTypeAny:
 			return fmt.Errorf("unknown match type %d: %w", c.MatchType, kerr.InvalidRequest)
 		case (c.MatchType == kmsg.QuotasMatchTypeExact) != (c.Match != nil):
-			return fmt.Errorf("a name goes with an exact match, and with no other: %w", kerr.InvalidRequest)
+			return fmt.Errorf("an exact match needs an entity name, and other match types must "+
+				"not have one: %w", kerr.InvalidRequest)
 		}
 		seen[c.EntityType] = true
 	}
 	if seen["ip"] && len(seen) > 1 {
-		return fmt.Errorf("an ip goes with no user and no client-id: %w", kerr.InvalidRequest)
+		return fmt.Errorf("the entity type ip cannot be combined with user or client-id: %w", kerr.InvalidRequest)
 	}
 	return nil
 }

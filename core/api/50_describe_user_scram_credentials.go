@@ -33,7 +33,8 @@ func (k *call) describeUserScramCredentials() {
 		case times == 1:
 			resp.Results = append(resp.Results, k.describeScram(u.Name))
 		case times > 1:
-			resp.Results = append(resp.Results, scramFault(u.Name, fmt.Errorf("a user is described once in a request: %w", kerr.DuplicateResource)))
+			resp.Results = append(resp.Results, scramFault(u.Name, fmt.Errorf("each user must appear "+
+				"at most once in a request: %w", kerr.DuplicateResource)))
 		}
 		named[u.Name] = 0
 	}
@@ -62,7 +63,7 @@ func (k *call) describeScram(user string) kmsg.DescribeUserSCRAMCredentialsRespo
 		}
 	}
 	if r.CredentialInfos == nil {
-		return scramFault(user, fmt.Errorf("the user has no credentials: %w", kerr.ResourceNotFound))
+		return scramFault(user, fmt.Errorf("the user has no SCRAM credentials: %w", kerr.ResourceNotFound))
 	}
 	return r
 }

@@ -61,7 +61,8 @@ func (k *call) checkEndpointType(req *kmsg.DescribeClusterRequest) (err *kerr.Er
 	case wanted != endpointBrokers && wanted != endpointControllers:
 		err, why = kerr.UnsupportedEndpointType, fmt.Sprintf("unsupported endpoint type %d", wanted)
 	default:
-		err, why = kerr.MismatchedEndpointType, fmt.Sprintf("the request came to an endpoint of type %d, but asked for type %d (1: brokers, 2: controllers)", here, wanted)
+		err, why = kerr.MismatchedEndpointType, fmt.Sprintf("the request was sent to an "+
+			"endpoint of type %d, but specifies type %d (1: brokers, 2: controllers)", here, wanted)
 	}
 	if req.Version == 0 {
 		err = kerr.InvalidRequest

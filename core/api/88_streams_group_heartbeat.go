@@ -81,10 +81,10 @@ func (k *call) checkStreams(req *kmsg.StreamsGroupHeartbeatRequest) error {
 	for _, topic := range topics {
 		switch {
 		case config.IsInternal(topic):
-			return fmt.Errorf("a topology cannot use %s, which is a topic of the brokers: %w",
+			return fmt.Errorf("a topology cannot use the internal topic %s: %w",
 				topic, kerr.StreamsInvalidTopology)
 		case !metadata.ValidTopicName(topic):
-			return fmt.Errorf("a topology cannot use %q, which is no name for a topic: %w",
+			return fmt.Errorf("a topology cannot use %q, which is not a valid topic name: %w",
 				topic, kerr.StreamsInvalidTopology)
 		}
 	}
@@ -113,7 +113,7 @@ func (k *call) createForStreams(
 	detail := ""
 	switch {
 	case len(refused) > 0:
-		detail = "; the client may not create " + strings.Join(refused, ", ")
+		detail = "; the client is not authorized to create " + strings.Join(refused, ", ")
 	case len(failed) > 0:
 		detail = "; could not be created: " + strings.Join(failed, ", ")
 	}

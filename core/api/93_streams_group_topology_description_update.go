@@ -12,7 +12,7 @@ import (
 func (k *call) streamsGroupTopologyDescriptionUpdate() {
 	resp := kmsg.NewPtrStreamsGroupTopologyDescriptionUpdateResponse()
 	resp.ErrorCode = kerr.UnsupportedVersion.Code
-	resp.ErrorMessage = kmsg.StringPtr("the broker keeps no descriptions of topologies")
+	resp.ErrorMessage = kmsg.StringPtr("this broker does not store topology descriptions")
 	k.reply(resp)
 }
 

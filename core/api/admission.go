@@ -182,7 +182,8 @@ func (a *admission) isTurn(l *listener) bool {
 		wait := a.slowDown(l, now)
 		l.nextAt = max(now.Add(wait), 1)
 		if wait > 0 {
-			a.tell(maxRateNotice, fmt.Sprintf("connections wait: more come each second than max.connection.creation.rate (%d) allows", min(a.limits.Rate, l.limits.Rate)))
+			a.tell(maxRateNotice, fmt.Sprintf("delaying new connections: the rate exceeds "+
+				"max.connection.creation.rate (%d per second)", min(a.limits.Rate, l.limits.Rate)))
 			a.server.Env.Loop.AfterFunc(wait, func() { a.serveLine(l) })
 		}
 	}
@@ -217,15 +218,18 @@ func (a *admission) hasPlace(l *listener) bool {
 	side := l.side()
 	switch {
 	case l.open >= l.limits.Max:
-		a.tell(maxNotice, fmt.Sprintf("connections wait: listener %s has as many as max.connections (%d) allows", l.name, l.limits.Max))
+		a.tell(maxNotice, fmt.Sprintf("delaying new connections: listener %s has reached "+
+			"max.connections (%d)", l.name, l.limits.Max))
 		return false
 	case l.protected:
 		return true
 	case a.open[side] >= a.limits.Max:
-		a.tell(maxNotice, fmt.Sprintf("connections wait: there are as many as max.connections (%d) allows", a.limits.Max))
+		a.tell(maxNotice, fmt.Sprintf("delaying new connections: the node has reached "+
+			"max.connections (%d)", a.limits.Max))
 		return false
 	case a.open[0]+a.open[1] >= a.capacity(side):
-		a.tell(capacityNotice, fmt.Sprintf("connections wait: there are %d, as many as %s leaves room for",
+		a.tell(capacityNotice, fmt.Sprintf("delaying new connections: %d are open, the most "+
+			"that %s allows",
 			a.open[0]+a.open[1], a.server.connectionLimit()))
 		a.makeRoom()
 		return false
@@ -252,7 +256,8 @@ func (a *admission) serve(c *conn) {
 	from := config.AddressName(hostOf(c.net.Remote()))
 	c.from = a.address(from, now)
 	if wait := a.slowAddress(from, c.from, now); wait > 0 {
-		a.tell(ipRateNotice, fmt.Sprintf("a connection is refused: %s makes more each second than its connection_creation_rate allows", from))
+		a.tell(ipRateNotice, fmt.Sprintf("rejected a connection: %s exceeds its "+
+			"connection_creation_rate quota", from))
 		c.inLine = true // as far as the client can tell; one that is closed at once comes again at once
 		c.updateReading()
 		a.server.Env.Loop.AfterFunc(wait, c.close)
@@ -263,7 +268,8 @@ func (a *admission) serve(c *conn) {
 		most = a.limits.PerIP
 	}
 	if c.from.open >= most {
-		a.tell(perIPNotice, fmt.Sprintf("a connection is refused: %s has as many as max.connections.per.ip (%d) allows", from, most))
+		a.tell(perIPNotice, fmt.Sprintf("rejected a connection: %s has reached "+
+			"max.connections.per.ip (%d)", from, most))
 		c.close()
 		return
 	}
@@ -356,7 +362,7 @@ func (a *admission) tell(reason, note string) {
 		return
 	}
 	if missed > 0 {
-		note += fmt.Sprintf("; so it was for %d more since the last such line", missed)
+		note += fmt.Sprintf(" (%d more since the last such line)", missed)
 	}
 	a.server.Env.Event.Emit(&event.Event{Kind: event.ConnectionsLimited, Peer: -1, Epoch: -1, Offset: -1, Note: note})
 }

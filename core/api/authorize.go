@@ -122,7 +122,8 @@ func (k *call) tellRefused(kind auth.ResourceType, name string) {
 	}
 	k.isRefusalTold = true
 	op := k.api().needs[kind]
-	k.server.complain(event.AccessDenied, fmt.Sprintf("%.249q at %s was refused a %s, which needs an ACL for %s on %s %.249q",
+	k.server.complain(event.AccessDenied, fmt.Sprintf("%.249q at %s was denied a %s request, "+
+		"which needs an ACL for %s on %s %.249q",
 		k.client.principal, k.client.host, wire.KeyName(k.req.Key), op, kind, name))
 }
 

@@ -39,7 +39,7 @@ func (s *Server) complain(kind event.Kind, note string) {
 		return
 	}
 	if missed > 0 {
-		note += fmt.Sprintf("; so it was %d more times since the last such line", missed)
+		note += fmt.Sprintf(" (%d more since the last such line)", missed)
 	}
 	s.Env.Event.Emit(&event.Event{Kind: kind, Peer: -1, Epoch: -1, Offset: -1, Note: note})
 }

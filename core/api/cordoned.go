@@ -20,7 +20,7 @@ func (k *call) cordonFault(kind kmsg.ConfigResourceType, name, key string, value
 	case kind != kmsg.ConfigResourceTypeBroker || key != config.CordonedLogDirs || value == nil:
 		return nil
 	case name == "":
-		return fmt.Errorf("%s is set for one broker at a time: %w", key, kerr.InvalidRequest)
+		return fmt.Errorf("%s must be set per broker, not as a cluster-wide default: %w", key, kerr.InvalidRequest)
 	case !k.controllerSide:
 		if err := k.server.Config.CheckCordoned(*value); err != nil {
 			return fmt.Errorf("%w: %w", err, kerr.InvalidRequest)
@@ -29,7 +29,8 @@ func (k *call) cordonFault(kind kmsg.ConfigResourceType, name, key string, value
 		now, _ := k.server.Controller.Image().ConfigValue(metadata.ResourceBroker, name, key)
 		cordoned := config.SplitList(now)
 		if slices.ContainsFunc(config.SplitList(*value), func(dir string) bool { return !slices.Contains(cordoned, dir) }) {
-			return fmt.Errorf("%s: a controller does not know the directories of a broker; ask the broker: %w", key, kerr.InvalidConfig)
+			return fmt.Errorf("%s: a controller cannot validate a broker's log directories; "+
+				"send the request to that broker: %w", key, kerr.InvalidConfig)
 		}
 	}
 	return nil

@@ -131,7 +131,7 @@ func (f *forwarding) onAnswer(data []byte, err error) {
 	f.done(resp, err)
 }
 
-var errOtherAnswer = errors.New("api: the envelope holds another answer")
+var errOtherAnswer = errors.New("api: the Envelope response contains the response to another request")
 
 func unwrap(data []byte, req kmsg.Request) (kmsg.Response, error) {
 	msg, err := wire.DecodeResponse(data)

@@ -66,13 +66,13 @@ func (s *Server) loggerFault(r *kmsg.IncrementalAlterConfigsRequestResource) err
 	for _, c := range r.Configs {
 		switch {
 		case c.Op != kmsg.IncrementalAlterConfigOpSet && c.Op != kmsg.IncrementalAlterConfigOpDelete:
-			return fmt.Errorf("the level of a logger is no list: %w", kerr.InvalidRequest)
+			return fmt.Errorf("cannot append to or subtract from a log level: %w", kerr.InvalidRequest)
 		case !slices.Contains(s.loggerNames(), c.Name):
-			return fmt.Errorf("there is no logger %q, only %s: %w", c.Name, strings.Join(s.loggerNames(), ", "), kerr.InvalidConfig)
+			return fmt.Errorf("unknown logger %q; the loggers are %s: %w", c.Name, strings.Join(s.loggerNames(), ", "), kerr.InvalidConfig)
 		case c.Op == kmsg.IncrementalAlterConfigOpDelete && c.Name == rootLogger:
-			return fmt.Errorf("the logger root needs a level: %w", kerr.InvalidRequest)
+			return fmt.Errorf("the level of the root logger cannot be deleted: %w", kerr.InvalidRequest)
 		case c.Op == kmsg.IncrementalAlterConfigOpSet && (c.Value == nil || !slices.Contains(env.LogLevels, *c.Value)):
-			return fmt.Errorf("the level of a logger is one of %s: %w", strings.Join(env.LogLevels, ", "), kerr.InvalidConfig)
+			return fmt.Errorf("a log level must be one of %s: %w", strings.Join(env.LogLevels, ", "), kerr.InvalidConfig)
 		}
 	}
 	return nil
@@ -99,7 +99,7 @@ func (s *Server) wantsRequests() bool {
 }
 
 func (s *Server) logRequest(k *call, took time.Duration) {
-	note := fmt.Sprintf("%s v%d of %s at %s, client id %.100q, listener %s: answered after %v",
+	note := fmt.Sprintf("%s v%d from %s at %s, client id %.100q, listener %s: completed in %v",
 		wire.KeyName(k.req.Key), k.req.Version, k.client.principal, k.client.host, k.req.ClientID, k.listener, took)
 	s.Env.Event.Emit(&event.Event{Kind: event.RequestAnswered, Peer: -1, Epoch: -1, Offset: -1, Note: note})
 }

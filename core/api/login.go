@@ -82,10 +82,10 @@ func (c *conn) isLetIn(k *call) bool {
 	case isLogin || k.req.Key == int16(kmsg.ApiVersions) && !x.isDone:
 		return true
 	case !x.isDone:
-		c.complain(fmt.Sprintf("%s came before the client had logged in", wire.KeyName(k.req.Key)))
+		c.complain(fmt.Sprintf("received a %s request before SASL authentication", wire.KeyName(k.req.Key)))
 		c.arrivedOn.failedAuth++
 	case x.ends != 0 && c.server.Env.Loop.Now() >= x.ends:
-		c.complain("the session has ended, and the client has not logged in again")
+		c.complain("the SASL session expired, and the client did not re-authenticate")
 	default:
 		return true
 	}
@@ -106,16 +106,16 @@ func (c *conn) identify() error {
 	}
 	user, ok := g.names.Name(name)
 	if !ok {
-		return fmt.Errorf("no rule of ssl.principal.mapping.rules has a name for %s", name)
+		return fmt.Errorf("no rule of ssl.principal.mapping.rules matches %s", name)
 	}
 	c.client.principal = auth.User(user)
 	return nil
 }
 
 var (
-	errNoTokens  = errors.New("nobody verifies tokens here")
-	errOtherMech = errors.New("a client logs in again by the mechanism that it had before")
-	errOtherUser = errors.New("a client logs in again as the user that it was before")
+	errNoTokens  = errors.New("this listener has no OAuth token validator")
+	errOtherMech = errors.New("re-authentication must use the same SASL mechanism")
+	errOtherUser = errors.New("re-authentication must not change the principal")
 )
 
 // mayLogIn reports whether the client may log in now: at first, or again if the session will end.

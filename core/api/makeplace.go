@@ -23,7 +23,8 @@ func (a *admission) makeRoom() {
 	}
 	now := a.server.Env.Loop.Now()
 	if c := a.leastMissed(now); c != nil {
-		a.tell(silentNotice, fmt.Sprintf("connections that ask for nothing are closed: there are %d, as many as %s leaves room for",
+		a.tell(silentNotice, fmt.Sprintf("closing idle connections: %d are open, the most that "+
+			"%s allows",
 			a.open[0]+a.open[1], a.server.connectionLimit()))
 		a.parting = c
 		c.close()

@@ -107,5 +107,6 @@ func (v *verification) producersWord(err error) error {
 }
 
 func unverified(why error) error {
-	return fmt.Errorf("cannot find out whether the partition was added to the transaction, because of %v: %w", why, kerr.NotEnoughReplicas)
+	return fmt.Errorf("cannot verify that the partition was added to the transaction, because "+
+		"of %v: %w", why, kerr.NotEnoughReplicas)
 }

@@ -46,25 +46,25 @@ func (f *Filter) takesPattern(a *ACL) bool {
 func (a *ACL) Fault() string {
 	switch {
 	case a.Type <= AnyResource || a.Type > UserResource:
-		return "an ACL is about one type of resources"
+		return "an ACL needs a specific resource type, not ANY or UNKNOWN"
 	case a.Pattern != Literal && a.Pattern != Prefixed:
-		return "the name of an ACL's resource is literal or a prefix"
+		return "the pattern type of an ACL must be LITERAL or PREFIXED"
 	case a.Operation <= AnyOperation || a.Operation > TwoPhaseCommit:
-		return "an ACL is about one operation, or about all"
+		return "an ACL needs a specific operation or ALL, not ANY or UNKNOWN"
 	case a.Permission != Deny && a.Permission != Allow:
-		return "an ACL allows or denies"
+		return "the permission type of an ACL must be ALLOW or DENY"
 	case a.Name == "":
-		return "an ACL's resource has a name"
+		return "the resource name of an ACL must not be empty"
 	case a.Type == ClusterResource && a.Name != ClusterName:
-		return "the cluster resource has the name " + ClusterName
+		return "the name of the cluster resource must be " + ClusterName
 	case !strings.Contains(a.Principal, ":"):
 		return ErrPrincipal.Error()
 	case a.Host == "":
-		return "an ACL's host is an address, a network or *"
+		return "the host of an ACL must not be empty: specify an address, a CIDR range or *"
 	}
 	if a.IsFromNetwork() {
 		if _, err := netip.ParsePrefix(a.Host); err != nil {
-			return "the host of the ACL is not a network: " + err.Error()
+			return "the host of the ACL is not a valid CIDR range: " + err.Error()
 		}
 	}
 	return ""

@@ -17,7 +17,8 @@ const (
 var (
 	ErrRefused   = errors.New("invalid credentials")
 	ErrMalformed = errors.New("malformed message")
-	ErrServer    = errors.New("the server does not know the password")
+	ErrServer    = errors.New("the server's SCRAM signature is invalid: it does not have this " +
+		"user's credential")
 )
 
 // Exchange is the server's side of one login. After an error, or once a user is known, it is over.

@@ -8,6 +8,7 @@ import (
 	"crypto/subtle"
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"hash"
 	"math/rand/v2"
 	"strconv"
@@ -200,7 +201,8 @@ func (c *scramClient) Next(challenge []byte) ([]byte, bool, error) {
 // maxDemand is how many iterations a server may ask of us.
 const maxDemand = 1_000_000
 
-var errDemand = errors.New("the server asks for too few iterations, or for too many")
+var errDemand = fmt.Errorf("the server's SCRAM iteration count is not in the range %d to %d",
+	MinIterations, maxDemand)
 
 // answer proves that we know the password, which takes a while.
 func (c *scramClient) answer(challenge string) ([]byte, error) {

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 
@@ -113,7 +114,7 @@ func quotaEntity(asked []kmsg.AlterClientQuotasRequestEntryEntity) ([]metadata.E
 		known := part.Type == entityUser || part.Type == entityClientID || part.Type == entityIP
 		switch {
 		case !known:
-			return nil, refuse(kerr.InvalidRequest, "there are no quotas of a "+part.Type)
+			return nil, refuse(kerr.InvalidRequest, "unsupported quota entity type "+part.Type)
 		case part.Name != nil && *part.Name == "":
 			return nil, refuse(kerr.InvalidRequest, "an empty "+part.Type+" has no quotas")
 		}
@@ -126,10 +127,11 @@ func quotaEntity(asked []kmsg.AlterClientQuotasRequestEntryEntity) ([]metadata.E
 	case len(parts) == 0:
 		return nil, refuse(kerr.InvalidRequest, "an empty entity has no quotas")
 	case ip >= 0 && len(parts) > 1:
-		return nil, refuse(kerr.InvalidRequest, "an ip goes with no user and no client-id")
+		return nil, refuse(kerr.InvalidRequest, "the entity type ip cannot be combined with "+
+			"user or client-id")
 	case ip >= 0 && parts[ip].Name != nil:
 		if _, err := netip.ParseAddr(*parts[ip].Name); err != nil {
-			return nil, refuse(kerr.InvalidRequest, *parts[ip].Name+" is no IP address")
+			return nil, refuse(kerr.InvalidRequest, *parts[ip].Name+" is not an IP address")
 		}
 	}
 	return parts, nil
@@ -139,13 +141,15 @@ func checkQuota(ofIP bool, key string, value float64) *fault {
 	kind, known := quotaKinds[key]
 	switch {
 	case !known || kind.ip != ofIP:
-		return refuse(kerr.InvalidRequest, "there is no quota "+key+" of this entity")
+		return refuse(kerr.InvalidRequest, "the quota "+key+" does not exist for this entity type")
 	case !(value > 0): // float: IEEE 754 compares alike everywhere
 		return refuse(kerr.InvalidRequest, key+" must be greater than 0")
 	case kind.most > 0 && value > kind.most: // float: as above
-		return refuse(kerr.InvalidRequest, key+" is too large")
+		return refuse(kerr.InvalidRequest,
+			fmt.Sprintf("%s is %v; the limit is %v", key, value, kind.most))
 	case kind.integer && fraction(value) > 1e-6: // float: as above
-		return refuse(kerr.InvalidRequest, key+" is a whole number")
+		return refuse(kerr.InvalidRequest,
+			fmt.Sprintf("%s is %v, but must be an integer", key, value))
 	}
 	return nil
 }

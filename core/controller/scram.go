@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"fmt"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -28,7 +29,7 @@ func (c *Controller) AlterUserScramCredentials(req *kmsg.AlterUserSCRAMCredentia
 			f = refuse(kerr.UnsupportedVersion, "The current metadata.version does not support SCRAM")
 		}
 		if changes[user] != nil {
-			f = refuse(kerr.DuplicateResource, "a user is altered once in a request")
+			f = refuse(kerr.DuplicateResource, "each user must appear at most once in a request")
 		}
 		if faults[user] == nil {
 			faults[user], changes[user] = f, r
@@ -85,7 +86,8 @@ func (c *Controller) checkScramDeletion(d *kmsg.AlterUserSCRAMCredentialsRequest
 		return f
 	}
 	if c.img.ScramCredential(d.Name, d.Mechanism) == nil {
-		return refuse(kerr.ResourceNotFound, "the user has no such credential")
+		return refuse(kerr.ResourceNotFound, "the user has no credential for this SCRAM "+
+			"mechanism")
 	}
 	return nil
 }
@@ -96,11 +98,13 @@ func checkScramUpsertion(u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion) *fau
 	case f != nil:
 		return f
 	case u.Iterations < auth.MinIterations:
-		return refuse(kerr.UnacceptableCredential, "too few iterations")
+		return refuse(kerr.UnacceptableCredential, fmt.Sprintf(
+			"too few iterations: %d; the minimum is %d", u.Iterations, auth.MinIterations))
 	case u.Iterations > auth.MaxIterations:
-		return refuse(kerr.UnacceptableCredential, "too many iterations")
+		return refuse(kerr.UnacceptableCredential, fmt.Sprintf(
+			"too many iterations: %d; the limit is %d", u.Iterations, auth.MaxIterations))
 	case len(u.SaltedPassword) == 0: // Kafka fails at it, too, with UNKNOWN_SERVER_ERROR
-		return refuse(kerr.UnacceptableCredential, "no salted password")
+		return refuse(kerr.UnacceptableCredential, "the salted password must not be empty")
 	}
 	return nil
 }
@@ -108,7 +112,7 @@ func checkScramUpsertion(u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion) *fau
 func checkScramUser(user string, mechanism int8) *fault {
 	switch {
 	case user == "":
-		return refuse(kerr.UnacceptableCredential, "the user has no name")
+		return refuse(kerr.UnacceptableCredential, "the user name must not be empty")
 	case mechanism != metadata.ScramSHA256 && mechanism != metadata.ScramSHA512:
 		return refuse(kerr.UnsupportedSaslMechanism, "unknown SCRAM mechanism")
 	}

@@ -93,7 +93,7 @@ func (c *Controller) updateFeatures(req *kmsg.UpdateFeaturesRequest) ([]metadata
 			f = c.checkFeature(req, u)
 		}
 		if f == nil && slices.ContainsFunc(req.FeatureUpdates[:n], func(o kmsg.UpdateFeaturesRequestFeatureUpdate) bool { return o.Feature == u.Feature }) {
-			f = refuse(kerr.InvalidRequest, "a feature is named more than once")
+			f = refuse(kerr.InvalidRequest, "a feature appears more than once in the request")
 		}
 		if f != nil {
 			f.message = "The update failed for all features since the following feature had an error: " + f.message

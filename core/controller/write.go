@@ -19,7 +19,8 @@ const (
 // bytes are too many its controller gives up, and so does the next one that is asked.
 var errTooLarge = &kerr.Error{
 	Message: kerr.PolicyViolation.Message, Code: kerr.PolicyViolation.Code,
-	Description: "the change is larger than what the metadata log commits at once: ask for less at a time",
+	Description: "the change exceeds the size of one metadata log batch; split it into smaller " +
+		"requests",
 }
 
 // write appends records as one batch, replays them, and calls done when they have committed, or with

@@ -25,11 +25,11 @@ func (w *Writer) topicOf(group string) (string, error) {
 	exists := w.needs.Image().Topic(name) != nil
 	switch {
 	case name == "":
-		return "", fmt.Errorf("%s is not set any more", TopicName)
+		return "", fmt.Errorf("%s is no longer set", TopicName)
 	case strings.HasPrefix(name, "__"):
-		return "", fmt.Errorf("%s is %s, and no dead-letter topic begins with __", TopicName, name)
+		return "", fmt.Errorf("%s is %s, but the name of a dead-letter topic must not begin with __", TopicName, name)
 	case !strings.HasPrefix(name, prefix):
-		return "", fmt.Errorf("%s is %s, and %s wants %s at its start", TopicName, name, NamePrefix, prefix)
+		return "", fmt.Errorf("%s is %s, but %s requires the prefix %s", TopicName, name, NamePrefix, prefix)
 	case exists && w.needs.TopicConfig(name, Enable) != "true":
 		return "", fmt.Errorf("topic %s does not have %s=true", name, Enable)
 	case !exists && w.needs.BrokerConfig(AutoCreate) != "true":

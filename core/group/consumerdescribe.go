@@ -14,7 +14,7 @@ func (c *Coordinator) DescribeConsumerGroup(id string, done func(kmsg.ConsumerGr
 			return g.tell(), nil
 		}
 		return kmsg.NewConsumerGroupDescribeResponseGroup(), refusal{
-			kerr.GroupIDNotFound, fmt.Sprintf("there is no group %q of the consumer protocol", id),
+			kerr.GroupIDNotFound, fmt.Sprintf("consumer group %q not found", id),
 		}
 	}
 	tellCommitted(c, id, tell, func(told kmsg.ConsumerGroupDescribeResponseGroup, err error) {

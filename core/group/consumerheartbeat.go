@@ -59,7 +59,8 @@ func (c *Coordinator) checkConsumerHeartbeat(req *kmsg.ConsumerGroupHeartbeatReq
 		return err
 	}
 	if req.ServerAssignor != nil && !slices.Contains(c.cfg.Assignors, *req.ServerAssignor) {
-		return refusal{kerr.UnsupportedAssignor, fmt.Sprintf("there is no assignor %q, but %s", *req.ServerAssignor, strings.Join(c.cfg.Assignors, ", "))}
+		return refusal{kerr.UnsupportedAssignor, fmt.Sprintf("unsupported assignor %q; the "+
+			"assignors are %s", *req.ServerAssignor, strings.Join(c.cfg.Assignors, ", "))}
 	}
 	return nil
 }
@@ -68,11 +69,12 @@ func (c *Coordinator) checkConsumerHeartbeat(req *kmsg.ConsumerGroupHeartbeatReq
 func checkJoin(req *kmsg.ConsumerGroupHeartbeatRequest) error {
 	switch {
 	case req.RebalanceTimeoutMillis == -1:
-		return invalid("who joins must give RebalanceTimeoutMs")
+		return invalid("RebalanceTimeoutMs must be set when MemberEpoch is 0")
 	case req.Topics == nil || len(req.Topics) > 0:
-		return invalid("who joins must say that it has no TopicPartitions")
+		return invalid("TopicPartitions must be an empty list when MemberEpoch is 0")
 	case req.SubscribedTopicNames == nil && req.SubscribedTopicRegex == nil:
-		return invalid("who joins must give SubscribedTopicNames or SubscribedTopicRegex")
+		return invalid("SubscribedTopicNames or SubscribedTopicRegex must be set when " +
+			"MemberEpoch is 0")
 	}
 	return nil
 }

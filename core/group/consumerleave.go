@@ -13,7 +13,7 @@ import (
 func (m *machine) consumerLeave(req *kmsg.ConsumerGroupHeartbeatRequest, committed func(error)) (*kmsg.ConsumerGroupHeartbeatResponse, error) {
 	c := m.consumer(req.Group)
 	if c == nil {
-		return nil, refusal{kerr.GroupIDNotFound, fmt.Sprintf("there is no group %q of the consumer protocol", req.Group)}
+		return nil, refusal{kerr.GroupIDNotFound, fmt.Sprintf("consumer group %q not found", req.Group)}
 	}
 	mb, _, err := c.memberFor(consumerRequest(req, Client{}), false)
 	if err == nil {

@@ -107,7 +107,7 @@ func (h *heartbeat[A, X]) checkEpoch(s heartbeatSteps[A, X]) error {
 		return nil
 	}
 	return refusal{kerr.FencedMemberEpoch, fmt.Sprintf(
-		"the member's epoch is %d, not %d: it must give up all partitions and join anew", want,
+		"the member's epoch is %d, not %d: it must revoke all its partitions and rejoin", want,
 		got)}
 }
 

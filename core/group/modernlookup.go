@@ -32,9 +32,10 @@ func (r *memberRequest) check(lowestEpoch int32) error {
 	case isBlank(r.rackID):
 		return invalid("RackId must not be empty")
 	case r.memberEpoch < lowestEpoch:
-		return invalid("MemberEpoch %d makes no sense", r.memberEpoch)
+		return invalid("MemberEpoch %d is invalid", r.memberEpoch)
 	case r.memberEpoch == leaveStaticEpoch && r.instanceID == nil:
-		return invalid("only a member with an InstanceId can leave for a while")
+		return invalid("InstanceId must be set when MemberEpoch is -2 (a static member leaves " +
+			"temporarily)")
 	}
 	return checkKeyParts(r.groupID, r.memberID)
 }
@@ -43,7 +44,7 @@ func (r *memberRequest) check(lowestEpoch int32) error {
 func checkKeyParts(parts ...string) error {
 	for _, s := range parts {
 		if len(s) > math.MaxInt16 {
-			return invalid("a key of a record cannot be as long as that")
+			return invalid("an id or name has %d bytes; the limit is %d", len(s), math.MaxInt16)
 		}
 	}
 	return nil
@@ -82,7 +83,7 @@ func groupFor[G members](
 		*records = append(*records, old.tombstones()...)
 		return created, nil
 	}
-	text := fmt.Sprintf("there is no %s group %q", created.kind(), id)
+	text := fmt.Sprintf("%s group %q not found", created.kind(), id)
 	return found, refusal{kerr.GroupIDNotFound, text}
 }
 
@@ -91,7 +92,7 @@ func groupFor[G members](
 // Kafka returns GROUP_ID_NOT_FOUND, which is fatal for the Java client.
 func fencedBefore(epoch int32, err error) error {
 	if r, ok := err.(refusal); ok && epoch > 0 && r.code == kerr.GroupIDNotFound {
-		return refusal{kerr.UnknownMemberID, r.text + ": the member must join anew"}
+		return refusal{kerr.UnknownMemberID, r.text + ": the member must rejoin"}
 	}
 	return err
 }
@@ -101,7 +102,8 @@ func fencedBefore(epoch int32, err error) error {
 func (c *modernGroup[A, X]) checkRoom(id string, instanceID *string) error {
 	limit := c.typ.maxSize()
 	if c.staticMember(instanceID) == nil && len(c.members) >= limit && c.members[id] == nil {
-		return refusal{kerr.GroupMaxSizeReached, fmt.Sprintf("the group has its %d members", limit)}
+		return refusal{kerr.GroupMaxSizeReached, fmt.Sprintf("the group has reached its "+
+			"maximum size of %d members", limit)}
 	}
 	return nil
 }
@@ -147,10 +149,10 @@ func (c *modernGroup[A, X]) memberFor(
 		mb = old
 	case joins:
 		err = refuse(kerr.UnreleasedInstanceID,
-			"instance id %s is that of member %s, which has not left", *r.instanceID, old.id)
+			"instance id %s is still in use by member %s, which has not left the group", *r.instanceID, old.id)
 	default:
 		err = refuse(kerr.FencedInstanceID,
-			"instance id %s is that of member %s now", *r.instanceID, old.id)
+			"instance id %s now belongs to member %s", *r.instanceID, old.id)
 	}
 	return mb, replaces, err
 }

@@ -47,7 +47,8 @@ func (r *reconciliation) next() (*consumerMember, error) {
 		return r.advance(mb.epoch), nil
 	default: // from a later version's log: it starts anew, once it has nothing
 		if r.owned == nil || len(r.owned) > 0 {
-			return nil, refusal{kerr.FencedMemberEpoch, fmt.Sprintf("member %s is in a state that is not known here and must join anew without partitions", mb.id)}
+			return nil, refusal{kerr.FencedMemberEpoch, fmt.Sprintf("member %s is in an "+
+				"unknown state; it must revoke all its partitions and rejoin", mb.id)}
 		}
 		return r.advance(r.epoch), nil
 	}

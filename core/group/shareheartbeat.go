@@ -53,7 +53,7 @@ func checkShareHeartbeat(req *kmsg.ShareGroupHeartbeatRequest) error {
 	}
 	err := shareRequest(req, Client{}).check(leaveEpoch)
 	if err == nil && req.MemberEpoch == 0 && len(req.SubscribedTopicNames) == 0 {
-		return invalid("who joins must give SubscribedTopicNames")
+		return invalid("SubscribedTopicNames must be set when MemberEpoch is 0")
 	}
 	return err
 }

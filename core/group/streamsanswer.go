@@ -47,7 +47,7 @@ func (b *streamsBeat) status(c *streamsGroup) []kmsg.StreamsGroupHeartbeatRespon
 	}
 	if b.is.meta.topologyEpoch < b.topology.Epoch {
 		add(streams.StaleTopology,
-			fmt.Sprintf("the member runs the topology of epoch %d, the group that of epoch %d",
+			fmt.Sprintf("the member's topology epoch is %d, but the group's is %d",
 				b.is.meta.topologyEpoch, b.topology.Epoch))
 	}
 	if b.isDelayed {
@@ -63,7 +63,7 @@ func (b *streamsBeat) status(c *streamsGroup) []kmsg.StreamsGroupHeartbeatRespon
 	}
 	if c.shutdownBy != "" {
 		add(streams.ShutdownApplication,
-			fmt.Sprintf("member %s has failed and wants the whole application to end", c.shutdownBy))
+			fmt.Sprintf("member %s failed and requested the shutdown of the whole application", c.shutdownBy))
 	}
 	var missing []string
 	for _, tag := range b.settings.RackAwareTags {

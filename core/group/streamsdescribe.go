@@ -18,7 +18,7 @@ func (c *Coordinator) DescribeStreamsGroup(
 			return g.tell(), nil
 		}
 		return kmsg.NewStreamsGroupDescribeResponseGroup(), refusal{
-			kerr.GroupIDNotFound, fmt.Sprintf("there is no streams group %q", id),
+			kerr.GroupIDNotFound, fmt.Sprintf("streams group %q not found", id),
 		}
 	}
 	tellCommitted(c, id, tell, func(told kmsg.StreamsGroupDescribeResponseGroup, err error) {

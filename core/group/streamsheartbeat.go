@@ -82,7 +82,8 @@ func checkStreamsHeartbeat(req *kmsg.StreamsGroupHeartbeatRequest) error {
 			missing++
 		}
 		if joins && len(tasks) > 0 {
-			return invalid("who joins must have no tasks")
+			return invalid("ActiveTasks, StandbyTasks and WarmupTasks must be empty when " +
+				"MemberEpoch is 0")
 		}
 	}
 	if isBlank(&req.MemberID) {
@@ -92,11 +93,11 @@ func checkStreamsHeartbeat(req *kmsg.StreamsGroupHeartbeatRequest) error {
 	case err != nil:
 		return err
 	case missing != 0 && missing != 3:
-		return invalid("tasks must be given of all roles or of none")
+		return invalid("ActiveTasks, StandbyTasks and WarmupTasks must be all set or all null")
 	case joins && req.RebalanceTimeoutMillis == -1:
-		return invalid("who joins must give RebalanceTimeoutMs")
+		return invalid("RebalanceTimeoutMs must be set when MemberEpoch is 0")
 	case joins != (req.Topology != nil):
-		return invalid("who joins must give its Topology, and nobody else")
+		return invalid("Topology must be set when MemberEpoch is 0, and null otherwise")
 	}
 	return nil
 }
@@ -210,7 +211,7 @@ func (b *streamsBeat) agree() error {
 		return nil
 	}
 	if slices.ContainsFunc(b.req.Topology.Subtopologies, hasRegex) {
-		return invalid("a topology cannot name topics by a regular expression yet")
+		return invalid("regular expressions for source topics are not supported")
 	}
 	said, err := streams.TopologyOf(b.req.Topology)
 	if err != nil {
@@ -221,7 +222,7 @@ func (b *streamsBeat) agree() error {
 		b.topology = said
 		b.add(b.group.topologyRecord(said))
 	case said.Epoch >= b.topology.Epoch && !said.Equal(b.topology):
-		return invalid("the group runs another topology, and cannot change to a new one yet")
+		return invalid("the group runs another topology, and topology updates are not supported")
 	}
 	return nil
 }
@@ -272,7 +273,7 @@ func (b *streamsBeat) checkOwned() error {
 	for _, set := range b.owned {
 		for _, t := range set.Sorted() {
 			if !b.configured.Has(t) {
-				return invalid("there is no task %s_%d", t.Subtopology, t.Partition)
+				return invalid("task %s_%d does not exist in the topology", t.Subtopology, t.Partition)
 			}
 		}
 	}
@@ -342,7 +343,7 @@ func (b *streamsBeat) reconcile(epoch int32, target roleTasks) (*streamsMember, 
 	to, err := r.Next()
 	if err != nil {
 		return nil, refusal{kerr.FencedMemberEpoch, fmt.Sprintf(
-			"member %s is in a state that is not known here and must join anew without tasks", b.is.id,
+			"member %s is in an unknown state; it must revoke all its tasks and rejoin", b.is.id,
 		)}
 	}
 	next := b.is.moved(to.Epoch, stateOfStreams(to.State), roleTasks(to.Assigned), roleTasks(to.Revoking))

@@ -14,14 +14,17 @@ import (
 // SyncGroup and Heartbeat (classicside.go). records get what makes the group; it is not stored yet.
 func (m *machine) upgrade(old *classic, records *[]coordinator.Record) (*consumerGroup, error) {
 	if why := old.cannotUpgrade(); why != "" {
-		return nil, refusal{kerr.GroupIDNotFound, fmt.Sprintf("classic group %q cannot become a consumer group: %s", old.group.id, why)}
+		return nil, refusal{kerr.GroupIDNotFound, fmt.Sprintf("cannot upgrade classic group %q "+
+			"to a consumer group: %s", old.group.id, why)}
 	}
 	c := newConsumerGroup(m, &Group{id: old.group.id})
 	c.epoch, c.assignmentEpoch = old.generation, old.generation
 	for _, mb := range old.members {
 		upgraded, ok := old.upgraded(mb, c.image())
 		if !ok {
-			return nil, refusal{kerr.GroupIDNotFound, fmt.Sprintf("what member %s of classic group %q says or has cannot be read, or is for an assignor of its own", mb.id, old.group.id)}
+			return nil, refusal{kerr.GroupIDNotFound, fmt.Sprintf("the subscription or "+
+				"assignment of member %s of classic group %q cannot be parsed, or is for a custom "+
+				"assignor", mb.id, old.group.id)}
 		}
 		c.leaveToOwners(upgraded)
 		c.set(upgraded)
@@ -36,9 +39,9 @@ func (c *classic) cannotUpgrade() string {
 	cfg := &c.machine.coordinator.cfg
 	switch {
 	case !cfg.MigrationPolicy.Upgrade:
-		return "group.consumer.migration.policy forbids it"
+		return "group.consumer.migration.policy does not allow it"
 	case c.typ != consumerType:
-		return "its members are no consumers"
+		return "its protocol type is not consumer"
 	case len(c.members) > cfg.ConsumerMaxSize:
 		return "it has too many members"
 	}

@@ -18,7 +18,8 @@ func TopicNameFault(name string) string {
 	}
 	for i := range len(name) {
 		if !isTopicChar(name[i]) {
-			return "the topic name holds a character other than ASCII letters, digits, '.', '_' and '-'"
+			return "the topic name contains a character other than ASCII letters, digits, '.', " +
+				"'_' and '-'"
 		}
 	}
 	return ""

@@ -50,7 +50,7 @@ func (v Version) Check() error {
 	if v >= OldestVersion && v <= LatestVersion {
 		return nil
 	}
-	return fmt.Errorf("%w %d: this release knows %d (%s) to %d (%s)", ErrUnknownVersion, v, OldestVersion, OldestVersion, LatestVersion, LatestVersion)
+	return fmt.Errorf("%w %d: this release supports %d (%s) to %d (%s)", ErrUnknownVersion, v, OldestVersion, OldestVersion, LatestVersion, LatestVersion)
 }
 
 // MetadataVersion is the level that the cluster runs. The log of a new cluster has none before its first records.

@@ -46,7 +46,8 @@ func (n *Node) onAddRaftVoter(req *kmsg.AddRaftVoterRequest, answer func(*kerr.E
 		err, why = s.mayChange()
 	}
 	if err == nil && findVoter(n.voters, k.id) != nil {
-		err, why = kerr.DuplicateVoter, fmt.Sprintf("%s: its id is one of the voters' %s", k, event.IDs(voterIDs(n.voters)))
+		err, why = kerr.DuplicateVoter, fmt.Sprintf("cannot add %s: its id is already among "+
+			"the voters %s", k, event.IDs(voterIDs(n.voters)))
 	}
 	if err != nil {
 		answer(err, why)
@@ -82,7 +83,7 @@ func (n *Node) leaderFor(clusterID *string, k voterKey) (*leader, *kerr.Error, s
 		return nil, kerr.TypedErrorForCode(code), ""
 	}
 	if k.id < 0 || k.dir == [16]byte{} {
-		return nil, kerr.InvalidRequest, "a voter is an id and a directory id"
+		return nil, kerr.InvalidRequest, "a voter needs a node id of 0 or more and a directory id"
 	}
 	return n.state.(*leader), nil, ""
 }

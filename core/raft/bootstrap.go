@@ -30,7 +30,7 @@ func (n *Node) ReadBootstrap(done func(records [][]byte, err error)) {
 			records, err = parseSnapshot(b)
 		}
 		if err != nil {
-			err = fmt.Errorf("%s, which says how the cluster is to begin: %w", bootstrapFile, err)
+			err = fmt.Errorf("%s, the cluster's bootstrap metadata: %w", bootstrapFile, err)
 		}
 		done(records, err)
 	})

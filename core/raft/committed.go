@@ -92,8 +92,10 @@ func (o *opening) compare(n *Node) {
 }
 
 func (c *committedMark) missing(end int64) error {
-	return fmt.Errorf("%w: the log in %s ends at offset %d, and had at least %d. There is no other voter to get the rest from. Put that directory back "+
-		"from a backup; or remove the file %s beside it, to go on without the rest: logs of partitions that are then unknown are set aside",
+	return fmt.Errorf("%w: the log in %s ends at offset %d, and had at least %d. There is no "+
+		"other voter to fetch the rest from. Restore that directory from a backup; or "+
+		"remove the file %s next to it to continue without the rest: logs of partitions "+
+		"that are then unknown are set aside",
 		ErrMetadataLost, metadataDir, end, c.offset, committedFile)
 }
 

@@ -23,7 +23,8 @@ func open(e *env.Env, cfg Config, peers sender, l Listener, done func(*Node, err
 	o := &opening{env: e, cfg: cfg.withDefaults(), done: done}
 	o.then = func(log *storage.Log) {
 		if start := log.LogStartOffset(); start > o.found.id.EndOffset {
-			o.done(nil, fmt.Errorf("raft: open: %w", badSnapshot(fmt.Errorf("%w: there is none of what was before offset %d", ErrSnapshot, start))))
+			o.done(nil, fmt.Errorf("raft: open: %w", badSnapshot(fmt.Errorf("%w: no snapshot or "+
+				"segment covers the offsets below %d", ErrSnapshot, start))))
 			return
 		}
 		n := newNode(e, o.cfg, peers, l, log, &quorumStateFile{e.Disk, quorumStateName}, o.election)
@@ -127,7 +128,8 @@ func badSnapshot(err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%w. Put %s back from a backup or, if there are other controllers, remove it: the node then gets everything from them",
+	return fmt.Errorf("%w. Restore %s from a backup or, if there are other controllers, remove "+
+		"it: the node then fetches the metadata from them",
 		err, metadataDir)
 }
 

@@ -52,8 +52,9 @@ func (l lanes) send(to network.Addr, req kmsg.Request, timeout time.Duration, do
 		if isOfAnotherCluster(r.Body) {
 			l.contacts[to] = otherCluster
 			l.env.Event.Emit(&event.Event{Kind: event.ConnectionLost, Peer: -1, Epoch: -1, Offset: -1, Note: fmt.Sprintf(
-				"the controller at %s is not of cluster %s, which this node's meta.properties names. Either a log directory was formatted with a wrong id, "+
-					"or controller.quorum.voters is not the same on all nodes", to, l.cluster)})
+				"the controller at %s does not belong to cluster %s, the cluster.id in this "+
+					"node's meta.properties. Either a log directory was formatted with a wrong id, or "+
+					"controller.quorum.voters is not the same on all nodes", to, l.cluster)})
 		}
 		done(reply{body: r.Body, frame: r.Frame(), release: r.Release}, nil)
 	})

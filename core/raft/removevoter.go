@@ -27,7 +27,8 @@ func (n *Node) onRemoveRaftVoter(req *kmsg.RemoveRaftVoterRequest, answer func(*
 		err, why = s.mayChange()
 	}
 	if err == nil && (len(n.voters) == 1 || !isVoter(n.voters, k)) {
-		err, why = kerr.VoterNotFound, fmt.Sprintf("%s is none of the voters %s, or the last of them", k, event.IDs(voterIDs(n.voters)))
+		err, why = kerr.VoterNotFound, fmt.Sprintf("cannot remove %s: it is not among the "+
+			"voters %s, or is the last voter", k, event.IDs(voterIDs(n.voters)))
 	}
 	if err != nil {
 		answer(err, why)

@@ -146,7 +146,7 @@ func parseSnapshot(b []byte) (records [][]byte, err error) {
 		}
 	}
 	if !closed || len(b) > 0 {
-		return nil, fmt.Errorf("%w: cut, or bytes after its footer", ErrSnapshot)
+		return nil, fmt.Errorf("%w: truncated, or bytes after its footer", ErrSnapshot)
 	}
 	return records, nil
 }

@@ -19,7 +19,7 @@ func (n *Node) UpgradeKRaftVersion(epoch int32, version int16, validateOnly bool
 		case !supported.has(version):
 			answer(kerr.InvalidUpdateVersion, fmt.Sprintf("%s %d is not supported, only %d to %d", FeatureKRaftVersion, version, supported.Min, supported.Max))
 		case version < now:
-			answer(kerr.InvalidUpdateVersion, fmt.Sprintf("%s does not go back, from %d to %d", FeatureKRaftVersion, now, version))
+			answer(kerr.InvalidUpdateVersion, fmt.Sprintf("%s cannot be downgraded from %d to %d", FeatureKRaftVersion, now, version))
 		case version == now:
 			answer(nil, "")
 		default:
@@ -32,12 +32,13 @@ func (n *Node) UpgradeKRaftVersion(epoch int32, version int16, validateOnly bool
 func (s *leader) upgrade(version int16, validateOnly bool, answer func(*kerr.Error, string)) {
 	n := s.n
 	if s.change != nil || s.hw < 0 {
-		answer(kerr.RequestTimedOut, "another change is under way, or the leader has not committed anything in its epoch yet")
+		answer(kerr.RequestTimedOut, "another voter change is in progress, or the leader has "+
+			"not committed a record in its epoch yet")
 		return
 	}
 	voters, stranger := s.knownVoters()
 	if stranger != none {
-		answer(kerr.InvalidUpdateVersion, fmt.Sprintf("voter %d has not said yet what its directory is", stranger))
+		answer(kerr.InvalidUpdateVersion, fmt.Sprintf("voter %d has not reported its directory id yet", stranger))
 		return
 	}
 	c := s.beginChange(n.cfg.key(), answer)

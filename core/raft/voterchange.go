@@ -36,11 +36,12 @@ func (s *leader) mayChange() (err *kerr.Error, why string) {
 	offset, ok := s.n.history.votersOffset()
 	switch {
 	case s.change != nil:
-		return kerr.RequestTimedOut, "another change of the voters is under way"
+		return kerr.RequestTimedOut, "another voter change is in progress"
 	case s.hw < 0:
-		return kerr.RequestTimedOut, "the leader has not committed anything in its epoch yet"
+		return kerr.RequestTimedOut, "the leader has not committed a record in its epoch yet"
 	case s.n.history.version() < 1:
-		return kerr.UnsupportedVersion, fmt.Sprintf("voters cannot come and go: %s is %d", FeatureKRaftVersion, s.n.history.version())
+		return kerr.UnsupportedVersion, fmt.Sprintf("cannot add or remove voters: %s is %d, "+
+			"and a dynamic quorum needs 1", FeatureKRaftVersion, s.n.history.version())
 	case !ok || offset >= s.hw:
 		return kerr.RequestTimedOut, fmt.Sprintf("the voters at offset %d are not committed: the high watermark is %d", offset, s.hw)
 	}
@@ -54,7 +55,8 @@ func (s *leader) beginChange(voter voterKey, done func(*kerr.Error, string)) *vo
 	c.timer = s.n.env.Loop.AfterFunc(s.n.cfg.RequestTimeout, func() {
 		s.n.step(func() {
 			if s.change == c {
-				s.endChange(kerr.RequestTimedOut, "the change was not committed in time")
+				s.endChange(kerr.RequestTimedOut, "timed out before the voter change was "+
+					"committed")
 			}
 		})
 	})
@@ -155,7 +157,8 @@ func (s *leader) askVersions(c *voterChange, v *Voter, then func(versionRange)) 
 			switch {
 			case s.change != c: // too late, or this node leads no more
 			case code != 0:
-				s.endChange(kerr.RequestTimedOut, fmt.Sprintf("nobody answers at the endpoint of voter %d", v.ID))
+				s.endChange(kerr.RequestTimedOut, fmt.Sprintf("voter %d does not respond at "+
+					"its endpoint", v.ID))
 			default:
 				then(versions)
 			}

@@ -33,7 +33,7 @@ func parseCheckpoint(b []byte) ([]string, error) {
 		return nil, fmt.Errorf("%w: checkpoint of version %.20q", ErrCorrupt, lines[0])
 	}
 	if n, err := strconv.Atoi(lines[1]); err != nil || n != len(lines)-2 {
-		return nil, fmt.Errorf("%w: checkpoint has %d entries and says %.20q", ErrCorrupt, len(lines)-2, lines[1])
+		return nil, fmt.Errorf("%w: checkpoint has %d entries, but its header has the count %.20q", ErrCorrupt, len(lines)-2, lines[1])
 	}
 	return lines[2:], nil
 }

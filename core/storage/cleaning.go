@@ -258,7 +258,7 @@ func (f *feed) taken(err error) {
 func (f *feed) widen(chunk []byte) error {
 	h, err := record.ParseHeader(chunk)
 	if err != nil || int64(h.Size) > f.end-f.pos || h.Size <= f.chunk {
-		return fmt.Errorf("%w: no whole batch at byte %d of a segment", ErrCorrupt, f.pos)
+		return fmt.Errorf("%w: incomplete batch at byte %d of a segment", ErrCorrupt, f.pos)
 	}
 	f.chunk = h.Size
 	return nil

@@ -20,7 +20,7 @@ var (
 	// ErrUnexpectedOffset answers a follower append that does not continue the log.
 	ErrUnexpectedOffset = errors.New("storage: append does not continue the log")
 	// ErrEpochOutOfOrder answers a follower append whose leader epoch is below the log's last.
-	ErrEpochOutOfOrder = errors.New("storage: leader epoch goes back")
+	ErrEpochOutOfOrder = errors.New("storage: leader epoch decreases")
 	// ErrFull answers a follower append while the disk has no space.
 	ErrFull = errors.New("storage: no space left")
 	// ErrExists answers Create for a partition that has a log already.

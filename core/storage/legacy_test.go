@@ -244,7 +244,7 @@ func TestWhatRecoveryCutsOffIsKept(t *testing.T) {
 	if l.LogEndOffset() != 41 {
 		t.Fatalf("log ends at %d", l.LogEndOffset())
 	}
-	if e := n.aside(); e.Offset != 41 || e.Len != 68 || !strings.Contains(e.Note, "00000000000000000040.log is damaged at byte") || !strings.HasSuffix(e.Note, "t-0/damaged-1") {
+	if e := n.aside(); e.Offset != 41 || e.Len != 68 || !strings.Contains(e.Note, "00000000000000000040.log is corrupt at byte") || !strings.HasSuffix(e.Note, "t-0/damaged-1") {
 		t.Errorf("%v", e)
 	}
 	want := "00000000000000000041.damaged 00000000000000000042.log 00000000000000000100.log"

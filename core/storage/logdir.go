@@ -89,7 +89,8 @@ func (d *LogDir) NoSpace() error {
 type noSpaceError string
 
 func (e noSpaceError) Error() string {
-	return "no space in log directory " + string(e) + ": delete topics or records, or shorten a retention"
+	return "no space in log directory " + string(e) + ": delete topics or records, or reduce " +
+		"retention.ms or retention.bytes"
 }
 
 func (noSpaceError) Unwrap() error { return ErrOffline }

@@ -20,7 +20,8 @@ const (
 )
 
 // errHeld is the error of what a full disk does not take, so that its reserve lasts.
-var errHeld = fmt.Errorf("storage: the rest of the disk is kept for what frees space: %w", disk.ErrNoSpace)
+var errHeld = fmt.Errorf("storage: the remaining disk space is reserved for operations that "+
+	"free space: %w", disk.ErrNoSpace)
 
 // use says what is written, and so what becomes of it on a full disk.
 type use int8

@@ -99,7 +99,7 @@ func (p *opener) explain(g *segment, next func(error)) {
 		if version, is := record.NewerVersion(head[:n]); is {
 			p.aside.because("%s has record batches of version %d from byte %d on, which only a newer release can read", name, version, g.size)
 		}
-		p.aside.because("%s is damaged at byte %d", name, g.size)
+		p.aside.because("%s is corrupt at byte %d", name, g.size)
 		next(err)
 	})
 }
@@ -133,7 +133,7 @@ func (p *opener) saveStale(all []*segment, next func(error)) {
 		next(nil)
 		return
 	}
-	p.aside.because("the log ends at offset %d, and %s says that it starts at %d", p.expect, logStartFile, p.o.LogStartOffset)
+	p.aside.because("the log ends at offset %d, but %s has the log start offset %d", p.expect, logStartFile, p.o.LogStartOffset)
 	sequence(len(all), func(i int, next func(error)) { p.saveSegment(all[i], next) }, next)
 }
 

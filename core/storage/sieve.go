@@ -42,7 +42,7 @@ func (s *bounds) next(b []byte) (record.Batch, error) {
 	case err == record.ErrShort:
 		return nil, nil
 	case err != nil || !first.CheckCRC() || first.LastOffsetDelta() < 0 || first.BaseOffset() < s.least || first.NextOffset() > s.end:
-		return nil, fmt.Errorf("%w: the batch at offset %d, or the next one, is damaged", ErrCorrupt, s.least)
+		return nil, fmt.Errorf("%w: the batch at offset %d, or the next one, is corrupt", ErrCorrupt, s.least)
 	}
 	s.least = first.NextOffset()
 	return first, nil

@@ -183,7 +183,8 @@ func (c *configuring) decideRepartitions() error {
 		for _, t := range c.topology.Subtopologies[i].RepartitionSourceTopics {
 			if c.decided[t.Topic] == 0 {
 				return fmt.Errorf(
-					"nothing writes to repartition topic %s, so its partitions cannot be said", t.Topic,
+					"no subtopology writes to repartition topic %s, so its partition count "+
+						"cannot be determined", t.Topic,
 				)
 			}
 		}
@@ -251,7 +252,7 @@ func (c *configuring) align(external, internal []string) *Problem {
 		n := c.partitions(topic)
 		if want != 0 && n != want {
 			return problem(IncorrectlyPartitionedTopics,
-				"topics that are joined need as many partitions each: %s", c.counted(leading))
+				"copartitioned topics must have the same number of partitions: %s", c.counted(leading))
 		}
 		want = n
 	}
@@ -263,7 +264,8 @@ func (c *configuring) align(external, internal []string) *Problem {
 	for _, topic := range internal {
 		if n := c.partitions(topic); c.fixed[topic] && n != want {
 			return problem(IncorrectlyPartitionedTopics,
-				"repartition topic %s wants %d partitions, but is joined with one of %d",
+				"repartition topic %s specifies %d partitions, but is copartitioned with a "+
+					"topic that has %d",
 				topic, n, want)
 		}
 		c.decided[topic] = want

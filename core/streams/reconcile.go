@@ -47,7 +47,7 @@ func (p *Place) MayFollow(tasks *Tasks) bool {
 }
 
 // ErrLost says that a member must join anew without tasks.
-var ErrLost = errors.New("streams: the member is in a state that is not known here")
+var ErrLost = errors.New("streams: the member is in an unknown state")
 
 // Reconciliation moves a member towards its target by one step. It is as in a consumer group: a
 // member first gives up what it is not to have, and gets a task only when no other member has it.

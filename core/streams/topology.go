@@ -29,7 +29,7 @@ func TopologyOf(said *kmsg.StreamsGroupHeartbeatRequestTopology) (*Topology, err
 	for i := range t.Subtopologies {
 		s := &t.Subtopologies[i]
 		if i > 0 && t.Subtopologies[i-1].SubtopologyID == s.SubtopologyID {
-			return nil, fmt.Errorf("subtopology %s is there twice", s.SubtopologyID)
+			return nil, fmt.Errorf("subtopology %s is defined twice", s.SubtopologyID)
 		}
 		if err := checkSubtopology(s); err != nil {
 			return nil, err
@@ -44,24 +44,25 @@ func compareSubtopologies(a, b Subtopology) int {
 
 func checkSubtopology(s *Subtopology) error {
 	if len(s.SourceTopics)+len(s.RepartitionSourceTopics) == 0 {
-		return fmt.Errorf("subtopology %s reads no topic", s.SubtopologyID)
+		return fmt.Errorf("subtopology %s has no source topic", s.SubtopologyID)
 	}
 	for _, t := range s.StateChangelogTopics {
 		if t.NumPartitions != 0 {
-			return fmt.Errorf("changelog topic %s must leave its partitions to the broker, but wants %d",
+			return fmt.Errorf("changelog topic %s must not specify a partition count, but "+
+				"specifies %d",
 				t.Topic, t.NumPartitions)
 		}
 	}
 	for _, t := range s.RepartitionSourceTopics {
 		if t.NumPartitions < 0 {
-			return fmt.Errorf("repartition topic %s wants %d partitions", t.Topic, t.NumPartitions)
+			return fmt.Errorf("repartition topic %s has the invalid partition count %d", t.Topic, t.NumPartitions)
 		}
 	}
 	for _, g := range s.CopartitionGroups {
 		if !areIndexes(g.SourceTopics, len(s.SourceTopics)) ||
 			!areIndexes(g.RepartitionSourceTopics, len(s.RepartitionSourceTopics)) {
 			return fmt.Errorf(
-				"a copartition group of subtopology %s names a topic that is not there", s.SubtopologyID,
+				"a copartition group of subtopology %s has a topic index that is out of range", s.SubtopologyID,
 			)
 		}
 	}

@@ -43,7 +43,7 @@ func byTopic(partitions []event.Partition) []kmsg.TxnMetadataValueTopic {
 	return topics
 }
 
-var errUnknownRecord = errors.New("txn: a record of another version")
+var errUnknownRecord = errors.New("txn: unsupported record version")
 
 // parse reads a record. t is nil if it is a tombstone. What a newer release left behind is to be ignored.
 func parse(r coordinator.Record) (id string, t *transaction, err error) {

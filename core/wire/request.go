@@ -68,7 +68,7 @@ func DecodeRequest(frame []byte) (any, error) {
 }
 
 // ErrTooEarly says that a client asked for something before it had logged in.
-var ErrTooEarly = errors.New("a request came before the client had logged in")
+var ErrTooEarly = errors.New("received a request before SASL authentication")
 
 // DecodeEarlyRequest is DecodeRequest where a client has yet to log in: it takes ApiVersions, and the requests of
 // the login.

@@ -96,7 +96,7 @@ func decodeAnswer(b []byte, a *API, head Response) (*Response, error) {
 	body := kmsg.ResponseForKey(a.Key)
 	body.SetVersion(version)
 	if r.bad || !guardResponse(r.b, a, version) || body.ReadFrom(r.b) != nil {
-		return nil, fmt.Errorf("%w: answer to %s (%d) version %d", ErrMalformed, a.Name, a.Key, version)
+		return nil, fmt.Errorf("%w: response to %s (%d) version %d", ErrMalformed, a.Name, a.Key, version)
 	}
 	return &Response{Key: head.Key, Version: head.Version, CorrelationID: head.CorrelationID, Body: body}, nil
 }

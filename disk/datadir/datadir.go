@@ -120,7 +120,7 @@ func (r *Reader) Read(name string) ([]byte, error) {
 	b := make([]byte, size)
 	n, err := f.ReadAt(b, 0)
 	if int64(n) < size {
-		return nil, fmt.Errorf("%s changes while it is read: %w", name, err)
+		return nil, fmt.Errorf("%s changed while it was being read: %w", name, err)
 	}
 	return b, nil
 }

@@ -229,7 +229,8 @@ func (c *Descriptors) openFor(f *File, flags int) error {
 func (c *Descriptors) makeRoom() {
 	if c.open-c.pinned >= c.max && !c.full {
 		c.full = true
-		c.report(fmt.Sprintf("the logs need more than the %d files that they may have open: those that were not used for long are closed and opened again when needed, which takes time", c.max))
+		c.report(fmt.Sprintf("the logs have more files than the %d that may be open at once: "+
+			"the least recently used are closed and reopened on demand, which adds latency", c.max))
 	}
 	for c.open-c.pinned >= c.max {
 		if !c.closeOldest() {
@@ -315,7 +316,7 @@ func (c *Descriptors) waitFor(op func() error, tries int) error {
 		if !isShortage(err) {
 			return err
 		}
-		c.report(err.Error() + ": it is tried again")
+		c.report(err.Error() + ": retrying")
 		if tries--; tries <= 0 {
 			return err
 		}

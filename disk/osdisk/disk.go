@@ -282,7 +282,7 @@ func (d *Disk) clean(name string) (string, error) {
 	}
 	clean := path.Clean(name)
 	if path.IsAbs(clean) || !filepath.IsLocal(filepath.FromSlash(clean)) {
-		return "", fmt.Errorf("osdisk: name %q leads out of the log directory", name)
+		return "", fmt.Errorf("osdisk: name %q is outside the log directory", name)
 	}
 	if clean == lockName {
 		return "", fmt.Errorf("osdisk: name %q is reserved", name)

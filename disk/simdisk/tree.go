@@ -33,7 +33,7 @@ func (n *inode) isDir() bool { return n.entries != nil }
 func clean(name string) (string, error) {
 	c := path.Clean(name)
 	if path.IsAbs(c) || c == ".." || strings.HasPrefix(c, "../") {
-		return "", fmt.Errorf("simdisk: name %q leads out of the log directory", name)
+		return "", fmt.Errorf("simdisk: name %q is outside the log directory", name)
 	}
 	return c, nil
 }

@@ -140,7 +140,7 @@ func describe(set *certificates.Set) network.Certificate {
 	return network.Certificate{Subject: set.Subject(), Ends: set.Ends().UnixMilli()}
 }
 
-var errNoCertificate = errors.New("network: there is no certificate to encrypt with")
+var errNoCertificate = errors.New("network: no TLS certificate is configured")
 
 // encrypt wraps the socket of a connection that was accepted. The reader shakes hands.
 func (n *Net) encrypt(sock *net.TCPConn, name string) *sealed {
