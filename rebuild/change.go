@@ -54,7 +54,7 @@ func (c *change) add(key, value string) error {
 	case key == replicationFactor:
 		n, err := strconv.Atoi(value)
 		if err != nil || n < 1 {
-			return fmt.Errorf("%s=%s is no number of replicas", key, value)
+			return fmt.Errorf("%s=%s is not a valid number of replicas", key, value)
 		}
 		c.replicas = n
 		return nil
@@ -69,7 +69,7 @@ func (c *change) add(key, value string) error {
 	case topic != nil && len(topic.Synonyms) > 0:
 		c.properties = append(c.properties, topic.Synonyms[0].Name+"="+value)
 	case topic == nil:
-		return fmt.Errorf("%s is no key of a broker or a topic, nor %s", key, replicationFactor)
+		return fmt.Errorf("%s is not a broker config, a topic config or %s", key, replicationFactor)
 	}
 	if topic == nil {
 		return nil
@@ -170,7 +170,7 @@ func (d *door) replicasFor(p *metadata.Partition, count int) ([]int32, error) {
 		}
 	}
 	if len(replicas)+len(others) < count {
-		return nil, fmt.Errorf("%s=%d: only %d brokers run",
+		return nil, fmt.Errorf("%s=%d: only %d brokers are running",
 			replicationFactor, count, len(replicas)+len(others))
 	}
 	slices.SortStableFunc(others, func(a, b int32) int { return cmp.Compare(hosted[a], hosted[b]) })

@@ -92,13 +92,14 @@ func (c *Cluster) readMetadata(r *datadir.Reader) error {
 	case c.meta == nil && len(c.damaged) > 0:
 		return fmt.Errorf("no metadata log can be read: %s", strings.Join(c.damaged, "; "))
 	case c.meta == nil:
-		return fmt.Errorf("no directory has a metadata log (%s): name the one that metadata.log.dir "+
-			"or the first of log.dirs names, too", raft.MetadataDir)
+		return fmt.Errorf("no directory has a metadata log (%s): also pass the directory of "+
+			"metadata.log.dir, or the first of log.dirs", raft.MetadataDir)
 	case c.meta.image.NumBrokers() == 0:
-		return fmt.Errorf("the metadata log knows of no broker: the cluster has never run, or %s was cut off in "+
-			"each copy", raft.MetadataDir)
+		return fmt.Errorf("the metadata log has no registered broker: the cluster has never "+
+			"run, or %s is truncated in every copy", raft.MetadataDir)
 	case len(c.meta.voters) == 0:
-		return fmt.Errorf("no copy has a whole %s, which names the controllers: copy that file, too",
+		return fmt.Errorf("no copy has a complete %s, which lists the controllers: copy that "+
+			"file, too",
 			raft.QuorumStateFile)
 	}
 	return nil

@@ -65,7 +65,7 @@ func findCopies(paths []string) (copies []Copy, err error) {
 }
 
 // errNoLogDir is of a folder without a meta.properties.
-var errNoLogDir = errors.New("is no log directory of Kafka: it has no meta.properties")
+var errNoLogDir = errors.New("is not a Kafka log directory: it has no meta.properties")
 
 // copiesIn finds the log directories in a folder, and in those folders that it has itself: of one
 // node, or of several. otherwise is the error if there are none.
@@ -111,14 +111,15 @@ func openCopy(path string) (Copy, error) {
 		return c, fmt.Errorf("%s %w", path, errNoLogDir)
 	}
 	if err == nil && isZooKeepers(string(text)) {
-		return c, fmt.Errorf("%s is of a broker with ZooKeeper (%s version 0). Kafka 4 cannot open it "+
-			"either: migrate the cluster with Kafka 3.9 first", path, storage.MetaPropertiesFile)
+		return c, fmt.Errorf("%s belongs to a ZooKeeper-mode broker (%s version 0). Kafka 4 "+
+			"cannot open it either: migrate the cluster with Kafka 3.9 first", path, storage.MetaPropertiesFile)
 	}
 	if c.Meta, err = storage.ParseMetaProperties(text, err); err != nil {
 		return c, fmt.Errorf("%s: %w", path, err)
 	}
 	if pid, inUse := datadir.User(path); inUse {
-		return c, fmt.Errorf("%s is in use by %s. Stop the node, or copy the directory and name the copy",
+		return c, fmt.Errorf("%s is in use by %s. Stop the node, or copy the directory and "+
+			"pass the copy",
 			path, process(pid))
 	}
 	entries, err := os.ReadDir(filepath.Join(path, raft.MetadataDir))
@@ -147,7 +148,7 @@ func isZooKeepers(text string) bool {
 // other.
 func checkTogether(copies []Copy) error {
 	if len(copies) == 0 {
-		return errors.New("name at least one log directory")
+		return errors.New("specify at least one log directory")
 	}
 	first := &copies[0]
 	for i := range copies {
@@ -158,7 +159,8 @@ func checkTogether(copies []Copy) error {
 		}
 		for _, other := range copies[:i] {
 			if other.Meta.DirectoryID == c.Meta.DirectoryID && other.Meta.NodeID == c.Meta.NodeID {
-				return fmt.Errorf("%s and %s are copies of one log directory of node %d: name one of them",
+				return fmt.Errorf("%s and %s are copies of the same log directory of node %d: "+
+					"pass only one of them",
 					other.Path, c.Path, c.Meta.NodeID)
 			}
 		}
@@ -181,8 +183,8 @@ func (o *Options) measure(copies []Copy) error {
 		total += copies[i].bytes
 	}
 	if total > most {
-		return fmt.Errorf("the directories have %d MiB, and the limit is %d MiB: take some topics with "+
-			"--topic NAME, or raise it with --limit", total>>20, most>>20)
+		return fmt.Errorf("the directories have %d MiB, and the limit is %d MiB: select topics "+
+			"with --topic NAME, or raise the limit with --limit", total>>20, most>>20)
 	}
 	return nil
 }

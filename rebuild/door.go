@@ -81,7 +81,7 @@ func (d *door) Closed(conn int, _ error) {
 	}
 }
 
-var errNoAnswer = errors.New("no broker answers")
+var errNoAnswer = errors.New("no broker responds")
 
 // order has an operator's request carried out. code is what an answer says.
 func (d *door) order(req kmsg.Request, code func(kmsg.Response) int16) error {

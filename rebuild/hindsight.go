@@ -24,21 +24,21 @@ type lesson struct {
 
 var lessons = []lesson{
 	{
-		"replication.factor=3", "no node that is left had a replica",
+		"replication.factor=3", "no surviving node had a replica",
 		hadNoOther,
 	},
 	{
-		"flush.messages=1", "committed records had not reached the disk of a machine that died",
+		"flush.messages=1", "committed records had not been fsynced on a machine that died",
 		wereNotFlushed,
 	},
 	{
-		"min.insync.replicas=2", "a single replica was in sync. Producers with acks=all would have " +
-			"been refused, and not been told that their records are safe",
+		"min.insync.replicas=2", "only one replica was in sync. Producers with acks=all would " +
+			"have received an error instead of an acknowledgement",
 		wereOnOne,
 	},
 	{
-		"unclean.leader.election.enable=false", "a replica leads that was not in sync. The partition " +
-			"would have waited for one that was",
+		"unclean.leader.election.enable=false", "an out-of-sync replica became leader. The " +
+			"partition would have waited for an in-sync replica",
 		wasUnclean,
 	},
 }

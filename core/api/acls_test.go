@@ -154,7 +154,7 @@ func TestABrokerLendsNobodyItsRights(t *testing.T) {
 	x.code("an ACL of its own", ask[*kmsg.CreateACLsResponse](x, &kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{acl}}).Results[0].ErrorCode, kerr.ClusterAuthorizationFailed)
 	read := x.beside(1, clientPort)
 	read.code("read", ask[*kmsg.FetchResponse](read, fetchRequest(12, "secret", [16]byte{}, 0, 0)).Topics[0].Partitions[0].ErrorCode, kerr.TopicAuthorizationFailed)
-	const want = `"User:CN=client2" at client2 was refused a Fetch, which needs an ACL for Read on topic "secret"`
+	const want = `"User:CN=client2" at client2 was denied a Fetch request, which needs an ACL for Read on topic "secret"`
 	if said := c.nodes[0].events; len(said) == 0 || said[len(said)-1].Note != want {
 		t.Errorf("the operator is told %+v, want %s", said, want)
 	}

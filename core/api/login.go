@@ -290,7 +290,7 @@ func (k *call) refuseLogin(why error, resp kmsg.Response) {
 		why = fmt.Errorf("%w; this node is starting and may not know the user yet", why)
 	}
 	isUnsure = isUnsure || errors.Is(why, auth.ErrKeysUnavailable)
-	c.complain("a login failed: " + why.Error())
+	c.complain("authentication failed: " + why.Error())
 	k.server.Env.Loop.AfterFunc(k.server.Config.FailedLoginDelay, func() {
 		if k.req.Token || isUnsure {
 			k.disconnect() // there is no form for an error, or none that clients retry

@@ -290,7 +290,7 @@ func TestWrongClientIsOneLineAMinute(t *testing.T) {
 		x.handshake(1, auth.Plain)
 		x.logInAfterHandshake(auth.Plain, "alice", "s3cret")
 	}
-	if events := c.nodes[0].events; len(events) != 1 || !strings.Contains(events[0].Note, "a login failed") || strings.Contains(events[0].Note, "s3cret") {
+	if events := c.nodes[0].events; len(events) != 1 || !strings.Contains(events[0].Note, "authentication failed") || strings.Contains(events[0].Note, "s3cret") {
 		t.Errorf("%+v", events)
 	}
 }

@@ -64,7 +64,7 @@ func TestNodesLogInToEachOtherByToken(t *testing.T) {
 	}
 	for _, n := range c.nodes {
 		for _, e := range n.events {
-			if strings.Contains(e.Note, "login failed") || strings.Contains(e.Note, "did not re-authenticate") {
+			if strings.Contains(e.Note, "authentication failed") || strings.Contains(e.Note, "did not re-authenticate") {
 				t.Errorf("node %d: %s", n.id, e.Note)
 			}
 		}

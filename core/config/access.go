@@ -17,7 +17,9 @@ func (c *Config) checkAccess() error {
 	var errs []error
 	for _, key := range accessKeys {
 		if value := c.values[key]; value != "" {
-			errs = append(errs, fmt.Errorf("%s: %s would have no effect, and every client might do everything; remove the key, or set it to nothing, if that is what you want", key, value))
+			errs = append(errs, fmt.Errorf("%s: %s would have no effect, and every client "+
+				"would have every permission; remove the key, or set it to an empty value, if that "+
+				"is what you want", key, value))
 		}
 	}
 	return errors.Join(append(errs, c.checkProviders())...)
@@ -30,7 +32,8 @@ func (c *Config) checkProviders() error {
 	for _, provider := range c.list("config.providers") {
 		for _, key := range slices.Sorted(maps.Keys(c.values)) {
 			if strings.Contains(c.values[key], "${"+provider+":") {
-				errs = append(errs, fmt.Errorf("%s refers to the provider %s, and that is not asked here; write the value itself", key, provider))
+				errs = append(errs, fmt.Errorf("%s refers to the config provider %s, which is "+
+					"not used for this key; specify the value itself", key, provider))
 			}
 		}
 	}

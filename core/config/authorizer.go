@@ -22,7 +22,7 @@ func (c *Config) deriveAuthorizer() error {
 		return nil
 	case standardAuthorizer:
 	default:
-		return fmt.Errorf("authorizer.class.name: there is no %s here, only %s", class, standardAuthorizer)
+		return fmt.Errorf("authorizer.class.name: %s is not supported; use %s", class, standardAuthorizer)
 	}
 	users, err := auth.ParseSuperUsers(c.text("super.users"))
 	if err != nil {
@@ -51,5 +51,6 @@ func (c *Config) warnAuthorizer() []string {
 	if c.Authorizer == nil || len(c.Authorizer.SuperUsers) > 0 || !c.Controller || len(c.Voters) < 2 {
 		return nil
 	}
-	return []string{"super.users names nobody, so the controllers refuse each other, and no cluster comes to be: name the principals of brokers and controllers"}
+	return []string{"super.users is empty, so the controllers would deny each other's requests " +
+		"and the cluster would not form: list the principals of brokers and controllers"}
 }

@@ -13,7 +13,7 @@ func (c *Config) check() error {
 
 func (c *Config) checkNodeID() error {
 	if old := c.int32("broker.id"); old != c.NodeID { // deriveRoles made them the same unless both are given
-		return fmt.Errorf("broker.id: %d is not %d, which is node.id; node.id alone is enough", old, c.NodeID)
+		return fmt.Errorf("broker.id: %d differs from node.id, %d; node.id alone is enough", old, c.NodeID)
 	}
 	return nil
 }
@@ -21,7 +21,7 @@ func (c *Config) checkNodeID() error {
 // checkRetention: a topic may ask for no retention at all, but it is not the default of all topics.
 func (c *Config) checkRetention() error {
 	if t := c.TopicConfig(nil, Dynamic{}); t.Long("retention.ms") == 0 {
-		return fmt.Errorf("%s: 0 would delete all records at once; it is -1 for no limit, or at least 1", t.Chain("retention.ms")[0].Name)
+		return fmt.Errorf("%s: 0 would delete all records at once; use -1 for no limit, or at least 1", t.Chain("retention.ms")[0].Name)
 	}
 	return nil
 }

@@ -91,7 +91,8 @@ func parseByIP(value string) (map[string]int, error) {
 			host = "127.0.0.1"
 		}
 		if _, err := netip.ParseAddr(host); err != nil {
-			first = firstOf(first, fmt.Errorf("%s: %q is no IP address, and names are not looked up", maxPerIPOverrides, host))
+			first = firstOf(first, fmt.Errorf("%s: %q is not an IP address, and host names are "+
+				"not resolved", maxPerIPOverrides, host))
 			continue
 		}
 		limits[AddressName(host)] = int(limit)
@@ -153,7 +154,7 @@ func FindListenerKey(name string) *Key {
 func (c *Config) checkConnections() error {
 	overrides := strings.TrimSpace(c.text(maxPerIPOverrides))
 	if c.long(maxPerIP) == 0 && overrides == "" {
-		return fmt.Errorf("%s: 0 shuts everybody out who is not named in %s, and that is empty", maxPerIP, maxPerIPOverrides)
+		return fmt.Errorf("%s: 0 rejects every address that is not listed in %s, which is empty", maxPerIP, maxPerIPOverrides)
 	}
 	return nil
 }

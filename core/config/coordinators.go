@@ -189,10 +189,11 @@ func (c *Config) assignors() []string {
 // checkGroups says what is wrong with the keys of consumer groups together.
 func (c *Config) checkGroups() error {
 	if policy := strings.ToLower(c.text("group.consumer.migration.policy")); !slices.Contains([]string{"bidirectional", "disabled", "downgrade", "upgrade"}, policy) {
-		return fmt.Errorf("group.consumer.migration.policy: %q is none of bidirectional, upgrade, downgrade and disabled", policy)
+		return fmt.Errorf("group.consumer.migration.policy: %q is not one of bidirectional, "+
+			"upgrade, downgrade, disabled", policy)
 	}
 	if !slices.Contains(c.list("group.coordinator.rebalance.protocols"), "classic") {
-		return errors.New("group.coordinator.rebalance.protocols: classic must be among them")
+		return errors.New("group.coordinator.rebalance.protocols: the list must include classic")
 	}
 	if len(c.Groups.Assignors) == 0 {
 		return errors.New("group.consumer.assignors: at least one is needed")

@@ -29,7 +29,7 @@ func (c *Config) CordonedDirs(dynamic Dynamic) (cordoned []string) {
 func (c *Config) CheckCordoned(value string) error {
 	for _, named := range SplitList(value) {
 		if named != anyLogDir && !slices.ContainsFunc(c.LogDirs, func(dir string) bool { return isSameDir(named, dir) }) {
-			return fmt.Errorf("%s: %s is none of the log directories %s", CordonedLogDirs, named, strings.Join(c.LogDirs, ", "))
+			return fmt.Errorf("%s: %s is not one of the log directories %s", CordonedLogDirs, named, strings.Join(c.LogDirs, ", "))
 		}
 	}
 	return nil

@@ -88,10 +88,10 @@ func (k *Key) checkNumber(v string) error {
 		return fmt.Errorf("%s: %q is not a number of type %s", k.Name, v, k.Type)
 	}
 	if bounded := k.Min != 0 || k.Max != 0; bounded && n < k.Min {
-		return fmt.Errorf("%s: %d is below its least value %d", k.Name, n, k.Min)
+		return fmt.Errorf("%s: %d is below the minimum, %d", k.Name, n, k.Min)
 	}
 	if k.Max != 0 && n > k.Max {
-		return fmt.Errorf("%s: %d is above its greatest value %d", k.Name, n, k.Max)
+		return fmt.Errorf("%s: %d is above the maximum, %d", k.Name, n, k.Max)
 	}
 	if slices.Contains(k.Not, n) {
 		return fmt.Errorf("%s: %d is not allowed", k.Name, n)

@@ -15,7 +15,8 @@ func warnMisread(props []Property) (warnings []string) {
 			continue
 		}
 		if before, isThere := latest[p.Key]; isThere && before.Value != p.Value && strings.HasPrefix(before.Origin, file+":") {
-			warnings = append(warnings, fmt.Sprintf("%s: %s is set in line %s, too; line %s counts", p.Origin, p.Key, strings.TrimPrefix(before.Origin, file+":"), line))
+			warnings = append(warnings, fmt.Sprintf("%s: %s is also set in line %s; line %s "+
+				"takes effect", p.Origin, p.Key, strings.TrimPrefix(before.Origin, file+":"), line))
 		}
 		latest[p.Key] = p
 		if isCutPEM(p.Value) {
@@ -23,7 +24,8 @@ func warnMisread(props []Property) (warnings []string) {
 				"end each line of the PEM text but the last with a backslash", p.Origin, p.Key))
 		}
 		if hasComment(p) {
-			warnings = append(warnings, fmt.Sprintf("%s: the value of %s goes on behind its #, for a comment needs a line of its own", p.Origin, p.Key))
+			warnings = append(warnings, fmt.Sprintf("%s: the value of %s includes the # and "+
+				"the text after it; a comment needs a line of its own", p.Origin, p.Key))
 		}
 	}
 	return warnings

@@ -7,9 +7,9 @@ import (
 
 func TestLinesThatAreMisreadAreNamed(t *testing.T) {
 	for text, says := range map[string][]string{ // order: each alone
-		"log.dirs=/a # the large disk": {"server.properties:1: the value of log.dirs goes on behind its #, for a comment needs a line of its own"},
-		"broker.rack=a\t# by the door": {"server.properties:1: the value of broker.rack goes on behind its #, for a comment needs a line of its own"},
-		"log.dirs=/a\n\nlog.dirs=/b":   {"server.properties:3: log.dirs is set in line 1, too; line 3 counts"},
+		"log.dirs=/a # the large disk": {"server.properties:1: the value of log.dirs includes the # and the text after it; a comment needs a line of its own"},
+		"broker.rack=a\t# by the door": {"server.properties:1: the value of broker.rack includes the # and the text after it; a comment needs a line of its own"},
+		"log.dirs=/a\n\nlog.dirs=/b":   {"server.properties:3: log.dirs is also set in line 1; line 3 takes effect"},
 		"log.dirs=/a\nlog.dirs=/a":     nil,
 		"log.dirs=/a#1":                nil,
 		"ssl.key.password=a #1":        nil,

@@ -59,7 +59,8 @@ func (c *Config) set(p Property) (warning string, err error) {
 		}
 		return "", nil
 	case isZooKeepers(p.Key):
-		return "", fmt.Errorf("%s: there is no ZooKeeper here; Kafka 4 runs on KRaft alone: name the controllers in controller.quorum.voters", p.Key)
+		return "", fmt.Errorf("%s: ZooKeeper is not supported; like Kafka 4, Lockstep runs "+
+			"only on KRaft: list the controllers in controller.quorum.voters", p.Key)
 	case FindListenerKey(p.Key) != nil:
 		c.values[p.Key] = strings.TrimSpace(p.Value)
 		return "", FindListenerKey(p.Key).Check(p.Value)
@@ -70,9 +71,9 @@ func (c *Config) set(p Property) (warning string, err error) {
 		return p.Key + inertWarning, nil
 	case FindTopic(p.Key) != nil:
 		if s := FindTopic(p.Key).Synonyms; len(s) > 0 {
-			return "", fmt.Errorf("%s is a topic's key; a broker's default for it is %s", p.Key, s[0].Name)
+			return "", fmt.Errorf("%s is a topic config; the broker config for its default is %s", p.Key, s[0].Name)
 		}
-		return "", fmt.Errorf("%s is a topic's key; a broker has no default for it", p.Key)
+		return "", fmt.Errorf("%s is a topic config, and has no broker-level default", p.Key)
 	}
 	return "", fmt.Errorf("unknown key %q%s", p.Key, didYouMean(p.Key))
 }
@@ -223,7 +224,8 @@ func (c *Config) checkAdvertised(advertised []Listener) error {
 	for _, l := range advertised {
 		switch {
 		case l.Host == "0.0.0.0":
-			return fmt.Errorf("advertised.listeners: %s is at 0.0.0.0, which nobody can dial", l.Name)
+			return fmt.Errorf("advertised.listeners: %s has the address 0.0.0.0, which clients "+
+				"cannot connect to", l.Name)
 		case c.Broker && !c.IsControllerListener(l.Name) && !slices.ContainsFunc(c.Listeners, func(own Listener) bool { return own.Name == l.Name }):
 			return fmt.Errorf("advertised.listeners: %s is not among the listeners", l.Name)
 		}
@@ -353,7 +355,7 @@ func (c *Config) checkVoters() error {
 	seen := map[int32]bool{}
 	for _, v := range c.Voters {
 		if seen[v.ID] {
-			return fmt.Errorf("controller.quorum.voters: %d is named twice", v.ID)
+			return fmt.Errorf("controller.quorum.voters: %d is listed twice", v.ID)
 		}
 		seen[v.ID] = true
 	}
@@ -372,13 +374,15 @@ func (c *Config) deriveVotersAlone() error {
 	others := slices.ContainsFunc(c.BootstrapServers, func(l Listener) bool { return !c.isOwn(l) })
 	switch {
 	case !c.Controller && !others:
-		return errors.New("controller.quorum.voters: a broker without the controller role must know the controllers, by this key or controller.quorum.bootstrap.servers")
+		return errors.New("controller.quorum.voters: a broker without the controller role " +
+			"needs this key or controller.quorum.bootstrap.servers")
 	case c.AutoJoin && !c.Controller:
 		return errors.New("controller.quorum.auto.join.enable: only a controller can join the voters")
 	case others:
 		for _, l := range c.ControllerEndpoints {
 			if l.Port == 0 {
-				return fmt.Errorf("listeners: %s needs a port that others can know", l.Name)
+				return fmt.Errorf("listeners: %s needs a fixed port, so that other nodes can "+
+					"connect to it", l.Name)
 			}
 		}
 		return nil
@@ -408,7 +412,7 @@ func (c *Config) deriveLogDirs() error {
 	}
 	for i, dir := range c.LogDirs {
 		if slices.ContainsFunc(c.LogDirs[:i], func(other string) bool { return isSameDir(other, dir) }) {
-			return fmt.Errorf("log.dirs: %s is named twice", dir)
+			return fmt.Errorf("log.dirs: %s is listed twice", dir)
 		}
 	}
 	if len(c.LogDirs) == 0 {

@@ -81,7 +81,7 @@ func newProvider(name string, set map[string]string, from Readers) (*provider, e
 	case directoryProvider:
 		p.read = from.Directory
 	default:
-		return nil, fmt.Errorf("%sclass: %q is none of %s, %s and %s", prefix, class, envProvider, fileProvider, directoryProvider)
+		return nil, fmt.Errorf("%sclass: %q is not one of %s, %s, %s", prefix, class, envProvider, fileProvider, directoryProvider)
 	}
 	if pattern := set[prefix+"param.allowlist.pattern"]; pattern != "" {
 		names, err := regexp.Compile(`^(?:` + pattern + `)$`)

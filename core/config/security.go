@@ -351,7 +351,8 @@ func (c *Config) deriveProtocols() error {
 		case p == "":
 			return fmt.Errorf("listener.security.protocol.map: listener %s has no protocol", name)
 		case !slices.Contains([]SecurityProtocol{Plaintext, SSL, SaslPlaintext, SaslSSL}, p):
-			return fmt.Errorf("listener.security.protocol.map: listener %s: there is no security protocol %s", name, p)
+			return fmt.Errorf("listener.security.protocol.map: listener %s: unknown security "+
+				"protocol %s", name, p)
 		}
 		c.protocols[name] = p
 	}
@@ -426,7 +427,7 @@ func (c *Config) warnSecurity() (warnings []string) {
 func (c *Config) interBrokerByProtocol() (string, error) {
 	p := strings.ToUpper(c.text(interBrokerProtocol))
 	if c.IsSet(interBrokerListener) {
-		return "", fmt.Errorf("%s: only one of it and %s is to be set", interBrokerProtocol, interBrokerListener)
+		return "", fmt.Errorf("%s: set either this key or %s, not both", interBrokerProtocol, interBrokerListener)
 	}
 	for _, l := range c.Advertised {
 		if l.Name == p {

@@ -84,7 +84,7 @@ func TestHalfSecuredFilesDoNotStart(t *testing.T) {
 		"listener.name.client.plain.sasl.jaas.config=s3cret":                                                     "CLIENT: plain.sasl.jaas.config: JAAS syntax error at line 1, column 7",
 		"listener.name.broker.scram-sha-512.sasl.jaas.config=ScramLoginModule required;":                         "has no username and password",
 		"listener.security.protocol.map=CLIENT:SASL_SSL,BROKER:SSL":                                              "the controllers' listener CONTROLLER has no protocol",
-		"listener.security.protocol.map=CLIENT:TLS,BROKER:SSL":                                                   "there is no security protocol TLS",
+		"listener.security.protocol.map=CLIENT:TLS,BROKER:SSL":                                                   "unknown security protocol TLS",
 		"principal.builder.class=com.example.Builder":                                                            "principal.builder.class: com.example.Builder would have no effect",
 		"listener.name.client.plain.sasl.server.callback.handler.class=com.example.LDAP":                         "sasl.server.callback.handler.class: com.example.LDAP would have no effect",
 		"ssl.engine.factory.class=com.example.Factory":                                                           "ssl.engine.factory.class: com.example.Factory would have no effect",

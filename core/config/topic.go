@@ -164,7 +164,7 @@ func (t TopicConfig) Bool(key string) bool { return t.Value(key) == "true" }
 // CheckTopic says what is wrong with all configs of a topic together, each of which was checked.
 func (c *Config) CheckTopic(configs map[string]string) error {
 	if FindTopic("remote.storage.enable").Normal(configs["remote.storage.enable"]) == "true" {
-		return errors.New("remote.storage.enable: there is no tiered storage here")
+		return errors.New("remote.storage.enable: tiered storage is not supported")
 	}
 	for _, key := range []string{"follower.replication.throttled.replicas", "leader.replication.throttled.replicas"} {
 		if err := checkThrottledReplicas(key, configs[key]); err != nil {

@@ -142,5 +142,5 @@ func (x *login) succeed() {
 
 func (x *login) fail(err error) {
 	x.link.conn.Close()
-	x.link.peer.lost(fmt.Errorf("login failed: %w", err))
+	x.link.peer.lost(fmt.Errorf("authentication failed: %w", err))
 }

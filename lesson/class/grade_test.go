@@ -127,7 +127,7 @@ func TestAnswersComeInMails(t *testing.T) {
 	if why := got["Cem"].Why; !strings.HasPrefix(why, "it has 2 different links") {
 		t.Error(why)
 	}
-	if why := got["Dana"].Why; !strings.HasPrefix(why, "the link is damaged, or was cut short") {
+	if why := got["Dana"].Why; !strings.HasPrefix(why, "the link is corrupt or truncated") {
 		t.Error(why)
 	}
 }

@@ -75,7 +75,7 @@ func (w *Worker) next(ctx context.Context, client *kgo.Client) (*kgo.Record, err
 func (w *Worker) runRange(ctx context.Context, client *kgo.Client, record *kgo.Record) error {
 	var r Range
 	if err := json.Unmarshal(record.Value, &r); err != nil {
-		return fmt.Errorf("%s-%d@%d is no range of seeds: %w", record.Topic, record.Partition, record.Offset, err)
+		return fmt.Errorf("%s-%d@%d is not a range of seeds: %w", record.Topic, record.Partition, record.Offset, err)
 	}
 	if r.Build != w.Build {
 		return fmt.Errorf("seeds %d..%d are for build %s; this is %s", r.From, r.To, r.Build, w.Build)

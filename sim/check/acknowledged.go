@@ -16,7 +16,8 @@ func (s *State) acknowledged(id event.Partition, offset, records int64, producer
 	s.compared(checks.I1)
 	if offset+records > c.end {
 		if !s.excuses.takeIf(RecordsLost, c.lost.has(offset+records-1)) {
-			s.violate(p.topic.promise(), "I1", s.did(p.truth.leader, fmt.Sprintf("answered, with %d committed,", c.end)), "record %s was acknowledged to producer %d at %s with acks=all before it was committed",
+			s.violate(p.topic.promise(), "I1", s.did(p.truth.leader, fmt.Sprintf("responded, with %d "+
+				"committed,", c.end)), "record %s was acknowledged to producer %d at %s with acks=all before it was committed",
 				recordName(id, offset), producer, Seconds(t))
 		}
 		return none

@@ -147,12 +147,14 @@ func (h *History) noteOutcome(p *partition, id int32, partition int, o Outcome, 
 		}
 	case x.fate == Committed && o == Aborted, x.fate == Aborted && o == Committed:
 		if x.torn = true; !h.isLate(id, 1) {
-			h.violateTorn(p, id, "a transaction of producer %d, which was told at %s that it is %s, is %s by the marker %s", x.producer, Seconds(x.decided),
+			h.violateTorn(p, id, "a transaction of producer %d, whose EndTxn response at %s "+
+				"reported it as %s, is %s by the marker %s", x.producer, Seconds(x.decided),
 				x.fate.verb(), o.verb(), h.record(partition, marker))
 		}
 	case o == Committed && !x.asked && x.began > 0:
 		if x.torn = true; !h.isLate(id, 1) {
-			h.violateTorn(p, id, "a transaction of producer %d, begun at %s, is committed by the marker %s, and nobody has asked for that", x.producer, Seconds(x.began), h.record(partition, marker))
+			h.violateTorn(p, id, "a transaction of producer %d, begun at %s, is committed by "+
+				"the marker %s, but no producer requested the commit", x.producer, Seconds(x.began), h.record(partition, marker))
 		}
 	}
 }
@@ -175,8 +177,9 @@ func (h *History) judgeOutcomes() {
 		}
 		h.compared(checks.I9)
 		if at >= 0 && !x.torn && (x.fate == Committed || x.fate == Aborted) && !h.mayDiffer(int32(id), int(at), 1) {
-			h.violate("P6", "I9", "", x.decided, fmt.Sprintf("producer %d was told so at %s", x.producer, Seconds(x.decided)),
-				"a transaction of producer %d, which was told that it is %s, is %s in %s", []any{x.producer, x.fate.verb(), o.verb(), h.partitions[at].id})
+			h.violate("P6", "I9", "", x.decided, fmt.Sprintf("producer %d received the "+
+				"response at %s", x.producer, Seconds(x.decided)),
+				"a transaction of producer %d, whose EndTxn response reported it as %s, is %s in %s", []any{x.producer, x.fate.verb(), o.verb(), h.partitions[at].id})
 		}
 	}
 }

@@ -49,7 +49,7 @@ func (s *State) remove(r *replica, slot int, kind removalKind, story string) {
 func (s *State) truncationStory(r *replica, e *event.Event) string {
 	switch {
 	case r.diverged.leader >= 0 && r.diverged.seq > 0 && r.diverged.offset >= 0:
-		return fmt.Sprintf("truncated to %d as leader %d told it to", e.Offset, r.diverged.leader)
+		return fmt.Sprintf("truncated to %d to match leader %d", e.Offset, r.diverged.leader)
 	case e.Offset == r.hw:
 		return "truncated to its high watermark"
 	}
@@ -61,13 +61,13 @@ func (m *removal) String() string {
 	case killed:
 		return fmt.Sprintf("broker %d was killed and did not recover it at %s", m.node, Seconds(m.t))
 	case powerLost:
-		return fmt.Sprintf("broker %d lost it with its power, found at %s", m.node, Seconds(m.t))
+		return fmt.Sprintf("broker %d lost it in a power loss, found at %s", m.node, Seconds(m.t))
 	case wiped:
 		return fmt.Sprintf("broker %d lost its disk at %s", m.node, Seconds(m.t))
 	case unmounted:
-		return fmt.Sprintf("broker %d came back without the volume that has it at %s", m.node, Seconds(m.t))
+		return fmt.Sprintf("broker %d restarted without the volume that holds it at %s", m.node, Seconds(m.t))
 	case damaged, spoiled:
-		return fmt.Sprintf("broker %d lost it to damage on its disk, found at %s", m.node, Seconds(m.t))
+		return fmt.Sprintf("broker %d lost it to disk corruption, found at %s", m.node, Seconds(m.t))
 	}
 	return fmt.Sprintf("broker %d %s at %s", m.node, m.story, Seconds(m.t))
 }
@@ -102,7 +102,7 @@ func (n *node) lastEnd() string {
 	case n.ended == 0:
 		return fmt.Sprintf("broker %d started at %s", n.id, Seconds(n.began))
 	case n.powerLoss:
-		return fmt.Sprintf("broker %d lost its power at %s", n.id, Seconds(n.ended))
+		return fmt.Sprintf("broker %d lost power at %s", n.id, Seconds(n.ended))
 	}
 	return fmt.Sprintf("broker %d was killed or stopped at %s", n.id, Seconds(n.ended))
 }

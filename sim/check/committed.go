@@ -190,7 +190,7 @@ func (s *State) checkPrefix(r *replica) {
 func (s *State) disagree(r *replica, offset int64) {
 	p := r.part
 	id := p.committed.batches[r.agreedCommit]
-	s.violate(r.safety("P3"), commitChecker(r, "I1"), s.causeOfRemovalOr(p, id, s.did(r.node.id, fmt.Sprintf("put its high watermark at %d", r.hw))),
+	s.violate(r.safety("P3"), commitChecker(r, "I1"), s.causeOfRemovalOr(p, id, s.did(r.node.id, fmt.Sprintf("set its high watermark to %d", r.hw))),
 		"record %s below the high watermark %d of broker %d is not the one that was committed", recordName(p.id, offset), r.hw, r.node.id)
 }
 
@@ -299,7 +299,7 @@ func (s *State) judgeLoss(r *replica, id int32, committedIn commitRun, epoch int
 	}
 	promise := r.safety(p.topic.promise())
 	s.violate(promise, commitChecker(r, "I1"), s.causeOfLoss(r, id),
-		"record %s (%s) is gone from leader %d's log", recordName(p.id, b.base), s.knownAs(p, b), r.node.id)
+		"record %s (%s) is missing from leader %d's log", recordName(p.id, b.base), s.knownAs(p, b), r.node.id)
 }
 
 // knownAs says how a record came to be promised.

@@ -133,7 +133,8 @@ func (s *State) onBatchRetained(r *replica, e *event.Event) {
 	i := r.slotAt(k.base)
 	s.compared(checks.I11)
 	if i == len(r.slots) || r.at(i).base != k.base || r.at(i).next != k.next || r.at(i).epoch != k.epoch {
-		s.violate(r.safety("P3"), "I11", s.did(r.node.id, "compacted its log"), "broker %d compacted its log of %s into a batch at %d, where it had none like it", r.node.id, r.part.id, k.base)
+		s.violate(r.safety("P3"), "I11", s.did(r.node.id, "compacted its log"), "broker %d compacted its "+
+			"log of %s into a batch at %d that matches no original batch", r.node.id, r.part.id, k.base)
 		return
 	}
 	if old := r.at(i); !old.hasForm(k.form) {
@@ -152,17 +153,20 @@ func (s *State) checkHorizon(r *replica, i int, k *retained) {
 		return
 	case x.horizon == 0:
 		if least := r.cleaning.began + r.part.topic.deleteRetention(); r.part.topic.Compact && k.horizon < least {
-			s.violate(r.safety("P3"), "I11", s.did(r.node.id, "compacted its log"), "the tombstones at %s on broker %d may go at %d ms, which is %d ms too early",
+			s.violate(r.safety("P3"), "I11", s.did(r.node.id, "compacted its log"), "the tombstones at %s on "+
+				"broker %d have the delete horizon %d ms, which is %d ms too early",
 				recordName(r.part.id, k.base), r.node.id, k.horizon, least-k.horizon)
 		}
 	case x.horizon != k.horizon:
-		s.violate(r.safety("P3"), "I11", s.did(r.node.id, "compacted its log"), "the tombstones at %s on broker %d were to go at %d ms, and now at %d",
+		s.violate(r.safety("P3"), "I11", s.did(r.node.id, "compacted its log"), "the delete horizon of "+
+			"the tombstones at %s on broker %d changed from %d ms to %d",
 			recordName(r.part.id, k.base), r.node.id, x.horizon, k.horizon)
 	case k.horizon <= r.cleaning.began && k.next <= r.cleaning.from:
 		for _, y := range r.part.cleaned.records[x.batch] {
 			s.compared(checks.I11)
 			if y.tombstone && k.has(y.offset) {
-				s.violate(r.safety("P3"), "I11", s.did(r.node.id, "compacted its log"), "the tombstone %s is still on broker %d at %d ms, and was to go at %d",
+				s.violate(r.safety("P3"), "I11", s.did(r.node.id, "compacted its log"), "the tombstone %s is "+
+					"still on broker %d at %d ms, after its delete horizon %d",
 					recordName(r.part.id, y.offset), r.node.id, r.cleaning.began, k.horizon)
 			}
 		}
@@ -392,7 +396,8 @@ func (s *State) checkEpochsOfCompacted(r *replica, log Replica) {
 		}
 		s.compared(checks.I4)
 		if len(cache) == 0 || cache[n].Start > b.base || cache[n].Epoch != b.epoch {
-			s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the epoch cache of %s on broker %d does not know that the batch at %d is of epoch %d", r.part.id, r.node.id, b.base, b.epoch)
+			s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the leader epoch cache of %s "+
+				"on broker %d does not have the batch at %d in epoch %d", r.part.id, r.node.id, b.base, b.epoch)
 			return
 		}
 	}
@@ -492,7 +497,8 @@ func (s *State) checkCleanedStable(r *replica, to int64) {
 	}
 	s.compared(checks.I11)
 	if end := r.stableEnd(r.hw); to > end && to > r.logStart {
-		s.violate("P6", "I11", s.did(r.node.id, "compacted its log"), "broker %d compacted %s up to %d, though a transaction is open from %d on", r.node.id, r.part.id, to, end)
+		s.violate("P6", "I11", s.did(r.node.id, "compacted its log"), "broker %d compacted %s "+
+			"up to %d, though a transaction is open from offset %d", r.node.id, r.part.id, to, end)
 	}
 }
 
@@ -505,12 +511,14 @@ func (s *State) checkMarkerKept(r *replica, i int, left *retained) {
 	s.compared(checks.I11)
 	if h := r.slots[i].horizon; h > r.cleaning.began ||
 		h == 0 && !s.exempt(checks.CleaningInterrupted, r.node.incarnation > 1) {
-		s.violate("P6", "I11", s.did(r.node.id, "compacted its log"), "the marker %s was compacted away by broker %d at %d ms, and was to stay until %d (0: longer)", recordName(r.part.id, m.base), r.node.id, r.cleaning.began, h)
+		s.violate("P6", "I11", s.did(r.node.id, "compacted its log"), "the marker %s was "+
+			"compacted away by broker %d at %d ms, before its delete horizon %d (0: not set yet)", recordName(r.part.id, m.base), r.node.id, r.cleaning.began, h)
 	}
 	for at := r.slots[i].previous; at >= int32(r.first) && !r.at(int(at)).control; at = r.slots[at].previous {
 		s.compared(checks.I11)
 		if b := r.at(int(at)); b.transactional && !r.slots[at].gone && m.marker == Committed && s.hasRecords(r, int(at)) {
-			s.violate("P6", "I11", s.did(r.node.id, "compacted its log"), "the marker %s was compacted away by broker %d, though %s, which it committed, is there", recordName(r.part.id, m.base), r.node.id, recordName(r.part.id, b.base))
+			s.violate("P6", "I11", s.did(r.node.id, "compacted its log"), "the marker %s was "+
+				"compacted away by broker %d, though %s, which it committed, remains", recordName(r.part.id, m.base), r.node.id, recordName(r.part.id, b.base))
 			return
 		}
 	}

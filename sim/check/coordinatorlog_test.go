@@ -183,7 +183,7 @@ func TestResponsesAreTheLatestCommittedRecords(t *testing.T) {
 	l.response(1).Offset(orders, 7, "m")
 	l.reports("")
 	l.response(1).Assignment("a", 2, all[:2])
-	l.reports("which no committed record says")
+	l.reports("which matches no committed record")
 	l.response(1).Epoch("a", 3)
 	l.reports("a is in epoch 3")
 	l.response(1).Deleted()
@@ -207,10 +207,10 @@ func TestResponsesAreTheLatestCommittedRecords(t *testing.T) {
 
 func TestLoadedCoordinatorHasWhatItsLogSays(t *testing.T) {
 	for want, dump := range map[string][]coordinator.Record{
-		"":                        {offsetOf(orders, 8, "n"), classicOf(0)},
-		"is absent, but its log":  nil,
-		"the offset of orders-2":  {offsetOf(orders, 7, "m")},
-		"but its log says absent": {offsetOf(orders, 8, "n"), memberOf("a")},
+		"":                         {offsetOf(orders, 8, "n"), classicOf(0)},
+		"is absent, but its log":   nil,
+		"the offset of orders-2":   {offsetOf(orders, 7, "m")},
+		"but its log gives absent": {offsetOf(orders, 8, "n"), memberOf("a")},
 	} {
 		l := newInternalLog(t, offsetsHome.Topic)
 		l.write(offsetOf(orders, 7, "m"))
@@ -296,12 +296,12 @@ func TestLostShareStateExcusesOnlyItsOffsets(t *testing.T) {
 	s.Follow("g0", false)
 	l.write(shareRecord(1, 3, 5, coordlog.Available, 1))
 	l.write(shareRecord(1, 3, 5, coordlog.Acknowledged, 2))
-	for offset, want := range map[int64]string{2: "", 5: "", 6: "the committed state says"} {
+	for offset, want := range map[int64]string{2: "", 5: "", 6: "the committed state has it as"} {
 		wants(t, s.Delivered("m", 1, 0, offset, 2, 1, 2), "")
 		wants(t, s.Acknowledged("m", 0, offset, Accepted, 3, 4), want)
 	}
 	l.failOver(1)
-	for offset, want := range map[int64]string{2: "which was done", 5: "", 6: "which was done"} {
+	for offset, want := range map[int64]string{2: "which was finished", 5: "", 6: "which was finished"} {
 		wants(t, s.Delivered("n", 1, 0, offset, 3, 5, 6), want)
 	}
 }

@@ -80,7 +80,7 @@ func (s *State) checkLogComplete(l *coordinatorLog, r *replica) {
 			l.incomplete[owner] = l.lossExcuse() // it was removed for a later record that is lost
 		default:
 			s.violate(coordinatorPromises[l.kind], "I30", s.did(r.node.id, "loaded it"),
-				"in broker %d's log of %s, %s is %s, but the committed records say %s",
+				"in broker %d's log of %s, %s is %s, but the committed records give %s",
 				r.node.id, r.part.id, l.keyText(d.Key), l.valueText(d.New), l.valueText(d.Old))
 			return
 		}
@@ -120,7 +120,7 @@ func (s *State) checkCoordinator(l *coordinatorLog, r *replica, moment string) {
 				moment = "at the end"
 			}
 			s.violate(coordinatorPromises[l.kind], "I30", s.did(r.node.id, "replayed its log"),
-				"in the coordinator of %s on broker %d %s, %s is %s, but its log says %s", r.part.id,
+				"in the coordinator of %s on broker %d %s, %s is %s, but its log gives %s", r.part.id,
 				r.node.id, moment, l.keyText(d.Key), l.valueText(d.New), l.valueText(d.Old))
 			return
 		}

@@ -20,7 +20,8 @@ func (h *History) judgeCycles(now scheduler.Instant) {
 	if cycle := firstCycle(len(h.txns), h.readEdges()); cycle != nil {
 		a, b := &h.txns[cycle[0]], &h.txns[cycle[1]]
 		h.violate("P6", "H2", "G1c", now, fmt.Sprintf("producer %d committed the later one before %s", b.producer, Seconds(max(a.decided, b.decided))),
-			"a transaction of producer %d, begun at %s, and one of producer %d, begun at %s, have each read, perhaps by way of others, what the other wrote (G1c)",
+			"a transaction of producer %d, begun at %s, and one of producer %d, begun at %s, "+
+				"each read the other's writes, directly or through other transactions (G1c)",
 			[]any{a.producer, Seconds(a.began), b.producer, Seconds(b.began)})
 	}
 	if firstCycle(len(h.txns), h.writeEdges()) != nil {

@@ -157,7 +157,8 @@ func (s *State) checkTransition(p *partition, before, d *decision) {
 		dense, known := s.producers[before.producer]
 		s.compared(checks.I9)
 		if open := x.txns.open[dense]; known && len(open) > 0 && !x.deleted && !s.excuses.takeIf(RecordsLost, x.committed.lost.pending[dense]) {
-			violate("transactional id %s is in %s, though what its producer wrote to %s from %d on has no marker", d.id, txnStateNames[d.state], id, x.batches[open[0]].base)
+			violate("transactional id %s is in %s, though its producer's records in %s from "+
+				"offset %d have no marker", d.id, txnStateNames[d.state], id, x.batches[open[0]].base)
 		}
 	}
 }

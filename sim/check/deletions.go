@@ -82,7 +82,7 @@ func (s *State) DeletionAnswered(
 		}
 	}
 	if wrong != "" {
-		s.violate("P3", "I35", fmt.Sprintf("leader %d answered so before %s", d.leader.node.id, Seconds(now)),
+		s.violate("P3", "I35", fmt.Sprintf("leader %d responded before %s", d.leader.node.id, Seconds(now)),
 			"DeleteRecords of %s below offset %d %s", d.part.id, d.offset, wrong)
 	}
 }
@@ -138,7 +138,7 @@ func (s *State) checkStartMove(r *replica, e *event.Event) {
 		return // a follower dropped its whole log
 	}
 	s.compared(checks.I35)
-	cause := s.did(r.node.id, fmt.Sprintf("started its log at %d", start))
+	cause := s.did(r.node.id, fmt.Sprintf("moved its log start offset to %d", start))
 	isRequested := slices.Contains(requested, start) ||
 		start == r.trusted && slices.Contains(requested, UpToHighWatermark)
 	switch i := r.slotAt(start); {

@@ -176,7 +176,9 @@ func (s *State) checkStillEligible(n *node, p *partition, reg *metadata.Partitio
 	}
 	for _, id := range slices.Concat(before.isr, before.elr) {
 		if !contains(now.isr, id) && !contains(now.elr, id) && reg.HasReplica(id) {
-			text := fmt.Sprintf("controller %d no longer knows broker %d, which was in ISR %v and ELR %v of %s, as eligible, though the ISR %v is below min.insync.replicas %d",
+			text := fmt.Sprintf("controller %d dropped broker %d, which was in ISR %v and ELR "+
+				"%v of %s, from the eligible replicas, though the ISR %v is below "+
+				"min.insync.replicas %d",
 				n.id, id, before.isr, before.elr, p.id, now.isr, now.minISR)
 			s.dropped = append(s.dropped, dropped{n.id, id, s.seq, text, cause})
 		}

@@ -44,7 +44,7 @@ func TestELRViolationsFire(t *testing.T) {
 	}{
 		{"in both", "P3", "put broker 1 in both the ISR [1] and the ELR [1 2]", []int32{1}, []int32{1, 2}},
 		{"with enough in sync", "P3", "kept the ELR [3] of orders-2, though its ISR [1 2] has min.insync.replicas 2", []int32{1, 2}, []int32{3}},
-		{"dropped", "P1", "no longer knows broker 2, which was in ISR [1 2] and ELR [] of orders-2", []int32{1}, nil},
+		{"dropped", "P1", "dropped broker 2, which was in ISR [1 2] and ELR [] of orders-2", []int32{1}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			f := cluster(t, safe)
@@ -68,7 +68,7 @@ func TestANextTermMayKnowLessThanTheLastOneWrote(t *testing.T) {
 	f.changed(f.withELR(1, 3, []int32{1, 2}, nil))
 	f.silent()
 	f.changed(f.withELR(1, 4, []int32{1}, nil))
-	f.fires("I6", "P1", "no longer knows broker 2, which was in ISR [1 2] and ELR [] of orders-2", "controller")
+	f.fires("I6", "P1", "dropped broker 2, which was in ISR [1 2] and ELR [] of orders-2", "controller")
 }
 
 // KIP-966 has a change of min.insync.replicas forget the ELR, also where the old value is back before anything else is written.
@@ -95,7 +95,7 @@ func TestAnotherChangeOfConfigForgetsNoELR(t *testing.T) {
 		img, value := f.withELR(1, 2, []int32{1}, nil), "1"
 		f.must(img.Apply(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: topic, Name: key, Value: &value}))
 		f.changed(img)
-		f.fires("I6", "P1", "no longer knows broker 2, which was in ISR [1] and ELR [2] of orders-2")
+		f.fires("I6", "P1", "dropped broker 2, which was in ISR [1] and ELR [2] of orders-2")
 	}
 }
 

@@ -39,7 +39,8 @@ func (s *State) checkEpochs(r *replica, log Replica) {
 		}
 		s.compared(checks.I4)
 		if n >= len(cache) || cache[n].Epoch != b.epoch || cache[n].Start != max(b.base, r.logStart) && (n > 0 || cache[n].Start > b.base) {
-			s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the epoch cache of %s on broker %d does not know that epoch %d begins at %d",
+			s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the leader epoch cache of %s "+
+				"on broker %d lacks the entry for epoch %d at offset %d",
 				r.part.id, r.node.id, b.epoch, b.base)
 			return
 		}
@@ -48,7 +49,8 @@ func (s *State) checkEpochs(r *replica, log Replica) {
 	for _, c := range cache[n:] {
 		s.compared(checks.I4)
 		if c.Start < r.end {
-			s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the epoch cache of %s on broker %d has epoch %d at %d, where the log has none",
+			s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the leader epoch cache of %s "+
+				"on broker %d has epoch %d at %d, where the log has none",
 				r.part.id, r.node.id, c.Epoch, c.Start)
 			return
 		}
@@ -67,7 +69,8 @@ func (s *State) passBefore(r *replica, cache []storage.EpochEntry) []storage.Epo
 	}
 	s.compared(checks.I4)
 	if r.first > 0 && r.at(r.first-1).epoch != cache[0].Epoch {
-		s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the epoch cache of %s on broker %d has epoch %d before the log start %d; that of the last record there was %d",
+		s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the leader epoch cache of %s on "+
+			"broker %d has epoch %d before the log start %d; the last record there had epoch %d",
 			r.part.id, r.node.id, cache[0].Epoch, r.logStart, r.at(r.first-1).epoch)
 	}
 	return cache[1:]
@@ -77,7 +80,8 @@ func (s *State) isMonotone(r *replica, cache []storage.EpochEntry) bool {
 	for i := 1; i < len(cache); i++ {
 		s.compared(checks.I4)
 		if cache[i].Epoch <= cache[i-1].Epoch || cache[i].Start <= cache[i-1].Start {
-			s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the epoch cache of %s on broker %d goes back at epoch %d", r.part.id, r.node.id, cache[i].Epoch)
+			s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the leader epoch cache of %s "+
+				"on broker %d decreases at epoch %d", r.part.id, r.node.id, cache[i].Epoch)
 			return false
 		}
 	}

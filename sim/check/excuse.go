@@ -68,27 +68,38 @@ var excuseRows = [NumExcuses]ExcuseRow{
 	Compacted:         {"compaction", "P3", "compaction"},
 	AcksNone:          {"acks-0", "P1", "acks=0"},
 	AcksLeader:        {"acks-1", "P1", "acks=1"},
-	EpochForgotten:    {"epoch-forgotten", "P1", "records of the transaction coordinator were lost: an epoch was given out twice, and a batch taken for one that came before"},
+	EpochForgotten: {"epoch-forgotten", "P1", "the transaction coordinator lost records: a " +
+		"producer epoch was issued twice, and a batch was mistaken for a duplicate"},
 	// A request that was not answered, and sent again, may come late and be taken for one of the producer's
 	// next transaction, which has the same epoch (KAFKA-17754). So a late EndTxn commits or aborts half of
 	// that, and a late TxnOffsetCommit takes its offsets back. Version 2 raises the epoch at each end.
-	LateRequest: {"late-request", "P6", "transaction.version 1: a late request was taken for one of the producer's next transaction (KIP-890)"},
+	LateRequest: {"late-request", "P6", "transaction.version 1: a delayed request became part " +
+		"of the producer's next transaction (KIP-890)"},
 
-	RecordsLost:      {"records-lost", "P2", "the partition has lost the records at that offset, or records of that transaction, as its configuration allows"},
-	OffsetsLost:      {"offsets-lost", "P7", "__consumer_offsets has lost that commit, or records of that group's members, as its configuration allows"},
-	DecisionsLost:    {"decisions-lost", "P6", "__transaction_state has lost records of that transactional id, as its configuration allows"},
-	TransactionHangs: {"transaction-hangs", "P9", "a transaction stays open, because records of it or decisions about it are lost, as the configuration allows"},
-	MemberMisled:     {"member-misled", "P6", "a coordinator that has a successor, and does not know it, told a member an old offset"},
+	RecordsLost:   {"records-lost", "P2", "the partition has lost the records at that offset, or records of that transaction, as its configuration allows"},
+	OffsetsLost:   {"offsets-lost", "P7", "__consumer_offsets has lost that commit, or records of that group's members, as its configuration allows"},
+	DecisionsLost: {"decisions-lost", "P6", "__transaction_state has lost records of that transactional id, as its configuration allows"},
+	TransactionHangs: {"transaction-hangs", "P9", "a transaction hangs, because its records or " +
+		"its coordinator's decision were lost, as the configuration allows"},
+	MemberMisled: {"member-misled", "P6", "a deposed group coordinator returned a stale " +
+		"committed offset to a member"},
 
-	ProducerUnknown:      {"producer-unknown", "P5", "the leader's log began after all that the producer had written"},
-	BatchRepeated:        {"batch-repeated", "P5", "a leader that did not know the producer any more took a batch a second time"},
-	ProducerCompacted:    {"producer-compacted", "P5", "compaction took a batch of the producer that lay between two others"},
-	TransactionCutOff:    {"transaction-cut-off", "P6", "a transaction began below the start of the log"},
-	TransactionCompacted: {"transaction-compacted", "P6", "compaction took the batch with which a transaction began"},
+	ProducerUnknown: {"producer-unknown", "P5", "the leader's log start offset was above " +
+		"all of the producer's records"},
+	BatchRepeated: {"batch-repeated", "P5", "a leader that had lost the producer's " +
+		"state appended a batch twice"},
+	ProducerCompacted: {"producer-compacted", "P5", "compaction removed a batch of the " +
+		"producer between two of its other batches"},
+	TransactionCutOff: {"transaction-cut-off", "P6", "a transaction began below the log " +
+		"start offset"},
+	TransactionCompacted: {"transaction-compacted", "P6", "compaction removed the first batch " +
+		"of a transaction"},
 
-	LetterRepeated: {"letter-repeated", "P11", "a leader wrote a dead letter, and had a successor before that was stored (KIP-1191)"},
-	LeaderDeposed:  {"leader-deposed", "P11", "a leader that had a successor, and did not know it, gave a record to a member of a share group"},
-	LettersLost:    {"letters-lost", "P9", "a dead letter could not be written for half a minute (KIP-1191)"},
+	LetterRepeated: {"letter-repeated", "P11", "a leader wrote a dead letter, and lost its " +
+		"leadership before the share state recorded that (KIP-1191)"},
+	LeaderDeposed: {"leader-deposed", "P11", "a deposed leader delivered a record to a member " +
+		"of a share group"},
+	LettersLost: {"letters-lost", "P9", "a dead letter could not be written for half a minute (KIP-1191)"},
 
 	KafkaElection: {"kafka-election", "P12", "Apache Kafka's election rule (unclean.recovery.rule=kafka) " +
 		"chose a leader without records that another disk held"},
@@ -97,7 +108,9 @@ var excuseRows = [NumExcuses]ExcuseRow{
 	LogsDiverged: {"logs-diverged", "P12", "two logs diverged, and no surviving disk showed which " +
 		"one was committed; the other one is set aside"},
 
-	MetadataForked: {"metadata-forked", "P4", "a majority of the voters lost their disks and went on without committed metadata; the run is cut short, and only I22, I25, I26, I27 and the cluster's health are checked"},
+	MetadataForked: {"metadata-forked", "P4", "a majority of the voters lost their disks and " +
+		"continued without committed metadata; the run is cut short, and only I22, I25, " +
+		"I26, I27 and the cluster's health are checked"},
 }
 
 func (x Excuse) String() string { return excuseRows[x].Name }

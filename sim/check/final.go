@@ -211,7 +211,8 @@ func (h *History) judgeLost(f *finalLog, producer, partition int, b *sent, first
 	if cause == "" {
 		cause = f.found(now)
 	}
-	h.violateFinal(h.promiseOf(partition), "I1", now, cause, "record %s (%s) is gone from leader %d's log",
+	h.violateFinal(h.promiseOf(partition), "I1", now, cause, "record %s (%s) is missing from "+
+		"leader %d's log",
 		h.record(partition, offset), h.ackText(producer, b), f.leader)
 }
 
@@ -222,7 +223,7 @@ func (h *History) violateFinal(promise, checker string, t scheduler.Instant, cau
 
 // found is the first cause where nothing but the final log is known.
 func (f *finalLog) found(now scheduler.Instant) string {
-	return fmt.Sprintf("leader %d has it so since before %s", f.leader, Seconds(now))
+	return fmt.Sprintf("leader %d had this log before %s", f.leader, Seconds(now))
 }
 
 func (h *History) lose(producer int, records int64) {
@@ -282,7 +283,8 @@ func (h *History) judgeReads(f *finalLog, partition int, now scheduler.Instant) 
 			if cause == "" {
 				cause = f.found(now)
 			}
-			h.violateFinal("P3", "I1", now, cause, "record %s was read as %s, and is gone from leader %d's log", h.record(partition, offset), h.valueName(v), f.leader)
+			h.violateFinal("P3", "I1", now, cause, "record %s was read as %s, and is missing "+
+				"from leader %d's log", h.record(partition, offset), h.valueName(v), f.leader)
 			return
 		}
 	}
@@ -305,7 +307,8 @@ func (h *History) Liveness(now scheduler.Instant) []Violation {
 func (h *History) checkAnswered(i int, now scheduler.Instant) {
 	for _, b := range h.lanes[i].batches {
 		if b.fate == pending {
-			h.violateFinal("P9", "LV", now, ackedAt(i/len(h.partitions), &b), "record %d of producer %d to %s, made at %s, is not acknowledged",
+			h.violateFinal("P9", "LV", now, ackedAt(i/len(h.partitions), &b), "record %d of producer "+
+				"%d to %s, produced at %s, is not acknowledged",
 				b.first, i/len(h.partitions), h.partitions[i%len(h.partitions)].id, Seconds(b.t))
 			return
 		}
@@ -332,6 +335,6 @@ func (h *History) checkAtEnd(i int, now scheduler.Instant) {
 	at := max(h.pollers[i].position, h.pollers[i].passed, 0)
 	waits := !h.uncommitted[i/len(h.partitions)] && log.LastStableOffset() < log.HighWatermark()
 	if at < log.LogEndOffset() && !(waits && h.excuses.takeIf(TransactionHangs, h.state.mayHangIn(h.state.intern(id)))) {
-		h.violateFinal("P9", "LV", now, fmt.Sprintf("consumer %d was there before %s", i/len(h.partitions), Seconds(now)), "consumer %d is at %d of %s, which ends at %d", i/len(h.partitions), at, id, log.LogEndOffset())
+		h.violateFinal("P9", "LV", now, fmt.Sprintf("consumer %d was at that offset before %s", i/len(h.partitions), Seconds(now)), "consumer %d is at %d of %s, which ends at %d", i/len(h.partitions), at, id, log.LogEndOffset())
 	}
 }

@@ -187,7 +187,7 @@ func (g *Groups) refusedCommitWasTold(of *group, p int, offset int64, t schedule
 	lostMarker := of.Transactional && !l.part.committed.isWhole(l.part)
 	if !g.isDecisionLost(of) && !g.state.isIncomplete(l, of.id) &&
 		!g.state.excuses.takeIf(OffsetsLost, lostMarker) {
-		g.violate(of, t, cause, "group %s was told offset %d of %s, whose commit was refused",
+		g.violate(of, t, cause, "group %s fetched offset %d of %s, whose commit was rejected",
 			of.id, offset, g.partitions[p])
 	}
 }
@@ -219,9 +219,10 @@ func (g *Groups) Owns(at int, number int32, owner string, partitions []int, aske
 	again := slices.Contains(n.synced, owner)
 	for _, p := range partitions {
 		if other := n.owners[p]; other != "" && other != owner {
-			g.violate(of, t, fmt.Sprintf("%s was told so after %s", other, Seconds(n.since)), "%s has two owners in generation %d of group %s, %s and %s", g.partitions[p], number, of.id, other, owner)
+			g.violate(of, t, fmt.Sprintf("%s received the assignment after %s", other, Seconds(n.since)), "%s has two owners in generation %d of group %s, %s and %s", g.partitions[p], number, of.id, other, owner)
 		} else if again && other == "" {
-			g.violate(of, t, fmt.Sprintf("it was told so after %s", Seconds(n.since)), "%s was told two shares in generation %d of group %s, first without %s", owner, number, of.id, g.partitions[p])
+			g.violate(of, t, fmt.Sprintf("it received the assignment after %s", Seconds(n.since)), "%s received two "+
+				"assignments in generation %d of group %s, the first without %s", owner, number, of.id, g.partitions[p])
 		}
 		n.owners[p], n.told[p] = owner, t
 	}
@@ -242,8 +243,9 @@ func (g *Groups) GoesOn(at int, number int32, owner string, sent, now scheduler.
 	g.state.compared(checks.I12)
 	over, known := of.over(number)
 	if known && over < sent && !g.state.exempt(checks.CoordinatorDeposed, of.deposedAt == now) {
-		g.violate(of, now, "a member was told its share in a later generation at "+Seconds(over),
-			"a heartbeat of %s in generation %d of group %s, sent at %s, was accepted, though that was over",
+		g.violate(of, now, "a member received its assignment in a later generation at "+Seconds(over),
+			"a heartbeat of %s in generation %d of group %s, sent at %s, was accepted, though "+
+				"that generation had ended",
 			owner, number, of.id, Seconds(sent))
 	}
 	return g.take()
@@ -254,7 +256,7 @@ func (g *Groups) give(of *group, number int32, owner string, partitions []int, a
 	n := of.generation(number, len(g.partitions), t)
 	for _, p := range partitions {
 		if other := n.owners[p]; other != "" && other != owner && !g.state.exempt(checks.GroupMigrates, of.Mixed) {
-			g.violate(of, t, fmt.Sprintf("%s was told so after %s", other, Seconds(n.since)), "%s has two owners in epoch %d of group %s, %s and %s", g.partitions[p], number, of.id, other, owner)
+			g.violate(of, t, fmt.Sprintf("%s received the assignment after %s", other, Seconds(n.since)), "%s has two owners in epoch %d of group %s, %s and %s", g.partitions[p], number, of.id, other, owner)
 		}
 		n.owners[p] = owner
 		of.given[p] = append(of.given[p], gift{owner, asked, t})
@@ -271,7 +273,8 @@ func (g *Groups) Has(at, partition int, owner string, since, sent, now scheduler
 			break
 		}
 		if x.owner != owner && x.asked > since && x.at < sent && !g.isGiftLost(of, since) {
-			g.violate(of, now, fmt.Sprintf("%s was told at %s to have it", x.owner, Seconds(x.at)), "%s had two owners at %s in group %s: %s, who had it from %s to %s, and %s",
+			g.violate(of, now, fmt.Sprintf("%s was assigned the partition at %s", x.owner, Seconds(x.at)), "%s had two owners at %s "+
+				"in group %s: %s, which owned it from %s to %s, and %s",
 				g.partitions[partition], Seconds(x.at), of.id, owner, Seconds(since), Seconds(sent), x.owner)
 			break
 		}
@@ -338,13 +341,15 @@ func (g *Groups) Answered(at int, c Commit, f Fate, t scheduler.Instant) []Viola
 	switch over, known := of.overFor(c.Partition, o); {
 	case f == Acknowledged && known && over < o.sent && of.Native && g.isGiftLost(of, o.since):
 	case f == Acknowledged && known && over < o.sent && of.Native:
-		g.violate(of, t, fmt.Sprintf("somebody else was told at %s to have it", Seconds(over)), "a commit of %s by %s of group %s, sent at %s, was accepted, though it was another's by then",
+		g.violate(of, t, fmt.Sprintf("another member was assigned the partition at %s", Seconds(over)), "a commit of %s by %s of "+
+			"group %s, sent at %s, was accepted, though another member owned the partition by then",
 			g.partitions[c.Partition], o.by, of.id, Seconds(o.sent))
 	case f == Acknowledged && known && over < o.sent:
-		g.violate(of, t, fmt.Sprintf("somebody was told its share in a later generation at %s", Seconds(over)), "a commit of generation %d of group %s, sent at %s, was accepted, though that was over",
+		g.violate(of, t, fmt.Sprintf("a member received its assignment in a later generation at %s", Seconds(over)), "a commit of generation "+
+			"%d of group %s, sent at %s, was accepted, though that generation had ended",
 			o.generation, of.id, Seconds(o.sent))
 	case f == Refused && o.fate == Acknowledged:
-		g.refusedCommitWasTold(of, c.Partition, o.offset, t, "it was told so before "+Seconds(o.ended))
+		g.refusedCommitWasTold(of, c.Partition, o.offset, t, "it received the response before "+Seconds(o.ended))
 	}
 	if o.fate == Unknown && f != Unknown {
 		o.fate, o.ended = f, t
@@ -368,12 +373,13 @@ func (g *Groups) Fetched(at, partition int, offset int64, metadata string, lates
 	_, err := fmt.Sscanf(metadata, "%d/%d", &generation, &number)
 	all := of.offsets[partition]
 	if err != nil || number < 0 || number >= len(all) || all[number].generation != generation || all[number].offset != offset {
-		g.violate(of, now, fmt.Sprintf("it asked at %s", Seconds(asked)), "group %s was told offset %d of %s with metadata %q, which nobody committed", of.id, offset, g.partitions[partition], metadata)
+		g.violate(of, now, fmt.Sprintf("it sent the request at %s", Seconds(asked)), "group %s fetched offset "+
+			"%d of %s with metadata %q, which no client committed", of.id, offset, g.partitions[partition], metadata)
 		return g.take()
 	}
 	o := &all[number]
 	if o.fate == Refused {
-		g.refusedCommitWasTold(of, partition, offset, now, "it was refused at "+Seconds(o.ended))
+		g.refusedCommitWasTold(of, partition, offset, now, "it was rejected at "+Seconds(o.ended))
 	}
 	if latest {
 		g.checkReplaced(of, partition, number, of.end(partition, o), fmt.Sprintf("offset %d, sent at %s,", offset, Seconds(o.sent)), asked, now)
@@ -413,7 +419,9 @@ func (g *Groups) checkReplaced(of *group, partition, told int, ended scheduler.I
 			g.isCommitLost(of, partition, i) {
 			continue
 		}
-		g.violate(of, now, fmt.Sprintf("that commit was answered at %s", Seconds(o.ended)), "group %s was told %s of %s, though the commit of %d in generation %d, sent at %s, came later and was acknowledged",
+		g.violate(of, now, fmt.Sprintf("that commit was acknowledged at %s", Seconds(o.ended)), "group %s fetched %s of "+
+			"%s, though the commit of %d in generation %d, sent at %s, came later and was "+
+			"acknowledged",
 			of.id, what, g.partitions[partition], o.offset, o.generation, Seconds(o.sent))
 		return
 	}
@@ -443,7 +451,8 @@ func (g *Groups) Synced(at int, name, id string) {
 func (g *Groups) Fenced(at int, name, id string, t scheduler.Instant) []Violation {
 	of := g.group(at)
 	if i := of.instances[name]; i.waiting == 0 && id != "" && i.known == id {
-		g.violate(of, t, fmt.Sprintf("it was told so at %s", Seconds(t)), "%s of group %s, which had its share as %s, was fenced, though nobody else came in its place", name, of.id, id)
+		g.violate(of, t, fmt.Sprintf("it received the response at %s", Seconds(t)), "%s of group %s, which "+
+			"had its assignment as %s, was fenced, though no other instance replaced it", name, of.id, id)
 	}
 	return g.take()
 }

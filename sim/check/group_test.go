@@ -35,7 +35,7 @@ func TestPartitionHasOneOwnerInAGeneration(t *testing.T) {
 	wants(t, g.Owns(0, 1, "c", []int{1}, 7, 7), "t-1 has two owners in generation 1 of group g0, b and c")
 	wants(t, g.Owns(0, 1, "a", []int{0}, 8, 8), "")
 	wants(t, g.Owns(0, 3, "a", nil, 9, 9), "")
-	wants(t, g.Owns(0, 3, "a", []int{1}, 10, 10), "a was told two shares in generation 3")
+	wants(t, g.Owns(0, 3, "a", []int{1}, 10, 10), "a received two assignments in generation 3")
 }
 
 func TestCommitOfAGenerationThatIsOverIsNotAccepted(t *testing.T) {
@@ -59,10 +59,10 @@ func TestWhatIsToldIsTheLastCommit(t *testing.T) {
 	wants(t, g.Answered(0, second, Unknown, 8), "")
 	wants(t, g.Fetched(0, 0, 5, first.Metadata, true, 9, 10), "") // the second may happen yet
 	wants(t, g.Fetched(0, 0, 7, second.Metadata, true, 11, 12), "")
-	wants(t, g.Fetched(0, 0, 5, first.Metadata, true, 13, 14), "was told offset 5")
+	wants(t, g.Fetched(0, 0, 5, first.Metadata, true, 13, 14), "fetched offset 5")
 	wants(t, g.Fetched(0, 0, 5, first.Metadata, false, 13, 14), "") // by a coordinator that is none any more, perhaps
-	wants(t, g.Fetched(0, 0, 7, "1/9", true, 15, 16), "which nobody committed")
-	wants(t, g.Fetched(0, 0, 8, second.Metadata, true, 17, 18), "which nobody committed")
+	wants(t, g.Fetched(0, 0, 7, "1/9", true, 15, 16), "which no client committed")
+	wants(t, g.Fetched(0, 0, 8, second.Metadata, true, 17, 18), "which no client committed")
 }
 
 // A commit of which nobody heard cannot happen any more when its generation is over.
@@ -72,7 +72,7 @@ func TestCommitOfAnOldGenerationDoesNotReplaceALaterOne(t *testing.T) {
 	lost := g.Sent(0, 0, 5, 1, "a", 1, 2)
 	wants(t, g.Owns(0, 2, "b", []int{0}, 3, 3), "")
 	wants(t, g.Answered(0, g.Sent(0, 0, 3, 2, "a", 1, 4), Acknowledged, 5), "")
-	wants(t, g.Fetched(0, 0, 5, lost.Metadata, true, 6, 7), "was told offset 5")
+	wants(t, g.Fetched(0, 0, 5, lost.Metadata, true, 6, 7), "fetched offset 5")
 }
 
 func TestRefusedCommitIsNeverTold(t *testing.T) {
@@ -80,9 +80,9 @@ func TestRefusedCommitIsNeverTold(t *testing.T) {
 	wants(t, g.Owns(0, 1, "a", []int{0}, 1, 1), "")
 	told, refused := g.Sent(0, 0, 5, 1, "a", 1, 2), g.Sent(0, 0, 6, 1, "a", 1, 3)
 	wants(t, g.Answered(0, refused, Refused, 4), "")
-	wants(t, g.Fetched(0, 0, 6, refused.Metadata, true, 5, 6), "whose commit was refused")
+	wants(t, g.Fetched(0, 0, 6, refused.Metadata, true, 5, 6), "whose commit was rejected")
 	wants(t, g.Fetched(0, 0, 5, told.Metadata, true, 7, 8), "")
-	wants(t, g.Answered(0, told, Refused, 9), "whose commit was refused")
+	wants(t, g.Answered(0, told, Refused, 9), "whose commit was rejected")
 }
 
 func TestInstanceIsFencedOnlyByAnother(t *testing.T) {
@@ -97,7 +97,7 @@ func TestInstanceIsFencedOnlyByAnother(t *testing.T) {
 	wants(t, g.Fenced(0, "i", "i-2", 2), "") // by its own second life
 	g.Joined(0, "i")
 	g.Synced(0, "i", "i-3")
-	wants(t, g.Fenced(0, "i", "i-3", 3), "i of group g0, which had its share as i-3, was fenced")
+	wants(t, g.Fenced(0, "i", "i-3", 3), "i of group g0, which had its assignment as i-3, was fenced")
 }
 
 // nativeGroups is newGroups of the consumer protocol.
@@ -146,7 +146,7 @@ func TestCommitThatCameDuringATransactionStays(t *testing.T) {
 	wants(t, g.Answered(0, besides, Acknowledged, 5), "")
 	wants(t, g.Answered(0, within, Acknowledged, 8), "")
 	wants(t, g.Fetched(0, 0, 4, besides.Metadata, true, 9, 10), "")
-	wants(t, g.Fetched(0, 0, 5, within.Metadata, true, 9, 10), "was told offset 5")
+	wants(t, g.Fetched(0, 0, 5, within.Metadata, true, 9, 10), "fetched offset 5")
 }
 
 func TestHeartbeatOfAGenerationThatIsOverIsNotAccepted(t *testing.T) {

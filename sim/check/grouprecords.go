@@ -179,7 +179,7 @@ func (b *groupBatch) checkMembers(name coordlog.Namer) error {
 		was, is := b.was.Current[id], b.Current[id]
 		switch {
 		case b.Members[id] == nil:
-			return fmt.Errorf("%s has an assignment and is no member", id)
+			return fmt.Errorf("%s has an assignment but is not a member", id)
 		case is.Epoch > max(b.TargetEpoch, 1):
 			return fmt.Errorf("%s is in epoch %d, beyond the assignment epoch %d",
 				id, is.Epoch, b.TargetEpoch)

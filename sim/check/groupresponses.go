@@ -59,12 +59,12 @@ func (r *GroupResponse) check(t timeline, matches func(*version) bool, describe 
 	case s.exempt(checks.CoordinatorDeposed, ever && r.IsDeposed()):
 	case s.excuses.takeIf(OffsetsLost, r.IsDeposed() && !p.committed.isWhole(p)):
 	default:
-		cause := fmt.Sprintf("broker %d responded so to a request of %s", r.broker, Seconds(r.sent))
-		verdict := "which no committed record says"
+		cause := fmt.Sprintf("broker %d sent the response to a request of %s", r.broker, Seconds(r.sent))
+		verdict := "which matches no committed record"
 		if ever {
 			verdict = "which a committed record had replaced before the request"
 		}
-		s.violate("P7", "I31", cause, "the coordinator of group %s says that %s, %s",
+		s.violate("P7", "I31", cause, "the coordinator of group %s reports that %s, %s",
 			r.id, describe(), verdict)
 	}
 }

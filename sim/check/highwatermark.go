@@ -16,12 +16,14 @@ func (s *State) onHighWatermark(r *replica, e *event.Event) {
 	p, hw := r.part, e.Offset
 	s.compared(checks.I5)
 	if hw > r.written {
-		s.violate("P3", "I5", s.did(r.node.id, "moved it"), "broker %d put the high watermark of %s at %d, beyond its log's end %d", r.node.id, p.id, hw, r.written)
+		s.violate("P3", "I5", s.did(r.node.id, "moved it"), "broker %d set the high watermark "+
+			"of %s to %d, beyond its log end offset %d", r.node.id, p.id, hw, r.written)
 		return
 	}
 	s.compared(checks.I5)
 	if hw < r.hw {
-		s.violate("P3", "I5", s.did(r.node.id, "moved it"), "broker %d took the high watermark of %s back from %d to %d in leader epoch %d", r.node.id, p.id, r.hw, hw, r.epoch)
+		s.violate("P3", "I5", s.did(r.node.id, "moved it"), "broker %d decreased the high "+
+			"watermark of %s from %d to %d in leader epoch %d", r.node.id, p.id, r.hw, hw, r.epoch)
 	}
 	r.hw, r.trusted = hw, max(r.trusted, hw)
 	s.checkBetweenBatches(r)
@@ -32,7 +34,8 @@ func (s *State) onHighWatermark(r *replica, e *event.Event) {
 	s.compared(checks.I5)
 	if hw > p.committed.end && !s.isSuperseded(p, r.epoch) &&
 		!s.exempt(checks.TopicDeleted, p.deleted) { // recover may have brought the topic back
-		s.violate("P3", "I5", s.did(r.node.id, "moved it"), "follower %d put the high watermark of %s at %d, beyond all leaders' %d", r.node.id, p.id, hw, p.committed.end)
+		s.violate("P3", "I5", s.did(r.node.id, "moved it"), "follower %d set the high "+
+			"watermark of %s to %d, beyond that of every leader, %d", r.node.id, p.id, hw, p.committed.end)
 	}
 	s.checkPrefix(r)
 }
@@ -44,7 +47,8 @@ func (s *State) checkBetweenBatches(r *replica) {
 	}
 	s.compared(checks.I5)
 	if i := r.slotAt(r.hw); i < len(r.slots) && r.at(i).base < r.hw && r.at(i).base >= r.logStart {
-		s.violate(r.safety("P3"), "I5", s.did(r.node.id, "moved it"), "broker %d put the high watermark of %s at %d, within its batch of %d to %d", r.node.id, r.part.id, r.hw, r.at(i).base, r.at(i).next-1)
+		s.violate(r.safety("P3"), "I5", s.did(r.node.id, "moved it"), "broker %d set the high "+
+			"watermark of %s to %d, within its batch of %d to %d", r.node.id, r.part.id, r.hw, r.at(i).base, r.at(i).next-1)
 	}
 }
 
@@ -62,7 +66,7 @@ func (s *State) checkMinISR(r *replica) {
 	}
 	s.compared(checks.I5)
 	if minISR := s.minISRAt(r.node.id, r.part); len(r.isr) < min(minISR, r.part.topic.minISR()) {
-		s.violate("P1", "I5", fmt.Sprintf("leader %d knew of the ISR %v at %s", r.node.id, r.isr, Seconds(r.isrSince)),
+		s.violate("P1", "I5", fmt.Sprintf("leader %d had the ISR %v at %s", r.node.id, r.isr, Seconds(r.isrSince)),
 			"leader %d committed %s with an ISR of %d, below min.insync.replicas %d", r.node.id, recordName(r.part.id, r.hw-1), len(r.isr), minISR)
 	}
 }

@@ -240,7 +240,8 @@ func (h *History) checkCommitted(consumer, partition int, offset int64, t schedu
 	}
 	c := &h.state.intern(h.partitions[partition].id).committed
 	if end := c.end; offset >= end && !h.excuses.takeIf(RecordsLost, c.lost.has(offset)) {
-		h.violateAs("", "P3", t, readAt(consumer, t), "consumer %d read %s, though only what is below %d is committed", consumer, h.record(partition, offset), end)
+		h.violateAs("", "P3", t, readAt(consumer, t), "consumer %d read %s, though only "+
+			"offsets below %d are committed", consumer, h.record(partition, offset), end)
 	}
 }
 
@@ -288,7 +289,7 @@ func (h *History) violate(promise, checker, anomaly string, t scheduler.Instant,
 
 // readAt is the first cause of what only an answer to a fetch shows.
 func readAt(consumer int, t scheduler.Instant) string {
-	return fmt.Sprintf("consumer %d was answered so at %s", consumer, Seconds(t))
+	return fmt.Sprintf("consumer %d received the response at %s", consumer, Seconds(t))
 }
 
 func (h *History) record(partition int, offset int64) string {

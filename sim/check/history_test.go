@@ -80,14 +80,14 @@ func TestEachErrorTypeOfJepsensWorkloadFires(t *testing.T) {
 			h.Read(0, 0, 0, 0, 0, 1, 3)
 			h.Read(1, 0, 0, 0, 0, 2, 3)
 		}},
-		{"int-poll-skip", "P3", "consumer 1 passed over record orders-2@1 (record 1 of producer 0) and read 2", func(h *History) {
+		{"int-poll-skip", "P3", "consumer 1 skipped record orders-2@1 (record 1 of producer 0) and read 2", func(h *History) {
 			for offset := range int64(3) {
 				read(h, 0, offset, offset)
 			}
 			read(h, 1, 0, 0)
 			read(h, 1, 2, 2)
 		}},
-		{"poll-skip", "P3", "consumer 1 passed over record orders-2@1 (record 1 of producer 0) and read 2", func(h *History) {
+		{"poll-skip", "P3", "consumer 1 skipped record orders-2@1 (record 1 of producer 0) and read 2", func(h *History) {
 			for offset := range int64(3) {
 				read(h, 0, offset, offset)
 			}
@@ -300,7 +300,7 @@ func TestVerdictNamesTheAcknowledgement(t *testing.T) {
 	f, _ := recorded(t, safe, 4)
 	f.truncate(2, 3)
 	f.elect(2, 1, 1, 2, 3)
-	f.fires("I1", "P1", "record orders-2@3 (acknowledged to producer 0 at 0.0", "with acks=all) is gone from leader 2's log; first cause: broker 2 truncated to 3 at")
+	f.fires("I1", "P1", "record orders-2@3 (acknowledged to producer 0 at 0.0", "with acks=all) is missing from leader 2's log; first cause: broker 2 truncated to 3 at")
 }
 
 func TestAcknowledgedLossByUncleanElectionIsCounted(t *testing.T) {
@@ -344,5 +344,5 @@ func TestConsumerThatReadsBeyondWhatIsCommittedFires(t *testing.T) { // M38
 	if n := len(h.violations); n != 1 {
 		t.Fatalf("%d violations", n)
 	}
-	expectHistory(t, h.violations, "P3", "consumer 0 read orders-2@3, though only what is below 3 is committed")
+	expectHistory(t, h.violations, "P3", "consumer 0 read orders-2@3, though only offsets below 3 are committed")
 }

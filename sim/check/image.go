@@ -49,7 +49,8 @@ func (s *State) checkApplied(n *node, e *event.Event) {
 	c := &s.metadata.committed
 	s.compared(checks.I15)
 	if e.Offset > c.end && c.end > 0 {
-		s.violate("P4", "I15", s.did(n.id, fmt.Sprintf("applied the records below %d", e.Offset)), "node %d applied the metadata below %d, of which only what is below %d is committed",
+		s.violate("P4", "I15", s.did(n.id, fmt.Sprintf("applied the records below %d", e.Offset)), "node %d applied the "+
+			"metadata below %d, but only offsets below %d are committed",
 			n.id, e.Offset, c.end)
 	}
 }
@@ -86,7 +87,7 @@ func (s *State) refreshPartition(p *partition, img *metadata.Image) {
 	}
 	s.compared(checks.I3)
 	if t.known && (reg.LeaderEpoch < t.leaderEpoch || reg.PartitionEpoch < t.partitionEpoch) {
-		s.violate("P3", "I3", fmt.Sprintf("the metadata of offset %d said so at %s", img.Offset(), Seconds(s.now)), "%s went back from leader epoch %d and partition epoch %d to %d and %d",
+		s.violate("P3", "I3", fmt.Sprintf("the metadata at offset %d had these epochs at %s", img.Offset(), Seconds(s.now)), "%s went back from leader epoch %d and partition epoch %d to %d and %d",
 			p.id, t.leaderEpoch, t.partitionEpoch, reg.LeaderEpoch, reg.PartitionEpoch)
 	}
 	*t = truth{true, reg.Leader, reg.LeaderEpoch, reg.PartitionEpoch, append(t.isr[:0], reg.ISR...), s.now}

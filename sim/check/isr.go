@@ -186,5 +186,5 @@ func (s *State) causeOfJoining(p *partition, id int32) string {
 	if p.proposed.t > 0 {
 		return fmt.Sprintf("leader %d proposed it at %s", p.proposed.by, Seconds(p.proposed.t))
 	}
-	return s.did(s.controller, "took it in")
+	return s.did(s.controller, "added it to the ISR")
 }

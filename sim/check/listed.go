@@ -83,8 +83,8 @@ func (s *State) Listed(q *Question, a Listed, client string, now scheduler.Insta
 	}
 	s.compared(checks.H3)
 	if wrong := q.judge(a, &after); wrong != "" {
-		s.violate("P3", "H3", fmt.Sprintf("leader %d answered so before %s", q.broker, Seconds(now)),
-			"%s asked for %s of %s and was told offset %d, though %s", client, q.what(), q.replica.part.id, a.Offset, wrong)
+		s.violate("P3", "H3", fmt.Sprintf("leader %d responded before %s", q.broker, Seconds(now)),
+			"%s requested %s of %s and received offset %d, though %s", client, q.what(), q.replica.part.id, a.Offset, wrong)
 	}
 }
 
@@ -95,9 +95,9 @@ func (q *Question) what() string {
 	case Earliest, EarliestLocal:
 		return "the start"
 	case MaxTimestamp:
-		return "the record with the latest time"
+		return "the record with the largest timestamp"
 	}
-	return fmt.Sprintf("the first record at time %d", q.timestamp)
+	return fmt.Sprintf("the first record at timestamp %d", q.timestamp)
 }
 
 // judge says what is wrong with an answer; empty if nothing is.
@@ -134,12 +134,12 @@ func (q *Question) judgeFirst(a Listed, after *extent) string {
 	first, last := q.replica.firstSince(q.timestamp, q.before.start), q.replica.firstSince(q.timestamp, after.start)
 	switch {
 	case a.Offset < 0 && first < q.before.end && first == last:
-		return fmt.Sprintf("record %d is such a one", first)
+		return fmt.Sprintf("record %d matches", first)
 	case a.Offset < 0:
 	case a.Offset < first || a.Offset > last:
 		return fmt.Sprintf("it is record %d", first)
 	case a.Offset >= after.end:
-		return fmt.Sprintf("nobody may read beyond %d", after.end)
+		return fmt.Sprintf("no consumer may read beyond %d", after.end)
 	}
 	return q.judgeRecord(a)
 }
@@ -172,7 +172,7 @@ func (q *Question) judgeLatest(a Listed, after *extent) string {
 func (q *Question) judgeRecord(a Listed) string {
 	r := q.replica
 	if i := r.slotAt(a.Offset); a.Offset >= 0 && i < len(r.slots) && (r.at(i).timestampAt(a.Offset) != a.Timestamp || r.at(i).epoch != a.Epoch) {
-		return fmt.Sprintf("that has time %d and epoch %d, not %d and %d", r.at(i).timestampAt(a.Offset), r.at(i).epoch, a.Timestamp, a.Epoch)
+		return fmt.Sprintf("that record has timestamp %d and epoch %d, not %d and %d", r.at(i).timestampAt(a.Offset), r.at(i).epoch, a.Timestamp, a.Epoch)
 	}
 	return ""
 }

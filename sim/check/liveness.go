@@ -63,7 +63,8 @@ func (s *State) checkImages(newest *metadata.Image) {
 		case img == nil:
 			s.stuck(s.node(id).lastEnd(), "node %d is not up", id)
 		case img.Offset() == newest.Offset() && img.Hash() != newest.Hash():
-			s.violate("P4", "I15", s.did(id, fmt.Sprintf("had hash %016x", img.Hash())), "node %d has other metadata at offset %d than the newest", id, img.Offset())
+			s.violate("P4", "I15", s.did(id, fmt.Sprintf("had hash %016x", img.Hash())), "node %d has different "+
+				"metadata at offset %d from the most recent node", id, img.Offset())
 		}
 	}
 }

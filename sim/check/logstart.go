@@ -15,11 +15,13 @@ func (s *State) checkLogStart(r *replica, log Replica) {
 	start, hw, end := log.LogStartOffset(), log.HighWatermark(), log.LogEndOffset()
 	s.compared(checks.I14)
 	if start > hw || hw > end {
-		s.violate(r.safety("P3"), "I14", s.did(r.node.id, fmt.Sprintf("started its log at %d", start)), "%s on broker %d starts at %d, has its high watermark at %d and ends at %d", r.part.id, r.node.id, start, hw, end)
+		s.violate(r.safety("P3"), "I14", s.did(r.node.id, fmt.Sprintf("moved its log start "+
+			"offset to %d", start)), "%s on broker %d starts at %d, has its high watermark at %d and ends at %d", r.part.id, r.node.id, start, hw, end)
 	}
 	s.compared(checks.I10)
 	if r.part.id == event.MetadataPartition && start > 0 && s.newestSnapshot(r) < start {
-		s.violate("P4", "I10", s.did(r.node.id, fmt.Sprintf("started its log at %d", start)), "the metadata log of node %d starts at %d, but no snapshot reaches there", r.node.id, start)
+		s.violate("P4", "I10", s.did(r.node.id, fmt.Sprintf("moved its log start offset to %d", start)), "the metadata log of "+
+			"node %d starts at %d, but no snapshot covers the offsets below", r.node.id, start)
 	}
 }
 

@@ -133,7 +133,8 @@ func (s *State) checkProducerState(r *replica, log Replica, settled bool) {
 	}
 	s.compared(checks.I8)
 	if living := s.livingProducers(r); known < living {
-		s.violate("P5", "I8", s.causeOfProducers(r), "broker %d knows %d of the %d producers that wrote to %s", r.node.id, known, living, r.part.id)
+		s.violate("P5", "I8", s.causeOfProducers(r), "broker %d has state for %d of the %d "+
+			"producers that wrote to %s", r.node.id, known, living, r.part.id)
 	}
 }
 
@@ -201,7 +202,8 @@ func (s *State) Awaits(broker int32, id event.Partition, producerID int64, produ
 
 // Refused says that a broker refused a batch that it had to take, both when it was sent and when it was answered.
 func (s *State) Refused(broker int32, id event.Partition, sequence int32, why string) Violation {
-	s.violate("P5", "I8", s.did(broker, "answered"), "broker %d refused sequence %d (%s), which is among the last %d batches of its producer in %s, or follows them",
+	s.violate("P5", "I8", s.did(broker, "answered"), "broker %d rejected sequence %d (%s), "+
+		"which is among the last %d batches of its producer in %s, or follows them",
 		broker, sequence, why, rememberedBatches, id)
 	v := s.violations[len(s.violations)-1]
 	s.violations = s.violations[:len(s.violations)-1]
@@ -218,7 +220,8 @@ func (s *State) compareProducer(r *replica, p *storage.ProducerState, last int32
 		if b.producerEpoch < p.Epoch && s.exempt(checks.BatchCompacted, r.part.tookOfEpoch(b, p.Epoch)) {
 			return // a snapshot has it still
 		}
-		s.violate("P5", "I8", s.causeOfProducers(r), "broker %d thinks that producer %d of %s is in epoch %d; its last batch, at %d, has %d",
+		s.violate("P5", "I8", s.causeOfProducers(r), "broker %d has producer %d of %s in epoch "+
+			"%d; its last batch, at %d, has %d",
 			r.node.id, p.ProducerID, r.part.id, p.Epoch, b.base, b.producerEpoch)
 		return
 	}
@@ -237,7 +240,8 @@ func (s *State) compareProducer(r *replica, p *storage.ProducerState, last int32
 		}
 		s.compared(checks.I8)
 		if m := batches[i]; m.LastSequence != b.lastSequence || m.LastOffset != b.next-1 || b.sequence >= 0 && m.FirstSequence() != b.sequence { // a coordinator's have none
-			s.violate("P5", "I8", s.causeOfProducers(r), "broker %d remembers sequences %d to %d of producer %d at offset %d of %s; its log has %d to %d at %d",
+			s.violate("P5", "I8", s.causeOfProducers(r), "broker %d has cached sequences %d to "+
+				"%d of producer %d at offset %d of %s; its log has %d to %d at %d",
 				r.node.id, m.FirstSequence(), m.LastSequence, p.ProducerID, m.LastOffset, r.part.id, b.sequence, b.lastSequence, b.next-1)
 			return
 		}
@@ -245,7 +249,8 @@ func (s *State) compareProducer(r *replica, p *storage.ProducerState, last int32
 	}
 	s.compared(checks.I8)
 	if len(batches) == 0 && !r.at(int(last)).control {
-		s.violate("P5", "I8", s.causeOfProducers(r), "broker %d forgot the batches of producer %d of %s", r.node.id, p.ProducerID, r.part.id)
+		s.violate("P5", "I8", s.causeOfProducers(r), "broker %d lost the cached batches of "+
+			"producer %d of %s", r.node.id, p.ProducerID, r.part.id)
 	}
 }
 

@@ -74,7 +74,8 @@ func (s *State) onRaftHighWatermark(r *replica, e *event.Event) {
 	p, hw := r.part, e.Offset
 	s.compared(checks.I10)
 	if hw < r.hw {
-		s.violate("P4", "I10", s.did(r.node.id, "moved it"), "node %d took the quorum's high watermark back from %d to %d", r.node.id, r.hw, hw)
+		s.violate("P4", "I10", s.did(r.node.id, "moved it"), "node %d decreased the quorum's "+
+			"high watermark from %d to %d", r.node.id, r.hw, hw)
 	}
 	r.hw = hw
 	if r.role == leading {
@@ -85,7 +86,8 @@ func (s *State) onRaftHighWatermark(r *replica, e *event.Event) {
 	}
 	s.compared(checks.I10)
 	if hw > p.committed.end {
-		s.violate("P4", "I10", s.did(r.node.id, "moved it"), "node %d put the quorum's high watermark at %d, beyond all leaders' %d", r.node.id, hw, p.committed.end)
+		s.violate("P4", "I10", s.did(r.node.id, "moved it"), "node %d set the quorum's high "+
+			"watermark to %d, beyond that of every leader, %d", r.node.id, hw, p.committed.end)
 	}
 	s.checkPrefix(r)
 }
@@ -109,7 +111,8 @@ func (s *State) checkMajority(r *replica) {
 	case 2*have <= n:
 		s.violate("P4", "I10", s.did(r.node.id, "moved it"), "leader %d committed %s, which only %d of %d voters have", r.node.id, recordName(r.part.id, r.hw-1), have, n)
 	case 2*synced <= n && !s.excuses.takeIf(DisksLost, s.hasLostDisk(voters)):
-		s.violate("P4", "I10", s.did(r.node.id, "moved it"), "leader %d committed %s, which only %d of %d voters have synced", r.node.id, recordName(r.part.id, r.hw-1), synced, n)
+		s.violate("P4", "I10", s.did(r.node.id, "moved it"), "leader %d committed %s, which "+
+			"only %d of %d voters have fsynced", r.node.id, recordName(r.part.id, r.hw-1), synced, n)
 	}
 }
 

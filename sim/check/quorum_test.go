@@ -75,7 +75,7 @@ func TestQuorumViolationsFire(t *testing.T) {
 			f.s.Restarted(3, f.now)
 			f.emit(3, event.Event{Kind: event.RaftVoted, Partition: meta, Peer: 2, Epoch: 4})
 		}},
-		{"leader without the committed", "record __cluster_metadata-0@1 (committed in epoch 1) is gone from leader 3's log", func(f *fake) {
+		{"leader without the committed", "record __cluster_metadata-0@1 (committed in epoch 1) is missing from leader 3's log", func(f *fake) {
 			f.raft(3, "leader", 2)
 		}},
 		{"truncation of the committed", "truncates the metadata log to 1, below the committed 2", func(f *fake) { // M26
@@ -88,12 +88,12 @@ func TestQuorumViolationsFire(t *testing.T) {
 			f.metadata(write(1, 2, "c"), 1)
 			f.raftCommit(3, 1)
 		}},
-		{"unsynced majority", "which only 1 of 3 voters have synced", func(f *fake) {
+		{"unsynced majority", "which only 1 of 3 voters have fsynced", func(f *fake) {
 			f.metadata(write(1, 2, "c"), 1, 2)
 			f.synced[1] = map[string][]byte{} // it is in the page cache
 			f.raftCommit(3, 1)
 		}},
-		{"follower ahead", "beyond all leaders' 2", func(f *fake) {
+		{"follower ahead", "beyond that of every leader, 2", func(f *fake) {
 			f.metadata(write(1, 2, "c"), 1, 2)
 			f.raftCommit(3, 2)
 		}},
@@ -102,13 +102,13 @@ func TestQuorumViolationsFire(t *testing.T) {
 			f.emit(1, event.Event{Kind: event.Truncated, Partition: meta, Offset: 2})
 			f.metadata(write(1, 2, "d"), 1)
 		}},
-		{"vote that is not synced", "node 2 leads the quorum in epoch 2, but only 1 of 3 voters have synced their votes", func(f *fake) { // M31
+		{"vote that is not synced", "node 2 leads the quorum in epoch 2, but only 1 of 3 voters have fsynced their votes", func(f *fake) { // M31
 			f.votes = false
 			f.vote(2, 2, 2, 3)
 			f.synced[3] = map[string][]byte{} // it is in the page cache
 			f.raft(2, "leader", 2)
 		}},
-		{"start without a snapshot", "no snapshot reaches there", func(f *fake) { // M28
+		{"start without a snapshot", "no snapshot covers the offsets below", func(f *fake) { // M28
 			f.logs[1][meta].start = 2
 			f.emit(1, event.Event{Kind: event.LogStartMoved, Partition: meta, Offset: 2})
 		}},
@@ -147,7 +147,7 @@ func TestMetadataAppliedBeforeItIsCommittedFires(t *testing.T) { // K06
 	f.silent()
 	f.metadata(write(1, 2, "c"), 1)
 	f.emit(1, event.Event{Kind: event.MetadataApplied, Offset: 3, Len: 8})
-	f.fires("I15", "P4", "node 1 applied the metadata below 3, of which only what is below 2 is committed")
+	f.fires("I15", "P4", "node 1 applied the metadata below 3, but only offsets below 2 are committed")
 }
 
 func TestLogStartAtASnapshotIsSilent(t *testing.T) {

@@ -37,7 +37,8 @@ func (s *State) checkCleanMark(n *node) {
 	}
 	s.compared(checks.I13)
 	if s.in.File(n.id, [16]byte{}, cleanMark) != nil || s.in.Durable(n.id, [16]byte{}, cleanMark) != nil {
-		s.violate("P8", "I13", s.did(n.id, "died"), "broker %d died, and its log directory says that it was shut down in order", n.id)
+		s.violate("P8", "I13", s.did(n.id, "died"), "broker %d crashed, but its log directory "+
+			"has the marker of a clean shutdown", n.id)
 	}
 }
 
@@ -98,7 +99,8 @@ func (s *State) requireDurable(r *replica) {
 	}
 	s.compared(checks.I13)
 	if !r.crashed && end < r.writtenRecords() && r.part.topic.FlushEveryAppend && r.part != s.metadata {
-		s.violate("P2", "I13", s.did(r.node.id, "lost its power"), "record %s was answered as written by broker %d, but flush.messages=1 and it was not synced",
+		s.violate("P2", "I13", s.did(r.node.id, "lost its power"), "record %s was acknowledged "+
+			"by broker %d with flush.messages=1, but was not fsynced",
 			recordName(r.part.id, end), r.node.id)
 	}
 	r.required, r.requiredWhy = end, "synced"

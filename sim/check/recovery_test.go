@@ -37,7 +37,7 @@ func TestPowerLossThatLosesSyncedRecordsFires(t *testing.T) {
 func TestUnsyncedAppendWithFlushMessagesFires(t *testing.T) {
 	f := cluster(t, Topic{RF: 3, MinISR: 2, FlushEveryAppend: true})
 	f.crash(2, true, 2)
-	f.fires("I13", "P2", "orders-2@2 was answered as written by broker 2")
+	f.fires("I13", "P2", "orders-2@2 was acknowledged by broker 2")
 }
 
 // While a cleaner puts files in the place of others nobody can tell what is durable by their names: the next recovery shows it.
@@ -171,5 +171,5 @@ func TestABrokerThatDiesWithItsCleanMarkFires(t *testing.T) {
 	f.emit(1, event.Event{Kind: event.BrokerRegistered, Peer: 2, Offset: 41})
 	f.emit(2, event.Event{Kind: event.NodeReady})
 	f.crash(2, false, 3)
-	f.fires("I13", "P8", "broker 2 died, and its log directory says that it was shut down in order")
+	f.fires("I13", "P8", "broker 2 crashed, but its log directory has the marker of a clean shutdown")
 }

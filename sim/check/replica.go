@@ -186,7 +186,8 @@ func (s *State) onAppended(r *replica, e *event.Event) {
 	b := record.Batch(e.Batch)
 	s.compared(checks.I2)
 	if e.Offset != r.end && (e.Offset < r.end || !r.part.areGone(r.end, e.Offset) && !r.copiesGap(e.Offset)) {
-		s.violate("P3", "I2", s.did(r.node.id, "appended it"), "broker %d appended %s after its log's end %d", r.node.id, recordName(r.part.id, e.Offset), r.end)
+		s.violate("P3", "I2", s.did(r.node.id, "appended it"), "broker %d appended %s after "+
+			"its log end offset %d", r.node.id, recordName(r.part.id, e.Offset), r.end)
 		return
 	}
 	if n := len(r.slots); n == 0 || r.at(n-1).epoch != e.Epoch {

@@ -89,7 +89,8 @@ func (r *restored) judgeMissing(x *source) string {
 				"ends at %d",
 				recordName(x.id, b.base), r.state.knownAs(x.partition, b), x.end)
 		case !x.topic.Compact && r.logs[x].batchAt(b.base) == nil:
-			return fmt.Sprintf("record %s (%s) is gone from the restored cluster, whose log starts at %d",
+			return fmt.Sprintf("record %s (%s) is missing from the restored cluster, whose log "+
+				"starts at %d",
 				recordName(x.id, b.base), r.state.knownAs(x.partition, b), r.logs[x].start)
 		}
 	}

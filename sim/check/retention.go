@@ -74,8 +74,10 @@ func (s *State) checkRetention(r *replica, start int64) {
 		}
 		s.compared(checks.I14)
 		if b.next > p.start && b.next <= start && !keep.drops(r.slots[i].newest, now, size) {
-			s.violate(r.safety(p.topic.promise()), "I14", s.did(r.node.id, fmt.Sprintf("started its log at %d", start)),
-				"record %s (%s) was dropped by broker %d, though retention.ms=%d and retention.bytes=%d keep it", recordName(p.id, b.base), s.knownAs(p, b), r.node.id, keep.ms, keep.bytes)
+			s.violate(r.safety(p.topic.promise()), "I14", s.did(r.node.id, fmt.Sprintf("moved its log start "+
+				"offset to %d", start)),
+				"record %s (%s) was deleted by broker %d, though retention.ms=%d and "+
+					"retention.bytes=%d retain it", recordName(p.id, b.base), s.knownAs(p, b), r.node.id, keep.ms, keep.bytes)
 			break
 		}
 		size += int64(r.slots[i].form.size)

@@ -16,7 +16,7 @@ func (f *fake) started(id int32, offset int64) {
 func TestRecordsThatRetentionKeepsMayNotGo(t *testing.T) {
 	f := cluster(t, Topic{RF: 3, MinISR: 2, RetentionMs: 1000, RetentionBytes: 80})
 	f.started(1, 2)
-	f.fires("I14", "P1", "record orders-2@1 (committed in epoch 0) was dropped by broker 1", "started its log at 2")
+	f.fires("I14", "P1", "record orders-2@1 (committed in epoch 0) was deleted by broker 1", "moved its log start offset to 2")
 }
 
 func TestOldRecordsMayGo(t *testing.T) {
@@ -33,5 +33,5 @@ func TestRecordsBeyondTheSizeMayGo(t *testing.T) {
 	f.started(1, 2)
 	f.silent()
 	f.started(1, 3)
-	f.fires("I14", "P1", "record orders-2@2", "was dropped by broker 1")
+	f.fires("I14", "P1", "record orders-2@2", "was deleted by broker 1")
 }

@@ -30,7 +30,7 @@ func checkSentence(t *testing.T, v *Violation) {
 func TestSentencesHaveTheirShape(t *testing.T) {
 	for _, v := range []Violation{{
 		Promise: "P1", Checker: "I1",
-		Text:       "P1 broken: record orders-2@1841 (acknowledged to producer 3 at 12.402 s with acks=all) is gone from leader 2's log",
+		Text:       "P1 broken: record orders-2@1841 (acknowledged to producer 3 at 12.402 s with acks=all) is missing from leader 2's log",
 		FirstCause: "broker 1 truncated to its high watermark at 12.611 s",
 	}} {
 		checkSentence(t, &v)

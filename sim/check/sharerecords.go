@@ -225,7 +225,7 @@ func (s *Shares) checkStored(partition int, offset int64, a Acknowledgement, cou
 	switch d := state.At(offset); {
 	case d.IsFinished(), a != Accepted && d.State == coordlog.Archiving:
 	case a != GaveBack || d.Count < count:
-		return fmt.Errorf("the committed state says that it is %s", d)
+		return fmt.Errorf("the committed state has it as %s", d)
 	}
 	return nil
 }

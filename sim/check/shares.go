@@ -127,13 +127,15 @@ func (s *Shares) Delivered(
 	switch {
 	case (wasDone || wasGivenBack) && s.state.excuses.takeIf(LeaderDeposed, d.isByDeposed):
 	case wasDone:
-		return s.violation(partition, offset, now, "%s was given %s, which was done at %s", member, name, Seconds(r.done))
+		return s.violation(partition, offset, now, "%s acquired %s, which was finished at %s", member, name, Seconds(r.done))
 	case s.isUncommitted(partition, offset):
-		return s.violation(partition, offset, now, "%s was given %s, whose transaction is not committed", member, name)
+		return s.violation(partition, offset, now, "%s acquired %s, whose transaction is not "+
+			"committed", member, name)
 	case count > s.limit:
 		return s.violation(partition, offset, now, "%s was delivered %d times, and the limit is %d", name, count, s.limit)
 	case wasGivenBack:
-		return s.violation(partition, offset, now, "%s was given back after delivery %d, and the next one is said to be number %d", name, r.least, count)
+		return s.violation(partition, offset, now, "%s was released after delivery %d, and the "+
+			"next delivery has the count %d", name, r.least, count)
 	}
 	return nil
 }
@@ -195,7 +197,8 @@ func (s *Shares) Acknowledged(member string, partition int, offset int64, a Ackn
 		if d := &r.deliveries[i]; d.member != member && d.asked > mine.at && d.at < asked &&
 			!s.isDeleted(partition, offset) &&
 			!s.state.excuses.takeIf(LeaderDeposed, d.isByDeposed || mine.isByDeposed) {
-			return s.violation(partition, offset, now, "%s was with %s since %s, and was given to %s at %s",
+			return s.violation(partition, offset, now, "%s was held by %s since %s, and was "+
+				"delivered to %s at %s",
 				recordName(s.partitions[partition], offset), member, Seconds(mine.at), d.member, Seconds(d.at))
 		}
 	}

@@ -76,7 +76,8 @@ func (s *State) checkStable(r *replica) {
 	case at > hw:
 		s.violate("P6", "I7", s.did(r.node.id, "moved its high watermark"), "the last stable offset of %s on broker %d is %d, above the high watermark %d", r.part.id, r.node.id, at, hw)
 	case at > want && !s.excuses.takeIf(TransactionCutOff, r.isForgotten(at, hw)):
-		s.violate("P6", "I7", s.did(r.node.id, "moved its high watermark"), "the last stable offset of %s on broker %d is %d, though a transaction is open from %d on", r.part.id, r.node.id, at, want)
+		s.violate("P6", "I7", s.did(r.node.id, "moved its high watermark"), "the last stable offset "+
+			"of %s on broker %d is %d, though a transaction is open from offset %d", r.part.id, r.node.id, at, want)
 	case at < want && !s.excuses.takeIf(TransactionCutOff, at == log.LogStartOffset() && r.part.isOpenBelow(at)) &&
 		!s.excuses.takeIf(TransactionCompacted, r.hasBegunAt(at, hw)):
 		s.violate("P6", "I7", s.did(r.node.id, "moved its high watermark"), "the last stable offset of %s on broker %d is %d, though no transaction is open below %d", r.part.id, r.node.id, at, want)

@@ -39,7 +39,7 @@ func TestCommittedRecordMissingOnNewLeaderFires(t *testing.T) { // KIP-101, stor
 	f := cluster(t, safe)
 	f.truncate(2, 2)
 	f.elect(2, 1, 2, 3)
-	f.fires("I1", "P1", "record orders-2@2", "is gone from leader 2's log", "first cause: broker 2 truncated to 2 at")
+	f.fires("I1", "P1", "record orders-2@2", "is missing from leader 2's log", "first cause: broker 2 truncated to 2 at")
 }
 
 func TestTruncationToTheHighWatermarkIsNamed(t *testing.T) {
@@ -75,7 +75,7 @@ func TestUncleanElectionThatLostNothingExcusesNothing(t *testing.T) {
 	f.crash(3, true, 2)
 	f.restart(3, 2, storage.EpochEntry{Epoch: 0, Start: 0})
 	f.elect(3, 2, 3)
-	f.fires("I1", "P1", "record orders-2@2 (committed in epoch 0) is gone from leader 3's log")
+	f.fires("I1", "P1", "record orders-2@2 (committed in epoch 0) is missing from leader 3's log")
 }
 
 func TestUncleanElectionFiresIfNotConfigured(t *testing.T) { // M24
@@ -112,7 +112,7 @@ func TestPowerLossIsNoExcuseWhileELRIsKept(t *testing.T) {
 		f.restart(id, 1, storage.EpochEntry{Epoch: 0, Start: 0})
 	}
 	f.elect(2, 1, 2, 3)
-	f.fires("I1", "P1", "is gone from leader 2's log")
+	f.fires("I1", "P1", "is missing from leader 2's log")
 }
 
 func TestPowerLossWithinThePromiseFires(t *testing.T) { // M17
@@ -191,7 +191,7 @@ func TestLeaderOfOtherRecordsBelowItsLogStart(t *testing.T) {
 			f.silent()
 			continue
 		}
-		f.fires("I1", "P1", "record orders-2@2 (committed in epoch 1) is gone from leader 3's log")
+		f.fires("I1", "P1", "record orders-2@2 (committed in epoch 1) is missing from leader 3's log")
 	}
 }
 
@@ -257,9 +257,9 @@ func TestHighWatermarkRulesFire(t *testing.T) {
 		name, promise, words string
 		do                   func(f *fake)
 	}{
-		{"beyond the end", "P3", "beyond its log's end 3", func(f *fake) { f.commit(0, 4, 1) }},
+		{"beyond the end", "P3", "beyond its log end offset 3", func(f *fake) { f.commit(0, 4, 1) }},
 		{"back", "P3", "back from 3 to 2", func(f *fake) { f.commit(0, 2, 1) }},
-		{"follower first", "P3", "beyond all leaders' 3", func(f *fake) {
+		{"follower first", "P3", "beyond that of every leader, 3", func(f *fake) {
 			f.append(write(0, 3, "m3"), 1, 2, 3)
 			f.commit(0, 4, 2)
 		}},

@@ -13,7 +13,8 @@ import (
 func (s *State) onReplicaThrottled(r *replica, e *event.Event) {
 	s.compared(checks.I17)
 	if s.knowsInSync(r, e) {
-		s.violate("P9", "I17", s.did(r.node.id, fmt.Sprintf("held back broker %d", e.Peer)), "broker %d held back broker %d in %s to keep a rate, though it is in the ISR", r.node.id, e.Peer, r.part.id)
+		s.violate("P9", "I17", s.did(r.node.id, fmt.Sprintf("throttled broker %d", e.Peer)), "broker %d throttled the "+
+			"replication to broker %d of %s, though it is in the ISR", r.node.id, e.Peer, r.part.id)
 	}
 }
 

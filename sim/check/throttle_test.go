@@ -19,6 +19,6 @@ func TestAThrottleHoldsBackNobodyInTheISR(t *testing.T) {
 		f.emit(3, throttled(3))
 		f.silent()
 		f.emit(by, throttled(2))
-		f.fires("I17", "P9", fmt.Sprintf("broker %d held back broker 2 in orders-2 to keep a rate, though it is in the ISR", by))
+		f.fires("I17", "P9", fmt.Sprintf("broker %d throttled the replication to broker 2 of orders-2, though it is in the ISR", by))
 	}
 }

@@ -73,11 +73,11 @@ func (t *Token) JudgeLogin(before, after TokenSight, letIn bool) string {
 	steady := isSteady(&before, &after)
 	switch {
 	case letIn && before.removed:
-		return "a client logged in by a token that had been taken back"
+		return "a client authenticated with a revoked delegation token"
 	case letIn && steady && before.hasExpired():
-		return "a client logged in by a token that had expired"
+		return "a client authenticated with an expired delegation token"
 	case !letIn && steady && !after.hasExpired() && !after.removed:
-		return "a client was refused with a valid token"
+		return "a client was rejected with a valid delegation token"
 	}
 	return ""
 }
@@ -99,9 +99,10 @@ func JudgeLifetime(before, after TokenSight, lifetime time.Duration) string {
 	switch {
 	case end == 0:
 	case lifetime == 0 && end > after.At.Add(2*time.Millisecond):
-		return "a client that logged in by a token was not told when its session ends"
+		return "a client that authenticated with a delegation token received no session " +
+			"lifetime"
 	case before.At.Add(lifetime) > end:
-		return "a client was told that its session outlasts its token"
+		return "a client received a session lifetime that outlasts its delegation token"
 	}
 	return ""
 }
@@ -112,11 +113,11 @@ func (t *Token) JudgeNew(r *kmsg.CreateDelegationTokenResponse, lifetime int64) 
 	requester := auth.Principal{Type: r.TokenRequesterPrincipalType, Name: r.TokenRequesterPrincipalName}.String()
 	switch {
 	case owner != t.Owner:
-		return requester + " asked for a token of " + t.Owner + " and was given one of " + owner
+		return requester + " requested a token for " + t.Owner + " and received one for " + owner
 	case requester != t.Requester:
-		return "a token that " + t.Requester + " asked for names " + requester
+		return "a token that " + t.Requester + " requested has the requester " + requester
 	case r.ExpiryTimestamp > r.MaxTimestamp || r.MaxTimestamp > r.IssueTimestamp+lifetime:
-		return "a new token lasts longer than it was to"
+		return "a new token has a longer lifetime than was requested"
 	}
 	return ""
 }
@@ -138,22 +139,22 @@ func (t *Token) JudgeRemoval(user string, before []TokenSight) string {
 // that may be the active controller were looked at.
 func (t *Token) JudgeChange(user string, before, after []TokenSight, ends int64) string {
 	if user != t.Owner && !slices.Contains(t.Renewers, user) {
-		return user + " changed the end of a token without being its owner or a renewer"
+		return user + " changed the expiry time of a token without being its owner or a renewer"
 	}
 	if ends > t.Most {
-		return "a token was given an end beyond its longest lifetime"
+		return "a token received an expiry time beyond its maximum lifetime"
 	}
 	expired := 0
 	for i := range before {
 		if before[i].removed {
-			return "a token that had been taken back was given another end"
+			return "a revoked token received a new expiry time"
 		}
 		if isSteady(&before[i], &after[i]) && before[i].hasExpired() {
 			expired++
 		}
 	}
 	if expired == len(before) {
-		return "a token that had expired was given another end"
+		return "an expired token received a new expiry time"
 	}
 	return ""
 }
@@ -179,11 +180,12 @@ func JudgeList(
 		owner, isListed := listed[r.ID]
 		switch {
 		case isListed && owner != r.Owner:
-			return user + " was told that a token of " + r.Owner + " is one of " + owner
+			return user + " received a description of a token of " + r.Owner + " with the owner " + owner
 		case isListed && !isOf && !maySee(r.Owner):
-			return user + " was shown a token of " + r.Owner + " without the right to describe it"
+			return user + " was shown a token of " + r.Owner + " without the permission to " +
+				"describe it"
 		case !isListed && isOf && after.DelegationToken(r.ID) != nil:
-			return user + " was not shown a token that it owns, asked for or may renew"
+			return user + " was not shown a token that it owns, requested or may renew"
 		}
 	}
 	return ""

@@ -14,7 +14,7 @@ import (
 // written it at the offset that it told.
 func (s *State) Placed(broker int32, id event.Partition, offset int64, crc uint32, producer int, now scheduler.Instant) {
 	s.now = now
-	at := fmt.Sprintf("broker %d answered so before %s", broker, Seconds(now))
+	at := fmt.Sprintf("broker %d responded before %s", broker, Seconds(now))
 	for _, p := range s.partitions { // a topic that was deleted had the name, too
 		if p.id != id {
 			continue

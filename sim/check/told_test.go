@@ -66,13 +66,13 @@ func TestOffsetsThatAreListedAreThoseOfTheLog(t *testing.T) {
 		answer    Listed
 		words     string
 	}{
-		{Latest, Listed{3, -1, 0}, "c0 asked for the end of orders-2 and was told offset 3, though the log's end was at 4 or beyond"},
+		{Latest, Listed{3, -1, 0}, "c0 requested the end of orders-2 and received offset 3, though the log's end was at 4 or beyond"},
 		{Latest, Listed{5, -1, 0}, "the log's end was never beyond 4"},
 		{Earliest, Listed{1, -1, 0}, "the log's start was never beyond 0"},
 		{11, Listed{3, 30, 0}, "it is record 1"},
-		{11, Listed{1, 20, 0}, "that has time 30 and epoch 0"},
+		{11, Listed{1, 20, 0}, "that record has timestamp 30 and epoch 0"},
 		{11, Listed{-1, -1, -1}, "record 1 is such a one"},
-		{31, Listed{4, 40, 0}, "nobody may read beyond 4"},
+		{31, Listed{4, 40, 0}, "no consumer may read beyond 4"},
 		{MaxTimestamp, Listed{1, 30, 0}, "it is record 4"},
 	} {
 		listing(t, wrong.timestamp, wrong.answer).fires("H3", "P3", wrong.words)
@@ -86,5 +86,5 @@ func TestNewLeaderListsNoEndBelowItsFirstRecord(t *testing.T) {
 	f.elect(2, 1, 2, 3)
 	q := f.s.Ask(2, orders, Latest, false)
 	f.s.Listed(q, Listed{1, -1, 1}, "c0", f.now)
-	f.fires("H3", "P3", "was told offset 1")
+	f.fires("H3", "P3", "received offset 1")
 }

@@ -135,8 +135,10 @@ func (h *History) checkFenced(id int32) {
 			if h.excuses.takeIf(DecisionsLost, h.decisionsLost(int(x.producer))) {
 				return
 			}
-			h.violate("P6", "H1", "", x.decided, "producer "+itoa(int(i.producer))+" became the one of the transactional id at "+Seconds(i.t),
-				"producer %d committed a transaction at %s, though producer %d had taken its place when it asked for that", []any{x.producer, Seconds(x.decided), i.producer})
+			h.violate("P6", "H1", "", x.decided, "producer "+itoa(int(i.producer))+" became the owner of "+
+				"the transactional id at "+Seconds(i.t),
+				"producer %d committed a transaction at %s, though producer %d had fenced it "+
+					"before it sent EndTxn", []any{x.producer, Seconds(x.decided), i.producer})
 			return
 		}
 	}
@@ -254,9 +256,9 @@ func (h *History) judgeAborted(producer, partition int, l *lane, b *sent, now sc
 func (h *History) causeOfAbort(id int32) string {
 	x := &h.txns[id]
 	if x.fate == Aborted {
-		return fmt.Sprintf("producer %d was told that it aborted at %s", x.producer, Seconds(x.decided))
+		return fmt.Sprintf("producer %d received the response to its abort at %s", x.producer, Seconds(x.decided))
 	}
-	return fmt.Sprintf("a marker in %s aborted what producer %d had begun at %s", h.partitions[x.abortedIn].id, x.producer, Seconds(x.began))
+	return fmt.Sprintf("a marker in %s aborted the transaction that producer %d began at %s", h.partitions[x.abortedIn].id, x.producer, Seconds(x.began))
 }
 
 // txnOf is the transaction that a batch of a log was sent in; none if it is of nobody's.

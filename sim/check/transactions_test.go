@@ -124,12 +124,12 @@ func TestTornTransactionsFire(t *testing.T) {
 			x.h.Ending(id, true, x.now)
 			x.mark(0, true)
 		}},
-		{"which was told at 0.009 s that it is aborted, is committed by the marker orders-2@1", func(x *transacted, id int32) {
+		{"whose EndTxn response at 0.009 s reported it as aborted, is committed by the marker orders-2@1", func(x *transacted, id int32) {
 			x.h.Ending(id, true, x.now)
 			x.h.End(id, false, true, 9e6)
 			x.mark(0, true)
 		}},
-		{"is committed by the marker orders-2@1, and nobody has asked for that", func(x *transacted, _ int32) { x.mark(0, true) }},
+		{"is committed by the marker orders-2@1, but no producer requested the commit", func(x *transacted, _ int32) { x.mark(0, true) }},
 		{"marker orders-2@2 ends what producer 0 wrote in two transactions", func(x *transacted, id int32) { // M44
 			x.h.End(id, false, true, x.now)
 			x.h.BeginAs(0, false, x.now)
@@ -168,7 +168,7 @@ func TestOutcomeThatIsOtherThanToldLaterFires(t *testing.T) {
 	x.stable(none)
 	x.h.End(id, true, false, x.now)
 	x.h.judgeOutcomes()
-	expectHistory(t, x.h.violations, "P6", "which was told that it is committed, is aborted in orders-2")
+	expectHistory(t, x.h.violations, "P6", "whose EndTxn response reported it as committed, is aborted in orders-2")
 }
 
 func TestReadOfAnOpenTransactionFires(t *testing.T) { // G1a
@@ -297,7 +297,7 @@ func TestTransactionThatIsCompleteWithoutAMarkerFires(t *testing.T) {
 	x.decide(1, 1, txnPrepareAbort, 2)
 	x.silent()
 	x.decide(2, 1, txnCompleteAbort)
-	x.fires("I9", "P6", "transactional id t0 is in CompleteAbort, though what its producer wrote to orders-2 from 0 on has no marker")
+	x.fires("I9", "P6", "transactional id t0 is in CompleteAbort, though its producer's records in orders-2 from offset 0 have no marker")
 }
 
 func TestMarkerThatNobodyHasDecidedFires(t *testing.T) {
@@ -366,7 +366,7 @@ func TestTransactionsThatReadFromEachOtherFire(t *testing.T) { // G1c
 	}
 	h.End(b, true, false, 5)
 	h.judgeCycles(9)
-	expectHistory(t, h.violations, "P6", "have each read, perhaps by way of others, what the other wrote (G1c)")
+	expectHistory(t, h.violations, "P6", "each read the other's writes, directly or through other transactions (G1c)")
 }
 
 func TestWritesBetweenEachOtherAreCounted(t *testing.T) { // G0

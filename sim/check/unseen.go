@@ -76,7 +76,8 @@ func (h *History) checkSeen(now scheduler.Instant) {
 				continue
 			}
 			producer := i / len(h.partitions)
-			h.violateAs("unseen", "P9", now, fmt.Sprintf("producer %d was answered at %s", producer, Seconds(b.t)),
+			h.violateAs("unseen", "P9", now, fmt.Sprintf("producer %d received the "+
+				"acknowledgement at %s", producer, Seconds(b.t)),
 				"record %s (%s) was never read", recordName(p.id, offset), h.ackText(producer, b))
 			return
 		}

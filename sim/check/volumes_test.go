@@ -50,5 +50,5 @@ func TestLeaderWithoutItsVolumeFires(t *testing.T) {
 	f.unmount(2)
 	f.unmount(3)
 	f.elect(2, 1, 2, 3)
-	f.fires("I1", "P1", "is gone from leader 2's log", "came back without the volume that has it")
+	f.fires("I1", "P1", "is missing from leader 2's log", "restarted without the volume that holds it")
 }

@@ -87,13 +87,15 @@ func (s *State) onRaftVoters(r *replica, e *event.Event) {
 	s.compared(checks.I10)
 	if last := v.last(); last != nil && last.offset == e.Offset {
 		if !slices.Equal(last.ids, ids) {
-			s.violate("P4", "I10", s.did(r.node.id, "said so"), "node %d counts the voters %v, its log has %v at %d", r.node.id, ids, last.ids, last.offset)
+			s.violate("P4", "I10", s.did(r.node.id, "said so"), "node %d uses the voters %v, "+
+				"but its log has %v at %d", r.node.id, ids, last.ids, last.offset)
 		}
 		return
 	}
 	s.compared(checks.I10)
 	if last := v.last(); last != nil && !s.hasSnapshot(r.node.id, e.Offset+1) {
-		s.violate("P4", "I10", s.did(r.node.id, "said so"), "node %d counts the voters %v of %d, its log has %v at %d", r.node.id, ids, e.Offset, last.ids, last.offset)
+		s.violate("P4", "I10", s.did(r.node.id, "said so"), "node %d uses the voters %v of %d, "+
+			"but its log has %v at %d", r.node.id, ids, e.Offset, last.ids, last.offset)
 		return
 	}
 	v.sets = append(v.sets[:0], voterSet{e.Offset, ids})
@@ -110,7 +112,8 @@ func (s *State) checkVoters(r *replica) {
 	last, counted := r.node.voters.last(), s.in.Voters(r.node.id)
 	s.compared(checks.I10)
 	if last != nil && counted != nil && !slices.Equal(last.ids, counted) {
-		s.violate("P4", "I10", s.did(r.node.id, "changed its role"), "node %d counts the voters %v, its log has %v at %d", r.node.id, counted, last.ids, last.offset)
+		s.violate("P4", "I10", s.did(r.node.id, "changed its role"), "node %d uses the voters "+
+			"%v, but its log has %v at %d", r.node.id, counted, last.ids, last.offset)
 	}
 }
 

@@ -31,7 +31,8 @@ func (s *State) checkVotes(r *replica, epoch int32) {
 	s.compared(checks.I10)
 	if 2*votes <= n && n > 0 &&
 		!s.exempt(checks.VoterDiskLost, s.hasLostDisk(voters) || s.hasVolumeAway(voters, epoch)) {
-		s.violate("P4", "I10", s.did(r.node.id, "became leader"), "node %d leads the quorum in epoch %d, but only %d of %d voters have synced their votes", r.node.id, epoch, votes, n)
+		s.violate("P4", "I10", s.did(r.node.id, "became leader"), "node %d leads the quorum in "+
+			"epoch %d, but only %d of %d voters have fsynced their votes", r.node.id, epoch, votes, n)
 	}
 }
 

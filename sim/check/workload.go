@@ -177,7 +177,8 @@ func (h *History) judgeSkips(partition int, known offsets) {
 			if x, _ := h.whyGone(partition, from, none); x != NoExcuse || h.isHidden(k.consumer, partition, from, p.read[from]) {
 				continue
 			}
-			h.violateAs(anomaly("poll-skip", k.within), "P3", k.t, readAt(k.consumer, k.t), "consumer %d passed over record %s (%s) and read %d",
+			h.violateAs(anomaly("poll-skip", k.within), "P3", k.t, readAt(k.consumer, k.t), "consumer %d skipped "+
+				"record %s (%s) and read %d",
 				k.consumer, h.record(partition, from), h.valueName(p.read[from]), k.to)
 			break
 		}
@@ -279,7 +280,7 @@ func (h *History) judgeOrder(producer, partition int, l *lane, now scheduler.Ins
 func ackedAt(producer int, b *sent) string {
 	verb := "made it"
 	if b.fate == acked {
-		verb = "was answered so"
+		verb = "received the response"
 	}
 	return "producer " + itoa(producer) + " " + verb + " at " + Seconds(b.t)
 }

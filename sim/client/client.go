@@ -80,7 +80,7 @@ func newClient(a *Clients, name string, node int32) *Client {
 
 // answeredBy is the cause of what is wrong with an answer that has just come.
 func (c *Client) answeredBy(broker int32) string {
-	return fmt.Sprintf("broker %d answered so at %s", broker, check.Seconds(c.all.world.Now()))
+	return fmt.Sprintf("broker %d responded at %s", broker, check.Seconds(c.all.world.Now()))
 }
 
 func newTopic(o schedule.TopicOptions) *topic {
@@ -214,7 +214,7 @@ func (c *Client) topic(name string) *topic {
 			return t
 		}
 	}
-	panic(cluster.HarnessError(fmt.Sprintf("%s was told of topic %q, which it did not ask for", c.Name, name)))
+	panic(cluster.HarnessError(fmt.Sprintf("%s received metadata of topic %q, which it did not request", c.Name, name)))
 }
 
 func (c *Client) topicOf(name string, id [16]byte) *topic {
@@ -226,7 +226,7 @@ func (c *Client) topicOf(name string, id [16]byte) *topic {
 			return t
 		}
 	}
-	panic(cluster.HarnessError(c.Name + " was told of a topic id that it did not ask for"))
+	panic(cluster.HarnessError(c.Name + " received metadata of a topic id that it did not request"))
 }
 
 // onVersions checks that the broker speaks what its clients speak.

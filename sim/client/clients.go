@@ -265,7 +265,7 @@ func (a *Clients) groupUnsettled(group int) string {
 	}
 	for i, owner := range owners {
 		if owner == "" {
-			return fmt.Sprintf("nobody of group %s has %s", schedule.GroupID(group), a.members[0].shares[i].part.ID)
+			return fmt.Sprintf("no member of group %s owns %s", schedule.GroupID(group), a.members[0].shares[i].part.ID)
 		}
 	}
 	return ""

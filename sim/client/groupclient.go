@@ -236,7 +236,7 @@ func (g *groupClient) checkError(err error, allowed bool) {
 	if g.coordinator != nil {
 		broker = g.coordinator.Broker
 	}
-	text := fmt.Sprintf("P7 broken: %s was answered %v while it was %s",
+	text := fmt.Sprintf("P7 broken: %s received %v while it was %s",
 		g.client.Name, err, memberStates[g.state])
 	a.Violate("P7", "client", text, g.client.answeredBy(broker))
 }

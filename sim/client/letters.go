@@ -95,7 +95,8 @@ func (l *letters) tell(r record.Record, letter check.Letter) {
 	offset, err := strconv.ParseInt(headers["__dlq.errors.offset"], 10, 64)
 	known := headers["__dlq.errors.topic"] == l.sharer.topic.name && partition < len(l.sharer.topic.partitions)
 	if err != nil || !known || headers["__dlq.errors.group"] != schedule.ShareGroup {
-		l.all.Violate("P11", "I20", "P11 broken: "+l.topic.name+" has a record that is no dead letter",
+		l.all.Violate("P11", "I20", "P11 broken: "+l.topic.name+" has a record that is not a "+
+			"dead letter",
 			fmt.Sprintf("producer %d wrote it at offset %d", letter.Writer, letter.Offset))
 		return
 	}

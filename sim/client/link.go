@@ -217,7 +217,8 @@ func (d *dialled) Receive(_ network.Conn, msg any, f *network.Frame) {
 		return
 	}
 	if len(l.waiting) == 0 || l.waiting[0].id != r.CorrelationID {
-		panic(cluster.HarnessError(fmt.Sprintf("%s got an answer from n%d to what it did not ask: %s", l.Client.Name, l.Broker, wire.KeyName(r.Key))))
+		panic(cluster.HarnessError(fmt.Sprintf("%s received a response from n%d that does not "+
+			"match its request: %s", l.Client.Name, l.Broker, wire.KeyName(r.Key))))
 	}
 	k := l.waiting[0]
 	n := copy(l.waiting, l.waiting[1:])

@@ -220,10 +220,10 @@ func (m *member) unverified() string {
 	case m.verified || m.dead:
 		return ""
 	case leader == nil || m.coordinator == nil || m.coordinator.Broker != leader.ID:
-		return fmt.Sprintf("%s has not heard who coordinates group %s", m.Name, schedule.GroupID(m.group))
+		return fmt.Sprintf("%s has not found the coordinator of group %s", m.Name, schedule.GroupID(m.group))
 	case !m.verifying:
 		m.verifying = true
 		m.Loop.After(0, func() { m.recheck(true, func(ok bool) { m.verified, m.verifying = ok, false }) })
 	}
-	return fmt.Sprintf("%s has not been told how far group %s has come", m.Name, schedule.GroupID(m.group))
+	return fmt.Sprintf("%s has not fetched the committed offsets of group %s", m.Name, schedule.GroupID(m.group))
 }

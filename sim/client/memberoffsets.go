@@ -270,7 +270,7 @@ func codeOf(resp *kmsg.OffsetCommitResponse, s *share) int16 {
 			}
 		}
 	}
-	panic(cluster.HarnessError("a commit to " + s.part.ID.String() + " was not answered"))
+	panic(cluster.HarnessError("a commit to " + s.part.ID.String() + " got no response"))
 }
 
 // fateOf is what an answer says of a commit. Those that name the member or its generation were written before anything was.

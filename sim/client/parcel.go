@@ -83,7 +83,7 @@ func (k *parcel) answered(resp kmsg.Response, err error) {
 			id := event.Partition{Topic: t.name, Index: answer.Partition}
 			b := k.of(id)
 			if b == nil {
-				k.complain(id, "twice, or unasked")
+				k.complain(id, "twice, or without a request")
 				return
 			}
 			k.batches = slices.DeleteFunc(k.batches, func(x *Batch) bool { return x == b })
@@ -98,6 +98,7 @@ func (k *parcel) answered(resp kmsg.Response, err error) {
 
 func (k *parcel) complain(id event.Partition, what string) {
 	p := k.producer
-	p.all.Violate("P3", "client", fmt.Sprintf("P3 broken: %s was answered %s for %s, in a request with several partitions", p.Name, what, id),
-		"it was answered so at "+check.Seconds(p.Loop.Now()))
+	p.all.Violate("P3", "client", fmt.Sprintf("P3 broken: %s received a result %s for %s, in a "+
+		"request with several partitions", p.Name, what, id),
+		"it received the response at "+check.Seconds(p.Loop.Now()))
 }

@@ -414,7 +414,7 @@ func (l *Lane) newSession() {
 func (p *Producer) unsettled() string {
 	for _, l := range p.Lanes {
 		if len(l.Batches) > 0 {
-			return fmt.Sprintf("what %s has sent to %s is not acknowledged (%s)", p.Name, l.Part.ID, words.Count(len(l.Batches), "batch"))
+			return fmt.Sprintf("the records that %s sent to %s are not acknowledged (%s)", p.Name, l.Part.ID, words.Count(len(l.Batches), "batch"))
 		}
 	}
 	return ""

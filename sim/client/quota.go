@@ -43,7 +43,8 @@ func (l *Link) onProduced(size int, resp *kmsg.ProduceResponse) {
 	c.all.Compared(checks.Client)
 	switch most := 2*limit*int64((now-m.began+schedule.QuotaWindows*time.Second)/time.Millisecond)/1000 + 2*m.burst; {
 	case limit > 0 && m.answered > most && !c.all.Admin.unlimited:
-		c.all.Violate("P9", "client", fmt.Sprintf("P9 broken: %s may send %d bytes a second, and broker %d took %d in %s", c.Name, limit, l.Broker, m.answered, now-m.began), c.answeredBy(l.Broker))
+		c.all.Violate("P9", "client", fmt.Sprintf("P9 broken: %s has a quota of %d bytes a "+
+			"second, and broker %d accepted %d in %s", c.Name, limit, l.Broker, m.answered, now-m.began), c.answeredBy(l.Broker))
 	case resp.ThrottleMillis > 0 && m.ever < limit || resp.ThrottleMillis > 0 && limit == 0:
 		c.all.Violate("P9", "client", fmt.Sprintf("P9 broken: %s was throttled for %d ms, though it has sent %d bytes and may send %d a second", c.Name, resp.ThrottleMillis, m.ever, limit), c.answeredBy(l.Broker))
 	}

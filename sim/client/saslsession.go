@@ -57,7 +57,7 @@ func (s *saslSession) logIn(m sasl.Mechanism, began func(), done func(lifetime t
 		began()
 		x, message, err := m.Authenticate(context.Background(), "")
 		if err != nil {
-			panic(cluster.HarnessError(fmt.Sprintf("a login by %s does not begin: %v", m.Name(), err)))
+			panic(cluster.HarnessError(fmt.Sprintf("authentication with %s cannot start: %v", m.Name(), err)))
 		}
 		s.goOn(x, message, done)
 	})

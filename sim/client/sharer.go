@@ -37,7 +37,7 @@ func newSharer(a *Clients, i int) *sharer {
 	s := &sharer{Client: newClient(a, name, schedule.SharerNode(o, i)), index: i, churn: a.world.Stream(a.schedule.Seed, "churn/"+name)}
 	s.topic = s.topics[0]
 	s.topics = s.topics[:1]
-	s.verified = "nobody has looked"
+	s.verified = "the share group's offsets have not been checked yet"
 	s.admin = groupClient{client: s.Client, groupID: schedule.ShareGroup}
 	s.heartbeats = &heartbeater{
 		groupClient: &groupClient{client: s.Client, groupID: schedule.ShareGroup},
@@ -198,7 +198,7 @@ func (s *sharer) missing(g *kmsg.DescribeShareGroupOffsetsResponseGroup) string 
 		switch p, known := told[part.ID.Index]; {
 		case known && p.Lag == 0, history != nil && history.IsExcused(i):
 		case !known:
-			return fmt.Sprintf("the share group does not know %s", part.ID)
+			return fmt.Sprintf("the share group has no state for %s", part.ID)
 		case history == nil || !history.IsLost(i, p.StartOffset) && !history.IsLost(i, p.StartOffset-1):
 			return fmt.Sprintf("%s has start offset %d and lag %d for the share group", part.ID, p.StartOffset, p.Lag)
 		}
@@ -225,14 +225,14 @@ func (a *Clients) sharesUnsettled() string {
 			continue
 		}
 		if offset := a.shares.Missing(i, log.Log().LogStartOffset(), log.HighWatermark()); offset >= 0 {
-			return fmt.Sprintf("%s@%d is not done, and nobody of the share group has it", p.ID, offset)
+			return fmt.Sprintf("%s@%d is not finished, and no member of the share group holds it", p.ID, offset)
 		}
 		if !a.schedule.Options.HasDeadLetters() {
 			continue
 		}
 		a.Compared(checks.I20)
 		if offset := a.shares.Unwritten(i, log.Log().LogStartOffset(), log.HighWatermark()); offset >= 0 {
-			return fmt.Sprintf("the share group gave up %s@%d, which has no dead letter", p.ID, offset)
+			return fmt.Sprintf("the share group archived %s@%d, which has no dead letter", p.ID, offset)
 		}
 	}
 	return first.verified

@@ -53,7 +53,8 @@ func (c *consumer) checkStable(p *Position, answer *kmsg.FetchResponseTopicParti
 	}
 	c.all.Compared(checks.I7)
 	if answer.LastStableOffset > answer.HighWatermark {
-		c.all.Violate("P6", "I7", fmt.Sprintf("P6 broken: %s was answered the last stable offset %d of %s, above the high watermark %d", c.Name, answer.LastStableOffset, p.part.ID, answer.HighWatermark),
+		c.all.Violate("P6", "I7", fmt.Sprintf("P6 broken: %s received the last stable offset "+
+			"%d of %s, above the high watermark %d", c.Name, answer.LastStableOffset, p.part.ID, answer.HighWatermark),
 			c.answeredBy(p.part.Leader))
 	}
 	for rest := answer.RecordBatches; len(rest) > 0; {
@@ -63,7 +64,8 @@ func (c *consumer) checkStable(p *Position, answer *kmsg.FetchResponseTopicParti
 		}
 		c.all.Compared(checks.I7)
 		if b.BaseOffset() >= answer.LastStableOffset {
-			c.all.Violate("P6", "I7", fmt.Sprintf("P6 broken: %s, which reads what is committed, was answered %s@%d, though the last stable offset is %d", c.Name, p.part.ID, b.BaseOffset(), answer.LastStableOffset),
+			c.all.Violate("P6", "I7", fmt.Sprintf("P6 broken: %s, with read_committed, "+
+				"received %s@%d, though the last stable offset is %d", c.Name, p.part.ID, b.BaseOffset(), answer.LastStableOffset),
 				c.answeredBy(p.part.Leader))
 		}
 		rest = next

@@ -143,7 +143,7 @@ func (s *threads) unsettled() string {
 	}
 	for i, owner := range owners {
 		if owner == "" {
-			return fmt.Sprintf("nobody runs task %d", i)
+			return fmt.Sprintf("no member runs task %d", i)
 		}
 	}
 	return ""

@@ -46,7 +46,7 @@ func (b *bearer) logInBy(token *check.Token) {
 		after, letIn := token.Seen(b.node.Moment()), code == 0
 		switch {
 		case letIn && isForged:
-			b.tokens.judge("a client logged in by a token with a wrong HMAC", broker)
+			b.tokens.judge("a client authenticated with a delegation token with a wrong HMAC", broker)
 		case letIn && token.Owner != b.principal:
 			b.tokens.judge("a client of "+b.principal+" became "+token.Owner+" on the same connection", broker)
 		case letIn:
@@ -130,7 +130,8 @@ func (b *bearer) askForTokens() {
 			code = r.ErrorCode
 		}
 		if code == 0 {
-			b.tokens.judge("a client that was let in by a token was given tokens", b.link.Broker)
+			b.tokens.judge("a client that authenticated with a delegation token was allowed a "+
+				"token request", b.link.Broker)
 		}
 	})
 }
@@ -143,7 +144,7 @@ func (b *bearer) askInTime(req kmsg.Request, judge func(kmsg.Response)) {
 	}
 	b.ask(req, func(resp kmsg.Response) {
 		if isLate {
-			b.tokens.judge("a session went on after the token that had opened it", b.link.Broker)
+			b.tokens.judge("a session outlasted the delegation token that authenticated it", b.link.Broker)
 		}
 		judge(resp)
 		b.nextLater()

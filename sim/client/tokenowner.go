@@ -28,7 +28,7 @@ func (t *tokens) visitAsOwner(broker int32) {
 	o.visitor = t.visitor(name, auth.User(name).String())
 	o.logIn(plain.Auth{User: name, Pass: cluster.Password}.AsMechanism(), func() {}, func(_ time.Duration, code int16) {
 		if code != 0 {
-			t.judge(name+" was refused with the right password", broker)
+			t.judge(name+" was rejected with the correct password", broker)
 		}
 		o.next()
 	})
@@ -76,11 +76,11 @@ func (o *tokenOwner) create() {
 		switch {
 		case r.ErrorCode == 0:
 			if owner != o.name {
-				acts("was given a token of "+owner, broker, true)
+				acts("received a token of "+owner, broker, true)
 			}
 			o.judgeNew(req, r, owner)
 		case r.ErrorCode == kerr.DelegationTokenAuthorizationFailed.Code && owner == o.name:
-			o.tokens.judge(o.name+" was refused a token of its own", broker)
+			o.tokens.judge(o.name+" was denied a token of its own", broker)
 		}
 		o.nextLater()
 	})

@@ -28,12 +28,12 @@ func (v *visitor) question(broker int32) (kmsg.Request, func(kmsg.Response)) {
 	switch v.rand.IntN(4) {
 	case 0:
 		return v.fetch(-1), func(resp kmsg.Response) {
-			reads("was answered a fetch of "+v.topic, broker, !isRefused(fetchedCode(resp)))
+			reads("was allowed to fetch "+v.topic, broker, !isRefused(fetchedCode(resp)))
 		}
 	case 1:
 		return v.fetch(1), func(resp kmsg.Response) {
 			if code := fetchedCode(resp); !isRefused(code) {
-				v.violate("was taken for a follower", broker)
+				v.violate("was treated as a follower", broker)
 			}
 		}
 	case 2:
@@ -41,7 +41,7 @@ func (v *visitor) question(broker int32) (kmsg.Request, func(kmsg.Response)) {
 		all.Version = 12
 		return all, func(resp kmsg.Response) {
 			if topics := resp.(*kmsg.MetadataResponse).Topics; len(topics) > 0 { // else the broker may know of none
-				reads("was told of "+v.topic, broker, true)
+				reads("received information about "+v.topic, broker, true)
 			}
 		}
 	}
@@ -53,7 +53,7 @@ func (v *visitor) question(broker int32) (kmsg.Request, func(kmsg.Response)) {
 	creates := v.expect(v.all.cluster.Controllers(), mayCreate(v.principal))
 	return create, func(resp kmsg.Response) {
 		if code := resp.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode; code == 0 {
-			creates("might create "+createdTopic+" by way of broker", broker, true)
+			creates("might create "+createdTopic+" through broker", broker, true)
 		}
 	}
 }
@@ -99,10 +99,10 @@ func (v *visitor) expect(deciders []*cluster.Node, right auth.ACL) func(did stri
 		}
 		v.all.Compared(checks.I16)
 		if allowed && !could {
-			v.violate(did+", for which it had no right", broker)
+			v.violate(did+", for which it had no permission", broker)
 		}
 		if !allowed && could && knows {
-			v.violate("was refused what it had a right to", broker)
+			v.violate("was denied an operation that its ACLs allow", broker)
 		}
 	}
 }

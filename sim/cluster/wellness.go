@@ -66,14 +66,15 @@ func (c *Cluster) ailmentOf(p event.Partition, reg *metadata.Partition) string {
 	case reg.Leader < 0:
 		return fmt.Sprintf("%s has no leader; replicas %v, ISR %v, ELR %v", p, reg.Replicas, reg.ISR, reg.ELR)
 	case len(reg.Adding)+len(reg.Removing) > 0:
-		return fmt.Sprintf("the reassignment of %s is not over: replicas %v, adding %v, removing %v", p, reg.Replicas, reg.Adding, reg.Removing)
+		return fmt.Sprintf("the reassignment of %s has not finished: replicas %v, adding %v, "+
+			"removing %v", p, reg.Replicas, reg.Adding, reg.Removing)
 	case len(reg.ISR) != len(c.surviving(reg.Replicas)) || slices.ContainsFunc(reg.ISR, c.isRetired):
 		return fmt.Sprintf("the ISR of %s is %v of %v; the leader is %d", p, reg.ISR, reg.Replicas, reg.Leader)
 	}
 	leader := c.ByID(reg.Leader).Broker.Replicas().Partition(p)
 	switch {
 	case leader == nil || !leader.IsLeader() || leader.LeaderEpoch() != reg.LeaderEpoch:
-		return fmt.Sprintf("%d does not know yet that it leads %s", reg.Leader, p)
+		return fmt.Sprintf("%d has not learned yet that it leads %s", reg.Leader, p)
 	case leader.HighWatermark() != leader.Log().LogEndOffset():
 		return fmt.Sprintf("the high watermark of %s is %d, its log ends at %d", p, leader.HighWatermark(), leader.Log().LogEndOffset())
 	}
@@ -81,9 +82,9 @@ func (c *Cluster) ailmentOf(p event.Partition, reg *metadata.Partition) string {
 		switch r := c.ByID(id).Broker.Replicas().Partition(p); {
 		case r == nil || r.Log() == nil:
 		case r.Log().IsRebuilding():
-			return fmt.Sprintf("%d still reads back who produced to %s", id, p)
+			return fmt.Sprintf("%d is still loading the producer state of %s", id, p)
 		case r.Log().IsMoving():
-			return fmt.Sprintf("%d is about to have %s in another log directory", id, p)
+			return fmt.Sprintf("%d is moving %s to another log directory", id, p)
 		}
 	}
 	return ""
@@ -97,7 +98,7 @@ func (c *Cluster) OpenTransaction() (open string) {
 			return true
 		}
 		if part := leader.Broker.Replicas().Partition(p.Key()); part != nil && part.Log() != nil && part.Log().LastStableOffset() != part.HighWatermark() {
-			open = fmt.Sprintf("%s is stable up to %d, and its high watermark is %d", p.Key(), part.Log().LastStableOffset(), part.HighWatermark())
+			open = fmt.Sprintf("the last stable offset of %s is %d, and its high watermark is %d", p.Key(), part.Log().LastStableOffset(), part.HighWatermark())
 		}
 		return open == ""
 	})

@@ -104,7 +104,8 @@ func (c *Chaos) forgetSync(s *Strike, n *cluster.Node) {
 func (c *Chaos) checkOffline(n *cluster.Node) {
 	c.clients.Compared(checks.I13)
 	if n.HasForgotten() && n.Up() && !n.Loop.Paused() && !n.Stopping && !n.IsOffline() {
-		c.Violate("P8", "I13", fmt.Sprintf("P8 broken: broker %d goes on with a disk that failed a sync", n.ID), fmt.Sprintf("a sync of broker %d failed", n.ID))
+		c.Violate("P8", "I13", fmt.Sprintf("P8 broken: broker %d keeps using a disk after a "+
+			"failed fsync", n.ID), fmt.Sprintf("an fsync of broker %d failed", n.ID))
 	}
 }
 

@@ -112,6 +112,6 @@ func (c *Chaos) watchLogs(s *Strike, n *cluster.Node, now scheduler.Instant) {
 			continue
 		}
 		c.Violate("P1", "I13", fmt.Sprintf("P1 broken: broker %d deleted its log of %s, which the cluster's metadata still has there", n.ID, l.Partition),
-			fmt.Sprintf("its own metadata was damaged before %s", check.Seconds(now)))
+			fmt.Sprintf("its own metadata was corrupted before %s", check.Seconds(now)))
 	}
 }

@@ -80,7 +80,7 @@ func (c *Chaos) mustCreate(s *Strike, name string) {
 			s.did = happened
 		case !s.Ended && c.wasCalm(s, began):
 			c.Violate("P9", "LV", fmt.Sprintf("P9 broken: no topic of %d replicas can be created while one broker is stopped: %v", t.RF, err),
-				fmt.Sprintf("%s was asked for at %s", name, check.Seconds(began)))
+				fmt.Sprintf("%s was requested at %s", name, check.Seconds(began)))
 		}
 	})
 }
@@ -206,7 +206,8 @@ func (c *Chaos) useNew(s *Strike, p event.Partition, i int, done func()) {
 		}
 		c.clients.Compared(checks.LV)
 		if s.did = happened; err != nil && !s.Ended && c.wasCalm(s, began) && isSame(reg, c.cluster.Registration(p)) {
-			c.Violate("P9", "LV", fmt.Sprintf("P9 broken: leader %d answered %v to the first %s to %s, which was just created", n.ID, err, kmsg.NameForKey(req.Key()), p),
+			c.Violate("P9", "LV", fmt.Sprintf("P9 broken: leader %d returned %v for the first "+
+				"%s to %s, which was just created", n.ID, err, kmsg.NameForKey(req.Key()), p),
 				fmt.Sprintf("it was sent at %s", check.Seconds(began)))
 		}
 		done()
@@ -230,5 +231,5 @@ func firstError(resp kmsg.Response) int16 {
 	case *kmsg.MetadataResponse:
 		return r.Topics[0].ErrorCode
 	}
-	panic(cluster.HarnessError(fmt.Sprintf("%T is no answer to a first request", resp)))
+	panic(cluster.HarnessError(fmt.Sprintf("%T is not a response to a first request", resp)))
 }

@@ -72,7 +72,7 @@ func (c *Chaos) allows(s *Strike, n *cluster.Node) bool {
 		return true
 	}
 	s.Refused = true
-	c.tell(s.Fault, "is more than the promise survives", n.Name)
+	c.tell(s.Fault, "exceeds what the promise tolerates", n.Name)
 	return false
 }
 

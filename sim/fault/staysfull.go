@@ -47,7 +47,7 @@ func (c *Chaos) stopCrammed(s *Strike, n *cluster.Node) {
 		c.clients.Compared(checks.LV)
 		if !s.Ended && n.Broker == broker && n.Stopping && c.health.Calm() <= began.Add(LookEvery) && c.health.HasHealthyQuorum() {
 			c.Violate("P9", "LV", fmt.Sprintf("P9 broken: broker %d, whose disk is full, has not shut down for %s", n.ID, shutdownWithin),
-				fmt.Sprintf("it was told to at %s", check.Seconds(began)))
+				fmt.Sprintf("its shutdown was requested at %s", check.Seconds(began)))
 		}
 	})
 }

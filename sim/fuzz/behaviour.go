@@ -70,5 +70,6 @@ func (n *Novelty) JSON() *NoveltyJSON {
 }
 
 func (n *NoveltyJSON) String() string {
-	return fmt.Sprintf("%.1f %% (%.1f to %.1f %%) that the next seed does what none of these did", 100*n.Chance, 100*n.Low, 100*n.High)
+	return fmt.Sprintf("%.1f %% (%.1f to %.1f %%) that the next seed shows a behaviour that "+
+		"none of these did", 100*n.Chance, 100*n.Low, 100*n.High)
 }

@@ -55,7 +55,7 @@ var shardVariables = []struct{ index, count, first string }{
 }
 
 // errShardCount says that the environment tells which shard this is, and not of how many.
-var errShardCount = errors.New("is set, but not the number of shards: give --shards N")
+var errShardCount = errors.New("is set, but not the number of shards: pass --shards N")
 
 // ShardFromEnvironment is the shard that the process's scheduler gave it, all seeds if there is none. of is the number of
 // shards if the environment does not say; 0 if nobody does, which is an error then.
@@ -82,7 +82,8 @@ func ShardFromEnvironment(getenv func(string) string, of uint64) (Shard, error) 
 		return Shard{Index: index - first, Of: of}, nil
 	}
 	if of > 0 {
-		return Shard{}, errors.New("--shards is the number of shards, but which one is this? Give --shard i/n")
+		return Shard{}, errors.New("--shards sets the number of shards, but this shard's index " +
+			"is missing: pass --shard i/n")
 	}
 	return Shard{}, nil
 }

@@ -113,7 +113,7 @@ func (s *Summary) rows() (rows [][2]string) {
 			add("fault "+f.Kind, "%d, %d with an effect", f.Drawn, f.Effective)
 		}
 	}
-	add("rare paths", "%s taken; %d of %s never fired", words.Thousands(s.RarePaths.Sum()), len(s.RarePathsUnused), words.Count(len(s.RarePaths), "site"))
+	add("buggify sites", "%s taken; %d of %s never fired", words.Thousands(s.RarePaths.Sum()), len(s.RarePathsUnused), words.Count(len(s.RarePaths), "site"))
 	add("elections", "%s of partition leaders, %s of controllers", words.Thousands(uint64(s.Elections)), words.Thousands(uint64(s.QuorumElections)))
 	add("ISR changes", "%s", words.Thousands(uint64(s.ISRChanges)))
 	add("truncations", "%s", words.Thousands(uint64(s.Truncations)))
@@ -149,7 +149,7 @@ func (s *Summary) violations() string {
 	}
 	slices.Sort(promises)
 	if s.Broken > 0 {
-		promises = append(promises, fmt.Sprintf("runs that broke: %d", s.Broken))
+		promises = append(promises, fmt.Sprintf("failed runs: %d", s.Broken))
 	}
 	if len(promises) == 0 {
 		return "none"

@@ -50,7 +50,7 @@ func relocate(f *gitdiff.File, lines []string) error {
 		old := oldLines(fragment)
 		at := nearest(lines, old, from, int(fragment.OldPosition)-1+moved)
 		if at < 0 {
-			return fmt.Errorf("the lines of %s are not there any more", strings.TrimSpace(fragment.Header()))
+			return fmt.Errorf("the patch no longer applies to %s", strings.TrimSpace(fragment.Header()))
 		}
 		moved = at - (int(fragment.OldPosition) - 1)
 		fragment.OldPosition += int64(moved)

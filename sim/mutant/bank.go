@@ -69,7 +69,7 @@ func Load(dir string) ([]*Mutant, error) {
 func checkUnique(bank []*Mutant) error {
 	for i := 1; i < len(bank); i++ {
 		if bank[i].ID == bank[i-1].ID {
-			return fmt.Errorf("mutant %s: there are two, %s and %s", bank[i].ID, filepath.Base(bank[i-1].Path), filepath.Base(bank[i].Path))
+			return fmt.Errorf("mutant %s is defined twice, in %s and %s", bank[i].ID, filepath.Base(bank[i-1].Path), filepath.Base(bank[i].Path))
 		}
 	}
 	return nil
@@ -171,7 +171,7 @@ func (m *Mutant) check() error {
 		return fmt.Errorf("the header lacks Checkers")
 	}
 	if !strings.HasPrefix(filepath.Base(m.Path), m.ID+"-") {
-		return fmt.Errorf("the name of the file of %s must begin with %s-", m.ID, m.ID)
+		return fmt.Errorf("the file name of mutant %s must begin with %s-", m.ID, m.ID)
 	}
 	return nil
 }

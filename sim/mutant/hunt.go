@@ -212,7 +212,7 @@ func (h *hunt) fuzz(ctx context.Context, from, seeds uint64) (*failure, error) {
 	}
 	var summary struct{ Failures []failure }
 	if err := json.Unmarshal(out, &summary); err != nil || code == 2 {
-		return nil, fmt.Errorf("fuzz ended with %d: %.200s", code, out)
+		return nil, fmt.Errorf("fuzz exited with code %d: %.200s", code, out)
 	}
 	if len(summary.Failures) == 0 {
 		return nil, nil

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrOtherHunt says that a file has reports of another build, or of hunts that looked elsewhere.
-var ErrOtherHunt = errors.New("reports of other hunts")
+var ErrOtherHunt = errors.New("reports of different mutation test runs")
 
 // ReportsFile is the reports of hunts on a disk: they grow by a line for each mutant, and who was interrupted goes on from there. Nil is
 // none: it has no reports and keeps none.
@@ -38,7 +38,7 @@ func OpenReports(name string, h Hunt) (*ReportsFile, error) {
 func (f *ReportsFile) take(text []byte) error {
 	var l line
 	if err := json.Unmarshal(text, &l); err != nil || l.Report == nil {
-		return errors.Join(errors.New("not the report of a hunt"), err)
+		return errors.Join(errors.New("not the report of a mutation test run"), err)
 	}
 	if l.Build != sim.Build() || l.Hunt != f.of {
 		return fmt.Errorf("%w: %s of build %s, with %s; not of build %s, with %s", ErrOtherHunt, l.Report.ID, l.Build, l.Hunt, sim.Build(), f.of)

@@ -61,7 +61,7 @@ func TestReportsOfOtherHuntsAreRefusedAndLeftAlone(t *testing.T) {
 	text, _ := os.ReadFile(name)
 	longer := h
 	longer.Budget = time.Hour
-	if _, err := OpenReports(name, longer); !errors.Is(err, ErrOtherHunt) || !strings.Contains(err.Error(), "line 1: reports of other hunts: M01 of build lockstep-1") || !strings.Contains(err.Error(), "--budget 1h0m0s") {
+	if _, err := OpenReports(name, longer); !errors.Is(err, ErrOtherHunt) || !strings.Contains(err.Error(), "line 1: reports of different mutation test runs: M01 of build lockstep-1") || !strings.Contains(err.Error(), "--budget 1h0m0s") {
 		t.Errorf("%v", err)
 	}
 	if err := os.WriteFile(name, []byte("{}\n"), 0o644); err != nil {

@@ -72,7 +72,7 @@ func (s *Summary) String() string {
 		line += "; the median schedule has " + sim.Count(*s.Faults, "fault") + " and " + sim.Count(*s.Operations, "operation")
 	}
 	if s.Shrinking != nil {
-		line += fmt.Sprintf(", after %.1f core seconds of shrinking, %.1f at most", *s.Shrinking, *s.Longest)
+		line += fmt.Sprintf(", after %.1f CPU seconds of shrinking, %.1f at most", *s.Shrinking, *s.Longest)
 	}
 	return line
 }

@@ -49,7 +49,7 @@ func newTypeChecker(ctx context.Context, w *Workshop) (*typeChecker, error) {
 
 func (c *typeChecker) lookup(name string) (io.ReadCloser, error) {
 	if c.exports[name] == "" {
-		return nil, fmt.Errorf("nothing known of package %s", name)
+		return nil, fmt.Errorf("no type information for package %s", name)
 	}
 	return os.Open(c.exports[name])
 }

@@ -40,7 +40,8 @@ func ReadFailFile(text string) (*sim.Schedule, error) {
 		}
 	}
 	if found == nil {
-		return nil, errors.New("the fail file's log has no schedule: it is not of a property that draws one")
+		return nil, errors.New("the fail file's log has no schedule: its property does not " +
+			"draw one")
 	}
 	return sim.ParseSchedule(strings.Join(found, "\n"))
 }

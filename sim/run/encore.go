@@ -102,8 +102,9 @@ func (e *encore) judge() {
 			slices.Sort(taken)
 			e.run.clients.Compared(checks.LV)
 			if most := promptness(&e.run.schedule.Options, l.Part.ID.Topic); len(taken) > 1 && taken[1] > most {
-				e.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: %d of %d records of %s for %s took %s or longer to be acknowledged, though nothing is wrong; %s is enough",
-					len(taken)-1, len(taken), p.Name, l.Part.ID, taken[1], most), "it was so before "+check.Seconds(e.run.world.Now()))
+				e.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: %d of %d records of %s for "+
+					"%s took %s or longer to be acknowledged, though no fault is active; %s is enough",
+					len(taken)-1, len(taken), p.Name, l.Part.ID, taken[1], most), "this was measured before "+check.Seconds(e.run.world.Now()))
 				return
 			}
 		}

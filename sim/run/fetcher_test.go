@@ -39,7 +39,7 @@ func TestDamagedBytesInAnAnswerAreTold(t *testing.T) {
 				t.Errorf("%s: %v", name, err)
 			}
 		} else {
-			expectBroken(t, s.failure(), "was served damaged bytes at")
+			expectBroken(t, s.failure(), "was served corrupt bytes at")
 		}
 	}
 }

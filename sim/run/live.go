@@ -41,7 +41,7 @@ const mostRecorded = 64 << 20
 // clients begin, if it has any. Then time stands still until Advance.
 func NewLive(s *schedule.Schedule, o LiveOptions) (*Live, error) {
 	if !s.Options.Live.On() {
-		return nil, errors.New("the schedule has no line live")
+		return nil, errors.New("the schedule has no live line")
 	}
 	s = s.Clone()
 	s.Options.Settle, s.Expected = 0, schedule.Expected{}
@@ -81,7 +81,7 @@ func (l *Live) failure() error {
 	case r.Interrupted:
 		return errors.New("interrupted")
 	case l.ended:
-		return errors.New("the run is over")
+		return errors.New("the run has ended")
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func (l *Live) Strike(f schedule.Fault) (*fault.Strike, error) {
 		f.Label = l.freeLabel(f.Kind)
 	}
 	if slices.ContainsFunc(l.faults, func(k *schedule.Fault) bool { return k.Label == f.Label }) {
-		return nil, fmt.Errorf("there was a fault with the label %s already", f.Label)
+		return nil, fmt.Errorf("a fault with the label %s exists already", f.Label)
 	}
 	if err := l.anew(); err != nil {
 		return nil, err

@@ -82,8 +82,9 @@ func (s *service) checkMajority(n *cluster.Node, r *raft.Node, running, now sche
 		return
 	}
 	_, epoch := r.LeaderAndEpoch()
-	s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: node %d still leads the quorum in epoch %d, though it has heard of no majority of the voters for %s", n.ID, epoch, check.Seconds(scheduler.Instant(now.Sub(last)))),
-		fmt.Sprintf("what it last heard arrived at %s", check.Seconds(last)))
+	s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: node %d still leads the quorum in epoch "+
+		"%d, though no majority of the voters has contacted it for %s", n.ID, epoch, check.Seconds(scheduler.Instant(now.Sub(last)))),
+		fmt.Sprintf("the last message arrived at %s", check.Seconds(last)))
 }
 
 // stir notes what may have let a node stand still, or hear now what was said long ago.

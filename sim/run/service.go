@@ -183,7 +183,8 @@ func (s *service) stands(ordinal int, reg *metadata.Partition, now scheduler.Ins
 }
 
 func (s *service) onWaiting(l *client.Lane, reg *metadata.Partition) {
-	text := fmt.Sprintf("P9 broken: record %d of %s for %s is not acknowledged for %s, though leader %d and the ISR %v have nothing wrong with them",
+	text := fmt.Sprintf("P9 broken: record %d of %s for %s is not acknowledged for %s, though "+
+		"leader %d and the ISR %v are healthy",
 		l.Batches[0].First, l.Producer.Name, l.Part.ID, fault.AckWithin, reg.Leader, reg.ISR)
 	s.run.Violate("P9", "LV", text, fmt.Sprintf("no fault began or ended after the one at %s", check.Seconds(s.calm)))
 }
@@ -249,7 +250,8 @@ func (s *service) onFenced(by int32, e *event.Event, now scheduler.Instant) {
 	s.run.clients.Compared(checks.LV)
 	wasHealthy := s.IsHealthy(b) && s.touched[slices.Index(c.Machines, b)] < long && !s.hasMissed(long, active, b)
 	if !s.run.judge.exempt(checks.FencingExplained, !wasHealthy) {
-		s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: controller %d fenced broker %d, which has had nothing wrong with it for two sessions", by, e.Peer),
+		s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: controller %d fenced broker %d, "+
+			"which has been healthy for two session timeouts", by, e.Peer),
 			fmt.Sprintf("controller %d fenced broker %d at %s", by, e.Peer, check.Seconds(now)))
 	}
 }
@@ -328,8 +330,9 @@ func (s *service) onLogDirFailed(node int32, e *event.Event, now scheduler.Insta
 	})
 	s.run.clients.Compared(checks.LV)
 	if !s.run.judge.exempt(checks.DiskFaulty, spoiled) {
-		s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: broker %d gave up its log directory (%s), though nothing has been wrong with its disk", node, e.Note),
-			fmt.Sprintf("broker %d gave it up at %s", node, check.Seconds(now)))
+		s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: broker %d took its log directory "+
+			"offline (%s), though its disk had no fault", node, e.Note),
+			fmt.Sprintf("broker %d took it offline at %s", node, check.Seconds(now)))
 	}
 }
 

@@ -106,7 +106,7 @@ func TestControllerThatFencesAHealthyBrokerIsNotLive(t *testing.T) { // M30
 		t.Fatal(err)
 	}
 	s.r.judge.service.onFenced(c.ID, &event.Event{Kind: event.BrokerFenced, Peer: other}, s.r.world.Now())
-	expectBroken(t, s.failure(), "which has had nothing wrong with it for two sessions")
+	expectBroken(t, s.failure(), "which has been healthy for two session timeouts")
 }
 
 func TestFencingABrokerThatStoodStillIsRight(t *testing.T) {
@@ -124,7 +124,7 @@ func TestFencingABrokerThatStoodStillIsRight(t *testing.T) {
 func TestGivingUpADiskThatIsFineIsNotLive(t *testing.T) {
 	s := calmStage(t)
 	s.r.judge.service.onLogDirFailed(2, &event.Event{Kind: event.LogDirFailed, Note: "why"}, s.r.world.Now())
-	expectBroken(t, s.failure(), "P9 broken: broker 2 gave up its log directory (why), though nothing has been wrong with its disk")
+	expectBroken(t, s.failure(), "P9 broken: broker 2 took its log directory offline (why), though its disk had no fault")
 }
 
 func TestFailingDiskExcusesItsBrokerOnly(t *testing.T) {
@@ -137,7 +137,7 @@ func TestFailingDiskExcusesItsBrokerOnly(t *testing.T) {
 		t.Error(err)
 	}
 	s.r.judge.service.onLogDirFailed(2, &event.Event{Kind: event.LogDirFailed, Note: "why"}, s.r.world.Now())
-	expectBroken(t, s.failure(), "P9 broken: broker 2 gave up its log directory (why), though nothing has been wrong with its disk")
+	expectBroken(t, s.failure(), "P9 broken: broker 2 took its log directory offline (why), though its disk had no fault")
 }
 
 func TestQuorumLeaderThatHasASuccessorGivesUp(t *testing.T) { // M27
@@ -154,7 +154,7 @@ func TestQuorumLeaderWithoutAMajorityGivesUp(t *testing.T) { // M27
 		lost  int // voters that it loses
 		limit time.Duration
 		words string
-	}{{2, 2 * time.Second, ""}, {2, 200 * time.Millisecond, "though it has heard of no majority of the voters for 1."}, {1, 200 * time.Millisecond, ""}} {
+	}{{2, 2 * time.Second, ""}, {2, 200 * time.Millisecond, "though no majority of the voters has contacted it for 1."}, {1, 200 * time.Millisecond, ""}} {
 		s := calmStage(t)
 		s.r.schedule.Options.Cluster.QuorumTimeout = c.limit // the nodes have theirs
 		leader := s.r.cluster.Controller()

@@ -116,7 +116,7 @@ func (r *run) missingQuotas() string {
 			img.ClientQuotas(func(*metadata.ClientQuota) bool { known = true; return false })
 		}
 		if n.IsBroker() && !known {
-			return fmt.Sprintf("broker %d knows of no quotas", n.ID)
+			return fmt.Sprintf("broker %d has no quotas", n.ID)
 		}
 	}
 	return ""

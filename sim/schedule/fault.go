@@ -89,10 +89,10 @@ func (k Kind) checkTarget(target string, o *Options) error {
 	switch {
 	case k.IsVoters() || k.Row().On == Cluster:
 	case k.IsOperators() && p.Partition.Topic == "":
-		return fmt.Errorf("it is about a partition, as in leader:t0/0, not about %s", target)
+		return fmt.Errorf("it needs a partition, as in leader:t0/0, not %s", target)
 	case k == Kill && o.IsMember(target):
 	case k.Row().On != Hosts && p.Role == "" && slices.Contains(clientNames(o), p.Host):
-		return fmt.Errorf("it strikes nodes, not the client %s", target)
+		return fmt.Errorf("it applies to nodes, not to the client %s", target)
 	}
 	return nil
 }
@@ -141,13 +141,13 @@ func (f *Fault) Check(o *Options) error {
 	case f.Size < 0 && !f.Kind.Has(BendsClock):
 		return fmt.Errorf("negative size")
 	case f.Kind == ClockDrift && f.Size < -1_000_000:
-		return fmt.Errorf("a clock that drifts by %d millionths runs backwards", f.Size)
+		return fmt.Errorf("a clock that drifts by %d parts per million runs backwards", f.Size)
 	case f.Ended > 0 && !o.Live.On():
 		return fmt.Errorf("it was ended early, which happens only in a cluster with live clients")
 	case f.Delay > 0 && f.On == "":
-		return fmt.Errorf("a delay without an event")
+		return fmt.Errorf("a delay needs an event to count from")
 	case f.Peer == "any" || f.Target == "any" && f.On == "":
-		return fmt.Errorf("any host of what event?")
+		return fmt.Errorf("the target is any host of an event, but no event is specified")
 	}
 	return nil
 }

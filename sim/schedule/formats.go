@@ -28,7 +28,7 @@ const (
 func (o *Options) checkFormats() error {
 	for i, p := range o.Producers {
 		if p.Codec != "" && !slices.Contains(Codecs(), p.Codec) {
-			return fmt.Errorf("producer %d: codec=%s is none of %v", i, p.Codec, Codecs())
+			return fmt.Errorf("producer %d: codec=%s is not one of %v", i, p.Codec, Codecs())
 		}
 		if p.Headers > maxHeaders {
 			return fmt.Errorf("producer %d: headers=%d is above %d", i, p.Headers, maxHeaders)
@@ -37,7 +37,7 @@ func (o *Options) checkFormats() error {
 	types := append(Codecs(), ProducerCodec, Uncompressed)
 	for _, t := range o.TopicPointers() {
 		if t.Compression != "" && !slices.Contains(types, t.Compression) {
-			return fmt.Errorf("topic %s: compression=%s is none of %v", t.Name, t.Compression, types)
+			return fmt.Errorf("topic %s: compression=%s is not one of %v", t.Name, t.Compression, types)
 		}
 		if t.Timestamps != "" && t.Timestamps != CreateTime && t.Timestamps != LogAppendTime {
 			return fmt.Errorf("topic %s: timestamps=%s is neither %s nor %s",

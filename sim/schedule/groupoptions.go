@@ -104,19 +104,19 @@ func (g *GroupOptions) check(o *Options) error {
 	}
 	switch {
 	case g.Members < 1:
-		return errors.New("members is not above zero")
+		return errors.New("members must be above 0")
 	case g.Deaths >= g.Members || g.Deaths > 0 && g.Copies():
-		return errors.New("deaths leaves nobody, or is of members that copy")
+		return errors.New("deaths must leave one member alive, and must be 0 for members that copy")
 	case g.Session < MinGroupSession || g.Rebalance < MinGroupSession || g.Commit < time.Millisecond:
-		return fmt.Errorf("session or rebalance is below %s, or commit below a millisecond", MinGroupSession)
+		return fmt.Errorf("session and rebalance must be at least %s, and commit at least 1ms", MinGroupSession)
 	case g.Copies() && (o.Topic(g.Into) == nil || config.IsInternal(g.Into)):
 		return fmt.Errorf("no topic %q", g.Into)
 	case g.Copies() && (g.Version < firstStableVersion || g.Timeout < time.Millisecond):
 		return fmt.Errorf("members that copy need version %d and a timeout", firstStableVersion)
 	case g.First && g.Copies():
-		return errors.New("members that copy commit what they have processed")
+		return errors.New("members that copy must commit the offsets that they have processed")
 	case g.HasNatives() && g.Copies():
-		return errors.New("only members of the classic protocol copy")
+		return errors.New("members that copy need the classic protocol")
 	case g.HasNatives() && g.Protocol != NativeProtocol && g.Protocol != BothProtocols:
 		return fmt.Errorf("no protocol %q", g.Protocol)
 	case g.Migrate && g.Protocol != BothProtocols:
@@ -151,7 +151,7 @@ func (o *Options) checkGroups() error {
 		return nil
 	}
 	if o.Offsets.Partitions == 0 {
-		return errors.New("groups and no line for the offsets")
+		return errors.New("groups need an offsets line")
 	}
 	for i := range o.Groups {
 		if err := o.Groups[i].check(o); err != nil {

@@ -54,7 +54,7 @@ func ParseLink(link string) (*Schedule, error) {
 func LinkedText(link string) (string, error) {
 	_, rest, ok := strings.Cut(link, linkMark)
 	if !ok {
-		return "", errors.New("the link holds no schedule")
+		return "", errors.New("the link contains no schedule")
 	}
 	text, err := unpack(letters(rest, ""))
 	if err == nil || err == errTooLong {
@@ -83,7 +83,7 @@ func letters(text, among string) string {
 	return b.String()
 }
 
-var errTooLong = fmt.Errorf("the link holds more than %d bytes, which is no schedule", longestLinked)
+var errTooLong = fmt.Errorf("the link contains more than %d bytes, the limit for a schedule", longestLinked)
 
 // unpack reads what Link packed, up to its end: letters after that mean nothing.
 func unpack(packed string) (string, error) {
@@ -92,12 +92,12 @@ func unpack(packed string) (string, error) {
 	}
 	b, err := base64.RawURLEncoding.DecodeString(packed)
 	if err != nil {
-		return "", fmt.Errorf("the link is damaged, or was cut short: %w", err)
+		return "", fmt.Errorf("the link is corrupt or truncated: %w", err)
 	}
 	text, err := io.ReadAll(io.LimitReader(flate.NewReader(bytes.NewReader(b)), longestLinked+1))
 	switch {
 	case err != nil:
-		return "", fmt.Errorf("the link is damaged, or was cut short: %w", err)
+		return "", fmt.Errorf("the link is corrupt or truncated: %w", err)
 	case len(text) > longestLinked:
 		return "", errTooLong
 	}

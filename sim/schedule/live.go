@@ -42,7 +42,7 @@ func (l *LiveOptions) check(brokers int) error {
 	case len(l.Addresses()) != brokers:
 		return fmt.Errorf("live: brokers has %d addresses for %d brokers", len(l.Addresses()), brokers)
 	case l.Clock != "" && !hasTime:
-		return fmt.Errorf("live: clock=%s is no time such as 2026-01-31T12:00:00Z", l.Clock)
+		return fmt.Errorf("live: clock=%s is not a time such as 2026-01-31T12:00:00Z", l.Clock)
 	}
 	for _, a := range l.Addresses() {
 		if host, port, ok := strings.Cut(a, ":"); !ok || host == "" || port == "" {
@@ -56,13 +56,14 @@ func (l *LiveOptions) check(brokers int) error {
 func (s *Schedule) checkLive() error {
 	if l := &s.Options.Live; *l != (LiveOptions{}) {
 		if s.Options.Cluster.Guests > 0 {
-			return errors.New("live: with guests=1 access is controlled, and live clients cannot log in")
+			return errors.New("live: guests=1 enables access control, and live clients cannot " +
+				"authenticate")
 		}
 		if err := l.check(s.Options.Cluster.Brokers); err != nil {
 			return err
 		}
 	} else if len(s.Inputs) > 0 {
-		return errors.New("there are inputs, but no line live")
+		return errors.New("inputs need a live line")
 	}
 	last := time.Duration(0)
 	for i := range s.Inputs {

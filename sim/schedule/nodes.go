@@ -115,7 +115,7 @@ func (c *ClusterOptions) checkNodes() error {
 	}
 	switch brokers, voters := len(BrokerIDs(c)), len(VoterIDs(c)); {
 	case len(c.Nodes) > mostNodes:
-		return fmt.Errorf("%d nodes are more than %d", len(c.Nodes), mostNodes)
+		return fmt.Errorf("the cluster has %d nodes; the limit is %d", len(c.Nodes), mostNodes)
 	case brokers != c.Brokers || voters != c.Voters:
 		return fmt.Errorf("cluster: brokers=%d voters=%d, but the nodes are %d and %d",
 			c.Brokers, c.Voters, brokers, voters)

@@ -27,7 +27,7 @@ func ParseOperations(text string) (o Operations, err error) {
 			return o, err
 		}
 		if n := len(o.runs); n > 0 && r.first <= o.runs[n-1].last {
-			return o, fmt.Errorf("%q does not come after what is before it", word)
+			return o, fmt.Errorf("%q is not after the previous value", word)
 		}
 		o.runs = append(o.runs, r)
 	}
@@ -40,10 +40,10 @@ func parseTickRun(word string) (r tickRun, err error) {
 		last = first
 	}
 	if r.first, err = strconv.Atoi(first); err != nil {
-		return r, fmt.Errorf("%q is no tick", word)
+		return r, fmt.Errorf("%q is not a tick", word)
 	}
 	if r.last, err = strconv.Atoi(last); err != nil || r.last < r.first || r.first < 0 {
-		return r, fmt.Errorf("%q is no run of ticks", word)
+		return r, fmt.Errorf("%q is not a range of ticks", word)
 	}
 	return r, nil
 }

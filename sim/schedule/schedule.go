@@ -191,7 +191,7 @@ func (s *Schedule) parseScalar(verb, value string) (err error) {
 		s.Scenario = value
 	case "digest":
 		if _, err := strconv.ParseUint(value, 16, 64); err != nil || len(value) != 16 {
-			return fmt.Errorf("a digest has 16 hexadecimal digits, %q has not", value)
+			return fmt.Errorf("a digest has 16 hexadecimal digits, but this one is %q", value)
 		}
 		s.Expected.Digest = value
 	case "outcome":

@@ -66,7 +66,7 @@ func (o *Options) checkShares() error {
 	case !o.HasShares():
 		return nil
 	case o.Offsets.Partitions == 0:
-		return errors.New("shares and no line for the offsets")
+		return errors.New("shares need an offsets line")
 	case o.Shares.Members > 9:
 		return errors.New("shares: members must be at most 9")
 	case o.Shares.Lock < time.Second:

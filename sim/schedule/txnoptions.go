@@ -84,7 +84,7 @@ func (o *Options) checkTransactions() error {
 	}
 	for i := range o.Groups {
 		if g := &o.Groups[i]; g.Copies() && !o.HasTransactions() {
-			return fmt.Errorf("group %d copies, and there is no line for the transactions", i)
+			return fmt.Errorf("group %d copies, which needs a transactions line", i)
 		}
 	}
 	if v := o.Transactions.Version; o.HasTransactions() && (v < 1 || v > NewestTxnVersion) {
@@ -101,11 +101,11 @@ func (x *TxnOptions) check(o *Options) error {
 	}
 	switch {
 	case !o.HasTransactions():
-		return errors.New("no line for the transactions")
+		return errors.New("the transactions line is missing")
 	case x.IDs < 1 || x.Twins < 1 || x.Batches < 1 || x.Records < 1:
-		return errors.New("ids, twins, batches or records is not above zero")
+		return errors.New("ids, twins, batches and records must be above 0")
 	case x.Interval <= 0 || x.Timeout < time.Millisecond || x.Delivery < time.Millisecond:
-		return errors.New("interval, timeout or delivery is below a millisecond")
+		return errors.New("interval, timeout and delivery must be at least 1ms")
 	}
 	return nil
 }

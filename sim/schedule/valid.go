@@ -128,13 +128,13 @@ func (t *TopicOptions) checkReplicas(brokers int) error {
 	}
 	partitions := strings.Split(t.Replicas, "/")
 	if len(partitions) != t.Partitions {
-		return fmt.Errorf("there are %d partitions, and they are given for %d", t.Partitions, len(partitions))
+		return fmt.Errorf("the topic has %d partitions, but replicas are listed for %d", t.Partitions, len(partitions))
 	}
 	for _, replicas := range partitions {
 		ids := strings.Split(replicas, ",")
 		for i, text := range ids {
 			if id, err := strconv.Atoi(text); err != nil || id < 1 || id > brokers || slices.Contains(ids[:i], text) {
-				return fmt.Errorf("%q is no broker, or is named twice", text)
+				return fmt.Errorf("%q is not a broker, or is listed twice", text)
 			}
 		}
 	}
@@ -190,7 +190,8 @@ func (s *Schedule) checkFaults() error {
 			return fmt.Errorf("fault %s: %w", f.Label, err)
 		}
 		if labels[f.Label] {
-			return fmt.Errorf("two faults have the label %q, from which each draws its luck", f.Label)
+			return fmt.Errorf("two faults have the label %q, from which each derives its "+
+				"random seed", f.Label)
 		}
 		labels[f.Label] = true
 	}

@@ -56,7 +56,7 @@ func parsePartition(s string) (event.Partition, error) {
 func parseNode(s string) (int32, error) {
 	n, err := strconv.Atoi(strings.TrimPrefix(s, "n"))
 	if err != nil {
-		return 0, fmt.Errorf("%q is no node", s)
+		return 0, fmt.Errorf("%q is not a node", s)
 	}
 	return int32(n), nil
 }
@@ -160,7 +160,7 @@ func (s *story) fault(args []string, options map[string]string) error {
 	}
 	held, err := s.stage.Begin(f)
 	if err == nil && !held && kind != sim.Reset {
-		err = errors.New("it did not take hold")
+		err = errors.New("the fault had no effect")
 	}
 	s.tell(err)
 	return nil

@@ -14,10 +14,10 @@ var noticeable = []struct{ kind, why string }{
 	{"fault", "a fault"},
 	{"clocks-jumped", "records may have expired"},
 	{event.UncleanElection.String(), "records may be lost, as the topic allows"},
-	{"killed", "its connections ended"},
-	{"lost-power", "its connections ended"},
-	{event.BecameLeader.String(), "clients go there from now on"},
-	{event.IsrCommitted.String(), "who counts for acks=all"},
+	{"killed", "its connections closed"},
+	{"lost-power", "its connections closed"},
+	{event.BecameLeader.String(), "clients use the new leader from now on"},
+	{event.IsrCommitted.String(), "the replicas that count for acks=all"},
 }
 
 // whatClientsMet tells what the live clients of a run had to cope with.

@@ -230,7 +230,7 @@ func DiffSchedules(a, b *schedule.Schedule) (lines []string) {
 
 // Print writes a parting for people. names says how a node is called.
 func (p *Parting) Print(w io.Writer, names func(node int32) string) {
-	who := "the runs part"
+	who := "the runs diverge"
 	if p.Node != allNodes {
 		who = names(p.Node) + " parts"
 	}

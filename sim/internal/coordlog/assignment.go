@@ -161,7 +161,7 @@ func (t *targets) checkRange() error {
 		owner, readers := t.holders[u][0], t.readers[u.Name]
 		own := t.of(owner, u.Name)
 		if int(own[len(own)-1]-own[0]) != len(own)-1 {
-			return fmt.Errorf("it is not in ranges: %s has partitions %v beside %s", owner, own, t.name(u))
+			return fmt.Errorf("it is not in ranges: %s has partitions %v in addition to %s", owner, own, t.name(u))
 		}
 		for _, id := range readers {
 			if n := len(t.of(id, u.Name)); len(own) > n+1 {
