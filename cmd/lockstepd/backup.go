@@ -33,12 +33,18 @@ func runBackup(args []string, stdout, stderr io.Writer) int {
 	flags := pflag.NewFlagSet("lockstepd backup", pflag.ContinueOnError)
 	flags.StringVar(&o.servers, "bootstrap-server", "", "brokers of the cluster: `host:port,...`")
 	flags.StringVar(&o.out, "out", "", "a new or empty `directory` for the backup")
-	flags.StringVar(&o.config, "command-config", "", "a `file` that says how to log in, as Kafka's tools take it")
-	flags.BoolVar(&o.credentials, "credentials", false, "back up users' SCRAM credentials and delegation tokens, too: read from a controller, as only brokers and super users may")
-	flags.StringVar(&o.controllerConfig, "controller-config", "", "a `file` that says how to log in to controllers, for --credentials; default: that of --command-config")
-	flags.BoolVar(&o.json, "json", false, "print what is in the backup as JSON")
+	flags.StringVar(&o.config, "command-config", "", "a client properties `file` with the TLS "+
+		"and SASL settings, as for Kafka's tools")
+	flags.BoolVar(&o.credentials, "credentials", false, "also back up SCRAM credentials and "+
+		"delegation tokens; they are fetched from a controller, which only brokers and "+
+		"super users may do")
+	flags.StringVar(&o.controllerConfig, "controller-config", "", "a client properties `file` "+
+		"for the controllers, with --credentials; default: that of --command-config")
+	flags.BoolVar(&o.json, "json", false, "print the contents of the backup as JSON")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Copy a running cluster, with its topics, settings and consumers' offsets, into a directory.\n\nUsage: lockstepd backup --bootstrap-server HOST:PORT --out DIR\n\n%s", flags.FlagUsages())
+		fmt.Fprintf(stdout, "Back up a running cluster, with its topics, configs and committed "+
+			"offsets, to a directory.\n\nUsage: lockstepd backup --bootstrap-server HOST:PORT "+
+			"--out DIR\n\n%s", flags.FlagUsages())
 	}
 	err := flags.Parse(args)
 	if errors.Is(err, pflag.ErrHelp) {
@@ -68,9 +74,9 @@ func (o *backupOptions) check(flags *pflag.FlagSet) error {
 	case flags.NArg() > 0:
 		return fmt.Errorf("backup: unexpected argument %q", flags.Arg(0))
 	case o.servers == "" || o.out == "":
-		return errors.New("backup: --bootstrap-server and --out are needed")
+		return errors.New("backup: --bootstrap-server and --out are required")
 	case o.controllerConfig != "" && !o.credentials:
-		return errors.New("backup: --controller-config is for --credentials")
+		return errors.New("backup: --controller-config requires --credentials")
 	}
 	return nil
 }
@@ -94,7 +100,7 @@ func (o *backupOptions) run(ctx context.Context, opts, controllerOpts []kgo.Opt,
 	}
 	m, err := backup.Run(b)
 	if err != nil && ctx.Err() != nil {
-		err = fmt.Errorf("interrupted: %s is not finished. The same command begins anew", o.out)
+		err = fmt.Errorf("interrupted: %s is not finished. The same command starts over", o.out)
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "lockstepd: backup: %v\n", kafkatools.Explain(err))
@@ -122,7 +128,7 @@ func tellBackup(m *backup.Manifest, asJSON bool, done, where string, stdout, std
 		}
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "lockstepd: the answer is incomplete: %v\n", err)
+		fmt.Fprintf(stderr, "lockstepd: the output is incomplete: %v\n", err)
 		return exitFailed
 	}
 	return exitOK

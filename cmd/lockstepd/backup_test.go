@@ -285,7 +285,7 @@ func TestBackupLeavesNothingHalfDoneUnnoticed(t *testing.T) {
 	}
 	dir := backUp(t, []string{p.addr()})
 	restore := func(from string) (int, string) { return runCommand(t, t.TempDir(), "restore", from) }
-	if code, out := runCommand(t, ".", "backup", "--bootstrap-server", p.addr(), "--out", dir); code != exitFailed || !strings.Contains(out, "has a finished backup") {
+	if code, out := runCommand(t, ".", "backup", "--bootstrap-server", p.addr(), "--out", dir); code != exitFailed || !strings.Contains(out, "contains a finished backup") {
 		t.Errorf("a second backup in the same directory: %d, %s", code, out)
 	}
 	if code, out := runCommand(t, ".", "backup", "--bootstrap-server", p.addr(), "--out", p.dir); code != exitFailed || !strings.Contains(out, "is not empty") {
@@ -297,7 +297,7 @@ func TestBackupLeavesNothingHalfDoneUnnoticed(t *testing.T) {
 		write(t, segment, damaged)
 		into := t.TempDir()
 		code, out := runCommand(t, into, "restore", dir)
-		if code != exitFailed || !strings.Contains(out, "is not as the backup has left it") {
+		if code != exitFailed || !strings.Contains(out, "has changed since the backup") {
 			t.Errorf("a %s file is restored: %d, %s", name, code, out)
 		}
 		// A node that is started all the same says so, and does not begin with half of the records.

@@ -35,9 +35,11 @@ type forecast struct {
 func runCheck(args []string, stdout, stderr io.Writer) int {
 	flags := pflag.NewFlagSet("lockstepd check", pflag.ContinueOnError)
 	set := flags.StringArray("set", nil, "override one key: `key=value`; may be repeated")
-	asJSON := flags.Bool("json", false, "print the answer as JSON")
+	asJSON := flags.Bool("json", false, "print the result as JSON")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Say what would happen if a node started with a server.properties, and start nothing.\n\nUsage: lockstepd check FILE [--set key=value] [--json]\n\n%s", flags.FlagUsages())
+		fmt.Fprintf(stdout, "Validate a server.properties and report whether a node would "+
+			"start with it. Nothing is started.\n\nUsage: lockstepd check FILE [--set "+
+			"key=value] [--json]\n\n%s", flags.FlagUsages())
 	}
 	err := flags.Parse(args)
 	if errors.Is(err, pflag.ErrHelp) {
@@ -58,7 +60,7 @@ func runCheck(args []string, stdout, stderr io.Writer) int {
 		_, err = io.WriteString(stdout, f.text())
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "lockstepd: the answer is incomplete: %v\n", err)
+		fmt.Fprintf(stderr, "lockstepd: the output is incomplete: %v\n", err)
 		return exitFailed
 	}
 	return code
@@ -116,7 +118,7 @@ func (f *forecast) describe(cfg *config.Config) {
 		for _, l := range cfg.BootstrapServers {
 			controllers = append(controllers, l.Addr())
 		}
-		f.Quorum = "found by way of " + strings.Join(controllers, ", ")
+		f.Quorum = "discovered through " + strings.Join(controllers, ", ")
 	}
 }
 
@@ -137,7 +139,8 @@ func checkNames(cfg *config.Config) (warnings []string) {
 			continue
 		}
 		if _, err := net.DefaultResolver.LookupHost(ctx, host); err != nil {
-			warnings = append(warnings, fmt.Sprintf("the name %s is not known on this machine: neither nodes nor clients would find it (%v)", host, err))
+			warnings = append(warnings, fmt.Sprintf("the host name %s does not resolve on this "+
+				"machine, so nodes and clients may not reach it (%v)", host, err))
 		}
 	}
 	return warnings

@@ -31,7 +31,7 @@ func TestCheckForeseesWhatAStartDoes(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	own := listeners + "log.dirs=" + dir + "\n"
 	f, code := checked(t, own+"num.io.threads=8\n")
-	if code != exitOK || !strings.Contains(strings.Join(f.Warnings, "\n"), "num.io.threads") || len(f.LogDirs) != 1 || f.LogDirs[0].State != "does not exist, and would be made" {
+	if code != exitOK || !strings.Contains(strings.Join(f.Warnings, "\n"), "num.io.threads") || len(f.LogDirs) != 1 || f.LogDirs[0].State != "does not exist, and would be created" {
 		t.Errorf("a new node: %+v", f)
 	}
 	if _, err := os.Stat(dir); err == nil {
@@ -92,7 +92,7 @@ func TestLogDirectoryThatDependsOnTheFolderIsNamed(t *testing.T) {
 		"data": "log.dirs=data\n", "~/kafka": "log.dirs=/tmp,~/kafka\n", "C:kafka": `log.dir=C:\kafka` + "\n", "lockstep-data": "", "meta": "log.dirs=/tmp\nmetadata.log.dir=meta\n",
 	} {
 		f, _ := checked(t, listeners+text)
-		if want := "log directory " + dir + " is " + filepath.Join(here, dir) + " now, and another one"; !strings.Contains(strings.Join(f.Warnings, "\n"), want) {
+		if want := "log directory " + dir + " is a relative path: it is " + filepath.Join(here, dir) + " now"; !strings.Contains(strings.Join(f.Warnings, "\n"), want) {
 			t.Errorf("%q: %q does not say %q", text, f.Warnings, want)
 		}
 		if f, _ := checked(t, listeners+text, "--set", "log.dirs=here"); strings.Contains(strings.Join(f.Warnings, "\n"), "log directory") {

@@ -85,7 +85,7 @@ func stateOfNew(cfg *config.Config, dir string) string {
 		return "not formatted"
 	}
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-		return "does not exist, and would be made"
+		return "does not exist, and would be created"
 	}
 	if len(namesIn(dir)) > 0 {
 		return "has files, but no meta.properties"

@@ -56,10 +56,12 @@ func checkDisk(dir string, seen map[uint64]bool) (warnings []string, err error) 
 	seen[uint64(file.Dev)] = true
 	free, all := uint64(s.Bavail)*uint64(s.Bsize), uint64(s.Blocks)*uint64(s.Bsize)
 	if free < leastFreeBytes || free*100 < all*leastFreeShare {
-		warnings = append(warnings, fmt.Sprintf("the disk of %s has %.1f GB free of %.1f GB: when it is full, the broker takes no more records", dir, gigabytes(free), gigabytes(all)))
+		warnings = append(warnings, fmt.Sprintf("the disk of %s has %.1f GB free of %.1f GB: "+
+			"when it is full, the broker rejects new records", dir, gigabytes(free), gigabytes(all)))
 	}
 	if s.Files > 0 && s.Ffree < leastFreeInodes {
-		warnings = append(warnings, fmt.Sprintf("the disk of %s has room for %d more files, and each partition needs several", dir, s.Ffree))
+		warnings = append(warnings, fmt.Sprintf("the disk of %s has %d free inodes, and each "+
+			"partition needs several", dir, s.Ffree))
 	}
 	if name := unfitFileSystem(&s); name != "" {
 		warnings = append(warnings, fmt.Sprintf("%s is on %s", dir, name))
@@ -83,13 +85,15 @@ func existing(dir string) string {
 // checkClock says so if the system does not keep its clock right, or if logs were written later than it is now.
 func checkClock(cfg *config.Config, now time.Time) (warnings []string) {
 	if !isClockKept() {
-		warnings = append(warnings, "nothing keeps this machine's clock right (NTP, chrony): retention and the timestamps of records go by it")
+		warnings = append(warnings, "this machine's clock is not synchronized (NTP, chrony): "+
+			"retention and record timestamps depend on it")
 	}
 	for _, dir := range cfg.LogDirs {
 		for _, name := range []string{"replication-offset-checkpoint", "recovery-point-offset-checkpoint"} {
 			info, err := os.Stat(filepath.Join(dir, name))
 			if err == nil && info.ModTime().After(now.Add(clockSlack)) {
-				return append(warnings, fmt.Sprintf("the clock is behind: it says %s, and %s was written on %s", stamp(now), filepath.Join(dir, name), stamp(info.ModTime())))
+				return append(warnings, fmt.Sprintf("the clock is behind: it shows %s, but %s "+
+					"was written on %s", stamp(now), filepath.Join(dir, name), stamp(info.ModTime())))
 			}
 		}
 	}
@@ -101,7 +105,8 @@ func stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 // checkOpenFiles says how many clients there is room for, if those are few.
 func checkOpenFiles(limit uint64) []string {
 	if clients := daemon.MaxConnections(limit); clients < leastClients {
-		return []string{fmt.Sprintf("a process of this user may have %d open files, which leaves room for %d connections: ulimit -n, or LimitNOFILE of systemd, says so", limit, clients)}
+		return []string{fmt.Sprintf("the limit of open files is %d, which allows %d "+
+			"connections: raise it with ulimit -n, or LimitNOFILE of systemd", limit, clients)}
 	}
 	return nil
 }

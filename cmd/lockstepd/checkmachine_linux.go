@@ -6,9 +6,10 @@ import "golang.org/x/sys/unix"
 func unfitFileSystem(s *unix.Statfs_t) string {
 	switch int64(s.Type) {
 	case unix.TMPFS_MAGIC, unix.RAMFS_MAGIC:
-		return "a disk in memory: its records are gone when the machine restarts"
+		return "an in-memory file system: its records are lost when the machine restarts"
 	case unix.NFS_SUPER_MAGIC, unix.SMB2_SUPER_MAGIC, unix.CIFS_SUPER_MAGIC:
-		return "a network file system: what it says was synced may not be, and a pause of the network stops the broker"
+		return "a network file system: an fsync may not be durable, and a network outage " +
+			"stalls the broker"
 	}
 	return ""
 }

@@ -116,7 +116,7 @@ func TestTerminatedNodeHandsItsPartitionsOverFirst(t *testing.T) {
 		}
 		p.start()
 		p.awaitReady()
-		if strings.Contains(p.logged(), "was not closed in order") {
+		if strings.Contains(p.logged(), "after an unclean shutdown") {
 			t.Errorf("%s recovered logs after a clean shutdown", p.name)
 		}
 		awaitFullISR(t, admin, 3)
@@ -124,7 +124,7 @@ func TestTerminatedNodeHandsItsPartitionsOverFirst(t *testing.T) {
 	w.stop()
 	w.verify(seeds)
 	all := nodes[0].wholeLog() + nodes[1].wholeLog() + nodes[2].wholeLog()
-	if !strings.Contains(all, ": broker 3 shuts down, as it was told to") { // says the active controller, whichever that was
+	if !strings.Contains(all, ": broker 3 began a controlled shutdown") { // says the active controller, whichever that was
 		t.Error("no controller says that broker 3 has shut down")
 	}
 	if strings.Contains(all, "is fenced") {

@@ -78,7 +78,7 @@ func TestANodeWithAReplacedDiskIsFilledAgain(t *testing.T) {
 	nodes[0].format()
 	nodes[0].start()
 	nodes[0].awaitReady()
-	nodes[0].awaitLog("it votes from here on")
+	nodes[0].awaitLog("this controller votes from now on")
 	awaitFullISR(t, kadm.NewClient(client), 3)
 	w.awaitProgressEverywhere(50)
 	w.stop()

@@ -34,8 +34,9 @@ func parseFlags(args []string, stdout io.Writer) (*options, error) {
 	flags.StringArrayVar(&o.set, "set", nil, "override one key: `key=value`; may be repeated")
 	flags.IntVar(&o.dev, "dev", 0, "run a development cluster of `N` nodes in this process")
 	flags.IntVar(&o.port, "port", firstPort, "first port of --dev: brokers listen on N ports from here, controllers on the next N")
-	logFormat := flags.String("log-format", "text", "the log's lines: text for people, or json for programs")
-	logLevels := flags.StringArray("log-level", nil, "log no more than this `LEVEL`, or LOGGER=LEVEL for one logger; may be repeated")
+	logFormat := flags.String("log-format", "text", "log format: text or json")
+	logLevels := flags.StringArray("log-level", nil, "the log `LEVEL`, or LOGGER=LEVEL for one "+
+		"logger; may be repeated")
 	version := flags.Bool("version", false, "print the version and exit")
 	flags.Usage = func() {
 		fmt.Fprintf(stdout, "Lockstep is a Kafka-compatible broker.\n\nUsage: lockstepd [flags]\n       lockstepd format -c FILE -t ID [-s | -I VOTERS | -N]\n       lockstepd check FILE\n       lockstepd recover -c FILE\n       lockstepd backup --bootstrap-server HOST:PORT --out DIR\n       lockstepd restore DIR [--config FILE]\n       lockstepd reload -c FILE PID\n       lockstepd certificates HOST...\n       lockstepd container [NAME=VALUE...]\n       lockstepd random-uuid\n       lockstepd kafka-topics.sh, kafka-consumer-groups.sh, kafka-configs.sh, kafka-acls.sh,\n                 kafka-cluster.sh, kafka-metadata-quorum.sh or kafka-broker-api-versions.sh,\n                 with Kafka's flags\n\nEach has --help. Without flags: one node on 127.0.0.1:%d, data in ./lockstep-data.\n\n%s", firstPort, flags.FlagUsages())
@@ -58,17 +59,18 @@ func (o *options) check(flags *pflag.FlagSet) error {
 	}
 	switch {
 	case flags.NArg() > 0 && !strings.ContainsAny(flags.Arg(0), "./"):
-		return fmt.Errorf("there is no command %q; lockstepd --help names them", flags.Arg(0))
+		return fmt.Errorf("unknown command %q; lockstepd --help lists the commands", flags.Arg(0))
 	case flags.NArg() > 0:
-		return fmt.Errorf("unexpected argument %q; a configuration file goes with --config", flags.Arg(0))
+		return fmt.Errorf("unexpected argument %q; pass a configuration file with --config", flags.Arg(0))
 	case o.dev < 0 || o.dev > 9:
-		return fmt.Errorf("--dev %d: between 1 and 9 nodes", o.dev)
+		return fmt.Errorf("--dev %d: the number of nodes must be 1 to 9", o.dev)
 	case o.dev > 0 && o.config != "":
-		return fmt.Errorf("--dev makes its own configuration and does not go with --config")
+		return fmt.Errorf("--dev generates its own configuration and cannot be combined with " +
+			"--config")
 	case o.dev == 0 && flags.Changed("port"):
-		return fmt.Errorf("--port goes with --dev; else set listeners")
+		return fmt.Errorf("--port requires --dev; otherwise set listeners")
 	case o.port < 1 || o.port+2*o.dev > 65535:
-		return fmt.Errorf("--port %d: the nodes' ports must lie between 1 and 65535", o.port)
+		return fmt.Errorf("--port %d: the nodes' ports must be between 1 and 65535", o.port)
 	}
 	return nil
 }
@@ -132,7 +134,8 @@ func readProperties(file string) ([]config.Property, error) {
 	}
 	props, err := config.ParseProperties(filepath.Base(file), text)
 	if err == nil && !config.HasSettings(props) {
-		err = fmt.Errorf("%s has no settings of a broker; without --config a node starts with its defaults", file)
+		err = fmt.Errorf("%s has no broker configs; without --config a node starts with its "+
+			"defaults", file)
 	}
 	return props, err
 }

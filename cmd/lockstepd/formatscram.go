@@ -33,7 +33,8 @@ func parseScram(argument string) (*metadata.UserScramCredentialRecord, error) {
 	for part := range strings.SplitSeq(inner, ",") {
 		name, value, ok := strings.Cut(part, "=")
 		if !ok {
-			return nil, errors.New("--add-scram: a part has no equals sign; a password with a comma in it cannot be given here")
+			return nil, errors.New("--add-scram: a field has no equals sign; a password that " +
+				"contains a comma cannot be passed here")
 		}
 		if n := len(value); n >= 2 && value[0] == '"' && value[n-1] == '"' {
 			value = value[1 : n-1]
@@ -42,7 +43,8 @@ func parseScram(argument string) (*metadata.UserScramCredentialRecord, error) {
 		case "name", "password", "salt", "iterations", "saltedpassword":
 			values[name] = value
 		default:
-			return nil, errors.New("--add-scram: there are name, password, salt, iterations and saltedpassword, and nothing else")
+			return nil, errors.New("--add-scram: unknown field; the fields are name, password, " +
+				"salt, iterations and saltedpassword")
 		}
 	}
 	return scramRecord(mechanism, number, values)
@@ -56,7 +58,7 @@ func scramRecord(mechanism string, number int8, values map[string]string) (*meta
 	if text, ok := values["iterations"]; ok {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < auth.MinIterations || n > auth.MaxIterations {
-			return nil, fmt.Errorf("--add-scram: iterations are a number from %d to %d", auth.MinIterations, auth.MaxIterations)
+			return nil, fmt.Errorf("--add-scram: iterations must be a number from %d to %d", auth.MinIterations, auth.MaxIterations)
 		}
 		iterations = n
 	}

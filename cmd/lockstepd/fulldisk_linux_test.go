@@ -41,7 +41,7 @@ func TestAFullFileSystemIsWaitedFor(t *testing.T) {
 	client := newClient(t, []string{p.addr()})
 	createTopic(t, client, 2, 1, "1")
 	w := startWorkload(t, []string{p.addr()}, 2)
-	p.awaitLog("no space left for log directory lockstep-data")
+	p.awaitLog("no space left in log directory lockstep-data")
 	time.Sleep(2 * time.Second) // it is tried again, in vain
 	if !p.running() {
 		t.Fatal("the broker gave up")
@@ -68,7 +68,7 @@ func TestAFullFileSystemDoesNotKeepABrokerFromStopping(t *testing.T) {
 	p.awaitReady()
 	createTopic(t, newClient(t, []string{p.addr()}), 2, 1, "1")
 	w := startWorkload(t, []string{p.addr()}, 2)
-	p.awaitLog("no space left for log directory lockstep-data")
+	p.awaitLog("no space left in log directory lockstep-data")
 	p.terminate()
 	resize("256m")
 	p.start()

@@ -42,7 +42,7 @@ func TestLogLevelsChangeWhileTheNodeRuns(t *testing.T) {
 	if err != nil || resp.Resources[0].ErrorCode != 0 {
 		t.Fatalf("%v, %+v", err, resp)
 	}
-	p.awaitLog("the log level of state.change.logger is DEBUG from here on")
+	p.awaitLog("set the log level of state.change.logger to DEBUG")
 	createTopic(t, client, 1, 1, "1")
-	p.awaitLog("this broker leads " + topic + "-0 in epoch 0")
+	p.awaitLog("became leader of " + topic + "-0 in epoch 0")
 }

@@ -78,7 +78,9 @@ func warnRelative(c *config.Config, props []config.Property) (warnings []string)
 	}
 	for _, dir := range dirs {
 		if !filepath.IsAbs(dir) {
-			warnings = append(warnings, fmt.Sprintf("log directory %s is %s now, and another one when the node is started in another folder: write its whole path in log.dirs", dir, daemon.Absolute(dir)))
+			warnings = append(warnings, fmt.Sprintf("log directory %s is a relative path: it "+
+				"is %s now, and changes with the working directory. Use an absolute path in "+
+				"log.dirs", dir, daemon.Absolute(dir)))
 		}
 	}
 	return warnings

@@ -42,7 +42,7 @@ func TestNodeThatCannotReadTheMetadataStopsAndSaysSo(t *testing.T) {
 // A directory of Apache Kafka's may have features on that this broker does not serve.
 func TestNodeNamesTheFeaturesThatItDoesNotServe(t *testing.T) {
 	t.Parallel()
-	startsWithFeature(t, "streams.version", "the cluster runs features that this broker does not serve: streams.version 1.",
+	startsWithFeature(t, "streams.version", "the cluster has enabled features that this broker does not support: streams.version 1.",
 		"--set", "group.coordinator.rebalance.protocols=classic,consumer")
 }
 

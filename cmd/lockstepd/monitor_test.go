@@ -123,5 +123,5 @@ func TestNodeStartsWithoutItsHTTPPort(t *testing.T) {
 	first := single(t, "--set", "http.listeners=127.0.0.1:0")
 	taken := strings.TrimPrefix(httpOf(first), "http://")
 	second := single(t, "--set", "http.listeners="+taken)
-	second.awaitLog(fmt.Sprintf("no metrics and no health over HTTP: listen tcp %s: bind: address already in use", taken))
+	second.awaitLog(fmt.Sprintf("cannot serve metrics and health checks over HTTP: listen tcp %s: bind: address already in use", taken))
 }

@@ -66,7 +66,8 @@ func runRecover(args []string, stdout, stderr io.Writer) int {
 	case flags.NArg() > 0:
 		return usageError(stderr, fmt.Errorf("recover: unexpected argument %q", flags.Arg(0)))
 	case node.config == "":
-		return usageError(stderr, errors.New("recover: --config is needed; see lockstepd recover --help"))
+		return usageError(stderr, errors.New("recover: --config is required; see lockstepd "+
+			"recover --help"))
 	}
 	configs, err := node.configs(func(string) {})
 	if err != nil {
@@ -145,7 +146,7 @@ func (o *recoverOptions) run(cfg *config.Config, voters []raft.Voter,
 		r.Error = err.Error()
 		return r
 	}
-	progress("Reading the metadata log, and asking the other controllers for theirs.")
+	progress("Reading the metadata log, and querying the other controllers for theirs.")
 	var plan *core.RecoveryPlan
 	if err := w.await(func(done func(error)) {
 		core.PlanRecovery(&w.env, cfg, core.Recovery{Voters: voters, Copies: copies},

@@ -290,7 +290,7 @@ func TestContainersGrowAndRecoverByVariables(t *testing.T) {
 
 	s.nodes[0].kill() // the variable is still set
 	startAll(s.nodes[:1])
-	wantText(t, s.nodes[0].logged(), "Refused, and nothing was changed")
+	wantText(t, s.nodes[0].logged(), "Rejected, and nothing was changed")
 }
 
 func TestRecoverAuthenticatesToFindALiveQuorum(t *testing.T) {

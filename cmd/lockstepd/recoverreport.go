@@ -121,7 +121,7 @@ func (r *recoveryReport) text() string {
 	if r.Confirm != "" {
 		fmt.Fprintf(&b, "\nThe chosen log has %d topics and %d brokers.\n", r.Topics, r.Brokers)
 		if len(r.OldVoters) > 0 {
-			fmt.Fprintf(&b, "Voters so far: %s\n", strings.Join(r.OldVoters, ", "))
+			fmt.Fprintf(&b, "Current voters: %s\n", strings.Join(r.OldVoters, ", "))
 		}
 		fmt.Fprintf(&b, "Voters after the recovery: %s\n\nWhat may be lost:\n- %s\n",
 			strings.Join(r.Voters, ", "), strings.Join(r.MayBeLost, "\n- "))
@@ -139,7 +139,7 @@ func (r *recoveryReport) text() string {
 	case statusUnconfirmed:
 		fmt.Fprintf(&b, "Nothing was changed. To recover, repeat this with --confirm %s\n", r.Confirm)
 	case statusRefused:
-		fmt.Fprintf(&b, "Refused, and nothing was changed: %s.\n", r.Error)
+		fmt.Fprintf(&b, "Rejected, and nothing was changed: %s.\n", r.Error)
 	default:
 		fmt.Fprintf(&b, "Failed: %s.\n", r.Error)
 	}

@@ -18,7 +18,9 @@ func runReload(args []string, stdout, stderr io.Writer) int {
 	flags := pflag.NewFlagSet("lockstepd reload", pflag.ContinueOnError)
 	file := flags.StringP("config", "c", "", "the node's server.properties `file`, to be checked first")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Have a running lockstepd read its configuration again. Its log names what has changed, and what waits for a restart.\n\nUsage: lockstepd reload --config FILE PID\n\n%s", flags.FlagUsages())
+		fmt.Fprintf(stdout, "Make a running lockstepd reload its configuration. The node logs "+
+			"which keys have changed, and\nwhich of them need a restart.\n\nUsage: lockstepd "+
+			"reload --config FILE PID\n\n%s", flags.FlagUsages())
 	}
 	err := flags.Parse(args)
 	if errors.Is(err, pflag.ErrHelp) {
@@ -44,13 +46,13 @@ func runReload(args []string, stdout, stderr io.Writer) int {
 
 func checkReload(file string, args []string) (pid int, err error) {
 	if file == "" || len(args) != 1 {
-		return 0, errors.New("reload: --config and the id of the running process are needed")
+		return 0, errors.New("reload: --config and the id of the running process are required")
 	}
 	if pid, err = strconv.Atoi(args[0]); err != nil || pid <= 1 {
-		return 0, fmt.Errorf("reload: %q is no process", args[0])
+		return 0, fmt.Errorf("reload: %q is not a process id", args[0])
 	}
 	if name, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); err == nil && strings.TrimSpace(string(name)) != "lockstepd" {
-		return 0, fmt.Errorf("reload: process %d is no lockstepd: the signal would end it", pid)
+		return 0, fmt.Errorf("reload: process %d is not lockstepd: the signal would terminate it", pid)
 	}
 	props, err := readProperties(file)
 	if err == nil {

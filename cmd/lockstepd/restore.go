@@ -27,20 +27,28 @@ func runRestore(args []string, stdout, stderr io.Writer) int {
 	flags.StringVarP(&o.node.config, "config", "c", "", "the node's server.properties `file`; default: a single node in ./lockstep-data, as lockstepd runs it without a file")
 	flags.StringArrayVar(&o.node.set, "set", nil, "override one key: `key=value`; may be repeated")
 	flags.Int32SliceVar(&o.brokers, "brokers", nil, "`ids` of all brokers of the restored cluster; default: those of the backup, or the single node")
-	flags.BoolVarP(&o.voters.standalone, "standalone", "s", false, "as for format: this controller is the only voter to begin with")
-	flags.StringVarP(&o.voters.initial, "initial-controllers", "I", "", "as for format: the first voters, `id@host:port:directory,...`")
-	flags.BoolVarP(&o.voters.noneInitial, "no-initial-controllers", "N", false, "as for format: the voters are found by controller.quorum.bootstrap.servers")
-	flags.StringArrayVarP(&o.voters.scram, "add-scram", "S", nil, "as for format: a user that the cluster has besides those of the backup, `'SCRAM-SHA-256=[name=NAME,password=PASSWORD]'`; may be repeated. Give it to all controllers")
+	flags.BoolVarP(&o.voters.standalone, "standalone", "s", false, "as for format: this "+
+		"controller is the only initial voter")
+	flags.StringVarP(&o.voters.initial, "initial-controllers", "I", "", "as for format: the "+
+		"initial voters, `id@host:port:directory,...`")
+	flags.BoolVarP(&o.voters.noneInitial, "no-initial-controllers", "N", false, "as for format: discover "+
+		"the voters through controller.quorum.bootstrap.servers")
+	flags.StringArrayVarP(&o.voters.scram, "add-scram", "S", nil, "as for format: a SCRAM user "+
+		"in addition to those of the backup, "+
+		"`'SCRAM-SHA-256=[name=NAME,password=PASSWORD]'`; may be repeated. Pass it on all "+
+		"controllers")
 	flags.BoolVar(&o.json, "json", false, "print what was restored as JSON")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Make a node's log directories of a backup. In a cluster, do so on every node before the first one starts.\n\nUsage: lockstepd restore DIR [--config FILE]\n\n%s", flags.FlagUsages())
+		fmt.Fprintf(stdout, "Restore a node's log directories from a backup. In a cluster, "+
+			"restore every node before the\nfirst one starts.\n\nUsage: lockstepd restore DIR "+
+			"[--config FILE]\n\n%s", flags.FlagUsages())
 	}
 	err := flags.Parse(args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return exitOK
 	}
 	if err == nil && flags.NArg() != 1 {
-		err = errors.New("restore takes one backup's directory; see lockstepd restore --help")
+		err = errors.New("restore takes one backup directory; see lockstepd restore --help")
 	}
 	var r backup.RestoreOptions
 	if err == nil {

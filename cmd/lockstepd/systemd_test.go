@@ -114,7 +114,7 @@ func TestReloadTakesWhatMayChange(t *testing.T) {
 		t.Fatal(code, out)
 	}
 	p.awaitLog("reloaded: log.retention.ms")
-	p.awaitLog("num.partitions waits for a restart")
+	p.awaitLog("num.partitions take effect after a restart")
 	if got := retention(); got != "2000000" {
 		t.Errorf("retention.ms is %s", got)
 	}

@@ -161,9 +161,11 @@ func CheckDynamic(name, value string) error {
 	case name == CordonedLogDirs:
 		return nil // only the broker itself knows its directories: see CheckCordoned
 	case perBroker && slices.Contains(storeKeys, name):
-		return fmt.Errorf("%s changes for one listener at a time while the broker runs: listener.name.NAME.%s", name, name)
+		return fmt.Errorf("%s can only be changed dynamically per listener: use "+
+			"listener.name.NAME.%s", name, name)
 	case perBroker, strings.HasPrefix(name, listenerPrefix) && !isDynamicOfListener(name):
-		return fmt.Errorf("%s: listeners and how clients log in do not change here while the broker runs", name)
+		return fmt.Errorf("%s: listeners and their authentication settings cannot be changed "+
+			"dynamically", name)
 	}
 	key := FindSettable(name)
 	if key == nil {

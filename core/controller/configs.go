@@ -268,7 +268,8 @@ func (c *Controller) checkExists(key metadata.ResourceKey) *fault {
 	case metadata.ResourceBroker:
 		id, err := strconv.ParseInt(key.Name, 10, 32)
 		if key.Name != "" && (err != nil || id < 0) {
-			return refuse(kerr.InvalidRequest, "a broker resource is a broker id, or empty for all brokers")
+			return refuse(kerr.InvalidRequest, "the name of a broker resource must be a broker "+
+				"id, or empty for all brokers")
 		}
 		if key.Name != "" && !c.isNodeKnown(int32(id)) {
 			return refuse(kerr.BrokerIDNotRegistered, "no node with id "+key.Name)

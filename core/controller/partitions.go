@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -74,11 +75,14 @@ func (c *Controller) createPartitions(t *kmsg.CreatePartitionsRequestTopic, time
 	now, added := len(topic.Partitions), int(t.Count)-len(topic.Partitions)
 	switch {
 	case added <= 0:
-		return nil, refuse(kerr.InvalidPartitions, "the new number of partitions must be more than there are")
+		return nil, refuse(kerr.InvalidPartitions, fmt.Sprintf(
+			"the topic has %d partitions; the new count must be higher, but is %d", now, t.Count))
 	case added > left:
 		return nil, errTooManyPartitions
 	case t.Assignment != nil && len(t.Assignment) != added:
-		return nil, refuse(kerr.InvalidReplicaAssignment, "there must be one assignment for each new partition")
+		return nil, refuse(kerr.InvalidReplicaAssignment, fmt.Sprintf(
+			"the request adds %d partitions, but has %d replica assignments",
+			added, len(t.Assignment)))
 	}
 	replicas, f := c.addedAssignment(t, added, len(topic.Partitions[0].Replicas))
 	if f != nil {

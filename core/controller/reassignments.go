@@ -68,9 +68,9 @@ func (c *Controller) alterReassignment(id event.Partition, target []int32, mayRe
 	p := c.img.Partition(id)
 	switch {
 	case p == nil:
-		return nil, refuse(kerr.UnknownTopicOrPartition, "there is no partition "+id.String())
+		return nil, refuse(kerr.UnknownTopicOrPartition, "unknown partition "+id.String())
 	case again:
-		return nil, refuse(kerr.InvalidRequest, "the partition is named more than once")
+		return nil, refuse(kerr.InvalidRequest, "the partition appears more than once in the request")
 	}
 	b := c.changeOf(p)
 	var f *fault
@@ -93,7 +93,9 @@ func (c *Controller) beginReassignment(p *metadata.Partition, b *partitionChange
 		return f
 	}
 	if !mayResize && len(target) != len(b.target.aim()) {
-		return refuse(kerr.InvalidReplicationFactor, "the replication factor would change")
+		return refuse(kerr.InvalidReplicationFactor, fmt.Sprintf(
+			"the replication factor would change from %d to %d, which the request does not allow",
+			len(b.target.aim()), len(target)))
 	}
 	b.election = electOnline
 	synced := slices.Concat(p.ISR, p.ELR)
@@ -116,9 +118,11 @@ func (c *Controller) cancelReassignment(p *metadata.Partition, b *partitionChang
 	}
 	switch {
 	case len(original) == 0:
-		return refuse(kerr.InvalidReplicaAssignment, "all replicas are new")
+		return refuse(kerr.InvalidReplicaAssignment, "cannot cancel the reassignment: the "+
+			"partition has none of its original replicas")
 	case len(isr) == 0 && !c.uncleanElection(p.Topic):
-		return refuse(kerr.InvalidReplicaAssignment, "going back would take an unclean election")
+		return refuse(kerr.InvalidReplicaAssignment, "cannot cancel the reassignment: no "+
+			"original replica is in the ISR, and unclean.leader.election.enable is false")
 	case len(isr) == 0 && b.byLogs && len(original) > 1:
 		b.emptiesISR = true // a contest finds the leader
 	case len(isr) == 0 && !b.elrEnabled: // an ISR needs somebody; with ELR the election finds who is there

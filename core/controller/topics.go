@@ -165,9 +165,11 @@ func (c *Controller) newAssignment(t *kmsg.CreateTopicsRequestTopic, left int) (
 	n, factor := t.NumPartitions, t.ReplicationFactor
 	switch {
 	case factor < -1 || factor == 0:
-		return nil, refuse(kerr.InvalidReplicationFactor, "the replication factor must be positive, or -1 for the default")
+		return nil, refuse(kerr.InvalidReplicationFactor, fmt.Sprintf(
+			"the replication factor must be positive, or -1 for the default, but is %d", factor))
 	case n < -1 || n == 0:
-		return nil, refuse(kerr.InvalidPartitions, "the number of partitions must be positive, or -1 for the default")
+		return nil, refuse(kerr.InvalidPartitions, fmt.Sprintf(
+			"the number of partitions must be positive, or -1 for the default, but is %d", n))
 	}
 	if n == -1 {
 		n = c.cfg.NumPartitions
@@ -184,7 +186,7 @@ func (c *Controller) newAssignment(t *kmsg.CreateTopicsRequestTopic, left int) (
 func (c *Controller) placeReplicas(n, factor int) ([][]int32, *fault) {
 	replicas, err := place(c.rand, c.usableBrokers(), n, factor)
 	if err != nil {
-		return nil, refuse(err, "there are too few brokers for the replication factor, or all are fenced; one that shuts down or has no space does not count")
+		return nil, refuse(err, c.placementFailure(factor))
 	}
 	return replicas, nil
 }
@@ -250,7 +252,9 @@ func (c *Controller) checkAssignment(replicas, now []int32, factor int) *fault {
 	for n, id := range replicas {
 		b := c.img.Broker(id)
 		if b == nil || !hasUncordonedDir(b) && !slices.Contains(now, id) || slices.Contains(replicas[:n], id) {
-			return refuse(kerr.InvalidReplicaAssignment, "the assignment names a broker twice, or one that is not registered or takes no replicas")
+			return refuse(kerr.InvalidReplicaAssignment, "the replica assignment lists a "+
+				"broker twice, or a broker that is unregistered or has only cordoned log "+
+				"directories")
 		}
 	}
 	return nil

@@ -51,7 +51,7 @@ func Run(o Options) (m *Manifest, err error) {
 	}
 	b := &backup{o: o, cluster: &cluster{client: o.Client, host: o.Host, retrying: o.Retrying}}
 	if err := b.cluster.refresh(); err != nil && b.cluster.known == nil {
-		return nil, fmt.Errorf("asking for the topics: %w", err) // a wrong address: do not retry
+		return nil, fmt.Errorf("listing the topics: %w", err) // a wrong address: do not retry
 	}
 	if err := b.cluster.update(); err != nil {
 		return nil, err
@@ -116,8 +116,8 @@ func (b *backup) syncLogs() error {
 func (b *backup) gapNotes() (notes []string) {
 	for _, l := range b.logs {
 		if l.passedTo > 0 && !l.isCompacted {
-			notes = append(notes, fmt.Sprintf("the leader of %s sent nothing from offset %d to %d, "+
-				"though it is not compacted", l.partition, l.passedFrom, l.passedTo))
+			notes = append(notes, fmt.Sprintf("the leader of %s returned no records from "+
+				"offset %d to %d, though the topic is not compacted", l.partition, l.passedFrom, l.passedTo))
 		}
 	}
 	return notes

@@ -211,7 +211,7 @@ func (c *cluster) persist(what string, try func() error) error {
 }
 
 // update waits for a complete view.
-func (c *cluster) update() error { return c.persist("asking for the topics", c.refresh) }
+func (c *cluster) update() error { return c.persist("listing the topics", c.refresh) }
 
 // request sends a request whose response has type R.
 func request[R kmsg.Response](c *cluster, broker int32, req kmsg.Request) (resp R, err error) {

@@ -44,7 +44,7 @@ func (r resource) source() kmsg.ConfigSource {
 
 // describeConfigs reads all configs, and tells the logs whether they are compacted.
 func (b *backup) describeConfigs() error {
-	if err := b.cluster.persist("asking for configs", b.askConfigs); err != nil {
+	if err := b.cluster.persist("describing configs", b.askConfigs); err != nil {
 		return err
 	}
 	for _, l := range b.logs {
@@ -97,7 +97,7 @@ func (b *backup) configResources(c *configs) (map[int32][]resource, error) {
 		err = kerr.ErrorForCode(resp.ErrorCode)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("listing the groups and client metrics that have some: %w", err)
+		return nil, fmt.Errorf("listing the groups and client metrics that have configs: %w", err)
 	}
 	for _, r := range resp.ConfigResources {
 		if r.Type == metadata.ResourceClientMetrics || r.Type == metadata.ResourceGroup {
@@ -105,8 +105,8 @@ func (b *backup) configResources(c *configs) (map[int32][]resource, error) {
 		}
 	}
 	if resp.Version < 1 { // Kafka before 4.1
-		c.notes = append(c.notes, "the brokers are too old to say which groups have configs: those "+
-			"are not in the backup")
+		c.notes = append(c.notes, "the brokers are too old to list the groups that have "+
+			"configs: group configs are not in the backup")
 	}
 	return all, nil
 }

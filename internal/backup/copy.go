@@ -165,7 +165,7 @@ func (b *backup) copyPart(l *logCopy, lead leadership, end int64) error {
 	before := l.next
 	size, err := l.append(got.RecordBatches, end, got.HighWatermark)
 	if err == nil && l.next == before {
-		return fmt.Errorf("the leader sends no whole batch at offset %d", before)
+		return fmt.Errorf("the leader returned no complete batch at offset %d", before)
 	}
 	if written := b.written.Add(size); b.o.Progress != nil {
 		b.o.Progress(written, max(written, b.all))

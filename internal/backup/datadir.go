@@ -89,7 +89,8 @@ func sumFile(dir seam.Dir, parent, name string) (File, error) {
 // credentials, so that other users cannot read it now or while the node runs.
 func format(host seam.Host, dirs []seam.Dir, cfg *config.Config, f core.Formatting) error {
 	if size := len(bytes.Join(metadata.MarshalAll(f.Metadata, metadata.DefaultVersion), nil)); size > maxMetadata {
-		return fmt.Errorf("the cluster's topics and settings take %d bytes of metadata, and a new cluster can begin with %d", size, maxMetadata)
+		return fmt.Errorf("the cluster's topics and configs take %d bytes of metadata; the "+
+			"limit for a new cluster is %d", size, maxMetadata)
 	}
 	if err := dirs[0].Mkdir(raft.MetadataDir); err != nil {
 		return err
@@ -145,7 +146,7 @@ func checkLogs(logs *storage.Manager, topics []Topic) (err error) {
 func readMetadata(dir seam.Dir, m *Manifest) (records []metadata.Record, err error) {
 	content, err := readFile(dir, bootstrapName)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && crc32.Checksum(content, castagnoli) != m.Metadata.CRC {
-		return nil, fmt.Errorf("%s is not as the backup has left it", path.Join(dir.Path(), bootstrapName))
+		return nil, fmt.Errorf("%s has changed since the backup", path.Join(dir.Path(), bootstrapName))
 	}
 	if err != nil {
 		return nil, err

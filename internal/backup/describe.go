@@ -75,14 +75,15 @@ func (b *backup) describeFeatures() ([]metadata.Record, error) {
 		err = kerr.ErrorForCode(resp.ErrorCode)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("asking for the cluster's features: %w", err)
+		return nil, fmt.Errorf("describing the cluster's features: %w", err)
 	}
 	levels := map[string]int16{}
 	for _, f := range resp.FinalizedFeatures {
 		levels[f.Name] = f.MaxVersionLevel
 	}
 	if levels[metadata.MetadataVersion] == 0 {
-		return nil, errors.New("the cluster does not say which metadata.version it has: it is no KRaft cluster")
+		return nil, errors.New("the cluster does not report a metadata.version: it is not a " +
+			"KRaft cluster")
 	}
 	records := []metadata.Record{&metadata.FeatureLevelRecord{Name: metadata.MetadataVersion, FeatureLevel: levels[metadata.MetadataVersion]}}
 	delete(levels, metadata.MetadataVersion)
@@ -102,7 +103,7 @@ func (b *backup) describeQuotas() (records []metadata.Record, err error) {
 		err = kerr.ErrorForCode(resp.ErrorCode)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("asking for quotas: %w", err)
+		return nil, fmt.Errorf("describing quotas: %w", err)
 	}
 	for _, e := range resp.Entries {
 		var entity []metadata.EntityPart
@@ -127,7 +128,7 @@ func (b *backup) describeACLs() (records []metadata.Record, err error) {
 		return nil, nil // there is no authorizer, and so there are no ACLs
 	}
 	if err != nil {
-		return nil, fmt.Errorf("asking for ACLs: %w", err)
+		return nil, fmt.Errorf("describing ACLs: %w", err)
 	}
 	for _, r := range resp.Resources {
 		for _, a := range r.ACLs {

@@ -74,7 +74,7 @@ func markUnfinished(dir seam.Dir, marker, command string) error {
 	}
 	names, err := ownNames(dir)
 	if err == nil && !slices.Contains(names, marker) {
-		text := "lockstepd %s has not finished here. It begins anew when it is run again.\n"
+		text := "lockstepd %s has not finished here. It starts over when it is run again.\n"
 		err = dir.Append(marker, fmt.Appendf(nil, text, command))
 	}
 	if err == nil {
@@ -110,7 +110,8 @@ func claim(dir seam.Dir) error {
 		return err
 	case slices.Contains(names, unfinishedFile):
 	case slices.Contains(names, manifestFile):
-		return fmt.Errorf("%s has a finished backup, which stays as it is: choose another directory",
+		return fmt.Errorf("%s contains a finished backup, which is not overwritten: choose "+
+			"another directory",
 			dir.Path())
 	case len(names) > 0:
 		return fmt.Errorf("%s is not empty: choose another directory", dir.Path())

@@ -110,13 +110,15 @@ func readManifest(dir seam.Dir) (*Manifest, error) {
 	}
 	m := &Manifest{}
 	if err = json.Unmarshal(text, m); err == nil && m.Version != manifestVersion {
-		return nil, fmt.Errorf("%s: a backup of form %d, and this release reads form %d", dir.Path(), m.Version, manifestVersion)
+		return nil, fmt.Errorf("%s: the backup has format version %d, and this release reads "+
+			"version %d", dir.Path(), m.Version, manifestVersion)
 	}
 	if err == nil {
 		err = m.validate()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w. Nothing was restored: use another copy of the backup",
+		return nil, fmt.Errorf("%s is corrupt: %w. Nothing was restored: use another copy of "+
+			"the backup",
 			path.Join(dir.Path(), manifestFile), err)
 	}
 	return m, nil

@@ -27,8 +27,8 @@ func (b *backup) copyMoment() error {
 			return err
 		}
 		if windows >= leastWindows && b.o.Host.Now().Sub(began) > momentPatience {
-			return fmt.Errorf("%d tries failed, the last with %w. "+
-				"Run the backup again when the cluster is stable", windows, err)
+			return fmt.Errorf("%d attempts failed, the last with %w. Run the backup again when "+
+				"the cluster is stable", windows, err)
 		}
 		b.o.Retrying(err)
 	}

@@ -54,7 +54,7 @@ type sample map[event.Partition]offset
 // sample asks all leaders at once for the timestamp earliest or latest.
 func (c *cluster) sample(logs []*logCopy, timestamp int64) (sample, error) {
 	found := make(sample, len(logs))
-	return found, c.persist("asking for the offsets of partitions", func() error {
+	return found, c.persist("listing the offsets of partitions", func() error {
 		byLeader := map[int32][]leadership{}
 		var failed error
 		for _, l := range logs {
@@ -173,7 +173,7 @@ func (c *cluster) hasBatchAt(lead leadership, at int64) (bool, error) {
 	case got == nil:
 		return false, errors.New("the broker throttles the backup")
 	case len(got.RecordBatches) == 0 && got.HighWatermark <= at:
-		return false, errors.New("the new leader's high watermark is still behind")
+		return false, errors.New("the new leader's high watermark has not caught up yet")
 	}
 	b, _, err := record.Parse(got.RecordBatches)
 	return err == nil && b.BaseOffset() <= at, nil

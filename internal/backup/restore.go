@@ -192,7 +192,8 @@ func (r *restore) plan() error {
 	}
 	brokers = slices.Compact(slices.Sorted(slices.Values(brokers)))
 	if cfg.Broker && !slices.Contains(brokers, cfg.NodeID) {
-		return fmt.Errorf("the backup is of brokers %v, and this node is %d: --brokers says which ones the restored cluster has", r.from.Brokers, cfg.NodeID)
+		return fmt.Errorf("the backup is of brokers %v, and this node is %d: list the brokers "+
+			"of the restored cluster with --brokers", r.from.Brokers, cfg.NodeID)
 	}
 	given := map[int32][16]byte{}
 	for _, v := range r.o.Formatting.Voters {
@@ -227,7 +228,8 @@ func (r *restore) claim() error {
 		}
 		isVisible := func(name string) bool { return !strings.HasPrefix(name, ".") }
 		if slices.ContainsFunc(names, isVisible) && !slices.Contains(names, RestoringFile) {
-			return fmt.Errorf("log directory %s is not empty: a restore does not touch what a node has", dir.Path())
+			return fmt.Errorf("log directory %s is not empty, and a restore never overwrites a "+
+				"node's data", dir.Path())
 		}
 	}
 	for _, dir := range r.o.LogDirs {
@@ -294,7 +296,7 @@ func (r *restore) copyLog(dir seam.Dir, topic string, p *Partition) error {
 
 // copyFile copies a file that has to be as the manifest says.
 func (r *restore) copyFile(to seam.Dir, name string, want File) error {
-	changed := fmt.Errorf("%s is not as the backup has left it: it is damaged, or a node has run with it",
+	changed := fmt.Errorf("%s has changed since the backup: it is corrupt, or a node has run on it",
 		path.Join(r.o.Dir.Path(), name))
 	left := want.Size
 	got, err := scan(r.o.Dir, name, func(p []byte) error {

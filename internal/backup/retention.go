@@ -153,7 +153,7 @@ func (n *nodeConfig) unknownRetentionWarnings(m *Manifest) (warnings []string) {
 	hasState := slices.ContainsFunc(m.Topics, func(t Topic) bool { return config.IsInternal(t.Name) })
 	if m.Settings == nil && hasState {
 		warnings = append(warnings, "the backup lacks the source's "+strings.Join(settingKeys(), ", ")+
-			": give every broker the source's values before you start one")
+			": set the source's values on every broker before you start one")
 	}
 	return warnings
 }

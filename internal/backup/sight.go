@@ -17,7 +17,7 @@ import (
 func (b *backup) checkSight() (size int64, err error) {
 	for tries := 1; ; tries++ {
 		var found map[string]int64
-		err := b.cluster.persist("asking for the sizes of logs", func() (err error) {
+		err := b.cluster.persist("describing the log directories", func() (err error) {
 			found, err = b.cluster.sizes()
 			return err
 		})
@@ -35,8 +35,8 @@ func (b *backup) checkSight() (size int64, err error) {
 			return size, nil
 		}
 		if tries > 10 { // before that, they may have been created or deleted just now
-			return 0, fmt.Errorf("the cluster has topics that this client may not see: %s. It needs "+
-				"Describe, DescribeConfigs and Read on all topics", strings.Join(unseen, ", "))
+			return 0, fmt.Errorf("the cluster has topics that this client is not authorized to "+
+				"see: %s. It needs Describe, DescribeConfigs and Read on all topics", strings.Join(unseen, ", "))
 		}
 		if err := b.o.Host.Sleep(retryAfter); err != nil {
 			return 0, err

@@ -42,14 +42,15 @@ func last(e *event.Event) any { return e.Offset + e.Len - 1 }
 
 // eventLines has every kind of event. Lines from INFO on say what to do, if anything has to be done.
 var eventLines = [event.NumKinds]eventLine{
-	event.NodeStarting: says(loggerServer, levelDebug, "the node starts"),
-	event.NodeReady:    says(loggerServer, levelDebug, "all listeners serve"),
-	event.NodeStopping: says(loggerServer, levelInfo, "shutting down: other brokers take over what this one leads"),
+	event.NodeStarting: says(loggerServer, levelDebug, "starting the node"),
+	event.NodeReady:    says(loggerServer, levelDebug, "all listeners accept requests"),
+	event.NodeStopping: says(loggerServer, levelInfo, "starting controlled shutdown: moving "+
+		"this broker's leaderships to other brokers"),
 	event.NodeStopped:  says(loggerServer, levelInfo, "the shutdown is complete"),
 	event.LogDirFailed: {logger: loggerLog, level: levelFatal, text: logDirFailed},
 	event.LogDirOffline: {logger: loggerLog, level: levelError, text: func(n *node, e *event.Event) string {
-		return fmt.Sprintf("a log directory is offline, and what is in it: %s. The node goes on with its "+
-			"others; restart it when the disk is well", n.withContainerHint(e.Note))
+		return fmt.Sprintf("a log directory and its partitions are offline: %s. The node keeps "+
+			"running with its other directories; restart it when the disk is repaired", n.withContainerHint(e.Note))
 	}},
 	event.BadRequest:      says(loggerNetwork, levelWarn, "%s", note),
 	event.AccessDenied:    says(loggerAuthorizer, levelInfo, "%s", note),
@@ -57,50 +58,55 @@ var eventLines = [event.NumKinds]eventLine{
 	event.ConnectionLost:  {logger: loggerNetwork, level: levelWarn, text: connectionLost, repeats: true},
 
 	event.Appended: says(loggerLog, levelTrace,
-		"%s: offsets %d to %d were appended in epoch %d", partition, offset, last, epoch),
-	event.Written: says(loggerLog, levelTrace, "%s is written up to offset %d", partition, offset),
+		"%s: appended offsets %d to %d in epoch %d", partition, offset, last, epoch),
+	event.Written: says(loggerLog, levelTrace, "%s: wrote up to offset %d", partition, offset),
 	event.Truncated: says(loggerLog, levelInfo,
-		"%s now ends at offset %d: its leader has no records behind that, or others", partition, offset),
+		"truncated %s to offset %d: the log diverged from the leader's", partition, offset),
 	event.Recovered: {logger: loggerLog, level: levelWarn, text: recovered,
 		levelOf: func(_ *node, e *event.Event) level { return levelIf(e.Len == 0, levelDebug, levelWarn) }},
-	event.LogStartMoved: says(loggerLog, levelDebug, "%s now begins at offset %d", partition, offset),
-	event.SegmentRolled: says(loggerLog, levelDebug, "%s has a new segment from offset %d on", partition, offset),
+	event.LogStartMoved: says(loggerLog, levelDebug, "%s: moved the log start offset to %d", partition, offset),
+	event.SegmentRolled: says(loggerLog, levelDebug, "%s: rolled a new segment at offset %d", partition, offset),
 	event.CleaningBegan: says(loggerCleaner, levelDebug,
-		"%s is being compacted: offsets %d to %d were not before", partition, offset, last),
+		"compacting %s: offsets %d to %d are dirty", partition, offset, last),
 	event.BatchRetained: says(loggerCleaner, levelTrace,
-		"%s keeps records of offsets %d to %d", partition, offset, last),
+		"%s: compaction retained records of offsets %d to %d", partition, offset, last),
 	event.SegmentsReplaced: says(loggerCleaner, levelDebug,
-		"%s is compacted from offset %d to %d", partition, offset, last),
+		"compacted %s from offset %d to %d", partition, offset, last),
 
-	event.HighWatermark: says(loggerStateChange, levelTrace, "%s is committed up to offset %d", partition, offset),
+	event.HighWatermark: says(loggerStateChange, levelTrace, "%s: moved the high watermark to %d", partition, offset),
 	event.BecameLeader: says(loggerStateChange, levelDebug,
-		"this broker leads %s in epoch %d, which begins at offset %d", partition, epoch, offset),
+		"became leader of %s in epoch %d, which starts at offset %d", partition, epoch, offset),
 	event.BecameFollower: says(loggerStateChange, levelDebug,
-		"this broker follows broker %d in %s, in epoch %d", peer, partition, epoch),
+		"became follower of broker %d for %s in epoch %d", peer, partition, epoch),
 	event.Diverged: says(loggerStateChange, levelDebug,
-		"%s differs from the log of its leader, broker %d, where epoch %d ends at offset %d",
+		"%s diverged from the log of its leader, broker %d, where epoch %d ends at offset %d",
 		partition, peer, epoch, offset),
 	event.IsrProposed: says(loggerStateChange, levelDebug,
-		"%s: this broker proposes the in-sync replicas %s", partition, note),
-	event.IsrCommitted: says(loggerStateChange, levelInfo, "%s now has the in-sync replicas %s", partition, note),
+		"%s: proposed the ISR %s", partition, note),
+	event.IsrCommitted: says(loggerStateChange, levelInfo, "%s: the ISR changed to %s", partition, note),
 	event.IsrRejected: says(loggerStateChange, levelDebug,
-		"%s: the controller refused the proposed in-sync replicas: %s", partition, note),
+		"%s: the controller rejected the proposed ISR: %s", partition, note),
 	event.ReplicaThrottled: says(loggerStateChange, levelDebug,
-		"%s: the %s holds back broker %d, which is at offset %d, to keep the rate of throttled replication", partition, note, peer, offset),
-	event.ReplicaRemoved: says(loggerStateChange, levelDebug, "%s is not on this broker any more", partition),
+		"%s: the %s throttled the replication to broker %d, which is at offset %d", partition, note, peer, offset),
+	event.ReplicaRemoved: says(loggerStateChange, levelDebug, "removed the replica of %s from "+
+		"this broker", partition),
 
 	event.RaftBecame: says(loggerRaft, levelDebug,
 		"this node is %s in epoch %d of the quorum, whose leader is %d", note, epoch, peer),
-	event.RaftVoted:         says(loggerRaft, levelDebug, "this controller votes for %d in epoch %d", peer, epoch),
-	event.RaftHighWatermark: says(loggerRaft, levelTrace, "the metadata is committed up to offset %d", offset),
-	event.RaftTruncated:     says(loggerRaft, levelDebug, "the metadata log was cut back to offset %d", offset),
-	event.SnapshotWritten:   says(loggerRaft, levelDebug, "a snapshot has the metadata up to offset %d", offset),
-	event.SnapshotLoaded:    says(loggerRaft, levelDebug, "a snapshot brought the metadata up to offset %d", offset),
+	event.RaftVoted: says(loggerRaft, levelDebug, "voted for %d in epoch %d", peer, epoch),
+	event.RaftHighWatermark: says(loggerRaft, levelTrace, "committed the metadata log up to "+
+		"offset %d", offset),
+	event.RaftTruncated: says(loggerRaft, levelDebug, "truncated the metadata log to "+
+		"offset %d", offset),
+	event.SnapshotWritten: says(loggerRaft, levelDebug, "wrote a metadata snapshot at offset %d", offset),
+	event.SnapshotLoaded: says(loggerRaft, levelDebug, "loaded a metadata snapshot at "+
+		"offset %d", offset),
 	event.RaftVoters: {logger: loggerRaft, level: levelInfo, text: func(_ *node, e *event.Event) string {
 		if e.Note == "" {
-			return "this node does not know yet which controllers vote: it asks those in controller.quorum.bootstrap.servers"
+			return "this node does not know the voters yet: it queries " +
+				"controller.quorum.bootstrap.servers"
 		}
-		return "the controllers that vote are " + e.Note
+		return "the voters are " + e.Note
 	}},
 	event.RaftProbation: {logger: loggerRaft, level: levelWarn, text: probation,
 		levelOf: func(_ *node, e *event.Event) level { return levelIf(e.Note == "behind", levelWarn, levelInfo) }},
@@ -110,14 +116,15 @@ var eventLines = [event.NumKinds]eventLine{
 			"records are dropped. This node's metadata log was copied to %s; delete the copy when "+
 			"the cluster is healthy", offset, length, note),
 
-	event.MetadataApplied:  says(loggerServer, levelTrace, "the node knows the metadata up to offset %d", offset),
-	event.ControllerActive: says(loggerController, levelInfo, "this controller is the active one, in epoch %d", epoch),
+	event.MetadataApplied: says(loggerServer, levelTrace, "applied the metadata up to offset %d", offset),
+	event.ControllerActive: says(loggerController, levelInfo, "became the active controller in "+
+		"epoch %d", epoch),
 	event.ControllerResigned: says(loggerController, levelInfo,
-		"this controller, active since epoch %d, is not the active one any more", epoch),
-	event.BrokerRegistered: says(loggerController, levelInfo, "broker %d has registered", peer),
+		"resigned as the active controller of epoch %d", epoch),
+	event.BrokerRegistered: says(loggerController, levelInfo, "registered broker %d", peer),
 	event.BrokerFenced: {logger: loggerController, text: brokerFenced,
 		levelOf: func(n *node, e *event.Event) level { return levelIf(n.hasSaidGoodbye(e.Peer), levelInfo, levelWarn) }},
-	event.BrokerUnfenced: says(loggerController, levelInfo, "broker %d serves clients", peer),
+	event.BrokerUnfenced: says(loggerController, levelInfo, "unfenced broker %d: it serves clients", peer),
 	event.PartitionChanged: says(loggerController, levelDebug,
 		"%s has leader %d in epoch %d: %s", partition, peer, epoch, note),
 	event.UncleanElection:   {logger: loggerController, text: uncleanElection, levelOf: uncleanElectionLevel},
@@ -126,9 +133,9 @@ var eventLines = [event.NumKinds]eventLine{
 	event.CommittedSetAside: {logger: loggerLog, level: levelWarn, text: committedSetAside},
 
 	event.CoordinatorLoaded: says(loggerCoordinator, levelDebug,
-		"this broker coordinates those whose state is in %s", partition),
+		"loaded the coordinator of %s", partition),
 	event.CoordinatorUnloaded: says(loggerCoordinator, levelDebug,
-		"this broker no longer coordinates those whose state is in %s", partition),
+		"unloaded the coordinator of %s", partition),
 
 	event.MemberJoined: says(loggerCoordinator, levelDebug, "member %s joined %s", memberOf, groupOf),
 	event.MemberLeft:   {logger: loggerCoordinator, level: levelDebug, text: memberLeft},
@@ -163,35 +170,39 @@ var eventLines = [event.NumKinds]eventLine{
 		}},
 
 	event.DiskFull: {logger: loggerLog, level: levelError, text: func(n *node, e *event.Event) string {
-		return fmt.Sprintf("no space left for log directory %s: nothing new is written until there is some (%s)",
+		return fmt.Sprintf("no space left in log directory %s: writes are rejected until space "+
+			"is freed (%s)",
 			n.data, e.Note)
 	}},
 	event.DiskHasRoom: {logger: loggerLog, level: levelInfo, text: func(n *node, _ *event.Event) string {
 		return fmt.Sprintf("log directory %s has space again", n.data)
 	}},
-	event.LogsOpening: says(loggerLog, levelInfo, "%d of %d logs are open in %s", offset, length, note),
+	event.LogsOpening: says(loggerLog, levelInfo, "loaded %d of %d logs in %s", offset, length, note),
 	event.LogSetAside: {logger: loggerLog, level: levelWarn, text: logSetAside},
 	event.LogTakenBack: says(loggerLog, levelInfo,
-		"the cluster's metadata knows partition %s again: its records are taken back from %s", partition, note),
+		"partition %s is in the cluster's metadata again: restored its records from %s", partition, note),
 	event.LogAdopted: says(loggerLog, levelInfo,
-		"partition %s has no partition.metadata: its %d offsets are taken for those of the topic that has its name",
+		"partition %s has no partition.metadata: its %d offsets are assigned to the topic of "+
+			"the same name",
 		partition, offset),
 	event.StraysFound: says(loggerLog, levelInfo,
-		"%s has records of %d partitions that were set aside before, as the cluster's metadata does not know them: "+
-			"see its directories *-stray", note, length),
+		"%s has records of %d stray partitions, which are not in the cluster's metadata and "+
+			"were set aside earlier: see its directories *-stray", note, length),
 	event.RecordsSetAside: says(loggerLog, levelError,
-		"%s was cut at offset %d, and %d records were taken out of it: %s. "+
-			"Remove that folder when nobody needs them any more", partition, offset, length, note),
+		"truncated %s to offset %d, and moved %d records out of the log: %s. Remove that "+
+			"directory when the records are no longer needed", partition, offset, length, note),
 	event.Uncleanable: says(loggerCleaner, levelError,
-		"%s cannot be compacted from offset %d on: %s. It keeps all its records; the next start tries again",
+		"cannot compact %s from offset %d: %s. The log keeps all its records; the cleaner "+
+			"retries after the next restart",
 		partition, offset, note),
 
 	event.DeadLettersLost: says(loggerServer, levelError,
-		"a share group gave up %d offsets of %s from %d on, and they have no dead letter: %s",
+		"a share group archived %d offsets of %s from offset %d without a dead letter: %s",
 		length, partition, offset, note),
 	event.FeaturesUnserved: says(loggerServer, levelWarn,
-		"the cluster runs features that this broker does not serve: %s. Their clients get UNSUPPORTED_VERSION, "+
-			"all others are served; kafka-features downgrade --feature NAME=0 turns one off", note),
+		"the cluster has enabled features that this broker does not support: %s. Their clients "+
+			"get UNSUPPORTED_VERSION, all others are served; kafka-features downgrade "+
+			"--feature NAME=0 disables one", note),
 	event.ConnectionsLimited: says(loggerNetwork, levelWarn, "%s", note),
 	event.Certificate:        says(loggerServer, levelWarn, "%s", note),
 }
@@ -207,7 +218,8 @@ func logDirFailed(n *node, e *event.Event) string {
 	if p := e.Partition.String(); p != "" {
 		why = p + ": " + why
 	}
-	return fmt.Sprintf("log directory %s failed: %s. The node stops; start it again when the disk is well", n.data, n.withContainerHint(why))
+	return fmt.Sprintf("log directory %s failed: %s. The node stops; restart it when the disk "+
+		"is repaired", n.data, n.withContainerHint(why))
 }
 
 // hasDiverged reports whether the node stops to protect its metadata, with a healthy disk.
@@ -229,7 +241,7 @@ func connectionLost(_ *node, e *event.Event) string {
 	for _, detail := range []string{": dial ", ": read ", ": write ", ": EOF"} {
 		text, _, _ = strings.Cut(text, detail)
 	}
-	return strings.TrimSuffix(text, ".") + ". This node tries again"
+	return strings.TrimSuffix(text, ".") + ". Retrying"
 }
 
 // hasSaidGoodbye reports whether a broker is known to be in a controlled shutdown. One that leads nothing may go before that is in the
@@ -243,51 +255,57 @@ func (n *node) hasSaidGoodbye(broker int32) bool {
 
 func brokerFenced(n *node, e *event.Event) string {
 	if n.hasSaidGoodbye(e.Peer) {
-		return fmt.Sprintf("broker %d shuts down, as it was told to", e.Peer)
+		return fmt.Sprintf("broker %d began a controlled shutdown", e.Peer)
 	}
-	return fmt.Sprintf("broker %d is fenced and leads no partition now: it shuts down, or was silent for "+
-		"broker.session.timeout.ms. If it does not come back, its own log says why", e.Peer)
+	return fmt.Sprintf("fenced broker %d, which now leads no partition: it is shutting down, "+
+		"or sent no heartbeat within broker.session.timeout.ms. If it does not return, see "+
+		"its own log", e.Peer)
 }
 
 func uncleanElection(_ *node, e *event.Event) string {
 	if e.Note == mostCompleteLog {
-		return fmt.Sprintf("%s is led by broker %d, which has the most complete log", e.Partition, e.Peer)
+		return fmt.Sprintf("%s: elected broker %d, which has the most complete log", e.Partition, e.Peer)
 	}
 	if e.Note != "" { // the last known leader
-		return fmt.Sprintf("%s is led by broker %d, as before all its in-sync replicas went down: "+
-			"if it crashed, unsynced records may be lost; if its disk was replaced, all of them are", e.Partition, e.Peer)
+		return fmt.Sprintf("%s: elected broker %d, the last known leader before all in-sync "+
+			"replicas went down: if it crashed, records that were not fsynced may be lost; if "+
+			"its disk was replaced, all records are", e.Partition, e.Peer)
 	}
-	return fmt.Sprintf("%s is led by broker %d, which was not in sync: acknowledged records may be lost. "+
-		"An operator requested this unclean election, or unclean.leader.election.enable allows it", e.Partition, e.Peer)
+	return fmt.Sprintf("%s: unclean leader election of broker %d, which was not in the ISR: "+
+		"acknowledged records may be lost. An operator requested the election, or "+
+		"unclean.leader.election.enable allows it", e.Partition, e.Peer)
 }
 
 func recovered(_ *node, e *event.Event) string {
 	if e.Len == 0 {
-		return fmt.Sprintf("%s is open and ends at offset %d", e.Partition, e.Offset)
+		return fmt.Sprintf("loaded %s with log end offset %d", e.Partition, e.Offset)
 	}
-	return fmt.Sprintf("%s was not closed in order: %d bytes were cut off its end, which is offset %d now. "+
-		"What its other replicas have of that comes back from them", e.Partition, e.Len, e.Offset)
+	return fmt.Sprintf("recovered %s after an unclean shutdown: truncated %d bytes, and the "+
+		"log end offset is now %d. The broker fetches those records again if other "+
+		"replicas have them", e.Partition, e.Len, e.Offset)
 }
 
 // probation says what a controller without quorum-state waits for, and that it waits no more.
 func probation(n *node, e *event.Event) string {
 	switch e.Note {
 	case "ended":
-		return "the other voters have told what this controller needs to know: it votes from here on"
+		return "the other voters have reported their logs: this controller votes from now on"
 	case "behind":
-		return fmt.Sprintf("%s has the cluster's metadata up to offset %d only, and had more that was committed: "+
-			"the files were damaged or lost. This controller gets the rest from the others, and does not vote before",
+		return fmt.Sprintf("%s has the cluster's metadata only up to offset %d, and had more "+
+			"that was committed: the files are corrupt or lost. This controller fetches the "+
+			"rest from the other voters, and does not vote until then",
 			n.cfg.LogDir, e.Offset)
 	}
-	return fmt.Sprintf("%s has no quorum-state: either the cluster is new, or the volume with this controller's vote "+
-		"and its metadata log is not mounted or lost. It does not vote until the other voters have told it which; "+
-		"all of them must be up for that once", n.cfg.LogDir)
+	return fmt.Sprintf("%s has no quorum-state: either the cluster is new, or the volume with "+
+		"this controller's vote and its metadata log is not mounted or lost. It does not "+
+		"vote until the other voters have reported their logs; all of them must be up once "+
+		"for that", n.cfg.LogDir)
 }
 
 func logSetAside(_ *node, e *event.Event) string {
-	return fmt.Sprintf("the cluster's metadata does not know partition %s, of which there are records up to offset %d "+
-		"(%s): they are set aside in %s, and taken back if the metadata knows the partition again; "+
-		"remove the directory if nobody needs them", e.Partition, e.Offset, size(e.Len), e.Note)
+	return fmt.Sprintf("partition %s is not in the cluster's metadata, but has records up to "+
+		"offset %d (%s): they are set aside in %s, and restored if the partition returns "+
+		"to the metadata; remove the directory if they are not needed", e.Partition, e.Offset, size(e.Len), e.Note)
 }
 
 // size is a number of bytes for people.

@@ -110,7 +110,8 @@ func (e *eventLog) isNews(text string, now int64) bool {
 // tellMissed says how many lines were left out, and how to see them.
 func (e *eventLog) tellMissed(kind event.Kind) {
 	t, logger := &e.tally[kind], eventLines[kind].logger
-	text := fmt.Sprintf("%d more events were like that (%s). To see each, set the log level of %s to DEBUG", t.missed, kind, logger)
+	text := fmt.Sprintf("suppressed %d similar events (%s). To log each one, set the log level "+
+		"of %s to DEBUG", t.missed, kind, logger)
 	t.missed = 0
 	e.say(&event.Event{Kind: kind}, levelInfo, text)
 }

@@ -67,7 +67,8 @@ func (s *openFiles) report(log *Logger) func(problem string) {
 		defer mu.Unlock()
 		if now := time.Now(); now.Sub(last) > repeatAfter {
 			last = now
-			log.printf(levelWarn, "open files are short: %s. The limit of the process is %d (ulimit -n; LimitNOFILE of systemd)", problem, s.limit)
+			log.printf(levelWarn, "too many open files: %s. The limit of the process is %d "+
+				"(ulimit -n; LimitNOFILE of systemd)", problem, s.limit)
 		}
 	}
 }

@@ -45,7 +45,7 @@ var reasonTexts = map[event.Reason]string{
 	event.ReasonAway:           "static MEMBER keeps its assignment until its session times out",
 	event.ReasonGroupFull:      "the group has more members than group.max.size",
 	event.ReasonWriteFailed:    "the assignment could not be written to __consumer_offsets",
-	event.ReasonMigration:      "the last member of the consumer protocol is gone",
+	event.ReasonMigration:      "the last member of the consumer protocol left the group",
 
 	event.ReasonRequested:          "a client requested it",
 	event.ReasonRetention:          "it is empty and has no offsets within offsets.retention.minutes",

@@ -124,7 +124,7 @@ func (l *Logger) writeLine(w io.Writer, x *entry) {
 	x.Message = safetext.HideURLSecrets(x.Message)
 	io.WriteString(w, l.format(x))
 	if n := l.dropped.Swap(0); n > 0 {
-		text := fmt.Sprintf("%d lines were dropped here: they came faster than they could be written", n)
+		text := fmt.Sprintf("dropped %d log lines: they were logged faster than they could be written", n)
 		io.WriteString(w, l.format(&entry{Time: x.Time, Level: levelWarn, Logger: loggerServer, Message: text}))
 	}
 }

@@ -88,7 +88,7 @@ func TestEveryEventIsToldInWords(t *testing.T) {
 		}
 	}
 	cut := &event.Event{Kind: event.Recovered, Partition: event.Partition{Topic: "c"}, Offset: 7, Len: 768307}
-	if text := eventLines[event.Recovered].text(n, cut); !strings.Contains(text, "768307 bytes were cut off its end") {
+	if text := eventLines[event.Recovered].text(n, cut); !strings.Contains(text, "truncated 768307 bytes") {
 		t.Error(text)
 	}
 }
@@ -104,7 +104,7 @@ func TestNoEventFloodsTheLog(t *testing.T) {
 	n.log.Flush()
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 	// The second may have changed meanwhile.
-	if len(lines) < linesPerSecond+1 || len(lines) > 3*linesPerSecond || !strings.Contains(lines[len(lines)-1], "more events were like that (isr-committed)") {
+	if len(lines) < linesPerSecond+1 || len(lines) > 3*linesPerSecond || !strings.Contains(lines[len(lines)-1], "similar events (isr-committed)") {
 		t.Errorf("%d lines, the last one %s", len(lines), lines[len(lines)-1])
 	}
 }

@@ -31,7 +31,7 @@ func (l level) MarshalText() ([]byte, error) { return []byte(l.String()), nil }
 func (l *level) UnmarshalText(text []byte) error {
 	at := slices.Index(env.LogLevels, string(text))
 	if at < 0 {
-		return fmt.Errorf("a level is one of %s", strings.Join(env.LogLevels, ", "))
+		return fmt.Errorf("a log level must be one of %s", strings.Join(env.LogLevels, ", "))
 	}
 	*l = level(at)
 	return nil
@@ -121,7 +121,7 @@ func (l *logLevels) SetLevel(name, to string) {
 		l.set[name] = level(slices.Index(env.LogLevels, to))
 	}
 	l.settle()
-	l.told(fmt.Sprintf("the log level of %s is %s from here on, until the node stops", name, l.Level(name)))
+	l.told(fmt.Sprintf("set the log level of %s to %s, until the node stops", name, l.Level(name)))
 }
 
 // parseLevels reads what --log-level says: LEVEL is for all loggers, LOGGER=LEVEL for one.
@@ -133,7 +133,7 @@ func parseLevels(all []string) (map[string]level, error) {
 			name, value = loggerRoot, text
 		}
 		if !slices.Contains(loggerNames, name) {
-			return nil, fmt.Errorf("--log-level %s: there is no logger %s, only %s", text, name, strings.Join(loggerNames, ", "))
+			return nil, fmt.Errorf("--log-level %s: unknown logger %s; the loggers are %s", text, name, strings.Join(loggerNames, ", "))
 		}
 		var at level
 		if err := at.UnmarshalText([]byte(strings.ToUpper(value))); err != nil {

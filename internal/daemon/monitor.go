@@ -39,8 +39,8 @@ func newMonitor(n *node, address string) *monitor {
 	}
 	l, err := net.Listen("tcp", address)
 	if err != nil {
-		n.logf(levelWarn, "no metrics and no health over HTTP: %v. "+
-			"Set http.listeners to a free HOST:PORT", err)
+		n.logf(levelWarn, "cannot serve metrics and health checks over HTTP: %v. Set "+
+			"http.listeners to a free HOST:PORT", err)
 		return m
 	}
 	m.port = newHTTPPort(l, httpConnections(OpenFileLimit()), m.handler())
@@ -111,7 +111,7 @@ func answerHealth(reasons func() []string) http.HandlerFunc {
 // kills healthy nodes.
 func (m *monitor) stuck() []string {
 	if silent := time.Since(m.began) - time.Duration(m.turned.Load()); silent > turnWithin {
-		return []string{fmt.Sprintf("the node has done nothing for %s", silent.Round(time.Second))}
+		return []string{fmt.Sprintf("the event loop has been stalled for %s", silent.Round(time.Second))}
 	}
 	return nil
 }

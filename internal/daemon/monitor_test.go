@@ -12,7 +12,7 @@ func TestStuckLoopIsSeen(t *testing.T) {
 		t.Errorf("it turned just now: %v", against)
 	}
 	m.turned.Store(int64(40 * time.Second))
-	if against := m.stuck(); len(against) != 1 || against[0] != "the node has done nothing for 20s" {
+	if against := m.stuck(); len(against) != 1 || against[0] != "the event loop has been stalled for 20s" {
 		t.Errorf("it last turned 20 s ago: %v", against)
 	}
 }

@@ -15,7 +15,7 @@ const ReloadSignal = syscall.SIGUSR2
 func reloadAll(nodes []*node, again func() ([]*config.Config, error), log *Logger) {
 	configs, err := again()
 	if err != nil || len(configs) != len(nodes) {
-		log.printf(levelError, "the configuration stays as it is: %v", err)
+		log.printf(levelError, "reload failed, the configuration is unchanged: %v", err)
 		return
 	}
 	for i, n := range nodes {
@@ -32,6 +32,6 @@ func (n *node) reload(newer *config.Config) {
 		n.logf(levelInfo, "reloaded: nothing has changed")
 	}
 	if len(waiting) > 0 {
-		n.logf(levelWarn, "reloaded: what has changed of %s waits for a restart", strings.Join(waiting, ", "))
+		n.logf(levelWarn, "reloaded: the changes to %s take effect after a restart", strings.Join(waiting, ", "))
 	}
 }

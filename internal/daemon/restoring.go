@@ -26,4 +26,5 @@ func IsUnfinishedRestore(logDir string) bool {
 	return err == nil
 }
 
-var ErrUnfinished = errors.New("lockstepd restore has not finished there: run it again, or remove what is in it")
+var ErrUnfinished = errors.New("lockstepd restore has not finished there: run it again, or " +
+	"empty the directory")

@@ -203,18 +203,18 @@ func (c *cone) weighKind(e *trace.Entry, passed map[int32]bool) (int, string) {
 	case "fault":
 		return 75, "a fault"
 	case "killed", "lost-power":
-		return 76, "the process ended"
+		return 76, "the process exited"
 	case "unclean-election":
 		return 80, "an election"
 	case "log-dir-failed", "wiped":
 		return 72, "the disk failed"
 	case trace.Arrived:
 		if c.carried[e.Seq] {
-			return 60, "brought the record"
+			return 60, "delivered the record"
 		}
 		return 0, ""
 	case "broker-fenced", "controller-active":
-		return 40, "decides who leads"
+		return 40, "determines the leader"
 	}
 	if c.isOurs(e) {
 		return c.weighOurs(e, passed)
@@ -227,7 +227,7 @@ func (c *cone) weighOurs(e *trace.Entry, passed map[int32]bool) (int, string) {
 	switch e.Kind {
 	case "truncated", "raft-truncated":
 		if c.offset >= 0 && e.Offset <= c.offset {
-			return 95, "took the record away"
+			return 95, "removed the record"
 		}
 		return 70, "a truncation"
 	case "appended":
@@ -237,16 +237,16 @@ func (c *cone) weighOurs(e *trace.Entry, passed map[int32]bool) (int, string) {
 	case "high-watermark", "raft-high-watermark":
 		if c.offset >= 0 && e.Offset > c.offset && !passed[e.Node] {
 			passed[e.Node] = true
-			return 78, "committed the record, as this node knows it"
+			return 78, "committed the record, in this node's view"
 		}
 	case "became-leader", "raft-became":
 		return 82, "an election"
 	case "became-follower", "diverged", "raft-voted", "replica-removed":
-		return 62, "what the election led to"
+		return 62, "a result of the election"
 	case "partition-changed":
 		return 74, "the controller's decision"
 	case "recovered":
-		return 66, "what a restart found"
+		return 66, "the state after a restart"
 	case "isr-committed", "isr-rejected":
 		return 48, "who counts"
 	}

@@ -49,7 +49,7 @@ func Credentials(ctx context.Context, client *kgo.Client, opts []kgo.Opt) func()
 func readCredentials(ctx context.Context, client *kgo.Client, opts []kgo.Opt) (records []metadata.Record, err error) {
 	q, address, err := findController(ctx, client)
 	if err != nil {
-		return nil, fmt.Errorf("asking which controller leads: %w", err)
+		return nil, fmt.Errorf("finding the active controller: %w", err)
 	}
 	controller, err := kgo.NewClient(append(slices.Clone(opts), kgo.SeedBrokers(address), kgo.RequestRetries(1))...)
 	if err != nil {
@@ -59,7 +59,8 @@ func readCredentials(ctx context.Context, client *kgo.Client, opts []kgo.Opt) (r
 	r := &metadataReader{leader: controller.SeedBrokers()[0], epoch: q.LeaderEpoch, loader: metadata.NewLoader(&env.Env{Event: event.Discard})}
 	r.loader.OnFailure(func(err error) { r.failure = err })
 	if err := r.read(ctx, q.HighWatermark); err != nil {
-		return nil, fmt.Errorf("reading the metadata from the controller on %s, as only brokers and super users may, who log in as --controller-config says: %w", address, err)
+		return nil, fmt.Errorf("fetching the metadata from the controller on %s, which only "+
+			"brokers and super users may do (--controller-config has the credentials): %w", address, err)
 	}
 	for _, m := range r.loader.Image().Records() {
 		if m.Key() == metadata.KeyUserScramCredential || m.Key() == metadata.KeyDelegationToken {
@@ -83,7 +84,7 @@ func findController(ctx context.Context, client *kgo.Client) (*kmsg.DescribeQuor
 		return nil, "", err
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, "", errors.New("there is no answer about the metadata log")
+		return nil, "", errors.New("the response lacks the metadata log")
 	}
 	q := &resp.Topics[0].Partitions[0]
 	if err := kerr.ErrorForCode(q.ErrorCode); err != nil {
@@ -95,7 +96,7 @@ func findController(ctx context.Context, client *kgo.Client) (*kmsg.DescribeQuor
 			return q, net.JoinHostPort(l.Host, strconv.Itoa(int(l.Port))), nil
 		}
 	}
-	return nil, "", fmt.Errorf("controller %d does not say where it listens", q.LeaderID)
+	return nil, "", fmt.Errorf("controller %d does not report its endpoint", q.LeaderID)
 }
 
 // metadataReader reads the metadata log as an observer does that counts for nothing.
@@ -124,7 +125,7 @@ func (r *metadataReader) read(ctx context.Context, end int64) error {
 		if at := r.loader.Image().Offset(); at > r.next {
 			r.next, r.last = at, r.loader.Image().Epoch()
 		} else if r.failure == nil {
-			return errors.New("the controller sends nothing")
+			return errors.New("the controller returned no records")
 		}
 	}
 	return r.failure
@@ -146,7 +147,7 @@ func (r *metadataReader) fetch(ctx context.Context) (*kmsg.FetchResponseTopicPar
 		return nil, err
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, errors.New("there is no answer about the metadata log")
+		return nil, errors.New("the response lacks the metadata log")
 	}
 	p := &resp.Topics[0].Partitions[0]
 	return p, kerr.ErrorForCode(p.ErrorCode)
@@ -172,14 +173,14 @@ func (r *metadataReader) readSnapshot(ctx context.Context, end int64, epoch int3
 			return err
 		}
 		if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-			return errors.New("there is no answer about the snapshot")
+			return errors.New("the response lacks the snapshot")
 		}
 		p := &resp.Topics[0].Partitions[0]
 		if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
 			return err
 		}
 		if len(p.Bytes) == 0 {
-			return errors.New("the controller sends nothing of its snapshot")
+			return errors.New("the controller returned no bytes of its snapshot")
 		}
 		size, content = p.Size, append(content, p.Bytes...)
 	}
