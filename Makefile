@@ -34,16 +34,16 @@ reach: ## fail if 1,000 default seeds cover too little of the core, or miss a fe
 	$(GO) run ./internal/reach -go $(GO) $(REACH)
 
 .PHONY: modes
-modes: ## every mode of fuzz, and the tests of the packages with costly invariants, with those on
+modes: ## run every mode of fuzz, and the tests with the expensive invariants enabled
 	$(GO) test -tags invariants ./sim/cli -run EveryModeOfFuzz -mode-seeds 36
 	$(GO) test -tags invariants $$(grep -rl --include='*.go' 'invariant\.Costly' . | sed 's,/[^/]*$$,,' | sort -u)
 
 .PHONY: mutants
-mutants: ## build each real bug of the bank into the core and see that the simulator finds it
+mutants: ## build each bug of the mutant suite into the core and check that the simulator finds it
 	$(GO) run ./cmd/lockstep mutants --shrink
 
 .PHONY: experiments
-experiments: ## build into the core, for each experiment, the bug that must turn its result over
+experiments: ## for each experiment, build into the core the bug that must reverse its result
 	$(GO) run ./cmd/lockstep experiment mutants
 
 RECORD ?= $(or $(TMPDIR),/tmp)/lockstep-record
@@ -52,13 +52,13 @@ SEEDS ?= 1..100000
 HUNT ?= --shrink
 
 .PHONY: record record-campaign record-mutants
-record: record-campaign record-mutants ## both records in sim/testdata, of one build; takes hours, and resumes after an interruption
+record: record-campaign record-mutants ## record-campaign and record-mutants with one build; takes hours, and resumes after an interruption
 
 record-campaign: $(RECORD)/lockstep ## run SEEDS=1..100000 and write sim/testdata/campaign.json
 	$< fuzz --seeds $(SEEDS) --out $(RECORD)/campaign.ndjson --json >$(RECORD)/campaign.json
 	cp $(RECORD)/campaign.json sim/testdata/
 
-record-mutants: $(RECORD)/lockstep ## hunt all mutants with the flags in HUNT and write sim/testdata/bank.json
+record-mutants: $(RECORD)/lockstep ## test all mutants with the flags in HUNT and write sim/testdata/bank.json
 	$< mutants --default-seeds $(HUNT) --out $(RECORD)/bank.ndjson --json >$(RECORD)/bank.json || test $$? = 1 # missed mutants are on record, too
 	cp $(RECORD)/bank.json sim/testdata/
 
@@ -67,34 +67,34 @@ $(RECORD)/lockstep:
 	$(GO) build -buildvcs=true -o $@ ./cmd/lockstep
 
 .PHONY: interop
-interop: ## stock clients and tools of five languages against one real node, three, and three that are secured; what cannot be installed is skipped
+interop: ## stock clients and tools of five languages against one real node, three, and three with TLS and SASL; skips clients that cannot be installed
 	cd interop && $(GO) run .
 
 .PHONY: clients-test
-clients-test: ## the clients of lockstep serve in Python, Java and TypeScript; a language that is not there is skipped
+clients-test: ## the clients of lockstep serve in Python, Java and TypeScript; skips languages that are not installed
 	GO=$(GO) scripts/clients
 
 .PHONY: differential
-differential: ## the same requests to Apache Kafka and to lockstepd; needs Java and Maven
+differential: ## send the same requests to Apache Kafka and lockstepd, and compare the responses; needs Java and Maven
 	cd interop && $(GO) run . --differential new
 
 OUTAGES ?= 20
 
 .PHONY: scoreboard
-scoreboard: ## client libraries face the same OUTAGES=20, written down in docs/clients.md; it goes on where it was ended
+scoreboard: ## run client libraries through the same OUTAGES=20 and write docs/clients.md; resumes after an interruption
 	cd interop && $(GO) run . --scoreboard --outages $(OUTAGES) --doc ../docs/clients.md
 
 .PHONY: compatibility
-compatibility: ## both, written down in docs/COMPATIBILITY.md
+compatibility: ## run interop and differential and write docs/COMPATIBILITY.md
 	mkdir -p docs
 	cd interop && $(GO) run . --doc ../docs/COMPATIBILITY.md
 
 .PHONY: play
-play: ## a cluster in your browser, on loopback; needs Node.js
+play: ## the web UI: a cluster in your browser, on loopback; needs Node.js
 	cd page && $(GO) run ./build --quick --serve 127.0.0.1:0
 
 .PHONY: page
-page: ## the same as a folder for a web server, page/out, with one file in it that works offline
+page: ## build the web UI into page/out for a web server, with one file that also works offline
 	cd page && $(GO) run ./build
 
 .PHONY: screenshot
@@ -103,16 +103,16 @@ screenshot: ## regenerate the README's picture of the web UI, docs/images/web-ui
 	cd page && CHROMIUM=$$(../scripts/browser) node build/screenshot.js ../docs/images/web-ui.png
 
 .PHONY: page-test
-page-test: page ## type checker, linter, and the page in Chromium, which root on Debian need not install before
+page-test: page ## type-check, lint and test the web UI in Chromium, which is installed if you are root on Debian
 	cd page && npm run check && CHROMIUM=$$(../scripts/browser) npm test
 
 .PHONY: bench
-bench: ## benchmarks of the simulator, then of the daemon beside others: a table and bench/results.json
+bench: ## benchmarks of the simulator, then of the daemon compared with other brokers: a table and bench/results.json
 	$(GO) test -run '^$$' -bench 'Canonical|ShortSeeds' ./sim/run
 	cd bench && KAFKA_LIB=$${KAFKA_LIB:-$$(../scripts/kafka-jars)} $(GO) run .
 
 .PHONY: pgo
-pgo: ## profile the simulator for the compiler: the next builds of lockstep take longer, its campaigns a twentieth less
+pgo: ## profile the simulator for the compiler: the next builds of lockstep take longer, its campaigns run 5 % faster
 	$(GO) test -run '^$$' -bench 'Canonical$$|ShortSeeds' -benchtime 50x -cpuprofile cmd/lockstep/default.pgo -o /dev/null ./sim/run
 
 .PHONY: package
@@ -120,19 +120,19 @@ package: ## a static lockstepd and its Debian package, in dist/
 	GO=$(GO) packaging/package
 
 .PHONY: package-test
-package-test: package ## install the package in a Debian of its own, under systemd; needs root
+package-test: package ## install the package in a fresh Debian system, under systemd; needs root
 	packaging/debian/test-package
 
 .PHONY: cluster-test
-cluster-test: package ## do what docs/cluster.md says, on three Debians with systemd; needs root
+cluster-test: package ## follow docs/cluster.md on three Debian systems with systemd; needs root
 	packaging/debian/test-cluster
 
 .PHONY: kafka-backup-test
-kafka-backup-test: ## a backup of Apache Kafka is restored here, and served by Apache Kafka; its directories are rebuilt in the simulator; needs Java and Maven
+kafka-backup-test: ## back up Apache Kafka, restore it for Lockstep and for Kafka, and rebuild its directories in the simulator; needs Java and Maven
 	KAFKA_LIB=$$(scripts/kafka-jars) $(GO) test -count=1 -run ApacheKafka -v ./cmd/lockstepd
 
 .PHONY: image
-image: ## a container image, dist/lockstep-image.tar, that takes the place of apache/kafka; needs apt-get, but no container engine
+image: ## a container image, dist/lockstep-image.tar, that replaces apache/kafka; needs apt-get, but no container engine
 	GO=$(GO) packaging/image/build
 
 .PHONY: image-test
@@ -144,7 +144,7 @@ engine-test: image ## run the image in Podman, by compose and by testcontainers;
 	packaging/image/test-engine
 
 .PHONY: kubernetes-test
-kubernetes-test: image ## a Kubernetes API server takes the manifests, and their pods run; needs root, and micromamba or kube-apiserver
+kubernetes-test: image ## apply the manifests to a Kubernetes API server and run their pods; needs root, and micromamba or kube-apiserver
 	packaging/kubernetes/test
 
 .PHONY: alerts-test

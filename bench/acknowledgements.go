@@ -125,7 +125,7 @@ func (r *acknowledgementsReport) print(w io.Writer) {
 		}
 	}
 	if f := r.BesideKafka; f != nil {
-		fmt.Fprintf(w, "lockstepd beside kafka: median %.2f, 99.9 %% %.2f, worst %.2f times as long\n", f.Median, f.P999, f.Worst)
+		fmt.Fprintf(w, "lockstepd compared with kafka: median %.2f, 99.9 %% %.2f, worst %.2f times as long\n", f.Median, f.P999, f.Worst)
 	}
 }
 

@@ -54,13 +54,13 @@ func main() {
 	pflag.StringVar(&o.only, "rows", "", "only rows whose name contains this")
 	pflag.StringVar(&o.out, "json", "results.json", "where the results go")
 	pflag.Float64Var(&o.scale, "scale", 1, "how much of the usual volume to send")
-	pflag.StringVar(&o.before, "before", "", "another lockstepd to measure beside the one that is built")
+	pflag.StringVar(&o.before, "before", "", "another lockstepd to compare with the one that is built")
 	pflag.BoolVar(&o.tls, "tls", false, "measure lockstepd and Apache Kafka with TLS, too, and not the others")
 	pflag.BoolVar(&o.metrics, "metrics", false, "measure lockstepd while its metrics are read each second, and without metrics")
 	pflag.DurationVar(&o.timeout, "timeout", 2*time.Minute, "what a measurement may take")
 	a := &o.acknowledgements
 	pflag.BoolVar(&a.on, "acknowledgements", false, "measure how long acknowledgements take, in place of the rows")
-	pflag.DurationVar(&a.length, "for", 2*time.Minute, "how long a measurement of acknowledgements goes on")
+	pflag.DurationVar(&a.length, "for", 2*time.Minute, "duration of a measurement of acknowledgements")
 	pflag.Float64Var(&a.rate, "rate", 80, "MB/s that it sends")
 	pflag.IntVar(&a.partitions, "partitions", 1, "partitions that it sends to in turn")
 	pflag.StringToStringVar(&a.topic, "topic-config", nil, "configuration of its topic")
@@ -181,7 +181,7 @@ func (o *options) servers(dir string) ([]server, error) {
 	if lib := os.Getenv("KAFKA_LIB"); lib != "" {
 		servers = append(servers, server{name: "kafka", program: "kafka", binary: lib})
 	} else {
-		fmt.Fprintln(os.Stderr, "Apache Kafka takes no part: KAFKA_LIB names no folder of its jars")
+		fmt.Fprintln(os.Stderr, "skipping Apache Kafka: KAFKA_LIB is not the directory of its jars")
 	}
 	if o.tls {
 		for _, s := range slices.Clone(servers) {

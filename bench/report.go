@@ -12,7 +12,7 @@ import (
 // print writes a table of medians, a line per row and server, and then the bars.
 func (r *report) print(w io.Writer) {
 	table := tablewriter.NewWriter(w)
-	table.Header("row", "server", "MB/s", "requests/s", "CPU s/GB", "loop busy", "MB/s beside kafka", "beside kfake", "beside ceiling")
+	table.Header("row", "server", "MB/s", "requests/s", "CPU s/GB", "loop busy", "MB/s vs kafka", "vs kfake", "vs ceiling")
 	for _, row := range rows {
 		for _, s := range r.servers() {
 			if m, ok := medianOf(r.Results, row.Name, s); ok {

@@ -28,7 +28,7 @@ func clocks() *Experiment {
 		Cases: []Case{
 			{"is right", clock(sim.Kill, 0)},
 			{"is 50 minutes behind", clock(sim.ClockOffset, -50*60*1000)},
-			{"stands still", clock(sim.ClockFreeze, 0)},
+			{"stands still", clock(sim.ClockFreeze, 0)}, // wording: a released case name
 			{"is 50 minutes ahead", clock(sim.ClockOffset, 50*60*1000)},
 		},
 		Columns: []Column{

@@ -33,7 +33,7 @@ var labels = map[string]string{
 
 	// Cases.
 	cpd:                            "CP+D: CP with flush.messages=1",
-	"stands still":                 "is frozen",
+	"stands still":                 "is frozen", // wording: a released case name
 	"too few replicas are in sync": "not enough in-sync replicas",
 	"is shut down":                 "controlled shutdown",
 	"is killed":                    "kill -9",

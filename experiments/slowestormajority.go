@@ -27,7 +27,7 @@ func slowestOrMajority() *Experiment {
 			{"is as near as the other", with(func(*Plan) {})},
 			{"is up to 20 ms away", away(20 * time.Millisecond)},
 			{"is up to 100 ms away", away(100 * time.Millisecond)},
-			{"stands still", with(func(p *Plan) {
+			{"stands still", with(func(p *Plan) { // wording: a released case name
 				p.strike(sim.Pause, 2*time.Second, 25*time.Second, "n3")
 			})},
 		},
@@ -43,7 +43,7 @@ func slowestOrMajority() *Experiment {
 			{"A frozen follower blocks writes until it leaves the ISR, after " +
 				"replica.lag.time.max.ms (10 s) or the session timeout (9 s).",
 				func(t *Table) bool {
-					wait := t.At("stands still", "writes wait (s)")
+					wait := t.At("stands still", "writes wait (s)") // wording: a released case name
 					return wait > 6 && wait < 16
 				}},
 		},

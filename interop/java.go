@@ -207,7 +207,7 @@ func javaVerifiable(ctx context.Context, e *env) error {
 
 func javaCopier(ctx context.Context, e *env) error {
 	if e.login != nil {
-		return fmt.Errorf("%w: the tool cannot be told how to log in", errSkip)
+		return fmt.Errorf("%w: the tool has no option for authentication", errSkip)
 	}
 	from, err := e.topic(ctx, 1, nil)
 	if err != nil {
@@ -381,7 +381,7 @@ func javaDeleteRecords(ctx context.Context, e *env) error {
 // javaDumpLog has Kafka's own tool read every kind of file that lockstepd writes, while it runs.
 func javaDumpLog(ctx context.Context, e *env) error {
 	if e.cluster.dir == "" {
-		return fmt.Errorf("%w: the data directory is somebody else's", errSkip)
+		return fmt.Errorf("%w: the data directory belongs to an external cluster", errSkip)
 	}
 	topic, err := e.topic(ctx, 1, nil)
 	if err != nil {

@@ -53,7 +53,7 @@ func main() {
 	pflag.Uint64Var(&o.differ.Seed, "seed", 1, "of the random requests of --differential, or of the first outage of --scoreboard")
 	pflag.IntVar(&o.differ.Random, "random", 20, "random requests of each API and version in --differential")
 	pflag.DurationVar(&o.patience, "patience", 3*time.Minute, "what one case may take")
-	pflag.BoolVar(&o.secured, "secured", false, "only on the cluster that clients have to log in to")
+	pflag.BoolVar(&o.secured, "secured", false, "only on the cluster that requires authentication")
 	pflag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -257,7 +257,7 @@ func (o *options) runSuites(ctx context.Context, c *cluster, work string, report
 		e.binary = o.binary
 		e.other = func(ctx context.Context) (*cluster, error) {
 			if o.binary == "" {
-				return nil, fmt.Errorf("%w: the cluster is somebody else's, and there is no second one", errSkip)
+				return nil, fmt.Errorf("%w: the cluster is external, and there is no second one", errSkip)
 			}
 			return place{c.nodes, c.login != nil}.start(ctx, o.binary, work, o.settings)
 		}

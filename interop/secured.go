@@ -18,7 +18,7 @@ const (
 func (e *env) mayStart() error {
 	switch {
 	case e.binary == "":
-		return fmt.Errorf("%w: the cluster is somebody else's", errSkip)
+		return fmt.Errorf("%w: the cluster is external", errSkip)
 	case e.login != nil:
 		return fmt.Errorf("%w: it has a secured cluster of its own", errSkip)
 	}

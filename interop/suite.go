@@ -34,7 +34,7 @@ type env struct {
 	*cluster
 	dir    string // scratch, of this suite alone
 	cache  string // what is installed, kept between runs
-	binary string // lockstepd; empty where the cluster is somebody else's
+	binary string // lockstepd; empty where the cluster is external
 
 	simulator string // lockstep, where a suite runs on lockstep serve
 	other     func(ctx context.Context) (*cluster, error)

@@ -6,10 +6,10 @@
         cluster.kill("leader:orders/0")
         cluster.wait_for_leader("orders")
 
-Any client will do. A Cluster runs the program lockstep: $LOCKSTEP, or the one on the PATH. When the block
-ends in an exception, a file has all that the clients did, and "lockstep replay FILE" runs it again.
+Any Kafka client works. A Cluster runs the program lockstep: $LOCKSTEP, or the one on the PATH. If the
+block raises an exception, the run's recording is saved to a file for "lockstep replay FILE".
 
-Nodes are named n1, n2 and so on, or by what they do: "controller", "leader:orders/0". CLIENTS is the host
+Nodes are named n1, n2 and so on, or by their role: "controller", "leader:orders/0". CLIENTS is the host
 of all clients.
 """
 
@@ -30,7 +30,7 @@ CLIENTS = "clients"
 
 
 class Error(Exception):
-    """Something could not be done; the text says why."""
+    """An operation failed; the message gives the cause."""
 
 
 class Cluster:
@@ -58,7 +58,7 @@ class Cluster:
                 args, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
             )
         except OSError as why:
-            advice = "have lockstep on the PATH, or name it in $LOCKSTEP"
+            advice = "put lockstep on the PATH, or set $LOCKSTEP to its path"
             raise Error(f"cannot run {program}: {why.strerror}; {advice}") from None
         assert self._process.stdout and self._process.stderr
         line = self._process.stdout.readline()
@@ -85,7 +85,7 @@ class Cluster:
             print(f"see what happened in the cluster with: lockstep replay {file.name}", file=sys.stderr)
 
     def stop(self) -> str:
-        """Ends the cluster, unless it has ended, and returns its recording."""
+        """Stops the cluster, if it is running, and returns its recording."""
         if self._recording is None:
             try:
                 self._recording = str(self.ask("POST", "/stop"))
@@ -113,44 +113,44 @@ class Cluster:
             raise Error(f"the cluster at {self.control} has ended: {gone}") from None
 
     def strike(self, kind: str, target: str = "", peer: str = "", size: int = 0, lasts: str = "0s") -> str:
-        """Has any fault of "lockstep faults" begin, and returns the name of the host that it strikes."""
+        """Injects any fault of "lockstep faults", and returns the name of the affected host."""
         fault = {"kind": kind, "target": target, "peer": peer, "size": size, "for": lasts}
         return self.ask("POST", "/faults", fault)["target"]
 
     def kill(self, node: str) -> str:
-        """Ends a broker's process. What it had written survives, and heal starts it again."""
+        """Kills a broker's process. Its written data survives, and heal restarts it."""
         return self.strike("kill", node)
 
     def lose_power(self, node: str) -> str:
-        """Is kill of the whole machine: what was not synced is lost."""
+        """Cuts the machine's power: data that was not fsynced is lost."""
         return self.strike("power-loss", node, size=1)
 
     def freeze(self, node: str) -> str:
-        """Has a broker's process stand still until heal."""
+        """Pauses a broker's process until heal."""
         return self.strike("pause", node)
 
     def cut(self, a: str, b: str) -> None:
-        """Loses what two hosts send to each other, until heal."""
+        """Drops all messages between two hosts until heal."""
         self.strike("partition", a, b)
 
     def isolate(self, host: str) -> None:
-        """Cuts a host off from all others, until heal."""
+        """Partitions a host from all others until heal."""
         self.strike("isolate", host)
 
     def heal(self, what: str = "") -> None:
-        """Ends all faults that a host is in, or all there are."""
+        """Ends the faults that affect a host, or all faults."""
         self.ask("DELETE", "/faults?of=" + urllib.parse.quote(what))
 
     def restart(self, node: str) -> None:
-        """Kills a broker and has it start at once, at the same address."""
+        """Kills a broker and restarts it at once, at the same address."""
         self.ask("POST", "/restart", {"node": node})
 
     def move_leader(self, partition: str) -> None:
-        """Has another broker lead a partition, such as "orders/0"."""
+        """Moves the leadership of a partition, such as "orders/0", to another broker."""
         self.ask("POST", "/move-leader", {"partition": partition})
 
     def advance(self, duration: str) -> None:
-        """Has time pass at once, such as "30s". Timeouts strike."""
+        """Advances simulated time at once, such as by "30s". Timeouts expire."""
         self.ask("POST", "/time", {"advance": duration})
 
     def jump(self, duration: str) -> None:
@@ -162,17 +162,17 @@ class Cluster:
         self.ask("POST", "/wait", {"for": condition, **details})
 
     def wait_for_leader(self, of: str) -> None:
-        """Waits until a living broker leads a partition, or each one of a topic."""
+        """Waits until a live broker leads a partition, or every partition of a topic."""
         self.wait("leader", partition=of)
 
     def wait_for_group(self, group: str, members: int) -> None:
-        """Waits until a consumer group is stable with so many members."""
+        """Waits until a consumer group is stable with the given number of members."""
         self.wait("group", group=group, count=members)
 
     def state(self) -> Any:
-        """Is the cluster as it is now."""
+        """Returns the current state of the cluster."""
         return self.ask("GET", "/state")
 
     def records(self) -> Any:
-        """Says what was acknowledged to clients, and what is lost of that."""
+        """Reports the records that were acknowledged to clients, and those of them that are lost."""
         return self.ask("GET", "/records")

@@ -15,7 +15,7 @@ func TestCheckSeesASmallDiskInMemory(t *testing.T) {
 	t.Cleanup(func() { unix.Unmount(dir, unix.MNT_DETACH) })
 	f, code := checked(t, checkedListeners+"log.dirs="+dir+"/a/b\n")
 	all := strings.Join(f.Warnings, "\n")
-	if code != exitOK || !strings.Contains(all, "GB free") || !strings.Contains(all, "in memory") {
+	if code != exitOK || !strings.Contains(all, "GB free") || !strings.Contains(all, "in-memory") {
 		t.Errorf("exit code %d: %q, %q", code, f.Warnings, f.Errors)
 	}
 }

@@ -127,7 +127,7 @@ func TestTerminatedNodeHandsItsPartitionsOverFirst(t *testing.T) {
 	if !strings.Contains(all, ": broker 3 began a controlled shutdown") { // says the active controller, whichever that was
 		t.Error("no controller says that broker 3 has shut down")
 	}
-	if strings.Contains(all, "is fenced") {
+	if strings.Contains(all, ": fenced broker") {
 		t.Error("a controlled shutdown is told as the failure of a broker")
 	}
 }
@@ -187,7 +187,7 @@ func TestTerminatedSingleNodeRestartsWithEverything(t *testing.T) {
 	}
 	w.stop()
 	w.verify([]string{p.addr()})
-	if strings.Contains(p.wholeLog(), "is fenced") {
+	if strings.Contains(p.wholeLog(), ": fenced broker") {
 		t.Error("its own shutdown is told as a failure")
 	}
 }

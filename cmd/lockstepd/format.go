@@ -67,25 +67,37 @@ func (o *formatOptions) flags(stdout io.Writer) *pflag.FlagSet {
 	flags := pflag.NewFlagSet("lockstepd format", pflag.ContinueOnError)
 	flags.SetOutput(stdout)
 	flags.StringVarP(&o.config, "config", "c", "", "the node's server.properties `file`")
-	flags.StringVarP(&o.clusterID, "cluster-id", "t", "", "the cluster's `id`; lockstepd random-uuid makes one. Not needed with static voters, or if another log directory has it")
-	flags.BoolVarP(&o.ignore, "ignore-formatted", "g", false, "leave directories alone that are formatted already, and format the others. The node begins a new cluster only if all voters are up and empty")
-	flags.BoolVar(&o.join, "join", false, "the cluster exists already: for a replaced disk or an "+
+	flags.StringVarP(&o.clusterID, "cluster-id", "t", "", "the cluster `id`; lockstepd "+
+		"random-uuid generates one. Not needed with static voters, or if another log "+
+		"directory has it")
+	flags.BoolVarP(&o.ignore, "ignore-formatted", "g", false, "skip directories that are "+
+		"already formatted, and format the others. The node begins a new cluster only if "+
+		"all voters are up and empty")
+	flags.BoolVar(&o.join, "join", false, "join an existing cluster: for a replaced disk or an "+
 		"added node. The node never begins a new cluster. Implies --ignore-formatted")
 	flags.BoolVar(&o.newCluster, "new-cluster", false, "a majority of empty voters may begin the "+
 		"cluster while the others are down. The default without --ignore-formatted and --join")
-	flags.BoolVarP(&o.standalone, "standalone", "s", false, "this controller is the only voter to begin with")
-	flags.StringVarP(&o.initial, "initial-controllers", "I", "", "the first voters, the same on all nodes: `id@host:port:directory,...`")
-	flags.BoolVarP(&o.noneInitial, "no-initial-controllers", "N", false, "the voters are found by controller.quorum.bootstrap.servers")
-	flags.StringArrayVarP(&o.scram, "add-scram", "S", nil, "a user that the cluster has from the beginning: `'SCRAM-SHA-256=[name=NAME,password=PASSWORD]'`; may be repeated. Give it to all controllers")
+	flags.BoolVarP(&o.standalone, "standalone", "s", false, "this controller is the only "+
+		"initial voter")
+	flags.StringVarP(&o.initial, "initial-controllers", "I", "", "the initial voters, the same "+
+		"on all nodes: `id@host:port:directory,...`")
+	flags.BoolVarP(&o.noneInitial, "no-initial-controllers", "N", false, "discover the voters "+
+		"through controller.quorum.bootstrap.servers")
+	flags.StringArrayVarP(&o.scram, "add-scram", "S", nil, "an initial SCRAM user: "+
+		"`'SCRAM-SHA-256=[name=NAME,password=PASSWORD]'`; may be repeated. Pass it on all "+
+		"controllers")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Make a node's log directories ready, as kafka-storage does, and say so that what was on their disks before is gone for good.\n\nUsage: lockstepd format -c FILE [-t ID] [-s | -I VOTERS | -N] [-g] [--join | --new-cluster] [-S USER]\n\n%s", flags.FlagUsages())
+		fmt.Fprintf(stdout, "Format a node's log directories, as kafka-storage does. "+
+			"Formatting declares that any earlier\ndata of those disks is permanently "+
+			"lost.\n\nUsage: lockstepd format -c FILE [-t ID] [-s | -I VOTERS | -N] [-g] "+
+			"[--join | --new-cluster] [-S USER]\n\n%s", flags.FlagUsages())
 	}
 	return flags
 }
 
 func (o *formatOptions) read() (*config.Config, error) {
 	if o.config == "" {
-		return nil, errors.New("format: --config and --cluster-id are needed")
+		return nil, errors.New("format: --config and --cluster-id are required")
 	}
 	props, err := readProperties(o.config)
 	if err == nil {
@@ -125,15 +137,20 @@ func (o *formatOptions) formatting(cfg *config.Config) (f core.Formatting, err e
 		return f, errors.New("format: --join is for an existing cluster, and --new-cluster and " +
 			"--standalone begin a new one")
 	case said > 1:
-		return f, errors.New("format: only one of --standalone, --initial-controllers and --no-initial-controllers")
+		return f, errors.New("format: use only one of --standalone, --initial-controllers and " +
+			"--no-initial-controllers")
 	case static && (o.standalone || o.initial != ""):
-		return f, errors.New("format: controller.quorum.voters says who votes; for voters that can change set controller.quorum.bootstrap.servers instead")
+		return f, errors.New("format: controller.quorum.voters defines a static quorum; for a " +
+			"dynamic quorum set controller.quorum.bootstrap.servers instead")
 	case o.clusterID == "" && !static && !o.isReplacement(cfg):
-		return f, errors.New("format: --config and --cluster-id are needed")
+		return f, errors.New("format: --config and --cluster-id are required")
 	case !static && cfg.Controller && said == 0 && !o.join && !o.isReplacement(cfg):
-		return f, errors.New("format: controller.quorum.voters does not say who votes: one of --standalone, --initial-controllers and --no-initial-controllers has to, or --join if the cluster exists")
+		return f, errors.New("format: controller.quorum.voters is not set, so one of " +
+			"--standalone, --initial-controllers and --no-initial-controllers is required, or " +
+			"--join if the cluster exists")
 	case o.standalone && !cfg.Controller:
-		return f, errors.New("format: --standalone is for a controller")
+		return f, errors.New("format: --standalone requires the controller role in " +
+			"process.roles")
 	case o.standalone:
 		f.DirectoryID = randomUUID()
 		f.Voters = []raft.Voter{raft.NewVoter(cfg.NodeID, f.DirectoryID, core.Endpoints(cfg.ControllerEndpoints[:1]), cfg.ControllerListenerNames[0])}
@@ -185,7 +202,7 @@ func (o *formatOptions) parseInitial(cfg *config.Config, f *core.Formatting) err
 			return fmt.Errorf("format: --initial-controllers: %w", err)
 		}
 		if ids[v.ID] {
-			return fmt.Errorf("format: --initial-controllers: %d is named twice", v.ID)
+			return fmt.Errorf("format: --initial-controllers: %d is listed twice", v.ID)
 		}
 		ids[v.ID] = true
 		if v.ID == cfg.NodeID {
@@ -258,7 +275,7 @@ func refuseFormatted(known []string) error {
 	if len(known) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%s: %w (--ignore-formatted leaves it as it is and formats the others)", strings.Join(known, ", "), core.ErrFormatted)
+	return fmt.Errorf("%s: %w (--ignore-formatted skips it and formats the others)", strings.Join(known, ", "), core.ErrFormatted)
 }
 
 // formatAll runs core.Format to its end.
@@ -299,7 +316,10 @@ func randomUUID() (id [16]byte) {
 // runRandomUUID is "lockstepd random-uuid".
 func runRandomUUID(args []string, stdout, stderr io.Writer) int {
 	flags := pflag.NewFlagSet("lockstepd random-uuid", pflag.ContinueOnError)
-	flags.Usage = func() { fmt.Fprint(stdout, "Print a new id for a cluster.\n\nUsage: lockstepd random-uuid\n") }
+	flags.Usage = func() {
+		fmt.Fprint(stdout, "Print a new random cluster id.\n\nUsage: "+
+			"lockstepd random-uuid\n")
+	}
 	err := flags.Parse(args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return exitOK

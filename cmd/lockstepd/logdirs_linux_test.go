@@ -63,7 +63,7 @@ func TestABrokerGoesOnWhenOneOfItsDisksIsGone(t *testing.T) {
 	awaitFullISR(t, admin, 3)
 
 	unplug()
-	victim.awaitLog("a log directory is offline")
+	victim.awaitLog("a log directory and its partitions are offline")
 	var offline []int32
 	eventually(t, "half of the replicas of node 1 are offline", func() bool {
 		topics, err := admin.ListTopics(deadline(t), topic)

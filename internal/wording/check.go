@@ -13,7 +13,10 @@ import (
 const keepMark = "wording:"
 
 // skippedDirs hold no text of ours that users read. This command's own holds the words to avoid.
-var skippedDirs = []string{".git", "node_modules", "testdata", "out", "dist", "target", "wording"}
+// The strings of the differential test are step names, which its known.txt refers to.
+var skippedDirs = []string{
+	".git", "node_modules", "testdata", "out", "dist", "target", "wording", "differential",
+}
 
 // finding is a word to replace.
 type finding struct {

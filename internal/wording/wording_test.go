@@ -6,14 +6,9 @@ import (
 	"testing"
 )
 
-// enforced are the paths in which CI accepts no finding.
-var enforced = []string{
-	"README.md", "docs", "lesson", "page", "monitoring", "serve", "kafkatest", "metrics", "examples",
-}
-
 func TestUsersTextHasKafkasTerms(t *testing.T) {
 	t.Chdir("../..")
-	findings, err := checkPaths(enforced, replaced)
+	findings, err := checkPaths([]string{"."}, replaced)
 	if err != nil {
 		t.Fatal(err)
 	}

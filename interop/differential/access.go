@@ -218,7 +218,7 @@ func (c *conn) logIn() error {
 		return err
 	}
 	if code := resp.(*kmsg.SASLAuthenticateResponse).ErrorCode; code != 0 {
-		return fmt.Errorf("%s cannot log in: %w", c.user, kerr.ErrorForCode(code))
+		return fmt.Errorf("%s cannot authenticate: %w", c.user, kerr.ErrorForCode(code))
 	}
 	return nil
 }

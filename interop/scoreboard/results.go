@@ -101,7 +101,7 @@ func (r *results) add(one Result) error {
 // String is a line about a run.
 func (r Result) String() string {
 	v := &r.Verdict
-	text := fmt.Sprintf("%-10s %-8s outage %-3d %4d sent, %4d acknowledged, %3d given up, %3d unanswered; %d lost, %d doubled, %d reordered, %d skipped; stalls %.1f and %.1f s",
+	text := fmt.Sprintf("%-10s %-8s outage %-3d %4d sent, %4d acknowledged, %3d failed, %3d without response; %d lost, %d duplicated, %d reordered, %d skipped; stalls %.1f and %.1f s",
 		r.Client, r.Settings, r.Seed, v.Sent, v.Acked, v.Failed, v.Unanswered,
 		len(v.Lost), len(v.Doubled), len(v.Reordered), len(v.Skipped), v.WriteStall.Seconds(), v.ReadStall.Seconds())
 	for _, why := range []string{v.Trouble, r.Failed} {

@@ -21,7 +21,7 @@ import (
 )
 
 func main() {
-	root := flag.String("root", "", "the folder that becomes the image's root")
+	root := flag.String("root", "", "the directory that becomes the image's root")
 	out := flag.String("out", "", "the archive to write")
 	name := flag.String("name", "lockstep/kafka:latest", "the image's name")
 	arch := flag.String("arch", "amd64", "the architecture of what is in it")

@@ -251,7 +251,7 @@ func TestLossExcusesOnlyTheCommitsThatWereLost(t *testing.T) {
 	}
 	l.failOver(1)
 	wants(t, g.Fetched(0, 1, -1, "", true, l.now, l.now+1), "")
-	wants(t, g.Fetched(0, 0, -1, "", true, l.now, l.now+1), "was told nothing of orders-0")
+	wants(t, g.Fetched(0, 0, -1, "", true, l.now, l.now+1), "fetched nothing of orders-0")
 }
 
 // shareRecord is a snapshot of orders in state epoch 1, with one offset in a state.

@@ -157,7 +157,7 @@ func TestLossWithEligibleLeadersNeedsALastResort(t *testing.T) {
 		}
 		f.elect(2, 1, 2, 3)
 		if x == NoExcuse {
-			f.fires("I1", "P1", "record orders-2@1", "broker 2 lost it with its power")
+			f.fires("I1", "P1", "record orders-2@1", "broker 2 lost it in a power loss")
 			continue
 		}
 		f.silent()

@@ -55,7 +55,7 @@ func TestWhatIsToldIsTheLastCommit(t *testing.T) {
 	first, second := g.Sent(0, 0, 5, 1, "a", 1, 3), g.Sent(0, 0, 7, 1, "a", 1, 6)
 	wants(t, g.Fetched(0, 0, 5, first.Metadata, true, 3, 4), "") // it is there, answered or not
 	wants(t, g.Fetched(0, 0, -1, "", true, 4, 5), "")            // asked when it may not have been
-	wants(t, g.Fetched(0, 0, -1, "", true, 5, 6), "was told nothing of t-0")
+	wants(t, g.Fetched(0, 0, -1, "", true, 5, 6), "fetched nothing of t-0")
 	wants(t, g.Answered(0, second, Unknown, 8), "")
 	wants(t, g.Fetched(0, 0, 5, first.Metadata, true, 9, 10), "") // the second may happen yet
 	wants(t, g.Fetched(0, 0, 7, second.Metadata, true, 11, 12), "")

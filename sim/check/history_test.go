@@ -252,7 +252,7 @@ func TestUnansweredSendIsNotLive(t *testing.T) {
 		t.Error(found)
 	}
 	h.Sent(1, 0, 0, 1, 3)
-	expectHistory(t, h.Liveness(4), "P9", "record 0 of producer 1 to orders-2, made at 0.000 s, is not acknowledged")
+	expectHistory(t, h.Liveness(4), "P9", "record 0 of producer 1 to orders-2, produced at 0.000 s, is not acknowledged")
 	h.GaveUp(1, 0, 0, 1, 4)
 	if found := h.Liveness(4); len(found) != 0 {
 		t.Error(found)

@@ -49,7 +49,7 @@ func TestSequenceIsTakenBackByTruncation(t *testing.T) {
 func TestForgottenProducersFireAtTheEnd(t *testing.T) {
 	f := idempotent(t, [2]int{0, 0})
 	f.s.violations = f.s.AtEnd(f.now)
-	f.fires("I8", "P5", "broker 1 knows 0 of the 1 producers")
+	f.fires("I8", "P5", "broker 1 has state for 0 of the 1 producers")
 }
 
 // It knows the last five again, and takes the next.

@@ -120,7 +120,7 @@ func TestPowerLossWithinThePromiseFires(t *testing.T) { // M17
 	f.crash(2, true, 1)
 	f.restart(2, 1, storage.EpochEntry{Epoch: 0, Start: 0})
 	f.elect(2, 1, 2, 3)
-	f.fires("I1", "P1", "orders-2@1", "broker 2 lost it with its power")
+	f.fires("I1", "P1", "orders-2@1", "broker 2 lost it in a power loss")
 }
 
 func TestFollowerDivergingBelowHighWatermarkFires(t *testing.T) {
@@ -258,7 +258,7 @@ func TestHighWatermarkRulesFire(t *testing.T) {
 		do                   func(f *fake)
 	}{
 		{"beyond the end", "P3", "beyond its log end offset 3", func(f *fake) { f.commit(0, 4, 1) }},
-		{"back", "P3", "back from 3 to 2", func(f *fake) { f.commit(0, 2, 1) }},
+		{"back", "P3", "decreased the high watermark of orders-2 from 3 to 2", func(f *fake) { f.commit(0, 2, 1) }},
 		{"follower first", "P3", "beyond that of every leader, 3", func(f *fake) {
 			f.append(write(0, 3, "m3"), 1, 2, 3)
 			f.commit(0, 4, 2)

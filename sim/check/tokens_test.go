@@ -41,13 +41,13 @@ func TestLoginsByTokensAreJudgedByWhatTheBrokerKnew(t *testing.T) {
 		wrong         string
 	}{
 		{"a valid token", has(10), has(11), true, ""},
-		{"a valid token", has(10), has(11), false, "valid token"},
-		{"an expired token", has(50), has(60), true, "had expired"},
+		{"a valid token", has(10), has(11), false, "valid delegation token"},
+		{"an expired token", has(50), has(60), true, "an expired"},
 		{"an expired token", has(50), has(60), false, ""},
 		{"a token that expires meanwhile", has(40), has(60), true, ""},
 		{"a token that expires meanwhile", has(40), has(60), false, ""},
 		{"an expired token, and a clock that was set", has(55), wentBack, true, ""},
-		{"a removed token", nodeWith(t, 10, r, gone), nodeWith(t, 11, r, gone), true, "taken back"},
+		{"a removed token", nodeWith(t, 10, r, gone), nodeWith(t, 11, r, gone), true, "a revoked"},
 		{"a removed token", nodeWith(t, 10, r, gone), nodeWith(t, 11, r, gone), false, ""},
 		{"a token that the broker has not heard of", unaware, has(11), true, ""},
 		{"a token that the broker has not heard of", unaware, unaware, false, ""},
@@ -87,9 +87,9 @@ func TestOnlyItsPeopleChangeATokenWhileItLasts(t *testing.T) {
 		{"User:alice", valid, 100, ""},
 		{"User:bob", valid, 100, ""},
 		{"User:carol", valid, 100, "without being"},
-		{"User:alice", valid, 101, "longest"},
-		{"User:alice", expired, 100, "had expired"},
-		{"User:alice", removed, 100, "taken back"},
+		{"User:alice", valid, 101, "maximum lifetime"},
+		{"User:alice", expired, 100, "an expired"},
+		{"User:alice", removed, 100, "a revoked"},
 	} {
 		wrong := token.JudgeChange(c.user, c.before, c.before, c.ends)
 		if (wrong == "") != (c.wrong == "") || !strings.Contains(wrong, c.wrong) {

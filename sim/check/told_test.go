@@ -71,7 +71,7 @@ func TestOffsetsThatAreListedAreThoseOfTheLog(t *testing.T) {
 		{Earliest, Listed{1, -1, 0}, "the log's start was never beyond 0"},
 		{11, Listed{3, 30, 0}, "it is record 1"},
 		{11, Listed{1, 20, 0}, "that record has timestamp 30 and epoch 0"},
-		{11, Listed{-1, -1, -1}, "record 1 is such a one"},
+		{11, Listed{-1, -1, -1}, "record 1 matches"},
 		{31, Listed{4, 40, 0}, "no consumer may read beyond 4"},
 		{MaxTimestamp, Listed{1, 30, 0}, "it is record 4"},
 	} {

@@ -68,7 +68,7 @@ func TestStableOffsetIsWhereTheFirstOpenTransactionBegins(t *testing.T) {
 }
 
 func TestStableOffsetThatIsWrongFires(t *testing.T) {
-	for words, offset := range map[string]int64{"though a transaction is open from 1 on": 2, "though no transaction is open below 1": 0, "above the high watermark": 9} {
+	for words, offset := range map[string]int64{"though a transaction is open from offset 1": 2, "though no transaction is open below 1": 0, "above the high watermark": 9} {
 		x := newTransacted(t)
 		x.append(write(0, 0, "plain"), 1, 2, 3)
 		x.next = 1

@@ -87,14 +87,14 @@ func (s *State) onRaftVoters(r *replica, e *event.Event) {
 	s.compared(checks.I10)
 	if last := v.last(); last != nil && last.offset == e.Offset {
 		if !slices.Equal(last.ids, ids) {
-			s.violate("P4", "I10", s.did(r.node.id, "said so"), "node %d uses the voters %v, "+
+			s.violate("P4", "I10", s.did(r.node.id, "reported its voters"), "node %d uses the voters %v, "+
 				"but its log has %v at %d", r.node.id, ids, last.ids, last.offset)
 		}
 		return
 	}
 	s.compared(checks.I10)
 	if last := v.last(); last != nil && !s.hasSnapshot(r.node.id, e.Offset+1) {
-		s.violate("P4", "I10", s.did(r.node.id, "said so"), "node %d uses the voters %v of %d, "+
+		s.violate("P4", "I10", s.did(r.node.id, "reported its voters"), "node %d uses the voters %v of %d, "+
 			"but its log has %v at %d", r.node.id, ids, e.Offset, last.ids, last.offset)
 		return
 	}

@@ -64,7 +64,7 @@ func TestTruncatedVotersDoNotCount(t *testing.T) {
 	f.emit(1, event.Event{Kind: event.Truncated, Partition: meta, Offset: 2})
 	f.voters = []int32{2, 3}
 	f.raft(1, "follower", 2)
-	f.fires("I10", "P4", "node 1 counts the voters [2 3], its log has [1 2 3] at -1")
+	f.fires("I10", "P4", "node 1 uses the voters [2 3], but its log has [1 2 3] at -1")
 }
 
 func TestChangesOfVotersFire(t *testing.T) {
@@ -83,10 +83,10 @@ func TestChangesOfVotersFire(t *testing.T) {
 			f.raft(2, "leader", 2)
 			f.metadata(voterBatch(2, 2, 1, 2), 2)
 		}},
-		{"others than the log's", "node 2 counts the voters [1 2], its log has [1 2 3] at -1", func(f *fake) {
+		{"others than the log's", "node 2 uses the voters [1 2], but its log has [1 2 3] at -1", func(f *fake) {
 			f.counts(2, -1, "1,2")
 		}},
-		{"of a record that is not there", "node 2 counts the voters [1 2] of 7, its log has [1 2 3] at -1", func(f *fake) {
+		{"of a record that is not there", "node 2 uses the voters [1 2] of 7, but its log has [1 2 3] at -1", func(f *fake) {
 			f.counts(2, 7, "1,2")
 		}},
 	} {

@@ -278,7 +278,7 @@ func (h *History) judgeOrder(producer, partition int, l *lane, now scheduler.Ins
 
 // ackedAt is the first cause of what only an answer to a producer shows.
 func ackedAt(producer int, b *sent) string {
-	verb := "made it"
+	verb := "produced it"
 	if b.fate == acked {
 		verb = "received the response"
 	}

@@ -122,7 +122,7 @@ func TestEachFaultOfAnOperatorIsAVerb(t *testing.T) {
 		}
 	}
 	_, _, refused := call("ctl", "elect-leader", "n2")
-	if !strings.Contains(refused, "it is about a partition") {
+	if !strings.Contains(refused, "it needs a partition") {
 		t.Error(refused)
 	}
 	s.ctl("heal")

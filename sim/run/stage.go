@@ -141,7 +141,7 @@ func (s *Stage) ask(p event.Partition, node int32, req kmsg.Request, d time.Dura
 	if node == 0 {
 		leader := s.r.cluster.Leader(p)
 		if leader == nil {
-			return fmt.Errorf("nobody leads %s", p)
+			return fmt.Errorf("%s has no leader", p)
 		}
 		node = leader.ID
 	}
@@ -238,7 +238,7 @@ func describeSegment(text *strings.Builder, batches []byte) {
 		fmt.Fprintf(text, " %s@%d:%d", r.Value, offset, epoch)
 	})
 	if !sound {
-		text.WriteString(" damaged")
+		text.WriteString(" corrupt")
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 // way.
 func TestWhatIsStuckSaysWhatHappenedToIt(t *testing.T) {
 	r := run.Run(brokenSchedule(), run.RunOptions{})
-	cause := regexp.MustCompile(`; first cause: .* first at \d+\.\d{3} s \(broker 2 (was killed or stopped|lost its power|was fenced) at \d+\.\d{3} s\)$`)
+	cause := regexp.MustCompile(`; first cause: .* first at \d+\.\d{3} s \(broker 2 (was killed or stopped|lost power|was fenced) at \d+\.\d{3} s\)$`)
 	if reason := r.Reason(); !cause.MatchString(reason) {
 		t.Error(reason)
 	}

@@ -8,7 +8,7 @@
 //   await cluster.stop();
 //
 // Any client will do. A Cluster runs the program lockstep: $LOCKSTEP, or the one on the PATH. Nodes are named
-// n1, n2 and so on, or by what they do: "controller", "leader:orders/0".
+// n1, n2 and so on, or by their role: "controller", "leader:orders/0".
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -25,7 +25,7 @@ export interface Options {
   /** Keys of server.properties. */
   settings?: Record<string, string | number | boolean>;
   seed?: number;
-  /** How fast time passes: as by the clock on the wall, N times as fast, or only when it is told to. */
+  /** How fast time passes: like the wall clock, N times as fast, or only on advance. */
   time?: "wall" | "manual" | number;
 }
 
@@ -73,7 +73,7 @@ export class Cluster {
     const program = globalThis.process.env.LOCKSTEP ?? "lockstep";
     const process = spawn(program, args);
     await once(process, "spawn").catch((why: unknown) => {
-      throw new Error(`cannot run ${program}: have lockstep on the PATH, or name it in $LOCKSTEP`, { cause: why });
+      throw new Error(`cannot run ${program}: put lockstep on the PATH, or set $LOCKSTEP to its path`, { cause: why });
     });
     const closed = once(process, "close");
     let said = "";
@@ -89,7 +89,7 @@ export class Cluster {
     throw new Error(said.trim());
   }
 
-  /** Ends the cluster, unless it has ended, and returns its recording, which "lockstep replay" runs again. */
+  /** Stops the cluster, if it is running, and returns its recording, which "lockstep replay" runs again. */
   stop(): Promise<string> {
     this.recording ??= this.end();
     return this.recording;
@@ -113,36 +113,36 @@ export class Cluster {
     return answer.headers.get("content-type")?.includes("json") ? answer.json() : answer.text();
   }
 
-  /** Has any fault of "lockstep faults" begin, and returns the name of the host that it strikes. */
+  /** Injects any fault of "lockstep faults", and returns the name of the affected host. */
   async strike(fault: Fault): Promise<string> {
     return ((await this.ask("POST", "/faults", fault)) as Fault).target ?? "";
   }
 
-  /** Ends a broker's process. What it had written survives, and heal starts it again. */
+  /** Kills a broker's process. Its written data survives, and heal restarts it. */
   kill(node: string): Promise<string> { return this.strike({ kind: "kill", target: node }); }
 
-  /** Is kill of the whole machine: what was not synced is lost. */
+  /** Cuts the machine's power: data that was not fsynced is lost. */
   losePower(node: string): Promise<string> { return this.strike({ kind: "power-loss", target: node, size: 1 }); }
 
-  /** Has a broker's process stand still until heal. */
+  /** Pauses a broker's process until heal. */
   freeze(node: string): Promise<string> { return this.strike({ kind: "pause", target: node }); }
 
-  /** Loses what two hosts send to each other, until heal. */
+  /** Drops all messages between two hosts until heal. */
   async cut(a: string, b: string): Promise<void> { await this.strike({ kind: "partition", target: a, peer: b }); }
 
-  /** Cuts a host off from all others, until heal. */
+  /** Partitions a host from all others until heal. */
   async isolate(host: string): Promise<void> { await this.strike({ kind: "isolate", target: host }); }
 
-  /** Ends all faults that a host is in, or all there are. */
+  /** Ends the faults that affect a host, or all faults. */
   async heal(what = ""): Promise<void> { await this.ask("DELETE", `/faults?of=${encodeURIComponent(what)}`); }
 
-  /** Kills a broker and has it start at once, at the same address. */
+  /** Kills a broker and restarts it at once, at the same address. */
   async restart(node: string): Promise<void> { await this.ask("POST", "/restart", { node }); }
 
-  /** Has another broker lead a partition, such as "orders/0". */
+  /** Moves the leadership of a partition, such as "orders/0", to another broker. */
   async moveLeader(partition: string): Promise<void> { await this.ask("POST", "/move-leader", { partition }); }
 
-  /** Has time pass at once, such as "30s". Timeouts strike. */
+  /** Advances simulated time at once, such as by "30s". Timeouts expire. */
   async advance(duration: string): Promise<void> { await this.ask("POST", "/time", { advance: duration }); }
 
   /** Moves the wall clocks of all brokers, such as by "168h": records expire. */
@@ -151,17 +151,17 @@ export class Cluster {
   /** Waits until every broker is ready, every partition has a leader and every ISR is full. */
   async waitUntilWell(): Promise<void> { await this.ask("POST", "/wait", { for: "well" }); }
 
-  /** Waits until a living broker leads a partition, or each one of a topic. */
+  /** Waits until a live broker leads a partition, or every partition of a topic. */
   async waitForLeader(of: string): Promise<void> { await this.ask("POST", "/wait", { for: "leader", partition: of }); }
 
-  /** Waits until a consumer group is stable with so many members. */
+  /** Waits until a consumer group is stable with the given number of members. */
   async waitForGroup(group: string, members: number): Promise<void> {
     await this.ask("POST", "/wait", { for: "group", group, count: members });
   }
 
-  /** The cluster as it is now. */
+  /** The current state of the cluster. */
   async state(): Promise<State> { return (await this.ask("GET", "/state")) as State; }
 
-  /** What was acknowledged to clients, and what is lost of that. */
+  /** The records that were acknowledged to clients, and those of them that are lost. */
   async records(): Promise<Records> { return (await this.ask("GET", "/records")) as Records; }
 }

@@ -18,13 +18,13 @@ import java.util.regex.Pattern;
  * breaks. It runs the program lockstep: the one that the environment variable LOCKSTEP names, or the
  * one on the PATH.
  *
- * <p>Nodes are named n1, n2 and so on, or by what they do: "controller", "leader:orders/0".
+ * <p>Nodes are named n1, n2 and so on, or by their role: "controller", "leader:orders/0".
  */
 public class Cluster implements AutoCloseable {
     /** The host of all clients, for {@link #cut} and {@link #isolate}. */
     public static final String CLIENTS = "clients";
 
-    /** Something could not be done; the message says why. */
+    /** An operation failed; the message gives the cause. */
     public static class Refused extends RuntimeException {
         Refused(String why) {
             super(why);
@@ -50,7 +50,7 @@ public class Cluster implements AutoCloseable {
         try {
             process = new ProcessBuilder(command).start(); // it ends with its standard input: with this program at the latest
         } catch (IOException e) {
-            throw new Refused(e.getMessage() + "; have lockstep on the PATH, or name it in $LOCKSTEP");
+            throw new Refused(e.getMessage() + "; put lockstep on the PATH, or set $LOCKSTEP to its path");
         }
         try {
             String notice = process.inputReader().readLine();
@@ -77,12 +77,12 @@ public class Cluster implements AutoCloseable {
         return found.find() ? found.group(1).replaceAll("\\\\([\"\\\\])", "$1") : json.strip();
     }
 
-    /** Whether the cluster has been started and has not ended. */
+    /** Whether the cluster is running. */
     boolean isRunning() {
         return process != null && process.isAlive();
     }
 
-    /** The brokers as bootstrap.servers has them. */
+    /** The value for bootstrap.servers. */
     public String brokers() {
         return brokers;
     }
@@ -105,53 +105,53 @@ public class Cluster implements AutoCloseable {
         }
     }
 
-    /** Has any fault of "lockstep faults" begin, and returns the name of the host that it strikes. */
+    /** Injects any fault of "lockstep faults", and returns the name of the affected host. */
     public String strike(String kind, String target, String peer, long size) {
         String fault = "{\"kind\":\"%s\",\"target\":\"%s\",\"peer\":\"%s\",\"size\":%d}";
         return field(ask("POST", "/faults", fault.formatted(kind, target, peer, size)), "target");
     }
 
-    /** Ends a broker's process. What it had written survives, and heal starts it again. */
+    /** Kills a broker's process. Its written data survives, and heal restarts it. */
     public String kill(String node) {
         return strike("kill", node, "", 0);
     }
 
-    /** Is kill of the whole machine: what was not synced is lost. */
+    /** Cuts the machine's power: data that was not fsynced is lost. */
     public String losePower(String node) {
         return strike("power-loss", node, "", 1);
     }
 
-    /** Has a broker's process stand still until heal. */
+    /** Pauses a broker's process until heal. */
     public String freeze(String node) {
         return strike("pause", node, "", 0);
     }
 
-    /** Loses what two hosts send to each other, until heal. */
+    /** Drops all messages between two hosts until heal. */
     public void cut(String a, String b) {
         strike("partition", a, b, 0);
     }
 
-    /** Cuts a host off from all others, until heal. */
+    /** Partitions a host from all others until heal. */
     public void isolate(String host) {
         strike("isolate", host, "", 0);
     }
 
-    /** Ends all faults that a host is in; all there are if what is empty. */
+    /** Ends the faults that affect a host, or all faults if the argument is empty. */
     public void heal(String what) {
         ask("DELETE", "/faults?of=" + URLEncoder.encode(what, StandardCharsets.UTF_8), null);
     }
 
-    /** Kills a broker and has it start at once, at the same address. */
+    /** Kills a broker and restarts it at once, at the same address. */
     public void restart(String node) {
         ask("POST", "/restart", "{\"node\":\"%s\"}".formatted(node));
     }
 
-    /** Has another broker lead a partition, such as "orders/0". */
+    /** Moves the leadership of a partition, such as "orders/0", to another broker. */
     public void moveLeader(String partition) {
         ask("POST", "/move-leader", "{\"partition\":\"%s\"}".formatted(partition));
     }
 
-    /** Has time pass at once, such as "30s". Timeouts strike. */
+    /** Advances simulated time at once, such as by "30s". Timeouts expire. */
     public void advance(String duration) {
         ask("POST", "/time", "{\"advance\":\"%s\"}".formatted(duration));
     }
@@ -166,22 +166,22 @@ public class Cluster implements AutoCloseable {
         ask("POST", "/wait", "{\"for\":\"well\"}");
     }
 
-    /** Waits until a living broker leads a partition, or each one of a topic. */
+    /** Waits until a live broker leads a partition, or every partition of a topic. */
     public void awaitLeader(String of) {
         ask("POST", "/wait", "{\"for\":\"leader\",\"partition\":\"%s\"}".formatted(of));
     }
 
-    /** Waits until a consumer group is stable with so many members. */
+    /** Waits until a consumer group is stable with the given number of members. */
     public void awaitGroup(String group, int members) {
         ask("POST", "/wait", "{\"for\":\"group\",\"group\":\"%s\",\"count\":%d}".formatted(group, members));
     }
 
-    /** The cluster as it is now, as JSON. */
+    /** The current state of the cluster, as JSON. */
     public String state() {
         return ask("GET", "/state", null);
     }
 
-    /** What was acknowledged to clients, and what is lost of that, as JSON. */
+    /** The records that were acknowledged to clients, and those of them that are lost, as JSON. */
     public String records() {
         return ask("GET", "/records", null);
     }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * final ClusterExtension cluster = new ClusterExtension("--topic=orders:3");
  * }</pre>
  *
- * <p>When a test fails, a file has all that its clients did, and "lockstep replay" runs it again.
+ * <p>When a test fails, the run's recording is saved to a file for "lockstep replay".
  */
 public class ClusterExtension extends Cluster implements BeforeEachCallback, AfterEachCallback {
     /** Options are flags of "lockstep serve". */
