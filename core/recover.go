@@ -90,7 +90,7 @@ func PlanRecovery(e *env.Env, cfg *config.Config, r Recovery, done func(*Recover
 // Apply keeps a copy of this node's metadata log and replaces the log. After a crash at any point,
 // the operator plans and applies again.
 func (p *RecoveryPlan) Apply(done func(error)) {
-	invariant.Check(p.Refusal == nil, "a refused recovery is applied: %v", p.Refusal)
+	invariant.Check(p.Refusal == nil, "a refused recovery is applied: %v", p.Refusal) // wording: an invariant
 	p.forced.Write(p.env.Disk, p.env.Loop.UnixMilli(), done)
 }
 

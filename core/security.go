@@ -191,7 +191,7 @@ func (b *Broker) access(listener string, login *config.Login) wire.Access {
 		a.TLS = listener
 	}
 	if login != nil {
-		random := b.env.Rand(env.Secret + "login to " + listener)
+		random := b.env.Rand(env.Secret + "login to " + listener) // wording: a random stream's name
 		a.Mechanism = login.Mechanism
 		a.Login = func() auth.Login {
 			if login.Mechanism == auth.OAuthBearer {

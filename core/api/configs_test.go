@@ -284,7 +284,7 @@ func TestRequestsAreLoggedWhileTheirLoggerSaysSo(t *testing.T) {
 	x := c.client()
 	logged := func() (n int) {
 		for _, e := range c.nodes[0].events {
-			if e.Kind == event.RequestAnswered && strings.HasPrefix(e.Note, "Metadata v12 of User:ANONYMOUS at client") {
+			if e.Kind == event.RequestAnswered && strings.HasPrefix(e.Note, "Metadata v12 from User:ANONYMOUS at client") {
 				n++
 			}
 		}

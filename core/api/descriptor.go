@@ -65,7 +65,7 @@ func handlers(table []descriptor) []func(*call) {
 		}
 		invariant.Check(a.needs != access{}, "API %d does not say which permissions it needs", key)
 		invariant.Check(a.refuse != nil || a.about == nil && !a.needs.isOnlyCluster(),
-			"API %d can be denied as a whole, but has no refuse", key)
+			"API %d can be denied as a whole, but has no refuse", key) // wording: a field's name
 	}
 	return all
 }

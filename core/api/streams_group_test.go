@@ -100,7 +100,7 @@ func TestInternalTopicsAreMadeWithTheClientsRights(t *testing.T) {
 	})
 	said := false
 	for _, s := range told.Status {
-		said = said || strings.Contains(s.StatusDetail, "may not create mine")
+		said = said || strings.Contains(s.StatusDetail, "not authorized to create mine")
 	}
 	if !said || c.nodes[0].broker.Image().Topic("mine") != nil {
 		t.Errorf("status %+v", told.Status)

@@ -58,7 +58,7 @@ func TestValueOfAProviderIsNotTakenAsItStands(t *testing.T) {
 	if _, _, err := parse(t, providers); err != nil {
 		t.Errorf("providers that no value uses: %v", err)
 	}
-	if _, _, err := parse(t, providers+"log.dirs=${env:DATA}"); err == nil || !strings.Contains(err.Error(), "log.dirs refers to the provider env") {
+	if _, _, err := parse(t, providers+"log.dirs=${env:DATA}"); err == nil || !strings.Contains(err.Error(), "log.dirs refers to the config provider env") {
 		t.Errorf("got %v", err)
 	}
 	if c, _, err := parse(t, "log.dirs=/a/${env:x}"); err != nil || c.LogDir != "/a/${env:x}" {

@@ -96,7 +96,7 @@ func TestHalfSecuredFilesDoNotStart(t *testing.T) {
 		"listener.name.client.plain.sasl.jaas.config=s3cret.PlainLoginModule required;":                                                                "login module 1 is not one of Apache Kafka's",
 		"listener.name.client.scram-sha-256.sasl.jaas.config=ScramLoginModule required; com.example.LDAP required;":                                    "login module 2 is not",
 		"ssl.client.auth=yes":                `"yes" is not one of required, requested, none`,
-		"security.inter.broker.protocol=SSL": "only one of it and inter.broker.listener.name",
+		"security.inter.broker.protocol=SSL": "set either this key or inter.broker.listener.name",
 	} {
 		_, _, err := parse(t, secured+change)
 		if err == nil || !strings.Contains(err.Error(), want) {

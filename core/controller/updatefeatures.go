@@ -134,7 +134,7 @@ func (c *Controller) checkFeature(req *kmsg.UpdateFeaturesRequest, u *kmsg.Updat
 	case u.MaxVersionLevel > now && direction != upgradeOnly:
 		why = "Can't downgrade to a newer version."
 	case u.Feature == metadata.MetadataVersion && metadataChanged(u.MaxVersionLevel, now):
-		why = "Refusing to perform the requested downgrade because it might delete metadata information."
+		why = "Refusing to perform the requested downgrade because it might delete metadata information." // wording: Kafka's message
 	case u.Feature == FeatureELR && u.MaxVersionLevel > 0 && c.proposed(req, metadata.MetadataVersion) < elrNeedsVersion:
 		why = fmt.Sprintf("It depends on metadata.version level %d.", elrNeedsVersion)
 	}

@@ -54,7 +54,7 @@ func (l *link) beginLogin(renewal bool) {
 	req.Version, req.Mechanism = 1, access.Mechanism
 	x.ask(req, func(resp kmsg.Response) {
 		if code := resp.(*kmsg.SASLHandshakeResponse).ErrorCode; code != 0 {
-			x.fail(fmt.Errorf("%s is refused: %w", access.Mechanism, kerr.ErrorForCode(code)))
+			x.fail(fmt.Errorf("the server rejected the mechanism %s: %w", access.Mechanism, kerr.ErrorForCode(code)))
 			return
 		}
 		x.next(nil)

@@ -119,7 +119,7 @@ func TestDebugTellsOfEachEvent(t *testing.T) {
 		log.Emit(led)
 	}
 	n.log.Flush()
-	if got := strings.Count(out.String(), "this broker leads t-0"); got != 100 {
+	if got := strings.Count(out.String(), "became leader of t-0"); got != 100 {
 		t.Errorf("%d lines of 100:\n%.500s", got, out)
 	}
 }

@@ -55,7 +55,7 @@ func TestDamagedLinksAreRefused(t *testing.T) {
 	for name, c := range map[string]struct{ link, want string }{
 		"without a schedule": {"https://example.org/#top", "no schedule"},
 		"cut short":          {link[:len(link)/2], "cut short"},
-		"no base64":          {"#s=%%%", "damaged"},
+		"no base64":          {"#s=%%%", "corrupt"},
 		"a bomb":             {linkOf(make([]byte, 100<<20)), "more than"},
 	} {
 		if _, err := ParseLink(c.link); err == nil || !strings.Contains(err.Error(), c.want) {
