@@ -54,7 +54,7 @@ func TestDamagedLinksAreRefused(t *testing.T) {
 	link := linkOf([]byte(Draw(1).String()))
 	for name, c := range map[string]struct{ link, want string }{
 		"without a schedule": {"https://example.org/#top", "no schedule"},
-		"cut short":          {link[:len(link)/2], "cut short"},
+		"cut short":          {link[:len(link)/2], "truncated"},
 		"no base64":          {"#s=%%%", "corrupt"},
 		"a bomb":             {linkOf(make([]byte, 100<<20)), "more than"},
 	} {
