@@ -61,7 +61,7 @@ function Member({ run, host }: Props) {
             onClick={() => { strike("kill", host.name); }}>Kill</Button>
         )}
       </h2>
-      <p class="count state">{isDown ? "✕ down" : assigned.join(", ") || "no partitions"}</p>
+      <p class="count state">{isDown ? "✕ down" : group && (assigned.join(", ") || "no partitions")}</p>
     </section>
   );
 }

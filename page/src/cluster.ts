@@ -82,7 +82,7 @@ export class Film {
       }]));
     return {
       brokers: stateOf(true), controllers: stateOf(false), partitions: new Map(),
-      groups: groupsOf(schedule, hosts), troubles: new Troubles(schedule, nodes.map((h) => h.name)),
+      groups: groupsOf(this.#recording), troubles: new Troubles(schedule, nodes.map((h) => h.name)),
     };
   }
 

@@ -1,6 +1,6 @@
 // Consumer groups at a moment: what their events up to then add up to.
 
-import type { Happening, Host } from "./recording.ts";
+import type { Happening, Host, Recording } from "./recording.ts";
 import { fieldsOf, linesOf } from "./schedule.ts";
 
 export interface Group {
@@ -17,7 +17,8 @@ export interface Group {
 }
 
 /** The groups of a schedule before any event. Members are numbered through all groups. */
-export function groupsOf(schedule: string, hosts: Host[]): Group[] {
+export function groupsOf({ schedule, hosts, deadline }: Recording): Group[] {
+  if (!deadline) return []; // such an old recording has neither assignments nor commits
   let next = 0;
   return linesOf(schedule, "group").map(fieldsOf).map((f, i) => {
     const from = next;

@@ -52,7 +52,7 @@ function waited(run: Run, kind: "p" | "c"): string {
 /** The longest time for which a group left a partition without a consumer, if it is noticeable. */
 function unassigned(run: Run): string {
   const r = run.recording;
-  const gaps = groupsOf(r.schedule, r.hosts).flatMap((g) => gapsOf(g, run.events, r.length));
+  const gaps = groupsOf(r).flatMap((g) => gapsOf(g, run.events, r.length));
   const longest = Math.max(0, ...gaps.map(length));
   return longest > noticed ? `A partition had no group member for ${seconds(longest)}.` : "";
 }

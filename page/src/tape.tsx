@@ -78,7 +78,7 @@ function Track({ run, label }: { run: Run; label: string }) {
         <Service key={c.id} run={run} name={run.name(c.id)} gaps={waits(run, c.id)}
           lost={lostWrites(run, c.id)} />
       ))}
-      {groupsOf(r.schedule, r.hosts).slice(0, shown).map((g) => (
+      {groupsOf(r).slice(0, shown).map((g) => (
         <Service key={g.id} run={run} name={`Group ${g.id}`} gaps={gapsOf(g, run.events, r.length)} />
       ))}
       {!label && <Curve />}

@@ -243,7 +243,8 @@ test("an older recording opens with its own threshold, and its names stay text",
   });
   await region(`Rack ${markup}`).waitFor();
   await moveTo(5);
-  assert.equal((await cells(region("Consumer group g0")))[0][0], markup);
+  assert.equal(await tab.locator(".partition").first().textContent(), markup);
+  assert.equal(await tab.locator(".group").count(), 0, "it has no assignments to show");
   assert.match(await tab.locator(".definitions").innerText(), /succeeded within 5\ss/);
   await isText();
 });
