@@ -59,7 +59,7 @@ func (s *sharer) awaitConfig(key string, then func()) {
 	}
 	for _, n := range s.all.cluster.Machines {
 		running := n.Up() && n.Failed == nil && n.Broker.Image() != nil
-		if n.IsBroker() && !(running && hasKey(n.Broker.Image())) {
+		if n.IsBroker() && !n.Absent && !(running && hasKey(n.Broker.Image())) {
 			s.Loop.After(RetryBackoff, func() { s.awaitConfig(key, then) })
 			return
 		}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"encoding/binary"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -39,9 +40,13 @@ func (n *Node) format(then func()) {
 		return
 	}
 	e := n.env()
+	if stream, attempt := e.Rand, n.failedFormats; attempt > 0 { // each command draws other ids
+		e.Rand = func(purpose string) *rand.Rand { return stream(fmt.Sprint(purpose, "/", attempt)) }
+	}
 	core.Format(&e, n.config, n.formatting(o), func(_ storage.MetaProperties, err error) {
 		n.IsNew = n.IsNew && err != nil && err != core.ErrFormatted
 		if err != nil && err != core.ErrFormatted {
+			n.failedFormats++
 			n.Cluster.observer.Note(n.ID, "format-failed", err.Error()) // and so does the start
 			n.Loop.After(time.Second, func() { n.format(then) })        // the operator repeats the command
 			return

@@ -51,6 +51,8 @@ type Node struct {
 	Written     uint64 // log end offsets moved so far, in all incarnations
 	Stopping    bool   // a controlled shutdown is under way or over
 	Lost        Loss   // what its machine lost without having been seen in every ISR since
+
+	failedFormats int
 }
 
 // Loss is what a machine's death took.
