@@ -27,7 +27,7 @@ func TestCheckSeesAClockThatIsBehind(t *testing.T) {
 }
 
 func TestCheckSeesALowLimitOfOpenFiles(t *testing.T) {
-	if w := checkOpenFiles(1024); len(w) != 1 || !strings.Contains(w[0], "1024 open files") {
+	if w := checkOpenFiles(1024); len(w) != 1 || !strings.Contains(w[0], "open files is 1024") {
 		t.Errorf("a limit of 1024: %q", w)
 	}
 	if w := checkOpenFiles(1 << 20); len(w) != 0 {

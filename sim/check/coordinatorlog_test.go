@@ -287,7 +287,7 @@ func TestPruningKeepsTheLastSnapshot(t *testing.T) {
 	l.write(shareRecord(1, 3, 5, coordlog.Available, 1))
 	l.send(event.LogStartMoved, 1)
 	l.send(event.CoordinatorLoaded, 1)
-	l.reports("is absent, but the committed records say")
+	l.reports("is absent, but the committed records give")
 }
 
 func TestLostShareStateExcusesOnlyItsOffsets(t *testing.T) {
