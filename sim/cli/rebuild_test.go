@@ -19,15 +19,15 @@ func TestFoldersThatCannotBeRebuiltAreNamedWithTheCause(t *testing.T) {
 	}
 	const of = "version=1\nnode.id=1\ndirectory.id=AAAAAAAAQACAAAAAAAAAAQ\ncluster.id="
 	for want, args := range map[string][]string{ // order: each alone
-		"specify at least one":    nil,
-		"no such file":            {"/no/such/folder"},
-		"is no log directory":     {folder("")},
-		"a ZooKeeper-mode broker": {folder("version=0\nbroker.id=1\ncluster.id=a\n")},
-		"has a metadata log":      {folder(of + "a\n")},
-		"belongs to cluster a":    {folder(of + "a\n"), folder(of + "b\n")},
-		"copies of the same":      {folder(of + "a\n"), folder(of + "a\n")},
-		"is not key=value":        {folder(of + "a\n"), "--set", "nothing"},
-		"no fault kind":           {folder(of + "a\n"), "--fault", "kind=nothing"},
+		"specify at least one":         nil,
+		"no such file":                 {"/no/such/folder"},
+		"is not a Kafka log directory": {folder("")},
+		"a ZooKeeper-mode broker":      {folder("version=0\nbroker.id=1\ncluster.id=a\n")},
+		"has a metadata log":           {folder(of + "a\n")},
+		"belongs to cluster a":         {folder(of + "a\n"), folder(of + "b\n")},
+		"copies of the same":           {folder(of + "a\n"), folder(of + "a\n")},
+		"is not key=value":             {folder(of + "a\n"), "--set", "nothing"},
+		"no fault kind":                {folder(of + "a\n"), "--fault", "kind=nothing"},
 	} {
 		code, out, err := call(append([]string{"rebuild"}, args...)...)
 		if code != exitUsage || out != "" || !strings.Contains(err, want) {
