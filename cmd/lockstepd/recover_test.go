@@ -318,7 +318,7 @@ func TestRecoverAndFormatRejectBadArguments(t *testing.T) {
 	startAll(s.nodes[:1])
 	p.terminate()
 	before := hashFiles(t, p.data(), "")
-	check(s.nodes[1], exitFailed, "is no controller", "recover")
+	check(s.nodes[1], exitFailed, "is not a controller", "recover")
 	check(p, exitFailed, "belongs to cluster "+s.id, "recover", "--from", s.nodes[1].data())
 	check(p, exitFailed, "--from takes", "recover", "--from", p.dir)
 	check(p, exitFailed, "the voters are static", "recover", "--voters", s.voters(1))

@@ -156,12 +156,12 @@ func TestFormatSaysWhatIsWrong(t *testing.T) {
 	file := filepath.Join(dir, "server.properties")
 	write(t, file, "log.dirs="+filepath.Join(dir, "data")+"\n")
 	for want, args := range map[string][]string{
-		"--config and --cluster-id are needed": {"-c", file},
-		"one of --standalone":                  {"-c", file, "-t", "x"},
-		"only one of":                          {"-c", file, "-t", "x", "-s", "-N"},
-		"id@host:port:directory":               {"-c", file, "-t", "x", "-I", "1@h:9093"},
-		"named twice":                          {"-c", file, "-t", "x", "-I", "1@h:9093:J8aAPcfLQt2bqs1JT_rMgQ,1@h:9093:J8aAPcfLQt2bqs1JT_rMgQ"},
-		"unexpected argument":                  {"-c", file, "-t", "x", "-s", "more"},
+		"--config and --cluster-id are required": {"-c", file},
+		"one of --standalone":                    {"-c", file, "-t", "x"},
+		"only one of":                            {"-c", file, "-t", "x", "-s", "-N"},
+		"id@host:port:directory":                 {"-c", file, "-t", "x", "-I", "1@h:9093"},
+		"listed twice":                           {"-c", file, "-t", "x", "-I", "1@h:9093:J8aAPcfLQt2bqs1JT_rMgQ,1@h:9093:J8aAPcfLQt2bqs1JT_rMgQ"},
+		"unexpected argument":                    {"-c", file, "-t", "x", "-s", "more"},
 	} {
 		var out, errors bytes.Buffer
 		if code := runFormat(args, &out, &errors); code != exitUsage || !strings.Contains(errors.String(), want) {

@@ -45,7 +45,7 @@ func TestBadArgumentsAreRejected(t *testing.T) {
 		"missing.patch":    {"missing.patch"},
 		"no *.patch file":  {t.TempDir()},
 		"no diff":          {plant(t, "a.patch", "text\n")},
-		"there are two":    {plant(t, "a.patch", strings.Replace(patch, "M99", "K01", 1)), "K01"},
+		"is defined twice": {plant(t, "a.patch", strings.Replace(patch, "M99", "K01", 1)), "K01"},
 		"as a file name":   {plant(t, "a.patch", strings.Replace(patch, "M99", "a/b", 1))},
 		`no tier "D"`:      {plant(t, "a.patch", strings.Replace(patch, "Tier: A", "Tier: D", 1))},
 		"outside the tree": {plant(t, "a.patch", strings.ReplaceAll(patch, "core/", "../"))},
