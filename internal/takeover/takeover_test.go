@@ -109,7 +109,7 @@ func TestWhatANodeRefusesToTakeOver(t *testing.T) {
 	}{
 		"a new node":     {node{}, starts},
 		"a plain topic":  {node{after: records{orders, tiering("false")}, dirs: "orders-0"}, starts},
-		"the broker key": {node{set: "remote.log.storage.system.enable=true"}, "tiered storage is not supported"},
+		"the broker key": {node{set: "remote.log.storage.system.enable=true"}, "no tiered storage"},
 
 		"tiered by the log":      {node{after: on, dirs: "orders-0"}, tiered},
 		"tiered by the snapshot": {node{snapshot: on, dirs: "orders-12"}, tiered},
