@@ -74,6 +74,10 @@ interop: ## stock clients and tools of five languages against one real node, thr
 clients-test: ## the clients of lockstep serve in Python, Java and TypeScript; skips languages that are not installed
 	GO=$(GO) scripts/clients
 
+.PHONY: fuzz-examples
+fuzz-examples: ## kafkatest.Fuzz finds six bugs of an example service, and the correct service passes 500 seeds
+	LOCKSTEP_SEEDS=500 $(GO) test -tags synctests -count=1 -timeout 30m -v ./examples/billing
+
 .PHONY: differential
 differential: ## send the same requests to Apache Kafka and lockstepd, and compare the responses; needs Java and Maven
 	cd interop && $(GO) run . --differential new

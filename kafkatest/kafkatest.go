@@ -42,6 +42,7 @@ type options struct {
 	topics   []schedule.TopicOptions
 	set      []string
 	observer serve.Observer // set by Fuzz, which stops the cluster itself
+	fuzz     fuzzOptions
 }
 
 // Brokers is how many brokers there are, 1 to 9. Default: 3.

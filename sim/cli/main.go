@@ -64,6 +64,7 @@ func verbs() []verb {
 		{"replay", "--seed N | FILE", "run one schedule and print its trace", (*program).replay},
 		{"serve", "[FILE]", "run a simulated cluster that any Kafka client can use", (*program).serve},
 		{"ctl", "VERB", "inspect a served cluster, and inject faults into it", (*program).ctl},
+		{"test", "-- COMMAND", "run your application's test with the faults of many seeds", (*program).test},
 		{"campaign", "--topic T", "fuzz on many machines through a Kafka cluster", (*program).campaign},
 		{"shrink", "--seed N | FILE", "find the smallest schedule that fails in the same way", (*program).shrink},
 		{"convert", "FILE", "convert between a schedule and a fail file of rapid", (*program).convert},

@@ -1,0 +1,137 @@
+package appfuzz
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+)
+
+// retries is how often a smaller plan must pass before the shrinker rejects it.
+const retries = 3
+
+// triage shrinks a failure, measures how often it reproduces, and saves it. An interrupted triage
+// saves the smallest failure so far.
+func (s *search) triage(ctx context.Context, found *run) error {
+	k := &shrinker{search: s, best: found}
+	limited, cancel := context.WithTimeout(ctx, s.ShrinkFor)
+	defer cancel()
+	err := k.shrink(limited)
+	isCutShort := limited.Err() != nil
+	if errors.Is(err, limited.Err()) {
+		err = nil
+	}
+	var reproduced Rate
+	if err == nil && len(k.best.injected) > 0 {
+		reproduced, err = k.measure(ctx)
+	}
+	if err == nil && len(k.best.injected) > 0 {
+		// The test may be flaky, or may have broken since the first runs.
+		s.report(false, "checking that the test still passes without faults")
+		_, err = k.try(ctx, s.Repeats, []Step{})
+	}
+	if len(k.best.injected) == 0 {
+		s.fail(FailsWithoutFaults, k.best)
+		return err
+	}
+	s.fail(Failed, k.best)
+	f := s.result.Failure
+	f.FaultsBefore, f.Reproduced, f.IsShrunk = len(found.injected), reproduced, !isCutShort
+	var saveErr error
+	if f.File, saveErr = save(s.Dir, s.Name, k.plan(k.best.injected), f); saveErr != nil {
+		return saveErr
+	}
+	return err
+}
+
+// shrinker looks for a smaller plan with which the test fails.
+type shrinker struct {
+	*search
+	best *run // Invariant: it failed.
+}
+
+func (k *shrinker) plan(steps []Step) Plan { return Plan{Seed: k.best.plan.Seed, Steps: steps} }
+
+func (k *shrinker) shrink(ctx context.Context) error {
+	if len(k.best.injected) > 1 {
+		var singles [][]Step
+		for _, step := range k.best.injected {
+			singles = append(singles, []Step{step})
+		}
+		k.report(false, "shrinking: trying each of %d faults alone", len(singles))
+		if _, err := k.try(ctx, retries, singles...); err != nil {
+			return err
+		}
+	}
+	for isSmaller := true; isSmaller && len(k.best.injected) > 2; {
+		var smaller [][]Step
+		for i := range k.best.injected {
+			smaller = append(smaller, slices.Delete(slices.Clone(k.best.injected), i, i+1))
+		}
+		k.report(false, "shrinking: trying without one of %d faults", len(smaller))
+		var err error
+		if isSmaller, err = k.try(ctx, retries, smaller...); err != nil {
+			return err
+		}
+	}
+	return k.shorten(ctx)
+}
+
+// try runs each candidate up to n times, and keeps the first run that fails like the best one: a
+// timeout does not stand for a failed assertion.
+func (k *shrinker) try(ctx context.Context, n int, candidates ...[]Step) (ok bool, err error) {
+	plan := func(i uint64) Plan { return k.plan(candidates[i%uint64(len(candidates))]) }
+	err = k.each(ctx, uint64(n*len(candidates)), plan, func(r *run) bool {
+		if ok = k.isAlike(r) || r.failed() && len(r.injected) == 0; ok {
+			k.best = r
+		}
+		return !ok
+	})
+	return ok, err
+}
+
+func (k *shrinker) isAlike(r *run) bool { return r.failed() && r.TimedOut == k.best.TimedOut }
+
+// shorten cuts each fault to a quarter while the test then fails in every retry. A duration at the
+// edge of a timeout would reproduce less often.
+func (k *shrinker) shorten(ctx context.Context) error {
+	for i := 0; i < len(k.best.injected); {
+		steps := slices.Clone(k.best.injected)
+		f := &steps[i].Fault
+		if f.For < 2*time.Second {
+			i++
+			continue
+		}
+		f.For = (f.For / 4).Round(100 * time.Millisecond)
+		k.report(false, "shrinking: trying %s for %s", f.Kind, f.For)
+		var last *run
+		err := k.each(ctx, retries, same(k.plan(steps)), func(r *run) bool {
+			if last = r; !k.isAlike(r) {
+				last = nil
+			}
+			return last != nil
+		})
+		switch {
+		case err != nil:
+			return err
+		case last == nil:
+			i++
+		default:
+			k.best = last
+		}
+	}
+	return nil
+}
+
+// measure uses new runs only: the runs of the shrinker were selected for failing.
+func (k *shrinker) measure(ctx context.Context) (rate Rate, err error) {
+	k.report(false, "running the test %s with %s", count(k.Repeats, "time"),
+		count(len(k.best.injected), "fault"))
+	err = k.each(ctx, uint64(k.Repeats), same(k.plan(k.best.injected)), func(r *run) bool {
+		if rate.Runs++; k.isAlike(r) {
+			rate.Failed++
+		}
+		return true
+	})
+	return rate, err
+}

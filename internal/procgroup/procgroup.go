@@ -1,0 +1,29 @@
+// Package procgroup runs a command so that none of its descendants outlives it.
+package procgroup
+
+import (
+	"context"
+	"os/exec"
+)
+
+// Run starts cmd and waits until it exits or ctx ends. Then it kills the command and all its
+// descendants. started is false if err is about the start; otherwise err is that of cmd.Wait.
+//
+// The command's output must go to files: a descendant could keep a pipe open.
+func Run(ctx context.Context, cmd *exec.Cmd) (started bool, err error) {
+	kill, release, err := start(cmd)
+	if err != nil {
+		return false, err
+	}
+	defer release()
+	exited := make(chan error, 1)
+	go func() { exited <- cmd.Wait() }()
+	select {
+	case err = <-exited:
+		kill()
+	case <-ctx.Done():
+		kill()
+		err = <-exited
+	}
+	return true, err
+}

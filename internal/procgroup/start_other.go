@@ -1,0 +1,12 @@
+//go:build !unix && !windows
+
+package procgroup
+
+import (
+	"errors"
+	"os/exec"
+)
+
+func start(*exec.Cmd) (kill, release func(), err error) {
+	return nil, nil, errors.New("this system cannot run commands")
+}

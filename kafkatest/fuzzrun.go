@@ -1,0 +1,135 @@
+package kafkatest
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/lockstep/lockstep/internal/appfuzz"
+)
+
+// runner runs the test of Fuzz.
+type runner struct {
+	parent   *testing.T
+	test     func(T, *Cluster)
+	options  []Option
+	inBubble bool
+	isAlone  bool // no other run is in parallel
+}
+
+// skipped is the error of a run that called Skip.
+type skipped string
+
+func (s skipped) Error() string { return string(s) }
+
+const (
+	// gracePeriod is how long a test may take to return after its context has ended. Go cannot
+	// kill a goroutine, so the runner then leaves it behind.
+	gracePeriod = 10 * time.Second
+	// stallLimit is the real time for which a bubble's clock may stand still.
+	stallLimit = time.Minute
+)
+
+// run implements appfuzz.Test.
+func (r *runner) run(ctx context.Context, trial appfuzz.Trial) (appfuzz.Outcome, error) {
+	if r.inBubble {
+		return r.runInBubble(ctx, trial)
+	}
+	return r.runHere(trial, func() bool { return ctx.Err() == nil })
+}
+
+// runInBubble watches the bubble from outside, by the real clock.
+func (r *runner) runInBubble(ctx context.Context, trial appfuzz.Trial) (appfuzz.Outcome, error) {
+	var (
+		out     appfuzz.Outcome
+		err     error
+		ticks   atomic.Int64
+		stopped atomic.Bool // a bubble must not use a context from outside
+		done    = make(chan struct{})
+	)
+	defer context.AfterFunc(ctx, func() { stopped.Store(true) })()
+	go func() {
+		defer close(done)
+		defer ignoreLeftGoroutines()
+		synctest.Test(r.parent, func(*testing.T) {
+			out, err = r.runHere(trial, func() bool {
+				ticks.Add(1)
+				return !stopped.Load()
+			})
+			time.Sleep(time.Minute) // goroutines of closed clients may still wait for a timer
+		})
+	}()
+	watch := time.NewTicker(stallLimit)
+	defer watch.Stop()
+	for seen := int64(-1); seen != ticks.Load(); {
+		seen = ticks.Load()
+		select {
+		case <-done:
+			return out, err
+		case <-watch.C:
+		}
+	}
+	return appfuzz.Outcome{}, fmt.Errorf("seed %d: the clock of testing/synctest has not advanced "+
+		"for %s: a goroutine waits for a mutex or for real I/O, or loops; franz-go needs "+
+		"go test -tags synctests", trial.Seed, stallLimit)
+}
+
+// ignoreLeftGoroutines recovers from synctest's panic about goroutines that outlive their test. A
+// run that called Fatal or timed out often has some.
+func ignoreLeftGoroutines() {
+	if p := recover(); p != nil && !strings.HasPrefix(fmt.Sprint(p), "deadlock") {
+		panic(p)
+	}
+}
+
+// runHere runs the test until it returns, until its timeout, or until isWanted reports false.
+func (r *runner) runHere(trial appfuzz.Trial, isWanted func() bool) (appfuzz.Outcome, error) {
+	t := newRunT(r.parent, r.isAlone)
+	var c *Cluster
+	<-t.spawn(func() {
+		c = Start(t, slices.Concat(r.options, []Option{Seed(trial.Seed), func(o *options) {
+			o.observer = trial.Observer
+		}})...)
+	})
+	if c == nil {
+		return appfuzz.Outcome{}, fmt.Errorf("%s", strings.TrimPrefix(t.reason, "kafkatest: "))
+	}
+	began := time.Now()
+	done := t.run(func() { r.test(t, c) })
+	isDone := wait(done, trial.Timeout, isWanted)
+	out, skip := t.outcome()
+	out.Took = time.Since(began)
+	if !isDone && out.Failure == "" {
+		out.Failure, out.TimedOut = fmt.Sprintf("timed out after %s", trial.Timeout), true
+	}
+	t.cancel()
+	recording, err := c.server.Stop()
+	wait(done, gracePeriod, func() bool { return true })
+	if err != nil {
+		return out, fmt.Errorf("seed %d: the cluster failed, not the test: %w", trial.Seed, err)
+	}
+	out.Recording = recording
+	return out, skip
+}
+
+// wait reports whether done was closed before the timeout, and while isWanted held.
+func wait(done <-chan struct{}, timeout time.Duration, isWanted func() bool) bool {
+	limit, tick := time.NewTimer(timeout), time.NewTicker(250*time.Millisecond)
+	defer limit.Stop()
+	defer tick.Stop()
+	for isWanted() {
+		select {
+		case <-done:
+			return true
+		case <-limit.C:
+			return false
+		case <-tick.C:
+		}
+	}
+	return false
+}

@@ -1,0 +1,142 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"strings"
+	"time"
+
+	"github.com/lockstep/lockstep/internal/appfuzz"
+	"github.com/lockstep/lockstep/internal/procgroup"
+	"github.com/lockstep/lockstep/sim"
+	"github.com/spf13/pflag"
+)
+
+const testUsage = `test [--seeds N|A..B] -- COMMAND [ARGUMENT...]
+
+Runs your application's test once for each seed, against a fresh cluster with that seed's faults.
+COMMAND gets KAFKA_BOOTSTRAP_SERVERS, LOCKSTEP_CONTROL and LOCKSTEP_SEED. A non-zero exit code or a
+timeout is a failure. The first failure is shrunk and saved as a regression file, which later calls
+replay before their seeds.
+
+Exit codes: 0 passed, 1 failed, 2 usage, 3 the test fails without any fault, 130 interrupted.
+
+`
+
+// testFlags are the flags of lockstep test.
+type testFlags struct {
+	appfuzz.Options
+	cluster serveFlags
+	seeds   seedRange
+	replay  []string
+	asJSON  bool
+}
+
+func (o *testFlags) define(f *pflag.FlagSet) {
+	o.seeds = seedRange{from: 1, count: 20}
+	o.LongestFault, o.ShrinkFor = 15*time.Second, 10*time.Minute
+	f.SetInterspersed(false) // the flags after COMMAND are its own
+	f.Var(&o.seeds, "seeds", "seeds to run: a number, or a range; 0 only replays the regression files")
+	f.IntVar(&o.Workers, "workers", max(runtime.NumCPU(), 4), "number of runs in parallel")
+	f.Var((*duration)(&o.LongestFault), "longest-fault", "longest duration of a fault; choose "+
+		"more than the application's session and request timeouts")
+	f.Var((*duration)(&o.Timeout), "timeout", "time limit of one run. Default: five times a run "+
+		"without faults, plus a minute, plus each fault's duration and a minute")
+	f.Var((*duration)(&o.ShrinkFor), "shrink-for", "time limit for shrinking a failure")
+	f.IntVar(&o.Repeats, "repeats", 5, "number of runs that measure how often a failure reproduces")
+	f.StringVar(&o.Dir, "dir", "lockstep-faults", "directory of this test's regression files")
+	f.StringArrayVar(&o.replay, "replay", nil, "run only this regression file, and no seeds")
+	f.IntVar(&o.cluster.brokers, "brokers", 3, "number of brokers, 1 to 9")
+	f.StringArrayVar(&o.cluster.topics, "topic", nil, "create a topic, NAME or NAME:PARTITIONS")
+	f.StringArrayVar(&o.cluster.set, "set", nil, "KEY=VALUE of every broker's server.properties")
+	f.BoolVar(&o.asJSON, "json", false, "print the result as JSON")
+}
+
+// complete validates the flags, and reads the regression files.
+func (o *testFlags) complete(f *pflag.FlagSet) (err error) {
+	switch {
+	case f.NArg() == 0:
+		return errors.New("test needs a command, as in: lockstep test -- pytest tests/test_app.py")
+	case o.Workers < 1:
+		return fmt.Errorf("--workers %d: must be at least 1", o.Workers)
+	case o.Repeats < 1:
+		return fmt.Errorf("--repeats %d: must be at least 1", o.Repeats)
+	case o.LongestFault == 0:
+		return errors.New("--longest-fault 0: must be more than 0")
+	case o.Dir == "":
+		return errors.New("--dir is empty: it must name a directory")
+	case o.replay != nil && f.Changed("seeds"):
+		return errors.New("--replay cannot be used with --seeds: it runs no seeds")
+	}
+	o.Name, o.FirstSeed = strings.Join(f.Args(), " "), o.seeds.from
+	if o.replay == nil {
+		o.Seeds = o.seeds.count
+		if o.Files, err = appfuzz.ReadDir(o.Dir); err == nil && o.Seeds == 0 && o.Files == nil {
+			err = fmt.Errorf("--seeds 0: %s has no regression files, so there is nothing to run", o.Dir)
+		}
+		return err
+	}
+	for _, name := range o.replay {
+		file, err := appfuzz.ReadFile(name)
+		if err != nil {
+			return err
+		}
+		o.Files = append(o.Files, file)
+	}
+	return nil
+}
+
+func (p *program) test(args []string) int {
+	var o testFlags
+	f := p.flags("test", testUsage)
+	o.define(f)
+	if code, ended := parse(f, args); ended {
+		return code
+	}
+	if err := o.complete(f); err != nil {
+		return p.failed(err)
+	}
+	o.cluster.set = append(appfuzz.Properties(), o.cluster.set...)
+	cluster, err := o.cluster.schedule(new(pflag.FlagSet)) // the arguments name no schedule
+	if err != nil {
+		return p.failed(err)
+	}
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(100) // the commands need the memory
+	}
+	ctx, stop := procgroup.UntilHangUp(p.ctx)
+	defer stop()
+	o.Progress = func(e appfuzz.Event) { fmt.Fprintln(p.err, e.Text) }
+	command := &testCommand{args: f.Args(), cluster: cluster}
+	result, err := appfuzz.Search(ctx, command.run, o.Options)
+	if err == nil || result.Failure != nil {
+		p.printTestResult(result, o.asJSON)
+	}
+	switch {
+	case err != nil:
+		return p.failed(err)
+	case ctx.Err() != nil:
+		return exitInterrupted
+	case result.Verdict == appfuzz.Failed:
+		return sim.Violated.ExitCode()
+	case result.Verdict == appfuzz.FailsWithoutFaults:
+		return sim.Inconclusive.ExitCode()
+	}
+	return exitOK
+}
+
+func (p *program) printTestResult(r *appfuzz.Result, asJSON bool) {
+	if r.Failure != nil {
+		if err := r.Failure.KeepRecording(""); err != nil {
+			fmt.Fprintf(p.err, "lockstep: cannot save the recording: %v\n", err)
+		}
+	}
+	if asJSON {
+		p.printJSON(r)
+		return
+	}
+	fmt.Fprint(p.out, r)
+}
