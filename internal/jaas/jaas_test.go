@@ -37,7 +37,7 @@ func TestOptionsHaveJavasValues(t *testing.T) {
 	for form, want := range optionForms {
 		sections, err := ParseFile("S { M Required "+form+" ; };", lookup)
 		if err != nil || !maps.Equal(sections[0].Modules[0].Options, map[string]string{"a": want}) {
-			t.Errorf("%s: got %q, %v, want %q", form, sections, err, want)
+			t.Errorf("%s: got %+v, %v, want %+v", form, sections, err, want)
 		}
 	}
 }
