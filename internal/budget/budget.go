@@ -38,6 +38,10 @@ type Class struct{ Received, Decoded, Responses *Share }
 // connectionCost is about what an idle connection takes: two stacks and a read buffer.
 const connectionCost = 16 << 10
 
+// minQueued is the least that queued.max.request.bytes leaves to clients. Waiting fetch requests
+// hold part of that share.
+const minQueued = 1 << 20
+
 // New divides total bytes. A positive maxQueued is queued.max.request.bytes.
 func New(total, maxQueued int64) *Budget {
 	part := func(n int64) int64 { return total / 128 * n }
@@ -53,7 +57,9 @@ func New(total, maxQueued int64) *Budget {
 	}
 	clients, nodes := class("client", 28, 8, 8), class("node", 4, 4, 8)
 	if maxQueued > 0 && maxQueued < clients.Received.limit {
-		clients.Received = newShare("client_requests", maxQueued, "queued.max.request.bytes")
+		clients.Received = newShare("client_requests", max(maxQueued, minQueued),
+			"queued.max.request.bytes")
+		clients.Received.largest = part(28) // the key bounds the queue, not the size of a request
 	}
 	clients.Decoded.largest = part(24)
 	// A broker forwards requests of any legal size, and has no way to make them smaller.

@@ -158,6 +158,17 @@ func TestUnfinishedRequestsStayWithinQueuedMaxRequestBytes(t *testing.T) {
 	s.expectEmptyAfter(conns...)
 }
 
+func TestRequestsAboveQueuedMaxRequestBytesAreReadOneAtATime(t *testing.T) {
+	for _, queued := range []int64{1, mib} {
+		s := startBudgeted(t, queued, never)
+		s.expectResponse(order{size: 2 * mib})
+		conns, share := s.unfinished(3, order{size: 2 * mib}), s.Class(network.Client).Received
+		s.await("2 of 3 requests wait", func() bool { return share.Usage().Waiting == 2 })
+		s.expectResponse(order{size: 10 << 10})
+		s.expectEmptyAfter(conns...)
+	}
+}
+
 func TestAFullClassDoesNotDelayTheOthers(t *testing.T) {
 	classes := []network.Class{network.Client, network.Unauthenticated, network.Node}
 	for _, full := range classes[:2] {
@@ -186,9 +197,9 @@ func TestStalledSenderIsClosedWhenAnotherRequestWaits(t *testing.T) {
 
 func TestRequestThatCanNeverFitIsRejectedWithTheLimit(t *testing.T) {
 	s := startBudgeted(t, mib, never)
-	s.expectResponse(order{size: mib})
-	s.send(order{size: mib + 1}.frame())
-	s.expectClosed("1048577 bytes", "1048576 bytes (queued.max.request.bytes)")
+	s.expectResponse(order{size: 14 * mib})
+	s.send(order{size: 14*mib + 1}.frame())
+	s.expectClosed("14680065 bytes", "1048576 bytes (queued.max.request.bytes), or 14680064 bytes")
 	s.expectResponse(order{cost: 12 * mib})
 	s.send(order{cost: 13 * mib}.frame())
 	s.expectClosed("13631488 bytes decoded", "client_decoded", "memory.max.bytes=67108864")
