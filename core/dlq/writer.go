@@ -48,12 +48,15 @@ type Writer struct {
 	env    *env.Env
 	needs  Needs
 	queues map[destination]*queue
-	meters map[string]*Meter
+	meters map[string]*usedMeter
+	swept  scheduler.Instant // when expireMeters last ran
 }
 
 // NewWriter makes a writer.
 func NewWriter(e *env.Env, n Needs) *Writer {
-	return &Writer{env: e, needs: n, queues: map[destination]*queue{}, meters: map[string]*Meter{}}
+	return &Writer{
+		env: e, needs: n, queues: map[destination]*queue{}, meters: map[string]*usedMeter{},
+	}
 }
 
 // A letter fails when it was tried so often and for so long.
