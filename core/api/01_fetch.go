@@ -239,7 +239,9 @@ func (f *fetchCall) complete(parts []wire.FetchPartition, release func()) {
 	}
 	k := f.call
 	hints := endpoints{server: f.server, listener: f.listener}
+	isEmpty := true
 	for i := range parts {
+		isEmpty = isEmpty && parts[i].RecordsLen == 0
 		if len(f.parts) > 0 && !f.parts[i].needsAnswer(&parts[i]) && f.incremental {
 			continue
 		}
@@ -255,6 +257,9 @@ func (f *fetchCall) complete(parts []wire.FetchPartition, release func()) {
 	}
 	if f.req.Version >= 16 && len(hints.ids) > 0 {
 		f.resp.NodeEndpoints = hints.forFetch()
+	}
+	if isEmpty {
+		k.pauseEmptyPoll()
 	}
 	k.replyFetched(&f.resp, release)
 	f.free()

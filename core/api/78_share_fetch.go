@@ -92,8 +92,10 @@ func (k *call) replyShareFetched(answers []share.Answer, err error) {
 		resp.LockMs = int32(k.server.Shares.LockTime(*group).Milliseconds())
 	}
 	hints := endpoints{server: k.server, listener: k.listener}
+	isEmpty := true
 	for i := range answers {
 		a := &answers[i]
+		isEmpty = isEmpty && len(a.Acquired) == 0
 		p := wire.ShareFetchPartition{
 			Index: a.Key.Partition, ErrorCode: wire.Code(toldOfShare(a.Err)), AckErrorCode: wire.Code(a.AckErr),
 			CurrentLeader: k.server.leaderFor(a), Records: a.Slice.Chunks,
@@ -109,6 +111,9 @@ func (k *call) replyShareFetched(answers []share.Answer, err error) {
 		t.Partitions = append(t.Partitions, p)
 	}
 	resp.NodeEndpoints = hints.forFetch()
+	if isEmpty {
+		k.pauseEmptyPoll()
+	}
 	k.replyChunks(wire.EncodeShareFetch(resp, k.req.Version, k.req.CorrelationID), func() {
 		for i := range answers {
 			answers[i].Slice.Release()

@@ -232,7 +232,7 @@ func (a *admission) hasPlace(l *listener) bool {
 			"that %s allows",
 			a.open[0]+a.open[1], a.server.connectionLimit()))
 		a.makeRoom()
-		return false
+		return a.parting == nil && a.hasPlaceForBroker(l)
 	}
 	return true
 }
@@ -275,6 +275,7 @@ func (a *admission) serve(c *conn) {
 	}
 	l := c.arrivedOn
 	c.served, c.lastUsed = true, now
+	c.mustBeNode = !l.protected && a.open[0]+a.open[1] >= a.capacity(l.side())
 	l.open++
 	a.open[l.side()]++
 	c.from.open++

@@ -29,8 +29,9 @@ type call struct {
 	req            *wire.Request
 	frame          *network.Frame
 	bytes          int
-	held           int   // see holdResponse
-	polling        int64 // see pollFor
+	held           int           // see holdResponse
+	polling        int64         // see pollFor
+	notWaited      time.Duration // see pauseEmptyPoll
 	came           scheduler.Instant
 	work           work
 	listener       string

@@ -42,6 +42,7 @@ type conn struct {
 	class      network.Class
 	classified bool // class is final
 	hasNodeID  bool // see classify
+	mustBeNode bool // see hasPlaceForBroker
 }
 
 // Receive implements network.Handler.

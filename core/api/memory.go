@@ -56,6 +56,20 @@ func (k *call) classify() {
 	}
 	c.classified = !claims || c.class == network.Node || s.isInformed() // else ACLs may yet allow it
 	c.budget.SetClass(c.class)
+	if a := &s.admission; c.mustBeNode && c.classified && c.class != network.Node &&
+		a.open[0]+a.open[1] > a.capacity(c.arrivedOn.side()) {
+		c.close()
+	}
+}
+
+// hasPlaceForBroker reports whether the first connection in a listener's line is accepted although
+// clients have all their places. If brokers share the listener with clients, only its requests show
+// that a connection is a follower's. So it gets one of half of the reserved places, and classify
+// closes it if it is a client's: the followers behind it in the line must not wait.
+func (a *admission) hasPlaceForBroker(l *listener) bool {
+	s, most := a.server, a.server.Env.MaxConnections
+	return !l.controllerSide && s.servesNodes(l) && l.line[0].budget != nil &&
+		s.Image().NumBrokers() > 1 && a.open[0]+a.open[1] < most-most/16
 }
 
 // holdResponse counts a response that waits behind an earlier request of its connection.
@@ -84,6 +98,8 @@ const (
 	pollPartitionCost = 400     // of each partition that it takes from its session
 	// shortPoll is the default fetch.max.wait.ms of consumers.
 	shortPoll = 500 * time.Millisecond
+	// pollPause is the longest that pauseEmptyPoll leaves a connection unread.
+	pollPause = 100 * time.Millisecond
 )
 
 // pollFor returns how long a Fetch or ShareFetch may wait for records, and counts it until it is
@@ -101,6 +117,7 @@ func (k *call) pollFor(maxWaitMs int32, sessionPartitions int) time.Duration {
 	case s.polling > limit:
 		s.admission.tell("polls", "fetch requests return without waiting for records: "+
 			"waiting fetch requests hold their whole share of memory.max.bytes")
+		k.notWaited = wait
 		return 0
 	case s.polling > limit/4:
 		return min(wait, shortPoll)
@@ -108,10 +125,18 @@ func (k *call) pollFor(maxWaitMs int32, sessionPartitions int) time.Duration {
 	return wait
 }
 
+// pauseEmptyPoll is for a poll that ends without records. If pollFor did not let it wait, the
+// consumer would ask again at once, in a busy loop. An unread connection takes no memory.
+func (k *call) pauseEmptyPoll() {
+	if k.notWaited > 0 {
+		k.conn.mute(min(k.notWaited, pollPause))
+	}
+}
+
 // endPoll takes back what pollFor counted.
 func (k *call) endPoll() {
 	k.server.polling -= k.polling
-	k.polling = 0
+	k.polling, k.notWaited = 0, 0
 	invariant.Check(k.server.polling >= 0, "a poll was counted less often than its response")
 }
 
