@@ -54,6 +54,10 @@ func scramRecord(mechanism string, number int8, values map[string]string) (*meta
 	if values["name"] == "" {
 		return nil, errors.New("--add-scram: the name is missing")
 	}
+	if p := values["password"]; strings.HasPrefix(p, "${") && strings.HasSuffix(p, "}") && strings.Contains(p, ":") {
+		return nil, errors.New("--add-scram: the password has the form ${PROVIDER:NAME} and is not " +
+			"resolved; lockstepd format resolves it if config.providers lists the provider")
+	}
 	iterations := auth.MinIterations
 	if text, ok := values["iterations"]; ok {
 		n, err := strconv.Atoi(text)

@@ -185,7 +185,8 @@ func say(t *testing.T, addr, text string) {
 
 func TestFormatRefusesWhatIsNoUser(t *testing.T) {
 	for argument, want := range map[string]string{
-		"PLAIN=[name=a,password=s3cret]": "neither SCRAM-SHA-256 nor SCRAM-SHA-512", "SCRAM-SHA-256=name=a,password=s3cret": "not of the form",
+		"SCRAM-SHA-256=[name=a,password=${env:s3cret}]": "config.providers",
+		"PLAIN=[name=a,password=s3cret]":                "neither SCRAM-SHA-256 nor SCRAM-SHA-512", "SCRAM-SHA-256=name=a,password=s3cret": "not of the form",
 		"SCRAM-SHA-256=[password=s3cret]": "the name is missing", "SCRAM-SHA-256=[name=a]": "the password is missing", "SCRAM-SHA-256=[name=a,s3cret]": "no equals sign",
 		"SCRAM-SHA-256=[name=a,password=s3cret,iterations=10]": "from 4096 to 16384", "SCRAM-SHA-256=[name=a,saltedpassword=s3cret]": "needs its salt",
 		"SCRAM-SHA-256=[name=a,password=s3cret,salt=?]": "not base64", "SCRAM-SHA-256=[name=a,pass=s3cret]": "nothing else",

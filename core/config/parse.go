@@ -41,10 +41,11 @@ func ParseOn(machine string, props []Property) (*Config, []string, error) {
 	if err := c.derive(); err != nil {
 		return nil, warnings, err
 	}
-	if err := c.CheckUnknown(props); err != nil {
+	if err := errors.Join(c.CheckUnknown(props), c.checkPlaceholders()); err != nil {
 		return nil, warnings, err
 	}
-	return c, slices.Concat(warnMisread(props), warnings, c.warnAdvertised(), c.warnConnections(), c.warnAuthorizer(), c.warnSecurity()), nil
+	return c, slices.Concat(warnMisread(props), warnings, c.warnAdvertised(), c.warnConnections(), c.warnAuthorizer(), c.warnSecurity(),
+		c.warnUnprotected()), nil
 }
 
 func (c *Config) set(p Property) (warning string, err error) {
