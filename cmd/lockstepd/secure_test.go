@@ -189,7 +189,7 @@ func TestFormatRefusesWhatIsNoUser(t *testing.T) {
 		"PLAIN=[name=a,password=s3cret]":                "neither SCRAM-SHA-256 nor SCRAM-SHA-512", "SCRAM-SHA-256=name=a,password=s3cret": "not of the form",
 		"SCRAM-SHA-256=[password=s3cret]": "the name is missing", "SCRAM-SHA-256=[name=a]": "the password is missing", "SCRAM-SHA-256=[name=a,s3cret]": "no equals sign",
 		"SCRAM-SHA-256=[name=a,password=s3cret,iterations=10]": "from 4096 to 16384", "SCRAM-SHA-256=[name=a,saltedpassword=s3cret]": "needs its salt",
-		"SCRAM-SHA-256=[name=a,password=s3cret,salt=?]": "not base64", "SCRAM-SHA-256=[name=a,pass=s3cret]": "nothing else",
+		"SCRAM-SHA-256=[name=a,password=s3cret,salt=?]": "not base64", "SCRAM-SHA-256=[name=a,pass=s3cret]": "unknown field",
 	} {
 		if _, err := parseScram(argument); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret") {
 			t.Errorf("%s: %v", argument, err)
