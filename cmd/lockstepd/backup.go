@@ -18,6 +18,7 @@ import (
 	"github.com/lockstep/lockstep/internal/clientconfig"
 	"github.com/lockstep/lockstep/internal/kafkatools"
 	"github.com/lockstep/lockstep/internal/safetext"
+	"github.com/lockstep/lockstep/internal/terminal"
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -42,9 +43,9 @@ func runBackup(args []string, stdout, stderr io.Writer) int {
 		"for the controllers, with --credentials; default: that of --command-config")
 	flags.BoolVar(&o.json, "json", false, "print the contents of the backup as JSON")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Back up a running cluster, with its topics, configs and committed "+
+		terminal.Help(stdout, "Back up a running cluster, with its topics, configs and committed "+
 			"offsets, to a directory.\n\nUsage: lockstepd backup --bootstrap-server HOST:PORT "+
-			"--out DIR\n\n%s", flags.FlagUsages())
+			"--out DIR", flags)
 	}
 	err := flags.Parse(args)
 	if errors.Is(err, pflag.ErrHelp) {

@@ -18,6 +18,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/terminal"
 	"github.com/spf13/pflag"
 )
 
@@ -34,9 +35,9 @@ func runCertificates(args []string, stdout, stderr io.Writer) int {
 	flags := pflag.NewFlagSet("lockstepd certificates", pflag.ContinueOnError)
 	out := flags.String("out", "certificates", "the `directory` for the files")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Create a key and certificate for each host (HOST.pem), and the certificate authority\n"+
+		terminal.Help(stdout, "Create a key and certificate for each host (HOST.pem), and the certificate authority\n"+
 			"that signs them (ca.pem). Run it again to renew them. Keep ca.key secret.\n\n"+
-			"Usage: lockstepd certificates [--out DIR] HOST[,OTHER NAME OR ADDRESS...]...\n\n%s", flags.FlagUsages())
+			"Usage: lockstepd certificates [--out DIR] HOST[,OTHER NAME OR ADDRESS...]...", flags)
 	}
 	err := flags.Parse(args)
 	if errors.Is(err, pflag.ErrHelp) {

@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/safetext"
 	"github.com/lockstep/lockstep/internal/takeover"
+	"github.com/lockstep/lockstep/internal/terminal"
 	"github.com/spf13/pflag"
 )
 
@@ -37,9 +38,9 @@ func runCheck(args []string, stdout, stderr io.Writer) int {
 	set := flags.StringArray("set", nil, "override one key: `key=value`; may be repeated")
 	asJSON := flags.Bool("json", false, "print the result as JSON")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Validate a server.properties and report whether a node would "+
+		terminal.Help(stdout, "Validate a server.properties and report whether a node would "+
 			"start with it. Nothing is started.\n\nUsage: lockstepd check FILE [--set "+
-			"key=value] [--json]\n\n%s", flags.FlagUsages())
+			"key=value] [--json]", flags)
 	}
 	err := flags.Parse(args)
 	if errors.Is(err, pflag.ErrHelp) {
@@ -57,7 +58,7 @@ func runCheck(args []string, stdout, stderr io.Writer) int {
 		e.SetIndent("", "  ")
 		err = e.Encode(f)
 	} else {
-		_, err = io.WriteString(stdout, f.text())
+		_, err = io.WriteString(stdout, terminal.Fit(f.text(), terminal.Columns(stdout)))
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "lockstepd: the output is incomplete: %v\n", err)

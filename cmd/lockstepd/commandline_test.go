@@ -42,6 +42,9 @@ func TestCommandLineErrorsAreOneClearLineEach(t *testing.T) {
 			says: []string{`lockstepd: --set num.partitions: not of the form key=value`}},
 		{name: "a bad listener", args: []string{"--set", "listeners=9092"},
 			says: []string{`lockstepd: listeners: "9092" is not of the form NAME://host:port`}},
+		{name: "a tool that is not built in", args: []string{"kafka-features.sh", "-b", "n1:9092"},
+			says: []string{`lockstepd: "kafka-features.sh" is not a built-in tool; lockstepd ` +
+				`--help lists those. Run other tools from Apache Kafka's distribution`}},
 		{name: "an unknown flag", args: []string{"--cluster"}, says: []string{`lockstepd: unknown flag: --cluster`}},
 		{name: "an argument", args: []string{"server.properties"},
 			says: []string{`lockstepd: unexpected argument "server.properties"; pass a configuration file with --config`}},

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/internal/container"
 	"github.com/lockstep/lockstep/internal/daemon"
+	"github.com/lockstep/lockstep/internal/terminal"
 )
 
 const containerUsage = `Run a node that is configured by environment variables,
@@ -37,7 +38,7 @@ node is a single-node cluster on port 9092.
 // runContainer is "lockstepd container".
 func runContainer(args []string, stdout, stderr io.Writer) int {
 	if slices.Contains(args, "--help") || slices.Contains(args, "-h") {
-		fmt.Fprint(stdout, containerUsage)
+		terminal.Help(stdout, containerUsage, nil)
 		return exitOK
 	}
 	variables, err := containerVariables(args)

@@ -12,11 +12,31 @@ import (
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/daemon"
 	"github.com/lockstep/lockstep/internal/defaults"
+	"github.com/lockstep/lockstep/internal/terminal"
 	"github.com/lockstep/lockstep/internal/textfile"
 	"github.com/spf13/pflag"
 )
 
 const firstPort = 9092 // of --dev
+
+const usage = `Lockstep is a Kafka-compatible broker.
+
+Usage: lockstepd [flags]
+       lockstepd format -c FILE -t ID [-s | -I VOTERS | -N]
+       lockstepd check FILE
+       lockstepd recover -c FILE
+       lockstepd backup --bootstrap-server HOST:PORT --out DIR
+       lockstepd restore DIR [--config FILE]
+       lockstepd reload -c FILE PID
+       lockstepd certificates HOST...
+       lockstepd container [NAME=VALUE...]
+       lockstepd random-uuid
+       lockstepd TOOL [Kafka's flags]
+
+TOOL is kafka-topics.sh, kafka-consumer-groups.sh, kafka-configs.sh, kafka-acls.sh,
+kafka-cluster.sh, kafka-metadata-quorum.sh or kafka-broker-api-versions.sh.
+
+Each has --help. Without flags: one node on 127.0.0.1:%d, data in ./lockstep-data.`
 
 type options struct {
 	config string
@@ -27,6 +47,10 @@ type options struct {
 }
 
 func parseFlags(args []string, stdout io.Writer) (*options, error) {
+	if len(args) > 0 && strings.HasPrefix(args[0], "kafka-") && strings.HasSuffix(args[0], ".sh") {
+		return nil, fmt.Errorf("%q is not a built-in tool; lockstepd --help lists those. Run "+
+			"other tools from Apache Kafka's distribution", args[0])
+	}
 	o := &options{}
 	flags := pflag.NewFlagSet("lockstepd", pflag.ContinueOnError)
 	flags.SetOutput(stdout)
@@ -38,9 +62,7 @@ func parseFlags(args []string, stdout io.Writer) (*options, error) {
 	logLevels := flags.StringArray("log-level", nil, "the log `LEVEL`, or LOGGER=LEVEL for one "+
 		"logger; may be repeated")
 	version := flags.Bool("version", false, "print the version and exit")
-	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Lockstep is a Kafka-compatible broker.\n\nUsage: lockstepd [flags]\n       lockstepd format -c FILE -t ID [-s | -I VOTERS | -N]\n       lockstepd check FILE\n       lockstepd recover -c FILE\n       lockstepd backup --bootstrap-server HOST:PORT --out DIR\n       lockstepd restore DIR [--config FILE]\n       lockstepd reload -c FILE PID\n       lockstepd certificates HOST...\n       lockstepd container [NAME=VALUE...]\n       lockstepd random-uuid\n       lockstepd kafka-topics.sh, kafka-consumer-groups.sh, kafka-configs.sh, kafka-acls.sh,\n                 kafka-cluster.sh, kafka-metadata-quorum.sh or kafka-broker-api-versions.sh,\n                 with Kafka's flags\n\nEach has --help. Without flags: one node on 127.0.0.1:%d, data in ./lockstep-data.\n\n%s", firstPort, flags.FlagUsages())
-	}
+	flags.Usage = func() { terminal.Help(stdout, fmt.Sprintf(usage, firstPort), flags) }
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}

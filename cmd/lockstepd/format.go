@@ -23,6 +23,7 @@ import (
 	"github.com/lockstep/lockstep/disk/osdisk"
 	"github.com/lockstep/lockstep/internal/daemon"
 	"github.com/lockstep/lockstep/internal/providers"
+	"github.com/lockstep/lockstep/internal/terminal"
 	"github.com/lockstep/lockstep/scheduler/wall"
 	"github.com/spf13/pflag"
 )
@@ -87,10 +88,10 @@ func (o *formatOptions) flags(stdout io.Writer) *pflag.FlagSet {
 		"`'SCRAM-SHA-256=[name=NAME,password=PASSWORD]'`; may be repeated. Pass it on all "+
 		"controllers")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Format a node's log directories, as kafka-storage does. "+
+		terminal.Help(stdout, "Format a node's log directories, as kafka-storage does. "+
 			"Formatting declares that any earlier\ndata of those disks is permanently "+
 			"lost.\n\nUsage: lockstepd format -c FILE [-t ID] [-s | -I VOTERS | -N] [-g] "+
-			"[--join | --new-cluster] [-S USER]\n\n%s", flags.FlagUsages())
+			"[--join | --new-cluster] [-S USER]", flags)
 	}
 	return flags
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/internal/daemon"
 	"github.com/lockstep/lockstep/internal/takeover"
+	"github.com/lockstep/lockstep/internal/terminal"
 	"github.com/spf13/pflag"
 )
 
@@ -56,7 +57,7 @@ func runRecover(args []string, stdout, stderr io.Writer) int {
 	flags.StringVarP(&node.config, "config", "c", "", "the controller's server.properties `file`")
 	flags.StringArrayVar(&node.set, "set", nil, "override one key: `key=value`; may be repeated")
 	asJSON := flags.Bool("json", false, "print the report as JSON")
-	flags.Usage = func() { fmt.Fprint(stdout, recoverUsage+flags.FlagUsages()) }
+	flags.Usage = func() { terminal.Help(stdout, recoverUsage, flags) }
 	err := flags.Parse(args)
 	switch {
 	case errors.Is(err, pflag.ErrHelp):
@@ -83,7 +84,7 @@ func runRecover(args []string, stdout, stderr io.Writer) int {
 		e.SetIndent("", "  ")
 		err = e.Encode(report)
 	} else {
-		_, err = io.WriteString(stdout, report.text())
+		_, err = io.WriteString(stdout, terminal.Fit(report.text(), terminal.Columns(stdout)))
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "lockstepd: the report is incomplete (status %s): %v\n", report.Status, err)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/internal/daemon"
+	"github.com/lockstep/lockstep/internal/terminal"
 	"github.com/spf13/pflag"
 )
 
@@ -18,9 +19,9 @@ func runReload(args []string, stdout, stderr io.Writer) int {
 	flags := pflag.NewFlagSet("lockstepd reload", pflag.ContinueOnError)
 	file := flags.StringP("config", "c", "", "the node's server.properties `file`, to be checked first")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Make a running lockstepd reload its configuration. The node logs "+
+		terminal.Help(stdout, "Make a running lockstepd reload its configuration. The node logs "+
 			"which keys have changed, and\nwhich of them need a restart.\n\nUsage: lockstepd "+
-			"reload --config FILE PID\n\n%s", flags.FlagUsages())
+			"reload --config FILE PID", flags)
 	}
 	err := flags.Parse(args)
 	if errors.Is(err, pflag.ErrHelp) {

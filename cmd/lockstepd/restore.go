@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep/lockstep/internal/backup"
 	"github.com/lockstep/lockstep/internal/backup/osseam"
 	"github.com/lockstep/lockstep/internal/safetext"
+	"github.com/lockstep/lockstep/internal/terminal"
 	"github.com/spf13/pflag"
 )
 
@@ -39,9 +40,9 @@ func runRestore(args []string, stdout, stderr io.Writer) int {
 		"controllers")
 	flags.BoolVar(&o.json, "json", false, "print what was restored as JSON")
 	flags.Usage = func() {
-		fmt.Fprintf(stdout, "Restore a node's log directories from a backup. In a cluster, "+
+		terminal.Help(stdout, "Restore a node's log directories from a backup. In a cluster, "+
 			"restore every node before the\nfirst one starts.\n\nUsage: lockstepd restore DIR "+
-			"[--config FILE]\n\n%s", flags.FlagUsages())
+			"[--config FILE]", flags)
 	}
 	err := flags.Parse(args)
 	if errors.Is(err, pflag.ErrHelp) {

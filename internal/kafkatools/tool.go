@@ -12,6 +12,7 @@ import (
 
 	"github.com/lockstep/lockstep/internal/exitcode"
 	"github.com/lockstep/lockstep/internal/safetext"
+	"github.com/lockstep/lockstep/internal/terminal"
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -50,8 +51,7 @@ func newTool(name, usage string, stdout, stderr io.Writer) *tool {
 	t := &tool{flags: pflag.NewFlagSet(name, pflag.ContinueOnError), stdout: stdout, stderr: stderr}
 	t.flags.SetOutput(stdout)
 	t.flags.Usage = func() {
-		fmt.Fprintf(stdout, "Usage: %s --bootstrap-server HOST:PORT %s\n\n%s",
-			name, usage, t.flags.FlagUsagesWrapped(100))
+		terminal.Help(stdout, "Usage: "+name+" --bootstrap-server HOST:PORT "+usage, t.flags)
 	}
 	t.flags.StringVarP(&t.servers, "bootstrap-server", "b", "", "brokers: `host:port,...`")
 	t.flags.StringVarP(&t.commandConfig, "command-config", "c", "",

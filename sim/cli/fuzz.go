@@ -7,8 +7,8 @@ import (
 	"runtime"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/terminal"
 	"github.com/lockstep/lockstep/sim"
-	"github.com/lockstep/lockstep/sim/table"
 	"github.com/spf13/pflag"
 )
 
@@ -16,9 +16,7 @@ func (p *program) flags(name, usage string) *pflag.FlagSet {
 	f := pflag.NewFlagSet(name, pflag.ContinueOnError)
 	f.SetOutput(p.err)
 	f.SortFlags = false
-	f.Usage = func() {
-		fmt.Fprintf(p.out, "usage: lockstep %s\n%s", usage, f.FlagUsagesWrapped(table.Width(p.out)))
-	}
+	f.Usage = func() { terminal.Help(p.out, "usage: lockstep "+usage, f) }
 	return f
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/lockstep/lockstep/internal/safetext"
+	"github.com/lockstep/lockstep/internal/terminal"
 )
 
 // output is where a command prints its answer. It remembers the first write that failed, so that a full disk or a closed
@@ -25,7 +26,7 @@ func newOutput(to io.Writer) *output { return &output{to: safetext.NewWriter(to)
 func (o *output) Unwrap() io.Writer { return o.to }
 
 // Columns is the width that tables fit into, or 0 for the default.
-func (o *output) Columns() int { return terminalColumns(o) }
+func (o *output) Columns() int { return terminal.Columns(o) }
 
 // Write implements io.Writer.
 func (o *output) Write(b []byte) (int, error) {

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/lockstep/lockstep/internal/terminal"
 	"github.com/lockstep/lockstep/sim"
 )
 
@@ -79,7 +81,7 @@ func (p *program) play(s *sim.Schedule, repro string, o *replayOptions, export s
 	if !o.json {
 		fmt.Fprintf(out, "%s\n\n", repro)
 	}
-	options := sim.RunOptions{Trace: tee(o.tracer(out, s), export), Messages: export != nil}
+	options := sim.RunOptions{Trace: tee(o.tracer(out, s, terminal.Columns(p.out)), export), Messages: export != nil}
 	measured := o.measure(&options)
 	r := p.run(s, options, o.twice)
 	if err := measured(); err != nil {
@@ -108,7 +110,7 @@ func (p *program) run(s *sim.Schedule, o sim.RunOptions, twice bool) *sim.Result
 	return r
 }
 
-func (o *replayOptions) tracer(out *bufio.Writer, s *sim.Schedule) sim.Tracer {
+func (o *replayOptions) tracer(out *bufio.Writer, s *sim.Schedule, columns int) sim.Tracer {
 	if o.quiet {
 		return nil
 	}
@@ -122,8 +124,25 @@ func (o *replayOptions) tracer(out *bufio.Writer, s *sim.Schedule) sim.Tracer {
 	}
 	t := sim.NewTextTracer(out, s)
 	t.Keep = o.keep
+	if columns == 0 {
+		t.Header()
+		return t
+	}
+	// In a terminal the nodes' columns move closer, and a line that is still too long wraps.
+	const clock, event, narrowest, widest = 16, 40, 6, 22
+	t.Lane = min(max((columns-clock-event)/max(len(t.Nodes), 1), narrowest), widest)
+	var line strings.Builder
+	t.W = &line
+	flush := func() {
+		_, _ = out.WriteString(terminal.Fit(line.String(), columns))
+		line.Reset()
+	}
 	t.Header()
-	return t
+	flush()
+	return sim.TracerFunc(func(e *sim.Entry) {
+		t.Trace(e)
+		flush()
+	})
 }
 
 func (o *replayOptions) keep(e *sim.Entry) bool {

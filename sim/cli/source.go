@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/check"
@@ -20,7 +21,8 @@ func variantFlags(f *pflag.FlagSet, v *sim.Variant) {
 	f.BoolVar(&v.Shares, "share", false, "each run has a share group, whose members join and leave")
 	f.BoolVar(&v.Streams, "streams", false, "each run has a streams group, whose members join "+
 		"and leave")
-	f.Var((*extras)(&v.With), "with", "comma-separated kinds of fault that every run has: "+sim.ExtraKinds())
+	f.Var((*extras)(&v.With), "with", "comma-separated kinds of fault that every run has: "+
+		strings.ReplaceAll(sim.ExtraKinds(), ",", ", "))
 	f.Var((*strict)(&v.Strict), "strict", "treat this allowed anomaly as a violation; see "+
 		"lockstep promises --excuses")
 	f.Var((*electionRule)(&v.Rule), "election-rule", "unclean.recovery.rule in each run: most-complete or kafka. Default: drawn from the seed")

@@ -40,6 +40,9 @@ func TestTablesFitTheTerminal(t *testing.T) {
 		{"experiment", "racks", "--seeds", "1"},
 		{"experiment", "availability", "--seeds", "1", "--rows", "rf3-isr2-one-clean$"},
 		{"fuzz", "--seeds", "2", "--no-canary", "--details", "--buggify", "--coverage"},
+		{"fuzz", "--help"}, {"ctl", "--help"}, {"serve", "--help"}, {"rebuild", "--help"},
+		{"campaign", "--help"}, {"class", "--help"}, {"verdict", "--help"},
+		{"replay", "--seed", "1", "--length", "2s"},
 	} {
 		code, out, stderr := call(command...)
 		if code != exitOK {

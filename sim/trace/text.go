@@ -1,6 +1,7 @@
 package trace
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -18,6 +19,7 @@ type TextTracer struct {
 	W     io.Writer
 	Nodes []int32             // the columns after the first
 	Keep  func(e *Entry) bool // nil: everything
+	Lane  int                 // how far apart the columns are; 0: 22
 	name  func(id int32) string
 }
 
@@ -26,15 +28,17 @@ func NewTextTracer(w io.Writer, h Hosts) *TextTracer {
 	return &TextTracer{W: w, Nodes: h.Nodes, name: h.Name}
 }
 
+func (t *TextTracer) lane() int { return cmp.Or(t.Lane, laneWidth) }
+
 // Header writes the columns' names.
 func (t *TextTracer) Header() {
-	fmt.Fprintf(t.W, "%14s  %-*s", "time", laneWidth, "world")
+	fmt.Fprintf(t.W, "%14s  %-*s", "time", t.lane(), "world")
 	for _, id := range t.Nodes {
 		name := fmt.Sprint(id)
 		if t.name != nil {
 			name = t.name(id)
 		}
-		fmt.Fprintf(t.W, "%-*s", laneWidth, name)
+		fmt.Fprintf(t.W, "%-*s", t.lane(), name)
 	}
 	fmt.Fprintln(t.W)
 }
@@ -50,7 +54,7 @@ func (t *TextTracer) Trace(e *Entry) {
 			column = 1 + i
 		}
 	}
-	fmt.Fprintf(t.W, "%14s  %s%s\n", Clock(e.T), strings.Repeat(" ", column*laneWidth), e)
+	fmt.Fprintf(t.W, "%14s  %s%s\n", Clock(e.T), strings.Repeat(" ", column*t.lane()), e)
 }
 
 // Clock is a time since the start of a run.

@@ -1,4 +1,5 @@
-package cli
+// Package terminal fits the help and the reports of both programs to the terminal's width.
+package terminal
 
 import (
 	"io"
@@ -9,8 +10,8 @@ import (
 	"golang.org/x/term"
 )
 
-// terminalColumns is the width of the terminal under w, else $COLUMNS, else 0.
-func terminalColumns(w io.Writer) int {
+// Columns is the width of the terminal under w, else $COLUMNS, else 0.
+func Columns(w io.Writer) int {
 	if file, ok := safetext.Innermost(w).(*os.File); ok {
 		if width, _, err := term.GetSize(int(file.Fd())); err == nil && width > 0 {
 			return width

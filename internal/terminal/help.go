@@ -1,0 +1,29 @@
+package terminal
+
+import (
+	"cmp"
+	"io"
+	"strings"
+
+	"github.com/spf13/pflag"
+)
+
+// helpColumns is the width of help that does not go to a terminal.
+const helpColumns = 100
+
+// Help prints a command's help text and then its flags, if it has any, wrapped to the width of w.
+// It refills paragraphs that are not indented.
+func Help(w io.Writer, text string, flags *pflag.FlagSet) {
+	columns := cmp.Or(Columns(w), helpColumns)
+	paragraphs := strings.Split(strings.TrimRight(text, "\n"), "\n\n")
+	for i, p := range paragraphs {
+		if !strings.HasPrefix(p, " ") && !strings.Contains(p, "\n ") {
+			paragraphs[i] = strings.ReplaceAll(p, "\n", " ")
+		}
+	}
+	text = strings.Join(paragraphs, "\n\n") + "\n"
+	if flags != nil {
+		text += "\n" + flags.FlagUsagesWrapped(columns)
+	}
+	_, _ = io.WriteString(w, Fit(text, columns))
+}
