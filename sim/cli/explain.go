@@ -45,8 +45,8 @@ func (p *program) explain(args []string) int {
 		return p.exitCode(x.Result.Verdict().ExitCode())
 	}
 	if len(row) > 0 {
-		fmt.Fprintln(p.out, "\nhow often the violation recurs when the run continues with "+
-			"other random seeds from each moment:")
+		fmt.Fprintln(p.out, "\nchance of the violation, if the run continues with other "+
+			"seeds from:")
 		sim.PrintOdds(p.out, row)
 	}
 	p.printLink(x.Result, page)

@@ -103,7 +103,7 @@ func PrintOdds(w io.Writer, row []Odds) {
 	for i, o := range row {
 		mark := ""
 		if i == worst {
-			mark = "  <- most of the impact is after the line above"
+			mark = "  <- the largest increase"
 		}
 		fmt.Fprintf(w, "%14s  %-20s %3d%%%s\n", trace.Clock(o.T), strings.Repeat("#", 20*o.Violated/max(o.Runs, 1)), 100*o.Violated/max(o.Runs, 1), mark)
 	}

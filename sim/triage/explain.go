@@ -146,8 +146,14 @@ func (c *cone) holds(e *trace.Entry) bool {
 // collect weighs each entry of the cone.
 func (c *cone) collect() (causes []Cause) {
 	passed := map[int32]bool{} // nodes whose high watermark has passed the record
+	violations := 0
 	for i := range c.entries {
 		e := &c.entries[i]
+		if e.Kind == "violation" {
+			if violations++; violations > 1 {
+				continue // only the first is explained, and the others would displace its causes
+			}
+		}
 		weight, why := c.weigh(e, passed)
 		if weight == 0 {
 			continue
@@ -210,7 +216,7 @@ func (c *cone) weighKind(e *trace.Entry, passed map[int32]bool) (int, string) {
 		return 72, "the disk failed"
 	case trace.Arrived:
 		if c.carried[e.Seq] {
-			return 60, "delivered the record"
+			return 60, "led to a write at that offset"
 		}
 		return 0, ""
 	case "broker-fenced", "controller-active":
@@ -232,12 +238,12 @@ func (c *cone) weighOurs(e *trace.Entry, passed map[int32]bool) (int, string) {
 		return 70, "a truncation"
 	case "appended":
 		if c.holds(e) {
-			return 90, "appended the record"
+			return 90, "wrote the record's offset"
 		}
 	case "high-watermark", "raft-high-watermark":
 		if c.offset >= 0 && e.Offset > c.offset && !passed[e.Node] {
 			passed[e.Node] = true
-			return 78, "committed the record, in this node's view"
+			return 78, "committed that offset, in this node's view"
 		}
 	case "became-leader", "raft-became":
 		return 82, "an election"
@@ -248,7 +254,7 @@ func (c *cone) weighOurs(e *trace.Entry, passed map[int32]bool) (int, string) {
 	case "recovered":
 		return 66, "the state after a restart"
 	case "isr-committed", "isr-rejected":
-		return 48, "who counts"
+		return 48, "an ISR change"
 	}
 	return 0, ""
 }

@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -37,6 +38,23 @@ func TestExplanationEndsWithTheViolationAndNamesTheFault(t *testing.T) {
 	}
 	if !slices.IsSortedFunc(x.Causes, func(a, b Cause) int { return int(a.T - b.T) }) {
 		t.Error("not in the order of time")
+	}
+}
+
+func TestExplanationHasOnlyTheFirstViolation(t *testing.T) {
+	text, err := os.ReadFile("../../examples/lost-write.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := schedule.ParseSchedule(string(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	x := Explain(s, nil)
+	lines := slices.DeleteFunc(x.Causes, func(c Cause) bool { return c.Why != "the violation" })
+	if len(x.Result.Violations) < 2 || len(lines) != 1 ||
+		!strings.Contains(lines[0].What, x.Result.Violations[0].Text) {
+		t.Errorf("%d violations, explained as %v", len(x.Result.Violations), lines)
 	}
 }
 
