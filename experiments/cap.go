@@ -52,7 +52,7 @@ func capPoints() *Experiment {
 	e.scenarios = []scenario{
 		{leaderAlone, "1. The leader is isolated (controllers on side B): acks decides"},
 		{followersAlone, "2. The followers are isolated (controllers on side A): min ISR decides"},
-		{"", "3. First 30 s of 2, then 30 s of 1: unclean election decides as well"},
+		{"", "3. Scenario 2 for 30 s, then scenario 1: unclean election decides as well"},
 	}
 	return e
 }
@@ -119,7 +119,7 @@ func capShape() []Claim {
 				return t.At(leaderAlone+cp, capLost)+t.At(followersAlone+cp, capLost)+
 					t.At(cp, capLost)+t.At(cpd, capLost) == 0
 			}},
-		{"In 1, acks=1 keeps side A available and loses its writes; acks=all does neither.",
+		{"In scenario 1, acks=1 keeps side A available and loses its writes; acks=all does neither.",
 			func(t *Table) bool {
 				trades := func(one, all string) bool {
 					one, all = leaderAlone+one, leaderAlone+all
@@ -128,22 +128,22 @@ func capShape() []Claim {
 				}
 				return trades(ap, allUnclean) && trades(oneSafe, cp)
 			}},
-		{"In 2, acks=all continues on side A with min ISR 1, and stops with min ISR 2.",
+		{"In scenario 2, acks=all continues on side A with min ISR 1, and stops with min ISR 2.",
 			func(t *Table) bool {
 				return t.At(followersAlone+allAlone, writesA) > 70 &&
 					t.At(followersAlone+cp, writesA) < 5
 			}},
-		{"In 2, with min ISR 2, acks=1 is acknowledged, but consumers do not see the records.",
+		{"In scenario 2, with min ISR 2, acks=1 is acknowledged, but consumers do not see the records.",
 			func(t *Table) bool {
 				return t.At(followersAlone+oneSafe, writesA) > 95 &&
 					t.At(followersAlone+oneSafe, staleOnA) > 90
 			}},
-		{"In 3, an unclean election restores side B, and loses even writes with acks=all.",
+		{"In scenario 3, an unclean election restores side B, and loses even writes with acks=all.",
 			func(t *Table) bool {
 				return t.At(allUnclean, writesB) > 15 && t.At(allUnclean, capLost) > 500 &&
 					t.At(allAlone, writesB) < 5 && t.At(allAlone, capLost) == 0
 			}},
-		{"Reads are not linearizable, even with CP: in 1, the old leader serves stale reads.",
+		{"Reads are not linearizable, even with CP: in scenario 1, the old leader serves stale reads.",
 			func(t *Table) bool {
 				name := leaderAlone + cp
 				return min(t.At(name, readsA), t.At(name, staleOnA)) > 50

@@ -23,11 +23,11 @@ func durability() *Experiment {
 			{allOff, "2. All three brokers lose power at once: fsync decides"},
 		},
 		Shape: []Claim{
-			{"In 1, acks=all loses nothing without fsync, unless there is only one replica.",
+			{"In scenario 1, acks=all loses nothing without fsync, unless there is only one replica.",
 				func(t *Table) bool {
 					return t.At(leaderOff+cp, "lost") == 0 && t.At(leaderOff+single, "lost") > 0
 				}},
-			{"In 2, only CP+D (flush.messages=1) loses nothing: CAP does not cover durability.",
+			{"In scenario 2, only CP+D (flush.messages=1) loses nothing: CAP does not cover durability.",
 				func(t *Table) bool {
 					return t.At(allOff+cpd, "lost") == 0 &&
 						min(t.At(allOff+cp, "lost"), t.At(allOff+ap, "lost")) > 0
