@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/internal/electionrule"
 	"github.com/lockstep/lockstep/rebuild"
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/table"
 )
 
 // mostListed is how many partitions are listed that have everything.
@@ -21,6 +22,7 @@ func printRebuilt(w io.Writer, r *rebuild.Report, all bool) {
 		_ = nodes.Append(n.ID, n.Roles, strings.Join(n.Copies, "\n"), n.State)
 	}
 	_ = nodes.Render()
+	fmt.Fprintln(w)
 	printPartitions(w, r, all)
 	printLost(w, r)
 	printOffline(w, r)
@@ -29,7 +31,9 @@ func printRebuilt(w io.Writer, r *rebuild.Report, all bool) {
 	if len(r.Played) > 1 || r.Played[0].Next != nil {
 		printPlayed(w, r)
 	}
-	fmt.Fprintf(w, "\n%s\ndigest %s\n", electionrule.Describe(r.ElectionRule), r.Digest)
+	fmt.Fprintln(w)
+	table.Paragraph(w, "", electionrule.Describe(r.ElectionRule))
+	fmt.Fprintf(w, "digest %s\n", r.Digest)
 }
 
 func printPartitions(w io.Writer, r *rebuild.Report, all bool) {
@@ -151,9 +155,10 @@ func printHindsight(w io.Writer, r *rebuild.Report) {
 // printPlayed compares the settings.
 func printPlayed(w io.Writer, r *rebuild.Report) {
 	fmt.Fprintln(w)
-	header := []string{"played", "partitions without a leader", "records lost at the start"}
+	header := []string{"run with", "partitions without a leader", "records lost at the start"}
 	if r.Played[0].Next != nil {
-		header = append(header, "then acknowledged", "of these lost", "refused", "longest silence")
+		header = append(header, "new records acknowledged", "of these lost", "rejected",
+			"longest outage")
 	}
 	t := newLeftTable(w, header...)
 	for _, o := range r.Played {

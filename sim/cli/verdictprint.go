@@ -34,6 +34,7 @@ func printTroubles(w io.Writer, r *verdict.Report) {
 	}
 	_ = clients.Render()
 	if hasCoordinators {
+		fmt.Fprintln(w)
 		_ = coordinators.Render()
 	}
 	fmt.Fprintf(w, "The failed node leads the clients' partition, and returns after %.0f s.\n",
@@ -73,7 +74,8 @@ func printAdvice(w io.Writer, a *verdict.Advice) {
 		case i == 0:
 			began = "What would help most"
 		}
-		fmt.Fprintf(w, "\n%s: %s=%s %s\n", began, s.Key, s.Value, s.Where)
+		fmt.Fprintln(w)
+		table.Paragraph(w, "", fmt.Sprintf("%s: %s=%s %s", began, s.Key, s.Value, s.Where))
 		printEffects(w, &s)
 	}
 	fmt.Fprintln(w)
