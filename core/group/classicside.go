@@ -140,8 +140,20 @@ func (j *classicJoin) joinAndDowngrade(done func(*kmsg.JoinGroupResponse)) error
 			return err
 		}
 	}
+	rebalance = rebalance || c.isReconcilingOtherThan(j.replaces)
 	gone := []*consumerMember{j.replaces}
 	return appendError(c.downgrade(gone, event.ReasonReplaced, j.is, rebalance, j.answer(done)))
+}
+
+// isReconcilingOtherThan reports whether another member has not reached its target assignment. A
+// stable classic group would never tell that member to revoke or to take the difference.
+func (c *consumerGroup) isReconcilingOtherThan(except *consumerMember) bool {
+	for _, mb := range c.members { // order: any will do
+		if mb.id != except.id && (mb.state != memberStable || mb.epoch != c.assignmentEpoch) {
+			return true
+		}
+	}
+	return false
 }
 
 // answer tells a member its generation. It gets its partitions with SyncGroup.
