@@ -294,7 +294,7 @@ func (r *restored) judgeShares() string {
 		case !exists:
 			return fmt.Sprintf("the restored cluster has lost the state of share group %s for %s",
 				key.group, x.id)
-		case reached > x.end:
+		case reached > x.end && r.state.coordinators.watched[key.group] != nil: // others write any state
 			return fmt.Sprintf("share group %s has reached offset %d of %s, and the backup of that log "+
 				"ends at %d",
 				key.group, reached, x.id, x.end)

@@ -36,6 +36,9 @@ func (s *State) checkTruncatedCopy(r *replica, offset int64) {
 		if b.next > r.trusted && !b.givenUp {
 			return
 		}
+		if b.gone && limit >= 0 && size+int64(b.size) > limit {
+			return // the copy may have ended at this batch before the cleaner removed it
+		}
 		if b.gone || copied[batchName{b.base, b.epoch}] {
 			continue
 		}

@@ -46,13 +46,21 @@ func (n *Node) format(then func()) {
 	core.Format(&e, n.config, n.formatting(o), func(_ storage.MetaProperties, err error) {
 		n.IsNew = n.IsNew && err != nil && err != core.ErrFormatted
 		if err != nil && err != core.ErrFormatted {
-			n.failedFormats++
+			n.endFailedFormat()
 			n.Cluster.observer.Note(n.ID, "format-failed", err.Error()) // and so does the start
 			n.Loop.After(time.Second, func() { n.format(then) })        // the operator repeats the command
 			return
 		}
 		then()
 	})
+}
+
+// endFailedFormat ends the command's process, so that the next attempt opens its files again.
+func (n *Node) endFailedFormat() {
+	n.failedFormats++
+	for _, d := range n.Disks() {
+		d.Kill()
+	}
 }
 
 // nameCluster gives each empty disk the meta.properties that a container with CLUSTER_ID writes.
@@ -69,6 +77,7 @@ func (n *Node) nameCluster(then func()) {
 		storage.WriteMetaProperties(d, m, func(err error) {
 			if err != nil {
 				n.Cluster.observer.Note(n.ID, "format-failed", err.Error())
+				n.endFailedFormat()
 				n.Loop.After(time.Second, func() { n.nameCluster(then) }) // the container is restarted
 				return
 			}

@@ -137,9 +137,11 @@ func (x *exchange) checkResults() string {
 
 // hasFailedAcknowledgement reports whether a ShareFetch has an error in its second error field. A
 // request that closes its session or renews locks fetches nothing, so it has no other error.
+// Neither has a partition that the request also forgets.
 func (x *exchange) hasFailedAcknowledgement() bool {
 	req, isShareFetch := x.Body.(*kmsg.ShareFetchRequest)
-	if !isShareFetch || req.ShareSessionEpoch != -1 && !req.IsRenewAck {
+	if !isShareFetch ||
+		req.ShareSessionEpoch != -1 && !req.IsRenewAck && len(req.ForgottenTopicsData) == 0 {
 		return false
 	}
 	for _, t := range x.resp.(*kmsg.ShareFetchResponse).Topics {
