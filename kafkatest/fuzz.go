@@ -48,6 +48,7 @@ type fuzzOptions struct {
 	seeds, workers        int
 	longestFault, timeout time.Duration
 	dir                   string
+	waitTimeout           time.Duration // of one run
 }
 
 // Fuzz runs test once for each seed, against a fresh cluster with that seed's faults. It shrinks

@@ -103,3 +103,34 @@ func TestFuzzRejectsBadOptions(t *testing.T) {
 		}
 	}
 }
+
+func regressionFile(t *testing.T, line string) Option {
+	dir := t.TempDir()
+	if err := os.WriteFile(dir+"/a.faults", []byte(line), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return RegressionDir(dir)
+}
+
+func TestFuzzLetsAWaitOutlastTheFaults(t *testing.T) {
+	r := mustFuzz(t, appfuzz.Passed, func(t T, c *Cluster) {
+		_ = initProducerID(t, c)
+		c.Wait(Condition{For: "well"})
+	}, Seeds(0), regressionFile(t, "at InitProducerID 1 fault kind=kill target=receiver for=90s"))
+	if r.Replayed != 1 || r.Outdated != nil {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestFuzzInjectsFaultsWithSockets(t *testing.T) {
+	r, err := fuzz(t, func(t T, c *Cluster) {
+		for i := 0; i < 5 && initProducerID(t, c) != nil; i++ {
+			if c.State().Brokers[0].State == "down" {
+				t.Fatal("n1 is down")
+			}
+		}
+	}, []Option{regressionFile(t, "at InitProducerID 1 fault kind=kill target=receiver for=1h")})
+	if err != nil || r.Verdict != appfuzz.Failed || r.Failure.Reason != "n1 is down" {
+		t.Errorf("%v, %v", err, r)
+	}
+}

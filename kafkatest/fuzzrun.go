@@ -93,7 +93,7 @@ func (r *runner) runHere(trial appfuzz.Trial, isWanted func() bool) (appfuzz.Out
 	var c *Cluster
 	<-t.spawn(func() {
 		c = Start(t, slices.Concat(r.options, []Option{Seed(trial.Seed), func(o *options) {
-			o.observer = trial.Observer
+			o.observer, o.fuzz.waitTimeout = trial.Observer, trial.WaitTimeout
 		}})...)
 	})
 	if c == nil {

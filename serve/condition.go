@@ -67,7 +67,7 @@ func (s *Server) Wait(ctx context.Context, c Condition) error {
 	}
 	timeout := time.Duration(c.Timeout)
 	if timeout == 0 {
-		timeout = time.Minute
+		timeout = s.waitTimeout
 	}
 	return s.wait(ctx, &waiter{missing: missing}, timeout)
 }

@@ -6,6 +6,7 @@
 package serve
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -25,10 +26,14 @@ type Options struct {
 	// MostRecorded is how many bytes of requests are kept for the recording. 0: 64 MiB.
 	MostRecorded int
 	Observer     Observer // may be nil
+	// WaitTimeout is the timeout of a Condition that has none. 0: a minute.
+	WaitTimeout time.Duration
 }
 
 // Server is a simulated cluster that programs can use.
 type Server struct {
+	waitTimeout time.Duration
+
 	addresses []string
 	observer  Observer    // may be nil
 	entrances []*entrance // the loop's, as are the next four
@@ -66,6 +71,7 @@ func Start(o Options) (*Server, error) {
 	s := &Server{
 		conns: map[int]*conn{}, sockets: map[*conn]struct{}{},
 		wake: make(chan struct{}, 1), done: make(chan struct{}), observer: o.Observer,
+		waitTimeout: cmp.Or(o.WaitTimeout, time.Minute),
 	}
 	for i, id := range schedule.BrokerIDs(&o.Schedule.Options.Cluster) {
 		d := o.Doors[i]

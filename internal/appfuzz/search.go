@@ -38,6 +38,8 @@ type Trial struct {
 	Seed     uint64         // of the cluster
 	Observer serve.Observer // of the cluster; it injects the faults
 	Timeout  time.Duration
+	// WaitTimeout is the default timeout of the cluster's waits. It outlasts the faults.
+	WaitTimeout time.Duration
 }
 
 // Outcome is how one run ended.
@@ -239,7 +241,11 @@ func (s *search) each(ctx context.Context, n uint64, plan func(uint64) Plan,
 
 func (s *search) once(ctx context.Context, p Plan) (*run, error) {
 	in := newInjector(p)
-	out, err := s.test(ctx, Trial{Seed: p.Seed, Observer: in, Timeout: s.timeout(p)})
+	t := Trial{Seed: p.Seed, Observer: in, Timeout: s.timeout(p), WaitTimeout: time.Minute}
+	for _, step := range p.Steps {
+		t.WaitTimeout += step.Fault.For
+	}
+	out, err := s.test(ctx, t)
 	if err = cmp.Or(err, in.err); err != nil {
 		return nil, err
 	}

@@ -23,7 +23,6 @@ timeout is a failure. The first failure is shrunk and saved as a regression file
 replay before their seeds.
 
 Exit codes: 0 passed, 1 failed, 2 usage, 3 the test fails without any fault, 130 interrupted.
-
 `
 
 // testFlags are the flags of lockstep test.

@@ -38,6 +38,7 @@ func (c *testCommand) run(ctx context.Context, t appfuzz.Trial) (out appfuzz.Out
 	}
 	server, err := serve.Start(serve.Options{
 		Schedule: s, Doors: doors, Speed: serve.Wall, Observer: t.Observer,
+		WaitTimeout: t.WaitTimeout,
 	})
 	if err != nil {
 		return out, err
