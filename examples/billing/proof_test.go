@@ -18,8 +18,8 @@ func TestFuzzFindsEveryBug(t *testing.T) {
 	for _, bug := range bugs {
 		t.Run(string(bug), func(t *testing.T) {
 			dir, began := t.TempDir(), time.Now()
-			output, _ := runTestBilling(t, dir, bug, "200")
-			took := time.Since(began).Round(100 * time.Millisecond)
+			search := testBilling(t, dir, bug, "200")
+			output, _ := search.CombinedOutput()
 			files, _ := filepath.Glob(filepath.Join(dir, "testdata/kafkatest/TestBilling/*.faults"))
 			if len(files) != 1 {
 				t.Fatalf("the bug was not found:\n%s", output)
@@ -28,27 +28,29 @@ func TestFuzzFindsEveryBug(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			t.Logf("found and shrunk in %s:\n%s", took, file)
+			cpu := search.ProcessState.UserTime() + search.ProcessState.SystemTime()
+			t.Logf("found and shrunk in %.1f s (%.1f CPU seconds):\n%s",
+				time.Since(began).Seconds(), cpu.Seconds(), file)
 			if !regexp.MustCompile(`has \d+ invoices`).Match(file) {
 				t.Errorf("the test failed for another reason:\n%s", output)
 			}
 			if n := strings.Count(string(file), "\nat "); n > 3 {
 				t.Errorf("%d faults are left, more than 3", n)
 			}
-			if output, err := runTestBilling(t, dir, "", "0"); err != nil {
+			if output, err := testBilling(t, dir, "", "0").CombinedOutput(); err != nil {
 				t.Errorf("the correct service fails with these faults:\n%s", output)
 			}
 		})
 	}
 }
 
-// runTestBilling runs TestBilling in a process of its own, whose files all go into dir.
-func runTestBilling(t *testing.T, dir string, bug Bug, seeds string) ([]byte, error) {
+// testBilling runs TestBilling in a process of its own, whose files all go into dir.
+func testBilling(t *testing.T, dir string, bug Bug, seeds string) *exec.Cmd {
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), self, "-test.run=^TestBilling$", "-bug="+string(bug))
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "LOCKSTEP_SEEDS="+seeds, "TMPDIR="+dir)
-	return cmd.CombinedOutput()
+	return cmd
 }
