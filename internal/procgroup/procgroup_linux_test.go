@@ -7,12 +7,13 @@ import (
 	"os"
 	"os/exec"
 	"testing"
+	"time"
 )
 
 // Every descendant inherits a pipe, so the pipe's end shows that all have exited. Each prints a
 // line once it has left the group or has dropped its environment.
 func TestNoDescendantSurvives(t *testing.T) {
-	const children = `setsid sh -c 'echo; exec sleep 3600' & env -i sh -c 'echo; exec sleep 3600' &
+	const children = `setsid sh -c 'echo; exec sleep 120' & env -i sh -c 'echo; exec sleep 120' &
 		read line`
 	for _, isCancelled := range []bool{false, true} {
 		output, w, _ := os.Pipe()
@@ -33,7 +34,10 @@ func TestNoDescendantSurvives(t *testing.T) {
 			t.Errorf("cancelled %t: started %t, error %v", isCancelled, started, err)
 		}
 		w.Close()
-		_, _ = io.Copy(io.Discard, output)
+		_ = output.SetReadDeadline(time.Now().Add(time.Minute))
+		if _, err := io.Copy(io.Discard, output); err != nil {
+			t.Errorf("cancelled %t: a descendant has survived: %v", isCancelled, err)
+		}
 		cancel()
 		output.Close()
 		r.Close()
