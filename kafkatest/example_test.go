@@ -29,14 +29,26 @@ func TestFirstLinesOfTheDocs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, lines, _ := strings.Cut(string(page), "```go\n")
-	lines, _, found := strings.Cut(lines, "```")
-	for line := range strings.Lines(lines) {
-		if !strings.HasPrefix(line, "//") && !strings.Contains(string(source), "\t"+line) {
-			t.Errorf("docs/testing.md has another line: %s", line)
+	examples := strings.Split(string(page), "```go\n")[1:]
+	for _, example := range examples {
+		lines, _, _ := strings.Cut(example, "```")
+		for line := range strings.Lines(lines) {
+			isComment := strings.HasPrefix(strings.TrimSpace(line), "//")
+			if !isComment && !strings.Contains(string(source), "\t"+line) {
+				t.Errorf("docs/testing.md has another line: %s", line)
+			}
 		}
 	}
-	if !found {
+	if len(examples) == 0 {
 		t.Error("docs/testing.md has no example")
 	}
+}
+
+func TestFuzzExampleOfTheDocs(t *testing.T) {
+	t.Setenv("LOCKSTEP_SEEDS", "0") // this test has no application to inject faults into
+	kafkatest.Fuzz(t, func(t kafkatest.T, c *kafkatest.Cluster) {
+		if len(c.Brokers()) != 3 {
+			t.Errorf("the brokers are %v", c.Brokers())
+		}
+	})
 }
