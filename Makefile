@@ -16,11 +16,12 @@ serve: ## run one broker on 127.0.0.1:9092, its data in ./lockstep-data
 
 .PHONY: test
 test: ## the tests of the simulator and the broker; Go and make are enough
-	$(GO) test $$($(GO) list ./... | grep -v '/sim/mutant$$')
+	$(GO) test -skip EveryAPIHasBoundedCost $$($(GO) list ./... | grep -v '/sim/mutant$$')
 
 .PHONY: test-more
 test-more: ## the tests that need further builds: other modules, fuzz targets, -race, WebAssembly, mutants
 	$(GO) vet ./...
+	$(GO) test ./core/api -run EveryAPIHasBoundedCost # builds a core that counts its steps
 	cd bench && $(GO) vet ./... && $(GO) test ./...
 	cd interop && $(GO) vet ./... && $(GO) test -parallel 4 ./... # clients mostly wait
 	GO=$(GO) scripts/fuzz-short
