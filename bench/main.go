@@ -200,6 +200,9 @@ func (o *options) brokers(dir string) ([]server, error) {
 
 func (o *options) measureRow(ctx context.Context, row row, servers []server, dir string, results *[]result) error {
 	for round := range o.repeat {
+		if err := o.warmUp(ctx, servers[0], row, dir); err != nil {
+			return fmt.Errorf("%s, warming up: %w", row.Name, err)
+		}
 		for _, s := range servers {
 			if !row.runsOn(s) {
 				continue
@@ -216,6 +219,19 @@ func (o *options) measureRow(ctx context.Context, row row, servers []server, dir
 		}
 	}
 	return nil
+}
+
+// warmUp runs a row once without a result before two builds are compared. The first server of a
+// round otherwise fills page cache that a virtual machine has returned to its host, and the second
+// reuses it: a build compared with itself lost by a third.
+func (o *options) warmUp(ctx context.Context, s server, row row, dir string) error {
+	if o.before == "" || !row.runsOn(s) {
+		return nil
+	}
+	return within(ctx, o.timeout, func(ctx context.Context) error {
+		_, err := measure(ctx, s, row, dir)
+		return err
+	})
 }
 
 // within runs f, whose processes end with its context, and says so if the time was up.
