@@ -50,7 +50,7 @@ func (w *Writer) meter(group string) *Meter {
 
 func (w *Writer) expireMeters() {
 	w.swept = w.env.Loop.Now()
-	maps.DeleteFunc(w.meters, func(_ string, m *usedMeter) bool {
+	maps.DeleteFunc(w.meters, func(_ string, m *usedMeter) bool { // order: each on its own
 		return w.swept.Sub(m.at) >= meterExpiry
 	})
 }
