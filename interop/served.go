@@ -90,7 +90,7 @@ func (e *env) recording() string { return filepath.Join(e.dir, "recording.txt") 
 // checkRecording replays what was recorded: it has to be the same run, to the same digest.
 func (e *env) checkRecording(ctx context.Context) error {
 	out, err := exec.CommandContext(ctx, e.simulator, "verify", e.recording()).CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "the same to the bit") {
+	if err != nil || !strings.Contains(string(out), "the run is identical") {
 		return fmt.Errorf("the recording does not replay: %v: %s", err, out)
 	}
 	return nil
