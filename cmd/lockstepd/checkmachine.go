@@ -10,7 +10,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/daemon"
-	"golang.org/x/sys/unix"
+	"github.com/lockstep/lockstep/internal/platform"
 )
 
 // What is worth a warning before it hurts.
@@ -24,7 +24,7 @@ const (
 
 // checkMachine looks at the disks, the clock and the limit of open files, and changes nothing. An error is what a start cannot do without.
 func checkMachine(cfg *config.Config, now time.Time) (warnings []string, err error) {
-	seen := map[uint64]bool{} // disks
+	seen := map[string]bool{} // disks
 	for _, dir := range append([]string{cfg.LogDir}, cfg.LogDirs...) {
 		w, wrong := checkDisk(dir, seen)
 		warnings = append(warnings, w...)
@@ -32,39 +32,43 @@ func checkMachine(cfg *config.Config, now time.Time) (warnings []string, err err
 			err = errors.Join(err, wrong)
 		}
 	}
+	warnings = append(warnings, daemon.PlatformWarnings(cfg)...)
 	warnings = append(warnings, checkClock(cfg, now)...)
-	return append(warnings, checkOpenFiles(daemon.OpenFileLimit())...), err
+	return append(warnings, checkOpenFiles(platform.OpenFileLimit())...), err
+}
+
+// diskInfo describes the disk that a directory is on.
+type diskInfo struct {
+	id                 string
+	size, free         uint64
+	inodes, freeInodes uint64 // zero: the file system has no limit
+	unfit              string // why the file system is not fit for records; empty: it is
 }
 
 // checkDisk looks at the disk that a log directory is on, or will be. Each disk is looked at once.
-func checkDisk(dir string, seen map[uint64]bool) (warnings []string, err error) {
+func checkDisk(dir string, seen map[string]bool) (warnings []string, err error) {
 	if daemon.IsUnfinishedRestore(dir) {
 		return nil, fmt.Errorf("log directory %s: %w", dir, daemon.ErrUnfinished)
 	}
-	at := existing(dir)
-	if unix.Access(at, unix.W_OK|unix.X_OK) != nil {
-		return nil, fmt.Errorf("log directory %s: user %d may not write to %s", dir, os.Getuid(), at)
-	}
-	var file unix.Stat_t
-	var s unix.Statfs_t
-	if err := errors.Join(unix.Stat(at, &file), unix.Statfs(at, &s)); err != nil {
+	d, err := inspectDisk(existing(dir))
+	if err != nil {
 		return nil, fmt.Errorf("log directory %s: %w", dir, err)
 	}
-	if seen[uint64(file.Dev)] {
+	if seen[d.id] {
 		return nil, nil
 	}
-	seen[uint64(file.Dev)] = true
-	free, all := uint64(s.Bavail)*uint64(s.Bsize), uint64(s.Blocks)*uint64(s.Bsize)
+	seen[d.id] = true
+	free, all := d.free, d.size
 	if free < leastFreeBytes || free*100 < all*leastFreeShare {
 		warnings = append(warnings, fmt.Sprintf("the disk of %s has %.1f GB free of %.1f GB: "+
 			"when it is full, the broker rejects new records", dir, gigabytes(free), gigabytes(all)))
 	}
-	if s.Files > 0 && s.Ffree < leastFreeInodes {
+	if d.inodes > 0 && d.freeInodes < leastFreeInodes {
 		warnings = append(warnings, fmt.Sprintf("the disk of %s has %d free inodes, and each "+
-			"partition needs several", dir, s.Ffree))
+			"partition needs several", dir, d.freeInodes))
 	}
-	if name := unfitFileSystem(&s); name != "" {
-		warnings = append(warnings, fmt.Sprintf("%s is on %s", dir, name))
+	if d.unfit != "" {
+		warnings = append(warnings, fmt.Sprintf("%s is on %s", dir, d.unfit))
 	}
 	return warnings, nil
 }

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lockstep/lockstep/internal/daemon"
+	"github.com/lockstep/lockstep/internal/platform"
 	"github.com/lockstep/lockstep/internal/terminal"
 	"github.com/spf13/pflag"
 )
@@ -36,7 +36,7 @@ func runReload(args []string, stdout, stderr io.Writer) int {
 	}
 	process, err := os.FindProcess(pid)
 	if err == nil {
-		err = process.Signal(daemon.ReloadSignal)
+		err = process.Signal(platform.ReloadSignal)
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "lockstepd: reload: process %d: %v\n", pid, err)
@@ -46,6 +46,9 @@ func runReload(args []string, stdout, stderr io.Writer) int {
 }
 
 func checkReload(file string, args []string) (pid int, err error) {
+	if platform.ReloadSignal == nil {
+		return 0, errors.New("reload: Windows has no signal for a reload; restart the node")
+	}
 	if file == "" || len(args) != 1 {
 		return 0, errors.New("reload: --config and the id of the running process are required")
 	}

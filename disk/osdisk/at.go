@@ -8,7 +8,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -22,10 +21,16 @@ type directory struct {
 	id   fileID
 }
 
-// fileID tells files apart, whatever their names.
-type fileID struct{ dev, ino uint64 }
-
 func idOf(s *unix.Stat_t) fileID { return fileID{uint64(s.Dev), uint64(s.Ino)} }
+
+// identify returns the id and the size of an open file.
+func identify(f *os.File) (fileID, int64, error) {
+	var s unix.Stat_t
+	if err := unix.Fstat(int(f.Fd()), &s); err != nil {
+		return fileID{}, 0, &os.PathError{Op: "stat", Path: f.Name(), Err: err}
+	}
+	return idOf(&s), s.Size, nil
+}
 
 func openDirectory(path string) (*directory, error) {
 	f, err := os.Open(path)
@@ -156,26 +161,6 @@ func (r *directory) read(name string) ([]os.DirEntry, error) {
 	}
 	defer f.Close()
 	return f.ReadDir(-1)
-}
-
-// list returns the sorted names in a directory, as disk.Disk wants them.
-func (r *directory) list(name string) ([]string, error) {
-	entries, err := r.read(name)
-	if err != nil {
-		return nil, err
-	}
-	names := make([]string, 0, len(entries))
-	for _, e := range entries {
-		switch {
-		case e.Name() == lockName:
-		case e.IsDir():
-			names = append(names, e.Name()+"/")
-		default:
-			names = append(names, e.Name())
-		}
-	}
-	slices.Sort(names)
-	return names, nil
 }
 
 func (r *directory) sync(name string) error {

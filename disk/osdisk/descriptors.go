@@ -6,9 +6,8 @@ import (
 	"math"
 	"os"
 	"sync"
+	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/disk"
@@ -330,7 +329,9 @@ func (c *Descriptors) waitFor(op func() error, tries int) error {
 }
 
 // isShortage reports whether the process, or the whole system, has too many files open.
-func isShortage(err error) bool { return errors.Is(err, unix.EMFILE) || errors.Is(err, unix.ENFILE) }
+func isShortage(err error) bool {
+	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
+}
 
 // ring is files with an idle descriptor, the least recently used first.
 type ring struct {

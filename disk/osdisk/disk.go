@@ -16,6 +16,7 @@ import (
 	"syscall"
 
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/platform"
 	"github.com/lockstep/lockstep/scheduler"
 )
 
@@ -100,7 +101,7 @@ func syncDir(dir string) error {
 		return err
 	}
 	defer f.Close()
-	return f.Sync()
+	return platform.SyncDir(f)
 }
 
 // Broken is a disk that New could not open because of err: every call on it answers that.
@@ -233,7 +234,7 @@ func (d *Disk) SyncDir(dir string, done func(err error)) {
 func (d *Disk) Space(done func(total, usable int64, err error)) {
 	total, usable := int64(-1), int64(-1)
 	d.onName(".", func(string) (err error) {
-		total, usable, err = spaceOf(d.root.file)
+		total, usable, err = d.root.space()
 		return err
 	}, func(err error) { done(total, usable, err) })
 }
@@ -298,7 +299,7 @@ func mapError(err error) error {
 		return nil
 	case errors.Is(err, fs.ErrNotExist):
 		kind = disk.ErrNotExist
-	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+	case platform.IsDiskFull(err):
 		kind = disk.ErrNoSpace
 	case errors.Is(err, syscall.EIO):
 		kind = disk.ErrIO

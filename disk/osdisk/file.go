@@ -7,8 +7,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/lockstep/lockstep/disk"
 )
 
@@ -60,7 +58,7 @@ func (d *Disk) open(name string) (*File, int64, error) {
 	d.count(1)
 	c := d.descriptors
 	c.mu.Lock()
-	err := c.openFor(f, unix.O_CREAT)
+	err := c.openFor(f, os.O_CREATE)
 	if err == nil {
 		f.users++
 	}
@@ -70,14 +68,14 @@ func (d *Disk) open(name string) (*File, int64, error) {
 		return nil, 0, err
 	}
 	defer f.drop(false)
-	var s unix.Stat_t
-	if err := unix.Fstat(int(f.handle.Fd()), &s); err != nil {
+	id, size, err := identify(f.handle)
+	if err != nil {
 		f.close()
-		return nil, 0, &os.PathError{Op: "stat", Path: f.handle.Name(), Err: err}
+		return nil, 0, err
 	}
-	f.id = idOf(&s)
+	f.id = id
 	f.poisoned = d.isPoisoned(f.id)
-	return f, s.Size, nil
+	return f, size, nil
 }
 
 // openHandle opens the file by its present name. With O_CREAT it is the first time; else it must be the same file still.
@@ -89,12 +87,12 @@ func (f *File) openHandle(flags int) (*os.File, error) {
 	if name == "" {
 		return nil, &os.PathError{Op: "open", Path: f.name, Err: fs.ErrNotExist}
 	}
-	if flags&unix.O_CREAT != 0 {
-		return d.root.open(name, unix.O_RDWR|flags) // its caller tries again
+	if flags&os.O_CREATE != 0 {
+		return d.root.open(name, os.O_RDWR|flags) // its caller tries again
 	}
 	var h *os.File
 	err := d.descriptors.waitOut(func() (err error) {
-		h, err = d.root.open(name, unix.O_RDWR)
+		h, err = d.root.open(name, os.O_RDWR)
 		return err
 	})
 	if errors.Is(err, fs.ErrNotExist) {
@@ -109,11 +107,11 @@ func (f *File) openHandle(flags int) (*os.File, error) {
 
 // isSame reports whether a file opened by our name is still ours.
 func (f *File) isSame(h *os.File) bool {
-	var s unix.Stat_t
-	if err := unix.Fstat(int(h.Fd()), &s); err != nil {
+	id, _, err := identify(h)
+	if err != nil {
 		return true // it will fail by itself
 	}
-	return idOf(&s) == f.id || f.disk.root.hasLooseIDs()
+	return id == f.id || f.disk.root.hasLooseIDs()
 }
 
 // Name implements disk.File: the name it was opened by.

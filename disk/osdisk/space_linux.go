@@ -1,15 +1,11 @@
 package osdisk
 
-import (
-	"os"
+import "golang.org/x/sys/unix"
 
-	"golang.org/x/sys/unix"
-)
-
-// spaceOf counts as usable what others than root may write.
-func spaceOf(dir *os.File) (total, usable int64, err error) {
+// space counts as usable what others than root may write.
+func (r *directory) space() (total, usable int64, err error) {
 	var s unix.Statfs_t
-	if err := unix.Fstatfs(int(dir.Fd()), &s); err != nil {
+	if err := unix.Fstatfs(r.fd(), &s); err != nil {
 		return -1, -1, err
 	}
 	return int64(s.Blocks) * s.Frsize, int64(s.Bavail) * s.Frsize, nil

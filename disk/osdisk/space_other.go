@@ -2,7 +2,6 @@
 
 package osdisk
 
-import "os"
+import "github.com/lockstep/lockstep/internal/platform"
 
-// spaceOf does not know.
-func spaceOf(*os.File) (total, usable int64, err error) { return -1, -1, nil }
+func (r *directory) space() (total, usable int64, err error) { return platform.Space(r.path) }

@@ -3,7 +3,6 @@ package daemon
 import (
 	"math"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/lockstep/lockstep/disk/osdisk"
@@ -48,15 +47,6 @@ func httpConnections(limit uint64) int {
 
 // MaxConnections is how many connections a single node accepts under a limit of open files.
 func MaxConnections(limit uint64) int { return shareFiles(limit, 1, nil).connections }
-
-// OpenFileLimit is what the operating system lets the process have. The Go runtime has raised it as far as it may.
-func OpenFileLimit() uint64 {
-	var limit syscall.Rlimit
-	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
-		return 1024 // the usual one of old
-	}
-	return limit.Cur
-}
 
 // report has what is wrong with the logs' files said, the same thing once in a while. It may be called by any goroutine.
 func (s *openFiles) report(log *Logger) func(problem string) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core"
+	"github.com/lockstep/lockstep/internal/platform"
 )
 
 const (
@@ -43,7 +44,7 @@ func newMonitor(n *node, address string) *monitor {
 			"http.listeners to a free HOST:PORT", err)
 		return m
 	}
-	m.port = newHTTPPort(l, httpConnections(OpenFileLimit()), m.handler())
+	m.port = newHTTPPort(l, httpConnections(platform.OpenFileLimit()), m.handler())
 	n.logf(levelInfo, "metrics on http://%s/metrics, health on /livez, /startupz, /readyz and /healthz/restart-safe", l.Addr())
 	go func() {
 		if err := m.port.serve(); !errors.Is(err, http.ErrServerClosed) {

@@ -2,14 +2,9 @@ package daemon
 
 import (
 	"strings"
-	"syscall"
 
 	"github.com/lockstep/lockstep/core/config"
 )
-
-// ReloadSignal has a running lockstepd read its configuration again. SIGHUP, which many programs
-// take for that, ends it, as it ends Kafka.
-const ReloadSignal = syscall.SIGUSR2
 
 // reloadAll takes the configuration anew, as far as it may change while the nodes run.
 func reloadAll(nodes []*node, again func() ([]*config.Config, error), log *Logger) {

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/exitcode"
+	"github.com/lockstep/lockstep/internal/platform"
 )
 
 // Service is the nodes to run in this process.
@@ -22,6 +24,9 @@ type Service struct {
 
 // Serve runs the nodes until a signal or a failure ends one of them. It returns the exit code.
 func Serve(s Service, log *Logger) int {
+	for _, warning := range PlatformWarnings(s.Configs...) {
+		log.Warn("warning: " + warning)
+	}
 	tuneMemory()
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
@@ -31,7 +36,7 @@ func Serve(s Service, log *Logger) int {
 	signal.Ignore(syscall.SIGPIPE) // the log's reader may go: a write fails then, and the broker goes on
 	ended := make(chan error, len(s.Configs))
 	var nodes []*node
-	files := shareFiles(OpenFileLimit(), len(s.Configs), log)
+	files := shareFiles(platform.OpenFileLimit(), len(s.Configs), log)
 	memory := limitMemory(s.Configs, log)
 	for _, cfg := range s.Configs {
 		n, err := newNode(cfg, log, files, memory, ended)
@@ -45,8 +50,10 @@ func Serve(s Service, log *Logger) int {
 		n.start()
 	}
 	stats, reloads := make(chan os.Signal, 1), make(chan os.Signal, 1)
-	signal.Notify(stats, syscall.SIGUSR1)
-	signal.Notify(reloads, ReloadSignal)
+	if platform.ReloadSignal != nil {
+		signal.Notify(stats, platform.StatsSignal)
+		signal.Notify(reloads, platform.ReloadSignal)
+	}
 	systemd := superviseBySystemd(nodes)
 	for {
 		select {
@@ -66,6 +73,16 @@ func Serve(s Service, log *Logger) int {
 			return exitcode.Failed
 		}
 	}
+}
+
+// PlatformWarnings lists the guarantees that these nodes do not give on this operating system.
+func PlatformWarnings(configs ...*config.Config) []string {
+	var dirs []string
+	for _, cfg := range configs {
+		dirs = append(append(dirs, cfg.LogDir), cfg.LogDirs...)
+	}
+	slices.Sort(dirs)
+	return platform.Warnings(slices.Compact(dirs))
 }
 
 // sameSignal is how long after a signal another one counts as the same: timeout(1) and some

@@ -7,8 +7,8 @@ import (
 	"io"
 	"net"
 	"os"
-	"syscall"
 
+	"github.com/lockstep/lockstep/internal/platform"
 	"github.com/lockstep/lockstep/network"
 )
 
@@ -18,7 +18,7 @@ func dialError(ctx context.Context, err error) error {
 	switch {
 	case ctx.Err() != nil:
 		return network.ErrClosed
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case platform.IsRefused(err):
 		return fmt.Errorf("%w: %w", network.ErrRefused, err)
 	case errors.As(err, &timeout) && timeout.Timeout():
 		return fmt.Errorf("%w: %w", network.ErrTimeout, err)
@@ -33,7 +33,7 @@ func connError(err error) error {
 		return network.ErrClosed
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return fmt.Errorf("%w: %w", network.ErrTimeout, err)
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), platform.IsReset(err):
 		return fmt.Errorf("%w: %w", network.ErrReset, err)
 	}
 	return err

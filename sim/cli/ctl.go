@@ -12,9 +12,9 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/platform"
 	"github.com/lockstep/lockstep/internal/safetext"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim"
@@ -158,7 +158,7 @@ func (o *ctlFlags) find() error {
 		case err == nil:
 			resp.Body.Close()
 			running = append(running, n.Control)
-		case errors.Is(err, syscall.ECONNREFUSED):
+		case platform.IsRefused(err):
 			n.Remove() // it was killed
 		}
 	}

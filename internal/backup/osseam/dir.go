@@ -9,9 +9,10 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"syscall"
 
 	"github.com/lockstep/lockstep/internal/backup/seam"
-	"golang.org/x/sys/unix"
+	"github.com/lockstep/lockstep/internal/platform"
 )
 
 // The modes of everything within a Dir: backups hold records and credentials.
@@ -72,7 +73,7 @@ func (d *Dir) in(op func(*os.Root) error) (err error) {
 // with runs an operation on an open file. O_NONBLOCK keeps a named pipe from blocking the open.
 func (d *Dir) with(name string, flags int, op func(*os.File) error) error {
 	return d.in(func(root *os.Root) error {
-		f, err := root.OpenFile(name, flags|unix.O_NONBLOCK, fileMode)
+		f, err := root.OpenFile(name, flags|syscall.O_NONBLOCK, fileMode)
 		if err != nil {
 			return err
 		}
@@ -116,7 +117,7 @@ func mkdirDurably(path string, mode fs.FileMode) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(parent.Sync(), parent.Close())
+	return errors.Join(platform.SyncDir(parent), parent.Close())
 }
 
 // Remove implements seam.Dir.
@@ -164,15 +165,15 @@ func (d *Dir) Truncate(name string, size int64) error {
 func (d *Dir) Sync(name string) error { return d.with(name, os.O_WRONLY, (*os.File).Sync) }
 
 // SyncDir implements seam.Dir.
-func (d *Dir) SyncDir(name string) error { return d.with(name, os.O_RDONLY, (*os.File).Sync) }
+func (d *Dir) SyncDir(name string) error { return d.with(name, os.O_RDONLY, platform.SyncDir) }
 
 // Free implements seam.Dir.
 func (d *Dir) Free() (int64, error) {
-	var s unix.Statfs_t
-	if err := unix.Statfs(d.path, &s); err != nil {
+	_, usable, err := platform.Space(d.path)
+	if err != nil {
 		return 0, fmt.Errorf("%s: %w", d.path, err)
 	}
-	return int64(s.Bavail) * int64(s.Bsize), nil
+	return usable, nil
 }
 
 // Protect implements seam.Dir. It skips what neither backup nor restore writes.

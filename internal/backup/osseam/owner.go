@@ -5,7 +5,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
+
+	"github.com/lockstep/lockstep/internal/platform"
 )
 
 // owner is the user and the group that a log directory is to belong to.
@@ -23,8 +24,6 @@ func ownerOf(dir string) (o owner, err error) {
 	if err != nil {
 		return o, err
 	}
-	if s, ok := info.Sys().(*syscall.Stat_t); ok {
-		return owner{int(s.Uid), int(s.Gid)}, nil
-	}
-	return owner{os.Getuid(), os.Getgid()}, nil
+	o.uid, o.gid = platform.Owner(info)
+	return o, nil
 }
