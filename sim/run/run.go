@@ -39,6 +39,7 @@ type RunOptions struct {
 	lie    func(r *run)                       // of a canary; nil otherwise
 	Reseed *Reseeding                         // nil: draws are the schedule's to the end
 	Turn   func(w *virtual.World, node int32) // sees each turn; may be nil
+	Event  func(node int32, e *event.Event)   // sees each event of the core; may be nil
 }
 
 // slice is how long the world runs between two looks from outside.
@@ -259,6 +260,9 @@ func (r *run) Observe(node int32, e *event.Event) {
 	r.behaviours.see(node, e.Kind, r.chaos)
 	if r.options.Trace != nil {
 		r.trace(entryOf(node, e))
+	}
+	if r.options.Event != nil {
+		r.options.Event(node, e)
 	}
 	r.judge.observe(node, e)
 	r.availability.observe(node, e, r.world.Now())
