@@ -6,8 +6,9 @@ import "github.com/lockstep/lockstep/sim/run"
 // simulation's loop, so it must not call the server's methods.
 type Observer interface {
 	// OnRequest is called just before a request takes effect. The frame has no size prefix, and
-	// has not been validated.
-	OnRequest(l *run.Live, broker int32, frame []byte)
+	// has not been validated. The server begins the returned faults, which are of ClientKinds.
+	// They spare requests that Apache Kafka would not fail with their error.
+	OnRequest(l *run.Live, broker int32, frame []byte) []Fault
 	// OnHealAll is called when a caller heals all faults.
 	OnHealAll()
 }

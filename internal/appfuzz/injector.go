@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/serve"
 	simrun "github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -37,10 +38,10 @@ func (in *injector) OnHealAll() { in.isHealed = true }
 
 // OnRequest implements serve.Observer. A fault that would be unfair now waits for the next request
 // of its source.
-func (in *injector) OnRequest(l *simrun.Live, broker int32, frame []byte) {
+func (in *injector) OnRequest(l *simrun.Live, broker int32, frame []byte) (begin []serve.Fault) {
 	from, ok := sourceOf(frame)
 	if !ok || in.isHealed || strings.HasPrefix(from.Client, sparedPrefix) {
-		return
+		return nil
 	}
 	in.activity.add(from)
 	in.pending = slices.DeleteFunc(in.pending, func(s Step) bool {
@@ -52,6 +53,7 @@ func (in *injector) OnRequest(l *simrun.Live, broker int32, frame []byte) {
 		in.begin(l, s, broker)
 		return true
 	})
+	return begin
 }
 
 // sourceOf reads a request's header.

@@ -60,14 +60,16 @@ type liveConn struct {
 	queue  []*asked     // requests that wait for it
 	asked  []*asked     // requests without an answer, in their order
 	seq    uint32
+	hold   liveHold
 }
 
 // asked is a request under way.
 type asked struct {
 	frame       []byte
-	since       scheduler.Instant
-	id, clients int32 // correlation ids: the one that was sent, and the client's own
+	since       scheduler.Instant // in the future while it is delayed
+	id, clients int32             // correlation ids: the one that was sent, and the client's own
 	produced    *wire.Produce
+	fault       requestFault
 }
 
 // How long a live client may take an answer to be due: most as long as a client waits for it at all.
@@ -90,7 +92,10 @@ func (a *asked) until() scheduler.Instant {
 // yet; 0 if there are none.
 func (l *Live) AwaitedUntil() (latest scheduler.Instant) {
 	for _, c := range l.conns { // order: a maximum
-		for _, all := range [][]*asked{c.queue, c.asked} {
+		if c.hold.isOn {
+			continue
+		}
+		for _, all := range [][]*asked{c.queue[:c.due()], c.asked} {
 			for _, a := range all {
 				latest = max(latest, a.until())
 			}
@@ -113,9 +118,16 @@ func (l *Live) Take(in *schedule.Input) {
 	case c == nil:
 	case in.Kind == schedule.HangUp:
 		l.loop.After(0, c.hangUp)
+	case in.Kind == schedule.Hold:
+		l.loop.After(0, func() { c.hold.isOn, c.hold.isLate = true, in.Late })
+	case in.Kind == schedule.Release:
+		l.loop.After(0, c.release)
 	default:
-		c.queue = append(c.queue, &asked{frame: in.Frame, since: l.loop.Now()})
-		l.loop.After(0, c.sendQueue)
+		c.queue = append(c.queue, &asked{
+			frame: in.Frame, since: l.loop.Now().Add(in.By),
+			fault: requestFault{in.Response, in.Applied, in.Lost},
+		})
+		l.loop.After(in.By, c.sendQueue)
 	}
 }
 
@@ -138,19 +150,27 @@ func (c *liveConn) onDialled(conn network.Conn, err error) {
 
 // sendQueue sends what waits, if the connection is there.
 func (c *liveConn) sendQueue() {
-	if c.conn == nil || c.live.conns[c.id] != c {
+	if c.conn == nil || c.hold.isOn || c.live.conns[c.id] != c {
 		return
 	}
-	queue := c.queue
-	c.queue = nil
-	for _, a := range queue {
+	due := c.queue[:c.due()]
+	c.queue = c.queue[len(due):]
+	for _, a := range due {
 		c.send(a)
+	}
+	c.answerFailed()
+	if c.hold.isHungUp {
+		c.hangUp()
 	}
 }
 
 // send sends a request under an id that names its API, as all requests in a simulation have: so
 // traces can read its answer.
 func (c *liveConn) send(a *asked) {
+	if a.fault.isAnsweredHere() {
+		c.asked = append(c.asked, a)
+		return
+	}
 	a.frame = slices.Clone(a.frame)
 	key, version := int16(binary.BigEndian.Uint16(a.frame)), int16(binary.BigEndian.Uint16(a.frame[2:]))
 	a.clients = int32(binary.BigEndian.Uint32(a.frame[4:]))
@@ -177,6 +197,10 @@ func (c *liveConn) hangUp() {
 	if c.live.conns[c.id] != c {
 		return
 	}
+	if c.hasLateRequests() {
+		c.hold.isHungUp = true
+		return
+	}
 	delete(c.live.conns, c.id)
 	if c.conn != nil {
 		c.conn.Close()
@@ -187,32 +211,57 @@ func (c *liveConn) hangUp() {
 func (c *liveConn) Receive(_ network.Conn, msg any, f *network.Frame) {
 	defer f.Release()
 	frame := msg.([]byte)
-	if len(frame) < 4 || c.live.conns[c.id] != c {
+	switch {
+	case len(frame) < 4:
+	case c.hold.isOn:
+		c.hold.responses = append(c.hold.responses, slices.Clone(frame))
+	default:
+		c.deliver(frame)
+	}
+}
+
+// deliver gives the client a broker's response, with the id that the client sent. Responses come
+// in the order of their requests; some requests have none.
+func (c *liveConn) deliver(frame []byte) {
+	if !c.isListening() {
 		return
 	}
-	c.restore(frame)
+	id := int32(binary.BigEndian.Uint32(frame))
+	at := slices.IndexFunc(c.asked, func(a *asked) bool { return a.id == id })
+	if at < 0 {
+		c.answer(nil, frame)
+		return
+	}
+	a := c.asked[at]
+	c.asked = slices.Delete(c.asked, 0, at+1)
+	switch {
+	case a.fault.isLost:
+		c.Closed(nil, errResponseLost)
+		c.conn.Close()
+	case a.fault.response != nil:
+		c.answer(a, a.fault.response)
+	default:
+		c.live.Ledger.answered(c.broker, a.produced, frame)
+		binary.BigEndian.PutUint32(frame, uint32(a.clients))
+		c.answer(a, frame)
+	}
+	c.answerFailed()
+}
+
+// answer is the one place where a client gets a response. Its request is nil if it is unknown.
+func (c *liveConn) answer(_ *asked, frame []byte) {
 	if c.live.listener != nil {
 		c.live.listener.Answered(c.id, frame)
 	}
 }
 
-// restore gives an answer the id that the client sent. Answers come in the order of their requests;
-// some requests have none.
-func (c *liveConn) restore(frame []byte) {
-	id := int32(binary.BigEndian.Uint32(frame))
-	at := slices.IndexFunc(c.asked, func(a *asked) bool { return a.id == id })
-	if at < 0 {
-		return
-	}
-	a := c.asked[at]
-	c.asked = slices.Delete(c.asked, 0, at+1)
-	c.live.Ledger.answered(c.broker, a.produced, frame)
-	binary.BigEndian.PutUint32(frame, uint32(a.clients))
-}
-
 // Closed implements network.Handler.
 func (c *liveConn) Closed(_ network.Conn, err error) {
 	if c.live.conns[c.id] != c {
+		return
+	}
+	if c.hold.isOn {
+		c.hold.isClosed, c.hold.closedBy = true, err
 		return
 	}
 	delete(c.live.conns, c.id)

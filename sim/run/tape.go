@@ -127,6 +127,14 @@ func (t *tape) take(in *schedule.Input) {
 		})
 		return
 	}
+	if in.Kind == schedule.ClientFault {
+		kind := "client-fault"
+		if in.Ends {
+			kind = "client-fault-over"
+		}
+		t.run.world.After(0, func() { t.run.Note(-1, kind, in.Text) })
+		return
+	}
 	t.run.clients.Live.Take(in)
 }
 

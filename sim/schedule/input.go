@@ -17,13 +17,18 @@ type InputKind uint8
 
 // The kinds of input. Their names are verbs of a schedule's lines.
 const (
-	Connect InputKind = iota // a live client opens a connection to a broker
-	Request                  // it sends a frame
-	HangUp                   // it closes the connection
-	Jump                     // the wall clocks of all nodes move
+	Connect     InputKind = iota // a live client opens a connection to a broker
+	Request                      // it sends a frame
+	HangUp                       // it closes the connection
+	Jump                         // the wall clocks of all nodes move
+	Hold                         // nothing passes on a connection, in either direction
+	Release                      // it passes again, and its delayed requests are sent
+	ClientFault                  // a fault of clients or requests begins or ends; only the trace changes
 )
 
-var inputKinds = []string{"connect", "request", "hang-up", "jump"}
+var inputKinds = []string{
+	"connect", "request", "hang-up", "jump", "hold", "release", "client-fault",
+}
 
 func (k InputKind) String() string { return inputKinds[k] }
 
@@ -36,17 +41,29 @@ type Input struct {
 	Conn   int           // the connection, numbered as they were opened
 	Broker int           // of Connect: its id
 	Frame  []byte        // of Request: without its size
-	By     time.Duration // of Jump
+	By     time.Duration // of Jump; of Request: its delay
+
+	Label string // of the client fault that caused or changed this input
+	Text  string // of ClientFault: its description
+	Ends  bool   // of ClientFault
+	Late  bool   // of Hold: the held requests are sent even if the client has hung up
+	// Response is what the client gets for a Request, without its size. The broker never sees the
+	// request, unless Applied is set.
+	Response []byte
+	Applied  bool
+	Lost     bool // of Request: the connection closes in place of the broker's response
 }
 
 func (in *Input) check(o *Options) error {
 	switch {
-	case in.At < 0 || in.Conn < 0:
+	case in.At < 0 || in.Conn < 0 || in.Kind == Request && in.By < 0:
 		return errors.New("negative number")
 	case in.Kind == Connect && !slices.Contains(BrokerIDs(&o.Cluster), int32(in.Broker)):
 		return fmt.Errorf("there is no broker %d", in.Broker)
 	case in.Kind == Request && len(in.Frame) < 8:
 		return errors.New("a request has at least 8 bytes")
+	case len(in.Response) > 0 && len(in.Response) < 4:
+		return errors.New("a response has at least 4 bytes")
 	}
 	return nil
 }
@@ -59,42 +76,62 @@ func (in *Input) API() string {
 
 // String is the input as a schedule's line.
 func (in *Input) String() string {
-	at := fmt.Sprintf("%s at=%s ", in.Kind, in.At)
+	var text inputText
+	if in.Kind == Request {
+		encode := base64.RawStdEncoding.EncodeToString
+		text = inputText{in.API(), encode(in.Frame), encode(in.Response)}
+	}
+	return in.Kind.String() + " " + formatFields(newAreGiven(in.fields(&text), "label"))
+}
+
+// inputText is the fields of a request that have another form in a schedule.
+type inputText struct {
+	api             string // for people who read the line
+	frame, response string
+}
+
+// fields are those of the input's kind. Those from the label on are optional.
+func (in *Input) fields(text *inputText) []field {
+	at, conn, label := field{"at", &in.At}, field{"conn", &in.Conn}, field{"label", &in.Label}
 	switch in.Kind {
 	case Connect:
-		return at + fmt.Sprintf("conn=%d broker=%d", in.Conn, in.Broker)
+		return []field{at, conn, {"broker", &in.Broker}, label}
 	case Request:
-		frame := base64.RawStdEncoding.EncodeToString(in.Frame)
-		return at + fmt.Sprintf("conn=%d api=%s frame=%s", in.Conn, in.API(), frame)
+		return []field{
+			at, conn, {"api", &text.api}, {"frame", &text.frame}, label, {"delay", &in.By},
+			{"response", &text.response}, {"applied", &in.Applied}, {"lost", &in.Lost},
+		}
 	case Jump:
-		return at + fmt.Sprintf("by=%s", in.By)
+		return []field{at, {"by", &in.By}, label}
+	case Hold:
+		return []field{at, conn, label, {"late", &in.Late}}
+	case ClientFault:
+		return []field{at, label, {"text", &in.Text}, {"ends", &in.Ends}}
 	}
-	return at + fmt.Sprintf("conn=%d", in.Conn)
+	return []field{at, conn, label}
 }
 
 // parseInput reads what String wrote, without the verb.
 func parseInput(kind InputKind, words []string) (in Input, err error) {
 	in.Kind = kind
-	api, frame := "", "" // api is for people who read the line
-	fields := []field{{"at", &in.At}}
-	if kind == Jump {
-		fields = append(fields, field{"by", &in.By})
-	} else {
-		fields = append(fields, field{"conn", &in.Conn})
-	}
-	switch kind {
-	case Connect:
-		fields = append(fields, field{"broker", &in.Broker})
-	case Request:
-		fields = append(fields, field{"api", &api}, field{"frame", &frame})
-	}
-	if err := parseFields(words, fields); err != nil {
+	var text inputText
+	if err := parseFields(words, in.fields(&text)); err != nil {
 		return in, err
 	}
-	if in.Frame, err = base64.RawStdEncoding.DecodeString(strings.TrimRight(frame, "=")); err != nil {
+	if in.Frame, err = decodeFrame(text.frame); err != nil {
 		return in, fmt.Errorf("frame: %w", err)
 	}
+	if text.response == "" {
+		return in, nil
+	}
+	if in.Response, err = decodeFrame(text.response); err != nil {
+		return in, fmt.Errorf("response: %w", err)
+	}
 	return in, nil
+}
+
+func decodeFrame(text string) ([]byte, error) {
+	return base64.RawStdEncoding.DecodeString(strings.TrimRight(text, "="))
 }
 
 // inputKind finds the kind of input that a line's verb names.
