@@ -17,6 +17,7 @@ package kafkatest
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -83,6 +84,10 @@ func Start(t testing.TB, opts ...Option) *Cluster {
 	}
 	if !(o.speed >= 0) {
 		t.Fatalf("kafkatest: the speed %v must not be negative", float64(o.speed))
+	}
+	if o.observer == nil && os.Getenv("LOCKSTEP_SEED") != "" && os.Getenv("LOCKSTEP_CONTROL") != "" {
+		t.Fatal("kafkatest: a cluster of Start gets no faults from lockstep test: use " +
+			"kafkatest.Fuzz with go test, or connect to $KAFKA_BOOTSTRAP_SERVERS")
 	}
 	c := &Cluster{t: t}
 	plan, err := o.schedule()

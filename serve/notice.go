@@ -15,6 +15,8 @@ type Notice struct {
 	Seed    uint64 `json:"seed"`
 	Time    string `json:"time"`
 	PID     int    `json:"pid"`
+	// UnderTest is true if the cluster belongs to a run of lockstep test, which keeps its recording.
+	UnderTest bool `json:"underTest,omitempty"`
 }
 
 // noticeDir is where the servers of this user leave their notices.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockstep/lockstep/internal/appfuzz"
 	"github.com/lockstep/lockstep/internal/procgroup"
+	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/spf13/pflag"
 )
@@ -20,7 +21,8 @@ const testUsage = `test [--seeds N|A..B] -- COMMAND [ARGUMENT...]
 Runs your application's test once for each seed, against a fresh cluster with that seed's faults.
 COMMAND gets KAFKA_BOOTSTRAP_SERVERS, LOCKSTEP_CONTROL and LOCKSTEP_SEED. A non-zero exit code or a
 timeout is a failure. The first failure is shrunk and saved as a regression file, which later calls
-replay before their seeds.
+replay before their seeds. Clusters that COMMAND starts with lockstep serve, or with the clients
+for Python, Java and TypeScript, get the run's faults.
 
 Exit codes: 0 passed, 1 failed, 2 usage, 3 the test fails without any fault, 130 interrupted.
 `
@@ -99,8 +101,8 @@ func (p *program) test(args []string) int {
 		return p.failed(err)
 	}
 	o.cluster.set = append(appfuzz.Properties(), o.cluster.set...)
-	cluster, err := o.cluster.schedule(new(pflag.FlagSet)) // the arguments name no schedule
-	if err != nil {
+	o.cluster.speed = speed(serve.Wall)
+	if _, err := o.cluster.plain(); err != nil {
 		return p.failed(err)
 	}
 	if os.Getenv("GOGC") == "" {
@@ -109,7 +111,7 @@ func (p *program) test(args []string) int {
 	ctx, stop := procgroup.UntilHangUp(p.ctx)
 	defer stop()
 	o.Progress = func(e appfuzz.Event) { fmt.Fprintln(p.err, e.Text) }
-	command := &testCommand{args: f.Args(), cluster: cluster}
+	command := &testCommand{args: f.Args(), cluster: o.cluster}
 	result, err := appfuzz.Search(ctx, command.run, o.Options)
 	if err == nil || result.Failure != nil {
 		p.printTestResult(result, o.asJSON)

@@ -4,58 +4,46 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net"
-	"net/http"
 	"os"
 	"os/exec"
-	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/internal/appfuzz"
 	"github.com/lockstep/lockstep/internal/procgroup"
 	"github.com/lockstep/lockstep/serve"
-	"github.com/lockstep/lockstep/sim"
 )
 
 // testCommand is the command of lockstep test.
 type testCommand struct {
 	args    []string
-	cluster *sim.Schedule
+	cluster serveFlags
 }
 
 // run implements appfuzz.Test.
 func (c *testCommand) run(ctx context.Context, t appfuzz.Trial) (out appfuzz.Outcome, err error) {
-	l, err := net.Listen("tcp4", "127.0.0.1:0")
-	if err != nil {
-		return out, fmt.Errorf("the control API: %w", err)
-	}
-	defer l.Close()
-	s := c.cluster.Clone()
-	s.Scenario, s.Seed = "test", t.Seed
-	doors, err := serve.Doors(s.Options.Cluster.Brokers, 0)
+	r, err := startRun(c.cluster, t)
 	if err != nil {
 		return out, err
 	}
-	server, err := serve.Start(serve.Options{
-		Schedule: s, Doors: doors, Speed: serve.Wall, Observer: t.Observer,
-		WaitTimeout: t.WaitTimeout,
-	})
-	if err != nil {
-		return out, err
-	}
-	control := &http.Server{Handler: server.Control(), ReadHeaderTimeout: 10 * time.Second}
-	go func() { _ = control.Serve(l) }()
-	defer control.Close()
-	out, err = c.execute(ctx, t.Timeout,
-		"KAFKA_BOOTSTRAP_SERVERS="+strings.Join(server.Brokers(), ","),
-		"LOCKSTEP_CONTROL=http://"+l.Addr().String(),
-		fmt.Sprint("LOCKSTEP_SEED=", t.Seed))
-	recording, stopErr := server.Stop()
+	out, err = c.execute(ctx, t.Timeout, r.environment...)
+	recording, stopErr := r.close()
 	if stopErr != nil {
 		return out, fmt.Errorf("seed %d: the cluster failed, not the test: %w", t.Seed, stopErr)
 	}
 	out.Recording = recording
 	return out, err
+}
+
+// environment has the variables that tell the command about a cluster.
+func environment(n *serve.Notice) []string {
+	env := []string{
+		"KAFKA_BOOTSTRAP_SERVERS=" + n.Brokers, "LOCKSTEP_CONTROL=" + n.Control,
+		fmt.Sprint("LOCKSTEP_SEED=", n.Seed),
+	}
+	if program, err := os.Executable(); err == nil {
+		env = append(env, "LOCKSTEP="+program) // the clients' lockstep serve must be this version
+	}
+	return env
 }
 
 // execute runs the command with additional environment variables.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"runtime/debug"
@@ -34,6 +33,7 @@ const serveUsage = `serve [FILE | LINK] [--brokers N]
 Runs a simulated cluster that any Kafka client can use, until ^C or lockstep ctl stop. A schedule
 file or a link of the web UI adds topics, clients and faults. The command prints one line of JSON:
 "brokers" is the value for bootstrap.servers, and "control" is the address for lockstep ctl.
+Under lockstep test, the cluster belongs to the run and has its faults.
 
 `
 
@@ -87,12 +87,18 @@ func (p *program) serve(args []string) int {
 			end()
 		}()
 	}
-	return p.serveCluster(s, &o)
+	control := runControl()
+	if control == "" {
+		return p.serveCluster(s, &o)
+	}
+	if err := p.serveAttached(control, &o, f); err != nil {
+		return p.failed(err)
+	}
+	return exitOK
 }
 
 // schedule is the cluster to serve.
 func (o *serveFlags) schedule(f *pflag.FlagSet) (*sim.Schedule, error) {
-	var s *sim.Schedule
 	switch {
 	case f.NArg() > 1:
 		return nil, errors.New("serve takes one file or link; see lockstep serve --help")
@@ -108,15 +114,25 @@ func (o *serveFlags) schedule(f *pflag.FlagSet) (*sim.Schedule, error) {
 			return nil, fmt.Errorf("serve runs no custom checkers: remove the line \"checker %s\"",
 				from.Checkers[0].Name)
 		}
-		s = serve.Adopt(from)
+		s := serve.Adopt(from)
 		if f.Changed("seed") {
 			s.Seed = o.seed
 		}
-	case o.brokers < 1 || o.brokers > 9:
-		return nil, fmt.Errorf("--brokers %d: must be between 1 and 9", o.brokers)
-	default:
-		s = serve.Plain(o.brokers, o.seed)
+		return o.complete(s)
 	}
+	return o.plain()
+}
+
+// plain is the cluster to serve without a schedule file.
+func (o *serveFlags) plain() (*sim.Schedule, error) {
+	if o.brokers < 1 || o.brokers > 9 {
+		return nil, fmt.Errorf("--brokers %d: must be between 1 and 9", o.brokers)
+	}
+	return o.complete(serve.Plain(o.brokers, o.seed))
+}
+
+// complete adds the settings and topics of the flags.
+func (o *serveFlags) complete(s *sim.Schedule) (*sim.Schedule, error) {
 	if last := o.port + s.Options.Cluster.Brokers; o.port < 0 || last > 65535 {
 		return nil, fmt.Errorf("--port %d: the highest port is 65535, and the cluster needs %d", o.port, last)
 	}
@@ -146,27 +162,15 @@ func addTopic(s *sim.Schedule, text string) error {
 }
 
 func (p *program) serveCluster(s *sim.Schedule, o *serveFlags) int {
-	n := s.Options.Cluster.Brokers
-	doors, err := serve.Doors(n, o.port)
+	doors, l, err := openPorts(s.Options.Cluster.Brokers, o.port)
 	if err != nil {
-		return p.failed(fmt.Errorf("%w; --port 0 chooses free ports", err))
-	}
-	controlPort := 0
-	if o.port != 0 {
-		controlPort = o.port + n
-	}
-	l, err := net.Listen("tcp4", fmt.Sprintf("127.0.0.1:%d", controlPort))
-	if err != nil {
-		return p.failed(fmt.Errorf("the control API: %w; --port 0 chooses free ports", err))
+		return p.failed(err)
 	}
 	c, err := serve.Start(serve.Options{Schedule: s, Doors: doors, Speed: serve.Speed(o.speed)})
 	if err != nil {
 		return p.failed(err)
 	}
-	notice := serve.Notice{
-		Brokers: strings.Join(c.Brokers(), ","), Control: "http://" + l.Addr().String(),
-		Seed: s.Seed, Time: o.speed.String(), PID: os.Getpid(),
-	}
+	notice := o.notice(c, s, l.Addr().String())
 	remove, err := notice.Leave()
 	defer remove()
 	if err != nil {
@@ -182,12 +186,17 @@ func (p *program) serveCluster(s *sim.Schedule, o *serveFlags) int {
 	return p.endServing(c, control, o.out)
 }
 
+func (o *serveFlags) notice(c *serve.Server, s *sim.Schedule, control string) serve.Notice {
+	return serve.Notice{
+		Brokers: strings.Join(c.Brokers(), ","), Control: "http://" + control,
+		Seed: s.Seed, Time: o.speed.String(), PID: os.Getpid(),
+	}
+}
+
 // endServing stops the cluster, and writes what was recorded.
 func (p *program) endServing(c *serve.Server, control *http.Server, out string) int {
 	recording, err := c.Stop()
-	lastMoment, cancel := context.WithTimeout(context.Background(), 10*time.Second) // for the answer to a stop
-	defer cancel()
-	_ = control.Shutdown(lastMoment)
+	shutDown(control)
 	if err == nil && out != "" {
 		err = os.WriteFile(out, []byte(recording.String()), 0o644)
 	}

@@ -62,6 +62,7 @@ func NewLive(s *schedule.Schedule, o LiveOptions) (*Live, error) {
 		r.startAll()
 		if r.form() {
 			r.begin()
+			r.tape.acted = r.world.Now() // what is due at 0 s precedes all inputs, as in a replay
 			l.faults = slices.Clone(r.tape.faults)
 			l.taken = slices.Clone(r.tape.inputs)
 		}

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { connect } from "node:net";
 import { test } from "node:test";
+import { pathToFileURL } from "node:url";
 import { Cluster } from "./cluster.js";
 
 function canConnect(address: string): Promise<boolean> {
@@ -32,7 +33,7 @@ test("a broker dies, and comes back at its address", async () => {
 });
 
 test("a cluster ends with its program", async () => {
-  const script = `import { Cluster } from "${new URL("cluster.js", import.meta.url).href}";
+  const script = `import { Cluster } from "${pathToFileURL(require.resolve("./cluster.js")).href}";
     console.log((await Cluster.start({ brokers: 1 })).control);
     process.kill(process.pid, "SIGKILL");`;
   const program = spawnSync(process.execPath, ["--input-type=module", "--eval", script], { encoding: "utf8", timeout: 30_000 });

@@ -8,17 +8,28 @@
 //   await cluster.stop();
 //
 // Any client will do. A Cluster runs the program lockstep: $LOCKSTEP, or the one on the PATH. Nodes are named
-// n1, n2 and so on, or by their role: "controller", "leader:orders/0".
+// n1, n2 and so on, or by their role: "controller", "leader:orders/0". Under "lockstep test" the cluster has
+// the faults of that run.
 
 import { type ChildProcess, spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
+import { writeFile } from "node:fs/promises";
 import type { Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { ask } from "./control.js";
+import { countFailures, hasFailed, type TestContext } from "./failures.js";
+import { findProgram } from "./program.js";
+
+export type { TestContext };
 
 /** The host of all clients, for cut and isolate. */
 export const clients = "clients";
 
 export interface Options {
+  /** Default: 3. */
   brokers?: number;
   /** "name" or "name:partitions" */
   topics?: string[];
@@ -55,62 +66,113 @@ export interface State {
   faults: Fault[];
 }
 
+/** The line that lockstep serve prints. */
+interface Notice {
+  brokers: string;
+  control: string;
+  underTest?: boolean;
+}
+
+/** Runs body with a fresh cluster, and keeps the recording if body throws. */
+export async function withCluster<T>(options: Options, body: (cluster: Cluster) => T | Promise<T>): Promise<T> {
+  const cluster = await Cluster.start(options);
+  let result: T;
+  try {
+    result = await body(cluster);
+  } catch (failure) {
+    await cluster.stop({ passed: false });
+    throw failure;
+  }
+  await cluster.stop();
+  return result;
+}
+
 export class Cluster {
-  private recording?: Promise<string>;
+  /** The address of each broker. */
+  readonly brokers: string[];
+  /** The address of the control API. */
+  readonly control: string;
+  private stopped?: Promise<string>;
+  private readonly earlierFailures = countFailures();
 
   private constructor(
     private readonly process: ChildProcess,
-    /** The address of each broker. */
-    readonly brokers: string[],
-    /** The address of the control API. */
-    readonly control: string,
-  ) {}
+    private readonly exited: Promise<unknown>,
+    private readonly notice: Notice,
+  ) {
+    this.brokers = notice.brokers.split(",");
+    this.control = notice.control;
+  }
 
   static async start(o: Options = {}): Promise<Cluster> {
-    const args = ["serve", "--attached", "--port=0", `--brokers=${String(o.brokers ?? 3)}`, `--seed=${String(o.seed ?? 1)}`, `--time=${String(o.time ?? "wall")}`];
+    const args = ["serve", "--attached", "--port=0", `--seed=${String(o.seed ?? 1)}`, `--time=${String(o.time ?? "wall")}`];
+    if (o.brokers !== undefined) args.push(`--brokers=${String(o.brokers)}`);
     for (const topic of o.topics ?? []) args.push(`--topic=${topic}`);
     for (const [key, value] of Object.entries(o.settings ?? {})) args.push(`--set=${key}=${String(value)}`);
-    const program = globalThis.process.env.LOCKSTEP ?? "lockstep";
-    const process = spawn(program, args);
+    const program = findProgram();
+    const process = spawn(program, args, { env: globalThis.process.env }); // Jest gives a test a copy
     await once(process, "spawn").catch((why: unknown) => {
       throw new Error(`cannot run ${program}: put lockstep on the PATH, or set $LOCKSTEP to its path`, { cause: why });
     });
     const closed = once(process, "close");
+    const exited = once(process, "exit");
     let said = "";
     process.stderr.on("data", (text: Buffer) => { said += text.toString(); });
     for await (const line of createInterface(process.stdout)) {
-      const notice = JSON.parse(line) as { brokers: string; control: string };
       // A test that has failed before its stop has nothing more to wait for.
       // The cluster ends with its standard input, that is with this program.
       for (const handle of [process, process.stdin as Socket, process.stdout as Socket, process.stderr as Socket]) handle.unref();
-      return new Cluster(process, notice.brokers.split(","), notice.control);
+      return new Cluster(process, exited, JSON.parse(line) as Notice);
     }
     await closed;
     throw new Error(said.trim());
   }
 
-  /** Stops the cluster, if it is running, and returns its recording, which "lockstep replay" runs again. */
-  stop(): Promise<string> {
-    this.recording ??= this.end();
-    return this.recording;
+  /**
+   * Stops the cluster, if it is running, and returns its recording, which "lockstep replay" runs
+   * again. If a test has failed since the start, it also keeps the recording in a file. Under
+   * node:test that needs the test's context: t.after(() => cluster.stop(t)).
+   */
+  stop(test?: TestContext): Promise<string> {
+    this.stopped ??= this.end(hasFailed(test) || countFailures() > this.earlierFailures);
+    return this.stopped;
   }
 
-  private async end(): Promise<string> {
+  private async end(failed: boolean): Promise<string> {
+    if (failed) await this.keepRecording();
     this.process.ref();
-    const ended = once(this.process, "exit");
-    const recording = (await this.ask("POST", "/stop")) as string;
-    await ended;
-    return recording;
+    try {
+      return (await this.ask("POST", "/stop")) as string;
+    } catch (why) {
+      this.process.kill();
+      if (failed) return ""; // the error would hide the test's own
+      throw why;
+    } finally {
+      await this.exited;
+    }
   }
+
+  /** Saves the run so far after a failure, and names the file on standard error. */
+  async keepRecording(): Promise<void> {
+    try {
+      if (this.notice.underTest) {
+        await this.ask("POST", "/failed"); // lockstep test keeps it
+        return;
+      }
+      const file = join(tmpdir(), `lockstep-${randomBytes(6).toString("hex")}.txt`);
+      await writeFile(file, await this.recording(), { flag: "wx", mode: 0o600 });
+      process.stderr.write(`see what happened in the cluster with: lockstep replay ${file}\n`);
+    } catch (why) {
+      process.stderr.write(`there is no recording: ${String(why)}\n`);
+    }
+  }
+
+  /** The run so far, which "lockstep replay" runs again. */
+  async recording(): Promise<string> { return (await this.ask("GET", "/recording")) as string; }
 
   /** Sends a request to the control API, which /openapi.json describes. */
-  async ask(method: string, path: string, body?: unknown): Promise<unknown> {
-    const request = { method, body: body === undefined ? undefined : JSON.stringify(body) };
-    const answer = await fetch(this.control + path, request).catch((why: unknown) => {
-      throw new Error(`the cluster at ${this.control} has ended`, { cause: why });
-    });
-    if (!answer.ok) throw new Error(((await answer.json()) as { error: string }).error);
-    return answer.headers.get("content-type")?.includes("json") ? answer.json() : answer.text();
+  ask(method: string, path: string, body?: unknown): Promise<unknown> {
+    return ask(this.control, method, path, body);
   }
 
   /** Injects any fault of "lockstep faults", and returns the name of the affected host. */
@@ -157,6 +219,11 @@ export class Cluster {
   /** Waits until a consumer group is stable with the given number of members. */
   async waitForGroup(group: string, members: number): Promise<void> {
     await this.ask("POST", "/wait", { for: "group", group, count: members });
+  }
+
+  /** Waits until a group has committed at least an offset in a partition such as "orders/0". */
+  async waitForCommit(group: string, partition: string, offset: number): Promise<void> {
+    await this.ask("POST", "/wait", { for: "committed", group, partition, offset });
   }
 
   /** The current state of the cluster. */

@@ -9,14 +9,16 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
+import java.util.Map;
 
 /**
  * A simulated Kafka cluster of several brokers. It starts in milliseconds, and a test decides what
  * breaks. It runs the program lockstep: the one that the environment variable LOCKSTEP names, or the
- * one on the PATH.
+ * one on the PATH. Under "lockstep test" it has the faults of that run.
  *
  * <p>Nodes are named n1, n2 and so on, or by their role: "controller", "leader:orders/0".
  */
@@ -26,16 +28,18 @@ public class Cluster implements AutoCloseable {
 
     /** An operation failed; the message gives the cause. */
     public static class Refused extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
         Refused(String why) {
             super(why);
         }
     }
 
     private final List<String> options;
-    private final HttpClient http = HttpClient.newHttpClient();
+    private final HttpClient http = HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build();
     private Process process;
-    private String brokers;
-    private String control;
+    /** The line that lockstep serve has printed; null before the start. */
+    private Map<String, String> notice;
 
     /** Options are flags of "lockstep serve", such as "--brokers=3" and "--topic=orders:2". */
     public Cluster(String... options) {
@@ -44,7 +48,10 @@ public class Cluster implements AutoCloseable {
 
     /** Starts the cluster and returns it. */
     public Cluster start() {
-        String program = System.getenv().getOrDefault("LOCKSTEP", "lockstep");
+        if (isRunning()) {
+            return this;
+        }
+        String program = Program.find();
         List<String> command = new ArrayList<>(List.of(program, "serve", "--attached", "--port=0"));
         command.addAll(options);
         try {
@@ -53,28 +60,23 @@ public class Cluster implements AutoCloseable {
             throw new Refused(e.getMessage() + "; put lockstep on the PATH, or set $LOCKSTEP to its path");
         }
         try {
-            String notice = process.inputReader().readLine();
-            if (notice == null) {
+            String line = process.inputReader(StandardCharsets.UTF_8).readLine();
+            if (line == null) {
                 throw new Refused(new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8).strip());
             }
-            brokers = field(notice, "brokers");
-            control = field(notice, "control");
+            notice = Json.read(line);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         return this;
     }
 
-    /** What a JSON object without escapes has under a name. */
-    private static String field(String json, String name) {
-        var found = Pattern.compile("\"" + name + "\":\\s*\"([^\"]*)\"").matcher(json);
-        return found.find() ? found.group(1) : "";
-    }
-
-    /** The text of an answer such as {"error":"no host \"n7\""}. */
-    private static String reason(String json) {
-        var found = Pattern.compile("\"error\":\\s*\"((?:[^\"\\\\]|\\\\.)*)\"").matcher(json);
-        return found.find() ? found.group(1).replaceAll("\\\\([\"\\\\])", "$1") : json.strip();
+    private Map<String, String> notice() {
+        if (notice == null) {
+            throw new Refused("the cluster has not started: call start(), or use @RegisterExtension; "
+                    + "only a static field has a cluster in @BeforeAll");
+        }
+        return notice;
     }
 
     /** Whether the cluster is running. */
@@ -84,21 +86,26 @@ public class Cluster implements AutoCloseable {
 
     /** The value for bootstrap.servers. */
     public String brokers() {
-        return brokers;
+        return notice().get("brokers");
+    }
+
+    /** The address of the control API. */
+    public String control() {
+        return notice().get("control");
     }
 
     /** Sends a request to the control API, which /openapi.json describes. The body is JSON or null. */
     public String ask(String method, String path, String body) {
         var publisher = body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(body);
-        var request = HttpRequest.newBuilder(URI.create(control + path)).method(method, publisher).build();
+        var request = HttpRequest.newBuilder(URI.create(control() + path)).method(method, publisher).build();
         try {
             var answer = http.send(request, BodyHandlers.ofString());
             if (answer.statusCode() != 200) {
-                throw new Refused(reason(answer.body()));
+                throw new Refused(Json.read(answer.body()).get("error"));
             }
             return answer.body();
         } catch (IOException e) {
-            throw new Refused("the cluster at " + control + " has ended: " + e);
+            throw new Refused("the cluster at " + control() + " has ended: " + e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new Refused("interrupted");
@@ -107,8 +114,8 @@ public class Cluster implements AutoCloseable {
 
     /** Injects any fault of "lockstep faults", and returns the name of the affected host. */
     public String strike(String kind, String target, String peer, long size) {
-        String fault = "{\"kind\":\"%s\",\"target\":\"%s\",\"peer\":\"%s\",\"size\":%d}";
-        return field(ask("POST", "/faults", fault.formatted(kind, target, peer, size)), "target");
+        String fault = Json.object("kind", kind, "target", target, "peer", peer, "size", size);
+        return Json.read(ask("POST", "/faults", fault)).getOrDefault("target", "");
     }
 
     /** Kills a broker's process. Its written data survives, and heal restarts it. */
@@ -143,37 +150,43 @@ public class Cluster implements AutoCloseable {
 
     /** Kills a broker and restarts it at once, at the same address. */
     public void restart(String node) {
-        ask("POST", "/restart", "{\"node\":\"%s\"}".formatted(node));
+        ask("POST", "/restart", Json.object("node", node));
     }
 
     /** Moves the leadership of a partition, such as "orders/0", to another broker. */
     public void moveLeader(String partition) {
-        ask("POST", "/move-leader", "{\"partition\":\"%s\"}".formatted(partition));
+        ask("POST", "/move-leader", Json.object("partition", partition));
     }
 
     /** Advances simulated time at once, such as by "30s". Timeouts expire. */
     public void advance(String duration) {
-        ask("POST", "/time", "{\"advance\":\"%s\"}".formatted(duration));
+        ask("POST", "/time", Json.object("advance", duration));
     }
 
     /** Moves the wall clocks of all brokers, such as by "168h": records expire. */
     public void jump(String duration) {
-        ask("POST", "/time", "{\"jump\":\"%s\"}".formatted(duration));
+        ask("POST", "/time", Json.object("jump", duration));
     }
 
     /** Waits until every broker is ready, every partition has a leader and every ISR is full. */
     public void awaitWell() {
-        ask("POST", "/wait", "{\"for\":\"well\"}");
+        ask("POST", "/wait", Json.object("for", "well"));
     }
 
     /** Waits until a live broker leads a partition, or every partition of a topic. */
     public void awaitLeader(String of) {
-        ask("POST", "/wait", "{\"for\":\"leader\",\"partition\":\"%s\"}".formatted(of));
+        ask("POST", "/wait", Json.object("for", "leader", "partition", of));
     }
 
     /** Waits until a consumer group is stable with the given number of members. */
     public void awaitGroup(String group, int members) {
-        ask("POST", "/wait", "{\"for\":\"group\",\"group\":\"%s\",\"count\":%d}".formatted(group, members));
+        ask("POST", "/wait", Json.object("for", "group", "group", group, "count", members));
+    }
+
+    /** Waits until a group has committed at least an offset in a partition such as "orders/0". */
+    public void awaitCommit(String group, String partition, long offset) {
+        ask("POST", "/wait",
+                Json.object("for", "committed", "group", group, "partition", partition, "offset", offset));
     }
 
     /** The current state of the cluster, as JSON. */
@@ -189,6 +202,21 @@ public class Cluster implements AutoCloseable {
     /** The run so far, which "lockstep replay" runs again. */
     public String recording() {
         return ask("GET", "/recording", null);
+    }
+
+    /** Saves the run so far after a failure, and names the file on standard error. */
+    public void keepRecording() {
+        try {
+            if (notice().containsKey("underTest")) {
+                ask("POST", "/failed", null); // lockstep test keeps it
+                return;
+            }
+            String recording = recording();
+            Path file = Files.writeString(Files.createTempFile("lockstep-", ".txt"), recording);
+            System.err.println("see what happened in the cluster with: lockstep replay " + file);
+        } catch (IOException | Refused why) {
+            System.err.println("there is no recording: " + why.getMessage());
+        }
     }
 
     @Override

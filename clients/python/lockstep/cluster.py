@@ -1,22 +1,8 @@
-"""A Kafka cluster for a test: it starts in milliseconds, and the test decides what breaks.
-
-    with lockstep.Cluster(topics=["orders:3"]) as cluster:
-        producer = KafkaProducer(bootstrap_servers=cluster.brokers)
-        ...
-        cluster.kill("leader:orders/0")
-        cluster.wait_for_leader("orders")
-
-Any Kafka client works. A Cluster runs the program lockstep: $LOCKSTEP, or the one on the PATH. If the
-block raises an exception, the run's recording is saved to a file for "lockstep replay FILE".
-
-Nodes are named n1, n2 and so on, or by their role: "controller", "leader:orders/0". CLIENTS is the host
-of all clients.
-"""
+"""The cluster, and its control API."""
 
 from __future__ import annotations
 
 import json
-import os
 import subprocess
 import sys
 import tempfile
@@ -26,11 +12,25 @@ import urllib.request
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from . import _failures
+from ._program import find_program
+
 CLIENTS = "clients"
+
+# The control API is on loopback, so $http_proxy must not apply.
+_http = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 class Error(Exception):
     """An operation failed; the message gives the cause."""
+
+
+def _each(values: Iterable[str]) -> list[str]:
+    return [values] if isinstance(values, str) else list(values)
+
+
+def _text(value: object) -> str:
+    return str(value).lower() if isinstance(value, bool) else str(value)
 
 
 class Cluster:
@@ -38,7 +38,7 @@ class Cluster:
 
     def __init__(
         self,
-        brokers: int = 3,
+        brokers: int | None = None,
         *,
         topics: Iterable[str] = (),
         settings: Mapping[str, object] | None = None,
@@ -46,16 +46,20 @@ class Cluster:
         time: str = "wall",
         command: str | None = None,
     ) -> None:
-        """topics are "name" or "name:partitions", settings are keys of server.properties."""
-        program = command or os.environ.get("LOCKSTEP", "lockstep")
-        args = [program, "serve", "--attached", "--port=0", f"--brokers={brokers}", f"--seed={seed}", f"--time={time}"]
-        args += [f"--topic={t}" for t in ([topics] if isinstance(topics, str) else topics)]
-        args += [f"--set={key}={value}" for key, value in (settings or {}).items()]
+        """Starts the cluster, by default with three brokers.
+
+        topics are "name" or "name:partitions", settings are keys of server.properties.
+        """
+        program = command or find_program()
+        args = [program, "serve", "--attached", "--port=0", f"--seed={seed}", f"--time={time}"]
+        args += [] if brokers is None else [f"--brokers={brokers}"]
+        args += [f"--topic={t}" for t in _each(topics)]
+        args += [f"--set={key}={_text(value)}" for key, value in (settings or {}).items()]
         self._recording: str | None = None
         try:
             # It ends when its standard input does: with this program, if nobody has stopped it.
             self._process = subprocess.Popen(
-                args, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
+                args, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, encoding="utf-8"
             )
         except OSError as why:
             advice = "put lockstep on the PATH, or set $LOCKSTEP to its path"
@@ -67,25 +71,58 @@ class Cluster:
         notice = json.loads(line)
         self.brokers: str = notice["brokers"]  # for bootstrap.servers
         self.control: str = notice["control"]  # the address of the control API
+        self._is_under_test: bool = notice.get("underTest", False)
+        self._earlier_failure = _failures.latest()
+        _failures.watch(self)
 
     def __enter__(self) -> Cluster:
         return self
 
-    def __exit__(self, kind: object, *_: object) -> None:
+    def __exit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
+        self._close(_failures.is_failure(error), is_raising=error is not None)
+
+    def _close(self, has_failed: bool, *, is_raising: bool = False) -> None:
+        latest = _failures.latest()
+        has_failed = has_failed or latest not in (None, self._earlier_failure)
+        self._earlier_failure = latest
+        if has_failed:
+            print(self.keep_recording(), file=sys.stderr)
+            _failures.forget(self)
         try:
-            recording = self.stop()
-        except Error as gone:
-            if kind is None:
+            self._stop()
+        except Error:
+            if not has_failed and not is_raising:  # otherwise it would hide the test's own error
                 raise
-            print(f"there is no recording: {gone}", file=sys.stderr)
-            return
-        if kind is not None:
-            with tempfile.NamedTemporaryFile("w", prefix="lockstep-", suffix=".txt", delete=False) as file:
-                file.write(recording)
-            print(f"see what happened in the cluster with: lockstep replay {file.name}", file=sys.stderr)
+
+    def keep_recording(self) -> str:
+        """Saves the run so far after a failure, and returns a line that names the file."""
+        try:
+            if self._is_under_test:
+                if self._recording is None:
+                    self.ask("POST", "/failed")
+                return "lockstep test keeps the recording"
+            recording = self.recording()
+        except Error as why:
+            return f"there is no recording: {why}"
+        with tempfile.NamedTemporaryFile(prefix="lockstep-", suffix=".txt", delete=False) as file:
+            file.write(recording.encode())
+        return f"see what happened in the cluster with: lockstep replay {file.name}"
+
+    def recording(self) -> str:
+        """Returns the run so far, which "lockstep replay" runs again."""
+        return self._recording or str(self.ask("GET", "/recording"))
 
     def stop(self) -> str:
         """Stops the cluster, if it is running, and returns its recording."""
+        self._close(False)
+        return self.recording()
+
+    @property
+    def is_running(self) -> bool:
+        """Whether the cluster has not been stopped."""
+        return self._process.poll() is None
+
+    def _stop(self) -> None:
         if self._recording is None:
             try:
                 self._recording = str(self.ask("POST", "/stop"))
@@ -97,14 +134,13 @@ class Cluster:
                 for pipe in (self._process.stdin, self._process.stdout, self._process.stderr):
                     if pipe:
                         pipe.close()
-        return self._recording
 
     def ask(self, method: str, path: str, body: Mapping[str, object] | None = None) -> Any:
         """Sends a request to the control API, which /openapi.json describes."""
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(self.control + path, data, method=method)
         try:
-            with urllib.request.urlopen(request) as answer:
+            with _http.open(request) as answer:
                 text = answer.read().decode()
                 return json.loads(text) if "json" in answer.headers["Content-Type"] else text
         except urllib.error.HTTPError as refused:
@@ -115,7 +151,7 @@ class Cluster:
     def strike(self, kind: str, target: str = "", peer: str = "", size: int = 0, lasts: str = "0s") -> str:
         """Injects any fault of "lockstep faults", and returns the name of the affected host."""
         fault = {"kind": kind, "target": target, "peer": peer, "size": size, "for": lasts}
-        return self.ask("POST", "/faults", fault)["target"]
+        return str(self.ask("POST", "/faults", fault).get("target", ""))
 
     def kill(self, node: str) -> str:
         """Kills a broker's process. Its written data survives, and heal restarts it."""
@@ -164,6 +200,10 @@ class Cluster:
     def wait_for_leader(self, of: str) -> None:
         """Waits until a live broker leads a partition, or every partition of a topic."""
         self.wait("leader", partition=of)
+
+    def wait_for_commit(self, group: str, partition: str, offset: int) -> None:
+        """Waits until a group has committed at least an offset in a partition such as "orders/0"."""
+        self.wait("committed", group=group, partition=partition, offset=offset)
 
     def wait_for_group(self, group: str, members: int) -> None:
         """Waits until a consumer group is stable with the given number of members."""
