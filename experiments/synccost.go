@@ -6,7 +6,7 @@ import (
 )
 
 // syncCost has producers write a thousand records a second each, to disks that take up to 4 ms for
-// a sync.
+// a sync. Lone writes come fifty a second, so that none waits for another.
 func syncCost() *Experiment {
 	e := &Experiment{
 		Name: "sync-cost", Varies: "producers, and flush.messages", Mutant: "X46", Seeds: 10, Quick: 1,
@@ -15,9 +15,15 @@ func syncCost() *Experiment {
 			return float64(r.Stats.Acked) / r.Schedule.Options.For.Seconds()
 		}, Median}},
 		Shape: []Claim{
-			{"One producer's throughput drops: each write waits for the leader's disk, then for " +
-				"the followers'.", func(t *Table) bool {
-				return t.At("1, synced", "records a second") < 0.8*t.At("1, not synced",
+			{"A lone write waits for one fsync, the slowest: the leader's and the followers' overlap.",
+				func(t *Table) bool {
+					cost := t.At("lone writes, synced", "p50 (ms)") -
+						t.At("lone writes, not synced", "p50 (ms)")
+					return cost > 1 && cost < 4
+				}},
+			{"One busy producer's throughput drops: its five requests in flight wait for the " +
+				"disks.", func(t *Table) bool {
+				return t.At("1, synced", "records a second") < 0.9*t.At("1, not synced",
 					"records a second")
 			}},
 			{"Producers share fsyncs (group commit): ten producers write nearly ten times as " +
@@ -38,6 +44,13 @@ func syncCost() *Experiment {
 				}
 			})
 		}
+	}
+	for flush, how := range []string{"not synced", "synced"} {
+		e.add("lone writes, "+how, func(p *Plan) {
+			p.Options.For = 3 * time.Second
+			p.Options.Topics[0].FlushMessages = int64(flush)
+			p.write(acksAll).Interval = 20 * time.Millisecond
+		})
 	}
 	return e
 }

@@ -81,7 +81,19 @@ func TestOnlyAFlushSurvivesTheLossOfAllPower(t *testing.T) {
 func TestAcksOneLosesTheLastRecords(t *testing.T) {
 	q := topic("replication.factor", "3", "flush.messages", "1")
 	q.Acks = "1"
-	if row := rows(t, 6, q, Process)[Process]; row.Loss.Seen == 0 || row.Loss.Most > 20 {
+	p, world := NewPlan(read(t, q), 100), virtual.New(0)
+	for _, j := range p.Next() { // most runs lose nothing: followers fetch during the leader's fsync
+		if j.trouble != Process {
+			continue
+		}
+		out := Play(p.Schedule(j), run.RunOptions{World: world})
+		if p.Add(j, out); out.Lost > 0 {
+			break
+		}
+	}
+	rows := p.Report().Rows
+	row := rows[slices.IndexFunc(rows, func(r Row) bool { return r.Trouble == Process })]
+	if row.Loss.Seen == 0 || row.Loss.Most > 20 {
 		t.Errorf("%+v", row.Loss)
 	}
 }

@@ -65,6 +65,10 @@ func (n *testNode) Emit(e *event.Event) {
 
 // newCluster starts size brokers, 1 to size, with a topic of one partition that has all as replicas and in its ISR, led by 1.
 func newCluster(t *testing.T, size int, configure func(*Config)) *cluster {
+	return newClusterOn(t, size, simdisk.Options{}, configure)
+}
+
+func newClusterOn(t *testing.T, size int, disks simdisk.Options, configure func(*Config)) *cluster {
 	w := virtual.New(7)
 	c := &cluster{T: t, world: w, nodes: make([]*testNode, size+1), image: metadata.NewImage(), cfg: configure}
 	c.net = simnet.New(w, 7, simnet.Options{ReadRegion: func(r disk.Region, p []byte) { simdisk.ReadRegion(r, p) }})
@@ -72,7 +76,7 @@ func newCluster(t *testing.T, size int, configure func(*Config)) *cluster {
 	var ids []int32
 	for id := int32(1); id <= int32(size); id++ {
 		n := &testNode{c: c, id: id, loop: w.Node(id)}
-		n.disk = simdisk.New(n.loop, 7, simdisk.Options{})
+		n.disk = simdisk.New(n.loop, 7, disks)
 		n.host = c.net.Host(fmt.Sprint("n", id), n.loop)
 		c.nodes[id] = n
 		ids = append(ids, id)
@@ -108,6 +112,9 @@ func (c *cluster) change(leader int32, isr ...int32) {
 func (c *cluster) publish(ids ...int32) {
 	img := c.image.Clone()
 	d := &metadata.Delta{Partitions: []event.Partition{tp}, Brokers: []int32{1}}
+	for i := int32(1); img.Partition(event.Partition{Topic: tp.Topic, Index: i}) != nil; i++ {
+		d.Partitions = append(d.Partitions, event.Partition{Topic: tp.Topic, Index: i})
+	}
 	for _, id := range ids {
 		n := c.nodes[id]
 		n.loop.Post(func() {

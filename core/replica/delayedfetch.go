@@ -27,6 +27,8 @@ type delayedFetch struct {
 	parked bool
 	woken  bool
 
+	expected int // waits that expect a write
+
 	onRelease func() // made once
 	lent      bool   // the answer was given and not yet released
 }
@@ -52,6 +54,7 @@ type fetchWait struct {
 	offset     int64
 	moved      bool // there is something to read
 	heldBack   bool // there is, but not yet for this follower
+	expects    bool // a write; see expectWrite
 	prev, next *fetchWait
 }
 
@@ -135,7 +138,7 @@ func (m *Manager) flushWoken() {
 // and buys nothing here: a produce with acks=all and consumers wait for the leader's high watermark, and a new leader
 // finds out what is committed from its followers' next fetches in any case (KIP-207 covers the meantime).
 func (op *delayedFetch) park() {
-	op.parked, op.urgent = true, false
+	op.parked, op.urgent, op.expected = true, false, 0
 	if cap(op.waits) < len(op.params.Entries) {
 		op.waits = make([]fetchWait, len(op.params.Entries))
 	}

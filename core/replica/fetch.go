@@ -166,6 +166,9 @@ func (op *delayedFetch) readPartition(i int, first bool) error {
 		return nil // the fetch is not noted: what it names will be truncated
 	}
 	leo := p.log.LogEndOffset()
+	if f != nil {
+		leo = p.log.FetchableEnd()
+	}
 	if e.Offset < p.log.LogStartOffset() || e.Offset > leo {
 		return kerr.OffsetOutOfRange
 	}

@@ -70,8 +70,9 @@ func (f *follower) fetched(now scheduler.Instant, offset, logStartOffset, leader
 }
 
 // isCaughtUp reports whether the follower is at the leader's end or was within the last lagMax.
+// It is beyond that end if its fsync was faster than the leader's.
 func (f *follower) isCaughtUp(leaderLEO int64, now scheduler.Instant, lagMax time.Duration) bool {
-	return f.logEndOffset == leaderLEO || now.Sub(f.lastCaughtUp) <= lagMax
+	return f.logEndOffset >= leaderLEO || now.Sub(f.lastCaughtUp) <= lagMax
 }
 
 // brokerState is a member of a proposed ISR (KIP-903).

@@ -1,8 +1,6 @@
 package replica
 
 import (
-	"math"
-
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
@@ -243,7 +241,7 @@ func (v *move) copy() {
 	}
 	v.busy = true
 	log := v.p.log
-	read := storage.ReadRequest{Offset: v.future.NextOffset(), MaxBytes: int(v.p.m.cfg.FetchPartitionMaxBytes), UpTo: math.MaxInt64, MinOneBatch: true}
+	read := storage.ReadRequest{Offset: v.future.NextOffset(), MaxBytes: int(v.p.m.cfg.FetchPartitionMaxBytes), UpTo: log.LogEndOffset(), MinOneBatch: true}
 	s, err := log.Read(read, v.onRead)
 	if err != storage.ErrPending {
 		v.onRead(s, err)
@@ -307,11 +305,11 @@ func (v *move) append(b []byte, first int64) {
 func (v *move) swap() {
 	p := v.p
 	v.ended, p.move = true, nil
-	p.log = p.m.logs.Swap(p.id, func(err error) {
+	p.useLog(p.m.logs.Swap(p.id, func(err error) {
 		if err != nil && !p.removed && p.m.failed == nil {
 			p.onOffline()
 		}
-	})
+	}))
 	p.release()
 	p.follow.changed()
 }

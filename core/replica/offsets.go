@@ -68,7 +68,7 @@ func (p *Partition) isEndKnown(q *ListOffsetQuery) bool {
 func (p *Partition) readableEnd(q *ListOffsetQuery) int64 {
 	switch {
 	case q.ReplicaID != consumerID:
-		return p.log.LogEndOffset()
+		return p.log.FetchableEnd()
 	case q.ReadCommitted:
 		return p.log.LastStableOffset()
 	}

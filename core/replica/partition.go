@@ -185,7 +185,7 @@ func (p *Partition) onConfigChanged() {
 // onLogOpen gets the log from storage: new, or from before a restart with the high watermark that was checkpointed. One from
 // before a restart was opened without knowing the topic's configuration, which only the image has.
 func (p *Partition) onLogOpen(l *storage.Log) {
-	p.log = l
+	p.useLog(l)
 	l.OnFailure(func(err error) { p.m.onFailure(l.LogDir(), err) })
 	l.SetConfig(p.m.cfg.LogConfig(p.id))
 	p.refreshThrottled()

@@ -220,6 +220,7 @@ func (w *produceWait) append(e *ProduceEntry, frame *network.Frame) {
 		return
 	}
 	if !info.Duplicate {
+		w.p.expectWrite()
 		w.p.traffic.Records += info.NextOffset - info.FirstOffset
 		w.p.traffic.BytesIn += int64(len(e.Batch))
 	}

@@ -121,7 +121,7 @@ func (c *coldRead) seek() {
 
 // writtenSize is up to where a segment's bytes are on disk.
 func (l *Log) writtenSize(g *segment) int64 {
-	if i := l.recent.find(l.written); i >= 0 && l.recent.at(i).seg == g {
+	if i := l.recent.find(l.fetchable); i >= 0 && l.recent.at(i).seg == g {
 		return int64(l.recent.at(i).pos)
 	}
 	return g.size

@@ -132,8 +132,7 @@ func (l *Log) settledTo() int64 {
 }
 
 // maybeWriteBack has the log synced behind its appends once there are enough of them.
-func (l *Log) maybeWriteBack(size int64) {
-	l.unwritten += size
+func (l *Log) maybeWriteBack() {
 	if l.unwritten < writeBackBytes && !l.env.Buggify.Fires(buggify.WriteBack) || l.writingBack {
 		return
 	}

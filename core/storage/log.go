@@ -15,7 +15,7 @@ import (
 
 // Log is one partition's log.
 //
-// Invariant: logStart <= highWatermark <= written <= next.
+// Invariant: logStart <= highWatermark <= written <= fetchable <= next.
 type Log struct {
 	env           *env.Env
 	partition     event.Partition
@@ -32,7 +32,8 @@ type Log struct {
 
 	logStart      int64
 	highWatermark int64
-	written       int64 // the log end offset: what replication may see
+	written       int64 // the log end offset: written, and synced if flush.messages asks for it
+	fetchable     int64 // see FetchableEnd
 	next          int64 // the offset of the next append
 	recoveryPoint int64 // all below is synced, and segments that lie below it whole are settled; see settledTo
 	synced        int64 // all below is synced
@@ -72,6 +73,7 @@ type Log struct {
 
 	event      event.Event // the latest
 	pipeline   pipeline
+	commit     groupCommit
 	upkeep     upkeep
 	unsettled  []settling // oldest first
 	leaving    []*segment // that are no more in the log, and whose files are not all gone; oldest first
@@ -80,6 +82,8 @@ type Log struct {
 	deleted    bool // its files go: what fails on them does not matter
 	failure    error
 	onFailure  []func(error)
+
+	onFetchable func() // nil: followers fetch only what is below the log end offset
 }
 
 func newLog(e *env.Env, o *OpenOptions) *Log {
@@ -98,6 +102,7 @@ func newLog(e *env.Env, o *OpenOptions) *Log {
 		own.Disk, l.env = l.patient, &own
 	}
 	l.pipeline.init(l)
+	l.commit.init(l)
 	l.upkeep.log = l
 	return l
 }
@@ -132,7 +137,8 @@ func (l *Log) SetConfig(c LogConfig) {
 // LogStartOffset is the first offset that may be read.
 func (l *Log) LogStartOffset() int64 { return l.logStart }
 
-// LogEndOffset is one more than the last offset written: what replication may see.
+// LogEndOffset is one more than the last offset that is written, and synced if flush.messages asks
+// for it: what this replica counts as having.
 func (l *Log) LogEndOffset() int64 { return l.written }
 
 // NextOffset is the offset that the next append gets: some batches below it may not be written yet.
@@ -178,9 +184,10 @@ func (l *Log) LatestEpoch() int32 { return l.epochs.latest().Epoch }
 func (l *Log) EarliestEpoch() int32 { return l.epochs.earliest().Epoch }
 
 // EndOffsetForEpoch answers OffsetForLeaderEpoch: the largest known epoch not above the one asked for
-// and its end offset; (-1, -1) is undefined (KIP-101, KIP-279).
+// and its end offset; (-1, -1) is undefined (KIP-101, KIP-279). The latest epoch ends at
+// FetchableEnd: a follower must not truncate records that the leader has counted it as having.
 func (l *Log) EndOffsetForEpoch(epoch int32) (foundEpoch int32, endOffset int64) {
-	return l.epochs.endOffsetFor(epoch, l.written)
+	return l.epochs.endOffsetFor(epoch, l.fetchable)
 }
 
 // EpochAt is the leader epoch of the batch at offset, or -1. It is known of the last one that left the log at its start, too; not if the
@@ -290,6 +297,8 @@ func (l *Log) emitBatch(kind event.Kind, epoch int32, offset, length int64, batc
 func (l *Log) checkOrder() {
 	invariant.Check(l.logStart <= l.highWatermark && l.highWatermark <= l.written && l.written <= l.next,
 		"%s: log start %d, high watermark %d, written %d, next %d", l.partition, l.logStart, l.highWatermark, l.written, l.next)
+	invariant.Check(l.written <= l.fetchable && l.fetchable <= l.commit.filed,
+		"%s: written %d, fetchable %d, filed %d", l.partition, l.written, l.fetchable, l.commit.filed)
 }
 
 // endOf is the first offset after a segment.

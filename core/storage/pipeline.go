@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
-	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/network"
 )
@@ -20,6 +19,7 @@ const (
 
 // pipeline is the order of a log's disk operations: one is under way, appends wait in writes, all
 // else in tasks, each task behind the appends that came before it. What appends need not wait for is upkeep's.
+// The fsyncs of appends are groupCommit's: tasks wait for them, and writes do unless OverlapsSyncs.
 type pipeline struct {
 	log      *Log
 	busy     bool
@@ -37,7 +37,6 @@ type pipeline struct {
 	// Bound once, so that a write allocates no closure.
 	pumpFunc func()
 	onWrite  func(error)
-	onSync   func(error)
 }
 
 // write is bytes on their way to a segment. Its frame is retained until they are written.
@@ -68,7 +67,6 @@ func (p *pipeline) init(l *Log) {
 	p.log = l
 	p.pumpFunc = func() { p.deferred = false; p.pump() }
 	p.onWrite = p.onWritten
-	p.onSync = p.onSynced
 }
 
 // queueWrite takes bytes that continue seg at pos.
@@ -113,7 +111,7 @@ func (p *pipeline) queueFollowUp(what string, run func(done func(error))) {
 
 // wake pumps at the end of the turn: everything a turn appends goes in one write.
 func (p *pipeline) wake() {
-	if !p.deferred && !p.busy {
+	if !p.deferred && p.mayWrite() {
 		p.deferred = true
 		if x := p.log.env.Buggify; x.Fires(buggify.DelayedWrite) {
 			p.log.env.Loop.AfterFunc(x.Delay(buggify.DelayedWrite, 20*time.Millisecond), p.pumpFunc)
@@ -129,16 +127,27 @@ func (p *pipeline) pump() {
 		return
 	}
 	p.pumping = true
-	for !p.busy && p.log.failure == nil && (len(p.tasks) > 0 || len(p.writes) > 0) {
-		p.busy = true
-		if len(p.tasks) > 0 && (len(p.writes) == 0 || p.writes[0].number > p.tasks[0].after) {
-			p.startTask()
-		} else {
+	for p.mayWrite() && p.log.failure == nil && (len(p.tasks) > 0 || len(p.writes) > 0) {
+		if len(p.tasks) == 0 || len(p.writes) > 0 && p.writes[0].number <= p.tasks[0].after {
+			p.busy = true
 			p.startWrite()
+			continue
 		}
+		if p.log.commit.running {
+			break
+		}
+		p.busy = true
+		p.startTask()
 	}
 	p.pumping = false
 }
+
+func (p *pipeline) mayWrite() bool {
+	return !p.busy && (!p.log.commit.running || p.log.OverlapsSyncs())
+}
+
+// isBusy reports whether a write, the fsync of one, or a task is under way.
+func (p *pipeline) isBusy() bool { return p.busy || p.log.commit.running }
 
 func (p *pipeline) startTask() {
 	t := p.tasks[0]
@@ -219,44 +228,10 @@ func (p *pipeline) onWritten(err error) {
 		size += int64(len(p.inflight[i].bytes))
 	}
 	p.inflight[0].seg.writes++
-	if p.inflight[len(p.inflight)-1].next-l.synced >= l.config.FlushMessages || l.env.Buggify.Fires(buggify.EarlyFlush) {
-		l.syncSegments(p.onSync)
-		return
-	}
-	l.armFlush()
-	l.maybeWriteBack(size)
-	p.finishWrite()
-}
-
-func (p *pipeline) onSynced(err error) {
-	l := p.log
-	if err != nil {
-		l.fail("sync", err)
-	}
-	if l.failure != nil {
-		p.releaseInflight()
-		return
-	}
-	l.noteSynced(p.inflight[len(p.inflight)-1].next)
-	p.finishWrite()
-}
-
-// finishWrite moves the log end offset. A truncation may have cut what was under way: its next says so.
-func (p *pipeline) finishWrite() {
-	l := p.log
-	end := p.inflight[len(p.inflight)-1].next
+	end := p.inflight[len(p.inflight)-1].next // a truncation may have lowered it
 	p.releaseInflight()
 	p.busy = false
-	if end > l.written {
-		l.written = end
-		keep := recentBatches
-		if l.env.Buggify.Fires(buggify.ForgetRecent) {
-			keep = l.env.Buggify.Pick(buggify.ForgetRecent, 4) - 1
-		}
-		l.recent.forget(keep, l.written)
-		l.emit(event.Written, end)
-		p.runWaiters()
-	}
+	l.commit.onWritten(end, size)
 	p.pump()
 }
 
@@ -327,7 +302,7 @@ func (p *pipeline) start(i int) int64 {
 	if n := len(p.inflight); n > 0 {
 		return p.inflight[n-1].next
 	}
-	return p.log.written
+	return p.log.commit.filed
 }
 
 func (p *pipeline) dropWaiters(offset int64) {

@@ -80,15 +80,15 @@ func (l *Log) ReadInto(s *Slice, r ReadRequest) error {
 	return nil
 }
 
-// checkRead also bounds UpTo by what is written.
+// checkRead also bounds UpTo by FetchableEnd.
 func (l *Log) checkRead(r *ReadRequest) error {
 	if err := l.down(); err != nil {
 		return err
 	}
-	if r.Offset < l.logStart || r.Offset > l.written {
+	if r.Offset < l.logStart || r.Offset > l.fetchable {
 		return kerr.OffsetOutOfRange
 	}
-	r.UpTo = min(r.UpTo, l.written)
+	r.UpTo = min(r.UpTo, l.fetchable)
 	return nil
 }
 

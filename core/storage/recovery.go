@@ -483,7 +483,8 @@ func (p *opener) begin(next func(error)) {
 func (p *opener) bound(next func(error)) {
 	l := p.log
 	l.logStart = max(p.o.LogStartOffset, l.segments.first().base)
-	l.written, l.highWatermark, l.synced = l.next, l.logStart, l.next
+	l.highWatermark = l.logStart
+	l.endAt(l.next)
 	l.recoveryPoint = l.settledTo()
 	l.cleaned = min(l.cleaned, l.next)
 	l.epochs.truncateFromStart(l.logStart)

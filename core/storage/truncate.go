@@ -44,7 +44,7 @@ func (l *Log) truncateEpochs(done func(error)) {
 	switch {
 	case l.epochs.truncateFromEnd(l.next):
 		l.pipeline.queueTask(epochsTask, l.writeEpochs, done)
-	case l.pipeline.busy || len(l.pipeline.tasks) > 0:
+	case l.pipeline.isBusy() || len(l.pipeline.tasks) > 0:
 		l.pipeline.queueTask("nothing", func(next func(error)) { next(nil) }, done)
 	default:
 		done(nil)
@@ -91,7 +91,7 @@ func (l *Log) forgetFrom(offset, pos int64) {
 	l.pipeline.truncate(offset, pos)
 	l.recent.truncate(offset)
 	l.next = offset
-	l.written = min(l.written, offset)
+	l.commit.truncate(offset)
 	l.highWatermark = min(l.highWatermark, offset)
 	l.recoveryPoint, l.synced = min(l.recoveryPoint, offset), min(l.synced, offset)
 	l.cleaned = min(l.cleaned, offset)
@@ -269,8 +269,8 @@ func (l *Log) TruncateFullyAndStartAt(offset int64, done func(error)) {
 	c := cut{offset: offset, removed: l.dropSegments(0), fresh: newSegment(offset, l.env.Loop.UnixMilli())}
 	slices.Reverse(c.removed)
 	l.activate(c.fresh)
-	l.logStart, l.highWatermark, l.written, l.next, l.recoveryPoint, l.cleaned = offset, offset, offset, offset, offset, 0
-	l.synced = offset
+	l.logStart, l.highWatermark, l.next, l.recoveryPoint, l.cleaned = offset, offset, offset, offset, 0
+	l.endAt(offset)
 	l.emit(event.Truncated, offset)
 	l.env.Event.Emit(&event.Event{Kind: event.LogStartMoved, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: -1, Offset: offset, Note: "emptied"})
 	l.pipeline.queueAlone("truncate fully", func(next func(error)) {

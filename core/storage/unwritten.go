@@ -23,23 +23,23 @@ func (l *Log) noSpace() error {
 // ErrTruncated. A replica that does not lead any more cannot follow before that, and a log that is
 // closed would wait for ever.
 func (l *Log) DropUnwritten() {
-	if l.down() != nil || !l.isFull() || l.next == l.written {
+	if l.down() != nil || !l.isFull() || l.next == l.fetchable {
 		return
 	}
-	l.TruncateTo(l.written, func(error) {})
+	l.TruncateTo(l.fetchable, func(error) {}) // followers may have what lies below
 	l.env.Loop.Defer(l.patient.retry)
 }
 
 // IsHeldByUnwritten reports whether the last segment need not stay, but for batches that wait for space: they would come after the rest of it.
 func (l *Log) IsHeldByUnwritten() bool {
-	return l.down() == nil && l.isFull() && l.next > l.written && l.written == l.highWatermark && l.written > l.active.base &&
+	return l.down() == nil && l.isFull() && l.next > l.fetchable && l.written == l.highWatermark && l.written > l.active.base &&
 		l.outdated(l.active, l.written, 0, l.env.Loop.UnixMilli())
 }
 
 // isCut reports whether all that is being written was truncated since: whether that succeeds does not matter.
 func (l *Log) isCut() bool {
 	n := len(l.pipeline.inflight)
-	return n > 0 && l.pipeline.inflight[n-1].next <= l.written
+	return n > 0 && l.pipeline.inflight[n-1].next <= l.commit.filed
 }
 
 // DropUnwritten does so for all logs.
