@@ -45,6 +45,7 @@ type call struct {
 	onSent         func(error)         // sent, bound at its first use
 	head           []byte              // memory for the answer to a fetch, used again
 	sending        []network.Chunk     // likewise
+	slab           slab                // memory for responses to Produce
 	own            func(kmsg.Response) // of a request without a connection: where the answer goes
 }
 
@@ -105,11 +106,30 @@ func (k *call) reply(resp kmsg.Response) {
 		k.own(resp)
 		return
 	}
-	if k.req.Key != int16(kmsg.Produce) {
+	if k.req.Key == int16(kmsg.Produce) {
+		k.one[0].Bytes = k.slab.encode(k.req, resp)
+	} else {
 		k.throttle(resp, k.recordWork(0))
+		k.one[0].Bytes = wire.AppendResponse(make([]byte, 0, usualAnswer), k.req, resp)
 	}
-	k.one[0].Bytes = wire.AppendResponse(make([]byte, 0, usualAnswer), k.req, resp)
 	k.replyChunks(k.one[:], nil)
+}
+
+// slab is memory from which small responses are cut, so that about eight share one allocation.
+type slab struct{ free []byte }
+
+// slabSize is small because one unsent response keeps its whole slab alive.
+const slabSize = 512
+
+func (s *slab) encode(req *wire.Request, resp kmsg.Response) []byte {
+	if cap(s.free) < usualAnswer {
+		s.free = make([]byte, 0, slabSize)
+	}
+	b := wire.AppendResponse(s.free, req, resp)
+	if len(b) <= cap(s.free) { // else append has moved it
+		s.free = b[len(b):]
+	}
+	return b[:len(b):len(b)]
 }
 
 // replyChunks answers with an encoded response; release is called when it was sent.

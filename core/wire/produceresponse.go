@@ -1,6 +1,10 @@
 package wire
 
-import "github.com/twmb/franz-go/pkg/kmsg"
+import (
+	"encoding/binary"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
 
 // Versions of Produce in which something is new in the answer.
 const (
@@ -36,13 +40,14 @@ func appendProduced(dst []byte, r *kmsg.ProduceResponse) (_ []byte, ok bool) {
 }
 
 func (e *encoder) produced(p *kmsg.ProduceResponseTopicPartition) {
-	e.int32(p.Partition)
-	e.int16(p.ErrorCode)
-	e.int64(p.BaseOffset)
-	e.int64(p.LogAppendTime)
+	b := binary.BigEndian.AppendUint32(e.buf, uint32(p.Partition)) // b stays in registers
+	b = binary.BigEndian.AppendUint16(b, uint16(p.ErrorCode))
+	b = binary.BigEndian.AppendUint64(b, uint64(p.BaseOffset))
+	b = binary.BigEndian.AppendUint64(b, uint64(p.LogAppendTime))
 	if e.version >= producedLogStartOffset {
-		e.int64(p.LogStartOffset)
+		b = binary.BigEndian.AppendUint64(b, uint64(p.LogStartOffset))
 	}
+	e.buf = b
 	if e.version >= producedErrors {
 		e.length(0)
 		e.nullString()

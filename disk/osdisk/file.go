@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep/lockstep/disk"
 )
 
-// inlineSize is the largest read or write, in bytes, that is done on the loop when the page cache
+// inlineSize is the largest read or write, in bytes, that needs no worker when the page cache
 // can take it: a copy of some microseconds, where a goroutine hop costs as much.
 const inlineSize = 64 << 10
 
@@ -24,7 +24,7 @@ type File struct {
 	refs atomic.Int32
 
 	// The loop's own.
-	pending  int // writes, truncations and syncs that are with the workers
+	pending  int // writes, truncations and syncs under way
 	poisoned bool
 
 	// Guarded by disk.names.mu: where it is now.
@@ -165,8 +165,8 @@ func (f *File) ReadAt(p []byte, pos int64, done func(n int, err error)) {
 	switch {
 	case o.err != nil:
 		o.post()
-	case len(p) <= inlineSize && o.readCached():
-		o.post()
+	case len(p) <= inlineSize:
+		o.submitShort()
 	default:
 		o.submit()
 	}
@@ -179,8 +179,8 @@ func (f *File) WriteAt(bufs [][]byte, pos int64, done func(err error)) {
 	switch {
 	case o.err != nil:
 		o.post()
-	case f.pending == 0 && size(bufs) <= inlineSize && o.workNow():
-		o.post()
+	case f.pending == 0 && size(bufs) <= inlineSize:
+		o.submitShort()
 	default:
 		o.submit()
 	}
@@ -234,7 +234,7 @@ func (d *Disk) condemn(f *File, err error) {
 	f.lost = err
 }
 
-// addPending counts the calls with the workers that a write must not overtake on the loop.
+// addPending counts the calls under way. A write may block behind them, so it needs a worker.
 func (f *File) addPending(kind opKind, n int) {
 	if kind != opRead {
 		f.pending += n

@@ -28,12 +28,14 @@ type op struct {
 	n        int
 	err      error
 	held     bool // the file is retained
-	queued   bool // went to a worker
+	queued   bool // counts as pending
+	short    bool // runs as a job of RunIO, where it should not block
 	done     func(err error)
 	readDone func(n int, err error)
 
 	one              [1][]byte // room for a vector of one
 	onWorker, onLoop func()
+	onShort          func() (done func())
 	next             *op // among the unused
 }
 
@@ -57,7 +59,7 @@ func (d *Disk) takeOp() *op {
 	o := d.unused
 	if o == nil {
 		o = &op{}
-		o.onWorker, o.onLoop = o.workAndPost, o.complete
+		o.onWorker, o.onLoop, o.onShort = o.workAndPost, o.complete, o.workShort
 		return o
 	}
 	d.unused, o.next = o.next, nil
@@ -83,6 +85,43 @@ func (o *op) submit() {
 	}
 }
 
+// ioRunner is a loop that runs short system calls on the goroutine that ran its turns.
+type ioRunner interface {
+	RunIO(job func() (done func()))
+}
+
+// submitShort is submit for a small read or write, which the page cache can probably serve at once.
+func (o *op) submitShort() {
+	loop, ok := o.file.disk.poster.(ioRunner)
+	if !ok {
+		o.submit()
+		return
+	}
+	o.queued, o.short = true, true
+	o.file.addPending(o.kind, 1)
+	loop.RunIO(o.onShort)
+}
+
+// workShort does the call if it need not wait for a descriptor or the device, and returns the turn
+// that completes it. Otherwise it hands the call to a worker.
+func (o *op) workShort() (done func()) {
+	w := o.file.disk.workers
+	if !w.enter() {
+		o.err = disk.ErrClosed
+		return o.onLoop
+	}
+	defer w.leave()
+	if o.kind == opRead && o.readCached() || o.kind == opWrite && o.workNow() {
+		return o.onLoop
+	}
+	o.short = false
+	if o.hand(w) {
+		return nil
+	}
+	o.err = disk.ErrClosed
+	return o.onLoop
+}
+
 func (o *op) hand(w *workers) bool {
 	if o.kind == opSync {
 		return w.submitSlow(o.onWorker)
@@ -95,7 +134,7 @@ func (o *op) workAndPost() {
 	o.post()
 }
 
-// work does the call. It runs on a worker, or on the loop when it is small.
+// work does the call. It runs on a worker.
 func (o *op) work() {
 	f := o.file
 	take := f.take
@@ -110,7 +149,7 @@ func (o *op) work() {
 	o.workWith(h)
 }
 
-// workNow does the call if the file has a descriptor at the moment. It runs on the loop.
+// workNow does the call if the file has a descriptor at the moment.
 func (o *op) workNow() bool {
 	h := o.file.tryTake()
 	if h == nil {
@@ -137,7 +176,7 @@ func (o *op) workWith(h *os.File) {
 	}
 	o.file.drop(o.kind == opWrite || o.kind == opTruncate)
 	if o.kind != opRead && o.err == nil {
-		o.err = o.file.checkPlace(o.queued)
+		o.err = o.file.checkPlace(!o.short)
 	}
 }
 
@@ -163,6 +202,6 @@ func (o *op) complete() {
 }
 
 func (d *Disk) reuseOp(o *op) {
-	*o = op{onWorker: o.onWorker, onLoop: o.onLoop, next: d.unused}
+	*o = op{onWorker: o.onWorker, onLoop: o.onLoop, onShort: o.onShort, next: d.unused}
 	d.unused = o
 }

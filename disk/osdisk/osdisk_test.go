@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/scheduler"
 )
 
 // turns is a Poster whose turns are run by the test.
@@ -76,19 +77,41 @@ func TestLockFileIsReserved(t *testing.T) {
 	(<-p)()
 }
 
-func TestSmallWriteIsOnTheFileBeforeTheCallReturns(t *testing.T) {
+// jobs is a loop whose test runs the jobs of RunIO.
+type jobs struct {
+	scheduler.Poster
+	queued []func() (done func())
+}
+
+func (j *jobs) RunIO(job func() (done func())) { j.queued = append(j.queued, job) }
+
+func TestSmallWriteNeedsNoWorkerAndLeavesTheLoop(t *testing.T) {
 	d, p := newDisk(t)
 	f := p.open(t, d, "a")
 	defer f.Close()
-	called := false
-	f.WriteAt([][]byte{[]byte("hel"), []byte("lo")}, 0, func(err error) { called = err == nil })
-	if got, err := os.ReadFile(filepath.Join(d.root.path, "a")); string(got) != "hello" || called {
-		t.Errorf("%q, %v, done has run: %v", got, err, called)
+	loop := &jobs{Poster: p}
+	d.poster = loop
+	check := func(want string) {
+		t.Helper()
+		if got, err := os.ReadFile(filepath.Join(d.root.path, "a")); string(got) != want {
+			t.Fatalf("the file has %q, %v; want %q", got, err, want)
+		}
 	}
-	(<-p)()
-	if !called {
-		t.Error("not done")
+	result := errors.New("not called")
+	f.WriteAt([][]byte{[]byte("hel"), []byte("lo")}, 0, func(err error) { result = err })
+	check("")
+	done := loop.queued[0]()
+	check("hello")
+	if done(); result != nil {
+		t.Fatal(result)
 	}
+
+	f.WriteAt([][]byte{[]byte("late")}, 0, func(err error) { result = err })
+	d.workers.close()
+	if loop.queued[1]()(); !errors.Is(result, disk.ErrClosed) {
+		t.Errorf("a write after the disk was closed: %v", result)
+	}
+	check("hello")
 }
 
 func TestSmallWriteDoesNotOvertakeWhatIsPending(t *testing.T) {

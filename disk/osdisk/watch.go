@@ -38,8 +38,8 @@ func isDue(checked *atomic.Int64) bool {
 	return now-last >= int64(watchEvery) && checked.CompareAndSwap(last, now)
 }
 
-// checkPlace fails if the file is not where it should be any more. It runs after a change that went well. On the loop,
-// where it may not wait for a renaming, patient is false: then the next change has it checked.
+// checkPlace fails if the file is not where it should be any more. It runs after a change that went well. In a job of
+// RunIO, which may not wait for a renaming, patient is false: then the next change has it checked.
 func (f *File) checkPlace(patient bool) error {
 	d := f.disk
 	if err := d.watch.failure(); err != nil {

@@ -50,6 +50,19 @@ func (w *workers) add(queue *[]func(), job func()) bool {
 	return true
 }
 
+// enter makes close wait for a job that runs on another goroutine, until leave. It reports false
+// after close.
+func (w *workers) enter() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.closed {
+		w.running.Add(1)
+	}
+	return !w.closed
+}
+
+func (w *workers) leave() { w.running.Done() }
+
 // slowReady is how many of the syncs that wait may begin.
 func (w *workers) slowReady() int { return min(len(w.slow), maxSlow-w.slowBusy) }
 

@@ -22,10 +22,10 @@ type batch struct {
 // frameCost is about what a queued frame takes beside its bytes.
 const frameCost = 512
 
-// maxDirect is the largest batch that the loop tries to write itself, with its prefixes.
+// maxDirect is the largest batch that flush tries to write, with its prefixes.
 const maxDirect = 4 << 10
 
-// isShort reports whether the loop may write it: a few bytes in memory.
+// isShort reports whether flush may write it: a few bytes in memory.
 func (b *batch) isShort() bool { return !b.regs && b.size+4*len(b.frames) <= maxDirect }
 
 type outgoing struct {

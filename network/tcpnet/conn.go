@@ -51,11 +51,13 @@ type conn struct {
 	paused   bool  // SetReading(false)
 	out      *batch
 	spare    *batch // one finished batch, to be filled again
-	writing  bool   // somebody writes a batch: the writer, or the loop in flush
-	lone     bool   // the latest frame came alone: the peer may be waiting for its answer
+	writing  bool   // the writer or flush is writing a batch
 	ended    bool
 	endErr   error // why, if ended
-	running  int   // goroutines
+	running  int   // the reader, the writer, and each flush that has a batch
+
+	unfinished *batch // flush wrote a part of it; it leaves before out
+	direct     direct // belongs to the goroutine that set writing
 
 	responses responses
 	pausedFor int // checks of the watchdog that found it paused, since it was last read
@@ -66,10 +68,9 @@ type conn struct {
 	heldNext  int
 	closing   bool // Close was called
 	gone      bool // Closed was called
-	direct    direct
 	deliverFn func()
 	finishFn  func()
-	flushFn   func()
+	flushFn   func() (done func())
 
 	mayBeBlocked bool // see isBlocked
 }
@@ -128,13 +129,13 @@ func (c *conn) Send(frame []network.Chunk, done func(error)) {
 	if err := c.chargeResponse(memory); err != nil {
 		c.endLocked(err) // before the writer can take it
 	}
-	direct := first && c.lone && !c.writing && c.out.isShort()
-	if first && !direct {
-		c.work.Signal() // once for all that is queued until the writer comes
-	}
+	start := first && !c.writing // once for all that is queued until a write begins
+	direct := start && c.net.lend != nil && c.out.isShort()
 	c.mu.Unlock()
 	if direct {
-		c.net.loop.Post(c.flushFn)
+		c.net.lend.RunIO(c.flushFn)
+	} else if start {
+		c.work.Signal()
 	}
 }
 
@@ -202,7 +203,7 @@ func (c *conn) leave() {
 // put hands frames, and the error that follows them, to the loop, and waits until the reader may
 // go on; false if the connection ended. lone says that it is one short frame and no other is on its way. By the reader.
 func (c *conn) put(frames []received, lone bool, err error) bool {
-	if c.queue(frames, lone, err) {
+	if c.queue(frames, err) {
 		if lone {
 			c.net.postAndRun(c.deliverFn)
 		} else {
@@ -226,7 +227,7 @@ func (c *conn) isTooFarAhead() bool {
 func (c *conn) isUnread() bool { return !c.dialed && c.out != nil && c.out.memory > maxUnsent }
 
 // queue adds to in; true if deliver must be posted.
-func (c *conn) queue(frames []received, lone bool, err error) bool {
+func (c *conn) queue(frames []received, err error) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.in = append(c.in, frames...)
@@ -236,7 +237,6 @@ func (c *conn) queue(frames []received, lone bool, err error) bool {
 	c.readErr = err
 	post := !c.inPosted
 	c.inPosted = true
-	c.lone = lone && post
 	return post
 }
 
@@ -290,11 +290,14 @@ func (c *conn) finish() {
 		r.frame.Release()
 	}
 	c.held, c.in = nil, nil
+	if c.unfinished != nil {
+		c.unfinished.finish(c.endErr)
+	}
 	if c.out != nil {
 		c.out.finish(c.endErr)
 	}
 	c.mu.Lock()
-	c.out, c.spare = nil, nil // a request in progress may keep c alive for minutes
+	c.unfinished, c.out, c.spare = nil, nil, nil // a request in progress may keep c alive for minutes
 	c.responses.over, c.responses.blocked = true, false
 	c.dischargeResponses(0)
 	c.mu.Unlock()

@@ -1,37 +1,55 @@
 package tcpnet
 
-// flush writes a short answer to a peer that seems to wait for it, without a switch to the writer's
-// goroutine, which would take longer than the write. It never blocks: what the socket does not take, and all that
-// is longer or came meanwhile, is the writer's. On the loop, in the turn after Send, so that answers of one
-// turn still leave together.
-func (c *conn) flush() {
+import "sync"
+
+// shortBuffers hold the bytes of a short batch while flush writes them.
+var shortBuffers = sync.Pool{New: func() any { return new([maxDirect]byte) }}
+
+// flush writes a short batch without a switch to the writer's goroutine, which would take longer
+// than the write. It never blocks: the writer gets the bytes that the socket does not accept, long
+// batches, and frames that are sent meanwhile. It is a job of the loop's RunIO, so the responses of
+// one batch of turns leave together. It returns the turn that calls the senders back, or nil.
+func (c *conn) flush() (done func()) {
 	b := c.takeShort()
 	if b == nil {
-		return
+		return nil
 	}
-	p := b.appendTo(c.net.short[:0])
-	c.net.short = p
-	if c.sealed != nil {
-		c.flushSealed(b, p)
-		return
+	all := c.writeShort(b)
+	c.mu.Lock()
+	c.writing = false
+	if !all {
+		c.unfinished = b
 	}
-	n := c.direct.write(p)
-	if n < len(p) {
-		b.begun, b.rest = len(b.frames), append([]byte(nil), p[n:]...)
-		c.putBack(b)
-		return
+	if !all || c.out != nil || c.ended {
+		c.work.Signal()
 	}
-	c.flushed(b)
+	c.mu.Unlock()
+	if all && b.tell {
+		return func() {
+			b.finish(nil)
+			c.recycle(b)
+			c.leave()
+		}
+	}
+	if all {
+		c.recycle(b)
+	}
+	c.leave()
+	return nil
 }
 
-// flushSealed is the rest of flush for a connection that is encrypted.
-func (c *conn) flushSealed(b *batch, p []byte) {
-	if c.sealed.seal(p) != nil || c.writeSome() {
-		c.flushed(b)
-		return
+// writeShort reports whether the socket accepted all of b. Otherwise b notes what remains.
+func (c *conn) writeShort(b *batch) (all bool) {
+	buffer := shortBuffers.Get().(*[maxDirect]byte)
+	defer shortBuffers.Put(buffer)
+	p := b.appendTo(buffer[:0])
+	b.begun = len(b.frames)
+	if c.sealed != nil {
+		return c.sealed.seal(p) != nil || c.writeSome() // the writer finds the rest beneath TLS
 	}
-	b.begun = len(b.frames) // the writer finds what is left of them beneath TLS
-	c.putBack(b)
+	n := c.direct.write(p)
+	b.rest = append([]byte(nil), p[n:]...)
+	return n == len(p)
 }
 
 // writeSome writes what TLS has encrypted, as far as the socket takes it without waiting; false if something is left.
@@ -42,40 +60,18 @@ func (c *conn) writeSome() (all bool) {
 	return n == len(out)
 }
 
-// flushed is for a batch that is written.
-func (c *conn) flushed(b *batch) {
-	c.mu.Lock()
-	c.stopWriting()
-	c.mu.Unlock()
-	c.complete(b, nil)
-}
-
-// takeShort takes the queued batch if it still fits, or wakes the writer for it.
+// takeShort takes the queued batch if it still fits, or wakes the writer for it. The connection
+// does not finish before the caller has called leave.
 func (c *conn) takeShort() *batch {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case c.out == nil || c.ended || c.writing: // c.writing: the writer will find it
+	case c.out == nil || c.ended || c.writing || c.unfinished != nil: // the writer will find it
 		return nil
 	case !c.out.isShort():
 		c.work.Signal()
 		return nil
 	}
+	c.running++
 	return c.takeOut()
-}
-
-// stopWriting ends what takeOut began. Holds mu.
-func (c *conn) stopWriting() {
-	c.writing = false
-	if c.out != nil || c.ended {
-		c.work.Signal()
-	}
-}
-
-// putBack leaves the rest of a batch to the writer. Nothing was queued meanwhile: we are on the loop.
-func (c *conn) putBack(b *batch) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.out = b
-	c.stopWriting()
 }

@@ -38,7 +38,7 @@ func (c *conn) read() {
 	var batch []received
 	r.buffers.conn = c
 	r.memory = &reservation{conn: c, deliver: func() {
-		if len(batch) > 0 && c.queue(batch, false, nil) {
+		if len(batch) > 0 && c.queue(batch, nil) {
 			c.net.loop.Post(c.deliverFn)
 		}
 		clear(batch)

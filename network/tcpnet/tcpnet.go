@@ -65,7 +65,6 @@ func (o Options) withDefaults() Options {
 type Net struct {
 	loop   scheduler.Poster
 	lend   lender // loop, if it is one
-	short  []byte // the loop's, for flush
 	opts   Options
 	pool   *framePool
 	ctx    context.Context // ends dials and accept backoffs
@@ -98,8 +97,12 @@ func New(loop scheduler.Poster, o Options) *Net {
 	return n
 }
 
-// lender is a loop that may run turns on the goroutine that brings it work.
-type lender interface{ PostAndRun(f func()) }
+// lender is a loop that may run turns on the goroutine that brings it work, and short system
+// calls on the goroutine that ran the turns.
+type lender interface {
+	PostAndRun(f func())
+	RunIO(job func() (done func()))
+}
 
 // postAndRun is Post by a goroutine with nothing better to do than to run f. It holds no lock.
 func (n *Net) postAndRun(f func()) {

@@ -61,8 +61,8 @@ func (c *conn) write() {
 	w := frameWriter{sock: c.sock, sealed: c.sealed, pool: c.net.pool, patience: patience{conn: c}}
 	w.forBatch.conn, w.forRegion.conn = c, c
 	defer w.patience.end()
-	for {
-		b := c.waitForWork()
+	for wrote := false; ; {
+		b := c.waitForWork(wrote)
 		if b == nil {
 			return
 		}
@@ -75,19 +75,27 @@ func (c *conn) write() {
 		if err != nil {
 			return
 		}
+		wrote = true
 	}
 }
 
 // waitForWork returns what the loop has queued, all of it; nil if the connection ended.
-func (c *conn) waitForWork() *batch {
+// wrote says that the writer has just finished a batch.
+func (c *conn) waitForWork(wrote bool) *batch {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.writing = false
-	for (c.out == nil || c.writing) && !c.ended {
+	if wrote {
+		c.writing = false
+	}
+	for (c.out == nil && c.unfinished == nil || c.writing) && !c.ended {
 		c.work.Wait()
 	}
 	if c.ended {
 		return nil
+	}
+	if b := c.unfinished; b != nil {
+		c.unfinished, c.writing = nil, true
+		return b
 	}
 	return c.takeOut()
 }

@@ -1,8 +1,9 @@
 // Package wall is the daemon's loop: it runs a broker's turns, one at a time, by a real clock.
 //
-// Turns run on Run's goroutine or, while that sleeps, on one that brings a single piece of work by
-// PostAndRun: a request on an otherwise idle broker is then answered without a switch of goroutines,
-// which is most of what it would cost. Who runs turns has taken the loop; nobody else touches it meanwhile.
+// The loop is not one goroutine. A goroutine takes the loop, runs a batch of turns, and leaves it
+// (runners.go). A goroutine that brings a request by PostAndRun also runs the turns and the short
+// system calls that follow from it, so an idle broker responds without a switch of goroutines,
+// which is most of what a request would cost. A busy loop makes no system call: see RunIO.
 //
 // The clock is benbjohnson's, so that the loop's own tests can hold it still; they move it and then
 // call Do.
@@ -10,7 +11,6 @@ package wall
 
 import (
 	"context"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -40,34 +40,25 @@ type Loop struct {
 	timerSeq uint64
 	deferred []func()
 	inTurn   bool
-	ran      bool // the latest batch had a turn
 	alarm    alarm
-	offloads int // work under way
+	offloads int      // work under way
+	spare    []func() // memory of the batch before
+	newIO    []ioJob  // of the running batch
 
-	workers workers
-	stopped atomic.Bool
-	wake    chan struct{} // of one: a token means look again
+	workers  workers
+	stopped  atomic.Bool
+	stopOnce sync.Once
+	stop     chan struct{} // closed by Stop
 
 	mu       sync.Mutex
 	posted   []func()
-	spare    []func() // memory of the batch before
-	held     holder
-	again    bool            // the alarm rang while another goroutine ran turns: it must look once more
+	started  bool            // Run was called
+	taken    bool            // a goroutine runs turns
+	timerDue bool            // a timer may be due
 	barriers []chan struct{} // closed when the loop has nothing left to do
+	runners  runners
+	io       ioQueue
 }
-
-// holder says who runs turns.
-type holder uint8
-
-const (
-	forRun holder = iota // nobody yet: Run's goroutine is about to, or woken for it
-	taken                // a goroutine
-	nobody               // there is nothing to do: who posts must see to it that somebody does
-)
-
-// A goroutine that lends itself runs at most so many batches of turns: it has work of its own. A produce takes
-// three, for the append, its completion and the answer.
-const lentBatches = 8
 
 var (
 	_ scheduler.Loop   = (*Loop)(nil)
@@ -76,35 +67,31 @@ var (
 
 // New returns a loop whose time starts now. Nothing runs before Run.
 func New(clk clock.Clock, o Options) *Loop {
-	l := &Loop{clk: clk, start: clk.Now(), wake: make(chan struct{}, 1)}
+	l := &Loop{clk: clk, start: clk.Now(), stop: make(chan struct{})}
 	l.turnTime = l.start
-	l.alarm.ring = l.signal
+	l.alarm.ring = l.onAlarm
+	l.runners.wake.L, l.runners.left.L = &l.mu, &l.mu
 	l.workers.init(o.Workers, l.Post)
 	return l
 }
 
-// Run runs turns until Stop is called or ctx is done. It returns after the running turn and after
-// offloaded work under way; what was still queued is dropped. It is called once.
+// Run runs turns until Stop is called or ctx is done. It returns after the running turn, the jobs
+// of RunIO and the offloaded work under way; queued turns are dropped. It is called once.
 func (l *Loop) Run(ctx context.Context) {
 	defer context.AfterFunc(ctx, l.Stop)()
 	defer l.workers.stop()
 	defer l.alarm.stop()
-	for !l.stopped.Load() {
-		if l.take() {
-			l.runTurns(false)
-		}
-		<-l.wake
-	}
-	for !l.take() { // who has it stops after the running turn
-		<-l.wake
-	}
-	l.releaseBarriers()
+	l.mu.Lock()
+	l.started, l.timerDue = true, true
+	l.unlockAndWake()
+	<-l.stop
+	l.endRunners()
 }
 
 // Stop ends Run after the running turn. Whatever is posted from then on is dropped.
 func (l *Loop) Stop() {
 	l.stopped.Store(true)
-	l.signal()
+	l.stopOnce.Do(func() { close(l.stop) })
 }
 
 // Busy is the total time spent running turns.
@@ -153,14 +140,10 @@ func (l *Loop) PostAndRun(f func()) {
 	}
 	l.mu.Lock()
 	l.posted = append(l.posted, f)
-	idle := l.held == nobody
-	if idle {
-		l.held = taken
+	if !l.taken {
+		l.serve(lentSteps)
 	}
-	l.mu.Unlock()
-	if idle {
-		l.runTurns(true)
-	}
+	l.unlockAndWake()
 }
 
 // Do is the barrier of tests: it runs f on the loop, after all that is due, and returns when the
@@ -173,114 +156,49 @@ func (l *Loop) Do(f func()) {
 	// next one has not.
 	l.posted = append(l.posted, func() { l.Post(f) })
 	l.barriers = append(l.barriers, idle)
+	l.releaseBarriers()
 	l.unlockAndWake()
-	if l.stopped.Load() {
-		l.releaseBarriers()
-	}
 	<-idle
 }
 
-// unlockAndWake ends a change of what mu guards.
-func (l *Loop) unlockAndWake() {
-	idle := l.held == nobody
-	if idle {
-		l.held = forRun
-	}
-	l.mu.Unlock()
-	if idle {
-		l.signal()
-	}
-}
-
-// signal makes a sleeping loop look again, and one that is about to sleep, too.
-func (l *Loop) signal() {
-	select {
-	case l.wake <- struct{}{}:
-	default: // a token is there already
-	}
-}
-
-// take is how Run's goroutine comes to run turns; false while another one does.
-func (l *Loop) take() bool {
+func (l *Loop) onAlarm() {
 	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.again = l.held == taken
-	if l.again {
-		return false
-	}
-	l.held = taken
-	return true
+	l.timerDue = true
+	l.unlockAndWake()
 }
 
-// runTurns runs turns until there is nothing to do; on a goroutine that was lent, for a while. The caller has taken
-// the loop and has it no more when this returns.
-func (l *Loop) runTurns(lent bool) {
-	for n := 0; !l.stopped.Load(); n++ {
-		if lent && n == lentBatches {
-			break
-		}
-		if l.runBatch() {
-			continue
-		}
-		l.beforeSleep(lent)
-		if l.leave() {
-			return
-		}
-	}
-	l.handOver()
-}
-
-// runBatch runs what is due and what was posted and reports whether there was anything.
-func (l *Loop) runBatch() bool {
+// runBatch runs the timers that are due and the functions posted so far, and reports whether
+// another timer is due already. The caller has taken the loop.
+func (l *Loop) runBatch(posted []func()) (timerDue bool) {
 	l.readClock()
-	fired := l.fireDue()
-	l.ran = l.runPosted() || fired
-	return l.ran
-}
-
-// leave ends the taking of the loop, unless there is work again.
-func (l *Loop) leave() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if len(l.posted) > 0 || l.again {
-		l.again = false
-		return false
+	began := l.turnTime
+	if !l.fireDue() && len(posted) == 0 {
+		return l.setAlarm()
 	}
-	l.held = nobody
-	return true
-}
-
-// handOver leaves the loop to Run's goroutine with whatever there is to do.
-func (l *Loop) handOver() {
-	l.readClock()
-	l.ran = false // what passes until the other goroutine runs is not busy time
-	l.mu.Lock()
-	l.held = forRun
-	l.mu.Unlock()
-	l.signal()
-}
-
-// readClock ends a batch of turns and begins the next.
-func (l *Loop) readClock() {
-	t := l.clk.Now()
-	if l.ran {
-		l.busy.Add(int64(t.Sub(l.turnTime)))
-	}
-	l.turnTime, l.now = t, max(l.now, scheduler.Instant(t.Sub(l.start)))
-}
-
-// runPosted runs the functions posted so far and reports whether there were any.
-func (l *Loop) runPosted() bool {
-	l.mu.Lock()
-	batch := l.posted
-	l.posted, l.spare = l.spare[:0], nil
-	l.mu.Unlock()
-	for _, f := range batch {
+	for _, f := range posted {
 		l.turn(f)
 	}
-	clear(batch)
-	l.spare = batch
-	return len(batch) > 0
+	clear(posted)
+	l.readClock()
+	l.busy.Add(int64(l.turnTime.Sub(began)))
+	return l.setAlarm()
+}
+
+func (l *Loop) readClock() {
+	l.turnTime = l.clk.Now()
+	l.now = max(l.now, scheduler.Instant(l.turnTime.Sub(l.start)))
+}
+
+// setAlarm sets the alarm for the next timer, or reports that this timer is due.
+func (l *Loop) setAlarm() (timerDue bool) {
+	if len(l.timers) == 0 {
+		return false
+	}
+	at := l.timers[0].at
+	if at > l.now {
+		l.alarm.set(l.clk, at, at.Sub(l.now))
+	}
+	return at <= l.now
 }
 
 // turn runs one event and what it deferred.
@@ -298,27 +216,13 @@ func (l *Loop) turn(f func()) {
 	l.inTurn = false
 }
 
-// beforeSleep sets the alarm for the next timer and lets those go on who waited for the loop to be idle.
-//
-// While work is offloaded Run's goroutine first yields once: a completion is likely to come within
-// microseconds, which made bursts of short offloads 40 % cheaper.
-func (l *Loop) beforeSleep(lent bool) {
-	if len(l.timers) > 0 {
-		at := l.timers[0].at
-		l.alarm.set(l.clk, at, at.Sub(l.now))
-	}
-	if l.offloads == 0 {
-		l.releaseBarriers()
-	} else if !lent {
-		runtime.Gosched()
-	}
-}
-
-// releaseBarriers lets the callers of Do return, unless one has just come with work.
+// releaseBarriers lets the callers of Do return if the loop has stopped or is idle. Holds mu.
 func (l *Loop) releaseBarriers() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if len(l.posted) > 0 && !l.stopped.Load() {
+	if len(l.barriers) == 0 {
+		return
+	}
+	busy := l.taken || len(l.posted) > 0 || l.timerDue || l.offloads > 0 || l.io.isBusy()
+	if busy && !l.stopped.Load() {
 		return
 	}
 	for _, idle := range l.barriers {

@@ -95,8 +95,8 @@ func (h *timerHeap) Pop() any {
 }
 
 // alarm wakes the loop at the next timer's time, or a little earlier for a timer stopped since. It
-// is the only timer of the clock. It calls back instead of sending on its channel: so the loop
-// sleeps on one channel, and nothing has to be drained before the mock clock's Reset.
+// is the only timer of the clock. It calls back instead of sending on its channel, so nothing has
+// to be drained before the mock clock's Reset.
 type alarm struct {
 	timer *clock.Timer
 	at    scheduler.Instant // what it is set to, if it is
