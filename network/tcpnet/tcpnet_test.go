@@ -2,6 +2,7 @@ package tcpnet_test
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -9,58 +10,25 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"sync"
 	"testing"
 	"time"
+
+	"github.com/benbjohnson/clock"
 
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/network/tcpnet"
+	"github.com/lockstep/lockstep/scheduler/wall"
 )
 
-// loop runs what is posted on one goroutine.
-type loop struct {
-	mu    sync.Mutex
-	queue []func()
-	wake  chan struct{}
-}
+// loop is the daemon's, so that short responses take the path that they take there.
+type loop struct{ *wall.Loop }
 
 func newLoop(t testing.TB) *loop {
-	l := &loop{wake: make(chan struct{}, 1)}
-	stop := make(chan struct{})
-	t.Cleanup(func() { close(stop) })
-	go func() {
-		var spare []func()
-		for {
-			l.mu.Lock()
-			turn := l.queue
-			l.queue = spare
-			l.mu.Unlock()
-			for i, f := range turn {
-				turn[i] = nil
-				f()
-			}
-			if spare = turn[:0]; len(turn) > 0 {
-				continue
-			}
-			select {
-			case <-l.wake:
-			case <-stop:
-				return
-			}
-		}
-	}()
-	return l
-}
-
-func (l *loop) Post(f func()) {
-	l.mu.Lock()
-	l.queue = append(l.queue, f)
-	l.mu.Unlock()
-	select {
-	case l.wake <- struct{}{}:
-	default:
-	}
+	l := wall.New(clock.New(), wall.Options{})
+	go l.Run(context.Background())
+	t.Cleanup(l.Stop)
+	return &loop{l}
 }
 
 // do runs f on the loop and waits for it.
