@@ -15,6 +15,9 @@ func (b *Broker) openController(done func(error)) {
 		cfg := b.controllerConfig()
 		cfg.KafkaRecovery = b.cfg.RecoveryRule() == config.RuleKafka
 		cfg.RecoveryTimeout = b.cfg.RecoveryTimeout()
+		cfg.FastFailover = controller.FastFailover{
+			Enabled: b.cfg.FastFailover(), Listener: b.cfg.InterBrokerListener, Heartbeat: b.cfg.HeartbeatInterval,
+		}
 		if err == nil {
 			cfg.Bootstrap, err = parseBootstrap(raw)
 		}
@@ -23,6 +26,11 @@ func (b *Broker) openController(done func(error)) {
 			return
 		}
 		b.controller = controller.New(&b.env, cfg, b.quorum)
+		if cfg.FastFailover.Enabled {
+			b.loader.Subscribe(func(img *metadata.Image, d *metadata.Delta) {
+				b.controller.OnBrokersChanged(img, d.Brokers)
+			})
+		}
 		done(b.quorum.Failure())
 	})
 }

@@ -184,6 +184,7 @@ func (b *Broker) openLogs(done func(error)) {
 			}
 		})
 		b.loader.Subscribe((&tieredGuard{broker: b}).before(b.replicas.Apply))
+		b.loader.Subscribe(b.replicas.HurryFollowers)
 		b.loader.Subscribe(b.groups.Apply)
 		b.loader.Subscribe(b.shareState.Apply)
 		done(nil)

@@ -114,7 +114,9 @@ var edges = map[string]map[string]string{
 	"core/internal/loginfo": {
 		kafka + "kmsg": "heartbeats carry queries and reports", kafka + "kbin": "their encoding",
 	},
+	"core/internal/probe": {"network": "connections that are opened and closed"},
 	"core/controller": {
+		"core/internal/probe": "whether a broker's process has ended", "network": "brokers' addresses",
 		"core/internal/loginfo": "elections by the replicas' logs",
 		"crypto/subtle":         "comparing tokens", "encoding/base64": "ids of tokens",
 		"core/auth":    "ACLs, SCRAM credentials",
@@ -222,6 +224,7 @@ var edges = map[string]map[string]string{
 		"crypto/subtle": "comparing secrets", "encoding/base64": "SCRAM's messages", "encoding/json": "claims of tokens",
 	},
 	"core/api": {
+		"core/internal/probe":    "whether a leader's process has ended",
 		"core/internal/freelist": "bounds the structures that are kept for reuse",
 		"core/auth":              "who asks",
 		"core/txn":               "the transaction coordinator",

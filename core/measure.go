@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/lockstep/lockstep/core/api"
+	"github.com/lockstep/lockstep/core/controller"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/group"
 	"github.com/lockstep/lockstep/core/metadata"
@@ -40,6 +41,7 @@ type Measure struct {
 	// without a leader, as the active controller knows.
 	UncleanElections int64
 	Leaderless       []PartitionMeasure
+	EarlyFences      controller.EarlyFences
 
 	FailedAuthentications map[string]int64 // by listener
 	CertificateExpiry     map[string]int64 // Unix ms, by listener with TLS
@@ -114,6 +116,7 @@ func (b *Broker) measureNode() *Measure {
 	m.CertificateExpiry = b.certificateExpiry()
 	if b.controller != nil {
 		m.UncleanElections = b.controller.UncleanElections()
+		m.EarlyFences = b.controller.EarlyFences()
 	}
 	if b.controller != nil && b.controller.Active() {
 		m.IsActive = true

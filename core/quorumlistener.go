@@ -25,6 +25,9 @@ func (b *quorumListener) OnSnapshot(id raft.SnapshotID, records [][]byte) {
 func (b *quorumListener) OnLeader(leader, epoch int32) {
 	if b.controller != nil {
 		b.controller.OnLeader(leader, epoch, b.loader.Image(), b.loader.InTransaction())
+		if id, addr, ok := b.quorum.RefusedLeader(); ok {
+			b.controller.OnPredecessorRefused(id, addr)
+		}
 	}
 	if b.server != nil {
 		b.server.ControllerChanged()

@@ -43,6 +43,7 @@ func (b *Broker) raftConfig() raft.Config {
 		ElectionBackoffMax: b.cfg.ElectionBackoffMax,
 		FetchTimeout:       b.cfg.QuorumFetchTimeout,
 		RequestTimeout:     b.cfg.QuorumRequest,
+		FastFailover:       b.cfg.FastFailover(),
 		LogConfig:          log,
 		SnapshotEveryBytes: b.cfg.SnapshotEveryBytes,
 	}
@@ -129,6 +130,7 @@ func (b *Broker) replicaConfig() replica.Config {
 		InterBrokerListener:     b.cfg.InterBrokerListener,
 		ReplicaLagTimeMax:       b.cfg.ReplicaLagTimeMax,
 		FetchWaitMax:            b.cfg.ReplicaFetchWaitMax,
+		FastFailover:            b.cfg.FastFailover(),
 		FetchBackoff:            b.cfg.ReplicaFetchBackoff,
 		FetchTimeout:            b.cfg.ReplicaSocketTimeout,
 		FetchMinBytes:           b.cfg.ReplicaFetchMinBytes,

@@ -18,6 +18,9 @@ import (
 func (k *call) fetch() {
 	req := k.req.Body.(*kmsg.FetchRequest)
 	if k.controllerSide {
+		if k.isOnControllerConnection() {
+			k.server.Controller.OnFetchConnection(max(req.ReplicaID, req.ReplicaState.ID), k.conn)
+		}
 		k.server.Quorum.HandleFetch(req, func(resp *wire.FetchResponse, release func()) {
 			k.replyFetched(resp, release)
 		})
@@ -30,7 +33,7 @@ func (k *call) fetch() {
 		return
 	}
 	f.refuseUnauthorized()
-	k.server.Replicas.Fetch(f.params(), f.onDone)
+	k.server.Replicas.Fetch(k.server.Replicas.Hurried(f.params()), f.onDone)
 }
 
 func fetchAPI() descriptor {

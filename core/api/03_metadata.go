@@ -21,7 +21,7 @@ func (k *call) metadata() {
 		k.reply(metadataRefused(req, kerr.InvalidRequest)) // versions 10 and 11 have the fields, but no meaning for them
 		return
 	}
-	if k.refuseStale(req) {
+	if k.refuseStale(req) || k.awaitsLeader(req) {
 		return
 	}
 	resp := kmsg.NewPtrMetadataResponse()

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"github.com/lockstep/lockstep/core/controller"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -9,9 +8,20 @@ import (
 func brokerHeartbeat() controllerAPI {
 	return byController[*kmsg.BrokerHeartbeatRequest, *kmsg.BrokerHeartbeatResponse]{
 		needs: isAmongBrokers,
-		serve: decide((*controller.Controller).BrokerHeartbeat),
+		serve: func(k *call, req *kmsg.BrokerHeartbeatRequest, done func(*kmsg.BrokerHeartbeatResponse)) {
+			if k.isOnControllerConnection() {
+				k.server.Controller.OnHeartbeatConnection(req.BrokerID, req.BrokerEpoch, k.conn)
+			}
+			k.server.Controller.BrokerHeartbeat(req, done)
+		},
 		refuse: func(_ *kmsg.BrokerHeartbeatRequest, resp *kmsg.BrokerHeartbeatResponse, f failure) {
 			resp.ErrorCode = f.code
 		},
 	}
+}
+
+// isOnControllerConnection reports whether a request came to a controller on a connection that is
+// still open.
+func (k *call) isOnControllerConnection() bool {
+	return k.server.Controller != nil && k.conn != nil && !k.conn.closed
 }

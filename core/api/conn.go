@@ -110,6 +110,9 @@ func (c *conn) Closed(_ network.Conn, err error) {
 	}
 	c.waiting = nil
 	c.server.sessions.closed(c)
+	if c.controllerSide && c.server.Controller != nil && !c.server.closing {
+		c.server.Controller.OnConnectionClosed(c)
+	}
 	if c.server.Shares != nil {
 		c.server.Shares.Close(c)
 	}

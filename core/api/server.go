@@ -84,6 +84,7 @@ type Server struct {
 	fetches       []*fetchCall   // free
 	topic         topicMemo
 	news          news
+	deadLeaders   deadLeaders
 	telemetry     telemetry
 	quotas        *quota.Manager
 	admission     admission
@@ -122,6 +123,7 @@ func NewServer(n Node) *Server {
 	s.admission.init(s)
 	s.meters = make([]Meter, len(s.handlers))
 	s.sweepIdle()
+	s.watchLeaders()
 	return s
 }
 

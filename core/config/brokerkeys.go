@@ -16,6 +16,12 @@ var BrokerKeys = []Key{
 	{Name: "authorizer.class.name", Type: String, Default: "", Doc: "org.apache.kafka.metadata.authorizer.StandardAuthorizer enforces ACLs. Empty: no authorization."},
 	{Name: "auto.create.topics.enable", Type: Boolean, Default: "true", Doc: "Whether a Metadata request for an unknown topic may create it."},
 	{Name: "auto.leader.rebalance.enable", Type: Boolean, Default: "true", Doc: "Whether the controller periodically elects the preferred leaders."},
+	{
+		Name: KeyFastFailover, Type: Boolean, Default: "true",
+		Doc: "Whether a node acts at once when the operating system reports that another node's " +
+			"process has ended. false: only broker.session.timeout.ms and " +
+			"controller.quorum.fetch.timeout.ms detect a crash, as in Apache Kafka.",
+	},
 	{Name: "broker.heartbeat.interval.ms", Type: Int, Default: "2000", Min: 1, Max: math.MaxInt32, Doc: "Interval of a broker's heartbeats to the controller."},
 	{Name: "broker.id", Type: Int, Default: "-1", Min: -1, Max: math.MaxInt32, Doc: "Deprecated name of node.id."},
 	{Name: "broker.rack", Type: String, Null: true, Doc: "Rack or availability zone of this broker. The controller spreads a partition's replicas over racks."},

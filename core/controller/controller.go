@@ -67,6 +67,8 @@ type Config struct {
 	KafkaRecovery bool
 	// RecoveryTimeout is unclean.recovery.timeout.ms, 5 minutes. Negative: no limit.
 	RecoveryTimeout time.Duration
+
+	FastFailover FastFailover
 }
 
 // FeatureELR is the feature that turns on eligible leader replicas (KIP-966).
@@ -116,6 +118,7 @@ type Controller struct {
 	sessions   *sessions
 	rebalance  scheduler.Timer
 	recoveries *recoveries // nil while inactive
+	failover   failover
 
 	uncleanElections int64 // that this node has decided
 }
@@ -167,6 +170,7 @@ func (c *Controller) claim(epoch int32, committed *metadata.Image, inTransaction
 		return true
 	})
 	c.beginRecoveries()
+	c.beginFailover()
 	if inTransaction {
 		c.write([]metadata.Record{&metadata.AbortTransactionRecord{}}, func(error) {})
 	}
@@ -185,6 +189,7 @@ func (c *Controller) resign() {
 	epoch, waiting := c.epoch, c.waiting
 	c.epoch, c.img, c.waiting = -1, nil, nil
 	c.recoveries = nil
+	c.endFailover()
 	c.sessions.clear()
 	if c.rebalance != nil {
 		c.rebalance.Stop()

@@ -85,7 +85,7 @@ func (c *Controller) changeOf(p *metadata.Partition) *partitionChange {
 		byLogs:     !c.cfg.KafkaRecovery,
 		acceptable: func(id int32) bool { return c.mayLead(p, id, false) },
 	}
-	if c.uncleanElection(p.Topic) {
+	if c.uncleanElection(p.Topic) && !c.awaitsSession(p) {
 		b.election = electUnclean
 	}
 	return b

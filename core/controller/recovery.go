@@ -193,6 +193,9 @@ func (c *Controller) contestOf(r *recovery, p *metadata.Partition, forced bool) 
 		unclean: forced || c.uncleanElection(p.Topic), forced: forced,
 		overdue: c.cfg.RecoveryTimeout > 0 && c.env.Loop.Now().Sub(r.since) >= c.cfg.RecoveryTimeout,
 	}
+	if !forced && c.awaitsSession(p) {
+		k.unclean, k.overdue = false, false
+	}
 	if last := slices.Concat(p.ISR, p.LastKnownELR); len(last) > 0 {
 		k.lastLeader = last[0]
 	}

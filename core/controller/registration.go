@@ -34,6 +34,7 @@ func (c *Controller) RegisterBroker(req *kmsg.BrokerRegistrationRequest, done fu
 		r.BrokerEpoch, r.Fenced, r.InControlledShutdown = old.Epoch, old.Fenced, old.InControlledShutdown
 		r.CordonedLogDirs = old.CordonedDirs
 	} else {
+		c.noteRestart(old, req)
 		records = c.endIncarnation(old, req)
 		r.BrokerEpoch = c.nextOffset + int64(len(records))
 		c.sessions.remove(req.BrokerID)
@@ -110,7 +111,7 @@ func hasLost(req *kmsg.BrokerRegistrationRequest, p *metadata.Partition) bool {
 // DUPLICATE_BROKER_REGISTRATION: another process with this id is alive and unfenced. After a crash
 // it goes away when the old session expires. A broker that has found the mark of its last incarnation's clean shutdown
 // need not wait: the last to leave a cluster found no quorum to tell. Nor need the broker in this very process: it has the log directory
-// for itself, so the one before it is gone.
+// for itself, so the one before it is gone. For fast fail-over see whyRestarted.
 func (c *Controller) checkRegistration(req *kmsg.BrokerRegistrationRequest) (*metadata.RegisterBrokerRecord, *kerr.Error) {
 	old := c.img.Broker(req.BrokerID)
 	switch {
@@ -118,8 +119,7 @@ func (c *Controller) checkRegistration(req *kmsg.BrokerRegistrationRequest) (*me
 		return nil, kerr.InconsistentClusterID
 	case req.IsMigratingZkBroker:
 		return nil, kerr.BrokerIDNotRegistered
-	case old != nil && !old.Fenced && old.IncarnationID != req.IncarnationID && req.IncarnationID != c.cfg.Incarnation &&
-		!endedCleanly(old, req) && c.sessions.alive(old.ID, old.Epoch):
+	case c.isDuplicate(old, req):
 		return nil, kerr.DuplicateBrokerRegistration
 	case c.hasDirectories() && !c.validDirs(req):
 		return nil, kerr.InvalidRegistration

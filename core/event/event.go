@@ -157,6 +157,15 @@ const (
 	// topic. Topic, Len: the replication factor, Note: the error, and the key to set
 	InternalTopicFailed
 
+	// Events of fast fail-over come from the active controller. Peer: the broker, Offset: its epoch.
+
+	// BrokerFencedEarly comes before the records. Note: the evidence, Len: partitions of which the
+	// broker is the last in-sync replica; if there are any, it stays unfenced and keeps only those
+	BrokerFencedEarly
+	EarlyFenceWithheld   // the evidence is complete, but the controller waits. Note: why
+	BrokerProvedAlive    // after BrokerFencedEarly. Len: seconds without early fences
+	BrokerRestartedEarly // a new process registers before the old session expired. Note: the evidence
+
 	numKinds
 )
 
@@ -198,6 +207,9 @@ var kindNames = [numKinds]string{
 	TransactionAborted: "transaction-aborted", TransactionCompleted: "transaction-completed",
 	TopicCreated: "topic-created", TopicDeleted: "topic-deleted", PartitionsAdded: "partitions-added",
 	InternalTopicFailed: "internal-topic-failed",
+
+	BrokerFencedEarly: "broker-fenced-early", EarlyFenceWithheld: "early-fence-withheld",
+	BrokerProvedAlive: "broker-proved-alive", BrokerRestartedEarly: "broker-restarted-early",
 }
 
 func (k Kind) String() string { return kindNames[k] }

@@ -38,6 +38,7 @@ type Config struct {
 	FetchTimeout       time.Duration // 2 s; a voter without its leader
 	RequestTimeout     time.Duration // 2 s
 	FetchMaxWait       time.Duration // 500 ms; of our own long polls
+	FastFailover       bool          // a refused connection to the leader starts a pre-vote
 
 	LogConfig          storage.LogConfig
 	SnapshotEveryBytes int64 // 20 MiB; of the log since the latest snapshot, for SnapshotDue

@@ -111,6 +111,9 @@ func (f *fetcher) send(to network.Addr) {
 	}
 	n.peers.send(to, req, f.patience(), func(r reply, err error) {
 		n.step(func() {
+			if err != nil && generation == f.generation {
+				n.onFetchFailed(to)
+			}
 			f.onAnswer(generation, r, err)
 			if err == nil {
 				r.release()

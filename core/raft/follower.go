@@ -31,7 +31,7 @@ func (s *follower) onTimeout() { s.n.stand() }
 
 // onHeard notes an answer of the leader.
 func (s *follower) onHeard() {
-	s.fetched = true
+	s.fetched, s.n.vacancy = true, nil
 	if s.n.mayStand() {
 		s.n.arm(s.n.cfg.FetchTimeout)
 	}

@@ -69,6 +69,8 @@ type Node struct {
 	snapshots snapshots // on disk
 	bootstrap [][]byte  // records of the bootstrap snapshot
 	fetcher   fetcher   // of the log of others
+	refusals  refusals  // nil without Config.FastFailover
+	vacancy   *vacancy  // nil: no leader has refused this node since one last answered
 	probation probation
 	committed committedMark
 	feed      feed // to the listener

@@ -172,6 +172,9 @@ func newNode(e *env.Env, cfg Config, peers sender, l Listener, log metadataLog, 
 	n := &Node{env: e, cfg: cfg, peers: peers, listener: l, rand: e.Rand("raft election"), history: history{static: cfg.Voters},
 		log: log, store: store, election: election, durable: election, busy: true}
 	n.fetcher = fetcher{n: n, leaderHW: -1, next: int(n.rand.Uint64N(uint64(max(1, len(cfg.Voters)))))}
+	if l, ok := peers.(lanes); ok && cfg.FastFailover {
+		n.refusals = l.fetches
+	}
 	n.fetcher.proceedFunc = n.fetcher.proceed
 	n.feed = feed{n: n, leader: none}
 	n.joiner.n, n.waiting.stranger = n, none

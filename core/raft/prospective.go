@@ -49,7 +49,7 @@ func (n *Node) stand() {
 func (n *Node) becomeProspective() {
 	s := &prospective{n: n, ballot: newBallot(n, true)}
 	n.become(s)
-	n.arm(n.randomElectionTimeout())
+	n.arm(n.preVoteTimeout())
 	s.ballot.open(s.decide)
 }
 
@@ -78,6 +78,7 @@ func (s *prospective) giveUp() {
 	n := s.n
 	if leader := n.election.leader; leader != none && leader != n.cfg.NodeID && n.peer(leader) != nil {
 		n.becomeFollower(n.election.epoch, leader)
+		n.onPreVoteFailed()
 		return
 	}
 	n.becomeUnattached(n.election.epoch)

@@ -68,6 +68,9 @@ func (n *Node) vote(voterID int32, version int16, p *kmsg.VoteRequestTopicPartit
 	if !p.PreVote && n.election.voted == none {
 		n.castVote(candidate)
 	}
+	if p.PreVote {
+		n.onPreVoteGranted()
+	}
 	return true, 0
 }
 

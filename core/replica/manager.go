@@ -49,6 +49,8 @@ type Config struct {
 	// Throttle is what KIP-73 is about.
 	Throttle ThrottleConfig
 
+	FastFailover bool // broker.fast.failover.enable: see HurryFollowers
+
 	// IsBehind reports whether newer metadata is committed than was applied here. Nil: never.
 	IsBehind func() bool
 
@@ -115,6 +117,7 @@ type Manager struct {
 	cleaner    *storage.Cleaner
 	verifies   bool // what Config.TransactionVerification said
 
+	hurryUntil    scheduler.Instant      // see HurryFollowers
 	checkpointDue bool                   // see noteInheritedCommit
 	uncleanEpochs map[partitionKey]int32 // see noteUncleanElections
 

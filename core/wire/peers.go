@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"errors"
 	"math/rand/v2"
 	"time"
 
@@ -35,6 +36,7 @@ type Peers struct {
 	// What connections need: those of this lane, and those of lanes to controllers.
 	access, controllers Access
 	traffic             Traffic
+	onReset             func(network.Addr) // may be nil
 }
 
 // Traffic counts what was sent and came back, with frames in bytes.
@@ -192,6 +194,7 @@ type peer struct {
 	calls    []*call
 	failures int               // since the last answer
 	retryAt  scheduler.Instant // no dial before
+	refused  bool              // the last failure was a refused dial
 	timer    scheduler.Timer
 	wakeAt   scheduler.Instant // when timer fires; 0: not armed
 }
@@ -294,9 +297,14 @@ func (q *peer) shift() {
 
 // Closed says that the connection ended.
 func (l *link) Closed(_ network.Conn, err error) {
-	if l.peer.link == l {
-		l.peer.lost(err)
+	q := l.peer
+	if q.link != l {
+		return
 	}
+	if q.p.onReset != nil && q.failures == 0 && errors.Is(err, network.ErrReset) {
+		q.p.onReset(q.addr)
+	}
+	q.lost(err)
 }
 
 // lost gives up the link and fails all that waited for it.
@@ -309,7 +317,7 @@ func (q *peer) lost(err error) {
 
 // giveUp forgets the link and sets when there may be another.
 func (q *peer) giveUp(err error) {
-	q.link = nil
+	q.link, q.refused = nil, errors.Is(err, network.ErrRefused)
 	q.retryAt = q.now().Add(q.backoff())
 	q.failures++
 	q.p.e.Event.Emit(&event.Event{Kind: event.ConnectionLost, Peer: -1, Epoch: -1, Offset: -1, Note: "the connection to " + string(q.addr) + " failed: " + err.Error()})

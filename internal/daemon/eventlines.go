@@ -124,6 +124,14 @@ var eventLines = [event.NumKinds]eventLine{
 	event.BrokerRegistered: says(loggerController, levelInfo, "registered broker %d", peer),
 	event.BrokerFenced: {logger: loggerController, text: brokerFenced,
 		levelOf: func(n *node, e *event.Event) level { return levelIf(n.hasSaidGoodbye(e.Peer), levelInfo, levelWarn) }},
+	event.BrokerFencedEarly: {logger: loggerController, level: levelWarn, text: brokerFencedEarly},
+	event.EarlyFenceWithheld: says(loggerController, levelWarn, "broker %d seems to have crashed, "+
+		"but is not fenced before broker.session.timeout.ms while %s", peer, note),
+	event.BrokerProvedAlive: says(loggerController, levelWarn, "broker %d was fenced early, but is "+
+		"alive: a firewall or proxy may have rejected connections. This controller fences no broker "+
+		"early for %d s; broker.fast.failover.enable=false turns that off permanently", peer, length),
+	event.BrokerRestartedEarly: says(loggerController, levelInfo,
+		"broker %d has restarted, and its old session ends early: %s", peer, note),
 	event.BrokerUnfenced: says(loggerController, levelInfo, "unfenced broker %d: it serves clients", peer),
 	event.PartitionChanged: says(loggerController, levelDebug,
 		"%s has leader %d in epoch %d: %s", partition, peer, epoch, note),
@@ -258,8 +266,17 @@ func brokerFenced(n *node, e *event.Event) string {
 		return fmt.Sprintf("broker %d began a controlled shutdown", e.Peer)
 	}
 	return fmt.Sprintf("fenced broker %d, which now leads no partition: it is shutting down, "+
-		"or sent no heartbeat within broker.session.timeout.ms. If it does not return, see "+
+		"has crashed, or sent no heartbeat within broker.session.timeout.ms. If it does not return, see "+
 		"its own log", e.Peer)
+}
+
+func brokerFencedEarly(_ *node, e *event.Event) string {
+	if e.Len == 0 {
+		return fmt.Sprintf("broker %d is fenced early, because it has crashed: %s", e.Peer, e.Note)
+	}
+	return fmt.Sprintf("broker %d is fenced early from its replicated partitions, because it has "+
+		"crashed: %s. Until its session expires it keeps those of which it is the last in-sync "+
+		"replica (partitions: %d)", e.Peer, e.Note, e.Len)
 }
 
 func uncleanElection(_ *node, e *event.Event) string {

@@ -19,8 +19,17 @@ const (
 
 var (
 	errInUse   = errors.New("network: address in use")
-	errHalfTLS = errors.New("network: one side of the connection speaks TLS and the other does not")
+	errHalfTLS = halfTLS{}
 )
+
+// halfTLS fails a dial that has found a listener.
+type halfTLS struct{}
+
+func (halfTLS) Error() string {
+	return "network: one side of the connection speaks TLS and the other does not"
+}
+
+func (e halfTLS) Unwrap() error { return &network.HandshakeError{Err: errors.New(e.Error())} }
 
 // Host is one machine's network, through all incarnations of its process.
 type Host struct {

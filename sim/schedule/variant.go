@@ -82,6 +82,7 @@ func (v Variant) Draw(seed uint64) *Schedule {
 		o.Cluster.Threads = 0 // an operator formatted the cluster without the feature
 	}
 	o.Properties = append(o.Properties, v.drawRecoveryProperties(seed)...)
+	o.drawFailover(seed)
 	o.drawSweep(seed)
 	o.drawGroupFeatures(seed)
 	s.Faults = append(s.Faults, drawSharedTopicGrowth(seed, &o)...)

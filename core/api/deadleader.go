@@ -1,0 +1,124 @@
+package api
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/core/internal/probe"
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/network"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// A client that loses its connection to a leader requests metadata at once, before any controller
+// can have acted. A response that names the dead leader sends the client into its backoff, which is
+// 5 s in franz-go. So a broker that has lost its own connection to that leader delays the response
+// until there is a new leader. This decides nothing, and the controller does not learn of it.
+
+const (
+	deadLeaderPatience = 1500 * time.Millisecond // longest delay, counted from the reset
+	// deadLeaderProbe is the time from the reset to the probe. The listener of a dying process can
+	// outlast its connections for a moment.
+	deadLeaderProbe = 40 * time.Millisecond
+)
+
+// deadLeaders are the brokers that this broker followed and that seem to have crashed.
+type deadLeaders struct {
+	suspects []*deadLeader
+	waiting  []*call // Metadata requests
+}
+
+type deadLeader struct {
+	id    int32
+	epoch int64
+	addr  network.Addr
+}
+
+// watchLeaders subscribes to the resets of the replica fetchers' connections.
+func (s *Server) watchLeaders() {
+	if s.Replicas != nil && s.Config.FastFailover() {
+		s.Peers.Lane("fetch").OnReset(s.onLeaderReset)
+	}
+}
+
+func (s *Server) onLeaderReset(addr network.Addr) {
+	s.Image().Brokers(func(b *metadata.Broker) bool {
+		at, ok := b.Endpoint(s.Config.InterBrokerListener)
+		if !ok || network.Addr(at.Addr()) != addr || !b.Active() || s.isSuspected(b.ID) {
+			return true
+		}
+		d := &deadLeader{b.ID, b.Epoch, addr}
+		s.deadLeaders.suspects = append(s.deadLeaders.suspects, d)
+		s.Env.Loop.AfterFunc(deadLeaderPatience, func() { s.clearLeader(d) })
+		s.probeLeader(d)
+		return false
+	})
+}
+
+// probeLeader ends the suspicion unless the broker refuses a connection.
+func (s *Server) probeLeader(d *deadLeader) {
+	s.Env.Loop.AfterFunc(deadLeaderProbe, func() {
+		if s.closing || !slices.Contains(s.deadLeaders.suspects, d) {
+			return
+		}
+		probe.Dial(s.Env.Net, d.addr, func(r probe.Result) {
+			if r != probe.Refused {
+				s.clearLeader(d)
+			}
+		})
+	})
+}
+
+func (s *Server) clearLeader(d *deadLeader) {
+	all := &s.deadLeaders.suspects
+	*all = slices.DeleteFunc(*all, func(other *deadLeader) bool { return other == d })
+	s.resumeMetadata()
+}
+
+func (s *Server) isSuspected(id int32) bool {
+	return slices.ContainsFunc(s.deadLeaders.suspects, func(d *deadLeader) bool {
+		b := s.Image().Broker(id)
+		return d.id == id && b != nil && b.Epoch == d.epoch
+	})
+}
+
+// awaitsLeader keeps a Metadata request if its response would name a suspect that another replica
+// can replace, and reports whether it did.
+func (k *call) awaitsLeader(req *kmsg.MetadataRequest) bool {
+	s := k.server
+	if len(s.deadLeaders.suspects) == 0 || k.conn == nil || k.conn.closed || !k.namesDeadLeader(req) {
+		return false
+	}
+	s.deadLeaders.waiting = append(s.deadLeaders.waiting, k)
+	return true
+}
+
+func (k *call) namesDeadLeader(req *kmsg.MetadataRequest) (found bool) {
+	s := k.server
+	look := func(t *metadata.Topic) bool {
+		found = found || t != nil && slices.ContainsFunc(t.Partitions, func(p *metadata.Partition) bool {
+			return p != nil && len(p.ISR) > 1 && s.isSuspected(p.Leader)
+		}) && k.mayWithTopic(t.Name)
+		return !found
+	}
+	if req.Topics == nil || req.Version == 0 && len(req.Topics) == 0 {
+		s.Image().Topics(look)
+	}
+	for i := 0; i < len(req.Topics) && !found; i++ {
+		if ref := refOf(&req.Topics[i]); ref.null {
+			look(s.Image().TopicByID(ref.id))
+		} else {
+			look(s.Image().Topic(ref.name))
+		}
+	}
+	return found
+}
+
+// resumeMetadata serves the waiting requests again, after a change of the image or of the suspects.
+func (s *Server) resumeMetadata() {
+	waiting := s.deadLeaders.waiting
+	s.deadLeaders.waiting = nil
+	for _, k := range waiting {
+		k.metadata()
+	}
+}
