@@ -194,9 +194,15 @@ func (c *conn) flush() {
 	if sent == 0 {
 		return
 	}
-	n := copy(c.waiting, c.waiting[sent:])
-	clear(c.waiting[n:])
-	c.waiting = c.waiting[:n]
+	n := len(c.waiting) - sent
+	if n <= sent { // a copy for each response would be quadratic in the length of a pipeline
+		copy(c.waiting, c.waiting[sent:])
+		clear(c.waiting[n:])
+		c.waiting = c.waiting[:n]
+	} else {
+		clear(c.waiting[:sent])
+		c.waiting = c.waiting[sent:]
+	}
 	c.lastUsed = c.server.Env.Loop.Now()
 	c.updateReading()
 	if x := c.server.Env.Buggify; n == 0 && x.Fires(buggify.IdleClose) {
