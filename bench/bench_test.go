@@ -32,8 +32,9 @@ func TestLoadAndCeilingUnderstandEachOther(t *testing.T) {
 	}()
 	for _, size := range []int{1 << 10, 16 << 10, 64 << 10} {
 		c.end = 0
-		j := job{Row: row{Size: size, Window: 4, Bytes: 4 << 20, Acks: 1}, Addr: l.Addr().String(), Ceiling: true}
-		if r := rawProduce(j); r.Count == 0 || r.Bytes != c.end {
+		j := job{Row: row{Size: size, Window: 4, Bytes: 4 << 20, Acks: 1, For: time.Hour}, Addrs: []string{l.Addr().String()}, Ceiling: true}
+		r := rawProduce(j)
+		if j.Filled = r.Count; r.Count == 0 || r.Bytes != c.end {
 			t.Errorf("%d bytes were sent in %d batches, %d are in the file", r.Bytes, r.Count, c.end)
 		}
 		if r := rawFetch(j); r.Count == 0 {
@@ -65,21 +66,5 @@ func TestMeasurementThatHangsEndsWithItsTime(t *testing.T) {
 	})
 	if err == nil || err.Error() != "no result after 1ms (killed)" {
 		t.Error(err)
-	}
-}
-
-func TestBarsThatAreMissedAreNamed(t *testing.T) {
-	name := "produce 64 KiB batches"
-	r := report{Results: []result{
-		{Row: name, Server: "lockstepd", MBPerSecond: 60, LoopBusyShare: 0.2},
-		{Row: name, Server: "kfake", MBPerSecond: 70},
-		{Row: name, Server: "ceiling", MBPerSecond: 100},
-	}}
-	if got := r.misses(); len(got) != 3 {
-		t.Errorf("got %q", got)
-	}
-	r.Results[0] = result{Row: name, Server: "lockstepd", MBPerSecond: 80, LoopBusyShare: 0.09}
-	if got := r.misses(); len(got) != 0 {
-		t.Errorf("got %q", got)
 	}
 }

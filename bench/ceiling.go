@@ -31,6 +31,7 @@ func serveCeiling(dir string) {
 	if err != nil {
 		log.Fatal(err)
 	}
+	os.Remove(file.Name()) // so it ends with the process
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		log.Fatal(err)

@@ -46,7 +46,7 @@ func frameOf(req kmsg.Request) []byte {
 func produceFrame(r row) (frame []byte, recordBytes int64) {
 	batch := rawBatch(r.Size)
 	req := kmsg.NewPtrProduceRequest()
-	req.Version, req.Acks, req.TimeoutMillis = 9, int16(r.Acks), 10_000
+	req.Version, req.Acks, req.TimeoutMillis = 9, int16(r.Acks), 60_000
 	req.Topics = []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}}}}
 	return frameOf(req), int64(len(batch))
 }

@@ -7,14 +7,9 @@ import (
 	"io"
 	"net"
 	"os"
-	"regexp"
 	"runtime"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
-
-	"github.com/olekukonko/tablewriter"
 )
 
 const p99Goal = 100 // ms
@@ -38,48 +33,56 @@ type memoryReport struct {
 
 // measureMemory puts each of memoryLoads on a fresh node, while another client produces. It fails
 // if the node exceeds its budget or that client's 99th percentile exceeds p99Goal.
-func measureMemory(ctx context.Context, o *options, dir string) error {
-	program, err := buildLockstepd(dir)
-	if err != nil {
-		return err
+func measureMemory(ctx context.Context, o *options, program, dir string) error {
+	loads := slices.DeleteFunc(append(slices.Clone(memoryLoads), allLoads),
+		func(l memoryLoad) bool { return !o.selects(l.name) })
+	if len(loads) == 0 {
+		return fmt.Errorf("--rows %q matches no load of --memory", o.only)
 	}
 	r := memoryReport{
 		Go: runtime.Version(), CPUs: runtime.NumCPU(), Time: time.Now(), BudgetMiB: o.memory,
 	}
-	var missed []error
-	for _, l := range append(slices.Clip(memoryLoads), allLoads) {
-		if !strings.Contains(l.name, o.only) {
-			continue
-		}
-		fmt.Fprintln(os.Stderr, l.name)
-		err := within(ctx, o.timeout, func(ctx context.Context) error {
-			m, err := l.measure(ctx, program, dir, o.memory)
-			r.Results = append(r.Results, m)
-			if m.PeakMiB >= o.memory || m.P99Ms >= p99Goal && l.name != allLoads.name {
-				missed = append(missed, fmt.Errorf("%s: the goal is below %d MiB and %d ms",
-					l.name, o.memory, p99Goal))
-			}
+	var failed []error
+	for i, l := range loads {
+		var m underLoad
+		err := within(ctx, o.timeout, func(ctx context.Context) (err error) {
+			m, err = l.measure(ctx, program, dir, o.memory)
 			return err
 		})
 		if err != nil {
-			return fmt.Errorf("%s: %w", l.name, err)
+			failed = append(failed, fmt.Errorf("%s: %w", l.name, err))
+			if ctx.Err() != nil {
+				break
+			}
+			continue
 		}
+		fmt.Fprintf(o.stdout, "[%d/%d] %s: %d MiB, p99 %s ms\n",
+			i+1, len(loads), l.name, m.PeakMiB, number(m.P99Ms))
+		if m.PeakMiB >= o.memory || m.P99Ms >= p99Goal && l.name != allLoads.name {
+			failed = append(failed, fmt.Errorf("%s: the goal is below %d MiB and %d ms",
+				l.name, o.memory, p99Goal))
+		}
+		r.Results = append(r.Results, m)
+		failed = append(failed, writeJSON(o.out, &r))
 	}
-	r.print(os.Stdout)
-	return errors.Join(append(missed, write(o.out, &r))...)
+	r.print(o.stdout)
+	return errors.Join(failed...)
 }
 
 func (l memoryLoad) measure(
 	ctx context.Context, program, dir string, budgetMiB int,
 ) (underLoad, error) {
 	m := underLoad{Load: l.name}
-	p, t, err := startWithBudget(ctx, program, dir, budgetMiB)
+	c, t, err := startWithBudget(ctx, program, dir, budgetMiB)
 	if err != nil {
 		return m, err
 	}
-	defer p.stop()
-	go p.killAbove(2 * budgetMiB)
-	createTopic(job{Addr: t.open, Partitions: loadPartitions})
+	defer c.stop()
+	n := c.nodes[0]
+	go n.killAbove(2 * budgetMiB)
+	if err := c.createTopic(ctx, &row{Partitions: loadPartitions}); err != nil {
+		return m, err
+	}
 	run, err := l.prepare(ctx, t)
 	if err != nil {
 		return m, err
@@ -97,10 +100,10 @@ func (l memoryLoad) measure(
 	if err != nil {
 		return m, fmt.Errorf("the other client failed: %w", err)
 	}
-	if m.PeakMiB, err = p.peakMiB(); err != nil {
+	if m.PeakMiB, err = n.peakMiB(); err != nil {
 		return m, err
 	}
-	cpu, err := p.cpu()
+	cpu, err := cpuOf(n.pid())
 	m.CPUSeconds = cpu.Seconds()
 	return m, err
 }
@@ -109,33 +112,19 @@ func (l memoryLoad) measure(
 // one user, who has no ACL.
 type target struct{ open, sasl string }
 
-func startWithBudget(ctx context.Context, program, dir string, mib int) (*process, target, error) {
-	port, err := freePorts(2)
+func startWithBudget(ctx context.Context, program, dir string, mib int) (*cluster, target, error) {
+	s := server{name: lockstepd, program: lockstepd, binary: program, noMetrics: true, sasl: true}
+	c, err := s.startCluster(ctx, dir, 1,
+		fmt.Sprint("memory.max.bytes=", mib<<20),
+		"sasl.enabled.mechanisms=PLAIN",
+		"listener.name.sasl.plain.sasl.jaas.config="+
+			`org.apache.kafka.common.security.plain.PlainLoginModule required user_app="bench";`,
+		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+		"super.users=User:ANONYMOUS")
 	if err != nil {
 		return nil, target{}, err
 	}
-	t := target{fmt.Sprint("127.0.0.1:", port), fmt.Sprint("127.0.0.1:", port+1)}
-	var flags []string
-	for _, setting := range []string{
-		fmt.Sprint("memory.max.bytes=", mib<<20),
-		"listeners=OPEN://" + t.open + ",SASL://" + t.sasl + ",CONTROLLER://127.0.0.1:0",
-		"listener.security.protocol.map=OPEN:PLAINTEXT,SASL:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-		"inter.broker.listener.name=OPEN", "http.listeners=", "sasl.enabled.mechanisms=PLAIN",
-		"listener.name.sasl.plain.sasl.jaas.config=" +
-			`org.apache.kafka.common.security.plain.PlainLoginModule required user_app="bench";`,
-		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-		"super.users=User:ANONYMOUS",
-	} {
-		flags = append(flags, "--set", setting)
-	}
-	p := &process{}
-	if p.dir, err = os.MkdirTemp(dir, "data-"); err == nil {
-		err = p.startLockstepd(ctx, program, 1, flags...)
-	}
-	if err != nil {
-		p.stop()
-	}
-	return p, t, err
+	return c, target{c.nodes[0].addr, c.nodes[0].secureAddr}, nil
 }
 
 // connect dials a connection that is closed when ctx ends.
@@ -147,25 +136,21 @@ func connect(ctx context.Context, addr string) (net.Conn, error) {
 	return c, err
 }
 
-var peakLine = regexp.MustCompile(`VmHWM:\s+(\d+) kB`)
-
 // peakMiB is the most resident memory that the process has had.
-func (p *process) peakMiB() (int, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))
-	m := peakLine.FindSubmatch(status)
-	if m == nil {
-		return 0, errors.Join(errors.New("lockstepd has exited"), err)
+func (n *node) peakMiB() (int, error) {
+	bytes, err := procBytes(fmt.Sprint(n.pid(), "/status"), "VmHWM")
+	if err != nil {
+		return 0, fmt.Errorf("lockstepd has exited: %w", err)
 	}
-	kib, err := strconv.Atoi(string(m[1]))
-	return kib >> 10, err
+	return int(bytes >> 20), nil
 }
 
 // killAbove keeps a node that ignores its budget from taking the machine's memory.
-func (p *process) killAbove(mib int) {
-	for peak, err := p.peakMiB(); err == nil; peak, err = p.peakMiB() {
+func (n *node) killAbove(mib int) {
+	for peak, err := n.peakMiB(); err == nil; peak, err = n.peakMiB() {
 		if peak > mib {
 			fmt.Fprintf(os.Stderr, "killed lockstepd at %d MiB\n", peak)
-			p.cmd.Process.Kill()
+			n.cmd.Process.Kill()
 			return
 		}
 		time.Sleep(50 * time.Millisecond)
@@ -173,10 +158,11 @@ func (p *process) killAbove(mib int) {
 }
 
 func (r *memoryReport) print(w io.Writer) {
-	table := tablewriter.NewWriter(w)
-	table.Header("load", "peak resident MiB", "other client: p99 ms", "worst ms", "node CPU s")
+	t := table{{"load", "peak resident MiB", "other client: p99 ms", "worst ms", "node CPU s"}}
 	for _, m := range r.Results {
-		table.Append(m.Load, fmt.Sprint(m.PeakMiB), short(m.P99Ms), short(m.WorstMs), short(m.CPUSeconds))
+		t = append(t, []string{
+			m.Load, fmt.Sprint(m.PeakMiB), number(m.P99Ms), number(m.WorstMs), number(m.CPUSeconds),
+		})
 	}
-	table.Render()
+	fmt.Fprint(w, "\n", t.aligned())
 }

@@ -28,8 +28,9 @@ func TestOneSlowAcknowledgementIsTheWorstAndNotTheMedian(t *testing.T) {
 		took[i] = time.Millisecond
 	}
 	took[7_500] = 2 * time.Second
-	var r pacedResult
-	r.summarize(took, 4*time.Millisecond)
+	var r result
+	r.summarize(took)
+	r.locateStalls(took, 4*time.Millisecond)
 	if r.MedianMs != 1 || r.P999Ms != 1 || r.WorstMs != 2000 || r.Over50Ms != 1 || r.WorstAtSeconds != 30 {
 		t.Errorf("%+v", r)
 	}

@@ -7,7 +7,6 @@ import (
 	"log"
 	"net"
 	"os"
-	"os/exec"
 	"slices"
 	"time"
 )
@@ -23,7 +22,7 @@ type latency struct{ P99Ms, WorstMs float64 }
 
 // probe runs runProbe in a process of its own, where the goroutines of a load cannot delay it.
 func probe(ctx context.Context, addr string) (l latency, err error) {
-	cmd := exec.CommandContext(ctx, os.Args[0], "probe", addr)
+	cmd := child(ctx, "probe", addr)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err == nil {

@@ -1,103 +1,96 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
-	"io"
+	"os"
+	"runtime"
 	"slices"
-	"strings"
-
-	"github.com/olekukonko/tablewriter"
+	"time"
 )
 
-// print writes a table of medians, a line per row and server, and then the bars.
-func (r *report) print(w io.Writer) {
-	table := tablewriter.NewWriter(w)
-	table.Header("row", "server", "MB/s", "requests/s", "CPU s/GB", "loop busy", "MB/s vs kafka", "vs kfake", "vs ceiling")
-	for _, row := range rows {
-		for _, s := range r.servers() {
-			if m, ok := medianOf(r.Results, row.Name, s); ok {
-				table.Append(m.cells(r.Results)...)
-			}
-		}
-	}
-	table.Render()
-	fmt.Fprintln(w)
-	for _, i := range r.Idle {
-		fmt.Fprintf(w, "%s without clients: ready %d ms after its start, %.1f MB resident, %.1f ms of CPU a second\n",
-			i.Server, i.StartMs, float64(i.ResidentBytes)/1e6, i.CPUMsPerSec)
-	}
-	misses := r.misses()
-	if len(misses) == 0 {
-		fmt.Fprintln(w, "Every bar is met: ahead of kfake, 70 % of the ceiling at 16 and 64 KiB, the loop under 10 % at 64 KiB.")
-	}
-	for _, m := range misses {
-		fmt.Fprintln(w, "MISSED:", m)
-	}
+// report is what goes to the JSON file.
+type report struct {
+	Commands []string // the run, and those that were merged into it
+	Go       string
+	Kafka    string `json:",omitzero"` // its version
+	CPUs     int
+	Hardware string
+	Time     time.Time
+	Scale    float64
+	Complete []string // rows that all their servers have finished
+	Failures []failure
+	Results  []result
 }
 
-// servers are those that were measured, in the order of their turns.
-func (r *report) servers() (names []string) {
+// failure is a row that did not run on a server.
+type failure struct{ Row, Server, Error string }
+
+// openReport begins a report, or continues the one in the JSON file.
+func openReport(o *options) (*report, error) {
+	memory, err := procBytes("meminfo", "MemTotal")
+	if err != nil {
+		return nil, fmt.Errorf("the benchmarks need Linux: %w", err)
+	}
+	r := &report{
+		Go: runtime.Version(), CPUs: runtime.NumCPU(), Time: time.Now(), Scale: o.scale,
+		Kafka: kafkaVersion(o.kafkaLib),
+		Hardware: fmt.Sprintf("%d cores (%s) and %.0f GiB of memory",
+			runtime.NumCPU(), procField("cpuinfo", "model name"), float64(memory)/(1<<30)),
+	}
+	if !o.merge {
+		return r, nil
+	}
+	var earlier report
+	data, err := os.ReadFile(o.out)
+	if err == nil {
+		err = json.Unmarshal(data, &earlier)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("--merge needs the results in %s: %w", o.out, err)
+	}
+	if earlier.Scale != r.Scale || earlier.Hardware != r.Hardware {
+		return nil, fmt.Errorf("--merge: %s is of scale %g on %s, this run of scale %g on %s",
+			o.out, earlier.Scale, earlier.Hardware, r.Scale, r.Hardware)
+	}
+	if earlier.Kafka == "" {
+		earlier.Kafka = r.Kafka
+	}
+	return &earlier, nil
+}
+
+// of is the results of a row on a server.
+func (r *report) of(row, server string) (results []result) {
 	for _, m := range r.Results {
-		if !slices.Contains(names, m.Server) {
-			names = append(names, m.Server)
+		if m.Row == row && m.Server == server {
+			results = append(results, m)
 		}
 	}
-	return names
+	return results
 }
 
-// misses says which of the project's bars the medians do not meet.
-func (r *report) misses() (out []string) {
-	for _, row := range rows {
-		m, ok := medianOf(r.Results, row.Name, "lockstepd")
-		if !ok {
-			continue
-		}
-		if k, ok := medianOf(r.Results, row.Name, "kfake"); ok && m.MBPerSecond <= k.MBPerSecond {
-			out = append(out, row.Name+": not ahead of kfake")
-		}
-		large := strings.Contains(row.Name, "16 KiB") || strings.Contains(row.Name, "64 KiB")
-		if c, ok := medianOf(r.Results, row.Name, "ceiling"); ok && large && m.MBPerSecond < 0.7*c.MBPerSecond {
-			out = append(out, row.Name+": below 70 % of the ceiling")
-		}
-		if strings.Contains(row.Name, "64 KiB") && m.LoopBusyShare >= 0.1 {
-			out = append(out, row.Name+": the loop is busy for 10 % or more")
-		}
-	}
-	return out
+func (r *report) hasFailed(row, server string) bool {
+	return slices.ContainsFunc(r.Failures, func(f failure) bool { return f.Row == row && f.Server == server })
 }
 
-func (m result) cells(results []result) []any {
-	busy, kafka, kfake, ceiling := "", "", "", ""
-	if m.LoopBusyShare > 0 {
-		busy = fmt.Sprintf("%.1f %%", 100*m.LoopBusyShare)
-		like := "kafka"
-		if strings.HasSuffix(m.Server, withTLS) {
-			like += withTLS
-		}
-		kafka, kfake, ceiling = ratio(m, results, like), ratio(m, results, "kfake"), ratio(m, results, "ceiling")
-	}
-	return []any{m.Row, m.Server, fmt.Sprintf("%.0f", m.MBPerSecond), fmt.Sprintf("%.0f", m.RequestsPerSecond), fmt.Sprintf("%.2f", m.CPUSecondsPerGB), busy, kafka, kfake, ceiling}
+// forget removes what is known of a row on a server.
+func (r *report) forget(row, server string) {
+	r.Results = slices.DeleteFunc(r.Results, func(m result) bool { return m.Row == row && m.Server == server })
+	r.Failures = slices.DeleteFunc(r.Failures, func(f failure) bool { return f.Row == row && f.Server == server })
+	r.Complete = slices.DeleteFunc(r.Complete, func(name string) bool { return name == row })
 }
 
-func ratio(m result, results []result, other string) string {
-	o, ok := medianOf(results, m.Row, other)
-	if !ok {
-		return ""
+// writeJSON replaces a file, which an interruption does not leave half written.
+func writeJSON(file string, value any) error {
+	data, err := json.MarshalIndent(value, "", "  ")
+	if err != nil {
+		return err
 	}
-	return fmt.Sprintf("%.2f", m.MBPerSecond/o.MBPerSecond)
-}
-
-// medianOf is the measurement of median throughput.
-func medianOf(results []result, row, server string) (result, bool) {
-	var all []result
-	for _, r := range results {
-		if r.Row == row && r.Server == server {
-			all = append(all, r)
-		}
+	if info, err := os.Lstat(file); err == nil && !info.Mode().IsRegular() { // such as /dev/null
+		return os.WriteFile(file, append(data, '\n'), 0o644)
 	}
-	if len(all) == 0 {
-		return result{}, false
+	if err := os.WriteFile(file+".new", append(data, '\n'), 0o644); err != nil {
+		return err
 	}
-	slices.SortFunc(all, func(a, b result) int { return int(a.MBPerSecond - b.MBPerSecond) })
-	return all[len(all)/2], true
+	return os.Rename(file+".new", file)
 }

@@ -1,47 +1,154 @@
 package main
 
-// row is one kind of load.
-type row struct {
-	Name    string
-	Kind    string // "franz" (a stock producer), "raw" (pre-built requests), "fetch" (from the start, pre-built requests), "share" (a member of a share group)
-	Acks    int
-	Size    int   // bytes of a record (franz) or of a batch (raw, fetch)
-	Window  int   // requests in flight (raw, fetch)
-	Bytes   int64 // record bytes to move
-	Nodes   int   // of the cluster
-	RF      int
-	NoKfake bool
-}
+import (
+	"slices"
+	"time"
+)
 
-// writers are the kinds of load that write what other kinds read.
-var writers = map[string]string{"fetch": "raw", "share": "franz"}
+// Rows that flags or the README refer to.
+const (
+	startupRow    = "startup"
+	throughputRow = "franz-go acks=all 1 KiB"
+	latencyRow    = "produce latency"
+	restartRow    = "restart"
+	mixedRow      = "mixed load, 3 nodes"
+	failoverRow   = "fail-over of a broker"
+)
 
-// The volumes take each server about one to three seconds.
-var rows = []row{
-	{Name: "franz-go acks=1 1 KiB", Kind: "franz", Acks: 1, Size: 1 << 10, Bytes: 768 << 20},
-	{Name: "franz-go acks=1 100 B", Kind: "franz", Acks: 1, Size: 100, Bytes: 96 << 20},
-	{Name: "franz-go acks=all 1 KiB", Kind: "franz", Acks: -1, Size: 1 << 10, Bytes: 768 << 20},
-	{Name: "franz-go acks=all 100 B", Kind: "franz", Acks: -1, Size: 100, Bytes: 96 << 20},
-	{Name: "produce 1 KiB batches", Kind: "raw", Acks: 1, Size: 1 << 10, Window: 64, Bytes: 384 << 20},
-	{Name: "produce 16 KiB batches", Kind: "raw", Acks: 1, Size: 16 << 10, Window: 32, Bytes: 1536 << 20},
-	{Name: "produce 64 KiB batches", Kind: "raw", Acks: 1, Size: 64 << 10, Window: 16, Bytes: 3 << 30},
-	{Name: "fetch 16 KiB batches", Kind: "fetch", Size: 16 << 10, Window: 4, Bytes: 2 << 30},
-	{Name: "fetch 64 KiB batches", Kind: "fetch", Size: 64 << 10, Window: 4, Bytes: 2 << 30},
-	{Name: "share group 1 KiB", Kind: "share", Size: 1 << 10, Bytes: 256 << 20, NoKfake: true},
-	{Name: "produce 1 KiB, no pipelining", Kind: "raw", Acks: 1, Size: 1 << 10, Window: 1, Bytes: 32 << 20},
-	{Name: "franz-go acks=all 1 KiB, 3 nodes", Kind: "franz", Acks: -1, Size: 1 << 10, Bytes: 256 << 20, Nodes: 3, RF: 3, NoKfake: true},
-}
+const (
+	kib, mib = 1 << 10, 1 << 20
+	all      = -1 // acks
 
-// runsOn reports whether a row makes sense on a server: the ceiling speaks too little Kafka for a real
-// client, kfake does not replicate, and Kafka is started as one node.
-func (r *row) runsOn(s server) bool {
-	switch s.program {
-	case "ceiling":
-		return r.Kind != "franz" && r.Kind != "share"
-	case "kfake":
-		return !r.NoKfake
-	case "kafka":
-		return r.Nodes <= 1
+	// burst bounds a measurement of throughput.
+	burst = 1200 * time.Millisecond
+)
+
+var (
+	kafkaOnly    = []string{kafka}
+	kafkaOrKfake = []string{kafka, kfakeProgram}
+	allPeers     = []string{kafka, kfakeProgram, ceilingProgram}
+
+	flushEach = map[string]string{"flush.messages": "1"}
+)
+
+// allRows is the rows in the order in which they run. Consecutive rows with as many nodes share a
+// cluster, because Kafka takes long to start and to warm up.
+func allRows() []row {
+	startup := row{
+		Name: startupRow, section: &startSection, measure: measureStartup, peers: kafkaOnly,
+		For: time.Second, fresh: true, kafkaRounds: 1,
+		figures: []figure{startTime, resident, idleCPU},
 	}
-	return true
+	latency := row{
+		Name: latencyRow, section: &latencySection, measure: measureWrites, peers: kafkaOnly,
+		Kind: pacedKind, Acks: all, Size: 64 * kib, Rate: 80, For: 15 * time.Second, rounds: 2,
+		figures: []figure{median, p99, p999, worst},
+	}
+	restart := row{
+		Name: restartRow, section: &startSection, measure: measureRestart, peers: kafkaOnly,
+		Partitions: 5000, For: time.Second, fresh: true, alone: true, last: true, rounds: 1,
+		figures: []figure{stopTime, cleanStart, recovery, resident},
+	}
+	mixed := row{
+		Name: mixedRow, section: &mixedSection, measure: measureMixed, peers: kafkaOnly,
+		Kind: mixedKind, nodes: 3, TLS: true, Partitions: 1000, Rate: 1000,
+		WarmUp: 25 * time.Second, For: 4 * time.Second, alone: true, rounds: 1,
+		figures: []figure{median, p99, cpuPerGB},
+		goals:   []goal{atMostOfKafka(p99, 0.2)},
+	}
+	simulator := row{
+		Name: "simulator", section: &simulatorSection, measure: measureSimulator,
+		seeds: 200, rounds: 1, figures: []figure{seedRate, simulatedSpeed},
+	}
+	return slices.Concat([]row{startup}, oneNodeRows(), []row{latency, restart},
+		threeNodeRows(), []row{mixed}, failoverRows(), []row{simulator})
+}
+
+func oneNodeRows() []row {
+	nearCeiling := atLeastOf(ceilingProgram, throughput, 0.7)
+	idleLoop := below(loopBusy, 10)
+	rows := []row{
+		{Name: "franz-go acks=1 1 KiB", Kind: franzKind, Acks: 1, Size: kib, Bytes: 768 * mib},
+		{Name: "franz-go acks=1 100 B", Kind: franzKind, Acks: 1, Size: 100, Bytes: 96 * mib},
+		{Name: throughputRow, Kind: franzKind, Acks: all, Size: kib, Bytes: 768 * mib, rounds: 5,
+			goals: []goal{atLeastOf(kafka, throughput, 4)}},
+		{Name: "franz-go acks=all 100 B", Kind: franzKind, Acks: all, Size: 100, Bytes: 96 * mib},
+		{Name: "franz-go acks=all 1 KiB, TLS", Kind: franzKind, Acks: all, Size: kib, Bytes: 512 * mib,
+			TLS: true, peers: kafkaOnly},
+		{Name: "produce 1 KiB, no pipelining", Kind: rawKind, Acks: 1, Size: kib, Window: 1,
+			Bytes: 16 * mib},
+		{Name: "produce 1 KiB, 64 connections", Kind: rawKind, Acks: 1, Size: kib, Window: 1,
+			Connections: 64, Bytes: 64 * mib, figures: []figure{requestRate, loopTime}},
+		{Name: "produce 1 KiB batches", Kind: rawKind, Acks: 1, Size: kib, Window: 64,
+			Bytes: 192 * mib, figures: []figure{requestRate, loopTime}},
+		{Name: "produce 16 KiB batches", Kind: rawKind, Acks: 1, Size: 16 * kib, Window: 32,
+			Bytes: 768 * mib, goals: []goal{nearCeiling}},
+		{Name: "produce 64 KiB batches", Kind: rawKind, Acks: 1, Size: 64 * kib, Window: 16,
+			Bytes: 1000 * mib, goals: []goal{nearCeiling, idleLoop}},
+		{Name: "fetch 16 KiB batches", Kind: fetchKind, Size: 16 * kib, Window: 4,
+			Fill: 256 * mib, Bytes: 1536 * mib, goals: []goal{nearCeiling}},
+		{Name: "fetch 64 KiB batches", Kind: fetchKind, Size: 64 * kib, Window: 4,
+			Fill: 256 * mib, Bytes: 1536 * mib, goals: []goal{nearCeiling, idleLoop}},
+		{Name: "share group 1 KiB", Kind: shareKind, Size: kib, Fill: 256 * mib, Bytes: 256 * mib,
+			peers: kafkaOnly},
+	}
+	for i := range rows {
+		r := &rows[i]
+		r.section, r.measure, r.warmed, r.For = &oneNodeSection, measureWrites, true, burst
+		r.figures = append([]figure{throughput, cpuPerGB}, r.figures...)
+		if r.Fill > 0 {
+			r.measure = measureReads
+		}
+		if r.peers != nil {
+			continue
+		}
+		if r.peers = allPeers; r.Kind == franzKind { // the ceiling cannot serve a real client
+			r.peers = kafkaOrKfake
+		}
+		r.goals = append(r.goals, atLeastOf(kfakeProgram, throughput, 1))
+	}
+	return rows
+}
+
+func threeNodeRows() []row {
+	rows := []row{
+		{Name: "franz-go acks=all 1 KiB, 3 nodes", Kind: franzKind, Bytes: 384 * mib, rounds: 5,
+			figures: []figure{throughput, cpuPerGB}, goals: []goal{atLeastOf(kafka, throughput, 6)}},
+		{Name: "franz-go acks=all 1 KiB, 3 nodes, flush.messages=1", Kind: franzKind,
+			Bytes: 192 * mib, Topic: flushEach,
+			figures: []figure{throughput, cpuPerGB}, goals: []goal{atLeastOf(kafka, throughput, 3)}},
+		{Name: "produce 1 KiB, 64 connections, 3 nodes, flush.messages=1", Kind: rawKind,
+			Connections: 64, Window: 1, Bytes: 32 * mib, Topic: flushEach,
+			figures: []figure{requestRate}, goals: []goal{atLeastOf(kafka, requestRate, 3)}},
+		{Name: "lone write, 3 nodes, flush.messages=1", Kind: loneKind, Topic: flushEach,
+			measure: measureLone,
+			figures: []figure{median, unflushed, plainFsync, fsyncs}, goals: []goal{below(fsyncs, 1.5)}},
+	}
+	for i := range rows {
+		r := &rows[i]
+		r.section, r.peers, r.warmed = &threeNodeSection, kafkaOnly, r.Kind != loneKind
+		r.nodes, r.Acks, r.Size, r.For = 3, all, kib, burst
+		if r.measure == nil {
+			r.measure = measureWrites
+		}
+	}
+	return rows
+}
+
+func failoverRows() []row {
+	rows := []row{
+		{Name: failoverRow, measure: measureFailover, Partitions: 3, defaultClient: true,
+			figures: []figure{failover, defaultClient}, goals: []goal{below(failover, 1)}},
+		{Name: "fail-over of the active controller", measure: measureFailover, Partitions: 3,
+			killsController: true, figures: []figure{failover}, goals: []goal{below(failover, 1)}},
+		{Name: "fail-over to the restarted broker", measure: measureReturn, Partitions: 3,
+			unreplicated: true, figures: []figure{servesAgain}},
+		{Name: "fail-over with 5,000 partitions", measure: measureFailover, Partitions: 5000,
+			last: true, figures: []figure{failover}, goals: []goal{below(failover, 2)}},
+	}
+	for i := range rows {
+		r := &rows[i]
+		r.section, r.peers, r.nodes, r.alone, r.kafkaRounds = &failoverSection, kafkaOnly, 3, true, 1
+	}
+	return rows
 }

@@ -13,28 +13,28 @@ import (
 
 // sharedConsume is the only member of a new share group (KIP-932). It reads the topic from the start,
 // and accepts each record when it asks for more. What it takes to join does not count.
-func sharedConsume(j job) loadResult {
+func sharedConsume(j job) result {
 	group := fmt.Sprint("share-", time.Now().UnixNano())
 	beginAtStart(j, group)
 	client := j.client(kgo.ShareGroup(group), kgo.ConsumeTopics(topic))
 	defer client.Close()
-	count := j.Row.Bytes / int64(j.Row.Size)
-	first := poll(client)
-	began := time.Now()
-	got := first
-	for got < count {
-		got += poll(client)
+	first := pollRecords(client)
+	left := j.Filled - first
+	var got int64
+	m := j.startMeter()
+	for got < left && !m.enough(got*int64(j.Row.Size)) {
+		got += pollRecords(client)
 	}
-	return loadResult{time.Since(began).Seconds(), (got - first) * int64(j.Row.Size), got - first}
+	return m.result(got*int64(j.Row.Size), got)
 }
 
-// poll waits for records, and counts them.
-func poll(client *kgo.Client) int64 {
+// pollRecords waits for records, and counts them.
+func pollRecords(client *kgo.Client) int64 {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	fetches := client.PollFetches(ctx)
 	if err := fetches.Err(); err != nil {
-		log.Fatalf("load: the share group: %v", err)
+		log.Fatalf("the share group: %v", err)
 	}
 	return int64(fetches.NumRecords())
 }
@@ -55,6 +55,6 @@ func beginAtStart(j job, group string) {
 		err = kerr.ErrorForCode(resp.Resources[0].ErrorCode)
 	}
 	if err != nil {
-		log.Fatalf("load: the share group: %v", err)
+		log.Fatalf("the share group: %v", err)
 	}
 }

@@ -8,40 +8,19 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
-	"log"
 	"math/big"
 	"net"
 	"os"
-	"path/filepath"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// withTLS follows the name of a server in tables whose connections are encrypted.
-const withTLS = " TLS"
-
-// writeCertificate makes a node's certificate in dir.
-func writeCertificate(dir string) (file string, err error) {
-	file = filepath.Join(dir, "node.pem")
+// writeCertificate writes the key and the certificate of a cluster's nodes.
+func writeCertificate(file string) error {
 	own, err := certificate()
-	if err == nil {
-		err = os.WriteFile(file, own, 0o600)
-	}
-	return file, err
-}
-
-// tlsSettings makes a certificate in dir, and the flags that have lockstepd use it everywhere.
-func tlsSettings(dir string) ([]string, error) {
-	file, err := writeCertificate(dir)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	var flags []string
-	for _, setting := range []string{"listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:SSL", "ssl.keystore.location=" + file, "ssl.truststore.location=" + file} {
-		flags = append(flags, "--set", setting)
-	}
-	return flags, nil
+	return os.WriteFile(file, own, 0o600)
 }
 
 // certificate is a key and its certificate, which it has signed itself.
@@ -66,27 +45,3 @@ func certificate() ([]byte, error) {
 
 // strangers trusts every certificate: what is measured is on this machine.
 var strangers = &tls.Config{InsecureSkipVerify: true}
-
-// client is a stock client of the job's server.
-func (j *job) client(options ...kgo.Opt) *kgo.Client {
-	options = append(options, kgo.SeedBrokers(j.Addr))
-	if j.TLS {
-		options = append(options, kgo.DialTLSConfig(strangers))
-	}
-	client, err := kgo.NewClient(options...)
-	if err != nil {
-		log.Fatal(err)
-	}
-	return client
-}
-
-func (j *job) connect() net.Conn {
-	c, err := net.Dial("tcp", j.Addr)
-	if err != nil {
-		log.Fatal(err)
-	}
-	if j.TLS {
-		return tls.Client(c, strangers)
-	}
-	return c
-}

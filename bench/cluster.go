@@ -1,0 +1,214 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// cluster is the nodes of one server. Each is a process, and both broker and controller.
+type cluster struct {
+	server
+	dir      string
+	nodes    []*node       // node i has the id i+1
+	startup  time.Duration // from the start of the processes until all were ready
+	hasTopic bool
+	warm     bool // it has run a row
+}
+
+// startCluster formats and starts so many nodes in a new directory below dir. The settings are
+// further lines of server.properties.
+func (s server) startCluster(
+	ctx context.Context, dir string, nodes int, settings ...string,
+) (*cluster, error) {
+	dir, err := os.MkdirTemp(dir, s.program+"-")
+	if err != nil {
+		return nil, err
+	}
+	c := &cluster{server: s, dir: dir}
+	if err = c.configure(nodes, settings); err == nil {
+		err = c.start(ctx)
+	}
+	if err != nil {
+		err = c.withLogs(err)
+		c.stop()
+		return nil, err
+	}
+	return c, nil
+}
+
+func (c *cluster) configure(nodes int, settings []string) error {
+	for id := int32(1); id <= int32(nodes); id++ {
+		n := &node{server: c.server, id: id, dir: filepath.Join(c.dir, fmt.Sprint(id))}
+		c.nodes = append(c.nodes, n)
+		err := freeAddrs(&n.addr, &n.secureAddr, &n.controllerAddr, &n.httpAddr)
+		if err = errors.Join(err, os.Mkdir(n.dir, 0o755)); err != nil {
+			return err
+		}
+	}
+	if err := writeCertificate(c.certificateFile()); err != nil {
+		return err
+	}
+	for _, n := range c.nodes {
+		text := strings.Join(append(c.properties(n), settings...), "\n") + "\n"
+		if err := os.WriteFile(n.propertiesFile(), []byte(text), 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *cluster) certificateFile() string { return filepath.Join(c.dir, "node.pem") }
+
+// properties is the configuration of a node, the same for lockstepd and Kafka. All that decides
+// about speed or fail-over has its default.
+func (c *cluster) properties(n *node) []string {
+	var voters []string
+	for _, voter := range c.nodes {
+		voters = append(voters, fmt.Sprint(voter.id, "@", voter.controllerAddr))
+	}
+	listeners := "listeners=PLAINTEXT://" + n.addr + ",CONTROLLER://" + n.controllerAddr
+	lines := []string{
+		fmt.Sprint("node.id=", n.id),
+		"process.roles=broker,controller",
+		"controller.listener.names=CONTROLLER",
+		"controller.quorum.voters=" + strings.Join(voters, ","),
+		"log.dirs=" + n.dataDir(),
+		fmt.Sprint("offsets.topic.replication.factor=", len(c.nodes)),
+		fmt.Sprint("share.coordinator.state.topic.replication.factor=", len(c.nodes)),
+		"share.coordinator.state.topic.min.isr=1",
+		// Groups form sooner, which no row measures.
+		"group.initial.rebalance.delay.ms=500",
+		"group.share.min.heartbeat.interval.ms=200", "group.share.heartbeat.interval.ms=200",
+	}
+	if c.program == kafka { // which keeps the files of a deleted topic for a minute
+		lines = append(lines, "log.segment.delete.delay.ms=50", "log.initial.task.delay.ms=50")
+	} else if !c.noMetrics {
+		lines = append(lines, "http.listeners="+n.httpAddr)
+	}
+	const protocols = "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,"
+	if c.tls {
+		listeners += ",SSL://" + n.secureAddr
+		lines = append(lines, protocols+"SSL:SSL",
+			"ssl.keystore.type=PEM", "ssl.keystore.location="+c.certificateFile())
+	}
+	if c.sasl {
+		listeners += ",SASL://" + n.secureAddr
+		lines = append(lines, protocols+"SASL:SASL_PLAINTEXT")
+	}
+	return append(lines, listeners)
+}
+
+func (c *cluster) start(ctx context.Context) error {
+	if !c.isBroker() {
+		return c.nodes[0].start()
+	}
+	if err := c.onEach(func(n *node) error { return n.format(ctx) }); err != nil {
+		return err
+	}
+	began := time.Now()
+	err := c.onEach((*node).start)
+	if err == nil {
+		err = c.onEach(func(n *node) error { return n.awaitBrokers(ctx, len(c.nodes)) })
+	}
+	c.startup = time.Since(began)
+	return err
+}
+
+// onEach calls f for all nodes at the same time.
+func (c *cluster) onEach(f func(*node) error) error {
+	errs := make([]error, len(c.nodes))
+	var wg sync.WaitGroup
+	for i, n := range c.nodes {
+		wg.Go(func() { errs[i] = f(n) })
+	}
+	wg.Wait()
+	return errors.Join(errs...)
+}
+
+// stop kills the nodes and deletes their data.
+func (c *cluster) stop() {
+	for _, n := range c.nodes {
+		n.kill()
+	}
+	os.RemoveAll(c.dir)
+}
+
+// withLogs adds the end of each node's log to an error.
+func (c *cluster) withLogs(err error) error {
+	for _, n := range c.nodes {
+		if end := n.logEnd(); end != "" {
+			err = fmt.Errorf("%w\nthe log of node %d ends:\n%s", err, n.id, end)
+		}
+	}
+	return err
+}
+
+// pids are those of the nodes that run.
+func (c *cluster) pids() (pids []int) {
+	for _, n := range c.nodes {
+		if n.running() {
+			pids = append(pids, n.pid())
+		}
+	}
+	return pids
+}
+
+// addrs are the plaintext listeners of the nodes that run.
+func (c *cluster) addrs() (addrs []string) {
+	for _, n := range c.nodes {
+		if n.running() {
+			addrs = append(addrs, n.addr)
+		}
+	}
+	return addrs
+}
+
+// loopBusy is the number of seconds for which the loops of all nodes have run; 0 but for lockstepd.
+func (c *cluster) loopBusy(ctx context.Context) (sum float64, err error) {
+	if c.program != lockstepd {
+		return 0, nil
+	}
+	for _, n := range c.nodes {
+		seconds, err := n.loopBusy(ctx)
+		if err != nil {
+			return 0, err
+		}
+		sum += seconds
+	}
+	return sum, nil
+}
+
+// admin calls f with a new client of the nodes that run.
+func (c *cluster) admin(f func(*kgo.Client, *kadm.Client) error) error {
+	client, err := pollingClient(c.addrs()...)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return f(client, kadm.NewClient(client))
+}
+
+// pollingClient notices a change in the cluster at once.
+func pollingClient(addrs ...string) (*kgo.Client, error) {
+	return kgo.NewClient(append(retryEvery(10*time.Millisecond), kgo.SeedBrokers(addrs...))...)
+}
+
+// retryEvery has a client retry, and refresh its metadata, at this interval. It produces to the
+// partition that a record names.
+func retryEvery(interval time.Duration) []kgo.Opt {
+	return []kgo.Opt{
+		kgo.MetadataMinAge(interval),
+		kgo.RetryBackoffFn(func(int) time.Duration { return interval }),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.UnknownTopicRetries(-1),
+	}
+}

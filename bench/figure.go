@@ -1,0 +1,118 @@
+package main
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+)
+
+// result is one measurement. A row sets the fields that it measures. CPU time is the server's alone.
+type result struct {
+	Row    string `json:",omitzero"`
+	Server string `json:",omitzero"`
+
+	Seconds           float64 `json:",omitzero"`
+	Bytes             int64   `json:",omitzero"` // of records
+	Count             int64   `json:",omitzero"` // requests, or records for a stock client
+	Segments          int     `json:",omitzero"` // of the first partition, afterwards
+	MBPerSecond       float64 `json:",omitzero"`
+	RequestsPerSecond float64 `json:",omitzero"`
+	CPUSecondsPerGB   float64 `json:",omitzero"`
+	LoopBusyShare     float64 `json:",omitzero"` // of wall time, all nodes together
+	LoopMicroseconds  float64 `json:",omitzero"` // for each of Count
+	CompilerShare     float64 `json:",omitzero"` // cores that JIT compilers used
+
+	MedianMs            float64   `json:",omitzero"`
+	P99Ms               float64   `json:",omitzero"`
+	P999Ms              float64   `json:",omitzero"`
+	WorstMs             float64   `json:",omitzero"`
+	Over50Ms            int64     `json:",omitzero"` // requests that took longer
+	WorstAtSeconds      float64   `json:",omitzero"`
+	WorstMsByTenSeconds []float64 `json:",omitzero"`
+
+	UnflushedMs float64 `json:",omitzero"`
+	FsyncMs     float64 `json:",omitzero"`
+	Fsyncs      float64 `json:",omitzero"`
+
+	StartSeconds         float64 `json:",omitzero"`
+	StopSeconds          float64 `json:",omitzero"`
+	RecoverySeconds      float64 `json:",omitzero"`
+	FailoverSeconds      float64 `json:",omitzero"`
+	DefaultClientSeconds float64 `json:",omitzero"`
+	ResidentMB           float64 `json:",omitzero"`
+	CPUMsPerSecond       float64 `json:",omitzero"`
+
+	SeedsPerSecond float64 `json:",omitzero"`
+	SimulatedSpeed float64 `json:",omitzero"` // simulated seconds a second
+}
+
+// figure is a number of a result that tables show.
+type figure struct {
+	name, unit string
+	of         func(*result) float64
+}
+
+var (
+	throughput  = figure{"throughput", "MB/s", func(r *result) float64 { return r.MBPerSecond }}
+	requestRate = figure{"requests", "/s", func(r *result) float64 { return r.RequestsPerSecond }}
+	cpuPerGB    = figure{"CPU time", "s/GB", func(r *result) float64 { return r.CPUSecondsPerGB }}
+	loopBusy    = figure{"loop busy", "%", func(r *result) float64 { return 100 * r.LoopBusyShare }}
+	loopTime    = figure{"loop time per request", "µs", func(r *result) float64 { return r.LoopMicroseconds }}
+
+	median = figure{"median", "ms", func(r *result) float64 { return r.MedianMs }}
+	p99    = figure{"p99", "ms", func(r *result) float64 { return r.P99Ms }}
+	p999   = figure{"p99.9", "ms", func(r *result) float64 { return r.P999Ms }}
+	worst  = figure{"maximum", "ms", func(r *result) float64 { return r.WorstMs }}
+
+	unflushed  = figure{"without flush.messages", "ms", func(r *result) float64 { return r.UnflushedMs }}
+	plainFsync = figure{"one plain fsync", "ms", func(r *result) float64 { return r.FsyncMs }}
+	fsyncs     = figure{"added wait", "fsyncs", func(r *result) float64 { return r.Fsyncs }}
+
+	startTime  = figure{"until ready", "s", func(r *result) float64 { return r.StartSeconds }}
+	cleanStart = figure{"start after a clean shutdown", "s", startTime.of}
+	stopTime   = figure{"clean shutdown", "s", func(r *result) float64 { return r.StopSeconds }}
+	recovery   = figure{"start after kill -9", "s", func(r *result) float64 { return r.RecoverySeconds }}
+	resident   = figure{"resident memory", "MB", func(r *result) float64 { return r.ResidentMB }}
+	idleCPU    = figure{"idle CPU time", "ms/s", func(r *result) float64 { return r.CPUMsPerSecond }}
+
+	failover      = figure{"next write", "s", func(r *result) float64 { return r.FailoverSeconds }}
+	servesAgain   = figure{"next write", "s", recovery.of}
+	defaultClient = figure{"with franz-go's defaults", "s", func(r *result) float64 { return r.DefaultClientSeconds }}
+
+	seedRate       = figure{"seeds", "/s", func(r *result) float64 { return r.SeedsPerSecond }}
+	simulatedSpeed = figure{"simulated seconds", "/s", func(r *result) float64 { return r.SimulatedSpeed }}
+)
+
+func (f figure) format(value float64) string { return number(value) + " " + f.unit }
+
+// sample is the values of a figure in all rounds, sorted.
+type sample []float64
+
+func (f figure) sample(results []result) (s sample) {
+	for i := range results {
+		s = append(s, f.of(&results[i]))
+	}
+	slices.Sort(s)
+	return s
+}
+
+func (s sample) median() float64 { return (s[(len(s)-1)/2] + s[len(s)/2]) / 2 }
+
+// spread is the lowest and the highest value, or empty if they look the same.
+func (s sample) spread() string {
+	low, high := number(s[0]), number(s[len(s)-1])
+	if low == high {
+		return ""
+	}
+	return fmt.Sprintf(" (%s–%s)", low, high)
+}
+
+// number has two significant digits or more, and at most three decimals.
+func number(x float64) string {
+	decimals := 0
+	for limit := 10.0; x != 0 && math.Abs(x) < limit && decimals < 3; limit /= 10 {
+		decimals++
+	}
+	return strconv.FormatFloat(x, 'f', decimals, 64)
+}

@@ -1,0 +1,61 @@
+package main
+
+import "fmt"
+
+// goal is a bound on lockstepd's median of a figure, or on its ratio to a peer's.
+type goal struct {
+	figure  figure
+	peer    string // empty for an absolute bound
+	bound   float64
+	atLeast bool
+}
+
+func atLeastOf(peer string, f figure, times float64) goal { return goal{f, peer, times, true} }
+func atMostOfKafka(f figure, times float64) goal          { return goal{f, kafka, times, false} }
+func below(f figure, bound float64) goal                  { return goal{f, "", bound, false} }
+
+func (g goal) String() string {
+	switch {
+	case g.peer == "":
+		return fmt.Sprintf("%s below %g %s", g.figure.name, g.bound, g.figure.unit)
+	case g.atLeast:
+		return fmt.Sprintf("%s at least %g × %s", g.figure.name, g.bound, title(g.peer))
+	}
+	return fmt.Sprintf("%s at most %g × %s", g.figure.name, g.bound, title(g.peer))
+}
+
+// What can become of a goal.
+const (
+	met         = "met"
+	missed      = "**missed**"
+	notMeasured = "not measured"
+)
+
+// check returns what was measured, and what became of the goal.
+func (g goal) check(r *report, row string) (measured, outcome string) {
+	own := g.figure.sample(r.of(row, lockstepd))
+	if len(own) == 0 {
+		return "", notMeasured
+	}
+	value := own.median()
+	measured = g.figure.format(value)
+	if g.peer != "" {
+		other := g.figure.sample(r.of(row, g.peer))
+		if len(other) == 0 {
+			return "", notMeasured
+		}
+		value /= other.median()
+		measured = times(value)
+	}
+	if g.atLeast == (value >= g.bound) {
+		return measured, met
+	}
+	return measured, missed
+}
+
+func times(ratio float64) string {
+	if ratio >= 0.1 && ratio < 10 {
+		return fmt.Sprintf("%.2f ×", ratio)
+	}
+	return number(ratio) + " ×"
+}

@@ -1,0 +1,145 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"log"
+	"net"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// job is a load for a process of its own. That process ends with log.Fatal if the server fails.
+type job struct {
+	Row     row
+	Addrs   []string // of all nodes; partition p has its leader at p modulo their number
+	PIDs    []int    // of all nodes
+	Ceiling bool
+	Dir     string // on the file system of the nodes' data
+	Filled  int64  // records (share) or batches (fetch) that the topic has
+}
+
+// run runs the job and returns the results that it prints.
+func (j job) run(ctx context.Context) (results []result, err error) {
+	arg, err := json.Marshal(j)
+	if err != nil {
+		return nil, err
+	}
+	var message bytes.Buffer
+	cmd := child(ctx, "load", string(arg))
+	cmd.Stderr = &message
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("the load failed (%w): %s", err, bytes.TrimSpace(message.Bytes()))
+	}
+	return results, json.Unmarshal(out, &results)
+}
+
+// runJob is the load's process.
+func runJob(arg string) {
+	var j job
+	if err := json.Unmarshal([]byte(arg), &j); err != nil {
+		log.Fatal(err)
+	}
+	if err := json.NewEncoder(os.Stdout).Encode(j.load()); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func (j job) load() []result {
+	switch j.Row.Kind {
+	case franzKind:
+		return []result{franzProduce(j)}
+	case rawKind:
+		return []result{rawProduce(j)}
+	case fetchKind:
+		return []result{rawFetch(j)}
+	case shareKind:
+		return []result{sharedConsume(j)}
+	case pacedKind:
+		return []result{pacedProduce(j)}
+	case loneKind:
+		return []result{loneWrites(j)}
+	case mixedKind:
+		return mixedLoad(j)
+	}
+	panic("no load of kind " + j.Row.Kind)
+}
+
+// client is a stock client of the job's server.
+func (j *job) client(options ...kgo.Opt) *kgo.Client {
+	options = append(options, kgo.SeedBrokers(j.Addrs...))
+	if j.Row.TLS {
+		options = append(options, kgo.DialTLSConfig(strangers))
+	}
+	client, err := kgo.NewClient(options...)
+	if err != nil {
+		log.Fatal(err)
+	}
+	return client
+}
+
+// connect dials the leader of a partition.
+func (j *job) connect(partition int32) (c net.Conn) {
+	addr := j.Addrs[int(partition)%len(j.Addrs)]
+	var err error
+	if j.Row.TLS {
+		c, err = tls.Dial("tcp", addr, strangers)
+	} else {
+		c, err = net.Dial("tcp", addr)
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+	return c
+}
+
+// meter measures the time of a load, and the CPU time of the server meanwhile.
+type meter struct {
+	job           *job
+	began         time.Time
+	cpu, compiler time.Duration
+	late          atomic.Bool // the row's time is up
+}
+
+func (j *job) startMeter() *meter {
+	m := &meter{job: j, compiler: compilerCPU(j.PIDs...), cpu: j.cpu(), began: time.Now()}
+	time.AfterFunc(j.Row.For, func() { m.late.Store(true) })
+	return m
+}
+
+func (j *job) cpu() time.Duration {
+	cpu, err := cpuOf(j.PIDs...)
+	if err != nil {
+		log.Fatal(err)
+	}
+	return cpu
+}
+
+// enough reports whether a load that has moved so many bytes ends: at the row's volume, which bounds
+// disk use, or at its time, which bounds the run.
+func (m *meter) enough(bytes int64) bool {
+	return bytes >= m.job.Row.Bytes || bytes >= leastBytes && m.late.Load()
+}
+
+// result ends the measurement of a load that has moved so many bytes in count records or requests.
+func (m *meter) result(bytes, count int64) result {
+	seconds := time.Since(m.began).Seconds()
+	cpu := m.job.cpu() - m.cpu
+	if bytes == 0 {
+		log.Fatal("no record was moved")
+	}
+	return result{
+		Seconds: seconds, Bytes: bytes, Count: count,
+		MBPerSecond:       float64(bytes) / 1e6 / seconds,
+		RequestsPerSecond: float64(count) / seconds,
+		CPUSecondsPerGB:   cpu.Seconds() / (float64(bytes) / 1e9),
+		CompilerShare:     (compilerCPU(m.job.PIDs...) - m.compiler).Seconds() / seconds,
+	}
+}

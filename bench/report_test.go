@@ -1,0 +1,42 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestGoalsAreMetMissedOrNotMeasured(t *testing.T) {
+	var r report
+	for _, rate := range []float64{900, 100, 400} {
+		r.Results = append(r.Results, result{Row: "a", Server: lockstepd, MBPerSecond: rate, P99Ms: 3})
+	}
+	r.Results = append(r.Results, result{Row: "a", Server: kafka, MBPerSecond: 100, P99Ms: 10})
+	for _, c := range []struct {
+		goal
+		row, measured, outcome string
+	}{
+		{atLeastOf(kafka, throughput, 4), "a", "4.00 ×", met},
+		{atLeastOf(kafka, throughput, 6), "a", "4.00 ×", missed},
+		{atMostOfKafka(p99, 0.5), "a", "0.30 ×", met},
+		{atMostOfKafka(p99, 0.2), "a", "0.30 ×", missed},
+		{below(p99, 4), "a", "3.0 ms", met},
+		{below(p99, 3), "a", "3.0 ms", missed},
+		{atLeastOf(kfakeProgram, throughput, 1), "a", "", notMeasured},
+		{below(p99, 4), "b", "", notMeasured},
+	} {
+		if measured, outcome := c.check(&r, c.row); measured != c.measured || outcome != c.outcome {
+			t.Errorf("%s of %s: %s, %s", c.goal, c.row, measured, outcome)
+		}
+	}
+	if got := r.cell("a", lockstepd, throughput); got != "400 MB/s (100–900)" {
+		t.Errorf("the cell is %q", got)
+	}
+}
+
+func TestRowsThatDidNotRunMeetNoGoal(t *testing.T) {
+	var out strings.Builder
+	new(report).print(&out, bothBrokers)
+	if !strings.Contains(out.String(), "Goals: 0 met, 0 missed") {
+		t.Error(out.String())
+	}
+}

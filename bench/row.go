@@ -1,0 +1,114 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"time"
+)
+
+// Kinds of load.
+const (
+	franzKind = "franz" // a stock producer
+	rawKind   = "raw"   // pre-built Produce requests
+	fetchKind = "fetch" // pre-built Fetch requests
+	shareKind = "share" // a member of a share group
+	pacedKind = "paced" // pre-built Produce requests at a steady rate
+	loneKind  = "lone"  // one Produce request at a time, with pauses
+	mixedKind = "mixed" // many producers and consumers
+)
+
+// leastBytes is the volume of a load at any scale. It fills several of the smallest segments.
+const leastBytes = 3 << 20
+
+// row is one benchmark. The load's process gets the exported fields.
+type row struct {
+	Name        string
+	Kind        string
+	Acks        int
+	Size        int           // bytes of a record (franz, share) or of a batch
+	Connections int           // raw; 0 is 1
+	Window      int           // requests in flight on a connection (raw, fetch)
+	Bytes       int64         // a measurement ends when it has moved so many record bytes,
+	For         time.Duration // or after this time
+	Fill        int64         // bytes of the topic that is read (fetch, share)
+	Rate        float64       // MB/s (paced), batches a second (mixed)
+	WarmUp      time.Duration // mixed
+	Partitions  int           // 0 is 1
+	Topic       map[string]string
+	TLS         bool
+
+	section *section
+	nodes   int // 0 is 1
+	measure func(context.Context, *trial) ([]result, error)
+	figures []figure
+	goals   []goal
+	peers   []string // the programs that run it in addition to lockstepd
+
+	rounds, kafkaRounds int  // without --repeat; 0 is defaultRounds, and rounds
+	warmed              bool // unrecorded rounds come first
+	alone               bool // a server runs all its rounds at once: its idle topic would disturb others
+	fresh               bool // each round has a new cluster
+	last                bool // the cluster is stopped afterwards, which is faster than to clean it up
+
+	unreplicated    bool
+	killsController bool
+	defaultClient   bool // fail-over is also measured with the defaults of franz-go
+	seeds           int  // of the simulator; such a row has no cluster
+}
+
+func (r *row) partitions() int32 { return int32(max(r.Partitions, 1)) }
+func (r *row) nodeCount() int    { return max(r.nodes, 1) }
+
+func (r *row) replicas() int {
+	if r.unreplicated {
+		return 1
+	}
+	return r.nodeCount()
+}
+
+// written is the most that a measurement adds to the page cache.
+func (r *row) written() int64 {
+	switch r.Kind {
+	case franzKind, rawKind:
+		return r.Bytes * int64(r.replicas())
+	case pacedKind:
+		return int64(r.Rate * 1e6 * r.For.Seconds())
+	}
+	return 0
+}
+
+// roundsOn is the number of rounds that a server runs.
+func (r *row) roundsOn(s server, repeat int) int {
+	const defaultRounds = 3
+	if s.program == kafka {
+		return cmp.Or(repeat, r.kafkaRounds, r.rounds, defaultRounds)
+	}
+	return cmp.Or(repeat, r.rounds, defaultRounds)
+}
+
+// adjusted is the row with the options applied.
+func (r row) adjusted(o *options) row {
+	volume := func(bytes int64) int64 { return max(int64(float64(bytes)*o.scale), leastBytes) }
+	r.Bytes, r.Fill = volume(r.Bytes), volume(r.Fill)
+	r.For, r.WarmUp = o.scaled(r.For), o.scaled(r.WarmUp)
+	const leastPartitions = 15
+	if r.Partitions > leastPartitions && o.scale < 1 {
+		r.Partitions = max(int(float64(r.Partitions)*o.scale), leastPartitions)
+	}
+	if r.seeds > 0 {
+		r.seeds = max(int(float64(r.seeds)*o.scale), 1)
+	}
+	if r.Kind == pacedKind {
+		r.Rate, r.Partitions = cmp.Or(o.rate, r.Rate), cmp.Or(o.partitions, r.Partitions)
+		r.For = cmp.Or(o.length, max(r.For, time.Duration(leastBytes/r.Rate*1e3)))
+	}
+	if r.Name == restartRow {
+		r.Partitions = cmp.Or(o.restart, r.Partitions)
+	}
+	settings := map[string]string{}
+	maps.Copy(settings, r.Topic)
+	maps.Copy(settings, o.topic)
+	r.Topic = settings
+	return r
+}

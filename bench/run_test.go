@@ -1,0 +1,170 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// built is lockstepd, built once.
+var built func() (string, error)
+
+func TestMain(m *testing.M) {
+	if runChild(os.Args[1:]) {
+		return
+	}
+	dir, err := os.MkdirTemp("", "bench-test-")
+	if err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(dir)
+	built = sync.OnceValues(func() (string, error) { return build(context.Background(), lockstepd, dir) })
+	m.Run()
+}
+
+// bench runs the command at the smallest scale, with the smallest segments that Kafka allows.
+func bench(t *testing.T, file string, args ...string) (r report, printed string, err error) {
+	t.Helper()
+	binary, err := built()
+	if err != nil {
+		t.Fatal(err)
+	}
+	o, err := parseOptions(append([]string{"--lockstepd", binary, "--json", file,
+		"--scale", "0.001", "--repeat", "1", "--topic-config", "segment.bytes=1048576"}, args...))
+	if err != nil {
+		return r, "", err
+	}
+	var out bytes.Buffer
+	o.stdout = &out
+	err = run(t.Context(), o)
+	if data, err := os.ReadFile(file); err == nil {
+		if err := json.Unmarshal(data, &r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return r, out.String(), err
+}
+
+func resultsFile(t *testing.T) string { return filepath.Join(t.TempDir(), "results.json") }
+
+// Fail-overs mostly wait, so all sections run at the same time, whatever -parallel is.
+func TestEveryRowRuns(t *testing.T) {
+	groups := map[string][]row{}
+	for _, r := range allRows() {
+		groups[r.section.name] = append(groups[r.section.name], r)
+	}
+	var wg sync.WaitGroup
+	for name, rows := range groups {
+		wg.Go(func() { t.Run(name, func(t *testing.T) { checkRowsRun(t, rows) }) })
+	}
+	wg.Wait()
+}
+
+func checkRowsRun(t *testing.T, rows []row) {
+	var args []string
+	for _, r := range rows {
+		args = append(args, "--rows", "="+r.Name)
+	}
+	r, printed, err := bench(t, resultsFile(t), args...)
+	if err != nil || len(r.Complete) != len(rows) || strings.Contains(printed, "gets a new cluster") {
+		t.Fatalf("%v\n%s", err, printed)
+	}
+	for _, row := range rows {
+		for _, server := range append([]string{lockstepd}, row.peers...) {
+			if server != kafka && len(r.of(row.Name, server)) == 0 {
+				t.Fatalf("%s has no result of %s", row.Name, server)
+			}
+		}
+		m := r.of(row.Name, lockstepd)[0]
+		for _, f := range row.figures {
+			canBeZero := []string{cpuPerGB.name, idleCPU.name, fsyncs.name}
+			if f.of(&m) <= 0 && !slices.Contains(canBeZero, f.name) {
+				t.Errorf("%s: %s is %g", row.Name, f.name, f.of(&m))
+			}
+		}
+		if row.Kind != "" && row.Kind != loneKind && row.Kind != mixedKind && m.Segments < 2 {
+			t.Errorf("%s crossed no segment boundary: %+v", row.Name, m)
+		}
+		if row.Kind == fetchKind && m.Bytes < leastBytes {
+			t.Errorf("%s fetched %d of %d bytes", row.Name, m.Bytes, leastBytes)
+		}
+	}
+}
+
+func TestFailedRowKeepsOtherResultsAndIsMergedLater(t *testing.T) {
+	const first, second = "produce 16 KiB batches", "produce 64 KiB batches"
+	file := resultsFile(t)
+	r, printed, err := bench(t, file, "--servers", "lockstepd,ceiling", "--rows", second, "--rows", first,
+		"--topic-config", "max.message.bytes=32768")
+	if err == nil || !strings.Contains(err.Error(), second+" failed on lockstepd") {
+		t.Fatalf("%v\n%s", err, printed)
+	}
+	if len(r.of(first, lockstepd)) != 1 || len(r.of(second, ceilingProgram)) != 1 ||
+		!slices.Equal(r.Complete, []string{first}) {
+		t.Errorf("%+v", r)
+	}
+	if want := fmt.Sprintf("1 of %d rows are complete", len(allRows())); !strings.Contains(printed, want) {
+		t.Errorf("no %q in\n%s", want, printed)
+	}
+	left, _ := (&options{scale: 1}).rows(&r)
+	if len(left) != len(allRows())-1 || slices.ContainsFunc(left, func(r row) bool { return r.Name == first }) {
+		t.Errorf("--merge alone would run %d rows", len(left))
+	}
+	merged, printed, err := bench(t, file, "--merge", "--servers", "lockstepd", "--rows", second)
+	if err != nil || len(merged.Results) != 4 || len(merged.Complete) != 2 || len(merged.Commands) != 2 {
+		t.Fatalf("%v, %+v\n%s", err, merged, printed)
+	}
+	if merged.of(first, lockstepd)[0].Seconds != r.of(first, lockstepd)[0].Seconds {
+		t.Error("the result of the other row has changed")
+	}
+}
+
+func TestServersTakeTurnsInAlternatingOrder(t *testing.T) {
+	binary, _ := built()
+	r, printed, err := bench(t, resultsFile(t), "--before", binary, "--servers", "lockstepd,before",
+		"--rows", "produce 64 KiB", "--repeat", "3")
+	var order []string
+	for _, m := range r.Results {
+		order = append(order, m.Server)
+	}
+	if want := "lockstepd before before lockstepd lockstepd before"; err != nil || strings.Join(order, " ") != want {
+		t.Errorf("%v, %q", err, order)
+	}
+	if strings.Count(printed, "warm-up") != 2 {
+		t.Errorf("not one warm-up for each server:\n%s", printed)
+	}
+}
+
+func TestMistakesInFlagsAreNamed(t *testing.T) {
+	for want, args := range map[string][]string{
+		`--rows "fetsch" matches no row`: {"--rows", "fetch", "--rows", "fetsch"},
+		"matches no load of --memory":    {"--memory", "512", "--rows", "fetsch"},
+		"kafka needs KAFKA_LIB":          {"--servers", "kafka"},
+		"--merge needs the results in":   {"--merge"},
+		"--scale is 0":                   {"--scale", "0"},
+		`unexpected argument "fetch"`:    {"fetch"},
+		"docs/figures.md is unchanged":   {"--page", "--rows", "=" + startupRow},
+	} {
+		if _, _, err := bench(t, resultsFile(t), args...); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v", args, err)
+		}
+	}
+}
+
+func TestMemoryLoadRuns(t *testing.T) {
+	binary, err := built()
+	if err != nil {
+		t.Fatal(err)
+	}
+	i := slices.IndexFunc(memoryLoads, func(l memoryLoad) bool { return strings.HasPrefix(l.name, "denied") })
+	if m, err := memoryLoads[i].measure(t.Context(), binary, t.TempDir(), 512); err != nil || m.PeakMiB == 0 {
+		t.Errorf("%v, %+v", err, m)
+	}
+}

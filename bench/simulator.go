@@ -1,0 +1,33 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// measureSimulator runs default seeds in the simulator, on all cores.
+func measureSimulator(ctx context.Context, t *trial) ([]result, error) {
+	program := t.runner.simulator
+	if program == "" {
+		var err error
+		if program, err = build(ctx, "lockstep", t.runner.dir); err != nil {
+			return nil, err
+		}
+	}
+	cmd := command(ctx, program, "fuzz", "--json", "--seeds", fmt.Sprint("1..", t.row.seeds))
+	cmd.Dir = t.runner.dir
+	began := time.Now()
+	out, err := cmd.Output()
+	seconds := time.Since(began).Seconds()
+	var campaign struct{ Seeds, SimulatedHours float64 }
+	if err = errors.Join(err, json.Unmarshal(out, &campaign)); err != nil {
+		return nil, fmt.Errorf("%s: %w", cmd, err)
+	}
+	return []result{{
+		SeedsPerSecond: campaign.Seeds / seconds,
+		SimulatedSpeed: campaign.SimulatedHours * 3600 / seconds,
+	}}, nil
+}
