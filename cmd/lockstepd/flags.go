@@ -27,6 +27,8 @@ Usage: lockstepd [flags]
        lockstepd recover -c FILE
        lockstepd backup --bootstrap-server HOST:PORT --out DIR
        lockstepd restore DIR [--config FILE]
+       lockstepd rebalance --bootstrap-server HOST:PORT [--execute]
+       lockstepd decommission ID --bootstrap-server HOST:PORT [--execute]
        lockstepd reload -c FILE PID
        lockstepd certificates HOST...
        lockstepd container [NAME=VALUE...]

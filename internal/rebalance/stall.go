@@ -1,0 +1,52 @@
+package rebalance
+
+import (
+	"errors"
+	"fmt"
+)
+
+// giveUp ends a run without progress, and says why. It cancels the run's reassignments to brokers
+// that are down. The others stay, so that the next run keeps what they have copied.
+func (v *mover) giveUp() error {
+	stalled := fmt.Errorf("no progress for %s: %s", v.Timeout, v.whyStalled())
+	own, err := v.listOwn()
+	if err != nil {
+		return errors.Join(stalled, err)
+	}
+	var hopeless reassignments
+	for _, x := range own {
+		if v.firstDown(x.adding) >= 0 {
+			hopeless = append(hopeless, x)
+		}
+	}
+	return errors.Join(stalled, v.cancel(hopeless))
+}
+
+func (v *mover) whyStalled() string {
+	const isDown = "%s needs broker %d, which is down. Start or decommission that broker"
+	const isOffline = "%s has no leader to copy from. Start a broker that has its records"
+	for _, x := range v.moving {
+		if down := v.firstDown(x.adding); down >= 0 {
+			return fmt.Sprintf(isDown, x.ID, down)
+		}
+		if p, exists := v.partitions[x.ID]; exists && !v.isLive(p.Leader) {
+			return fmt.Sprintf(isOffline, x.ID)
+		}
+	}
+	for _, m := range v.todo {
+		switch p, exists := v.partitions[m.ID]; {
+		case v.firstDown(m.adding) >= 0:
+			return fmt.Sprintf(isDown, m.ID, v.firstDown(m.adding))
+		case exists && !v.isLive(p.Leader):
+			return fmt.Sprintf(isOffline, m.ID)
+		case m.rejected != nil:
+			return fmt.Sprintf("the controller rejects the reassignment of %s: %v", m.ID, m.rejected)
+		}
+	}
+	if len(v.moving) == 0 {
+		return fmt.Sprintf("the brokers' metadata does not show the reassignment of %s", v.todo[0].ID)
+	}
+	return fmt.Sprintf("the reassignments of %s do not catch up. The throttle must be above the "+
+		"rate at which these partitions replicate new records: raise --throttle, or lower "+
+		"--moves-per-broker", some(v.moving.ids()))
+}
