@@ -8,9 +8,13 @@ import (
 	"github.com/lockstep/lockstep/core/config"
 )
 
-// writeBackBytes is how much is appended before the log is synced behind its appends: a segment that rolls has no
-// more than that left to sync, whatever its size.
-const writeBackBytes = 32 << 20
+// writeBackBytes is how much is appended before the log is synced behind its appends, and
+// writeBackDelay how long that fsync waits. A short burst stays in the page cache. Under a steady
+// load, a segment that rolls has the bytes of that time left to sync, whatever its size.
+const (
+	writeBackBytes = 32 << 20
+	writeBackDelay = 2 * time.Second
+)
 
 // Flush makes everything appended so far durable; then done.
 func (l *Log) Flush(done func(error)) {
@@ -133,10 +137,23 @@ func (l *Log) settledTo() int64 {
 
 // maybeWriteBack has the log synced behind its appends once there are enough of them.
 func (l *Log) maybeWriteBack() {
-	if l.unwritten < writeBackBytes && !l.env.Buggify.Fires(buggify.WriteBack) || l.writingBack {
+	atOnce := l.unwritten < writeBackBytes && l.env.Buggify.Fires(buggify.WriteBack)
+	if l.unwritten < writeBackBytes && !atOnce || l.writingBack {
 		return
 	}
 	l.writingBack = true
+	if atOnce {
+		l.writeBack()
+		return
+	}
+	l.writeBackTimer = l.env.Loop.AfterFunc(writeBackDelay, func() {
+		if l.writeBackTimer = nil; l.down() == nil {
+			l.writeBack()
+		}
+	})
+}
+
+func (l *Log) writeBack() {
 	l.upkeep.queue("write back", l.syncWritten, func(error) { l.writingBack = false })
 }
 
@@ -157,5 +174,9 @@ func (l *Log) stopTimer() {
 	if l.flushTimer != nil {
 		l.flushTimer.Stop()
 		l.flushTimer = nil
+	}
+	if l.writeBackTimer != nil {
+		l.writeBackTimer.Stop()
+		l.writeBackTimer, l.writingBack = nil, false
 	}
 }

@@ -38,7 +38,7 @@ type Log struct {
 	recoveryPoint int64 // all below is synced, and segments that lie below it whole are settled; see settledTo
 	synced        int64 // all below is synced
 	unwritten     int64 // bytes written since the last sync
-	writingBack   bool  // a sync behind the appends is under way
+	writingBack   bool  // a sync behind the appends is under way, or its timer runs
 
 	epochs       epochCache
 	epochsQueued bool // a write of the epoch checkpoint waits in the queue
@@ -83,7 +83,8 @@ type Log struct {
 	failure    error
 	onFailure  []func(error)
 
-	onFetchable func() // nil: followers fetch only what is below the log end offset
+	writeBackTimer scheduler.Timer
+	onFetchable    func() // nil: followers fetch only what is below the log end offset
 }
 
 func newLog(e *env.Env, o *OpenOptions) *Log {
