@@ -274,7 +274,7 @@ func (o *options) wants(client string) bool {
 }
 
 func suites() []*suite {
-	return slices.Concat(goSuites(), []*suite{kcat(), confluent()}, pythonSuites(), nodeSuites(), []*suite{java(), javaServers(), connect(), registry(), prometheus(), kgoTests(), upgrades()})
+	return slices.Concat(goSuites(), []*suite{kcat(), confluent()}, pythonSuites(), nodeSuites(), []*suite{java(), javaServers(), connect(), flink(), spark(), registry(), prometheus(), kgoTests(), upgrades()})
 }
 
 func goSuites() []*suite { return []*suite{franz(), saramaSuite(), segmentio()} }
