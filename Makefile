@@ -112,13 +112,22 @@ page-test: page ## type-check, lint and test the web UI in Chromium, which is in
 	cd page && npm run check && CHROMIUM=$$(../scripts/browser) npm test
 
 .PHONY: bench
-bench: ## benchmarks of the simulator, then of the daemon compared with other brokers: a table and bench/results.json
+bench: ## lockstepd compared with Apache Kafka and others, and the simulator; BENCH=--page writes docs/figures.md
 	$(GO) test -run '^$$' -bench 'Canonical|ShortSeeds' ./sim/run
-	cd bench && KAFKA_LIB=$${KAFKA_LIB:-$$(../scripts/kafka-jars)} $(GO) run .
+	cd bench && KAFKA_LIB=$${KAFKA_LIB:-$$(../scripts/kafka-jars)} $(GO) run . $(BENCH)
 
 .PHONY: pgo
 pgo: ## profile the simulator for the compiler: the next builds of lockstep take longer, its campaigns run 5 % faster
 	$(GO) test -run '^$$' -bench 'Canonical$$|ShortSeeds' -benchtime 50x -cpuprofile cmd/lockstep/default.pgo -o /dev/null ./sim/run
+
+.PHONY: release
+release: ## archives, wheels, npm packages and a jar in dist/release, for all systems or PLATFORMS="linux/amd64 ..."
+	GO=$(GO) packaging/release/build $(PLATFORMS)
+
+.PHONY: release-test
+release-test: ## install each file of a release for this machine without Go, and run a test with it
+	GO=$(GO) OUT=dist/release-test packaging/release/build $$($(GO) env GOHOSTOS)/$$($(GO) env GOHOSTARCH)
+	GO=$(GO) OUT=dist/release-test packaging/release/test
 
 .PHONY: package
 package: ## a static lockstepd and its Debian package, in dist/
