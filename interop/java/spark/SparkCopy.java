@@ -19,6 +19,11 @@ public class SparkCopy {
             .option("kafka.bootstrap.servers", servers)
             .option("subscribe", from)
             .option("startingOffsets", "earliest")
+            // The admin client of Kafka 3.9 waits for a dead leader until this timeout, 60 s by
+            // default. Spark then tries again with a new client: see docs/troubleshooting.md.
+            .option("kafka.default.api.timeout.ms", 5000)
+            .option("kafka.request.timeout.ms", 5000)
+            .option("fetchOffset.numRetries", 20)
             .load()
             .selectExpr("value AS key", "value")
             .writeStream().format("kafka")
