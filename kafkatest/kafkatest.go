@@ -98,7 +98,7 @@ func Start(t testing.TB, opts ...Option) *Cluster {
 	if err == nil {
 		c.server, err = serve.Start(serve.Options{
 			Schedule: plan, Doors: doors, Speed: o.speed, Observer: o.observer,
-			WaitTimeout: o.fuzz.waitTimeout,
+			WaitTimeout: o.fuzz.waitTimeout, InBubble: o.inMemory && clientsBlockDurably,
 		})
 	}
 	if err != nil {

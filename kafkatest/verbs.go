@@ -90,8 +90,8 @@ func (c *Cluster) FillDisk(node string) {
 	c.strike(schedule.FullDisk, node, "", 0)
 }
 
-// Heal ends all faults that a host is in, or all there are if what is empty. It returns when every
-// broker is ready and every ISR full, unless other faults last.
+// Heal ends the faults of a host, a client id or a label, or all if what is empty. It returns when
+// every broker is ready and every ISR full, unless other faults last.
 func (c *Cluster) Heal(what string) {
 	c.t.Helper()
 	_, err := c.server.Heal(what)

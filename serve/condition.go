@@ -33,6 +33,8 @@ type Condition struct {
 	Offset int64 `json:"offset,omitempty"`
 	// Timeout is how much simulated time may pass. 0: a minute.
 	Timeout Duration `json:"timeout,omitempty"`
+	// Fault is the label of a fault that is to hit Count requests, or one if Count is 0.
+	Fault string `json:"fault,omitempty"`
 }
 
 // Conditions are the names of what one can wait for, each with what it means.
@@ -42,6 +44,7 @@ var Conditions = [][2]string{
 	{"isr", "the ISR of a partition has all replicas, or count of them"},
 	{"group", "a consumer group is stable, with count members if that is given"},
 	{"committed", "a consumer group has committed an offset in a partition"},
+	{"hits", "a fault of a client or of requests has hit count requests, or one"},
 }
 
 // Wait waits until a condition holds. Elections and followers take no time: until they are through
@@ -51,6 +54,9 @@ func (s *Server) Wait(ctx context.Context, c Condition) error {
 		return err
 	}
 	missing, err := c.missing()
+	if c.For == "hits" {
+		missing, err = s.hitsMissing(&c)
+	}
 	if err != nil {
 		return err
 	}
@@ -84,11 +90,15 @@ func (c *Condition) check() error {
 		return fmt.Errorf("%s takes no group", c.For)
 	case c.For == "committed" && c.Partition == "":
 		return fmt.Errorf("committed needs a partition, as in orders/0")
-	case (c.For == "group" || c.For == "well") && c.Partition != "":
+	case c.For == "hits" && c.Fault == "":
+		return fmt.Errorf("hits needs the label of a fault")
+	case c.For != "hits" && c.Fault != "":
+		return fmt.Errorf("%s takes no fault", c.For)
+	case (c.For == "group" || c.For == "well" || c.For == "hits") && c.Partition != "":
 		return fmt.Errorf("%s takes no partition", c.For)
 	case c.Node != "" && c.For != "leader":
 		return fmt.Errorf("%s takes no node", c.For)
-	case c.Count != 0 && c.For != "isr" && c.For != "group":
+	case c.Count != 0 && c.For != "isr" && c.For != "group" && c.For != "hits":
 		return fmt.Errorf("%s takes no count", c.For)
 	case c.Offset != 0 && c.For != "committed":
 		return fmt.Errorf("%s takes no offset", c.For)

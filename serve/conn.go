@@ -12,10 +12,16 @@ import (
 // conn is a client's connection, which the simulation has a connection for.
 type conn struct {
 	server *Server
-	id     int
 	broker int
 	socket net.Conn
 	taken  chan struct{} // the loop has what was read last; has room for one
+
+	// The loop's.
+	id        int    // 0 until the loop has seen the connection
+	client    string // the client id of its first request
+	hasClient bool
+	heldBy    *clientFault
+	partial   []partialFailure // that wait for the broker's response
 
 	mu      sync.Mutex
 	out     []byte // answers that are still to be written, with their sizes
@@ -51,12 +57,10 @@ func (s *Server) accept(l net.Listener, broker int) {
 	}
 }
 
-// register gives a connection its number; false if the server takes none any more.
+// register adds a connection; false if the server takes none any more.
 func (s *Server) register(c *conn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.opened++
-	c.id = s.opened
 	s.sockets[c] = struct{}{}
 	return !s.stopping
 }
@@ -71,7 +75,9 @@ func (c *conn) forget() {
 // read hands the loop one thing after the other, so that a client which sends more than a broker
 // takes has to wait.
 func (c *conn) read(broker int) {
-	if !c.put(schedule.Input{Kind: schedule.Connect, Broker: broker}) {
+	// Do not wait for the loop: the first request is to tell new connections of one instant apart.
+	connect := schedule.Input{Kind: schedule.Connect, Broker: broker}
+	if !c.server.put(arrival{conn: c, input: connect}) {
 		c.hangUp()
 		return
 	}
@@ -87,7 +93,6 @@ func (c *conn) read(broker int) {
 
 // put hands an input to the loop and waits until it has taken effect.
 func (c *conn) put(in schedule.Input) bool {
-	in.Conn = c.id
 	if !c.server.put(arrival{conn: c, input: in}) {
 		return false
 	}

@@ -38,6 +38,10 @@ type named struct {
 	Node string `json:"node"`
 }
 
+type hitCount struct {
+	Hits int `json:"hits"`
+}
+
 type led struct {
 	Partition string `json:"partition"` // as "orders/0"
 }
@@ -70,8 +74,16 @@ func routes() []route {
 			}),
 		}, {
 			method: "DELETE", path: "/faults", doc: "ends faults and starts killed nodes", gives: []Fault{},
-			query:  []parameter{{"of", "a fault's label, or a host; all if it is missing"}},
+			query:  []parameter{{"of", "a fault's label, a host or a client id; all if it is missing"}},
 			handle: func(s *Server, r *http.Request) (any, error) { return s.Heal(r.URL.Query().Get("of")) },
+		}, {
+			method: "GET", path: "/hits", gives: hitCount{},
+			doc:   "how many requests a fault of a client or of requests has hit, also after its end",
+			query: []parameter{{"of", "the fault's label"}},
+			handle: func(s *Server, r *http.Request) (any, error) {
+				hits, err := s.Hits(r.URL.Query().Get("of"))
+				return hitCount{hits}, err
+			},
 		}, {
 			method: "POST", path: "/restart", doc: "kills a broker and starts it at once", takes: named{},
 			gives:  ended{},

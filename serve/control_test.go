@@ -62,6 +62,8 @@ func filled(t reflect.Type) reflect.Value {
 		}
 	case t.Kind() == reflect.String:
 		v.SetString("x")
+	case t.Kind() == reflect.Bool:
+		v.SetBool(true)
 	case v.CanInt():
 		v.SetInt(1)
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/errorreply"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -14,7 +15,8 @@ const stride = 10 * time.Millisecond
 func (s *Server) loop() {
 	defer s.end()
 	for {
-		if s.err = s.live.Advance(s.reach()); s.err == nil {
+		if s.err = s.live.Advance(min(s.reach(), s.clientFaults.nextEnd())); s.err == nil {
+			s.expireClientFaults()
 			s.err = s.attend()
 		}
 		if s.err != nil {
@@ -26,6 +28,9 @@ func (s *Server) loop() {
 		}
 		for i := range arrivals {
 			s.handle(&arrivals[i])
+		}
+		if s.err != nil {
+			return
 		}
 		s.look()
 		if len(arrivals) == 0 && !s.isFlying() && s.pace.rests(s.live.Now(), s.next(), s.live.AwaitedUntil()) {
@@ -49,51 +54,68 @@ func (s *Server) reach() time.Duration {
 }
 
 // next is when something happens next. What is due already runs when the clock has moved.
-func (s *Server) next() time.Duration { return max(s.live.Next(), s.live.Now()+1) }
-
-func (s *Server) take() (arrivals []arrival, stopping bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	arrivals, s.queue = s.queue, nil
-	return arrivals, s.stopping
+func (s *Server) next() time.Duration {
+	return max(min(s.live.Next(), s.clientFaults.nextEnd()), s.live.Now()+1)
 }
 
 // sleep waits until something is due, or comes from outside.
 func (s *Server) sleep() {
-	wait, ok := s.pace.until(s.next())
-	if !ok {
-		<-s.wake
-		return
+	s.mayHaveArrivals = true
+	var due <-chan time.Time
+	if wait, ok := s.pace.until(s.next()); ok {
+		t := time.NewTimer(wait)
+		defer t.Stop()
+		due = t.C
 	}
-	t := time.NewTimer(wait)
-	defer t.Stop()
-	select {
-	case <-s.wake:
-	case <-t.C:
+	for !s.hasArrivals() { // wake may be left from an arrival that has been taken
+		select {
+		case <-s.wake:
+		case <-due:
+			return
+		}
 	}
 }
 
 // handle has an arrival take effect.
 func (s *Server) handle(a *arrival) {
-	if a.conn == nil {
+	s.mayHaveArrivals = true
+	c := a.conn
+	if c == nil {
 		err := a.call(s.live)
 		a.done <- errors.Join(err, s.attend()) // whoever has killed a broker finds its port closed
 		return
 	}
 	if a.input.Kind == schedule.Connect {
-		s.conns[a.conn.id] = a.conn
+		s.opened++
+		c.id, s.conns[s.opened] = s.opened, c
 	}
+	a.input.Conn = c.id
 	if a.input.Kind == schedule.Request {
-		s.observe(a)
-		s.pace.asked(s.live.Now())
+		s.onRequest(a)
 	}
-	if s.conns[a.conn.id] != nil { // else the broker was faster
-		_ = s.live.Take(a.input) // a run that cannot go on says so at the next Advance
+	if s.conns[c.id] != nil { // else the broker was faster
+		s.input(a.input)
 	}
 	if a.input.Kind == schedule.HangUp {
-		delete(s.conns, a.conn.id)
+		delete(s.conns, c.id)
 	}
-	a.conn.taken <- struct{}{}
+	if a.input.Kind != schedule.Connect {
+		c.taken <- struct{}{}
+	}
+}
+
+// onRequest runs just before a request takes effect.
+func (s *Server) onRequest(a *arrival) {
+	c := a.conn
+	if !c.hasClient {
+		header, ok := errorreply.ReadHeader(a.input.Frame)
+		c.client, c.hasClient = header.Client, ok
+	}
+	s.observe(a)
+	if s.conns[c.id] != nil {
+		s.intercept(c, &a.input)
+	}
+	s.pace.asked(s.live.Now())
 }
 
 // end closes what is left.
@@ -130,7 +152,8 @@ func (s *Server) end() {
 // Answered implements client.Listener.
 func (s *Server) Answered(id int, frame []byte) {
 	if c := s.conns[id]; c != nil {
-		c.answer(frame)
+		s.mayHaveArrivals = true
+		c.answer(c.withFailedTopics(frame))
 	}
 }
 
@@ -138,6 +161,8 @@ func (s *Server) Answered(id int, frame []byte) {
 func (s *Server) Closed(id int, _ error) {
 	if c := s.conns[id]; c != nil {
 		delete(s.conns, id)
+		s.mayHaveArrivals = true
+		_ = s.attend() // before the client dials again; the loop's next call reports an error
 		c.finish()
 	}
 }

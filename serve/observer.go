@@ -1,6 +1,10 @@
 package serve
 
-import "github.com/lockstep/lockstep/sim/run"
+import (
+	"fmt"
+
+	"github.com/lockstep/lockstep/sim/run"
+)
 
 // Observer follows what clients do, and may inject faults in response. The server calls it on the
 // simulation's loop, so it must not call the server's methods.
@@ -15,7 +19,12 @@ type Observer interface {
 
 // observe shows a request to the observer, unless the broker has closed its connection.
 func (s *Server) observe(a *arrival) {
-	if s.observer != nil && s.conns[a.conn.id] != nil {
-		s.observer.OnRequest(s.live, int32(a.conn.broker), a.input.Frame)
+	if s.observer == nil || s.conns[a.conn.id] == nil {
+		return
+	}
+	for _, f := range s.observer.OnRequest(s.live, int32(a.conn.broker), a.input.Frame) {
+		if _, err := s.beginClientFault(f, true); err != nil {
+			s.err = fmt.Errorf("the observer's fault %s: %w", f.Describe(), err)
+		}
 	}
 }

@@ -75,6 +75,8 @@ func schemaOf(t reflect.Type) object {
 		return object{"type": "array", "items": schemaOf(t.Elem())}
 	case reflect.Struct:
 		return schemaOfFields(t)
+	case reflect.Bool:
+		return object{"type": "boolean"}
 	case reflect.String:
 		return object{"type": "string"}
 	}
@@ -113,6 +115,9 @@ var values = map[string]func() []string{
 	"kinds": func() (names []string) {
 		for _, k := range schedule.Kinds() {
 			names = append(names, k.String())
+		}
+		for _, k := range ClientKinds {
+			names = append(names, k[0])
 		}
 		return names
 	},

@@ -25,6 +25,19 @@ type Fault struct {
 	// For is how long it lasts. 0: until it is healed; what an operator does, and what happens several
 	// times, takes a minute.
 	For Duration `json:"for,omitempty"`
+
+	// The other fields are for ClientKinds.
+
+	// Client is a client id, where a final * matches any rest. For requests, empty means all.
+	Client string `json:"client,omitempty"`
+	API    string `json:"api,omitempty"`   // of the requests, such as Produce
+	Topic  string `json:"topic,omitempty"` // that the requests name; empty: any
+	// Count is how many requests it hits. 0: one, or all for count-requests; -1: all.
+	Count   int      `json:"count,omitempty"`
+	Error   string   `json:"error,omitempty"`   // of fail-request: a name or a code
+	Applied bool     `json:"applied,omitempty"` // the broker handles a failed request
+	Delay   Duration `json:"delay,omitempty"`   // of delay-request
+	Hits    int      `json:"hits,omitempty"`    // requests so far; only in results
 }
 
 // ErrNoEffect says that a fault found nothing to strike.
@@ -52,6 +65,13 @@ var (
 
 // Strike has a fault begin, and returns it with its label, and with the host that its target meant.
 func (s *Server) Strike(f Fault) (Fault, error) {
+	if f.IsOfClient() {
+		err := s.Do(func(*run.Live) (err error) {
+			f, err = s.beginClientFault(f, false)
+			return err
+		})
+		return f, err
+	}
 	plan, err := f.plan()
 	if err != nil {
 		return f, err
@@ -74,6 +94,9 @@ func (s *Server) Strike(f Fault) (Fault, error) {
 // plan is the fault as a schedule has it.
 func (f *Fault) plan() (plan schedule.Fault, err error) {
 	kind, err := schedule.ParseKind(f.Kind)
+	if err == nil {
+		err = f.checkFields()
+	}
 	switch {
 	case err != nil:
 		return plan, err
@@ -158,7 +181,7 @@ func faultOf(k *fault.Strike) Fault {
 	return f
 }
 
-// Heal ends the faults with a label, or all that a host is in; all there are if what is empty. What
+// Heal ends the faults with a label, or all that a host or a client id is in; all there are if what is empty. What
 // was killed starts again. It returns the faults that are over.
 func (s *Server) Heal(what string) (healed []Fault, err error) {
 	healed = []Fault{}
@@ -166,8 +189,11 @@ func (s *Server) Heal(what string) (healed []Fault, err error) {
 		if what == "" && s.observer != nil {
 			s.observer.OnHealAll()
 		}
+		healed = append(healed, s.endClientFaults(func(f *clientFault) bool {
+			return what == "" || what == f.Label || what == f.Client
+		})...)
 		host := what
-		if schedule.ParsePlace(what).Role != "" {
+		if schedule.ParsePlace(what).Role != "" && len(healed) == 0 {
 			if host, err = hostAt(l, what); err != nil {
 				return err
 			}

@@ -28,24 +28,32 @@ type Options struct {
 	Observer     Observer // may be nil
 	// WaitTimeout is the timeout of a Condition that has none. 0: a minute.
 	WaitTimeout time.Duration
+	// InBubble has the server wait until all clients are blocked before it takes their requests,
+	// which makes runs in a bubble of testing/synctest repeatable. The clients must block durably.
+	InBubble bool
 }
 
 // Server is a simulated cluster that programs can use.
 type Server struct {
 	waitTimeout time.Duration
+	inBubble    bool
+	seed        uint64
 
-	addresses []string
-	observer  Observer    // may be nil
-	entrances []*entrance // the loop's, as are the next four
-	live      *run.Live
-	pace      pace
-	conns     map[int]*conn
-	waiters   []*waiter
+	addresses    []string
+	observer     Observer    // may be nil
+	entrances    []*entrance // the loop's, as is the rest of this group
+	live         *run.Live
+	pace         pace
+	conns        map[int]*conn
+	waiters      []*waiter
+	opened       int // connections so far
+	clientFaults clientFaults
+	// mayHaveArrivals: since the last take the loop has slept, or has woken a client.
+	mayHaveArrivals bool
 
 	mu       sync.Mutex
 	queue    []arrival // what has come for the loop
 	stopping bool
-	opened   int // connections so far
 	sockets  map[*conn]struct{}
 	wake     chan struct{} // has room for one
 	done     chan struct{} // closed when the loop has ended
@@ -59,6 +67,7 @@ type Server struct {
 type arrival struct {
 	conn  *conn // nil: a call
 	input schedule.Input
+	at    time.Time
 	call  func(l *run.Live) error
 	done  chan error // gets what came of it; has room for one
 }
@@ -71,7 +80,8 @@ func Start(o Options) (*Server, error) {
 	s := &Server{
 		conns: map[int]*conn{}, sockets: map[*conn]struct{}{},
 		wake: make(chan struct{}, 1), done: make(chan struct{}), observer: o.Observer,
-		waitTimeout: cmp.Or(o.WaitTimeout, time.Minute),
+		waitTimeout: cmp.Or(o.WaitTimeout, time.Minute), inBubble: o.InBubble,
+		seed: o.Schedule.Seed, clientFaults: clientFaults{byLabel: map[string]*clientFault{}},
 	}
 	for i, id := range schedule.BrokerIDs(&o.Schedule.Options.Cluster) {
 		d := o.Doors[i]
@@ -141,6 +151,7 @@ func (s *Server) put(a arrival) bool {
 	if s.stopping {
 		return false
 	}
+	a.at = time.Now()
 	s.queue = append(s.queue, a)
 	s.nudge()
 	return true

@@ -80,6 +80,9 @@ func (s *Server) State() (*State, error) {
 		for _, k := range l.Lasting() {
 			out.Faults = append(out.Faults, faultOf(k))
 		}
+		for _, f := range s.clientFaults.active {
+			out.Faults = append(out.Faults, f.Fault)
+		}
 		return nil
 	})
 	return out, err

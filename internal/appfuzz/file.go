@@ -98,7 +98,7 @@ func save(dir, test string, p Plan, f *Failure) (name string, err error) {
 	text := fmt.Sprintf("# %s: %s\n# %s\nseed %d\nruns %d\n%s", safetext.Line(test),
 		safetext.Line(f.Reason), f.Reproduced, p.Seed, runsFor(f.Reproduced), steps)
 	sum := sha256.Sum256([]byte(steps))
-	name = filepath.Join(dir, fmt.Sprintf("%s-%x%s", p.Steps[0].Fault.Kind, sum[:4], extension))
+	name = filepath.Join(dir, fmt.Sprintf("%s-%x%s", p.Steps[0].kind(), sum[:4], extension))
 	if err = os.MkdirAll(dir, 0o755); err == nil {
 		err = os.WriteFile(name, []byte(text), 0o644)
 	}

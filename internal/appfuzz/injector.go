@@ -1,16 +1,15 @@
 package appfuzz
 
 import (
-	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/internal/errorreply"
 	"github.com/lockstep/lockstep/serve"
 	simrun "github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // sparedPrefix starts the client ids whose requests trigger no fault: the test's own clients.
@@ -47,6 +46,10 @@ func (in *injector) OnRequest(l *simrun.Live, broker int32, frame []byte) (begin
 	in.pending = slices.DeleteFunc(in.pending, func(s Step) bool {
 		isDue := s.API == from.API && (s.Client == "" || s.Client == from.Client) &&
 			in.activity.counts[s.Source] >= s.Number
+		if isDue && s.isAimed() {
+			begin, in.injected = append(begin, s.aimAt(from.Client)), append(in.injected, s)
+			return true
+		}
 		if !isDue || !in.isFair(l, &s.Fault) {
 			return false
 		}
@@ -58,17 +61,8 @@ func (in *injector) OnRequest(l *simrun.Live, broker int32, frame []byte) (begin
 
 // sourceOf reads a request's header.
 func sourceOf(frame []byte) (s Source, ok bool) {
-	const clientAt = 10 // after the API key, its version, the correlation id and the id's length
-	if len(frame) < clientAt {
-		return s, false
-	}
-	s.API = kmsg.Key(binary.BigEndian.Uint16(frame))
-	size := max(int(int16(binary.BigEndian.Uint16(frame[clientAt-2:]))), 0) // -1 is null
-	if len(frame) < clientAt+size {
-		return s, false
-	}
-	s.Client = string(frame[clientAt : clientAt+size])
-	return s, true
+	h, ok := errorreply.ReadHeader(frame)
+	return Source{h.API, h.Client}, ok
 }
 
 // begin injects a step's fault.

@@ -1,11 +1,14 @@
 package appfuzz
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -21,7 +24,14 @@ type Step struct {
 	Source
 	Number int // of the request among those of its source, from 1
 	Fault  schedule.Fault
+	// Aimed is a fault of a client or of requests, if it has a kind. Its duration is Fault.For, and
+	// the rest of Fault is unused.
+	Aimed serve.Fault
 }
+
+func (s *Step) isAimed() bool { return s.Aimed.Kind != "" }
+
+func (s *Step) kind() string { return cmp.Or(s.Aimed.Kind, s.Fault.Kind.String()) }
 
 // Source is the requests of one API from one client id.
 type Source struct {
@@ -38,8 +48,11 @@ func (s Step) String() string {
 	if s.Client != "" {
 		from = " from " + schedule.QuoteWord(s.Client)
 	}
-	return fmt.Sprintf("at %s %d%s fault %s", s.API.Name(), s.Number, from,
-		schedule.FormatFault(s.Fault))
+	fault := schedule.FormatFault(s.Fault)
+	if s.isAimed() {
+		fault = s.formatAimed()
+	}
+	return fmt.Sprintf("at %s %d%s fault %s", s.API.Name(), s.Number, from, fault)
 }
 
 // parseStep reads the words after "at".
@@ -56,6 +69,10 @@ func parseStep(words []string) (s Step, err error) {
 	}
 	if s.Number, err = strconv.Atoi(words[1]); err != nil || s.Number < 1 {
 		return s, fmt.Errorf("the request's number is %q: it must be 1 or more", words[1])
+	}
+	if slices.ContainsFunc(words[3:], isAimedKind) {
+		err = s.parseAimed(words[3:])
+		return s, err
 	}
 	s.Fault, err = schedule.ParseFault(words[3:])
 	switch f := &s.Fault; {

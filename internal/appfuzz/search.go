@@ -180,7 +180,7 @@ func (s *search) seeds(ctx context.Context, p profile) (found *run, err error) {
 	plan := func(i uint64) Plan { return p.draw(s.FirstSeed+i, s.LongestFault) }
 	err = s.each(ctx, s.Seeds, plan, func(r *run) bool {
 		for _, step := range r.injected {
-			s.result.Injected[step.Fault.Kind.String()]++
+			s.result.Injected[step.kind()]++
 		}
 		if r.failed() {
 			found = r

@@ -74,7 +74,25 @@ func (k *shrinker) shrink(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := k.hitOnce(ctx); err != nil {
+		return err
+	}
 	return k.shorten(ctx)
+}
+
+// hitOnce has each fault of several requests hit only one.
+func (k *shrinker) hitOnce(ctx context.Context) error {
+	for i := 0; i < len(k.best.injected); i++ {
+		steps := slices.Clone(k.best.injected)
+		if f := &steps[i].Aimed; f.Count != 0 {
+			f.Count = 0
+			k.report(false, "shrinking: trying %s for one request", f.Kind)
+			if _, err := k.tryReliably(ctx, steps); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // try runs each candidate up to n times, and keeps the first run that fails like the best one: a
@@ -103,24 +121,31 @@ func (k *shrinker) shorten(ctx context.Context) error {
 			continue
 		}
 		f.For = (f.For / 4).Round(100 * time.Millisecond)
-		k.report(false, "shrinking: trying %s for %s", f.Kind, f.For)
-		var last *run
-		err := k.each(ctx, retries, same(k.plan(steps)), func(r *run) bool {
-			if last = r; !k.isAlike(r) {
-				last = nil
-			}
-			return last != nil
-		})
-		switch {
-		case err != nil:
+		k.report(false, "shrinking: trying %s for %s", steps[i].kind(), f.For)
+		isShorter, err := k.tryReliably(ctx, steps)
+		if err != nil {
 			return err
-		case last == nil:
+		}
+		if !isShorter {
 			i++
-		default:
-			k.best = last
 		}
 	}
 	return nil
+}
+
+// tryReliably keeps a candidate only if it fails in every retry.
+func (k *shrinker) tryReliably(ctx context.Context, steps []Step) (ok bool, err error) {
+	var last *run
+	err = k.each(ctx, retries, same(k.plan(steps)), func(r *run) bool {
+		if last = r; !k.isAlike(r) {
+			last = nil
+		}
+		return last != nil
+	})
+	if ok = err == nil && last != nil; ok {
+		k.best = last
+	}
+	return ok, err
 }
 
 // measure uses new runs only: the runs of the shrinker were selected for failing.

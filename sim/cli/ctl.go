@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -40,7 +39,15 @@ const ctlUsage = `ctl VERB [ARGUMENTS]
   kill|power-loss|freeze NODE  inject this or any other fault of lockstep faults, until heal;
                                NODE is n1, controller or leader:TOPIC/0
   cut NODE PEER                partition two hosts; clients is the host of all clients
-  heal [NODE | LABEL]          end faults and start killed nodes; without an argument, all
+  stall-client|cut-client|zombie-client CLIENT-ID
+                               hold or close the connections of one application instance
+  fail-request API ERROR       fail the next request, as in Produce NOT_ENOUGH_REPLICAS
+  delay-request API 5s         have the next request reach the broker late
+  lose-response API            apply the next request, and close the connection
+  count-requests API           only count requests
+  hits LABEL                   print how many requests such a fault has hit
+  wait hits LABEL              wait until it has hit --count requests
+  heal [NODE|CLIENT-ID|LABEL]  end faults and start killed nodes; without an argument, all
   restart NODE                 kill a broker and start it at once
   move-leader TOPIC/0          make another broker the partition's leader
   wait well|leader|isr|group|committed [TOPIC/0]
@@ -89,8 +96,14 @@ func (p *program) ctlFlags(o *ctlFlags) *pflag.FlagSet {
 	f.StringVar(&o.fault.Label, "label", "", "for a fault: its name")
 	f.StringVar(&o.wait.Node, "node", "", "for wait leader: the broker that must be the leader")
 	f.StringVar(&o.wait.Group, "group", "", "for wait group and wait committed: the consumer group")
-	f.IntVar(&o.wait.Count, "count", 0, "for wait isr and wait group: the number of replicas "+
-		"or members")
+	f.IntVar(&o.wait.Count, "count", 0, "for wait: the number of replicas, members or hits. "+
+		"For a fault of requests: how many it hits, or -1 for all")
+	f.StringVar(&o.fault.Client, "client", "", "for a fault of requests: only those of this "+
+		"client id; a final * matches any rest")
+	f.StringVar(&o.fault.Topic, "topic", "", "for a fault of requests: only those that name "+
+		"this topic")
+	f.BoolVar(&o.fault.Applied, "applied", false, "for fail-request: the broker applies the "+
+		"request before the client gets the error")
 	f.Int64Var(&o.wait.Offset, "offset", 0, "for wait committed: the lowest acceptable offset")
 	f.DurationVar(&o.timeout, "timeout", time.Minute, "for wait: the timeout in simulated time")
 	f.BoolVar(&o.json, "json", false, "print the result as JSON")
@@ -107,6 +120,7 @@ func (o *ctlFlags) command(said string) (func(*program, *ctlFlags) error, error)
 		"heal": {0, 1, (*program).ctlHeal}, "restart": {1, 1, (*program).ctlRestart},
 		"move-leader": {1, 1, (*program).ctlMoveLeader},
 		"wait":        {1, 2, (*program).ctlWait}, "record": {1, 1, (*program).ctlRecord}, "stop": {0, 0, (*program).ctlStop},
+		"hits":    {1, 1, (*program).ctlHits},
 		"advance": {1, 1, turn("advance")}, "jump": {1, 1, turn("jump")}, "speed": {1, 1, turn("speed")},
 	}
 	c, known := commands[said]
@@ -126,6 +140,9 @@ func (o *ctlFlags) command(said string) (func(*program, *ctlFlags) error, error)
 		case kind.Row().On.String() == "the cluster":
 			c.least, c.most = 0, 0
 		}
+	} else if o.fault.Kind = verb; o.fault.IsOfClient() {
+		n := len(o.clientFaultArguments(new(string)))
+		c.do, c.least, c.most = (*program).ctlClientFault, n, n
 	} else if !known {
 		return nil, fmt.Errorf("ctl has no verb %q, and there is no such fault; see lockstep ctl --help and lockstep faults", said)
 	}
@@ -222,6 +239,11 @@ func (p *program) ctlStrike(o *ctlFlags) error {
 	if err == nil && kind.Row().On.String() == "a partition" && isPartition {
 		o.fault.Target = "leader:" + o.fault.Target
 	}
+	return p.ctlBegin(o)
+}
+
+// ctlBegin injects the fault that the arguments describe.
+func (p *program) ctlBegin(o *ctlFlags) error {
 	var begun serve.Fault
 	if err := o.ask("POST", "/faults", o.fault, &begun); err != nil {
 		return err
@@ -231,19 +253,11 @@ func (p *program) ctlStrike(o *ctlFlags) error {
 		return nil
 	}
 	if begun.Kind == "reset" { // is over
-		fmt.Fprintln(p.out, describeFault(&begun))
+		fmt.Fprintln(p.out, begun.Describe())
 		return nil
 	}
-	fmt.Fprintf(p.out, "%s: lockstep ctl heal %s ends it\n", describeFault(&begun), safetext.Line(begun.Label))
+	fmt.Fprintf(p.out, "%s: lockstep ctl heal %s ends it\n", begun.Describe(), safetext.Line(begun.Label))
 	return nil
-}
-
-func describeFault(f *serve.Fault) string {
-	words := []string{f.Kind, f.Target, f.Peer}
-	if f.For > 0 {
-		words = append(words, "for "+f.For.String())
-	}
-	return strings.Join(slices.DeleteFunc(words, func(s string) bool { return s == "" }), " ")
 }
 
 func (p *program) ctlHeal(o *ctlFlags) error {
@@ -260,7 +274,7 @@ func (p *program) ctlHeal(o *ctlFlags) error {
 		return nil
 	}
 	for i := range healed {
-		fmt.Fprintf(p.out, "over: %s\n", describeFault(&healed[i]))
+		fmt.Fprintf(p.out, "over: %s\n", healed[i].Describe())
 	}
 	return nil
 }
@@ -296,6 +310,9 @@ func turn(what string) func(*program, *ctlFlags) error {
 func (p *program) ctlWait(o *ctlFlags) error {
 	if o.wait.For = o.args[0]; len(o.args) > 1 {
 		o.wait.Partition = o.args[1]
+	}
+	if o.wait.For == "hits" {
+		o.wait.Fault, o.wait.Partition = o.wait.Partition, ""
 	}
 	if o.wait.Group == "" && (o.wait.For == "group" || o.wait.For == "committed") {
 		return fmt.Errorf("wait %s needs --group ID", o.wait.For)

@@ -42,7 +42,7 @@ func (p *program) ctlState(o *ctlFlags) error {
 	}
 	for i := range s.Faults {
 		fmt.Fprintf(p.out, "fault %s: %s\n", safetext.Line(s.Faults[i].Label),
-			describeFault(&s.Faults[i]))
+			s.Faults[i].Describe())
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/table"
 )
@@ -35,6 +36,13 @@ func (p *program) faults(args []string) int {
 				prefix = strings.Repeat(" ", len(prefix))
 			}
 		}
+	}
+	fmt.Fprintln(p.out)
+	table.Paragraph(p.out, "", "These faults are for applications' clients, with lockstep ctl, "+
+		"lockstep test and kafkatest. Schedules do not take them.")
+	fmt.Fprintln(p.out)
+	for _, k := range serve.ClientKinds {
+		p.printDefinition(k[0], k[1])
 	}
 	return exitOK
 }

@@ -1,0 +1,53 @@
+package appfuzz
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockstep/lockstep/serve"
+)
+
+func TestEveryDrawnStepIsValidAndSurvivesItsFile(t *testing.T) {
+	var p profile
+	for api := range weights { // order: the test holds for any
+		p = append(p, apiUse{1, []sourceUse{{Source{api, "my app"}, 5}}})
+	}
+	drawn := map[string]bool{}
+	for seed := range uint64(500) {
+		for _, step := range p.draw(seed, time.Minute).Steps {
+			drawn[step.kind()] = true
+			if read, err := parseStep(strings.Fields(step.String())[1:]); err != nil || read != step {
+				t.Fatalf("%s is read as %s, error %v", step, read, err)
+			}
+		}
+	}
+	for _, kind := range serve.ClientKinds {
+		if drawn[kind[0]] == (kind[0] == serve.CountRequests) {
+			t.Errorf("%s is drawn: %v", kind[0], drawn[kind[0]])
+		}
+	}
+}
+
+func TestFaultAimsAtTheSender(t *testing.T) {
+	for _, c := range [][3]string{
+		{"kind=cut-client client=sender", "a", "cut-client a for 1s"},
+		{"kind=cut-client client=b", "a", "cut-client b for 1s"},
+		{"kind=stall-client client=sender", "a-1-StreamThread-2-consumer", "stall-client a-1-* for 1s"},
+		{"kind=delay-request client=sender", "a", "delay-request Produce by 1s from a for 1s"},
+		{"kind=lose-response api=EndTxn count=2", "a", "lose-response EndTxn 2 times for 1s"},
+	} {
+		step, err := parseStep(strings.Fields("Produce 1 fault for=1s " + c[0]))
+		if f := step.aimAt(c[1]); err != nil || f.Describe() != c[2] {
+			t.Errorf("%s: %q, error %v; want %q", c[0], f.Describe(), err, c[2])
+		}
+	}
+	for _, bad := range []string{
+		"kind=cut-client client=a", "kind=cut-client for=1s", "kind=cut-client for=1s target=n1",
+		"kind=fail-request for=1s error=NO_SUCH", "kind=lose-response for=1s count=x",
+	} {
+		if _, err := parseStep(strings.Fields("Produce 1 fault " + bad)); err == nil {
+			t.Errorf("%s is accepted", bad)
+		}
+	}
+}
