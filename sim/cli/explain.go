@@ -3,7 +3,9 @@ package cli
 import (
 	"fmt"
 
+	"github.com/lockstep/lockstep/internal/timeline"
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/table"
 )
 
 // explained is explain's answer in JSON.
@@ -16,6 +18,8 @@ type explained struct {
 	Odds      []sim.Odds     `json:"odds,omitempty"`
 	Repro     string         `json:"repro"`
 	Link      string         `json:"link"` // to the page
+
+	Timeline timeline.Timeline `json:"timeline,omitempty"` // of a recording's real clients
 }
 
 func (p *program) explain(args []string) int {
@@ -36,12 +40,13 @@ func (p *program) explain(args []string) int {
 		return p.failed(err)
 	}
 	x := sim.Explain(s, p.interrupted)
+	lines := p.timeline(s)
 	if !*asJSON {
-		x.Print(p.out)
+		p.printExplanation(x, lines)
 	}
 	row := p.odds(s, x, o)
 	if *asJSON {
-		p.printExplained(x, row, repro, page)
+		p.printExplained(x, lines, row, repro, page)
 		return p.exitCode(x.Result.Verdict().ExitCode())
 	}
 	if len(row) > 0 {
@@ -51,6 +56,31 @@ func (p *program) explain(args []string) int {
 	}
 	p.printLink(x.Result, page)
 	return p.exitCode(x.Result.Verdict().ExitCode())
+}
+
+// timeline is nil unless real clients took part in the run.
+func (p *program) timeline(s *sim.Schedule) timeline.Timeline {
+	if !s.Options.Live.On() || len(s.Inputs) == 0 {
+		return nil
+	}
+	lines, err := timeline.Of(s, p.interrupted)
+	if err != nil {
+		fmt.Fprintf(p.err, "lockstep: there is no timeline of the clients: %v\n", err)
+	}
+	return lines
+}
+
+// printExplanation prints the brokers' own events only if there is a violation or no timeline.
+func (p *program) printExplanation(x *sim.Explanation, lines timeline.Timeline) {
+	if len(lines) > 0 {
+		lines.Print(p.out)
+		fmt.Fprintln(p.out)
+	}
+	if len(lines) == 0 || len(x.Result.Violations) > 0 {
+		x.Print(p.out)
+		return
+	}
+	table.Paragraph(p.out, "", x.Verdict())
 }
 
 func (p *program) odds(s *sim.Schedule, x *sim.Explanation, o sim.BlameOptions) []sim.Odds {
@@ -64,8 +94,10 @@ func (p *program) odds(s *sim.Schedule, x *sim.Explanation, o sim.BlameOptions) 
 	return row
 }
 
-func (p *program) printExplained(x *sim.Explanation, row []sim.Odds, repro, page string) {
+func (p *program) printExplained(x *sim.Explanation, lines timeline.Timeline, row []sim.Odds,
+	repro, page string) {
 	out := explained{Verdict: x.Result.Verdict().String(), Reason: x.Verdict(), Causes: x.Causes, Left: x.Left, Odds: row, Repro: repro, Link: x.Result.Link(page)}
+	out.Timeline = lines
 	if len(x.Result.Violations) > 0 {
 		out.Violation = &x.Result.Violations[0]
 	}

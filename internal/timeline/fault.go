@@ -1,0 +1,87 @@
+package timeline
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/schedule"
+	"github.com/lockstep/lockstep/sim/trace"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// onTrace reports the faults of brokers and of the network.
+func (b *builder) onTrace(e *trace.Entry) {
+	if e.Kind != "fault" {
+		return
+	}
+	i := slices.IndexFunc(b.schedule.Faults, func(f schedule.Fault) bool { return f.Label == e.Fault })
+	if i < 0 {
+		return
+	}
+	f := &b.schedule.Faults[i]
+	note, host, _ := strings.Cut(e.Note, " on ")
+	name := strings.Join(strings.Fields(f.Kind.String()+" "+cmp.Or(host, f.Target)+" "+f.Peer), " ")
+	switch {
+	case note == "begins":
+		b.addFault(e.T, "", injected, "fault: "+name)
+	case strings.HasPrefix(note, "ends") && f.Kind != schedule.Reset:
+		b.addFault(e.T, "", background, "fault "+note+": "+name)
+	}
+}
+
+// onFaultInput reports the faults that are inputs of the recording.
+func (b *builder) onFaultInput(in *schedule.Input, at scheduler.Instant) {
+	switch {
+	case in.Kind == schedule.Jump:
+		b.addFault(at, "", injected, "the brokers' clocks jump by "+in.By.String())
+	case in.Kind == schedule.ClientFault && in.Ends:
+		b.addFault(at, "", background, "fault ends: "+cmp.Or(b.clientFaults[in.Label], in.Text))
+	case in.Kind == schedule.ClientFault:
+		b.clientFaults[in.Label] = in.Text
+		b.addFault(at, "", injected, "fault: "+in.Text)
+	}
+}
+
+// onHit reports what a fault does to one request.
+func (b *builder) onHit(in *schedule.Input, c *call) {
+	var effect string
+	switch {
+	case in.Lost:
+		effect = "the broker handles its %s, and the response is lost"
+	case c.isFaked:
+		effect = "its %s fails before the broker sees it"
+	case in.Response != nil:
+		effect = "the broker handles its %s, and an error replaces the response"
+	case in.By > 0:
+		effect = "its %s is delayed by " + in.By.String()
+	default:
+		return
+	}
+	b.addFault(c.sent, c.client, background, "fault: "+fmt.Sprintf(effect, kmsg.NameForKey(c.Key)))
+}
+
+func (b *builder) addFault(at scheduler.Instant, client string, w weight, what string) {
+	b.add(entry{at: at, client: client, kind: Fault, weight: w, say: text(what)})
+}
+
+// onElection reports the new leaders of the application's partitions.
+func (b *builder) onElection(node int32, e *event.Event) {
+	if b.live == nil || e.Epoch == 0 || config.IsInternal(e.Partition.Topic) {
+		return
+	}
+	line := entry{at: b.now(), kind: Leader, weight: background}
+	verb := "becomes the leader of"
+	if e.Kind == event.UncleanElection {
+		node, line.weight, verb = e.Peer, notable, "wins an unclean election for"
+	}
+	line.offsets = offsets{span(e.Partition, e.Offset, e.Offset)}
+	line.say = func(o offsets, _ int) string {
+		return fmt.Sprintf("%s %s %s", schedule.NodeName(node), verb, o.partitions())
+	}
+	b.add(line)
+}
