@@ -1,12 +1,14 @@
 package appfuzz
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
 	"slices"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/timeline"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -45,6 +47,8 @@ type Failure struct {
 	IsRegression bool     `json:"regression"` // File existed before
 	Recording    string   `json:"recording,omitempty"`
 	Output       string   `json:"output"`
+	// Timeline is the lines of the recording's timeline that most likely explain the failure.
+	Timeline timeline.Timeline `json:"timeline,omitempty"`
 
 	recording *schedule.Schedule
 }
@@ -63,6 +67,7 @@ func (r Rate) String() string {
 }
 
 // KeepRecording writes the failed run's recording into a directory, by default the temporary one.
+// It also replays the recording for the failure's Timeline.
 func (f *Failure) KeepRecording(dir string) error {
 	if f.recording == nil {
 		return nil
@@ -78,7 +83,9 @@ func (f *Failure) KeepRecording(dir string) error {
 	if err == nil {
 		f.Recording = file.Name()
 	}
-	return err
+	lines, replayErr := timeline.Of(f.recording, nil)
+	f.Timeline = lines.Highlights()
+	return cmp.Or(err, replayErr)
 }
 
 // String is the report for the user.
@@ -123,6 +130,12 @@ func (f *Failure) write(b *strings.Builder, v Verdict) {
 			fmt.Fprintf(b, "    %s\n", strings.TrimRight(line, "\r"))
 		}
 	}
+	if len(f.Timeline) > 0 {
+		b.WriteString("From the timeline of this run:\n")
+		for _, line := range f.Timeline.Strings() {
+			fmt.Fprintf(b, "  %s\n", line)
+		}
+	}
 	switch {
 	case v == FailsWithoutFaults:
 		b.WriteString("The test is broken or flaky, or its parallel runs share a file, a port " +
@@ -147,6 +160,7 @@ const MaxOutput = 16 << 10
 // tail is the end of a run's output.
 func tail(output string) string {
 	const maxLines = 60
+	output = withoutFrameworkFrames(output)
 	lines := strings.SplitAfter(output[max(len(output)-MaxOutput, 0):], "\n")
 	end := strings.Join(lines[max(len(lines)-maxLines-1, 0):], "")
 	if len(end) < len(output) {
