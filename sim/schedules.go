@@ -87,6 +87,9 @@ const (
 	LostPartitionLog   = schedule.LostPartitionLog
 	Restore            = schedule.Restore
 	Resize             = schedule.Resize
+	RejectingFirewall  = schedule.RejectingFirewall
+	ResettingProxy     = schedule.ResettingProxy
+	OverloadedBroker   = schedule.OverloadedBroker
 )
 
 // Build names the program, with its commit if it was built from one.

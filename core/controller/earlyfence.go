@@ -259,9 +259,9 @@ func (c *Controller) whyRestarted(old *metadata.Broker, req *kmsg.BrokerRegistra
 	wasRefused := c.absenceOf(old) != nil || k.suspicion != nil && k.suspicion.wasRefused
 	switch {
 	case wasRefused && sameDirs:
-		return "the old process refused connections, and the new one has its log directory"
+		return "the old process has closed its sockets, and the new one has its log directory"
 	case wasRefused && sameAddrs:
-		return "the old process refused connections, and the new one has its listeners"
+		return "the old process has closed its sockets, and the new one has its listeners"
 	case sameDirs && sameAddrs && c.missedHeartbeat(old):
 		return "the old process is disconnected and missed a heartbeat, and the new one has its " +
 			"log directory and listeners"
@@ -285,7 +285,11 @@ func (c *Controller) noteRestart(old *metadata.Broker, req *kmsg.BrokerRegistrat
 }
 
 func (c *Controller) emitAbout(kind event.Kind, b *metadata.Broker, count int, note string) {
+	left := time.Duration(0)
+	if s := c.sessions.byID[b.ID]; s != nil {
+		left = max(s.expires.Sub(c.env.Loop.Now()), 0)
+	}
 	c.env.Event.Emit(&event.Event{
-		Kind: kind, Peer: b.ID, Epoch: -1, Offset: b.Epoch, Len: int64(count), Note: note,
+		Kind: kind, Peer: b.ID, Epoch: -1, Offset: left.Milliseconds(), Len: int64(count), Note: note,
 	})
 }

@@ -157,7 +157,8 @@ const (
 	// topic. Topic, Len: the replication factor, Note: the error, and the key to set
 	InternalTopicFailed
 
-	// Events of fast fail-over come from the active controller. Peer: the broker, Offset: its epoch.
+	// Events of fast fail-over come from the active controller. Peer: the broker,
+	// Offset: the ms that are left of its session.
 
 	// BrokerFencedEarly comes before the records. Note: the evidence, Len: partitions of which the
 	// broker is the last in-sync replica; if there are any, it stays unfenced and keeps only those

@@ -111,8 +111,12 @@ func (f *fetcher) send(to network.Addr) {
 	}
 	n.peers.send(to, req, f.patience(), func(r reply, err error) {
 		n.step(func() {
-			if err != nil && generation == f.generation {
+			switch {
+			case generation != f.generation:
+			case err != nil:
 				n.onFetchFailed(to)
+			default:
+				n.onFetchResponse(to, r.body)
 			}
 			f.onAnswer(generation, r, err)
 			if err == nil {

@@ -5,6 +5,8 @@ package raft
 type follower struct {
 	n       *Node
 	fetched bool // at least once from this leader
+	// wasCutOff: a connection to the leader has failed since it was last heard; see vacancy.go.
+	wasCutOff bool
 }
 
 func (s *follower) name() string { return "follower" }
@@ -31,7 +33,7 @@ func (s *follower) onTimeout() { s.n.stand() }
 
 // onHeard notes an answer of the leader.
 func (s *follower) onHeard() {
-	s.fetched, s.n.vacancy = true, nil
+	s.fetched, s.wasCutOff, s.n.vacancy = true, false, nil
 	if s.n.mayStand() {
 		s.n.arm(s.n.cfg.FetchTimeout)
 	}

@@ -3,6 +3,9 @@ package raft
 import (
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/scheduler"
 )
@@ -47,23 +50,55 @@ func (n *Node) isEager() bool {
 
 // onFetchFailed looks at why the connection of a fetch failed.
 func (n *Node) onFetchFailed(to network.Addr) {
-	s, isFollower := n.state.(*follower)
-	leader := n.peer(n.election.leader)
-	if n.refusals == nil || !isFollower || leader == nil || leader.Addr != to || !n.refusals.WasRefused(to) {
+	s := n.followerOf(to)
+	if s == nil {
 		return
 	}
-	if s.fetched {
-		s.fetched = false // from now on it grants pre-votes
-		n.vacancy = &vacancy{
-			leader: n.election.leader, epoch: n.election.epoch, addr: to,
-			since: n.env.Loop.Now(), timeoutAt: n.deadline,
-		}
-		if n.mayStand() && n.armed {
-			n.arm(min(n.remaining(), n.turnToStand()))
-		}
+	if s.wasCutOff = true; !n.refusals.WasRefused(to) {
+		return
 	}
+	n.beginVacancy(s, to)
 	if n.isEager() {
 		n.refusals.ResetBackoff(to) // every other fetch goes there, and would delay the search
+	}
+}
+
+// onFetchResponse notices a leader that has restarted so quickly that it refused no connection. It
+// never resumes its epoch, and says so.
+func (n *Node) onFetchResponse(from network.Addr, body kmsg.Response) {
+	s := n.followerOf(from)
+	resp, ok := body.(*kmsg.FetchResponse)
+	if s == nil || !s.wasCutOff || !ok || len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
+		return
+	}
+	p := &resp.Topics[0].Partitions[0]
+	if p.ErrorCode == kerr.NotLeaderForPartition.Code && p.CurrentLeader.LeaderID == none &&
+		p.CurrentLeader.LeaderEpoch == n.election.epoch {
+		n.beginVacancy(s, from)
+	}
+}
+
+// followerOf returns this node's state if it has the shortcut, and follows the leader at addr.
+func (n *Node) followerOf(addr network.Addr) *follower {
+	s, _ := n.state.(*follower)
+	if leader := n.peer(n.election.leader); n.refusals == nil || leader == nil || leader.Addr != addr {
+		return nil
+	}
+	return s
+}
+
+// beginVacancy acts once, and only if the leader's address has worked before.
+func (n *Node) beginVacancy(s *follower, addr network.Addr) {
+	if !s.fetched {
+		return
+	}
+	s.fetched = false // from now on it grants pre-votes
+	n.vacancy = &vacancy{
+		leader: n.election.leader, epoch: n.election.epoch, addr: addr,
+		since: n.env.Loop.Now(), timeoutAt: n.deadline,
+	}
+	if n.mayStand() && n.armed {
+		n.arm(min(n.remaining(), n.turnToStand()))
 	}
 }
 

@@ -272,11 +272,12 @@ func brokerFenced(n *node, e *event.Event) string {
 
 func brokerFencedEarly(_ *node, e *event.Event) string {
 	if e.Len == 0 {
-		return fmt.Sprintf("broker %d is fenced early, because it has crashed: %s", e.Peer, e.Note)
+		return fmt.Sprintf("broker %d is fenced early, %d ms before its session expires: %s",
+			e.Peer, e.Offset, e.Note)
 	}
-	return fmt.Sprintf("broker %d is fenced early from its replicated partitions, because it has "+
-		"crashed: %s. Until its session expires it keeps those of which it is the last in-sync "+
-		"replica (partitions: %d)", e.Peer, e.Note, e.Len)
+	return fmt.Sprintf("broker %d is fenced early from its replicated partitions, %d ms before its "+
+		"session expires: %s. Until then it keeps those of which it is the last in-sync replica "+
+		"(partitions: %d)", e.Peer, e.Offset, e.Note, e.Len)
 }
 
 func uncleanElection(_ *node, e *event.Event) string {

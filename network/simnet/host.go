@@ -242,8 +242,15 @@ func (d *dial) arrive() {
 		return
 	}
 	l := d.to.listeners[d.port]
-	if l == nil {
-		d.from.node.After(back.control(), func() { d.done(nil, network.ErrRefused) })
+	there := d.from.net.link(d.from, d.to)
+	if there.rejecting > 0 {
+		there.affected.Rejected++
+	}
+	if l == nil || there.rejecting > 0 {
+		d.from.node.After(back.control(), func() {
+			there.refused = d.from.net.world.Now()
+			d.done(nil, network.ErrRefused)
+		})
 		return
 	}
 	if (l.proto.TLS == "") != (d.proto.TLS == "") {

@@ -12,6 +12,8 @@ type Affected struct {
 	Clogged int // the same for a clog
 	Slowed  int // frames that took another time than they would have on an untouched link
 	Reset   int // connections ended by Reset
+
+	Rejected int // dials that Reject refused
 }
 
 // waiter is a connection in one of its waits: it may have given up since.
@@ -30,6 +32,9 @@ type link struct {
 	slowed   bool  // SetDelay changed the delay
 	cut      bool
 	clogged  bool
+
+	rejecting int               // calls of Reject without their Admit
+	refused   scheduler.Instant // when the process at its start last learned of a refusal
 
 	frames   uint64            // sent so far; what happens to one is drawn by its number
 	controls uint64            // the same for dials, answers and resets
@@ -126,7 +131,7 @@ func (n *Net) HealAll() {
 	for _, from := range n.hosts {
 		for _, l := range from.links {
 			if l != nil {
-				l.cut, l.clogged, l.slowed = false, false, false
+				l.cut, l.clogged, l.slowed, l.rejecting = false, false, false, 0
 				l.min, l.max = n.opts.MinDelay, n.opts.MaxDelay
 				l.setBandwidth(0)
 				l.wake()
@@ -167,6 +172,7 @@ func (n *Net) TotalAffected() (sum Affected) {
 				sum.Clogged += l.affected.Clogged
 				sum.Slowed += l.affected.Slowed
 				sum.Reset += l.affected.Reset
+				sum.Rejected += l.affected.Rejected
 			}
 		}
 	}

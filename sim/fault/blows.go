@@ -31,6 +31,10 @@ var blows = [schedule.NumKinds]blow{
 	schedule.SlowLink:     {begin: slowed(toAndFromPeer, narrow)},
 	schedule.Clog:         {begin: slowed(toPeer, clogged)},
 
+	schedule.RejectingFirewall: {begin: (*Chaos).rejectConnections},
+	schedule.ResettingProxy:    {begin: (*Chaos).resetRepeatedly},
+	schedule.OverloadedBroker:  {begin: (*Chaos).overload},
+
 	schedule.Kill:             {begin: deadly((*Chaos).kill)},
 	schedule.PowerLoss:        {begin: deadly((*Chaos).losePower)},
 	schedule.Blackout:         {begin: (*Chaos).blackout},

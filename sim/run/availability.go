@@ -12,7 +12,7 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
-// availability runs the checkers A1 to A11: while a fault lasts, the cluster reacts within the
+// availability runs the checkers A1 to A12: while a fault lasts, the cluster reacts within the
 // bounds of its configuration, and then does nothing more.
 //
 // A reaction has steps: the quorum elects a controller, the controller fences the dead broker and
@@ -42,6 +42,8 @@ type availability struct {
 	logEnds map[event.Partition]logEnd
 	groups  []*watchedGroup
 	rates   rates
+
+	earlyFences map[int32]*earlyFences // by controller
 }
 
 // wait names something that a checker waits for.
@@ -65,7 +67,7 @@ func (a *availability) begin(r *run) {
 	}
 	*a = availability{
 		run: r, on: true, waits: map[wait]*waiting{}, logEnds: map[event.Partition]logEnd{},
-		bounds: bounds{&r.schedule.Options, r.cluster.Present()[0].Config()},
+		bounds: bounds{&r.schedule.Options, r.cluster.Present()[0].Config()}, earlyFences: map[int32]*earlyFences{},
 	}
 	a.hold, a.isLight = a.bounds.hold(), a.bounds.isLight()
 	a.stretch = stretch{run: r, bounds: &a.bounds, isAltered: r.hasAdminClient()}
@@ -102,6 +104,7 @@ func (a *availability) look(now scheduler.Instant) {
 		return
 	}
 	img := a.controller.Broker.Controller().Image()
+	a.checkFastFailover(img)
 	isSteady := a.checkUnfencing(img)
 	img.Partitions(func(p *metadata.Partition) bool {
 		isSteady = a.checkPartition(img, p) && isSteady
@@ -130,6 +133,9 @@ func (a *availability) checkClients(img *metadata.Image) {
 func (a *availability) observe(node int32, e *event.Event, now scheduler.Instant) {
 	if !a.on {
 		return
+	}
+	if len(a.earlyFences) > 0 || e.Kind == event.BrokerFencedEarly {
+		a.onFailoverEvent(node, e, now)
 	}
 	switch e.Kind {
 	case event.RaftBecame, event.BrokerFenced, event.BrokerUnfenced, event.PartitionChanged:

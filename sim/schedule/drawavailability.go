@@ -60,6 +60,7 @@ func (v Variant) drawAvailability(seed uint64) *Schedule {
 	if v.Rule != "" {
 		o.Properties = append(o.Properties, KeyRecoveryRule+"="+v.Rule)
 	}
+	o.drawFailover(seed)
 	s.addCheckers(v.Checkers)
 	SortFaults(s.Faults)
 	return s

@@ -1,7 +1,9 @@
 package schedule
 
 import (
+	"math/rand/v2"
 	"strings"
+	"time"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/scheduler/virtual"
@@ -18,7 +20,47 @@ func (o *Options) HasFastFailover() bool {
 
 // drawFailover turns fast fail-over on in every other seed.
 func (o *Options) drawFailover(seed uint64) {
-	if virtual.Rand(seed, "options/failover").IntN(2) == 0 && !o.HasFastFailover() {
+	if virtual.Rand(seed, "options/failover").IntN(2) == 0 {
+		o.useFastFailover()
+	}
+}
+
+func (o *Options) useFastFailover() {
+	if !o.HasFastFailover() {
 		o.Properties = append(o.Properties, FastFailover)
+	}
+}
+
+// The sizes of a RejectingFirewall.
+const (
+	RejectBothWays int64 = iota
+	RejectInbound
+	RejectAllNodes
+	numRejections
+)
+
+// falseAlarm draws a fault that makes a broker look dead to the active controller. Its seeds have
+// fast fail-over, and in some the same happens to a second broker, or to the same one again.
+func falseAlarm(size func(r *rand.Rand) int64) *Beside {
+	draw := func(r *rand.Rand, o *Options, f *Fault) {
+		f.Target, f.Size = drawHost(r, o), size(r)
+		f.At += 500 * time.Millisecond // the controller has reached the broker by then
+		if f.Kind != OverloadedBroker {
+			if f.Peer = RoleController; f.Target == RoleController {
+				f.Peer = pick(r, NodeNames(&o.Cluster)...)
+			}
+		}
+	}
+	return &Beside{
+		oneIn: 16, most: 2, draw: draw,
+		shape: func(_ *rand.Rand, o *Options) { o.useFastFailover() },
+		story: func(r *rand.Rand, o *Options, f *Fault) []Fault {
+			next := Fault{Kind: f.Kind, At: f.At, For: f.For}
+			draw(r, o, &next)
+			if r.IntN(2) == 0 {
+				next.At += f.For // after the first broker has proved alive
+			}
+			return []Fault{next}
+		},
 	}
 }

@@ -74,6 +74,9 @@ const (
 	LostPartitionLog
 	Restore
 	Resize
+	RejectingFirewall
+	ResettingProxy
+	OverloadedBroker
 	NumKinds
 )
 

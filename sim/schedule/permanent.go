@@ -14,7 +14,8 @@ var permanentKinds = []Kind{Kill, PowerLoss, Pause, Isolate, CleanRestart, Faili
 func (k Kind) KeepsLayout() bool {
 	switch k {
 	case Kill, PowerLoss, Blackout, RenameNotDurable, Pause, CleanRestart, RollingRestart,
-		RestartStorm, SlowDisk, FrozenDisk, FailingDisk, FullDisk:
+		RestartStorm, SlowDisk, FrozenDisk, FailingDisk, FullDisk,
+		RejectingFirewall, ResettingProxy, OverloadedBroker:
 		return true
 	}
 	return k <= Clog || k.Has(BendsClock)

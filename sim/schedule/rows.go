@@ -49,6 +49,18 @@ var rows = [NumKinds]Row{
 		Name: "clog", On: Hosts, Peer: true, weight: 2, traits: LeavesOthers | HoldsMessages,
 		Does: "messages from Target to Peer are held, and delivered at the end",
 	},
+	RejectingFirewall: {
+		Name: "rejecting-firewall", On: Hosts, Peer: true, traits: LeavesOthers,
+		beside: falseAlarm(func(r *rand.Rand) int64 { return r.Int64N(numRejections) }),
+		Does:   "the connections between Target and Peer are reset, and new ones are refused",
+		Size:   "0: both ways, 1: only those to Target, 2: between Target and all nodes",
+	},
+	ResettingProxy: {
+		Name: "resetting-proxy", On: Hosts, Peer: true, traits: LeavesOthers,
+		beside: falseAlarm(func(r *rand.Rand) int64 { return pick[int64](r, 5, 40, 300) }),
+		Does:   "the connections between Target and Peer are reset again and again; new ones are accepted",
+		Size:   "ms between resets",
+	},
 
 	// Processes and machines. At the end they start again.
 	Kill: {
@@ -82,6 +94,12 @@ var rows = [NumKinds]Row{
 	Pause: {
 		Name: "pause", weight: 4, traits: LeavesOthers | StopsTime, draw: below(2),
 		Does: "the process is paused, and resumes at the end", Size: "1: its timers then fire before it reads its sockets",
+	},
+	OverloadedBroker: {
+		Name: "overloaded-broker", traits: StopsTime,
+		beside: falseAlarm(func(r *rand.Rand) int64 { return pick[int64](r, 50, 200, 800) }),
+		Does:   "the process stalls again and again, refuses new connections, and drops those to the controller",
+		Size:   "the length of a stall in ms",
 	},
 	CleanRestart: {
 		Name: "clean-restart", weight: 4,

@@ -63,6 +63,7 @@ const (
 	A9
 	A10
 	A11
+	A12
 
 	numCheckers
 )
@@ -155,6 +156,8 @@ var table = [numCheckers]Row{
 	A9:  {"A9", "P9", "each rebalance and expiry with the group's members: none lacks a cause"},
 	A10: {"A10", "P9", "the bytes that a client moves with its quota, from above and from below"},
 	A11: {"A11", "P9", "the bytes that a new replica copies with its replication throttle, likewise"},
+	A12: {"A12", "P9", "each early fence with the network's refusals, the fences before it and " +
+		"the elections after it; the time until a killed broker leaves its ISRs with its bound"},
 }
 
 // Rows returns the table. The index of a row is its ID.
