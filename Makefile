@@ -76,7 +76,7 @@ clients-test: ## the clients of lockstep serve in Python, Java and TypeScript; s
 	GO=$(GO) scripts/clients
 
 .PHONY: fuzz-examples
-fuzz-examples: ## kafkatest.Fuzz finds six bugs of an example service, and the correct service passes 500 seeds
+fuzz-examples: ## kafkatest.Fuzz finds seven bugs of an example service, and the correct service passes 500 seeds
 	LOCKSTEP_SEEDS=500 $(GO) test -tags synctests -count=1 -timeout 30m -v ./examples/billing
 
 .PHONY: differential

@@ -2,7 +2,7 @@
 // Bill turn each order into an invoice, and a Ledger reads the invoices. The service guarantees
 // exactly one invoice for each order that the shop has accepted.
 //
-// Config.Bug plants one of six common bugs. None of them shows without a fault.
+// Config.Bug plants one of seven common bugs. None of them shows without a fault.
 package billing
 
 import (
@@ -22,6 +22,7 @@ const (
 	CommitFirst         Bug = "commit-first"          // offsets are committed before the invoices
 	Zombie              Bug = "zombie"                // an instance that lost its partitions still writes
 	ReadUncommitted     Bug = "read-uncommitted"      // the ledger reads aborted invoices
+	UnlistedError       Bug = "unlisted-error"        // the ledger takes a transient error for a broken partition
 )
 
 // The topics.

@@ -2,8 +2,11 @@ package billing
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"sync"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -20,15 +23,34 @@ func (l *Ledger) Run(ctx context.Context, c Config) error {
 		isolation = kgo.ReadUncommitted() // the default of most clients
 	}
 	client, err := kgo.NewClient(c.options("ledger", kgo.ConsumeTopics(Invoices),
-		kgo.FetchIsolationLevel(isolation))...)
+		kgo.FetchIsolationLevel(isolation), kgo.KeepRetryableFetchErrors())...)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
 	for ctx.Err() == nil {
-		client.PollFetches(ctx).EachRecord(l.add) // the client retries failed fetches
+		fetches := client.PollFetches(ctx)
+		fetches.EachRecord(l.add)
+		fetches.EachError(func(topic string, partition int32, err error) {
+			if isBroken(c, err) { // otherwise the client retries
+				client.PauseFetchPartitions(map[string][]int32{topic: {partition}})
+			}
+		})
 	}
 	return nil
+}
+
+// isBroken reports whether a partition's error needs an operator.
+func isBroken(c Config, err error) bool {
+	e, ok := errors.AsType[*kerr.Error](err)
+	if c.Bug == UnlistedError { // the errors that its author has seen
+		return ok && !slices.Contains([]*kerr.Error{
+			kerr.NotLeaderForPartition, kerr.FencedLeaderEpoch, kerr.UnknownLeaderEpoch,
+			kerr.UnknownTopicOrPartition, kerr.UnknownTopicID, kerr.OffsetNotAvailable,
+			kerr.LeaderNotAvailable,
+		}, e)
+	}
+	return ok && !e.Retriable
 }
 
 func (l *Ledger) add(invoice *kgo.Record) {

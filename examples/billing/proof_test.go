@@ -14,7 +14,10 @@ import (
 
 // Each planted bug is found and shrunk to at most three faults, which the correct service survives.
 func TestFuzzFindsEveryBug(t *testing.T) {
-	bugs := []Bug{IgnoredProduceError, NoIdempotence, AcksOne, CommitFirst, Zombie, ReadUncommitted}
+	bugs := []Bug{
+		IgnoredProduceError, NoIdempotence, AcksOne, CommitFirst, Zombie, ReadUncommitted,
+		UnlistedError,
+	}
 	for _, bug := range bugs {
 		t.Run(string(bug), func(t *testing.T) {
 			dir, began := t.TempDir(), time.Now()

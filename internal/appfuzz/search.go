@@ -19,11 +19,13 @@ import (
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
-// Properties are the settings of every cluster, unless the user sets the key: elections follow
-// Apache Kafka's rule, and records with old timestamps stay.
+// Properties are the settings of every cluster, unless the user sets the key: elections, failover
+// and group protocols are Apache Kafka's, and records with old timestamps stay.
 func Properties() []string {
 	return []string{
 		schedule.KeyRecoveryRule + "=" + config.RuleKafka,
+		"broker.fast.failover.enable=false",
+		"group.coordinator.rebalance.protocols=classic,consumer,streams",
 		"log.retention.ms=-1",
 		"log.retention.check.interval.ms=300000",
 	}
