@@ -29,11 +29,11 @@ var ClientKinds = [][2]string{
 		"connections that the client has closed by then are lost."},
 	{CutClient, "The client's connections close, and so does each new one at its first request."},
 	{ZombieClient, "As stall-client, but all held requests reach the brokers when the fault " +
-		"ends, even if the client has given up on them."},
+		"ends, even if the client has timed out."},
 	{FailRequest, "The next requests of an API get an error code, and the broker does not apply " +
 		"them unless the fault says so."},
 	{DelayRequest, "The next requests of an API reach the broker late, even if the client has " +
-		"given up on them."},
+		"timed out."},
 	{LoseResponse, "The broker applies the next requests of an API, and the connection closes in " +
 		"place of the response."},
 	{CountRequests, "Requests of an API are counted, and nothing else changes."},
