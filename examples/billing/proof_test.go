@@ -12,6 +12,19 @@ import (
 	"time"
 )
 
+// causes match the line of a report's timeline that shows each bug.
+var causes = map[Bug]string{
+	IgnoredProduceError: `shop +gets (no write acknowledged|.* does not retry: not in the log)`,
+	NoIdempotence:       `shop +sends .* without idempotence: the log has duplicates`,
+	AcksOne:             `shop +produces .* with acks=1, acknowledged by n\d and lost later`,
+	// The commit is followed by a failed write or an abort, or its own response is lost.
+	CommitFirst: `(?s)biller-\d +commits orders.*(not in the log|never written again)|` +
+		`takes effect nevertheless|biller-\d +gets (no write acknowledged|\w+ for InitProducerID)`,
+	Zombie:          `biller-\d +writes a key and value that the log has already: invoices`,
+	ReadUncommitted: `ledger +fetches invoices.* with read_uncommitted`,
+	UnlistedError:   `fault: fail-request.*Fetch|ledger +fault: its Fetch fails`,
+}
+
 // Each planted bug is found and shrunk to at most three faults, which the correct service survives.
 func TestFuzzFindsEveryBug(t *testing.T) {
 	bugs := []Bug{
@@ -36,6 +49,9 @@ func TestFuzzFindsEveryBug(t *testing.T) {
 				time.Since(began).Seconds(), cpu.Seconds(), file)
 			if !regexp.MustCompile(`has \d+ invoices`).Match(file) {
 				t.Errorf("the test failed for another reason:\n%s", output)
+			}
+			if !regexp.MustCompile(causes[bug]).Match(output) {
+				t.Errorf("the report does not show the cause, %s:\n%s", causes[bug], output)
 			}
 			if n := strings.Count(string(file), "\nat "); n > 3 {
 				t.Errorf("%d faults are left, more than 3", n)

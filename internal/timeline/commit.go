@@ -25,15 +25,17 @@ type commit struct {
 	*call
 	group   string
 	offsets offsets
-	failure string // empty if it was acknowledged
-	written *batch // nil if no coordinator appended it
+	failure string  // empty if it was acknowledged
+	written *batch  // nil if no coordinator appended it
+	applied offsets // those that it appended
 }
 
 func (b *builder) onOffsetCommit(c *call, req *kmsg.OffsetCommitRequest) {
 	k := b.newCommit(c, req.Group)
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
-			k.offsets = append(k.offsets, span(b.logs.name(t.Topic, t.TopicID, p.Partition), p.Offset, p.Offset))
+			name := b.logs.name(t.Topic, t.TopicID, p.Partition)
+			k.offsets = append(k.offsets, span(name, p.Offset, p.Offset))
 		}
 	}
 	c.done = func() {
@@ -53,7 +55,8 @@ func (b *builder) onTxnOffsetCommit(c *call, req *kmsg.TxnOffsetCommitRequest) {
 	k := b.newCommit(c, req.Group)
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
-			k.offsets = append(k.offsets, span(b.logs.name(t.Topic, t.TopicID, p.Partition), p.Offset, p.Offset))
+			name := b.logs.name(t.Topic, t.TopicID, p.Partition)
+			k.offsets = append(k.offsets, span(name, p.Offset, p.Offset))
 		}
 	}
 	c.done = func() {
@@ -98,7 +101,7 @@ func (c *commits) onAppended(node int32, t *batch) {
 			}
 		}
 		if found != nil {
-			found.written = t
+			found.written, found.applied = t, append(found.applied, want)
 		}
 		return nil
 	})
@@ -138,6 +141,8 @@ func (b *builder) describeCommit(k *commit) (e entry, ok bool) {
 	e.kind, e.weight = CommitFailed, notable
 	result := "the commit has no effect"
 	switch {
+	case b.tookEffect(k) && len(k.applied) < len(k.offsets):
+		result = "the commit takes effect only for " + k.applied.merged().String()
 	case b.tookEffect(k):
 		result = "the commit takes effect nevertheless"
 	case k.written != nil && k.written.inLog && !k.written.isAborted():

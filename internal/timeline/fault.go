@@ -59,6 +59,8 @@ func (b *builder) onHit(in *schedule.Input, c *call) {
 		effect = "the broker handles its %s, and an error replaces the response"
 	case in.By > 0:
 		effect = "its %s is delayed by " + in.By.String()
+	case in.Label != "":
+		effect = "its %s fails, at least for one of its topics"
 	default:
 		return
 	}

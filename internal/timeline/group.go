@@ -192,10 +192,8 @@ func (b *builder) onError(c *call, code int16, subject string) {
 	if code == 0 || kerr.TypedErrorForCode(code).Retriable || isRoutineError(errorName(code)) {
 		return
 	}
-	b.add(entry{
-		at: c.ended, client: c.client, kind: Error, weight: notable,
-		say: text(fmt.Sprintf("gets %s for %s of %s", errorName(code), kmsg.NameForKey(c.Key), subject)),
-	})
+	what := fmt.Sprintf("gets %s for %s of %s", errorName(code), kmsg.NameForKey(c.Key), subject)
+	b.add(entry{at: c.ended, client: c.client, kind: Error, weight: notable, say: text(what)})
 }
 
 // onGroupEvent ignores a coordinator that has been replaced: its changes never take effect.
@@ -244,6 +242,9 @@ var groupCauses = map[event.Reason]string{
 
 func (b *builder) describeGroups() {
 	for _, c := range b.groups.changes {
+		if !b.groups.hasMembers[c.Group] {
+			continue // a group of the schedule's simulated clients
+		}
 		client, isKnown := b.groups.clients[member{c.Group, c.Member}]
 		cause := cmp.Or(causes[c.Reason], groupCauses[c.Reason], c.Reason.String())
 		if !isKnown && causes[c.Reason] != "" {

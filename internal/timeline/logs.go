@@ -43,6 +43,7 @@ type batch struct {
 	at          scheduler.Instant
 	raw         record.Batch // only in internal topics
 	client      string
+	isReal      bool // no simulated client has written it
 
 	isTransactional, isMarker bool
 	isAbort                   bool // of a marker
@@ -144,7 +145,8 @@ func (l *logs) onAppended(node int32, e *event.Event, now scheduler.Instant) (ad
 		added = &batch{
 			partition: e.Partition, first: e.Offset, last: e.Offset + e.Len - 1, node: node, at: now,
 			log:     p,
-			content: l.contentOf(raw), isTransactional: raw.IsTransactional(), isMarker: raw.IsControl(),
+			content: l.contentOf(raw), isTransactional: raw.IsTransactional(),
+			isMarker: raw.IsControl(),
 		}
 		if marker, ok := record.ParseMarker(raw); ok {
 			added.isAbort = !marker.Commit

@@ -33,7 +33,8 @@ func (o offsets) merged() (out offsets) {
 	for _, r := range slices.SortedFunc(slices.Values(o), func(a, b Range) int {
 		return cmp.Or(a.partition().Compare(b.partition()), cmp.Compare(a.First, b.First))
 	}) {
-		if n := len(out) - 1; n >= 0 && out[n].partition() == r.partition() && r.First <= out[n].Last+1 {
+		n := len(out) - 1
+		if n >= 0 && out[n].partition() == r.partition() && r.First <= out[n].Last+1 {
 			out[n].Last = max(out[n].Last, r.Last)
 			continue
 		}

@@ -83,12 +83,14 @@ func (p *produces) onAppended(node int32, t *batch) {
 		return a.isSettled || a.written != nil
 	})
 	p.waiting[to] = waiting
-	i := slices.IndexFunc(waiting, func(a *attempt) bool { return a.ended == 0 && a.equals(&t.content) })
+	i := slices.IndexFunc(waiting, func(a *attempt) bool {
+		return a.ended == 0 && a.equals(&t.content)
+	})
 	if i < 0 {
 		i = slices.IndexFunc(waiting, func(a *attempt) bool { return a.equals(&t.content) })
 	}
 	if i >= 0 {
-		waiting[i].written, t.client = t, waiting[i].client
+		waiting[i].written, t.client, t.isReal = t, waiting[i].client, true
 	}
 }
 
@@ -190,8 +192,11 @@ func (b *builder) describeRecord(tries []try) (e entry, ok bool) {
 		}
 	case final.written == nil: // the client sent a batch again that had been acknowledged
 		offset := final.offset + int64(final.index)
-		e.kind, e.weight, e.offsets = Deduplicated, background, offsets{span(final.partition, offset, offset)}
-		e.say = func(o offsets, _ int) string { return fmt.Sprintf("repeats %s: the broker deduplicates it", o) }
+		e.kind, e.weight = Deduplicated, background
+		e.offsets = offsets{span(final.partition, offset, offset)}
+		e.say = func(o offsets, _ int) string {
+			return fmt.Sprintf("repeats %s: the broker deduplicates it", o)
+		}
 	default:
 		e.kind, e.say = Produced, sayProduced
 	}

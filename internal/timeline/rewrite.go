@@ -62,7 +62,7 @@ func (b *builder) describeRewrites() {
 		if len(same) != 2 || retried[same[1].span()] || !same[0].isDecided() || !same[1].isDecided() {
 			continue
 		}
-		if firstRefetch < same[1].at && same[0].batch != same[1].batch {
+		if same[1].isReal && firstRefetch < same[1].at && same[0].batch != same[1].batch {
 			repeated[same[1].batch] = append(repeated[same[1].batch], same[0].span(), same[1].span())
 		}
 	}

@@ -22,7 +22,7 @@ func (b *builder) describeSkips() {
 		}
 		var missed, stale offsets
 		aborted := b.txns.abortedBetween(k.client, lastCommit[k.client], k.sent)
-		for _, r := range k.offsets {
+		for _, r := range k.applied {
 			at := position{k.group, r.partition()}
 			missed = append(missed, b.unfetched(k.group, at.partition, highest[at], r.First, 0)...)
 			if aborted != nil && k.written.isTransactional {
@@ -37,7 +37,8 @@ func (b *builder) describeSkips() {
 		case missed != nil:
 			e.kind, e.weight, e.offsets = Skipped, harmful, missed
 			e.say = func(o offsets, _ int) string {
-				return fmt.Sprintf("commits past %s, which no client of group %s ever fetches", o, k.group)
+				return fmt.Sprintf("commits past %s, which no client of group %s ever fetches",
+					o, k.group)
 			}
 		case stale != nil: // correct only if the application has kept the records in memory
 			e.kind, e.weight, e.offsets = NotRewound, notable, stale

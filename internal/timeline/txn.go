@@ -22,7 +22,7 @@ type txns struct {
 	aborts map[string][]abort
 
 	aborted     map[string][]*transaction // by client id; describeTransactions finds them
-	failedInits []*call                   // InitProducerId requests, also of producers without transactions
+	failedInits []*call                   // also of producers without transactions
 }
 
 // abort is a coordinator's decision, which a failover can undo.
@@ -139,9 +139,10 @@ func (l *logs) transactions() (all []*transaction) {
 			}
 			// A producer's next transaction begins only after all markers of this one.
 			own := byProducer[t.producer]
-			i, _ := slices.BinarySearchFunc(own, t.at+1, func(txn *transaction, at scheduler.Instant) int {
-				return cmp.Compare(txn.began, at)
-			})
+			i, _ := slices.BinarySearchFunc(own, t.at+1,
+				func(txn *transaction, at scheduler.Instant) int {
+					return cmp.Compare(txn.began, at)
+				})
 			if i > 0 {
 				own[i-1].batches = append(own[i-1].batches, t)
 			}
@@ -180,6 +181,9 @@ func (l *logs) readTransactions(p *partition) (all []*transaction) {
 func (b *builder) describeTransactions() {
 	var written map[topicRecord][]placed
 	for _, txn := range b.logs.transactions() {
+		if b.txns.uses[txn.id] == nil {
+			continue // a simulated client's
+		}
 		e := entry{at: txn.began, client: b.txns.lastUser(txn.id, txn.began, false)}
 		for _, t := range txn.batches {
 			e.client, e.records = t.client, e.records+len(t.prints)
@@ -200,7 +204,8 @@ func (b *builder) describeTransactions() {
 		default:
 			e.at, e.kind = txn.decision.at, TxnCommitted
 			e.say = func(_ offsets, n int) string {
-				return fmt.Sprintf("commits a transaction (%s), %s in all", txn.id, words.Count(n, "record"))
+				return fmt.Sprintf("commits a transaction (%s), %s in all", txn.id,
+					words.Count(n, "record"))
 			}
 		}
 		b.add(e)
