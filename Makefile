@@ -79,6 +79,10 @@ clients-test: ## the clients of lockstep serve in Python, Java and TypeScript; s
 fuzz-examples: ## kafkatest.Fuzz finds seven bugs of an example service, and the correct service passes 500 seeds
 	LOCKSTEP_SEEDS=500 $(GO) test -tags synctests -count=1 -timeout 30m -v ./examples/billing
 
+.PHONY: fuzz-examples-other
+fuzz-examples-other: ## lockstep test finds four bugs in Python, Java and Kafka Streams, and the fixes pass 30 seeds; skips languages that are not installed
+	GO=$(GO) scripts/fuzz-examples
+
 .PHONY: differential
 differential: ## send the same requests to Apache Kafka and lockstepd, and compare the responses; needs Java and Maven
 	cd interop && $(GO) run . --differential new

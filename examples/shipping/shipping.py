@@ -20,6 +20,8 @@ def run(brokers, stop):
         consumer = Consumer({
             **connection, "group.id": "shipping", "enable.auto.commit": False,
             "auto.offset.reset": "earliest", "session.timeout.ms": 6000, "heartbeat.interval.ms": 1000,
+            # librdkafka can drop the Metadata request before its first JoinGroup, and then waits for this.
+            "topic.metadata.refresh.interval.ms": 10000,
         })
         try:
             consumer.subscribe(["orders"])
