@@ -48,7 +48,8 @@ func (r *rawClient) receive(req kmsg.Request) (kmsg.Response, error) {
 		return nil, err
 	}
 	if head.CorrelationID != int32(req.Key()) {
-		r.t.Errorf("the response to API %d came first, not that to %d", head.CorrelationID, req.Key())
+		r.t.Errorf("the response to API %d came first, not that to %d",
+			head.CorrelationID, req.Key())
 	}
 	body, resp := make([]byte, head.Size-4), req.ResponseKind()
 	_, err := io.ReadFull(r, body)
@@ -136,7 +137,8 @@ var commits = kafkatest.Requests{API: "OffsetCommit"}
 func TestFailedRequestsAreCountedAndNotApplied(t *testing.T) {
 	withCoordinator(t, func(t *testing.T, c *kafkatest.Cluster) {
 		all := c.CountRequests(commits)
-		failed := c.FailRequests(kafkatest.Requests{API: "offsetcommit", Client: "my app*", Count: 2},
+		failed := c.FailRequests(kafkatest.Requests{API: "offsetcommit", Client: "my app*",
+			Count: 2},
 			"NOT_COORDINATOR")
 		app := dialRaw(t, c, "my app 1")
 		dialRaw(t, c, "other").wantCode(1, 0)
@@ -148,7 +150,8 @@ func TestFailedRequestsAreCountedAndNotApplied(t *testing.T) {
 		if c.Hits(failed) != 2 || c.Hits(all) != 4 || len(c.State().Faults) != 1 {
 			t.Errorf("%d of %d failed; active: %+v", c.Hits(failed), c.Hits(all), c.State().Faults)
 		}
-		c.Strike(kafkatest.Fault{Kind: "fail-request", API: "OffsetCommit", Error: "15", Applied: true})
+		c.Strike(kafkatest.Fault{Kind: "fail-request", API: "OffsetCommit",
+			Error: "15", Applied: true})
 		app.wantCode(5, 15)
 		wantCommitted(t, c, "a", 5)
 	})
@@ -159,7 +162,8 @@ func TestInjectedErrorWaitsForEarlierResponses(t *testing.T) {
 		c.FailRequests(commits, "NOT_COORDINATOR")
 		app := dialRaw(t, c, "app")
 		poll := &kmsg.FetchRequest{Version: 4, ReplicaID: -1, MaxWaitMillis: 500, MinBytes: 1,
-			Topics: []kmsg.FetchRequestTopic{{Topic: "a", Partitions: []kmsg.FetchRequestTopicPartition{{}}}}}
+			Topics: []kmsg.FetchRequestTopic{{Topic: "a",
+				Partitions: []kmsg.FetchRequestTopicPartition{{}}}}}
 		app.send(poll)
 		app.send(commitOf(1, "a"))
 		for _, req := range []kmsg.Request{poll, commitOf(1, "a")} {
@@ -172,10 +176,12 @@ func TestInjectedErrorWaitsForEarlierResponses(t *testing.T) {
 
 func TestFailureOfOneTopicSparesTheOthers(t *testing.T) {
 	withCoordinator(t, func(t *testing.T, c *kafkatest.Cluster) {
-		c.FailRequests(kafkatest.Requests{API: "OffsetCommit", Topic: "b"}, "UNKNOWN_TOPIC_OR_PARTITION")
+		c.FailRequests(kafkatest.Requests{API: "OffsetCommit", Topic: "b"},
+			"UNKNOWN_TOPIC_OR_PARTITION")
 		app := dialRaw(t, c, "app")
 		app.wantCode(1, 0)
-		if codes, err := app.commit(2, "b", "a"); err != nil || len(codes) != 2 || codes["a"] != 0 || codes["b"] != 3 {
+		codes, err := app.commit(2, "b", "a")
+		if err != nil || len(codes) != 2 || codes["a"] != 0 || codes["b"] != 3 {
 			t.Error(codes, err)
 		}
 		wantCommitted(t, c, "a", 2)
@@ -213,7 +219,8 @@ func TestStalledClientContinuesAndOthersDoNotNotice(t *testing.T) {
 	withCoordinator(t, func(t *testing.T, c *kafkatest.Cluster) {
 		old := dialRaw(t, c, "app")
 		old.wantCode(1, 0)
-		c.Strike(kafkatest.Fault{Kind: "stall-client", Client: "app", For: kafkatest.Duration(time.Minute)})
+		c.Strike(kafkatest.Fault{Kind: "stall-client", Client: "app",
+			For: kafkatest.Duration(time.Minute)})
 		stalled := []*rawClient{old, dialRaw(t, c, "app")}
 		for _, app := range stalled {
 			if _, err := app.commit(3, "a"); err == nil || errors.Is(err, io.EOF) {
@@ -269,28 +276,33 @@ func TestRealClientGetsInjectedErrors(t *testing.T) {
 	client := connect(t, c, kgo.ConsumeTopics("a", "b"), kgo.FetchMaxWait(50*time.Millisecond))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	retried := c.FailRequests(kafkatest.Requests{API: "Produce"}, "NOT_ENOUGH_REPLICAS_AFTER_APPEND")
+	retried := c.FailRequests(kafkatest.Requests{API: "Produce"},
+		"NOT_ENOUGH_REPLICAS_AFTER_APPEND")
 	produce(t, client, "a", "once")
 	if n := client.PollFetches(ctx).NumRecords(); n != 1 || c.Hits(retried) != 1 {
 		t.Errorf("%d records after %d errors", n, c.Hits(retried))
 	}
 	c.FailRequests(kafkatest.Requests{API: "Produce", Topic: "b"}, "INVALID_RECORD")
-	if err := client.ProduceSync(ctx, &kgo.Record{Topic: "b"}).FirstErr(); !errors.Is(err, kerr.InvalidRecord) {
+	err := client.ProduceSync(ctx, &kgo.Record{Topic: "b"}).FirstErr()
+	if !errors.Is(err, kerr.InvalidRecord) {
 		t.Errorf("the producer got %v", err)
 	}
 	c.FailRequests(kafkatest.Requests{API: "Fetch", Topic: "b"}, "TOPIC_AUTHORIZATION_FAILED")
 	errs := client.PollFetches(ctx).Errors()
-	if len(errs) != 1 || errs[0].Topic != "b" || !errors.Is(errs[0].Err, kerr.TopicAuthorizationFailed) {
+	if len(errs) != 1 ||
+		errs[0].Topic != "b" || !errors.Is(errs[0].Err, kerr.TopicAuthorizationFailed) {
 		t.Errorf("the consumer got %v", errs)
 	}
 	produce(t, client, "b", "later")
 	if n := client.PollFetches(ctx).NumRecords(); n != 1 || c.Records().Acknowledged != 2 {
 		t.Errorf("%d records were fetched; %+v", n, c.Records())
 	}
-	c.FailRequests(kafkatest.Requests{API: "Metadata", Client: "admin"}, "LEADER_NOT_AVAILABLE")
+	c.FailRequests(kafkatest.Requests{API: "Metadata", Client: "admin"},
+		"LEADER_NOT_AVAILABLE")
 	ask := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new("a")}}}
 	resp, err := ask.RequestWith(ctx, connect(t, c, kgo.ClientID("admin")).SeedBrokers()[0])
-	if err != nil || len(resp.Brokers) != 1 || len(resp.Topics) != 1 || resp.Topics[0].ErrorCode != 5 {
+	if err != nil || len(resp.Brokers) != 1 || len(resp.Topics) != 1 ||
+		resp.Topics[0].ErrorCode != 5 {
 		t.Errorf("%+v, %v", resp, err)
 	}
 	wantReplay(t, c)

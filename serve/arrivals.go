@@ -78,7 +78,8 @@ func (s *Server) rankOf(a *arrival) (r rank) {
 	}
 	key := []byte(header.Client)
 	for _, n := range []int64{
-		int64(header.API), int64(a.conn.id), int64(a.conn.broker), int64(s.seed), int64(s.live.Now()),
+		int64(header.API), int64(a.conn.id), int64(a.conn.broker),
+		int64(s.seed), int64(s.live.Now()),
 	} {
 		key = binary.BigEndian.AppendUint64(key, uint64(n))
 	}

@@ -24,13 +24,15 @@ func TestClientFaultsThatCannotWorkAreRejected(t *testing.T) {
 		{"/faults", `"kind":"fail-request","api":"Fetch"`, "needs an error"},
 		{"/faults", `"kind":"fail-request","api":"Fetch","error":"0"`, "not the name or code"},
 		{"/faults", `"kind":"fail-request","api":"Fetch","error":"999"`, "not the name or code"},
-		{"/faults", `"kind":"fail-request","api":"AlterReplicaLogDirs","error":"7"`, "no error code"},
+		{"/faults", `"kind":"fail-request","api":"AlterReplicaLogDirs","error":"7"`,
+			"no error code"},
 		{"/faults", `"kind":"fail-request","api":"ApiVersions","error":"35"`, "cannot be injected"},
 		{"/wait", `"for":"hits","fault":"y"`, "has the label"},
 		{"/wait", `"for":"hits","fault":"x","count":2`, "its count is 1"},
 		{"/wait", `"for":"hits","fault":"x","timeout":"1ms"`, "x has 0 of 1 hits"},
 	} {
-		if api.ask("POST", c[0], "{"+c[1]+"}"); api.status == 200 || !strings.Contains(api.body, c[2]) {
+		api.ask("POST", c[0], "{"+c[1]+"}")
+		if api.status == 200 || !strings.Contains(api.body, c[2]) {
 			t.Errorf("%s: %d %s, want %q", c[1], api.status, api.body, c[2])
 		}
 	}

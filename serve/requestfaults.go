@@ -117,8 +117,8 @@ func (f *clientFault) isFairFor(req kmsg.Request) bool {
 	case *kmsg.ProduceRequest:
 		needsReplicas := is(kerr.NotEnoughReplicas) || is(kerr.NotEnoughReplicasAfterAppend) ||
 			is(kerr.RequestTimedOut)
-		return (!needsReplicas || r.Acks == -1) && (!is(kerr.KafkaStorageError) || r.Version >= 4) &&
-			(f.Applied || !hasFirstBatch(r))
+		return (!needsReplicas || r.Acks == -1) &&
+			(!is(kerr.KafkaStorageError) || r.Version >= 4) && (f.Applied || !hasFirstBatch(r))
 	}
 	return true
 }
@@ -129,7 +129,8 @@ func hasFirstBatch(req *kmsg.ProduceRequest) bool {
 	for _, topic := range req.Topics {
 		for _, p := range topic.Partitions {
 			var batch kmsg.RecordBatch
-			if batch.ReadFrom(p.Records) == nil && batch.ProducerID >= 0 && batch.FirstSequence == 0 {
+			err := batch.ReadFrom(p.Records)
+			if err == nil && batch.ProducerID >= 0 && batch.FirstSequence == 0 {
 				return true
 			}
 		}

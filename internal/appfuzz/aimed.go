@@ -60,7 +60,8 @@ func (s Step) formatAimed() string {
 	var words []string
 	unset := new(Step).aimedFields()
 	for i, field := range s.aimedFields() {
-		if value := schedule.FormatValue(field.value); value != schedule.FormatValue(unset[i].value) {
+		value := schedule.FormatValue(field.value)
+		if value != schedule.FormatValue(unset[i].value) {
 			words = append(words, field.key+"="+schedule.QuoteWord(value))
 		}
 	}

@@ -17,7 +17,8 @@ func TestEveryDrawnStepIsValidAndSurvivesItsFile(t *testing.T) {
 	for seed := range uint64(500) {
 		for _, step := range p.draw(seed, time.Minute).Steps {
 			drawn[step.kind()] = true
-			if read, err := parseStep(strings.Fields(step.String())[1:]); err != nil || read != step {
+			read, err := parseStep(strings.Fields(step.String())[1:])
+			if err != nil || read != step {
 				t.Fatalf("%s is read as %s, error %v", step, read, err)
 			}
 		}
@@ -33,7 +34,8 @@ func TestFaultAimsAtTheSender(t *testing.T) {
 	for _, c := range [][3]string{
 		{"kind=cut-client client=sender", "a", "cut-client a for 1s"},
 		{"kind=cut-client client=b", "a", "cut-client b for 1s"},
-		{"kind=stall-client client=sender", "a-1-StreamThread-2-consumer", "stall-client a-1-* for 1s"},
+		{"kind=stall-client client=sender", "a-1-StreamThread-2-consumer",
+			"stall-client a-1-* for 1s"},
 		{"kind=delay-request client=sender", "a", "delay-request Produce by 1s from a for 1s"},
 		{"kind=lose-response api=EndTxn count=2", "a", "lose-response EndTxn 2 times for 1s"},
 	} {

@@ -36,7 +36,7 @@ var transients = map[kmsg.Key][]transient{
 	kmsg.Fetch:                  {notLeader, storageError},
 	kmsg.ListOffsets:            {notLeader},
 	kmsg.OffsetCommit:           {loading, moved, unavailable, unconfirmed},
-	kmsg.OffsetFetch:            {loading}, // after NOT_COORDINATOR librdkafka 2.16 never starts to fetch
+	kmsg.OffsetFetch:            {loading}, // librdkafka 2.16 hangs after NOT_COORDINATOR
 	kmsg.JoinGroup:              {loading, moved, unavailable},
 	kmsg.SyncGroup:              {moved, unavailable}, // a loading coordinator starts a rebalance
 	kmsg.Heartbeat:              {moved, unavailable}, // a loading coordinator accepts it

@@ -29,9 +29,8 @@ func codes(v reflect.Value, path string) (found []string) {
 // overWire returns the response as the project's own decoder reads it.
 func overWire(t *testing.T, resp kmsg.Response) kmsg.Response {
 	t.Helper()
-	h := Header{
-		API: kmsg.Key(resp.Key()), CorrelationID: wire.CorrelationID(resp.Key(), resp.GetVersion(), 1),
-	}
+	id := wire.CorrelationID(resp.Key(), resp.GetVersion(), 1)
+	h := Header{API: kmsg.Key(resp.Key()), CorrelationID: id}
 	decoded, err := wire.DecodeResponse(h.Frame(resp))
 	if err != nil {
 		t.Fatal(err)
@@ -107,19 +106,21 @@ func TestCodeIsWhereClientsLookForIt(t *testing.T) {
 
 func TestResponseNamesTheElementsOfItsRequest(t *testing.T) {
 	find := &kmsg.FindCoordinatorRequest{Version: 4, CoordinatorKeys: []string{"g"}}
-	if c := New(find, 15).(*kmsg.FindCoordinatorResponse).Coordinators[0]; c.Key != "g" || c.NodeID != -1 {
+	c := New(find, 15).(*kmsg.FindCoordinatorResponse).Coordinators[0]
+	if c.Key != "g" || c.NodeID != -1 {
 		t.Errorf("%+v", c)
 	}
 	remove := &kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{"a", "b"}}
 	failed, rest := Topic{Name: "b"}.Fail(remove, 41)
-	topics, left := failed.(*kmsg.DeleteTopicsResponse).Topics, rest.(*kmsg.DeleteTopicsRequest).TopicNames
+	topics := failed.(*kmsg.DeleteTopicsResponse).Topics
+	left := rest.(*kmsg.DeleteTopicsRequest).TopicNames
 	if len(topics) != 1 || *topics[0].Topic != "b" || !slices.Equal(left, []string{"a"}) {
 		t.Errorf("%+v failed, and %v is left", topics, left)
 	}
-	add := &kmsg.AddPartitionsToTxnRequest{Version: 3, Topics: []kmsg.AddPartitionsToTxnRequestTopic{
-		{Topic: "a", Partitions: []int32{4}},
-	}}
-	if a := New(add, 51).(*kmsg.AddPartitionsToTxnResponse).Topics[0]; a.Topic != "a" || a.Partitions[0].Partition != 4 {
+	add := &kmsg.AddPartitionsToTxnRequest{Version: 3}
+	add.Topics = []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "a", Partitions: []int32{4}}}
+	a := New(add, 51).(*kmsg.AddPartitionsToTxnResponse).Topics[0]
+	if a.Topic != "a" || a.Partitions[0].Partition != 4 {
 		t.Errorf("%+v", a)
 	}
 }
