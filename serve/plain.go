@@ -55,8 +55,12 @@ func Plain(brokers int, seed uint64) *schedule.Schedule {
 // not say otherwise itself.
 func Adopt(s *schedule.Schedule) *schedule.Schedule {
 	s = s.Clone()
+	s.Options.Live.Users = "" // they were another run's, and their passwords are not recorded
 	own := s.Options.Properties
 	s.Options.Properties = Plain(s.Options.Cluster.Brokers, s.Seed).Options.Properties
+	if s.Options.Cluster.Threads > 0 {
+		s.Set("group.coordinator.rebalance.protocols=classic,consumer,streams")
+	}
 	s.Set(own...)
 	return s
 }

@@ -139,7 +139,7 @@ func (s *State) checkStartMove(r *replica, e *event.Event) {
 	}
 	s.compared(checks.I35)
 	cause := s.did(r.node.id, fmt.Sprintf("moved its log start offset to %d", start))
-	isRequested := slices.Contains(requested, start) ||
+	isRequested := slices.Contains(requested, start) || s.outside.allowsStart(p.id, start) ||
 		start == r.trusted && slices.Contains(requested, UpToHighWatermark)
 	switch i := r.slotAt(start); {
 	case start < last:

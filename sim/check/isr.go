@@ -59,7 +59,7 @@ func (s *State) onUncleanElection(n *node, e *event.Event) {
 	if img := s.in.ControllerImage(n.id); img != nil { // it may know more than is committed
 		u.allowed = s.configured(img, p.id.Topic).Unclean
 	}
-	u.allowed = u.allowed || slices.Contains(s.promises.Unclean, p.id)
+	u.allowed = u.allowed || slices.Contains(s.promises.Unclean, p.id) || s.outside.uncleanElections
 	p.unclean = append(p.unclean, u)
 	s.compared(checks.I6)
 	if !u.lastKnown && !u.allowed {

@@ -59,6 +59,9 @@ func (s *State) checkRetention(r *replica, start int64) {
 		p.start = max(p.start, start) // its coordinator deletes what it has written anew; I18 notices if it was more
 		return
 	}
+	if s.outside.allowsStart(p.id, start) {
+		p.start = max(p.start, start)
+	}
 	if p == s.metadata || start <= p.start || r.first >= len(r.slots) {
 		return
 	}

@@ -13,6 +13,8 @@ import (
 
 // State is all state checkers of one run.
 type State struct {
+	outside allowances
+
 	in       Inspector
 	promises Promises
 

@@ -31,5 +31,6 @@ func ParseValue(v []byte) (producer, partition int, counter int64, ok bool) {
 		return 0, 0, 0, false
 	}
 	be := binary.BigEndian
-	return int(be.Uint32(v)), int(be.Uint32(v[4:])), int64(be.Uint64(v[8:])), true
+	counter = int64(be.Uint64(v[8:])) // a live client's value can have any bytes
+	return int(be.Uint32(v)), int(be.Uint32(v[4:])), counter, counter >= 0
 }

@@ -59,7 +59,7 @@ func (m *member) crash(d time.Duration) {
 func (m *member) dieLater() {
 	if m.mortal {
 		r := m.all.world.Stream(m.all.schedule.Seed, "death/"+m.Name)
-		m.Loop.After(1+time.Duration(r.Int64N(int64(m.all.schedule.Options.For))), m.die)
+		m.Loop.After(1+time.Duration(r.Int64N(int64(m.all.schedule.Options.Planned()))), m.die)
 	}
 }
 

@@ -50,6 +50,9 @@ func (j *judge) checkLogs(c *Check) {
 
 func (j *judge) checkHistory(c *Check) {
 	c.AtEnd(func() {
+		if j.run.isShared() {
+			return
+		}
 		j.reportAll(j.history.Liveness(j.run.world.Now()))
 		j.reportAll(j.history.Judge(j.run.world.Now()))
 	})

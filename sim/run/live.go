@@ -45,6 +45,9 @@ func NewLive(s *schedule.Schedule, o LiveOptions) (*Live, error) {
 	}
 	s = s.Clone()
 	s.Options.Settle, s.Expected = 0, schedule.Expected{}
+	if slices.ContainsFunc(s.Options.Groups, func(g schedule.GroupOptions) bool { return g.Deaths > 0 }) {
+		s.Options.Live.Planned = s.Options.Planned() // the recording's duration will differ
+	}
 	l := &Live{r: &run{schedule: s, options: o.RunOptions, result: &Result{Schedule: s}}, most: o.MostRecorded}
 	if l.most == 0 {
 		l.most = mostRecorded

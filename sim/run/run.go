@@ -132,7 +132,7 @@ func (r *run) build() bool {
 	r.judge.init(r)
 	r.encore.run = r
 	r.clients = client.New(client.Setting{
-		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Reporter: outsideReporter{r}, Watcher: r.options.Watch, Prompt: r.encore.onAnswered,
+		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Reporter: clientReporter{outsideReporter{r}}, Watcher: r.options.Watch, Prompt: r.encore.onAnswered,
 		State: r.judge.state, History: r.judge.history, Groups: r.judge.groups, Shares: r.judge.shares,
 		Probes: r.schedule.Options.Cluster.Probes > 0,
 	})

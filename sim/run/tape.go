@@ -120,6 +120,7 @@ func (t *tape) end(s *fault.Strike) { t.run.world.After(0, func() { t.run.chaos.
 func (t *tape) begin(f *schedule.Fault) { t.run.world.After(0, func() { t.run.chaos.Order(f) }) }
 
 func (t *tape) take(in *schedule.Input) {
+	t.announce(in)
 	if in.Kind == schedule.Jump {
 		t.run.world.After(0, func() {
 			t.run.world.JumpWallClocks(in.By)

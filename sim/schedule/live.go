@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -19,7 +20,16 @@ type LiveOptions struct {
 	// Clock is what the brokers' wall clocks say when the run starts, as RFC 3339 has it: live
 	// clients write the time of day into their records. Empty: as in any other run.
 	Clock string
+	// Users are the SASL users, "name,…". Live clients must authenticate as one of them, with
+	// PlainMessage. Empty: they do not authenticate.
+	Users string
+	// Planned is the duration that the schedule had while it was served, if that differs from the
+	// recording's and simulated clients depend on it; otherwise 0.
+	Planned time.Duration
 }
+
+// Planned is the duration by which simulated clients plan.
+func (o *Options) Planned() time.Duration { return cmp.Or(max(o.Live.Planned, 0), o.For) }
 
 // On reports whether the cluster has live clients.
 func (l *LiveOptions) On() bool { return l.Brokers != "" }
@@ -33,7 +43,11 @@ func (l *LiveOptions) UnixMilli() (ms int64, ok bool) {
 	return t.UnixMilli(), err == nil
 }
 
-func (l *LiveOptions) fields() []field { return []field{{"brokers", &l.Brokers}, {"clock", &l.Clock}} }
+func (l *LiveOptions) fields() []field {
+	return []field{
+		{"brokers", &l.Brokers}, {"clock", &l.Clock}, {"users", &l.Users}, {"planned", &l.Planned},
+	}
+}
 
 func (l *LiveOptions) check(brokers int) error {
 	switch _, hasTime := l.UnixMilli(); {
