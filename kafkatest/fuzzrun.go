@@ -27,13 +27,9 @@ type skipped string
 
 func (s skipped) Error() string { return string(s) }
 
-const (
-	// gracePeriod is how long a test may take to return after its context has ended. Go cannot
-	// kill a goroutine, so the runner then leaves it behind.
-	gracePeriod = 10 * time.Second
-	// stallLimit is the real time for which a bubble's clock may stand still.
-	stallLimit = time.Minute
-)
+// gracePeriod is how long a test may take to return after its context has ended. Go cannot kill a
+// goroutine, so the runner then leaves it behind.
+const gracePeriod = 10 * time.Second
 
 // run implements appfuzz.Test.
 func (r *runner) run(ctx context.Context, trial appfuzz.Trial) (appfuzz.Outcome, error) {
@@ -48,7 +44,7 @@ func (r *runner) runInBubble(ctx context.Context, trial appfuzz.Trial) (appfuzz.
 	var (
 		out     appfuzz.Outcome
 		err     error
-		ticks   atomic.Int64
+		stalls  stallDetector
 		stopped atomic.Bool // a bubble must not use a context from outside
 		done    = make(chan struct{})
 	)
@@ -57,26 +53,30 @@ func (r *runner) runInBubble(ctx context.Context, trial appfuzz.Trial) (appfuzz.
 		defer close(done)
 		defer ignoreLeftGoroutines()
 		synctest.Test(r.parent, func(*testing.T) {
+			stalls.bubble.Store(currentBubble())
 			out, err = r.runHere(trial, func() bool {
-				ticks.Add(1)
+				stalls.ticks.Add(1)
 				return !stopped.Load()
 			})
 			time.Sleep(time.Minute) // goroutines of closed clients may still wait for a timer
 		})
 	}()
-	watch := time.NewTicker(stallLimit)
+	watch := time.NewTicker(stallPoll)
 	defer watch.Stop()
-	for seen := int64(-1); seen != ticks.Load(); {
-		seen = ticks.Load()
+	for {
 		select {
 		case <-done:
 			return out, err
 		case <-watch.C:
 		}
+		stall := stalls.poll()
+		if stall == nil && stalls.stillFor() >= 2*stallLimit { // Timeout is by the bubble's clock
+			stall = fmt.Errorf(clockStopped+": a goroutine loops", stalls.stillFor())
+		}
+		if stall != nil {
+			return appfuzz.Outcome{}, fmt.Errorf("seed %d: %w", trial.Seed, stall)
+		}
 	}
-	return appfuzz.Outcome{}, fmt.Errorf("seed %d: the clock of testing/synctest has not advanced "+
-		"for %s: a goroutine waits for a mutex or for real I/O, or loops; franz-go needs "+
-		"go test -tags synctests", trial.Seed, stallLimit)
 }
 
 // ignoreLeftGoroutines recovers from synctest's panic about goroutines that outlive their test. A

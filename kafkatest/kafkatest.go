@@ -21,15 +21,17 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep/lockstep/internal/clustersecurity"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
 // Cluster is a Kafka cluster for one test.
 type Cluster struct {
-	t       testing.TB
-	server  *serve.Server
-	network *memory // nil: real sockets
+	t        testing.TB
+	server   *serve.Server
+	network  *memory // nil: real sockets
+	security *clustersecurity.Security
 }
 
 // Option changes the cluster that Start makes.
@@ -44,6 +46,7 @@ type options struct {
 	set      []string
 	observer serve.Observer // set by Fuzz, which stops the cluster itself
 	fuzz     fuzzOptions
+	security clustersecurity.Options
 }
 
 // Brokers is how many brokers there are, 1 to 9. Default: 3.
@@ -69,7 +72,8 @@ func Set(key, value string) Option {
 func Speed(n float64) Option { return func(o *options) { o.speed = serve.Speed(n) } }
 
 // InMemory has no sockets: clients connect through Cluster.Dial. So a test can run in a bubble of
-// testing/synctest, where the cluster's time is the bubble's.
+// testing/synctest, where the cluster's time is the bubble's. franz-go then needs
+// go test -tags synctests.
 func InMemory() Option { return func(o *options) { o.inMemory = true } }
 
 // Start has a cluster form. It ends with the test.
@@ -89,14 +93,22 @@ func Start(t testing.TB, opts ...Option) *Cluster {
 		t.Fatal("kafkatest: a cluster of Start gets no faults from lockstep test: use " +
 			"kafkatest.Fuzz with go test, or connect to $KAFKA_BOOTSTRAP_SERVERS")
 	}
+	bubble := currentBubble()
+	if bubble != "" && !o.inMemory {
+		t.Fatal("kafkatest: sockets would stop the clock of testing/synctest: add " +
+			"kafkatest.InMemory(), and connect through Cluster.Dial")
+	}
 	c := &Cluster{t: t}
 	plan, err := o.schedule()
+	if err == nil {
+		c.security, err = clustersecurity.New(o.security)
+	}
 	var doors []serve.Door
 	if err == nil {
 		doors, err = c.doors(&o)
 	}
 	if err == nil {
-		c.server, err = serve.Start(serve.Options{
+		c.server, err = c.security.Start(serve.Options{
 			Schedule: plan, Doors: doors, Speed: o.speed, Observer: o.observer,
 			WaitTimeout: o.fuzz.waitTimeout, InBubble: o.inMemory && clientsBlockDurably,
 		})
@@ -105,6 +117,9 @@ func Start(t testing.TB, opts ...Option) *Cluster {
 		t.Fatalf("kafkatest: %v", err)
 	}
 	if o.observer == nil {
+		if bubble != "" {
+			c.watchBubble(bubble, o.speed != serve.Manual)
+		}
 		t.Cleanup(c.end)
 	}
 	return c

@@ -17,6 +17,17 @@ type Notice struct {
 	PID     int    `json:"pid"`
 	// UnderTest is true if the cluster belongs to a run of lockstep test, which keeps its recording.
 	UnderTest bool `json:"underTest,omitempty"`
+	// Security is nil if clients connect without TLS and authentication.
+	Security *Access `json:"security,omitempty"`
+}
+
+// Access is what a client needs to connect to a cluster with TLS or SASL.
+type Access struct {
+	Protocol  string            `json:"protocol"`            // for security.protocol
+	CAFile    string            `json:"caFile,omitempty"`    // a PEM file with the CA to trust
+	Mechanism string            `json:"mechanism,omitempty"` // for sasl.mechanism
+	User      string            `json:"user,omitempty"`      // the first one
+	Passwords map[string]string `json:"passwords,omitempty"` // by user
 }
 
 // noticeDir is where the servers of this user leave their notices.
@@ -26,7 +37,9 @@ func noticeDir() string {
 
 // Leave writes the notice where Notices finds it, and returns what takes it away.
 func (n *Notice) Leave() (remove func(), err error) {
-	text, err := json.Marshal(n)
+	public := *n
+	public.Security = nil // passwords stay off the disk
+	text, err := json.Marshal(public)
 	if err == nil {
 		err = os.MkdirAll(noticeDir(), 0o700)
 	}

@@ -2,6 +2,7 @@ package serve
 
 import (
 	"fmt"
+	"math"
 	"strconv"
 	"time"
 )
@@ -97,7 +98,7 @@ func (p *pace) until(t time.Duration) (time.Duration, bool) {
 	if p.speed == Manual {
 		return 0, false
 	}
-	wait := float64(t-p.due()) / float64(p.speed)
+	wait := math.Ceil(float64(t-p.due()) / float64(p.speed)) // a bubble's clock needs more than 0
 	return time.Duration(min(max(wait, 0), float64(time.Hour))), true
 }
 

@@ -24,6 +24,10 @@ timeout is a failure. The first failure is shrunk and saved as a regression file
 replay before their seeds. Clusters that COMMAND starts with lockstep serve, or with the clients
 for Python, Java and TypeScript, get the run's faults.
 
+With --tls or --sasl, COMMAND also gets KAFKA_SECURITY_PROTOCOL, KAFKA_SSL_CA_LOCATION,
+KAFKA_SASL_MECHANISM, KAFKA_SASL_USERNAME, KAFKA_SASL_PASSWORD, KAFKA_SASL_JAAS_CONFIG and
+LOCKSTEP_ADMIN_PASSWORD.
+
 Exit codes: 0 passed, 1 failed, 2 usage, 3 the test fails without any fault, 130 interrupted.
 `
 
@@ -53,6 +57,7 @@ func (o *testFlags) define(f *pflag.FlagSet) {
 	f.IntVar(&o.cluster.brokers, "brokers", 3, "number of brokers, 1 to 9")
 	f.StringArrayVar(&o.cluster.topics, "topic", nil, "create a topic, NAME or NAME:PARTITIONS")
 	f.StringArrayVar(&o.cluster.set, "set", nil, "KEY=VALUE of every broker's server.properties")
+	o.cluster.secured.define(f)
 	f.BoolVar(&o.asJSON, "json", false, "print the result as JSON")
 }
 
@@ -105,6 +110,12 @@ func (p *program) test(args []string) int {
 	if _, err := o.cluster.plain(); err != nil {
 		return p.failed(err)
 	}
+	security, err := o.cluster.secured.open()
+	if err != nil {
+		return p.failed(err)
+	}
+	defer security.close()
+	o.cluster.security = security
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(100) // the commands need the memory
 	}

@@ -35,6 +35,7 @@ type testRun struct {
 	main     *runCluster
 	clusters []*runCluster
 	isClosed bool
+	own      []*security // of clusters whose security differs from the run's
 }
 
 // runCluster is one cluster of a run. It implements serve.Observer.
@@ -95,7 +96,7 @@ func (r *testRun) start(flags serveFlags, doors []serve.Door, control string) (*
 	}
 	s.Scenario = "test"
 	c := &runCluster{run: r}
-	c.server, err = serve.Start(serve.Options{
+	c.server, err = flags.security.Start(serve.Options{
 		Schedule: s, Doors: doors, Speed: serve.Wall, Observer: c, WaitTimeout: r.trial.WaitTimeout,
 	})
 	if err != nil {
@@ -183,10 +184,17 @@ func (r *testRun) attach(wanted *attachRequest) (c *runCluster, release func(), 
 	if _, err := flags.plain(); err != nil {
 		return nil, nil, err
 	}
+	if r.isClosed {
+		return nil, nil, errors.New("the run of lockstep test has ended")
+	}
+	if wanted.hasOtherSecurity(&r.flags) {
+		if flags.security, err = wanted.Secured.open(); err != nil {
+			return nil, nil, err
+		}
+		r.own = append(r.own, flags.security)
+	}
 	isRunning := !isClosed(r.main.server.Done())
 	switch {
-	case r.isClosed:
-		return nil, nil, errors.New("the run of lockstep test has ended")
 	case flags.port != 0 || flags.brokers != len(r.doors) || isRunning && r.main.isAttached:
 		return r.startOther(flags)
 	case isRunning && r.main.hasClients():
@@ -236,6 +244,9 @@ func (r *testRun) close() (recording *sim.Schedule, err error) {
 		}
 	}
 	closeDoors(r.doors)
+	for _, s := range r.own {
+		s.close()
+	}
 	return recording, err
 }
 

@@ -43,7 +43,7 @@ func environment(n *serve.Notice) []string {
 	if program, err := os.Executable(); err == nil {
 		env = append(env, "LOCKSTEP="+program) // the clients' lockstep serve must be this version
 	}
-	return env
+	return append(env, accessEnvironment(n.Security)...)
 }
 
 // execute runs the command with additional environment variables.
@@ -75,6 +75,9 @@ func (c *testCommand) execute(ctx context.Context, timeout time.Duration,
 		out.Failure = err.Error()
 	}
 	out.Output, err = readEnd(output)
+	if !out.TimedOut {
+		out.Failure = appfuzz.WithAssertion(out.Failure, out.Output)
+	}
 	return out, err
 }
 

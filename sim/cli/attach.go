@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -25,7 +26,8 @@ type attachRequest struct {
 	Brokers     int // 0: as many as the run has
 	Port        int
 	Topics, Set []string
-	Record      bool // the last attachment must have the recording
+	Secured     securityFlags // if it has any, they replace all of the run's
+	Record      bool          // the last attachment must have the recording
 }
 
 // attachment is one line of the response to an attachRequest.
@@ -73,7 +75,15 @@ func (a *attachRequest) lackOf(run *serveFlags) string {
 			return "--set " + key
 		}
 	}
+	if a.hasOtherSecurity(run) {
+		return "the same --tls, --sasl, --user and --acl"
+	}
 	return ""
+}
+
+func (a *attachRequest) hasOtherSecurity(run *serveFlags) bool {
+	options := a.Secured.options()
+	return !options.IsZero() && !reflect.DeepEqual(options, run.secured.options())
 }
 
 // runControl is the control API of the run of lockstep test that this process belongs to; it is
@@ -94,6 +104,7 @@ func (o *serveFlags) attachRequest(f *pflag.FlagSet) (*attachRequest, error) {
 			"and clients would disagree about timeouts", &o.speed)
 	}
 	a := &attachRequest{Port: o.port, Topics: o.topics, Set: o.set, Record: o.out != ""}
+	a.Secured = o.secured
 	if f.Changed("brokers") {
 		a.Brokers = o.brokers
 	}

@@ -28,6 +28,7 @@ func startTestRun(t *testing.T) (*testRun, *requestCounter) {
 	t.Helper()
 	seen := new(requestCounter)
 	flags := serveFlags{brokers: 3, topics: []string{"orders:1", "audit:1"}}
+	flags.security, _ = flags.secured.open() // there are no flags to reject
 	r, err := startRun(flags, appfuzz.Trial{Seed: 7, Observer: seen})
 	if err != nil {
 		t.Fatal(err)

@@ -26,6 +26,8 @@ type serveFlags struct {
 	topics, set   []string
 	out           string
 	attached      bool
+	secured       securityFlags
+	security      *security // made of secured
 }
 
 const serveUsage = `serve [FILE | LINK] [--brokers N]
@@ -33,7 +35,8 @@ const serveUsage = `serve [FILE | LINK] [--brokers N]
 Runs a simulated cluster that any Kafka client can use, until ^C or lockstep ctl stop. A schedule
 file or a link of the web UI adds topics, clients and faults. The command prints one line of JSON:
 "brokers" is the value for bootstrap.servers, and "control" is the address for lockstep ctl.
-Under lockstep test, the cluster belongs to the run and has its faults.
+With --tls or --sasl, "security" has the CA file and the passwords. Under lockstep test, the cluster
+belongs to the run and has its faults.
 
 `
 
@@ -60,6 +63,7 @@ func (p *program) serve(args []string) int {
 		"lockstep ctl advance")
 	f.StringArrayVar(&o.topics, "topic", nil, "create a topic, NAME or NAME:PARTITIONS")
 	f.StringArrayVar(&o.set, "set", nil, "KEY=VALUE of every broker's server.properties")
+	o.secured.define(f)
 	f.Uint64Var(&o.seed, "seed", 1, "random seed of the simulated network and disks")
 	f.StringVar(&o.out, "record", "", "write the recording to this file at the end; lockstep replay runs it again")
 	f.BoolVar(&o.attached, "attached", false, "exit when standard input is closed, for example "+
@@ -162,11 +166,16 @@ func addTopic(s *sim.Schedule, text string) error {
 }
 
 func (p *program) serveCluster(s *sim.Schedule, o *serveFlags) int {
+	var err error
+	if o.security, err = o.secured.open(); err != nil {
+		return p.failed(err)
+	}
+	defer o.security.close()
 	doors, l, err := openPorts(s.Options.Cluster.Brokers, o.port)
 	if err != nil {
 		return p.failed(err)
 	}
-	c, err := serve.Start(serve.Options{Schedule: s, Doors: doors, Speed: serve.Speed(o.speed)})
+	c, err := o.security.Start(serve.Options{Schedule: s, Doors: doors, Speed: serve.Speed(o.speed)})
 	if err != nil {
 		return p.failed(err)
 	}
@@ -190,6 +199,7 @@ func (o *serveFlags) notice(c *serve.Server, s *sim.Schedule, control string) se
 	return serve.Notice{
 		Brokers: strings.Join(c.Brokers(), ","), Control: "http://" + control,
 		Seed: s.Seed, Time: o.speed.String(), PID: os.Getpid(),
+		Security: o.security.Access(o.security.caFile),
 	}
 }
 

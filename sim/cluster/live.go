@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/jaas"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -34,11 +35,27 @@ func (n *Node) listenLive(props []config.Property) []config.Property {
 	})
 	o := &n.Cluster.schedule.Options
 	at := o.Live.Addresses()[slices.Index(schedule.BrokerIDs(&o.Cluster), n.ID)]
+	protocol := "PLAINTEXT"
+	if o.Live.Users != "" {
+		protocol, props = "SASL_PLAINTEXT", append(props, liveUsers(o.Live.Users)...)
+	}
 	return append(props, schedule.Properties([][2]string{
 		{"listeners", fmt.Sprintf("%s,LIVE://%s", listeners, LiveAddr(n.ID))},
 		{"advertised.listeners", strings.Join(append(advertised, "LIVE://"+at), ",")},
-		{protocols, value(protocols, "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT") + ",LIVE:PLAINTEXT"},
+		{protocols, value(protocols, "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT") + ",LIVE:" + protocol},
 	})...)
+}
+
+// liveUsers are the properties with which the listener authenticates users, "name,…".
+func liveUsers(names string) []config.Property {
+	plain := jaas.Module{Class: "PlainLoginModule", Options: map[string]string{}}
+	for name := range strings.SplitSeq(names, ",") {
+		plain.Options["user_"+name] = schedule.LivePassword
+	}
+	return schedule.Properties([][2]string{
+		{"listener.name.live.sasl.enabled.mechanisms", "PLAIN"},
+		{"listener.name.live.plain.sasl.jaas.config", jaas.Format(plain)},
+	})
 }
 
 // ownProperties are those that the schedule gives every node.

@@ -13,8 +13,15 @@ import (
 )
 
 // Users attach schedules to bug reports and share them as links, so a schedule holds no secret. A
-// simulated cluster uses none of the user's: it has no TLS, and live clients do not authenticate.
-// Secrets are replaced before the run sees them, so the run and its replay agree.
+// simulated cluster uses none of the user's: it has no TLS, and the passwords of live clients are
+// checked outside of it. Secrets are replaced before the run sees them, so the run and its replay
+// agree.
+
+// LivePassword is the password of every user in LiveOptions.Users. It is a placeholder.
+const LivePassword = "(hidden)"
+
+// PlainMessage is the message of SASL/PLAIN that authenticates one of LiveOptions.Users.
+func PlainMessage(user string) []byte { return []byte("\x00" + user + "\x00" + LivePassword) }
 
 // withoutSecret replaces the value of a property, "key=value", that is a secret.
 func withoutSecret(property string) string {
@@ -68,7 +75,9 @@ func hideSecrets(body kmsg.Request) (changed bool) {
 	}
 	switch req := body.(type) {
 	case *kmsg.SASLAuthenticateRequest:
-		hideBytes(&req.SASLAuthBytes)
+		if !bytes.HasSuffix(req.SASLAuthBytes, []byte("\x00"+LivePassword)) {
+			hideBytes(&req.SASLAuthBytes)
+		}
 	case *kmsg.AlterUserSCRAMCredentialsRequest:
 		for i := range req.Upsertions {
 			hideBytes(&req.Upsertions[i].SaltedPassword)
