@@ -14,6 +14,6 @@ Nodes are named n1, n2 and so on, or by their role: "controller", "leader:orders
 of all clients.
 """
 
-from .cluster import CLIENTS, Cluster, Error
+from .cluster import CLIENTS, Cluster, Error, Requests
 
-__all__ = ["CLIENTS", "Cluster", "Error"]
+__all__ = ["CLIENTS", "Cluster", "Error", "Requests"]

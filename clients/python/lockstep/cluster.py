@@ -10,6 +10,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 from collections.abc import Iterable, Mapping
+from dataclasses import asdict, dataclass
 from typing import Any
 
 from . import _failures
@@ -23,6 +24,16 @@ _http = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 class Error(Exception):
     """An operation failed; the message gives the cause."""
+
+
+@dataclass(frozen=True)
+class Requests:
+    """Selects the next requests of an API, such as "Produce"."""
+
+    api: str
+    client: str = ""  # a client id, where a final * matches any rest; empty: all
+    topic: str = ""  # that the request names; empty: any
+    count: int = 0  # 0: one, or all for count_requests; -1: all until heal
 
 
 def _each(values: Iterable[str]) -> list[str]:
@@ -45,16 +56,28 @@ class Cluster:
         seed: int = 1,
         time: str = "wall",
         command: str | None = None,
+        tls: bool = False,
+        sasl: Iterable[str] = (),
+        users: Mapping[str, str] | Iterable[str] = (),
+        acls: Iterable[str] = (),
     ) -> None:
         """Starts the cluster, by default with three brokers.
 
-        topics are "name" or "name:partitions", settings are keys of server.properties.
+        topics are "name" or "name:partitions", settings are keys of server.properties. sasl is
+        "PLAIN", "SCRAM-SHA-256" or "SCRAM-SHA-512". users are names, or passwords by name; "admin"
+        always exists. acls are rules such as "allow billing read,write topic:orders".
         """
         program = command or find_program()
         args = [program, "serve", "--attached", "--port=0", f"--seed={seed}", f"--time={time}"]
         args += [] if brokers is None else [f"--brokers={brokers}"]
         args += [f"--topic={t}" for t in _each(topics)]
         args += [f"--set={key}={_text(value)}" for key, value in (settings or {}).items()]
+        args += ["--tls"] if tls else []
+        args += [f"--sasl={mechanism}" for mechanism in _each(sasl)]
+        if isinstance(users, Mapping):
+            users = [f"{name}:{password}" for name, password in users.items()]
+        args += [f"--user={user}" for user in _each(users)]
+        args += [f"--acl={rule}" for rule in _each(acls)]
         self._recording: str | None = None
         try:
             # It ends when its standard input does: with this program, if nobody has stopped it.
@@ -71,6 +94,8 @@ class Cluster:
         notice = json.loads(line)
         self.brokers: str = notice["brokers"]  # for bootstrap.servers
         self.control: str = notice["control"]  # the address of the control API
+        self._security: dict[str, Any] = notice.get("security", {})
+        self.ca_file: str | None = self._security.get("caFile")  # a PEM file; None without TLS
         self._is_under_test: bool = notice.get("underTest", False)
         self._earlier_failure = _failures.latest()
         _failures.watch(self)
@@ -94,6 +119,25 @@ class Cluster:
             if not has_failed and not is_raising:  # otherwise it would hide the test's own error
                 raise
 
+    def password(self, user: str) -> str:
+        """Returns the password of a SASL user."""
+        passwords: dict[str, str] = self._security.get("passwords", {})
+        if user not in passwords:
+            raise Error(f"there is no user {user!r}")
+        return passwords[user]
+
+    def client_config(self, user: str | None = None) -> dict[str, Any]:
+        """Returns the properties with which confluent-kafka connects, by default as the first user."""
+        config = {"bootstrap.servers": self.brokers}
+        if self._security:
+            config["security.protocol"] = self._security["protocol"]
+        if self.ca_file:
+            config["ssl.ca.location"] = self.ca_file
+        if user := user or self._security.get("user"):
+            config["sasl.username"], config["sasl.password"] = user, self.password(user)
+            config["sasl.mechanism"] = self._security["mechanism"]
+        return config
+
     def keep_recording(self) -> str:
         """Saves the run so far after a failure, and returns a line that names the file."""
         try:
@@ -106,7 +150,7 @@ class Cluster:
             return f"there is no recording: {why}"
         with tempfile.NamedTemporaryFile(prefix="lockstep-", suffix=".txt", delete=False) as file:
             file.write(recording.encode())
-        return f"see what happened in the cluster with: lockstep replay {file.name}"
+        return f"see what happened in the cluster with: lockstep explain {file.name} or lockstep replay {file.name}"
 
     def recording(self) -> str:
         """Returns the run so far, which "lockstep replay" runs again."""
@@ -173,8 +217,50 @@ class Cluster:
         """Partitions a host from all others until heal."""
         self.strike("isolate", host)
 
+    def stall_client(self, client: str) -> str:
+        """Holds the requests and responses of a client id until heal. A final * matches any rest.
+
+        Like the other faults of clients and requests, it returns a label for heal and hits.
+        """
+        return self._label({"kind": "stall-client", "client": client})
+
+    def cut_client(self, client: str) -> str:
+        """Closes the connections of a client id, and each new one, until heal."""
+        return self._label({"kind": "cut-client", "client": client})
+
+    def zombie_client(self, client: str) -> str:
+        """Like stall_client, but at heal even the requests that the client gave up on arrive."""
+        return self._label({"kind": "zombie-client", "client": client})
+
+    def fail_requests(self, requests: Requests, error: str, *, applied: bool = False) -> str:
+        """Responds with an error such as "NOT_ENOUGH_REPLICAS"; if applied, after the broker handled them."""
+        return self._label({"kind": "fail-request", **asdict(requests), "error": error, "applied": applied})
+
+    def delay_requests(self, requests: Requests, delay: str) -> str:
+        """Makes requests reach the broker late, such as by "5s"."""
+        return self._label({"kind": "delay-request", **asdict(requests), "delay": delay})
+
+    def lose_responses(self, requests: Requests) -> str:
+        """Lets the broker apply requests, and closes the connection in place of the response."""
+        return self._label({"kind": "lose-response", **asdict(requests)})
+
+    def count_requests(self, requests: Requests) -> str:
+        """Only counts requests, for hits and wait_for_hits."""
+        return self._label({"kind": "count-requests", **asdict(requests)})
+
+    def _label(self, fault: Mapping[str, object]) -> str:
+        return str(self.ask("POST", "/faults", fault)["label"])
+
+    def hits(self, label: str) -> int:
+        """Returns how many requests a fault has hit, also after its end."""
+        return int(self.ask("GET", "/hits?of=" + urllib.parse.quote(label))["hits"])
+
+    def wait_for_hits(self, label: str, count: int = 1) -> None:
+        """Waits until a fault has hit a number of requests."""
+        self.wait("hits", fault=label, count=count)
+
     def heal(self, what: str = "") -> None:
-        """Ends the faults that affect a host, or all faults."""
+        """Ends the faults of a host, a client id or a label, or all faults."""
         self.ask("DELETE", "/faults?of=" + urllib.parse.quote(what))
 
     def restart(self, node: str) -> None:

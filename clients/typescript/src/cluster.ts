@@ -22,8 +22,9 @@ import { createInterface } from "node:readline";
 import { ask } from "./control.js";
 import { countFailures, hasFailed, type TestContext } from "./failures.js";
 import { findProgram } from "./program.js";
+import { type Access, clientConfig, type KafkaJsConfig, kafkaJsConfig, type Mechanism, password } from "./security.js";
 
-export type { TestContext };
+export type { KafkaJsConfig, Mechanism, TestContext };
 
 /** The host of all clients, for cut and isolate. */
 export const clients = "clients";
@@ -38,15 +39,38 @@ export interface Options {
   seed?: number;
   /** How fast time passes: like the wall clock, N times as fast, or only on advance. */
   time?: "wall" | "manual" | number;
+  /** The brokers accept only TLS. */
+  tls?: boolean;
+  sasl?: Mechanism | Mechanism[];
+  /** Names of SASL users, or passwords by name. The super user "admin" always exists. */
+  users?: string[] | Record<string, string>;
+  /** Rules such as "allow billing read,write topic:orders". */
+  acls?: string[];
 }
 
-export interface Fault {
+/** Selects the next requests of an API. */
+export interface Requests {
+  /** Such as "Produce". */
+  api: string;
+  /** A client id, where a final * matches any rest. Default: all. */
+  client?: string;
+  /** A topic that the request names. Default: any. */
+  topic?: string;
+  /** -1: all until heal. Default: one, or all for countRequests. */
+  count?: number;
+}
+
+export interface Fault extends Partial<Requests> {
   label?: string;
   kind: string;
   target?: string;
   peer?: string;
   size?: number;
   for?: string;
+  error?: string;
+  applied?: boolean;
+  delay?: string;
+  hits?: number;
 }
 
 export interface Records {
@@ -71,6 +95,7 @@ interface Notice {
   brokers: string;
   control: string;
   underTest?: boolean;
+  security?: Access;
 }
 
 /** Runs body with a fresh cluster, and keeps the recording if body throws. */
@@ -109,6 +134,11 @@ export class Cluster {
     if (o.brokers !== undefined) args.push(`--brokers=${String(o.brokers)}`);
     for (const topic of o.topics ?? []) args.push(`--topic=${topic}`);
     for (const [key, value] of Object.entries(o.settings ?? {})) args.push(`--set=${key}=${String(value)}`);
+    if (o.tls) args.push("--tls");
+    for (const mechanism of [o.sasl ?? []].flat()) args.push(`--sasl=${mechanism}`);
+    const users = Array.isArray(o.users) ? o.users : Object.entries(o.users ?? {}).map((user) => user.join(":"));
+    for (const user of users) args.push(`--user=${user}`);
+    for (const rule of o.acls ?? []) args.push(`--acl=${rule}`);
     const program = findProgram();
     const process = spawn(program, args, { env: globalThis.process.env }); // Jest gives a test a copy
     await once(process, "spawn").catch((why: unknown) => {
@@ -152,6 +182,18 @@ export class Cluster {
     }
   }
 
+  /** A PEM file with the CA to trust; undefined without TLS. */
+  get caFile(): string | undefined { return this.notice.security?.caFile; }
+
+  /** The password of a SASL user. */
+  password(user: string): string { return password(this.notice.security, user); }
+
+  /** The properties with which clients built on librdkafka connect, by default as the first user. */
+  clientConfig(user?: string): Record<string, string> { return clientConfig(this.brokers, this.notice.security, user); }
+
+  /** The same for KafkaJS: new Kafka(cluster.kafkaJsConfig()). */
+  kafkaJsConfig(user?: string): KafkaJsConfig { return kafkaJsConfig(this.brokers, this.notice.security, user); }
+
   /** Saves the run so far after a failure, and names the file on standard error. */
   async keepRecording(): Promise<void> {
     try {
@@ -161,7 +203,7 @@ export class Cluster {
       }
       const file = join(tmpdir(), `lockstep-${randomBytes(6).toString("hex")}.txt`);
       await writeFile(file, await this.recording(), { flag: "wx", mode: 0o600 });
-      process.stderr.write(`see what happened in the cluster with: lockstep replay ${file}\n`);
+      process.stderr.write(`see what happened in the cluster with: lockstep explain ${file} or lockstep replay ${file}\n`);
     } catch (why) {
       process.stderr.write(`there is no recording: ${String(why)}\n`);
     }
@@ -195,7 +237,49 @@ export class Cluster {
   /** Partitions a host from all others until heal. */
   async isolate(host: string): Promise<void> { await this.strike({ kind: "isolate", target: host }); }
 
-  /** Ends the faults that affect a host, or all faults. */
+  /**
+   * Holds the requests and responses of a client id until heal. A final * matches any rest. Like
+   * the other faults of clients and requests, it returns a label for heal and hits.
+   */
+  stallClient(client: string): Promise<string> { return this.label({ kind: "stall-client", client }); }
+
+  /** Closes the connections of a client id, and each new one, until heal. */
+  cutClient(client: string): Promise<string> { return this.label({ kind: "cut-client", client }); }
+
+  /** Like stallClient, but at heal even the requests that the client gave up on arrive. */
+  zombieClient(client: string): Promise<string> { return this.label({ kind: "zombie-client", client }); }
+
+  /** Responds with an error such as "NOT_ENOUGH_REPLICAS"; if applied, after the broker handled them. */
+  failRequests(requests: Requests, error: string, { applied = false } = {}): Promise<string> {
+    return this.label({ ...requests, kind: "fail-request", error, applied });
+  }
+
+  /** Makes requests reach the broker late, such as by "5s". */
+  delayRequests(requests: Requests, delay: string): Promise<string> {
+    return this.label({ ...requests, kind: "delay-request", delay });
+  }
+
+  /** Lets the broker apply requests, and closes the connection in place of the response. */
+  loseResponses(requests: Requests): Promise<string> { return this.label({ ...requests, kind: "lose-response" }); }
+
+  /** Only counts requests, for hits and waitForHits. */
+  countRequests(requests: Requests): Promise<string> { return this.label({ ...requests, kind: "count-requests" }); }
+
+  private async label(fault: Fault): Promise<string> {
+    return ((await this.ask("POST", "/faults", fault)) as { label: string }).label;
+  }
+
+  /** How many requests a fault has hit, also after its end. */
+  async hits(label: string): Promise<number> {
+    return ((await this.ask("GET", `/hits?of=${encodeURIComponent(label)}`)) as { hits: number }).hits;
+  }
+
+  /** Waits until a fault has hit a number of requests. */
+  async waitForHits(label: string, count = 1): Promise<void> {
+    await this.ask("POST", "/wait", { for: "hits", fault: label, count });
+  }
+
+  /** Ends the faults of a host, a client id or a label, or all faults. */
   async heal(what = ""): Promise<void> { await this.ask("DELETE", `/faults?of=${encodeURIComponent(what)}`); }
 
   /** Kills a broker and restarts it at once, at the same address. */

@@ -12,8 +12,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A simulated Kafka cluster of several brokers. It starts in milliseconds, and a test decides what
@@ -41,7 +43,7 @@ public class Cluster implements AutoCloseable {
     /** The line that lockstep serve has printed; null before the start. */
     private Map<String, String> notice;
 
-    /** Options are flags of "lockstep serve", such as "--brokers=3" and "--topic=orders:2". */
+    /** Options are flags of "lockstep serve", such as "--topic=orders:2", "--tls" and "--sasl=PLAIN". */
     public Cluster(String... options) {
         this.options = List.of(options);
     }
@@ -87,6 +89,50 @@ public class Cluster implements AutoCloseable {
     /** The value for bootstrap.servers. */
     public String brokers() {
         return notice().get("brokers");
+    }
+
+    /** The properties with which the Java client connects; with SASL, as the first user. */
+    public Map<String, Object> clientConfig() {
+        return clientConfig(notice().get("security.user"));
+    }
+
+    /** The properties with which the Java client connects as a SASL user. The map is the caller's. */
+    public Map<String, Object> clientConfig(String user) {
+        Map<String, Object> config = new HashMap<>();
+        config.put("bootstrap.servers", brokers());
+        config.put("security.protocol", notice().getOrDefault("security.protocol", "PLAINTEXT"));
+        caFile().ifPresent(file -> {
+            config.put("ssl.truststore.type", "PEM");
+            config.put("ssl.truststore.location", file.toString());
+        });
+        if (user != null) {
+            String password = password(user);
+            String mechanism = notice().get("security.mechanism");
+            String module = mechanism.equals("PLAIN") ? "plain.PlainLoginModule" : "scram.ScramLoginModule";
+            config.put("sasl.mechanism", mechanism);
+            config.put("sasl.jaas.config", "org.apache.kafka.common.security." + module
+                    + " required username=" + jaasQuoted(user) + " password=" + jaasQuoted(password) + ";");
+        }
+        return config;
+    }
+
+    private static String jaasQuoted(String text) {
+        String escaped = text.replace("\\", "\\\\").replace("\"", "\\\"");
+        return '"' + escaped.replace("\n", "\\n").replace("\r", "\\r") + '"';
+    }
+
+    /** A PEM file with the CA to trust; empty without "--tls". */
+    public Optional<Path> caFile() {
+        return Optional.ofNullable(notice().get("security.caFile")).map(Path::of);
+    }
+
+    /** The password of a SASL user. The super user "admin" always exists. */
+    public String password(String user) {
+        String password = notice().get("security.passwords." + user);
+        if (password == null) {
+            throw new Refused("there is no user \"" + user + "\"");
+        }
+        return password;
     }
 
     /** The address of the control API. */
@@ -143,7 +189,65 @@ public class Cluster implements AutoCloseable {
         strike("isolate", host, "", 0);
     }
 
-    /** Ends the faults that affect a host, or all faults if the argument is empty. */
+    /**
+     * Holds the requests and responses of a client id until heal. A final * matches any rest. Like
+     * the other faults of clients and requests, it returns a label for heal and hits.
+     */
+    public String stallClient(String client) {
+        return label(Json.object("kind", "stall-client", "client", client));
+    }
+
+    /** Closes the connections of a client id, and each new one, until heal. */
+    public String cutClient(String client) {
+        return label(Json.object("kind", "cut-client", "client", client));
+    }
+
+    /** Like stallClient, but at heal even the requests that the client gave up on arrive. */
+    public String zombieClient(String client) {
+        return label(Json.object("kind", "zombie-client", "client", client));
+    }
+
+    /** Responds with an error such as "NOT_ENOUGH_REPLICAS". */
+    public String failRequests(Requests requests, String error) {
+        return label(requests.fault("kind", "fail-request", "error", error));
+    }
+
+    /** Responds with an error after the broker has handled the requests. */
+    public String failAppliedRequests(Requests requests, String error) {
+        return label(requests.fault("kind", "fail-request", "error", error, "applied", true));
+    }
+
+    /** Makes requests reach the broker late, such as by "5s". */
+    public String delayRequests(Requests requests, String delay) {
+        return label(requests.fault("kind", "delay-request", "delay", delay));
+    }
+
+    /** Lets the broker apply requests, and closes the connection in place of the response. */
+    public String loseResponses(Requests requests) {
+        return label(requests.fault("kind", "lose-response"));
+    }
+
+    /** Only counts requests, for hits and awaitHits. */
+    public String countRequests(Requests requests) {
+        return label(requests.fault("kind", "count-requests"));
+    }
+
+    private String label(String fault) {
+        return Json.read(ask("POST", "/faults", fault)).get("label");
+    }
+
+    /** How many requests a fault has hit, also after its end. */
+    public int hits(String label) {
+        String path = "/hits?of=" + URLEncoder.encode(label, StandardCharsets.UTF_8);
+        return Integer.parseInt(Json.read(ask("GET", path, null)).get("hits"));
+    }
+
+    /** Waits until a fault has hit a number of requests. */
+    public void awaitHits(String label, int count) {
+        ask("POST", "/wait", Json.object("for", "hits", "fault", label, "count", count));
+    }
+
+    /** Ends the faults of a host, a client id or a label, or all faults if the argument is empty. */
     public void heal(String what) {
         ask("DELETE", "/faults?of=" + URLEncoder.encode(what, StandardCharsets.UTF_8), null);
     }
@@ -213,7 +317,8 @@ public class Cluster implements AutoCloseable {
             }
             String recording = recording();
             Path file = Files.writeString(Files.createTempFile("lockstep-", ".txt"), recording);
-            System.err.println("see what happened in the cluster with: lockstep replay " + file);
+            System.err.println("see what happened in the cluster with: lockstep explain " + file
+                    + " or lockstep replay " + file);
         } catch (IOException | Refused why) {
             System.err.println("there is no recording: " + why.getMessage());
         }
