@@ -74,7 +74,6 @@ var (
 	stopTime   = figure{"clean shutdown", "s", func(r *result) float64 { return r.StopSeconds }}
 	recovery   = figure{"start after kill -9", "s", func(r *result) float64 { return r.RecoverySeconds }}
 	resident   = figure{"resident memory", "MB", func(r *result) float64 { return r.ResidentMB }}
-	idleCPU    = figure{"idle CPU time", "ms/s", func(r *result) float64 { return r.CPUMsPerSecond }}
 
 	failover      = figure{"next write", "s", func(r *result) float64 { return r.FailoverSeconds }}
 	servesAgain   = figure{"next write", "s", recovery.of}

@@ -36,7 +36,7 @@ func (j job) run(ctx context.Context) (results []result, err error) {
 	cmd.Stderr = &message
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("the load failed (%w): %s", err, bytes.TrimSpace(message.Bytes()))
+		return nil, fmt.Errorf("the load failed (%w): %s", err, lastOf(message.Bytes()))
 	}
 	return results, json.Unmarshal(out, &results)
 }

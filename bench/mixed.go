@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"net"
@@ -165,9 +166,13 @@ func (x *mixed) joinGroups() {
 func (x *mixed) consume(group int, client *kgo.Client) {
 	for {
 		fetches := client.PollFetches(context.Background())
-		if err := fetches.Err(); err != nil {
-			log.Fatalf("consuming: %v", err)
-		}
+		fetches.EachError(func(_ string, _ int32, err error) {
+			// The client joins again by itself, as it must while the coordinator is loading.
+			if _, ofGroup := errors.AsType[*kgo.ErrGroupSession](err); !ofGroup {
+				log.Fatalf("consuming: %v", err)
+			}
+			log.Print(err)
+		})
 		now := time.Now()
 		fetches.EachRecord(func(r *kgo.Record) {
 			if r.Offset%mixedRecords != mixedRecords-1 {

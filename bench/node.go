@@ -182,7 +182,11 @@ func (n *node) shutDown(ctx context.Context) error {
 // logEnd is the end of the node's log, for the message of a failure.
 func (n *node) logEnd() string {
 	log, _ := os.ReadFile(n.logFile())
-	return string(bytes.TrimSpace(log[max(0, len(log)-1000):]))
+	return lastOf(log)
+}
+
+func lastOf(output []byte) string {
+	return string(bytes.TrimSpace(output[max(0, len(output)-1000):]))
 }
 
 func (n *node) residentMB() (float64, error) {

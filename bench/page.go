@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -81,25 +82,27 @@ func (r *report) headline() table {
 }
 
 // writePages replaces the generated parts of the files below root.
-func (r *report) writePages(root string) error {
+func (r *report) writePages(root string) (err error) {
 	for file, parts := range r.parts() {
-		data, err := os.ReadFile(filepath.Join(root, file))
-		if err != nil {
-			return err
-		}
-		text := string(data)
-		for name, part := range parts {
-			before, _, after, err := cutPart(text, name)
-			if err != nil {
-				return fmt.Errorf("%s: %w", file, err)
-			}
-			text = before + part + after
-		}
-		if err := os.WriteFile(filepath.Join(root, file), []byte(text), 0o644); err != nil {
-			return err
-		}
+		err = errors.Join(err, writeParts(filepath.Join(root, file), parts))
 	}
-	return nil
+	return err
+}
+
+func writeParts(file string, parts map[string]string) error {
+	data, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	text := string(data)
+	for name, part := range parts {
+		before, _, after, err := cutPart(text, name)
+		if err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		text = before + part + after
+	}
+	return os.WriteFile(file, []byte(text), 0o644)
 }
 
 // cutPart splits a text at the markers of a generated part. The markers stay in before and after.

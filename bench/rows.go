@@ -37,7 +37,7 @@ func allRows() []row {
 	startup := row{
 		Name: startupRow, section: &startSection, measure: measureStartup, peers: kafkaOnly,
 		For: time.Second, fresh: true, kafkaRounds: 1,
-		figures: []figure{startTime, resident, idleCPU},
+		figures: []figure{startTime, resident},
 	}
 	latency := row{
 		Name: latencyRow, section: &latencySection, measure: measureWrites, peers: kafkaOnly,

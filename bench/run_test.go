@@ -84,7 +84,7 @@ func checkRowsRun(t *testing.T, rows []row) {
 		}
 		m := r.of(row.Name, lockstepd)[0]
 		for _, f := range row.figures {
-			canBeZero := []string{cpuPerGB.name, idleCPU.name, fsyncs.name}
+			canBeZero := []string{cpuPerGB.name, fsyncs.name}
 			if f.of(&m) <= 0 && !slices.Contains(canBeZero, f.name) {
 				t.Errorf("%s: %s is %g", row.Name, f.name, f.of(&m))
 			}

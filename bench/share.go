@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"time"
@@ -18,7 +19,10 @@ func sharedConsume(j job) result {
 	beginAtStart(j, group)
 	client := j.client(kgo.ShareGroup(group), kgo.ConsumeTopics(topic))
 	defer client.Close()
-	first := pollRecords(client)
+	var first int64
+	for first == 0 {
+		first = pollRecords(client)
+	}
 	left := j.Filled - first
 	var got int64
 	m := j.startMeter()
@@ -34,7 +38,10 @@ func pollRecords(client *kgo.Client) int64 {
 	defer cancel()
 	fetches := client.PollFetches(ctx)
 	if err := fetches.Err(); err != nil {
-		log.Fatalf("the share group: %v", err)
+		// The client joins again by itself, as it must while the coordinator is loading.
+		if _, ofGroup := errors.AsType[*kgo.ErrGroupSession](err); !ofGroup {
+			log.Fatalf("the share group: %v", err)
+		}
 	}
 	return int64(fetches.NumRecords())
 }
