@@ -139,6 +139,7 @@ func (c *cluster) stop() {
 	for _, n := range c.nodes {
 		n.kill()
 	}
+	c.onEach(func(n *node) error { return os.RemoveAll(n.dir) })
 	os.RemoveAll(c.dir)
 }
 

@@ -101,7 +101,10 @@ func (t *trial) chooseVictim(ctx context.Context) (victim *node, err error) {
 	if c.hasTopic {
 		err = c.awaitTopic(ctx, t.row)
 	} else {
-		err = c.createTopic(ctx, t.row)
+		err = t.createTopic(ctx, t.row)
+	}
+	if err == nil { // followers may still be creating their logs
+		err = c.writeToAll(ctx, t.row)
 	}
 	if err != nil {
 		return nil, err
@@ -163,6 +166,20 @@ func (c *cluster) ledBy(n *node, r *row) (partitions []int32) {
 		}
 	}
 	return partitions
+}
+
+func (c *cluster) writeToAll(ctx context.Context, r *row) error {
+	var partitions []int32
+	for p := range r.partitions() {
+		partitions = append(partitions, p)
+	}
+	client, err := kgo.NewClient(append(retryEvery(javaBackoff), kgo.SeedBrokers(c.addrs()...))...)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	_, err = writeTo(ctx, client, partitions)
+	return err
 }
 
 // writeTo writes a record to each partition, and returns the time of the last acknowledgement.

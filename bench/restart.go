@@ -3,9 +3,6 @@ package main
 import (
 	"context"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // measureStartup reports the start of a new node, and its memory and CPU use without clients.
@@ -32,14 +29,11 @@ func measureStartup(ctx context.Context, t *trial) ([]result, error) {
 func measureRestart(ctx context.Context, t *trial) ([]result, error) {
 	c, n := t.cluster, t.cluster.nodes[0]
 	if !c.hasTopic {
-		if err := c.createTopic(ctx, t.row); err != nil {
+		if err := t.createTopic(ctx, t.row); err != nil {
 			return nil, err
 		}
 	}
-	err := c.admin(func(client *kgo.Client, _ *kadm.Client) error {
-		_, err := writeTo(ctx, client, c.ledBy(n, t.row))
-		return err
-	})
+	err := c.writeToAll(ctx, t.row)
 	if err != nil {
 		return nil, err
 	}

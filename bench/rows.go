@@ -51,8 +51,8 @@ func allRows() []row {
 	}
 	mixed := row{
 		Name: mixedRow, section: &mixedSection, measure: measureMixed, peers: kafkaOnly,
-		Kind: mixedKind, nodes: 3, TLS: true, Partitions: 1000, Rate: 1000,
-		WarmUp: 25 * time.Second, For: 4 * time.Second, alone: true, rounds: 1,
+		Kind: mixedKind, nodes: 3, TLS: true, Partitions: 1000, Rate: 500,
+		WarmUp: 20 * time.Second, For: 4 * time.Second, alone: true, rounds: 1,
 		figures: []figure{median, p99, cpuPerGB},
 		goals:   []goal{atMostOfKafka(p99, 0.2)},
 	}

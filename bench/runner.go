@@ -141,6 +141,7 @@ func (t *trial) open(ctx context.Context, fresh bool) (err error) {
 	t.cluster, err = t.server.startCluster(ctx, r.dir, t.row.nodeCount(), r.settings...)
 	if err == nil {
 		r.clusters[t.server.name] = t.cluster
+		t.say("started")
 	}
 	return err
 }

@@ -26,7 +26,7 @@ func measureWrites(ctx context.Context, t *trial) ([]result, error) {
 }
 
 func (t *trial) onNewTopic(ctx context.Context, r *row) ([]result, error) {
-	if err := t.cluster.createTopic(ctx, r); err != nil {
+	if err := t.createTopic(ctx, r); err != nil {
 		return nil, err
 	}
 	results, err := t.load(ctx, r)
@@ -34,6 +34,15 @@ func (t *trial) onNewTopic(ctx context.Context, r *row) ([]result, error) {
 		return nil, err
 	}
 	return results, t.cluster.deleteTopic(ctx)
+}
+
+// createTopic shows progress for a topic that takes long.
+func (t *trial) createTopic(ctx context.Context, r *row) error {
+	err := t.cluster.createTopic(ctx, r)
+	if err == nil && r.Partitions > len(t.cluster.nodes) {
+		t.say(fmt.Sprintf("created %d partitions", r.Partitions))
+	}
+	return err
 }
 
 // measureMixed has the load warm the cluster up, for longer if that is a JVM.
