@@ -117,7 +117,6 @@ page-test: page ## type-check, lint and test the web UI in Chromium, which is in
 
 .PHONY: bench
 bench: ## lockstepd compared with Apache Kafka and others, and the simulator; BENCH=--page writes docs/figures.md
-	$(GO) test -run '^$$' -bench 'Canonical|ShortSeeds' ./sim/run
 	cd bench && KAFKA_LIB=$${KAFKA_LIB:-$$(../scripts/kafka-jars)} $(GO) run . $(BENCH)
 
 .PHONY: pgo

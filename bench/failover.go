@@ -41,7 +41,7 @@ func measureFailover(ctx context.Context, t *trial) ([]result, error) {
 		}
 		producers = append(producers, client)
 	}
-	if err := t.settle(ctx, 0); err != nil {
+	if err := t.settle(ctx); err != nil {
 		return nil, err
 	}
 	killed := time.Now()
@@ -76,7 +76,7 @@ func measureReturn(ctx context.Context, t *trial) ([]result, error) {
 	if _, err := writeTo(ctx, client, partitions); err != nil {
 		return nil, err
 	}
-	if err := t.settle(ctx, 0); err != nil {
+	if err := t.settle(ctx); err != nil {
 		return nil, err
 	}
 	killed := time.Now()
@@ -98,13 +98,13 @@ func (t *trial) chooseVictim(ctx context.Context) (victim *node, err error) {
 	if err = c.revive(ctx); err != nil {
 		return nil, err
 	}
-	if c.hasTopic {
-		err = c.awaitTopic(ctx, t.row)
-	} else {
-		err = t.createTopic(ctx, t.row)
+	if !c.hasTopic {
+		if err = t.createTopic(ctx, t.row); err == nil {
+			err = c.writeToAll(ctx, t.row) // followers may still be creating their logs
+		}
 	}
-	if err == nil { // followers may still be creating their logs
-		err = c.writeToAll(ctx, t.row)
+	if err == nil {
+		err = c.awaitTopic(ctx, t.row)
 	}
 	if err != nil {
 		return nil, err

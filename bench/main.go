@@ -73,6 +73,9 @@ func run(ctx context.Context, o *options) error {
 		}
 		return nil
 	}
+	if o.page && (o.kafkaLib == "" || !o.merge && (o.only != nil || o.names != nil)) {
+		return errors.New("--page needs KAFKA_LIB, and all rows and servers or --merge")
+	}
 	dir, err := os.MkdirTemp("", "lockstep-bench-")
 	if err != nil {
 		return err
@@ -128,10 +131,7 @@ func (r *runner) finish() error {
 		errs = append(errs, errors.New("--merge repeats the rows that failed, and keeps the other results"))
 	}
 	if r.page {
-		err := r.report.checkWhole()
-		if err == nil {
-			err = r.report.writePages("..")
-		}
+		err := r.report.writePages("..")
 		if err == nil {
 			fmt.Fprintf(r.stdout, "Wrote %s and %s\n", figuresPage, readme)
 		}

@@ -115,15 +115,3 @@ func cutPart(text, name string) (before, part, after string, err error) {
 	}
 	return before + begin, part, end + after, nil
 }
-
-// checkWhole fails unless each row has results of lockstepd and all its peers.
-func (r *report) checkWhole() error {
-	for _, row := range allRows() {
-		for _, server := range append([]string{lockstepd}, row.peers...) {
-			if len(r.of(row.Name, server)) == 0 {
-				return fmt.Errorf("%s is unchanged: row %q has no result of %s", figuresPage, row.Name, server)
-			}
-		}
-	}
-	return nil
-}

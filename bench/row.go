@@ -78,6 +78,14 @@ func (r *row) written() int64 {
 	return 0
 }
 
+// limit is the time after which a round fails.
+func (r *row) limit(timeout time.Duration) time.Duration {
+	if r.Partitions >= 1000 {
+		timeout *= 3
+	}
+	return timeout + r.For
+}
+
 // roundsOn is the number of rounds that a server runs.
 func (r *row) roundsOn(s server, repeat int) int {
 	const defaultRounds = 3

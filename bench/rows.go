@@ -19,8 +19,8 @@ const (
 	kib, mib = 1 << 10, 1 << 20
 	all      = -1 // acks
 
-	// burst bounds a measurement of throughput.
-	burst = 1200 * time.Millisecond
+	// These bound a measurement of throughput: the shorter one on one node, but for its main row.
+	burst, shortBurst = 1200 * time.Millisecond, 750 * time.Millisecond
 )
 
 var (
@@ -41,7 +41,7 @@ func allRows() []row {
 	}
 	latency := row{
 		Name: latencyRow, section: &latencySection, measure: measureWrites, peers: kafkaOnly,
-		Kind: pacedKind, Acks: all, Size: 64 * kib, Rate: 80, For: 15 * time.Second, rounds: 2,
+		Kind: pacedKind, Acks: all, Size: 64 * kib, Rate: 80, For: 15 * time.Second, rounds: 1,
 		figures: []figure{median, p99, p999, worst},
 	}
 	restart := row{
@@ -60,14 +60,17 @@ func allRows() []row {
 		Name: "simulator", section: &simulatorSection, measure: measureSimulator,
 		seeds: 200, rounds: 1, figures: []figure{seedRate, simulatedSpeed},
 	}
-	return slices.Concat([]row{startup}, oneNodeRows(), []row{latency, restart},
-		threeNodeRows(), []row{mixed}, failoverRows(), []row{simulator})
+	return slices.Concat([]row{simulator, startup}, oneNodeRows(), []row{latency, restart},
+		threeNodeRows(), []row{mixed}, failoverRows())
 }
 
 func oneNodeRows() []row {
 	nearCeiling := atLeastOf(ceilingProgram, throughput, 0.7)
 	idleLoop := below(loopBusy, 10)
 	rows := []row{
+		// The first row has the longest warm-up, and many requests warm a JVM up fastest.
+		{Name: "produce 1 KiB, 64 connections", Kind: rawKind, Acks: 1, Size: kib, Window: 1,
+			Connections: 64, Bytes: 64 * mib, figures: []figure{requestRate, loopTime}},
 		{Name: "franz-go acks=1 1 KiB", Kind: franzKind, Acks: 1, Size: kib, Bytes: 768 * mib},
 		{Name: "franz-go acks=1 100 B", Kind: franzKind, Acks: 1, Size: 100, Bytes: 96 * mib},
 		{Name: throughputRow, Kind: franzKind, Acks: all, Size: kib, Bytes: 768 * mib, rounds: 5,
@@ -77,8 +80,6 @@ func oneNodeRows() []row {
 			TLS: true, peers: kafkaOnly},
 		{Name: "produce 1 KiB, no pipelining", Kind: rawKind, Acks: 1, Size: kib, Window: 1,
 			Bytes: 16 * mib},
-		{Name: "produce 1 KiB, 64 connections", Kind: rawKind, Acks: 1, Size: kib, Window: 1,
-			Connections: 64, Bytes: 64 * mib, figures: []figure{requestRate, loopTime}},
 		{Name: "produce 1 KiB batches", Kind: rawKind, Acks: 1, Size: kib, Window: 64,
 			Bytes: 192 * mib, figures: []figure{requestRate, loopTime}},
 		{Name: "produce 16 KiB batches", Kind: rawKind, Acks: 1, Size: 16 * kib, Window: 32,
@@ -94,7 +95,10 @@ func oneNodeRows() []row {
 	}
 	for i := range rows {
 		r := &rows[i]
-		r.section, r.measure, r.warmed, r.For = &oneNodeSection, measureWrites, true, burst
+		r.section, r.measure, r.warmed, r.For = &oneNodeSection, measureWrites, true, shortBurst
+		if r.Name == throughputRow {
+			r.For = burst
+		}
 		r.figures = append([]figure{throughput, cpuPerGB}, r.figures...)
 		if r.Fill > 0 {
 			r.measure = measureReads

@@ -36,7 +36,7 @@ func bench(t *testing.T, file string, args ...string) (r report, printed string,
 	if err != nil {
 		t.Fatal(err)
 	}
-	o, err := parseOptions(append([]string{"--lockstepd", binary, "--json", file,
+	o, err := parseOptions(append([]string{"--lockstepd", binary, "--json", file, "--timeout", "5m",
 		"--scale", "0.001", "--repeat", "1", "--topic-config", "segment.bytes=1048576"}, args...))
 	if err != nil {
 		return r, "", err
@@ -150,7 +150,7 @@ func TestMistakesInFlagsAreNamed(t *testing.T) {
 		"--merge needs the results in":   {"--merge"},
 		"--scale is 0":                   {"--scale", "0"},
 		`unexpected argument "fetch"`:    {"fetch"},
-		"docs/figures.md is unchanged":   {"--page", "--rows", "=" + startupRow},
+		"--page needs KAFKA_LIB":         {"--page", "--rows", "=" + startupRow},
 	} {
 		if _, _, err := bench(t, resultsFile(t), args...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", args, err)

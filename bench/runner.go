@@ -27,7 +27,7 @@ func (r *runner) run(ctx context.Context, rows []row) error {
 	for i := range rows {
 		row := &rows[i]
 		r.progress = fmt.Sprintf("%d/%d", i+1, len(rows))
-		if i > 0 && (row.nodeCount() != rows[i-1].nodeCount() || row.seeds > 0) {
+		if i > 0 && row.nodeCount() != rows[i-1].nodeCount() {
 			r.stopClusters()
 		}
 		if err := r.runRow(ctx, row); err != nil {
@@ -55,7 +55,8 @@ func (r *runner) runRow(ctx context.Context, row *row) error {
 			return err
 		}
 	}
-	if len(trials) > 0 && !slices.ContainsFunc(trials, func(t *trial) bool { return t.failed }) {
+	failed := slices.ContainsFunc(r.report.Failures, func(f failure) bool { return f.Row == row.Name })
+	if len(trials) > 0 && !failed {
 		r.report.Complete = append(r.report.Complete, row.Name)
 	}
 	return writeJSON(r.out, r.report)
@@ -96,7 +97,7 @@ func (r *runner) takeTurns(ctx context.Context, trials []*trial) error {
 		if s.failed {
 			continue
 		}
-		err := within(ctx, r.timeout+s.row.For, s.do)
+		err := within(ctx, s.row.limit(r.timeout), s.do)
 		if ctx.Err() != nil {
 			return errInterrupted
 		}
@@ -135,7 +136,7 @@ func (t *trial) open(ctx context.Context, fresh bool) (err error) {
 	if t.cluster = r.clusters[t.server.name]; t.cluster != nil {
 		return nil
 	}
-	if err := t.settle(ctx, 0); err != nil {
+	if err := t.settle(ctx); err != nil {
 		return err
 	}
 	t.cluster, err = t.server.startCluster(ctx, r.dir, t.row.nodeCount(), r.settings...)
@@ -158,7 +159,7 @@ func (t *trial) warmUp(ctx context.Context) error {
 	const nearlyIdle = 0.1 // cores
 	limit := 4 * time.Second
 	if !t.cluster.warm {
-		limit = time.Duration(5+7*len(t.cluster.nodes)) * time.Second
+		limit = 20 * time.Second
 	}
 	t.cluster.warm = true
 	for began := time.Now(); ; {

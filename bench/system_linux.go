@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"os/exec"
 	"syscall"
 )
@@ -10,20 +9,16 @@ func endWithParent(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 }
 
-// touchMemory writes to so many bytes of free memory and frees them. The kernel reuses the pages
-// that were freed last.
-func touchMemory(bytes int64) error {
-	if bytes == 0 {
-		return nil
-	}
-	memory, err := syscall.Mmap(-1, 0, int(bytes), syscall.PROT_READ|syscall.PROT_WRITE,
+// mapMemory maps memory outside Go's heap, until unmap is called.
+func mapMemory(bytes int) (memory []byte, unmap func(), err error) {
+	memory, err = syscall.Mmap(-1, 0, bytes, syscall.PROT_READ|syscall.PROT_WRITE,
 		syscall.MAP_ANON|syscall.MAP_PRIVATE)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 	_ = syscall.Madvise(memory, syscall.MADV_HUGEPAGE) // small pages only take longer
-	for at := 0; at < len(memory); at += os.Getpagesize() {
-		memory[at] = 1
-	}
-	return syscall.Munmap(memory)
+	return memory, func() { syscall.Munmap(memory) }, nil
 }
+
+// freePages gives the pages of mapped memory back to the kernel.
+func freePages(memory []byte) { _ = syscall.Madvise(memory, syscall.MADV_DONTNEED) }

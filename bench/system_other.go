@@ -9,4 +9,8 @@ import (
 
 func endWithParent(*exec.Cmd) {}
 
-func touchMemory(int64) error { return errors.New("the benchmarks need Linux") }
+func mapMemory(int) ([]byte, func(), error) {
+	return nil, nil, errors.New("the benchmarks need Linux")
+}
+
+func freePages([]byte) {}

@@ -51,7 +51,15 @@ func measureMixed(ctx context.Context, t *trial) ([]result, error) {
 	if t.server.program != kafka {
 		r.WarmUp /= 5
 	}
-	return t.onNewTopic(ctx, &r)
+	// The clean-up deletes the last round's topic. That takes long, and the results come first.
+	err := t.cluster.deleteTopic(ctx)
+	if err == nil {
+		err = t.createTopic(ctx, &r)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return t.load(ctx, &r)
 }
 
 // measureReads runs the row's load on a topic that the first round fills.
@@ -96,9 +104,14 @@ func (t *trial) job(r *row) job {
 // load runs a load under the conditions that all servers get.
 func (t *trial) load(ctx context.Context, r *row) ([]result, error) {
 	c := t.cluster
-	if err := t.settle(ctx, r.written()); err != nil {
+	if err := t.settle(ctx); err != nil {
 		return nil, err
 	}
+	stop, err := supplyPages(ctx, r.written())
+	if err != nil {
+		return nil, err
+	}
+	defer stop()
 	if c.scraped {
 		defer c.scrape(ctx)()
 	}
@@ -119,13 +132,8 @@ func (t *trial) load(ctx context.Context, r *row) ([]result, error) {
 	return results, err
 }
 
-// settle brings the machine into the same state before each measurement: the file system has
-// committed earlier deletions, no server uses the CPU, and the memory for so many bytes of page
-// cache was in use a moment ago.
-//
-// A virtual machine returns free memory to its host, and pays for the first touch of each such page.
-// Without the last step, a server is fast or slow by how much memory its predecessor has just freed.
-func (t *trial) settle(ctx context.Context, written int64) error {
+// settle waits until the file system has committed earlier deletions and no server uses the CPU.
+func (t *trial) settle(ctx context.Context) error {
 	file, err := os.Create(filepath.Join(t.runner.dir, "commit"))
 	if err != nil {
 		return err
@@ -143,11 +151,7 @@ func (t *trial) settle(ctx context.Context, written int64) error {
 			break
 		}
 	}
-	available, err := procBytes("meminfo", "MemFree")
-	if err != nil {
-		return err
-	}
-	return touchMemory(min(written+written/4, available/2))
+	return nil
 }
 
 // scrape reads the metrics of each node every second, as Prometheus does, until stop is called.

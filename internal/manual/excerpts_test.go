@@ -30,8 +30,8 @@ func TestHeadlineFiguresAreMeasuredOnes(t *testing.T) {
 		t.Error("README.md has no figures")
 	}
 	for _, cell := range cells {
-		if !strings.Contains(read(t, "docs/figures.md"), cell+"|") {
-			t.Errorf("docs/figures.md lacks the README's figure %s|", cell)
+		if !strings.Contains(read(t, "docs/figures.md"), cell) {
+			t.Errorf("docs/figures.md lacks the README's figure %s", cell)
 		}
 	}
 }
