@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
 )
 
 // rawClient is one connection to the first broker, without retries.
@@ -304,6 +305,26 @@ func TestRealClientGetsInjectedErrors(t *testing.T) {
 	if err != nil || len(resp.Brokers) != 1 || len(resp.Topics) != 1 ||
 		resp.Topics[0].ErrorCode != 5 {
 		t.Errorf("%+v, %v", resp, err)
+	}
+	wantReplay(t, c)
+}
+
+func TestFaultsFindAClientBehindTLSAndSASL(t *testing.T) {
+	t.Parallel()
+	c := kafkatest.Start(t, kafkatest.Topic("a", 1), kafkatest.TLS(),
+		kafkatest.User("billing", "secret"), kafkatest.ACL("allow billing write topic:a"))
+	client := connect(t, c, kgo.ClientID("app"), kgo.Dialer(c.DialTLS),
+		kgo.SASL(plain.Auth{User: "billing", Pass: "secret"}.AsMechanism()))
+	stall := c.Strike(kafkatest.Fault{Kind: "stall-client", Client: "app"}).Label
+	lost := c.LoseResponses(kafkatest.Requests{API: "Produce", Client: "app"})
+	written := make(chan error, 1)
+	client.Produce(t.Context(), &kgo.Record{Topic: "a"}, func(_ *kgo.Record, err error) {
+		written <- err
+	})
+	c.WaitForHits(stall, 1)
+	c.Heal(stall)
+	if err := <-written; err != nil || c.Hits(lost) != 1 {
+		t.Errorf("%d responses were lost; the producer got %v", c.Hits(lost), err)
 	}
 	wantReplay(t, c)
 }
