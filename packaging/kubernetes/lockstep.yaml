@@ -1,4 +1,5 @@
-# Three nodes, each broker and controller. The ordinal of a pod is its node id.
+# The ordinal of a pod is its node id. Nodes 0 to 2 are brokers and controllers; further nodes are
+# brokers only.
 #
 #   kubectl apply -f lockstep.yaml
 #
@@ -46,6 +47,8 @@ metadata:
   labels: {app.kubernetes.io/name: lockstep}
 spec:
   serviceName: lockstep-nodes
+  # At least 3. After raising it, run lockstepd rebalance. Before lowering it, run lockstepd
+  # decommission for the highest ordinals.
   replicas: 3
   # All at once: a node is ready when a majority of the controllers is up.
   podManagementPolicy: Parallel
@@ -77,7 +80,14 @@ spec:
         - name: lockstep
           image: lockstep/kafka:latest
           imagePullPolicy: IfNotPresent
-          command: [/etc/kafka/docker/run]
+          command:
+            - sh
+            - -c
+            - |
+              if [ "$KAFKA_NODE_ID" -ge 3 ]; then
+                export KAFKA_PROCESS_ROLES=broker KAFKA_LISTENERS="${KAFKA_LISTENERS%,CONTROLLER://*}"
+              fi
+              exec /etc/kafka/docker/run
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -92,6 +102,7 @@ spec:
             - {name: CLUSTER_ID, value: 5L6g3nShT-eMCtK--X86sw}
             - {name: KAFKA_PROCESS_ROLES, value: "broker,controller"}
             - {name: KAFKA_LISTENERS, value: "PLAINTEXT://:9092,CONTROLLER://:9093"}
+            - {name: KAFKA_CONTROLLER_LISTENER_NAMES, value: CONTROLLER}
             - {name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD_NAME).lockstep-nodes.$(POD_NAMESPACE).svc:9092"}
             - name: KAFKA_CONTROLLER_QUORUM_VOTERS
               value: >-
