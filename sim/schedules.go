@@ -90,6 +90,7 @@ const (
 	RejectingFirewall  = schedule.RejectingFirewall
 	ResettingProxy     = schedule.ResettingProxy
 	OverloadedBroker   = schedule.OverloadedBroker
+	Rebalance          = schedule.Rebalance
 )
 
 // Build names the program, with its commit if it was built from one.

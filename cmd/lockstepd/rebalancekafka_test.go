@@ -27,6 +27,11 @@ func kafkaBrokers(t *testing.T) (add func(n int) []string) {
 			if out, err := format.CombinedOutput(); err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
+			t.Cleanup(func() {
+				if t.Failed() {
+					t.Logf("the log of %s:\n%s", k.addr, read(t, filepath.Join(k.dir, "log")))
+				}
+			})
 			k.start()
 			seeds = append(seeds, k.addr)
 		}

@@ -74,8 +74,11 @@ func (c *Chaos) tryBackup(b *Backup) {
 	}
 }
 
-// StopBackups frees what the backups hold, at the end of a run.
+// StopBackups frees what the backups and the operator's other commands hold, at the end of a run.
 func (c *Chaos) StopBackups() {
+	if c.rebalancer != nil {
+		c.rebalancer.client.Host.Stop()
+	}
 	for _, b := range c.Backups {
 		b.client.Host.Stop()
 		b.Disk.Release()

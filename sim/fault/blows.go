@@ -59,6 +59,7 @@ var blows = [schedule.NumKinds]blow{
 	schedule.ClockFreeze: {begin: wrongClock((*Chaos).freezeClock)},
 
 	schedule.Resize:         {begin: ofPartition((*Chaos).resize)},
+	schedule.Rebalance:      {begin: ofPartition((*Chaos).rebalance)},
 	schedule.Reassign:       {begin: ofPartition((*Chaos).reassign)},
 	schedule.ElectLeader:    {begin: ofPartition((*Chaos).electLeader)},
 	schedule.AlterConfig:    {begin: ofPartition((*Chaos).alterConfig)},

@@ -30,19 +30,20 @@ type Chaos struct {
 	trace   func(e trace.Entry)
 	end     func(s *Strike, d time.Duration) // see Setting
 
-	claims    map[string]*Strike        // which fault has a process, a disk or a setting of a link
-	cuts      map[direction]int         // how many faults cut a direction of a link
-	Armed     [event.NumKinds][]*ambush // faults that wait for an event, by its kind
-	Active    []*Strike                 // in the order they began
-	Ended     int                       // of those
-	series    map[string]*series        // of faults that follow each other
-	struck    string                    // the host that the latest fault struck
-	Healing   bool                      // no fault begins any more
-	budget    budget
-	operator  *client.Operator // nil until there is something to do for it
-	procedure *procedure       // the one under way; nil: none
-	Drawn     [schedule.NumKinds]int
-	Effects   [schedule.NumKinds]int
+	claims     map[string]*Strike        // which fault has a process, a disk or a setting of a link
+	cuts       map[direction]int         // how many faults cut a direction of a link
+	Armed      [event.NumKinds][]*ambush // faults that wait for an event, by its kind
+	Active     []*Strike                 // in the order they began
+	Ended      int                       // of those
+	series     map[string]*series        // of faults that follow each other
+	struck     string                    // the host that the latest fault struck
+	Healing    bool                      // no fault begins any more
+	budget     budget
+	operator   *client.Operator // nil until there is something to do for it
+	procedure  *procedure       // the one under way; nil: none
+	rebalancer *rebalancer      // nil until the first Rebalance
+	Drawn      [schedule.NumKinds]int
+	Effects    [schedule.NumKinds]int
 
 	Backups       []*Backup      // in the order they began
 	BackupChecker *check.Backups // nil: backups are not checked

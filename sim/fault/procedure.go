@@ -70,7 +70,7 @@ func (c *Chaos) isReadyForProcedure() bool {
 func (c *Chaos) Unfinished() string {
 	p := c.procedure
 	if p == nil {
-		return ""
+		return c.rebalancer.unfinished()
 	}
 	return fmt.Sprintf("the operator of %s waits for %s", p.strike.Fault.Kind, p.waitsFor)
 }

@@ -27,9 +27,9 @@ func TestEveryPatchApplies(t *testing.T) {
 			t.Error(err)
 		}
 		for name := range files { // order: independent checks
-			isBackup := path.Dir(name) == "internal/backup"
-			if !strings.HasPrefix(name, "core/") && !strings.HasPrefix(name, "sim/client/") && !isBackup {
-				t.Errorf("%s changes %s, which is not of the core, a client or backup", m.ID, name)
+			isTool := path.Dir(name) == "internal/backup" || strings.HasPrefix(name, "internal/rebalance/")
+			if !strings.HasPrefix(name, "core/") && !strings.HasPrefix(name, "sim/client/") && !isTool {
+				t.Errorf("%s changes %s, which is not of the core, a client or a tool", m.ID, name)
 			}
 		}
 	}

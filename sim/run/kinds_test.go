@@ -49,6 +49,8 @@ func witness(k schedule.Kind) *schedule.Schedule {
 		s.Faults[0].Size = int64(metadata.LatestVersion)
 	case schedule.Resize: // a broker must be free
 		s.Options.Cluster.Brokers = 4
+	case schedule.Rebalance:
+		s.Options.Cluster.Brokers, s.Faults[0].Size = 4, schedule.RebalanceDecommission
 	case schedule.MoveLogDir:
 		s.Options.Cluster.LogDirs = 2
 	case schedule.LostPartitionLog: // the broker has to catch up before it may lose a log again

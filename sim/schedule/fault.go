@@ -77,6 +77,7 @@ const (
 	RejectingFirewall
 	ResettingProxy
 	OverloadedBroker
+	Rebalance
 	NumKinds
 )
 

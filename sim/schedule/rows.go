@@ -240,6 +240,12 @@ var rows = [NumKinds]Row{
 		Does: "the partition gets one more replica, and loses one at the end",
 		Size: "which one it loses, and where the new one is",
 	},
+	Rebalance: {
+		Name: "rebalance", On: Partitions, beside: rebalance(),
+		Does: "the operator runs `lockstepd rebalance` or `lockstepd decommission` until it succeeds",
+		Size: "0: rebalance; 1: decommission the preferred leader, and use it again; 2: raise the " +
+			"topic's replication factor; plus 3: the command is killed a few times",
+	},
 
 	// The procedures of disaster recovery.
 	OutageAndDisk: {

@@ -32,9 +32,10 @@ type broker struct {
 func (b *broker) isOpen() bool { return !b.Down && !b.Cordoned && !b.removed }
 
 type part struct {
-	*Partition
+	was, now []int32  // the preferred leader first
+	room     [8]int32 // for both: searches then read one place in memory for each partition
 	topic    int
-	was, now []int32 // the preferred leader first
+	Partition
 }
 
 func (p *part) has(b int32) bool { return slices.Contains(p.now, b) }
@@ -52,7 +53,7 @@ func newLayout(c Cluster, g Goal) *layout {
 	for i := range c.Partitions {
 		if p := &c.Partitions[i]; len(g.Topics) == 0 || slices.Contains(g.Topics, p.Topic) {
 			invariant.Check(len(p.Replicas) > 0, "plan: %s has no replicas", p.ID)
-			l.parts = append(l.parts, &part{Partition: p})
+			l.parts = append(l.parts, &part{Partition: *p})
 		}
 	}
 	sort.Slice(l.parts, func(i, j int) bool {
@@ -64,7 +65,7 @@ func newLayout(c Cluster, g Goal) *layout {
 		if i == 0 || p.Topic != l.parts[i-1].Topic {
 			l.topics++
 		}
-		p.topic = l.topics - 1
+		p.topic, p.was, p.now = l.topics-1, p.room[:0:4], p.room[4:4]
 		for _, id := range p.Replicas {
 			p.was = append(p.was, index[id])
 			l.add(p, index[id])

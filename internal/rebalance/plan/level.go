@@ -8,7 +8,7 @@ import (
 
 // candidates is how many partitions a leveller compares for one step. It keeps the time of a step
 // independent of the size of the cluster.
-const candidates = 64
+const candidates = 32
 
 // leveller makes a count even over the open brokers: replicas, or preferred leaders. A step
 // shifts one unit from a broker to one that has at least two fewer, if necessary through others.

@@ -6,6 +6,8 @@
 package plan
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 )
@@ -95,13 +97,16 @@ type Load struct {
 	Leaders  int   `json:"leaders"` // preferred leaders
 }
 
+// ErrImpossible is wrapped by each error of Make.
+var ErrImpossible = errors.New("no plan is possible")
+
 // Make returns the plan for a goal, or the reason why the goal is impossible.
 func Make(c Cluster, g Goal) (*Plan, error) {
 	l := newLayout(c, g)
 	before := l.loads()
 	offline, err := l.placeRequired()
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w: %w", ErrImpossible, err)
 	}
 	if len(g.Remove) == 0 {
 		l.movesAny = true
@@ -116,7 +121,7 @@ func Make(c Cluster, g Goal) (*Plan, error) {
 	p := l.plan(before)
 	p.Offline = offline
 	if err := l.checkSpace(p); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w: %w", ErrImpossible, err)
 	}
 	return p, nil
 }

@@ -44,6 +44,7 @@ const (
 	I35
 	I36
 	I37
+	I38
 
 	H1
 	H2
@@ -133,6 +134,8 @@ var table = [numCheckers]Row{
 		"and OAuth authentication with the broker's credentials and rules"},
 	I37: {"I37", "P4", "feature updates with a model of Kafka's rules; config changes with " +
 		"DescribeConfigs and with the batches that a leader accepts and stores; mutation quotas"},
+	I38: {"I38", "P3", "the replicas, racks and throttles after `lockstepd rebalance` or " +
+		"`decommission` with those before, and with the command's goal"},
 
 	H1: {"H1", "P1 P3 P5 P6", "the responses to clients with the final logs"},
 	H2: {"H2", "P6", "the order of transactions: it has no cycle"},
