@@ -148,6 +148,11 @@ cluster-test: package ## follow docs/cluster.md on three Debian systems with sys
 kafka-backup-test: ## back up Apache Kafka, restore it for Lockstep and for Kafka, and rebuild its directories in the simulator; needs Java and Maven
 	KAFKA_LIB=$$(scripts/kafka-jars) $(GO) test -count=1 -run ApacheKafka -v ./cmd/lockstepd
 
+.PHONY: rebalance-test
+rebalance-test: ## grow a loaded cluster from three brokers to five and back, on Lockstep and, with Java and Maven, on Apache Kafka
+	REBALANCE_LARGE=1 $(GO) test -count=1 -run GrowsToFive -v ./cmd/lockstepd
+	KAFKA_LIB=$$(scripts/kafka-jars) $(GO) test -count=1 -run KafkaClusterIsRebalanced -v ./cmd/lockstepd
+
 .PHONY: image
 image: ## a container image, dist/lockstep-image.tar, that replaces apache/kafka; needs apt-get, but no container engine
 	GO=$(GO) packaging/image/build

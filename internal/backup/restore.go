@@ -169,7 +169,7 @@ func (r *restore) replicaWarnings() []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("the restored cluster has %d brokers, but these topics have fewer than "+
-		"%d replicas, as in the backup: %s. Add replicas with kafka-reassign-partitions",
+		"%d replicas, as in the backup: %s. Add replicas with lockstepd rebalance --replication-factor",
 		len(r.nodes.brokers), allowed, listTopics(names))}
 }
 
