@@ -5,9 +5,15 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/schedule"
 )
 
-const fourBrokers = "crashes, 9 s, four brokers"
+const (
+	fourBrokers    = "crashes, 9 s, four brokers"
+	fastCrash      = "crashes, fast fail-over"
+	fastController = "crashes as the controller, fast fail-over"
+	fastFreeze     = "freezes, fast fail-over"
+)
 
 // failover takes the leader away in each way there is. A crashed process leaves a host that refuses
 // connections; a frozen one leaves clients to their timeout, and wakes up as a zombie.
@@ -49,6 +55,13 @@ func failover() *Experiment {
 				const wait = "writes wait (s)"
 				return t.At(fourBrokers, wait) < t.At("crashes, session timeout 9 s", wait)+1.5
 			}},
+			{"With lockstepd's fast fail-over a crash costs less than a second, also that of the " +
+				"active controller. A frozen process still costs the session timeout.",
+				func(t *Table) bool {
+					const wait = "writes wait (s)"
+					return t.At(fastCrash, wait) < 1 && t.At(fastController, wait) < 1 &&
+						t.At(fastFreeze, wait) > 7
+				}},
 			{"With acks=all, no acknowledged record is lost.",
 				func(t *Table) bool { return t.most("lost") == 0 }},
 		},
@@ -62,5 +75,19 @@ func failover() *Experiment {
 		gone(sim.Kill, 9*time.Second)(p)
 		p.Options.Cluster.Brokers, p.Options.Topics[0] = 4, topic("t0", 4, 2)
 	})
+	fast := func(k sim.Kind) func(p *Plan) {
+		return func(p *Plan) {
+			gone(k, 9*time.Second)(p)
+			p.Options.Properties = append(p.Options.Properties, schedule.FastFailover)
+		}
+	}
+	e.add(fastCrash, fast(sim.Kill))
+	e.add(fastController, func(p *Plan) {
+		fast(sim.Kill)(p)
+		// The brokers are the voters, and each leads one partition.
+		p.Options.Cluster.Combined, p.Faults[0].Target = true, "controller"
+		p.Options.Topics[0].Partitions, p.Options.Topics[0].Replicas = 3, ""
+	})
+	e.add(fastFreeze, fast(sim.Pause))
 	return e
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/electionrule"
 )
 
@@ -30,6 +31,7 @@ var obeyed = map[string]role{
 	"broker.heartbeat.interval.ms":             brokers,
 	"broker.session.timeout.ms":                controllers,
 	"controller.quorum.fetch.timeout.ms":       controllers,
+	config.KeyFastFailover:                     controllers,
 	electionrule.Key:                           controllers,
 }
 

@@ -34,6 +34,9 @@ type Job struct {
 func NewPlan(r *Reading, seeds int) *Plan {
 	p := &Plan{reading: r, seeds: seeds}
 	p.addVariant(r.Setup, change{}, seeds)
+	other := r.Setup
+	other.FastFailover = !other.FastFailover
+	p.addVariant(other, change{}, p.trials()) // otherTiming
 	return p
 }
 
@@ -52,7 +55,8 @@ func (p *Plan) addVariant(s Setup, c change, seeds int) int {
 func (p *Plan) Next() []Job {
 	if len(p.path) == 0 {
 		p.path = []int{0}
-		return p.jobs(0, p.variants[0].setup.Troubles(), p.seeds)
+		return append(p.jobs(0, p.variants[0].setup.Troubles(), p.seeds),
+			p.jobs(otherTiming, []Trouble{Process}, p.trials())...)
 	}
 	for {
 		n := len(p.searches)

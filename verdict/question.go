@@ -88,7 +88,8 @@ func Read(q *Question) (*Reading, error) {
 	}
 	a := &answer{reader: r, question: q, out: &Reading{client: r.client, ofTopic: len(r.topic) > 0}}
 	for _, step := range []func() error{
-		a.agree, a.readTopics, a.readMachines, a.readTimes, a.readRule, a.readProducer, a.bound,
+		a.agree, a.readTopics, a.readMachines, a.readTimes, a.readRule, a.readFailover,
+		a.readProducer, a.bound,
 	} {
 		if err := step(); err != nil {
 			return nil, err

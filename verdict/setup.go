@@ -18,6 +18,7 @@ type Setup struct {
 	QuorumTimeout time.Duration // controller.quorum.fetch.timeout.ms
 
 	ElectionRule string // unclean.recovery.rule, one of its two values; empty: Apache Kafka's
+	FastFailover bool   // broker.fast.failover.enable
 
 	// RacksAreKnown says that brokers have a broker.rack. Else the controller places replicas as if
 	// there were no racks.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/probe"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/network"
@@ -48,9 +49,10 @@ type contact struct {
 	// The latest connections of the broker's heartbeats and metadata fetches; nil if they ended.
 	heartbeats, fetches Connection
 
-	addr      network.Addr      // accepted a connection of this node; empty if none did
-	reachAt   scheduler.Instant // no attempt to find addr before
-	suspicion *suspicion        // nil: the connections have not ended since the last heartbeat
+	addr          network.Addr      // accepted a connection of this node; empty if none did
+	reachAt       scheduler.Instant // no attempt to find addr before
+	isUnreachable bool              // the last attempt failed
+	suspicion     *suspicion        // nil: the connections have not ended since the last heartbeat
 }
 
 // suspicion is the result of the probes since a broker's connections ended.
@@ -119,8 +121,13 @@ func (c *Controller) OnConnectionClosed(conn Connection) {
 		if k.fetches == conn {
 			k.fetches = nil
 		}
-		if !k.isConnected() && k.addr != "" {
+		switch b := c.img.Broker(k.id); {
+		case k.isConnected():
+		case k.addr != "":
 			c.suspect(k)
+		case k.isUnreachable && b != nil && b.Epoch == k.epoch && b.Active():
+			k.isUnreachable = false // logged once for each attempt to reach it
+			c.emitAbout(event.EarlyFenceWithheld, b, 0, "this controller cannot connect to its listener")
 		}
 	}
 }
@@ -157,7 +164,7 @@ func (c *Controller) reach(k *contact) {
 }
 
 func (c *Controller) reachFirst(k *contact, candidates []metadata.Endpoint) {
-	if len(candidates) == 0 {
+	if k.isUnreachable = len(candidates) == 0; k.isUnreachable {
 		return
 	}
 	addr := network.Addr(candidates[0].Addr())

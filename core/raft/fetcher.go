@@ -69,6 +69,10 @@ func (f *fetcher) destination() network.Addr {
 			return v.Addr
 		}
 	case *unattached:
+	case *resigned:
+		if !f.n.seeksSuccessor() {
+			return ""
+		}
 	default:
 		return ""
 	}

@@ -23,6 +23,8 @@ const (
 	earlyRound = 200 * time.Millisecond
 	// eagerFor is how long after the first refusal a node repeats pre-votes and fetches quickly.
 	eagerFor = time.Second
+	// refusalCounts is how long a refusal is passed on to this node's controller, if it is elected.
+	refusalCounts = 30 * time.Second
 )
 
 // vacancy is this node's own evidence that the leader of an epoch has ended.
@@ -141,11 +143,19 @@ func (n *Node) onPreVoteGranted() {
 	}
 }
 
+// seeksSuccessor reports whether a leader that has restarted asks the voters who leads now. Its
+// successor's announcement was refused, and comes again only after half a fetch timeout. Until then
+// its broker could not register, and would keep its partitions.
+func (n *Node) seeksSuccessor() bool {
+	s, ok := n.state.(*resigned)
+	return ok && n.refusals != nil && len(s.successors) == 0 && n.onGone == nil
+}
+
 // RefusedLeader returns the last leader that this node followed, if it refused this node's
-// connections within the last two fetch timeouts, and the address at which it did.
+// connections recently, and the address at which it did.
 func (n *Node) RefusedLeader() (id int32, addr network.Addr, ok bool) {
 	v := n.vacancy
-	if v == nil || n.env.Loop.Now().Sub(v.since) > 2*n.cfg.FetchTimeout {
+	if v == nil || n.env.Loop.Now().Sub(v.since) > refusalCounts {
 		return none, "", false
 	}
 	return v.leader, v.addr, true

@@ -73,6 +73,7 @@ function Answer({ report }: { report: Report }) {
     <>
       <p>{report.configuration}</p>
       <p><small>Election rule: {report.electionRule} (<code>unclean.recovery.rule</code>)</small></p>
+      {report.otherTiming && <p><small>{report.otherTiming.text}</small></p>}
       <div class="scroll">
         <table>
           <thead><tr><th scope="col">Failure</th><th scope="col">No writes for</th><th scope="col">No reads for</th><th scope="col">Acknowledged records lost</th></tr></thead>

@@ -15,6 +15,7 @@ export interface Report {
   configuration: string;
   electionRule: string;
   troubles: Row[];
+  otherTiming?: { text: string };
   advice?: { steps: Step[] | null };
   notes?: string[];
   notModelled: string[] | null;

@@ -40,6 +40,9 @@ func printTroubles(w io.Writer, r *verdict.Report) {
 	fmt.Fprintf(w, "The failed node leads the clients' partition, and returns after %.0f s.\n",
 		r.AwaySeconds)
 	table.Paragraph(w, "", electionrule.Describe(r.ElectionRule))
+	if r.OtherTiming != nil {
+		table.Paragraph(w, "", r.OtherTiming.Text)
+	}
 }
 
 // printRest prints what would help, the links, and what the runs know of the configuration.

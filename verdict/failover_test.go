@@ -1,0 +1,34 @@
+package verdict
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/lockstep/lockstep/sim/run"
+)
+
+func TestAKilledBrokerIsReportedWithBothTimings(t *testing.T) {
+	const plain = "default.replication.factor=3\nmin.insync.replicas=2\n"
+	for file, isFast := range map[string]bool{plain: false, plain + "broker.fast.failover.enable=true\n": true} {
+		r, err := Read(&Question{Files: []File{{Name: "server.properties", Text: file}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := NewPlan(r, 2)
+		for _, j := range p.Next() {
+			if j.trouble == Process {
+				p.Add(j, Play(p.Schedule(j), run.RunOptions{}))
+			}
+		}
+		report := p.Report()
+		other := report.OtherTiming
+		slow, fast := report.Rows[Process].Writes, other.Row.Writes
+		if isFast {
+			slow, fast = fast, slow
+		}
+		if other.FastFailover == isFast || slow.Median < 6 || fast.Most > 1 ||
+			!strings.Contains(other.Text, other.Row.Writes.Text) {
+			t.Errorf("%q: writes stop for %s and for %s; %s", file, slow.Text, fast.Text, other.Text)
+		}
+	}
+}
