@@ -10,9 +10,9 @@ import (
 
 const (
 	fourBrokers    = "crashes, 9 s, four brokers"
-	fastCrash      = "crashes, fast fail-over"
-	fastController = "crashes as the controller, fast fail-over"
-	fastFreeze     = "freezes, fast fail-over"
+	fastCrash      = "fast fail-over: crashes"
+	fastController = "fast fail-over: controller"
+	fastFreeze     = "fast fail-over: freezes"
 )
 
 // failover takes the leader away in each way there is. A crashed process leaves a host that refuses

@@ -20,6 +20,8 @@ const (
 	// deadLeaderProbe is the time from the reset to the probe. The listener of a dying process can
 	// outlast its connections for a moment.
 	deadLeaderProbe = 40 * time.Millisecond
+	// resetSkew is how much earlier than this broker a client may learn of a leader's end.
+	resetSkew = 15 * time.Millisecond
 )
 
 // deadLeaders are the brokers that this broker followed and that seem to have crashed.
@@ -82,22 +84,38 @@ func (s *Server) isSuspected(id int32) bool {
 	})
 }
 
+// awaitsResets delays a Metadata request by resetSkew, and reports whether it did. It does so only
+// for franz-go: that client pays 5 s if its request overtakes this broker's own reset, and it has a
+// separate connection for produce and for fetch requests, which thus do not wait.
+func (k *call) awaitsResets() bool {
+	s := k.server
+	isOther := func(id int32) bool { return id != s.Config.NodeID }
+	if k.conn == nil || k.conn.softwareName != "kgo" || !s.Config.FastFailover() ||
+		!k.namesLeader(k.req.Body.(*kmsg.MetadataRequest), isOther) {
+		return false
+	}
+	s.Env.Loop.AfterFunc(resetSkew, k.serveMetadata)
+	return true
+}
+
 // awaitsLeader keeps a Metadata request if its response would name a suspect that another replica
 // can replace, and reports whether it did.
 func (k *call) awaitsLeader(req *kmsg.MetadataRequest) bool {
 	s := k.server
-	if len(s.deadLeaders.suspects) == 0 || k.conn == nil || k.conn.closed || !k.namesDeadLeader(req) {
+	if len(s.deadLeaders.suspects) == 0 || k.conn == nil || k.conn.closed ||
+		!k.namesLeader(req, s.isSuspected) {
 		return false
 	}
 	s.deadLeaders.waiting = append(s.deadLeaders.waiting, k)
 	return true
 }
 
-func (k *call) namesDeadLeader(req *kmsg.MetadataRequest) (found bool) {
+// namesLeader reports whether the response would name such a leader of a replicated partition.
+func (k *call) namesLeader(req *kmsg.MetadataRequest, is func(id int32) bool) (found bool) {
 	s := k.server
 	look := func(t *metadata.Topic) bool {
 		found = found || t != nil && slices.ContainsFunc(t.Partitions, func(p *metadata.Partition) bool {
-			return p != nil && len(p.ISR) > 1 && s.isSuspected(p.Leader)
+			return p != nil && len(p.ISR) > 1 && is(p.Leader)
 		}) && k.mayWithTopic(t.Name)
 		return !found
 	}
@@ -119,6 +137,6 @@ func (s *Server) resumeMetadata() {
 	waiting := s.deadLeaders.waiting
 	s.deadLeaders.waiting = nil
 	for _, k := range waiting {
-		k.metadata()
+		k.serveMetadata()
 	}
 }
