@@ -3,8 +3,8 @@ import re
 import socket
 import subprocess
 import sys
-import time
 import tempfile
+import time
 import unittest
 from contextlib import redirect_stderr
 from io import StringIO
