@@ -77,7 +77,8 @@ func skipFetched(r *bufio.Reader, offset int64, ceiling bool) (int64, error) {
 	return bytes, err
 }
 
-// fetchedBytes parses the start of a Fetch response of version 12, whose records must begin at offset.
+// fetchedBytes parses the start of a Fetch response of version 12, whose records must begin at
+// offset.
 func fetchedBytes(head []byte, offset int64) (int64, error) {
 	b := kbin.Reader{Src: head}
 	b.Span(4 + 4 + 1 + 4) // size, correlation id, tags, throttle time

@@ -58,29 +58,39 @@ var (
 	requestRate = figure{"requests", "/s", func(r *result) float64 { return r.RequestsPerSecond }}
 	cpuPerGB    = figure{"CPU time", "s/GB", func(r *result) float64 { return r.CPUSecondsPerGB }}
 	loopBusy    = figure{"loop busy", "%", func(r *result) float64 { return 100 * r.LoopBusyShare }}
-	loopTime    = figure{"loop time per request", "µs", func(r *result) float64 { return r.LoopMicroseconds }}
+	loopTime    = figure{"loop time per request", "µs", func(r *result) float64 {
+		return r.LoopMicroseconds
+	}}
 
 	median = figure{"median", "ms", func(r *result) float64 { return r.MedianMs }}
 	p99    = figure{"p99", "ms", func(r *result) float64 { return r.P99Ms }}
 	p999   = figure{"p99.9", "ms", func(r *result) float64 { return r.P999Ms }}
 	worst  = figure{"maximum", "ms", func(r *result) float64 { return r.WorstMs }}
 
-	unflushed  = figure{"without flush.messages", "ms", func(r *result) float64 { return r.UnflushedMs }}
+	unflushed = figure{"without flush.messages", "ms", func(r *result) float64 {
+		return r.UnflushedMs
+	}}
 	plainFsync = figure{"one plain fsync", "ms", func(r *result) float64 { return r.FsyncMs }}
 	fsyncs     = figure{"added wait", "fsyncs", func(r *result) float64 { return r.Fsyncs }}
 
 	startTime  = figure{"until ready", "s", func(r *result) float64 { return r.StartSeconds }}
 	cleanStart = figure{"start after a clean shutdown", "s", startTime.of}
 	stopTime   = figure{"clean shutdown", "s", func(r *result) float64 { return r.StopSeconds }}
-	recovery   = figure{"start after kill -9", "s", func(r *result) float64 { return r.RecoverySeconds }}
-	resident   = figure{"resident memory", "MB", func(r *result) float64 { return r.ResidentMB }}
+	recovery   = figure{"start after kill -9", "s", func(r *result) float64 {
+		return r.RecoverySeconds
+	}}
+	resident = figure{"resident memory", "MB", func(r *result) float64 { return r.ResidentMB }}
 
 	failover      = figure{"next write", "s", func(r *result) float64 { return r.FailoverSeconds }}
 	servesAgain   = figure{"next write", "s", recovery.of}
-	defaultClient = figure{"with franz-go's defaults", "s", func(r *result) float64 { return r.DefaultClientSeconds }}
+	defaultClient = figure{"with franz-go's defaults", "s", func(r *result) float64 {
+		return r.DefaultClientSeconds
+	}}
 
 	seedRate       = figure{"seeds", "/s", func(r *result) float64 { return r.SeedsPerSecond }}
-	simulatedSpeed = figure{"simulated seconds", "/s", func(r *result) float64 { return r.SimulatedSpeed }}
+	simulatedSpeed = figure{"simulated seconds", "/s", func(r *result) float64 {
+		return r.SimulatedSpeed
+	}}
 )
 
 func (f figure) format(value float64) string { return number(value) + " " + f.unit }

@@ -23,7 +23,8 @@ func franzProduce(j job) result {
 	defer client.Close()
 	value := make([]byte, j.Row.Size)
 	// The first record opens the connections and gets the producer id.
-	if err := client.ProduceSync(context.Background(), &kgo.Record{Value: value}).FirstErr(); err != nil {
+	first := client.ProduceSync(context.Background(), &kgo.Record{Value: value})
+	if err := first.FirstErr(); err != nil {
 		log.Fatalf("producing: %v", err)
 	}
 	var failed atomic.Int64

@@ -35,7 +35,7 @@ func main() {
 	o, err := parseOptions(os.Args[1:])
 	if err == nil {
 		o.kafkaLib, o.stdout = os.Getenv("KAFKA_LIB"), os.Stdout
-		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGPIPE)
+		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		defer stop()
 		err = run(ctx, o)
 	}

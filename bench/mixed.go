@@ -26,46 +26,38 @@ const (
 //
 // Batch i of the run belongs to partition i modulo their number, and is due i intervals after the
 // start. A producer sends it then, whether or not it has the previous acknowledgement. A consumer
-// calculates the same time from partition and offset. So a stall counts for each batch that it delays.
+// calculates the same time from partition and offset. So a stall counts for each batch that it
+// delays.
 type mixed struct {
 	job
-	interval  time.Duration
-	batches   int // of the whole run
-	began     atomic.Pointer[time.Time]
-	took      [mixedGroups][]time.Duration // by batch; each written by the partition's consumer
-	unread    sync.WaitGroup               // batches, for each group
-	ungreeted sync.WaitGroup               // partitions, for each group
-	greeted   sync.Map                     // the groups and partitions that are done
+	interval time.Duration
+	began    atomic.Pointer[time.Time]
+	took     [mixedGroups][]time.Duration // by batch; each written by the partition's consumer
+	pending  sync.WaitGroup               // producers, and batches for each group
 }
 
-// mixedLoad warms the cluster up for the row's WarmUp, and then measures mixedWindows times without
-// a pause.
+// mixedLoad warms the cluster up for the row's WarmUp, with a batch to each partition at least. When
+// the consumers have caught up, it measures mixedWindows times without a pause.
 func mixedLoad(j job) (results []result) {
 	x := &mixed{job: j, interval: time.Duration(1e9 / j.Row.Rate)}
-	warmUp, window := int(j.Row.WarmUp/x.interval), max(int(j.Row.For/x.interval), 1)
-	x.batches = warmUp + mixedWindows*window
-	x.unread.Add(mixedGroups * x.batches)
+	warmUp := max(int(j.Row.WarmUp/x.interval), j.Row.Partitions)
+	window := max(int(j.Row.For/x.interval), 1)
+	end := warmUp + mixedWindows*window
 	for group := range mixedGroups {
-		x.took[group] = make([]time.Duration, x.batches)
+		x.took[group] = make([]time.Duration, end)
 	}
 	producers := x.connectProducers()
-	x.ungreeted.Add(mixedGroups * len(producers))
 	x.joinGroups()
-	x.greet(producers)
-	x.began.Store(new(time.Now().Add(100 * time.Millisecond)))
-	var acknowledged sync.WaitGroup
-	for _, p := range producers {
-		go x.send(p)
-		acknowledged.Go(func() { x.readAcknowledgements(p) })
-	}
-	for first := warmUp; first < x.batches; first += window {
+	x.start(producers, 0, warmUp)
+	x.pending.Wait()
+	x.start(producers, warmUp, end)
+	for first := warmUp; first < end; first += window {
 		time.Sleep(time.Until(x.due(first)))
 		m := j.startMeter()
 		time.Sleep(time.Until(x.due(first + window)))
 		results = append(results, m.result(int64(window)*mixedBatchBytes, int64(window)))
 	}
-	acknowledged.Wait()
-	x.unread.Wait()
+	x.pending.Wait()
 	for i := range results {
 		var took []time.Duration
 		for _, ofGroup := range x.took {
@@ -80,17 +72,15 @@ func (x *mixed) due(batch int) time.Time {
 	return x.began.Load().Add(time.Duration(batch) * x.interval)
 }
 
-// greet sends a batch to each partition that is not measured, and returns when all groups have it.
-func (x *mixed) greet(producers []mixedProducer) {
-	for _, p := range producers {
-		if _, err := p.Write(p.next()); err != nil {
-			log.Fatal(err)
-		}
+// start has the batches from first to before end sent at the row's rate, beginning now.
+func (x *mixed) start(producers []mixedProducer, first, end int) {
+	x.began.Store(new(time.Now().Add(50*time.Millisecond - time.Duration(first)*x.interval)))
+	x.pending.Add(mixedGroups * (end - first))
+	for i := first; i < min(first+len(producers), end); i++ {
+		p := producers[i%len(producers)]
+		x.pending.Go(func() { x.send(p, i, end) })
+		x.pending.Go(func() { x.readAcknowledgements(p, i, end) })
 	}
-	for _, p := range producers {
-		checkProduced(readAnswer(p.responses))
-	}
-	x.ungreeted.Wait()
 }
 
 // mixedProducer is an idempotent producer of one partition.
@@ -122,8 +112,8 @@ func (x *mixed) connectProducers() []mixedProducer {
 	return producers
 }
 
-func (x *mixed) send(p mixedProducer) {
-	for i := int(p.partition); i < x.batches; i += x.Row.Partitions {
+func (x *mixed) send(p mixedProducer, first, end int) {
+	for i := first; i < end; i += x.Row.Partitions {
 		time.Sleep(time.Until(x.due(i)))
 		if _, err := p.Write(p.next()); err != nil {
 			log.Fatal(err)
@@ -131,8 +121,8 @@ func (x *mixed) send(p mixedProducer) {
 	}
 }
 
-func (x *mixed) readAcknowledgements(p mixedProducer) {
-	for i := int(p.partition); i < x.batches; i += x.Row.Partitions {
+func (x *mixed) readAcknowledgements(p mixedProducer, first, end int) {
+	for i := first; i < end; i += x.Row.Partitions {
 		checkProduced(readAnswer(p.responses))
 	}
 }
@@ -178,16 +168,10 @@ func (x *mixed) consume(group int, client *kgo.Client) {
 			if r.Offset%mixedRecords != mixedRecords-1 {
 				return
 			}
-			if r.Offset < mixedRecords {
-				if _, again := x.greeted.Swap([2]int{group, int(r.Partition)}, true); !again {
-					x.ungreeted.Done()
-				}
-				return
-			}
-			i := int(r.Offset/mixedRecords-1)*x.Row.Partitions + int(r.Partition)
+			i := int(r.Offset/mixedRecords)*x.Row.Partitions + int(r.Partition)
 			if took := &x.took[group][i]; *took == 0 { // a rebalance repeats records
 				*took = now.Sub(x.due(i))
-				x.unread.Done()
+				x.pending.Done()
 			}
 		})
 	}

@@ -24,6 +24,7 @@ type options struct {
 	merge, page, list         bool
 	binary, simulator, before string
 	tls, metrics              bool
+	batchRate                 int
 	restart, memory           int
 
 	// Of the row of produce latency.
@@ -40,28 +41,36 @@ type options struct {
 func parseOptions(args []string) (*options, error) {
 	o := &options{command: commandOf(args)}
 	f := pflag.NewFlagSet("bench", pflag.ContinueOnError)
-	f.StringArrayVar(&o.only, "rows", nil, "only rows whose name contains this `text`; =NAME is that row alone; may be repeated")
+	f.StringArrayVar(&o.only, "rows", nil,
+		"only rows whose name contains this `text`; =NAME is that row alone; may be repeated")
 	f.BoolVar(&o.list, "list", false, "print the names of the rows")
-	f.StringSliceVar(&o.names, "servers", nil, "only these of lockstepd, before, kafka, kfake and ceiling")
+	f.StringSliceVar(&o.names, "servers", nil,
+		"only these of lockstepd, before, kafka, kfake and ceiling")
 	f.IntVar(&o.repeat, "repeat", 0, "rounds per row and server (default 3; fewer for long rows)")
 	f.Float64Var(&o.scale, "scale", 1, "share of the usual volume, time and partitions")
-	f.DurationVar(&o.timeout, "timeout", 90*time.Second, "limit for one round; tripled with many partitions")
+	f.DurationVar(&o.timeout, "timeout", 90*time.Second,
+		"limit for one round; tripled with many partitions")
 	f.StringToStringVar(&o.topic, "topic-config", nil, "configuration of the rows' topics")
-	f.StringArrayVar(&o.settings, "set", nil, "`key=value` for the brokers' server.properties; may be repeated")
+	f.StringArrayVar(&o.settings, "set", nil,
+		"`key=value` for the brokers' server.properties; may be repeated")
 	f.StringVar(&o.out, "json", "results.json", "file for all measurements, written after each")
-	f.BoolVar(&o.merge, "merge", false, "add to the results in that file; without --rows, run the rows that it lacks")
+	f.BoolVar(&o.merge, "merge", false,
+		"add to the results in that file; without --rows, run the rows that it lacks")
 	f.BoolVar(&o.page, "page", false, "write the tables of docs/figures.md and README.md")
 	f.StringVar(&o.binary, "lockstepd", "", "measure this `program` instead of building it")
 	f.StringVar(&o.simulator, "lockstep", "", "measure this `program` instead of building it")
 	f.StringVar(&o.before, "before", "", "another lockstepd to compare with")
 	f.BoolVar(&o.tls, "tls", false, "only the throughput of 1 KiB records with and without TLS")
-	f.BoolVar(&o.metrics, "metrics", false, "compare lockstepd whose metrics are read each second with one without metrics")
+	f.BoolVar(&o.metrics, "metrics", false,
+		"compare lockstepd whose metrics are read each second with one without metrics")
 	f.BoolVar(&o.acknowledgements, "acknowledgements", false, "only the row of produce latency")
 	f.DurationVar(&o.length, "for", 0, "duration of a round of produce latency (default 15s)")
 	f.Float64Var(&o.rate, "rate", 0, "MB/s that it sends (default 80)")
 	f.IntVar(&o.partitions, "partitions", 0, "partitions that it sends to in turn (default 1)")
+	f.IntVar(&o.batchRate, "batch-rate", 0, "batches a second of the mixed load (default 500)")
 	f.IntVar(&o.restart, "restart", 0, "only the row of restarts, with so many partitions")
-	f.IntVar(&o.memory, "memory", 0, "instead of the rows: a node with this memory budget in MiB under heavy loads")
+	f.IntVar(&o.memory, "memory", 0,
+		"instead of the rows: a node with this memory budget in MiB under heavy loads")
 	if err := f.Parse(args); err != nil {
 		return nil, err
 	}
@@ -71,7 +80,8 @@ func parseOptions(args []string) (*options, error) {
 	case !(o.scale > 0):
 		return nil, fmt.Errorf("--scale is %g, and must be above 0", o.scale)
 	case min(o.repeat, o.partitions, o.restart, o.memory) < 0 || o.rate < 0 || o.length < 0:
-		return nil, errors.New("--repeat, --partitions, --restart, --memory, --rate and --for cannot be negative")
+		return nil, errors.New(
+			"--repeat, --partitions, --restart, --memory, --rate and --for cannot be negative")
 	}
 	if o.acknowledgements {
 		o.only = append(o.only, "="+latencyRow)
@@ -157,8 +167,8 @@ func (o *options) servers(rows []row) ([]server, error) {
 		server{name: ceilingProgram, program: ceilingProgram})
 	for _, name := range o.names {
 		if !slices.Contains(namesOf(servers), name) {
-			return nil, fmt.Errorf("--servers has %q, but the servers are %s; kafka needs KAFKA_LIB, before needs --before",
-				name, strings.Join(namesOf(servers), ", "))
+			return nil, fmt.Errorf("--servers has %q, but the servers are %s; "+
+				"kafka needs KAFKA_LIB, before needs --before", name, strings.Join(namesOf(servers), ", "))
 		}
 	}
 	servers = slices.DeleteFunc(servers, func(s server) bool {
@@ -170,7 +180,9 @@ func (o *options) servers(rows []row) ([]server, error) {
 // withListeners gives the brokers a TLS listener if one of the rows needs it.
 func withListeners(servers []server, rows []row) []server {
 	for i := range servers {
-		servers[i].tls = slices.ContainsFunc(rows, func(r row) bool { return r.TLS || r.Name == startupRow })
+		servers[i].tls = slices.ContainsFunc(rows, func(r row) bool {
+			return r.TLS || r.Name == startupRow
+		})
 	}
 	return servers
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// labels is the cells of a generated part that do not depend on results: the first of each line.
+// labels is the cells of a generated part that do not depend on results: the first ones of each line.
 func labels(part string, cells int) string {
 	var b strings.Builder
 	for line := range strings.Lines(part) {

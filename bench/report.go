@@ -70,13 +70,19 @@ func (r *report) of(row, server string) (results []result) {
 }
 
 func (r *report) hasFailed(row, server string) bool {
-	return slices.ContainsFunc(r.Failures, func(f failure) bool { return f.Row == row && f.Server == server })
+	return slices.ContainsFunc(r.Failures, failureOf(row, server))
+}
+
+func failureOf(row, server string) func(failure) bool {
+	return func(f failure) bool { return f.Row == row && f.Server == server }
 }
 
 // forget removes what is known of a row on a server.
 func (r *report) forget(row, server string) {
-	r.Results = slices.DeleteFunc(r.Results, func(m result) bool { return m.Row == row && m.Server == server })
-	r.Failures = slices.DeleteFunc(r.Failures, func(f failure) bool { return f.Row == row && f.Server == server })
+	r.Results = slices.DeleteFunc(r.Results, func(m result) bool {
+		return m.Row == row && m.Server == server
+	})
+	r.Failures = slices.DeleteFunc(r.Failures, failureOf(row, server))
 	r.Complete = slices.DeleteFunc(r.Complete, func(name string) bool { return name == row })
 }
 

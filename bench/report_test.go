@@ -11,6 +11,8 @@ func TestGoalsAreMetMissedOrNotMeasured(t *testing.T) {
 		r.Results = append(r.Results, result{Row: "a", Server: lockstepd, MBPerSecond: rate, P99Ms: 3})
 	}
 	r.Results = append(r.Results, result{Row: "a", Server: kafka, MBPerSecond: 100, P99Ms: 10})
+	r.Results = append(r.Results, result{Row: "c", Server: lockstepd, P99Ms: 3},
+		result{Row: "c", Server: kafka, MedianMs: 6000, P99Ms: 9000})
 	for _, c := range []struct {
 		goal
 		row, measured, outcome string
@@ -22,6 +24,7 @@ func TestGoalsAreMetMissedOrNotMeasured(t *testing.T) {
 		{below(p99, 4), "a", "3.0 ms", met},
 		{below(p99, 3), "a", "3.0 ms", missed},
 		{atLeastOf(kfakeProgram, throughput, 1), "a", "", notMeasured},
+		{atMostOfKafka(p99, 0.2), "c", "Apache Kafka did not carry the load", notMeasured},
 		{below(p99, 4), "b", "", notMeasured},
 	} {
 		if measured, outcome := c.check(&r, c.row); measured != c.measured || outcome != c.outcome {

@@ -99,6 +99,10 @@ func (r *row) roundsOn(s server, repeat int) int {
 func (r row) adjusted(o *options) row {
 	volume := func(bytes int64) int64 { return max(int64(float64(bytes)*o.scale), leastBytes) }
 	r.Bytes, r.Fill = volume(r.Bytes), volume(r.Fill)
+	if r.Kind == fetchKind {
+		const beyondCache = 16 * mib // lockstepd serves the last 8 MiB from memory, across segments
+		r.Fill = max(r.Fill, beyondCache)
+	}
 	r.For, r.WarmUp = o.scaled(r.For), o.scaled(r.WarmUp)
 	const leastPartitions = 15
 	if r.Partitions > leastPartitions && o.scale < 1 {
@@ -110,6 +114,9 @@ func (r row) adjusted(o *options) row {
 	if r.Kind == pacedKind {
 		r.Rate, r.Partitions = cmp.Or(o.rate, r.Rate), cmp.Or(o.partitions, r.Partitions)
 		r.For = cmp.Or(o.length, max(r.For, time.Duration(leastBytes/r.Rate*1e3)))
+	}
+	if r.Kind == mixedKind && o.batchRate > 0 {
+		r.Rate = float64(o.batchRate)
 	}
 	if r.Name == restartRow {
 		r.Partitions = cmp.Or(o.restart, r.Partitions)

@@ -25,11 +25,13 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	defer os.RemoveAll(dir)
-	built = sync.OnceValues(func() (string, error) { return build(context.Background(), lockstepd, dir) })
+	built = sync.OnceValues(func() (string, error) {
+		return build(context.Background(), lockstepd, dir)
+	})
 	m.Run()
 }
 
-// bench runs the command at the smallest scale, with the smallest segments that Kafka allows.
+// bench runs the command at the smallest scale, with segments that end within a response.
 func bench(t *testing.T, file string, args ...string) (r report, printed string, err error) {
 	t.Helper()
 	binary, err := built()
@@ -37,7 +39,7 @@ func bench(t *testing.T, file string, args ...string) (r report, printed string,
 		t.Fatal(err)
 	}
 	o, err := parseOptions(append([]string{"--lockstepd", binary, "--json", file, "--timeout", "5m",
-		"--scale", "0.001", "--repeat", "1", "--topic-config", "segment.bytes=1048576"}, args...))
+		"--scale", "0.001", "--repeat", "1", "--topic-config", "segment.bytes=1200000"}, args...))
 	if err != nil {
 		return r, "", err
 	}
@@ -56,6 +58,7 @@ func resultsFile(t *testing.T) string { return filepath.Join(t.TempDir(), "resul
 
 // Fail-overs mostly wait, so all sections run at the same time, whatever -parallel is.
 func TestEveryRowRuns(t *testing.T) {
+	t.Parallel()
 	groups := map[string][]row{}
 	for _, r := range allRows() {
 		groups[r.section.name] = append(groups[r.section.name], r)
@@ -92,8 +95,9 @@ func checkRowsRun(t *testing.T, rows []row) {
 		if row.Kind != "" && row.Kind != loneKind && row.Kind != mixedKind && m.Segments < 2 {
 			t.Errorf("%s crossed no segment boundary: %+v", row.Name, m)
 		}
-		if row.Kind == fetchKind && m.Bytes < leastBytes {
-			t.Errorf("%s fetched %d of %d bytes", row.Name, m.Bytes, leastBytes)
+		if row.Kind == fetchKind && (m.Bytes < leastBytes || m.Count < m.Bytes/mib+2) {
+			t.Errorf("%s fetched %d of %d bytes in %d responses, of which some must be short",
+				row.Name, m.Bytes, leastBytes, m.Count)
 		}
 	}
 }
@@ -101,8 +105,8 @@ func checkRowsRun(t *testing.T, rows []row) {
 func TestFailedRowKeepsOtherResultsAndIsMergedLater(t *testing.T) {
 	const first, second = "produce 16 KiB batches", "produce 64 KiB batches"
 	file := resultsFile(t)
-	r, printed, err := bench(t, file, "--servers", "lockstepd,ceiling", "--rows", second, "--rows", first,
-		"--topic-config", "max.message.bytes=32768")
+	r, printed, err := bench(t, file, "--servers", "lockstepd,ceiling",
+		"--rows", second, "--rows", first, "--topic-config", "max.message.bytes=32768")
 	if err == nil || !strings.Contains(err.Error(), second+" failed on lockstepd") {
 		t.Fatalf("%v\n%s", err, printed)
 	}
@@ -110,11 +114,13 @@ func TestFailedRowKeepsOtherResultsAndIsMergedLater(t *testing.T) {
 		!slices.Equal(r.Complete, []string{first}) {
 		t.Errorf("%+v", r)
 	}
-	if want := fmt.Sprintf("1 of %d rows are complete", len(allRows())); !strings.Contains(printed, want) {
+	want := fmt.Sprintf("1 of %d rows are complete", len(allRows()))
+	if !strings.Contains(printed, want) {
 		t.Errorf("no %q in\n%s", want, printed)
 	}
 	left, _ := (&options{scale: 1}).rows(&r)
-	if len(left) != len(allRows())-1 || slices.ContainsFunc(left, func(r row) bool { return r.Name == first }) {
+	repeats := slices.ContainsFunc(left, func(r row) bool { return r.Name == first })
+	if len(left) != len(allRows())-1 || repeats {
 		t.Errorf("--merge alone would run %d rows", len(left))
 	}
 	merged, printed, err := bench(t, file, "--merge", "--servers", "lockstepd", "--rows", second)
@@ -134,7 +140,8 @@ func TestServersTakeTurnsInAlternatingOrder(t *testing.T) {
 	for _, m := range r.Results {
 		order = append(order, m.Server)
 	}
-	if want := "lockstepd before before lockstepd lockstepd before"; err != nil || strings.Join(order, " ") != want {
+	want := "lockstepd before before lockstepd lockstepd before"
+	if err != nil || strings.Join(order, " ") != want {
 		t.Errorf("%v, %q", err, order)
 	}
 	if strings.Count(printed, "warm-up") != 2 {
@@ -152,19 +159,24 @@ func TestMistakesInFlagsAreNamed(t *testing.T) {
 		`unexpected argument "fetch"`:    {"fetch"},
 		"--page needs KAFKA_LIB":         {"--page", "--rows", "=" + startupRow},
 	} {
-		if _, _, err := bench(t, resultsFile(t), args...); err == nil || !strings.Contains(err.Error(), want) {
+		_, _, err := bench(t, resultsFile(t), args...)
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", args, err)
 		}
 	}
 }
 
 func TestMemoryLoadRuns(t *testing.T) {
+	t.Parallel()
 	binary, err := built()
 	if err != nil {
 		t.Fatal(err)
 	}
-	i := slices.IndexFunc(memoryLoads, func(l memoryLoad) bool { return strings.HasPrefix(l.name, "denied") })
-	if m, err := memoryLoads[i].measure(t.Context(), binary, t.TempDir(), 512); err != nil || m.PeakMiB == 0 {
+	i := slices.IndexFunc(memoryLoads, func(l memoryLoad) bool {
+		return strings.HasPrefix(l.name, "denied")
+	})
+	m, err := memoryLoads[i].measure(t.Context(), binary, t.TempDir(), 512)
+	if err != nil || m.PeakMiB == 0 {
 		t.Errorf("%v, %+v", err, m)
 	}
 }

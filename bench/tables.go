@@ -93,8 +93,9 @@ func (r *report) print(w io.Writer, servers []string) {
 		fmt.Fprintln(w, goals.aligned())
 	}
 	_, outcomes := r.goalTable(rows)
-	fmt.Fprintf(w, "%d of %d rows are complete, at scale %g. Goals: %d met, %d missed, %d not measured.\n",
-		len(r.Complete), len(rows), r.Scale, outcomes[met], outcomes[missed], outcomes[notMeasured])
+	fmt.Fprintf(w, "%d of %d rows are complete, at scale %g. ", len(r.Complete), len(rows), r.Scale)
+	fmt.Fprintf(w, "Goals: %d met, %d missed, %d not measured.\n",
+		outcomes[met], outcomes[missed], outcomes[notMeasured])
 }
 
 func (t table) markdown() string {

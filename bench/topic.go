@@ -30,7 +30,9 @@ func (c *cluster) createTopic(ctx context.Context, r *row) error {
 		maps.Copy(settings, r.Topic)
 	}
 	req := kmsg.NewPtrCreateTopicsRequest()
-	req.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: -1, ReplicationFactor: -1}}
+	req.Topics = []kmsg.CreateTopicsRequestTopic{
+		{Topic: topic, NumPartitions: -1, ReplicationFactor: -1},
+	}
 	t := &req.Topics[0]
 	for key, value := range settings {
 		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
