@@ -2,49 +2,88 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
+	"sync"
 	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// kafkaBrokers returns a function that starts more nodes of one Apache Kafka cluster, and returns
-// their addresses. The first node is the controller, too.
-func kafkaBrokers(t *testing.T) (add func(n int) []string) {
-	id, controller := 0, freePorts(t, 1)[0]
-	return func(n int) (seeds []string) {
-		for range n {
-			k := newKafka(t, "", "")
-			roles, listeners := "broker", "PLAINTEXT://"+k.addr
-			if id++; id == 1 {
-				roles = "broker,controller"
-				listeners += fmt.Sprint(",CONTROLLER://127.0.0.1:", controller)
-			}
-			write(t, k.properties, fmt.Sprintf("node.id=%d\nprocess.roles=%s\nlisteners=%s\n"+
-				"controller.listener.names=CONTROLLER\ncontroller.quorum.voters=1@127.0.0.1:%d\n"+
-				"log.dirs=%s\nlog.cleaner.dedupe.buffer.size=2097152\nbroker.session.timeout.ms=60000\n",
-				id, roles, listeners, controller, filepath.Join(k.dir, "data")))
-			format := k.java("kafka.tools.StorageTool", "format", "-t", "4L6g3nShT-eMCtK--X86sw",
-				"-c", k.properties)
-			if out, err := format.CombinedOutput(); err != nil {
-				t.Fatalf("%v: %s", err, out)
-			}
-			t.Cleanup(func() {
-				if t.Failed() {
-					t.Logf("the log of %s:\n%s", k.addr, read(t, filepath.Join(k.dir, "log")))
-				}
-			})
-			k.start()
-			seeds = append(seeds, k.addr)
-		}
-		return seeds
+// kafkaNode prepares a node of a cluster whose only controller is node 1.
+func kafkaNode(t *testing.T, id, controllerPort int) *kafka {
+	k := newKafka(t, "", "")
+	roles, listeners := "broker", "PLAINTEXT://"+k.addr
+	if id == 1 {
+		roles = "broker,controller"
+		listeners += fmt.Sprint(",CONTROLLER://127.0.0.1:", controllerPort)
 	}
+	write(t, k.properties, fmt.Sprintf("node.id=%d\nprocess.roles=%s\nlisteners=%s\n"+
+		"controller.listener.names=CONTROLLER\ncontroller.quorum.voters=1@127.0.0.1:%d\n"+
+		"log.dirs=%s\nlog.cleaner.dedupe.buffer.size=2097152\nbroker.session.timeout.ms=600000\n"+
+		"initial.broker.registration.timeout.ms=600000\n",
+		id, roles, listeners, controllerPort, filepath.Join(k.dir, "data")))
+	return k
+}
+
+// startKafkas formats and starts nodes at the same time, and waits until each lists total brokers.
+// Several JVMs may take minutes to start on a busy machine.
+func startKafkas(t *testing.T, nodes []*kafka, total int) (seeds []string) {
+	var starting sync.WaitGroup
+	for _, k := range nodes {
+		log, err := os.Create(filepath.Join(k.dir, "log"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		format := k.java("kafka.tools.StorageTool", "format", "-t", "4L6g3nShT-eMCtK--X86sw",
+			"-c", k.properties)
+		server := k.java("kafka.Kafka", k.properties)
+		format.Stdout, format.Stderr, server.Stdout, server.Stderr = log, log, log, log
+		starting.Go(func() {
+			err := format.Run()
+			if err == nil {
+				err = server.Start()
+			}
+			if err != nil {
+				t.Error(err)
+			}
+		})
+		t.Cleanup(func() {
+			if server.Process != nil {
+				_ = server.Process.Kill() // it may have ended
+				_ = server.Wait()
+			}
+			if _ = log.Close(); t.Failed() {
+				t.Logf("the log of %s:\n%s", k.addr, read(t, log.Name()))
+			}
+		})
+		seeds = append(seeds, k.addr)
+	}
+	starting.Wait()
+	for _, seed := range seeds {
+		admin := kadm.NewClient(newClient(t, []string{seed}))
+		for end := time.Now().Add(10 * patience); ; time.Sleep(200 * time.Millisecond) {
+			if brokers, _ := admin.ListBrokers(deadline(t)); len(brokers) == total {
+				break
+			}
+			if t.Failed() || time.Now().After(end) {
+				t.Fatalf("Apache Kafka at %s does not list %d brokers", seed, total)
+			}
+		}
+	}
+	return seeds
 }
 
 // make rebalance-test runs this test.
 func TestKafkaClusterIsRebalancedAndDecommissioned(t *testing.T) {
-	add := kafkaBrokers(t)
-	m := newMoving(t, add(3))
+	var nodes []*kafka
+	for id, controllerPort := 1, freePorts(t, 1)[0]; id <= 5; id++ {
+		nodes = append(nodes, kafkaNode(t, id, controllerPort))
+	}
+	m := newMoving(t, startKafkas(t, nodes[:3], 3))
 	m.interruptAndResume()
-	m.growAndShrink(20, 100, func() { add(2) })
+	m.growAndShrink(20, 100, func() { startKafkas(t, nodes[3:], 5) })
 	m.expect("rebalance --uncordon 4,5 --execute", exitOK)
 	m.expectEven(5)
 }
