@@ -95,7 +95,7 @@ func effects(before, after Row) (all []Effect) {
 // replicas.
 func (r *Reading) place(c *change) (key, where string) {
 	if strings.HasSuffix(c.key, "replication.factor") {
-		defer func() { where += "; existing topics need kafka-reassign-partitions" }()
+		defer func() { where += "; existing topics need lockstepd rebalance" }()
 	}
 	own, isTopics := topicKeys[c.key]
 	switch {
