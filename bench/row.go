@@ -100,7 +100,8 @@ func (r row) adjusted(o *options) row {
 	volume := func(bytes int64) int64 { return max(int64(float64(bytes)*o.scale), leastBytes) }
 	r.Bytes, r.Fill = volume(r.Bytes), volume(r.Fill)
 	if r.Kind == fetchKind {
-		const beyondCache = 16 * mib // lockstepd serves the last 8 MiB from memory, across segments
+		// A response of lockstepd ends with a segment only before the last 448 batches and 8 MiB.
+		const beyondCache = 40 * mib
 		r.Fill = max(r.Fill, beyondCache)
 	}
 	r.For, r.WarmUp = o.scaled(r.For), o.scaled(r.WarmUp)
