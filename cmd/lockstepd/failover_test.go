@@ -15,6 +15,7 @@ import (
 const endlessSession = `
 broker.session.timeout.ms=600000
 broker.heartbeat.interval.ms=200
+replica.lag.time.max.ms=600000
 controller.quorum.fetch.timeout.ms=10000
 `
 
@@ -43,6 +44,11 @@ func TestKilledNodeIsReplacedAndReturnsWithinItsSession(t *testing.T) {
 	w := startWorkload(t, seeds, partitions)
 	w.awaitProgressEverywhere(50)
 	for _, distance := range []int{1, 0} { // a broker, then the active controller
+		if distance == 0 { // from now on each broker is the last in-sync replica of a partition
+			if _, err := kadm.NewClient(client).CreateTopic(deadline(t), 3, 1, nil, "single"); err != nil {
+				t.Fatal(err)
+			}
+		}
 		at := (slices.Index(nodes, activeNode(t, nodes)) + distance) % len(nodes)
 		nodes[at].kill()
 		line := fmt.Sprintf("broker %d is fenced early", at+1)

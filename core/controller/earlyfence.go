@@ -195,11 +195,23 @@ func (c *Controller) earlyFenceRecords(b *metadata.Broker) (records []metadata.R
 		return true
 	})
 	if kept > 0 {
+		c.bumpLeaderEpochs(records)
 		return records, kept
 	}
 	return append(records, &metadata.BrokerRegistrationChangeRecord{
 		BrokerID: b.ID, BrokerEpoch: b.Epoch, Fenced: metadata.Fence,
 	}), 0
+}
+
+// bumpLeaderEpochs has each change begin a leader epoch, in which the leader forgets how far its
+// followers were. A leader's high watermark also waits for a follower outside the ISR, if that is
+// unfenced and was caught up within replica.lag.time.max.ms.
+func (c *Controller) bumpLeaderEpochs(changes []metadata.Record) {
+	for _, change := range changes {
+		if r := change.(*metadata.PartitionChangeRecord); r.Leader == metadata.NoLeaderChange {
+			r.Leader = c.img.TopicByID(r.TopicID).Partition(r.PartitionID).Leader
+		}
+	}
 }
 
 // onProofOfLife takes a heartbeat. If its sender was fenced early, the evidence cannot be trusted

@@ -187,8 +187,12 @@ func TestPredecessorWhoseBrokerListenerAcceptsIsNotFenced(t *testing.T) {
 func TestLastInSyncReplicaKeepsItsPartitionUntilTheTimeout(t *testing.T) {
 	s := newSite(t)
 	s.topic("single", 1)
+	s.topic("followed", 2, 1, 3)
 	s.kill(1)
 	s.expectFenced()
+	if p := s.expect("followed", 2, []int32{2, 3}, nil); p.LeaderEpoch != 1 {
+		t.Error("in its old epoch the leader's high watermark would wait for the dead follower")
+	}
 	s.expect("t", 2, []int32{2, 3}, nil)
 	s.expect("single", 1, []int32{1}, nil)
 	s.expire(1)
