@@ -4,6 +4,8 @@ import org.apache.spark.sql.streaming.Trigger;
 /**
  * Copies a topic at least once with Structured Streaming, until it is killed. The arguments are
  * the bootstrap servers, the input topic, the output topic and a directory for checkpoints.
+ *
+ * <p>It keeps the default timeouts, so a kill may stall it for a minute: docs/troubleshooting.md.
  */
 public class SparkCopy {
     public static void main(String[] args) throws Exception {
@@ -19,11 +21,6 @@ public class SparkCopy {
             .option("kafka.bootstrap.servers", servers)
             .option("subscribe", from)
             .option("startingOffsets", "earliest")
-            // The admin client of Kafka 3.9 waits for a dead leader until this timeout, 60 s by
-            // default. Spark then tries again with a new client: see docs/troubleshooting.md.
-            .option("kafka.default.api.timeout.ms", 5000)
-            .option("kafka.request.timeout.ms", 5000)
-            .option("fetchOffset.numRetries", 20)
             .load()
             .selectExpr("value AS key", "value")
             .writeStream().format("kafka")
