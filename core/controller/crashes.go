@@ -26,7 +26,9 @@ const (
 	crashGrace    = 150 * time.Millisecond // three times a broker's first reconnect backoff
 	probeInterval = 25 * time.Millisecond  // during crashGrace
 	probeAgain    = 250 * time.Millisecond // while the controller withholds a fence
-	reachAgain    = 10 * time.Second       // between attempts to reach a live broker
+	// The time between attempts to reach a live broker doubles from firstReach to longestReach.
+	firstReach   = time.Second
+	longestReach = time.Minute
 	// probeMisses is how many probes in a row may not be refused. A dying process closes its
 	// sockets one by one, so its listener can outlast its connections for a moment.
 	probeMisses = 4
@@ -51,6 +53,7 @@ type contact struct {
 
 	addr          network.Addr      // accepted a connection of this node; empty if none did
 	reachAt       scheduler.Instant // no attempt to find addr before
+	reachWait     time.Duration     // from the last attempt to reachAt
 	isUnreachable bool              // the last attempt failed
 	suspicion     *suspicion        // nil: the connections have not ended since the last heartbeat
 }
@@ -154,8 +157,12 @@ func (c *Controller) reach(k *contact) {
 	if now < k.reachAt {
 		return
 	}
-	k.reachAt = now.Add(reachAgain)
 	b := c.img.Broker(k.id)
+	if b.Fenced { // Apache Kafka opens its listeners only when it is unfenced
+		k.reachWait = 0
+	}
+	k.reachWait = min(max(2*k.reachWait, firstReach), longestReach)
+	k.reachAt = now.Add(k.reachWait)
 	candidates := b.Endpoints
 	if own, ok := b.Endpoint(c.cfg.FastFailover.Listener); ok {
 		candidates = []metadata.Endpoint{own}

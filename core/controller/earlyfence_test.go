@@ -103,6 +103,16 @@ func TestCrashedBrokerIsFencedAtOnce(t *testing.T) {
 	}
 }
 
+func TestBrokerThatListensOnlyWhenUnfencedIsReachedAtItsNextHeartbeat(t *testing.T) {
+	s := newSite(t, func(s *site) { s.errs[addrOf(1)] = network.ErrRefused })
+	s.errs[addrOf(1)] = nil
+	s.pass(2 * time.Second)
+	s.beat(1)
+	s.pass(time.Millisecond)
+	s.kill(1)
+	s.expectFenced(1)
+}
+
 func TestIncompleteEvidenceKeepsTheTimeout(t *testing.T) {
 	unreachable := func(s *site) { s.errs[addrOf(1)] = network.ErrRefused }
 	off := func(s *site) { s.cfg.FastFailover.Enabled = false }
