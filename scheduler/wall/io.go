@@ -1,10 +1,19 @@
 package wall
 
+import (
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/scheduler"
+)
+
 const (
 	// ioBatch is how many jobs a goroutine takes at once. Their completions are one batch of turns.
 	ioBatch = 8
 	// mostIOBatches bounds the goroutines that a stalled disk can hold.
 	mostIOBatches = 32
+	// ioHangsAfter is how long a batch may block before the loop waits for it.
+	ioHangsAfter = 5 * time.Second
 )
 
 // ioJob makes a system call, and returns the turn that follows it, or nil.
@@ -17,6 +26,10 @@ type ioJob = func() (done func())
 //
 // If no further turn is waiting, the goroutine that ran the batch leaves the loop and runs the jobs
 // itself, without the cost of a switch. Otherwise it keeps the loop, and a runner does the I/O.
+//
+// A job that hangs also holds the rest of its batch, which may be responses to any connection. So
+// after ioHangsAfter no turn runs until it returns: the node's heartbeats and its liveness checks
+// then stop, and other nodes take over.
 func (l *Loop) RunIO(job func() (done func())) {
 	if l.inTurn {
 		l.newIO = append(l.newIO, job)
@@ -28,18 +41,25 @@ func (l *Loop) RunIO(job func() (done func())) {
 // ioQueue is the jobs of RunIO. It is guarded by Loop.mu.
 type ioQueue struct {
 	jobs    []ioJob
-	next    int // jobs before it are taken
-	running int // batches
+	next    int                 // jobs before it are taken
+	running []scheduler.Instant // when each running batch began, oldest first
+	now     scheduler.Instant   // the loop's time after its latest batch of turns
 }
 
 func (q *ioQueue) waiting() int { return len(q.jobs) - q.next }
 
-func (q *ioQueue) isBusy() bool { return q.waiting() > 0 || q.running > 0 }
+func (q *ioQueue) isBusy() bool { return q.waiting() > 0 || len(q.running) > 0 }
 
-func (q *ioQueue) canStart() bool { return q.waiting() > 0 && q.running < mostIOBatches }
+func (q *ioQueue) hangs() bool {
+	return len(q.running) > 0 && q.now.Sub(q.running[0]) > ioHangsAfter
+}
+
+func (q *ioQueue) canStart() bool { return q.waiting() > 0 && len(q.running) < mostIOBatches }
 
 // needsRunner reports whether more jobs wait than the goroutines that do I/O will take next.
-func (q *ioQueue) needsRunner() bool { return q.canStart() && q.waiting() > q.running*ioBatch }
+func (q *ioQueue) needsRunner() bool {
+	return q.canStart() && q.waiting() > len(q.running)*ioBatch
+}
 
 func (q *ioQueue) add(jobs []ioJob) { q.jobs = append(q.jobs, jobs...) }
 
@@ -59,13 +79,15 @@ func (l *Loop) serveIO() {
 	var jobs [ioBatch]ioJob
 	var done [ioBatch]func()
 	n := l.io.take(jobs[:])
-	l.io.running++
+	began := l.io.now
+	l.io.running = append(l.io.running, began)
 	l.unlockAndWake()
 	for i, job := range jobs[:n] {
 		done[i] = job()
 	}
 	l.mu.Lock()
-	l.io.running--
+	at := slices.Index(l.io.running, began)
+	l.io.running = slices.Delete(l.io.running, at, at+1)
 	for _, f := range done[:n] {
 		if f != nil && !l.stopped.Load() {
 			l.posted = append(l.posted, f)

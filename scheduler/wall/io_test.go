@@ -13,7 +13,7 @@ import (
 )
 
 func TestBlockedIOStopsNeitherTurnsNorTimersNorOtherIO(t *testing.T) {
-	l := start(t, clock.New(), wall.Options{})
+	l := start(t, clock.NewMock(), wall.Options{})
 	began, release, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	defer close(release)
 	l.Post(func() {
@@ -25,11 +25,39 @@ func TestBlockedIOStopsNeitherTurnsNorTimersNorOtherIO(t *testing.T) {
 	})
 	<-began
 	l.Post(func() {
-		l.AfterFunc(time.Microsecond, func() {
+		l.AfterFunc(0, func() {
 			l.RunIO(func() func() { return func() { close(ended) } })
 		})
 	})
 	<-ended
+}
+
+func TestHungIOStopsTheTurnsUntilItReturns(t *testing.T) {
+	clk := clock.NewMock()
+	l := start(t, clk, wall.Options{})
+	began, release, noticed := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	l.Post(func() {
+		l.RunIO(func() func() {
+			close(began)
+			<-release
+			return nil
+		})
+	})
+	<-began
+	clk.Add(time.Minute)
+	turned := make(chan struct{})
+	l.Post(func() { // the loop reads the clock for this turn
+		l.Post(func() { close(turned) })
+		close(noticed)
+	})
+	<-noticed
+	select {
+	case <-turned:
+		t.Error("a turn ran while a job had hung for a minute")
+	case <-time.After(50 * time.Millisecond):
+	}
+	close(release)
+	<-turned
 }
 
 func TestIORunsWhileTheLoopIsNeverIdle(t *testing.T) {

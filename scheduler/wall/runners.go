@@ -42,7 +42,8 @@ func (l *Loop) unlockAndWake() {
 
 // hasTurns reports whether a goroutine should take the loop. Holds mu.
 func (l *Loop) hasTurns() bool {
-	return (len(l.posted) > 0 || l.timerDue) && l.started && !l.taken && !l.stopped.Load()
+	return (len(l.posted) > 0 || l.timerDue) && l.started && !l.taken && !l.stopped.Load() &&
+		!l.io.hangs()
 }
 
 // run is a runner.
@@ -105,6 +106,7 @@ func (l *Loop) serveTurns() {
 	timerDue := l.runBatch(batch)
 	l.mu.Lock()
 	l.spare, l.taken, l.timerDue = batch, false, l.timerDue || timerDue
+	l.io.now = l.now
 	l.io.add(l.newIO)
 	clear(l.newIO)
 	l.newIO = l.newIO[:0]
