@@ -83,7 +83,7 @@ func (f *fetcher) truncateSafely(leader SnapshotID) {
 	to := truncationPoint(leader, n.log.LogStartOffset(), n.log.LogEndOffset(),
 		n.log.EndOffsetForEpoch)
 	switch {
-	case to < n.committedEnd():
+	case to < max(n.committedEnd(), n.log.LogStartOffset()):
 		n.refuse(n.election.leader, fmt.Sprintf("has this node's records only up to offset %d", to))
 	case n.election.epoch-n.lastEpoch() >= forgottenEpochs:
 		f.setAside(to, func() { f.truncate(to) })

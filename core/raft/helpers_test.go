@@ -136,6 +136,11 @@ func TestTruncationPoint(t *testing.T) {
 			t.Errorf("leader ends at %v: truncate to %d, want %d", c.leader, got, c.want)
 		}
 	}
+	// A snapshot up to offset 106 and no record: truncating to 106 again and again changes nothing.
+	none := func(int32) (int32, int64) { return -1, -1 }
+	if got := truncationPoint(SnapshotID{105, 3}, 106, 106, none); got != 105 {
+		t.Errorf("the leader ends within our snapshot, at 105: the logs diverge at %d", got)
+	}
 }
 
 func TestUpToDateComparesEpochsFirst(t *testing.T) {

@@ -42,8 +42,8 @@ func truncationPoint(leader SnapshotID, start, end int64, epochEnd func(int32) (
 	switch {
 	case found == leader.Epoch:
 		return min(foundEnd, leader.EndOffset, end)
-	case found < 0:
-		return min(start, end)
+	case found < 0: // below start if the leader lacks a part of our snapshot
+		return min(start, end, leader.EndOffset)
 	default:
 		return min(foundEnd, end)
 	}
