@@ -108,8 +108,8 @@ var (
 	uncleanElections = counter("kafka_controller_controllerstats_uncleanleaderelections_total",
 		"Unclean leader elections, which can lose committed records.")
 	earlyFences = counter("lockstep_controller_early_fences_total",
-		"Brokers that this controller fenced before their session expired. The reason is refused "+
-			"(its address refused connections) or restarted (a new process registered).")
+		"Brokers that this controller fenced before their session expired. The reason is rejected "+
+			"(its address rejected connections) or restarted (a new process registered).")
 	mistakenFences = counter("lockstep_controller_mistaken_fences_total",
 		"Brokers that proved alive after this controller had fenced them early.")
 	raftState = gauge("kafka_server_raftmetrics_current_state",

@@ -167,7 +167,7 @@ func (w *writer) controller() {
 	w.flag(activeController, w.IsActive, nil)
 	w.count(offlinePartitions, int64(len(w.Leaderless)), nil)
 	w.count(uncleanElections, w.UncleanElections, nil)
-	w.count(earlyFences, w.EarlyFences.Refused, w.label("reason", "refused"))
+	w.count(earlyFences, w.EarlyFences.Refused, w.label("reason", "rejected"))
 	w.count(earlyFences, w.EarlyFences.Restarted, w.label("reason", "restarted"))
 	w.count(mistakenFences, w.EarlyFences.Mistaken, nil)
 	w.count(activeBrokers, int64(w.ActiveBrokers), nil)

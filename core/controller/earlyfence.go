@@ -155,7 +155,7 @@ func (c *Controller) onCrash(k *contact, s *suspicion) {
 	c.beginAbsence(absence{b.ID, b.Epoch, c.sessions.byID[b.ID].expires, crashed})
 	c.failover.counts.Refused++
 	c.emitAbout(event.BrokerFencedEarly, b, kept, fmt.Sprintf(
-		"its connections ended %s ago, and %s refuses new ones",
+		"its connections ended %s ago, and %s rejects new ones",
 		c.env.Loop.Now().Sub(s.since).Round(time.Millisecond), k.addr))
 	c.writeInParts(records, func(error) {})
 }
@@ -172,7 +172,7 @@ func (c *Controller) whyNotEarly(k *contact) string {
 	}
 	for _, other := range slices.Clone(c.failover.contacts) {
 		if other != k && c.isOpen(other, other.suspicion) && other.suspicion.refusing {
-			return fmt.Sprintf("broker %d refuses connections too, so the network may be at fault", other.id)
+			return fmt.Sprintf("broker %d rejects connections too, so the network may be at fault", other.id)
 		}
 	}
 	return ""

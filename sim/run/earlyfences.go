@@ -85,7 +85,7 @@ func (a *availability) onEarlyFence(node int32, e *event.Event, now scheduler.In
 	case !a.run.schedule.Options.HasFastFailover():
 		a.violateEarly(node, f, "fast fail-over is off")
 	case refused == 0 || now.Sub(refused) > refusalCounts:
-		a.violateEarly(node, f, "that broker has not refused a connection of the controller")
+		a.violateEarly(node, f, "that broker has not rejected a connection of the controller")
 	case away >= 0:
 		a.violateEarly(node, f, "broker %d, fenced early at %s, is not back: a cascade",
 			of.all[away].broker, check.Seconds(of.all[away].at))

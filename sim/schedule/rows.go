@@ -52,7 +52,7 @@ var rows = [NumKinds]Row{
 	RejectingFirewall: {
 		Name: "rejecting-firewall", On: Hosts, Peer: true, traits: LeavesOthers,
 		beside: falseAlarm(func(r *rand.Rand) int64 { return r.Int64N(numRejections) }),
-		Does:   "the connections between Target and Peer are reset, and new ones are refused",
+		Does:   "the connections between Target and Peer are reset, and new ones are rejected",
 		Size:   "0: both ways, 1: only those to Target, 2: between Target and all nodes",
 	},
 	ResettingProxy: {
@@ -98,7 +98,7 @@ var rows = [NumKinds]Row{
 	OverloadedBroker: {
 		Name: "overloaded-broker", traits: StopsTime,
 		beside: falseAlarm(func(r *rand.Rand) int64 { return pick[int64](r, 50, 200, 800) }),
-		Does:   "the process stalls again and again, refuses new connections, and drops those to the controller",
+		Does:   "the process stalls again and again, rejects new connections, and drops those to the controller",
 		Size:   "the length of a stall in ms",
 	},
 	CleanRestart: {

@@ -159,7 +159,7 @@ var table = [numCheckers]Row{
 	A9:  {"A9", "P9", "each rebalance and expiry with the group's members: none lacks a cause"},
 	A10: {"A10", "P9", "the bytes that a client moves with its quota, from above and from below"},
 	A11: {"A11", "P9", "the bytes that a new replica copies with its replication throttle, likewise"},
-	A12: {"A12", "P9", "each early fence with the network's refusals, the fences before it and " +
+	A12: {"A12", "P9", "each early fence with the network's rejections, the fences before it and " +
 		"the elections after it; the time until a killed broker leaves its ISRs with its bound"},
 }
 
