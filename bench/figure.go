@@ -16,10 +16,10 @@ type result struct {
 	Bytes             int64   `json:",omitzero"` // of records
 	Count             int64   `json:",omitzero"` // requests, or records for a stock client
 	Segments          int     `json:",omitzero"` // of the first partition, afterwards
-	MBPerSecond       float64 `json:",omitzero"`
-	RequestsPerSecond float64 `json:",omitzero"`
-	CPUSecondsPerGB   float64 `json:",omitzero"`
-	LoopBusyShare     float64 `json:",omitzero"` // of wall time, all nodes together
+	MBPerSecond       float64
+	RequestsPerSecond float64
+	CPUSecondsPerGB   float64
+	LoopBusyShare     float64 // of wall time, all nodes together
 	LoopMicroseconds  float64 `json:",omitzero"` // for each of Count
 	CompilerShare     float64 `json:",omitzero"` // cores that JIT compilers used
 

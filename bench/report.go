@@ -23,6 +23,30 @@ type report struct {
 	Results  []result
 }
 
+// idle is a result of the startup row, under the keys that readers of the JSON file know.
+type idle struct {
+	Server        string
+	StartMs       int64
+	ResidentBytes int64
+	CPUMsPerSec   float64
+}
+
+// MarshalJSON adds the key Idle.
+func (r report) MarshalJSON() ([]byte, error) {
+	type fields report // without this method
+	all := struct {
+		fields
+		Idle []idle
+	}{fields: fields(r)}
+	for _, m := range r.Results {
+		if m.Row == startupRow {
+			all.Idle = append(all.Idle,
+				idle{m.Server, int64(m.StartSeconds * 1e3), int64(m.ResidentMB * 1e6), m.CPUMsPerSecond})
+		}
+	}
+	return json.Marshal(all)
+}
+
 // failure is a row that did not run on a server.
 type failure struct{ Row, Server, Error string }
 

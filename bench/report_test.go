@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 )
@@ -41,5 +42,18 @@ func TestRowsThatDidNotRunMeetNoGoal(t *testing.T) {
 	new(report).print(&out, bothBrokers)
 	if !strings.Contains(out.String(), "Goals: 0 met, 0 missed") {
 		t.Error(out.String())
+	}
+}
+
+func TestJSONKeepsItsReleasedKeys(t *testing.T) {
+	startup := result{Row: startupRow, Server: lockstepd, StartSeconds: 0.5, ResidentMB: 20}
+	data, err := json.Marshal(&report{Results: []result{startup}})
+	for _, want := range []string{
+		`"MBPerSecond":0,"RequestsPerSecond":0,"CPUSecondsPerGB":0,"LoopBusyShare":0`,
+		`"Idle":[{"Server":"lockstepd","StartMs":500,"ResidentBytes":20000000,"CPUMsPerSec":0}]`,
+	} {
+		if !strings.Contains(string(data), want) {
+			t.Errorf("%s lacks %s: %v", data, want, err)
+		}
 	}
 }
