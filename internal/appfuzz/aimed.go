@@ -62,7 +62,7 @@ func (s Step) formatAimed() string {
 	for i, field := range s.aimedFields() {
 		value := schedule.FormatValue(field.value)
 		if value != schedule.FormatValue(unset[i].value) {
-			words = append(words, field.key+"="+schedule.QuoteWord(value))
+			words = append(words, field.key+"="+quoteWord(value))
 		}
 	}
 	return strings.Join(words, " ")
@@ -82,7 +82,7 @@ func (s *Step) parseAimed(words []string) error {
 		if i < 0 {
 			return errors.New("a fault of a client or of requests has no key " + strconv.Quote(key))
 		}
-		if err := schedule.ParseValue(schedule.UnquoteWord(value), fields[i].value); err != nil {
+		if err := schedule.ParseValue(value, fields[i].value); err != nil {
 			return fmt.Errorf("%s: %w", key, err)
 		}
 	}

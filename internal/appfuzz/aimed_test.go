@@ -17,7 +17,7 @@ func TestEveryDrawnStepIsValidAndSurvivesItsFile(t *testing.T) {
 	for seed := range uint64(500) {
 		for _, step := range p.draw(seed, time.Minute).Steps {
 			drawn[step.kind()] = true
-			read, err := parseStep(strings.Fields(step.String())[1:])
+			read, err := readBack(step)
 			if err != nil || read != step {
 				t.Fatalf("%s is read as %s, error %v", step, read, err)
 			}

@@ -55,11 +55,11 @@ func ReadFile(name string) (File, error) {
 		return f, err
 	}
 	for i, line := range strings.Split(text, "\n") {
-		words := strings.Fields(line)
-		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
-			continue
+		words, err := splitLine(line)
+		if len(words) > 0 {
+			err = f.parseLine(words[0], words[1:])
 		}
-		if err := f.parseLine(words[0], words[1:]); err != nil {
+		if err != nil {
 			return f, fmt.Errorf("%s:%d: %w", name, i+1, err)
 		}
 	}

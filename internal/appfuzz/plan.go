@@ -46,7 +46,7 @@ const receiver = "receiver"
 func (s Step) String() string {
 	from := ""
 	if s.Client != "" {
-		from = " from " + schedule.QuoteWord(s.Client)
+		from = " from " + quoteWord(s.Client)
 	}
 	fault := schedule.FormatFault(s.Fault)
 	if s.isAimed() {
@@ -58,7 +58,7 @@ func (s Step) String() string {
 // parseStep reads the words after "at".
 func parseStep(words []string) (s Step, err error) {
 	if len(words) > 3 && words[2] == "from" {
-		s.Client = schedule.UnquoteWord(words[3])
+		s.Client = words[3]
 		words = append(words[:2:2], words[4:]...)
 	}
 	if len(words) < 3 || words[2] != "fault" {

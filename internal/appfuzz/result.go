@@ -98,6 +98,10 @@ func (r *Result) String() string {
 		r.Failure.write(&b, r.Verdict)
 		return b.String()
 	}
+	if r.Seeds == 0 && r.Replayed > 0 { // only the faults of seeds are counted
+		fmt.Fprintf(&b, "%s: %s\n", r.Verdict, count(r.Replayed, "regression file"))
+		return b.String()
+	}
 	total, kinds := 0, []string{}
 	for _, kind := range slices.Sorted(maps.Keys(r.Injected)) {
 		total += r.Injected[kind]

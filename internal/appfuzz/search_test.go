@@ -158,7 +158,7 @@ func TestSeedsDrawFaultsThatEndWhereTheApplicationIsBusy(t *testing.T) {
 			if !isKnown || isUnfair || s.Number > 5 || s.Fault.For > time.Minute {
 				t.Fatalf("seed %d: %s", seed, s)
 			}
-			if read, err := parseStep(strings.Fields(s.String())[1:]); err != nil || read != s {
+			if read, err := readBack(s); err != nil || read != s {
 				t.Fatalf("%s is read as %s, %v", s, read, err)
 			}
 		}
@@ -177,6 +177,7 @@ func TestRegressionFileErrorsNameTheLine(t *testing.T) {
 		"seed x":                       ":1: seed",
 		"\ncluster brokers=3":          ":2: a line",
 		"at Produce":                   "expected",
+		`at Produce 1 from "a b`:       "no closing quote",
 		"at Produce 1 from a":          "expected",
 		"at Prod 1 fault":              "not a Kafka API",
 		"at Produce 0 fault":           "1 or more",

@@ -10,9 +10,3 @@ func ParseFault(words []string) (Fault, error) {
 	err := parseFields(words, f.fields())
 	return f, err
 }
-
-// QuoteWord writes any text as one word, as schedules do.
-func QuoteWord(text string) string { return quoteWord(text) }
-
-// UnquoteWord reads what QuoteWord wrote.
-func UnquoteWord(word string) string { return unquoteWord(word) }
