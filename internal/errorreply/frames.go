@@ -94,12 +94,23 @@ func ParseAPI(name string) (kmsg.Key, error) {
 		name)
 }
 
+// notLeader is the name of error 6. kerr has the name from before Kafka 2.6.
+const notLeader = "NOT_LEADER_OR_FOLLOWER"
+
+// ErrorName returns Kafka's name for an error code other than 0.
+func ErrorName(code int16) string {
+	if code == kerr.NotLeaderForPartition.Code {
+		return notLeader
+	}
+	return kerr.TypedErrorForCode(code).Message
+}
+
 // ParseError finds an error by its name, in any case, or by its code.
 func ParseError(name string) (*kerr.Error, error) {
-	if strings.EqualFold(name, "NOT_LEADER_OR_FOLLOWER") || name == "6" ||
+	if strings.EqualFold(name, notLeader) || name == "6" ||
 		strings.EqualFold(name, kerr.NotLeaderForPartition.Message) {
 		e := *kerr.NotLeaderForPartition
-		e.Message = "NOT_LEADER_OR_FOLLOWER" // kerr has the name from before Kafka 2.6
+		e.Message = notLeader
 		return &e, nil
 	}
 	for code := int16(-1); code < 1000; code++ {

@@ -9,11 +9,11 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/wire"
+	"github.com/lockstep/lockstep/internal/errorreply"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/trace"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -231,7 +231,7 @@ func errorName(code int16) string {
 	if code == 0 {
 		return ""
 	}
-	return kerr.TypedErrorForCode(code).Message
+	return errorreply.ErrorName(code)
 }
 
 func (b *builder) onEvent(node int32, e *event.Event) {
