@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/lockstep/lockstep/internal/textfile"
@@ -16,7 +17,13 @@ func readSchedule(name string) (*sim.Schedule, error) {
 	if err != nil {
 		return nil, err
 	}
-	return parseSchedule(text)
+	s, err := parseSchedule(text)
+	if err != nil && filepath.Ext(name) == ".faults" {
+		return nil, fmt.Errorf("%s is a regression file, not a schedule or a recording: run it "+
+			"with lockstep test --replay FILE -- COMMAND, which keeps the recording of a "+
+			"failure", name)
+	}
+	return s, err
 }
 
 func parseSchedule(text string) (*sim.Schedule, error) {

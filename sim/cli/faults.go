@@ -9,6 +9,14 @@ import (
 	"github.com/lockstep/lockstep/sim/table"
 )
 
+// clientKindRow is one of serve.ClientKinds in JSON, with the keys of a schedule's kind.
+type clientKindRow struct {
+	Name        string `json:"name"`
+	Does        string `json:"does"`
+	Target      string `json:"target"`
+	ClientsOnly bool   `json:"clientsOnly"` // schedules do not take it
+}
+
 // faults prints what a schedule can do to a cluster.
 func (p *program) faults(args []string) int {
 	f := p.flags("faults", "faults [--json]")
@@ -20,6 +28,9 @@ func (p *program) faults(args []string) int {
 		rows := make([]any, 0, len(sim.Kinds()))
 		for _, k := range sim.Kinds() {
 			rows = append(rows, k.Row())
+		}
+		for _, k := range serve.ClientKinds {
+			rows = append(rows, clientKindRow{k[0], k[1], "an application's client", true})
 		}
 		p.printJSON(rows)
 		return exitOK
