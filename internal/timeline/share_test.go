@@ -47,7 +47,7 @@ func TestShareGroupShowsAssignmentsAndRedelivery(t *testing.T) {
 	s := newScript(t, oneBroker+withShareGroups)
 	s.findCoordinators()
 	s.joinShareGroup("first") // the group rebalances again when the share state is initialized
-	s.shareFetch("first") // the group starts at the end of the log
+	s.shareFetch("first")     // the group starts at the end of the log
 	s.plain("shop", "out").produce("a", "b")
 	s.shareFetch("first") // a first delivery has no line
 	s.pass(time.Minute)
