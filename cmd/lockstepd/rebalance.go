@@ -112,7 +112,7 @@ func (c *moveCommand) readBrokerIDs() error {
 
 func (c *moveCommand) check() (err error) {
 	switch {
-	case c.servers == "":
+	case len(kafkatools.ParseServers(c.servers)) == 0:
 		return errors.New("--bootstrap-server is required")
 	case c.execute && c.cancel:
 		return errors.New("--execute and --cancel exclude each other")
@@ -180,7 +180,7 @@ func (c *moveCommand) connect() (*kgo.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	servers := strings.Split(strings.ReplaceAll(c.servers, " ", ""), ",")
+	servers := kafkatools.ParseServers(c.servers)
 	return kgo.NewClient(append(opts, kgo.SeedBrokers(servers...), kgo.ClientID("lockstepd-"+c.name),
 		kgo.RetryTimeout(5*time.Second))...)
 }

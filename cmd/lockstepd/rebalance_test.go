@@ -247,6 +247,13 @@ func TestClusterUnderLoadGrowsToFiveBrokersAndShrinksBack(t *testing.T) {
 	m.expect("rebalance", exitOK, "no partition moves", "broker 4 is cordoned")
 	m.expect("rebalance --uncordon 4,5 --execute", exitOK)
 	m.expectEven(5)
+
+	m.expect("decommission 4 55 --execute", exitFailed, "broker 55 is not registered")
+	m.expect("decommission 4 5 --execute", exitOK)
+	nodes[3].terminate()
+	m.expect("decommission 4 5 --execute", exitOK, "4 has no replicas, is down", "Stop it")
+	nodes[4].terminate()
+	m.expect("decommission 4 5 --execute", exitOK, "5 has no replicas, is down")
 }
 
 // interruptAndResume raises the replication factor of a topic with a throttle that lets it take
@@ -306,6 +313,41 @@ func TestRebalanceResumesAndSurvivesOtherChanges(t *testing.T) {
 	m.expectThrottles()
 }
 
+func TestRebalanceStopsWhenAnotherClientCancelsIt(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts three processes")
+	}
+	t.Parallel()
+	m := newMoving(t, addrs(newCluster(t, 3, longSession)))
+	m.seeds = []string{"PLAINTEXT://" + m.seeds[0]} // as Kafka's tools accept it
+	m.fill("slow", 6, 1, 20)
+	const slow = "rebalance --replication-factor 2 --execute --throttle 10 --moves-per-broker 1"
+	expectStop := func(cmd *exec.Cmd, out *bytes.Buffer, reason string) {
+		t.Helper()
+		if _ = cmd.Wait(); cmd.ProcessState.ExitCode() != exitFailed ||
+			!strings.Contains(out.String(), reason) {
+			t.Fatalf("%v: %s", cmd.ProcessState, out)
+		}
+	}
+	cmd, out := m.startMoving(slow)
+	m.expect("rebalance --cancel", exitOK)
+	expectStop(cmd, out, "another client")
+	m.expect("rebalance --cancel", exitOK) // the run may have started a move meanwhile
+	m.expectThrottles()
+
+	eventually(t, "no reassignment is in progress", func() bool { return m.inProgress() == 0 })
+	m.fill("slower", 9, 1, 10)
+	cmd, out = m.startMoving(slow)
+	_, err := m.admin.AlterBrokerConfigs(deadline(t), []kadm.AlterConfig{
+		{Op: kadm.DeleteConfig, Name: leaderRate},
+		{Op: kadm.DeleteConfig, Name: "follower.replication.throttled.rate"},
+	})
+	m.must(err)
+	expectStop(cmd, out, "another client removed the throttle")
+	m.expect(slow+" --throttle 1GiB", exitOK)
+	m.expectThrottles()
+}
+
 func TestDeadBrokerIsDecommissionedButForItsOnlyReplicas(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts four processes")
@@ -347,6 +389,21 @@ func TestRebalanceUsesClientPropertiesAndReportsMissingPermissions(t *testing.T)
 	m.expect("rebalance --replication-factor 2 --execute"+alice, exitOK, "reassigned 3 partitions")
 	m.expect("rebalance"+as("alice", "wrong"), exitFailed, "SASL_AUTHENTICATION_FAILED")
 	m.expect("rebalance"+as("bob", "b0b"), exitFailed, "CLUSTER_AUTHORIZATION_FAILED")
+
+	// A plan without the topics that bob may not describe would be wrong.
+	bob, allow := as("bob", "b0b"), "kafka-acls.sh --add --allow-principal User:bob "
+	failsWith := func(line, want string) {
+		t.Helper()
+		eventually(t, line+" fails with "+want, func() bool { // ACLs take a moment
+			code, out := runCommand(t, t.TempDir(), m.command(line + bob).Args[1:]...)
+			return code == exitFailed && strings.Contains(out, want)
+		})
+	}
+	m.expect(allow+"--cluster --operation All"+alice, exitOK)
+	failsWith("rebalance", "log directories: topic t: TOPIC_AUTHORIZATION_FAILED")
+	m.expect(allow+"--topic * --operation Describe"+alice, exitOK)
+	failsWith("rebalance --replication-factor 3 --execute", "the topics' configs: topic t: TOPIC_AUTH")
+	m.expect("rebalance --replication-factor 3"+alice, exitOK, "reassign 3 partitions")
 }
 
 func TestWrongRebalanceCommandLineIsRejected(t *testing.T) {

@@ -161,6 +161,8 @@ func (p *movePrinter) printSuccess(r *rebalance.Report) {
 		counted(r.Moved, "partition"), counted(r.Elected, "preferred leader"))
 	for _, id := range p.Goal.Remove {
 		switch {
+		case !slices.ContainsFunc(r.Brokers, func(b plan.Change) bool { return b.ID == id }):
+			// It was unregistered before this run, and has a note.
 		case slices.Contains(r.Unregistered, id):
 			p.printf("broker %d has no replicas, is down, and was unregistered\n", id)
 		case slices.Contains(r.Voters, id):

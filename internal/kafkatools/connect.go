@@ -38,7 +38,7 @@ func (t *tool) withClient(run func(context.Context, *kgo.Client) error) error {
 		return err
 	}
 	t.timeout = cmp.Or(t.timeout, defaultTimeout)
-	client, err := t.newClient(parseServers(t.servers + t.controllers)...)
+	client, err := t.newClient(ParseServers(t.servers + t.controllers)...)
 	if err != nil {
 		return err
 	}
@@ -84,8 +84,8 @@ func (t *tool) newClient(servers ...string) (*kgo.Client, error) {
 	return kgo.NewClient(append(own, t.options...)...)
 }
 
-// parseServers accepts the forms of Kafka's clients: "a:9092, PLAINTEXT://b:9092".
-func parseServers(list string) (servers []string) {
+// ParseServers accepts the forms of Kafka's clients: "a:9092, PLAINTEXT://b:9092".
+func ParseServers(list string) (servers []string) {
 	for _, server := range splitList(list) {
 		if _, address, hasScheme := strings.Cut(server, "://"); hasScheme {
 			server = address

@@ -75,7 +75,7 @@ func TestEveryToolHasHelpDocsAndAScriptInTheImage(t *testing.T) {
 }
 
 func TestServersMayHaveSchemesAndSpaces(t *testing.T) {
-	got := parseServers("a:1, PLAINTEXT://b:2,SASL_SSL://[::1]:3,")
+	got := ParseServers("a:1, PLAINTEXT://b:2,SASL_SSL://[::1]:3,")
 	if want := []string{"a:1", "b:2", "[::1]:3"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

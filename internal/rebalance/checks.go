@@ -8,6 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+const metadataTopic = "__cluster_metadata"
+
 // checkGoal rejects a goal that names what the cluster does not have, or that comes at a bad time.
 func (r *run) checkGoal(s *snapshot) error {
 	for _, topic := range r.Goal.Topics {
@@ -15,7 +17,11 @@ func (r *run) checkGoal(s *snapshot) error {
 			return fmt.Errorf("topic %q does not exist, or this client may not describe it", topic)
 		}
 	}
+	if err := r.checkAllVisible(s); err != nil {
+		return err
+	}
 	if len(r.Goal.Remove) > 0 {
+		r.skipUnregistered(s)
 		voters, err := r.voters()
 		if err != nil {
 			return err
@@ -26,14 +32,58 @@ func (r *run) checkGoal(s *snapshot) error {
 				return fmt.Errorf("node %d is a controller voter; as a broker it %w", id, ErrNoBroker)
 			}
 			r.notef("node %d is also one of the %d controller voters, and stays one. Keep it "+
-				"running, or remove it from the quorum before you stop it: lockstepd "+
-				"kafka-metadata-quorum.sh remove-controller", id, len(voters))
+				"running, or remove it from the quorum before you stop it, with Apache Kafka's "+
+				"kafka-metadata-quorum.sh remove-controller (dynamic voters only)", id, len(voters))
 		}
 	}
 	if err := s.checkBrokers(slices.Concat(r.Goal.Remove, r.Uncordon)); err != nil {
 		return err
 	}
 	return r.checkAllUp(s)
+}
+
+// skipUnregistered lets the same command unregister the rest of its brokers after it has
+// unregistered some. While one of them has replicas, an unknown id is more likely a typing error.
+func (r *run) skipUnregistered(s *snapshot) {
+	unknown := slices.DeleteFunc(slices.Clone(r.Goal.Remove), func(id int32) bool {
+		return s.broker(id) != nil
+	})
+	if len(unknown) == len(r.Goal.Remove) || slices.ContainsFunc(r.Goal.Remove, s.hasReplicas) {
+		return
+	}
+	r.Goal.Remove = plan.Without(r.Goal.Remove, unknown)
+	for _, id := range unknown {
+		r.notef("broker %d %v", id, ErrNoBroker)
+	}
+}
+
+// checkAllVisible rejects a goal for all topics if the client may not describe one. Metadata omits
+// such a topic unless the request names it, but the log directories list it.
+func (r *run) checkAllVisible(s *snapshot) error {
+	var omitted []plan.ID
+	for _, d := range s.logs { // order: sorted below
+		for id := range d.sizes { // order: sorted below
+			if _, exists := s.partitions[id]; !exists && id.Topic != metadataTopic {
+				omitted = append(omitted, id)
+			}
+		}
+	}
+	if len(omitted) == 0 || len(r.Goal.Topics) > 0 {
+		return nil
+	}
+	return r.briefly("describing the topics in the log directories", func() error {
+		_, err := r.describePartitions(r.via, topicsOf(sortIDs(omitted)))
+		return err
+	})
+}
+
+// checkConfigsVisible fails if the run could set a throttle, but could not remove it.
+func (a *admin) checkConfigsVisible(s *snapshot) error {
+	return a.briefly("describing the topics' configs", func() error {
+		topics := topicsOf(s.partitions.ids())
+		_, err := a.describeConfigs(a.via, kmsg.ConfigResourceTypeTopic, topics, listKeys)
+		return err
+	})
 }
 
 func (s *snapshot) checkBrokers(ids []int32) error {
@@ -84,7 +134,7 @@ func (r *run) checkAllUp(s *snapshot) error {
 func (a *admin) voters() (ids []int32, err error) {
 	req := kmsg.NewPtrDescribeQuorumRequest()
 	req.Topics = []kmsg.DescribeQuorumRequestTopic{{
-		Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}},
+		Topic: metadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}},
 	}}
 	err = a.briefly("describing the controller quorum", func() error {
 		got, err := a.client.Request(a.via, req)

@@ -21,11 +21,12 @@ const (
 // move is a move of the plan that has not ended.
 type move struct {
 	*plan.Move
-	topicID  [16]byte
-	adding   []int32
-	admitted bool  // it is throttled, or about to be, and counts against the limits
-	sent     bool  // the controller may have got its request
-	rejected error // the controller's last response to it
+	topicID   [16]byte
+	adding    []int32
+	admitted  bool  // it is throttled, or about to be, and counts against the limits
+	sent      bool  // the controller may have got its request
+	isWatched bool  // it is, or was, among the mover's begun
+	rejected  error // the controller's last response to it
 }
 
 // mover runs the moves of one plan, a few at a time, and waits for all other reassignments.
@@ -37,6 +38,7 @@ type mover struct {
 
 	moving     reassignments     // as of the last step
 	partitions partitions        // of the topics of that step
+	begun      []copying         // in progress at that step
 	lag        map[plan.ID]int64 // the least that each reassignment had left to copy
 	advanced   time.Time         // when a reassignment last made progress
 }
@@ -54,6 +56,9 @@ func (r *run) move(s *snapshot, moves []plan.Move) error {
 		if err := r.setRates(); err != nil {
 			return err
 		}
+	}
+	if err := v.watchEarlier(s); err != nil {
+		return err
 	}
 	return v.loop()
 }
@@ -90,6 +95,9 @@ func (v *mover) loop() error {
 // be repeated after a failure at any point.
 func (v *mover) step() error {
 	if err := v.look(); err != nil {
+		return err
+	}
+	if err := v.watch(); err != nil {
 		return err
 	}
 	var over, ready []*move
@@ -131,7 +139,11 @@ func (v *mover) look() error {
 		v.advanced = v.host.Now()
 	}
 	v.moving = moving
-	topics := topicsOf(sortIDs(append(v.admit(), moving.ids()...)))
+	ids := append(v.admit(), moving.ids()...)
+	for _, c := range v.begun {
+		ids = append(ids, c.ID)
+	}
+	topics := topicsOf(sortIDs(ids))
 	if len(topics) > 0 {
 		v.partitions, err = v.describePartitions(v.via, topics)
 	}
@@ -202,8 +214,7 @@ func (v *mover) end(over []*move) error {
 	return nil
 }
 
-// start throttles moves and then requests them. A move whose request was lost, or that another
-// client cancelled, starts again.
+// start throttles moves and then requests them. A move whose request was lost starts again.
 func (v *mover) start(ready []*move) error {
 	var keeping, growing []*move
 	for _, m := range ready {
@@ -214,6 +225,9 @@ func (v *mover) start(ready []*move) error {
 		default:
 			keeping = append(keeping, m)
 		}
+	}
+	if err := v.checkRates(slices.Concat(keeping, growing)); err != nil {
+		return err
 	}
 	if err := v.request(keeping, false); err != nil {
 		return err

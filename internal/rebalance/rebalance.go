@@ -98,6 +98,9 @@ func Preview(o Options) (*Report, error) {
 func Execute(o Options) (*Report, error) {
 	r := newRun(o)
 	s, err := r.begin()
+	if err == nil {
+		err = r.checkConfigsVisible(s)
+	}
 	if err != nil {
 		return r.report, err
 	}

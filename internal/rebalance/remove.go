@@ -77,6 +77,8 @@ func (r *run) release(s *snapshot) error {
 			err = r.awaitEmpty(id)
 		case s.broker(id) != nil:
 			err = r.unregister(id)
+		default: // it was unregistered while it had replicas
+			r.report.Unregistered = append(r.report.Unregistered, id)
 		}
 		if err != nil {
 			return err

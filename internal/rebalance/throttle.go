@@ -81,10 +81,11 @@ func (r *run) noteRate(found configs, name, key, owner string) {
 	}
 }
 
-// setRates sets each default rate that the operator has not set.
+// setRates sets each default rate that the operator has not set, and waits until the brokers
+// report both rates.
 func (r *run) setRates() error {
 	r.report.Throttled = true
-	return r.persist("setting the throttle", func() error {
+	err := r.persist("setting the throttle", func() error {
 		found, err := r.agreedConfigs(kmsg.ConfigResourceTypeBroker, []string{""}, rateKeys)
 		if err != nil {
 			return err
@@ -96,6 +97,16 @@ func (r *run) setRates() error {
 			}
 		}
 		return r.alterConfigs(r.via, kmsg.ConfigResourceTypeBroker, changes)
+	})
+	if err != nil {
+		return err
+	}
+	return r.briefly("setting the throttle", func() error {
+		found, err := r.agreedConfigs(kmsg.ConfigResourceTypeBroker, []string{""}, rateKeys)
+		if err == nil && len(found) < len(rateKeys) {
+			err = errors.New("the brokers do not report its rate")
+		}
+		return err
 	})
 }
 
