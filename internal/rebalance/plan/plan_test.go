@@ -382,9 +382,20 @@ func largeCluster(brokers, used, racks int) Cluster {
 
 func TestFiftyThousandPartitionsGetEven(t *testing.T) {
 	p := mustMake(t, largeCluster(30, 24, 3), Goal{})
-	if spread(p, nil, replicas) > 1 || spread(p, nil, leaders) > 1 || p.CopiedReplicas > 31_000 ||
-		spread(p, nil, size) > p.Brokers[0].After.Bytes/10 {
+	if spread(p, nil, replicas) > 1 || spread(p, nil, leaders) > 1 || p.CopiedReplicas > 31_000 {
 		t.Errorf("%d copies: %+v", p.CopiedReplicas, p.Brokers)
+	}
+	// Three replicas in three racks can move only within their rack.
+	var mean int64
+	for _, b := range p.Brokers {
+		mean += b.After.Bytes / int64(len(p.Brokers))
+	}
+	for _, a := range p.Brokers {
+		for _, b := range p.Brokers {
+			if gap := a.After.Bytes - b.After.Bytes; a.Rack == b.Rack && gap > mean/10 {
+				t.Errorf("brokers %d and %d differ by %d bytes; the mean is %d", a.ID, b.ID, gap, mean)
+			}
+		}
 	}
 }
 
