@@ -152,7 +152,7 @@ func TestMuchThatIsWrittenIsSyncedUnasked(t *testing.T) {
 		n.append(l, batch(0, 0, 1, 900_000, int64(i)), 0)
 	}
 	n.world.RunUntil(n.loop.Now().Add(writeBackDelay + time.Second))
-	if l.synced < 37 || l.RecoveryPoint() != l.synced || !slices.Equal(n.segmentsOf(), []int64{0}) {
+	if l.synced != 40 || l.RecoveryPoint() != 39 || !slices.Equal(n.segmentsOf(), []int64{0}) {
 		t.Errorf("synced up to %d of 40, recovery point %d, segments %v", l.synced, l.RecoveryPoint(), n.segmentsOf())
 	}
 }
