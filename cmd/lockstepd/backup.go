@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -74,7 +73,7 @@ func (o *backupOptions) check(flags *pflag.FlagSet) error {
 	switch {
 	case flags.NArg() > 0:
 		return fmt.Errorf("backup: unexpected argument %q", flags.Arg(0))
-	case o.servers == "" || o.out == "":
+	case len(kafkatools.ParseServers(o.servers)) == 0 || o.out == "":
 		return errors.New("backup: --bootstrap-server and --out are required")
 	case o.controllerConfig != "" && !o.credentials:
 		return errors.New("backup: --controller-config requires --credentials")
@@ -84,7 +83,7 @@ func (o *backupOptions) check(flags *pflag.FlagSet) error {
 
 func (o *backupOptions) run(ctx context.Context, opts, controllerOpts []kgo.Opt, stdout, stderr io.Writer) int {
 	const patience = 10 * time.Second // for a request; others follow
-	opts = append(opts, kgo.SeedBrokers(strings.Split(o.servers, ",")...), kgo.ClientID("lockstepd-backup"), kgo.RetryTimeout(patience))
+	opts = append(opts, kgo.SeedBrokers(kafkatools.ParseServers(o.servers)...), kgo.ClientID("lockstepd-backup"), kgo.RetryTimeout(patience))
 	client, err := kgo.NewClient(opts...)
 	if err != nil {
 		return usageError(stderr, err)
