@@ -160,6 +160,7 @@ func (l *Log) storeAborted(g *segment, done func(error)) {
 func (l *Log) rewriteAborted(g *segment, done func(error)) {
 	x := &g.aborted
 	if g.removed || len(x.entries) == 0 && !x.exists {
+		x.cut = false // else storeAborted would skip all later entries
 		done(nil)
 		return
 	}

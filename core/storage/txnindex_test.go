@@ -297,6 +297,24 @@ func TestFailedTransactionIndexTakesTheLogOffline(t *testing.T) {
 	}
 }
 
+// The first abort of a segment is truncated before its index file exists.
+func TestAbortAfterATruncatedOneReachesTheIndexFile(t *testing.T) {
+	n := newNode(t, 1)
+	l := n.open(n.options(DefaultLogConfig()))
+	n.append(l, txnBatch(1, 0, 0, 1, 10), 0)
+	if _, err := l.AppendMarker(marker(1, 0, false), 0, 1, nil); err != nil {
+		t.Fatal(err)
+	}
+	n.must("truncate", func(done func(error)) { l.TruncateTo(1, done) })
+	if _, err := l.AppendMarker(marker(1, 0, false), 0, 1, nil); err != nil {
+		t.Fatal(err)
+	}
+	n.must("flush", l.Flush)
+	if x := l.active.aborted; len(x.entries) != 1 || x.stored != 1 || !x.exists {
+		t.Errorf("the transaction index is %+v", x)
+	}
+}
+
 // A producer that was silent for a day is known still when its coordinator has just ended its transaction (KAFKA-9144).
 func TestMarkerIsASignOfLife(t *testing.T) {
 	n := newNode(t, 1)
