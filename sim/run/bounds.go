@@ -155,7 +155,7 @@ func (b bounds) number(key string) int64 {
 // modelledKeys are the prefixes of the properties that the bounds account for, or do not depend on.
 var modelledKeys = []string{
 	"unclean.recovery.", "log.truncated.", "replication.quota.", "replica.fetch.max.bytes",
-	"replica.socket.timeout.ms", "compression.",
+	"replica.socket.timeout.ms", "compression.", config.KeyFastFailover,
 }
 
 // hold reports whether the bounds beyond A1's fencing apply. They do not if a schedule sets a key
