@@ -170,7 +170,7 @@ func opinions() []opinion {
 	}, {
 		claim: "A broker handles a little more than 1 MB/s.",
 		because: "On two cores a broker accepts 80 MB/s with acks=all, at a median latency below " +
-			"a millisecond: see [figures](figures.md).",
+			"two milliseconds: see [figures](figures.md).",
 		command: "cd bench && go run . --acknowledgements",
 	}, {
 		claim: "Many partitions make a producer's memory grow without end.",
