@@ -47,7 +47,7 @@ type Backup struct {
 	began, ended scheduler.Instant
 	before       map[*partition][]int32 // the committed batches when it began
 	decided      []int                  // by producer: the transactions decided when it began
-	shares       map[shareKey]bool      // that had a state when it began and when it ended
+	shares       map[shareKey]int64     // that had a state all the time; the end of their last deletion
 	sources      []*source
 }
 
@@ -92,8 +92,8 @@ func (b *Backup) Finish(now scheduler.Instant) {
 		b.sources = append(b.sources, x)
 	}
 	still := b.shareKeys()
-	for key := range b.shares { // order: each for itself
-		if !still[key] {
+	for key, before := range b.shares { // order: each for itself
+		if deletedAt, exists := still[key]; !exists || deletedAt > before {
 			delete(b.shares, key)
 		}
 	}
@@ -116,15 +116,16 @@ func (b *Backup) source(id event.Partition) *source {
 }
 
 // shareKeys returns the share partitions that have a state in the source now.
-func (all *Backups) shareKeys() map[shareKey]bool {
-	keys := map[shareKey]bool{}
+func (all *Backups) shareKeys() map[shareKey]int64 {
+	keys := map[shareKey]int64{}
 	for _, p := range all.state.partitions {
 		if p.id.Topic != config.ShareGroupState || !p.truth.known || p.truth.leader < 0 {
 			continue
 		}
 		if log := readLog(all.state.in, p.truth.leader, p.id); log != nil {
-			for key := range log.shareStates() { // order: into a map
-				keys[key] = true
+			states, deletedAt := log.shareStates()
+			for key := range states { // order: into a map
+				keys[key] = deletedAt[key]
 			}
 		}
 	}

@@ -275,7 +275,8 @@ func (r *restored) judgeShares() string {
 		if r.whole(x) == nil {
 			return ""
 		}
-		maps.Copy(states, r.logs[x].shareStates())
+		its, _ := r.logs[x].shareStates()
+		maps.Copy(states, its)
 	}
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(r.shares)), maps.Keys(states))
 	slices.SortFunc(keys, func(a, b shareKey) int {

@@ -89,15 +89,17 @@ type shareKey struct {
 
 // shareStates reads a partition of __share_group_state. For each key with a snapshot it returns the
 // offset after the last record that the state has been about.
-func (l *diskLog) shareStates() map[shareKey]int64 {
+// deletedAt has the offset after the batch with each key's last tombstone.
+func (l *diskLog) shareStates() (states, deletedAt map[shareKey]int64) {
 	const snapshot = 0 // the other version of a key is that of an update
-	states := map[shareKey]int64{}
-	l.each(func(_ record.Batch, r record.Record) {
+	states, deletedAt = map[shareKey]int64{}, map[shareKey]int64{}
+	l.each(func(b record.Batch, r record.Record) {
 		k, v := kbin.Reader{Src: r.Key}, kbin.Reader{Src: r.Value}
 		kind := k.Int16()
 		key := shareKey{group: k.String(), topic: k.Uuid(), partition: k.Int32()}
 		if r.Value == nil {
 			delete(states, key)
+			deletedAt[key] = b.NextOffset()
 			return
 		}
 		reached, exists := states[key]
@@ -117,5 +119,5 @@ func (l *diskLog) shareStates() map[shareKey]int64 {
 			states[key] = reached
 		}
 	})
-	return states
+	return states, deletedAt
 }
