@@ -56,7 +56,7 @@ func (c *cluster) createTopic(ctx context.Context, r *row) error {
 	})
 }
 
-// preferredLeader is the node that leads a partition while all is well.
+// preferredLeader is the node that leads a partition while all nodes are healthy.
 func (c *cluster) preferredLeader(partition int32) *node {
 	return c.nodes[int(partition)%len(c.nodes)]
 }

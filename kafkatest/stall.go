@@ -15,7 +15,7 @@ import (
 
 const (
 	stallPoll = time.Second
-	// stallLimit is the real time for which a bubble's clock may stand still.
+	// stallLimit is the real time for which a bubble's clock may stall.
 	stallLimit = time.Minute
 	// franzLimit is that time if a goroutine waits for a mutex of franz-go, which no goroutine
 	// outside of the bubble will unlock.

@@ -28,7 +28,7 @@ type rebalancer struct {
 	client *client.RebalanceClient
 
 	strike  *Strike // nil while the operator is idle
-	luck    *rand.Rand
+	random  *rand.Rand
 	kills   int   // still to come
 	failure error // the last one
 	want    check.Rebalance
@@ -52,9 +52,9 @@ func (c *Chaos) rebalance(s *Strike, p event.Partition, reg *metadata.Partition)
 		return
 	}
 	s.Claims = append(s.Claims, "operator "+s.Fault.Label)
-	r.strike, r.luck, r.failure, r.kills = s, c.rand(s.Fault), nil, 0
+	r.strike, r.random, r.failure, r.kills = s, c.rand(s.Fault), nil, 0
 	if s.Fault.Size >= schedule.RebalanceKilled {
-		r.kills = 1 + r.luck.IntN(3)
+		r.kills = 1 + r.random.IntN(3)
 	}
 	before := r.client.Reassigned
 	s.did = func() bool { return r.client.Reassigned > before }
@@ -131,7 +131,7 @@ func (r *rebalancer) run(o rebalance.Options) {
 	r.rememberReplicas()
 	for command, goal := rebalance.Execute, o.Goal; ; r.pause() {
 		if r.client.Left = -1; r.kills > 0 {
-			r.client.Left, r.kills = 1+r.luck.IntN(6), r.kills-1
+			r.client.Left, r.kills = 1+r.random.IntN(6), r.kills-1
 		}
 		report, err := command(o)
 		if err == nil {
