@@ -52,6 +52,8 @@ type Measure struct {
 	OmittedGroups, OmittedShareGroups int
 	// ActiveBrokers and FencedBrokers count registered brokers, on the active controller.
 	ActiveBrokers, FencedBrokers int
+	// Remote is nil without tiered storage.
+	Remote *RemoteMeasure
 }
 
 // LogDirMeasure is the state of a log directory.

@@ -49,6 +49,7 @@ type Memory struct {
 	FetchSessions int64
 	WaitingPolls  int64 // Fetch and ShareFetch requests of consumers that wait for records
 	CleanerKeys   int64 // lowers log.cleaner.dedupe.buffer.size
+	RemoteReads   int64 // records and indexes that were read from the object store
 	// LimitsConnections says that Env.MaxConnections comes from the budget, not from open files.
 	LimitsConnections bool
 }
@@ -59,6 +60,9 @@ type Env struct {
 	Disk disk.Disk // of the metadata log; of logs: theirs
 	// Disks are the log directories, in the order of log.dirs; one of them may be Disk. Nil: Disk is the only one.
 	Disks []disk.Disk
+	// Store is the object store of tiered storage. It is needed if
+	// remote.log.storage.system.enable is true on a broker.
+	Store disk.Store
 	Net   network.Network
 	// MaxConnections is how many connections the node can carry, as the limit of open files has it; 0: any number.
 	MaxConnections int

@@ -167,6 +167,24 @@ const (
 	BrokerProvedAlive    // after BrokerFencedEarly. Len: seconds without early fences
 	BrokerRestartedEarly // a new process registers before the old session expired. Note: the evidence
 
+	// Events of tiered storage. Those of a remote segment have its first offset in Offset, the
+	// number of its offsets in Len, and begin their Note with its id.
+
+	LocalStartMoved      // a tiered log deleted local segments. Offset: new local start offset
+	RemoteCopyFinished   // the leader has read its COPY_SEGMENT_FINISHED record back. Epoch
+	RemoteSegmentDeleted // the broker has deleted the segment's objects. Note: also why
+	RemoteSegmentCorrupt // an object is corrupt, missing or in an unsupported form. Note: also how
+	// RemoteStateRestored: a follower has emptied its log and continues after a remote segment. It
+	// follows Truncated and LogStartMoved. Offset: where it continues, Epoch: of the record before
+	RemoteStateRestored
+	// RemoteRecordsMissing: no remote segment has offsets between the log start and the local
+	// start. Offset, Len, Note: what the leader does about it
+	RemoteRecordsMissing
+	RemoteStoreFailing      // a request failed, and the one before did not. Note: which, and why
+	RemoteStoreRecovered    // a request succeeded after RemoteStoreFailing
+	RemoteMetadataFailing   // the broker cannot use __remote_log_metadata. Note: why
+	RemoteMetadataRecovered // it can again
+
 	numKinds
 )
 
@@ -211,6 +229,13 @@ var kindNames = [numKinds]string{
 
 	BrokerFencedEarly: "broker-fenced-early", EarlyFenceWithheld: "early-fence-withheld",
 	BrokerProvedAlive: "broker-proved-alive", BrokerRestartedEarly: "broker-restarted-early",
+
+	LocalStartMoved: "local-start-moved", RemoteCopyFinished: "remote-copy-finished",
+	RemoteSegmentDeleted: "remote-segment-deleted", RemoteSegmentCorrupt: "remote-segment-corrupt",
+	RemoteStateRestored: "remote-state-restored", RemoteRecordsMissing: "remote-records-missing",
+	RemoteStoreFailing: "remote-store-failing", RemoteStoreRecovered: "remote-store-recovered",
+	RemoteMetadataFailing:   "remote-metadata-failing",
+	RemoteMetadataRecovered: "remote-metadata-recovered",
 }
 
 func (k Kind) String() string { return kindNames[k] }

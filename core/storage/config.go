@@ -59,6 +59,12 @@ type LogConfig struct {
 	MaxCompactionLagMs int64 // Never: no limit
 
 	TruncatedMaxBytes int64 // log.truncated.max.bytes; -1: no limit
+
+	// Tiered is remote.storage.enable. RetentionBytes and RetentionMs then concern both tiers.
+	Tiered bool
+	// LocalRetentionBytes and LocalRetentionMs limit what a tiered log keeps on disk of the records
+	// that are copied. -1: no limit.
+	LocalRetentionBytes, LocalRetentionMs int64
 }
 
 // DefaultLogConfig is Kafka's.

@@ -1,0 +1,53 @@
+// Package tier is tiered storage (KIP-405). A partition's leader copies closed segments to an
+// object store and deletes them when their retention ends. Each replica learns from the topic
+// __remote_log_metadata which segments are copied, and reads old records from the store.
+package tier
+
+import (
+	"time"
+
+	"github.com/lockstep/lockstep/core/quota"
+	"github.com/lockstep/lockstep/internal/remotelog"
+)
+
+// Config is the broker's settings of tiered storage.
+type Config struct {
+	NodeID int32
+	Layout remotelog.Layout
+
+	TaskInterval       time.Duration // remote.log.manager.task.interval.ms
+	RequestTimeout     time.Duration // remote.log.storage.request.timeout.ms
+	CopyWindow         quota.Window  // remote.log.manager.copy.quota.window.*
+	FetchWindow        quota.Window  // remote.log.manager.fetch.quota.window.*
+	MaxPendingReads    int           // remote.log.reader.max.pending.tasks
+	CustomMetadataSize int           // remote.log.metadata.custom.metadata.max.bytes
+
+	// Dynamic is read again whenever the configuration of brokers changes.
+	Dynamic func() Dynamic
+	// Topic is read again whenever the configuration of the topic or of brokers changes.
+	Topic func(name string) TopicConfig
+}
+
+// Dynamic is the settings that an operator can change while the broker runs.
+type Dynamic struct {
+	Copiers  int // remote.log.manager.copier.thread.pool.size
+	Expirers int // remote.log.manager.expiration.thread.pool.size
+	Readers  int // remote.log.reader.threads
+
+	CopyBytesPerSecond  int64 // remote.log.manager.copy.max.bytes.per.second
+	FetchBytesPerSecond int64 // remote.log.manager.fetch.max.bytes.per.second
+	IndexCacheBytes     int64 // remote.log.index.file.cache.total.size.bytes
+
+	FetchWait          time.Duration // remote.fetch.max.wait.ms
+	ListOffsetsTimeout time.Duration // remote.list.offsets.request.timeout.ms
+	FetchLastTiered    bool          // follower.fetch.last.tiered.offset.enable
+}
+
+// TopicConfig is a topic's settings that storage.LogConfig does not have.
+type TopicConfig struct {
+	CopyDisabled    bool // remote.log.copy.disable
+	DeleteOnDisable bool // remote.log.delete.on.disable
+	// A closed segment is copied when its newest record is CopyLagMs old, or when CopyLagBytes
+	// follow it in the log. 0: at once; negative: never for that reason.
+	CopyLagMs, CopyLagBytes int64
+}
