@@ -41,19 +41,3 @@ type Layout interface {
 	// ParseKey returns the start offset and the id of the segment that an object belongs to.
 	ParseKey(key string) (start int64, id [16]byte, ok bool)
 }
-
-// LocalLayout is the layout of Apache Kafka's LocalTieredStorage.
-func LocalLayout() Layout { panic("formats") }
-
-// AivenLayout is the layout of Aiven's plugin, without compression and encryption.
-func AivenLayout(keyPrefix string, chunkSize int32) Layout { panic("formats") }
-
-// Checksums returns the custom metadata of a segment that has these indexes.
-func Checksums(x *Indexes) []byte { panic("formats") }
-
-// CheckIndexes compares indexes with the checksums in a segment's custom metadata. A segment that
-// Apache Kafka has copied has none, and passes.
-func CheckIndexes(s *Segment, x *Indexes) error { panic("formats") }
-
-// FormatID returns an id as Kafka prints it: URL-safe base64 without padding.
-func FormatID(id [16]byte) string { panic("formats") }
