@@ -19,6 +19,8 @@ type (
 	ProducerOptions    = schedule.ProducerOptions
 	Schedule           = schedule.Schedule
 	SiteCounts         = schedule.SiteCounts
+	TierOptions        = schedule.TierOptions
+	TopicTier          = schedule.TopicTier
 	TopicOptions       = schedule.TopicOptions
 	TransactionOptions = schedule.TransactionOptions
 	TxnOptions         = schedule.TxnOptions
@@ -91,6 +93,18 @@ const (
 	ResettingProxy     = schedule.ResettingProxy
 	OverloadedBroker   = schedule.OverloadedBroker
 	Rebalance          = schedule.Rebalance
+	StoreDown          = schedule.StoreDown
+	StoreHangs         = schedule.StoreHangs
+	StoreTimesOut      = schedule.StoreTimesOut
+	StoreWritesLate    = schedule.StoreWritesLate
+	StoreThrottles     = schedule.StoreThrottles
+	StoreCutsBody      = schedule.StoreCutsBody
+	StoreFlipsBits     = schedule.StoreFlipsBits
+	StoreSlow          = schedule.StoreSlow
+	EnableTiering      = schedule.EnableTiering
+	DisableCopy        = schedule.DisableCopy
+	DisableTiering     = schedule.DisableTiering
+	AlterRetention     = schedule.AlterRetention
 )
 
 // Build names the program, with its commit if it was built from one.

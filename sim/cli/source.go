@@ -21,6 +21,7 @@ func variantFlags(f *pflag.FlagSet, v *sim.Variant) {
 	f.BoolVar(&v.Shares, "share", false, "each run has a share group, whose members join and leave")
 	f.BoolVar(&v.Streams, "streams", false, "each run has a streams group, whose members join "+
 		"and leave")
+	f.BoolVar(&v.Tiered, "tiered", false, "each run has tiered storage, with faults of the object store")
 	f.Var((*extras)(&v.With), "with", "comma-separated kinds of fault that every run has: "+
 		strings.ReplaceAll(sim.ExtraKinds(), ",", ", "))
 	f.Var((*strict)(&v.Strict), "strict", "treat this allowed anomaly as a violation; see "+
@@ -32,7 +33,7 @@ func variantFlags(f *pflag.FlagSet, v *sim.Variant) {
 		"permitted and denied requests")
 	f.BoolVar(&v.Tokens, "tokens", false, "clients create delegation tokens in each run and "+
 		"authenticate with them; implies ACLs")
-	f.BoolVar(&v.Availability, "availability", false, "each run has a light load and long or permanent faults, not only one in five; overrides the flags that add features or faults")
+	f.BoolVar(&v.Availability, "availability", false, "each run has a light load and long or permanent faults, not only one in five; overrides the flags that add features or faults, except --tiered")
 	f.BoolVar(&v.Ordinary, "ordinary", false, "draw no availability runs")
 	f.BoolVar(&v.LogDirs, "log-dirs", false, "each broker has two log directories: one may fail, and replicas move between them")
 }

@@ -67,7 +67,7 @@ func newTopicRequest(o *schedule.TopicOptions) kmsg.CreateTopicsRequestTopic {
 	set("unclean.leader.election.enable", strconv.FormatBool(o.Unclean))
 	if o.SegmentBytes > 0 {
 		set("segment.bytes", strconv.FormatInt(o.SegmentBytes, 10))
-		set("index.interval.bytes", strconv.FormatInt(min(o.SegmentBytes/8, 4096), 10))
+		set("index.interval.bytes", strconv.FormatInt(indexInterval(o), 10))
 	}
 	if o.Retention > 0 {
 		set("retention.ms", strconv.FormatInt(o.Retention.Milliseconds(), 10))
@@ -96,6 +96,9 @@ func newTopicRequest(o *schedule.TopicOptions) kmsg.CreateTopicsRequestTopic {
 	}
 	if o.FlushTime > 0 {
 		set("flush.ms", strconv.FormatInt(o.FlushTime.Milliseconds(), 10))
+	}
+	for _, kv := range tierConfigs(o) {
+		set(kv[0], kv[1])
 	}
 	return t
 }

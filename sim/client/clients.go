@@ -54,6 +54,7 @@ type Clients struct {
 	sweeper     *sweeper
 	responses   responseCounts
 	sharers     []*sharer
+	isStopping  bool // the faults have ended
 	sharing     bool // the share group has its start offsets
 	threads     *threads
 	groupAdmin  *groupAdmin
@@ -142,6 +143,7 @@ func (a *Clients) Start() {
 
 // Stop has the clients finish what they have begun, and begin nothing new.
 func (a *Clients) Stop() {
+	a.isStopping = true
 	if a.schedule.Options.HasQuotas() {
 		a.Admin.unlimited = true
 		a.Admin.Loop.After(0, func() { a.Admin.limitProducers(false, func() {}) })

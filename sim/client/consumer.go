@@ -122,6 +122,7 @@ func consumerOn(client *Client, o schedule.ConsumerOptions, index int) *consumer
 func (c *consumer) start() {
 	c.refresh()
 	c.startListing()
+	c.startRewinding()
 }
 
 // onLeaders reacts to metadata: positions are validated under new leaders, then fetched there.
@@ -309,6 +310,9 @@ func (c *consumer) unsettled(cluster *cluster.Cluster) string {
 		leader := cluster.Leader(p.part.ID)
 		if leader == nil || !leader.Up() {
 			return p.part.ID.String() + " has no leader"
+		}
+		if p.phase != fetching && c.all.schedule.Options.HasTier() { // see ReadAgain
+			return fmt.Sprintf("%s has no position in %s", c.Name, p.part.ID)
 		}
 		part := leader.Broker.Replicas().Partition(p.part.ID)
 		if end := part.HighWatermark(); p.Offset != end {

@@ -67,6 +67,9 @@ func (f *fetcher) buildRequest() {
 	req.Default()
 	req.Version, req.ReplicaID = int16(c.o.Version), -1
 	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(c.o.Wait.Milliseconds()), 1, math.MaxInt32
+	if c.o.TotalBytes > 0 {
+		req.MaxBytes = int32(min(c.o.TotalBytes, math.MaxInt32))
+	}
 	if req.IsolationLevel = isolationNone; c.o.Committed {
 		req.IsolationLevel = isolationCommitted
 	}

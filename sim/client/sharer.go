@@ -79,7 +79,11 @@ func (s *sharer) start() {
 	if s.index == 0 {
 		s.configure(s.begin)
 	}
-	s.enterWhenReady()
+	if late := s.all.schedule.Options.Shares.Late; late > 0 {
+		s.Loop.After(late, s.enterWhenReady)
+	} else {
+		s.enterWhenReady()
+	}
 	s.dieLater()
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/datadir"
 	"github.com/lockstep/lockstep/disk/simdisk"
+	"github.com/lockstep/lockstep/disk/simstore"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/network/simnet"
 	"github.com/lockstep/lockstep/scheduler/virtual"
@@ -45,8 +46,9 @@ type Cluster struct {
 	schedule *schedule.Schedule
 	observer Observer
 	Net      *simnet.Net
-	copies   datadir.Reader // of a rebuilt cluster
-	Machines []*Node        // by id
+	copies   datadir.Reader   // of a rebuilt cluster
+	Machines []*Node          // by id
+	Bucket   *simstore.Bucket // the object store; nil without tiered storage
 
 	id      string             // the cluster's, once the operator has noted it
 	moves   int                // how often the controllers got new addresses

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/txn"
+	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/network/simnet"
 	"github.com/lockstep/lockstep/scheduler/virtual"
@@ -34,6 +35,7 @@ type Node struct {
 	host    *simnet.Host
 	Disk    *simdisk.Disk
 	More    []*simdisk.Disk // of further log directories
+	Store   disk.Store      // the broker's client of Cluster.Bucket; nil without tiered storage
 	Absent  bool            // there is no such machine: a rebuilt cluster has no copy of it, or the cluster has not grown yet
 	Held    bool            // the operator has stopped the node for a procedure: Start does nothing
 	IsNew   bool            // the operator knows that nothing is on its disk, and formats it
@@ -123,7 +125,8 @@ func (n *Node) env() env.Env {
 	stream := func(purpose string) *rand.Rand { return n.Cluster.World.Stream(seed, prefix+purpose) }
 	n.Rare = n.Cluster.sites(stream)
 	return env.Env{Loop: n.Loop, Disk: n.Disk, Disks: n.envDisks(), Net: n.host, Rand: stream, Event: n, Buggify: n.Rare, Stopwatch: newStopwatch(),
-		Tokens: oauthVerifier{n.Loop}}
+		Tokens: oauthVerifier{n.Loop}, Store: n.Store,
+		Memory: env.Memory{RemoteReads: n.Cluster.schedule.Options.Tier.CacheBytes}}
 }
 
 // workBetweenLooks is how long a node works, as it seems, between two looks at its stopwatch.

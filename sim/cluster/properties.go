@@ -132,6 +132,9 @@ func (n *Node) properties(o *schedule.ClusterOptions) (props []config.Property) 
 	if o := &n.Cluster.schedule.Options; o.HasShares() {
 		props = append(props, o.ShareProperties()...)
 	}
+	if o := &n.Cluster.schedule.Options; o.HasTier() {
+		props = append(props, tierProperties(&o.Tier)...)
+	}
 	number("internal.share.version", n.Cluster.schedule.Options.ShareVersion())
 	if n.Cluster.schedule.Options.HasQuotas() {
 		number("quota.window.num", schedule.QuotaWindows)

@@ -39,7 +39,9 @@ func (n *Node) configure() (err error) {
 			props[i].Value = strings.ReplaceAll(props[i].Value, from, to)
 		}
 	}
-	n.config, _, err = config.Parse(props)
+	if n.config, _, err = config.Parse(props); err == nil {
+		n.connectStore()
+	}
 	return err
 }
 
@@ -50,7 +52,7 @@ func (c *Cluster) beginSmall() {
 	c.schedule = c.schedule.Clone()
 	o := &c.schedule.Options
 	o.Cluster.Voters = 1
-	needsBrokers := slices.ContainsFunc(o.TopicPointers(), func(t *schedule.TopicOptions) bool {
+	needsBrokers := slices.ContainsFunc(append(o.TopicPointers(), &o.Tier.Log), func(t *schedule.TopicOptions) bool {
 		return t.RF > 1 || t.Replicas != ""
 	})
 	if !o.Cluster.Combined || !needsBrokers {

@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"github.com/lockstep/lockstep/disk/simstore"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/schedule"
@@ -91,4 +92,17 @@ var blows = [schedule.NumKinds]blow{
 
 	schedule.LostPartitionLog: {begin: asProcedure((*procedure).loseLog)},
 	schedule.Restore:          {begin: (*Chaos).backUp},
+
+	schedule.StoreDown:       {begin: (*Chaos).takeStoreDown},
+	schedule.StoreHangs:      {begin: someCalls(simstore.Hang)},
+	schedule.StoreTimesOut:   {begin: someCalls(simstore.LoseResponse)},
+	schedule.StoreWritesLate: {begin: someCalls(simstore.LandLate)},
+	schedule.StoreThrottles:  {begin: someCalls(simstore.Unavailable)},
+	schedule.StoreCutsBody:   {begin: someCalls(simstore.CutBody)},
+	schedule.StoreFlipsBits:  {begin: someCalls(simstore.FlipBit)},
+	schedule.StoreSlow:       {begin: (*Chaos).slowStore},
+	schedule.EnableTiering:   {begin: ofPartition((*Chaos).enableTiering)},
+	schedule.DisableCopy:     {begin: ofPartition((*Chaos).disableCopy)},
+	schedule.DisableTiering:  {begin: ofPartition((*Chaos).disableTiering)},
+	schedule.AlterRetention:  {begin: ofPartition((*Chaos).alterRetention)},
 }

@@ -26,6 +26,9 @@ func newBudget(c *cluster.Cluster, o *schedule.Options) budget {
 	for _, t := range o.TopicPointers() {
 		b.topics[t.Name] = t
 	}
+	if o.HasTier() {
+		b.topics[o.Tier.Log.Name] = &o.Tier.Log
+	}
 	return b
 }
 

@@ -177,7 +177,7 @@ func (c *Chaos) Begin(f *schedule.Fault, target string) *Strike {
 	} else if f.Kind == schedule.Kill && c.plan.Options.IsMember(target) {
 		c.killMember(s)
 	}
-	if target != "" && !f.Kind.IsOperators() {
+	if target != "" && !f.Kind.IsOperators() && !f.Kind.Has(schedule.FailsStore) {
 		c.struck = target
 	}
 	c.Active = append(c.Active, s)

@@ -174,10 +174,17 @@ func (c *Chaos) addPartitions(s *Strike, of event.Partition, _ *metadata.Partiti
 	c.wish(s, client.Wish{Req: req, Code: code})
 }
 
+// tieredScratchPause is the time between the writes to a tiered scratch topic, and its segment.ms.
+const tieredScratchPause = 200 * time.Millisecond
+
 // scratch is the topic that operators create and delete.
 func (c *Chaos) scratch() *schedule.TopicOptions {
 	rf := min(3, c.plan.Options.Cluster.Brokers)
-	return &schedule.TopicOptions{Name: "scratch", Partitions: 2, RF: rf, MinISR: 1, SegmentBytes: 16 << 10}
+	t := &schedule.TopicOptions{Name: "scratch", Partitions: 2, RF: rf, MinISR: 1, SegmentBytes: 16 << 10}
+	if c.plan.Options.HasTier() {
+		t.Tiered, t.SegmentTime, t.LocalRetention = true, tieredScratchPause, tieredScratchPause
+	}
+	return t
 }
 
 // recreate creates a topic, writes to it, deletes it and begins anew.
@@ -199,7 +206,7 @@ func (c *Chaos) create(s *Strike, times int64) {
 }
 
 // writeScratch sends a few records to the leader of a partition of the topic, until it has taken
-// them or others are to be written.
+// them or others are to be written. A tiered topic gets more, so that it has remote segments.
 func (c *Chaos) writeScratch(s *Strike, p event.Partition, times int64) {
 	again := func() { c.world.After(client.RetryBackoff/4, func() { c.writeScratch(s, p, times) }) }
 	n := c.cluster.Leader(p)
@@ -214,6 +221,8 @@ func (c *Chaos) writeScratch(s *Strike, p event.Partition, times int64) {
 	c.operator.Send(n.ID, req, c.operator.Timeout, client.AskerFunc(func(resp kmsg.Response, err error) {
 		if err != nil || resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode != 0 {
 			again()
+		} else if c.plan.Options.HasTier() {
+			c.world.After(tieredScratchPause, func() { c.writeScratch(s, p, times) })
 		}
 	}), false)
 }

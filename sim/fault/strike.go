@@ -80,8 +80,12 @@ func (k *Strike) Touches(host string) bool {
 	return !k.Fault.Kind.Has(schedule.LeavesOthers) || k.Strikes(host)
 }
 
-// Strikes reports whether a host is one of those that a fault is about.
+// Strikes reports whether a host is one of those that a fault is about. A fault of the object store
+// is about no host, so it exempts none from a check.
 func (k *Strike) Strikes(host string) bool {
+	if k.Fault.Kind.Has(schedule.FailsStore) {
+		return false
+	}
 	if k.peer == host || k.Fault.Target == host {
 		return true
 	}

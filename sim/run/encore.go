@@ -121,7 +121,7 @@ func promptness(o *schedule.Options, topic string) time.Duration {
 	if t.FlushMessages > 0 {
 		most += 4 * o.Cluster.DiskSync
 	}
-	if t.SegmentBytes < smallSegment { // new ones begin all the time, and wait for the old ones to be synced
+	if t.SegmentBytes < smallSegment || t.SegmentTime > 0 { // new ones begin all the time, and wait for the old ones to be synced
 		most += 8 * o.Cluster.DiskSync
 	}
 	return most

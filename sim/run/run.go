@@ -162,7 +162,8 @@ func (r *run) build() bool {
 
 func (r *run) play() {
 	r.startAll()
-	if !r.form() || !r.struggle() || r.endsAbruptly() || !r.settle() || !r.judge.isForked() && !r.encore.play() {
+	if !r.form() || !r.struggle() || r.endsAbruptly() || !r.settle() || !r.readAgain() ||
+		!r.judge.isForked() && !r.encore.play() {
 		return
 	}
 	r.judge.atEnd()

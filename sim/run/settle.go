@@ -22,6 +22,18 @@ func (r *run) settle() bool {
 	return r.mustBecome(r.schedule.Options.Settle, "after the heal", r.unsettled)
 }
 
+// readAgain has the consumers of a tiered run read everything from the log start, when most of it
+// is only in the object store.
+func (r *run) readAgain() bool {
+	if !r.schedule.Options.HasTier() || r.judge.isForked() {
+		return true
+	}
+	r.phase("read-again")
+	r.clients.ReadAgain()
+	return r.mustBecome(r.schedule.Options.Settle, "after consumers went back to the log start",
+		r.unsettled)
+}
+
 // unsettled says what keeps P9 from holding; empty if nothing does.
 func (r *run) unsettled() string {
 	if step := r.chaos.Unfinished(); step != "" {

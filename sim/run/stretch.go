@@ -74,6 +74,9 @@ func (s *stretch) observeFault(k *fault.Strike, now scheduler.Instant) {
 	}
 	s.isAltered = s.isAltered || !kind.KeepsLayout()
 	s.hasWrongClock = s.hasWrongClock || kind.Has(schedule.BendsClock)
+	if kind.Has(schedule.FailsStore) {
+		return // every bound holds without the store
+	}
 	if kind == schedule.Kill || kind == schedule.CleanRestart {
 		return // the process closes its connections
 	}

@@ -19,10 +19,10 @@ func schedulesPage(t *testing.T) string {
 func TestDocsDescribeEveryField(t *testing.T) {
 	page := schedulesPage(t)
 	for _, f := range slices.Concat(
-		new(ClusterOptions).fields(), new(TopicOptions).fields(), new(ProducerOptions).fields(),
+		new(ClusterOptions).fields(), new(TopicOptions).lineFields(), new(ProducerOptions).fields(),
 		new(ConsumerOptions).fields(), new(GroupOptions).fields(), new(TxnOptions).fields(),
 		new(TransactionOptions).fields(), new(ShareOptions).fields(), new(Fault).fields(),
-		new(NodeOptions).fields(), new(LiveOptions).fields(),
+		new(TierOptions).fields(), new(NodeOptions).fields(), new(LiveOptions).fields(),
 	) {
 		if !strings.Contains(page, "`"+f.Key+"`") {
 			t.Errorf("docs/schedules.md lacks the field %s", f.Key)

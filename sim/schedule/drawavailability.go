@@ -37,6 +37,7 @@ func (s *Schedule) availabilityVariant() Variant {
 	if o.For != drawn.For {
 		v.Length = o.For
 	}
+	v.Tiered = o.HasTier() && !drawn.HasTier()
 	v.Availability = !v.isAvailability(s.Seed)
 	return v
 }
@@ -46,7 +47,11 @@ func (v Variant) drawAvailability(seed uint64) *Schedule {
 	s := &Schedule{Build: Build(), Scenario: availabilityScenario, Seed: seed}
 	s.Options = drawLightOptions(r)
 	o := &s.Options
-	switch n := r.IntN(16); {
+	n := r.IntN(16)
+	if v.Tiered && n < 4 {
+		n = 4
+	}
+	switch {
 	case n < 2:
 		o.drawQuotas(r)
 	case n < 4:
@@ -56,11 +61,16 @@ func (v Variant) drawAvailability(seed uint64) *Schedule {
 	default:
 		s.drawCoordinated(r)
 	}
+	// The checkers of quotas and throttles count on every byte of the run.
+	isTieredByDefault := drawsTier(seed, o) && !o.HasQuotas() && len(o.Consumers) > 0
 	o.For, o.Strict = cmp.Or(v.Length, o.For), v.Strict
 	if v.Rule != "" {
 		o.Properties = append(o.Properties, KeyRecoveryRule+"="+v.Rule)
 	}
 	o.drawFailover(seed)
+	if v.Tiered || isTieredByDefault {
+		s.drawTierAvailability()
+	}
 	s.addCheckers(v.Checkers)
 	SortFaults(s.Faults)
 	return s

@@ -78,6 +78,18 @@ const (
 	ResettingProxy
 	OverloadedBroker
 	Rebalance
+	StoreDown
+	StoreHangs
+	StoreTimesOut
+	StoreWritesLate
+	StoreThrottles
+	StoreCutsBody
+	StoreFlipsBits
+	StoreSlow
+	EnableTiering
+	DisableCopy
+	DisableTiering
+	AlterRetention
 	NumKinds
 )
 
@@ -86,6 +98,9 @@ const ElectAnother int64 = 2
 
 // checkTarget refuses a target that the kind of fault cannot strike.
 func (k Kind) checkTarget(target string, o *Options) error {
+	if k.Has(FailsStore) && target == AllBrokers {
+		return nil
+	}
 	if err := checkPlace(target, o); err != nil {
 		return err
 	}

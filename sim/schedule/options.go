@@ -22,6 +22,7 @@ type Options struct {
 	Txns         []TxnOptions
 	Transactions TransactionOptions // if there are transactional producers, or groups that copy
 	Shares       ShareOptions
+	Tier         TierOptions
 	For          time.Duration   // how long clients produce and faults strike, after the cluster has formed
 	Unbounded    bool            // power losses strike whatever the promise survives
 	Strict       string          // the excuse that does not count, see sim/check; empty: all do
@@ -93,6 +94,9 @@ type TopicOptions struct {
 	Compression    string        // compression.type; empty: the default
 	Timestamps     string        // message.timestamp.type; empty: the default
 	SharedKeys     int           // one in so many keys is a marker's, or empty; 0: none
+	SegmentTime    time.Duration // segment.ms, with half of it as segment.jitter.ms; 0: the default
+
+	TopicTier
 }
 
 // ProducerOptions is a producer. It writes to every partition of every topic.
@@ -121,6 +125,9 @@ type ConsumerOptions struct {
 	Committed bool          // read_committed
 	Asks      time.Duration // mean time between questions for offsets that the consumer has no use for; 0: there are none
 	Quota     int           // consumer_byte_rate, in bytes a second; 0: none
+
+	TotalBytes int           // fetch.max.bytes; 0: no limit
+	Rewind     time.Duration // mean time between seeks to old records; 0: there are none
 }
 
 // Kafka's defaults, where a run does not draw something faster.

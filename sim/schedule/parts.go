@@ -14,7 +14,7 @@ import (
 
 // Places are names of whom a kind of fault can strike: those of hosts, and the roles that some host has at any time.
 func Places(k Kind, o *Options) []string {
-	places := append(HostNames(o), RoleController, RoleVoter, RoleLastVoter)
+	places := append(HostNames(o), RoleController, RoleVoter, RoleLastVoter, AllBrokers)
 	for _, t := range o.TopicPointers() {
 		for p := range t.Partitions {
 			for _, role := range partitionRoles {

@@ -18,7 +18,7 @@ func (k Kind) KeepsLayout() bool {
 		RejectingFirewall, ResettingProxy, OverloadedBroker:
 		return true
 	}
-	return k <= Clog || k.Has(BendsClock)
+	return k <= Clog || k.Has(BendsClock|FailsStore)
 }
 
 // checkPermanent rejects a permanent fault after which the survivors could not be checked.

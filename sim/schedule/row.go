@@ -32,10 +32,13 @@ const (
 	Controllers
 	Partitions
 	Cluster // Target means nothing
+	// Store is the object store as one broker or all brokers reach it. No operator makes these faults.
+	Store
 )
 
 func (t Targets) String() string {
-	return [...]string{"a node", "a node or a client", "a broker", "a controller", "a partition", "the cluster"}[t]
+	return [...]string{"a node", "a node or a client", "a broker", "a controller", "a partition", "the cluster",
+		"a broker, or all"}[t]
 }
 
 // MarshalText implements encoding.TextMarshaler.
@@ -55,6 +58,7 @@ const (
 	TakesDisk                       // a disk may lose what was synced
 	TakesMetadata                   // a node may start without what it knew of the cluster
 	BendsClock                      // a wall clock is wrong
+	FailsStore                      // calls of the object store fail or are slow; no node or link is affected
 )
 
 // Row is what is known of a kind of fault.
@@ -96,7 +100,7 @@ func namesOf(kinds []Kind) string {
 func (k Kind) HasPeer() bool { return rows[k].Peer }
 
 // IsOperators says that an operator makes the fault: it strikes no node.
-func (k Kind) IsOperators() bool { return rows[k].On >= Controllers }
+func (k Kind) IsOperators() bool { return rows[k].On >= Controllers && rows[k].On != Store }
 
 // IsVoters says that the fault changes the voters.
 func (k Kind) IsVoters() bool { return rows[k].On == Controllers }

@@ -293,6 +293,53 @@ var rows = [NumKinds]Row{
 		Name: "restore", On: Cluster, traits: LeavesOthers, beside: restore(),
 		Does: "the operator makes a backup, and after the run restores it on new nodes", Size: "the round trip of its ListOffsets requests in ms",
 	},
+
+	// Tiered storage. Tiered seeds draw these kinds in drawtierfaults.go.
+	StoreDown: {
+		Name: "store-down", On: Store, traits: ofStore, draw: below(numStoreOutages),
+		Does: "every call of the object store fails",
+		Size: "0: with 503, 1: the credentials are rejected, 2: without a response",
+	},
+	StoreHangs: storeRow("store-hangs", "calls of the object store hang, without effect"),
+	StoreTimesOut: storeRow("store-times-out",
+		"calls of the object store succeed, and their responses are lost"),
+	StoreWritesLate: storeRow("store-writes-late",
+		"puts and deletes hang, and take effect within one request timeout after the broker cancels them"),
+	StoreThrottles: storeRow("store-throttles", "the object store responds with 503"),
+	StoreCutsBody:  storeRow("store-cuts-body", "uploads and downloads end early"),
+	StoreFlipsBits: storeRow("store-flips-bits",
+		"a bit flips in a download; the object stays intact"),
+	StoreSlow: {
+		Name: "store-slow", On: Store, traits: ofStore, draw: oneOf(100, 400, 1500),
+		Does: "calls of the object store take longer", Size: "the longest delay in ms",
+	},
+	EnableTiering: {
+		Name: "enable-tiering", On: Partitions,
+		Does: "the topic becomes tiered and stays so; a compacted topic gets cleanup.policy=delete",
+	},
+	DisableCopy: {
+		Name: "disable-copy", On: Partitions,
+		Does: "a tiered topic has remote.log.copy.disable=true until the end",
+	},
+	DisableTiering: {
+		Name: "disable-tiering", On: Partitions,
+		Does: "tiering is disabled, which deletes the topic's remote segments, and enabled at the end",
+	},
+	AlterRetention: {
+		Name: "alter-retention", On: Partitions, draw: below(numRetentionChanges),
+		Does: "the retention of a tiered topic is changed, and restored at the end",
+		Size: "0: to 1.5 s, 1: to 2 KiB, 2: to no limit, 3: the local retention to the total one",
+	},
+}
+
+const ofStore = LeavesOthers | FailsStore
+
+// storeRow is a fault of the object store that affects a share of the calls.
+func storeRow(name, does string) Row {
+	return Row{
+		Name: name, On: Store, traits: ofStore, draw: oneOf(0, 10, 30, 60),
+		Does: does, Size: "the percentage of calls; 0: all",
+	}
 }
 
 // oneOf draws one of some sizes, each as often.

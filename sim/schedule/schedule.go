@@ -61,8 +61,11 @@ func (s *Schedule) String() string {
 	if len(o.Buggify) > 0 {
 		fmt.Fprintf(&b, "buggify %s\n", formatBuggify(o.Buggify))
 	}
+	if o.HasTier() {
+		fmt.Fprintf(&b, "tiered %s\n", formatFields(newAreGiven(o.Tier.fields(), "cache.bytes")))
+	}
 	for i := range o.Topics {
-		fmt.Fprintf(&b, "topic %s\n", formatFields(newAreGiven(o.Topics[i].fields(), "flush")))
+		fmt.Fprintf(&b, "topic %s\n", formatFields(newAreGiven(o.Topics[i].lineFields(), "flush")))
 	}
 	for i := range o.Producers {
 		fmt.Fprintf(&b, "producer %s\n", formatFields(newAreGiven(o.Producers[i].fields(), "only")))
@@ -138,7 +141,10 @@ func (s *Schedule) parseLine(verb string, words []string) (err error) {
 		return err
 	case "topic":
 		o.Topics = append(o.Topics, TopicOptions{})
-		return parseFields(words, o.Topics[len(o.Topics)-1].fields())
+		return parseFields(words, o.Topics[len(o.Topics)-1].lineFields())
+	case "tiered":
+		o.Tier = PlainTier()
+		return parseFields(words, o.Tier.fields())
 	case "producer":
 		o.Producers = append(o.Producers, plainProducer())
 		return parseFields(words, o.Producers[len(o.Producers)-1].fields())

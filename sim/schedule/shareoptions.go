@@ -18,10 +18,12 @@ type ShareOptions struct {
 	Letters TopicOptions  // the group's dead-letter topic (KIP-1191); without partitions: it has none
 	// Committed is 1 if the group's share.isolation.level is read_committed.
 	Committed int
+	Late      time.Duration // how long after the start of the main phase the members join
 }
 
 func (s *ShareOptions) fields() []field {
-	return append([]field{{"members", &s.Members}, {"lock", &s.Lock}, {"committed", &s.Committed}}, s.Log.fields()[1:]...)
+	return append([]field{{"members", &s.Members}, {"lock", &s.Lock}, {"committed", &s.Committed},
+		{"late", &s.Late}}, s.Log.fields()[1:]...)
 }
 
 // PlainShares is a share group of which a schedule's line says nothing else.
@@ -69,6 +71,8 @@ func (o *Options) checkShares() error {
 		return errors.New("shares need an offsets line")
 	case o.Shares.Members > 9:
 		return errors.New("shares: members must be at most 9")
+	case o.Shares.Late < 0:
+		return fmt.Errorf("shares: late=%s is negative", o.Shares.Late)
 	case o.Shares.Lock < time.Second:
 		return fmt.Errorf("shares: lock must be at least 1s")
 	}

@@ -6,7 +6,7 @@ import (
 )
 
 // shortened are the lines that have a value for each of their keys.
-var shortened = []string{"cluster", "topic", "producer", "consumer", "group", "txn"}
+var shortened = []string{"cluster", "topic", "producer", "consumer", "group", "txn", "tiered"}
 
 // telling are the keys that a short text has whatever their value: what people look for first.
 var telling = []string{"brokers", "voters", "combined", "name", "partitions", "rf", "min.isr", "unclean", "acks"}

@@ -50,7 +50,7 @@ func (s *Schedule) FewerBrokers(n int) {
 	if o.Cluster.Combined {
 		o.Cluster.Voters, o.Cluster.Controllers = min(o.Cluster.Voters, n), min(o.Cluster.Controllers, n)
 	}
-	for _, t := range o.TopicPointers() {
+	for _, t := range append(o.TopicPointers(), &o.Tier.Log) {
 		t.RF, t.MinISR = min(t.RF, n), min(t.MinISR, n)
 	}
 	s.Retarget()
@@ -75,6 +75,8 @@ func (s *Schedule) Retarget() {
 func (s *Schedule) standInTarget(target string, hosts []string) string {
 	p := ParsePlace(target)
 	switch {
+	case target == AllBrokers:
+		return target
 	case p.Role == "" && target != "":
 		return standIn(target, hosts)
 	case p.Partition.Topic == "":
@@ -93,17 +95,17 @@ func (s *Schedule) standInTarget(target string, hosts []string) string {
 
 // Lines is how many lines of options a schedule has, see Line.
 func (o *Options) Lines() int {
-	return 1 + len(o.Topics) + len(o.Producers) + len(o.Consumers) + len(o.Groups) + len(o.Txns)
+	return 1 + len(o.Topics) + len(o.Producers) + len(o.Consumers) + len(o.Groups) + len(o.Txns) + o.tierLines()
 }
 
-// Line is the fields of a schedule's n-th line of options: the cluster, then topics, producers, consumers, groups and transactional producers.
+// Line is the fields of a schedule's n-th line of options: the cluster, then topics, producers, consumers, groups, transactional producers and tiered storage.
 func (o *Options) Line(n int) []field {
 	if n == 0 {
 		return o.Cluster.fields()
 	}
 	n--
 	if n < len(o.Topics) {
-		return o.Topics[n].fields()
+		return o.Topics[n].lineFields()
 	}
 	n -= len(o.Topics)
 	if n < len(o.Producers) {
@@ -117,7 +119,18 @@ func (o *Options) Line(n int) []field {
 	if n < len(o.Groups) {
 		return o.Groups[n].fields()
 	}
-	return o.Txns[n-len(o.Groups)].fields()
+	n -= len(o.Groups)
+	if n < len(o.Txns) {
+		return o.Txns[n].fields()
+	}
+	return o.Tier.fields()
+}
+
+func (o *Options) tierLines() int {
+	if o.HasTier() {
+		return 1
+	}
+	return 0
 }
 
 // Become makes a fault one of another kind, that lasts at least so long.

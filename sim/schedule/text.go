@@ -147,7 +147,8 @@ func (p *ProducerOptions) fields() []field {
 }
 
 func (c *ConsumerOptions) fields() []field {
-	return []field{{"wait", &c.Wait}, {"max.bytes", &c.MaxBytes}, {"sessions", &c.Sessions}, {"version", &c.Version}, {"committed", &c.Committed}, {"asks", &c.Asks}, {"quota", &c.Quota}}
+	return []field{{"wait", &c.Wait}, {"max.bytes", &c.MaxBytes}, {"sessions", &c.Sessions}, {"version", &c.Version}, {"committed", &c.Committed}, {"asks", &c.Asks}, {"quota", &c.Quota},
+		{"total.bytes", &c.TotalBytes}, {"rewind", &c.Rewind}}
 }
 
 func (f *Fault) fields() []field {

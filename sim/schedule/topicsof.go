@@ -21,6 +21,9 @@ func (o *Options) Topic(name string) *TopicOptions {
 			return t
 		}
 	}
+	if o.HasTier() && name == RemoteLogMetadata {
+		return &o.Tier.Log
+	}
 	return nil
 }
 

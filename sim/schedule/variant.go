@@ -21,13 +21,14 @@ type Variant struct {
 	Groups    bool          `json:"groups,omitempty"`       // consumer groups in all, likewise
 	Shares    bool          `json:"shares,omitempty"`       // a share group in all, likewise
 	Streams   bool          `json:"streams,omitempty"`      // a streams group in all, and consumer groups
+	Tiered    bool          `json:"tiered,omitempty"`       // tiered storage in all, likewise
 	With      string        `json:"with,omitempty"`         // kinds of fault that all have, not only some: "missing-volume,…"
 	Strict    string        `json:"strict,omitempty"`       // the excuse that does not count
 	Rule      string        `json:"electionRule,omitempty"` // unclean.recovery.rule of all; empty: as drawn
 	Checkers  string        `json:"checkers,omitempty"`     // names of custom checkers, with commas between them
 
 	// Availability makes every seed an availability seed: light load, and long or permanent faults.
-	// Of the other fields only Length, Strict, Rule and Checkers apply then.
+	// Of the other fields only Length, Tiered, Strict, Rule and Checkers apply then.
 	Availability bool `json:"availability,omitempty"`
 	Ordinary     bool `json:"ordinary,omitempty"` // no seed is an availability seed
 }
@@ -90,6 +91,9 @@ func (v Variant) Draw(seed uint64) *Schedule {
 	s.Faults = append(s.Faults, o.drawRestartAfterDeletions(seed)...)
 	o.drawFormats(seed)
 	s.Options = o
+	if v.Tiered || drawn.Tiered {
+		s.drawTier()
+	}
 	s.addCheckers(v.Checkers)
 	SortFaults(s.Faults)
 	return s
@@ -103,6 +107,7 @@ func (v Variant) Draw(seed uint64) *Schedule {
 func drawVariant(seed uint64, o *Options) Variant {
 	n := virtual.Rand(seed, "options/variant").IntN(16)
 	v := Variant{Voters: n < 3, LogDirs: n == 3 || n == 4, Logins: n == 5, Guests: n == 6}
+	v.Tiered = drawsTier(seed, o)
 	if r := virtual.Rand(seed, "options/variant/clients"); o.For <= 15*time.Second {
 		v.Shares, v.Streams, v.Tokens = r.IntN(8) == 0, r.IntN(5) == 0, r.IntN(32) == 0
 		v.Streams = v.Streams && len(o.Groups) > 0
@@ -141,6 +146,9 @@ func (v Variant) Flags() (flags string) {
 	}
 	if v.Streams {
 		flags += " --streams"
+	}
+	if v.Tiered {
+		flags += " --tiered"
 	}
 	if v.Availability {
 		flags += " --availability"
@@ -182,7 +190,9 @@ func (s *Schedule) Variant() (v Variant) {
 	v.Groups = len(s.Options.Groups) > 0 && len(options.Groups) == 0
 	// A restore may bring a share group of its own.
 	plain := Variant{With: v.With, Ordinary: true}.Draw(s.Seed).Options
+	plain.Shares.Late = s.Options.Shares.Late
 	v.Shares = s.Options.HasShares() && s.Options.Shares != plain.Shares
+	v.Tiered = s.Options.HasTier() && !drawn.Tiered
 	v.Streams = s.Options.Cluster.Threads > 0 && !drawn.Streams
 	v.Groups = v.Groups && !v.Streams
 	v.Voters = s.Options.Cluster.Controllers > 0 && !drawn.Voters

@@ -8,7 +8,8 @@ func TestFlagsOfAScheduleDrawItAgain(t *testing.T) {
 			t.Errorf("seed %d needs the flags%s", seed, v.Flags())
 		}
 		for _, v := range []Variant{{Shares: true}, {Streams: true}, {Tokens: true}, {Guests: true},
-			{Groups: true}, {Shares: true, Streams: true, Tokens: true}} {
+			{Groups: true}, {Tiered: true}, {Tiered: true, Shares: true}, {Tiered: true, Availability: true},
+			{Shares: true, Streams: true, Tokens: true}} {
 			s := v.Draw(seed)
 			if got := s.Variant(); got.Draw(seed).String() != s.String() {
 				t.Errorf("seed %d%s: the flags%s draw another schedule", seed, v.Flags(), got.Flags())

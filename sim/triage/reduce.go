@@ -151,7 +151,7 @@ func (k *shrinker) dropInputs() (gave bool) {
 
 // simplifyOptions tries less of everything, then the plain value of each option that has another.
 func (k *shrinker) simplifyOptions() (gave bool) {
-	for _, pass := range []func() bool{k.dropShares, k.dropProperties, k.dropTxns, k.dropGroups, k.dropMembers, k.dropConsumers, k.dropProducers, k.dropTopics, k.dropPartitions, k.dropNodes, k.dropBuggify, k.plain} {
+	for _, pass := range []func() bool{k.dropTier, k.dropShares, k.dropProperties, k.dropTxns, k.dropGroups, k.dropMembers, k.dropConsumers, k.dropProducers, k.dropTopics, k.dropPartitions, k.dropNodes, k.dropBuggify, k.plain} {
 		gave = pass() || gave
 	}
 	return gave
@@ -163,6 +163,11 @@ func (k *shrinker) dropConsumers() bool {
 
 func (k *shrinker) dropGroups() bool {
 	return dropSome(k, 0, func(c *schedule.Schedule) *[]schedule.GroupOptions { return &c.Options.Groups })
+}
+
+// dropTier tries the run without tiered storage.
+func (k *shrinker) dropTier() bool {
+	return k.best.Options.HasTier() && k.reduceBy((*schedule.Schedule).DropTier)
 }
 
 // dropShares tries the run without its share group, then without the group's dead-letter topic.
@@ -335,6 +340,7 @@ func usualOptions(o *schedule.Options) *schedule.Options {
 	for range o.Txns {
 		u.Txns = append(u.Txns, schedule.PlainTxn())
 	}
+	u.Tier = schedule.PlainTier()
 	return u
 }
 
