@@ -24,7 +24,7 @@ import (
 
 type backupOptions struct {
 	servers, out, config, controllerConfig string
-	credentials, json                      bool
+	credentials, json, skipRemote          bool
 }
 
 // runBackup is "lockstepd backup": exit code 0 if the backup is whole, 1 if it is not, 2 if it was asked for in a wrong way.
@@ -40,6 +40,8 @@ func runBackup(args []string, stdout, stderr io.Writer) int {
 		"super users may do")
 	flags.StringVar(&o.controllerConfig, "controller-config", "", "a client properties `file` "+
 		"for the controllers, with --credentials; default: that of --command-config")
+	flags.BoolVar(&o.skipRemote, "skip-remote", false, "leave out the records of tiered topics "+
+		"that are only in the remote store; a restored cluster will not have them")
 	flags.BoolVar(&o.json, "json", false, "print the contents of the backup as JSON")
 	flags.Usage = func() {
 		terminal.Help(stdout, "Back up a running cluster, with its topics, configs and committed "+
@@ -93,7 +95,7 @@ func (o *backupOptions) run(ctx context.Context, opts, controllerOpts []kgo.Opt,
 	defer dir.Close()
 	b := backup.Options{
 		Host: osseam.NewHost(ctx), Dir: dir, Client: osseam.NewClient(ctx, client),
-		Progress: progress(stderr), Retrying: retryLines(stderr),
+		Progress: progress(stderr), Retrying: retryLines(stderr), SkipRemote: o.skipRemote,
 	}
 	if o.credentials {
 		b.Secrets = osseam.Credentials(ctx, client, controllerOpts)

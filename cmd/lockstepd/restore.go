@@ -19,6 +19,8 @@ type restoreOptions struct {
 	voters  formatOptions
 	brokers []int32
 	json    bool
+
+	withoutTiering bool
 }
 
 // runRestore is "lockstepd restore": exit code 0 if the node can start with what the backup has, 1 if not, 2 if it was asked for in a wrong way.
@@ -38,6 +40,8 @@ func runRestore(args []string, stdout, stderr io.Writer) int {
 		"in addition to those of the backup, "+
 		"`'SCRAM-SHA-256=[name=NAME,password=PASSWORD]'`; may be repeated. Pass it on all "+
 		"controllers")
+	flags.BoolVar(&o.withoutTiering, "without-tiering", false, "restore tiered topics as ordinary "+
+		"topics, which keep all their records on disk. Pass it on all nodes")
 	flags.BoolVar(&o.json, "json", false, "print what was restored as JSON")
 	flags.Usage = func() {
 		terminal.Help(stdout, "Restore a node's log directories from a backup. In a cluster, "+
@@ -58,7 +62,7 @@ func runRestore(args []string, stdout, stderr io.Writer) int {
 	if err != nil {
 		return usageError(stderr, err)
 	}
-	r.Progress = progress(stderr)
+	r.Progress, r.Starting = progress(stderr), spaceLine(stderr)
 	m, err := restoreFrom(flags.Arg(0), r)
 	if err != nil {
 		fmt.Fprintf(stderr, "lockstepd: restore: %s\n", safetext.Line(err.Error()))
@@ -68,6 +72,17 @@ func runRestore(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "lockstepd: warning: %s\n", warning)
 	}
 	return tellBackup(m, o.json, "restored", fmt.Sprintf("for node %d in %s", r.Config.NodeID, r.Config.LogDir), stdout, stderr)
+}
+
+// spaceLine prints the size of a restore with tiered topics, which exceeds that of the old disks.
+func spaceLine(stderr io.Writer) func(all, tiered int64) {
+	return func(all, tiered int64) {
+		if tiered > 0 {
+			fmt.Fprintf(stderr, "lockstepd: restore: writing %.1f MB to this node's disks, of which "+
+				"%.1f MB are the local and remote records of tiered topics\n",
+				float64(all)/(1<<20), float64(tiered)/(1<<20))
+		}
+	}
 }
 
 // restoreFrom restores a backup into the log directories of a node's configuration.
@@ -96,7 +111,7 @@ func (o *restoreOptions) read(stderr io.Writer) (r backup.RestoreOptions, err er
 		return r, err
 	}
 	cfg := configs[0]
-	r = backup.RestoreOptions{Config: cfg, Brokers: o.brokers}
+	r = backup.RestoreOptions{Config: cfg, Brokers: o.brokers, WithoutTiering: o.withoutTiering}
 	if r.Brokers == nil && isAlone(cfg) {
 		r.Brokers = []int32{cfg.NodeID}
 	}

@@ -23,6 +23,8 @@ type Options struct {
 	Client seam.Client
 	// Secrets reads the records with users' credentials from a controller; nil: they stay out.
 	Secrets func() ([]metadata.Record, error)
+	// SkipRemote leaves out the records of tiered topics that are only in the remote store.
+	SkipRemote bool
 	// Progress is called now and then with how many bytes of records are written, and about how
 	// many there are. It may be nil.
 	Progress func(written, all int64)
@@ -66,7 +68,9 @@ func Run(o Options) (m *Manifest, err error) {
 		return nil, err
 	}
 	// The first pass takes long. What arrives meanwhile is left to copyMoment.
-	for _, step := range []func() error{b.follow, b.describeConfigs, b.catchUp, b.copyMoment} {
+	for _, step := range []func() error{
+		b.follow, b.describeConfigs, b.addRemoteSize, b.catchUp, b.copyMoment,
+	} {
 		if err := step(); err != nil {
 			return nil, err
 		}
@@ -88,6 +92,7 @@ func (b *backup) finish() (*Manifest, error) {
 		return nil, err
 	}
 	m.Topics = b.manifestTopics(v)
+	m.Notes = append(m.Notes, skippedNotes(m.Topics)...)
 	m.addReplicas()
 	records, err := b.describe(m)
 	if err != nil {
@@ -127,12 +132,16 @@ func (b *backup) manifestTopics(v *view) (topics []Topic) {
 	for _, l := range b.logs {
 		name := l.partition.Topic
 		if n := len(topics); n == 0 || topics[n-1].Name != name {
-			topics = append(topics, Topic{Name: name, ID: idText(l.topicID), Retention: b.configs.retention[name]})
+			topics = append(topics, Topic{
+				Name: name, ID: idText(l.topicID), Retention: b.configs.retention[name],
+				Tiered: b.configs.isTiered[name],
+			})
 		}
 		t, p := &topics[len(topics)-1], v.partition(l.partition, l.topicID)
 		t.Partitions = append(t.Partitions, Partition{
 			Index: p.Partition, Replicas: p.Replicas, LeaderEpoch: max(p.LeaderEpoch, l.epoch),
 			Start: max(l.start, l.bases[0]), End: l.next, Files: l.files,
+			SkippedRemote: l.skippedRemote,
 		})
 	}
 	return topics

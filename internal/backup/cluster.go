@@ -33,6 +33,8 @@ type view struct {
 	id      string
 	brokers []int32 // that are not fenced, sorted
 	topics  map[string]*sourceTopic
+	// remoteMetadata is not among the topics. It is nil in a cluster without tiered topics.
+	remoteMetadata *sourceTopic
 }
 
 // sourceTopic is a topic as the cluster describes it.
@@ -126,6 +128,8 @@ func (c *cluster) askView(broker int32) (*view, error) {
 		})
 		v.topics[deref(t.Topic)] = &sourceTopic{id: t.TopicID, partitions: t.Partitions}
 	}
+	v.remoteMetadata = v.topics[remoteMetadataTopic]
+	delete(v.topics, remoteMetadataTopic)
 	for _, b := range resp.Brokers {
 		v.brokers = append(v.brokers, b.NodeID)
 	}
@@ -161,6 +165,7 @@ func merge(answers map[int32]*view) (*view, error) {
 			continue
 		}
 		merged.id, merged.brokers = v.id, append(merged.brokers, v.brokers...)
+		merged.remoteMetadata = cmp.Or(merged.remoteMetadata, v.remoteMetadata)
 		for _, name := range v.names() {
 			switch t, had := v.topics[name], merged.topics[name]; {
 			case had != nil && had.id != t.id:

@@ -19,6 +19,9 @@ type configs struct {
 	retention map[string]map[string]string // by topic: the effective values of retentionKeys
 	settings  map[string]string            // the effective values of settingKeys
 	notes     []string                     // about configs that are missing
+
+	isTiered     map[string]bool  // by topic
+	segmentBytes map[string]int64 // by topic
 }
 
 // resource is what configs are of.
@@ -42,7 +45,7 @@ func (r resource) source() kmsg.ConfigSource {
 	return kmsg.ConfigSourceGroupConfig
 }
 
-// describeConfigs reads all configs, and tells the logs whether they are compacted.
+// describeConfigs reads all configs, and tells the logs whether they are compacted or tiered.
 func (b *backup) describeConfigs() error {
 	if err := b.cluster.persist("describing configs", b.askConfigs); err != nil {
 		return err
@@ -50,12 +53,18 @@ func (b *backup) describeConfigs() error {
 	for _, l := range b.logs {
 		policy := b.configs.retention[l.partition.Topic]["cleanup.policy"]
 		l.isCompacted = slices.Contains(config.SplitList(policy), "compact")
+		// A restored broker copies, deletes and expires whole segments, so they keep their size.
+		l.isTiered = b.configs.isTiered[l.partition.Topic]
+		if size := b.configs.segmentBytes[l.partition.Topic]; l.isTiered && size > 0 {
+			l.rollAt = min(size, segmentBytes)
+		}
 	}
 	return nil
 }
 
 func (b *backup) askConfigs() error {
 	c := &configs{retention: map[string]map[string]string{}, settings: map[string]string{}}
+	c.isTiered, c.segmentBytes = map[string]bool{}, map[string]int64{}
 	byBroker, err := b.configResources(c)
 	if err != nil {
 		return err
@@ -129,6 +138,9 @@ func (b *backup) askSome(c *configs, broker int32, resources []resource) error {
 		for i := range x.Configs {
 			c.add(resource{int8(x.ResourceType), x.ResourceName}, &x.Configs[i])
 		}
+		if x.ResourceType == kmsg.ConfigResourceTypeTopic {
+			c.addTiering(x.ResourceName, x.Configs)
+		}
 	}
 	return nil
 }
@@ -136,6 +148,7 @@ func (b *backup) askSome(c *configs, broker int32, resources []resource) error {
 func (c *configs) add(r resource, x *kmsg.DescribeConfigsResponseResourceConfig) {
 	switch {
 	case x.Source != r.source():
+	case r.kind == metadata.ResourceTopic && enablesTiering(x.Name, x.Value): // see Topic.Tiered
 	case x.Value == nil:
 		c.notes = append(c.notes, fmt.Sprintf("%s of %s %q is secret and not in the backup: set it again",
 			x.Name, kmsg.ConfigResourceType(r.kind), r.name))
@@ -154,6 +167,22 @@ func (c *configs) add(r resource, x *kmsg.DescribeConfigsResponseResourceConfig)
 	case r.kind == metadata.ResourceBroker && slices.Contains(settingKeys(), x.Name):
 		if old, ok := c.settings[x.Name]; !ok || keepsMore(*x.Value, old) {
 			c.settings[x.Name] = *x.Value
+		}
+	}
+}
+
+// addTiering takes the effective values of a tiered topic.
+func (c *configs) addTiering(topic string, all []kmsg.DescribeConfigsResponseResourceConfig) {
+	for _, x := range all {
+		c.isTiered[topic] = c.isTiered[topic] || enablesTiering(x.Name, x.Value)
+	}
+	for _, x := range all {
+		switch {
+		case !c.isTiered[topic] || x.Value == nil:
+		case x.Name == "segment.bytes":
+			c.segmentBytes[topic], _ = strconv.ParseInt(*x.Value, 10, 64) // 0: unknown
+		case slices.Contains(tieringKeys, x.Name) && c.retention[topic] != nil:
+			c.retention[topic][x.Name] = *x.Value
 		}
 	}
 }

@@ -108,7 +108,9 @@ func (b *backup) copyLog(l *logCopy, end offset) error {
 	case err != nil:
 		return err
 	}
-	err = b.verify(l, lead)
+	if err = b.verify(l, lead); err == nil && b.o.SkipRemote && l.isTiered {
+		err = b.skipRemote(l, lead)
+	}
 	for err == nil && l.next < max(end.at, l.successorsEnd) {
 		err = b.copyPart(l, lead, max(end.at, l.successorsEnd))
 	}
@@ -134,7 +136,7 @@ func (b *backup) verify(l *logCopy, lead leadership) error {
 		if isPrefix && err == nil {
 			isPrefix, err = b.cluster.hasBatchAt(lead, l.next-1)
 		}
-		if err != nil {
+		if err != nil && !(b.o.SkipRemote && errors.Is(err, errRemote)) {
 			return err
 		}
 	}
@@ -153,10 +155,15 @@ func (b *backup) copyPart(l *logCopy, lead leadership, end int64) error {
 	case errors.Is(err, kerr.OffsetOutOfRange):
 		return b.skipDeleted(l, lead)
 	case err != nil:
-		return err
+		return b.cluster.explain(lead, l.next, err)
 	case got == nil:
 		return b.o.Host.Sleep(retryAfter)
 	case len(got.RecordBatches) == 0 && got.HighWatermark >= end:
+		if l.silent+1 >= emptyAnswers {
+			if err := b.cluster.checkLocal(lead, l.next, errNoRecords); err != nil {
+				return err
+			}
+		}
 		if isGap, err := l.passOver(end); isGap || err != nil {
 			return err
 		}
@@ -182,5 +189,6 @@ func (b *backup) skipDeleted(l *logCopy, lead leadership) error {
 	if start := starts[l.partition].at; start > l.next {
 		return l.startAt(start)
 	}
-	return fmt.Errorf("offset %d: %w", l.next, kerr.OffsetOutOfRange)
+	err = fmt.Errorf("offset %d: %w", l.next, kerr.OffsetOutOfRange)
+	return b.cluster.explain(lead, l.next, err)
 }

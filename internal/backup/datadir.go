@@ -7,7 +7,6 @@ import (
 	"hash/crc32"
 	"io/fs"
 	"path"
-	"slices"
 
 	"github.com/lockstep/lockstep/core"
 	"github.com/lockstep/lockstep/core/config"
@@ -64,8 +63,12 @@ func (m *Manifest) noteFiles(dir seam.Dir) (err error) {
 			if err != nil {
 				return err
 			}
+			isListed := map[string]bool{}
+			for _, f := range p.Files {
+				isListed[f.Name] = true
+			}
 			for _, name := range names {
-				if slices.ContainsFunc(p.Files, func(f File) bool { return f.Name == name }) {
+				if isListed[name] {
 					continue
 				}
 				f, err := sumFile(dir, logDir, name)

@@ -24,6 +24,8 @@ type logCopy struct {
 	partition   event.Partition
 	topicID     [16]byte
 	isCompacted bool
+	isTiered    bool
+	rollAt      int64 // the size in bytes at which a new segment begins
 	dir         seam.Dir
 	name        string // of its directory in dir
 
@@ -39,6 +41,9 @@ type logCopy struct {
 	silent               int   // empty responses in a row
 	passedFrom, passedTo int64 // the last offsets that the leader did not send; 0: none
 
+	skipsRemote   bool  // start has moved over records that are in the remote store
+	skippedRemote int64 // how many offsets that were, at the cut
+
 	files     []File // there is at least one
 	bases     []int64
 	unwritten []byte // the end of the last file; empty between calls
@@ -49,7 +54,7 @@ type logCopy struct {
 // newLogCopy creates an empty copy that begins at offset 0.
 func newLogCopy(dir seam.Dir, p event.Partition, topicID [16]byte) (*logCopy, error) {
 	l := &logCopy{partition: p, topicID: topicID, dir: dir, name: p.String()}
-	l.producer, l.verifiedIn = -1, math.MinInt32
+	l.producer, l.verifiedIn, l.rollAt = -1, math.MinInt32, segmentBytes
 	err := dir.Mkdir(l.name)
 	if err == nil {
 		err = dir.Append(l.path(partitionFile), []byte("version: 0\ntopic_id: "+idText(topicID)))
@@ -77,6 +82,7 @@ func (l *logCopy) last() *File { return &l.files[len(l.files)-1] }
 // reset empties the log.
 func (l *logCopy) reset() error {
 	l.start, l.next, l.epoch, l.successorsEnd, l.passedTo = 0, 0, -1, 0, 0
+	l.skipsRemote = false
 	named := l.tail.named
 	l.tail = newTail(l.partition.Topic)
 	l.tail.named = named
@@ -175,7 +181,7 @@ func (l *logCopy) take(b record.Batch) error {
 		// DeleteRecords left the end of this batch. To a broker, a batch that begins before its
 		// segment is corrupt.
 		err = l.roll(h.BaseOffset)
-	case size > 0 && size+int64(len(b)) > segmentBytes, h.LastOffset()-base > math.MaxInt32:
+	case size > 0 && size+int64(len(b)) > l.rollAt, h.LastOffset()-base > math.MaxInt32:
 		err = l.roll(h.BaseOffset)
 	}
 	if err != nil {
@@ -204,7 +210,7 @@ func (l *logCopy) startAt(offset int64) error {
 }
 
 // emptyAnswers is how many empty responses in a row show that a leader has nothing before an
-// offset. A single one may come from a leader that did not read its tiered storage in time.
+// offset that is on its disk.
 const emptyAnswers = 5
 
 // passOver takes an empty response while the log goes on to an end. It reports whether it has

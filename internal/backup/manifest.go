@@ -45,8 +45,11 @@ type Topic struct {
 	Name       string      `json:"name"`
 	ID         string      `json:"id"` // as Kafka writes it
 	Partitions []Partition `json:"partitions"`
-	// Retention has the effective values of retentionKeys. Backups of earlier releases have none.
+	// Retention has the effective values of keptKeys. Backups of earlier releases have none.
 	Retention map[string]string `json:"retention,omitempty"`
+	// Tiered is remote.storage.enable. The backup's own metadata lacks that config, because its
+	// directory has all records and needs no remote store.
+	Tiered bool `json:"tiered,omitempty"`
 }
 
 // Partition is the log of a partition, whose offsets are Start to End, End excluded.
@@ -57,6 +60,8 @@ type Partition struct {
 	Start       int64   `json:"start"`
 	End         int64   `json:"end"`
 	Files       []File  `json:"files"`
+	// SkippedRemote counts the offsets below Start that Options.SkipRemote has left out.
+	SkippedRemote int64 `json:"skippedRemote,omitempty"`
 }
 
 // File is one that must not have changed since.

@@ -187,6 +187,9 @@ func (b *backup) apply(w *window, c *cut) error {
 			return err
 		}
 		l.start = min(max(l.start, w.starts[l.partition].at), l.next)
+		if l.skipsRemote {
+			l.skippedRemote = max(l.start-w.starts[l.partition].at, 0)
+		}
 	}
 	return nil
 }

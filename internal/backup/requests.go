@@ -17,6 +17,9 @@ const (
 	earliest   = -2 // as a timestamp of ListOffsets
 	latest     = -1
 	consumerID = -1 // a consumer's replica id
+
+	earliestLocal = -4
+	remoteWaitMs  = 500 // how long a leader may wait for the remote store
 )
 
 // leadership is the leader of a partition in one epoch. All requests name the epoch, so a
@@ -25,6 +28,7 @@ type leadership struct {
 	partition     event.Partition
 	topicID       [16]byte
 	broker, epoch int32
+	isTiered      bool
 }
 
 // errGone is of a partition whose topic was deleted.
@@ -39,7 +43,7 @@ func (c *cluster) leader(l *logCopy) (leadership, error) {
 	case p.Leader < 0:
 		return leadership{}, fmt.Errorf("%s: %w", l.partition, kerr.LeaderNotAvailable)
 	}
-	return leadership{l.partition, l.topicID, p.Leader, p.LeaderEpoch}, nil
+	return leadership{l.partition, l.topicID, p.Leader, p.LeaderEpoch, l.isTiered}, nil
 }
 
 // offset is a log start offset or a high watermark, with the leader epoch in which it held.
@@ -126,6 +130,9 @@ func (c *cluster) fetch(lead leadership, from int64) (*kmsg.FetchResponseTopicPa
 	topic.Partitions = append(topic.Partitions, part)
 	req := kmsg.NewPtrFetchRequest()
 	req.ReplicaID, req.MaxWaitMillis, req.MinBytes = consumerID, 0, 0
+	if lead.isTiered {
+		req.MaxWaitMillis, req.MinBytes = remoteWaitMs, 1
+	}
 	req.MaxBytes, req.SessionEpoch = fetchBytes, -1
 	req.Topics = append(req.Topics, topic)
 	resp, err := request[*kmsg.FetchResponse](c, lead.broker, req)
@@ -169,11 +176,13 @@ func (c *cluster) hasBatchAt(lead leadership, at int64) (bool, error) {
 	case errors.Is(err, kerr.OffsetOutOfRange):
 		return false, nil
 	case err != nil:
-		return false, err
+		return false, c.explain(lead, at, err)
 	case got == nil:
 		return false, errors.New("the broker throttles the backup")
 	case len(got.RecordBatches) == 0 && got.HighWatermark <= at:
 		return false, errors.New("the new leader's high watermark has not caught up yet")
+	case len(got.RecordBatches) == 0:
+		return false, c.checkLocal(lead, at, errNoRecords)
 	}
 	b, _, err := record.Parse(got.RecordBatches)
 	return err == nil && b.BaseOffset() <= at, nil

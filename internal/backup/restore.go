@@ -33,6 +33,11 @@ type RestoreOptions struct {
 	Formatting core.Formatting
 	Users      []metadata.Record        // credentials besides those of the backup
 	Progress   func(written, all int64) // as of a backup
+	// WithoutTiering restores tiered topics as ordinary ones; the same on each node.
+	WithoutTiering bool
+	// Starting is called before the first record is written, with the size in bytes of the node's
+	// records, and of those of tiered topics among them. It may be nil.
+	Starting func(all, tiered int64)
 }
 
 // restore is one under way.
@@ -43,6 +48,9 @@ type restore struct {
 	own     []Topic // the partitions that this node has
 	written int64
 	all     int64
+	tiered  int64 // the bytes of all that were tiered in the source
+
+	wasTiered []string // topics
 }
 
 // Restore makes a node's log directories of a backup, each of its partitions in one of them. What it restores is what it returns.
@@ -54,12 +62,15 @@ func Restore(o RestoreOptions) (*Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &restore{o: o, from: m}
-	if err := r.plan(); err != nil {
-		return nil, err
-	}
 	records, err := readMetadata(o.Dir, m)
 	if err != nil {
+		return nil, err
+	}
+	r := &restore{o: o, from: m}
+	if records, err = r.restoreTiering(records); err != nil {
+		return nil, err
+	}
+	if err := r.plan(); err != nil {
 		return nil, err
 	}
 	node := newNodeConfig(o.Config, records)
@@ -150,7 +161,7 @@ func (r *restore) warnings(node *nodeConfig, overrides []metadata.Record) (warni
 			"every controller is restored with the same log.* keys as this node")
 	}
 	return slices.Concat(warnings, node.unknownRetentionWarnings(r.from),
-		node.settingWarnings(r.from.Settings), r.replicaWarnings())
+		node.settingWarnings(r.from.Settings), r.replicaWarnings(), r.tieringWarnings())
 }
 
 // usualReplicas is the replication factor below which restore warns, if there are enough brokers.
@@ -210,6 +221,9 @@ func (r *restore) plan() error {
 			if slices.Contains(r.nodes.replicas(i, &p), cfg.NodeID) {
 				own.Partitions = append(own.Partitions, p)
 				r.all += p.size()
+				if slices.Contains(r.wasTiered, t.Name) {
+					r.tiered += p.size()
+				}
 			}
 		}
 		if own.Partitions != nil {
@@ -246,25 +260,19 @@ func (r *restore) copyLogs() error {
 		return nil
 	}
 	var dirs []seam.Dir
-	var free []int64
 	for _, name := range r.o.Config.LogDirs {
-		dir := r.o.LogDirs[slices.Index(LogDirPaths(r.o.Config), name)]
-		space, err := dir.Free()
-		if err != nil {
-			return err
-		}
-		dirs, free = append(dirs, dir), append(free, space)
+		dirs = append(dirs, r.o.LogDirs[slices.Index(LogDirPaths(r.o.Config), name)])
 	}
-	inDir := make([][]Topic, len(dirs))
-	for _, t := range r.own {
-		for _, p := range t.Partitions {
-			at := slices.Index(free, slices.Max(free))
-			if free[at] -= p.size(); free[at] < 0 {
-				return fmt.Errorf("%s has too little space: the records of this node take %d MB", dirs[at].Path(), (r.all+1<<20-1)>>20)
-			}
-			free[at] -= 4096 // so that small ones are spread, too
-			inDir[at] = append(inDir[at], Topic{Name: t.Name, ID: t.ID, Partitions: []Partition{p}})
-			if err := r.copyLog(dirs[at], t.Name, &p); err != nil {
+	inDir, err := r.place(dirs)
+	if err != nil {
+		return err
+	}
+	if r.o.Starting != nil {
+		r.o.Starting(r.all, r.tiered)
+	}
+	for i, dir := range dirs {
+		for _, t := range inDir[i] {
+			if err := r.copyLog(dir, t.Name, &t.Partitions[0]); err != nil {
 				return err
 			}
 		}
@@ -279,6 +287,31 @@ func (r *restore) copyLogs() error {
 		}
 	}
 	return settle(r.o.Host, dirs, r.own)
+}
+
+// place returns each directory's partitions, one in each Topic. It fails unless all of them fit.
+func (r *restore) place(dirs []seam.Dir) (inDir [][]Topic, err error) {
+	free, total := make([]int64, len(dirs)), int64(0)
+	for i, dir := range dirs {
+		if free[i], err = dir.Free(); err != nil {
+			return nil, err
+		}
+		total += free[i] >> 20
+	}
+	inDir = make([][]Topic, len(dirs))
+	for _, t := range r.own {
+		for _, p := range t.Partitions {
+			at := slices.Index(free, slices.Max(free))
+			if free[at] -= p.size(); free[at] < 0 {
+				return nil, fmt.Errorf("%s has too little space: the records of this node take "+
+					"%d MB, and its log directories have %d MB free%s", dirs[at].Path(),
+					(r.all+1<<20-1)>>20, total, r.tieredSpaceHint())
+			}
+			free[at] -= 4096 // so that small ones are spread, too
+			inDir[at] = append(inDir[at], Topic{Name: t.Name, ID: t.ID, Partitions: []Partition{p}})
+		}
+	}
+	return inDir, nil
 }
 
 func (r *restore) copyLog(dir seam.Dir, topic string, p *Partition) error {

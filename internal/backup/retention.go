@@ -17,6 +17,14 @@ var retentionKeys = []string{
 	"min.compaction.lag.ms", "retention.bytes", "retention.ms",
 }
 
+// tieringKeys are like retentionKeys, but only a tiered topic has them in a backup.
+var tieringKeys = []string{
+	"local.retention.bytes", "local.retention.ms", "remote.copy.lag.bytes", "remote.copy.lag.ms",
+}
+
+// keptKeys are all keys of Topic.Retention.
+var keptKeys = slices.Concat(retentionKeys, tieringKeys)
+
 // expiryKeys are the broker keys that delete state when their value is too low, with that state.
 // No topic can override them, so restore can only tell the operator what to set.
 var expiryKeys = []struct{ key, deletes string }{
@@ -70,7 +78,7 @@ func (n *nodeConfig) topic(name string) config.TopicConfig {
 // node. A topic gets none where the node's value is the same, and so follows later changes.
 func (n *nodeConfig) overrides(topics []Topic) (records []metadata.Record) {
 	for _, t := range topics {
-		for _, key := range retentionKeys {
+		for _, key := range keptKeys {
 			value, ok := t.Retention[key]
 			if ok && config.FindTopic(key).Normal(value) != n.topic(t.Name).Value(key) {
 				records = append(records, &metadata.ConfigRecord{

@@ -73,6 +73,7 @@ func (c *cluster) sizes() (map[string]int64, error) {
 	for p, size := range largest { // order: a sum
 		byTopic[p.Topic] += size
 	}
+	delete(byTopic, remoteMetadataTopic)
 	return byTopic, nil
 }
 

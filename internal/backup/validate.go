@@ -55,7 +55,7 @@ func (t *Topic) validate(brokers []int32) error {
 		return fmt.Errorf("id %q is not 16 bytes in base64", t.ID)
 	}
 	for _, key := range slices.Sorted(maps.Keys(t.Retention)) {
-		if !slices.Contains(retentionKeys, key) {
+		if !slices.Contains(keptKeys, key) {
 			continue // a later release may carry more
 		}
 		if err := config.FindTopic(key).Check(t.Retention[key]); err != nil {
