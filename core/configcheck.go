@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/lockstep/lockstep/core/api"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -37,7 +38,11 @@ func (b *Broker) validateTopicConfigs(topic string, set []metadata.ConfigEntry, 
 			return err
 		}
 	}
-	return b.cfg.CheckTopic(all)
+	if err := b.cfg.CheckTopic(all); err != nil {
+		return err
+	}
+	img := b.controller.Image()
+	return b.cfg.TopicConfig(all, api.DynamicConfig(b.cfg, img)).CheckTiering(topic, isTiered(img, topic))
 }
 
 // checkKey judges a value by its key alone. kind is for messages.

@@ -42,11 +42,12 @@ var edges = map[string]map[string]string{
 		"math/rand/v2": "streams of random numbers, one a purpose",
 	},
 	"core/config": {
-		"core/auth":         "principals in super.users, mechanisms, rules for the names of certificates",
-		"internal/jaas":     "the parser of sasl.jaas.config",
-		"internal/safetext": "URLs without their credentials",
-		"unicode/utf16":     "surrogate pairs in properties files",
-		"net/url":           "voters and listeners are URLs", "net/netip": "limits of single addresses",
+		"core/auth":          "principals in super.users, mechanisms, rules for the names of certificates",
+		"internal/remotelog": "valid prefixes of object keys",
+		"internal/jaas":      "the parser of sasl.jaas.config",
+		"internal/safetext":  "URLs without their credentials",
+		"unicode/utf16":      "surrogate pairs in properties files",
+		"net/url":            "voters and listeners are URLs", "net/netip": "limits of single addresses",
 		"regexp": "the clients that a metrics subscription is for", "regexp/syntax": "how large an expression is",
 	},
 	"core/record": {
@@ -244,7 +245,13 @@ var edges = map[string]map[string]string{
 		"math/rand/v2": "ids of sessions and topics", "encoding/base64": "ids of metrics clients", "hash/crc32": "ids of metrics subscriptions",
 		kafka + "kmsg": "requests and responses", kafka + "kerr": "error codes",
 	},
+	"core/internal/tier": {
+		"core/quota": "rates of copies and reads", "internal/remotelog": "formats",
+	},
 	"core": {
+		"internal/remotelog":    "the layout of the object store",
+		"core/internal/tier":    "wiring",
+		"core/quota":            "windows of the quotas of tiered storage",
 		"core/coordinator":      "the state of a coordinator as records, for the simulator",
 		"core/internal/async":   "disk operations in order",
 		"core/internal/loginfo": "logs are described in heartbeats",

@@ -6,17 +6,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
-// ErrTieredStorage is wrapped by the error of a broker that refuses a topic with tiered storage
-// (KIP-405). The broker would take the first local offset as the log start and drop the older
-// leader epochs. Apache Kafka deletes the remote segments of epochs that its leader does not know.
-var ErrTieredStorage = errors.New("tiered storage is not supported")
+// ErrTieredStorage is wrapped by the error of a broker that refuses a tiered topic (KIP-405)
+// because remote.log.storage.system.enable is false. The broker would take the first local offset
+// as the log start and drop the older leader epochs, and a leader would then delete the remote
+// segments.
+var ErrTieredStorage = errors.New("tiered storage is not enabled")
 
-// tieredGuard stops a broker before it hosts a replica of a tiered topic. Such a topic comes from a
-// controller of Apache Kafka: this project's controller rejects remote.storage.enable=true.
+// tieredGuard stops a broker without tiered storage before it hosts a replica of a tiered topic.
 type tieredGuard struct {
 	broker *Broker
 	topics []string // with remote.storage.enable=true
@@ -31,7 +32,8 @@ func isTiered(img *metadata.Image, topic string) bool {
 
 // before returns a publisher that passes an image on to apply unless the broker has to stop.
 func (g *tieredGuard) before(apply metadata.Publisher) metadata.Publisher {
-	if allowed, _ := g.broker.cfg.Value("internal.tiered.topics.allowed"); strings.EqualFold(allowed, "true") {
+	allowed, _ := g.broker.cfg.Value("internal.tiered.topics.allowed")
+	if g.broker.cfg.TieredEnabled() || strings.EqualFold(allowed, "true") {
 		return apply
 	}
 	return func(img *metadata.Image, d *metadata.Delta) {
@@ -65,8 +67,9 @@ func (g *tieredGuard) check(img *metadata.Image, d *metadata.Delta) error {
 		own := img.Broker(id)
 		g.joined = own != nil && own.IncarnationID == g.broker.incarnation
 		if g.joined && len(g.topics) > 0 {
-			return fmt.Errorf("%w: topic %s has remote.storage.enable=true. Run Apache Kafka on "+
-				"this node while the cluster has such a topic", ErrTieredStorage, g.topics[0])
+			return fmt.Errorf("%w: topic %s has remote.storage.enable=true. Set %s=true and "+
+				"the cluster's object store on this broker", ErrTieredStorage, g.topics[0],
+				config.KeyTieredStorage)
 		}
 		return nil
 	}
@@ -74,8 +77,8 @@ func (g *tieredGuard) check(img *metadata.Image, d *metadata.Delta) error {
 		for _, p := range img.Topic(topic).Partitions {
 			if p != nil && p.HasReplica(id) {
 				return fmt.Errorf("%w: topic %s has remote.storage.enable=true, and broker %d is a "+
-					"replica of %s. Run Apache Kafka on this node while the cluster has such a "+
-					"topic", ErrTieredStorage, topic, id, p.Key())
+					"replica of %s. Set %s=true and the cluster's object store on this broker",
+					ErrTieredStorage, topic, id, p.Key(), config.KeyTieredStorage)
 			}
 		}
 	}

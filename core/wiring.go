@@ -348,6 +348,9 @@ func (b *Broker) logConfig(p event.Partition) storage.LogConfig {
 		TruncatedMaxBytes:      b.cfg.TruncatedMaxBytes(),
 	}
 	addCleanup(&log, c)
+	if b.cfg.TieredEnabled() {
+		addTiering(&log, p.Topic, c)
+	}
 	return log
 }
 

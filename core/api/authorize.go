@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/auth"
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/controller"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/wire"
@@ -47,7 +48,16 @@ func (k *call) may(kind auth.ResourceType, name string) bool {
 // mayDo is may for an operation that is not the one in the API's descriptor.
 func (k *call) mayDo(op auth.Operation, kind auth.ResourceType, name string) bool {
 	a := k.server.authorizer
-	return a == nil || k.client.isNode || k.client.rightsBy(a).Allowed(op, kind, name)
+	return a == nil || k.client.isNode || k.client.rightsBy(a).Allowed(op, kind, name) ||
+		kind == auth.TopicResource && name == config.RemoteLogMetadata && k.mayAsBroker(op)
+}
+
+// mayAsBroker reports whether the client is a broker that needs an operation on
+// __remote_log_metadata. A principal with CLUSTER_ACTION can already read all topics as a follower.
+func (k *call) mayAsBroker(op auth.Operation) bool {
+	isNeeded := op == auth.Create || op == auth.Write || op == auth.Read || op == auth.Describe
+	return isNeeded && k.server.Config.TieredEnabled() &&
+		k.mayDo(auth.ClusterAction, auth.ClusterResource, auth.ClusterName)
 }
 
 // mayWithAny reports whether the client may do an operation with any resource of a type.

@@ -3,7 +3,6 @@ package api
 import (
 	"time"
 
-	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/dlq"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -25,7 +24,7 @@ func (s *Server) autoCreate(names []string, from *client, clientID string) {
 	s.createTopics(topics, from, clientID)
 }
 
-// CreateInternal has the topic of a coordinator created.
+// CreateInternal has the topic of a coordinator created, or __remote_log_metadata.
 func (s *Server) CreateInternal(name string) { s.autoCreate([]string{name}, &s.itself, "") }
 
 // CreateDeadLetterTopic has a topic created for the dead letters of share groups. They have the time at
@@ -85,7 +84,7 @@ func (s *Server) noteUncreated(resp *kmsg.CreateTopicsResponse) {
 		if t.ErrorMessage != nil {
 			why = *t.ErrorMessage
 		}
-		if _, isReported := s.uncreated[name]; !isReported && config.IsInternal(name) {
+		if _, isReported := s.uncreated[name]; !isReported && s.internalTopic(name) != nil {
 			s.reportInternalTopic(name, err, why)
 		}
 		s.uncreated[name] = why
@@ -98,7 +97,7 @@ func (s *Server) noteUncreated(resp *kmsg.CreateTopicsResponse) {
 func (s *Server) creatable(name string) kmsg.CreateTopicsRequestTopic {
 	t := kmsg.NewCreateTopicsRequestTopic()
 	t.Topic, t.NumPartitions, t.ReplicationFactor = name, -1, -1
-	internal := s.Config.Internal(name)
+	internal := s.internalTopic(name)
 	if internal == nil {
 		return t
 	}

@@ -5,8 +5,19 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
+
+// internalTopic returns how the broker creates a topic that it needs itself; nil for other topics.
+func (s *Server) internalTopic(name string) *config.InternalTopic {
+	if name != config.RemoteLogMetadata {
+		return s.Config.Internal(name)
+	}
+	brokers := 0
+	s.Image().Brokers(func(*metadata.Broker) bool { brokers++; return true })
+	return s.Config.RemoteMetadataTopic(brokers)
+}
 
 // reportInternalTopic emits why an internal topic was not created. Clients only see that their
 // coordinator is not available, and retry without an error.
@@ -17,8 +28,11 @@ func (s *Server) reportInternalTopic(name string, err *kerr.Error, message strin
 		users, key = "transactions", "transaction.state.log.replication.factor"
 	case config.ShareGroupState:
 		users, key = "share groups", "share.coordinator.state.topic.replication.factor"
+	case config.RemoteLogMetadata:
+		users = "copies to the object store"
+		key = "rlmm.config.remote.log.metadata.topic.replication.factor"
 	}
-	factor := s.Config.Internal(name).ReplicationFactor
+	factor := s.internalTopic(name).ReplicationFactor
 	note := fmt.Sprintf("%s; %s do not work until the topic exists", message, users)
 	if err == kerr.InvalidReplicationFactor {
 		note += fmt.Sprintf(". %s is %d: start that many brokers, or lower it", key, factor)

@@ -6,7 +6,7 @@ import "math"
 const leastDedupeBuffer = 1 << 20
 
 // BrokerKeys are the keys of server.properties that have an effect, or will give a topic's key its default, sorted by name.
-var BrokerKeys = []Key{
+var BrokerKeys = withTieredKeys([]Key{
 	{Name: "add.partitions.to.txn.retry.backoff.max.ms", Type: Int, Default: "100", Max: math.MaxInt32, Doc: "Maximum time for which the transaction coordinator retries adding a partition while the producer's previous transaction completes."},
 	{Name: "add.partitions.to.txn.retry.backoff.ms", Type: Int, Default: "20", Min: 1, Max: math.MaxInt32, Doc: "Wait between retries of adding a partition to a transaction."},
 	{Name: "advertised.listeners", Type: List, Null: true, Doc: "Addresses that the node gives to clients and other nodes. Default: the addresses in listeners."},
@@ -129,7 +129,7 @@ var BrokerKeys = []Key{
 	},
 	{
 		Name: "internal.tiered.topics.allowed", Type: Boolean, Default: "false",
-		Doc: "Whether a running broker hosts topics with tiered storage, from their local segments " +
+		Doc: "Whether a broker without tiered storage hosts tiered topics, from their local segments " +
 			"alone. For lockstep rebuild, which works on copies; on real data it loses remote records.",
 	},
 	{Name: "leader.imbalance.check.interval.seconds", Type: Long, Default: "300", Min: 1, Max: math.MaxInt32, Doc: "Interval at which the controller checks for preferred replicas that are not leaders."},
@@ -154,18 +154,18 @@ var BrokerKeys = []Key{
 	{Name: "log.index.interval.bytes", Type: Int, Default: "4096", Max: math.MaxInt32, Doc: "Default for the topic config index.interval.bytes."},
 	{Name: "log.index.size.max.bytes", Type: Int, Default: "10485760", Min: 4, Max: math.MaxInt32, Doc: "Default for the topic config segment.index.bytes."},
 	{Name: "log.initial.task.delay.ms", Type: Long, Default: "30000", Min: 0, Max: anyLong, Doc: "Time from the broker's start to its first retention check, unless log.retention.check.interval.ms is shorter."},
-	{Name: "log.local.retention.bytes", Inert: true, Type: Long, Default: "-2", Min: -2, Max: anyLong, Doc: "Default for the topic config local.retention.bytes."},
-	{Name: "log.local.retention.ms", Inert: true, Type: Long, Default: "-2", Min: -2, Max: anyLong, Doc: "Default for the topic config local.retention.ms."},
+	{Name: "log.local.retention.bytes", Type: Long, Default: "-2", Min: -2, Max: anyLong, Doc: "Default for the topic config local.retention.bytes."},
+	{Name: "log.local.retention.ms", Type: Long, Default: "-2", Min: -2, Max: anyLong, Doc: "Default for the topic config local.retention.ms."},
 	{Name: "log.message.timestamp.after.max.ms", Type: Long, Default: "3600000", Max: anyLong, Doc: "Default for the topic config message.timestamp.after.max.ms."},
 	{Name: "log.message.timestamp.before.max.ms", Type: Long, Default: "9223372036854775807", Max: anyLong, Doc: "Default for the topic config message.timestamp.before.max.ms."},
 	{Name: "log.message.timestamp.type", Type: String, Default: "CreateTime", Values: []string{"CreateTime", "LogAppendTime"}, Doc: "Default for the topic config message.timestamp.type."},
 	{Name: "log.preallocate", Inert: true, Type: Boolean, Default: "false", Doc: "Default for the topic config preallocate."},
 	{
-		Name: "log.remote.copy.lag.bytes", Inert: true, Type: Long, Default: "-1", Min: -1, Max: anyLong,
+		Name: "log.remote.copy.lag.bytes", Type: Long, Default: "-1", Min: -1, Max: anyLong,
 		Doc: "Default for the topic config remote.copy.lag.bytes.",
 	},
 	{
-		Name: "log.remote.copy.lag.ms", Inert: true, Type: Long, Default: "0", Min: -1, Max: anyLong,
+		Name: "log.remote.copy.lag.ms", Type: Long, Default: "0", Min: -1, Max: anyLong,
 		Doc: "Default for the topic config remote.copy.lag.ms.",
 	},
 	{Name: "log.retention.bytes", Type: Long, Default: "-1", Doc: "Default for the topic config retention.bytes."},
@@ -338,4 +338,4 @@ var BrokerKeys = []Key{
 			"complete of the other logs. -1: until they return or an operator requests an " +
 			"election.",
 	},
-}
+})

@@ -8,7 +8,15 @@ import (
 // check says what is wrong with the values of several keys together, and of keys that may be given in several units: what Kafka's
 // KafkaConfig.validateValues refuses, of that which has an effect here.
 func (c *Config) check() error {
-	return errors.Join(c.checkNodeID(), c.checkRetention(), c.checkDedupeBuffer(), c.checkFetchWait(), c.checkGroups())
+	return errors.Join(c.checkNodeID(), c.checkRetention(), c.checkDedupeBuffer(), c.checkFetchWait(), c.checkGroups(),
+		c.checkTieredDefaults())
+}
+
+func (c *Config) checkTieredDefaults() error {
+	if !c.TieredEnabled() {
+		return nil
+	}
+	return c.TopicConfig(nil, Dynamic{}).CheckLocalRetention()
 }
 
 func (c *Config) checkNodeID() error {

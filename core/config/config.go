@@ -93,6 +93,8 @@ type Config struct {
 	values      map[string]string           // what was set, by key
 	machine     string                      // the name of the machine, or stayHost
 	usesMachine bool                        // a listener is advertised under it
+
+	unknownPluginKeys []Property // without their values
 }
 
 // Default is a working node: broker and controller on 127.0.0.1:9092 and 9093.

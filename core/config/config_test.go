@@ -327,7 +327,7 @@ controller.quorum.voters=1@[fd00::2]:9093
 }
 
 func TestKeysWithoutEffectSaySo(t *testing.T) {
-	for _, key := range []string{"log.segment.delete.delay.ms=1", "log.preallocate=true", "log.local.retention.ms=1", "log.local.retention.bytes=1", "num.io.threads=8"} {
+	for _, key := range []string{"log.segment.delete.delay.ms=1", "log.preallocate=true", "num.io.threads=8"} {
 		name, _, _ := strings.Cut(key, "=")
 		_, warnings, err := parse(t, key)
 		if want := "server.properties:1: " + name + " has no effect yet"; err != nil || len(warnings) != 1 || warnings[0] != want {

@@ -33,7 +33,7 @@ type Override struct {
 	Key, Value string
 }
 
-// Internal is how a topic is created that a coordinator needs; nil for any other topic.
+// Internal is how a topic is created that the brokers need; nil for any other topic.
 func (c *Config) Internal(topic string) *InternalTopic {
 	switch topic {
 	case ConsumerOffsets:
@@ -42,6 +42,8 @@ func (c *Config) Internal(topic string) *InternalTopic {
 		return c.transactionTopic()
 	case ShareGroupState:
 		return c.shareTopic()
+	case RemoteLogMetadata:
+		return c.RemoteMetadataTopic(0)
 	}
 	return nil
 }

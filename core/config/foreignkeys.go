@@ -62,6 +62,9 @@ func didYouMean(key string) string {
 
 // nearest is the known key that an unknown one was probably meant to be, or empty.
 func nearest(key string) string {
+	if isPluginKey(key) {
+		return "" // see misspelledPluginKeys
+	}
 	best, bestDistance := "", 0
 	consider := func(name string) {
 		d, near := missed(key, name)
@@ -70,7 +73,9 @@ func nearest(key string) string {
 		}
 	}
 	for i := range BrokerKeys {
-		consider(BrokerKeys[i].Name)
+		if !isPluginKey(BrokerKeys[i].Name) {
+			consider(BrokerKeys[i].Name)
+		}
 	}
 	for _, name := range inertKeys {
 		consider(name)

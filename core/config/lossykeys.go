@@ -16,12 +16,6 @@ type lossyKey struct {
 
 var lossyKeys = []lossyKey{
 	{
-		"remote.log.storage.system.enable", isTrue,
-		"Lockstep has no tiered storage. It would drop the leader epochs of remote records, and " +
-			"Apache Kafka would then delete those records. If no topic has " +
-			"remote.storage.enable=true, remove the key",
-	},
-	{
 		"transaction.two.phase.commit.enable", isTrue,
 		"Lockstep has no two-phase commit. It would abort prepared transactions that their " +
 			"external coordinator has committed. Complete them on Apache Kafka, then remove the key",
@@ -51,10 +45,10 @@ func isPlugin(class string) bool {
 }
 
 // CheckIgnored returns an error for each key that has no effect here and whose value a node cannot
-// ignore without losing data. Parse accepts such a file, because the simulator's tools also
-// describe Apache Kafka with it.
+// ignore without losing data, and for an object store that a broker cannot use. Parse accepts such a
+// file, because the simulator's tools also describe Apache Kafka with it.
 func (c *Config) CheckIgnored() error {
-	var errs []error
+	errs := []error{c.checkObjectStore()}
 	for _, k := range lossyKeys {
 		if value := c.values[k.name]; k.isLossy(value) {
 			errs = append(errs, fmt.Errorf("%s=%s: %s", k.name, value, k.why))

@@ -10,8 +10,13 @@ import (
 // harmless says why ignoring a key loses no data, for each key without effect but lossyKeys.
 var harmless = []struct{ why, patterns string }{
 	{
-		"it matters only for a tiered topic, on which a broker does not start",
-		`remote.* log.remote.* local.retention.* log.local.retention.* follower.fetch.last.tiered.*`,
+		"tiered storage is built in, and uses the inter-broker listener",
+		`remote.*.class.path remote.log.metadata.manager.listener.name`,
+	},
+	{"it is the name of a topic key", `remote.copy.lag.*`},
+	{
+		"it tunes the threads, retries or index cache of Kafka's tiered storage",
+		`remote.*.thread.pool.size remote.log.manager.task.retry.* remote.log.index.file.cache.ttl.ms`,
 	},
 	{
 		"it sizes threads, buffers, queues or responses",
@@ -91,7 +96,6 @@ func TestEveryKeyWithoutEffectIsReviewed(t *testing.T) {
 func TestValuesThatCannotBeIgnoredAreRefused(t *testing.T) {
 	const kafka = "org.apache.kafka.server.share."
 	values := map[string]struct{ refused, accepted string }{
-		"remote.log.storage.system.enable":    {"True", "false"},
 		"transaction.two.phase.commit.enable": {"true", "false"},
 		"log.cleaner.threads":                 {"0", "4"},
 		"group.share.persister.class.name":    {"com.example.Store", kafka + "persister.DefaultStatePersister"},

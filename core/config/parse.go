@@ -19,8 +19,12 @@ func ParseOn(machine string, props []Property) (*Config, []string, error) {
 	var warnings []string
 	var errs []error
 	var foreign []Property
+	props = withDefaultPrefixes(props)
 	for _, p := range props {
 		if isForeign(p.Key) {
+			if isPluginKey(p.Key) {
+				c.unknownPluginKeys = append(c.unknownPluginKeys, Property{Key: p.Key, Origin: p.Origin})
+			}
 			foreign = append(foreign, p)
 			continue
 		}

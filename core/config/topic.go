@@ -1,7 +1,6 @@
 package config
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -162,10 +161,8 @@ func (t TopicConfig) Long(key string) int64 {
 func (t TopicConfig) Bool(key string) bool { return t.Value(key) == "true" }
 
 // CheckTopic says what is wrong with all configs of a topic together, each of which was checked.
+// TopicConfig.CheckTiering has the rules of tiered storage.
 func (c *Config) CheckTopic(configs map[string]string) error {
-	if FindTopic("remote.storage.enable").Normal(configs["remote.storage.enable"]) == "true" {
-		return errors.New("remote.storage.enable: tiered storage is not supported")
-	}
 	for _, key := range []string{"follower.replication.throttled.replicas", "leader.replication.throttled.replicas"} {
 		if err := checkThrottledReplicas(key, configs[key]); err != nil {
 			return err

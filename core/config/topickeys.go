@@ -25,8 +25,18 @@ var TopicKeys = []Key{
 	{Name: "follower.replication.throttled.replicas", Type: List, Default: "", Doc: "Followers to which follower.replication.throttled.rate applies while they are out of sync: PARTITION:BROKER,… or *."},
 	{Name: "index.interval.bytes", Type: Int, Default: "4096", Max: math.MaxInt32, Doc: "Bytes of log between two index entries.", Synonyms: same("log.index.interval.bytes")},
 	{Name: "leader.replication.throttled.replicas", Type: List, Default: "", Doc: "Leaders to which leader.replication.throttled.rate applies when they serve out-of-sync followers: PARTITION:BROKER,… or *."},
-	{Name: "local.retention.bytes", Inert: true, Type: Long, Default: "-2", Min: -2, Max: anyLong, Doc: "Bytes kept locally with tiered storage.", Synonyms: same("log.local.retention.bytes")},
-	{Name: "local.retention.ms", Inert: true, Type: Long, Default: "-2", Min: -2, Max: anyLong, Doc: "Time kept locally with tiered storage.", Synonyms: same("log.local.retention.ms")},
+	{
+		Name: "local.retention.bytes", Type: Long, Default: "-2", Min: -2, Max: anyLong,
+		Doc: "Size on disk above which a tiered partition deletes local segments that are copied. " +
+			"-2: retention.bytes. -1: no limit.",
+		Synonyms: same("log.local.retention.bytes"),
+	},
+	{
+		Name: "local.retention.ms", Type: Long, Default: "-2", Min: -2, Max: anyLong,
+		Doc: "Age at which a tiered partition deletes local segments that are copied. " +
+			"-2: retention.ms. -1: never.",
+		Synonyms: same("log.local.retention.ms"),
+	},
 	{Name: "max.compaction.lag.ms", Type: Long, Default: "9223372036854775807", Min: 1, Max: anyLong, Doc: "Maximum time until a record becomes eligible for compaction.", Synonyms: same("log.cleaner.max.compaction.lag.ms")},
 	{Name: "max.decompressed.message.bytes", Type: Int, Default: "2147483639", Min: 1, Max: maxJavaArray, Doc: "Maximum decompressed size of a record in a compressed batch.", Synonyms: same("max.decompressed.message.bytes")},
 	{Name: "max.message.bytes", Type: Int, Default: "1048588", Max: math.MaxInt32, Doc: "Maximum size of a record batch, after compression.", Synonyms: same("message.max.bytes")},
@@ -38,16 +48,30 @@ var TopicKeys = []Key{
 	{Name: "min.insync.replicas", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32, Doc: "Minimum size of the ISR for a write with acks=all. Below it the leader returns NOT_ENOUGH_REPLICAS.", Synonyms: same("min.insync.replicas")},
 	{Name: "preallocate", Inert: true, Type: Boolean, Default: "false", Doc: "Whether segment files are preallocated.", Synonyms: same("log.preallocate")},
 	{
-		Name: "remote.copy.lag.bytes", Inert: true, Type: Long, Default: "-1", Min: -1, Max: anyLong,
-		Doc: "Tiered storage: bytes that stay behind.", Synonyms: same("log.remote.copy.lag.bytes"),
+		Name: "remote.copy.lag.bytes", Type: Long, Default: "-1", Min: -1, Max: anyLong,
+		Doc: "The leader copies a closed segment when this many bytes follow it, or when " +
+			"remote.copy.lag.ms is reached. 0: at once. -1: local.retention.bytes.",
+		Synonyms: same("log.remote.copy.lag.bytes"),
 	},
 	{
-		Name: "remote.copy.lag.ms", Inert: true, Type: Long, Default: "0", Min: -1, Max: anyLong,
-		Doc: "Tiered storage: time until a segment is copied.", Synonyms: same("log.remote.copy.lag.ms"),
+		Name: "remote.copy.lag.ms", Type: Long, Default: "0", Min: -1, Max: anyLong,
+		Doc: "The leader copies a closed segment when its newest record is this old, or when " +
+			"remote.copy.lag.bytes is reached. 0: at once. -1: local.retention.ms.",
+		Synonyms: same("log.remote.copy.lag.ms"),
 	},
-	{Name: "remote.log.copy.disable", Inert: true, Type: Boolean, Default: "false", Doc: "Tiered storage: stop copying."},
-	{Name: "remote.log.delete.on.disable", Inert: true, Type: Boolean, Default: "false", Doc: "Tiered storage: delete when disabled."},
-	{Name: "remote.storage.enable", Type: Boolean, Default: "false", Doc: "Tiered storage, which is not supported."},
+	{
+		Name: "remote.log.copy.disable", Type: Boolean, Default: "false",
+		Doc: "Whether a tiered topic stops copying segments. Its remote records stay readable.",
+	},
+	{
+		Name: "remote.log.delete.on.disable", Type: Boolean, Default: "false",
+		Doc: "Whether remote.storage.enable may change to false, which deletes the remote records.",
+	},
+	{
+		Name: "remote.storage.enable", Type: Boolean, Default: "false",
+		Doc: "Whether the topic uses tiered storage. retention.ms and retention.bytes then " +
+			"concern both tiers.",
+	},
 	{Name: "retention.bytes", Type: Long, Default: "-1", Doc: "Size of a partition above which old segments are deleted. Negative: no limit.", Synonyms: same("log.retention.bytes")},
 	{Name: "retention.ms", Type: Long, Default: "604800000", Min: -1, Max: anyLong, Doc: "Age at which segments are deleted. -1: never.", Synonyms: []Synonym{{"log.retention.ms", 1}, {"log.retention.minutes", 60_000}, {"log.retention.hours", 3_600_000}}},
 	{Name: "segment.bytes", Type: Int, Default: "1073741824", Min: 1024, Max: math.MaxInt32, Doc: "Size at which a segment is rolled.", Synonyms: same("log.segment.bytes")},

@@ -13,6 +13,9 @@ import (
 func TestEveryKeyThatNeedsSeveralBrokersIsCovered(t *testing.T) {
 	single := defaults.InternalTopics(1, "")
 	for _, k := range config.BrokerKeys {
+		if strings.HasPrefix(k.Name, "rlmm.config.") {
+			continue // config.RemoteMetadataTopic adapts these to the cluster
+		}
 		counts := strings.HasSuffix(k.Name, ".replication.factor") || strings.HasSuffix(k.Name, ".min.isr")
 		if counts && k.Default != "1" && !slices.Contains(single, config.Property{Key: k.Name, Value: "1"}) {
 			t.Errorf("%s defaults to %s, which a single node cannot satisfy", k.Name, k.Default)

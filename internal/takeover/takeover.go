@@ -24,7 +24,7 @@ func Check(cfg *config.Config) error {
 	dir := filepath.Join(cfg.LogDir, raft.MetadataDir)
 	f := readFacts(dir)
 	errs := []error{cfg.CheckIgnored(), checkFeatures(cfg, f.features, dir), checkMigration(f, dir)}
-	if cfg.Broker {
+	if cfg.Broker && !cfg.TieredEnabled() {
 		for _, dir := range cfg.LogDirs {
 			errs = append(errs, checkTiered(dir, f))
 		}
@@ -32,30 +32,28 @@ func Check(cfg *config.Config) error {
 	return errors.Join(errs...)
 }
 
-// Apache Kafka makes these in a log directory when tiered storage is on.
-const (
-	remoteMetadataTopic = "__remote_log_metadata"
-	remoteIndexCache    = "remote-log-index-cache"
-)
+// remoteIndexCache is a directory that Apache Kafka makes when tiered storage is on.
+const remoteIndexCache = "remote-log-index-cache"
 
-// checkTiered refuses a log directory with a partition of a tiered topic. The traces of tiered
-// storage stay after it was disabled, so they count only where no metadata says more.
+// checkTiered refuses a log directory with a partition of a tiered topic, on a broker without
+// tiered storage. The traces of tiered storage stay after it was disabled, so they count only where
+// no metadata says more.
 func checkTiered(dir string, f *facts) error {
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
 		topic, path := topicOf(e.Name()), filepath.Join(dir, e.Name())
 		if f.tiered[topic] {
 			return fmt.Errorf("%w: %s belongs to topic %s, which has remote.storage.enable=true. "+
-				"Run Apache Kafka on this node; disabling tiered storage there deletes the topic's "+
-				"remote records. If it was disabled while this node was down and another broker "+
-				"leads the partition, move the partition's directory out of %s",
-				core.ErrTieredStorage, path, topic, dir)
+				"Set %s=true and the cluster's object store. If the topic's tiering was disabled "+
+				"while this node was down and another broker leads the partition, move the "+
+				"partition's directory out of %s",
+				core.ErrTieredStorage, path, topic, config.KeyTieredStorage, dir)
 		}
-		if len(f.topics) == 0 && (topic == remoteMetadataTopic || e.Name() == remoteIndexCache) {
+		if len(f.topics) == 0 && (topic == config.RemoteLogMetadata || e.Name() == remoteIndexCache) {
 			return fmt.Errorf("%w: %s shows that it was in use, and this node has no metadata "+
-				"that names the tiered topics. Check metadata.log.dir. If no topic has "+
-				"remote.storage.enable=true, move that directory out of %s",
-				core.ErrTieredStorage, path, dir)
+				"that names the tiered topics. Set %s=true, or check metadata.log.dir. If no "+
+				"topic has remote.storage.enable=true, move that directory out of %s",
+				core.ErrTieredStorage, path, config.KeyTieredStorage, dir)
 		}
 	}
 	return nil

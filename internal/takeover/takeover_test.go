@@ -101,7 +101,7 @@ func must(t *testing.T, err error) {
 }
 
 func TestWhatANodeRefusesToTakeOver(t *testing.T) {
-	const starts, tiered = "", "tiered storage is not supported"
+	const starts, tiered = "", "Set remote.log.storage.system.enable=true"
 	on, traces := records{orders, tiering("true")}, "__remote_log_metadata-3 remote-log-index-cache"
 	for name, c := range map[string]struct {
 		node
@@ -109,7 +109,7 @@ func TestWhatANodeRefusesToTakeOver(t *testing.T) {
 	}{
 		"a new node":     {node{}, starts},
 		"a plain topic":  {node{after: records{orders, tiering("false")}, dirs: "orders-0"}, starts},
-		"the broker key": {node{set: "remote.log.storage.system.enable=true"}, "no tiered storage"},
+		"the broker key": {node{set: "remote.log.storage.system.enable=true", after: on, dirs: "orders-0"}, starts},
 
 		"tiered by the log":      {node{after: on, dirs: "orders-0"}, tiered},
 		"tiered by the snapshot": {node{snapshot: on, dirs: "orders-12"}, tiered},
