@@ -186,8 +186,8 @@ func (v *move) isTold() bool {
 func (v *move) align() bool {
 	log, future := v.p.log, v.future
 	end := future.NextOffset()
-	if start := log.LogStartOffset(); end < start {
-		v.truncating(func(done func(error)) { future.TruncateFullyAndStartAt(start, done) })
+	if end < log.LocalStartOffset() || future.StartsAfter(log) {
+		v.restart()
 		return true
 	}
 	cut := min(end, log.LogEndOffset())
@@ -201,13 +201,18 @@ func (v *move) align() bool {
 	if cut >= end {
 		return false
 	}
-	if cut < future.LogStartOffset() {
-		start := log.LogStartOffset()
-		v.truncating(func(done func(error)) { future.TruncateFullyAndStartAt(start, done) })
+	if cut < future.LocalStartOffset() {
+		v.restart()
 		return true
 	}
 	v.truncating(func(done func(error)) { future.TruncateTo(cut, done) })
 	return true
+}
+
+// restart empties the future log, which continues at the first offset that the log has on disk.
+func (v *move) restart() {
+	v.busy = true
+	v.future.StartLike(v.p.log, v.then)
 }
 
 func (v *move) truncating(truncate func(done func(error))) {

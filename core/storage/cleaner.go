@@ -135,8 +135,8 @@ func (l *Log) isDue(span *cleanable) bool {
 // synced yet, or younger than min.compaction.lag.ms.
 func (l *Log) cleanable() cleanable {
 	span := cleanable{from: l.cleaned}
-	if span.from < l.logStart || span.from > l.written {
-		span.from = l.logStart
+	if span.from < l.localStart || span.from > l.written {
+		span.from = l.localStart
 	}
 	bound := min(l.LastStableOffset(), l.active.base, l.recoveryPoint)
 	now := l.env.Loop.UnixMilli()

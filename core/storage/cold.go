@@ -89,7 +89,7 @@ func (c *coldRead) ended(err error) bool {
 		c.finish(Slice{}, ErrOffline)
 		return true
 	}
-	if c.generation == l.generation && !c.seg.removed && c.r.Offset >= l.logStart {
+	if c.generation == l.generation && !c.seg.removed && c.r.Offset >= l.localStart {
 		return false
 	}
 	c.letGo()

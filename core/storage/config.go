@@ -107,6 +107,9 @@ type OpenOptions struct {
 	KeepProducers bool // track idempotent producers (not for the metadata log)
 	// AnyBatch takes a batch that is larger than a segment, which then has it alone, as every follower does.
 	AnyBatch bool
+	// MayBeTiered says that the log may be tiered although Config does not say so. The log then
+	// starts at LogStartOffset even below its first segment, until SetConfig decides.
+	MayBeTiered bool
 
 	held *heldMemory // shared by a Manager's logs; nil: the log's own
 	home *LogDir     // nil: not a Manager's

@@ -186,6 +186,7 @@ func (l *Log) succeed(old *Log, done func(error)) {
 	l.producers = old.producers
 	l.SetHighWatermark(old.highWatermark)
 	l.AdvanceLogStart(old.logStart)
+	l.takeTiering(old)
 	l.config, l.cleaned, l.moving = old.config, old.cleaned, true
 	l.env.Event = l.home.env.Event // the Env is the future log's own
 	old.closed = true
@@ -228,6 +229,7 @@ func (l *Log) settleFuture(end int64, snapshot []byte, done func(error)) {
 		l.writeEpochs,
 		func(next func(error)) { l.writeSnapshot(end, snapshot, next) },
 		l.syncWritten,
+		l.saveTieredStart,
 		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
 		func(next func(error)) { l.env.Disk.SyncDir(".", next) })
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/google/btree"
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
 )
@@ -99,7 +100,7 @@ func (m *Manager) onLoaded(d *LogDir, err error) error {
 
 func (m *Manager) opened(err error, done func(*Manager, error)) {
 	for _, d := range m.dirs {
-		d.starts, d.cleaned = nil, nil
+		d.cleaned = nil
 		m.distrustCleanShutdown(d)
 	}
 	if err != nil {
@@ -185,6 +186,7 @@ func (m *Manager) reopen(d *LogDir, p event.Partition, done func(*Log, error)) {
 func (m *Manager) openAs(d *LogDir, name string, o OpenOptions, known saved, isFuture bool, done func(*Log, error)) {
 	o.Dir, o.KeepProducers, o.held, o.home = name, true, &m.held, d
 	o.RecoveryPoint, o.LogStartOffset, o.HighWatermark, o.CleanedUpTo = known.recoveryPoint, known.logStart, known.highWatermark, known.cleaned
+	o.MayBeTiered = d.MayBeTiered && !config.IsInternal(o.Partition.Topic)
 	e := d.env
 	if isFuture {
 		quiet := *d.env

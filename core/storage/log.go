@@ -15,7 +15,7 @@ import (
 
 // Log is one partition's log.
 //
-// Invariant: logStart <= highWatermark <= written <= fetchable <= next.
+// Invariant: logStart <= localStart <= highWatermark <= written <= fetchable <= next.
 type Log struct {
 	env           *env.Env
 	partition     event.Partition
@@ -31,6 +31,7 @@ type Log struct {
 	recent   recent
 
 	logStart      int64
+	localStart    int64 // see LocalStartOffset
 	highWatermark int64
 	written       int64 // the log end offset: written, and synced if flush.messages asks for it
 	fetchable     int64 // see FetchableEnd
@@ -72,6 +73,7 @@ type Log struct {
 	patient    *PatientDisk // the log's own view; nil: the disk is another
 
 	event      event.Event // the latest
+	tier       tiering
 	pipeline   pipeline
 	commit     groupCommit
 	upkeep     upkeep
@@ -93,6 +95,7 @@ func newLog(e *env.Env, o *OpenOptions) *Log {
 		keepProducers: o.KeepProducers, anyBatch: o.AnyBatch, segments: newSegments(),
 		producers: producers{states: map[int64]*ProducerState{}},
 	}
+	l.tier.isPossible = o.MayBeTiered || o.Config.Tiered
 	l.recent.all = o.held
 	if l.recent.all == nil {
 		l.recent.all = &heldMemory{}
@@ -127,15 +130,16 @@ func (l *Log) Config() LogConfig { return l.config }
 func (l *Log) ProduceRules() *record.ProduceRules { return &l.config.Produce }
 
 // SetConfig changes the configuration; it holds from the next append on. A compaction that is under way
-// ends if there is to be none.
+// ends if there is to be none. Without Tiered the log start moves up to the local start.
 func (l *Log) SetConfig(c LogConfig) {
 	l.config = c
 	if l.cleaning != nil && !c.Compact {
 		l.cleaning.aborted = true
 	}
+	l.applyTiered()
 }
 
-// LogStartOffset is the first offset that may be read.
+// LogStartOffset is the first offset that may be read, from disk or from the remote store.
 func (l *Log) LogStartOffset() int64 { return l.logStart }
 
 // LogEndOffset is one more than the last offset that is written, and synced if flush.messages asks
@@ -298,6 +302,9 @@ func (l *Log) emitBatch(kind event.Kind, epoch int32, offset, length int64, batc
 func (l *Log) checkOrder() {
 	invariant.Check(l.logStart <= l.highWatermark && l.highWatermark <= l.written && l.written <= l.next,
 		"%s: log start %d, high watermark %d, written %d, next %d", l.partition, l.logStart, l.highWatermark, l.written, l.next)
+	invariant.Check(l.logStart <= l.localStart && l.localStart <= l.highWatermark,
+		"%s: log start %d, local start %d, high watermark %d",
+		l.partition, l.logStart, l.localStart, l.highWatermark)
 	invariant.Check(l.written <= l.fetchable && l.fetchable <= l.commit.filed,
 		"%s: written %d, fetchable %d, filed %d", l.partition, l.written, l.fetchable, l.commit.filed)
 }

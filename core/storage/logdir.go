@@ -17,6 +17,8 @@ type LogDir struct {
 	IsShort  bool     // it remembers another log directory of this node, which was not found at the start
 	// IsCordoned: an administrator wants no new partitions in it (KIP-1066).
 	IsCordoned bool
+	// MayBeTiered is remote.log.storage.system.enable. Set it before OpenManager.
+	MayBeTiered bool
 
 	env     *env.Env // the broker's, with this disk
 	failure error    // why it is offline
@@ -31,9 +33,9 @@ type LogDir struct {
 	points         map[event.Partition]int64 // likewise the recovery points
 	save           func(done func(error))    // writes the checkpoints; an error is of this directory
 	unsaved        error                     // why its own were not written the last time
-	starts         map[event.Partition]int64 // checkpoints as read, while logs are opened
-	cleaned        map[event.Partition]int64
-	last           map[string][]byte // content of the checkpoint files
+	starts         map[event.Partition]int64 // what the log start checkpoint has at most
+	cleaned        map[event.Partition]int64 // the checkpoint as read, while logs are opened
+	last           map[string][]byte         // content of the checkpoint files
 }
 
 // NewLogDir is the directory on the disk of e.
@@ -172,7 +174,7 @@ func (d *LogDir) readOffsets(file string, into *map[event.Partition]int64, next 
 func (d *LogDir) checkpoint(o offsets, done func(error)) {
 	steps(done,
 		func(next func(error)) { d.writeLowerable(recoveryPointFile, d.points, o.points, next) },
-		func(next func(error)) { d.writeOffsets(logStartFile, o.starts, next) },
+		func(next func(error)) { d.writeLowerable(logStartFile, d.starts, o.starts, next) },
 		func(next func(error)) { d.writeLowerable(replicationFile, d.highWatermarks, o.highWatermarks, next) },
 		func(next func(error)) { d.writeCleaned(o.cleaned, next) })
 }
@@ -181,11 +183,15 @@ func (d *LogDir) checkpoint(o offsets, done func(error)) {
 type offsets struct{ points, starts, highWatermarks, cleaned []partitionOffset }
 
 // saved is what the checkpoints have of one log. Where a log starts is 0 if its first segment tells.
+// That segment does not tell it of a log that may be tiered.
 type saved struct{ recoveryPoint, logStart, highWatermark, cleaned int64 }
 
 func (l *Log) saved() saved {
+	if l.tier.restarts > 0 {
+		return l.tier.before
+	}
 	s := saved{l.recoveryPoint, l.logStart, l.highWatermark, l.cleaned}
-	if l.logStart <= l.segments.first().base {
+	if l.logStart <= l.segments.first().base && !l.tier.isPossible {
 		s.logStart = 0
 	}
 	return s

@@ -176,7 +176,7 @@ func (m *Manager) Create(d *LogDir, p event.Partition, topicID [16]byte, cfg Log
 	m.creating[p] = d
 	s := m.strays.of(p, topicID)
 	invariant.Check(s == nil || s.home == d, "%s: a log in %s, while it has one that was set aside in another directory", p, d.Path)
-	m.afterDelete(p, func() {
+	m.afterEarlierLog(d, p, func() {
 		m.takeBack(s, p, func(known saved, err error) {
 			if err != nil {
 				m.created(d, p, topicID, nil, err, done)
@@ -204,6 +204,19 @@ func (m *Manager) created(d *LogDir, p event.Partition, topicID [16]byte, l *Log
 		d.lost[p] = topicID
 	}
 	done(l, err)
+}
+
+// afterEarlierLog runs f when an earlier log of that name is deleted. In a directory whose logs may
+// be tiered, its log start must have left the checkpoint too: after a crash the new log would begin
+// there. A checkpoint that fails takes the directory offline, which f finds.
+func (m *Manager) afterEarlierLog(d *LogDir, p event.Partition, f func()) {
+	m.afterDelete(p, func() {
+		if d.MayBeTiered && d.starts[p] > 0 {
+			d.save(func(error) { f() })
+			return
+		}
+		f()
+	})
 }
 
 // afterDelete runs f when no directory of the partition is being removed.

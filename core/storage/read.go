@@ -52,7 +52,7 @@ func (s *Slice) Release() {
 // done in a later turn; a nil done asks memory only. Below the high watermark it gives regions of
 // files, above it memory: what is there may yet be truncated and written anew.
 //
-// An offset at the end, or not below UpTo, gives an empty slice; one outside [log start, log end] OFFSET_OUT_OF_RANGE.
+// An offset at the end, or not below UpTo, gives an empty slice; one outside [local start, log end] OFFSET_OUT_OF_RANGE.
 func (l *Log) Read(r ReadRequest, done func(Slice, error)) (Slice, error) {
 	var s Slice
 	err := l.ReadInto(&s, r)
@@ -85,7 +85,7 @@ func (l *Log) checkRead(r *ReadRequest) error {
 	if err := l.down(); err != nil {
 		return err
 	}
-	if r.Offset < l.logStart || r.Offset > l.fetchable {
+	if r.Offset < l.localStart || r.Offset > l.fetchable {
 		return kerr.OffsetOutOfRange
 	}
 	r.UpTo = min(r.UpTo, l.fetchable)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/disk"
 )
 
 // mustRebuild says whether producer states are void after a truncation, and empties them if so.
@@ -111,7 +112,7 @@ func (l *Log) loadSnapshot(upTo int64, done func(from int64, all []ProducerState
 		return
 	}
 	ReadFile(l.env.Disk, l.pathOf(at, snapshotSuffix), func(b []byte, err error) {
-		if err != nil {
+		if err != nil && !errors.Is(err, disk.ErrNotExist) { // a missing file counts as corrupt
 			done(0, nil, err)
 			return
 		}

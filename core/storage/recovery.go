@@ -182,8 +182,11 @@ func (p *opener) writeTopicID(next func(error)) {
 func (p *opener) readEpochs(next func(error)) {
 	if !p.has(epochFile) || p.log.env.Buggify.Fires(buggify.DistrustEpochs) {
 		p.distrust()
-		next(nil)
-		return
+		// Only the checkpoint has the epochs below the first segment. The walk replaces the others.
+		if !p.has(epochFile) || !p.log.tier.isPossible {
+			next(nil)
+			return
+		}
 	}
 	readExisting(p.log.env.Disk, p.log.path(epochFile), func(b []byte, err error) {
 		if err == nil {
@@ -482,8 +485,11 @@ func (p *opener) begin(next func(error)) {
 // bound sets the offsets, and the epochs within them.
 func (p *opener) bound(next func(error)) {
 	l := p.log
-	l.logStart = max(p.o.LogStartOffset, l.segments.first().base)
-	l.highWatermark = l.logStart
+	l.localStart = max(p.o.LogStartOffset, l.segments.first().base)
+	l.logStart, l.highWatermark = l.localStart, l.localStart
+	if l.tier.isPossible {
+		l.logStart = p.o.LogStartOffset
+	}
 	l.endAt(l.next)
 	l.recoveryPoint = l.settledTo()
 	l.cleaned = min(l.cleaned, l.next)
@@ -528,7 +534,7 @@ func (p *opener) loadProducers(next func(error)) {
 		next(nil)
 		return
 	}
-	l.loadProducers(min(p.reindex, max(p.o.HighWatermark, l.logStart), l.next), l.next, p.keepAborted, func(s producers, err error) {
+	l.loadProducers(min(p.reindex, max(p.o.HighWatermark, l.localStart), l.next), l.next, p.keepAborted, func(s producers, err error) {
 		l.producers = s
 		next(err)
 	})

@@ -16,7 +16,7 @@ func (l *Log) AdvanceLogStart(offset int64) {
 	if l.down() != nil || offset <= l.logStart {
 		return
 	}
-	l.logStart = offset
+	l.logStart, l.localStart = offset, max(l.localStart, offset)
 	l.epochs.truncateFromStart(offset)
 	l.emit(event.LogStartMoved, offset)
 }
@@ -24,6 +24,8 @@ func (l *Log) AdvanceLogStart(offset int64) {
 // DeleteOldSegments removes the segments that retention or the log start offset no longer keep: whole ones, oldest
 // first, only below the high watermark. If all are to go, the active one too, a new one is begun: a log to which nobody appends
 // any more becomes empty, at the offset where it ended. The log start follows at once, done when the files are gone.
+//
+// A tiered log then applies local retention, which moves only the local start.
 func (l *Log) DeleteOldSegments(done func(error)) {
 	if err := l.down(); err != nil {
 		done(err)
@@ -33,16 +35,13 @@ func (l *Log) DeleteOldSegments(done func(error)) {
 		l.deleteWhenRebuilt(done)
 		return
 	}
+	if l.config.Tiered {
+		done = l.thenDeleteCopied(done)
+	}
 	l.producers.expire(l.env.Loop.UnixMilli(), l.config.ProducerIDExpirationMs)
 	gone := l.deletable()
 	if stored := l.storedOf(slices.Concat(l.leaving, gone)); l.isFull() && len(stored) > len(l.leaving) {
-		start := l.dropOldest(stored[len(l.leaving):])
-		l.deleteBelow(start, stored, func(err error) { // behind a write that waits for space, it could never make any
-			if err != nil {
-				l.fail("delete segments", err)
-			}
-			done(offlineIf(err))
-		})
+		l.deleteAtOnce(l.dropOldest(stored[len(l.leaving):]), stored, done)
 		return
 	}
 	if len(gone) == 0 {
@@ -52,9 +51,27 @@ func (l *Log) DeleteOldSegments(done func(error)) {
 	if gone[len(gone)-1] == l.active {
 		l.roll()
 	}
-	start := l.dropOldest(gone)
+	l.queueDeletion(l.dropOldest(gone), gone, done)
+}
+
+// deleteAtOnce removes files on a full disk. Queued after a write that waits for space, the
+// deletion could never free any.
+func (l *Log) deleteAtOnce(start int64, gone []*segment, done func(error)) {
+	l.deleteBelow(start, gone, func(err error) {
+		if err != nil {
+			l.fail("delete segments", err)
+		}
+		done(offlineIf(err))
+	})
+}
+
+// queueDeletion removes the files of segments that have left the log, which is on disk from start.
+func (l *Log) queueDeletion(start int64, gone []*segment, done func(error)) {
+	remove := func(next func(error)) {
+		steps(next, l.saveTieredStart, func(next func(error)) { l.deleteBelow(start, gone, next) })
+	}
 	l.pipeline.queueTask("delete segments", func(next func(error)) { // behind the roll, which has the active segment settled first
-		l.upkeep.queue("delete segments", func(next func(error)) { l.deleteBelow(start, gone, next) }, done)
+		l.upkeep.queue("delete segments", remove, done)
 		next(nil)
 	}, func(err error) {
 		if err != nil {
@@ -80,13 +97,19 @@ func (l *Log) deleteWhenRebuilt(done func(error)) {
 
 // dropOldest takes the oldest segments out of the log, which starts behind them from here on.
 func (l *Log) dropOldest(gone []*segment) (start int64) {
-	start = l.segmentEnd(gone[len(gone)-1])
+	start = l.detach(gone)
+	l.AdvanceLogStart(start)
+	return start
+}
+
+// detach takes the oldest segments out of the log and returns where they end.
+func (l *Log) detach(gone []*segment) (end int64) {
+	end = l.segmentEnd(gone[len(gone)-1])
 	for _, g := range gone {
 		l.segments.tree.Delete(g)
 	}
 	l.leaving = append(l.leaving, gone...)
-	l.AdvanceLogStart(start)
-	return start
+	return end
 }
 
 // storedOf is the first of these segments, as far as no disk operation that concerns them waits. The active one is not among them: it goes
@@ -139,6 +162,9 @@ func (l *Log) deletable() (gone []*segment) {
 // outdated says whether a segment that ends at end, of a log that has at least so many bytes after it, need not stay. The active
 // one stays if it is empty, and unless the disk is full whatever the log start says: it has the next records.
 func (l *Log) outdated(g *segment, end, after, nowMs int64) bool {
+	if l.hasRemotePart() { // its records are older, so they must expire first
+		return false
+	}
 	c := &l.config
 	if g == l.active && (g.size == 0 || g.cuts > 0) {
 		return false

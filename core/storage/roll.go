@@ -202,6 +202,10 @@ func (l *Log) queueEpochs() {
 const epochsTask = "epochs"
 
 func (l *Log) writeEpochs(done func(error)) {
+	if l.tier.restarts > 0 { // the epochs in memory are not those of the segments on disk
+		done(nil)
+		return
+	}
 	l.epochsBehind = false
 	WriteFileAtomic(l.env.Disk, l.path(epochFile), marshalEpochs(l.epochs.entries), done)
 }

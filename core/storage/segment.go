@@ -129,6 +129,14 @@ func (s *segments) floor(offset int64) (found *segment) {
 	return found
 }
 
+// floorOrFirst is the first segment that holds offset or later ones.
+func (s *segments) floorOrFirst(offset int64) *segment {
+	if g := s.floor(offset); g != nil {
+		return g
+	}
+	return s.first()
+}
+
 // after is the next segment, or nil.
 func (s *segments) after(g *segment) (found *segment) {
 	s.pivot.base = g.base + 1

@@ -1,61 +1,131 @@
 package storage
 
-import "github.com/lockstep/lockstep/disk"
-
 // A tiered log has only its tail on disk. The records from the log start to the local start are in
 // the remote store. The log keeps their leader epochs, and a read of them is OFFSET_OUT_OF_RANGE.
 //
-// Invariant: logStart <= LocalStartOffset <= highWatermark.
+// A broker opens its logs before it knows which topics are tiered. So on a broker with tiered
+// storage every log has its start in the checkpoint, and starts there even if its first segment
+// begins later. A missing entry is 0, as in Kafka: a log start that is too low can be raised, but
+// one that is too high has the remote segments deleted (KAFKA-15351). SetConfig raises the start of
+// a log that is not tiered.
+
+// tiering is a log's state for tiered storage.
+type tiering struct {
+	isPossible bool  // the log may be tiered, now or later
+	copiedUpTo int64 // see SetCopiedUpTo
+	savedStart int64 // the checkpoint has at least this log start
+	preparing  bool  // local retention waits for producer snapshots
+
+	restarts int   // calls of restart that have not removed the old files yet
+	before   saved // what the checkpoints keep until then
+}
 
 // LocalStartOffset is the first offset that may be read from disk. Without tiered storage it is the
 // log start offset.
-func (l *Log) LocalStartOffset() int64 { return l.logStart }
+func (l *Log) LocalStartOffset() int64 { return l.localStart }
+
+// hasRemotePart reports whether the log has records that are only in the remote store.
+func (l *Log) hasRemotePart() bool { return l.logStart < l.localStart }
 
 // SetCopiedUpTo says that the remote store durably has the log's records below offset, as far as
-// they are on disk. Local retention deletes only segments below it. It may move either way, and
-// a truncation lowers it.
-func (l *Log) SetCopiedUpTo(offset int64) { panic("storage") }
+// they are on disk. Local retention deletes only segments below it. It may move either way. A
+// truncation lowers it, and it is 0 after the log was opened, emptied or configured without Tiered.
+func (l *Log) SetCopiedUpTo(offset int64) { l.tier.copiedUpTo = offset }
+
+// applyTiered follows a new configuration.
+func (l *Log) applyTiered() {
+	if l.config.Tiered {
+		l.tier.isPossible = true
+		return
+	}
+	l.tier.copiedUpTo = 0
+	l.AdvanceLogStart(l.localStart)
+}
 
 // SegmentInfo describes a local segment.
 type SegmentInfo struct {
 	Base, End int64 // End is exclusive; of the active segment it is the log end offset
 	Size      int64 // bytes that the segment certainly has
 	NewestMs  int64 // its largest timestamp, or when it was created if its records have none
-	// Settled says that the segment takes no more batches, and that its files are complete.
+	// Settled says that the segment takes no more batches, and that its files are complete. No
+	// segment is settled while the log is truncated or moved.
 	Settled bool
 }
 
-// Segments describes the local segments that end after the log start, oldest first.
-func (l *Log) Segments() []SegmentInfo { panic("storage") }
-
-// ExportedSegment is what the remote store gets of a segment. The files have Kafka's formats.
-type ExportedSegment struct {
-	Base, End    int64
-	MaxTimestamp int64        // as SegmentInfo.NewestMs
-	Log          disk.Region  // the caller closes its File
-	Epochs       []EpochEntry // of the segment's offsets; the first starts at Base
-
-	OffsetIndex, TimeIndex, TxnIndex []byte
-	ProducerSnapshot                 []byte // at End
-	EpochCheckpoint                  []byte // all epochs that the log knows below End
+// Segments describes the local segments that end after the local start, and the active one, oldest
+// first. The first may begin below the local start.
+func (l *Log) Segments() []SegmentInfo {
+	all, steady := make([]SegmentInfo, 0, l.segments.tree.Len()), l.isSteady()
+	for g, end := range l.segments.ends() {
+		if g == l.active {
+			end = max(l.written, g.base)
+		} else if end <= l.localStart {
+			continue
+		}
+		all = append(all, SegmentInfo{g.base, end, g.certain(), g.newest(), steady && l.isSettled(g)})
+	}
+	return all
 }
 
-// Export prepares the copy of a settled segment below the last stable offset. It derives the
-// producer snapshot from the log if no valid file has it. The error is ErrTruncated if the segment
-// has left the log or changed meanwhile. done may run before Export returns.
-func (l *Log) Export(base int64, done func(*ExportedSegment, error)) { panic("storage") }
-
-// RemoteState is the state of a log at the end of a remote segment.
-type RemoteState struct {
-	LogStart, End    int64 // End is exclusive
-	ProducerSnapshot []byte
-	EpochCheckpoint  []byte
+// isSteady reports whether the log's files have their names, and match its memory but for appends.
+func (l *Log) isSteady() bool {
+	return l.down() == nil && l.truncating == 0 && !l.rebuilding && !l.moving
 }
 
-// StartAfterRemote empties a tiered log, which continues at s.End with the producers and epochs of
-// s. If a file of s does not parse, it returns an error that wraps ErrCorrupt and changes nothing.
-// Otherwise all offsets move at once, and done runs when the files have followed, durably.
-func (l *Log) StartAfterRemote(s RemoteState, done func(error)) error { panic("storage") }
+// isSettled reports whether a segment is closed and durable.
+func (l *Log) isSettled(g *segment) bool {
+	return g != l.active && g.cuts == 0 && !l.isUnsettled(g)
+}
 
-// SaveLogStart calls done when the current log start offset is durable.
-func (l *Log) SaveLogStart(done func(error)) { panic("storage") }
+// SaveLogStart calls done when the current log start offset is durable. It may call done before it
+// returns. A log that no Manager opened has no checkpoint, and saves nothing.
+func (l *Log) SaveLogStart(done func(error)) {
+	switch {
+	case l.down() != nil:
+		done(ErrOffline)
+	case l.tier.restarts > 0 || l.moving:
+		l.pipeline.queueTask("await the files", func(next func(error)) { next(nil) }, func(error) {
+			l.SaveLogStart(done)
+		})
+	default:
+		l.saveStart(func(err error) {
+			if err == nil {
+				err = l.down()
+			}
+			done(offlineIf(err))
+		})
+	}
+}
+
+// saveStart writes the checkpoints, unless they are known to have the log start.
+func (l *Log) saveStart(done func(error)) {
+	if l.home == nil || l.tier.savedStart == l.logStart {
+		done(nil)
+		return
+	}
+	l.saveCheckpoints(done)
+}
+
+func (l *Log) saveCheckpoints(done func(error)) {
+	if l.home == nil {
+		done(nil)
+		return
+	}
+	start, generation, isCurrent := l.logStart, l.generation, l.tier.restarts == 0
+	l.home.save(func(err error) {
+		if err == nil && isCurrent && generation == l.generation {
+			l.tier.savedStart = max(l.tier.savedStart, start)
+		}
+		done(err)
+	})
+}
+
+// saveTieredStart saves the start of a tiered log before its files change. A restart would take
+// the offsets of expired segments for remote ones otherwise. A full disk does not wait for that.
+func (l *Log) saveTieredStart(done func(error)) {
+	if !l.config.Tiered || l.isFull() {
+		done(nil)
+		return
+	}
+	l.saveStart(done)
+}

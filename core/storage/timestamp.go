@@ -16,7 +16,8 @@ type found struct {
 var errStop = errors.New("storage: stop")
 
 // OffsetForTimestamp finds the first record, of those that lie below upTo, whose timestamp is ts or later
-// (ListOffsets). It answers offset -1, timestamp -1, epoch -1 if there is none.
+// (ListOffsets). It answers offset -1, timestamp -1, epoch -1 if there is none. It searches only the
+// disk, and may miss records that local retention deletes meanwhile: the local start shows that.
 func (l *Log) OffsetForTimestamp(ts, upTo int64, done func(offset, timestamp int64, epoch int32, err error)) {
 	if err := l.down(); err != nil {
 		done(-1, -1, -1, err)
@@ -56,7 +57,7 @@ func (l *Log) MaxTimestampOffset(upTo int64, done func(offset, timestamp int64, 
 			latest, from = g.maxTimestamp, g
 		}
 	}
-	if from != nil && from.base < l.logStart { // the segment's latest record may be deleted
+	if from != nil && from.base < l.localStart { // the segment's latest record may be deleted
 		l.bisectTimestamp(-1, latest, latest, func(largest int64, err error) {
 			if err != nil || largest < 0 {
 				done(-1, -1, -1, err)
@@ -89,7 +90,7 @@ func (l *Log) searchSegment(g *segment, ts, upTo int64, hit *found, done func(er
 			done(err)
 			return
 		}
-		s := &search{log: l, seg: g, ts: ts, from: l.logStart, upTo: min(upTo, l.written, l.endOf(g)), hit: hit, done: done}
+		s := &search{log: l, seg: g, ts: ts, from: l.localStart, upTo: min(upTo, l.written, l.endOf(g)), hit: hit, done: done}
 		s.scan(g.index.lookup(max(g.times.lookup(ts-1), s.from-g.base)))
 	})
 }

@@ -16,6 +16,7 @@ type cut struct {
 	pos     int64    // from where on; -1: the batch at offset must be looked for
 	sealed  bool     // seg takes no more batches: they go to a new segment
 	removed []*segment
+	emptied *segment // has left the log, but its file stays for fresh; see emptyFile
 	fresh   *segment // the new active segment, if it is not seg
 }
 
@@ -23,6 +24,9 @@ type cut struct {
 // If offset is within a batch, the batch goes too. All offsets move at once (and the high watermark, if it was
 // beyond); done runs when the files have followed, durably, and the log takes idempotent producers again.
 // Epochs that start at or after the end are forgotten in any case (KAFKA-10706).
+//
+// A cut below the local start of a tiered log empties it: it starts at the log start, or at offset
+// if that is lower.
 func (l *Log) TruncateTo(offset int64, done func(error)) {
 	switch {
 	case l.down() != nil:
@@ -31,7 +35,10 @@ func (l *Log) TruncateTo(offset int64, done func(error)) {
 		l.truncateEpochs(done)
 	default:
 		c := l.findCut(offset)
-		if c.offset < l.logStart {
+		if c.offset < l.localStart && l.hasRemotePart() {
+			offset = min(offset, l.logStart)
+		}
+		if c.offset < l.localStart {
 			l.TruncateFullyAndStartAt(offset, done)
 			return
 		}
@@ -94,7 +101,7 @@ func (l *Log) forgetFrom(offset, pos int64) {
 	l.commit.truncate(offset)
 	l.highWatermark = min(l.highWatermark, offset)
 	l.recoveryPoint, l.synced = min(l.recoveryPoint, offset), min(l.synced, offset)
-	l.cleaned = min(l.cleaned, offset)
+	l.cleaned, l.tier.copiedUpTo = min(l.cleaned, offset), min(l.tier.copiedUpTo, offset)
 	l.epochs.truncateFromEnd(offset)
 }
 
@@ -117,7 +124,11 @@ func (l *Log) prepareCut(c *cut) {
 	if c.seg.base == c.offset {
 		c.seg.removed = true
 		l.segments.tree.Delete(c.seg)
-		c.removed, c.seg = append(c.removed, c.seg), nil
+		if l.hasRemotePart() && l.segments.tree.Len() == 0 {
+			c.emptied, c.seg = c.seg, nil
+		} else {
+			c.removed, c.seg = append(c.removed, c.seg), nil
+		}
 	} else {
 		c.sealed, c.seg.stored = true, false
 		c.seg.cuts++
@@ -167,6 +178,7 @@ func (l *Log) recentCovers(g *segment, pos int64) bool {
 func (l *Log) runCut(c *cut, done func(error)) {
 	steps(func(err error) { l.truncating--; done(err) },
 		func(next func(error)) { l.removeSegments(c.removed, next) },
+		func(next func(error)) { l.emptyFile(c.emptied, next) },
 		func(next func(error)) { l.cutFile(c, next) },
 		func(next func(error)) { l.cutAborted(c, next) },
 		func(next func(error)) { l.openFresh(c.fresh, next) },
@@ -259,26 +271,39 @@ func (l *Log) TruncateFullyAndStartAt(offset int64, done func(error)) {
 		done(err)
 		return
 	}
-	l.generation++
-	l.pipeline.dropAll()
-	l.recent.releaseAll()
-	l.epochs.entries = l.epochs.entries[:0]
-	l.producers.clear()
-	l.rebuilding, l.missed = false, nil
-	l.truncating++
-	c := cut{offset: offset, removed: l.dropSegments(0), fresh: newSegment(offset, l.env.Loop.UnixMilli())}
-	slices.Reverse(c.removed)
-	l.activate(c.fresh)
-	l.logStart, l.highWatermark, l.next, l.recoveryPoint, l.cleaned = offset, offset, offset, offset, 0
-	l.endAt(offset)
-	l.emit(event.Truncated, offset)
-	l.env.Event.Emit(&event.Event{Kind: event.LogStartMoved, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: -1, Offset: offset, Note: "emptied"})
+	if l.tier.isPossible {
+		l.restart(origin{logStart: offset, end: offset}, done)
+		return
+	}
+	c := l.forgetAll(origin{logStart: offset, end: offset})
 	l.pipeline.queueAlone("truncate fully", func(next func(error)) {
 		steps(next,
 			func(next func(error)) { l.removeSnapshots(func(int64) bool { return true }, next) },
 			func(next func(error)) { l.runCut(&c, next) })
 	}, done)
 	l.saveLowered()
+}
+
+// forgetAll empties the log in memory, and returns what the files have to follow.
+func (l *Log) forgetAll(o origin) cut {
+	offset := o.end
+	l.generation++
+	l.pipeline.dropAll()
+	l.recent.releaseAll()
+	l.epochs.entries = append(l.epochs.entries[:0], o.epochs...)
+	l.producers.clear()
+	l.producers.load(o.producers)
+	l.rebuilding, l.missed = false, nil
+	l.truncating++
+	c := cut{offset: offset, removed: l.dropSegments(0), fresh: newSegment(offset, l.env.Loop.UnixMilli())}
+	slices.Reverse(c.removed)
+	l.activate(c.fresh)
+	l.logStart, l.localStart, l.tier.copiedUpTo = o.logStart, offset, 0
+	l.highWatermark, l.next, l.recoveryPoint, l.cleaned = offset, offset, offset, 0
+	l.endAt(offset)
+	l.emit(event.Truncated, offset)
+	l.env.Event.Emit(&event.Event{Kind: event.LogStartMoved, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: -1, Offset: o.logStart, Note: "emptied"})
+	return c
 }
 
 // removeSegments removes files of segments that are no longer in the log, each durably before the

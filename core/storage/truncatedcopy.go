@@ -107,7 +107,7 @@ func (c *tailCopier) read(done func(error)) {
 		done(ErrTruncated)
 		return
 	}
-	if c.next = max(c.next, c.log.logStart); c.next >= c.end {
+	if c.next = max(c.next, c.log.localStart); c.next >= c.end {
 		done(nil)
 		return
 	}

@@ -90,8 +90,9 @@ func parseAborted(b []byte, base int64) ([]AbortedTxn, error) {
 }
 
 // AbortedTxns are the aborted transactions that overlap [from, upTo), in the order in which they ended.
+// It lists only those whose markers are on disk; from may be below the local start.
 func (l *Log) AbortedTxns(from, upTo int64) (all []AbortedTxn) {
-	g := l.segments.floor(from)
+	g := l.segments.floorOrFirst(from)
 	for complete := false; g != nil && !complete; g = l.segments.after(g) {
 		all, complete = g.aborted.collect(all, from, upTo)
 	}
@@ -106,7 +107,7 @@ func (l *Log) EndOfAnswer(from, upTo int64) int64 {
 	if !l.mayBeUnmarked {
 		return upTo
 	}
-	for g := l.segments.floor(from); g != nil && g.base < upTo; g = l.segments.after(g) {
+	for g := l.segments.floorOrFirst(from); g != nil && g.base < upTo; g = l.segments.after(g) {
 		for _, t := range g.aborted.entries {
 			if t.isUnmarked() && t.LastOffset >= from && t.LastOffset < upTo {
 				return t.LastOffset + 1

@@ -1,0 +1,145 @@
+package storage
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/disk"
+)
+
+// ExportedSegment is what the remote store gets of a segment. The files have Kafka's formats.
+type ExportedSegment struct {
+	Base, End    int64
+	MaxTimestamp int64        // as SegmentInfo.NewestMs
+	Log          disk.Region  // the caller closes its File
+	Epochs       []EpochEntry // of the segment's offsets; the first starts at Base
+
+	OffsetIndex, TimeIndex, TxnIndex []byte
+	ProducerSnapshot                 []byte // at End
+	EpochCheckpoint                  []byte // all epochs that the log knows below End
+}
+
+// Export prepares the copy of a settled segment below the last stable offset. It derives the
+// producer snapshot from the log if no valid file has it. The error is ErrTruncated if the segment
+// has left the log or changed meanwhile. done may run before Export returns.
+//
+// Export checks the CRC of every batch, and its error wraps ErrCorrupt if one is wrong. All
+// replicas delete their segments once the copy is finished, so a corrupt copy would replace good
+// ones.
+func (l *Log) Export(base int64, done func(*ExportedSegment, error)) {
+	x := &export{log: l, seg: l.segments.floor(base), generation: l.generation}
+	if x.seg != nil && x.seg.base == base {
+		x.end = l.segmentEnd(x.seg)
+	}
+	if err := x.check(); err != nil {
+		done(nil, err)
+		return
+	}
+	x.made = newSegment(base, x.seg.createdMs)
+	steps(func(err error) {
+		if changed := x.check(); changed != nil {
+			err = changed
+		}
+		if err != nil {
+			done(nil, err)
+			return
+		}
+		done(x.result(), nil)
+	}, x.scan, x.takeSnapshot)
+}
+
+// export is one Export under way.
+type export struct {
+	log        *Log
+	seg        *segment
+	end        int64 // 0: the log has no such segment
+	generation int
+
+	made     *segment   // the indexes, made from the batches: index files have no checksum
+	epochs   epochCache // of the batches
+	snapshot []byte
+}
+
+// check returns an error unless the log still has the segment as it was.
+func (x *export) check() error {
+	l, g := x.log, x.seg
+	if err := l.down(); err != nil {
+		return err
+	}
+	if x.end == 0 || x.generation != l.generation || !l.isSteady() ||
+		l.segments.floor(g.base) != g || !l.isSettled(g) {
+		return ErrTruncated
+	}
+	return nil
+}
+
+func (x *export) scan(done func(error)) {
+	l, g, next := x.log, x.seg, x.seg.base
+	s := scan{env: l.env, file: g.file, end: g.size, crc: true}
+	s.visit = func(b record.Batch, _ int64) bool {
+		if b.BaseOffset() < next || b.LastOffsetDelta() < 0 || b.NextOffset() > x.end {
+			return false // the CRC does not cover the base offset
+		}
+		if epoch := b.LeaderEpoch(); epoch > x.epochs.latest().Epoch {
+			x.epochs.assign(epoch, next)
+		}
+		next = b.NextOffset()
+		x.made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), l.config.IndexIntervalBytes)
+		return true
+	}
+	s.done = func(pos int64, err error) {
+		switch {
+		case x.check() != nil:
+			err = x.check()
+		case err != nil:
+			l.fail("read", err)
+		case pos < g.size:
+			err = fmt.Errorf("%w: %s has an invalid batch at byte %d of %d, after offset %d",
+				ErrCorrupt, l.pathOf(g.base, logSuffix), pos, g.size, next-1)
+		}
+		done(err)
+	}
+	s.start()
+}
+
+func (x *export) takeSnapshot(done func(error)) {
+	x.log.snapshotAt(x.end, func(b []byte, err error) {
+		x.snapshot = b
+		done(err)
+	})
+}
+
+func (x *export) result() *ExportedSegment {
+	g, made := x.seg, x.made
+	made.seal()
+	known := epochCache{slices.Clone(x.log.epochs.entries)}
+	known.truncateFromEnd(x.end)
+	file := unwrapped(g.file)
+	file.Retain()
+	return &ExportedSegment{
+		Base: g.base, End: x.end, MaxTimestamp: made.newest(),
+		Log:    disk.Region{File: file, Len: int(g.size)},
+		Epochs: segmentEpochs(known.entries, x.epochs.entries, g.base),
+
+		OffsetIndex: made.index.marshal(), TimeIndex: made.times.marshal(),
+		TxnIndex:         marshalAborted(g.aborted.entries),
+		ProducerSnapshot: x.snapshot,
+		EpochCheckpoint:  marshalEpochs(known.entries),
+	}
+}
+
+// segmentEpochs is the epochs of the segment at base. The log knows those up to the segment's end,
+// but it has forgotten those below its start: they come from the batches. Kafka requires an epoch,
+// so a segment that has only messages of version 0 or 1 gets epoch 0.
+func segmentEpochs(known, ofBatches []EpochEntry, base int64) []EpochEntry {
+	var c epochCache
+	for _, e := range slices.Concat(ofBatches, known) {
+		c.assign(e.Epoch, max(e.Start, base))
+	}
+	if len(c.entries) == 0 {
+		return []EpochEntry{{0, base}}
+	}
+	c.entries[0].Start = base
+	return c.entries
+}

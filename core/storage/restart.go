@@ -1,0 +1,124 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/lockstep/lockstep/core/invariant"
+)
+
+var errNotTiered = errors.New("storage: the log is not tiered")
+
+// RemoteState is the state of a log at the end of a remote segment.
+type RemoteState struct {
+	LogStart, End    int64 // End is exclusive
+	ProducerSnapshot []byte
+	EpochCheckpoint  []byte
+}
+
+// origin is the state with which an emptied log continues.
+type origin struct {
+	logStart, end int64
+	epochs        []EpochEntry
+	producers     []ProducerState
+	snapshot      []byte // of the producers; nil: the log writes none
+}
+
+// StartAfterRemote empties a tiered log, which continues at s.End with the producers and epochs of
+// s. If a file of s does not parse, it returns an error that wraps ErrCorrupt and changes nothing.
+// A log that is offline or not tiered returns an error too. Otherwise all offsets move at once, and
+// done runs when the files have followed, durably.
+func (l *Log) StartAfterRemote(s RemoteState, done func(error)) error {
+	if err := l.down(); err != nil {
+		return err
+	}
+	if !l.config.Tiered {
+		return errNotTiered
+	}
+	o, err := s.parse()
+	if err == nil {
+		l.restart(o, done)
+	}
+	return err
+}
+
+func (s RemoteState) parse() (o origin, err error) {
+	if s.LogStart < 0 || s.LogStart > s.End {
+		return o, fmt.Errorf("%w: log start offset %d is outside of 0 to the segment's end %d",
+			ErrCorrupt, s.LogStart, s.End)
+	}
+	var epochs epochCache
+	if epochs.entries, err = parseEpochs(s.EpochCheckpoint); err != nil {
+		return o, err
+	}
+	epochs.truncateFromEnd(s.End)
+	epochs.truncateFromStart(s.LogStart)
+	all, err := parseSnapshot(s.ProducerSnapshot)
+	if err != nil {
+		return o, err
+	}
+	return origin{s.LogStart, s.End, epochs.entries, all, marshalSnapshot(all)}, checkBelow(all, s.End)
+}
+
+// checkBelow returns an error unless the producer states can be those of a log that ends at end.
+func checkBelow(all []ProducerState, end int64) error {
+	seen := make(map[int64]bool, len(all))
+	for i := range all {
+		p, last := &all[i], int64(-1)
+		isValid := !seen[p.ProducerID] && p.TxnFirstOffset < end
+		for _, b := range p.Batches() {
+			isValid, last = isValid && last < b.LastOffset && b.LastOffset < end, b.LastOffset
+		}
+		if seen[p.ProducerID] = true; !isValid {
+			return fmt.Errorf("%w: the snapshot's producer %d does not fit a log that ends at %d",
+				ErrCorrupt, p.ProducerID, end)
+		}
+	}
+	return nil
+}
+
+// restart empties a log that may be tiered.
+//
+// A segment says that the log has everything from the checkpoint's log start up to its base. So the
+// old segments go first, and the new one comes last, when its epochs, producers and log start are
+// durable. A crash in between leaves an empty log at the old or the new log start.
+func (l *Log) restart(o origin, done func(error)) {
+	invariant.Check(l.tier.isPossible && o.logStart <= o.end,
+		"%s: restart at %d with log start %d", l.partition, o.end, o.logStart)
+	l.tier.before, l.tier.savedStart = l.saved(), -1
+	l.tier.restarts++
+	c := l.forgetAll(o)
+	l.checkOrder()
+	l.pipeline.queueAlone("truncate fully", func(next func(error)) {
+		steps(func(err error) { l.truncating--; next(err) },
+			func(next func(error)) { l.removeSegments(c.removed, next) },
+			func(next func(error)) { l.removeSnapshots(func(int64) bool { return true }, next) },
+			l.writeEpochsOfRestart,
+			func(next func(error)) { l.writeSnapshot(o.end, o.snapshot, next) },
+			func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
+			func(next func(error)) { l.tier.restarts--; l.saveCheckpoints(next) },
+			func(next func(error)) { l.openFresh(c.fresh, next) })
+	}, done)
+}
+
+// writeEpochsOfRestart writes the epochs when no segment is left. A later restart has replaced
+// them in memory, but it has also removed the segment that they were for.
+func (l *Log) writeEpochsOfRestart(done func(error)) {
+	WriteFileAtomic(l.env.Disk, l.path(epochFile), marshalEpochs(l.epochs.entries), done)
+}
+
+// emptyFile removes all batches and indexes of a tiered log's only segment; nil is none. Its file
+// stays, because only that name says where the remote part ends.
+func (l *Log) emptyFile(g *segment, done func(error)) {
+	if g == nil || g.file == nil {
+		done(nil)
+		return
+	}
+	file := g.file
+	steps(func(err error) { g.close(); done(err) },
+		func(next func(error)) { file.Truncate(0, next) },
+		file.Sync,
+		func(next func(error)) { removeFile(l.env.Disk, l.pathOf(g.base, indexSuffix), next) },
+		func(next func(error)) { removeFile(l.env.Disk, l.pathOf(g.base, timeIndexSuffix), next) },
+		func(next func(error)) { l.removeAborted(g, next) })
+}

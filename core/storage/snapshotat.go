@@ -1,0 +1,90 @@
+package storage
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/lockstep/lockstep/disk"
+)
+
+// snapshotAt returns the producer snapshot at an offset on disk, below which the log is durable. If
+// no valid file has it, the log derives it and writes the file. The error is ErrTruncated if the
+// log is truncated or moved meanwhile, or loses the offset. done may run before snapshotAt returns.
+func (l *Log) snapshotAt(offset int64, done func([]byte, error)) {
+	generation := l.generation
+	check := func() error {
+		if err := l.down(); err != nil {
+			return err
+		}
+		if !l.isSteady() || generation != l.generation || offset < l.segments.first().base {
+			return ErrTruncated
+		}
+		return nil
+	}
+	if err := check(); err != nil {
+		done(nil, err)
+		return
+	}
+	var content []byte
+	// As a task of upkeep it runs at no time at which a truncation or a roll changes the snapshots.
+	l.upkeep.queue("producer snapshot", func(next func(error)) {
+		l.readOrDeriveSnapshot(offset, func() bool { return check() == nil }, func(b []byte, err error) {
+			if content = b; check() != nil && errors.Is(err, ErrOffline) {
+				err = nil // the log was closed, which is no failure of its disk
+			}
+			next(err)
+		})
+	}, func(err error) {
+		if err == nil {
+			err = check()
+		}
+		done(content, err)
+	})
+}
+
+// readOrDeriveSnapshot ends early, without content or error, once isWanted reports false.
+func (l *Log) readOrDeriveSnapshot(offset int64, isWanted func() bool, done func([]byte, error)) {
+	if !isWanted() {
+		done(nil, nil)
+		return
+	}
+	ReadFile(l.env.Disk, l.pathOf(offset, snapshotSuffix), func(b []byte, err error) {
+		if err == nil {
+			_, err = parseSnapshot(b)
+		}
+		if !errors.Is(err, ErrCorrupt) && !errors.Is(err, disk.ErrNotExist) || !isWanted() {
+			done(b, withoutBadFile(err))
+			return
+		}
+		l.loadProducers(offset, offset, nil, func(p producers, err error) {
+			if err != nil || !isWanted() {
+				done(nil, err)
+				return
+			}
+			content := marshalSnapshot(p.sorted())
+			l.insertSnapshot(offset, content, func(err error) { done(content, err) })
+		})
+	})
+}
+
+// withoutBadFile is err, unless that only says that a file is corrupt or missing.
+func withoutBadFile(err error) error {
+	if errors.Is(err, ErrCorrupt) || errors.Is(err, disk.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+// insertSnapshot durably writes a snapshot that may lie before others.
+func (l *Log) insertSnapshot(offset int64, content []byte, done func(error)) {
+	rewriteFile(l.env.Disk, l.pathOf(offset, snapshotSuffix), content, func(err error) {
+		if err != nil {
+			done(err)
+			return
+		}
+		if i, found := slices.BinarySearch(l.snapshots, offset); !found {
+			l.snapshots = slices.Insert(l.snapshots, i, offset)
+		}
+		l.env.Disk.SyncDir(l.dir, done)
+	})
+}
