@@ -418,7 +418,7 @@ func (s *State) dropGone(r *replica, found []logBatch) {
 			kept = append(kept, r.slots[i:]...) // a truncation had not come so far
 			break
 		}
-		interrupted := b.base < under && b.next > r.logStart
+		interrupted := b.base < under && b.next > r.local()
 		if isReplaced := !isThere || x.form != (form{found[n].crc, found[n].size}); isReplaced && !x.gone && interrupted {
 			left := r.cleaning.left(b.base)
 			s.checkRemoved(r, i, left, latest)

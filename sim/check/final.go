@@ -6,6 +6,7 @@ import (
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
 // Judge judges the history: by itself (workload.go), and against the final leaders' logs, which are read from their disks. A partition
@@ -78,9 +79,15 @@ func (h *History) readFinal(partition int, now scheduler.Instant) (f finalLog) {
 	}
 	f = h.newFinal(partition, reg.Leader, log.LogStartOffset())
 	var scratch record.Scratch
-	s.walkLog(r, s.in.File, func(b record.Batch) {
+	take := func(b record.Batch) {
 		if !b.IsControl() && b.NextOffset() > f.start {
 			h.takeBatch(&f, partition, b, &scratch, now)
+		}
+	}
+	r.walkRemote(func(b oracle.Batch) { take(record.Batch(b)) })
+	s.walkLog(r, s.in.File, func(b record.Batch) {
+		if r.localStart <= r.logStart || b.NextOffset() > r.localStart {
+			take(b)
 		}
 	})
 	return f

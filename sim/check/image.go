@@ -82,6 +82,7 @@ func (s *State) refreshPartition(p *partition, img *metadata.Image) {
 	s.name(p, reg.TopicID)
 	t := &p.truth
 	p.refreshTopic(s, img, reg)
+	s.noteTierConfig(p, img)
 	if t.known && t.partitionEpoch == reg.PartitionEpoch {
 		return
 	}

@@ -80,6 +80,8 @@ func (s *State) checkLeadership(r *replica) {
 	}
 	if log := s.open(r); log != nil {
 		s.commit(r, log.HighWatermark(), r.epoch) // after an unclean election it may be beyond what counted until now
+		s.checkTieredStart(r, log.LogStartOffset(), "became leader")
+		s.sampleStable(r)
 	}
 }
 

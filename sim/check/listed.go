@@ -17,6 +17,9 @@ const (
 	Earliest      = -2
 	MaxTimestamp  = -3
 	EarliestLocal = -4
+
+	LatestTiered          = -5
+	EarliestPendingUpload = -6
 )
 
 // Question is a ListOffsets under way, with the leader's log as it was when that was sent.
@@ -42,6 +45,8 @@ type extent struct {
 	start, end  int64 // of what whoever asks may read
 	written     int64 // where what is written ends
 	incarnation int32 // of the node
+	local       int64 // the local start offset
+	copied      int64 // see copiedAsLeader
 }
 
 // extentOf is unknown unless the broker leads the partition and its log is open.
@@ -53,7 +58,8 @@ func (s *State) extentOf(r *replica, committed bool) (x extent) {
 	if log == nil || log.IsRebuilding() {
 		return x
 	}
-	x = extent{true, r.epoch, r.ledFrom, log.LogStartOffset(), log.HighWatermark(), r.written, r.node.incarnation}
+	x = extent{true, r.epoch, r.ledFrom, log.LogStartOffset(), log.HighWatermark(), r.written,
+		r.node.incarnation, localStartOf(log), r.copiedAsLeader()}
 	if committed {
 		x.end = log.LastStableOffset()
 	}
@@ -78,7 +84,10 @@ func (s *State) Listed(q *Question, a Listed, client string, now scheduler.Insta
 	if p := q.replica.part; s.exempt(checks.BatchCompacted, isSearch && (p.topic.Compact || p.cleaned.to > 0)) {
 		return // the cleaner may take the record at any moment
 	}
-	if s.exempt(checks.LatestDeleted, q.timestamp == MaxTimestamp && q.replica.lostLatest(after.start)) {
+	if s.exempt(checks.LatestDeleted, q.timestamp == MaxTimestamp && q.replica.lostLatest(after.local)) {
+		return
+	}
+	if s.hasLostRemoteMetadata(q.replica.part) && q.timestamp != Latest {
 		return
 	}
 	s.compared(checks.H3)
@@ -92,8 +101,14 @@ func (q *Question) what() string {
 	switch q.timestamp {
 	case Latest:
 		return "the end"
-	case Earliest, EarliestLocal:
+	case Earliest:
 		return "the start"
+	case EarliestLocal:
+		return "the local start"
+	case LatestTiered:
+		return "the last copied offset"
+	case EarliestPendingUpload:
+		return "the first offset that is not copied"
 	case MaxTimestamp:
 		return "the record with the largest timestamp"
 	}
@@ -109,8 +124,12 @@ func (q *Question) judge(a Listed, after *extent) string {
 			least = max(least, before.began) // what its predecessors had committed is below (KIP-207)
 		}
 		return outside(a.Offset, least, after.end, "end")
-	case Earliest, EarliestLocal:
+	case Earliest:
 		return outside(a.Offset, before.start, after.start, "start")
+	case EarliestLocal:
+		return outside(a.Offset, before.local, after.local, "local start")
+	case LatestTiered, EarliestPendingUpload:
+		return q.judgeTiered(a, after)
 	}
 	if q.timestamp == MaxTimestamp {
 		return q.judgeLatest(a, after)
@@ -144,14 +163,14 @@ func (q *Question) judgeFirst(a Listed, after *extent) string {
 	return q.judgeRecord(a)
 }
 
-// judgeLatest: the first record with the latest time of the whole log, if the asker may read it.
+// judgeLatest: the first record with the latest time of the local log, if the asker may read it.
 func (q *Question) judgeLatest(a Listed, after *extent) string {
 	r := q.replica
-	if a.Offset < 0 || after.start != q.before.start {
+	if a.Offset < 0 || after.local != q.before.local {
 		return "" // a later record may not be committed yet
 	}
 	best, latest := int64(none), int64(math.MinInt64)
-	for i := r.slotAt(after.start); i < len(r.slots); i++ {
+	for i := r.slotAt(after.local); i < len(r.slots); i++ {
 		b := r.at(i)
 		if b.maxTimestamp <= latest {
 			continue
@@ -160,7 +179,7 @@ func (q *Question) judgeLatest(a Listed, after *extent) string {
 		if latest = b.maxTimestamp; b.next > q.before.written && a.Offset == best { // it was the latest until this one came
 			return q.judgeRecord(a)
 		}
-		best = max(at, after.start)
+		best = max(at, after.local)
 	}
 	if a.Offset != best {
 		return fmt.Sprintf("it is record %d", best)

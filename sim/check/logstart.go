@@ -18,6 +18,7 @@ func (s *State) checkLogStart(r *replica, log Replica) {
 		s.violate(r.safety("P3"), "I14", s.did(r.node.id, fmt.Sprintf("moved its log start "+
 			"offset to %d", start)), "%s on broker %d starts at %d, has its high watermark at %d and ends at %d", r.part.id, r.node.id, start, hw, end)
 	}
+	s.checkLocalStart(r, log)
 	s.compared(checks.I10)
 	if r.part.id == event.MetadataPartition && start > 0 && s.newestSnapshot(r) < start {
 		s.violate("P4", "I10", s.did(r.node.id, fmt.Sprintf("moved its log start offset to %d", start)), "the metadata log of "+
@@ -25,7 +26,7 @@ func (s *State) checkLogStart(r *replica, log Replica) {
 	}
 }
 
-// checkFirstSegment: the files hold what lies above the log start.
+// checkFirstSegment: the files hold what lies above the local start offset.
 func (s *State) checkFirstSegment(r *replica, log Replica) {
 	if s.exempt(checks.FilesChanging, s.isBeingReplaced(r)) {
 		return
@@ -36,7 +37,7 @@ func (s *State) checkFirstSegment(r *replica, log Replica) {
 			continue
 		}
 		s.compared(checks.I14)
-		if start := log.LogStartOffset(); base > start {
+		if start := localStartOf(log); base > start {
 			s.violate(r.safety("P3"), "I14", s.causeInFiles(r, base), "%s on broker %d starts at %d, but its first segment begins at %d", r.part.id, r.node.id, start, base)
 		}
 		return

@@ -22,6 +22,7 @@ func (s *State) match(r *replica, b record.Batch, e *event.Event) int32 {
 			return none
 		}
 		id = p.write(s.batchOf(b))
+		p.batches[id].parent = r.parentOf(e.Offset)
 		p.noteKeys(id, b)
 		s.noteDecisions(p, id, b)
 		if b.IsTransactional() {

@@ -18,6 +18,7 @@ type batch struct {
 	crc           uint32
 	size          int32
 	epoch         int32
+	parent        int32 // the batch before it in its leader's log; none if that is not known
 	producer      int32 // dense; -1: none
 	sequence      int32
 	lastSequence  int32
@@ -32,6 +33,9 @@ type batch struct {
 	stranger      bool    // its leader knew nothing of its producer, as it may
 	repeats       bool    // so, or it follows such a one: and an older batch has its sequence
 }
+
+// isRewritten reports whether compaction has removed records of the batch from some replica.
+func (b *batch) isRewritten() bool { return b.gone || len(b.forms) > 0 }
 
 // none is no batch, no slot, no node.
 const none = -1
@@ -64,7 +68,8 @@ type partition struct {
 	adding     []int32 // who was to get a replica when a controller wrote it last
 	truth      truth
 	cleaned    cleaned
-	hasTxns    bool // somebody wrote to it in a transaction
+	tier       *tier // nil unless it is tiered, or once was
+	hasTxns    bool  // somebody wrote to it in a transaction
 	txns       txnsOf
 	decided    map[int32][]decision // by batch, of __transaction_state: those that are not committed yet
 	written    registration         // by a controller
@@ -153,7 +158,7 @@ func (s *State) batchOf(b record.Batch) batch {
 		base: b.BaseOffset(), next: b.NextOffset(), maxTimestamp: b.MaxTimestamp(), crc: b.CRC(), size: int32(len(b)),
 		epoch: b.LeaderEpoch(), producer: s.dense(b.ProducerID()), producerEpoch: b.ProducerEpoch(),
 		sequence: b.BaseSequence(), lastSequence: b.LastSequence(), control: b.IsControl(), transactional: b.IsTransactional(),
-		txn: none, timestamps: timestampsOf(b),
+		txn: none, parent: none, timestamps: timestampsOf(b),
 	}
 }
 

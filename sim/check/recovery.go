@@ -46,6 +46,7 @@ func (s *State) checkCleanMark(n *node) {
 func (s *State) crash(r *replica, powerLoss bool) {
 	if r.role != idle {
 		s.noteHad(r)
+		s.sampleTier(r)
 	}
 	if !r.crashed {
 		r.required, r.requiredWhy = r.writtenRecords(), "written"
@@ -73,9 +74,9 @@ func (s *State) noteHad(r *replica) {
 // writtenRecords is the end of the last batch that is written.
 func (r *replica) writtenRecords() int64 { return r.endBelow(r.written) }
 
-// endBelow is the end of the last batch that ends at an offset or below it; 0 if there is none: an empty log may be anywhere.
+// endBelow is the end of the last local batch that ends at an offset or below it; 0 if there is none: an empty log may be anywhere.
 func (r *replica) endBelow(offset int64) int64 {
-	for i := len(r.slots) - 1; i >= r.first; i-- {
+	for i, first := len(r.slots)-1, r.firstLocal(); i >= first; i-- {
 		if next := r.at(i).next; next <= offset && !r.slots[i].gone {
 			return next
 		}
@@ -221,6 +222,7 @@ func (s *State) adopt(r *replica, ids []int32, found []logBatch, end int64) {
 	case r.powerLoss:
 		kind = powerLost
 	}
+	before := r.lastBelow(first)
 	s.remove(r, from+same, kind, "")
 	r.clear(first)
 	for i, id := range ids {
@@ -231,6 +233,7 @@ func (s *State) adopt(r *replica, ids []int32, found []logBatch, end int64) {
 	r.cleaning = cleaningOf{}
 	r.end, r.written = end, end
 	r.startAt(max(first, logStart))
+	s.adoptRemote(r, logStart, before)
 	r.crashed, r.powerLoss, r.damaged, r.required = false, false, false, 0
 	r.opened, r.openedAt = r.node.incarnation, s.now
 }
@@ -252,7 +255,7 @@ func (s *State) isGoneFromDisk(r *replica, id int32) bool {
 			return false
 		}
 	}
-	return true
+	return !s.isRemoteOn(r, b)
 }
 
 // checkFiles compares the files of a running node with the model: all that is written is there.
@@ -261,9 +264,9 @@ func (s *State) checkFiles(r *replica) {
 	if s.exempt(checks.FilesChanging, s.isBeingReplaced(r)) {
 		return
 	}
-	at := r.first
+	at := r.firstLocal()
 	for _, f := range found {
-		if f.next <= r.logStart {
+		if f.next <= r.local() {
 			continue
 		}
 		for at < len(r.slots) && r.slots[at].gone {

@@ -35,6 +35,9 @@ type replica struct {
 	trusted  int64   // the log's own high watermark, which outlasts leader epochs
 	lastOf   []int32 // by producer: the place of its last batch in slots; none
 
+	localStart int64 // where the files of a tiered log begin; see local
+	copied     copiedBy
+
 	role     role
 	epoch    int32 // leader epoch
 	isr      []int32
@@ -93,11 +96,12 @@ func newReplica(n *node, p *partition) *replica {
 func (r *replica) resetRole() {
 	r.role, r.epoch, r.hw, r.isrKnown = idle, none, none, false
 	r.proposed = r.proposed[:0]
-	r.diverged = divergence{}
+	r.diverged, r.copied = divergence{}, copiedBy{}
 }
 
 // drop is the end of a replica that its node no longer hosts. A crash may bring back what is on the disk.
 func (s *State) drop(r *replica) {
+	s.sampleTier(r)
 	s.remove(r, 0, truncated, "no longer hosted it")
 	r.resetRole()
 	r.clear(0)
@@ -109,7 +113,7 @@ func (r *replica) clear(offset int64) {
 	r.slots, r.first = r.slots[:0], 0
 	r.lastOf = r.lastOf[:0]
 	r.txns, r.overTxns = r.txns[:0], 0
-	r.logStart, r.end, r.written = offset, offset, offset
+	r.logStart, r.localStart, r.end, r.written = offset, offset, offset, offset
 	r.trusted = 0
 	r.agreed, r.agreedCommit = 0, r.part.committed.after(r.part, offset)
 }
@@ -172,7 +176,7 @@ func (r *replica) cut(n int, offset int64) {
 	if r.part.hasTxns {
 		r.recountTxns()
 	}
-	r.first = min(r.first, n)
+	r.first, r.localStart = min(r.first, n), min(r.localStart, offset)
 	r.end, r.written = offset, min(r.written, offset)
 	r.realign() // it may have been compared with what comes behind what compaction took
 	r.trusted = min(r.trusted, offset)

@@ -62,6 +62,7 @@ func (s *State) checkRetention(r *replica, start int64) {
 	if s.outside.allowsStart(p.id, start) {
 		p.start = max(p.start, start)
 	}
+	s.allowTieredStart(r, start)
 	if p == s.metadata || start <= p.start || r.first >= len(r.slots) {
 		return
 	}
@@ -72,6 +73,10 @@ func (s *State) checkRetention(r *replica, start int64) {
 	size, now := int64(0), s.in.UnixMilli(r.node.id)
 	for i := len(r.slots) - 1; i >= r.first; i-- {
 		b := r.at(i)
+		if b.next <= r.localStart && b.isRewritten() {
+			size += int64(b.size) // the remote copy may be of a replica that had compacted less
+			continue
+		}
 		if r.slots[i].gone {
 			continue
 		}

@@ -44,6 +44,7 @@ type State struct {
 
 	coordinators coordinators
 	deletions    *deletions
+	remote       *remote // nil in a run without tiered storage
 
 	lostTxnRecords bool // some partition lost a transactional batch or a marker
 	hangs          bool // the run ended with the excuse TransactionHangs
@@ -224,7 +225,7 @@ func (s *State) Observe(o *Observation) {
 func isOfReplica(k event.Kind) bool {
 	switch k {
 	case event.PartitionChanged, event.UncleanElection, event.RecoveryWaiting, event.LogsCompared,
-		event.DeadLettersLost:
+		event.DeadLettersLost, event.RemoteSegmentDeleted:
 		return false
 	}
 	return true
@@ -251,6 +252,12 @@ func (s *State) observeReplica(n *node, e *event.Event) {
 		s.onRecovered(r, e)
 	case event.LogStartMoved:
 		s.onLogStartMoved(r, e)
+	case event.LocalStartMoved:
+		s.onLocalStartMoved(r, e)
+	case event.RemoteStateRestored:
+		s.onRemoteStateRestored(r, e)
+	case event.RemoteCopyFinished:
+		r.onRemoteCopyFinished(e)
 	case event.CleaningBegan:
 		s.onCleaningBegan(r, e)
 	case event.BatchRetained:
@@ -285,6 +292,7 @@ func (s *State) observeReplica(n *node, e *event.Event) {
 		s.onRaftVoters(r, e)
 	}
 	s.observeCoordinatorLog(r, e)
+	s.observeRemoteMetadata(r, e)
 }
 
 // Reasons to look at a replica at the end of a turn.
@@ -356,6 +364,7 @@ func (s *State) checkDirty(r *replica) {
 	if why&dirtyHighWatermark != 0 {
 		s.checkStable(r)
 		s.checkLeaderHighWatermark(r)
+		s.sampleStable(r)
 	}
 	if why&^uint8(dirtyHighWatermark|dirtyLeader) == 0 {
 		return
@@ -370,6 +379,7 @@ func (s *State) checkDirty(r *replica) {
 	}
 	if why&dirtyOpened != 0 {
 		s.checkStartKept(r, log)
+		s.onTieredOpened(r, log)
 		r.startAt(log.LogStartOffset())
 		r.trusted = log.HighWatermark()
 		s.checkStable(r)

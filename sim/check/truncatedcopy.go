@@ -31,7 +31,7 @@ func (s *State) checkTruncatedCopy(r *replica, offset int64) {
 			"and log.truncated.max.bytes is %d", r.node.id, size, r.part.id, limit)
 		return
 	}
-	for i := r.slotAt(max(offset, r.logStart)); i < len(r.slots) && r.at(i).next <= r.written; i++ {
+	for i := r.slotAt(max(offset, r.local())); i < len(r.slots) && r.at(i).next <= r.written; i++ {
 		b := r.at(i)
 		if b.next > r.trusted && !b.givenUp {
 			return

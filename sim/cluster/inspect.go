@@ -132,3 +132,11 @@ func (c *Cluster) MetadataDiskFiles(id int32) (all [][]byte) {
 	}
 	return all
 }
+
+// DurableInLogDirs returns the durable bytes of a file in each log directory of a node; read only.
+func (c *Cluster) DurableInLogDirs(id int32, name string) (all [][]byte) {
+	for _, d := range c.ByID(id).Disks() {
+		all = append(all, d.PeekDurable(name))
+	}
+	return all
+}

@@ -22,5 +22,8 @@ func Promises() []Promise {
 		{"P10", "an authorizer", "no response reveals or changes what its principal may not see or change"},
 		{"P11", "share groups", "one member holds a record at a time; a finished record is not delivered again, every other one is, at most up to the delivery limit; an archived record has one dead letter"},
 		{"P12", "unclean.recovery.rule=most-complete, the default", "while a reachable disk holds a committed record, no automatic or documented step destroys it, in partitions and in the metadata log; retention, compaction, deletion and an unclean election that the operator chose are the exceptions"},
+		{"P13", "tiered storage", "every committed record within retention is readable from one " +
+			"tier or the other; nothing local is deleted before its copy is durable; a healthy " +
+			"cluster copies closed segments, applies both retentions and leaves no unused object"},
 	}
 }

@@ -21,6 +21,8 @@ const (
 	VoterDiskLost
 	VolumeSwapped
 	TopicDeleted
+	TierDisabled
+	RemoteMetadataLost
 
 	FilesChanging
 	FileCorrupt
@@ -81,8 +83,13 @@ var exemptions = [numExemptions]ExemptionRow{
 		"not mounted: a majority of fsynced votes is not required"},
 	VolumeSwapped: {"volume-swapped", "I13", "a broker has another node's volume: the clean " +
 		"shutdown file there is not checked"},
-	TopicDeleted: {"topic-deleted", "I4 I7 I8 I13 I14", "a topic was deleted: the logs that " +
-		"are left of it are not checked"},
+	TopicDeleted: {"topic-deleted", "I4 I7 I8 I13 I14 I39", "a topic was deleted: the logs " +
+		"that are left of it are not checked"},
+	TierDisabled: {"tier-disabled", "I39", "a leader has deleted remote segments because tiering " +
+		"was disabled: a follower may still rely on them"},
+	RemoteMetadataLost: {"remote-metadata-lost", "I14 I39 I40 I41 I43 H3 LV", "a partition of " +
+		"__remote_log_metadata has lost records, as its configuration allows: the remote " +
+		"segments that it describes need not be readable or deleted"},
 
 	FilesChanging: {"files-changing", "I13 I14 I25 I26 H1", "a log was changing its files when " +
 		"the run ended: the final audit skips them"},
@@ -97,8 +104,8 @@ var exemptions = [numExemptions]ExemptionRow{
 	AbortMarkerCompacted: {"abort-marker-compacted", "I11", "a replica was away until an abort " +
 		"marker had been compacted: it may treat that transaction's records as committed"},
 
-	LeaderChanged: {"leader-changed", "H3 I35", "the leader changed or restarted during a " +
-		"ListOffsets or DeleteRecords request: the response is not checked"},
+	LeaderChanged: {"leader-changed", "H3 I35 I42", "the leader changed or restarted during a " +
+		"Fetch, ListOffsets or DeleteRecords request: the response is not checked"},
 	OffsetUnknown: {"offset-unknown", "I1", "a record was acknowledged without an offset, and " +
 		"retention has run: the final log need not have it"},
 	LateTransaction: {"late-transaction", "H2 I23", "with transaction.version 1, a late request " +

@@ -45,6 +45,11 @@ const (
 	I36
 	I37
 	I38
+	I39
+	I40
+	I41
+	I42
+	I43
 
 	H1
 	H2
@@ -136,11 +141,21 @@ var table = [numCheckers]Row{
 		"DescribeConfigs and with the batches that a leader accepts and stores; mutation quotas"},
 	I38: {"I38", "P3", "the replicas, racks and throttles after `lockstepd rebalance` or " +
 		"`decommission` with those before, and with the command's goal"},
+	I39: {"I39", "P13", "the records that a tiered log lacks on disk with the finished remote " +
+		"segments; its start offsets after a restart or an election with those before"},
+	I40: {"I40", "P13", "each remote segment with the last stable offset; its objects with the " +
+		"leaders' batches, and with the indexes, producers and epochs that follow from those"},
+	I41: {"I41", "P13", "each deletion in the remote tier with the segment's state and with the " +
+		"checkpointed log start offsets"},
+	I42: {"I42", "P13", "a Fetch response for a tiered partition with the leader's log in both " +
+		"tiers: batches, aborted transactions, range of offsets, size limits"},
+	I43: {"I43", "P13", "both tiers of a healthy cluster with the topics' configs: segments are " +
+		"copied, retention is applied, no object stays without a use"},
 
 	H1: {"H1", "P1 P3 P5 P6", "the responses to clients with the final logs"},
 	H2: {"H2", "P6", "the order of transactions: it has no cycle"},
 	H3: {"H3", "P3", "a leader's responses with its log: offsets of acks=1 writes, start and " +
-		"end offsets, lookups by timestamp"},
+		"end offsets of both tiers, lookups by timestamp"},
 	ExactlyOnce: {"P6", "P6", "the output of a consume-transform-produce group with its input: " +
 		"each record appears once"},
 	Client: {"client", "P3 P6 P7 P8 P9", "each response with what the protocol allows in the " +

@@ -1,0 +1,172 @@
+package check
+
+import (
+	"fmt"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/oracle"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// I42, fetches of a tiered partition (P13): a response has the leader's batches from the requested
+// offset on, from whichever tier. Its aborted transactions hide exactly the aborted batches. It
+// stays within the request's limits, and no offset of the log is out of range.
+
+// Fetch is one partition of a Fetch request under way. The zero value is not checked.
+type Fetch struct {
+	leader *replica
+	since  scheduler.Instant // of its leadership
+	offset int64
+	end    int64 // of the leader's log when the client sent the request
+}
+
+// Fetching notes that a client sends a broker a Fetch with a current leader epoch.
+func (s *State) Fetching(broker int32, id event.Partition, epoch int32, offset int64) Fetch {
+	if s == nil || s.remote == nil {
+		return Fetch{}
+	}
+	r := s.find(broker, s.intern(id))
+	if r == nil || r.part.tier == nil || r.role != leading || r.epoch != epoch {
+		return Fetch{}
+	}
+	return Fetch{r, r.since, offset, r.written}
+}
+
+// Fetched checks one partition of the response.
+func (s *State) Fetched(
+	f Fetch, answer *kmsg.FetchResponseTopicPartition, readsCommitted bool, now scheduler.Instant,
+) {
+	r := f.leader
+	if r == nil || s.exempt(checks.LeaderChanged, r.role != leading || r.since != f.since) {
+		return
+	}
+	s.compared(checks.I42)
+	wrong := f.judgeBatches(answer.RecordBatches)
+	switch isInLog := r.logStart <= f.offset && f.offset <= f.end; {
+	case answer.ErrorCode == kerr.OffsetOutOfRange.Code && isInLog:
+		wrong = fmt.Sprintf("OFFSET_OUT_OF_RANGE, though the log has the offsets %d to %d",
+			r.logStart, f.end)
+	case wrong == "" && readsCommitted && r.part.hasTxns:
+		wrong = f.judgeAborted(answer)
+	}
+	if wrong != "" {
+		s.now = now
+		s.violate("P13", "I42", respondedBefore(r.node.id, now), "a fetch of %s returned %s",
+			recordName(r.part.id, f.offset), wrong)
+	}
+}
+
+func respondedBefore(broker int32, now scheduler.Instant) string {
+	return fmt.Sprintf("broker %d responded before %s", broker, Seconds(now))
+}
+
+// judgeBatches returns what is wrong with the batches; empty if nothing is. The client verifies
+// their checksums. The remote copy of a compacted log may have other gaps than the leader had.
+func (f *Fetch) judgeBatches(batches []byte) string {
+	r, p := f.leader, f.leader.part
+	i, id := r.slotAt(f.offset), int32(none)
+	for _, b := range oracle.Batches(batches) {
+		base := b.BaseOffset()
+		id = p.lookup(id, b.LeaderEpoch(), base)
+		if id < 0 || !p.batches[id].hasForm(form{record.Batch(b).CRC(), int32(len(b))}) {
+			return fmt.Sprintf("a batch at offset %d that no leader wrote", base)
+		}
+		for i < len(r.slots) && r.at(i).gone && r.at(i).base < base {
+			i++
+		}
+		switch {
+		case i < len(r.slots) && r.slots[i].batch == id:
+			i++
+		case p.batches[id].gone:
+		case i < len(r.slots) && r.at(i).base < base:
+			return fmt.Sprintf("offset %d, and skipped offset %d", base, r.at(i).base)
+		default:
+			return fmt.Sprintf("a batch of epoch %d at offset %d, which is not the next one in the "+
+				"leader's log", b.LeaderEpoch(), base)
+		}
+	}
+	return ""
+}
+
+// judgeAborted applies the aborted transactions as a consumer does, and compares the result with
+// the markers in the leader's log. I11 checks the part of a log that was compacted.
+func (f *Fetch) judgeAborted(answer *kmsg.FetchResponseTopicPartition) string {
+	r := f.leader
+	endedAt := map[int64]int64{} // by producer: its last abort marker in the response
+	isJudged := map[int64]bool{} // by producer: its current transaction
+	for _, b := range oracle.Batches(answer.RecordBatches) {
+		producer, base := b.ProducerID(), b.BaseOffset()
+		if !b.IsTransactional() || base < r.part.cleaned.to || !b.IsControl() && isJudged[producer] {
+			continue
+		}
+		i := r.slotAt(base)
+		if isJudged[producer] = !b.IsControl(); b.IsControl() {
+			if r.at(i).marker == Aborted {
+				endedAt[producer] = base
+			}
+			continue
+		}
+		isListed := false
+		for _, t := range answer.AbortedTransactions {
+			ended, hasEnded := endedAt[producer]
+			isListed = isListed || t.ProducerID == producer && t.FirstOffset <= b.LastOffset() &&
+				(!hasEnded || t.FirstOffset > ended)
+		}
+		switch outcome := r.outcomeAt(i); {
+		case outcome == Aborted && !isListed:
+			return fmt.Sprintf("the aborted record at offset %d, but not its transaction", base)
+		case outcome == Committed && isListed && f.offset >= r.part.cleaned.to:
+			return fmt.Sprintf("an aborted transaction that hides the committed record at offset %d", base)
+		}
+	}
+	return ""
+}
+
+// outcomeAt is how the log ends the transaction of the batch in a slot.
+func (r *replica) outcomeAt(i int) Outcome {
+	for producer := r.at(i).producer; i < len(r.slots); i++ {
+		if b := r.at(i); b.producer == producer && b.marker != Open {
+			return b.marker
+		}
+	}
+	return Open
+}
+
+// FetchedWithin compares a response's size with max_bytes and partition_max_bytes. Only its first
+// batch may exceed them (KIP-74).
+func (s *State) FetchedWithin(
+	broker int32, resp *kmsg.FetchResponse, maxBytes, partitionMaxBytes int, now scheduler.Instant,
+) {
+	if s == nil || s.remote == nil {
+		return
+	}
+	s.compared(checks.I42)
+	total, first := 0, 0
+	for i := range resp.Topics {
+		for j := range resp.Topics[i].Partitions {
+			batches, limit := resp.Topics[i].Partitions[j].RecordBatches, partitionMaxBytes
+			if total == 0 {
+				first = firstBatchSize(batches)
+				limit = max(limit, first)
+			}
+			if total += len(batches); len(batches) > limit || total > max(maxBytes, first) {
+				s.now = now
+				s.violate("P13", "I42", respondedBefore(broker, now), "broker %d returned %d bytes "+
+					"of records, %d of them for one partition, though the request allowed %d and %d",
+					broker, total, len(batches), maxBytes, partitionMaxBytes)
+				return
+			}
+		}
+	}
+}
+
+func firstBatchSize(batches []byte) int {
+	for _, b := range oracle.Batches(batches) {
+		return len(b)
+	}
+	return 0
+}
