@@ -15,6 +15,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/group"
 	"github.com/lockstep/lockstep/core/internal/async"
+	"github.com/lockstep/lockstep/core/internal/tier"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/raft"
@@ -50,6 +51,7 @@ type Broker struct {
 	controller   *controller.Controller // nil without the role
 	logs         *storage.Manager       // nil without the broker role, as are the next four
 	replicas     *replica.Manager
+	tier         *tier.Manager // nil without tiered storage, too
 	groups       *group.Coordinator
 	transactions *txn.Coordinator
 	shares       *share.Manager
@@ -187,6 +189,7 @@ func (b *Broker) openLogs(done func(error)) {
 		b.loader.Subscribe(b.replicas.HurryFollowers)
 		b.loader.Subscribe(b.groups.Apply)
 		b.loader.Subscribe(b.shareState.Apply)
+		b.openTier()
 		done(nil)
 	})
 }
@@ -272,6 +275,7 @@ func (b *Broker) fail(err error) {
 // halt ends all outside activity without a word to anybody.
 func (b *Broker) halt() {
 	b.stopping = true
+	b.stopTier()
 	if b.enrolment != nil {
 		b.enrolment.stop()
 	}
@@ -305,6 +309,7 @@ func (b *Broker) handOver(done func()) {
 }
 
 func (b *Broker) closeDown(done func(error)) {
+	b.stopTier()
 	if b.replicas != nil {
 		b.replicas.Shutdown()
 		b.logs.DropUnwritten()

@@ -115,6 +115,9 @@ func (b *Broker) measureNode() *Measure {
 		m.Connections, m.APIs = b.server.Connections(), b.server.Meters()
 		m.FailedAuthentications = b.server.FailedAuthentications()
 	}
+	if b.tier != nil {
+		m.Remote = b.tier.Measure()
+	}
 	m.CertificateExpiry = b.certificateExpiry()
 	if b.controller != nil {
 		m.UncleanElections = b.controller.UncleanElections()

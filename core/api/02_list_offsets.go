@@ -2,6 +2,7 @@ package api
 
 import (
 	"math"
+	"time"
 
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/event"
@@ -12,8 +13,9 @@ import (
 )
 
 // ListOffsets (key 2), versions 1 to 11: the latest (-1; with read_committed the last stable), earliest (-2) and
-// largest-timestamp (-3) offsets, and the first record at or after a timestamp. There is no tiered storage: -4 is the earliest, -5
-// and -6 are unknown.
+// largest-timestamp (-3) offsets, and the first record at or after a timestamp.
+// With tiered storage also the earliest local offset (-4), the last copied one (-5) and the first
+// that is not copied (-6). A timestamp is searched in both tiers, the largest one only on disk.
 func (k *call) listOffsets() {
 	req := k.req.Body.(*kmsg.ListOffsetsRequest)
 	l := listOffsetsCall{call: k, req: req, open: 1} // until the loop below is through
@@ -100,6 +102,9 @@ func (l *listOffsetsCall) lookUp(id event.Partition, asked *kmsg.ListOffsetsRequ
 		CurrentLeaderEpoch: asked.CurrentLeaderEpoch,
 		ReplicaID:          l.req.ReplicaID,
 		ReadCommitted:      l.req.IsolationLevel == 1,
+	}
+	if l.req.Version >= 10 {
+		q.Timeout = time.Duration(l.req.TimeoutMillis) * time.Millisecond
 	}
 	l.open++
 	l.server.Replicas.ListOffset(id, q, func(r replica.ListOffsetResult) {

@@ -17,6 +17,7 @@ import (
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/simdisk"
+	"github.com/lockstep/lockstep/disk/simstore"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/network/simnet"
 	"github.com/lockstep/lockstep/scheduler"
@@ -35,6 +36,7 @@ type cluster struct {
 	testing.TB
 	world     *virtual.World
 	net       *simnet.Net
+	bucket    *simstore.Bucket
 	nodes     []*node    // node n is at n-1
 	hosts     int32      // of clients so far
 	most      int        // Env.MaxConnections of nodes that start from now on
@@ -45,16 +47,17 @@ type cluster struct {
 }
 
 type node struct {
-	id     int32
-	loop   *virtual.Node
-	host   *simnet.Host
-	disk   *simdisk.Disk
-	more   []*simdisk.Disk // of log.dirs after the first
-	config *config.Config
-	starts int
-	broker *core.Broker
-	events []event.Event
-	levels levels
+	id           int32
+	loop         *virtual.Node
+	host         *simnet.Host
+	disk         *simdisk.Disk
+	more         []*simdisk.Disk // of log.dirs after the first
+	config       *config.Config
+	starts       int
+	broker       *core.Broker
+	events       []event.Event
+	remoteEvents []event.Event // of tiered storage
+	levels       levels
 
 	accepted []*budgetedConn // if the cluster hasBudget
 }
@@ -72,6 +75,9 @@ func (n *node) Emit(e *event.Event) {
 	if e.Kind == event.BadRequest || e.Kind == event.ConnectionsLimited || e.Kind == event.Certificate || e.Kind == event.AccessDenied || e.Kind == event.RequestAnswered {
 		n.events = append(n.events, *e)
 	}
+	if strings.HasPrefix(e.Kind.String(), "remote-") {
+		n.remoteEvents = append(n.remoteEvents, *e)
+	}
 }
 
 // start runs size combined nodes until all are ready. more are properties, key=value, in which {id} is the node's.
@@ -82,7 +88,7 @@ func start(t testing.TB, size int, more ...string) *cluster {
 // startFormatted is start with disks that format has got ready, if it is not nil: then nothing says who votes but the disks.
 func startFormatted(t testing.TB, size int, format func(id int32) core.Formatting, more ...string) *cluster {
 	w := virtual.New(1)
-	c := &cluster{TB: t, world: w}
+	c := &cluster{TB: t, world: w, bucket: simstore.New(w, 1, simstore.Options{})}
 	c.net = simnet.New(w, 1, simnet.Options{ReadRegion: func(r disk.Region, p []byte) { simdisk.ReadRegion(r, p) }})
 	var voters, servers []string
 	for id := 1; id <= size; id++ {
@@ -202,7 +208,8 @@ func (c *cluster) env(n *node) env.Env {
 	return env.Env{
 		Loop: n.loop, Disk: n.disk, Disks: disks, Net: c.networkOf(n), Event: n, MaxConnections: c.most, Tokens: signatures{n.loop},
 		Loggers: n.levels, OwnTokens: ownTokens{n.loop}, Stopwatch: c.stopwatch, Memory: c.memory,
-		Rand: func(purpose string) *rand.Rand { return virtual.Rand(1, fmt.Sprint(n.id, "/", n.starts, purpose)) },
+		Store: c.bucket.Client(n.loop),
+		Rand:  func(purpose string) *rand.Rand { return virtual.Rand(1, fmt.Sprint(n.id, "/", n.starts, purpose)) },
 	}
 }
 

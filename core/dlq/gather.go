@@ -55,6 +55,10 @@ func (q *queue) read(p *part, room int, done func()) {
 	}
 	from := max(x.next, leads.Log().LogStartOffset())
 	onRead := func(s storage.Slice, err error) {
+		if err != nil && leads.IsRemote(from) && q.w.env.Loop.Now().Sub(x.since) < leastPatience {
+			q.w.env.Loop.AfterFunc(firstBackoff, func() { q.read(p, room, done) })
+			return
+		}
 		if err != nil {
 			done()
 			return
@@ -73,6 +77,14 @@ func (q *queue) read(p *part, room int, done func()) {
 	// A new leader may have them above its high watermark, though they were below that of the last one.
 	r := storage.ReadRequest{
 		Offset: from, MaxBytes: room, UpTo: math.MaxInt64, MinOneBatch: true, Exact: true,
+	}
+	if leads.IsRemote(from) {
+		got, err := leads.ReadRemote(r, false)
+		if !got.IsLocal {
+			onRead(got.Slice, err)
+			return
+		}
+		r.Offset = leads.Log().LocalStartOffset()
 	}
 	if s, err := leads.Log().Read(r, onRead); err != storage.ErrPending {
 		onRead(s, err)

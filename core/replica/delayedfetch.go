@@ -21,6 +21,7 @@ type delayedFetch struct {
 	throttled int                   // bytes for followers that count as throttled
 	stale     bool                  // see isStale
 	urgent    bool                  // an answer is an error or a divergence: do not wait
+	remote    remoteFetch
 
 	expiry expiry
 	waits  []fetchWait // one per partition, while parked
@@ -154,7 +155,7 @@ func (op *delayedFetch) park() {
 			p.consumerFetches.add(&op.waits[i])
 		}
 	}
-	wait := op.params.MaxWait
+	wait := max(op.params.MaxWait, op.remote.wait)
 	if x := op.m.env.Buggify; x.Fires(buggify.EarlyEmpty) {
 		wait = x.Delay(buggify.EarlyEmpty, wait)
 	}
@@ -171,7 +172,7 @@ func (op *delayedFetch) unpark() {
 
 // retry answers, unless more bytes were asked for than there are and nothing presses.
 func (op *delayedFetch) retry() {
-	if op.params.MinBytes > 1 && !op.urgent {
+	if (op.params.MinBytes > 1 || op.remote.waits) && !op.urgent {
 		op.read(false)
 		if !op.isSatisfied() {
 			op.drop()

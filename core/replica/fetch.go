@@ -52,7 +52,7 @@ func NewFetchEntry(p event.Partition, offset int64, maxBytes int) FetchEntry {
 func (m *Manager) Fetch(params FetchParams, done func(parts []wire.FetchPartition, release func())) {
 	op := m.newFetch(params, done)
 	op.read(true)
-	if op.isSatisfied() || params.MaxWait <= 0 || len(params.Entries) == 0 {
+	if op.isSatisfied() || max(params.MaxWait, op.remote.wait) <= 0 || len(params.Entries) == 0 {
 		op.maybeAnswer()
 		return
 	}
@@ -61,7 +61,10 @@ func (m *Manager) Fetch(params FetchParams, done func(parts []wire.FetchPartitio
 }
 
 func (op *delayedFetch) isSatisfied() bool {
-	return op.urgent || op.reading > 0 || op.bytes >= op.params.MinBytes
+	if op.remote.waits && op.bytes == 0 {
+		return op.urgent || op.reading > 0
+	}
+	return op.urgent || op.reading > 0 || op.bytes >= op.params.MinBytes || op.remote.served
 }
 
 // read looks at every entry, in order: an earlier one takes its share of MaxBytes first. first is whether the
@@ -72,6 +75,7 @@ func (op *delayedFetch) read(first bool) {
 		op.parts = make([]wire.FetchPartition, n)
 	}
 	op.parts, op.bytes, op.throttled, op.stale = op.parts[:n], 0, 0, op.isStale()
+	op.remote = remoteFetch{}
 	op.m.readPass++
 	op.reading++ // ours: whatever ends meanwhile, the answer waits for all entries
 	for i := range op.params.Entries {
@@ -172,6 +176,9 @@ func (op *delayedFetch) readPartition(i int, first bool) error {
 	if e.Offset < p.log.LogStartOffset() || e.Offset > leo {
 		return kerr.OffsetOutOfRange
 	}
+	if f != nil && p.mustRestore(e.Offset) {
+		return kerr.OffsetMovedToTieredStorage
+	}
 	if f != nil && first {
 		p.onFollowerFetch(f, e.Offset, e.LogStartOffset, op.params.ReplicaEpoch)
 	}
@@ -225,6 +232,12 @@ func (op *delayedFetch) readLog(i int, p *Partition, upTo int64) error {
 	}
 	p.readPass = op.m.readPass
 	read := storage.ReadRequest{Offset: e.Offset, MaxBytes: max(room, 0), UpTo: upTo, MinOneBatch: op.bytes == 0}
+	if p.IsRemote(e.Offset) {
+		if op.readRemote(i, p, read) {
+			return nil
+		}
+		read.Offset = p.log.LocalStartOffset()
+	}
 	slice := op.nextSlice()
 	err := p.log.ReadInto(slice, read)
 	switch {
@@ -260,6 +273,12 @@ func (op *delayedFetch) readDisk(i int, p *Partition, read storage.ReadRequest) 
 			op.readDisk(i, p, read)
 			return
 		}
+		if (err == nil || err == kerr.OffsetOutOfRange) && p.IsRemote(read.Offset) {
+			// Local retention has taken the segment, and its aborted transactions with it. The next
+			// fetch reads the remote tier.
+			s.Release()
+			err = nil
+		}
 		op.onRead(i, p, epoch, s, err)
 	})
 	if err != storage.ErrPending { // it looks in memory first, and may have better luck there
@@ -272,15 +291,20 @@ var noneAborted = []wire.AbortedTransaction{}
 
 // fill gives entry i its records, and a read_committed consumer the aborted transactions that it may meet among them.
 func (op *delayedFetch) fill(i int, p *Partition, s *storage.Slice) {
+	var aborted []storage.AbortedTxn
+	if op.params.ReadCommitted {
+		aborted = p.log.AbortedTxns(op.params.Entries[i].Offset, s.UpperBound)
+	}
+	op.fillWith(i, p, s, aborted)
+}
+
+func (op *delayedFetch) fillWith(i int, p *Partition, s *storage.Slice, aborted []storage.AbortedTxn) {
 	part := &op.parts[i]
 	part.Records, part.RecordsLen = s.Chunks, s.Len
 	if p.throttled.leading && op.params.isFollower() {
 		op.throttled += s.Len
 	}
-	if part.AbortedTransactions == nil {
-		return
-	}
-	for _, t := range p.log.AbortedTxns(op.params.Entries[i].Offset, s.UpperBound) {
+	for _, t := range aborted {
 		part.AbortedTransactions = append(part.AbortedTransactions, wire.AbortedTransaction{ProducerID: t.ProducerID, FirstOffset: t.FirstOffset})
 	}
 }

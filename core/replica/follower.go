@@ -38,7 +38,8 @@ type following struct {
 
 	leaderHW int64 // from the last answer
 
-	copy tailCopy
+	copy     tailCopy
+	restores int // counts the calls of restore
 }
 
 // fetchPosition is what a fetch says of a partition.
@@ -124,6 +125,8 @@ func (f *following) onError(code int16) {
 	switch code {
 	case kerr.OffsetOutOfRange.Code:
 		f.reset()
+	case kerr.OffsetMovedToTieredStorage.Code:
+		f.restore()
 	case kerr.FencedLeaderEpoch.Code: // there is a newer epoch, of which the metadata log will tell
 		f.state = fenced
 		f.changed()

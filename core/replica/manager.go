@@ -117,6 +117,8 @@ type Manager struct {
 	cleaner    *storage.Cleaner
 	verifies   bool // what Config.TransactionVerification said
 
+	onPartitionChange func(*Partition) // nil: the broker has no tiered storage
+
 	hurryUntil    scheduler.Instant      // see HurryFollowers
 	checkpointDue bool                   // see noteInheritedCommit
 	uncleanEpochs map[partitionKey]int32 // see noteUncleanElections

@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"time"
+
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -11,6 +13,7 @@ type ListOffsetQuery struct {
 	CurrentLeaderEpoch int32 // -1: not said
 	ReplicaID          int32 // -1: a consumer
 	ReadCommitted      bool
+	Timeout            time.Duration // of a lookup in the remote tier; 0: the broker's
 }
 
 // consumerID is the replica id of who is none.
@@ -44,17 +47,20 @@ func (m *Manager) ListOffset(id event.Partition, q ListOffsetQuery, done func(Li
 		done(p.latestOffset(&q))
 	case earliestTimestamp, earliestLocalTimestamp:
 		start := p.log.LogStartOffset()
+		if q.Timestamp == earliestLocalTimestamp {
+			start = p.log.LocalStartOffset()
+		}
 		done(ListOffsetResult{Timestamp: -1, Offset: start, LeaderEpoch: p.log.EpochAt(start)})
 	case maxTimestamp:
 		p.log.MaxTimestampOffset(p.readableEnd(&q), p.onLookup(q, done))
 	case latestTieredTimestamp, earliestPendingUploadTS:
-		done(noOffset(nil)) // there is no tiered storage
+		p.tieredOffset(&q, done)
 	default:
 		if q.Timestamp < 0 {
 			done(noOffset(kerr.UnsupportedVersion))
 			return
 		}
-		p.log.OffsetForTimestamp(q.Timestamp, p.readableEnd(&q), p.onLookup(q, done))
+		p.OffsetForTimestamp(q.Timestamp, p.readableEnd(&q), q.Timeout, p.onLookup(q, done))
 	}
 }
 

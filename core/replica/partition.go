@@ -34,6 +34,7 @@ type Partition struct {
 	lead    *leader // nil: not leading
 	watcher Watcher // nil: nobody's business
 	follow  following
+	remote  RemoteLog // nil: the topic has no tiered storage
 
 	produces        produceList    // wait for the high watermark
 	consumerFetches fetchList      // wait for the high watermark
@@ -176,6 +177,7 @@ func (p *Partition) onConfigChanged() {
 	if p.isOnline() {
 		p.log.SetConfig(p.m.cfg.LogConfig(p.id))
 		p.freeSpace()
+		p.tellChanged()
 	}
 	if p.lead != nil {
 		p.maybeAdvanceHighWatermark()
@@ -210,6 +212,7 @@ func (p *Partition) takeOn() {
 	default:
 		p.partitionEpoch = reg.PartitionEpoch // the fetchers go on: only the ISR or the assignment changed
 	}
+	p.tellChanged()
 }
 
 // remove ends everything that goes on; the manager deletes the log.
@@ -222,6 +225,7 @@ func (p *Partition) remove() {
 func (p *Partition) resign() {
 	p.tellResigned()
 	p.lead = nil
+	p.tellChanged()
 	p.m.unfollow(p)
 	if p.move != nil {
 		p.move.end()

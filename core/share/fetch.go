@@ -74,8 +74,11 @@ func (f *fetch) hasEnough() bool {
 		if offset >= end {
 			continue
 		}
-		log := f.m.replicas.Partition(p.id).Log()
-		s, err := log.Read(storage.ReadRequest{Offset: offset, MaxBytes: want, UpTo: end, MinOneBatch: true}, nil)
+		leads := f.m.replicas.Partition(p.id)
+		if leads.IsRemote(offset) {
+			return true
+		}
+		s, err := leads.Log().Read(storage.ReadRequest{Offset: offset, MaxBytes: want, UpTo: end, MinOneBatch: true}, nil)
 		want -= s.Len
 		s.Release()
 		if err != nil || want <= 0 { // what memory does not have is old, and followed by more
@@ -135,11 +138,18 @@ func (f *fetch) read(k sharestate.Key) (waits bool) {
 		return false
 	}
 	leads := f.m.replicas.Partition(p.id)
-	p.reading = true
 	q := storage.ReadRequest{
 		Offset: offset, MaxBytes: f.left, UpTo: p.reach(offset, min(end, offset+int64(f.records)), &l),
 		MinOneBatch: !f.isFull, Exact: true,
 	}
+	if leads.IsRemote(offset) {
+		if f.readRemote(p, leads, q, end, l.committed) {
+			return false
+		}
+		q.Offset = leads.Log().LocalStartOffset()
+		q.UpTo = max(q.UpTo, min(q.Offset, end))
+	}
+	p.reading = true
 	within, taken := true, false
 	take := func(s storage.Slice, err error) {
 		f.take(p, offset, s, err)
@@ -149,6 +159,10 @@ func (f *fetch) read(k sharestate.Key) (waits bool) {
 		}
 	}
 	onRead := func(s storage.Slice, err error) {
+		if err == nil && !p.gone && leads.IsRemote(q.Offset) {
+			err = kerr.OffsetOutOfRange // the segment has left the disk, with its aborted transactions
+		}
+		f.moved = f.moved || err == kerr.OffsetOutOfRange && leads.IsRemote(q.Offset)
 		if err != nil || !l.committed {
 			take(s, err)
 			return

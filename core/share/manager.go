@@ -177,7 +177,7 @@ func (p *Partition) reset(s *sharestate.State) {
 		begin(leads.HighWatermark())
 	default:
 		hw := leads.HighWatermark()
-		leads.Log().OffsetForTimestamp(since, hw, func(offset, _ int64, _ int32, err error) {
+		leads.OffsetForTimestamp(since, hw, 0, func(offset, _ int64, _ int32, err error) {
 			switch {
 			case p.gone:
 			case err != nil:

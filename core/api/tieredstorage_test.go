@@ -1,0 +1,273 @@
+package api_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/disk/simstore"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+func TestRemoteRecordsAreReadAndListedAfterARestart(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	w.fill(3)
+	w.set("local.retention.bytes=-2")
+	w.wait(time.Second)
+	w.append(5)
+	w.memory.RemoteReads = 16 << 10 // blocks of two batches
+	if err := w.restart(1); err != nil {
+		t.Fatal(err)
+	}
+	w.clients[0] = w.client()
+	w.until("it leads", func() bool { return w.isUp("t") })
+	w.expectAll()
+	for timestamp, want := range map[int64]int64{
+		-1: 35, -2: 0, -4: 30, -5: 29, -6: 30, 0: 0, 1: 0, 18: 17, 30: 29, 33: 32, 36: -1,
+	} {
+		if got := w.listed(timestamp); got != want {
+			t.Errorf("the offset of %d is %d, want %d", timestamp, got, want)
+		}
+	}
+	if m := w.nodes[0].broker.Measure().Remote; m.CacheBytes > m.CacheLimit || m.CacheBytes == 0 {
+		t.Errorf("the cache has %d of %d bytes", m.CacheBytes, m.CacheLimit)
+	}
+}
+
+func TestAbortMarkerInALaterSegmentHidesRemoteRecords(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	w.set("segment.ms=1")
+	p := w.initialize("id", 2)
+	for range 2 {
+		w.append(2)
+		w.code("produce", p.produce(0, "aborted").ErrorCode, nil)
+		w.wait(time.Second)
+		w.append(2)
+		w.wait(time.Second)
+		p.end(false)
+		w.wait(time.Second)
+	}
+	w.offload()
+	if len(w.logKeys()) < 3 {
+		t.Fatalf("the transactions do not span segments: %v", w.logKeys())
+	}
+	w.expectAll()
+}
+
+func TestShareGroupReadsRemoteRecordsAndWritesTheirDeadLetters(t *testing.T) {
+	w := newTieredWorld(t, 1, "share.coordinator.state.topic.replication.factor=1",
+		"share.coordinator.state.topic.min.isr=1", "share.coordinator.state.topic.num.partitions=1",
+		"group.share.assignment.interval.ms=0")
+	x := withDeadLetters(w.clients[0], "dlq.t")
+	x.takesLetters("dlq.t")
+	x.setGroup("s", "errors.deadletterqueue.copy.record.enable=true")
+	x.setGroup("s", "share.auto.offset.reset=earliest")
+	x.setGroup("s", "share.isolation.level=read_committed")
+	p := w.initialize("id", 2)
+	w.code("produce", p.produce(0, "a", "b").ErrorCode, nil)
+	p.end(false)
+	w.wait(time.Second)
+	w.offload()
+	w.code("produce", x.produce(13, -1, "t", w.topicID, plain("c")).ErrorCode, nil)
+	w.offload()
+	x.shares("s", "m", "t")
+	s := &sharer{client: x, topic: w.topicID}
+	var got []string
+	w.until("the member gets the record", func() bool {
+		got = append(got, s.fetch()...)
+		return slices.Contains(got, "3-3 x1")
+	})
+	if slices.ContainsFunc(got, func(r string) bool { return r[0] == '0' || r[0] == '1' }) {
+		t.Errorf("the member gets aborted records: %v", got)
+	}
+	s.fetch(acked(reject, 3, 3))
+	x.getsLetters("dlq.t", "=c"+letterOf(3, 1, byClient)[1:])
+}
+
+func TestStoreThatHangsCostsOnlyOldReads(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	w.fill(1)
+	n, x := w.nodes[0], w.clients[0]
+	outage := w.bucket.Inject(simstore.Fault{Kind: simstore.Hang})
+	w.append(10)
+	w.wait(10 * time.Second)
+	if start := w.log(n).LocalStartOffset(); start != 10 {
+		t.Errorf("the local log starts at %d, but nothing after 10 is copied", start)
+	}
+	m := n.broker.Measure().Remote
+	if !m.StoreFailing || m.Topics[0].CopyLagSegments == 0 || m.Topics[0].Segments != 2 {
+		t.Errorf("%+v", m)
+	}
+
+	x.code("produce", ask[*kmsg.ProduceResponse](x, produceRequest(13, -1, "t", w.topicID, 1,
+		plain("tail"))).Topics[0].Partitions[0].ErrorCode, nil)
+	both := fetchRequest(11, "t", [16]byte{}, 0, 0)
+	both.MaxWaitMillis, both.Topics = 30_000, append(both.Topics, fetchTopic("t", [16]byte{}, 1, 0))
+	asked := w.world.Now()
+	got := fetched(ask[*kmsg.FetchResponse](x, both))
+	if waited := w.world.Now().Sub(asked); got["t1"] == 0 || waited > 100*time.Millisecond {
+		t.Errorf("the tail read got %v after %v", got, waited)
+	}
+	w.until("the old read fails", func() bool {
+		return w.fetchAt(0, 0).ErrorCode == kerr.KafkaStorageError.Code
+	})
+
+	outage.Heal()
+	w.offload()
+	w.expectAll()
+	w.wait(5 * time.Second)
+	if n.count(event.RemoteStoreFailing) != 1 || n.count(event.RemoteStoreRecovered) != 1 {
+		t.Errorf("%v", n.remoteEvents)
+	}
+}
+
+func TestCorruptObjectIsReportedAndNotServed(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	w.fill(1)
+	key := w.logKeys()[0]
+	good, _ := w.bucket.Object(key)
+	corrupt := slices.Clone(good)
+	corrupt[100] ^= 1
+	w.bucket.SetObject(key, corrupt)
+	for range 3 {
+		part := w.fetchAt(0, 0)
+		if len(part.RecordBatches) > 0 {
+			t.Fatal("the corrupt batch is served")
+		}
+		w.code("fetch", part.ErrorCode, kerr.KafkaStorageError)
+	}
+	if n := w.nodes[0]; n.count(event.RemoteSegmentCorrupt) != 1 {
+		t.Errorf("%v", n.remoteEvents)
+	}
+	w.bucket.SetObject(key, good)
+	w.expectAll()
+}
+
+func TestFollowerThatCannotSeeTheStoreKeepsItsSegments(t *testing.T) {
+	w := newTieredWorld(t, 3)
+	blind := w.nodes[w.leaderNode().id%3]
+	outage := w.bucket.Inject(simstore.Fault{Kind: simstore.Reject, Nodes: []int32{blind.id}})
+	w.fill(2)
+	w.wait(5 * time.Second)
+	if start := w.log(blind).LocalStartOffset(); start != 0 {
+		t.Errorf("its local log starts at %d", start)
+	}
+	outage.Heal()
+	w.until("it deletes them", func() bool { return w.log(blind).LocalStartOffset() == 20 })
+}
+
+func TestFollowerContinuesAfterARemoteSegment(t *testing.T) {
+	w := newTieredWorld(t, 3, "replica.lag.time.max.ms=2000")
+	w.fill(1)
+	away := w.nodes[w.leaderNode().id%3]
+	if away.id == 1 {
+		away = w.nodes[1] // the test reads the first node's metadata
+	}
+	w.kill(away)
+	w.wait(15 * time.Second)
+	w.fill(3)
+	w.boot(away, func(error) {})
+	w.until("it is in sync", func() bool {
+		return len(w.leaderNode().broker.Replicas().Partition(tieredPartition).ISR()) == 3
+	})
+	log := w.log(away)
+	if away.count(event.RemoteStateRestored) != 1 || log.LogStartOffset() != 0 ||
+		log.LocalStartOffset() != 40 || log.EpochAt(0) != 0 {
+		t.Errorf("log start %d, local start %d, epochs %v, events %v", log.LogStartOffset(),
+			log.LocalStartOffset(), log.Epochs(), away.remoteEvents)
+	}
+}
+
+func TestRetentionBytesCountsBothTiersOnce(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	w.set("local.retention.bytes=5000")
+	for range 5 { // 2,700 bytes each
+		w.set("segment.ms=1000000")
+		w.append(10)
+		w.set("segment.ms=1")
+		w.wait(time.Second)
+		w.append(1)
+	}
+	w.wait(2 * time.Second)
+	w.set("retention.bytes=8000")
+	w.wait(10 * time.Second)
+	start := w.listed(-2)
+	kept := len(w.readAll(start)) * 270
+	if start == 0 || kept < 8000 || kept > 8000+2*3000 {
+		t.Errorf("the log starts at %d and has %d bytes", start, kept)
+	}
+	w.code("below the log start", w.fetchAt(start-1, 0).ErrorCode, kerr.OffsetOutOfRange)
+	if w.nodes[0].count(event.RemoteSegmentDeleted) == 0 {
+		t.Error("no remote segment was deleted")
+	}
+}
+
+func TestFetchQuotaGivesEmptyResponsesWithoutError(t *testing.T) {
+	w := newTieredWorld(t, 1, "remote.log.manager.fetch.max.bytes.per.second=1000")
+	w.fill(4)
+	began := w.world.Now()
+	w.code("first", w.fetchAt(0, 0).ErrorCode, nil)
+	if part := w.fetchAt(10, 0); part.ErrorCode != 0 || len(part.RecordBatches) > 0 {
+		t.Errorf("error %d, %d bytes", part.ErrorCode, len(part.RecordBatches))
+	}
+	w.expectAll()
+	if took := w.world.Now().Sub(began); took < 8*time.Second {
+		t.Errorf("13,000 bytes took %v", took)
+	}
+}
+
+func TestCopyQuotaSpacesSegments(t *testing.T) {
+	w := newTieredWorld(t, 1, "remote.log.manager.copy.max.bytes.per.second=500")
+	began := w.world.Now()
+	w.fill(3)
+	if took := w.world.Now().Sub(began); took < 8*time.Second {
+		t.Errorf("8,000 bytes took %v", took)
+	}
+}
+
+func TestDisablingDeletesTheRemoteTier(t *testing.T) {
+	w := newTieredWorld(t, 3)
+	w.fill(2)
+	w.set("remote.storage.enable=false", "remote.log.delete.on.disable=true")
+	w.until("the store is empty", func() bool { return w.bucket.Len() == 0 })
+	if start := w.listed(-2); start != 20 {
+		t.Errorf("the log starts at %d", start)
+	}
+}
+
+func TestDeletedTopicLeavesNoObjectThoughTheBrokerRestarts(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	w.fill(2)
+	late := w.bucket.Inject(simstore.Fault{Kind: simstore.Hang})
+	w.append(3)
+	w.wait(time.Second)
+	req := kmsg.NewPtrDeleteTopicsRequest()
+	req.Version, req.TimeoutMillis, req.TopicNames = 5, 5000, []string{"t"}
+	w.code("delete", ask[*kmsg.DeleteTopicsResponse](w.clients[0], req).Topics[0].ErrorCode, nil)
+	w.wait(time.Second)
+	if err := w.restart(1); err != nil || w.bucket.Len() == 0 {
+		t.Fatalf("%d objects, %v", w.bucket.Len(), err)
+	}
+	late.Heal()
+	w.until("the store is empty", func() bool { return w.bucket.Len() == 0 })
+}
+
+func TestLostMetadataDoesNotMoveTheLogStart(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	w.fill(2)
+	objects := w.bucket.Len()
+	req := kmsg.NewPtrDeleteTopicsRequest()
+	req.Version, req.TimeoutMillis, req.TopicNames = 5, 5000, []string{"__remote_log_metadata"}
+	w.code("delete", ask[*kmsg.DeleteTopicsResponse](w.clients[0], req).Topics[0].ErrorCode, nil)
+	w.wait(10 * time.Second)
+	if start := w.listed(-2); start != 0 || w.bucket.Len() != objects {
+		t.Errorf("the log starts at %d, and the store has %d of %d objects", start, w.bucket.Len(),
+			objects)
+	}
+	w.code("fetch", w.fetchAt(0, 0).ErrorCode, kerr.KafkaStorageError)
+	if n := w.nodes[0]; n.count(event.RemoteRecordsMissing) != 1 {
+		t.Errorf("%v", n.remoteEvents)
+	}
+}

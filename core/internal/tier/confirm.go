@@ -1,0 +1,62 @@
+package tier
+
+import (
+	"fmt"
+
+	"github.com/lockstep/lockstep/internal/remotelog"
+)
+
+// confirmCopies tells the log which of its local records the store has. A replica trusts a finished
+// segment only after it has seen the segment's log object itself.
+//
+// Counter-example to trusting the metadata alone: rsm.config.dir names a directory that the brokers
+// do not share. The leader copies a segment, the followers delete theirs, and the leader's disk has
+// the only copy.
+func (t *partition) confirmCopies() {
+	v := t.currentView()
+	if v == nil || !t.role.tiered {
+		return
+	}
+	log := t.log()
+	upTo := v.coveredFrom(log.LocalStartOffset(), func(s span) bool { return s.confirmed && isKept(s) })
+	log.SetCopiedUpTo(upTo)
+	if t.confirming {
+		return
+	}
+	for _, s := range v.spans {
+		if s.Start <= upTo && upTo < s.end && isKept(s) {
+			t.confirm(s.segment)
+			return
+		}
+	}
+}
+
+func (t *partition) confirm(s *segment) {
+	t.confirming = true
+	t.m.store.get(t.m.cfg.Layout.LogKey(&s.Segment), 0, nil, func(_ int, size int64, err error) {
+		t.confirming = false
+		if err == nil {
+			err = checkSize(s, size)
+		}
+		switch {
+		case err == nil:
+			s.confirmed = true
+			t.confirmCopies()
+		case isOfObject(err):
+			s.missing = true
+			t.m.reportCorrupt(s, err)
+			t.runTasks() // a leader copies the records again
+		case !t.closed:
+			t.refreshSoon()
+		}
+	})
+}
+
+// checkSize compares the size of a segment's log object with the metadata.
+func checkSize(s *segment, size int64) error {
+	if size == int64(s.Size) {
+		return nil
+	}
+	return fmt.Errorf("%w: the object has %d bytes instead of %d; it may be compressed or encrypted",
+		remotelog.ErrCorrupt, size, s.Size)
+}

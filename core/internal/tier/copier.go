@@ -1,0 +1,293 @@
+package tier
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/invariant"
+	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/remotelog"
+)
+
+// copier copies the closed segments of a partition that this broker leads, one at a time, oldest
+// first. A copy is a COPY_SEGMENT_STARTED record, the objects and a COPY_SEGMENT_FINISHED record.
+//
+// It repeats a failed copy under the same id. A new id for each try, as in Apache Kafka, would add
+// records to the metadata topic for as long as the store is down.
+type copier struct {
+	t        *partition
+	busy     bool
+	role     role     // in which the running copy began
+	attempt  *attempt // the unfinished copy; nil: none
+	cancel   disk.Cancel
+	failures int
+}
+
+// attempt is a copy under one id.
+type attempt struct {
+	segment   remotelog.Segment
+	checksums []byte
+	started   bool // its first record is in the table
+	uploaded  bool // the store has all objects, so its second record may have been written
+}
+
+// quotaPause is how long a copy waits before it looks at the quota again.
+const quotaPause = 100 * time.Millisecond
+
+func (c *copier) mayCopy() bool {
+	t := c.t
+	return t.role.leads && t.role.tiered && !t.topic.CopyDisabled && !t.m.stopped
+}
+
+func (c *copier) isCurrent() bool { return c.role == c.t.role && c.mayCopy() }
+
+// onChange ends a copy that the partition's new role or settings do not allow.
+func (c *copier) onChange() {
+	switch {
+	case c.isCurrent():
+	case c.cancel != nil:
+		c.cancel()
+	case !c.busy:
+		c.abandon()
+	}
+}
+
+func (c *copier) abandon() {
+	if a := c.attempt; a != nil {
+		c.attempt = nil
+		c.t.m.janitor.adopt(a)
+	}
+}
+
+// next starts to copy if a segment is due.
+func (c *copier) next() {
+	if c.busy || !c.mayCopy() {
+		return
+	}
+	if _, isDue := c.due(); !isDue {
+		if c.attempt != nil && c.t.remote() != nil {
+			c.abandon() // another copy has the records, or they have expired
+		}
+		return
+	}
+	c.busy, c.role = true, c.t.role
+	c.t.m.copiers.acquire(c.begin)
+}
+
+// due returns the oldest local segment that is not copied, if it may be copied now.
+func (c *copier) due() (storage.SegmentInfo, bool) {
+	t := c.t
+	v := t.currentView()
+	if v == nil {
+		return storage.SegmentInfo{}, false
+	}
+	log := t.log()
+	copied := v.coveredFrom(log.LocalStartOffset(), isKept)
+	segments := log.Segments()
+	for i, s := range segments {
+		if s.End > copied {
+			return s, s.Settled && s.End <= log.LastStableOffset() && c.hasLagged(segments[i:])
+		}
+	}
+	return storage.SegmentInfo{}, false
+}
+
+// hasLagged reports whether the first of these segments has waited for remote.copy.lag.*.
+func (c *copier) hasLagged(segments []storage.SegmentInfo) bool {
+	ms, size := c.t.topic.CopyLagMs, c.t.topic.CopyLagBytes
+	if ms == 0 || size == 0 || ms < 0 && size < 0 || c.t.log().IsFull() {
+		return true
+	}
+	after := int64(0)
+	for _, s := range segments[1:] {
+		after += s.Size
+	}
+	age := c.t.m.env.Loop.UnixMilli() - segments[0].NewestMs
+	return ms > 0 && (age >= ms || age < 0) || size > 0 && after >= size
+}
+
+// begin runs with a slot.
+func (c *copier) begin() {
+	m := c.t.m
+	if !c.isCurrent() {
+		c.end(errRoleChanged)
+		return
+	}
+	if m.copyQuota.IsExceeded(m.now()) {
+		m.after(quotaPause, c.begin)
+		return
+	}
+	if c.attempt != nil && c.attempt.uploaded {
+		c.finish()
+		return
+	}
+	s, isDue := c.due()
+	if !isDue {
+		c.end(nil)
+		return
+	}
+	c.t.log().Export(s.Base, func(x *storage.ExportedSegment, err error) {
+		if err != nil {
+			c.end(err)
+			return
+		}
+		c.copy(x, func(err error) {
+			x.Log.File.Close()
+			if err != nil {
+				c.end(err)
+				return
+			}
+			c.attempt.uploaded = true
+			c.finish()
+		})
+	})
+}
+
+// copy writes the first record and the objects.
+func (c *copier) copy(x *storage.ExportedSegment, done func(error)) {
+	indexes := remotelog.Indexes{
+		Offsets: x.OffsetIndex, Times: x.TimeIndex, Transactions: x.TxnIndex,
+		Producers: x.ProducerSnapshot, Epochs: x.EpochCheckpoint,
+	}
+	var checksums []byte
+	c.t.m.env.Loop.Offload(func() { checksums = remotelog.Checksums(&indexes) }, func() {
+		if !c.isCurrent() {
+			done(errRoleChanged)
+			return
+		}
+		invariant.Check(x.End <= c.t.log().HighWatermark(), "%s: copying up to %d, which is not "+
+			"committed", c.t.replica.ID(), x.End)
+		c.prepare(x, checksums)
+		c.start(func(err error) {
+			if err != nil {
+				done(err)
+				return
+			}
+			c.upload(x.Log, &indexes, done)
+		})
+	})
+}
+
+// prepare continues the unfinished attempt if it has the same content, or begins another.
+func (c *copier) prepare(x *storage.ExportedSegment, checksums []byte) {
+	m := c.t.m
+	if a := c.attempt; a != nil && a.segment.Start == x.Base && a.segment.End == x.End-1 &&
+		int(a.segment.Size) == x.Log.Len && bytes.Equal(a.checksums, checksums) && c.isOpen(a) {
+		return
+	}
+	c.abandon()
+	s := remotelog.Segment{
+		Partition: c.t.id, Start: x.Base, End: x.End - 1, Broker: m.cfg.NodeID,
+		MaxTimestamp: x.MaxTimestamp, EventTime: m.env.Loop.UnixMilli(), Size: int32(x.Log.Len),
+		NoTxnIndex: len(x.TxnIndex) == 0,
+	}
+	binary.BigEndian.PutUint64(s.ID[:], m.random.Uint64()>>1) // in base64 it begins with no dash
+	binary.BigEndian.PutUint64(s.ID[8:], m.random.Uint64())
+	for _, e := range x.Epochs {
+		s.Epochs = append(s.Epochs, remotelog.Epoch{Epoch: e.Epoch, Start: e.Start})
+	}
+	if len(checksums) <= m.cfg.CustomMetadataSize {
+		s.Custom = checksums
+	}
+	c.attempt = &attempt{segment: s, checksums: checksums}
+}
+
+// isOpen reports whether an attempt may still be finished: no other broker has begun to delete it.
+func (c *copier) isOpen(a *attempt) bool {
+	s := c.t.m.lookup(&a.segment)
+	return s == nil && !a.started || s != nil && s.State == remotelog.CopyStarted
+}
+
+func (c *copier) start(done func(error)) {
+	a := c.attempt
+	if a.started {
+		done(nil)
+		return
+	}
+	r := remotelog.Record{Type: remotelog.SegmentRecord, Segment: a.segment}
+	c.t.m.write(c.t.id, []remotelog.Record{r}, func(err error) {
+		a.started = err == nil
+		done(err)
+	})
+}
+
+func (c *copier) upload(log disk.Region, indexes *remotelog.Indexes, done func(error)) {
+	m, a := c.t.m, c.attempt
+	meter := m.meter(c.t.id.Topic)
+	meter.CopyRequests++
+	m.copyQuota.Record(m.now(), log.Len)
+	rest := m.cfg.Layout.Uploads(&a.segment, indexes)
+	var put func(key string, body disk.Body)
+	put = func(key string, body disk.Body) {
+		if !c.isCurrent() || !c.isOpen(a) {
+			done(errRoleChanged)
+			return
+		}
+		c.cancel = m.store.put(key, body, func(err error) {
+			c.cancel = nil
+			switch {
+			case err != nil:
+				if !errors.Is(err, disk.ErrCanceled) {
+					meter.CopyErrors++
+				}
+				done(err)
+			case len(rest) == 0:
+				meter.CopyBytes += int64(log.Len)
+				done(nil)
+			default:
+				next := rest[0]
+				rest = rest[1:]
+				put(next.Key, disk.Body{Bytes: next.Bytes})
+			}
+		})
+	}
+	put(m.cfg.Layout.LogKey(&a.segment), disk.Body{Region: log})
+}
+
+// finish writes the second record. Only the table says whether it counts: a new leader may have
+// begun to delete the segment before.
+func (c *copier) finish() {
+	m, a := c.t.m, c.attempt
+	r := m.update(&a.segment, remotelog.CopyFinished)
+	m.write(c.t.id, []remotelog.Record{r}, func(err error) {
+		if err != nil {
+			c.end(err)
+			return
+		}
+		if s := m.lookup(&a.segment); s != nil && s.State == remotelog.CopyFinished {
+			s.confirmed, c.attempt = true, nil
+			m.emitSegment(event.RemoteCopyFinished, &s.Segment, c.role.epoch, "")
+		}
+		c.abandon()
+		c.end(nil)
+	})
+}
+
+// end releases the slot, and continues with the next segment or after a backoff.
+func (c *copier) end(err error) {
+	t := c.t
+	if t.m.stopped {
+		return
+	}
+	pause := time.Duration(0)
+	switch {
+	case !c.isCurrent():
+		c.abandon()
+		c.failures = 0
+	case err != nil:
+		c.failures++
+		pause = t.m.backoff(c.failures)
+	default:
+		c.failures = 0
+	}
+	t.m.env.Loop.Defer(t.m.copiers.release)
+	t.m.after(pause, func() {
+		c.busy = false
+		c.onChange()
+		t.runTasks()
+	})
+}

@@ -1,0 +1,167 @@
+package tier
+
+import (
+	"slices"
+
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/internal/remotelog"
+)
+
+// janitor deletes the segments that no partition's leader will: those of deleted topics, and the
+// copies that this broker has abandoned.
+//
+// The leader of a partition of the metadata topic is responsible for the deleted topics in it. So
+// the work outlasts the brokers that hosted the topic.
+type janitor struct {
+	m           *Manager
+	imageOffset int64
+	deleted     []deletedTopic // the latest, oldest first
+	sweeping    map[int32]bool // by shard
+	abandoned   []*abandonedCopy
+}
+
+// deletedTopic is a topic that has left this broker's image.
+type deletedTopic struct {
+	id        [16]byte
+	existedAt int64 // an offset of the cluster's metadata log
+}
+
+type abandonedCopy struct {
+	*attempt
+	busy bool
+}
+
+const (
+	// deletedTopicsKept bounds janitor.deleted. It matters only for the records of Apache Kafka,
+	// which lack imageOffsetHeader.
+	deletedTopicsKept = 4096
+	// recoveryOffsets is the least number of offsets that a forced recovery of the quorum skips.
+	recoveryOffsets = 1_000_000_000
+)
+
+func newJanitor(m *Manager) *janitor { return &janitor{m: m, sweeping: map[int32]bool{}} }
+
+func (j *janitor) apply(img *metadata.Image, d *metadata.Delta) {
+	for _, t := range d.Deleted {
+		existedAt := img.Offset()
+		if d.Snapshot {
+			existedAt = j.imageOffset
+		}
+		j.deleted = append(j.deleted, deletedTopic{t.ID, existedAt})
+	}
+	j.deleted = j.deleted[max(len(j.deleted)-deletedTopicsKept, 0):]
+	j.imageOffset = img.Offset()
+	if len(d.Deleted) > 0 {
+		j.m.env.Loop.Defer(j.sweep)
+	}
+}
+
+// isDeleted reports whether a topic was deleted. That the image lacks it is no proof: the image may
+// be older than the topic, or a forced recovery of the quorum may have lost it.
+func (j *janitor) isDeleted(id [16]byte, l *remoteLog) bool {
+	img := j.m.needs.Image()
+	if img.TopicByID(id) != nil {
+		return false
+	}
+	if at := slices.IndexFunc(j.deleted, func(t deletedTopic) bool { return t.id == id }); at >= 0 {
+		l.existedAt = max(l.existedAt, j.deleted[at].existedAt)
+	}
+	return l.existedAt > 0 && l.existedAt <= img.Offset() && img.Offset()-l.existedAt < recoveryOffsets
+}
+
+func (j *janitor) sweep() {
+	topic := j.m.needs.Image().Topic(j.m.needs.MetadataTopic)
+	if topic == nil || j.m.stopped {
+		return
+	}
+	for i := range topic.Partitions {
+		if s := j.m.shardAt(int32(i)); j.leads(s) && !j.sweeping[s.index] {
+			j.sweeping[s.index] = true
+			s.sync(func() { j.sweepShard(s) })
+		}
+	}
+	for _, a := range j.abandoned {
+		j.clean(a)
+	}
+}
+
+func always() bool { return true }
+
+func (j *janitor) leads(s *shard) bool {
+	p := j.m.needs.Replicas.Partition(s.partition())
+	return p != nil && p.IsLeader()
+}
+
+// sweepShard deletes until no segment is due or a removal fails. The next tick continues.
+func (j *janitor) sweepShard(s *shard) {
+	due := j.due(s)
+	if len(due) == 0 || !j.leads(s) {
+		delete(j.sweeping, s.index)
+		return
+	}
+	j.m.remove(due, always, func(err error) {
+		if err != nil {
+			delete(j.sweeping, s.index)
+			return
+		}
+		j.sweepShard(s)
+	})
+}
+
+// due returns the next segments of one partition of a deleted topic.
+func (j *janitor) due(s *shard) (all []verdict) {
+	for _, key := range s.table.keys() {
+		l := s.table.logs[key]
+		if !s.loaded || !j.isDeleted(key.topicID, l) {
+			continue
+		}
+		for _, seg := range l.segments {
+			if j.m.isRemovable(seg) && len(all) < removalBatch {
+				all = append(all, verdict{seg, topicDeleted})
+			}
+		}
+		if len(all) > 0 {
+			break
+		}
+	}
+	return all
+}
+
+// adopt takes a copy that its partition will not finish.
+func (j *janitor) adopt(a *attempt) {
+	j.abandoned = append(j.abandoned, &abandonedCopy{attempt: a})
+	j.m.env.Loop.Defer(j.sweep)
+}
+
+func (j *janitor) clean(a *abandonedCopy) {
+	m := j.m
+	s := m.shardOf(a.segment.Partition)
+	if a.busy || s == nil {
+		return
+	}
+	a.busy = true
+	forget := func(err error) {
+		if a.busy = false; err == nil {
+			j.abandoned = slices.DeleteFunc(j.abandoned, func(o *abandonedCopy) bool { return o == a })
+		}
+	}
+	s.sync(func() {
+		switch seg := m.lookup(&a.segment); {
+		case seg == nil && a.started:
+			// Its deletion is finished, but this broker may have uploaded since.
+			m.deleteObjects(&a.segment, forget)
+		case seg == nil:
+			forget(nil)
+		case a.uploaded && seg.State < remotelog.DeleteStarted:
+			forget(nil) // it is finished or may become so, and the partition's leader decides
+		case m.isRemovable(seg):
+			m.remove([]verdict{{seg, unfinished}}, always, func(err error) {
+				if a.busy = false; seg.State == remotelog.DeleteFinished {
+					forget(err)
+				}
+			})
+		default:
+			a.busy = false
+		}
+	})
+}

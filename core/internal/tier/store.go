@@ -1,0 +1,234 @@
+package tier
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/scheduler"
+)
+
+// operation is a kind of request. Permissions differ between them, so each has its own health.
+type operation int
+
+const (
+	opRead operation = iota
+	opWrite
+	opDelete
+	numOperations
+)
+
+var operationNames = [numOperations]string{"reading", "writing", "deleting"}
+
+// store adds timeouts to the object store and reports whether it works.
+type store struct {
+	m        *Manager
+	requests []*request // in flight
+	health   [numOperations]health
+	probing  bool
+}
+
+type health struct {
+	failures    int // in a row
+	lastFailure scheduler.Instant
+	failing     bool
+}
+
+// request is a call of the object store.
+type request struct {
+	op      operation
+	key     string
+	cancel  disk.Cancel
+	timer   scheduler.Timer
+	timeout time.Duration
+	expired bool
+}
+
+var errTimedOut = errors.New("no response")
+
+// bytesPerTimeout is how much of a body a request may transfer in each further request timeout.
+const bytesPerTimeout = 32 << 20
+
+func (s *store) begin(op operation, key string, size int) *request {
+	r := &request{op: op, key: key}
+	r.timeout = s.m.cfg.RequestTimeout * time.Duration(1+size/bytesPerTimeout)
+	r.timer = s.m.env.Loop.AfterFunc(r.timeout, func() {
+		r.expired = true
+		r.cancel()
+	})
+	s.requests = append(s.requests, r)
+	return r
+}
+
+// end takes the result of a request and returns the error for its caller.
+func (s *store) end(r *request, err error) error {
+	r.timer.Stop()
+	s.requests = slices.DeleteFunc(s.requests, func(o *request) bool { return o == r })
+	if r.expired && errors.Is(err, disk.ErrCanceled) {
+		err = fmt.Errorf("%w within %d ms (remote.log.storage.request.timeout.ms)", errTimedOut,
+			r.timeout.Milliseconds())
+	}
+	switch {
+	case s.m.stopped:
+		return disk.ErrCanceled
+	case errors.Is(err, disk.ErrCanceled):
+	case err == nil || errors.Is(err, disk.ErrNotExist):
+		s.succeed(r.op)
+	default:
+		s.fail(r, err)
+	}
+	return err
+}
+
+// fail reports an outage. A store that asks once for a slower rate has none.
+func (s *store) fail(r *request, err error) {
+	h, wasFailing := &s.health[r.op], s.isFailing()
+	h.failures++
+	h.lastFailure = s.m.now()
+	h.failing = h.failures >= 3 || !errors.Is(err, disk.ErrStoreUnavailable) || h.failing
+	if h.failing && !wasFailing {
+		s.m.emit(event.RemoteStoreFailing, fmt.Sprintf("%s %s: %v", operationNames[r.op], r.key, err))
+	}
+}
+
+func (s *store) succeed(op operation) {
+	wasFailing := s.isFailing()
+	s.health[op] = health{}
+	if wasFailing && !s.isFailing() {
+		s.m.emit(event.RemoteStoreRecovered, "")
+	}
+}
+
+func (s *store) isFailing() bool {
+	return slices.ContainsFunc(s.health[:], func(h health) bool { return h.failing })
+}
+
+// probe asks for an object that does not exist. So an idle broker notices an outage, and its end.
+func (s *store) probe() {
+	if s.probing {
+		return
+	}
+	s.probing = true
+	key := s.m.cfg.Layout.Prefix(remotelog.Partition{Topic: "lockstep-probe"}) + "none"
+	s.get(key, 0, nil, func(_ int, _ int64, err error) {
+		s.probing = false
+		switch h := &s.health[opRead]; {
+		case err == nil || errors.Is(err, disk.ErrNotExist):
+			s.forgetFailures(opWrite)
+			s.forgetFailures(opDelete)
+		case h.failures > 0 && !h.failing:
+			s.m.after(s.m.backoff(h.failures), s.probe)
+		}
+	})
+}
+
+// forgetFailures clears the health of an operation that the broker does not attempt any more.
+func (s *store) forgetFailures(op operation) {
+	isIdle := !slices.ContainsFunc(s.requests, func(r *request) bool { return r.op == op })
+	if isIdle && s.m.now().Sub(s.health[op].lastFailure) > 2*s.m.cfg.TaskInterval {
+		s.succeed(op)
+	}
+}
+
+func (s *store) cancelAll() {
+	for _, r := range s.requests {
+		r.cancel()
+	}
+}
+
+func (s *store) put(key string, body disk.Body, done func(error)) disk.Cancel {
+	r := s.begin(opWrite, key, body.Len())
+	r.cancel = s.m.env.Store.Put(key, body, func(err error) { done(s.end(r, err)) })
+	return r.cancel
+}
+
+func (s *store) get(key string, pos int64, p []byte, done func(n int, size int64, err error)) {
+	r := s.begin(opRead, key, len(p))
+	r.cancel = s.m.env.Store.Get(key, pos, p, func(n int, size int64, err error) {
+		done(n, size, s.end(r, err))
+	})
+}
+
+func (s *store) delete(key string, done func(error)) {
+	r := s.begin(opDelete, key, 0)
+	r.cancel = s.m.env.Store.Delete(key, func(err error) { done(s.end(r, err)) })
+}
+
+func (s *store) list(prefix, after string, done func([]disk.Object, error)) {
+	r := s.begin(opRead, prefix, 0)
+	r.cancel = s.m.env.Store.List(prefix, after, func(objects []disk.Object, err error) {
+		done(objects, s.end(r, err))
+	})
+}
+
+const (
+	// firstIndexRead is enough for a manifest and for the indexes of a small segment.
+	firstIndexRead = 16 << 10
+	// maxIndexObject bounds the memory that the indexes of one segment take.
+	maxIndexObject = 256 << 20
+)
+
+// getAll reads a whole object of unknown size. It is a remotelog.Getter.
+func (s *store) getAll(key string, done func([]byte, error)) {
+	head := make([]byte, firstIndexRead)
+	s.get(key, 0, head, func(n int, size int64, err error) {
+		switch {
+		case err != nil:
+			done(nil, err)
+		case size > maxIndexObject:
+			done(nil, fmt.Errorf("%w: %s has %d bytes, and the limit is %d",
+				remotelog.ErrUnsupported, key, size, maxIndexObject))
+		case int64(n) >= size:
+			done(slices.Clone(head[:n]), nil)
+		default:
+			s.getRest(key, head[:n], size, done)
+		}
+	})
+}
+
+func (s *store) getRest(key string, head []byte, size int64, done func([]byte, error)) {
+	all := make([]byte, size)
+	copy(all, head)
+	s.get(key, int64(len(head)), all[len(head):], func(n int, _ int64, err error) {
+		done(all[:len(head)+n], err)
+	})
+}
+
+// getIndexes reads a segment's indexes and verifies their checksums.
+func (s *store) getIndexes(seg *segment, done func(remotelog.Indexes, error)) {
+	meta := seg.Segment
+	s.m.cfg.Layout.ReadIndexes(&meta, s.getAll, func(x remotelog.Indexes, err error) {
+		if err != nil {
+			done(x, err)
+			return
+		}
+		s.m.env.Loop.Offload(func() { err = remotelog.CheckIndexes(&meta, &x) },
+			func() { done(x, err) })
+	})
+}
+
+// isOfObject reports whether an error concerns the content of the store and not its availability.
+func isOfObject(err error) bool {
+	return errors.Is(err, disk.ErrNotExist) || errors.Is(err, remotelog.ErrCorrupt) ||
+		errors.Is(err, remotelog.ErrUnsupported)
+}
+
+// reportCorrupt reports a segment once. It syncs first, because the leader may have deleted it.
+func (m *Manager) reportCorrupt(seg *segment, err error) {
+	s := m.shardOf(seg.Partition)
+	if seg.reported || s == nil {
+		return
+	}
+	seg.reported = true
+	s.sync(func() {
+		if seg.State == remotelog.CopyFinished {
+			m.meter(seg.Partition.Topic).CorruptReads++
+			m.emitSegment(event.RemoteSegmentCorrupt, &seg.Segment, -1,
+				fmt.Sprintf("%s: %v", m.cfg.Layout.LogKey(&seg.Segment), err))
+		}
+	})
+}

@@ -1,0 +1,58 @@
+package replica
+
+import (
+	"time"
+
+	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/core/wire"
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// remoteFetch is what the last pass of a fetch found in the remote tier. A fetch waits for the
+// store as it waits for new records, so its other partitions never wait for the store.
+type remoteFetch struct {
+	served bool          // the response has remote records
+	waits  bool          // a partition waits for a load, or its load has failed
+	wait   time.Duration // remote.fetch.max.wait.ms, if waits
+}
+
+// mustRestore reports whether a follower that fetches at an offset has to continue after a remote
+// segment. If no segment fits, as after an unclean election, the leader serves it from the store.
+func (p *Partition) mustRestore(offset int64) bool {
+	return p.IsRemote(offset) && (p.remote == nil || p.remote.CanRestoreFollowers())
+}
+
+// readRemote answers entry i from the remote tier. It reports false if the records are local.
+func (op *delayedFetch) readRemote(i int, p *Partition, read storage.ReadRequest) bool {
+	part := &op.parts[i]
+	got, err := p.ReadRemote(read, op.params.ReadCommitted)
+	if err != nil {
+		if op.remote.waits = true; p.remote != nil {
+			op.remote.wait = p.remote.FetchWait()
+		}
+		if err != storage.ErrPending {
+			// Not urgent: a client that retried at once would spin for as long as the store is down.
+			*part = wire.NewFetchPartition(part.Index)
+			part.ErrorCode = kerr.KafkaStorageError.Code
+		}
+		return true
+	}
+	if got.Len == 0 {
+		return !got.IsLocal
+	}
+	op.remote.served = true
+	op.bytes += got.Len
+	op.slices = append(op.slices, got.Slice)
+	op.fillWith(i, p, &got.Slice, got.Aborted)
+	return true
+}
+
+// wakeRemote has the fetches looked at that wait below the local start.
+func (l *fetchList) wakeRemote(localStart int64) {
+	for w := l.first; w != nil; w = w.next {
+		if w.offset < localStart && !w.heldBack {
+			w.moved = true
+			w.op.wake(false)
+		}
+	}
+}

@@ -1,0 +1,116 @@
+package replica
+
+import (
+	"errors"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/core/wire"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// LeaderLog is a follower's access to its leader while it looks for a remote segment.
+type LeaderLog struct {
+	LocalStart int64
+	// EndOfEpoch gives where an epoch ends in the leader's log, or -1 if the log lacks it.
+	EndOfEpoch func(epoch int32, done func(end int64, err error))
+	// StartAfter empties the follower's log and restores a state. It sets the state's LogStart.
+	StartAfter func(storage.RemoteState) error
+}
+
+var errOvertaken = errors.New("replica: the follower has changed meanwhile")
+
+// restore handles OFFSET_MOVED_TO_TIERED_STORAGE: the leader has the next records only in the
+// remote store. The follower leaves them there and continues after a remote segment.
+func (f *following) restore() {
+	p := f.p
+	if p.remote == nil || !p.log.Config().Tiered {
+		f.delay(p.m.cfg.FetchBackoff) // this broker's metadata is behind or ahead
+		return
+	}
+	f.state = resetting
+	f.restores++
+	f.changed()
+	fetcher, epoch, count := f.fetcher, p.leaderEpoch, f.restores
+	isCurrent := func() bool {
+		return f.fetcher == fetcher && f.state == resetting && f.restores == count &&
+			p.leaderEpoch == epoch && p.isOnline()
+	}
+	f.ask(earliestTimestamp, func(logStart int64) {
+		f.ask(earliestLocalTimestamp, func(localStart int64) {
+			if p.remote == nil || localStart <= p.log.LogEndOffset() {
+				f.delay(p.m.cfg.FetchBackoff)
+				return
+			}
+			p.remote.Restore(f.leaderLog(logStart, localStart, isCurrent), func(err error) {
+				switch {
+				case !isCurrent():
+				case err != nil:
+					f.delay(p.m.cfg.FetchBackoff)
+				default:
+					f.resume()
+				}
+			})
+		})
+	})
+}
+
+func (f *following) leaderLog(logStart, localStart int64, isCurrent func() bool) LeaderLog {
+	p := f.p
+	return LeaderLog{
+		LocalStart: localStart,
+		EndOfEpoch: func(epoch int32, done func(int64, error)) {
+			if !isCurrent() {
+				done(-1, errOvertaken)
+				return
+			}
+			f.askEndOfEpoch(epoch, done)
+		},
+		StartAfter: func(s storage.RemoteState) error {
+			if !isCurrent() || !p.log.Config().Tiered {
+				return errOvertaken
+			}
+			s.LogStart = min(logStart, s.End)
+			if err := p.log.StartAfterRemote(s, f.truncated()); err != nil {
+				return err
+			}
+			p.m.env.Event.Emit(&event.Event{
+				Kind: event.RemoteStateRestored, Partition: p.id, TopicID: p.topicID,
+				Peer: p.leaderID, Epoch: p.log.EpochAt(s.End - 1), Offset: s.End,
+			})
+			return nil
+		},
+	}
+}
+
+func (f *following) askEndOfEpoch(epoch int32, done func(int64, error)) {
+	p := f.p
+	req := kmsg.NewPtrOffsetForLeaderEpochRequest()
+	req.Version, req.ReplicaID = -1, p.m.cfg.NodeID
+	topic := kmsg.NewOffsetForLeaderEpochRequestTopic()
+	part := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
+	part.Partition, part.CurrentLeaderEpoch, part.LeaderEpoch = p.id.Index, p.leaderEpoch, epoch
+	topic.Topic, topic.Partitions = p.id.Topic, append(topic.Partitions, part)
+	req.Topics = append(req.Topics, topic)
+	lane := p.m.peers.Lane("list-offsets")
+	lane.Send(f.fetcher.addr, req, p.m.cfg.FetchTimeout, func(r *wire.Response, err error) {
+		end := int64(-1)
+		if err == nil {
+			end, err = endOfEpoch(r.Body.(*kmsg.OffsetForLeaderEpochResponse), epoch)
+		}
+		r.Release()
+		done(end, err)
+	})
+}
+
+func endOfEpoch(resp *kmsg.OffsetForLeaderEpochResponse, epoch int32) (int64, error) {
+	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
+		return -1, kerr.UnknownServerError
+	}
+	p := &resp.Topics[0].Partitions[0]
+	if p.LeaderEpoch != epoch {
+		return -1, kerr.ErrorForCode(p.ErrorCode)
+	}
+	return p.EndOffset, kerr.ErrorForCode(p.ErrorCode)
+}
