@@ -157,7 +157,7 @@ func (b *Broker) openLogs(done func(error)) {
 	}
 	isShort := len(b.missingSiblings()) > 0
 	for _, d := range b.dirs {
-		d.IsShort = isShort
+		d.IsShort, d.MayBeTiered = isShort, b.cfg.TieredEnabled()
 	}
 	storage.OpenManager(&b.env, b.dirs, b.logConfig, func(logs *storage.Manager, err error) {
 		if err != nil {
