@@ -25,6 +25,7 @@ type twoDirs struct {
 
 	isShort   bool // of log directories
 	isPatient bool // the disks wait for space
+	hasTier   bool // the broker has tiered storage
 }
 
 func newTwoDirs(t fataler, images ...*simdisk.Image) *twoDirs {
@@ -48,10 +49,14 @@ func (n *twoDirs) begin(done func(error)) {
 			e.Disk = NewPatientDisk(e, nil)
 		}
 		d := NewLogDir(e, string(rune('a'+i)), [16]byte{byte(i + 1)})
-		d.IsShort = n.isShort
+		d.IsShort, d.MayBeTiered = n.isShort, n.hasTier
 		n.dirs = append(n.dirs, d)
 	}
-	OpenManager(n.dirs[0].env, n.dirs, func(event.Partition) LogConfig { return smallConfig() }, func(m *Manager, err error) { n.m = m; done(err) })
+	c := smallConfig()
+	if n.hasTier {
+		c.ProducerIDExpirationMs = Never // the transactions of these tests are of 1970
+	}
+	OpenManager(n.dirs[0].env, n.dirs, func(event.Partition) LogConfig { return c }, func(m *Manager, err error) { n.m = m; done(err) })
 }
 
 func (n *twoDirs) mustOpen() {
