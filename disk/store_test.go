@@ -108,7 +108,7 @@ func TestStoreDeletesOnlyTheNamedObject(t *testing.T) {
 func TestStoreListsKeysInByteOrder(t *testing.T) {
 	onEachStore(t, func(r *storeRig) {
 		keys := []string{"t/1/a", "t/1/b", "t/10/a", "t/2", "u_X/0-a_b.log", "v w+ü=%41"}
-		if !r.listsByDirectory {
+		if !r.isSeaweedFS {
 			keys = append(keys, "t-1/a", "t.1", "t/1-", "t0")
 		}
 		for _, key := range keys {
@@ -117,7 +117,8 @@ func TestStoreListsKeysInByteOrder(t *testing.T) {
 		slices.Sort(keys)
 		for _, prefix := range []string{"", "t", "t/", "t/1", "t/1/", "t/1/a", "t/2/", "none/", "v "} {
 			for _, after := range append([]string{"", "a", "t/1/aa", "z"}, keys...) {
-				if r.listsByDirectory && after != "" && !strings.HasPrefix(after, prefix) {
+				isInDirectory := strings.HasSuffix(prefix, "/") && strings.HasPrefix(after, prefix)
+				if r.isSeaweedFS && after != "" && !isInDirectory {
 					continue
 				}
 				want := slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
@@ -154,7 +155,8 @@ func TestStoreShowsAnObjectWholeOrNotAtAll(t *testing.T) {
 		for i := range 8 {
 			pending++
 			r.store.Put("a/b", disk.Body{Bytes: versions[i%2]}, func(err error) {
-				if pending--; err != nil {
+				pending--
+				if err != nil && !(r.isSeaweedFS && errors.Is(err, disk.ErrStoreUnavailable)) {
 					r.Error(err)
 				}
 			})

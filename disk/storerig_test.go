@@ -3,6 +3,7 @@ package disk_test
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -40,8 +41,9 @@ type storeRig struct {
 	requests  func() int64         // how many the store has received; 0 if it does not count
 	awaitHang func(requests int64) // waits until a call hangs, given the count before the call
 	fill      func(keys []string)  // creates empty objects
-	// listsByDirectory marks SeaweedFS, which lists "t/1" before "t-1", unlike Amazon S3.
-	listsByDirectory bool
+	// SeaweedFS differs from Amazon S3: it orders and continues a listing directory by directory,
+	// and may respond 500 to concurrent Puts of one key.
+	isSeaweedFS bool
 }
 
 type storeKind struct {
@@ -58,7 +60,7 @@ func storeKinds() []storeKind {
 		{"dirstore", []storeFault{rejects}, newDirStore}, // its own tests hang the file system
 		{"s3store", all, newFakeS3Store},
 	}
-	if os.Getenv(s3server.Variable) != "" {
+	if realS3.server != nil {
 		kinds = append(kinds, storeKind{"s3store on SeaweedFS", []storeFault{hangs}, newRealS3Store})
 	}
 	return kinds
@@ -172,19 +174,40 @@ func newFakeS3Store(t *testing.T) *storeRig {
 	return r
 }
 
-func newRealS3Store(t *testing.T) *storeRig {
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	server, err := s3server.Start(ctx, os.Getenv(s3server.Variable), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
+// realS3 is the server that all tests share, each with a bucket of its own.
+var realS3 struct {
+	server  *s3server.Server
+	buckets int
+}
+
+func TestMain(m *testing.M) {
+	if program := os.Getenv(s3server.Variable); program != "" {
+		dir, err := os.MkdirTemp("", "lockstep-s3-")
+		if err != nil {
+			panic(err)
+		}
+		defer os.RemoveAll(dir)
+		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+		defer cancel()
+		if realS3.server, err = s3server.Start(ctx, program, dir); err != nil {
+			panic(err)
+		}
+		defer realS3.server.Stop()
 	}
-	t.Cleanup(server.Stop)
+	m.Run()
+}
+
+func newRealS3Store(t *testing.T) *storeRig {
+	realS3.buckets++
+	server, bucket := realS3.server, fmt.Sprint("bucket-", realS3.buckets)
 	r := newS3Store(t, s3store.Options{
-		Endpoint: server.Endpoint, Region: s3server.Region, Bucket: s3server.Bucket,
+		Endpoint: server.Endpoint, Region: s3server.Region, Bucket: bucket,
 		AccessKeyID: s3server.AccessKeyID, SecretAccessKey: s3server.SecretAccessKey,
 	})
-	r.listsByDirectory = true
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	r.check(server.AddBucket(ctx, bucket))
+	r.isSeaweedFS = true
 	r.faults = map[storeFault]func() func(){hangs: func() func() {
 		r.check(server.Pause())
 		return func() { r.check(server.Resume()) }

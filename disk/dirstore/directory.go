@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
+	"syscall"
 
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/internal/platform"
@@ -15,29 +17,15 @@ import (
 // directory implements blocking.Backend. Each call opens the root by its path, so the store follows
 // a volume that is mounted again.
 type directory struct {
-	path     string
-	identity fs.FileInfo
-	// pin keeps the root's inode number from changing or being reused, and its volume busy.
-	pin *os.File
+	path string
+	pin  atomic.Pointer[pin] // nil until the path has led to a directory
 }
 
-func openDirectory(path string) (*directory, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, err
-	}
-	if !info.IsDir() {
-		return nil, errors.New("not a directory")
-	}
-	d := &directory{path: path}
-	if d.pin, err = os.Open(path); err != nil {
-		return nil, err
-	}
-	if d.identity, err = d.pin.Stat(); err != nil {
-		d.pin.Close()
-		return nil, err
-	}
-	return d, nil
+// pin is the directory that the store found first. Its open file keeps the inode number from
+// changing or being reused.
+type pin struct {
+	file *os.File
+	info fs.FileInfo
 }
 
 // createRoot creates a directory and its missing parents, durably.
@@ -65,27 +53,53 @@ func (d *directory) within(use func(root *os.Root) error) error {
 	return classify(use(root))
 }
 
-// openRoot fails if the path no longer leads to the directory that Open saw. After an unmount, the
-// path may lead to the empty mount point, which must not pass for an empty store.
 func (d *directory) openRoot() (*os.Root, error) {
-	root, err := os.OpenRoot(d.path)
+	// With the dot, the kernel reports a path that is no directory, and does not open a pipe.
+	root, err := os.OpenRoot(d.path + string(filepath.Separator) + ".")
+	if errors.Is(err, syscall.ENOTDIR) {
+		return nil, fmt.Errorf("the path is not a directory: %w", disk.ErrStoreRejected)
+	}
 	if isMissing(err) {
-		return nil, fmt.Errorf("the directory is missing; is its volume mounted? %w",
+		return nil, fmt.Errorf("the directory does not exist, or its volume is not mounted: %w",
 			disk.ErrStoreRejected)
 	}
 	if err != nil {
 		return nil, err
 	}
-	info, err := root.Stat(".")
-	if err == nil && !isSameDirectory(info, d.identity) {
-		err = fmt.Errorf("the directory was replaced after the start; mount its volume again, "+
-			"or restart the broker to use the new directory: %w", disk.ErrStoreRejected)
-	}
-	if err != nil {
+	if err := d.checkIdentity(root); err != nil {
 		root.Close()
 		return nil, err
 	}
 	return root, nil
+}
+
+// checkIdentity fails if root is not the directory that the store found first. After an unmount,
+// the path may lead to the empty mount point, which must not pass for an empty store.
+func (d *directory) checkIdentity(root *os.Root) error {
+	info, err := root.Stat(".")
+	if err != nil {
+		return err
+	}
+	if d.pin.Load() == nil {
+		f, err := root.Open(".")
+		if err != nil {
+			return err
+		}
+		if !d.pin.CompareAndSwap(nil, &pin{f, info}) {
+			f.Close()
+		}
+	}
+	if !isSameDirectory(info, d.pin.Load().info) {
+		return fmt.Errorf("the directory was replaced after the start; mount its volume again, "+
+			"or restart the broker to use the new directory: %w", disk.ErrStoreRejected)
+	}
+	return nil
+}
+
+func (d *directory) unpin() {
+	if p := d.pin.Load(); p != nil {
+		p.file.Close()
+	}
 }
 
 // checkKey rejects a key that is not a plain path below the root, or names a temporary file.

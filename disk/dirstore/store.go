@@ -38,11 +38,11 @@ type Options struct {
 // Store implements disk.Store. The file of a Put's Region must be of disk/osdisk.
 type Store struct {
 	*blocking.Store
-	dir      *directory
 	sweeping context.CancelFunc
 }
 
-// Open returns the store in a directory. It blocks on the file system.
+// Open returns the store in a directory. It waits for the file system only with Create. While the
+// directory is missing, all calls fail with disk.ErrStoreRejected.
 func Open(poster scheduler.Poster, o Options) (*Store, error) {
 	if o.Root == "" {
 		return nil, fmt.Errorf("the path of the directory is empty: %w", disk.ErrStoreRejected)
@@ -51,24 +51,23 @@ func Open(poster scheduler.Poster, o Options) (*Store, error) {
 	if err == nil && o.Create {
 		err = createRoot(path)
 	}
-	var dir *directory
-	if err == nil {
-		dir, err = openDirectory(path)
-	}
 	if err != nil {
 		return nil, fmt.Errorf("directory %s: %v: %w", o.Root, err, disk.ErrStoreRejected)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	go dir.sweepUntil(ctx)
+	dir := &directory{path: path}
+	go func() {
+		dir.sweepUntil(ctx) // the first sweep pins the directory
+		dir.unpin()
+	}()
 	limits := blocking.Options{Name: "directory " + path, Writers: maxWriters, Readers: maxReaders}
-	return &Store{Store: blocking.New(poster, dir, limits), dir: dir, sweeping: cancel}, nil
+	return &Store{Store: blocking.New(poster, dir, limits), sweeping: cancel}, nil
 }
 
 // Close cancels all calls. It does not wait for the file system.
 func (s *Store) Close() {
 	s.Store.Close()
 	s.sweeping()
-	go s.dir.pin.Close()
 }
 
 // classify adds the error of package disk that fits an error of the file system.

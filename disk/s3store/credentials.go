@@ -21,7 +21,7 @@ var errNoCredentials = errors.New("no access key is configured, and no credentia
 func newCredentials(o Options) (*credentials.Credentials, error) {
 	switch id, secret := o.AccessKeyID, o.SecretAccessKey; {
 	case id != "" && secret != "":
-		return credentials.NewStaticV4(id, secret, ""), nil
+		return credentials.NewStaticV4(id, secret, o.SessionToken), nil
 	case id != "" || secret != "":
 		return nil, errors.New("the access key id and the secret access key must be set together")
 	}

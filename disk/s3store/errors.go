@@ -113,7 +113,8 @@ func (b *bucket) isWrongRegion(r minio.ErrorResponse) bool {
 // quote prepares a server's text for a log line. A server may echo the access key id, which is the
 // secret if an operator has swapped the two.
 func (b *bucket) quote(text string) string {
-	for _, secret := range []string{b.options.SecretAccessKey, b.options.AccessKeyID} {
+	o := &b.options
+	for _, secret := range []string{o.SessionToken, o.SecretAccessKey, o.AccessKeyID} {
 		if secret != "" {
 			text = strings.ReplaceAll(text, secret, "[hidden]")
 		}

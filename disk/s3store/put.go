@@ -34,7 +34,7 @@ func (b *bucket) Put(ctx context.Context, key string, body *blocking.Source) err
 }
 
 func (b *bucket) put(ctx context.Context, key string, body *blocking.Source, withMD5 bool) error {
-	o := minio.PutObjectOptions{DisableContentSha256: true}
+	o := minio.PutObjectOptions{DisableContentSha256: true, StorageClass: b.options.StorageClass}
 	var md5Sum string
 	var err error
 	if withMD5 {

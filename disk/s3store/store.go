@@ -45,6 +45,8 @@ type Options struct {
 	PathStyle *bool
 	// Without AccessKeyID and SecretAccessKey, the store looks for credentials as AWS's tools do.
 	AccessKeyID, SecretAccessKey string
+	SessionToken                 string // of temporary keys
+	StorageClass                 string // of new objects, such as STANDARD_IA; empty means the bucket's default
 	// SkipCertificateCheck accepts any certificate of the endpoint. Otherwise the system's CAs
 	// apply; on Linux, SSL_CERT_FILE and SSL_CERT_DIR replace them.
 	SkipCertificateCheck bool

@@ -35,6 +35,9 @@ const identities = `{"identities": [
   {"name": "broker", "actions": ["Read", "Write", "List"],
    "credentials": [{"accessKey": "` + AccessKeyID + `", "secretKey": "` + SecretAccessKey + `"}]}]}`
 
+// parts are the services in the process. Each has an HTTP port and a gRPC port.
+var parts = []string{"s3", "master", "volume", "filer"}
+
 // Server is one process at a time, with a directory and ports that outlast it.
 type Server struct {
 	Endpoint string        // a URL
@@ -47,9 +50,9 @@ type Server struct {
 }
 
 // Start runs the program with its data and its log in dir, and waits until the bucket accepts
-// objects or ctx ends. The server has room for about 30 GB.
+// objects or ctx ends. That takes about 17 seconds, which SeaweedFS spends waiting for volumes.
 func Start(ctx context.Context, program, dir string) (*Server, error) {
-	ports, err := freePorts(8)
+	ports, err := freePorts(2 * len(parts))
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +100,7 @@ func (s *Server) Restart(ctx context.Context) error {
 		_ = cmd.Wait() // the log has the cause
 		close(exited)
 	}()
-	if err := s.awaitReady(ctx); err != nil {
+	if err := s.AddBucket(ctx, Bucket); err != nil {
 		s.Stop()
 		text, _ := os.ReadFile(s.logFile())
 		return fmt.Errorf("s3server: %w; its log ends:\n%s", err, text[max(0, len(text)-4000):])
@@ -111,6 +114,9 @@ func (s *Server) Stop() {
 		_ = s.cmd.Process.Kill() // it may have exited
 		<-s.exited
 		s.cmd = nil
+		for i, part := range parts { // SeaweedFS has no option for these paths
+			_ = os.Remove(fmt.Sprintf("/tmp/seaweedfs-%s-grpc-%d.sock", part, s.ports[2*i+1]))
+		}
 	}
 }
 
@@ -128,27 +134,27 @@ func (s *Server) logFile() string { return filepath.Join(s.dir, "weed.log") }
 func (s *Server) arguments() []string {
 	args := []string{
 		"server", "-dir=data", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false",
-		"-master.peers=none", "-master.volumeSizeLimitMB=1024", "-volume.max=40",
+		"-master.peers=none", "-master.volumeSizeLimitMB=1024", "-volume.max=200",
 		"-volume.minFreeSpace=100MiB", "-filer.localSocket=filer.sock",
 		"-s3", "-s3.config=s3.json", "-s3.port.iceberg=0", "-s3.localSocket=s3.sock",
 	}
-	for i, part := range []string{"s3", "master", "volume", "filer"} {
+	for i, part := range parts {
 		args = append(args, fmt.Sprintf("-%s.port=%d", part, s.ports[2*i]),
 			fmt.Sprintf("-%s.port.grpc=%d", part, s.ports[2*i+1]))
 	}
 	return args
 }
 
-// awaitReady repeats a write: the port opens before the volumes are ready.
-func (s *Server) awaitReady(ctx context.Context) error {
+// AddBucket creates a bucket if it is missing, and waits until it accepts objects.
+func (s *Server) AddBucket(ctx context.Context, name string) error {
 	for {
-		err := s.tryWrite(ctx)
+		err := s.tryWrite(ctx, name)
 		if err == nil {
 			return nil
 		}
 		select {
 		case <-s.exited:
-			return errors.New("the server exited at its start")
+			return errors.New("the server has exited")
 		case <-ctx.Done():
 			return fmt.Errorf("the server is not ready: %w", err)
 		case <-time.After(100 * time.Millisecond):
@@ -156,23 +162,23 @@ func (s *Server) awaitReady(ctx context.Context) error {
 	}
 }
 
-func (s *Server) tryWrite(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+func (s *Server) tryWrite(ctx context.Context, bucket string) error {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	exists, err := s.Client.BucketExists(ctx, Bucket)
+	exists, err := s.Client.BucketExists(ctx, bucket)
 	if err == nil && !exists {
-		err = s.Client.MakeBucket(ctx, Bucket, minio.MakeBucketOptions{})
+		err = s.Client.MakeBucket(ctx, bucket, minio.MakeBucketOptions{})
 	}
 	if err != nil {
 		return err
 	}
 	const key, size = "ready", 64 << 10 // too large to be kept with the metadata
 	content := strings.NewReader(strings.Repeat("x", size))
-	_, err = s.Client.PutObject(ctx, Bucket, key, content, size, minio.PutObjectOptions{})
+	_, err = s.Client.PutObject(ctx, bucket, key, content, size, minio.PutObjectOptions{})
 	if err != nil {
 		return err
 	}
-	return s.Client.RemoveObject(ctx, Bucket, key, minio.RemoveObjectOptions{})
+	return s.Client.RemoveObject(ctx, bucket, key, minio.RemoveObjectOptions{})
 }
 
 // freePorts returns ports below the range of outgoing connections, so that they are still free
