@@ -73,7 +73,7 @@ func appendSegmentJSON(b []byte, s *Segment) []byte {
 		}
 		b = fmt.Appendf(b, `"%d":%d`, e.Epoch, e.Start)
 	}
-	return append(b, "}}"...)
+	return fmt.Appendf(b, `},"txnIdxEmpty":%t}`, s.NoTxnIndex)
 }
 
 // parseManifest accepts only a manifest whose log object is the unchanged log file of this size.
@@ -95,7 +95,7 @@ func parseManifest(content []byte, size int32) (*manifest, error) {
 			ErrCorrupt, c.OriginalFileSize, size)
 	case c.OriginalChunkSize <= 0 || c.TransformedChunkSize != c.OriginalChunkSize ||
 		c.FinalTransformedChunkSize != finalChunkSize(size, c.OriginalChunkSize):
-		return nil, fmt.Errorf("%w: %d bytes in chunks of %d are stored in chunks of %d, the last of %d",
+		return nil, fmt.Errorf("%w: %d bytes in chunks of %d are stored in chunks of %d and %d",
 			ErrCorrupt, size, c.OriginalChunkSize, c.TransformedChunkSize, c.FinalTransformedChunkSize)
 	}
 	return m, nil
@@ -123,7 +123,9 @@ func (m *manifest) unsupportedForm() string {
 func (m *manifest) split(joined []byte) (Indexes, error) {
 	var x Indexes
 	i := &m.SegmentIndexes
-	extents := [indexCount]*extent{i.Offset, i.Timestamp, i.ProducerSnapshot, i.LeaderEpoch, i.Transaction}
+	extents := [indexCount]*extent{
+		i.Offset, i.Timestamp, i.ProducerSnapshot, i.LeaderEpoch, i.Transaction,
+	}
 	var position uint64
 	for n, f := range x.files() {
 		e := extents[n]
