@@ -21,11 +21,19 @@ type part struct {
 
 // parts are those of the differential test. Only clusters that the test itself starts can control access.
 func (o *options) parts() (all []part) {
-	if !strings.HasPrefix(o.differ.Only, "access") {
+	isAccess := strings.HasPrefix(o.differ.Only, "access")
+	isTiered := strings.Contains(o.differ.Only, "tiered,")
+	if !isAccess && !isTiered {
 		all = append(all, part{run: differential.Run})
 	}
-	if o.kafka == "new" && o.bootstrap == "" {
+	if o.kafka != "new" || o.bootstrap != "" {
+		return all
+	}
+	if !isTiered {
 		all = append(all, part{differential.RunAccess, accessSettings()})
+	}
+	if !isAccess { // the store is in each server's own working directory
+		all = append(all, part{differential.RunTiered, tieredSettings("store")})
 	}
 	return all
 }

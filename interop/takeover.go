@@ -21,9 +21,12 @@ func javaServers() *suite {
 	return &suite{client: serversOfKafka, isOpen: true, version: func() string { return pinned(javaPackages, "<kafka.version>") }, need: needJava, patience: withServers, cases: []testCase{
 		{"data of Apache Kafka 4.4, taken over and given back", javaTakeOver},
 		{"data of Apache Kafka 4.1, taken over and given back", javaTakeOverOlder},
+		{"a tiered topic of Apache Kafka's LocalTieredStorage, taken over and given back", tieredTakeOver},
 		{"features and users from kafka-storage format", javaFormatted},
 		{"a lockstepd broker in a Kafka cluster", javaMixedUnderKafka},
 		{"a Kafka broker in a lockstepd cluster", javaMixedUnderLockstepd},
+		{"a tiered partition moves to a lockstepd broker in a Kafka cluster, and back", tieredUnderKafka},
+		{"a tiered partition moves to a Kafka broker in a lockstepd cluster, and back", tieredUnderLockstepd},
 	}}
 }
 

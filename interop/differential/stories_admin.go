@@ -193,6 +193,7 @@ func configStories() []story {
 			t.ask("nothing", 32, M{})
 		}},
 		{44, "incremental", incremental},
+		{44, "tiered storage is off", withoutTiering},
 		{33, "legacy", func(t *talk) {
 			topic := t.topic("t", 1, "retention.ms", "5000")
 			ask := func(label string, kind int, name string, configs ...any) {

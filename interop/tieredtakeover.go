@@ -1,0 +1,214 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+// tieredNode is one node's properties file, log directory and store, on which Apache Kafka and
+// lockstepd run in turns.
+type tieredNode struct {
+	config, data string
+	port         int
+	kept         *tieredTopic
+	dropped      *tieredTopic           // Kafka tiers it, lockstepd deletes it
+	listed       map[int64]listedOffset // by the previous server
+	ownSegments  []int64                // the base offsets of the segments that lockstepd has copied
+}
+
+// tieredTakeOver has each server read, extend and expire the remote segments of the other. Each
+// start begins a leader epoch in the middle of a segment.
+func tieredTakeOver(ctx context.Context, e *env) error {
+	if e.nodes > 1 || e.binary == "" {
+		return fmt.Errorf("%w: the data is one node's", errSkip)
+	}
+	config, port, err := formatKafka(ctx, e)
+	if err != nil {
+		return err
+	}
+	dir := filepath.Dir(config)
+	store := filepath.Join(dir, "store")
+	if err := addLines(config, tieredSettings(store)); err != nil {
+		return err
+	}
+	n := &tieredNode{config: config, data: filepath.Join(dir, "data"), port: port,
+		kept: newTieredTopic(e, store), dropped: newTieredTopic(e, store)}
+	for _, turn := range []struct {
+		name string
+		on   func(context.Context, *env, tieredStep) error
+		step tieredStep
+	}{
+		{"Kafka", n.onKafka, n.begin},
+		{"Kafka after a restart", n.onKafka, n.extend},
+		{"lockstepd", n.onLockstepd, n.takeOver},
+		{"lockstepd after a restart", n.onLockstepd, n.extendAndExpire},
+		{"Kafka after lockstepd", n.onKafka, n.takeBack},
+		{"lockstepd at the end", n.onLockstepd, n.agree},
+	} {
+		if err := turn.on(ctx, e, turn.step); err != nil {
+			return fmt.Errorf("%s: %w", turn.name, err)
+		}
+	}
+	return nil
+}
+
+type tieredStep func(context.Context, *env) error
+
+func (n *tieredNode) onKafka(ctx context.Context, e *env, step tieredStep) error {
+	addr, stop, err := runKafka(ctx, e, n.config, n.port)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	return n.run(ctx, e.at(&cluster{nodes: 1, bootstrap: addr}), step)
+}
+
+func (n *tieredNode) onLockstepd(ctx context.Context, e *env, step tieredStep) error {
+	c := &cluster{nodes: 1, bootstrap: addresses(n.port, 1), log: filepath.Join(e.dir, "tiered.log")}
+	if err := c.start(ctx, e.binary, nil, "--config", n.config); err != nil {
+		return err
+	}
+	return errors.Join(n.run(ctx, e.at(c), step), c.stop())
+}
+
+// run runs a step, checks the records, and keeps the offsets for the next server.
+func (n *tieredNode) run(ctx context.Context, e *env, step tieredStep) (err error) {
+	if err := step(ctx, e); err != nil {
+		return err
+	}
+	if n.listed, err = n.kept.listOffsets(ctx, e); err != nil {
+		return err
+	}
+	return n.kept.check(ctx, e)
+}
+
+func (n *tieredNode) begin(ctx context.Context, e *env) error {
+	for _, t := range []*tieredTopic{n.kept, n.dropped} {
+		if err := t.create(ctx, e); err != nil {
+			return err
+		}
+		if err := t.fill(ctx, e, n.data); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (n *tieredNode) agree(ctx context.Context, e *env) error {
+	return n.kept.agree(ctx, e, n.listed)
+}
+
+// extend checks that the server continues where the previous one has stopped copying.
+func (n *tieredNode) extend(ctx context.Context, e *env) error {
+	if err := n.agree(ctx, e); err != nil {
+		return err
+	}
+	before := n.kept.objects()
+	if err := n.kept.fill(ctx, e, n.data); err != nil {
+		return err
+	}
+	after := n.kept.objects()
+	if len(after) <= len(before) || !slices.Equal(after[:len(before)], before) {
+		return fmt.Errorf("the store had %s, and has %s after more copies",
+			describeObjects(before), describeObjects(after))
+	}
+	return nil
+}
+
+func (n *tieredNode) takeOver(ctx context.Context, e *env) error {
+	ofKafka := len(n.kept.remoteSegments())
+	if err := n.extend(ctx, e); err != nil {
+		return err
+	}
+	n.ownSegments = n.kept.remoteSegments()[ofKafka:]
+	err := e.withAdmin(func(admin *kadm.Client) error {
+		_, err := admin.DeleteTopic(ctx, n.dropped.name)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return n.dropped.awaitObjects(ctx, nil)
+}
+
+// extendAndExpire lets retention.bytes delete the two oldest segments, which Kafka has copied.
+func (n *tieredNode) extendAndExpire(ctx context.Context, e *env) error {
+	if err := n.extend(ctx, e); err != nil {
+		return err
+	}
+	return n.expire(ctx, e, n.kept.remoteSegments()[2])
+}
+
+// takeBack lets Kafka's retention delete up to the second segment that lockstepd has copied. That
+// Kafka's expiration has run proves that it keeps the other segments.
+func (n *tieredNode) takeBack(ctx context.Context, e *env) error {
+	if err := n.extend(ctx, e); err != nil {
+		return err
+	}
+	return n.expire(ctx, e, n.ownSegments[1])
+}
+
+// expire sets retention.bytes to the size of the log from start on, and waits until the store has
+// exactly the objects from there on.
+func (n *tieredNode) expire(ctx context.Context, e *env, start int64) error {
+	t := n.kept
+	remaining := slices.DeleteFunc(t.objects(), func(path string) bool {
+		return baseOffset(path) < start
+	})
+	local, _ := filepath.Glob(filepath.Join(n.data, t.name+"-0", "*.log"))
+	size, err := logBytes(append(local, remaining...))
+	if err != nil {
+		return err
+	}
+	if err := t.alter(ctx, e, "retention.bytes", size); err != nil {
+		return err
+	}
+	if err := t.awaitObjects(ctx, remaining); err != nil {
+		return err
+	}
+	t.start = start
+	return t.alter(ctx, e, "retention.bytes", -1)
+}
+
+// awaitObjects waits until the store has exactly these objects of the topic.
+func (t *tieredTopic) awaitObjects(ctx context.Context, want []string) error {
+	var got []string
+	err := await(ctx, func() (bool, error) {
+		got = t.objects()
+		return len(got) <= len(want), nil
+	})
+	if err != nil || !slices.Equal(got, want) {
+		return fmt.Errorf("the store has %s, want %s", describeObjects(got), describeObjects(want))
+	}
+	return nil
+}
+
+// logBytes adds the sizes of the log files among the paths.
+func logBytes(paths []string) (size int, err error) {
+	for _, path := range paths {
+		if filepath.Ext(path) != ".log" {
+			continue
+		}
+		info, err := os.Stat(path)
+		if err != nil {
+			return 0, err
+		}
+		size += int(info.Size())
+	}
+	return size, nil
+}
+
+// describeObjects lists objects for an error message.
+func describeObjects(paths []string) string {
+	var bases []int64
+	for _, path := range paths {
+		bases = append(bases, baseOffset(path))
+	}
+	return fmt.Sprintf("%d objects of the segments %v", len(paths), slices.Compact(bases))
+}
