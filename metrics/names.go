@@ -77,6 +77,57 @@ var (
 		"1 if the log directory has no space for records.")
 )
 
+// Tiered storage.
+var (
+	remoteCopyBytes = counter("kafka_server_brokertopicmetrics_remotecopybytes_total",
+		"Bytes of segments copied to the object store.")
+	remoteCopyRequests = counter("kafka_server_brokertopicmetrics_remotecopyrequests_total",
+		"Attempts to copy a segment.")
+	remoteCopyErrors = counter("kafka_server_brokertopicmetrics_remotecopyerrors_total",
+		"Failed attempts to copy a segment.")
+	remoteFetchBytes = counter("kafka_server_brokertopicmetrics_remotefetchbytes_total",
+		"Bytes of records read from the object store.")
+	remoteFetchRequests = counter("kafka_server_brokertopicmetrics_remotefetchrequests_total",
+		"Reads of records from the object store.")
+	remoteFetchErrors = counter("kafka_server_brokertopicmetrics_remotefetcherrors_total",
+		"Failed reads of records from the object store.")
+	remoteDeleteRequests = counter("kafka_server_brokertopicmetrics_remotedeleterequests_total",
+		"Attempts to delete a remote segment.")
+	remoteDeleteErrors = counter("kafka_server_brokertopicmetrics_remotedeleteerrors_total",
+		"Failed attempts to delete a remote segment.")
+	remoteAuxRequests = counter(
+		"kafka_server_brokertopicmetrics_buildremotelogauxstaterequests_total",
+		"Attempts of followers to restore epochs and producers from a remote segment.")
+	remoteAuxErrors = counter(
+		"kafka_server_brokertopicmetrics_buildremotelogauxstateerrors_total",
+		"Failed attempts of followers to restore epochs and producers from a remote segment.")
+	remoteCopyLagBytes = gauge("kafka_server_brokertopicmetrics_remotecopylagbytes",
+		"Bytes of closed segments that are not copied yet.")
+	remoteCopyLagSegments = gauge("kafka_server_brokertopicmetrics_remotecopylagsegments",
+		"Closed segments that are not copied yet.")
+	remoteDeleteLagBytes = gauge("kafka_server_brokertopicmetrics_remotedeletelagbytes",
+		"Bytes of remote segments that wait for their deletion.")
+	remoteDeleteLagSegments = gauge("kafka_server_brokertopicmetrics_remotedeletelagsegments",
+		"Remote segments that wait for their deletion.")
+	remoteSize = gauge("kafka_server_brokertopicmetrics_remotelogsizebytes",
+		"Bytes of remote segments.")
+	remoteSegments = gauge("kafka_server_brokertopicmetrics_remotelogmetadatacount",
+		"Remote segments.")
+	remoteReaderQueue = gauge(
+		"kafka_log_remote_remotestoragethreadpool_remotelogreadertaskqueuesize",
+		"Remote reads that wait for a reader or for memory.")
+	remoteCorruptReads = counter("lockstep_remote_corrupt_reads_total",
+		"Reads that found a remote segment corrupt, missing or in an unsupported form.")
+	remoteStoreFailing = gauge("lockstep_remote_store_failing",
+		"1 if this broker's last request to the object store failed or timed out.")
+	remoteMetadataFailing = gauge("lockstep_remote_metadata_failing",
+		"1 if this broker cannot read or write __remote_log_metadata.")
+	remoteCacheUsed = gauge("lockstep_remote_cache_used_bytes",
+		"Bytes of remote records and indexes in memory.")
+	remoteCacheLimit = gauge("lockstep_remote_cache_limit_bytes",
+		"Size of the share of the memory budget for remote reads.")
+)
+
 // Share groups.
 var (
 	shareStartOffset = gauge("kafka_sharegroup_start_offset",

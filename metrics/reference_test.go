@@ -24,9 +24,12 @@ the Prometheus Go client. [Monitoring](monitoring.md) covers scraping, limits an
 
 // sections of the reference. A metric belongs to the first one that matches its name.
 var sections = []struct{ title, names, intro string }{
-	{"Traffic", `^kafka_server_brokertopicmetrics_`,
+	{"Traffic", `^kafka_server_brokertopicmetrics_(messages|bytes|total|failed)`,
 		"The series without ~topic~ is the broker's total. Exclude it from sums with ~topic!=\"\"~."},
 	{"Replicas and transactions", `^kafka_server_(replicamanager|\w+replication)_|^kafka_cluster_`, ""},
+	{"Tiered storage", `remote`,
+		"A broker with ~remote.log.storage.system.enable=true~ serves these. The series without " +
+			"~topic~ is the broker's total.\nThe leader reports a partition's lag and size."},
 	{"Logs and log directories", `^(kafka|lockstep)_log_`, ""},
 	{"Topics and partitions", `^kafka_topic_`,
 		"The leader reports a partition. Without a leader, the active controller reports its replicas."},

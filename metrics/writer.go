@@ -77,6 +77,7 @@ func (w *writer) all() {
 		w.topics()
 		w.replicaTotals()
 		w.logDirs()
+		w.remote()
 		ends := w.ends()
 		w.consumerGroups(ends)
 		w.shareGroups(ends)

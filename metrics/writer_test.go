@@ -39,6 +39,7 @@ func fullSample() *Sample {
 		Groups:      []group.Progress{{Group: "readers", Offsets: []group.Committed{{Partition: orders}}}},
 		ShareGroups: []sharestate.Progress{{Group: "workers", Partition: orders, Start: 10, Complete: 3}},
 		Shares:      share.Meter{DeadLetters: []dlq.Meter{{Group: "workers"}}},
+		Remote:      remoteSample(),
 	}, MemoryBudget: 512, MemoryShares: []MemoryShare{{"buffers", 5, 64, 2, 1}}}
 }
 

@@ -127,6 +127,48 @@ groups:
           action: >-
             kafka_cluster_partition_laststableoffsetlag shows the partitions. Use find-hanging and
             abort of Apache Kafka's kafka-transactions.sh.
+      # A store that fails only some requests makes the gauge alternate.
+      - alert: RemoteStoreFailing
+        expr: avg_over_time(lockstep_remote_store_failing[4m]) > 0.5
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Requests of {{ $labels.instance }} to the object store fail"
+          action: >-
+            Run lockstepd check with the node's configuration, which names the cause. Until the
+            store works, remote records are unreadable and the local disk fills.
+      - alert: RemoteMetadataFailing
+        expr: avg_over_time(lockstep_remote_metadata_failing[4m]) > 0.5
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use __remote_log_metadata"
+          action: >-
+            The node's log has the cause. Each partition of that topic needs a leader and
+            min.insync.replicas. Until then no segment is copied, and the local disk fills.
+      # The lag never returned to zero, and even its low points rise.
+      - alert: RemoteCopyLagGrows
+        expr: >-
+          min_over_time(kafka_server_brokertopicmetrics_remotecopylagbytes{topic!=""}[15m])
+          > min_over_time(kafka_server_brokertopicmetrics_remotecopylagbytes[15m] offset 15m)
+          and kafka_server_brokertopicmetrics_remotecopylagsegments > 2
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} copies {{ $labels.topic }} to the object store more slowly than
+            producers write it
+          action: >-
+            Check the store's throughput, remote.log.manager.copy.max.bytes.per.second and open
+            transactions. A new topic with remote.copy.lag.ms also lags until that time is reached.
+      - alert: RemoteSegmentCorrupt
+        expr: increase(lockstep_remote_corrupt_reads_total{topic!=""}[15m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} found a corrupt or missing remote segment of {{ $labels.topic }}"
+          action: >-
+            The node's log names the segment and its offsets. Restore its objects, or move the
+            consumers past those offsets.
       - alert: ConsumerLagGrows
         expr: >-
           sum by (consumergroup, topic) (deriv(kafka_consumergroup_lag[15m])) > 0

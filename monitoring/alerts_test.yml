@@ -222,3 +222,61 @@ tests:
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples:
           - {labels: '{alertname="MemoryBudgetExhausted"}', value: 2}
+  - name: the object store and its metadata fail and recover; a single failure does not alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x120'}
+      - {series: 'lockstep_remote_store_failing{job="lockstep",instance="a"}', values: '0x9 1x15 0x20'}
+      - {series: 'lockstep_remote_store_failing{job="lockstep",instance="b"}', values: '0x9 1 0x30'}
+      - {series: 'lockstep_remote_store_failing{job="lockstep",instance="c"}', values: '0x9 1 1 1 0 1 1 1 0 1 1 1 0 1 1 1 0 0x20'}
+      - {series: 'lockstep_remote_metadata_failing{job="lockstep",instance="a"}', values: '0x9 1x15 0x20'}
+    promql_expr_test:
+      - eval_time: 11m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 16m
+        expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="RemoteStoreFailing",instance="a"}', value: 1}
+          - {labels: '{alertname="RemoteStoreFailing",instance="c"}', value: 1}
+          - {labels: '{alertname="RemoteMetadataFailing",instance="a"}', value: 1}
+      - eval_time: 32m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+  - name: copies fall behind; a constant or shrinking lag does not alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x120'}
+      - {series: 'kafka_server_brokertopicmetrics_remotecopylagbytes{job="lockstep",instance="a",topic="slow"}', values: '0+1000x90'}
+      - {series: 'kafka_server_brokertopicmetrics_remotecopylagsegments{job="lockstep",instance="a",topic="slow"}', values: '0+1x90'}
+      - {series: 'kafka_server_brokertopicmetrics_remotecopylagbytes{job="lockstep",instance="a"}', values: '0+1000x90'}
+      - {series: 'kafka_server_brokertopicmetrics_remotecopylagsegments{job="lockstep",instance="a"}', values: '0+1x90'}
+      - {series: 'kafka_server_brokertopicmetrics_remotecopylagbytes{job="lockstep",instance="a",topic="delayed"}', values: '9000x90'}
+      - {series: 'kafka_server_brokertopicmetrics_remotecopylagsegments{job="lockstep",instance="a",topic="delayed"}', values: '9x90'}
+      - {series: 'kafka_server_brokertopicmetrics_remotecopylagbytes{job="lockstep",instance="a",topic="enabled"}', values: '0x9 90000-1000x80'}
+      - {series: 'kafka_server_brokertopicmetrics_remotecopylagsegments{job="lockstep",instance="a",topic="enabled"}', values: '0x9 90-1x80'}
+    promql_expr_test:
+      - eval_time: 40m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 60m
+        expr: count by (alertname, topic) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="RemoteCopyLagGrows",topic="slow"}', value: 1}
+  - name: a read finds a corrupt remote segment
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x120'}
+      - {series: 'lockstep_remote_corrupt_reads_total{job="lockstep",instance="a",topic="t"}', values: '0x9 1x40'}
+      - {series: 'lockstep_remote_corrupt_reads_total{job="lockstep",instance="a"}', values: '0x9 1x40'}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 11m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="RemoteSegmentCorrupt"}', value: 1}
+      - eval_time: 30m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
