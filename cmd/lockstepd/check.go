@@ -20,26 +20,29 @@ import (
 
 // forecast is what would happen if a node started with a configuration file, as "lockstepd check" tells it.
 type forecast struct {
-	File       string        `json:"file"`
-	Starts     bool          `json:"starts"`
-	Node       int32         `json:"node"`
-	Roles      []string      `json:"roles,omitempty"`
-	Listeners  []string      `json:"listeners,omitempty"`
-	Advertised []string      `json:"advertised,omitempty"`
-	Quorum     string        `json:"quorum,omitempty"`
-	LogDirs    []dirForecast `json:"logDirs,omitempty"`
-	Warnings   []string      `json:"warnings,omitempty"`
-	Errors     []string      `json:"errors,omitempty"`
+	File       string         `json:"file"`
+	Starts     bool           `json:"starts"`
+	Node       int32          `json:"node"`
+	Roles      []string       `json:"roles,omitempty"`
+	Listeners  []string       `json:"listeners,omitempty"`
+	Advertised []string       `json:"advertised,omitempty"`
+	Quorum     string         `json:"quorum,omitempty"`
+	LogDirs    []dirForecast  `json:"logDirs,omitempty"`
+	Store      *storeForecast `json:"objectStore,omitempty"`
+	Warnings   []string       `json:"warnings,omitempty"`
+	Errors     []string       `json:"errors,omitempty"`
 }
 
 // runCheck is "lockstepd check": exit code 0 if the node would start, 1 if this machine stands in its way, 2 if the file does.
+// The code is also 1 if the node would start with an object store that does not work.
 func runCheck(args []string, stdout, stderr io.Writer) int {
 	flags := pflag.NewFlagSet("lockstepd check", pflag.ContinueOnError)
 	set := flags.StringArray("set", nil, "override one key: `key=value`; may be repeated")
 	asJSON := flags.Bool("json", false, "print the result as JSON")
 	flags.Usage = func() {
 		terminal.Help(stdout, "Validate a server.properties and report whether a node would "+
-			"start with it. Nothing is started.\n\nUsage: lockstepd check FILE [--set "+
+			"start with it. Nothing is started. With tiered storage, it also writes, reads and "+
+			"deletes a small object in the object store.\n\nUsage: lockstepd check FILE [--set "+
 			"key=value] [--json]", flags)
 	}
 	err := flags.Parse(args)
@@ -87,12 +90,20 @@ func foresee(o *options) (*forecast, int) {
 	f.LogDirs, err = foreseeLogDirs(cfg)
 	soon, ended := checkCertificates(cfg, time.Now())
 	short, missing := checkMachine(cfg, time.Now())
-	f.Warnings = slices.Concat(f.Warnings, soon, short, checkNames(cfg), checkVoterAddresses(cfg))
-	if err = errors.Join(err, takeover.Check(cfg), missing, checkPorts(cfg), ended); err != nil {
+	f.Warnings = slices.Concat(f.Warnings, soon, short, checkNames(cfg), checkVoterAddresses(cfg),
+		checkStoreSettings(cfg))
+	var malformed error
+	f.Store, malformed = foreseeStore(cfg)
+	err = errors.Join(err, takeover.Check(cfg), malformed, missing, checkPorts(cfg), ended)
+	if f.Starts = err == nil; !f.Starts {
 		f.Errors = strings.Split(err.Error(), "\n")
+	}
+	if f.Store.fails() {
+		f.Errors = append(f.Errors, "object store: "+f.Store.Error)
+	}
+	if len(f.Errors) > 0 {
 		return f, exitFailed
 	}
-	f.Starts = true
 	return f, exitOK
 }
 
@@ -176,16 +187,22 @@ func (f *forecast) text() string {
 	for _, d := range f.LogDirs {
 		line("data", "%s: %s", d.Path, d.State)
 	}
+	if f.Store != nil {
+		line("remote data", "%s", f.Store.text())
+	}
 	for _, w := range f.Warnings {
 		line("warning", "%s", w)
 	}
 	for _, e := range f.Errors {
 		line("error", "%s", e)
 	}
-	if f.Starts {
-		b.WriteString("The node would start.\n")
-	} else {
+	switch {
+	case !f.Starts:
 		b.WriteString("The node would not start.\n")
+	case f.Store.fails():
+		b.WriteString("The node would start, but could not copy or read remote segments.\n")
+	default:
+		b.WriteString("The node would start.\n")
 	}
 	return b.String()
 }

@@ -178,9 +178,21 @@ func (o *options) properties(overrides []config.Property) [][]config.Property {
 	}
 	var nodes [][]config.Property
 	for i := range o.dev {
-		nodes = append(nodes, devProperties(o, i, strings.Join(voters, ",")))
+		nodes = append(nodes, append(devProperties(o, i, strings.Join(voters, ",")), devStore(overrides)))
 	}
 	return nodes
+}
+
+// devStore is the object store that the nodes of --dev share, next to their log directories.
+func devStore(overrides []config.Property) config.Property {
+	parent := "lockstep-data"
+	for _, p := range overrides {
+		if dirs := config.SplitList(p.Value); p.Key == "log.dirs" && len(dirs) > 0 {
+			parent = dirs[0]
+		}
+	}
+	dir := filepath.Join(parent, config.DefaultStoreDir)
+	return config.Property{Key: "rsm.config.dir", Value: dir, Origin: "--dev"}
 }
 
 // devTimeouts suit nodes that share a process: none can be far away, and who tries things out does not like to wait.

@@ -38,7 +38,7 @@ type ObjectStore struct {
 
 // S3Bucket is the rsm.config.storage.* keys of Aiven's S3 backend. An unset key is empty or nil.
 type S3Bucket struct {
-	Name, Region, Endpoint                     string
+	Name, Region, Endpoint, StorageClass       string
 	PathStyle                                  *bool
 	AccessKeyID, SecretAccessKey, SessionToken string
 	SkipCertificateCheck                       bool
@@ -71,7 +71,8 @@ func (c *Config) isSingleNode() bool { return c.Broker && c.Controller && len(c.
 func (c *Config) s3Bucket() *S3Bucket {
 	b := &S3Bucket{
 		Name: c.text(keyS3Bucket), Region: c.text(keyS3Region), Endpoint: c.text(keyS3Endpoint),
-		AccessKeyID: c.text(keyS3AccessKey), SecretAccessKey: c.text(keyS3SecretKey),
+		StorageClass: c.text(keyS3StorageClass),
+		AccessKeyID:  c.text(keyS3AccessKey), SecretAccessKey: c.text(keyS3SecretKey),
 		SessionToken: c.text(keyS3SessionToken), SkipCertificateCheck: !c.boolean(keyS3CheckTLS),
 	}
 	if c.IsSet(keyS3PathStyle) {

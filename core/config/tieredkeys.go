@@ -23,6 +23,7 @@ const (
 	keyS3Region         = storePrefix + "storage.s3.region"
 	keyS3Endpoint       = storePrefix + "storage.s3.endpoint.url"
 	keyS3PathStyle      = storePrefix + "storage.s3.path.style.access.enabled"
+	keyS3StorageClass   = storePrefix + "storage.s3.storage.class"
 	keyS3AccessKey      = storePrefix + "storage.aws.access.key.id"
 	keyS3SecretKey      = storePrefix + "storage.aws.secret.access.key"
 	keyS3SessionToken   = storePrefix + "storage.aws.session.token"
@@ -141,7 +142,14 @@ var pluginKeys = []Key{
 		Name: keyS3PathStyle, Type: Boolean, Null: true,
 		Doc: "Whether the bucket is in the URL's path instead of in its host name.",
 	},
-	{Name: keyS3AccessKey, Type: Password, Null: true, Doc: "Access key id for S3."},
+	{
+		Name: keyS3StorageClass, Type: String, Null: true,
+		Doc: "Storage class of new objects, such as STANDARD_IA. Unset: the bucket's default.",
+	},
+	{
+		Name: keyS3AccessKey, Type: Password, Null: true,
+		Doc: "Access key id for S3. Unset: the broker looks for credentials as AWS's tools do.",
+	},
 	{Name: keyS3SecretKey, Type: Password, Null: true, Doc: "Secret access key for S3."},
 	{
 		Name: keyS3SessionToken, Type: Password, Null: true,

@@ -28,6 +28,7 @@ type Budget struct {
 	FetchSessions int64
 	WaitingPolls  int64
 	CleanerKeys   int64
+	RemoteReads   int64 // 0 without tiered storage
 	Connections   int
 }
 
@@ -43,7 +44,20 @@ const connectionCost = 16 << 10
 const minQueued = 1 << 20
 
 // New divides total bytes. A positive maxQueued is queued.max.request.bytes.
-func New(total, maxQueued int64) *Budget {
+func New(total, maxQueued int64) *Budget { return divide(total, maxQueued, plain) }
+
+// NewTiered is New for a broker with tiered storage.
+func NewTiered(total, maxQueued int64) *Budget { return divide(total, maxQueued, tiered) }
+
+// parts are the shares that depend on tiered storage, in 128ths of the budget.
+type parts struct{ clientRequests, connections, remoteReads int64 }
+
+var (
+	plain  = parts{clientRequests: 28, connections: 16}
+	tiered = parts{clientRequests: 20, connections: 12, remoteReads: 12}
+)
+
+func divide(total, maxQueued int64, p parts) *Budget {
 	part := func(n int64) int64 { return total / 128 * n }
 	share := func(name string, n int64) *Share {
 		return newShare(name, part(n), fmt.Sprintf("%d/128 of memory.max.bytes=%d", n, total))
@@ -55,12 +69,13 @@ func New(total, maxQueued int64) *Budget {
 			Responses: share(name+"_responses", responses),
 		}
 	}
-	clients, nodes := class("client", 28, 8, 8), class("node", 4, 4, 8)
+	clients, nodes := class("client", p.clientRequests, 8, 8), class("node", 4, 4, 8)
 	if maxQueued > 0 && maxQueued < clients.Received.limit {
 		clients.Received = newShare("client_requests", max(maxQueued, minQueued),
 			"queued.max.request.bytes")
-		clients.Received.largest = part(28) // the key bounds the queue, not the size of a request
 	}
+	// That key and tiered storage bound the queue, not the size of a request.
+	clients.Received.largest = part(plain.clientRequests)
 	clients.Decoded.largest = part(24)
 	// A broker forwards requests of any legal size, and has no way to make them smaller.
 	for _, s := range []*Share{nodes.Received, nodes.Decoded, nodes.Responses} {
@@ -73,7 +88,8 @@ func New(total, maxQueued int64) *Budget {
 		FetchSessions: part(4),
 		WaitingPolls:  min(clients.Received.limit, clients.Decoded.limit) / 2,
 		CleanerKeys:   part(8),
-		Connections:   int(part(16) / connectionCost),
+		RemoteReads:   part(p.remoteReads),
+		Connections:   int(part(p.connections) / connectionCost),
 	}
 	b.classes[network.Client], b.classes[network.Node] = clients, nodes
 	b.classes[network.Unauthenticated] = class("unauthenticated", 1, 1, 1)

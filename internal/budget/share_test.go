@@ -90,8 +90,13 @@ func TestConcurrentRequestsAllFinishWithinTheLimit(t *testing.T) {
 }
 
 func TestSharesFitIntoTheHeapLimit(t *testing.T) {
-	b := New(512*mib, -1)
-	sum := b.RecentBatches + b.FetchSessions + int64(b.Connections)*connectionCost
+	checkFit(t, New(512*mib, -1))
+	checkFit(t, NewTiered(512*mib, -1))
+}
+
+func checkFit(t *testing.T, b *Budget) {
+	t.Helper()
+	sum := b.RemoteReads + b.RecentBatches + b.FetchSessions + int64(b.Connections)*connectionCost
 	for _, s := range b.Shares() {
 		sum += s.Limit()
 	}

@@ -35,7 +35,11 @@ func limitMemory(configs []*config.Config, log *Logger) processMemory {
 
 // budgetOf returns the budget of one node.
 func (m processMemory) budgetOf(cfg *config.Config) *budget.Budget {
-	return budget.New(max(m.Bytes/int64(m.nodes), budget.Minimum), cfg.QueuedMaxRequestBytes())
+	total := max(m.Bytes/int64(m.nodes), budget.Minimum)
+	if HasStore(cfg) {
+		return budget.NewTiered(total, cfg.QueuedMaxRequestBytes())
+	}
+	return budget.New(total, cfg.QueuedMaxRequestBytes())
 }
 
 // describe is the log line about the budget of a node.
@@ -49,9 +53,10 @@ func (m processMemory) describe(b *budget.Budget, connections int) string {
 }
 
 // coreMemory is the part of a budget that the core enforces.
-func coreMemory(b *budget.Budget, files *openFiles) env.Memory {
+func coreMemory(b *budget.Budget, connections int) env.Memory {
 	return env.Memory{
 		RecentBatches: b.RecentBatches, FetchSessions: b.FetchSessions, WaitingPolls: b.WaitingPolls,
-		CleanerKeys: b.CleanerKeys, LimitsConnections: b.Connections < files.connections,
+		CleanerKeys: b.CleanerKeys, RemoteReads: b.RemoteReads,
+		LimitsConnections: b.Connections == connections,
 	}
 }

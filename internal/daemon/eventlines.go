@@ -204,6 +204,27 @@ var eventLines = [event.NumKinds]eventLine{
 			"retries after the next restart",
 		partition, offset, note),
 
+	event.LocalStartMoved: says(loggerRemote, levelDebug,
+		"%s: deleted copied segments and moved the local start offset to %d", partition, offset),
+	event.RemoteCopyFinished:   says(loggerRemote, levelDebug, "copied %s", remoteSegment),
+	event.RemoteSegmentDeleted: says(loggerRemote, levelDebug, "deleted %s: %s", remoteSegment, segmentCause),
+	event.RemoteSegmentCorrupt: repeating(says(loggerRemote, levelError,
+		"%s is corrupt or missing: %s. The broker does not serve it, so consumers stop there. "+
+			"Restore its objects, or move the consumers past it", remoteSegment, segmentCause)),
+	event.RemoteStateRestored: says(loggerRemote, levelInfo,
+		"%s: restored leader epochs and producers from the object store; this follower fetches "+
+			"from offset %d", partition, offset),
+	event.RemoteRecordsMissing: repeating(says(loggerRemote, levelError,
+		"%s: offsets %d to %d are neither on disk nor in a known remote segment: %s",
+		partition, offset, last, note)),
+	event.RemoteStoreFailing: says(loggerRemote, levelWarn,
+		"a request to the object store failed: %s. Retrying. "+storeOutage, remoteCause),
+	event.RemoteStoreRecovered: says(loggerRemote, levelInfo, "the object store has recovered"),
+	event.RemoteMetadataFailing: says(loggerRemote, levelWarn,
+		"cannot use __remote_log_metadata: %s. Retrying. Until it works, the broker copies and "+
+			"deletes no remote segments, and reads of remote records may fail", remoteCause),
+	event.RemoteMetadataRecovered: says(loggerRemote, levelInfo, "__remote_log_metadata has recovered"),
+
 	event.DeadLettersLost: says(loggerServer, levelError,
 		"a share group archived %d offsets of %s from offset %d without a dead letter: %s",
 		length, partition, offset, note),

@@ -50,14 +50,15 @@ const (
 	loggerRaft        = "org.apache.kafka.raft"
 	loggerLog         = "org.apache.kafka.storage.internals.log"
 	loggerCleaner     = "org.apache.kafka.storage.internals.log.LogCleaner"
+	loggerRemote      = "org.apache.kafka.server.log.remote"
 )
 
 // loggerNames are all of them, by name. The loggers kafka and org.apache.kafka write nothing
 // themselves: their levels hold for all loggers whose names begin so.
 var loggerNames = []string{
 	"kafka", loggerAuthorizer, loggerNetwork, loggerRequests, loggerServer,
-	"org.apache.kafka", loggerController, loggerCoordinator, loggerRaft, loggerLog, loggerCleaner,
-	loggerRoot, loggerStateChange,
+	"org.apache.kafka", loggerController, loggerCoordinator, loggerRaft, loggerRemote, loggerLog,
+	loggerCleaner, loggerRoot, loggerStateChange,
 }
 
 // logLevels are the levels of a node's loggers. Any goroutine may ask for them.

@@ -31,6 +31,7 @@ type node struct {
 	loop   *wall.Loop
 	data   string         // the log directories, as configured
 	disks  []*osdisk.Disk // of them all
+	store  ObjectStore    // nil without tiered storage
 	net    *tcpnet.Net
 	budget *budget.Budget
 	oauth  *tokens.Node
@@ -59,12 +60,15 @@ func newNode(cfg *config.Config, log *Logger, files *openFiles, memory processMe
 	n.levels = newLogLevels(log.levels)
 	n.levels.told = func(text string) { n.say(levelWarn, text) }
 	metadata, all, err := n.openDisks(files.descriptors)
+	if err == nil {
+		err = n.openStore()
+	}
 	if err != nil {
 		n.closeDisks()
 		return nil, err
 	}
 	n.budget = memory.budgetOf(cfg)
-	connections := min(files.connections, n.budget.Connections)
+	connections := min(leftByStore(cfg, files.connections), n.budget.Connections)
 	n.net = tcpnet.New(n.loop, tcpnet.Options{IdleTimeout: idleTimeout(cfg), Budget: n.budget})
 	seed := RandomSeed()
 	n.logf(levelInfo, "data in %s, seed %d", strings.Join(cfg.LogDirs, " and "), seed)
@@ -74,9 +78,10 @@ func newNode(cfg *config.Config, log *Logger, files *openFiles, memory processMe
 		Loop:           n.loop,
 		Disk:           metadata,
 		Disks:          all,
+		Store:          n.store,
 		Net:            n.net,
 		MaxConnections: connections,
-		Memory:         coreMemory(n.budget, files),
+		Memory:         coreMemory(n.budget, connections),
 		Rand:           RandomOf(seed),
 		Tokens:         &tokenVerifier{n.oauth, n.loop},
 		OwnTokens:      n.oauth,
@@ -147,6 +152,9 @@ func (n *node) start() {
 	address, _ := n.cfg.Value("http.listeners")
 	n.monitor = newMonitor(n, address)
 	n.oauth.Start(n.logOAuth)
+	if n.store != nil {
+		go n.probeStore()
+	}
 	go func() {
 		n.loop.Run(context.Background())
 		close(n.ran)
@@ -204,6 +212,9 @@ func (n *node) close() {
 	n.net.Close()
 	n.loop.Stop()
 	<-n.ran
+	if n.store != nil {
+		n.store.Close()
+	}
 	n.closeDisks()
 }
 
