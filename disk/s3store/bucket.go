@@ -17,7 +17,7 @@ import (
 type bucket struct {
 	client  *minio.Core
 	options Options
-	// needsMD5 is set once the server has rejected a CRC-32C as unsupported.
+	// needsMD5 is set once the server has shown that it does not verify a CRC-32C.
 	needsMD5 atomic.Bool
 }
 

@@ -29,8 +29,8 @@ var causes = map[string]string{
 	"ExpiredToken":          "the session token has expired",
 	"InvalidToken":          "the session token is invalid",
 	"RequestTimeTooSkewed":  "the clock of this machine differs too much from the server's",
-	"AccessDenied": "access denied; the credentials need s3:GetObject, s3:PutObject, " +
-		"s3:DeleteObject and s3:ListBucket",
+	"AccessDenied": "either the bucket does not exist, or the credentials lack one of " +
+		"s3:GetObject, s3:PutObject, s3:DeleteObject and s3:ListBucket",
 }
 
 // responseOf returns the server's error response, or a zero one.

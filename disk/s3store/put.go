@@ -20,23 +20,28 @@ import (
 // Put implements blocking.Backend, with one PUT and a checksum that the server verifies.
 //
 // The checksum is a CRC-32C, which costs a tenth of an MD5. It goes into a header, after a first
-// pass over the body, because fewer servers understand trailers. A server that rejects the header
-// gets Content-MD5 from then on.
+// pass over the body: a server that does not understand a trailer may store it as content. The
+// store changes to Content-MD5 if the server rejects the header. It also does so if the server
+// ignores the header, unless TLS protects the bytes.
 func (b *bucket) Put(ctx context.Context, key string, body *blocking.Source) error {
 	if !b.needsMD5.Load() {
-		err := b.put(ctx, key, body, false)
-		if !rejectsCRC(responseOf(err)) {
+		info, err := b.put(ctx, key, body, false)
+		isUnprotected := err == nil && info.ChecksumCRC32C == "" &&
+			b.client.EndpointURL().Scheme == "http"
+		if !isUnprotected && !rejectsCRC(responseOf(err)) {
 			return b.explain(err)
 		}
 		b.needsMD5.Store(true)
 	}
-	return b.explain(b.put(ctx, key, body, true))
+	_, err := b.put(ctx, key, body, true)
+	return b.explain(err)
 }
 
-func (b *bucket) put(ctx context.Context, key string, body *blocking.Source, withMD5 bool) error {
+func (b *bucket) put(
+	ctx context.Context, key string, body *blocking.Source, withMD5 bool,
+) (info minio.UploadInfo, err error) {
 	o := minio.PutObjectOptions{DisableContentSha256: true, StorageClass: b.options.StorageClass}
 	var md5Sum string
-	var err error
 	if withMD5 {
 		md5Sum, err = checksum(md5.New(), body)
 	} else {
@@ -45,14 +50,14 @@ func (b *bucket) put(ctx context.Context, key string, body *blocking.Source, wit
 		o.UserMetadata = map[string]string{"X-Amz-Checksum-Crc32c": crc}
 	}
 	if err != nil {
-		return err
+		return info, err
 	}
 	name := b.options.Bucket
-	info, err := b.client.PutObject(ctx, name, key, body.Reader(0), body.Len(), md5Sum, "", o)
+	info, err = b.client.PutObject(ctx, name, key, body.Reader(0), body.Len(), md5Sum, "", o)
 	if err == nil && info.ETag == "" {
-		return fmt.Errorf("the response has no ETag; %s: %w", notS3, disk.ErrStoreRejected)
+		err = fmt.Errorf("the response has no ETag; %s: %w", notS3, disk.ErrStoreRejected)
 	}
-	return err
+	return info, err
 }
 
 func checksum(h hash.Hash, body *blocking.Source) (string, error) {

@@ -95,6 +95,9 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 		respond(w, http.StatusBadRequest, "BadDigest", "wrong CRC32C", "")
 		return
 	}
+	if claimed != "" {
+		w.Header().Set("X-Amz-Checksum-Crc32c", claimed)
+	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	s.objects.ServeHTTP(w, r)
 }

@@ -30,10 +30,13 @@ func CutBody(w http.ResponseWriter, r *http.Request, next http.Handler) {
 	panic(http.ErrAbortHandler)
 }
 
-// StallBody sends half of a response's body, and then hangs.
-func StallBody(w http.ResponseWriter, r *http.Request, next http.Handler) {
-	sendHalf(w, r, next)
-	<-r.Context().Done()
+// StallBody sends half of a response's body, calls stalled, and then hangs.
+func StallBody(stalled func()) Fault {
+	return func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		sendHalf(w, r, next)
+		stalled()
+		<-r.Context().Done()
+	}
 }
 
 func sendHalf(w http.ResponseWriter, r *http.Request, next http.Handler) {
