@@ -90,6 +90,13 @@ func (c *Cluster) FillDisk(node string) {
 	c.strike(schedule.FullDisk, node, "", 0)
 }
 
+// FailStore has the object store of tiered storage fail for all brokers, until Heal. Strike has the
+// other faults of the store.
+func (c *Cluster) FailStore() {
+	c.t.Helper()
+	c.strike(schedule.StoreDown, schedule.AllBrokers, "", schedule.StoreUnavailable)
+}
+
 // Heal ends the faults of a host, a client id or a label, or all if what is empty. It returns when
 // every broker is ready and every ISR full, unless other faults last.
 func (c *Cluster) Heal(what string) {

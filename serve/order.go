@@ -55,7 +55,7 @@ var (
 	// sized change nothing with a size of 0.
 	sized = []schedule.Kind{
 		schedule.Delay, schedule.SlowLink, schedule.SlowDisk, schedule.ClockOffset, schedule.ClockDrift,
-		schedule.ClockJump, schedule.AddPartitions,
+		schedule.ClockJump, schedule.AddPartitions, schedule.StoreSlow,
 	}
 	// repeated do the same thing several times while they last.
 	repeated = []schedule.Kind{
@@ -113,6 +113,9 @@ func (f *Fault) plan() (plan schedule.Fault, err error) {
 	if kind.Row().On == schedule.Cluster && plan.Target == "" {
 		plan.Target = schedule.RoleController // means nothing
 	}
+	if kind.Has(schedule.FailsStore) && plan.Target == "" {
+		plan.Target = schedule.AllBrokers
+	}
 	switch {
 	case plan.For > 0:
 	case kind.IsOperators() || slices.Contains(repeated, kind):
@@ -135,6 +138,8 @@ func whyIdle(l *run.Live, k *fault.Strike) string {
 	}
 	n := l.Cluster().ByName(k.Target())
 	switch isIdle := len(k.Claims) == 0 && kind != schedule.Reset; {
+	case kind.NeedsTier() && l.Cluster().Bucket == nil:
+		return fmt.Sprintf("%s needs tiered storage: set %s=true", kind, cluster.KeyTieredStorage)
 	case k.Refused && n != nil && n.IsController():
 		return fmt.Sprintf("%s: it is a controller, and the quorum would not survive that", name)
 	case k.Refused:

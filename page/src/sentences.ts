@@ -32,6 +32,12 @@ const sentences = new Map<string, (e: Happening, host: string, peer: string) => 
   ["unclean-election", (e, _, peer) =>
     `Unclean leader election: ${peer} leads ${e.partition} and may lack records`],
   ["truncated", (e, host) => `${host} truncates ${e.partition} to offset ${String(e.offset)}`],
+  ["remote-state-restored", (e, host) =>
+    `${host} continues ${e.partition} at offset ${String(e.offset)}, after the remote segments`],
+  ["remote-records-missing", (e) =>
+    `The object store lacks ${e.partition} from offset ${String(e.offset)}`],
+  ["remote-store-failing", (_, host) => `The object store fails for ${host}`],
+  ["remote-store-recovered", (_, host) => `The object store works again for ${host}`],
   ["partition-changed", isr],
   ["log-dir-failed", (_, host) => `A log directory of ${host} fails`],
   ["member-crashed", (_, host) => `${host} is killed`],

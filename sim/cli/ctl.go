@@ -17,6 +17,7 @@ import (
 	"github.com/lockstep/lockstep/internal/safetext"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/spf13/pflag"
 )
 
@@ -39,6 +40,7 @@ const ctlUsage = `ctl VERB [ARGUMENTS]
   kill|power-loss|freeze NODE  inject this or any other fault of lockstep faults, until heal;
                                NODE is n1, controller or leader:TOPIC/0
   cut NODE PEER                partition two hosts; clients is the host of all clients
+  store-down [NODE]            fail the object store of tiered storage, for all brokers or one
   stall-client|cut-client|zombie-client CLIENT-ID
                                hold or close the connections of one application instance
   fail-request API ERROR       fail the next request, as in Produce NOT_ENOUGH_REPLICAS
@@ -139,6 +141,8 @@ func (o *ctlFlags) command(said string) (func(*program, *ctlFlags) error, error)
 			c.least, c.most = 2, 2
 		case kind.Row().On.String() == "the cluster":
 			c.least, c.most = 0, 0
+		case kind.Has(schedule.FailsStore):
+			c.least = 0
 		}
 	} else if o.fault.Kind = verb; o.fault.IsOfClient() {
 		n := len(o.clientFaultArguments(new(string)))

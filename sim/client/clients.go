@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
@@ -22,6 +24,8 @@ type Setting struct {
 	Probes   bool    // a client queries each node that restarts; see Clients.Restarted
 	// Prompt is told how long an answered batch was under way when it was sent last, or NeverAnswered; may be nil.
 	Prompt func(b *Batch, took time.Duration)
+	// StorageError is told of each KAFKA_STORAGE_ERROR that a consumer receives; may be nil.
+	StorageError func(host string, broker int32, p event.Partition, sent scheduler.Instant)
 	// Who compares what clients were told with what is so; nil in a run without checkers.
 	State   *check.State
 	History *check.History
@@ -42,6 +46,8 @@ type Clients struct {
 	Watching CloseWatcher
 	onPrompt func(b *Batch, took time.Duration)
 	Loads    Loads
+
+	onStorageError func(host string, broker int32, p event.Partition, sent scheduler.Instant)
 
 	Producers   []*Producer
 	Consumers   []*consumer
@@ -77,6 +83,7 @@ func New(s Setting) *Clients {
 	a := &Clients{
 		Reporter: s.Reporter, world: s.World, schedule: s.Schedule, cluster: s.Cluster,
 		state: s.State, history: s.History, groups: s.Groups, shares: s.Shares, onPrompt: s.Prompt, Watching: closely(s.Watcher), Loads: Loads{},
+		onStorageError: s.StorageError,
 	}
 	for i := range s.Schedule.Options.Producers {
 		a.Producers = append(a.Producers, newProducer(a, i))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -18,6 +19,7 @@ type fetcher struct {
 	broker   int32
 	busy     bool
 	asleep   bool
+	sentAt   scheduler.Instant // of the last request
 
 	sessionID    int32
 	sessionEpoch int32
@@ -57,7 +59,7 @@ func (f *fetcher) poll() {
 		return
 	}
 	f.buildRequest()
-	f.busy = true
+	f.busy, f.sentAt = true, c.Loop.Now()
 	c.Send(f.broker, &f.req, c.Timeout, f, false)
 }
 
@@ -204,6 +206,7 @@ func (f *fetcher) onPartition(t *topic, answer *kmsg.FetchResponseTopicPartition
 	err := kerr.ErrorForCode(answer.ErrorCode)
 	if err != nil {
 		c.failed(err)
+		c.reportStorageError(err, f.broker, part, f.sentAt)
 	}
 	switch {
 	case err == nil:

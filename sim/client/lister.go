@@ -31,7 +31,11 @@ func (l *lister) later() {
 	l.consumer.Loop.After(1+time.Duration(l.rand.Int64N(2*int64(l.consumer.o.Asks))), func() {
 		at, kind, age := l.rand.IntN(len(l.consumer.Positions)), l.rand.IntN(8), l.rand.Int64N(20_000)
 		l.later()
-		l.ask(l.consumer.Positions[at], l.timestamp(kind, age))
+		timestamp := l.timestamp(kind, age)
+		if l.consumer.all.schedule.Options.HasTier() {
+			timestamp = l.tieredTimestamp(timestamp)
+		}
+		l.ask(l.consumer.Positions[at], timestamp)
 	})
 }
 
@@ -48,6 +52,35 @@ func (l *lister) timestamp(kind int, ageMs int64) int64 {
 		return check.Latest
 	}
 	return l.consumer.Loop.UnixMilli() - ageMs
+}
+
+// tieredTimestamp replaces some questions by those of tiered storage. It moves a time into the run,
+// so that most searches end in a remote segment.
+func (l *lister) tieredTimestamp(drawn int64) int64 {
+	switch l.rand.IntN(8) {
+	case 0:
+		return check.LatestTiered
+	case 1:
+		return check.EarliestPendingUpload
+	case 2:
+		return check.EarliestLocal
+	}
+	if drawn < 0 {
+		return drawn
+	}
+	loop := l.consumer.Loop
+	return loop.UnixMilli() - l.rand.Int64N(1+time.Duration(loop.Now()).Milliseconds())
+}
+
+// versionFor is the version of ListOffsets for a question.
+func versionFor(timestamp int64) int16 {
+	switch timestamp {
+	case check.LatestTiered:
+		return 9
+	case check.EarliestPendingUpload:
+		return 11
+	}
+	return listVersion
 }
 
 // greet asks a new leader for the end at once: it may not know yet how far the last one had come (KIP-207).
@@ -67,9 +100,11 @@ func (l *lister) ask(p *Position, timestamp int64) {
 		return
 	}
 	req := listRequest(p, timestamp)
-	if req.Version = listVersion; c.o.Committed {
+	if req.Version = versionFor(timestamp); c.o.Committed {
 		req.IsolationLevel = isolationCommitted
 	}
+	req.TimeoutMillis = int32(c.Timeout.Milliseconds() / 2)
+	sent := c.Loop.Now()
 	var question *check.Question
 	if state != nil {
 		question = state.Ask(broker, p.part.ID, timestamp, c.o.Committed)
@@ -80,6 +115,7 @@ func (l *lister) ask(p *Position, timestamp int64) {
 		}
 		answer := &resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0]
 		err = kerr.ErrorForCode(answer.ErrorCode)
+		c.reportStorageError(err, broker, p.part, sent)
 		switch {
 		case err == nil:
 			state.Listed(question, check.Listed{Offset: answer.Offset, Timestamp: answer.Timestamp, Epoch: answer.LeaderEpoch}, c.Name, c.all.world.Now())

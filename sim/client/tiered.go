@@ -4,7 +4,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/schedule"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -47,6 +49,13 @@ func ConfigsRequest(topic string, configs [][2]string) (kmsg.Request, func(kmsg.
 			one.(*kmsg.IncrementalAlterConfigsRequest).Resources[0].Configs...)
 	}
 	return req, code
+}
+
+// reportStorageError passes a KAFKA_STORAGE_ERROR on, and ignores other errors.
+func (c *consumer) reportStorageError(err error, broker int32, p *partition, sent scheduler.Instant) {
+	if err == kerr.KafkaStorageError && c.all.onStorageError != nil {
+		c.all.onStorageError(c.Name, broker, p.ID, sent)
+	}
 }
 
 // indexInterval is index.interval.bytes: a segment has several index entries, also one that rolls

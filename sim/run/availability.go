@@ -12,7 +12,7 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
-// availability runs the checkers A1 to A12: while a fault lasts, the cluster reacts within the
+// availability runs the checkers A1 to A13: while a fault lasts, the cluster reacts within the
 // bounds of its configuration, and then does nothing more.
 //
 // A reaction has steps: the quorum elects a controller, the controller fences the dead broker and
@@ -121,6 +121,7 @@ func (a *availability) look(now scheduler.Instant) {
 // checkClients runs the checkers that need replication to work.
 func (a *availability) checkClients(img *metadata.Image) {
 	a.checkProducers(img)
+	a.checkReads(img)
 	a.checkGroups(img)
 	a.checkTransactions(img)
 	if a.isCalm(a.now) {

@@ -71,6 +71,11 @@ const (
 	uniformAssignor
 	standbyTasks
 	groupAdministration
+	remoteCopies
+	localRetention
+	remoteDeletion
+	followerBootstrap
+	storeOutage
 	NumFeatures
 )
 
@@ -85,6 +90,7 @@ var featureNames = [NumFeatures]string{
 	"gzip", "snappy", "lz4", "zstd", "log-append-time",
 	"delete-records", "acl-changes", "credential-changes", "feature-upgrades", "config-changes",
 	"regex", "range-assignor", "uniform-assignor", "standby-tasks", "group-admin",
+	"remote-copy", "local-retention", "remote-deletion", "follower-bootstrap", "store-outage",
 }
 
 func (f Feature) String() string { return featureNames[f] }
@@ -151,6 +157,10 @@ var featureEvents = [NumFeatures]event.Kind{
 
 	memberExpiry: event.MemberExpired, groupDeletion: event.GroupDeleted,
 	topicDeletion: event.TopicDeleted,
+
+	remoteCopies: event.RemoteCopyFinished, localRetention: event.LocalStartMoved,
+	remoteDeletion: event.RemoteSegmentDeleted, followerBootstrap: event.RemoteStateRestored,
+	storeOutage: event.RemoteStoreFailing,
 }
 
 // FeatureCounts is for each feature the number of runs that used it.

@@ -18,7 +18,7 @@ import (
 var sizesInTest = map[schedule.Kind]int64{
 	schedule.Delay: 50_000, schedule.SlowLink: 10 << 10, schedule.RestartStorm: 3, schedule.SlowDisk: 100, schedule.Split: 1, schedule.Bridge: 1, schedule.ClockOffset: 60_000, schedule.ClockJump: -60_000,
 	schedule.ClockDrift: -50_000, schedule.AddPartitions: 2, schedule.RecreateTopic: 2, schedule.AlterConfig: 2,
-	schedule.ResettingProxy: 40, schedule.OverloadedBroker: 200,
+	schedule.StoreSlow: 300, schedule.ResettingProxy: 40, schedule.OverloadedBroker: 200,
 }
 
 // witness is a schedule in which a kind of fault strikes where it matters.
@@ -28,6 +28,10 @@ func witness(k schedule.Kind) *schedule.Schedule {
 		f.Target, f.Peer = "n1", "n2"
 	}
 	s := calm(f)
+	if k.NeedsTier() {
+		makeTiered(s)
+		s.Options.Topics[0].Tiered = k != schedule.EnableTiering
+	}
 	switch k {
 	case schedule.WipedDisk: // voters keep their disks
 		s.Options.Cluster.Combined = false
@@ -83,7 +87,7 @@ func TestEachKindOfFaultHasAnEffect(t *testing.T) {
 func TestEachKindOfFaultIsOverWhenItEnds(t *testing.T) {
 	for k := range schedule.NumKinds {
 		s := witness(k)
-		if k == schedule.AddPartitions || k == schedule.UpgradeCluster || k == schedule.ElectLeader || k == schedule.Reassign || k == schedule.ThrottledReassign || k == schedule.GrowQuorum || k.IsVoters() {
+		if k == schedule.AddPartitions || k == schedule.UpgradeCluster || k == schedule.ElectLeader || k == schedule.Reassign || k == schedule.ThrottledReassign || k == schedule.GrowQuorum || k == schedule.EnableTiering || k.IsVoters() {
 			continue // what is done once is not done twice
 		}
 		s.Options.For = 12 * time.Second

@@ -53,21 +53,22 @@ type stopRun struct{}
 
 // run is one run under way.
 type run struct {
-	schedule     *schedule.Schedule
-	options      RunOptions
-	world        *virtual.World
-	cluster      *cluster.Cluster
-	chaos        *fault.Chaos
-	buggify      *buggify.Plan // nil: nothing armed
-	clients      *client.Clients
-	judge        judge
-	result       *Result
-	sightings    sightings
-	behaviours   behaviours
-	encore       encore
-	availability availability
-	tape         *tape             // nil: nothing comes from outside
-	measureAt    scheduler.Instant // the next time
+	schedule      *schedule.Schedule
+	options       RunOptions
+	world         *virtual.World
+	cluster       *cluster.Cluster
+	chaos         *fault.Chaos
+	buggify       *buggify.Plan // nil: nothing armed
+	clients       *client.Clients
+	judge         judge
+	result        *Result
+	sightings     sightings
+	behaviours    behaviours
+	encore        encore
+	availability  availability
+	storageErrors storageErrors
+	tape          *tape             // nil: nothing comes from outside
+	measureAt     scheduler.Instant // the next time
 }
 
 // Run plays a schedule to its end, or to its first violation.
@@ -131,10 +132,11 @@ func (r *run) build() bool {
 	}
 	r.judge.init(r)
 	r.encore.run = r
+	r.storageErrors = storageErrors{run: r, metadataFailed: map[int32]*metadataOutages{}}
 	r.clients = client.New(client.Setting{
 		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Reporter: clientReporter{outsideReporter{r}}, Watcher: r.options.Watch, Prompt: r.encore.onAnswered,
 		State: r.judge.state, History: r.judge.history, Groups: r.judge.groups, Shares: r.judge.shares,
-		Probes: r.schedule.Options.Cluster.Probes > 0,
+		Probes: r.schedule.Options.Cluster.Probes > 0, StorageError: r.storageErrors.check,
 	})
 	setting := fault.Setting{
 		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Clients: r.clients, Reporter: outsideReporter{r}, Health: &r.judge.service, Witness: &r.judge,
@@ -267,6 +269,9 @@ func (r *run) Observe(node int32, e *event.Event) {
 	}
 	r.judge.observe(node, e)
 	r.availability.observe(node, e, r.world.Now())
+	if r.cluster.Bucket != nil {
+		r.storageErrors.observe(node, e, r.world.Now())
+	}
 	if len(r.chaos.Armed[e.Kind]) > 0 {
 		r.chaos.Observe(node, e)
 	}

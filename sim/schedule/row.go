@@ -102,5 +102,8 @@ func (k Kind) HasPeer() bool { return rows[k].Peer }
 // IsOperators says that an operator makes the fault: it strikes no node.
 func (k Kind) IsOperators() bool { return rows[k].On >= Controllers && rows[k].On != Store }
 
+// NeedsTier says that the fault has no effect without tiered storage.
+func (k Kind) NeedsTier() bool { return k >= StoreDown && k <= AlterRetention }
+
 // IsVoters says that the fault changes the voters.
 func (k Kind) IsVoters() bool { return rows[k].On == Controllers }

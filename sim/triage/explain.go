@@ -79,6 +79,7 @@ type cone struct {
 	offset    int64  // of the record; -1 if it is of none
 	chain     map[uint64]int
 	carried   map[uint64]bool
+	leftDisk  map[int32]bool // nodes whose local start has passed the record
 }
 
 // Trace implements Tracer.
@@ -108,7 +109,7 @@ func (c *cone) aim(v *run.Violation) {
 		c.partition = event.MetadataPartition.String()
 	}
 	c.chain = c.ancestors(v.Seq)
-	c.carried = map[uint64]bool{}
+	c.carried, c.leftDisk = map[uint64]bool{}, map[int32]bool{}
 	for i := range c.entries {
 		if e := &c.entries[i]; e.Kind == "appended" && c.isOurs(e) && c.holds(e) {
 			c.carry(e.Seq)
@@ -219,6 +220,8 @@ func (c *cone) weighKind(e *trace.Entry, passed map[int32]bool) (int, string) {
 			return 60, "led to a write at that offset"
 		}
 		return 0, ""
+	case "remote-store-failing", "remote-metadata-failing":
+		return 55, "old records are unavailable"
 	case "broker-fenced", "controller-active":
 		return 40, "determines the leader"
 	}
@@ -255,6 +258,32 @@ func (c *cone) weighOurs(e *trace.Entry, passed map[int32]bool) (int, string) {
 		return 66, "the state after a restart"
 	case "isr-committed", "isr-rejected":
 		return 48, "an ISR change"
+	}
+	return c.weighTiered(e)
+}
+
+// weighTiered weighs an event of tiered storage in the violation's partition.
+func (c *cone) weighTiered(e *trace.Entry) (int, string) {
+	switch e.Kind {
+	case "remote-copy-finished":
+		if c.holds(e) {
+			return 88, "copied the record to the store"
+		}
+		return 30, "a copy to the store"
+	case "remote-segment-deleted":
+		if c.holds(e) {
+			return 94, "deleted a remote copy of the record"
+		}
+		return 32, "a deletion in the store"
+	case "local-start-moved":
+		if c.offset >= 0 && e.Offset > c.offset && !c.leftDisk[e.Node] {
+			c.leftDisk[e.Node] = true
+			return 86, "deleted the record from this node's disk"
+		}
+	case "remote-state-restored":
+		return 79, "the follower skipped the remote records"
+	case "remote-records-missing", "remote-segment-corrupt":
+		return 84, "the store lacks records"
 	}
 	return 0, ""
 }

@@ -60,6 +60,7 @@ const (
 	BoundsUnknown
 	HeavyLoad
 	TransactionMayHang
+	StoreUnavailable
 	MemberSearching
 
 	numExemptions
@@ -161,6 +162,8 @@ var exemptions = [numExemptions]ExemptionRow{
 		"fsync: replication has no bound"},
 	TransactionMayHang: {"transaction-may-hang", "A7", "a wall clock was wrong, or the " +
 		"configuration has let a transaction's records be lost: its abort has no bound"},
+	StoreUnavailable: {"store-unavailable", "A13", "the object store, __remote_log_metadata or a " +
+		"disk has a fault, or remote reads have a quota: reads of old records may wait or fail"},
 }
 
 func (x Exemption) String() string { return exemptions[x].Name }

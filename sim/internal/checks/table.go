@@ -70,6 +70,7 @@ const (
 	A10
 	A11
 	A12
+	A13
 
 	numCheckers
 )
@@ -176,6 +177,8 @@ var table = [numCheckers]Row{
 	A11: {"A11", "P9", "the bytes that a new replica copies with its replication throttle, likewise"},
 	A12: {"A12", "P9", "each early fence with the network's rejections, the fences before it and " +
 		"the elections after it; the time until a killed broker leaves its ISRs with its bound"},
+	A13: {"A13", "P9", "the time in which a tiered cluster serves a consumer with its bound, and " +
+		"each KAFKA_STORAGE_ERROR with its cause"},
 }
 
 // Rows returns the table. The index of a row is its ID.
