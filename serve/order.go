@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
 	"github.com/lockstep/lockstep/sim/run"
@@ -139,7 +140,7 @@ func whyIdle(l *run.Live, k *fault.Strike) string {
 	n := l.Cluster().ByName(k.Target())
 	switch isIdle := len(k.Claims) == 0 && kind != schedule.Reset; {
 	case kind.NeedsTier() && l.Cluster().Bucket == nil:
-		return fmt.Sprintf("%s needs tiered storage: set %s=true", kind, cluster.KeyTieredStorage)
+		return fmt.Sprintf("%s needs tiered storage: set %s=true", kind, config.KeyTieredStorage)
 	case k.Refused && n != nil && n.IsController():
 		return fmt.Sprintf("%s: it is a controller, and the quorum would not survive that", name)
 	case k.Refused:

@@ -49,6 +49,7 @@ type Position struct {
 	valid    int32       // the leader epoch under which the position was found right
 	doubts   int         // leaders asked in turn that were older than what was read
 	lease    int         // counts how often a group gave the partition or took it
+	follower follower    // that serves old records in place of the leader
 }
 
 // EpochRead says from where on a consumer has read records of an epoch.
@@ -175,7 +176,7 @@ func (p *Position) prepare() {
 func (p *Position) becomeFetching() {
 	p.phase, p.valid, p.doubts = fetching, p.part.leaderEpoch, 0
 	if p.part.Leader >= 0 {
-		p.consumer.fetcher(p.part.Leader).poll()
+		p.consumer.fetcher(p.source()).poll()
 	}
 }
 
@@ -291,14 +292,14 @@ func (p *Position) pause() {
 		p.asleep = false
 		p.prepare()
 		if p.part.Leader >= 0 {
-			c.fetcher(p.part.Leader).poll()
+			c.fetcher(p.source()).poll()
 		}
 	})
 }
 
 // isFetched reports whether the position is to be fetched from a broker now.
 func (p *Position) isFetched(from int32) bool {
-	return p.phase == fetching && !p.asleep && p.part.Leader == from && p.valid == p.part.leaderEpoch
+	return p.phase == fetching && !p.asleep && p.source() == from && p.valid == p.part.leaderEpoch
 }
 
 // unsettled says in which partition the consumer is not at the end; empty if it is in all.

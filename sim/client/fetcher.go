@@ -187,6 +187,11 @@ func (f *fetcher) onFailed(err error) {
 	c := f.consumer
 	c.failed(err)
 	f.dropSession()
+	for _, p := range c.Positions {
+		if p.isFollowing(f.broker) {
+			p.fetchFrom(follower{})
+		}
+	}
 	c.refresh()
 	f.asleep = true
 	var pause time.Duration = RetryBackoff
@@ -209,6 +214,8 @@ func (f *fetcher) onPartition(t *topic, answer *kmsg.FetchResponseTopicPartition
 		c.reportStorageError(err, f.broker, part, f.sentAt)
 	}
 	switch {
+	case p.isFollowing(f.broker) && (err != nil || len(answer.RecordBatches) == 0):
+		p.fetchFrom(follower{})
 	case err == nil:
 		c.checkStable(p, answer)
 		before := p.Offset

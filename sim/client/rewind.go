@@ -24,10 +24,14 @@ func (c *consumer) rewindLater(r *rand.Rand) {
 		for _, p := range c.Positions {
 			switch {
 			case p.phase != fetching:
+				continue
 			case toStart || len(p.Epochs) == 0 || p.Epochs[0].From >= p.Offset:
 				p.seekToStart()
 			default:
 				p.seekBack(p.Epochs[0].From + r.Int64N(p.Offset-p.Epochs[0].From))
+			}
+			if c.o.Version >= firstFollowerFetch && r.IntN(4) == 0 {
+				p.fetchFrom(p.drawFollower(r))
 			}
 		}
 		c.rewindLater(r)
@@ -63,7 +67,7 @@ func (a *Clients) ReadAgain() {
 func (a *Clients) Positions(f func(x Reading)) {
 	for _, c := range a.Consumers {
 		for _, p := range c.Positions {
-			if p.phase == fetching && p.valid == p.part.leaderEpoch {
+			if p.phase == fetching && p.valid == p.part.leaderEpoch && p.source() == p.part.Leader {
 				f(Reading{
 					Consumer: c.index, Host: c.Name, Partition: p.part.ID, Leader: p.part.Leader,
 					LeaderEpoch: p.valid, Offset: p.Offset,

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/disk"
@@ -55,6 +56,8 @@ type Cluster struct {
 	grown   *schedule.Schedule // with all voters, while schedule has only the first; else nil
 	unborn  []int32            // machines that do not exist until the cluster grows
 	retired []int32            // machines that a permanent fault has taken
+
+	objectStore config.ObjectStore // the brokers' settings of Bucket
 }
 
 // New makes the nodes that a schedule names; none runs yet.

@@ -10,22 +10,11 @@ import (
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
-// KeyTieredStorage turns tiered storage on for a broker.
-const KeyTieredStorage = "remote.log.storage.system.enable"
-
-// Settings of Aiven's layout. The simulator links no S3 client, so the bucket's name means nothing.
-const (
-	aivenClass     = "io.aiven.kafka.tieredstorage.RemoteStorageManager"
-	aivenS3        = "io.aiven.kafka.tieredstorage.storage.s3.S3Storage"
-	aivenKeyPrefix = "sim/"
-	aivenChunkSize = 1024
-)
-
 // tierProperties are the brokers' settings for a schedule's tiered line.
 func tierProperties(t *schedule.TierOptions) []config.Property {
 	const manager, topic = "remote.log.manager.", "rlmm.config.remote.log.metadata.topic."
 	lines := [][2]string{
-		{KeyTieredStorage, "true"},
+		{config.KeyTieredStorage, "true"},
 		{manager + "task.interval.ms", fmt.Sprint(t.Interval.Milliseconds())},
 		{"remote.log.storage.request.timeout.ms", fmt.Sprint(t.Timeout.Milliseconds())},
 		{"follower.fetch.last.tiered.offset.enable", fmt.Sprint(t.LastTiered)},
@@ -52,24 +41,21 @@ func tierProperties(t *schedule.TierOptions) []config.Property {
 	return schedule.Properties(append(lines, storeProperties(t.Layout)...))
 }
 
+// storeProperties select the layout. The simulator opens no directory and links no S3 client.
 func storeProperties(layout string) [][2]string {
 	if layout == schedule.LocalLayout {
-		return [][2]string{{"rsm.config.dir", "remote"}}
+		return nil
 	}
 	return [][2]string{
-		{"remote.log.storage.manager.class.name", aivenClass},
-		{"rsm.config.storage.backend.class", aivenS3},
-		{"rsm.config.storage.s3.bucket.name", "simulated"},
-		{"rsm.config.storage.s3.region", "simulated"},
-		{"rsm.config.key.prefix", aivenKeyPrefix},
-		{"rsm.config.chunk.size", fmt.Sprint(aivenChunkSize)},
+		{"remote.log.storage.manager.class.name", config.AivenStorageManager},
+		{"rsm.config.key.prefix", "sim/"},
+		{"rsm.config.chunk.size", "1024"},
 	}
 }
 
 // connectStore gives a broker with tiered storage a client of the cluster's bucket.
 func (n *Node) connectStore() {
-	enabled, _ := n.config.Value(KeyTieredStorage)
-	if enabled != "true" || !n.IsBroker() || n.Store != nil {
+	if !n.config.TieredEnabled() || !n.IsBroker() || n.Store != nil {
 		return
 	}
 	c := n.Cluster
@@ -77,14 +63,15 @@ func (n *Node) connectStore() {
 		latency := c.schedule.Options.Tier.Latency
 		c.Bucket = simstore.New(c.World, c.schedule.Seed,
 			simstore.Options{MinLatency: min(latency, time.Millisecond), MaxLatency: latency})
+		c.objectStore = n.config.ObjectStore()
 	}
 	n.Store = c.Bucket.Client(n.Loop)
 }
 
 // Layout is the layout of the segments in Bucket.
 func (c *Cluster) Layout() remotelog.Layout {
-	if c.schedule.Options.Tier.Layout == schedule.AivenLayout {
-		return remotelog.AivenLayout(aivenKeyPrefix, aivenChunkSize)
+	if s := &c.objectStore; s.AivenLayout {
+		return remotelog.AivenLayout(s.KeyPrefix, s.ChunkSize)
 	}
 	return remotelog.LocalLayout()
 }

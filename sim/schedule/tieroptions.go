@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/lockstep/lockstep/core/config"
 )
 
 // The layouts of segments in the object store.
@@ -11,9 +13,6 @@ const (
 	LocalLayout = "local" // that of Apache Kafka's LocalTieredStorage
 	AivenLayout = "aiven" // that of Aiven's plugin
 )
-
-// RemoteLogMetadata is the topic in which brokers record the state of remote segments.
-const RemoteLogMetadata = "__remote_log_metadata"
 
 // TierOptions are the brokers' settings of tiered storage (KIP-405), and their object store.
 type TierOptions struct {
@@ -46,7 +45,7 @@ func PlainTier() TierOptions {
 		Layout: LocalLayout, Interval: 500 * time.Millisecond, Timeout: 2 * time.Second,
 		Latency: 20 * time.Millisecond,
 		Log: TopicOptions{
-			Name: RemoteLogMetadata, Partitions: 1, RF: 3, MinISR: 2, FlushMessages: 1,
+			Name: config.RemoteLogMetadata, Partitions: 1, RF: 3, MinISR: 2, FlushMessages: 1,
 		},
 	}
 }

@@ -21,7 +21,7 @@ func (o *Options) Topic(name string) *TopicOptions {
 			return t
 		}
 	}
-	if o.HasTier() && name == RemoteLogMetadata {
+	if o.HasTier() && name == o.Tier.Log.Name {
 		return &o.Tier.Log
 	}
 	return nil
