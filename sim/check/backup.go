@@ -81,7 +81,8 @@ func (all *Backups) Begin(now scheduler.Instant) *Backup {
 func (b *Backup) Finish(now scheduler.Instant) {
 	b.ended = now
 	for _, p := range b.state.partitions {
-		if p == b.state.metadata || p.deleted || b.state.names[p.id] != p {
+		isLeftOut := p == b.state.metadata || p.id.Topic == remoteMetadataTopic
+		if isLeftOut || p.deleted || b.state.names[p.id] != p {
 			continue
 		}
 		before, now := b.before[p], slices.Clone(p.committed.batches)

@@ -39,6 +39,7 @@ type fake struct {
 // fakeLog is an open log.
 type fakeLog struct {
 	start, hw, end int64
+	local          int64 // the local start offset, if it is above start
 	epochs         []storage.EpochEntry
 	producers      []storage.ProducerState
 	stable         int64 // the last stable offset; negative: the high watermark
@@ -48,6 +49,7 @@ type fakeLog struct {
 
 func (l *fakeLog) TopicID() [16]byte                  { return [16]byte{} }
 func (l *fakeLog) LogStartOffset() int64              { return l.start }
+func (l *fakeLog) LocalStartOffset() int64            { return max(l.local, l.start) }
 func (l *fakeLog) HighWatermark() int64               { return l.hw }
 func (l *fakeLog) LogEndOffset() int64                { return l.end }
 func (l *fakeLog) Epochs() []storage.EpochEntry       { return l.epochs }

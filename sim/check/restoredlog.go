@@ -7,10 +7,11 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/internal/oracle"
 	"github.com/twmb/franz-go/pkg/kbin"
 )
 
-// diskLog is a replica's committed log as its segments have it. It is valid until the next event.
+// diskLog is a replica's committed log as both tiers have it. It is valid until the next event.
 type diskLog struct {
 	start    int64
 	batches  []record.Batch
@@ -25,19 +26,35 @@ func readLog(in Inspector, node int32, id event.Partition) *diskLog {
 	}
 	l := &diskLog{start: r.LogStartOffset(), outcomes: map[int64]Outcome{}}
 	next, open := l.start, map[int64][]int64{}
-	for _, name := range in.Files(node, r.TopicID(), id.String()+"/") {
-		if !strings.HasSuffix(strings.TrimSuffix(name, ".swap"), ".log") {
-			continue
-		}
-		b, rest, err := record.Parse(in.File(node, r.TopicID(), name))
-		for ; err == nil && b.NextOffset() <= r.HighWatermark(); b, rest, err = record.Parse(rest) {
-			if b.NextOffset() > next { // else it is deleted, or the cleaner is replacing the segment
+	read := func(segment []byte, end int64) {
+		b, rest, err := record.Parse(segment)
+		for ; err == nil && b.NextOffset() <= end; b, rest, err = record.Parse(rest) {
+			if b.NextOffset() > next { // else it is deleted, or another segment has it too
 				next = b.NextOffset()
 				l.add(b, open)
 			}
 		}
 	}
+	if store, ok := in.(bucket); ok && localStartOf(r) > l.start {
+		store.EachObject(func(key string, content []byte) {
+			k, _ := oracle.ParseObjectKey(key)
+			if k.Suffix == "log" && k.IsOf(id.Topic, r.TopicID(), id.Index) {
+				read(content, localStartOf(r))
+			}
+		})
+	}
+	for _, name := range in.Files(node, r.TopicID(), id.String()+"/") {
+		if strings.HasSuffix(strings.TrimSuffix(name, ".swap"), ".log") {
+			read(in.File(node, r.TopicID(), name), r.HighWatermark())
+		}
+	}
 	return l
+}
+
+// bucket is an Inspector of a cluster that may have tiered storage.
+type bucket interface {
+	// EachObject visits the objects in the order of their keys.
+	EachObject(visit func(key string, content []byte))
 }
 
 func (l *diskLog) add(b record.Batch, open map[int64][]int64) {

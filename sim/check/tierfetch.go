@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
@@ -12,16 +13,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// I42, fetches of a tiered partition (P13): a response has the leader's batches from the requested
+// I42, fetches of a tiered partition (P13): a response has the broker's batches from the requested
 // offset on, from whichever tier. Its aborted transactions hide exactly the aborted batches. It
 // stays within the request's limits, and no offset of the log is out of range.
 
 // Fetch is one partition of a Fetch request under way. The zero value is not checked.
 type Fetch struct {
-	leader *replica
-	since  scheduler.Instant // of its leadership
-	offset int64
-	end    int64 // of the leader's log when the client sent the request
+	replica  *replica
+	since    scheduler.Instant // of its role
+	removals int               // of the partition so far
+	offset   int64
+	end      int64 // of the log when the client sent the request
 }
 
 // Fetching notes that a client sends a broker a Fetch with a current leader epoch.
@@ -30,18 +32,19 @@ func (s *State) Fetching(broker int32, id event.Partition, epoch int32, offset i
 		return Fetch{}
 	}
 	r := s.find(broker, s.intern(id))
-	if r == nil || r.part.tier == nil || r.role != leading || r.epoch != epoch {
+	if r == nil || r.part.tier == nil || r.role == idle || r.epoch != epoch {
 		return Fetch{}
 	}
-	return Fetch{r, r.since, offset, r.written}
+	return Fetch{r, r.since, len(r.part.removals), offset, r.written}
 }
 
 // Fetched checks one partition of the response.
 func (s *State) Fetched(
-	f Fetch, answer *kmsg.FetchResponseTopicPartition, readsCommitted bool, now scheduler.Instant,
+	f Fetch, broker int32, answer *kmsg.FetchResponseTopicPartition, readsCommitted bool,
+	now scheduler.Instant,
 ) {
-	r := f.leader
-	if r == nil || s.exempt(checks.LeaderChanged, r.role != leading || r.since != f.since) {
+	r := f.replica
+	if r == nil || r.node.id != broker || s.exempt(checks.LeaderChanged, !f.hasSameLog()) {
 		return
 	}
 	s.compared(checks.I42)
@@ -60,14 +63,23 @@ func (s *State) Fetched(
 	}
 }
 
+// hasSameLog reports whether the replica has kept its role and its batches since the request.
+func (f *Fetch) hasSameLog() bool {
+	r := f.replica
+	return r.role != idle && r.since == f.since &&
+		!slices.ContainsFunc(r.part.removals[f.removals:], func(m removal) bool {
+			return m.node == r.node.id
+		})
+}
+
 func respondedBefore(broker int32, now scheduler.Instant) string {
 	return fmt.Sprintf("broker %d responded before %s", broker, Seconds(now))
 }
 
 // judgeBatches returns what is wrong with the batches; empty if nothing is. The client verifies
-// their checksums. The remote copy of a compacted log may have other gaps than the leader had.
+// their checksums. The remote copy of a compacted log may have other gaps than the broker had.
 func (f *Fetch) judgeBatches(batches []byte) string {
-	r, p := f.leader, f.leader.part
+	r, p := f.replica, f.replica.part
 	i, id := r.slotAt(f.offset), int32(none)
 	for _, b := range oracle.Batches(batches) {
 		base := b.BaseOffset()
@@ -86,16 +98,16 @@ func (f *Fetch) judgeBatches(batches []byte) string {
 			return fmt.Sprintf("offset %d, and skipped offset %d", base, r.at(i).base)
 		default:
 			return fmt.Sprintf("a batch of epoch %d at offset %d, which is not the next one in the "+
-				"leader's log", b.LeaderEpoch(), base)
+				"broker's log", b.LeaderEpoch(), base)
 		}
 	}
 	return ""
 }
 
 // judgeAborted applies the aborted transactions as a consumer does, and compares the result with
-// the markers in the leader's log. I11 checks the part of a log that was compacted.
+// the markers in the broker's log. I11 checks the part of a log that was compacted.
 func (f *Fetch) judgeAborted(answer *kmsg.FetchResponseTopicPartition) string {
-	r := f.leader
+	r := f.replica
 	endedAt := map[int64]int64{} // by producer: its last abort marker in the response
 	isJudged := map[int64]bool{} // by producer: its current transaction
 	for _, b := range oracle.Batches(answer.RecordBatches) {

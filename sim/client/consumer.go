@@ -45,6 +45,7 @@ type Position struct {
 	asleep   bool
 	Offset   int64       // the next to read
 	asked    int64       // offset of the last fetch
+	fetch    check.Fetch // that fetch, for the checkers
 	Epochs   []EpochRead // of the records before it
 	valid    int32       // the leader epoch under which the position was found right
 	doubts   int         // leaders asked in turn that were older than what was read

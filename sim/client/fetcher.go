@@ -107,6 +107,7 @@ func (f *fetcher) forget(dst []kmsg.FetchRequestForgottenTopic) []kmsg.FetchRequ
 func (f *fetcher) addChanged(dst []kmsg.FetchRequestTopic) []kmsg.FetchRequestTopic {
 	for _, p := range f.current {
 		p.asked = p.Offset
+		p.fetch = f.consumer.all.state.Fetching(f.broker, p.part.ID, p.valid, p.Offset)
 		at := slices.IndexFunc(f.session, func(s sessionPart) bool { return s.position == p })
 		if at < 0 {
 			at = len(f.session)
@@ -154,6 +155,7 @@ func (f *fetcher) answered(msg kmsg.Response, err error) {
 	}
 	resp := msg.(*kmsg.FetchResponse)
 	f.received.count(resp)
+	f.consumer.checkSize(f.broker, &f.req, resp)
 	f.advanceSession(resp)
 	if len(resp.Topics) == 0 {
 		f.consumer.fetched(0) // in a session: nothing is new
@@ -165,6 +167,11 @@ func (f *fetcher) answered(msg kmsg.Response, err error) {
 		}
 	}
 	f.poll()
+}
+
+// checkSize compares the bytes of a response with the limits of its request (I42).
+func (c *consumer) checkSize(broker int32, req *kmsg.FetchRequest, resp *kmsg.FetchResponse) {
+	c.all.state.FetchedWithin(broker, resp, int(req.MaxBytes), int(c.o.MaxBytes), c.all.world.Now())
 }
 
 func (f *fetcher) advanceSession(resp *kmsg.FetchResponse) {
@@ -208,6 +215,7 @@ func (f *fetcher) onPartition(t *topic, answer *kmsg.FetchResponseTopicPartition
 	if !p.isFetched(f.broker) || p.asked != p.Offset {
 		return // moved on while the fetch was under way
 	}
+	c.all.state.Fetched(p.fetch, f.broker, answer, c.o.Committed, c.all.world.Now())
 	err := kerr.ErrorForCode(answer.ErrorCode)
 	if err != nil {
 		c.failed(err)

@@ -140,3 +140,14 @@ func (c *Cluster) DurableInLogDirs(id int32, name string) (all [][]byte) {
 	}
 	return all
 }
+
+// EachObject visits the objects of the bucket in the order of their keys; read only.
+func (c *Cluster) EachObject(visit func(key string, content []byte)) {
+	if c.Bucket == nil {
+		return
+	}
+	for _, key := range c.Bucket.Keys("") {
+		content, _ := c.Bucket.Object(key)
+		visit(key, content)
+	}
+}

@@ -18,6 +18,7 @@ func builtIns() []builtIn {
 		{(*judge).checkDerivedState, true},
 		{(*judge).checkMetadataCopies, true},
 		{(*judge).checkLogs, false},
+		{(*judge).checkTier, false},
 		{(*judge).checkHistory, false},
 		{(*judge).checkService, false},
 	}

@@ -165,7 +165,7 @@ func (r *run) build() bool {
 func (r *run) play() {
 	r.startAll()
 	if !r.form() || !r.struggle() || r.endsAbruptly() || !r.settle() || !r.readAgain() ||
-		!r.judge.isForked() && !r.encore.play() {
+		!r.judge.isForked() && !r.encore.play() || !r.settleTier() {
 		return
 	}
 	r.judge.atEnd()

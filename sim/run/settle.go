@@ -66,6 +66,8 @@ func (r *run) mustBecome(d time.Duration, what string, ailment func() string) bo
 	switch {
 	case outcome == outOfTime && r.mayHang():
 		return true // the checkers know what may be open
+	case outcome == outOfTime && r.mayLackRemoteRecords():
+		return false // the final checks need a cluster that has settled
 	case outcome == outOfTime:
 		r.Violate("P9", "LV", fmt.Sprintf("P9 broken: %s, %s passed and %s", what, d, last), fmt.Sprintf("%s, first at %s%s", last, check.Seconds(since), r.judge.whyStuck()))
 	}

@@ -1,0 +1,67 @@
+package run
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/lockstep/lockstep/disk/simstore"
+	"github.com/lockstep/lockstep/sim/check"
+)
+
+// checkTier shows the checkers each change of the bucket, if the cluster has one.
+func (j *judge) checkTier(*Check) {
+	bucket := j.run.cluster.Bucket
+	if bucket == nil {
+		return
+	}
+	j.state.ExpectTiering()
+	bucket.Observe(func(c simstore.Change) {
+		switch now := j.run.world.Now(); {
+		case j.isForked():
+		case !c.Deleted:
+			j.state.ObjectWritten(c.Node, c.Key, c.Content, now)
+		case c.Existed:
+			j.state.ObjectDeleted(c.Node, c.Key, now)
+		}
+	})
+}
+
+// tierLook is the time between two looks at the work of tiered storage. A look reads whole logs.
+const tierLook = 250 * time.Millisecond
+
+// settleTier gives a healthy cluster time to copy segments and to apply retention (I43). It expects
+// nothing of a task whose interval is too long for that time.
+func (r *run) settleTier() bool {
+	o, state := &r.schedule.Options, r.judge.state
+	isFrequent := func(interval time.Duration) bool { return interval > 0 && interval <= o.Settle/8 }
+	if state == nil || !o.HasTier() || !isFrequent(o.Tier.Interval) || r.judge.isForked() {
+		return true
+	}
+	r.phase("tier")
+	work, since, nextLook := "", r.world.Now(), r.world.Now()
+	outcome := r.until(since.Add(o.Settle), func() bool {
+		if r.world.Now() < nextLook {
+			return false
+		}
+		nextLook = r.world.Now().Add(tierLook)
+		now := r.cluster.Ailment()
+		if now == "" {
+			now = state.TierUnsettled(isFrequent(o.Cluster.RetentionCheck))
+		}
+		if now != work {
+			work, since = now, r.world.Now()
+		}
+		return work == ""
+	})
+	if outcome == outOfTime {
+		r.Violate("P13", "I43", fmt.Sprintf("P13 broken: %s passed without a fault, and %s", o.Settle, work),
+			fmt.Sprintf("%s, first at %s", work, check.Seconds(since)))
+	}
+	return outcome == reached
+}
+
+// mayLackRemoteRecords reports whether consumers and followers may wait for ever for records whose
+// remote metadata is lost.
+func (r *run) mayLackRemoteRecords() bool {
+	return r.judge.state != nil && r.judge.state.HasLostRemoteMetadata()
+}
