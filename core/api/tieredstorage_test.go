@@ -14,8 +14,6 @@ import (
 func TestRemoteRecordsAreReadAndListedAfterARestart(t *testing.T) {
 	w := newTieredWorld(t, 1)
 	w.fill(3)
-	w.set("local.retention.bytes=-2")
-	w.wait(time.Second)
 	w.append(5)
 	w.memory.RemoteReads = 16 << 10 // blocks of two batches
 	if err := w.restart(1); err != nil {
@@ -38,7 +36,7 @@ func TestRemoteRecordsAreReadAndListedAfterARestart(t *testing.T) {
 
 func TestAbortMarkerInALaterSegmentHidesRemoteRecords(t *testing.T) {
 	w := newTieredWorld(t, 1)
-	w.set("segment.ms=1")
+	w.set("local.retention.bytes=0")
 	p := w.initialize("id", 2)
 	for range 2 {
 		w.append(2)
@@ -92,6 +90,7 @@ func TestStoreThatHangsCostsOnlyOldReads(t *testing.T) {
 	n, x := w.nodes[0], w.clients[0]
 	outage := w.bucket.Inject(simstore.Fault{Kind: simstore.Hang})
 	w.append(10)
+	w.set("local.retention.bytes=0")
 	w.wait(10 * time.Second)
 	if start := w.log(n).LocalStartOffset(); start != 10 {
 		t.Errorf("the local log starts at %d, but nothing after 10 is copied", start)
@@ -155,6 +154,7 @@ func TestFollowerThatCannotSeeTheStoreKeepsItsSegments(t *testing.T) {
 		t.Errorf("its local log starts at %d", start)
 	}
 	outage.Heal()
+	w.set("local.retention.bytes=0")
 	w.until("it deletes them", func() bool { return w.log(blind).LocalStartOffset() == 20 })
 }
 
@@ -219,10 +219,10 @@ func TestFetchQuotaGivesEmptyResponsesWithoutError(t *testing.T) {
 }
 
 func TestCopyQuotaSpacesSegments(t *testing.T) {
-	w := newTieredWorld(t, 1, "remote.log.manager.copy.max.bytes.per.second=500")
+	w := newTieredWorld(t, 1, "remote.log.manager.copy.max.bytes.per.second=200")
 	began := w.world.Now()
 	w.fill(3)
-	if took := w.world.Now().Sub(began); took < 8*time.Second {
+	if took := w.world.Now().Sub(began); took < 20*time.Second {
 		t.Errorf("8,000 bytes took %v", took)
 	}
 }
@@ -242,6 +242,7 @@ func TestDeletedTopicLeavesNoObjectThoughTheBrokerRestarts(t *testing.T) {
 	w.fill(2)
 	late := w.bucket.Inject(simstore.Fault{Kind: simstore.Hang})
 	w.append(3)
+	w.set("local.retention.bytes=0")
 	w.wait(time.Second)
 	req := kmsg.NewPtrDeleteTopicsRequest()
 	req.Version, req.TimeoutMillis, req.TopicNames = 5, 5000, []string{"t"}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
@@ -14,7 +15,7 @@ import (
 
 var tieredPartition = event.Partition{Topic: "t"}
 
-// tieredWorld has a tiered topic "t" that keeps nothing on disk once it is copied.
+// tieredWorld has a tiered topic "t".
 type tieredWorld struct {
 	*txnWorld
 	values []string // of partition 0, committed
@@ -27,7 +28,7 @@ func newTieredWorld(t *testing.T, size int, more ...string) *tieredWorld {
 		"rlmm.config.remote.log.metadata.topic.num.partitions=2",
 		"log.retention.check.interval.ms=200", "log.initial.task.delay.ms=0",
 	}, more...)...)}
-	w.set("remote.storage.enable=true", "retention.ms=-1", "local.retention.bytes=1")
+	w.set("remote.storage.enable=true", "retention.ms=-1")
 	return w
 }
 
@@ -63,11 +64,15 @@ func (w *tieredWorld) append(count int) {
 	}
 }
 
-// offload waits until the leader has all records of partition 0 only in the store.
+// offload has the brokers keep all records of partition 0 only in the store.
 func (w *tieredWorld) offload() {
 	w.Helper()
 	log := w.log(w.leaderNode())
+	w.set("local.retention.bytes=0")
 	w.until("nothing is local", func() bool { return log.LocalStartOffset() == log.LogEndOffset() })
+	w.wait(time.Second) // for the followers
+	w.set("local.retention.bytes=-2")
+	w.wait(time.Second)
 }
 
 // fill makes so many remote segments of ten records.
