@@ -259,9 +259,14 @@ func TestLostMetadataDoesNotMoveTheLogStart(t *testing.T) {
 	w := newTieredWorld(t, 1)
 	w.fill(2)
 	objects := w.bucket.Len()
-	req := kmsg.NewPtrDeleteTopicsRequest()
-	req.Version, req.TimeoutMillis, req.TopicNames = 5, 5000, []string{"__remote_log_metadata"}
-	w.code("delete", ask[*kmsg.DeleteTopicsResponse](w.clients[0], req).Topics[0].ErrorCode, nil)
+	for partition := range int32(2) {
+		w.code("delete", w.clients[0].deleteRecords("__remote_log_metadata", partition, -1).ErrorCode, nil)
+	}
+	w.wait(10 * time.Second)
+	if err := w.restart(1); err != nil {
+		t.Fatal(err)
+	}
+	w.clients[0] = w.client()
 	w.wait(10 * time.Second)
 	if start := w.listed(-2); start != 0 || w.bucket.Len() != objects {
 		t.Errorf("the log starts at %d, and the store has %d of %d objects", start, w.bucket.Len(),
@@ -271,4 +276,19 @@ func TestLostMetadataDoesNotMoveTheLogStart(t *testing.T) {
 	if n := w.nodes[0]; n.count(event.RemoteRecordsMissing) != 1 {
 		t.Errorf("%v", n.remoteEvents)
 	}
+}
+
+func TestMetadataTopicIsNeitherDeletedNorGrownWhileATopicIsTiered(t *testing.T) {
+	const name = "__remote_log_metadata"
+	w := newTieredWorld(t, 1)
+	w.fill(1)
+	x := w.clients[0]
+	grow := kmsg.NewPtrCreatePartitionsRequest()
+	grow.TimeoutMillis, grow.Topics = 5000, []kmsg.CreatePartitionsRequestTopic{{Topic: name, Count: 3}}
+	w.code("grow", ask[*kmsg.CreatePartitionsResponse](x, grow).Topics[0].ErrorCode, kerr.PolicyViolation)
+	remove := kmsg.NewPtrDeleteTopicsRequest()
+	remove.Version, remove.TimeoutMillis, remove.TopicNames = 5, 5000, []string{name}
+	w.code("delete", ask[*kmsg.DeleteTopicsResponse](x, remove).Topics[0].ErrorCode, kerr.PolicyViolation)
+	w.set("remote.storage.enable=false", "remote.log.delete.on.disable=true")
+	w.code("without tiering", ask[*kmsg.DeleteTopicsResponse](x, remove).Topics[0].ErrorCode, nil)
 }

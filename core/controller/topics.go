@@ -344,6 +344,14 @@ func (c *Controller) DeleteTopics(req *kmsg.DeleteTopicsRequest, charge Charge, 
 		if times > 1 {
 			err = kerr.InvalidRequest
 		}
+		if err == nil {
+			if why := c.neededByTiering(t.Name); why != "" {
+				refused := deleteRefused(ref, kerr.PolicyViolation)
+				refused.ErrorMessage = &why
+				resp.Topics = append(resp.Topics, refused)
+				continue
+			}
+		}
 		if err == nil && charge != nil {
 			err = charge(len(t.Partitions))
 		}

@@ -184,6 +184,9 @@ const (
 	RemoteStoreRecovered    // a request succeeded after RemoteStoreFailing
 	RemoteMetadataFailing   // the broker cannot use __remote_log_metadata. Note: why
 	RemoteMetadataRecovered // it can again
+	// LocalSegmentCorrupt: a leader does not copy a segment, and none after it. Offset: its base,
+	// Note: the file and the position
+	LocalSegmentCorrupt
 
 	numKinds
 )
@@ -236,6 +239,7 @@ var kindNames = [numKinds]string{
 	RemoteStoreFailing: "remote-store-failing", RemoteStoreRecovered: "remote-store-recovered",
 	RemoteMetadataFailing:   "remote-metadata-failing",
 	RemoteMetadataRecovered: "remote-metadata-recovered",
+	LocalSegmentCorrupt:     "local-segment-corrupt",
 }
 
 func (k Kind) String() string { return kindNames[k] }

@@ -224,6 +224,9 @@ var eventLines = [event.NumKinds]eventLine{
 		"cannot use __remote_log_metadata: %s. Retrying. Until it works, the broker copies and "+
 			"deletes no remote segments, and reads of remote records may fail", remoteCause),
 	event.RemoteMetadataRecovered: says(loggerRemote, levelInfo, "__remote_log_metadata has recovered"),
+	event.LocalSegmentCorrupt: repeating(says(loggerRemote, levelError,
+		"cannot copy %s from offset %d to the object store: %s. Move the partition's leadership "+
+			"to another replica, which copies its own segment", partition, offset, note)),
 
 	event.DeadLettersLost: says(loggerServer, levelError,
 		"a share group archived %d offsets of %s from offset %d without a dead letter: %s",

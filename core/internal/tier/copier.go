@@ -132,7 +132,7 @@ func (c *copier) begin() {
 	}
 	c.t.log().Export(s.Base, func(x *storage.ExportedSegment, err error) {
 		if err != nil {
-			c.end(err)
+			c.onExportFailed(s.Base, err)
 			return
 		}
 		c.copy(x, func(err error) {
@@ -145,6 +145,18 @@ func (c *copier) begin() {
 			c.finish()
 		})
 	})
+}
+
+func (c *copier) onExportFailed(base int64, err error) {
+	if t := c.t; errors.Is(err, storage.ErrCorrupt) {
+		t.m.meter(t.id.Topic).CopyErrors++
+		t.m.env.Event.Emit(&event.Event{
+			Kind: event.LocalSegmentCorrupt, Partition: t.replica.ID(), TopicID: t.id.TopicID,
+			Peer: -1, Epoch: c.role.epoch, Offset: base, Note: err.Error(),
+		})
+		c.failures = max(c.failures, doublings) // each try reads the whole segment
+	}
+	c.end(err)
 }
 
 // copy writes the first record and the objects.

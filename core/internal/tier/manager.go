@@ -151,11 +151,14 @@ func (m *Manager) after(d time.Duration, f func()) scheduler.Timer {
 	})
 }
 
-const firstBackoff = 50 * time.Millisecond
+const (
+	firstBackoff = 50 * time.Millisecond
+	doublings    = 10
+)
 
 // backoff is the pause after so many failures in a row. It grows up to the task interval.
 func (m *Manager) backoff(failures int) time.Duration {
-	return min(firstBackoff<<min(failures-1, 10), m.cfg.TaskInterval)
+	return min(firstBackoff<<min(failures-1, doublings), m.cfg.TaskInterval)
 }
 
 func (m *Manager) emit(kind event.Kind, note string) {
