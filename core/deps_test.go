@@ -258,9 +258,6 @@ var edges = map[string]map[string]string{
 		"math/rand/v2": "ids of sessions and topics", "encoding/base64": "ids of metrics clients", "hash/crc32": "ids of metrics subscriptions",
 		kafka + "kmsg": "requests and responses", kafka + "kerr": "error codes",
 	},
-	"core/internal/tier": {
-		"core/quota": "rates of copies and reads", "internal/remotelog": "formats",
-	},
 	"core": {
 		"internal/remotelog":    "the layout of the object store",
 		"core/internal/tier":    "wiring",

@@ -30,6 +30,24 @@ func ParseRemoteIndex(base, size int64, offsets, times, transactions []byte) (*R
 	return x, nil
 }
 
+// Thin keeps one entry of the offset index in about every interval bytes, and at most as many of
+// the time index. A reader that downloads large blocks has no use for more.
+func (x *RemoteIndex) Thin(interval int) {
+	var offsets []indexEntry
+	last := 0
+	for _, e := range x.offsets.entries {
+		if int(e.position)-last >= interval {
+			offsets, last = append(offsets, e), int(e.position)
+		}
+	}
+	var times []timeEntry
+	step := 1 + len(x.times.entries)/(len(offsets)+1)
+	for i := step - 1; i < len(x.times.entries); i += step {
+		times = append(times, x.times.entries[i])
+	}
+	x.offsets.entries, x.times.entries = offsets, times
+}
+
 // Bytes is the memory that the offset and time indexes take.
 func (x *RemoteIndex) Bytes() int64 {
 	return int64(8*cap(x.offsets.entries) + 16*cap(x.times.entries))

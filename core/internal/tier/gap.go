@@ -54,7 +54,7 @@ func (t *partition) listGap(r role, start, end int64) {
 			return
 		}
 		for _, o := range objects {
-			if t.mayFillGap(o.Key, end) {
+			if t.mayFillGap(o.Key, start, end) {
 				t.reportGap(start, end)
 				return
 			}
@@ -63,14 +63,14 @@ func (t *partition) listGap(r role, start, end int64) {
 	})
 }
 
-// mayFillGap reports whether an object may have records below end that the table does not know of.
-func (t *partition) mayFillGap(key string, end int64) bool {
-	start, id, ok := t.m.cfg.Layout.ParseKey(key)
-	if !ok || start >= end {
+// mayFillGap reports whether an object may have records of a gap, although the view lacks it.
+func (t *partition) mayFillGap(key string, start, end int64) bool {
+	first, id, ok := t.m.cfg.Layout.ParseKey(key)
+	if !ok || first >= end {
 		return false
 	}
 	s := t.m.lookup(&remotelog.Segment{Partition: t.id, ID: id})
-	return s == nil || s.State == remotelog.CopyStarted
+	return s == nil || s.State < remotelog.DeleteStarted && s.End >= start
 }
 
 func (t *partition) skipGap(start, end int64, why string) {
@@ -83,7 +83,7 @@ func (t *partition) reportGap(start, end int64) {
 		return
 	}
 	t.gap.reported = end
-	t.emitGap(start, end, fmt.Sprintf("%s has no finished segment for them, but the store may "+
+	t.emitGap(start, end, fmt.Sprintf("%s has no usable segment for them, but the store may "+
 		"have their objects; reads fail until that topic is restored or the records before offset "+
 		"%d are deleted", t.m.needs.MetadataTopic, end))
 }

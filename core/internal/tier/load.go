@@ -14,6 +14,8 @@ import (
 const (
 	// loadTries is how often a load is attempted before its readers get an error.
 	loadTries = 3
+	// entriesPerBlock is how many entries of an offset index the cache keeps for each block.
+	entriesPerBlock = 16
 	// failurePause is how long a segment is left alone after a load has failed.
 	failurePause = 500 * time.Millisecond
 )
@@ -97,9 +99,12 @@ func (l *load) readIndexes() {
 			return
 		}
 		var index *storage.RemoteIndex
-		start, size := s.Start, int64(s.Size)
+		start, size, interval := s.Start, int64(s.Size), l.c.blockSize/entriesPerBlock
 		m.env.Loop.Offload(func() {
 			index, err = storage.ParseRemoteIndex(start, size, x.Offsets, x.Times, x.Transactions)
+			if err == nil {
+				index.Thin(interval)
+			}
 		}, func() {
 			if err != nil {
 				l.end(fmt.Errorf("%w: %w", remotelog.ErrCorrupt, err))
