@@ -40,8 +40,8 @@ func (l *Log) deleteCopied(done func(error)) {
 		l.snapshotAt(ends[i], func(_ []byte, err error) { next(err) })
 	}, func(err error) {
 		l.tier.preparing = false
-		if err != nil || generation != l.generation { // the next check tries again
-			done(l.down())
+		if err != nil || generation != l.generation { // closed, changed, or failed: see OnFailure
+			done(nil)
 			return
 		}
 		l.deleteCopiedBelow(ends[len(ends)-1], done)
@@ -54,7 +54,7 @@ func (l *Log) deleteCopiedBelow(limit int64, done func(error)) {
 	gone, ends := l.locallyExpired()
 	n, _ := slices.BinarySearch(ends, limit+1)
 	if n == 0 || !l.config.Tiered || l.down() != nil {
-		done(l.down())
+		done(nil)
 		return
 	}
 	l.queueDeletion(l.dropCopied(gone[:n]), gone[:n], done)

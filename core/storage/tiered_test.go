@@ -90,6 +90,16 @@ func TestLocalRetentionDecidesAgainAfterItHasWaited(t *testing.T) {
 	s.expect(0, 5, 11)
 }
 
+// An error would take the log directory offline.
+func TestClosingALogDuringLocalRetentionIsNoError(t *testing.T) {
+	s := storyScene(t)
+	s.log.SetCopiedUpTo(10)
+	s.must("retention", func(done func(error)) {
+		s.log.DeleteOldSegments(done)
+		s.log.Close(func(error) {})
+	})
+}
+
 func TestAFullDiskDeletesCopiedSegmentsRegardlessOfLocalRetention(t *testing.T) {
 	s := storyScene(t)
 	s.configure(func(c *LogConfig) { c.LocalRetentionBytes = -1 })
