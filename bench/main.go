@@ -5,6 +5,7 @@
 //	go run . --rows "64 KiB" --repeat 5  rows whose name contains this; --list prints the names
 //	go run . --merge                     the rows that failed or did not run last time
 //	go run . --page                      all rows, and the tables of docs/figures.md and README.md
+//	go run . --rows fail-over --page     these rows and their table; the other tables stay
 //	go run . --before /tmp/lockstepd     another build in the same run, for a change's ratio
 //	go run . --memory 512                peak memory and latency under heavy loads, with this budget
 //
@@ -73,8 +74,10 @@ func run(ctx context.Context, o *options) error {
 		}
 		return nil
 	}
-	if o.page && (o.kafkaLib == "" || !o.merge && (o.only != nil || o.names != nil)) {
-		return errors.New("--page needs KAFKA_LIB, and all rows and servers or --merge")
+	if o.page {
+		if err := o.checkPage(); err != nil {
+			return err
+		}
 	}
 	dir, err := os.MkdirTemp("", "lockstep-bench-")
 	if err != nil {

@@ -30,11 +30,14 @@ var (
 // The files that have generated parts, below the repository's root.
 const figuresPage, readme = "docs/figures.md", "README.md"
 
+// The generated parts that are no section.
+const runPart, goalsPart, headlinePart = "run", "goals", "headline"
+
 // parts is the generated parts of each file, by the names in their markers.
 func (r *report) parts() map[string]map[string]string {
 	rows := allRows()
 	goals, _ := r.goalTable(rows)
-	parts := map[string]string{"run": r.origin(), "goals": goals.markdown()}
+	parts := map[string]string{runPart: r.origin(), goalsPart: goals.markdown()}
 	for _, first := range rows {
 		s := first.section
 		own := slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.section != s })
@@ -46,7 +49,7 @@ func (r *report) parts() map[string]map[string]string {
 	}
 	return map[string]map[string]string{
 		figuresPage: parts,
-		readme:      {"headline": r.headline().markdown()},
+		readme:      {headlinePart: r.headline().markdown()},
 	}
 }
 
@@ -56,21 +59,24 @@ func (r *report) origin() string {
 		strings.Join(r.Commands, "`, then `"), r.Hardware, r.Go, r.Kafka)
 }
 
+// headlines are the lines of the README's table.
+var headlines = []struct {
+	text, row string
+	figure    figure
+}{
+	{"Throughput, 1 KiB records, `acks=all`", throughputRow, throughput},
+	{"Produce latency at 80 MB/s, p99", latencyRow, p99},
+	{"End-to-end p99, three nodes, 1,000 producers, TLS", mixedRow, p99},
+	{"Fail-over after kill -9, three nodes", failoverRow, failover},
+	{"Startup", startupRow, startTime},
+	{"Idle memory", startupRow, resident},
+	{"Restart after a kill, 5,000 partitions", restartRow, recovery},
+}
+
 // headline is the README's table.
 func (r *report) headline() table {
 	t := table{{"", lockstepd, "Apache Kafka " + r.Kafka}}
-	for _, line := range []struct {
-		text, row string
-		figure    figure
-	}{
-		{"Throughput, 1 KiB records, `acks=all`", throughputRow, throughput},
-		{"Produce latency at 80 MB/s, p99", latencyRow, p99},
-		{"End-to-end p99, three nodes, 1,000 producers, TLS", mixedRow, p99},
-		{"Fail-over after kill -9, three nodes", failoverRow, failover},
-		{"Startup", startupRow, startTime},
-		{"Idle memory", startupRow, resident},
-		{"Restart after a kill, 5,000 partitions", restartRow, recovery},
-	} {
+	for _, line := range headlines {
 		cells := []string{line.text}
 		for _, server := range bothBrokers {
 			withoutSpread, _, _ := strings.Cut(r.cell(line.row, server, line.figure), " (")
@@ -84,7 +90,9 @@ func (r *report) headline() table {
 // writePages replaces the generated parts of the files below root.
 func (r *report) writePages(root string) (err error) {
 	for file, parts := range r.parts() {
-		err = errors.Join(err, writeParts(filepath.Join(root, file), parts))
+		file = filepath.Join(root, file)
+		text, _ := os.ReadFile(file) // writeParts reports the error
+		err = errors.Join(err, writeParts(file, r.updates(string(text), parts)))
 	}
 	return err
 }

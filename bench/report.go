@@ -97,6 +97,13 @@ func (r *report) hasFailed(row, server string) bool {
 	return slices.ContainsFunc(r.Failures, failureOf(row, server))
 }
 
+// hasRun reports whether a row has a result or a failure on one of the servers.
+func (r *report) hasRun(row string, servers []string) bool {
+	return slices.ContainsFunc(servers, func(server string) bool {
+		return len(r.of(row, server)) > 0 || r.hasFailed(row, server)
+	})
+}
+
 func failureOf(row, server string) func(failure) bool {
 	return func(f failure) bool { return f.Row == row && f.Server == server }
 }

@@ -84,9 +84,7 @@ func (r *report) goalTable(rows []row) (table, map[string]int) {
 func (r *report) print(w io.Writer, servers []string) {
 	rows := allRows()
 	ran := slices.DeleteFunc(slices.Clone(rows), func(row row) bool {
-		return !slices.ContainsFunc(servers, func(server string) bool {
-			return len(r.of(row.Name, server)) > 0 || r.hasFailed(row.Name, server)
-		})
+		return !r.hasRun(row.Name, servers)
 	})
 	fmt.Fprintf(w, "\n%s\n", r.figureTable(ran, servers).aligned())
 	if goals, _ := r.goalTable(ran); len(goals) > 1 {
