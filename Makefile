@@ -117,7 +117,7 @@ page-test: page ## type-check, lint and test the web UI in Chromium, which is in
 
 .PHONY: bench
 bench: ## lockstepd compared with Apache Kafka and others, and the simulator; BENCH=--page writes docs/figures.md
-	cd bench && KAFKA_LIB=$${KAFKA_LIB:-$$(../scripts/kafka-jars)} $(GO) run . $(BENCH)
+	cd bench && KAFKA_LIB=$${KAFKA_LIB:-$$(../scripts/kafka-jars)} S3_SERVER=$$(../scripts/s3-server) $(GO) run . $(BENCH)
 
 .PHONY: pgo
 pgo: ## profile the simulator for the compiler: the next builds of lockstep take longer, its campaigns run 5 % faster

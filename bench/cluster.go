@@ -20,6 +20,7 @@ type cluster struct {
 	dir      string
 	nodes    []*node       // node i has the id i+1
 	startup  time.Duration // from the start of the processes until all were ready
+	remote   store         // nil without tiered storage
 	hasTopic bool
 	warm     bool // it has run a row
 }
@@ -34,7 +35,13 @@ func (s server) startCluster(
 		return nil, err
 	}
 	c := &cluster{server: s, dir: dir}
-	if err = c.configure(nodes, settings); err == nil {
+	if s.store != "" {
+		c.remote, err = s.store.start(ctx, dir)
+	}
+	if err == nil {
+		err = c.configure(nodes, settings)
+	}
+	if err == nil {
 		err = c.start(ctx)
 	}
 	if err != nil {
@@ -94,6 +101,9 @@ func (c *cluster) properties(n *node) []string {
 	} else if !c.noMetrics {
 		lines = append(lines, "http.listeners="+n.httpAddr)
 	}
+	if c.remote != nil {
+		lines = append(lines, tieredProperties(c.remote, len(c.nodes))...)
+	}
 	const protocols = "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,"
 	if c.tls {
 		listeners += ",SSL://" + n.secureAddr
@@ -138,6 +148,9 @@ func (c *cluster) onEach(f func(*node) error) error {
 func (c *cluster) stop() {
 	for _, n := range c.nodes {
 		n.kill()
+	}
+	if c.remote != nil {
+		c.remote.stop()
 	}
 	c.onEach(func(n *node) error { return os.RemoveAll(n.dir) })
 	os.RemoveAll(c.dir)

@@ -43,6 +43,11 @@ type result struct {
 	ResidentMB           float64 `json:",omitzero"`
 	CPUMsPerSecond       float64 `json:",omitzero"`
 
+	DownloadMBPerSecond float64   `json:",omitzero"`
+	UntieredP99Ms       float64   `json:",omitzero"`
+	UploadedShare       float64   `json:",omitzero"` // of Bytes, when the load ended
+	JoinSeconds         joinTimes `json:",omitzero"`
+
 	SeedsPerSecond float64 `json:",omitzero"`
 	SimulatedSpeed float64 `json:",omitzero"` // simulated seconds a second
 }
@@ -93,7 +98,12 @@ var (
 	}}
 )
 
-func (f figure) format(value float64) string { return number(value) + " " + f.unit }
+func (f figure) format(value float64) string {
+	if f.unit == "×" {
+		return times(value)
+	}
+	return number(value) + " " + f.unit
+}
 
 // sample is the values of a figure in all rounds, sorted.
 type sample []float64

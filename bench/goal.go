@@ -8,14 +8,30 @@ type goal struct {
 	peer    string // empty for an absolute bound
 	bound   float64
 	atLeast bool
+	premise *goal
 }
 
-func atLeastOf(peer string, f figure, times float64) goal { return goal{f, peer, times, true} }
-func atMostOfKafka(f figure, times float64) goal          { return goal{f, kafka, times, false} }
-func below(f figure, bound float64) goal                  { return goal{f, "", bound, false} }
+func atLeastOf(peer string, f figure, times float64) goal {
+	return goal{figure: f, peer: peer, bound: times, atLeast: true}
+}
+
+func atMostOfKafka(f figure, times float64) goal {
+	return goal{figure: f, peer: kafka, bound: times}
+}
+
+func below(f figure, bound float64) goal   { return goal{figure: f, bound: bound} }
+func atLeast(f figure, bound float64) goal { return goal{figure: f, bound: bound, atLeast: true} }
+
+// given returns a goal that counts as measured only in a run that meets the premise.
+func (g goal) given(premise goal) goal {
+	g.premise = &premise
+	return g
+}
 
 func (g goal) String() string {
 	switch {
+	case g.peer == "" && g.atLeast:
+		return fmt.Sprintf("%s at least %g %s", g.figure.name, g.bound, g.figure.unit)
 	case g.peer == "":
 		return fmt.Sprintf("%s below %g %s", g.figure.name, g.bound, g.figure.unit)
 	case g.atLeast:
@@ -39,6 +55,11 @@ func (g goal) check(r *report, row string) (measured, outcome string) {
 	own := g.figure.sample(r.of(row, lockstepd))
 	if len(own) == 0 {
 		return "", notMeasured
+	}
+	if g.premise != nil {
+		if measured, outcome := g.premise.check(r, row); outcome != met {
+			return g.premise.figure.name + ": " + measured, notMeasured
+		}
 	}
 	value := own.median()
 	measured = g.figure.format(value)

@@ -22,7 +22,7 @@ type job struct {
 	PIDs    []int    // of all nodes
 	Ceiling bool
 	Dir     string // on the file system of the nodes' data
-	Filled  int64  // records (share) or batches (fetch) that the topic has
+	Filled  int64  // records (share, catch-up) or batches (fetch) that the topic has
 }
 
 // run runs the job and returns the results that it prints.
@@ -66,6 +66,10 @@ func (j job) load() []result {
 		return []result{pacedProduce(j)}
 	case loneKind:
 		return []result{loneWrites(j)}
+	case numberedKind:
+		return []result{produceNumbered(j)}
+	case catchUpKind:
+		return []result{consumeNumbered(j)}
 	case mixedKind:
 		return mixedLoad(j)
 	}

@@ -10,7 +10,8 @@
 //	go run . --memory 512                peak memory and latency under heavy loads, with this budget
 //
 // Apache Kafka takes part where KAFKA_LIB names the directory of its jars, which make bench sees to
-// if there are Java and Maven. docs/figures.md describes the rows and the method.
+// if there are Java and Maven. The rows on S3 run where S3_SERVER names SeaweedFS's program.
+// docs/figures.md describes the rows and the method.
 //
 // It is a module of its own, so that the broker does not depend on what it is compared with. It needs
 // Linux, for /proc.

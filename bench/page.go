@@ -24,6 +24,7 @@ var (
 	mixedSection     = section{"mixed", bothBrokers}
 	failoverSection  = section{"failover", bothBrokers}
 	startSection     = section{"start", bothBrokers}
+	tieredSection    = section{"tiered", bothBrokers}
 	simulatorSection = section{"simulator", []string{lockstepd}}
 )
 

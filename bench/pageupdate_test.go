@@ -40,10 +40,11 @@ func changedLines(t *testing.T, r *report) (changed []string) {
 }
 
 func TestRunOfOneSectionKeepsTheFiguresOfTheOthers(t *testing.T) {
-	r := &report{Commands: []string{"again"}, Hardware: "here", Go: "go", Kafka: "9", Results: []result{
+	r := &report{Commands: []string{"again"}, Hardware: "here", Go: "go", Kafka: "9"}
+	r.Results = []result{
 		{Row: mixedRow, Server: lockstepd, MedianMs: 111, P99Ms: 222, CPUSecondsPerGB: 333},
 		{Row: mixedRow, Server: kafka, MedianMs: 111, P99Ms: 444, CPUSecondsPerGB: 333},
-	}}
+	}
 	want := []string{
 		"| End-to-end p99, three nodes, 1,000 producers, TLS | 222 ms | 444 ms |",
 		"| mixed load, 3 nodes | median | 111 ms | 111 ms | 1.00 × |",

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"time"
 )
@@ -16,6 +17,9 @@ const (
 	pacedKind = "paced" // pre-built Produce requests at a steady rate
 	loneKind  = "lone"  // one Produce request at a time, with pauses
 	mixedKind = "mixed" // many producers and consumers
+
+	numberedKind = "numbered" // a stock producer of records that a consumer can verify
+	catchUpKind  = "catch-up" // a stock consumer of those records
 )
 
 // leastBytes is the volume of a load at any scale. It fills several of the smallest segments.
@@ -31,19 +35,24 @@ type row struct {
 	Window      int           // requests in flight on a connection (raw, fetch)
 	Bytes       int64         // a measurement ends when it has moved so many record bytes,
 	For         time.Duration // or after this time
-	Fill        int64         // bytes of the topic that is read (fetch, share)
+	Fill        int64         // bytes of the topic that is read (fetch, share, tiered storage)
+	Segment     int64         // segment.bytes; 0 is the default
+	FetchBytes  int32         // of a response (catch-up); 0 is the client's default
 	Rate        float64       // MB/s (paced), batches a second (mixed)
 	WarmUp      time.Duration // mixed
 	Partitions  int           // 0 is 1
 	Topic       map[string]string
 	TLS         bool
 
-	section *section
-	nodes   int // 0 is 1
-	measure func(context.Context, *trial) ([]result, error)
-	figures []figure
-	goals   []goal
-	peers   []string // the programs that run it in addition to lockstepd
+	section  *section
+	nodes    int      // 0 is 1
+	settings []string // of its brokers; the row must be the first and the last of its cluster
+	store    storeKind
+	prepare  func(context.Context, *trial) error // runs once, before the warm-up
+	measure  func(context.Context, *trial) ([]result, error)
+	figures  []figure
+	goals    []goal
+	peers    []string // the programs that run it in addition to lockstepd
 
 	rounds, kafkaRounds int  // without --repeat; 0 is defaultRounds, and rounds
 	warmed              bool // unrecorded rounds come first
@@ -73,6 +82,9 @@ func (r *row) written() int64 {
 	case franzKind, rawKind:
 		return r.Bytes * int64(r.replicas())
 	case pacedKind:
+		if r.store != "" { // and its copy
+			return 2 * int64(r.Rate*1e6*r.For.Seconds())
+		}
 		return int64(r.Rate * 1e6 * r.For.Seconds())
 	}
 	return 0
@@ -123,8 +135,19 @@ func (r row) adjusted(o *options) row {
 		r.Partitions = cmp.Or(o.restart, r.Partitions)
 	}
 	settings := map[string]string{}
+	if r.Segment > 0 {
+		r.scaleSegments(o.scale)
+		settings["segment.bytes"] = fmt.Sprint(r.Segment)
+	}
 	maps.Copy(settings, r.Topic)
 	maps.Copy(settings, o.topic)
 	r.Topic = settings
 	return r
+}
+
+// scaleSegments scales the segments of a row, which keeps enough of them to tell its cases apart.
+func (r *row) scaleSegments(scale float64) {
+	const leastSegments = 48
+	r.Segment = max(int64(float64(r.Segment)*scale), leastSegment)
+	r.Fill = max(r.Fill, leastSegments*leastSegment)
 }

@@ -61,7 +61,7 @@ func allRows() []row {
 		seeds: 200, rounds: 1, figures: []figure{seedRate, simulatedSpeed},
 	}
 	return slices.Concat([]row{simulator, startup}, oneNodeRows(), []row{latency, restart},
-		threeNodeRows(), []row{mixed}, failoverRows())
+		threeNodeRows(), []row{mixed}, failoverRows(), tieredRows())
 }
 
 func oneNodeRows() []row {

@@ -61,7 +61,11 @@ func TestEveryRowRuns(t *testing.T) {
 	t.Parallel()
 	groups := map[string][]row{}
 	for _, r := range allRows() {
-		groups[r.section.name] = append(groups[r.section.name], r)
+		name := r.section.name
+		if r.store == s3Store {
+			name += " on S3"
+		}
+		groups[name] = append(groups[name], r)
 	}
 	var wg sync.WaitGroup
 	for name, rows := range groups {
@@ -71,6 +75,9 @@ func TestEveryRowRuns(t *testing.T) {
 }
 
 func checkRowsRun(t *testing.T, rows []row) {
+	if reason := rows[0].store.lacks(server{}); reason != "" {
+		t.Skip(reason)
+	}
 	var args []string
 	for _, r := range rows {
 		args = append(args, "--rows", "="+r.Name)
@@ -87,7 +94,7 @@ func checkRowsRun(t *testing.T, rows []row) {
 		}
 		m := r.of(row.Name, lockstepd)[0]
 		for _, f := range row.figures {
-			canBeZero := []string{cpuPerGB.name, fsyncs.name}
+			canBeZero := []string{cpuPerGB.name, fsyncs.name, uploaded.name}
 			if f.of(&m) <= 0 && !slices.Contains(canBeZero, f.name) {
 				t.Errorf("%s: %s is %g", row.Name, f.name, f.of(&m))
 			}

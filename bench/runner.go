@@ -27,7 +27,7 @@ func (r *runner) run(ctx context.Context, rows []row) error {
 	for i := range rows {
 		row := &rows[i]
 		r.progress = fmt.Sprintf("%d/%d", i+1, len(rows))
-		if i > 0 && row.nodeCount() != rows[i-1].nodeCount() {
+		if i > 0 && (row.nodeCount() != rows[i-1].nodeCount() || row.store != rows[i-1].store) {
 			r.stopClusters()
 		}
 		if err := r.runRow(ctx, row); err != nil {
@@ -41,10 +41,17 @@ func (r *runner) run(ctx context.Context, rows []row) error {
 func (r *runner) runRow(ctx context.Context, row *row) error {
 	var trials []*trial
 	for _, s := range r.servers {
-		if row.runsOn(s) {
-			r.report.forget(row.Name, s.name)
-			trials = append(trials, &trial{row: row, server: s, runner: r})
+		if !row.runsOn(s) {
+			continue
 		}
+		s.store = row.store
+		t := &trial{row: row, server: s, runner: r}
+		if reason := row.store.lacks(s); reason != "" {
+			t.say("skipped: " + reason)
+			continue
+		}
+		r.report.forget(row.Name, s.name)
+		trials = append(trials, t)
 	}
 	together := len(trials)
 	if row.alone {
@@ -79,7 +86,7 @@ func (r *runner) takeTurns(ctx context.Context, trials []*trial) error {
 	var steps []step
 	rounds := 0
 	for _, t := range trials {
-		steps = append(steps, step{t, t.warmUp})
+		steps = append(steps, step{t, t.prepare}, step{t, t.warmUp})
 		rounds = max(rounds, t.row.roundsOn(t.server, r.repeat))
 	}
 	for round := range rounds {
@@ -139,12 +146,23 @@ func (t *trial) open(ctx context.Context, fresh bool) (err error) {
 	if err := t.settle(ctx); err != nil {
 		return err
 	}
-	t.cluster, err = t.server.startCluster(ctx, r.dir, t.row.nodeCount(), r.settings...)
+	settings := slices.Concat(t.row.settings, r.settings)
+	t.cluster, err = t.server.startCluster(ctx, r.dir, t.row.nodeCount(), settings...)
 	if err == nil {
 		r.clusters[t.server.name] = t.cluster
 		t.say("started")
 	}
 	return err
+}
+
+func (t *trial) prepare(ctx context.Context) error {
+	if t.row.prepare == nil {
+		return nil
+	}
+	if err := t.open(ctx, false); err != nil {
+		return err
+	}
+	return t.row.prepare(ctx, t)
 }
 
 // warmUp runs the row without a result: once, and on a JVM until its compilers are nearly idle or
@@ -246,6 +264,9 @@ func (r *runner) stopClusters() {
 func (r *runner) pids() (pids []int) {
 	for _, c := range r.clusters {
 		pids = append(pids, c.pids()...)
+		if c.remote != nil {
+			pids = append(pids, c.remote.pids()...)
+		}
 	}
 	return pids
 }

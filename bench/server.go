@@ -28,6 +28,7 @@ type server struct {
 	sasl      bool   // it has a second listener, with SASL
 	scraped   bool   // its metrics are read each second
 	noMetrics bool
+	store     storeKind
 }
 
 func (s server) isBroker() bool { return s.program == lockstepd || s.program == kafka }

@@ -12,12 +12,13 @@ import (
 
 // trial is one row on one server. It lasts for all rounds.
 type trial struct {
-	row     *row
-	server  server
-	cluster *cluster
-	runner  *runner
-	filled  int64 // records or batches that the topic has for reading
-	failed  bool
+	row      *row
+	server   server
+	cluster  *cluster
+	runner   *runner
+	filled   int64 // records or batches that the topic has for reading
+	failed   bool
+	reversed bool // the next round runs its two measurements in reverse order
 }
 
 // measureWrites runs the row's load on an empty topic.
@@ -160,7 +161,8 @@ func (c *cluster) scrape(ctx context.Context) (stop context.CancelFunc) {
 	for _, n := range c.nodes {
 		go func() {
 			for ; ctx.Err() == nil; sleep(ctx, time.Second) {
-				if err := get(ctx, "http://"+n.httpAddr+"/metrics"); err != nil && ctx.Err() == nil {
+				err := get(ctx, "http://"+n.httpAddr+"/metrics", io.Discard)
+				if err != nil && ctx.Err() == nil {
 					fmt.Fprintln(os.Stderr, "bench: metrics:", err)
 				}
 			}
@@ -169,7 +171,7 @@ func (c *cluster) scrape(ctx context.Context) (stop context.CancelFunc) {
 	return stop
 }
 
-func get(ctx context.Context, url string) error {
+func get(ctx context.Context, url string, body io.Writer) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err
@@ -182,6 +184,6 @@ func get(ctx context.Context, url string) error {
 	if resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s", resp.Status)
 	}
-	_, err = io.Copy(io.Discard, resp.Body)
+	_, err = io.Copy(body, resp.Body)
 	return err
 }
