@@ -119,7 +119,7 @@ var (
 	remoteCorruptReads = counter("lockstep_remote_corrupt_reads_total",
 		"Reads that found a remote segment corrupt, missing or in an unsupported form.")
 	remoteStoreFailing = gauge("lockstep_remote_store_failing",
-		"1 if this broker's last request to the object store failed or timed out.")
+		"1 if the object store rejects this broker's requests, or has failed several in a row.")
 	remoteMetadataFailing = gauge("lockstep_remote_metadata_failing",
 		"1 if this broker cannot read or write __remote_log_metadata.")
 	remoteCacheUsed = gauge("lockstep_remote_cache_used_bytes",

@@ -2,7 +2,7 @@ package metrics
 
 import "github.com/lockstep/lockstep/core"
 
-// remote writes the metrics of tiered storage. The totals count all topics, whatever the limit.
+// remote writes the metrics of tiered storage. The totals count omitted and deleted topics too.
 func (w *writer) remote() {
 	r := w.Remote
 	if r == nil {
@@ -13,7 +13,7 @@ func (w *writer) remote() {
 	w.count(remoteReaderQueue, int64(r.PendingReads), nil)
 	w.count(remoteCacheUsed, r.CacheBytes, nil)
 	w.count(remoteCacheLimit, r.CacheLimit, nil)
-	totals := remoteValues(&core.RemoteTopicMeasure{})
+	totals := remoteValues(&r.Deleted)
 	for i := range r.Topics {
 		for j, v := range remoteValues(&r.Topics[i]) {
 			totals[j].value += v.value

@@ -16,6 +16,7 @@ func remoteSample() *core.RemoteMeasure {
 			CopyLagBytes: 12, CopyLagSegments: 13, DeleteLagBytes: 14, DeleteLagSegments: 15,
 			SizeBytes: 16, Segments: 17,
 		}, {Topic: "views", CopyLagBytes: 100}},
+		Deleted: core.RemoteTopicMeasure{CopyBytes: 1000},
 	}
 }
 
@@ -47,9 +48,10 @@ func TestTieredStorageHasKafkasNames(t *testing.T) {
 	)
 }
 
-func TestRemoteTotalsCountOmittedTopics(t *testing.T) {
+func TestRemoteTotalsCountOmittedAndDeletedTopics(t *testing.T) {
 	const lag = "kafka_server_brokertopicmetrics_remotecopylagbytes"
-	expectSeries(t, fullSample(), Limits{Partitions: 1}, lag+" 112", "!"+lag+`{topic="views"}`)
+	expectSeries(t, fullSample(), Limits{Partitions: 1}, lag+" 112", "!"+lag+`{topic="views"}`,
+		"kafka_server_brokertopicmetrics_remotecopybytes_total 1001")
 }
 
 func TestBrokerWithoutTieredStorageHasNoRemoteMetrics(t *testing.T) {

@@ -35,12 +35,13 @@ type Manager struct {
 	needs   Needs
 	random  *rand.Rand // for segment ids
 
-	partitions []*partition // by name and index
-	shards     []*shard     // by index; nil until one is needed
-	store      *store
-	cache      *cache
-	janitor    *janitor
-	meters     map[string]*TopicMeter
+	partitions   []*partition // by name and index
+	shards       []*shard     // by index; nil until one is needed
+	store        *store
+	cache        *cache
+	janitor      *janitor
+	meters       map[string]*TopicMeter
+	deletedMeter TopicMeter
 
 	copiers, expirers     slots
 	copyQuota, fetchQuota *quota.Replication

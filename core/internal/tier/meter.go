@@ -17,6 +17,7 @@ type Meter struct {
 	CacheBytes      int64 // records and indexes in memory
 	CacheLimit      int64
 	Topics          []TopicMeter // by name
+	Deleted         TopicMeter   // the counters of deleted topics, so that totals never fall
 }
 
 // TopicMeter is the tiered storage of one topic on one broker. Counters count from the
@@ -44,10 +45,26 @@ func (m *Manager) meter(topic string) *TopicMeter {
 	return meter
 }
 
-// forgetMeters drops the counters of deleted topics.
+// addCounters adds the counters of other, without its gauges.
+func (t *TopicMeter) addCounters(other *TopicMeter) {
+	t.CopyBytes += other.CopyBytes
+	t.CopyRequests += other.CopyRequests
+	t.CopyErrors += other.CopyErrors
+	t.FetchBytes += other.FetchBytes
+	t.FetchRequests += other.FetchRequests
+	t.FetchErrors += other.FetchErrors
+	t.DeleteRequests += other.DeleteRequests
+	t.DeleteErrors += other.DeleteErrors
+	t.AuxStateRequests += other.AuxStateRequests
+	t.AuxStateErrors += other.AuxStateErrors
+	t.CorruptReads += other.CorruptReads
+}
+
+// forgetMeters merges the counters of deleted topics.
 func (m *Manager) forgetMeters() {
 	for topic := range m.meters { // order: each is decided alone
 		if m.needs.Image().Topic(topic) == nil {
+			m.deletedMeter.addCounters(m.meters[topic])
 			delete(m.meters, topic)
 		}
 	}
@@ -58,6 +75,7 @@ func (m *Manager) Measure() *Meter {
 	all := &Meter{
 		StoreFailing: m.store.isFailing(), PendingReads: len(m.cache.queue),
 		CacheBytes: m.cache.blockBytes + m.cache.indexBytes, CacheLimit: m.cache.limit,
+		Deleted: m.deletedMeter,
 	}
 	for _, s := range m.shards {
 		all.MetadataFailing = all.MetadataFailing || s.reads.reported || s.writes.reported
