@@ -2,7 +2,9 @@ package core
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/lockstep/lockstep/core/api"
 	"github.com/lockstep/lockstep/core/config"
@@ -17,7 +19,10 @@ func (b *Broker) validateConfigs(resource metadata.ResourceKey, set []metadata.C
 	case metadata.ResourceTopic:
 		return b.validateTopicConfigs(resource.Name, set, all)
 	case metadata.ResourceBroker:
-		return validateBrokerConfigs(set)
+		if err := validateBrokerConfigs(set); err != nil {
+			return err
+		}
+		return b.validateLocalRetention(resource.Name, set, all)
 	case metadata.ResourceGroup:
 		return b.validateGroupConfigs(resource.Name, set, all)
 	case metadata.ResourceClientMetrics:
@@ -58,6 +63,28 @@ func validateBrokerConfigs(set []metadata.ConfigEntry) error {
 		if err := config.CheckDynamic(e.Key, e.Value); err != nil {
 			return fmt.Errorf("%w: %w", err, kerr.InvalidRequest)
 		}
+	}
+	return nil
+}
+
+// validateLocalRetention checks the defaults of tiered topics when one of them is set. A controller
+// without the broker role skips that: its file need not have the brokers' retention.
+func (b *Broker) validateLocalRetention(
+	broker string, set []metadata.ConfigEntry, all map[string]string,
+) error {
+	isLimit := func(e metadata.ConfigEntry) bool {
+		return strings.Contains(e.Key, ".retention.") || strings.HasPrefix(e.Key, "log.remote.copy.")
+	}
+	if !b.cfg.TieredEnabled() || !b.cfg.Broker || !slices.ContainsFunc(set, isLimit) {
+		return nil
+	}
+	dynamic := config.Dynamic{Cluster: all}
+	if broker != "" {
+		dynamic = api.DynamicConfig(b.cfg, b.controller.Image())
+		dynamic.Broker = all
+	}
+	if err := b.cfg.TopicConfig(nil, dynamic).CheckLocalRetention(); err != nil {
+		return fmt.Errorf("%w: %w", err, kerr.InvalidRequest)
 	}
 	return nil
 }

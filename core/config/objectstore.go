@@ -112,8 +112,8 @@ func (c *Config) misspelledPluginKeys() (errs []error) {
 	for _, p := range c.unknownPluginKeys {
 		for i := range pluginKeys {
 			if name := pluginKeys[i].Name; editDistance(p.Key, name) <= 2 {
-				errs = append(errs, fmt.Errorf("%s: unknown key %q; did you mean %q?",
-					p.Origin, p.Key, name))
+				// The key is not repeated: it has a part of a secret if its "=" is missing.
+				errs = append(errs, fmt.Errorf("%s: unknown key; did you mean %q?", p.Origin, name))
 				break
 			}
 		}
@@ -130,7 +130,8 @@ func (c *Config) checkDirectoryStore() error {
 	}
 	if c.ObjectStore().Dir == "" {
 		return fmt.Errorf("%s is not set: tiered storage needs a directory that all brokers share, "+
-			"or S3. Only a single node with one log directory has a default", keyStoreDir)
+			"or S3. Only a single node with one log directory has a default, %s in that directory",
+			keyStoreDir, DefaultStoreDir)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 // secretWords are in the name of each key whose value is a secret, also of plugins' keys.
 var secretWords = []string{
 	"password", "passphrase", "secret", "jaas.config", "keystore.key", "auth.user.info",
+	"access.key", "session.token", "sas.token", "account.key", "connection.string", "credentials.json",
 }
 
 // IsSecret reports whether the value of a key must not be shown or stored outside its file.
