@@ -151,6 +151,11 @@ func (r *reader) pass(p config.Property) {
 		r.note("%s: %s is a topic's key, and has no effect in a broker's file", p.Origin, p.Key)
 	case p.Key == "log.dirs" && strings.Contains(p.Value, ","):
 		r.note("%s: in the runs each broker has one disk, and not several", p.Origin)
+	case p.Key == config.KeyTieredStorage && strings.EqualFold(strings.TrimSpace(p.Value), "true"):
+		r.note("%s: the runs' topic is not tiered, so they show no failure of the object store", p.Origin)
+	case p.Key == remoteMetadataReplicas && strings.TrimSpace(p.Value) == "1":
+		r.note("%s: the metadata of remote segments has one replica; a lost disk makes remote "+
+			"records unreadable, which the runs do not show", p.Origin)
 	case config.IsKnown(p.Key):
 		r.idle[p.Key] = true
 	case meant != "":

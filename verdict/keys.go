@@ -35,6 +35,8 @@ var obeyed = map[string]role{
 	electionrule.Key:                           controllers,
 }
 
+const remoteMetadataReplicas = "rlmm.config.remote.log.metadata.topic.replication.factor"
+
 // shaping are the keys that say which nodes a cluster has. Only numbers are kept of their values.
 var shaping = []string{
 	"node.id", "broker.id", "process.roles", "broker.rack",
