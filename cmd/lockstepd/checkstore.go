@@ -44,11 +44,14 @@ func foreseeStore(cfg *config.Config) (*storeForecast, error) {
 		return nil, err
 	}
 	defer store.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), min(storePatience, cfg.RemoteRequestTimeout()))
+	patience := min(storePatience, cfg.RemoteRequestTimeout())
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	f := &storeForecast{Location: daemon.StoreLocation(s), State: storeWorks}
 	switch err := store.Check(ctx, s.KeyPrefix); {
 	case err == nil:
+	case ctx.Err() != nil:
+		f.State, f.Error = storeUnavailable, fmt.Sprintf("%s: no response within %v", f.Location, patience)
 	case !errors.Is(err, disk.ErrStoreRejected):
 		f.State, f.Error = storeUnavailable, daemon.StoreCause(err)
 	case s.S3 == nil && isMissing(s.Dir):

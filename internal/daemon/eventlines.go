@@ -221,9 +221,10 @@ var eventLines = [event.NumKinds]eventLine{
 		"a request to the object store failed: %s. Retrying. "+storeOutage, remoteCause),
 	event.RemoteStoreRecovered: says(loggerRemote, levelInfo, "the object store has recovered"),
 	event.RemoteMetadataFailing: says(loggerRemote, levelWarn,
-		"cannot use __remote_log_metadata: %s. Retrying. Until it works, the broker copies and "+
-			"deletes no remote segments, and reads of remote records may fail", remoteCause),
-	event.RemoteMetadataRecovered: says(loggerRemote, levelInfo, "__remote_log_metadata has recovered"),
+		"cannot read or write the metadata of remote segments: %s. Copies, deletions and remote "+
+			"reads that need this metadata fail", remoteCause),
+	event.RemoteMetadataRecovered: says(loggerRemote, levelInfo,
+		"the metadata of remote segments has recovered: %s", note),
 	event.LocalSegmentCorrupt: repeating(says(loggerRemote, levelError,
 		"cannot copy %s from offset %d to the object store: %s. Move the partition's leadership "+
 			"to another replica, which copies its own segment", partition, offset, note)),
