@@ -50,6 +50,14 @@ type fetchPosition struct {
 	lastFetchedEpoch int32
 }
 
+// hasSameEnd reports whether a response to a fetch at one position is valid at the other. Retention
+// may have moved the log start meanwhile. A fetch session does not repeat the high watermark and
+// the log start of a response, so the follower must not drop it for that reason.
+func (at fetchPosition) hasSameEnd(now fetchPosition) bool {
+	at.logStartOffset = now.logStartOffset
+	return at == now
+}
+
 func (f *following) init(p *Partition) {
 	f.p, f.leaderHW = p, unknownOffset
 	f.expiry = expiry{pos: notWaiting, onExpire: f.resume}
@@ -140,7 +148,7 @@ func (f *following) onError(code int16) {
 // onAnswer takes what the leader answered to the fetch at sent.
 func (f *following) onAnswer(a *kmsg.FetchResponseTopicPartition, frame *network.Frame) {
 	p := f.p
-	if !f.isReady() || f.sent != f.position() {
+	if !f.isReady() || !f.sent.hasSameEnd(f.position()) {
 		f.changed()
 		return // truncated, re-elected or delayed meanwhile
 	}
