@@ -62,6 +62,8 @@ type source struct {
 	isCopied bool
 	epoch    int32 // of the leader that was copied
 	end      int64 // of the copy
+
+	staysCompacted bool // in the restored cluster; the source may have changed its cleanup.policy
 }
 
 // Begin notes what is committed when a backup begins.

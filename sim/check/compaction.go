@@ -62,7 +62,8 @@ func (k *retained) has(offset int64) bool {
 
 // noteKeys remembers the records of a batch as its leader wrote it.
 func (p *partition) noteKeys(id int32, b record.Batch) {
-	if !p.topic.Compact || b.IsControl() {
+	// A broker compacts until it learns that cleanup.policy has changed.
+	if !p.topic.Compact && p.cleaned.keys == nil || b.IsControl() {
 		return
 	}
 	c := &p.cleaned

@@ -32,6 +32,7 @@ func (b *Backup) Judge(in Inspector, img *metadata.Image, retentionRan bool) (wr
 		switch {
 		case x.isCopied && p != nil && img.Topic(x.id.Topic).ID == x.topicID:
 			r.logs[x] = readLog(in, p.Leader, x.id)
+			x.staysCompacted = b.state.configured(img, x.id.Topic).Compact
 		case x.required > 0 && !x.deleted:
 			return fmt.Sprintf("%s had records before the backup began, and the restored cluster lacks it",
 				x.id)
@@ -58,7 +59,7 @@ func (r *restored) judgeExtra(x *source) string {
 		})
 		if i < len(x.batchesThen) {
 			own := &x.batches[x.batchesThen[i]]
-			isSame := x.topic.Compact || own.crc == b.CRC()
+			isSame := x.staysCompacted || own.hasForm(form{b.CRC(), int32(len(b))})
 			if own.base == base && own.epoch == b.LeaderEpoch() && isSame {
 				continue
 			}
@@ -88,7 +89,7 @@ func (r *restored) judgeMissing(x *source) string {
 			return fmt.Sprintf("record %s (%s) was committed before the backup began, and the backup "+
 				"ends at %d",
 				recordName(x.id, b.base), r.state.knownAs(x.partition, b), x.end)
-		case !x.topic.Compact && r.logs[x].batchAt(b.base) == nil:
+		case !x.staysCompacted && !b.gone && r.logs[x].batchAt(b.base) == nil:
 			return fmt.Sprintf("record %s (%s) is missing from the restored cluster, whose log "+
 				"starts at %d",
 				recordName(x.id, b.base), r.state.knownAs(x.partition, b), r.logs[x].start)
@@ -100,7 +101,7 @@ func (r *restored) judgeMissing(x *source) string {
 // judgeKeys is judgeMissing for a compacted log: each key has its last value from before the
 // backup, or a later one, unless a tombstone has deleted it.
 func (r *restored) judgeKeys(x *source) string {
-	if !x.topic.Compact || r.whole(x) == nil {
+	if x.cleaned.keys == nil || r.whole(x) == nil {
 		return ""
 	}
 	latest := map[int32]int64{} // by key: one more than the offset of its last record or tombstone

@@ -148,8 +148,8 @@ func (r *replica) outcomeAt(i int) Outcome {
 	return Open
 }
 
-// FetchedWithin compares a response's size with max_bytes and partition_max_bytes. Only its first
-// batch may exceed them (KIP-74).
+// FetchedWithin compares a response's size with max_bytes and partition_max_bytes. Its first batch
+// may exceed them (KIP-74), and does not count for max_bytes.
 func (s *State) FetchedWithin(
 	broker int32, resp *kmsg.FetchResponse, maxBytes, partitionMaxBytes int, now scheduler.Instant,
 ) {
@@ -165,7 +165,7 @@ func (s *State) FetchedWithin(
 				first = firstBatchSize(batches)
 				limit = max(limit, first)
 			}
-			if total += len(batches); len(batches) > limit || total > max(maxBytes, first) {
+			if total += len(batches); len(batches) > limit || total-first > maxBytes {
 				s.now = now
 				s.violate("P13", "I42", respondedBefore(broker, now), "broker %d returned %d bytes "+
 					"of records, %d of them for one partition, though the request allowed %d and %d",

@@ -63,7 +63,7 @@ func TestOnlyTheFirstBatchMayExceedTheLimitsOfAFetch(t *testing.T) { // KAFKA-19
 	within(1, 1, nil, x.bytes(0, 1), nil)
 	within(3*size, 2*size, x.bytes(0, 2), x.bytes(0, 1))
 	x.silent()
-	within(size, size, x.bytes(0, 1), x.bytes(0, 1))
+	within(size-1, size, x.bytes(0, 1), x.bytes(0, 1))
 	x.fires("I42", "P13", "broker 1 returned")
 	x = sixRecords(t)
 	within(9*size, size, x.bytes(0, 2))

@@ -23,10 +23,10 @@ func (s *State) checkCopied(r *replica, from, to int64, act string) {
 	if s.remote != nil {
 		s.followRemoteMetadata()
 	}
-	if s.exempt(checks.TopicDeleted, p.deleted) {
+	if from = max(from, p.start); from >= to || s.exempt(checks.TopicDeleted, p.deleted) {
 		return
 	}
-	for i := r.slotAt(max(from, p.start)); i < len(r.slots) && r.at(i).base < to; i++ {
+	for i := r.slotAt(from); i < len(r.slots) && r.at(i).base < to; i++ {
 		b, c := r.at(i), t.copyOf(r.slots[i].batch)
 		s.compared(checks.I39)
 		if c.live > 0 || b.gone || s.exempt(checks.TierDisabled, c.wasForfeitedByOther(r)) {
