@@ -61,7 +61,7 @@ func (t *groupsTool) offsetsAndEnds(
 	if err != nil {
 		return nil, err
 	}
-	return t.listOffsets(ctx, available, latestOffset)
+	return listOffsets(ctx, t.client, available, latestOffset)
 }
 
 // showOffsets prints the partitions of each member, and then the offsets that have no member.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -196,8 +197,8 @@ const (
 )
 
 // listOffsets returns the offset for a timestamp in each partition, or -1 if no record is that new.
-func (t *groupsTool) listOffsets(
-	ctx context.Context, partitions []topicPartition, timestamp int64,
+func listOffsets(
+	ctx context.Context, client *kgo.Client, partitions []topicPartition, timestamp int64,
 ) (offsets map[topicPartition]int64, err error) {
 	offsets = map[topicPartition]int64{}
 	if len(partitions) == 0 {
@@ -214,7 +215,7 @@ func (t *groupsTool) listOffsets(
 		last.Partitions = append(last.Partitions, x)
 	}
 	var cause error
-	for _, shard := range t.client.RequestSharded(ctx, req) {
+	for _, shard := range client.RequestSharded(ctx, req) {
 		if shard.Err != nil {
 			cause = shard.Err
 			continue

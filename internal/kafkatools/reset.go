@@ -171,15 +171,15 @@ func (t *groupsTool) logRanges(
 			return nil, fmt.Errorf("partition %s does not exist or has no leader", p)
 		}
 	}
-	starts, err := t.listOffsets(ctx, partitions, earliestOffset)
+	starts, err := listOffsets(ctx, t.client, partitions, earliestOffset)
 	if err != nil {
 		return nil, err
 	}
 	// The end comes before the time: a record that arrives in between is then not skipped.
-	ends, err := t.listOffsets(ctx, partitions, latestOffset)
+	ends, err := listOffsets(ctx, t.client, partitions, latestOffset)
 	var atTime map[topicPartition]int64
 	if err == nil && t.has("to-datetime", "by-duration") {
-		atTime, err = t.listOffsets(ctx, partitions, t.reset.timestamp)
+		atTime, err = listOffsets(ctx, t.client, partitions, t.reset.timestamp)
 	}
 	ranges := map[topicPartition]logRange{}
 	for _, p := range partitions {

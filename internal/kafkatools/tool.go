@@ -29,6 +29,8 @@ func Commands() map[string]Command {
 		"kafka-cluster.sh":             runCluster,
 		"kafka-configs.sh":             runConfigs,
 		"kafka-consumer-groups.sh":     runConsumerGroups,
+		"kafka-dump-log.sh":            runDumpLog,
+		"kafka-get-offsets.sh":         runGetOffsets,
 		"kafka-metadata-quorum.sh":     runMetadataQuorum,
 		"kafka-topics.sh":              runTopics,
 	}
@@ -48,14 +50,18 @@ type tool struct {
 
 // newTool defines the common flags. usage is what follows the name in the help.
 func newTool(name, usage string, stdout, stderr io.Writer) *tool {
-	t := &tool{flags: pflag.NewFlagSet(name, pflag.ContinueOnError), stdout: stdout, stderr: stderr}
-	t.flags.SetOutput(stdout)
-	t.flags.Usage = func() {
-		terminal.Help(stdout, "Usage: "+name+" --bootstrap-server HOST:PORT "+usage, t.flags)
-	}
+	t := newOfflineTool(name, "--bootstrap-server HOST:PORT "+usage, stdout, stderr)
 	t.flags.StringVarP(&t.servers, "bootstrap-server", "b", "", "brokers: `host:port,...`")
 	t.flags.StringVarP(&t.commandConfig, "command-config", "c", "",
 		"`file` with client properties, such as TLS and SASL settings")
+	return t
+}
+
+// newOfflineTool is for a tool that connects to no server.
+func newOfflineTool(name, usage string, stdout, stderr io.Writer) *tool {
+	t := &tool{flags: pflag.NewFlagSet(name, pflag.ContinueOnError), stdout: stdout, stderr: stderr}
+	t.flags.SetOutput(stdout)
+	t.flags.Usage = func() { terminal.Help(stdout, "Usage: "+name+" "+usage, t.flags) }
 	return t
 }
 
@@ -70,15 +76,21 @@ func (t *tool) acceptControllers() {
 func (t *tool) main(
 	args []string, check func() error, run func(context.Context, *kgo.Client) error,
 ) int {
+	return t.parseAndRun(args, func() error {
+		if err := check(); err != nil {
+			return err
+		}
+		return t.withClient(run)
+	})
+}
+
+func (t *tool) parseAndRun(args []string, run func() error) int {
 	err := t.flags.Parse(args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return exitcode.OK
 	}
 	if err == nil {
-		err = check()
-	}
-	if err == nil {
-		err = t.withClient(run)
+		err = run()
 	}
 	if err != nil {
 		printf(t.stderr, "Error while executing %s: %v\n", t.flags.Name(), Explain(err))

@@ -184,17 +184,25 @@ func (t *topicsTool) alter(
 	return nil
 }
 
-// find returns the cluster's metadata with the selected topics, sorted by name. It does not use
-// kadm, which sorts the replicas and so hides the preferred one.
-func (t *topicsTool) find(ctx context.Context, client *kgo.Client) (*kmsg.MetadataResponse, error) {
-	// A comma separates alternatives, as in Kafka, unless it is part of a repetition like {1,3}.
-	pattern := t.topic
+// topicExpression compiles the value of --topic. A comma separates alternatives, as in Kafka,
+// unless it is part of a repetition like {1,3}.
+func topicExpression(pattern string) (*regexp.Regexp, error) {
 	if !strings.Contains(pattern, "{") {
 		pattern = strings.Join(splitList(pattern), "|")
 	}
 	expression, err := regexp.Compile("^(?:" + pattern + ")$")
 	if err != nil {
 		return nil, fmt.Errorf("--topic: %w", err)
+	}
+	return expression, nil
+}
+
+// find returns the cluster's metadata with the selected topics, sorted by name. It does not use
+// kadm, which sorts the replicas and so hides the preferred one.
+func (t *topicsTool) find(ctx context.Context, client *kgo.Client) (*kmsg.MetadataResponse, error) {
+	expression, err := topicExpression(t.topic)
+	if err != nil {
+		return nil, err
 	}
 	resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, client)
 	if err != nil {
