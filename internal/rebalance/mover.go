@@ -41,6 +41,7 @@ type mover struct {
 	begun      []copying         // in progress at that step
 	lag        map[plan.ID]int64 // the least that each reassignment had left to copy
 	advanced   time.Time         // when a reassignment last made progress
+	growth     map[newReplica]growth
 }
 
 func (r *run) move(s *snapshot, moves []plan.Move) error {
@@ -266,6 +267,7 @@ func (v *mover) measure() {
 	}
 	// A broker that does not respond shows no progress, which is all that matters here.
 	logs, _ := v.describeLogDirs(plan.Without(v.live, plan.Without(v.live, brokers)), v.moving.ids())
+	v.noteGrowth(logs)
 	lags := map[plan.ID]int64{}
 	for _, x := range v.moving {
 		lag, isKnown := v.lagOf(&x, logs)

@@ -46,6 +46,9 @@ func (v *mover) whyStalled() string {
 	if len(v.moving) == 0 {
 		return fmt.Sprintf("the brokers' metadata does not show the reassignment of %s", v.todo[0].ID)
 	}
+	if why := v.whyRemoteStalls(); why != "" {
+		return why
+	}
 	return fmt.Sprintf("the reassignments of %s do not catch up. The throttle must be above the "+
 		"rate at which these partitions replicate new records: raise --throttle, or lower "+
 		"--moves-per-broker", some(v.moving.ids()))
