@@ -7,11 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/disk/datadir"
 	"github.com/lockstep/lockstep/internal/electionrule"
+	"github.com/lockstep/lockstep/internal/remotelog/listing"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -22,6 +24,9 @@ type Cluster struct {
 	meta    *metadataLog
 	logs    map[event.Partition][]replicaCopy // by node
 	damaged []string                          // copies whose metadata log cannot be read, and why
+
+	store    *storeCopy                  // nil without Options.Store
+	listings map[string]*listing.Listing // by the path of a log of __remote_log_metadata
 }
 
 // replicaCopy is a node's log of a partition.
@@ -36,11 +41,12 @@ func Read(paths []string, o Options) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := o.measure(copies); err != nil {
+	if err := o.measure(copies, 0); err != nil {
 		return nil, err
 	}
 	byNode(copies)
 	c := &Cluster{copies: copies, options: o, logs: map[event.Partition][]replicaCopy{}}
+	c.listings = map[string]*listing.Listing{}
 	r := &datadir.Reader{}
 	defer r.Close()
 	if err := c.readMetadata(r); err != nil {
@@ -49,8 +55,11 @@ func Read(paths []string, o Options) (*Cluster, error) {
 	if err := c.checkTopics(); err != nil {
 		return nil, err
 	}
+	if err := c.readStore(); err != nil {
+		return nil, err
+	}
 	for _, copied := range copies {
-		logs, err := readLogs(r, copied.Path, datadir.OfTopics(o.Topics))
+		logs, err := readLogs(r, copied.Path, datadir.OfTopics(o.loaded()), c.isTiered)
 		if err != nil {
 			return nil, err
 		}
@@ -114,6 +123,17 @@ func (c *Cluster) checkTopics() error {
 	return nil
 }
 
+func (c *Cluster) readStore() (err error) {
+	o := &c.options
+	if o.Store == "" {
+		return nil
+	}
+	if c.store, err = openStore(o.Store, o.loaded(), c.tieredPartitions()); err != nil {
+		return fmt.Errorf("the remote store: %w", err)
+	}
+	return o.measure(c.copies, c.store.bytes)
+}
+
 // wants reports whether a topic is one of those that were asked for.
 func (c *Cluster) wants(topic string) bool {
 	return len(c.options.Topics) == 0 || slices.Contains(c.options.Topics, topic)
@@ -125,8 +145,11 @@ func (c *Cluster) nodes() (nodes []schedule.NodeOptions) {
 		byID := func(n schedule.NodeOptions, id int) int { return cmp.Compare(n.ID, id) }
 		i, found := slices.BinarySearchFunc(nodes, int(id), byID)
 		if !found {
-			topics := strings.Join(c.options.Topics, ",")
-			nodes = slices.Insert(nodes, i, schedule.NodeOptions{ID: int(id), Topics: topics})
+			n := schedule.NodeOptions{ID: int(id), Topics: strings.Join(c.options.loaded(), ",")}
+			if c.store != nil {
+				n.Store = c.store.root
+			}
+			nodes = slices.Insert(nodes, i, n)
 		}
 		return &nodes[i]
 	}
@@ -196,7 +219,12 @@ func (c *Cluster) Schedule(seed uint64, properties []string) *schedule.Schedule 
 	}
 	o.Live.Brokers = strings.Join(doors, ",")
 	o.Live.Clock = time.UnixMilli(c.meta.timestamp).UTC().Format(time.RFC3339Nano)
-	s.Set("internal.tiered.topics.allowed=true") // Apache Kafka would start, and the copies stay as they are
+	if c.tieredPartitions() != nil {
+		s.Set(config.KeyTieredStorage + "=true")
+	}
+	if c.store != nil {
+		s.Set(c.store.properties()...)
+	}
 	s.Set(electionrule.With(properties, "")...)
 	return s
 }

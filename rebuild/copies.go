@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk/datadir"
@@ -23,7 +24,6 @@ type Copy struct {
 	Meta storage.MetaProperties
 
 	hasMetadata bool
-	bytes       int64
 }
 
 // absolute is the path as a recording has it, which may be replayed elsewhere.
@@ -38,6 +38,17 @@ func (c *Copy) absolute() string {
 type Options struct {
 	Topics []string // whose logs; none: all
 	Most   int64    // bytes that all files may have; 0: DefaultMost
+	// Store is a directory with the objects of the remote store. Without it the simulated store is
+	// down, and the records of tiered topics that are on no disk are not read.
+	Store string
+}
+
+// loaded are the topics whose logs are read; none: all. Tiered topics need their metadata.
+func (o *Options) loaded() []string {
+	if len(o.Topics) == 0 {
+		return nil
+	}
+	return append(slices.Clone(o.Topics), config.RemoteLogMetadata)
 }
 
 // DefaultMost is how large the directories may be, in bytes. The simulation reads a log that was
@@ -168,19 +179,19 @@ func checkTogether(copies []Copy) error {
 	return nil
 }
 
-// measure sums up how large the files are, and refuses more than there may be.
-func (o *Options) measure(copies []Copy) error {
+// measure sums up how large the files are, and refuses more than there may be. stored is the
+// size of the remote store.
+func (o *Options) measure(copies []Copy, stored int64) error {
 	most := cmp.Or(o.Most, int64(DefaultMost))
-	total := int64(0)
+	total := stored
 	for i := range copies {
-		_, files, err := datadir.List(copies[i].Path, datadir.OfTopics(o.Topics))
+		_, files, err := datadir.List(copies[i].Path, datadir.OfTopics(o.loaded()))
 		if err != nil {
 			return err
 		}
 		for _, f := range files {
-			copies[i].bytes += f.Size
+			total += f.Size
 		}
-		total += copies[i].bytes
 	}
 	if total > most {
 		return fmt.Errorf("the directories have %d MiB, and the limit is %d MiB: select topics "+

@@ -89,7 +89,7 @@ func TestWhatTheLeaderLacksIsNamedWithTheCopyThatHasIt(t *testing.T) {
 	}
 	for i, l := range p.Lost {
 		has, _ := p.before(int32(i + 2))
-		want := Loss{has.Node, has.Path, p.Before[0].End, has.End, has.End - p.Before[0].End, false}
+		want := Loss{has.Node, has.Path, p.Before[0].End, has.End, has.End - p.Before[0].End, false, 0}
 		if l != want {
 			t.Errorf("%+v is lost, not %+v", l, want)
 		}

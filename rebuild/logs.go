@@ -22,10 +22,15 @@ type logCopy struct {
 	history   history
 	committed int64 // the checkpointed high watermark: all below was committed
 	damaged   int64 // bytes at its end that are no whole batches, which the start cuts off
+
+	bases      []int64 // of its segments
+	localStart int64   // above history.start if older records are in the remote store
 }
 
 // readLogs looks at all logs of a log directory.
-func readLogs(r *datadir.Reader, root string, keep datadir.Keep) (logs []logCopy, err error) {
+func readLogs(
+	r *datadir.Reader, root string, keep datadir.Keep, isTiered func(topic string) bool,
+) (logs []logCopy, err error) {
 	starts := readOffsets(root, storage.LogStartFile)
 	committed := readOffsets(root, storage.HighWatermarkFile)
 	dirs, files, err := datadir.List(root, keep)
@@ -41,8 +46,12 @@ func readLogs(r *datadir.Reader, root string, keep datadir.Keep) (logs []logCopy
 		if id, err := os.ReadFile(filepath.Join(l.path, storage.TopicIDFile)); err == nil {
 			l.topicID, _ = storage.ParseTopicID(id) // the start judges damage
 		}
-		if err := l.read(r, segmentsIn(files, dir), starts[p]); err != nil {
+		l.bases = segmentsIn(files, dir)
+		if err := l.read(r, l.bases, starts[p]); err != nil {
 			return nil, err
+		}
+		if l.localStart = l.history.start; isTiered(p.Topic) {
+			l.history.start = starts[p]
 		}
 		logs = append(logs, l)
 	}

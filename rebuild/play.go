@@ -68,7 +68,13 @@ func (c *Cluster) play(f *Future, settings []string, late int32) (*start, error)
 	out := &start{nodes: c.nodesAfter(l.Cluster()), partitions: c.partitionsAfter(l.Cluster())}
 	out.outcome.Setting, out.outcome.HasController = change.name, l.Cluster().Controller() != nil
 	for i := range out.partitions {
-		out.outcome.add(&out.partitions[i])
+		p := &out.partitions[i]
+		if p.After.Node >= 0 && c.isTiered(p.Topic) {
+			if err := c.addRemote(p, l.Cluster()); err != nil {
+				return nil, err
+			}
+		}
+		out.outcome.add(p)
 	}
 	if f.For > 0 {
 		w := newWriter(d, c.writable())
@@ -141,7 +147,8 @@ func (c *Cluster) partitionsAfter(now *cluster.Cluster) (partitions []Partition)
 		}
 		for _, r := range c.logs[was.Key()] {
 			h := &r.history
-			has := Replica{r.node, r.path, h.start, h.end, h.lastEpoch(), r.committed, r.damaged}
+			has := Replica{r.node, r.path, h.start, h.end, h.lastEpoch(), r.committed, r.damaged,
+				r.localStart - h.start}
 			p.Before = append(p.Before, has)
 		}
 		var reg *metadata.Partition
@@ -181,7 +188,8 @@ func (c *Cluster) addLeader(p *Partition, reg *metadata.Partition, now *cluster.
 		if from, to := r.history.missingIn(&has); from < to {
 			committed := max(min(known, to)-from, 0)
 			isSpare := isClean && committed == 0 && c.lacking(p, from) > 1
-			p.Lost = append(p.Lost, Loss{r.node, r.path, from, to, committed, isSpare})
+			remote := max(r.localStart-from, 0)
+			p.Lost = append(p.Lost, Loss{r.node, r.path, from, to, committed, isSpare, remote})
 		}
 	}
 }
@@ -207,6 +215,7 @@ func (o *Outcome) add(p *Partition) {
 	}
 	o.Lost += p.lost()
 	o.Committed += committed
+	o.RemoteMissing += p.Remote.missing()
 }
 
 // Play has the cluster start as it is, and then again under each of the other settings.
@@ -220,6 +229,7 @@ func (c *Cluster) Play(f *Future, settings []string) (*Report, *schedule.Schedul
 		Nodes: asIs.nodes, Topics: c.options.Topics, Partitions: asIs.partitions,
 		Hindsight: hindsight(asIs.partitions), Played: []Outcome{asIs.outcome},
 		Digest: asIs.recording.Expected.Digest, ElectionRule: electionrule.Of(asIs.recording.Options.Properties),
+		Store: c.options.Store,
 	}
 	if r.Orders, err = c.playOrders(f, asIs.partitions); err != nil {
 		return nil, nil, err

@@ -14,7 +14,8 @@ type Report struct {
 	Played     []Outcome   `json:"played"` // as it is, then under each other setting
 	Digest     string      `json:"digest"` // of the run as it is
 
-	ElectionRule string `json:"electionRule"` // unclean.recovery.rule of the run as it is
+	ElectionRule string `json:"electionRule"`    // unclean.recovery.rule of the run as it is
+	Store        string `json:"store,omitempty"` // the copy of the remote store
 }
 
 // Node is a node of the cluster.
@@ -35,10 +36,14 @@ type Partition struct {
 	Before   []Replica `json:"before"`
 	After    Leader    `json:"after"`
 	Lost     []Loss    `json:"lost"`
+	Remote   *Remote   `json:"remote,omitempty"` // nil: the leader has all its records on disk
 }
 
-// IsWhole reports whether the partition has a leader with all committed records that any copy has.
-func (p *Partition) IsWhole() bool { return p.After.Node >= 0 && p.lost() == 0 }
+// IsWhole reports whether the partition has a leader with all committed records that any copy has,
+// and no remote record is known to be missing.
+func (p *Partition) IsWhole() bool {
+	return p.After.Node >= 0 && p.lost() == 0 && p.Remote.missing() == 0
+}
 
 // Replica is a log as a copy has it.
 type Replica struct {
@@ -49,6 +54,8 @@ type Replica struct {
 	Epoch     int32  `json:"epoch"`     // the leader epoch of its last record; -1: none
 	Committed int64  `json:"committed"` // its checkpointed high watermark
 	Damaged   int64  `json:"damaged"`   // bytes at its end that are no whole records
+	// Remote counts the offsets from Start on that are in the remote store and not in the copy.
+	Remote int64 `json:"remote,omitempty"`
 }
 
 // Leader is the leader of a partition after the start, and what it has. Node is -1 if there is
@@ -64,7 +71,7 @@ type Leader struct {
 
 // Loss is records that a copy has and the leader does not have after the start.
 type Loss struct {
-	Node      int32  `json:"node"` // whose copy has them
+	Node      int32  `json:"node"` // whose copy has them; -1: only the remote store
 	Path      string `json:"path"`
 	From      int64  `json:"from"`
 	To        int64  `json:"to"`        // exclusive
@@ -73,6 +80,9 @@ type Loss struct {
 	// these machines all lost their latest records. Producers with acks=1 may have been told that they
 	// are written.
 	Uncommitted bool `json:"uncommitted"`
+	// Remote counts the offsets from From on that are not in the copy itself, because the node had
+	// moved them to the remote store.
+	Remote int64 `json:"remote,omitempty"`
 }
 
 // Records is how many offsets are gone.
@@ -85,6 +95,8 @@ type Outcome struct {
 	Offline       int    `json:"offline"`       // partitions without a leader after the start
 	Lost          int64  `json:"lost"`          // records that a copy has and the leader has not
 	Committed     int64  `json:"committed"`     // of those, how many were certainly acknowledged
+	// RemoteMissing counts the offsets in the partitions' Remote.Missing.
+	RemoteMissing int64 `json:"remoteMissing,omitempty"`
 
 	Next *Next `json:"next,omitempty"` // what came next; nil: nothing was to come
 }

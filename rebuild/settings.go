@@ -14,6 +14,8 @@ var ofNode = []string{
 	"controller.quorum.bootstrap", "security.", "ssl.", "sasl.", "authorizer.", "super.users",
 	"early.start.", "allow.everyone.", "principal.", "delegation.", "connections.max.reauth.",
 	"http.", "metric", "config.providers",
+	// The simulation has a store of its own, and a recording must not have the real credentials.
+	"rsm.config.", "remote.log.storage.manager.", "remote.log.metadata.manager.",
 }
 
 // Properties are the lines of a server.properties by which a node of the simulation can go, as

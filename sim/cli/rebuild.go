@@ -21,7 +21,7 @@ Name the directories of all nodes that you have; a node without a copy stays dow
 may be those of Apache Kafka 4 or of lockstepd.
 
 Exit codes: 0 each partition's leader has all committed records that any copy has, 1 a leader lacks
-some, 3 no controller was elected or a fault had no effect.
+some or cannot read remote ones, 3 no controller was elected or a fault had no effect.
 
 `
 
@@ -47,6 +47,8 @@ func (p *program) rebuild(args []string) int {
 	f.StringArrayVar(&o.options.Topics, "topic", nil, "rebuild only this topic; may be repeated")
 	f.StringVar(&o.config, "config", "", "the cluster's server.properties, for settings that "+
 		"the directories do not record")
+	f.StringVar(&o.options.Store, "store", "", "a `directory` with a copy of the remote store of "+
+		"tiered topics. Without it, remote records are not read")
 	f.StringArrayVar(&o.set, "set", nil,
 		"run again with this KEY=VALUE for brokers or topics, or replication.factor=N; may be "+
 			"repeated")
@@ -140,7 +142,8 @@ func rebuiltVerdict(r *rebuild.Report) sim.Verdict {
 	switch now := &r.Played[0]; {
 	case !now.HasController:
 		return sim.Inconclusive
-	case now.Offline > 0 || now.Lost > 0 || now.Next != nil && now.Next.Gone > 0:
+	case now.Offline > 0 || now.Lost > 0 || now.RemoteMissing > 0 ||
+		now.Next != nil && now.Next.Gone > 0:
 		return sim.Violated
 	case now.Next != nil && len(now.Next.Idle) > 0:
 		return sim.Inconclusive

@@ -25,6 +25,7 @@ func printRebuilt(w io.Writer, r *rebuild.Report, all bool) {
 	fmt.Fprintln(w)
 	printPartitions(w, r, all)
 	printLost(w, r)
+	printRemote(w, r)
 	printOffline(w, r)
 	printOrders(w, r)
 	printHindsight(w, r)
@@ -75,6 +76,9 @@ func describeCopies(p *rebuild.Partition) string {
 				continue
 			}
 			line = fmt.Sprintf("%d: %d to %d, epoch %d", id, b.Start, b.End, b.Epoch)
+			if b.Remote > 0 {
+				line += fmt.Sprintf(", on disk from %d", b.Start+b.Remote)
+			}
 			if b.Damaged > 0 {
 				line += fmt.Sprintf(", then %s of no record", sim.Count(b.Damaged, "byte"))
 			}
@@ -105,7 +109,7 @@ func printLost(w io.Writer, r *rebuild.Report) {
 				fmt.Fprint(w, ", which were not replicated to the ISR yet: only acks=1 "+
 					"acknowledged them")
 			}
-			fmt.Fprintf(w, "; the copy of node %d has them: %s\n", l.Node, l.Path)
+			fmt.Fprintf(w, "; %s\n", whereLost(&l))
 		}
 	}
 	if head != "" {
@@ -166,7 +170,7 @@ func printPlayed(w io.Writer, r *rebuild.Report) {
 		if name == "" {
 			name = "current settings"
 		}
-		row := []any{name, o.Offline, o.Lost}
+		row := []any{name, o.Offline, o.Lost + o.RemoteMissing}
 		if n := o.Next; n != nil {
 			row = append(row, n.Acknowledged, n.Gone, n.Refused, fmt.Sprintf("%.1f s", n.SilentFor))
 		}

@@ -85,6 +85,11 @@ func New(s Setting) (*Cluster, error) {
 			return nil, err
 		}
 	}
+	if len(o.Nodes) > 0 && c.Bucket != nil {
+		if err := c.takeStore(&o.Nodes[0]); err != nil {
+			return nil, fmt.Errorf("the copy of the remote store: %w", err)
+		}
+	}
 	return c, nil
 }
 

@@ -2,11 +2,13 @@ package cluster
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/disk/datadir"
 	"github.com/lockstep/lockstep/disk/simdisk"
+	"github.com/lockstep/lockstep/disk/simstore"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -48,6 +50,27 @@ func (n *Node) takeCopies(own *schedule.NodeOptions, options simdisk.Options) er
 		for addr := range strings.SplitSeq(known.addresses, ",") {
 			n.Cluster.Net.Alias(network.Addr(addr), addrOf(n.Name, known.port))
 		}
+	}
+	return nil
+}
+
+// takeStore fills the bucket of a rebuilt cluster. Without a copy the store is down: an empty one
+// would tell the brokers that their remote records are lost.
+func (c *Cluster) takeStore(own *schedule.NodeOptions) error {
+	if own.Store == "" {
+		c.Bucket.Inject(simstore.Fault{Kind: simstore.Unavailable})
+		return nil
+	}
+	objects, err := datadir.ListStore(own.Store, config.SplitList(own.Topics))
+	if err != nil {
+		return err
+	}
+	for _, o := range objects {
+		content, err := c.copies.Read(filepath.Join(own.Store, filepath.FromSlash(o.Name)))
+		if err != nil {
+			return err
+		}
+		c.Bucket.SetObject(o.Name, content)
 	}
 	return nil
 }

@@ -20,6 +20,9 @@ type NodeOptions struct {
 	Data string
 	// Topics are those whose logs the node has, with commas between them; empty: all.
 	Topics string
+	// Store is a directory with the objects of the remote store, the same for all nodes. Empty:
+	// there is no copy, and the store is down.
+	Store string
 	// At and ControllerAt are where others reached the broker and the controller, "host:port,…":
 	// the metadata log has these addresses, and the other nodes dial them.
 	At, ControllerAt string
@@ -30,7 +33,7 @@ func (n *NodeOptions) fields() []field {
 	return []field{
 		{"id", &n.ID}, {"roles", &n.Roles}, {"voter", &n.Voter}, {"rack", &n.Rack},
 		{"data", &n.Data}, {"topics", &n.Topics}, {"at", &n.At}, {"controller.at", &n.ControllerAt},
-		{"after", &n.After},
+		{"after", &n.After}, {"store", &n.Store},
 	}
 }
 
