@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/backup/seam"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -13,7 +14,7 @@ import (
 // It leaves out the topic with the metadata of remote segments. Counter-example with that topic: a
 // restored cluster shares the source's bucket and knows the source's segments. It deletes them
 // when their retention ends, while the source still serves them.
-const remoteMetadataTopic = "__remote_log_metadata"
+const remoteMetadataTopic = config.RemoteLogMetadata
 
 // errRemote is wrapped by the error of a read below the leader's local start offset.
 var errRemote = errors.New("in the remote store")

@@ -5,19 +5,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
-// The keys that turn tiered storage on.
-const (
-	topicTieringKey  = "remote.storage.enable"
-	brokerTieringKey = "remote.log.storage.system.enable"
-)
-
-func isTrue(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }
+const topicTieringKey = "remote.storage.enable"
 
 func enablesTiering(key string, value *string) bool {
-	return key == topicTieringKey && isTrue(deref(value))
+	return key == topicTieringKey && strings.EqualFold(strings.TrimSpace(deref(value)), "true")
 }
 
 // restoreTiering returns the backup's records with the configs that make topics tiered again. It
@@ -37,12 +32,11 @@ func (r *restore) restoreTiering(records []metadata.Record) ([]metadata.Record, 
 			})
 		}
 	}
-	value, _ := r.o.Config.Value(brokerTieringKey)
-	if r.wasTiered != nil && !r.o.WithoutTiering && r.o.Config.Broker && !isTrue(value) {
+	if r.wasTiered != nil && !r.o.WithoutTiering && r.o.Config.Broker && !r.o.Config.TieredEnabled() {
 		return nil, fmt.Errorf("the backup has tiered topics (%s), and this node has %s=false. "+
 			"Set that key to true and configure a store with rsm.config.*, or pass "+
 			"--without-tiering on every node to keep all records on disk",
-			listTopics(r.wasTiered), brokerTieringKey)
+			listTopics(r.wasTiered), config.KeyTieredStorage)
 	}
 	return records, nil
 }
