@@ -148,9 +148,11 @@ func (f *following) onError(code int16) {
 // onAnswer takes what the leader answered to the fetch at sent.
 func (f *following) onAnswer(a *kmsg.FetchResponseTopicPartition, frame *network.Frame) {
 	p := f.p
-	if !f.isReady() || !f.sent.hasSameEnd(f.position()) {
+	if !f.isReady() || f.sent != f.position() {
 		f.changed()
-		return // truncated, re-elected or delayed meanwhile
+		if !f.isReady() || !f.sent.hasSameEnd(f.position()) {
+			return // truncated, re-elected or delayed meanwhile
+		}
 	}
 	switch {
 	case a.ErrorCode != 0:
