@@ -75,14 +75,15 @@ func (s *State) checkTieredStart(r *replica, start int64, act string) {
 }
 
 // allowTieredStart lets a log start after records that were only remote when an operator disabled
-// tiering, or whose metadata is lost.
+// tiering or deleted the topic, or whose metadata is lost.
 func (s *State) allowTieredStart(r *replica, start int64) {
 	p := r.part
 	if p.tier == nil || start <= p.start {
 		return
 	}
 	s.noteTierConfig(p, s.in.Image(r.node.id))
-	if start <= r.local() && (start <= p.tier.forfeitedTo || s.hasLostRemoteMetadata(p)) {
+	if start <= r.local() && (start <= p.tier.forfeitedTo ||
+		s.exempt(checks.TopicDeleted, p.deleted) || s.hasLostRemoteMetadata(p)) {
 		p.start = start
 	}
 }
