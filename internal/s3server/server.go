@@ -173,10 +173,13 @@ func (s *Server) tryWrite(ctx context.Context, bucket string) error {
 		return err
 	}
 	const key, size = "ready", 64 << 10 // too large to be kept with the metadata
-	content := strings.NewReader(strings.Repeat("x", size))
-	_, err = s.Client.PutObject(ctx, bucket, key, content, size, minio.PutObjectOptions{})
-	if err != nil {
-		return err
+	// The write that creates the first volume may succeed while the master still warms up.
+	for range 3 {
+		content := strings.NewReader(strings.Repeat("x", size))
+		_, err = s.Client.PutObject(ctx, bucket, key, content, size, minio.PutObjectOptions{})
+		if err != nil {
+			return err
+		}
 	}
 	return s.Client.RemoveObject(ctx, bucket, key, minio.RemoveObjectOptions{})
 }
