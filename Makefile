@@ -153,6 +153,10 @@ rebalance-test: ## grow a loaded cluster from three brokers to five and back, on
 	REBALANCE_LARGE=1 $(GO) test -count=1 -run GrowsToFive -v ./cmd/lockstepd
 	KAFKA_LIB=$$(scripts/kafka-jars) $(GO) test -count=1 -run KafkaClusterIsRebalanced -v ./cmd/lockstepd
 
+.PHONY: tiered-test
+tiered-test: ## the S3 store, and three nodes through kill -9 and an outage, on a real S3 server; needs micromamba
+	GO=$(GO) scripts/tiered-test
+
 .PHONY: image
 image: ## a container image, dist/lockstep-image.tar, that replaces apache/kafka; needs apt-get, but no container engine
 	GO=$(GO) packaging/image/build
