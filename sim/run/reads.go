@@ -56,7 +56,8 @@ func (a *availability) canReadRemotely(img *metadata.Image, broker int32) bool {
 			return false
 		}
 	}
-	return tier.FetchQuota == 0 && !a.run.hadFault(a.now, failsStoreOf(a.run.cluster.ByID(broker)))
+	return tier.FetchQuota == 0 && !a.run.mayLackRemoteRecords() &&
+		!a.run.hadFault(a.now, failsStoreOf(a.run.cluster.ByID(broker)))
 }
 
 // read is the bound of A13. A request may still wait at the old leader of the partition, and a
@@ -95,7 +96,6 @@ type storageErrors struct {
 	run *run
 	// metadataFailed is by broker: until when it reported that __remote_log_metadata fails.
 	metadataFailed map[int32]*metadataOutages
-	hasGap         bool // a leader has reported records that neither tier has
 }
 
 // metadataOutages counts the outages that a broker's process has reported and not ended.
@@ -107,8 +107,6 @@ type metadataOutages struct {
 func (s *storageErrors) observe(node int32, e *event.Event, now scheduler.Instant) {
 	x := s.metadataFailed[node]
 	switch {
-	case e.Kind == event.RemoteRecordsMissing:
-		s.hasGap = true
 	case e.Kind == event.RemoteMetadataFailing && x == nil:
 		s.metadataFailed[node] = &metadataOutages{open: 1}
 	case e.Kind == event.RemoteMetadataFailing:
@@ -134,7 +132,7 @@ func (s *storageErrors) check(host string, broker int32, p event.Partition, sent
 
 func (s *storageErrors) hasCause(n *cluster.Node, sent scheduler.Instant) bool {
 	r := s.run
-	if x := s.metadataFailed[n.ID]; s.hasGap || n.IsOffline() ||
+	if x := s.metadataFailed[n.ID]; r.mayLackRemoteRecords() || n.IsOffline() ||
 		x != nil && (x.open > 0 || x.lastEnded >= sent) {
 		return true
 	}

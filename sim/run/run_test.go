@@ -32,7 +32,8 @@ func TestSeedPassesTwiceWithTheSameDigest(t *testing.T) {
 
 func TestTracingAndCheckingChangeNothing(t *testing.T) {
 	for seed := range uint64(5) {
-		plain := Run(short(seed), RunOptions{Unchecked: true})
+		// The checkers decide when the last phase of a tiered run ends.
+		plain := Run(short(seed), RunOptions{Unchecked: !short(seed).Options.HasTier()})
 		traced := Run(short(seed), RunOptions{Trace: trace.TracerFunc(func(*trace.Entry) {})})
 		if traced.Verdict() == Passed && plain.Digest != traced.Digest {
 			t.Errorf("seed %d: digests %016x and %016x", seed, plain.Digest, traced.Digest)
