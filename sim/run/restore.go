@@ -99,6 +99,9 @@ func (r *run) restore(b *fault.Backup) {
 func restoredSchedule(source *schedule.Schedule, r *rand.Rand) *schedule.Schedule {
 	s := &schedule.Schedule{Seed: source.Seed, Options: source.Options}
 	o := &s.Options
+	if o.HasTier() { // the new __remote_log_metadata must not draw the id of a restored topic
+		s.Seed = r.Uint64()
+	}
 	if r.IntN(2) == 0 {
 		o.Cluster.Brokers, o.Cluster.Voters, o.Cluster.Controllers, o.Cluster.Combined = 1, 1, 0, true
 	}

@@ -12,13 +12,10 @@ import (
 // copied and expire within seconds, consumers that go back to old records, and the faults of
 // drawtierfaults.go. All of it has streams of its own, so a seed without it is as it was drawn.
 
-// tieredOneIn is the share of seeds that have tiered storage; 0: none.
-const tieredOneIn = 0
-
-// drawsTier reports whether a seed has tiered storage by default. A run of minutes has none.
+// drawsTier reports whether a seed has tiered storage by default: one in four has, but no run of
+// minutes.
 func drawsTier(seed uint64, o *Options) bool {
-	return tieredOneIn > 0 && o.For <= time.Minute &&
-		virtual.Rand(seed, "options/tiered").IntN(max(tieredOneIn, 1)) == 0
+	return o.For <= time.Minute && virtual.Rand(seed, "options/tiered").IntN(4) == 0
 }
 
 // drawTier adds tiered storage to a schedule that is complete otherwise.
