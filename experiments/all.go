@@ -19,6 +19,6 @@ func All() []*Experiment {
 		rebalanceStorm(), compaction(),
 
 		// Operation.
-		scaleOut(), badDisk(), rollingRestart(),
+		scaleOut(), tieredRecovery(), badDisk(), rollingRestart(),
 	}
 }

@@ -1,6 +1,8 @@
 package experiments
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -53,6 +55,22 @@ func (e *Events) retained() (start int64) {
 		}
 	}
 	return start
+}
+
+// inSyncAgain is the time from a broker's last start to its return to the ISR of the usual
+// partition; 0 if it never returns.
+func (e *Events) inSyncAgain(broker int32) (d time.Duration) {
+	var started scheduler.Instant
+	for i := range e.Seen {
+		switch x := &e.Seen[i]; {
+		case x.Node == broker && x.Kind == "node-starting":
+			started, d = x.T, 0
+		case d == 0 && x.Kind == "isr-committed" && x.Partition == "t0-0" &&
+			slices.Contains(strings.Split(x.Note, ","), fmt.Sprint(broker)):
+			d = x.T.Sub(started)
+		}
+	}
+	return d
 }
 
 // leadsAgain is the time from a broker's last start to when it leads the usual partition; 0 if it

@@ -191,5 +191,17 @@ func opinions() []opinion {
 		because: "With acks=all and a controller in each zone, writes resume after %s s. " +
 			"Acknowledged records lost: %s. With two replicas in the failed zone, writes stop " +
 			"until it returns: %s s.",
+	}, {
+		claim: "With tiered storage, a replaced broker copies only the local tail and is always " +
+			"back in sync sooner.",
+		cells: []cellName{
+			{"tiered-recovery", tieredCase(largestLog), rejoins},
+			{"tiered-recovery", plainCase(largestLog), rejoins},
+			{"tiered-recovery", storeDownCase, rejoins},
+		},
+		parts: func(n []float64) []bool { return []bool{n[0] < n[1]/2, n[2] < n[1]} },
+		because: "It is back after %s s instead of %s s while the remote store works. It needs " +
+			"the store for the state of the older records, so it takes %s s if the store is down " +
+			"for 20 s.",
 	}}
 }
