@@ -120,7 +120,7 @@ func (t *tieredTopic) move(ctx context.Context, e *env, broker int32, data strin
 		return err
 	}
 	// Without local retention, the new replica keeps every record that it fetches.
-	if err := t.alter(ctx, e, "local.retention.bytes", -2); err != nil {
+	if err := t.alter(ctx, e, "local.retention.bytes=-2"); err != nil {
 		return err
 	}
 	if err := t.reassign(ctx, e, broker); err != nil {
@@ -132,7 +132,7 @@ func (t *tieredTopic) move(ctx context.Context, e *env, broker int32, data strin
 	if after, err := t.producers(ctx, e); err != nil || !maps.Equal(after, before) {
 		return errors.Join(fmt.Errorf("the producers' sequences are %v, want %v", after, before), err)
 	}
-	if err := t.alter(ctx, e, "local.retention.bytes", 1); err != nil {
+	if err := t.alter(ctx, e, "local.retention.bytes=1"); err != nil {
 		return err
 	}
 	if err := t.fill(ctx, e, data); err != nil {

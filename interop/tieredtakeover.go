@@ -77,9 +77,13 @@ func (n *tieredNode) onLockstepd(ctx context.Context, e *env, step tieredStep) e
 	return errors.Join(n.run(ctx, e.at(c), step), c.stop())
 }
 
-// run runs a step, checks the records, and keeps the offsets for the next server.
+// run runs a step and checks the records. It leaves closed segments that the next server must copy,
+// and the offsets that it must return.
 func (n *tieredNode) run(ctx context.Context, e *env, step tieredStep) (err error) {
 	if err := step(ctx, e); err != nil {
+		return err
+	}
+	if err := n.kept.writeWithoutCopies(ctx, e); err != nil {
 		return err
 	}
 	if n.listed, err = n.kept.listOffsets(ctx, e); err != nil {
@@ -110,6 +114,9 @@ func (n *tieredNode) extend(ctx context.Context, e *env) error {
 		return err
 	}
 	before := n.kept.objects()
+	if err := n.kept.alter(ctx, e, "remote.copy.lag.ms=0", "local.retention.bytes=1"); err != nil {
+		return err
+	}
 	if err := n.kept.fill(ctx, e, n.data); err != nil {
 		return err
 	}
@@ -166,14 +173,14 @@ func (n *tieredNode) expire(ctx context.Context, e *env, start int64) error {
 	if err != nil {
 		return err
 	}
-	if err := t.alter(ctx, e, "retention.bytes", size); err != nil {
+	if err := t.alter(ctx, e, fmt.Sprint("retention.bytes=", size)); err != nil {
 		return err
 	}
 	if err := t.awaitObjects(ctx, remaining); err != nil {
 		return err
 	}
 	t.start = start
-	return t.alter(ctx, e, "retention.bytes", -1)
+	return t.alter(ctx, e, "retention.bytes=-1")
 }
 
 // awaitObjects waits until the store has exactly these objects of the topic.

@@ -99,7 +99,18 @@ func (t *tieredTopic) write(ctx context.Context, e *env) error {
 		}
 	}
 	// A committed record after the marker ends the reads with read_committed.
-	return t.transact(ctx, client, kgo.TryCommit, 1)
+	if err := t.transact(ctx, client, kgo.TryCommit, 1); err != nil {
+		return err
+	}
+	return t.awaitMarker(ctx, e)
+}
+
+// writeWithoutCopies delays copies by a day, and writes.
+func (t *tieredTopic) writeWithoutCopies(ctx context.Context, e *env) error {
+	if err := t.alter(ctx, e, "remote.copy.lag.ms=86400000", "local.retention.bytes=-2"); err != nil {
+		return err
+	}
+	return t.write(ctx, e)
 }
 
 func (t *tieredTopic) transact(
@@ -138,9 +149,6 @@ func (t *tieredTopic) produce(ctx context.Context, c *kgo.Client, n int) ([]*kgo
 func (t *tieredTopic) fill(ctx context.Context, e *env, data string) error {
 	if err := t.write(ctx, e); err != nil {
 		return fmt.Errorf("writing: %w", err)
-	}
-	if err := t.awaitMarker(ctx, e); err != nil {
-		return err
 	}
 	client, err := e.franz()
 	if err != nil {
@@ -316,10 +324,14 @@ func (t *tieredTopic) agree(ctx context.Context, e *env, previous map[int64]list
 	return t.check(ctx, e)
 }
 
-// alter sets a key of the topic.
-func (t *tieredTopic) alter(ctx context.Context, e *env, key string, value int) error {
+// alter changes the topic's configuration. Each setting is key=value.
+func (t *tieredTopic) alter(ctx context.Context, e *env, settings ...string) error {
+	var change []kadm.AlterConfig
+	for _, setting := range settings {
+		key, value, _ := strings.Cut(setting, "=")
+		change = append(change, kadm.AlterConfig{Name: key, Value: &value})
+	}
 	return e.withAdmin(func(admin *kadm.Client) error {
-		change := []kadm.AlterConfig{{Name: key, Value: new(strconv.Itoa(value))}}
 		resp, err := admin.AlterTopicConfigs(ctx, change, t.name)
 		if err != nil {
 			return err
