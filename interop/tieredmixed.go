@@ -46,7 +46,10 @@ func tieredUnderKafka(ctx context.Context, e *env) error {
 	if err := c.start(ctx, e.binary, tieredSettings(store), "--config", joining); err != nil {
 		return err
 	}
-	err = t.moveAndReturn(ctx, e.at(&cluster{nodes: 2, bootstrap: first}), data, dataOf(joining))
+	both := e.at(&cluster{nodes: 2, bootstrap: first})
+	if err = t.moveToLockstepd(ctx, both, 2, dataOf(joining)); err == nil {
+		err = t.moveToKafka(ctx, both, 1, data)
+	}
 	return errors.Join(err, c.stop())
 }
 
@@ -83,59 +86,78 @@ func tieredUnderLockstepd(ctx context.Context, e *env) error {
 		return err
 	}
 	defer stop()
-	return t.moveAndReturn(ctx, e.at(c), data, dataOf(joining))
+	if err := t.moveToKafka(ctx, e.at(c), 2, dataOf(joining)); err != nil {
+		return err
+	}
+	return t.moveToLockstepd(ctx, e.at(c), 1, data)
 }
 
 // dataOf returns the log directory of a file that joiningBroker has written.
 func dataOf(config string) string { return strings.TrimSuffix(config, ".properties") }
 
 func filledTopic(ctx context.Context, e *env, store, data string) (*tieredTopic, error) {
-	t := newTieredTopic(e, store)
+	t := newTieredTopic(e, store, data)
 	if err := t.create(ctx, e); err != nil {
 		return nil, err
 	}
-	return t, t.fill(ctx, e, data)
+	return t, t.fill(ctx, e)
 }
 
-// moveAndReturn moves the only replica from broker 1 to broker 2 and back. Both times the new
-// replica starts from a remote segment that the other server has copied.
-func (t *tieredTopic) moveAndReturn(ctx context.Context, e *env, data1, data2 string) error {
-	if err := t.move(ctx, e, 2, data2); err != nil {
-		return fmt.Errorf("on broker 2: %w", err)
-	}
-	if err := t.move(ctx, e, 1, data1); err != nil {
-		return fmt.Errorf("back on broker 1: %w", err)
-	}
-	return nil
-}
-
-// move checks that a new replica knows the offsets, epochs and producers of the remote records.
-func (t *tieredTopic) move(ctx context.Context, e *env, broker int32, data string) error {
-	listed, err := t.listOffsets(ctx, e)
-	if err != nil {
-		return err
-	}
+// moveToLockstepd checks that the new replica also knows the producers of the remote records. An
+// aborted transaction begins in the store and ends on disk.
+func (t *tieredTopic) moveToLockstepd(ctx context.Context, e *env, broker int32, data string) error {
 	before, err := t.producers(ctx, e)
 	if err != nil {
 		return err
 	}
-	// Without local retention, the new replica keeps every record that it fetches.
+	if err := t.move(ctx, e, broker); err != nil {
+		return fmt.Errorf("moving to lockstepd: %w", err)
+	}
+	if after, err := t.producers(ctx, e); err != nil || !maps.Equal(after, before) {
+		return errors.Join(fmt.Errorf("lockstepd has the sequences %v, want %v", after, before), err)
+	}
+	return t.continueOn(ctx, e, data)
+}
+
+// moveToKafka first pushes all transactions into the store. A new replica on Kafka 4.4.0 deletes
+// the producer snapshot that it has just restored, also if Kafka has copied the segment. It then
+// serves the remote part of an aborted transaction that ends on disk as committed.
+func (t *tieredTopic) moveToKafka(ctx context.Context, e *env, broker int32, data string) error {
+	if err := t.writePlain(ctx, e); err != nil {
+		return err
+	}
+	if err := t.awaitTiered(ctx, e); err != nil {
+		return err
+	}
+	if err := t.move(ctx, e, broker); err != nil {
+		return fmt.Errorf("moving to Kafka: %w", err)
+	}
+	return t.continueOn(ctx, e, data)
+}
+
+// move makes another broker the only replica. Equal local start offsets prove that the new replica
+// has started from a remote segment, because it has no local retention that could delete records.
+func (t *tieredTopic) move(ctx context.Context, e *env, broker int32) error {
+	listed, err := t.listOffsets(ctx, e)
+	if err != nil {
+		return err
+	}
 	if err := t.alter(ctx, e, "local.retention.bytes=-2"); err != nil {
 		return err
 	}
 	if err := t.reassign(ctx, e, broker); err != nil {
 		return fmt.Errorf("reassigning: %w", err)
 	}
-	if err := t.agree(ctx, e, listed); err != nil {
-		return err
-	}
-	if after, err := t.producers(ctx, e); err != nil || !maps.Equal(after, before) {
-		return errors.Join(fmt.Errorf("the producers' sequences are %v, want %v", after, before), err)
-	}
+	return t.agree(ctx, e, listed)
+}
+
+// continueOn has the new leader, whose log directory is data, tier more records.
+func (t *tieredTopic) continueOn(ctx context.Context, e *env, data string) error {
+	t.data = data
 	if err := t.alter(ctx, e, "local.retention.bytes=1"); err != nil {
 		return err
 	}
-	if err := t.fill(ctx, e, data); err != nil {
+	if err := t.fill(ctx, e); err != nil {
 		return err
 	}
 	return t.check(ctx, e)

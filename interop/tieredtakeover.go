@@ -14,12 +14,12 @@ import (
 // tieredNode is one node's properties file, log directory and store, on which Apache Kafka and
 // lockstepd run in turns.
 type tieredNode struct {
-	config, data string
-	port         int
-	kept         *tieredTopic
-	dropped      *tieredTopic           // Kafka tiers it, lockstepd deletes it
-	listed       map[int64]listedOffset // by the previous server
-	ownSegments  []int64                // the base offsets of the segments that lockstepd has copied
+	config      string
+	port        int
+	kept        *tieredTopic
+	dropped     *tieredTopic           // Kafka tiers it, lockstepd deletes it
+	listed      map[int64]listedOffset // by the previous server
+	ownSegments []int64                // the base offsets of the segments that lockstepd has copied
 }
 
 // tieredTakeOver has each server read, extend and expire the remote segments of the other. Each
@@ -33,12 +33,12 @@ func tieredTakeOver(ctx context.Context, e *env) error {
 		return err
 	}
 	dir := filepath.Dir(config)
-	store := filepath.Join(dir, "store")
+	store, data := filepath.Join(dir, "store"), filepath.Join(dir, "data")
 	if err := addLines(config, tieredSettings(store)); err != nil {
 		return err
 	}
-	n := &tieredNode{config: config, data: filepath.Join(dir, "data"), port: port,
-		kept: newTieredTopic(e, store), dropped: newTieredTopic(e, store)}
+	n := &tieredNode{config: config, port: port,
+		kept: newTieredTopic(e, store, data), dropped: newTieredTopic(e, store, data)}
 	for _, turn := range []struct {
 		name string
 		on   func(context.Context, *env, tieredStep) error
@@ -97,7 +97,7 @@ func (n *tieredNode) begin(ctx context.Context, e *env) error {
 		if err := t.create(ctx, e); err != nil {
 			return err
 		}
-		if err := t.fill(ctx, e, n.data); err != nil {
+		if err := t.fill(ctx, e); err != nil {
 			return err
 		}
 	}
@@ -117,7 +117,7 @@ func (n *tieredNode) extend(ctx context.Context, e *env) error {
 	if err := n.kept.alter(ctx, e, "remote.copy.lag.ms=0", "local.retention.bytes=1"); err != nil {
 		return err
 	}
-	if err := n.kept.fill(ctx, e, n.data); err != nil {
+	if err := n.kept.fill(ctx, e); err != nil {
 		return err
 	}
 	after := n.kept.objects()
@@ -168,8 +168,7 @@ func (n *tieredNode) expire(ctx context.Context, e *env, start int64) error {
 	remaining := slices.DeleteFunc(t.objects(), func(path string) bool {
 		return baseOffset(path) < start
 	})
-	local, _ := filepath.Glob(filepath.Join(n.data, t.name+"-0", "*.log"))
-	size, err := logBytes(append(local, remaining...))
+	size, err := logBytes(append(t.localFiles(), remaining...))
 	if err != nil {
 		return err
 	}
@@ -213,9 +212,5 @@ func logBytes(paths []string) (size int, err error) {
 
 // describeObjects lists objects for an error message.
 func describeObjects(paths []string) string {
-	var bases []int64
-	for _, path := range paths {
-		bases = append(bases, baseOffset(path))
-	}
-	return fmt.Sprintf("%d objects of the segments %v", len(paths), slices.Compact(bases))
+	return fmt.Sprintf("%d objects with the logs of %v", len(paths), segmentsOf(paths))
 }

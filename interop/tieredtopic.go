@@ -56,13 +56,14 @@ func tieredSettings(store string) []string {
 type tieredTopic struct {
 	name    string
 	store   string
+	data    string // the leader's log directory
 	records []*kgo.Record
 	aborted map[int64]bool // by offset
 	start   int64          // the log start offset that the test expects
 }
 
-func newTieredTopic(e *env, store string) *tieredTopic {
-	return &tieredTopic{name: e.name("tiered"), store: store, aborted: map[int64]bool{}}
+func newTieredTopic(e *env, store, data string) *tieredTopic {
+	return &tieredTopic{name: e.name("tiered"), store: store, data: data, aborted: map[int64]bool{}}
 }
 
 func (t *tieredTopic) create(ctx context.Context, e *env) error {
@@ -79,16 +80,10 @@ func (t *tieredTopic) create(ctx context.Context, e *env) error {
 // is longer than a segment, so its marker is in another segment than its first record. The last
 // marker stays on disk.
 func (t *tieredTopic) write(ctx context.Context, e *env) error {
-	options := []kgo.Opt{kgo.ProducerBatchCompression(kgo.NoCompression())}
-	plain, err := e.franz(options...)
-	if err != nil {
+	if err := t.writePlain(ctx, e); err != nil {
 		return err
 	}
-	defer plain.Close()
-	if _, err := t.produce(ctx, plain, 110); err != nil {
-		return err
-	}
-	client, err := e.franz(append(options, kgo.TransactionalID(t.name))...)
+	client, err := e.franz(uncompressed(), kgo.TransactionalID(t.name))
 	if err != nil {
 		return err
 	}
@@ -104,6 +99,19 @@ func (t *tieredTopic) write(ctx context.Context, e *env) error {
 	}
 	return t.awaitMarker(ctx, e)
 }
+
+// writePlain adds more than a segment of records from a new idempotent producer.
+func (t *tieredTopic) writePlain(ctx context.Context, e *env) error {
+	client, err := e.franz(uncompressed())
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	_, err = t.produce(ctx, client, 110)
+	return err
+}
+
+func uncompressed() kgo.Opt { return kgo.ProducerBatchCompression(kgo.NoCompression()) }
 
 // writeWithoutCopies delays copies by a day, and writes.
 func (t *tieredTopic) writeWithoutCopies(ctx context.Context, e *env) error {
@@ -145,11 +153,15 @@ func (t *tieredTopic) produce(ctx context.Context, c *kgo.Client, n int) ([]*kgo
 	return records, nil
 }
 
-// fill writes, and waits until the leader, whose log directory is data, has tiered the records.
-func (t *tieredTopic) fill(ctx context.Context, e *env, data string) error {
+func (t *tieredTopic) fill(ctx context.Context, e *env) error {
 	if err := t.write(ctx, e); err != nil {
 		return fmt.Errorf("writing: %w", err)
 	}
+	return t.awaitTiered(ctx, e)
+}
+
+// awaitTiered waits until the leader has copied and deleted all closed segments.
+func (t *tieredTopic) awaitTiered(ctx context.Context, e *env) error {
 	client, err := e.franz()
 	if err != nil {
 		return err
@@ -158,7 +170,7 @@ func (t *tieredTopic) fill(ctx context.Context, e *env, data string) error {
 	var local []int64
 	var first, tiered listedOffset
 	err = await(ctx, func() (bool, error) {
-		local = t.localSegments(data)
+		local = segmentsOf(t.localFiles())
 		first, _ = t.listOffset(ctx, client, earliestLocalOffset)
 		tiered, _ = t.listOffset(ctx, client, latestTieredOffset)
 		return len(local) == 1 && first.offset == local[0] && tiered.offset == local[0]-1, nil
@@ -182,13 +194,10 @@ func (t *tieredTopic) awaitMarker(ctx context.Context, e *env) error {
 	})
 }
 
-// localSegments returns the base offsets of the segments in a log directory.
-func (t *tieredTopic) localSegments(data string) (bases []int64) {
-	files, _ := filepath.Glob(filepath.Join(data, t.name+"-0", "*.log"))
-	for _, file := range files {
-		bases = append(bases, baseOffset(file))
-	}
-	return bases
+// localFiles returns the paths of the leader's log files.
+func (t *tieredTopic) localFiles() []string {
+	paths, _ := filepath.Glob(filepath.Join(t.data, t.name+"-0", "*.log"))
+	return paths
 }
 
 // objects returns the paths of the topic's files in the store, ordered by offset.
@@ -202,9 +211,11 @@ func (t *tieredTopic) objects() (paths []string) {
 	return paths
 }
 
-// remoteSegments returns the base offsets of the segments in the store.
-func (t *tieredTopic) remoteSegments() (bases []int64) {
-	for _, path := range t.objects() {
+func (t *tieredTopic) remoteSegments() []int64 { return segmentsOf(t.objects()) }
+
+// segmentsOf returns the base offsets of the log files among the paths.
+func segmentsOf(paths []string) (bases []int64) {
+	for _, path := range paths {
 		if filepath.Ext(path) == ".log" {
 			bases = append(bases, baseOffset(path))
 		}
