@@ -149,6 +149,7 @@ func (t *talk) askEveryOffset(label, topic string) {
 }
 
 func listTiered(t *talk) {
+	t.askEveryOffset("empty", t.topic("empty", 1, "remote.storage.enable", "true"))
 	t.askEveryOffset("three remote segments", t.tieredTopic())
 }
 
