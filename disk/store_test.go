@@ -30,7 +30,8 @@ func TestStoreReturnsEachRangeOfAnObject(t *testing.T) {
 					n, total, err := r.get(key, int64(pos), p)
 					want := content[min(pos, size):min(pos+length, size)]
 					if err != nil || total != int64(size) || !bytes.Equal(p[:n], want) {
-						r.Fatalf("%d bytes at %d of %d: got %d of %d, %v", length, pos, size, n, total, err)
+						r.Fatalf("%d bytes at %d of %d: got %d of %d, %v",
+							length, pos, size, n, total, err)
 					}
 				}
 			}
@@ -43,7 +44,8 @@ func TestStoreReportsAMissingObject(t *testing.T) {
 		r.mustPut("a/b", []byte("x"))
 		for _, key := range []string{"none", "a/none", "none/b", "a/b/c", "a"} {
 			for _, length := range []int{0, 10} {
-				if _, _, err := r.get(key, 0, make([]byte, length)); !errors.Is(err, disk.ErrNotExist) {
+				_, _, err := r.get(key, 0, make([]byte, length))
+				if !errors.Is(err, disk.ErrNotExist) {
 					r.Errorf("%d bytes of %s: %v", length, key, err)
 				}
 			}
@@ -115,7 +117,8 @@ func TestStoreListsKeysInByteOrder(t *testing.T) {
 			r.mustPut(key, []byte(key))
 		}
 		slices.Sort(keys)
-		for _, prefix := range []string{"", "t", "t/", "t/1", "t/1/", "t/1/a", "t/2/", "none/", "v "} {
+		prefixes := []string{"", "t", "t/", "t/1", "t/1/", "t/1/a", "t/2/", "none/", "v "}
+		for _, prefix := range prefixes {
 			for _, after := range append([]string{"", "a", "t/1/aa", "z"}, keys...) {
 				isInDirectory := strings.HasSuffix(prefix, "/") && strings.HasPrefix(after, prefix)
 				if r.isSeaweedFS && after != "" && !isInDirectory {
@@ -177,12 +180,14 @@ func TestStoreEndsACanceledCallOnce(t *testing.T) {
 	onEachStore(t, func(r *storeRig) {
 		content := noise(1 << 20)
 		r.mustPut("a/b", content)
+		pending := 0
 		for range 5 {
 			p := slices.Clone(content)
 			for name, call := range r.calls("a/c", "a/b", p) {
 				var cancel disk.Cancel
 				err := r.err(func(done func(error)) {
-					cancel = call(done)
+					pending++
+					cancel = call(func(err error) { pending--; done(err) })
 					cancel()
 					cancel()
 				})
@@ -194,6 +199,9 @@ func TestStoreEndsACanceledCallOnce(t *testing.T) {
 			}
 		}
 		r.wantObject("a/b", content)
+		if pending != 0 {
+			r.Errorf("done ran %d times too often", -pending)
+		}
 	})
 }
 

@@ -61,7 +61,7 @@ func storeKinds() []storeKind {
 		{"s3store", all, newFakeS3Store},
 	}
 	if realS3.server != nil {
-		kinds = append(kinds, storeKind{"s3store on SeaweedFS", []storeFault{hangs}, newRealS3Store})
+		kinds = append(kinds, storeKind{"SeaweedFS", []storeFault{hangs}, newRealS3Store})
 	}
 	return kinds
 }
@@ -286,7 +286,10 @@ func (r *storeRig) delete(key string) error {
 func (r *storeRig) mustList(prefix, after string) (objects []disk.Object) {
 	r.Helper()
 	r.check(r.err(func(done func(error)) {
-		r.store.List(prefix, after, func(page []disk.Object, err error) { objects = page; done(err) })
+		r.store.List(prefix, after, func(page []disk.Object, err error) {
+			objects = page
+			done(err)
+		})
 	}))
 	return objects
 }
@@ -296,7 +299,8 @@ func (r *storeRig) wantObject(key string, want []byte) {
 	p := make([]byte, len(want)+1)
 	n, size, err := r.get(key, 0, p)
 	if err != nil || size != int64(len(want)) || !bytes.Equal(p[:n], want) {
-		r.Errorf("%s: got %d of %d bytes, %v; want the %d that were put", key, n, size, err, len(want))
+		r.Errorf("%s: got %d of %d bytes, %v; want the %d that were put", key, n, size, err,
+			len(want))
 	}
 }
 

@@ -191,7 +191,7 @@ func (c *tieredCluster) survivesCorruptObject() {
 	eventually(c.t, "the nodes reject the segments again and again", func() bool {
 		consumer.poll(100 * time.Millisecond)
 		if slices.Max(consumer.next) > tieredSegmentSize/2/tieredRecordSize {
-			c.t.Fatalf("the consumer has passed a corrupt batch, and is at offsets %v", consumer.next)
+			c.t.Fatalf("the consumer is at offsets %v, past a corrupt batch", consumer.next)
 		}
 		failed := c.metric("kafka_server_brokertopicmetrics_remotefetcherrors_total")
 		corrupt := c.metric("lockstep_remote_corrupt_reads_total")
@@ -226,7 +226,7 @@ func (c *tieredCluster) survivesOutage(mib int) {
 	c.awaitLogOfAnyNode("a request to the object store failed")
 	for _, p := range c.nodes {
 		for partition := range tieredPartitions {
-			what := fmt.Sprintf("%s has all records of partition %d that are not copied", p.name, partition)
+			what := fmt.Sprintf("%s keeps the new records of partition %d", p.name, partition)
 			eventually(c.t, what, func() bool {
 				size, _ := localSegments(p, partition)
 				return size >= int64(mib)<<20

@@ -112,7 +112,7 @@ func (c *tieredConsumer) poll(wait time.Duration) {
 		next := c.next[r.Partition]
 		want := tieredRecord(r.Partition, next)
 		if r.Offset != next || !bytes.Equal(r.Key, want.Key) || !bytes.Equal(r.Value, want.Value) {
-			c.t.Fatalf("got record %q at offset %d, want %q and its value", r.Key, r.Offset, want.Key)
+			c.t.Fatalf("record %q at offset %d differs from record %q", r.Key, r.Offset, want.Key)
 		}
 		c.next[r.Partition]++
 	}
@@ -123,7 +123,7 @@ func (c *tieredConsumer) drain() {
 	c.t.Helper()
 	for slices.Min(c.next) < c.sent {
 		from := slices.Min(c.next)
-		eventually(c.t, fmt.Sprintf("a consumer reads on from %v to %d", c.next, c.sent), func() bool {
+		eventually(c.t, fmt.Sprintf("a consumer reads from %v to %d", c.next, c.sent), func() bool {
 			c.poll(time.Second)
 			return slices.Min(c.next) > from
 		})

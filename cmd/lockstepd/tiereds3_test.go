@@ -125,7 +125,9 @@ func newRealBucket(t *testing.T) *realBucket {
 	proxy := httptest.NewServer(&httputil.ReverseProxy{
 		Rewrite: b.forward,
 		// A node sees a closed connection while the server is down.
-		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) },
+		ErrorHandler: func(http.ResponseWriter, *http.Request, error) {
+			panic(http.ErrAbortHandler)
+		},
 	})
 	t.Cleanup(proxy.Close)
 	t.Cleanup(server.Stop) // first, or the proxy would wait for a paused server

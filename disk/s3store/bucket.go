@@ -19,6 +19,8 @@ type bucket struct {
 	options Options
 	// needsMD5 is set once the server has shown that it does not verify a CRC-32C.
 	needsMD5 atomic.Bool
+	// hashing is a semaphore. Checksums that occupied every CPU would delay the loop.
+	hashing chan struct{}
 }
 
 // Get implements blocking.Backend. It requests a byte even for an empty p: the response to a HEAD
@@ -54,7 +56,7 @@ func (b *bucket) Get(ctx context.Context, key string, pos int64, p *blocking.Sin
 		return 0, fmt.Errorf("the response ended after %d of %d bytes: %v: %w",
 			p.Filled(), want, err, disk.ErrStoreUnavailable)
 	}
-	_, _ = io.CopyN(io.Discard, body, 2) // only a body that was read to its end keeps its connection
+	_, _ = io.CopyN(io.Discard, body, 2) // a body must be read to its end to keep its connection
 	return size, nil
 }
 

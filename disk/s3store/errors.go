@@ -79,7 +79,8 @@ func (b *bucket) explainResponse(r minio.ErrorResponse) error {
 		if r.Region != "" {
 			where = "region " + b.quote(r.Region)
 		}
-		response = fmt.Sprintf("the bucket is in %s, not in %q (%s)", where, b.options.Region, response)
+		response = fmt.Sprintf("the bucket is in %s, not in %q (%s)",
+			where, b.options.Region, response)
 	case causes[r.Code] != "":
 		response = fmt.Sprintf("%s (%s)", causes[r.Code], response)
 	}

@@ -43,10 +43,10 @@ func (b *bucket) put(
 	o := minio.PutObjectOptions{DisableContentSha256: true, StorageClass: b.options.StorageClass}
 	var md5Sum string
 	if withMD5 {
-		md5Sum, err = checksum(md5.New(), body)
+		md5Sum, err = b.checksum(md5.New(), body)
 	} else {
 		var crc string
-		crc, err = checksum(crc32.New(crc32.MakeTable(crc32.Castagnoli)), body)
+		crc, err = b.checksum(crc32.New(crc32.MakeTable(crc32.Castagnoli)), body)
 		o.UserMetadata = map[string]string{"X-Amz-Checksum-Crc32c": crc}
 	}
 	if err != nil {
@@ -60,10 +60,22 @@ func (b *bucket) put(
 	return info, err
 }
 
-func checksum(h hash.Hash, body *blocking.Source) (string, error) {
+func (b *bucket) checksum(h hash.Hash, body *blocking.Source) (string, error) {
 	buffer := make([]byte, min(body.Len()+1, 128<<10))
-	_, err := io.CopyBuffer(h, body.Reader(0), buffer)
+	_, err := io.CopyBuffer(limitedHash{h, b.hashing}, body.Reader(0), buffer)
 	return base64.StdEncoding.EncodeToString(h.Sum(nil)), err
+}
+
+// limitedHash holds a semaphore while it computes, but not while the file is read.
+type limitedHash struct {
+	hash      hash.Hash
+	semaphore chan struct{}
+}
+
+func (l limitedHash) Write(p []byte) (int, error) {
+	l.semaphore <- struct{}{}
+	defer func() { <-l.semaphore }()
+	return l.hash.Write(p)
 }
 
 // rejectsCRC reports whether a server does not support the header, as opposed to a wrong sum.

@@ -69,7 +69,8 @@ func TestPutHasTheStorageClassAndTheSessionToken(t *testing.T) {
 	server := tests3.Fake(t)
 	server.SetFault(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		h := r.Header
-		if h.Get("X-Amz-Storage-Class") != "STANDARD_IA" || h.Get("X-Amz-Security-Token") != "token" {
+		if h.Get("X-Amz-Storage-Class") != "STANDARD_IA" ||
+			h.Get("X-Amz-Security-Token") != "token" {
 			t.Errorf("headers: %v", h)
 		}
 		next.ServeHTTP(w, r)

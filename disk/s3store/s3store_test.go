@@ -156,7 +156,8 @@ func TestResponsesMapToErrors(t *testing.T) {
 	} {
 		server.SetFault(c.fault)
 		deleted := await(func(done func(error)) { s.Delete("a/b", done) })
-		for _, err := range []error{get(s, 0, nil), put(s, nil), deleted, s.Probe(t.Context(), "")} {
+		listed := s.Probe(t.Context(), "")
+		for _, err := range []error{get(s, 0, nil), put(s, nil), deleted, listed} {
 			wantError(t, err, c.kind, c.text)
 			if err != nil && (len(err.Error()) > 500 || strings.Contains(err.Error(), "\n")) {
 				t.Errorf("the error does not fit a log line: %v", err)
@@ -176,7 +177,8 @@ func TestMalformedOptionsAreRejectedWithoutASecret(t *testing.T) {
 		"must be set together": func(o *Options) { o.AccessKeyID = "" },
 	} {
 		o := Options{
-			Endpoint: "http://127.0.0.1:1", Bucket: "tiered", AccessKeyID: "id", SecretAccessKey: "hunter2",
+			Endpoint: "http://127.0.0.1:1", Bucket: "tiered", AccessKeyID: "id",
+			SecretAccessKey: "hunter2",
 		}
 		change(&o)
 		_, err := Open(nil, o)
@@ -208,7 +210,8 @@ func TestCancelEndsAReadInTheMiddleOfTheBody(t *testing.T) {
 	stalled := make(chan struct{})
 	server.SetFault(tests3.StallBody(func() { close(stalled) }))
 	err := await(func(done func(error)) {
-		cancel := s.Get("a/b", 0, make([]byte, 1<<20), func(_ int, _ int64, err error) { done(err) })
+		p := make([]byte, 1<<20)
+		cancel := s.Get("a/b", 0, p, func(_ int, _ int64, err error) { done(err) })
 		<-stalled
 		cancel()
 	})

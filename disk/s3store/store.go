@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"runtime"
 	"strings"
 	"time"
 
@@ -46,7 +47,8 @@ type Options struct {
 	// Without AccessKeyID and SecretAccessKey, the store looks for credentials as AWS's tools do.
 	AccessKeyID, SecretAccessKey string
 	SessionToken                 string // of temporary keys
-	StorageClass                 string // of new objects, such as STANDARD_IA; empty means the bucket's default
+	// StorageClass is that of new objects, such as STANDARD_IA. Empty means the bucket's default.
+	StorageClass string
 	// SkipCertificateCheck accepts any certificate of the endpoint. Otherwise the system's CAs
 	// apply; on Linux, SSL_CERT_FILE and SSL_CERT_DIR replace them.
 	SkipCertificateCheck bool
@@ -101,7 +103,8 @@ func newBucket(o Options, transport *http.Transport) (*bucket, error) {
 		return nil, fmt.Errorf("invalid endpoint %s: %v", endpoint, err)
 	}
 	client.SetS3EnableDualstack(false) // as in AWS's SDKs, for which firewalls are set up
-	return &bucket{client: client, options: o}, nil
+	hashing := make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4))
+	return &bucket{client: client, options: o, hashing: hashing}, nil
 }
 
 // parseEndpoint does not quote a text that may contain a password.

@@ -33,7 +33,8 @@ func (r rig) run(d time.Duration) { r.world.RunUntil(r.world.Now().Add(d)) }
 // put starts a Put, whose result is errPending until done.
 func (r rig) put(key string) (result *error, cancel disk.Cancel) {
 	result = new(errPending)
-	return result, r.store.Put(key, disk.Body{Bytes: []byte(key)}, func(err error) { *result = err })
+	body := disk.Body{Bytes: []byte(key)}
+	return result, r.store.Put(key, body, func(err error) { *result = err })
 }
 
 func (r rig) has(key string) bool {
@@ -63,7 +64,8 @@ func TestEachFaultHasItsResultAndEffect(t *testing.T) {
 		healed, _ := r.put("b")
 		r.run(time.Hour)
 		if !errors.Is(*result, c.result) || r.has("a") != c.lands || *healed != nil {
-			t.Errorf("%s: result %v, landed %t; after Heal %v", c.kind, *result, r.has("a"), *healed)
+			t.Errorf("%s: result %v, landed %t; after Heal %v", c.kind,
+				*result, r.has("a"), *healed)
 		}
 		if n := injection.Effects(); (n == 1) != c.affects || r.Effects(c.kind) != n {
 			t.Errorf("%s: %d effects, %d of the kind", c.kind, n, r.Effects(c.kind))
@@ -82,7 +84,8 @@ func TestFaultSelectsNodesOperationsAndAShareOfCalls(t *testing.T) {
 	r.run(time.Second)
 	n := some.Effects()
 	if otherNode.Effects()+otherOp.Effects() > 0 || n < 250 || n > 350 || r.Len() != 1000-int(n) {
-		t.Errorf("effects %d, %d and %d; %d objects", otherNode.Effects(), otherOp.Effects(), n, r.Len())
+		t.Errorf("effects %d, %d and %d; %d objects",
+			otherNode.Effects(), otherOp.Effects(), n, r.Len())
 	}
 }
 
@@ -130,8 +133,10 @@ func TestFlippedBitIsOnlyInTheResponse(t *testing.T) {
 	for _, b := range p {
 		flipped += bits.OnesCount8(b)
 	}
-	if content, _ := r.Object("a"); flipped != 1 || injection.Effects() != 1 || slices.Max(content) > 0 {
-		t.Errorf("%d bits flipped, %d counted; the object is %v", flipped, injection.Effects(), content)
+	content, _ := r.Object("a")
+	if flipped != 1 || injection.Effects() != 1 || slices.Max(content) > 0 {
+		t.Errorf("%d bits flipped, %d counted; the object is %v",
+			flipped, injection.Effects(), content)
 	}
 }
 
@@ -144,7 +149,8 @@ func TestPutOfAKilledNodeLandsWithoutItsCallback(t *testing.T) {
 		after, _ = r.put("after") // the rest of the turn
 	})
 	r.run(time.Hour)
-	if *before != errPending || *after != errPending || !slices.Equal(r.Keys(""), []string{"before"}) {
+	if *before != errPending || *after != errPending ||
+		!slices.Equal(r.Keys(""), []string{"before"}) {
 		t.Errorf("results %v and %v, objects %q", *before, *after, r.Keys(""))
 	}
 }

@@ -89,7 +89,8 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 		respond(w, http.StatusBadRequest, "IncompleteBody", err.Error(), "")
 		return
 	}
-	sum := binary.BigEndian.AppendUint32(nil, crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)))
+	crc := crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli))
+	sum := binary.BigEndian.AppendUint32(nil, crc)
 	claimed := r.Header.Get("X-Amz-Checksum-Crc32c")
 	if claimed != "" && claimed != base64.StdEncoding.EncodeToString(sum) {
 		respond(w, http.StatusBadRequest, "BadDigest", "wrong CRC32C", "")
