@@ -15,6 +15,9 @@ const (
 	defaultCacheBytes = 256 << 20
 	// A block is a 32nd of the cache, within these bounds.
 	smallestBlock, largestBlock = 512, 4 << 20
+	// keptFinished is how many blocks stay for other readers after one has read them. New blocks
+	// reuse the memory of older ones: to touch fresh memory costs more CPU time than the read.
+	keptFinished = 16
 	// unreadGrace is how long a block waits for the reader that asked for it.
 	unreadGrace = time.Second
 	// idleAfter is when read-ahead may replace a block that was not read to its end.
@@ -117,6 +120,7 @@ func (c *cache) allocate(size int, isAhead bool) *network.Frame {
 	if size > c.blockSize/2 && size < c.bufferSize() {
 		capacity = c.bufferSize()
 	}
+	c.trimFinished()
 	for {
 		last := len(c.spare) - 1
 		switch {
@@ -145,6 +149,18 @@ func (c *cache) free(f *network.Frame) {
 	}
 	invariant.Check(c.blockBytes >= 0, "the remote cache has %d bytes", c.blockBytes)
 	c.pumpSoon()
+}
+
+// trimFinished evicts the least recently used finished blocks that exceed keptFinished.
+func (c *cache) trimFinished() {
+	room := keptFinished * c.bufferSize()
+	for i := len(c.blocks) - 1; i >= 0; i-- {
+		if b := c.blocks[i]; b.finished {
+			if room -= cap(b.frame.Bytes); room < 0 {
+				c.evict(b)
+			}
+		}
+	}
 }
 
 // evictOne drops a block that its readers have finished. For a reader that waits, it also drops
