@@ -44,6 +44,8 @@ type result struct {
 	CPUMsPerSecond       float64 `json:",omitzero"`
 
 	DownloadMBPerSecond float64   `json:",omitzero"`
+	ConsumerCPU         float64   `json:",omitzero"` // s/GB
+	StoreCPU            float64   `json:",omitzero"` // s/GB, of the S3 server
 	UntieredP99Ms       float64   `json:",omitzero"`
 	UploadedShare       float64   `json:",omitzero"` // of Bytes, when the load ended
 	JoinSeconds         joinTimes `json:",omitzero"`

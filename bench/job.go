@@ -20,6 +20,7 @@ type job struct {
 	Row     row
 	Addrs   []string // of all nodes; partition p has its leader at p modulo their number
 	PIDs    []int    // of all nodes
+	Store   []int    // the pids of the remote store's server
 	Ceiling bool
 	Dir     string // on the file system of the nodes' data
 	Filled  int64  // records (share, catch-up) or batches (fetch) that the topic has
@@ -118,8 +119,10 @@ func (j *job) startMeter() *meter {
 	return m
 }
 
-func (j *job) cpu() time.Duration {
-	cpu, err := cpuOf(j.PIDs...)
+func (j *job) cpu() time.Duration { return mustCPUOf(j.PIDs...) }
+
+func mustCPUOf(pids ...int) time.Duration {
+	cpu, err := cpuOf(pids...)
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -26,7 +26,7 @@ type joinTimes struct {
 // measureJoins adds a replica to a small tiered log, and to a large log of which less and less is
 // local. A result has one time of each case.
 func measureJoins(ctx context.Context, t *trial) ([]result, error) {
-	const rounds, factor = 5, 4
+	const rounds, factor = 3, 4
 	c, large := t.cluster, t.row.Fill
 	shortTail := large / factor / factor
 	var small, untiered, longTail, whole []float64

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log"
 	"math/rand/v2"
+	"os"
+	"runtime/debug"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -73,6 +75,10 @@ func consumeNumbered(j job) result {
 		options = append(options, kgo.FetchMaxPartitionBytes(j.Row.FetchBytes))
 	}
 	values := newNumbered(j.Row.Size)
+	// With the default, this small heap is collected after every few responses, which doubles the
+	// consumer's CPU time.
+	debug.SetGCPercent(800)
+	own, store := mustCPUOf(os.Getpid()), mustCPUOf(j.Store...)
 	m := j.startMeter()
 	client := j.client(options...)
 	defer client.Close()
@@ -88,5 +94,8 @@ func consumeNumbered(j job) result {
 			next++
 		}
 	}
-	return m.result(j.Row.Bytes, j.Filled)
+	r, gigabytes := m.result(j.Row.Bytes, j.Filled), float64(j.Row.Bytes)/1e9
+	r.ConsumerCPU = (mustCPUOf(os.Getpid()) - own).Seconds() / gigabytes
+	r.StoreCPU = (mustCPUOf(j.Store...) - store).Seconds() / gigabytes
+	return r
 }

@@ -94,7 +94,9 @@ func checkRowsRun(t *testing.T, rows []row) {
 		}
 		m := r.of(row.Name, lockstepd)[0]
 		for _, f := range row.figures {
-			canBeZero := []string{cpuPerGB.name, fsyncs.name, uploaded.name}
+			canBeZero := []string{
+				cpuPerGB.name, consumerCPU.name, storeCPU.name, fsyncs.name, uploaded.name,
+			}
 			if f.of(&m) <= 0 && !slices.Contains(canBeZero, f.name) {
 				t.Errorf("%s: %s is %g", row.Name, f.name, f.of(&m))
 			}

@@ -3,25 +3,26 @@ package main
 import "time"
 
 // tieredRows are the rows of tiered storage. Each has a cluster of its own, with an empty store.
+// The For of a row without a paced load only extends its timeout.
 func tieredRows() []row {
 	catchUp := row{
-		Kind: catchUpKind, Size: kib, Fill: 1024 * mib, Segment: 128 * mib,
+		Kind: catchUpKind, Size: kib, Fill: 1024 * mib, Segment: 128 * mib, For: time.Minute,
 		prepare: prepareCatchUp, warmed: true, rounds: 5,
 	}
 	fromDirectory, fromS3 := catchUp, catchUp
 	fromDirectory.Name, fromDirectory.store = "tiered catch-up read, directory", directoryStore
 	fromDirectory.measure, fromDirectory.peers = measureCatchUp, kafkaOnly
-	fromDirectory.figures = []figure{throughput, cpuPerGB}
+	fromDirectory.figures = []figure{throughput, cpuPerGB, consumerCPU}
 	fromDirectory.goals = []goal{atLeastOf(kafka, throughput, 2)}
 
 	fromS3.Name, fromS3.store, fromS3.measure = "tiered catch-up read, S3", s3Store, measureDownloads
-	fromS3.figures = []figure{throughput, cpuPerGB, plainDownload, ofDownload}
+	fromS3.figures = []figure{throughput, cpuPerGB, consumerCPU, storeCPU, plainDownload, ofDownload}
 	fromS3.goals = []goal{atLeast(ofDownload, 70)}
 
 	newReplica := row{
 		Name: "tiered new replica", store: directoryStore, measure: measureJoins,
-		nodes: 3, unreplicated: true, Size: kib, Fill: 2048 * mib, Segment: 16 * mib, For: time.Minute,
-		rounds: 1,
+		nodes: 3, unreplicated: true, Size: kib, Fill: 2048 * mib, Segment: 16 * mib,
+		For: 2 * time.Minute, rounds: 1,
 		// The follower's fetch of __remote_log_metadata waits for records. It would delay the first
 		// request for the new replica, and the first one after the restore, by 500 ms each.
 		settings: []string{"replica.fetch.wait.max.ms=10"},
@@ -47,6 +48,12 @@ func uploadRow(kind storeKind) row {
 }
 
 var (
+	consumerCPU = figure{"CPU time of the consumer", "s/GB", func(r *result) float64 {
+		return r.ConsumerCPU
+	}}
+	storeCPU = figure{"CPU time of the S3 server", "s/GB", func(r *result) float64 {
+		return r.StoreCPU
+	}}
 	plainDownload = figure{"plain download", "MB/s", func(r *result) float64 {
 		return r.DownloadMBPerSecond
 	}}

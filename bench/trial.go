@@ -92,6 +92,9 @@ func (t *trial) fill(ctx context.Context) error {
 func (t *trial) job(r *row) job {
 	c := t.cluster
 	j := job{Row: *r, PIDs: c.pids(), Ceiling: c.program == ceilingProgram, Dir: c.dir, Filled: t.filled}
+	if c.remote != nil {
+		j.Store = c.remote.pids()
+	}
 	for _, n := range c.nodes {
 		if r.TLS {
 			j.Addrs = append(j.Addrs, n.secureAddr)
