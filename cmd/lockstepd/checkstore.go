@@ -51,7 +51,8 @@ func foreseeStore(cfg *config.Config) (*storeForecast, error) {
 	switch err := store.Check(ctx, s.KeyPrefix); {
 	case err == nil:
 	case ctx.Err() != nil:
-		f.State, f.Error = storeUnavailable, fmt.Sprintf("%s: no response within %v", f.Location, patience)
+		f.State = storeUnavailable
+		f.Error = fmt.Sprintf("%s: no response within %v", f.Location, patience)
 	case !errors.Is(err, disk.ErrStoreRejected):
 		f.State, f.Error = storeUnavailable, daemon.StoreCause(err)
 	case s.S3 == nil && isMissing(s.Dir):

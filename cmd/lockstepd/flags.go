@@ -179,7 +179,8 @@ func (o *options) properties(overrides []config.Property) [][]config.Property {
 	}
 	var nodes [][]config.Property
 	for i := range o.dev {
-		nodes = append(nodes, append(devProperties(o, i, strings.Join(voters, ",")), devStore(overrides)))
+		props := devProperties(o, i, strings.Join(voters, ","))
+		nodes = append(nodes, append(props, devStore(overrides)))
 	}
 	return nodes
 }

@@ -206,8 +206,9 @@ var eventLines = [event.NumKinds]eventLine{
 
 	event.LocalStartMoved: says(loggerRemote, levelDebug,
 		"%s: deleted copied segments and moved the local start offset to %d", partition, offset),
-	event.RemoteCopyFinished:   says(loggerRemote, levelDebug, "copied %s", remoteSegment),
-	event.RemoteSegmentDeleted: says(loggerRemote, levelDebug, "deleted %s: %s", remoteSegment, segmentCause),
+	event.RemoteCopyFinished: says(loggerRemote, levelDebug, "copied %s", remoteSegment),
+	event.RemoteSegmentDeleted: says(loggerRemote, levelDebug,
+		"deleted %s: %s", remoteSegment, segmentCause),
 	event.RemoteSegmentCorrupt: repeating(says(loggerRemote, levelError,
 		"%s is corrupt or missing: %s. The broker does not serve it, so consumers stop there. "+
 			"Restore its objects, or move the consumers past it", remoteSegment, segmentCause)),

@@ -11,8 +11,15 @@ import (
 const storeOutage = "Producers and consumers of local records continue. Reads of remote records " +
 	"fail, and local segments are kept until they are copied, so the disk fills"
 
-// remoteCause is the error in an event's note.
-func remoteCause(e *event.Event) any { return withoutClass(e.Note) }
+// remoteCause is the error in an event's note. A note begins with the request, as in "reading KEY",
+// which is omitted if the store's error names the key too.
+func remoteCause(e *event.Event) any {
+	request, cause, _ := strings.Cut(e.Note, ": ")
+	if _, key, ok := strings.Cut(request, " "); ok && strings.Contains(cause, `"`+key+`"`) {
+		return withoutClass(cause)
+	}
+	return withoutClass(e.Note)
+}
 
 // remoteSegment names the segment of an event whose note begins with the segment's id.
 func remoteSegment(e *event.Event) any {

@@ -16,6 +16,7 @@ func TestRemoteLinesNameSegmentAndCause(t *testing.T) {
 	}{
 		{event.RemoteCopyFinished, "ID", "copied remote segment ID of t-1 (offsets 10 to 14)"},
 		{event.RemoteSegmentCorrupt, "ID k.log: bad CRC", "14) is corrupt or missing: k.log: bad CRC. "},
+		{event.RemoteStoreFailing, `reading k: bucket b: get "k": EOF`, `failed: bucket b: get "k": EOF.`},
 		{
 			event.RemoteStoreFailing, fmt.Sprint("put k: bucket b: SlowDown: ", disk.ErrStoreUnavailable),
 			"failed: put k: bucket b: SlowDown. Retrying",
