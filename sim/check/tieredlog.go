@@ -83,12 +83,14 @@ func (s *State) adoptRemote(r *replica, logStart int64, last int32) {
 	}
 	if r.addRemote(logStart, last); len(r.slots) > 0 {
 		r.startAt(max(logStart, r.at(0).base))
+		r.realign()
 	}
 }
 
 // onTieredOpened takes the offsets of a log that its broker has opened. Its checkpoint may have an
 // older log start offset than the model.
 func (s *State) onTieredOpened(r *replica, log Replica) {
+	r.localStart = localStartOf(log) // compaction may have removed the first batches from there
 	if r.part.tier == nil {
 		return
 	}
@@ -101,8 +103,9 @@ func (s *State) onTieredOpened(r *replica, log Replica) {
 		last = r.part.batchBefore(r.end, epochs.At(r.end-1))
 	}
 	r.addRemote(start, last)
+	r.startAt(start)
+	r.realign()
 	s.checkTieredStart(r, start, "opened the log")
-	r.localStart = localStartOf(log)
 	s.checkFirstSegment(r, log)
 	s.checkCopied(r, max(start, r.part.tier.forfeitedTo), r.localStart, "opened the log")
 }

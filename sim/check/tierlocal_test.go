@@ -69,6 +69,17 @@ func TestRestartKeepsTheRemotePartOfALog(t *testing.T) {
 	x.fires("I4", "P3", "lacks the entry for epoch 0 at offset 0")
 }
 
+func TestReopenedLeaderCommitsItsRemoteRecordsAgain(t *testing.T) {
+	x, _, _ := offloaded(t)
+	p := x.s.intern(orders)
+	x.s.forgetCommitted(p, 2, 1) // as in an unclean election
+	x.reopen(2, 0)
+	x.s.commit(x.s.find(2, p), 6, 2)
+	if len(p.committed.batches) != 6 {
+		t.Fatalf("the committed batches are %v", p.committed.batches)
+	}
+}
+
 func TestRestartMayNotMakeTheLocalStartTheLogStart(t *testing.T) { // KAFKA-15351
 	x, _, _ := offloaded(t)
 	x.reopen(2, 4)
