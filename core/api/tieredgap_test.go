@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/internal/remotelog"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -55,5 +56,22 @@ func TestRemoteReadPassesAGapAtASegmentsEnd(t *testing.T) {
 		if got := w.listed(timestamp); got != want {
 			t.Errorf("the offset of %d is %d, want %d", timestamp, got, want)
 		}
+	}
+}
+
+func TestAnotherCopyReplacesAMissingOne(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	w.fill(1)
+	first := w.logKeys()[0]
+	w.copyAgain(0, 10)
+	for _, key := range w.logKeys() {
+		if key != first {
+			w.bucket.RemoveObject(key)
+		}
+	}
+	w.wait(time.Second)
+	w.expectAll()
+	if n := w.nodes[0]; n.count(event.RemoteSegmentCorrupt) != 1 {
+		t.Errorf("%v", n.remoteEvents)
 	}
 }

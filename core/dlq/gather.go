@@ -2,6 +2,7 @@ package dlq
 
 import (
 	"math"
+	"time"
 
 	"github.com/lockstep/lockstep/core/storage"
 )
@@ -21,6 +22,7 @@ type part struct {
 	// deleted, or cannot be read.
 	log              []byte
 	readFrom, readTo int64
+	waited           time.Duration // for the remote store
 }
 
 // gather reads the records of the next letter, and of those behind it while there is room.
@@ -55,7 +57,8 @@ func (q *queue) read(p *part, room int, done func()) {
 	}
 	from := max(x.next, leads.Log().LogStartOffset())
 	onRead := func(s storage.Slice, err error) {
-		if err != nil && leads.IsRemote(from) && q.w.env.Loop.Now().Sub(x.since) < leastPatience {
+		if err != nil && leads.IsRemote(from) && p.waited < leastPatience {
+			p.waited += firstBackoff
 			q.w.env.Loop.AfterFunc(firstBackoff, func() { q.read(p, room, done) })
 			return
 		}

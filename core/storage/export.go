@@ -81,6 +81,10 @@ func (x *export) scan(done func(error)) {
 		if b.BaseOffset() < next || b.LastOffsetDelta() < 0 || b.NextOffset() > x.end {
 			return false // the CRC does not cover the base offset
 		}
+		known := l.epochs.epochAt(b.LastOffset())
+		if epoch := b.LeaderEpoch(); epoch != -1 && known >= 0 && epoch != known {
+			return false // nor the leader epoch
+		}
 		if epoch := b.LeaderEpoch(); epoch > x.epochs.latest().Epoch {
 			x.epochs.assign(epoch, next)
 		}
@@ -134,6 +138,11 @@ func (x *export) result() *ExportedSegment {
 // so a segment that has only messages of version 0 or 1 gets epoch 0.
 func segmentEpochs(known, ofBatches []EpochEntry, base int64) []EpochEntry {
 	var c epochCache
+	for _, e := range ofBatches {
+		if len(known) > 0 && e.Epoch == known[0].Epoch && e.Start < known[0].Start {
+			known = append([]EpochEntry{e}, known[1:]...) // Kafka moves it up to the log start
+		}
+	}
 	for _, e := range slices.Concat(ofBatches, known) {
 		c.assign(e.Epoch, max(e.Start, base))
 	}

@@ -88,7 +88,7 @@ func TestExportRejectsASegmentThatIsNotAsItWas(t *testing.T) {
 }
 
 func TestExportRejectsCorruptBatches(t *testing.T) {
-	for name, pos := range map[string]int64{"record": 200, "base offset": 6, "length": 9} {
+	for name, pos := range map[string]int64{"record": 200, "base offset": 6, "length": 9, "epoch": 15} {
 		s := storyScene(t)
 		s.disk.CorruptBit(s.log.pathOf(5, logSuffix), pos, 1)
 		if _, err := s.export(5); !errors.Is(err, ErrCorrupt) {
@@ -103,6 +103,7 @@ func TestSegmentEpochsBeginAtTheBase(t *testing.T) {
 		"earlier epochs":      {e{{1, 0}, {2, 5}, {3, 12}}, e{{2, 10}, {3, 12}}, e{{2, 10}, {3, 12}}},
 		"below the log start": {e{{3, 12}}, e{{2, 10}, {3, 12}}, e{{2, 10}, {3, 12}}},
 		"compacted away":      {e{{2, 5}, {3, 12}, {4, 14}}, e{{2, 10}, {4, 12}}, e{{2, 10}, {3, 12}, {4, 14}}},
+		"moved up by Kafka":   {e{{2, 17}, {3, 19}}, e{{1, 10}, {2, 15}, {3, 19}}, e{{1, 10}, {2, 15}, {3, 19}}},
 		"legacy messages":     {nil, nil, e{{0, 10}}},
 	} {
 		if got := segmentEpochs(c.known, c.ofBatches, 10); !slices.Equal(got, c.want) {

@@ -110,7 +110,7 @@ func verify(buf []byte, s *remotelog.Segment, b bounds) (v verified) {
 			return v
 		case !record.Batch(buf[at : at+h.Size]).CheckCRC():
 			return fail(at, "fails its CRC")
-		case h.LeaderEpoch != -1 && h.LeaderEpoch != epochAt(s, h.LastOffset()):
+		case !fitsEpoch(h.LeaderEpoch, epochAt(s, h.LastOffset())):
 			return fail(at, "has leader epoch %d instead of %d", h.LeaderEpoch,
 				epochAt(s, h.LastOffset()))
 		}
@@ -119,6 +119,12 @@ func verify(buf []byte, s *remotelog.Segment, b bounds) (v verified) {
 		v.batches = append(v.batches, batchEnd{next, int32(at)})
 	}
 	return v
+}
+
+// fitsEpoch accepts -1 on both sides. Old message formats have no epoch, and Kafka records none for
+// the part of a segment that lies below the log start.
+func fitsEpoch(ofBatch, recorded int32) bool {
+	return ofBatch == -1 || recorded == -1 || ofBatch == recorded
 }
 
 func epochAt(s *remotelog.Segment, offset int64) int32 {

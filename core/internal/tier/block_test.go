@@ -87,3 +87,12 @@ func TestBatchLargerThanTheBlockTellsItsSize(t *testing.T) {
 		t.Errorf("%+v, want the size %d", v, at[1])
 	}
 }
+
+func TestKafkaRecordsNoEpochBelowTheLogStart(t *testing.T) {
+	content, s, at := segmentOf(0, 2, 4)
+	s.Epochs[0].Start = 4
+	v := verifyPart(content, s, bounds{end: at[3], endsAtBatch: true, indexed: -1})
+	if len(v.batches) != 3 || v.err != nil {
+		t.Errorf("%d batches, %v", len(v.batches), v.err)
+	}
+}

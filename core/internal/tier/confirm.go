@@ -43,7 +43,7 @@ func (t *partition) confirm(s *segment) {
 			s.confirmed = true
 			t.confirmCopies()
 		case isOfObject(err):
-			s.missing = true
+			s.missing, s.broken = true, true
 			t.m.reportCorrupt(s, err)
 			t.runTasks() // a leader copies the records again
 		case !t.closed:

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/scheduler"
 )
 
 // copier copies the closed segments of a partition that this broker leads, one at a time, oldest
@@ -25,6 +26,7 @@ type copier struct {
 	attempt  *attempt // the unfinished copy; nil: none
 	cancel   disk.Cancel
 	failures int
+	triedAt  scheduler.Instant
 }
 
 // attempt is a copy under one id.
@@ -130,6 +132,10 @@ func (c *copier) begin() {
 		c.end(nil)
 		return
 	}
+	if !c.mayRetry() {
+		c.end(errOutage)
+		return
+	}
 	c.t.log().Export(s.Base, func(x *storage.ExportedSegment, err error) {
 		if err != nil {
 			c.onExportFailed(s.Base, err)
@@ -145,6 +151,26 @@ func (c *copier) begin() {
 			c.finish()
 		})
 	})
+}
+
+var errOutage = errors.New("another partition tests whether the outage has ended")
+
+// trialIntervals is after how many task intervals a partition retries a copy in any case.
+const trialIntervals = 20
+
+// mayRetry lets one partition in each task interval retry during an outage. Each try reads a whole
+// segment, so the retries of all partitions would keep the disks busy.
+func (c *copier) mayRetry() bool {
+	m, now := c.t.m, c.t.m.now()
+	isOutage := m.store.health[opWrite].failing || m.shardOf(c.t.id).writes.reported
+	if c.failures > 0 && isOutage {
+		if now < m.nextTrial && now.Sub(c.triedAt) < trialIntervals*m.cfg.TaskInterval {
+			return false
+		}
+		m.nextTrial = now.Add(m.cfg.TaskInterval)
+	}
+	c.triedAt = now
+	return true
 }
 
 func (c *copier) onExportFailed(base int64, err error) {

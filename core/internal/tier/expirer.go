@@ -47,7 +47,7 @@ func (e *expirer) next() {
 			e.busy = false
 			return
 		}
-		t.m.remove(e.due(start), func() bool { return r == t.role }, func(err error) {
+		t.m.shardOf(t.id).remove(e.due(start), func() bool { return r == t.role }, func(err error) {
 			e.busy = false
 			if err != nil {
 				t.refreshSoon()

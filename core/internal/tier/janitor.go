@@ -17,6 +17,7 @@ type janitor struct {
 	imageOffset int64
 	deleted     []deletedTopic // the latest, oldest first
 	sweeping    map[int32]bool // by shard
+	deferred    bool           // a sweep runs at the end of the turn
 	abandoned   []*abandonedCopy
 }
 
@@ -52,7 +53,7 @@ func (j *janitor) apply(img *metadata.Image, d *metadata.Delta) {
 	j.deleted = j.deleted[max(len(j.deleted)-deletedTopicsKept, 0):]
 	j.imageOffset = img.Offset()
 	if len(d.Deleted) > 0 {
-		j.m.env.Loop.Defer(j.sweep)
+		j.sweepSoon()
 	}
 }
 
@@ -69,7 +70,15 @@ func (j *janitor) isDeleted(id [16]byte, l *remoteLog) bool {
 	return l.existedAt > 0 && l.existedAt <= img.Offset() && img.Offset()-l.existedAt < recoveryOffsets
 }
 
+func (j *janitor) sweepSoon() {
+	if !j.deferred {
+		j.deferred = true
+		j.m.env.Loop.Defer(j.sweep)
+	}
+}
+
 func (j *janitor) sweep() {
+	j.deferred = false
 	topic := j.m.needs.Image().Topic(j.m.needs.MetadataTopic)
 	if topic == nil || j.m.stopped {
 		return
@@ -77,7 +86,7 @@ func (j *janitor) sweep() {
 	for i := range topic.Partitions {
 		if s := j.m.shardAt(int32(i)); j.leads(s) && !j.sweeping[s.index] {
 			j.sweeping[s.index] = true
-			s.sync(func() { j.sweepShard(s) })
+			s.sync(func() { j.sweepShard(s, s.table.keys()) })
 		}
 	}
 	for _, a := range j.abandoned {
@@ -92,36 +101,34 @@ func (j *janitor) leads(s *shard) bool {
 	return p != nil && p.IsLeader()
 }
 
-// sweepShard deletes until no segment is due or a removal fails. The next tick continues.
-func (j *janitor) sweepShard(s *shard) {
-	due := j.due(s)
-	if len(due) == 0 || !j.leads(s) {
-		delete(j.sweeping, s.index)
-		return
-	}
-	j.m.remove(due, always, func(err error) {
-		if err != nil {
-			delete(j.sweeping, s.index)
-			return
-		}
-		j.sweepShard(s)
-	})
-}
-
-// due returns the next segments of one partition of a deleted topic.
-func (j *janitor) due(s *shard) (all []verdict) {
-	for _, key := range s.table.keys() {
-		l := s.table.logs[key]
-		if !s.loaded || !j.isDeleted(key.topicID, l) {
+// sweepShard deletes the due segments of these partitions. After a failure it continues with the
+// next partition, and the next tick returns to the failed one.
+func (j *janitor) sweepShard(s *shard, keys []partitionKey) {
+	for ; len(keys) > 0 && j.leads(s); keys = keys[1:] {
+		due := j.due(s, keys[0])
+		if len(due) == 0 {
 			continue
 		}
-		for _, seg := range l.segments {
-			if j.m.isRemovable(seg) && len(all) < removalBatch {
-				all = append(all, verdict{seg, topicDeleted})
+		s.remove(due, always, func(err error) {
+			if err != nil {
+				keys = keys[1:]
 			}
-		}
-		if len(all) > 0 {
-			break
+			j.sweepShard(s, keys)
+		})
+		return
+	}
+	delete(j.sweeping, s.index)
+}
+
+// due returns the next segments of a partition, if its topic was deleted.
+func (j *janitor) due(s *shard, key partitionKey) (all []verdict) {
+	l := s.table.logs[key]
+	if l == nil || !s.loaded || !j.isDeleted(key.topicID, l) {
+		return nil
+	}
+	for _, seg := range l.segments {
+		if j.m.isRemovable(seg) && len(all) < removalBatch {
+			all = append(all, verdict{seg, topicDeleted})
 		}
 	}
 	return all
@@ -130,13 +137,16 @@ func (j *janitor) due(s *shard) (all []verdict) {
 // adopt takes a copy that its partition will not finish.
 func (j *janitor) adopt(a *attempt) {
 	j.abandoned = append(j.abandoned, &abandonedCopy{attempt: a})
-	j.m.env.Loop.Defer(j.sweep)
+	j.sweepSoon()
 }
 
 func (j *janitor) clean(a *abandonedCopy) {
+	if a.busy {
+		return
+	}
 	m := j.m
 	s := m.shardOf(a.segment.Partition)
-	if a.busy || s == nil {
+	if s == nil {
 		return
 	}
 	a.busy = true
@@ -155,7 +165,7 @@ func (j *janitor) clean(a *abandonedCopy) {
 		case a.uploaded && seg.State < remotelog.DeleteStarted:
 			forget(nil) // it is finished or may become so, and the partition's leader decides
 		case m.isRemovable(seg):
-			m.remove([]verdict{{seg, unfinished}}, always, func(err error) {
+			s.remove([]verdict{{seg, unfinished}}, always, func(err error) {
 				if a.busy = false; seg.State == remotelog.DeleteFinished {
 					forget(err)
 				}

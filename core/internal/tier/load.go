@@ -168,7 +168,7 @@ func (l *load) end(err error) {
 		}
 	}
 	if isFailure || err == nil {
-		s.failure = err
+		s.failure, s.broken = err, isOfObject(err)
 	}
 	switch b := l.block; {
 	case b == nil:

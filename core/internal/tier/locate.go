@@ -9,8 +9,8 @@ import (
 const blocksAhead = 4
 
 // unavailable is the error of a reader whose data is not in the cache.
-func (s *cachedSegment) unavailable() error {
-	if s.failure != nil {
+func (c *cache) unavailable(s *cachedSegment) error {
+	if s.failure != nil || c.m.store.health[opRead].failing {
 		return kerr.KafkaStorageError
 	}
 	return storage.ErrPending
@@ -24,7 +24,7 @@ func (c *cache) needIndex(s *cachedSegment) error {
 	if !s.loadingIndex {
 		s.loadingIndex = c.request(&load{c: c, of: s})
 	}
-	return s.unavailable()
+	return c.unavailable(s)
 }
 
 // locate returns the ready block with the segment's first batch that ends after offset, or nil if
@@ -65,7 +65,7 @@ func (c *cache) locate(s *cachedSegment, offset int64) (*block, error) {
 	default:
 		b.isAwaited = true
 	}
-	return nil, s.unavailable()
+	return nil, c.unavailable(s)
 }
 
 // blockAt returns a block that has the batch at pos, or is being loaded and may have it.
@@ -90,8 +90,8 @@ func (c *cache) plan(s *cachedSegment, pos, floor int64) *block {
 	return &block{of: s, bounds: b}
 }
 
-// readAhead loads the blocks that follow one that was served from place at of the chain.
-func (t *partition) readAhead(v *view, at int, served *block) {
+// readAhead loads the blocks that follow one that was served from a span.
+func (t *partition) readAhead(v *view, from span, served *block) {
 	c, b, s := t.m.cache, served, served.of
 	count := 1
 	if served.isAhead {
@@ -103,11 +103,11 @@ func (t *partition) readAhead(v *view, at int, served *block) {
 			floor = b.nextOffset()
 		}
 		if pos >= int64(s.Size) {
-			end := v.chain[at].end
-			if at = v.find(end); at < 0 || end >= t.log().LocalStartOffset() {
+			end, ok := from.end, false
+			if from, ok = v.spanAt(end); !ok || end >= t.log().LocalStartOffset() {
 				return
 			}
-			s = c.open(v.chain[at].segment, t)
+			s = c.open(from.segment, t)
 			if !c.indexAhead(s) || s.Size == 0 {
 				return
 			}

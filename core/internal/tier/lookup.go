@@ -126,11 +126,10 @@ func (s *search) advance() error {
 		if err != nil {
 			return err
 		}
-		at, err := t.find(v, s.offset)
+		span, err := t.find(v, s.offset)
 		if err != nil {
 			return err
 		}
-		span := v.chain[at]
 		end := min(span.end, local)
 		if span.MaxTimestamp >= s.timestamp {
 			if err := s.examine(t.m.cache.open(span.segment, t), end); err != nil {

@@ -43,12 +43,14 @@ type Manager struct {
 	meters       map[string]*TopicMeter
 	deletedMeter TopicMeter
 
+	restorers             slots
 	copiers, expirers     slots
 	copyQuota, fetchQuota *quota.Replication
 
-	ticker   scheduler.Timer
-	creating bool // the metadata topic
-	stopped  bool
+	nextTrial scheduler.Instant // see copier.mayRetry
+	ticker    scheduler.Timer
+	creating  bool // the metadata topic
+	stopped   bool
 }
 
 // New starts tiered storage. It must be called before the replica manager hosts a partition.
@@ -97,6 +99,7 @@ func (m *Manager) configure() {
 	m.fetchQuota.SetLimit(m.dynamic.FetchBytesPerSecond)
 	m.copiers.resize(m.dynamic.Copiers)
 	m.expirers.resize(m.dynamic.Expirers)
+	m.restorers.resize(m.dynamic.Readers)
 }
 
 // tick runs once in a task interval.

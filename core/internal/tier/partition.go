@@ -118,7 +118,7 @@ func (t *partition) refresh() {
 			t.refresh()
 			return
 		}
-		t.synced, t.viewOf = true, viewSource{}
+		t.synced = true
 		t.runTasks()
 		t.wake()
 	})
@@ -147,7 +147,7 @@ func (t *partition) onMiss() {
 }
 
 func (t *partition) runTasks() {
-	if t.view() == nil {
+	if t.currentView() == nil {
 		return
 	}
 	if t.role.tiered {
@@ -191,6 +191,8 @@ func (t *partition) view() *view {
 
 // currentView is view for decisions about local records, which a truncation may have replaced.
 func (t *partition) currentView() *view {
-	t.viewOf = viewSource{}
+	if !t.closed && !t.cachedView.describes(t.log()) {
+		t.viewOf = viewSource{}
+	}
 	return t.view()
 }

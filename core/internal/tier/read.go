@@ -45,16 +45,15 @@ func (t *partition) readView() (*view, error) {
 	return nil, storage.ErrPending
 }
 
-// find returns the place in the chain of the span with an offset below the local start.
-func (t *partition) find(v *view, offset int64) (int, error) {
-	at := v.find(offset)
-	if at >= 0 {
-		return at, nil
+// find returns the span with an offset below the local start.
+func (t *partition) find(v *view, offset int64) (span, error) {
+	if s, ok := v.spanAt(offset); ok {
+		return s, nil
 	}
 	if t.onMiss(); !t.synced {
-		return -1, storage.ErrPending
+		return span{}, storage.ErrPending
 	}
-	return -1, kerr.KafkaStorageError
+	return span{}, kerr.KafkaStorageError
 }
 
 // read returns batches of one segment from the cache.
@@ -70,11 +69,10 @@ func (t *partition) read(r storage.ReadRequest) (got replica.RemoteRecords, err 
 			got.IsLocal = true
 			break
 		}
-		at, err := t.find(v, offset)
+		s, err := t.find(v, offset)
 		if err != nil {
 			return got, err
 		}
-		s := v.chain[at]
 		b, err := t.m.cache.locate(t.m.cache.open(s.segment, t), offset)
 		if err != nil {
 			return got, err
@@ -85,7 +83,7 @@ func (t *partition) read(r storage.ReadRequest) (got replica.RemoteRecords, err 
 			continue
 		}
 		r.Offset, r.UpTo = offset, min(r.UpTo, end)
-		t.readAhead(v, at, t.serve(&got.Slice, b, r))
+		t.readAhead(v, s, t.serve(&got.Slice, b, r))
 		break
 	}
 	return got, nil
@@ -127,11 +125,11 @@ func (t *partition) addAborted(got *replica.RemoteRecords, r storage.ReadRequest
 	v, local := t.view(), t.log().LocalStartOffset()
 	complete := false
 	for offset := max(r.Offset, got.FirstOffset); offset < local && !complete; {
-		at, err := t.find(v, offset)
+		s, err := t.find(v, offset)
 		if err != nil {
 			return err
 		}
-		s, end := v.chain[at], min(v.chain[at].end, local)
+		end := min(s.end, local)
 		if !s.NoTxnIndex {
 			cached := t.m.cache.open(s.segment, t)
 			if !cached.hasAborted {
@@ -140,7 +138,7 @@ func (t *partition) addAborted(got *replica.RemoteRecords, r storage.ReadRequest
 			got.Aborted, complete = storage.CollectAborted(got.Aborted, cached.aborted, offset, end,
 				got.NextOffset)
 		}
-		offset = end
+		offset = v.skipUnaborted(end)
 	}
 	if !complete {
 		got.Aborted = append(got.Aborted, t.log().AbortedTxns(r.Offset, got.NextOffset)...)

@@ -25,6 +25,7 @@ type verdict struct {
 // deleted twice, by two removals that lie a grace period apart.
 type removal struct {
 	m        *Manager
+	shard    *shard
 	verdicts []verdict
 	isWanted func() bool
 	finished []remotelog.Record
@@ -40,12 +41,13 @@ func (m *Manager) isRemovable(s *segment) bool {
 
 // remove deletes segments of one partition, unless isWanted is false when their turn comes. done may
 // run before remove returns.
-func (m *Manager) remove(verdicts []verdict, isWanted func() bool, done func(error)) {
+func (s *shard) remove(verdicts []verdict, isWanted func() bool, done func(error)) {
 	if len(verdicts) == 0 {
 		done(nil)
 		return
 	}
-	r := &removal{m: m, verdicts: verdicts, isWanted: isWanted}
+	m := s.m
+	r := &removal{m: m, shard: s, verdicts: verdicts, isWanted: isWanted}
 	for _, v := range verdicts {
 		v.removing = true
 	}
@@ -65,7 +67,7 @@ func (r *removal) write(records []remotelog.Record, done func(error)) {
 		done(nil)
 		return
 	}
-	r.m.write(r.verdicts[0].Partition, records, done)
+	r.shard.write(records, done)
 }
 
 func (r *removal) start(done func(error)) {

@@ -89,7 +89,7 @@ func (r *restoration) next() {
 		}
 		if end > s.End {
 			r.candidates = r.candidates[1:]
-			r.restore(s)
+			r.t.m.restorers.acquire(func() { r.restore(s) })
 			return
 		}
 	}
@@ -111,6 +111,7 @@ func (r *restoration) askLeader(epoch int32) {
 func (r *restoration) restore(s *segment) {
 	t := r.t
 	t.m.store.getIndexes(s, func(x remotelog.Indexes, err error) {
+		t.m.env.Loop.Defer(t.m.restorers.release)
 		if err == nil {
 			t.viewOf = viewSource{}
 			err = r.leader.StartAfter(storage.RemoteState{

@@ -26,10 +26,11 @@ var operationNames = [numOperations]string{"reading", "writing", "deleting"}
 
 // store adds timeouts to the object store and reports whether it works.
 type store struct {
-	m        *Manager
-	requests []*request // in flight
-	health   [numOperations]health
-	probing  bool
+	m           *Manager
+	requests    []*request // in flight
+	health      [numOperations]health
+	probing     bool
+	recoveredAt scheduler.Instant
 }
 
 type health struct {
@@ -46,6 +47,7 @@ type request struct {
 	timer   scheduler.Timer
 	timeout time.Duration
 	expired bool
+	began   scheduler.Instant
 }
 
 var errTimedOut = errors.New("no response")
@@ -54,7 +56,7 @@ var errTimedOut = errors.New("no response")
 const bytesPerTimeout = 32 << 20
 
 func (s *store) begin(op operation, key string, size int) *request {
-	r := &request{op: op, key: key}
+	r := &request{op: op, key: key, began: s.m.now()}
 	r.timeout = s.m.cfg.RequestTimeout * time.Duration(1+size/bytesPerTimeout)
 	r.timer = s.m.env.Loop.AfterFunc(r.timeout, func() {
 		r.expired = true
@@ -78,6 +80,7 @@ func (s *store) end(r *request, err error) error {
 	case errors.Is(err, disk.ErrCanceled):
 	case err == nil || errors.Is(err, disk.ErrNotExist):
 		s.succeed(r.op)
+	case r.began < s.recoveredAt: // it belongs to an outage that is over
 	default:
 		s.fail(r, err)
 	}
@@ -99,6 +102,7 @@ func (s *store) succeed(op operation) {
 	wasFailing := s.isFailing()
 	s.health[op] = health{}
 	if wasFailing && !s.isFailing() {
+		s.recoveredAt = s.m.now()
 		s.m.emit(event.RemoteStoreRecovered, "")
 	}
 }

@@ -22,6 +22,7 @@ type segment struct {
 
 	confirmed bool // this broker has seen its log object in the store
 	missing   bool // this broker has looked for that object in vain
+	broken    bool // the last read found an object missing or corrupt
 	reported  bool // RemoteSegmentCorrupt was emitted
 
 	doomed   bool              // this leader may have written its DELETE_SEGMENT_STARTED

@@ -1,6 +1,8 @@
 package tier
 
 import (
+	"math"
+	"slices"
 	"sort"
 
 	"github.com/lockstep/lockstep/core/storage"
@@ -20,20 +22,37 @@ func (s span) isWhole() bool { return s.end == s.End+1 }
 type view struct {
 	spans []span // by start offset; they may overlap
 	chain []span // those that no other contains: starts and ends both increase
+	// unaborted[i] is the end of the run of segments without abort markers that begins at chain[i].
+	unaborted []int64
+
+	// The log that the view was compared with.
+	epochs   []storage.EpochEntry
+	logStart int64
+	needsEnd int64 // the view holds for each log end from here on; MaxInt64 if a segment exceeds it
 }
 
 // newView compares segments with a log that has these leader epochs and offsets.
 func newView(segments []*segment, epochs []storage.EpochEntry, logStart, logEnd int64) view {
-	var v view
+	v := view{epochs: epochs, logStart: logStart}
 	for _, s := range segments {
 		if s.State != remotelog.CopyFinished || s.End < logStart {
 			continue
+		}
+		if v.needsEnd = max(v.needsEnd, s.End+1); s.End >= logEnd {
+			v.needsEnd = math.MaxInt64
 		}
 		if end := sharedEnd(s, epochs, logEnd); end > max(s.Start, logStart) {
 			v.add(span{s, end})
 		}
 	}
+	v.findUnaborted()
 	return v
+}
+
+// describes reports whether the view is still that of a log.
+func (v *view) describes(log *storage.Log) bool {
+	return v.logStart == log.LogStartOffset() && v.needsEnd <= log.LogEndOffset() &&
+		slices.Equal(v.epochs, log.Epochs())
 }
 
 // add takes spans by start offset. Of two equal spans the chain has the later copy.
@@ -88,6 +107,40 @@ func (v *view) find(offset int64) int {
 		return -1
 	}
 	return at
+}
+
+// spanAt returns a span that has offset. It prefers one that is not known to be broken.
+func (v *view) spanAt(offset int64) (span, bool) {
+	at := v.find(offset)
+	if at < 0 {
+		return span{}, false
+	}
+	for i := 0; v.chain[at].broken && i < len(v.spans) && v.spans[i].Start <= offset; i++ {
+		if s := v.spans[i]; s.end > offset && !s.broken {
+			return s, true
+		}
+	}
+	return v.chain[at], true
+}
+
+// skipUnaborted returns how far from offset on the segments certainly have no abort marker.
+func (v *view) skipUnaborted(offset int64) int64 {
+	if at := v.find(offset); at >= 0 {
+		return max(offset, v.unaborted[at])
+	}
+	return offset
+}
+
+func (v *view) findUnaborted() {
+	v.unaborted = make([]int64, len(v.chain))
+	for i, s := range slices.Backward(v.chain) {
+		if !s.NoTxnIndex {
+			continue
+		}
+		if v.unaborted[i] = s.end; i+1 < len(v.chain) && v.chain[i+1].Start <= s.end {
+			v.unaborted[i] = max(s.end, v.unaborted[i+1])
+		}
+	}
 }
 
 // coveredFrom returns the first offset from offset on that no accepted span has.
