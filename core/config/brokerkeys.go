@@ -130,7 +130,7 @@ var BrokerKeys = withTieredKeys([]Key{
 	{
 		Name: "internal.tiered.topics.allowed", Type: Boolean, Default: "false",
 		Doc: "Whether a broker without tiered storage hosts tiered topics, from their local segments " +
-			"alone. For lockstep rebuild, which works on copies; on real data it loses remote records.",
+			"alone. For recordings of lockstep rebuild; on real data it loses remote records.",
 	},
 	{Name: "leader.imbalance.check.interval.seconds", Type: Long, Default: "300", Min: 1, Max: math.MaxInt32, Doc: "Interval at which the controller checks for preferred replicas that are not leaders."},
 	{Name: "listener.security.protocol.map", Type: String, Default: "SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT", Doc: "Security protocol of each listener name: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL."},
