@@ -34,9 +34,14 @@ func (s *State) TierUnsettled(withLocalRetention bool) string {
 	return ""
 }
 
+// recoveryJump is the least number of metadata offsets that `lockstepd recover` skips.
+const recoveryJump = 1_000_000_000
+
 func (s *State) workOf(p *partition, img *metadata.Image, withLocalRetention bool) string {
 	reg := p.in(img)
 	switch {
+	case reg == nil && s.exempt(checks.QuorumRecovered, img.Offset()-p.tier.enabledAt >= recoveryJump):
+		return ""
 	case reg == nil:
 		return p.leftOver("its topic is deleted", func(*remoteSegment) bool { return true })
 	case !isSet(img, p, "remote.storage.enable"):

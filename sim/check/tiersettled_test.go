@@ -81,4 +81,6 @@ func TestUselessSegmentsAreDeleted(t *testing.T) {
 	x.awaits("tiering is disabled")
 	x.deleteTopic()
 	x.awaits("its topic is deleted")
+	x.images[1].SetOffset(2*recoveryJump, 2)
+	x.awaits("")
 }

@@ -23,6 +23,7 @@ const (
 	TopicDeleted
 	TierDisabled
 	RemoteMetadataLost
+	QuorumRecovered
 
 	FilesChanging
 	FileCorrupt
@@ -91,6 +92,8 @@ var exemptions = [numExemptions]ExemptionRow{
 	RemoteMetadataLost: {"remote-metadata-lost", "I14 I39 I40 I41 I43 H3 LV", "a partition of " +
 		"__remote_log_metadata has lost records, as its configuration allows: the remote " +
 		"segments that it describes need not be readable or deleted"},
+	QuorumRecovered: {"quorum-recovered", "I43", "a topic from before `lockstepd recover` is " +
+		"absent: the recovery may have lost it, so brokers keep its remote segments"},
 
 	FilesChanging: {"files-changing", "I13 I14 I25 I26 H1", "a log was changing its files when " +
 		"the run ended: the final audit skips them"},
