@@ -69,7 +69,8 @@ type sessionPart struct {
 func (p *sessionPart) needsAnswer(r *wire.FetchPartition) bool {
 	news := !p.told || r.RecordsLen > 0 || r.ErrorCode != 0 || r.DivergingEpoch.Epoch >= 0 || r.PreferredReadReplica >= 0 ||
 		r.HighWatermark != p.highWatermark || r.LogStartOffset != p.logStartOffset
-	p.told = r.ErrorCode == 0
+	// A follower that has diverged ignores the high watermark, and needs it after its truncation.
+	p.told = r.ErrorCode == 0 && r.DivergingEpoch.Epoch < 0
 	p.highWatermark, p.logStartOffset = r.HighWatermark, r.LogStartOffset
 	return news
 }
