@@ -95,7 +95,7 @@ func failsStoreOf(n *cluster.Node) func(*fault.Strike) bool {
 type storageErrors struct {
 	run *run
 	// metadataFailed is by broker: until when it reported that __remote_log_metadata fails.
-	metadataFailed map[int32]*metadataOutages
+	metadataFailed map[int32]metadataOutages
 }
 
 // metadataOutages counts the outages that a broker's process has reported and not ended.
@@ -106,23 +106,24 @@ type metadataOutages struct {
 
 func (s *storageErrors) observe(node int32, e *event.Event, now scheduler.Instant) {
 	x := s.metadataFailed[node]
-	switch {
-	case e.Kind == event.RemoteMetadataFailing && x == nil:
-		s.metadataFailed[node] = &metadataOutages{open: 1}
-	case e.Kind == event.RemoteMetadataFailing:
+	switch e.Kind {
+	case event.RemoteMetadataFailing:
 		x.open++
-	case e.Kind == event.RemoteMetadataRecovered && x != nil:
+	case event.RemoteMetadataRecovered:
 		x.open, x.lastEnded = x.open-1, now
-	case e.Kind == event.NodeStarting && x != nil && x.open > 0:
+	case event.NodeStarting:
 		x.open, x.lastEnded = 0, now
+	default:
+		return
 	}
+	s.metadataFailed[node] = x
 }
 
 // check judges a KAFKA_STORAGE_ERROR in the response to a request that was sent at an instant.
 func (s *storageErrors) check(host string, broker int32, p event.Partition, sent scheduler.Instant) {
 	r := s.run
 	if r.judge.state == nil || r.tape != nil || !r.schedule.Options.HasTier() ||
-		r.judge.exempt(checks.StoreUnavailable, s.hasCause(r.cluster.ByID(broker), sent)) {
+		r.judge.exempt(checks.StoreUnavailable, s.hasCause(r.cluster.ByID(broker), p, sent)) {
 		return
 	}
 	r.Violate("P9", checks.A13.String(), fmt.Sprintf("P9 broken: %s received KAFKA_STORAGE_ERROR "+
@@ -130,10 +131,14 @@ func (s *storageErrors) check(host string, broker int32, p event.Partition, sent
 		host, p, broker), fmt.Sprintf("broker %d responded at %s", broker, check.Seconds(r.world.Now())))
 }
 
-func (s *storageErrors) hasCause(n *cluster.Node, sent scheduler.Instant) bool {
+// hasCause also accepts a broker that is shutting down, and one outside the ISR: the leader may have
+// deleted segments that it still lists.
+func (s *storageErrors) hasCause(n *cluster.Node, p event.Partition, sent scheduler.Instant) bool {
 	r := s.run
-	if x := s.metadataFailed[n.ID]; r.mayLackRemoteRecords() || n.IsOffline() ||
-		x != nil && (x.open > 0 || x.lastEnded >= sent) {
+	if reg := r.cluster.Registration(p); !n.IsServing() || reg == nil || !slices.Contains(reg.ISR, n.ID) {
+		return true
+	}
+	if x := s.metadataFailed[n.ID]; r.mayLackRemoteRecords() || x.open > 0 || x.lastEnded >= sent {
 		return true
 	}
 	since := sent.Add(-remoteRetries(&r.schedule.Options.Tier))

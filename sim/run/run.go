@@ -132,7 +132,7 @@ func (r *run) build() bool {
 	}
 	r.judge.init(r)
 	r.encore.run = r
-	r.storageErrors = storageErrors{run: r, metadataFailed: map[int32]*metadataOutages{}}
+	r.storageErrors = storageErrors{run: r, metadataFailed: map[int32]metadataOutages{}}
 	r.clients = client.New(client.Setting{
 		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Reporter: clientReporter{outsideReporter{r}}, Watcher: r.options.Watch, Prompt: r.encore.onAnswered,
 		State: r.judge.state, History: r.judge.history, Groups: r.judge.groups, Shares: r.judge.shares,
