@@ -32,7 +32,7 @@ func (s *Schedule) drawTier() {
 			s.drawTieredTopic(r, &o.Topics[i], pace)
 		}
 	}
-	o.drawTierQuotas(r)
+	o.drawTierLimits(r)
 	o.drawLateReaders(virtual.Rand(s.Seed, "options/tier/readers"), pace)
 	s.drawTierFaults()
 }
@@ -127,9 +127,13 @@ func (s *Schedule) enableTieringLater(r *rand.Rand, t *TopicOptions) {
 	})
 }
 
-// drawTierQuotas limits copies or remote reads in some seeds, to about the producers' rate.
-func (o *Options) drawTierQuotas(r *rand.Rand) {
+// drawTierLimits limits copies or remote reads in some seeds, to about the producers' rate. A small
+// cache holds at least a second of it, so that consumers can read everything in the time to settle.
+func (o *Options) drawTierLimits(r *rand.Rand) {
 	rate := o.bytesIn(time.Second)*int64(o.lanes()) + 2000
+	if o.Tier.CacheBytes > 0 {
+		o.Tier.CacheBytes = max(o.Tier.CacheBytes, rate)
+	}
 	if r.IntN(8) == 0 {
 		o.Tier.CopyQuota = rate
 	}
