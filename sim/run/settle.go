@@ -52,9 +52,9 @@ const mostPatience = 10
 // but not for ever. Where decisions about transactions were lost, as the configuration allows, they may copy the same again and again.
 func (r *run) mustBecome(d time.Duration, what string, ailment func() string) bool {
 	last, since := "", r.world.Now()
-	outcome, copied := outOfTime, -1
-	for tries := 0; outcome == outOfTime && r.clients.Copied != copied && tries < mostPatience; tries++ {
-		copied = r.clients.Copied
+	outcome, progress := outOfTime, int64(-1)
+	for tries := 0; outcome == outOfTime && r.clientWork() != progress && tries < mostPatience; tries++ {
+		progress = r.clientWork()
 		outcome = r.until(r.world.Now().Add(d), func() bool {
 			if now := ailment(); now != last {
 				last, since = now, r.world.Now()
@@ -72,6 +72,16 @@ func (r *run) mustBecome(d time.Duration, what string, ailment func() string) bo
 		r.Violate("P9", "LV", fmt.Sprintf("P9 broken: %s, %s passed and %s", what, d, last), fmt.Sprintf("%s, first at %s%s", last, check.Seconds(since), r.judge.whyStuck()))
 	}
 	return outcome == reached
+}
+
+// clientWork grows while members copy records. In a tiered run it also grows while consumers read: a
+// small cache or a quota makes remote reads slow.
+func (r *run) clientWork() int64 {
+	n := int64(r.clients.Copied)
+	if r.schedule.Options.HasTier() {
+		n += r.clients.Counts.Read
+	}
+	return n
 }
 
 type outcome int
