@@ -387,7 +387,7 @@ func (s *State) checkEpochsOfCompacted(r *replica, log Replica) {
 		return
 	}
 	n := 0
-	for i := r.first; i < len(r.slots); i++ {
+	for i := r.firstWithEpoch(cache); i < len(r.slots); i++ {
 		b := r.at(i)
 		if r.slots[i].gone || b.epoch < 0 || b.base < r.logStart {
 			continue

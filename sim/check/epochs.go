@@ -32,7 +32,7 @@ func (s *State) checkEpochs(r *replica, log Replica) {
 	}
 	cache = s.passBefore(r, cache)
 	n, last := 0, int32(none)
-	for i := r.first; i < len(r.slots); i++ {
+	for i := r.firstWithEpoch(cache); i < len(r.slots); i++ {
 		b := r.at(i)
 		if b.epoch == last || b.epoch < 0 {
 			continue

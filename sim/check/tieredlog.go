@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/sim/internal/checks"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
@@ -22,6 +23,19 @@ func (r *replica) firstLocal() int {
 		return r.first
 	}
 	return r.slotAt(r.localStart)
+}
+
+// firstWithEpoch is the first slot whose epoch a log must know. A tiered log with an outdated log
+// start offset need not know the epochs of remote records that the leader has deleted.
+func (r *replica) firstWithEpoch(cache []storage.EpochEntry) int {
+	if r.part.tier == nil {
+		return r.first
+	}
+	from := min(r.part.start, r.local())
+	if len(cache) > 0 {
+		from = min(from, cache[0].Start)
+	}
+	return max(r.first, r.slotAt(from))
 }
 
 func localStartOf(log Replica) int64 {
@@ -59,7 +73,8 @@ func (r *replica) addRemote(from int64, last int32) {
 	var older []slot
 	for id := last; id >= 0 && p.batches[id].next > from; id = p.batches[id].parent {
 		b := &p.batches[id]
-		older = append(older, slot{batch: id, form: form{b.crc, b.size}, gone: b.gone, newest: b.maxTimestamp})
+		older = append(older,
+			slot{batch: id, form: form{b.crc, b.size}, gone: b.gone, newest: b.maxTimestamp})
 	}
 	if len(older) > 0 {
 		slices.Reverse(older)

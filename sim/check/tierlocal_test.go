@@ -123,6 +123,11 @@ func TestRestoredFollowerIsComparedWithTheWholeLog(t *testing.T) {
 	x.fires("I4", "P3", "on broker 3 lacks the entry for epoch 0 at offset 0")
 
 	x, _, _ = offloaded(t)
+	x.s.Deleted(orders, 4)
+	x.restore(4, nil) // with an outdated log start offset
+	x.silent()
+
+	x, _, _ = offloaded(t)
 	x.restore(5, whole)
 	x.fires("I39", "P13", "record orders-2@4", "continued after a remote segment")
 

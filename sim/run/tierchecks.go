@@ -54,7 +54,8 @@ func (r *run) settleTier() bool {
 		return work == ""
 	})
 	if outcome == outOfTime {
-		r.Violate("P13", "I43", fmt.Sprintf("P13 broken: %s passed without a fault, and %s", o.Settle, work),
+		r.Violate("P13", "I43",
+			fmt.Sprintf("P13 broken: %s passed without a fault, and %s", o.Settle, work),
 			fmt.Sprintf("%s, first at %s", work, check.Seconds(since)))
 	}
 	return outcome == reached
