@@ -186,11 +186,14 @@ func (x *tierStory) topicIsRecreated() []Fault {
 	return append(pick(x.Rand, nil, []Fault{restart}, x.storeFails()), f)
 }
 
+// metadataLeaderFails may also restart the partition's leader, which then cannot load its metadata.
 func (x *tierStory) metadataLeaderFails() []Fault {
 	p := firstPartition(&x.o.Tier.Log)
 	p.Index = int32(x.IntN(x.o.Tier.Log.Partitions))
 	kind := pick(x.Rand, Kill, Pause, IsolateNodes, PowerLoss, FrozenDisk)
-	return []Fault{x.fault(kind, of(RoleLeader, p), 0, pick(x.Rand, x.length/4, x.length))}
+	f := x.fault(kind, of(RoleLeader, p), 0, pick(x.Rand, x.length/4, x.length))
+	restart := x.fault(Kill, x.leader(), 10*time.Millisecond, 20*time.Millisecond)
+	return pick(x.Rand, []Fault{f}, []Fault{f, restart})
 }
 
 // lineageIsLost has a leader copy records that its only follower lacks, and then has that follower
@@ -200,10 +203,14 @@ func (x *tierStory) lineageIsLost() []Fault {
 		return x.leaderMoves()
 	}
 	x.topic.RF, x.topic.MinISR, x.topic.Unclean = 2, 1, true
-	x.at /= 2
+	x.topic.SegmentTime = min(x.topic.SegmentTime, x.o.tierPace()*400*time.Millisecond)
+	x.at /= 3
+	away := x.length + x.topic.SegmentTime
+	unclean := x.fault(ElectLeader, x.leader(), away, 2*away)
+	unclean.Size = 1
 	return []Fault{
-		x.fault(CleanRestart, of(RoleFollower, x.partition), 0, x.length),
-		x.fault(CleanRestart, x.leader(), x.length*9/10, x.length+x.length/2),
+		x.fault(CleanRestart, of(RoleFollower, x.partition), 0, away),
+		x.fault(CleanRestart, x.leader(), away*9/10, 2*away), unclean,
 	}
 }
 
