@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/disk/simstore"
 	"github.com/lockstep/lockstep/internal/remotelog"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -74,4 +75,39 @@ func TestAnotherCopyReplacesAMissingOne(t *testing.T) {
 	if n := w.nodes[0]; n.count(event.RemoteSegmentCorrupt) != 1 {
 		t.Errorf("%v", n.remoteEvents)
 	}
+}
+
+func TestObjectThatVanishesBeforeLocalRetentionIsCopiedAgain(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	w.set("segment.ms=5")
+	w.append(20)
+	w.wait(5 * time.Second)
+	w.bucket.RemoveObject(w.logKeys()[0])
+	w.offload()
+	w.expectAll()
+}
+
+func TestLeaderCopiesNothingIntoAStoreWithoutItsEarlierSegments(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	w.fill(2)
+	right := w.bucket
+	w.bucket = simstore.New(w.world, 2, simstore.Options{})
+	restart := func() {
+		if err := w.restart(1); err != nil {
+			t.Fatal(err)
+		}
+		w.clients[0] = w.client()
+		w.until("it leads", func() bool { return w.isUp("t") })
+	}
+	restart()
+	w.append(5)
+	w.set("local.retention.bytes=0")
+	w.wait(10 * time.Second)
+	if n := w.nodes[0]; w.bucket.Len() > 0 || n.count(event.RemoteStoreMismatch) == 0 {
+		t.Errorf("objects %v, events %v", w.bucket.Keys(""), n.remoteEvents)
+	}
+	w.bucket = right
+	restart()
+	w.offload()
+	w.expectAll()
 }

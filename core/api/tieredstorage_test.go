@@ -86,17 +86,17 @@ func TestShareGroupReadsRemoteRecordsAndWritesTheirDeadLetters(t *testing.T) {
 
 func TestStoreThatHangsCostsOnlyOldReads(t *testing.T) {
 	w := newTieredWorld(t, 1)
-	w.fill(1)
+	w.fill(2)
 	n, x := w.nodes[0], w.clients[0]
 	outage := w.bucket.Inject(simstore.Fault{Kind: simstore.Hang})
 	w.append(10)
 	w.set("local.retention.bytes=0")
 	w.wait(10 * time.Second)
-	if start := w.log(n).LocalStartOffset(); start != 10 {
-		t.Errorf("the local log starts at %d, but nothing after 10 is copied", start)
+	if start := w.log(n).LocalStartOffset(); start != 20 {
+		t.Errorf("the local log starts at %d, but nothing after 20 is copied", start)
 	}
 	m := n.broker.Measure().Remote
-	if !m.StoreFailing || m.Topics[0].CopyLagSegments == 0 || m.Topics[0].Segments != 2 {
+	if !m.StoreFailing || m.Topics[0].CopyLagSegments == 0 || m.Topics[0].Segments != 3 {
 		t.Errorf("%+v", m)
 	}
 

@@ -187,6 +187,9 @@ const (
 	// LocalSegmentCorrupt: a leader does not copy a segment, and none after it. Offset: its base,
 	// Note: the file and the position
 	LocalSegmentCorrupt
+	// RemoteStoreMismatch: a leader copies nothing, because its store lacks the partition's earlier
+	// segments. Offset: the local start, Note: a missing key
+	RemoteStoreMismatch
 
 	numKinds
 )
@@ -240,6 +243,7 @@ var kindNames = [numKinds]string{
 	RemoteMetadataFailing:   "remote-metadata-failing",
 	RemoteMetadataRecovered: "remote-metadata-recovered",
 	LocalSegmentCorrupt:     "local-segment-corrupt",
+	RemoteStoreMismatch:     "remote-store-mismatch",
 }
 
 func (k Kind) String() string { return kindNames[k] }

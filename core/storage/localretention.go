@@ -107,6 +107,18 @@ func (l *Log) locallyExpired() (gone []*segment, ends []int64) {
 	return gone, ends
 }
 
+// LocallyExpiredUpTo returns up to where local retention would delete segments that are copied.
+func (l *Log) LocallyExpiredUpTo() int64 {
+	upTo, after := l.localStart, l.segments.certain()
+	for g, end := range l.segments.ends() {
+		if after -= g.certain(); g == l.active || !l.exceedsLocalRetention(g, after) {
+			break
+		}
+		upTo = max(upTo, end)
+	}
+	return upTo
+}
+
 // exceedsLocalRetention reports whether a segment with so many bytes after it is to leave the disk.
 func (l *Log) exceedsLocalRetention(g *segment, after int64) bool {
 	c, age := &l.config, l.env.Loop.UnixMilli()-g.newest()

@@ -210,8 +210,8 @@ var eventLines = [event.NumKinds]eventLine{
 	event.RemoteSegmentDeleted: says(loggerRemote, levelDebug,
 		"deleted %s: %s", remoteSegment, segmentCause),
 	event.RemoteSegmentCorrupt: repeating(says(loggerRemote, levelError,
-		"%s is corrupt or missing: %s. The broker does not serve it, so consumers stop there. "+
-			"Restore its objects, or move the consumers past it", remoteSegment, segmentCause)),
+		"%s is corrupt or missing: %s. A leader that has the records on disk copies them again. "+
+			"Otherwise consumers stop there: restore its objects, or move the consumers past it", remoteSegment, segmentCause)),
 	event.RemoteStateRestored: says(loggerRemote, levelInfo,
 		"%s: restored leader epochs and producers from the object store; this follower fetches "+
 			"from offset %d", partition, offset),
@@ -226,6 +226,10 @@ var eventLines = [event.NumKinds]eventLine{
 			"reads that need this metadata fail", remoteCause),
 	event.RemoteMetadataRecovered: says(loggerRemote, levelInfo,
 		"the metadata of remote segments has recovered: %s", note),
+	event.RemoteStoreMismatch: repeating(says(loggerRemote, levelError,
+		"not copying %s: the object store lacks its earlier segments, such as %s. Check the mount, "+
+			"the bucket and the key prefix. If the segments are lost, delete the records before "+
+			"offset %d", partition, note, offset)),
 	event.LocalSegmentCorrupt: repeating(says(loggerRemote, levelError,
 		"cannot copy %s from offset %d to the object store: %s. Move the partition's leadership "+
 			"to another replica, which copies its own segment", partition, offset, note)),

@@ -18,17 +18,26 @@ func (t *partition) confirmCopies() {
 		return
 	}
 	log := t.log()
-	upTo := v.coveredFrom(log.LocalStartOffset(), func(s span) bool { return s.confirmed && isKept(s) })
+	upTo := v.coveredFrom(log.LocalStartOffset(), t.isConfirmed)
 	log.SetCopiedUpTo(upTo)
 	if t.confirming {
 		return
 	}
 	for _, s := range v.spans {
-		if s.Start <= upTo && upTo < s.end && isKept(s) {
+		isNext := s.Start <= upTo && upTo < s.end && isKept(s)
+		if isNext && (!s.confirmed || upTo < log.LocallyExpiredUpTo()) {
 			t.confirm(s.segment)
 			return
 		}
 	}
+}
+
+// isConfirmed reports whether local retention may rely on a span. A confirmation expires,
+// because a segment may stay on disk for days, and its object may vanish meanwhile. A
+// full disk cannot wait for the store.
+func (t *partition) isConfirmed(s span) bool {
+	lasts := 2*t.m.cfg.TaskInterval + t.m.cfg.RequestTimeout
+	return s.confirmed && isKept(s) && (t.m.now().Sub(s.confirmedAt) <= lasts || t.log().IsFull())
 }
 
 func (t *partition) confirm(s *segment) {
@@ -40,10 +49,10 @@ func (t *partition) confirm(s *segment) {
 		}
 		switch {
 		case err == nil:
-			s.confirmed = true
+			s.confirmed, s.confirmedAt = true, t.m.now()
 			t.confirmCopies()
 		case isOfObject(err):
-			s.missing, s.broken = true, true
+			s.missing, s.broken, s.confirmed = true, true, false
 			t.m.reportCorrupt(s, err)
 			t.runTasks() // a leader copies the records again
 		case !t.closed:

@@ -20,13 +20,14 @@ import (
 // It repeats a failed copy under the same id. A new id for each try, as in Apache Kafka, would add
 // records to the metadata topic for as long as the store is down.
 type copier struct {
-	t        *partition
-	busy     bool
-	role     role     // in which the running copy began
-	attempt  *attempt // the unfinished copy; nil: none
-	cancel   disk.Cancel
-	failures int
-	triedAt  scheduler.Instant
+	t          *partition
+	busy       bool
+	role       role     // in which the running copy began
+	attempt    *attempt // the unfinished copy; nil: none
+	cancel     disk.Cancel
+	failures   int
+	knowsStore bool // see checkStore
+	triedAt    scheduler.Instant
 }
 
 // attempt is a copy under one id.
@@ -136,9 +137,19 @@ func (c *copier) begin() {
 		c.end(errOutage)
 		return
 	}
-	c.t.log().Export(s.Base, func(x *storage.ExportedSegment, err error) {
+	c.checkStore(func(err error) {
+		if err != nil || !c.isCurrent() {
+			c.end(err)
+			return
+		}
+		c.export(s.Base)
+	})
+}
+
+func (c *copier) export(base int64) {
+	c.t.log().Export(base, func(x *storage.ExportedSegment, err error) {
 		if err != nil {
-			c.onExportFailed(s.Base, err)
+			c.onExportFailed(base, err)
 			return
 		}
 		c.copy(x, func(err error) {
@@ -297,7 +308,7 @@ func (c *copier) finish() {
 			return
 		}
 		if s := m.lookup(&a.segment); s != nil && s.State == remotelog.CopyFinished {
-			s.confirmed, c.attempt = true, nil
+			s.confirmed, s.confirmedAt, c.attempt = true, m.now(), nil
 			m.emitSegment(event.RemoteCopyFinished, &s.Segment, c.role.epoch, "")
 		}
 		c.abandon()
