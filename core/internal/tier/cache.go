@@ -78,6 +78,9 @@ func (c *cache) open(s *segment, t *partition) *cachedSegment {
 		c.segments = append(c.segments, s.cached)
 	}
 	s.cached.reader, s.cached.usedAt = t, c.m.now()
+	if c.m.now().Sub(s.cached.retryAt) > failurePause {
+		s.cached.failure = nil // it says nothing about the next load
+	}
 	return s.cached
 }
 
