@@ -222,7 +222,7 @@ func (s *State) adopt(r *replica, ids []int32, found []logBatch, end int64) {
 	case r.powerLoss:
 		kind = powerLost
 	}
-	before := r.lastBelow(first)
+	before, localStart := r.lastBelow(first), r.local()
 	s.remove(r, from+same, kind, "")
 	r.clear(first)
 	for i, id := range ids {
@@ -233,7 +233,7 @@ func (s *State) adopt(r *replica, ids []int32, found []logBatch, end int64) {
 	r.cleaning = cleaningOf{}
 	r.end, r.written = end, end
 	r.startAt(max(first, logStart))
-	s.adoptRemote(r, logStart, before)
+	s.adoptRemote(r, logStart, localStart, before)
 	r.crashed, r.powerLoss, r.damaged, r.required = false, false, false, 0
 	r.opened, r.openedAt = r.node.incarnation, s.now
 }

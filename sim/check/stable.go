@@ -61,6 +61,16 @@ func (r *replica) isForgotten(at, highWatermark int64) bool {
 	return at == end
 }
 
+// lacksCompactedTxns reports whether compaction has removed the first batch of each transaction
+// that is open below an offset, in the remote part of the log. The replica that copied the segment
+// may never have had that batch, and an unclean election has lost the marker.
+func (r *replica) lacksCompactedTxns(below int64) bool {
+	return r.part.tier != nil && !slices.ContainsFunc(r.txns, func(t openTxn) bool {
+		i := r.slotAt(t.first)
+		return t.first < below && (t.first >= r.localStart || i == len(r.slots) || !r.at(i).gone)
+	})
+}
+
 // checkStable compares a broker's last stable offset with its log.
 func (s *State) checkStable(r *replica) {
 	if !r.part.hasTxns {
@@ -75,7 +85,8 @@ func (s *State) checkStable(r *replica) {
 	switch at, want := log.LastStableOffset(), r.stableEnd(hw); {
 	case at > hw:
 		s.violate("P6", "I7", s.did(r.node.id, "moved its high watermark"), "the last stable offset of %s on broker %d is %d, above the high watermark %d", r.part.id, r.node.id, at, hw)
-	case at > want && !s.excuses.takeIf(TransactionCutOff, r.isForgotten(at, hw)):
+	case at > want && !s.excuses.takeIf(TransactionCutOff, r.isForgotten(at, hw)) &&
+		!s.excuses.takeIf(TransactionCompacted, r.lacksCompactedTxns(at)):
 		s.violate("P6", "I7", s.did(r.node.id, "moved its high watermark"), "the last stable offset "+
 			"of %s on broker %d is %d, though a transaction is open from offset %d", r.part.id, r.node.id, at, want)
 	case at < want && !s.excuses.takeIf(TransactionCutOff, at == log.LogStartOffset() && r.part.isOpenBelow(at)) &&

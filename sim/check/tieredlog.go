@@ -64,8 +64,9 @@ func (p *partition) batchBefore(offset int64, epoch int32) int32 {
 }
 
 // addRemote puts the batches from an offset on in front of the log's first one. last is the batch
-// before the end of a log that has no batch yet.
-func (r *replica) addRemote(from int64, last int32) {
+// before the end of a log that has no batch yet. A batch from localStart on is not remote: the log
+// lacks it because compaction has removed it.
+func (r *replica) addRemote(from, localStart int64, last int32) {
 	p := r.part
 	if len(r.slots) > 0 {
 		last = r.at(0).parent
@@ -73,6 +74,9 @@ func (r *replica) addRemote(from int64, last int32) {
 	var older []slot
 	for id := last; id >= 0 && p.batches[id].next > from; id = p.batches[id].parent {
 		b := &p.batches[id]
+		if b.gone && b.base >= localStart {
+			continue
+		}
 		older = append(older,
 			slot{batch: id, form: form{b.crc, b.size}, gone: b.gone, newest: b.maxTimestamp})
 	}
@@ -92,11 +96,11 @@ func (r *replica) lastBelow(offset int64) int32 {
 }
 
 // adoptRemote completes the model of a recovered log with the part that its files lack.
-func (s *State) adoptRemote(r *replica, logStart int64, last int32) {
+func (s *State) adoptRemote(r *replica, logStart, localStart int64, last int32) {
 	if r.part.tier == nil {
 		return
 	}
-	if r.addRemote(logStart, last); len(r.slots) > 0 {
+	if r.addRemote(logStart, localStart, last); len(r.slots) > 0 {
 		r.startAt(max(logStart, r.at(0).base))
 		r.realign()
 	}
@@ -117,7 +121,7 @@ func (s *State) onTieredOpened(r *replica, log Replica) {
 		}
 		last = r.part.batchBefore(r.end, epochs.At(r.end-1))
 	}
-	r.addRemote(start, last)
+	r.addRemote(start, r.localStart, last)
 	r.startAt(start)
 	r.realign()
 	s.checkTieredStart(r, start, "opened the log")
@@ -140,7 +144,7 @@ func (s *State) onRemoteStateRestored(r *replica, e *event.Event) {
 	r.clear(log.LogStartOffset())
 	r.end, r.written, r.localStart = e.Offset, e.Offset, e.Offset
 	r.hw, r.trusted = max(r.hw, e.Offset), e.Offset
-	r.addRemote(r.logStart, last)
+	r.addRemote(r.logStart, r.localStart, last)
 	s.checkCopied(r, r.logStart, e.Offset, act)
 	s.checkPrefix(r)
 	s.checkProducerState(r, log, !log.IsRebuilding())
