@@ -23,13 +23,26 @@ func (t *partition) confirmCopies() {
 	if t.confirming {
 		return
 	}
+	if s := t.nextToConfirm(v, upTo); s != nil {
+		t.confirm(s)
+	}
+}
+
+// nextToConfirm returns the segment that extends the confirmed offsets, or else one whose
+// confirmation is about to expire, or nil. Without early renewal, each retention check might fall
+// into the moment between an expiry and the next confirmation.
+func (t *partition) nextToConfirm(v *view, upTo int64) (renew *segment) {
+	local, expired := t.log().LocalStartOffset(), t.log().LocallyExpiredUpTo()
 	for _, s := range v.spans {
-		isNext := s.Start <= upTo && upTo < s.end && isKept(s)
-		if isNext && (!s.confirmed || upTo < log.LocallyExpiredUpTo()) {
-			t.confirm(s.segment)
-			return
+		if s.Start <= upTo && upTo < s.end && isKept(s) && (!s.confirmed || upTo < expired) {
+			return s.segment
+		}
+		isNeeded := s.end > local && max(s.Start, local) < expired && t.isConfirmed(s)
+		if renew == nil && isNeeded && t.m.now().Sub(s.confirmedAt) >= t.m.cfg.TaskInterval {
+			renew = s.segment
 		}
 	}
+	return renew
 }
 
 // isConfirmed reports whether local retention may rely on a span. A confirmation expires,
