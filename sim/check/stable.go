@@ -62,12 +62,12 @@ func (r *replica) isForgotten(at, highWatermark int64) bool {
 }
 
 // lacksCompactedTxns reports whether compaction has removed the first batch of each transaction
-// that is open below an offset, in the remote part of the log. The replica that copied the segment
-// may never have had that batch, and an unclean election has lost the marker.
+// that is open below an offset, in a tiered log. The model adds such batches to a recovered log,
+// whose replica may never have had them, and an unclean election may have lost the marker.
 func (r *replica) lacksCompactedTxns(below int64) bool {
 	return r.part.tier != nil && !slices.ContainsFunc(r.txns, func(t openTxn) bool {
 		i := r.slotAt(t.first)
-		return t.first < below && (t.first >= r.localStart || i == len(r.slots) || !r.at(i).gone)
+		return t.first < below && (i == len(r.slots) || !r.at(i).gone)
 	})
 }
 
