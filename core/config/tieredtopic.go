@@ -60,6 +60,9 @@ func exceeds(a, b int64) bool { return b >= 0 && (a == unlimited || a > b) }
 // CheckTiering returns why a topic may not have these configs. wasTiered is the topic's current
 // remote.storage.enable.
 func (t TopicConfig) CheckTiering(topic string, wasTiered bool) error {
+	if !wasTiered && topic != RemoteLogMetadata && !t.Bool("remote.storage.enable") {
+		return nil // the usual case: one request may create thousands of topics
+	}
 	x := t.Tiering()
 	isCompacted := slices.Contains(SplitList(t.Value("cleanup.policy")), "compact")
 	switch {
