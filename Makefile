@@ -32,7 +32,7 @@ test-more: ## the tests that need further builds: other modules, fuzz targets, -
 
 .PHONY: reach
 reach: ## fail if 1,000 default seeds cover too little of the core, or miss a feature, API or checker
-	$(GO) run ./internal/reach -go $(GO) $(REACH)
+	$(GO) run ./internal/dev/reach -go $(GO) $(REACH)
 
 .PHONY: modes
 modes: ## run every mode of fuzz, and the tests with the expensive invariants enabled

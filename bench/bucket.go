@@ -10,7 +10,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/lockstep/lockstep/internal/s3server"
+	"github.com/lockstep/lockstep/internal/testkit/s3server"
 )
 
 // s3Program is the S3 server's program, or empty. make bench sets the variable.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep/lockstep/internal/s3server"
+	"github.com/lockstep/lockstep/internal/testkit/s3server"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 

@@ -37,7 +37,7 @@ var (
 	}
 	daemonDirs = []string{
 		"core", "network/tcpnet", "network/certificates", "metrics",
-		"internal/budget", "internal/daemon", "internal/tokens",
+		"internal/base/budget", "cmd/lockstepd/internal/daemon", "cmd/lockstepd/internal/tokens",
 	}
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/lockstep/lockstep/core/internal/tier"
 	"github.com/lockstep/lockstep/core/quota"
 	"github.com/lockstep/lockstep/core/storage"
-	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 )
 
 // tierConfig returns the broker's settings of tiered storage.

@@ -18,8 +18,8 @@ import (
 	"github.com/lockstep/lockstep/disk/s3store"
 	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/disk/simstore"
-	"github.com/lockstep/lockstep/internal/s3server"
-	"github.com/lockstep/lockstep/internal/tests3"
+	"github.com/lockstep/lockstep/internal/testkit/s3server"
+	"github.com/lockstep/lockstep/internal/testkit/tests3"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 

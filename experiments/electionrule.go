@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/internal/electionrule"
+	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim"
 )
 

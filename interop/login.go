@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/IBM/sarama"
-	"github.com/lockstep/lockstep/internal/testcerts"
+	"github.com/lockstep/lockstep/internal/testkit/testcerts"
 	"github.com/segmentio/kafka-go"
 	segmentioscram "github.com/segmentio/kafka-go/sasl/scram"
 	"github.com/twmb/franz-go/pkg/kadm"

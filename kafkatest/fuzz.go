@@ -16,7 +16,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/lockstep/lockstep/internal/appfuzz"
+	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
 	"github.com/lockstep/lockstep/serve"
 )
 

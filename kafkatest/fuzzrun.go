@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/appfuzz"
+	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
 )
 
 // runner runs the test of Fuzz.

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/lockstep/lockstep/internal/appfuzz"
+	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
 )
 
 // runT is the T of one run. It keeps failures and logs to itself.

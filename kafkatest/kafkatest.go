@@ -21,7 +21,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep/lockstep/internal/clustersecurity"
+	"github.com/lockstep/lockstep/internal/apptest/clustersecurity"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim/schedule"
 )

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/lockstep/lockstep/internal/clustersecurity"
+	"github.com/lockstep/lockstep/internal/apptest/clustersecurity"
 )
 
 // TLS makes the brokers accept only TLS, with a certificate from a CA of the cluster's own. See

@@ -1,7 +1,7 @@
 package lesson
 
 import (
-	"github.com/lockstep/lockstep/internal/electionrule"
+	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 

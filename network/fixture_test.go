@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/disk"
-	"github.com/lockstep/lockstep/internal/testcerts"
+	"github.com/lockstep/lockstep/internal/testkit/testcerts"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/network/simnet"
 	"github.com/lockstep/lockstep/network/tcpnet"

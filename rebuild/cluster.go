@@ -12,8 +12,8 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/disk/datadir"
-	"github.com/lockstep/lockstep/internal/electionrule"
-	"github.com/lockstep/lockstep/internal/remotelog/listing"
+	"github.com/lockstep/lockstep/internal/kafka/electionrule"
+	"github.com/lockstep/lockstep/internal/kafka/listing"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 

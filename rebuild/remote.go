@@ -12,8 +12,8 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk/datadir"
-	"github.com/lockstep/lockstep/internal/remotelog"
-	"github.com/lockstep/lockstep/internal/remotelog/listing"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
+	"github.com/lockstep/lockstep/internal/kafka/listing"
 	"github.com/lockstep/lockstep/sim/cluster"
 )
 

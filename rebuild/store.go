@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/datadir"
-	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 )
 
 // chunkSize is of the segments that simulated brokers copy in Aiven's layout.

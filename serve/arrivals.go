@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/errorreply"
+	"github.com/lockstep/lockstep/internal/kafka/errorreply"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 

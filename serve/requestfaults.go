@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/wire"
-	"github.com/lockstep/lockstep/internal/errorreply"
+	"github.com/lockstep/lockstep/internal/kafka/errorreply"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"

@@ -2,7 +2,7 @@ package verdict
 
 import (
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/internal/electionrule"
+	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 )
 
 // readRule chooses the election rule. A file without the key may be Apache Kafka's, which has no

@@ -12,12 +12,12 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/backup"
-	"github.com/lockstep/lockstep/internal/backup/osseam"
-	"github.com/lockstep/lockstep/internal/clientconfig"
-	"github.com/lockstep/lockstep/internal/kafkatools"
-	"github.com/lockstep/lockstep/internal/safetext"
-	"github.com/lockstep/lockstep/internal/terminal"
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/clientconfig"
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/kafkatools"
+	"github.com/lockstep/lockstep/internal/admin/backup"
+	"github.com/lockstep/lockstep/internal/admin/osseam"
+	"github.com/lockstep/lockstep/internal/base/safetext"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 )

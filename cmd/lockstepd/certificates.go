@@ -18,7 +18,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/terminal"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/spf13/pflag"
 )
 

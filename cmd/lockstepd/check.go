@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/takeover"
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/internal/safetext"
-	"github.com/lockstep/lockstep/internal/takeover"
-	"github.com/lockstep/lockstep/internal/terminal"
+	"github.com/lockstep/lockstep/internal/base/safetext"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/spf13/pflag"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/tokens"
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/internal/tokens"
 	"github.com/lockstep/lockstep/network/certificates"
 )
 

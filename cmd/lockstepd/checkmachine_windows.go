@@ -3,7 +3,7 @@ package main
 import (
 	"path/filepath"
 
-	"github.com/lockstep/lockstep/internal/platform"
+	"github.com/lockstep/lockstep/internal/base/platform"
 )
 
 // inspectDisk describes the disk of an existing directory.

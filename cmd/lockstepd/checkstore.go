@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/disk"
-	"github.com/lockstep/lockstep/internal/daemon"
 )
 
 // storePatience is how long "lockstepd check" waits for the object store at most.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/internal/tests3"
+	"github.com/lockstep/lockstep/internal/testkit/tests3"
 )
 
 // nodeWithStore is the file of a single node with tiered storage.

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/container"
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/storage"
-	"github.com/lockstep/lockstep/internal/container"
-	"github.com/lockstep/lockstep/internal/daemon"
-	"github.com/lockstep/lockstep/internal/terminal"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 )
 
 const containerUsage = `Run a node that is configured by environment variables,

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/internal/daemon"
-	"github.com/lockstep/lockstep/internal/defaults"
-	"github.com/lockstep/lockstep/internal/terminal"
-	"github.com/lockstep/lockstep/internal/textfile"
+	"github.com/lockstep/lockstep/internal/base/terminal"
+	"github.com/lockstep/lockstep/internal/base/textfile"
+	"github.com/lockstep/lockstep/internal/kafka/nodeconfig"
 	"github.com/spf13/pflag"
 )
 
@@ -219,7 +219,7 @@ func ofOneNode(overrides []config.Property) (props []config.Property) {
 	if !slices.ContainsFunc(overrides, func(p config.Property) bool { return p.Key == "listeners" }) {
 		props = append(props, config.Property{Key: "http.listeners", Value: fmt.Sprintf("127.0.0.1:%d", firstPort+2), Origin: "one node"})
 	}
-	return append(props, defaults.Development(1, "one node")...)
+	return append(props, nodeconfig.Development(1, "one node")...)
 }
 
 // nodesOwnKeys differ from node to node: --dev N sets them for each, and one value for all cannot be right.
@@ -270,5 +270,5 @@ func devProperties(o *options, i int, voters string) []config.Property {
 	for _, quick := range devTimeouts {
 		set(quick[0], "%s", quick[1])
 	}
-	return append(props, defaults.Development(o.dev, "--dev")...)
+	return append(props, nodeconfig.Development(o.dev, "--dev")...)
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/benbjohnson/clock"
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
 	"github.com/lockstep/lockstep/core"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/env"
@@ -21,9 +22,8 @@ import (
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/osdisk"
-	"github.com/lockstep/lockstep/internal/daemon"
-	"github.com/lockstep/lockstep/internal/providers"
-	"github.com/lockstep/lockstep/internal/terminal"
+	"github.com/lockstep/lockstep/internal/base/terminal"
+	"github.com/lockstep/lockstep/internal/kafka/nodeconfig"
 	"github.com/lockstep/lockstep/scheduler/wall"
 	"github.com/spf13/pflag"
 )
@@ -114,7 +114,7 @@ func (o *formatOptions) read() (*config.Config, error) {
 // resolveUsers has --add-scram refer to secrets as the file does: in the command itself everybody on the machine would see them.
 func (o *formatOptions) resolveUsers(props []config.Property) error {
 	for i, argument := range o.scram {
-		resolved, err := config.Resolve(append(slices.Clone(props), config.Property{Key: "user", Value: argument, Origin: "--add-scram"}), providers.Readers())
+		resolved, err := config.Resolve(append(slices.Clone(props), config.Property{Key: "user", Value: argument, Origin: "--add-scram"}), nodeconfig.Providers())
 		if err != nil {
 			return err
 		}

@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/metadata"
-	"github.com/lockstep/lockstep/internal/daemon"
 )
 
 // scramNumbers are the mechanisms of --add-scram.

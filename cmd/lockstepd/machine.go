@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/javaopts"
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/internal/daemon"
-	"github.com/lockstep/lockstep/internal/javaopts"
-	"github.com/lockstep/lockstep/internal/providers"
+	"github.com/lockstep/lockstep/internal/kafka/nodeconfig"
 )
 
 // lookupPatience bounds how long the machine's own name may take to resolve.
@@ -43,7 +43,7 @@ func parseConfig(props []config.Property) (*config.Config, []string, error) {
 
 // parseConfigWith also reads the JAAS file that the JVM options name.
 func parseConfigWith(props []config.Property, java javaopts.Properties) (*config.Config, []string, error) {
-	props, err := config.Resolve(props, providers.Readers())
+	props, err := config.Resolve(props, nodeconfig.Providers())
 	if err != nil {
 		return nil, nil, err
 	}

@@ -11,19 +11,19 @@ import (
 	"os"
 	"strings"
 
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/kafkatools"
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/internal/daemon"
-	"github.com/lockstep/lockstep/internal/exitcode"
-	"github.com/lockstep/lockstep/internal/kafkatools"
-	"github.com/lockstep/lockstep/internal/safetext"
+	"github.com/lockstep/lockstep/internal/base/safetext"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/spf13/pflag"
 )
 
 // Exit codes.
 const (
-	exitOK     = exitcode.OK
-	exitFailed = exitcode.Failed
-	exitUsage  = exitcode.Usage
+	exitOK     = terminal.ExitOK
+	exitFailed = terminal.ExitFailed
+	exitUsage  = terminal.ExitUsage
 )
 
 // commands do something else than run a node.

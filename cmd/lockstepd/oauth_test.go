@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep/lockstep/internal/testcerts"
-	"github.com/lockstep/lockstep/internal/testprovider"
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/testprovider"
+	"github.com/lockstep/lockstep/internal/testkit/testcerts"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"

@@ -13,11 +13,11 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/backup/osseam"
-	"github.com/lockstep/lockstep/internal/clientconfig"
-	"github.com/lockstep/lockstep/internal/kafkatools"
-	"github.com/lockstep/lockstep/internal/rebalance"
-	"github.com/lockstep/lockstep/internal/terminal"
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/clientconfig"
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/kafkatools"
+	"github.com/lockstep/lockstep/internal/admin/osseam"
+	"github.com/lockstep/lockstep/internal/admin/rebalance"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 )

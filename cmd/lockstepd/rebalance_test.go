@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/rebalance"
-	"github.com/lockstep/lockstep/internal/testcerts"
+	"github.com/lockstep/lockstep/internal/admin/rebalance"
+	"github.com/lockstep/lockstep/internal/testkit/testcerts"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )

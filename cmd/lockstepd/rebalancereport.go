@@ -10,9 +10,9 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/rebalance"
-	"github.com/lockstep/lockstep/internal/rebalance/plan"
-	"github.com/lockstep/lockstep/internal/safetext"
+	"github.com/lockstep/lockstep/internal/admin/rebalance"
+	"github.com/lockstep/lockstep/internal/admin/rebalance/plan"
+	"github.com/lockstep/lockstep/internal/base/safetext"
 )
 
 const (

@@ -9,14 +9,14 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/takeover"
 	"github.com/lockstep/lockstep/core"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
-	"github.com/lockstep/lockstep/internal/daemon"
-	"github.com/lockstep/lockstep/internal/takeover"
-	"github.com/lockstep/lockstep/internal/terminal"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/spf13/pflag"
 )
 

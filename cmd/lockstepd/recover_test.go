@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/core/raft"
-	"github.com/lockstep/lockstep/internal/testcerts"
+	"github.com/lockstep/lockstep/internal/testkit/testcerts"
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 

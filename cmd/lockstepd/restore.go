@@ -7,10 +7,10 @@ import (
 	"io"
 
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/internal/backup"
-	"github.com/lockstep/lockstep/internal/backup/osseam"
-	"github.com/lockstep/lockstep/internal/safetext"
-	"github.com/lockstep/lockstep/internal/terminal"
+	"github.com/lockstep/lockstep/internal/admin/backup"
+	"github.com/lockstep/lockstep/internal/admin/osseam"
+	"github.com/lockstep/lockstep/internal/base/safetext"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/spf13/pflag"
 )
 

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/lockstep/lockstep/internal/backup"
+	"github.com/lockstep/lockstep/internal/admin/backup"
 )
 
 func mustSucceed(t *testing.T, errs ...error) {

@@ -17,7 +17,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/internal/s3server"
+	"github.com/lockstep/lockstep/internal/testkit/s3server"
 )
 
 func TestThreeNodesKeepTenTimesTheirLocalRetentionInS3(t *testing.T) {

@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/internal/backup"
-	"github.com/lockstep/lockstep/internal/backup/osseam"
-	"github.com/lockstep/lockstep/internal/backup/seam"
+	"github.com/lockstep/lockstep/internal/admin/backup"
+	"github.com/lockstep/lockstep/internal/admin/osseam"
+	"github.com/lockstep/lockstep/internal/admin/seam"
 	"github.com/lockstep/lockstep/rebuild"
 	"github.com/twmb/franz-go/pkg/kgo"
 )

@@ -8,14 +8,14 @@ import (
 	"path/filepath"
 
 	"github.com/benbjohnson/clock"
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/tokens"
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk/osdisk"
-	"github.com/lockstep/lockstep/internal/daemon"
-	"github.com/lockstep/lockstep/internal/tokens"
 	"github.com/lockstep/lockstep/network/tcpnet"
 	"github.com/lockstep/lockstep/scheduler/wall"
 )

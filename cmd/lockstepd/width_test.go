@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep/lockstep/internal/kafkatools"
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/kafkatools"
 )
 
 func TestHelpAndReportsFitTheTerminal(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/wire"
-	"github.com/lockstep/lockstep/internal/steps"
-	"github.com/lockstep/lockstep/internal/steps/instrument"
+	"github.com/lockstep/lockstep/internal/testkit/steps"
+	"github.com/lockstep/lockstep/internal/testkit/steps/instrument"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

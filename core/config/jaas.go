@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/auth"
-	"github.com/lockstep/lockstep/internal/jaas"
+	"github.com/lockstep/lockstep/internal/format/jaas"
 )
 
 // loginModules are the classes of the login modules, by mechanism. No class is loaded: its name

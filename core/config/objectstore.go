@@ -6,8 +6,8 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/lockstep/lockstep/internal/remotelog"
-	"github.com/lockstep/lockstep/internal/safetext"
+	"github.com/lockstep/lockstep/internal/base/safetext"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 )
 
 // The plugins of Apache Kafka whose objects Lockstep reads and writes.

@@ -3,17 +3,14 @@
 // a disk; validate those.
 package invariant
 
-import "fmt"
+import "github.com/lockstep/lockstep/internal/base/invariant"
+
+// Costly says whether assertions that walk whole structures are on (-tags invariants).
+const Costly = invariant.Costly
 
 // Violation is what a broken assertion panics with. The simulator recovers it as a verdict; the
-// daemon dies of it.
-type Violation struct{ Text string }
-
-func (v Violation) Error() string { return "invariant broken: " + v.Text }
+// daemon dies of it. Its field Text describes the broken assertion.
+type Violation = invariant.Violation
 
 // Check panics with a Violation unless ok.
-func Check(ok bool, format string, args ...any) {
-	if !ok {
-		panic(Violation{fmt.Sprintf(format, args...)})
-	}
-}
+func Check(ok bool, format string, args ...any) { invariant.Check(ok, format, args...) }

@@ -11,7 +11,7 @@ import (
 	"syscall"
 
 	"github.com/lockstep/lockstep/disk"
-	"github.com/lockstep/lockstep/internal/platform"
+	"github.com/lockstep/lockstep/internal/base/platform"
 )
 
 // directory implements blocking.Backend. Each call opens the root by its path, so the store follows

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/base/invariant"
 )
 
 const (

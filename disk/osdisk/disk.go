@@ -16,7 +16,7 @@ import (
 	"syscall"
 
 	"github.com/lockstep/lockstep/disk"
-	"github.com/lockstep/lockstep/internal/platform"
+	"github.com/lockstep/lockstep/internal/base/platform"
 	"github.com/lockstep/lockstep/scheduler"
 )
 

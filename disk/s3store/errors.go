@@ -11,7 +11,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"github.com/lockstep/lockstep/disk"
-	"github.com/lockstep/lockstep/internal/safetext"
+	"github.com/lockstep/lockstep/internal/base/safetext"
 )
 
 const (

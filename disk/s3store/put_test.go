@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/disk"
-	"github.com/lockstep/lockstep/internal/tests3"
+	"github.com/lockstep/lockstep/internal/testkit/tests3"
 )
 
 // testCorruptUpload flips a bit between the store and its server.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/disk"
-	"github.com/lockstep/lockstep/internal/s3server"
-	"github.com/lockstep/lockstep/internal/tests3"
+	"github.com/lockstep/lockstep/internal/testkit/s3server"
+	"github.com/lockstep/lockstep/internal/testkit/tests3"
 )
 
 // inline runs callbacks on the store's goroutines.

@@ -1,8 +1,8 @@
 package simdisk
 
 import (
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/base/invariant"
 )
 
 // File is an open file. A handle of a dead incarnation does nothing.

@@ -1,8 +1,8 @@
 package simdisk
 
 import (
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/base/invariant"
 )
 
 // Peek returns the bytes of a file as reads see them, nil if there is none. They are the disk's own:

@@ -6,8 +6,8 @@ import (
 	"hash/crc32"
 	"math/rand/v2"
 
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/base/invariant"
 )
 
 // Op is a kind of operation.

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/base/invariant"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 

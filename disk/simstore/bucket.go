@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/base/invariant"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"fmt"
 
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/base/invariant"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 

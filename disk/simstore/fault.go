@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep/lockstep/core/invariant"
+	"github.com/lockstep/lockstep/internal/base/invariant"
 )
 
 // Kind is what a fault does to a call.

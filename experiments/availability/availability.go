@@ -24,7 +24,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/electionrule"
+	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/measure"
 	"github.com/lockstep/lockstep/sim/run"

@@ -7,7 +7,7 @@ import (
 	"runtime"
 
 	"github.com/lockstep/lockstep/experiments/present"
-	"github.com/lockstep/lockstep/internal/electionrule"
+	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/table"
 	"github.com/spf13/pflag"

@@ -9,7 +9,7 @@ import (
 
 func TestContentInPlaceOfALocationIsNotPrinted(t *testing.T) {
 	read := func(name string) []byte {
-		return must(os.ReadFile("../../internal/keystores/testdata/" + name))
+		return must(os.ReadFile("../../internal/format/keystores/testdata/" + name))
 	}
 	encoded := func(name string) string { return base64.StdEncoding.EncodeToString(read(name)) }
 	for _, value := range []string{

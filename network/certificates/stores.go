@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/keystores"
+	"github.com/lockstep/lockstep/internal/format/keystores"
 )
 
 // maxStore bounds a file of keys or certificates, in bytes.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lockstep/lockstep/core/invariant"
+	"github.com/lockstep/lockstep/internal/base/invariant"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 )

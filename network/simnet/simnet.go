@@ -11,8 +11,8 @@ package simnet
 import (
 	"time"
 
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/base/invariant"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 )

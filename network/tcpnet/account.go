@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/budget"
+	"github.com/lockstep/lockstep/internal/base/budget"
 	"github.com/lockstep/lockstep/network"
 )
 

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/budget"
-	"github.com/lockstep/lockstep/internal/testcerts"
+	"github.com/lockstep/lockstep/internal/base/budget"
+	"github.com/lockstep/lockstep/internal/testkit/testcerts"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/network/tcpnet"
 )

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/lockstep/lockstep/core/invariant"
+	"github.com/lockstep/lockstep/internal/base/invariant"
 	"github.com/lockstep/lockstep/network"
 )
 

@@ -8,7 +8,7 @@ import (
 	"net"
 	"os"
 
-	"github.com/lockstep/lockstep/internal/platform"
+	"github.com/lockstep/lockstep/internal/base/platform"
 	"github.com/lockstep/lockstep/network"
 )
 

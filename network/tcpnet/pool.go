@@ -4,7 +4,7 @@ import (
 	"math/bits"
 	"sync"
 
-	"github.com/lockstep/lockstep/core/invariant"
+	"github.com/lockstep/lockstep/internal/base/invariant"
 	"github.com/lockstep/lockstep/network"
 )
 

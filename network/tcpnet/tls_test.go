@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/testcerts"
+	"github.com/lockstep/lockstep/internal/testkit/testcerts"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/network/tcpnet"
 )

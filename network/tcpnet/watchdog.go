@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/budget"
+	"github.com/lockstep/lockstep/internal/base/budget"
 )
 
 const (

@@ -11,13 +11,13 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
-	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 )
 
 var remoteMetadata = event.Partition{Topic: remoteMetadataTopic}
 
 // tiered is a fake cluster with tiered storage. Broker 1 leads orders and the metadata topic. The
-// records and objects are those of internal/remotelog, which the checkers decode on their own.
+// records and objects are those of internal/format/remotelog, which the checkers decode on their own.
 type tiered struct {
 	*fake
 	layout  remotelog.Layout

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/appfuzz"
-	"github.com/lockstep/lockstep/internal/procgroup"
+	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/cli/internal/procgroup"
 	"github.com/spf13/pflag"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep/lockstep/internal/appfuzz"
+	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

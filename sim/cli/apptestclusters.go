@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/appfuzz"
+	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim"
 	simrun "github.com/lockstep/lockstep/sim/run"

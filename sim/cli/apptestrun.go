@@ -8,9 +8,9 @@ import (
 	"os/exec"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/appfuzz"
-	"github.com/lockstep/lockstep/internal/procgroup"
+	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
 	"github.com/lockstep/lockstep/serve"
+	"github.com/lockstep/lockstep/sim/cli/internal/procgroup"
 )
 
 // testCommand is the command of lockstep test.

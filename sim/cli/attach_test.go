@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep/lockstep/internal/appfuzz"
+	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
 	"github.com/lockstep/lockstep/serve"
 	simrun "github.com/lockstep/lockstep/sim/run"
 	"github.com/twmb/franz-go/pkg/kmsg"

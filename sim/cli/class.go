@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/safetext"
-	"github.com/lockstep/lockstep/internal/textfile"
+	"github.com/lockstep/lockstep/internal/base/safetext"
+	"github.com/lockstep/lockstep/internal/base/textfile"
 	"github.com/lockstep/lockstep/lesson"
 	"github.com/lockstep/lockstep/lesson/class"
 	"github.com/lockstep/lockstep/sim"

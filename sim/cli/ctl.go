@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/platform"
-	"github.com/lockstep/lockstep/internal/safetext"
+	"github.com/lockstep/lockstep/internal/base/platform"
+	"github.com/lockstep/lockstep/internal/base/safetext"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/schedule"

@@ -3,7 +3,7 @@ package cli
 import (
 	"fmt"
 
-	"github.com/lockstep/lockstep/internal/timeline"
+	"github.com/lockstep/lockstep/internal/apptest/timeline"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/table"
 )

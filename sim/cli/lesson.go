@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/lockstep/lockstep/internal/textfile"
+	"github.com/lockstep/lockstep/internal/base/textfile"
 	"github.com/lockstep/lockstep/lesson"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/table"

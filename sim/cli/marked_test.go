@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/internal/safetext/marked"
+	"github.com/lockstep/lockstep/internal/testkit/marked"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"

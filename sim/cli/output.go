@@ -7,8 +7,8 @@ import (
 	"os"
 	"sync"
 
-	"github.com/lockstep/lockstep/internal/safetext"
-	"github.com/lockstep/lockstep/internal/terminal"
+	"github.com/lockstep/lockstep/internal/base/safetext"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 )
 
 // output is where a command prints its answer. It remembers the first write that failed, so that a full disk or a closed

@@ -6,8 +6,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/electionrule"
-	"github.com/lockstep/lockstep/internal/textfile"
+	"github.com/lockstep/lockstep/internal/base/textfile"
+	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/rebuild"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/schedule"

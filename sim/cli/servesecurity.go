@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/auth"
-	"github.com/lockstep/lockstep/internal/clustersecurity"
+	"github.com/lockstep/lockstep/internal/apptest/clustersecurity"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/spf13/pflag"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/electionrule"
+	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/verdict"

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/lockstep/lockstep/internal/electionrule"
+	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/measure"
 	"github.com/lockstep/lockstep/sim/table"

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/wire"
-	"github.com/lockstep/lockstep/internal/backup/seam"
-	"github.com/lockstep/lockstep/internal/backup/simseam"
+	"github.com/lockstep/lockstep/internal/admin/seam"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/simseam"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

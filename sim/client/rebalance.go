@@ -3,8 +3,8 @@ package client
 import (
 	"errors"
 
-	"github.com/lockstep/lockstep/internal/backup/seam"
-	"github.com/lockstep/lockstep/internal/backup/simseam"
+	"github.com/lockstep/lockstep/internal/admin/seam"
+	"github.com/lockstep/lockstep/sim/internal/simseam"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

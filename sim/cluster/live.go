@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/internal/jaas"
+	"github.com/lockstep/lockstep/internal/format/jaas"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/sim/schedule"
 )

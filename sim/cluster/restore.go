@@ -6,8 +6,8 @@ import (
 
 	"github.com/lockstep/lockstep/core"
 	"github.com/lockstep/lockstep/disk/simdisk"
-	"github.com/lockstep/lockstep/internal/backup"
-	"github.com/lockstep/lockstep/internal/backup/simseam"
+	"github.com/lockstep/lockstep/internal/admin/backup"
+	"github.com/lockstep/lockstep/sim/internal/simseam"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/disk/simstore"
-	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/disk/simdisk"
-	"github.com/lockstep/lockstep/internal/backup"
-	"github.com/lockstep/lockstep/internal/backup/seam"
+	"github.com/lockstep/lockstep/internal/admin/backup"
+	"github.com/lockstep/lockstep/internal/admin/seam"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"

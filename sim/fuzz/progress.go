@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/safetext"
+	"github.com/lockstep/lockstep/internal/base/safetext"
 )
 
 // Progress is one line on a terminal that tells how far long work is; elsewhere it is nothing.

@@ -27,7 +27,8 @@ func TestEveryPatchApplies(t *testing.T) {
 			t.Error(err)
 		}
 		for name := range files { // order: independent checks
-			isTool := path.Dir(name) == "internal/backup" || strings.HasPrefix(name, "internal/rebalance/")
+			isTool := path.Dir(name) == "internal/admin/backup" ||
+				strings.HasPrefix(name, "internal/admin/rebalance/")
 			if !strings.HasPrefix(name, "core/") && !strings.HasPrefix(name, "sim/client/") && !isTool {
 				t.Errorf("%s changes %s, which is not of the core, a client or a tool", m.ID, name)
 			}

@@ -7,7 +7,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/lockstep/lockstep/internal/safetext"
+	"github.com/lockstep/lockstep/internal/base/safetext"
 	"github.com/lockstep/lockstep/scheduler"
 )
 

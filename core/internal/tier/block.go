@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/scheduler"
 )

@@ -3,7 +3,7 @@ package tier
 import (
 	"fmt"
 
-	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 )
 
 // confirmCopies tells the log which of its local records the store has. A replica trusts a finished

@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
-	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 	"github.com/lockstep/lockstep/scheduler"
 )
 

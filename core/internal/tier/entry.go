@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 )
 
 // imageOffsetHeader is a header of the records that this broker writes; Apache Kafka ignores it.

@@ -3,7 +3,7 @@ package tier
 import (
 	"slices"
 
-	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 	"github.com/lockstep/lockstep/scheduler"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/storage"
-	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 	"github.com/lockstep/lockstep/scheduler"
 )
 

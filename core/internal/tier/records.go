@@ -3,7 +3,7 @@ package tier
 import (
 	"time"
 
-	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 )
 
 // write appends records of a partition to its shard; see shard.write.

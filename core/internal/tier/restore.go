@@ -8,7 +8,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/storage"
-	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 )
 
 var errNoSegment = errors.New("no remote segment reaches the leader's local log")

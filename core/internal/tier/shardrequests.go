@@ -5,7 +5,7 @@ import (
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/wire"
-	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

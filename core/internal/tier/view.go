@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"github.com/lockstep/lockstep/core/storage"
-	"github.com/lockstep/lockstep/internal/remotelog"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 )
 
 // span is the part of a finished remote segment that belongs to a replica's log.

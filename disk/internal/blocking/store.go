@@ -9,8 +9,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/base/invariant"
 	"github.com/lockstep/lockstep/scheduler"
 )
 

@@ -1,0 +1,199 @@
+package rebalance
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lockstep/lockstep/internal/admin/rebalance/plan"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const metadataTopic = "__cluster_metadata"
+
+// checkGoal rejects a goal that names what the cluster does not have, or that comes at a bad time.
+func (r *run) checkGoal(s *snapshot) error {
+	for _, topic := range r.Goal.Topics {
+		if _, exists := s.partitions[plan.ID{Topic: topic}]; !exists {
+			return fmt.Errorf("topic %q does not exist, or this client may not describe it", topic)
+		}
+	}
+	if err := r.checkAllVisible(s); err != nil {
+		return err
+	}
+	if len(r.Goal.Remove) > 0 {
+		r.skipUnregistered(s)
+		voters, err := r.voters()
+		if err != nil {
+			return err
+		}
+		r.report.Voters = plan.Without(r.Goal.Remove, plan.Without(r.Goal.Remove, voters))
+		for _, id := range r.report.Voters {
+			if s.broker(id) == nil && !s.hasReplicas(id) {
+				return fmt.Errorf("node %d is a controller voter; as a broker it %w", id, ErrNoBroker)
+			}
+			r.notef("node %d is also one of the %d controller voters, and stays one. Keep it "+
+				"running, or remove it from the quorum before you stop it, with Apache Kafka's "+
+				"kafka-metadata-quorum.sh remove-controller (dynamic voters only)", id, len(voters))
+		}
+	}
+	if err := s.checkBrokers(slices.Concat(r.Goal.Remove, r.Uncordon)); err != nil {
+		return err
+	}
+	return r.checkAllUp(s)
+}
+
+// skipUnregistered lets the same command unregister the rest of its brokers after it has
+// unregistered some. While one of them has replicas, an unknown id is more likely a typing error.
+func (r *run) skipUnregistered(s *snapshot) {
+	unknown := slices.DeleteFunc(slices.Clone(r.Goal.Remove), func(id int32) bool {
+		return s.broker(id) != nil
+	})
+	if len(unknown) == len(r.Goal.Remove) || slices.ContainsFunc(r.Goal.Remove, s.hasReplicas) {
+		return
+	}
+	r.Goal.Remove = plan.Without(r.Goal.Remove, unknown)
+	for _, id := range unknown {
+		r.notef("broker %d %v", id, ErrNoBroker)
+	}
+}
+
+// checkAllVisible rejects a goal for all topics if the client may not describe one. Metadata omits
+// such a topic unless the request names it, but the log directories list it.
+func (r *run) checkAllVisible(s *snapshot) error {
+	var omitted []plan.ID
+	for _, d := range s.logs { // order: sorted below
+		for id := range d.sizes { // order: sorted below
+			if _, exists := s.partitions[id]; !exists && id.Topic != metadataTopic {
+				omitted = append(omitted, id)
+			}
+		}
+	}
+	if len(omitted) == 0 || len(r.Goal.Topics) > 0 {
+		return nil
+	}
+	return r.briefly("describing the topics in the log directories", func() error {
+		_, err := r.describePartitions(r.via, topicsOf(sortIDs(omitted)))
+		return err
+	})
+}
+
+// checkConfigsVisible fails if the run could set a throttle, but could not remove it.
+func (a *admin) checkConfigsVisible(s *snapshot) error {
+	return a.briefly("describing the topics' configs", func() error {
+		topics := topicsOf(s.partitions.ids())
+		_, err := a.describeConfigs(a.via, kmsg.ConfigResourceTypeTopic, topics, listKeys)
+		return err
+	})
+}
+
+func (s *snapshot) checkBrokers(ids []int32) error {
+	for _, id := range ids {
+		if s.broker(id) != nil || s.hasReplicas(id) {
+			continue
+		}
+		var registered []int32
+		for _, b := range s.brokers {
+			registered = append(registered, b.ID)
+		}
+		slices.Sort(registered)
+		return fmt.Errorf("broker %d %w; the brokers are %v", id, ErrNoBroker, registered)
+	}
+	return nil
+}
+
+func (s *snapshot) hasReplicas(broker int32) bool {
+	for _, p := range s.partitions { // order: any
+		if slices.Contains(p.Replicas, broker) {
+			return true
+		}
+	}
+	return false
+}
+
+// checkAllUp rejects balancing while a broker with replicas is down: it may only be restarting,
+// and the moves would have to be undone. A removal goes ahead, because it may be the repair.
+func (r *run) checkAllUp(s *snapshot) error {
+	if len(r.Goal.Remove) > 0 {
+		return nil
+	}
+	down := int32(-1)
+	for _, p := range s.partitions { // order: a maximum
+		for _, id := range p.Replicas {
+			if s.logs[id] == nil {
+				down = max(down, id)
+			}
+		}
+	}
+	if down < 0 {
+		return nil
+	}
+	return fmt.Errorf("broker %d has replicas and is down: start it, or move its replicas with "+
+		"lockstepd decommission %d", down, down)
+}
+
+func (a *admin) voters() (ids []int32, err error) {
+	req := kmsg.NewPtrDescribeQuorumRequest()
+	req.Topics = []kmsg.DescribeQuorumRequestTopic{{
+		Topic: metadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}},
+	}}
+	err = a.briefly("describing the controller quorum", func() error {
+		got, err := a.client.Request(a.via, req)
+		if err != nil {
+			return err
+		}
+		resp := got.(*kmsg.DescribeQuorumResponse)
+		for _, t := range resp.Topics {
+			for _, p := range t.Partitions {
+				if err := errorOf(p.ErrorCode, p.ErrorMessage); err != nil {
+					return err
+				}
+				for _, v := range p.CurrentVoters {
+					ids = append(ids, v.ReplicaID)
+				}
+			}
+		}
+		return errorOf(resp.ErrorCode, resp.ErrorMessage)
+	})
+	return ids, err
+}
+
+// addNotes reports what the operator should know before the plan runs.
+func (r *run) addNotes(s *snapshot) error {
+	var rackless []int32
+	for _, b := range r.report.Brokers {
+		if b.Rack == "" && !b.Down {
+			rackless = append(rackless, b.ID)
+		}
+		switch {
+		case slices.Contains(r.Goal.Remove, b.ID):
+		case b.Down:
+			r.notef("broker %d is down and gets no replicas", b.ID)
+		case b.Cordoned:
+			r.notef("broker %d is cordoned or out of disk space, and gets no replicas. To use a "+
+				"cordoned broker again: lockstepd rebalance --uncordon %d", b.ID, b.ID)
+		}
+	}
+	if len(rackless) > 0 && len(rackless) < len(r.live) {
+		r.notef("the brokers without broker.rack count as one rack: %v", rackless)
+	}
+	if doomed := s.movingTo(r.Goal.Remove); len(doomed) > 0 {
+		r.notef("reassignments in progress that add a broker to remove are cancelled first: %s",
+			some(doomed.ids()))
+	}
+	if n := len(s.moving) - len(s.movingTo(r.Goal.Remove)); n > 0 {
+		r.notef("reassignments in progress: %d. The plan counts them as complete, and --execute "+
+			"waits for them", n)
+	}
+	r.noteHigherFactors(s)
+	return r.noteRates()
+}
+
+func (r *run) noteHigherFactors(s *snapshot) {
+	for _, topic := range r.Goal.Topics {
+		id := plan.ID{Topic: topic}
+		n, factor := len(s.partitions[id].Replicas), r.Goal.ReplicationFactor
+		if factor > 0 && n > factor && s.moving.find(id) == nil {
+			r.notef("topic %s keeps its %d replicas: a replication factor is never lowered", topic, n)
+		}
+	}
+}

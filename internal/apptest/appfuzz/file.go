@@ -1,0 +1,115 @@
+package appfuzz
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/lockstep/lockstep/internal/base/safetext"
+	"github.com/lockstep/lockstep/internal/base/textfile"
+)
+
+// File is a regression file.
+type File struct {
+	Name string
+	Runs int // how often a replay runs the plan
+	Plan
+}
+
+const (
+	extension    = ".faults"
+	maxSavedRuns = 10
+	maxRuns      = 1000
+)
+
+// ReadDir reads the regression files of a directory. A missing directory has none.
+func ReadDir(dir string) (files []File, err error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	for _, e := range entries {
+		if e.IsDir() || filepath.Ext(e.Name()) != extension {
+			continue
+		}
+		f, err := ReadFile(filepath.Join(dir, e.Name()))
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, f)
+	}
+	return files, nil
+}
+
+// ReadFile reads a regression file.
+func ReadFile(name string) (File, error) {
+	f := File{Name: name, Runs: 1, Plan: Plan{Seed: 1}}
+	text, err := textfile.Read(name)
+	if err != nil {
+		return f, err
+	}
+	for i, line := range strings.Split(text, "\n") {
+		words, err := splitLine(line)
+		if len(words) > 0 {
+			err = f.parseLine(words[0], words[1:])
+		}
+		if err != nil {
+			return f, fmt.Errorf("%s:%d: %w", name, i+1, err)
+		}
+	}
+	if len(f.Steps) == 0 {
+		return f, fmt.Errorf("%s has no fault", name)
+	}
+	return f, nil
+}
+
+func (f *File) parseLine(verb string, words []string) (err error) {
+	switch value := strings.Join(words, " "); verb {
+	case "at":
+		step, err := parseStep(words)
+		f.Steps = append(f.Steps, step)
+		return err
+	case "seed":
+		if f.Seed, err = strconv.ParseUint(value, 10, 64); err != nil {
+			return fmt.Errorf("seed %q is not a number", value)
+		}
+	case "runs":
+		if f.Runs, err = strconv.Atoi(value); err != nil || f.Runs < 1 || f.Runs > maxRuns {
+			return fmt.Errorf("runs %q: must be between 1 and %d", value, maxRuns)
+		}
+	default:
+		return fmt.Errorf("a line of a regression file starts with seed, runs or at, not %q", verb)
+	}
+	return nil
+}
+
+// save writes a regression file, and returns its name. The same faults get the same name.
+func save(dir, test string, p Plan, f *Failure) (name string, err error) {
+	steps := ""
+	for _, step := range p.Steps {
+		steps += step.String() + "\n"
+	}
+	text := fmt.Sprintf("# %s: %s\n# %s\nseed %d\nruns %d\n%s", safetext.Line(test),
+		safetext.Line(f.Reason), f.Reproduced, p.Seed, runsFor(f.Reproduced), steps)
+	sum := sha256.Sum256([]byte(steps))
+	name = filepath.Join(dir, fmt.Sprintf("%s-%x%s", p.Steps[0].kind(), sum[:4], extension))
+	if err = os.MkdirAll(dir, 0o755); err == nil {
+		err = os.WriteFile(name, []byte(text), 0o644)
+	}
+	if err != nil {
+		return "", fmt.Errorf("cannot save the regression file: %w", err)
+	}
+	return name, nil
+}
+
+// runsFor estimates how many runs miss the failure once in twenty replays, up to maxSavedRuns.
+func runsFor(r Rate) int {
+	passes := float64(r.Runs-r.Failed+1) / float64(r.Runs+2) // Laplace's rule of succession
+	return min(int(math.Ceil(math.Log(0.05)/math.Log(passes))), maxSavedRuns)
+}

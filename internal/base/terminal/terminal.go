@@ -1,0 +1,23 @@
+// Package terminal fits the help and the reports of both programs to the terminal's width. It
+// also has the exit codes of lockstepd.
+package terminal
+
+import (
+	"io"
+	"os"
+	"strconv"
+
+	"github.com/lockstep/lockstep/internal/base/safetext"
+	"golang.org/x/term"
+)
+
+// Columns is the width of the terminal under w, else $COLUMNS, else 0.
+func Columns(w io.Writer) int {
+	if file, ok := safetext.Innermost(w).(*os.File); ok {
+		if width, _, err := term.GetSize(int(file.Fd())); err == nil && width > 0 {
+			return width
+		}
+	}
+	width, _ := strconv.Atoi(os.Getenv("COLUMNS"))
+	return max(width, 0)
+}

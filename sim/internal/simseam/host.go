@@ -1,0 +1,135 @@
+// Package simseam runs backup and restore in the simulator. Their blocking code runs in coroutines
+// that the events of a virtual node resume, one at a time, so a seed decides the whole run.
+package simseam
+
+import (
+	"iter"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/core/env"
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/invariant"
+	"github.com/lockstep/lockstep/internal/admin/seam"
+	"github.com/lockstep/lockstep/scheduler/virtual"
+)
+
+// Host implements seam.Host. Its blocking methods may be called only within Go.
+type Host struct {
+	loop    *virtual.Node
+	tasks   []*task // that have not ended
+	current *task   // nil between the turns of tasks
+}
+
+// task is a coroutine.
+type task struct {
+	next  func() (struct{}, bool)
+	stop  func()
+	yield func(struct{}) bool
+}
+
+// stopped is the panic that unwinds a task in Stop.
+type stopped struct{}
+
+// NewHost returns a host on a node of the virtual world.
+func NewHost(loop *virtual.Node) *Host { return &Host{loop: loop} }
+
+// Go runs blocking code, from the node's next turn on.
+func (h *Host) Go(f func()) {
+	t := &task{}
+	t.next, t.stop = iter.Pull(func(yield func(struct{}) bool) {
+		defer func() {
+			if x := recover(); x != nil && x != (stopped{}) {
+				panic(x)
+			}
+		}()
+		t.yield = yield
+		f()
+	})
+	h.tasks = append(h.tasks, t)
+	h.loop.After(0, func() { h.resume(t) })
+}
+
+func (h *Host) resume(t *task) {
+	invariant.Check(h.current == nil, "simseam: a callback ran inside the call that took it")
+	h.current = t
+	_, isWaiting := t.next()
+	if h.current = nil; !isWaiting {
+		h.tasks = slices.DeleteFunc(h.tasks, func(o *task) bool { return o == t })
+	}
+}
+
+// Await starts an operation and blocks until it calls done, in a later turn.
+func (h *Host) Await(start func(done func())) {
+	t := h.current
+	invariant.Check(t != nil, "simseam: a blocking call outside of Go")
+	start(func() { h.resume(t) })
+	if !t.yield(struct{}{}) {
+		panic(stopped{})
+	}
+}
+
+// await is Await for an operation that may fail.
+func (h *Host) await(start func(done func(error))) (err error) {
+	h.Await(func(done func()) {
+		start(func(result error) {
+			err = result
+			done()
+		})
+	})
+	return err
+}
+
+// Stop ends all tasks, as a killed process ends. Without it, waiting tasks are never freed.
+func (h *Host) Stop() {
+	for _, t := range h.tasks {
+		t.stop()
+	}
+	h.tasks = nil
+}
+
+// Now implements seam.Host.
+func (h *Host) Now() time.Time { return time.UnixMilli(h.loop.UnixMilli()) }
+
+// Sleep implements seam.Host.
+func (h *Host) Sleep(d time.Duration) error {
+	h.Await(func(done func()) { h.loop.After(d, done) })
+	return nil
+}
+
+// Parallel implements seam.Host.
+func (h *Host) Parallel(n, atOnce int, job func(i int)) {
+	if n == 0 {
+		return
+	}
+	h.Await(func(done func()) {
+		taken, working := 0, min(n, atOnce)
+		for range working {
+			h.Go(func() {
+				for taken < n {
+					taken++
+					job(taken - 1)
+				}
+				if working--; working == 0 {
+					h.loop.After(0, done)
+				}
+			})
+		}
+	})
+}
+
+// RunCore implements seam.Host. The directories must be of this package.
+func (h *Host) RunCore(dirs []seam.Dir, f func(e *env.Env, done func(error))) error {
+	e := &env.Env{Loop: h.loop, Event: event.Discard}
+	e.Rand = func(purpose string) *rand.Rand {
+		return virtual.Rand(h.loop.World().Seed()+uint64(h.loop.ID()), "backup/"+purpose)
+	}
+	for _, dir := range dirs {
+		e.Disks = append(e.Disks, dir.(*Dir).disk)
+	}
+	e.Disk = e.Disks[0]
+	return h.await(func(done func(error)) {
+		h.loop.After(0, func() { f(e, done) })
+	})
+}
