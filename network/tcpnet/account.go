@@ -26,6 +26,18 @@ type account struct {
 
 var _ network.Budgeted = (*conn)(nil)
 
+// sharesOf returns the shares that connections of a class use.
+func sharesOf(b *budget.Budget, class network.Class) budget.Class {
+	return [...]budget.Class{
+		network.Client: b.Client, network.Unauthenticated: b.Unauthenticated, network.Node: b.Node,
+	}[class]
+}
+
+// closing counts a connection that is closed for a share, and returns the error to close it with.
+func closing(s *budget.Share, why string) error {
+	return fmt.Errorf("%w: %s", network.ErrMemory, s.Closing(why))
+}
+
 // Settle implements network.Account.
 func (a *account) Settle(received, decoded int64) {
 	a.received.Release(received)
@@ -48,7 +60,7 @@ func (c *conn) openAccount(class network.Class) {
 	if c.dialed || c.net.opts.Budget == nil || old != nil && old.class == class {
 		return
 	}
-	shares := c.net.opts.Budget.Class(class)
+	shares := sharesOf(c.net.opts.Budget, class)
 	a := &account{class: class, responses: shares.Responses}
 	a.received.Share, a.decoded.Share = shares.Received, shares.Decoded
 	if old != nil {
@@ -92,7 +104,7 @@ func (r *reservation) reserveFrame(size int, head []byte) error {
 		return nil
 	}
 	if !a.received.CanEverTake(int64(size)) {
-		return a.received.Closing(fmt.Sprintf("rejected a request of %d bytes", size))
+		return closing(a.received.Share, fmt.Sprintf("rejected a request of %d bytes", size))
 	}
 	n := a.received.Charge(int64(capacityFor(size) + requestCost))
 	if err := r.take(&a.received, n); err != nil {
@@ -112,7 +124,7 @@ func (r *reservation) reserveDecoded(p *network.Protocol, frame []byte) error {
 		return nil
 	}
 	if !h.CanEverTake(n) {
-		return h.Closing(fmt.Sprintf("rejected a request that takes %d bytes decoded", n))
+		return closing(h.Share, fmt.Sprintf("rejected a request that takes %d bytes decoded", n))
 	}
 	n = h.Charge(n)
 	if err := r.take(h, n); err != nil {
@@ -135,7 +147,7 @@ func (r *reservation) take(h *budget.Holding, n int64) error {
 	case r.conn.ctx.Err() != nil:
 		return network.ErrClosed
 	}
-	return h.Closing(fmt.Sprintf("a request waited %v for memory", maxMemoryWait))
+	return closing(h.Share, fmt.Sprintf("a request waited %v for memory", maxMemoryWait))
 }
 
 // handOver makes the reserved memory the frame's.

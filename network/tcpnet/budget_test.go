@@ -149,7 +149,7 @@ func (s *budgeted) unfinished(count int, o order) (conns []net.Conn) {
 
 func TestUnfinishedRequestsStayWithinQueuedMaxRequestBytes(t *testing.T) {
 	s := startBudgeted(t, 8*mib, never)
-	conns, share := s.unfinished(10, order{size: 2 * mib}), s.Class(network.Client).Received
+	conns, share := s.unfinished(10, order{size: 2 * mib}), s.Client.Received
 	s.await("7 of 10 requests wait", func() bool { return share.Usage().Waiting == 7 })
 	if used := share.Usage().Used; used > 8*mib {
 		t.Errorf("%d bytes are in use", used)
@@ -162,7 +162,7 @@ func TestRequestsAboveQueuedMaxRequestBytesAreReadOneAtATime(t *testing.T) {
 	for _, queued := range []int64{1, mib} {
 		s := startBudgeted(t, queued, never)
 		s.expectResponse(order{size: 2 * mib})
-		conns, share := s.unfinished(3, order{size: 2 * mib}), s.Class(network.Client).Received
+		conns, share := s.unfinished(3, order{size: 2 * mib}), s.Client.Received
 		s.await("2 of 3 requests wait", func() bool { return share.Usage().Waiting == 2 })
 		s.expectResponse(order{size: 10 << 10})
 		s.expectEmptyAfter(conns...)
@@ -174,7 +174,8 @@ func TestAFullClassDoesNotDelayTheOthers(t *testing.T) {
 	for _, full := range classes[:2] {
 		s := startBudgeted(t, -1, never)
 		conns := s.unfinished(70, order{size: 250 << 10, class: full})
-		s.await("requests wait", s.Class(full).Received.HasWaiters)
+		shares := []budget.Class{s.Client, s.Unauthenticated, s.Node}[full]
+		s.await("requests wait", shares.Received.HasWaiters)
 		for _, class := range classes {
 			if class != full {
 				s.expectResponse(order{size: 400 << 10, cost: 100 << 10, response: 100 << 10, class: class})
@@ -187,7 +188,7 @@ func TestAFullClassDoesNotDelayTheOthers(t *testing.T) {
 
 func TestStalledSenderIsClosedWhenAnotherRequestWaits(t *testing.T) {
 	s := startBudgeted(t, -1, 20*time.Millisecond)
-	conns, share := s.unfinished(1, order{size: 8 * mib}), s.Class(network.Client).Received
+	conns, share := s.unfinished(1, order{size: 8 * mib}), s.Client.Received
 	s.await("the first request has its memory", func() bool { return share.Usage().Used > 0 })
 	conns = append(conns, s.send(order{size: 8 * mib}.frame()))
 	s.expectClosed("too slowly", "client_requests", "memory.max.bytes")
@@ -219,7 +220,7 @@ func TestRequestsWaitUntilTheClientReadsItsResponses(t *testing.T) {
 	const requests, size = 60, 2 * mib
 	s := startBudgeted(t, -1, never)
 	c := s.send([]byte(strings.Repeat(string(order{response: size}.frame()), requests)))
-	r, share := bufio.NewReader(c), s.Class(network.Client).Responses
+	r, share := bufio.NewReader(c), s.Client.Responses
 	for range requests {
 		if _, err := r.Discard(4 + size); err != nil {
 			t.Fatal(err)
@@ -234,7 +235,7 @@ func TestRequestsWaitUntilTheClientReadsItsResponses(t *testing.T) {
 func TestLargeResponseIsDroppedWhileTheShareIsFull(t *testing.T) {
 	s := startBudgeted(t, -1, never)
 	unread := s.send(order{response: 64 * mib}.frame())
-	s.await("the share is full", s.Class(network.Client).Responses.IsFull)
+	s.await("the share is full", s.Client.Responses.IsFull)
 	s.expectResponse(order{response: 1000})
 	s.expectResponse(order{response: mib, class: network.Node})
 	s.send(order{response: mib}.frame())

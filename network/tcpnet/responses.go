@@ -34,7 +34,7 @@ func (c *conn) chargeResponse(n int) (err error) {
 	}
 	if n > responseUnit && !c.ended && !a.responses.Admits(int64(n)) {
 		c.closing = true
-		err = a.responses.Closing(fmt.Sprintf("dropped a response of %d bytes", n))
+		err = closing(a.responses, fmt.Sprintf("dropped a response of %d bytes", n))
 	}
 	c.recharge(a)
 	c.mayBeBlocked = c.mustReadFirst(a)

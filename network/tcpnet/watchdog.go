@@ -60,7 +60,7 @@ func (w *watchdog) check() {
 	now := w.now()
 	for _, c := range conns {
 		if share, why := c.stalledIn(now); share != nil {
-			c.end(share.Closing(why))
+			c.end(closing(share, why))
 		}
 	}
 }

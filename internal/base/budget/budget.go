@@ -5,8 +5,6 @@ package budget
 import (
 	"fmt"
 	"math"
-
-	"github.com/lockstep/lockstep/network"
 )
 
 // Minimum is the smallest budget, in bytes.
@@ -17,8 +15,10 @@ const Minimum = 64 << 20
 // The shares, the caches and the connections add up to less than HeapLimit. What they do not use
 // is for the state of partitions, groups and metadata, for compaction, and for garbage.
 type Budget struct {
-	Total   int64
-	classes [3]Class // by network.Class
+	Total int64
+
+	// One for each network.Class.
+	Client, Unauthenticated, Node Class
 
 	// Buffers counts the large read and write buffers, without which a connection is only slower.
 	Buffers *Share
@@ -91,8 +91,8 @@ func divide(total, maxQueued int64, p parts) *Budget {
 		RemoteReads:   part(p.remoteReads),
 		Connections:   int(part(p.connections) / connectionCost),
 	}
-	b.classes[network.Client], b.classes[network.Node] = clients, nodes
-	b.classes[network.Unauthenticated] = class("unauthenticated", 1, 1, 1)
+	b.Client, b.Node = clients, nodes
+	b.Unauthenticated = class("unauthenticated", 1, 1, 1)
 	return b
 }
 
@@ -100,13 +100,10 @@ func divide(total, maxQueued int64, p parts) *Budget {
 // and it does not count the program's code or the kernel's socket buffers.
 func HeapLimit(total int64) int64 { return total / 4 * 3 }
 
-// Class returns the shares of a class of connections.
-func (b *Budget) Class(c network.Class) *Class { return &b.classes[c] }
-
 // Shares returns all shares, always in the same order.
 func (b *Budget) Shares() []*Share {
 	var all []*Share
-	for _, c := range b.classes {
+	for _, c := range []Class{b.Client, b.Unauthenticated, b.Node} {
 		all = append(all, c.Received, c.Decoded, c.Responses)
 	}
 	return append(all, b.Buffers)

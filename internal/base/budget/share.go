@@ -7,8 +7,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-
-	"github.com/lockstep/lockstep/network"
 )
 
 // Share is a number of bytes that many connections take from. Any goroutine may use it.
@@ -112,15 +110,15 @@ func (s *Share) TakeBelow(n, ceiling int64) bool {
 	}
 }
 
-// Closing counts a connection that is closed for this share, and returns the error to close it
-// with. The error names the limit.
-func (s *Share) Closing(why string) error {
+// Closing counts a connection that is closed for this share, and returns the reason, followed by
+// the limit.
+func (s *Share) Closing(why string) string {
 	s.closed.Add(1)
 	limit := fmt.Sprintf("the limit of %s is %d bytes (%s)", s.name, s.limit, s.origin)
 	if s.largest > s.limit && s.largest < math.MaxInt64 {
 		limit += fmt.Sprintf(", or %d bytes for a single request", s.largest)
 	}
-	return fmt.Errorf("%w: %s; %s", network.ErrMemory, why, limit)
+	return why + "; " + limit
 }
 
 // ceiling is how full the share may become by n bytes for a connection that holds held bytes.

@@ -103,7 +103,7 @@ func checkFit(t *testing.T, b *Budget) {
 	if sum > HeapLimit(b.Total) {
 		t.Errorf("the shares have %d bytes, the heap %d", sum, HeapLimit(b.Total))
 	}
-	if !b.classes[0].Received.CanEverTake(100 * mib) {
+	if !b.Client.Received.CanEverTake(100 * mib) {
 		t.Error("a request of the default socket.request.max.bytes does not fit into 512 MiB")
 	}
 }
