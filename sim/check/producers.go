@@ -215,6 +215,9 @@ func (s *State) compareProducer(r *replica, p *storage.ProducerState, last int32
 	for r.slots[last].gone && !knowsBatch(p, r.at(int(last))) && r.slots[last].previous >= int32(r.first) {
 		last = r.slots[last].previous // compaction took it before what came after it was truncated
 	}
+	if r.slots[last].gone && precedes(p, r.at(int(last))) {
+		return // the replica never saw that batch, and the earlier ones are below its log start
+	}
 	s.compared(checks.I8)
 	if b := r.at(int(last)); b.producerEpoch != p.Epoch {
 		if b.producerEpoch < p.Epoch && s.exempt(checks.BatchCompacted, r.part.tookOfEpoch(b, p.Epoch)) {
@@ -235,6 +238,9 @@ func (s *State) compareProducer(r *replica, p *storage.ProducerState, last int32
 		if b.control || b.producerEpoch != p.Epoch {
 			return
 		}
+		if r.slots[slot].gone && batches[i].LastOffset < b.base {
+			return // the replica never saw b, and the earlier batches are below its log start
+		}
 		if m := batches[i]; m.LastOffset >= b.next && m.LastOffset < r.part.cleaned.to {
 			continue // compaction took it, when a later one was in the log that was lost since: a snapshot has it still
 		}
@@ -252,6 +258,13 @@ func (s *State) compareProducer(r *replica, p *storage.ProducerState, last int32
 		s.violate("P5", "I8", s.causeOfProducers(r), "broker %d lost the cached batches of "+
 			"producer %d of %s", r.node.id, p.ProducerID, r.part.id)
 	}
+}
+
+// precedes reports whether a producer's state has nothing of a batch or of a later one.
+func precedes(p *storage.ProducerState, b *batch) bool {
+	cached := p.Batches()
+	return p.Epoch <= b.producerEpoch &&
+		(len(cached) == 0 || cached[len(cached)-1].LastOffset < b.base)
 }
 
 // knowsBatch reports whether a producer's state may be that after a batch of it.
