@@ -212,6 +212,7 @@ func (s *State) checkLeaderHasCommitted(r *replica, epoch int32) {
 	if r.agreed == len(r.slots) {
 		has = max(has, c.after(p, r.logStart))
 	}
+	has = min(has, r.firstLackedInGap())
 	s.compared(checks.I1)
 	missing := c.committedBefore(epoch) - has
 	if missing <= 0 || s.isSuperseded(p, epoch) {
@@ -246,6 +247,28 @@ func (s *State) checkLeaderHasCommitted(r *replica, epoch int32) {
 		s.forgetCommitted(p, has, epoch)
 		c.leaderEpoch = epoch
 	}
+}
+
+// firstLackedInGap returns the place of the first committed batch that lies between the log start
+// and the log's first batch, and that no cleaner has removed; the number of committed batches if
+// there is none. agree does not look there.
+//
+//  1. A has a compacted log that starts at 0, with its first batch at 3.
+//  2. B is elected uncleanly with an empty log, and commits offsets 0 and 1.
+//  3. A is elected again. It lacks both records.
+func (r *replica) firstLackedInGap() int {
+	p, c, gapEnd := r.part, &r.part.committed, r.end
+	if r.first < len(r.slots) {
+		if gapEnd = r.at(r.first).base; c.at(p, gapEnd) == r.slots[r.first].batch {
+			return len(c.batches) // the same history, in which I11 and I13 check what is removed
+		}
+	}
+	for i, end := c.after(p, r.logStart), c.after(p, gapEnd); i < end; i++ {
+		if !p.batches[c.batches[i]].gone {
+			return i
+		}
+	}
+	return len(c.batches)
 }
 
 // ignoreOlderLeaders: one who does not know yet of an unclean election commits what the new leader will not have.
