@@ -98,6 +98,13 @@ func TestDestroyedMetadataFires(t *testing.T) {
 		{"recover takes the shorter log", "chose the metadata of node 3, which lacks the committed record __cluster_metadata-0@1",
 			func(d *disaster) { d.recoverOn(3, 3, true, "a") }},
 		{"recover drops a record", "wrote metadata without feature b=1", func(d *disaster) { d.recoverOn(3, 2, true, "a") }},
+		{"an interrupted recover drops an fsynced record", "wrote metadata without feature b=1",
+			func(d *disaster) {
+				d.wipe(1)
+				d.m.Recovering(2, 2, 1, d.now)
+				d.disks[2][metadataSegment] = feature(0, "a")
+				d.recoverOn(2, 2, true, "a")
+			}},
 		{"recover keeps no copy", "node 3 held the committed record __cluster_metadata-0@0, and has neither",
 			func(d *disaster) { d.recoverOn(3, 2, false, "a", "b") }},
 	} {

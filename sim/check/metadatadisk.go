@@ -40,6 +40,15 @@ func (s *State) metadataOnDisk(node int32, read reader) heldMetadata {
 	return held
 }
 
+// metadataEndOnDisk returns where a node's metadata log ends, committed or not.
+func (s *State) metadataEndOnDisk(node int32, read reader) int64 {
+	_, end, _ := s.snapshotOnDisk(node, read)
+	s.walkLog(s.replica(s.node(node), s.metadata), read, func(b record.Batch) {
+		end = max(end, b.NextOffset())
+	})
+	return end
+}
+
 // snapshotOnDisk finds a node's newest metadata snapshot; end is 0 if it has none.
 func (s *State) snapshotOnDisk(node int32, read reader) (name string, end int64, epoch int32) {
 	p := s.metadata

@@ -12,12 +12,23 @@ import (
 type quorumRecovery struct {
 	source      heldMetadata // the copy that the command chose
 	definitions []string     // in that copy
+
+	from            int32 // the node with that copy
+	synced, written int64 // where the copy ended on the disk, and in the page cache
+}
+
+// hasLostUnsynced reports whether the chosen copy has lost records since, but only ones that were
+// never fsynced. A power loss takes those whatever the command does.
+func (q *quorumRecovery) hasLostUnsynced(s *State) bool {
+	end := s.metadataEndOnDisk(q.from, s.in.File)
+	return q.synced <= end && end < q.written
 }
 
 // Recovering says that `lockstepd recover` is about to write to a stopped node, and has chosen the
-// metadata of source. If the command is repeated after a crash, its first choice counts.
+// metadata of source. If the command is repeated after a crash, its first choice counts, unless a
+// power loss has shortened that copy.
 func (m *MetadataCopies) Recovering(node, source int32, lastEpoch int32, now scheduler.Instant) {
-	if m.recovery != nil {
+	if m.recovery != nil && !m.recovery.hasLostUnsynced(m.s) {
 		return
 	}
 	s := m.s
@@ -30,7 +41,11 @@ func (m *MetadataCopies) Recovering(node, source int32, lastEpoch int32, now sch
 			node, source, err)
 		return
 	}
-	m.recovery = &quorumRecovery{definitions: definitions(img)}
+	m.recovery = &quorumRecovery{
+		definitions: definitions(img), from: source,
+		synced:  s.metadataEndOnDisk(source, s.in.Durable),
+		written: s.metadataEndOnDisk(source, s.in.File),
+	}
 	if m.forked {
 		return
 	}
