@@ -120,9 +120,10 @@ func (s *storageErrors) observe(node int32, e *event.Event, now scheduler.Instan
 }
 
 // check judges a KAFKA_STORAGE_ERROR in the response to a request that was sent at an instant.
+// After a fork the model of the logs no longer shows whether remote metadata was lost.
 func (s *storageErrors) check(host string, broker int32, p event.Partition, sent scheduler.Instant) {
 	r := s.run
-	if r.judge.state == nil || r.tape != nil || !r.schedule.Options.HasTier() ||
+	if r.judge.state == nil || r.tape != nil || !r.schedule.Options.HasTier() || r.judge.isForked() ||
 		r.judge.exempt(checks.StoreUnavailable, s.hasCause(r.cluster.ByID(broker), p, sent)) {
 		return
 	}

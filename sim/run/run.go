@@ -67,8 +67,10 @@ type run struct {
 	encore        encore
 	availability  availability
 	storageErrors storageErrors
-	tape          *tape             // nil: nothing comes from outside
-	measureAt     scheduler.Instant // the next time
+
+	remoteMetadata remoteMetadataEnds
+	tape           *tape             // nil: nothing comes from outside
+	measureAt      scheduler.Instant // the next time
 }
 
 // Run plays a schedule to its end, or to its first violation.
@@ -133,6 +135,7 @@ func (r *run) build() bool {
 	r.judge.init(r)
 	r.encore.run = r
 	r.storageErrors = storageErrors{run: r, metadataFailed: map[int32]metadataOutages{}}
+	r.remoteMetadata.committed = map[int32]int64{}
 	r.clients = client.New(client.Setting{
 		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Reporter: clientReporter{outsideReporter{r}}, Watcher: r.options.Watch, Prompt: r.encore.onAnswered,
 		State: r.judge.state, History: r.judge.history, Groups: r.judge.groups, Shares: r.judge.shares,
@@ -271,6 +274,7 @@ func (r *run) Observe(node int32, e *event.Event) {
 	r.availability.observe(node, e, r.world.Now())
 	if r.cluster.Bucket != nil {
 		r.storageErrors.observe(node, e, r.world.Now())
+		r.remoteMetadata.observe(e)
 	}
 	if len(r.chaos.Armed[e.Kind]) > 0 {
 		r.chaos.Observe(node, e)

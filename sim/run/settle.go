@@ -67,7 +67,7 @@ func (r *run) mustBecome(d time.Duration, what string, ailment func() string) bo
 	case outcome == outOfTime && r.mayHang():
 		return true // the checkers know what may be open
 	case outcome == outOfTime && r.mayLackRemoteRecords():
-		return false // the final checks need a cluster that has settled
+		return r.judge.isForked() // the other runs' final checks need settled partitions
 	case outcome == outOfTime:
 		r.Violate("P9", "LV", fmt.Sprintf("P9 broken: %s, %s passed and %s", what, d, last), fmt.Sprintf("%s, first at %s%s", last, check.Seconds(since), r.judge.whyStuck()))
 	}

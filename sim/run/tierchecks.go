@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/disk/simstore"
 	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/internal/checks"
 )
 
 // checkTier shows the checkers each change of the bucket, if the cluster has one.
@@ -64,5 +67,24 @@ func (r *run) settleTier() bool {
 // mayLackRemoteRecords reports whether consumers and followers may wait for ever for records whose
 // remote metadata is lost.
 func (r *run) mayLackRemoteRecords() bool {
-	return r.judge.state != nil && r.judge.state.HasLostRemoteMetadata()
+	j := &r.judge
+	return j.state != nil && (j.state.HasLostRemoteMetadata() ||
+		j.exempt(checks.RemoteMetadataLost, j.isForked() && r.remoteMetadata.hasShrunk))
+}
+
+// remoteMetadataEnds notices a leader of __remote_log_metadata whose log ends below an earlier high
+// watermark. It needs no leader epochs, so it also works after a fork, unlike check.State.
+type remoteMetadataEnds struct {
+	committed map[int32]int64 // by partition
+	hasShrunk bool
+}
+
+func (m *remoteMetadataEnds) observe(e *event.Event) {
+	switch p := e.Partition; {
+	case p.Topic != config.RemoteLogMetadata:
+	case e.Kind == event.HighWatermark:
+		m.committed[p.Index] = max(m.committed[p.Index], e.Offset)
+	case e.Kind == event.BecameLeader && e.Offset < m.committed[p.Index]:
+		m.hasShrunk = true
+	}
 }
