@@ -23,7 +23,11 @@ func TestEachExcuseIsNeeded(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if r := Run(s, RunOptions{}); r.Verdict() != Passed || r.Stats.Excuses[i+1] == 0 {
+			want := Passed
+			if row.Name == check.MetadataForked.String() {
+				want = Inconclusive // most checkers stop
+			}
+			if r := Run(s, RunOptions{}); r.Verdict() != want || r.Stats.Excuses[i+1] == 0 {
 				t.Errorf("with the excuse: %s %s; it took %s", r.Verdict(), r.Reason(), r.Stats.Excuses)
 			}
 			s.Options.Strict = row.Name

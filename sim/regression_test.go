@@ -27,7 +27,11 @@ func TestSchedulesInWhichBugsWereFoundPass(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if r := run.Run(s, run.RunOptions{}); r.Verdict() != run.Passed {
+			want := run.Passed
+			if s.Expected.Outcome == run.Inconclusive.String() {
+				want = run.Inconclusive // its metadata forks, and most checkers stop
+			}
+			if r := run.Run(s, run.RunOptions{}); r.Verdict() != want {
 				t.Errorf("%s: %s\n%s", r.Verdict(), r.Reason(), r.Stack)
 			}
 		})

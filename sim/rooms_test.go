@@ -12,7 +12,7 @@ import (
 
 // rooms are the packages of the simulator. Each may import those before it.
 var rooms = []string{
-	"internal/checks", "internal/oracle", "internal/coordlog", "internal/model", "internal/sweep",
+	"internal/judge", "internal/oracle", "internal/coordlog", "internal/model", "internal/sweep",
 	"internal/simseam", "words", "table", "schedule", "trace", "check", "cluster", "client", "fault", "run", "measure",
 	"triage", "fuzz",
 }

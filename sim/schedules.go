@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -137,7 +137,7 @@ func ParseSchedule(text string) (*Schedule, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, err = check.ParseExcuse(s.Options.Strict)
+	_, err = judge.ParseWaivers(s.Options.Strict)
 	return s, err
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // acknowledged takes what a producer was told with acks=all, and returns the batch that is committed there, or none. P1 begins
@@ -13,7 +13,7 @@ import (
 func (s *State) acknowledged(id event.Partition, offset, records int64, producer int, t scheduler.Instant) int32 {
 	p := s.intern(id)
 	c := &p.committed
-	s.compared(checks.I1)
+	s.compared(judge.I1)
 	if offset+records > c.end {
 		if !s.excuses.takeIf(RecordsLost, c.lost.has(offset+records-1)) {
 			s.violate(p.topic.promise(), "I1", s.did(p.truth.leader, fmt.Sprintf("responded, with %d "+

@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I9, atomicity (P6): all that a transaction wrote ends in the same way in every partition, as its producer was told; a marker ends what is of one
@@ -137,7 +137,7 @@ func (h *History) noteOutcome(p *partition, id int32, partition int, o Outcome, 
 	} else {
 		x.abortedIn = int32(partition)
 	}
-	h.compared(checks.I9)
+	h.compared(judge.I9)
 	switch {
 	case x.torn:
 	case x.committedIn >= 0 && x.abortedIn >= 0:
@@ -175,7 +175,7 @@ func (h *History) judgeOutcomes() {
 		if x.fate == Aborted {
 			at, o = x.committedIn, Committed
 		}
-		h.compared(checks.I9)
+		h.compared(judge.I9)
 		if at >= 0 && !x.torn && (x.fate == Committed || x.fate == Aborted) && !h.mayDiffer(int32(id), int(at), 1) {
 			h.violate("P6", "I9", "", x.decided, fmt.Sprintf("producer %d received the "+
 				"response at %s", x.producer, Seconds(x.decided)),

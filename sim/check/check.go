@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // Observation is an event, with when, where and why.
@@ -24,24 +25,8 @@ type Observation struct {
 	Event      *event.Event // valid during Observe only
 }
 
-// Violation is a broken promise (P1 to P9 of docs/simulator.md).
-type Violation struct {
-	Promise    string            `json:"promise"`              // "P1"
-	Checker    string            `json:"checker"`              // "I1": the checker of docs/simulator.md that noticed
-	Anomaly    string            `json:"anomaly,omitempty"`    // "lost-write": of H1, Jepsen's name for it; may be empty
-	Text       string            `json:"text"`                 // "P1 broken: ": the promise, the record and its fate
-	Seq        uint64            `json:"seq"`                  // the event at which it was noticed
-	T          scheduler.Instant `json:"t"`                    // ns
-	FirstCause string            `json:"firstCause,omitempty"` // empty if it is the event itself
-}
-
-// Error is the verdict's sentence.
-func (v *Violation) Error() string {
-	if v.FirstCause == "" {
-		return v.Text
-	}
-	return v.Text + "; first cause: " + v.FirstCause
-}
+// Violation is a broken promise.
+type Violation = judge.Violation
 
 // Loss counts records that were lost as the configuration allows.
 type Loss struct {
@@ -131,10 +116,7 @@ func (t Topic) promise() string {
 }
 
 // Seconds is an instant for people, to the millisecond.
-func Seconds(t scheduler.Instant) string {
-	ms := int64(t) / 1e6
-	return fmt.Sprintf("%d.%03d s", ms/1000, ms%1000)
-}
+func Seconds(t scheduler.Instant) string { return judge.Seconds(t) }
 
 // recordName names a record: orders-2@1841; orders-2@? if nobody was told its offset.
 func recordName(p event.Partition, offset int64) string {

@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I1, the committed-prefix oracle: what a leader's high watermark has passed stays, at the same offset with the same epoch
@@ -152,7 +152,7 @@ func (s *State) commit(r *replica, hw int64, epoch int32) {
 // know that yet, and commit records that the new leader will never have. A replica without a role
 // has no epoch to compare.
 func (s *State) isSuperseded(p *partition, epoch int32) bool {
-	return epoch == none || s.exempt(checks.LeaderSuperseded, epoch < p.committed.valid)
+	return epoch == none || s.exempt(judge.LeaderSuperseded, epoch < p.committed.valid)
 }
 
 // isHole reports whether nobody will know what was committed at an offset.
@@ -178,7 +178,7 @@ func (c *committed) offsetOf(p *partition, i int) int64 {
 // checkPrefix compares a replica's log below its own high watermark with what is committed.
 func (s *State) checkPrefix(r *replica) {
 	c := &r.part.committed
-	s.compared(checks.I1)
+	s.compared(judge.I1)
 	if s.isSuperseded(r.part, r.epoch) || r.agree() {
 		return
 	}
@@ -213,7 +213,7 @@ func (s *State) checkLeaderHasCommitted(r *replica, epoch int32) {
 		has = max(has, c.after(p, r.logStart))
 	}
 	has = min(has, r.firstLackedInGap())
-	s.compared(checks.I1)
+	s.compared(judge.I1)
 	missing := c.committedBefore(epoch) - has
 	if missing <= 0 || s.isSuperseded(p, epoch) {
 		if epoch > c.leaderEpoch {

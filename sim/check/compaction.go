@@ -7,7 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I11, compaction: of each key the last committed record stays, a tombstone for delete.retention.ms after it was first compacted and
@@ -132,7 +132,7 @@ func (s *State) onBatchRetained(r *replica, e *event.Event) {
 	}
 	r.cleaning.retained = append(r.cleaning.retained, k)
 	i := r.slotAt(k.base)
-	s.compared(checks.I11)
+	s.compared(judge.I11)
 	if i == len(r.slots) || r.at(i).base != k.base || r.at(i).next != k.next || r.at(i).epoch != k.epoch {
 		s.violate(r.safety("P3"), "I11", s.did(r.node.id, "compacted its log"), "broker %d compacted its "+
 			"log of %s into a batch at %d that matches no original batch", r.node.id, r.part.id, k.base)
@@ -148,7 +148,7 @@ func (s *State) onBatchRetained(r *replica, e *event.Event) {
 // checkHorizon: a tombstone's time is set once, to delete.retention.ms after the compaction that met it first.
 func (s *State) checkHorizon(r *replica, i int, k *retained) {
 	x := &r.slots[i]
-	s.compared(checks.I11)
+	s.compared(judge.I11)
 	switch {
 	case k.horizon == record.NoDeleteHorizon:
 		return
@@ -164,7 +164,7 @@ func (s *State) checkHorizon(r *replica, i int, k *retained) {
 			recordName(r.part.id, k.base), r.node.id, x.horizon, k.horizon)
 	case k.horizon <= r.cleaning.began && k.next <= r.cleaning.from:
 		for _, y := range r.part.cleaned.records[x.batch] {
-			s.compared(checks.I11)
+			s.compared(judge.I11)
 			if y.tombstone && k.has(y.offset) {
 				s.violate(r.safety("P3"), "I11", s.did(r.node.id, "compacted its log"), "the tombstone %s is "+
 					"still on broker %d at %d ms, after its delete horizon %d",
@@ -251,7 +251,7 @@ func (r *replica) noteGone(from int, to int64) {
 func (s *State) checkEndKept(r *replica, all []retained, to int64) {
 	i := r.slotAt(to - 1)
 	had := i < len(r.slots) && r.at(i).next == to && !r.slots[i].gone
-	s.compared(checks.I11)
+	s.compared(judge.I11)
 	if had && (len(all) == 0 || all[len(all)-1].next != to) {
 		s.violate(r.safety("P3"), "I11", s.did(r.node.id, "compacted its log"), "broker %d compacted its log of %s, and no batch ends at %d any more, where one did",
 			r.node.id, r.part.id, to)
@@ -271,7 +271,7 @@ func (s *State) latestOffsets(r *replica) []int64 {
 	}
 	for ; c.seen < len(r.slots) && r.at(c.seen).next <= end; c.seen++ {
 		if r.part.isUncommitted(r.slots[c.seen].batch) &&
-			!s.exempt(checks.AbortMarkerCompacted, r.takesForCommitted(c.seen)) {
+			!s.exempt(judge.AbortMarkerCompacted, r.takesForCommitted(c.seen)) {
 			continue // it replaces nothing
 		}
 		for _, k := range r.part.cleaned.records[r.slots[c.seen].batch] {
@@ -305,7 +305,7 @@ func (s *State) checkRemoved(r *replica, i int, left *retained, latest []int64) 
 		if left != nil && left.has(k.offset) || p.cleaned.superseded.has(k.offset) {
 			continue
 		}
-		s.compared(checks.I11)
+		s.compared(judge.I11)
 		overdue := k.tombstone && r.slots[i].horizon > 0 && r.slots[i].horizon <= now
 		if k.key == none || p.outcome(r.at(i)) == Aborted || latest[k.key] > k.offset || overdue ||
 			s.excuses.takeIf(RecordsLost, r.at(i).transactional && p.committed.lost.batches[r.slots[i].batch]) {
@@ -324,7 +324,7 @@ func (s *State) checkRemoved(r *replica, i int, left *retained, latest []int64) 
 
 // checkProducerKept: the last batch of a producer stays, if empty: who has the log from here on must know its sequence.
 func (s *State) checkProducerKept(r *replica, i int, left *retained) {
-	s.compared(checks.I11)
+	s.compared(judge.I11)
 	b := r.at(i)
 	if left != nil || b.producer < 0 || b.control || r.slots[i].gone || int(r.lastOf[b.producer]) != i || s.mayHaveExpired(r, b) {
 		return
@@ -395,7 +395,7 @@ func (s *State) checkEpochsOfCompacted(r *replica, log Replica) {
 		for n+1 < len(cache) && cache[n+1].Start <= b.base {
 			n++
 		}
-		s.compared(checks.I4)
+		s.compared(judge.I4)
 		if len(cache) == 0 || cache[n].Start > b.base || cache[n].Epoch != b.epoch {
 			s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the leader epoch cache of %s "+
 				"on broker %d does not have the batch at %d in epoch %d", r.part.id, r.node.id, b.base, b.epoch)
@@ -425,7 +425,7 @@ func (s *State) dropGone(r *replica, found []logBatch) {
 			s.checkRemoved(r, i, left, latest)
 			s.checkProducerKept(r, i, left)
 		}
-		s.compared(checks.I13)
+		s.compared(judge.I13)
 		if !isThere && b.base < last && (b.base >= found[0].base || interrupted) {
 			if !x.gone && b.base >= under {
 				s.violate(r.safety("P8"), "I13", r.node.lastEnd(), "broker %d opened %s without record %s, though it has later ones", r.node.id, r.part.id, recordName(r.part.id, b.base))
@@ -496,7 +496,7 @@ func (s *State) checkCleanedStable(r *replica, to int64) {
 	if !r.part.hasTxns || r.hw < 0 {
 		return
 	}
-	s.compared(checks.I11)
+	s.compared(judge.I11)
 	if end := r.stableEnd(r.hw); to > end && to > r.logStart {
 		s.violate("P6", "I11", s.did(r.node.id, "compacted its log"), "broker %d compacted %s "+
 			"up to %d, though a transaction is open from offset %d", r.node.id, r.part.id, to, end)
@@ -509,14 +509,14 @@ func (s *State) checkMarkerKept(r *replica, i int, left *retained) {
 	if m.marker == Open || left != nil && len(left.offsets) > 0 || r.slots[i].gone || r.slots[i].empty {
 		return
 	}
-	s.compared(checks.I11)
+	s.compared(judge.I11)
 	if h := r.slots[i].horizon; h > r.cleaning.began ||
-		h == 0 && !s.exempt(checks.CleaningInterrupted, r.node.incarnation > 1) {
+		h == 0 && !s.exempt(judge.CleaningInterrupted, r.node.incarnation > 1) {
 		s.violate("P6", "I11", s.did(r.node.id, "compacted its log"), "the marker %s was "+
 			"compacted away by broker %d at %d ms, before its delete horizon %d (0: not set yet)", recordName(r.part.id, m.base), r.node.id, r.cleaning.began, h)
 	}
 	for at := r.slots[i].previous; at >= int32(r.first) && !r.at(int(at)).control; at = r.slots[at].previous {
-		s.compared(checks.I11)
+		s.compared(judge.I11)
 		if b := r.at(int(at)); b.transactional && !r.slots[at].gone && m.marker == Committed && s.hasRecords(r, int(at)) {
 			s.violate("P6", "I11", s.did(r.node.id, "compacted its log"), "the marker %s was "+
 				"compacted away by broker %d, though %s, which it committed, remains", recordName(r.part.id, m.base), r.node.id, recordName(r.part.id, b.base))

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I10, the controller's role: a node's controller is active only while that node leads the quorum,
@@ -15,7 +15,7 @@ func (s *State) onControllerActive(n *node, e *event.Event) {
 	n.term = e.Epoch
 	r := s.find(n.id, s.metadata)
 	cause := s.did(n.id, "activated its controller")
-	s.compared(checks.I10)
+	s.compared(judge.I10)
 	switch {
 	case r == nil || r.role != leading || r.epoch != e.Epoch:
 		s.violate("P4", "I10", cause, "controller %d became active in epoch %d, in which its node "+
@@ -36,7 +36,7 @@ func (s *State) checkControllerResigned(r *replica) {
 	if n.ledUntil == 0 || n.ledUntil == s.now {
 		return
 	}
-	s.compared(checks.I10)
+	s.compared(judge.I10)
 	if s.in.ControllerImage(n.id) != nil {
 		cause := fmt.Sprintf("node %d stopped leading at %s", n.id, Seconds(n.ledUntil))
 		s.violate("P4", "I10", cause,

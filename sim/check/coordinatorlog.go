@@ -5,8 +5,8 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
 	"github.com/lockstep/lockstep/sim/internal/coordlog"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
@@ -212,7 +212,7 @@ func (s *State) noteIgnoredCommits(l *coordinatorLog, r *replica) {
 // isIncomplete reports whether a coordinator has loaded incomplete records of a group or id.
 func (s *State) isIncomplete(l *coordinatorLog, owner string) bool {
 	excuse, incomplete := l.incomplete[owner]
-	return incomplete && (s.exempt(checks.TombstoneMissed, excuse == NoExcuse) || s.excuses.take(excuse))
+	return incomplete && (s.exempt(judge.TombstoneMissed, excuse == NoExcuse) || s.excuses.take(excuse))
 }
 
 // followCoordinators is followCommitted for all partitions. A new leader's first high watermark

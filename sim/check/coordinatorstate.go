@@ -5,8 +5,8 @@ import (
 
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/sim/internal/checks"
 	"github.com/lockstep/lockstep/sim/internal/coordlog"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
@@ -31,7 +31,7 @@ func (r *replica) isNewestLeader() bool {
 
 // checkLoaded runs when a coordinator has replayed its log, before it does anything else.
 func (s *State) checkLoaded(l *coordinatorLog, r *replica) {
-	if s.followCommitted(l); s.exempt(checks.CoordinatorDeposed, !r.isNewestLeader()) {
+	if s.followCommitted(l); s.exempt(judge.CoordinatorDeposed, !r.isNewestLeader()) {
 		return
 	}
 	s.checkLogComplete(l, r)
@@ -66,7 +66,7 @@ func (l *coordinatorLog) replay(r *replica, end int64) *coordlog.Store {
 // it may differ, the checkers continue from the log.
 func (s *State) checkLogComplete(l *coordinatorLog, r *replica) {
 	actual := l.replay(r, r.part.committed.end)
-	s.compared(checks.I30)
+	s.compared(judge.I30)
 	for _, d := range l.store.Diff(actual) {
 		owner := coordlog.Owner(d.Key)
 		// A replica that was away for longer than delete.retention.ms has a record, and neither
@@ -74,7 +74,7 @@ func (s *State) checkLogComplete(l *coordinatorLog, r *replica) {
 		missed := l.kind != coordlog.Shares && d.New != nil && (d.Old == nil || d.New.Transactional)
 		switch {
 		case s.isIncomplete(l, owner):
-		case s.exempt(checks.TombstoneMissed, missed && r.part.cleaned.to > 0):
+		case s.exempt(judge.TombstoneMissed, missed && r.part.cleaned.to > 0):
 			l.incomplete[owner] = NoExcuse
 		case s.excuses.takeIf(l.lossExcuse(), !r.part.committed.isWhole(r.part)):
 			l.incomplete[owner] = l.lossExcuse() // it was removed for a later record that is lost
@@ -107,12 +107,12 @@ func (s *State) checkCoordinator(l *coordinatorLog, r *replica, moment string) {
 		one := []oracle.Record{{Key: x.Key, Value: x.Value}}
 		got.Apply(&coordlog.Batch{Records: one, Producer: x.ProducerID})
 	}
-	s.compared(checks.I30)
+	s.compared(judge.I30)
 	for _, d := range append(want.Diff(got), want.DiffPending(got)...) {
 		owner := coordlog.Owner(d.Key)
 		switch {
 		case l.kind == coordlog.Groups && isOnlyInMemory(d, moment == ""), s.isIncomplete(l, owner):
-		case s.exempt(checks.TombstoneMissed, moment != "" && d.Old == nil &&
+		case s.exempt(judge.TombstoneMissed, moment != "" && d.Old == nil &&
 			l.shortened[r.node.id] > r.since):
 			l.incomplete[owner] = NoExcuse // it was removed while the coordinator loaded
 		default:

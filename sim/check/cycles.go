@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // H2, cycles of committed transactions that depend on each other, as Elle names them (Kingsbury and Alvaro, VLDB 2021), in linear time. One depends on
@@ -16,7 +16,7 @@ func (h *History) judgeCycles(now scheduler.Instant) {
 	if len(h.txns) == 0 {
 		return
 	}
-	h.compared(checks.H2)
+	h.compared(judge.H2)
 	if cycle := firstCycle(len(h.txns), h.readEdges()); cycle != nil {
 		a, b := &h.txns[cycle[0]], &h.txns[cycle[1]]
 		h.violate("P6", "H2", "G1c", now, fmt.Sprintf("producer %d committed the later one before %s", b.producer, Seconds(max(a.decided, b.decided))),
@@ -33,12 +33,12 @@ func (h *History) judgeCycles(now scheduler.Instant) {
 func (h *History) readEdges() [][]int32 {
 	edges := make([][]int32, len(h.txns))
 	for reader := range h.txns {
-		if !h.txns[reader].isCommitted() || h.state.exempt(checks.LateTransaction, h.txns[reader].late) {
+		if !h.txns[reader].isCommitted() || h.state.exempt(judge.LateTransaction, h.txns[reader].late) {
 			continue
 		}
 		for _, v := range h.txns[reader].reads {
 			if writer := h.lanes[v.lane].find(v.counter).txn; writer >= 0 &&
-				!h.state.exempt(checks.LateTransaction, h.txns[writer].late) {
+				!h.state.exempt(judge.LateTransaction, h.txns[writer].late) {
 				edges[writer] = addEdge(edges[writer], int32(reader))
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
 	coordinator "github.com/lockstep/lockstep/core/txn"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -121,7 +121,7 @@ func (s *State) onDecided(p *partition, id int32) {
 		if known {
 			s.checkTransition(p, &before, &d)
 		}
-		s.compared(checks.I9)
+		s.compared(judge.I9)
 		if d.epoch < 0 {
 			s.violate("P6", "I9", s.did(p.truth.leader, "wrote it"), "transactional id %s has the producer epoch %d", d.id, d.epoch)
 		}
@@ -141,11 +141,11 @@ func (s *State) checkTransition(p *partition, before, d *decision) {
 			s.violate("P6", "I9", s.did(p.truth.leader, "wrote it"), format, args...)
 		}
 	}
-	s.compared(checks.I9)
+	s.compared(judge.I9)
 	if !slices.Contains(nextTxnStates[before.state], d.state) {
 		violate("transactional id %s went from %s to %s", d.id, txnStateNames[before.state], txnStateNames[d.state])
 	}
-	s.compared(checks.I9)
+	s.compared(judge.I9)
 	if d.producer == before.producer && (d.epoch < before.epoch || int(d.epoch) > int(before.epoch)+1 && d.epoch != coordinator.LeapEpoch) {
 		violate("transactional id %s went from producer epoch %d to %d", d.id, before.epoch, d.epoch)
 	}
@@ -155,7 +155,7 @@ func (s *State) checkTransition(p *partition, before, d *decision) {
 	for _, id := range before.partitions {
 		x := s.intern(id)
 		dense, known := s.producers[before.producer]
-		s.compared(checks.I9)
+		s.compared(judge.I9)
 		if open := x.txns.open[dense]; known && len(open) > 0 && !x.deleted && !s.excuses.takeIf(RecordsLost, x.committed.lost.pending[dense]) {
 			violate("transactional id %s is in %s, though its producer's records in %s from "+
 				"offset %d have no marker", d.id, txnStateNames[d.state], id, x.batches[open[0]].base)
@@ -169,7 +169,7 @@ func (s *State) checkDecided(p *partition, marker *batch) {
 		return
 	}
 	decided := slices.Contains(s.decisions.ends[s.ids[marker.producer]], decidedEnd{marker.producerEpoch, marker.marker})
-	s.compared(checks.I9)
+	s.compared(judge.I9)
 	if !decided && !s.excuses.takeIf(DecisionsLost, s.decisions.areLost(s.ids[marker.producer])) {
 		s.violate("P6", "I9", s.did(p.truth.leader, "took it"), "the marker %s, of producer epoch %d, ends a transaction in a way that its coordinator has not decided",
 			recordName(p.id, marker.base), marker.producerEpoch)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -68,11 +68,11 @@ func (s *State) DeletionAnswered(
 	at := slices.Index(open, d.offset)
 	s.deletions.requested[d.part] = slices.Delete(open, at, at+1)
 	before, after := d.before, s.extentOf(d.leader, false)
-	if s.exempt(checks.LeaderChanged, !before.known || !after.known || before.epoch != after.epoch ||
+	if s.exempt(judge.LeaderChanged, !before.known || !after.known || before.epoch != after.epoch ||
 		before.incarnation != after.incarnation) {
 		return
 	}
-	s.compared(checks.I35)
+	s.compared(judge.I35)
 	wrong := d.judge(err, lowWatermark, &after)
 	for _, r := range d.part.replicas {
 		if incarnation, was := d.followers[r]; was && err == nil && wrong == "" &&
@@ -137,7 +137,7 @@ func (s *State) checkStartMove(r *replica, e *event.Event) {
 	if s.deletions.last[r] = start; e.Note != "" {
 		return // a follower dropped its whole log
 	}
-	s.compared(checks.I35)
+	s.compared(judge.I35)
 	cause := s.did(r.node.id, fmt.Sprintf("moved its log start offset to %d", start))
 	isRequested := slices.Contains(requested, start) || s.outside.allowsStart(p.id, start) ||
 		start == r.trusted && slices.Contains(requested, UpToHighWatermark)
@@ -164,7 +164,7 @@ func (s *State) checkStartKept(r *replica, log Replica) {
 		return
 	}
 	delete(s.deletions.atStop, r)
-	s.compared(checks.I35)
+	s.compared(judge.I35)
 	if log.LogStartOffset() < min(start, r.logStart) {
 		s.violate("P3", "I35", s.did(r.node.id, "opened it"),
 			"the log start offset of %s on broker %d went back from %d to %d in a clean restart",

@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
@@ -155,7 +155,7 @@ func (d *Derived) AtEnd(now scheduler.Instant) []Violation {
 		}
 		for _, l := range n.sortedLogs() {
 			l.await(l.next, "still had the log", now)
-			s.exempt(checks.FilesChanging, !d.tryLog(l))
+			s.exempt(judge.FilesChanging, !d.tryLog(l))
 		}
 	}
 	found := s.violations

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/metadata"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
@@ -60,7 +60,7 @@ func (d *Derived) checkMetadataSnapshot(n *derivedNode, end int64, epoch int32) 
 }
 
 func (d *Derived) compareMetadata(n *derivedNode, piece, act string, records [][]byte) {
-	d.s.compared(checks.I27)
+	d.s.compared(judge.I27)
 	if err := n.replay.Check(records); err != nil {
 		d.s.violate("P4", "I27", d.s.did(n.id, act), "the %s of node %d at offset %d %v",
 			piece, n.id, n.replayed, err)

@@ -13,7 +13,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
@@ -71,13 +71,13 @@ func (l *derivedLog) restart(act string, now scheduler.Instant) {
 
 // difference is a piece of derived state that disagrees with its rebuild.
 type difference struct {
-	checker checks.ID
+	checker judge.ID
 	promise string
 	piece   string
 	err     error
 }
 
-func differs(checker checks.ID, promise, piece string, err error) *difference {
+func differs(checker judge.ID, promise, piece string, err error) *difference {
 	if err == nil {
 		return nil
 	}
@@ -101,7 +101,7 @@ func (d *Derived) checkLog(l *derivedLog) {
 		return
 	}
 	l.producers = nil
-	if d.s.exempt(checks.FileCorrupt, slices.ContainsFunc(c.segments, oracle.Segment.IsCorrupt)) {
+	if d.s.exempt(judge.FileCorrupt, slices.ContainsFunc(c.segments, oracle.Segment.IsCorrupt)) {
 		return
 	}
 	d.s.violate(found.promise, found.checker.String(),
@@ -169,7 +169,7 @@ func (c *logCheck) findSnapshots(segments []storage.SegmentIndexes) {
 
 // checkSegment checks the indexes of a segment that ends at end, and replays its new batches.
 func (c *logCheck) checkSegment(g oracle.Segment, x *storage.SegmentIndexes, end int64) *difference {
-	c.s.compared(checks.I25)
+	c.s.compared(judge.I25)
 	if found := c.checkIndexes(g, x); found != nil {
 		return found
 	}
@@ -189,7 +189,7 @@ func (c *logCheck) checkSegment(g oracle.Segment, x *storage.SegmentIndexes, end
 	if err == nil && !bytes.Equal(x.Aborted, c.file(g.BaseOffset, ".txnindex")) {
 		err = fmt.Errorf("differs between memory and the file of segment %d", g.BaseOffset)
 	}
-	return differs(checks.I25, "P6", "transaction index", err)
+	return differs(judge.I25, "P6", "transaction index", err)
 }
 
 // checkIndexes ignores the index files of the active segment: the log writes them when it rolls or
@@ -211,7 +211,7 @@ func (c *logCheck) checkIndexes(g oracle.Segment, x *storage.SegmentIndexes) *di
 		check("time index of segment", g.CheckTimeIndex(x.Times, x.IsActive))
 	}
 	if x.IsActive {
-		return differs(checks.I25, "P3", piece, err)
+		return differs(judge.I25, "P3", piece, err)
 	}
 	if file := c.file(g.BaseOffset, ".index"); !x.InMemory || !bytes.Equal(file, x.Offsets) {
 		check("offset index file of segment", g.CheckOffsetIndex(file))
@@ -219,13 +219,13 @@ func (c *logCheck) checkIndexes(g oracle.Segment, x *storage.SegmentIndexes) *di
 	if file := c.file(g.BaseOffset, ".timeindex"); !x.InMemory || !bytes.Equal(file, x.Times) {
 		check("time index file of segment", g.CheckTimeIndex(file, false))
 	}
-	return differs(checks.I25, "P3", piece, err)
+	return differs(judge.I25, "P3", piece, err)
 }
 
 // checkEpochCheckpoint complements I4, which sees the file only when a restart loads it.
 func (c *logCheck) checkEpochCheckpoint() *difference {
 	file := c.s.in.File(c.node, c.topicID, c.dir+"leader-epoch-checkpoint")
-	return differs(checks.I25, "P3", "leader epoch checkpoint",
+	return differs(judge.I25, "P3", "leader epoch checkpoint",
 		oracle.CheckEpochCheckpoint(file, c.segments, c.open.LogStartOffset()))
 }
 
@@ -236,13 +236,13 @@ func (c *logCheck) checkProducerSnapshot(offset int64) *difference {
 		err = fmt.Errorf("lies beyond the log end offset %d", c.open.LogEndOffset())
 	case ok:
 		err = c.compareProducers(got)
-	case !c.s.exempt(checks.FileCorrupt, offset <= c.openedEnd):
+	case !c.s.exempt(judge.FileCorrupt, offset <= c.openedEnd):
 		err = errors.New("is corrupt")
 	}
 	if err == nil {
 		return nil
 	}
-	return differs(checks.I26, "P5", fmt.Sprintf("producer snapshot %d", offset), err)
+	return differs(judge.I26, "P5", fmt.Sprintf("producer snapshot %d", offset), err)
 }
 
 func (c *logCheck) checkProducers() *difference {
@@ -261,12 +261,12 @@ func (c *logCheck) checkProducers() *difference {
 			}
 		}
 	}
-	return differs(checks.I26, "P5", "producer state", c.compareProducers(got))
+	return differs(judge.I26, "P5", "producer state", c.compareProducers(got))
 }
 
 func (c *logCheck) compareProducers(got []oracle.Producer) error {
 	if len(got) > 0 {
-		c.s.compared(checks.I26)
+		c.s.compared(judge.I26)
 	}
 	return c.producers.Check(got, func(timestamp int64) bool {
 		return c.s.isBeyondExpiry(c.node, timestamp)

@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I6, eligible leader replicas (KIP-966): while the ISR is below min.insync.replicas nothing can be committed without those who
@@ -62,7 +62,7 @@ func (s *State) noteUnclean(n *node) {
 // dead. The next controller may also write another one at the offset at which its predecessor wrote one that never committed.
 func (s *State) onBrokerRegistered(controller *node, e *event.Event) {
 	b := s.node(e.Peer)
-	if e.Offset == b.returned || s.exempt(checks.ControllerDeposed, s.isDeposed(controller)) {
+	if e.Offset == b.returned || s.exempt(judge.ControllerDeposed, s.isDeposed(controller)) {
 		b.registeredAt = s.seq
 		return
 	}
@@ -101,7 +101,7 @@ func (s *State) checkReturned(b *node) {
 		return
 	}
 	img.Partitions(func(p *metadata.Partition) bool {
-		s.compared(checks.I6)
+		s.compared(judge.I6)
 		if contains(p.ISR, b.id) || contains(p.ELR, b.id) {
 			s.violate("P3", "I6", b.lastEnd(), "controller %d registered broker %d after an unclean shutdown and left it eligible to lead %s: ISR %v, ELR %v",
 				s.controller, b.id, p.Key(), p.ISR, p.ELR)
@@ -150,7 +150,7 @@ func minISRSetting(img *metadata.Image, topic string) (s [2]string) {
 // checkApart: who is eligible is a replica, and not in the ISR.
 func (s *State) checkApart(n *node, p *partition, reg *metadata.Partition, cause string) {
 	for _, id := range p.written.elr {
-		s.compared(checks.I6)
+		s.compared(judge.I6)
 		switch {
 		case contains(p.written.isr, id):
 			s.violate("P3", "I6", cause, "controller %d put broker %d in both the ISR %v and the ELR %v of %s", n.id, id, p.written.isr, p.written.elr, p.id)
@@ -164,7 +164,7 @@ func (s *State) checkApart(n *node, p *partition, reg *metadata.Partition, cause
 // somebody may be, shows at the end of the turn.
 func (s *State) checkStillEligible(n *node, p *partition, reg *metadata.Partition, before *registration, cause string) {
 	now := &p.written
-	s.compared(checks.I6)
+	s.compared(judge.I6)
 	if len(now.isr) >= now.minISR {
 		if len(now.elr) > 0 {
 			s.violate("P3", "I6", cause, "controller %d kept the ELR %v of %s, though its ISR %v has min.insync.replicas %d", n.id, now.elr, p.id, now.isr, now.minISR)
@@ -196,7 +196,7 @@ type dropped struct {
 // tells of, or an operator who has it forgotten.
 func (s *State) checkDropped() {
 	for _, d := range s.dropped {
-		s.compared(checks.I6)
+		s.compared(judge.I6)
 		img := s.in.ControllerImage(d.controller)
 		if img == nil || img.Broker(d.broker) == nil || s.node(d.broker).registeredAt >= d.seq {
 			continue
@@ -230,10 +230,10 @@ func (s *State) checkELRIsComplete(leader *replica) {
 	for _, id := range p.in(img).ELR {
 		m := s.find(id, p)
 		if m == nil ||
-			s.exempt(checks.EligibleCrashed, m.crashed || m.node.unclean || m.node.registered < 0) {
+			s.exempt(judge.EligibleCrashed, m.crashed || m.node.unclean || m.node.registered < 0) {
 			continue // the controller learns of a crash when the broker registers again
 		}
-		s.compared(checks.I6)
+		s.compared(judge.I6)
 		if has := s.reached(id, leader); has < leader.hw {
 			s.violate("P1", "I6", s.did(leader.node.id, fmt.Sprintf("committed up to %d", leader.hw)),
 				"broker %d is still an eligible leader of %s, though it lacks the committed record %s",

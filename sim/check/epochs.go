@@ -5,7 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/storage"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I4: the leader epochs of a log's batches never go back, and its epoch cache says of each batch what the batch says. Only the
@@ -13,7 +13,7 @@ import (
 
 // checkAppendEpoch compares a batch's epoch with the one before it.
 func (s *State) checkAppendEpoch(r *replica, e *event.Event) {
-	s.compared(checks.I4)
+	s.compared(judge.I4)
 	if n := len(r.slots); n > 0 && r.at(n-1).epoch > e.Epoch {
 		s.violate(r.safety("P3"), "I4", s.did(r.node.id, "appended it"), "broker %d appended %s in epoch %d after epoch %d",
 			r.node.id, recordName(r.part.id, e.Offset), e.Epoch, r.at(n-1).epoch)
@@ -37,7 +37,7 @@ func (s *State) checkEpochs(r *replica, log Replica) {
 		if b.epoch == last || b.epoch < 0 {
 			continue
 		}
-		s.compared(checks.I4)
+		s.compared(judge.I4)
 		if n >= len(cache) || cache[n].Epoch != b.epoch || cache[n].Start != max(b.base, r.logStart) && (n > 0 || cache[n].Start > b.base) {
 			s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the leader epoch cache of %s "+
 				"on broker %d lacks the entry for epoch %d at offset %d",
@@ -47,7 +47,7 @@ func (s *State) checkEpochs(r *replica, log Replica) {
 		n, last = n+1, b.epoch
 	}
 	for _, c := range cache[n:] {
-		s.compared(checks.I4)
+		s.compared(judge.I4)
 		if c.Start < r.end {
 			s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the leader epoch cache of %s "+
 				"on broker %d has epoch %d at %d, where the log has none",
@@ -67,7 +67,7 @@ func (s *State) passBefore(r *replica, cache []storage.EpochEntry) []storage.Epo
 	if len(cache) == 0 || cache[0].Start >= r.logStart || end != r.logStart {
 		return cache
 	}
-	s.compared(checks.I4)
+	s.compared(judge.I4)
 	if r.first > 0 && r.at(r.first-1).epoch != cache[0].Epoch {
 		s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the leader epoch cache of %s on "+
 			"broker %d has epoch %d before the log start %d; the last record there had epoch %d",
@@ -78,7 +78,7 @@ func (s *State) passBefore(r *replica, cache []storage.EpochEntry) []storage.Epo
 
 func (s *State) isMonotone(r *replica, cache []storage.EpochEntry) bool {
 	for i := 1; i < len(cache); i++ {
-		s.compared(checks.I4)
+		s.compared(judge.I4)
 		if cache[i].Epoch <= cache[i-1].Epoch || cache[i].Start <= cache[i-1].Start {
 			s.violate(r.safety("P3"), "I4", s.causeOfCache(r), "the leader epoch cache of %s "+
 				"on broker %d decreases at epoch %d", r.part.id, r.node.id, cache[i].Epoch)

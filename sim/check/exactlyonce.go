@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // P6, exactly once: of each record that a group read to copy it there is one copy among those that were committed, whoever crashed, was fenced or lost its
@@ -80,7 +80,7 @@ func (h *History) judgeCopies(now scheduler.Instant) {
 	h.findOpen()
 	for i := range h.copies.groups {
 		g := &h.copies.groups[i]
-		if h.state.exempt(checks.LooseCommits, g.loose) {
+		if h.state.exempt(judge.LooseCommits, g.loose) {
 			continue
 		}
 		counts := h.countCopies(g, now)
@@ -124,7 +124,7 @@ func (h *History) countCopies(g *copyingGroup, now scheduler.Instant) [][]uint8 
 			continue
 		}
 		n := &counts[c.from.lane][c.from.counter]
-		h.compared(checks.ExactlyOnce)
+		h.compared(judge.ExactlyOnce)
 		if *n++; *n == 2 && h.producers[int(c.from.lane)/len(h.partitions)].Idempotent && !h.mayCopyOtherwise(g) &&
 			!h.excuses.takeIf(RecordsLost, h.mayHaveReset(c.from)) {
 			h.violate("P6", "P6", "", now, fmt.Sprintf("producer %d committed the second before %s", h.txns[c.txn].producer, Seconds(h.txns[c.txn].decided)),
@@ -145,7 +145,7 @@ func (h *History) mayHaveReset(v value) bool {
 func (h *History) judgeMissing(g *copyingGroup, partition int, counts [][]uint8, now scheduler.Instant) {
 	p := h.partitions[partition]
 	for offset := max(p.start, h.startOf(partition)); offset < p.end(); offset++ {
-		h.compared(checks.ExactlyOnce)
+		h.compared(judge.ExactlyOnce)
 		v := p.read[offset]
 		if v.lane < 0 || counts[v.lane][v.counter] > 0 || h.isCopier(int(v.lane)/len(h.partitions)) {
 			continue

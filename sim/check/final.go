@@ -5,7 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
@@ -74,7 +74,7 @@ func (h *History) readFinal(partition int, now scheduler.Instant) (f finalLog) {
 	}
 	log := s.in.Replica(reg.Leader, h.partitions[partition].id)
 	r := s.find(reg.Leader, s.intern(h.partitions[partition].id))
-	if log == nil || r == nil || s.exempt(checks.FilesChanging, s.isBeingReplaced(r)) {
+	if log == nil || r == nil || s.exempt(judge.FilesChanging, s.isBeingReplaced(r)) {
 		return f
 	}
 	f = h.newFinal(partition, reg.Leader, log.LogStartOffset())
@@ -167,11 +167,11 @@ func (h *History) judgeSent(f *finalLog, producer, partition int, b *sent, now s
 	if b.fate != acked {
 		return
 	}
-	h.compared(checks.H1)
+	h.compared(judge.H1)
 	lost, first := int64(0), int64(none)
 	for i := range int64(b.count) {
 		at := f.places[producer][b.first+i]
-		there := at >= 0 || b.offset < 0 && h.state.exempt(checks.BatchCompacted, h.isCompacted(partition))
+		there := at >= 0 || b.offset < 0 && h.state.exempt(judge.BatchCompacted, h.isCompacted(partition))
 		if b.offset >= 0 {
 			there = b.offset+i < f.start || h.isSuperseded(partition, b.offset+i) || f.at(b.offset+i) == value{lane: int32(h.laneOf(producer, partition)), counter: b.first + i}
 		}
@@ -203,7 +203,7 @@ func (h *History) judgeLost(f *finalLog, producer, partition int, b *sent, first
 	offset := b.offset
 	if offset >= 0 {
 		offset += first
-	} else if h.state.exempt(checks.OffsetUnknown, f.start > 0) {
+	} else if h.state.exempt(judge.OffsetUnknown, f.start > 0) {
 		return // it may have gone with the start of the log
 	}
 	h.lose(producer, lost)
@@ -282,7 +282,7 @@ func (h *History) judgeReads(f *finalLog, partition int, now scheduler.Instant) 
 		if v.lane < 0 || offset < f.start {
 			continue
 		}
-		h.compared(checks.H1)
+		h.compared(judge.H1)
 		if at := f.at(offset); at.lane == v.lane && at.counter == v.counter {
 			continue
 		}

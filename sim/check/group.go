@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I12, consumer groups (P7): a partition has one owner in a generation; a commit of a generation
@@ -146,7 +146,7 @@ func (g *Groups) isDeposedAfterLoss(of *group, now scheduler.Instant) bool {
 // isOutdated reports whether a response may be about the group as it was before it began again.
 func (g *Groups) isOutdated(of *group, asked, now scheduler.Instant) bool {
 	earlier := of.beganAt > 0 && (asked <= of.beganAt || of.deposedAt == now)
-	return g.state.exempt(checks.GroupRecreated, earlier) || g.isDeposedAfterLoss(of, now)
+	return g.state.exempt(judge.GroupRecreated, earlier) || g.isDeposedAfterLoss(of, now)
 }
 
 // isGiftLost reports whether a member has had a partition since before records of the group's
@@ -210,7 +210,7 @@ func (g *Groups) Owns(at int, number int32, owner string, partitions []int, aske
 		}
 		return nil
 	}
-	g.state.compared(checks.I12)
+	g.state.compared(judge.I12)
 	if of.Native {
 		g.give(of, number, owner, partitions, asked, t)
 		return g.take()
@@ -240,9 +240,9 @@ func (g *Groups) Doubtful(at int, now scheduler.Instant) { g.groups[at].deposedA
 // told now that all is well. So no later generation had begun when it was sent.
 func (g *Groups) GoesOn(at int, number int32, owner string, sent, now scheduler.Instant) []Violation {
 	of := g.group(at)
-	g.state.compared(checks.I12)
+	g.state.compared(judge.I12)
 	over, known := of.over(number)
-	if known && over < sent && !g.state.exempt(checks.CoordinatorDeposed, of.deposedAt == now) {
+	if known && over < sent && !g.state.exempt(judge.CoordinatorDeposed, of.deposedAt == now) {
 		g.violate(of, now, "a member received its assignment in a later generation at "+Seconds(over),
 			"a heartbeat of %s in generation %d of group %s, sent at %s, was accepted, though "+
 				"that generation had ended",
@@ -255,7 +255,7 @@ func (g *Groups) GoesOn(at int, number int32, owner string, sent, now scheduler.
 func (g *Groups) give(of *group, number int32, owner string, partitions []int, asked, t scheduler.Instant) {
 	n := of.generation(number, len(g.partitions), t)
 	for _, p := range partitions {
-		if other := n.owners[p]; other != "" && other != owner && !g.state.exempt(checks.GroupMigrates, of.Mixed) {
+		if other := n.owners[p]; other != "" && other != owner && !g.state.exempt(judge.GroupMigrates, of.Mixed) {
 			g.violate(of, t, fmt.Sprintf("%s received the assignment after %s", other, Seconds(n.since)), "%s has two owners in epoch %d of group %s, %s and %s", g.partitions[p], number, of.id, other, owner)
 		}
 		n.owners[p] = owner
@@ -267,7 +267,7 @@ func (g *Groups) give(of *group, number int32, owner string, partitions []int, a
 // is well. So nobody else was given the partition in between.
 func (g *Groups) Has(at, partition int, owner string, since, sent, now scheduler.Instant) []Violation {
 	of := g.group(at)
-	g.state.compared(checks.I12)
+	g.state.compared(judge.I12)
 	for _, x := range slices.Backward(of.given[partition]) {
 		if x.at <= since {
 			break
@@ -336,7 +336,7 @@ func (g *Groups) Answered(at int, c Commit, f Fate, t scheduler.Instant) []Viola
 	of := g.group(at)
 	o := &of.offsets[c.Partition][c.Number]
 	if f != Unknown {
-		g.state.compared(checks.I12)
+		g.state.compared(judge.I12)
 	}
 	switch over, known := of.overFor(c.Partition, o); {
 	case f == Acknowledged && known && over < o.sent && of.Native && g.isGiftLost(of, o.since):
@@ -364,7 +364,7 @@ func (g *Groups) Fetched(at, partition int, offset int64, metadata string, lates
 	if offset < 0 && !latest {
 		return nil
 	}
-	g.state.compared(checks.I12)
+	g.state.compared(judge.I12)
 	if offset < 0 {
 		g.checkReplaced(of, partition, -1, -1, "nothing", asked, now)
 		return g.take()
@@ -443,7 +443,7 @@ func (g *Groups) Joined(at int, name string) { g.groups[at].instances[name].wait
 
 // Synced says that it got its share under that id: the coordinator's log has it.
 func (g *Groups) Synced(at int, name, id string) {
-	g.state.compared(checks.I12) // the other outcome is Fenced
+	g.state.compared(judge.I12) // the other outcome is Fenced
 	g.group(at).instances[name].known = id
 }
 

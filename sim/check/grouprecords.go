@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep/lockstep/sim/internal/checks"
 	"github.com/lockstep/lockstep/sim/internal/coordlog"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I28, the committed records of groups (P7): epochs do not go back, and rise when a member leaves
@@ -100,7 +100,7 @@ func (s *State) checkGroupBatch(b *groupBatch, topics map[string]coordlog.Topic)
 	if b.was == nil {
 		return nil
 	}
-	s.compared(checks.I28)
+	s.compared(judge.I28)
 	if err := errors.Join(b.checkDeletion(), b.checkEpochs()); err != nil || b.Classic != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (s *State) checkGroupBatch(b *groupBatch, topics map[string]coordlog.Topic)
 		return err // a migrated group begins with the assignment that a member has made
 	}
 	if b.assigned && len(b.Members) > 0 && topics != nil {
-		s.compared(checks.I28)
+		s.compared(judge.I28)
 		if err := b.CheckTargets(topics, s.unitText); err != nil {
 			return fmt.Errorf("the target assignment of epoch %d is wrong: %w", b.TargetEpoch, err)
 		}
@@ -206,7 +206,7 @@ func (s *State) checkOffsetDeletion(
 	if topic, exists := topics[k.Name]; !exists || o.TopicID != "" && o.TopicID != topic.ID {
 		return nil
 	}
-	s.compared(checks.I28)
+	s.compared(judge.I28)
 	if member := b.Subscriber(k.Name); member != "" {
 		return fmt.Errorf("%s is deleted, though %s reads the topic", k, member)
 	}

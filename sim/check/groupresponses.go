@@ -5,8 +5,8 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
 	"github.com/lockstep/lockstep/sim/internal/coordlog"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I31, the responses of group coordinators (P7): an epoch, an assignment or an offset in a response
@@ -52,11 +52,11 @@ func (r *GroupResponse) IsDeposed() bool {
 // check looks for the response's content in a timeline.
 func (r *GroupResponse) check(t timeline, matches func(*version) bool, describe func() string) {
 	s, p := r.state, r.log.part
-	s.compared(checks.I31)
+	s.compared(judge.I31)
 	ever, current := t.find(r.sent, matches)
 	switch {
 	case current, s.isIncomplete(r.log, r.id):
-	case s.exempt(checks.CoordinatorDeposed, ever && r.IsDeposed()):
+	case s.exempt(judge.CoordinatorDeposed, ever && r.IsDeposed()):
 	case s.excuses.takeIf(OffsetsLost, r.IsDeposed() && !p.committed.isWhole(p)):
 	default:
 		cause := fmt.Sprintf("broker %d sent the response to a request of %s", r.broker, Seconds(r.sent))
@@ -138,7 +138,7 @@ func (r *GroupResponse) Rebalanced(p event.Partition, first, second int64) {
 		return
 	}
 	s := r.state
-	if s.compared(checks.I31); second == absent {
+	if s.compared(judge.I31); second == absent {
 		s.violate("P7", "I31", s.did(r.broker, "deleted it"),
 			"offset %d of %s expired while group %s was rebalancing", first, p, r.id)
 	}

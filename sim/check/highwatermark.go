@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I5: a high watermark is at most the log's end; on a leader it never goes back within an epoch, is at most what every member of
@@ -14,13 +14,13 @@ import (
 
 func (s *State) onHighWatermark(r *replica, e *event.Event) {
 	p, hw := r.part, e.Offset
-	s.compared(checks.I5)
+	s.compared(judge.I5)
 	if hw > r.written {
 		s.violate("P3", "I5", s.did(r.node.id, "moved it"), "broker %d set the high watermark "+
 			"of %s to %d, beyond its log end offset %d", r.node.id, p.id, hw, r.written)
 		return
 	}
-	s.compared(checks.I5)
+	s.compared(judge.I5)
 	if hw < r.hw {
 		s.violate("P3", "I5", s.did(r.node.id, "moved it"), "broker %d decreased the high "+
 			"watermark of %s from %d to %d in leader epoch %d", r.node.id, p.id, r.hw, hw, r.epoch)
@@ -31,9 +31,9 @@ func (s *State) onHighWatermark(r *replica, e *event.Event) {
 		s.onLeaderHighWatermark(r)
 		return
 	}
-	s.compared(checks.I5)
+	s.compared(judge.I5)
 	if hw > p.committed.end && !s.isSuperseded(p, r.epoch) &&
-		!s.exempt(checks.TopicDeleted, p.deleted) { // recover may have brought the topic back
+		!s.exempt(judge.TopicDeleted, p.deleted) { // recover may have brought the topic back
 		s.violate("P3", "I5", s.did(r.node.id, "moved it"), "follower %d set the high "+
 			"watermark of %s to %d, beyond that of every leader, %d", r.node.id, p.id, hw, p.committed.end)
 	}
@@ -45,7 +45,7 @@ func (s *State) checkBetweenBatches(r *replica) {
 	if r.hw == r.end {
 		return
 	}
-	s.compared(checks.I5)
+	s.compared(judge.I5)
 	if i := r.slotAt(r.hw); i < len(r.slots) && r.at(i).base < r.hw && r.at(i).base >= r.logStart {
 		s.violate(r.safety("P3"), "I5", s.did(r.node.id, "moved it"), "broker %d set the high "+
 			"watermark of %s to %d, within its batch of %d to %d", r.node.id, r.part.id, r.hw, r.at(i).base, r.at(i).next-1)
@@ -64,7 +64,7 @@ func (s *State) checkMinISR(r *replica) {
 	if len(r.isr) >= r.part.topic.minISR() {
 		return
 	}
-	s.compared(checks.I5)
+	s.compared(judge.I5)
 	if minISR := s.minISRAt(r.node.id, r.part); len(r.isr) < min(minISR, r.part.topic.minISR()) {
 		s.violate("P1", "I5", fmt.Sprintf("leader %d had the ISR %v at %s", r.node.id, r.isr, Seconds(r.isrSince)),
 			"leader %d committed %s with an ISR of %d, below min.insync.replicas %d", r.node.id, recordName(r.part.id, r.hw-1), len(r.isr), minISR)
@@ -91,7 +91,7 @@ func (s *State) checkLeaderHighWatermark(r *replica) {
 	s.checkELRIsComplete(r)
 	for _, ids := range [2][]int32{t.isr, r.proposed} {
 		for _, id := range ids {
-			s.compared(checks.I5)
+			s.compared(judge.I5)
 			if has := s.reachedBy(id, r); has < r.hw {
 				s.violate(r.part.topic.promise(), "I5", s.causeOfLack(r, id), "leader %d committed %s, but broker %d of the ISR has the leader's log only up to %d",
 					r.node.id, recordName(r.part.id, r.hw-1), id, has)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // Producer is how a producer produces.
@@ -45,7 +46,7 @@ type History struct {
 	repeatedBy  []int64 // records of the final logs that were there before, by producer
 	reorderedBy []int64 // records of the final logs that come after a later one, by producer
 	violations  []Violation
-	excuses     *Excuses
+	excuses     excuser
 }
 
 // historyPart is one partition as clients see it.
@@ -135,8 +136,8 @@ func NewHistory(state *State, partitions []event.Partition, producers []Producer
 	for _, id := range partitions {
 		h.partitions = append(h.partitions, &historyPart{id: id})
 	}
-	if h.excuses = new(Excuses); state != nil {
-		h.excuses = &state.excuses
+	if h.excuses.Ledger = judge.New(func() scheduler.Instant { return 0 }, nil); state != nil {
+		h.excuses = state.excuses
 		state.describe, state.txnOf, state.onMarker = h.describe, h.txnOf, h.onMarker
 	}
 	return h

@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I15: the metadata image at an offset is the same on every node.
@@ -37,7 +37,7 @@ func (s *State) onMetadataApplied(n *node, e *event.Event) {
 		s.images[i] = imageHash{e.Offset, e.Len, n.id}
 		return
 	}
-	s.compared(checks.I15)
+	s.compared(judge.I15)
 	if h := s.images[i]; h.hash != e.Len {
 		s.violate("P4", "I15", s.did(n.id, fmt.Sprintf("applied the records below %d", e.Offset)), "nodes %d and %d have different metadata at offset %d (hashes %016x and %016x)",
 			h.node, n.id, e.Offset, uint64(h.hash), uint64(e.Len))
@@ -47,7 +47,7 @@ func (s *State) onMetadataApplied(n *node, e *event.Event) {
 // checkApplied: only what is committed is applied.
 func (s *State) checkApplied(n *node, e *event.Event) {
 	c := &s.metadata.committed
-	s.compared(checks.I15)
+	s.compared(judge.I15)
 	if e.Offset > c.end && c.end > 0 {
 		s.violate("P4", "I15", s.did(n.id, fmt.Sprintf("applied the records below %d", e.Offset)), "node %d applied the "+
 			"metadata below %d, but only offsets below %d are committed",
@@ -86,7 +86,7 @@ func (s *State) refreshPartition(p *partition, img *metadata.Image) {
 	if t.known && t.partitionEpoch == reg.PartitionEpoch {
 		return
 	}
-	s.compared(checks.I3)
+	s.compared(judge.I3)
 	if t.known && (reg.LeaderEpoch < t.leaderEpoch || reg.PartitionEpoch < t.partitionEpoch) {
 		s.violate("P3", "I3", fmt.Sprintf("the metadata at offset %d had these epochs at %s", img.Offset(), Seconds(s.now)), "%s went back from leader epoch %d and partition epoch %d to %d and %d",
 			p.id, t.leaderEpoch, t.partitionEpoch, reg.LeaderEpoch, reg.PartitionEpoch)

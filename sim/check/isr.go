@@ -7,7 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I6: what the controller writes of a partition names only eligible brokers: the ISR is unfenced replicas that are not shutting
@@ -41,7 +41,7 @@ func (s *State) checkFewerReplicas(n *node, p *partition, partitionEpoch int32) 
 		len(reg.Replicas) >= len(old.Replicas)-len(old.Adding) {
 		return
 	}
-	s.compared(checks.I6)
+	s.compared(judge.I6)
 	for _, id := range reg.Replicas {
 		if !contains(reg.ISR, id) && !(reg.Recovering && contains(old.ISR, id)) {
 			s.violate("P3", "I6", s.did(n.id, "ended the reassignment"), "controller %d reduced "+
@@ -61,7 +61,7 @@ func (s *State) onUncleanElection(n *node, e *event.Event) {
 	}
 	u.allowed = u.allowed || slices.Contains(s.promises.Unclean, p.id) || s.outside.uncleanElections
 	p.unclean = append(p.unclean, u)
-	s.compared(checks.I6)
+	s.compared(judge.I6)
 	if !u.lastKnown && !u.allowed {
 		s.violate("P1", "I6", s.did(n.id, fmt.Sprintf("elected broker %d", e.Peer)), "controller %d made broker %d, which is not in the ISR, leader of %s in epoch %d, though unclean.leader.election.enable is off",
 			n.id, e.Peer, p.id, e.Epoch)
@@ -79,7 +79,7 @@ func (s *State) checkISR(p *partition) {
 	if reg == nil {
 		return
 	}
-	s.compared(checks.I6)
+	s.compared(judge.I6)
 	if reg.Leader >= 0 && !contains(reg.ISR, reg.Leader) {
 		s.violate("P3", "I6", s.wrote(reg), "controller %d wrote leader %d of %s, which is not in the ISR %v", s.controller, reg.Leader, p.id, reg.ISR)
 	}
@@ -92,12 +92,12 @@ func (s *State) checkISR(p *partition) {
 // checkAdded judges the end of a reassignment: a broker that was to get a replica is in sync then, unless another reassignment takes the
 // replica away again. What a controller writes that has a successor, and does not know it, counts for nothing.
 func (s *State) checkAdded(p *partition, img *metadata.Image, reg *metadata.Partition) {
-	if s.exempt(checks.ControllerDeposed, s.isDeposed(s.node(s.controller))) {
+	if s.exempt(judge.ControllerDeposed, s.isDeposed(s.node(s.controller))) {
 		return
 	}
 	for _, id := range p.adding {
 		b := img.Broker(id)
-		s.compared(checks.I6)
+		s.compared(judge.I6)
 		if reg.HasReplica(id) && !contains(reg.Adding, id) && !contains(reg.Removing, id) && !contains(reg.ISR, id) && b != nil && b.Active() {
 			s.violate("P3", "I6", s.wrote(reg), "controller %d ended the reassignment of %s, though broker %d, which gets a replica, is not in the ISR %v",
 				s.controller, p.id, id, reg.ISR)
@@ -110,7 +110,7 @@ func (s *State) checkMember(p *partition, img *metadata.Image, reg *metadata.Par
 	b := img.Broker(id)
 	// Without an ELR the last member stays, as the record of who has the data.
 	remembered := len(reg.ISR) == 1 && reg.Leader < 0
-	s.compared(checks.I6)
+	s.compared(judge.I6)
 	switch {
 	case !reg.HasReplica(id):
 		s.violate("P3", "I6", s.wrote(reg), "controller %d put broker %d, which has no replica, in the ISR of %s", s.controller, id, p.id)
@@ -119,7 +119,7 @@ func (s *State) checkMember(p *partition, img *metadata.Image, reg *metadata.Par
 		s.violate("P3", "I6", s.causeOfFencing(reg, id), "controller %d left broker %d in the ISR of %s (partition epoch %d), though it is fenced or shutting down",
 			s.controller, id, p.id, reg.PartitionEpoch)
 	case p.truth.known && p.truth.leaderEpoch == reg.LeaderEpoch && !contains(p.truth.isr, id) &&
-		!s.exempt(checks.ControllerDeposed, !s.leadsQuorum(s.controller)):
+		!s.exempt(judge.ControllerDeposed, !s.leadsQuorum(s.controller)):
 		s.checkJoins(p, reg, b)
 	}
 }
@@ -157,7 +157,7 @@ func (s *State) checkJoins(p *partition, reg *metadata.Partition, b *metadata.Br
 	if m.node.registered != b.Epoch && m.hadEpoch == reg.LeaderEpoch {
 		has = max(has, m.hadEnd)
 	}
-	s.compared(checks.I6)
+	s.compared(judge.I6)
 	if has < min(c.end, s.knownToLeader(p, reg)) {
 		s.violate(p.topic.promise(), "I6", s.causeOfJoining(p, b.ID), "controller %d put broker %d in the ISR of %s, though it lacks the committed record %s",
 			s.controller, b.ID, p.id, recordName(p.id, has))

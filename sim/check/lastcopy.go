@@ -9,7 +9,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I21, the last good copy (P12): an outage excuses the loss of a committed record only if no disk
@@ -98,7 +98,7 @@ func (s *State) reviewLoss(leader *replica, id int32, x Excuse, in commitRun, ep
 	if x == NoExcuse || x == Retained || p == s.metadata {
 		return x, nil
 	}
-	s.compared(checks.I21)
+	s.compared(judge.I21)
 	holders := s.holders(p, id)
 	switch {
 	case len(holders) == 0:

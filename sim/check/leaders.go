@@ -5,7 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I3: one leader per partition and leader epoch, one per quorum epoch, and neither epoch ever goes back.
@@ -33,7 +33,7 @@ func (l leadership) String() string {
 
 func (s *State) onBecameLeader(r *replica, e *event.Event) {
 	p := r.part
-	s.compared(checks.I3)
+	s.compared(judge.I3)
 	if first, ok := p.lead(e.Epoch, r.node.id, s.now); !ok {
 		s.violate("P3", "I3", first.String(), "partition %s has two leaders in epoch %d, brokers %d and %d", p.id, e.Epoch, first.node, r.node.id)
 	}
@@ -50,7 +50,7 @@ func (s *State) onBecameFollower(r *replica, e *event.Event) {
 
 // take gives a replica its role in an epoch, which is not below the last.
 func (s *State) take(r *replica, epoch int32, role role) {
-	s.compared(checks.I3)
+	s.compared(judge.I3)
 	if epoch < r.epoch {
 		s.violate("P3", "I3", s.did(r.node.id, "took its role"), "broker %d went back from leader epoch %d of %s to %d", r.node.id, r.epoch, r.part.id, epoch)
 	}
@@ -71,7 +71,7 @@ func (s *State) checkLeadership(r *replica) {
 	if reg == nil || reg.LeaderEpoch != r.epoch {
 		return // it knows more by now
 	}
-	s.compared(checks.I3)
+	s.compared(judge.I3)
 	if reg.Leader != r.node.id {
 		s.violate("P3", "I3", s.did(r.node.id, "became leader"), "broker %d leads %s in epoch %d, which is broker %d's", r.node.id, r.part.id, r.epoch, reg.Leader)
 	}
@@ -87,7 +87,7 @@ func (s *State) checkLeadership(r *replica) {
 
 // checkLeaderTruncates: a leader only ever appends. One that stops may take back what it has not written.
 func (s *State) checkLeaderTruncates(r *replica, e *event.Event) {
-	s.compared(checks.I3)
+	s.compared(judge.I3)
 	if r.role == leading && e.Offset < r.end && r.part != s.metadata && !(r.node.stopping && e.Offset >= r.written) {
 		s.violate("P3", "I3", s.did(r.node.id, s.truncationStory(r, e)), "broker %d truncated %s to %d while it led in epoch %d", r.node.id, r.part.id, e.Offset, r.epoch)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I20, dead-letter topics of share groups (P11, KIP-1191): each record that the group gives up has a dead
@@ -47,7 +47,7 @@ func (s *Shares) Wrote(partition int, offset int64, l Letter, now scheduler.Inst
 	}
 	r.letters = append(r.letters, l)
 	successors := s.leadersSince(partition, r.lastAskedOfLeader())
-	s.state.compared(checks.I20)
+	s.state.compared(judge.I20)
 	switch repeated := len(r.letters) - 1; {
 	case r.accepted && !s.isDeleted(partition, offset):
 		return s.letterViolation(partition, offset, now, "%s was accepted, and has a dead letter", name)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // The answers to ListOffsets (H3).
@@ -76,21 +76,21 @@ func (s *State) Ask(broker int32, id event.Partition, timestamp int64, committed
 func (s *State) Listed(q *Question, a Listed, client string, now scheduler.Instant) {
 	s.now = now
 	after := s.extentOf(q.replica, q.committed)
-	if !q.before.known || s.exempt(checks.LeaderChanged,
+	if !q.before.known || s.exempt(judge.LeaderChanged,
 		!after.known || q.before.epoch != after.epoch || q.before.incarnation != after.incarnation) {
 		return // the broker may have answered before it led, or in another epoch
 	}
 	isSearch := q.timestamp >= 0 || q.timestamp == MaxTimestamp
-	if p := q.replica.part; s.exempt(checks.BatchCompacted, isSearch && (p.topic.Compact || p.cleaned.to > 0)) {
+	if p := q.replica.part; s.exempt(judge.BatchCompacted, isSearch && (p.topic.Compact || p.cleaned.to > 0)) {
 		return // the cleaner may take the record at any moment
 	}
-	if s.exempt(checks.LatestDeleted, q.timestamp == MaxTimestamp && q.replica.lostLatest(after.local)) {
+	if s.exempt(judge.LatestDeleted, q.timestamp == MaxTimestamp && q.replica.lostLatest(after.local)) {
 		return
 	}
 	if s.hasLostRemoteMetadata(q.replica.part) && q.timestamp != Latest {
 		return
 	}
-	s.compared(checks.H3)
+	s.compared(judge.H3)
 	if wrong := q.judge(a, &after); wrong != "" {
 		s.violate("P3", "H3", fmt.Sprintf("leader %d responded before %s", q.broker, Seconds(now)),
 			"%s requested %s of %s and received offset %d, though %s", client, q.what(), q.replica.part.id, a.Offset, wrong)

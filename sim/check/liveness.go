@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // P9, liveness of the cluster: some time after the heal every node is up, every partition has a leader and a full ISR, and no
@@ -33,7 +33,7 @@ func (s *State) stuck(cause, format string, args ...any) {
 }
 
 func (s *State) checkBrokers(img *metadata.Image) {
-	s.compared(checks.LV)
+	s.compared(judge.LV)
 	img.Brokers(func(b *metadata.Broker) bool {
 		if b.Fenced && slices.Contains(s.in.Nodes(), b.ID) {
 			s.stuck(s.fencing(b.ID), "broker %d is still fenced", b.ID)
@@ -58,7 +58,7 @@ func (s *State) checkPartitions(img *metadata.Image) {
 func (s *State) checkImages(newest *metadata.Image) {
 	for _, id := range s.in.Nodes() {
 		img := s.in.Image(id)
-		s.compared(checks.I15)
+		s.compared(judge.I15)
 		switch {
 		case img == nil:
 			s.stuck(s.node(id).lastEnd(), "node %d is not up", id)

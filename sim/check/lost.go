@@ -3,7 +3,7 @@ package check
 import (
 	"slices"
 
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // The scope of a loss that the configuration allows. The excuses records-lost, decisions-lost and
@@ -139,5 +139,5 @@ func (s *State) ExcuseHang() bool {
 
 // hasLostTransactions reports whether any transaction of the run has lost records or decisions.
 func (s *State) hasLostTransactions() bool {
-	return s.exempt(checks.BackupSourceLost, s.lostTxnRecords || len(s.decisions.lost) > 0)
+	return s.exempt(judge.BackupSourceLost, s.lostTxnRecords || len(s.decisions.lost) > 0)
 }

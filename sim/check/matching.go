@@ -3,7 +3,7 @@ package check
 import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I2, log matching: two replicas that have a batch of the same epoch at the same offset have the same bytes there. Since one
@@ -30,7 +30,7 @@ func (s *State) match(r *replica, b record.Batch, e *event.Event) int32 {
 		}
 		return id
 	}
-	s.compared(checks.I2)
+	s.compared(judge.I2)
 	old := &p.batches[id]
 	if old.next == b.NextOffset() && old.hasForm(form{b.CRC(), int32(len(b))}) {
 		return id

@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // MetadataCopies checks I22: while a disk holds a committed metadata record, no automatic step and
@@ -95,7 +95,7 @@ func (m *MetadataCopies) onLeaderLacks(leader int32, has int64) {
 	voters := s.votersOf(s.node(leader))
 	cause := "the metadata of a majority of the voters was lost at " + Seconds(m.lostAt)
 	for _, h := range m.readDisks() {
-		s.compared(checks.I22)
+		s.compared(judge.I22)
 		switch {
 		case h.end <= has:
 		case slices.Contains(voters, h.node) && !m.newCluster:
@@ -108,7 +108,7 @@ func (m *MetadataCopies) onLeaderLacks(leader int32, has int64) {
 			m.kept = append(m.kept, h)
 		}
 	}
-	s.compared(checks.I22)
+	s.compared(judge.I22)
 	if !s.excuses.take(MetadataForked) {
 		s.violate("P4", "I22", cause, "node %d leads the quorum without the committed record %s",
 			leader, recordName(s.metadata.id, has))
@@ -136,7 +136,7 @@ func (m *MetadataCopies) AtEnd(now scheduler.Instant) []Violation {
 	}
 	for _, h := range m.kept {
 		has := func(file []byte) bool { return bytes.Contains(file, h.bytes) }
-		s.compared(checks.I22)
+		s.compared(judge.I22)
 		if !slices.ContainsFunc(m.files(h.node), has) && !m.hasOutlivedNewCluster(h) {
 			s.violate("P12", "I22", s.node(h.node).lastEnd(),
 				"node %d held the committed record %s, and has neither that log nor a copy of it "+
@@ -166,7 +166,7 @@ func (m *MetadataCopies) hasOutlivedNewCluster(h heldMetadata) (isOld bool) {
 
 func (m *MetadataCopies) checkFinalLogs() {
 	s, best := m.s, mostComplete(m.held)
-	s.compared(checks.I22)
+	s.compared(judge.I22)
 	if final := mostComplete(m.readDisks()); final.end < best.end {
 		cause := fmt.Sprintf("node %d held it at %s", best.node, Seconds(best.at))
 		s.violate("P12", "I22", cause, "no metadata log has the committed record %s at the end",

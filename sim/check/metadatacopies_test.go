@@ -129,8 +129,8 @@ func TestMetadataThatNoDiskHeldMayBeLost(t *testing.T) {
 		d.silent()
 		var want [NumExcuses]bool
 		want[excuse] = excuse != NoExcuse
-		if d.s.excuses.Taken != want {
-			t.Errorf("want only the excuse %q, got %v", excuse, d.s.excuses.Taken)
+		if d.s.Excuses().Taken != want {
+			t.Errorf("want only the excuse %q, got %v", excuse, d.s.Excuses().Taken)
 		}
 	}
 }

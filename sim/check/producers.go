@@ -8,7 +8,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/storage"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I8: in a log, the batches of an idempotent producer follow each other without a gap and none comes twice (P5), also where what
@@ -30,7 +30,7 @@ func (s *State) checkSequence(r *replica, slot int) {
 	}
 	a := r.at(int(before))
 	want := nextSequence(a, b)
-	s.compared(checks.I8)
+	s.compared(judge.I8)
 	switch {
 	case a.lastSequence < 0, b.producerEpoch >= a.producerEpoch && b.sequence == want:
 		if isWriter && a.repeats {
@@ -131,7 +131,7 @@ func (s *State) checkProducerState(r *replica, log Replica, settled bool) {
 		}
 		s.compareProducer(r, &states[i], r.lastOf[dense])
 	}
-	s.compared(checks.I8)
+	s.compared(judge.I8)
 	if living := s.livingProducers(r); known < living {
 		s.violate("P5", "I8", s.causeOfProducers(r), "broker %d has state for %d of the %d "+
 			"producers that wrote to %s", r.node.id, known, living, r.part.id)
@@ -169,7 +169,7 @@ func (s *State) isBeyondExpiry(node int32, timestamp int64) bool {
 		expiry = s.promises.ProducerExpiry.Milliseconds()
 	}
 	latest := s.in.UnixMilli(node) + s.promises.ClockAhead.Milliseconds()
-	return s.exempt(checks.ProducerExpired, timestamp <= latest-expiry)
+	return s.exempt(judge.ProducerExpired, timestamp <= latest-expiry)
 }
 
 // rememberedBatches is how many of a producer's last batches a broker knows again.
@@ -218,9 +218,9 @@ func (s *State) compareProducer(r *replica, p *storage.ProducerState, last int32
 	if r.slots[last].gone && precedes(p, r.at(int(last))) {
 		return // the replica never saw that batch, and the earlier ones are below its log start
 	}
-	s.compared(checks.I8)
+	s.compared(judge.I8)
 	if b := r.at(int(last)); b.producerEpoch != p.Epoch {
-		if b.producerEpoch < p.Epoch && s.exempt(checks.BatchCompacted, r.part.tookOfEpoch(b, p.Epoch)) {
+		if b.producerEpoch < p.Epoch && s.exempt(judge.BatchCompacted, r.part.tookOfEpoch(b, p.Epoch)) {
 			return // a snapshot has it still
 		}
 		s.violate("P5", "I8", s.causeOfProducers(r), "broker %d has producer %d of %s in epoch "+
@@ -244,7 +244,7 @@ func (s *State) compareProducer(r *replica, p *storage.ProducerState, last int32
 		if m := batches[i]; m.LastOffset >= b.next && m.LastOffset < r.part.cleaned.to {
 			continue // compaction took it, when a later one was in the log that was lost since: a snapshot has it still
 		}
-		s.compared(checks.I8)
+		s.compared(judge.I8)
 		if m := batches[i]; m.LastSequence != b.lastSequence || m.LastOffset != b.next-1 || b.sequence >= 0 && m.FirstSequence() != b.sequence { // a coordinator's have none
 			s.violate("P5", "I8", s.causeOfProducers(r), "broker %d has cached sequences %d to "+
 				"%d of producer %d at offset %d of %s; its log has %d to %d at %d",
@@ -253,7 +253,7 @@ func (s *State) compareProducer(r *replica, p *storage.ProducerState, last int32
 		}
 		slot = r.slots[slot].previous
 	}
-	s.compared(checks.I8)
+	s.compared(judge.I8)
 	if len(batches) == 0 && !r.at(int(last)).control {
 		s.violate("P5", "I8", s.causeOfProducers(r), "broker %d lost the cached batches of "+
 			"producer %d of %s", r.node.id, p.ProducerID, r.part.id)

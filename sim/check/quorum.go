@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I10, the quorum: at most one leader an epoch and one vote per voter and epoch (election safety), every leader has all that was
@@ -34,7 +34,7 @@ func (s *State) onRaftBecame(r *replica, e *event.Event) {
 
 func (s *State) becomeRaftLeader(r *replica, e *event.Event) {
 	r.role, r.epoch = leading, e.Epoch
-	s.compared(checks.I10)
+	s.compared(judge.I10)
 	if first, ok := r.part.lead(e.Epoch, r.node.id, s.now); !ok {
 		s.violate("P4", "I10", first.String(), "the quorum has two leaders in epoch %d, nodes %d and %d", e.Epoch, first.node, r.node.id)
 	}
@@ -43,11 +43,11 @@ func (s *State) becomeRaftLeader(r *replica, e *event.Event) {
 }
 
 func (s *State) onRaftVoted(n *node, e *event.Event) {
-	s.compared(checks.I10)
+	s.compared(judge.I10)
 	if n.vote.epoch == e.Epoch && n.vote.candidate != e.Peer {
 		s.violate("P4", "I10", n.vote.String(n.id), "node %d voted for both %d and %d in epoch %d", n.id, n.vote.candidate, e.Peer, e.Epoch)
 	}
-	s.compared(checks.I10)
+	s.compared(judge.I10)
 	if e.Epoch < n.vote.epoch {
 		s.violate("P4", "I10", n.vote.String(n.id), "node %d voted in epoch %d after it had voted in epoch %d", n.id, e.Epoch, n.vote.epoch)
 	}
@@ -64,7 +64,7 @@ func (s *State) onRaftTruncated(r *replica, e *event.Event) {
 	r.node.voters.cut(e.Offset)
 	r.agree()
 	end := min(r.agreedEnd(), max(r.part.committed.endBefore(r.part, e.Epoch+1), r.hw))
-	s.compared(checks.I10)
+	s.compared(judge.I10)
 	if e.Offset < end {
 		s.violate("P4", "I10", s.did(r.node.id, fmt.Sprintf("truncated to %d", e.Offset)), "node %d truncates the metadata log to %d, below the committed %d", r.node.id, e.Offset, end)
 	}
@@ -72,7 +72,7 @@ func (s *State) onRaftTruncated(r *replica, e *event.Event) {
 
 func (s *State) onRaftHighWatermark(r *replica, e *event.Event) {
 	p, hw := r.part, e.Offset
-	s.compared(checks.I10)
+	s.compared(judge.I10)
 	if hw < r.hw {
 		s.violate("P4", "I10", s.did(r.node.id, "moved it"), "node %d decreased the quorum's "+
 			"high watermark from %d to %d", r.node.id, r.hw, hw)
@@ -84,7 +84,7 @@ func (s *State) onRaftHighWatermark(r *replica, e *event.Event) {
 		s.checkMajority(r)
 		return
 	}
-	s.compared(checks.I10)
+	s.compared(judge.I10)
 	if hw > p.committed.end {
 		s.violate("P4", "I10", s.did(r.node.id, "moved it"), "node %d set the quorum's high "+
 			"watermark to %d, beyond that of every leader, %d", r.node.id, hw, p.committed.end)
@@ -101,11 +101,11 @@ func (s *State) checkMajority(r *replica) {
 			have++
 		}
 		if m := s.find(id, s.metadata); m != nil && (s.durableEnd(m) >= r.hw || m.isAway(r.hw) ||
-			s.exempt(checks.VoterDiskLost, m.node.hasOthersDisk || s.lostWithDisk(id, r))) {
+			s.exempt(judge.VoterDiskLost, m.node.hasOthersDisk || s.lostWithDisk(id, r))) {
 			synced++
 		}
 	}
-	s.compared(checks.I10)
+	s.compared(judge.I10)
 	switch n := len(voters); {
 	case n == 0:
 	case 2*have <= n:

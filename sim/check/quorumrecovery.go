@@ -5,7 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // quorumRecovery is what the disks held before `lockstepd recover` first wrote to one of them.
@@ -34,7 +34,7 @@ func (m *MetadataCopies) Recovering(node, source int32, lastEpoch int32, now sch
 	s := m.s
 	s.now = now
 	img, err := s.imageOnDisk(source)
-	s.compared(checks.I22)
+	s.compared(judge.I22)
 	if err != nil {
 		s.violate("P12", "I22", s.did(node, "ran recover"),
 			"recover on node %d chose the metadata of node %d, which cannot be replayed: %v",
@@ -51,7 +51,7 @@ func (m *MetadataCopies) Recovering(node, source int32, lastEpoch int32, now sch
 	}
 	m.recovery.source, m.held = s.metadataOnDisk(source, s.in.File), nil
 	for _, h := range m.readDisks() {
-		s.compared(checks.I22)
+		s.compared(judge.I22)
 		switch isLeftOut := h.end > m.recovery.source.end; {
 		case isLeftOut && h.epoch >= lastEpoch:
 			s.violate("P12", "I22", s.did(node, "ran recover"),
@@ -75,7 +75,7 @@ func (m *MetadataCopies) Recovered(node int32, now scheduler.Instant) {
 		return // Recovering has found a violation
 	}
 	img, err := s.imageOnDisk(node)
-	s.compared(checks.I22)
+	s.compared(judge.I22)
 	if err != nil {
 		s.violate("P12", "I22", s.did(node, "ran recover"),
 			"recover on node %d wrote metadata that cannot be replayed: %v", node, err)
@@ -83,7 +83,7 @@ func (m *MetadataCopies) Recovered(node int32, now scheduler.Instant) {
 	}
 	after := definitions(img)
 	for _, d := range before.definitions {
-		s.compared(checks.I22)
+		s.compared(judge.I22)
 		if !slices.Contains(after, d) {
 			s.violate("P12", "I22", s.did(node, "ran recover"),
 				"recover on node %d wrote metadata without %s, which a surviving disk held",
@@ -101,7 +101,7 @@ func (m *MetadataCopies) Recovered(node int32, now scheduler.Instant) {
 // continueAt moves the committed log to a recovered snapshot, which has the old log up to an offset.
 func (m *MetadataCopies) continueAt(snapshot heldMetadata, kept int64) {
 	s, c := m.s, &m.s.metadata.committed
-	s.compared(checks.I22)
+	s.compared(judge.I22)
 	if kept < c.end && !s.excuses.take(DisksLost) {
 		s.violate("P4", "I22", s.did(snapshot.node, "ran recover"),
 			"the committed record %s is lost, because no surviving disk held it",

@@ -8,7 +8,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I13, recovery: a log that is opened is a prefix of what it was before the crash, it has everything that was written (after a
@@ -32,10 +32,10 @@ const cleanMark = ".kafka_cleanshutdown"
 // made durable.
 func (s *State) checkCleanMark(n *node) {
 	if n.registered < 0 || !n.serves || n.stopping ||
-		s.exempt(checks.VolumeSwapped, n.hasOthersDisk) {
+		s.exempt(judge.VolumeSwapped, n.hasOthersDisk) {
 		return
 	}
-	s.compared(checks.I13)
+	s.compared(judge.I13)
 	if s.in.File(n.id, [16]byte{}, cleanMark) != nil || s.in.Durable(n.id, [16]byte{}, cleanMark) != nil {
 		s.violate("P8", "I13", s.did(n.id, "died"), "broker %d crashed, but its log directory "+
 			"has the marker of a clean shutdown", n.id)
@@ -52,7 +52,7 @@ func (s *State) crash(r *replica, powerLoss bool) {
 		r.required, r.requiredWhy = r.writtenRecords(), "written"
 	}
 	switch {
-	case s.exempt(checks.TopicDeleted, r.part.deleted):
+	case s.exempt(judge.TopicDeleted, r.part.deleted):
 		r.required = 0
 	case powerLoss:
 		s.requireDurable(r) // also of a node that was down already
@@ -98,7 +98,7 @@ func (s *State) requireDurable(r *replica) {
 		r.required, r.requiredWhy = r.writtenRecords(), "written with flush.messages=1"
 		return
 	}
-	s.compared(checks.I13)
+	s.compared(judge.I13)
 	if !r.crashed && end < r.writtenRecords() && r.part.topic.FlushEveryAppend && r.part != s.metadata {
 		s.violate("P2", "I13", s.did(r.node.id, "lost its power"), "record %s was acknowledged "+
 			"by broker %d with flush.messages=1, but was not fsynced",
@@ -137,7 +137,7 @@ func (s *State) onRecovered(r *replica, e *event.Event) {
 		n++
 	}
 	found = found[:n]
-	s.compared(checks.I13)
+	s.compared(judge.I13)
 	if n := len(found); n > 0 && found[n-1].next != e.Offset && bad != "" {
 		s.violate(r.safety("P8"), "I13", r.node.lastEnd(), "broker %d opened %s with its end at %d, but %s", r.node.id, r.part.id, e.Offset, bad)
 	}
@@ -152,7 +152,7 @@ func (s *State) onRecovered(r *replica, e *event.Event) {
 
 // checkKept: whatever was required is there.
 func (s *State) checkKept(r *replica, found []logBatch, end int64) {
-	s.compared(checks.I13)
+	s.compared(judge.I13)
 	if !r.crashed || end >= r.required {
 		return
 	}
@@ -176,7 +176,7 @@ func (s *State) identify(r *replica, found []logBatch) []int32 {
 		if id < 0 {
 			id = r.truncatedBefore(f)
 		}
-		s.compared(checks.I13)
+		s.compared(judge.I13)
 		if id < 0 {
 			s.violate(r.safety("P8"), "I13", r.node.lastEnd(), "broker %d recovered record %s of epoch %d, which its log did not have before it %s",
 				r.node.id, recordName(r.part.id, f.base), f.epoch, r.howItDied())
@@ -261,7 +261,7 @@ func (s *State) isGoneFromDisk(r *replica, id int32) bool {
 // checkFiles compares the files of a running node with the model: all that is written is there.
 func (s *State) checkFiles(r *replica) {
 	found, bad := s.readLog(r, s.in.File)
-	if s.exempt(checks.FilesChanging, s.isBeingReplaced(r)) {
+	if s.exempt(judge.FilesChanging, s.isBeingReplaced(r)) {
 		return
 	}
 	at := r.firstLocal()
@@ -272,7 +272,7 @@ func (s *State) checkFiles(r *replica) {
 		for at < len(r.slots) && r.slots[at].gone {
 			at++
 		}
-		s.compared(checks.I13)
+		s.compared(judge.I13)
 		if at < len(r.slots) && r.at(at).same(f) && r.slots[at].form == (form{f.crc, f.size}) {
 			at++
 			continue
@@ -285,7 +285,7 @@ func (s *State) checkFiles(r *replica) {
 	for at < len(r.slots) && r.slots[at].gone {
 		at++
 	}
-	s.compared(checks.I13)
+	s.compared(judge.I13)
 	if at < len(r.slots) && r.at(at).next <= r.written {
 		s.violate(r.safety("P8"), "I13", s.causeInFiles(r, r.at(at).base), "record %s is in the log of broker %d, but not in its files%s",
 			recordName(r.part.id, r.at(at).base), r.node.id, because(bad))

@@ -7,7 +7,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // role is what a replica is, by its last event.
@@ -188,7 +188,7 @@ func (r *replica) cut(n int, offset int64) {
 // onAppended takes a batch that a node's log accepted.
 func (s *State) onAppended(r *replica, e *event.Event) {
 	b := record.Batch(e.Batch)
-	s.compared(checks.I2)
+	s.compared(judge.I2)
 	if e.Offset != r.end && (e.Offset < r.end || !r.part.areGone(r.end, e.Offset) && !r.copiesGap(e.Offset)) {
 		s.violate("P3", "I2", s.did(r.node.id, "appended it"), "broker %d appended %s after "+
 			"its log end offset %d", r.node.id, recordName(r.part.id, e.Offset), r.end)

@@ -12,7 +12,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -40,7 +40,7 @@ func (b *Backup) Judge(in Inspector, img *metadata.Image, retentionRan bool) (wr
 	}
 	for _, x := range b.sources {
 		// A backup cannot know of a loss that happened after it had confirmed the leader.
-		if r.logs[x] != nil && !b.state.exempt(checks.BackupSourceLost, x.epoch < x.validThen) {
+		if r.logs[x] != nil && !b.state.exempt(judge.BackupSourceLost, x.epoch < x.validThen) {
 			wrong = cmp.Or(wrong, r.judgeExtra(x), r.judgeMissing(x), r.judgeKeys(x))
 		}
 	}
@@ -148,7 +148,7 @@ func (r *restored) wasCommittedBefore(x *source, b *batch) bool {
 
 // hasSoundTransactions reports whether the source itself kept its transactions atomic.
 func (r *restored) hasSoundTransactions() bool {
-	return !r.MayHang() && !r.state.exempt(checks.LateTransaction, r.state.excuses.Taken[LateRequest])
+	return !r.MayHang() && !r.state.exempt(judge.LateTransaction, r.state.ledger.HasWaived(judge.LateRequest))
 }
 
 // outcomeOf returns how a transactional batch of the source has ended in the restored cluster. A
@@ -214,7 +214,7 @@ func (r *restored) judgeTransactions() string {
 // whole returns a copied partition that has never lost records, or nil.
 func (r *restored) whole(x *source) *source {
 	if x == nil || r.logs[x] == nil ||
-		r.state.exempt(checks.BackupSourceLost, len(x.committed.lost.offsets) > 0) {
+		r.state.exempt(judge.BackupSourceLost, len(x.committed.lost.offsets) > 0) {
 		return nil
 	}
 	return x

@@ -4,7 +4,7 @@ import (
 	"hash/crc32"
 
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I34 for compaction: a record that the cleaner keeps is unchanged. Consumers have usually read it
@@ -37,7 +37,7 @@ func (s *State) checkRetained(r *replica, written []keyed, b record.Batch) {
 		if int(x.OffsetDelta) >= len(written) {
 			return nil
 		}
-		s.compared(checks.I34)
+		s.compared(judge.I34)
 		if old := written[x.OffsetDelta]; old.digest != digestOf(b, x) {
 			s.violate("P8", "I34", s.did(r.node.id, "compacted its log"),
 				"record %s has another timestamp, key, value or header on broker %d than its leader wrote",

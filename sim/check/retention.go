@@ -5,7 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I14, retention: what leaves a log at its start is what retention.ms or retention.bytes no longer keep, by the clock of the
@@ -80,7 +80,7 @@ func (s *State) checkRetention(r *replica, start int64) {
 		if r.slots[i].gone {
 			continue
 		}
-		s.compared(checks.I14)
+		s.compared(judge.I14)
 		if b.next > p.start && b.next <= start && !keep.drops(r.slots[i].newest, now, size) {
 			s.violate(r.safety(p.topic.promise()), "I14", s.did(r.node.id, fmt.Sprintf("moved its log start "+
 				"offset to %d", start)),

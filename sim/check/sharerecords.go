@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/sim/internal/checks"
 	"github.com/lockstep/lockstep/sim/internal/coordlog"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I29, the committed state of share-partitions (P11): within a state epoch a finished record stays
@@ -97,7 +97,7 @@ func (s *State) onSharesCommitted(l *coordinatorLog, changes []coordlog.Change) 
 		if was == nil {
 			continue
 		}
-		s.compared(checks.I29)
+		s.compared(judge.I29)
 		if err := checkShareChange(was, x.state); err != nil && !s.isIncomplete(l, x.key.Group) {
 			s.violate("P11", "I29", s.did(l.part.truth.leader, "committed it"),
 				"in %s after record %s, %v", l.keyText(c.Key), recordName(l.part.id, c.New.Offset), err)
@@ -122,7 +122,7 @@ func (s *State) checkAddedPartition(l *coordinatorLog, x *shareLog) {
 		if !known || x.state.StateEpoch <= since || g.restartedAt > 0 {
 			continue // the epochs of a deleted group say nothing about their order
 		}
-		s.compared(checks.I29)
+		s.compared(judge.I29)
 		if x.state.Start < 0 && !s.isIncomplete(home, id) && !s.isIncomplete(l, id) &&
 			!s.excuses.takeIf(OffsetsLost, s.hasLostGroup(id)) {
 			s.violate("P11", "I29", s.did(l.part.truth.leader, "committed it"),
@@ -221,7 +221,7 @@ func (s *Shares) checkStored(partition int, offset int64, a Acknowledgement, cou
 	if state == nil {
 		return fmt.Errorf("%s has no committed state", s.partitions[partition])
 	}
-	s.state.compared(checks.I29)
+	s.state.compared(judge.I29)
 	switch d := state.At(offset); {
 	case d.IsFinished(), a != Accepted && d.State == coordlog.Archiving:
 	case a != GaveBack || d.Count < count:

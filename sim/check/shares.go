@@ -5,7 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I18, share groups (P11): a record is with one member at a time; what a member was told is done is never delivered again, nor more
@@ -104,7 +104,7 @@ func (s *Shares) withheld(partition int, offset int64) int32 {
 func (s *Shares) isUncommitted(partition int, offset int64) bool {
 	p, id := s.state.intern(s.partitions[partition]), s.withheld(partition, offset)
 	return id != none && !s.state.excuses.takeIf(RecordsLost, p.committed.lost.batches[id]) &&
-		!s.state.exempt(checks.AbortMarkerCompacted, offset < p.cleaned.to) &&
+		!s.state.exempt(judge.AbortMarkerCompacted, offset < p.cleaned.to) &&
 		!s.isDeleted(partition, offset)
 }
 
@@ -123,7 +123,7 @@ func (s *Shares) Delivered(
 	d := delivery{member, count, asked, now, s.isDeposed(partition, broker)}
 	r.deliveries = append(r.deliveries, d)
 	wasDone, wasGivenBack := r.done > 0 && r.done < asked, r.since > 0 && r.since < asked && count <= r.least
-	s.state.compared(checks.I18)
+	s.state.compared(judge.I18)
 	switch {
 	case (wasDone || wasGivenBack) && s.state.excuses.takeIf(LeaderDeposed, d.isByDeposed):
 	case wasDone:
@@ -192,7 +192,7 @@ func (s *Shares) Acknowledged(member string, partition int, offset int64, a Ackn
 				member, recordName(s.partitions[partition], offset), err))
 		}
 	}
-	s.state.compared(checks.I18)
+	s.state.compared(judge.I18)
 	for i := range r.deliveries {
 		if d := &r.deliveries[i]; d.member != member && d.asked > mine.at && d.at < asked &&
 			!s.isDeleted(partition, offset) &&
@@ -243,7 +243,7 @@ func (s *Shares) isOver(partition int, r *sharedRecord) bool {
 			count++
 		}
 	}
-	return s.state.exempt(checks.FetchUnanswered, count >= int(s.limit))
+	return s.state.exempt(judge.FetchUnanswered, count >= int(s.limit))
 }
 
 func (s *Shares) violation(

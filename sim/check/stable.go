@@ -3,7 +3,7 @@ package check
 import (
 	"slices"
 
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I7, the last stable offset (P6): it is where the first transaction begins that is open, or whose marker is not committed, and at most the high
@@ -81,7 +81,7 @@ func (s *State) checkStable(r *replica) {
 		return
 	}
 	hw := log.HighWatermark()
-	s.compared(checks.I7)
+	s.compared(judge.I7)
 	switch at, want := log.LastStableOffset(), r.stableEnd(hw); {
 	case at > hw:
 		s.violate("P6", "I7", s.did(r.node.id, "moved its high watermark"), "the last stable offset of %s on broker %d is %d, above the high watermark %d", r.part.id, r.node.id, at, hw)

@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // State is all state checkers of one run.
@@ -33,9 +33,8 @@ type State struct {
 	seq         uint64
 	violations  []Violation
 	losses      []Loss
-	excuses     Excuses
-	counter     checks.Counter
-	exemptions  checks.Exemptions
+	excuses     excuser
+	ledger      *judge.Ledger
 	lostLetters []lostLetters
 	describe    func(p event.Partition, offset int64) string    // what a client knows of a record; may be nil
 	txnOf       func(b record.Batch) int32                      // the transaction that a batch was sent in; may be nil
@@ -94,8 +93,11 @@ type node struct {
 func NewState(in Inspector, p Promises) *State {
 	s := &State{
 		in: in, promises: p, names: map[event.Partition]*partition{}, topics: map[incarnation]*partition{}, producers: map[int64]int32{},
-		lastPID: -1, lastDense: -1, controller: -1, excuses: Excuses{strict: p.Strict},
+		lastPID: -1, lastDense: -1, controller: -1,
 	}
+	s.ledger = judge.New(func() scheduler.Instant { return s.now }, nil)
+	s.ledger.Forbid(judge.Waiver(p.Strict))
+	s.excuses = excuser{s.ledger}
 	s.metadata = s.intern(event.MetadataPartition)
 	return s
 }
@@ -355,7 +357,7 @@ func (s *State) takeViolation() *Violation {
 func (s *State) checkDirty(r *replica) {
 	why := r.dirty
 	r.dirty = 0
-	if !r.node.up || s.exempt(checks.TopicDeleted, r.part.deleted) {
+	if !r.node.up || s.exempt(judge.TopicDeleted, r.part.deleted) {
 		return
 	}
 	if why&dirtyLeader != 0 {
@@ -417,7 +419,7 @@ func count(losses []Loss, x Excuse, records int64) []Loss {
 }
 
 // Excuses are what the checkers of the run have excused, those of History and Groups as well.
-func (s *State) Excuses() *Excuses { return &s.excuses }
+func (s *State) Excuses() *Excuses { return s.ledger.Excuses() }
 
 // Losses are the committed records that were lost as the configuration allows, by reason.
 func (s *State) Losses() []Loss { return slices.Clone(s.losses) }
@@ -494,10 +496,12 @@ func (s *State) Damaged(node int32, p event.Partition, offset int64, now schedul
 
 // AtEnd audits every log of every node that is up: against its files, its epochs and its producers. Nothing may be in flight.
 func (s *State) AtEnd(now scheduler.Instant) []Violation {
-	s.AfterTurn(-1, now)
+	if v := s.AfterTurn(-1, now); v != nil {
+		s.violations = slices.Insert(s.violations, 0, *v)
+	}
 	for _, p := range s.partitions {
 		for _, r := range p.replicas {
-			if r.node.up && !s.exempt(checks.TopicDeleted, p.deleted) {
+			if r.node.up && !s.exempt(judge.TopicDeleted, p.deleted) {
 				s.audit(r)
 			}
 		}
@@ -512,7 +516,7 @@ func (s *State) audit(r *replica) {
 	if log == nil {
 		return
 	}
-	if !s.exempt(checks.FilesChanging, log.IsTruncating()) {
+	if !s.exempt(judge.FilesChanging, log.IsTruncating()) {
 		s.checkFiles(r)
 	}
 	s.checkLogStart(r, log)

@@ -4,14 +4,14 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I17: throttled replication (KIP-73) holds back replicas that are not in sync, and no others. Clients wait for those in the ISR, and one that is
 // held back for long falls out of it.
 
 func (s *State) onReplicaThrottled(r *replica, e *event.Event) {
-	s.compared(checks.I17)
+	s.compared(judge.I17)
 	if s.knowsInSync(r, e) {
 		s.violate("P9", "I17", s.did(r.node.id, fmt.Sprintf("throttled broker %d", e.Peer)), "broker %d throttled the "+
 			"replication to broker %d of %s, though it is in the ISR", r.node.id, e.Peer, r.part.id)

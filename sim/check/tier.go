@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/metadata"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
@@ -154,7 +154,7 @@ func (s *State) hasLostRemoteMetadata(p *partition) bool {
 	if p.tier == nil || p.tier.home == nil {
 		return false
 	}
-	return s.exempt(checks.RemoteMetadataLost, len(p.tier.home.committed.lost.offsets) > 0)
+	return s.exempt(judge.RemoteMetadataLost, len(p.tier.home.committed.lost.offsets) > 0)
 }
 
 // HasLostRemoteMetadata reports whether __remote_log_metadata has lost committed records, as its
@@ -169,7 +169,7 @@ func (s *State) HasLostRemoteMetadata() bool {
 }
 
 // violateTier reports a violation of P13, unless lost metadata explains it.
-func (s *State) violateTier(p *partition, id checks.ID, cause, format string, args ...any) {
+func (s *State) violateTier(p *partition, id judge.ID, cause, format string, args ...any) {
 	if !s.hasLostRemoteMetadata(p) {
 		s.violate("P13", id.String(), cause, format, args...)
 	}

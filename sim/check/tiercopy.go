@@ -8,7 +8,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
@@ -22,12 +22,12 @@ func (s *State) onCopyStarted(g *remoteSegment) {
 	if r := s.find(g.Broker, p); r != nil {
 		s.sampleStable(r)
 	}
-	s.compared(checks.I40)
+	s.compared(judge.I40)
 	switch cause := s.did(g.Broker, "began the copy"); {
 	case g.State != oracle.CopyStarted:
-		s.violateTier(p, checks.I40, cause, "the first record of %s has the state %s", g, g.State)
+		s.violateTier(p, judge.I40, cause, "the first record of %s has the state %s", g, g.State)
 	case g.End > p.tier.stableTo:
-		s.violateTier(p, checks.I40, cause, "%s ends at %d, beyond the last stable offset %d",
+		s.violateTier(p, judge.I40, cause, "%s ends at %d, beyond the last stable offset %d",
 			g, g.End, p.tier.stableTo)
 	}
 }
@@ -38,7 +38,7 @@ func (s *State) ObjectWritten(node int32, key string, content []byte, now schedu
 	s.followRemoteMetadata()
 	k, _ := oracle.ParseObjectKey(key)
 	g := s.remote.segments[k.ID]
-	s.compared(checks.I40)
+	s.compared(judge.I40)
 	if g == nil || k.Start != g.Start || !k.IsOf(g.Topic, g.TopicID, g.Partition) {
 		if !s.HasLostRemoteMetadata() {
 			s.violate("P13", "I40", s.did(node, "wrote it"), "broker %d wrote object %s, which "+
@@ -47,7 +47,7 @@ func (s *State) ObjectWritten(node int32, key string, content []byte, now schedu
 		return
 	}
 	if g.State == oracle.CopyFinished && !bytes.Equal(content, g.objects[k.Suffix]) {
-		s.violateTier(g.part, checks.I40, s.did(node, "wrote it"),
+		s.violateTier(g.part, judge.I40, s.did(node, "wrote it"),
 			"the .%s object of %s changed after the copy had finished", k.Suffix, g)
 	}
 	g.objects[k.Suffix] = content
@@ -64,9 +64,9 @@ func (s *State) onCopyFinished(g *remoteSegment) {
 	if err == nil {
 		err = cmp.Or(g.checkIndexes(&files), g.checkEpochs(&files), s.checkRemoteState(g, &files))
 	}
-	s.compared(checks.I40)
+	s.compared(judge.I40)
 	if err != nil {
-		s.violateTier(g.part, checks.I40, s.did(g.Broker, "finished the copy"), "%s %v", g, err)
+		s.violateTier(g.part, judge.I40, s.did(g.Broker, "finished the copy"), "%s %v", g, err)
 	}
 }
 

@@ -2,7 +2,7 @@ package check
 
 import (
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
@@ -25,12 +25,12 @@ func (s *State) onDeleteStarted(g *remoteSegment, was oracle.RemoteState) {
 	for _, r := range p.replicas {
 		s.sampleTier(r)
 	}
-	s.compared(checks.I41)
+	s.compared(judge.I41)
 	for _, id := range g.batches {
 		b := &p.batches[id]
 		isNeeded := b.next > min(t.durableStart, p.start) && !b.gone && t.copyOf(id).live == 0
 		if isNeeded && p.committed.at(p, b.base) == id {
-			s.violateTier(p, checks.I41, s.did(g.deleter, "began to delete it"),
+			s.violateTier(p, judge.I41, s.did(g.deleter, "began to delete it"),
 				"record %s (%s) loses its last remote copy with %s, though no replica has "+
 					"checkpointed a log start offset beyond %d",
 				recordName(p.id, b.next-1), s.knownAs(p, b), g, min(t.durableStart, p.start))
@@ -49,9 +49,9 @@ func (s *State) ObjectDeleted(node int32, key string, now scheduler.Instant) {
 		return // I40 has reported the object
 	}
 	delete(g.objects, k.Suffix)
-	s.compared(checks.I41)
+	s.compared(judge.I41)
 	if g.State < oracle.DeleteStarted {
-		s.violateTier(g.part, checks.I41, s.did(node, "deleted it"),
+		s.violateTier(g.part, judge.I41, s.did(node, "deleted it"),
 			"the .%s object of %s was deleted in the state %s", k.Suffix, g, g.State)
 	}
 }

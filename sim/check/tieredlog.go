@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/storage"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
@@ -135,7 +135,7 @@ func (s *State) onRemoteStateRestored(r *replica, e *event.Event) {
 	p, log := r.part, s.open(r)
 	act := fmt.Sprintf("continued after a remote segment, at offset %d,", e.Offset)
 	last := p.batchBefore(e.Offset, e.Epoch)
-	s.compared(checks.I39)
+	s.compared(judge.I39)
 	if log == nil || last < 0 || !p.continues(p.batches[last].next, e.Offset) {
 		s.violate("P13", "I39", s.did(r.node.id, act), "broker %d continues %s at %d after epoch %d, "+
 			"but no batch of that epoch ends there", r.node.id, p.id, e.Offset, e.Epoch)

@@ -7,7 +7,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -44,10 +44,10 @@ func (s *State) Fetched(
 	now scheduler.Instant,
 ) {
 	r := f.replica
-	if r == nil || r.node.id != broker || s.exempt(checks.LeaderChanged, !f.hasSameLog()) {
+	if r == nil || r.node.id != broker || s.exempt(judge.LeaderChanged, !f.hasSameLog()) {
 		return
 	}
-	s.compared(checks.I42)
+	s.compared(judge.I42)
 	wrong := f.judgeBatches(answer.RecordBatches)
 	switch isInLog := r.logStart <= f.offset && f.offset <= f.end; {
 	case answer.ErrorCode == kerr.OffsetOutOfRange.Code && isInLog:
@@ -156,7 +156,7 @@ func (s *State) FetchedWithin(
 	if s == nil || s.remote == nil {
 		return
 	}
-	s.compared(checks.I42)
+	s.compared(judge.I42)
 	total, first := 0, 0
 	for i := range resp.Topics {
 		for j := range resp.Topics[i].Partitions {

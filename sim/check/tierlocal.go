@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I39, the local start offset (P13): a record leaves a replica's disk only if a finished remote
@@ -23,16 +23,16 @@ func (s *State) checkCopied(r *replica, from, to int64, act string) {
 	if s.remote != nil {
 		s.followRemoteMetadata()
 	}
-	if from = max(from, p.start); from >= to || s.exempt(checks.TopicDeleted, p.deleted) {
+	if from = max(from, p.start); from >= to || s.exempt(judge.TopicDeleted, p.deleted) {
 		return
 	}
 	for i := r.slotAt(from); i < len(r.slots) && r.at(i).base < to; i++ {
 		b, c := r.at(i), t.copyOf(r.slots[i].batch)
-		s.compared(checks.I39)
-		if c.live > 0 || b.gone || s.exempt(checks.TierDisabled, c.wasForfeitedByOther(r)) {
+		s.compared(judge.I39)
+		if c.live > 0 || b.gone || s.exempt(judge.TierDisabled, c.wasForfeitedByOther(r)) {
 			continue
 		}
-		s.violateTier(p, checks.I39, s.did(r.node.id, act), "record %s (%s) is not on the disk of "+
+		s.violateTier(p, judge.I39, s.did(r.node.id, act), "record %s (%s) is not on the disk of "+
 			"broker %d, and no finished remote segment has it",
 			recordName(p.id, b.base), s.knownAs(p, b), r.node.id)
 		return
@@ -50,7 +50,7 @@ func (s *State) checkLocalStart(r *replica, log Replica) {
 	if r.part.tier == nil {
 		return
 	}
-	s.compared(checks.I39)
+	s.compared(judge.I39)
 	if local := localStartOf(log); local != r.local() || local > log.HighWatermark() {
 		s.violate("P13", "I39", s.did(r.node.id, "changed its log"), "%s on broker %d has the local "+
 			"start offset %d and the high watermark %d, but its records on disk begin at %d",
@@ -66,9 +66,9 @@ func (s *State) checkTieredStart(r *replica, start int64, act string) {
 		return
 	}
 	s.allowTieredStart(r, start)
-	s.compared(checks.I39)
+	s.compared(judge.I39)
 	if start > p.start {
-		s.violateTier(p, checks.I39, s.did(r.node.id, act), "%s on broker %d starts at %d, though "+
+		s.violateTier(p, judge.I39, s.did(r.node.id, act), "%s on broker %d starts at %d, though "+
 			"retention and DeleteRecords have deleted only the records below %d",
 			p.id, r.node.id, start, p.start)
 	}
@@ -83,7 +83,7 @@ func (s *State) allowTieredStart(r *replica, start int64) {
 	}
 	s.noteTierConfig(p, s.in.Image(r.node.id))
 	if start <= r.local() && (start <= p.tier.forfeitedTo ||
-		s.exempt(checks.TopicDeleted, p.deleted) || s.hasLostRemoteMetadata(p)) {
+		s.exempt(judge.TopicDeleted, p.deleted) || s.hasLostRemoteMetadata(p)) {
 		p.start = start
 	}
 }

@@ -2,7 +2,7 @@ package check
 
 import (
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
@@ -47,7 +47,7 @@ func (s *State) decodeRemoteRecords(r *replica, b oracle.Batch) {
 	records, _ := b.Records() // I13 reports a corrupt batch
 	for _, x := range records {
 		decoded, err := oracle.ParseRemoteRecord(x.Value)
-		s.compared(checks.I40)
+		s.compared(judge.I40)
 		if err != nil {
 			s.violate("P13", "I40", s.did(r.node.id, "appended it"), "record %s cannot be decoded: %v",
 				recordName(r.part.id, x.Offset), err)

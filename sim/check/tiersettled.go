@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/metadata"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
@@ -26,7 +26,7 @@ func (s *State) TierUnsettled(withLocalRetention bool) string {
 		if p.tier == nil {
 			continue
 		}
-		s.compared(checks.I43)
+		s.compared(judge.I43)
 		if work := s.workOf(p, img, withLocalRetention); work != "" && !s.hasLostRemoteMetadata(p) {
 			return work
 		}
@@ -40,7 +40,7 @@ const recoveryJump = 1_000_000_000
 func (s *State) workOf(p *partition, img *metadata.Image, withLocalRetention bool) string {
 	reg := p.in(img)
 	switch {
-	case reg == nil && s.exempt(checks.QuorumRecovered, img.Offset()-p.tier.enabledAt >= recoveryJump):
+	case reg == nil && s.exempt(judge.QuorumRecovered, img.Offset()-p.tier.enabledAt >= recoveryJump):
 		return ""
 	case reg == nil:
 		return p.leftOver("its topic is deleted", func(*remoteSegment) bool { return true })

@@ -5,7 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // H3, what a leader tells clients of its log (P3): it was so at some moment between the question and the answer.
@@ -23,7 +23,7 @@ func (s *State) Placed(broker int32, id event.Partition, offset int64, crc uint3
 		if epoch < 0 {
 			continue
 		}
-		s.compared(checks.H3)
+		s.compared(judge.H3)
 		if r := s.find(broker, p); r != nil && r.role == leading && r.epoch == epoch && r.written < next {
 			s.violate("P3", "H3", at, "record %s was acknowledged to producer %d with acks=1 before leader %d had written it", recordName(id, offset), producer, broker)
 		}

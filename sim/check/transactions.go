@@ -7,7 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // Transactions in the history (P6).
@@ -130,7 +130,7 @@ func (h *History) checkFenced(id int32) {
 		last--
 	}
 	for _, i := range h.inits[last+1:] {
-		h.compared(checks.H1)
+		h.compared(judge.H1)
 		if i.producer != x.producer && i.id == h.inits[last].id && i.epoch > h.inits[last].epoch && i.t < x.ending {
 			if h.excuses.takeIf(DecisionsLost, h.decisionsLost(int(x.producer))) {
 				return

@@ -347,8 +347,8 @@ func TestGroupOfAMisledMemberMayCopyTwice(t *testing.T) {
 	h := copying(true, false, true)
 	h.Misled("g0")
 	h.judgeCopies(9)
-	if len(h.violations) > 0 || !h.excuses.Taken[MemberMisled] {
-		t.Errorf("excuse taken: %t; %v", h.excuses.Taken[MemberMisled], h.violations)
+	if len(h.violations) > 0 || !h.excuses.Excuses().Taken[MemberMisled] {
+		t.Errorf("excuse taken: %t; %v", h.excuses.Excuses().Taken[MemberMisled], h.violations)
 	}
 }
 

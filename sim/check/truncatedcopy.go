@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I21, copies of truncated records (P12): before a replica truncates below its own high watermark, or
@@ -25,7 +25,7 @@ func (s *State) checkTruncatedCopy(r *replica, offset int64) {
 	copied, size := s.readTruncatedCopies(r)
 	limit := cmp.Or(s.promises.TruncatedMaxBytes, defaultTruncatedMaxBytes)
 	cause := s.did(r.node.id, "truncated its log")
-	s.compared(checks.I21)
+	s.compared(judge.I21)
 	if limit > 0 && size > limit {
 		s.violate("P12", "I21", cause, "broker %d keeps %d bytes of truncated records of %s, "+
 			"and log.truncated.max.bytes is %d", r.node.id, size, r.part.id, limit)
@@ -42,7 +42,7 @@ func (s *State) checkTruncatedCopy(r *replica, offset int64) {
 		if b.gone || copied[batchName{b.base, b.epoch}] {
 			continue
 		}
-		s.compared(checks.I21)
+		s.compared(judge.I21)
 		if limit < 0 || size+int64(b.size) <= limit {
 			s.violate("P12", "I21", cause, "broker %d truncated record %s, which was committed, "+
 				"and has no copy; its high watermark was %d", r.node.id, recordName(r.part.id, b.base), r.trusted)

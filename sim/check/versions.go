@@ -5,7 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I15, what the cluster's features allow: a controller writes no record in a version that the cluster's metadata.version does not have,
@@ -28,7 +28,7 @@ func (s *State) onMetadataAppended(r *replica, b record.Batch) {
 		}
 		return err
 	})
-	s.compared(checks.I15)
+	s.compared(judge.I15)
 	if err != nil {
 		s.violate("P4", "I15", s.did(r.node.id, "appended it"), "the controller of node %d wrote, at metadata.version %s, %s", r.node.id, v, err)
 	}
@@ -38,7 +38,7 @@ func (s *State) onMetadataAppended(r *replica, b record.Batch) {
 func (s *State) checkFeatures(img *metadata.Image) {
 	img.Features(func(f metadata.Feature) bool {
 		img.Brokers(func(b *metadata.Broker) bool {
-			s.compared(checks.I15)
+			s.compared(judge.I15)
 			if !supports(b, f) {
 				s.violate("P4", "I15", s.did(b.ID, fmt.Sprintf("was registered with other versions of %s", f.Name)), "%s %d is finalized, which broker %d does not support", f.Name, f.Level, b.ID)
 			}

@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I10, the voters (KIP-853): a node counts the voters that the last record of its log names, committed or not, and no other. A leader
@@ -84,7 +84,7 @@ func (s *State) recoverVoters(r *replica, end int64) {
 // onRaftVoters compares whom a node counts with its log. What a snapshot or the operator who formatted the disk says is taken from the node.
 func (s *State) onRaftVoters(r *replica, e *event.Event) {
 	ids, v := parseIDs(nil, e.Note), &r.node.voters
-	s.compared(checks.I10)
+	s.compared(judge.I10)
 	if last := v.last(); last != nil && last.offset == e.Offset {
 		if !slices.Equal(last.ids, ids) {
 			s.violate("P4", "I10", s.did(r.node.id, "reported its voters"), "node %d uses the voters %v, "+
@@ -92,7 +92,7 @@ func (s *State) onRaftVoters(r *replica, e *event.Event) {
 		}
 		return
 	}
-	s.compared(checks.I10)
+	s.compared(judge.I10)
 	if last := v.last(); last != nil && !s.hasSnapshot(r.node.id, e.Offset+1) {
 		s.violate("P4", "I10", s.did(r.node.id, "reported its voters"), "node %d uses the voters %v of %d, "+
 			"but its log has %v at %d", r.node.id, ids, e.Offset, last.ids, last.offset)
@@ -110,7 +110,7 @@ func (s *State) hasSnapshot(node int32, end int64) bool {
 // checkVoters compares whom a node counts with its log when it takes a new part.
 func (s *State) checkVoters(r *replica) {
 	last, counted := r.node.voters.last(), s.in.Voters(r.node.id)
-	s.compared(checks.I10)
+	s.compared(judge.I10)
 	if last != nil && counted != nil && !slices.Equal(last.ids, counted) {
 		s.violate("P4", "I10", s.did(r.node.id, "changed its role"), "node %d uses the voters "+
 			"%v, but its log has %v at %d", r.node.id, counted, last.ids, last.offset)
@@ -120,7 +120,7 @@ func (s *State) checkVoters(r *replica) {
 // checkChange judges what a leader has just appended.
 func (s *State) checkChange(r *replica, before *voterSet, ids []int32) {
 	cause := s.did(r.node.id, "appended it")
-	s.compared(checks.I10)
+	s.compared(judge.I10)
 	switch {
 	case without(before.ids, ids)+without(ids, before.ids) > 1:
 		s.violate("P4", "I10", cause, "leader %d changes the voters from %v to %v at once", r.node.id, before.ids, ids)

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // I10, durable votes: a voter answers when its vote is synced, so that it never votes twice in an epoch. Therefore, when somebody
@@ -24,13 +24,13 @@ func (s *State) checkVotes(r *replica, epoch int32) {
 	votes, n := 0, len(voters)
 	for _, id := range voters {
 		if s.hasVoted(id, r, epoch) ||
-			s.exempt(checks.VoterDiskLost, s.node(id).replaced > r.node.vote.t) { // with its vote
+			s.exempt(judge.VoterDiskLost, s.node(id).replaced > r.node.vote.t) { // with its vote
 			votes++
 		}
 	}
-	s.compared(checks.I10)
+	s.compared(judge.I10)
 	if 2*votes <= n && n > 0 &&
-		!s.exempt(checks.VoterDiskLost, s.hasLostDisk(voters) || s.hasVolumeAway(voters, epoch)) {
+		!s.exempt(judge.VoterDiskLost, s.hasLostDisk(voters) || s.hasVolumeAway(voters, epoch)) {
 		s.violate("P4", "I10", s.did(r.node.id, "became leader"), "node %d leads the quorum in "+
 			"epoch %d, but only %d of %d voters have fsynced their votes", r.node.id, epoch, votes, n)
 	}

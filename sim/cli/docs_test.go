@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/sim"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 var update = flag.Bool("update", false, "rewrite the generated parts of docs/")
@@ -44,7 +44,7 @@ func requireGenerated(t *testing.T, page, from, to, want string) {
 
 func TestDocsListEveryChecker(t *testing.T) {
 	var rows strings.Builder
-	for _, c := range checks.Rows() {
+	for _, c := range judge.Rows() {
 		if c.Name == "" || c.Promises == "" || c.Compares == "" {
 			t.Errorf("incomplete row in the table of checkers: %+v", c)
 		}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/check"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/table"
 )
 
@@ -33,8 +33,10 @@ func (p *program) promises(args []string) int {
 			p.printDefinition(x.Promise+" "+x.Name, x.Text)
 		}
 		fmt.Fprint(p.out, "\nExemptions, with which a checker skips a comparison:\n\n")
-		for _, x := range checks.ExemptionRows() {
-			p.printDefinition(x.Name+" ("+x.Checkers+")", x.Text)
+		for _, x := range judge.Waivers() {
+			if !x.IsExcuse() {
+				p.printDefinition(fmt.Sprintf("%s %v", x, x.Row().Checkers), x.Row().Text)
+			}
 		}
 	case *asJSON:
 		p.printJSON(sim.Promises())
@@ -51,10 +53,10 @@ func (p *program) printDefinition(term, text string) {
 }
 
 // checkerRows lists the built-in checkers, then those of the program.
-func (p *program) checkerRows() []checks.Row {
-	rows := checks.Rows()
+func (p *program) checkerRows() []judge.Row {
+	rows := judge.Rows()
 	for _, c := range p.checkers {
-		rows = append(rows, checks.Row{Name: c.Name, Promises: "custom", Compares: c.Compares})
+		rows = append(rows, judge.Row{Name: c.Name, Promises: "custom", Compares: c.Compares})
 	}
 	return rows
 }

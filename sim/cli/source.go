@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/sim"
-	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	schedules "github.com/lockstep/lockstep/sim/schedule"
 	"github.com/spf13/pflag"
 )
@@ -61,7 +61,7 @@ func (e *strict) Type() string { return "excuse" }
 // Set implements pflag.Value.
 func (e *strict) Set(s string) error {
 	*e = strict(s)
-	_, err := check.ParseExcuse(s)
+	_, err := judge.ParseWaivers(s)
 	return err
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -69,15 +69,15 @@ func (a *administrator) readyBroker() (n *cluster.Node) {
 }
 
 // report counts a comparison, and reports its result unless that is empty.
-func (a *administrator) report(id checks.ID, promise string, broker int32, wrong string) {
+func (a *administrator) report(id judge.ID, promise string, broker int32, wrong string) {
 	a.all.Compared(id)
 	if wrong != "" {
 		a.all.Violate(promise, id.String(), promise+" broken: "+wrong, a.answeredBy(broker))
 	}
 }
 
-func (a *administrator) exempt(x checks.Exemption, applies bool) bool {
-	return a.all.state.Exemptions().If(x, applies)
+func (a *administrator) exempt(x judge.Waiver, applies bool) bool {
+	return a.all.checks.WaivesAll(x, applies)
 }
 
 // steadyImage returns a function that returns the node's metadata if that has not changed since
@@ -90,7 +90,7 @@ func (a *administrator) steadyImage(n *cluster.Node) func() *metadata.Image {
 	process, offset := n.Broker, img.Offset()
 	return func() *metadata.Image {
 		now := n.Cluster.Image(n.ID)
-		if a.exempt(checks.MetadataChanged, now == nil || n.Broker != process || now.Offset() != offset) {
+		if a.exempt(judge.MetadataChanged, now == nil || n.Broker != process || now.Offset() != offset) {
 			return nil
 		}
 		return now
@@ -138,7 +138,7 @@ func (w metadataWrite[T]) send(a *administrator, n *cluster.Node) {
 		isSteady := a.all.cluster.Controller() == active && active.Broker.Controller() == controller &&
 			controller.Epoch() == epoch && a.Loop.Now().Sub(began) < promptWrite
 		a.inDoubt = a.inDoubt || err != nil || !isSteady || isTransient(w.code(resp))
-		if !a.exempt(checks.WriteInDoubt, a.inDoubt) {
+		if !a.exempt(judge.WriteInDoubt, a.inDoubt) {
 			w.compare(resp, before, w.read(controller.Image()))
 		}
 		a.next()

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -39,6 +40,7 @@ type Clients struct {
 	world    *virtual.World
 	schedule *schedule.Schedule
 	cluster  *cluster.Cluster
+	checks   *judge.Ledger
 	state    *check.State
 	history  *check.History
 	groups   *check.Groups
@@ -83,7 +85,7 @@ func New(s Setting) *Clients {
 	a := &Clients{
 		Reporter: s.Reporter, world: s.World, schedule: s.Schedule, cluster: s.Cluster,
 		state: s.State, history: s.History, groups: s.Groups, shares: s.Shares, onPrompt: s.Prompt, Watching: closely(s.Watcher), Loads: Loads{},
-		onStorageError: s.StorageError,
+		onStorageError: s.StorageError, checks: newChecks(&s),
 	}
 	for i := range s.Schedule.Options.Producers {
 		a.Producers = append(a.Producers, newProducer(a, i))

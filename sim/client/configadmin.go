@@ -7,7 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -152,7 +152,7 @@ func (x *configAdmin) alter(n *cluster.Node, k dynamicKey, name string) {
 			return stored{v, img.Broker(n.ID) != nil}
 		},
 		compare: func(resp kmsg.Response, before, after stored) {
-			if x.exempt(checks.MetadataChanged, !before.registered || !after.registered) {
+			if x.exempt(judge.MetadataChanged, !before.registered || !after.registered) {
 				return
 			}
 			want, wrong := value, ""
@@ -163,7 +163,7 @@ func (x *configAdmin) alter(n *cluster.Node, k dynamicKey, name string) {
 				wrong = fmt.Sprintf("setting %s of %s %q to %q returned the error code %d and left %q",
 					key, kmsg.ConfigResourceType(kind), name, value, code(resp), after.value)
 			}
-			x.report(checks.I37, "P4", n.ID, wrong)
+			x.report(judge.I37, "P4", n.ID, wrong)
 		},
 	}.send(x.administrator, n)
 }
@@ -192,6 +192,6 @@ func (x *configAdmin) describe(n *cluster.Node, k dynamicKey) {
 			wrong = fmt.Sprintf("DescribeConfigs returned %s=%q, but the broker's metadata gives %q",
 				resource.ConfigNames[0], got, want)
 		}
-		x.report(checks.I37, "P4", n.ID, wrong)
+		x.report(judge.I37, "P4", n.ID, wrong)
 	})
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -93,7 +93,7 @@ func (x *configAdmin) produce() {
 	x.Send(n.ID, req, x.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
 		img, after := steady(), n.Moment()
 		if err != nil || img == nil ||
-			x.exempt(checks.MetadataChanged, after.ClockSets != before.ClockSets) {
+			x.exempt(judge.MetadataChanged, after.ClockSets != before.ClockSets) {
 			x.next()
 			return
 		}
@@ -108,7 +108,7 @@ func (x *configAdmin) produce() {
 				wrong = fmt.Sprintf("a batch of %d bytes with a record %d ms old got the error %v "+
 					"instead of %v, with the configs %+v", size, ageMs, got, want, limits)
 			}
-			x.report(checks.I37, "P4", n.ID, wrong)
+			x.report(judge.I37, "P4", n.ID, wrong)
 		}
 		if got != nil {
 			x.next()
@@ -120,8 +120,8 @@ func (x *configAdmin) produce() {
 	}), false)
 }
 
-// fetch reads the batch with a value back, and reports what judge finds wrong with it.
-func (x *configAdmin) fetch(n *cluster.Node, offset int64, value []byte, judge func(record.Batch) string) {
+// fetch reads the batch with a value back, and reports what inspect finds wrong with it.
+func (x *configAdmin) fetch(n *cluster.Node, offset int64, value []byte, inspect func(record.Batch) string) {
 	req := FetchOne(configPartition)
 	req.ReplicaID, req.Topics[0].Partitions[0].FetchOffset = -1, offset
 	x.query(x.Client, n, req, func(resp kmsg.Response, _ *metadata.Image) {
@@ -134,11 +134,11 @@ func (x *configAdmin) fetch(n *cluster.Node, offset int64, value []byte, judge f
 		}
 		_ = b.Each(nil, func(r record.Record) error { // I34 checks that batches can be read
 			if bytes.Equal(r.Value, value) {
-				wrong := judge(b)
+				wrong := inspect(b)
 				if wrong != "" {
 					wrong = fmt.Sprintf("the batch at %s@%d %s", configPartition, offset, wrong)
 				}
-				x.report(checks.I37, "P4", n.ID, wrong)
+				x.report(judge.I37, "P4", n.ID, wrong)
 			}
 			return nil
 		})

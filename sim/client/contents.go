@@ -7,7 +7,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/sim/check"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -145,7 +145,7 @@ func (p *Position) checkContent(b record.Batch, r record.Record, f format) {
 	if counter < 0 || counter >= l.Counter {
 		return // H1 reports a record that was never sent
 	}
-	a.Compared(checks.I34)
+	a.Compared(judge.I34)
 	wrong := l.content(counter).judge(r)
 	if wrong == "" {
 		wrong = f.judge(b, l.Producer.codec)
@@ -162,7 +162,7 @@ func (p *Position) checkContent(b record.Batch, r record.Record, f format) {
 
 // checkStored compares the acknowledgement of a batch with the batch in the leader's log.
 func (a *Clients) checkStored(p *Producer, b *Batch, offset int64) {
-	if a.state.Exemptions().If(checks.BatchRetried, p.o.Idempotent && b.attempts > 1) {
+	if a.checks.WaivesAll(judge.BatchRetried, p.o.Idempotent && b.attempts > 1) {
 		return // the leader may respond to a duplicate with the data of an earlier leader
 	}
 	id, timestamp := b.Lane.Part.ID, b.maxTimestamp
@@ -183,7 +183,7 @@ func (a *Clients) checkStored(p *Producer, b *Batch, offset int64) {
 	if f.timestamps == "" {
 		return
 	}
-	a.Compared(checks.I34)
+	a.Compared(judge.I34)
 	wrong, now := "", a.cluster.ByID(b.broker).Moment()
 	switch {
 	case (b.appendTime >= 0) != (f.timestamps == schedule.LogAppendTime):

@@ -7,7 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/model"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -82,7 +82,7 @@ func (x *featureAdmin) updateKRaftVersion(n *cluster.Node) {
 		read: func(*metadata.Image) int16 { return x.all.cluster.Controller().Broker.Raft().KRaftVersion() },
 		compare: func(resp kmsg.Response, before, after int16) {
 			u.From = before
-			x.report(checks.I37, "P4", n.ID, judgeUpdate(u, code(resp) == 0, true, !x.keepsVoters, after))
+			x.report(judge.I37, "P4", n.ID, judgeUpdate(u, code(resp) == 0, true, !x.keepsVoters, after))
 		},
 	}.send(x.administrator, n)
 }
@@ -129,14 +129,14 @@ func (x *featureAdmin) update(n *cluster.Node, f feature) {
 			if f.name == model.MetadataVersion {
 				after.metadataVersion = before.metadataVersion
 			}
-			if x.exempt(checks.MetadataChanged, after != before) {
+			if x.exempt(judge.MetadataChanged, after != before) {
 				return // a node has registered meanwhile
 			}
 			u := model.FeatureUpdate{Name: f.name, From: before.level, To: to, Downgrade: way != Upgrade,
 				Min: before.min, Max: before.max, MetadataVersion: before.metadataVersion}
 			// The controller rejects even level 0 of a feature that it does not know.
 			mayReject := !before.allRegistered || before.max == 0
-			x.report(checks.I37, "P4", n.ID, judgeUpdate(u, code(resp) == 0, mayReject, validateOnly, level))
+			x.report(judge.I37, "P4", n.ID, judgeUpdate(u, code(resp) == 0, mayReject, validateOnly, level))
 		},
 	}.send(x.administrator, n)
 }
@@ -174,6 +174,6 @@ func (x *featureAdmin) describe(n *cluster.Node) {
 					f.name, got, want)
 			}
 		}
-		x.report(checks.I37, "P4", n.ID, wrong)
+		x.report(judge.I37, "P4", n.ID, wrong)
 	})
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/check"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -219,7 +219,7 @@ func (g *scratchGroup) request(
 // hasJoinedOnce reports whether the admin knows of every member that the group may have. If not,
 // the caller skips a comparison.
 func (g *scratchGroup) hasJoinedOnce() bool {
-	return !g.client.all.state.Exemptions().If(checks.JoinUncertain, g.joins > 1)
+	return !g.client.all.checks.WaivesAll(judge.JoinUncertain, g.joins > 1)
 }
 
 func (g *scratchGroup) commit(next func()) { g.commitFor(0, next) }
@@ -282,7 +282,7 @@ func (g *scratchGroup) delete(
 		}
 	}, func() {
 		if g.inUse {
-			a.Compared(checks.I31)
+			a.Compared(judge.I31)
 		}
 		next()
 	})

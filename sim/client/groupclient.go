@@ -7,7 +7,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -178,7 +178,7 @@ func (g *groupClient) response(x exchange) *check.GroupResponse {
 func (g *groupClient) asksTheLeader() bool {
 	leader := g.client.all.cluster.Leader(g.home())
 	deposed := leader == nil || g.coordinator == nil || g.coordinator.Broker != leader.ID
-	return !g.client.all.state.Exemptions().If(checks.CoordinatorDeposed, deposed)
+	return !g.client.all.checks.WaivesAll(judge.CoordinatorDeposed, deposed)
 }
 
 // reportJoining notes that the member asks to join as a new one.
@@ -229,7 +229,7 @@ func (g *groupClient) reportKept(partition int, since, sent scheduler.Instant) {
 // checkError reports an error that the protocol does not allow in the member's state.
 func (g *groupClient) checkError(err error, allowed bool) {
 	a := g.client.all
-	if a.Compared(checks.Client); allowed {
+	if a.Compared(judge.Client); allowed {
 		return
 	}
 	broker := int32(-1)

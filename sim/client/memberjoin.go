@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
 	"github.com/lockstep/lockstep/sim/internal/coordlog"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -256,7 +256,7 @@ func (m *member) onBeatAnswer(x exchange, resp kmsg.Response, err error) {
 	switch {
 	case err == nil:
 		loading := !m.all.Loads.Since(m.home(), x.sent)
-		if !m.all.state.Exemptions().If(checks.CoordinatorLoading, loading) {
+		if !m.all.checks.WaivesAll(judge.CoordinatorLoading, loading) {
 			m.response(x)
 			m.reportAllKept(x.sent)
 		}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/sasl"
 )
@@ -82,8 +82,8 @@ func (x *scramAdmin) authenticateByOAuth(n *cluster.Node) {
 	session.logIn(token, func() {}, func(_ time.Duration, code int16) {
 		after := n.Moment()
 		isLate := after.UnixMilli-before.UnixMilli > cluster.OAuthSkew.Milliseconds()
-		if !x.exempt(checks.MetadataChanged, after.ClockSets != before.ClockSets || isLate) {
-			x.report(checks.I36, "P10", n.ID, token.judge(code))
+		if !x.exempt(judge.MetadataChanged, after.ClockSets != before.ClockSets || isLate) {
+			x.report(judge.I36, "P10", n.ID, token.judge(code))
 		}
 		session.hangUp()
 		x.next()

@@ -6,7 +6,7 @@ import (
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -73,7 +73,7 @@ func (p *prober) listGroups() {
 	q := x.groupList()
 	p.Send(n.ID, q.req, p.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
 		if err == nil && x.isCurrent() && p.all.state != nil {
-			p.all.Compared(checks.I24)
+			p.all.Compared(judge.I24)
 			q.check(resp)
 		}
 		again()

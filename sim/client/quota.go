@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -40,7 +40,7 @@ func (l *Link) onProduced(size int, resp *kmsg.ProduceResponse) {
 		return
 	}
 	m.answered += int64(size)
-	c.all.Compared(checks.Client)
+	c.all.Compared(judge.Client)
 	switch most := 2*limit*int64((now-m.began+schedule.QuotaWindows*time.Second)/time.Millisecond)/1000 + 2*m.burst; {
 	case limit > 0 && m.answered > most && !c.all.Admin.unlimited:
 		c.all.Violate("P9", "client", fmt.Sprintf("P9 broken: %s has a quota of %d bytes a "+

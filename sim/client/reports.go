@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/sim/check"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 func (a *Clients) txnRead(number int32, in origin) {
@@ -124,7 +124,7 @@ func (a *Clients) corrupted(c *consumer, p *Position) {
 }
 
 func (a *Clients) read(c *consumer, p *Position, offset int64, producer int, counter int64) {
-	a.Compared(checks.Client)
+	a.Compared(judge.Client)
 	a.Counts.Read++
 	if h := a.historyOf(c); h != nil {
 		h.Read(c.index, p.Ordinal, offset, producer, counter, 0, a.world.Now())

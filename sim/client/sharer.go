@@ -7,8 +7,8 @@ import (
 
 	"github.com/lockstep/lockstep/core/api"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
 	"github.com/lockstep/lockstep/sim/internal/coordlog"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -234,7 +234,7 @@ func (a *Clients) sharesUnsettled() string {
 		if !a.schedule.Options.HasDeadLetters() {
 			continue
 		}
-		a.Compared(checks.I20)
+		a.Compared(judge.I20)
 		if offset := a.shares.Unwritten(i, log.Log().LogStartOffset(), log.HighWatermark()); offset >= 0 {
 			return fmt.Sprintf("the share group archived %s@%d, which has no dead letter", p.ID, offset)
 		}

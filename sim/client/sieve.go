@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -51,7 +51,7 @@ func (c *consumer) checkStable(p *Position, answer *kmsg.FetchResponseTopicParti
 	if !c.o.Committed {
 		return
 	}
-	c.all.Compared(checks.I7)
+	c.all.Compared(judge.I7)
 	if answer.LastStableOffset > answer.HighWatermark {
 		c.all.Violate("P6", "I7", fmt.Sprintf("P6 broken: %s received the last stable offset "+
 			"%d of %s, above the high watermark %d", c.Name, answer.LastStableOffset, p.part.ID, answer.HighWatermark),
@@ -62,7 +62,7 @@ func (c *consumer) checkStable(p *Position, answer *kmsg.FetchResponseTopicParti
 		if err != nil {
 			return
 		}
-		c.all.Compared(checks.I7)
+		c.all.Compared(judge.I7)
 		if b.BaseOffset() >= answer.LastStableOffset {
 			c.all.Violate("P6", "I7", fmt.Sprintf("P6 broken: %s, with read_committed, "+
 				"received %s@%d, though the last stable offset is %d", c.Name, p.part.ID, b.BaseOffset(), answer.LastStableOffset),

@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/sweep"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -180,7 +180,7 @@ func (s *sweeper) collect() {
 			return
 		}
 		if s.tries++; s.tries == calmTries {
-			s.violate(checks.I32, r, fmt.Sprintf("%s %d times in a healthy cluster", problem, s.tries))
+			s.violate(judge.I32, r, fmt.Sprintf("%s %d times in a healthy cluster", problem, s.tries))
 			s.owed, s.tries = nil, 0
 			return
 		}
@@ -210,18 +210,18 @@ func (s *sweeper) send(r *sweep.Request, timeout time.Duration, done func(proble
 }
 
 func (s *sweeper) report(r *sweep.Request, o sweep.Outcome) {
-	s.all.Compared(checks.I32)
+	s.all.Compared(judge.I32)
 	if o.ComparedState {
-		s.all.Compared(checks.I33)
+		s.all.Compared(judge.I33)
 	}
 	if o.Form != "" {
-		s.violate(checks.I32, r, o.Form)
+		s.violate(judge.I32, r, o.Form)
 	} else if o.State != "" {
-		s.violate(checks.I33, r, o.State)
+		s.violate(judge.I33, r, o.State)
 	}
 }
 
-func (s *sweeper) violate(checker checks.ID, r *sweep.Request, what string) {
+func (s *sweeper) violate(checker judge.ID, r *sweep.Request, what string) {
 	if s.all.state != nil {
 		s.all.Violate(sweepPromise, checker.String(),
 			fmt.Sprintf("%s broken: %s %s", sweepPromise, r.Name(), what),
@@ -256,7 +256,7 @@ func (s *sweeper) takeLink(route sweepRoute) *Link {
 // decode is wire.DecodeResponse for a client that accepts no missing or extra byte.
 func (s *sweeper) decode(frame []byte) (any, error) {
 	if err := sweep.CheckFrame(frame); err != nil && s.all.state != nil {
-		s.all.Violate(sweepPromise, checks.I32.String(), sweepPromise+" broken: "+err.Error(),
+		s.all.Violate(sweepPromise, judge.I32.String(), sweepPromise+" broken: "+err.Error(),
 			"it arrived at "+check.Seconds(s.all.world.Now()))
 	}
 	return wire.DecodeResponse(frame)

@@ -6,7 +6,7 @@ import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -103,7 +103,7 @@ func (t *tokens) note(kind string, token *check.Token) {
 
 // judge reports what is wrong with an answer; empty: nothing.
 func (t *tokens) judge(wrong string, broker int32) {
-	t.all.Compared(checks.I19)
+	t.all.Compared(judge.I19)
 	if wrong != "" {
 		t.all.Violate("P10", "I19", "P10 broken: "+wrong, t.answeredBy(broker))
 	}

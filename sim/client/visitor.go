@@ -5,7 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -97,7 +97,7 @@ func (v *visitor) expect(deciders []*cluster.Node, right auth.ACL) func(did stri
 			could = could || allows(acls, &right)
 			knows = knows && n.Ready
 		}
-		v.all.Compared(checks.I16)
+		v.all.Compared(judge.I16)
 		if allowed && !could {
 			v.violate(did+", for which it had no permission", broker)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/trace"
 )
@@ -25,6 +26,7 @@ type Chaos struct {
 	plan    *schedule.Schedule
 	cluster *cluster.Cluster
 	clients *client.Clients
+	checks  *judge.Ledger
 	health  Health
 	witness Witness
 	trace   func(e trace.Entry)
@@ -67,6 +69,7 @@ func New(s Setting) *Chaos {
 		Reporter: s.Reporter, world: s.World, plan: s.Schedule, cluster: s.Cluster, clients: s.Clients, health: s.Health, witness: s.Witness, trace: s.Trace, end: s.End,
 		claims: map[string]*Strike{}, cuts: map[direction]int{}, series: map[string]*series{},
 	}
+	c.checks = s.Clients.Checks().To(func(v judge.Violation) { c.Report(v) })
 	if c.end == nil {
 		c.end = func(s *Strike, d time.Duration) { c.world.After(d, func() { c.End(s) }) }
 	}

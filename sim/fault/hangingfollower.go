@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -84,7 +84,7 @@ func (c *Chaos) visit(s *Strike, leader *cluster.Node, p event.Partition, i int)
 	began := c.world.Now()
 	req := firstRequests[i%len(firstRequests)](p, c.operator.Loop.UnixMilli())
 	c.operator.AskOnce(leader.ID, req, func(kmsg.Response, error) {
-		c.clients.Compared(checks.LV)
+		c.clients.Compared(judge.LV)
 		if took := c.world.Now().Sub(began); took > neighbourWithin && !s.Ended && c.wasCalm(s, began) {
 			c.Violate("P9", "LV",
 				fmt.Sprintf("P9 broken: broker %d took %s for a %s of %s, which does not need the follower that hangs", leader.ID, took, kmsg.NameForKey(req.Key()), p),

@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -107,7 +107,7 @@ func (c *Chaos) watchLogs(s *Strike, n *cluster.Node, now scheduler.Instant) {
 		return reg == nil || reg.TopicID != l.TopicID || !slices.Equal(reg.Replicas, l.Replicas)
 	})
 	for _, l := range s.logs {
-		c.clients.Compared(checks.I13)
+		c.clients.Compared(judge.I13)
 		if l.Dir.IsLinked() {
 			continue
 		}

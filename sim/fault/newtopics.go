@@ -13,7 +13,7 @@ import (
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -74,7 +74,7 @@ func (c *Chaos) mustCreate(s *Strike, name string) {
 		if err == nil {
 			err = kerr.ErrorForCode(code(resp))
 		}
-		c.clients.Compared(checks.LV)
+		c.clients.Compared(judge.LV)
 		switch {
 		case err == nil || err == kerr.TopicAlreadyExists: // a broker passes a request on again when it has heard nothing
 			s.did = happened
@@ -204,7 +204,7 @@ func (c *Chaos) useNew(s *Strike, p event.Partition, i int, done func()) {
 		if err == nil {
 			err = kerr.ErrorForCode(firstError(resp))
 		}
-		c.clients.Compared(checks.LV)
+		c.clients.Compared(judge.LV)
 		if s.did = happened; err != nil && !s.Ended && c.wasCalm(s, began) && isSame(reg, c.cluster.Registration(p)) {
 			c.Violate("P9", "LV", fmt.Sprintf("P9 broken: leader %d returned %v for the first "+
 				"%s to %s, which was just created", n.ID, err, kmsg.NameForKey(req.Key()), p),

@@ -16,7 +16,7 @@ import (
 	"github.com/lockstep/lockstep/internal/admin/seam"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/client"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -180,7 +180,7 @@ func (r *rebalancer) judge(g plan.Goal) bool {
 	if len(g.Topics) > 0 {
 		r.want.Topic = g.Topics[0]
 	}
-	r.clients.Compared(checks.I38)
+	r.clients.Compared(judge.I38)
 	wrong := r.want.Judge(r.image())
 	if wrong != "" && r.client.Unanswered {
 		r.client.Unanswered = false

@@ -11,7 +11,7 @@ import (
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -114,7 +114,7 @@ func (p *procedure) recoverNeedlessly(n *cluster.Node) bool {
 	n.PlanRecovery(nil, nil, func(plan *core.RecoveryPlan, err error) {
 		cause := fmt.Sprintf("the operator ran recover on node %d at %s", n.ID,
 			check.Seconds(began))
-		p.clients.Compared(checks.I22)
+		p.clients.Compared(judge.I22)
 		switch {
 		case n.Disk.Version() != version:
 			p.Violate("P12", "I22",

@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // cram leaves a disk no space, and restarts its node after a while.
@@ -44,7 +44,7 @@ func (c *Chaos) stopCrammed(s *Strike, n *cluster.Node) {
 		})
 	})
 	c.world.After(shutdownWithin, func() {
-		c.clients.Compared(checks.LV)
+		c.clients.Compared(judge.LV)
 		if !s.Ended && n.Broker == broker && n.Stopping && c.health.Calm() <= began.Add(LookEvery) && c.health.HasHealthyQuorum() {
 			c.Violate("P9", "LV", fmt.Sprintf("P9 broken: broker %d, whose disk is full, has not shut down for %s", n.ID, shutdownWithin),
 				fmt.Sprintf("its shutdown was requested at %s", check.Seconds(began)))
@@ -75,7 +75,7 @@ func (c *Chaos) watchCrammed(s *Strike, n *cluster.Node, now scheduler.Instant) 
 	img.Partitions(func(p *metadata.Partition) bool {
 		at := slices.IndexFunc(p.ISR, func(id int32) bool { return id != n.ID && health.IsHealthy(c.cluster.ByID(id)) })
 		own := n.Broker.Replicas().Partition(p.Key())
-		c.clients.Compared(checks.LV)
+		c.clients.Compared(judge.LV)
 		if p.Leader != n.ID || at < 0 || own == nil || own.Log() == nil || !own.Log().IsFull() {
 			return true
 		}

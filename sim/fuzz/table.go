@@ -9,7 +9,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/sim/check"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/table"
@@ -128,7 +128,7 @@ func (s *Summary) rows() (rows [][2]string) {
 		add("cut short", "%s: most checks end with metadata-forked", words.Count(n, "run"))
 	}
 	if len(s.Exemptions) > 0 {
-		add("exemptions", "%s", checks.FormatExemptions(s.Exemptions))
+		add("exemptions", "%s", judge.FormatExemptions(s.Exemptions))
 	}
 	rows = append(rows, s.Unreached.rows()...)
 	if s.Novelty != nil {

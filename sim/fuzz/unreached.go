@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -43,7 +43,7 @@ func unreachedOf(s *run.Stats) Unreached {
 			u.APIs = append(u.APIs, api)
 		}
 	}
-	u.Checkers = append(u.Checkers, checks.Idle(s.Compared)...)
+	u.Checkers = append(u.Checkers, judge.Idle(s.Compared)...)
 	return u
 }
 

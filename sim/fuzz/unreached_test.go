@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -18,7 +18,7 @@ func completeCampaign() *Fuzz {
 	for _, version := range s.Requests.Never() {
 		s.Requests[version] = 1
 	}
-	for _, row := range checks.Rows() {
+	for _, row := range judge.Rows() {
 		s.Compared[row.Name] = 1
 	}
 	for _, counts := range [][]int{s.Features[:], s.Drawn[:], s.Effective[:], s.Excuses[:]} {

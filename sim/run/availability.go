@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // availability runs the checkers A1 to A13: while a fault lasts, the cluster reacts within the
@@ -48,7 +48,7 @@ type availability struct {
 
 // wait names something that a checker waits for.
 type wait struct {
-	checker   checks.ID
+	checker   judge.ID
 	partition event.Partition // or a group's name as the topic
 	id        int32           // of a node or producer
 	member    string
@@ -93,9 +93,9 @@ func (a *availability) look(now scheduler.Instant) {
 	a.observeController()
 	a.checkFencing()
 	a.checkThrottle()
-	if a.exempt(checks.BoundsUnknown, !a.hold) ||
-		a.exempt(checks.ClusterAltered, a.stretch.isAltered) ||
-		a.exempt(checks.FaultLingers, now <= a.stretch.start) {
+	if a.exempt(judge.BoundsUnknown, !a.hold) ||
+		a.exempt(judge.ClusterAltered, a.stretch.isAltered) ||
+		a.exempt(judge.FaultLingers, now <= a.stretch.start) {
 		a.steadySince = now
 		return
 	}
@@ -113,7 +113,7 @@ func (a *availability) look(now scheduler.Instant) {
 	if !isSteady {
 		a.steadySince = now
 	}
-	if !a.exempt(checks.HeavyLoad, !a.isLight) && now > a.stretch.replicating {
+	if !a.exempt(judge.HeavyLoad, !a.isLight) && now > a.stretch.replicating {
 		a.checkClients(img)
 	}
 }
@@ -125,7 +125,7 @@ func (a *availability) checkClients(img *metadata.Image) {
 	a.checkGroups(img)
 	a.checkTransactions(img)
 	if a.isCalm(a.now) {
-		a.compared(checks.A8) // no event has come since the last look
+		a.compared(judge.A8) // no event has come since the last look
 		a.checkQuotas()
 	}
 }
@@ -178,12 +178,12 @@ func (a *availability) waited(w wait, progress int64) time.Duration {
 	return a.now.Sub(max(x.since, a.stretch.start))
 }
 
-func (a *availability) compared(id checks.ID) { a.run.clients.Compared(id) }
+func (a *availability) compared(id judge.ID) { a.run.clients.Compared(id) }
 
-func (a *availability) exempt(x checks.Exemption, applies bool) bool {
+func (a *availability) exempt(x judge.Waiver, applies bool) bool {
 	return a.run.judge.exempt(x, applies)
 }
 
-func (a *availability) violate(id checks.ID, format string, args ...any) {
+func (a *availability) violate(id judge.ID, format string, args ...any) {
 	a.run.Violate("P9", id.String(), "P9 broken: "+fmt.Sprintf(format, args...), a.stretch.cause())
 }

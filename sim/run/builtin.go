@@ -8,29 +8,29 @@ import (
 // builtIn is a group of the rows of sim/internal/checks that share one model of the run. It
 // registers with a Check as a custom checker does. Clients and faults call the other rows.
 type builtIn struct {
-	start        func(j *judge, c *Check)
+	start        func(j *monitor, c *Check)
 	outlivesFork bool // it also runs after the excuse metadata-forked
 }
 
 // builtIns are in the order in which they see an event.
 func builtIns() []builtIn {
 	return []builtIn{
-		{(*judge).checkDerivedState, true},
-		{(*judge).checkMetadataCopies, true},
-		{(*judge).checkLogs, false},
-		{(*judge).checkTier, false},
-		{(*judge).checkHistory, false},
-		{(*judge).checkService, false},
+		{(*monitor).checkDerivedState, true},
+		{(*monitor).checkMetadataCopies, true},
+		{(*monitor).checkLogs, false},
+		{(*monitor).checkTier, false},
+		{(*monitor).checkHistory, false},
+		{(*monitor).checkService, false},
 	}
 }
 
-func (j *judge) checkDerivedState(c *Check) {
+func (j *monitor) checkDerivedState(c *Check) {
 	c.onObservation(j.derived.Observe)
 	c.OnTurn(func(node int32) { j.derived.AfterTurn(node, j.run.world.Now()) })
 	c.AtEnd(func() { j.reportAll(j.derived.AtEnd(j.run.world.Now())) })
 }
 
-func (j *judge) checkMetadataCopies(c *Check) {
+func (j *monitor) checkMetadataCopies(c *Check) {
 	c.onObservation(j.copies.Observe)
 	c.OnTurn(func(int32) {
 		if j.isForked() { // until then, checkLogs collects the violations
@@ -40,7 +40,7 @@ func (j *judge) checkMetadataCopies(c *Check) {
 	c.AtEnd(func() { j.reportAll(j.copies.AtEnd(j.run.world.Now())) })
 }
 
-func (j *judge) checkLogs(c *Check) {
+func (j *monitor) checkLogs(c *Check) {
 	c.onObservation(j.state.Observe)
 	c.OnTurn(func(node int32) { j.report(j.state.AfterTurn(node, j.run.world.Now())) })
 	c.AtEnd(func() {
@@ -49,7 +49,7 @@ func (j *judge) checkLogs(c *Check) {
 	})
 }
 
-func (j *judge) checkHistory(c *Check) {
+func (j *monitor) checkHistory(c *Check) {
 	c.AtEnd(func() {
 		if j.run.isShared() {
 			return
@@ -59,7 +59,7 @@ func (j *judge) checkHistory(c *Check) {
 	})
 }
 
-func (j *judge) checkService(c *Check) {
+func (j *monitor) checkService(c *Check) {
 	c.onObservation(func(o *check.Observation) {
 		switch e := o.Event; e.Kind {
 		case event.BrokerFenced:
@@ -75,13 +75,13 @@ func (j *judge) checkService(c *Check) {
 	c.OnTurn(func(int32) { j.service.look(j.run.world.Now()) })
 }
 
-func (j *judge) report(v *Violation) {
+func (j *monitor) report(v *Violation) {
 	if v != nil {
 		j.run.Report(*v)
 	}
 }
 
-func (j *judge) reportAll(found []Violation) {
+func (j *monitor) reportAll(found []Violation) {
 	for _, v := range found {
 		j.run.Report(v)
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // isCalm reports whether the cluster has finished reacting to the faults of this stretch.
@@ -41,12 +41,12 @@ func (a *availability) checkCause(node int32, e *event.Event) {
 	switch e.Kind {
 	case event.RaftBecame:
 		if e.Note == "prospective" || e.Note == "candidate" || e.Note == "resigned" {
-			a.violate(checks.A8, "voter %d became %s, though controller %d and a majority of the "+
+			a.violate(judge.A8, "voter %d became %s, though controller %d and a majority of the "+
 				"voters are healthy", node, e.Note, a.controller.ID)
 		}
 	case event.BrokerFenced:
 		if a.stretch.isHealthy(e.Peer) {
-			a.violate(checks.A8, "controller %d fenced the healthy broker %d", node, e.Peer)
+			a.violate(judge.A8, "controller %d fenced the healthy broker %d", node, e.Peer)
 		}
 	case event.PartitionChanged:
 		a.checkPartitionCause(node, e)
@@ -69,10 +69,10 @@ func (a *availability) checkPartitionCause(node int32, e *event.Event) {
 	isPreferred := after.Leader != before.Leader && after.Leader == after.Replicas[0]
 	switch {
 	case slices.ContainsFunc(before.ISR, isDropped):
-		a.violate(checks.A8, "the ISR of %s shrank from %v to %v, though its members are healthy",
+		a.violate(judge.A8, "the ISR of %s shrank from %v to %v, though its members are healthy",
 			e.Partition, before.ISR, after.ISR)
 	case after.LeaderEpoch != before.LeaderEpoch && !isPreferred:
-		a.violate(checks.A8, "controller %d elected broker %d to lead %s, though its leader %d is "+
+		a.violate(judge.A8, "controller %d elected broker %d to lead %s, though its leader %d is "+
 			"healthy", node, after.Leader, e.Partition, before.Leader)
 	}
 }

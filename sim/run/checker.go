@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -27,6 +27,7 @@ type Check struct {
 	hooks    *hooks
 	name     string
 	compared int64
+	hasAudit bool // it has called AtEnd
 }
 
 // WithCheckers returns a copy of s that runs the checkers, in addition to those that s has. It
@@ -62,7 +63,7 @@ func (c *Check) OnTurn(f func(node int32)) {
 
 // AtEnd calls f when the faults have ended, the cluster has recovered and the clients are idle.
 func (c *Check) AtEnd(f func()) {
-	c.hooks.atEnd = append(c.hooks.atEnd, f)
+	c.hooks.atEnd, c.hasAudit = append(c.hooks.atEnd, f), true
 }
 
 // Go adds a client that runs f while faults are injected, concurrently with all other clients.
@@ -138,12 +139,12 @@ func ValidateCheckers(s *schedule.Schedule) error {
 // isReserved reports whether a result could confuse the name with one of the simulator's own.
 func isReserved(name string) bool {
 	return name == "invariant" || slices.Contains(VerdictNames, name) ||
-		slices.ContainsFunc(checks.Rows(), func(r checks.Row) bool { return r.Name == name }) ||
+		slices.ContainsFunc(judge.Rows(), func(r judge.Row) bool { return r.Name == name }) ||
 		slices.ContainsFunc(Promises(), func(p Promise) bool { return p.ID == name })
 }
 
 // startCheckers starts the built-in checkers, then those of the schedule.
-func (j *judge) startCheckers() {
+func (j *monitor) startCheckers() {
 	if j.state == nil {
 		return
 	}
@@ -159,4 +160,9 @@ func (j *judge) startCheckers() {
 		j.custom = append(j.custom, c)
 		custom.Code.(Checker).Start(c)
 	}
+}
+
+// hasCustomAudit reports whether a custom checker needs the end of the run.
+func (j *monitor) hasCustomAudit() bool {
+	return slices.ContainsFunc(j.custom, func(c *Check) bool { return c.hasAudit })
 }

@@ -5,53 +5,57 @@ import (
 	"github.com/lockstep/lockstep/sim/fault"
 )
 
-var _ fault.RecoveryWitness = (*judge)(nil)
+var _ fault.RecoveryWitness = (*monitor)(nil)
 
 // Replaced says that a node that is down has an empty disk in place of the one with some of its logs.
-func (j *judge) Replaced(node int32, had func(p event.Partition) bool) {
+func (j *monitor) Replaced(node int32, had func(p event.Partition) bool) {
 	if j.state != nil {
 		j.state.Replaced(node, had, j.run.world.Now())
 		j.onDiskLost(node, had(event.MetadataPartition))
 	}
 }
 
-func (j *judge) onDiskLost(node int32, withMetadata bool) {
+func (j *monitor) onDiskLost(node int32, withMetadata bool) {
 	if withMetadata {
 		j.copies.DiskLost(node)
 	}
 }
 
 // MajorityLost says that the disks of a majority of the voters were just replaced.
-func (j *judge) MajorityLost(newCluster bool) {
+func (j *monitor) MajorityLost(newCluster bool) {
 	if j.state != nil {
 		j.copies.MajorityLost(newCluster, j.run.world.Now())
 	}
 }
 
 // Recovering says that `lockstepd recover` is about to write the metadata of source to a node.
-func (j *judge) Recovering(node, source, lastEpoch int32) {
+func (j *monitor) Recovering(node, source, lastEpoch int32) {
 	if j.state != nil {
 		j.copies.Recovering(node, source, lastEpoch, j.run.world.Now())
 	}
 }
 
 // Recovered says that the command has succeeded.
-func (j *judge) Recovered(node int32) {
+func (j *monitor) Recovered(node int32) {
 	if j.state != nil {
 		j.copies.Recovered(node, j.run.world.Now())
 	}
 }
 
 // VotersConfigured says that all nodes are down, and start next with these static voters.
-func (j *judge) VotersConfigured(ids []int32) {
+func (j *monitor) VotersConfigured(ids []int32) {
 	if j.state != nil {
 		j.state.SetVoters(ids)
 	}
 }
 
+// forkReason says why most checkers stop after the excuse metadata-forked.
+const forkReason = "a majority of the voters lost their disks and continued without committed " +
+	"metadata (metadata-forked)"
+
 // isForked reports whether the quorum went on without committed metadata, as the loss of a majority
 // of its disks allows. From then on only P12 and the core's assertions are checked.
-func (j *judge) isForked() bool { return j.state != nil && j.copies.Forked() }
+func (j *monitor) isForked() bool { return j.state != nil && j.copies.Forked() }
 
 // outsideReporter takes what clients and faults report, until the metadata forks.
 type outsideReporter struct{ *run }

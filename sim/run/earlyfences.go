@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -76,7 +76,7 @@ func (a *availability) onEarlyFence(node int32, e *event.Event, now scheduler.In
 		of = &earlyFences{}
 		a.earlyFences[node] = of
 	}
-	a.compared(checks.A12)
+	a.compared(judge.A12)
 	refused := c.Net.LastRefused(c.ByID(node).Name, c.ByID(f.broker).Name)
 	away := slices.IndexFunc(of.all, func(x earlyFence) bool {
 		return x.broker != f.broker && x.isAway(img, now)
@@ -123,7 +123,7 @@ func (a *availability) checkUncleanElection(
 }
 
 func (a *availability) violateEarly(node int32, f earlyFence, format string, args ...any) {
-	a.run.Violate("P9", checks.A12.String(),
+	a.run.Violate("P9", judge.A12.String(),
 		fmt.Sprintf("P9 broken: controller %d fenced broker %d early, and ", node, f.broker)+
 			fmt.Sprintf(format, args...),
 		fmt.Sprintf("controller %d fenced broker %d at %s", node, f.broker, check.Seconds(f.at)))
@@ -143,11 +143,11 @@ func (a *availability) checkFastFailover(img *metadata.Image) {
 		kill.Began.Sub(a.controllerSince) < o.Cluster.Heartbeat {
 		return
 	}
-	a.compared(checks.A12)
+	a.compared(judge.A12)
 	img.Partitions(func(p *metadata.Partition) bool {
 		isLate := len(p.ISR) > 1 && slices.Contains(p.ISR, n.ID)
 		if isLate {
-			a.violate(checks.A12, "broker %d is still in the ISR of %s, more than %s after its "+
+			a.violate(judge.A12, "broker %d is still in the ISR of %s, more than %s after its "+
 				"process was killed", n.ID, p.Key(), bound)
 		}
 		return !isLate

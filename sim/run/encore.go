@@ -7,7 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/client"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -27,9 +27,6 @@ const encoreRounds = 4
 // play has the producers write, and waits until all is settled again.
 func (e *encore) play() bool {
 	producers := e.run.clients.Producers
-	if !e.run.schedule.Options.Encore || len(producers) == 0 {
-		return true
-	}
 	e.run.phase("encore")
 	e.on, e.ends = true, e.logEnds()
 	e.left, e.taken = make([]int, len(producers)), make([][]time.Duration, len(producers)*len(producers[0].Lanes))
@@ -93,14 +90,14 @@ func (e *encore) judge() {
 	for _, taken := range e.taken {
 		answered += len(taken)
 	}
-	if e.run.judge.exempt(checks.OtherWrites, e.logEnds()-e.ends > int64(answered)) {
+	if e.run.judge.exempt(judge.OtherWrites, e.logEnds()-e.ends > int64(answered)) {
 		return
 	}
 	for i, p := range e.run.clients.Producers {
 		for _, l := range p.Lanes {
 			taken := e.taken[i*len(p.Lanes)+l.Ordinal]
 			slices.Sort(taken)
-			e.run.clients.Compared(checks.LV)
+			e.run.clients.Compared(judge.LV)
 			if most := promptness(&e.run.schedule.Options, l.Part.ID.Topic); len(taken) > 1 && taken[1] > most {
 				e.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: %d of %d records of %s for "+
 					"%s took %s or longer to be acknowledged, though no fault is active; %s is enough",

@@ -1,8 +1,6 @@
 package run
 
-import "github.com/lockstep/lockstep/sim/internal/checks"
+import "github.com/lockstep/lockstep/sim/internal/judge"
 
 // exempt counts an exemption if it applies, and returns applies.
-func (j *judge) exempt(x checks.Exemption, applies bool) bool {
-	return j.state.Exemptions().If(x, applies)
-}
+func (j *monitor) exempt(x judge.Waiver, applies bool) bool { return j.ledger.WaivesAll(x, applies) }

@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -30,9 +30,9 @@ func (a *availability) checkFencing() {
 		if a.now.Sub(since) <= a.bounds.fence() {
 			continue
 		}
-		a.compared(checks.A1)
+		a.compared(judge.A1)
 		if b := active.Broker.Controller().Image().Broker(n.ID); b != nil && !b.Fenced {
-			a.violate(checks.A1, "controller %d has not fenced broker %d, which has been dead for "+
+			a.violate(judge.A1, "controller %d has not fenced broker %d, which has been dead for "+
 				"more than %s", active.ID, n.ID, a.bounds.fence())
 		}
 	}
@@ -65,9 +65,9 @@ func (a *availability) checkUnfencing(img *metadata.Image) (isDone bool) {
 			isDone = false
 		case c == healthy && b.Fenced:
 			isDone = false
-			a.compared(checks.A1)
-			if a.waited(wait{checker: checks.A1, id: b.ID}, 0) > a.bounds.unfence() {
-				a.violate(checks.A1, "controller %d has kept the healthy broker %d fenced for "+
+			a.compared(judge.A1)
+			if a.waited(wait{checker: judge.A1, id: b.ID}, 0) > a.bounds.unfence() {
+				a.violate(judge.A1, "controller %d has kept the healthy broker %d fenced for "+
 					"more than %s", a.controller.ID, b.ID, a.bounds.unfence())
 			}
 		}
@@ -113,14 +113,14 @@ func (a *availability) hasMajority(voters []raft.Voter) bool {
 }
 
 func (a *availability) checkElection() {
-	a.compared(checks.A2)
-	waited := a.waited(wait{checker: checks.A2, id: -1}, int64(a.candidacies.epoch))
+	a.compared(judge.A2)
+	waited := a.waited(wait{checker: judge.A2, id: -1}, int64(a.candidacies.epoch))
 	switch {
 	case waited > a.bounds.candidacy():
-		a.violate(checks.A2, "the healthy majority of the voters has had no active controller and "+
+		a.violate(judge.A2, "the healthy majority of the voters has had no active controller and "+
 			"no new candidate for more than %s", a.bounds.candidacy())
 	case a.candidacies.count > mostCandidacies:
-		a.violate(checks.A2, "the healthy majority of the voters has no active controller after "+
+		a.violate(judge.A2, "the healthy majority of the voters has no active controller after "+
 			"%d elections", mostCandidacies)
 	}
 }
@@ -136,10 +136,10 @@ func (a *availability) checkDiscovery(deadControllers int) (isDone bool) {
 			continue
 		}
 		isDone = false
-		a.compared(checks.A2)
+		a.compared(judge.A2)
 		bound := a.bounds.discovery(deadControllers)
-		if a.waited(wait{checker: checks.A2, id: n.ID}, int64(a.controllerEpoch)) > bound {
-			a.violate(checks.A2, "node %d has not found the active controller %d within %s",
+		if a.waited(wait{checker: judge.A2, id: n.ID}, int64(a.controllerEpoch)) > bound {
+			a.violate(judge.A2, "node %d has not found the active controller %d within %s",
 				n.ID, a.controller.ID, bound)
 		}
 	}
@@ -157,12 +157,12 @@ func (a *availability) checkPartition(img *metadata.Image, p *metadata.Partition
 		return p.Leader < 0
 	}
 	if slices.ContainsFunc(p.Replicas, a.isUnhealthy) {
-		a.compared(checks.A3)
+		a.compared(judge.A3)
 	}
 	leader := a.knownLeader(p)
 	if leader == nil {
-		if a.waited(wait{checker: checks.A3, partition: p.Key()}, 0) > a.bounds.reaction() {
-			a.violate(checks.A3, "%s has had no leader that all healthy brokers know for "+
+		if a.waited(wait{checker: judge.A3, partition: p.Key()}, 0) > a.bounds.reaction() {
+			a.violate(judge.A3, "%s has had no leader that all healthy brokers know for "+
 				"more than %s; the controller has leader %d and ISR %v",
 				p.Key(), a.bounds.reaction(), p.Leader, p.ISR)
 		}
@@ -206,9 +206,9 @@ func (a *availability) checkShutdowns() {
 	if at < 0 || !a.isOnlyFault(schedule.CleanRestart) {
 		return
 	}
-	a.compared(checks.A3)
+	a.compared(judge.A3)
 	if a.now.Sub(a.stretch.entered[at]) > a.bounds.shutdown() {
-		a.violate(checks.A3, "the controlled shutdown of node %d has not ended within %s",
+		a.violate(judge.A3, "the controlled shutdown of node %d has not ended within %s",
 			a.run.cluster.Machines[at].ID, a.bounds.shutdown())
 	}
 }
@@ -219,10 +219,10 @@ func (a *availability) onStopped(node int32, now scheduler.Instant) {
 	if !a.hold || a.stretch.isAltered || !a.isOnlyFault(schedule.CleanRestart) {
 		return
 	}
-	a.compared(checks.A3)
+	a.compared(judge.A3)
 	a.run.cluster.NewestImage().Partitions(func(p *metadata.Partition) bool {
 		if p.Leader == node {
-			a.violate(checks.A3, "broker %d still leads %s after its controlled shutdown",
+			a.violate(judge.A3, "broker %d still leads %s after its controlled shutdown",
 				node, p.Key())
 		}
 		return p.Leader != node
@@ -250,9 +250,9 @@ func (a *availability) checkShrink(p *metadata.Partition, leader *replica.Partit
 		return false
 	}
 	if id := p.ISR[at]; end > first.offset && a.stretch.of(id) != leaving {
-		a.compared(checks.A4)
-		if a.waited(wait{checker: checks.A4, partition: p.Key(), id: id}, 0) > a.bounds.shrink() {
-			a.violate(checks.A4, "leader %d has kept broker %d in the ISR of %s, though that "+
+		a.compared(judge.A4)
+		if a.waited(wait{checker: judge.A4, partition: p.Key(), id: id}, 0) > a.bounds.shrink() {
+			a.violate(judge.A4, "leader %d has kept broker %d in the ISR of %s, though that "+
 				"broker has lagged for more than %s",
 				p.Leader, id, p.Key(), a.bounds.shrink())
 		}
@@ -286,10 +286,10 @@ func (a *availability) checkProducers(img *metadata.Image) {
 			if !l.IsSending() || slices.ContainsFunc(p.Lanes, blocks) {
 				continue
 			}
-			a.compared(checks.A5)
-			w := wait{checker: checks.A5, partition: l.Part.ID, id: int32(p.Index())}
+			a.compared(judge.A5)
+			w := wait{checker: judge.A5, partition: l.Part.ID, id: int32(p.Index())}
 			if bound := a.bounds.acknowledgement(); a.waited(w, l.Batches[0].First) > bound {
-				a.violate(checks.A5, "leader %d of %s has not acknowledged record %d of %s "+
+				a.violate(judge.A5, "leader %d of %s has not acknowledged record %d of %s "+
 					"within %s, though its ISR is healthy",
 					l.Part.Leader, l.Part.ID, l.Batches[0].First, p.Name, bound)
 			}
@@ -301,7 +301,7 @@ func (a *availability) checkProducers(img *metadata.Image) {
 // commit. The last stable offset moves when the oldest open transaction ends.
 func (a *availability) checkTransactions(img *metadata.Image) {
 	if !a.run.schedule.Options.HasTransactions() ||
-		a.exempt(checks.TransactionMayHang, a.stretch.hasWrongClock) {
+		a.exempt(judge.TransactionMayHang, a.stretch.hasWrongClock) {
 		return
 	}
 	var all []*metadata.Partition
@@ -315,11 +315,11 @@ func (a *availability) checkTransactions(img *metadata.Image) {
 		if stable == log.HighWatermark() {
 			continue
 		}
-		a.compared(checks.A7)
+		a.compared(judge.A7)
 		bound := a.bounds.abort(a.stretch.hasSilentNode)
-		waited := a.waited(wait{checker: checks.A7, partition: p.Key()}, stable)
-		if waited > bound && !a.exempt(checks.TransactionMayHang, a.run.judge.state.MayHang()) {
-			a.violate(checks.A7, "the transaction at %s@%d has been open for more than %s",
+		waited := a.waited(wait{checker: judge.A7, partition: p.Key()}, stable)
+		if waited > bound && !a.exempt(judge.TransactionMayHang, a.run.judge.state.MayHang()) {
+			a.violate(judge.A7, "the transaction at %s@%d has been open for more than %s",
 				p.Key(), stable, bound)
 		}
 	}

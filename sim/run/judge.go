@@ -9,15 +9,17 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
 // Violation is a promise that was broken.
 type Violation = check.Violation
 
-// judge tells the checkers of sim/check what happens, and the run what they say.
-type judge struct {
+// monitor tells the checkers of sim/check what happens, and the run what they say.
+type monitor struct {
 	run     *run
+	ledger  *judge.Ledger
 	state   *check.State // nil in an unchecked run, as is history
 	history *check.History
 	groups  *check.Groups
@@ -33,13 +35,21 @@ type judge struct {
 	workloads         workloads
 }
 
-func (j *judge) init(r *run) {
+func (j *monitor) init(r *run) {
 	j.run, j.service.run = r, r
+	j.ledger = judge.New(r.world.Now, r.Report)
 	if r.options.Unchecked || r.schedule.Options.Cluster.IsRebuilt() { // the checkers have not seen how it came to be
 		return
 	}
 	o := &r.schedule.Options
 	j.state = check.NewState(r.cluster, promisesOf(r.schedule))
+	j.ledger = j.state.Ledger().To(r.Report)
+	j.ledger.SetClock(r.world.Now)
+	strict, err := judge.ParseWaivers(o.Strict)
+	if err != nil {
+		panic(cluster.HarnessError(err.Error()))
+	}
+	j.ledger.Forbid(strict...)
 	j.copies = check.NewMetadataCopies(j.state, r.cluster.MetadataDiskFiles)
 	j.derived = check.NewDerived(j.state)
 	var partitions []event.Partition
@@ -76,7 +86,7 @@ func (j *judge) init(r *run) {
 }
 
 // addCopiers says which groups copy what they read.
-func (j *judge) addCopiers(partitions []event.Partition) {
+func (j *monitor) addCopiers(partitions []event.Partition) {
 	o := &j.run.schedule.Options
 	first := o.FirstCopier()
 	for i := range o.Groups {
@@ -101,11 +111,6 @@ func promisesOf(s *schedule.Schedule) check.Promises {
 	if s.BeginsWithOneVoter() {
 		p.Voters = p.Voters[:1]
 	}
-	strict, err := check.ParseExcuse(o.Strict)
-	if err != nil {
-		panic(cluster.HarnessError(err.Error()))
-	}
-	p.Strict = strict
 	promiseRecovery(&p, o)
 	for i := range s.Faults {
 		switch f := &s.Faults[i]; {
@@ -151,7 +156,7 @@ func promiseToLive(p *check.Promises, s *schedule.Schedule) {
 	}
 }
 
-func (j *judge) observe(node int32, e *event.Event) {
+func (j *monitor) observe(node int32, e *event.Event) {
 	if j.state == nil {
 		return
 	}
@@ -161,11 +166,13 @@ func (j *judge) observe(node int32, e *event.Event) {
 	j.always.observe(o)
 	if !j.isForked() {
 		j.untilFork.observe(o)
+	} else {
+		j.ledger.Stop(forkReason, judge.I22, judge.I25, judge.I26, judge.I27)
 	}
 }
 
 // afterTurn ends the run at the first violation.
-func (j *judge) afterTurn(node int32) {
+func (j *monitor) afterTurn(node int32) {
 	j.always.afterTurn(node)
 	if !j.isForked() {
 		j.untilFork.afterTurn(node)
@@ -175,20 +182,20 @@ func (j *judge) afterTurn(node int32) {
 	}
 }
 
-func (j *judge) crashed(node int32, power bool) {
+func (j *monitor) crashed(node int32, power bool) {
 	if j.state != nil {
 		j.state.Crashed(node, power, j.run.world.Now())
 	}
 }
 
-func (j *judge) restarted(node int32) {
+func (j *monitor) restarted(node int32) {
 	if j.state != nil {
 		j.state.Restarted(node, j.run.world.Now())
 	}
 }
 
 // wiped says that a node that is down lost its whole disk.
-func (j *judge) wiped(node int32) {
+func (j *monitor) wiped(node int32) {
 	if j.state != nil {
 		j.state.Wiped(node, j.run.world.Now())
 		j.copies.DiskLost(node)
@@ -196,7 +203,7 @@ func (j *judge) wiped(node int32) {
 }
 
 // Unmounted says that a node that is down starts next without the logs of a volume.
-func (j *judge) Unmounted(node int32, has func(p event.Partition) bool) {
+func (j *monitor) Unmounted(node int32, has func(p event.Partition) bool) {
 	if j.state != nil {
 		j.state.Unmounted(node, has, j.run.world.Now())
 		j.onDiskLost(node, has(event.MetadataPartition))
@@ -204,28 +211,28 @@ func (j *judge) Unmounted(node int32, has func(p event.Partition) bool) {
 }
 
 // Swapped says that the node has another's volume, or its own again.
-func (j *judge) Swapped(node int32, isOthers bool) {
+func (j *monitor) Swapped(node int32, isOthers bool) {
 	if j.state != nil {
 		j.state.Swapped(node, isOthers)
 	}
 }
 
 // Mounted says that the node has the volume again, from its next start on.
-func (j *judge) Mounted(node int32, elsewhere func(p event.Partition) bool) {
+func (j *monitor) Mounted(node int32, elsewhere func(p event.Partition) bool) {
 	if j.state != nil {
 		j.state.Mounted(node, elsewhere, j.run.world.Now())
 	}
 }
 
 // Restored says that a node that is down has its metadata log as it was before it was damaged, or that it goes on with what it made of it.
-func (j *judge) Restored(node int32, asItWas bool) {
+func (j *monitor) Restored(node int32, asItWas bool) {
 	if j.state != nil {
 		j.state.Restored(node, asItWas, j.run.world.Now())
 	}
 }
 
 // Damaged says that a record on the disk of a node that is down was spoiled: of that log nothing need be left from offset on.
-func (j *judge) Damaged(node int32, p event.Partition, offset int64) {
+func (j *monitor) Damaged(node int32, p event.Partition, offset int64) {
 	if j.state != nil {
 		j.state.Damaged(node, p, offset, j.run.world.Now())
 		j.onDiskLost(node, p == event.MetadataPartition)
@@ -233,15 +240,16 @@ func (j *judge) Damaged(node int32, p event.Partition, offset int64) {
 }
 
 // atEnd audits what is left when everything is well again.
-func (j *judge) atEnd() {
+func (j *monitor) atEnd() bool {
 	if !j.isForked() {
 		j.untilFork.end()
 	}
 	j.always.end()
+	return true
 }
 
 // whyStuck is what the state checkers know of why a cluster is not well, in brackets; empty if they know nothing.
-func (j *judge) whyStuck() string {
+func (j *monitor) whyStuck() string {
 	if j.state != nil {
 		for _, v := range j.state.Liveness(j.run.world.Now()) {
 			return " (" + v.FirstCause + ")"
@@ -250,7 +258,10 @@ func (j *judge) whyStuck() string {
 	return ""
 }
 
-func (j *judge) finish(s *Stats) {
+func (j *monitor) finish(s *Stats) {
+	if j.ledger != nil {
+		j.run.result.Unchecked = j.ledger.Gaps()
+	}
 	if j.state == nil {
 		return
 	}

@@ -271,6 +271,6 @@ func (l *Live) Close() {
 // outcome is what the schedule's last lines say of a run that ends now.
 func (r *run) outcome() schedule.Expected {
 	told := *r.result
-	told.Digest = r.world.Digest()
+	told.Digest, told.Unchecked = r.world.Digest(), r.judge.ledger.Gaps()
 	return told.Expected()
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -56,7 +56,7 @@ func (s *service) checkQuorum(now scheduler.Instant) {
 func (s *service) checkSuccessor(n *cluster.Node, r *raft.Node, running, now scheduler.Instant) {
 	q := &s.quorum
 	_, epoch := r.LeaderAndEpoch()
-	s.run.clients.Compared(checks.LV)
+	s.run.clients.Compared(judge.LV)
 	if n.ID == q.leader || epoch >= q.epoch || now.Sub(max(q.elected, q.stirred, running)) <= s.run.schedule.Options.Cluster.GivesUpWithin() {
 		return
 	}
@@ -77,7 +77,7 @@ func (s *service) checkMajority(n *cluster.Node, r *raft.Node, running, now sche
 	}
 	slices.Sort(q.heard)
 	last := q.heard[(len(q.heard)-1)/2] // as many are as late or later as make a majority
-	s.run.clients.Compared(checks.LV)
+	s.run.clients.Compared(judge.LV)
 	if now.Sub(max(last, q.changed[n.ID], running)) <= s.run.schedule.Options.Cluster.GivesUpWithin() {
 		return
 	}

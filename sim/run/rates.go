@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/fault"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -80,16 +80,16 @@ func (a *availability) checkQuota(u *client.QuotaUse, m *quotaMeters) {
 	if m.seen = a.now; !a.couldExceed(u) {
 		m.backlog = here
 	}
-	a.compared(checks.A10)
+	a.compared(judge.A10)
 	window := a.bounds.clientWindow()
 	moved, elapsed := m.calm.until(here)
 	if _, most := a.bounds.rate(u.Limit, u.Burst, window, elapsed); moved > most {
-		a.violate(checks.A10, "broker %d let %s move %d bytes in %s, with a quota of %d bytes a "+
+		a.violate(judge.A10, "broker %d let %s move %d bytes in %s, with a quota of %d bytes a "+
 			"second", u.Broker, u.Client, moved, elapsed, u.Limit)
 	}
 	moved, elapsed = m.backlog.until(here)
 	if least, _ := a.bounds.rate(u.Limit, u.Burst, window, elapsed); moved < least {
-		a.violate(checks.A10, "broker %d starved %s: it moved only %d bytes in %s, with a quota "+
+		a.violate(judge.A10, "broker %d starved %s: it moved only %d bytes in %s, with a quota "+
 			"of %d bytes a second", u.Broker, u.Client, moved, elapsed, u.Limit)
 	}
 }
@@ -147,22 +147,22 @@ func (r *rates) onAppended(a *availability, node int32, e *event.Event) {
 // followers fetch uses up the throttle too, so starvation counts only while producers are idle.
 func (a *availability) checkThrottle() {
 	k, c := a.throttle(), &a.rates.copy
-	if k == nil || c.since == 0 || a.exempt(checks.ClusterAltered, a.run.hasAdminClient()) {
+	if k == nil || c.since == 0 || a.exempt(judge.ClusterAltered, a.run.hasAdminClient()) {
 		return
 	}
 	limit, elapsed := k.Fault.Size/schedule.WaysToReassign, a.now.Sub(c.since)
 	burst := max(int64(a.bounds.node.ReplicaFetchMaxBytes), c.largest)
 	least, most := a.bounds.rate(limit, burst, a.bounds.replicationWindow(), elapsed)
 	if c.bytes > burst || least > 0 { // no throttle holds back the first fetch
-		a.compared(checks.A11)
+		a.compared(judge.A11)
 	}
 	switch {
 	case c.bytes > most:
-		a.violate(checks.A11, "broker %d copied %d bytes of %s in %s, with a throttle of %d "+
+		a.violate(judge.A11, "broker %d copied %d bytes of %s in %s, with a throttle of %d "+
 			"bytes a second",
 			c.follower, c.bytes, c.partition, elapsed.Round(time.Millisecond), limit)
 	case c.bytes < least && a.isCopyingAlone(k):
-		a.violate(checks.A11, "broker %d is starved: it copied only %d bytes of %s in %s, with a "+
+		a.violate(judge.A11, "broker %d is starved: it copied only %d bytes of %s in %s, with a "+
 			"throttle of %d bytes a second", c.follower, c.bytes, c.partition,
 			elapsed.Round(time.Millisecond), limit)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -36,13 +36,13 @@ func (a *availability) checkReads(img *metadata.Image) {
 		}
 		// A ListOffsets for an old time holds up the fetches on its connection.
 		needsStore := x.Offset < log.LocalStartOffset() || c.Asks > 0
-		if a.exempt(checks.StoreUnavailable, needsStore && !a.canReadRemotely(img, p.Leader)) {
+		if a.exempt(judge.StoreUnavailable, needsStore && !a.canReadRemotely(img, p.Leader)) {
 			return
 		}
-		a.compared(checks.A13)
-		w := wait{checker: checks.A13, partition: x.Partition, member: x.Host}
+		a.compared(judge.A13)
+		w := wait{checker: judge.A13, partition: x.Partition, member: x.Host}
 		if bound := a.bounds.read(c, needsStore); a.waited(w, x.Offset) > bound {
-			a.violate(checks.A13, "leader %d has not served %s@%d to %s within %s; its local "+
+			a.violate(judge.A13, "leader %d has not served %s@%d to %s within %s; its local "+
 				"start is %d", p.Leader, x.Partition, x.Offset, x.Host, bound, log.LocalStartOffset())
 		}
 	})
@@ -124,10 +124,10 @@ func (s *storageErrors) observe(node int32, e *event.Event, now scheduler.Instan
 func (s *storageErrors) check(host string, broker int32, p event.Partition, sent scheduler.Instant) {
 	r := s.run
 	if r.judge.state == nil || r.tape != nil || !r.schedule.Options.HasTier() || r.judge.isForked() ||
-		r.judge.exempt(checks.StoreUnavailable, s.hasCause(r.cluster.ByID(broker), p, sent)) {
+		r.judge.exempt(judge.StoreUnavailable, s.hasCause(r.cluster.ByID(broker), p, sent)) {
 		return
 	}
-	r.Violate("P9", checks.A13.String(), fmt.Sprintf("P9 broken: %s received KAFKA_STORAGE_ERROR "+
+	r.Violate("P9", judge.A13.String(), fmt.Sprintf("P9 broken: %s received KAFKA_STORAGE_ERROR "+
 		"for %s, though the store, the disks and the remote metadata of broker %d work",
 		host, p, broker), fmt.Sprintf("broker %d responded at %s", broker, check.Seconds(r.world.Now())))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -85,7 +85,7 @@ func (a *availability) checkGroups(img *metadata.Image) {
 		if !a.canCommit(home) {
 			continue
 		}
-		a.compared(checks.A6)
+		a.compared(judge.A6)
 		coordinator := a.run.cluster.ByID(home.Leader)
 		view, isLoaded := coordinator.Broker.InspectGroup(g.id)
 		if isLoaded {
@@ -94,9 +94,9 @@ func (a *availability) checkGroups(img *metadata.Image) {
 			a.checkRebalance(g, &view, home.LeaderEpoch)
 			continue
 		}
-		w := wait{checker: checks.A6, partition: g.home, member: g.id}
+		w := wait{checker: judge.A6, partition: g.home, member: g.id}
 		if a.waited(w, int64(home.LeaderEpoch)) > a.bounds.replication() {
-			a.violate(checks.A6, "broker %d has not loaded group %s from %s within %s",
+			a.violate(judge.A6, "broker %d has not loaded group %s from %s within %s",
 				home.Leader, g.id, g.home, a.bounds.replication())
 		}
 	}
@@ -114,13 +114,13 @@ func (a *availability) checkMembers(
 	var old []string // the hosts of members that have been in the group for longer than the bound
 	for _, m := range members {
 		hasDied := a.run.clients.HasDied(m.ClientID)
-		w := wait{checker: checks.A6, partition: g.home, id: int32(asInt(hasDied)), member: m.ID}
+		w := wait{checker: judge.A6, partition: g.home, id: int32(asInt(hasDied)), member: m.ID}
 		if a.waited(w, progress) <= bound {
 			continue
 		}
 		heard := a.run.cluster.Net.LastHeard(m.ClientID, coordinator.Name)
 		if hasDied || a.now.Sub(heard) > bound || slices.Contains(old, m.ClientID) {
-			a.violate(checks.A6, "coordinator %d has kept a member of group %s that has been "+
+			a.violate(judge.A6, "coordinator %d has kept a member of group %s that has been "+
 				"silent for more than %s (on %s)", coordinator.ID, g.id, bound, m.ClientID)
 		}
 		old = append(old, m.ClientID)
@@ -133,16 +133,16 @@ func (a *availability) checkRebalance(g *watchedGroup, view *group.View, epoch i
 			g.stableSince = a.now
 		}
 		if g.seen = a.now; a.isGroupCalm(g, a.now) {
-			a.compared(checks.A9) // no event has come since the last look
+			a.compared(judge.A9) // no event has come since the last look
 		}
 		return
 	}
 	if len(view.Members) == 0 || view.State == "NotReady" { // the group waits for its topics
 		return
 	}
-	w := wait{checker: checks.A6, partition: g.home, id: 2, member: g.id}
+	w := wait{checker: judge.A6, partition: g.home, id: 2, member: g.id}
 	if bound := a.bounds.rebalance(g); a.waited(w, g.changes<<32+int64(epoch)) > bound {
-		a.violate(checks.A6, "the rebalance of group %s has not finished within %s: the group "+
+		a.violate(judge.A6, "the rebalance of group %s has not finished within %s: the group "+
 			"is %s", g.id, bound, view.State)
 	}
 }
@@ -166,7 +166,7 @@ func (a *availability) onGroupEvent(node int32, e *event.Event, now scheduler.In
 	switch {
 	case !a.isCalm(now) || !a.stretch.isHealthy(node):
 	case e.Kind == event.RebalanceBegan && a.isGroupCalm(g, now) && g.isNeedless(e.Reason):
-		a.violate(checks.A9, "coordinator %d rebalanced group %s (%s), though its members and "+
+		a.violate(judge.A9, "coordinator %d rebalanced group %s (%s), though its members and "+
 			"topics are unchanged", node, g.id, e.Reason)
 	case e.Kind == event.MemberExpired && g.isPlain && a.haveMembersSettled(g, e.Reason, now):
 		a.checkExpiry(g, node, e)
@@ -193,13 +193,13 @@ func (a *availability) checkExpiry(g *watchedGroup, node int32, e *event.Event) 
 		return
 	}
 	home := a.run.cluster.Registration(g.home)
-	if a.exempt(checks.MemberSearching, a.stretch.hasSilentNode && !a.canCommit(home)) {
+	if a.exempt(judge.MemberSearching, a.stretch.hasSilentNode && !a.canCommit(home)) {
 		return
 	}
-	a.compared(checks.A9)
+	a.compared(judge.A9)
 	host := g.members[at].ClientID
 	if c := a.run.clients; !c.HasDied(host) && !c.WasKilled(host) && !a.stretch.isCutOff(host) {
-		a.violate(checks.A9, "coordinator %d expired the live member of group %s on %s (%s)",
+		a.violate(judge.A9, "coordinator %d expired the live member of group %s on %s (%s)",
 			node, g.id, host, e.Reason)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -23,22 +23,26 @@ const (
 	firstRetention = 5 * time.Second      // after the start of a restored node
 )
 
+func (r *run) hasBackups() bool {
+	isRestore := func(f schedule.Fault) bool { return f.Kind == schedule.Restore }
+	return slices.ContainsFunc(r.schedule.Faults, isRestore)
+}
+
 // watchBackups prepares the checker of restored clusters, which must see every transaction begin.
 func (r *run) watchBackups() {
-	isRestore := func(f schedule.Fault) bool { return f.Kind == schedule.Restore }
-	if r.judge.state != nil && slices.ContainsFunc(r.schedule.Faults, isRestore) {
+	if r.judge.state != nil && r.hasBackups() {
 		keepsForEver := slices.Contains(r.schedule.Options.Properties, schedule.KeepForEver)
 		r.chaos.BackupChecker = check.NewBackups(r.judge.state, keepsForEver)
 	}
 }
 
 // restoreBackups waits for each backup of the run, and restores it into a cluster of its own (P12).
-func (r *run) restoreBackups() {
+func (r *run) restoreBackups() bool {
 	for _, b := range r.chaos.Backups {
 		if len(r.result.Violations) > 0 {
-			return
+			return false
 		}
-		r.clients.Compared(checks.I23)
+		r.clients.Compared(judge.I23)
 		switch r.awaitBackup(b) {
 		case outOfTime:
 			r.Violate("P12", "I23", fmt.Sprintf("P12 broken: backup %s has made no progress for %s in a "+
@@ -48,8 +52,11 @@ func (r *run) restoreBackups() {
 			if b.Promised != nil {
 				r.restore(b)
 			}
+		case interrupted:
+			return false
 		}
 	}
+	return true
 }
 
 // awaitBackup waits while the backup copies records, but not for ever.
@@ -88,7 +95,7 @@ func (r *run) restore(b *fault.Backup) {
 		wrong = x.startAndJudge(b.Promised)
 	}
 	r.world.Mix(x.world.Digest())
-	r.clients.Compared(checks.I23)
+	r.clients.Compared(judge.I23)
 	if wrong != "" {
 		r.Violate("P12", "I23", "P12 broken: "+wrong, b.Promised.Cause(b.Label))
 	}

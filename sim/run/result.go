@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/client"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/words"
 )
@@ -20,7 +21,7 @@ type Verdict int
 const (
 	Passed Verdict = iota
 	Violated
-	Inconclusive // no fault had an effect, or the clients did nothing
+	Inconclusive // the run ended early, no fault had an effect, or the clients did nothing
 	Broken       // nondeterminism, or a bug of the harness
 	Interrupted
 )
@@ -47,7 +48,11 @@ type Result struct {
 	Missing     []client.Missing // records that were acknowledged to live clients, and are gone in the end
 	Stats       Stats
 	Behaviours  map[Behaviour]struct{}
+	Unchecked   []Gap // the phases that the run did not finish, and the waivers that it used
 }
+
+// Gap is something that a run did not check.
+type Gap = judge.Gap
 
 // Stats are a run's numbers, or the sum of several runs'.
 type Stats struct {
@@ -153,10 +158,18 @@ func (r *Result) Verdict() Verdict {
 		return Violated
 	case r.Interrupted:
 		return Interrupted
-	case r.isVacuous():
+	case r.cutShort() != nil || r.isVacuous():
 		return Inconclusive
 	}
 	return Passed
+}
+
+// cutShort returns the first gap with which the run cannot pass, or nil.
+func (r *Result) cutShort() *Gap {
+	if at := slices.IndexFunc(r.Unchecked, func(g Gap) bool { return g.Inconclusive }); at >= 0 {
+		return &r.Unchecked[at]
+	}
+	return nil
 }
 
 // isVacuous says that the run proves nothing: it had faults and none of them had an effect, or
@@ -192,6 +205,9 @@ func (r *Result) Reason() string {
 	case Broken:
 		return r.Bug
 	case Inconclusive:
+		if g := r.cutShort(); g != nil {
+			return fmt.Sprintf("the run was cut short: %s", g.Reason)
+		}
 		return r.vacuity()
 	}
 	return ""

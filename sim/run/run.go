@@ -60,7 +60,7 @@ type run struct {
 	chaos         *fault.Chaos
 	buggify       *buggify.Plan // nil: nothing armed
 	clients       *client.Clients
-	judge         judge
+	judge         monitor
 	result        *Result
 	sightings     sightings
 	behaviours    behaviours
@@ -165,18 +165,6 @@ func (r *run) build() bool {
 	return true
 }
 
-func (r *run) play() {
-	r.startAll()
-	if !r.form() || !r.struggle() || r.endsAbruptly() || !r.settle() || !r.readAgain() ||
-		!r.judge.isForked() && !r.encore.play() || !r.settleTier() {
-		return
-	}
-	r.judge.atEnd()
-	if !r.judge.isForked() {
-		r.restoreBackups()
-	}
-}
-
 // startAll starts the nodes, and has the topics created as soon as that can be.
 func (r *run) startAll() {
 	for _, n := range r.cluster.Machines {
@@ -225,10 +213,6 @@ func (r *run) begin() {
 	}
 	r.reseedLater()
 }
-
-// endsAbruptly reports whether the run is over with its main phase. So end recorded runs of live
-// clients: the recording does not say how the clients would have gone on.
-func (r *run) endsAbruptly() bool { return r.tape != nil && r.schedule.Options.Settle == 0 }
 
 func (r *run) finish(wall time.Duration) {
 	s := &r.result.Stats
@@ -312,6 +296,7 @@ func (r *run) Violate(promise, checker, text, cause string) {
 }
 
 func (r *run) Report(v Violation) {
+	v.Seq = cmp.Or(v.Seq, r.world.Cause())
 	r.result.Violations = append(r.result.Violations, v)
 	r.Note(-1, "violation", v.Text)
 }

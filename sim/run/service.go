@@ -15,7 +15,7 @@ import (
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -131,7 +131,7 @@ func (s *service) IsHealthy(n *cluster.Node) bool {
 // checkProducers looks for records that wait though they need not.
 func (s *service) checkProducers(now scheduler.Instant) {
 	img := s.run.cluster.NewestImage()
-	if img == nil || s.run.judge.exempt(checks.FaultActive, !s.HasHealthyQuorum()) {
+	if img == nil || s.run.judge.exempt(judge.FaultActive, !s.HasHealthyQuorum()) {
 		s.able = s.able[:0]
 		return
 	}
@@ -139,10 +139,10 @@ func (s *service) checkProducers(now scheduler.Instant) {
 		for _, l := range p.Lanes {
 			reg := img.Partition(l.Part.ID)
 			if reg == nil || now.Sub(s.ableSince(l.Ordinal, reg, now)) < 2*fault.AckWithin || p.IsLimited() ||
-				s.run.judge.exempt(checks.FaultActive, s.isTouched(p.Name) || s.hasNobody(p)) {
+				s.run.judge.exempt(judge.FaultActive, s.isTouched(p.Name) || s.hasNobody(p)) {
 				continue
 			}
-			s.run.clients.Compared(checks.LV)
+			s.run.clients.Compared(judge.LV)
 			if len(l.Batches) > 0 && !s.isBehindOthers(l, img, now) && s.stands(l.Ordinal, reg, now) && p.Loop.UnixMilli()-max(l.Batches[0].Timestamp, l.Moved) > fault.AckWithin.Milliseconds() {
 				s.onWaiting(l, reg)
 				return
@@ -166,7 +166,7 @@ func (s *service) ableSince(ordinal int, reg *metadata.Partition, now scheduler.
 		s.able = append(s.able, ability{since: now, epoch: reg.PartitionEpoch})
 	}
 	a := &s.able[ordinal]
-	if a.epoch != reg.PartitionEpoch || s.run.judge.exempt(checks.FaultActive, !s.canAcknowledge(reg)) {
+	if a.epoch != reg.PartitionEpoch || s.run.judge.exempt(judge.FaultActive, !s.canAcknowledge(reg)) {
 		*a = ability{since: now, epoch: reg.PartitionEpoch}
 	}
 	return a.since
@@ -243,13 +243,13 @@ func (s *service) onFenced(by int32, e *event.Event, now scheduler.Instant) {
 	c := s.run.cluster
 	active := c.ByID(by)
 	if s.touched == nil || active != s.led || active != c.Controller() || s.since > long || !s.hadQuorum(active, long) || s.holdsHeartbeats() || s.losesSight(active, long) {
-		s.run.judge.exempt(checks.FencingExplained, true)
+		s.run.judge.exempt(judge.FencingExplained, true)
 		return
 	}
 	b := c.ByID(e.Peer)
-	s.run.clients.Compared(checks.LV)
+	s.run.clients.Compared(judge.LV)
 	wasHealthy := s.IsHealthy(b) && s.touched[slices.Index(c.Machines, b)] < long && !s.hasMissed(long, active, b)
-	if !s.run.judge.exempt(checks.FencingExplained, !wasHealthy) {
+	if !s.run.judge.exempt(judge.FencingExplained, !wasHealthy) {
 		s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: controller %d fenced broker %d, "+
 			"which has been healthy for two session timeouts", by, e.Peer),
 			fmt.Sprintf("controller %d fenced broker %d at %s", by, e.Peer, check.Seconds(now)))
@@ -328,8 +328,8 @@ func (s *service) onLogDirFailed(node int32, e *event.Event, now scheduler.Insta
 	spoiled := slices.ContainsFunc(s.run.chaos.Active, func(k *fault.Strike) bool {
 		return (k.Fault.Kind.Has(schedule.SpoilsDisk) || k.Fault.Kind.Has(schedule.FillsDisk) && n.Stopping) && k.Strikes(n.Name) // one that stops does not wait for space
 	})
-	s.run.clients.Compared(checks.LV)
-	if !s.run.judge.exempt(checks.DiskFaulty, spoiled) {
+	s.run.clients.Compared(judge.LV)
+	if !s.run.judge.exempt(judge.DiskFaulty, spoiled) {
 		s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: broker %d took its log directory "+
 			"offline (%s), though its disk had no fault", node, e.Note),
 			fmt.Sprintf("broker %d took it offline at %s", node, check.Seconds(now)))

@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/txn"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // settle ends all faults and gives the cluster time to become well (P9).
@@ -25,9 +25,6 @@ func (r *run) settle() bool {
 // readAgain has the consumers of a tiered run read everything from the log start, when most of it
 // is only in the object store.
 func (r *run) readAgain() bool {
-	if !r.schedule.Options.HasTier() || r.judge.isForked() {
-		return true
-	}
 	r.phase("read-again")
 	r.clients.ReadAgain()
 	return r.mustBecome(r.schedule.Options.Settle, "after consumers went back to the log start",
@@ -62,11 +59,13 @@ func (r *run) mustBecome(d time.Duration, what string, ailment func() string) bo
 			return last == ""
 		})
 	}
-	r.clients.Compared(checks.LV)
+	r.clients.Compared(judge.LV)
 	switch {
 	case outcome == outOfTime && r.mayHang():
 		return true // the checkers know what may be open
 	case outcome == outOfTime && r.mayLackRemoteRecords():
+		r.judge.ledger.Abandon(fmt.Sprintf("__remote_log_metadata has lost records, as its "+
+			"configuration allows, and the cluster did not settle: %s, %s", what, last))
 		return r.judge.isForked() // the other runs' final checks need settled partitions
 	case outcome == outOfTime:
 		r.Violate("P9", "LV", fmt.Sprintf("P9 broken: %s, %s passed and %s", what, d, last), fmt.Sprintf("%s, first at %s%s", last, check.Seconds(since), r.judge.whyStuck()))

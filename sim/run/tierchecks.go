@@ -8,11 +8,11 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/disk/simstore"
 	"github.com/lockstep/lockstep/sim/check"
-	"github.com/lockstep/lockstep/sim/internal/checks"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // checkTier shows the checkers each change of the bucket, if the cluster has one.
-func (j *judge) checkTier(*Check) {
+func (j *monitor) checkTier(*Check) {
 	bucket := j.run.cluster.Bucket
 	if bucket == nil {
 		return
@@ -36,8 +36,7 @@ const tierLook = 250 * time.Millisecond
 // nothing of a task whose interval is too long for that time.
 func (r *run) settleTier() bool {
 	o, state := &r.schedule.Options, r.judge.state
-	isFrequent := func(interval time.Duration) bool { return interval > 0 && interval <= o.Settle/8 }
-	if state == nil || !o.HasTier() || !isFrequent(o.Tier.Interval) || r.judge.isForked() {
+	if state == nil {
 		return true
 	}
 	r.phase("tier")
@@ -49,7 +48,7 @@ func (r *run) settleTier() bool {
 		nextLook = r.world.Now().Add(tierLook)
 		now := r.cluster.Ailment()
 		if now == "" {
-			now = state.TierUnsettled(isFrequent(o.Cluster.RetentionCheck))
+			now = state.TierUnsettled(r.isFrequent(o.Cluster.RetentionCheck))
 		}
 		if now != work {
 			work, since = now, r.world.Now()
@@ -64,12 +63,17 @@ func (r *run) settleTier() bool {
 	return outcome == reached
 }
 
+// isFrequent reports whether a periodic task runs often enough within the time to settle.
+func (r *run) isFrequent(interval time.Duration) bool {
+	return interval > 0 && interval <= r.schedule.Options.Settle/8
+}
+
 // mayLackRemoteRecords reports whether consumers and followers may wait for ever for records whose
 // remote metadata is lost.
 func (r *run) mayLackRemoteRecords() bool {
 	j := &r.judge
 	return j.state != nil && (j.state.HasLostRemoteMetadata() ||
-		j.exempt(checks.RemoteMetadataLost, j.isForked() && r.remoteMetadata.hasShrunk))
+		j.exempt(judge.RemoteMetadataLost, j.isForked() && r.remoteMetadata.hasShrunk))
 }
 
 // remoteMetadataEnds notices a leader of __remote_log_metadata whose log ends below an earlier high

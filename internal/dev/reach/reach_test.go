@@ -147,9 +147,9 @@ func TestUncoveredFunctionsAreListedLargestFirst(t *testing.T) {
 
 func TestComparisonThatNoSeedReachedFires(t *testing.T) {
 	source := &fstest.MapFile{Data: []byte(`func f() {
-	s.compared(checks.I1)
-	if rare { a.Compared(checks.I1) }
-	// s.compared(checks.I2)
+	s.compared(judge.I1)
+	if rare { a.Compared(judge.I1) }
+	// s.compared(judge.I2)
 }`)}
 	sites, err := findSites(fstest.MapFS{"sim/check/a.go": source, "sim/run/a_test.go": source})
 	if got := packagesOf(sites); err != nil || len(got) != 1 || got[0] != "./sim/check" {

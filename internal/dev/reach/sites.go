@@ -10,7 +10,7 @@ import (
 )
 
 // siteMarker is in each call that counts a comparison: s.compared or Clients.Compared.
-const siteMarker = "ompared(checks."
+const siteMarker = "ompared(judge."
 
 // site is a place where a checker counts a comparison. A checker may have several, and its count
 // in the summary does not show that one of them is never reached.

@@ -1,4 +1,4 @@
-package checks
+package judge
 
 import (
 	"maps"
@@ -7,13 +7,6 @@ import (
 
 // Counter counts the comparisons of one run. It is an array because checkers count on hot paths.
 type Counter [numCheckers]int64
-
-// Count records one comparison. A nil Counter belongs to a run without checkers.
-func (c *Counter) Count(id ID) {
-	if c != nil {
-		c[id]++
-	}
-}
 
 // Named returns the counts by checker name, without the checkers that compared nothing.
 func (c *Counter) Named() map[string]int64 {

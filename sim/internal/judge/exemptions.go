@@ -1,0 +1,255 @@
+package judge
+
+// The exemptions: waivers with which a checker skips a comparison.
+const (
+	LeaderSuperseded Waiver = NumExcuses + iota
+	ControllerDeposed
+	EligibleCrashed
+	VoterDiskLost
+	VolumeSwapped
+	TopicDeleted
+	TierDisabled
+	RemoteMetadataLost
+	QuorumRecovered
+	FilesChanging
+	FileCorrupt
+	ProducerExpired
+	BatchCompacted
+	CleaningInterrupted
+	AbortMarkerCompacted
+	LeaderChanged
+	OffsetUnknown
+	LateTransaction
+	LooseCommits
+	BackupSourceLost
+	LatestDeleted
+	BatchRetried
+	MetadataChanged
+	WriteInDoubt
+	CoordinatorDeposed
+	CoordinatorLoading
+	TombstoneMissed
+	GroupRecreated
+	GroupMigrates
+	JoinUncertain
+	FetchUnanswered
+	FaultActive
+	FencingExplained
+	DiskFaulty
+	OtherWrites
+	FaultLingers
+	ClusterAltered
+	BoundsUnknown
+	HeavyLoad
+	TransactionMayHang
+	StoreUnavailable
+	MemberSearching
+	numWaivers
+)
+
+var exemptions = [numWaivers]WaiverRow{
+	LeaderSuperseded: {
+		Name: "leader-superseded", Checkers: []ID{I1, I5, I6},
+		Text: "a replica is in a leader epoch from before an unclean election: its high watermark " +
+			"is not compared with the committed log",
+	},
+	ControllerDeposed: {
+		Name: "controller-deposed", Checkers: []ID{I6},
+		Text: "a controller has a successor and cannot commit: its ISR expansions and " +
+			"reassignments are not checked",
+	},
+	EligibleCrashed: {
+		Name: "eligible-crashed", Checkers: []ID{I6},
+		Text: "an eligible leader replica has crashed and not registered again: its log need not " +
+			"be complete",
+	},
+	VoterDiskLost: {
+		Name: "voter-disk-lost", Checkers: []ID{I10},
+		Text: "a voter's metadata disk was corrupted, replaced or not mounted: a majority of " +
+			"fsynced votes is not required",
+	},
+	VolumeSwapped: {
+		Name: "volume-swapped", Checkers: []ID{I13},
+		Text: "a broker has another node's volume: the clean shutdown file there is not checked",
+	},
+	TopicDeleted: {
+		Name: "topic-deleted", Checkers: []ID{I4, I7, I8, I13, I14, I39},
+		Text: "a topic was deleted: the logs that are left of it are not checked",
+	},
+	TierDisabled: {
+		Name: "tier-disabled", Checkers: []ID{I39},
+		Text: "a leader has deleted remote segments because tiering was disabled: a follower may " +
+			"still rely on them",
+	},
+	RemoteMetadataLost: {
+		Name: "remote-metadata-lost", Checkers: []ID{I14, I39, I40, I41, I43, H3, LV},
+		Text: "a partition of __remote_log_metadata has lost records, as its configuration " +
+			"allows: the remote segments that it describes need not be readable or deleted",
+	},
+	QuorumRecovered: {
+		Name: "quorum-recovered", Checkers: []ID{I43},
+		Text: "a topic from before `lockstepd recover` is absent: the recovery may have lost it, " +
+			"so brokers keep its remote segments",
+	},
+	FilesChanging: {
+		Name: "files-changing", Checkers: []ID{I13, I14, I25, I26, H1},
+		Text: "a log was changing its files when the run ended: the final audit skips them",
+	},
+	FileCorrupt: {
+		Name: "file-corrupt", Checkers: []ID{I25, I26},
+		Text: "a segment fails its checksums, or a crash tore a producer snapshot: nothing is " +
+			"rebuilt from that file or compared with it",
+	},
+	ProducerExpired: {
+		Name: "producer-expired", Checkers: []ID{I8, I11, I26},
+		Text: "a producer's timestamp is older than producer.id.expiration.ms by the broker's " +
+			"clock: the broker need not know the producer",
+	},
+	BatchCompacted: {
+		Name: "batch-compacted", Checkers: []ID{I8, H1, H3},
+		Text: "compaction may have removed the batch that a producer's epoch, an acks=0 write or " +
+			"a timestamp lookup would be compared with",
+	},
+	CleaningInterrupted: {
+		Name: "cleaning-interrupted", Checkers: []ID{I11},
+		Text: "a restart may have hidden the first cleaning of a marker: its delete horizon is " +
+			"not checked",
+	},
+	AbortMarkerCompacted: {
+		Name: "abort-marker-compacted", Checkers: []ID{I11},
+		Text: "a replica was away until an abort marker had been compacted: it may treat that " +
+			"transaction's records as committed",
+	},
+	LeaderChanged: {
+		Name: "leader-changed", Checkers: []ID{H3, I35, I42},
+		Text: "the leader changed or restarted during a Fetch, ListOffsets or DeleteRecords " +
+			"request: the response is not checked",
+	},
+	OffsetUnknown: {
+		Name: "offset-unknown", Checkers: []ID{I1},
+		Text: "a record was acknowledged without an offset, and retention has run: the final log " +
+			"need not have it",
+	},
+	LateTransaction: {
+		Name: "late-transaction", Checkers: []ID{H2, I23},
+		Text: "with transaction.version 1, a late request may have changed a transaction: H2 " +
+			"leaves it out, and I23 compares no transactions",
+	},
+	LooseCommits: {
+		Name: "loose-commits", Checkers: []ID{ExactlyOnce},
+		Text: "a group also commits offsets outside of its transactions: its copies are not " +
+			"counted",
+	},
+	BackupSourceLost: {
+		Name: "backup-source-lost", Checkers: []ID{I23},
+		Text: "the source of a backup lost records: the restored copy of that partition, or the " +
+			"restored transactions, are not compared",
+	},
+	LatestDeleted: {
+		Name: "latest-deleted", Checkers: []ID{H3},
+		Text: "DeleteRecords has deleted the latest record of a batch, but not the batch: the " +
+			"offset of the latest timestamp is not checked",
+	},
+	BatchRetried: {
+		Name: "batch-retried", Checkers: []ID{I34},
+		Text: "an idempotent producer has sent a batch again: the timestamp in the response to a " +
+			"possible duplicate is not checked",
+	},
+	MetadataChanged: {
+		Name: "metadata-changed", Checkers: []ID{I35, I36, I37},
+		Text: "a node's metadata or wall clock changed during a request: the response is not " +
+			"compared with them",
+	},
+	WriteInDoubt: {
+		Name: "write-in-doubt", Checkers: []ID{I36, I37},
+		Text: "an admin request was slow, failed or met a new controller, and may take effect " +
+			"later: that client's writes are no longer checked",
+	},
+	CoordinatorDeposed: {
+		Name: "coordinator-deposed", Checkers: []ID{I12, I30, I31},
+		Text: "a coordinator has a successor and does not know it: its state and responses may be " +
+			"out of date",
+	},
+	CoordinatorLoading: {
+		Name: "coordinator-loading", Checkers: []ID{I12},
+		Text: "a coordinator was loading: it accepts every classic heartbeat",
+	},
+	TombstoneMissed: {
+		Name: "tombstone-missed", Checkers: []ID{I12, I28, I29, I30, I31},
+		Text: "a tombstone or abort marker was removed before a replica or a loading coordinator " +
+			"read it: that group's or transactional id's records need not be consistent",
+	},
+	GroupRecreated: {
+		Name: "group-recreated", Checkers: []ID{I12},
+		Text: "a group was deleted or lost records during a request: the assignment is compared " +
+			"with the records, not with other members'",
+	},
+	GroupMigrates: {
+		Name: "group-migrates", Checkers: []ID{I12},
+		Text: "a group has members of both protocols, so an epoch may be used twice: owners are " +
+			"compared by time, not by epoch",
+	},
+	JoinUncertain: {
+		Name: "join-uncertain", Checkers: []ID{I31},
+		Text: "the group admin has joined a group twice, or has not completed its join: the group " +
+			"may have a member that no committed record shows",
+	},
+	FetchUnanswered: {
+		Name: "fetch-unanswered", Checkers: []ID{I18},
+		Text: "share fetches got no response, and may have used up a record's deliveries: no " +
+			"member need have seen it",
+	},
+	FaultActive: {
+		Name: "fault-active", Checkers: []ID{LV},
+		Text: "a fault affects a producer, its partition or the quorum: there is no deadline for " +
+			"the acknowledgement",
+	},
+	FencingExplained: {
+		Name: "fencing-explained", Checkers: []ID{LV},
+		Text: "a fault affected the broker, the controller or the quorum within two sessions: the " +
+			"controller may fence the broker",
+	},
+	DiskFaulty: {
+		Name: "disk-faulty", Checkers: []ID{LV},
+		Text: "a fault has affected a node's disk: the node may take a log directory offline",
+	},
+	OtherWrites: {
+		Name: "other-writes", Checkers: []ID{LV},
+		Text: "the brokers wrote other records during the last probe of a run: its latency is not " +
+			"checked",
+	},
+	FaultLingers: {
+		Name: "fault-lingers", Checkers: []ID{A2, A3, A4, A5, A6, A7, A8, A9, A10},
+		Text: "a node is starting, a buggify site has fired, or a fault is partial or has just " +
+			"ended: no bound runs meanwhile",
+	},
+	ClusterAltered: {
+		Name: "cluster-altered", Checkers: []ID{A2, A3, A4, A5, A6, A7, A8, A9, A10, A11},
+		Text: "an admin client may change the cluster, or a disk has lost fsynced data: only " +
+			"fencing has a bound",
+	},
+	BoundsUnknown: {
+		Name: "bounds-unknown", Checkers: []ID{A2, A3, A4, A5, A6, A7, A8, A9, A10},
+		Text: "a schedule sets other broker keys, or timeouts that a healthy node can miss: only " +
+			"fencing has a bound",
+	},
+	HeavyLoad: {
+		Name: "heavy-load", Checkers: []ID{A5, A6, A7, A8, A9, A10},
+		Text: "the clients may write more than the disks can fsync: replication has no bound",
+	},
+	TransactionMayHang: {
+		Name: "transaction-may-hang", Checkers: []ID{A7},
+		Text: "a wall clock was wrong, or the configuration has let a transaction's records be " +
+			"lost: its abort has no bound",
+	},
+	StoreUnavailable: {
+		Name: "store-unavailable", Checkers: []ID{A13},
+		Text: "the object store, __remote_log_metadata or a disk has a fault, or remote reads " +
+			"have a quota: reads of old records may wait or fail",
+	},
+	MemberSearching: {
+		Name: "member-searching", Checkers: []ID{A9},
+		Text: "a group's partition cannot commit and a broker is silent: a member may wait there " +
+			"for FindCoordinator, and miss its session",
+	},
+}

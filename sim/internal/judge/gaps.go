@@ -1,0 +1,58 @@
+package judge
+
+import (
+	"cmp"
+
+	"github.com/lockstep/lockstep/scheduler"
+)
+
+// Gap is something that a run did not check: a phase that it did not finish, or the comparisons
+// for which its checkers used a waiver.
+type Gap struct {
+	What         string   `json:"what"`
+	Phase        string   `json:"phase,omitempty"`
+	Waiver       string   `json:"waiver,omitempty"`
+	Checkers     []string `json:"checkers"`
+	Reason       string   `json:"reason"`
+	Inconclusive bool     `json:"inconclusive"` // the run cannot pass with this gap
+
+	// Times is how often the checkers used the waiver, first at From and last at To, in ns.
+	Times int64             `json:"times,omitempty"`
+	From  scheduler.Instant `json:"from,omitempty"`
+	To    scheduler.Instant `json:"to,omitempty"`
+}
+
+// Gaps returns what the run has not checked so far: first the phases, then the waivers.
+func (l *Ledger) Gaps() (gaps []Gap) {
+	if l.stopped != nil {
+		gaps = append(gaps, *l.stopped)
+	}
+	for p, state := range l.phases {
+		if row := &phases[p]; state != (phaseState{}) {
+			gaps = append(gaps, Gap{
+				What: row.text, Phase: row.name, Inconclusive: state.isDue,
+				Checkers: append([]string{}, namesOf(row.checkers)...),
+				Reason:   cmp.Or(state.reason, "the run ended early"),
+			})
+		}
+	}
+	for w := range numWaivers {
+		if u := &l.uses[w]; u.times > 0 {
+			gaps = append(gaps, u.gap(w))
+		}
+	}
+	return gaps
+}
+
+func (u *use) gap(w Waiver) Gap {
+	g := Gap{
+		What: w.Row().Scope, Waiver: w.String(), Reason: w.Row().Text,
+		Times: u.times, From: u.first, To: u.last,
+	}
+	for id := range numCheckers {
+		if u.by[id] {
+			g.Checkers = append(g.Checkers, id.String())
+		}
+	}
+	return g
+}

@@ -1,0 +1,133 @@
+// Package judge keeps the ledger of a run: what each checker compared, what it waived and what it
+// found. It also has the tables of promises, checkers and waivers.
+//
+// A checker begins each comparison with Ledger.Compare, and reports through the result:
+//
+//	if check := l.Compare(judge.I5); hw > end && !check.Waives(judge.RecordsLost, isLost) {
+//		check.Fail("P3", cause, "broker %d set the high watermark to %d", node, hw)
+//	}
+//
+// So every violation is a counted comparison, and every waiver is on record with its checker.
+package judge
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lockstep/lockstep/scheduler"
+)
+
+// Ledger is a checker's access to the record of one run. All ledgers of a run share that record,
+// and differ only in where they deliver violations.
+type Ledger struct {
+	*record
+	report func(Violation)
+}
+
+type record struct {
+	now      func() scheduler.Instant
+	compared Counter
+	excuses  Excuses
+	uses     Exemptions
+	strict   [numWaivers]bool
+	phases   [numPhases]phaseState
+	stopped  *Gap // see Stop
+}
+
+// New starts the ledger of a run. report receives each violation.
+func New(now func() scheduler.Instant, report func(Violation)) *Ledger {
+	return &Ledger{&record{now: now}, report}
+}
+
+// To returns a ledger of the same run that delivers its violations to report.
+func (l *Ledger) To(report func(Violation)) *Ledger { return &Ledger{l.record, report} }
+
+// SetClock replaces the clock that dates violations and waivers.
+func (l *Ledger) SetClock(now func() scheduler.Instant) { l.now = now }
+
+// Forbid makes the run strict about waivers: they no longer apply.
+func (l *Ledger) Forbid(waivers ...Waiver) {
+	for _, w := range waivers {
+		l.strict[w] = true
+	}
+}
+
+// Comparison is one comparison of a checker, which the ledger has counted.
+type Comparison struct {
+	ledger *Ledger
+	id     ID
+	at     scheduler.Instant // 0: now
+}
+
+// Compare counts a comparison. A checker calls it after its exemptions, whatever the result is.
+func (l *Ledger) Compare(id ID) Comparison {
+	l.compared[id]++
+	return Comparison{ledger: l, id: id}
+}
+
+// At dates the comparison's violation, for a checker that looks at an earlier response.
+func (c Comparison) At(t scheduler.Instant) Comparison {
+	c.at = t
+	return c
+}
+
+// Waives is Ledger.Waives for the comparison's checker.
+func (c Comparison) Waives(w Waiver, applies bool) bool { return c.ledger.Waives(c.id, w, applies) }
+
+// Fail reports that the comparison has found a broken promise. The message names the record and
+// the node; cause is the first event that led there.
+func (c Comparison) Fail(promise, cause, format string, args ...any) {
+	c.FailAs("", promise, cause, format, args...)
+}
+
+// FailAs is Fail for an anomaly that has a name in Jepsen's Kafka workload.
+func (c Comparison) FailAs(anomaly, promise, cause, format string, args ...any) {
+	if c.at == 0 {
+		c.at = c.ledger.now()
+	}
+	c.ledger.report(Violation{
+		Promise: promise, Checker: c.id.String(), Anomaly: anomaly, T: c.at, FirstCause: cause,
+		Text: promise + " broken: " + fmt.Sprintf(format, args...),
+	})
+}
+
+// Waives reports whether a checker may use a waiver now, and records the use. It returns false if
+// the waiver does not apply, is NoWaiver, or is forbidden. The waiver's row must name the checker.
+func (l *Ledger) Waives(id ID, w Waiver, applies bool) bool {
+	return applies && l.waive(w, id)
+}
+
+// WaivesAll is Waives for all checkers in the waiver's row.
+func (l *Ledger) WaivesAll(w Waiver, applies bool) bool {
+	return applies && l.waive(w, w.Row().Checkers...)
+}
+
+func (l *Ledger) waive(w Waiver, ids ...ID) bool {
+	if w == NoWaiver || l.strict[w] {
+		return false
+	}
+	use := &l.uses[w]
+	for _, id := range ids {
+		if !use.by[id] && !slices.Contains(w.Row().Checkers, id) {
+			panic(fmt.Sprintf("judge: the row of waiver %s does not name checker %s", w, id))
+		}
+		use.by[id] = true
+	}
+	use.note(l.now())
+	if w.IsExcuse() {
+		l.excuses.Taken[w] = true
+	}
+	return true
+}
+
+// HasWaived reports whether the run has used a waiver.
+func (l *Ledger) HasWaived(w Waiver) bool { return l.uses[w].times > 0 }
+
+// Counter returns how often each checker has compared something.
+func (l *Ledger) Counter() *Counter { return &l.compared }
+
+// Excuses returns which excuses the run has used.
+func (l *Ledger) Excuses() *Excuses { return &l.excuses }
+
+// Exemptions returns which exemptions the run has used.
+func (l *Ledger) Exemptions() *Exemptions { return &l.uses }

@@ -1,0 +1,55 @@
+package judge
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/lockstep/lockstep/scheduler"
+)
+
+// use is what one run has done with one waiver.
+type use struct {
+	by          [numCheckers]bool
+	times       int64
+	first, last scheduler.Instant
+}
+
+func (u *use) note(now scheduler.Instant) {
+	if u.times++; u.times == 1 {
+		u.first = now
+	}
+	u.last = now
+}
+
+// Excuses are what the checkers of one run have excused.
+type Excuses struct {
+	Taken [NumExcuses]bool
+}
+
+// Exemptions has the uses of all waivers in one run.
+type Exemptions [numWaivers]use
+
+// Runs returns the count 1 for each exemption that the run has used, by name.
+func (e *Exemptions) Runs() map[string]int64 {
+	runs := map[string]int64{}
+	for w := NumExcuses; w < numWaivers; w++ {
+		if e[w].times > 0 {
+			runs[w.String()] = 1
+		}
+	}
+	return runs
+}
+
+// FormatExemptions lists exemptions with their numbers of runs, the most frequent first.
+func FormatExemptions(runs map[string]int64) string {
+	names := slices.SortedFunc(maps.Keys(runs), func(a, b string) int {
+		return cmp.Or(cmp.Compare(runs[b], runs[a]), strings.Compare(a, b))
+	})
+	for i, name := range names {
+		names[i] = fmt.Sprintf("%s %d", name, runs[name])
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,73 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Waiver is a reason for which a checker accepts a difference (an excuse) or skips a comparison
+// (an exemption). A waiver may hide a bug, so the ledger records each use.
+type Waiver uint8
+
+// WaiverRow describes a waiver.
+type WaiverRow struct {
+	Name     string
+	Promise  string // that a run breaks without the waiver
+	Checkers []ID   // that may use it
+	Text     string // the condition, and what is not checked
+	// Scope says where the waiver ends: at which offsets, with which partition, or after what time.
+	Scope string
+}
+
+// retired are the names of waivers that no checker uses any more. Schedules and scripts may still
+// be strict about them.
+var retired = []string{}
+
+// Row returns the waiver's row of the table.
+func (w Waiver) Row() *WaiverRow {
+	if w.IsExcuse() {
+		return &excuses[w]
+	}
+	return &exemptions[w]
+}
+
+// IsExcuse reports whether a checker uses the waiver only after it has found a difference.
+func (w Waiver) IsExcuse() bool { return w < NumExcuses }
+
+func (w Waiver) String() string { return w.Row().Name }
+
+// Waivers returns all waivers in use, the excuses first.
+func Waivers() (all []Waiver) {
+	for w := NoWaiver + 1; w < numWaivers; w++ {
+		if !slices.Contains(retired, w.String()) {
+			all = append(all, w)
+		}
+	}
+	return all
+}
+
+// ParseWaivers reads names that are separated by commas. It ignores the retired ones.
+func ParseWaivers(names string) (found []Waiver, err error) {
+	if names == "" {
+		return nil, nil
+	}
+	all := Waivers()
+	for name := range strings.SplitSeq(names, ",") {
+		at := slices.IndexFunc(all, func(w Waiver) bool { return w.String() == name })
+		if at >= 0 {
+			found = append(found, all[at])
+		} else if !slices.Contains(retired, name) {
+			return nil, fmt.Errorf("no excuse %q; there are: %s", name,
+				strings.Join(namesOf(all), ", "))
+		}
+	}
+	return found, nil
+}
+
+func namesOf[T fmt.Stringer](all []T) (names []string) {
+	for _, x := range all {
+		names = append(names, x.String())
+	}
+	return names
+}
