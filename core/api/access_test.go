@@ -7,7 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/wire"
-	"github.com/lockstep/lockstep/internal/testkit/access"
+	"github.com/lockstep/lockstep/internal/kafka/access"
 	"github.com/lockstep/lockstep/network"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/auth"
-	"github.com/lockstep/lockstep/internal/testkit/access"
+	"github.com/lockstep/lockstep/internal/kafka/access"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
