@@ -1,6 +1,6 @@
 // Package probe asks another machine's operating system whether a process listens at an address.
 // It opens a TCP connection and closes it at once, so it needs no credentials, and it works on any
-// listener of any Kafka-compatible broker.
+// listener of any Kafka-compatible broker. Fast fail-over uses it (docs/failover.md).
 package probe
 
 import (

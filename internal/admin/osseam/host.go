@@ -1,4 +1,4 @@
-// Package osseam runs backup and restore on the operating system's files, sockets and clock.
+// Package osseam implements package seam with the operating system's files, sockets and clock.
 package osseam
 
 import (

@@ -1,5 +1,6 @@
-// Package seam is what backup and restore need of the world: requests, files and time. Package
-// osseam implements it for lockstepd, package simseam for the simulator. All calls block.
+// Package seam is the I/O interface of backup, restore and rebalance: requests, files and time.
+// Package osseam implements it for lockstepd, sim/internal/simseam for the simulator. All calls
+// block.
 package seam
 
 import (

@@ -1,6 +1,8 @@
 // Package oracle rebuilds derived state from the bytes of logs: indexes, producer state and the
 // metadata image. It follows Kafka's published formats and imports nothing of core/, so a mistake
 // that all nodes make alike still shows as a difference.
+//
+// It also decodes the records and objects of the remote tier.
 package oracle
 
 import (

@@ -1,5 +1,5 @@
-// Package simseam runs backup and restore in the simulator. Their blocking code runs in coroutines
-// that the events of a virtual node resume, one at a time, so a seed decides the whole run.
+// Package simseam runs backup, restore and rebalance in the simulator. Their blocking code runs in
+// coroutines that the events of a virtual node resume, one at a time, so a seed decides the run.
 package simseam
 
 import (
