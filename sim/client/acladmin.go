@@ -9,7 +9,6 @@ import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/model"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -136,7 +135,7 @@ func (x *aclAdmin) compareACLs(broker int32, what string, got, want []model.ACL)
 	if wrong != "" {
 		wrong = what + " " + wrong
 	}
-	x.report(judge.I36, "P10", broker, wrong)
+	x.report(broker, wrong)
 }
 
 func (x *aclAdmin) create(n *cluster.Node) {

@@ -7,7 +7,6 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/model"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -61,7 +60,7 @@ func (x *aclAdmin) audit(n *cluster.Node) {
 		access := model.Access{ACLs: aclsIn(img), Principal: auditor, Host: from.Name,
 			AllowEveryone: x.all.schedule.Options.Property(schedule.KeyAllowEveryone) == "true"}
 		for _, d := range decisions(resp) {
-			x.report(judge.I36, "P10", n.ID, d.judge(access))
+			x.report(n.ID, d.judge(access))
 		}
 	})
 }

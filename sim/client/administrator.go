@@ -16,6 +16,8 @@ const firstAdministratorNode = 650
 // administrator is what the clients of schedule.AdminOptions share. Each takes one step at a time.
 type administrator struct {
 	*Client
+	checker judge.ID      // of all its comparisons
+	promise string        // that a wrong result breaks
 	pause   time.Duration // mean time between two steps
 	step    func()        // ends in a call of next
 	stopped bool
@@ -27,20 +29,22 @@ type administrator struct {
 func (a *Clients) addAdministrators() {
 	o := &a.schedule.Options
 	for i, x := range []struct {
-		name  string
-		pause time.Duration
-		steps func(*administrator) func()
+		name    string
+		checker judge.ID
+		promise string
+		pause   time.Duration
+		steps   func(*administrator) func()
 	}{
-		{"record-deleter", o.Cluster.Admin.DeleteRecords, newRecordDeleter},
-		{"acl-admin", o.Cluster.Admin.ACLs, newACLAdmin},
-		{"scram-admin", o.Cluster.Admin.Credentials, newScramAdmin},
-		{"feature-admin", o.Cluster.Admin.Features, newFeatureAdmin},
-		{"config-admin", o.Cluster.Admin.Configs, newConfigAdmin},
+		{"record-deleter", judge.I35, "P3", o.Cluster.Admin.DeleteRecords, newRecordDeleter},
+		{"acl-admin", judge.I36, "P10", o.Cluster.Admin.ACLs, newACLAdmin},
+		{"scram-admin", judge.I36, "P10", o.Cluster.Admin.Credentials, newScramAdmin},
+		{"feature-admin", judge.I37, "P4", o.Cluster.Admin.Features, newFeatureAdmin},
+		{"config-admin", judge.I37, "P4", o.Cluster.Admin.Configs, newConfigAdmin},
 	} {
 		if x.pause > 0 && len(o.Topics) > 0 {
 			c := newClient(a, x.name, firstAdministratorNode+int32(i))
 			c.asking = true // it looks up leaders in the cluster, and needs no metadata
-			admin := &administrator{Client: c, pause: x.pause}
+			admin := &administrator{Client: c, checker: x.checker, promise: x.promise, pause: x.pause}
 			admin.step = x.steps(admin)
 			a.administrators = append(a.administrators, admin)
 		}
@@ -69,15 +73,14 @@ func (a *administrator) readyBroker() (n *cluster.Node) {
 }
 
 // report counts a comparison, and reports its result unless that is empty.
-func (a *administrator) report(id judge.ID, promise string, broker int32, wrong string) {
-	a.all.Compared(id)
-	if wrong != "" {
-		a.all.Violate(promise, id.String(), promise+" broken: "+wrong, a.answeredBy(broker))
+func (a *administrator) report(broker int32, wrong string) {
+	if c := a.all.checks.Compare(a.checker); wrong != "" {
+		c.Fail(a.promise, a.answeredBy(broker), "%s", wrong)
 	}
 }
 
 func (a *administrator) exempt(x judge.Waiver, applies bool) bool {
-	return a.all.checks.WaivesAll(x, applies)
+	return a.all.checks.Waives(a.checker, x, applies)
 }
 
 // steadyImage returns a function that returns the node's metadata if that has not changed since

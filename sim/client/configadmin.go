@@ -163,7 +163,7 @@ func (x *configAdmin) alter(n *cluster.Node, k dynamicKey, name string) {
 				wrong = fmt.Sprintf("setting %s of %s %q to %q returned the error code %d and left %q",
 					key, kmsg.ConfigResourceType(kind), name, value, code(resp), after.value)
 			}
-			x.report(judge.I37, "P4", n.ID, wrong)
+			x.report(n.ID, wrong)
 		},
 	}.send(x.administrator, n)
 }
@@ -192,6 +192,6 @@ func (x *configAdmin) describe(n *cluster.Node, k dynamicKey) {
 			wrong = fmt.Sprintf("DescribeConfigs returned %s=%q, but the broker's metadata gives %q",
 				resource.ConfigNames[0], got, want)
 		}
-		x.report(judge.I37, "P4", n.ID, wrong)
+		x.report(n.ID, wrong)
 	})
 }

@@ -108,7 +108,7 @@ func (x *configAdmin) produce() {
 				wrong = fmt.Sprintf("a batch of %d bytes with a record %d ms old got the error %v "+
 					"instead of %v, with the configs %+v", size, ageMs, got, want, limits)
 			}
-			x.report(judge.I37, "P4", n.ID, wrong)
+			x.report(n.ID, wrong)
 		}
 		if got != nil {
 			x.next()
@@ -138,7 +138,7 @@ func (x *configAdmin) fetch(n *cluster.Node, offset int64, value []byte, inspect
 				if wrong != "" {
 					wrong = fmt.Sprintf("the batch at %s@%d %s", configPartition, offset, wrong)
 				}
-				x.report(judge.I37, "P4", n.ID, wrong)
+				x.report(n.ID, wrong)
 			}
 			return nil
 		})

@@ -145,7 +145,7 @@ func (p *Position) checkContent(b record.Batch, r record.Record, f format) {
 	if counter < 0 || counter >= l.Counter {
 		return // H1 reports a record that was never sent
 	}
-	a.Compared(judge.I34)
+	c := a.checks.Compare(judge.I34)
 	wrong := l.content(counter).judge(r)
 	if wrong == "" {
 		wrong = f.judge(b, l.Producer.codec)
@@ -155,14 +155,14 @@ func (p *Position) checkContent(b record.Batch, r record.Record, f format) {
 		wrong = fmt.Sprintf("has the timestamp %d, but its producer sent %d", got, want)
 	}
 	if wrong != "" {
-		a.Violate("P8", "I34", fmt.Sprintf("P8 broken: record %s@%d %s",
-			p.part.ID, b.BaseOffset()+int64(r.OffsetDelta), wrong), p.consumer.answeredBy(p.part.Leader))
+		c.Fail("P8", p.consumer.answeredBy(p.part.Leader),
+			"record %s@%d %s", p.part.ID, b.BaseOffset()+int64(r.OffsetDelta), wrong)
 	}
 }
 
 // checkStored compares the acknowledgement of a batch with the batch in the leader's log.
 func (a *Clients) checkStored(p *Producer, b *Batch, offset int64) {
-	if a.checks.WaivesAll(judge.BatchRetried, p.o.Idempotent && b.attempts > 1) {
+	if a.checks.Waives(judge.I34, judge.BatchRetried, p.o.Idempotent && b.attempts > 1) {
 		return // the leader may respond to a duplicate with the data of an earlier leader
 	}
 	id, timestamp := b.Lane.Part.ID, b.maxTimestamp
@@ -183,7 +183,7 @@ func (a *Clients) checkStored(p *Producer, b *Batch, offset int64) {
 	if f.timestamps == "" {
 		return
 	}
-	a.Compared(judge.I34)
+	c := a.checks.Compare(judge.I34)
 	wrong, now := "", a.cluster.ByID(b.broker).Moment()
 	switch {
 	case (b.appendTime >= 0) != (f.timestamps == schedule.LogAppendTime):
@@ -195,9 +195,9 @@ func (a *Clients) checkStored(p *Producer, b *Batch, offset int64) {
 		wrong = fmt.Sprintf("the leader's clock went from %d to %d", b.leaderTime, now.UnixMilli)
 	}
 	if wrong != "" {
-		a.Violate("P3", "I34", fmt.Sprintf(
-			"P3 broken: record %s@%d was acknowledged with the log append time %d, but %s",
-			id, offset, b.appendTime, wrong), p.answeredBy(b.broker))
+		c.Fail("P3", p.answeredBy(b.broker),
+			"record %s@%d was acknowledged with the log append time %d, but %s",
+			id, offset, b.appendTime, wrong)
 	}
 }
 

@@ -82,7 +82,7 @@ func (x *featureAdmin) updateKRaftVersion(n *cluster.Node) {
 		read: func(*metadata.Image) int16 { return x.all.cluster.Controller().Broker.Raft().KRaftVersion() },
 		compare: func(resp kmsg.Response, before, after int16) {
 			u.From = before
-			x.report(judge.I37, "P4", n.ID, judgeUpdate(u, code(resp) == 0, true, !x.keepsVoters, after))
+			x.report(n.ID, judgeUpdate(u, code(resp) == 0, true, !x.keepsVoters, after))
 		},
 	}.send(x.administrator, n)
 }
@@ -136,7 +136,7 @@ func (x *featureAdmin) update(n *cluster.Node, f feature) {
 				Min: before.min, Max: before.max, MetadataVersion: before.metadataVersion}
 			// The controller rejects even level 0 of a feature that it does not know.
 			mayReject := !before.allRegistered || before.max == 0
-			x.report(judge.I37, "P4", n.ID, judgeUpdate(u, code(resp) == 0, mayReject, validateOnly, level))
+			x.report(n.ID, judgeUpdate(u, code(resp) == 0, mayReject, validateOnly, level))
 		},
 	}.send(x.administrator, n)
 }
@@ -174,6 +174,6 @@ func (x *featureAdmin) describe(n *cluster.Node) {
 					f.name, got, want)
 			}
 		}
-		x.report(judge.I37, "P4", n.ID, wrong)
+		x.report(n.ID, wrong)
 	})
 }

@@ -219,7 +219,7 @@ func (g *scratchGroup) request(
 // hasJoinedOnce reports whether the admin knows of every member that the group may have. If not,
 // the caller skips a comparison.
 func (g *scratchGroup) hasJoinedOnce() bool {
-	return !g.client.all.checks.WaivesAll(judge.JoinUncertain, g.joins > 1)
+	return !g.client.all.checks.Waives(judge.I31, judge.JoinUncertain, g.joins > 1)
 }
 
 func (g *scratchGroup) commit(next func()) { g.commitFor(0, next) }
@@ -282,7 +282,7 @@ func (g *scratchGroup) delete(
 		}
 	}, func() {
 		if g.inUse {
-			a.Compared(judge.I31)
+			a.checks.Compare(judge.I31)
 		}
 		next()
 	})

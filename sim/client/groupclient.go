@@ -1,7 +1,6 @@
 package client
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -178,7 +177,7 @@ func (g *groupClient) response(x exchange) *check.GroupResponse {
 func (g *groupClient) asksTheLeader() bool {
 	leader := g.client.all.cluster.Leader(g.home())
 	deposed := leader == nil || g.coordinator == nil || g.coordinator.Broker != leader.ID
-	return !g.client.all.checks.WaivesAll(judge.CoordinatorDeposed, deposed)
+	return !g.client.all.checks.Waives(judge.I12, judge.CoordinatorDeposed, deposed)
 }
 
 // reportJoining notes that the member asks to join as a new one.
@@ -228,15 +227,14 @@ func (g *groupClient) reportKept(partition int, since, sent scheduler.Instant) {
 
 // checkError reports an error that the protocol does not allow in the member's state.
 func (g *groupClient) checkError(err error, allowed bool) {
-	a := g.client.all
-	if a.Compared(judge.Client); allowed {
+	c := g.client.all.checks.Compare(judge.Client)
+	if allowed {
 		return
 	}
 	broker := int32(-1)
 	if g.coordinator != nil {
 		broker = g.coordinator.Broker
 	}
-	text := fmt.Sprintf("P7 broken: %s received %v while it was %s",
-		g.client.Name, err, memberStates[g.state])
-	a.Violate("P7", "client", text, g.client.answeredBy(broker))
+	c.Fail("P7", g.client.answeredBy(broker),
+		"%s received %v while it was %s", g.client.Name, err, memberStates[g.state])
 }

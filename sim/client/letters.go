@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -95,9 +96,9 @@ func (l *letters) tell(r record.Record, letter check.Letter) {
 	offset, err := strconv.ParseInt(headers["__dlq.errors.offset"], 10, 64)
 	known := headers["__dlq.errors.topic"] == l.sharer.topic.name && partition < len(l.sharer.topic.partitions)
 	if err != nil || !known || headers["__dlq.errors.group"] != schedule.ShareGroup {
-		l.all.Violate("P11", "I20", "P11 broken: "+l.topic.name+" has a record that is not a "+
-			"dead letter",
-			fmt.Sprintf("producer %d wrote it at offset %d", letter.Writer, letter.Offset))
+		cause := fmt.Sprintf("producer %d wrote it at offset %d", letter.Writer, letter.Offset)
+		l.all.checks.Compare(judge.I20).Fail("P11", cause,
+			"%s has a record that is not a dead letter", l.topic.name)
 		return
 	}
 	l.all.reportAll(l.all.shares.Wrote(partition, offset, letter, l.all.world.Now()))

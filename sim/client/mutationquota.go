@@ -8,7 +8,6 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -76,7 +75,7 @@ func (x *configAdmin) mutate(n *cluster.Node) {
 		},
 		compare: func(resp kmsg.Response, _, _ struct{}) {
 			if c := code(resp); c == 0 || c == kerr.ThrottlingQuotaExceeded.Code {
-				x.report(judge.I37, "P4", n.ID, m.judge(c == 0, active.Loop.Now()))
+				x.report(n.ID, m.judge(c == 0, active.Loop.Now()))
 			}
 			x.HangUp(n.ID) // the broker may have muted the connection
 		},

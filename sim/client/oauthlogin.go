@@ -83,7 +83,7 @@ func (x *scramAdmin) authenticateByOAuth(n *cluster.Node) {
 		after := n.Moment()
 		isLate := after.UnixMilli-before.UnixMilli > cluster.OAuthSkew.Milliseconds()
 		if !x.exempt(judge.MetadataChanged, after.ClockSets != before.ClockSets || isLate) {
-			x.report(judge.I36, "P10", n.ID, token.judge(code))
+			x.report(n.ID, token.judge(code))
 		}
 		session.hangUp()
 		x.next()

@@ -1,11 +1,11 @@
 package client
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -98,7 +98,7 @@ func (k *parcel) answered(resp kmsg.Response, err error) {
 
 func (k *parcel) complain(id event.Partition, what string) {
 	p := k.producer
-	p.all.Violate("P3", "client", fmt.Sprintf("P3 broken: %s received a result %s for %s, in a "+
-		"request with several partitions", p.Name, what, id),
-		"it received the response at "+check.Seconds(p.Loop.Now()))
+	cause := "it received the response at " + check.Seconds(p.Loop.Now())
+	p.all.checks.Compare(judge.Client).Fail("P3", cause,
+		"%s received a result %s for %s, in a request with several partitions", p.Name, what, id)
 }

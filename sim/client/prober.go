@@ -73,7 +73,7 @@ func (p *prober) listGroups() {
 	q := x.groupList()
 	p.Send(n.ID, q.req, p.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
 		if err == nil && x.isCurrent() && p.all.state != nil {
-			p.all.Compared(judge.I24)
+			p.all.checks.Compare(judge.I24)
 			q.check(resp)
 		}
 		again()
@@ -154,6 +154,6 @@ func (x *probe) pause() time.Duration {
 // report ends the run if v is not nil.
 func (x *probe) report(v *check.Violation) {
 	if v != nil {
-		x.all.Violate(v.Promise, v.Checker, v.Text, v.FirstCause)
+		x.all.Report(*v)
 	}
 }

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/lockstep/lockstep/sim/internal/judge"
@@ -40,13 +39,16 @@ func (l *Link) onProduced(size int, resp *kmsg.ProduceResponse) {
 		return
 	}
 	m.answered += int64(size)
-	c.all.Compared(judge.Client)
+	x := c.all.checks.Compare(judge.Client)
 	switch most := 2*limit*int64((now-m.began+schedule.QuotaWindows*time.Second)/time.Millisecond)/1000 + 2*m.burst; {
 	case limit > 0 && m.answered > most && !c.all.Admin.unlimited:
-		c.all.Violate("P9", "client", fmt.Sprintf("P9 broken: %s has a quota of %d bytes a "+
-			"second, and broker %d accepted %d in %s", c.Name, limit, l.Broker, m.answered, now-m.began), c.answeredBy(l.Broker))
+		x.Fail("P9", c.answeredBy(l.Broker),
+			"%s has a quota of %d bytes a second, and broker %d accepted %d in %s",
+			c.Name, limit, l.Broker, m.answered, now-m.began)
 	case resp.ThrottleMillis > 0 && m.ever < limit || resp.ThrottleMillis > 0 && limit == 0:
-		c.all.Violate("P9", "client", fmt.Sprintf("P9 broken: %s was throttled for %d ms, though it has sent %d bytes and may send %d a second", c.Name, resp.ThrottleMillis, m.ever, limit), c.answeredBy(l.Broker))
+		x.Fail("P9", c.answeredBy(l.Broker),
+			"%s was throttled for %d ms, though it has sent %d bytes and may send %d a second",
+			c.Name, resp.ThrottleMillis, m.ever, limit)
 	}
 }
 

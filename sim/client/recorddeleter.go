@@ -8,7 +8,6 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -64,7 +63,7 @@ func (d recordDeleter) send(leader *cluster.Node, id event.Partition, offset int
 				img.Partition(id) != nil && img.Partition(id).HasReplica(broker)
 		}, d.all.world.Now())
 		if img != nil && (err == nil || err == kerr.PolicyViolation) {
-			d.report(judge.I35, "P3", leader.ID, judgePolicy(img, id.Topic, err))
+			d.report(leader.ID, judgePolicy(img, id.Topic, err))
 		}
 	}), false)
 }

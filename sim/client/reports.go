@@ -120,11 +120,12 @@ func (a *Clients) moved(c *consumer, p *Position, offset int64) {
 
 func (a *Clients) corrupted(c *consumer, p *Position) {
 	cause := fmt.Sprintf("broker %d served them at %s", p.part.Leader, check.Seconds(a.world.Now()))
-	a.Violate("P8", "client", fmt.Sprintf("P8 broken: %s was served corrupt bytes at %s@%d", c.Name, p.part.ID, p.Offset), cause)
+	a.checks.Compare(judge.Client).Fail("P8", cause,
+		"%s was served corrupt bytes at %s@%d", c.Name, p.part.ID, p.Offset)
 }
 
 func (a *Clients) read(c *consumer, p *Position, offset int64, producer int, counter int64) {
-	a.Compared(judge.Client)
+	a.checks.Compare(judge.Client)
 	a.Counts.Read++
 	if h := a.historyOf(c); h != nil {
 		h.Read(c.index, p.Ordinal, offset, producer, counter, 0, a.world.Now())
@@ -154,7 +155,7 @@ func (a *Clients) reportAll(found []check.Violation) {
 // unexpected is an error that a correct broker does not answer.
 func (a *Clients) unexpected(client string, p *partition, err error) {
 	cause := fmt.Sprintf("broker %d returned %v at %s", p.Leader, err, check.Seconds(a.world.Now())) // as far as the client knows
-	a.Violate("P3", "client", fmt.Sprintf("P3 broken: %s received %v for %s", client, err, p.ID), cause)
+	a.checks.Compare(judge.Client).Fail("P3", cause, "%s received %v for %s", client, err, p.ID)
 }
 
 func (a *Clients) txnInitialized(t *transactor) {
@@ -210,8 +211,9 @@ func (a *Clients) txnEnded(t *transactor, number int32, o check.Outcome) {
 }
 
 func (a *Clients) unexpectedInTxn(t *transactor, err error) {
-	a.Violate("P6", "client", "P6 broken: "+t.Name+" was answered "+errorName(err)+" while it was "+txnStates[t.state], "it received the "+
-		"response at "+check.Seconds(a.world.Now()))
+	cause := "it received the response at " + check.Seconds(a.world.Now())
+	a.checks.Compare(judge.Client).Fail("P6", cause,
+		"%s was answered %s while it was %s", t.Name, errorName(err), txnStates[t.state])
 }
 
 // TxnCounts are how many transactions there were, and how they ended for their producers.

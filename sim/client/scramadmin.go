@@ -7,7 +7,6 @@ import (
 
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -86,7 +85,7 @@ func (x *scramAdmin) change(n *cluster.Node, u scramUser, password int) {
 				wrong = fmt.Sprintf("%s has password %d instead of %d after AlterUserScramCredentials "+
 					"returned the error code %d", u, after, want, code(resp))
 			}
-			x.report(judge.I36, "P10", n.ID, wrong)
+			x.report(n.ID, wrong)
 		},
 	}.send(x.administrator, n)
 }
@@ -96,7 +95,7 @@ func (x *scramAdmin) authenticate(n *cluster.Node, u scramUser, password int) {
 	login := &scramLogin{scramUser: u, password: password, nonce: strconv.FormatUint(x.rand.Uint64(), 36)}
 	session.logIn(login, func() {}, func(_ time.Duration, code int16) {
 		if img := steady(); img != nil {
-			x.report(judge.I36, "P10", n.ID, judgeLogin(u, password, u.passwordIn(img), code))
+			x.report(n.ID, judgeLogin(u, password, u.passwordIn(img), code))
 		}
 		session.hangUp()
 		x.next()

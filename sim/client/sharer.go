@@ -234,7 +234,7 @@ func (a *Clients) sharesUnsettled() string {
 		if !a.schedule.Options.HasDeadLetters() {
 			continue
 		}
-		a.Compared(judge.I20)
+		a.checks.Compare(judge.I20)
 		if offset := a.shares.Unwritten(i, log.Log().LogStartOffset(), log.HighWatermark()); offset >= 0 {
 			return fmt.Sprintf("the share group archived %s@%d, which has no dead letter", p.ID, offset)
 		}

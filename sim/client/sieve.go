@@ -1,7 +1,6 @@
 package client
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/record"
@@ -51,22 +50,20 @@ func (c *consumer) checkStable(p *Position, answer *kmsg.FetchResponseTopicParti
 	if !c.o.Committed {
 		return
 	}
-	c.all.Compared(judge.I7)
-	if answer.LastStableOffset > answer.HighWatermark {
-		c.all.Violate("P6", "I7", fmt.Sprintf("P6 broken: %s received the last stable offset "+
-			"%d of %s, above the high watermark %d", c.Name, answer.LastStableOffset, p.part.ID, answer.HighWatermark),
-			c.answeredBy(p.part.Leader))
+	if x := c.all.checks.Compare(judge.I7); answer.LastStableOffset > answer.HighWatermark {
+		x.Fail("P6", c.answeredBy(p.part.Leader),
+			"%s received the last stable offset %d of %s, above the high watermark %d",
+			c.Name, answer.LastStableOffset, p.part.ID, answer.HighWatermark)
 	}
 	for rest := answer.RecordBatches; len(rest) > 0; {
 		b, next, err := record.Parse(rest)
 		if err != nil {
 			return
 		}
-		c.all.Compared(judge.I7)
-		if b.BaseOffset() >= answer.LastStableOffset {
-			c.all.Violate("P6", "I7", fmt.Sprintf("P6 broken: %s, with read_committed, "+
-				"received %s@%d, though the last stable offset is %d", c.Name, p.part.ID, b.BaseOffset(), answer.LastStableOffset),
-				c.answeredBy(p.part.Leader))
+		if x := c.all.checks.Compare(judge.I7); b.BaseOffset() >= answer.LastStableOffset {
+			x.Fail("P6", c.answeredBy(p.part.Leader),
+				"%s, with read_committed, received %s@%d, though the last stable offset is %d",
+				c.Name, p.part.ID, b.BaseOffset(), answer.LastStableOffset)
 		}
 		rest = next
 	}

@@ -180,7 +180,10 @@ func (s *sweeper) collect() {
 			return
 		}
 		if s.tries++; s.tries == calmTries {
-			s.violate(judge.I32, r, fmt.Sprintf("%s %d times in a healthy cluster", problem, s.tries))
+			if s.all.state != nil {
+				s.all.checks.Compare(judge.I32).Fail("P3", s.handled(r),
+					"%s %s %d times in a healthy cluster", r.Name(), problem, s.tries)
+			}
 			s.owed, s.tries = nil, 0
 			return
 		}
@@ -210,26 +213,22 @@ func (s *sweeper) send(r *sweep.Request, timeout time.Duration, done func(proble
 }
 
 func (s *sweeper) report(r *sweep.Request, o sweep.Outcome) {
-	s.all.Compared(judge.I32)
-	if o.ComparedState {
-		s.all.Compared(judge.I33)
+	isChecked := s.all.state != nil
+	if c := s.all.checks.Compare(judge.I32); isChecked && o.Form != "" {
+		c.Fail("P3", s.handled(r), "%s %s", r.Name(), o.Form)
+		return
 	}
-	if o.Form != "" {
-		s.violate(judge.I32, r, o.Form)
-	} else if o.State != "" {
-		s.violate(judge.I33, r, o.State)
-	}
-}
-
-func (s *sweeper) violate(checker judge.ID, r *sweep.Request, what string) {
-	if s.all.state != nil {
-		s.all.Violate(sweepPromise, checker.String(),
-			fmt.Sprintf("%s broken: %s %s", sweepPromise, r.Name(), what),
-			fmt.Sprintf("node %d handled it before %s", r.Node, check.Seconds(s.all.world.Now())))
+	if o.ComparedState || o.State != "" {
+		if c := s.all.checks.Compare(judge.I33); isChecked && o.State != "" {
+			c.Fail("P3", s.handled(r), "%s %s", r.Name(), o.State)
+		}
 	}
 }
 
-const sweepPromise = "P3"
+// handled is the first cause of a wrong response that has come now.
+func (s *sweeper) handled(r *sweep.Request) string {
+	return fmt.Sprintf("node %d handled it before %s", r.Node, check.Seconds(s.all.world.Now()))
+}
 
 // takeLink returns a connection without a request, because a node responds to a connection in order.
 func (s *sweeper) takeLink(route sweepRoute) *Link {
@@ -256,8 +255,8 @@ func (s *sweeper) takeLink(route sweepRoute) *Link {
 // decode is wire.DecodeResponse for a client that accepts no missing or extra byte.
 func (s *sweeper) decode(frame []byte) (any, error) {
 	if err := sweep.CheckFrame(frame); err != nil && s.all.state != nil {
-		s.all.Violate(sweepPromise, judge.I32.String(), sweepPromise+" broken: "+err.Error(),
-			"it arrived at "+check.Seconds(s.all.world.Now()))
+		cause := "it arrived at " + check.Seconds(s.all.world.Now())
+		s.all.checks.Compare(judge.I32).Fail("P3", cause, "%v", err)
 	}
 	return wire.DecodeResponse(frame)
 }

@@ -103,9 +103,8 @@ func (t *tokens) note(kind string, token *check.Token) {
 
 // judge reports what is wrong with an answer; empty: nothing.
 func (t *tokens) judge(wrong string, broker int32) {
-	t.all.Compared(judge.I19)
-	if wrong != "" {
-		t.all.Violate("P10", "I19", "P10 broken: "+wrong, t.answeredBy(broker))
+	if c := t.all.checks.Compare(judge.I19); wrong != "" {
+		c.Fail("P10", t.answeredBy(broker), "%s", wrong)
 	}
 }
 

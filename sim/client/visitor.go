@@ -1,8 +1,6 @@
 package client
 
 import (
-	"fmt"
-
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/internal/judge"
@@ -33,7 +31,8 @@ func (v *visitor) question(broker int32) (kmsg.Request, func(kmsg.Response)) {
 	case 1:
 		return v.fetch(1), func(resp kmsg.Response) {
 			if code := fetchedCode(resp); !isRefused(code) {
-				v.violate("was treated as a follower", broker)
+				v.all.checks.Compare(judge.I16).Fail("P10", v.answeredBy(broker),
+					"%s was treated as a follower", v.who)
 			}
 		}
 	case 2:
@@ -97,12 +96,12 @@ func (v *visitor) expect(deciders []*cluster.Node, right auth.ACL) func(did stri
 			could = could || allows(acls, &right)
 			knows = knows && n.Ready
 		}
-		v.all.Compared(judge.I16)
-		if allowed && !could {
-			v.violate(did+", for which it had no permission", broker)
-		}
-		if !allowed && could && knows {
-			v.violate("was denied an operation that its ACLs allow", broker)
+		switch c := v.all.checks.Compare(judge.I16); {
+		case allowed && !could:
+			c.Fail("P10", v.answeredBy(broker), "%s %s, for which it had no permission", v.who, did)
+		case !allowed && could && knows:
+			c.Fail("P10", v.answeredBy(broker),
+				"%s was denied an operation that its ACLs allow", v.who)
 		}
 	}
 }
@@ -114,8 +113,4 @@ func allows(acls *auth.ACLs, right *auth.ACL) (allowed bool) {
 		return !allowed
 	})
 	return allowed
-}
-
-func (v *visitor) violate(did string, broker int32) {
-	v.all.Violate("P10", "I16", fmt.Sprintf("P10 broken: %s %s", v.who, did), v.answeredBy(broker))
 }

@@ -102,10 +102,10 @@ func (c *Chaos) forgetSync(s *Strike, n *cluster.Node) {
 
 // checkOffline judges that a broker has stopped using a disk that failed a sync. One that stands still has not heard of it.
 func (c *Chaos) checkOffline(n *cluster.Node) {
-	c.clients.Compared(judge.I13)
+	compared := c.checks.Compare(judge.I13)
 	if n.HasForgotten() && n.Up() && !n.Loop.Paused() && !n.Stopping && !n.IsOffline() {
-		c.Violate("P8", "I13", fmt.Sprintf("P8 broken: broker %d keeps using a disk after a "+
-			"failed fsync", n.ID), fmt.Sprintf("an fsync of broker %d failed", n.ID))
+		compared.Fail("P8", fmt.Sprintf("an fsync of broker %d failed", n.ID),
+			"broker %d keeps using a disk after a failed fsync", n.ID)
 	}
 }
 

@@ -84,11 +84,11 @@ func (c *Chaos) visit(s *Strike, leader *cluster.Node, p event.Partition, i int)
 	began := c.world.Now()
 	req := firstRequests[i%len(firstRequests)](p, c.operator.Loop.UnixMilli())
 	c.operator.AskOnce(leader.ID, req, func(kmsg.Response, error) {
-		c.clients.Compared(judge.LV)
+		compared := c.checks.Compare(judge.LV)
 		if took := c.world.Now().Sub(began); took > neighbourWithin && !s.Ended && c.wasCalm(s, began) {
-			c.Violate("P9", "LV",
-				fmt.Sprintf("P9 broken: broker %d took %s for a %s of %s, which does not need the follower that hangs", leader.ID, took, kmsg.NameForKey(req.Key()), p),
-				fmt.Sprintf("it was sent at %s", check.Seconds(began)))
+			compared.Fail("P9", "it was sent at "+check.Seconds(began),
+				"broker %d took %s for a %s of %s, which does not need the follower that hangs",
+				leader.ID, took, kmsg.NameForKey(req.Key()), p)
 		}
 		c.world.After(LookEvery, func() { c.visit(s, leader, p, i+1) })
 	})

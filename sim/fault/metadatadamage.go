@@ -2,7 +2,6 @@ package fault
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -107,11 +106,12 @@ func (c *Chaos) watchLogs(s *Strike, n *cluster.Node, now scheduler.Instant) {
 		return reg == nil || reg.TopicID != l.TopicID || !slices.Equal(reg.Replicas, l.Replicas)
 	})
 	for _, l := range s.logs {
-		c.clients.Compared(judge.I13)
+		compared := c.checks.Compare(judge.I13)
 		if l.Dir.IsLinked() {
 			continue
 		}
-		c.Violate("P1", "I13", fmt.Sprintf("P1 broken: broker %d deleted its log of %s, which the cluster's metadata still has there", n.ID, l.Partition),
-			fmt.Sprintf("its own metadata was corrupted before %s", check.Seconds(now)))
+		compared.Fail("P1", "its own metadata was corrupted before "+check.Seconds(now),
+			"broker %d deleted its log of %s, which the cluster's metadata still has there",
+			n.ID, l.Partition)
 	}
 }

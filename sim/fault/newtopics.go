@@ -74,13 +74,13 @@ func (c *Chaos) mustCreate(s *Strike, name string) {
 		if err == nil {
 			err = kerr.ErrorForCode(code(resp))
 		}
-		c.clients.Compared(judge.LV)
+		compared := c.checks.Compare(judge.LV)
 		switch {
 		case err == nil || err == kerr.TopicAlreadyExists: // a broker passes a request on again when it has heard nothing
 			s.did = happened
 		case !s.Ended && c.wasCalm(s, began):
-			c.Violate("P9", "LV", fmt.Sprintf("P9 broken: no topic of %d replicas can be created while one broker is stopped: %v", t.RF, err),
-				fmt.Sprintf("%s was requested at %s", name, check.Seconds(began)))
+			compared.Fail("P9", name+" was requested at "+check.Seconds(began),
+				"no topic of %d replicas can be created while one broker is stopped: %v", t.RF, err)
 		}
 	})
 }
@@ -204,11 +204,11 @@ func (c *Chaos) useNew(s *Strike, p event.Partition, i int, done func()) {
 		if err == nil {
 			err = kerr.ErrorForCode(firstError(resp))
 		}
-		c.clients.Compared(judge.LV)
+		compared := c.checks.Compare(judge.LV)
 		if s.did = happened; err != nil && !s.Ended && c.wasCalm(s, began) && isSame(reg, c.cluster.Registration(p)) {
-			c.Violate("P9", "LV", fmt.Sprintf("P9 broken: leader %d returned %v for the first "+
-				"%s to %s, which was just created", n.ID, err, kmsg.NameForKey(req.Key()), p),
-				fmt.Sprintf("it was sent at %s", check.Seconds(began)))
+			compared.Fail("P9", "it was sent at "+check.Seconds(began),
+				"leader %d returned %v for the first %s to %s, which was just created",
+				n.ID, err, kmsg.NameForKey(req.Key()), p)
 		}
 		done()
 	})

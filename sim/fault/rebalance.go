@@ -180,15 +180,15 @@ func (r *rebalancer) judge(g plan.Goal) bool {
 	if len(g.Topics) > 0 {
 		r.want.Topic = g.Topics[0]
 	}
-	r.clients.Compared(judge.I38)
+	compared := r.checks.Compare(judge.I38)
 	wrong := r.want.Judge(r.image())
 	if wrong != "" && r.client.Unanswered {
 		r.client.Unanswered = false
 		return false
 	}
 	if wrong != "" {
-		r.Violate("P3", "I38", "P3 broken: after the command of "+r.strike.Fault.Label+", "+wrong,
-			"the command reported success at "+check.Seconds(r.world.Now()))
+		compared.Fail("P3", "the command reported success at "+check.Seconds(r.world.Now()),
+			"after the command of %s, %s", r.strike.Fault.Label, wrong)
 	}
 	return true
 }

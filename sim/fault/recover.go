@@ -114,18 +114,16 @@ func (p *procedure) recoverNeedlessly(n *cluster.Node) bool {
 	n.PlanRecovery(nil, nil, func(plan *core.RecoveryPlan, err error) {
 		cause := fmt.Sprintf("the operator ran recover on node %d at %s", n.ID,
 			check.Seconds(began))
-		p.clients.Compared(judge.I22)
+		compared := p.checks.Compare(judge.I22)
 		switch {
 		case n.Disk.Version() != version:
-			p.Violate("P12", "I22",
-				fmt.Sprintf("P12 broken: recover changed the disk of node %d without "+
-					"confirmation", n.ID), cause)
+			compared.Fail("P12", cause,
+				"recover changed the disk of node %d without confirmation", n.ID)
 		case err == nil && errors.Is(plan.Refusal, core.ErrQuorumAlive):
 			p.Note(n.ID, "recover-refused", plan.Refusal.Error())
 		case err == nil && p.wasAloneWith(leader):
-			p.Violate("P12", "I22",
-				fmt.Sprintf("P12 broken: recover on node %d does not report that node %d leads "+
-					"the quorum", n.ID, leader.ID), cause)
+			compared.Fail("P12", cause,
+				"recover on node %d does not report that node %d leads the quorum", n.ID, leader.ID)
 		}
 		p.world.After(0, func() {
 			n.Crash(false)

@@ -1,7 +1,6 @@
 package fault
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -44,10 +43,10 @@ func (c *Chaos) stopCrammed(s *Strike, n *cluster.Node) {
 		})
 	})
 	c.world.After(shutdownWithin, func() {
-		c.clients.Compared(judge.LV)
+		compared := c.checks.Compare(judge.LV)
 		if !s.Ended && n.Broker == broker && n.Stopping && c.health.Calm() <= began.Add(LookEvery) && c.health.HasHealthyQuorum() {
-			c.Violate("P9", "LV", fmt.Sprintf("P9 broken: broker %d, whose disk is full, has not shut down for %s", n.ID, shutdownWithin),
-				fmt.Sprintf("its shutdown was requested at %s", check.Seconds(began)))
+			compared.Fail("P9", "its shutdown was requested at "+check.Seconds(began),
+				"broker %d, whose disk is full, has not shut down for %s", n.ID, shutdownWithin)
 		}
 	})
 }
@@ -75,7 +74,7 @@ func (c *Chaos) watchCrammed(s *Strike, n *cluster.Node, now scheduler.Instant) 
 	img.Partitions(func(p *metadata.Partition) bool {
 		at := slices.IndexFunc(p.ISR, func(id int32) bool { return id != n.ID && health.IsHealthy(c.cluster.ByID(id)) })
 		own := n.Broker.Replicas().Partition(p.Key())
-		c.clients.Compared(judge.LV)
+		compared := c.checks.Compare(judge.LV)
 		if p.Leader != n.ID || at < 0 || own == nil || own.Log() == nil || !own.Log().IsFull() {
 			return true
 		}
@@ -87,8 +86,10 @@ func (c *Chaos) watchCrammed(s *Strike, n *cluster.Node, now scheduler.Instant) 
 		if now.Sub(since) <= patience {
 			return true
 		}
-		c.Violate("P9", "LV", fmt.Sprintf("P9 broken: broker %d, whose disk is full, has led %s for %s, though broker %d is in sync", n.ID, p.Key(), patience, p.ISR[at]),
-			fmt.Sprintf("no fault began or ended after the one at %s", check.Seconds(health.Calm())))
+		cause := "no fault began or ended after the one at " + check.Seconds(health.Calm())
+		compared.Fail("P9", cause,
+			"broker %d, whose disk is full, has led %s for %s, though broker %d is in sync",
+			n.ID, p.Key(), patience, p.ISR[at])
 		return false
 	})
 }

@@ -67,7 +67,7 @@ func (r outsideReporter) Violate(promise, checker, text, cause string) {
 }
 
 func (r outsideReporter) Report(v Violation) {
-	if !r.judge.isForked() {
+	if !r.judge.isForked() || v.Promise == "P12" {
 		r.run.Report(v)
 	}
 }

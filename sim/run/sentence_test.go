@@ -4,14 +4,22 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 )
 
-// rooms are the packages that judge while a run goes on, besides the checkers.
-var rooms = []string{".", "../client", "../fault"}
+// judgingPackages returns the directories of the packages that report violations.
+func judgingPackages(t *testing.T) []string {
+	t.Helper()
+	families, err := filepath.Glob("../internal/checkers/*")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return append(families, ".", "../check", "../client", "../fault", "../internal/logmodel")
+}
 
 // sourceOf is the files of a package, without tests.
 func sourceOf(t *testing.T, dir string) (files []*ast.File) {
@@ -33,26 +41,28 @@ func sourceOf(t *testing.T, dir string) (files []*ast.File) {
 	return files
 }
 
-// What the run itself judges has a first cause, too, as sim/check's violations have: no call leaves it out.
-func TestNoViolationOfTheRunLeavesTheFirstCauseOut(t *testing.T) {
+func TestEveryViolationHasAFirstCause(t *testing.T) {
+	causeAt := map[string]int{"Fail": 1, "FailAs": 2} // the index of the argument
 	calls := 0
-	look := func(n ast.Node) bool {
-		call, ok := n.(*ast.CallExpr)
-		if !ok || len(call.Args) != 4 {
-			return true
-		}
-		if method, ok := call.Fun.(*ast.SelectorExpr); !ok || method.Sel.Name != "Violate" {
-			return true
-		}
-		calls++
-		if l, ok := call.Args[3].(*ast.BasicLit); ok && l.Value == `""` {
-			t.Errorf("a call of Violate leaves the first cause out")
-		}
-		return true
-	}
-	for _, dir := range rooms {
+	for _, dir := range judgingPackages(t) {
 		for _, f := range sourceOf(t, dir) {
-			ast.Inspect(f, look)
+			ast.Inspect(f, func(n ast.Node) bool {
+				call, ok := n.(*ast.CallExpr)
+				if !ok {
+					return true
+				}
+				method, ok := call.Fun.(*ast.SelectorExpr)
+				if !ok {
+					return true
+				}
+				if at, fails := causeAt[method.Sel.Name]; fails && len(call.Args) > at+1 {
+					calls++
+					if types.ExprString(call.Args[at]) == `""` {
+						t.Errorf("%s: %s has no first cause", dir, types.ExprString(call.Args[at+1]))
+					}
+				}
+				return true
+			})
 		}
 	}
 	if calls < 20 {
@@ -67,7 +77,7 @@ func TestEveryPromiseThatCanBreakIsInTheTable(t *testing.T) {
 		known[p.ID] = true
 	}
 	used := map[string]bool{}
-	for _, dir := range append([]string{"../check"}, rooms...) {
+	for _, dir := range judgingPackages(t) {
 		for _, f := range sourceOf(t, dir) {
 			ast.Inspect(f, func(n ast.Node) bool {
 				if l, ok := n.(*ast.BasicLit); ok && regexp.MustCompile(`^"P\d+"$`).MatchString(l.Value) {

@@ -146,10 +146,13 @@ func TestUncoveredFunctionsAreListedLargestFirst(t *testing.T) {
 }
 
 func TestComparisonThatNoSeedReachedFires(t *testing.T) {
-	source := &fstest.MapFile{Data: []byte(`func f() {
-	s.compared(judge.I1)
-	if rare { a.Compared(judge.I1) }
-	// s.compared(judge.I2)
+	source := &fstest.MapFile{Data: []byte(`package a; func f() {
+	l.Compare(judge.I1)
+	if rare { c := l.Compare(id); _ = c }
+	// l.Compare(judge.I2)
+	if wrong { l.Compare(judge.I3).At(t).Fail("P1", cause, "lost") }
+	slices.SortFunc(all, func(a, b T) int { return a.Compare(b) })
+	cmp.Compare(a, b)
 }`)}
 	sites, err := findSites(fstest.MapFS{"sim/check/a.go": source, "sim/run/a_test.go": source})
 	if got := packagesOf(sites); err != nil || len(got) != 1 || got[0] != "./sim/check" {

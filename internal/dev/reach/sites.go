@@ -1,16 +1,16 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
 	"io/fs"
 	"path"
 	"slices"
 	"strings"
 )
-
-// siteMarker is in each call that counts a comparison: s.compared or Clients.Compared.
-const siteMarker = "ompared(judge."
 
 // site is a place where a checker counts a comparison. A checker may have several, and its count
 // in the summary does not show that one of them is never reached.
@@ -26,15 +26,41 @@ func findSites(root fs.FS) (sites []site, err error) {
 			return err
 		}
 		text, err := fs.ReadFile(root, name)
-		for i, line := range bytes.Split(text, []byte("\n")) {
-			code, _, _ := strings.Cut(string(line), "//")
-			if column := strings.Index(code, siteMarker); column >= 0 {
-				sites = append(sites, site{name, position{i + 1, column + 1}})
-			}
+		if err != nil {
+			return err
 		}
-		return err
+		files := token.NewFileSet()
+		file, err := parser.ParseFile(files, name, text, parser.SkipObjectResolution)
+		if err != nil {
+			return err
+		}
+		for _, call := range comparisonsIn(file) {
+			at := files.Position(call.Pos())
+			sites = append(sites, site{name, position{at.Line, at.Column}})
+		}
+		return nil
 	})
 	return sites, err
+}
+
+// comparisonsIn returns the calls of judge.Ledger.Compare that a passing run can reach. It leaves
+// out a call that fails at once, as in l.Compare(id).Fail(...).
+func comparisonsIn(file *ast.File) (calls []*ast.CallExpr) {
+	ast.Inspect(file, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.FuncLit: // one that returns an int orders values, which may have a Compare too
+			results := n.Type.Results
+			return results.NumFields() != 1 || types.ExprString(results.List[0].Type) != "int"
+		case *ast.CallExpr:
+			method, isMethod := n.Fun.(*ast.SelectorExpr)
+			if isMethod && method.Sel.Name == "Compare" && len(n.Args) == 1 {
+				calls = append(calls, n)
+			}
+			return !isMethod || method.Sel.Name != "Fail" && method.Sel.Name != "FailAs"
+		}
+		return true
+	})
+	return calls
 }
 
 // packagesOf returns the packages of the sites, as patterns for the go command.
