@@ -107,6 +107,15 @@ func (k *contest) decideAmongLive() (leader int32, waitsFor []int32) {
 	return live[0].id, nil
 }
 
+// passesOver reports whether a leader wins only because the election may lose records: another
+// replica has not reported, or has a more complete log.
+func (k *contest) passesOver(leader int32) bool {
+	isLeader := func(c candidate) bool { return c.id == leader }
+	isUnknown := func(c candidate) bool { return c.log == nil }
+	return (k.unclean || k.overdue) && (slices.ContainsFunc(k.candidates, isUnknown) ||
+		!slices.ContainsFunc(k.mostComplete(k.candidates), isLeader))
+}
+
 // awaitsLive reports whether an unclean election still waits for the report of a live replica.
 func (k *contest) awaitsLive() bool {
 	return !k.overdue && slices.ContainsFunc(k.candidates, candidate.isSlow)

@@ -30,7 +30,11 @@ func (c *Controller) emitFencing(r *metadata.BrokerRegistrationChangeRecord) {
 
 func (c *Controller) emitPartitionChange(old *metadata.Partition, r *metadata.PartitionChangeRecord) {
 	p := c.img.TopicByID(r.TopicID).Partition(r.PartitionID)
-	if by := uncleanly(old, p, r); by != metadata.NoLeader {
+	by := uncleanly(old, p, r)
+	if x := c.recoveryOf(old); x != nil && x.passedOver && r.Leader >= 0 {
+		by = r.Leader // also the last member of the ISR: see isSuspect
+	}
+	if by != metadata.NoLeader {
 		note := ""
 		switch {
 		case c.uncleanElection(p.Topic):

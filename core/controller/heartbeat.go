@@ -48,6 +48,7 @@ func (c *Controller) BrokerHeartbeat(req *kmsg.BrokerHeartbeatRequest, done func
 	loginfo.SetQueries(resp, c.queriesFor(b))
 	answerInParts(c, records, resp, heartbeatError, done)
 	c.noteShutdown(s, next)
+	s.isStarting = next == stateFenced && !b.InControlledShutdown
 }
 
 func heartbeatError(err *kerr.Error) *kmsg.BrokerHeartbeatResponse {

@@ -36,6 +36,9 @@ type recovery struct {
 
 	waitsFor []int32 // sorted; nil while no replica is live
 	remindAt scheduler.Instant
+
+	startDeadline scheduler.Instant // of the wait for starting brokers; 0: it has not begun
+	passedOver    bool              // the election left out a replica that may have more records
 }
 
 // incarnation is one process of a broker. A report ends with it: a crash may shorten the log.
@@ -207,7 +210,31 @@ func (c *Controller) contestOf(r *recovery, p *metadata.Partition, forced bool) 
 		k.candidates = append(k.candidates, x)
 		k.lostISR = k.lostISR || x.hasData() && p.WasRecoveredSince(x.log.LastEpoch())
 	}
+	if !forced && c.awaitsStart(r, k) {
+		k.unclean, k.overdue = false, false
+	}
 	return k
+}
+
+// awaitsStart reports whether an election that may lose records waits for a replica whose broker
+// is starting. Brokers that return from an outage together are unfenced one after the other, and
+// the first one need not have the best log. The wait begins when the election is possible, and
+// lasts at most one session timeout: a broker may load its logs for minutes.
+func (c *Controller) awaitsStart(r *recovery, k *contest) bool {
+	isStarting := func(x candidate) bool {
+		b := c.img.Broker(x.id)
+		return b != nil && b.Fenced && c.sessions.alive(b.ID, b.Epoch) &&
+			c.sessions.byID[b.ID].isStarting
+	}
+	if !k.unclean && !k.overdue || !slices.ContainsFunc(k.candidates, isStarting) ||
+		!slices.ContainsFunc(k.candidates, func(x candidate) bool { return x.live }) {
+		return false
+	}
+	now := c.env.Loop.Now()
+	if r.startDeadline == 0 {
+		r.startDeadline = now.Add(c.sessions.timeout)
+	}
+	return now < r.startDeadline
 }
 
 // completeReplicas are the replicas of a leaderless partition that have all committed records.
@@ -235,7 +262,7 @@ func (c *Controller) recover(r *recovery, p *metadata.Partition, k *contest) met
 		c.remind(r, k, slices.Concat(completeReplicas(p), waitsFor))
 		return nil
 	}
-	change.recovered = []int32{leader}
+	change.recovered, r.passedOver = []int32{leader}, k.passesOver(leader)
 	election := change.build()
 	invariant.Check(election != nil && election.Leader == leader,
 		"%s: broker %d has the most complete log and was not elected", r.id, leader)

@@ -232,6 +232,61 @@ func TestAnEmptyLogDoesNotWinTheUncleanElectionOfATopicAtOnce(t *testing.T) {
 	w.expectLeader(3)
 }
 
+func TestTheLastMemberOfTheISRIsElectedUncleanlyIfAReplicaIsPassedOver(t *testing.T) {
+	byTopic := func(c *Config) { withoutELR(c); c.UncleanLeaderElection = true }
+	for name, c := range map[string]struct {
+		config func(*Config)
+		then   func(*world)
+		want   int64
+	}{
+		"by the topic's setting": {byTopic, func(*world) {}, 1},
+		"by the operator":        {withoutELR, func(w *world) { w.electUncleanly(1000) }, 1},
+		"after the timeout":      {withoutELR, func(w *world) { w.wait(6 * time.Minute) }, 1},
+		"all have reported": {
+			withoutELR, func(w *world) { w.crashed(2, 5); w.crashed(3, 4) }, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := outage(t, c.config)
+			w.crashed(1, 5)
+			c.then(w)
+			if w.expectLeader(1); w.UncleanElections() != c.want {
+				t.Errorf("%d unclean elections, want %d", w.UncleanElections(), c.want)
+			}
+		})
+	}
+}
+
+func TestAnUncleanElectionWaitsOneSessionForAStartingBroker(t *testing.T) {
+	wantFence := func(r *kmsg.BrokerHeartbeatRequest) { r.WantFence = true }
+	for name, c := range map[string]struct {
+		then func(*world)
+		want int32
+	}{
+		"it is unfenced":    {func(w *world) { w.heartbeat(2) }, 2},
+		"it shuts down":     {func(w *world) { w.heartbeat(2, wantShutdown); w.loop.advance(time.Second) }, 1},
+		"the operator acts": {func(w *world) { w.electUncleanly(1000) }, 1},
+		"it keeps loading": {func(w *world) {
+			for range 10 {
+				w.loop.advance(time.Second)
+				w.heartbeat(1)
+				w.heartbeat(2, wantFence)
+			}
+		}, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := outage(t, func(c *Config) { c.UncleanLeaderElection = true })
+			w.logs[2] = logTo(9)
+			w.register(registration(2, 1))
+			w.heartbeat(2, wantFence)
+			w.crashed(1, 5)
+			w.expectLeader(metadata.NoLeader)
+			c.then(w)
+			w.commit()
+			w.expectLeader(c.want)
+		})
+	}
+}
+
 func TestBrokersThatCannotBeQueriedNeverLoseToANewDirectory(t *testing.T) {
 	for name, change := range map[string]func(*Config){"ELR": nil, "no ELR": withoutELR} {
 		t.Run(name, func(t *testing.T) {

@@ -19,6 +19,8 @@ type session struct {
 	metadataOffset int64
 	// shutdownOffset is the end of the batch that began the broker's controlled shutdown; -1 if none.
 	shutdownOffset int64
+	// isStarting: the last heartbeat left the broker fenced, and it is not shutting down.
+	isStarting bool
 }
 
 // sessions tracks who was heard of when, with one timer for the first to expire.
