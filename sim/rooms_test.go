@@ -13,7 +13,8 @@ import (
 // rooms are the packages of the simulator. Each may import those before it.
 var rooms = []string{
 	"internal/judge", "internal/oracle", "internal/coordlog", "internal/model", "internal/sweep",
-	"internal/simseam", "words", "table", "schedule", "trace", "check", "cluster", "client", "fault", "run", "measure",
+	"internal/simseam", "words", "table", "schedule", "trace", "check", "cluster", "client", "fault",
+	"internal/checkers/liveness", "internal/checkers/availability", "run", "measure",
 	"triage", "fuzz",
 }
 

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 	"time"
@@ -44,12 +45,23 @@ func secretly(do func(r *run)) func(r *run) {
 	return func(r *run) { r.world.After(8*time.Second, func() { do(r) }) }
 }
 
+// deriveBoundsFrom gives a run the bounds of another schedule.
+func deriveBoundsFrom(t *testing.T, s *schedule.Schedule, r *run) {
+	t.Helper()
+	other, err := NewStage(s, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.availability.Begin(&s.Options, other.r.cluster.Present()[0].Config())
+}
+
 // Each case passes as it is written. It must fail when the nodes get a property that the bounds
 // are not told of, or when something happens that no fault accounts for.
 func TestEachAvailabilityCheckerFires(t *testing.T) {
 	for _, c := range []struct {
 		checker, says, lines string
 		hidden               string
+		told                 string // replaces lines for the bounds
 		lie                  func(r *run)
 	}{
 		{
@@ -93,7 +105,7 @@ func TestEachAvailabilityCheckerFires(t *testing.T) {
 			checker: "A6", says: "has kept a member of group g0",
 			lines: slowProducer + "offsets\ngroup members=2 session=15s rebalance=1s protocol=consumer\n" +
 				"fault label=f kind=isolate at=7s for=17s target=m0",
-			lie: func(r *run) { r.availability.groups[0].session = 3 * time.Second },
+			told: slowProducer + "offsets\ngroup members=2 session=3s rebalance=1s protocol=consumer\n",
 		}, {
 			checker: "A6", says: "the rebalance of group g0 has not finished",
 			lines:  slowProducer + "offsets\ngroup members=2 session=1500ms rebalance=1s protocol=consumer\n",
@@ -121,9 +133,9 @@ func TestEachAvailabilityCheckerFires(t *testing.T) {
 		}, {
 			checker: "A9", says: "expired the live member", lines: slowProducer + plainGroup,
 			lie: secretly(func(r *run) {
-				g := r.availability.groups[0]
-				r.Observe(r.cluster.Leader(g.home).ID,
-					&event.Event{Kind: event.MemberExpired, Group: "g0", Member: g.members[0].ID})
+				n := r.cluster.Leader(r.schedule.Options.HomeOf("g0"))
+				g, _ := n.Broker.InspectGroup("g0")
+				r.Observe(n.ID, &event.Event{Kind: event.MemberExpired, Group: "g0", Member: g.Members[0].ID})
 			}),
 		}, {
 			checker: "A10", says: "let c0 move", lines: "producer interval=100ms size=400\n" +
@@ -140,17 +152,17 @@ func TestEachAvailabilityCheckerFires(t *testing.T) {
 		},
 	} {
 		t.Run(c.checker+" "+c.says, func(t *testing.T) {
-			var honest bounds
 			s := lightSchedule(t, c.lines)
-			r := Run(s, RunOptions{lie: func(r *run) { honest = r.availability.bounds }})
+			r := Run(s, RunOptions{})
 			if len(r.Violations) > 0 || r.Bug != "" || r.Stats.Compared[c.checker] == 0 {
 				t.Fatalf("as written: %s %s, compared %v", r.Verdict(), r.Reason(), r.Stats.Compared)
 			}
+			told := lightSchedule(t, cmp.Or(c.told, c.lines))
 			if c.hidden != "" {
 				s = lightSchedule(t, c.lines+"\nproperty "+c.hidden)
 			}
 			r = Run(s, RunOptions{lie: func(r *run) {
-				r.availability.bounds, r.availability.hold = honest, true
+				deriveBoundsFrom(t, told, r)
 				if c.lie != nil {
 					c.lie(r)
 				}

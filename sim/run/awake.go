@@ -21,7 +21,7 @@ func (r *run) awake() bool {
 	}
 	changed, was := r.world.Now().Add(last), ""
 	return r.until(changed.Add(mostAwakening), func() bool {
-		now := r.progress()
+		now := r.changes()
 		if now != was {
 			changed, was = max(changed, r.world.Now()), now
 		}
@@ -29,8 +29,8 @@ func (r *run) awake() bool {
 	}) != interrupted
 }
 
-// progress differs whenever an election, a change of an ISR or a replica has got on.
-func (r *run) progress() string {
+// changes differs whenever an election, a change of an ISR or a replica has got on.
+func (r *run) changes() string {
 	s, written := &r.result.Stats, uint64(0)
 	for _, n := range r.cluster.Machines {
 		written += n.Written

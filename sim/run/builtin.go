@@ -20,7 +20,7 @@ func builtIns() []builtIn {
 		{(*monitor).checkLogs, false},
 		{(*monitor).checkTier, false},
 		{(*monitor).checkHistory, false},
-		{(*monitor).checkService, false},
+		{(*monitor).checkProgress, false},
 	}
 }
 
@@ -59,20 +59,14 @@ func (j *monitor) checkHistory(c *Check) {
 	})
 }
 
-func (j *monitor) checkService(c *Check) {
+func (j *monitor) checkProgress(c *Check) {
 	c.onObservation(func(o *check.Observation) {
-		switch e := o.Event; e.Kind {
-		case event.BrokerFenced:
-			j.service.onFenced(o.Node, e, o.T)
-		case event.LogDirFailed, event.LogDirOffline:
-			j.service.onLogDirFailed(o.Node, e, o.T)
-		case event.BecameLeader, event.CoordinatorLoaded:
+		j.run.progress.Observe(o.Node, o.Event, o.T)
+		if e := o.Event; e.Kind == event.BecameLeader || e.Kind == event.CoordinatorLoaded {
 			j.run.clients.Loads.Observe(e, o.T)
-		case event.RaftBecame, event.RaftVoters:
-			j.service.quorum.observe(o.Node, e, o.T)
 		}
 	})
-	c.OnTurn(func(int32) { j.service.look(j.run.world.Now()) })
+	c.OnTurn(func(int32) { j.run.progress.Look(j.run.world.Now()) })
 }
 
 func (j *monitor) report(v *Violation) {

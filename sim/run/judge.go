@@ -28,7 +28,6 @@ type monitor struct {
 	derived *check.Derived
 
 	observation check.Observation // the latest, in memory used again
-	service     service
 
 	always, untilFork hooks // of all checkers; most stop after the excuse metadata-forked
 	custom            []*Check
@@ -36,7 +35,7 @@ type monitor struct {
 }
 
 func (j *monitor) init(r *run) {
-	j.run, j.service.run = r, r
+	j.run = r
 	j.ledger = judge.New(r.world.Now, r.Report)
 	if r.options.Unchecked || r.schedule.Options.Cluster.IsRebuilt() { // the checkers have not seen how it came to be
 		return
@@ -272,7 +271,9 @@ func (j *monitor) finish(s *Stats) {
 		s.Compared[c.name] = c.compared
 	}
 	for x, taken := range j.state.Excuses().Taken {
-		s.Excuses[x] = asInt(taken)
+		if taken {
+			s.Excuses[x] = 1
+		}
 	}
 	for _, l := range append(j.state.Losses(), j.history.Losses()...) {
 		s.addLoss(l)

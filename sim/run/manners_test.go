@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep/lockstep/sim/internal/checkers/liveness"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -40,7 +41,7 @@ func TestProducersWriteAgainWhenAllIsWell(t *testing.T) {
 	most := int64(0)
 	for _, p := range s.Options.Producers {
 		if p.Acks != 0 {
-			most += encoreRounds * int64(s.Options.Topics[0].Partitions)
+			most += liveness.Rounds * int64(s.Options.Topics[0].Partitions)
 		}
 	}
 	if got := after.Stats.Acked - before.Stats.Acked; after.Verdict() != Passed || got != most {
@@ -50,14 +51,15 @@ func TestProducersWriteAgainWhenAllIsWell(t *testing.T) {
 
 func TestAcknowledgementsThatTakeLongAreNotLive(t *testing.T) {
 	s := calmStage(t)
-	s.r.schedule.Options.Encore = true
 	p := s.r.clients.Producers[0]
-	s.r.encore.taken = [][]time.Duration{{90 * time.Millisecond, time.Millisecond, time.Second, 2 * time.Second}}
-	defer func() { _ = recover() }() // the run ends there
-	s.r.encore.judge()
-	if v := s.r.result.Violations; len(v) != 1 || v[0].Promise != "P9" {
-		t.Errorf("%v of %s", v, p.Name)
+	const delay = 100 * time.Millisecond
+	s.r.cluster.Net.SetDelay(p.Name, s.r.cluster.Leader(p.Lanes[0].Part.ID).Name, delay, delay)
+	s.r.latency.Begin()
+	if err := s.Run(10 * time.Second); err != nil {
+		t.Fatal(err)
 	}
+	s.r.latency.Check()
+	expectBroken(t, s.failure(), "P9 broken: 3 of 4 records of p0 for t0-0 took 10")
 }
 
 func TestBrokersKeepAProducerWithinItsQuota(t *testing.T) {

@@ -18,7 +18,7 @@ func (r *run) phases() []phase {
 		{judge.Faults, true, r.struggle, true},
 		{judge.Healing, true, r.settle, true},
 		{judge.ReadingAgain, o.HasTier(), r.readAgain, false},
-		{judge.Latency, o.Encore && len(r.clients.Producers) > 0, r.encore.play, false},
+		{judge.Latency, o.Encore && len(r.clients.Producers) > 0, r.checkLatency, false},
 		{judge.Tiering, o.HasTier(), r.settleTier, false},
 		{judge.Audit, true, r.judge.atEnd, true},
 		{judge.Restoring, r.hasBackups(), r.restoreBackups, false},

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
+	"github.com/lockstep/lockstep/sim/internal/checkers/liveness"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -42,12 +43,12 @@ func (r *run) restoreBackups() bool {
 		if len(r.result.Violations) > 0 {
 			return false
 		}
-		r.clients.Compared(judge.I23)
+		check := r.judge.ledger.Compare(judge.I23)
 		switch r.awaitBackup(b) {
 		case outOfTime:
-			r.Violate("P12", "I23", fmt.Sprintf("P12 broken: backup %s has made no progress for %s in a "+
-				"healthy cluster; its last error: %v", b.Label, backupPatience, b.Failure),
-				"nothing was copied until "+check.Seconds(r.world.Now()))
+			check.Fail("P12", "nothing was copied until "+judge.Seconds(r.world.Now()),
+				"backup %s has made no progress for %s in a healthy cluster; its last error: %v",
+				b.Label, backupPatience, b.Failure)
 		case reached:
 			if b.Promised != nil {
 				r.restore(b)
@@ -62,7 +63,7 @@ func (r *run) restoreBackups() bool {
 // awaitBackup waits while the backup copies records, but not for ever.
 func (r *run) awaitBackup(b *fault.Backup) outcome {
 	result, written := outOfTime, int64(-1)
-	for tries := 0; result == outOfTime && b.Written != written && tries < mostPatience; tries++ {
+	for tries := 0; result == outOfTime && b.Written != written && tries < liveness.MaxExtensions; tries++ {
 		written = b.Written
 		result = r.until(r.world.Now().Add(backupPatience), func() bool { return b.Manifest != nil })
 	}
@@ -95,9 +96,8 @@ func (r *run) restore(b *fault.Backup) {
 		wrong = x.startAndJudge(b.Promised)
 	}
 	r.world.Mix(x.world.Digest())
-	r.clients.Compared(judge.I23)
-	if wrong != "" {
-		r.Violate("P12", "I23", "P12 broken: "+wrong, b.Promised.Cause(b.Label))
+	if check := r.judge.ledger.Compare(judge.I23); wrong != "" {
+		check.Fail("P12", b.Promised.Cause(b.Label), "%s", wrong)
 	}
 }
 

@@ -21,6 +21,8 @@ import (
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
+	"github.com/lockstep/lockstep/sim/internal/checkers/availability"
+	"github.com/lockstep/lockstep/sim/internal/checkers/liveness"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/trace"
 )
@@ -53,20 +55,22 @@ type stopRun struct{}
 
 // run is one run under way.
 type run struct {
-	schedule      *schedule.Schedule
-	options       RunOptions
-	world         *virtual.World
-	cluster       *cluster.Cluster
-	chaos         *fault.Chaos
-	buggify       *buggify.Plan // nil: nothing armed
-	clients       *client.Clients
-	judge         monitor
-	result        *Result
-	sightings     sightings
-	behaviours    behaviours
-	encore        encore
-	availability  availability
-	storageErrors storageErrors
+	schedule   *schedule.Schedule
+	options    RunOptions
+	world      *virtual.World
+	cluster    *cluster.Cluster
+	chaos      *fault.Chaos
+	buggify    *buggify.Plan // nil: nothing armed
+	clients    *client.Clients
+	judge      monitor
+	result     *Result
+	sightings  sightings
+	behaviours behaviours
+
+	progress     liveness.Progress
+	recovery     liveness.Recovery
+	latency      liveness.Latency
+	availability *availability.Checker // nil in an unchecked run, and with live clients
 
 	remoteMetadata remoteMetadataEnds
 	tape           *tape             // nil: nothing comes from outside
@@ -133,16 +137,14 @@ func (r *run) build() bool {
 		return false
 	}
 	r.judge.init(r)
-	r.encore.run = r
-	r.storageErrors = storageErrors{run: r, metadataFailed: map[int32]metadataOutages{}}
 	r.remoteMetadata.committed = map[int32]int64{}
 	r.clients = client.New(client.Setting{
-		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Reporter: clientReporter{outsideReporter{r}}, Watcher: r.options.Watch, Prompt: r.encore.onAnswered,
+		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Reporter: clientReporter{outsideReporter{r}}, Watcher: r.options.Watch, Prompt: r.latency.OnResponse,
 		State: r.judge.state, History: r.judge.history, Groups: r.judge.groups, Shares: r.judge.shares,
-		Probes: r.schedule.Options.Cluster.Probes > 0, StorageError: r.storageErrors.check,
+		Probes: r.schedule.Options.Cluster.Probes > 0, StorageError: r.onStorageError,
 	})
 	setting := fault.Setting{
-		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Clients: r.clients, Reporter: outsideReporter{r}, Health: &r.judge.service, Witness: &r.judge,
+		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Clients: r.clients, Reporter: outsideReporter{r}, Health: &r.progress, Witness: &r.judge,
 	}
 	if r.options.Trace != nil {
 		setting.Trace = r.trace
@@ -152,6 +154,7 @@ func (r *run) build() bool {
 		setting.End = r.tape.endLater
 	}
 	r.chaos = fault.New(setting)
+	r.startLiveness()
 	r.watchBackups()
 	if turn := r.options.Turn; turn != nil {
 		r.world.OnTurn(func(node int32) { turn(r.world, node) })
@@ -182,7 +185,7 @@ func (r *run) form() bool {
 	if r.schedule.Options.Cluster.IsRebuilt() {
 		return r.awake()
 	}
-	return r.mustBecome(formTimeout, "the cluster did not form", func() string {
+	return r.recovery.Await(formTimeout, "the cluster did not form", func() string {
 		return cmp.Or(r.wrongTransactionVersion(), r.missingQuotas(), r.cluster.Ailment())
 	})
 }
@@ -202,7 +205,9 @@ func (r *run) begin() {
 	r.switchBuggify(true)
 	r.clients.Start()
 	r.judge.workloads.start()
-	r.availability.begin(r)
+	if r.availability != nil {
+		r.availability.Begin(&r.schedule.Options, r.cluster.Present()[0].Config())
+	}
 	if r.options.lie != nil {
 		r.options.lie(r)
 	}
@@ -255,9 +260,10 @@ func (r *run) Observe(node int32, e *event.Event) {
 		r.options.Event(node, e)
 	}
 	r.judge.observe(node, e)
-	r.availability.observe(node, e, r.world.Now())
+	if r.availability != nil {
+		r.availability.Observe(node, e, r.world.Now())
+	}
 	if r.cluster.Bucket != nil {
-		r.storageErrors.observe(node, e, r.world.Now())
 		r.remoteMetadata.observe(e)
 	}
 	if len(r.chaos.Armed[e.Kind]) > 0 {
@@ -267,7 +273,9 @@ func (r *run) Observe(node int32, e *event.Event) {
 
 // afterTurn lets the state checkers look at what a turn has changed.
 func (r *run) afterTurn(node int32) {
-	r.availability.look(r.world.Now())
+	if r.availability != nil {
+		r.availability.Look(r.world.Now())
+	}
 	r.judge.afterTurn(node)
 }
 

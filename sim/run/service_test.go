@@ -105,7 +105,7 @@ func TestControllerThatFencesAHealthyBrokerIsNotLive(t *testing.T) { // M30
 	if err := s.Run(15 * time.Second); err != nil {
 		t.Fatal(err)
 	}
-	s.r.judge.service.onFenced(c.ID, &event.Event{Kind: event.BrokerFenced, Peer: other}, s.r.world.Now())
+	s.r.progress.Observe(c.ID, &event.Event{Kind: event.BrokerFenced, Peer: other}, s.r.world.Now())
 	expectBroken(t, s.failure(), "which has been healthy for two session timeouts")
 }
 
@@ -123,7 +123,7 @@ func TestFencingABrokerThatStoodStillIsRight(t *testing.T) {
 
 func TestGivingUpADiskThatIsFineIsNotLive(t *testing.T) {
 	s := calmStage(t)
-	s.r.judge.service.onLogDirFailed(2, &event.Event{Kind: event.LogDirFailed, Note: "why"}, s.r.world.Now())
+	s.r.progress.Observe(2, &event.Event{Kind: event.LogDirFailed, Note: "why"}, s.r.world.Now())
 	expectBroken(t, s.failure(), "P9 broken: broker 2 took its log directory offline (why), though its disk had no fault")
 }
 
@@ -132,18 +132,19 @@ func TestFailingDiskExcusesItsBrokerOnly(t *testing.T) {
 	if _, err := s.Begin(schedule.Fault{Label: "failing-disk/0", Kind: schedule.FailingDisk, Target: "n1", Size: schedule.FailedWrites}); err != nil {
 		t.Fatal(err)
 	}
-	s.r.judge.service.onLogDirFailed(1, &event.Event{Kind: event.LogDirFailed, Note: "why"}, s.r.world.Now())
+	s.r.progress.Observe(1, &event.Event{Kind: event.LogDirFailed, Note: "why"}, s.r.world.Now())
 	if err := s.failure(); err != nil {
 		t.Error(err)
 	}
-	s.r.judge.service.onLogDirFailed(2, &event.Event{Kind: event.LogDirFailed, Note: "why"}, s.r.world.Now())
+	s.r.progress.Observe(2, &event.Event{Kind: event.LogDirFailed, Note: "why"}, s.r.world.Now())
 	expectBroken(t, s.failure(), "P9 broken: broker 2 took its log directory offline (why), though its disk had no fault")
 }
 
 func TestQuorumLeaderThatHasASuccessorGivesUp(t *testing.T) { // M27
 	s := calmStage(t)
-	q := &s.r.judge.service.quorum
-	q.leader, q.epoch = q.leader%3+1, q.epoch+1
+	leader, epoch := s.r.cluster.Controller().Broker.Raft().LeaderAndEpoch()
+	elected := &event.Event{Kind: event.RaftBecame, Note: "leader", Epoch: epoch + 1}
+	s.r.progress.Observe(leader%3+1, elected, s.r.world.Now())
 	expectBroken(t, s.Run(6*time.Second), "still leads the quorum in epoch")
 }
 

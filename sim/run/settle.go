@@ -8,8 +8,6 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/txn"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/check"
-	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // settle ends all faults and gives the cluster time to become well (P9).
@@ -19,7 +17,7 @@ func (r *run) settle() bool {
 	r.chaos.Heal()
 	r.clients.Stop()
 	r.judge.workloads.stop()
-	return r.mustBecome(r.schedule.Options.Settle, "after the heal", r.unsettled)
+	return r.recovery.Await(r.schedule.Options.Settle, "after the heal", r.unsettled)
 }
 
 // readAgain has the consumers of a tiered run read everything from the log start, when most of it
@@ -27,7 +25,7 @@ func (r *run) settle() bool {
 func (r *run) readAgain() bool {
 	r.phase("read-again")
 	r.clients.ReadAgain()
-	return r.mustBecome(r.schedule.Options.Settle, "after consumers went back to the log start",
+	return r.recovery.Await(r.schedule.Options.Settle, "after consumers went back to the log start",
 		r.unsettled)
 }
 
@@ -42,45 +40,20 @@ func (r *run) unsettled() string {
 	return cmp.Or(r.clients.Unsettled(), r.judge.workloads.unsettled())
 }
 
-// mostPatience is how often there is more time.
-const mostPatience = 10
-
-// mustBecome runs until nothing ails, at most d; then P9 is broken. Members that copy may have much to do still: as long as they get on there is more time,
-// but not for ever. Where decisions about transactions were lost, as the configuration allows, they may copy the same again and again.
-func (r *run) mustBecome(d time.Duration, what string, ailment func() string) bool {
-	last, since := "", r.world.Now()
-	outcome, progress := outOfTime, int64(-1)
-	for tries := 0; outcome == outOfTime && r.clientWork() != progress && tries < mostPatience; tries++ {
-		progress = r.clientWork()
-		outcome = r.until(r.world.Now().Add(d), func() bool {
-			if now := ailment(); now != last {
-				last, since = now, r.world.Now()
-			}
-			return last == ""
-		})
+// checkLatency has the producers write a little more, and times the acknowledgements.
+func (r *run) checkLatency() bool {
+	r.phase("encore")
+	r.latency.Begin()
+	isSettled := r.recovery.Await(r.schedule.Options.Settle, "after more records", func() string {
+		if producer := r.latency.Unfinished(); producer != "" {
+			return producer
+		}
+		return r.unsettled()
+	})
+	if isSettled {
+		r.latency.Check()
 	}
-	r.clients.Compared(judge.LV)
-	switch {
-	case outcome == outOfTime && r.mayHang():
-		return true // the checkers know what may be open
-	case outcome == outOfTime && r.mayLackRemoteRecords():
-		r.judge.ledger.Abandon(fmt.Sprintf("__remote_log_metadata has lost records, as its "+
-			"configuration allows, and the cluster did not settle: %s, %s", what, last))
-		return r.judge.isForked() // the other runs' final checks need settled partitions
-	case outcome == outOfTime:
-		r.Violate("P9", "LV", fmt.Sprintf("P9 broken: %s, %s passed and %s", what, d, last), fmt.Sprintf("%s, first at %s%s", last, check.Seconds(since), r.judge.whyStuck()))
-	}
-	return outcome == reached
-}
-
-// clientWork grows while members copy records. In a tiered run it also grows while consumers read: a
-// small cache or a quota makes remote reads slow.
-func (r *run) clientWork() int64 {
-	n := int64(r.clients.Copied)
-	if r.schedule.Options.HasTier() {
-		n += r.clients.Counts.Read
-	}
-	return n
+	return isSettled
 }
 
 type outcome int

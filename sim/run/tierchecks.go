@@ -1,13 +1,11 @@
 package run
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/disk/simstore"
-	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
@@ -56,9 +54,8 @@ func (r *run) settleTier() bool {
 		return work == ""
 	})
 	if outcome == outOfTime {
-		r.Violate("P13", "I43",
-			fmt.Sprintf("P13 broken: %s passed without a fault, and %s", o.Settle, work),
-			fmt.Sprintf("%s, first at %s", work, check.Seconds(since)))
+		r.judge.ledger.Compare(judge.I43).Fail("P13", work+", first at "+judge.Seconds(since),
+			"%s passed without a fault, and %s", o.Settle, work)
 	}
 	return outcome == reached
 }
@@ -73,7 +70,7 @@ func (r *run) isFrequent(interval time.Duration) bool {
 func (r *run) mayLackRemoteRecords() bool {
 	j := &r.judge
 	return j.state != nil && (j.state.HasLostRemoteMetadata() ||
-		j.exempt(judge.RemoteMetadataLost, j.isForked() && r.remoteMetadata.hasShrunk))
+		j.ledger.Waives(judge.LV, judge.RemoteMetadataLost, j.isForked() && r.remoteMetadata.hasShrunk))
 }
 
 // remoteMetadataEnds notices a leader of __remote_log_metadata whose log ends below an earlier high

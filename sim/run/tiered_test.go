@@ -68,7 +68,7 @@ func TestOldReadsThatFailWithoutAFaultAreReported(t *testing.T) {
 			s.Options.Consumers[1].Rewind, s.Options.For = 8*time.Second, 60*time.Second
 		}
 		r := Run(s, RunOptions{lie: func(r *run) {
-			r.availability.hold = true
+			deriveBoundsFrom(t, lightTiered(t, ""), r)
 			r.world.After(3*time.Second, func() { r.cluster.Bucket.Inject(f) })
 		}})
 		if r.Verdict() != Violated || r.Violations[0].Checker != "A13" ||

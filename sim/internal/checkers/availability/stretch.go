@@ -1,4 +1,4 @@
-package run
+package availability
 
 import (
 	"fmt"
@@ -6,9 +6,9 @@ import (
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -26,7 +26,7 @@ const (
 // stretch is a time in which no fault begins or ends, and every node's condition is known. All
 // bounds count from the start of the current stretch.
 type stretch struct {
-	run    *run
+	*Setting
 	bounds *bounds
 
 	conditions []condition         // by place in the cluster's nodes
@@ -45,7 +45,7 @@ type stretch struct {
 
 // observe ends the stretch if anything has changed since the last call.
 func (s *stretch) observe(now scheduler.Instant) {
-	c := s.run.chaos
+	c := s.Chaos
 	if faults := [2]int{len(c.Active), c.Ended}; faults != s.faults {
 		s.faults = faults
 		s.restart(now)
@@ -53,7 +53,7 @@ func (s *stretch) observe(now scheduler.Instant) {
 	for _, k := range c.Active {
 		s.observeFault(k, now)
 	}
-	for i, n := range s.run.cluster.Machines {
+	for i, n := range s.Cluster.Machines {
 		s.observeNode(i, s.conditionOf(n), now)
 	}
 	if delays := s.countDelays(); delays != s.delays {
@@ -80,7 +80,7 @@ func (s *stretch) observeFault(k *fault.Strike, now scheduler.Instant) {
 	if kind == schedule.Kill || kind == schedule.CleanRestart {
 		return // the process closes its connections
 	}
-	s.hasSilentNode = s.hasSilentNode || s.run.cluster.ByName(k.Target()) != nil
+	s.hasSilentNode = s.hasSilentNode || s.Cluster.ByName(k.Target()) != nil
 	if k.Ended || !s.isModelled(kind) {
 		s.linger(end)
 	}
@@ -99,7 +99,7 @@ func (s *stretch) isModelled(kind schedule.Kind) bool {
 		schedule.IsolateNodes, schedule.FailingDisk:
 		return true
 	}
-	return kind == schedule.FrozenDisk && s.run.schedule.Options.Cluster.LogDirs <= 1
+	return kind == schedule.FrozenDisk && s.Schedule.Options.Cluster.LogDirs <= 1
 }
 
 func (s *stretch) observeNode(i int, c condition, now scheduler.Instant) {
@@ -133,7 +133,7 @@ func (s *stretch) conditionOf(n *cluster.Node) condition {
 
 // suffers reports whether a fault of one of some kinds is under way on a host.
 func (s *stretch) suffers(host string, kinds ...schedule.Kind) bool {
-	return slices.ContainsFunc(s.run.chaos.Active, func(k *fault.Strike) bool {
+	return slices.ContainsFunc(s.Chaos.Active, func(k *fault.Strike) bool {
 		return !k.Ended && k.Held == nil && k.Target() == host &&
 			slices.Contains(kinds, k.Fault.Kind)
 	})
@@ -147,7 +147,7 @@ func (s *stretch) isCutOff(host string) bool {
 // countDelays sums the hits of the buggify sites, but for those that only change how a log is
 // stored or read.
 func (s *stretch) countDelays() (hits uint64) {
-	for _, a := range s.run.schedule.Options.Buggify {
+	for _, a := range s.Schedule.Options.Buggify {
 		switch a.Site {
 		case buggify.RecentMiss, buggify.ForgetRecent, buggify.IndexDense, buggify.IndexSparse,
 			buggify.IndexEvicted, buggify.RecoverAll, buggify.DistrustClean, buggify.DistrustEpochs,
@@ -156,7 +156,7 @@ func (s *stretch) countDelays() (hits uint64) {
 			buggify.RaftEmptyEarly, buggify.DeliverOne, buggify.RebalanceNow,
 			buggify.SessionEvicted, buggify.SessionRefused:
 		default:
-			hits += s.run.buggify.Hits[a.Site]
+			hits += s.Model.BuggifyHits(a.Site)
 		}
 	}
 	return hits
@@ -164,7 +164,7 @@ func (s *stretch) countDelays() (hits uint64) {
 
 // of returns a node's condition at the last observation.
 func (s *stretch) of(id int32) condition {
-	for i, n := range s.run.cluster.Machines {
+	for i, n := range s.Cluster.Machines {
 		if n.ID == id {
 			return s.conditions[i]
 		}
@@ -176,11 +176,11 @@ func (s *stretch) isHealthy(id int32) bool { return s.of(id) == healthy }
 
 // cause names the last fault that began, as the first cause of a violation.
 func (s *stretch) cause() string {
-	active := s.run.chaos.Active
+	active := s.Chaos.Active
 	if len(active) == 0 {
 		return "no fault began"
 	}
 	k := active[len(active)-1]
 	return fmt.Sprintf("the last fault (%s of %s) began at %s", k.Fault.Kind, k.Target(),
-		check.Seconds(k.Began))
+		judge.Seconds(k.Began))
 }

@@ -1,4 +1,4 @@
-package run
+package availability
 
 import (
 	"slices"
@@ -16,31 +16,31 @@ import (
 // checkFencing (A1) requires the active controller to fence a dead broker after one session. A
 // new controller starts a new session, and so does one whose timers were late. The rule needs no
 // stretch: it holds whatever other faults do.
-func (a *availability) checkFencing() {
+func (a *Checker) checkFencing() {
 	active := a.controller
 	if active == nil || !a.stretch.isHealthy(active.ID) {
 		return
 	}
-	for i, n := range a.run.cluster.Machines {
+	for i, n := range a.Cluster.Machines {
 		if a.stretch.conditions[i] != dead || !n.IsBroker() {
 			continue
 		}
-		heard := a.run.cluster.Net.LastHeard(n.Name, active.Name)
+		heard := a.Cluster.Net.LastHeard(n.Name, active.Name)
 		since := max(a.stretch.entered[i], heard, a.controllerSince, a.punctualSince(active))
 		if a.now.Sub(since) <= a.bounds.fence() {
 			continue
 		}
-		a.compared(judge.A1)
+		check := a.Ledger.Compare(judge.A1)
 		if b := active.Broker.Controller().Image().Broker(n.ID); b != nil && !b.Fenced {
-			a.violate(judge.A1, "controller %d has not fenced broker %d, which has been dead for "+
+			a.fail(check, "controller %d has not fenced broker %d, which has been dead for "+
 				"more than %s", active.ID, n.ID, a.bounds.fence())
 		}
 	}
 }
 
 // punctualSince is since when a node's timers have been armed and run on time.
-func (a *availability) punctualSince(n *cluster.Node) (since scheduler.Instant) {
-	for _, k := range a.run.chaos.Active {
+func (a *Checker) punctualSince(n *cluster.Node) (since scheduler.Instant) {
+	for _, k := range a.Chaos.Active {
 		kind := k.Fault.Kind
 		switch {
 		case !kind.Has(schedule.StopsTime) && kind != schedule.HangingFollower &&
@@ -57,7 +57,7 @@ func (a *availability) punctualSince(n *cluster.Node) (since scheduler.Instant) 
 
 // checkUnfencing (A1) requires the controller to unfence a healthy broker. It reports whether
 // exactly the dead brokers are fenced.
-func (a *availability) checkUnfencing(img *metadata.Image) (isDone bool) {
+func (a *Checker) checkUnfencing(img *metadata.Image) (isDone bool) {
 	isDone = true
 	img.Brokers(func(b *metadata.Broker) bool {
 		switch c := a.stretch.of(b.ID); {
@@ -65,9 +65,9 @@ func (a *availability) checkUnfencing(img *metadata.Image) (isDone bool) {
 			isDone = false
 		case c == healthy && b.Fenced:
 			isDone = false
-			a.compared(judge.A1)
+			check := a.Ledger.Compare(judge.A1)
 			if a.waited(wait{checker: judge.A1, id: b.ID}, 0) > a.bounds.unfence() {
-				a.violate(judge.A1, "controller %d has kept the healthy broker %d fenced for "+
+				a.fail(check, "controller %d has kept the healthy broker %d fenced for "+
 					"more than %s", a.controller.ID, b.ID, a.bounds.unfence())
 			}
 		}
@@ -84,9 +84,9 @@ type candidacies struct {
 
 // checkQuorum (A2) requires a healthy majority of the voters to elect a controller, and all
 // healthy nodes to find it. It reports whether they have.
-func (a *availability) checkQuorum() bool {
+func (a *Checker) checkQuorum() bool {
 	deadControllers, isUndecided := 0, false
-	for _, n := range a.run.cluster.Controllers() {
+	for _, n := range a.Cluster.Controllers() {
 		c := a.stretch.of(n.ID)
 		if c == healthy && !a.hasMajority(n.Broker.Raft().Voters()) {
 			return false
@@ -98,13 +98,13 @@ func (a *availability) checkQuorum() bool {
 		a.candidacies.count = 0
 		return a.checkDiscovery(deadControllers)
 	}
-	if !isUndecided && deadControllers < len(a.run.cluster.Controllers()) {
+	if !isUndecided && deadControllers < len(a.Cluster.Controllers()) {
 		a.checkElection()
 	}
 	return false
 }
 
-func (a *availability) hasMajority(voters []raft.Voter) bool {
+func (a *Checker) hasMajority(voters []raft.Voter) bool {
 	count := 0
 	for i := range voters {
 		count += asInt(a.stretch.isHealthy(voters[i].ID))
@@ -112,22 +112,22 @@ func (a *availability) hasMajority(voters []raft.Voter) bool {
 	return 2*count > len(voters)
 }
 
-func (a *availability) checkElection() {
-	a.compared(judge.A2)
+func (a *Checker) checkElection() {
+	check := a.Ledger.Compare(judge.A2)
 	waited := a.waited(wait{checker: judge.A2, id: -1}, int64(a.candidacies.epoch))
 	switch {
 	case waited > a.bounds.candidacy():
-		a.violate(judge.A2, "the healthy majority of the voters has had no active controller and "+
+		a.fail(check, "the healthy majority of the voters has had no active controller and "+
 			"no new candidate for more than %s", a.bounds.candidacy())
 	case a.candidacies.count > mostCandidacies:
-		a.violate(judge.A2, "the healthy majority of the voters has no active controller after "+
+		a.fail(check, "the healthy majority of the voters has no active controller after "+
 			"%d elections", mostCandidacies)
 	}
 }
 
-func (a *availability) checkDiscovery(deadControllers int) (isDone bool) {
+func (a *Checker) checkDiscovery(deadControllers int) (isDone bool) {
 	isDone = true
-	for i, n := range a.run.cluster.Machines {
+	for i, n := range a.Cluster.Machines {
 		if c := a.stretch.conditions[i]; c != healthy && c != leaving {
 			continue
 		}
@@ -136,10 +136,10 @@ func (a *availability) checkDiscovery(deadControllers int) (isDone bool) {
 			continue
 		}
 		isDone = false
-		a.compared(judge.A2)
+		check := a.Ledger.Compare(judge.A2)
 		bound := a.bounds.discovery(deadControllers)
 		if a.waited(wait{checker: judge.A2, id: n.ID}, int64(a.controllerEpoch)) > bound {
-			a.violate(judge.A2, "node %d has not found the active controller %d within %s",
+			a.fail(check, "node %d has not found the active controller %d within %s",
 				n.ID, a.controller.ID, bound)
 		}
 	}
@@ -148,7 +148,7 @@ func (a *availability) checkDiscovery(deadControllers int) (isDone bool) {
 
 // checkPartition runs A3 and A4. It reports whether the partition has finished reacting: its
 // leader and ISR are healthy, or it has no replica that could lead.
-func (a *availability) checkPartition(img *metadata.Image, p *metadata.Partition) (isDone bool) {
+func (a *Checker) checkPartition(img *metadata.Image, p *metadata.Partition) (isDone bool) {
 	mayLead := func(id int32) bool { return a.stretch.isHealthy(id) && img.Broker(id).Active() }
 	switch c := a.stretch.of(p.Leader); {
 	case c == hanging || c == dead && !img.Broker(p.Leader).Fenced:
@@ -157,12 +157,12 @@ func (a *availability) checkPartition(img *metadata.Image, p *metadata.Partition
 		return p.Leader < 0
 	}
 	if slices.ContainsFunc(p.Replicas, a.isUnhealthy) {
-		a.compared(judge.A3)
+		a.Ledger.Compare(judge.A3)
 	}
 	leader := a.knownLeader(p)
 	if leader == nil {
 		if a.waited(wait{checker: judge.A3, partition: p.Key()}, 0) > a.bounds.reaction() {
-			a.violate(judge.A3, "%s has had no leader that all healthy brokers know for "+
+			a.fail(a.Ledger.Compare(judge.A3), "%s has had no leader that all healthy brokers know for "+
 				"more than %s; the controller has leader %d and ISR %v",
 				p.Key(), a.bounds.reaction(), p.Leader, p.ISR)
 		}
@@ -171,15 +171,15 @@ func (a *availability) checkPartition(img *metadata.Image, p *metadata.Partition
 	return a.checkShrink(p, leader)
 }
 
-func (a *availability) isUnhealthy(id int32) bool { return !a.stretch.isHealthy(id) }
+func (a *Checker) isUnhealthy(id int32) bool { return !a.stretch.isHealthy(id) }
 
 // knownLeader returns the replica that leads a partition, if it is healthy, and all healthy
 // brokers would send clients to it. Otherwise it returns nil.
-func (a *availability) knownLeader(p *metadata.Partition) *replica.Partition {
+func (a *Checker) knownLeader(p *metadata.Partition) *replica.Partition {
 	if !a.stretch.isHealthy(p.Leader) {
 		return nil
 	}
-	for i, n := range a.run.cluster.Machines {
+	for i, n := range a.Cluster.Machines {
 		if a.stretch.conditions[i] != healthy || !n.IsBroker() {
 			continue
 		}
@@ -187,7 +187,7 @@ func (a *availability) knownLeader(p *metadata.Partition) *replica.Partition {
 			return nil
 		}
 	}
-	leader := a.run.cluster.ByID(p.Leader).Broker.Replicas().Partition(p.Key())
+	leader := a.Cluster.ByID(p.Leader).Broker.Replicas().Partition(p.Key())
 	if leader == nil || !leader.IsLeader() || leader.LeaderEpoch() != p.LeaderEpoch {
 		return nil
 	}
@@ -195,34 +195,34 @@ func (a *availability) knownLeader(p *metadata.Partition) *replica.Partition {
 }
 
 // isOnlyFault reports whether a fault of a kind is all that has disturbed the cluster so far.
-func (a *availability) isOnlyFault(kind schedule.Kind) bool {
-	active := a.run.chaos.Active
+func (a *Checker) isOnlyFault(kind schedule.Kind) bool {
+	active := a.Chaos.Active
 	return len(active) == 1 && active[0].Fault.Kind == kind && a.stretch.delays == 0
 }
 
 // checkShutdowns (A3) requires a controlled shutdown in a healthy cluster to end soon.
-func (a *availability) checkShutdowns() {
+func (a *Checker) checkShutdowns() {
 	at := slices.Index(a.stretch.conditions, leaving)
 	if at < 0 || !a.isOnlyFault(schedule.CleanRestart) {
 		return
 	}
-	a.compared(judge.A3)
+	check := a.Ledger.Compare(judge.A3)
 	if a.now.Sub(a.stretch.entered[at]) > a.bounds.shutdown() {
-		a.violate(judge.A3, "the controlled shutdown of node %d has not ended within %s",
-			a.run.cluster.Machines[at].ID, a.bounds.shutdown())
+		a.fail(check, "the controlled shutdown of node %d has not ended within %s",
+			a.Cluster.Machines[at].ID, a.bounds.shutdown())
 	}
 }
 
 // onStopped (A3) requires such a shutdown to leave no partition waiting for a session to expire.
-func (a *availability) onStopped(node int32, now scheduler.Instant) {
+func (a *Checker) onStopped(node int32, now scheduler.Instant) {
 	a.stretch.observe(now)
 	if !a.hold || a.stretch.isAltered || !a.isOnlyFault(schedule.CleanRestart) {
 		return
 	}
-	a.compared(judge.A3)
-	a.run.cluster.NewestImage().Partitions(func(p *metadata.Partition) bool {
+	check := a.Ledger.Compare(judge.A3)
+	a.Cluster.NewestImage().Partitions(func(p *metadata.Partition) bool {
 		if p.Leader == node {
-			a.violate(judge.A3, "broker %d still leads %s after its controlled shutdown",
+			a.fail(check, "broker %d still leads %s after its controlled shutdown",
 				node, p.Key())
 		}
 		return p.Leader != node
@@ -239,7 +239,7 @@ type logEnd struct {
 // checkShrink (A4) requires a leader to drop a follower that has stopped fetching. The time counts
 // from the next append: a follower that has every record stays in the ISR. It reports whether the
 // whole ISR is healthy.
-func (a *availability) checkShrink(p *metadata.Partition, leader *replica.Partition) (isDone bool) {
+func (a *Checker) checkShrink(p *metadata.Partition, leader *replica.Partition) (isDone bool) {
 	at := slices.IndexFunc(p.ISR, a.isUnhealthy)
 	if at < 0 {
 		return true
@@ -250,9 +250,9 @@ func (a *availability) checkShrink(p *metadata.Partition, leader *replica.Partit
 		return false
 	}
 	if id := p.ISR[at]; end > first.offset && a.stretch.of(id) != leaving {
-		a.compared(judge.A4)
+		check := a.Ledger.Compare(judge.A4)
 		if a.waited(wait{checker: judge.A4, partition: p.Key(), id: id}, 0) > a.bounds.shrink() {
-			a.violate(judge.A4, "leader %d has kept broker %d in the ISR of %s, though that "+
+			a.fail(check, "leader %d has kept broker %d in the ISR of %s, though that "+
 				"broker has lagged for more than %s",
 				p.Leader, id, p.Key(), a.bounds.shrink())
 		}
@@ -262,18 +262,18 @@ func (a *availability) checkShrink(p *metadata.Partition, leader *replica.Partit
 
 // canCommit reports whether a partition's leader is known, and has a healthy ISR of at least
 // min.insync.replicas.
-func (a *availability) canCommit(p *metadata.Partition) bool {
+func (a *Checker) canCommit(p *metadata.Partition) bool {
 	if p == nil || slices.ContainsFunc(p.ISR, a.isUnhealthy) || a.knownLeader(p) == nil {
 		return false
 	}
-	t := a.run.schedule.Options.Topic(p.Topic)
+	t := a.Schedule.Options.Topic(p.Topic)
 	return t == nil || len(p.ISR) >= min(t.MinISR, len(p.Replicas))
 }
 
 // checkProducers (A5) requires a partition that can commit to acknowledge a producer that knows
 // its leader. A broker responds in order, so the producer's other partitions there count too.
-func (a *availability) checkProducers(img *metadata.Image) {
-	for _, p := range a.run.clients.Producers {
+func (a *Checker) checkProducers(img *metadata.Image) {
+	for _, p := range a.Clients.Producers {
 		if p.IsLimited() || a.stretch.isCutOff(p.Name) {
 			continue
 		}
@@ -286,10 +286,10 @@ func (a *availability) checkProducers(img *metadata.Image) {
 			if !l.IsSending() || slices.ContainsFunc(p.Lanes, blocks) {
 				continue
 			}
-			a.compared(judge.A5)
+			check := a.Ledger.Compare(judge.A5)
 			w := wait{checker: judge.A5, partition: l.Part.ID, id: int32(p.Index())}
 			if bound := a.bounds.acknowledgement(); a.waited(w, l.Batches[0].First) > bound {
-				a.violate(judge.A5, "leader %d of %s has not acknowledged record %d of %s "+
+				a.fail(check, "leader %d of %s has not acknowledged record %d of %s "+
 					"within %s, though its ISR is healthy",
 					l.Part.Leader, l.Part.ID, l.Batches[0].First, p.Name, bound)
 			}
@@ -299,9 +299,9 @@ func (a *availability) checkProducers(img *metadata.Image) {
 
 // checkTransactions (A7) requires a transaction to end after its timeout, if every partition can
 // commit. The last stable offset moves when the oldest open transaction ends.
-func (a *availability) checkTransactions(img *metadata.Image) {
-	if !a.run.schedule.Options.HasTransactions() ||
-		a.exempt(judge.TransactionMayHang, a.stretch.hasWrongClock) {
+func (a *Checker) checkTransactions(img *metadata.Image) {
+	if !a.Schedule.Options.HasTransactions() ||
+		a.Ledger.Waives(judge.A7, judge.TransactionMayHang, a.stretch.hasWrongClock) {
 		return
 	}
 	var all []*metadata.Partition
@@ -315,12 +315,19 @@ func (a *availability) checkTransactions(img *metadata.Image) {
 		if stable == log.HighWatermark() {
 			continue
 		}
-		a.compared(judge.A7)
+		check := a.Ledger.Compare(judge.A7)
 		bound := a.bounds.abort(a.stretch.hasSilentNode)
 		waited := a.waited(wait{checker: judge.A7, partition: p.Key()}, stable)
-		if waited > bound && !a.exempt(judge.TransactionMayHang, a.run.judge.state.MayHang()) {
-			a.violate(judge.A7, "the transaction at %s@%d has been open for more than %s",
+		if waited > bound && !a.Ledger.Waives(judge.A7, judge.TransactionMayHang, a.Model.MayHang()) {
+			a.fail(check, "the transaction at %s@%d has been open for more than %s",
 				p.Key(), stable, bound)
 		}
 	}
+}
+
+func asInt(yes bool) int {
+	if yes {
+		return 1
+	}
+	return 0
 }

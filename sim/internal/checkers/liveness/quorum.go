@@ -1,4 +1,4 @@
-package run
+package liveness
 
 import (
 	"fmt"
@@ -7,7 +7,6 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
 	"github.com/lockstep/lockstep/sim/internal/judge"
@@ -37,9 +36,9 @@ func (q *quorum) observe(id int32, e *event.Event, now scheduler.Instant) {
 }
 
 // checkQuorum looks for a leader that should have resigned (KAFKA-15489).
-func (s *service) checkQuorum(now scheduler.Instant) {
+func (s *Progress) checkQuorum(now scheduler.Instant) {
 	s.stir(now)
-	for i, n := range s.run.cluster.Machines {
+	for i, n := range s.Cluster.Machines {
 		if !n.Up() || !n.IsController() || n.Broker.Raft() == nil {
 			continue
 		}
@@ -53,48 +52,49 @@ func (s *service) checkQuorum(now scheduler.Instant) {
 }
 
 // checkSuccessor: a majority has voted for a leader's successor, so that nobody follows the old one any more.
-func (s *service) checkSuccessor(n *cluster.Node, r *raft.Node, running, now scheduler.Instant) {
+func (s *Progress) checkSuccessor(n *cluster.Node, r *raft.Node, running, now scheduler.Instant) {
 	q := &s.quorum
 	_, epoch := r.LeaderAndEpoch()
-	s.run.clients.Compared(judge.LV)
-	if n.ID == q.leader || epoch >= q.epoch || now.Sub(max(q.elected, q.stirred, running)) <= s.run.schedule.Options.Cluster.GivesUpWithin() {
+	check := s.Ledger.Compare(judge.LV)
+	if n.ID == q.leader || epoch >= q.epoch || now.Sub(max(q.elected, q.stirred, running)) <= s.Schedule.Options.Cluster.GivesUpWithin() {
 		return
 	}
-	s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: node %d still leads the quorum in epoch %d, though a majority made node %d its leader in epoch %d", n.ID, epoch, q.leader, q.epoch),
-		fmt.Sprintf("node %d was elected at %s", q.leader, check.Seconds(q.elected)))
+	check.Fail("P9", fmt.Sprintf("node %d was elected at %s", q.leader, judge.Seconds(q.elected)),
+		"node %d still leads the quorum in epoch %d, though a majority made node %d its leader in "+
+			"epoch %d", n.ID, epoch, q.leader, q.epoch)
 }
 
 // checkMajority: no frame of a majority of the voters, itself included, has reached a leader for longer than it may lead without one.
-func (s *service) checkMajority(n *cluster.Node, r *raft.Node, running, now scheduler.Instant) {
+func (s *Progress) checkMajority(n *cluster.Node, r *raft.Node, running, now scheduler.Instant) {
 	q := &s.quorum
 	q.heard = q.heard[:0]
 	for _, v := range r.Voters() {
 		heard := now // from itself
 		if v.ID != n.ID {
-			heard = s.run.cluster.Net.LastHeard(schedule.NodeName(v.ID), n.Name)
+			heard = s.Cluster.Net.LastHeard(schedule.NodeName(v.ID), n.Name)
 		}
 		q.heard = append(q.heard, heard)
 	}
 	slices.Sort(q.heard)
 	last := q.heard[(len(q.heard)-1)/2] // as many are as late or later as make a majority
-	s.run.clients.Compared(judge.LV)
-	if now.Sub(max(last, q.changed[n.ID], running)) <= s.run.schedule.Options.Cluster.GivesUpWithin() {
+	check := s.Ledger.Compare(judge.LV)
+	if now.Sub(max(last, q.changed[n.ID], running)) <= s.Schedule.Options.Cluster.GivesUpWithin() {
 		return
 	}
 	_, epoch := r.LeaderAndEpoch()
-	s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: node %d still leads the quorum in epoch "+
-		"%d, though no majority of the voters has contacted it for %s", n.ID, epoch, check.Seconds(scheduler.Instant(now.Sub(last)))),
-		fmt.Sprintf("the last message arrived at %s", check.Seconds(last)))
+	check.Fail("P9", "the last message arrived at "+judge.Seconds(last),
+		"node %d still leads the quorum in epoch %d, though no majority of the voters has "+
+			"contacted it for %s", n.ID, epoch, judge.Seconds(scheduler.Instant(now.Sub(last))))
 }
 
 // stir notes what may have let a node stand still, or hear now what was said long ago.
-func (s *service) stir(now scheduler.Instant) {
-	q, c := &s.quorum, s.run.chaos
+func (s *Progress) stir(now scheduler.Instant) {
+	q, c := &s.quorum, s.Chaos
 	late := c.Lasts(func(k *fault.Strike) bool { return k.Fault.Kind.Has(schedule.HoldsMessages) })
 	if faults := [2]int{len(c.Active), c.Ended}; late || faults != q.faults {
 		q.faults, q.stirred = faults, now
 	}
-	for i, n := range s.run.cluster.Machines {
+	for i, n := range s.Cluster.Machines {
 		if len(q.running) <= i {
 			q.running = append(q.running, now)
 		}
@@ -105,8 +105,8 @@ func (s *service) stir(now scheduler.Instant) {
 }
 
 // isHeldUp reports whether a node waits for its disk before it does anything.
-func (s *service) isHeldUp(host string) bool {
-	return s.run.chaos.Lasts(func(k *fault.Strike) bool {
+func (s *Progress) isHeldUp(host string) bool {
+	return s.Chaos.Lasts(func(k *fault.Strike) bool {
 		return (k.Fault.Kind.Has(schedule.SlowsDisk|schedule.FillsDisk) || k.Fault.Kind == schedule.FailingDisk) && k.Strikes(host)
 	})
 }

@@ -1,4 +1,4 @@
-package run
+package liveness
 
 import (
 	"slices"
@@ -11,7 +11,6 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
@@ -19,13 +18,13 @@ import (
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
-// service judges P9 while faults still last: what has nothing wrong with it works. After a while in
+// Progress checks P9 while faults still last: what has nothing wrong with it works. After a while in
 // which no fault began or ended, three things must hold. A partition that as many healthy replicas
 // lead and follow as min.insync.replicas acknowledges within seconds. The controller fences no
 // healthy broker, however slow its own disk is and however long it stood still (KAFKA-15019). A
 // leader of the quorum that has a successor, or no majority, gives up (KAFKA-15489).
-type service struct {
-	run     *run
+type Progress struct {
+	Setting
 	next    scheduler.Instant   // when to look again
 	calm    scheduler.Instant   // since when no fault began or ended, and no process
 	state   []int               // what calm is measured by
@@ -54,32 +53,44 @@ type ability struct {
 	moved         scheduler.Instant // when the high watermark did last
 }
 
-// look is called after each turn.
-func (s *service) look(now scheduler.Instant) {
-	if now < s.next || s.run.chaos == nil {
+// Look is called after each turn.
+func (s *Progress) Look(now scheduler.Instant) {
+	if now < s.next {
 		return
 	}
 	s.next = now.Add(fault.LookEvery)
 	s.observe(now)
 	s.checkQuorum(now)
-	s.run.chaos.Watch(now)
-	if o := &s.run.schedule.Options.Cluster; now.Sub(s.calm) > 3*o.ReplicaLag/2+o.Session+2*o.RequestTimeout+2*fault.AckWithin {
+	s.Chaos.Watch(now)
+	if o := &s.Schedule.Options.Cluster; now.Sub(s.calm) > 3*o.ReplicaLag/2+o.Session+2*o.RequestTimeout+2*fault.AckWithin {
 		s.checkProducers(now)
 		return
 	}
 	s.able = s.able[:0]
 }
 
+// Observe takes an event of a node.
+func (s *Progress) Observe(node int32, e *event.Event, now scheduler.Instant) {
+	switch e.Kind {
+	case event.BrokerFenced:
+		s.onFenced(node, e, now)
+	case event.LogDirFailed, event.LogDirOffline:
+		s.onLogDirFailed(node, e, now)
+	case event.RaftBecame, event.RaftVoters:
+		s.quorum.observe(node, e, now)
+	}
+}
+
 // observe notes what the faults have to do with.
-func (s *service) observe(now scheduler.Instant) {
-	c := s.run.chaos
+func (s *Progress) observe(now scheduler.Instant) {
+	c := s.Chaos
 	if s.touched == nil {
-		s.touched = make([]scheduler.Instant, len(s.run.cluster.Machines))
-		s.cut = make([]scheduler.Instant, len(s.run.cluster.Machines))
-		s.backoff = make([]backoff, len(s.run.cluster.Machines))
+		s.touched = make([]scheduler.Instant, len(s.Cluster.Machines))
+		s.cut = make([]scheduler.Instant, len(s.Cluster.Machines))
+		s.backoff = make([]backoff, len(s.Cluster.Machines))
 	}
 	s.seen = append(s.seen[:0], len(c.Active), c.Ended, asInt(c.Healing))
-	for i, n := range s.run.cluster.Machines {
+	for i, n := range s.Cluster.Machines {
 		s.seen = append(s.seen, n.Incarnation, asInt(n.Up()))
 		if s.isTouched(n.Name) || !n.Up() || !n.Ready || n.Stopping {
 			s.touched[i] = now
@@ -93,7 +104,7 @@ func (s *service) observe(now scheduler.Instant) {
 	if !slices.Equal(s.seen, s.state) || s.isRestless() {
 		s.state, s.seen, s.calm = s.seen, s.state, now
 	}
-	if active := s.run.cluster.Controller(); active != s.led {
+	if active := s.Cluster.Controller(); active != s.led {
 		s.led, s.since = active, now
 	}
 }
@@ -107,44 +118,44 @@ func asInt(yes bool) int {
 
 // isRestless says that a fault is under way that goes on to change things, or that concerns every
 // host.
-func (s *service) isRestless() bool {
-	return s.run.chaos.Lasts(func(k *fault.Strike) bool { return !k.Fault.Kind.Has(schedule.LeavesOthers) })
+func (s *Progress) isRestless() bool {
+	return s.Chaos.Lasts(func(k *fault.Strike) bool { return !k.Fault.Kind.Has(schedule.LeavesOthers) })
 }
 
 // isTouched reports whether a fault that is under way has to do with a host.
-func (s *service) isTouched(host string) bool {
-	return s.run.chaos.Lasts(func(k *fault.Strike) bool { return k.Touches(host) })
+func (s *Progress) isTouched(host string) bool {
+	return s.Chaos.Lasts(func(k *fault.Strike) bool { return k.Touches(host) })
 }
 
 // isCut reports the same of faults that keep a host from hearing others, or from being a while later where it was.
-func (s *service) isCut(host string) bool {
-	return s.run.chaos.Lasts(func(k *fault.Strike) bool {
+func (s *Progress) isCut(host string) bool {
+	return s.Chaos.Lasts(func(k *fault.Strike) bool {
 		return !k.Fault.Kind.Has(schedule.SlowsDisk|schedule.StopsTime) && k.Touches(host)
 	})
 }
 
 // IsHealthy reports whether there is nothing wrong with a node.
-func (s *service) IsHealthy(n *cluster.Node) bool {
+func (s *Progress) IsHealthy(n *cluster.Node) bool {
 	return n != nil && n.Up() && n.Ready && !n.Stopping && !n.LogDirLost && !s.isTouched(n.Name)
 }
 
 // checkProducers looks for records that wait though they need not.
-func (s *service) checkProducers(now scheduler.Instant) {
-	img := s.run.cluster.NewestImage()
-	if img == nil || s.run.judge.exempt(judge.FaultActive, !s.HasHealthyQuorum()) {
+func (s *Progress) checkProducers(now scheduler.Instant) {
+	img := s.Cluster.NewestImage()
+	if img == nil || s.Ledger.Waives(judge.LV, judge.FaultActive, !s.HasHealthyQuorum()) {
 		s.able = s.able[:0]
 		return
 	}
-	for _, p := range s.run.clients.Producers {
+	for _, p := range s.Clients.Producers {
 		for _, l := range p.Lanes {
 			reg := img.Partition(l.Part.ID)
 			if reg == nil || now.Sub(s.ableSince(l.Ordinal, reg, now)) < 2*fault.AckWithin || p.IsLimited() ||
-				s.run.judge.exempt(judge.FaultActive, s.isTouched(p.Name) || s.hasNobody(p)) {
+				s.Ledger.Waives(judge.LV, judge.FaultActive, s.isTouched(p.Name) || s.hasNobody(p)) {
 				continue
 			}
-			s.run.clients.Compared(judge.LV)
+			check := s.Ledger.Compare(judge.LV)
 			if len(l.Batches) > 0 && !s.isBehindOthers(l, img, now) && s.stands(l.Ordinal, reg, now) && p.Loop.UnixMilli()-max(l.Batches[0].Timestamp, l.Moved) > fault.AckWithin.Milliseconds() {
-				s.onWaiting(l, reg)
+				s.failWaiting(check, l, reg)
 				return
 			}
 		}
@@ -152,7 +163,7 @@ func (s *service) checkProducers(now scheduler.Instant) {
 }
 
 // isBehindOthers reports whether a lane's requests wait for those of another lane to the same broker: it answers them in order.
-func (s *service) isBehindOthers(l *client.Lane, img *metadata.Image, now scheduler.Instant) bool {
+func (s *Progress) isBehindOthers(l *client.Lane, img *metadata.Image, now scheduler.Instant) bool {
 	return slices.ContainsFunc(l.Producer.Lanes, func(other *client.Lane) bool {
 		reg := img.Partition(other.Part.ID)
 		return other != l && len(other.Batches) > 0 && other.Part.Leader == l.Part.Leader &&
@@ -161,12 +172,12 @@ func (s *service) isBehindOthers(l *client.Lane, img *metadata.Image, now schedu
 }
 
 // ableSince is since when a partition can acknowledge in its partition epoch; now if it cannot.
-func (s *service) ableSince(ordinal int, reg *metadata.Partition, now scheduler.Instant) scheduler.Instant {
+func (s *Progress) ableSince(ordinal int, reg *metadata.Partition, now scheduler.Instant) scheduler.Instant {
 	for len(s.able) <= ordinal {
 		s.able = append(s.able, ability{since: now, epoch: reg.PartitionEpoch})
 	}
 	a := &s.able[ordinal]
-	if a.epoch != reg.PartitionEpoch || s.run.judge.exempt(judge.FaultActive, !s.canAcknowledge(reg)) {
+	if a.epoch != reg.PartitionEpoch || s.Ledger.Waives(judge.LV, judge.FaultActive, !s.canAcknowledge(reg)) {
 		*a = ability{since: now, epoch: reg.PartitionEpoch}
 	}
 	return a.since
@@ -174,37 +185,36 @@ func (s *service) ableSince(ordinal int, reg *metadata.Partition, now scheduler.
 
 // stands reports whether nothing is committed for a while. Where something is, records only wait for those before them: a disk may have more to do
 // than it can in small segments that are synced one by one.
-func (s *service) stands(ordinal int, reg *metadata.Partition, now scheduler.Instant) bool {
+func (s *Progress) stands(ordinal int, reg *metadata.Partition, now scheduler.Instant) bool {
 	a := &s.able[ordinal]
-	if p := s.run.cluster.ByID(reg.Leader).Broker.Replicas().Partition(reg.Key()); p != nil && p.HighWatermark() != a.highWatermark {
+	if p := s.Cluster.ByID(reg.Leader).Broker.Replicas().Partition(reg.Key()); p != nil && p.HighWatermark() != a.highWatermark {
 		a.highWatermark, a.moved = p.HighWatermark(), now
 	}
 	return now.Sub(a.moved) > fault.AckWithin
 }
 
-func (s *service) onWaiting(l *client.Lane, reg *metadata.Partition) {
-	text := fmt.Sprintf("P9 broken: record %d of %s for %s is not acknowledged for %s, though "+
-		"leader %d and the ISR %v are healthy",
-		l.Batches[0].First, l.Producer.Name, l.Part.ID, fault.AckWithin, reg.Leader, reg.ISR)
-	s.run.Violate("P9", "LV", text, fmt.Sprintf("no fault began or ended after the one at %s", check.Seconds(s.calm)))
+func (s *Progress) failWaiting(check judge.Comparison, l *client.Lane, reg *metadata.Partition) {
+	check.Fail("P9", "no fault began or ended after the one at "+judge.Seconds(s.calm),
+		"record %d of %s for %s is not acknowledged for %s, though leader %d and the ISR %v are "+
+			"healthy", l.Batches[0].First, l.Producer.Name, l.Part.ID, fault.AckWithin, reg.Leader, reg.ISR)
 }
 
 // HasHealthyQuorum reports whether there is nothing wrong with the controller and a majority of the voters.
-func (s *service) HasHealthyQuorum() bool {
-	healthy, voters := 0, s.run.cluster.QuorumVoters()
+func (s *Progress) HasHealthyQuorum() bool {
+	healthy, voters := 0, s.Cluster.QuorumVoters()
 	for _, id := range voters {
-		if s.IsHealthy(s.run.cluster.ByID(id)) {
+		if s.IsHealthy(s.Cluster.ByID(id)) {
 			healthy++
 		}
 	}
-	return 2*healthy > len(voters) && s.IsHealthy(s.run.cluster.Controller())
+	return 2*healthy > len(voters) && s.IsHealthy(s.Cluster.Controller())
 }
 
 // canAcknowledge reports whether a partition has all it needs: its leader and min.insync.replicas members of the ISR are healthy,
 // and the others are gone, which by now the leader should know.
-func (s *service) canAcknowledge(reg *metadata.Partition) bool {
-	c := s.run.cluster
-	t := s.run.schedule.Options.Topic(reg.Topic)
+func (s *Progress) canAcknowledge(reg *metadata.Partition) bool {
+	c := s.Cluster
+	t := s.Schedule.Options.Topic(reg.Topic)
 	if t == nil || !s.IsHealthy(c.ByID(reg.Leader)) {
 		return false
 	}
@@ -224,41 +234,41 @@ func (s *service) canAcknowledge(reg *metadata.Partition) bool {
 
 // configuredMinISR is a topic's min.insync.replicas. An operator may have changed it, and the
 // request that takes that back may have come first.
-func (s *service) configuredMinISR(topic string) int {
-	value, _ := s.run.cluster.NewestImage().ConfigValue(metadata.ResourceTopic, topic, "min.insync.replicas")
+func (s *Progress) configuredMinISR(topic string) int {
+	value, _ := s.Cluster.NewestImage().ConfigValue(metadata.ResourceTopic, topic, "min.insync.replicas")
 	n, _ := strconv.Atoi(value)
 	return n
 }
 
 // backsOff reports whether a follower has backed off since the last look.
-func (s *service) backsOff(n *cluster.Node) bool {
-	i := slices.Index(s.run.cluster.Machines, n)
+func (s *Progress) backsOff(n *cluster.Node) bool {
+	i := slices.Index(s.Cluster.Machines, n)
 	return i >= 0 && s.backoff[i].now
 }
 
 // onFenced judges that a controller fenced a broker.
-func (s *service) onFenced(by int32, e *event.Event, now scheduler.Instant) {
-	session := s.run.schedule.Options.Cluster.Session
+func (s *Progress) onFenced(by int32, e *event.Event, now scheduler.Instant) {
+	session := s.Schedule.Options.Cluster.Session
 	long := now.Add(-2*session - fault.AckWithin)
-	c := s.run.cluster
+	c := s.Cluster
 	active := c.ByID(by)
 	if s.touched == nil || active != s.led || active != c.Controller() || s.since > long || !s.hadQuorum(active, long) || s.holdsHeartbeats() || s.losesSight(active, long) {
-		s.run.judge.exempt(judge.FencingExplained, true)
+		s.Ledger.Waives(judge.LV, judge.FencingExplained, true)
 		return
 	}
 	b := c.ByID(e.Peer)
-	s.run.clients.Compared(judge.LV)
+	check := s.Ledger.Compare(judge.LV)
 	wasHealthy := s.IsHealthy(b) && s.touched[slices.Index(c.Machines, b)] < long && !s.hasMissed(long, active, b)
-	if !s.run.judge.exempt(judge.FencingExplained, !wasHealthy) {
-		s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: controller %d fenced broker %d, "+
-			"which has been healthy for two session timeouts", by, e.Peer),
-			fmt.Sprintf("controller %d fenced broker %d at %s", by, e.Peer, check.Seconds(now)))
+	if !check.Waives(judge.FencingExplained, !wasHealthy) {
+		cause := fmt.Sprintf("controller %d fenced broker %d at %s", by, e.Peer, judge.Seconds(now))
+		check.Fail("P9", cause, "controller %d fenced broker %d, which has been healthy for two "+
+			"session timeouts", by, e.Peer)
 	}
 }
 
 // hasMissed reports whether a fault struck one of two nodes that began and ended between two looks.
-func (s *service) hasMissed(since scheduler.Instant, a, b *cluster.Node) bool {
-	return slices.ContainsFunc(s.run.chaos.Active, func(k *fault.Strike) bool {
+func (s *Progress) hasMissed(since scheduler.Instant, a, b *cluster.Node) bool {
+	return slices.ContainsFunc(s.Chaos.Active, func(k *fault.Strike) bool {
 		short := k.Ended && k.EndedAt >= since && k.EndedAt.Sub(k.Began) < fault.LookEvery
 		return short && (k.Touches(a.Name) || k.Touches(b.Name))
 	})
@@ -266,21 +276,21 @@ func (s *service) hasMissed(since scheduler.Instant, a, b *cluster.Node) bool {
 
 // holdsHeartbeats reports whether rare paths may use up a short session: the controller reads nothing for a while, request by request, or closes the
 // connection, and a new one has up to five requests before the heartbeat.
-func (s *service) holdsHeartbeats() bool {
-	return s.hasShortSession() && slices.ContainsFunc(s.run.schedule.Options.Buggify, func(a buggify.Armed) bool {
+func (s *Progress) holdsHeartbeats() bool {
+	return s.hasShortSession() && slices.ContainsFunc(s.Schedule.Options.Buggify, func(a buggify.Armed) bool {
 		return a.Site == buggify.Mute || a.Site == buggify.IdleClose
 	})
 }
 
 // hasShortSession reports whether the session is so short that a healthy broker may miss it.
-func (s *service) hasShortSession() bool {
-	return s.run.schedule.Options.Cluster.Session < 3*time.Second
+func (s *Progress) hasShortSession() bool {
+	return s.Schedule.Options.Cluster.Session < 3*time.Second
 }
 
 // losesSight reports whether the controller stood still for a while. The other voters look for a leader then, and may be at it for as long as a short
 // session when it is back.
-func (s *service) losesSight(active *cluster.Node, long scheduler.Instant) bool {
-	return s.hasShortSession() && slices.ContainsFunc(s.run.chaos.Active, func(k *fault.Strike) bool {
+func (s *Progress) losesSight(active *cluster.Node, long scheduler.Instant) bool {
+	return s.hasShortSession() && slices.ContainsFunc(s.Chaos.Active, func(k *fault.Strike) bool {
 		return k.Fault.Kind == schedule.Pause && k.Touches(active.Name) && (!k.Ended || k.EndedAt >= long)
 	})
 }
@@ -288,15 +298,15 @@ func (s *service) losesSight(active *cluster.Node, long scheduler.Instant) bool 
 // hadQuorum reports whether for long the active controller could be reached, though it may have stood still, and could commit: a
 // heartbeat is answered when all before it is committed. So a disk that is slow does not count as a voter's, and it must not be so slow that a
 // broker has to wait for its answer until its session is over, as Kafka's do.
-func (s *service) hadQuorum(active *cluster.Node, long scheduler.Instant) bool {
-	nodes := s.run.cluster.Machines
+func (s *Progress) hadQuorum(active *cluster.Node, long scheduler.Instant) bool {
+	nodes := s.Cluster.Machines
 	if s.isCut(active.Name) || s.cut[slices.Index(nodes, active)] >= long {
 		return false
 	}
 	if s.isStuck(active, long) {
 		return false
 	}
-	good, voters := 0, s.run.cluster.QuorumVoters()
+	good, voters := 0, s.Cluster.QuorumVoters()
 	for i, n := range nodes {
 		steady := s.touched[i] < long || n == active && !s.hasHadDisk(n, long)
 		if slices.Contains(voters, n.ID) && steady {
@@ -307,44 +317,43 @@ func (s *service) hadQuorum(active *cluster.Node, long scheduler.Instant) bool {
 }
 
 // isStuck reports whether a node's disk was frozen lately, or as slow as half a session for a sync.
-func (s *service) isStuck(n *cluster.Node, long scheduler.Instant) bool {
-	o := &s.run.schedule.Options.Cluster
-	return slices.ContainsFunc(s.run.chaos.Active, func(k *fault.Strike) bool {
+func (s *Progress) isStuck(n *cluster.Node, long scheduler.Instant) bool {
+	o := &s.Schedule.Options.Cluster
+	return slices.ContainsFunc(s.Chaos.Active, func(k *fault.Strike) bool {
 		lately := k.Touches(n.Name) && (!k.Ended || k.EndedAt >= long)
 		return lately && (k.Fault.Kind == schedule.FrozenDisk || k.Fault.Kind == schedule.SlowDisk && 2*time.Duration(k.Fault.Size)*o.DiskSync >= o.Session)
 	})
 }
 
 // hasHadDisk reports whether a fault of its disk has had to do with a node lately.
-func (s *service) hasHadDisk(n *cluster.Node, long scheduler.Instant) bool {
-	return slices.ContainsFunc(s.run.chaos.Active, func(k *fault.Strike) bool {
+func (s *Progress) hasHadDisk(n *cluster.Node, long scheduler.Instant) bool {
+	return slices.ContainsFunc(s.Chaos.Active, func(k *fault.Strike) bool {
 		return k.Fault.Kind.Has(schedule.SlowsDisk) && k.Touches(n.Name) && (!k.Ended || k.EndedAt >= long)
 	})
 }
 
 // onLogDirFailed judges that a broker gave up its disk.
-func (s *service) onLogDirFailed(node int32, e *event.Event, now scheduler.Instant) {
-	n := s.run.cluster.ByID(node)
-	spoiled := slices.ContainsFunc(s.run.chaos.Active, func(k *fault.Strike) bool {
+func (s *Progress) onLogDirFailed(node int32, e *event.Event, now scheduler.Instant) {
+	n := s.Cluster.ByID(node)
+	spoiled := slices.ContainsFunc(s.Chaos.Active, func(k *fault.Strike) bool {
 		return (k.Fault.Kind.Has(schedule.SpoilsDisk) || k.Fault.Kind.Has(schedule.FillsDisk) && n.Stopping) && k.Strikes(n.Name) // one that stops does not wait for space
 	})
-	s.run.clients.Compared(judge.LV)
-	if !s.run.judge.exempt(judge.DiskFaulty, spoiled) {
-		s.run.Violate("P9", "LV", fmt.Sprintf("P9 broken: broker %d took its log directory "+
-			"offline (%s), though its disk had no fault", node, e.Note),
-			fmt.Sprintf("broker %d took it offline at %s", node, check.Seconds(now)))
+	if check := s.Ledger.Compare(judge.LV); !check.Waives(judge.DiskFaulty, spoiled) {
+		cause := fmt.Sprintf("broker %d took it offline at %s", node, judge.Seconds(now))
+		check.Fail("P9", cause, "broker %d took its log directory offline (%s), though its disk had "+
+			"no fault", node, e.Note)
 	}
 }
 
 // hasNobody reports whether the only broker that a client knows cannot tell it anything: it is down, or something is wrong with it other than a
 // full disk.
-func (s *service) hasNobody(p *client.Producer) bool {
-	n := s.run.cluster.ByID(p.Home)
-	return n != nil && (!n.Up() || !n.Ready || s.run.chaos.Lasts(func(k *fault.Strike) bool { return !k.Fault.Kind.Has(schedule.FillsDisk) && k.Touches(n.Name) }))
+func (s *Progress) hasNobody(p *client.Producer) bool {
+	n := s.Cluster.ByID(p.Home)
+	return n != nil && (!n.Up() || !n.Ready || s.Chaos.Lasts(func(k *fault.Strike) bool { return !k.Fault.Kind.Has(schedule.FillsDisk) && k.Touches(n.Name) }))
 }
 
 // Calm implements Health.
-func (s *service) Calm() scheduler.Instant { return s.calm }
+func (s *Progress) Calm() scheduler.Instant { return s.calm }
 
 // ControllerSince implements Health.
-func (s *service) ControllerSince() scheduler.Instant { return s.since }
+func (s *Progress) ControllerSince() scheduler.Instant { return s.since }

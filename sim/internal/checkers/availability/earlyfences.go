@@ -1,4 +1,4 @@
-package run
+package availability
 
 import (
 	"fmt"
@@ -8,7 +8,6 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -39,36 +38,36 @@ type earlyFence struct {
 }
 
 // onFailoverEvent takes an event of a controller.
-func (a *availability) onFailoverEvent(node int32, e *event.Event, now scheduler.Instant) {
+func (a *Checker) onFailoverEvent(node int32, e *event.Event, now scheduler.Instant) {
 	of := a.earlyFences[node]
 	switch {
-	case a.run.judge.isForked():
+	case a.Model.IsForked():
 	case e.Kind == event.ControllerActive:
 		delete(a.earlyFences, node)
 	case e.Kind == event.BrokerFencedEarly:
 		a.onEarlyFence(node, e, now)
 	case of == nil:
 	case e.Kind == event.BrokerUnfenced, e.Kind == event.BrokerProvedAlive:
-		epoch := a.run.cluster.ControllerImage(node).Broker(e.Peer).Epoch
+		epoch := a.Cluster.ControllerImage(node).Broker(e.Peer).Epoch
 		for i := range of.all {
 			if f := &of.all[i]; f.broker == e.Peer && f.epoch == epoch && !f.isAlive {
 				f.isAlive, of.provedAt = true, now
 			}
 		}
 	case e.Kind == event.PartitionChanged && e.Peer < 0:
-		if f := of.all[len(of.all)-1]; f.turn == a.run.world.Cause() && f.at == now {
-			a.violateEarly(node, f, "that left %s without a leader", e.Partition)
+		if f := of.all[len(of.all)-1]; f.turn == a.World.Cause() && f.at == now {
+			f.fail(a.Ledger.Compare(judge.A12), node, "that left %s without a leader", e.Partition)
 		}
 	case e.Kind == event.UncleanElection && e.Note == "":
 		a.checkUncleanElection(node, of, e, now)
 	}
 }
 
-func (a *availability) onEarlyFence(node int32, e *event.Event, now scheduler.Instant) {
-	c := a.run.cluster
+func (a *Checker) onEarlyFence(node int32, e *event.Event, now scheduler.Instant) {
+	c := a.Cluster
 	img := c.ControllerImage(node)
 	f := earlyFence{
-		broker: e.Peer, epoch: img.Broker(e.Peer).Epoch, turn: a.run.world.Cause(),
+		broker: e.Peer, epoch: img.Broker(e.Peer).Epoch, turn: a.World.Cause(),
 		at: now, until: now.Add(time.Duration(e.Offset) * time.Millisecond),
 	}
 	of := a.earlyFences[node]
@@ -76,22 +75,22 @@ func (a *availability) onEarlyFence(node int32, e *event.Event, now scheduler.In
 		of = &earlyFences{}
 		a.earlyFences[node] = of
 	}
-	a.compared(judge.A12)
+	check := a.Ledger.Compare(judge.A12)
 	refused := c.Net.LastRefused(c.ByID(node).Name, c.ByID(f.broker).Name)
 	away := slices.IndexFunc(of.all, func(x earlyFence) bool {
 		return x.broker != f.broker && x.isAway(img, now)
 	})
 	switch {
-	case !a.run.schedule.Options.HasFastFailover():
-		a.violateEarly(node, f, "fast fail-over is off")
+	case !a.Schedule.Options.HasFastFailover():
+		f.fail(check, node, "fast fail-over is off")
 	case refused == 0 || now.Sub(refused) > refusalCounts:
-		a.violateEarly(node, f, "that broker has not rejected a connection of the controller")
+		f.fail(check, node, "that broker has not rejected a connection of the controller")
 	case away >= 0:
-		a.violateEarly(node, f, "broker %d, fenced early at %s, is not back: a cascade",
-			of.all[away].broker, check.Seconds(of.all[away].at))
+		f.fail(check, node, "broker %d, fenced early at %s, is not back: a cascade",
+			of.all[away].broker, judge.Seconds(of.all[away].at))
 	case of.provedAt > 0 && now.Sub(of.provedAt) < mistakePause:
-		a.violateEarly(node, f, "a broker that it fenced early proved alive at %s",
-			check.Seconds(of.provedAt))
+		f.fail(check, node, "a broker that it fenced early proved alive at %s",
+			judge.Seconds(of.provedAt))
 	}
 	of.all = append(of.all, f)
 }
@@ -104,50 +103,50 @@ func (f earlyFence) isAway(img *metadata.Image, now scheduler.Instant) bool {
 
 // checkUncleanElection takes an election in a topic with unclean.leader.election.enable. An
 // operator may force one, and Kafka's rule elects the last known leader whatever the topic says.
-func (a *availability) checkUncleanElection(
+func (a *Checker) checkUncleanElection(
 	node int32, of *earlyFences, e *event.Event, now scheduler.Instant,
 ) {
-	o, img := &a.run.schedule.Options, a.run.cluster.ControllerImage(node)
+	o, img := &a.Schedule.Options, a.Cluster.ControllerImage(node)
 	p := img.Partition(e.Partition)
-	byOperator := o.Cluster.Sweep > 0 || slices.ContainsFunc(a.run.schedule.Faults,
+	byOperator := o.Cluster.Sweep > 0 || slices.ContainsFunc(a.Schedule.Faults,
 		func(f schedule.Fault) bool { return f.Kind == schedule.ElectLeader })
 	if byOperator || o.Property(schedule.KeyRecoveryRule) == "kafka" || p.Leader != e.Peer {
 		return
 	}
 	for _, f := range of.all {
 		if p.HasReplica(f.broker) && f.isAway(img, now) {
-			a.violateEarly(node, f, "it elected broker %d uncleanly to lead %s, before that "+
-				"session would have expired", e.Peer, e.Partition)
+			f.fail(a.Ledger.Compare(judge.A12), node, "it elected broker %d uncleanly to lead "+
+				"%s, before that session would have expired", e.Peer, e.Partition)
 		}
 	}
 }
 
-func (a *availability) violateEarly(node int32, f earlyFence, format string, args ...any) {
-	a.run.Violate("P9", judge.A12.String(),
-		fmt.Sprintf("P9 broken: controller %d fenced broker %d early, and ", node, f.broker)+
-			fmt.Sprintf(format, args...),
-		fmt.Sprintf("controller %d fenced broker %d at %s", node, f.broker, check.Seconds(f.at)))
+// fail reports that the fence was wrong, or has done harm.
+func (f earlyFence) fail(check judge.Comparison, node int32, format string, args ...any) {
+	cause := fmt.Sprintf("controller %d fenced broker %d at %s", node, f.broker, judge.Seconds(f.at))
+	check.Fail("P9", cause, "controller %d fenced broker %d early, and %s", node, f.broker,
+		fmt.Sprintf(format, args...))
 }
 
 // checkFastFailover requires the controller to act on the only fault of a light run, if that is
 // the kill of a broker which it has known for a heartbeat.
-func (a *availability) checkFastFailover(img *metadata.Image) {
-	o := &a.run.schedule.Options
+func (a *Checker) checkFastFailover(img *metadata.Image) {
+	o := &a.Schedule.Options
 	if !a.isLight || !a.isOnlyFault(schedule.Kill) || !o.HasFastFailover() {
 		return
 	}
-	kill := a.run.chaos.Active[0]
-	n := a.run.cluster.ByName(kill.Target())
+	kill := a.Chaos.Active[0]
+	n := a.Cluster.ByName(kill.Target())
 	bound := failoverWithin + 10*(o.Cluster.MaxLinkDelay+o.Cluster.DiskSync)
 	if n == nil || n.Up() || a.now.Sub(kill.Began) <= bound ||
 		kill.Began.Sub(a.controllerSince) < o.Cluster.Heartbeat {
 		return
 	}
-	a.compared(judge.A12)
+	check := a.Ledger.Compare(judge.A12)
 	img.Partitions(func(p *metadata.Partition) bool {
 		isLate := len(p.ISR) > 1 && slices.Contains(p.ISR, n.ID)
 		if isLate {
-			a.violate(judge.A12, "broker %d is still in the ISR of %s, more than %s after its "+
+			a.fail(check, "broker %d is still in the ISR of %s, more than %s after its "+
 				"process was killed", n.ID, p.Key(), bound)
 		}
 		return !isLate

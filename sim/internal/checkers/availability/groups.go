@@ -1,4 +1,4 @@
-package run
+package availability
 
 import (
 	"slices"
@@ -79,24 +79,24 @@ func isPlainGroup(x *schedule.GroupOptions) bool {
 
 // checkGroups (A6) requires a coordinator whose partition can commit to load it, to expire silent
 // members, and to finish each rebalance.
-func (a *availability) checkGroups(img *metadata.Image) {
+func (a *Checker) checkGroups(img *metadata.Image) {
 	for _, g := range a.groups {
 		home := img.Partition(g.home)
 		if !a.canCommit(home) {
 			continue
 		}
-		a.compared(judge.A6)
-		coordinator := a.run.cluster.ByID(home.Leader)
+		check := a.Ledger.Compare(judge.A6)
+		coordinator := a.Cluster.ByID(home.Leader)
 		view, isLoaded := coordinator.Broker.InspectGroup(g.id)
 		if isLoaded {
 			g.members = view.Members
-			a.checkMembers(g, coordinator, view.Members, home.LeaderEpoch)
-			a.checkRebalance(g, &view, home.LeaderEpoch)
+			a.checkMembers(check, g, coordinator, view.Members, home.LeaderEpoch)
+			a.checkRebalance(check, g, &view, home.LeaderEpoch)
 			continue
 		}
 		w := wait{checker: judge.A6, partition: g.home, member: g.id}
 		if a.waited(w, int64(home.LeaderEpoch)) > a.bounds.replication() {
-			a.violate(judge.A6, "broker %d has not loaded group %s from %s within %s",
+			a.fail(check, "broker %d has not loaded group %s from %s within %s",
 				home.Leader, g.id, g.home, a.bounds.replication())
 		}
 	}
@@ -104,8 +104,9 @@ func (a *availability) checkGroups(img *metadata.Image) {
 
 // checkMembers looks for a member that has outlived its session. A member is silent if it has
 // died, if nothing from its host reaches the coordinator, or if its host has a newer member.
-func (a *availability) checkMembers(
-	g *watchedGroup, coordinator *cluster.Node, members []group.MemberView, epoch int32,
+func (a *Checker) checkMembers(
+	check judge.Comparison, g *watchedGroup, coordinator *cluster.Node, members []group.MemberView,
+	epoch int32,
 ) {
 	progress, bound := int64(epoch), a.bounds.expiry(g)
 	if g.renewsSessions {
@@ -113,27 +114,29 @@ func (a *availability) checkMembers(
 	}
 	var old []string // the hosts of members that have been in the group for longer than the bound
 	for _, m := range members {
-		hasDied := a.run.clients.HasDied(m.ClientID)
+		hasDied := a.Clients.HasDied(m.ClientID)
 		w := wait{checker: judge.A6, partition: g.home, id: int32(asInt(hasDied)), member: m.ID}
 		if a.waited(w, progress) <= bound {
 			continue
 		}
-		heard := a.run.cluster.Net.LastHeard(m.ClientID, coordinator.Name)
+		heard := a.Cluster.Net.LastHeard(m.ClientID, coordinator.Name)
 		if hasDied || a.now.Sub(heard) > bound || slices.Contains(old, m.ClientID) {
-			a.violate(judge.A6, "coordinator %d has kept a member of group %s that has been "+
+			a.fail(check, "coordinator %d has kept a member of group %s that has been "+
 				"silent for more than %s (on %s)", coordinator.ID, g.id, bound, m.ClientID)
 		}
 		old = append(old, m.ClientID)
 	}
 }
 
-func (a *availability) checkRebalance(g *watchedGroup, view *group.View, epoch int32) {
+func (a *Checker) checkRebalance(
+	check judge.Comparison, g *watchedGroup, view *group.View, epoch int32,
+) {
 	if view.State == "Stable" {
 		if g.seen != a.last {
 			g.stableSince = a.now
 		}
 		if g.seen = a.now; a.isGroupCalm(g, a.now) {
-			a.compared(judge.A9) // no event has come since the last look
+			a.Ledger.Compare(judge.A9) // no event has come since the last look
 		}
 		return
 	}
@@ -142,19 +145,19 @@ func (a *availability) checkRebalance(g *watchedGroup, view *group.View, epoch i
 	}
 	w := wait{checker: judge.A6, partition: g.home, id: 2, member: g.id}
 	if bound := a.bounds.rebalance(g); a.waited(w, g.changes<<32+int64(epoch)) > bound {
-		a.violate(judge.A6, "the rebalance of group %s has not finished within %s: the group "+
+		a.fail(check, "the rebalance of group %s has not finished within %s: the group "+
 			"is %s", g.id, bound, view.State)
 	}
 }
 
 // isGroupCalm reports whether a group has been stable in a calm cluster for a whole session.
-func (a *availability) isGroupCalm(g *watchedGroup, now scheduler.Instant) bool {
+func (a *Checker) isGroupCalm(g *watchedGroup, now scheduler.Instant) bool {
 	return g.seen == a.now && now.Sub(max(g.stableSince, g.changed)) > g.session && a.isCalm(now)
 }
 
 // onGroupEvent (A9) requires a cause for a calm group's rebalance: a member has joined, left or
 // expired. A member of a plain group expires only if it has died or is cut off.
-func (a *availability) onGroupEvent(node int32, e *event.Event, now scheduler.Instant) {
+func (a *Checker) onGroupEvent(node int32, e *event.Event, now scheduler.Instant) {
 	at := slices.IndexFunc(a.groups, func(g *watchedGroup) bool { return g.id == e.Group })
 	if at < 0 {
 		return
@@ -166,7 +169,7 @@ func (a *availability) onGroupEvent(node int32, e *event.Event, now scheduler.In
 	switch {
 	case !a.isCalm(now) || !a.stretch.isHealthy(node):
 	case e.Kind == event.RebalanceBegan && a.isGroupCalm(g, now) && g.isNeedless(e.Reason):
-		a.violate(judge.A9, "coordinator %d rebalanced group %s (%s), though its members and "+
+		a.fail(a.Ledger.Compare(judge.A9), "coordinator %d rebalanced group %s (%s), though its members and "+
 			"topics are unchanged", node, g.id, e.Reason)
 	case e.Kind == event.MemberExpired && g.isPlain && a.haveMembersSettled(g, e.Reason, now):
 		a.checkExpiry(g, node, e)
@@ -177,7 +180,7 @@ func (a *availability) onGroupEvent(node int32, e *event.Event, now scheduler.In
 // haveMembersSettled reports whether the members that lost their coordinator during a fault, and
 // the ids that they left behind, have expired by now. During a rebalance, a live member may also
 // miss a short rebalance timeout.
-func (a *availability) haveMembersSettled(
+func (a *Checker) haveMembersSettled(
 	g *watchedGroup, why event.Reason, now scheduler.Instant,
 ) bool {
 	if a.isGroupCalm(g, now) {
@@ -187,19 +190,19 @@ func (a *availability) haveMembersSettled(
 		a.isCalm(now.Add(-a.bounds.expiry(g)))
 }
 
-func (a *availability) checkExpiry(g *watchedGroup, node int32, e *event.Event) {
+func (a *Checker) checkExpiry(g *watchedGroup, node int32, e *event.Event) {
 	at := slices.IndexFunc(g.members, func(m group.MemberView) bool { return m.ID == e.Member })
 	if at < 0 {
 		return
 	}
-	home := a.run.cluster.Registration(g.home)
-	if a.exempt(judge.MemberSearching, a.stretch.hasSilentNode && !a.canCommit(home)) {
+	home := a.Cluster.Registration(g.home)
+	if a.Ledger.Waives(judge.A9, judge.MemberSearching, a.stretch.hasSilentNode && !a.canCommit(home)) {
 		return
 	}
-	a.compared(judge.A9)
+	check := a.Ledger.Compare(judge.A9)
 	host := g.members[at].ClientID
-	if c := a.run.clients; !c.HasDied(host) && !c.WasKilled(host) && !a.stretch.isCutOff(host) {
-		a.violate(judge.A9, "coordinator %d expired the live member of group %s on %s (%s)",
+	if c := a.Clients; !c.HasDied(host) && !c.WasKilled(host) && !a.stretch.isCutOff(host) {
+		a.fail(check, "coordinator %d expired the live member of group %s on %s (%s)",
 			node, g.id, host, e.Reason)
 	}
 }

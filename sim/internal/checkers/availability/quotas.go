@@ -1,4 +1,4 @@
-package run
+package availability
 
 import (
 	"slices"
@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/fault"
+	"github.com/lockstep/lockstep/sim/internal/checkers/liveness"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -45,14 +46,14 @@ func (m meter) until(end meter) (bytes int64, elapsed time.Duration) {
 }
 
 // checkQuotas (A10) runs at each look at a calm cluster.
-func (a *availability) checkQuotas() {
-	if !a.run.schedule.Options.HasQuotas() || a.run.chaos.Healing { // the heal lifts the quotas
+func (a *Checker) checkQuotas() {
+	if !a.Schedule.Options.HasQuotas() || a.Chaos.Healing { // the heal lifts the quotas
 		return
 	}
 	r := &a.rates
 	r.uses = r.uses[:0]
-	for _, id := range schedule.BrokerIDs(&a.run.schedule.Options.Cluster) {
-		r.uses = a.run.clients.QuotaUses(r.uses, id)
+	for _, id := range schedule.BrokerIDs(&a.Schedule.Options.Cluster) {
+		r.uses = a.Clients.QuotaUses(r.uses, id)
 	}
 	for i := range r.uses {
 		if u := &r.uses[i]; u.Bytes > 0 && a.stretch.isHealthy(u.Broker) {
@@ -72,7 +73,7 @@ func (r *rates) metersOf(u *client.QuotaUse) *quotaMeters {
 	return r.clients[key]
 }
 
-func (a *availability) checkQuota(u *client.QuotaUse, m *quotaMeters) {
+func (a *Checker) checkQuota(u *client.QuotaUse, m *quotaMeters) {
 	here := meter{a.now, u.Bytes}
 	if m.seen != a.last || m.connected != u.Connected {
 		m.calm, m.backlog, m.connected = here, here, u.Connected
@@ -80,30 +81,30 @@ func (a *availability) checkQuota(u *client.QuotaUse, m *quotaMeters) {
 	if m.seen = a.now; !a.couldExceed(u) {
 		m.backlog = here
 	}
-	a.compared(judge.A10)
+	check := a.Ledger.Compare(judge.A10)
 	window := a.bounds.clientWindow()
 	moved, elapsed := m.calm.until(here)
 	if _, most := a.bounds.rate(u.Limit, u.Burst, window, elapsed); moved > most {
-		a.violate(judge.A10, "broker %d let %s move %d bytes in %s, with a quota of %d bytes a "+
+		a.fail(check, "broker %d let %s move %d bytes in %s, with a quota of %d bytes a "+
 			"second", u.Broker, u.Client, moved, elapsed, u.Limit)
 	}
 	moved, elapsed = m.backlog.until(here)
 	if least, _ := a.bounds.rate(u.Limit, u.Burst, window, elapsed); moved < least {
-		a.violate(judge.A10, "broker %d starved %s: it moved only %d bytes in %s, with a quota "+
+		a.fail(check, "broker %d starved %s: it moved only %d bytes in %s, with a quota "+
 			"of %d bytes a second", u.Broker, u.Client, moved, elapsed, u.Limit)
 	}
 }
 
 // couldExceed reports whether only the quota holds a client back: one request at a time would
 // move more, and no fault or other partition delays its requests.
-func (a *availability) couldExceed(u *client.QuotaUse) bool {
-	o := &a.run.schedule.Options
-	if len(a.run.chaos.Active) > 0 || o.HasTransactions() || u.Backlog > u.Limit {
+func (a *Checker) couldExceed(u *client.QuotaUse) bool {
+	o := &a.Schedule.Options
+	if len(a.Chaos.Active) > 0 || o.HasTransactions() || u.Backlog > u.Limit {
 		return false
 	}
 	var slowest time.Duration
 	for i := range o.Topics {
-		slowest = max(slowest, promptness(o, o.Topics[i].Name))
+		slowest = max(slowest, liveness.Promptness(o, o.Topics[i].Name))
 	}
 	return u.Backlog*1000 > u.Limit*slowest.Milliseconds()
 }
@@ -117,8 +118,8 @@ type throttledCopy struct {
 }
 
 // throttle returns a run's throttled reassignment while it lasts, if it is the only fault so far.
-func (a *availability) throttle() *fault.Strike {
-	active := a.run.chaos.Active
+func (a *Checker) throttle() *fault.Strike {
+	active := a.Chaos.Active
 	if len(active) != 1 || active[0].Ended || active[0].Fault.Kind != schedule.ThrottledReassign {
 		return nil
 	}
@@ -126,43 +127,44 @@ func (a *availability) throttle() *fault.Strike {
 }
 
 // onAppended counts the batches that the new replica appends before it joins the ISR.
-func (r *rates) onAppended(a *availability, node int32, e *event.Event) {
+func (r *rates) onAppended(a *Checker, node int32, e *event.Event) {
 	k := a.throttle()
 	if k == nil || e.Partition == event.MetadataPartition {
 		return
 	}
-	p, c := a.run.cluster.Image(node).Partition(e.Partition), &r.copy
+	p, c := a.Cluster.Image(node).Partition(e.Partition), &r.copy
 	if e.Partition != schedule.ParsePlace(k.Fault.Target).Partition ||
 		p == nil || !slices.Contains(p.Adding, node) || slices.Contains(p.ISR, node) {
-		r.lastOther = a.run.world.Now()
+		r.lastOther = a.World.Now()
 		return
 	}
 	if c.since == 0 {
-		*c = throttledCopy{partition: e.Partition, follower: node, since: a.run.world.Now()}
+		*c = throttledCopy{partition: e.Partition, follower: node, since: a.World.Now()}
 	}
 	c.bytes, c.largest = c.bytes+int64(len(e.Batch)), max(c.largest, int64(len(e.Batch)))
 }
 
 // checkThrottle (A11) compares the new replica's progress with the throttle. What in-sync
 // followers fetch uses up the throttle too, so starvation counts only while producers are idle.
-func (a *availability) checkThrottle() {
+func (a *Checker) checkThrottle() {
 	k, c := a.throttle(), &a.rates.copy
-	if k == nil || c.since == 0 || a.exempt(judge.ClusterAltered, a.run.hasAdminClient()) {
+	if k == nil || c.since == 0 || a.Ledger.Waives(judge.A11, judge.ClusterAltered, a.hasAdminClient()) {
 		return
 	}
 	limit, elapsed := k.Fault.Size/schedule.WaysToReassign, a.now.Sub(c.since)
 	burst := max(int64(a.bounds.node.ReplicaFetchMaxBytes), c.largest)
 	least, most := a.bounds.rate(limit, burst, a.bounds.replicationWindow(), elapsed)
-	if c.bytes > burst || least > 0 { // no throttle holds back the first fetch
-		a.compared(judge.A11)
+	if c.bytes <= burst && least <= 0 { // no throttle holds back the first fetch
+		return
 	}
+	check := a.Ledger.Compare(judge.A11)
 	switch {
 	case c.bytes > most:
-		a.violate(judge.A11, "broker %d copied %d bytes of %s in %s, with a throttle of %d "+
+		a.fail(check, "broker %d copied %d bytes of %s in %s, with a throttle of %d "+
 			"bytes a second",
 			c.follower, c.bytes, c.partition, elapsed.Round(time.Millisecond), limit)
 	case c.bytes < least && a.isCopyingAlone(k):
-		a.violate(judge.A11, "broker %d is starved: it copied only %d bytes of %s in %s, with a "+
+		a.fail(check, "broker %d is starved: it copied only %d bytes of %s in %s, with a "+
 			"throttle of %d bytes a second", c.follower, c.bytes, c.partition,
 			elapsed.Round(time.Millisecond), limit)
 	}
@@ -170,9 +172,9 @@ func (a *availability) checkThrottle() {
 
 // isCopyingAlone reports whether the new replica still lags, and nothing else has been replicated
 // or delayed since the throttle began.
-func (a *availability) isCopyingAlone(k *fault.Strike) bool {
+func (a *Checker) isCopyingAlone(k *fault.Strike) bool {
 	c := &a.rates.copy
-	p := a.run.cluster.NewestImage().Partition(c.partition)
+	p := a.Cluster.NewestImage().Partition(c.partition)
 	return a.hold && a.stretch.delays == 0 && a.rates.lastOther < k.Began &&
 		slices.Contains(p.Adding, c.follower) && !slices.Contains(p.ISR, c.follower)
 }

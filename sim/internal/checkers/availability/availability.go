@@ -1,0 +1,221 @@
+// Package availability has the checkers A1 to A13: the cluster reacts to a fault within the bounds
+// of its configuration, and then does nothing more.
+//
+// A reaction has steps: the quorum elects a controller, the controller fences the dead broker and
+// elects leaders, the ISRs shrink, and clients are served again. Each bound counts from when the
+// steps before it were seen to be complete, so a late step is reported as itself.
+package availability
+
+import (
+	"time"
+
+	"github.com/lockstep/lockstep/core/buggify"
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/scheduler/virtual"
+	"github.com/lockstep/lockstep/sim/client"
+	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/fault"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/schedule"
+)
+
+// Setting is the run that a Checker watches.
+type Setting struct {
+	Ledger   *judge.Ledger
+	World    *virtual.World
+	Schedule *schedule.Schedule
+	Cluster  *cluster.Cluster
+	Clients  *client.Clients
+	Chaos    *fault.Chaos
+	Model    Model
+}
+
+// Model is what the run and its other checkers know.
+type Model interface {
+	// IsForked reports whether the quorum has continued without committed metadata.
+	IsForked() bool
+	// MayHang reports whether lost records may keep a transaction open for ever.
+	MayHang() bool
+	// MayLackRemoteRecords reports whether __remote_log_metadata has lost records.
+	MayLackRemoteRecords() bool
+	HasWorkloads() bool
+	// BuggifyHits returns how often a site has fired on any node.
+	BuggifyHits(site buggify.Site) uint64
+}
+
+// Checker runs A1 to A13 in one run.
+type Checker struct {
+	Setting
+	on      bool // from the start of the main phase
+	bounds  bounds
+	hold    bool // bounds.hold
+	isLight bool // bounds.isLight
+	stretch stretch
+	now     scheduler.Instant
+	next    scheduler.Instant // of the looks
+	last    scheduler.Instant // the look before this one
+
+	waits map[wait]*waiting
+
+	controller      *cluster.Node // the active one; may be nil or dead
+	controllerEpoch int32
+	controllerSince scheduler.Instant
+	candidacies     candidacies
+
+	// steadySince is since when the cluster has had nothing left to do, and has done nothing.
+	steadySince scheduler.Instant
+
+	logEnds map[event.Partition]logEnd
+	groups  []*watchedGroup
+	rates   rates
+
+	earlyFences map[int32]*earlyFences // by controller
+
+	// metadataFailed is by broker: until when it reported that __remote_log_metadata fails.
+	metadataFailed map[int32]metadataOutages
+}
+
+// wait names something that a checker waits for.
+type wait struct {
+	checker   judge.ID
+	partition event.Partition // or a group's name as the topic
+	id        int32           // of a node or producer
+	member    string
+}
+
+// waiting is since when a checker has waited at every look, without progress.
+type waiting struct {
+	since, seen scheduler.Instant
+	progress    int64
+}
+
+// New returns the checkers of one run. The bounds apply after Begin.
+func New(s Setting) *Checker {
+	a := &Checker{
+		Setting: s, waits: map[wait]*waiting{}, logEnds: map[event.Partition]logEnd{},
+		earlyFences: map[int32]*earlyFences{}, metadataFailed: map[int32]metadataOutages{},
+	}
+	a.stretch = stretch{Setting: &a.Setting, bounds: &a.bounds}
+	return a
+}
+
+// Begin starts the bounds with the main phase. It derives them from the run's options and a node's
+// configuration.
+func (a *Checker) Begin(o *schedule.Options, node *config.Config) {
+	a.on, a.bounds = true, bounds{o, node}
+	a.hold, a.isLight = a.bounds.hold(), a.bounds.isLight()
+	a.stretch.isAltered = a.hasAdminClient()
+	a.stretch.restart(a.World.Now())
+	a.groups = watchGroups(a.bounds)
+}
+
+// hasAdminClient reports whether a client may elect leaders, move replicas or change
+// configurations without a fault that shows it.
+func (a *Checker) hasAdminClient() bool {
+	c := &a.Schedule.Options.Cluster
+	return c.Sweep > 0 || c.Admin.Configs > 0 || c.Admin.Features > 0 || a.Model.HasWorkloads()
+}
+
+// Look is called after each turn, and checks a few times a simulated second.
+func (a *Checker) Look(now scheduler.Instant) {
+	if !a.on || now < a.next || a.Model.IsForked() {
+		return
+	}
+	a.last, a.now, a.next = a.now, now, now.Add(fault.LookEvery)
+	a.stretch.observe(now)
+	a.observeController()
+	a.checkFencing()
+	a.checkThrottle()
+	if a.Ledger.WaivesAll(judge.BoundsUnknown, !a.hold) ||
+		a.Ledger.WaivesAll(judge.ClusterAltered, a.stretch.isAltered) ||
+		a.Ledger.WaivesAll(judge.FaultLingers, now <= a.stretch.start) {
+		a.steadySince = now
+		return
+	}
+	if a.checkShutdowns(); !a.checkQuorum() {
+		a.steadySince = now
+		return
+	}
+	img := a.controller.Broker.Controller().Image()
+	a.checkFastFailover(img)
+	isSteady := a.checkUnfencing(img)
+	img.Partitions(func(p *metadata.Partition) bool {
+		isSteady = a.checkPartition(img, p) && isSteady
+		return true
+	})
+	if !isSteady {
+		a.steadySince = now
+	}
+	if !a.Ledger.WaivesAll(judge.HeavyLoad, !a.isLight) && now > a.stretch.replicating {
+		a.checkClients(img)
+	}
+}
+
+// checkClients runs the checkers that need replication to work.
+func (a *Checker) checkClients(img *metadata.Image) {
+	a.checkProducers(img)
+	a.checkReads(img)
+	a.checkGroups(img)
+	a.checkTransactions(img)
+	if a.isCalm(a.now) {
+		a.Ledger.Compare(judge.A8) // no event has come since the last look
+		a.checkQuotas()
+	}
+}
+
+// Observe takes an event of a node.
+func (a *Checker) Observe(node int32, e *event.Event, now scheduler.Instant) {
+	a.observeRemoteMetadata(node, e, now)
+	if !a.on {
+		return
+	}
+	if len(a.earlyFences) > 0 || e.Kind == event.BrokerFencedEarly {
+		a.onFailoverEvent(node, e, now)
+	}
+	switch e.Kind {
+	case event.RaftBecame, event.BrokerFenced, event.BrokerUnfenced, event.PartitionChanged:
+		a.onDecision(node, e, now)
+	case event.NodeStopped:
+		a.onStopped(node, now)
+	case event.RaftVoters:
+		a.stretch.restart(now)
+	case event.Appended:
+		a.rates.onAppended(a, node, e)
+	case event.MemberJoined, event.MemberLeft, event.MemberExpired, event.RebalanceBegan:
+		a.onGroupEvent(node, e, now)
+	}
+}
+
+func (a *Checker) observeController() {
+	active, epoch := a.Cluster.Controller(), int32(-1)
+	if active != nil {
+		epoch = active.Broker.Controller().Epoch()
+	}
+	if active != a.controller || epoch != a.controllerEpoch {
+		a.controller, a.controllerEpoch, a.controllerSince = active, epoch, a.now
+	}
+}
+
+// waited returns how long a checker has waited for something that is still missing at this look.
+// The time starts again when a look did not find it missing, when progress changes, and with each
+// stretch.
+func (a *Checker) waited(w wait, progress int64) time.Duration {
+	x := a.waits[w]
+	if x == nil {
+		x = &waiting{seen: -1}
+		a.waits[w] = x
+	}
+	if x.seen != a.last || x.progress != progress {
+		x.since, x.progress = a.now, progress
+	}
+	x.seen = a.now
+	return a.now.Sub(max(x.since, a.stretch.start))
+}
+
+// fail reports a missed bound, with the last fault as its first cause.
+func (a *Checker) fail(check judge.Comparison, format string, args ...any) {
+	check.Fail("P9", a.stretch.cause(), format, args...)
+}

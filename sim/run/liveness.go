@@ -1,0 +1,70 @@
+package run
+
+import (
+	"github.com/lockstep/lockstep/core/buggify"
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/checkers/availability"
+	"github.com/lockstep/lockstep/sim/internal/checkers/liveness"
+)
+
+// startLiveness connects the checkers of liveness and availability to the run. The bounds of
+// availability do not apply to a cluster with live clients.
+func (r *run) startLiveness() {
+	s := liveness.Setting{
+		Ledger: r.judge.ledger, World: r.world, Schedule: r.schedule, Cluster: r.cluster,
+		Clients: r.clients, Chaos: r.chaos,
+	}
+	r.progress.Setting, r.latency.Setting = s, s
+	r.recovery = liveness.Recovery{Setting: s, Run: runView{r}}
+	if r.judge.state != nil && !r.isShared() {
+		r.availability = availability.New(availability.Setting{
+			Ledger: s.Ledger, World: s.World, Schedule: s.Schedule, Cluster: s.Cluster,
+			Clients: s.Clients, Chaos: s.Chaos, Model: runView{r},
+		})
+	}
+}
+
+func (r *run) onStorageError(host string, broker int32, p event.Partition, sent scheduler.Instant) {
+	if r.availability != nil {
+		r.availability.OnStorageError(host, broker, p, sent)
+	}
+}
+
+// runView implements liveness.Run and availability.Model.
+type runView struct{ *run }
+
+func (r runView) IsForked() bool             { return r.judge.isForked() }
+func (r runView) MayHang() bool              { return r.judge.state.MayHang() }
+func (r runView) MayLackRemoteRecords() bool { return r.mayLackRemoteRecords() }
+func (r runView) HasWorkloads() bool         { return len(r.judge.workloads.all) > 0 }
+func (r runView) WhyStuck() string           { return r.judge.whyStuck() }
+
+func (r runView) BuggifyHits(site buggify.Site) uint64 { return r.buggify.Hits[site] }
+
+func (r runView) Until(end scheduler.Instant, condition func() bool) (bool, bool) {
+	outcome := r.until(end, condition)
+	return outcome == reached, outcome == interrupted
+}
+
+// ClientWork grows while members copy records. In a tiered run it also grows while consumers read:
+// a small cache or a quota makes remote reads slow.
+func (r runView) ClientWork() int64 {
+	n := int64(r.clients.Copied)
+	if r.schedule.Options.HasTier() {
+		n += r.clients.Counts.Read
+	}
+	return n
+}
+
+func (r runView) ExcusesDelay(state string) (isExcused, canContinue bool) {
+	switch {
+	case r.mayHang():
+		return true, true // the checkers know what may be open
+	case r.mayLackRemoteRecords():
+		r.judge.ledger.Abandon("__remote_log_metadata has lost records, as its configuration " +
+			"allows, and the cluster did not settle: " + state)
+		return true, r.judge.isForked() // the other runs' final checks need settled partitions
+	}
+	return false, false
+}
