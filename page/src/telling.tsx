@@ -37,6 +37,9 @@ function Result() {
   if (r.verdict === "violation") {
     return <><strong class="bad">A guarantee was violated.</strong> {r.reason}</>;
   }
+  if (r.reason.startsWith("the run was cut short")) {
+    return <><strong>Inconclusive:</strong> {r.reason}.</>;
+  }
   if (faults(r.schedule).length === 0) return <Invitation played={r.schedule} />;
   if (r.reason.startsWith("no fault")) {
     return <><strong>The fault had no effect.</strong> Try it at another moment.</>;

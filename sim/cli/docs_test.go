@@ -43,14 +43,20 @@ func requireGenerated(t *testing.T, page, from, to, want string) {
 }
 
 func TestDocsListEveryChecker(t *testing.T) {
-	var rows strings.Builder
-	for _, c := range judge.Rows() {
-		if c.Name == "" || c.Promises == "" || c.Compares == "" {
-			t.Errorf("incomplete row in the table of checkers: %+v", c)
+	var tables strings.Builder
+	rows := judge.Rows()
+	for _, family := range judge.Families() {
+		fmt.Fprintf(&tables, "\n\n### %s\n\n| Invariant | Id | Promises | What it compares |\n"+
+			"|---|---|---|---|", family.Name)
+		for _, id := range family.Checkers {
+			c := rows[id]
+			if c.Name == "" || c.Title == "" || c.Promises == "" || c.Compares == "" {
+				t.Errorf("incomplete row in the table of checkers: %+v", c)
+			}
+			fmt.Fprintf(&tables, "\n| %s | %s | %s | %s |", c.Title, c.Name, c.Promises, c.Compares)
 		}
-		fmt.Fprintf(&rows, "\n| %s | %s | %s |", c.Name, c.Promises, c.Compares)
 	}
-	requireGenerated(t, "checkers.md", "What it compares |\n|---|---|---|", "\n\n", rows.String())
+	requireGenerated(t, "checkers.md", "prints the same rows.", "\n\n## ", tables.String())
 }
 
 func TestDocsListEveryPromise(t *testing.T) {

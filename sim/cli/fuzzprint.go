@@ -78,6 +78,7 @@ func (p *program) printFailures(failures []sim.Record, how report) {
 			reason = abridged(reason, table.Width(p.out)-len(prefix))
 		}
 		table.Paragraph(p.out, prefix, reason)
+		printChecker(p.out, strings.Repeat(" ", len(prefix)), failure.Checker)
 		if how.details {
 			fmt.Fprintf(p.out, "    %s\n", failure.Repro)
 		}

@@ -197,6 +197,13 @@ func (p *program) printMutants(reports []*mutant.Report, asJSON bool) {
 		return
 	}
 	mutant.Print(p.out, reports)
+	var named []string
+	for _, r := range reports {
+		if !slices.Contains(named, r.Checker) {
+			named = append(named, r.Checker)
+			printChecker(p.out, "", r.Checker)
+		}
+	}
 	fmt.Fprintln(p.out, s)
 	for _, r := range reports {
 		if r.Error != "" {

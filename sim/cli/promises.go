@@ -2,6 +2,8 @@ package cli
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/check"
@@ -13,8 +15,8 @@ import (
 func (p *program) promises(args []string) int {
 	f := p.flags("promises", "promises [--excuses | --checkers]")
 	asJSON := f.Bool("json", false, "print the list as JSON")
-	excuses := f.Bool("excuses", false, "print the allowed anomalies, which look like "+
-		"violations but are not")
+	excuses := f.Bool("excuses", false, "print the excuses and exemptions: what the checkers "+
+		"accept or skip, and how far")
 	checkers := f.Bool("checkers", false, "print the checkers and what each compares")
 	if code, ended := parse(f, args); ended {
 		return code
@@ -23,21 +25,11 @@ func (p *program) promises(args []string) int {
 	case *checkers && *asJSON:
 		p.printJSON(p.checkerRows())
 	case *checkers:
-		for _, c := range p.checkerRows() {
-			p.printDefinition(c.Name+" ("+c.Promises+")", c.Compares)
-		}
+		p.printCheckers()
 	case *excuses && *asJSON:
-		p.printJSON(check.ExcuseRows())
+		p.printJSON(waiverRows())
 	case *excuses:
-		for _, x := range check.ExcuseRows() {
-			p.printDefinition(x.Promise+" "+x.Name, x.Text)
-		}
-		fmt.Fprint(p.out, "\nExemptions, with which a checker skips a comparison:\n\n")
-		for _, x := range judge.Waivers() {
-			if !x.IsExcuse() {
-				p.printDefinition(fmt.Sprintf("%s %v", x, x.Row().Checkers), x.Row().Text)
-			}
-		}
+		p.printWaivers()
 	case *asJSON:
 		p.printJSON(sim.Promises())
 	default:
@@ -59,4 +51,84 @@ func (p *program) checkerRows() []judge.Row {
 		rows = append(rows, judge.Row{Name: c.Name, Promises: "custom", Compares: c.Compares})
 	}
 	return rows
+}
+
+func (p *program) printCheckers() {
+	rows := judge.Rows()
+	for i, family := range judge.Families() {
+		p.printHeading(i > 0, family.Name)
+		for _, id := range family.Checkers {
+			c := &rows[id]
+			p.printDefinition(judge.Describe(c.Name)+", for "+c.Promises, "Compares "+c.Compares+".")
+		}
+	}
+	for i, c := range p.checkers {
+		if i == 0 {
+			p.printHeading(true, "Custom checkers")
+		}
+		p.printDefinition(c.Name+" (custom)", c.Compares)
+	}
+}
+
+func (p *program) printHeading(follows bool, text string) {
+	if follows {
+		fmt.Fprintln(p.out)
+	}
+	fmt.Fprintf(p.out, "%s:\n\n", text)
+}
+
+// waiverRow is an excuse or an exemption in JSON.
+type waiverRow struct {
+	check.ExcuseRow
+	Kind     string   `json:"kind"` // "excuse" or "exemption"
+	Scope    string   `json:"scope"`
+	Checkers []string `json:"checkers"`
+	Retired  bool     `json:"retired,omitempty"` // no checker uses it any more
+}
+
+// waiverRows lists every released excuse, and then the exemptions in use.
+func waiverRows() (rows []waiverRow) {
+	inUse := judge.Waivers()
+	add := func(w judge.Waiver, kind string) {
+		r := w.Row()
+		row := waiverRow{
+			ExcuseRow: check.ExcuseRow{Name: r.Name, Promise: r.Promise, Text: r.Text},
+			Kind:      kind, Scope: r.Scope, Checkers: []string{}, Retired: !slices.Contains(inUse, w),
+		}
+		for _, id := range r.Checkers {
+			row.Checkers = append(row.Checkers, id.String())
+		}
+		rows = append(rows, row)
+	}
+	for w := judge.NoWaiver + 1; w < judge.NumExcuses; w++ {
+		add(w, "excuse")
+	}
+	for _, w := range inUse {
+		if !w.IsExcuse() {
+			add(w, "exemption")
+		}
+	}
+	return rows
+}
+
+func (p *program) printWaivers() {
+	headings := map[string]string{
+		"excuse":    "Excuses, with which a checker accepts a difference",
+		"exemption": "Exemptions, with which a checker skips a comparison",
+	}
+	kind := ""
+	for _, w := range waiverRows() {
+		if w.Retired {
+			continue
+		}
+		if w.Kind != kind {
+			p.printHeading(kind != "", headings[w.Kind])
+			kind = w.Kind
+		}
+		term := fmt.Sprintf("%s %s (%s)", w.Promise, w.Name, strings.Join(w.Checkers, " "))
+		p.printDefinition(strings.TrimSpace(term), w.Text)
+		if w.Scope != "" {
+			table.Paragraph(p.out, "    scope: ", w.Scope)
+		}
+	}
 }

@@ -4,11 +4,14 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
 	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/table"
 )
 
 // replayOptions are replay's flags.
@@ -72,6 +75,7 @@ type outcome struct {
 	Simulated  float64         `json:"simulatedSeconds"`
 	Events     uint64          `json:"events"`
 	Violations []sim.Violation `json:"violations,omitempty"`
+	Unchecked  []judge.Gap     `json:"unchecked"`
 }
 
 // play runs a schedule and prints its trace; an exporter, if there is one, gets all of it too.
@@ -91,7 +95,8 @@ func (p *program) play(s *sim.Schedule, repro string, o *replayOptions, export s
 	if o.json {
 		_ = json.NewEncoder(out).Encode(end)
 	} else {
-		end.print(out, r, p.linkLine(r, o.page))
+		_ = out.Flush() // p.out remembers an error
+		end.print(p.out, r, p.linkLine(r, o.page))
 	}
 	return r.Verdict().ExitCode()
 }
@@ -156,6 +161,7 @@ func newOutcome(r *sim.Result, repro, page string) *outcome {
 	o := &outcome{
 		Verdict: r.Verdict().String(), Reason: r.Reason(), Seed: r.Schedule.Seed, Digest: r.Expected().Digest, Repro: repro,
 		Simulated: r.Stats.Simulated.Seconds(), Events: r.Stats.Events, Violations: r.Violations,
+		Unchecked: gapsOf(r),
 	}
 	o.Surprise, o.Link = r.Surprise(), r.Link(page)
 	if len(r.Violations) > 0 {
@@ -164,19 +170,30 @@ func newOutcome(r *sim.Result, repro, page string) *outcome {
 	return o
 }
 
-func (o *outcome) print(out *bufio.Writer, r *sim.Result, linkLine string) {
-	fmt.Fprintf(out, "\n%s", o.Verdict)
-	if o.Reason != "" {
-		fmt.Fprintf(out, ": %s", o.Reason)
-	}
+func (o *outcome) print(out io.Writer, r *sim.Result, linkLine string) {
+	fmt.Fprintln(out)
+	printVerdict(out, r)
 	if r.Stack != "" {
-		fmt.Fprintf(out, "\n%s", r.Stack)
+		fmt.Fprintln(out, r.Stack)
 	}
 	if told := r.ToldClients(); told != "" {
-		fmt.Fprintf(out, "\n%s", told)
+		fmt.Fprintln(out, told)
 	}
 	if o.Surprise != "" {
-		fmt.Fprintf(out, "\nunexpected: %s", o.Surprise)
+		fmt.Fprintf(out, "unexpected: %s\n", o.Surprise)
 	}
-	fmt.Fprintf(out, "\n%.3f simulated seconds, %s, digest %s\n%s%s\n", o.Simulated, sim.Count(o.Events, "event"), o.Digest, linkLine, o.Repro)
+	fmt.Fprintf(out, "%.3f simulated seconds, %s, digest %s\n%s%s\n",
+		o.Simulated, sim.Count(o.Events, "event"), o.Digest, linkLine, o.Repro)
+}
+
+// printVerdict prints the verdict with its reason and its scope.
+func printVerdict(w io.Writer, r *sim.Result) {
+	if r.Verdict() == sim.Inconclusive {
+		table.Paragraph(w, "", r.Verdict().String()+": "+r.Reason())
+	} else if reason := r.Reason(); reason != "" {
+		fmt.Fprintf(w, "%s: %s\n", r.Verdict(), reason) // one line, for grep
+	} else {
+		fmt.Fprintln(w, r.Verdict())
+	}
+	printScope(w, r)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 
 	"github.com/lockstep/lockstep/page/recording"
@@ -41,7 +40,8 @@ func (p *program) report(args []string) int {
 	if *asJSON {
 		p.printJSON(end)
 	} else {
-		end.print(p.out)
+		printVerdict(p.out, result)
+		fmt.Fprintf(p.out, "%s shows it\n%s\n", *file, repro)
 	}
 	return result.Verdict().ExitCode()
 }
@@ -50,14 +50,6 @@ func (p *program) report(args []string) int {
 type reported struct {
 	outcome
 	File string `json:"file"`
-}
-
-func (r *reported) print(w io.Writer) {
-	fmt.Fprint(w, r.Verdict)
-	if r.Reason != "" {
-		fmt.Fprintf(w, ": %s", r.Reason)
-	}
-	fmt.Fprintf(w, "\n%s shows it\n%s\n", r.File, r.Repro)
 }
 
 func writeReport(name string, r *recording.Run, link string) error {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/table"
 )
 
 // shrunk is shrink's answer in JSON.
@@ -14,6 +15,7 @@ type shrunk struct {
 	Reason     string  `json:"reason,omitempty"`
 	Promise    string  `json:"promise,omitempty"`
 	Checker    string  `json:"checker,omitempty"`
+	Title      string  `json:"title,omitempty"` // of the checker
 	FirstCause string  `json:"firstCause,omitempty"`
 	Faults     int     `json:"faults"`
 	Operations int     `json:"operations"`
@@ -69,7 +71,11 @@ func (p *program) printShrunk(s *sim.Shrunk, repro, page, file string, asJSON bo
 	case asJSON:
 		p.printJSON(newShrunk(s, page))
 	case s.Runs == 1:
-		fmt.Fprintf(p.out, "%s: nothing to shrink\n%s\n", r.Verdict(), repro)
+		fmt.Fprintf(p.out, "%s: nothing to shrink\n", r.Verdict())
+		if reason := r.Reason(); reason != "" {
+			table.Paragraph(p.out, "", reason)
+		}
+		fmt.Fprintln(p.out, repro)
 	default:
 		p.tellShrunk(s, text, page, file)
 	}
@@ -84,7 +90,7 @@ func (p *program) tellShrunk(s *sim.Shrunk, text, page, file string) {
 	if !s.Finished {
 		fmt.Fprintln(p.out, "the search reached its --budget; a longer one may find a smaller schedule")
 	}
-	fmt.Fprintf(p.out, "%s: %s\n", s.Result.Verdict(), s.Result.Reason())
+	printVerdict(p.out, s.Result)
 	p.printLink(s.Result, page)
 	if file != "" {
 		fmt.Fprintf(p.out, "lockstep replay %s\n", file)
@@ -100,7 +106,7 @@ func newShrunk(s *sim.Shrunk, page string) *shrunk {
 	}
 	if len(r.Violations) > 0 {
 		v := &r.Violations[0]
-		o.Promise, o.Checker, o.FirstCause = v.Promise, v.Checker, v.FirstCause
+		o.Promise, o.Checker, o.Title, o.FirstCause = v.Promise, v.Checker, v.Title, v.FirstCause
 	}
 	return o
 }

@@ -24,8 +24,8 @@ func variantFlags(f *pflag.FlagSet, v *sim.Variant) {
 	f.BoolVar(&v.Tiered, "tiered", false, "each run has tiered storage, with faults of the object store")
 	f.Var((*extras)(&v.With), "with", "comma-separated kinds of fault that every run has: "+
 		strings.ReplaceAll(sim.ExtraKinds(), ",", ", "))
-	f.Var((*strict)(&v.Strict), "strict", "treat this allowed anomaly as a violation; see "+
-		"lockstep promises --excuses")
+	f.Var((*strict)(&v.Strict), "strict", "comma-separated excuses and exemptions that do not "+
+		"apply, so that a run which needs one fails; see lockstep promises --excuses")
 	f.Var((*electionRule)(&v.Rule), "election-rule", "unclean.recovery.rule in each run: most-complete or kafka. Default: drawn from the seed")
 	f.BoolVar(&v.Logins, "logins", false, "brokers and controllers authenticate to each other, "+
 		"and re-authenticate when a session expires")
@@ -51,12 +51,12 @@ func (e *extras) Set(s string) error {
 	return sim.CheckExtras(s)
 }
 
-// strict is the name of an excuse as a flag.
+// strict is a list of waivers as a flag.
 type strict string
 
 func (e *strict) String() string { return string(*e) }
 
-func (e *strict) Type() string { return "excuse" }
+func (e *strict) Type() string { return "names" }
 
 // Set implements pflag.Value.
 func (e *strict) Set(s string) error {

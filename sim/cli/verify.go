@@ -60,6 +60,7 @@ func (p *program) verify(args []string) int {
 		p.printJSON(v)
 	} else {
 		p.printVerified(v)
+		printScope(p.out, r)
 	}
 	switch {
 	case *bisect:

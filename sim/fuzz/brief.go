@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/table"
 	"github.com/lockstep/lockstep/sim/words"
 )
@@ -19,6 +18,9 @@ func (s *Summary) PrintBrief(w io.Writer) {
 	add := func(name, format string, args ...any) { _ = t.Append(name, fmt.Sprintf(format, args...)) }
 	add("seeds", "%s: %s passed, %s failed, %s inconclusive", words.Thousands(s.Seeds),
 		words.Thousands(s.Passed), words.Thousands(s.Violated+s.Broken), words.Thousands(s.Inconclusive))
+	for _, x := range s.InconclusiveReasons {
+		add("inconclusive", "%s", x.text())
+	}
 	add("simulated", "%s", s.simulatedTime())
 	add("faults", "%s", s.faultsInBrief())
 	add("elections", "%s of partition leaders, %s of controllers",
@@ -27,9 +29,6 @@ func (s *Summary) PrintBrief(w io.Writer) {
 		words.Thousands(uint64(s.RecordsAcked)), words.Thousands(uint64(s.RecordsRead)))
 	if lost := s.expectedLoss(); lost > 0 {
 		add("expected loss", "%s that settings such as acks=1 did not protect", counted(lost, "record"))
-	}
-	if n := s.Excuses[check.MetadataForked]; n > 0 {
-		add("cut short", "%s: most checks end with metadata-forked", words.Count(n, "run"))
 	}
 	if unreached := s.Unreached.inBrief(); unreached != "" {
 		add("not reached", "%s", unreached)

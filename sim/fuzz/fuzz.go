@@ -52,6 +52,8 @@ type Fuzz struct {
 	Novelty  Novelty // of the seeds that were run, not of those that were known
 	Err      error   // of FuzzOptions.Record
 	began    time.Time
+
+	inconclusive []InconclusiveSeeds
 }
 
 func newFuzz(o FuzzOptions) *Fuzz {
@@ -176,6 +178,9 @@ func (f *Fuzz) add(r *Record) {
 	}
 	if r.failed() {
 		f.Failures = append(f.Failures, *r)
+	}
+	if r.Verdict == run.Inconclusive {
+		f.addInconclusive(r)
 	}
 }
 

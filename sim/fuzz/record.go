@@ -19,6 +19,7 @@ type Record struct {
 	Verdict run.Verdict `json:"verdict"`
 	Promise string      `json:"promise,omitempty"`
 	Checker string      `json:"checker,omitempty"`
+	Title   string      `json:"title,omitempty"` // of the checker
 	Reason  string      `json:"reason,omitempty"`
 	Repro   string      `json:"repro,omitempty"`
 	Digest  Digest      `json:"digest"`
@@ -39,6 +40,7 @@ func NewRecord(r *run.Result, v schedule.Variant) *Record {
 	}
 	if record.Verdict == run.Violated {
 		record.Promise, record.Checker = r.Violations[0].Promise, r.Violations[0].Checker
+		record.Title = r.Violations[0].Title
 	}
 	if record.failed() {
 		record.Repro = r.Repro()

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
-	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
@@ -56,6 +55,8 @@ type Summary struct {
 	SimPerSecond    float64             `json:"simulatedSecondsPerSecond"`
 	Digest          string              `json:"digest"`
 	Verdict         string              `json:"verdict"`
+
+	InconclusiveReasons []InconclusiveSeeds `json:"inconclusiveReasons"`
 }
 
 // FaultCount is how often a kind of fault was drawn, and how often it changed something.
@@ -81,6 +82,8 @@ func (f *Fuzz) Summary() *Summary {
 		Exemptions:  s.Exemptions,
 		WallSeconds: wall, EventsPerSecond: float64(f.ran.Events) / wall, SimPerSecond: f.ran.Simulated.Seconds() / wall,
 		Digest: fmt.Sprintf("%016x", f.Digest), Verdict: f.Verdict().String(),
+
+		InconclusiveReasons: append([]InconclusiveSeeds{}, f.inconclusive...),
 	}
 }
 
@@ -106,6 +109,9 @@ func (s *Summary) rows() (rows [][2]string) {
 	}
 	add("build", "%s", s.Build)
 	add("seeds", "%s: %s passed, %s inconclusive", words.Thousands(s.Seeds), words.Thousands(s.Passed), words.Thousands(s.Inconclusive))
+	for _, x := range s.InconclusiveReasons {
+		add("inconclusive", "%s", x.text())
+	}
 	add("simulated", "%.2f hours", s.SimulatedHours)
 	add("events", "%s", words.Thousands(s.Events))
 	for _, f := range s.Faults {
@@ -123,9 +129,6 @@ func (s *Summary) rows() (rows [][2]string) {
 	}
 	if taken := s.Excuses.String(); taken != "" {
 		add("excuses", "%s", taken)
-	}
-	if n := s.Excuses[check.MetadataForked]; n > 0 {
-		add("cut short", "%s: most checks end with metadata-forked", words.Count(n, "run"))
 	}
 	if len(s.Exemptions) > 0 {
 		add("exemptions", "%s", judge.FormatExemptions(s.Exemptions))

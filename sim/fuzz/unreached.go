@@ -58,8 +58,23 @@ func (u *Unreached) rows() (rows [][2]string) {
 	add("faults without effect", u.Faults)
 	add("APIs never sent", u.APIs)
 	add("versions never sent", u.APIVersions)
-	add("checkers never used", u.Checkers)
+	if len(u.Checkers) > 0 {
+		rows = append(rows, [2]string{"checkers never used", describeSome(u.Checkers)})
+	}
 	return rows
+}
+
+// describeSome names the first checkers in words, and counts the others.
+func describeSome(checkers []string) string {
+	const most = 3
+	var titles []string
+	for _, name := range checkers[:min(len(checkers), most)] {
+		titles = append(titles, judge.Describe(name))
+	}
+	if len(checkers) > most {
+		titles = append(titles, fmt.Sprintf("and %d more, see --json", len(checkers)-most))
+	}
+	return strings.Join(titles, "; ")
 }
 
 // valueWidth keeps a line of the summary within 100 columns.

@@ -54,7 +54,8 @@ func TestSummaryNamesWhatWasNotReached(t *testing.T) {
 	expect(`{"features":["acks=1"],"faults":["kill"],"apis":["ListGroups"],` +
 		`"apiVersions":["Fetch/12"],"checkers":["I7"]}`)
 	const want = "features never used acks=1 faults without effect kill APIs never sent ListGroups " +
-		"versions never sent Fetch/12 checkers never used I7"
+		"versions never sent Fetch/12 checkers never used " +
+		"the last stable offset stops at open transactions (I7)"
 	if text := printed(f); !strings.Contains(strings.Join(strings.Fields(text), " "), want) {
 		t.Errorf("no %q in\n%s", want, text)
 	}

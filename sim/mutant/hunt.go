@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/schemata"
 )
 
@@ -40,23 +41,24 @@ func (h Hunt) String() string {
 
 // Report says whether a mutant was found, and how.
 type Report struct {
-	ID          string   `json:"id"`
-	Title       string   `json:"title"`
-	Tier        string   `json:"tier"`
-	Found       bool     `json:"found"`
-	Checker     string   `json:"checker,omitempty"`
-	Expected    bool     `json:"expected"` // the checker is one of those that are to notice
-	Promise     string   `json:"promise,omitempty"`
-	Reason      string   `json:"reason,omitempty"`
-	Seed        uint64   `json:"seed,omitempty"`
-	Seeds       uint64   `json:"seeds"` // run, up to the one that found it
-	CoreSeconds float64  `json:"coreSeconds"`
-	Dirty       []uint64 `json:"dirty,omitempty"`    // seeds that fail without the mutant as well
-	Directed    string   `json:"directed,omitempty"` // what the schedule written for it does: "fails", "passes"
-	Faults      *int     `json:"faults,omitempty"`   // of the shrunk schedule
-	Operations  *int     `json:"operations,omitempty"`
-	Shrinking   *float64 `json:"shrinkingCoreSeconds,omitempty"`
-	Error       string   `json:"error,omitempty"`
+	ID           string   `json:"id"`
+	Title        string   `json:"title"`
+	Tier         string   `json:"tier"`
+	Found        bool     `json:"found"`
+	Checker      string   `json:"checker,omitempty"`
+	CheckerTitle string   `json:"checkerTitle,omitempty"`
+	Expected     bool     `json:"expected"` // the checker is one of those that are to notice
+	Promise      string   `json:"promise,omitempty"`
+	Reason       string   `json:"reason,omitempty"`
+	Seed         uint64   `json:"seed,omitempty"`
+	Seeds        uint64   `json:"seeds"` // run, up to the one that found it
+	CoreSeconds  float64  `json:"coreSeconds"`
+	Dirty        []uint64 `json:"dirty,omitempty"`    // seeds that fail without the mutant as well
+	Directed     string   `json:"directed,omitempty"` // what the schedule written for it does: "fails", "passes", "inconclusive"
+	Faults       *int     `json:"faults,omitempty"`   // of the shrunk schedule
+	Operations   *int     `json:"operations,omitempty"`
+	Shrinking    *float64 `json:"shrinkingCoreSeconds,omitempty"`
+	Error        string   `json:"error,omitempty"`
 
 	ByDefault bool   `json:"foundByDefaultSeeds"`
 	Flags     string `json:"flags,omitempty"` // of lockstep fuzz, if the seeds were not default ones
@@ -120,6 +122,9 @@ func (h *hunt) run(ctx context.Context, schedule string) error {
 func (h *hunt) direct(ctx context.Context, schedule string) error {
 	_, code, err := h.exec(ctx, h.program, time.Minute, "replay", schedule, "--quiet", "--json")
 	h.report.Directed = "passes"
+	if code == 3 {
+		h.report.Directed = "inconclusive"
+	}
 	if code == 1 || code == 4 || errors.Is(err, errCrashed) {
 		h.report.Directed, err = "fails", nil
 	}
@@ -245,6 +250,7 @@ func (h *hunt) take(f *failure) {
 	r.Found, r.Seed, r.Promise, r.Checker, r.Reason = true, f.Seed, f.Promise, f.checker(), f.Reason
 	r.CoreSeconds = h.used.Seconds()
 	r.Expected = h.mutant.Expects(r.Checker)
+	r.CheckerTitle = judge.Title(r.Checker)
 }
 
 // shrink asks for the smallest schedule that still shows it.

@@ -88,7 +88,7 @@ func drawProducer(t *rapid.T, p *sim.ProducerOptions) {
 }
 
 // Check runs schedules until one breaks a promise; rapid then shrinks it and keeps it in a fail file. Any harness
-// failure counts too.
+// failure counts too. The test also fails if every schedule is inconclusive.
 func Check(t rapid.TB, length time.Duration) {
 	t.Helper()
 	CheckWith(t, length)

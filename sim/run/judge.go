@@ -38,6 +38,7 @@ func (j *monitor) init(r *run) {
 	j.run = r
 	j.ledger = judge.New(r.world.Now, r.Report)
 	if r.options.Unchecked || r.schedule.Options.Cluster.IsRebuilt() { // the checkers have not seen how it came to be
+		r.excludeCheckers()
 		return
 	}
 	o := &r.schedule.Options
@@ -49,6 +50,7 @@ func (j *monitor) init(r *run) {
 		panic(cluster.HarnessError(err.Error()))
 	}
 	j.ledger.Forbid(strict...)
+	r.excludeSimulatedClients()
 	j.copies = check.NewMetadataCopies(j.state, r.cluster.MetadataDiskFiles)
 	j.derived = check.NewDerived(j.state)
 	var partitions []event.Partition

@@ -23,6 +23,7 @@ import (
 	"github.com/lockstep/lockstep/sim/fault"
 	"github.com/lockstep/lockstep/sim/internal/checkers/availability"
 	"github.com/lockstep/lockstep/sim/internal/checkers/liveness"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/trace"
 )
@@ -304,7 +305,7 @@ func (r *run) Violate(promise, checker, text, cause string) {
 }
 
 func (r *run) Report(v Violation) {
-	v.Seq = cmp.Or(v.Seq, r.world.Cause())
+	v.Seq, v.Title = cmp.Or(v.Seq, r.world.Cause()), judge.Title(v.Checker)
 	r.result.Violations = append(r.result.Violations, v)
 	r.Note(-1, "violation", v.Text)
 }

@@ -21,7 +21,7 @@ import (
 // and a link to the page.
 const explainLines = 40
 
-const explainCauses = explainLines - 4
+const explainCauses = explainLines - 5
 
 // Cause is a line of an explanation: what happened, and why that is told.
 type Cause struct {
@@ -290,7 +290,10 @@ func (c *cone) weighTiered(e *trace.Entry) (int, string) {
 
 // Verdict is the violation in a sentence, with its first cause.
 func (x *Explanation) Verdict() string {
-	if told := x.Result.ToldClients(); len(x.Result.Violations) == 0 && told != "" {
+	if reason := x.Result.Reason(); len(x.Result.Violations) == 0 && reason != "" {
+		return x.Result.Verdict().String() + ": " + reason
+	}
+	if told := x.Result.ToldClients(); x.Result.Verdict() == run.Passed && told != "" {
 		return x.Result.Verdict().String() + ": the cluster has kept its promises; " + told
 	}
 	if len(x.Result.Violations) == 0 {

@@ -11,6 +11,7 @@ import (
 	"github.com/olekukonko/tablewriter"
 	"github.com/olekukonko/tablewriter/tw"
 
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/table"
 	"github.com/lockstep/lockstep/sim/trace"
 	"github.com/lockstep/lockstep/sim/words"
@@ -29,5 +30,8 @@ func (x *Explanation) Print(w io.Writer) {
 		fmt.Fprintf(w, "%s with less relevant events omitted\n", words.Count(x.Left, "line"))
 	}
 	fmt.Fprintln(w)
+	if found := x.Result.Violations; len(found) > 0 && found[0].Title != "" {
+		table.Paragraph(w, "checker: ", judge.Describe(found[0].Checker))
+	}
 	table.Paragraph(w, "", x.Verdict())
 }

@@ -118,7 +118,7 @@ var table = [numCheckers]Row{
 	I16: {"I16", "P10", "responses respect the ACLs",
 		"the responses to a client with few permissions with the ACLs of the node that decided"},
 	I17: {"I17", "P9", "throttles spare in-sync replicas",
-		"throttled replicas with the ISR: a throttle never delays an in-sync replica"},
+		"throttled replicas with the ISR"},
 	I18: {"I18", "P11", "a share group delivers a record to one member at a time",
 		"the records delivered to a share group with its earlier acknowledgements"},
 	I19: {"I19", "P10", "delegation tokens work only while they are valid",
@@ -193,7 +193,7 @@ var table = [numCheckers]Row{
 	H1: {"H1", "P1 P3 P5 P6", "clients' histories match the final logs",
 		"the responses to clients with the final logs"},
 	H2: {"H2", "P6", "transactions have no dependency cycle",
-		"the order of transactions: it has no cycle"},
+		"the transactions with each other, by what they read and wrote"},
 	H3: {"H3", "P3", "a leader's responses match its log",
 		"a leader's responses with its log: offsets of acks=1 writes, start and end offsets of " +
 			"both tiers, lookups by timestamp"},
@@ -203,7 +203,7 @@ var table = [numCheckers]Row{
 		"each response with what the protocol allows in the client's state: error codes, " +
 			"checksums, throttle times"},
 	LV: {"LV", "P9", "operations that no fault affects make progress",
-		"liveness: every operation that no active fault affects makes progress"},
+		"the progress of each operation with the faults that are active"},
 	A1: {"A1", "P9", "brokers are fenced and unfenced in time",
 		"the time until a dead broker is fenced, and a healthy one unfenced, with its bound"},
 	A2: {"A2", "P9", "the quorum elects a controller in time",
@@ -241,13 +241,21 @@ func Rows() []Row { return append([]Row(nil), table[:]...) }
 // String returns the checker's name.
 func (id ID) String() string { return table[id].Name }
 
+// Title names a built-in checker in words. It is empty for any other name.
+func Title(name string) string {
+	for i := range table {
+		if table[i].Name == name {
+			return table[i].Title
+		}
+	}
+	return ""
+}
+
 // Describe names a checker in words, followed by its name in brackets. The name of a custom
 // checker stays as it is.
 func Describe(name string) string {
-	for i := range table {
-		if table[i].Name == name {
-			return table[i].Title + " (" + name + ")"
-		}
+	if title := Title(name); title != "" {
+		return title + " (" + name + ")"
 	}
 	return name
 }

@@ -22,8 +22,15 @@ type Gap struct {
 	To    scheduler.Instant `json:"to,omitempty"`
 }
 
+// Exclude says why a kind of run never checks something. Such a run can pass.
+func (l *Ledger) Exclude(what, reason string, checkers ...ID) {
+	names := append([]string{}, namesOf(checkers)...)
+	l.excluded = append(l.excluded, Gap{What: what, Reason: reason, Checkers: names})
+}
+
 // Gaps returns what the run has not checked so far: first the phases, then the waivers.
 func (l *Ledger) Gaps() (gaps []Gap) {
+	gaps = append(gaps, l.excluded...)
 	if l.stopped != nil {
 		gaps = append(gaps, *l.stopped)
 	}

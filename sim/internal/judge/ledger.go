@@ -31,7 +31,8 @@ type record struct {
 	uses     Exemptions
 	strict   [numWaivers]bool
 	phases   [numPhases]phaseState
-	stopped  *Gap // see Stop
+	stopped  *Gap  // see Stop
+	excluded []Gap // see Exclude
 }
 
 // New starts the ledger of a run. report receives each violation.

@@ -8,8 +8,9 @@ import (
 
 // Violation is a broken promise.
 type Violation struct {
-	Promise string `json:"promise"` // "P1"
-	Checker string `json:"checker"` // "I1": the checker that noticed
+	Promise string `json:"promise"`         // "P1"
+	Checker string `json:"checker"`         // "I1": the checker that noticed
+	Title   string `json:"title,omitempty"` // of a built-in checker: its invariant in words
 	// Anomaly is Jepsen's name for a violation of H1, such as "lost-write". It may be empty.
 	Anomaly    string            `json:"anomaly,omitempty"`
 	Text       string            `json:"text"`                 // "P1 broken: ", and what happened

@@ -58,11 +58,24 @@ func ParseWaivers(names string) (found []Waiver, err error) {
 		if at >= 0 {
 			found = append(found, all[at])
 		} else if !slices.Contains(retired, name) {
-			return nil, fmt.Errorf("no excuse %q; there are: %s", name,
-				strings.Join(namesOf(all), ", "))
+			return nil, unknownWaiver(name)
 		}
 	}
 	return found, nil
+}
+
+// unknownWaiver suggests the waivers whose names share a word with name, if they are few.
+func unknownWaiver(name string) error {
+	const most = 3
+	words := strings.FieldsFunc(name, func(r rune) bool { return r == '-' || r == ' ' })
+	similar := slices.DeleteFunc(namesOf(Waivers()), func(known string) bool {
+		return !slices.ContainsFunc(words, func(w string) bool { return strings.Contains(known, w) })
+	})
+	hint := ""
+	if len(similar) > 0 && len(similar) <= most {
+		hint = " (similar: " + strings.Join(similar, ", ") + ")"
+	}
+	return fmt.Errorf("no excuse or exemption %q%s; see lockstep promises --excuses", name, hint)
 }
 
 func namesOf[T fmt.Stringer](all []T) (names []string) {
