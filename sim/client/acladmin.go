@@ -138,6 +138,26 @@ func (x *aclAdmin) compareACLs(broker int32, what string, got, want []model.ACL)
 	x.report(broker, wrong)
 }
 
+// The effects of a write.
+type (
+	aclCreated  model.ACL
+	aclsDeleted model.ACL // by this filter
+)
+
+// compareStored compares the controller's ACLs after a write, except those that a late copy of an
+// earlier write has created or deleted.
+func (x *aclAdmin) compareStored(broker int32, what string, got, want []model.ACL) {
+	got = slices.DeleteFunc(got, func(a model.ACL) bool {
+		return !slices.Contains(want, a) &&
+			isLateEffect(x.administrator, func(e aclCreated) bool { return model.ACL(e) == a })
+	})
+	want = slices.DeleteFunc(want, func(a model.ACL) bool {
+		return !slices.Contains(got, a) &&
+			isLateEffect(x.administrator, func(e aclsDeleted) bool { return model.ACL(e).Selects(a) })
+	})
+	x.compareACLs(broker, what, got, want)
+}
+
 func (x *aclAdmin) create(n *cluster.Node) {
 	req, acls := kmsg.NewPtrCreateACLsRequest(), []model.ACL{x.drawACL(), x.drawACL()}
 	if x.rand.IntN(3) == 0 { // nested prefixes: both ACLs apply to the longer one's resources
@@ -154,7 +174,7 @@ func (x *aclAdmin) create(n *cluster.Node) {
 		})
 	}
 	metadataWrite[[]model.ACL]{
-		req: req, read: ownACLs,
+		req: req, read: ownACLs, effects: []any{aclCreated(acls[0]), aclCreated(acls[1])},
 		code: func(resp kmsg.Response) int16 {
 			results := resp.(*kmsg.CreateACLsResponse).Results
 			return cmp.Or(results[0].ErrorCode, results[1].ErrorCode)
@@ -167,7 +187,7 @@ func (x *aclAdmin) create(n *cluster.Node) {
 					want = append(want, acls[i])
 				}
 			}
-			x.compareACLs(n.ID, "after CreateAcls the controller has", after, want)
+			x.compareStored(n.ID, "after CreateAcls the controller has", after, want)
 		},
 	}.send(x.administrator, n)
 }
@@ -188,13 +208,13 @@ func (x *aclAdmin) delete(n *cluster.Node, f model.ACL) {
 		PermissionType: f.Permission,
 	}}
 	metadataWrite[[]model.ACL]{
-		req: req, read: ownACLs,
+		req: req, read: ownACLs, effects: []any{aclsDeleted(f)},
 		code: func(resp kmsg.Response) int16 {
 			return resp.(*kmsg.DeleteACLsResponse).Results[0].ErrorCode
 		},
 		compare: func(_ kmsg.Response, before, after []model.ACL) {
 			what := fmt.Sprintf("after DeleteAcls with the filter %s the controller has", f)
-			x.compareACLs(n.ID, what, after, slices.DeleteFunc(before, f.Selects))
+			x.compareStored(n.ID, what, after, slices.DeleteFunc(before, f.Selects))
 		},
 	}.send(x.administrator, n)
 }

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/metadata"
@@ -21,8 +22,8 @@ type administrator struct {
 	pause   time.Duration // mean time between two steps
 	step    func()        // ends in a call of next
 	stopped bool
-	// inDoubt: a copy of an earlier write may still reach a controller, and undo a later write.
-	inDoubt bool
+	// late has the effects of the writes of which a copy may still reach a controller.
+	late []any
 }
 
 // addAdministrators makes the admin clients that the schedule has.
@@ -93,7 +94,7 @@ func (a *administrator) steadyImage(n *cluster.Node) func() *metadata.Image {
 	process, offset := n.Broker, img.Offset()
 	return func() *metadata.Image {
 		now := n.Cluster.Image(n.ID)
-		if a.exempt(judge.MetadataChanged, now == nil || n.Broker != process || now.Offset() != offset) {
+		if now == nil || a.exempt(judge.MetadataChanged, n.Broker != process || now.Offset() != offset) {
 			return nil
 		}
 		return now
@@ -107,10 +108,13 @@ func (a *administrator) query(
 ) {
 	steady := a.steadyImage(n)
 	from.Send(n.ID, req, a.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
-		if img := steady(); err == nil && img != nil {
+		defer a.next()
+		if err != nil {
+			return
+		}
+		if img := steady(); img != nil {
 			compare(resp, img)
 		}
-		a.next()
 	}), false)
 }
 
@@ -124,11 +128,12 @@ type metadataWrite[T any] struct {
 	code    func(kmsg.Response) int16
 	read    func(*metadata.Image) T
 	compare func(resp kmsg.Response, before, after T)
+	// effects say what a copy of the request does if it arrives late.
+	effects []any
 }
 
-// send sends the request, and takes the next step. It calls compare if one controller was active
-// all the time, and if that holds for all earlier writes too. The broker may have forwarded the
-// request twice.
+// send sends the request, and takes the next step. It calls compare if the response has a result,
+// and came from the only active controller, so soon that the broker has forwarded it only once.
 func (w metadataWrite[T]) send(a *administrator, n *cluster.Node) {
 	active, began := a.all.cluster.Controller(), a.Loop.Now()
 	if active == nil || !n.Up() {
@@ -137,15 +142,31 @@ func (w metadataWrite[T]) send(a *administrator, n *cluster.Node) {
 	}
 	controller := active.Broker.Controller()
 	epoch, before := controller.Epoch(), w.read(controller.Image())
+	isAlone := !slices.ContainsFunc(a.all.cluster.Controllers(), func(other *cluster.Node) bool {
+		return other != active && a.all.cluster.ControllerImage(other.ID) != nil
+	})
 	a.Send(n.ID, w.req, a.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
-		isSteady := a.all.cluster.Controller() == active && active.Broker.Controller() == controller &&
+		defer a.next()
+		now := a.all.cluster.Controller()
+		hasResult := err == nil && !isTransient(w.code(resp))
+		isSteady := isAlone && now == active && now.Broker.Controller() == controller &&
 			controller.Epoch() == epoch && a.Loop.Now().Sub(began) < promptWrite
-		a.inDoubt = a.inDoubt || err != nil || !isSteady || isTransient(w.code(resp))
-		if !a.exempt(judge.WriteInDoubt, a.inDoubt) {
-			w.compare(resp, before, w.read(controller.Image()))
+		if !hasResult || !isSteady {
+			a.late = append(a.late, w.effects...)
 		}
-		a.next()
+		if hasResult && now != nil && !a.exempt(judge.WriteInDoubt, !isSteady) {
+			w.compare(resp, before, w.read(now.Broker.Controller().Image()))
+		}
 	}), false)
+}
+
+// isLateEffect reports whether a late copy of an earlier write explains a difference. If so, the
+// caller accepts that difference.
+func isLateEffect[E any](a *administrator, explains func(E) bool) bool {
+	return a.exempt(judge.WriteInDoubt, slices.ContainsFunc(a.late, func(effect any) bool {
+		e, ok := effect.(E)
+		return ok && explains(e)
+	}))
 }
 
 func isTransient(code int16) bool {

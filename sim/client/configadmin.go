@@ -131,6 +131,9 @@ func (x *configAdmin) alterBothBrokerLevels(n *cluster.Node, k dynamicKey) {
 	x.alter(n, k, "")
 }
 
+// configSet is the effect of a change. An empty value deletes the key.
+type configSet struct{ resource, key, value string }
+
 // alter sets or deletes a key of a resource: the topic, a broker, or with no name all brokers.
 func (x *configAdmin) alter(n *cluster.Node, k dynamicKey, name string) {
 	const invalid = "invalid"
@@ -146,7 +149,7 @@ func (x *configAdmin) alter(n *cluster.Node, k dynamicKey, name string) {
 		value      string
 		registered bool // the controller rejects the configs of a broker that it does not know
 	}
-	metadataWrite[stored]{req: req, code: code,
+	metadataWrite[stored]{req: req, code: code, effects: []any{configSet{name, key, value}},
 		read: func(img *metadata.Image) stored {
 			v, _ := img.ConfigValue(kind, name, key)
 			return stored{v, img.Broker(n.ID) != nil}
@@ -159,7 +162,9 @@ func (x *configAdmin) alter(n *cluster.Node, k dynamicKey, name string) {
 			if value == invalid {
 				want = before.value
 			}
-			if after.value != want || (code(resp) != 0) != (value == invalid) {
+			isStored := func(e configSet) bool { return e == configSet{name, key, after.value} }
+			if after.value != want && !isLateEffect(x.administrator, isStored) ||
+				(code(resp) != 0) != (value == invalid) {
 				wrong = fmt.Sprintf("setting %s of %s %q to %q returned the error code %d and left %q",
 					key, kmsg.ConfigResourceType(kind), name, value, code(resp), after.value)
 			}

@@ -91,9 +91,12 @@ func (x *configAdmin) produce() {
 	req := ProduceOne(configPartition, -1, x.Timeout/2, before.UnixMilli, nil)
 	req.Topics[0].Partitions[0].Records = b
 	x.Send(n.ID, req, x.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
+		if err != nil {
+			x.next()
+			return
+		}
 		img, after := steady(), n.Moment()
-		if err != nil || img == nil ||
-			x.exempt(judge.MetadataChanged, after.ClockSets != before.ClockSets) {
+		if img == nil || x.exempt(judge.MetadataChanged, after.ClockSets != before.ClockSets) {
 			x.next()
 			return
 		}

@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
@@ -161,21 +162,24 @@ func (p *Position) checkContent(b record.Batch, r record.Record, f format) {
 }
 
 // checkStored compares the acknowledgement of a batch with the batch in the leader's log.
+//
+// An idempotent producer's retry may be a duplicate of a batch that an earlier leader wrote. As in
+// Kafka, the response to a duplicate has a log append time even if the topic has CreateTime.
 func (a *Clients) checkStored(p *Producer, b *Batch, offset int64) {
-	if a.checks.Waives(judge.I34, judge.BatchRetried, p.o.Idempotent && b.attempts > 1) {
-		return // the leader may respond to a duplicate with the data of an earlier leader
-	}
-	id, timestamp := b.Lane.Part.ID, b.maxTimestamp
-	if b.appendTime >= 0 {
-		timestamp = b.appendTime
-	}
+	id := b.Lane.Part.ID
 	f := a.formatOf(id.Topic)
 	if p.o.Acks != 1 && f.timestamps == "" {
 		return
 	}
+	mayRepeat := p.o.Idempotent && b.attempts > 1
+	isStamped := b.appendTime >= 0 && (!mayRepeat || f.timestamps != schedule.CreateTime)
+	timestamp := b.maxTimestamp
+	if isStamped {
+		timestamp = b.appendTime
+	}
 	crc, found := a.state.StoredAs(b.broker, id, offset, b.Count, timestamp)
 	if p.o.Acks == 1 {
-		if !found || b.appendTime < 0 && a.keepsBatches(id.Topic) {
+		if !found || !isStamped && a.keepsBatches(id.Topic) {
 			crc = record.Batch(b.data).CRC()
 		}
 		a.state.Placed(b.broker, id, offset, crc, p.index, a.world.Now())
@@ -183,14 +187,18 @@ func (a *Clients) checkStored(p *Producer, b *Batch, offset int64) {
 	if f.timestamps == "" {
 		return
 	}
+	found = found || mayRepeat && slices.ContainsFunc(a.cluster.Nodes(), func(node int32) bool {
+		_, wrote := a.state.StoredAs(node, id, offset, b.Count, timestamp)
+		return wrote
+	})
 	c := a.checks.Compare(judge.I34)
 	wrong, now := "", a.cluster.ByID(b.broker).Moment()
 	switch {
-	case (b.appendTime >= 0) != (f.timestamps == schedule.LogAppendTime):
+	case isStamped != (f.timestamps == schedule.LogAppendTime):
 		wrong = keyTimestampType + " is " + f.timestamps
 	case !found:
 		wrong = fmt.Sprintf("the leader wrote no batch with the timestamp %d there", timestamp)
-	case b.appendTime >= 0 && b.clockSets == now.ClockSets &&
+	case isStamped && !mayRepeat && b.clockSets == now.ClockSets &&
 		(b.appendTime < b.leaderTime || b.appendTime > now.UnixMilli):
 		wrong = fmt.Sprintf("the leader's clock went from %d to %d", b.leaderTime, now.UnixMilli)
 	}

@@ -78,11 +78,13 @@ func (x *featureAdmin) updateKRaftVersion(n *cluster.Node) {
 	}
 	req, code := FeatureRequest(u.Name, u.To, way)
 	req.(*kmsg.UpdateFeaturesRequest).ValidateOnly = !x.keepsVoters
-	metadataWrite[int16]{req: req, code: code,
+	metadataWrite[int16]{req: req, code: code, effects: effectsOf(req),
 		read: func(*metadata.Image) int16 { return x.all.cluster.Controller().Broker.Raft().KRaftVersion() },
 		compare: func(resp kmsg.Response, before, after int16) {
 			u.From = before
-			x.report(n.ID, judgeUpdate(u, code(resp) == 0, true, !x.keepsVoters, after))
+			x.compareUpdate(n.ID, u, after, func(u model.FeatureUpdate) string {
+				return judgeUpdate(u, code(resp) == 0, true, !x.keepsVoters, after)
+			})
 		},
 	}.send(x.administrator, n)
 }
@@ -121,7 +123,7 @@ func (x *featureAdmin) update(n *cluster.Node, f feature) {
 	req, code := FeatureRequest(f.name, to, way)
 	validateOnly := x.rand.IntN(6) == 0 || f.needed && way != Upgrade
 	req.(*kmsg.UpdateFeaturesRequest).ValidateOnly = validateOnly
-	metadataWrite[featureState]{req: req, code: code,
+	metadataWrite[featureState]{req: req, code: code, effects: effectsOf(req),
 		read: func(img *metadata.Image) featureState { return x.stateOf(f.name, img) },
 		compare: func(resp kmsg.Response, before, after featureState) {
 			level := after.level
@@ -136,9 +138,42 @@ func (x *featureAdmin) update(n *cluster.Node, f feature) {
 				Min: before.min, Max: before.max, MetadataVersion: before.metadataVersion}
 			// The controller rejects even level 0 of a feature that it does not know.
 			mayReject := !before.allRegistered || before.max == 0
-			x.report(n.ID, judgeUpdate(u, code(resp) == 0, mayReject, validateOnly, level))
+			x.compareUpdate(n.ID, u, level, func(u model.FeatureUpdate) string {
+				return judgeUpdate(u, code(resp) == 0, mayReject, validateOnly, level)
+			})
 		},
 	}.send(x.administrator, n)
+}
+
+// levelSet is the effect of an update.
+type levelSet struct {
+	feature string
+	level   int16
+}
+
+func effectsOf(req kmsg.Request) []any {
+	update := req.(*kmsg.UpdateFeaturesRequest)
+	if update.ValidateOnly {
+		return nil
+	}
+	return []any{levelSet{update.FeatureUpdates[0].Feature, update.FeatureUpdates[0].MaxVersionLevel}}
+}
+
+// compareUpdate reports what inspect finds wrong with an update that left a level, unless a late
+// copy of an earlier update came just before or after it.
+func (x *featureAdmin) compareUpdate(
+	broker int32, u model.FeatureUpdate, level int16, inspect func(model.FeatureUpdate) string,
+) {
+	wrong := inspect(u)
+	if wrong != "" && isLateEffect(x.administrator, func(e levelSet) bool {
+		second := u
+		second.From = e.level
+		cameLast := e.level == level && level != u.From
+		return e.feature == u.Name && (cameLast || inspect(second) == "")
+	}) {
+		wrong = ""
+	}
+	x.report(broker, wrong)
 }
 
 // judgeUpdate returns what is wrong with the result of an update; empty if nothing is. level is the

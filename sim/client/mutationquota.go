@@ -49,6 +49,9 @@ func (m *mutations) judge(accepted bool, now scheduler.Instant) string {
 	return ""
 }
 
+// quotaUsed is the effect of a request.
+type quotaUsed struct{}
+
 func (x *configAdmin) mutate(n *cluster.Node) {
 	active := x.all.cluster.Controller()
 	entity := []metadata.EntityPart{{Type: "client-id", Name: &x.Name}}
@@ -65,7 +68,7 @@ func (x *configAdmin) mutate(n *cluster.Node) {
 	t := schedule.TopicOptions{Name: "validated", Partitions: mutationPartitions, RF: 1, MinISR: 1}
 	req, code := CreateRequest(&t, x.Timeout)
 	req.(*kmsg.CreateTopicsRequest).ValidateOnly = true
-	metadataWrite[struct{}]{req: req,
+	metadataWrite[struct{}]{req: req, effects: []any{quotaUsed{}},
 		read: func(*metadata.Image) struct{} { return struct{}{} },
 		code: func(resp kmsg.Response) int16 {
 			if code(resp) == kerr.ThrottlingQuotaExceeded.Code {
@@ -75,7 +78,11 @@ func (x *configAdmin) mutate(n *cluster.Node) {
 		},
 		compare: func(resp kmsg.Response, _, _ struct{}) {
 			if c := code(resp); c == 0 || c == kerr.ThrottlingQuotaExceeded.Code {
-				x.report(n.ID, m.judge(c == 0, active.Loop.Now()))
+				wrong := m.judge(c == 0, active.Loop.Now())
+				if wrong != "" && c != 0 && isLateEffect(x.administrator, func(quotaUsed) bool { return true }) {
+					wrong = "" // the request was not the first that this controller got
+				}
+				x.report(n.ID, wrong)
 			}
 			x.HangUp(n.ID) // the broker may have muted the connection
 		},

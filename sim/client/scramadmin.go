@@ -60,6 +60,12 @@ func (x *scramAdmin) step() {
 	}
 }
 
+// passwordSet is the effect of a change.
+type passwordSet struct {
+	user     scramUser
+	password int
+}
+
 // change sets a user's password, or deletes the credential if password is 0.
 func (x *scramAdmin) change(n *cluster.Node, u scramUser, password int) {
 	req := kmsg.NewPtrAlterUserSCRAMCredentialsRequest()
@@ -75,13 +81,14 @@ func (x *scramAdmin) change(n *cluster.Node, u scramUser, password int) {
 	code := func(resp kmsg.Response) int16 {
 		return resp.(*kmsg.AlterUserSCRAMCredentialsResponse).Results[0].ErrorCode
 	}
-	metadataWrite[int]{req: req, code: code, read: u.passwordIn,
+	metadataWrite[int]{req: req, code: code, read: u.passwordIn, effects: []any{passwordSet{u, password}},
 		compare: func(resp kmsg.Response, before, after int) {
 			want, wrong := password, ""
 			if code(resp) == kerr.UnsupportedVersion.Code { // an old metadata.version
 				want = before
 			}
-			if after != want {
+			isStored := func(e passwordSet) bool { return e == passwordSet{u, after} }
+			if after != want && !isLateEffect(x.administrator, isStored) {
 				wrong = fmt.Sprintf("%s has password %d instead of %d after AlterUserScramCredentials "+
 					"returned the error code %d", u, after, want, code(resp))
 			}

@@ -17,8 +17,8 @@ import (
 	"github.com/lockstep/lockstep/sim/words"
 )
 
-// explainLines is how many lines an explanation has at most: its causes, how many were left out, the verdict after an empty line,
-// and a link to the page.
+// explainLines is how many lines an explanation has at most: its causes, how many were left out, an
+// empty line, the checker, the verdict and a link to the page.
 const explainLines = 40
 
 const explainCauses = explainLines - 5

@@ -23,7 +23,6 @@ const (
 	LooseCommits
 	BackupSourceLost
 	LatestDeleted
-	BatchRetried
 	MetadataChanged
 	WriteInDoubt
 	CoordinatorDeposed
@@ -150,20 +149,20 @@ var exemptions = [numWaivers]WaiverRow{
 		Text: "DeleteRecords has deleted the latest record of a batch, but not the batch: the " +
 			"offset of the latest timestamp is not checked",
 	},
-	BatchRetried: {
-		Name: "batch-retried", Checkers: []ID{I34},
-		Text: "an idempotent producer has sent a batch again: the timestamp in the response to a " +
-			"possible duplicate is not checked",
-	},
 	MetadataChanged: {
-		Name: "metadata-changed", Checkers: []ID{I35, I36, I37},
-		Text: "a node's metadata or wall clock changed during a request: the response is not " +
-			"compared with them",
+		Name: "metadata-changed", Promise: "P10", Checkers: []ID{I35, I36, I37},
+		Text: "a node applied metadata, restarted or had its wall clock set during an admin " +
+			"client's request, or OAuth authentication outlasted the allowed clock skew: the " +
+			"response may rest on the earlier or the later state, and is compared with neither",
+		Scope: "that one request",
 	},
 	WriteInDoubt: {
-		Name: "write-in-doubt", Checkers: []ID{I36, I37},
-		Text: "an admin request was slow, failed or met a new controller, and may take effect " +
-			"later: that client's writes are no longer checked",
+		Name: "write-in-doubt", Promise: "P4", Checkers: []ID{I36, I37},
+		Text: "an admin client's write took over 500 ms or met two controllers, so it may have " +
+			"been handled twice or by a deposed one: its result is not compared. A later write " +
+			"may find exactly the ACL, password, config, feature level or used quota that a " +
+			"late copy of such a write, or of one without a result, leaves",
+		Scope: "that one request, or the one value that a late copy wrote",
 	},
 	CoordinatorDeposed: {
 		Name: "coordinator-deposed", Checkers: []ID{I12, I30, I31},
@@ -171,8 +170,10 @@ var exemptions = [numWaivers]WaiverRow{
 			"out of date",
 	},
 	CoordinatorLoading: {
-		Name: "coordinator-loading", Checkers: []ID{I12},
-		Text: "a coordinator was loading: it accepts every classic heartbeat",
+		Name: "coordinator-loading", Promise: "P7", Checkers: []ID{I12},
+		Text: "a coordinator that is loading accepts every classic heartbeat, as Kafka's does: " +
+			"the success does not show that the member's generation is the current one",
+		Scope: "heartbeats that overlap the load of the group's partition",
 	},
 	TombstoneMissed: {
 		Name: "tombstone-missed", Checkers: []ID{I12, I28, I29, I30, I31},
@@ -190,9 +191,11 @@ var exemptions = [numWaivers]WaiverRow{
 			"compared by time, not by epoch",
 	},
 	JoinUncertain: {
-		Name: "join-uncertain", Checkers: []ID{I31},
-		Text: "the group admin has joined a group twice, or has not completed its join: the group " +
-			"may have a member that no committed record shows",
+		Name: "join-uncertain", Promise: "P7", Checkers: []ID{I31},
+		Text: "the group admin has sent a second join to one of its own groups, or has not " +
+			"completed a classic join: the group may have a member that no committed record " +
+			"shows, so it may reject a deletion, or end a rebalance and let an offset expire",
+		Scope: "that group, until the admin's few steps with it end",
 	},
 	FetchUnanswered: {
 		Name: "fetch-unanswered", Checkers: []ID{I18},

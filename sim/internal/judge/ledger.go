@@ -110,7 +110,7 @@ func (l *Ledger) waive(w Waiver, ids ...ID) bool {
 	use := &l.uses[w]
 	for _, id := range ids {
 		if !use.by[id] && !slices.Contains(w.Row().Checkers, id) {
-			panic(fmt.Sprintf("judge: the row of waiver %s does not name checker %s", w, id))
+			panic(fmt.Sprintf("the row of waiver %s does not name checker %s", w, id))
 		}
 		use.by[id] = true
 	}

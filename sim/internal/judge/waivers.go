@@ -22,7 +22,9 @@ type WaiverRow struct {
 
 // retired are the names of waivers that no checker uses any more. Schedules and scripts may still
 // be strict about them.
-var retired = []string{}
+var retired = []string{
+	"batch-retried",
+}
 
 // Row returns the waiver's row of the table.
 func (w Waiver) Row() *WaiverRow {
