@@ -50,13 +50,23 @@ func (l *Log) StartVerification(id int64, epoch int16, sequence int32, addsParti
 
 // note keeps the lowest sequence that was tried: were a higher one appended while it is refused for a while, it could never follow.
 func (v *verification) note(epoch int16, sequence int32) {
-	if epoch > v.epoch || epoch == v.epoch && sequence < v.lowestSequence {
+	if epoch > v.epoch || epoch == v.epoch && isSequenceBefore(sequence, v.lowestSequence) {
 		v.epoch, v.lowestSequence = epoch, sequence
 	}
 }
 
 // isIn reports whether a transaction of that epoch is open in this log.
 func (p *ProducerState) isIn(epoch int16) bool { return p.TxnFirstOffset >= 0 && p.Epoch == epoch }
+
+// isSequenceBefore compares two sequences of batches in flight. After the largest sequence comes 0,
+// so of two that are far apart the larger one is the earlier one.
+func isSequenceBefore(a, b int32) bool {
+	const far = 1 << 30
+	if distance := int64(b) - int64(a); a >= 0 && b >= 0 && (distance > far || distance < -far) {
+		return b < a
+	}
+	return a < b
+}
 
 // CheckVerified says whether a transactional batch may be appended: its transaction is open here, or guard is that of the last
 // StartVerification. INVALID_TXN_STATE if not; INVALID_PRODUCER_EPOCH and OUT_OF_ORDER_SEQUENCE_NUMBER too. A batch that repeats one in
@@ -73,7 +83,8 @@ func (l *Log) CheckVerified(b record.Batch, guard Guard) error {
 	switch {
 	case v == nil || v.guard != guard:
 		return kerr.InvalidTxnState
-	case v.addsPartitions && b.BaseSequence() > 0 && p.count == 0, b.BaseSequence() > v.lowestSequence:
+	case v.addsPartitions && b.BaseSequence() > 0 && p.count == 0,
+		isSequenceBefore(v.lowestSequence, b.BaseSequence()):
 		return kerr.OutOfOrderSequenceNumber
 	}
 	return nil

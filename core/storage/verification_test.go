@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"math"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -95,6 +96,21 @@ func TestLateMarkerLeavesTheQuestionOfALaterEpoch(t *testing.T) {
 	end(3)
 	if err := l.CheckVerified(txnBatch(1, 3, 0, 1, 1), guard); err != kerr.InvalidTxnState {
 		t.Errorf("after the transaction's own: %v", err)
+	}
+}
+
+func TestTheSequenceBeforeAWrapComesFirst(t *testing.T) {
+	for _, tried := range [][]int32{{math.MaxInt32, 0}, {0, math.MaxInt32}} {
+		n := newNode(t, 1)
+		l := n.open(n.options(smallConfig()))
+		begin(t, l, 1, 0, tried[0], false)
+		guard := begin(t, l, 1, 0, tried[1], false)
+		if err := l.CheckVerified(txnBatch(1, 0, 0, 1, 1), guard); err != kerr.OutOfOrderSequenceNumber {
+			t.Errorf("tried %v: the batch after the wrap: %v", tried, err)
+		}
+		if err := l.CheckVerified(txnBatch(1, 0, math.MaxInt32, 1, 1), guard); err != nil {
+			t.Errorf("tried %v: the batch before the wrap: %v", tried, err)
+		}
 	}
 }
 
