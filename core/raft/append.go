@@ -67,6 +67,8 @@ func (n *Node) appendControls(records ...controlRecord) (offset int64, err error
 
 // appendBatch gives a batch of the leader to the log.
 func (n *Node) appendBatch(b record.Batch) (next int64, err error) {
+	n.assert(n.isLeader(), "a node that does not lead appends its own records")
+	n.assert(n.durable.epoch == n.election.epoch, "the leader appends before its epoch is durable")
 	info, err := n.log.AppendAsLeader(b, n.election.epoch, nil, n.onAppended)
 	if err == nil {
 		n.meter.appended(info.NextOffset-info.FirstOffset, info.NextOffset, n.env.Loop.Now())
@@ -119,6 +121,7 @@ func (n *Node) sync() {
 				return
 			}
 			if truncations == n.fetcher.truncations { // else what was synced may be gone
+				n.assert(end <= n.log.LogEndOffset(), "more is synced than the log has")
 				n.synced = max(n.synced, end)
 			}
 			n.onSynced()

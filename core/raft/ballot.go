@@ -84,6 +84,8 @@ func (b *ballot) onAnswer(v *Voter, resp *kmsg.VoteResponse) {
 
 // record counts the first answer of a voter only.
 func (b *ballot) record(id int32, granted bool) {
+	b.n.assert(!b.closed, "a closed ballot counts a vote")
+	b.n.assert(findVoter(b.voters, id) != nil, "a ballot counts a node that is no voter")
 	if slices.Contains(b.granted, id) || slices.Contains(b.rejected, id) {
 		return
 	}

@@ -107,6 +107,7 @@ func (f *fetcher) settled() bool {
 
 func (f *fetcher) send(to network.Addr) {
 	n, generation := f.n, f.generation
+	n.assert(!n.mustSync() || n.synced >= n.log.LogEndOffset(), "a fetch promises unsynced records")
 	var req kmsg.Request
 	if f.download != nil && !f.astray {
 		req = n.fetchSnapshotRequest(f.download)
@@ -162,6 +163,8 @@ func (f *fetcher) onAnswer(generation int, r reply, err error) {
 	if generation != f.generation {
 		return
 	}
+	f.n.assert(f.inflight, "a fetch response has no request")
+	f.n.assert(!f.truncating, "a fetch was under way during a truncation")
 	f.inflight = false
 	ok := false
 	if err == nil {
@@ -236,6 +239,7 @@ func (f *fetcher) onFetched(resp *kmsg.FetchResponse, frame *network.Frame) bool
 // append writes what the leader sent. Bytes that are no batches of this or an earlier epoch end it.
 func (f *fetcher) append(batches []byte, hw int64, frame *network.Frame) bool {
 	n := f.n
+	n.assert(n.isFollower(), "a node that does not follow appends fetched records")
 	whole := wholeBatches(batches, n.election.epoch)
 	if len(whole) > 0 && n.env.Buggify.Fires(buggify.RaftTakeOne) {
 		first, _, _ := record.Parse(whole)
@@ -282,6 +286,7 @@ func (f *fetcher) truncate(to int64) {
 	n := f.n
 	invariant.Check(to >= n.hw, "leader %d of epoch %d wants the metadata log truncated to %d, below the high watermark %d",
 		n.election.leader, n.election.epoch, to, n.hw)
+	n.assert(n.isFollower(), "a node that does not follow truncates its log")
 	n.emit(event.RaftTruncated, to, n.election.epoch)
 	f.cut(to, func(done func(error)) { n.log.TruncateTo(to, done) }, func() {})
 	if n.history.truncate(to) {
@@ -292,6 +297,7 @@ func (f *fetcher) truncate(to int64) {
 // cut runs a truncation to an offset, and then after it; no fetch leaves until it is done.
 func (f *fetcher) cut(to int64, truncate func(done func(error)), then func()) {
 	n := f.n
+	n.assert(!f.truncating, "two truncations are under way")
 	f.truncating = true
 	f.truncations++
 	n.synced = min(n.synced, to)

@@ -183,6 +183,7 @@ func (n *Node) initialState() state {
 
 // become leaves one state for another.
 func (n *Node) become(s state) {
+	n.checkTransition(s)
 	if n.state != nil {
 		n.state.leave()
 	}

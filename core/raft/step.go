@@ -27,12 +27,14 @@ func (n *Node) say(f func()) { n.outbox = append(n.outbox, f) }
 
 // settle ends a step: it makes the election state durable if the step changed it, and the version of its file follows kraft.version (KIP-853).
 func (n *Node) settle() {
+	n.checkState()
 	version := n.history.version()
 	if (n.election == n.durable || n.probation.endedUnnoticed()) && (version <= max(n.written, 0) || len(n.cfg.Voters) == 0) {
 		n.release()
 		return
 	}
 	e := n.election
+	n.checkElection(e)
 	n.store.write(e, quorum{version, n.voters}, func(err error) {
 		if n.gone {
 			return
@@ -41,6 +43,7 @@ func (n *Node) settle() {
 			n.fail(err)
 			return
 		}
+		n.assert(n.election == e, "the election state changes outside of a step")
 		n.emitVote(e)
 		n.durable, n.written = e, version
 		n.release()

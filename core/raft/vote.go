@@ -71,6 +71,7 @@ func (n *Node) vote(voterID int32, version int16, p *kmsg.VoteRequestTopicPartit
 	if p.PreVote {
 		n.onPreVoteGranted()
 	}
+	n.assert(p.PreVote || n.election.voted == p.CandidateID, "a granted vote is not recorded")
 	return true, 0
 }
 
@@ -79,6 +80,7 @@ func (n *Node) mayVote() bool { return n.isVoter || n.cfg.CanBecomeVoter }
 
 // castVote records the vote and gives the candidate time: it is at least as good a leader as we are.
 func (n *Node) castVote(c voterKey) {
+	n.assert(n.election.leader == none, "a node votes in an epoch that has a leader")
 	n.election.voted, n.election.votedDir = c.id, c.dir
 	n.arm(n.randomElectionTimeout())
 }

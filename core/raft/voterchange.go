@@ -50,6 +50,7 @@ func (s *leader) mayChange() (err *kerr.Error, why string) {
 
 // beginChange makes a change the one that the leader works at.
 func (s *leader) beginChange(voter voterKey, done func(*kerr.Error, string)) *voterChange {
+	s.n.assert(s.change == nil, "the leader begins two voter changes at a time")
 	c := &voterChange{voter: voter, offset: int64(none), done: done}
 	s.change = c
 	c.timer = s.n.env.Loop.AfterFunc(s.n.cfg.RequestTimeout, func() {

@@ -43,6 +43,7 @@ func (q *alterQueue) flush() {
 	var sent []alterItem
 	for _, p := range q.waiting {
 		if p.lead != nil && p.lead.isr.pending != nil {
+			p.checkPending()
 			sent = append(sent, alterItem{p, p.lead.isr.pending})
 		}
 	}
@@ -129,6 +130,8 @@ func find(resp *kmsg.AlterPartitionResponse, p *Partition) *kmsg.AlterPartitionR
 
 // onAnswer takes the controller's verdict on the pending change. False: send it again.
 func (i alterItem) onAnswer(a *kmsg.AlterPartitionResponseTopicPartition) bool {
+	i.p.assert(i.current(), "a response ends an ISR change that is not pending")
+	i.p.checkPending()
 	if a == nil {
 		return false
 	}

@@ -61,6 +61,7 @@ func (p *Partition) deleteRecords(offset int64) (int64, error) {
 	}
 	p.log.AdvanceLogStart(offset)
 	p.freeSpace()
+	p.checkOffsets()
 	return offset, nil
 }
 

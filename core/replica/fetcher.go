@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/scheduler"
@@ -91,6 +92,8 @@ func (f *fetcher) updateAddr() {
 
 func (f *fetcher) add(p *Partition) {
 	w := &p.follow
+	p.assert(w.fetcher == nil, "two fetchers have the partition")
+	p.assert(f.leader != f.m.cfg.NodeID, "the replica follows itself")
 	w.fetcher, w.state, w.inSession, w.dirty = f, fetching, false, false
 	f.byTopicID[p.key()] = w
 	at, _ := slices.BinarySearchFunc(f.active, p.id, compareFollowing)
@@ -145,6 +148,9 @@ func (f *fetcher) send() {
 		return
 	}
 	f.build()
+	if invariant.Costly {
+		f.checkSession()
+	}
 	if f.members == 0 { // nothing to fetch; touch will tell
 		f.session.restart()
 		return
@@ -236,6 +242,7 @@ func (f *fetcher) topic(id [16]byte) *kmsg.FetchRequestTopic {
 func (f *fetcher) leave(w *following) {
 	if w.inSession {
 		w.inSession = false
+		f.assert(f.members > 0, "a partition leaves an empty fetch session")
 		f.members--
 		f.forgotten = append(f.forgotten, w.p.key())
 	}
@@ -255,6 +262,7 @@ func (f *fetcher) forget() {
 }
 
 func (f *fetcher) onResponse(r *wire.Response, err error) {
+	f.assert(f.inFlight, "a response has no request")
 	f.inFlight = false
 	if f.stopped {
 		r.Release()
@@ -329,6 +337,7 @@ func (f *fetcher) onBackoff() {
 
 // onWritten notes the end of an append.
 func (f *fetcher) onWritten() {
+	f.assert(f.writing > 0, "an append ends twice")
 	f.writing--
 	f.schedule()
 }

@@ -130,6 +130,7 @@ func (f *following) resume() {
 
 // onError handles the leader's error for this partition alone.
 func (f *following) onError(code int16) {
+	f.p.assert(f.state == fetching, "a follower that does not fetch handles a fetch error")
 	switch code {
 	case kerr.OffsetOutOfRange.Code:
 		f.reset()
@@ -193,6 +194,7 @@ func (f *following) append(batches []byte, frame *network.Frame) {
 		f.changed()
 		return
 	}
+	f.p.assert(f.fetcher != nil, "a replica that does not follow appends fetched batches")
 	if f.p.throttled.following {
 		f.p.m.throttles.follower.Record(f.p.m.loop.Now(), len(batches))
 	}
@@ -226,9 +228,11 @@ func (f *following) startWithin(batches []byte) bool {
 // It is never taken back: what was committed stays so. A new leader may know less of it than we do.
 func (f *following) onProgress(leaderLogStart int64) {
 	p := f.p
+	p.assert(p.lead == nil, "the leader takes another broker's high watermark")
 	before, hw := p.log.HighWatermark(), min(f.leaderHW, p.log.LogEndOffset())
 	p.log.SetHighWatermark(hw)
 	f.takeLogStart(leaderLogStart) // first: below it we may have other records than the leader had
+	p.checkOffsets()
 	if hw > before {
 		p.emit(event.HighWatermark, -1, hw, "")
 		p.consumerFetches.wake(hw, p.log.LastStableOffset())
@@ -289,6 +293,7 @@ func truncationOffset(leader, own wire.EpochEnd, leo int64) int64 {
 }
 
 func (f *following) truncateTo(offset int64) {
+	f.p.assert(f.p.lead == nil, "the leader truncates its log")
 	f.p.log.TruncateTo(offset, f.truncated())
 	f.changed()
 }
@@ -296,6 +301,7 @@ func (f *following) truncateTo(offset int64) {
 // startAt drops the whole log and goes on at offset. The high watermark goes there too (KAFKA-9491): left behind, it would be
 // below the log start of what may be the next leader.
 func (f *following) startAt(offset int64) {
+	f.p.assert(f.p.lead == nil, "the leader drops its log")
 	f.p.log.TruncateFullyAndStartAt(offset, f.truncated())
 	f.p.log.SetHighWatermark(offset)
 	f.changed()

@@ -180,7 +180,9 @@ func (p *Partition) maybeAdvanceHighWatermark() {
 		p.m.loop.AfterFunc(x.Delay(buggify.HWLate, 100*time.Millisecond), p.maybeAdvanceHighWatermark)
 		return
 	}
+	p.checkReplicated(hw)
 	p.log.SetHighWatermark(hw)
+	p.checkOffsets()
 	p.emit(event.HighWatermark, -1, hw, "")
 	p.noteInheritedCommit(hw)
 	p.onHighWatermark(hw)
@@ -241,10 +243,12 @@ func (p *Partition) maybeShrinkISR() {
 // proposeISR makes a change pending and has it sent at the end of the turn.
 func (p *Partition) proposeISR(isr []int32, expand bool) {
 	l := p.lead
+	p.assert(l.isr.pending == nil, "the leader proposes two ISR changes at a time")
 	l.isr.pending = &isrChange{
 		expand: expand, isr: isr, members: p.brokerStates(isr),
 		leaderEpoch: p.leaderEpoch, partitionEpoch: p.partitionEpoch,
 	}
+	p.checkPending()
 	p.refreshFollowers()
 	p.emit(event.IsrProposed, -1, int64(p.partitionEpoch), event.IDs(isr))
 	p.m.alter.submit(p)

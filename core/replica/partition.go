@@ -201,6 +201,8 @@ func (p *Partition) onLogOpen(l *storage.Log) {
 // takeOn becomes what the registration says.
 func (p *Partition) takeOn() {
 	reg := p.reg
+	p.assert(reg.LeaderEpoch >= p.leaderEpoch, "the leader epoch goes back")
+	p.assert(reg.PartitionEpoch >= p.partitionEpoch, "the partition epoch goes back")
 	newEpoch := reg.LeaderEpoch > p.leaderEpoch
 	switch {
 	case reg.Leader == p.m.cfg.NodeID && (newEpoch || p.lead == nil):
@@ -212,6 +214,7 @@ func (p *Partition) takeOn() {
 	default:
 		p.partitionEpoch = reg.PartitionEpoch // the fetchers go on: only the ISR or the assignment changed
 	}
+	p.checkRole()
 	p.tellChanged()
 }
 
@@ -231,6 +234,7 @@ func (p *Partition) resign() {
 		p.move.end()
 	}
 	p.failWaiting(p.refusal())
+	p.checkRole()
 }
 
 func (p *Partition) onOffline() {

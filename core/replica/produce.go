@@ -231,6 +231,7 @@ func (w *produceWait) append(e *ProduceEntry, frame *network.Frame) {
 }
 
 func (p *Partition) append(e *ProduceEntry, frame *network.Frame, done func(error)) (storage.AppendInfo, error) {
+	p.assert(p.lead != nil, "a replica that does not lead appends a producer's batch")
 	if e.Batch.IsControl() {
 		return p.log.AppendMarker(e.Batch, p.leaderEpoch, e.TransactionVersion, done)
 	}
@@ -258,6 +259,7 @@ func (w *produceWait) accepted(info storage.AppendInfo) {
 // written runs when the batch's bytes are written, or never will be.
 func (w *produceWait) written(err error) {
 	op, p := w.op, w.p
+	p.assert(op.writing > 0 && !op.free, "a produce is reused while its batch is being written")
 	p.onAppended()
 	switch {
 	case w.settled:
@@ -288,6 +290,9 @@ func (w *produceWait) settle(err error) {
 		return
 	}
 	op := w.op
+	if err == nil && op.acks == acksAll {
+		w.p.assert(w.required <= w.p.log.HighWatermark(), "acks=all succeeds before the commit")
+	}
 	w.settled = true
 	if w.p != nil {
 		w.p.produces.remove(w)

@@ -124,7 +124,8 @@ func (r *run) guard(f func()) {
 func firstFrame(stack []byte) string {
 	lines := strings.Split(string(stack), "\n")
 	for i, line := range lines {
-		if strings.Contains(line, "/core/") && strings.HasPrefix(line, "github.com") && !strings.Contains(line, "invariant.Check") {
+		if strings.Contains(line, "/core/") && strings.HasPrefix(line, "github.com") && !strings.Contains(line, "invariant.Check") &&
+			!strings.Contains(line, ").assert(") {
 			return strings.TrimSpace(lines[i+1])
 		}
 	}
