@@ -18,10 +18,9 @@ func (m *member) commitBesides(x *offsetsOfTxn) {
 		if c.share.lease != c.lease {
 			continue
 		}
-		c.commit = m.all.committing(m, c.share.Ordinal, c.offset)
-		addCommit(req, c.share, c.commit.Metadata)
-		t := &req.Topics[len(req.Topics)-1]
-		t.Partitions[len(t.Partitions)-1].Offset = c.offset
+		c.commit = m.all.committing(m, c.share.Ordinal, c.offset, m.generation, c.share.since)
+		c.epoch = c.share.Epoch()
+		addCommit(req, &c)
 		all = append(all, c)
 	}
 	if len(all) > 0 {

@@ -17,6 +17,7 @@ func (m *member) useHeartbeats(n int) {
 	m.protocol = &consumerProtocol{rebalance: m.o.Rebalance, assignor: m.o.AssignorOf(n)}
 	m.heartbeats = &heartbeater{
 		groupClient: &m.groupClient, protocol: m.protocol, assignee: m, interval: m.beatInterval(),
+		onError: m.onFenced,
 	}
 	m.byRegex = m.o.Regex && n%3 != 2
 	m.subscribe(m.o.TopicNames(&m.all.schedule.Options))
@@ -94,22 +95,14 @@ func (m *member) onHeartbeat(sent scheduler.Instant, resp heartbeatResponse, joi
 // hear of either soon.
 func (m *member) reconcile(sent scheduler.Instant, told []*share) {
 	var gained []*share
-	var lost bool
 	for _, s := range m.shares {
-		switch has := slices.Contains(told, s); {
-		case has && !s.held:
+		if slices.Contains(told, s) && !s.held {
 			gained = append(gained, s)
-		case !has && s.held:
-			lost = true
 		}
 	}
+	lost := m.markRevoked(told) && !m.revocation.postpone()
 	if lost {
-		m.commit()
-	}
-	for _, s := range m.shares {
-		if s.held && !slices.Contains(told, s) {
-			s.release()
-		}
+		m.releaseRevoked()
 	}
 	m.reportAllKept(sent)
 	m.hold(gained)

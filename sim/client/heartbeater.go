@@ -18,6 +18,7 @@ type heartbeater struct {
 	protocol heartbeatProtocol
 	assignee assignee
 	interval time.Duration
+	onError  func(error) // runs before an error makes the member drop its assignment; may be nil
 
 	lives    int  // member ids used so far
 	inFlight bool // a heartbeat has no response yet
@@ -193,6 +194,9 @@ func (h *heartbeater) onSuccess(x exchange, resp heartbeatResponse) {
 // rejoin drops the assignment and joins again, after an error that concerns the membership.
 func (h *heartbeater) rejoin(err error) {
 	h.client.all.Note(h.client.Loop.ID(), "group-trouble", err.Error())
+	if h.onError != nil {
+		h.onError(err)
+	}
 	switch {
 	case isCoordinatorLost(err):
 		h.coordinator = nil

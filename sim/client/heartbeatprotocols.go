@@ -77,6 +77,7 @@ type streamsProtocol struct {
 	subtopologies []subtopology
 	endpoint      *userEndpoint // of a member with state, which then also reports its offsets
 	endpointEpoch int32
+	rebalance     time.Duration
 }
 
 type (
@@ -92,7 +93,8 @@ func (p *streamsProtocol) request(h heartbeat) kmsg.Request {
 	req.StandbyTasks = byName(h.owned, coordlog.Standby)
 	req.WarmupTasks = byName(h.owned, coordlog.Warmup)
 	if h.epoch == 0 {
-		req.RebalanceTimeoutMillis, req.ProcessID, req.UserEndpoint = 60_000, &p.process, p.endpoint
+		req.RebalanceTimeoutMillis = int32(p.rebalance.Milliseconds())
+		req.ProcessID, req.UserEndpoint = &p.process, p.endpoint
 		req.Topology = &kmsg.StreamsGroupHeartbeatRequestTopology{Subtopologies: p.subtopologies}
 	}
 	if p.endpoint != nil {

@@ -31,6 +31,9 @@ type member struct {
 	topicNames []string // to which it subscribes by the consumer protocol
 	byRegex    bool
 
+	revocation revocation
+	past       pastAssignments
+
 	shares       []*share // by ordinal
 	beat, saving scheduler.Timer
 	beats        int
@@ -46,6 +49,7 @@ type share struct {
 	subscribed bool
 	committed  int64             // the last offset of which the coordinator said that it is; none
 	held       bool              // it is the member's to read
+	revoking   bool              // it is held, but not in the member's assignment any more
 	since      scheduler.Instant // when it was told so
 	unprocessed
 }
@@ -58,6 +62,8 @@ func newMember(a *Clients, group, n int) *member {
 	how.Committed = m.o.Copies()
 	m.consumer = consumerOn(newClient(a, name, schedule.MemberNode(o, n)), how, -1)
 	m.groupClient = groupClient{client: m.Client, groupID: schedule.GroupID(group), history: a.groups, group: group}
+	m.revocation = newRevocation(&m.groupClient, m.o.Revoke, m.finishRevocation)
+	m.past = newPastAssignments(m.Client, m.o.Stale)
 	if m.o.Resubscribe || m.o.Migrate {
 		m.features = a.world.Stream(a.schedule.Seed, "features/"+name)
 	}
@@ -90,6 +96,7 @@ func (m *member) start() {
 
 // stop ends the troubles; the member stays in its group.
 func (m *member) stop() {
+	m.revocation.stop()
 	if m.active = false; m.o.Resubscribe && m.heartbeats != nil {
 		m.subscribeToAll()
 	}
@@ -100,6 +107,7 @@ func (m *member) enter() {
 	if m.dead {
 		return
 	}
+	m.past.forget()
 	if m.o.Migrate && m.id != "" && m.features.IntN(2) == 0 {
 		m.native = !m.native
 		m.heartbeats.stopTimer()
@@ -114,6 +122,7 @@ func (m *member) enter() {
 
 // disown gives up all partitions.
 func (m *member) disown() {
+	m.revocation.cancel()
 	for _, s := range m.shares {
 		s.release()
 	}
@@ -127,7 +136,7 @@ func (s *share) release() {
 	if s.phase != parked {
 		s.tell(false)
 	}
-	s.phase, s.committed, s.held = parked, -1, false
+	s.phase, s.committed, s.held, s.revoking = parked, -1, false, false
 	s.drop(false)
 	s.lease++
 }
@@ -152,6 +161,7 @@ func (m *member) onTrouble(err error) {
 		return
 	}
 	m.all.Note(m.Loop.ID(), "group-trouble", err.Error())
+	m.onFenced(err)
 	switch {
 	case isCoordinatorLost(err):
 		m.coordinator = nil
@@ -169,6 +179,12 @@ func (m *member) onTrouble(err error) {
 	m.later(m.join)
 }
 
+// onFenced runs before the member drops its assignment because of an error.
+func (m *member) onFenced(err error) {
+	m.revocation.onError(err)
+	m.past.forget()
+}
+
 func ordinals(shares []*share) (all []int) {
 	for _, s := range shares {
 		all = append(all, s.Ordinal)
@@ -180,7 +196,7 @@ func ordinals(shares []*share) (all []int) {
 func (m *member) reportAllKept(sent scheduler.Instant) {
 	if m.o.HasNatives() {
 		for _, s := range m.shares {
-			if s.held {
+			if m.isOwner(s) {
 				m.reportKept(s.Ordinal, s.since, sent)
 			}
 		}

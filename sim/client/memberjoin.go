@@ -42,6 +42,9 @@ func (m *member) join() {
 func (m *member) subscription() []byte {
 	s := kmsg.NewConsumerMemberMetadata()
 	s.Topics = m.o.TopicNames(&m.all.schedule.Options)
+	if m.o.Cooperative {
+		s.Version, s.OwnedPartitions = 1, m.ownedPartitions()
+	}
 	return s.AppendTo(nil)
 }
 
@@ -77,9 +80,14 @@ func (m *member) assign(resp *kmsg.JoinGroupResponse) (given []kmsg.SyncGroupReq
 	slices.Sort(ids)
 	shares := make([][]*share, len(ids))
 	at := int(resp.Generation)
+	if m.o.Cooperative {
+		at = 0 // the second rebalance must give a partition to the member that the first one chose
+	}
 	for _, s := range m.shares {
 		if s.subscribed && len(ids) > 0 {
-			shares[at%len(ids)] = append(shares[at%len(ids)], s)
+			if to := at % len(ids); !m.o.Cooperative || !isOwnedByOther(resp.Members, ids[to], s) {
+				shares[to] = append(shares[to], s)
+			}
 			at++
 		}
 	}
@@ -138,6 +146,7 @@ func (m *member) onSynced(x exchange, msg kmsg.Response, err error) {
 	assigned := msg.(*kmsg.SyncGroupResponse).MemberAssignment
 	m.response(x).Assignment(m.id, m.generation, coordlog.ReadClassicAssignment(assigned))
 	owned := m.parse(assigned)
+	revokes := m.markRevoked(owned)
 	m.hold(owned)
 	m.reportOwned(ordinals(owned), x.sent)
 	if m.copier != nil {
@@ -145,7 +154,10 @@ func (m *member) onSynced(x exchange, msg kmsg.Response, err error) {
 	}
 	m.become(starting)
 	m.beatLater()
-	m.fetchOffsets(owned, m.begin)
+	m.fetchOffsets(slices.DeleteFunc(owned, func(s *share) bool { return s.phase != parked }), m.begin)
+	if revokes && !m.revocation.postpone() {
+		m.finishRevocation()
+	}
 }
 
 // parse reads an assignment, which is empty if the leader had nothing for the member.
@@ -226,6 +238,7 @@ func (m *member) onBeat() {
 }
 
 func (m *member) onInterval() {
+	m.maybeCommitStale()
 	if m.beats++; m.beats%recheckEvery == 0 {
 		m.recheck(false, func(bool) {})
 	}
@@ -264,9 +277,7 @@ func (m *member) onBeatAnswer(x exchange, resp kmsg.Response, err error) {
 	case isCoordinatorLost(err):
 		m.loseCoordinator()
 	case err == kerr.RebalanceInProgress:
-		m.commit()
-		m.disown()
-		m.join()
+		m.onRebalance()
 	default:
 		m.onTrouble(err)
 	}

@@ -172,7 +172,7 @@ type saved struct {
 	share  *share
 	lease  int
 	offset int64
-	epoch  int32 // of the record before it; in a transaction
+	epoch  int32 // of the record before it
 	commit check.Commit
 
 	records int64 // of a member that commits first
@@ -187,16 +187,16 @@ func (m *member) commit() {
 	if m.coordinator == nil || m.state != steady {
 		return
 	}
-	req := kmsg.NewPtrOffsetCommitRequest()
-	req.Version, req.Group, req.Generation, req.MemberID, req.InstanceID = m.commitVersion(), schedule.GroupID(m.group), m.generation, m.id, m.instance
-	if req.RetentionTimeMillis = -1; m.o.Retention > 0 {
-		req.RetentionTimeMillis = m.o.Retention.Milliseconds()
-	}
+	m.rememberAssignment()
+	req := m.commitRequest(m.generation)
 	var all []saved
 	for i, s := range m.shares {
-		if s.phase == fetching && s.Offset != s.committed {
-			all = append(all, saved{share: s, lease: s.lease, offset: s.Offset, commit: m.all.committing(m, i, s.Offset), records: s.unprocessed.committing()})
-			addCommit(req, s, all[len(all)-1].commit.Metadata)
+		if s.phase == fetching && s.Offset != s.committed && m.isOwner(s) {
+			c := saved{share: s, lease: s.lease, offset: s.Offset, epoch: s.Epoch()}
+			c.commit = m.all.committing(m, i, s.Offset, m.generation, s.since)
+			c.records = s.unprocessed.committing()
+			all = append(all, c)
+			addCommit(req, &c)
 		}
 	}
 	if len(all) == 0 {
@@ -209,6 +209,16 @@ func (m *member) commit() {
 			m.onCommitTrouble(err)
 		}
 	}), false)
+}
+
+func (m *member) commitRequest(generation int32) *kmsg.OffsetCommitRequest {
+	req := kmsg.NewPtrOffsetCommitRequest()
+	req.Version, req.Group = m.commitVersion(), schedule.GroupID(m.group)
+	req.Generation, req.MemberID, req.InstanceID = generation, m.id, m.instance
+	if req.RetentionTimeMillis = -1; m.o.Retention > 0 {
+		req.RetentionTimeMillis = m.o.Retention.Milliseconds()
+	}
+	return req
 }
 
 // lastRetentionVersion is the last of OffsetCommit that says how long an offset is to stay.
@@ -228,7 +238,8 @@ func (m *member) commitVersion() int16 {
 	return 5
 }
 
-func addCommit(req *kmsg.OffsetCommitRequest, s *share, metadata string) {
+func addCommit(req *kmsg.OffsetCommitRequest, c *saved) {
+	s, metadata := c.share, c.commit.Metadata
 	if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != s.part.topic.name {
 		t := kmsg.NewOffsetCommitRequestTopic()
 		t.Topic = s.part.topic.name
@@ -236,7 +247,7 @@ func addCommit(req *kmsg.OffsetCommitRequest, s *share, metadata string) {
 	}
 	t := &req.Topics[len(req.Topics)-1]
 	p := kmsg.NewOffsetCommitRequestTopicPartition()
-	p.Partition, p.Offset, p.LeaderEpoch, p.Metadata = s.part.ID.Index, s.Offset, s.Epoch(), &metadata
+	p.Partition, p.Offset, p.LeaderEpoch, p.Metadata = s.part.ID.Index, c.offset, c.epoch, &metadata
 	t.Partitions = append(t.Partitions, p)
 }
 

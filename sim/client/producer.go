@@ -96,6 +96,7 @@ func newProducer(a *Clients, index int) *Producer {
 	p.Home, p.quota, p.codec = int32(p.o.Only), p.o.Quota, codecOf(p.o.Codec)
 	for i, part := range p.partitions() {
 		p.Lanes = append(p.Lanes, &Lane{Producer: p, Part: part, Ordinal: i, id: record.NoProducerID, req: p.newRequest(part)})
+		p.Lanes[i].sequence = p.firstSequence()
 	}
 	for i := range max(p.o.Size, schedule.MinValue) {
 		p.value = append(p.value, byte('a'+i%26))
@@ -328,6 +329,7 @@ func (b *Batch) told(offset int64, err error) {
 // onDone ends a batch that was acknowledged, or sent without asking for that.
 func (l *Lane) onDone(b *Batch, offset int64) {
 	l.remove(b)
+	l.noteWrap(b)
 	l.Producer.all.Acked(l.Producer, b, offset)
 	l.free = append(l.free, b)
 	l.Pump()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
@@ -132,11 +133,13 @@ func (a *Clients) read(c *consumer, p *Position, offset int64, producer int, cou
 	}
 }
 
-func (a *Clients) committing(m *member, ordinal int, offset int64) check.Commit {
+func (a *Clients) committing(
+	m *member, ordinal int, offset int64, generation int32, since scheduler.Instant,
+) check.Commit {
 	if g := a.groups; g != nil {
-		return g.Sent(m.group, ordinal, offset, m.generation, m.owner(), m.shares[ordinal].since, a.world.Now())
+		return g.Sent(m.group, ordinal, offset, generation, m.owner(), since, a.world.Now())
 	}
-	return check.Commit{Metadata: m.unchecked(ordinal, m.generation)}
+	return check.Commit{Metadata: m.unchecked(ordinal, generation)}
 }
 
 func (a *Clients) committed(m *member, c check.Commit, f check.Fate) {

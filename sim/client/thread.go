@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -33,6 +34,10 @@ type thread struct {
 	assigned []coordlog.Unit                 // its tasks, in all roles
 	tasks    [schedule.StreamsTasks]heldTask // the active ones that read the repartition topic
 	over     bool                            // no more troubles
+
+	revoking   []coordlog.Unit // active tasks that it still runs, though assigned lacks them
+	revocation revocation
+	past       pastAssignments
 }
 
 // heldTask is an active task that a thread has.
@@ -44,6 +49,8 @@ type heldTask struct {
 const (
 	threadPause   = 300 * time.Millisecond // between heartbeats
 	threadTrouble = 4 * time.Second        // between troubles, at most
+	// slowThreadTimeout is the rebalance timeout of threads that revoke late.
+	slowThreadTimeout = time.Second
 	// repartitionReader is the subtopology that reads the repartition topic.
 	repartitionReader = "0"
 )
@@ -70,9 +77,14 @@ func newThreads(a *Clients, n int) *threads {
 		t.churn, t.asking = a.world.Stream(a.schedule.Seed, "churn/"+name), true // it needs no metadata
 		t.heartbeater = heartbeater{
 			groupClient: &groupClient{client: t.Client, groupID: schedule.StreamsGroup, history: history},
-			protocol:    &t.protocol, assignee: t, interval: threadPause,
+			protocol:    &t.protocol, assignee: t, interval: threadPause, onError: t.onFenced,
 		}
 		t.protocol.subtopologies = threadTopology(o)
+		t.revocation = newRevocation(t.groupClient, o.Cluster.ThreadRevoke, t.finishRevocation)
+		t.past = newPastAssignments(t.Client, o.Cluster.ThreadStale > 0)
+		if t.protocol.rebalance = time.Minute; o.Cluster.ThreadRevoke > 0 {
+			t.protocol.rebalance = slowThreadTimeout
+		}
 		if i < o.Cluster.StaticThreads {
 			t.instance = &name
 		}
@@ -118,6 +130,7 @@ func (s *threads) start() {
 func (s *threads) stop() {
 	for _, t := range s.each {
 		t.over = true
+		t.revocation.stop()
 	}
 }
 
@@ -152,22 +165,65 @@ func (s *threads) unsettled() string {
 // begin joins as a new member, in a new process.
 func (t *thread) begin() {
 	t.protocol.process = fmt.Sprintf("%d-%d", t.number/2, t.lives+1)
+	t.past.forget()
 	t.enter()
 }
 
-func (t *thread) owned() []coordlog.Unit { return t.assigned }
+func (t *thread) owned() []coordlog.Unit {
+	if len(t.revoking) == 0 {
+		return t.assigned
+	}
+	all := slices.Concat(t.assigned, t.revoking)
+	slices.SortStableFunc(all, func(a, b coordlog.Unit) int { return cmp.Compare(a.Name, b.Name) })
+	return all
+}
 
-func (t *thread) disown() { t.assigned, t.tasks = nil, [schedule.StreamsTasks]heldTask{} }
+func (t *thread) disown() {
+	t.revocation.cancel()
+	t.assigned, t.revoking, t.tasks = nil, nil, [schedule.StreamsTasks]heldTask{}
+}
+
+func (t *thread) onFenced(err error) {
+	t.revocation.onError(err)
+	t.past.forget()
+}
+
+// reassign takes a new assignment. A slow thread keeps the active tasks that it lacks for a while.
+func (t *thread) reassign(assignment []coordlog.Unit) {
+	lost := slices.DeleteFunc(slices.Clone(t.owned()), func(u coordlog.Unit) bool {
+		return u.Role != coordlog.Active || slices.ContainsFunc(assignment, func(a coordlog.Unit) bool {
+			return a.Name == u.Name && a.Index == u.Index
+		})
+	})
+	if t.assigned, t.revoking = assignment, nil; len(lost) > 0 && t.revocation.postpone() {
+		t.revoking = lost
+	}
+}
+
+// finishRevocation closes the tasks that the thread has kept. Its next heartbeat reports that.
+func (t *thread) finishRevocation() {
+	t.commit()
+	t.revoking = nil
+	for i := range t.tasks {
+		t.tasks[i].held = t.runs(i)
+	}
+}
+
+// runs reports whether a task that reads the repartition topic is active in the thread.
+func (t *thread) runs(task int) bool {
+	u := coordlog.Unit{Name: repartitionReader, Index: int32(task)}
+	return slices.Contains(t.assigned, u) || slices.Contains(t.revoking, u)
+}
 
 // onHeartbeat takes the tasks that the thread is to run, and drops others.
 func (t *thread) onHeartbeat(sent scheduler.Instant, resp heartbeatResponse, _ bool) {
 	if resp.assigns {
-		t.assigned = resp.assignment
+		t.reassign(resp.assignment)
 	}
 	var gained []int
 	for i := range t.tasks {
 		h := &t.tasks[i]
-		held := slices.Contains(t.assigned, coordlog.Unit{Name: repartitionReader, Index: int32(i)})
+		held := t.runs(i)
 		if held != h.held {
 			if *h = (heldTask{held, t.all.world.Now()}); held {
 				gained = append(gained, i)

@@ -16,6 +16,12 @@ func (t *thread) onInterval() {
 	if t.all.schedule.Options.Cluster.ThreadCommits == 0 || t.over {
 		return
 	}
+	if t.past.isKept() {
+		t.past.remember(t.activeTasks())
+	}
+	if stale, ok := t.past.draw(t.groupClient); ok {
+		t.commitTasks(stale)
+	}
 	switch t.churn.IntN(6) {
 	case 0, 1:
 		t.commit()
@@ -29,16 +35,28 @@ func (t *thread) commit() {
 	if t.all.schedule.Options.Cluster.ThreadCommits == 0 || t.coordinator == nil || t.state != steady {
 		return
 	}
+	t.commitTasks(t.activeTasks())
+}
+
+func (t *thread) activeTasks() pastAssignment {
+	now := pastAssignment{generation: t.generation}
+	for i, task := range t.tasks {
+		if task.held {
+			now.partitions = append(now.partitions, pastPartition{ordinal: i, since: task.since})
+		}
+	}
+	return now
+}
+
+func (t *thread) commitTasks(of pastAssignment) {
 	const offset = 0 // the topic is empty; the metadata tells commits apart
 	topic := kmsg.OffsetCommitRequestTopic{Topic: schedule.StreamsInput}
 	commits := map[int32]check.Commit{}
-	for i, task := range t.tasks {
-		if !task.held {
-			continue
-		}
-		c := check.Commit{Metadata: t.unchecked(i)}
+	for _, task := range of.partitions {
+		i := task.ordinal
+		c := check.Commit{Metadata: t.unchecked(i, of.generation)}
 		if t.history != nil {
-			c = t.history.Sent(0, i, offset, t.generation, t.owner(), task.since, t.all.world.Now())
+			c = t.history.Sent(0, i, offset, of.generation, t.owner(), task.since, t.all.world.Now())
 		}
 		commits[int32(i)] = c
 		topic.Partitions = append(topic.Partitions, kmsg.OffsetCommitRequestTopicPartition{
@@ -49,7 +67,7 @@ func (t *thread) commit() {
 		return
 	}
 	req := kmsg.NewPtrOffsetCommitRequest()
-	req.Version, req.Group, req.Generation, req.MemberID = 9, t.groupID, t.generation, t.id
+	req.Version, req.Group, req.Generation, req.MemberID = 9, t.groupID, of.generation, t.id
 	req.InstanceID, req.Topics = t.instance, append(req.Topics, topic)
 	x := t.exchange()
 	t.SendOn(t.coordinator, req, t.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
@@ -74,13 +92,13 @@ func (t *thread) onCommitted(x exchange, c check.Commit, offset int64, err error
 }
 
 // unchecked returns metadata as long as that of a checked run, so that both runs are the same.
-func (t *thread) unchecked(task int) string {
+func (t *thread) unchecked(task int, generation int32) string {
 	key := [2]int{-1, task}
 	if t.all.commits == nil {
 		t.all.commits = map[[2]int]int{}
 	}
 	t.all.commits[key]++
-	return fmt.Sprintf("%d/%d", t.generation, t.all.commits[key]-1)
+	return fmt.Sprintf("%d/%d", generation, t.all.commits[key]-1)
 }
 
 // fetchOffsets asks for the committed offsets of all tasks, as a member in its epoch.

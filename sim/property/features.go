@@ -48,6 +48,8 @@ func drawGroups(t *rapid.T, o *sim.Options) {
 		g.Protocol = rapid.SampledFrom([]string{"", schedule.NativeProtocol, schedule.BothProtocols}).
 			Draw(t, "protocol")
 		g.Static, g.Churn = has(t, "static"), pause(t, "churn", time.Second)
+		g.Revoke, g.Stale = pause(t, "revoke", 2*g.Rebalance), has(t, "stale")
+		g.Cooperative = !g.Static && has(t, "cooperative")
 		if g.HasNatives() {
 			g.Assignors, g.Regex = oneOf(t, "assignors", "uniform", "range"), has(t, "regex")
 			g.Resubscribe = g.Churn > 0 && rapid.Bool().Draw(t, "resubscribe")
@@ -72,6 +74,8 @@ func drawStreams(t *rapid.T, c *schedule.ClusterOptions) {
 		c.ThreadCommits = rapid.IntRange(0, 1).Draw(t, "streams commits")
 		c.ThreadState = rapid.IntRange(0, 1).Draw(t, "standby tasks")
 		c.StaticThreads = rapid.IntRange(0, c.Threads).Draw(t, "static streams members")
+		c.ThreadRevoke = pause(t, "streams revoke", 2*time.Second)
+		c.ThreadStale = rapid.IntRange(0, c.ThreadCommits).Draw(t, "stale streams commits")
 	}
 }
 
@@ -83,6 +87,7 @@ func drawTransactions(t *rapid.T, o *sim.Options) {
 	o.Consumers[0].Committed = true
 	if len(o.Groups) > 0 && !o.HasNatives() && rapid.Bool().Draw(t, "exactly once") {
 		o.Groups[0].Into, o.Groups[0].Timeout = o.Topics[0].Name, 3*time.Second
+		o.Groups[0].Cooperative, o.Groups[0].Stale = false, false
 	}
 }
 
@@ -119,6 +124,7 @@ func drawFormats(t *rapid.T, o *sim.Options) {
 		if has(t, "batches") {
 			p.Records, p.Headers, p.Jitter = 4, 3, 50*time.Millisecond
 		}
+		p.Wrap = oneOf(t, "wrap", 1, 10)
 	}
 	topic := &o.Topics[0]
 	topic.Compression = oneOf(t, "compression",

@@ -76,6 +76,13 @@ const (
 	remoteDeletion
 	followerBootstrap
 	storeOutage
+	wrapInBatch
+	wrapAfterBatch
+	cooperativeRebalances
+	lateRevocation
+	missedRevocation
+	earlierEpochCommit
+	earlierPartitionsCommit
 	NumFeatures
 )
 
@@ -91,6 +98,8 @@ var featureNames = [NumFeatures]string{
 	"delete-records", "acl-changes", "credential-changes", "feature-upgrades", "config-changes",
 	"regex", "range-assignor", "uniform-assignor", "standby-tasks", "group-admin",
 	"remote-copy", "local-retention", "remote-deletion", "follower-bootstrap", "store-outage",
+	"wrap-in-batch", "wrap-after-batch", "cooperative", "late-revocation", "missed-revocation",
+	"commit-of-earlier-epoch", "commit-of-earlier-partitions",
 }
 
 func (f Feature) String() string { return featureNames[f] }
@@ -130,6 +139,21 @@ func (s *sightings) see(e *event.Event) {
 		s.saw(shareGroups, e.GroupType == event.ShareGroup)
 		s.saw(streamsGroups, e.GroupType == event.StreamsGroup)
 		s.saw(staticReplacement, e.Reason == event.ReasonReplaced)
+	}
+}
+
+// featureNotes are the features that a client's note shows.
+var featureNotes = map[string]Feature{
+	"sequence-wraps-in-batch": wrapInBatch, "sequence-wraps-after-batch": wrapAfterBatch,
+	"member-revokes-late": lateRevocation, "member-revokes-too-late": missedRevocation,
+	"commit-of-earlier-epoch":      earlierEpochCommit,
+	"commit-of-earlier-partitions": earlierPartitionsCommit,
+}
+
+// seeNote is called for every note.
+func (s *sightings) seeNote(kind string) {
+	if f, ok := featureNotes[kind]; ok {
+		s.saw(f, true)
 	}
 }
 
@@ -197,6 +221,7 @@ func (s *sightings) used(o *schedule.Options) (used FeatureCounts) {
 	for i := range o.Groups {
 		s.saw(Copies, o.Groups[i].Copies())
 		s.saw(regexSubscriptions, o.Groups[i].Regex)
+		s.saw(cooperativeRebalances, o.Groups[i].Cooperative)
 		s.saw(rangeAssignor, strings.Contains(o.Groups[i].Assignors, "range"))
 		s.saw(uniformAssignor, strings.Contains(o.Groups[i].Assignors, "uniform"))
 	}

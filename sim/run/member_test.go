@@ -88,7 +88,8 @@ func TestSomeSeedsHaveGroups(t *testing.T) {
 }
 
 func TestGroupsThatCannotBeAreRefused(t *testing.T) {
-	for _, line := range []string{"members=0", "topics=t7", "static=true version=4", "version=99", "session=1ms", "topics=__consumer_offsets"} {
+	for _, line := range []string{"members=0", "topics=t7", "static=true version=4", "version=99", "session=1ms", "topics=__consumer_offsets",
+		"static=true cooperative=true"} {
 		s := calmGroup(schedule.PlainGroup())
 		s.Options.Groups = nil
 		if _, err := schedule.ParseSchedule(s.String() + "offsets partitions=1\ngroup " + line + "\n"); err == nil {

@@ -21,6 +21,7 @@ func (r *run) trace(e trace.Entry) {
 
 // Note traces what is not an event of the core.
 func (r *run) Note(node int32, kind, note string) {
+	r.sightings.seeNote(kind)
 	if r.options.Trace != nil {
 		r.trace(trace.Entry{Kind: kind, Node: node, Peer: -1, Offset: -1, Epoch: -1, Note: note})
 	}

@@ -71,6 +71,8 @@ func (v Variant) drawAvailability(seed uint64) *Schedule {
 	if v.Tiered || isTieredByDefault {
 		s.drawTierAvailability()
 	}
+	o.drawWraps(seed)
+	o.drawLateMembers(seed)
 	s.addCheckers(v.Checkers)
 	SortFaults(s.Faults)
 	return s

@@ -34,6 +34,10 @@ type GroupOptions struct {
 	Besides   bool          // members that copy also commit outside of their transactions, while one is open; the copies are not judged then
 	Deaths    int           // how many members, the last ones, die in the main phase, and nobody comes in their place
 
+	Revoke      time.Duration // the longest time that a member takes to revoke partitions
+	Cooperative bool          // classic members keep their partitions while they rejoin (KIP-429)
+	Stale       bool          // members also commit for earlier assignments
+
 	// The rest is about members of the consumer protocol.
 	Assignors   string // that they ask for, in turn: "range,uniform,any"; empty: none does
 	Regex       bool   // two in three subscribe by a regular expression
@@ -82,6 +86,7 @@ func (g *GroupOptions) fields() []field {
 		{"into", &g.Into}, {"timeout", &g.Timeout},
 		{"protocol", &g.Protocol}, {"retention", &g.Retention}, {"first", &g.First}, {"deaths", &g.Deaths}, {"besides", &g.Besides},
 		{"assignors", &g.Assignors}, {"regex", &g.Regex}, {"resubscribe", &g.Resubscribe}, {"migrate", &g.Migrate},
+		{"revoke", &g.Revoke}, {"cooperative", &g.Cooperative}, {"stale", &g.Stale},
 	}
 }
 
@@ -119,6 +124,10 @@ func (g *GroupOptions) check(o *Options) error {
 		return errors.New("members that copy need the classic protocol")
 	case g.HasNatives() && g.Protocol != NativeProtocol && g.Protocol != BothProtocols:
 		return fmt.Errorf("no protocol %q", g.Protocol)
+	case g.Cooperative && !g.mayCooperate():
+		return errors.New("cooperative members must not be static and must not copy")
+	case g.Stale && g.Copies():
+		return errors.New("members that copy must not send stale commits")
 	case g.Migrate && g.Protocol != BothProtocols:
 		return fmt.Errorf("migrate needs protocol=%s", BothProtocols)
 	case slices.ContainsFunc(strings.Split(g.Assignors, ","), isUnknownAssignor):

@@ -65,6 +65,8 @@ type ClusterOptions struct {
 	StaticThreads  int           // how many of them, the first ones, are static members
 	ThreadCommits  int           // 1: they commit offsets
 	ThreadState    int           // 1: their topology has state, and so standby tasks
+	ThreadRevoke   time.Duration // the longest time that they take to revoke an active task
+	ThreadStale    int           // 1: they also commit for earlier assignments
 	Racks          int           // nodes are spread over this many racks, see RackOf; 0: no broker.rack
 	GroupAdmin     time.Duration // mean pause of a client that deletes groups and offsets; 0: none
 	DialTimeout    time.Duration
@@ -114,6 +116,7 @@ type ProducerOptions struct {
 	Codec      string        // that compresses its batches; empty: none
 	Headers    int           // most headers of a record
 	Jitter     time.Duration // how much older than their batch the records' timestamps are at most
+	Wrap       int           // records to a partition after which its sequence wraps to 0; 0: it begins at 0
 }
 
 // ConsumerOptions is a consumer. It reads every partition of every topic from its start.

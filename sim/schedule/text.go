@@ -126,6 +126,7 @@ func (c *ClusterOptions) fields() []field {
 		{"metadata.age", &c.MetadataAge}, {"retransmit", &c.Retransmit}, {"retention.check", &c.RetentionCheck}, {"cleaner.backoff", &c.CleanerBackoff}, {"log.dirs", &c.LogDirs}, {"login", &c.Login}, {"guests", &c.Guests}, {"tokens", &c.Tokens}, {"threads", &c.Threads}, {"probes", &c.Probes}, {"sweep", &c.Sweep}, {"metadata.version", &c.Metadata},
 		{"threads.static", &c.StaticThreads}, {"threads.commit", &c.ThreadCommits},
 		{"threads.state", &c.ThreadState}, {"group.admin", &c.GroupAdmin},
+		{"threads.revoke", &c.ThreadRevoke}, {"threads.stale", &c.ThreadStale},
 	}, append(c.Admin.fields(), field{"racks", &c.Racks})...)
 }
 
@@ -142,7 +143,7 @@ func (p *ProducerOptions) fields() []field {
 	return []field{
 		{"acks", &p.Acks}, {"idempotent", &p.Idempotent}, {"interval", &p.Interval}, {"records", &p.Records},
 		{"size", &p.Size}, {"version", &p.Version}, {"keep", &p.Keep}, {"only", &p.Only}, {"spread", &p.Spread}, {"quota", &p.Quota},
-		{"codec", &p.Codec}, {"headers", &p.Headers}, {"jitter", &p.Jitter},
+		{"codec", &p.Codec}, {"headers", &p.Headers}, {"jitter", &p.Jitter}, {"wrap", &p.Wrap},
 	}
 }
 

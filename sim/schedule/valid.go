@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -170,6 +171,8 @@ func (p *ProducerOptions) check(brokers int) error {
 		return fmt.Errorf("only=%d: there is no such broker", p.Only)
 	case p.Records < 1:
 		return errors.New("records must be above 0")
+	case int64(p.Wrap) > math.MaxInt32:
+		return fmt.Errorf("wrap=%d is above %d", p.Wrap, math.MaxInt32)
 	}
 	return checkVersion(kmsg.Produce, p.Version)
 }

@@ -94,6 +94,8 @@ func (v Variant) Draw(seed uint64) *Schedule {
 	if v.Tiered || drawn.Tiered {
 		s.drawTier()
 	}
+	s.Options.drawWraps(seed)
+	s.Options.drawLateMembers(seed)
 	s.addCheckers(v.Checkers)
 	SortFaults(s.Faults)
 	return s

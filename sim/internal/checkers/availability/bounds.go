@@ -94,7 +94,7 @@ func (b bounds) expiry(g *watchedGroup) time.Duration {
 // rebalance is the bound of A6 for one rebalance: each member hears of it or expires, revokes or
 // rejoins, and then takes its assignment or expires.
 func (b bounds) rebalance(g *watchedGroup) time.Duration {
-	return 2*(g.session+g.rebalance) + b.replication()
+	return 2*(g.session+g.rebalance) + g.revocation + b.replication()
 }
 
 // abort is the bound of A7. A request for a marker may still wait at a silent broker.

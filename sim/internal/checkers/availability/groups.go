@@ -19,6 +19,9 @@ type watchedGroup struct {
 	home               event.Partition // of __consumer_offsets
 	session, rebalance time.Duration   // the longest timeouts of its members
 	hasClassic         bool            // some members use the classic protocol
+	// revocation is how long static classic members may put off a rebalance: the coordinator waits
+	// beyond the rebalance timeout until one of them has rejoined.
+	revocation time.Duration
 	// renewsSessions: a rebalance or a migration renews the session of a silent member.
 	renewsSessions bool
 	hasFixedTopics bool // no subscription is a pattern
@@ -44,6 +47,9 @@ func watchGroups(b bounds) (all []*watchedGroup) {
 			id: schedule.GroupID(i), session: x.Session, rebalance: x.Rebalance,
 			hasClassic: x.Protocol != schedule.NativeProtocol, isPlain: isPlainGroup(x),
 			renewsSessions: x.Static && !x.HasNatives() || x.Protocol == schedule.BothProtocols,
+		}
+		if x.Static && g.hasClassic {
+			g.revocation = x.Revoke
 		}
 		if x.HasNatives() {
 			g.session = max(g.session, millis("group.consumer.session.timeout.ms"))
@@ -73,7 +79,7 @@ func isPlainGroup(x *schedule.GroupOptions) bool {
 	return x.Session >= time.Second && x.Rebalance >= time.Second && *x == schedule.GroupOptions{
 		Members: x.Members, Topics: x.Topics, Session: x.Session, Rebalance: x.Rebalance,
 		Static: x.Static, Commit: x.Commit, Version: x.Version, Protocol: x.Protocol,
-		Retention: x.Retention, First: x.First, Deaths: x.Deaths,
+		Retention: x.Retention, First: x.First, Deaths: x.Deaths, Stale: x.Stale,
 	}
 }
 
