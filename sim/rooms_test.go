@@ -13,7 +13,14 @@ import (
 // rooms are the packages of the simulator. Each may import those before it.
 var rooms = []string{
 	"internal/judge", "internal/oracle", "internal/coordlog", "internal/model", "internal/sweep",
-	"internal/simseam", "words", "table", "schedule", "trace", "check", "cluster", "client", "fault",
+	"internal/simseam", "internal/inspect", "internal/logmodel",
+	"internal/checkers/replication", "internal/checkers/elections", "internal/checkers/quorum",
+	"internal/checkers/localstorage", "internal/checkers/compaction", "internal/checkers/tiered",
+	"internal/checkers/idempotence", "internal/checkers/transactions",
+	"internal/checkers/coordinators", "internal/checkers/groups", "internal/checkers/shares",
+	"internal/checkers/history", "internal/checkers/responses", "internal/checkers/derived",
+	"internal/checkers/backup", "internal/checkers/admin", "internal/checkers/health",
+	"words", "table", "schedule", "trace", "check", "cluster", "client", "fault",
 	"internal/checkers/liveness", "internal/checkers/availability", "run", "measure",
 	"triage", "fuzz",
 }

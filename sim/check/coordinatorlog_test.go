@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
+
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
@@ -24,7 +26,7 @@ type internalLog struct {
 
 func newInternalLog(t *testing.T, topic string) *internalLog {
 	l := &internalLog{fake: cluster(t, safe), id: event.Partition{Topic: topic}}
-	l.s.in = l
+	l.s.model.Inspector = l
 	l.failOver(0)
 	return l
 }
@@ -71,10 +73,10 @@ func (l *internalLog) write(records ...coordinator.Record) {
 // replication are not served by this log.
 func (l *internalLog) reports(want string) {
 	l.t.Helper()
-	found := slices.DeleteFunc(l.s.violations, func(v Violation) bool {
+	found := slices.DeleteFunc(l.s.found, func(v Violation) bool {
 		return !slices.Contains([]string{"I28", "I29", "I30", "I31"}, v.Checker)
 	})
-	l.s.violations = nil
+	l.s.found = nil
 	wants(l.t, found, want)
 }
 
@@ -310,9 +312,11 @@ func TestShareGroupThatReadsCommittedRecordsGetsNoOthers(t *testing.T) {
 	f := cluster(t, safe)
 	s := NewShares(f.s, []event.Partition{orders}, 5, "")
 	s.Follow("g0", true)
-	p := f.s.intern(orders)
-	at := p.committed.end
-	p.committed.add(p.write(batch{base: at, next: at + 1, transactional: true}), at+1, 1, 1)
+	p := f.s.model.Intern(orders)
+	at := p.Committed.End
+	p.Committed.Batches = append(p.Committed.Batches, int32(len(p.Batches)))
+	p.Batches = append(p.Batches, logmodel.Batch{Base: at, Next: at + 1, Transactional: true})
+	p.Committed.End++
 	if missing := s.Missing(0, at, at+1); missing >= 0 {
 		t.Errorf("offset %d of an open transaction is missing", missing)
 	}

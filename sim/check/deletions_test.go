@@ -15,7 +15,7 @@ func deleting(t *testing.T, offset int64) (*fake, func(err error, lowWatermark i
 	f.s.ExpectDeletions(true)
 	f.append(produce(0, 3, -1, -1, -1, []byte("a"), []byte("b"), []byte("c")), 1, 2, 3)
 	f.commit(0, 6, 1, 2, 3)
-	f.s.find(1, f.s.intern(orders)).isr = []int32{1, 2, 3}
+	f.s.model.Find(1, f.s.model.Intern(orders)).ISR = []int32{1, 2, 3}
 	d := f.s.Deleting(1, orders, offset)
 	return f, func(err error, lowWatermark int64) {
 		f.s.DeletionAnswered(d, err, lowWatermark, func(int32) bool { return true }, f.now)

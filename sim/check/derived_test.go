@@ -34,7 +34,7 @@ func (f *derivedFake) Replica(int32, event.Partition) Replica { return &f.log }
 
 func newDerivedFake(t *testing.T, b record.Batch) *derivedFake {
 	f := &derivedFake{fake: newFake(t, safe)}
-	f.s.in, f.d = f, NewDerived(f.s)
+	f.s.model.Inspector, f.d = f, NewDerived(f.s)
 	f.disks[1][fmt.Sprintf("%s/%020d.log", orders, 0)] = b
 	f.disks[1][orders.String()+"/leader-epoch-checkpoint"] = []byte("0\n1\n0 0\n")
 	f.log.end = b.NextOffset()
@@ -94,7 +94,7 @@ func TestMetadataImageAndSnapshotAreComparedWithTheLog(t *testing.T) {
 	withELR.EligibleLeaderReplicas = []int32{2}
 	start := func(inImage *metadata.PartitionRecord) *derivedFake {
 		f := newDerivedFake(t, write(0, 0, "m"))
-		f.disks[1][fmt.Sprintf("%s%020d.log", f.s.metadata.dir, 0)] = metadataBatch(topic, &withELR)
+		f.disks[1][fmt.Sprintf("%s%020d.log", f.s.model.Metadata.Dir, 0)] = metadataBatch(topic, &withELR)
 		f.images[1] = metadata.NewImage()
 		f.must(f.images[1].Apply(topic))
 		f.must(f.images[1].Apply(inImage))
@@ -106,7 +106,7 @@ func TestMetadataImageAndSnapshotAreComparedWithTheLog(t *testing.T) {
 
 	f := start(&withELR)
 	f.silent()
-	f.disks[1][fmt.Sprintf("%s%020d-%010d.checkpoint", f.s.metadata.dir, 2, 0)] = metadataBatch(topic)
+	f.disks[1][fmt.Sprintf("%s%020d-%010d.checkpoint", f.s.model.Metadata.Dir, 2, 0)] = metadataBatch(topic)
 	f.tell(event.Event{Kind: event.SnapshotWritten, Offset: 2})
 	f.fires("I27", "P4", "snapshot", "lacks partition orders-0")
 }

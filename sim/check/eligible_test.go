@@ -1,6 +1,7 @@
 package check
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/lockstep/lockstep/core/controller"
@@ -14,7 +15,7 @@ func (f *fake) withELR(leader, partitionEpoch int32, isr, elr []int32) *metadata
 	img := f.image(leader, 0, partitionEpoch, isr...)
 	f.must(img.Apply(&metadata.FeatureLevelRecord{Name: controller.FeatureELR, FeatureLevel: 1}))
 	for _, id := range f.Nodes() {
-		if !contains(isr, id) {
+		if !slices.Contains(isr, id) {
 			f.must(img.Apply(&metadata.RegisterBrokerRecord{BrokerID: id, BrokerEpoch: int64(id), Fenced: true, Features: servedFeatures}))
 		}
 	}
@@ -59,7 +60,7 @@ func TestELRViolationsFire(t *testing.T) {
 func TestANextTermMayKnowLessThanTheLastOneWrote(t *testing.T) {
 	f := cluster(t, safe)
 	active := func(epoch int32) {
-		f.s.node(1).term = epoch
+		f.s.model.Node(1).Term = epoch
 	}
 	active(1)
 	f.changed(f.withELR(1, 1, []int32{1, 2}, nil))

@@ -10,7 +10,7 @@ import (
 // Excuse is why something that looks like a broken promise is none. A checker first finds what is wrong,
 // and then asks whether there is an excuse. Each that is taken is counted: one that is never taken can go,
 // and one that is taken often may hide a bug.
-type Excuse uint8
+type Excuse = judge.Excuse
 
 // The excuses. Up to LateRequest they are about records that are gone, and counted by record as well.
 const (
@@ -58,11 +58,6 @@ type ExcuseRow struct {
 	Promise string `json:"promise"` // that would be broken without it
 	Text    string `json:"text"`
 }
-
-func (x Excuse) String() string { return judge.Waiver(x).String() }
-
-// Text is the excuse in a sentence.
-func (x Excuse) Text() string { return judge.Waiver(x).Row().Text }
 
 // ExcuseRows is the table of excuses.
 func ExcuseRows() (rows []ExcuseRow) {

@@ -6,12 +6,24 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
+
 	"github.com/lockstep/lockstep/core/controller"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/scheduler"
+)
+
+const (
+	none = logmodel.None
+
+	truncatedDir        = "truncated/"
+	remoteMetadataTopic = "__remote_log_metadata"
+	keyMinISR           = "min.insync.replicas"
+	keyUnclean          = "unclean.leader.election.enable"
+	keyFlushMessages    = "flush.messages"
 )
 
 var orders = event.Partition{Topic: "orders", Index: 2}
@@ -286,7 +298,7 @@ func (f *fake) restart(id int32, end int64, epochs ...storage.EpochEntry) {
 func (f *fake) turn() {
 	f.t.Helper()
 	if v := f.s.AfterTurn(1, f.now); v != nil {
-		f.s.violations = append([]Violation{*v}, f.s.violations...) // for fires
+		f.s.found = append([]Violation{*v}, f.s.found...) // for fires
 	}
 }
 
@@ -294,7 +306,7 @@ func (f *fake) turn() {
 func (f *fake) silent() {
 	f.t.Helper()
 	f.turn()
-	for _, v := range f.s.violations {
+	for _, v := range f.s.found {
 		f.t.Errorf("%s: %s", v.Checker, v.Error())
 	}
 }
@@ -303,7 +315,7 @@ func (f *fake) silent() {
 func (f *fake) fires(checker, promise string, words ...string) string {
 	f.t.Helper()
 	f.turn()
-	for _, v := range f.s.violations {
+	for _, v := range f.s.found {
 		checkSentence(f.t, &v)
 		if v.Checker != checker || v.Promise != promise {
 			continue
@@ -315,7 +327,7 @@ func (f *fake) fires(checker, promise string, words ...string) string {
 		}
 		return v.Error()
 	}
-	f.t.Fatalf("%s did not fire: %v", checker, f.s.violations)
+	f.t.Fatalf("%s did not fire: %v", checker, f.s.found)
 	return ""
 }
 

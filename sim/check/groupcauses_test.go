@@ -64,9 +64,9 @@ func TestAddedSharePartitionHasAStartOffset(t *testing.T) {
 	}{{0, -1, "without a start offset"}, {0, 0, ""}, {1, -1, ""}} {
 		l := newInternalLog(t, config.ShareGroupState)
 		l.s.WatchGroup("g0", 1e9)
-		g := l.s.coordinatorLog(l.s.intern(event.Partition{Topic: config.ConsumerOffsets})).group("g0")
+		g := l.s.coordinators.CoordinatorLog(l.s.model.Intern(event.Partition{Topic: config.ConsumerOffsets})).Group("g0")
 		g.Epoch, g.Ready = c.readySince, []coordlog.Unit{{Name: string(ordersID[:]), Index: 1}}
-		g.noteReady()
+		g.NoteReady()
 		l.write(shareRecord(0, c.start, 5, coordlog.Available, 1))
 		l.reports(c.want)
 	}

@@ -113,3 +113,11 @@ func TestGeneratedHistoriesAreCleanOrTheirErrorIsFound(t *testing.T) {
 		}
 	})
 }
+
+// anomaly is Jepsen's name of an error within one response, or between two.
+func anomaly(name string, within bool) string {
+	if within {
+		return "int-" + name
+	}
+	return name
+}

@@ -10,14 +10,33 @@ import (
 )
 
 // clients is a history of two producers and two consumers of one partition, without a State: the log is what is read.
-func clients(acks int16) *History {
-	return NewHistory(nil, []event.Partition{orders}, []Producer{{Acks: acks, Idempotent: true}, {Acks: acks}}, 2)
+func clients(acks int16) *numbered { return clientsOf(nil, acks) }
+
+func clientsOf(s *State, acks int16) *numbered {
+	producers := []Producer{{Acks: acks, Idempotent: true}, {Acks: acks}}
+	return &numbered{History: NewHistory(s, []event.Partition{orders}, producers, 2)}
+}
+
+// numbered is a history that knows how many records each producer has made.
+type numbered struct {
+	*History
+	made [2]int64
+}
+
+func (h *numbered) Sent(producer, partition int, first int64, n int, t scheduler.Instant) {
+	h.History.Sent(producer, partition, first, n, t)
+	h.made[producer] += int64(n)
+}
+
+// foundBy returns the violations that one checker finds in the final history.
+func foundBy(checker string, h *History) []Violation {
+	return slices.DeleteFunc(h.Judge(9), func(v Violation) bool { return v.Checker != checker })
 }
 
 // produced sends and acknowledges n records of a producer, one by one, from offset on.
-func produced(h *History, producer int, n int, offset int64) {
+func produced(h *numbered, producer int, n int, offset int64) {
 	for i := range int64(n) {
-		first := int64(len(h.lanes[h.laneOf(producer, 0)].seen))
+		first := h.made[producer]
 		h.Sent(producer, 0, first, 1, 1)
 		h.Acked(producer, 0, first, 1, offset+i, 2)
 	}
@@ -53,41 +72,41 @@ func TestHistoryInOrderIsSilent(t *testing.T) {
 
 // TestEachErrorTypeOfJepsensWorkloadFires has three records of idempotent producer 0 at offsets 0 to 2, acknowledged.
 func TestEachErrorTypeOfJepsensWorkloadFires(t *testing.T) {
-	read := func(h *History, consumer int, offset, counter int64) { h.Read(consumer, 0, offset, 0, counter, 0, 3) }
+	read := func(h *numbered, consumer int, offset, counter int64) { h.Read(consumer, 0, offset, 0, counter, 0, 3) }
 	for _, c := range []struct {
 		anomaly, promise, words string
-		do                      func(h *History)
+		do                      func(h *numbered)
 	}{
-		{"lost-write", "P1", "record orders-2@1 (acknowledged to producer 0 at 0.000 s with acks=all) was never read, though orders-2@2 was", func(h *History) {
+		{"lost-write", "P1", "record orders-2@1 (acknowledged to producer 0 at 0.000 s with acks=all) was never read, though orders-2@2 was", func(h *numbered) {
 			read(h, 0, 0, 0)
 			read(h, 0, 2, 2)
 		}},
-		{"duplicate", "P5", "record orders-2@3 is a duplicate of orders-2@1", func(h *History) {
+		{"duplicate", "P5", "record orders-2@3 is a duplicate of orders-2@1", func(h *numbered) {
 			for offset, counter := range []int64{0, 1, 2, 1} {
 				read(h, 0, int64(offset), counter)
 			}
 		}},
-		{"duplicate", "P5", "record orders-2@7 is a duplicate of orders-2@1", func(h *History) { // acknowledged there
+		{"duplicate", "P5", "record orders-2@7 is a duplicate of orders-2@1", func(h *numbered) { // acknowledged there
 			read(h, 0, 0, 0)
 			h.Moved(0, 0, 7, 3)
 			read(h, 0, 7, 1)
 		}},
-		{"inconsistent-offsets", "P3", "consumer 1 read orders-2@0 as record 1 of producer 0, and before that it was record 0 of producer 0", func(h *History) {
+		{"inconsistent-offsets", "P3", "consumer 1 read orders-2@0 as record 1 of producer 0, and before that it was record 0 of producer 0", func(h *numbered) {
 			read(h, 0, 0, 0)
 			read(h, 1, 0, 1)
 		}},
-		{"inconsistent-offsets", "P3", "consumer 1 read orders-2@0", func(h *History) { // other bytes
+		{"inconsistent-offsets", "P3", "consumer 1 read orders-2@0", func(h *numbered) { // other bytes
 			h.Read(0, 0, 0, 0, 0, 1, 3)
 			h.Read(1, 0, 0, 0, 0, 2, 3)
 		}},
-		{"int-poll-skip", "P3", "consumer 1 skipped record orders-2@1 (record 1 of producer 0) and read 2", func(h *History) {
+		{"int-poll-skip", "P3", "consumer 1 skipped record orders-2@1 (record 1 of producer 0) and read 2", func(h *numbered) {
 			for offset := range int64(3) {
 				read(h, 0, offset, offset)
 			}
 			read(h, 1, 0, 0)
 			read(h, 1, 2, 2)
 		}},
-		{"poll-skip", "P3", "consumer 1 skipped record orders-2@1 (record 1 of producer 0) and read 2", func(h *History) {
+		{"poll-skip", "P3", "consumer 1 skipped record orders-2@1 (record 1 of producer 0) and read 2", func(h *numbered) {
 			for offset := range int64(3) {
 				read(h, 0, offset, offset)
 			}
@@ -95,49 +114,49 @@ func TestEachErrorTypeOfJepsensWorkloadFires(t *testing.T) {
 			h.Polled(1, 0)
 			read(h, 1, 2, 2)
 		}},
-		{"poll-skip", "P3", "consumer 0 never read record orders-2@1 (record 1 of producer 0), though it is at 3", func(h *History) { // M05
+		{"poll-skip", "P3", "consumer 0 never read record orders-2@1 (record 1 of producer 0), though it is at 3", func(h *numbered) { // M05
 			read(h, 0, 0, 0)
 			read(h, 0, 1, 2) // gone since
 			read(h, 0, 2, 2)
 			read(h, 1, 0, 0)
 			read(h, 1, 1, 1)
 		}},
-		{"int-nonmonotonic-poll", "P3", "consumer 0 read orders-2@0 after it had read up to 1", func(h *History) {
+		{"int-nonmonotonic-poll", "P3", "consumer 0 read orders-2@0 after it had read up to 1", func(h *numbered) {
 			read(h, 0, 1, 1)
 			read(h, 0, 0, 0)
 		}},
-		{"nonmonotonic-poll", "P3", "consumer 0 read orders-2@0 after it had read up to 1", func(h *History) {
+		{"nonmonotonic-poll", "P3", "consumer 0 read orders-2@0 after it had read up to 1", func(h *numbered) {
 			read(h, 0, 1, 1)
 			h.Polled(0, 0)
 			read(h, 0, 0, 0)
 		}},
-		{"nonmonotonic-send", "P5", "record orders-2@8 (record 4 of idempotent producer 0) comes before its record 3 at orders-2@9", func(h *History) {
+		{"nonmonotonic-send", "P5", "record orders-2@8 (record 4 of idempotent producer 0) comes before its record 3 at orders-2@9", func(h *numbered) {
 			produced(h, 0, 1, 9)
 			produced(h, 0, 1, 8)
 			h.Moved(0, 0, 8, 3)
 			read(h, 0, 8, 4)
 			read(h, 0, 9, 3)
 		}},
-		{"int-nonmonotonic-send", "P5", "producer 0 sent orders-2@8 after orders-2@9 in one transaction", func(h *History) {
+		{"int-nonmonotonic-send", "P5", "producer 0 sent orders-2@8 after orders-2@9 in one transaction", func(h *numbered) {
 			id := h.Begin(0, none)
 			produced(h, 0, 1, 9)
 			produced(h, 0, 1, 8)
 			h.End(id, true, false, 5)
 		}},
-		{"aborted-read", "P6", "record orders-2@3 (record 3 of producer 0) was read, though its transaction was aborted", func(h *History) { // G1a
+		{"aborted-read", "P6", "record orders-2@3 (record 3 of producer 0) was read, though its transaction was aborted", func(h *numbered) { // G1a
 			id := h.Begin(0, none)
 			produced(h, 0, 1, 3)
 			h.End(id, false, true, 5)
 			read(h, 0, 3, 3)
 		}},
-		{"precommitted-read", "P6", "consumer 0 read orders-2@3 (record 3 of producer 0) within the transaction that wrote it", func(h *History) {
+		{"precommitted-read", "P6", "consumer 0 read orders-2@3 (record 3 of producer 0) within the transaction that wrote it", func(h *numbered) {
 			id := h.Begin(0, 0)
 			produced(h, 0, 1, 3)
 			read(h, 0, 3, 3)
 			h.End(id, true, false, 5)
 		}},
-		{"", "P3", "as record 99 of producer 0, which was never sent", func(h *History) { read(h, 0, 0, 99) }},
-		{"", "P8", "corrupt bytes at orders-2@4", func(h *History) { h.Corrupted(0, 0, 4, 3) }},
+		{"", "P3", "as record 99 of producer 0, which was never sent", func(h *numbered) { read(h, 0, 0, 99) }},
+		{"", "P8", "corrupt bytes at orders-2@4", func(h *numbered) { h.Corrupted(0, 0, 4, 3) }},
 	} {
 		t.Run(c.anomaly, func(t *testing.T) {
 			h := clients(-1)
@@ -193,42 +212,25 @@ func TestUnseenRecordsAreNotLive(t *testing.T) {
 	h := clients(-1)
 	produced(h, 0, 3, 0)
 	h.Read(0, 0, 0, 0, 0, 0, 3)
-	if grown := h.Unseen(4); grown[len(grown)-1] != (Unseen{4, 2}) {
+	if grown := h.Unseen(4); grown[len(grown)-1] != (Unseen{T: 4, Records: 2}) {
 		t.Error(grown)
 	}
 	expectHistory(t, h.Liveness(4), "P9", "record orders-2@1 (acknowledged to producer 0 at 0.000 s with acks=all) was never read (unseen)")
 	h.Read(0, 0, 1, 0, 1, 0, 3)
 	h.Read(0, 0, 2, 0, 2, 0, 3)
-	if found := h.Liveness(5); len(found) != 0 || h.unseen.records != 0 {
+	if found := h.Liveness(5); len(found) != 0 || h.Unseen(5)[len(h.Unseen(5))-1].Records != 0 {
 		t.Error(found)
-	}
-}
-
-func TestTheGrowthOfTheUnseenIsThinnedOut(t *testing.T) {
-	var u unseen
-	for i := range 100_000 {
-		u.records++
-		u.sample(scheduler.Instant(i) * 1e6)
-	}
-	if len(u.samples) > mostSamples || u.samples[0].Records != 1 {
-		t.Errorf("%d samples", len(u.samples))
-	}
-	for i := 1; i < len(u.samples); i++ {
-		if u.samples[i].T < u.samples[i-1].T+u.step/2 {
-			t.Errorf("samples at %v and %v", u.samples[i-1].T, u.samples[i].T)
-		}
 	}
 }
 
 func TestLossWithoutAcksAllIsExpected(t *testing.T) {
-	f, h := recorded(t, safe, 4)
-	h.producers[0].Acks = 1
+	f, h := recordedWith(t, safe, 4, 1)
 	f.truncate(1, 2)
-	f.s.violations = nil
+	f.s.found = nil
 	if found := h.Judge(f.now); len(found) != 0 {
 		t.Error(found)
 	}
-	if l := h.Losses(); !slices.Equal(l, []Loss{{"acks=1", 2}}) || h.Counts().Lost != 2 {
+	if l := h.Losses(); !slices.Equal(l, []Loss{{Reason: "acks=1", Records: 2}}) || h.Counts().Lost != 2 {
 		t.Errorf("%v, %+v", l, h.Counts())
 	}
 }
@@ -270,10 +272,14 @@ func TestAcknowledgedBeforeItIsCommittedFires(t *testing.T) {
 
 // recorded is a cluster whose leader has n records of an idempotent producer, committed and acknowledged.
 func recorded(t *testing.T, topic Topic, n int64) (*fake, *History) {
+	return recordedWith(t, topic, n, -1)
+}
+
+func recordedWith(t *testing.T, topic Topic, n int64, acks int16) (*fake, *History) {
 	f := newFake(t, topic)
 	f.open(1, 2, 3)
 	f.elect(1, 0, 1, 2, 3)
-	h := NewHistory(f.s, []event.Partition{orders}, []Producer{{Acks: -1, Idempotent: true}}, 1)
+	h := NewHistory(f.s, []event.Partition{orders}, []Producer{{Acks: acks, Idempotent: true}}, 1)
 	for i := range n {
 		h.Sent(0, 0, i, 1, f.now)
 		f.append(produce(0, i, 5, 0, int32(i), AppendValue(nil, 0, 0, i)), 1, 2, 3)
@@ -291,7 +297,7 @@ func TestHistoryReadsTheFinalLeadersFiles(t *testing.T) {
 	}
 	expectHistory(t, h.Liveness(f.now), "P9", "consumer 0 is at 0 of orders-2, which ends at 4")
 	f.truncate(1, 3)
-	f.s.violations = nil
+	f.s.found = nil
 	expectHistory(t, h.Judge(f.now), "P1", "record orders-2@3 (acknowledged to producer 0 at 0.0")
 	expectHistory(t, h.Judge(f.now), "P1", "first cause: broker 1 truncated to 3")
 }
@@ -341,8 +347,9 @@ func TestConsumerThatReadsBeyondWhatIsCommittedFires(t *testing.T) { // M38
 	h.Read(0, 0, 2, 0, 2, 0, 3)
 	f.append(write(0, 3, "tail"), 1)
 	h.Read(0, 0, 3, 0, 3, 0, 4)
-	if n := len(h.violations); n != 1 {
+	found := h.Found()
+	if n := len(found); n != 1 {
 		t.Fatalf("%d violations", n)
 	}
-	expectHistory(t, h.violations, "P3", "consumer 0 read orders-2@3, though only offsets below 3 are committed")
+	expectHistory(t, found, "P3", "consumer 0 read orders-2@3, though only offsets below 3 are committed")
 }

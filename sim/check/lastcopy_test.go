@@ -12,7 +12,7 @@ import (
 // power. Broker 1 is down, and its disk has them.
 func afterOutage(t *testing.T, promise func(*Promises)) *fake {
 	f := newFake(t, safe)
-	promise(&f.s.promises)
+	promise(&f.s.model.Promises)
 	f.elr = true
 	clusterWith(f)
 	f.crash(1, false, 3)
@@ -67,7 +67,7 @@ func TestTruncationBelowTheHighWatermarkNeedsACopy(t *testing.T) {
 
 func TestCopiesStayWithinTheirLimit(t *testing.T) {
 	f := cluster(t, safe)
-	f.s.promises.TruncatedMaxBytes = 100
+	f.s.model.Promises.TruncatedMaxBytes = 100
 	f.truncate(2, 1)
 	f.fires("I21", "P12", "log.truncated.max.bytes is 100")
 }
@@ -76,7 +76,7 @@ func TestAnEligibleLeaderMustHaveWhatIsCommitted(t *testing.T) {
 	f := newFake(t, Topic{RF: 3, MinISR: 1})
 	f.elr = true
 	clusterWith(f)
-	f.s.node(2).registered = 2
+	f.s.model.Node(2).Registered = 2
 	f.applied(f.withELR(1, 1, []int32{1}, []int32{2}))
 	f.append(write(0, 3, "m3"), 1)
 	f.commit(0, 4, 1)

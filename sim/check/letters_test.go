@@ -30,15 +30,15 @@ func TestARecordThatWasGivenUpHasOneDeadLetter(t *testing.T) {
 	}
 	wants(t, s.Wrote(0, 5, Letter{Offset: 1, Writer: 7}, 3*second), "") // read again
 	wants(t, s.Wrote(0, 5, Letter{Offset: 2, Writer: 7}, 3*second), "has 2 dead letters")
-	state.intern(event.Partition{Topic: "t"}).lead(1, 2, 2*second)
-	state.intern(event.Partition{Topic: "t"}).lead(2, 1, 2*second)
+	lead(state, 1, 2, 2*second)
+	lead(state, 2, 1, 2*second)
 	wants(t, s.Wrote(0, 5, Letter{Offset: 3, Writer: 8}, 3*second), "")
 }
 
 // A broker that does not know of its successor gives a record away, and writes its letter.
 func TestADeposedLeaderMayWriteADeadLetter(t *testing.T) {
 	state, s := lettered()
-	state.intern(event.Partition{Topic: "t"}).lead(1, 2, 2*second)
+	lead(state, 1, 2, 2*second)
 	s.Delivered("m", 1, 0, 5, 2, 3*second, 3*second)
 	wants(t, s.Wrote(0, 5, Letter{Offset: 1, Writer: 7}, 4*second), "")
 	wants(t, s.Wrote(0, 5, Letter{Offset: 2, Writer: 8}, 5*second), "")
@@ -63,4 +63,9 @@ func TestADeadLetterMayBeMissingOnlyAfterHalfAMinute(t *testing.T) {
 			t.Errorf("after %s offset %d has no dead letter, want %d", Seconds(after), at, want)
 		}
 	}
+}
+
+func lead(state *State, epoch, node int32, now scheduler.Instant) {
+	e := event.Event{Kind: event.BecameLeader, Partition: event.Partition{Topic: "t"}, Epoch: epoch}
+	state.Observe(&Observation{T: now, Node: node, Event: &e})
 }

@@ -3,21 +3,24 @@ package check
 import (
 	"testing"
 
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
+
 	"github.com/lockstep/lockstep/core/event"
 )
 
 // loseFrom has the committed log of a partition lose its batches from an offset on.
 func (x *transacted) loseFrom(id event.Partition, offset int64) {
-	p := x.s.intern(id)
-	x.s.forgetCommitted(p, p.committed.after(p, offset), 0)
+	p := x.s.model.Intern(id)
+	x.s.model.ForgetCommitted(p, p.Committed.After(p, offset), 0)
 }
 
 func TestLossExcusesOnlyTheLostOffsets(t *testing.T) {
 	f := cluster(t, safe)
-	f.s.forgetCommitted(f.s.intern(orders), 2, 1)
-	f.s.acknowledged(orders, 2, 1, 0, f.now)
+	f.s.model.ForgetCommitted(f.s.model.Intern(orders), 2, 1)
+	h := clientsOf(f.s, -1)
+	produced(h, 0, 1, 2)
 	f.silent()
-	f.s.acknowledged(orders, 3, 1, 0, f.now)
+	produced(h, 0, 1, 3)
 	f.fires("I1", "P1", "orders-2@3", "before it was committed")
 }
 
@@ -33,10 +36,11 @@ func TestLostMarkerExcusesOneProducerUntilItsNextMarker(t *testing.T) {
 	}
 	x.stable(none)
 	x.loseFrom(orders, 3)
-	if x.h.mayDiffer(txns[0], 0, 1) || x.s.outcomeAt(orders, 0) != Committed {
+	lost := x.s.model.Intern(orders).Committed.Lost.Txns
+	if lost[txns[0]] || x.s.model.OutcomeAt(orders, 0) != Committed {
 		t.Error("the transaction before the loss is no longer checked")
 	}
-	if !x.h.mayDiffer(txns[1], 0, 1) || !x.s.MayHang() {
+	if !lost[txns[1]] || !x.s.MayHang() {
 		t.Error("the transaction that lost its marker has no excuse")
 	}
 	x.stable(none) // the marker is committed again
@@ -54,12 +58,10 @@ func TestLostMarkerExcusesOneProducerUntilItsNextMarker(t *testing.T) {
 func TestLostDecisionsExcuseOnlyTheirTransactionalID(t *testing.T) {
 	x := newTransacted(t)
 	x.coordinate()
-	x.decide(0, 0, txnEmpty)
-	x.decide(1, 0, txnOngoing)
-	x.h.Initialized(0, 70, 0, x.now)
-	x.h.Initialized(1, 71, 0, x.now)
+	x.decide(0, 0, logmodel.TxnEmpty)
+	x.decide(1, 0, logmodel.TxnOngoing)
 	x.loseFrom(transactionState, 1)
-	if !x.h.decisionsLost(0) || x.h.decisionsLost(1) {
-		t.Errorf("the decisions of %v count as lost", x.s.decisions.lost)
+	if d := &x.s.model.Decisions; !d.AreLost(70) || d.AreLost(71) {
+		t.Errorf("the decisions of %v count as lost", x.s.model.Decisions.Lost)
 	}
 }

@@ -76,8 +76,8 @@ func (d *disaster) recoverOn(node, source int32, keepsCopy bool, features ...str
 }
 
 func (d *disaster) end() {
-	found := d.s.violations
-	d.s.violations = append(found, d.m.AtEnd(d.now)...)
+	found := d.s.found
+	d.s.found = append(found, d.m.AtEnd(d.now)...)
 }
 
 func TestDestroyedMetadataFires(t *testing.T) {

@@ -48,7 +48,7 @@ func TestSequenceIsTakenBackByTruncation(t *testing.T) {
 
 func TestForgottenProducersFireAtTheEnd(t *testing.T) {
 	f := idempotent(t, [2]int{0, 0})
-	f.s.violations = f.s.AtEnd(f.now)
+	f.s.found = f.s.AtEnd(f.now)
 	f.fires("I8", "P5", "broker 1 has state for 0 of the 1 producers")
 }
 
@@ -102,7 +102,7 @@ func TestLeaderWhoseLogWasBegunLaterTakesARetry(t *testing.T) { // KAFKA-7190
 	}
 	f.silent()
 	for offset, want := range map[int64]bool{2: false, 3: true, 4: true, 5: false} {
-		if f.s.intern(orders).isRepeated(offset) != want {
+		if f.s.model.Intern(orders).IsRepeated(offset) != want {
 			t.Errorf("offset %d is a repetition: %v", offset, !want)
 		}
 	}

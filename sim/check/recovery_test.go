@@ -123,7 +123,7 @@ func TestBadCRCFires(t *testing.T) {
 func TestFilesThatDifferFromTheLogFireAtTheEnd(t *testing.T) {
 	f := cluster(t, safe)
 	f.cutFile(3, 2)
-	f.s.violations = f.s.AtEnd(f.now)
+	f.s.found = f.s.AtEnd(f.now)
 	f.fires("I13", "P8", "record orders-2@2 is in the log of broker 3, but not in its files")
 }
 
@@ -131,10 +131,10 @@ func TestFilesThatHaveNotFollowedATruncationAreNotJudged(t *testing.T) {
 	f := cluster(t, safe)
 	f.disks[3][fmt.Sprintf("%s/%020d.log", orders, 0)] = write(1, 0, "another")
 	f.logs[3][orders].truncating = true
-	f.s.violations = f.s.AtEnd(f.now)
+	f.s.found = f.s.AtEnd(f.now)
 	f.silent()
 	f.logs[3][orders].truncating = false
-	f.s.violations = f.s.AtEnd(f.now)
+	f.s.found = f.s.AtEnd(f.now)
 	f.fires("I13", "P8", "the files of orders-2 on broker 3 have another record at 0 than its log")
 }
 
@@ -154,13 +154,13 @@ func TestFilesThatBeginAboveTheLogStartFire(t *testing.T) { // M37
 	delete(f.disks[1], orders.String()+"/00000000000000000000.log")
 	f.disks[1][orders.String()+"/00000000000000000003.log"] = nil
 	f.logs[1][orders].start = 2
-	f.s.checkFirstSegment(f.s.find(1, f.s.intern(orders)), f.logs[1][orders])
+	f.s.found = f.s.AtEnd(f.now)
 	f.fires("I14", "P3", "starts at 2, but its first segment begins at 3")
 }
 
 func TestABrokerThatDiesWithItsCleanMarkFires(t *testing.T) {
 	f := cluster(t, safe)
-	f.disks[2][cleanMark] = []byte("{}")
+	f.disks[2][".kafka_cleanshutdown"] = []byte("{}")
 	f.crash(2, false, 3) // before it was registered
 	f.restart(2, 3, firstEpoch)
 	f.silent()

@@ -1,10 +1,6 @@
 package check
 
 import (
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"io/fs"
 	"regexp"
 	"strings"
 	"testing"
@@ -39,40 +35,5 @@ func TestSentencesHaveTheirShape(t *testing.T) {
 		if aCause.MatchString(bad) {
 			t.Errorf("%q is no cause", bad)
 		}
-	}
-}
-
-// TestNoCheckerLeavesTheFirstCauseOut reads every call that notes a violation: its cause is not an empty literal.
-func TestNoCheckerLeavesTheFirstCauseOut(t *testing.T) {
-	packages, err := parser.ParseDir(token.NewFileSet(), ".", func(i fs.FileInfo) bool { return !strings.HasSuffix(i.Name(), "_test.go") }, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cause := map[string]int{"violate": 2, "violateAs": 3, "violateFinal": 3, "stuck": 0}
-	calls := 0
-	ast.Inspect(packages["check"], func(n ast.Node) bool {
-		call, ok := n.(*ast.CallExpr)
-		if !ok {
-			return true
-		}
-		method, ok := call.Fun.(*ast.SelectorExpr)
-		if !ok {
-			return true
-		}
-		at, ok := cause[method.Sel.Name]
-		if of, isName := method.X.(*ast.Ident); isName && of.Name == "h" && method.Sel.Name == "violate" {
-			at = 4
-		}
-		if !ok || len(call.Args) <= at {
-			return true
-		}
-		calls++
-		if l, ok := call.Args[at].(*ast.BasicLit); ok && l.Value == `""` {
-			t.Errorf("a call of %s leaves the first cause out", method.Sel.Name)
-		}
-		return true
-	})
-	if calls < 50 {
-		t.Errorf("only %d calls were found", calls)
 	}
 }

@@ -1,11 +1,15 @@
 package check
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/lockstep/lockstep/core/event"
+)
 
 // A group may be done with a record that no member was given, if answers were lost: as many as the
 // limit has deliveries left.
 func TestARecordThatNobodyHasIsMissing(t *testing.T) {
-	_, s := lettered() // its limit is 5
+	state, s := lettered() // its limit is 5
 	for lost := range 4 {
 		if at := s.Missing(0, 5, 6); at != 5 {
 			t.Errorf("after one delivery and %d lost answers offset %d is missing, want 5", lost, at)
@@ -19,7 +23,7 @@ func TestARecordThatNobodyHasIsMissing(t *testing.T) {
 	if at := s.Missing(0, 5, 6); at != 5 {
 		t.Errorf("answers count that were lost before the last delivery: offset %d is missing, want 5", at)
 	}
-	s.state.intern(s.partitions[0]).start = 6
+	state.model.Intern(event.Partition{Topic: "t"}).Start = 6
 	if at := s.Missing(0, 5, 6); at != -1 {
 		t.Errorf("retention has deleted offset %d, and a broker that was killed has it back: it is missing", at)
 	}

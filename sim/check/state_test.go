@@ -185,7 +185,7 @@ func TestLeaderOfOtherRecordsBelowItsLogStart(t *testing.T) {
 		f.started(3, 2)
 		f.silent()
 		f.emit(1, event.Event{Kind: event.UncleanElection, Partition: orders, Peer: 3, Epoch: 2})
-		f.s.violations = nil // of the election itself
+		f.s.found = nil // of the election itself
 		f.elect(3, 2, 3)
 		if unclean {
 			f.silent()
@@ -345,25 +345,25 @@ func TestJoiningTheISRWithoutTheCommittedFires(t *testing.T) { // M07
 // A leader that lacks what compaction took for the sake of records that were lost since is followed by one that has it still.
 func TestWhatCompactionTookFromTheLeaderMayBeInALog(t *testing.T) {
 	f := cluster(t, safe)
-	p := f.s.intern(orders)
-	m := f.s.find(2, p)
-	c := &p.committed
-	lost := c.batches[2]
-	c.batches, p.cleaned.to = c.batches[:2], 3
+	p := f.s.model.Intern(orders)
+	m := f.s.model.Find(2, p)
+	c := &p.Committed
+	lost := c.Batches[2]
+	c.Batches, p.Cleaned.To = c.Batches[:2], 3
 	for _, gone := range []bool{false, true} {
-		p.batches[lost].gone = gone
-		m.realign()
-		if m.agree(); m.agreedEnd() == 3 != gone {
-			t.Errorf("gone %t: the log is the committed one up to %d", gone, m.agreedEnd())
+		p.Batches[lost].Gone = gone
+		m.Agreed = 0
+		if m.Agree(); m.AgreedEnd() == 3 != gone {
+			t.Errorf("gone %t: the log is the committed one up to %d", gone, m.AgreedEnd())
 		}
 	}
 	f.append(write(0, 3, "m3"), 1, 2, 3)
-	c.add(int32(len(p.batches)-1), 4, 0, 2)
+	c.Batches, c.End = append(c.Batches, int32(len(p.Batches)-1)), 4
 	for _, gone := range []bool{false, true} {
-		p.batches[lost].gone = gone
-		m.realign()
-		if m.agree() != gone {
-			t.Errorf("gone %t: %d slots agree", gone, m.agreed)
+		p.Batches[lost].Gone = gone
+		m.Agreed = 0
+		if m.Agree() != gone {
+			t.Errorf("gone %t: %d slots agree", gone, m.Agreed)
 		}
 	}
 }
@@ -445,9 +445,9 @@ func TestLivenessNamesWhatIsStuck(t *testing.T) {
 	img := f.image(-1, 1, 4, 1, 2)
 	f.must(img.Apply(&metadata.RegisterBrokerRecord{BrokerID: 3, BrokerEpoch: 9, Fenced: true}))
 	f.images[1], f.images[2] = img, nil
-	f.s.violations = f.s.Liveness(f.now)
+	f.s.found = f.s.Liveness(f.now)
 	f.fires("LV", "P9", "broker 3 is still fenced")
-	if n := len(f.s.violations); n != 5 { // fenced, three partitions, node 2
-		t.Errorf("%d findings: %v", n, f.s.violations)
+	if n := len(f.s.found); n != 5 { // fenced, three partitions, node 2
+		t.Errorf("%d findings: %v", n, f.s.found)
 	}
 }

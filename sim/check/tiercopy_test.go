@@ -12,19 +12,19 @@ var layouts = map[string]remotelog.Layout{
 }
 
 func TestCopyHasTheLeadersBytesAndWhatFollowsFromThem(t *testing.T) {
-	for words, spoil := range map[string]func(x *tiered, u *upload){
-		"":                            func(*tiered, *upload) {},
-		"has a corrupt batch":         func(_ *tiered, u *upload) { u.log[len(u.log)-1]++ },
-		"at offset 3 that no leader":  func(x *tiered, u *upload) { u.log = slices.Concat(x.batches[2], at(0, 3, 41)) },
-		"continues at offset 3":       func(x *tiered, u *upload) { u.log = x.bytes(3, 5) },
-		"ends at offset 4, but at 5":  func(_ *tiered, u *upload) { u.End++ },
-		"timestamp 40, but 30":        func(_ *tiered, u *upload) { u.MaxTimestamp = 30 },
-		"an offset index that":        func(_ *tiered, u *upload) { u.Offsets = encode(int32(1), int32(7)) },
-		"a time index that":           func(_ *tiered, u *upload) { u.Times = nil },
-		"metadata that has epoch 1":   func(_ *tiered, u *upload) { u.Segment.Epochs[0].Epoch = 1 },
-		"has epoch -1 for offset 0":   func(_ *tiered, u *upload) { u.Indexes.Epochs = []byte("0\n1\n0 2\n") },
-		"beyond the segment":          func(_ *tiered, u *upload) { u.Indexes.Epochs = []byte("0\n2\n0 0\n1 5\n") },
-		"a corrupt producer snapshot": func(_ *tiered, u *upload) { u.Producers[3]++ },
+	for words, spoil := range map[string]func(x *tieredFake, u *upload){
+		"":                            func(*tieredFake, *upload) {},
+		"has a corrupt batch":         func(_ *tieredFake, u *upload) { u.log[len(u.log)-1]++ },
+		"at offset 3 that no leader":  func(x *tieredFake, u *upload) { u.log = slices.Concat(x.batches[2], at(0, 3, 41)) },
+		"continues at offset 3":       func(x *tieredFake, u *upload) { u.log = x.bytes(3, 5) },
+		"ends at offset 4, but at 5":  func(_ *tieredFake, u *upload) { u.End++ },
+		"timestamp 40, but 30":        func(_ *tieredFake, u *upload) { u.MaxTimestamp = 30 },
+		"an offset index that":        func(_ *tieredFake, u *upload) { u.Offsets = encode(int32(1), int32(7)) },
+		"a time index that":           func(_ *tieredFake, u *upload) { u.Times = nil },
+		"metadata that has epoch 1":   func(_ *tieredFake, u *upload) { u.Segment.Epochs[0].Epoch = 1 },
+		"has epoch -1 for offset 0":   func(_ *tieredFake, u *upload) { u.Indexes.Epochs = []byte("0\n1\n0 2\n") },
+		"beyond the segment":          func(_ *tieredFake, u *upload) { u.Indexes.Epochs = []byte("0\n2\n0 0\n1 5\n") },
+		"a corrupt producer snapshot": func(_ *tieredFake, u *upload) { u.Producers[3]++ },
 	} {
 		for name, layout := range layouts {
 			t.Run(name+"/"+words, func(t *testing.T) {
@@ -44,7 +44,7 @@ func TestCopyHasTheLeadersBytesAndWhatFollowsFromThem(t *testing.T) {
 }
 
 // withOpenTransaction is the upload of the first two offsets of abortedAtThree.
-func (x *tiered) withOpenTransaction() *upload {
+func (x *tieredFake) withOpenTransaction() *upload {
 	u := x.prepare(0, 2)
 	u.Producers = snapshot(1, snapshotEntry(0, 1, -1, 1))
 	return u

@@ -44,7 +44,7 @@ func TestObjectsGoOnlyAfterTheirRecord(t *testing.T) {
 	x.fires("I41", "P13", "was deleted in the state COPY_SEGMENT_STARTED")
 }
 
-func (x *tiered) deleteTopic() {
+func (x *tieredFake) deleteTopic() {
 	img := x.image(1, 0, 0, 1, 2)
 	x.must(img.Apply(&metadata.RemoveTopicRecord{TopicID: ordersID}))
 	x.applied(img)

@@ -16,9 +16,9 @@ import (
 
 var remoteMetadata = event.Partition{Topic: remoteMetadataTopic}
 
-// tiered is a fake cluster with tiered storage. Broker 1 leads orders and the metadata topic. The
+// tieredFake is a fake cluster with tiered storage. Broker 1 leads orders and the metadata topic. The
 // records and objects are those of internal/format/remotelog, which the checkers decode on their own.
-type tiered struct {
+type tieredFake struct {
 	*fake
 	layout  remotelog.Layout
 	batches []record.Batch // of orders, one record each
@@ -27,8 +27,8 @@ type tiered struct {
 }
 
 // newTiered has the replicas 1 and 2. Replica 3 is empty, and not in the ISR.
-func newTiered(t *testing.T, configs ...string) *tiered {
-	x := &tiered{fake: newFake(t, safe), layout: remotelog.LocalLayout(), configs: map[string]string{}}
+func newTiered(t *testing.T, configs ...string) *tieredFake {
+	x := &tieredFake{fake: newFake(t, safe), layout: remotelog.LocalLayout(), configs: map[string]string{}}
 	x.s.ExpectTiering()
 	x.open(1, 2, 3)
 	x.elect(1, 0, 1, 2)
@@ -40,7 +40,7 @@ func newTiered(t *testing.T, configs ...string) *tiered {
 }
 
 // sixRecords has the timestamps 10 to 60, and segments that begin at 0, 2 and 4.
-func sixRecords(t *testing.T, configs ...string) *tiered {
+func sixRecords(t *testing.T, configs ...string) *tieredFake {
 	x := newTiered(t, configs...)
 	for i := range int64(6) {
 		x.add(at(0, i, 10*(i+1)))
@@ -53,7 +53,7 @@ func sixRecords(t *testing.T, configs ...string) *tiered {
 
 // abortedAtThree has a transaction of producer 70 from offset 1 to its abort marker at 3, and a
 // committed one at 4 and 5.
-func abortedAtThree(t *testing.T) *tiered {
+func abortedAtThree(t *testing.T) *tieredFake {
 	x := newTiered(t)
 	inTxn := func(offset int64, sequence int32) {
 		b := record.NewBuilder(nil, record.BatchOptions{
@@ -78,13 +78,13 @@ func abortedAtThree(t *testing.T) *tiered {
 	return x
 }
 
-func (x *tiered) add(b record.Batch) {
+func (x *tieredFake) add(b record.Batch) {
 	x.batches = append(x.batches, b)
 	x.append(b, 1, 2)
 }
 
 // configure changes configs of orders, given as keys and values.
-func (x *tiered) configure(pairs ...string) {
+func (x *tieredFake) configure(pairs ...string) {
 	for pair := range slices.Chunk(pairs, 2) {
 		x.configs[pair[0]] = pair[1]
 	}
@@ -97,7 +97,7 @@ func (x *tiered) configure(pairs ...string) {
 	x.applied(img)
 }
 
-func (x *tiered) bytes(from, to int64) (all []byte) {
+func (x *tieredFake) bytes(from, to int64) (all []byte) {
 	for _, b := range x.batches[from:to] {
 		all = append(all, b...)
 	}
@@ -105,7 +105,7 @@ func (x *tiered) bytes(from, to int64) (all []byte) {
 }
 
 // roll gives a broker segment files that begin at these offsets.
-func (x *tiered) roll(node int32, bases ...int64) {
+func (x *tieredFake) roll(node int32, bases ...int64) {
 	for _, name := range x.Files(node, ordersID, orders.String()+"/") {
 		delete(x.disks[node], name)
 	}
@@ -119,7 +119,7 @@ func (x *tiered) roll(node int32, bases ...int64) {
 }
 
 // keepLocally applies local retention: the broker keeps the segments that begin at these offsets.
-func (x *tiered) keepLocally(node int32, bases ...int64) {
+func (x *tieredFake) keepLocally(node int32, bases ...int64) {
 	x.roll(node, bases...)
 	x.logs[node][orders].local = bases[0]
 	x.emit(node, event.Event{Kind: event.LocalStartMoved, Partition: orders, Offset: bases[0]})
@@ -127,7 +127,7 @@ func (x *tiered) keepLocally(node int32, bases ...int64) {
 }
 
 // reopen kills a broker, and starts it with a log start offset.
-func (x *tiered) reopen(node int32, start int64) {
+func (x *tieredFake) reopen(node int32, start int64) {
 	log := x.logs[node][orders]
 	x.s.Crashed(node, false, x.now)
 	x.s.Restarted(node, x.now)
@@ -138,7 +138,7 @@ func (x *tiered) reopen(node int32, start int64) {
 }
 
 // restore has replica 3 continue at an offset.
-func (x *tiered) restore(end int64, epochs []storage.EpochEntry) {
+func (x *tieredFake) restore(end int64, epochs []storage.EpochEntry) {
 	x.logs[3][orders] = &fakeLog{local: end, hw: end, end: end, epochs: epochs, stable: none}
 	x.emit(3, event.Event{Kind: event.Truncated, Partition: orders, Offset: end})
 	x.emit(3, event.Event{Kind: event.LogStartMoved, Partition: orders, Note: "emptied"})
@@ -146,7 +146,7 @@ func (x *tiered) restore(end int64, epochs []storage.EpochEntry) {
 	x.turn()
 }
 
-func (x *tiered) checkpoint(start int64) {
+func (x *tieredFake) checkpoint(start int64) {
 	x.disks[1]["log-start-offset-checkpoint"] = fmt.Appendf(nil, "0\n1\norders 2 %d\n", start)
 }
 
@@ -158,7 +158,7 @@ type upload struct {
 }
 
 // prepare returns a correct upload of a range without producers.
-func (x *tiered) prepare(from, to int64) *upload {
+func (x *tieredFake) prepare(from, to int64) *upload {
 	x.nextID++
 	u := &upload{log: x.bytes(from, to)}
 	latest := slices.MaxFunc(x.batches[from:to], func(a, b record.Batch) int {
@@ -192,13 +192,13 @@ func snapshotEntry(sequence int32, offset int64, coordinatorEpoch int32, txnFirs
 	return encode(int64(70), int16(0), sequence, offset, int32(0), int64(1), coordinatorEpoch, txnFirst)
 }
 
-func (x *tiered) appendMetadata(value []byte) {
+func (x *tieredFake) appendMetadata(value []byte) {
 	log := x.logs[1][remoteMetadata]
 	x.appendTo(1, remoteMetadata, produce(0, log.end, -1, -1, -1, value))
 }
 
 // write appends a record about a segment, but does not commit it.
-func (x *tiered) write(u *upload, state remotelog.State) {
+func (x *tieredFake) write(u *upload, state remotelog.State) {
 	r := remotelog.Record{Type: remotelog.UpdateRecord, Segment: u.Segment}
 	if r.Segment.State = state; state == remotelog.CopyStarted {
 		r.Type = remotelog.SegmentRecord
@@ -207,7 +207,7 @@ func (x *tiered) write(u *upload, state remotelog.State) {
 }
 
 // record commits records about a segment.
-func (x *tiered) record(u *upload, states ...remotelog.State) {
+func (x *tieredFake) record(u *upload, states ...remotelog.State) {
 	for _, state := range states {
 		x.write(u, state)
 		log := x.logs[1][remoteMetadata]
@@ -217,38 +217,38 @@ func (x *tiered) record(u *upload, states ...remotelog.State) {
 	}
 }
 
-func (x *tiered) put(u *upload) {
+func (x *tieredFake) put(u *upload) {
 	x.s.ObjectWritten(1, x.layout.LogKey(&u.Segment), u.log, x.now)
 	for _, o := range x.layout.Uploads(&u.Segment, &u.Indexes) {
 		x.s.ObjectWritten(1, o.Key, o.Bytes, x.now)
 	}
 }
 
-func (x *tiered) deleteObjects(u *upload) {
+func (x *tieredFake) deleteObjects(u *upload) {
 	for _, key := range x.layout.Keys(&u.Segment) {
 		x.s.ObjectDeleted(1, key, x.now)
 	}
 }
 
 // finish makes a whole copy.
-func (x *tiered) finish(u *upload) *upload {
+func (x *tieredFake) finish(u *upload) *upload {
 	x.record(u, remotelog.CopyStarted)
 	x.put(u)
 	x.record(u, remotelog.CopyFinished)
 	return u
 }
 
-func (x *tiered) copy(from, to int64) *upload { return x.finish(x.prepare(from, to)) }
+func (x *tieredFake) copy(from, to int64) *upload { return x.finish(x.prepare(from, to)) }
 
 // remove makes a whole deletion.
-func (x *tiered) remove(u *upload) {
+func (x *tieredFake) remove(u *upload) {
 	x.record(u, remotelog.DeleteStarted)
 	x.deleteObjects(u)
 	x.record(u, remotelog.DeleteFinished)
 }
 
 // offloaded is sixRecords with the offsets below 4 only in the remote tier.
-func offloaded(t *testing.T, configs ...string) (x *tiered, first, second *upload) {
+func offloaded(t *testing.T, configs ...string) (x *tieredFake, first, second *upload) {
 	x = sixRecords(t, configs...)
 	first, second = x.copy(0, 2), x.copy(2, 4)
 	x.keepLocally(1, 4)

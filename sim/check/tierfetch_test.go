@@ -11,7 +11,7 @@ import (
 
 type fetched = kmsg.FetchResponseTopicPartition
 
-func (x *tiered) fetch(offset int64, answer fetched) {
+func (x *tieredFake) fetch(offset int64, answer fetched) {
 	x.s.Fetched(x.s.Fetching(1, orders, 0, offset), 1, &answer, true, x.now)
 }
 

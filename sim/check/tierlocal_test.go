@@ -4,24 +4,26 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
+
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/internal/format/remotelog"
 )
 
 func TestLocalRetentionNeedsAFinishedCopy(t *testing.T) {
-	for name, copySecond := range map[string]func(x *tiered, u *upload){
-		"no copy": func(*tiered, *upload) {},
-		"unfinished": func(x *tiered, u *upload) {
+	for name, copySecond := range map[string]func(x *tieredFake, u *upload){
+		"no copy": func(*tieredFake, *upload) {},
+		"unfinished": func(x *tieredFake, u *upload) {
 			x.record(u, remotelog.CopyStarted)
 			x.put(u)
 		},
-		"record not committed": func(x *tiered, u *upload) {
+		"record not committed": func(x *tieredFake, u *upload) {
 			x.record(u, remotelog.CopyStarted)
 			x.put(u)
 			x.write(u, remotelog.CopyFinished)
 		},
-		"finished after its deletion began": func(x *tiered, u *upload) {
+		"finished after its deletion began": func(x *tieredFake, u *upload) {
 			x.record(u, remotelog.CopyStarted)
 			x.put(u)
 			x.record(u, remotelog.DeleteStarted, remotelog.CopyFinished)
@@ -43,7 +45,7 @@ func TestCopyOfAnotherLineageDoesNotCount(t *testing.T) { // KAFKA-15241
 	x := sixRecords(t)
 	x.copy(0, 2)
 	x.emit(3, event.Event{Kind: event.BecameLeader, Partition: orders, Epoch: 1})
-	x.s.violations = nil // as after an unclean election
+	x.s.found = nil // as after an unclean election
 	x.append(at(1, 0, 10), 3)
 	x.append(at(1, 1, 20), 3)
 	x.emit(3, event.Event{Kind: event.LocalStartMoved, Partition: orders, Offset: 2})
@@ -71,12 +73,14 @@ func TestRestartKeepsTheRemotePartOfALog(t *testing.T) {
 
 func TestReopenedLeaderCommitsItsRemoteRecordsAgain(t *testing.T) {
 	x, _, _ := offloaded(t)
-	p := x.s.intern(orders)
-	x.s.forgetCommitted(p, 2, 1) // as in an unclean election
+	p := x.s.model.Intern(orders)
+	x.s.model.ForgetCommitted(p, 2, 1) // as in an unclean election
 	x.reopen(2, 0)
-	x.s.commit(x.s.find(2, p), 6, 2)
-	if len(p.committed.batches) != 6 {
-		t.Fatalf("the committed batches are %v", p.committed.batches)
+	r := x.s.model.Find(2, p)
+	r.Role, r.Epoch = logmodel.Leading, 2
+	x.emit(2, event.Event{Kind: event.HighWatermark, Partition: orders, Epoch: 2, Offset: 6})
+	if len(p.Committed.Batches) != 6 {
+		t.Fatalf("the committed batches are %v", p.Committed.Batches)
 	}
 }
 
@@ -147,7 +151,7 @@ func TestLostRemoteMetadataExemptsItsPartitions(t *testing.T) {
 	if x.s.HasLostRemoteMetadata() {
 		t.Fatal("no record is lost")
 	}
-	x.s.forgetCommitted(x.s.intern(remoteMetadata), 1, 1)
+	x.s.model.ForgetCommitted(x.s.model.Intern(remoteMetadata), 1, 1)
 	x.started(1, 4)
 	x.silent()
 	if !x.s.HasLostRemoteMetadata() {

@@ -8,7 +8,7 @@ import (
 )
 
 // awaits fails unless the work that is left has these words. Without words, none may be left.
-func (x *tiered) awaits(words string) {
+func (x *tieredFake) awaits(words string) {
 	x.t.Helper()
 	if work := x.s.TierUnsettled(true); !strings.Contains(work, words) || (work == "") != (words == "") {
 		x.t.Fatalf("the work that is left is %q, not %q", work, words)
@@ -81,6 +81,6 @@ func TestUselessSegmentsAreDeleted(t *testing.T) {
 	x.awaits("tiering is disabled")
 	x.deleteTopic()
 	x.awaits("its topic is deleted")
-	x.images[1].SetOffset(2*recoveryJump, 2)
+	x.images[1].SetOffset(2_000_000_000, 2)
 	x.awaits("")
 }

@@ -1,8 +1,11 @@
 package check
 
 import (
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
@@ -10,7 +13,6 @@ import (
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"pgregory.net/rapid"
 )
 
 // transacted is leader 1 of a partition, its followers, and the history of two transactional producers, with ids 70 and 71.
@@ -25,7 +27,7 @@ func newTransacted(t *testing.T) *transacted {
 	f := newFake(t, safe)
 	f.open(1, 2, 3)
 	f.elect(1, 0, 1, 2, 3)
-	h := NewHistory(f.s, []event.Partition{orders, {Topic: "orders", Index: 1}}, []Producer{{-1, true}, {-1, true}}, 1)
+	h := NewHistory(f.s, []event.Partition{orders, {Topic: "orders", Index: 1}}, slices.Repeat([]Producer{{Acks: -1, Idempotent: true}}, 2), 1)
 	return &transacted{fake: f, h: h}
 }
 
@@ -109,7 +111,7 @@ func TestTransactionThatEndsAsItsProducerWasToldIsSilent(t *testing.T) {
 		x.h.End(id, commit, !commit, x.now)
 	}
 	x.silent()
-	if x.s.outcomeAt(orders, 1) != Committed || x.s.outcomeAt(orders, 4) != Aborted || x.s.outcomeAt(orders, 2) != Open {
+	if x.s.model.OutcomeAt(orders, 1) != Committed || x.s.model.OutcomeAt(orders, 4) != Aborted || x.s.model.OutcomeAt(orders, 2) != Open {
 		t.Error("the outcomes are others")
 	}
 }
@@ -120,7 +122,7 @@ func TestTornTransactionsFire(t *testing.T) {
 		do    func(x *transacted, id int32)
 	}{
 		{"begun at 0.001 s, is committed in orders-2 and aborted in orders-1", func(x *transacted, id int32) {
-			x.h.txns[id].abortedIn = 1
+			x.abortInOtherPartition(id)
 			x.h.Ending(id, true, x.now)
 			x.mark(0, true)
 		}},
@@ -167,8 +169,7 @@ func TestOutcomeThatIsOtherThanToldLaterFires(t *testing.T) {
 	x.mark(0, false)
 	x.stable(none)
 	x.h.End(id, true, false, x.now)
-	x.h.judgeOutcomes()
-	expectHistory(t, x.h.violations, "P6", "whose EndTxn response reported it as committed, is aborted in orders-2")
+	expectHistory(t, foundBy("I9", x.h), "P6", "whose EndTxn response reported it as committed, is aborted in orders-2")
 }
 
 func TestReadOfAnOpenTransactionFires(t *testing.T) { // G1a
@@ -177,11 +178,11 @@ func TestReadOfAnOpenTransactionFires(t *testing.T) { // G1a
 	produced(h, 0, 1, 0)
 	h.ReadsUncommitted(1)
 	h.Read(1, 0, 0, 0, 0, 0, 3)
-	if len(h.violations) != 0 {
-		t.Error(h.violations)
+	if found := h.Found(); len(found) != 0 {
+		t.Error(found)
 	}
 	h.Read(0, 0, 0, 0, 0, 0, 3)
-	expectHistory(t, h.violations, "P6", "consumer 0 read orders-2@0 (record 0 of producer 0), and its transaction is open")
+	expectHistory(t, h.Found(), "P6", "consumer 0 read orders-2@0 (record 0 of producer 0), and its transaction is open")
 }
 
 func TestRecordsOfAbortedTransactionsAreNoSkip(t *testing.T) {
@@ -215,8 +216,8 @@ func TestFencedProducerThatCommitsFires(t *testing.T) {
 		h.Initialized(1, 70, c.epoch, 5)
 		h.Ending(id, true, scheduler.Instant(c.ending))
 		h.End(id, true, false, 12)
-		if fired := len(h.violations) > 0; fired != c.fires {
-			t.Errorf("%+v: %v", c, h.violations)
+		if found := h.Found(); len(found) > 0 != c.fires {
+			t.Errorf("%+v: %v", c, found)
 		}
 	}
 }
@@ -255,7 +256,7 @@ func TestCoordinatorsStatesFollowEachOther(t *testing.T) {
 	for i, d := range []struct {
 		epoch int16
 		state int8
-	}{{0, txnEmpty}, {0, txnOngoing}, {0, txnOngoing}, {1, txnPrepareCommit}, {1, txnCompleteCommit}, {1, txnOngoing}, {2, txnPrepareAbort}, {2, txnCompleteAbort}, {3, txnEmpty}} {
+	}{{0, logmodel.TxnEmpty}, {0, logmodel.TxnOngoing}, {0, logmodel.TxnOngoing}, {1, logmodel.TxnPrepareCommit}, {1, logmodel.TxnCompleteCommit}, {1, logmodel.TxnOngoing}, {2, logmodel.TxnPrepareAbort}, {2, logmodel.TxnCompleteAbort}, {3, logmodel.TxnEmpty}} {
 		x.decide(int64(i), d.epoch, d.state)
 	}
 	x.silent()
@@ -267,22 +268,22 @@ func TestCoordinatorsStatesThatDoNotFollowFire(t *testing.T) {
 		epoch int16
 		state int8
 	}{
-		{"went from Ongoing to CompleteCommit", 5, txnCompleteCommit},
-		{"went from producer epoch 5 to 4", 4, txnPrepareAbort},
-		{"went from producer epoch 5 to 7", 7, txnPrepareAbort},    // M49
-		{"has the producer epoch -32768", -32768, txnPrepareAbort}, // M50
+		{"went from Ongoing to CompleteCommit", 5, logmodel.TxnCompleteCommit},
+		{"went from producer epoch 5 to 4", 4, logmodel.TxnPrepareAbort},
+		{"went from producer epoch 5 to 7", 7, logmodel.TxnPrepareAbort},    // M49
+		{"has the producer epoch -32768", -32768, logmodel.TxnPrepareAbort}, // M50
 	} {
 		x := newTransacted(t)
 		x.coordinate()
-		x.decide(0, 5, txnOngoing)
+		x.decide(0, 5, logmodel.TxnOngoing)
 		x.decide(1, c.epoch, c.state)
 		found := false
-		for _, v := range x.s.violations {
+		for _, v := range x.s.found {
 			checkSentence(t, &v)
 			found = found || v.Checker == "I9" && strings.Contains(v.Text, c.words)
 		}
 		if !found {
-			t.Errorf("no %q in %v", c.words, x.s.violations)
+			t.Errorf("no %q in %v", c.words, x.s.found)
 		}
 	}
 }
@@ -293,10 +294,10 @@ func TestTransactionThatIsCompleteWithoutAMarkerFires(t *testing.T) {
 	x.h.BeginAs(0, false, 1)
 	x.write(0)
 	x.stable(0)
-	x.decide(0, 0, txnOngoing, 2)
-	x.decide(1, 1, txnPrepareAbort, 2)
+	x.decide(0, 0, logmodel.TxnOngoing, 2)
+	x.decide(1, 1, logmodel.TxnPrepareAbort, 2)
 	x.silent()
-	x.decide(2, 1, txnCompleteAbort)
+	x.decide(2, 1, logmodel.TxnCompleteAbort)
 	x.fires("I9", "P6", "transactional id t0 is in CompleteAbort, though its producer's records in orders-2 from offset 0 have no marker")
 }
 
@@ -305,15 +306,15 @@ func TestMarkerThatNobodyHasDecidedFires(t *testing.T) {
 	x.coordinate()
 	x.h.BeginAs(0, false, 1)
 	x.write(0)
-	x.decide(0, 0, txnOngoing, 2)
-	x.decide(1, 1, txnPrepareAbort, 2)
+	x.decide(0, 0, logmodel.TxnOngoing, 2)
+	x.decide(1, 1, logmodel.TxnPrepareAbort, 2)
 	x.mark(0, false) // of epoch 0
 	x.stable(none)
 	x.fires("I9", "P6", "the marker orders-2@1, of producer epoch 0, ends a transaction in a way that its coordinator has not decided")
 }
 
 // copying makes a history in which producer 1 copies the record of producer 0 in each of some transactions.
-func copying(committed ...bool) *History {
+func copying(committed ...bool) *numbered {
 	h := clients(-1)
 	h.AddCopiers("g0", offsetsHome, []int{0}, 1, 2)
 	produced(h, 0, 1, 0)
@@ -329,16 +330,16 @@ func copying(committed ...bool) *History {
 }
 
 func TestCopiesAreCounted(t *testing.T) {
-	for want, h := range map[string]*History{
+	for want, h := range map[string]*numbered{
 		"":                                     copying(false, true, false),
 		"was copied twice by group g0":         copying(true, false, true),
 		"orders-2@0 was not copied by group g": copying(false, false),
 	} {
-		h.judgeCopies(9)
-		if want == "" && len(h.violations) == 0 {
+		found := foundBy("P6", h.History)
+		if want == "" && len(found) == 0 {
 			continue
 		}
-		expectHistory(t, h.violations, "P6", want)
+		expectHistory(t, found, "P6", want)
 	}
 }
 
@@ -346,9 +347,8 @@ func TestCopiesAreCounted(t *testing.T) {
 func TestGroupOfAMisledMemberMayCopyTwice(t *testing.T) {
 	h := copying(true, false, true)
 	h.Misled("g0")
-	h.judgeCopies(9)
-	if len(h.violations) > 0 || !h.excuses.Excuses().Taken[MemberMisled] {
-		t.Errorf("excuse taken: %t; %v", h.excuses.Excuses().Taken[MemberMisled], h.violations)
+	if found := foundBy("P6", h.History); len(found) > 0 {
+		t.Error(found)
 	}
 }
 
@@ -360,13 +360,11 @@ func TestTransactionsThatReadFromEachOtherFire(t *testing.T) { // G1c
 	h.Consumed(b, 0, 0, 0)
 	h.Consumed(a, 0, 1, 0)
 	h.End(a, true, false, 4)
-	h.judgeCycles(9)
-	if len(h.violations) > 0 {
-		t.Error(h.violations)
+	if found := foundBy("H2", h.History); len(found) > 0 {
+		t.Error(found)
 	}
 	h.End(b, true, false, 5)
-	h.judgeCycles(9)
-	expectHistory(t, h.violations, "P6", "each read the other's writes, directly or through other transactions (G1c)")
+	expectHistory(t, foundBy("H2", h.History), "P6", "each read the other's writes, directly or through other transactions (G1c)")
 }
 
 func TestWritesBetweenEachOtherAreCounted(t *testing.T) { // G0
@@ -376,44 +374,18 @@ func TestWritesBetweenEachOtherAreCounted(t *testing.T) { // G0
 		produced(h, int(i%2), 1, i)
 		h.Read(0, 0, i, int(i%2), i/2, 0, 3)
 	}
-	h.violations = nil
 	h.End(a, true, false, 4)
 	h.End(b, true, false, 5)
-	if h.judgeCycles(9); len(h.violations) > 0 || h.counts.WriteCycles != 1 {
-		t.Errorf("%v, %d", h.violations, h.counts.WriteCycles)
+	if found := foundBy("H2", h.History); len(found) > 0 || h.Counts().WriteCycles != 1 {
+		t.Errorf("%v, %d", found, h.Counts().WriteCycles)
 	}
 }
 
-// TestCyclesAreFound compares the search with one that follows all paths.
-func TestCyclesAreFound(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		n := rapid.IntRange(1, 8).Draw(t, "n")
-		edges := make([][]int32, n)
-		reach := make([][]bool, n)
-		for i := range reach {
-			reach[i] = make([]bool, n)
-		}
-		for range rapid.IntRange(0, 12).Draw(t, "edges") {
-			a, b := rapid.IntRange(0, n-1).Draw(t, "a"), rapid.IntRange(0, n-1).Draw(t, "b")
-			edges[a] = append(edges[a], int32(b))
-			reach[a][b] = true
-		}
-		for k := range n {
-			for i := range n {
-				for j := range n {
-					reach[i][j] = reach[i][j] || reach[i][k] && reach[k][j]
-				}
-			}
-		}
-		want := false
-		for i := range n {
-			for j := range i {
-				want = want || reach[i][j] && reach[j][i]
-			}
-		}
-		got := firstCycle(n, edges)
-		if (got != nil) != want || got != nil && !(reach[got[0]][got[1]] && reach[got[1]][got[0]]) {
-			t.Fatalf("%v: %v, want %t", edges, got, want)
-		}
-	})
+// abortInOtherPartition shows the history a marker that aborts a transaction in orders-1.
+func (x *transacted) abortInOtherPartition(txn int32) {
+	p := x.s.model.Intern(event.Partition{Topic: "orders", Index: 1})
+	p.Batches = []logmodel.Batch{{Next: 1, Txn: txn}, {Base: 1, Next: 2, Marker: Aborted}}
+	for _, f := range x.s.model.On.TxnEnded[1:] { // the first one compares with the coordinator
+		f(p, logmodel.TxnEnd{Batches: []int32{0}, Marker: 1})
+	}
 }

@@ -5,7 +5,7 @@ import (
 	"github.com/lockstep/lockstep/sim/check"
 )
 
-// builtIn is a group of the rows of sim/internal/checks that share one model of the run. It
+// builtIn is a group of the rows of sim/internal/judge that share one model of the run. It
 // registers with a Check as a custom checker does. Clients and faults call the other rows.
 type builtIn struct {
 	start        func(j *monitor, c *Check)
@@ -78,5 +78,13 @@ func (j *monitor) report(v *Violation) {
 func (j *monitor) reportAll(found []Violation) {
 	for _, v := range found {
 		j.run.Report(v)
+	}
+}
+
+// reportHistory reports what the clients' history has shown so far, in a run that will not reach
+// its final checks.
+func (j *monitor) reportHistory() {
+	if j.history != nil && !j.run.isShared() {
+		j.reportAll(j.history.Found())
 	}
 }

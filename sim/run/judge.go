@@ -164,11 +164,13 @@ func (j *monitor) observe(node int32, e *event.Event) {
 	w := j.run.world
 	o := &j.observation
 	o.Seq, o.Cause, o.T, o.Node, o.Event = w.Cause(), w.Parent(), w.Now(), node, e
+	wasForked := j.isForked()
 	j.always.observe(o)
 	if !j.isForked() {
 		j.untilFork.observe(o)
-	} else {
-		j.ledger.Stop(forkReason, judge.I22, judge.I25, judge.I26, judge.I27)
+	} else if !wasForked {
+		j.reportHistory()
+		j.ledger.Stop(forkReason, judge.AfterFork()...)
 	}
 }
 

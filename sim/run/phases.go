@@ -38,6 +38,7 @@ func (r *run) play() {
 			ledger.Abandon("the run was interrupted")
 			return
 		default:
+			r.judge.reportHistory()
 			return // with a violation, or the phase has told the ledger why
 		}
 	}

@@ -85,12 +85,12 @@ var excuses = [NumExcuses]WaiverRow{
 	// or aborts half of that, and a late TxnOffsetCommit takes its offsets back. Version 2 bumps
 	// the epoch at each end.
 	LateRequest: {
-		Name: "late-request", Promise: "P6", Checkers: []ID{I9, H1, ExactlyOnce},
+		Name: "late-request", Promise: "P6", Checkers: []ID{H1, ExactlyOnce},
 		Text: "transaction.version 1: a delayed request became part of the producer's next " +
 			"transaction (KIP-890)",
 	},
 	RecordsLost: {
-		Name: "records-lost", Promise: "P2", Checkers: []ID{I1, I9, I11, I18, I20, I28, I29, I30, I31, H1, ExactlyOnce},
+		Name: "records-lost", Promise: "P2", Checkers: []ID{I1, I9, I11, I18, I20, I29, I30, I31, H1, ExactlyOnce},
 		Text: "the partition has lost the records at that offset, or records of that transaction, " +
 			"as its configuration allows",
 	},
@@ -118,7 +118,7 @@ var excuses = [NumExcuses]WaiverRow{
 		Text: "the leader's log start offset was above all of the producer's records",
 	},
 	BatchRepeated: {
-		Name: "batch-repeated", Promise: "P5", Checkers: []ID{I8, H1},
+		Name: "batch-repeated", Promise: "P5", Checkers: []ID{H1},
 		Text: "a leader that had lost the producer's state appended a batch twice",
 	},
 	ProducerCompacted: {

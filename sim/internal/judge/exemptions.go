@@ -72,7 +72,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Text: "a broker has another node's volume: the clean shutdown file there is not checked",
 	},
 	TopicDeleted: {
-		Name: "topic-deleted", Checkers: []ID{I4, I7, I8, I13, I14, I39},
+		Name: "topic-deleted", Checkers: []ID{I4, I5, I7, I8, I13, I14, I39},
 		Text: "a topic was deleted: the logs that are left of it are not checked",
 	},
 	TierDisabled: {
@@ -81,7 +81,7 @@ var exemptions = [numWaivers]WaiverRow{
 			"still rely on them",
 	},
 	RemoteMetadataLost: {
-		Name: "remote-metadata-lost", Checkers: []ID{I14, I39, I40, I41, I43, H3, LV},
+		Name: "remote-metadata-lost", Checkers: []ID{I39, I40, I41, I43, H3, LV},
 		Text: "a partition of __remote_log_metadata has lost records, as its configuration " +
 			"allows: the remote segments that it describes need not be readable or deleted",
 	},
@@ -91,7 +91,7 @@ var exemptions = [numWaivers]WaiverRow{
 			"so brokers keep its remote segments",
 	},
 	FilesChanging: {
-		Name: "files-changing", Checkers: []ID{I13, I14, I25, I26, H1},
+		Name: "files-changing", Checkers: []ID{I13, I14, I25, H1},
 		Text: "a log was changing its files when the run ended: the final audit skips them",
 	},
 	FileCorrupt: {
@@ -100,7 +100,7 @@ var exemptions = [numWaivers]WaiverRow{
 			"rebuilt from that file or compared with it",
 	},
 	ProducerExpired: {
-		Name: "producer-expired", Checkers: []ID{I8, I11, I26},
+		Name: "producer-expired", Checkers: []ID{I8, I11, I26, I40},
 		Text: "a producer's timestamp is older than producer.id.expiration.ms by the broker's " +
 			"clock: the broker need not know the producer",
 	},
@@ -115,7 +115,7 @@ var exemptions = [numWaivers]WaiverRow{
 			"not checked",
 	},
 	AbortMarkerCompacted: {
-		Name: "abort-marker-compacted", Checkers: []ID{I11},
+		Name: "abort-marker-compacted", Checkers: []ID{I11, I18},
 		Text: "a replica was away until an abort marker had been compacted: it may treat that " +
 			"transaction's records as committed",
 	},
@@ -125,7 +125,7 @@ var exemptions = [numWaivers]WaiverRow{
 			"request: the response is not checked",
 	},
 	OffsetUnknown: {
-		Name: "offset-unknown", Checkers: []ID{I1},
+		Name: "offset-unknown", Checkers: []ID{H1},
 		Text: "a record was acknowledged without an offset, and retention has run: the final log " +
 			"need not have it",
 	},

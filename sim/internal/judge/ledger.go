@@ -72,6 +72,12 @@ func (c Comparison) At(t scheduler.Instant) Comparison {
 	return c
 }
 
+// As has the comparison's violation reported as one of another checker, whose invariant it breaks.
+func (c Comparison) As(id ID) Comparison {
+	c.id = id
+	return c
+}
+
 // Waives is Ledger.Waives for the comparison's checker.
 func (c Comparison) Waives(w Waiver, applies bool) bool { return c.ledger.Waives(c.id, w, applies) }
 

@@ -59,6 +59,9 @@ func (l *Ledger) Abandon(reason string) {
 	}
 }
 
+// AfterFork returns the checkers that do not depend on one history of the metadata.
+func AfterFork() []ID { return []ID{I22, I25, I26, I27} }
+
 // Stop says that all checkers but some have stopped now. The run is inconclusive. Only the
 // first call counts.
 func (l *Ledger) Stop(reason string, except ...ID) {

@@ -24,6 +24,14 @@ func (u *use) note(now scheduler.Instant) {
 	u.last = now
 }
 
+// Excuse is an excuse as package check exports it. It has the number of its Waiver.
+type Excuse uint8
+
+func (x Excuse) String() string { return Waiver(x).String() }
+
+// Text is the excuse in a sentence.
+func (x Excuse) Text() string { return Waiver(x).Row().Text }
+
 // Excuses are what the checkers of one run have excused.
 type Excuses struct {
 	Taken [NumExcuses]bool

@@ -39,6 +39,16 @@ func (all *Violations) Take() (found []Violation) {
 	return found
 }
 
+// TakeFirst returns the oldest violation and forgets it. It returns nil if there is none.
+func (all *Violations) TakeFirst() *Violation {
+	if len(*all) == 0 {
+		return nil
+	}
+	v := (*all)[0]
+	*all = (*all)[1:]
+	return &v
+}
+
 // Seconds formats an instant for people, to the millisecond.
 func Seconds(t scheduler.Instant) string {
 	ms := int64(t) / 1e6

@@ -1,0 +1,191 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
+)
+
+// P6, exactly once: of each record that a group read to copy it there is one copy among those that were committed, whoever crashed, was fenced or lost its
+// place in the group meanwhile.
+
+// copies is what the members of groups copied.
+type copies struct {
+	groups []copyingGroup
+	made   []copied
+	open   map[value]bool // of which there may be a copy; see findOpen
+}
+
+// copyingGroup is a group whose members copy what they read.
+type copyingGroup struct {
+	name        string
+	home        event.Partition // of its offsets
+	partitions  []int           // that it reads
+	first, next int             // its members, among the producers
+	misled      bool            // see Misled
+	loose       bool            // see CopiesLoosely
+}
+
+// copied is a record that is a copy of another.
+type copied struct {
+	txn      int32
+	to, from value
+}
+
+// AddCopiers says that the producers from first up to next are members of a group, whose offsets are at home. They copy what others than such
+// have written to some partitions.
+func (h *History) AddCopiers(group string, home event.Partition, partitions []int, first, next int) {
+	h.copies.groups = append(h.copies.groups, copyingGroup{group, home, partitions, first, next, false, false})
+}
+
+// Misled says that a member of such a group was told how far that had come by a coordinator that has a successor, where it may have come further.
+func (h *History) Misled(group string) {
+	for i := range h.copies.groups {
+		if g := &h.copies.groups[i]; g.name == group {
+			g.misled = true
+		}
+	}
+}
+
+// CopiesLoosely says that members of such a group also commit outside of transactions how far they have read: then copies may be missing, or be there twice.
+func (h *History) CopiesLoosely(group string) {
+	for i := range h.copies.groups {
+		if g := &h.copies.groups[i]; g.name == group {
+			g.loose = true
+		}
+	}
+}
+
+// Copied says that a producer, in a transaction, made a record as a copy of another one.
+func (h *History) Copied(id int32, producer, partition int, counter int64, ofProducer, ofPartition int, ofCounter int64) {
+	h.copies.made = append(h.copies.made, copied{id,
+		value{lane: int32(h.laneOf(producer, partition)), counter: counter}, value{lane: int32(h.laneOf(ofProducer, ofPartition)), counter: ofCounter}})
+}
+
+// Consumed says that a transaction has read a record.
+func (h *History) Consumed(id int32, partition, producer int, counter int64) {
+	h.txns[id].reads = append(h.txns[id].reads, value{lane: int32(h.laneOf(producer, partition)), counter: counter})
+}
+
+// isCommitted reports whether a transaction is, as its producer was told or the logs say.
+func (x *txn) isCommitted() bool {
+	return x.fate == logmodel.Committed || x.fate == logmodel.Undecided && x.committedIn >= 0
+}
+
+// judgeCopies counts the copies of each record.
+func (h *History) judgeCopies(now scheduler.Instant) {
+	h.findOpen()
+	for i := range h.copies.groups {
+		g := &h.copies.groups[i]
+		if h.ledger.Waives(judge.ExactlyOnce, judge.LooseCommits, g.loose) {
+			continue
+		}
+		counts := h.countCopies(g, now)
+		for _, partition := range g.partitions {
+			h.judgeMissing(g, partition, counts, now)
+		}
+	}
+}
+
+// mayCopyOtherwise reports whether the group may have lost its place: its offsets, or decisions about its transactions, are lost as the configuration
+// allows, a coordinator without office has misled a member, or a late request has changed a transaction of one of its members.
+func (h *History) mayCopyOtherwise(g *copyingGroup) bool {
+	if h.ledger.Waives(judge.ExactlyOnce, judge.MemberMisled, g.misled) {
+		return true
+	}
+	if h.state != nil {
+		_, whole := h.state.CommittedEnd(g.home)
+		if h.ledger.Waives(judge.ExactlyOnce, judge.OffsetsLost, !whole) {
+			return true
+		}
+	}
+	for member := g.first; member < g.next; member++ {
+		if h.ledger.Waives(judge.ExactlyOnce, judge.DecisionsLost, h.decisionsLost(member)) {
+			return true
+		}
+	}
+	late := slices.ContainsFunc(h.txns, func(x txn) bool { return x.late && g.has(int(x.producer)) })
+	return h.ledger.Waives(judge.ExactlyOnce, judge.LateRequest, late)
+}
+
+func (g *copyingGroup) has(producer int) bool { return g.first <= producer && producer < g.next }
+
+// countCopies counts by lane and counter, and tells of records of which there are two.
+func (h *History) countCopies(g *copyingGroup, now scheduler.Instant) [][]uint8 {
+	counts := make([][]uint8, len(h.lanes))
+	for i := range h.lanes {
+		counts[i] = make([]uint8, len(h.lanes[i].seen))
+	}
+	for _, c := range h.copies.made {
+		if !g.has(int(c.to.lane)/len(h.partitions)) || !h.txns[c.txn].isCommitted() {
+			continue
+		}
+		n := &counts[c.from.lane][c.from.counter]
+		check := h.ledger.Compare(judge.ExactlyOnce)
+		if *n++; *n == 2 && h.producers[int(c.from.lane)/len(h.partitions)].Idempotent && !h.mayCopyOtherwise(g) &&
+			!check.Waives(judge.RecordsLost, h.mayHaveReset(c.from)) {
+			check.At(now).Fail("P6", fmt.Sprintf("producer %d committed the second before %s", h.txns[c.txn].producer, judge.Seconds(h.txns[c.txn].decided)),
+				"%s was copied twice by group %s", h.valueIn(c.from), g.name)
+			return counts
+		}
+	}
+	return counts
+}
+
+// mayHaveReset reports whether the partition of a record has lost records. The group's offset may
+// then have been beyond the log end, and a member has read the whole log again.
+func (h *History) mayHaveReset(v value) bool {
+	return len(h.lostIn(int(v.lane)%len(h.partitions)).Offsets) > 0
+}
+
+// judgeMissing looks for records that were read by consumers, and not copied.
+func (h *History) judgeMissing(g *copyingGroup, partition int, counts [][]uint8, now scheduler.Instant) {
+	p := h.partitions[partition]
+	for offset := max(p.start, h.startOf(partition)); offset < p.end(); offset++ {
+		check := h.ledger.Compare(judge.ExactlyOnce)
+		v := p.read[offset]
+		if v.lane < 0 || counts[v.lane][v.counter] > 0 || h.isCopier(int(v.lane)/len(h.partitions)) {
+			continue
+		}
+		b := h.lanes[v.lane].find(v.counter)
+		if b.txn >= 0 && (h.outcomeOf(partition, offset, b) != logmodel.Committed || h.isLate(b.txn, 1)) {
+			continue
+		}
+		lost := h.lostIn(partition)
+		if check.Waives(judge.RecordsLost, lost.Has(offset) || lost.Txns[b.txn] || h.copies.open[v]) ||
+			check.Waives(judge.Compacted, h.isSuperseded(partition, offset)) {
+			continue
+		}
+		if h.mayCopyOtherwise(g) || check.Waives(judge.TransactionHangs, h.state != nil && h.state.Hangs) {
+			return
+		}
+		check.At(now).Fail("P6", fmt.Sprintf("producer %d, and all others of the group, were past it before %s", g.first, judge.Seconds(now)),
+			"%s was not copied by group %s", h.record(partition, offset), g.name)
+		return
+	}
+}
+
+// findOpen finds the records with a copy of whose transaction nobody knows the end: its producer
+// was not told, and a partition has lost records of the transaction, as the configuration allows.
+func (h *History) findOpen() {
+	h.copies.open = map[value]bool{}
+	for _, c := range h.copies.made {
+		if h.txns[c.txn].fate == logmodel.Undecided && h.lostIn(int(c.to.lane) % len(h.partitions)).Txns[c.txn] {
+			h.copies.open[c.from] = true
+		}
+	}
+}
+
+// isCopier reports whether a producer is a member of some group.
+func (h *History) isCopier(producer int) bool {
+	return slices.ContainsFunc(h.copies.groups, func(g copyingGroup) bool { return g.has(producer) })
+}
+
+// valueIn names a record and where it was sent.
+func (h *History) valueIn(v value) string {
+	return fmt.Sprintf("%s to %s", h.valueName(v), h.partitions[int(v.lane)%len(h.partitions)].id)
+}

@@ -1,0 +1,32 @@
+// Package idempotence checks the sequence numbers of idempotent producers, in logs and in a
+// broker's producer state (I8).
+package idempotence
+
+import (
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/sim/internal/inspect"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
+)
+
+const none = logmodel.None
+
+// Checker has the package's checkers for one run.
+type Checker struct {
+	*logmodel.Cluster
+	ledger *judge.Ledger
+}
+
+// New starts the checkers.
+func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
+	c := &Checker{Cluster: model, ledger: l}
+	on := &model.On
+	on.After[event.Appended].Add(c.checkSequence)
+	on.After[event.RemoteStateRestored].Add(func(r *logmodel.Replica, _ *event.Event) {
+		log := c.Open(r)
+		c.checkProducerState(r, log, !log.IsRebuilding())
+	})
+	on.ProducersChanged.Add(func(r *logmodel.Replica, log inspect.Replica) { c.checkProducerState(r, log, false) })
+	on.Audit.Add(func(r *logmodel.Replica, log inspect.Replica) { c.checkProducerState(r, log, true) })
+	return c
+}

@@ -1,0 +1,48 @@
+// Package localstorage checks one replica's log: its leader epoch cache (I4), its recovery and
+// files (I13), its retention (I14), and DeleteRecords (I35).
+package localstorage
+
+import (
+	"github.com/lockstep/lockstep/sim/internal/inspect"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
+)
+
+const none = logmodel.None
+
+// Checker has the package's checkers for one run.
+type Checker struct {
+	*logmodel.Cluster
+	ledger    *judge.Ledger
+	deletions *deletions // nil in a run without DeleteRecords
+}
+
+// New starts the checkers.
+func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
+	c := &Checker{Cluster: model, ledger: l}
+	model.Ignores = func(p *logmodel.Partition) bool { return l.WaivesAll(judge.TopicDeleted, p.Deleted) }
+	on := &model.On
+	on.Appending.Add(c.checkAppendEpoch)
+	on.EpochsChanged.Add(c.checkEpochs)
+	on.LogStartMoving.Add(c.checkRetention)
+	on.LogStartChanged.Add(c.checkLogStart)
+	on.Crashing.Add(c.checkCleanMark)
+	on.PowerLost.Add(c.checkFlushed)
+	on.Recovering.Add(c.checkRecovery)
+	on.Opened.Add(func(r *logmodel.Replica, log inspect.Replica) {
+		if r.Partition.Tier != nil {
+			c.checkFirstSegment(r, log)
+		}
+	})
+	on.Audit.Add(c.audit)
+	return c
+}
+
+func (c *Checker) audit(r *logmodel.Replica, log inspect.Replica) {
+	if !c.ledger.Waives(judge.I13, judge.FilesChanging, log.IsTruncating()) {
+		c.checkFiles(r)
+	}
+	c.checkLogStart(r, log)
+	c.checkFirstSegment(r, log)
+	c.checkEpochs(r, log)
+}

@@ -1,0 +1,45 @@
+package localstorage
+
+import (
+	"fmt"
+
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
+)
+
+// I14, retention: what leaves a log at its start is what retention.ms or retention.bytes no longer keep, by the clock of the
+// broker that drops it, or what another broker has dropped so. An acknowledged record that goes earlier is lost.
+
+// checkRetention judges a log that is to start at an offset. Whole segments go, so that of each batch in them at least
+// must be true what is true of its segment's newest.
+func (c *Checker) checkRetention(r *logmodel.Replica, start int64) {
+	p := r.Partition
+	if p == c.Metadata || start <= p.Start || r.First >= len(r.Slots) {
+		return
+	}
+	keep := p.Retention.Or(p.Topic.Retention())
+	if img := c.Inspector.Image(r.Node.ID); img != nil {
+		keep = keep.Or(c.Configured(img, p.ID.Topic).Retention())
+	}
+	size, now := int64(0), c.Inspector.UnixMilli(r.Node.ID)
+	for i := len(r.Slots) - 1; i >= r.First; i-- {
+		b := r.At(i)
+		if b.Next <= r.LocalStart && b.IsRewritten() {
+			size += int64(b.Size) // the remote copy may be of a replica that had compacted less
+			continue
+		}
+		if r.Slots[i].Gone {
+			continue
+		}
+		check := c.ledger.Compare(judge.I14)
+		if b.Next > p.Start && b.Next <= start && !keep.Drops(r.Slots[i].Newest, now, size) {
+			check.Fail(r.Safety(p.Topic.Promise()), c.Did(r.Node.ID, fmt.Sprintf("moved its log start "+
+				"offset to %d", start)),
+				"record %s (%s) was deleted by broker %d, though retention.ms=%d and "+
+					"retention.bytes=%d retain it", logmodel.RecordName(p.ID, b.Base), c.KnownAs(p, b), r.Node.ID, keep.Ms, keep.Bytes)
+			break
+		}
+		size += int64(r.Slots[i].Form.Size)
+	}
+	p.Start = start
+}

@@ -1,0 +1,131 @@
+package quorum
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
+)
+
+// I10, the quorum: at most one leader an epoch and one vote per voter and epoch (election safety), every leader has all that was
+// committed (leader completeness), what is committed at an offset is the same everywhere (state-machine safety), it is on a
+// majority, and nobody truncates it.
+
+// checkRole runs before the model takes a node's new state in the quorum.
+func (c *Checker) checkRole(r *logmodel.Replica, e *event.Event) {
+	c.checkVoters(r)
+	c.checkControllerResigned(r)
+	if e.Note != "leader" {
+		return
+	}
+	check := c.ledger.Compare(judge.I10)
+	if first, found := r.Partition.FirstLeader(e.Epoch); found && first.Node != r.Node.ID {
+		check.Fail("P4", first.String(), "the quorum has two leaders in epoch %d, nodes %d and %d",
+			e.Epoch, first.Node, r.Node.ID)
+	}
+	c.checkVotes(r, e.Epoch)
+}
+
+func (c *Checker) checkVote(r *logmodel.Replica, e *event.Event) {
+	n := r.Node
+	check := c.ledger.Compare(judge.I10)
+	if n.Vote.Epoch == e.Epoch && n.Vote.Candidate != e.Peer {
+		check.Fail("P4", n.Vote.String(n.ID), "node %d voted for both %d and %d in epoch %d", n.ID, n.Vote.Candidate, e.Peer, e.Epoch)
+	}
+	if check := c.ledger.Compare(judge.I10); e.Epoch < n.Vote.Epoch {
+		check.Fail("P4", n.Vote.String(n.ID), "node %d voted in epoch %d after it had voted in epoch %d", n.ID, e.Epoch, n.Vote.Epoch)
+	}
+}
+
+// checkTruncation lets a node that has not heard of a new epoch follow a leader of its own one: what was committed since is not for it
+// to keep, for no leader of the new epoch counts on it yet.
+func (c *Checker) checkTruncation(r *logmodel.Replica, e *event.Event) {
+	r.Agree()
+	end := min(r.AgreedEnd(), max(r.Partition.Committed.EndBefore(r.Partition, e.Epoch+1), r.HighWatermark))
+	if check := c.ledger.Compare(judge.I10); e.Offset < end {
+		check.Fail("P4", c.Did(r.Node.ID, fmt.Sprintf("truncated to %d", e.Offset)), "node %d truncates the metadata log to %d, below the committed %d", r.Node.ID, e.Offset, end)
+	}
+}
+
+func (c *Checker) checkHighWatermarkRises(r *logmodel.Replica, e *event.Event) {
+	if check := c.ledger.Compare(judge.I10); e.Offset < r.HighWatermark {
+		check.Fail("P4", c.Did(r.Node.ID, "moved it"), "node %d decreased the quorum's high "+
+			"watermark from %d to %d", r.Node.ID, r.HighWatermark, e.Offset)
+	}
+}
+
+func (c *Checker) checkHighWatermark(r *logmodel.Replica, _ *event.Event) {
+	if r.Role == logmodel.Leading {
+		c.checkMajority(r)
+		return
+	}
+	if check, end := c.ledger.Compare(judge.I10), r.Partition.Committed.End; r.HighWatermark > end {
+		check.Fail("P4", c.Did(r.Node.ID, "moved it"), "node %d set the quorum's high watermark "+
+			"to %d, beyond that of every leader, %d", r.Node.ID, r.HighWatermark, end)
+	}
+}
+
+// checkMajority: what the leader commits is on a majority of the voters that its log names, and stays there if all of them lose their power at once.
+func (c *Checker) checkMajority(r *logmodel.Replica) {
+	have, synced := 0, 0
+	voters := c.VotersOf(r.Node)
+	for _, id := range voters {
+		if id == r.Node.ID || c.reachedInAnyEpoch(id, r) >= r.HighWatermark {
+			have++
+		}
+		if m := c.Find(id, c.Metadata); m != nil && (c.durableEnd(m) >= r.HighWatermark || m.IsAway(r.HighWatermark) ||
+			c.ledger.Waives(judge.I10, judge.VoterDiskLost, m.Node.HasOthersDisk || c.lostWithDisk(id, r))) {
+			synced++
+		}
+	}
+	check := c.ledger.Compare(judge.I10)
+	switch n := len(voters); {
+	case n == 0:
+	case 2*have <= n:
+		check.Fail("P4", c.Did(r.Node.ID, "moved it"), "leader %d committed %s, which only %d of %d voters have", r.Node.ID, logmodel.RecordName(r.Partition.ID, r.HighWatermark-1), have, n)
+	case 2*synced <= n && !check.Waives(judge.DisksLost, c.hasLostDisk(voters)):
+		check.Fail("P4", c.Did(r.Node.ID, "moved it"), "leader %d committed %s, which "+
+			"only %d of %d voters have fsynced", r.Node.ID, logmodel.RecordName(r.Partition.ID, r.HighWatermark-1), synced, n)
+	}
+}
+
+// lostWithDisk reports whether a voter had the leader's last committed batch when its disk was replaced.
+func (c *Checker) lostWithDisk(id int32, leader *logmodel.Replica) bool {
+	at := leader.SlotAt(leader.HighWatermark - 1)
+	if at == len(leader.Slots) {
+		return false
+	}
+	m := c.LastRemoval(c.Metadata, id, leader.Slots[at].Batch)
+	return m != nil && m.Kind == logmodel.Wiped
+}
+
+// hasLostDisk reports whether corruption took from one of the voters what it had synced.
+func (c *Checker) hasLostDisk(voters []int32) bool {
+	return slices.ContainsFunc(c.Metadata.Removals, func(m logmodel.Removal) bool {
+		return (m.Kind == logmodel.Damaged || m.Kind == logmodel.Spoiled) && slices.Contains(voters, m.Node)
+	})
+}
+
+// reachedInAnyEpoch is how far a voter's log is the leader's, or was before its last crash.
+func (c *Checker) reachedInAnyEpoch(id int32, leader *logmodel.Replica) int64 {
+	m := c.Find(id, leader.Partition)
+	if m == nil {
+		return 0
+	}
+	m.Agree()
+	return max(m.AgreedEnd(), m.HadEnd)
+}
+
+// durableEnd is how far a log is there whatever a power loss takes.
+func (c *Checker) durableEnd(r *logmodel.Replica) int64 {
+	end := r.LogStart
+	durable, _ := c.ReadLog(r, c.Inspector.Durable)
+	for _, b := range durable {
+		if id := r.IDOf(b); id >= 0 && b.Next <= r.Written {
+			end = max(end, b.Next)
+		}
+	}
+	return end
+}

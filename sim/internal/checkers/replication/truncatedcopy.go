@@ -1,0 +1,73 @@
+package replication
+
+import (
+	"cmp"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
+)
+
+// I21, copies of truncated records (P12): before a replica truncates below its own high watermark, or
+// records that an election gave up, it has a durable copy of them.
+// The copies stay within log.truncated.max.bytes.
+
+const (
+	truncatedDir             = "truncated/"
+	defaultTruncatedMaxBytes = 1 << 30
+)
+
+// checkTruncatedCopy runs when a replica truncates, before the model follows.
+func (c *Checker) checkTruncatedCopy(r *logmodel.Replica, e *event.Event) {
+	offset := e.Offset
+	mayMatter := offset < r.Trusted || r.Partition.HasGivenUp || c.Promises.TruncatedMaxBytes > 0
+	if r.Partition == c.Metadata || r.Partition.Deleted || !mayMatter {
+		return
+	}
+	copied, size := c.readTruncatedCopies(r)
+	limit := cmp.Or(c.Promises.TruncatedMaxBytes, defaultTruncatedMaxBytes)
+	cause := c.Did(r.Node.ID, "truncated its log")
+	if check := c.ledger.Compare(judge.I21); limit > 0 && size > limit {
+		check.Fail("P12", cause, "broker %d keeps %d bytes of truncated records of %s, "+
+			"and log.truncated.max.bytes is %d", r.Node.ID, size, r.Partition.ID, limit)
+		return
+	}
+	for i := r.SlotAt(max(offset, r.Local())); i < len(r.Slots) && r.At(i).Next <= r.Written; i++ {
+		b := r.At(i)
+		if b.Next > r.Trusted && !b.GivenUp {
+			return
+		}
+		if b.Gone && limit >= 0 && size+int64(b.Size) > limit {
+			return // the copy may have ended at this batch before the cleaner removed it
+		}
+		if b.Gone || copied[batchName{b.Base, b.Epoch}] {
+			continue
+		}
+		if check := c.ledger.Compare(judge.I21); limit < 0 || size+int64(b.Size) <= limit {
+			check.Fail("P12", cause, "broker %d truncated record %s, which was committed, "+
+				"and has no copy; its high watermark was %d", r.Node.ID, logmodel.RecordName(r.Partition.ID, b.Base), r.Trusted)
+		}
+		return
+	}
+}
+
+// batchName identifies a batch within a partition.
+type batchName struct {
+	base  int64
+	epoch int32
+}
+
+// readTruncatedCopies returns the batches in a replica's durable copies, and their bytes.
+func (c *Checker) readTruncatedCopies(r *logmodel.Replica) (copied map[batchName]bool, size int64) {
+	copied = map[batchName]bool{}
+	for _, name := range c.Inspector.Files(r.Node.ID, r.Partition.TopicID, r.Partition.Dir+truncatedDir) {
+		file := c.Inspector.Durable(r.Node.ID, r.Partition.TopicID, name)
+		size += int64(len(file))
+		w := logmodel.Walk{Expect: none, Visit: func(b record.Batch) {
+			copied[batchName{b.BaseOffset(), b.LeaderEpoch()}] = true
+		}}
+		w.Segment(name, file)
+	}
+	return copied, size
+}

@@ -1,0 +1,38 @@
+// Package tiered checks tiered storage: local deletions (I39), copies (I40), remote deletions
+// (I41), fetches (I42), and the work of a healthy cluster (I43).
+package tiered
+
+import (
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/sim/internal/inspect"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
+)
+
+const none = logmodel.None
+
+// Checker has the package's checkers for one run.
+type Checker struct {
+	*logmodel.Cluster
+	ledger *judge.Ledger
+	remote *remote // nil in a run without tiered storage
+}
+
+// New starts the checkers.
+func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
+	c := &Checker{Cluster: model, ledger: l}
+	on := &model.On
+	on.After[event.Appended].Add(c.observeRemoteMetadata)
+	on.After[event.HighWatermark].Add(c.observeRemoteMetadata)
+	on.Before[event.LocalStartMoved].Add(c.checkLocalStartMove)
+	on.Before[event.RemoteStateRestored].Add(c.checkRestorePoint)
+	on.After[event.RemoteStateRestored].Add(c.checkRestored)
+	on.LogStartMoving.Add(c.allowTieredStart)
+	on.LogStartChanged.Add(c.checkLocalStart)
+	on.Opened.Add(c.checkOpened)
+	on.LeaderOpen.Add(func(r *logmodel.Replica, log inspect.Replica) {
+		c.checkTieredStart(r, log.LogStartOffset(), "became leader")
+	})
+	on.Audit.Add(c.checkLocalStart)
+	return c
+}

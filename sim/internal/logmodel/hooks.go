@@ -1,0 +1,71 @@
+package logmodel
+
+import (
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/sim/internal/inspect"
+)
+
+// Hooks are the moments at which checkers look at the model. The functions of a hook run in the
+// order in which they were added.
+type Hooks struct {
+	Event Hook[*Node, *event.Event] // every event, before all other hooks
+
+	// The events of a node, and those of its replicas, before and after the model applies them.
+	// After leaves out an event that no log could have had.
+	BeforeNode, AfterNode [event.NumKinds]Hook[*Node, *event.Event]
+	Before, After         [event.NumKinds]Hook[*Replica, *event.Event]
+
+	// These hooks run while the model applies an event.
+
+	Appending      Hook[*Replica, Append]
+	VotersChanging Hook[*Replica, []int32]     // a leader appends another set of voters
+	Disagreeing    Hook[*Replica, int64]       // a leader commits another record at an offset
+	Elected        Hook[*Replica, Election]    // before the model forgets what the leader lacks
+	TxnEnded       Hook[*Partition, TxnEnd]    // a marker is committed
+	Deciding       Hook[*Partition, *Decision] // a record of __transaction_state is committed
+	LogStartMoving Hook[*Replica, int64]
+	Replacing      Hook[*Replica, Replacement] // a cleaner replaces segments
+	Cleaning       Hook[*Replica, CleanedSlot] // and each batch in them
+	Crashing       Signal[*Node]
+	PowerLost      Hook[*Replica, int64] // with the end of what is fsynced
+	Recovering     Hook[*Replica, *Recovery]
+
+	// These hooks run at the end of a turn, when a node's state is consistent.
+
+	ImageCommitted     Signal[*metadata.Image]
+	Registered         Hook[*Partition, *metadata.Partition] // a new partition epoch is committed
+	LeaderKnown        Hook[*Replica, *metadata.Partition]   // with the leader's own metadata
+	LeaderOpen         Hook[*Replica, inspect.Replica]
+	HighWatermarkMoved Signal[*Replica]
+	Opening, Opened    Hook[*Replica, inspect.Replica] // before and after the model takes the log's offsets
+	LogStartChanged    Hook[*Replica, inspect.Replica]
+	EpochsChanged      Hook[*Replica, inspect.Replica]
+	ProducersChanged   Hook[*Replica, inspect.Replica]
+
+	Audit Hook[*Replica, inspect.Replica] // at the end of the run
+}
+
+// Hook is the functions that are called with a subject and a detail.
+type Hook[S, D any] []func(S, D)
+
+// Add appends a function.
+func (h *Hook[S, D]) Add(f func(S, D)) { *h = append(*h, f) }
+
+func (h Hook[S, D]) call(subject S, detail D) {
+	for _, f := range h {
+		f(subject, detail)
+	}
+}
+
+// Signal is a Hook without a detail.
+type Signal[S any] []func(S)
+
+// Add appends a function.
+func (h *Signal[S]) Add(f func(S)) { *h = append(*h, f) }
+
+func (h Signal[S]) call(subject S) {
+	for _, f := range h {
+		f(subject)
+	}
+}

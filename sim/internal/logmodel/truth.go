@@ -1,0 +1,37 @@
+package logmodel
+
+import "github.com/lockstep/lockstep/core/metadata"
+
+// refreshTruth takes the newest committed registrations.
+func (c *Cluster) refreshTruth() {
+	img := c.Inspector.Image(c.truthFrom.ID)
+	c.truthFrom = nil
+	if img == nil {
+		return
+	}
+	c.refreshEligibility(img)
+	c.On.ImageCommitted.call(img)
+	for _, p := range c.Partitions {
+		if p != c.Metadata {
+			c.refreshPartition(p, img)
+		}
+	}
+}
+
+func (c *Cluster) refreshPartition(p *Partition, img *metadata.Image) {
+	reg := p.In(img)
+	if reg == nil {
+		p.Deleted = p.Deleted || p.Registration.Known
+		p.Registration.Known = false
+		return
+	}
+	c.name(p, reg.TopicID)
+	t := &p.Registration
+	p.refreshTopic(c, img, reg)
+	c.NoteTierConfig(p, img)
+	if t.Known && t.PartitionEpoch == reg.PartitionEpoch {
+		return
+	}
+	c.On.Registered.call(p, reg)
+	*t = Registration{true, reg.Leader, reg.LeaderEpoch, reg.PartitionEpoch, append(t.ISR[:0], reg.ISR...), c.Now}
+}
