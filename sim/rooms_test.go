@@ -20,6 +20,7 @@ var rooms = []string{
 	"internal/checkers/coordinators", "internal/checkers/groups", "internal/checkers/shares",
 	"internal/checkers/history", "internal/checkers/responses", "internal/checkers/derived",
 	"internal/checkers/backup", "internal/checkers/admin", "internal/checkers/health",
+	"internal/checkers/controller", "internal/checkers/txncoordinator",
 	"words", "table", "schedule", "trace", "check", "cluster", "client", "fault",
 	"internal/checkers/liveness", "internal/checkers/availability", "run", "measure",
 	"triage", "fuzz",

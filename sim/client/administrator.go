@@ -142,6 +142,7 @@ func (w metadataWrite[T]) send(a *administrator, n *cluster.Node) {
 	}
 	controller := active.Broker.Controller()
 	epoch, before := controller.Epoch(), w.read(controller.Image())
+	written := controller.Image().Offset()
 	isAlone := !slices.ContainsFunc(a.all.cluster.Controllers(), func(other *cluster.Node) bool {
 		return other != active && a.all.cluster.ControllerImage(other.ID) != nil
 	})
@@ -149,8 +150,12 @@ func (w metadataWrite[T]) send(a *administrator, n *cluster.Node) {
 		defer a.next()
 		now := a.all.cluster.Controller()
 		hasResult := err == nil && !isTransient(w.code(resp))
-		isSteady := isAlone && now == active && now.Broker.Controller() == controller &&
-			controller.Epoch() == epoch && a.Loop.Now().Sub(began) < promptWrite
+		isSame := isAlone && now == active && now.Broker.Controller() == controller &&
+			controller.Epoch() == epoch
+		if isSame && hasResult && w.code(resp) == 0 {
+			a.all.controller.Accepted(kmsg.NameForKey(w.req.Key()), n.ID, written, a.all.world.Now())
+		}
+		isSteady := isSame && a.Loop.Now().Sub(began) < promptWrite
 		if !hasResult || !isSteady {
 			a.late = append(a.late, w.effects...)
 		}

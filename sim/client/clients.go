@@ -11,6 +11,8 @@ import (
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/checkers/controller"
+	"github.com/lockstep/lockstep/sim/internal/checkers/txncoordinator"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -32,6 +34,9 @@ type Setting struct {
 	History *check.History
 	Groups  *check.Groups
 	Shares  *check.Shares
+
+	Controller      *controller.Responses
+	TxnCoordinators *txncoordinator.Checker
 }
 
 // Clients are all clients of a run.
@@ -72,6 +77,10 @@ type Clients struct {
 	commits     map[[2]int]int // of an unchecked run: how many there were, by group and partition
 
 	administrators []*administrator
+
+	// These two are nil in a run without checkers.
+	controller      *controller.Responses
+	txnCoordinators *txncoordinator.Checker
 }
 
 // Counts are what clients have done.
@@ -86,6 +95,7 @@ func New(s Setting) *Clients {
 		Reporter: s.Reporter, world: s.World, schedule: s.Schedule, cluster: s.Cluster,
 		state: s.State, history: s.History, groups: s.Groups, shares: s.Shares, onPrompt: s.Prompt, Watching: closely(s.Watcher), Loads: Loads{},
 		onStorageError: s.StorageError, checks: newChecks(&s),
+		controller: s.Controller, txnCoordinators: s.TxnCoordinators,
 	}
 	for i := range s.Schedule.Options.Producers {
 		a.Producers = append(a.Producers, newProducer(a, i))

@@ -274,6 +274,7 @@ func (p *Producer) onID(resp kmsg.Response, err error) {
 	}
 	p.asking = false
 	p.id = resp.(*kmsg.InitProducerIDResponse).ProducerID
+	p.all.controller.ProducerID(p.Name, p.id, p.all.world.Now())
 	p.pumpAll()
 }
 

@@ -162,6 +162,7 @@ func (a *Clients) unexpected(client string, p *partition, err error) {
 }
 
 func (a *Clients) txnInitialized(t *transactor) {
+	a.controller.ProducerID(t.Name, t.who.id, a.world.Now())
 	if h := a.history; h != nil {
 		h.Initialized(t.index, t.who.id, t.who.epoch, a.world.Now())
 	}

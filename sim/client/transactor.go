@@ -303,7 +303,8 @@ func (t *transactor) insist(of coordinatorOf, build func() kmsg.Request, done fu
 			t.seek(of, turn, ask)
 			return
 		}
-		t.Send(broker, build(), t.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
+		req, sent := build(), t.all.world.Now()
+		t.Send(broker, req, t.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
 			if t.turn != turn {
 				return
 			}
@@ -323,6 +324,11 @@ func (t *transactor) insist(of coordinatorOf, build func() kmsg.Request, done fu
 			case isPassing(err):
 				again()
 			default:
+				if err == nil {
+					t.all.txnCoordinators.Succeeded(broker, req, resp, sent)
+				} else if err == kerr.ProducerFenced && of == t.coordinator() {
+					t.all.txnCoordinators.Fenced(broker, t.id, t.who.id, t.who.epoch, sent)
+				}
 				done(q, resp, err)
 			}
 		}), false)

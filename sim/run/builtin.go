@@ -18,6 +18,8 @@ func builtIns() []builtIn {
 		{(*monitor).checkDerivedState, true},
 		{(*monitor).checkMetadataCopies, true},
 		{(*monitor).checkLogs, false},
+		{(*monitor).checkController, false},
+		{(*monitor).checkTxnCoordinators, false},
 		{(*monitor).checkTier, false},
 		{(*monitor).checkHistory, false},
 		{(*monitor).checkProgress, false},

@@ -9,6 +9,8 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/checkers/controller"
+	"github.com/lockstep/lockstep/sim/internal/checkers/txncoordinator"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -26,6 +28,9 @@ type monitor struct {
 	shares  *check.Shares
 	copies  *check.MetadataCopies
 	derived *check.Derived
+
+	controller      *controller.Responses
+	txnCoordinators *txncoordinator.Checker
 
 	observation check.Observation // the latest, in memory used again
 
@@ -51,6 +56,7 @@ func (j *monitor) init(r *run) {
 	}
 	j.ledger.Forbid(strict...)
 	r.excludeSimulatedClients()
+	j.initResponses()
 	j.copies = check.NewMetadataCopies(j.state, r.cluster.MetadataDiskFiles)
 	j.derived = check.NewDerived(j.state)
 	var partitions []event.Partition

@@ -143,6 +143,7 @@ func (r *run) build() bool {
 	r.clients = client.New(client.Setting{
 		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Reporter: clientReporter{outsideReporter{r}}, Watcher: r.options.Watch, Prompt: r.latency.OnResponse,
 		State: r.judge.state, History: r.judge.history, Groups: r.judge.groups, Shares: r.judge.shares,
+		Controller: r.judge.controller, TxnCoordinators: r.judge.txnCoordinators,
 		Probes: r.schedule.Options.Cluster.Probes > 0, StorageError: r.onStorageError,
 	})
 	setting := fault.Setting{

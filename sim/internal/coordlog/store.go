@@ -108,7 +108,7 @@ func (s *Store) read(r *oracle.Record) (key string, entry *Entry, known bool) {
 	case r.Value == nil:
 		return string(r.Key), nil, true
 	case s.kind == Transactions:
-		return string(r.Key), &Entry{Value: transactionText(r.Value), Offset: r.Offset}, true
+		return string(r.Key), &Entry{Value: []byte(ReadTransaction(r.Value).String()), Offset: r.Offset}, true
 	}
 	return string(r.Key), &Entry{Value: r.Value, Offset: r.Offset}, true
 }

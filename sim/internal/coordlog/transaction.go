@@ -5,40 +5,55 @@ import (
 	"slices"
 )
 
-// transactionText decodes a value of __transaction_state into a text that is the same for both
-// versions of the value and for any order of the partitions.
-func transactionText(value []byte) []byte {
-	c := &cursor{rest: value}
+// Transaction is a value of __transaction_state.
+type Transaction struct {
+	Producer, PreviousProducer, NextProducer int64 // -1: none
+	Epoch                                    int16
+	State                                    int8
+	Partitions                               []string // sorted, as "orders-2"
+
+	timeout          int32
+	started, updated int64
+	version          int16
+}
+
+// ReadTransaction decodes a value of __transaction_state.
+func ReadTransaction(value []byte) Transaction {
+	c, t := &cursor{rest: value}, Transaction{PreviousProducer: -1, NextProducer: -1}
 	flexible := c.int16() >= 1
-	producer, epoch, timeout, state := c.int64(), c.int16(), c.int32(), c.int8()
+	t.Producer, t.Epoch, t.timeout, t.State = c.int64(), c.int16(), c.int32(), c.int8()
 	array, text := c.fixedArray, c.fixedString
 	if flexible {
 		array, text = c.array, c.string
 	}
-	var partitions []string
 	array(func() {
 		topic := text()
-		array(func() { partitions = append(partitions, fmt.Sprintf("%s-%d", topic, c.int32())) })
+		array(func() { t.Partitions = append(t.Partitions, fmt.Sprintf("%s-%d", topic, c.int32())) })
 		if flexible {
 			c.tags()
 		}
 	})
-	slices.Sort(partitions)
-	updated, started := c.int64(), c.int64()
-	previous, next, version := int64(-1), int64(-1), int16(0)
+	slices.Sort(t.Partitions)
+	t.updated, t.started = c.int64(), c.int64()
 	if flexible {
 		tags := c.tags()
 		if f := tags[0]; f != nil {
-			previous = f.int64()
+			t.PreviousProducer = f.int64()
 		}
 		if f := tags[1]; f != nil {
-			next = f.int64()
+			t.NextProducer = f.int64()
 		}
 		if f := tags[2]; f != nil {
-			version = f.int16()
+			t.version = f.int16()
 		}
 	}
-	return fmt.Appendf(nil, "producer %d (previous %d, next %d), epoch %d, state %d, "+
+	return t
+}
+
+// String is the same for both versions of the value and for any order of the partitions.
+func (t Transaction) String() string {
+	return fmt.Sprintf("producer %d (previous %d, next %d), epoch %d, state %d, "+
 		"partitions %v, timeout %d, started %d, updated %d, transaction.version %d",
-		producer, previous, next, epoch, state, partitions, timeout, started, updated, version)
+		t.Producer, t.PreviousProducer, t.NextProducer, t.Epoch, t.State, t.Partitions,
+		t.timeout, t.started, t.updated, t.version)
 }

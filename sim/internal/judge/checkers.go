@@ -48,6 +48,9 @@ const (
 	I41
 	I42
 	I43
+	I44
+	I45
+	I46
 
 	H1
 	H2
@@ -190,6 +193,15 @@ var table = [numCheckers]Row{
 	I43: {"I43", "P13", "a healthy cluster finishes its remote copies and deletions",
 		"both tiers of a healthy cluster with the topics' configs: segments are copied, retention " +
 			"is applied, no object stays without a use"},
+	I44: {"I44", "P6", "transaction coordinators respond from committed state",
+		"the producer ids, epochs, partitions and outcomes that a transaction coordinator confirms " +
+			"with its committed records"},
+	I45: {"I45", "P4", "the controller responds from committed metadata",
+		"the ISR changes, producer ids and admin changes that the controller confirms with the " +
+			"committed metadata"},
+	I46: {"I46", "P9", "a new controller keeps its predecessor's rules",
+		"a controller's early fences and unclean elections with the fences before it took over; " +
+			"misplaced leaders and expired delegation tokens with the intervals of their checks"},
 	H1: {"H1", "P1 P3 P5 P6", "clients' histories match the final logs",
 		"the responses to clients with the final logs"},
 	H2: {"H2", "P6", "transactions have no dependency cycle",

@@ -1,0 +1,65 @@
+package run
+
+import (
+	"slices"
+
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/checkers/controller"
+	"github.com/lockstep/lockstep/sim/internal/checkers/txncoordinator"
+	"github.com/lockstep/lockstep/sim/schedule"
+)
+
+// initResponses starts the checkers that clients call with the responses of the controller and of
+// transaction coordinators. Those calls continue after the metadata has forked, but the events do
+// not, so the checkers report as clients do.
+func (j *monitor) initResponses() {
+	c, outside := j.run.cluster, outsideReporter{j.run}
+	j.controller = controller.NewResponses(j.ledger.To(outside.Report), c)
+	j.txnCoordinators = txncoordinator.New(j.ledger.To(clientReporter{outside}.Report),
+		func(node int32, p event.Partition) txncoordinator.Log { return c.Replica(node, p) })
+}
+
+func (j *monitor) checkTxnCoordinators(c *Check) {
+	c.onObservation(func(o *check.Observation) { j.txnCoordinators.Observe(o.Node, o.Event, o.T) })
+}
+
+func (j *monitor) checkController(c *Check) {
+	s := j.run.schedule
+	hasForcedElections := s.Options.Live.On() || s.Options.Cluster.Sweep > 0 || len(s.Checkers) > 0 ||
+		slices.ContainsFunc(s.Faults, func(f schedule.Fault) bool { return f.Kind == schedule.ElectLeader })
+	takeover := controller.NewTakeover(j.ledger, controllerNodes{j.run.cluster, &s.Options}, hasForcedElections)
+	c.onObservation(func(o *check.Observation) {
+		j.controller.Observe(o.Node, o.Event, o.T)
+		takeover.Observe(o.Node, o.Event, o.T)
+	})
+	c.OnTurn(takeover.AfterTurn)
+}
+
+// controllerNodes implements controller.Nodes.
+type controllerNodes struct {
+	*cluster.Cluster
+	options *schedule.Options
+}
+
+func (c controllerNodes) Clock(node int32) controller.Clock {
+	loop := c.ByID(node).Loop
+	return controller.Clock{Now: loop.Now(), UnixMilli: loop.PeekUnixMilli(), Sets: loop.WallSets()}
+}
+
+func (c controllerNodes) Rules(node int32) controller.Rules {
+	cfg := c.ByID(node).Config()
+	rules := controller.Rules{
+		Session: cfg.SessionTimeout, FastFailover: c.options.HasFastFailover(),
+		KafkaElections: c.options.Property(schedule.KeyRecoveryRule) == config.RuleKafka,
+	}
+	if cfg.AutoLeaderRebalance {
+		rules.LeaderRebalance = cfg.LeaderImbalanceCheck
+	}
+	if cfg.TokenSecret() != "" {
+		_, _, rules.TokenSweep = cfg.TokenTimes()
+	}
+	return rules
+}
