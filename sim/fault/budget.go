@@ -18,7 +18,9 @@ type budget struct {
 	cluster   *cluster.Cluster
 	topics    map[string]*schedule.TopicOptions
 	unbounded bool
-	suspended bool // ELR is being turned off or on
+
+	// downgrades counts the faults that have turned ELR off, or whose request may still do so.
+	downgrades int
 }
 
 func newBudget(c *cluster.Cluster, o *schedule.Options) budget {
@@ -49,7 +51,7 @@ func (b *budget) allows(n *cluster.Node, k schedule.Kind) bool {
 		return false
 	}
 	b.forgive()
-	if b.suspended || !hasELR(img) {
+	if !b.mayRelyOnELR(img) {
 		return false
 	}
 	allowed := true
@@ -109,5 +111,8 @@ func (b *budget) anyLost() bool {
 	}
 	return false
 }
+
+// mayRelyOnELR reports whether ELR is on, and no request that was sent can still turn it off.
+func (b *budget) mayRelyOnELR(img *metadata.Image) bool { return b.downgrades == 0 && hasELR(img) }
 
 func hasELR(img *metadata.Image) bool { return img.Feature(controller.FeatureELR) > 0 }

@@ -43,7 +43,9 @@ func (c *Chaos) callOperator() {
 
 // wish asks for something while the fault lasts; the fault has had an effect if it is granted.
 func (c *Chaos) wish(s *Strike, w client.Wish) {
-	w.Over = s.isOver
+	if w.Over == nil {
+		w.Over = s.isOver
+	}
 	done := w.Done
 	w.Done = func(ok bool) {
 		if ok {
@@ -237,23 +239,37 @@ func (c *Chaos) drop(s *Strike, times int64) {
 	}})
 }
 
-// updateFeatures turns ELR off (KIP-966) and on again. Meanwhile no machine may die: what protects from that is what is off.
+// updateFeatures turns ELR off (KIP-966) and on again. The budget allows no loss of power or of a
+// disk until the downgrade can no longer take effect, because ELR is what protects from them.
+//
+// If the first attempt at the downgrade is not granted, that time is unknown, and the budget
+// allows no loss for the rest of the run:
+//
+//  1. The downgrade times out at a paused broker. Another broker grants the retry, and the upgrade.
+//  2. The last member of an ISR loses power.
+//  3. The paused broker resumes and forwards the first downgrade. The controller drops the ELR.
 func (c *Chaos) updateFeatures(s *Strike, _ *cluster.Node) {
 	c.callOperator()
 	img := c.cluster.NewestImage()
 	if img == nil || !hasELR(img) || c.budget.anyLost() || !c.claim(s, "features") {
 		return
 	}
-	c.budget.suspended = true
-	answered := 0
-	done := func(granted bool) { // a request without an answer may still be on its way, and come after the other
+	c.budget.downgrades++
+	attempts, grants := 0, 0
+	isOver := func() bool { // Ask calls it before each attempt
+		attempts++
+		return s.Ended
+	}
+	done := func(granted bool) {
 		if granted {
-			answered++
+			grants++
 		}
-		c.budget.suspended = answered < 2
+		if grants == 2 && attempts == 1 {
+			c.budget.downgrades--
+		}
 	}
 	req, code := client.ELRRequest(0, client.UnsafeDowngrade)
-	c.wish(s, client.Wish{Req: req, Code: code, Done: done})
+	c.wish(s, client.Wish{Req: req, Code: code, Over: isOver, Done: done})
 	s.undo = func() {
 		req, code := client.ELRRequest(1, client.Upgrade)
 		c.operator.Ask(client.Wish{Req: req, Code: code, Done: done})

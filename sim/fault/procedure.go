@@ -42,7 +42,7 @@ func asProcedure(run func(p *procedure, n *cluster.Node) bool) begin {
 				return
 			}
 			img, b := c.cluster.NewestImage(), &c.budget
-			c.procedure, p.mayLosePower = p, b.unbounded || img != nil && !b.suspended && hasELR(img)
+			c.procedure, p.mayLosePower = p, b.unbounded || img != nil && b.mayRelyOnELR(img)
 			if s.did = happened; !run(p, n) {
 				c.procedure, s.did = nil, func() bool { return false }
 			}
