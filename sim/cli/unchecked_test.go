@@ -61,7 +61,9 @@ func TestReplaySaysWhatItDidNotCheck(t *testing.T) {
 	}
 	has := func(is func(judge.Gap) bool) bool { return slices.ContainsFunc(end.Unchecked, is) }
 	if !has(func(g judge.Gap) bool { return g.Waiver == "acks-0" && g.Times > 0 }) ||
-		!has(func(g judge.Gap) bool { return g.What == idleCheckers && slices.Contains(g.Checkers, "I39") }) {
+		!has(func(g judge.Gap) bool {
+			return g.What == idleCheckers && slices.Contains(g.Checkers, "I39")
+		}) {
 		t.Errorf("unchecked: %+v", end.Unchecked)
 	}
 }

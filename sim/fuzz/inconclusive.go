@@ -24,7 +24,9 @@ func (f *Fuzz) addInconclusive(r *Record) {
 	if strings.HasPrefix(reason, noEffect) {
 		reason = noEffect // without the seed's faults
 	}
-	at := slices.IndexFunc(f.inconclusive, func(x InconclusiveSeeds) bool { return x.Reason == reason })
+	at := slices.IndexFunc(f.inconclusive, func(x InconclusiveSeeds) bool {
+		return x.Reason == reason
+	})
 	if at < 0 {
 		at = len(f.inconclusive)
 		f.inconclusive = append(f.inconclusive, InconclusiveSeeds{Reason: reason, First: r.Seed})

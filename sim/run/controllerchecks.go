@@ -28,9 +28,11 @@ func (j *monitor) checkTxnCoordinators(c *Check) {
 
 func (j *monitor) checkController(c *Check) {
 	s := j.run.schedule
-	hasForcedElections := s.Options.Live.On() || s.Options.Cluster.Sweep > 0 || len(s.Checkers) > 0 ||
-		slices.ContainsFunc(s.Faults, func(f schedule.Fault) bool { return f.Kind == schedule.ElectLeader })
-	takeover := controller.NewTakeover(j.ledger, controllerNodes{j.run.cluster, &s.Options}, hasForcedElections)
+	elects := func(f schedule.Fault) bool { return f.Kind == schedule.ElectLeader }
+	hasForcedElections := s.Options.Live.On() || s.Options.Cluster.Sweep > 0 ||
+		len(s.Checkers) > 0 || slices.ContainsFunc(s.Faults, elects)
+	nodes := controllerNodes{j.run.cluster, &s.Options}
+	takeover := controller.NewTakeover(j.ledger, nodes, hasForcedElections)
 	c.onObservation(func(o *check.Observation) {
 		j.controller.Observe(o.Node, o.Event, o.T)
 		takeover.Observe(o.Node, o.Event, o.T)

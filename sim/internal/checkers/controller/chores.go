@@ -64,14 +64,16 @@ func (t *Takeover) AfterTurn(node int32) {
 	}
 	img.Partitions(func(part *metadata.Partition) bool {
 		if rules.LeaderRebalance > 0 && mayReturn(img, part) {
-			due(chore{partition: part.Key(), topicID: part.TopicID, partitionEpoch: part.PartitionEpoch},
-				rules.LeaderRebalance)
+			c := chore{partition: part.Key(), topicID: part.TopicID}
+			c.partitionEpoch = part.PartitionEpoch
+			due(c, rules.LeaderRebalance)
 		}
 		return true
 	})
 	img.DelegationTokens(func(token *metadata.DelegationTokenRecord) bool {
 		if rules.TokenSweep > 0 && token.Expires < clock.UnixMilli {
-			due(chore{token: token.ID, expires: token.Expires, clockSets: clock.Sets}, rules.TokenSweep)
+			due(chore{token: token.ID, expires: token.Expires, clockSets: clock.Sets},
+				rules.TokenSweep)
 		}
 		return true
 	})

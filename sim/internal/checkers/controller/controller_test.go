@@ -40,7 +40,8 @@ func newFake(t *testing.T) *fake {
 
 func (f *fake) Image(int32) *metadata.Image           { return f.img }
 func (f *fake) ControllerImage(int32) *metadata.Image { return f.img }
-func (f *fake) Clock(int32) Clock                     { return Clock{Now: f.now, UnixMilli: int64(f.now) / 1e6} }
+
+func (f *fake) Clock(int32) Clock { return Clock{Now: f.now, UnixMilli: int64(f.now) / 1e6} }
 
 func (f *fake) Rules(int32) Rules {
 	return Rules{Session: 9 * time.Second, LeaderRebalance: 5 * time.Second,

@@ -91,7 +91,8 @@ func (r *Responses) Accepted(api string, broker int32, written int64, now schedu
 	}
 	if c := r.ledger.Compare(judge.I45); written > r.end {
 		c.Fail("P4", received(broker, now), "the controller accepted %s on the basis of the "+
-			"metadata below offset %d, but only offsets below %d are committed", api, written, r.end)
+			"metadata below offset %d, but only offsets below %d are committed",
+			api, written, r.end)
 	}
 }
 

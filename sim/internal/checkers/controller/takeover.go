@@ -16,9 +16,9 @@ import (
 //
 //   - It returns a partition to its preferred replica within the interval for that.
 //   - It removes an expired delegation token within the interval for that.
-//   - With fast fail-over, a broker that its predecessor fenced may be alive until its session would
-//     have ended. Until then it fences no other broker early, and elects no leader uncleanly among
-//     that broker's partitions. A12 checks the same for a controller's own fences.
+//   - With fast fail-over, a broker that its predecessor fenced may be alive until its session
+//     would have ended. Until then it fences no other broker early, and elects no unclean leader
+//     for that broker's partitions. A12 checks the same for a controller's own fences.
 //
 // A1 checks the sessions that a new controller starts, and A3 its elections.
 type Takeover struct {
@@ -79,7 +79,8 @@ func (t *Takeover) Observe(node int32, e *event.Event, now scheduler.Instant) {
 	case event.NodeStarting:
 		delete(t.processes, node)
 	case event.MetadataApplied:
-		if rules, img := t.nodes.Rules(node), t.nodes.Image(node); rules.FastFailover && img != nil {
+		rules, img := t.nodes.Rules(node), t.nodes.Image(node)
+		if rules.FastFailover && img != nil {
 			t.process(node).noteFences(img, t.nodes.Clock(node).Now.Add(rules.Session))
 		}
 	case event.ControllerActive:

@@ -94,7 +94,8 @@ func (c *Checker) onAppended(r replica, e *event.Event) {
 	}
 	for _, x := range b.Records {
 		if x.Value != nil { // no response confirms a tombstone
-			next := &record{coordlog.ReadTransaction(x.Value), coordlog.Owner(string(x.Key)), x.Offset, e.Epoch}
+			id := coordlog.Owner(string(x.Key))
+			next := &record{coordlog.ReadTransaction(x.Value), id, x.Offset, e.Epoch}
 			c.written[r.partition] = append(c.written[r.partition], next)
 			c.pending[r] = append(c.pending[r], next)
 		}

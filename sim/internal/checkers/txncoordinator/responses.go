@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/coordlog"
 	"github.com/lockstep/lockstep/sim/internal/judge"
@@ -29,21 +28,25 @@ type claim struct {
 }
 
 // Succeeded checks a response without an error, to a request that was sent then.
-func (c *Checker) Succeeded(broker int32, req kmsg.Request, resp kmsg.Response, sent scheduler.Instant) {
+func (c *Checker) Succeeded(
+	broker int32, req kmsg.Request, resp kmsg.Response, sent scheduler.Instant,
+) {
 	if c == nil {
 		return
 	}
 	switch req := req.(type) {
 	case *kmsg.InitProducerIDRequest:
-		c.check(broker, sent, initialized(*req.TransactionalID, resp.(*kmsg.InitProducerIDResponse)))
+		c.check(broker, sent,
+			initialized(*req.TransactionalID, resp.(*kmsg.InitProducerIDResponse)))
 	case *kmsg.AddPartitionsToTxnRequest:
 		var partitions []string
 		for _, t := range req.Topics {
 			for _, index := range t.Partitions {
-				partitions = append(partitions, event.Partition{Topic: t.Topic, Index: index}.String())
+				partitions = append(partitions, fmt.Sprintf("%s-%d", t.Topic, index))
 			}
 		}
-		c.check(broker, sent, open(req.TransactionalID, req.ProducerID, req.ProducerEpoch, partitions))
+		c.check(broker, sent,
+			open(req.TransactionalID, req.ProducerID, req.ProducerEpoch, partitions))
 	case *kmsg.AddOffsetsToTxnRequest:
 		c.check(broker, sent, open(req.TransactionalID, req.ProducerID, req.ProducerEpoch, nil))
 	case *kmsg.EndTxnRequest:
@@ -52,17 +55,23 @@ func (c *Checker) Succeeded(broker int32, req kmsg.Request, resp kmsg.Response, 
 }
 
 // Fenced checks PRODUCER_FENCED, after which a producer gives up.
-func (c *Checker) Fenced(broker int32, id string, producer int64, epoch int16, sent scheduler.Instant) {
-	if c != nil {
-		c.check(broker, sent, claim{id, fmt.Sprintf("producer %d is fenced in epoch %d", producer, epoch),
-			func(t *coordlog.Transaction) bool { return t.Producer != producer || t.Epoch != epoch }})
+func (c *Checker) Fenced(
+	broker int32, id string, producer int64, epoch int16, sent scheduler.Instant,
+) {
+	if c == nil {
+		return
 	}
+	text := fmt.Sprintf("producer %d is fenced in epoch %d", producer, epoch)
+	c.check(broker, sent, claim{id, text, func(t *coordlog.Transaction) bool {
+		return t.Producer != producer || t.Epoch != epoch
+	}})
 }
 
 func initialized(id string, resp *kmsg.InitProducerIDResponse) claim {
 	return claim{id, fmt.Sprintf("producer %d has epoch %d", resp.ProducerID, resp.ProducerEpoch),
 		func(t *coordlog.Transaction) bool {
-			return t.State == empty && t.Producer == resp.ProducerID && t.Epoch == resp.ProducerEpoch
+			return t.State == empty &&
+				t.Producer == resp.ProducerID && t.Epoch == resp.ProducerEpoch
 		}}
 }
 
@@ -85,7 +94,8 @@ func ended(req *kmsg.EndTxnRequest, resp *kmsg.EndTxnResponse) claim {
 		outcome, states = "committed", []int8{prepareCommit, completeCommit}
 	}
 	producer, epoch := req.ProducerID, req.ProducerEpoch
-	text := fmt.Sprintf("the transaction of producer %d in epoch %d is %s", producer, epoch, outcome)
+	text := fmt.Sprintf("the transaction of producer %d in epoch %d is %s",
+		producer, epoch, outcome)
 	if req.Version >= 5 {
 		producer, epoch = resp.ProducerID, resp.ProducerEpoch
 	}
@@ -110,7 +120,8 @@ func (c *Checker) check(broker int32, sent scheduler.Instant, says claim) {
 	if len(versions) > 0 {
 		latest = "its latest committed record is [" + versions[len(versions)-1].String() + "]"
 	}
-	cause := fmt.Sprintf("broker %d sent the response to a request of %s", broker, judge.Seconds(sent))
+	cause := fmt.Sprintf("broker %d sent the response to a request of %s",
+		broker, judge.Seconds(sent))
 	comparison.Fail("P6", cause, "the coordinator of transactional id %s reports that %s, but %s",
 		says.id, says.text, latest)
 }

@@ -59,7 +59,8 @@ func (f *fake) write(epoch int16, state int8, partitions ...int32) {
 		ProducerID: 7, ProducerEpoch: epoch, State: kmsg.TransactionState(state),
 		Topics: []kmsg.TxnMetadataValueTopic{{Topic: "orders", Partitions: partitions}},
 	}
-	b := batches.NewBuilder(nil, batches.BatchOptions{BaseOffset: f.end, LeaderEpoch: f.leader, ProducerID: -1})
+	b := batches.NewBuilder(nil,
+		batches.BatchOptions{BaseOffset: f.end, LeaderEpoch: f.leader, ProducerID: -1})
 	b.Append(1, key.AppendTo(nil), value.AppendTo(nil))
 	f.end++
 	f.emit(event.Appended, b.Build())
@@ -92,12 +93,15 @@ func TestEachResponseWaitsForItsRecord(t *testing.T) {
 	}
 	add := func(partition int32) func() {
 		return succeeded(&kmsg.AddPartitionsToTxnRequest{TransactionalID: "a", ProducerID: 7,
-			Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "orders", Partitions: []int32{partition}}},
+			Topics: []kmsg.AddPartitionsToTxnRequestTopic{
+				{Topic: "orders", Partitions: []int32{partition}},
+			},
 		}, nil)
 	}
 	end := func(version int16, commit bool) func() {
 		return succeeded(
-			&kmsg.EndTxnRequest{Version: version, TransactionalID: "a", ProducerID: 7, Commit: commit},
+			&kmsg.EndTxnRequest{Version: version, TransactionalID: "a", ProducerID: 7,
+				Commit: commit},
 			&kmsg.EndTxnResponse{ProducerID: 7, ProducerEpoch: 1})
 	}
 	for _, step := range []struct {
