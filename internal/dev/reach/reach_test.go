@@ -153,6 +153,7 @@ func TestComparisonThatNoSeedReachedFires(t *testing.T) {
 	if wrong { l.Compare(judge.I3).At(t).Fail("P1", cause, "lost") }
 	slices.SortFunc(all, func(a, b T) int { return a.Compare(b) })
 	cmp.Compare(a, b)
+	if wrong { fail(l.Compare(judge.I4), "lost") }
 }`)}
 	sites, err := findSites(fstest.MapFS{"sim/check/a.go": source, "sim/run/a_test.go": source})
 	if got := packagesOf(sites); err != nil || len(got) != 1 || got[0] != "./sim/check" {

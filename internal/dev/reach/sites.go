@@ -44,17 +44,23 @@ func findSites(root fs.FS) (sites []site, err error) {
 }
 
 // comparisonsIn returns the calls of judge.Ledger.Compare that a passing run can reach. It leaves
-// out a call that fails at once, as in l.Compare(id).Fail(...).
+// out a call that fails at once, as in l.Compare(id).Fail(...) or fail(l.Compare(id), ...).
 func comparisonsIn(file *ast.File) (calls []*ast.CallExpr) {
+	isPassedOn := map[ast.Expr]bool{}
 	ast.Inspect(file, func(n ast.Node) bool {
 		switch n := n.(type) {
+		case *ast.FuncDecl:
+			return n.Name.Name != "Compared" // a released method that only other programs call
 		case *ast.FuncLit: // one that returns an int orders values, which may have a Compare too
 			results := n.Type.Results
 			return results.NumFields() != 1 || types.ExprString(results.List[0].Type) != "int"
 		case *ast.CallExpr:
 			method, isMethod := n.Fun.(*ast.SelectorExpr)
-			if isMethod && method.Sel.Name == "Compare" && len(n.Args) == 1 {
+			if isMethod && method.Sel.Name == "Compare" && len(n.Args) == 1 && !isPassedOn[n] {
 				calls = append(calls, n)
+			}
+			if len(n.Args) > 1 {
+				isPassedOn[n.Args[0]] = true
 			}
 			return !isMethod || method.Sel.Name != "Fail" && method.Sel.Name != "FailAs"
 		}
