@@ -21,6 +21,7 @@ func (c *Checker) onPartitionChanged(n *logmodel.Node, e *event.Event) {
 	if !slices.Contains(c.changed, p) {
 		c.changed = append(c.changed, p)
 	}
+	c.forgetWithdrawn(n, p)
 	c.checkELR(n, p, int32(e.Offset), e.Note)
 	c.checkFewerReplicas(n, p, int32(e.Offset))
 }
@@ -96,6 +97,18 @@ func (c *Checker) checkAdded(p *logmodel.Partition, img *metadata.Image, reg *me
 		}
 	}
 	c.adding[p] = append(c.adding[p][:0], reg.Adding...)
+}
+
+// forgetWithdrawn forgets the new replicas that another reassignment is to remove. A third one may
+// name them again in the same turn, and then they count as old replicas, as they do in Kafka.
+func (c *Checker) forgetWithdrawn(controller *logmodel.Node, p *logmodel.Partition) {
+	img := c.Inspector.ControllerImage(controller.ID)
+	if img == nil || len(c.adding[p]) == 0 || p.In(img) == nil {
+		return
+	}
+	c.adding[p] = slices.DeleteFunc(c.adding[p], func(id int32) bool {
+		return slices.Contains(p.In(img).Removing, id)
+	})
 }
 
 func (c *Checker) checkMember(p *logmodel.Partition, img *metadata.Image, reg *metadata.Partition, id int32) {
