@@ -48,106 +48,127 @@ const (
 
 var exemptions = [numWaivers]WaiverRow{
 	LeaderSuperseded: {
-		Name: "leader-superseded", Checkers: []ID{I1, I5, I6},
+		Name: "leader-superseded", Promise: "P3", Checkers: []ID{I1, I5, I6},
 		Text: "a replica is in a leader epoch from before an unclean election: its high watermark " +
 			"is not compared with the committed log",
+		Scope: "that replica, until it learns of the new leader epoch",
 	},
 	ControllerDeposed: {
-		Name: "controller-deposed", Checkers: []ID{I6},
+		Name: "controller-deposed", Promise: "P1", Checkers: []ID{I6},
 		Text: "a controller has a successor and cannot commit: its ISR expansions and " +
 			"reassignments are not checked",
+		Scope: "the records that this controller still writes",
 	},
 	EligibleCrashed: {
 		Name: "eligible-crashed", Checkers: []ID{I6},
 		Text: "an eligible leader replica has crashed and not registered again: its log need not " +
 			"be complete",
+		Scope: "that replica, until its broker registers again",
 	},
 	VoterDiskLost: {
 		Name: "voter-disk-lost", Checkers: []ID{I10},
 		Text: "a voter's metadata disk was corrupted, replaced or not mounted: a majority of " +
 			"fsynced votes is not required",
+		Scope: "the votes and records that the voter had before",
 	},
 	VolumeSwapped: {
 		Name: "volume-swapped", Checkers: []ID{I13},
-		Text: "a broker has another node's volume: the clean shutdown file there is not checked",
+		Text:  "a broker has another node's volume: the clean shutdown file there is not checked",
+		Scope: "that broker, until it has its own volume again",
 	},
 	TopicDeleted: {
-		Name: "topic-deleted", Checkers: []ID{I4, I5, I7, I8, I13, I14, I39},
-		Text: "a topic was deleted: the logs that are left of it are not checked",
+		Name: "topic-deleted", Promise: "P13", Checkers: []ID{I4, I5, I7, I8, I13, I14, I39},
+		Text:  "a topic was deleted: the logs that are left of it are not checked",
+		Scope: "the deleted topic's partitions",
 	},
 	TierDisabled: {
 		Name: "tier-disabled", Checkers: []ID{I39},
 		Text: "a leader has deleted remote segments because tiering was disabled: a follower may " +
 			"still rely on them",
+		Scope: "the offsets of those segments",
 	},
 	RemoteMetadataLost: {
-		Name: "remote-metadata-lost", Checkers: []ID{I39, I40, I41, I43, H3, LV},
+		Name: "remote-metadata-lost", Promise: "P13", Checkers: []ID{I39, I40, I41, I43, H3, LV},
 		Text: "a partition of __remote_log_metadata has lost records, as its configuration " +
 			"allows: the remote segments that it describes need not be readable or deleted",
+		Scope: "the partitions that this partition of __remote_log_metadata describes",
 	},
 	QuorumRecovered: {
 		Name: "quorum-recovered", Checkers: []ID{I43},
 		Text: "a topic from before `lockstepd recover` is absent: the recovery may have lost it, " +
 			"so brokers keep its remote segments",
+		Scope: "that topic's remote segments",
 	},
 	FilesChanging: {
-		Name: "files-changing", Checkers: []ID{I13, I14, I25, H1},
-		Text: "a log was changing its files when the run ended: the final audit skips them",
+		Name: "files-changing", Promise: "P8", Checkers: []ID{I13, I14, I25, H1},
+		Text:  "a log was changing its files when the run ended: the final audit skips them",
+		Scope: "that log, at that moment",
 	},
 	FileCorrupt: {
-		Name: "file-corrupt", Checkers: []ID{I25, I26},
+		Name: "file-corrupt", Promise: "P5", Checkers: []ID{I25, I26},
 		Text: "a segment fails its checksums, or a crash tore a producer snapshot: nothing is " +
 			"rebuilt from that file or compared with it",
+		Scope: "that file",
 	},
 	ProducerExpired: {
 		Name: "producer-expired", Checkers: []ID{I8, I11, I26, I40},
 		Text: "a producer's timestamp is older than producer.id.expiration.ms by the broker's " +
 			"clock: the broker need not know the producer",
+		Scope: "that producer, until its next batch",
 	},
 	BatchCompacted: {
-		Name: "batch-compacted", Checkers: []ID{I8, H1, H3},
+		Name: "batch-compacted", Promise: "P3", Checkers: []ID{I8, H1, H3},
 		Text: "compaction may have removed the batch that a producer's epoch, an acks=0 write or " +
 			"a timestamp lookup would be compared with",
+		Scope: "that comparison, in a compacted partition",
 	},
 	CleaningInterrupted: {
-		Name: "cleaning-interrupted", Checkers: []ID{I11},
+		Name: "cleaning-interrupted", Promise: "P6", Checkers: []ID{I11},
 		Text: "a restart may have hidden the first cleaning of a marker: its delete horizon is " +
 			"not checked",
+		Scope: "the markers that the log had when it was opened",
 	},
 	AbortMarkerCompacted: {
 		Name: "abort-marker-compacted", Checkers: []ID{I11, I18},
 		Text: "a replica was away until an abort marker had been compacted: it may treat that " +
 			"transaction's records as committed",
+		Scope: "the records of that transaction",
 	},
 	LeaderChanged: {
-		Name: "leader-changed", Checkers: []ID{H3, I35, I42},
+		Name: "leader-changed", Promise: "P3", Checkers: []ID{H3, I35, I42},
 		Text: "the leader changed or restarted during a Fetch, ListOffsets or DeleteRecords " +
 			"request: the response is not checked",
+		Scope: "that one request",
 	},
 	OffsetUnknown: {
 		Name: "offset-unknown", Checkers: []ID{H1},
 		Text: "a record was acknowledged without an offset, and retention has run: the final log " +
 			"need not have it",
+		Scope: "the records of that batch",
 	},
 	LateTransaction: {
 		Name: "late-transaction", Checkers: []ID{H2, I23},
 		Text: "with transaction.version 1, a late request may have changed a transaction: H2 " +
 			"leaves it out, and I23 compares no transactions",
+		Scope: "that transaction; for I23, the transactions in the backup",
 	},
 	LooseCommits: {
-		Name: "loose-commits", Checkers: []ID{ExactlyOnce},
+		Name: "loose-commits", Promise: "P6", Checkers: []ID{ExactlyOnce},
 		Text: "a group also commits offsets outside of its transactions: its copies are not " +
 			"counted",
+		Scope: "the copies of that group",
 	},
 	BackupSourceLost: {
-		Name: "backup-source-lost", Checkers: []ID{I23},
+		Name: "backup-source-lost", Promise: "P12", Checkers: []ID{I23},
 		Text: "the source of a backup lost records: the restored copy of that partition, or the " +
 			"restored transactions, are not compared",
+		Scope: "that partition, or the transactions in the backup",
 	},
 	LatestDeleted: {
 		Name: "latest-deleted", Checkers: []ID{H3},
 		Text: "DeleteRecords has deleted the latest record of a batch, but not the batch: the " +
 			"offset of the latest timestamp is not checked",
+		Scope: "that one request",
 	},
 	MetadataChanged: {
 		Name: "metadata-changed", Promise: "P10", Checkers: []ID{I35, I36, I37},
@@ -168,6 +189,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Name: "coordinator-deposed", Checkers: []ID{I12, I30, I31},
 		Text: "a coordinator has a successor and does not know it: its state and responses may be " +
 			"out of date",
+		Scope: "that coordinator's responses, until it learns of its successor",
 	},
 	CoordinatorLoading: {
 		Name: "coordinator-loading", Promise: "P7", Checkers: []ID{I12},
@@ -176,19 +198,22 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "heartbeats that overlap the load of the group's partition",
 	},
 	TombstoneMissed: {
-		Name: "tombstone-missed", Checkers: []ID{I12, I28, I29, I30, I31},
+		Name: "tombstone-missed", Promise: "P3", Checkers: []ID{I11, I12, I28, I29, I30, I31},
 		Text: "a tombstone or abort marker was removed before a replica or a loading coordinator " +
 			"read it: that group's or transactional id's records need not be consistent",
+		Scope: "that key, group or transactional id",
 	},
 	GroupRecreated: {
-		Name: "group-recreated", Checkers: []ID{I12},
+		Name: "group-recreated", Promise: "P7", Checkers: []ID{I12},
 		Text: "a group was deleted or lost records during a request: the assignment is compared " +
 			"with the records, not with other members'",
+		Scope: "that one request",
 	},
 	GroupMigrates: {
-		Name: "group-migrates", Checkers: []ID{I12},
+		Name: "group-migrates", Promise: "P7", Checkers: []ID{I12},
 		Text: "a group has members of both protocols, so an epoch may be used twice: owners are " +
 			"compared by time, not by epoch",
+		Scope: "that group's epochs",
 	},
 	JoinUncertain: {
 		Name: "join-uncertain", Promise: "P7", Checkers: []ID{I31},
@@ -201,6 +226,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Name: "fetch-unanswered", Checkers: []ID{I18},
 		Text: "share fetches got no response, and may have used up a record's deliveries: no " +
 			"member need have seen it",
+		Scope: "the records that those fetches may have acquired",
 	},
 	FaultActive: {
 		Name: "fault-active", Checkers: []ID{LV},

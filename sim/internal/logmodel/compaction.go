@@ -45,7 +45,7 @@ type Form struct {
 type Retained struct {
 	Base, Next int64
 	epoch      int32
-	form       Form
+	Form       Form
 	Horizon    int64 // record.NoDeleteHorizon: none
 	newest     int64
 	Offsets    []int64 // of its records, sorted
@@ -129,7 +129,7 @@ func (x *Slot) take(left *Retained) {
 		x.Gone = true
 		return
 	}
-	x.Form, x.Horizon, x.Newest, x.Empty = left.form, 0, left.newest, len(left.Offsets) == 0
+	x.Form, x.Horizon, x.Newest, x.Empty = left.Form, 0, left.newest, len(left.Offsets) == 0
 	if left.Horizon != record.NoDeleteHorizon {
 		x.Horizon = left.Horizon
 	}
@@ -226,7 +226,7 @@ func (r *Replica) onBatchRetained(e *event.Event) {
 	b := record.Batch(e.Batch)
 	k := Retained{
 		Base: b.BaseOffset(), Next: b.NextOffset(), epoch: b.LeaderEpoch(),
-		form: Form{b.CRC(), int32(len(b))}, Horizon: b.DeleteHorizon(), newest: b.MaxTimestamp(),
+		Form: Form{b.CRC(), int32(len(b))}, Horizon: b.DeleteHorizon(), newest: b.MaxTimestamp(),
 		Offsets: make([]int64, 0, b.Count()),
 	}
 	_ = b.Each(nil, func(x record.Record) error {
@@ -237,8 +237,8 @@ func (r *Replica) onBatchRetained(e *event.Event) {
 		r.Cleaning.Retained = all[:0] // the cleaner has abandoned its previous pass
 	}
 	r.Cleaning.Retained = append(r.Cleaning.Retained, k)
-	if i := r.SlotOf(&k); i != None && !r.At(i).HasForm(k.form) {
-		r.At(i).forms = append(r.At(i).forms, k.form)
+	if i := r.SlotOf(&k); i != None && !r.At(i).HasForm(k.Form) {
+		r.At(i).forms = append(r.At(i).forms, k.Form)
 	}
 }
 

@@ -1,6 +1,8 @@
 package logmodel
 
 import (
+	"slices"
+
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
@@ -111,12 +113,10 @@ func (c *Cluster) onDecided(p *Partition, id int32) {
 	}
 }
 
-// DecisionsWhole reports whether the coordinators have all that was ever decided.
-func (c *Cluster) DecisionsWhole() bool {
-	for _, p := range c.Partitions {
-		if p.ID.Topic == config.TransactionState && !p.Committed.IsWhole(p) {
-			return false
-		}
-	}
-	return true
+// HasLostDecisions reports whether the coordinator has lost a record of a transactional id whose
+// producer has written to a partition.
+func (c *Cluster) HasLostDecisions(p *Partition) bool {
+	return len(c.Decisions.Lost) > 0 && slices.ContainsFunc(p.Batches, func(b Batch) bool {
+		return b.Transactional && c.Decisions.AreLost(c.IDs[b.Producer])
+	})
 }

@@ -198,9 +198,9 @@ func (c *Cluster) adopt(r *Replica, ids []int32, found []LogBatch, end int64) {
 	}
 	kind := Killed
 	switch {
-	case r.damaged && r.Partition == c.Metadata:
+	case r.Damaged && r.Partition == c.Metadata:
 		kind = Spoiled
-	case r.damaged:
+	case r.Damaged:
 		kind = Damaged
 	case r.PowerLoss:
 		kind = PowerLost
@@ -217,6 +217,6 @@ func (c *Cluster) adopt(r *Replica, ids []int32, found []LogBatch, end int64) {
 	r.End, r.Written = end, end
 	r.startAt(max(first, logStart))
 	c.adoptRemote(r, logStart, localStart, before)
-	r.Crashed, r.PowerLoss, r.damaged, r.Required = false, false, false, 0
-	r.Opened, r.OpenedAt = r.Node.Incarnation, c.Now
+	r.Crashed, r.PowerLoss, r.Damaged, r.Required = false, false, false, 0
+	r.Opened, r.OpenedAt, r.OpenedEnd = r.Node.Incarnation, c.Now, end
 }

@@ -57,9 +57,10 @@ type Replica struct {
 	RequiredWhy string
 	Crashed     bool  // the node went down and the log was not opened since
 	PowerLoss   bool  // so
-	damaged     bool  // so, and its files were damaged meanwhile
+	Damaged     bool  // so, and its files were damaged meanwhile
 	Opened      int32 // the node's incarnation that opened the log last
 	OpenedAt    scheduler.Instant
+	OpenedEnd   int64 // the log end offset then
 
 	Away *Replica // the log on a volume that the node does not have at the moment; nil if there is none
 

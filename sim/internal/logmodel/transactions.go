@@ -162,3 +162,15 @@ func (r *Replica) StableEnd(highWatermark int64) int64 {
 	}
 	return max(end, r.LogStart)
 }
+
+// IsMarkerCleaned reports whether a cleaner has rewritten or removed the committed marker that ends
+// the transaction of a batch.
+func (p *Partition) IsMarkerCleaned(id int32) bool {
+	b := &p.Batches[id]
+	for _, later := range p.Committed.Batches[p.Committed.After(p, b.Next):] {
+		if m := &p.Batches[later]; m.Producer == b.Producer && m.Marker != Open {
+			return m.IsRewritten()
+		}
+	}
+	return false
+}

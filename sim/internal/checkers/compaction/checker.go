@@ -13,16 +13,27 @@ const none = logmodel.None
 // Checker has the package's checkers for one run.
 type Checker struct {
 	*logmodel.Cluster
-	ledger *judge.Ledger
+	ledger     *judge.Ledger
+	tombstones tombstones
 }
 
 // New starts the checkers.
 func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	c := &Checker{Cluster: model, ledger: l}
+	c.tombstones.left = map[cleanedBatch][]int64{}
+	c.tombstones.removed = map[*logmodel.Replica]map[int64]bool{}
 	on := &model.On
 	on.After[event.BatchRetained].Add(c.checkRetainedBatch)
 	on.Replacing.Add(c.checkReplacement)
 	on.Cleaning.Add(c.checkCleaned)
 	on.Recovering.Add(c.checkInterrupted)
+	on.After[event.SegmentsReplaced].Add(c.onSegmentsReplaced)
+	for _, kind := range []event.Kind{event.Truncated, event.Recovered} {
+		on.After[kind].Add(func(r *logmodel.Replica, _ *event.Event) {
+			c.tombstones.forgetFrom(r, r.End)
+		})
+	}
+	on.Opened.Add(c.checkDeletedValues)
+	on.Audit.Add(c.checkDeletedValues)
 	return c
 }

@@ -20,6 +20,7 @@ func (c *Checker) checkRetainedBatch(r *logmodel.Replica, e *event.Event) {
 			r.Node.ID, r.Partition.ID, k.Base)
 		return
 	}
+	c.tombstones.left[cleanedBatch{r.Partition, r.Slots[i].Batch, k.Form}] = k.Offsets
 	c.checkRetained(r, r.Partition.Cleaned.Records[r.Slots[i].Batch], e.Batch)
 	c.checkHorizon(r, i, k)
 }
@@ -67,6 +68,7 @@ func (c *Checker) checkReplacement(r *logmodel.Replica, x logmodel.Replacement) 
 }
 
 func (c *Checker) checkCleaned(r *logmodel.Replica, x logmodel.CleanedSlot) {
+	c.tombstones.noteCleaned(r, x)
 	c.checkRemoved(r, x.Slot, x.Left)
 	c.checkMarkerKept(r, x.Slot, x.Left)
 	c.checkProducerKept(r, x.Slot, x.Left)
@@ -80,6 +82,7 @@ func (c *Checker) checkInterrupted(r *logmodel.Replica, x *logmodel.Recovery) {
 	for i, fate := range x.Fates {
 		if fate.IsCleaned {
 			left := r.Cleaning.Left(r.At(i).Base)
+			c.tombstones.noteCleaned(r, logmodel.CleanedSlot{Slot: i, Left: left})
 			c.checkRemoved(r, i, left)
 			c.checkProducerKept(r, i, left)
 		}
@@ -191,7 +194,7 @@ func (c *Checker) checkMarkerKept(r *logmodel.Replica, i int, left *logmodel.Ret
 	}
 	check := c.ledger.Compare(judge.I11)
 	if h := r.Slots[i].Horizon; h > r.Cleaning.Began ||
-		h == 0 && !check.Waives(judge.CleaningInterrupted, r.Node.Incarnation > 1) {
+		h == 0 && !check.Waives(judge.CleaningInterrupted, m.Next <= r.OpenedEnd) {
 		check.Fail("P6", c.Did(r.Node.ID, "compacted its log"), "the marker %s was "+
 			"compacted away by broker %d at %d ms, before its delete horizon %d (0: not set yet)", logmodel.RecordName(r.Partition.ID, m.Base), r.Node.ID, r.Cleaning.Began, h)
 	}

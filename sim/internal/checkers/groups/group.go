@@ -174,7 +174,8 @@ func (g *Groups) isCommitLost(of *group, partition, number int) bool {
 // isDecisionLost reports whether a transaction with offsets of the group may have ended otherwise
 // than its producer was told.
 func (g *Groups) isDecisionLost(of *group) bool {
-	return g.ledger.Waives(judge.I12, judge.DecisionsLost, of.Transactional && !g.state.DecisionsWhole())
+	isLost := of.Transactional && g.state.HasLostDecisions(g.state.Intern(of.home))
+	return g.ledger.Waives(judge.I12, judge.DecisionsLost, isLost)
 }
 
 func (g *Groups) violate(

@@ -2,7 +2,6 @@ package quorum
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/internal/judge"
@@ -76,7 +75,7 @@ func (c *Checker) checkMajority(r *logmodel.Replica) {
 			have++
 		}
 		if m := c.Find(id, c.Metadata); m != nil && (c.durableEnd(m) >= r.HighWatermark || m.IsAway(r.HighWatermark) ||
-			c.ledger.Waives(judge.I10, judge.VoterDiskLost, m.Node.HasOthersDisk || c.lostWithDisk(id, r))) {
+			c.ledger.Waives(judge.I10, judge.VoterDiskLost, m.Node.HasOthersDisk || m.Damaged || c.lostWithDisk(id, r))) {
 			synced++
 		}
 	}
@@ -85,27 +84,21 @@ func (c *Checker) checkMajority(r *logmodel.Replica) {
 	case n == 0:
 	case 2*have <= n:
 		check.Fail("P4", c.Did(r.Node.ID, "moved it"), "leader %d committed %s, which only %d of %d voters have", r.Node.ID, logmodel.RecordName(r.Partition.ID, r.HighWatermark-1), have, n)
-	case 2*synced <= n && !check.Waives(judge.DisksLost, c.hasLostDisk(voters)):
+	case 2*synced <= n:
 		check.Fail("P4", c.Did(r.Node.ID, "moved it"), "leader %d committed %s, which "+
 			"only %d of %d voters have fsynced", r.Node.ID, logmodel.RecordName(r.Partition.ID, r.HighWatermark-1), synced, n)
 	}
 }
 
-// lostWithDisk reports whether a voter had the leader's last committed batch when its disk was replaced.
+// lostWithDisk reports whether a voter had the leader's last committed batch
+// when its disk was replaced or corrupted.
 func (c *Checker) lostWithDisk(id int32, leader *logmodel.Replica) bool {
 	at := leader.SlotAt(leader.HighWatermark - 1)
 	if at == len(leader.Slots) {
 		return false
 	}
 	m := c.LastRemoval(c.Metadata, id, leader.Slots[at].Batch)
-	return m != nil && m.Kind == logmodel.Wiped
-}
-
-// hasLostDisk reports whether corruption took from one of the voters what it had synced.
-func (c *Checker) hasLostDisk(voters []int32) bool {
-	return slices.ContainsFunc(c.Metadata.Removals, func(m logmodel.Removal) bool {
-		return (m.Kind == logmodel.Damaged || m.Kind == logmodel.Spoiled) && slices.Contains(voters, m.Node)
-	})
+	return m != nil && (m.Kind == logmodel.Wiped || m.Kind == logmodel.Spoiled)
 }
 
 // reachedInAnyEpoch is how far a voter's log is the leader's, or was before its last crash.

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/lockstep/lockstep/scheduler"
+
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
@@ -25,16 +27,25 @@ func (c *Checker) checkVotes(r *logmodel.Replica, epoch int32) {
 	votes, n := 0, len(voters)
 	for _, id := range voters {
 		if c.hasVoted(id, r, epoch) ||
-			c.ledger.Waives(judge.I10, judge.VoterDiskLost, c.Node(id).Replaced > r.Node.Vote.T) { // with its vote
+			c.ledger.Waives(judge.I10, judge.VoterDiskLost, c.hasLostDiskSince(id, r.Node.Vote.T)) {
 			votes++
 		}
 	}
 	check := c.ledger.Compare(judge.I10)
 	if 2*votes <= n && n > 0 &&
-		!check.Waives(judge.VoterDiskLost, c.hasLostDisk(voters) || c.hasVolumeAway(voters, epoch)) {
+		!check.Waives(judge.VoterDiskLost, c.hasVolumeAway(voters, epoch)) {
 		check.Fail("P4", c.Did(r.Node.ID, "became leader"), "node %d leads the quorum in "+
 			"epoch %d, but only %d of %d voters have fsynced their votes", r.Node.ID, epoch, votes, n)
 	}
+}
+
+// hasLostDiskSince reports whether a voter's disk was replaced or corrupted after an instant.
+func (c *Checker) hasLostDiskSince(id int32, t scheduler.Instant) bool {
+	m := c.Find(id, c.Metadata)
+	return c.Node(id).Replaced > t || m != nil && m.Damaged ||
+		slices.ContainsFunc(c.Metadata.Removals, func(x logmodel.Removal) bool {
+			return x.Node == id && x.Kind == logmodel.Spoiled && x.T > t
+		})
 }
 
 // hasVolumeAway reports whether one of the voters is without the volume on which it has voted before,

@@ -121,7 +121,8 @@ func (s *Shares) withheld(partition int, offset int64) int32 {
 func (s *Shares) isUncommitted(partition int, offset int64) bool {
 	p, id := s.state.Intern(s.partitions[partition]), s.withheld(partition, offset)
 	return id != none && !s.ledger.Waives(judge.I18, judge.RecordsLost, p.Committed.Lost.Batches[id]) &&
-		!s.ledger.Waives(judge.I18, judge.AbortMarkerCompacted, offset < p.Cleaned.To) &&
+		!s.ledger.Waives(judge.I18, judge.Compacted, p.IsSuperseded(offset) || p.Batches[id].Gone) &&
+		!s.ledger.Waives(judge.I18, judge.AbortMarkerCompacted, p.IsMarkerCleaned(id)) &&
 		!s.isDeleted(partition, offset)
 }
 
