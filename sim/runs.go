@@ -111,6 +111,9 @@ func PrintPromises(w io.Writer) {
 	t := table.NewLeft(w)
 	for _, p := range Promises() {
 		_ = t.Append(p.ID, p.With, p.Holds)
+		if p.Limits != "" {
+			_ = t.Append("", "limits of "+p.ID, p.Limits)
+		}
 	}
 	_ = t.Render()
 }

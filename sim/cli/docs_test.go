@@ -62,9 +62,9 @@ func TestDocsListEveryChecker(t *testing.T) {
 func TestDocsListEveryPromise(t *testing.T) {
 	var rows strings.Builder
 	for _, p := range sim.Promises() {
-		fmt.Fprintf(&rows, "\n| %s | %s | %s |", p.ID, p.With, p.Holds)
+		fmt.Fprintf(&rows, "\n| %s | %s | %s | %s |", p.ID, p.With, p.Holds, p.Limits)
 	}
-	requireGenerated(t, "simulator.md", "Guarantee |\n|---|---|---|", "\n\n", rows.String())
+	requireGenerated(t, "simulator.md", "Guarantee | Limits |\n|---|---|---|---|", "\n\n", rows.String())
 }
 
 func TestDocsListEveryCommand(t *testing.T) {

@@ -5,52 +5,126 @@ type Promise struct {
 	ID    string `json:"id"`
 	With  string `json:"with"` // the configuration for which it is given
 	Holds string `json:"holds"`
+	// Limits are the wrong results that a client may see all the same. Each names its waiver.
+	Limits string `json:"limits,omitempty"`
 }
 
 // Promises returns the table of promises.
 func Promises() []Promise {
 	return []Promise{
-		{"P1", "acks=all, min.insync.replicas of 2 or more, no unclean election",
-			"an acknowledged record stays at its offset in every later leader's log, through " +
-				"kills, partitions, pauses, and power losses within the budget"},
-		{"P2", "flush.messages=1",
-			"durability: the same when all brokers lose power at once"},
-		{"P3", "any",
-			"replicas agree below the high watermark; one leader per partition and epoch; " +
-				"epochs and high watermarks never decrease; the ISR has eligible replicas only; a " +
-				"response agrees with the node's log and metadata, and each part of a request has " +
-				"its own result; a starting node does not deny what exists"},
-		{"P4", "any",
-			"Raft: one leader per epoch, log matching, leader completeness; the metadata at an " +
-				"offset is the same on every node"},
-		{"P5", "idempotent producer",
-			"no duplicates and no reordering, per partition and session"},
-		{"P6", "transactions",
-			"atomic across partitions; read_committed sees no aborted or open transaction; " +
-				"zombies are fenced; consume-transform-produce is exactly once"},
-		{"P7", "groups",
-			"one owner per partition and generation; committed offsets move only by a live " +
-				"generation or a reset"},
-		{"P8", "any",
-			"recovery yields a prefix with every fsynced record; no bytes with a bad CRC are " +
-				"served"},
-		{"P9", "any, after all faults or where no fault has an effect",
-			"liveness: every partition has a leader, full ISRs, every produce acknowledged, " +
-				"consumers at the end, no open transaction, within the time to settle; during a " +
-				"fault, each reaction of the cluster comes within its bound"},
-		{"P10", "an authorizer",
-			"no response reveals or changes what its principal may not see or change"},
-		{"P11", "share groups",
-			"one member holds a record at a time; a finished record is not delivered again, " +
-				"every other one is, at most up to the delivery limit; an archived record has one " +
-				"dead letter"},
-		{"P12", "unclean.recovery.rule=most-complete, the default",
-			"while a reachable disk holds a committed record, no automatic or documented step " +
-				"destroys it, in partitions and in the metadata log; retention, compaction, " +
-				"deletion and an unclean election that the operator chose are the exceptions"},
-		{"P13", "tiered storage",
-			"every committed record within retention is readable from one tier or the other; " +
-				"nothing local is deleted before its copy is durable; a healthy cluster copies " +
-				"closed segments, applies both retentions and leaves no unused object"},
+		{
+			ID: "P1", With: "acks=all, min.insync.replicas of 2 or more, no unclean election",
+			Holds: "an acknowledged record stays at its offset in every later leader's log, " +
+				"through kills, partitions, pauses, and power losses within the budget",
+			Limits: "Records may be lost with other settings (`acks-0`, `acks-1`, " +
+				"`unclean-election`, `leader-superseded`) or beyond the budget " +
+				"(`eligible-died`, `eligible-died-alone`, `power-lost`, `disks-lost`). " +
+				"`retention` and `compaction` delete records.",
+		},
+		{
+			ID: "P2", With: "flush.messages=1",
+			Holds: "durability: the same when all brokers lose power at once",
+		},
+		{
+			ID: "P3", With: "any",
+			Holds: "replicas agree below the high watermark; one leader per partition and " +
+				"epoch; epochs and high watermarks never decrease; the ISR has eligible " +
+				"replicas only; a response agrees with the node's log and metadata, and " +
+				"each part of a request has its own result; a starting node does not deny " +
+				"what exists",
+			Limits: "A replica that was away for longer than delete.retention.ms may keep a " +
+				"value whose tombstone it never fetched (`tombstone-missed`). After a " +
+				"loss, an offset may have another record (`records-lost`).",
+		},
+		{
+			ID: "P4", With: "any",
+			Holds: "Raft: one leader per epoch, log matching, leader completeness; the " +
+				"metadata at an offset is the same on every node",
+			Limits: "If a majority of the voters lose their disks, committed metadata may be " +
+				"lost (`disks-lost`, `metadata-forked`).",
+		},
+		{
+			ID: "P5", With: "idempotent producer",
+			Holds: "no duplicates and no reordering, per partition and session",
+			Limits: "A leader may append a retry twice (`batch-repeated`) if the producer has " +
+				"expired (`producer-expired`) or all its records are deleted " +
+				"(`producer-unknown`). A coordinator that lost records may issue an epoch " +
+				"twice (`epoch-forgotten`).",
+		},
+		{
+			ID: "P6", With: "transactions",
+			Holds: "atomic across partitions; read_committed sees no aborted or open " +
+				"transaction; zombies are fenced; consume-transform-produce is exactly once",
+			Limits: "A replica that was away for longer than delete.retention.ms may miss an " +
+				"abort marker, and treat the aborted records as committed " +
+				"(`abort-marker-compacted`). A replica may not know an open transaction " +
+				"whose first batch is deleted (`transaction-cut-off`, " +
+				"`transaction-compacted`). With transaction.version 1, a delayed request " +
+				"may change the next transaction (`late-request`, `late-transaction`). A " +
+				"transaction that lost records or its decision may be torn " +
+				"(`records-lost`, `decisions-lost`). Processing may repeat or skip records " +
+				"after a stale offset (`member-misled`) or a commit outside of a " +
+				"transaction (`loose-commits`).",
+		},
+		{
+			ID: "P7", With: "groups",
+			Holds: "one owner per partition and generation; committed offsets move only by a " +
+				"live generation or a reset",
+			Limits: "A deposed coordinator may return an old offset or assignment " +
+				"(`coordinator-deposed`), and a loading one accepts every classic " +
+				"heartbeat (`coordinator-loading`). Commits may be lost with " +
+				"__consumer_offsets (`offsets-lost`), and deleted ones may return " +
+				"(`tombstone-missed`).",
+		},
+		{
+			ID: "P8", With: "any",
+			Holds: "recovery yields a prefix with every fsynced record; no bytes with a bad " +
+				"CRC are served",
+		},
+		{
+			ID: "P9", With: "any, after all faults or where no fault has an effect",
+			Holds: "liveness: every partition has a leader, full ISRs, every produce " +
+				"acknowledged, consumers at the end, no open transaction, within the time " +
+				"to settle; during a fault, each reaction of the cluster comes within its " +
+				"bound",
+			Limits: "A transaction that lost records or its decision may stay open " +
+				"(`transaction-hangs`).",
+		},
+		{
+			ID: "P10", With: "an authorizer",
+			Holds: "no response reveals or changes what its principal may not see or change",
+		},
+		{
+			ID: "P11", With: "share groups",
+			Holds: "one member holds a record at a time; a finished record is not delivered " +
+				"again, every other one is, at most up to the delivery limit; an archived " +
+				"record has one dead letter",
+			Limits: "A deposed leader may deliver a record again (`leader-deposed`). A lost " +
+				"response uses up a delivery (`fetch-unanswered`). A new leader may repeat " +
+				"a dead letter (`letter-repeated`), and a leader drops one after trying " +
+				"for 30 s (`letters-lost`).",
+		},
+		{
+			ID: "P12", With: "unclean.recovery.rule=most-complete, the default",
+			Holds: "while a reachable disk holds a committed record, no automatic or " +
+				"documented step destroys it, in partitions and in the metadata log; " +
+				"retention, compaction, deletion and an unclean election that the operator " +
+				"chose are the exceptions",
+			Limits: "An election passes over a disk under Apache Kafka's rule " +
+				"(`kafka-election`), after unclean.recovery.timeout.ms (`replica-absent`), " +
+				"or if no disk shows which of two logs was committed (`logs-diverged`). A " +
+				"backup may have records that its source lost (`backup-source-lost`).",
+		},
+		{
+			ID: "P13", With: "tiered storage",
+			Holds: "every committed record within retention is readable from one tier or the " +
+				"other; nothing local is deleted before its copy is durable; a healthy " +
+				"cluster copies closed segments, applies both retentions and leaves no " +
+				"unused object",
+			Limits: "Remote records may be unreadable if __remote_log_metadata has lost " +
+				"records (`remote-metadata-lost`) or tiering was disabled " +
+				"(`tier-disabled`). Objects of a topic that `lockstepd recover` lost stay " +
+				"(`quorum-recovered`).",
+		},
 	}
 }
