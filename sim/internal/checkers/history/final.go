@@ -333,7 +333,7 @@ func (h *History) checkAtEnd(i int, now scheduler.Instant) {
 	}
 	at := max(h.pollers[i].position, h.pollers[i].passed, 0)
 	waits := !h.uncommitted[i/len(h.partitions)] && log.LastStableOffset() < log.HighWatermark()
-	if at < log.LogEndOffset() && !(waits && h.ledger.Waives(judge.H1, judge.TransactionHangs, h.state.MayHangIn(h.state.Intern(id)))) {
+	if at < log.LogEndOffset() && !(waits && h.ledger.Waives(judge.LV, judge.TransactionHangs, h.state.MayHangIn(h.state.Intern(id)))) {
 		h.ledger.Compare(judge.LV).At(now).Fail("P9", fmt.Sprintf("consumer %d was at that offset before %s", i/len(h.partitions), judge.Seconds(now)), "consumer %d is at %d of %s, which ends at %d", i/len(h.partitions), at, id, log.LogEndOffset())
 	}
 }

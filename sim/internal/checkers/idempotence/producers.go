@@ -191,9 +191,11 @@ func (c *Checker) Awaits(broker int32, id event.Partition, producerID int64, pro
 
 // Refused says that a broker refused a batch that it had to take, both when it was sent and when it was answered.
 func (c *Checker) Refused(broker int32, id event.Partition, sequence int32, why string) (found judge.Violation) {
-	c.ledger.To(func(v judge.Violation) { found = v }).Compare(judge.I8).Fail("P5", c.Did(broker, "answered"), "broker %d rejected sequence %d (%s), "+
+	check := c.ledger.To(func(v judge.Violation) { found = v }).Compare(judge.I8)
+	check.Fail("P5", c.Did(broker, "answered"), "broker %d rejected sequence %d (%s), "+
 		"which is among the last %d batches of its producer in %s, or follows them",
 		broker, sequence, why, rememberedBatches, id)
+	found.Seq = c.Seq
 	return found
 }
 

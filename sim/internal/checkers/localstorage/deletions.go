@@ -27,10 +27,12 @@ type deletions struct {
 
 // ExpectDeletions turns I35 on.
 func (c *Checker) ExpectDeletions(soundDisks bool) {
+	if c.deletions == nil {
+		c.On.Event.Add(c.observeDeletions)
+		c.On.Opening.Add(c.checkStartKept)
+	}
 	c.deletions = &deletions{soundDisks: soundDisks, requested: map[*logmodel.Partition][]int64{},
 		last: map[*logmodel.Replica]int64{}, atStop: map[*logmodel.Replica]int64{}}
-	c.On.Event.Add(c.observeDeletions)
-	c.On.Opening.Add(c.checkStartKept)
 }
 
 // Deletion is a DeleteRecords request for one partition, with the logs as they were when the
@@ -38,7 +40,8 @@ func (c *Checker) ExpectDeletions(soundDisks bool) {
 type Deletion struct {
 	part      *logmodel.Partition
 	offset    int64
-	leader    *logmodel.Replica
+	broker    int32
+	leader    *logmodel.Replica // nil: the broker had no replica
 	before    logmodel.Extent
 	followers map[*logmodel.Replica]int32 // in sync, with their nodes' incarnations
 }
@@ -47,7 +50,7 @@ type Deletion struct {
 func (c *Checker) Deleting(broker int32, id event.Partition, offset int64) *Deletion {
 	p := c.Intern(id)
 	c.deletions.requested[p] = append(c.deletions.requested[p], offset)
-	d := &Deletion{part: p, offset: offset, leader: c.Find(broker, p), followers: map[*logmodel.Replica]int32{}}
+	d := &Deletion{part: p, offset: offset, broker: broker, leader: c.Find(broker, p), followers: map[*logmodel.Replica]int32{}}
 	if d.before = c.ExtentOf(d.leader, false); !d.before.Known || offset <= p.Start {
 		return d // a follower may have reported such a log start in an earlier incarnation
 	}
@@ -83,7 +86,7 @@ func (c *Checker) DeletionAnswered(
 		}
 	}
 	if wrong != "" {
-		check.Fail("P3", fmt.Sprintf("leader %d responded before %s", d.leader.Node.ID, judge.Seconds(now)),
+		check.Fail("P3", fmt.Sprintf("leader %d responded before %s", d.broker, judge.Seconds(now)),
 			"DeleteRecords of %s below offset %d %s", d.part.ID, d.offset, wrong)
 	}
 }
