@@ -118,5 +118,5 @@ func (s *State) GroupResponse(
 // RequestedFromOutside notes a live client's request that permits a broker to discard data.
 func (s *State) RequestedFromOutside(req kmsg.Request) {
 	s.model.RequestedFromOutside(req)
-	s.coordinators.RequestedFromOutside(req)
+	s.coordinators.NoteLiveRequest(req)
 }

@@ -21,7 +21,7 @@ const (
 type Append struct {
 	Event *event.Event
 	Fit   Fit
-	Known int32 // the batch that a leader wrote there; none
+	Known int32 // the batch that a leader wrote there, or None
 }
 
 func (r *Replica) fit(e *event.Event) Append {

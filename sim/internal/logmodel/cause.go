@@ -117,7 +117,7 @@ func (c *Cluster) CauseOfRemovalOr(p *Partition, id int32, other string) string 
 }
 
 // CauseOfLoss is the event that took a batch from where a leader should have it: from the leader itself, else the
-// first that took it from anybody.
+// first that took it from any replica.
 func (c *Cluster) CauseOfLoss(r *Replica, id int32) string {
 	if m := c.LastRemoval(r.Partition, r.Node.ID, id); m != nil {
 		return m.String()

@@ -25,7 +25,7 @@ type Cluster struct {
 	Partitions []*Partition
 	Names      map[event.Partition]*Partition // the partitions that have the names now
 	Topics     map[Incarnation]*Partition     // all whose topic id is known
-	known      []siblings                     // what was found in names
+	known      []siblings                     // a cache of Names
 	Metadata   *Partition
 	Producers  map[int64]int32 // dense numbers of producer ids
 	IDs        []int64         // by dense number
@@ -50,8 +50,8 @@ type Cluster struct {
 
 	dirty     []*Replica
 	later     []func() // see AtEndOfTurn
-	TruthEnd  int64    // offset of the newest committed image seen
-	truthFrom *Node    // whose image is newer than that; nil: none
+	ImageEnd  int64    // offset of the newest committed image seen
+	imageFrom *Node    // whose image is newer than that; nil: none
 	scratch   []LogBatch
 	Records   record.Scratch
 }
@@ -118,6 +118,7 @@ func (c *Cluster) remember(p *Partition) {
 	k.all[p.ID.Index] = p
 }
 
+// Replica returns a node's replica of a partition, and creates it if it is new.
 func (c *Cluster) Replica(n *Node, p *Partition) *Replica {
 	if p.Handle >= len(n.Replicas) {
 		n.Replicas = append(n.Replicas, make([]*Replica, p.Handle+1-len(n.Replicas))...)

@@ -13,8 +13,8 @@ import (
 type CommittedLog struct {
 	Batches []int32
 	End     int64
-	Unknown int64         // a leader's log began there, behind the last of batches: what lay between nobody will know
-	holes   []OffsetRange // such ranges, with batches behind them
+	Unknown int64         // a leader's log began there, after the last of Batches: what lay between is unknown
+	holes   []OffsetRange // such ranges, with batches after them
 	runs    []CommitRun   // by from
 	// leaderEpoch is the epoch of the last leader that was compared. After a loss that the configuration allows, what older leaders
 	// commit means nothing.
@@ -25,7 +25,7 @@ type CommittedLog struct {
 	Lost        LostRecords
 }
 
-// CommitRun says that the batches from a place on were committed in an epoch, by at least minISR replicas.
+// CommitRun says that the batches from a place on were committed in an epoch, by at least MinISR replicas.
 type CommitRun struct {
 	from   int
 	Epoch  int32
@@ -77,7 +77,7 @@ func (r *Replica) Agree() bool {
 			r.AgreedCommit++
 		case r.Partition.Batches[id].Gone: // compaction may have taken it before it came here
 			r.AgreedCommit++
-		case own.Next <= r.Partition.Batches[id].Base && (own.Gone || c.IsHole(own.Base)): // so it may have this, from whoever was elected
+		case own.Next <= r.Partition.Batches[id].Base && (own.Gone || c.IsHole(own.Base)): // so it may have this, from an elected leader
 			r.Agreed++
 		default:
 			return false
@@ -145,7 +145,7 @@ func (c *Cluster) commit(r *Replica, hw int64, epoch int32) {
 	committed.End = max(committed.End, hw)
 }
 
-// IsHole reports whether nobody will know what was committed at an offset.
+// IsHole reports whether the model does not know what was committed at an offset.
 func (c *CommittedLog) IsHole(offset int64) bool {
 	return slices.ContainsFunc(c.holes, func(h OffsetRange) bool { return h.From <= offset && offset < h.To })
 }
@@ -183,7 +183,7 @@ func (c *Cluster) KnownAs(p *Partition, b *Batch) string {
 	return fmt.Sprintf("committed in epoch %d", b.Epoch)
 }
 
-// IsWhole reports whether nothing that was committed was lost, as the configuration may allow: then end is the highest that there was.
+// IsWhole reports whether nothing that was committed was lost, as the configuration may allow: then End is the highest that there was.
 func (c *CommittedLog) IsWhole(p *Partition) bool { return len(p.Losses) == 0 && c.Valid <= 0 }
 
 // CommittedEnd is where what is committed ends, if nothing was lost that was.
@@ -192,7 +192,7 @@ func (c *Cluster) CommittedEnd(id event.Partition) (end int64, known bool) {
 	return p.Committed.End, p.Committed.IsWhole(p)
 }
 
-// At is the committed batch that holds offset, or none. Most often it is one of the last.
+// At is the committed batch that holds offset, or None. Most often it is one of the last.
 func (c *CommittedLog) At(p *Partition, offset int64) int32 {
 	for i := len(c.Batches) - 1; i >= max(0, len(c.Batches)-8); i-- {
 		if b := &p.Batches[c.Batches[i]]; b.Base <= offset && offset < b.Next {

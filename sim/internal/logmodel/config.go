@@ -9,8 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
-// What a topic promises follows its committed configuration: an operator may change it in the middle of a run. Who acts on it
-// knows it later, or as the active controller earlier, than most: a judge of one node's act asks that node's own image.
+// What a topic promises follows its committed configuration: an operator may change it in the middle of a run. A broker learns of a change late, and the active controller early, so a checker of one node's act uses that node's own image.
 
 // The topic configs that a promise depends on.
 const (
@@ -57,7 +56,7 @@ func (c *Cluster) topic(name string) Topic {
 }
 
 // refreshTopic takes a partition's topic from the newest committed image. What was promised for a while only is not promised:
-// nobody knows which records were synced before flush.messages was set.
+// the model does not know which records were synced before flush.messages was set.
 func (p *Partition) refreshTopic(c *Cluster, img *metadata.Image, reg *metadata.Partition) {
 	entries := img.Config(metadata.ResourceTopic, p.ID.Topic)
 	changed := len(entries) != len(p.config) || len(entries) > 0 && &entries[0] != &p.config[0]

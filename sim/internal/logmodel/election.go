@@ -89,7 +89,7 @@ func (c *Cluster) onUncleanElection(n *Node, e *event.Event) {
 
 // firstLackedInGap returns the place of the first committed batch that lies between the log start
 // and the log's first batch, and that no cleaner has removed; the number of committed batches if
-// there is none. agree does not look there.
+// there is none. Agree does not look there.
 //
 //  1. A has a compacted log that starts at 0, with its first batch at 3.
 //  2. B is elected uncleanly with an empty log, and commits offsets 0 and 1.
@@ -109,7 +109,7 @@ func (r *Replica) firstLackedInGap() int {
 	return len(c.Batches)
 }
 
-// ignoreOlderLeaders: one who does not know yet of an unclean election commits what the new leader will not have.
+// ignoreOlderLeaders makes the commits of leaders from before an unclean election void. Such a leader may not know of the election yet, and commit records that the new leader will not have.
 func (p *Partition) ignoreOlderLeaders(epoch int32) {
 	c := &p.Committed
 	for _, u := range p.Unclean {
@@ -193,6 +193,7 @@ func (c *Cluster) noteVacancy(controller *Node, p *Partition, e *event.Event) {
 	}
 }
 
+// Vacancy returns the vacancy of a leader epoch, or nil.
 func (p *Partition) Vacancy(epoch int32) *Vacancy {
 	for i := len(p.Vacancies) - 1; i >= 0; i-- {
 		if p.Vacancies[i].Epoch == epoch {

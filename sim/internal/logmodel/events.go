@@ -26,8 +26,8 @@ func (c *Cluster) applyToNode(n *Node, e *event.Event) {
 	case event.NodeStopped:
 		c.end(n, false)
 	case event.MetadataApplied:
-		if e.Offset > c.TruthEnd {
-			c.TruthEnd, c.truthFrom = e.Offset, n
+		if e.Offset > c.ImageEnd {
+			c.ImageEnd, c.imageFrom = e.Offset, n
 		}
 	case event.NodeReady:
 		n.Serves = true

@@ -5,7 +5,7 @@ type Extent struct {
 	Known       bool
 	Epoch       int32 // in which it leads
 	Began       int64 // where that epoch does
-	Start, End  int64 // of what whoever asks may read
+	Start, End  int64 // of what the client may read
 	Written     int64 // where what is written ends
 	Incarnation int32 // of the node
 	Local       int64 // the local start offset

@@ -68,6 +68,7 @@ type Walk struct {
 	Visit  func(record.Batch)
 }
 
+// Segment visits the batches of one file. It returns what ended the walk before the end of the file; empty if nothing did.
 func (w *Walk) Segment(name string, b []byte) (bad string) {
 	pos := 0
 	for rest := b; len(rest) > 0; {
@@ -97,6 +98,7 @@ func (r *Replica) IDOf(b LogBatch) int32 {
 	return None
 }
 
+// Same reports whether a file's batch is this one, as written or as compaction left it.
 func (b *Batch) Same(f LogBatch) bool {
 	return b.Base == f.Base && b.Next == f.Next && b.Epoch == f.Epoch && b.HasForm(Form{f.CRC, f.Size})
 }

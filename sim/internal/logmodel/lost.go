@@ -121,6 +121,7 @@ type Loss struct {
 	Records int64  `json:"records"`
 }
 
+// AddLoss counts lost records under the reason of an excuse.
 func AddLoss(losses []Loss, x judge.Waiver, records int64) []Loss {
 	reason := x.Row().Text
 	i := slices.IndexFunc(losses, func(l Loss) bool { return l.Reason == reason })

@@ -6,7 +6,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 )
 
-// RecordName names a record: orders-2@1841; orders-2@? if nobody was told its offset.
+// RecordName names a record: orders-2@1841; orders-2@? if no client knows its offset.
 func RecordName(p event.Partition, offset int64) string {
 	if offset < 0 {
 		return p.String() + "@?"

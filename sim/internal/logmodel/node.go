@@ -12,7 +12,7 @@ import (
 
 // Node is one node as its events tell.
 type Node struct {
-	HasOthersDisk bool // whoever started it took the volume of another node for its own
+	HasOthersDisk bool // it was started with the volume of another node
 	ID            int32
 	up            bool
 	powerLoss     bool // how it went down last
@@ -30,12 +30,13 @@ type Node struct {
 	last          *Partition        // the last event's
 	Voters        Voters            // as its log has them
 	votersAway    Voters            // as the log on a volume has them that is not there
-	Replicas      []*Replica        // by partition.handle
+	Replicas      []*Replica        // by Partition.Handle
 	Vote          Vote
 	VotedAway     bool  // the vote was given while the volume was missing, and is gone with the mount point
 	Term          int32 // in which its controller was active last
 }
 
+// Node returns a node, and creates it if it is new.
 func (c *Cluster) Node(id int32) *Node {
 	if int(id) >= len(c.nodes) {
 		c.nodes = append(c.nodes, make([]*Node, int(id)+1-len(c.nodes))...)
@@ -67,7 +68,7 @@ func (c *Cluster) end(n *Node, powerLoss bool) {
 	n.up, n.powerLoss, n.Registered, n.Ended = false, powerLoss, None, c.Now
 }
 
-// Restarted says that a node's process starts anew, on the disk that the crash left.
+// Restarted says that a node's process starts again, on the disk that the crash left.
 func (c *Cluster) Restarted(node int32, now scheduler.Instant) {
 	c.Now = now
 	if n := c.Node(node); !n.up {
@@ -78,7 +79,7 @@ func (c *Cluster) Restarted(node int32, now scheduler.Instant) {
 // onNodeStarting is a process's first event.
 func (c *Cluster) onNodeStarting(n *Node) {
 	if n.up && !n.fresh && n.Incarnation > 0 {
-		c.end(n, false) // nobody said that it went down
+		c.end(n, false) // no fault has reported its end
 	}
 	if !n.fresh {
 		c.begin(n)

@@ -11,11 +11,11 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
-// Batch is one batch as the leader that made it wrote it. Replicas refer to it by its place in partition.batches.
+// Batch is one batch as the leader that made it wrote it. Replicas refer to it by its place in Partition.Batches.
 type Batch struct {
 	Base, Next    int64
 	MaxTimestamp  int64
-	Timestamps    []int64 // of its records; nil: all have maxTimestamp
+	Timestamps    []int64 // of its records; nil: all have MaxTimestamp
 	CRC           uint32
 	Size          int32
 	Epoch         int32
@@ -41,17 +41,17 @@ func (b *Batch) IsRewritten() bool { return b.Gone || len(b.forms) > 0 }
 // None is no batch, no slot, no node.
 const None = -1
 
-// Partition is what is known of a partition whoever hosts it.
+// Partition is what is known of a partition, across all its replicas.
 type Partition struct {
 	ID        event.Partition
 	Handle    int
 	Dir       string                 // of its files, with a slash
 	Topic     Topic                  // as the newest committed metadata has it
-	config    []metadata.ConfigEntry // what topic was taken from
+	config    []metadata.ConfigEntry // what Topic was taken from
 	leastISR  int                    // the least min.insync.replicas that a leader may still act upon
-	Retention Retention              // the shortest that anybody was told
-	Start     int64                  // where a log may begin: what lies below went with leave
-	TopicID   [16]byte               // zero while nobody has told
+	Retention Retention              // the shortest that any broker may have applied
+	Start     int64                  // where a log may begin: records below may be deleted
+	TopicID   [16]byte               // zero until an event or an image has it
 	Deleted   bool                   // with its topic: nothing is promised any more
 	Replicas  []*Replica             // of all nodes that ever had one
 
@@ -62,13 +62,13 @@ type Partition struct {
 	Removals     []Removal    // of batches from replicas, in order
 	Unclean      []UncleanElection
 	Vacancies    []Vacancy
-	HasGivenUp   bool          // some batch is givenUp
+	HasGivenUp   bool          // some batch has GivenUp set
 	Repeated     []OffsetRange // of batches that repeat others
 	Losses       []LossRange
 	Registration Registration
 	Cleaned      Cleaned
 	Tier         *Tier // nil unless it is tiered, or once was
-	HasTxns      bool  // somebody wrote to it in a transaction
+	HasTxns      bool  // it has a transactional batch
 	Txns         Txns
 	decided      map[int32][]Decision // by batch, of __transaction_state: those that are not committed yet
 	Proposed     Proposal
@@ -135,7 +135,7 @@ func (p *Partition) write(b Batch) int32 {
 	e := p.EpochLog(b.Epoch)
 	n := len(e.Batches)
 	for n > 0 && p.Batches[e.Batches[n-1]].Base >= b.Base {
-		n-- // a leader that wrote again where it had written: matching.go has told
+		n-- // a leader that wrote again where it had written: I2 has reported that
 	}
 	e.Batches = append(e.Batches[:n], id)
 	return id
@@ -207,7 +207,7 @@ type UncleanElection struct {
 
 // LossRange is offsets whose committed records were lost as the configuration allows.
 type LossRange struct {
-	from, To int64 // to is exclusive
+	from, To int64 // To is exclusive
 	excuse   judge.Waiver
 	t        scheduler.Instant
 }
@@ -231,7 +231,7 @@ func (p *Partition) ExpectedLoss(offset int64) judge.Waiver {
 	return judge.NoWaiver
 }
 
-// IsRepeated reports whether there is a repetition at an offset that nobody could know for one.
+// IsRepeated reports whether there is a duplicate at an offset that its leader could not detect.
 func (p *Partition) IsRepeated(offset int64) bool {
 	return slices.ContainsFunc(p.Repeated, func(r OffsetRange) bool { return r.From <= offset && offset < r.To })
 }

@@ -8,6 +8,7 @@ type Retention struct{ Ms, Bytes int64 }
 // DefaultRetentionMs is log.retention.hours=168.
 const DefaultRetentionMs = 168 * 3_600_000
 
+// Retention returns the topic's retention, with Kafka's defaults.
 func (t Topic) Retention() Retention {
 	r := Retention{t.RetentionMs, t.RetentionBytes}
 	if r.Ms == 0 {
@@ -19,7 +20,7 @@ func (t Topic) Retention() Retention {
 	return r
 }
 
-// Or keeps what either keeps: the shorter one.
+// Or returns the shorter limits of two retentions.
 func (a Retention) Or(b Retention) Retention {
 	return Retention{shorter(a.Ms, b.Ms), shorter(a.Bytes, b.Bytes)}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
-// Leadership is who led in an epoch.
+// Leadership is the node that led in an epoch.
 type Leadership struct {
 	Epoch, Node int32
 	T           scheduler.Instant
@@ -19,7 +19,7 @@ func (l Leadership) String() string {
 	return fmt.Sprintf("broker %d became leader in epoch %d at %s", l.Node, l.Epoch, judge.Seconds(l.T))
 }
 
-// LastLeader is the newest epoch in which somebody became leader.
+// LastLeader is the newest epoch in which a replica became leader.
 func (c *CommittedLog) LastLeader(p *Partition) int32 {
 	epoch := int32(None)
 	for _, l := range p.Leaders {

@@ -10,8 +10,8 @@ import (
 
 // RemoteSegment is one attempt to copy a segment.
 type RemoteSegment struct {
-	oracle.RemoteRecord // its first record, with the current State
-	Partition           *Partition
+	oracle.RemoteRecord                   // its first record, with the current State
+	Source              *Partition        // the partition whose segment it copies
 	Objects             map[string][]byte // in the bucket now, by suffix
 	Batches             []int32           // of its log object, once the copy has finished
 	Deleter             int32             // the broker that wrote DELETE_SEGMENT_STARTED; none
@@ -20,7 +20,7 @@ type RemoteSegment struct {
 }
 
 func (g *RemoteSegment) String() string {
-	return "remote segment " + RecordName(g.Partition.ID, g.Start) + " (" + oracle.FormatID(g.ID) + ")"
+	return "remote segment " + RecordName(g.Source.ID, g.Start) + " (" + oracle.FormatID(g.ID) + ")"
 }
 
 // Tier is the remote tier of a partition that is tiered, or once was.
@@ -49,11 +49,12 @@ type RemoteCopy struct {
 // TierOf returns a partition's tier, which begins now if the partition has none yet.
 func (c *Cluster) TierOf(p *Partition) *Tier {
 	if p.Tier == nil {
-		p.Tier = &Tier{EnabledAt: c.TruthEnd}
+		p.Tier = &Tier{EnabledAt: c.ImageEnd}
 	}
 	return p.Tier
 }
 
+// CopyOf returns what the remote tier has of a batch.
 func (t *Tier) CopyOf(id int32) *RemoteCopy {
 	if missing := int(id) + 1 - len(t.copies); missing > 0 {
 		t.copies = append(t.copies, make([]RemoteCopy, missing)...)
@@ -77,6 +78,7 @@ func (c *Cluster) NoteTierConfig(p *Partition, img *metadata.Image) {
 	}
 }
 
+// Forfeit notes that an operator has disabled tiering since the copy of a segment began.
 func (t *Tier) Forfeit(g *RemoteSegment) {
 	if g.IsForfeited = true; g.State == oracle.CopyFinished {
 		t.ForfeitedTo = max(t.ForfeitedTo, g.End)
@@ -153,6 +155,7 @@ func (r *Replica) copiedAsLeader() int64 {
 	return r.copied.end
 }
 
+// RemoteMetadataTopic has the records about remote segments.
 const RemoteMetadataTopic = "__remote_log_metadata"
 
 // HasLostRemoteMetadata reports whether the partition of __remote_log_metadata that has p's records

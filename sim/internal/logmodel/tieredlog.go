@@ -23,6 +23,7 @@ func (r *Replica) FirstLocal() int {
 	return r.SlotAt(r.LocalStart)
 }
 
+// LocalStartOf returns the first offset that an open log has on disk.
 func LocalStartOf(log inspect.Replica) int64 {
 	if t, ok := log.(interface{ LocalStartOffset() int64 }); ok {
 		return t.LocalStartOffset()

@@ -28,11 +28,11 @@ func (c *Cluster) AtEndOfTurn(f func()) { c.later = append(c.later, f) }
 // AfterTurn looks at what the events of a turn have changed. After most turns that is nothing.
 func (c *Cluster) AfterTurn(now scheduler.Instant) {
 	c.Now = now
-	if len(c.dirty) == 0 && len(c.later) == 0 && c.truthFrom == nil {
+	if len(c.dirty) == 0 && len(c.later) == 0 && c.imageFrom == nil {
 		return
 	}
-	if c.truthFrom != nil {
-		c.refreshTruth()
+	if c.imageFrom != nil {
+		c.refreshImage()
 	}
 	for _, f := range c.later {
 		f()

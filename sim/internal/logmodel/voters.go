@@ -14,7 +14,7 @@ type Voters struct {
 	CommittedIn int32      // the last epoch in which the node led and committed something; 0: none
 }
 
-// VoterSet is who votes from a record on. Its offset is -1 if the directory was formatted with it.
+// VoterSet is the voters from a record on. Its offset is -1 if the directory was formatted with it.
 type VoterSet struct {
 	Offset int64
 	IDs    []int32
@@ -31,6 +31,7 @@ func (c *Cluster) VotersOf(n *Node) []int32 {
 // SetVoters says that all nodes are down, and start next with these static voters.
 func (c *Cluster) SetVoters(ids []int32) { c.Promises.Voters = ids }
 
+// Last returns the newest set, or nil.
 func (v *Voters) Last() *VoterSet {
 	if len(v.sets) == 0 {
 		return nil

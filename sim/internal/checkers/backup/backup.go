@@ -22,7 +22,7 @@ const none = logmodel.None
 
 // Backups checks the backups of one run.
 type Backups struct {
-	state        *logmodel.Cluster
+	model        *logmodel.Cluster
 	ledger       *judge.Ledger
 	isWatched    func(group string) bool // no other client writes the group's state
 	keepsForEver bool                    // the source's file turns the default retention off
@@ -42,7 +42,7 @@ func New(
 	l *judge.Ledger, c *logmodel.Cluster, isWatched func(group string) bool, keepsForEver bool,
 ) *Backups {
 	all := &Backups{
-		state: c, ledger: l, isWatched: isWatched, keepsForEver: keepsForEver,
+		model: c, ledger: l, isWatched: isWatched, keepsForEver: keepsForEver,
 		ordinals: map[batchKey]int{},
 	}
 	txnOf := c.TxnOf
@@ -80,7 +80,7 @@ type source struct {
 
 // Begin notes what is committed when a backup begins.
 func (all *Backups) Begin(now scheduler.Instant) *Backup {
-	c := all.state
+	c := all.model
 	b := &Backup{Backups: all, began: now, before: map[*logmodel.Partition][]int32{}, shares: all.shareKeys()}
 	for _, p := range c.Partitions {
 		b.before[p] = slices.Clone(p.Committed.Batches)
@@ -94,9 +94,9 @@ func (all *Backups) Begin(now scheduler.Instant) *Backup {
 // Finish notes what is committed when the backup ends.
 func (b *Backup) Finish(now scheduler.Instant) {
 	b.ended = now
-	for _, p := range b.state.Partitions {
-		isLeftOut := p == b.state.Metadata || p.ID.Topic == logmodel.RemoteMetadataTopic
-		if isLeftOut || p.Deleted || b.state.Names[p.ID] != p {
+	for _, p := range b.model.Partitions {
+		isLeftOut := p == b.model.Metadata || p.ID.Topic == logmodel.RemoteMetadataTopic
+		if isLeftOut || p.Deleted || b.model.Names[p.ID] != p {
 			continue
 		}
 		before, now := b.before[p], slices.Clone(p.Committed.Batches)
@@ -133,11 +133,11 @@ func (b *Backup) source(id event.Partition) *source {
 // shareKeys returns the share partitions that have a state in the source now.
 func (all *Backups) shareKeys() map[shareKey]int64 {
 	keys := map[shareKey]int64{}
-	for _, p := range all.state.Partitions {
+	for _, p := range all.model.Partitions {
 		if p.ID.Topic != config.ShareGroupState || !p.Registration.Known || p.Registration.Leader < 0 {
 			continue
 		}
-		if log := readLog(all.state.Inspector, p.Registration.Leader, p.ID); log != nil {
+		if log := readLog(all.model.Inspector, p.Registration.Leader, p.ID); log != nil {
 			states, deletedAt := log.shareStates()
 			for key := range states { // order: into a map
 				keys[key] = deletedAt[key]
@@ -150,7 +150,7 @@ func (all *Backups) shareKeys() map[shareKey]int64 {
 // MayHang reports whether the source lost records of transactions, so that the restored cluster
 // need not be able to end them all.
 func (b *Backup) MayHang() bool {
-	isLost := b.state.LostTxnRecords || len(b.state.Decisions.Lost) > 0
+	isLost := b.model.LostTxnRecords || len(b.model.Decisions.Lost) > 0
 	return b.ledger.Waives(judge.I23, judge.BackupSourceLost, isLost)
 }
 

@@ -34,7 +34,7 @@ func (b *Backup) Judge(in inspect.Inspector, img *metadata.Image, retentionRan b
 		switch {
 		case x.isCopied && p != nil && img.Topic(x.ID.Topic).ID == x.TopicID:
 			r.logs[x] = readLog(in, p.Leader, x.ID)
-			x.staysCompacted = b.state.Configured(img, x.ID.Topic).Compact
+			x.staysCompacted = b.model.Configured(img, x.ID.Topic).Compact
 		case x.required > 0 && !x.Deleted:
 			return fmt.Sprintf("%s had records before the backup began, and the restored cluster lacks it",
 				x.ID)
@@ -90,11 +90,11 @@ func (r *restored) judgeMissing(x *source) string {
 		case b.Next > x.end:
 			return fmt.Sprintf("record %s (%s) was committed before the backup began, and the backup "+
 				"ends at %d",
-				logmodel.RecordName(x.ID, b.Base), r.state.KnownAs(x.Partition, b), x.end)
+				logmodel.RecordName(x.ID, b.Base), r.model.KnownAs(x.Partition, b), x.end)
 		case !x.staysCompacted && !b.Gone && r.logs[x].batchAt(b.Base) == nil:
 			return fmt.Sprintf("record %s (%s) is missing from the restored cluster, whose log "+
 				"starts at %d",
-				logmodel.RecordName(x.ID, b.Base), r.state.KnownAs(x.Partition, b), r.logs[x].start)
+				logmodel.RecordName(x.ID, b.Base), r.model.KnownAs(x.Partition, b), r.logs[x].start)
 		}
 	}
 	return ""

@@ -200,7 +200,7 @@ func (c *Checker) IsIncomplete(id judge.ID, l *CoordinatorLog, owner string) boo
 	return c.ledger.Waives(id, why, incomplete)
 }
 
-// FollowCoordinators is followCommitted for all partitions. A new leader's first high watermark
+// FollowCoordinators is FollowCommitted for all partitions. A new leader's first high watermark
 // comes without an event.
 func (c *Checker) FollowCoordinators() {
 	for _, l := range c.logs {

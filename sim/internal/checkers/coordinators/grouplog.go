@@ -59,6 +59,7 @@ func (t timeline) latest() version {
 	return t[len(t)-1]
 }
 
+// Group returns what the committed records say about a group, which may be nothing.
 func (l *CoordinatorLog) Group(id string) *GroupLog {
 	g := l.groups[id]
 	if g == nil {

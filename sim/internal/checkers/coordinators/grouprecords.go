@@ -223,8 +223,8 @@ func (c *Checker) checkOffsetDeletion(
 	return nil
 }
 
-// RequestedFromOutside notes a live client's request that may delete groups or offsets.
-func (c *Checker) RequestedFromOutside(req kmsg.Request) {
+// NoteLiveRequest notes a live client's request that may delete groups or offsets.
+func (c *Checker) NoteLiveRequest(req kmsg.Request) {
 	switch req.(type) {
 	case *kmsg.DeleteGroupsRequest, *kmsg.OffsetDeleteRequest:
 		for _, w := range c.watched { // order: each is set alone

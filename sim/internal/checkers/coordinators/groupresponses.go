@@ -15,7 +15,7 @@ import (
 
 // GroupResponse is a successful response of a group's coordinator. The checks of nil do nothing.
 type GroupResponse struct {
-	state     *Checker
+	checker   *Checker
 	log       *CoordinatorLog
 	id        string
 	broker    int32
@@ -48,7 +48,7 @@ func (r *GroupResponse) IsDeposed() bool {
 
 // check looks for the response's content in a timeline.
 func (r *GroupResponse) check(t timeline, matches func(*version) bool, describe func() string) {
-	c, p := r.state, r.log.Partition
+	c, p := r.checker, r.log.Partition
 	check := c.ledger.Compare(judge.I31)
 	ever, current := t.find(r.sent, matches)
 	switch {
@@ -81,7 +81,7 @@ func (r *GroupResponse) Assignment(member string, epoch int32, units []coordlog.
 	if r == nil {
 		return
 	}
-	text := r.state.unitsText(units)
+	text := r.checker.unitsText(units)
 	r.check(r.log.Group(r.id).assignments[member],
 		func(v *version) bool { return v.number == int64(epoch) && v.text == text },
 		func() string { return fmt.Sprintf("%s has [%s] in epoch %d", member, text, epoch) })
@@ -134,7 +134,7 @@ func (r *GroupResponse) Rebalanced(p event.Partition, first, second int64) {
 	if r == nil || first == absent {
 		return
 	}
-	c := r.state
+	c := r.checker
 	if check := c.ledger.Compare(judge.I31); second == absent {
 		check.Fail("P7", c.Did(r.broker, "deleted it"),
 			"offset %d of %s expired while group %s was rebalancing", first, p, r.id)
@@ -147,7 +147,7 @@ func (r *GroupResponse) InUse(what string) {
 	if r == nil {
 		return
 	}
-	c, p := r.state, r.log.Partition
+	c, p := r.checker, r.log.Partition
 	lost := r.log.Group(r.id).LostAt > 0 || p.Committed.Valid > 0
 	if !c.IsIncomplete(judge.I31, r.log, r.id) && !c.ledger.Waives(judge.I31, judge.OffsetsLost, lost) {
 		c.ledger.Compare(judge.I31).Fail("P7", c.Did(r.broker, "deleted it"),
@@ -160,7 +160,7 @@ func (r *GroupResponse) ShareStart(topicID [16]byte, partition int32, start int6
 	if r == nil {
 		return
 	}
-	c, want := r.state, start+1
+	c, want := r.checker, start+1
 	if start < 0 {
 		want = absent
 	}

@@ -27,8 +27,10 @@ type ShareLog struct {
 	lostFence int32 // the highest leader epoch that a lost record had
 }
 
+// Unbounded is the end of a range of lost offsets that has no end yet.
 const Unbounded = math.MaxInt64
 
+// ShareLog returns what the committed records say about a share-partition, which may be nothing.
 func (c *Checker) ShareLog(k coordlog.ShareKey) *ShareLog {
 	if c.shares[k] == nil {
 		c.shares[k] = &ShareLog{key: k}

@@ -18,13 +18,13 @@ const none = logmodel.None
 
 // Derived compares the state that nodes derive from their logs with independent rebuilds: indexes
 // (I25), producer state (I26) and the metadata image (I27). It reads the files of each node and
-// does not use State's model of the logs, so it continues after the metadata has forked.
+// does not use the model of the logs, so it continues after the metadata has forked.
 //
 // An event makes a log due. The comparison waits until the log is idle, because its files lag
 // behind its memory until then. Each start and truncation is checked. Rolls, compactions and
 // metadata changes are so frequent in some runs that they are sampled.
 type Derived struct {
-	s       *logmodel.Cluster
+	model   *logmodel.Cluster
 	ledger  *judge.Ledger
 	found   *judge.Violations // where the ledger delivers
 	nodes   []*derivedNode
@@ -50,7 +50,7 @@ type derivedNode struct {
 
 // New starts the checkers. found is where the ledger delivers its violations.
 func New(l *judge.Ledger, found *judge.Violations, c *logmodel.Cluster) *Derived {
-	return &Derived{s: c, ledger: l, found: found, decoder: oracle.Decoder{}}
+	return &Derived{model: c, ledger: l, found: found, decoder: oracle.Decoder{}}
 }
 
 func (d *Derived) node(id int32) *derivedNode {
@@ -78,7 +78,7 @@ func (d *Derived) Observe(o *inspect.Observation) {
 		}
 		n.isImageDue = n.isImageDue || n.replay == nil
 	case event.SnapshotWritten:
-		d.s.Now, d.s.Seq = o.T, o.Seq
+		d.model.Now, d.model.Seq = o.T, o.Seq
 		d.checkMetadataSnapshot(d.node(o.Node), e.Offset, e.Epoch)
 	}
 }
@@ -124,11 +124,11 @@ func (d *Derived) AfterTurn(node int32, now scheduler.Instant) {
 	}
 	n := d.nodes[node]
 	if n.isImageDue {
-		d.s.Now = now
+		d.model.Now = now
 		d.checkImage(n)
 	}
 	if len(n.due) > 0 {
-		d.s.Now = now
+		d.model.Now = now
 		n.due = slices.DeleteFunc(n.due, d.tryLog)
 	}
 }
@@ -139,12 +139,12 @@ func (d *Derived) tryLog(l *derivedLog) (done bool) {
 	if l.open != nil && !l.open.IsIdle() && l.open.IsOnline() {
 		return false
 	}
-	open, _ := d.s.Inspector.Replica(l.node, l.id).(indexedLog)
+	open, _ := d.model.Inspector.Replica(l.node, l.id).(indexedLog)
 	if open == nil || !open.IsOnline() {
 		return true
 	}
 	if l.open != nil && l.open != open { // the log has moved, and no event tells of that
-		l.restart("used a copy from another log directory", d.s.Now)
+		l.restart("used a copy from another log directory", d.model.Now)
 	}
 	if l.open = open; !open.IsIdle() {
 		return false
@@ -155,7 +155,7 @@ func (d *Derived) tryLog(l *derivedLog) (done bool) {
 
 // AtEnd checks the newest image, and what each log has appended since its last check.
 func (d *Derived) AtEnd(now scheduler.Instant) []judge.Violation {
-	c := d.s
+	c := d.model
 	c.Now = now
 	newest := c.NewestImage()
 	for _, id := range c.Inspector.Nodes() {

@@ -28,7 +28,7 @@ type derivedImage struct {
 
 func (d *Derived) checkImage(n *derivedNode) {
 	n.isImageDue = false
-	img := d.s.Inspector.Image(n.id)
+	img := d.model.Inspector.Image(n.id)
 	if img == nil {
 		return
 	}
@@ -46,7 +46,7 @@ func (d *Derived) checkMetadataSnapshot(n *derivedNode, end int64, epoch int32) 
 		return
 	}
 	var values [][]byte
-	name := fmt.Sprintf("%s%020d-%010d.checkpoint", d.s.Metadata.Dir, end, epoch)
+	name := fmt.Sprintf("%s%020d-%010d.checkpoint", d.model.Metadata.Dir, end, epoch)
 	for _, b := range oracle.Batches(d.metadataFile(n, name)) {
 		if b.IsControl() {
 			continue
@@ -62,13 +62,13 @@ func (d *Derived) checkMetadataSnapshot(n *derivedNode, end int64, epoch int32) 
 func (d *Derived) compareMetadata(n *derivedNode, piece, act string, records [][]byte) {
 	check := d.ledger.Compare(judge.I27)
 	if err := n.replay.Check(records); err != nil {
-		check.Fail("P4", d.s.Did(n.id, act), "the %s of node %d at offset %d %v",
+		check.Fail("P4", d.model.Did(n.id, act), "the %s of node %d at offset %d %v",
 			piece, n.id, n.replayed, err)
 	}
 }
 
 func (d *Derived) metadataFile(n *derivedNode, name string) []byte {
-	return d.s.Inspector.File(n.id, d.s.Metadata.TopicID, name)
+	return d.model.Inspector.File(n.id, d.model.Metadata.TopicID, name)
 }
 
 // replayTo brings a node's replay to an offset. If the replay is older than the newest snapshot
@@ -76,7 +76,7 @@ func (d *Derived) metadataFile(n *derivedNode, name string) []byte {
 // returns false if the node's files no longer reach there: a snapshot from the leader has just
 // replaced them.
 func (d *Derived) replayTo(n *derivedNode, offset, trusted int64) bool {
-	names := d.s.Inspector.Files(n.id, d.s.Metadata.TopicID, d.s.Metadata.Dir)
+	names := d.model.Inspector.Files(n.id, d.model.Metadata.TopicID, d.model.Metadata.Dir)
 	var err error
 	snapshot, end := d.newestMetadataFile(names, ".checkpoint", trusted)
 	if n.replay == nil || n.replayed < end || n.replayed > offset {
@@ -92,7 +92,7 @@ func (d *Derived) replayTo(n *derivedNode, offset, trusted int64) bool {
 		}
 	}
 	if err != nil {
-		d.ledger.Compare(judge.I27).Fail("P4", d.s.Did(n.id, "applied the metadata"),
+		d.ledger.Compare(judge.I27).Fail("P4", d.model.Did(n.id, "applied the metadata"),
 			"node %d has applied metadata that cannot be replayed: %v", n.id, err)
 	}
 	if err != nil || n.replayed != offset {
@@ -105,7 +105,7 @@ func (d *Derived) replayTo(n *derivedNode, offset, trusted int64) bool {
 func (d *Derived) newestMetadataFile(names []string, suffix string, most int64) (string, int64) {
 	const digits = 20
 	for _, name := range slices.Backward(names) {
-		base := name[len(d.s.Metadata.Dir):]
+		base := name[len(d.model.Metadata.Dir):]
 		if len(base) <= digits || !strings.HasSuffix(base, suffix) {
 			continue
 		}

@@ -89,7 +89,7 @@ func differs(checker judge.ID, promise, piece string, err error) *difference {
 // logCheck is one comparison of an idle log with its files.
 type logCheck struct {
 	*derivedLog
-	s         *logmodel.Cluster
+	model     *logmodel.Cluster
 	ledger    *judge.Ledger
 	topicID   [16]byte
 	segments  []oracle.Segment
@@ -97,7 +97,7 @@ type logCheck struct {
 }
 
 func (d *Derived) checkLog(l *derivedLog) {
-	c := logCheck{derivedLog: l, s: d.s, ledger: d.ledger, topicID: l.open.TopicID()}
+	c := logCheck{derivedLog: l, model: d.model, ledger: d.ledger, topicID: l.open.TopicID()}
 	found := c.run()
 	l.dueFrom = notDue
 	if found == nil {
@@ -142,12 +142,12 @@ func (c *logCheck) run() *difference {
 func (c *logCheck) file(offset int64, suffix string) []byte {
 	const zeros = "00000000000000000000"
 	digits := strconv.FormatInt(offset, 10)
-	return c.s.Inspector.File(c.node, c.topicID, c.dir+zeros[len(digits):]+digits+suffix)
+	return c.model.Inspector.File(c.node, c.topicID, c.dir+zeros[len(digits):]+digits+suffix)
 }
 
 // listSnapshots finds the producer snapshots that the replay has yet to pass.
 func (c *logCheck) listSnapshots() {
-	for _, name := range slices.Backward(c.s.Inspector.Files(c.node, c.topicID, c.dir)) {
+	for _, name := range slices.Backward(c.model.Inspector.Files(c.node, c.topicID, c.dir)) {
 		digits, isSnapshot := strings.CutSuffix(name[len(c.dir):], ".snapshot")
 		if !isSnapshot {
 			continue
@@ -227,7 +227,7 @@ func (c *logCheck) checkIndexes(g oracle.Segment, x *storage.SegmentIndexes) *di
 
 // checkEpochCheckpoint complements I4, which sees the file only when a restart loads it.
 func (c *logCheck) checkEpochCheckpoint() *difference {
-	file := c.s.Inspector.File(c.node, c.topicID, c.dir+"leader-epoch-checkpoint")
+	file := c.model.Inspector.File(c.node, c.topicID, c.dir+"leader-epoch-checkpoint")
 	return differs(judge.I25, "P3", "leader epoch checkpoint",
 		oracle.CheckEpochCheckpoint(file, c.segments, c.open.LogStartOffset()))
 }
@@ -272,6 +272,6 @@ func (c *logCheck) compareProducers(got []oracle.Producer) error {
 		c.ledger.Compare(judge.I26) // checkLog reports the first difference
 	}
 	return c.producers.Check(got, func(timestamp int64) bool {
-		return c.ledger.Waives(judge.I26, judge.ProducerExpired, c.s.IsBeyondExpiry(c.node, timestamp))
+		return c.ledger.Waives(judge.I26, judge.ProducerExpired, c.model.IsBeyondExpiry(c.node, timestamp))
 	})
 }

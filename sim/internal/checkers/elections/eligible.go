@@ -11,8 +11,7 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I6, eligible leader replicas (KIP-966): while the ISR is below min.insync.replicas nothing can be committed without those who
-// left it, so they stay eligible, and only they. Who comes back from an unclean shutdown is neither in the ISR nor eligible until
+// I6, eligible leader replicas (KIP-966): while the ISR is below min.insync.replicas nothing can be committed without the replicas that left it, so they stay eligible, and only they. A broker that comes back from an unclean shutdown is neither in the ISR nor eligible until
 // it has caught up: it may have lost what it had not synced.
 
 // registration is a partition as a controller wrote it last.
@@ -41,7 +40,7 @@ func (c *Checker) onBrokerRegistered(controller *logmodel.Node, e *event.Event) 
 }
 
 // checkReturned: an incarnation that follows an unclean shutdown is in no ISR and not eligible, at the end of the turn in which it was
-// registered. Without an ELR the last member of an ISR stays, as the record of who has the data.
+// registered. Without an ELR the last member of an ISR stays, as the record of which broker has the data.
 func (c *Checker) checkReturned(b *logmodel.Node) {
 	img := c.Inspector.ControllerImage(c.controller)
 	if img == nil || !logmodel.KeepsELR(img) {
@@ -96,7 +95,7 @@ func minISRSetting(img *metadata.Image, topic string) (s [2]string) {
 	return s
 }
 
-// checkApart: who is eligible is a replica, and not in the ISR.
+// checkApart: an eligible broker has a replica, and not in the ISR.
 func (c *Checker) checkApart(n *logmodel.Node, p *logmodel.Partition, reg *metadata.Partition, cause string) {
 	for _, id := range c.written[p].elr {
 		check := c.ledger.Compare(judge.I6)
@@ -109,8 +108,7 @@ func (c *Checker) checkApart(n *logmodel.Node, p *logmodel.Partition, reg *metad
 	}
 }
 
-// checkStillEligible: with min.insync.replicas in sync nobody else is eligible; with fewer, nobody who was safe is dropped. Why
-// somebody may be, shows at the end of the turn.
+// checkStillEligible: with min.insync.replicas in sync the ELR is empty; with fewer, no eligible broker is dropped. checkDropped looks for a reason at the end of the turn.
 func (c *Checker) checkStillEligible(n *logmodel.Node, p *logmodel.Partition, reg *metadata.Partition, before *registration, cause string) {
 	now := c.written[p]
 	if check := c.ledger.Compare(judge.I6); len(now.isr) >= now.minISR {

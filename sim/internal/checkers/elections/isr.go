@@ -113,7 +113,7 @@ func (c *Checker) forgetWithdrawn(controller *logmodel.Node, p *logmodel.Partiti
 
 func (c *Checker) checkMember(p *logmodel.Partition, img *metadata.Image, reg *metadata.Partition, id int32) {
 	b := img.Broker(id)
-	// Without an ELR the last member stays, as the record of who has the data.
+	// Without an ELR the last member stays, as the record of which broker has the data.
 	remembered := len(reg.ISR) == 1 && reg.Leader < 0
 	check := c.ledger.Compare(judge.I6)
 	switch {
@@ -136,7 +136,7 @@ func (c *Checker) leadsQuorum(id int32) bool {
 	return newest == none || m != nil && m.Role == logmodel.Leading && m.Epoch == newest
 }
 
-// knownToLeader is up to where a partition's leader has what is committed. What it may lack, after an unclean election, nobody can get from it.
+// knownToLeader is up to where a partition's leader has what is committed. No follower can fetch what it lacks after an unclean election.
 func (c *Checker) knownToLeader(p *logmodel.Partition, reg *metadata.Partition) int64 {
 	leader := c.Find(reg.Leader, p)
 	if leader == nil || leader.Role != logmodel.Leading {

@@ -71,7 +71,7 @@ func (h *History) violateTorn(check judge.Comparison, p *logmodel.Partition, id 
 	if check.Waives(judge.DecisionsLost, h.decisionsLost(int(h.txns[id].producer))) {
 		return // a coordinator may have forgotten what it had decided
 	}
-	check.Fail("P6", h.state.Did(p.Registration.Leader, "committed the marker"), format, args...)
+	check.Fail("P6", h.model.Did(p.Registration.Leader, "committed the marker"), format, args...)
 }
 
 // judgeOutcomes: what a producer was told of its transaction's end is what the logs say. A marker may have come before the answer.

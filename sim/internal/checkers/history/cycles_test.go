@@ -1,9 +1,9 @@
 package history
 
 import (
-"testing"
+	"testing"
 
-"pgregory.net/rapid"
+	"pgregory.net/rapid"
 )
 
 // TestCyclesAreFound compares the search with one that follows all paths.

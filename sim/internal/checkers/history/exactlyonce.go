@@ -10,8 +10,7 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// P6, exactly once: of each record that a group read to copy it there is one copy among those that were committed, whoever crashed, was fenced or lost its
-// place in the group meanwhile.
+// P6, exactly once: of each record that a group read to copy it there is one copy among those that were committed, even if members crashed, were fenced or lost their place in the group meanwhile.
 
 // copies is what the members of groups copied.
 type copies struct {
@@ -92,13 +91,13 @@ func (h *History) judgeCopies(now scheduler.Instant) {
 }
 
 // mayCopyOtherwise reports whether the group may have lost its place: its offsets, or decisions about its transactions, are lost as the configuration
-// allows, a coordinator without office has misled a member, or a late request has changed a transaction of one of its members.
+// allows, a deposed coordinator has misled a member, or a late request has changed a transaction of one of its members.
 func (h *History) mayCopyOtherwise(g *copyingGroup) bool {
 	if h.ledger.Waives(judge.ExactlyOnce, judge.MemberMisled, g.misled) {
 		return true
 	}
-	if h.state != nil {
-		_, whole := h.state.CommittedEnd(g.home)
+	if h.model != nil {
+		_, whole := h.model.CommittedEnd(g.home)
 		if h.ledger.Waives(judge.ExactlyOnce, judge.OffsetsLost, !whole) {
 			return true
 		}
@@ -160,7 +159,7 @@ func (h *History) judgeMissing(g *copyingGroup, partition int, counts [][]uint8,
 			check.Waives(judge.Compacted, h.isSuperseded(partition, offset)) {
 			continue
 		}
-		if h.mayCopyOtherwise(g) || check.Waives(judge.TransactionHangs, h.state != nil && h.state.Hangs) {
+		if h.mayCopyOtherwise(g) || check.Waives(judge.TransactionHangs, h.model != nil && h.model.Hangs) {
 			return
 		}
 		check.At(now).Fail("P6", fmt.Sprintf("producer %d, and all others of the group, were past it before %s", g.first, judge.Seconds(now)),
@@ -169,7 +168,7 @@ func (h *History) judgeMissing(g *copyingGroup, partition int, counts [][]uint8,
 	}
 }
 
-// findOpen finds the records with a copy of whose transaction nobody knows the end: its producer
+// findOpen finds the records with a copy whose transaction has an unknown outcome: its producer
 // was not told, and a partition has lost records of the transaction, as the configuration allows.
 func (h *History) findOpen() {
 	h.copies.open = map[value]bool{}

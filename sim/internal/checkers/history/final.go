@@ -30,7 +30,7 @@ type finalLog struct {
 	start  int64     // the log's start
 	values []value   // by offset - start
 	places [][]int64 // by producer: by counter, the offset of its last copy; none
-	newest []int64   // by producer: the highest counter so far, without repetitions that nobody could know for one
+	newest []int64   // by producer: the highest counter so far, without repetitions that the leader could not detect
 	latest []int64   // by producer: the highest counter so far
 }
 
@@ -44,7 +44,7 @@ func (f *finalLog) at(offset int64) value {
 // judgeFinal looks in the final log for acknowledged records that are not there (P1), idempotent producers' duplicates and reorder
 // (P5), and records that were read and are gone, or that a consumer passed over (P3).
 func (h *History) judgeFinal(partition int, now scheduler.Instant) {
-	if h.state == nil {
+	if h.model == nil {
 		return
 	}
 	f := h.readFinal(partition, now)
@@ -62,7 +62,7 @@ func (h *History) judgeFinal(partition int, now scheduler.Instant) {
 
 // readFinal reads the log of the partition's leader; known is false if there is none.
 func (h *History) readFinal(partition int, now scheduler.Instant) (f finalLog) {
-	c := h.state
+	c := h.model
 	img := c.NewestImage()
 	if img == nil {
 		return f
@@ -233,18 +233,18 @@ func (h *History) lose(producer int, records int64) {
 }
 
 func (h *History) promiseOf(partition int) string {
-	if h.state == nil {
+	if h.model == nil {
 		return "P1"
 	}
-	return h.state.Intern(h.partitions[partition].id).Topic.Promise()
+	return h.model.Intern(h.partitions[partition].id).Topic.Promise()
 }
 
 // whyGone is the excuse, taken, for that a record is gone, or the first cause of that it is.
 func (h *History) whyGone(partition int, offset int64, id int32) (x judge.Waiver, cause string) {
-	if h.state == nil {
+	if h.model == nil {
 		return judge.NoWaiver, ""
 	}
-	p := h.state.Intern(h.partitions[partition].id)
+	p := h.model.Intern(h.partitions[partition].id)
 	if offset >= 0 {
 		if x = p.ExpectedLoss(offset); h.ledger.Waives(judge.H1, x, true) {
 			return x, ""
@@ -254,19 +254,19 @@ func (h *History) whyGone(partition int, offset int64, id int32) (x judge.Waiver
 		}
 	}
 	if id >= 0 && int(id) < len(p.Batches) {
-		cause = h.state.CauseOfRemoval(p, id)
+		cause = h.model.CauseOfRemoval(p, id)
 	}
 	return judge.NoWaiver, cause
 }
 
 // isSuperseded reports whether a record may be gone because a later one has its key.
 func (h *History) isSuperseded(partition int, offset int64) bool {
-	return h.state != nil && h.state.Intern(h.partitions[partition].id).IsSuperseded(offset)
+	return h.model != nil && h.model.Intern(h.partitions[partition].id).IsSuperseded(offset)
 }
 
 // isCompacted reports whether a partition's records may be so.
 func (h *History) isCompacted(partition int) bool {
-	return h.state.Intern(h.partitions[partition].id).Cleaned.To > 0
+	return h.model.Intern(h.partitions[partition].id).Cleaned.To > 0
 }
 
 // judgeReads: what was read is committed, so it is still there.
@@ -315,11 +315,11 @@ func (h *History) checkAnswered(i int, now scheduler.Instant) {
 }
 
 func (h *History) checkAtEnd(i int, now scheduler.Instant) {
-	if h.state == nil {
+	if h.model == nil {
 		return
 	}
 	id := h.partitions[i%len(h.partitions)].id
-	img := h.state.NewestImage()
+	img := h.model.NewestImage()
 	if img == nil {
 		return
 	}
@@ -327,13 +327,13 @@ func (h *History) checkAtEnd(i int, now scheduler.Instant) {
 	if reg == nil || reg.Leader < 0 {
 		return
 	}
-	log := h.state.Inspector.Replica(reg.Leader, id)
+	log := h.model.Inspector.Replica(reg.Leader, id)
 	if log == nil {
 		return
 	}
 	at := max(h.pollers[i].position, h.pollers[i].passed, 0)
 	waits := !h.uncommitted[i/len(h.partitions)] && log.LastStableOffset() < log.HighWatermark()
-	if at < log.LogEndOffset() && !(waits && h.ledger.Waives(judge.LV, judge.TransactionHangs, h.state.MayHangIn(h.state.Intern(id)))) {
+	if at < log.LogEndOffset() && !(waits && h.ledger.Waives(judge.LV, judge.TransactionHangs, h.model.MayHangIn(h.model.Intern(id)))) {
 		h.ledger.Compare(judge.LV).At(now).Fail("P9", fmt.Sprintf("consumer %d was at that offset before %s", i/len(h.partitions), judge.Seconds(now)), "consumer %d is at %d of %s, which ends at %d", i/len(h.partitions), at, id, log.LogEndOffset())
 	}
 }

@@ -32,7 +32,7 @@ type Counts struct {
 // a million operations are taken and judged in a second. Partitions, producers and consumers are ordinals. workload.go says
 // what is judged from it alone, final.go what is judged against the logs that are left in the end.
 type History struct {
-	state       *logmodel.Cluster // nil: nobody knows of causes, nor of losses that the configuration allows
+	model       *logmodel.Cluster // nil: no causes and no allowed losses are known
 	partitions  []*historyPart
 	producers   []Producer
 	writing     []int32  // by producer: the transaction that its next records are in; none
@@ -101,10 +101,10 @@ type sent struct {
 	offset int64             // of an acknowledged one; none: not told
 	t      scheduler.Instant // when it was made; of an acknowledged one, when that was
 	count  int32
-	batch  int32 // in State's partition, of an acknowledged one; none
+	batch  int32 // in the model's partition, of an acknowledged one; none
 	txn    int32 // none
 	fate   fate
-	seen   bool // in a transaction, by somebody who reads only what is committed
+	seen   bool // in a transaction, by a read_committed consumer
 }
 
 // next is the offset after an acknowledged batch.
@@ -127,13 +127,13 @@ type skip struct {
 	within              bool // one answer
 }
 
-// New starts the history of a run's clients. state may be nil; else it is asked for causes, and told what was acknowledged.
+// New starts the history of a run's clients. model may be nil. Otherwise the history takes causes and allowed losses from it, and compares acknowledgements with it.
 func New(
-	l *judge.Ledger, state *logmodel.Cluster, partitions []event.Partition, producers []Producer,
+	l *judge.Ledger, model *logmodel.Cluster, partitions []event.Partition, producers []Producer,
 	consumers int,
 ) *History {
 	h := &History{
-		state: state, producers: producers,
+		model: model, producers: producers,
 		writing: slices.Repeat([]int32{none}, len(producers)), reading: slices.Repeat([]int32{none}, consumers),
 		uncommitted: make([]bool, consumers),
 		lanes:       make([]lane, len(producers)*len(partitions)),
@@ -146,9 +146,9 @@ func New(
 		h.partitions = append(h.partitions, &historyPart{id: id})
 	}
 	h.ledger, h.prompt = l.To(h.collect), l
-	if state != nil {
-		state.Describe, state.TxnOf = h.describe, h.txnOf
-		state.On.TxnEnded.Add(h.onMarker)
+	if model != nil {
+		model.Describe, model.TxnOf = h.describe, h.txnOf
+		model.On.TxnEnded.Add(h.onMarker)
 	}
 	return h
 }
@@ -193,12 +193,12 @@ func (h *History) Acked(producer, partition int, first int64, n int, offset int6
 	if b.txn < 0 {
 		h.await(l.seen[first:first+int64(n)], t)
 	}
-	if h.state != nil && offset >= 0 {
+	if h.model != nil && offset >= 0 {
 		b.batch = h.acknowledged(h.partitions[partition].id, offset, int64(n), producer, t)
 	}
 }
 
-// GaveUp says that nobody will ever know whether a batch was written.
+// GaveUp says that the producer will never know whether a batch was written.
 func (h *History) GaveUp(producer, partition int, first int64, n int, t scheduler.Instant) {
 	h.lanes[h.laneOf(producer, partition)].find(first).fate = gaveUp
 	h.counts.GaveUp += int64(n)
@@ -246,10 +246,10 @@ func (h *History) Read(consumer, partition int, offset int64, producer int, coun
 
 // checkCommitted: what is served to a consumer is below a high watermark that a leader had by then.
 func (h *History) checkCommitted(consumer, partition int, offset int64, t scheduler.Instant) {
-	if h.state == nil {
+	if h.model == nil {
 		return
 	}
-	c := &h.state.Intern(h.partitions[partition].id).Committed
+	c := &h.model.Intern(h.partitions[partition].id).Committed
 	if end := c.End; offset >= end && !h.ledger.Waives(judge.H1, judge.RecordsLost, c.Lost.Has(offset)) {
 		h.violateAs("", "P3", t, readAt(consumer, t), "consumer %d read %s, though only "+
 			"offsets below %d are committed", consumer, h.record(partition, offset), end)
@@ -288,8 +288,8 @@ func (h *History) violateAs(name, promise string, t scheduler.Instant, cause, fo
 }
 
 func (h *History) collect(v judge.Violation) {
-	if h.state != nil {
-		v.Seq = h.state.Seq
+	if h.model != nil {
+		v.Seq = h.model.Seq
 	}
 	if len(h.violations) < mostViolations {
 		h.violations.Add(v)
@@ -343,7 +343,7 @@ func acksName(acks int16) string {
 // acknowledged takes what a producer was told with acks=all, and returns the batch that is committed there, or none. P1 begins
 // here: what is acknowledged is below a leader's high watermark by then.
 func (h *History) acknowledged(id event.Partition, offset, records int64, producer int, t scheduler.Instant) int32 {
-	c := h.state
+	c := h.model
 	p := c.Intern(id)
 	committed := &p.Committed
 	if check := h.prompt.Compare(judge.I1); offset+records > committed.End {

@@ -54,7 +54,7 @@ func (h *History) Begin(producer, consumer int) (id int32) {
 	return id
 }
 
-// BeginAs is Begin of who consumes by other means. late: with version 1, an earlier request of the producer's epoch is not answered.
+// BeginAs is Begin for a client that consumes by other means. late: with version 1, an earlier request of the producer's epoch is not answered.
 func (h *History) BeginAs(producer int, late bool, t scheduler.Instant) (id int32) {
 	id = int32(len(h.txns))
 	h.txns = append(h.txns, txn{producer: int32(producer), late: late, began: t, committedIn: none, abortedIn: none})
@@ -67,7 +67,7 @@ func (h *History) Ending(id int32, commit bool, t scheduler.Instant) {
 	h.txns[id].asked, h.txns[id].ending = commit, t
 }
 
-// End says how a transaction ended: committed, aborted, or nobody knows.
+// End says how a transaction ended: committed, aborted, or with an unknown outcome.
 func (h *History) End(id int32, committed, aborted bool, t scheduler.Instant) {
 	x := &h.txns[id]
 	x.decided, x.fate = t, logmodel.Undecided
@@ -134,8 +134,7 @@ func (h *History) checkPrecommitted(consumer, partition int, offset int64, b *se
 	}
 }
 
-// seeInTxn takes what a consumer has read of a transaction. One that reads only what is committed reads nothing of one whose commit
-// nobody has asked for.
+// seeInTxn takes what a consumer has read of a transaction. One that reads only what is committed reads nothing of one whose commit no producer has requested.
 func (h *History) seeInTxn(consumer, partition int, offset int64, b *sent, v value, t scheduler.Instant) {
 	x := &h.txns[b.txn]
 	if h.uncommitted[consumer] {
@@ -168,8 +167,8 @@ func (h *History) outcomeOf(partition int, offset int64, b *sent) logmodel.Outco
 	if b.txn < 0 {
 		return logmodel.Committed
 	}
-	if h.state != nil {
-		return h.state.OutcomeAt(h.partitions[partition].id, offset)
+	if h.model != nil {
+		return h.model.OutcomeAt(h.partitions[partition].id, offset)
 	}
 	return h.txns[b.txn].fate
 }
@@ -186,10 +185,10 @@ func (h *History) isHidden(consumer, partition int, offset int64, v value) bool 
 
 // isMarker reports whether there is the end of a transaction now at an offset where a record was that is lost, as the configuration allows.
 func (h *History) isMarker(partition int, offset int64) bool {
-	if h.state == nil {
+	if h.model == nil {
 		return false
 	}
-	p := h.state.Intern(h.partitions[partition].id)
+	p := h.model.Intern(h.partitions[partition].id)
 	id := p.Committed.At(p, offset)
 	return id >= 0 && p.Batches[id].Control
 }
@@ -234,7 +233,7 @@ func (h *History) judgeAborted(producer, partition int, l *lane, b *sent, now sc
 	}
 }
 
-// causeOfAbort says who knows that a transaction was aborted.
+// causeOfAbort names the response or marker which shows that a transaction was aborted.
 func (h *History) causeOfAbort(id int32) string {
 	x := &h.txns[id]
 	if x.fate == logmodel.Aborted {
@@ -243,7 +242,7 @@ func (h *History) causeOfAbort(id int32) string {
 	return fmt.Sprintf("a marker in %s aborted the transaction that producer %d began at %s", h.partitions[x.abortedIn].id, x.producer, judge.Seconds(x.began))
 }
 
-// txnOf is the transaction that a batch of a log was sent in; none if it is of nobody's.
+// txnOf is the transaction that a batch of a log was sent in; none if it is of no simulated producer.
 func (h *History) txnOf(b record.Batch) (id int32) {
 	id = none
 	_ = b.Each(nil, func(r record.Record) error {
@@ -260,18 +259,18 @@ func (h *History) txnOf(b record.Batch) (id int32) {
 
 func itoa(n int) string { return strconv.Itoa(n) }
 
-// decisionsLost is decisions.areLost for a producer of the history.
+// decisionsLost is Decisions.AreLost for a producer of the history.
 func (h *History) decisionsLost(producer int) bool {
-	return h.state != nil && len(h.state.Decisions.Lost) > 0 &&
+	return h.model != nil && len(h.model.Decisions.Lost) > 0 &&
 		slices.ContainsFunc(h.inits, func(i initialized) bool {
-			return int(i.producer) == producer && h.state.Decisions.AreLost(i.id)
+			return int(i.producer) == producer && h.model.Decisions.AreLost(i.id)
 		})
 }
 
 // lostIn returns what a partition of the history has lost.
 func (h *History) lostIn(partition int) *logmodel.LostRecords {
-	if h.state == nil {
+	if h.model == nil {
 		return &logmodel.LostRecords{}
 	}
-	return &h.state.Intern(h.partitions[partition].id).Committed.Lost
+	return &h.model.Intern(h.partitions[partition].id).Committed.Lost
 }

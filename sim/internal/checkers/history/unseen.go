@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// unseen is how many acknowledged records nobody has read yet, and how that grew. Consumers are behind now and then; for how
+// unseen is how many acknowledged records no consumer has read yet, and how that grew. Consumers are behind now and then; for how
 // long, and whether they ever come near, is what the growth shows.
 type unseen struct {
 	records int64
@@ -16,7 +16,7 @@ type unseen struct {
 	step    scheduler.Instant // between two samples
 }
 
-// Unseen is how many acknowledged records nobody had read at an instant.
+// Unseen is how many acknowledged records no consumer had read at an instant.
 type Unseen struct {
 	T       scheduler.Instant
 	Records int64
@@ -50,7 +50,7 @@ func (u *unseen) sample(t scheduler.Instant) {
 	u.samples = append(u.samples, Unseen{t, u.records})
 }
 
-// Unseen is the growth of the acknowledged records that nobody had read, oldest first, ending with now.
+// Unseen is the growth of the acknowledged records that no consumer had read, oldest first, ending with now.
 func (h *History) Unseen(now scheduler.Instant) []Unseen {
 	return append(h.unseen.samples[:len(h.unseen.samples):len(h.unseen.samples)], Unseen{now, h.unseen.records})
 }
@@ -71,7 +71,7 @@ func (h *History) checkSeen(now scheduler.Instant) {
 			if b.offset < 0 || offset < max(p.end(), p.start) {
 				continue
 			}
-			if h.state != nil && h.ledger.Waives(judge.H1, judge.TransactionHangs, h.state.MayHangIn(h.state.Intern(p.id))) {
+			if h.model != nil && h.ledger.Waives(judge.H1, judge.TransactionHangs, h.model.MayHangIn(h.model.Intern(p.id))) {
 				break
 			}
 			if x, _ := h.whyGone(i%len(h.partitions), offset, b.batch); x != judge.NoWaiver || b.txn >= 0 && h.mayDiffer(b.txn, i%len(h.partitions), 1) {

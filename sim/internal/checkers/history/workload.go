@@ -13,15 +13,19 @@ import (
 // names are Jepsen's; G1a of Elle's anomalies is aborted-read here, and cycles.go looks for cycles.
 //
 //	inconsistent-offsets  two records at one offset
-//	duplicate             one record at two offsets; of a producer that is not idempotent no error
+//	duplicate             one record at two offsets, if its producer is idempotent
 //	lost-write            acknowledged and never read, though a higher offset was
 //	unseen                acknowledged and never read, above all that was: see unseen.go
-//	poll-skip             a consumer passed over a record that another one read, or read something else in its place that is gone;
+//	poll-skip             a consumer passed over a record that another one read, or read
+//	                      something else in its place that is gone;
 //	                      int-poll-skip within one answer
-//	nonmonotonic-poll     a consumer's offsets went back; int-nonmonotonic-poll within one answer
-//	nonmonotonic-send     a producer's records are not in the order in which it sent them; int-nonmonotonic-send within one transaction
-//	int-send-skip         another's record between two sends of one transaction: counted, since transactions are not isolated from each
-//	                      other's writes. Jepsen allows it and does not look for it between transactions either
+//	nonmonotonic-poll     a consumer's offsets went back;
+//	                      int-nonmonotonic-poll within one answer
+//	nonmonotonic-send     a producer's records are not in the order in which it sent them;
+//	                      int-nonmonotonic-send within one transaction
+//	int-send-skip         another's record between two sends of one transaction: counted, since
+//	                      transactions are not isolated from each other's writes. Jepsen allows it
+//	                      and does not look for it between transactions either
 //	aborted-read          a record of a transaction that was aborted was read
 //	precommitted-read     a transaction read what it had written itself
 //
@@ -108,18 +112,18 @@ func (h *History) onDuplicate(partition int, first, second int64, v value, t sch
 
 // startOf is where the log may begin by now: a consumer that would have to go back below finds nothing there.
 func (h *History) startOf(partition int) int64 {
-	if h.state == nil {
+	if h.model == nil {
 		return 0
 	}
-	return h.state.Intern(h.partitions[partition].id).Start
+	return h.model.Intern(h.partitions[partition].id).Start
 }
 
-// isRepeated reports whether at one of two offsets is a repetition that nobody could know for one.
+// isRepeated reports whether at one of two offsets is a repetition that the leader could not detect.
 func (h *History) isRepeated(partition int, a, b int64) bool {
-	if h.state == nil {
+	if h.model == nil {
 		return false
 	}
-	p := h.state.Intern(h.partitions[partition].id)
+	p := h.model.Intern(h.partitions[partition].id)
 	return p.IsRepeated(a) || p.IsRepeated(b)
 }
 
@@ -138,7 +142,7 @@ func (h *History) judgeWorkload(partition int, now scheduler.Instant) {
 	}
 }
 
-// offsets counts, for each offset, the records below it that somebody has read.
+// offsets counts, for each offset, the records below it that a consumer has read.
 type offsets []int32
 
 func (h *History) knownOffsets(partition int) offsets {
@@ -188,8 +192,7 @@ func (h *History) judgeSkips(partition int, known offsets) {
 }
 
 // judgePassed: what lies below a consumer's position in the end it has read, and as it is in the end. A tail that it had read may be
-// lost as the configuration allows, and other records be there now: then it was to be told, and to go back (KIP-320). What final says of a record
-// that isLost nobody had to read.
+// lost as the configuration allows, and other records be there now: then it was to be told, and to go back (KIP-320). No consumer has to read a record that isLost.
 func (h *History) judgePassed(partition int, start, end int64, final func(offset int64) value, isLost func(offset int64) bool, now scheduler.Instant) {
 	for consumer := range h.reading {
 		r := &h.pollers[consumer*len(h.partitions)+partition]
@@ -243,7 +246,7 @@ func (h *History) judgeAcked(producer, partition int, l *lane, b *sent, now sche
 	}
 }
 
-// onLostWrite is an acknowledged record, the i-th of a batch, that nobody has read, though a higher offset was.
+// onLostWrite is an acknowledged record, the i-th of a batch, that no consumer has read, though a higher offset was.
 func (h *History) onLostWrite(producer, partition int, b *sent, i int64, now scheduler.Instant) {
 	offset := b.offset + i
 	x, cause := h.whyGone(partition, offset, b.batch)

@@ -14,7 +14,7 @@ import (
 
 // I8: in a log, the batches of an idempotent producer follow each other without a gap and none comes twice (P5), also where what
 // came before has left the log with retention; and what a log remembers of its producers is what its batches say. A leader knows a producer since its own
-// log was begun and until the producer has expired, no longer: see meet.
+// log was begun and until the producer has expired, no longer: see noteUnknownProducer.
 
 // checkSequence compares a batch with the same producer's batch before it in the log.
 func (c *Checker) checkSequence(r *logmodel.Replica, _ *event.Event) {
@@ -26,7 +26,7 @@ func (c *Checker) checkSequence(r *logmodel.Replica, _ *event.Event) {
 	isWriter := r.Role == logmodel.Leading && r.Epoch == b.Epoch
 	if before < 0 {
 		if isWriter {
-			meet(r.Partition, b, r.Partition.Start)
+			noteUnknownProducer(r.Partition, b, r.Partition.Start)
 		}
 		return
 	}
@@ -41,7 +41,7 @@ func (c *Checker) checkSequence(r *logmodel.Replica, _ *event.Event) {
 		return
 	case c.mayHaveExpired(r, a):
 		if isWriter {
-			meet(r.Partition, b, b.Base)
+			noteUnknownProducer(r.Partition, b, b.Base)
 		}
 		return
 	case check.Waives(judge.ProducerUnknown, b.Stranger && (a.Gone || a.Next <= r.Partition.Start)):
@@ -61,10 +61,10 @@ func (c *Checker) checkSequence(r *logmodel.Replica, _ *event.Event) {
 	}
 }
 
-// meet notes that a leader took a batch of a producer of which it knew nothing: the producer had expired, or the leader's log was begun
+// noteUnknownProducer notes that a leader took a batch of a producer of which it knew nothing: the producer had expired, or the leader's log was begun
 // after all that the producer had written, when that had gone with retention (a replica that is new, or was away for so long that it had to
 // start over). Kafka's knows nothing then either, and takes any sequence, also that of a batch which lies below an offset already.
-func meet(p *logmodel.Partition, b *logmodel.Batch, below int64) {
+func noteUnknownProducer(p *logmodel.Partition, b *logmodel.Batch, below int64) {
 	b.Stranger = true
 	noteRepetition(p, b, below)
 }
@@ -146,7 +146,7 @@ func (c *Checker) livingProducers(r *logmodel.Replica) (n int) {
 }
 
 // isLiving reports whether a producer whose last batch is in a slot has not expired. Compaction may have taken all of it before a truncation took what came
-// after, and then nobody need know it.
+// after, and then the log need not know it.
 func (c *Checker) isLiving(r *logmodel.Replica, last int32) bool {
 	for last >= int32(r.First) && r.Slots[last].Gone {
 		last = r.Slots[last].Previous

@@ -8,10 +8,9 @@ import (
 )
 
 // I13, recovery: a log that is opened is a prefix of what it was before the crash, it has everything that was written (after a
-// kill) or synced (after a power loss), and no batch in it has a bad CRC. The log is read from the node's files, by this
-// package's own walk.
+// kill) or synced (after a power loss), and no batch in it has a bad CRC. The log is read from the node's files, by the model's own walk.
 
-// cleanMark is the file by which a log directory says that its logs were closed in order.
+// cleanMark is the file by which a log directory says that its logs were closed cleanly.
 const cleanMark = ".kafka_cleanshutdown"
 
 // checkCleanMark judges a broker that dies while it serves: the next start must not take its logs for closed, and trust what no sync has

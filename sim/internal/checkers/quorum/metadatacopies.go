@@ -22,9 +22,9 @@ import (
 // forked, so leader epochs may repeat and the other checkers cannot follow. This checker goes on:
 // each disk must keep its records, in its log or in a copy.
 type MetadataCopies struct {
-	s     *Checker
-	found *judge.Violations         // of all checkers that share the model
-	files func(node int32) [][]byte // all files on the disk with a node's metadata log
+	checker *Checker
+	found   *judge.Violations         // of all checkers that share the model
+	files   func(node int32) [][]byte // all files on the disk with a node's metadata log
 
 	held []heldMetadata // by the disks that survived the last loss; the final log must have it
 	kept []heldMetadata // the quorum went on without it; the same disk must have it at the end
@@ -42,7 +42,7 @@ type MetadataCopies struct {
 func (c *Checker) NewMetadataCopies(
 	found *judge.Violations, files func(node int32) [][]byte,
 ) *MetadataCopies {
-	return &MetadataCopies{s: c, found: found, files: files}
+	return &MetadataCopies{checker: c, found: found, files: files}
 }
 
 // Forked reports whether the quorum went on without committed metadata, and without a recovery.
@@ -59,23 +59,23 @@ func (m *MetadataCopies) DiskLost(node int32) {
 
 // MajorityLost says that the disks of a majority of the voters were just replaced.
 func (m *MetadataCopies) MajorityLost(newCluster bool, now scheduler.Instant) {
-	m.exposed, m.lostAt, m.newCluster = m.s.Metadata.Committed.End, now, newCluster
+	m.exposed, m.lostAt, m.newCluster = m.checker.Metadata.Committed.End, now, newCluster
 }
 
 // readDisks reads what the disks hold whatever a power loss takes.
 func (m *MetadataCopies) readDisks() (all []heldMetadata) {
-	for _, id := range m.s.Inspector.Nodes() {
-		if h := m.s.metadataOnDisk(id, m.s.Inspector.Durable); h.end > 0 {
+	for _, id := range m.checker.Inspector.Nodes() {
+		if h := m.checker.metadataOnDisk(id, m.checker.Inspector.Durable); h.end > 0 {
 			all = append(all, h)
 		}
 	}
 	return all
 }
 
-// Observe takes an event before State does. After a majority was lost, it checks each leader that
+// Observe takes an event before the model does. After a majority was lost, it checks each leader that
 // is elected or commits, until one has committed beyond all that was committed before.
 func (m *MetadataCopies) Observe(o *inspect.Observation) {
-	e, c := o.Event, m.s
+	e, c := o.Event, m.checker
 	if m.exposed == 0 || e.Kind != event.RaftBecame && e.Kind != event.RaftHighWatermark {
 		return
 	}
@@ -96,7 +96,7 @@ func (m *MetadataCopies) Observe(o *inspect.Observation) {
 
 // onLeaderLacks checks a leader that has the committed log only below an offset.
 func (m *MetadataCopies) onLeaderLacks(leader int32, has int64) {
-	c := m.s
+	c := m.checker
 	voters := c.VotersOf(c.Node(leader))
 	cause := "the metadata of a majority of the voters was lost at " + judge.Seconds(m.lostAt)
 	for _, h := range m.readDisks() {
@@ -120,8 +120,7 @@ func (m *MetadataCopies) onLeaderLacks(leader int32, has int64) {
 	m.forked, m.exposed, m.held = true, 0, nil
 }
 
-// Check returns a violation that was found since the last call, or nil. It replaces
-// State.AfterTurn after a fork.
+// Check returns a violation that was found since the last call, or nil. It replaces check.State's AfterTurn after a fork.
 func (m *MetadataCopies) Check() *judge.Violation {
 	*m.found = slices.DeleteFunc(*m.found, func(v judge.Violation) bool {
 		isChecker := func(id judge.ID) bool { return id.String() == v.Checker }
@@ -132,7 +131,7 @@ func (m *MetadataCopies) Check() *judge.Violation {
 
 // AtEnd compares the final logs and disks with what the disks held.
 func (m *MetadataCopies) AtEnd(now scheduler.Instant) []judge.Violation {
-	c := m.s
+	c := m.checker
 	c.Now, *m.found = now, nil
 	if len(m.held) > 0 {
 		m.checkFinalLogs()
@@ -153,20 +152,20 @@ func (m *MetadataCopies) AtEnd(now scheduler.Instant) []judge.Violation {
 // hasOutlivedNewCluster reports whether the old cluster's history has replaced that of a new
 // cluster, so that a later snapshot stands for what a disk held. The topic ids show which one it is.
 func (m *MetadataCopies) hasOutlivedNewCluster(h heldMetadata) (isOld bool) {
-	_, end, _ := m.s.snapshotOnDisk(h.node, m.s.Inspector.File)
-	img, err := m.s.imageOnDisk(h.node)
+	_, end, _ := m.checker.snapshotOnDisk(h.node, m.checker.Inspector.File)
+	img, err := m.checker.imageOnDisk(h.node)
 	if !m.newCluster || end < h.end || err != nil {
 		return false
 	}
 	img.Partitions(func(p *metadata.Partition) bool {
-		isOld = m.s.Topics[logmodel.Incarnation{p.Key(), p.TopicID}] != nil // State saw nothing after the fork
+		isOld = m.checker.Topics[logmodel.Incarnation{p.Key(), p.TopicID}] != nil // the model saw nothing after the fork
 		return !isOld
 	})
 	return isOld
 }
 
 func (m *MetadataCopies) checkFinalLogs() {
-	c, best := m.s, mostComplete(m.held)
+	c, best := m.checker, mostComplete(m.held)
 	check := c.ledger.Compare(judge.I22)
 	if final := mostComplete(m.readDisks()); final.end < best.end {
 		cause := fmt.Sprintf("node %d held it at %s", best.node, judge.Seconds(best.at))

@@ -28,10 +28,10 @@ func (q *quorumRecovery) hasLostUnsynced(c *Checker) bool {
 // metadata of source. If the command is repeated after a crash, its first choice counts, unless a
 // power loss has shortened that copy.
 func (m *MetadataCopies) Recovering(node, source int32, lastEpoch int32, now scheduler.Instant) {
-	if m.recovery != nil && !m.recovery.hasLostUnsynced(m.s) {
+	if m.recovery != nil && !m.recovery.hasLostUnsynced(m.checker) {
 		return
 	}
-	c := m.s
+	c := m.checker
 	c.Now = now
 	img, err := c.imageOnDisk(source)
 	if check := c.ledger.Compare(judge.I22); err != nil {
@@ -68,7 +68,7 @@ func (m *MetadataCopies) Recovering(node, source int32, lastEpoch int32, now sch
 // Recovered says that the command has succeeded. The node's disk must have all that the chosen copy
 // defined. The committed log continues at the end of the node's new snapshot.
 func (m *MetadataCopies) Recovered(node int32, now scheduler.Instant) {
-	c, before := m.s, m.recovery
+	c, before := m.checker, m.recovery
 	c.Now, m.recovery, m.exposed = now, nil, 0
 	if before == nil {
 		return // Recovering has found a violation
@@ -97,7 +97,7 @@ func (m *MetadataCopies) Recovered(node int32, now scheduler.Instant) {
 
 // continueAt moves the committed log to a recovered snapshot, which has the old log up to an offset.
 func (m *MetadataCopies) continueAt(snapshot heldMetadata, kept int64) {
-	c, committed := m.s, &m.s.Metadata.Committed
+	c, committed := m.checker, &m.checker.Metadata.Committed
 	if check := c.ledger.Compare(judge.I22); kept < committed.End && !check.Waives(judge.DisksLost, true) {
 		check.Fail("P4", c.Did(snapshot.node, "ran recover"),
 			"the committed record %s is lost, because no surviving disk held it",

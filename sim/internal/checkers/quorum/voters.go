@@ -14,7 +14,7 @@ import (
 // changes one at a time, and not before the change before it and a record of its own epoch are committed; else two
 // majorities without a voter in common could both commit (Ongaro, 2015).
 
-// checkReportedVoters compares whom a node counts with its log. What a snapshot or the operator who formatted the disk says is taken from the node.
+// checkReportedVoters compares a node's voters with its log. What a snapshot or the operator who formatted the disk says is taken from the node.
 func (c *Checker) checkReportedVoters(r *logmodel.Replica, e *event.Event) {
 	ids, v := logmodel.ParseIDs(nil, e.Note), &r.Node.Voters
 	check := c.ledger.Compare(judge.I10)
@@ -38,7 +38,7 @@ func (c *Checker) hasSnapshot(node int32, end int64) bool {
 	return slices.ContainsFunc(c.Inspector.Files(node, c.Metadata.TopicID, c.Metadata.Dir), func(name string) bool { return strings.HasPrefix(name, prefix) })
 }
 
-// checkVoters compares whom a node counts with its log when it takes a new part.
+// checkVoters compares a node's voters with its log when it takes a new part.
 func (c *Checker) checkVoters(r *logmodel.Replica) {
 	last, counted := r.Node.Voters.Last(), c.Inspector.Voters(r.Node.ID)
 	check := c.ledger.Compare(judge.I10)

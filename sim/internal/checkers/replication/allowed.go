@@ -7,7 +7,7 @@ import (
 
 // allowedLoss is why the leader of epoch may miss a batch that was committed in an earlier one, NoWaiver if it may not.
 //
-// A topic may elect uncleanly, and did. KIP-966 cannot tell a kill from a power loss: when all who were safe come back from
+// A topic may elect uncleanly, and did. KIP-966 cannot tell a kill from a power loss: when all eligible replicas come back from
 // unclean shutdowns, it elects the last leader, and then the batch may be gone if a replica that had it lost it
 // with its power or its disk. While eligible leader replicas are kept that is the only way; without them it is
 // enough that as many replicas lost it as the least that had it when it was committed; or one, if it came back unnoticed and the

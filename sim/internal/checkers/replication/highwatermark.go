@@ -26,7 +26,7 @@ func (c *Checker) checkMove(r *logmodel.Replica, e *event.Event) {
 	}
 }
 
-// checkMoved runs after that.
+// checkMoved runs after the model has taken a high watermark.
 func (c *Checker) checkMoved(r *logmodel.Replica, e *event.Event) {
 	c.checkBetweenBatches(r)
 	if r.Role == logmodel.Leading && e.Epoch == r.Epoch {
@@ -68,7 +68,7 @@ func (c *Checker) checkMinISR(r *logmodel.Replica) {
 }
 
 // checkLeaderHighWatermark compares the leader's high watermark with the logs of the maximal ISR (KIP-497): those in the ISR that
-// the controller committed, and those that the leader has asked for, whom the controller may have taken in already.
+// the controller committed, and those that the leader has asked for, which the controller may have taken in already.
 func (c *Checker) checkLeaderHighWatermark(r *logmodel.Replica) {
 	t := &r.Partition.Registration
 	if !r.IsRegisteredLeader() || c.isSuperseded(judge.I5, r.Partition, r.Epoch) {

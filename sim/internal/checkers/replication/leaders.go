@@ -40,7 +40,7 @@ func (c *Checker) checkRegistration(p *logmodel.Partition, reg *metadata.Partiti
 	check, t := c.ledger.Compare(judge.I3), &p.Registration
 	if t.Known && (reg.LeaderEpoch < t.LeaderEpoch || reg.PartitionEpoch < t.PartitionEpoch) {
 		cause := fmt.Sprintf("the metadata at offset %d had these epochs at %s",
-			c.TruthEnd, judge.Seconds(c.Now))
+			c.ImageEnd, judge.Seconds(c.Now))
 		check.Fail("P3", cause, "%s went back from leader epoch %d and partition epoch %d to %d "+
 			"and %d", p.ID, t.LeaderEpoch, t.PartitionEpoch, reg.LeaderEpoch, reg.PartitionEpoch)
 	}

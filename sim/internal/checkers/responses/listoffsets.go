@@ -38,7 +38,7 @@ type Listed struct {
 	Epoch             int32
 }
 
-// Ask takes a question that somebody sends to a broker now.
+// Ask takes a question that a client sends to a broker now.
 func (c *Checker) Ask(broker int32, id event.Partition, timestamp int64, committed bool) *Question {
 	r := c.Find(broker, c.Intern(id))
 	return &Question{broker: broker, timestamp: timestamp, committed: committed, replica: r, before: c.ExtentOf(r, committed)}

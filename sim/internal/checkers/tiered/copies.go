@@ -19,7 +19,7 @@ import (
 // any more.
 
 func (c *Checker) onCopyStarted(g *logmodel.RemoteSegment) {
-	p := g.Partition
+	p := g.Source
 	if r := c.Find(g.Broker, p); r != nil {
 		c.SampleStable(r)
 	}
@@ -40,7 +40,7 @@ func (c *Checker) ObjectWritten(node int32, key string, content []byte, now sche
 	k, _ := oracle.ParseObjectKey(key)
 	g := c.remote.segments[k.ID]
 	check := c.ledger.Compare(judge.I40)
-	if g == nil || k.Start != g.Start || !k.IsOf(g.Topic, g.TopicID, g.RemoteRecord.Partition) {
+	if g == nil || k.Start != g.Start || !k.IsOf(g.Topic, g.TopicID, g.Partition) {
 		if !c.HasLostRemoteMetadata(judge.I40) {
 			check.Fail("P13", c.Did(node, "wrote it"), "broker %d wrote object %s, which "+
 				"belongs to no segment in %s", node, key, logmodel.RemoteMetadataTopic)
@@ -48,7 +48,7 @@ func (c *Checker) ObjectWritten(node int32, key string, content []byte, now sche
 		return
 	}
 	if g.State == oracle.CopyFinished && !bytes.Equal(content, g.Objects[k.Suffix]) {
-		fail(check, g.Partition, c.Did(node, "wrote it"),
+		fail(check, g.Source, c.Did(node, "wrote it"),
 			"the .%s object of %s changed after the copy had finished", k.Suffix, g)
 	}
 	g.Objects[k.Suffix] = content
@@ -56,7 +56,7 @@ func (c *Checker) ObjectWritten(node int32, key string, content []byte, now sche
 
 func (c *Checker) onCopyFinished(g *logmodel.RemoteSegment) {
 	if g.IsForfeited {
-		g.Partition.Tier.Forfeit(g)
+		g.Source.Tier.Forfeit(g)
 	}
 	files, err := oracle.ReadRemoteFiles(g.Objects)
 	if err == nil {
@@ -66,13 +66,13 @@ func (c *Checker) onCopyFinished(g *logmodel.RemoteSegment) {
 		err = cmp.Or(checkIndexes(g, &files), checkEpochs(g, &files), c.checkRemoteState(g, &files))
 	}
 	if check := c.ledger.Compare(judge.I40); err != nil {
-		fail(check, g.Partition, c.Did(g.Broker, "finished the copy"), "%s %v", g, err)
+		fail(check, g.Source, c.Did(g.Broker, "finished the copy"), "%s %v", g, err)
 	}
 }
 
 // takeBatches finds the batches of the log object in the model, and counts them as copied.
 func takeBatches(g *logmodel.RemoteSegment, log []byte) error {
-	p := g.Partition
+	p := g.Source
 	if int64(len(log)) != g.Size {
 		return fmt.Errorf("has %d bytes, but %d in its metadata", len(log), g.Size)
 	}
@@ -122,7 +122,7 @@ func inFile(file string, err error) error {
 // checkEpochs compares the epochs in the metadata with the segment's batches, and those of the
 // checkpoint with the whole log up to the segment's end. A log need not know those below its start.
 func checkEpochs(g *logmodel.RemoteSegment, files *oracle.RemoteFiles) error {
-	p, log := g.Partition, []oracle.Segment{{Bytes: files.Log}}
+	p, log := g.Source, []oracle.Segment{{Bytes: files.Log}}
 	if err := g.Epochs.Check(log, p.Start); err != nil {
 		return inFile("metadata", err)
 	}

@@ -15,7 +15,7 @@ func (c *Checker) onDeleteStarted(g *logmodel.RemoteSegment, was oracle.RemoteSt
 	if was != oracle.CopyFinished {
 		return // no broker has relied on it
 	}
-	p, t := g.Partition, g.Partition.Tier
+	p, t := g.Source, g.Source.Tier
 	for _, id := range g.Batches {
 		t.CopyOf(id).Live--
 	}
@@ -51,7 +51,7 @@ func (c *Checker) ObjectDeleted(node int32, key string, now scheduler.Instant) {
 	}
 	delete(g.Objects, k.Suffix)
 	if check := c.ledger.Compare(judge.I41); g.State < oracle.DeleteStarted {
-		fail(check, g.Partition, c.Did(node, "deleted it"),
+		fail(check, g.Source, c.Did(node, "deleted it"),
 			"the .%s object of %s was deleted in the state %s", k.Suffix, g, g.State)
 	}
 }

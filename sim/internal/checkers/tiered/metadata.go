@@ -8,7 +8,7 @@ import (
 )
 
 // This file follows the committed records of __remote_log_metadata, for the checkers in
-// tiercopy.go, tierdelete.go and tiersettled.go.
+// copies.go, deletions.go and settled.go.
 
 // remoteMetadataLog is one partition of that topic.
 type remoteMetadataLog struct {
@@ -93,7 +93,7 @@ func (c *Checker) applyRemoteRecord(l *remoteMetadataLog, x *oracle.RemoteRecord
 
 func (c *Checker) addRemoteSegment(l *remoteMetadataLog, x *oracle.RemoteRecord) *logmodel.RemoteSegment {
 	p := c.Incarnation(event.Partition{Topic: x.Topic, Index: x.Partition}, x.TopicID)
-	g := &logmodel.RemoteSegment{RemoteRecord: *x, Partition: p, Objects: map[string][]byte{}, Deleter: none}
+	g := &logmodel.RemoteSegment{RemoteRecord: *x, Source: p, Objects: map[string][]byte{}, Deleter: none}
 	t := c.TierOf(p)
 	t.Segments, t.Home = append(t.Segments, g), l.part
 	c.remote.segments[g.ID] = g

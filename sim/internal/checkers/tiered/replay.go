@@ -16,7 +16,7 @@ import (
 // checkRemoteState continues the replay if it can. A replay that began long ago may know producers
 // that the copier has rightly forgotten with the log start, so only a new replay shows a mistake.
 func (c *Checker) checkRemoteState(g *logmodel.RemoteSegment, files *oracle.RemoteFiles) error {
-	p := g.Partition
+	p := g.Source
 	replay := &p.Tier.Replay
 	if len(g.Batches) == 0 || g.Start < p.Cleaned.To {
 		replay.Producers = nil
@@ -52,7 +52,7 @@ func replayUpTo(p *logmodel.Partition, id int32, end int64) *oracle.Producers {
 }
 
 func (c *Checker) replaySegment(g *logmodel.RemoteSegment, files *oracle.RemoteFiles) error {
-	producers := g.Partition.Tier.Replay.Producers
+	producers := g.Source.Tier.Replay.Producers
 	aborts := producers.NewAborts(g.Start)
 	producers.Replay(oracle.Segment{Bytes: files.Log}, g.Start, math.MaxInt64, &aborts)
 	if err := aborts.CheckTxnIndex(files.Transactions); err != nil {

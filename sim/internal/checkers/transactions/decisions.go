@@ -60,7 +60,7 @@ func (c *Checker) checkTransition(p *logmodel.Partition, before, d *logmodel.Dec
 	}
 }
 
-// checkDecided: what a marker says somebody has decided.
+// checkDecided: a coordinator has decided what a marker says.
 func (c *Checker) checkDecided(p *logmodel.Partition, end logmodel.TxnEnd) {
 	marker := &p.Batches[end.Marker]
 	if c.Decisions.Latest == nil {

@@ -2,10 +2,10 @@ package logmodel
 
 import "github.com/lockstep/lockstep/core/metadata"
 
-// refreshTruth takes the newest committed registrations.
-func (c *Cluster) refreshTruth() {
-	img := c.Inspector.Image(c.truthFrom.ID)
-	c.truthFrom = nil
+// refreshImage takes the newest committed registrations.
+func (c *Cluster) refreshImage() {
+	img := c.Inspector.Image(c.imageFrom.ID)
+	c.imageFrom = nil
 	if img == nil {
 		return
 	}
