@@ -35,7 +35,8 @@ func (r *Replica) fit(e *event.Event) Append {
 		return Append{e, Unwritten, None}
 	case id < 0:
 		return Append{e, Original, None}
-	case p.Batches[id].Next == b.NextOffset() && p.Batches[id].HasForm(Form{b.CRC(), int32(len(b))}):
+	case p.Batches[id].Next == b.NextOffset() &&
+		p.Batches[id].HasForm(Form{b.CRC(), int32(len(b))}):
 		return Append{e, Copy, id}
 	default:
 		return Append{e, Altered, id}

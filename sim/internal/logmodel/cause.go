@@ -38,7 +38,10 @@ func (c *Cluster) remove(r *Replica, slot int, kind RemovalKind, story string) {
 	if slot >= len(r.Slots) {
 		return
 	}
-	m := Removal{seq: c.Seq, T: c.Now, Node: r.Node.ID, incarnation: r.Node.Incarnation, Kind: kind, story: story}
+	m := Removal{
+		seq: c.Seq, T: c.Now, Node: r.Node.ID, incarnation: r.Node.Incarnation, Kind: kind,
+		story: story,
+	}
 	m.batches = make([]int32, 0, len(r.Slots)-slot)
 	for _, x := range r.Slots[slot:] {
 		m.batches = append(m.batches, x.Batch)
@@ -60,20 +63,25 @@ func (c *Cluster) TruncationStory(r *Replica, e *event.Event) string {
 func (m *Removal) String() string {
 	switch m.Kind {
 	case Killed:
-		return fmt.Sprintf("broker %d was killed and did not recover it at %s", m.Node, judge.Seconds(m.T))
+		return fmt.Sprintf("broker %d was killed and did not recover it at %s", m.Node,
+			judge.Seconds(m.T))
 	case PowerLost:
-		return fmt.Sprintf("broker %d lost it in a power loss, found at %s", m.Node, judge.Seconds(m.T))
+		return fmt.Sprintf("broker %d lost it in a power loss, found at %s", m.Node,
+			judge.Seconds(m.T))
 	case Wiped:
 		return fmt.Sprintf("broker %d lost its disk at %s", m.Node, judge.Seconds(m.T))
 	case Unmounted:
-		return fmt.Sprintf("broker %d restarted without the volume that holds it at %s", m.Node, judge.Seconds(m.T))
+		return fmt.Sprintf("broker %d restarted without the volume that holds it at %s", m.Node,
+			judge.Seconds(m.T))
 	case Damaged, Spoiled:
-		return fmt.Sprintf("broker %d lost it to disk corruption, found at %s", m.Node, judge.Seconds(m.T))
+		return fmt.Sprintf("broker %d lost it to disk corruption, found at %s", m.Node,
+			judge.Seconds(m.T))
 	}
 	return fmt.Sprintf("broker %d %s at %s", m.Node, m.story, judge.Seconds(m.T))
 }
 
-// LastRemoval is the last event that took a batch from a node, nil if none did or the node has it again.
+// LastRemoval is the last event that took a batch from a node, nil if none did or the node has it
+// again.
 func (c *Cluster) LastRemoval(p *Partition, node int32, id int32) *Removal {
 	if r := c.Find(node, p); r != nil && r.Holds(id) {
 		return nil
@@ -88,7 +96,9 @@ func (c *Cluster) LastRemoval(p *Partition, node int32, id int32) *Removal {
 
 func (m *Removal) took(p *Partition, id int32) bool {
 	base := p.Batches[id].Base
-	i := sort.Search(len(m.batches), func(i int) bool { return p.Batches[m.batches[i]].Base >= base })
+	i := sort.Search(len(m.batches), func(i int) bool {
+		return p.Batches[m.batches[i]].Base >= base
+	})
 	return i < len(m.batches) && m.batches[i] == id
 }
 
@@ -108,7 +118,8 @@ func (n *Node) LastEnd() string {
 	return fmt.Sprintf("broker %d was killed or stopped at %s", n.ID, judge.Seconds(n.Ended))
 }
 
-// CauseOfRemovalOr is the first event that took a batch from a replica, or another cause if none did.
+// CauseOfRemovalOr is the first event that took a batch from a replica, or another cause if none
+// did.
 func (c *Cluster) CauseOfRemovalOr(p *Partition, id int32, other string) string {
 	if cause := c.CauseOfRemoval(p, id); cause != "" {
 		return cause
@@ -116,8 +127,8 @@ func (c *Cluster) CauseOfRemovalOr(p *Partition, id int32, other string) string 
 	return other
 }
 
-// CauseOfLoss is the event that took a batch from where a leader should have it: from the leader itself, else the
-// first that took it from any replica.
+// CauseOfLoss is the event that took a batch from where a leader should have it: from the leader
+// itself, else the first that took it from any replica.
 func (c *Cluster) CauseOfLoss(r *Replica, id int32) string {
 	if m := c.LastRemoval(r.Partition, r.Node.ID, id); m != nil {
 		return m.String()
@@ -125,16 +136,19 @@ func (c *Cluster) CauseOfLoss(r *Replica, id int32) string {
 	if cause := c.CauseOfRemoval(r.Partition, id); cause != "" {
 		return cause
 	}
-	return fmt.Sprintf("broker %d, which never had it, became leader in epoch %d at %s", r.Node.ID, r.Epoch, judge.Seconds(c.Now))
+	return fmt.Sprintf("broker %d, which never had it, became leader in epoch %d at %s", r.Node.ID,
+		r.Epoch, judge.Seconds(c.Now))
 }
 
-// CauseOfRemoval is the first event that took a batch from a replica that has not got it back: a truncation rather
-// than a crash. Empty if none did.
+// CauseOfRemoval is the first event that took a batch from a replica that has not got it back: a
+// truncation rather than a crash. Empty if none did.
 func (c *Cluster) CauseOfRemoval(p *Partition, id int32) string {
 	var first *Removal
 	for _, r := range p.Replicas {
 		m := c.LastRemoval(p, r.Node.ID, id)
-		if m != nil && (first == nil || m.Kind == Truncated && first.Kind != Truncated || m.Kind == first.Kind && m.seq < first.seq) {
+		if m != nil &&
+			(first == nil || m.Kind == Truncated && first.Kind != Truncated ||
+				m.Kind == first.Kind && m.seq < first.seq) {
 			first = m
 		}
 	}

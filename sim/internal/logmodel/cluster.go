@@ -79,7 +79,8 @@ func (c *Cluster) PartitionOf(n *Node, e *event.Event) *Partition {
 // Intern finds the partition that has a name now.
 func (c *Cluster) Intern(id event.Partition) *Partition {
 	for i := range c.known {
-		if k := &c.known[i]; id.Topic == k.topic && uint32(id.Index) < uint32(len(k.all)) && k.all[id.Index] != nil {
+		if k := &c.known[i]; id.Topic == k.topic && uint32(id.Index) < uint32(len(k.all)) &&
+			k.all[id.Index] != nil {
 			return k.all[id.Index]
 		}
 	}
@@ -104,7 +105,8 @@ type siblings struct {
 	all   []*Partition
 }
 
-// remember keeps the partitions asked for at hand: comparing the names of a few topics costs less than hashing one.
+// remember keeps the partitions asked for at hand: comparing the names of a few topics costs less
+// than hashing one.
 func (c *Cluster) remember(p *Partition) {
 	i := slices.IndexFunc(c.known, func(k siblings) bool { return k.topic == p.ID.Topic })
 	if i < 0 {
@@ -134,7 +136,8 @@ func (c *Cluster) Replica(n *Node, p *Partition) *Replica {
 
 // Find is a node's replica, or nil.
 func (c *Cluster) Find(id int32, p *Partition) *Replica {
-	if id < 0 || int(id) >= len(c.nodes) || c.nodes[id] == nil || p.Handle >= len(c.nodes[id].Replicas) {
+	if id < 0 || int(id) >= len(c.nodes) || c.nodes[id] == nil ||
+		p.Handle >= len(c.nodes[id].Replicas) {
 		return nil
 	}
 	return c.nodes[id].Replicas[p.Handle]
@@ -143,7 +146,8 @@ func (c *Cluster) Find(id int32, p *Partition) *Replica {
 // NewestImage is the committed image of the node that has applied most; nil if there is none.
 func (c *Cluster) NewestImage() (newest *metadata.Image) {
 	for _, id := range c.Inspector.Nodes() {
-		if img := c.Inspector.Image(id); img != nil && (newest == nil || img.Offset() > newest.Offset()) {
+		if img := c.Inspector.Image(id); img != nil &&
+			(newest == nil || img.Offset() > newest.Offset()) {
 			newest = img
 		}
 	}

@@ -13,11 +13,12 @@ import (
 type CommittedLog struct {
 	Batches []int32
 	End     int64
-	Unknown int64         // a leader's log began there, after the last of Batches: what lay between is unknown
+	// a leader's log began there, after the last of Batches: what lay between is unknown
+	Unknown int64
 	holes   []OffsetRange // such ranges, with batches after them
 	runs    []CommitRun   // by from
-	// leaderEpoch is the epoch of the last leader that was compared. After a loss that the configuration allows, what older leaders
-	// commit means nothing.
+	// leaderEpoch is the epoch of the last leader that was compared. After a loss that the
+	// configuration allows, what older leaders commit means nothing.
 	leaderEpoch int32
 	Valid       int32 // commits of older epochs are ignored
 	cut         int64 // from where on, and why
@@ -25,7 +26,8 @@ type CommittedLog struct {
 	Lost        LostRecords
 }
 
-// CommitRun says that the batches from a place on were committed in an epoch, by at least MinISR replicas.
+// CommitRun says that the batches from a place on were committed in an epoch, by at least MinISR
+// replicas.
 type CommitRun struct {
 	from   int
 	Epoch  int32
@@ -34,7 +36,9 @@ type CommitRun struct {
 
 // After is the place of the first committed batch that does not lie below offset.
 func (c *CommittedLog) After(p *Partition, offset int64) int {
-	return sort.Search(len(c.Batches), func(i int) bool { return p.Batches[c.Batches[i]].Next > offset })
+	return sort.Search(len(c.Batches), func(i int) bool {
+		return p.Batches[c.Batches[i]].Next > offset
+	})
 }
 
 // committedBefore is how many of the batches were committed in epochs below epoch.
@@ -59,7 +63,8 @@ func (c *CommittedLog) add(id int32, next int64, epoch int32, minISR int) {
 	c.End = next
 }
 
-// Agree compares the replica's log, from its start on, with the committed one as far as both go. It reports whether they are the same so far.
+// Agree compares the replica's log, from its start on, with the committed one as far as both go. It
+// reports whether they are the same so far.
 func (r *Replica) Agree() bool {
 	c := &r.Partition.Committed
 	if r.Agreed <= r.First { // it may begin late, or earlier than before a restart
@@ -77,7 +82,8 @@ func (r *Replica) Agree() bool {
 			r.AgreedCommit++
 		case r.Partition.Batches[id].Gone: // compaction may have taken it before it came here
 			r.AgreedCommit++
-		case own.Next <= r.Partition.Batches[id].Base && (own.Gone || c.IsHole(own.Base)): // so it may have this, from an elected leader
+		case own.Next <= r.Partition.Batches[id].Base && (own.Gone || c.IsHole(own.Base)):
+			// so it may have this, from an elected leader
 			r.Agreed++
 		default:
 			return false
@@ -86,12 +92,13 @@ func (r *Replica) Agree() bool {
 	return true
 }
 
-// AgreedEnd is up to where the log is known to be the committed one. Compaction may have taken what lies before its next batch, or its end; or
-// what it has there, from the leader.
+// AgreedEnd is up to where the log is known to be the committed one. Compaction may have taken what
+// lies before its next batch, or its end; or what it has there, from the leader.
 func (r *Replica) AgreedEnd() int64 {
 	end, next := r.LogStart, r.End
 	c, n := &r.Partition.Committed, r.Agreed
-	for r.AgreedCommit == len(c.Batches) && n < len(r.Slots) && r.At(n).Gone && r.At(n).Next <= c.End {
+	for r.AgreedCommit == len(c.Batches) && n < len(r.Slots) && r.At(n).Gone &&
+		r.At(n).Next <= c.End {
 		n++
 	}
 	if n > 0 {
@@ -124,10 +131,15 @@ func (c *Cluster) commit(r *Replica, hw int64, epoch int32) {
 		}
 		return
 	}
-	for r.Agreed < len(r.Slots) && r.AgreedCommit == len(committed.Batches) && r.At(r.Agreed).Next <= hw {
+	for r.Agreed < len(r.Slots) && r.AgreedCommit == len(committed.Batches) &&
+		r.At(r.Agreed).Next <= hw {
 		id := r.Slots[r.Agreed].Batch
-		if n := len(committed.Batches); n > 0 && p.Batches[committed.Batches[n-1]].Next < r.LogStart && r.At(r.Agreed).Next > r.LogStart {
-			committed.holes = append(committed.holes, OffsetRange{p.Batches[committed.Batches[n-1]].Next, r.LogStart})
+		if n := len(committed.Batches); n > 0 &&
+			p.Batches[committed.Batches[n-1]].Next < r.LogStart &&
+			r.At(r.Agreed).Next > r.LogStart {
+			committed.holes = append(committed.holes, OffsetRange{
+				p.Batches[committed.Batches[n-1]].Next, r.LogStart,
+			})
 		}
 		committed.add(id, r.At(r.Agreed).Next, max(epoch, committed.lastEpoch()), p.leastISR)
 		switch {
@@ -147,7 +159,9 @@ func (c *Cluster) commit(r *Replica, hw int64, epoch int32) {
 
 // IsHole reports whether the model does not know what was committed at an offset.
 func (c *CommittedLog) IsHole(offset int64) bool {
-	return slices.ContainsFunc(c.holes, func(h OffsetRange) bool { return h.From <= offset && offset < h.To })
+	return slices.ContainsFunc(c.holes, func(h OffsetRange) bool {
+		return h.From <= offset && offset < h.To
+	})
 }
 
 func (c *CommittedLog) lastEpoch() int32 {
@@ -183,7 +197,8 @@ func (c *Cluster) KnownAs(p *Partition, b *Batch) string {
 	return fmt.Sprintf("committed in epoch %d", b.Epoch)
 }
 
-// IsWhole reports whether nothing that was committed was lost, as the configuration may allow: then End is the highest that there was.
+// IsWhole reports whether nothing that was committed was lost, as the configuration may allow: then
+// End is the highest that there was.
 func (c *CommittedLog) IsWhole(p *Partition) bool { return len(p.Losses) == 0 && c.Valid <= 0 }
 
 // CommittedEnd is where what is committed ends, if nothing was lost that was.

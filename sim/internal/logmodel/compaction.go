@@ -9,15 +9,17 @@ import (
 	"github.com/lockstep/lockstep/core/record"
 )
 
-// The model of a log keeps the batches as they were written. What compaction takes from a replica, and what it leaves of a batch, is
-// noted besides: see slot and batch. A follower that fetches from a compacted log has gaps in its own.
+// The model of a log keeps the batches as they were written. What compaction takes from a replica,
+// and what it leaves of a batch, is noted besides: see Slot and Batch. A follower that fetches from
+// a compacted log has gaps in its own.
 
 // Cleaned is what is known of a partition's compaction.
 type Cleaned struct {
-	To         int64             // some replica's log was compacted up to there
-	Records    map[int32][]Keyed // by batch: its records, if the topic was compacted when it was written
-	Keys       map[string]int32  // numbers for them
-	Superseded OffsetSet         // of records that a cleaner rightly removed
+	To int64 // some replica's log was compacted up to there
+	// by batch: its records, if the topic was compacted when it was written
+	Records    map[int32][]Keyed
+	Keys       map[string]int32 // numbers for them
+	Superseded OffsetSet        // of records that a cleaner rightly removed
 }
 
 // Keyed is a record of a compacted topic.
@@ -25,7 +27,7 @@ type Keyed struct {
 	Offset    int64
 	Key       int32 // its number; none: it has no key
 	Tombstone bool
-	Digest    uint64 // see digestOf
+	Digest    uint64 // see DigestOf
 }
 
 // OffsetSet is a set of offsets, 64 neighbours in a word.
@@ -68,7 +70,9 @@ func (p *Partition) noteKeys(id int32, b record.Batch) {
 	}
 	all := make([]Keyed, 0, b.Count())
 	_ = b.Each(nil, func(r record.Record) error {
-		all = append(all, Keyed{b.BaseOffset() + int64(r.OffsetDelta), c.number(r.Key), r.Value == nil, DigestOf(b, r)})
+		all = append(all, Keyed{
+			b.BaseOffset() + int64(r.OffsetDelta), c.number(r.Key), r.Value == nil, DigestOf(b, r),
+		})
 		return nil
 	})
 	c.Records[id] = all
@@ -87,7 +91,8 @@ func (c *Cleaned) number(key []byte) int32 {
 	return n
 }
 
-// HasForm reports whether a batch, found in some log, is what its leader wrote or what a cleaner left of that.
+// HasForm reports whether a batch, found in some log, is what its leader wrote or what a cleaner
+// left of that.
 func (b *Batch) HasForm(f Form) bool {
 	if b.CRC == f.CRC && b.Size == f.Size {
 		return true
@@ -100,7 +105,8 @@ func (b *Batch) HasForm(f Form) bool {
 	return false
 }
 
-// onCleaningBegan takes the start of a compaction: what it drops for its age it judges by this moment.
+// onCleaningBegan takes the start of a compaction: what it drops for its age it judges by this
+// moment.
 func (c *Cluster) onCleaningBegan(r *Replica, e *event.Event) {
 	r.Cleaning = Cleaning{From: e.Offset, Began: c.Inspector.UnixMilli(r.Node.ID)}
 }
@@ -111,7 +117,9 @@ type Cleaning struct {
 	Began    int64 // ms
 	Retained []Retained
 
-	Latest []int64 // by key: its last committed record, among the first seen batches of the log; none: it has none there
+	// by key: its last committed record, among the first seen batches of the log; none: it has none
+	// there
+	Latest []int64
 	Seen   int
 }
 
@@ -135,7 +143,8 @@ func (x *Slot) take(left *Retained) {
 	}
 }
 
-// FirstAt is the place of the first batch that begins at or after offset, also among those that compaction took.
+// FirstAt is the place of the first batch that begins at or after offset, also among those that
+// compaction took.
 func (r *Replica) FirstAt(offset int64) int {
 	i := r.SlotAt(offset)
 	if i < len(r.Slots) && r.At(i).Base < offset {
@@ -167,8 +176,9 @@ func (p *Partition) AreGone(from, to int64) bool {
 	return to <= p.Cleaned.To
 }
 
-// copiesGap reports whether the leader that a replica follows has nothing between the replica's end and an offset. An unclean election may have made
-// a leader of a log that was compacted, in place of one that had other records there.
+// copiesGap reports whether the leader that a replica follows has nothing between the replica's end
+// and an offset. An unclean election may have made a leader of a log that was compacted, in place
+// of one that had other records there.
 func (r *Replica) copiesGap(to int64) bool {
 	for _, o := range r.Partition.Replicas {
 		if o.Role != Leading || o.Epoch != r.Epoch || r.Partition.Cleaned.To == 0 {
@@ -193,7 +203,9 @@ func (r *Replica) UnderWay() int64 {
 
 // Left is what a cleaner has written of a batch that begins at base; nil: nothing.
 func (c *Cleaning) Left(base int64) *Retained {
-	i, ok := slices.BinarySearchFunc(c.Retained, base, func(k Retained, base int64) int { return cmp.Compare(k.Base, base) })
+	i, ok := slices.BinarySearchFunc(c.Retained, base, func(k Retained, base int64) int {
+		return cmp.Compare(k.Base, base)
+	})
 	if !ok {
 		return nil
 	}

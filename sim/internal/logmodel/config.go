@@ -9,7 +9,9 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
-// What a topic promises follows its committed configuration: an operator may change it in the middle of a run. A broker learns of a change late, and the active controller early, so a checker of one node's act uses that node's own image.
+// What a topic promises follows its committed configuration: an operator may change it in the
+// middle of a run. A broker learns of a change late, and the active controller early, so a checker
+// of one node's act uses that node's own image.
 
 // The topic configs that a promise depends on.
 const (
@@ -55,8 +57,9 @@ func (c *Cluster) topic(name string) Topic {
 	return c.Promises.Default
 }
 
-// refreshTopic takes a partition's topic from the newest committed image. What was promised for a while only is not promised:
-// the model does not know which records were synced before flush.messages was set.
+// refreshTopic takes a partition's topic from the newest committed image. What was promised for a
+// while only is not promised: the model does not know which records were synced before
+// flush.messages was set.
 func (p *Partition) refreshTopic(c *Cluster, img *metadata.Image, reg *metadata.Partition) {
 	entries := img.Config(metadata.ResourceTopic, p.ID.Topic)
 	changed := len(entries) != len(p.config) || len(entries) > 0 && &entries[0] != &p.config[0]
@@ -94,7 +97,8 @@ func (c *Cluster) MinISRAt(node int32, p *Partition) int {
 // KeepsELR reports whether the cluster keeps eligible leader replicas (KIP-966).
 func KeepsELR(img *metadata.Image) bool { return img.Feature(controller.FeatureELR) >= 1 }
 
-// hasPartitions reports whether there is anything to be eligible for: the first images have not even the features of the cluster.
+// hasPartitions reports whether there is anything to be eligible for: the first images have not
+// even the features of the cluster.
 func hasPartitions(img *metadata.Image) (has bool) {
 	img.Partitions(func(*metadata.Partition) bool { has = true; return false })
 	return has

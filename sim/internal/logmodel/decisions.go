@@ -29,14 +29,17 @@ const (
 	TxnCompleteAbort
 )
 
-var TxnStateNames = [...]string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort"}
+var TxnStateNames = [...]string{
+	"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort",
+}
 
 // Decisions is what the committed records of __transaction_state say.
 type Decisions struct {
 	Latest map[string]Decision    // by transactional id
 	Ends   map[int64][]DecidedEnd // by producer id, in order
-	owners map[int64]string       // the transactional id of each producer id, also of uncommitted records
-	Lost   map[string]bool        // the transactional ids that have lost a record
+	// the transactional id of each producer id, also of uncommitted records
+	owners map[int64]string
+	Lost   map[string]bool // the transactional ids that have lost a record
 }
 
 type DecidedEnd struct {
@@ -86,7 +89,9 @@ func parseDecision(r record.Record) (d Decision, ok bool) {
 	d.Producer, d.Epoch, d.State = v.ProducerID, v.ProducerEpoch, int8(v.State)
 	for _, t := range v.Topics {
 		for _, p := range t.Partitions {
-			d.Partitions = append(d.Partitions, event.Partition{Topic: string([]byte(t.Topic)), Index: p})
+			d.Partitions = append(d.Partitions, event.Partition{
+				Topic: string([]byte(t.Topic)), Index: p,
+			})
 		}
 	}
 	return d, true
@@ -106,9 +111,11 @@ func (c *Cluster) onDecided(p *Partition, id int32) {
 		c.Decisions.Latest[d.ID] = d
 		switch d.State {
 		case TxnPrepareCommit:
-			c.Decisions.Ends[d.Producer] = append(c.Decisions.Ends[d.Producer], DecidedEnd{d.Epoch, Committed})
+			c.Decisions.Ends[d.Producer] = append(c.Decisions.Ends[d.Producer],
+				DecidedEnd{d.Epoch, Committed})
 		case TxnPrepareAbort:
-			c.Decisions.Ends[d.Producer] = append(c.Decisions.Ends[d.Producer], DecidedEnd{d.Epoch, Aborted})
+			c.Decisions.Ends[d.Producer] = append(c.Decisions.Ends[d.Producer],
+				DecidedEnd{d.Epoch, Aborted})
 		}
 	}
 }

@@ -27,7 +27,10 @@ func (c *Cluster) adoptLeader(r *Replica, epoch int32) {
 		has = max(has, committed.After(p, r.LogStart))
 	}
 	has = min(has, r.firstLackedInGap())
-	e := Election{Epoch: epoch, From: has, Lacks: committed.Batches[has:max(has, committed.committedBefore(epoch))]}
+	e := Election{
+		Epoch: epoch, From: has,
+		Lacks: committed.Batches[has:max(has, committed.committedBefore(epoch))],
+	}
 	c.On.Elected.call(r, e)
 	if len(e.Lacks) > 0 && epoch >= committed.Valid {
 		c.forgetLacked(r, e)
@@ -109,7 +112,8 @@ func (r *Replica) firstLackedInGap() int {
 	return len(c.Batches)
 }
 
-// ignoreOlderLeaders makes the commits of leaders from before an unclean election void. Such a leader may not know of the election yet, and commit records that the new leader will not have.
+// ignoreOlderLeaders makes the commits of leaders from before an unclean election void. Such a
+// leader may not know of the election yet, and commit records that the new leader will not have.
 func (p *Partition) ignoreOlderLeaders(epoch int32) {
 	c := &p.Committed
 	for _, u := range p.Unclean {
@@ -119,7 +123,8 @@ func (p *Partition) ignoreOlderLeaders(epoch int32) {
 	}
 }
 
-// settleUnclean: a leader that has everything has shown that no election up to its own took anything away.
+// settleUnclean: a leader that has everything has shown that no election up to its own took
+// anything away.
 func (p *Partition) settleUnclean(epoch int32) {
 	for i := range p.Unclean {
 		if u := &p.Unclean[i]; u.Epoch <= epoch {
@@ -128,7 +133,8 @@ func (p *Partition) settleUnclean(epoch int32) {
 	}
 }
 
-// ForgetCommitted cuts the committed log to its first n batches; only leaders from epoch on add to it.
+// ForgetCommitted cuts the committed log to its first n batches; only leaders from epoch on add to
+// it.
 func (c *Cluster) ForgetCommitted(p *Partition, n int, epoch int32) {
 	committed := &p.Committed
 	lost, end := committed.Batches[n:], committed.End
@@ -137,7 +143,9 @@ func (c *Cluster) ForgetCommitted(p *Partition, n int, epoch int32) {
 		committed.runs = committed.runs[:len(committed.runs)-1]
 	}
 	committed.End, committed.Unknown = 0, 0
-	committed.holes = slices.DeleteFunc(committed.holes, func(h OffsetRange) bool { return n == 0 || h.To > p.Batches[committed.Batches[n-1]].Next })
+	committed.holes = slices.DeleteFunc(committed.holes, func(h OffsetRange) bool {
+		return n == 0 || h.To > p.Batches[committed.Batches[n-1]].Next
+	})
 	if n > 0 {
 		committed.End = p.Batches[committed.Batches[n-1]].Next
 	}

@@ -58,7 +58,8 @@ func isOfReplica(k event.Kind) bool {
 
 func (c *Cluster) observeReplica(n *Node, e *event.Event) {
 	r := c.Replica(n, c.PartitionOf(n, e))
-	if e.TopicID != r.Partition.TopicID && (e.Kind == event.Recovered || e.Kind == event.ReplicaRemoved) {
+	if e.TopicID != r.Partition.TopicID &&
+		(e.Kind == event.Recovered || e.Kind == event.ReplicaRemoved) {
 		return // the directory has no topic yet: its broker or its disk died while it was made
 	}
 	c.On.Before[e.Kind].call(r, e)

@@ -25,14 +25,18 @@ type Reader func(node int32, topicID [16]byte, name string) []byte
 func (c *Cluster) ReadLog(r *Replica, read Reader) (found []LogBatch, bad string) {
 	found = c.scratch[:0]
 	bad = c.WalkLog(r, read, func(b record.Batch) {
-		found = append(found, LogBatch{b.BaseOffset(), b.NextOffset(), b.LeaderEpoch(), b.CRC(), int32(len(b)), b.DeleteHorizon(), b.MaxTimestamp()})
+		found = append(found, LogBatch{
+			b.BaseOffset(), b.NextOffset(), b.LeaderEpoch(), b.CRC(), int32(len(b)),
+			b.DeleteHorizon(), b.MaxTimestamp(),
+		})
 	})
 	c.scratch = found
 	return found, bad
 }
 
-// WalkLog visits the batches in the segment files of a log as far as they are whole and continue each other, and says what ended the
-// walk before the end of the files. Compaction may have taken a segment's last batches.
+// WalkLog visits the batches in the segment files of a log as far as they are whole and continue
+// each other, and says what ended the walk before the end of the files. Compaction may have taken a
+// segment's last batches.
 func (c *Cluster) WalkLog(r *Replica, read Reader, visit func(record.Batch)) (bad string) {
 	w := Walk{Expect: None, Visit: visit}
 	for _, name := range c.Inspector.Files(r.Node.ID, r.Partition.TopicID, r.Partition.Dir) {
@@ -40,7 +44,8 @@ func (c *Cluster) WalkLog(r *Replica, read Reader, visit func(record.Batch)) (ba
 		if !ok {
 			continue
 		}
-		if w.Expect >= 0 && (base < w.Expect || base > w.Expect && !r.Partition.AreGone(w.Expect, base)) {
+		if w.Expect >= 0 &&
+			(base < w.Expect || base > w.Expect && !r.Partition.AreGone(w.Expect, base)) {
 			return fmt.Sprintf("segment %s does not continue the log at %d", name, w.Expect)
 		}
 		w.Expect = base
@@ -68,7 +73,8 @@ type Walk struct {
 	Visit  func(record.Batch)
 }
 
-// Segment visits the batches of one file. It returns what ended the walk before the end of the file; empty if nothing did.
+// Segment visits the batches of one file. It returns what ended the walk before the end of the
+// file; empty if nothing did.
 func (w *Walk) Segment(name string, b []byte) (bad string) {
 	pos := 0
 	for rest := b; len(rest) > 0; {
@@ -79,7 +85,8 @@ func (w *Walk) Segment(name string, b []byte) (bad string) {
 		case !batch.CheckCRC():
 			return fmt.Sprintf("%s has a batch with a bad CRC at position %d", name, pos)
 		case batch.BaseOffset() < w.Expect:
-			return fmt.Sprintf("%s goes back to offset %d at position %d", name, batch.BaseOffset(), pos)
+			return fmt.Sprintf("%s goes back to offset %d at position %d", name, batch.BaseOffset(),
+				pos)
 		}
 		w.Visit(batch)
 		w.Expect = batch.NextOffset()
@@ -100,7 +107,8 @@ func (r *Replica) IDOf(b LogBatch) int32 {
 
 // Same reports whether a file's batch is this one, as written or as compaction left it.
 func (b *Batch) Same(f LogBatch) bool {
-	return b.Base == f.Base && b.Next == f.Next && b.Epoch == f.Epoch && b.HasForm(Form{f.CRC, f.Size})
+	return b.Base == f.Base && b.Next == f.Next && b.Epoch == f.Epoch &&
+		b.HasForm(Form{f.CRC, f.Size})
 }
 
 // IsGoneFromDisk reports whether a batch is not among the files of a node that is down.

@@ -38,10 +38,11 @@ type Hooks struct {
 	LeaderKnown        Hook[*Replica, *metadata.Partition]   // with the leader's own metadata
 	LeaderOpen         Hook[*Replica, inspect.Replica]
 	HighWatermarkMoved Signal[*Replica]
-	Opening, Opened    Hook[*Replica, inspect.Replica] // before and after the model takes the log's offsets
-	LogStartChanged    Hook[*Replica, inspect.Replica]
-	EpochsChanged      Hook[*Replica, inspect.Replica]
-	ProducersChanged   Hook[*Replica, inspect.Replica]
+	// before and after the model takes the log's offsets
+	Opening, Opened  Hook[*Replica, inspect.Replica]
+	LogStartChanged  Hook[*Replica, inspect.Replica]
+	EpochsChanged    Hook[*Replica, inspect.Replica]
+	ProducersChanged Hook[*Replica, inspect.Replica]
 
 	Audit Hook[*Replica, inspect.Replica] // at the end of the run
 }

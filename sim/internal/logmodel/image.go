@@ -33,5 +33,7 @@ func (c *Cluster) refreshPartition(p *Partition, img *metadata.Image) {
 		return
 	}
 	c.On.Registered.call(p, reg)
-	*t = Registration{true, reg.Leader, reg.LeaderEpoch, reg.PartitionEpoch, append(t.ISR[:0], reg.ISR...), c.Now}
+	*t = Registration{
+		true, reg.Leader, reg.LeaderEpoch, reg.PartitionEpoch, append(t.ISR[:0], reg.ISR...), c.Now,
+	}
 }

@@ -6,8 +6,9 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/inspect"
 )
 
-// Incarnation is a partition of one topic. A topic that is deleted may be created again under the same name; while some nodes
-// still have the one and others have the next already, both are judged, each by itself.
+// Incarnation is a partition of one topic. A topic that is deleted may be created again under the
+// same name; while some nodes still have the one and others have the next already, both are judged,
+// each by itself.
 type Incarnation struct {
 	ID      event.Partition
 	TopicID [16]byte

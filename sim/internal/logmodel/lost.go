@@ -14,8 +14,9 @@ import (
 type LostRecords struct {
 	Offsets []OffsetRange // other records may be there now
 
-	// Pending has the producers that lost a transactional batch or a marker, until their next marker
-	// is committed. That marker may end the rest of one transaction together with the next one.
+	// Pending has the producers that lost a transactional batch or a marker, until their next
+	// marker is committed. That marker may end the rest of one transaction together with the next
+	// one.
 	Pending map[int32]bool
 	Batches map[int32]bool // the lost batches, and the transactional ones of pending producers
 	Txns    map[int32]bool // of the history, that have such a batch
@@ -98,8 +99,8 @@ func (d *Decisions) AreLost(producerID int64) bool {
 	return known && d.Lost[id]
 }
 
-// MayHangIn reports whether a transaction may stay open for ever in a partition: the coordinator has
-// ended it before the partition lost its marker, or has lost what it knew of it.
+// MayHangIn reports whether a transaction may stay open for ever in a partition: the coordinator
+// has ended it before the partition lost its marker, or has lost what it knew of it.
 func (c *Cluster) MayHangIn(p *Partition) bool {
 	for producer := range p.Txns.Open { // order: any one is enough
 		if c.Decisions.AreLost(c.IDs[producer]) {

@@ -17,23 +17,27 @@ type Node struct {
 	up            bool
 	powerLoss     bool // how it went down last
 	Incarnation   int32
-	fresh         bool              // its first event is still to come
-	Registered    int64             // the broker epoch of the current incarnation; none: no controller has seen it
-	RegisteredAt  uint64            // by the last controller that wrote it
-	Serves        bool              // its listeners do
-	Stopping      bool              // a controlled shutdown began
-	Unclean       bool              // an incarnation that was a broker ended uncleanly, and no later one is known to all yet
-	Returned      int64             // the broker epoch of the one that ended, then of the later one when it was registered; none
-	began, Ended  scheduler.Instant // of the last incarnation that did
-	Replaced      scheduler.Instant // when it last lost the disk with its metadata log; 0: never
-	Fenced        scheduler.Instant // when a controller fenced it, or saw it begin to shut down
-	last          *Partition        // the last event's
-	Voters        Voters            // as its log has them
-	votersAway    Voters            // as the log on a volume has them that is not there
-	Replicas      []*Replica        // by Partition.Handle
-	Vote          Vote
-	VotedAway     bool  // the vote was given while the volume was missing, and is gone with the mount point
-	Term          int32 // in which its controller was active last
+	fresh         bool // its first event is still to come
+	// the broker epoch of the current incarnation; none: no controller has seen it
+	Registered   int64
+	RegisteredAt uint64 // by the last controller that wrote it
+	Serves       bool   // its listeners do
+	Stopping     bool   // a controlled shutdown began
+	// an incarnation that was a broker ended uncleanly, and no later one is known to all yet
+	Unclean bool
+	// the broker epoch of the one that ended, then of the later one when it was registered; none
+	Returned     int64
+	began, Ended scheduler.Instant // of the last incarnation that did
+	Replaced     scheduler.Instant // when it last lost the disk with its metadata log; 0: never
+	Fenced       scheduler.Instant // when a controller fenced it, or saw it begin to shut down
+	last         *Partition        // the last event's
+	Voters       Voters            // as its log has them
+	votersAway   Voters            // as the log on a volume has them that is not there
+	Replicas     []*Replica        // by Partition.Handle
+	Vote         Vote
+	// the vote was given while the volume was missing, and is gone with the mount point
+	VotedAway bool
+	Term      int32 // in which its controller was active last
 }
 
 // Node returns a node, and creates it if it is new.
@@ -43,13 +47,17 @@ func (c *Cluster) Node(id int32) *Node {
 	}
 	n := c.nodes[id]
 	if n == nil {
-		n = &Node{ID: id, up: true, Registered: None, Returned: None, Vote: Vote{Epoch: -1, Candidate: -1}}
+		n = &Node{
+			ID: id, up: true, Registered: None, Returned: None,
+			Vote: Vote{Epoch: -1, Candidate: -1},
+		}
 		c.nodes[id] = n
 	}
 	return n
 }
 
-// Crashed says that a node's process dies now. It is called before the crash reaches the node's disk.
+// Crashed says that a node's process dies now. It is called before the crash reaches the node's
+// disk.
 func (c *Cluster) Crashed(node int32, powerLoss bool, now scheduler.Instant) {
 	c.Now = now
 	n := c.Node(node)
@@ -99,8 +107,8 @@ func (c *Cluster) begin(n *Node) {
 	}
 }
 
-// noteUnclean remembers of a process that dies that its next incarnation has to leave every ISR. One that never became a broker
-// of the cluster, or that had begun to shut down, may look clean.
+// noteUnclean remembers of a process that dies that its next incarnation has to leave every ISR.
+// One that never became a broker of the cluster, or that had begun to shut down, may look clean.
 func (c *Cluster) noteUnclean(n *Node) {
 	if n.Registered < 0 || n.Stopping {
 		return
@@ -112,13 +120,16 @@ func (c *Cluster) noteUnclean(n *Node) {
 	}
 }
 
-// IsDeposed reports whether another controller was active in a later term. One that does not know it yet may take an old request for new, and can
-// commit nothing.
+// IsDeposed reports whether another controller was active in a later term. One that does not know
+// it yet may take an old request for new, and can commit nothing.
 func (c *Cluster) IsDeposed(controller *Node) bool {
-	return slices.ContainsFunc(c.nodes, func(n *Node) bool { return n != nil && n.Term > controller.Term })
+	return slices.ContainsFunc(c.nodes, func(n *Node) bool {
+		return n != nil && n.Term > controller.Term
+	})
 }
 
-// refreshEligibility notes which incarnations are registered now, and whether eligible leaders were kept all the time.
+// refreshEligibility notes which incarnations are registered now, and whether eligible leaders were
+// kept all the time.
 func (c *Cluster) refreshEligibility(img *metadata.Image) {
 	c.LapsedELR = c.LapsedELR || !KeepsELR(img) && hasPartitions(img)
 	for _, n := range c.nodes {
@@ -138,7 +149,8 @@ type Vote struct {
 }
 
 func (v Vote) String(by int32) string {
-	return fmt.Sprintf("node %d voted for %d in epoch %d at %s", by, v.Candidate, v.Epoch, judge.Seconds(v.T))
+	return fmt.Sprintf("node %d voted for %d in epoch %d at %s", by, v.Candidate, v.Epoch,
+		judge.Seconds(v.T))
 }
 
 // onBrokerRegistered takes a registration that a controller wrote. That of an incarnation which is

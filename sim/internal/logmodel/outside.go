@@ -20,7 +20,8 @@ func (c *Cluster) RequestedFromOutside(req kmsg.Request) {
 	case *kmsg.DeleteRecordsRequest:
 		for _, t := range req.Topics {
 			for _, p := range t.Partitions {
-				c.Outside.allowDeletion(event.Partition{Topic: t.Topic, Index: p.Partition}, p.Offset)
+				c.Outside.allowDeletion(event.Partition{Topic: t.Topic, Index: p.Partition},
+					p.Offset)
 			}
 		}
 	case *kmsg.ElectLeadersRequest:

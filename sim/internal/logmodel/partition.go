@@ -11,7 +11,8 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
-// Batch is one batch as the leader that made it wrote it. Replicas refer to it by its place in Partition.Batches.
+// Batch is one batch as the leader that made it wrote it. Replicas refer to it by its place in
+// Partition.Batches.
 type Batch struct {
 	Base, Next    int64
 	MaxTimestamp  int64
@@ -43,17 +44,18 @@ const None = -1
 
 // Partition is what is known of a partition, across all its replicas.
 type Partition struct {
-	ID        event.Partition
-	Handle    int
-	Dir       string                 // of its files, with a slash
-	Topic     Topic                  // as the newest committed metadata has it
-	config    []metadata.ConfigEntry // what Topic was taken from
-	leastISR  int                    // the least min.insync.replicas that a leader may still act upon
-	Retention Retention              // the shortest that any broker may have applied
-	Start     int64                  // where a log may begin: records below may be deleted
-	TopicID   [16]byte               // zero until an event or an image has it
-	Deleted   bool                   // with its topic: nothing is promised any more
-	Replicas  []*Replica             // of all nodes that ever had one
+	ID     event.Partition
+	Handle int
+	Dir    string                 // of its files, with a slash
+	Topic  Topic                  // as the newest committed metadata has it
+	config []metadata.ConfigEntry // what Topic was taken from
+	// the least min.insync.replicas that a leader may still act upon
+	leastISR  int
+	Retention Retention  // the shortest that any broker may have applied
+	Start     int64      // where a log may begin: records below may be deleted
+	TopicID   [16]byte   // zero until an event or an image has it
+	Deleted   bool       // with its topic: nothing is promised any more
+	Replicas  []*Replica // of all nodes that ever had one
 
 	Batches      []Batch    // of all leaders
 	epochs       []EpochLog // sorted
@@ -70,8 +72,9 @@ type Partition struct {
 	Tier         *Tier // nil unless it is tiered, or once was
 	HasTxns      bool  // it has a transactional batch
 	Txns         Txns
-	decided      map[int32][]Decision // by batch, of __transaction_state: those that are not committed yet
-	Proposed     Proposal
+	// by batch, of __transaction_state: those that are not committed yet
+	decided  map[int32][]Decision
+	Proposed Proposal
 }
 
 // EpochLog is what the leader of one epoch wrote, by offset.
@@ -92,7 +95,10 @@ type Registration struct {
 }
 
 func newPartition(id event.Partition, handle int, t Topic) *Partition {
-	return &Partition{ID: id, Handle: handle, Dir: id.String() + "/", Topic: t, leastISR: t.EffectiveMinISR(), Committed: CommittedLog{leaderEpoch: None}}
+	return &Partition{
+		ID: id, Handle: handle, Dir: id.String() + "/", Topic: t, leastISR: t.EffectiveMinISR(),
+		Committed: CommittedLog{leaderEpoch: None},
+	}
 }
 
 // EpochLog is the log of one epoch, made if need be.
@@ -110,10 +116,11 @@ func (p *Partition) EpochLog(epoch int32) *EpochLog {
 	return &p.epochs[i]
 }
 
-// Lookup finds the batch of an epoch at a base offset. after is the batch before it in some log: most often the one sought
-// was written next.
+// Lookup finds the batch of an epoch at a base offset. after is the batch before it in some log:
+// most often the one sought was written next.
 func (p *Partition) Lookup(after int32, epoch int32, base int64) int32 {
-	if k := after + 1; k >= 0 && int(k) < len(p.Batches) && p.Batches[k].Base == base && p.Batches[k].Epoch == epoch {
+	if k := after + 1; k >= 0 && int(k) < len(p.Batches) && p.Batches[k].Base == base &&
+		p.Batches[k].Epoch == epoch {
 		return k
 	}
 	e := p.EpochLog(epoch)
@@ -141,8 +148,8 @@ func (p *Partition) write(b Batch) int32 {
 	return id
 }
 
-// WithRoom makes room for one more element, and if it must for as many as there are: append adds only a quarter to a long
-// slice, and copies it all the more often.
+// WithRoom makes room for one more element, and if it must for as many as there are: append adds
+// only a quarter to a long slice, and copies it all the more often.
 func WithRoom[T any](s []T) []T {
 	if len(s) < cap(s) {
 		return s
@@ -153,10 +160,12 @@ func WithRoom[T any](s []T) []T {
 // batchOf is a batch's header as the model keeps it.
 func (c *Cluster) batchOf(b record.Batch) Batch {
 	return Batch{
-		Base: b.BaseOffset(), Next: b.NextOffset(), MaxTimestamp: b.MaxTimestamp(), CRC: b.CRC(), Size: int32(len(b)),
-		Epoch: b.LeaderEpoch(), Producer: c.dense(b.ProducerID()), ProducerEpoch: b.ProducerEpoch(),
-		Sequence: b.BaseSequence(), LastSequence: b.LastSequence(), Control: b.IsControl(), Transactional: b.IsTransactional(),
-		Txn: None, Parent: None, Timestamps: timestampsOf(b),
+		Base: b.BaseOffset(), Next: b.NextOffset(), MaxTimestamp: b.MaxTimestamp(), CRC: b.CRC(),
+		Size: int32(len(b)), Epoch: b.LeaderEpoch(), Producer: c.dense(b.ProducerID()),
+		ProducerEpoch: b.ProducerEpoch(),
+		Sequence:      b.BaseSequence(), LastSequence: b.LastSequence(), Control: b.IsControl(),
+		Transactional: b.IsTransactional(), Txn: None, Parent: None,
+		Timestamps: timestampsOf(b),
 	}
 }
 
@@ -214,7 +223,8 @@ type LossRange struct {
 
 // extendLoss adds a range, to the last one if it continues or covers that for the same reason.
 func extendLoss(all []LossRange, l LossRange) []LossRange {
-	if n := len(all) - 1; n >= 0 && all[n].excuse == l.excuse && all[n].from <= l.from && l.from <= all[n].To {
+	if n := len(all) - 1; n >= 0 && all[n].excuse == l.excuse && all[n].from <= l.from &&
+		l.from <= all[n].To {
 		all[n].To = max(all[n].To, l.To)
 		return all
 	}
@@ -233,5 +243,7 @@ func (p *Partition) ExpectedLoss(offset int64) judge.Waiver {
 
 // IsRepeated reports whether there is a duplicate at an offset that its leader could not detect.
 func (p *Partition) IsRepeated(offset int64) bool {
-	return slices.ContainsFunc(p.Repeated, func(r OffsetRange) bool { return r.From <= offset && offset < r.To })
+	return slices.ContainsFunc(p.Repeated, func(r OffsetRange) bool {
+		return r.From <= offset && offset < r.To
+	})
 }

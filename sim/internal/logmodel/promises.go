@@ -14,10 +14,12 @@ type Promises struct {
 	Voters  []int32          // of the quorum
 	// Unbounded: machines may lose their power while no eligible leader replicas are kept.
 	Unbounded bool
-	// ProducerExpiry is producer.id.expiration.ms; 0: Kafka's default. A wall clock may have been ahead by ClockAhead.
+	// ProducerExpiry is producer.id.expiration.ms; 0: Kafka's default. A wall clock may have been
+	// ahead by ClockAhead.
 	ProducerExpiry, ClockAhead time.Duration
-	Strict                     judge.Excuse      // that does not count; 0: all do
-	Unclean                    []event.Partition // for which an operator may ask for an unclean election (KIP-460)
+	Strict                     judge.Excuse // that does not count; 0: all do
+	// for which an operator may ask for an unclean election (KIP-460)
+	Unclean []event.Partition
 
 	KafkaRule         bool          // unclean.recovery.rule=kafka: elections do not compare logs
 	RecoveryTimeout   time.Duration // unclean.recovery.timeout.ms; 0: the default

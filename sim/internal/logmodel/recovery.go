@@ -6,7 +6,8 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 )
 
-// crash notes what a log must still have when it is opened again. The disk is as it was before the crash.
+// crash notes what a log must still have when it is opened again. The disk is as it was before the
+// crash.
 func (c *Cluster) crash(r *Replica, powerLoss bool) {
 	if r.Role != Idle {
 		c.noteHad(r)
@@ -38,7 +39,8 @@ func (c *Cluster) noteHad(r *Replica) {
 // WrittenRecords is the end of the last batch that is written.
 func (r *Replica) WrittenRecords() int64 { return r.endBelow(r.Written) }
 
-// endBelow is the end of the last local batch that ends at an offset or below it; 0 if there is none: an empty log may be anywhere.
+// endBelow is the end of the last local batch that ends at an offset or below it; 0 if there is
+// none: an empty log may be anywhere.
 func (r *Replica) endBelow(offset int64) int64 {
 	for i, first := len(r.Slots)-1, r.FirstLocal(); i >= first; i-- {
 		if next := r.At(i).Next; next <= offset && !r.Slots[i].Gone {
@@ -57,8 +59,10 @@ func (c *Cluster) requireDurable(r *Replica) {
 			end = b.Next
 		}
 	}
-	if r.Partition.Topic.FlushEveryAppend && !r.Crashed && end < r.WrittenRecords() && (r.Partition.Topic.Compact || c.isMoving(r)) {
-		// A cleaner may have been between two names of a file, or a log between two directories: what the next recovery makes of them has all that was answered.
+	if r.Partition.Topic.FlushEveryAppend && !r.Crashed && end < r.WrittenRecords() &&
+		(r.Partition.Topic.Compact || c.isMoving(r)) {
+		// A cleaner may have been between two names of a file, or a log between two directories:
+		// what the next recovery makes of them has all that was answered.
 		r.Required, r.RequiredWhy = r.WrittenRecords(), "written with flush.messages=1"
 		return
 	}
@@ -170,15 +174,20 @@ func (r *Replica) dropGone(fates []SlotFate) {
 	r.relink()
 }
 
-// truncatedBefore finds a batch among those that left this log by truncation in the incarnation that ended.
+// truncatedBefore finds a batch among those that left this log by truncation in the incarnation
+// that ended.
 func (r *Replica) truncatedBefore(f LogBatch) int32 {
 	p := r.Partition
 	for i := len(p.Removals) - 1; i >= 0; i-- {
 		m := &p.Removals[i]
-		if m.Node != r.Node.ID || m.Kind != Unmounted && m.Kind != Spoiled && (m.Kind != Truncated || m.incarnation < r.Opened) {
+		if m.Node != r.Node.ID ||
+			m.Kind != Unmounted && m.Kind != Spoiled &&
+				(m.Kind != Truncated || m.incarnation < r.Opened) {
 			continue
 		}
-		at, ok := slices.BinarySearchFunc(m.batches, f.Base, func(id int32, base int64) int { return int(min(max(p.Batches[id].Base-base, -1), 1)) })
+		at, ok := slices.BinarySearchFunc(m.batches, f.Base, func(id int32, base int64) int {
+			return int(min(max(p.Batches[id].Base-base, -1), 1))
+		})
 		if ok && p.Batches[m.batches[at]].Same(f) {
 			return m.batches[at]
 		}
@@ -211,7 +220,8 @@ func (c *Cluster) adopt(r *Replica, ids []int32, found []LogBatch, end int64) {
 	for i, id := range ids {
 		r.push(id)
 		x := &r.Slots[len(r.Slots)-1]
-		x.Form, x.Horizon, x.Newest = Form{found[i].CRC, found[i].Size}, max(found[i].horizon, 0), found[i].newest
+		x.Form, x.Horizon, x.Newest = Form{found[i].CRC, found[i].Size}, max(found[i].horizon, 0),
+			found[i].newest
 	}
 	r.Cleaning = Cleaning{}
 	r.End, r.Written = end, end

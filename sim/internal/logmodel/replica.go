@@ -20,36 +20,37 @@ const (
 
 // Replica is the model of one node's log of a partition.
 //
-// Invariant: written <= end. slots[:start] lie below the log start.
+// Invariant: Written <= End. Slots[:First] lie below the log start.
 type Replica struct {
 	Node      *Node
 	Partition *Partition
 
 	Slots         []Slot
-	First         int     // slots[:first] lie below the log start
-	LogStart      int64   //
+	First         int // Slots[:First] lie below the log start
+	LogStart      int64
 	End           int64   // the next append goes here
 	Written       int64   // the log end offset: what replication sees
 	HighWatermark int64   // none: not heard since the start
 	Trusted       int64   // the log's own high watermark, which outlasts leader epochs
-	LastOf        []int32 // by producer: the place of its last batch in slots; none
+	LastOf        []int32 // by producer: the place of its last batch in Slots; none
 
-	LocalStart int64 // where the files of a tiered log begin; see local
+	LocalStart int64 // where the files of a tiered log begin; see Local
 	copied     copiedBy
 
 	Role     Role
 	Epoch    int32 // leader epoch
 	ISR      []int32
-	ISRKnown bool // isr is what the leader knows to be committed
+	ISRKnown bool // ISR is what the leader knows to be committed
 	ISRSince scheduler.Instant
 	Since    scheduler.Instant // of the role
 	ledFrom  int64             // where the log ended when it began to lead
 	Proposed []int32           // the ISR that the leader asked for and has no answer to
 	diverged divergence
 
-	// The log is known to be the committed one as far as agreed slots, which are the committed batches up to agreedCommit.
+	// The log is known to be the committed one as far as Agreed slots, which are the committed
+	// batches up to AgreedCommit.
 	Agreed, AgreedCommit int
-	// HadEnd is how far the log agreed, in leader epoch hadEpoch, before the node's last crash.
+	// HadEnd is how far the log agreed, in leader epoch HadEpoch, before the node's last crash.
 	HadEnd   int64
 	HadEpoch int32
 
@@ -62,18 +63,19 @@ type Replica struct {
 	OpenedAt    scheduler.Instant
 	OpenedEnd   int64 // the log end offset then
 
-	Away *Replica // the log on a volume that the node does not have at the moment; nil if there is none
+	// the log on a volume that the node does not have at the moment; nil if there is none
+	Away *Replica
 
 	Cleaning Cleaning
 	Txns     []OpenTxn // in order
-	overTxns int       // txns[:overTxns] have all ended
+	overTxns int       // Txns[:overTxns] have all ended
 
 	dirty uint8
 }
 
 // Slot is a batch in a log.
 type Slot struct {
-	Batch    int32 // in partition.batches
+	Batch    int32 // in Partition.Batches
 	Previous int32 // place of the same producer's batch before it; none
 	Form     Form  // what the files have of it
 	Gone     bool  // compaction took it; it stays in the model
@@ -99,7 +101,8 @@ func (r *Replica) resetRole() {
 	r.diverged, r.copied = divergence{}, copiedBy{}
 }
 
-// drop is the end of a replica that its node no longer hosts. A crash may bring back what is on the disk.
+// drop is the end of a replica that its node no longer hosts. A crash may bring back what is on the
+// disk.
 func (c *Cluster) drop(r *Replica) {
 	c.SampleTier(r)
 	c.remove(r, 0, Truncated, "no longer hosted it")
@@ -158,7 +161,9 @@ func (r *Replica) push(id int32) {
 		previous = r.LastOf[b.Producer]
 		r.LastOf[b.Producer] = int32(len(r.Slots))
 	}
-	r.Slots = append(WithRoom(r.Slots), Slot{Batch: id, Previous: previous, Form: Form{b.CRC, b.Size}, Newest: b.MaxTimestamp})
+	r.Slots = append(WithRoom(r.Slots), Slot{
+		Batch: id, Previous: previous, Form: Form{b.CRC, b.Size}, Newest: b.MaxTimestamp,
+	})
 	r.End = b.Next
 	if b.Transactional {
 		r.noteTxn(b)
@@ -197,7 +202,8 @@ func (c *Cluster) onTruncated(r *Replica, e *event.Event) {
 	r.cut(n, e.Offset)
 }
 
-// onLogStartMoved takes a log's new start; with a note everything was truncated, and the log goes on there.
+// onLogStartMoved takes a log's new start; with a note everything was truncated, and the log goes
+// on there.
 func (c *Cluster) onLogStartMoved(r *Replica, e *event.Event) {
 	if e.Note != "" {
 		c.remove(r, 0, Truncated, fmt.Sprintf("dropped its log to start at %d", e.Offset))
@@ -208,7 +214,8 @@ func (c *Cluster) onLogStartMoved(r *Replica, e *event.Event) {
 		}
 	}
 	// The share coordinator deletes what it has written again; I18 notices if it was more.
-	if p := r.Partition; p.ID.Topic == config.ShareGroupState || c.Outside.AllowsStart(p.ID, e.Offset) {
+	if p := r.Partition; p.ID.Topic == config.ShareGroupState ||
+		c.Outside.AllowsStart(p.ID, e.Offset) {
 		p.Start = max(p.Start, e.Offset)
 	}
 	c.On.LogStartMoving.call(r, e.Offset)
@@ -216,7 +223,8 @@ func (c *Cluster) onLogStartMoved(r *Replica, e *event.Event) {
 	c.mark(r, dirtyLogStart|dirtyEpochs)
 }
 
-// startAt moves the log start, or takes it from an opened log, whose checkpoint may have an older one.
+// startAt moves the log start, or takes it from an opened log, whose checkpoint may have an older
+// one.
 func (r *Replica) startAt(offset int64) {
 	if offset < r.LogStart {
 		r.First = 0
@@ -227,13 +235,14 @@ func (r *Replica) startAt(offset int64) {
 	}
 }
 
-// realign compares the log with the committed one anew, from its beginning: with gaps their places differ.
+// realign compares the log with the committed one again, from its beginning: with gaps their places
+// differ.
 func (r *Replica) realign() {
 	r.Agreed = 0
 	r.Agree()
 }
 
-// relink makes the chains of the producers' batches anew.
+// relink makes the chains of the producers' batches again.
 func (r *Replica) relink() {
 	all := append([]Slot(nil), r.Slots...)
 	end, written := r.End, r.Written
@@ -241,7 +250,8 @@ func (r *Replica) relink() {
 	for _, x := range all {
 		r.push(x.Batch)
 		last := &r.Slots[len(r.Slots)-1]
-		last.Form, last.Gone, last.Empty, last.Horizon, last.Newest = x.Form, x.Gone, x.Empty, x.Horizon, x.Newest
+		last.Form, last.Gone, last.Empty, last.Horizon, last.Newest = x.Form, x.Gone, x.Empty,
+			x.Horizon, x.Newest
 	}
 	r.End, r.Written = end, written
 	r.First = 0

@@ -2,7 +2,8 @@ package logmodel
 
 import "github.com/lockstep/lockstep/core/event"
 
-// Retention is how long and how much a log keeps; negative: for ever, any number. The zero value is not known.
+// Retention is how long and how much a log keeps; negative: for ever, any number. The zero value is
+// not known.
 type Retention struct{ Ms, Bytes int64 }
 
 // DefaultRetentionMs is log.retention.hours=168.
@@ -32,7 +33,8 @@ func shorter(a, b int64) int64 {
 	return a
 }
 
-// Drops reports whether a batch need not be kept that was written at a time and that has size bytes after it.
+// Drops reports whether a batch need not be kept that was written at a time and that has size bytes
+// after it.
 func (a Retention) Drops(maxTimestamp, nowMs, size int64) bool {
 	return a.Ms > 0 && nowMs-maxTimestamp > a.Ms || a.Bytes > 0 && size >= a.Bytes
 }

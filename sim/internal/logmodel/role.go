@@ -16,7 +16,8 @@ type Leadership struct {
 }
 
 func (l Leadership) String() string {
-	return fmt.Sprintf("broker %d became leader in epoch %d at %s", l.Node, l.Epoch, judge.Seconds(l.T))
+	return fmt.Sprintf("broker %d became leader in epoch %d at %s", l.Node, l.Epoch,
+		judge.Seconds(l.T))
 }
 
 // LastLeader is the newest epoch in which a replica became leader.
@@ -142,14 +143,16 @@ func (c *Cluster) onISRProposed(r *Replica, e *event.Event) {
 	r.Partition.Proposed = Proposal{r.Node.ID, c.Now}
 }
 
-// Reached is how far a broker's log is the leader's, or was before its last crash in the same epoch, of which the leader cannot know.
+// Reached is how far a broker's log is the leader's, or was before its last crash in the same
+// epoch, of which the leader cannot know.
 func (c *Cluster) Reached(id int32, leader *Replica) int64 {
 	m := c.Find(id, leader.Partition)
 	if m == nil {
 		return 0
 	}
 	if m.Epoch > leader.Epoch {
-		return leader.HighWatermark // it knows of a newer leader: what it does is no matter to this one
+		// it knows of a newer leader: what it does is no matter to this one
+		return leader.HighWatermark
 	}
 	m.Agree()
 	has := m.AgreedEnd()

@@ -123,7 +123,8 @@ func (c *Cluster) checkpointedStart(r *Replica) (start int64) {
 		files = dirs.DurableInLogDirs(r.Node.ID, name)
 	}
 	for _, file := range files {
-		start = max(start, oracle.CheckpointedOffset(file, r.Partition.ID.Topic, r.Partition.ID.Index))
+		start = max(start,
+			oracle.CheckpointedOffset(file, r.Partition.ID.Topic, r.Partition.ID.Index))
 	}
 	return start
 }
@@ -149,7 +150,8 @@ func (r *Replica) onRemoteCopyFinished(e *event.Event) {
 
 // copiedAsLeader is the end of what a leader has copied in its current epoch, and still has.
 func (r *Replica) copiedAsLeader() int64 {
-	if t := r.Partition.Tier; t == nil || r.copied.epoch != r.Epoch || r.copied.end <= t.ForfeitedTo {
+	if t := r.Partition.Tier; t == nil || r.copied.epoch != r.Epoch ||
+		r.copied.end <= t.ForfeitedTo {
 		return 0
 	}
 	return r.copied.end

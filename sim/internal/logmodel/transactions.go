@@ -7,7 +7,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 )
 
-// Outcome is how a transaction ended, as somebody knows it.
+// Outcome is how a transaction ended, as a log or a client knows it.
 type Outcome int8
 
 // The outcomes.
@@ -15,7 +15,7 @@ const (
 	Open Outcome = iota
 	Committed
 	Aborted
-	Undecided // nobody will ever be told
+	Undecided // the client will never know
 )
 
 // Verb is what happened to a transaction that has ended.
@@ -133,7 +133,9 @@ func (r *Replica) noteTxn(b *Batch) {
 	for r.overTxns < len(r.Txns) && r.Txns[r.overTxns].last >= 0 {
 		r.overTxns++
 	}
-	at := slices.IndexFunc(r.Txns[r.overTxns:], func(t OpenTxn) bool { return t.producer == b.Producer && t.last < 0 })
+	at := slices.IndexFunc(r.Txns[r.overTxns:], func(t OpenTxn) bool {
+		return t.producer == b.Producer && t.last < 0
+	})
 	switch {
 	case !b.Control && at < 0:
 		r.Txns = append(r.Txns, OpenTxn{b.Producer, b.Base, None})
@@ -154,7 +156,9 @@ func (r *Replica) recountTxns() {
 
 // StableEnd is the last stable offset for a high watermark.
 func (r *Replica) StableEnd(highWatermark int64) int64 {
-	r.Txns = slices.DeleteFunc(r.Txns, func(t OpenTxn) bool { return t.last >= 0 && t.last < highWatermark })
+	r.Txns = slices.DeleteFunc(r.Txns, func(t OpenTxn) bool {
+		return t.last >= 0 && t.last < highWatermark
+	})
 	r.overTxns = 0
 	end := highWatermark
 	for _, t := range r.Txns {

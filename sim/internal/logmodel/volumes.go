@@ -7,8 +7,9 @@ import (
 	"github.com/lockstep/lockstep/scheduler"
 )
 
-// A volume that is missing at start and comes back later takes nothing away for good: no loss is excused by it. What a node has written
-// to the empty mount point meanwhile is gone with it, as with a disk.
+// A volume that is missing at start and comes back later takes nothing away for good: no loss is
+// excused by it. What a node has written to the empty mount point meanwhile is gone with it, as
+// with a disk.
 
 // Unmounted says that a node that is down starts next without the volume that has some of its logs.
 func (c *Cluster) Unmounted(node int32, has func(p event.Partition) bool, now scheduler.Instant) {
@@ -31,11 +32,15 @@ func (c *Cluster) Unmounted(node int32, has func(p event.Partition) bool, now sc
 // keep remembers a log as it is, for the time that its files are back.
 func (c *Cluster) keep(r *Replica) {
 	away := *r
-	away.Slots, away.LastOf, away.Txns = slices.Clone(r.Slots), slices.Clone(r.LastOf), slices.Clone(r.Txns)
-	r.Away, r.Node.votersAway = &away, Voters{slices.Clone(r.Node.Voters.sets), r.Node.Voters.CommittedIn}
+	away.Slots, away.LastOf, away.Txns = slices.Clone(r.Slots), slices.Clone(r.LastOf),
+		slices.Clone(r.Txns)
+	r.Away, r.Node.votersAway = &away, Voters{
+		slices.Clone(r.Node.Voters.sets), r.Node.Voters.CommittedIn,
+	}
 }
 
-// Restored says that the metadata log of a node that is down is as it was before Damaged; or that it stays as the node has made it.
+// Restored says that the metadata log of a node that is down is as it was before Damaged; or that
+// it stays as the node has made it.
 func (c *Cluster) Restored(node int32, asItWas bool, now scheduler.Instant) {
 	c.Now = now
 	r := c.Find(node, c.Metadata)
@@ -62,9 +67,12 @@ func (r *Replica) comeBack() {
 // Swapped says that a node has the disk of another one from now on, or its own again.
 func (c *Cluster) Swapped(node int32, isOthers bool) { c.Node(node).HasOthersDisk = isOthers }
 
-// Mounted says that the volume is back before the node's next start. The logs that it has are again what they were; of those that are
-// elsewhere by now, too, the node has to find out which is the right one.
-func (c *Cluster) Mounted(node int32, elsewhere func(p event.Partition) bool, now scheduler.Instant) {
+// Mounted says that the volume is back before the node's next start. The logs that it has are again
+// what they were; of those that are elsewhere by now, too, the node has to find out which is the
+// right one.
+func (c *Cluster) Mounted(
+	node int32, elsewhere func(p event.Partition) bool, now scheduler.Instant,
+) {
 	c.Now = now
 	n := c.Node(node)
 	for _, r := range n.Replicas {
@@ -82,10 +90,12 @@ func (c *Cluster) Mounted(node int32, elsewhere func(p event.Partition) bool, no
 	}
 }
 
-// IsAway reports whether a voter has synced the log up to an offset on a volume that it does not have at the moment.
+// IsAway reports whether a voter has synced the log up to an offset on a volume that it does not
+// have at the moment.
 func (r *Replica) IsAway(offset int64) bool { return r.Away != nil && r.Away.Required >= offset }
 
-// Replaced says that a node that is down has an empty disk in place of the one with some of its logs.
+// Replaced says that a node that is down has an empty disk in place of the one with some of its
+// logs.
 func (c *Cluster) Replaced(node int32, had func(p event.Partition) bool, now scheduler.Instant) {
 	c.Now = now
 	n := c.Node(node)
@@ -106,8 +116,8 @@ func (c *Cluster) Wiped(node int32, now scheduler.Instant) {
 	c.Replaced(node, func(event.Partition) bool { return true }, now)
 }
 
-// Damaged says that records on the disk of a node that is down were spoiled: of its log nothing need be left from offset on. A
-// replica that loses them so has lost its disk, as far as they go.
+// Damaged says that records on the disk of a node that is down were spoiled: of its log nothing
+// need be left from offset on. A replica that loses them so has lost its disk, as far as they go.
 func (c *Cluster) Damaged(node int32, p event.Partition, offset int64, now scheduler.Instant) {
 	c.Now = now
 	if r := c.Find(node, c.Intern(p)); r != nil {

@@ -50,7 +50,8 @@ func (c *Cluster) onVotersAppended(r *Replica, b record.Batch) {
 		return
 	}
 	v := &r.Node.Voters
-	_ = raft.VoterSets(b, func(offset int64, ids []int32) { // one that cannot be read the node has refused
+	_ = raft.VoterSets(b, func(offset int64, ids []int32) {
+		// one that cannot be read the node has refused
 		if last := v.Last(); r.Role == Leading && last != nil && !slices.Equal(last.IDs, ids) {
 			c.On.VotersChanging.call(r, ids)
 		}
@@ -58,8 +59,8 @@ func (c *Cluster) onVotersAppended(r *Replica, b record.Batch) {
 	})
 }
 
-// recoverVoters has the voter sets of a log that is opened, which ends at end. Some may have come back:
-// no sync had made durable that they were truncated.
+// recoverVoters has the voter sets of a log that is opened, which ends at end. Some may have come
+// back: no sync had made durable that they were truncated.
 func (c *Cluster) recoverVoters(r *Replica, end int64) {
 	v := &r.Node.Voters
 	v.cut(end)

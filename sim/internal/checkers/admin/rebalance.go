@@ -58,7 +58,9 @@ func (r *Rebalance) judgePartition(p *metadata.Partition, was []int32) string {
 		wrong = fmt.Sprintf("it needs %d", factor)
 	case r.racks(now) < r.racks(was):
 		wrong = fmt.Sprintf("it spanned %d racks, and now spans %d", r.racks(was), r.racks(now))
-	case slices.ContainsFunc(p.Replicas, func(id int32) bool { return slices.Contains(r.Emptied, id) }):
+	case slices.ContainsFunc(p.Replicas, func(id int32) bool {
+		return slices.Contains(r.Emptied, id)
+	}):
 		wrong = fmt.Sprintf("the brokers %v were reported empty", r.Emptied)
 	default:
 		return ""

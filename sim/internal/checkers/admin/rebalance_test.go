@@ -9,7 +9,8 @@ import (
 )
 
 func TestRebalanceCheckerNoticesEachBadResult(t *testing.T) {
-	const list, rate = "follower.replication.throttled.replicas", "leader.replication.throttled.rate"
+	const list, rate = "follower.replication.throttled.replicas",
+		"leader.replication.throttled.rate"
 	for _, x := range []struct {
 		replicas         []int32
 		list, rate, want string
@@ -25,10 +26,15 @@ func TestRebalanceCheckerNoticesEachBadResult(t *testing.T) {
 		img, id := metadata.NewImage(), [16]byte{1}
 		for _, r := range []metadata.Record{
 			&metadata.TopicRecord{Name: "t", TopicID: id},
-			&metadata.PartitionRecord{TopicID: id, Replicas: x.replicas, Isr: x.replicas, Leader: 1},
-			&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "t", Name: list,
-				Value: &x.list},
-			&metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, Name: rate, Value: &x.rate},
+			&metadata.PartitionRecord{
+				TopicID: id, Replicas: x.replicas, Isr: x.replicas, Leader: 1,
+			},
+			&metadata.ConfigRecord{
+				ResourceType: metadata.ResourceTopic, ResourceName: "t", Name: list, Value: &x.list,
+			},
+			&metadata.ConfigRecord{
+				ResourceType: metadata.ResourceBroker, Name: rate, Value: &x.rate,
+			},
 		} {
 			if err := img.Apply(r); err != nil {
 				t.Fatal(err)

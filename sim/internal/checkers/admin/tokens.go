@@ -18,8 +18,9 @@ type Token struct {
 	Owner, Requester string // principals in their text form, as Renewers
 	Renewers         []string
 	Most             int64 // Unix time in ms after which no renewal keeps it
-	knownAt          int64 // the lowest metadata offset at which a node had it; 0: no node was seen with it
-	goneBy           int64 // the metadata offset by which it was taken back; 0: it was not
+	// the lowest metadata offset at which a node had it; 0: no node was seen with it
+	knownAt int64
+	goneBy  int64 // the metadata offset by which it was taken back; 0: it was not
 }
 
 // Moment is what a node knows at one time.
@@ -37,13 +38,14 @@ type TokenSight struct {
 	removed bool                            // the node had removed it, or should have
 }
 
-// TakenBack is told that an owner or renewer took the token back. end is an offset at or beyond the end of the metadata log.
+// TakenBack is told that an owner or renewer took the token back. end is an offset at or beyond the
+// end of the metadata log.
 func (t *Token) TakenBack(end int64) { t.goneBy = end }
 
 // Seen looks up the token in what a node knows.
 //
-// A node without the token has either removed it or has not heard of it yet. Its metadata offset tells which: a token is
-// removed at most once, and never comes back.
+// A node without the token has either removed it or has not heard of it yet. Its metadata offset
+// tells which: a token is removed at most once, and never comes back.
 func (t *Token) Seen(m Moment) TokenSight {
 	s := TokenSight{Moment: m}
 	if m.Image == nil {
@@ -63,13 +65,15 @@ func (t *Token) Seen(m Moment) TokenSight {
 
 func (s *TokenSight) hasExpired() bool { return s.record.Expires <= s.UnixMilli }
 
-// isSteady reports whether the node had the same record of the token all the time, and a clock that nothing but time moved.
+// isSteady reports whether the node had the same record of the token all the time, and a clock that
+// nothing but time moved.
 func isSteady(before, after *TokenSight) bool {
-	return before.record != nil && before.record == after.record && before.ClockSets == after.ClockSets
+	return before.record != nil && before.record == after.record &&
+		before.ClockSets == after.ClockSets
 }
 
-// JudgeLogin says what is wrong with the answer to a login by the token; empty: nothing. The node was looked at when it was
-// asked and when the answer came.
+// JudgeLogin says what is wrong with the answer to a login by the token; empty: nothing. The node
+// was looked at when it was asked and when the answer came.
 func (t *Token) JudgeLogin(before, after TokenSight, letIn bool) string {
 	steady := isSteady(&before, &after)
 	switch {
@@ -91,10 +95,12 @@ func SessionEnd(before, after TokenSight) scheduler.Instant {
 	end := func(s *TokenSight) scheduler.Instant {
 		return s.At.Add(time.Duration(s.record.Expires-s.UnixMilli) * time.Millisecond)
 	}
-	return max(end(&before), end(&after)).Add(time.Millisecond) // wall clocks are read in whole milliseconds
+	// wall clocks are read in whole milliseconds
+	return max(end(&before), end(&after)).Add(time.Millisecond)
 }
 
-// JudgeLifetime says what is wrong with how long a session lasts by the broker's last answer to a login; empty: nothing.
+// JudgeLifetime says what is wrong with how long a session lasts by the broker's last answer to a
+// login; empty: nothing.
 func JudgeLifetime(before, after TokenSight, lifetime time.Duration) string {
 	end := SessionEnd(before, after)
 	switch {
@@ -108,10 +114,12 @@ func JudgeLifetime(before, after TokenSight, lifetime time.Duration) string {
 	return ""
 }
 
-// JudgeNew says what is wrong with a new token that was to last at most lifetime, in ms; empty: nothing.
+// JudgeNew says what is wrong with a new token that was to last at most lifetime, in ms; empty:
+// nothing.
 func (t *Token) JudgeNew(r *kmsg.CreateDelegationTokenResponse, lifetime int64) string {
 	owner := auth.Principal{Type: r.PrincipalType, Name: r.PrincipalName}.String()
-	requester := auth.Principal{Type: r.TokenRequesterPrincipalType, Name: r.TokenRequesterPrincipalName}.String()
+	requester := auth.Principal{Type: r.TokenRequesterPrincipalType,
+		Name: r.TokenRequesterPrincipalName}.String()
 	switch {
 	case owner != t.Owner:
 		return requester + " requested a token for " + t.Owner + " and received one for " + owner
@@ -136,8 +144,8 @@ func (t *Token) JudgeRemoval(user string, before []TokenSight) string {
 	return ""
 }
 
-// JudgeChange says what is wrong when a user was allowed to renew the token, or to let it expire, which then ends at ends. All
-// that may be the active controller were looked at.
+// JudgeChange says what is wrong when a user was allowed to renew the token, or to let it expire,
+// which then ends at ends. All that may be the active controller were looked at.
 func (t *Token) JudgeChange(user string, before, after []TokenSight, ends int64) string {
 	if user != t.Owner && !slices.Contains(t.Renewers, user) {
 		return user + " changed the expiry time of a token without being its owner or a renewer"
@@ -171,17 +179,20 @@ func TokensIn(img *metadata.Image) (all []*metadata.DelegationTokenRecord) {
 	return all
 }
 
-// JudgeList says what is wrong with a list of tokens, as owners by id, that a user was given; empty: nothing. The broker had the
-// tokens of before when it was asked. maySee reports whether an ACL lets the user see the tokens of an owner.
+// JudgeList says what is wrong with a list of tokens, as owners by id, that a user was given;
+// empty: nothing. The broker had the tokens of before when it was asked. maySee reports whether an
+// ACL lets the user see the tokens of an owner.
 func JudgeList(
-	user string, listed map[string]string, before []*metadata.DelegationTokenRecord, after *metadata.Image, maySee func(owner string) bool,
+	user string, listed map[string]string, before []*metadata.DelegationTokenRecord,
+	after *metadata.Image, maySee func(owner string) bool,
 ) string {
 	for _, r := range before {
 		isOf := r.Owner == user || r.Requester == user || slices.Contains(r.Renewers, user)
 		owner, isListed := listed[r.ID]
 		switch {
 		case isListed && owner != r.Owner:
-			return user + " received a description of a token of " + r.Owner + " with the owner " + owner
+			return user + " received a description of a token of " + r.Owner + " with the owner " +
+				owner
 		case isListed && !isOf && !maySee(r.Owner):
 			return user + " was shown a token of " + r.Owner + " without the permission to " +
 				"describe it"

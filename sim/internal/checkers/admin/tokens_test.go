@@ -10,7 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// nodeWith is a node at a time in ms, on both its clocks, with the records of tokens that it has had.
+// nodeWith is a node at a time in ms, on both its clocks, with the records of tokens that it has
+// had.
 func nodeWith(t *testing.T, ms int64, records ...metadata.Record) Moment {
 	t.Helper()
 	img := metadata.NewImage()
@@ -20,12 +21,20 @@ func nodeWith(t *testing.T, ms int64, records ...metadata.Record) Moment {
 		}
 		img.SetOffset(int64(i+1), 1)
 	}
-	return Moment{Image: img, At: scheduler.Instant(ms) * scheduler.Instant(time.Millisecond), UnixMilli: ms}
+	return Moment{
+		Image: img, At: scheduler.Instant(ms) * scheduler.Instant(time.Millisecond), UnixMilli: ms,
+	}
 }
 
 func alicesToken() (*Token, *metadata.DelegationTokenRecord) {
-	t := &Token{ID: "t", Owner: "User:alice", Requester: "User:alice", Renewers: []string{"User:bob"}, Most: 100}
-	return t, &metadata.DelegationTokenRecord{ID: "t", Owner: t.Owner, Requester: t.Requester, Renewers: t.Renewers, Most: 100, Expires: 50}
+	t := &Token{
+		ID: "t", Owner: "User:alice", Requester: "User:alice", Renewers: []string{"User:bob"},
+		Most: 100,
+	}
+	return t, &metadata.DelegationTokenRecord{
+		ID: "t", Owner: t.Owner, Requester: t.Requester, Renewers: t.Renewers, Most: 100,
+		Expires: 50,
+	}
 }
 
 func TestLoginsByTokensAreJudgedByWhatTheBrokerKnew(t *testing.T) {
@@ -53,7 +62,9 @@ func TestLoginsByTokensAreJudgedByWhatTheBrokerKnew(t *testing.T) {
 		{"a token that the broker has not heard of", unaware, unaware, false, ""},
 		{"a token at a broker that is down", Moment{}, Moment{}, true, ""},
 	} {
-		if wrong := token.JudgeLogin(token.Seen(c.before), token.Seen(c.after), c.letIn); (wrong == "") != (c.wrong == "") || !strings.Contains(wrong, c.wrong) {
+		if wrong := token.JudgeLogin(token.Seen(c.before), token.Seen(c.after),
+			c.letIn); (wrong == "") != (c.wrong == "") ||
+			!strings.Contains(wrong, c.wrong) {
 			t.Errorf("%s, let in %v: %q, not %q", c.name, c.letIn, wrong, c.wrong)
 		}
 	}
@@ -66,7 +77,8 @@ func TestLoginsByTokensAreJudgedByWhatTheBrokerKnew(t *testing.T) {
 	if end := SessionEnd(before, after); end != scheduler.Instant(51*time.Millisecond) {
 		t.Errorf("the session ends at %v", end)
 	}
-	for lifetime, isWrong := range map[time.Duration]bool{0: true, 39 * time.Millisecond: false, 45 * time.Millisecond: true} {
+	for lifetime, isWrong := range map[time.Duration]bool{0: true, 39 * time.Millisecond: false,
+		45 * time.Millisecond: true} {
 		if wrong := JudgeLifetime(before, after, lifetime); (wrong != "") != isWrong {
 			t.Errorf("a session of %v: %q", lifetime, wrong)
 		}
@@ -114,7 +126,9 @@ func TestTokensAreListedToWhomTheyConcern(t *testing.T) {
 		{"User:carol", map[string]string{"t": "User:alice"}, true, false},
 		{"User:alice", map[string]string{"t": "User:bob"}, true, true},
 	} {
-		wrong := JudgeList(c.user, c.listed, TokensIn(img), img, func(string) bool { return c.maySee })
+		wrong := JudgeList(c.user, c.listed, TokensIn(img), img, func(string) bool {
+			return c.maySee
+		})
 		if (wrong != "") != c.wrong {
 			t.Errorf("%s with %v, may see %v: %q", c.user, c.listed, c.maySee, wrong)
 		}
@@ -129,7 +143,8 @@ func TestNewTokenIsOfWhomItWasAskedFor(t *testing.T) {
 	}{{"alice", 90, false}, {"bob", 90, true}, {"alice", 91, true}} {
 		token, _ := alicesToken()
 		r := kmsg.NewPtrCreateDelegationTokenResponse()
-		r.PrincipalType, r.PrincipalName, r.TokenRequesterPrincipalType, r.TokenRequesterPrincipalName = "User", c.owner, "User", "alice"
+		r.PrincipalType, r.PrincipalName = "User", c.owner
+		r.TokenRequesterPrincipalType, r.TokenRequesterPrincipalName = "User", "alice"
 		r.IssueTimestamp, r.ExpiryTimestamp, r.MaxTimestamp = 10, 50, 10+c.max
 		if wrong := token.JudgeNew(r, 90); (wrong != "") != c.wrong {
 			t.Errorf("%+v: %q", c, wrong)

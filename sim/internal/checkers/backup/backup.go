@@ -58,9 +58,11 @@ type Backup struct {
 	*Backups
 	began, ended scheduler.Instant
 	before       map[*logmodel.Partition][]int32 // the committed batches when it began
-	decided      []int                           // by producer: the transactions decided when it began
-	shares       map[shareKey]int64              // that had a state all the time; the end of their last deletion
-	sources      []*source
+	// by producer: the transactions decided when it began
+	decided []int
+	// that had a state all the time; the end of their last deletion
+	shares  map[shareKey]int64
+	sources []*source
 }
 
 // source is a partition when a backup ended.
@@ -81,7 +83,10 @@ type source struct {
 // Begin notes what is committed when a backup begins.
 func (all *Backups) Begin(now scheduler.Instant) *Backup {
 	c := all.model
-	b := &Backup{Backups: all, began: now, before: map[*logmodel.Partition][]int32{}, shares: all.shareKeys()}
+	b := &Backup{
+		Backups: all, began: now, before: map[*logmodel.Partition][]int32{},
+		shares: all.shareKeys(),
+	}
 	for _, p := range c.Partitions {
 		b.before[p] = slices.Clone(p.Committed.Batches)
 	}
@@ -100,7 +105,9 @@ func (b *Backup) Finish(now scheduler.Instant) {
 			continue
 		}
 		before, now := b.before[p], slices.Clone(p.Committed.Batches)
-		x := &source{Partition: p, batchesThen: now, startThen: p.Start, validThen: p.Committed.Valid}
+		x := &source{
+			Partition: p, batchesThen: now, startThen: p.Start, validThen: p.Committed.Valid,
+		}
 		for x.required < min(len(before), len(now)) && before[x.required] == now[x.required] {
 			x.required++
 		}
@@ -134,7 +141,8 @@ func (b *Backup) source(id event.Partition) *source {
 func (all *Backups) shareKeys() map[shareKey]int64 {
 	keys := map[shareKey]int64{}
 	for _, p := range all.model.Partitions {
-		if p.ID.Topic != config.ShareGroupState || !p.Registration.Known || p.Registration.Leader < 0 {
+		if p.ID.Topic != config.ShareGroupState || !p.Registration.Known ||
+			p.Registration.Leader < 0 {
 			continue
 		}
 		if log := readLog(all.model.Inspector, p.Registration.Leader, p.ID); log != nil {
@@ -156,5 +164,6 @@ func (b *Backup) MayHang() bool {
 
 // Cause names the backup in a violation.
 func (b *Backup) Cause(label string) string {
-	return fmt.Sprintf("backup %s was made from %s to %s", label, judge.Seconds(b.began), judge.Seconds(b.ended))
+	return fmt.Sprintf("backup %s was made from %s to %s", label, judge.Seconds(b.began),
+		judge.Seconds(b.ended))
 }

@@ -27,7 +27,9 @@ type restored struct {
 
 // Judge returns what is wrong with a restored cluster; empty if nothing is. Every partition of the
 // image must have a leader. The source's run must be over.
-func (b *Backup) Judge(in inspect.Inspector, img *metadata.Image, retentionRan bool) (wrong string) {
+func (b *Backup) Judge(
+	in inspect.Inspector, img *metadata.Image, retentionRan bool,
+) (wrong string) {
 	r := &restored{Backup: b, logs: map[*source]*diskLog{}, retentionRan: retentionRan}
 	for _, x := range b.sources {
 		p := img.Partition(x.ID)
@@ -36,13 +38,15 @@ func (b *Backup) Judge(in inspect.Inspector, img *metadata.Image, retentionRan b
 			r.logs[x] = readLog(in, p.Leader, x.ID)
 			x.staysCompacted = b.model.Configured(img, x.ID.Topic).Compact
 		case x.required > 0 && !x.Deleted:
-			return fmt.Sprintf("%s had records before the backup began, and the restored cluster lacks it",
+			return fmt.Sprintf("%s had records before the backup began, and the restored cluster "+
+				"lacks it",
 				x.ID)
 		}
 	}
 	for _, x := range b.sources {
 		// A backup cannot know of a loss that happened after it had confirmed the leader.
-		if r.logs[x] != nil && !b.ledger.Waives(judge.I23, judge.BackupSourceLost, x.epoch < x.validThen) {
+		if r.logs[x] != nil &&
+			!b.ledger.Waives(judge.I23, judge.BackupSourceLost, x.epoch < x.validThen) {
 			wrong = cmp.Or(wrong, r.judgeExtra(x), r.judgeMissing(x), r.judgeKeys(x))
 		}
 	}
@@ -66,8 +70,8 @@ func (r *restored) judgeExtra(x *source) string {
 				continue
 			}
 		}
-		return fmt.Sprintf("the restored cluster has record %s of leader epoch %d, which the source "+
-			"had truncated",
+		return fmt.Sprintf("the restored cluster has record %s of leader epoch %d, which the "+
+			"source had truncated",
 			logmodel.RecordName(x.ID, base), b.LeaderEpoch())
 	}
 	return ""
@@ -76,9 +80,11 @@ func (r *restored) judgeExtra(x *source) string {
 // mayDelete reports whether the restored cluster may have deleted a record of the source.
 func (r *restored) mayDelete(x *source, next int64) bool {
 	keep := x.Retention.Or(x.Topic.Retention())
-	isLimited := keep.Bytes > 0 || keep.Ms > 0 && (keep.Ms != logmodel.DefaultRetentionMs || !r.keepsForEver)
+	isLimited := keep.Bytes > 0 ||
+		keep.Ms > 0 && (keep.Ms != logmodel.DefaultRetentionMs || !r.keepsForEver)
 	isPruned := x.ID.Topic == config.ShareGroupState // judgeShares checks what is left
-	return next <= x.startThen || next <= r.logs[x].start && (isPruned || isLimited && r.retentionRan)
+	return next <= x.startThen ||
+		next <= r.logs[x].start && (isPruned || isLimited && r.retentionRan)
 }
 
 // judgeMissing looks for the records that were committed before the backup began.
@@ -88,8 +94,8 @@ func (r *restored) judgeMissing(x *source) string {
 		switch {
 		case r.mayDelete(x, b.Next):
 		case b.Next > x.end:
-			return fmt.Sprintf("record %s (%s) was committed before the backup began, and the backup "+
-				"ends at %d",
+			return fmt.Sprintf("record %s (%s) was committed before the backup began, and the "+
+				"backup ends at %d",
 				logmodel.RecordName(x.ID, b.Base), r.model.KnownAs(x.Partition, b), x.end)
 		case !x.staysCompacted && !b.Gone && r.logs[x].batchAt(b.Base) == nil:
 			return fmt.Sprintf("record %s (%s) is missing from the restored cluster, whose log "+
@@ -114,7 +120,8 @@ func (r *restored) judgeKeys(x *source) string {
 	})
 	for text, key := range x.Cleaned.Keys { // order: into a map
 		if x.ID.Topic == config.ConsumerOffsets && !isOffsetKey([]byte(text)) {
-			latest[key] = math.MaxInt64 // the coordinator deletes the members, which never come back
+			// the coordinator deletes the members, which never come back
+			latest[key] = math.MaxInt64
 		}
 	}
 	for _, id := range x.batchesThen {
@@ -132,7 +139,8 @@ func (r *restored) judgeKeys(x *source) string {
 		}
 		for _, k := range x.Cleaned.Records[id] {
 			if k.Key != none && latest[k.Key] <= k.Offset {
-				return fmt.Sprintf("the restored cluster has neither record %s nor a later one of its key",
+				return fmt.Sprintf("the restored cluster has neither record %s nor a later one "+
+					"of its key",
 					logmodel.RecordName(x.ID, k.Offset))
 			}
 		}
@@ -150,7 +158,8 @@ func (r *restored) wasCommittedBefore(x *source, b *logmodel.Batch) bool {
 
 // hasSoundTransactions reports whether the source itself kept its transactions atomic.
 func (r *restored) hasSoundTransactions() bool {
-	return !r.MayHang() && !r.ledger.Waives(judge.I23, judge.LateTransaction, r.ledger.HasWaived(judge.LateRequest))
+	return !r.MayHang() &&
+		!r.ledger.Waives(judge.I23, judge.LateTransaction, r.ledger.HasWaived(judge.LateRequest))
 }
 
 // outcomeOf returns how a transactional batch of the source has ended in the restored cluster. A
@@ -191,21 +200,23 @@ func (r *restored) judgeTransactions() string {
 			switch {
 			case !isKnown:
 			case o == logmodel.Committed && x.Outcome(b) != logmodel.Committed:
-				return fmt.Sprintf("record %s is committed in the restored cluster, and was aborted in the "+
-					"source", name)
-			case x.Outcome(b) != logmodel.Committed, open[b.Producer] != key.ordinal: // or a retry after the decision
+				return fmt.Sprintf("record %s is committed in the restored cluster, and was "+
+					"aborted in the source",
+					name)
+			case x.Outcome(b) != logmodel.Committed, open[b.Producer] != key.ordinal:
+				// or a retry after the decision
 			case o == logmodel.Committed:
 				committed[key] = name
 			case r.wasCommittedBefore(x, b):
-				return fmt.Sprintf("the transaction of record %s was committed before the backup began, and "+
-					"is not "+
-					"in the restored cluster", name)
+				return fmt.Sprintf("the transaction of record %s was committed before the backup "+
+					"began, and is not in the restored cluster",
+					name)
 			default:
 				dropped[key] = name
 			}
 			if committed[key] != "" && dropped[key] != "" {
-				return fmt.Sprintf("the restored cluster has committed record %s, but not %s of the same "+
-					"transaction",
+				return fmt.Sprintf("the restored cluster has committed record %s, but not %s of "+
+					"the same transaction",
 					committed[key], dropped[key])
 			}
 		}
@@ -233,11 +244,15 @@ func (r *restored) judgeOffsets() (wrong string) {
 		}
 		r.logs[offsets].each(func(b record.Batch, rec record.Record) {
 			k, v := kmsg.NewOffsetCommitKey(), kmsg.NewOffsetCommitValue()
-			isCommit := isOffsetKey(rec.Key) && k.ReadFrom(rec.Key) == nil && v.ReadFrom(rec.Value) == nil
-			if !isCommit || b.IsTransactional() && r.logs[offsets].outcomes[b.BaseOffset()] != logmodel.Committed {
+			isCommit := isOffsetKey(rec.Key) && k.ReadFrom(rec.Key) == nil &&
+				v.ReadFrom(rec.Value) == nil
+			if !isCommit ||
+				b.IsTransactional() &&
+					r.logs[offsets].outcomes[b.BaseOffset()] != logmodel.Committed {
 				return
 			}
-			if x := r.whole(r.source(event.Partition{Topic: k.Topic, Index: k.Partition})); x != nil {
+			if x := r.whole(r.source(event.Partition{Topic: k.Topic,
+				Index: k.Partition})); x != nil {
 				wrong = cmp.Or(wrong, r.judgeOffset(x, k.Group, v.Offset, b.IsTransactional()))
 			}
 		})
@@ -247,8 +262,8 @@ func (r *restored) judgeOffsets() (wrong string) {
 
 func (r *restored) judgeOffset(x *source, group string, offset int64, inTransaction bool) string {
 	if offset > x.end {
-		return fmt.Sprintf("group %s has committed offset %d of %s, and the backup of that log ends "+
-			"at %d",
+		return fmt.Sprintf("group %s has committed offset %d of %s, and the backup of that log "+
+			"ends at %d",
 			group, offset, x.ID, x.end)
 	}
 	if !inTransaction || !r.hasSoundTransactions() {
@@ -259,10 +274,11 @@ func (r *restored) judgeOffset(x *source, group string, offset int64, inTransact
 	read := x.Committed.Batches[:x.Committed.After(x.Partition, offset)]
 	for _, id := range read[max(len(read)-recent, 0):] {
 		b := &x.Batches[id]
-		if o, isKnown := r.outcomeOf(x, b); isKnown && o == logmodel.Aborted && x.Outcome(b) == logmodel.Committed {
-			return fmt.Sprintf("group %s has copied record %s in a transaction, and the restored cluster "+
-				"has "+
-				"aborted that record", group, logmodel.RecordName(x.ID, b.Base))
+		if o, isKnown := r.outcomeOf(x, b); isKnown && o == logmodel.Aborted &&
+			x.Outcome(b) == logmodel.Committed {
+			return fmt.Sprintf("group %s has copied record %s in a transaction, and the restored "+
+				"cluster has aborted that record",
+				group, logmodel.RecordName(x.ID, b.Base))
 		}
 	}
 	return ""
@@ -299,8 +315,8 @@ func (r *restored) judgeShares() string {
 			return fmt.Sprintf("the restored cluster has lost the state of share group %s for %s",
 				key.group, x.ID)
 		case reached > x.end && r.isWatched(key.group): // others write any state
-			return fmt.Sprintf("share group %s has reached offset %d of %s, and the backup of that log "+
-				"ends at %d",
+			return fmt.Sprintf("share group %s has reached offset %d of %s, and the backup of "+
+				"that log ends at %d",
 				key.group, reached, x.ID, x.end)
 		}
 	}

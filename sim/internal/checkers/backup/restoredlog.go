@@ -15,9 +15,10 @@ import (
 
 // diskLog is a replica's committed log as both tiers have it. It is valid until the next event.
 type diskLog struct {
-	start    int64
-	batches  []record.Batch
-	outcomes map[int64]logmodel.Outcome // of transactional batches, by base offset, if they have a marker
+	start   int64
+	batches []record.Batch
+	// of transactional batches, by base offset, if they have a marker
+	outcomes map[int64]logmodel.Outcome
 }
 
 // readLog returns nil if the node does not have the log open.

@@ -7,8 +7,8 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I11, compaction: of each key the last committed record stays, a tombstone for delete.retention.ms after it was first compacted and
-// not much longer, and the log keeps its end.
+// I11, compaction: of each key the last committed record stays, a tombstone for delete.retention.ms
+// after it was first compacted and not much longer, and the log keeps its end.
 
 // checkRetainedBatch checks the last batch that a cleaner wrote.
 func (c *Checker) checkRetainedBatch(r *logmodel.Replica, e *event.Event) {
@@ -25,7 +25,8 @@ func (c *Checker) checkRetainedBatch(r *logmodel.Replica, e *event.Event) {
 	c.checkHorizon(r, i, k)
 }
 
-// checkHorizon: a tombstone's time is set once, to delete.retention.ms after the compaction that met it first.
+// checkHorizon: a tombstone's time is set once, to delete.retention.ms after the compaction that
+// met it first.
 func (c *Checker) checkHorizon(r *logmodel.Replica, i int, k *logmodel.Retained) {
 	x := &r.Slots[i]
 	check := c.ledger.Compare(judge.I11)
@@ -33,9 +34,11 @@ func (c *Checker) checkHorizon(r *logmodel.Replica, i int, k *logmodel.Retained)
 	case k.Horizon == record.NoDeleteHorizon:
 		return
 	case x.Horizon == 0:
-		if least := r.Cleaning.Began + deleteRetention(r.Partition.Topic); r.Partition.Topic.Compact && k.Horizon < least {
-			check.Fail(r.Safety("P3"), c.Did(r.Node.ID, "compacted its log"), "the tombstones at %s on "+
-				"broker %d have the delete horizon %d ms, which is %d ms too early",
+		if least := r.Cleaning.Began + deleteRetention(r.Partition.Topic); r.Partition.Topic.Compact &&
+			k.Horizon < least {
+			check.Fail(r.Safety("P3"), c.Did(r.Node.ID, "compacted its log"),
+				"the tombstones at %s on broker %d have the delete horizon %d ms, which is %d ms "+
+					"too early",
 				logmodel.RecordName(r.Partition.ID, k.Base), r.Node.ID, k.Horizon, least-k.Horizon)
 		}
 	case x.Horizon != k.Horizon:
@@ -45,9 +48,10 @@ func (c *Checker) checkHorizon(r *logmodel.Replica, i int, k *logmodel.Retained)
 	case k.Horizon <= r.Cleaning.Began && k.Next <= r.Cleaning.From:
 		for _, y := range r.Partition.Cleaned.Records[x.Batch] {
 			if check := c.ledger.Compare(judge.I11); y.Tombstone && k.Has(y.Offset) {
-				check.Fail(r.Safety("P3"), c.Did(r.Node.ID, "compacted its log"), "the tombstone %s is "+
-					"still on broker %d at %d ms, after its delete horizon %d",
-					logmodel.RecordName(r.Partition.ID, y.Offset), r.Node.ID, r.Cleaning.Began, k.Horizon)
+				check.Fail(r.Safety("P3"), c.Did(r.Node.ID, "compacted its log"),
+					"the tombstone %s is still on broker %d at %d ms, after its delete horizon %d",
+					logmodel.RecordName(r.Partition.ID, y.Offset), r.Node.ID, r.Cleaning.Began,
+					k.Horizon)
 			}
 		}
 	}
@@ -95,13 +99,14 @@ func (c *Checker) checkEndKept(r *logmodel.Replica, all []logmodel.Retained, to 
 	had := i < len(r.Slots) && r.At(i).Next == to && !r.Slots[i].Gone
 	check := c.ledger.Compare(judge.I11)
 	if had && (len(all) == 0 || all[len(all)-1].Next != to) {
-		check.Fail(r.Safety("P3"), c.Did(r.Node.ID, "compacted its log"), "broker %d compacted its log of %s, and no batch ends at %d any more, where one did",
+		check.Fail(r.Safety("P3"), c.Did(r.Node.ID, "compacted its log"),
+			"broker %d compacted its log of %s, and no batch ends at %d any more, where one did",
 			r.Node.ID, r.Partition.ID, to)
 	}
 }
 
-// findLatest finds the last committed record of each key in a log. What was committed, and lost as the configuration allows, counts:
-// the cleaner goes by it until the log is truncated.
+// findLatest finds the last committed record of each key in a log. What was committed, and lost as
+// the configuration allows, counts: the cleaner goes by it until the log is truncated.
 func (c *Checker) findLatest(r *logmodel.Replica) {
 	cleaning := &r.Cleaning
 	for len(cleaning.Latest) < len(r.Partition.Cleaned.Keys) {
@@ -113,7 +118,8 @@ func (c *Checker) findLatest(r *logmodel.Replica) {
 	}
 	for ; cleaning.Seen < len(r.Slots) && r.At(cleaning.Seen).Next <= end; cleaning.Seen++ {
 		if r.Partition.IsUncommitted(r.Slots[cleaning.Seen].Batch) &&
-			!c.ledger.Waives(judge.I11, judge.AbortMarkerCompacted, takesForCommitted(r, cleaning.Seen)) {
+			!c.ledger.Waives(judge.I11, judge.AbortMarkerCompacted,
+				takesForCommitted(r, cleaning.Seen)) {
 			continue // it replaces nothing
 		}
 		for _, k := range r.Partition.Cleaned.Records[r.Slots[cleaning.Seen].Batch] {
@@ -148,8 +154,10 @@ func (c *Checker) checkRemoved(r *logmodel.Replica, i int, left *logmodel.Retain
 		}
 		check := c.ledger.Compare(judge.I11)
 		overdue := k.Tombstone && r.Slots[i].Horizon > 0 && r.Slots[i].Horizon <= now
-		if k.Key == none || p.Outcome(r.At(i)) == logmodel.Aborted || latest[k.Key] > k.Offset || overdue ||
-			check.Waives(judge.RecordsLost, r.At(i).Transactional && p.Committed.Lost.Batches[r.Slots[i].Batch]) {
+		if k.Key == none || p.Outcome(r.At(i)) == logmodel.Aborted || latest[k.Key] > k.Offset ||
+			overdue ||
+			check.Waives(judge.RecordsLost,
+				r.At(i).Transactional && p.Committed.Lost.Batches[r.Slots[i].Batch]) {
 			p.Cleaned.Superseded.Add(k.Offset)
 			continue
 		}
@@ -157,21 +165,26 @@ func (c *Checker) checkRemoved(r *logmodel.Replica, i int, left *logmodel.Retain
 		if k.Tombstone {
 			what = "tombstone"
 		}
-		check.Fail(r.Safety(p.Topic.Promise()), c.Did(r.Node.ID, "compacted its log"), "%s %s, the last of its key, was compacted away by broker %d",
-			what, logmodel.RecordName(p.ID, k.Offset), r.Node.ID)
+		check.Fail(r.Safety(p.Topic.Promise()), c.Did(r.Node.ID, "compacted its log"),
+			"%s %s, the last of its key, was compacted away by broker %d", what,
+			logmodel.RecordName(p.ID, k.Offset), r.Node.ID)
 		return
 	}
 }
 
-// checkProducerKept: the last batch of a producer stays, if empty: who has the log from here on must know its sequence.
+// checkProducerKept: the last batch of a producer stays, if empty: every later replica must know
+// its sequence.
 func (c *Checker) checkProducerKept(r *logmodel.Replica, i int, left *logmodel.Retained) {
 	check := c.ledger.Compare(judge.I11)
 	b := r.At(i)
-	if left != nil || b.Producer < 0 || b.Control || r.Slots[i].Gone || int(r.LastOf[b.Producer]) != i ||
+	if left != nil || b.Producer < 0 || b.Control || r.Slots[i].Gone ||
+		int(r.LastOf[b.Producer]) != i ||
 		check.Waives(judge.ProducerExpired, c.IsBeyondExpiry(r.Node.ID, b.MaxTimestamp)) {
 		return
 	}
-	check.Fail("P5", c.Did(r.Node.ID, "compacted its log"), "batch %s, the last of its producer, was compacted away by broker %d", logmodel.RecordName(r.Partition.ID, b.Base), r.Node.ID)
+	check.Fail("P5", c.Did(r.Node.ID, "compacted its log"),
+		"batch %s, the last of its producer, was compacted away by broker %d",
+		logmodel.RecordName(r.Partition.ID, b.Base), r.Node.ID)
 }
 
 // checkCleanedStable: what may yet be aborted or committed is not compacted.
@@ -181,28 +194,38 @@ func (c *Checker) checkCleanedStable(r *logmodel.Replica, to int64) {
 	}
 	check := c.ledger.Compare(judge.I11)
 	if end := r.StableEnd(r.HighWatermark); to > end && to > r.LogStart {
-		check.Fail("P6", c.Did(r.Node.ID, "compacted its log"), "broker %d compacted %s "+
-			"up to %d, though a transaction is open from offset %d", r.Node.ID, r.Partition.ID, to, end)
+		check.Fail("P6", c.Did(r.Node.ID, "compacted its log"),
+			"broker %d compacted %s up to %d, though a transaction is open from offset %d",
+			r.Node.ID, r.Partition.ID, to, end)
 	}
 }
 
-// checkMarkerKept: the end of a transaction stays as long as records of it do, or they would be read as if it were open, and was compacted once before.
+// checkMarkerKept: the end of a transaction stays as long as records of it do, or they would be
+// read as if it were open, and was compacted once before.
 func (c *Checker) checkMarkerKept(r *logmodel.Replica, i int, left *logmodel.Retained) {
 	m := r.At(i)
-	if m.Marker == logmodel.Open || left != nil && len(left.Offsets) > 0 || r.Slots[i].Gone || r.Slots[i].Empty {
+	if m.Marker == logmodel.Open || left != nil && len(left.Offsets) > 0 || r.Slots[i].Gone ||
+		r.Slots[i].Empty {
 		return
 	}
 	check := c.ledger.Compare(judge.I11)
 	if h := r.Slots[i].Horizon; h > r.Cleaning.Began ||
 		h == 0 && !check.Waives(judge.CleaningInterrupted, m.Next <= r.OpenedEnd) {
-		check.Fail("P6", c.Did(r.Node.ID, "compacted its log"), "the marker %s was "+
-			"compacted away by broker %d at %d ms, before its delete horizon %d (0: not set yet)", logmodel.RecordName(r.Partition.ID, m.Base), r.Node.ID, r.Cleaning.Began, h)
+		check.Fail("P6", c.Did(r.Node.ID, "compacted its log"),
+			"the marker %s was compacted away by broker %d at %d ms, before its delete horizon "+
+				"%d (0: not set yet)",
+			logmodel.RecordName(r.Partition.ID, m.Base), r.Node.ID, r.Cleaning.Began, h)
 	}
-	for at := r.Slots[i].Previous; at >= int32(r.First) && !r.At(int(at)).Control; at = r.Slots[at].Previous {
+	for at := r.Slots[i].Previous; at >= int32(r.First) &&
+		!r.At(int(at)).Control; at = r.Slots[at].Previous {
 		check := c.ledger.Compare(judge.I11)
-		if b := r.At(int(at)); b.Transactional && !r.Slots[at].Gone && m.Marker == logmodel.Committed && c.hasRecords(r, int(at)) {
-			check.Fail("P6", c.Did(r.Node.ID, "compacted its log"), "the marker %s was "+
-				"compacted away by broker %d, though %s, which it committed, remains", logmodel.RecordName(r.Partition.ID, m.Base), r.Node.ID, logmodel.RecordName(r.Partition.ID, b.Base))
+		if b := r.At(int(at)); b.Transactional && !r.Slots[at].Gone &&
+			m.Marker == logmodel.Committed && c.hasRecords(r, int(at)) {
+			check.Fail("P6", c.Did(r.Node.ID, "compacted its log"),
+				"the marker %s was compacted away by broker %d, though %s, which it committed, "+
+					"remains",
+				logmodel.RecordName(r.Partition.ID, m.Base), r.Node.ID,
+				logmodel.RecordName(r.Partition.ID, b.Base))
 			return
 		}
 	}

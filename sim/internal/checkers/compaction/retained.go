@@ -19,7 +19,8 @@ func (c *Checker) checkRetained(r *logmodel.Replica, written []logmodel.Keyed, b
 		check := c.ledger.Compare(judge.I34)
 		if old := written[x.OffsetDelta]; old.Digest != logmodel.DigestOf(b, x) {
 			check.Fail("P8", c.Did(r.Node.ID, "compacted its log"),
-				"record %s has another timestamp, key, value or header on broker %d than its leader wrote",
+				"record %s has another timestamp, key, value or header on broker %d than its "+
+					"leader wrote",
 				logmodel.RecordName(r.Partition.ID, old.Offset), r.Node.ID)
 		}
 		return nil

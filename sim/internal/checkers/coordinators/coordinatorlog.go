@@ -86,12 +86,14 @@ func (c *Checker) decodeBatch(l *CoordinatorLog, r *logmodel.Replica, e *event.E
 	if b == nil {
 		var err error
 		if b, err = coordlog.Decode(e.Batch); err != nil {
-			c.ledger.Compare(judge.I30).Fail("P8", c.Did(r.Node.ID, "wrote it"), "batch %s cannot be decoded: %v",
-				logmodel.RecordName(r.Partition.ID, key.base), err)
+			c.ledger.Compare(judge.I30).Fail("P8", c.Did(r.Node.ID, "wrote it"),
+				"batch %s cannot be decoded: %v", logmodel.RecordName(r.Partition.ID, key.base),
+				err)
 		}
 		l.decoded[key] = b
 	}
-	if e.Kind == event.Appended && r.Role == logmodel.Leading && l.kind == coordlog.Groups && needsTopics(b) {
+	if e.Kind == event.Appended && r.Role == logmodel.Leading && l.kind == coordlog.Groups &&
+		needsTopics(b) {
 		l.topics[r.Last()] = c.topicsKnownTo(r.Node.ID)
 	}
 }
@@ -186,7 +188,8 @@ func (c *Checker) markLostBatch(l *CoordinatorLog, id int32) {
 // noteIgnoredCommits takes the high watermark of a leader that does not know of an unclean
 // election yet. It acknowledges writes that its successor will never have.
 func (c *Checker) noteIgnoredCommits(l *CoordinatorLog, r *logmodel.Replica) {
-	if l.kind != coordlog.Shares || r.Role != logmodel.Leading || r.Epoch >= r.Partition.Committed.Valid {
+	if l.kind != coordlog.Shares || r.Role != logmodel.Leading ||
+		r.Epoch >= r.Partition.Committed.Valid {
 		return // groupresponses.go sees from a response that its group coordinator was deposed
 	}
 	for i := r.Agreed; i < len(r.Slots) && r.At(i).Next <= r.HighWatermark; i++ {

@@ -26,7 +26,8 @@ var coordinatorPromises = [...]string{"P7", "P6", "P11"}
 
 // checkLoaded runs when a coordinator has replayed its log, before it does anything else.
 func (c *Checker) checkLoaded(l *CoordinatorLog, r *logmodel.Replica) {
-	if c.FollowCommitted(l); c.ledger.Waives(judge.I30, judge.CoordinatorDeposed, !r.IsNewestLeader()) {
+	if c.FollowCommitted(l); c.ledger.Waives(judge.I30, judge.CoordinatorDeposed,
+		!r.IsNewestLeader()) {
 		return
 	}
 	c.checkLogComplete(l, r)
@@ -106,17 +107,20 @@ func (c *Checker) checkCoordinator(l *CoordinatorLog, r *logmodel.Replica, momen
 	for _, d := range append(want.Diff(got), want.DiffPending(got)...) {
 		owner := coordlog.Owner(d.Key)
 		switch {
-		case l.kind == coordlog.Groups && isOnlyInMemory(d, moment == ""), c.IsIncomplete(judge.I30, l, owner):
+		case l.kind == coordlog.Groups && isOnlyInMemory(d, moment == ""),
+			c.IsIncomplete(judge.I30, l, owner):
 		case check.Waives(judge.TombstoneMissed, moment != "" && d.Old == nil &&
 			l.shortened[r.Node.ID] > r.Since):
-			l.incomplete[owner] = judge.TombstoneMissed // it was removed while the coordinator loaded
+			// it was removed while the coordinator loaded
+			l.incomplete[owner] = judge.TombstoneMissed
 		default:
 			if moment == "" {
 				moment = "at the end"
 			}
 			check.Fail(coordinatorPromises[l.kind], c.Did(r.Node.ID, "replayed its log"),
-				"in the coordinator of %s on broker %d %s, %s is %s, but its log gives %s", r.Partition.ID,
-				r.Node.ID, moment, l.keyText(d.Key), l.valueText(d.New), l.valueText(d.Old))
+				"in the coordinator of %s on broker %d %s, %s is %s, but its log gives %s",
+				r.Partition.ID, r.Node.ID, moment, l.keyText(d.Key), l.valueText(d.New),
+				l.valueText(d.Old))
 			return
 		}
 	}

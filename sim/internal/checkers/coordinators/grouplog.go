@@ -74,7 +74,9 @@ func (l *CoordinatorLog) Group(id string) *GroupLog {
 
 // applyToGroup takes the change of a key, which a batch has made. It reports whether the value
 // could be decoded.
-func (c *Checker) applyToGroup(g *GroupLog, k coordlog.Key, change coordlog.Change, batch int32) bool {
+func (c *Checker) applyToGroup(
+	g *GroupLog, k coordlog.Key, change coordlog.Change, batch int32,
+) bool {
 	if k.Part == coordlog.OffsetPart {
 		g.setOffset(k, change, version{number: absent, since: c.Now, batch: batch})
 		return true

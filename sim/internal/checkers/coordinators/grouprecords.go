@@ -49,7 +49,9 @@ func (c *Checker) onGroupsCommitted(l *CoordinatorLog, batch int32, changes []co
 		k := coordlog.ParseKey(change.Key)
 		at := slices.IndexFunc(touched, func(b *groupBatch) bool { return b.id == k.Group })
 		if at < 0 {
-			at, touched = len(touched), append(touched, &groupBatch{GroupLog: l.Group(k.Group), id: k.Group})
+			at, touched = len(touched), append(touched, &groupBatch{
+				GroupLog: l.Group(k.Group), id: k.Group,
+			})
 		}
 		b := touched[at]
 		b.note(k, change)
@@ -62,8 +64,10 @@ func (c *Checker) onGroupsCommitted(l *CoordinatorLog, batch int32, changes []co
 		if b.was != nil && b.was.Exists() && !b.Exists() {
 			b.RestartedAt = c.Now
 		}
-		if err := c.checkGroupBatch(b, l.topics[batch]); err != nil && !c.IsIncomplete(judge.I28, l, b.id) {
-			c.ledger.Compare(judge.I28).Fail("P7", c.Did(l.Partition.Registration.Leader, "committed it"),
+		if err := c.checkGroupBatch(b, l.topics[batch]); err != nil &&
+			!c.IsIncomplete(judge.I28, l, b.id) {
+			c.ledger.Compare(judge.I28).Fail("P7",
+				c.Did(l.Partition.Registration.Leader, "committed it"),
 				"in group %s after record %s, %v", b.id,
 				logmodel.RecordName(l.Partition.ID, l.Partition.Batches[batch].Next-1), err)
 		}
@@ -171,7 +175,8 @@ func (b *groupBatch) hasResubscribed(id string) bool {
 func (b *groupBatch) checkMembers(name coordlog.Namer) error {
 	for _, id := range slices.Sorted(maps.Keys(b.Members)) {
 		if b.Epoch == b.was.Epoch && b.hasResubscribed(id) {
-			return fmt.Errorf("%s subscribes to other topics, and the group epoch is still %d", id, b.Epoch)
+			return fmt.Errorf("%s subscribes to other topics, and the group epoch is still %d", id,
+				b.Epoch)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(b.Current)) {
@@ -217,7 +222,8 @@ func (c *Checker) checkOffsetDeletion(
 		o.ExpiresAt = o.CommittedAt + w.retention.Milliseconds()
 	}
 	if change.Timestamp < o.ExpiresAt {
-		return fmt.Errorf("%s is deleted %d ms before it expires, though no client has requested that",
+		return fmt.Errorf("%s is deleted %d ms before it expires, though no client has requested "+
+			"that",
 			k, o.ExpiresAt-change.Timestamp)
 	}
 	return nil

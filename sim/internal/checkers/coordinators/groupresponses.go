@@ -56,7 +56,8 @@ func (r *GroupResponse) check(t timeline, matches func(*version) bool, describe 
 	case check.Waives(judge.CoordinatorDeposed, ever && r.IsDeposed()):
 	case check.Waives(judge.OffsetsLost, r.IsDeposed() && !p.Committed.IsWhole(p)):
 	default:
-		cause := fmt.Sprintf("broker %d sent the response to a request of %s", r.broker, judge.Seconds(r.sent))
+		cause := fmt.Sprintf("broker %d sent the response to a request of %s", r.broker,
+			judge.Seconds(r.sent))
 		verdict := "which matches no committed record"
 		if ever {
 			verdict = "which a committed record had replaced before the request"
@@ -92,9 +93,11 @@ func (r *GroupResponse) Offset(p event.Partition, offset int64, metadata string)
 	if r == nil {
 		return
 	}
-	r.check(r.log.Group(r.id).offsets[p],
-		func(v *version) bool { return v.number == offset && v.text == metadata },
-		func() string { return fmt.Sprintf("%s has offset %d with metadata %q", p, offset, metadata) })
+	r.check(r.log.Group(r.id).offsets[p], func(v *version) bool {
+		return v.number == offset && v.text == metadata
+	}, func() string {
+		return fmt.Sprintf("%s has offset %d with metadata %q", p, offset, metadata)
+	})
 }
 
 // Deleted checks that the group was deleted with all its offsets.
@@ -149,7 +152,8 @@ func (r *GroupResponse) InUse(what string) {
 	}
 	c, p := r.checker, r.log.Partition
 	lost := r.log.Group(r.id).LostAt > 0 || p.Committed.Valid > 0
-	if !c.IsIncomplete(judge.I31, r.log, r.id) && !c.ledger.Waives(judge.I31, judge.OffsetsLost, lost) {
+	if !c.IsIncomplete(judge.I31, r.log, r.id) &&
+		!c.ledger.Waives(judge.I31, judge.OffsetsLost, lost) {
 		c.ledger.Compare(judge.I31).Fail("P7", c.Did(r.broker, "deleted it"),
 			"%s of group %s was deleted while a member used it", what, r.id)
 	}
@@ -164,7 +168,9 @@ func (r *GroupResponse) ShareStart(topicID [16]byte, partition int32, start int6
 	if start < 0 {
 		want = absent
 	}
-	x := c.ShareLog(coordlog.ShareKey{Group: r.id, TopicID: string(topicID[:]), Partition: partition})
+	x := c.ShareLog(coordlog.ShareKey{
+		Group: r.id, TopicID: string(topicID[:]), Partition: partition,
+	})
 	matches := func(v *version) bool { return v.number == want }
 	if _, current := x.starts.find(r.sent, matches); !current &&
 		(c.ledger.Waives(judge.I31, judge.RecordsLost, len(x.lost) > 0) ||

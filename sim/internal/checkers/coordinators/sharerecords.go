@@ -87,7 +87,8 @@ func (c *Checker) onSharesCommitted(l *CoordinatorLog, changes []coordlog.Change
 			x.loseBetween(was, x.State) // the lost record would have fenced this leader
 		}
 		if !continues && was != nil && c.hasLostGroup(x.key.Group) {
-			x.lost = append(x.lost, logmodel.OffsetRange{0, Unbounded}) // the group has initialized it again
+			// the group has initialized it again
+			x.lost = append(x.lost, logmodel.OffsetRange{0, Unbounded})
 		}
 		if !continues {
 			c.checkAddedPartition(l, x)
@@ -97,9 +98,11 @@ func (c *Checker) onSharesCommitted(l *CoordinatorLog, changes []coordlog.Change
 			continue
 		}
 		check := c.ledger.Compare(judge.I29)
-		if err := checkShareChange(was, x.State); err != nil && !c.IsIncomplete(judge.I29, l, x.key.Group) {
+		if err := checkShareChange(was, x.State); err != nil &&
+			!c.IsIncomplete(judge.I29, l, x.key.Group) {
 			check.Fail("P11", c.Did(l.Partition.Registration.Leader, "committed it"),
-				"in %s after record %s, %v", l.keyText(change.Key), logmodel.RecordName(l.Partition.ID, change.New.Offset), err)
+				"in %s after record %s, %v", l.keyText(change.Key),
+				logmodel.RecordName(l.Partition.ID, change.New.Offset), err)
 		}
 	}
 }
@@ -122,7 +125,8 @@ func (c *Checker) checkAddedPartition(l *CoordinatorLog, x *ShareLog) {
 			continue // the epochs of a deleted group say nothing about their order
 		}
 		check := c.ledger.Compare(judge.I29)
-		if x.State.Start < 0 && !c.IsIncomplete(judge.I29, home, id) && !c.IsIncomplete(judge.I29, l, id) &&
+		if x.State.Start < 0 && !c.IsIncomplete(judge.I29, home, id) &&
+			!c.IsIncomplete(judge.I29, l, id) &&
 			!check.Waives(judge.OffsetsLost, c.hasLostGroup(id)) {
 			check.Fail("P11", c.Did(l.Partition.Registration.Leader, "committed it"),
 				"share group %s has read the topic since epoch %d, but initializes the added "+

@@ -133,8 +133,8 @@ func (d *Derived) AfterTurn(node int32, now scheduler.Instant) {
 	}
 }
 
-// tryLog checks a log if it is idle. It returns false if the log is to be tried after the next turn.
-// A log that no replica has opened yet waits for the event that gives the replica its role.
+// tryLog checks a log if it is idle. It returns false if the log is to be tried after the next
+// turn. A log that no replica has opened yet waits for the event that gives the replica its role.
 func (d *Derived) tryLog(l *derivedLog) (done bool) {
 	if l.open != nil && !l.open.IsIdle() && l.open.IsOnline() {
 		return false

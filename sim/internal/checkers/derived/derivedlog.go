@@ -104,7 +104,8 @@ func (d *Derived) checkLog(l *derivedLog) {
 		return
 	}
 	l.producers = nil
-	if d.ledger.Waives(found.checker, judge.FileCorrupt, slices.ContainsFunc(c.segments, oracle.Segment.IsCorrupt)) {
+	if d.ledger.Waives(found.checker, judge.FileCorrupt,
+		slices.ContainsFunc(c.segments, oracle.Segment.IsCorrupt)) {
 		return
 	}
 	d.ledger.Compare(found.checker).Fail(found.promise,
@@ -129,7 +130,9 @@ func (c *logCheck) run() *difference {
 		if i+1 < len(all) {
 			end = all[i+1].BaseOffset
 		}
-		segment := oracle.Segment{BaseOffset: all[i].BaseOffset, Bytes: c.file(all[i].BaseOffset, ".log")}
+		segment := oracle.Segment{
+			BaseOffset: all[i].BaseOffset, Bytes: c.file(all[i].BaseOffset, ".log"),
+		}
 		c.segments = append(c.segments, segment)
 		if found := c.checkSegment(segment, &all[i], end); found != nil {
 			return found
@@ -171,7 +174,9 @@ func (c *logCheck) findSnapshots(segments []storage.SegmentIndexes) {
 }
 
 // checkSegment checks the indexes of a segment that ends at end, and replays its new batches.
-func (c *logCheck) checkSegment(g oracle.Segment, x *storage.SegmentIndexes, end int64) *difference {
+func (c *logCheck) checkSegment(
+	g oracle.Segment, x *storage.SegmentIndexes, end int64,
+) *difference {
 	c.ledger.Compare(judge.I25) // checkLog reports the first difference
 	if found := c.checkIndexes(g, x); found != nil {
 		return found
@@ -205,7 +210,8 @@ func (c *logCheck) checkIndexes(g oracle.Segment, x *storage.SegmentIndexes) *di
 			piece, err = fmt.Sprintf("%s %d", what, g.BaseOffset), result
 		}
 	}
-	if size, latest := int64(len(g.Bytes)), g.MaxTimestamp(); x.Size != size || x.MaxTimestamp != latest {
+	if size, latest := int64(len(g.Bytes)),
+		g.MaxTimestamp(); x.Size != size || x.MaxTimestamp != latest {
 		check("segment", fmt.Errorf("has size %d and latest timestamp %d in memory, but %d and %d "+
 			"in its file", x.Size, x.MaxTimestamp, size, latest))
 	}
@@ -260,7 +266,8 @@ func (c *logCheck) checkProducers() *difference {
 		}
 		for n, b := range p.Batches() {
 			got[i].Batches[n] = oracle.ProducerBatch{
-				FirstOffset: b.FirstOffset(), LastOffset: b.LastOffset, LastSequence: b.LastSequence,
+				FirstOffset: b.FirstOffset(), LastOffset: b.LastOffset,
+				LastSequence: b.LastSequence,
 			}
 		}
 	}
@@ -272,6 +279,7 @@ func (c *logCheck) compareProducers(got []oracle.Producer) error {
 		c.ledger.Compare(judge.I26) // checkLog reports the first difference
 	}
 	return c.producers.Check(got, func(timestamp int64) bool {
-		return c.ledger.Waives(judge.I26, judge.ProducerExpired, c.model.IsBeyondExpiry(c.node, timestamp))
+		return c.ledger.Waives(judge.I26, judge.ProducerExpired,
+			c.model.IsBeyondExpiry(c.node, timestamp))
 	})
 }

@@ -30,7 +30,8 @@ const (
 	Refused                  // it never will
 )
 
-// Commit names a commit of one partition. Metadata goes with it to the coordinator and comes back with the offset.
+// Commit names a commit of one partition. Metadata goes with it to the coordinator and comes back
+// with the offset.
 type Commit struct {
 	Partition, Number int
 	Metadata          string
@@ -64,18 +65,22 @@ type group struct {
 
 // GroupKind is what a group's members are like.
 type GroupKind struct {
-	Native        bool // some speak the consumer protocol
-	Mixed         bool // and some the classic one: then generations begin anew when it changes its kind
-	Transactional bool // they commit offsets in transactions, which come to nothing if the decision about one is lost
+	Native bool // some speak the consumer protocol
+	// and some the classic one: then generations begin anew when it changes its kind
+	Mixed bool
+	// they commit offsets in transactions, which come to nothing if the decision about one is lost
+	Transactional bool
 }
 
-// gift is a partition that somebody was told to have. It was his at some time between the question and the answer.
+// gift is a partition that somebody was told to have. It was his at some time between the question
+// and the answer.
 type gift struct {
 	owner     string
 	asked, at scheduler.Instant
 }
 
-// generation is one that is in the coordinator's log: else nobody would have been told of its share.
+// generation is one that is in the coordinator's log: else nobody would have been told of its
+// share.
 type generation struct {
 	number int32
 	since  scheduler.Instant   // when the first was told
@@ -92,7 +97,9 @@ type committedOffset struct {
 	since       scheduler.Instant // when it was told to have the partition
 	sent, ended scheduler.Instant // ended: when it was known to have happened
 	fate        Fate
-	taken       scheduler.Instant // of a transaction that had not ended then: from then on it was in the coordinator's log; 0: not known
+	// of a transaction that had not ended then: from then on it was in the coordinator's log; 0:
+	// not known
+	taken scheduler.Instant
 }
 
 // instance is a static member (KIP-345).
@@ -111,7 +118,8 @@ func New(l *judge.Ledger, c *coordinators.Checker, partitions []event.Partition)
 // Add adds a group, whose offsets are in a partition of __consumer_offsets.
 func (g *Groups) Add(id string, home event.Partition, kind GroupKind) {
 	g.groups = append(g.groups, &group{
-		id: id, home: home, offsets: make([][]committedOffset, len(g.partitions)), instances: map[string]*instance{},
+		id: id, home: home, offsets: make([][]committedOffset, len(g.partitions)),
+		instances: map[string]*instance{},
 		GroupKind: kind, given: make([][]gift, len(g.partitions)),
 	})
 }
@@ -145,13 +153,15 @@ func (g *Groups) group(at int) *group {
 // whose records its successor may not have.
 func (g *Groups) isDeposedAfterLoss(of *group, now scheduler.Instant) bool {
 	p := g.state.Intern(of.home)
-	return g.ledger.Waives(judge.I12, judge.OffsetsLost, of.deposedAt == now && !p.Committed.IsWhole(p))
+	return g.ledger.Waives(judge.I12, judge.OffsetsLost,
+		of.deposedAt == now && !p.Committed.IsWhole(p))
 }
 
 // isOutdated reports whether a response may be about the group as it was before it began again.
 func (g *Groups) isOutdated(of *group, asked, now scheduler.Instant) bool {
 	earlier := of.beganAt > 0 && (asked <= of.beganAt || of.deposedAt == now)
-	return g.ledger.Waives(judge.I12, judge.GroupRecreated, earlier) || g.isDeposedAfterLoss(of, now)
+	return g.ledger.Waives(judge.I12, judge.GroupRecreated, earlier) ||
+		g.isDeposedAfterLoss(of, now)
 }
 
 // isGiftLost reports whether a member has had a partition since before records of the group's
@@ -167,7 +177,8 @@ func (g *Groups) isCommitLost(of *group, partition, number int) bool {
 	metadata := commitMetadata(of.offsets[partition][number].generation, number)
 	missing := !log.HasCommit(g.partitions[partition], metadata)
 	return g.state.IsIncomplete(judge.I12, l, of.id) ||
-		g.ledger.Waives(judge.I12, judge.OffsetsLost, missing && !l.Partition.Committed.IsWhole(l.Partition)) ||
+		g.ledger.Waives(judge.I12, judge.OffsetsLost,
+			missing && !l.Partition.Committed.IsWhole(l.Partition)) ||
 		g.isDecisionLost(of)
 }
 
@@ -187,13 +198,16 @@ func (g *Groups) violate(
 }
 
 // refusedCommitWasTold is a violation unless the commit's transaction may have ended otherwise.
-func (g *Groups) refusedCommitWasTold(check judge.Comparison, of *group, p int, offset int64, t scheduler.Instant, cause string) {
+func (g *Groups) refusedCommitWasTold(
+	check judge.Comparison, of *group, p int, offset int64, t scheduler.Instant, cause string,
+) {
 	l, _ := g.records(of)
 	lostMarker := of.Transactional && !l.Partition.Committed.IsWhole(l.Partition)
 	if !g.isDecisionLost(of) && !g.state.IsIncomplete(judge.I12, l, of.id) &&
 		!g.ledger.Waives(judge.I12, judge.OffsetsLost, lostMarker) {
-		g.violate(check, of, t, cause, "group %s fetched offset %d of %s, whose commit was rejected",
-			of.id, offset, g.partitions[p])
+		g.violate(check, of, t, cause,
+			"group %s fetched offset %d of %s, whose commit was rejected", of.id, offset,
+			g.partitions[p])
 	}
 }
 
@@ -201,8 +215,11 @@ func commitMetadata(generation int32, number int) string {
 	return fmt.Sprintf("%d/%d", generation, number)
 }
 
-// Owns says that a member, or the instance that it is, which asked then, was told now its share in a generation.
-func (g *Groups) Owns(at int, number int32, owner string, partitions []int, asked, t scheduler.Instant) []judge.Violation {
+// Owns says that a member, or the instance that it is, which asked then, was told now its share in
+// a generation.
+func (g *Groups) Owns(
+	at int, number int32, owner string, partitions []int, asked, t scheduler.Instant,
+) []judge.Violation {
 	of := g.group(at)
 	if g.isOutdated(of, asked, t) {
 		if _, log := g.records(of); log.LostAt >= of.beganAt {
@@ -219,10 +236,15 @@ func (g *Groups) Owns(at int, number int32, owner string, partitions []int, aske
 	again := slices.Contains(n.synced, owner)
 	for _, p := range partitions {
 		if other := n.owners[p]; other != "" && other != owner {
-			g.violate(check, of, t, fmt.Sprintf("%s received the assignment after %s", other, judge.Seconds(n.since)), "%s has two owners in generation %d of group %s, %s and %s", g.partitions[p], number, of.id, other, owner)
+			g.violate(check, of, t,
+				fmt.Sprintf("%s received the assignment after %s", other, judge.Seconds(n.since)),
+				"%s has two owners in generation %d of group %s, %s and %s", g.partitions[p],
+				number, of.id, other, owner)
 		} else if again && other == "" {
-			g.violate(check, of, t, fmt.Sprintf("it received the assignment after %s", judge.Seconds(n.since)), "%s received two "+
-				"assignments in generation %d of group %s, the first without %s", owner, number, of.id, g.partitions[p])
+			g.violate(check, of, t,
+				fmt.Sprintf("it received the assignment after %s", judge.Seconds(n.since)),
+				"%s received two assignments in generation %d of group %s, the first without %s",
+				owner, number, of.id, g.partitions[p])
 		}
 		n.owners[p], n.told[p] = owner, t
 	}
@@ -238,12 +260,15 @@ func (g *Groups) Doubtful(at int, now scheduler.Instant) { g.groups[at].deposedA
 
 // GoesOn says that a member sent a heartbeat then, in a generation of the classic protocol, and was
 // told now that all is well. So no later generation had begun when it was sent.
-func (g *Groups) GoesOn(at int, number int32, owner string, sent, now scheduler.Instant) []judge.Violation {
+func (g *Groups) GoesOn(
+	at int, number int32, owner string, sent, now scheduler.Instant,
+) []judge.Violation {
 	of := g.group(at)
 	check := g.ledger.Compare(judge.I12)
 	over, known := of.over(number)
 	if known && over < sent && !check.Waives(judge.CoordinatorDeposed, of.deposedAt == now) {
-		g.violate(check, of, now, "a member received its assignment in a later generation at "+judge.Seconds(over),
+		g.violate(check, of, now,
+			"a member received its assignment in a later generation at "+judge.Seconds(over),
 			"a heartbeat of %s in generation %d of group %s, sent at %s, was accepted, though "+
 				"that generation had ended",
 			owner, number, of.id, judge.Seconds(sent))
@@ -251,21 +276,32 @@ func (g *Groups) GoesOn(at int, number int32, owner string, sent, now scheduler.
 	return g.violations.Take()
 }
 
-// give is Owns for a group with members of the consumer protocol. They get their shares a little at a time, in the same epoch or several.
-func (g *Groups) give(check judge.Comparison, of *group, number int32, owner string, partitions []int, asked, t scheduler.Instant) {
+// give is Owns for a group with members of the consumer protocol. They get their shares a little at
+// a time, in the same epoch or several.
+func (g *Groups) give(
+	check judge.Comparison, of *group, number int32, owner string, partitions []int, asked,
+	t scheduler.Instant,
+) {
 	n := of.generation(number, len(g.partitions), t)
 	for _, p := range partitions {
-		if other := n.owners[p]; other != "" && other != owner && !g.ledger.Waives(judge.I12, judge.GroupMigrates, of.Mixed) {
-			g.violate(check, of, t, fmt.Sprintf("%s received the assignment after %s", other, judge.Seconds(n.since)), "%s has two owners in epoch %d of group %s, %s and %s", g.partitions[p], number, of.id, other, owner)
+		if other := n.owners[p]; other != "" && other != owner &&
+			!g.ledger.Waives(judge.I12, judge.GroupMigrates, of.Mixed) {
+			g.violate(check, of, t,
+				fmt.Sprintf("%s received the assignment after %s", other, judge.Seconds(n.since)),
+				"%s has two owners in epoch %d of group %s, %s and %s", g.partitions[p], number,
+				of.id, other, owner)
 		}
 		n.owners[p] = owner
 		of.given[p] = append(of.given[p], gift{owner, asked, t})
 	}
 }
 
-// Has says that a member that was told to have a partition then, and has had it ever since, sent a heartbeat at another time and was told now that all
-// is well. So nobody else was given the partition in between.
-func (g *Groups) Has(at, partition int, owner string, since, sent, now scheduler.Instant) []judge.Violation {
+// Has says that a member that was told to have a partition then, and has had it ever since, sent a
+// heartbeat at another time and was told now that all is well. So nobody else was given the
+// partition in between.
+func (g *Groups) Has(
+	at, partition int, owner string, since, sent, now scheduler.Instant,
+) []judge.Violation {
 	of := g.group(at)
 	check := g.ledger.Compare(judge.I12)
 	for _, x := range slices.Backward(of.given[partition]) {
@@ -273,9 +309,11 @@ func (g *Groups) Has(at, partition int, owner string, since, sent, now scheduler
 			break
 		}
 		if x.owner != owner && x.asked > since && x.at < sent && !g.isGiftLost(of, since) {
-			g.violate(check, of, now, fmt.Sprintf("%s was assigned the partition at %s", x.owner, judge.Seconds(x.at)), "%s had two owners at %s "+
-				"in group %s: %s, which owned it from %s to %s, and %s",
-				g.partitions[partition], judge.Seconds(x.at), of.id, owner, judge.Seconds(since), judge.Seconds(sent), x.owner)
+			g.violate(check, of, now,
+				fmt.Sprintf("%s was assigned the partition at %s", x.owner, judge.Seconds(x.at)),
+				"%s had two owners at %s in group %s: %s, which owned it from %s to %s, and %s",
+				g.partitions[partition], judge.Seconds(x.at), of.id, owner, judge.Seconds(since),
+				judge.Seconds(sent), x.owner)
 			break
 		}
 	}
@@ -289,7 +327,10 @@ func (of *group) generation(number int32, partitions int, t scheduler.Instant) *
 		at--
 	}
 	if at == len(of.generations) || of.generations[at].number != number {
-		of.generations = slices.Insert(of.generations, at, generation{number: number, since: t, owners: make([]string, partitions), told: make([]scheduler.Instant, partitions)})
+		of.generations = slices.Insert(of.generations, at, generation{
+			number: number, since: t, owners: make([]string, partitions),
+			told: make([]scheduler.Instant, partitions),
+		})
 	}
 	return &of.generations[at]
 }
@@ -304,8 +345,9 @@ func (of *group) over(number int32) (at scheduler.Instant, known bool) {
 	return at, known
 }
 
-// overFor is when a commit of a partition could no more be accepted at the latest: its generation was over; of a native group, when somebody else
-// had been given the partition since the sender was.
+// overFor is when a commit of a partition could no more be accepted at the latest: its generation
+// was over; of a native group, when somebody else had been given the partition since the sender
+// was.
 func (of *group) overFor(partition int, o *committedOffset) (at scheduler.Instant, known bool) {
 	if !of.Native {
 		return of.over(o.generation)
@@ -318,15 +360,21 @@ func (of *group) overFor(partition int, o *committedOffset) (at scheduler.Instan
 	return 0, false
 }
 
-// Sent says that a member of a generation, who was told then to have the partition, commits an offset.
-func (g *Groups) Sent(at, partition int, offset int64, generation int32, by string, since, t scheduler.Instant) Commit {
+// Sent says that a member of a generation, who was told then to have the partition, commits an
+// offset.
+func (g *Groups) Sent(
+	at, partition int, offset int64, generation int32, by string, since, t scheduler.Instant,
+) Commit {
 	of := g.groups[at]
-	of.offsets[partition] = append(of.offsets[partition], committedOffset{offset: offset, generation: generation, by: by, since: since, sent: t})
+	of.offsets[partition] = append(of.offsets[partition], committedOffset{
+		offset: offset, generation: generation, by: by, since: since, sent: t,
+	})
 	n := len(of.offsets[partition]) - 1
 	return Commit{partition, n, commitMetadata(generation, n)}
 }
 
-// Taken says that the coordinator has a commit of a transaction that is still open. When that ends, it counts as of now: what was committed later stays.
+// Taken says that the coordinator has a commit of a transaction that is still open. When that ends,
+// it counts as of now: what was committed later stays.
 func (g *Groups) Taken(at int, c Commit, t scheduler.Instant) {
 	g.groups[at].offsets[c.Partition][c.Number].taken = t
 }
@@ -342,15 +390,21 @@ func (g *Groups) Answered(at int, c Commit, f Fate, t scheduler.Instant) []judge
 	switch over, known := of.overFor(c.Partition, o); {
 	case f == Acknowledged && known && over < o.sent && of.Native && g.isGiftLost(of, o.since):
 	case f == Acknowledged && known && over < o.sent && of.Native:
-		g.violate(check, of, t, fmt.Sprintf("another member was assigned the partition at %s", judge.Seconds(over)), "a commit of %s by %s of "+
-			"group %s, sent at %s, was accepted, though another member owned the partition by then",
+		g.violate(check, of, t,
+			fmt.Sprintf("another member was assigned the partition at %s", judge.Seconds(over)),
+			"a commit of %s by %s of group %s, sent at %s, was accepted, though another member "+
+				"owned the partition by then",
 			g.partitions[c.Partition], o.by, of.id, judge.Seconds(o.sent))
 	case f == Acknowledged && known && over < o.sent:
-		g.violate(check, of, t, fmt.Sprintf("a member received its assignment in a later generation at %s", judge.Seconds(over)), "a commit of generation "+
-			"%d of group %s, sent at %s, was accepted, though that generation had ended",
+		g.violate(check, of, t,
+			fmt.Sprintf("a member received its assignment in a later generation at %s",
+				judge.Seconds(over)),
+			"a commit of generation %d of group %s, sent at %s, was accepted, though that "+
+				"generation had ended",
 			o.generation, of.id, judge.Seconds(o.sent))
 	case f == Refused && o.fate == Acknowledged:
-		g.refusedCommitWasTold(check, of, c.Partition, o.offset, t, "it received the response before "+judge.Seconds(o.ended))
+		g.refusedCommitWasTold(check, of, c.Partition, o.offset, t,
+			"it received the response before "+judge.Seconds(o.ended))
 	}
 	if o.fate == Unknown {
 		o.fate, o.ended = f, t
@@ -358,9 +412,12 @@ func (g *Groups) Answered(at int, c Commit, f Fate, t scheduler.Instant) []judge
 	return g.violations.Take()
 }
 
-// Fetched says that somebody who asked then how far the group has come in a partition was told so now. It need not be the latest if it may be a
-// coordinator that told it which has a successor: one that leads nothing any more, and does not know, tells what was true once, and Kafka's does too.
-func (g *Groups) Fetched(at, partition int, offset int64, metadata string, latest bool, asked, now scheduler.Instant) []judge.Violation {
+// Fetched says that somebody who asked then how far the group has come in a partition was told so
+// now. It need not be the latest if it may be a coordinator that told it which has a successor: one
+// that leads nothing any more, and does not know, tells what was true once, and Kafka's does too.
+func (g *Groups) Fetched(
+	at, partition int, offset int64, metadata string, latest bool, asked, now scheduler.Instant,
+) []judge.Violation {
 	of := g.group(at)
 	if offset < 0 && !latest {
 		return nil
@@ -373,17 +430,21 @@ func (g *Groups) Fetched(at, partition int, offset int64, metadata string, lates
 	number, generation := -1, int32(-1)
 	_, err := fmt.Sscanf(metadata, "%d/%d", &generation, &number)
 	all := of.offsets[partition]
-	if err != nil || number < 0 || number >= len(all) || all[number].generation != generation || all[number].offset != offset {
-		g.violate(check, of, now, fmt.Sprintf("it sent the request at %s", judge.Seconds(asked)), "group %s fetched offset "+
-			"%d of %s with metadata %q, which no client committed", of.id, offset, g.partitions[partition], metadata)
+	if err != nil || number < 0 || number >= len(all) || all[number].generation != generation ||
+		all[number].offset != offset {
+		g.violate(check, of, now, fmt.Sprintf("it sent the request at %s", judge.Seconds(asked)),
+			"group %s fetched offset %d of %s with metadata %q, which no client committed", of.id,
+			offset, g.partitions[partition], metadata)
 		return g.violations.Take()
 	}
 	o := &all[number]
 	if o.fate == Refused {
-		g.refusedCommitWasTold(check, of, partition, offset, now, "it was rejected at "+judge.Seconds(o.ended))
+		g.refusedCommitWasTold(check, of, partition, offset, now,
+			"it was rejected at "+judge.Seconds(o.ended))
 	}
 	if latest {
-		g.checkReplaced(check, of, partition, number, of.end(partition, o), fmt.Sprintf("offset %d, sent at %s,", offset, judge.Seconds(o.sent)), asked, now)
+		g.checkReplaced(check, of, partition, number, of.end(partition, o),
+			fmt.Sprintf("offset %d, sent at %s,", offset, judge.Seconds(o.sent)), asked, now)
 	}
 	if o.fate == Unknown {
 		o.fate, o.ended = Acknowledged, now
@@ -408,8 +469,12 @@ func (of *group) end(partition int, o *committedOffset) scheduler.Instant {
 	return forever
 }
 
-// checkReplaced looks for a commit that had come after the one that was told, and was there before anybody asked.
-func (g *Groups) checkReplaced(check judge.Comparison, of *group, partition, told int, ended scheduler.Instant, what string, asked, now scheduler.Instant) {
+// checkReplaced looks for a commit that had come after the one that was told, and was there before
+// anybody asked.
+func (g *Groups) checkReplaced(
+	check judge.Comparison, of *group, partition, told int, ended scheduler.Instant, what string,
+	asked, now scheduler.Instant,
+) {
 	for i := range of.offsets[partition] {
 		o := &of.offsets[partition][i]
 		if i == told || o.fate != Acknowledged || o.sent <= ended || o.ended >= asked {
@@ -420,9 +485,10 @@ func (g *Groups) checkReplaced(check judge.Comparison, of *group, partition, tol
 			g.isCommitLost(of, partition, i) {
 			continue
 		}
-		g.violate(check, of, now, fmt.Sprintf("that commit was acknowledged at %s", judge.Seconds(o.ended)), "group %s fetched %s of "+
-			"%s, though the commit of %d in generation %d, sent at %s, came later and was "+
-			"acknowledged",
+		g.violate(check, of, now,
+			fmt.Sprintf("that commit was acknowledged at %s", judge.Seconds(o.ended)),
+			"group %s fetched %s of %s, though the commit of %d in generation %d, sent at %s, "+
+				"came later and was acknowledged",
 			of.id, what, g.partitions[partition], o.offset, o.generation, judge.Seconds(o.sent))
 		return
 	}
@@ -452,8 +518,11 @@ func (g *Groups) Synced(at int, name, id string) {
 func (g *Groups) Fenced(at int, name, id string, t scheduler.Instant) []judge.Violation {
 	of := g.group(at)
 	if i := of.instances[name]; i.waiting == 0 && id != "" && i.known == id {
-		g.violate(g.ledger.Compare(judge.I12), of, t, fmt.Sprintf("it received the response at %s", judge.Seconds(t)), "%s of group %s, which "+
-			"had its assignment as %s, was fenced, though no other instance replaced it", name, of.id, id)
+		g.violate(g.ledger.Compare(judge.I12), of, t,
+			fmt.Sprintf("it received the response at %s", judge.Seconds(t)),
+			"%s of group %s, which had its assignment as %s, was fenced, though no other "+
+				"instance replaced it",
+			name, of.id, id)
 	}
 	return g.violations.Take()
 }

@@ -9,15 +9,17 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
-// P9, liveness of the cluster: some time after the heal every node is up, every partition has a leader and a full ISR, and no
-// broker is fenced. History.Liveness judges what clients see of it.
+// P9, liveness of the cluster: some time after the heal every node is up, every partition has a
+// leader and a full ISR, and no broker is fenced. History.Liveness judges what clients see of it.
 
-// Liveness reports what is not healthy yet. It is called when the cluster had its time after the heal.
+// Liveness reports what is not healthy yet. It is called when the cluster had its time after the
+// heal.
 func (c *Checker) Liveness(now scheduler.Instant) {
 	c.Now = now
 	check, img := c.ledger.Compare(judge.LV), c.NewestImage()
 	if img == nil {
-		check.Fail("P9", fmt.Sprintf("nothing was committed until %s", judge.Seconds(now)), "no node has any metadata")
+		check.Fail("P9", fmt.Sprintf("nothing was committed until %s", judge.Seconds(now)),
+			"no node has any metadata")
 	} else {
 		c.checkBrokers(check, img)
 		c.checkPartitions(check, img)
@@ -41,7 +43,8 @@ func (c *Checker) checkPartitions(check judge.Comparison, img *metadata.Image) {
 		} else if slices.ContainsFunc(c.Inspector.Nodes(), func(id int32) bool {
 			return p.HasReplica(id) && !slices.Contains(p.ISR, id)
 		}) {
-			check.Fail("P9", c.sinceWhen(p), "partition %s has an ISR of %v of its replicas %v", p.Key(), p.ISR, p.Replicas)
+			check.Fail("P9", c.sinceWhen(p), "partition %s has an ISR of %v of its replicas %v",
+				p.Key(), p.ISR, p.Replicas)
 		}
 		return true
 	})
@@ -55,8 +58,9 @@ func (c *Checker) checkImages(newest *metadata.Image) {
 		case img == nil:
 			check.As(judge.LV).Fail("P9", c.Node(id).LastEnd(), "node %d is not up", id)
 		case img.Offset() == newest.Offset() && img.Hash() != newest.Hash():
-			check.Fail("P4", c.Did(id, fmt.Sprintf("had hash %016x", img.Hash())), "node %d has different "+
-				"metadata at offset %d from the most recent node", id, img.Offset())
+			check.Fail("P4", c.Did(id, fmt.Sprintf("had hash %016x", img.Hash())),
+				"node %d has different metadata at offset %d from the most recent node", id,
+				img.Offset())
 		}
 	}
 }
@@ -71,5 +75,6 @@ func (c *Checker) fencing(id int32) string {
 
 // sinceWhen is when a partition came into the state that it is stuck in.
 func (c *Checker) sinceWhen(reg *metadata.Partition) string {
-	return fmt.Sprintf("leader %d with ISR %v and ELR %v was committed at %s", reg.Leader, reg.ISR, reg.ELR, judge.Seconds(c.Intern(reg.Key()).Registration.Since))
+	return fmt.Sprintf("leader %d with ISR %v and ELR %v was committed at %s", reg.Leader, reg.ISR,
+		reg.ELR, judge.Seconds(c.Intern(reg.Key()).Registration.Since))
 }

@@ -7,9 +7,11 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
-// H2, cycles of committed transactions that depend on each other, as Elle names them (Kingsbury and Alvaro, VLDB 2021), in linear time. One depends on
-// another if it has read what that one wrote: then that one was committed before. A cycle of such is G1c, a violation. One of writes in the order of a log
-// is G0, which Kafka allows, since transactions do not keep others from writing between their records: it is counted.
+// H2, cycles of committed transactions that depend on each other, as Elle names them (Kingsbury and
+// Alvaro, VLDB 2021), in linear time. One depends on another if it has read what that one wrote:
+// then that one was committed before. A cycle of such is G1c, a violation. One of writes in the
+// order of a log is G0, which Kafka allows, since transactions do not keep others from writing
+// between their records: it is counted.
 
 // judgeCycles looks for a cycle.
 func (h *History) judgeCycles(now scheduler.Instant) {
@@ -19,7 +21,9 @@ func (h *History) judgeCycles(now scheduler.Instant) {
 	check := h.ledger.Compare(judge.H2)
 	if cycle := firstCycle(len(h.txns), h.readEdges()); cycle != nil {
 		a, b := &h.txns[cycle[0]], &h.txns[cycle[1]]
-		check.At(now).FailAs("G1c", "P6", fmt.Sprintf("producer %d committed the later one before %s", b.producer, judge.Seconds(max(a.decided, b.decided))),
+		check.At(now).FailAs("G1c", "P6",
+			fmt.Sprintf("producer %d committed the later one before %s", b.producer,
+				judge.Seconds(max(a.decided, b.decided))),
 			"a transaction of producer %d, begun at %s, and one of producer %d, begun at %s, "+
 				"each read the other's writes, directly or through other transactions (G1c)",
 			a.producer, judge.Seconds(a.began), b.producer, judge.Seconds(b.began))
@@ -33,7 +37,8 @@ func (h *History) judgeCycles(now scheduler.Instant) {
 func (h *History) readEdges() [][]int32 {
 	edges := make([][]int32, len(h.txns))
 	for reader := range h.txns {
-		if !h.txns[reader].isCommitted() || h.ledger.Waives(judge.H2, judge.LateTransaction, h.txns[reader].late) {
+		if !h.txns[reader].isCommitted() ||
+			h.ledger.Waives(judge.H2, judge.LateTransaction, h.txns[reader].late) {
 			continue
 		}
 		for _, v := range h.txns[reader].reads {
@@ -75,10 +80,13 @@ func addEdge(to []int32, x int32) []int32 {
 	return append(to, x)
 }
 
-// firstCycle is two nodes, in the order of the graph, of which each can be reached from the other; nil if there are none. It is Tarjan's search
-// for strongly connected components, without recursion.
+// firstCycle is two nodes, in the order of the graph, of which each can be reached from the other;
+// nil if there are none. It is Tarjan's search for strongly connected components, without
+// recursion.
 func firstCycle(n int, edges [][]int32) []int32 {
-	t := tarjan{edges: edges, index: make([]int32, n), low: make([]int32, n), onStack: make([]bool, n)}
+	t := tarjan{
+		edges: edges, index: make([]int32, n), low: make([]int32, n), onStack: make([]bool, n),
+	}
 	for v := range int32(n) {
 		if t.index[v] == 0 {
 			if cycle := t.search(v); cycle != nil {

@@ -10,7 +10,8 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// P6, exactly once: of each record that a group read to copy it there is one copy among those that were committed, even if members crashed, were fenced or lost their place in the group meanwhile.
+// P6, exactly once: of each record that a group read to copy it there is one copy among those that
+// were committed, even if members crashed, were fenced or lost their place in the group meanwhile.
 
 // copies is what the members of groups copied.
 type copies struct {
@@ -35,13 +36,18 @@ type copied struct {
 	to, from value
 }
 
-// AddCopiers says that the producers from first up to next are members of a group, whose offsets are at home. They copy what others than such
-// have written to some partitions.
-func (h *History) AddCopiers(group string, home event.Partition, partitions []int, first, next int) {
-	h.copies.groups = append(h.copies.groups, copyingGroup{group, home, partitions, first, next, false, false})
+// AddCopiers says that the producers from first up to next are members of a group, whose offsets
+// are at home. They copy what others than such have written to some partitions.
+func (h *History) AddCopiers(
+	group string, home event.Partition, partitions []int, first, next int,
+) {
+	h.copies.groups = append(h.copies.groups, copyingGroup{
+		group, home, partitions, first, next, false, false,
+	})
 }
 
-// Misled says that a member of such a group was told how far that had come by a coordinator that has a successor, where it may have come further.
+// Misled says that a member of such a group was told how far that had come by a coordinator that
+// has a successor, where it may have come further.
 func (h *History) Misled(group string) {
 	for i := range h.copies.groups {
 		if g := &h.copies.groups[i]; g.name == group {
@@ -50,7 +56,8 @@ func (h *History) Misled(group string) {
 	}
 }
 
-// CopiesLoosely says that members of such a group also commit outside of transactions how far they have read: then copies may be missing, or be there twice.
+// CopiesLoosely says that members of such a group also commit outside of transactions how far they
+// have read: then copies may be missing, or be there twice.
 func (h *History) CopiesLoosely(group string) {
 	for i := range h.copies.groups {
 		if g := &h.copies.groups[i]; g.name == group {
@@ -60,14 +67,20 @@ func (h *History) CopiesLoosely(group string) {
 }
 
 // Copied says that a producer, in a transaction, made a record as a copy of another one.
-func (h *History) Copied(id int32, producer, partition int, counter int64, ofProducer, ofPartition int, ofCounter int64) {
-	h.copies.made = append(h.copies.made, copied{id,
-		value{lane: int32(h.laneOf(producer, partition)), counter: counter}, value{lane: int32(h.laneOf(ofProducer, ofPartition)), counter: ofCounter}})
+func (h *History) Copied(
+	id int32, producer, partition int, counter int64, ofProducer, ofPartition int, ofCounter int64,
+) {
+	h.copies.made = append(h.copies.made, copied{
+		id, value{lane: int32(h.laneOf(producer, partition)), counter: counter},
+		value{lane: int32(h.laneOf(ofProducer, ofPartition)), counter: ofCounter},
+	})
 }
 
 // Consumed says that a transaction has read a record.
 func (h *History) Consumed(id int32, partition, producer int, counter int64) {
-	h.txns[id].reads = append(h.txns[id].reads, value{lane: int32(h.laneOf(producer, partition)), counter: counter})
+	h.txns[id].reads = append(h.txns[id].reads, value{
+		lane: int32(h.laneOf(producer, partition)), counter: counter,
+	})
 }
 
 // isCommitted reports whether a transaction is, as its producer was told or the logs say.
@@ -90,8 +103,9 @@ func (h *History) judgeCopies(now scheduler.Instant) {
 	}
 }
 
-// mayCopyOtherwise reports whether the group may have lost its place: its offsets, or decisions about its transactions, are lost as the configuration
-// allows, a deposed coordinator has misled a member, or a late request has changed a transaction of one of its members.
+// mayCopyOtherwise reports whether the group may have lost its place: its offsets, or decisions
+// about its transactions, are lost as the configuration allows, a deposed coordinator has misled a
+// member, or a late request has changed a transaction of one of its members.
 func (h *History) mayCopyOtherwise(g *copyingGroup) bool {
 	if h.ledger.Waives(judge.ExactlyOnce, judge.MemberMisled, g.misled) {
 		return true
@@ -107,7 +121,9 @@ func (h *History) mayCopyOtherwise(g *copyingGroup) bool {
 			return true
 		}
 	}
-	late := slices.ContainsFunc(h.txns, func(x txn) bool { return x.late && g.has(int(x.producer)) })
+	late := slices.ContainsFunc(h.txns, func(x txn) bool {
+		return x.late && g.has(int(x.producer))
+	})
 	return h.ledger.Waives(judge.ExactlyOnce, judge.LateRequest, late)
 }
 
@@ -125,9 +141,11 @@ func (h *History) countCopies(g *copyingGroup, now scheduler.Instant) [][]uint8 
 		}
 		n := &counts[c.from.lane][c.from.counter]
 		check := h.ledger.Compare(judge.ExactlyOnce)
-		if *n++; *n == 2 && h.producers[int(c.from.lane)/len(h.partitions)].Idempotent && !h.mayCopyOtherwise(g) &&
-			!check.Waives(judge.RecordsLost, h.mayHaveReset(c.from)) {
-			check.At(now).Fail("P6", fmt.Sprintf("producer %d committed the second before %s", h.txns[c.txn].producer, judge.Seconds(h.txns[c.txn].decided)),
+		if *n++; *n == 2 && h.producers[int(c.from.lane)/len(h.partitions)].Idempotent &&
+			!h.mayCopyOtherwise(g) && !check.Waives(judge.RecordsLost, h.mayHaveReset(c.from)) {
+			check.At(now).Fail("P6",
+				fmt.Sprintf("producer %d committed the second before %s", h.txns[c.txn].producer,
+					judge.Seconds(h.txns[c.txn].decided)),
 				"%s was copied twice by group %s", h.valueIn(c.from), g.name)
 			return counts
 		}
@@ -142,27 +160,35 @@ func (h *History) mayHaveReset(v value) bool {
 }
 
 // judgeMissing looks for records that were read by consumers, and not copied.
-func (h *History) judgeMissing(g *copyingGroup, partition int, counts [][]uint8, now scheduler.Instant) {
+func (h *History) judgeMissing(
+	g *copyingGroup, partition int, counts [][]uint8, now scheduler.Instant,
+) {
 	p := h.partitions[partition]
 	for offset := max(p.start, h.startOf(partition)); offset < p.end(); offset++ {
 		check := h.ledger.Compare(judge.ExactlyOnce)
 		v := p.read[offset]
-		if v.lane < 0 || counts[v.lane][v.counter] > 0 || h.isCopier(int(v.lane)/len(h.partitions)) {
+		if v.lane < 0 || counts[v.lane][v.counter] > 0 ||
+			h.isCopier(int(v.lane)/len(h.partitions)) {
 			continue
 		}
 		b := h.lanes[v.lane].find(v.counter)
-		if b.txn >= 0 && (h.outcomeOf(partition, offset, b) != logmodel.Committed || h.isLate(b.txn, 1)) {
+		if b.txn >= 0 &&
+			(h.outcomeOf(partition, offset, b) != logmodel.Committed || h.isLate(b.txn, 1)) {
 			continue
 		}
 		lost := h.lostIn(partition)
-		if check.Waives(judge.RecordsLost, lost.Has(offset) || lost.Txns[b.txn] || h.copies.open[v]) ||
+		if check.Waives(judge.RecordsLost,
+			lost.Has(offset) || lost.Txns[b.txn] || h.copies.open[v]) ||
 			check.Waives(judge.Compacted, h.isSuperseded(partition, offset)) {
 			continue
 		}
-		if h.mayCopyOtherwise(g) || check.Waives(judge.TransactionHangs, h.model != nil && h.model.Hangs) {
+		if h.mayCopyOtherwise(g) ||
+			check.Waives(judge.TransactionHangs, h.model != nil && h.model.Hangs) {
 			return
 		}
-		check.At(now).Fail("P6", fmt.Sprintf("producer %d, and all others of the group, were past it before %s", g.first, judge.Seconds(now)),
+		check.At(now).Fail("P6",
+			fmt.Sprintf("producer %d, and all others of the group, were past it before %s", g.first,
+				judge.Seconds(now)),
 			"%s was not copied by group %s", h.record(partition, offset), g.name)
 		return
 	}
@@ -173,7 +199,8 @@ func (h *History) judgeMissing(g *copyingGroup, partition int, counts [][]uint8,
 func (h *History) findOpen() {
 	h.copies.open = map[value]bool{}
 	for _, c := range h.copies.made {
-		if h.txns[c.txn].fate == logmodel.Undecided && h.lostIn(int(c.to.lane) % len(h.partitions)).Txns[c.txn] {
+		if h.txns[c.txn].fate == logmodel.Undecided &&
+			h.lostIn(int(c.to.lane) % len(h.partitions)).Txns[c.txn] {
 			h.copies.open[c.from] = true
 		}
 	}
@@ -181,7 +208,9 @@ func (h *History) findOpen() {
 
 // isCopier reports whether a producer is a member of some group.
 func (h *History) isCopier(producer int) bool {
-	return slices.ContainsFunc(h.copies.groups, func(g copyingGroup) bool { return g.has(producer) })
+	return slices.ContainsFunc(h.copies.groups, func(g copyingGroup) bool {
+		return g.has(producer)
+	})
 }
 
 // valueIn names a record and where it was sent.

@@ -10,8 +10,8 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
-// Judge judges the history: by itself (workload.go), and against the final leaders' logs, which are read from their disks. A partition
-// without a leader is not compared: Liveness tells of it.
+// Judge judges the history: by itself (workload.go), and against the final leaders' logs, which are
+// read from their disks. A partition without a leader is not compared: Liveness tells of it.
 func (h *History) Judge(now scheduler.Instant) []judge.Violation {
 	for i := range h.partitions {
 		h.judgeWorkload(i, now)
@@ -30,8 +30,9 @@ type finalLog struct {
 	start  int64     // the log's start
 	values []value   // by offset - start
 	places [][]int64 // by producer: by counter, the offset of its last copy; none
-	newest []int64   // by producer: the highest counter so far, without repetitions that the leader could not detect
-	latest []int64   // by producer: the highest counter so far
+	// by producer: the highest counter so far, without repetitions that the leader could not detect
+	newest []int64
+	latest []int64 // by producer: the highest counter so far
 }
 
 func (f *finalLog) at(offset int64) value {
@@ -41,8 +42,9 @@ func (f *finalLog) at(offset int64) value {
 	return value{lane: none}
 }
 
-// judgeFinal looks in the final log for acknowledged records that are not there (P1), idempotent producers' duplicates and reorder
-// (P5), and records that were read and are gone, or that a consumer passed over (P3).
+// judgeFinal looks in the final log for acknowledged records that are not there (P1), idempotent
+// producers' duplicates and reorder (P5), and records that were read and are gone, or that a
+// consumer passed over (P3).
 func (h *History) judgeFinal(partition int, now scheduler.Instant) {
 	if h.model == nil {
 		return
@@ -53,11 +55,13 @@ func (h *History) judgeFinal(partition int, now scheduler.Instant) {
 	}
 	for producer := range h.producers {
 		for i := range h.lanes[h.laneOf(producer, partition)].batches {
-			h.judgeSent(&f, producer, partition, &h.lanes[h.laneOf(producer, partition)].batches[i], now)
+			h.judgeSent(&f, producer, partition, &h.lanes[h.laneOf(producer, partition)].batches[i],
+				now)
 		}
 	}
 	h.judgeReads(&f, partition, now)
-	h.judgePassed(partition, f.start, f.start+int64(len(f.values)), f.at, func(int64) bool { return false }, now)
+	noneIsLost := func(int64) bool { return false }
+	h.judgePassed(partition, f.start, f.start+int64(len(f.values)), f.at, noneIsLost, now)
 }
 
 // readFinal reads the log of the partition's leader; known is false if there is none.
@@ -73,7 +77,8 @@ func (h *History) readFinal(partition int, now scheduler.Instant) (f finalLog) {
 	}
 	log := c.Inspector.Replica(reg.Leader, h.partitions[partition].id)
 	r := c.Find(reg.Leader, c.Intern(h.partitions[partition].id))
-	if log == nil || r == nil || h.ledger.Waives(judge.H1, judge.FilesChanging, c.IsBeingReplaced(r)) {
+	if log == nil || r == nil ||
+		h.ledger.Waives(judge.H1, judge.FilesChanging, c.IsBeingReplaced(r)) {
 		return f
 	}
 	f = h.newFinal(partition, reg.Leader, log.LogStartOffset())
@@ -93,7 +98,10 @@ func (h *History) readFinal(partition int, now scheduler.Instant) (f finalLog) {
 }
 
 func (h *History) newFinal(partition int, leader int32, start int64) finalLog {
-	f := finalLog{known: true, leader: leader, start: start, places: make([][]int64, len(h.producers)), newest: make([]int64, len(h.producers)), latest: make([]int64, len(h.producers))}
+	f := finalLog{
+		known: true, leader: leader, start: start, places: make([][]int64, len(h.producers)),
+		newest: make([]int64, len(h.producers)), latest: make([]int64, len(h.producers)),
+	}
 	for producer := range h.producers {
 		places := make([]int64, len(h.lanes[h.laneOf(producer, partition)].seen))
 		for i := range places {
@@ -104,12 +112,17 @@ func (h *History) newFinal(partition int, leader int32, start int64) finalLog {
 	return f
 }
 
-func (h *History) takeBatch(f *finalLog, partition int, b record.Batch, scratch *record.Scratch, now scheduler.Instant) {
+func (h *History) takeBatch(
+	f *finalLog, partition int, b record.Batch, scratch *record.Scratch, now scheduler.Instant,
+) {
 	err := b.Each(scratch, func(r record.Record) error {
 		offset := b.BaseOffset() + int64(r.OffsetDelta)
 		producer, at, counter, ok := ParseValue(ValueOf(r))
-		if !ok || at != partition || producer >= len(h.producers) || counter >= int64(len(f.places[producer])) {
-			h.ledger.Compare(judge.I2).At(now).Fail("P3", f.found(now), "leader %d's log has a record at %s that was never sent", f.leader, h.record(partition, offset))
+		if !ok || at != partition || producer >= len(h.producers) ||
+			counter >= int64(len(f.places[producer])) {
+			h.ledger.Compare(judge.I2).At(now).Fail("P3", f.found(now),
+				"leader %d's log has a record at %s that was never sent", f.leader,
+				h.record(partition, offset))
 			return nil
 		}
 		if offset >= f.start {
@@ -118,12 +131,17 @@ func (h *History) takeBatch(f *finalLog, partition int, b record.Batch, scratch 
 		return nil
 	})
 	if err != nil {
-		h.ledger.Compare(judge.I13).At(now).Fail("P8", f.found(now), "leader %d's log has records at %s that cannot be read: %v", f.leader, h.record(partition, b.BaseOffset()), err)
+		h.ledger.Compare(judge.I13).At(now).Fail("P8", f.found(now),
+			"leader %d's log has records at %s that cannot be read: %v", f.leader,
+			h.record(partition, b.BaseOffset()), err)
 	}
 }
 
-// take puts a record of the final log in its place. An idempotent producer's come once, in the order it made them.
-func (h *History) take(f *finalLog, partition int, offset int64, producer int, counter int64, now scheduler.Instant) {
+// take puts a record of the final log in its place. An idempotent producer's come once, in the
+// order it made them.
+func (h *History) take(
+	f *finalLog, partition int, offset int64, producer int, counter int64, now scheduler.Instant,
+) {
 	for int64(len(f.values)) <= offset-f.start {
 		f.values = append(logmodel.WithRoom(f.values), value{lane: none})
 	}
@@ -136,16 +154,20 @@ func (h *History) take(f *finalLog, partition int, offset int64, producer int, c
 		return
 	}
 	wrong := before >= 0 || counter < f.newest[producer]
-	if h.isRepeated(partition, offset, before) && (!wrong || h.ledger.Waives(judge.H1, judge.BatchRepeated, true)) {
+	if h.isRepeated(partition, offset, before) &&
+		(!wrong || h.ledger.Waives(judge.H1, judge.BatchRepeated, true)) {
 		return
 	}
 	switch {
 	case before >= 0:
-		h.ledger.Compare(judge.I8).At(now).Fail("P5", f.found(now), "record %s is a duplicate of %s (record %d of idempotent producer %d)",
+		h.ledger.Compare(judge.I8).At(now).Fail("P5", f.found(now),
+			"record %s is a duplicate of %s (record %d of idempotent producer %d)",
 			h.record(partition, offset), h.record(partition, before), counter, producer)
 	case counter < f.newest[producer]:
-		h.ledger.Compare(judge.I8).At(now).Fail("P5", f.found(now), "record %s (record %d of idempotent producer %d) comes after its record %d at %s",
-			h.record(partition, offset), counter, producer, f.newest[producer], h.record(partition, places[f.newest[producer]]))
+		h.ledger.Compare(judge.I8).At(now).Fail("P5", f.found(now),
+			"record %s (record %d of idempotent producer %d) comes after its record %d at %s",
+			h.record(partition, offset), counter, producer, f.newest[producer],
+			h.record(partition, places[f.newest[producer]]))
 	}
 	f.newest[producer] = max(f.newest[producer], counter)
 }
@@ -170,9 +192,12 @@ func (h *History) judgeSent(f *finalLog, producer, partition int, b *sent, now s
 	lost, first := int64(0), int64(none)
 	for i := range int64(b.count) {
 		at := f.places[producer][b.first+i]
-		there := at >= 0 || b.offset < 0 && check.Waives(judge.BatchCompacted, h.isCompacted(partition))
+		there := at >= 0 ||
+			b.offset < 0 && check.Waives(judge.BatchCompacted, h.isCompacted(partition))
 		if b.offset >= 0 {
-			there = b.offset+i < f.start || h.isSuperseded(partition, b.offset+i) || f.at(b.offset+i) == value{lane: int32(h.laneOf(producer, partition)), counter: b.first + i}
+			there = b.offset+i < f.start || h.isSuperseded(partition, b.offset+i) ||
+				f.at(b.offset+i) == value{lane: int32(h.laneOf(producer, partition)),
+					counter: b.first + i}
 		}
 		if !there {
 			lost++
@@ -186,8 +211,12 @@ func (h *History) judgeSent(f *finalLog, producer, partition int, b *sent, now s
 	}
 }
 
-// judgeLost decides what it means that records of an acknowledged batch are gone, the first of them the first-th.
-func (h *History) judgeLost(check judge.Comparison, f *finalLog, producer, partition int, b *sent, first, lost int64, now scheduler.Instant) {
+// judgeLost decides what it means that records of an acknowledged batch are gone, the first of them
+// the first-th.
+func (h *History) judgeLost(
+	check judge.Comparison, f *finalLog, producer, partition int, b *sent, first, lost int64,
+	now scheduler.Instant,
+) {
 	if acks := h.producers[producer].Acks; acks != -1 {
 		h.lose(producer, lost)
 		x := judge.AcksLeader
@@ -207,7 +236,8 @@ func (h *History) judgeLost(check judge.Comparison, f *finalLog, producer, parti
 	}
 	h.lose(producer, lost)
 	x, cause := h.whyGone(partition, offset, b.batch)
-	if x == judge.NoWaiver && h.ledger.Waives(judge.H1, judge.EpochForgotten, b.txn >= 0 && h.decisionsLost(producer)) {
+	if x == judge.NoWaiver &&
+		h.ledger.Waives(judge.H1, judge.EpochForgotten, b.txn >= 0 && h.decisionsLost(producer)) {
 		x = judge.EpochForgotten
 	}
 	if x != judge.NoWaiver {
@@ -217,9 +247,9 @@ func (h *History) judgeLost(check judge.Comparison, f *finalLog, producer, parti
 	if cause == "" {
 		cause = f.found(now)
 	}
-	check.As(judge.I1).At(now).Fail(h.promiseOf(partition), cause, "record %s (%s) is missing from "+
-		"leader %d's log",
-		h.record(partition, offset), h.ackText(producer, b), f.leader)
+	check.As(judge.I1).At(now).Fail(h.promiseOf(partition), cause,
+		"record %s (%s) is missing from leader %d's log", h.record(partition, offset),
+		h.ackText(producer, b), f.leader)
 }
 
 // found is the first cause where nothing but the final log is known.
@@ -284,14 +314,16 @@ func (h *History) judgeReads(f *finalLog, partition int, now scheduler.Instant) 
 			if cause == "" {
 				cause = f.found(now)
 			}
-			check.As(judge.I1).At(now).Fail("P3", cause, "record %s was read as %s, and is missing "+
-				"from leader %d's log", h.record(partition, offset), h.valueName(v), f.leader)
+			check.As(judge.I1).At(now).Fail("P3", cause,
+				"record %s was read as %s, and is missing from leader %d's log",
+				h.record(partition, offset), h.valueName(v), f.leader)
 			return
 		}
 	}
 }
 
-// Liveness returns what clients still wait for, some time after the heal (P9): sends without an answer, consumers that are not at the end.
+// Liveness returns what clients still wait for, some time after the heal (P9): sends without an
+// answer, consumers that are not at the end.
 func (h *History) Liveness(now scheduler.Instant) []judge.Violation {
 	for i := range h.lanes {
 		h.checkAnswered(i, now)
@@ -306,9 +338,9 @@ func (h *History) Liveness(now scheduler.Instant) []judge.Violation {
 func (h *History) checkAnswered(i int, now scheduler.Instant) {
 	for _, b := range h.lanes[i].batches {
 		if b.fate == pending {
-			h.ledger.Compare(judge.LV).At(now).Fail("P9", ackedAt(i/len(h.partitions), &b), "record %d of producer "+
-				"%d to %s, produced at %s, is not acknowledged",
-				b.first, i/len(h.partitions), h.partitions[i%len(h.partitions)].id, judge.Seconds(b.t))
+			h.ledger.Compare(judge.LV).At(now).Fail("P9", ackedAt(i/len(h.partitions), &b),
+				"record %d of producer %d to %s, produced at %s, is not acknowledged", b.first,
+				i/len(h.partitions), h.partitions[i%len(h.partitions)].id, judge.Seconds(b.t))
 			return
 		}
 	}
@@ -333,7 +365,12 @@ func (h *History) checkAtEnd(i int, now scheduler.Instant) {
 	}
 	at := max(h.pollers[i].position, h.pollers[i].passed, 0)
 	waits := !h.uncommitted[i/len(h.partitions)] && log.LastStableOffset() < log.HighWatermark()
-	if at < log.LogEndOffset() && !(waits && h.ledger.Waives(judge.LV, judge.TransactionHangs, h.model.MayHangIn(h.model.Intern(id)))) {
-		h.ledger.Compare(judge.LV).At(now).Fail("P9", fmt.Sprintf("consumer %d was at that offset before %s", i/len(h.partitions), judge.Seconds(now)), "consumer %d is at %d of %s, which ends at %d", i/len(h.partitions), at, id, log.LogEndOffset())
+	mayHang := waits && h.model.MayHangIn(h.model.Intern(id))
+	if at < log.LogEndOffset() && !h.ledger.Waives(judge.LV, judge.TransactionHangs, mayHang) {
+		h.ledger.Compare(judge.LV).At(now).Fail("P9",
+			fmt.Sprintf("consumer %d was at that offset before %s", i/len(h.partitions),
+				judge.Seconds(now)),
+			"consumer %d is at %d of %s, which ends at %d", i/len(h.partitions), at, id,
+			log.LogEndOffset())
 	}
 }

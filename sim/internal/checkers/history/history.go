@@ -28,9 +28,10 @@ type Counts struct {
 	WriteCycles                             int64 // 1 if there is one: see cycles.go
 }
 
-// History is what the clients of a run saw, as columns: a few bytes for each record and each offset, no map, no pointer, so that
-// a million operations are taken and judged in a second. Partitions, producers and consumers are ordinals. workload.go says
-// what is judged from it alone, final.go what is judged against the logs that are left in the end.
+// History is what the clients of a run saw, as columns: a few bytes for each record and each
+// offset, no map, no pointer, so that a million operations are taken and judged in a second.
+// Partitions, producers and consumers are ordinals. workload.go says what is judged from it alone,
+// final.go what is judged against the logs that are left in the end.
 type History struct {
 	model       *logmodel.Cluster // nil: no causes and no allowed losses are known
 	partitions  []*historyPart
@@ -127,14 +128,16 @@ type skip struct {
 	within              bool // one answer
 }
 
-// New starts the history of a run's clients. model may be nil. Otherwise the history takes causes and allowed losses from it, and compares acknowledgements with it.
+// New starts the history of a run's clients. model may be nil. Otherwise the history takes causes
+// and allowed losses from it, and compares acknowledgements with it.
 func New(
 	l *judge.Ledger, model *logmodel.Cluster, partitions []event.Partition, producers []Producer,
 	consumers int,
 ) *History {
 	h := &History{
 		model: model, producers: producers,
-		writing: slices.Repeat([]int32{none}, len(producers)), reading: slices.Repeat([]int32{none}, consumers),
+		writing:     slices.Repeat([]int32{none}, len(producers)),
+		reading:     slices.Repeat([]int32{none}, consumers),
 		uncommitted: make([]bool, consumers),
 		lanes:       make([]lane, len(producers)*len(partitions)),
 		pollers:     slices.Repeat([]poller{{position: none}}, consumers*len(partitions)),
@@ -153,18 +156,24 @@ func New(
 	return h
 }
 
-func (h *History) laneOf(producer, partition int) int { return producer*len(h.partitions) + partition }
+func (h *History) laneOf(producer, partition int) int {
+	return producer*len(h.partitions) + partition
+}
 
-// Sent says that a producer made the records with counters [first, first+n), which follow those before, as one batch.
+// Sent says that a producer made the records with counters [first, first+n), which follow those
+// before, as one batch.
 func (h *History) Sent(producer, partition int, first int64, n int, t scheduler.Instant) {
 	l := &h.lanes[h.laneOf(producer, partition)]
 	if first != int64(len(l.seen)) {
-		panic(fmt.Sprintf("check: producer %d made record %d of partition %d after %d", producer, first, partition, len(l.seen)-1))
+		panic(fmt.Sprintf("check: producer %d made record %d of partition %d after %d", producer,
+			first, partition, len(l.seen)-1))
 	}
 	for range n {
 		l.seen = append(logmodel.WithRoom(l.seen), none)
 	}
-	l.batches = append(logmodel.WithRoom(l.batches), sent{first: first, offset: none, t: t, count: int32(n), batch: none, txn: h.writing[producer]})
+	l.batches = append(logmodel.WithRoom(l.batches), sent{
+		first: first, offset: none, t: t, count: int32(n), batch: none, txn: h.writing[producer],
+	})
 	h.counts.Sent += int64(n)
 }
 
@@ -182,7 +191,9 @@ func (l *lane) find(counter int64) *sent {
 }
 
 // Acked says that a batch was acknowledged; offset is none (-1) if the answer did not tell it.
-func (h *History) Acked(producer, partition int, first int64, n int, offset int64, t scheduler.Instant) {
+func (h *History) Acked(
+	producer, partition int, first int64, n int, offset int64, t scheduler.Instant,
+) {
 	l := &h.lanes[h.laneOf(producer, partition)]
 	b := l.find(first)
 	b.fate, b.offset, b.t = acked, offset, t
@@ -212,13 +223,15 @@ func (h *History) Reset(consumer, partition int, offset int64, t scheduler.Insta
 	h.Moved(consumer, partition, offset, t)
 }
 
-// Moved says that a consumer put its position to offset because the broker told it that what it had read is gone.
+// Moved says that a consumer put its position to offset because the broker told it that what it had
+// read is gone.
 func (h *History) Moved(consumer, partition int, offset int64, _ scheduler.Instant) {
 	r := &h.pollers[consumer*len(h.partitions)+partition]
 	r.position, r.within = offset, false
 }
 
-// Polled says that what a consumer reads next in a partition is of another answer than what it read last.
+// Polled says that what a consumer reads next in a partition is of another answer than what it read
+// last.
 func (h *History) Polled(consumer, partition int) {
 	h.pollers[consumer*len(h.partitions)+partition].within = false
 }
@@ -228,14 +241,19 @@ func (h *History) Passed(consumer, partition int, offset int64) {
 	h.pollers[consumer*len(h.partitions)+partition].passed = offset
 }
 
-// Read says that a consumer read, at an offset, the record of a producer with a counter. crc is of its value, or 0.
-func (h *History) Read(consumer, partition int, offset int64, producer int, counter int64, crc uint32, t scheduler.Instant) {
+// Read says that a consumer read, at an offset, the record of a producer with a counter. crc is of
+// its value, or 0.
+func (h *History) Read(
+	consumer, partition int, offset int64, producer int, counter int64, crc uint32,
+	t scheduler.Instant,
+) {
 	h.counts.Read++
 	r := &h.pollers[consumer*len(h.partitions)+partition]
 	switch {
 	case r.position >= 0 && offset < r.position:
-		h.violateAs(anomaly("nonmonotonic-poll", r.within), "P3", t, readAt(consumer, t), "consumer %d read %s after it had read up to %d",
-			consumer, h.record(partition, offset), r.position-1)
+		h.violateAs(anomaly("nonmonotonic-poll", r.within), "P3", t, readAt(consumer, t),
+			"consumer %d read %s after it had read up to %d", consumer, h.record(partition, offset),
+			r.position-1)
 	case r.position >= 0 && offset > r.position:
 		h.skips = append(h.skips, skip{consumer, partition, r.position, offset, t, r.within})
 	}
@@ -250,7 +268,8 @@ func (h *History) checkCommitted(consumer, partition int, offset int64, t schedu
 		return
 	}
 	c := &h.model.Intern(h.partitions[partition].id).Committed
-	if end := c.End; offset >= end && !h.ledger.Waives(judge.H1, judge.RecordsLost, c.Lost.Has(offset)) {
+	if end := c.End; offset >= end &&
+		!h.ledger.Waives(judge.H1, judge.RecordsLost, c.Lost.Has(offset)) {
 		h.violateAs("", "P3", t, readAt(consumer, t), "consumer %d read %s, though only "+
 			"offsets below %d are committed", consumer, h.record(partition, offset), end)
 	}
@@ -258,7 +277,8 @@ func (h *History) checkCommitted(consumer, partition int, offset int64, t schedu
 
 // Corrupted says that a consumer got bytes whose CRC is wrong or that are no record of ours.
 func (h *History) Corrupted(consumer, partition int, offset int64, t scheduler.Instant) {
-	h.violateAs("", "P8", t, readAt(consumer, t), "consumer %d was served corrupt bytes at %s", consumer, h.record(partition, offset))
+	h.violateAs("", "P8", t, readAt(consumer, t), "consumer %d was served corrupt bytes at %s",
+		consumer, h.record(partition, offset))
 }
 
 // Counts are the sizes of the history; Lost is known after Judge.
@@ -267,20 +287,23 @@ func (h *History) Counts() Counts { return h.counts }
 // LostBy is how many records that a producer had acknowledged are lost; known after Judge.
 func (h *History) LostBy(producer int) int64 { return h.lostBy[producer] }
 
-// Repeated is how many records of a producer the final logs have a second time, and how many come there after a later
-// one; known after Judge.
+// Repeated is how many records of a producer the final logs have a second time, and how many come
+// there after a later one; known after Judge.
 func (h *History) Repeated(producer int) (duplicates, reordered int64) {
 	return h.repeatedBy[producer], h.reorderedBy[producer]
 }
 
-// Losses are the acknowledged records that were lost as the configuration allows, by reason; known after Judge.
+// Losses are the acknowledged records that were lost as the configuration allows, by reason; known
+// after Judge.
 func (h *History) Losses() []logmodel.Loss { return slices.Clone(h.losses) }
 
 // mostViolations is how many of one history are told.
 const mostViolations = 32
 
 // violateAs notes an anomaly, by Jepsen's name if it has one.
-func (h *History) violateAs(name, promise string, t scheduler.Instant, cause, format string, args ...any) {
+func (h *History) violateAs(
+	name, promise string, t scheduler.Instant, cause, format string, args ...any,
+) {
 	if name != "" {
 		format, args = format+" (%s)", append(args, name)
 	}
@@ -330,7 +353,8 @@ func (h *History) describe(id event.Partition, offset int64) string {
 }
 
 func (h *History) ackText(producer int, b *sent) string {
-	return fmt.Sprintf("acknowledged to producer %d at %s with acks=%s", producer, judge.Seconds(b.t), acksName(h.producers[producer].Acks))
+	return fmt.Sprintf("acknowledged to producer %d at %s with acks=%s", producer,
+		judge.Seconds(b.t), acksName(h.producers[producer].Acks))
 }
 
 func acksName(acks int16) string {
@@ -340,16 +364,22 @@ func acksName(acks int16) string {
 	return fmt.Sprint(acks)
 }
 
-// acknowledged takes what a producer was told with acks=all, and returns the batch that is committed there, or none. P1 begins
-// here: what is acknowledged is below a leader's high watermark by then.
-func (h *History) acknowledged(id event.Partition, offset, records int64, producer int, t scheduler.Instant) int32 {
+// acknowledged takes what a producer was told with acks=all, and returns the batch that is
+// committed there, or none. P1 begins here: what is acknowledged is below a leader's high watermark
+// by then.
+func (h *History) acknowledged(
+	id event.Partition, offset, records int64, producer int, t scheduler.Instant,
+) int32 {
 	c := h.model
 	p := c.Intern(id)
 	committed := &p.Committed
 	if check := h.prompt.Compare(judge.I1); offset+records > committed.End {
 		if !check.Waives(judge.RecordsLost, committed.Lost.Has(offset+records-1)) {
-			check.Fail(p.Topic.Promise(), c.Did(p.Registration.Leader, fmt.Sprintf("responded, with %d "+
-				"committed,", committed.End)), "record %s was acknowledged to producer %d at %s with acks=all before it was committed",
+			check.Fail(p.Topic.Promise(),
+				c.Did(p.Registration.Leader,
+					fmt.Sprintf("responded, with %d committed,", committed.End)),
+				"record %s was acknowledged to producer %d at %s with acks=all before it was "+
+					"committed",
 				logmodel.RecordName(id, offset), producer, judge.Seconds(t))
 		}
 		return none

@@ -18,13 +18,15 @@ type txn struct {
 	producer int32
 	fate     logmodel.Outcome
 	asked    bool // for its commit
-	late     bool // version 1, and an earlier request of the same producer epoch may come late: see LateRequest
-	torn     bool // it was told already that it is
-	began    scheduler.Instant
-	ending   scheduler.Instant // when its end was first asked for
-	decided  scheduler.Instant
-	reads    []value // what it consumed
-	// What the logs say: partitions, by place in History.partitions, in which it was committed, and aborted; none.
+	// version 1, and an earlier request of the same producer epoch may come late: see LateRequest
+	late    bool
+	torn    bool // it was told already that it is
+	began   scheduler.Instant
+	ending  scheduler.Instant // when its end was first asked for
+	decided scheduler.Instant
+	reads   []value // what it consumed
+	// What the logs say: partitions, by place in History.partitions, in which it was committed, and
+	// aborted; none.
 	committedIn, abortedIn int32
 }
 
@@ -36,16 +38,18 @@ type initialized struct {
 	t        scheduler.Instant
 }
 
-// ReadsUncommitted says that a consumer reads what is committed to the log, whatever becomes of the transactions in it.
+// ReadsUncommitted says that a consumer reads what is committed to the log, whatever becomes of the
+// transactions in it.
 func (h *History) ReadsUncommitted(consumer int) { h.uncommitted[consumer] = true }
 
-// Initialized says that a producer became the one of its transactional id, and was told its id and epoch.
+// Initialized says that a producer became the one of its transactional id, and was told its id and
+// epoch.
 func (h *History) Initialized(producer int, id int64, epoch int16, t scheduler.Instant) {
 	h.inits = append(h.inits, initialized{int32(producer), epoch, id, t})
 }
 
-// Begin says that what a producer makes from now on, and what a consumer reads if it is not none (-1), belongs to one
-// transaction, until End.
+// Begin says that what a producer makes from now on, and what a consumer reads if it is not none
+// (-1), belongs to one transaction, until End.
 func (h *History) Begin(producer, consumer int) (id int32) {
 	id = h.BeginAs(producer, false, 0)
 	if consumer >= 0 {
@@ -54,10 +58,13 @@ func (h *History) Begin(producer, consumer int) (id int32) {
 	return id
 }
 
-// BeginAs is Begin for a client that consumes by other means. late: with version 1, an earlier request of the producer's epoch is not answered.
+// BeginAs is Begin for a client that consumes by other means. late: with version 1, an earlier
+// request of the producer's epoch is not answered.
 func (h *History) BeginAs(producer int, late bool, t scheduler.Instant) (id int32) {
 	id = int32(len(h.txns))
-	h.txns = append(h.txns, txn{producer: int32(producer), late: late, began: t, committedIn: none, abortedIn: none})
+	h.txns = append(h.txns, txn{
+		producer: int32(producer), late: late, began: t, committedIn: none, abortedIn: none,
+	})
 	h.writing[producer] = id
 	return id
 }
@@ -100,7 +107,8 @@ func (h *History) awaitAll(id int32, t scheduler.Instant) {
 	}
 }
 
-// checkFenced: a producer whose transactional id another one has taken commits nothing that it asks for afterwards.
+// checkFenced: a producer whose transactional id another one has taken commits nothing that it asks
+// for afterwards.
 func (h *History) checkFenced(id int32) {
 	x := &h.txns[id]
 	own := slices.IndexFunc(h.inits, func(i initialized) bool { return i.producer == x.producer })
@@ -113,40 +121,54 @@ func (h *History) checkFenced(id int32) {
 	}
 	for _, i := range h.inits[last+1:] {
 		check := h.ledger.Compare(judge.H1)
-		if i.producer != x.producer && i.id == h.inits[last].id && i.epoch > h.inits[last].epoch && i.t < x.ending {
+		if i.producer != x.producer && i.id == h.inits[last].id && i.epoch > h.inits[last].epoch &&
+			i.t < x.ending {
 			if check.Waives(judge.DecisionsLost, h.decisionsLost(int(x.producer))) {
 				return
 			}
-			check.At(x.decided).Fail("P6", "producer "+itoa(int(i.producer))+" became the owner of "+
-				"the transactional id at "+judge.Seconds(i.t),
+			check.At(x.decided).Fail("P6",
+				"producer "+itoa(int(i.producer))+" became the owner of the transactional id at "+
+					judge.Seconds(i.t),
 				"producer %d committed a transaction at %s, though producer %d had fenced it "+
-					"before it sent EndTxn", x.producer, judge.Seconds(x.decided), i.producer)
+					"before it sent EndTxn",
+				x.producer, judge.Seconds(x.decided), i.producer)
 			return
 		}
 	}
 }
 
-// checkPrecommitted: a consumer that reads only what is committed never reads what its own open transaction wrote.
-func (h *History) checkPrecommitted(consumer, partition int, offset int64, b *sent, v value, t scheduler.Instant) {
+// checkPrecommitted: a consumer that reads only what is committed never reads what its own open
+// transaction wrote.
+func (h *History) checkPrecommitted(
+	consumer, partition int, offset int64, b *sent, v value, t scheduler.Instant,
+) {
 	if b.txn == h.reading[consumer] {
-		h.violateAs("precommitted-read", "P6", t, readAt(consumer, t), "consumer %d read %s (%s) within the transaction that wrote it",
-			consumer, h.record(partition, offset), h.valueName(v))
+		h.violateAs("precommitted-read", "P6", t, readAt(consumer, t),
+			"consumer %d read %s (%s) within the transaction that wrote it", consumer,
+			h.record(partition, offset), h.valueName(v))
 	}
 }
 
-// seeInTxn takes what a consumer has read of a transaction. One that reads only what is committed reads nothing of one whose commit no producer has requested.
-func (h *History) seeInTxn(consumer, partition int, offset int64, b *sent, v value, t scheduler.Instant) {
+// seeInTxn takes what a consumer has read of a transaction. One that reads only what is committed
+// reads nothing of one whose commit no producer has requested.
+func (h *History) seeInTxn(
+	consumer, partition int, offset int64, b *sent, v value, t scheduler.Instant,
+) {
 	x := &h.txns[b.txn]
 	if h.uncommitted[consumer] {
 		return
 	}
 	b.seen = true
-	if x.fate == logmodel.Open && !x.asked && h.reading[consumer] != b.txn && x.began > 0 && !h.mayDiffer(b.txn, partition, 1) {
-		h.violateAs("aborted-read", "P6", t, readAt(consumer, t), "consumer %d read %s (%s), and its transaction is open", consumer, h.record(partition, offset), h.valueName(v))
+	if x.fate == logmodel.Open && !x.asked && h.reading[consumer] != b.txn && x.began > 0 &&
+		!h.mayDiffer(b.txn, partition, 1) {
+		h.violateAs("aborted-read", "P6", t, readAt(consumer, t),
+			"consumer %d read %s (%s), and its transaction is open", consumer,
+			h.record(partition, offset), h.valueName(v))
 	}
 }
 
-// isLate reports whether a transaction of version 1 may have been changed by a late request, and counts the records as lost so.
+// isLate reports whether a transaction of version 1 may have been changed by a late request, and
+// counts the records as lost so.
 func (h *History) isLate(id int32, records int64) bool {
 	if !h.ledger.Waives(judge.H1, judge.LateRequest, h.txns[id].late) {
 		return false
@@ -155,14 +177,17 @@ func (h *History) isLate(id int32, records int64) bool {
 	return true
 }
 
-// mayDiffer reports whether a transaction may have ended otherwise in a partition than it was to: records of it are lost as the configuration allows, or
-// decisions of its coordinator, or a late request has changed it.
+// mayDiffer reports whether a transaction may have ended otherwise in a partition than it was to:
+// records of it are lost as the configuration allows, or decisions of its coordinator, or a late
+// request has changed it.
 func (h *History) mayDiffer(id int32, partition int, records int64) bool {
 	return h.ledger.Waives(judge.H1, judge.RecordsLost, h.lostIn(partition).Txns[id]) ||
-		h.ledger.Waives(judge.H1, judge.DecisionsLost, h.decisionsLost(int(h.txns[id].producer))) || h.isLate(id, records)
+		h.ledger.Waives(judge.H1, judge.DecisionsLost, h.decisionsLost(int(h.txns[id].producer))) ||
+		h.isLate(id, records)
 }
 
-// outcomeOf is how the transaction of a batch ended, as the log says or, without one, the producer knows.
+// outcomeOf is how the transaction of a batch ended, as the log says or, without one, the producer
+// knows.
 func (h *History) outcomeOf(partition int, offset int64, b *sent) logmodel.Outcome {
 	if b.txn < 0 {
 		return logmodel.Committed
@@ -173,17 +198,20 @@ func (h *History) outcomeOf(partition int, offset int64, b *sent) logmodel.Outco
 	return h.txns[b.txn].fate
 }
 
-// isHidden reports whether a consumer is not to read a record: it is of a transaction that is not committed.
+// isHidden reports whether a consumer is not to read a record: it is of a transaction that is not
+// committed.
 func (h *History) isHidden(consumer, partition int, offset int64, v value) bool {
 	if v.lane < 0 || len(h.txns) == 0 || h.uncommitted[consumer] && !h.isMarker(partition, offset) {
 		return false
 	}
 	b := h.lanes[v.lane].find(v.counter)
-	return b.txn >= 0 && h.outcomeOf(partition, offset, b) != logmodel.Committed || h.isMarker(partition, offset) ||
+	return b.txn >= 0 && h.outcomeOf(partition, offset, b) != logmodel.Committed ||
+		h.isMarker(partition, offset) ||
 		h.ledger.Waives(judge.H1, judge.RecordsLost, h.lostIn(partition).Txns[b.txn])
 }
 
-// isMarker reports whether there is the end of a transaction now at an offset where a record was that is lost, as the configuration allows.
+// isMarker reports whether there is the end of a transaction now at an offset where a record was
+// that is lost, as the configuration allows.
 func (h *History) isMarker(partition int, offset int64) bool {
 	if h.model == nil {
 		return false
@@ -194,9 +222,12 @@ func (h *History) isMarker(partition int, offset int64) bool {
 }
 
 // judgeTxn judges the i-th batch of a lane, which is of a transaction.
-func (h *History) judgeTxn(producer, partition int, l *lane, i int, known offsets, now scheduler.Instant) {
+func (h *History) judgeTxn(
+	producer, partition int, l *lane, i int, known offsets, now scheduler.Instant,
+) {
 	b := &l.batches[i]
-	if x := &h.txns[b.txn]; x.fate == logmodel.Aborted || x.fate == logmodel.Undecided && x.abortedIn >= 0 && x.committedIn < 0 {
+	if x := &h.txns[b.txn]; x.fate == logmodel.Aborted ||
+		x.fate == logmodel.Undecided && x.abortedIn >= 0 && x.committedIn < 0 {
 		h.judgeAborted(producer, partition, l, b, now)
 	}
 	if i == 0 {
@@ -207,10 +238,13 @@ func (h *History) judgeTxn(producer, partition int, l *lane, i int, known offset
 		return
 	}
 	switch {
-	case b.offset < a.next() && h.ledger.Waives(judge.H1, judge.RecordsLost, h.lostIn(partition).Txns[b.txn]): // the log was cut, and went on from there
+	case b.offset < a.next() &&
+		h.ledger.Waives(judge.H1, judge.RecordsLost, h.lostIn(partition).Txns[b.txn]):
+		// the log was cut, and went on from there
 	case b.offset < a.next():
-		h.violateAs("int-nonmonotonic-send", "P5", now, ackedAt(producer, b), "producer %d sent %s after %s in one transaction",
-			producer, h.record(partition, b.offset), h.record(partition, a.offset))
+		h.violateAs("int-nonmonotonic-send", "P5", now, ackedAt(producer, b),
+			"producer %d sent %s after %s in one transaction", producer,
+			h.record(partition, b.offset), h.record(partition, a.offset))
 	case known.between(a.next(), b.offset) > 0:
 		h.counts.SendSkips++
 	}
@@ -227,7 +261,8 @@ func (h *History) judgeAborted(producer, partition int, l *lane, b *sent, now sc
 				return
 			}
 			h.violateAs("aborted-read", "P6", now, h.causeOfAbort(b.txn),
-				"record %s (record %d of producer %d) was read, though its transaction was aborted", h.record(partition, at), b.first+i, producer)
+				"record %s (record %d of producer %d) was read, though its transaction was aborted",
+				h.record(partition, at), b.first+i, producer)
 			return
 		}
 	}
@@ -237,12 +272,15 @@ func (h *History) judgeAborted(producer, partition int, l *lane, b *sent, now sc
 func (h *History) causeOfAbort(id int32) string {
 	x := &h.txns[id]
 	if x.fate == logmodel.Aborted {
-		return fmt.Sprintf("producer %d received the response to its abort at %s", x.producer, judge.Seconds(x.decided))
+		return fmt.Sprintf("producer %d received the response to its abort at %s", x.producer,
+			judge.Seconds(x.decided))
 	}
-	return fmt.Sprintf("a marker in %s aborted the transaction that producer %d began at %s", h.partitions[x.abortedIn].id, x.producer, judge.Seconds(x.began))
+	return fmt.Sprintf("a marker in %s aborted the transaction that producer %d began at %s",
+		h.partitions[x.abortedIn].id, x.producer, judge.Seconds(x.began))
 }
 
-// txnOf is the transaction that a batch of a log was sent in; none if it is of no simulated producer.
+// txnOf is the transaction that a batch of a log was sent in; none if it is of no simulated
+// producer.
 func (h *History) txnOf(b record.Batch) (id int32) {
 	id = none
 	_ = b.Each(nil, func(r record.Record) error {

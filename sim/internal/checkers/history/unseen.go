@@ -8,8 +8,8 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// unseen is how many acknowledged records no consumer has read yet, and how that grew. Consumers are behind now and then; for how
-// long, and whether they ever come near, is what the growth shows.
+// unseen is how many acknowledged records no consumer has read yet, and how that grew. Consumers
+// are behind now and then; for how long, and whether they ever come near, is what the growth shows.
 type unseen struct {
 	records int64
 	samples []Unseen
@@ -22,7 +22,8 @@ type Unseen struct {
 	Records int64
 }
 
-// mostSamples of the growth are kept: when there are more, every other one is dropped and the step doubles.
+// mostSamples of the growth are kept: when there are more, every other one is dropped and the step
+// doubles.
 const mostSamples = 128
 
 // await notes that records were acknowledged; what was read before counts as seen.
@@ -50,12 +51,15 @@ func (u *unseen) sample(t scheduler.Instant) {
 	u.samples = append(u.samples, Unseen{t, u.records})
 }
 
-// Unseen is the growth of the acknowledged records that no consumer had read, oldest first, ending with now.
+// Unseen is the growth of the acknowledged records that no consumer had read, oldest first, ending
+// with now.
 func (h *History) Unseen(now scheduler.Instant) []Unseen {
-	return append(h.unseen.samples[:len(h.unseen.samples):len(h.unseen.samples)], Unseen{now, h.unseen.records})
+	return append(h.unseen.samples[:len(h.unseen.samples):len(h.unseen.samples)],
+		Unseen{now, h.unseen.records})
 }
 
-// checkSeen: some time after the heal everything that was acknowledged has been read. What is lost is not unseen, and was told.
+// checkSeen: some time after the heal everything that was acknowledged has been read. What is lost
+// is not unseen, and was told.
 func (h *History) checkSeen(now scheduler.Instant) {
 	if h.unseen.records == 0 || len(h.reading) == 0 {
 		return
@@ -71,16 +75,21 @@ func (h *History) checkSeen(now scheduler.Instant) {
 			if b.offset < 0 || offset < max(p.end(), p.start) {
 				continue
 			}
-			if h.model != nil && h.ledger.Waives(judge.H1, judge.TransactionHangs, h.model.MayHangIn(h.model.Intern(p.id))) {
+			if h.model != nil &&
+				h.ledger.Waives(judge.H1, judge.TransactionHangs,
+					h.model.MayHangIn(h.model.Intern(p.id))) {
 				break
 			}
-			if x, _ := h.whyGone(i%len(h.partitions), offset, b.batch); x != judge.NoWaiver || b.txn >= 0 && h.mayDiffer(b.txn, i%len(h.partitions), 1) {
+			if x, _ := h.whyGone(i%len(h.partitions), offset, b.batch); x != judge.NoWaiver ||
+				b.txn >= 0 && h.mayDiffer(b.txn, i%len(h.partitions), 1) {
 				continue
 			}
 			producer := i / len(h.partitions)
-			h.violateAs("unseen", "P9", now, fmt.Sprintf("producer %d received the "+
-				"acknowledgement at %s", producer, judge.Seconds(b.t)),
-				"record %s (%s) was never read", logmodel.RecordName(p.id, offset), h.ackText(producer, b))
+			h.violateAs("unseen", "P9", now,
+				fmt.Sprintf("producer %d received the acknowledgement at %s", producer,
+					judge.Seconds(b.t)),
+				"record %s (%s) was never read", logmodel.RecordName(p.id, offset),
+				h.ackText(producer, b))
 			return
 		}
 	}

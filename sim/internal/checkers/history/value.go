@@ -9,8 +9,8 @@ import (
 // valueSize is the part of a record's value that names it; filler may follow.
 const valueSize = 16
 
-// AppendValue appends what names a record: its producer, its partition's ordinal and its place among what that producer sent
-// to that partition.
+// AppendValue appends what names a record: its producer, its partition's ordinal and its place
+// among what that producer sent to that partition.
 func AppendValue(dst []byte, producer, partition int, counter int64) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, uint32(producer))
 	dst = binary.BigEndian.AppendUint32(dst, uint32(partition))

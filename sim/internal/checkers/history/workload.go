@@ -8,9 +8,10 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// H1, the history of the clients: the error types of Jepsen's Kafka workload (jepsen-io/jepsen, jepsen/tests/kafka.clj, which
-// jepsen-io/redpanda and jepsen-io/bufstream use), judged from what clients saw and from nothing else, in linear time. The
-// names are Jepsen's; G1a of Elle's anomalies is aborted-read here, and cycles.go looks for cycles.
+// H1, the history of the clients: the error types of Jepsen's Kafka workload (jepsen-io/jepsen,
+// jepsen/tests/kafka.clj, which jepsen-io/redpanda and jepsen-io/bufstream use), judged from what
+// clients saw and from nothing else, in linear time. The names are Jepsen's; G1a of Elle's
+// anomalies is aborted-read here, and cycles.go looks for cycles.
 //
 //	inconsistent-offsets  two records at one offset
 //	duplicate             one record at two offsets, if its producer is idempotent
@@ -29,8 +30,8 @@ import (
 //	aborted-read          a record of a transaction that was aborted was read
 //	precommitted-read     a transaction read what it had written itself
 //
-// A rebalance would allow external skips and regress; consumers here assign their partitions themselves. An offset that
-// holds no record, such as a transaction's marker, is no skip.
+// A rebalance would allow external skips and regress; consumers here assign their partitions
+// themselves. An offset that holds no record, such as a transaction's marker, is no skip.
 
 // anomaly is the name of an error within one answer or transaction, or between two.
 func anomaly(name string, within bool) string {
@@ -40,11 +41,17 @@ func anomaly(name string, within bool) string {
 	return name
 }
 
-// see compares a record read with what was sent, and with what was read at the same offset and of the same record before.
-func (h *History) see(consumer, partition int, offset int64, producer int, counter int64, crc uint32, t scheduler.Instant) {
-	if producer < 0 || producer >= len(h.producers) || counter < 0 || counter >= int64(len(h.lanes[h.laneOf(producer, partition)].seen)) {
-		h.violateAs("", "P3", t, readAt(consumer, t), "consumer %d read %s as record %d of producer %d, which was never sent",
-			consumer, h.record(partition, offset), counter, producer)
+// see compares a record read with what was sent, and with what was read at the same offset and of
+// the same record before.
+func (h *History) see(
+	consumer, partition int, offset int64, producer int, counter int64, crc uint32,
+	t scheduler.Instant,
+) {
+	if producer < 0 || producer >= len(h.producers) || counter < 0 ||
+		counter >= int64(len(h.lanes[h.laneOf(producer, partition)].seen)) {
+		h.violateAs("", "P3", t, readAt(consumer, t),
+			"consumer %d read %s as record %d of producer %d, which was never sent", consumer,
+			h.record(partition, offset), counter, producer)
 		return
 	}
 	p, at := h.partitions[partition], h.laneOf(producer, partition)
@@ -84,7 +91,9 @@ func (r *poller) note(offset int64, v value) {
 }
 
 // onInconsistentOffset is an offset that had another record before.
-func (h *History) onInconsistentOffset(consumer, partition int, offset int64, before, now value, t scheduler.Instant) {
+func (h *History) onInconsistentOffset(
+	consumer, partition int, offset int64, before, now value, t scheduler.Instant,
+) {
 	h.counts.Reread++
 	x, cause := h.whyGone(partition, offset, none)
 	if x != judge.NoWaiver {
@@ -93,13 +102,18 @@ func (h *History) onInconsistentOffset(consumer, partition int, offset int64, be
 	if cause == "" {
 		cause = readAt(consumer, t)
 	}
-	h.violateAs("inconsistent-offsets", "P3", t, cause, "consumer %d read %s as %s, and before that it was %s",
-		consumer, h.record(partition, offset), h.valueName(now), h.valueName(before))
+	h.violateAs("inconsistent-offsets", "P3", t, cause,
+		"consumer %d read %s as %s, and before that it was %s", consumer,
+		h.record(partition, offset), h.valueName(now), h.valueName(before))
 }
 
-// onDuplicate is a record at a second offset. Where the first one was lost as the configuration allows, it was sent again.
-func (h *History) onDuplicate(partition int, first, second int64, v value, t scheduler.Instant, cause string) {
-	if !h.producers[int(v.lane)/len(h.partitions)].Idempotent || h.ledger.Waives(judge.H1, judge.BatchRepeated, h.isRepeated(partition, first, second)) {
+// onDuplicate is a record at a second offset. Where the first one was lost as the configuration
+// allows, it was sent again.
+func (h *History) onDuplicate(
+	partition int, first, second int64, v value, t scheduler.Instant, cause string,
+) {
+	if !h.producers[int(v.lane)/len(h.partitions)].Idempotent ||
+		h.ledger.Waives(judge.H1, judge.BatchRepeated, h.isRepeated(partition, first, second)) {
 		return
 	}
 	for _, offset := range [2]int64{first, second} {
@@ -107,10 +121,13 @@ func (h *History) onDuplicate(partition int, first, second int64, v value, t sch
 			return
 		}
 	}
-	h.violateAs("duplicate", "P5", t, cause, "record %s is a duplicate of %s (%s, which is idempotent)", h.record(partition, second), h.record(partition, first), h.valueName(v))
+	h.violateAs("duplicate", "P5", t, cause,
+		"record %s is a duplicate of %s (%s, which is idempotent)", h.record(partition, second),
+		h.record(partition, first), h.valueName(v))
 }
 
-// startOf is where the log may begin by now: a consumer that would have to go back below finds nothing there.
+// startOf is where the log may begin by now: a consumer that would have to go back below finds
+// nothing there.
 func (h *History) startOf(partition int) int64 {
 	if h.model == nil {
 		return 0
@@ -118,7 +135,8 @@ func (h *History) startOf(partition int) int64 {
 	return h.model.Intern(h.partitions[partition].id).Start
 }
 
-// isRepeated reports whether at one of two offsets is a repetition that the leader could not detect.
+// isRepeated reports whether at one of two offsets is a repetition that the leader could not
+// detect.
 func (h *History) isRepeated(partition int, a, b int64) bool {
 	if h.model == nil {
 		return false
@@ -136,7 +154,8 @@ func (h *History) judgeWorkload(partition int, now scheduler.Instant) {
 		x, _ := h.whyGone(partition, offset, none)
 		return x != judge.NoWaiver
 	}
-	h.judgePassed(partition, max(p.start, h.startOf(partition)), p.end(), func(offset int64) value { return p.read[offset] }, isLost, now)
+	read := func(offset int64) value { return p.read[offset] }
+	h.judgePassed(partition, max(p.start, h.startOf(partition)), p.end(), read, isLost, now)
 	for producer := range h.producers {
 		h.judgeLane(producer, partition, known, now)
 	}
@@ -180,32 +199,41 @@ func (h *History) judgeSkips(partition int, known offsets) {
 		}
 		for from := max(k.from, p.start); known.between(from, k.to) > 0; from++ {
 			from = p.first(from)
-			if x, _ := h.whyGone(partition, from, none); x != judge.NoWaiver || h.isHidden(k.consumer, partition, from, p.read[from]) {
+			if x, _ := h.whyGone(partition, from, none); x != judge.NoWaiver ||
+				h.isHidden(k.consumer, partition, from, p.read[from]) {
 				continue
 			}
-			h.violateAs(anomaly("poll-skip", k.within), "P3", k.t, readAt(k.consumer, k.t), "consumer %d skipped "+
-				"record %s (%s) and read %d",
-				k.consumer, h.record(partition, from), h.valueName(p.read[from]), k.to)
+			h.violateAs(anomaly("poll-skip", k.within), "P3", k.t, readAt(k.consumer, k.t),
+				"consumer %d skipped record %s (%s) and read %d", k.consumer,
+				h.record(partition, from), h.valueName(p.read[from]), k.to)
 			break
 		}
 	}
 }
 
-// judgePassed: what lies below a consumer's position in the end it has read, and as it is in the end. A tail that it had read may be
-// lost as the configuration allows, and other records be there now: then it was to be told, and to go back (KIP-320). No consumer has to read a record that isLost.
-func (h *History) judgePassed(partition int, start, end int64, final func(offset int64) value, isLost func(offset int64) bool, now scheduler.Instant) {
+// judgePassed: what lies below a consumer's position in the end it has read, and as it is in the
+// end. A tail that it had read may be lost as the configuration allows, and other records be there
+// now: then it was to be told, and to go back (KIP-320). No consumer has to read a record that
+// isLost.
+func (h *History) judgePassed(
+	partition int, start, end int64, final func(offset int64) value, isLost func(offset int64) bool,
+	now scheduler.Instant,
+) {
 	for consumer := range h.reading {
 		r := &h.pollers[consumer*len(h.partitions)+partition]
 		for offset := max(start, r.start); offset < min(r.position, end); offset++ {
 			v := final(offset)
-			if v.lane < 0 || offset < int64(len(r.read)) && r.read[offset] == v.hash() || h.isSuperseded(partition, offset) || h.isHidden(consumer, partition, offset, v) {
+			if v.lane < 0 || offset < int64(len(r.read)) && r.read[offset] == v.hash() ||
+				h.isSuperseded(partition, offset) || h.isHidden(consumer, partition, offset, v) {
 				continue // another replica, which had compacted its log, may have answered
 			}
 			if isLost(offset) {
 				continue
 			}
-			h.violateAs("poll-skip", "P3", now, fmt.Sprintf("consumer %d was past it before %s", consumer, judge.Seconds(now)),
-				"consumer %d never read record %s (%s), though it is at %d", consumer, h.record(partition, offset), h.valueName(v), r.position)
+			h.violateAs("poll-skip", "P3", now,
+				fmt.Sprintf("consumer %d was past it before %s", consumer, judge.Seconds(now)),
+				"consumer %d never read record %s (%s), though it is at %d", consumer,
+				h.record(partition, offset), h.valueName(v), r.position)
 			break
 		}
 	}
@@ -238,7 +266,9 @@ func (h *History) judgeAcked(producer, partition int, l *lane, b *sent, now sche
 		offset, seen := b.offset+i, l.seen[b.first+i]
 		switch {
 		case seen >= 0 && seen != offset && offset >= p.start:
-			h.onDuplicate(partition, offset, seen, value{int32(h.laneOf(producer, partition)), 0, b.first + i}, now, ackedAt(producer, b))
+			h.onDuplicate(partition, offset, seen,
+				value{int32(h.laneOf(producer, partition)), 0, b.first + i}, now,
+				ackedAt(producer, b))
 		case seen == awaited && offset < p.end() && offset >= p.start:
 			h.onLostWrite(producer, partition, b, i, now)
 			return
@@ -246,7 +276,8 @@ func (h *History) judgeAcked(producer, partition int, l *lane, b *sent, now sche
 	}
 }
 
-// onLostWrite is an acknowledged record, the i-th of a batch, that no consumer has read, though a higher offset was.
+// onLostWrite is an acknowledged record, the i-th of a batch, that no consumer has read, though a
+// higher offset was.
 func (h *History) onLostWrite(producer, partition int, b *sent, i int64, now scheduler.Instant) {
 	offset := b.offset + i
 	x, cause := h.whyGone(partition, offset, b.batch)
@@ -256,8 +287,9 @@ func (h *History) onLostWrite(producer, partition int, b *sent, i int64, now sch
 	if cause == "" {
 		cause = ackedAt(producer, b)
 	}
-	h.violateAs("lost-write", h.promiseOf(partition), now, cause, "record %s (%s) was never read, though %s was",
-		h.record(partition, offset), h.ackText(producer, b), h.record(partition, h.partitions[partition].end()-1))
+	h.violateAs("lost-write", h.promiseOf(partition), now, cause,
+		"record %s (%s) was never read, though %s was", h.record(partition, offset),
+		h.ackText(producer, b), h.record(partition, h.partitions[partition].end()-1))
 }
 
 // judgeOrder: an idempotent producer's records are in the order in which it made them.
@@ -271,12 +303,15 @@ func (h *History) judgeOrder(producer, partition int, l *lane, now scheduler.Ins
 			newest, of = at, int64(counter)
 			continue
 		}
-		if x, _ := h.whyGone(partition, at, none); x != judge.NoWaiver || at == newest || h.ledger.Waives(judge.H1, judge.BatchRepeated, h.isRepeated(partition, at, newest)) {
+		if x, _ := h.whyGone(partition, at, none); x != judge.NoWaiver || at == newest ||
+			h.ledger.Waives(judge.H1, judge.BatchRepeated, h.isRepeated(partition, at, newest)) {
 			continue
 		}
 		a, b := l.find(of), l.find(int64(counter))
-		h.violateAs(anomaly("nonmonotonic-send", a.txn >= 0 && a.txn == b.txn), "P5", now, ackedAt(producer, b),
-			"record %s (record %d of idempotent producer %d) comes before its record %d at %s", h.record(partition, at), counter, producer, of, h.record(partition, newest))
+		h.violateAs(anomaly("nonmonotonic-send", a.txn >= 0 && a.txn == b.txn), "P5", now,
+			ackedAt(producer, b),
+			"record %s (record %d of idempotent producer %d) comes before its record %d at %s",
+			h.record(partition, at), counter, producer, of, h.record(partition, newest))
 		return
 	}
 }

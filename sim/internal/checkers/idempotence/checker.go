@@ -26,7 +26,11 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 		log := c.Open(r)
 		c.checkProducerState(r, log, !log.IsRebuilding())
 	})
-	on.ProducersChanged.Add(func(r *logmodel.Replica, log inspect.Replica) { c.checkProducerState(r, log, false) })
-	on.Audit.Add(func(r *logmodel.Replica, log inspect.Replica) { c.checkProducerState(r, log, true) })
+	on.ProducersChanged.Add(func(r *logmodel.Replica, log inspect.Replica) {
+		c.checkProducerState(r, log, false)
+	})
+	on.Audit.Add(func(r *logmodel.Replica, log inspect.Replica) {
+		c.checkProducerState(r, log, true)
+	})
 	return c
 }

@@ -12,9 +12,10 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I8: in a log, the batches of an idempotent producer follow each other without a gap and none comes twice (P5), also where what
-// came before has left the log with retention; and what a log remembers of its producers is what its batches say. A leader knows a producer since its own
-// log was begun and until the producer has expired, no longer: see noteUnknownProducer.
+// I8: in a log, the batches of an idempotent producer follow each other without a gap and none
+// comes twice (P5), also where what came before has left the log with retention; and what a log
+// remembers of its producers is what its batches say. A leader knows a producer since its own log
+// was begun and until the producer has expired, no longer: see noteUnknownProducer.
 
 // checkSequence compares a batch with the same producer's batch before it in the log.
 func (c *Checker) checkSequence(r *logmodel.Replica, _ *event.Event) {
@@ -45,34 +46,46 @@ func (c *Checker) checkSequence(r *logmodel.Replica, _ *event.Event) {
 		}
 		return
 	case check.Waives(judge.ProducerUnknown, b.Stranger && (a.Gone || a.Next <= r.Partition.Start)):
-		return // its leader's log was begun after a, or compaction had taken all of the producer from it, and a truncation what came later
+		// its leader's log was begun after a, or compaction had taken all of the producer from it,
+		// and a truncation what came later
+		return
 	case check.Waives(judge.ProducerCompacted, tookBetween(r.Partition, a, b)):
 		return
 	}
 	name := logmodel.RecordName(r.Partition.ID, b.Base)
 	switch {
 	case b.ProducerEpoch < a.ProducerEpoch:
-		check.Fail("P5", c.Did(r.Node.ID, "appended it"), "record %s on broker %d is of producer epoch %d, after epoch %d of the same producer at %d",
+		check.Fail("P5", c.Did(r.Node.ID, "appended it"),
+			"record %s on broker %d is of producer epoch %d, after epoch %d of the same producer "+
+				"at %d",
 			name, r.Node.ID, b.ProducerEpoch, a.ProducerEpoch, a.Base)
 	case b.ProducerEpoch == a.ProducerEpoch && c.repeats(r, slot):
-		check.Fail("P5", c.Did(r.Node.ID, "appended it"), "record %s on broker %d repeats sequence %d of its producer, which the log has already", name, r.Node.ID, b.Sequence)
+		check.Fail("P5", c.Did(r.Node.ID, "appended it"),
+			"record %s on broker %d repeats sequence %d of its producer, which the log has already",
+			name, r.Node.ID, b.Sequence)
 	default:
-		check.Fail("P5", c.Did(r.Node.ID, "appended it"), "record %s on broker %d has sequence %d where its producer's next is %d", name, r.Node.ID, b.Sequence, want)
+		check.Fail("P5", c.Did(r.Node.ID, "appended it"),
+			"record %s on broker %d has sequence %d where its producer's next is %d", name,
+			r.Node.ID, b.Sequence, want)
 	}
 }
 
-// noteUnknownProducer notes that a leader took a batch of a producer of which it knew nothing: the producer had expired, or the leader's log was begun
-// after all that the producer had written, when that had gone with retention (a replica that is new, or was away for so long that it had to
-// start over). Kafka's knows nothing then either, and takes any sequence, also that of a batch which lies below an offset already.
+// noteUnknownProducer notes that a leader took a batch of a producer of which it knew nothing: the
+// producer had expired, or the leader's log was begun after all that the producer had written, when
+// that had gone with retention (a replica that is new, or was away for so long that it had to start
+// over). Kafka's knows nothing then either, and takes any sequence, also that of a batch which lies
+// below an offset already.
 func noteUnknownProducer(p *logmodel.Partition, b *logmodel.Batch, below int64) {
 	b.Stranger = true
 	noteRepetition(p, b, below)
 }
 
-// noteRepetition notes that a batch is written a second time if one below an offset has its sequence.
+// noteRepetition notes that a batch is written a second time if one below an offset has its
+// sequence.
 func noteRepetition(p *logmodel.Partition, b *logmodel.Batch, below int64) {
 	b.Repeats = slices.ContainsFunc(p.Batches, func(a logmodel.Batch) bool {
-		return a.Next <= below && a.Producer == b.Producer && a.ProducerEpoch == b.ProducerEpoch && a.Sequence == b.Sequence
+		return a.Next <= below && a.Producer == b.Producer && a.ProducerEpoch == b.ProducerEpoch &&
+			a.Sequence == b.Sequence
 	})
 	if b.Repeats {
 		p.Repeated = append(p.Repeated, logmodel.OffsetRange{b.Base, b.Next})
@@ -110,8 +123,8 @@ func (c *Checker) repeats(r *logmodel.Replica, slot int) bool {
 	return false
 }
 
-// checkProducerState compares what a log knows of its producers with its batches. While a log reads its producers back
-// it knows none, so that is accepted unless it must be settled.
+// checkProducerState compares what a log knows of its producers with its batches. While a log reads
+// its producers back it knows none, so that is accepted unless it must be settled.
 func (c *Checker) checkProducerState(r *logmodel.Replica, log inspect.Replica, settled bool) {
 	states := log.Producers()
 	if r.Partition == c.Metadata || len(states) == 0 && !settled {
@@ -145,8 +158,8 @@ func (c *Checker) livingProducers(r *logmodel.Replica) (n int) {
 	return n
 }
 
-// isLiving reports whether a producer whose last batch is in a slot has not expired. Compaction may have taken all of it before a truncation took what came
-// after, and then the log need not know it.
+// isLiving reports whether a producer whose last batch is in a slot has not expired. Compaction may
+// have taken all of it before a truncation took what came after, and then the log need not know it.
 func (c *Checker) isLiving(r *logmodel.Replica, last int32) bool {
 	for last >= int32(r.First) && r.Slots[last].Gone {
 		last = r.Slots[last].Previous
@@ -154,8 +167,8 @@ func (c *Checker) isLiving(r *logmodel.Replica, last int32) bool {
 	return last >= int32(r.First) && !c.mayHaveExpired(r, r.At(int(last)))
 }
 
-// mayHaveExpired reports whether a log may have forgotten a producer since one of its batches: producer.id.expiration.ms
-// have passed by the node's clock, which may have been ahead for a while.
+// mayHaveExpired reports whether a log may have forgotten a producer since one of its batches:
+// producer.id.expiration.ms have passed by the node's clock, which may have been ahead for a while.
 func (c *Checker) mayHaveExpired(r *logmodel.Replica, b *logmodel.Batch) bool {
 	isOld := c.IsBeyondExpiry(r.Node.ID, b.MaxTimestamp)
 	return c.ledger.Waives(judge.I8, judge.ProducerExpired, isOld)
@@ -164,9 +177,12 @@ func (c *Checker) mayHaveExpired(r *logmodel.Replica, b *logmodel.Batch) bool {
 // rememberedBatches is how many of a producer's last batches a broker knows again.
 const rememberedBatches = 5
 
-// Awaits reports whether a broker leads a partition and must take a batch when it is sent: it has it among the last of its producer and knows it
-// again, or the batch follows the last of them. The leader epoch tells one leadership from the next.
-func (c *Checker) Awaits(broker int32, id event.Partition, producerID int64, producerEpoch int16, sequence int32) (epoch int32, yes bool) {
+// Awaits reports whether a broker leads a partition and must take a batch when it is sent: it has
+// it among the last of its producer and knows it again, or the batch follows the last of them. The
+// leader epoch tells one leadership from the next.
+func (c *Checker) Awaits(
+	broker int32, id event.Partition, producerID int64, producerEpoch int16, sequence int32,
+) (epoch int32, yes bool) {
 	r := c.Find(broker, c.Intern(id))
 	dense, known := c.Producers[producerID]
 	if r == nil || r.Role != logmodel.Leading || !known || int(dense) >= len(r.LastOf) {
@@ -189,8 +205,11 @@ func (c *Checker) Awaits(broker int32, id event.Partition, producerID int64, pro
 	return none, false
 }
 
-// Refused says that a broker refused a batch that it had to take, both when it was sent and when it was answered.
-func (c *Checker) Refused(broker int32, id event.Partition, sequence int32, why string) (found judge.Violation) {
+// Refused says that a broker refused a batch that it had to take, both when it was sent and when it
+// was answered.
+func (c *Checker) Refused(
+	broker int32, id event.Partition, sequence int32, why string,
+) (found judge.Violation) {
 	check := c.ledger.To(func(v judge.Violation) { found = v }).Compare(judge.I8)
 	check.Fail("P5", c.Did(broker, "answered"), "broker %d rejected sequence %d (%s), "+
 		"which is among the last %d batches of its producer in %s, or follows them",
@@ -199,9 +218,11 @@ func (c *Checker) Refused(broker int32, id event.Partition, sequence int32, why 
 	return found
 }
 
-// compareProducer walks a producer's remembered batches and its batches in the log, from the last one back.
+// compareProducer walks a producer's remembered batches and its batches in the log, from the last
+// one back.
 func (c *Checker) compareProducer(r *logmodel.Replica, p *storage.ProducerState, last int32) {
-	for r.Slots[last].Gone && !knowsBatch(p, r.At(int(last))) && r.Slots[last].Previous >= int32(r.First) {
+	for r.Slots[last].Gone && !knowsBatch(p, r.At(int(last))) &&
+		r.Slots[last].Previous >= int32(r.First) {
 		last = r.Slots[last].Previous // compaction took it before what came after it was truncated
 	}
 	if r.Slots[last].Gone && precedes(p, r.At(int(last))) {
@@ -209,7 +230,8 @@ func (c *Checker) compareProducer(r *logmodel.Replica, p *storage.ProducerState,
 	}
 	check := c.ledger.Compare(judge.I8)
 	if b := r.At(int(last)); b.ProducerEpoch != p.Epoch {
-		if b.ProducerEpoch < p.Epoch && check.Waives(judge.BatchCompacted, tookOfEpoch(r.Partition, b, p.Epoch)) {
+		if b.ProducerEpoch < p.Epoch &&
+			check.Waives(judge.BatchCompacted, tookOfEpoch(r.Partition, b, p.Epoch)) {
 			return // a snapshot has it still
 		}
 		check.Fail("P5", c.causeOfProducers(r), "broker %d has producer %d of %s in epoch "+
@@ -220,7 +242,8 @@ func (c *Checker) compareProducer(r *logmodel.Replica, p *storage.ProducerState,
 	batches := p.Batches()
 	slot := last
 	for i := len(batches) - 1; i >= 0 && slot >= int32(r.First); i-- {
-		for r.Slots[slot].Gone && batches[i].LastOffset < r.At(int(slot)).Base && r.Slots[slot].Previous >= int32(r.First) {
+		for r.Slots[slot].Gone && batches[i].LastOffset < r.At(int(slot)).Base &&
+			r.Slots[slot].Previous >= int32(r.First) {
 			slot = r.Slots[slot].Previous // compaction took it before the log was opened
 		}
 		b := r.At(int(slot))
@@ -231,13 +254,18 @@ func (c *Checker) compareProducer(r *logmodel.Replica, p *storage.ProducerState,
 			return // the replica never saw b, and the earlier batches are below its log start
 		}
 		if m := batches[i]; m.LastOffset >= b.Next && m.LastOffset < r.Partition.Cleaned.To {
-			continue // compaction took it, when a later one was in the log that was lost since: a snapshot has it still
+			// compaction took it, when a later one was in the log that was lost since: a snapshot
+			// has it still
+			continue
 		}
 		check := c.ledger.Compare(judge.I8)
-		if m := batches[i]; m.LastSequence != b.LastSequence || m.LastOffset != b.Next-1 || b.Sequence >= 0 && m.FirstSequence() != b.Sequence { // a coordinator's have none
-			check.Fail("P5", c.causeOfProducers(r), "broker %d has cached sequences %d to "+
-				"%d of producer %d at offset %d of %s; its log has %d to %d at %d",
-				r.Node.ID, m.FirstSequence(), m.LastSequence, p.ProducerID, m.LastOffset, r.Partition.ID, b.Sequence, b.LastSequence, b.Next-1)
+		if m := batches[i]; m.LastSequence != b.LastSequence || m.LastOffset != b.Next-1 ||
+			b.Sequence >= 0 && m.FirstSequence() != b.Sequence { // a coordinator's have none
+			check.Fail("P5", c.causeOfProducers(r),
+				"broker %d has cached sequences %d to %d of producer %d at offset %d of %s; its "+
+					"log has %d to %d at %d",
+				r.Node.ID, m.FirstSequence(), m.LastSequence, p.ProducerID, m.LastOffset,
+				r.Partition.ID, b.Sequence, b.LastSequence, b.Next-1)
 			return
 		}
 		slot = r.Slots[slot].Previous
@@ -257,11 +285,14 @@ func precedes(p *storage.ProducerState, b *logmodel.Batch) bool {
 
 // knowsBatch reports whether a producer's state may be that after a batch of it.
 func knowsBatch(p *storage.ProducerState, b *logmodel.Batch) bool {
-	return p.Epoch == b.ProducerEpoch && (b.Control || slices.ContainsFunc(p.Batches(), func(m storage.ProducerBatch) bool { return m.LastOffset == b.Next-1 }))
+	return p.Epoch == b.ProducerEpoch &&
+		(b.Control || slices.ContainsFunc(p.Batches(), func(m storage.ProducerBatch) bool {
+			return m.LastOffset == b.Next-1
+		}))
 }
 
-// causeOfProducers is what a log's memory of its producers was taken from last: an opened log reads it from a snapshot and its batches,
-// one that was truncated goes back to one.
+// causeOfProducers is what a log's memory of its producers was taken from last: an opened log reads
+// it from a snapshot and its batches, one that was truncated goes back to one.
 func (c *Checker) causeOfProducers(r *logmodel.Replica) string {
 	for i := len(r.Partition.Removals) - 1; i >= 0; i-- {
 		if m := &r.Partition.Removals[i]; m.Node == r.Node.ID && m.T > r.OpenedAt {
@@ -281,6 +312,7 @@ func tookBetween(p *logmodel.Partition, a, b *logmodel.Batch) bool {
 // tookOfEpoch reports whether compaction took a batch of a producer, after one, of a later epoch.
 func tookOfEpoch(p *logmodel.Partition, after *logmodel.Batch, epoch int16) bool {
 	return slices.ContainsFunc(p.Batches, func(x logmodel.Batch) bool {
-		return x.Gone && x.Producer == after.Producer && x.ProducerEpoch == epoch && x.Base >= after.Next
+		return x.Gone && x.Producer == after.Producer && x.ProducerEpoch == epoch &&
+			x.Base >= after.Next
 	})
 }

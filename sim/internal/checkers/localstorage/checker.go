@@ -20,7 +20,9 @@ type Checker struct {
 // New starts the checkers.
 func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	c := &Checker{Cluster: model, ledger: l}
-	model.Ignores = func(p *logmodel.Partition) bool { return l.WaivesAll(judge.TopicDeleted, p.Deleted) }
+	model.Ignores = func(p *logmodel.Partition) bool {
+		return l.WaivesAll(judge.TopicDeleted, p.Deleted)
+	}
 	on := &model.On
 	on.Appending.Add(c.checkAppendEpoch)
 	on.EpochsChanged.Add(c.checkEpochs)

@@ -21,8 +21,9 @@ type deletions struct {
 	soundDisks bool // no fault keeps a broker from writing its checkpoints, or takes them away
 	// requested has the offsets of the requests that have no response yet, or never got one.
 	requested map[*logmodel.Partition][]int64
-	last      map[*logmodel.Replica]int64 // the last log start since the log was opened or truncated
-	atStop    map[*logmodel.Replica]int64 // the log start at the broker's clean shutdown
+	// the last log start since the log was opened or truncated
+	last   map[*logmodel.Replica]int64
+	atStop map[*logmodel.Replica]int64 // the log start at the broker's clean shutdown
 }
 
 // ExpectDeletions turns I35 on.
@@ -50,12 +51,16 @@ type Deletion struct {
 func (c *Checker) Deleting(broker int32, id event.Partition, offset int64) *Deletion {
 	p := c.Intern(id)
 	c.deletions.requested[p] = append(c.deletions.requested[p], offset)
-	d := &Deletion{part: p, offset: offset, broker: broker, leader: c.Find(broker, p), followers: map[*logmodel.Replica]int32{}}
+	d := &Deletion{
+		part: p, offset: offset, broker: broker, leader: c.Find(broker, p),
+		followers: map[*logmodel.Replica]int32{},
+	}
 	if d.before = c.ExtentOf(d.leader, false); !d.before.Known || offset <= p.Start {
 		return d // a follower may have reported such a log start in an earlier incarnation
 	}
 	for _, r := range p.Replicas {
-		if r.Role == logmodel.Following && r.Epoch == d.before.Epoch && slices.Contains(d.leader.ISR, r.Node.ID) {
+		if r.Role == logmodel.Following && r.Epoch == d.before.Epoch &&
+			slices.Contains(d.leader.ISR, r.Node.ID) {
 			d.followers[r] = r.Node.Incarnation
 		}
 	}
@@ -65,24 +70,27 @@ func (c *Checker) Deleting(broker int32, id event.Partition, offset int64) *Dele
 // DeletionAnswered checks the response. steady reports whether the leader has counted a broker as
 // unfenced since the request was sent.
 func (c *Checker) DeletionAnswered(
-	d *Deletion, err error, lowWatermark int64, steady func(broker int32) bool, now scheduler.Instant,
+	d *Deletion, err error, lowWatermark int64, steady func(broker int32) bool,
+	now scheduler.Instant,
 ) {
 	c.Now = now
 	open := c.deletions.requested[d.part]
 	at := slices.Index(open, d.offset)
 	c.deletions.requested[d.part] = slices.Delete(open, at, at+1)
 	before, after := d.before, c.ExtentOf(d.leader, false)
-	if c.ledger.Waives(judge.I35, judge.LeaderChanged, !before.Known || !after.Known || before.Epoch != after.Epoch ||
-		before.Incarnation != after.Incarnation) {
+	if c.ledger.Waives(judge.I35, judge.LeaderChanged,
+		!before.Known || !after.Known || before.Epoch != after.Epoch ||
+			before.Incarnation != after.Incarnation) {
 		return
 	}
 	check := c.ledger.Compare(judge.I35)
 	wrong := d.judge(err, lowWatermark, &after)
 	for _, r := range d.part.Replicas {
 		if incarnation, was := d.followers[r]; was && err == nil && wrong == "" &&
-			r.Node.Incarnation == incarnation && r.Role == logmodel.Following && r.Epoch == after.Epoch &&
-			steady(r.Node.ID) && r.LogStart < d.offset {
-			wrong = fmt.Sprintf("succeeded, but the log of follower %d starts at %d", r.Node.ID, r.LogStart)
+			r.Node.Incarnation == incarnation && r.Role == logmodel.Following &&
+			r.Epoch == after.Epoch && steady(r.Node.ID) && r.LogStart < d.offset {
+			wrong = fmt.Sprintf("succeeded, but the log of follower %d starts at %d", r.Node.ID,
+				r.LogStart)
 		}
 	}
 	if wrong != "" {

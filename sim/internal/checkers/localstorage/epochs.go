@@ -9,8 +9,9 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I4: the leader epochs of a log's batches never go back, and its epoch cache says of each batch what the batch says. Only the
-// end may have entries without batches, for leaders that wrote nothing yet.
+// I4: the leader epochs of a log's batches never go back, and its epoch cache says of each batch
+// what the batch says. Only the end may have entries without batches, for leaders that wrote
+// nothing yet.
 
 // checkAppendEpoch compares a batch's epoch with the one before it.
 func (c *Checker) checkAppendEpoch(r *logmodel.Replica, a logmodel.Append) {
@@ -20,8 +21,9 @@ func (c *Checker) checkAppendEpoch(r *logmodel.Replica, a logmodel.Append) {
 	}
 	check := c.ledger.Compare(judge.I4)
 	if n := len(r.Slots); n > 0 && r.At(n-1).Epoch > e.Epoch {
-		check.Fail(r.Safety("P3"), c.Did(r.Node.ID, "appended it"), "broker %d appended %s in epoch %d after epoch %d",
-			r.Node.ID, logmodel.RecordName(r.Partition.ID, e.Offset), e.Epoch, r.At(n-1).Epoch)
+		check.Fail(r.Safety("P3"), c.Did(r.Node.ID, "appended it"),
+			"broker %d appended %s in epoch %d after epoch %d", r.Node.ID,
+			logmodel.RecordName(r.Partition.ID, e.Offset), e.Epoch, r.At(n-1).Epoch)
 	}
 }
 
@@ -43,7 +45,8 @@ func (c *Checker) checkEpochs(r *logmodel.Replica, log inspect.Replica) {
 			continue
 		}
 		check := c.ledger.Compare(judge.I4)
-		if n >= len(cache) || cache[n].Epoch != b.Epoch || cache[n].Start != max(b.Base, r.LogStart) && (n > 0 || cache[n].Start > b.Base) {
+		if n >= len(cache) || cache[n].Epoch != b.Epoch ||
+			cache[n].Start != max(b.Base, r.LogStart) && (n > 0 || cache[n].Start > b.Base) {
 			check.Fail(r.Safety("P3"), c.causeOfCache(r), "the leader epoch cache of %s "+
 				"on broker %d lacks the entry for epoch %d at offset %d",
 				r.Partition.ID, r.Node.ID, b.Epoch, b.Base)
@@ -61,8 +64,8 @@ func (c *Checker) checkEpochs(r *logmodel.Replica, log inspect.Replica) {
 	}
 }
 
-// passBefore leaves out the entry of the epoch that ended where the log starts. It may be known, and then is that of the last record that
-// left the log there.
+// passBefore leaves out the entry of the epoch that ended where the log starts. It may be known,
+// and then is that of the last record that left the log there.
 func (c *Checker) passBefore(r *logmodel.Replica, cache []storage.EpochEntry) []storage.EpochEntry {
 	end := r.End
 	if len(cache) > 1 {
@@ -102,10 +105,12 @@ func (c *Checker) causeOfCache(r *logmodel.Replica) string {
 	if r.OpenedAt >= r.Since {
 		return fmt.Sprintf("broker %d opened the log at %s", r.Node.ID, judge.Seconds(r.OpenedAt))
 	}
-	return fmt.Sprintf("broker %d took its role in epoch %d at %s", r.Node.ID, r.Epoch, judge.Seconds(r.Since))
+	return fmt.Sprintf("broker %d took its role in epoch %d at %s", r.Node.ID, r.Epoch,
+		judge.Seconds(r.Since))
 }
 
-// checkEpochsOfCompacted is checkEpochs for a log with gaps: the first batches of an epoch may be gone, or all.
+// checkEpochsOfCompacted is checkEpochs for a log with gaps: the first batches of an epoch may be
+// gone, or all.
 func (c *Checker) checkEpochsOfCompacted(r *logmodel.Replica, log inspect.Replica) {
 	cache := log.Epochs()
 	if !c.isMonotone(r, cache) {
@@ -122,8 +127,10 @@ func (c *Checker) checkEpochsOfCompacted(r *logmodel.Replica, log inspect.Replic
 		}
 		check := c.ledger.Compare(judge.I4)
 		if len(cache) == 0 || cache[n].Start > b.Base || cache[n].Epoch != b.Epoch {
-			check.Fail(r.Safety("P3"), c.causeOfCache(r), "the leader epoch cache of %s "+
-				"on broker %d does not have the batch at %d in epoch %d", r.Partition.ID, r.Node.ID, b.Base, b.Epoch)
+			check.Fail(r.Safety("P3"), c.causeOfCache(r),
+				"the leader epoch cache of %s on broker %d does not have the batch at %d in "+
+					"epoch %d",
+				r.Partition.ID, r.Node.ID, b.Base, b.Epoch)
 			return
 		}
 	}

@@ -16,13 +16,16 @@ import (
 func (c *Checker) checkLogStart(r *logmodel.Replica, log inspect.Replica) {
 	start, hw, end := log.LogStartOffset(), log.HighWatermark(), log.LogEndOffset()
 	if check := c.ledger.Compare(judge.I14); start > hw || hw > end {
-		check.Fail(r.Safety("P3"), c.Did(r.Node.ID, fmt.Sprintf("moved its log start "+
-			"offset to %d", start)), "%s on broker %d starts at %d, has its high watermark at %d and ends at %d", r.Partition.ID, r.Node.ID, start, hw, end)
+		check.Fail(r.Safety("P3"),
+			c.Did(r.Node.ID, fmt.Sprintf("moved its log start offset to %d", start)),
+			"%s on broker %d starts at %d, has its high watermark at %d and ends at %d",
+			r.Partition.ID, r.Node.ID, start, hw, end)
 	}
 	check := c.ledger.Compare(judge.I10)
 	if r.Partition.ID == event.MetadataPartition && start > 0 && c.newestSnapshot(r) < start {
-		check.Fail("P4", c.Did(r.Node.ID, fmt.Sprintf("moved its log start offset to %d", start)), "the metadata log of "+
-			"node %d starts at %d, but no snapshot covers the offsets below", r.Node.ID, start)
+		check.Fail("P4", c.Did(r.Node.ID, fmt.Sprintf("moved its log start offset to %d", start)),
+			"the metadata log of node %d starts at %d, but no snapshot covers the offsets below",
+			r.Node.ID, start)
 	}
 }
 
@@ -38,7 +41,9 @@ func (c *Checker) checkFirstSegment(r *logmodel.Replica, log inspect.Replica) {
 		}
 		check := c.ledger.Compare(judge.I14)
 		if start := logmodel.LocalStartOf(log); base > start {
-			check.Fail(r.Safety("P3"), c.causeInFiles(r, base), "%s on broker %d starts at %d, but its first segment begins at %d", r.Partition.ID, r.Node.ID, start, base)
+			check.Fail(r.Safety("P3"), c.causeInFiles(r, base),
+				"%s on broker %d starts at %d, but its first segment begins at %d", r.Partition.ID,
+				r.Node.ID, start, base)
 		}
 		return
 	}

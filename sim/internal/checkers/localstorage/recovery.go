@@ -7,21 +7,23 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I13, recovery: a log that is opened is a prefix of what it was before the crash, it has everything that was written (after a
-// kill) or synced (after a power loss), and no batch in it has a bad CRC. The log is read from the node's files, by the model's own walk.
+// I13, recovery: a log that is opened is a prefix of what it was before the crash, it has
+// everything that was written (after a kill) or synced (after a power loss), and no batch in it has
+// a bad CRC. The log is read from the node's files, by the model's own walk.
 
 // cleanMark is the file by which a log directory says that its logs were closed cleanly.
 const cleanMark = ".kafka_cleanshutdown"
 
-// checkCleanMark judges a broker that dies while it serves: the next start must not take its logs for closed, and trust what no sync has
-// made durable.
+// checkCleanMark judges a broker that dies while it serves: the next start must not take its logs
+// for closed, and trust what no sync has made durable.
 func (c *Checker) checkCleanMark(n *logmodel.Node) {
 	if n.Registered < 0 || !n.Serves || n.Stopping ||
 		c.ledger.Waives(judge.I13, judge.VolumeSwapped, n.HasOthersDisk) {
 		return
 	}
 	check := c.ledger.Compare(judge.I13)
-	if c.Inspector.File(n.ID, [16]byte{}, cleanMark) != nil || c.Inspector.Durable(n.ID, [16]byte{}, cleanMark) != nil {
+	if c.Inspector.File(n.ID, [16]byte{}, cleanMark) != nil ||
+		c.Inspector.Durable(n.ID, [16]byte{}, cleanMark) != nil {
 		check.Fail("P8", c.Did(n.ID, "died"), "broker %d crashed, but its log directory "+
 			"has the marker of a clean shutdown", n.ID)
 	}
@@ -56,8 +58,9 @@ func (c *Checker) checkRecovery(r *logmodel.Replica, x *logmodel.Recovery) {
 	for i, fate := range x.Fates {
 		check, b := c.ledger.Compare(judge.I13), r.At(i)
 		if fate.IsDropped && !r.Slots[i].Gone && b.Base >= r.UnderWay() {
-			check.Fail(r.Safety("P8"), r.Node.LastEnd(), "broker %d opened %s without record %s, "+
-				"though it has later ones", r.Node.ID, r.Partition.ID, logmodel.RecordName(r.Partition.ID, b.Base))
+			check.Fail(r.Safety("P8"), r.Node.LastEnd(),
+				"broker %d opened %s without record %s, though it has later ones", r.Node.ID,
+				r.Partition.ID, logmodel.RecordName(r.Partition.ID, b.Base))
 		}
 	}
 	if check := c.ledger.Compare(judge.I13); r.Crashed && x.End < r.Required {
@@ -97,12 +100,15 @@ func (c *Checker) checkFiles(r *logmodel.Replica) {
 			at++
 		}
 		check := c.ledger.Compare(judge.I13)
-		if at < len(r.Slots) && r.At(at).Same(f) && r.Slots[at].Form == (logmodel.Form{f.CRC, f.Size}) {
+		if at < len(r.Slots) && r.At(at).Same(f) &&
+			r.Slots[at].Form == (logmodel.Form{f.CRC, f.Size}) {
 			at++
 			continue
 		}
 		if f.Base < r.Written {
-			check.Fail(r.Safety("P8"), c.causeInFiles(r, f.Base), "the files of %s on broker %d have another record at %d than its log", r.Partition.ID, r.Node.ID, f.Base)
+			check.Fail(r.Safety("P8"), c.causeInFiles(r, f.Base),
+				"the files of %s on broker %d have another record at %d than its log",
+				r.Partition.ID, r.Node.ID, f.Base)
 		}
 		return
 	}
@@ -110,7 +116,8 @@ func (c *Checker) checkFiles(r *logmodel.Replica) {
 		at++
 	}
 	if check := c.ledger.Compare(judge.I13); at < len(r.Slots) && r.At(at).Next <= r.Written {
-		check.Fail(r.Safety("P8"), c.causeInFiles(r, r.At(at).Base), "record %s is in the log of broker %d, but not in its files%s",
+		check.Fail(r.Safety("P8"), c.causeInFiles(r, r.At(at).Base),
+			"record %s is in the log of broker %d, but not in its files%s",
 			logmodel.RecordName(r.Partition.ID, r.At(at).Base), r.Node.ID, because(bad))
 	}
 }

@@ -7,11 +7,12 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I14, retention: what leaves a log at its start is what retention.ms or retention.bytes no longer keep, by the clock of the
-// broker that drops it, or what another broker has dropped so. An acknowledged record that goes earlier is lost.
+// I14, retention: what leaves a log at its start is what retention.ms or retention.bytes no longer
+// keep, by the clock of the broker that drops it, or what another broker has dropped so. An
+// acknowledged record that goes earlier is lost.
 
-// checkRetention judges a log that is to start at an offset. Whole segments go, so that of each batch in them at least
-// must be true what is true of its segment's newest.
+// checkRetention judges a log that is to start at an offset. Whole segments go, so that of each
+// batch in them at least must be true what is true of its segment's newest.
 func (c *Checker) checkRetention(r *logmodel.Replica, start int64) {
 	p := r.Partition
 	if p == c.Metadata || start <= p.Start || r.First >= len(r.Slots) {
@@ -33,10 +34,11 @@ func (c *Checker) checkRetention(r *logmodel.Replica, start int64) {
 		}
 		check := c.ledger.Compare(judge.I14)
 		if b.Next > p.Start && b.Next <= start && !keep.Drops(r.Slots[i].Newest, now, size) {
-			check.Fail(r.Safety(p.Topic.Promise()), c.Did(r.Node.ID, fmt.Sprintf("moved its log start "+
-				"offset to %d", start)),
+			check.Fail(r.Safety(p.Topic.Promise()),
+				c.Did(r.Node.ID, fmt.Sprintf("moved its log start offset to %d", start)),
 				"record %s (%s) was deleted by broker %d, though retention.ms=%d and "+
-					"retention.bytes=%d retain it", logmodel.RecordName(p.ID, b.Base), c.KnownAs(p, b), r.Node.ID, keep.Ms, keep.Bytes)
+					"retention.bytes=%d retain it",
+				logmodel.RecordName(p.ID, b.Base), c.KnownAs(p, b), r.Node.ID, keep.Ms, keep.Bytes)
 			break
 		}
 		size += int64(r.Slots[i].Form.Size)

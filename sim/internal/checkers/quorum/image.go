@@ -12,7 +12,8 @@ import (
 
 // I15: the metadata image at an offset is the same on every node.
 
-// imageHash is the hash of the image of everything below offset, as the first node that got there had it.
+// imageHash is the hash of the image of everything below offset, as the first node that got there
+// had it.
 type imageHash struct {
 	offset int64
 	hash   int64
@@ -33,8 +34,9 @@ func (c *Checker) onMetadataApplied(n *logmodel.Node, e *event.Event) {
 	}
 	check := c.ledger.Compare(judge.I15)
 	if h := c.images[i]; h.hash != e.Len {
-		check.Fail("P4", c.Did(n.ID, fmt.Sprintf("applied the records below %d", e.Offset)), "nodes %d and %d have different metadata at offset %d (hashes %016x and %016x)",
-			h.node, n.ID, e.Offset, uint64(h.hash), uint64(e.Len))
+		check.Fail("P4", c.Did(n.ID, fmt.Sprintf("applied the records below %d", e.Offset)),
+			"nodes %d and %d have different metadata at offset %d (hashes %016x and %016x)", h.node,
+			n.ID, e.Offset, uint64(h.hash), uint64(e.Len))
 	}
 }
 
@@ -42,8 +44,8 @@ func (c *Checker) onMetadataApplied(n *logmodel.Node, e *event.Event) {
 func (c *Checker) checkApplied(n *logmodel.Node, e *event.Event) {
 	committed := &c.Metadata.Committed
 	if check := c.ledger.Compare(judge.I15); e.Offset > committed.End && committed.End > 0 {
-		check.Fail("P4", c.Did(n.ID, fmt.Sprintf("applied the records below %d", e.Offset)), "node %d applied the "+
-			"metadata below %d, but only offsets below %d are committed",
-			n.ID, e.Offset, committed.End)
+		check.Fail("P4", c.Did(n.ID, fmt.Sprintf("applied the records below %d", e.Offset)),
+			"node %d applied the metadata below %d, but only offsets below %d are committed", n.ID,
+			e.Offset, committed.End)
 	}
 }

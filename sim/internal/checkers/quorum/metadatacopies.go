@@ -17,10 +17,10 @@ import (
 // no documented step destroys it (P12).
 //
 // Whenever a disk is lost, the checker reads what the other disks hold. The quorum must continue
-// with all of that. Two cases allow a leader that lacks some of it: the operator formatted a majority
-// of the voters as a new cluster, or no surviving voter held it. The history of the metadata has then
-// forked, so leader epochs may repeat and the other checkers cannot follow. This checker goes on:
-// each disk must keep its records, in its log or in a copy.
+// with all of that. Two cases allow a leader that lacks some of it: the operator formatted a
+// majority of the voters as a new cluster, or no surviving voter held it. The history of the
+// metadata has then forked, so leader epochs may repeat and the other checkers cannot follow. This
+// checker goes on: each disk must keep its records, in its log or in a copy.
 type MetadataCopies struct {
 	checker *Checker
 	found   *judge.Violations         // of all checkers that share the model
@@ -29,7 +29,8 @@ type MetadataCopies struct {
 	held []heldMetadata // by the disks that survived the last loss; the final log must have it
 	kept []heldMetadata // the quorum went on without it; the same disk must have it at the end
 
-	exposed    int64             // the committed end when a majority was lost; 0: the quorum has all
+	// the committed end when a majority was lost; 0: the quorum has all
+	exposed    int64
 	lostAt     scheduler.Instant // of that majority
 	newCluster bool              // the operator formatted that majority as a new cluster
 	forked     bool
@@ -72,8 +73,8 @@ func (m *MetadataCopies) readDisks() (all []heldMetadata) {
 	return all
 }
 
-// Observe takes an event before the model does. After a majority was lost, it checks each leader that
-// is elected or commits, until one has committed beyond all that was committed before.
+// Observe takes an event before the model does. After a majority was lost, it checks each leader
+// that is elected or commits, until one has committed beyond all that was committed before.
 func (m *MetadataCopies) Observe(o *inspect.Observation) {
 	e, c := o.Event, m.checker
 	if m.exposed == 0 || e.Kind != event.RaftBecame && e.Kind != event.RaftHighWatermark {
@@ -120,7 +121,8 @@ func (m *MetadataCopies) onLeaderLacks(leader int32, has int64) {
 	m.forked, m.exposed, m.held = true, 0, nil
 }
 
-// Check returns a violation that was found since the last call, or nil. It replaces check.State's AfterTurn after a fork.
+// Check returns a violation that was found since the last call, or nil. It replaces check.State's
+// AfterTurn after a fork.
 func (m *MetadataCopies) Check() *judge.Violation {
 	*m.found = slices.DeleteFunc(*m.found, func(v judge.Violation) bool {
 		isChecker := func(id judge.ID) bool { return id.String() == v.Checker }
@@ -150,7 +152,8 @@ func (m *MetadataCopies) AtEnd(now scheduler.Instant) []judge.Violation {
 }
 
 // hasOutlivedNewCluster reports whether the old cluster's history has replaced that of a new
-// cluster, so that a later snapshot stands for what a disk held. The topic ids show which one it is.
+// cluster, so that a later snapshot stands for what a disk held. The topic ids show which one it
+// is.
 func (m *MetadataCopies) hasOutlivedNewCluster(h heldMetadata) (isOld bool) {
 	_, end, _ := m.checker.snapshotOnDisk(h.node, m.checker.Inspector.File)
 	img, err := m.checker.imageOnDisk(h.node)
@@ -158,7 +161,8 @@ func (m *MetadataCopies) hasOutlivedNewCluster(h heldMetadata) (isOld bool) {
 		return false
 	}
 	img.Partitions(func(p *metadata.Partition) bool {
-		isOld = m.checker.Topics[logmodel.Incarnation{p.Key(), p.TopicID}] != nil // the model saw nothing after the fork
+		// the model saw nothing after the fork
+		isOld = m.checker.Topics[logmodel.Incarnation{p.Key(), p.TopicID}] != nil
 		return !isOld
 	})
 	return isOld

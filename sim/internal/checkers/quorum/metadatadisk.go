@@ -51,9 +51,12 @@ func (c *Checker) metadataEndOnDisk(node int32, read logmodel.Reader) int64 {
 }
 
 // snapshotOnDisk finds a node's newest metadata snapshot; end is 0 if it has none.
-func (c *Checker) snapshotOnDisk(node int32, read logmodel.Reader) (name string, end int64, epoch int32) {
+func (c *Checker) snapshotOnDisk(
+	node int32, read logmodel.Reader,
+) (name string, end int64, epoch int32) {
 	p := c.Metadata
-	for _, file := range c.Inspector.Files(node, p.TopicID, p.Dir) { // in the order of their offsets
+	for _, file := range c.Inspector.Files(node, p.TopicID, p.Dir) {
+		// in the order of their offsets
 		id, isSnapshot := strings.CutSuffix(strings.TrimPrefix(file, p.Dir), ".checkpoint")
 		offsetText, epochText, _ := strings.Cut(id, "-")
 		offset, badOffset := strconv.ParseInt(offsetText, 10, 64)

@@ -8,9 +8,9 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I10, the quorum: at most one leader an epoch and one vote per voter and epoch (election safety), every leader has all that was
-// committed (leader completeness), what is committed at an offset is the same everywhere (state-machine safety), it is on a
-// majority, and nobody truncates it.
+// I10, the quorum: at most one leader an epoch and one vote per voter and epoch (election safety),
+// every leader has all that was committed (leader completeness), what is committed at an offset is
+// the same everywhere (state-machine safety), it is on a majority, and nobody truncates it.
 
 // checkRole runs before the model takes a node's new state in the quorum.
 func (c *Checker) checkRole(r *logmodel.Replica, e *event.Event) {
@@ -31,20 +31,25 @@ func (c *Checker) checkVote(r *logmodel.Replica, e *event.Event) {
 	n := r.Node
 	check := c.ledger.Compare(judge.I10)
 	if n.Vote.Epoch == e.Epoch && n.Vote.Candidate != e.Peer {
-		check.Fail("P4", n.Vote.String(n.ID), "node %d voted for both %d and %d in epoch %d", n.ID, n.Vote.Candidate, e.Peer, e.Epoch)
+		check.Fail("P4", n.Vote.String(n.ID), "node %d voted for both %d and %d in epoch %d", n.ID,
+			n.Vote.Candidate, e.Peer, e.Epoch)
 	}
 	if check := c.ledger.Compare(judge.I10); e.Epoch < n.Vote.Epoch {
-		check.Fail("P4", n.Vote.String(n.ID), "node %d voted in epoch %d after it had voted in epoch %d", n.ID, e.Epoch, n.Vote.Epoch)
+		check.Fail("P4", n.Vote.String(n.ID),
+			"node %d voted in epoch %d after it had voted in epoch %d", n.ID, e.Epoch, n.Vote.Epoch)
 	}
 }
 
-// checkTruncation lets a node that has not heard of a new epoch follow a leader of its own one: what was committed since is not for it
-// to keep, for no leader of the new epoch counts on it yet.
+// checkTruncation lets a node that has not heard of a new epoch follow a leader of its own one:
+// what was committed since is not for it to keep, for no leader of the new epoch counts on it yet.
 func (c *Checker) checkTruncation(r *logmodel.Replica, e *event.Event) {
 	r.Agree()
-	end := min(r.AgreedEnd(), max(r.Partition.Committed.EndBefore(r.Partition, e.Epoch+1), r.HighWatermark))
+	end := min(r.AgreedEnd(),
+		max(r.Partition.Committed.EndBefore(r.Partition, e.Epoch+1), r.HighWatermark))
 	if check := c.ledger.Compare(judge.I10); e.Offset < end {
-		check.Fail("P4", c.Did(r.Node.ID, fmt.Sprintf("truncated to %d", e.Offset)), "node %d truncates the metadata log to %d, below the committed %d", r.Node.ID, e.Offset, end)
+		check.Fail("P4", c.Did(r.Node.ID, fmt.Sprintf("truncated to %d", e.Offset)),
+			"node %d truncates the metadata log to %d, below the committed %d", r.Node.ID, e.Offset,
+			end)
 	}
 }
 
@@ -66,7 +71,8 @@ func (c *Checker) checkHighWatermark(r *logmodel.Replica, _ *event.Event) {
 	}
 }
 
-// checkMajority: what the leader commits is on a majority of the voters that its log names, and stays there if all of them lose their power at once.
+// checkMajority: what the leader commits is on a majority of the voters that its log names, and
+// stays there if all of them lose their power at once.
 func (c *Checker) checkMajority(r *logmodel.Replica) {
 	have, synced := 0, 0
 	voters := c.VotersOf(r.Node)
@@ -74,8 +80,10 @@ func (c *Checker) checkMajority(r *logmodel.Replica) {
 		if id == r.Node.ID || c.reachedInAnyEpoch(id, r) >= r.HighWatermark {
 			have++
 		}
-		if m := c.Find(id, c.Metadata); m != nil && (c.durableEnd(m) >= r.HighWatermark || m.IsAway(r.HighWatermark) ||
-			c.ledger.Waives(judge.I10, judge.VoterDiskLost, m.Node.HasOthersDisk || m.Damaged || c.lostWithDisk(id, r))) {
+		if m := c.Find(id, c.Metadata); m != nil &&
+			(c.durableEnd(m) >= r.HighWatermark || m.IsAway(r.HighWatermark) ||
+				c.ledger.Waives(judge.I10, judge.VoterDiskLost,
+					m.Node.HasOthersDisk || m.Damaged || c.lostWithDisk(id, r))) {
 			synced++
 		}
 	}
@@ -83,10 +91,13 @@ func (c *Checker) checkMajority(r *logmodel.Replica) {
 	switch n := len(voters); {
 	case n == 0:
 	case 2*have <= n:
-		check.Fail("P4", c.Did(r.Node.ID, "moved it"), "leader %d committed %s, which only %d of %d voters have", r.Node.ID, logmodel.RecordName(r.Partition.ID, r.HighWatermark-1), have, n)
+		check.Fail("P4", c.Did(r.Node.ID, "moved it"),
+			"leader %d committed %s, which only %d of %d voters have", r.Node.ID,
+			logmodel.RecordName(r.Partition.ID, r.HighWatermark-1), have, n)
 	case 2*synced <= n:
-		check.Fail("P4", c.Did(r.Node.ID, "moved it"), "leader %d committed %s, which "+
-			"only %d of %d voters have fsynced", r.Node.ID, logmodel.RecordName(r.Partition.ID, r.HighWatermark-1), synced, n)
+		check.Fail("P4", c.Did(r.Node.ID, "moved it"),
+			"leader %d committed %s, which only %d of %d voters have fsynced", r.Node.ID,
+			logmodel.RecordName(r.Partition.ID, r.HighWatermark-1), synced, n)
 	}
 }
 

@@ -95,10 +95,12 @@ func (m *MetadataCopies) Recovered(node int32, now scheduler.Instant) {
 	}
 }
 
-// continueAt moves the committed log to a recovered snapshot, which has the old log up to an offset.
+// continueAt moves the committed log to a recovered snapshot, which has the old log up to an
+// offset.
 func (m *MetadataCopies) continueAt(snapshot heldMetadata, kept int64) {
 	c, committed := m.checker, &m.checker.Metadata.Committed
-	if check := c.ledger.Compare(judge.I22); kept < committed.End && !check.Waives(judge.DisksLost, true) {
+	if check := c.ledger.Compare(judge.I22); kept < committed.End &&
+		!check.Waives(judge.DisksLost, true) {
 		check.Fail("P4", c.Did(snapshot.node, "ran recover"),
 			"the committed record %s is lost, because no surviving disk held it",
 			logmodel.RecordName(c.Metadata.ID, kept))

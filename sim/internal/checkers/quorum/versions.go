@@ -10,8 +10,9 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I15, what the cluster's features allow: a controller writes no record in a version that the cluster's metadata.version does not have,
-// for an older Kafka could not read its own log again; and no feature is finalized that a registered broker does not support.
+// I15, what the cluster's features allow: a controller writes no record in a version that the
+// cluster's metadata.version does not have, for an older Kafka could not read its own log again;
+// and no feature is finalized that a registered broker does not support.
 
 // onMetadataAppended judges a batch that the active controller appends.
 func (c *Checker) onMetadataAppended(r *logmodel.Replica, e *event.Event) {
@@ -32,7 +33,8 @@ func (c *Checker) onMetadataAppended(r *logmodel.Replica, e *event.Event) {
 		return err
 	})
 	if check := c.ledger.Compare(judge.I15); err != nil {
-		check.Fail("P4", c.Did(r.Node.ID, "appended it"), "the controller of node %d wrote, at metadata.version %s, %s", r.Node.ID, v, err)
+		check.Fail("P4", c.Did(r.Node.ID, "appended it"),
+			"the controller of node %d wrote, at metadata.version %s, %s", r.Node.ID, v, err)
 	}
 }
 
@@ -41,7 +43,9 @@ func (c *Checker) checkFeatures(img *metadata.Image) {
 	img.Features(func(f metadata.Feature) bool {
 		img.Brokers(func(b *metadata.Broker) bool {
 			if check := c.ledger.Compare(judge.I15); !supports(b, f) {
-				check.Fail("P4", c.Did(b.ID, fmt.Sprintf("was registered with other versions of %s", f.Name)), "%s %d is finalized, which broker %d does not support", f.Name, f.Level, b.ID)
+				check.Fail("P4",
+					c.Did(b.ID, fmt.Sprintf("was registered with other versions of %s", f.Name)),
+					"%s %d is finalized, which broker %d does not support", f.Name, f.Level, b.ID)
 			}
 			return true
 		})

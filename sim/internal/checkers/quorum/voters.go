@@ -10,32 +10,39 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I10, the voters (KIP-853): a node counts the voters that the last record of its log names, committed or not, and no other. A leader
-// changes one at a time, and not before the change before it and a record of its own epoch are committed; else two
-// majorities without a voter in common could both commit (Ongaro, 2015).
+// I10, the voters (KIP-853): a node counts the voters that the last record of its log names,
+// committed or not, and no other. A leader changes one at a time, and not before the change before
+// it and a record of its own epoch are committed; else two majorities without a voter in common
+// could both commit (Ongaro, 2015).
 
-// checkReportedVoters compares a node's voters with its log. What a snapshot or the operator who formatted the disk says is taken from the node.
+// checkReportedVoters compares a node's voters with its log. What a snapshot or the operator who
+// formatted the disk says is taken from the node.
 func (c *Checker) checkReportedVoters(r *logmodel.Replica, e *event.Event) {
 	ids, v := logmodel.ParseIDs(nil, e.Note), &r.Node.Voters
 	check := c.ledger.Compare(judge.I10)
 	if last := v.Last(); last != nil && last.Offset == e.Offset {
 		if !slices.Equal(last.IDs, ids) {
-			check.Fail("P4", c.Did(r.Node.ID, "reported its voters"), "node %d uses the voters %v, "+
-				"but its log has %v at %d", r.Node.ID, ids, last.IDs, last.Offset)
+			check.Fail("P4", c.Did(r.Node.ID, "reported its voters"),
+				"node %d uses the voters %v, but its log has %v at %d", r.Node.ID, ids, last.IDs,
+				last.Offset)
 		}
 		return
 	}
 	check = c.ledger.Compare(judge.I10)
 	if last := v.Last(); last != nil && !c.hasSnapshot(r.Node.ID, e.Offset+1) {
-		check.Fail("P4", c.Did(r.Node.ID, "reported its voters"), "node %d uses the voters %v of %d, "+
-			"but its log has %v at %d", r.Node.ID, ids, e.Offset, last.IDs, last.Offset)
+		check.Fail("P4", c.Did(r.Node.ID, "reported its voters"),
+			"node %d uses the voters %v of %d, but its log has %v at %d", r.Node.ID, ids, e.Offset,
+			last.IDs, last.Offset)
 	}
 }
 
 // hasSnapshot reports whether a node has the snapshot of all below an offset.
 func (c *Checker) hasSnapshot(node int32, end int64) bool {
 	prefix := fmt.Sprintf("%s%020d-", c.Metadata.Dir, end)
-	return slices.ContainsFunc(c.Inspector.Files(node, c.Metadata.TopicID, c.Metadata.Dir), func(name string) bool { return strings.HasPrefix(name, prefix) })
+	return slices.ContainsFunc(c.Inspector.Files(node, c.Metadata.TopicID, c.Metadata.Dir),
+		func(name string) bool {
+			return strings.HasPrefix(name, prefix)
+		})
 }
 
 // checkVoters compares a node's voters with its log when it takes a new part.
@@ -55,11 +62,17 @@ func (c *Checker) checkChange(r *logmodel.Replica, ids []int32) {
 	check := c.ledger.Compare(judge.I10)
 	switch {
 	case without(before.IDs, ids)+without(ids, before.IDs) > 1:
-		check.Fail("P4", cause, "leader %d changes the voters from %v to %v at once", r.Node.ID, before.IDs, ids)
+		check.Fail("P4", cause, "leader %d changes the voters from %v to %v at once", r.Node.ID,
+			before.IDs, ids)
 	case r.Node.Voters.CommittedIn != r.Epoch:
-		check.Fail("P4", cause, "leader %d changes the voters from %v to %v before a record of its epoch %d is committed", r.Node.ID, before.IDs, ids, r.Epoch)
+		check.Fail("P4", cause,
+			"leader %d changes the voters from %v to %v before a record of its epoch %d is "+
+				"committed",
+			r.Node.ID, before.IDs, ids, r.Epoch)
 	case before.Offset >= r.HighWatermark:
-		check.Fail("P4", cause, "leader %d changes the voters from %v to %v before the change at %d is committed", r.Node.ID, before.IDs, ids, before.Offset)
+		check.Fail("P4", cause,
+			"leader %d changes the voters from %v to %v before the change at %d is committed",
+			r.Node.ID, before.IDs, ids, before.Offset)
 	}
 }
 

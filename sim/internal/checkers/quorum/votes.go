@@ -10,9 +10,9 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I10, durable votes: a voter answers when its vote is synced, so that it never votes twice in an epoch. Therefore, when somebody
-// becomes leader, a majority of the voters have on their disks, whatever a power loss takes, that they voted for it, or that they are
-// in a newer epoch.
+// I10, durable votes: a voter answers when its vote is synced, so that it never votes twice in an
+// epoch. Therefore, when a node becomes leader, a majority of the voters have on their disks,
+// whatever a power loss takes, that they voted for it, or that they are in a newer epoch.
 
 // quorumState is what matters of Kafka's quorum-state file.
 type quorumState struct {
@@ -34,8 +34,10 @@ func (c *Checker) checkVotes(r *logmodel.Replica, epoch int32) {
 	check := c.ledger.Compare(judge.I10)
 	if 2*votes <= n && n > 0 &&
 		!check.Waives(judge.VoterDiskLost, c.hasVolumeAway(voters, epoch)) {
-		check.Fail("P4", c.Did(r.Node.ID, "became leader"), "node %d leads the quorum in "+
-			"epoch %d, but only %d of %d voters have fsynced their votes", r.Node.ID, epoch, votes, n)
+		check.Fail("P4", c.Did(r.Node.ID, "became leader"),
+			"node %d leads the quorum in epoch %d, but only %d of %d voters have fsynced their "+
+				"votes",
+			r.Node.ID, epoch, votes, n)
 	}
 }
 
@@ -48,12 +50,14 @@ func (c *Checker) hasLostDiskSince(id int32, t scheduler.Instant) bool {
 		})
 }
 
-// hasVolumeAway reports whether one of the voters is without the volume on which it has voted before,
-// or voted in that epoch where its volume was not: the answer may still be on its way.
+// hasVolumeAway reports whether one of the voters is without the volume on which it has voted
+// before, or voted in that epoch where its volume was not: the answer may still be on its way.
 func (c *Checker) hasVolumeAway(voters []int32, epoch int32) bool {
 	return slices.ContainsFunc(voters, func(id int32) bool {
 		r := c.Find(id, c.Metadata)
-		return r != nil && (r.Away != nil || r.Node.HasOthersDisk || r.Node.VotedAway && r.Node.Vote.Epoch == epoch)
+		return r != nil &&
+			(r.Away != nil || r.Node.HasOthersDisk ||
+				r.Node.VotedAway && r.Node.Vote.Epoch == epoch)
 	})
 }
 
@@ -64,5 +68,6 @@ func (c *Checker) hasVoted(id int32, leader *logmodel.Replica, epoch int32) bool
 	if json.Unmarshal(b, &q) != nil {
 		return false
 	}
-	return q.LeaderEpoch > epoch || q.LeaderEpoch == epoch && (q.VotedID == leader.Node.ID || q.LeaderID == leader.Node.ID)
+	return q.LeaderEpoch > epoch ||
+		q.LeaderEpoch == epoch && (q.VotedID == leader.Node.ID || q.LeaderID == leader.Node.ID)
 }

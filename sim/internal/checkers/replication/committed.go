@@ -7,12 +7,12 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I1, the committed-prefix oracle: what a leader's high watermark has passed stays, at the same offset with the same epoch
-// and bytes, in the log of every later leader.
+// I1, the committed-prefix oracle: what a leader's high watermark has passed stays, at the same
+// offset with the same epoch and bytes, in the log of every later leader.
 
-// isSuperseded reports whether a leader epoch is from before an unclean election. Its leader may not
-// know that yet, and commit records that the new leader will never have. A replica without a role
-// has no epoch to compare.
+// isSuperseded reports whether a leader epoch is from before an unclean election. Its leader may
+// not know that yet, and commit records that the new leader will never have. A replica without a
+// role has no epoch to compare.
 func (c *Checker) isSuperseded(id judge.ID, p *logmodel.Partition, epoch int32) bool {
 	return epoch == none || c.ledger.Waives(id, judge.LeaderSuperseded, epoch < p.Committed.Valid)
 }
@@ -36,8 +36,9 @@ func (c *Checker) disagree(check judge.Comparison, r *logmodel.Replica, offset i
 	p := r.Partition
 	cause := c.CauseOfRemovalOr(p, p.Committed.Batches[r.AgreedCommit],
 		c.Did(r.Node.ID, fmt.Sprintf("set its high watermark to %d", r.HighWatermark)))
-	inLog(check, r).Fail(r.Safety("P3"), cause, "record %s below the high watermark %d of "+
-		"broker %d is not the one that was committed", logmodel.RecordName(p.ID, offset), r.HighWatermark, r.Node.ID)
+	inLog(check, r).Fail(r.Safety("P3"), cause,
+		"record %s below the high watermark %d of broker %d is not the one that was committed",
+		logmodel.RecordName(p.ID, offset), r.HighWatermark, r.Node.ID)
 }
 
 // checkElected compares a new leader's log with everything that was committed before its epoch.

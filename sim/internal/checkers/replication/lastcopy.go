@@ -47,7 +47,9 @@ func (c *Checker) isAssigned(r *logmodel.Replica) bool {
 
 // reviewLoss narrows the excuse x for a batch that a new leader lacks. It returns the excuse that
 // holds, if any, and a replica whose copy of the batch needs that excuse.
-func (c *Checker) reviewLoss(leader *logmodel.Replica, id int32, x judge.Waiver, in logmodel.CommitRun, epoch int32) (judge.Waiver, *logmodel.Replica) {
+func (c *Checker) reviewLoss(
+	leader *logmodel.Replica, id int32, x judge.Waiver, in logmodel.CommitRun, epoch int32,
+) (judge.Waiver, *logmodel.Replica) {
 	p := leader.Partition
 	if x == judge.NoWaiver || x == judge.Retained || p == c.Metadata {
 		return x, nil
@@ -73,7 +75,9 @@ func (c *Checker) reviewLoss(leader *logmodel.Replica, id int32, x judge.Waiver,
 }
 
 // passedOver is a live replica whose log continues that of the leader of an unclean election.
-func (c *Checker) passedOver(leader *logmodel.Replica, holders []*logmodel.Replica, epoch int32) *logmodel.Replica {
+func (c *Checker) passedOver(
+	leader *logmodel.Replica, holders []*logmodel.Replica, epoch int32,
+) *logmodel.Replica {
 	v := leader.Partition.Vacancy(epoch - 1)
 	if c.Promises.KafkaRule || leader.Agreed < len(leader.Slots) {
 		return nil
@@ -105,7 +109,9 @@ func (c *Checker) hasWaitedInVain(p *logmodel.Partition, after, before int32) bo
 // cannotTellBranches reports whether the disks do not show which of two diverged logs was
 // committed: the new leader has a later epoch than the holders, no holder knows that the batch is
 // committed, and no holder was the last leader.
-func (c *Checker) cannotTellBranches(leader *logmodel.Replica, holders []*logmodel.Replica, id int32) bool {
+func (c *Checker) cannotTellBranches(
+	leader *logmodel.Replica, holders []*logmodel.Replica, id int32,
+) bool {
 	p := leader.Partition
 	if leader.Agreed == len(leader.Slots) || len(p.Leaders) < 2 {
 		return false
@@ -126,6 +132,7 @@ func (c *Checker) violateLastCopy(
 	cause := fmt.Sprintf("broker %d, whose log ends at %d, became leader in epoch %d at %s",
 		leader.Node.ID, leader.End, epoch, judge.Seconds(c.Now))
 	check.Fail("P12", cause,
-		"record %s (%s) is on the disk of broker %d, which must now truncate it: leader %d lacks it",
+		"record %s (%s) is on the disk of broker %d, which must now truncate it: leader %d lacks "+
+			"it",
 		logmodel.RecordName(p.ID, b.Base), c.KnownAs(p, b), holder.Node.ID, leader.Node.ID)
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I3: one leader per partition and leader epoch, one per quorum epoch, and neither epoch ever goes back.
+// I3: one leader per partition and leader epoch, one per quorum epoch, and neither epoch ever goes
+// back.
 
 func (c *Checker) checkOnlyLeader(r *logmodel.Replica, e *event.Event) {
 	check := c.ledger.Compare(judge.I3)
@@ -46,10 +47,14 @@ func (c *Checker) checkRegistration(p *logmodel.Partition, reg *metadata.Partiti
 	}
 }
 
-// checkLeaderTruncates: a leader only ever appends. One that stops may take back what it has not written.
+// checkLeaderTruncates: a leader only ever appends. One that stops may take back what it has not
+// written.
 func (c *Checker) checkLeaderTruncates(r *logmodel.Replica, e *event.Event) {
 	check := c.ledger.Compare(judge.I3)
-	if r.Role == logmodel.Leading && e.Offset < r.End && r.Partition != c.Metadata && !(r.Node.Stopping && e.Offset >= r.Written) {
-		check.Fail("P3", c.Did(r.Node.ID, c.TruncationStory(r, e)), "broker %d truncated %s to %d while it led in epoch %d", r.Node.ID, r.Partition.ID, e.Offset, r.Epoch)
+	if r.Role == logmodel.Leading && e.Offset < r.End && r.Partition != c.Metadata &&
+		!(r.Node.Stopping && e.Offset >= r.Written) {
+		check.Fail("P3", c.Did(r.Node.ID, c.TruncationStory(r, e)),
+			"broker %d truncated %s to %d while it led in epoch %d", r.Node.ID, r.Partition.ID,
+			e.Offset, r.Epoch)
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I21, copies of truncated records (P12): before a replica truncates below its own high watermark, or
-// records that an election gave up, it has a durable copy of them.
-// The copies stay within log.truncated.max.bytes.
+// I21, copies of truncated records (P12): before a replica truncates below its own high watermark,
+// or records that an election gave up, it has a durable copy of them. The copies stay within
+// log.truncated.max.bytes.
 
 const (
 	truncatedDir             = "truncated/"
@@ -45,8 +45,10 @@ func (c *Checker) checkTruncatedCopy(r *logmodel.Replica, e *event.Event) {
 			continue
 		}
 		if check := c.ledger.Compare(judge.I21); limit < 0 || size+int64(b.Size) <= limit {
-			check.Fail("P12", cause, "broker %d truncated record %s, which was committed, "+
-				"and has no copy; its high watermark was %d", r.Node.ID, logmodel.RecordName(r.Partition.ID, b.Base), r.Trusted)
+			check.Fail("P12", cause,
+				"broker %d truncated record %s, which was committed, and has no copy; its high "+
+					"watermark was %d",
+				r.Node.ID, logmodel.RecordName(r.Partition.ID, b.Base), r.Trusted)
 		}
 		return
 	}
@@ -61,7 +63,8 @@ type batchName struct {
 // readTruncatedCopies returns the batches in a replica's durable copies, and their bytes.
 func (c *Checker) readTruncatedCopies(r *logmodel.Replica) (copied map[batchName]bool, size int64) {
 	copied = map[batchName]bool{}
-	for _, name := range c.Inspector.Files(r.Node.ID, r.Partition.TopicID, r.Partition.Dir+truncatedDir) {
+	for _, name := range c.Inspector.Files(r.Node.ID, r.Partition.TopicID,
+		r.Partition.Dir+truncatedDir) {
 		file := c.Inspector.Durable(r.Node.ID, r.Partition.TopicID, name)
 		size += int64(len(file))
 		w := logmodel.Walk{Expect: none, Visit: func(b record.Batch) {

@@ -41,22 +41,29 @@ type Listed struct {
 // Ask takes a question that a client sends to a broker now.
 func (c *Checker) Ask(broker int32, id event.Partition, timestamp int64, committed bool) *Question {
 	r := c.Find(broker, c.Intern(id))
-	return &Question{broker: broker, timestamp: timestamp, committed: committed, replica: r, before: c.ExtentOf(r, committed)}
+	return &Question{
+		broker: broker, timestamp: timestamp, committed: committed, replica: r,
+		before: c.ExtentOf(r, committed),
+	}
 }
 
 // Listed judges the answer to a question.
 func (c *Checker) Listed(q *Question, a Listed, client string, now scheduler.Instant) {
 	c.Now = now
 	after := c.ExtentOf(q.replica, q.committed)
-	if !q.before.Known || c.ledger.Waives(judge.H3, judge.LeaderChanged,
-		!after.Known || q.before.Epoch != after.Epoch || q.before.Incarnation != after.Incarnation) {
+	if !q.before.Known ||
+		c.ledger.Waives(judge.H3, judge.LeaderChanged,
+			!after.Known || q.before.Epoch != after.Epoch ||
+				q.before.Incarnation != after.Incarnation) {
 		return // the broker may have answered before it led, or in another epoch
 	}
 	isSearch := q.timestamp >= 0 || q.timestamp == MaxTimestamp
-	if p := q.replica.Partition; c.ledger.Waives(judge.H3, judge.BatchCompacted, isSearch && (p.Topic.Compact || p.Cleaned.To > 0)) {
+	if p := q.replica.Partition; c.ledger.Waives(judge.H3, judge.BatchCompacted,
+		isSearch && (p.Topic.Compact || p.Cleaned.To > 0)) {
 		return // the cleaner may take the record at any moment
 	}
-	if c.ledger.Waives(judge.H3, judge.LatestDeleted, q.timestamp == MaxTimestamp && lostLatest(q.replica, after.Local)) {
+	if c.ledger.Waives(judge.H3, judge.LatestDeleted,
+		q.timestamp == MaxTimestamp && lostLatest(q.replica, after.Local)) {
 		return
 	}
 	if c.ledger.Waives(judge.H3, judge.RemoteMetadataLost,
@@ -66,7 +73,8 @@ func (c *Checker) Listed(q *Question, a Listed, client string, now scheduler.Ins
 	check := c.ledger.Compare(judge.H3)
 	if wrong := q.judge(a, &after); wrong != "" {
 		check.Fail("P3", fmt.Sprintf("leader %d responded before %s", q.broker, judge.Seconds(now)),
-			"%s requested %s of %s and received offset %d, though %s", client, q.what(), q.replica.Partition.ID, a.Offset, wrong)
+			"%s requested %s of %s and received offset %d, though %s", client, q.what(),
+			q.replica.Partition.ID, a.Offset, wrong)
 	}
 }
 
@@ -94,7 +102,8 @@ func (q *Question) judge(a Listed, after *logmodel.Extent) string {
 	case Latest:
 		least := before.End
 		if !q.committed {
-			least = max(least, before.Began) // what its predecessors had committed is below (KIP-207)
+			// what its predecessors had committed is below (KIP-207)
+			least = max(least, before.Began)
 		}
 		return outside(a.Offset, least, after.End, "end")
 	case Earliest:
@@ -120,10 +129,11 @@ func outside(offset, least, most int64, what string) string {
 	return ""
 }
 
-// judgeFirst: the first record at or after a time, of those that the asker may read. It may have come, or gone with the start of the log, since the
-// question was sent.
+// judgeFirst: the first record at or after a time, of those that the asker may read. It may have
+// come, or gone with the start of the log, since the question was sent.
 func (q *Question) judgeFirst(a Listed, after *logmodel.Extent) string {
-	first, last := firstSince(q.replica, q.timestamp, q.before.Start), firstSince(q.replica, q.timestamp, after.Start)
+	first, last := firstSince(q.replica, q.timestamp, q.before.Start),
+		firstSince(q.replica, q.timestamp, after.Start)
 	switch {
 	case a.Offset < 0 && first < q.before.End && first == last:
 		return fmt.Sprintf("record %d matches", first)
@@ -149,7 +159,8 @@ func (q *Question) judgeLatest(a Listed, after *logmodel.Extent) string {
 			continue
 		}
 		at := b.FirstSince(b.MaxTimestamp, b.Base)
-		if latest = b.MaxTimestamp; b.Next > q.before.Written && a.Offset == best { // it was the latest until this one came
+		if latest = b.MaxTimestamp; b.Next > q.before.Written && a.Offset == best {
+			// it was the latest until this one came
 			return q.judgeRecord(a)
 		}
 		best = max(at, after.Local)
@@ -163,8 +174,10 @@ func (q *Question) judgeLatest(a Listed, after *logmodel.Extent) string {
 // judgeRecord compares the time and the epoch with those of the record.
 func (q *Question) judgeRecord(a Listed) string {
 	r := q.replica
-	if i := r.SlotAt(a.Offset); a.Offset >= 0 && i < len(r.Slots) && (r.At(i).TimestampAt(a.Offset) != a.Timestamp || r.At(i).Epoch != a.Epoch) {
-		return fmt.Sprintf("that record has timestamp %d and epoch %d, not %d and %d", r.At(i).TimestampAt(a.Offset), r.At(i).Epoch, a.Timestamp, a.Epoch)
+	if i := r.SlotAt(a.Offset); a.Offset >= 0 && i < len(r.Slots) &&
+		(r.At(i).TimestampAt(a.Offset) != a.Timestamp || r.At(i).Epoch != a.Epoch) {
+		return fmt.Sprintf("that record has timestamp %d and epoch %d, not %d and %d",
+			r.At(i).TimestampAt(a.Offset), r.At(i).Epoch, a.Timestamp, a.Epoch)
 	}
 	return ""
 }

@@ -9,11 +9,14 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// H3, what a leader tells clients of its log (P3): it was so at some moment between the question and the answer.
+// H3, what a leader tells clients of its log (P3): it was so at some moment between the question
+// and the answer.
 
-// Placed judges an answer to a producer that waits for the leader alone (acks=1). The record may be lost later with that leader, but the leader had
-// written it at the offset that it told.
-func (c *Checker) Placed(broker int32, id event.Partition, offset int64, crc uint32, producer int, now scheduler.Instant) {
+// Placed judges an answer to a producer that waits for the leader alone (acks=1). The record may be
+// lost later with that leader, but the leader had written it at the offset that it told.
+func (c *Checker) Placed(
+	broker int32, id event.Partition, offset int64, crc uint32, producer int, now scheduler.Instant,
+) {
 	c.Now = now
 	at := fmt.Sprintf("broker %d responded before %s", broker, judge.Seconds(now))
 	for _, p := range c.Partitions { // a topic that was deleted had the name, too
@@ -25,16 +28,25 @@ func (c *Checker) Placed(broker int32, id event.Partition, offset int64, crc uin
 			continue
 		}
 		check := c.ledger.Compare(judge.H3)
-		if r := c.Find(broker, p); r != nil && r.Role == logmodel.Leading && r.Epoch == epoch && r.Written < next {
-			check.Fail("P3", at, "record %s was acknowledged to producer %d with acks=1 before leader %d had written it", logmodel.RecordName(id, offset), producer, broker)
+		if r := c.Find(broker, p); r != nil && r.Role == logmodel.Leading && r.Epoch == epoch &&
+			r.Written < next {
+			check.Fail("P3", at,
+				"record %s was acknowledged to producer %d with acks=1 before leader %d had "+
+					"written it",
+				logmodel.RecordName(id, offset), producer, broker)
 		}
 		return
 	}
-	c.ledger.Compare(judge.H3).Fail("P3", at, "record %s was acknowledged to producer %d with acks=1, and broker %d never wrote it there", logmodel.RecordName(id, offset), producer, broker)
+	c.ledger.Compare(judge.H3).Fail("P3", at,
+		"record %s was acknowledged to producer %d with acks=1, and broker %d never wrote it there",
+		logmodel.RecordName(id, offset), producer, broker)
 }
 
-// writtenBy is the last epoch in which a broker led and wrote a batch with that checksum at an offset, and the offset behind the batch; none if there is no such.
-func writtenBy(p *logmodel.Partition, broker int32, offset int64, crc uint32) (epoch int32, next int64) {
+// writtenBy is the last epoch in which a broker led and wrote a batch with that checksum at an
+// offset, and the offset behind the batch; none if there is no such.
+func writtenBy(
+	p *logmodel.Partition, broker int32, offset int64, crc uint32,
+) (epoch int32, next int64) {
 	for i := len(p.Leaders) - 1; i >= 0; i-- {
 		l := p.Leaders[i]
 		if l.Node != broker {
@@ -59,7 +71,8 @@ func (c *Checker) StoredAs(
 				continue
 			}
 			if at := p.Lookup(none, p.Leaders[i].Epoch, offset); at >= 0 {
-				if b := &p.Batches[at]; b.Next == offset+int64(count) && b.MaxTimestamp == maxTimestamp {
+				if b := &p.Batches[at]; b.Next == offset+int64(count) &&
+					b.MaxTimestamp == maxTimestamp {
 					return b.CRC, true
 				}
 			}

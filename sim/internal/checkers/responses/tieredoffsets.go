@@ -34,8 +34,8 @@ func (q *Question) judgeTiered(a Listed, after *logmodel.Extent) string {
 		end > r.Partition.Cleaned.To && t.CopyOf(r.Slots[i].Batch).Last == nil {
 		return fmt.Sprintf("no finished remote segment has had record %d", end-1)
 	}
-	if i := r.SlotAt(a.Offset); i < len(r.Slots) && a.Offset >= max(after.Start, r.Partition.Cleaned.To) &&
-		r.At(i).Epoch != a.Epoch {
+	if i := r.SlotAt(a.Offset); i < len(r.Slots) &&
+		a.Offset >= max(after.Start, r.Partition.Cleaned.To) && r.At(i).Epoch != a.Epoch {
 		return fmt.Sprintf("that record has epoch %d, not %d", r.At(i).Epoch, a.Epoch)
 	}
 	return ""

@@ -13,10 +13,11 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I20, dead-letter topics of share groups (P11, KIP-1191): each record that the group gives up has a dead
-// letter, and only one; a record that a member accepted has none. A leader that takes over cannot know
-// whether the last one has written a letter, so each change of the leader may bring one more. A letter
-// may be missing if the leader could not write it for as long as Kafka's brokers try.
+// I20, dead-letter topics of share groups (P11, KIP-1191): each record that the group gives up has
+// a dead letter, and only one; a record that a member accepted has none. A leader that takes over
+// cannot know whether the last one has written a letter, so each change of the leader may bring one
+// more. A letter may be missing if the leader could not write it for as long as Kafka's brokers
+// try.
 
 // Letter is a record of the dead-letter topic.
 type Letter struct {
@@ -41,7 +42,9 @@ func (s *Shares) onDeadLettersLost(_ *logmodel.Node, e *event.Event) {
 }
 
 // Wrote says that the dead-letter topic has a letter for a record.
-func (s *Shares) Wrote(partition int, offset int64, l Letter, now scheduler.Instant) []judge.Violation {
+func (s *Shares) Wrote(
+	partition int, offset int64, l Letter, now scheduler.Instant,
+) []judge.Violation {
 	r, name := s.at(partition, offset), logmodel.RecordName(s.partitions[partition], offset)
 	if slices.Contains(r.letters, l) {
 		return nil // it was read again
@@ -51,11 +54,13 @@ func (s *Shares) Wrote(partition int, offset int64, l Letter, now scheduler.Inst
 	check := s.ledger.Compare(judge.I20)
 	switch repeated := len(r.letters) - 1; {
 	case r.accepted && !s.isDeleted(partition, offset):
-		return s.violation(check, partition, offset, now, "%s was accepted, and has a dead letter", name)
+		return s.violation(check, partition, offset, now, "%s was accepted, and has a dead letter",
+			name)
 	case repeated > 0 && repeated <= successors && check.Waives(judge.LetterRepeated, true):
 	case repeated > 0 && !s.isAppendLost(r):
-		return s.violation(check, partition, offset, now, "%s has %d dead letters, and since its last delivery the leader "+
-			"has changed %d times", name, len(r.letters), successors)
+		return s.violation(check, partition, offset, now,
+			"%s has %d dead letters, and since its last delivery the leader has changed %d times",
+			name, len(r.letters), successors)
 	}
 	return nil
 }
@@ -68,8 +73,8 @@ func (r *sharedRecord) lastAsked() scheduler.Instant {
 	return 0
 }
 
-// lastAskedOfLeader leaves out deliveries by a broker that did not know of its successor yet: both may
-// write a letter.
+// lastAskedOfLeader leaves out deliveries by a broker that did not know of its successor yet: both
+// may write a letter.
 func (r *sharedRecord) lastAskedOfLeader() scheduler.Instant {
 	for i := len(r.deliveries) - 1; i >= 0; i-- {
 		if d := &r.deliveries[i]; !d.isByDeposed {
@@ -89,15 +94,15 @@ func (s *Shares) leadersSince(partition int, t scheduler.Instant) (n int) {
 	return n
 }
 
-// Unwritten is the first offset from start to end of a record that the group has given up, and that has
-// no dead letter; -1 if there is none.
+// Unwritten is the first offset from start to end of a record that the group has given up, and that
+// has no dead letter; -1 if there is none.
 func (s *Shares) Unwritten(partition int, start, end int64) int64 {
 	for offset := start; offset < end; offset++ {
 		r := s.at(partition, offset)
-		if r.accepts == 0 && len(r.letters) == 0 && s.isOver(partition, r) && s.isRecord(partition, offset) &&
-			!s.isLetterLost(partition, offset, r.lastAsked()) && !s.isCompacted(partition, offset) &&
-			!s.isLetterDeleted(r) && !s.isDeleted(partition, offset) &&
-			!s.isAppendLost(r) && !s.IsLost(partition, offset) {
+		if r.accepts == 0 && len(r.letters) == 0 && s.isOver(partition, r) &&
+			s.isRecord(partition, offset) && !s.isLetterLost(partition, offset, r.lastAsked()) &&
+			!s.isCompacted(partition, offset) && !s.isLetterDeleted(r) &&
+			!s.isDeleted(partition, offset) && !s.isAppendLost(r) && !s.IsLost(partition, offset) {
 			return offset
 		}
 	}
@@ -124,14 +129,18 @@ func (s *Shares) onAppended(r *logmodel.Replica, e *event.Event) {
 		if offset >= 0 && partition >= 0 && partition < len(s.partitions) {
 			of := s.at(partition, int64(offset))
 			at := e.Offset + int64(x.OffsetDelta)
-			of.appended = append(of.appended, Letter{Partition: int(r.Partition.ID.Index), Offset: at})
+			of.appended = append(of.appended, Letter{
+				Partition: int(r.Partition.ID.Index), Offset: at,
+			})
 		}
 		return nil
 	})
 }
 
 // anyLetter reports whether a test holds for one of the letters that were appended for a record.
-func (s *Shares) anyLetter(r *sharedRecord, test func(p *logmodel.Partition, offset int64) bool) bool {
+func (s *Shares) anyLetter(
+	r *sharedRecord, test func(p *logmodel.Partition, offset int64) bool,
+) bool {
 	return slices.ContainsFunc(r.appended, func(l Letter) bool {
 		id := event.Partition{Topic: s.letterTopic, Index: int32(l.Partition)}
 		return test(s.state.Intern(id), l.Offset)
@@ -141,24 +150,29 @@ func (s *Shares) anyLetter(r *sharedRecord, test func(p *logmodel.Partition, off
 // isLetterDeleted reports whether retention has taken a record's letter before a client read it,
 // as it does where the clocks of the brokers are days apart.
 func (s *Shares) isLetterDeleted(r *sharedRecord) bool {
-	deleted := s.anyLetter(r, func(p *logmodel.Partition, offset int64) bool { return offset < p.Start })
+	deleted := s.anyLetter(r, func(p *logmodel.Partition, offset int64) bool {
+		return offset < p.Start
+	})
 	return s.ledger.Waives(judge.I20, judge.Retained, deleted)
 }
 
 // isAppendLost reports whether a record's letter is at an offset at which the dead-letter topic
 // has lost a record. Then it is lost itself, or the client had read beyond it already.
 func (s *Shares) isAppendLost(r *sharedRecord) bool {
-	return s.ledger.Waives(judge.I20, judge.RecordsLost, s.anyLetter(r, func(p *logmodel.Partition, offset int64) bool {
-		return p.Committed.Lost.Has(offset)
-	}))
+	return s.ledger.Waives(judge.I20, judge.RecordsLost,
+		s.anyLetter(r, func(p *logmodel.Partition, offset int64) bool {
+			return p.Committed.Lost.Has(offset)
+		}))
 }
 
-// isRecord reports whether a client has written what is at an offset: not a coordinator, whose markers
-// end transactions.
+// isRecord reports whether a client has written what is at an offset: not a coordinator, whose
+// markers end transactions.
 func (s *Shares) isRecord(partition int, offset int64) bool {
 	p := s.state.Intern(s.partitions[partition])
 	c := &p.Committed
-	i := sort.Search(len(c.Batches), func(i int) bool { return p.Batches[c.Batches[i]].Next > offset })
+	i := sort.Search(len(c.Batches), func(i int) bool {
+		return p.Batches[c.Batches[i]].Next > offset
+	})
 	if i == len(c.Batches) {
 		return true
 	}
@@ -169,12 +183,14 @@ func (s *Shares) isRecord(partition int, offset int64) bool {
 // isCompacted reports whether the record may have been compacted before its letter was written.
 func (s *Shares) isCompacted(partition int, offset int64) bool {
 	p := s.state.Intern(s.partitions[partition])
-	return s.ledger.Waives(judge.I20, judge.Compacted, p.IsSuperseded(offset) || p.AreGone(offset, offset+1))
+	return s.ledger.Waives(judge.I20, judge.Compacted,
+		p.IsSuperseded(offset) || p.AreGone(offset, offset+1))
 }
 
 func (s *Shares) isLetterLost(partition int, offset int64, since scheduler.Instant) bool {
 	return slices.ContainsFunc(s.lostLetters, func(l lostLetters) bool {
 		covers := l.partition == s.partitions[partition] && l.From <= offset && offset < l.To
-		return covers && l.t.Sub(since) >= letterPatience && s.ledger.Waives(judge.I20, judge.LettersLost, true)
+		return covers && l.t.Sub(since) >= letterPatience &&
+			s.ledger.Waives(judge.I20, judge.LettersLost, true)
 	})
 }

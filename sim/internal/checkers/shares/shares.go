@@ -14,9 +14,10 @@ import (
 
 const none = logmodel.None
 
-// I18, share groups (P11): a record is with one member at a time; what a member was told is done is never delivered again, nor more
-// often than the limit allows; and a delivery that was given back counts, whoever leads the partition by then. It compares what members
-// were told. An offset is excused if its record, or its state, was lost as the configuration allows.
+// I18, share groups (P11): a record is with one member at a time; what a member was told is done is
+// never delivered again, nor more often than the limit allows; and a delivery that was given back
+// counts, whoever leads the partition by then. It compares what members were told. An offset is
+// excused if its record, or its state, was lost as the configuration allows.
 
 // Shares is what the members of a share group saw.
 type Shares struct {
@@ -52,8 +53,8 @@ type delivery struct {
 	member    string
 	count     int16
 	asked, at scheduler.Instant
-	// isByDeposed: the broker had a successor as the leader. It may not know that yet, and who has a
-	// record is not stored, so the successor may give the same record to another member.
+	// isByDeposed: the broker had a successor as the leader. It may not know that yet, and who has
+	// a record is not stored, so the successor may give the same record to another member.
 	isByDeposed bool
 }
 
@@ -66,7 +67,8 @@ func (s *Shares) isDeposed(partition int, broker int32) bool {
 // Acknowledgement is what a member said of a record.
 type Acknowledgement uint8
 
-// The acknowledgements. Renewals are told by none: a member that may go on says later what became of the record.
+// The acknowledgements. Renewals are told by none: a member that may go on says later what became
+// of the record.
 const (
 	Accepted Acknowledgement = iota
 	Rejected                 // the group has given it up
@@ -120,8 +122,10 @@ func (s *Shares) withheld(partition int, offset int64) int32 {
 // acquired offsets also covers the records that compaction has removed.
 func (s *Shares) isUncommitted(partition int, offset int64) bool {
 	p, id := s.state.Intern(s.partitions[partition]), s.withheld(partition, offset)
-	return id != none && !s.ledger.Waives(judge.I18, judge.RecordsLost, p.Committed.Lost.Batches[id]) &&
-		!s.ledger.Waives(judge.I18, judge.Compacted, p.IsSuperseded(offset) || p.Batches[id].Gone) &&
+	return id != none &&
+		!s.ledger.Waives(judge.I18, judge.RecordsLost, p.Committed.Lost.Batches[id]) &&
+		!s.ledger.Waives(judge.I18, judge.Compacted,
+			p.IsSuperseded(offset) || p.Batches[id].Gone) &&
 		!s.ledger.Waives(judge.I18, judge.AbortMarkerCompacted, p.IsMarkerCleaned(id)) &&
 		!s.isDeleted(partition, offset)
 }
@@ -135,25 +139,30 @@ func (s *Shares) at(partition int, offset int64) *sharedRecord {
 
 // Delivered says that a broker gave a member a record, for the count-th time.
 func (s *Shares) Delivered(
-	member string, broker int32, partition int, offset int64, count int16, asked, now scheduler.Instant,
+	member string, broker int32, partition int, offset int64, count int16, asked,
+	now scheduler.Instant,
 ) []judge.Violation {
 	r, name := s.at(partition, offset), logmodel.RecordName(s.partitions[partition], offset)
 	d := delivery{member, count, asked, now, s.isDeposed(partition, broker)}
 	r.deliveries = append(r.deliveries, d)
-	wasDone, wasGivenBack := r.done > 0 && r.done < asked, r.since > 0 && r.since < asked && count <= r.least
+	wasDone, wasGivenBack := r.done > 0 && r.done < asked,
+		r.since > 0 && r.since < asked && count <= r.least
 	check := s.ledger.Compare(judge.I18)
 	switch {
 	case (wasDone || wasGivenBack) && check.Waives(judge.LeaderDeposed, d.isByDeposed):
 	case wasDone:
-		return s.violation(check, partition, offset, now, "%s acquired %s, which was finished at %s", member, name, judge.Seconds(r.done))
+		return s.violation(check, partition, offset, now,
+			"%s acquired %s, which was finished at %s", member, name, judge.Seconds(r.done))
 	case s.isUncommitted(partition, offset):
-		return s.violation(check, partition, offset, now, "%s acquired %s, whose transaction is not "+
-			"committed", member, name)
+		return s.violation(check, partition, offset, now,
+			"%s acquired %s, whose transaction is not committed", member, name)
 	case count > s.limit:
-		return s.violation(check, partition, offset, now, "%s was delivered %d times, and the limit is %d", name, count, s.limit)
+		return s.violation(check, partition, offset, now,
+			"%s was delivered %d times, and the limit is %d", name, count, s.limit)
 	case wasGivenBack:
-		return s.violation(check, partition, offset, now, "%s was released after delivery %d, and the "+
-			"next delivery has the count %d", name, r.least, count)
+		return s.violation(check, partition, offset, now,
+			"%s was released after delivery %d, and the next delivery has the count %d", name,
+			r.least, count)
 	}
 	return nil
 }
@@ -163,7 +172,8 @@ func (s *Shares) Unheard(partition int, now scheduler.Instant) {
 	s.unheard[partition] = append(s.unheard[partition], now)
 }
 
-// Said says that a member sends an acknowledgement. Unless the answer is a refusal, it may have been taken.
+// Said says that a member sends an acknowledgement. Unless the answer is a refusal, it may have
+// been taken.
 func (s *Shares) Said(partition int, offset int64, a Acknowledgement) {
 	r := s.at(partition, offset)
 	if a.ends() {
@@ -186,7 +196,9 @@ func (s *Shares) Refused(partition int, offset int64, a Acknowledgement) {
 }
 
 // Acknowledged says that what a member said of a record was taken; it had asked for that then.
-func (s *Shares) Acknowledged(member string, partition int, offset int64, a Acknowledgement, asked, now scheduler.Instant) []judge.Violation {
+func (s *Shares) Acknowledged(
+	member string, partition int, offset int64, a Acknowledgement, asked, now scheduler.Instant,
+) []judge.Violation {
 	r := s.at(partition, offset)
 	var mine *delivery
 	least := s.limit // the acknowledgement may be of any of the member's deliveries
@@ -214,13 +226,15 @@ func (s *Shares) Acknowledged(member string, partition int, offset int64, a Ackn
 		if d := &r.deliveries[i]; d.member != member && d.asked > mine.at && d.at < asked &&
 			!s.isDeleted(partition, offset) &&
 			!check.Waives(judge.LeaderDeposed, d.isByDeposed || mine.isByDeposed) {
-			return s.violation(check, partition, offset, now, "%s was held by %s since %s, and was "+
-				"delivered to %s at %s",
-				logmodel.RecordName(s.partitions[partition], offset), member, judge.Seconds(mine.at), d.member, judge.Seconds(d.at))
+			return s.violation(check, partition, offset, now,
+				"%s was held by %s since %s, and was delivered to %s at %s",
+				logmodel.RecordName(s.partitions[partition], offset), member,
+				judge.Seconds(mine.at), d.member, judge.Seconds(d.at))
 		}
 	}
 	if r.accepted && len(r.letters) > 0 && !s.isDeleted(partition, offset) {
-		return s.violation(check.As(judge.I20), partition, offset, now, "%s was accepted, and has a dead letter",
+		return s.violation(check.As(judge.I20), partition, offset, now,
+			"%s was accepted, and has a dead letter",
 			logmodel.RecordName(s.partitions[partition], offset))
 	}
 	return nil
@@ -228,22 +242,25 @@ func (s *Shares) Acknowledged(member string, partition int, offset int64, a Ackn
 
 // isDeleted reports whether retention may have taken a record. Leaders take any word on such a one.
 func (s *Shares) isDeleted(partition int, offset int64) bool {
-	return s.ledger.Waives(judge.I18, judge.Retained, offset < s.state.Intern(s.partitions[partition]).Start)
+	return s.ledger.Waives(judge.I18, judge.Retained,
+		offset < s.state.Intern(s.partitions[partition]).Start)
 }
 
-// Missing is the first offset from start to end that still has to be given to somebody; -1 if there is none.
+// Missing is the first offset from start to end that still has to be given to somebody; -1 if there
+// is none.
 func (s *Shares) Missing(partition int, start, end int64) int64 {
 	for offset := start; offset < end; offset++ {
-		if r := s.at(partition, offset); !s.isOver(partition, r) && !s.isDeleted(partition, offset) &&
-			s.withheld(partition, offset) == none && !s.IsLost(partition, offset) {
+		if r := s.at(partition, offset); !s.isOver(partition, r) &&
+			!s.isDeleted(partition, offset) && s.withheld(partition, offset) == none &&
+			!s.IsLost(partition, offset) {
 			return offset
 		}
 	}
 	return -1
 }
 
-// isOver reports whether a record may be done, as far as members know. Each answer that was lost since the
-// last delivery may have been one more.
+// isOver reports whether a record may be done, as far as members know. Each answer that was lost
+// since the last delivery may have been one more.
 func (s *Shares) isOver(partition int, r *sharedRecord) bool {
 	if r.done > 0 || r.open > 0 || len(r.letters) > 0 {
 		return true
@@ -286,7 +303,8 @@ func (s *Shares) IsLost(partition int, offset int64) bool {
 // IsExcused reports whether a partition has lost its whole state as the configuration allows, and
 // the group has not initialized it again.
 func (s *Shares) IsExcused(partition int) bool {
-	return s.ledger.Waives(judge.I18, judge.RecordsLost, s.stored(partition).IsLost(coordinators.Unbounded-1))
+	return s.ledger.Waives(judge.I18, judge.RecordsLost,
+		s.stored(partition).IsLost(coordinators.Unbounded-1))
 }
 
 // stored returns the committed state of a partition of the share group.

@@ -102,7 +102,8 @@ func takeBatches(g *logmodel.RemoteSegment, log []byte) error {
 func checkIndexes(g *logmodel.RemoteSegment, files *oracle.RemoteFiles) error {
 	log := oracle.Segment{BaseOffset: g.Start, Bytes: files.Log}
 	if latest := log.MaxTimestamp(); latest >= 0 && latest != g.MaxTimestamp {
-		return fmt.Errorf("has the latest timestamp %d, but %d in its metadata", latest, g.MaxTimestamp)
+		return fmt.Errorf("has the latest timestamp %d, but %d in its metadata", latest,
+			g.MaxTimestamp)
 	}
 	if g.NoTxnIndex && len(files.Transactions) > 0 {
 		return errors.New("has a transaction index, but its metadata denies that")

@@ -34,7 +34,8 @@ func (c *Checker) onDeleteStarted(g *logmodel.RemoteSegment, was oracle.RemoteSt
 			fail(check, p, c.Did(g.Deleter, "began to delete it"),
 				"record %s (%s) loses its last remote copy with %s, though no replica has "+
 					"checkpointed a log start offset beyond %d",
-				logmodel.RecordName(p.ID, b.Next-1), c.KnownAs(p, b), g, min(t.DurableStart, p.Start))
+				logmodel.RecordName(p.ID, b.Next-1), c.KnownAs(p, b), g,
+				min(t.DurableStart, p.Start))
 			return
 		}
 	}

@@ -45,7 +45,8 @@ func (c *Checker) Fetched(
 	now scheduler.Instant,
 ) {
 	r := f.replica
-	if r == nil || r.Node.ID != broker || c.ledger.Waives(judge.I42, judge.LeaderChanged, !f.hasSameLog()) {
+	if r == nil || r.Node.ID != broker ||
+		c.ledger.Waives(judge.I42, judge.LeaderChanged, !f.hasSameLog()) {
 		return
 	}
 	check := c.ledger.Compare(judge.I42)
@@ -98,8 +99,9 @@ func (f *Fetch) judgeBatches(batches []byte) string {
 		case i < len(r.Slots) && r.At(i).Base < base:
 			return fmt.Sprintf("offset %d, and skipped offset %d", base, r.At(i).Base)
 		default:
-			return fmt.Sprintf("a batch of epoch %d at offset %d, which is not the next one in the "+
-				"broker's log", b.LeaderEpoch(), base)
+			return fmt.Sprintf("a batch of epoch %d at offset %d, which is not the next one in "+
+				"the broker's log",
+				b.LeaderEpoch(), base)
 		}
 	}
 	return ""
@@ -113,7 +115,8 @@ func (f *Fetch) judgeAborted(answer *kmsg.FetchResponseTopicPartition) string {
 	isJudged := map[int64]bool{} // by producer: its current transaction
 	for _, b := range oracle.Batches(answer.RecordBatches) {
 		producer, base := b.ProducerID(), b.BaseOffset()
-		if !b.IsTransactional() || base < r.Partition.Cleaned.To || !b.IsControl() && isJudged[producer] {
+		if !b.IsTransactional() || base < r.Partition.Cleaned.To ||
+			!b.IsControl() && isJudged[producer] {
 			continue
 		}
 		i := r.SlotAt(base)
@@ -133,7 +136,9 @@ func (f *Fetch) judgeAborted(answer *kmsg.FetchResponseTopicPartition) string {
 		case outcome == logmodel.Aborted && !isListed:
 			return fmt.Sprintf("the aborted record at offset %d, but not its transaction", base)
 		case outcome == logmodel.Committed && isListed && f.offset >= r.Partition.Cleaned.To:
-			return fmt.Sprintf("an aborted transaction that hides the committed record at offset %d", base)
+			return fmt.Sprintf("an aborted transaction that hides the committed record at offset "+
+				"%d",
+				base)
 		}
 	}
 	return ""
@@ -168,8 +173,9 @@ func (c *Checker) FetchedWithin(
 			}
 			if total += len(batches); len(batches) > limit || total-first > maxBytes {
 				c.Now = now
-				check.Fail("P13", respondedBefore(broker, now), "broker %d returned %d bytes "+
-					"of records, %d of them for one partition, though the request allowed %d and %d",
+				check.Fail("P13", respondedBefore(broker, now),
+					"broker %d returned %d bytes of records, %d of them for one partition, "+
+						"though the request allowed %d and %d",
 					broker, total, len(batches), maxBytes, partitionMaxBytes)
 				return
 			}

@@ -14,7 +14,8 @@ import (
 // restart, truncation or election moves the log start offset of a tiered log.
 
 func (c *Checker) checkLocalStartMove(r *logmodel.Replica, e *event.Event) {
-	c.checkCopied(r, r.Local(), e.Offset, fmt.Sprintf("moved its local start offset to %d", e.Offset))
+	c.checkCopied(r, r.Local(), e.Offset,
+		fmt.Sprintf("moved its local start offset to %d", e.Offset))
 }
 
 // checkCopied checks the batches between two offsets, which a replica does not have on disk.
@@ -23,13 +24,15 @@ func (c *Checker) checkCopied(r *logmodel.Replica, from, to int64, act string) {
 	if c.remote != nil {
 		c.followRemoteMetadata()
 	}
-	if from = max(from, p.Start); from >= to || c.ledger.Waives(judge.I39, judge.TopicDeleted, p.Deleted) {
+	if from = max(from, p.Start); from >= to ||
+		c.ledger.Waives(judge.I39, judge.TopicDeleted, p.Deleted) {
 		return
 	}
 	for i := r.SlotAt(from); i < len(r.Slots) && r.At(i).Base < to; i++ {
 		b, copied := r.At(i), t.CopyOf(r.Slots[i].Batch)
 		check := c.ledger.Compare(judge.I39)
-		if copied.Live > 0 || b.Gone || check.Waives(judge.TierDisabled, wasForfeitedByOther(copied, r)) {
+		if copied.Live > 0 || b.Gone ||
+			check.Waives(judge.TierDisabled, wasForfeitedByOther(copied, r)) {
 			continue
 		}
 		fail(check, p, c.Did(r.Node.ID, act), "record %s (%s) is not on the disk of "+
@@ -81,8 +84,9 @@ func (c *Checker) allowTieredStart(r *logmodel.Replica, start int64) {
 		return
 	}
 	c.NoteTierConfig(p, c.Inspector.Image(r.Node.ID))
-	if start <= r.Local() && (start <= p.Tier.ForfeitedTo ||
-		c.ledger.Waives(judge.I39, judge.TopicDeleted, p.Deleted) || c.lacksMetadata(judge.I39, p)) {
+	if start <= r.Local() &&
+		(start <= p.Tier.ForfeitedTo || c.ledger.Waives(judge.I39, judge.TopicDeleted, p.Deleted) ||
+			c.lacksMetadata(judge.I39, p)) {
 		p.Start = start
 	}
 }
@@ -102,8 +106,9 @@ func restoring(e *event.Event) string {
 // checkRestorePoint takes a follower that is about to continue after a remote segment.
 func (c *Checker) checkRestorePoint(r *logmodel.Replica, e *event.Event) {
 	if check := c.ledger.Compare(judge.I39); c.RestorePoint(r, e) == none {
-		check.Fail("P13", c.Did(r.Node.ID, restoring(e)), "broker %d continues %s at %d after "+
-			"epoch %d, but no batch of that epoch ends there", r.Node.ID, r.Partition.ID, e.Offset, e.Epoch)
+		check.Fail("P13", c.Did(r.Node.ID, restoring(e)),
+			"broker %d continues %s at %d after epoch %d, but no batch of that epoch ends there",
+			r.Node.ID, r.Partition.ID, e.Offset, e.Epoch)
 	}
 }
 

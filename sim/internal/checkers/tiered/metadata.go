@@ -30,7 +30,8 @@ func (m *remote) logOf(p *logmodel.Partition) *remoteMetadataLog {
 
 // observeRemoteMetadata takes an event of a replica after the model of the replica has.
 func (c *Checker) observeRemoteMetadata(r *logmodel.Replica, e *event.Event) {
-	if c.remote == nil || r.Role != logmodel.Leading || r.Partition.ID.Topic != logmodel.RemoteMetadataTopic {
+	if c.remote == nil || r.Role != logmodel.Leading ||
+		r.Partition.ID.Topic != logmodel.RemoteMetadataTopic {
 		return
 	}
 	switch e.Kind {
@@ -91,9 +92,13 @@ func (c *Checker) applyRemoteRecord(l *remoteMetadataLog, x *oracle.RemoteRecord
 	}
 }
 
-func (c *Checker) addRemoteSegment(l *remoteMetadataLog, x *oracle.RemoteRecord) *logmodel.RemoteSegment {
+func (c *Checker) addRemoteSegment(
+	l *remoteMetadataLog, x *oracle.RemoteRecord,
+) *logmodel.RemoteSegment {
 	p := c.Incarnation(event.Partition{Topic: x.Topic, Index: x.Partition}, x.TopicID)
-	g := &logmodel.RemoteSegment{RemoteRecord: *x, Source: p, Objects: map[string][]byte{}, Deleter: none}
+	g := &logmodel.RemoteSegment{
+		RemoteRecord: *x, Source: p, Objects: map[string][]byte{}, Deleter: none,
+	}
 	t := c.TierOf(p)
 	t.Segments, t.Home = append(t.Segments, g), l.part
 	c.remote.segments[g.ID] = g

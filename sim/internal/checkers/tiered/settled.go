@@ -30,7 +30,8 @@ func (c *Checker) TierUnsettled(withLocalRetention bool) string {
 			continue
 		}
 		c.ledger.Compare(judge.I43) // the run reports work that is left for too long
-		if work := c.workOf(p, img, withLocalRetention); work != "" && !c.lacksMetadata(judge.I43, p) {
+		if work := c.workOf(p, img, withLocalRetention); work != "" &&
+			!c.lacksMetadata(judge.I43, p) {
 			return work
 		}
 	}
@@ -40,15 +41,19 @@ func (c *Checker) TierUnsettled(withLocalRetention bool) string {
 // recoveryJump is the least number of metadata offsets that `lockstepd recover` skips.
 const recoveryJump = 1_000_000_000
 
-func (c *Checker) workOf(p *logmodel.Partition, img *metadata.Image, withLocalRetention bool) string {
-	reg := p.In(img)
+func (c *Checker) workOf(
+	p *logmodel.Partition, img *metadata.Image, withLocalRetention bool,
+) string {
+	reg, always := p.In(img), func(*logmodel.RemoteSegment) bool { return true }
 	switch {
-	case reg == nil && c.ledger.Waives(judge.I43, judge.QuorumRecovered, img.Offset()-p.Tier.EnabledAt >= recoveryJump):
+	case reg == nil &&
+		c.ledger.Waives(judge.I43, judge.QuorumRecovered,
+			img.Offset()-p.Tier.EnabledAt >= recoveryJump):
 		return ""
 	case reg == nil:
-		return leftOver(p, "its topic is deleted", func(*logmodel.RemoteSegment) bool { return true })
+		return leftOver(p, "its topic is deleted", always)
 	case !logmodel.IsSet(img, p, "remote.storage.enable"):
-		return leftOver(p, "tiering is disabled", func(*logmodel.RemoteSegment) bool { return true })
+		return leftOver(p, "tiering is disabled", always)
 	}
 	leader := c.Find(reg.Leader, p)
 	if leader == nil || leader.Role != logmodel.Leading {
@@ -56,15 +61,17 @@ func (c *Checker) workOf(p *logmodel.Partition, img *metadata.Image, withLocalRe
 	}
 	settings := tierConfigOf(img, p)
 	work := cmp.Or(unreadable(leader), c.uncopied(leader, &settings), c.unexpired(leader),
-		leftOver(p, fmt.Sprintf("the log starts at %d", leader.LogStart), func(g *logmodel.RemoteSegment) bool {
-			return g.End <= leader.LogStart
-		}),
+		leftOver(p, fmt.Sprintf("the log starts at %d", leader.LogStart),
+			func(g *logmodel.RemoteSegment) bool {
+				return g.End <= leader.LogStart
+			}),
 		leftOver(p, "finished segments have its records", func(g *logmodel.RemoteSegment) bool {
 			return g.State == oracle.CopyStarted && g.End <= leader.End &&
 				firstUncopied(leader, g.Start, g.End) == none
 		}))
 	for _, id := range reg.Replicas {
-		if r := c.Find(id, p); work == "" && withLocalRetention && r != nil && r.Role != logmodel.Idle {
+		if r := c.Find(id, p); work == "" && withLocalRetention && r != nil &&
+			r.Role != logmodel.Idle {
 			work = c.keptLocally(r, &settings)
 		}
 	}
@@ -95,7 +102,9 @@ func tierConfigOf(img *metadata.Image, p *logmodel.Partition) tierConfig {
 }
 
 // leftOver names a segment whose deletion has not ended, or has not begun though it is useless.
-func leftOver(p *logmodel.Partition, why string, isUseless func(*logmodel.RemoteSegment) bool) string {
+func leftOver(
+	p *logmodel.Partition, why string, isUseless func(*logmodel.RemoteSegment) bool,
+) string {
 	for _, g := range p.Tier.Segments {
 		switch {
 		case g.State == oracle.DeleteFinished && len(g.Objects) > 0:
@@ -156,7 +165,8 @@ func (c *Checker) uncopied(r *logmodel.Replica, settings *tierConfig) string {
 		return ""
 	}
 	age, rest := c.ageAndRest(r, bases[next-1], bases[next])
-	if settings.lagMs == 0 || settings.lagMs > 0 && age > settings.lagMs || settings.lagBytes >= 0 && rest >= settings.lagBytes {
+	if settings.lagMs == 0 || settings.lagMs > 0 && age > settings.lagMs ||
+		settings.lagBytes >= 0 && rest >= settings.lagBytes {
 		return fmt.Sprintf("leader %d has not copied its closed segment %s", r.Node.ID,
 			logmodel.RecordName(r.Partition.ID, bases[next-1]))
 	}
@@ -170,9 +180,12 @@ func (c *Checker) keptLocally(r *logmodel.Replica, settings *tierConfig) string 
 		return ""
 	}
 	age, rest := c.ageAndRest(r, bases[0], bases[1])
-	if settings.localMs >= 0 && age > settings.localMs || settings.localBytes >= 0 && rest >= settings.localBytes {
-		return fmt.Sprintf("broker %d keeps the copied segment %s, though local.retention.ms=%d and "+
-			"local.retention.bytes=%d", r.Node.ID, logmodel.RecordName(r.Partition.ID, bases[0]), settings.localMs, settings.localBytes)
+	if settings.localMs >= 0 && age > settings.localMs ||
+		settings.localBytes >= 0 && rest >= settings.localBytes {
+		return fmt.Sprintf("broker %d keeps the copied segment %s, though local.retention.ms=%d "+
+			"and local.retention.bytes=%d",
+			r.Node.ID, logmodel.RecordName(r.Partition.ID, bases[0]), settings.localMs,
+			settings.localBytes)
 	}
 	return ""
 }

@@ -8,13 +8,15 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I9, the transaction coordinators: a transactional id goes from state to state as KIP-98 has it, its epochs rise one by one and are never
-// negative, and its transaction is complete when every partition has its marker.
+// I9, the transaction coordinators: a transactional id goes from state to state as KIP-98 has it,
+// its epochs rise one by one and are never negative, and its transaction is complete when every
+// partition has its marker.
 
 // nextTxnStates are the states that may follow a state.
 var nextTxnStates = [...][]int8{
-	logmodel.TxnEmpty:          {logmodel.TxnEmpty, logmodel.TxnOngoing, logmodel.TxnPrepareAbort},
-	logmodel.TxnOngoing:        {logmodel.TxnOngoing, logmodel.TxnPrepareCommit, logmodel.TxnPrepareAbort},
+	logmodel.TxnEmpty: {logmodel.TxnEmpty, logmodel.TxnOngoing, logmodel.TxnPrepareAbort},
+	logmodel.TxnOngoing: {logmodel.TxnOngoing, logmodel.TxnPrepareCommit,
+		logmodel.TxnPrepareAbort},
 	logmodel.TxnPrepareCommit:  {logmodel.TxnCompleteCommit},
 	logmodel.TxnPrepareAbort:   {logmodel.TxnCompleteAbort},
 	logmodel.TxnCompleteCommit: {logmodel.TxnEmpty, logmodel.TxnOngoing, logmodel.TxnPrepareAbort},
@@ -40,11 +42,15 @@ func (c *Checker) checkTransition(p *logmodel.Partition, before, d *logmodel.Dec
 	}
 	check := c.ledger.Compare(judge.I9)
 	if !slices.Contains(nextTxnStates[before.State], d.State) {
-		violate(check, "transactional id %s went from %s to %s", d.ID, logmodel.TxnStateNames[before.State], logmodel.TxnStateNames[d.State])
+		violate(check, "transactional id %s went from %s to %s", d.ID,
+			logmodel.TxnStateNames[before.State], logmodel.TxnStateNames[d.State])
 	}
 	check = c.ledger.Compare(judge.I9)
-	if d.Producer == before.Producer && (d.Epoch < before.Epoch || int(d.Epoch) > int(before.Epoch)+1 && d.Epoch != coretxn.LeapEpoch) {
-		violate(check, "transactional id %s went from producer epoch %d to %d", d.ID, before.Epoch, d.Epoch)
+	if d.Producer == before.Producer &&
+		(d.Epoch < before.Epoch ||
+			int(d.Epoch) > int(before.Epoch)+1 && d.Epoch != coretxn.LeapEpoch) {
+		violate(check, "transactional id %s went from producer epoch %d to %d", d.ID, before.Epoch,
+			d.Epoch)
 	}
 	if d.State < logmodel.TxnCompleteCommit {
 		return
@@ -53,9 +59,12 @@ func (c *Checker) checkTransition(p *logmodel.Partition, before, d *logmodel.Dec
 		x := c.Intern(id)
 		dense, known := c.Producers[before.Producer]
 		check := c.ledger.Compare(judge.I9)
-		if open := x.Txns.Open[dense]; known && len(open) > 0 && !x.Deleted && !check.Waives(judge.RecordsLost, x.Committed.Lost.Pending[dense]) {
-			violate(check, "transactional id %s is in %s, though its producer's records in %s from "+
-				"offset %d have no marker", d.ID, logmodel.TxnStateNames[d.State], id, x.Batches[open[0]].Base)
+		if open := x.Txns.Open[dense]; known && len(open) > 0 && !x.Deleted &&
+			!check.Waives(judge.RecordsLost, x.Committed.Lost.Pending[dense]) {
+			violate(check,
+				"transactional id %s is in %s, though its producer's records in %s from offset "+
+					"%d have no marker",
+				d.ID, logmodel.TxnStateNames[d.State], id, x.Batches[open[0]].Base)
 		}
 	}
 }
@@ -66,10 +75,13 @@ func (c *Checker) checkDecided(p *logmodel.Partition, end logmodel.TxnEnd) {
 	if c.Decisions.Latest == nil {
 		return
 	}
-	decided := slices.Contains(c.Decisions.Ends[c.IDs[marker.Producer]], logmodel.DecidedEnd{marker.ProducerEpoch, marker.Marker})
+	decided := slices.Contains(c.Decisions.Ends[c.IDs[marker.Producer]],
+		logmodel.DecidedEnd{marker.ProducerEpoch, marker.Marker})
 	check := c.ledger.Compare(judge.I9)
 	if !decided && !check.Waives(judge.DecisionsLost, c.Decisions.AreLost(c.IDs[marker.Producer])) {
-		check.Fail("P6", c.Did(p.Registration.Leader, "took it"), "the marker %s, of producer epoch %d, ends a transaction in a way that its coordinator has not decided",
+		check.Fail("P6", c.Did(p.Registration.Leader, "took it"),
+			"the marker %s, of producer epoch %d, ends a transaction in a way that its "+
+				"coordinator has not decided",
 			logmodel.RecordName(p.ID, marker.Base), marker.ProducerEpoch)
 	}
 }

@@ -7,10 +7,12 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// I7, the last stable offset (P6): it is where the first transaction begins that is open, or whose marker is not committed, and at most the high
-// watermark. What a broker says of itself is compared with its log.
+// I7, the last stable offset (P6): it is where the first transaction begins that is open, or whose
+// marker is not committed, and at most the high watermark. What a broker says of itself is compared
+// with its log.
 
-// isForgotten reports whether a last stable offset is that of a log which knows nothing of the transactions that began below its start.
+// isForgotten reports whether a last stable offset is that of a log which knows nothing of the
+// transactions that began below its start.
 func isForgotten(r *logmodel.Replica, at, highWatermark int64) bool {
 	end := highWatermark
 	for _, t := range r.Txns {
@@ -44,22 +46,33 @@ func (c *Checker) checkStable(r *logmodel.Replica) {
 	check := c.ledger.Compare(judge.I7)
 	switch at, want := log.LastStableOffset(), r.StableEnd(hw); {
 	case at > hw:
-		check.Fail("P6", c.Did(r.Node.ID, "moved its high watermark"), "the last stable offset of %s on broker %d is %d, above the high watermark %d", r.Partition.ID, r.Node.ID, at, hw)
+		check.Fail("P6", c.Did(r.Node.ID, "moved its high watermark"),
+			"the last stable offset of %s on broker %d is %d, above the high watermark %d",
+			r.Partition.ID, r.Node.ID, at, hw)
 	case at > want && !check.Waives(judge.TransactionCutOff, isForgotten(r, at, hw)) &&
 		!check.Waives(judge.TransactionCompacted, lacksCompactedTxns(r, at)):
-		check.Fail("P6", c.Did(r.Node.ID, "moved its high watermark"), "the last stable offset "+
-			"of %s on broker %d is %d, though a transaction is open from offset %d", r.Partition.ID, r.Node.ID, at, want)
-	case at < want && !check.Waives(judge.TransactionCutOff, at == log.LogStartOffset() && isOpenBelow(r.Partition, at)) &&
+		check.Fail("P6", c.Did(r.Node.ID, "moved its high watermark"),
+			"the last stable offset of %s on broker %d is %d, though a transaction is open from "+
+				"offset %d",
+			r.Partition.ID, r.Node.ID, at, want)
+	case at < want &&
+		!check.Waives(judge.TransactionCutOff,
+			at == log.LogStartOffset() && isOpenBelow(r.Partition, at)) &&
 		!check.Waives(judge.TransactionCompacted, hasBegunAt(r, at, hw)):
-		check.Fail("P6", c.Did(r.Node.ID, "moved its high watermark"), "the last stable offset of %s on broker %d is %d, though no transaction is open below %d", r.Partition.ID, r.Node.ID, at, want)
+		check.Fail("P6", c.Did(r.Node.ID, "moved its high watermark"),
+			"the last stable offset of %s on broker %d is %d, though no transaction is open "+
+				"below %d",
+			r.Partition.ID, r.Node.ID, at, want)
 	}
 }
 
-// hasBegunAt reports whether a transaction that is not over began at an offset whose batch compaction has taken: its marker was there then, and was lost
-// with the power. A snapshot of the producers knows still where the transaction began.
+// hasBegunAt reports whether a transaction that is not over began at an offset whose batch
+// compaction has taken: its marker was there then, and was lost with the power. A snapshot of the
+// producers knows still where the transaction began.
 func hasBegunAt(r *logmodel.Replica, offset, highWatermark int64) bool {
 	return slices.ContainsFunc(r.Partition.Batches, func(b logmodel.Batch) bool {
-		return b.Base == offset && b.Gone && b.Transactional && !b.Control && !hasMarkerBetween(r, b.Producer, offset, highWatermark)
+		return b.Base == offset && b.Gone && b.Transactional && !b.Control &&
+			!hasMarkerBetween(r, b.Producer, offset, highWatermark)
 	})
 }
 
@@ -73,8 +86,9 @@ func hasMarkerBetween(r *logmodel.Replica, producer int32, from, to int64) bool 
 	return false
 }
 
-// isOpenBelow reports whether a transaction that began below an offset was open there. Its records may have gone with retention, and then a log that
-// was opened later knows it from its snapshot of the producers, or does not.
+// isOpenBelow reports whether a transaction that began below an offset was open there. Its records
+// may have gone with retention, and then a log that was opened later knows it from its snapshot of
+// the producers, or does not.
 func isOpenBelow(p *logmodel.Partition, offset int64) bool {
 	if p.Committed.Lost.HasBelow(offset) {
 		return true // for all that is known: what is committed is another log by now
