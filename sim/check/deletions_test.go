@@ -96,7 +96,7 @@ func TestLookupByTimestampFindsARecordWithinABatch(t *testing.T) {
 		}
 		f.append(b.Build(), 1, 2, 3)
 		f.commit(0, 3, 1, 2, 3)
-		f.s.Listed(f.s.Ask(1, orders, 15, false), Listed{int64(offset), timestamps[offset], 0}, "c0", f.now)
+		f.s.Listed(f.s.Ask(1, orders, 15, false), Listed{Offset: int64(offset), Timestamp: timestamps[offset], Epoch: 0}, "c0", f.now)
 		if right {
 			f.silent()
 		} else {

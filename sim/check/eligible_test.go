@@ -162,7 +162,7 @@ func TestLossWithEligibleLeadersNeedsALastResort(t *testing.T) {
 			continue
 		}
 		f.silent()
-		if l := f.s.Losses(); len(l) != 1 || l[0] != (Loss{x.Text(), 2}) {
+		if l := f.s.Losses(); len(l) != 1 || l[0] != (Loss{Reason: x.Text(), Records: 2}) {
 			t.Errorf("losses %v", l)
 		}
 	}

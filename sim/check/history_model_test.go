@@ -43,7 +43,7 @@ func drawHistory(t *rapid.T) *modelHistory {
 
 // judge plays the history; the consumers take turns.
 func (m *modelHistory) judge() []Violation {
-	h := NewHistory(nil, []event.Partition{orders}, []Producer{{-1, true}, {-1, true}}, 2)
+	h := NewHistory(nil, []event.Partition{orders}, []Producer{{Acks: -1, Idempotent: true}, {Acks: -1, Idempotent: true}}, 2)
 	for producer, offsets := range m.offsets {
 		for counter, offset := range offsets {
 			h.Sent(producer, 0, int64(counter), 1, 1)

@@ -320,7 +320,7 @@ func TestAcknowledgedLossByUncleanElectionIsCounted(t *testing.T) {
 	if found := h.Judge(f.now); len(found) != 0 {
 		t.Error(found)
 	}
-	if l := h.Losses(); !slices.Equal(l, []Loss{{UncleanElection.Text(), 2}}) {
+	if l := h.Losses(); !slices.Equal(l, []Loss{{Reason: UncleanElection.Text(), Records: 2}}) {
 		t.Error(l)
 	}
 }

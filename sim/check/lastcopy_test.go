@@ -36,7 +36,7 @@ func (f *fake) electAfter(wait time.Duration) {
 func (f *fake) loses(x Excuse, records int64) {
 	f.t.Helper()
 	f.silent()
-	if l := f.s.Losses(); len(l) != 1 || l[0] != (Loss{x.Text(), records}) {
+	if l := f.s.Losses(); len(l) != 1 || l[0] != (Loss{Reason: x.Text(), Records: records}) {
 		f.t.Errorf("losses %v", l)
 	}
 }

@@ -59,7 +59,7 @@ func TestUncleanElectionLossIsExpectedIfConfigured(t *testing.T) {
 	f.emit(1, event.Event{Kind: event.UncleanElection, Partition: orders, Peer: 2, Epoch: 1})
 	f.elect(2, 1, 2)
 	f.silent()
-	if l := f.s.Losses(); len(l) != 1 || l[0] != (Loss{UncleanElection.Text(), 1}) {
+	if l := f.s.Losses(); len(l) != 1 || l[0] != (Loss{Reason: UncleanElection.Text(), Records: 1}) {
 		t.Errorf("losses %v", l)
 	}
 }
@@ -92,7 +92,7 @@ func TestPowerLossBeyondThePromiseIsExpected(t *testing.T) {
 	}
 	f.elect(2, 1, 2, 3)
 	f.silent()
-	if l := f.s.Losses(); len(l) != 1 || l[0] != (Loss{PowerLost.Text(), 2}) {
+	if l := f.s.Losses(); len(l) != 1 || l[0] != (Loss{Reason: PowerLost.Text(), Records: 2}) {
 		t.Errorf("losses %v", l)
 	}
 }

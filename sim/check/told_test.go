@@ -55,9 +55,15 @@ func TestOffsetsThatAreListedAreThoseOfTheLog(t *testing.T) {
 		timestamp int64
 		answer    Listed
 	}{
-		{Latest, Listed{4, -1, 0}}, {Earliest, Listed{0, -1, 0}}, {EarliestLocal, Listed{0, -1, 0}},
-		{0, Listed{0, 10, 0}}, {11, Listed{1, 30, 0}}, {30, Listed{1, 30, 0}}, {31, Listed{-1, -1, -1}}, {41, Listed{-1, -1, -1}},
-		{MaxTimestamp, Listed{-1, -1, -1}}, // it is not committed
+		{Latest, Listed{Offset: 4, Timestamp: -1, Epoch: 0}},
+		{Earliest, Listed{Offset: 0, Timestamp: -1, Epoch: 0}},
+		{EarliestLocal, Listed{Offset: 0, Timestamp: -1, Epoch: 0}},
+		{0, Listed{Offset: 0, Timestamp: 10, Epoch: 0}},
+		{11, Listed{Offset: 1, Timestamp: 30, Epoch: 0}},
+		{30, Listed{Offset: 1, Timestamp: 30, Epoch: 0}},
+		{31, Listed{Offset: -1, Timestamp: -1, Epoch: -1}},
+		{41, Listed{Offset: -1, Timestamp: -1, Epoch: -1}},
+		{MaxTimestamp, Listed{Offset: -1, Timestamp: -1, Epoch: -1}}, // it is not committed
 	} {
 		listing(t, right.timestamp, right.answer).silent()
 	}
@@ -66,14 +72,14 @@ func TestOffsetsThatAreListedAreThoseOfTheLog(t *testing.T) {
 		answer    Listed
 		words     string
 	}{
-		{Latest, Listed{3, -1, 0}, "c0 requested the end of orders-2 and received offset 3, though the log's end was at 4 or beyond"},
-		{Latest, Listed{5, -1, 0}, "the log's end was never beyond 4"},
-		{Earliest, Listed{1, -1, 0}, "the log's start was never beyond 0"},
-		{11, Listed{3, 30, 0}, "it is record 1"},
-		{11, Listed{1, 20, 0}, "that record has timestamp 30 and epoch 0"},
-		{11, Listed{-1, -1, -1}, "record 1 matches"},
-		{31, Listed{4, 40, 0}, "no consumer may read beyond 4"},
-		{MaxTimestamp, Listed{1, 30, 0}, "it is record 4"},
+		{Latest, Listed{Offset: 3, Timestamp: -1, Epoch: 0}, "c0 requested the end of orders-2 and received offset 3, though the log's end was at 4 or beyond"},
+		{Latest, Listed{Offset: 5, Timestamp: -1, Epoch: 0}, "the log's end was never beyond 4"},
+		{Earliest, Listed{Offset: 1, Timestamp: -1, Epoch: 0}, "the log's start was never beyond 0"},
+		{11, Listed{Offset: 3, Timestamp: 30, Epoch: 0}, "it is record 1"},
+		{11, Listed{Offset: 1, Timestamp: 20, Epoch: 0}, "that record has timestamp 30 and epoch 0"},
+		{11, Listed{Offset: -1, Timestamp: -1, Epoch: -1}, "record 1 matches"},
+		{31, Listed{Offset: 4, Timestamp: 40, Epoch: 0}, "no consumer may read beyond 4"},
+		{MaxTimestamp, Listed{Offset: 1, Timestamp: 30, Epoch: 0}, "it is record 4"},
 	} {
 		listing(t, wrong.timestamp, wrong.answer).fires("H3", "P3", wrong.words)
 	}
@@ -85,6 +91,6 @@ func TestNewLeaderListsNoEndBelowItsFirstRecord(t *testing.T) {
 	f.logs[2][orders].hw = 1
 	f.elect(2, 1, 2, 3)
 	q := f.s.Ask(2, orders, Latest, false)
-	f.s.Listed(q, Listed{1, -1, 1}, "c0", f.now)
+	f.s.Listed(q, Listed{Offset: 1, Timestamp: -1, Epoch: 1}, "c0", f.now)
 	f.fires("H3", "P3", "received offset 1")
 }

@@ -65,7 +65,8 @@ func (r *restored) judgeExtra(x *source) string {
 		})
 		if i < len(x.batchesThen) {
 			own := &x.Batches[x.batchesThen[i]]
-			isSame := x.staysCompacted || own.HasForm(logmodel.Form{b.CRC(), int32(len(b))})
+			isSame := x.staysCompacted ||
+				own.HasForm(logmodel.Form{CRC: b.CRC(), Size: int32(len(b))})
 			if own.Base == base && own.Epoch == b.LeaderEpoch() && isSame {
 				continue
 			}

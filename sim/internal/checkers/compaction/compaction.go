@@ -34,8 +34,8 @@ func (c *Checker) checkHorizon(r *logmodel.Replica, i int, k *logmodel.Retained)
 	case k.Horizon == record.NoDeleteHorizon:
 		return
 	case x.Horizon == 0:
-		if least := r.Cleaning.Began + deleteRetention(r.Partition.Topic); r.Partition.Topic.Compact &&
-			k.Horizon < least {
+		least := r.Cleaning.Began + deleteRetention(r.Partition.Topic)
+		if r.Partition.Topic.Compact && k.Horizon < least {
 			check.Fail(r.Safety("P3"), c.Did(r.Node.ID, "compacted its log"),
 				"the tombstones at %s on broker %d have the delete horizon %d ms, which is %d ms "+
 					"too early",

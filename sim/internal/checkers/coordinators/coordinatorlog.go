@@ -122,7 +122,7 @@ func (c *Checker) topicsKnownTo(node int32) map[string]coordlog.Topic {
 // written returns a batch as its leader wrote it.
 func (l *CoordinatorLog) written(id int32) *coordlog.Batch {
 	b := &l.Partition.Batches[id]
-	return l.decoded[storedForm{b.Base, logmodel.Form{b.CRC, b.Size}}]
+	return l.decoded[storedForm{b.Base, logmodel.Form{CRC: b.CRC, Size: b.Size}}]
 }
 
 // FollowCommitted brings the store up to date with the partition's committed batches.

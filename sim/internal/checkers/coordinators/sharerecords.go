@@ -47,7 +47,7 @@ func (x *ShareLog) IsLost(offset int64) bool {
 
 // loseBetween marks the offsets in which two states of one state epoch may differ.
 func (x *ShareLog) loseBetween(a, b *coordlog.ShareState) {
-	lost := logmodel.OffsetRange{min(a.Start, b.Start), max(a.End(), b.End())}
+	lost := logmodel.OffsetRange{From: min(a.Start, b.Start), To: max(a.End(), b.End())}
 	if lost.From < 0 {
 		lost.To = Unbounded
 	}
@@ -88,7 +88,7 @@ func (c *Checker) onSharesCommitted(l *CoordinatorLog, changes []coordlog.Change
 		}
 		if !continues && was != nil && c.hasLostGroup(x.key.Group) {
 			// the group has initialized it again
-			x.lost = append(x.lost, logmodel.OffsetRange{0, Unbounded})
+			x.lost = append(x.lost, logmodel.OffsetRange{From: 0, To: Unbounded})
 		}
 		if !continues {
 			c.checkAddedPartition(l, x)
@@ -189,7 +189,7 @@ func (c *Checker) onShareReverted(change coordlog.Change) {
 	if c.setShareState(x, change) {
 		x.loseBetween(was, x.State)
 	} else {
-		x.lost = append(x.lost, logmodel.OffsetRange{0, Unbounded})
+		x.lost = append(x.lost, logmodel.OffsetRange{From: 0, To: Unbounded})
 	}
 }
 
@@ -199,7 +199,7 @@ func (c *Checker) onSharesIgnored(b *coordlog.Batch) {
 	for i := range b.Records {
 		x := c.ShareLog(coordlog.ParseShareKey(string(b.Records[i].Key)))
 		state := coordlog.ReadShareRecord(&b.Records[i])
-		lost := logmodel.OffsetRange{0, state.End()}
+		lost := logmodel.OffsetRange{From: 0, To: state.End()}
 		if x.State == nil || x.State.Start < 0 {
 			lost.To = Unbounded
 		}

@@ -88,7 +88,7 @@ func noteRepetition(p *logmodel.Partition, b *logmodel.Batch, below int64) {
 			a.Sequence == b.Sequence
 	})
 	if b.Repeats {
-		p.Repeated = append(p.Repeated, logmodel.OffsetRange{b.Base, b.Next})
+		p.Repeated = append(p.Repeated, logmodel.OffsetRange{From: b.Base, To: b.Next})
 	}
 }
 

@@ -101,7 +101,7 @@ func (c *Checker) checkFiles(r *logmodel.Replica) {
 		}
 		check := c.ledger.Compare(judge.I13)
 		if at < len(r.Slots) && r.At(at).Same(f) &&
-			r.Slots[at].Form == (logmodel.Form{f.CRC, f.Size}) {
+			r.Slots[at].Form == (logmodel.Form{CRC: f.CRC, Size: f.Size}) {
 			at++
 			continue
 		}

@@ -162,7 +162,7 @@ func (m *MetadataCopies) hasOutlivedNewCluster(h heldMetadata) (isOld bool) {
 	}
 	img.Partitions(func(p *metadata.Partition) bool {
 		// the model saw nothing after the fork
-		isOld = m.checker.Topics[logmodel.Incarnation{p.Key(), p.TopicID}] != nil
+		isOld = m.checker.Topics[logmodel.Incarnation{ID: p.Key(), TopicID: p.TopicID}] != nil
 		return !isOld
 	})
 	return isOld

@@ -37,7 +37,7 @@ type lostLetters struct {
 const letterPatience = 30 * time.Second
 
 func (s *Shares) onDeadLettersLost(_ *logmodel.Node, e *event.Event) {
-	lost := logmodel.OffsetRange{e.Offset, e.Offset + e.Len}
+	lost := logmodel.OffsetRange{From: e.Offset, To: e.Offset + e.Len}
 	s.lostLetters = append(s.lostLetters, lostLetters{e.Partition, lost, s.state.Now})
 }
 

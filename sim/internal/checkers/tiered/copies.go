@@ -83,7 +83,8 @@ func takeBatches(g *logmodel.RemoteSegment, log []byte) error {
 	for _, b := range oracle.Batches(log) {
 		base := b.BaseOffset()
 		id = p.Lookup(id, b.LeaderEpoch(), base)
-		if id < 0 || !p.Batches[id].HasForm(logmodel.Form{record.Batch(b).CRC(), int32(len(b))}) {
+		if id < 0 ||
+			!p.Batches[id].HasForm(logmodel.Form{CRC: record.Batch(b).CRC(), Size: int32(len(b))}) {
 			return fmt.Errorf("has a batch at offset %d that no leader wrote", base)
 		}
 		if !p.Continues(next, base) {

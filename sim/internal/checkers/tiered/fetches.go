@@ -86,7 +86,8 @@ func (f *Fetch) judgeBatches(batches []byte) string {
 	for _, b := range oracle.Batches(batches) {
 		base := b.BaseOffset()
 		id = p.Lookup(id, b.LeaderEpoch(), base)
-		if id < 0 || !p.Batches[id].HasForm(logmodel.Form{record.Batch(b).CRC(), int32(len(b))}) {
+		if id < 0 ||
+			!p.Batches[id].HasForm(logmodel.Form{CRC: record.Batch(b).CRC(), Size: int32(len(b))}) {
 			return fmt.Sprintf("a batch at offset %d that no leader wrote", base)
 		}
 		for i < len(r.Slots) && r.At(i).Gone && r.At(i).Base < base {

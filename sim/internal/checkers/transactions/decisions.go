@@ -76,7 +76,7 @@ func (c *Checker) checkDecided(p *logmodel.Partition, end logmodel.TxnEnd) {
 		return
 	}
 	decided := slices.Contains(c.Decisions.Ends[c.IDs[marker.Producer]],
-		logmodel.DecidedEnd{marker.ProducerEpoch, marker.Marker})
+		logmodel.DecidedEnd{Epoch: marker.ProducerEpoch, Outcome: marker.Marker})
 	check := c.ledger.Compare(judge.I9)
 	if !decided && !check.Waives(judge.DecisionsLost, c.Decisions.AreLost(c.IDs[marker.Producer])) {
 		check.Fail("P6", c.Did(p.Registration.Leader, "took it"),
