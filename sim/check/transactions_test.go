@@ -343,6 +343,40 @@ func TestCopiesAreCounted(t *testing.T) {
 	}
 }
 
+// copyingAt makes a history in which producer 1 commits a copy of record 0 of producer 0 for each
+// of some offsets, and then one of record 1.
+func copyingAt(offsets ...int64) *numbered {
+	h := clients(-1)
+	h.AddCopiers("g0", offsetsHome, []int{0}, 1, 2)
+	produced(h, 0, 2, 0)
+	h.Read(0, 0, 0, 0, 0, 0, 3)
+	h.Read(0, 0, 1, 0, 1, 0, 3)
+	commit := func(n int, counter, offset int64) {
+		id := h.BeginAs(1, false, 3)
+		produced(h, 1, 1, int64(3+n))
+		h.CopiedAt(id, 1, 0, int64(n), 0, 0, counter, offset)
+		h.End(id, true, false, 4)
+	}
+	for n, offset := range offsets {
+		commit(n, 0, offset)
+	}
+	commit(len(offsets), 1, 1)
+	return h
+}
+
+func TestCopiesAreCountedByInputOffset(t *testing.T) {
+	if found := foundBy("P6", copyingAt(0, 2).History); len(found) > 0 {
+		t.Errorf("one copy for each of two offsets: %v", found)
+	}
+	for _, offsets := range [][]int64{{0, 0}, {0, 2, 0}, {0, 2, 2}} {
+		found := foundBy("P6", copyingAt(offsets...).History)
+		expectHistory(t, found, "P6", "was copied twice by group g0")
+		if len(found) != 1 { // record 1 has its copy
+			t.Errorf("copies of offsets %v: want one violation, got %v", offsets, found)
+		}
+	}
+}
+
 // The excuse that no schedule of a page's length is known to need.
 func TestGroupOfAMisledMemberMayCopyTwice(t *testing.T) {
 	h := copying(true, false, true)

@@ -24,16 +24,15 @@ type copier struct {
 type input struct {
 	origin
 	position *Position
-	offset   int64
 }
 
 // mostInputs are copied in one transaction, as max.poll.records has it: with more it would take longer than its timeout allows.
 const mostInputs = 500
 
-// origin names a record that was read.
+// origin names a record that was read, and its offset.
 type origin struct {
 	producer, ordinal int
-	counter           int64
+	counter, offset   int64
 }
 
 func newCopier(m *member, t *transactor) *copier {
@@ -43,7 +42,7 @@ func newCopier(m *member, t *transactor) *copier {
 	}
 	t.mustGoOn, t.ready, t.ended = true, c.pump, c.onEnded
 	m.onRead = func(p *Position, offset int64, producer int, counter int64) {
-		c.inputs = append(c.inputs, input{origin{producer, p.Ordinal, counter}, p, offset})
+		c.inputs = append(c.inputs, input{origin{producer, p.Ordinal, counter, offset}, p})
 		c.soon()
 	}
 	m.onPolled = c.soon

@@ -182,7 +182,8 @@ func (a *Clients) txnWrote(t *transactor, b *txnBatch) {
 		h.Sent(t.index, b.lane.ordinal, b.first, b.count, a.world.Now())
 		for i := range b.origins {
 			o := &b.origins[i]
-			h.Copied(t.current.number, t.index, b.lane.ordinal, b.first+int64(i), o.producer, o.ordinal, o.counter)
+			h.CopiedAt(t.current.number, t.index, b.lane.ordinal, b.first+int64(i),
+				o.producer, o.ordinal, o.counter, o.offset)
 		}
 	}
 }

@@ -210,7 +210,8 @@ var table = [numCheckers]Row{
 		"a leader's responses with its log: offsets of acks=1 writes, start and end offsets of " +
 			"both tiers, lookups by timestamp"},
 	ExactlyOnce: {"P6", "P6", "consume-transform-produce is exactly once",
-		"the output of a consume-transform-produce group with its input: each record appears once"},
+		"the output of a consume-transform-produce group with its input: the record at each " +
+			"input offset appears once"},
 	Client: {"client", "P3 P6 P7 P8 P9", "responses follow the protocol",
 		"each response with what the protocol allows in the client's state: error codes, " +
 			"checksums, throttle times"},

@@ -34,6 +34,7 @@ type copyingGroup struct {
 type copied struct {
 	txn      int32
 	to, from value
+	offset   int64 // at which the member read the original; none: not known
 }
 
 // AddCopiers says that the producers from first up to next are members of a group, whose offsets
@@ -66,13 +67,24 @@ func (h *History) CopiesLoosely(group string) {
 	}
 }
 
-// Copied says that a producer, in a transaction, made a record as a copy of another one.
+// Copied is CopiedAt for a caller that does not know the offset of the original.
 func (h *History) Copied(
 	id int32, producer, partition int, counter int64, ofProducer, ofPartition int, ofCounter int64,
 ) {
+	h.CopiedAt(id, producer, partition, counter, ofProducer, ofPartition, ofCounter, none)
+}
+
+// CopiedAt says that a producer, in a transaction, made a record as a copy of the one that its
+// member read at ofOffset.
+func (h *History) CopiedAt(
+	id int32, producer, partition int, counter int64,
+	ofProducer, ofPartition int, ofCounter, ofOffset int64,
+) {
 	h.copies.made = append(h.copies.made, copied{
-		id, value{lane: int32(h.laneOf(producer, partition)), counter: counter},
-		value{lane: int32(h.laneOf(ofProducer, ofPartition)), counter: ofCounter},
+		txn:    id,
+		to:     value{lane: int32(h.laneOf(producer, partition)), counter: counter},
+		from:   value{lane: int32(h.laneOf(ofProducer, ofPartition)), counter: ofCounter},
+		offset: ofOffset,
 	})
 }
 
@@ -96,9 +108,9 @@ func (h *History) judgeCopies(now scheduler.Instant) {
 		if h.ledger.Waives(judge.ExactlyOnce, judge.LooseCommits, g.loose) {
 			continue
 		}
-		counts := h.countCopies(g, now)
+		isCopied := h.findCopied(g, now)
 		for _, partition := range g.partitions {
-			h.judgeMissing(g, partition, counts, now)
+			h.judgeMissing(g, partition, isCopied, now)
 		}
 	}
 }
@@ -129,28 +141,42 @@ func (h *History) mayCopyOtherwise(g *copyingGroup) bool {
 
 func (g *copyingGroup) has(producer int) bool { return g.first <= producer && producer < g.next }
 
-// countCopies counts by lane and counter, and tells of records of which there are two.
-func (h *History) countCopies(g *copyingGroup, now scheduler.Instant) [][]uint8 {
-	counts := make([][]uint8, len(h.lanes))
-	for i := range h.lanes {
-		counts[i] = make([]uint8, len(h.lanes[i].seen))
+// findCopied returns, by lane and counter, which records have a committed copy. It reports the
+// first record that the group copied twice from one offset.
+//
+// A group tracks its input by offset. A record that the log holds at two offsets is two inputs and
+// gets two copies; the checkers of P5 judge whether the log may hold it twice.
+func (h *History) findCopied(g *copyingGroup, now scheduler.Instant) [][]bool {
+	type input struct {
+		record value
+		offset int64
 	}
+	isCopied := make([][]bool, len(h.lanes))
+	for i := range h.lanes {
+		isCopied[i] = make([]bool, len(h.lanes[i].seen))
+	}
+	counts, reported := map[input]int{}, false
 	for _, c := range h.copies.made {
 		if !g.has(int(c.to.lane)/len(h.partitions)) || !h.txns[c.txn].isCommitted() {
 			continue
 		}
-		n := &counts[c.from.lane][c.from.counter]
+		isCopied[c.from.lane][c.from.counter] = true
+		in := input{c.from, c.offset}
+		counts[in]++
 		check := h.ledger.Compare(judge.ExactlyOnce)
-		if *n++; *n == 2 && h.producers[int(c.from.lane)/len(h.partitions)].Idempotent &&
-			!h.mayCopyOtherwise(g) && !check.Waives(judge.RecordsLost, h.mayHaveReset(c.from)) {
-			check.At(now).Fail("P6",
-				fmt.Sprintf("producer %d committed the second before %s", h.txns[c.txn].producer,
-					judge.Seconds(h.txns[c.txn].decided)),
-				"%s was copied twice by group %s", h.valueIn(c.from), g.name)
-			return counts
+		idempotent := h.producers[int(c.from.lane)/len(h.partitions)].Idempotent
+		if reported || counts[in] != 2 || !idempotent || h.mayCopyOtherwise(g) ||
+			check.Waives(judge.RecordsLost, h.mayHaveReset(c.from)) {
+			continue
 		}
+		x := &h.txns[c.txn]
+		cause := fmt.Sprintf("producer %d committed the second before %s",
+			x.producer, judge.Seconds(x.decided))
+		check.At(now).Fail("P6", cause,
+			"%s was copied twice by group %s", h.valueIn(c.from), g.name)
+		reported = true
 	}
-	return counts
+	return isCopied
 }
 
 // mayHaveReset reports whether the partition of a record has lost records. The group's offset may
@@ -161,13 +187,13 @@ func (h *History) mayHaveReset(v value) bool {
 
 // judgeMissing looks for records that were read by consumers, and not copied.
 func (h *History) judgeMissing(
-	g *copyingGroup, partition int, counts [][]uint8, now scheduler.Instant,
+	g *copyingGroup, partition int, isCopied [][]bool, now scheduler.Instant,
 ) {
 	p := h.partitions[partition]
 	for offset := max(p.start, h.startOf(partition)); offset < p.end(); offset++ {
 		check := h.ledger.Compare(judge.ExactlyOnce)
 		v := p.read[offset]
-		if v.lane < 0 || counts[v.lane][v.counter] > 0 ||
+		if v.lane < 0 || isCopied[v.lane][v.counter] ||
 			h.isCopier(int(v.lane)/len(h.partitions)) {
 			continue
 		}
