@@ -35,6 +35,9 @@ type conn struct {
 	broken  bool  // reset before it was established
 	lost    *Lost // nil unless what it sends vanishes
 
+	isDialer bool
+	balance  int // frames sent minus frames received
+
 	// What the process has sent and what still waits for its turn. sends[nextSend:] own the chunks
 	// from nextChunk on.
 	sends     []send
@@ -173,6 +176,7 @@ func (c *conn) Send(frame []network.Chunk, done func(error)) {
 		return
 	}
 	invariant.Check(c.state == open, "send on the closed connection %s", c)
+	c.balance++
 	size := 0
 	for i := range frame {
 		size += frame[i].Len()
@@ -365,6 +369,7 @@ func (c *conn) receive(s segment) {
 		return
 	}
 	c.peer.link.heard = c.net.world.Now()
+	c.balance--
 	c.handler.Receive(c, msg, s.frame)
 }
 

@@ -231,6 +231,8 @@ func (d *dial) again() {
 	wait := min(d.retry, d.left)
 	d.left -= wait
 	d.retry *= 2
+	there := d.from.net.link(d.from, d.to)
+	there.redial = max(there.redial, d.from.net.world.Now().Add(wait))
 	d.from.node.AfterEvent(wait, d, 0)
 }
 
@@ -266,7 +268,7 @@ func (d *dial) connect(l *listener, delay time.Duration) {
 	ours := n.newConn(d.from, d.to, l.Addr(), d.proto)
 	theirs := n.newConn(d.to, d.from, d.from.addr(d.from.ephemeral()), l.proto)
 	ours.peer, theirs.peer = theirs, ours
-	ours.handler = d.handler
+	ours.handler, ours.isDialer = d.handler, true
 	theirs.lastDue = n.world.Now().Add(delay) // nothing overtakes the answer
 	d.to.node.After(0, func() { theirs.accept(l) })
 	d.from.node.After(delay, func() { ours.establish(d.done) })

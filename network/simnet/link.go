@@ -41,6 +41,7 @@ type link struct {
 	idleAt   scheduler.Instant // when the bandwidth has worked off what was sent
 	waiting  []waiter          // those that wait for the link to be free again, in the order they began
 	heard    scheduler.Instant // when a frame last reached the process at its end
+	redial   scheduler.Instant // when the last dial that lost a packet tries again
 	affected Affected
 }
 

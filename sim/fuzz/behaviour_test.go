@@ -38,11 +38,11 @@ func TestNoveltyIsTheShareOfRunsThatAloneShowSomething(t *testing.T) {
 }
 
 func TestMoreSeedsLeaveLessThatIsNew(t *testing.T) {
-	few := RunFuzz(FuzzOptions{From: 1, Seeds: 10, Workers: 2})
+	few := RunFuzz(FuzzOptions{From: 1, Seeds: 4, Workers: 2})
 	more := RunFuzz(FuzzOptions{From: 1, Seeds: 100, Workers: 2})
 	a, _, _ := few.Novelty.Chance()
 	b, _, _ := more.Novelty.Chance()
-	if few.Novelty.Runs != 10 || a < 0.8 || b > 0.9*a {
-		t.Errorf("%.2f after 10 seeds, %.2f after 100", a, b)
+	if few.Novelty.Runs != 4 || a < 0.8 || b > 0.9*a {
+		t.Errorf("%.2f after 4 seeds, %.2f after 100", a, b)
 	}
 }

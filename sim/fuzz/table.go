@@ -45,6 +45,8 @@ type Summary struct {
 	Excuses         run.ExcuseCounts    `json:"excuses"`              // runs in which a checker took each
 	Exemptions      map[string]int64    `json:"exemptions,omitempty"` // runs in which a checker used each
 	Compared        map[string]int64    `json:"compared"`             // comparisons, by checker
+	ComparedIn      map[string]int64    `json:"comparedIn"`           // seeds with a comparison, by checker
+	BoundsApplied   int                 `json:"boundsApplied"`        // seeds; see run.Stats
 	Violations      map[string]uint64   `json:"violationsByPromise"`
 	Coverage        *CoverageJSON       `json:"coverage"`
 	Unreached       Unreached           `json:"unreached"`
@@ -77,7 +79,8 @@ func (f *Fuzz) Summary() *Summary {
 		RarePaths: s.Buggify, RarePathsUnused: s.Buggify.Never(),
 		Elections: s.Elections, QuorumElections: s.QuorumElections, ISRChanges: s.ISRChanges, Truncations: s.Truncations,
 		RecordsAcked: s.Acked, RecordsRead: s.Read, ExpectedLosses: s.Losses, Excuses: s.Excuses, Violations: f.Broken, Failures: f.Failures, Coverage: f.Coverage.JSON(), Novelty: f.Novelty.JSON(),
-		Compared:    s.Compared,
+		Compared:   s.Compared,
+		ComparedIn: s.ComparedIn, BoundsApplied: s.BoundsApplied,
 		Unreached:   unreachedOf(s),
 		Exemptions:  s.Exemptions,
 		WallSeconds: wall, EventsPerSecond: float64(f.ran.Events) / wall, SimPerSecond: f.ran.Simulated.Seconds() / wall,
@@ -132,6 +135,11 @@ func (s *Summary) rows() (rows [][2]string) {
 	}
 	if len(s.Exemptions) > 0 {
 		add("exemptions", "%s", judge.FormatExemptions(s.Exemptions))
+	}
+	if len(s.ComparedIn) > 0 {
+		add("seeds by checker", "%s", judge.FormatExemptions(s.ComparedIn))
+		add("availability", "all bounds applied after the last change in %s",
+			words.Count(s.BoundsApplied, "seed"))
 	}
 	rows = append(rows, s.Unreached.rows()...)
 	if s.Novelty != nil {

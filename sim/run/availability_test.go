@@ -126,6 +126,14 @@ func TestEachAvailabilityCheckerFires(t *testing.T) {
 			checker: "A8", says: "fenced the healthy broker 4", lines: slowProducer,
 			lie: secretly(func(r *run) { r.cluster.Net.Clog("n4", r.cluster.Controller().Name) }),
 		}, {
+			checker: "A8", says: "though that follower has kept up", lines: slowProducer + "cluster lag=1s",
+			lie: secretly(func(r *run) {
+				p := r.cluster.Registration(event.Partition{Topic: "t0"})
+				r.Observe(1, &event.Event{
+					Kind: event.IsrProposed, Partition: p.Key(), Offset: int64(p.PartitionEpoch), Note: "1,3",
+				})
+			}),
+		}, {
 			checker: "A9", says: "rebalanced group g0", lines: slowProducer + plainGroup,
 			lie: secretly(func(r *run) {
 				r.Observe(1, &event.Event{Kind: event.RebalanceBegan, Group: "g0", Reason: event.ReasonTopics})
@@ -172,6 +180,53 @@ func TestEachAvailabilityCheckerFires(t *testing.T) {
 				t.Errorf("%s: %s", r.Verdict(), r.Reason())
 			}
 		})
+	}
+}
+
+// After each of these, a leader that ignores its producer must be noticed again.
+func TestBoundsApplyAgainAfterAChange(t *testing.T) {
+	for _, lines := range []string{
+		"fault label=f kind=reassign at=1s for=1s target=leader:t0/0 size=2",
+		"fault label=f kind=alter-config at=1s for=1s target=leader:t0/0",
+		"fault label=f kind=wiped-disk at=1s for=1s target=n3",
+		"fault label=f kind=partition at=1s for=2s target=n1 peer=n2",
+		"cluster configs=500ms",
+		"property log.retention.ms=-1",
+	} {
+		s := lightSchedule(t, slowProducer+lines)
+		if r := Run(s, RunOptions{}); r.Verdict() != Passed {
+			t.Errorf("%s: %s: %s", lines, r.Verdict(), r.Reason())
+		}
+		r := Run(s, RunOptions{lie: secretly(func(r *run) {
+			r.cluster.Leader(event.Partition{Topic: "t0"}).Disk.Freeze()
+		})})
+		if r.Verdict() != Violated || r.Violations[0].Checker != "A5" {
+			t.Errorf("%s, and a frozen disk: %s: %s", lines, r.Verdict(), r.Reason())
+		}
+	}
+}
+
+func TestBoundsCountAsAppliedOnlyAfterTheLastChange(t *testing.T) {
+	const late = "fault label=f kind=kill at=23s for=1s target=n2\n"
+	for lines, want := range map[string]int{"": 1, late: 0, late + "idle 6s": 1} { // order: each alone
+		r := Run(lightSchedule(t, slowProducer+lines), RunOptions{})
+		var one, sum Stats
+		one.Add(&r.Stats)
+		sum.Add(&one)
+		sum.Add(&r.Stats)
+		if r.Verdict() != Passed || sum.BoundsApplied != 2*want || sum.ComparedIn["A8"] != 2 {
+			t.Errorf("%q: %s; applied in %d, compared in %v", lines, r.Verdict(), sum.BoundsApplied,
+				sum.ComparedIn)
+		}
+	}
+}
+
+// The leader cannot commit, and need not: an operator has raised min.insync.replicas.
+func TestBoundsUseTheCurrentMinISR(t *testing.T) {
+	r := Run(lightSchedule(t, slowProducer+"fault label=k kind=kill at=1s for=22s target=n3\n"+
+		"fault label=c kind=alter-config at=1s for=22s target=leader:t0/0"), RunOptions{})
+	if r.Verdict() != Passed || r.Stats.Compared["A8"] == 0 {
+		t.Errorf("%s: %s; compared %v", r.Verdict(), r.Reason(), r.Stats.Compared)
 	}
 }
 

@@ -37,7 +37,6 @@ type runView struct{ *run }
 func (r runView) IsForked() bool             { return r.judge.isForked() }
 func (r runView) MayHang() bool              { return r.judge.state.MayHang() }
 func (r runView) MayLackRemoteRecords() bool { return r.mayLackRemoteRecords() }
-func (r runView) HasWorkloads() bool         { return len(r.judge.workloads.all) > 0 }
 func (r runView) WhyStuck() string           { return r.judge.whyStuck() }
 
 func (r runView) BuggifyHits(site buggify.Site) uint64 { return r.buggify.Hits[site] }

@@ -77,6 +77,12 @@ type Stats struct {
 	Excuses         ExcuseCounts        `json:"excuses,omitzero"`     // runs in which a checker took an excuse
 	Compared        map[string]int64    `json:"compared,omitempty"`   // comparisons, by the name of the checker
 	Exemptions      map[string]int64    `json:"exemptions,omitempty"` // runs that used each, by its name
+
+	// ComparedIn counts the runs in which each checker compared something. Only a sum has it.
+	ComparedIn map[string]int64 `json:"comparedIn,omitempty"`
+	// BoundsApplied counts the runs in which all availability bounds applied at some time after the
+	// last fault began or ended, and after the last change by an operator.
+	BoundsApplied int `json:"boundsApplied,omitempty"`
 }
 
 // Loss is how many records were lost as the configuration allows, and why.
@@ -135,8 +141,23 @@ func (s *Stats) Add(o *Stats) {
 	for name, n := range o.Compared { // order: sums
 		s.Compared[name] += n
 	}
+	s.addComparedIn(o)
+	s.BoundsApplied += o.BoundsApplied
 	for _, l := range o.Losses {
 		s.addLoss(l)
+	}
+}
+
+func (s *Stats) addComparedIn(o *Stats) {
+	if s.ComparedIn == nil {
+		s.ComparedIn = map[string]int64{}
+	}
+	for name, n := range o.Compared { // order: sums
+		if o.ComparedIn == nil { // o is one run
+			s.ComparedIn[name] += min(n, 1)
+		} else {
+			s.ComparedIn[name] += o.ComparedIn[name]
+		}
 	}
 }
 

@@ -244,6 +244,9 @@ func (r *run) finish(wall time.Duration) {
 	}
 	s.Buggify = r.buggifyHits()
 	r.judge.finish(s)
+	if r.availability != nil && r.availability.AppliedAfterLastChange() {
+		s.BoundsApplied = 1
+	}
 	r.measure(true)
 	r.result.Digest = r.world.Digest()
 	r.cluster.Release()

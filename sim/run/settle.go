@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/txn"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/checkers/liveness"
 )
 
 // settle ends all faults and gives the cluster time to become well (P9).
@@ -17,7 +18,18 @@ func (r *run) settle() bool {
 	r.chaos.Heal()
 	r.clients.Stop()
 	r.judge.workloads.stop()
-	return r.recovery.Await(r.schedule.Options.Settle, "after the heal", r.unsettled)
+	return r.recovery.Await(r.schedule.Options.Settle, "after the heal", r.unsettled) && r.idle()
+}
+
+// idle runs the recovered cluster without a load. It must not fence, elect or rebalance without a
+// cause, but it may return a partition to its preferred leader.
+func (r *run) idle() bool {
+	o := &r.schedule.Options
+	if o.Idle == 0 || r.unsettled() != "" { // lost records may excuse a run that has not settled
+		return true
+	}
+	return r.until(r.world.Now().Add(o.Idle), never) != interrupted &&
+		r.recovery.Await(o.Settle, "after the idle time", r.unsettled)
 }
 
 // readAgain has the consumers of a tiered run read everything from the log start, when most of it
@@ -40,20 +52,27 @@ func (r *run) unsettled() string {
 	return cmp.Or(r.clients.Unsettled(), r.judge.workloads.unsettled())
 }
 
-// checkLatency has the producers write a little more, and times the acknowledgements.
+// checkLatency has the producers write a little more, and times the acknowledgements. They write
+// again if other records were in their way.
 func (r *run) checkLatency() bool {
 	r.phase("encore")
-	r.latency.Begin()
-	isSettled := r.recovery.Await(r.schedule.Options.Settle, "after more records", func() string {
+	unfinished := func() string {
 		if producer := r.latency.Unfinished(); producer != "" {
 			return producer
 		}
 		return r.unsettled()
-	})
-	if isSettled {
-		r.latency.Check()
 	}
-	return isSettled
+	for range liveness.MaxExtensions {
+		r.latency.Begin()
+		if !r.recovery.Await(r.schedule.Options.Settle, "after more records", unfinished) {
+			return false
+		}
+		if !r.latency.HadOtherWrites() || r.latency.Unfinished() != "" {
+			break
+		}
+	}
+	r.latency.Check()
+	return true
 }
 
 type outcome int

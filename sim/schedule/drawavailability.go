@@ -56,6 +56,8 @@ func (v Variant) drawAvailability(seed uint64) *Schedule {
 		o.drawQuotas(r)
 	case n < 4:
 		s.drawThrottle(r)
+	case n == 4 && !v.Tiered:
+		o.drawBusyPartition(r)
 	case n < 9:
 		s.drawLongFaults(r, drawPartition(r, o))
 	default:
@@ -73,6 +75,7 @@ func (v Variant) drawAvailability(seed uint64) *Schedule {
 	}
 	o.drawWraps(seed)
 	o.drawLateMembers(seed)
+	o.giveIdleTime()
 	s.addCheckers(v.Checkers)
 	SortFaults(s.Faults)
 	return s
@@ -195,6 +198,18 @@ func (o *Options) drawQuotas(r *rand.Rand) {
 	p, c := &o.Producers[0], &o.Consumers[0]
 	p.Interval, p.Size, p.Quota = 100*time.Millisecond, 400, pick(r, 2000, 3000)
 	c.MaxBytes, c.Quota = 500, pick(r, 700, 1000)
+}
+
+// drawBusyPartition has records arrive much faster than a follower's fetch makes its round trip.
+// A follower then keeps up, but hardly ever fetches at the leader's current log end offset.
+func (o *Options) drawBusyPartition(r *rand.Rand) {
+	o.Cluster.MaxLinkDelay, o.Cluster.DiskSync = 20*time.Millisecond, time.Millisecond
+	o.Cluster.ReplicaLag, o.Cluster.FetchWait = 500*time.Millisecond, 100*time.Millisecond
+	o.For, o.Consumers, o.Topics[0].Partitions = 6*time.Second, nil, 1
+	p := plainProducer()
+	p.Acks, p.Interval = 1, 10*time.Millisecond
+	// One connection would deliver its requests in bursts.
+	o.Producers = slices.Repeat([]ProducerOptions{p}, pick(r, 3, 4))
 }
 
 // drawThrottle moves a replica that holds more than the throttle lets it copy during the run.

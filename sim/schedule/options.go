@@ -28,6 +28,7 @@ type Options struct {
 	Strict       string          // the excuse that does not count, see sim/check; empty: all do
 	Buggify      []buggify.Armed // rare paths of the core that are taken more often while faults strike
 	Settle       time.Duration   // how long after the heal everything must be well again (P9)
+	Idle         time.Duration   // how long the cluster then runs without a load, and must stay calm (A8, A9)
 	Encore       bool            // then producers write a little more, and are to be answered promptly
 	Live         LiveOptions     // clients outside of the simulation; none if it is zero
 	Properties   []string        // of every node's server.properties, as "key=value", above what the other options say
@@ -204,6 +205,10 @@ func DrawOptions(seed uint64) Options {
 	o.drawManners(seed)
 	return o
 }
+
+// giveIdleTime lets the recovered cluster become calm, so that all availability bounds apply once
+// more. That takes a heartbeat interval and at most 3.5 s with the links and disks of seeds.
+func (o *Options) giveIdleTime() { o.Idle = o.Cluster.Heartbeat + 4*time.Second }
 
 // RecordOverhead is more than a record takes beside its value, in bytes.
 const RecordOverhead = 20

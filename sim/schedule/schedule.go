@@ -42,6 +42,9 @@ func (s *Schedule) String() string {
 	if o.Strict != "" {
 		fmt.Fprintf(&b, "strict %s\n", o.Strict)
 	}
+	if o.Idle != 0 {
+		fmt.Fprintf(&b, "idle %s\n", o.Idle)
+	}
 	if o.Encore {
 		b.WriteString("encore true\n")
 	}
@@ -215,6 +218,8 @@ func (s *Schedule) parseScalar(verb, value string) (err error) {
 		s.Options.Strict = value
 	case "encore":
 		s.Options.Encore, err = strconv.ParseBool(value)
+	case "idle":
+		s.Options.Idle, err = time.ParseDuration(value)
 	case "settle":
 		s.Options.Settle, err = time.ParseDuration(value)
 	default:

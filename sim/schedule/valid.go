@@ -79,6 +79,9 @@ func (o *Options) checkSigns() error {
 	if o.For <= 0 {
 		return errors.New("for must be above 0")
 	}
+	if o.Idle < 0 {
+		return errors.New("idle is negative")
+	}
 	if o.Settle < 0 {
 		return errors.New("settle is negative")
 	}

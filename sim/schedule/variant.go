@@ -96,6 +96,7 @@ func (v Variant) Draw(seed uint64) *Schedule {
 	}
 	s.Options.drawWraps(seed)
 	s.Options.drawLateMembers(seed)
+	s.Options.giveIdleTime()
 	s.addCheckers(v.Checkers)
 	SortFaults(s.Faults)
 	return s

@@ -21,11 +21,16 @@ type campaign struct {
 
 // summary is the part of the output of "lockstep fuzz --json" that reach checks.
 type summary struct {
-	Verdict  string
-	Failures []struct{ Reason, Repro string }
+	Verdict string
+	// BoundsApplied counts the seeds that had all availability bounds after their last change.
+	Seeds, BoundsApplied int
+	Failures             []struct{ Reason, Repro string }
 	// Unreached has a list of names for each kind of gap. Any name fails the check.
 	Unreached map[string][]string
 }
+
+// boundsFloor is the lowest percentage of the seeds in summary.BoundsApplied.
+const boundsFloor = 80
 
 // gaps are the keys of summary.Unreached, each with its error message.
 var gaps = []struct{ key, message string }{
@@ -43,6 +48,10 @@ func (s *summary) check() (failures []error) {
 	}
 	for _, f := range s.Failures {
 		failures = append(failures, fmt.Errorf("%s: %s", f.Repro, f.Reason))
+	}
+	if 100*s.BoundsApplied < boundsFloor*s.Seeds {
+		failures = append(failures, fmt.Errorf("the availability bounds applied after the last "+
+			"change in %d of %d seeds, below the floor of %d %%", s.BoundsApplied, s.Seeds, boundsFloor))
 	}
 	for _, gap := range gaps {
 		switch names, ok := s.Unreached[gap.key]; {

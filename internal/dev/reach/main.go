@@ -2,7 +2,8 @@
 //
 // It builds lockstep with statement coverage of core/... and with the costly invariants, runs one
 // campaign, and compares each package with its floor in floors.txt. It also fails if the campaign
-// never used a feature, never sent an API version, or never reached a comparison of a checker.
+// never used a feature, never sent an API version, or never reached a comparison of a checker,
+// and if the availability bounds applied in too few seeds.
 // Run it with "make reach".
 package main
 

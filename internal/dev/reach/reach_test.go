@@ -113,6 +113,7 @@ func TestEachGapOfACampaignFires(t *testing.T) {
 		{`"apiVersions": []`, `"apiVersions": ["Fetch/4"]`, "versions that were never sent: Fetch/4"},
 		{`"checkers": []`, `"checkers": ["I1", "I2"]`, "checkers that compared nothing: I1, I2"},
 		{`"checkers"`, `"renamed"`, "the summary lacks unreached.checkers"},
+		{`"verdict"`, `"seeds": 100, "boundsApplied": 79, "verdict"`, "in 79 of 100 seeds, below"},
 		{"passed", "inconclusive", `verdict is "inconclusive"`},
 		{"null", `[{"repro": "replay --seed 2", "reason": "P1"}]`, "replay --seed 2: P1"},
 	} {

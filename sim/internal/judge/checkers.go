@@ -233,7 +233,8 @@ var table = [numCheckers]Row{
 	A7: {"A7", "P9", "abandoned transactions are aborted in time",
 		"the time until an abandoned transaction is aborted with its bound"},
 	A8: {"A8", "P9", "elections, fences and ISR shrinks have a cause",
-		"each election, fencing and ISR shrink with the faults: none lacks a cause"},
+		"each election, fencing and ISR shrink with the faults: none lacks a cause, and no follower " +
+			"that keeps up leaves the ISR (KIP-16)"},
 	A9: {"A9", "P9", "rebalances and expiries have a cause",
 		"each rebalance and expiry with the group's members: none lacks a cause"},
 	A10: {"A10", "P9", "clients move bytes at their quota",

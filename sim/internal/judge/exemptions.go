@@ -35,14 +35,12 @@ const (
 	FaultActive
 	FencingExplained
 	DiskFaulty
-	OtherWrites
 	FaultLingers
 	ClusterAltered
-	BoundsUnknown
+	TimeoutTight
 	HeavyLoad
 	TransactionMayHang
 	StoreUnavailable
-	MemberSearching
 	numWaivers
 )
 
@@ -88,7 +86,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "the offsets of those segments",
 	},
 	RemoteMetadataLost: {
-		Name: "remote-metadata-lost", Promise: "P13", Checkers: []ID{I39, I40, I41, I43, H3, LV},
+		Name: "remote-metadata-lost", Promise: "P13", Checkers: []ID{I39, I40, I41, I43, H3, LV, A13},
 		Text: "a partition of __remote_log_metadata has lost records, as its configuration " +
 			"allows: the remote segments that it describes need not be readable or deleted",
 		Scope: "the partitions that this partition of __remote_log_metadata describes",
@@ -229,56 +227,69 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "the records that those fetches may have acquired",
 	},
 	FaultActive: {
-		Name: "fault-active", Checkers: []ID{LV},
-		Text: "a fault affects a producer, its partition or the quorum: there is no deadline for " +
-			"the acknowledgement",
+		Name: "fault-active", Promise: "P9", Checkers: []ID{LV, A9},
+		Text: "a fault affects a producer, its partition or the quorum, or a broker is silent " +
+			"while a group's partition cannot commit: the acknowledgement has no deadline, " +
+			"and a member may miss its session",
+		Scope: "that producer, partition or group, while the fault lasts",
 	},
 	FencingExplained: {
-		Name: "fencing-explained", Checkers: []ID{LV},
-		Text: "a fault affected the broker, the controller or the quorum within two sessions: the " +
-			"controller may fence the broker",
+		Name: "fencing-explained", Promise: "P9", Checkers: []ID{LV},
+		Text: "the broker, the controller or the quorum had a fault or a restart, the " +
+			"controller is new, or buggify sites delayed heartbeats within a short session: " +
+			"the controller may fence the broker",
+		Scope: "that fence, up to two session timeouts and 3 s after the cause",
 	},
 	DiskFaulty: {
-		Name: "disk-faulty", Checkers: []ID{LV},
-		Text: "a fault has affected a node's disk: the node may take a log directory offline",
-	},
-	OtherWrites: {
-		Name: "other-writes", Checkers: []ID{LV},
-		Text: "the brokers wrote other records during the last probe of a run: its latency is not " +
-			"checked",
+		Name: "disk-faulty", Promise: "P9", Checkers: []ID{LV},
+		Text: "a node's disk fails or is corrupt, or is full during a shutdown: the node may " +
+			"take a log directory offline",
+		Scope: "that node, until 3 s after the fault or until it has started again",
 	},
 	FaultLingers: {
-		Name: "fault-lingers", Checkers: []ID{A2, A3, A4, A5, A6, A7, A8, A9, A10},
-		Text: "a node is starting, a buggify site has fired, or a fault is partial or has just " +
-			"ended: no bound runs meanwhile",
+		Name: "fault-lingers", Promise: "P9",
+		Checkers: []ID{A1, A2, A3, A4, A5, A6, A7, A8, A9, A10, A12, A13},
+		Text: "a node is starting, an operator's procedure or a partial fault is under way, a " +
+			"buggify site delays something, or the network still holds up a message after a " +
+			"fault: only fencing has a bound",
+		Scope: "while that lasts, and for a message at most until its request times out",
 	},
 	ClusterAltered: {
-		Name: "cluster-altered", Checkers: []ID{A2, A3, A4, A5, A6, A7, A8, A9, A10, A11},
-		Text: "an admin client may change the cluster, or a disk has lost fsynced data: only " +
-			"fencing has a bound",
+		Name: "cluster-altered", Promise: "P9", Checkers: []ID{A8, A9, A10},
+		Text: "an operator has changed topics, replicas, configs, features or brokers: " +
+			"elections, ISR changes and rebalances need no other cause, and rates are not " +
+			"measured",
+		Scope: "a heartbeat interval and a few seconds after the change; for rebalances also the " +
+			"clients' metadata age",
 	},
-	BoundsUnknown: {
-		Name: "bounds-unknown", Checkers: []ID{A2, A3, A4, A5, A6, A7, A8, A9, A10},
-		Text: "a schedule sets other broker keys, or timeouts that a healthy node can miss: only " +
-			"fencing has a bound",
+	TimeoutTight: {
+		Name: "timeout-tight", Promise: "P9",
+		Checkers: []ID{A1, A2, A3, A4, A5, A6, A7, A8, A9, A10, A12, A13, LV},
+		Text: "a session, fetch or election timeout is so short that a healthy node can miss " +
+			"it: a fence, ISR change or election counts as a fault, and the bounds start " +
+			"again",
+		Scope: "that fence, ISR change or election",
 	},
 	HeavyLoad: {
-		Name: "heavy-load", Checkers: []ID{A5, A6, A7, A8, A9, A10},
-		Text: "the clients may write more than the disks can fsync: replication has no bound",
+		Name: "heavy-load", Promise: "P9", Checkers: []ID{A5, A6, A7, A8, A9, A10, A13},
+		Text: "a member of an ISR appends records and still falls 250 ms behind: clients have " +
+			"no bound, and the ISR may shrink",
+		Scope: "while the replica is behind; for A8 to A10 until the cluster is calm again",
 	},
 	TransactionMayHang: {
-		Name: "transaction-may-hang", Checkers: []ID{A7},
-		Text: "a wall clock was wrong, or the configuration has let a transaction's records be " +
-			"lost: its abort has no bound",
+		Name: "transaction-may-hang", Promise: "P9", Checkers: []ID{A7},
+		Text: "a wall clock is wrong or was wrong when a transaction began, or the transaction " +
+			"is older than the last election and the configuration has let markers or " +
+			"decisions be lost: its abort has no bound",
+		Scope: "that transaction",
 	},
 	StoreUnavailable: {
-		Name: "store-unavailable", Checkers: []ID{A13},
-		Text: "the object store, __remote_log_metadata or a disk has a fault, or remote reads " +
-			"have a quota: reads of old records may wait or fail",
-	},
-	MemberSearching: {
-		Name: "member-searching", Checkers: []ID{A9},
-		Text: "a group's partition cannot commit and a broker is silent: a member may wait there " +
-			"for FindCoordinator, and miss its session",
+		Name: "store-unavailable", Promise: "P9", Checkers: []ID{A13},
+		Text: "a broker's object store or __remote_log_metadata fails, or its remote reads use " +
+			"up their quota: reads of remote records may wait. They may return " +
+			"KAFKA_STORAGE_ERROR after such a failure, after a stall or disk fault of the " +
+			"broker, and from a broker that starts, stops or is outside the ISR",
+		Scope: "that broker's remote reads, until three store attempts or one quota window after " +
+			"the cause",
 	},
 }

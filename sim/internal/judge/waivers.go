@@ -24,6 +24,7 @@ type WaiverRow struct {
 // be strict about them.
 var retired = []string{
 	"batch-retried",
+	"bounds-unknown", "member-searching", "other-writes",
 }
 
 // Row returns the waiver's row of the table.

@@ -41,7 +41,6 @@ type Model interface {
 	MayHang() bool
 	// MayLackRemoteRecords reports whether __remote_log_metadata has lost records.
 	MayLackRemoteRecords() bool
-	HasWorkloads() bool
 	// BuggifyHits returns how often a site has fired on any node.
 	BuggifyHits(site buggify.Site) uint64
 }
@@ -51,8 +50,7 @@ type Checker struct {
 	Setting
 	on      bool // from the start of the main phase
 	bounds  bounds
-	hold    bool // bounds.hold
-	isLight bool // bounds.isLight
+	layout  layout
 	stretch stretch
 	now     scheduler.Instant
 	next    scheduler.Instant // of the looks
@@ -68,9 +66,17 @@ type Checker struct {
 	// steadySince is since when the cluster has had nothing left to do, and has done nothing.
 	steadySince scheduler.Instant
 
-	logEnds map[event.Partition]logEnd
-	groups  []*watchedGroup
-	rates   rates
+	// overloaded is the last look at which a member of an ISR fell behind though it appended.
+	overloaded scheduler.Instant
+	// applied is the last look at which all bounds applied and the cluster was calm.
+	applied scheduler.Instant
+
+	paces        map[replicaOf]pace
+	transactions transactions
+	remoteReads  map[int32]remoteReads // by broker
+	logEnds      map[event.Partition]logEnd
+	groups       []*watchedGroup
+	rates        rates
 
 	earlyFences map[int32]*earlyFences // by controller
 
@@ -96,7 +102,9 @@ type waiting struct {
 func New(s Setting) *Checker {
 	a := &Checker{
 		Setting: s, waits: map[wait]*waiting{}, logEnds: map[event.Partition]logEnd{},
-		earlyFences: map[int32]*earlyFences{}, metadataFailed: map[int32]metadataOutages{},
+		paces: map[replicaOf]pace{}, remoteReads: map[int32]remoteReads{},
+		transactions: newTransactions(),
+		earlyFences:  map[int32]*earlyFences{}, metadataFailed: map[int32]metadataOutages{},
 	}
 	a.stretch = stretch{Setting: &a.Setting, bounds: &a.bounds}
 	return a
@@ -106,17 +114,8 @@ func New(s Setting) *Checker {
 // configuration.
 func (a *Checker) Begin(o *schedule.Options, node *config.Config) {
 	a.on, a.bounds = true, bounds{o, node}
-	a.hold, a.isLight = a.bounds.hold(), a.bounds.isLight()
-	a.stretch.isAltered = a.hasAdminClient()
 	a.stretch.restart(a.World.Now())
 	a.groups = watchGroups(a.bounds)
-}
-
-// hasAdminClient reports whether a client may elect leaders, move replicas or change
-// configurations without a fault that shows it.
-func (a *Checker) hasAdminClient() bool {
-	c := &a.Schedule.Options.Cluster
-	return c.Sweep > 0 || c.Admin.Configs > 0 || c.Admin.Features > 0 || a.Model.HasWorkloads()
 }
 
 // Look is called after each turn, and checks a few times a simulated second.
@@ -129,9 +128,7 @@ func (a *Checker) Look(now scheduler.Instant) {
 	a.observeController()
 	a.checkFencing()
 	a.checkThrottle()
-	if a.Ledger.WaivesAll(judge.BoundsUnknown, !a.hold) ||
-		a.Ledger.WaivesAll(judge.ClusterAltered, a.stretch.isAltered) ||
-		a.Ledger.WaivesAll(judge.FaultLingers, now <= a.stretch.start) {
+	if now == a.stretch.start {
 		a.steadySince = now
 		return
 	}
@@ -149,7 +146,7 @@ func (a *Checker) Look(now scheduler.Instant) {
 	if !isSteady {
 		a.steadySince = now
 	}
-	if !a.Ledger.WaivesAll(judge.HeavyLoad, !a.isLight) && now > a.stretch.replicating {
+	if now > a.stretch.replicating && !a.Ledger.WaivesAll(judge.HeavyLoad, a.overloaded == now) {
 		a.checkClients(img)
 	}
 }
@@ -160,16 +157,24 @@ func (a *Checker) checkClients(img *metadata.Image) {
 	a.checkReads(img)
 	a.checkGroups(img)
 	a.checkTransactions(img)
-	if a.isCalm(a.now) {
+	if a.isCalm(judge.A8, a.now) {
 		a.Ledger.Compare(judge.A8) // no event has come since the last look
-		a.checkQuotas()
+		a.applied = a.now
 	}
+	a.checkQuotas(img)
+}
+
+// AppliedAfterLastChange reports whether all bounds have applied at some time after the last
+// fault began or ended, and after the last change by an operator.
+func (a *Checker) AppliedAfterLastChange() bool {
+	isCurrent := a.on && a.stretch.faults == [2]int{len(a.Chaos.Active), a.Chaos.Ended}
+	return isCurrent && a.applied > max(a.stretch.changed, a.layout.changed)
 }
 
 // Observe takes an event of a node.
 func (a *Checker) Observe(node int32, e *event.Event, now scheduler.Instant) {
 	a.observeRemoteMetadata(node, e, now)
-	if !a.on {
+	if !a.on || a.Model.IsForked() {
 		return
 	}
 	if len(a.earlyFences) > 0 || e.Kind == event.BrokerFencedEarly {
@@ -178,6 +183,10 @@ func (a *Checker) Observe(node int32, e *event.Event, now scheduler.Instant) {
 	switch e.Kind {
 	case event.RaftBecame, event.BrokerFenced, event.BrokerUnfenced, event.PartitionChanged:
 		a.onDecision(node, e, now)
+	case event.IsrProposed:
+		a.onISRProposed(node, e, now)
+	case event.BecameLeader, event.TransactionBegan:
+		a.transactions.observe(e, a.hasWrongClock(), now)
 	case event.NodeStopped:
 		a.onStopped(node, now)
 	case event.RaftVoters:
@@ -193,6 +202,7 @@ func (a *Checker) observeController() {
 	active, epoch := a.Cluster.Controller(), int32(-1)
 	if active != nil {
 		epoch = active.Broker.Controller().Epoch()
+		a.layout.observe(active.Broker.Controller().Image(), a.now)
 	}
 	if active != a.controller || epoch != a.controllerEpoch {
 		a.controller, a.controllerEpoch, a.controllerSince = active, epoch, a.now

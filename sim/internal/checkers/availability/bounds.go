@@ -1,9 +1,7 @@
 package availability
 
 import (
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
@@ -14,6 +12,7 @@ import (
 // a change of the core must not move the bounds that check it.
 const (
 	quorumFetchWait   = 500 * time.Millisecond // the quorum's leader holds an idle fetch
+	metadataMaxAge    = 10 * time.Second       // a client sends another Metadata request
 	reconnectBackoff  = 1200 * time.Millisecond
 	controllerRequest = 5 * time.Second  // a broker waits for the controller's response
 	markerRequest     = 15 * time.Second // a coordinator waits for a leader's response
@@ -51,7 +50,8 @@ func (b bounds) unfence() time.Duration {
 // pre-vote to voters that still hear the old leader, follows it again, and times out again. A
 // leader that resigned waits for two election timeouts, each up to twice the configured one.
 func (b bounds) candidacy() time.Duration {
-	return 2*b.node.QuorumFetchTimeout + 4*b.node.ElectionTimeout + b.reaction()
+	timeouts := max(4*b.node.ElectionTimeout, 2*b.node.ElectionTimeout+b.node.ElectionBackoffMax)
+	return 2*b.node.QuorumFetchTimeout + timeouts + b.reaction()
 }
 
 // discovery is the bound of A2 for a node to find the new leader. The node asks the old leader and
@@ -86,7 +86,7 @@ func (b bounds) acknowledgement() time.Duration {
 // for JoinGroup or SyncGroup, and each of the two responses starts a new one.
 func (b bounds) expiry(g *watchedGroup) time.Duration {
 	if g.hasClassic {
-		return 2*(g.session+g.rebalance) + b.reaction()
+		return 2*(g.session+g.rebalance) + g.delay + b.reaction()
 	}
 	return g.session + b.reaction()
 }
@@ -94,7 +94,7 @@ func (b bounds) expiry(g *watchedGroup) time.Duration {
 // rebalance is the bound of A6 for one rebalance: each member hears of it or expires, revokes or
 // rejoins, and then takes its assignment or expires.
 func (b bounds) rebalance(g *watchedGroup) time.Duration {
-	return 2*(g.session+g.rebalance) + g.revocation + b.replication()
+	return 2*(g.session+g.rebalance) + g.revocation + g.delay + b.replication()
 }
 
 // abort is the bound of A7. A request for a marker may still wait at a silent broker.
@@ -139,10 +139,10 @@ func (b bounds) clientWindow() time.Duration {
 	return time.Duration(b.node.QuotaWindows+1) * b.node.QuotaWindow
 }
 
-// replicationWindow is the same for throttled replication.
-func (b bounds) replicationWindow() time.Duration {
-	length := time.Duration(b.number("replication.quota.window.size.seconds")) * time.Second
-	return time.Duration(b.number("replication.quota.window.num")+1) * length
+// window is the same for the quota whose keys have a prefix.
+func (b bounds) window(prefix string) time.Duration {
+	length := time.Duration(b.number(prefix+"size.seconds")) * time.Second
+	return time.Duration(b.number(prefix+"num")+1) * length
 }
 
 // number returns the value of a numeric broker key.
@@ -152,38 +152,25 @@ func (b bounds) number(key string) int64 {
 	return n
 }
 
-// modelledKeys are the prefixes of the properties that the bounds account for, or do not depend on.
-var modelledKeys = []string{
-	"unclean.recovery.", "log.truncated.", "replication.quota.", "replica.fetch.max.bytes",
-	"replica.socket.timeout.ms", "compression.", config.KeyFastFailover,
+// millis returns the value of a broker key in ms.
+func (b bounds) millis(key string) time.Duration {
+	return time.Duration(b.number(key)) * time.Millisecond
 }
 
-// hold reports whether the bounds beyond A1's fencing apply. They do not if a schedule sets a key
-// that they know nothing of, or timeouts that a healthy node can miss.
-func (b bounds) hold() bool {
-	for _, property := range b.options.Properties {
-		isPrefix := func(key string) bool { return strings.HasPrefix(property, key) }
-		if !slices.ContainsFunc(modelledKeys, isPrefix) {
-			return false
-		}
-	}
+// mayMissSession reports whether a healthy broker may be too late with its heartbeat.
+func (b bounds) mayMissSession() bool {
+	return 2*b.node.HeartbeatInterval+b.step() > b.node.SessionTimeout
+}
+
+// mayMissFetch reports whether a healthy follower may be too late with its fetch.
+func (b bounds) mayMissFetch() bool {
+	n := b.node
+	return n.ReplicaFetchWaitMax+b.step() > min(n.ReplicaLagTimeMax, n.ReplicaSocketTimeout)
+}
+
+// mayMissQuorum reports whether a healthy voter may be too late with its fetch or its vote.
+func (b bounds) mayMissQuorum() bool {
 	n, step := b.node, b.step()
-	return 2*n.HeartbeatInterval+step <= n.SessionTimeout &&
-		n.ReplicaFetchWaitMax+step <= min(n.ReplicaLagTimeMax, n.ReplicaSocketTimeout) &&
-		quorumFetchWait+step <= n.QuorumFetchTimeout && 2*step <= n.ElectionTimeout &&
-		2*step <= min(b.options.Cluster.RequestTimeout, b.options.Cluster.DialTimeout)
-}
-
-// isLight reports whether the disks keep up with the clients even if they sync every batch.
-func (b bounds) isLight() bool {
-	var batches int64 // in a minute
-	for i := range b.options.Producers {
-		p := &b.options.Producers[i]
-		batches += int64(time.Minute/p.Interval) * int64(max(p.Spread, 1))
-	}
-	for i := range b.options.Txns {
-		x := &b.options.Txns[i]
-		batches += int64(time.Minute/(x.Interval+x.Hold/2)) * int64(x.IDs*x.Twins*(x.Batches+3))
-	}
-	return time.Duration(batches)*b.options.Cluster.DiskSync <= time.Minute/2
+	return quorumFetchWait+step > min(n.QuorumFetchTimeout, n.QuorumRequest) ||
+		2*step > min(n.ElectionTimeout, b.options.Cluster.DialTimeout)
 }

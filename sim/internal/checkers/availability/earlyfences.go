@@ -41,7 +41,6 @@ type earlyFence struct {
 func (a *Checker) onFailoverEvent(node int32, e *event.Event, now scheduler.Instant) {
 	of := a.earlyFences[node]
 	switch {
-	case a.Model.IsForked():
 	case e.Kind == event.ControllerActive:
 		delete(a.earlyFences, node)
 	case e.Kind == event.BrokerFencedEarly:
@@ -128,11 +127,11 @@ func (f earlyFence) fail(check judge.Comparison, node int32, format string, args
 		fmt.Sprintf(format, args...))
 }
 
-// checkFastFailover requires the controller to act on the only fault of a light run, if that is
+// checkFastFailover requires the controller to act on the only fault of a run, if that is
 // the kill of a broker which it has known for a heartbeat.
 func (a *Checker) checkFastFailover(img *metadata.Image) {
 	o := &a.Schedule.Options
-	if !a.isLight || !a.isOnlyFault(schedule.Kill) || !o.HasFastFailover() {
+	if !a.isOnlyFault(schedule.Kill) || !o.HasFastFailover() {
 		return
 	}
 	kill := a.Chaos.Active[0]

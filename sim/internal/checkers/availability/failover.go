@@ -46,8 +46,10 @@ func (a *Checker) punctualSince(n *cluster.Node) (since scheduler.Instant) {
 		case !kind.Has(schedule.StopsTime) && kind != schedule.HangingFollower &&
 			kind != schedule.ClockDrift:
 		case k.Target() != n.Name:
-		case !k.Ended || kind == schedule.ClockDrift: // a timer of then may still be armed
+		case !k.Ended:
 			return a.now
+		case kind == schedule.ClockDrift: // a timer of then may still be armed
+			since = max(since, k.EndedAt.Add(a.bounds.node.SessionTimeout))
 		default:
 			since = max(since, k.EndedAt)
 		}
@@ -78,8 +80,9 @@ func (a *Checker) checkUnfencing(img *metadata.Image) (isDone bool) {
 
 // candidacies counts the epochs that healthy voters have opened while they had no controller.
 type candidacies struct {
-	epoch int32 // the highest
-	count int
+	epoch   int32 // the highest
+	count   int
+	stretch scheduler.Instant // in which they were counted
 }
 
 // checkQuorum (A2) requires a healthy majority of the voters to elect a controller, and all
@@ -107,12 +110,17 @@ func (a *Checker) checkQuorum() bool {
 func (a *Checker) hasMajority(voters []raft.Voter) bool {
 	count := 0
 	for i := range voters {
-		count += asInt(a.stretch.isHealthy(voters[i].ID))
+		// With a new disk, a node is no longer the voter that the others know.
+		id := voters[i].ID
+		count += asInt(a.stretch.isHealthy(id) && a.Cluster.ByID(id).Broker.Raft().IsVoter())
 	}
 	return 2*count > len(voters)
 }
 
 func (a *Checker) checkElection() {
+	if c := &a.candidacies; c.stretch != a.stretch.start {
+		c.stretch, c.count = a.stretch.start, 0
+	}
 	check := a.Ledger.Compare(judge.A2)
 	waited := a.waited(wait{checker: judge.A2, id: -1}, int64(a.candidacies.epoch))
 	switch {
@@ -149,9 +157,12 @@ func (a *Checker) checkDiscovery(deadControllers int) (isDone bool) {
 // checkPartition runs A3 and A4. It reports whether the partition has finished reacting: its
 // leader and ISR are healthy, or it has no replica that could lead.
 func (a *Checker) checkPartition(img *metadata.Image, p *metadata.Partition) (isDone bool) {
-	mayLead := func(id int32) bool { return a.stretch.isHealthy(id) && img.Broker(id).Active() }
-	switch c := a.stretch.of(p.Leader); {
-	case c == hanging || c == dead && !img.Broker(p.Leader).Fenced:
+	mayLead := func(id int32) bool {
+		b := img.Broker(id)
+		return a.stretch.isHealthy(id) && b != nil && b.Active()
+	}
+	switch c, b := a.stretch.of(p.Leader), img.Broker(p.Leader); {
+	case c == hanging || c == dead && b != nil && !b.Fenced:
 		return false // the controller does not know
 	case !slices.ContainsFunc(p.ISR, mayLead):
 		return p.Leader < 0
@@ -168,6 +179,7 @@ func (a *Checker) checkPartition(img *metadata.Image, p *metadata.Partition) (is
 		}
 		return false
 	}
+	a.observePaces(p, leader)
 	return a.checkShrink(p, leader)
 }
 
@@ -197,7 +209,7 @@ func (a *Checker) knownLeader(p *metadata.Partition) *replica.Partition {
 // isOnlyFault reports whether a fault of a kind is all that has disturbed the cluster so far.
 func (a *Checker) isOnlyFault(kind schedule.Kind) bool {
 	active := a.Chaos.Active
-	return len(active) == 1 && active[0].Fault.Kind == kind && a.stretch.delays == 0
+	return len(active) == 1 && active[0].Fault.Kind == kind && !a.stretch.delays.hasFired
 }
 
 // checkShutdowns (A3) requires a controlled shutdown in a healthy cluster to end soon.
@@ -216,7 +228,7 @@ func (a *Checker) checkShutdowns() {
 // onStopped (A3) requires such a shutdown to leave no partition waiting for a session to expire.
 func (a *Checker) onStopped(node int32, now scheduler.Instant) {
 	a.stretch.observe(now)
-	if !a.hold || a.stretch.isAltered || !a.isOnlyFault(schedule.CleanRestart) {
+	if !a.bounds.node.ControlledShutdown || !a.isOnlyFault(schedule.CleanRestart) {
 		return
 	}
 	check := a.Ledger.Compare(judge.A3)
@@ -266,8 +278,7 @@ func (a *Checker) canCommit(p *metadata.Partition) bool {
 	if p == nil || slices.ContainsFunc(p.ISR, a.isUnhealthy) || a.knownLeader(p) == nil {
 		return false
 	}
-	t := a.Schedule.Options.Topic(p.Topic)
-	return t == nil || len(p.ISR) >= min(t.MinISR, len(p.Replicas))
+	return len(p.ISR) >= a.bounds.minISR(a.Cluster.Image(p.Leader), p)
 }
 
 // checkProducers (A5) requires a partition that can commit to acknowledge a producer that knows
@@ -293,34 +304,6 @@ func (a *Checker) checkProducers(img *metadata.Image) {
 					"within %s, though its ISR is healthy",
 					l.Part.Leader, l.Part.ID, l.Batches[0].First, p.Name, bound)
 			}
-		}
-	}
-}
-
-// checkTransactions (A7) requires a transaction to end after its timeout, if every partition can
-// commit. The last stable offset moves when the oldest open transaction ends.
-func (a *Checker) checkTransactions(img *metadata.Image) {
-	if !a.Schedule.Options.HasTransactions() ||
-		a.Ledger.Waives(judge.A7, judge.TransactionMayHang, a.stretch.hasWrongClock) {
-		return
-	}
-	var all []*metadata.Partition
-	img.Partitions(func(p *metadata.Partition) bool { all = append(all, p); return true })
-	if slices.ContainsFunc(all, func(p *metadata.Partition) bool { return !a.canCommit(p) }) {
-		return
-	}
-	for _, p := range all {
-		log := a.knownLeader(p).Log()
-		stable := log.LastStableOffset()
-		if stable == log.HighWatermark() {
-			continue
-		}
-		check := a.Ledger.Compare(judge.A7)
-		bound := a.bounds.abort(a.stretch.hasSilentNode)
-		waited := a.waited(wait{checker: judge.A7, partition: p.Key()}, stable)
-		if waited > bound && !a.Ledger.Waives(judge.A7, judge.TransactionMayHang, a.Model.MayHang()) {
-			a.fail(check, "the transaction at %s@%d has been open for more than %s",
-				p.Key(), stable, bound)
 		}
 	}
 }

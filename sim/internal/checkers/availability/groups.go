@@ -1,7 +1,9 @@
 package availability
 
 import (
+	"cmp"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -22,6 +24,10 @@ type watchedGroup struct {
 	// revocation is how long static classic members may put off a rebalance: the coordinator waits
 	// beyond the rebalance timeout until one of them has rejoined.
 	revocation time.Duration
+	// delay is how long the coordinator may wait on purpose before it assigns partitions.
+	delay time.Duration
+	// kind is the prefix of the group's configs; empty if all members are classic.
+	kind string
 	// renewsSessions: a rebalance or a migration renews the session of a silent member.
 	renewsSessions bool
 	hasFixedTopics bool // no subscription is a pattern
@@ -38,40 +44,56 @@ type watchedGroup struct {
 // watchGroups lists the groups of a schedule.
 func watchGroups(b bounds) (all []*watchedGroup) {
 	o := b.options
-	millis := func(key string) time.Duration {
-		return time.Duration(b.number(key)) * time.Millisecond
-	}
 	for i := range o.Groups {
 		x := &o.Groups[i]
 		g := &watchedGroup{
 			id: schedule.GroupID(i), session: x.Session, rebalance: x.Rebalance,
-			hasClassic: x.Protocol != schedule.NativeProtocol, isPlain: isPlainGroup(x),
+			hasClassic:     x.Protocol != schedule.NativeProtocol,
+			isPlain:        isPlainGroup(x) && x.Session > 2*b.step(),
 			renewsSessions: x.Static && !x.HasNatives() || x.Protocol == schedule.BothProtocols,
 		}
 		if x.Static && g.hasClassic {
 			g.revocation = x.Revoke
 		}
+		if g.hasClassic {
+			g.delay = b.millis("group.initial.rebalance.delay.ms")
+		}
 		if x.HasNatives() {
-			g.session = max(g.session, millis("group.consumer.session.timeout.ms"))
+			g.kind = "consumer"
 		}
 		all = append(all, g)
 	}
 	if o.HasShares() {
-		session := millis("group.share.session.timeout.ms")
-		all = append(all, &watchedGroup{
-			id: schedule.ShareGroup, session: session, hasFixedTopics: true,
-		})
+		all = append(all, &watchedGroup{id: schedule.ShareGroup, kind: "share", hasFixedTopics: true})
 	}
 	if o.Cluster.Threads > 0 && len(all) > 0 { // else the brokers create __consumer_offsets
-		session := millis("group.streams.session.timeout.ms")
 		all = append(all, &watchedGroup{
-			id: schedule.StreamsGroup, session: session, rebalance: session, hasFixedTopics: true,
+			id: schedule.StreamsGroup, kind: "streams", hasFixedTopics: true,
+			rebalance: b.millis("group.streams.session.timeout.ms"),
+			delay:     b.millis("group.streams.initial.rebalance.delay.ms"),
 		})
 	}
 	for _, g := range all {
 		g.home = o.HomeOf(g.id)
 	}
 	return all
+}
+
+// readConfigs raises a group's timeouts to those of the group's configs, or else the broker's. It
+// never lowers them: a timer from before a change may still be armed.
+func (g *watchedGroup) readConfigs(b bounds, img *metadata.Image) {
+	if g.kind == "" {
+		return
+	}
+	millis := func(key string) time.Duration {
+		value, _ := img.ConfigValue(metadata.ResourceGroup, g.id, g.kind+key)
+		if ms, err := strconv.Atoi(value); err == nil {
+			return time.Duration(ms) * time.Millisecond
+		}
+		return b.millis("group." + g.kind + key)
+	}
+	g.session = max(g.session, millis(".session.timeout.ms"))
+	g.delay = max(g.delay, millis(".assignment.interval.ms"))
 }
 
 // isPlainGroup lists the options that keep a group plain, so that a new option does not.
@@ -87,6 +109,7 @@ func isPlainGroup(x *schedule.GroupOptions) bool {
 // members, and to finish each rebalance.
 func (a *Checker) checkGroups(img *metadata.Image) {
 	for _, g := range a.groups {
+		g.readConfigs(a.bounds, img)
 		home := img.Partition(g.home)
 		if !a.canCommit(home) {
 			continue
@@ -158,7 +181,8 @@ func (a *Checker) checkRebalance(
 
 // isGroupCalm reports whether a group has been stable in a calm cluster for a whole session.
 func (a *Checker) isGroupCalm(g *watchedGroup, now scheduler.Instant) bool {
-	return g.seen == a.now && now.Sub(max(g.stableSince, g.changed)) > g.session && a.isCalm(now)
+	return g.seen == a.now && now.Sub(max(g.stableSince, g.changed)) > g.session &&
+		a.isCalm(judge.A9, now)
 }
 
 // onGroupEvent (A9) requires a cause for a calm group's rebalance: a member has joined, left or
@@ -169,18 +193,23 @@ func (a *Checker) onGroupEvent(node int32, e *event.Event, now scheduler.Instant
 		return
 	}
 	g := a.groups[at]
-	if a.isCalm(now) {
-		a.stretch.observe(now) // a fault may have begun since the last look
-	}
+	a.catchUp(now)
 	switch {
-	case !a.isCalm(now) || !a.stretch.isHealthy(node):
-	case e.Kind == event.RebalanceBegan && a.isGroupCalm(g, now) && g.isNeedless(e.Reason):
+	case !a.isCalm(judge.A9, now) || !a.stretch.isHealthy(node):
+	case e.Kind == event.RebalanceBegan && a.isGroupCalm(g, now) && g.isNeedless(e.Reason) &&
+		!a.mayNoticeChange(now):
 		a.fail(a.Ledger.Compare(judge.A9), "coordinator %d rebalanced group %s (%s), though its members and "+
 			"topics are unchanged", node, g.id, e.Reason)
 	case e.Kind == event.MemberExpired && g.isPlain && a.haveMembersSettled(g, e.Reason, now):
 		a.checkExpiry(g, node, e)
 	}
 	g.changed, g.changes = now, g.changes+1
+}
+
+// mayNoticeChange reports whether a member may only now learn of an operator's change.
+func (a *Checker) mayNoticeChange(now scheduler.Instant) bool {
+	age := cmp.Or(a.Schedule.Options.Cluster.MetadataAge, metadataMaxAge) + a.bounds.calm()
+	return a.Ledger.Waives(judge.A9, judge.ClusterAltered, a.layout.hasChanged(now.Add(-age)))
 }
 
 // haveMembersSettled reports whether the members that lost their coordinator during a fault, and
@@ -190,10 +219,10 @@ func (a *Checker) haveMembersSettled(
 	g *watchedGroup, why event.Reason, now scheduler.Instant,
 ) bool {
 	if a.isGroupCalm(g, now) {
-		return a.isCalm(now.Add(-g.session))
+		return a.isCalm(judge.A9, now.Add(-g.session))
 	}
 	return why == event.ReasonSessionTimeout && !g.renewsSessions &&
-		a.isCalm(now.Add(-a.bounds.expiry(g)))
+		a.isCalm(judge.A9, now.Add(-a.bounds.expiry(g)))
 }
 
 func (a *Checker) checkExpiry(g *watchedGroup, node int32, e *event.Event) {
@@ -202,7 +231,9 @@ func (a *Checker) checkExpiry(g *watchedGroup, node int32, e *event.Event) {
 		return
 	}
 	home := a.Cluster.Registration(g.home)
-	if a.Ledger.Waives(judge.A9, judge.MemberSearching, a.stretch.hasSilentNode && !a.canCommit(home)) {
+	// A member may wait for FindCoordinator at a silent broker, and miss its session.
+	isSearching := a.stretch.hasSilentNode(a.World.Now()) && !a.canCommit(home)
+	if a.Ledger.Waives(judge.A9, judge.FaultActive, isSearching) {
 		return
 	}
 	check := a.Ledger.Compare(judge.A9)

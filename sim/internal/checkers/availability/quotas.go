@@ -2,9 +2,12 @@ package availability
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/fault"
@@ -46,8 +49,9 @@ func (m meter) until(end meter) (bytes int64, elapsed time.Duration) {
 }
 
 // checkQuotas (A10) runs at each look at a calm cluster.
-func (a *Checker) checkQuotas() {
-	if !a.Schedule.Options.HasQuotas() || a.Chaos.Healing { // the heal lifts the quotas
+func (a *Checker) checkQuotas(img *metadata.Image) {
+	// The heal lifts the quotas.
+	if !a.Schedule.Options.HasQuotas() || a.Chaos.Healing || !a.isCalm(judge.A10, a.now) {
 		return
 	}
 	r := &a.rates
@@ -56,10 +60,18 @@ func (a *Checker) checkQuotas() {
 		r.uses = a.Clients.QuotaUses(r.uses, id)
 	}
 	for i := range r.uses {
-		if u := &r.uses[i]; u.Bytes > 0 && a.stretch.isHealthy(u.Broker) {
+		if u := &r.uses[i]; u.Bytes > 0 && a.stretch.isHealthy(u.Broker) && isInForce(img, u) {
 			a.checkQuota(u, r.metersOf(u))
 		}
 	}
+}
+
+// isInForce reports whether a client still has the quota that the schedule gave it.
+func isInForce(img *metadata.Image, u *client.QuotaUse) bool {
+	q := img.ClientQuota([]metadata.EntityPart{{Type: "client-id", Name: &u.Client}})
+	return q != nil && slices.ContainsFunc(q.Values, func(v metadata.QuotaValue) bool {
+		return int64(v.Value) == u.Limit
+	})
 }
 
 func (r *rates) metersOf(u *client.QuotaUse) *quotaMeters {
@@ -148,12 +160,12 @@ func (r *rates) onAppended(a *Checker, node int32, e *event.Event) {
 // followers fetch uses up the throttle too, so starvation counts only while producers are idle.
 func (a *Checker) checkThrottle() {
 	k, c := a.throttle(), &a.rates.copy
-	if k == nil || c.since == 0 || a.Ledger.Waives(judge.A11, judge.ClusterAltered, a.hasAdminClient()) {
+	if k == nil || c.since == 0 || !a.isThrottled(k) {
 		return
 	}
 	limit, elapsed := k.Fault.Size/schedule.WaysToReassign, a.now.Sub(c.since)
 	burst := max(int64(a.bounds.node.ReplicaFetchMaxBytes), c.largest)
-	least, most := a.bounds.rate(limit, burst, a.bounds.replicationWindow(), elapsed)
+	least, most := a.bounds.rate(limit, burst, a.bounds.window("replication.quota.window."), elapsed)
 	if c.bytes <= burst && least <= 0 { // no throttle holds back the first fetch
 		return
 	}
@@ -170,11 +182,23 @@ func (a *Checker) checkThrottle() {
 	}
 }
 
+// isThrottled reports whether the brokers still have the throttle of the fault.
+func (a *Checker) isThrottled(k *fault.Strike) bool {
+	img, limit := a.Cluster.NewestImage(), strconv.FormatInt(k.Fault.Size/schedule.WaysToReassign, 10)
+	if img == nil {
+		return false
+	}
+	configs := img.Config(metadata.ResourceBroker, "")
+	return slices.ContainsFunc(configs, func(c metadata.ConfigEntry) bool {
+		return strings.HasSuffix(c.Key, ".replication.throttled.rate") && c.Value == limit
+	})
+}
+
 // isCopyingAlone reports whether the new replica still lags, and nothing else has been replicated
 // or delayed since the throttle began.
 func (a *Checker) isCopyingAlone(k *fault.Strike) bool {
 	c := &a.rates.copy
 	p := a.Cluster.NewestImage().Partition(c.partition)
-	return a.hold && a.stretch.delays == 0 && a.rates.lastOther < k.Began &&
+	return !a.stretch.delays.hasFired && a.rates.lastOther < k.Began &&
 		slices.Contains(p.Adding, c.follower) && !slices.Contains(p.ISR, c.follower)
 }

@@ -3,8 +3,8 @@ package availability
 import (
 	"fmt"
 	"slices"
+	"time"
 
-	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
@@ -23,8 +23,8 @@ const (
 	leaving // in a controlled shutdown
 )
 
-// stretch is a time in which no fault begins or ends, and every node's condition is known. All
-// bounds count from the start of the current stretch.
+// stretch is a time in which no fault begins or ends, and every node's condition describes all
+// that is wrong with it. All bounds count from the start of the current stretch.
 type stretch struct {
 	*Setting
 	bounds *bounds
@@ -32,64 +32,108 @@ type stretch struct {
 	conditions []condition         // by place in the cluster's nodes
 	entered    []scheduler.Instant // when each node came into its condition
 	faults     [2]int              // how many have begun and ended
-	delays     uint64              // hits of the buggify sites that delay
+	failures   int                 // the sum of both, without what operators do
+	delays     delays
 
-	start scheduler.Instant // may be in the future, while the effects of a fault linger
+	start scheduler.Instant
 	// replicating is the start for bounds that need followers to fetch. It is never before start.
 	replicating scheduler.Instant
 
-	isAltered     bool // an operator has changed the cluster, or a disk has lost synced data
-	hasWrongClock bool // a wall clock has been wrong
-	hasSilentNode bool // a node has stopped responding without closing its connections
+	changed   scheduler.Instant // when a fault last began or ended
+	disturbed scheduler.Instant // until when a fault may have lost messages; 0: none has
+	silent    scheduler.Instant // until when a node was unresponsive with open connections; likewise
 }
 
 // observe ends the stretch if anything has changed since the last call.
 func (s *stretch) observe(now scheduler.Instant) {
 	c := s.Chaos
 	if faults := [2]int{len(c.Active), c.Ended}; faults != s.faults {
-		s.faults = faults
-		s.restart(now)
+		s.faults, s.changed = faults, now
+		if count := countFailures(c.Active); count != s.failures {
+			s.failures = count
+			s.restart(now)
+		}
 	}
+	isUnclear := c.Unfinished() != "" // an operator stops and starts nodes
 	for _, k := range c.Active {
-		s.observeFault(k, now)
+		isUnclear = s.observeFault(k, now) || isUnclear
 	}
 	for i, n := range s.Cluster.Machines {
 		s.observeNode(i, s.conditionOf(n), now)
 	}
-	if delays := s.countDelays(); delays != s.delays {
-		s.delays = delays
-		s.restart(now.Add(longestBuggify))
+	isUnclear = s.delays.observe(s, now) || isUnclear || slices.Contains(s.conditions, unknown)
+	switch b := s.bounds; {
+	case s.lingers(isUnclear || s.isStalled(now, b.staleRequests(), s.areLiveNodes)):
+		s.restart(now)
+	case s.lingers(s.isStalled(now, b.staleFetches(), s.areLiveHosts)):
+		s.replicating = now
 	}
 }
 
-func (s *stretch) restart(at scheduler.Instant) {
-	s.start = max(s.start, at)
-	s.replicating = max(s.replicating, s.start)
+func countFailures(all []*fault.Strike) (n int) {
+	for _, k := range all {
+		if !k.Fault.Kind.IsOperators() {
+			n += 1 + asInt(k.Ended)
+		}
+	}
+	return n
 }
 
-func (s *stretch) observeFault(k *fault.Strike, now scheduler.Instant) {
+func (s *stretch) lingers(applies bool) bool {
+	return s.Ledger.WaivesAll(judge.FaultLingers, applies)
+}
+
+// isStalled reports whether the network still holds up a message because of an earlier fault. By
+// the timeout, a correct sender has stopped waiting for it.
+func (s *stretch) isStalled(
+	now scheduler.Instant, timeout time.Duration, include func(a, b string) bool,
+) bool {
+	return s.disturbed > 0 && now.Sub(s.disturbed) <= timeout && s.Cluster.Net.Stalled(include)
+}
+
+// areLiveHosts leaves out dead nodes and isolated clients, for which the bounds account.
+func (s *stretch) areLiveHosts(a, b string) bool {
+	isDead := func(host string) bool {
+		n := s.Cluster.ByName(host)
+		return n != nil && s.of(n.ID) == dead || s.isCutOff(host)
+	}
+	return !isDead(a) && !isDead(b)
+}
+
+func (s *stretch) areLiveNodes(a, b string) bool {
+	return s.Cluster.ByName(a) != nil && s.Cluster.ByName(b) != nil && s.areLiveHosts(a, b)
+}
+
+func (s *stretch) restart(now scheduler.Instant) {
+	s.start, s.replicating = now, now
+}
+
+// observeFault reports whether a fault is active whose effect no node's condition describes.
+func (s *stretch) observeFault(k *fault.Strike, now scheduler.Instant) (isUnclear bool) {
 	kind, end := k.Fault.Kind, now
 	if k.Ended {
 		end = k.EndedAt
 	}
-	s.isAltered = s.isAltered || !kind.KeepsLayout()
-	s.hasWrongClock = s.hasWrongClock || kind.Has(schedule.BendsClock)
-	if kind.Has(schedule.FailsStore) {
-		return // every bound holds without the store
+	switch {
+	case kind.Has(schedule.FailsStore): // every bound holds without the store
+	case kind.Has(schedule.BendsClock) && kind != schedule.ClockDrift: // timers do not follow it
+	case kind.IsOperators(): // the metadata shows what the operator has done
+	case kind == schedule.Kill || kind == schedule.CleanRestart: // the process closes its connections
+	default:
+		if s.Cluster.ByName(k.Target()) != nil {
+			s.silent = max(s.silent, end)
+		}
+		if isUnclear = !k.Ended && !s.isModelled(kind); isUnclear || k.Ended {
+			s.disturbed = max(s.disturbed, end)
+		}
 	}
-	if kind == schedule.Kill || kind == schedule.CleanRestart {
-		return // the process closes its connections
-	}
-	s.hasSilentNode = s.hasSilentNode || s.Cluster.ByName(k.Target()) != nil
-	if k.Ended || !s.isModelled(kind) {
-		s.linger(end)
-	}
+	return isUnclear
 }
 
-// linger waits for the requests that were sent before a fault's end to time out.
-func (s *stretch) linger(end scheduler.Instant) {
-	s.replicating = max(s.replicating, end.Add(s.bounds.staleFetches()))
-	s.restart(end.Add(s.bounds.staleRequests()))
+// hasSilentNode reports whether a request may still wait at a node that has stopped responding
+// without closing its connections.
+func (s *stretch) hasSilentNode(now scheduler.Instant) bool {
+	return s.silent > 0 && now.Sub(s.silent) <= s.bounds.abort(true)
 }
 
 // isModelled reports whether a node's condition describes all that a kind of fault does.
@@ -106,10 +150,10 @@ func (s *stretch) observeNode(i int, c condition, now scheduler.Instant) {
 	if i == len(s.conditions) {
 		s.conditions, s.entered = append(s.conditions, c), append(s.entered, now)
 	}
-	if s.conditions[i] == dead && c != dead && s.hasSilentNode {
-		s.linger(now) // another fault may have restarted the node
+	if s.conditions[i] == dead && c != dead && s.hasSilentNode(now) {
+		s.disturbed = now // another fault may have restarted the node
 	}
-	if c != s.conditions[i] || c == unknown {
+	if c != s.conditions[i] {
 		s.conditions[i], s.entered[i] = c, now
 		s.restart(now)
 	}
@@ -142,24 +186,6 @@ func (s *stretch) suffers(host string, kinds ...schedule.Kind) bool {
 // isCutOff reports whether a host can reach no node.
 func (s *stretch) isCutOff(host string) bool {
 	return s.suffers(host, schedule.Isolate, schedule.IsolateNodes)
-}
-
-// countDelays sums the hits of the buggify sites, but for those that only change how a log is
-// stored or read.
-func (s *stretch) countDelays() (hits uint64) {
-	for _, a := range s.Schedule.Options.Buggify {
-		switch a.Site {
-		case buggify.RecentMiss, buggify.ForgetRecent, buggify.IndexDense, buggify.IndexSparse,
-			buggify.IndexEvicted, buggify.RecoverAll, buggify.DistrustClean, buggify.DistrustEpochs,
-			buggify.CheckpointSkip, buggify.RetentionNow, buggify.CleanNow, buggify.CleanMapFull,
-			buggify.CleanAbandon, buggify.EarlyEmpty, buggify.SessionReset, buggify.ISRCheckEarly,
-			buggify.RaftEmptyEarly, buggify.DeliverOne, buggify.RebalanceNow,
-			buggify.SessionEvicted, buggify.SessionRefused:
-		default:
-			hits += s.Model.BuggifyHits(a.Site)
-		}
-	}
-	return hits
 }
 
 // of returns a node's condition at the last observation.

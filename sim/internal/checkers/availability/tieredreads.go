@@ -2,6 +2,7 @@ package availability
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -35,7 +36,8 @@ func (a *Checker) checkReads(img *metadata.Image) {
 		}
 		// A ListOffsets for an old time holds up the fetches on its connection.
 		needsStore := x.Offset < log.LocalStartOffset() || c.Asks > 0
-		if a.Ledger.Waives(judge.A13, judge.StoreUnavailable, needsStore && !a.canReadRemotely(img, p.Leader)) {
+		if needsStore && (a.Model.MayLackRemoteRecords() ||
+			a.Ledger.Waives(judge.A13, judge.StoreUnavailable, !a.canReadRemotely(img, p.Leader))) {
 			return
 		}
 		check := a.Ledger.Compare(judge.A13)
@@ -47,7 +49,8 @@ func (a *Checker) checkReads(img *metadata.Image) {
 	})
 }
 
-// canReadRemotely reports whether a broker has a working store and metadata topic, and no quota.
+// canReadRemotely reports whether a broker has a working store and metadata topic, and is within
+// its quota.
 func (a *Checker) canReadRemotely(img *metadata.Image, broker int32) bool {
 	tier := &a.Schedule.Options.Tier
 	for i := range tier.Log.Partitions {
@@ -55,8 +58,36 @@ func (a *Checker) canReadRemotely(img *metadata.Image, broker int32) bool {
 			return false
 		}
 	}
-	return tier.FetchQuota == 0 && !a.Model.MayLackRemoteRecords() &&
-		!a.hadFault(a.now, failsStoreOf(a.Cluster.ByID(broker)))
+	n := a.Cluster.ByID(broker)
+	return !a.hadFault(a.now, failsStoreOf(n)) && !a.mayExceedFetchQuota(n)
+}
+
+// remoteReads is how many bytes a broker had read from the remote tier at the last look, and when
+// that number last grew.
+type remoteReads struct {
+	bytes      int64
+	seen, grew scheduler.Instant
+}
+
+// mayExceedFetchQuota reports whether a broker has a quota for remote reads, and has served one
+// within the time over which it measures them.
+func (a *Checker) mayExceedFetchQuota(n *cluster.Node) bool {
+	const prefix = "remote.log.manager.fetch."
+	if a.bounds.number(prefix+"max.bytes.per.second") == math.MaxInt64 {
+		return false
+	}
+	x := a.remoteReads[n.ID]
+	if x.seen != a.now {
+		var bytes int64
+		for _, t := range n.Broker.Measure().Remote.Topics {
+			bytes += t.FetchBytes
+		}
+		if x.seen = a.now; bytes != x.bytes {
+			x.bytes, x.grew = bytes, a.now
+		}
+		a.remoteReads[n.ID] = x
+	}
+	return a.now.Sub(x.grew) <= a.bounds.window(prefix+"quota.window.")
 }
 
 // read is the bound of A13. A request may still wait at the old leader of the partition, and a
@@ -64,15 +95,17 @@ func (a *Checker) canReadRemotely(img *metadata.Image, broker int32) bool {
 func (b bounds) read(c *schedule.ConsumerOptions, needsStore bool) time.Duration {
 	bound := b.acknowledgement() + c.Wait
 	if needsStore {
-		bound += remoteRetries(&b.options.Tier) + b.reaction()
+		bound += b.remoteRetries() + b.reaction()
 	}
 	return bound
 }
 
 // remoteRetries is how long a broker may take for its three attempts of a read from the store, and
 // for its pause after them.
-func remoteRetries(t *schedule.TierOptions) time.Duration {
-	return 3*(t.Timeout+t.Interval) + 500*time.Millisecond
+func (b bounds) remoteRetries() time.Duration {
+	attempt := b.millis("remote.log.storage.request.timeout.ms") +
+		b.millis("remote.log.manager.task.interval.ms")
+	return 3*attempt + 500*time.Millisecond
 }
 
 // hadFault reports whether a certain fault has been active at any time since an instant.
@@ -116,12 +149,15 @@ func (a *Checker) observeRemoteMetadata(node int32, e *event.Event, now schedule
 func (a *Checker) OnStorageError(
 	host string, broker int32, p event.Partition, sent scheduler.Instant,
 ) {
-	if !a.Schedule.Options.HasTier() || a.Model.IsForked() ||
-		a.Ledger.Waives(judge.A13, judge.StoreUnavailable, a.hasCause(a.Cluster.ByID(broker), p, sent)) {
+	if !a.on || !a.Schedule.Options.HasTier() || a.Model.IsForked() || a.Model.MayLackRemoteRecords() {
+		return
+	}
+	check := a.Ledger.Compare(judge.A13)
+	if check.Waives(judge.StoreUnavailable, a.hasCause(a.Cluster.ByID(broker), p, sent)) {
 		return
 	}
 	cause := fmt.Sprintf("broker %d responded at %s", broker, judge.Seconds(a.World.Now()))
-	a.Ledger.Compare(judge.A13).Fail("P9", cause, "%s received KAFKA_STORAGE_ERROR for %s, though "+
+	check.Fail("P9", cause, "%s received KAFKA_STORAGE_ERROR for %s, though "+
 		"the store, the disks and the remote metadata of broker %d work", host, p, broker)
 }
 
@@ -131,10 +167,10 @@ func (a *Checker) hasCause(n *cluster.Node, p event.Partition, sent scheduler.In
 	if reg := a.Cluster.Registration(p); !n.IsServing() || reg == nil || !slices.Contains(reg.ISR, n.ID) {
 		return true
 	}
-	if x := a.metadataFailed[n.ID]; a.Model.MayLackRemoteRecords() || x.open > 0 || x.lastEnded >= sent {
+	if x := a.metadataFailed[n.ID]; x.open > 0 || x.lastEnded >= sent {
 		return true
 	}
-	since := sent.Add(-remoteRetries(&a.Schedule.Options.Tier))
+	since := sent.Add(-a.bounds.remoteRetries())
 	return a.hadFault(since, failsStoreOf(n)) || a.hadFault(since, func(k *fault.Strike) bool {
 		const troubles = schedule.StopsTime | schedule.SpoilsDisk | schedule.FillsDisk
 		kind := k.Fault.Kind

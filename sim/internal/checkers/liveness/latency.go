@@ -79,17 +79,19 @@ func (e *Latency) logEnds() (sum int64) {
 	return sum
 }
 
-// Check looks at the second fastest answer of each partition. It does not where brokers had to write
-// other records, too: those of a producer that waits for no answer may come late.
-func (e *Latency) Check() {
-	e.on = false
+// HadOtherWrites reports whether the brokers have also appended other records since Begin. Those
+// of a producer with acks=0 may arrive late, and delay the acknowledgements.
+func (e *Latency) HadOtherWrites() bool {
 	answered := 0
 	for _, taken := range e.taken {
 		answered += len(taken)
 	}
-	if e.Ledger.Waives(judge.LV, judge.OtherWrites, e.logEnds()-e.ends > int64(answered)) {
-		return
-	}
+	return e.logEnds()-e.ends > int64(answered)
+}
+
+// Check compares the second fastest response of each partition with its bound.
+func (e *Latency) Check() {
+	e.on = false
 	for i, p := range e.Clients.Producers {
 		for _, l := range p.Lanes {
 			taken := e.taken[i*len(p.Lanes)+l.Ordinal]

@@ -25,16 +25,18 @@ import (
 // leader of the quorum that has a successor, or no majority, gives up (KAFKA-15489).
 type Progress struct {
 	Setting
-	next    scheduler.Instant   // when to look again
-	calm    scheduler.Instant   // since when no fault began or ended, and no process
-	state   []int               // what calm is measured by
-	seen    []int               // the same, at this look
-	touched []scheduler.Instant // by place in the cluster's nodes: when a fault last had to do with it
-	cut     []scheduler.Instant // the same, but for faults of its disk and pauses
-	backoff []backoff           // by place, too
-	able    []ability           // by the partitions' ordinals; empty while it is not calm
-	led     *cluster.Node       // the active controller
-	since   scheduler.Instant   // which it has been since
+	next    scheduler.Instant           // when to look again
+	calm    scheduler.Instant           // since when no fault began or ended, and no process
+	state   []int                       // what calm is measured by
+	seen    []int                       // the same, at this look
+	touched []scheduler.Instant         // by place in the cluster's nodes: when a fault last had to do with it
+	cut     []scheduler.Instant         // the same, but for faults of its disk and pauses
+	backoff []backoff                   // by place, too
+	muted   []muted                     // by place, too
+	able    []ability                   // by the partitions' ordinals; empty while it is not calm
+	led     *cluster.Node               // the active controller
+	since   scheduler.Instant           // which it has been since
+	ready   map[int32]scheduler.Instant // by node: when it last became ready
 	quorum  quorum
 }
 
@@ -43,6 +45,18 @@ type Progress struct {
 type backoff struct {
 	hits uint64
 	now  bool // since the last look
+}
+
+// muted is how often buggify sites have kept a node from reading its connections, and when last.
+type muted struct {
+	hits uint64
+	at   scheduler.Instant
+}
+
+func (m *muted) observe(n *cluster.Node, now scheduler.Instant) {
+	if hits := n.Rare.Hits(buggify.Mute) + n.Rare.Hits(buggify.IdleClose); hits != m.hits {
+		m.hits, m.at = hits, now
+	}
 }
 
 // ability is since when a partition can acknowledge, in which partition epoch, and how far it has come.
@@ -72,6 +86,11 @@ func (s *Progress) Look(now scheduler.Instant) {
 // Observe takes an event of a node.
 func (s *Progress) Observe(node int32, e *event.Event, now scheduler.Instant) {
 	switch e.Kind {
+	case event.NodeReady:
+		if s.ready == nil {
+			s.ready = map[int32]scheduler.Instant{}
+		}
+		s.ready[node] = now
 	case event.BrokerFenced:
 		s.onFenced(node, e, now)
 	case event.LogDirFailed, event.LogDirOffline:
@@ -87,6 +106,7 @@ func (s *Progress) observe(now scheduler.Instant) {
 	if s.touched == nil {
 		s.touched = make([]scheduler.Instant, len(s.Cluster.Machines))
 		s.cut = make([]scheduler.Instant, len(s.Cluster.Machines))
+		s.muted = make([]muted, len(s.Cluster.Machines))
 		s.backoff = make([]backoff, len(s.Cluster.Machines))
 	}
 	s.seen = append(s.seen[:0], len(c.Active), c.Ended, asInt(c.Healing))
@@ -98,6 +118,7 @@ func (s *Progress) observe(now scheduler.Instant) {
 		if s.isCut(n.Name) || !n.Up() || !n.Ready || n.Stopping {
 			s.cut[i] = now
 		}
+		s.muted[i].observe(n, now)
 		hits := n.Rare.Hits(buggify.FollowerBackoff)
 		s.backoff[i] = backoff{hits, hits != s.backoff[i].hits}
 	}
@@ -246,20 +267,24 @@ func (s *Progress) backsOff(n *cluster.Node) bool {
 	return i >= 0 && s.backoff[i].now
 }
 
-// onFenced judges that a controller fenced a broker.
+// onFenced requires a cause for a fence: a fault of the broker, the controller or the quorum.
 func (s *Progress) onFenced(by int32, e *event.Event, now scheduler.Instant) {
-	session := s.Schedule.Options.Cluster.Session
-	long := now.Add(-2*session - fault.AckWithin)
 	c := s.Cluster
-	active := c.ByID(by)
-	if s.touched == nil || active != s.led || active != c.Controller() || s.since > long || !s.hadQuorum(active, long) || s.holdsHeartbeats() || s.losesSight(active, long) {
-		s.Ledger.Waives(judge.LV, judge.FencingExplained, true)
+	active, b := c.ByID(by), c.ByID(e.Peer)
+	if s.touched == nil || b == nil {
 		return
 	}
-	b := c.ByID(e.Peer)
-	check := s.Ledger.Compare(judge.LV)
-	wasHealthy := s.IsHealthy(b) && s.touched[slices.Index(c.Machines, b)] < long && !s.hasMissed(long, active, b)
-	if !check.Waives(judge.FencingExplained, !wasHealthy) {
+	long := now.Add(-2*s.Schedule.Options.Cluster.Session - fault.AckWithin)
+	wasSteady := active == s.led && active == c.Controller() && s.since <= long &&
+		s.hadQuorum(active, long) && !s.heldHeartbeats(active, long) && !s.losesSight(active, long)
+	if s.Ledger.Waives(judge.LV, judge.FencingExplained, !wasSteady) {
+		return
+	}
+	wasHealthy := s.IsHealthy(b) && s.touched[slices.Index(c.Machines, b)] < long &&
+		!s.hasMissed(long, active, b)
+	o, check := &s.Schedule.Options.Cluster, s.Ledger.Compare(judge.LV)
+	if !check.Waives(judge.FencingExplained, !wasHealthy) &&
+		!check.Waives(judge.TimeoutTight, 2*o.Heartbeat > o.Session) {
 		cause := fmt.Sprintf("controller %d fenced broker %d at %s", by, e.Peer, judge.Seconds(now))
 		check.Fail("P9", cause, "controller %d fenced broker %d, which has been healthy for two "+
 			"session timeouts", by, e.Peer)
@@ -274,12 +299,12 @@ func (s *Progress) hasMissed(since scheduler.Instant, a, b *cluster.Node) bool {
 	})
 }
 
-// holdsHeartbeats reports whether rare paths may use up a short session: the controller reads nothing for a while, request by request, or closes the
-// connection, and a new one has up to five requests before the heartbeat.
-func (s *Progress) holdsHeartbeats() bool {
-	return s.hasShortSession() && slices.ContainsFunc(s.Schedule.Options.Buggify, func(a buggify.Armed) bool {
-		return a.Site == buggify.Mute || a.Site == buggify.IdleClose
-	})
+// heldHeartbeats reports whether buggify sites may have used up a short session: the controller
+// reads nothing for a while, request by request, or closes the connection, and a new one has up to
+// five requests before the heartbeat.
+func (s *Progress) heldHeartbeats(active *cluster.Node, long scheduler.Instant) bool {
+	m := s.muted[slices.Index(s.Cluster.Machines, active)]
+	return s.hasShortSession() && m.hits > 0 && m.at >= long
 }
 
 // hasShortSession reports whether the session is so short that a healthy broker may miss it.
@@ -332,11 +357,16 @@ func (s *Progress) hasHadDisk(n *cluster.Node, long scheduler.Instant) bool {
 	})
 }
 
-// onLogDirFailed judges that a broker gave up its disk.
+// onLogDirFailed requires a fault of the disk when a broker takes a log directory offline. A node
+// may find what a fault has left behind while it starts, and one that stops does not wait for space.
 func (s *Progress) onLogDirFailed(node int32, e *event.Event, now scheduler.Instant) {
 	n := s.Cluster.ByID(node)
 	spoiled := slices.ContainsFunc(s.Chaos.Active, func(k *fault.Strike) bool {
-		return (k.Fault.Kind.Has(schedule.SpoilsDisk) || k.Fault.Kind.Has(schedule.FillsDisk) && n.Stopping) && k.Strikes(n.Name) // one that stops does not wait for space
+		kind := k.Fault.Kind
+		isRecent := !k.Ended || now.Sub(k.EndedAt) <= fault.AckWithin ||
+			s.ready[node] < k.EndedAt && !n.Ready
+		return isRecent && k.Strikes(n.Name) &&
+			(kind.Has(schedule.SpoilsDisk) || kind.Has(schedule.FillsDisk) && n.Stopping)
 	})
 	if check := s.Ledger.Compare(judge.LV); !check.Waives(judge.DiskFaulty, spoiled) {
 		cause := fmt.Sprintf("broker %d took it offline at %s", node, judge.Seconds(now))
