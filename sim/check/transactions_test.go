@@ -377,7 +377,6 @@ func TestCopiesAreCountedByInputOffset(t *testing.T) {
 	}
 }
 
-// The excuse that no schedule of a page's length is known to need.
 func TestGroupOfAMisledMemberMayCopyTwice(t *testing.T) {
 	h := copying(true, false, true)
 	h.Misled("g0")

@@ -118,6 +118,9 @@ func promisesOf(s *schedule.Schedule) check.Promises {
 	if s.BeginsWithOneVoter() {
 		p.Voters = p.Voters[:1]
 	}
+	if ms, err := strconv.ParseInt(o.Property("producer.id.expiration.ms"), 10, 64); err == nil {
+		p.ProducerExpiry = time.Duration(ms) * time.Millisecond
+	}
 	promiseRecovery(&p, o)
 	for i := range s.Faults {
 		switch f := &s.Faults[i]; {
@@ -156,8 +159,6 @@ func promiseToLive(p *check.Promises, s *schedule.Schedule) {
 	p.Default.MinISR = number("min.insync.replicas", 1)
 	p.Default.Unclean = s.Options.Property("unclean.leader.election.enable") == "true"
 	p.Default.FlushEveryAppend = number("log.flush.interval.messages", 0) == 1
-	ms := number("producer.id.expiration.ms", int(cluster.ProducerExpiry.Milliseconds()))
-	p.ProducerExpiry = time.Duration(ms) * time.Millisecond
 	for _, in := range s.Inputs {
 		p.ClockAhead += in.By
 	}

@@ -36,6 +36,7 @@ func (r *run) play() {
 			ledger.Finish(p.id)
 		case r.result.Interrupted:
 			ledger.Abandon("the run was interrupted")
+			r.judge.reportHistory()
 			return
 		default:
 			r.judge.reportHistory()

@@ -95,10 +95,10 @@ var excuses = [NumExcuses]WaiverRow{
 	// or aborts half of that, and a late TxnOffsetCommit takes its offsets back. Version 2 bumps
 	// the epoch at each end.
 	LateRequest: {
-		Name: "late-request", Promise: "P6", Checkers: []ID{H1, ExactlyOnce},
+		Name: "late-request", Promise: "P6", Checkers: []ID{I23, H1, ExactlyOnce},
 		Text: "transaction.version 1: a delayed request became part of the producer's next " +
 			"transaction (KIP-890)",
-		Scope: "that transaction, and the copies of its group",
+		Scope: "that transaction, the copies of its group, and the transactions in a backup",
 	},
 	RecordsLost: {
 		Name: "records-lost", Promise: "P2", Checkers: []ID{I1, I9, I11, I18, I20, I29, I30, I31, H1, ExactlyOnce},

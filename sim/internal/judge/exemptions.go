@@ -4,9 +4,7 @@ package judge
 const (
 	LeaderSuperseded Waiver = NumExcuses + iota
 	ControllerDeposed
-	EligibleCrashed
 	VoterDiskLost
-	VolumeSwapped
 	TopicDeleted
 	TierDisabled
 	RemoteMetadataLost
@@ -18,8 +16,6 @@ const (
 	CleaningInterrupted
 	AbortMarkerCompacted
 	LeaderChanged
-	OffsetUnknown
-	LateTransaction
 	LooseCommits
 	BackupSourceLost
 	LatestDeleted
@@ -57,22 +53,11 @@ var exemptions = [numWaivers]WaiverRow{
 			"reassignments are not checked",
 		Scope: "the records that this controller still writes",
 	},
-	EligibleCrashed: {
-		Name: "eligible-crashed", Checkers: []ID{I6},
-		Text: "an eligible leader replica has crashed and not registered again: its log need not " +
-			"be complete",
-		Scope: "that replica, until its broker registers again",
-	},
 	VoterDiskLost: {
-		Name: "voter-disk-lost", Checkers: []ID{I10},
+		Name: "voter-disk-lost", Promise: "P4", Checkers: []ID{I10},
 		Text: "a voter's metadata disk was corrupted, replaced or not mounted: a majority of " +
 			"fsynced votes is not required",
 		Scope: "the votes and records that the voter had before",
-	},
-	VolumeSwapped: {
-		Name: "volume-swapped", Checkers: []ID{I13},
-		Text:  "a broker has another node's volume: the clean shutdown file there is not checked",
-		Scope: "that broker, until it has its own volume again",
 	},
 	TopicDeleted: {
 		Name: "topic-deleted", Promise: "P13", Checkers: []ID{I4, I5, I7, I8, I13, I14, I39},
@@ -80,7 +65,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "the deleted topic's partitions",
 	},
 	TierDisabled: {
-		Name: "tier-disabled", Checkers: []ID{I39},
+		Name: "tier-disabled", Promise: "P13", Checkers: []ID{I39},
 		Text: "a leader has deleted remote segments because tiering was disabled: a follower may " +
 			"still rely on them",
 		Scope: "the offsets of those segments",
@@ -92,7 +77,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "the partitions that this partition of __remote_log_metadata describes",
 	},
 	QuorumRecovered: {
-		Name: "quorum-recovered", Checkers: []ID{I43},
+		Name: "quorum-recovered", Promise: "P13", Checkers: []ID{I43},
 		Text: "a topic from before `lockstepd recover` is absent: the recovery may have lost it, " +
 			"so brokers keep its remote segments",
 		Scope: "that topic's remote segments",
@@ -109,7 +94,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "that file",
 	},
 	ProducerExpired: {
-		Name: "producer-expired", Checkers: []ID{I8, I11, I26, I40},
+		Name: "producer-expired", Promise: "P5", Checkers: []ID{I8, I11, I26, I40},
 		Text: "a producer's timestamp is older than producer.id.expiration.ms by the broker's " +
 			"clock: the broker need not know the producer",
 		Scope: "that producer, until its next batch",
@@ -127,7 +112,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "the markers that the log had when it was opened",
 	},
 	AbortMarkerCompacted: {
-		Name: "abort-marker-compacted", Checkers: []ID{I11, I18},
+		Name: "abort-marker-compacted", Promise: "P1", Checkers: []ID{I11, I18},
 		Text: "a replica was away until an abort marker had been compacted: it may treat that " +
 			"transaction's records as committed",
 		Scope: "the records of that transaction",
@@ -137,18 +122,6 @@ var exemptions = [numWaivers]WaiverRow{
 		Text: "the leader changed or restarted during a Fetch, ListOffsets or DeleteRecords " +
 			"request: the response is not checked",
 		Scope: "that one request",
-	},
-	OffsetUnknown: {
-		Name: "offset-unknown", Checkers: []ID{H1},
-		Text: "a record was acknowledged without an offset, and retention has run: the final log " +
-			"need not have it",
-		Scope: "the records of that batch",
-	},
-	LateTransaction: {
-		Name: "late-transaction", Checkers: []ID{H2, I23},
-		Text: "with transaction.version 1, a late request may have changed a transaction: H2 " +
-			"leaves it out, and I23 compares no transactions",
-		Scope: "that transaction; for I23, the transactions in the backup",
 	},
 	LooseCommits: {
 		Name: "loose-commits", Promise: "P6", Checkers: []ID{ExactlyOnce},
@@ -163,7 +136,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "that partition, or the transactions in the backup",
 	},
 	LatestDeleted: {
-		Name: "latest-deleted", Checkers: []ID{H3},
+		Name: "latest-deleted", Promise: "P3", Checkers: []ID{H3},
 		Text: "DeleteRecords has deleted the latest record of a batch, but not the batch: the " +
 			"offset of the latest timestamp is not checked",
 		Scope: "that one request",
@@ -184,7 +157,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "that one request, or the one value that a late copy wrote",
 	},
 	CoordinatorDeposed: {
-		Name: "coordinator-deposed", Checkers: []ID{I12, I30, I31},
+		Name: "coordinator-deposed", Promise: "P7", Checkers: []ID{I12, I30, I31},
 		Text: "a coordinator has a successor and does not know it: its state and responses may be " +
 			"out of date",
 		Scope: "that coordinator's responses, until it learns of its successor",
@@ -221,7 +194,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "that group, until the admin's few steps with it end",
 	},
 	FetchUnanswered: {
-		Name: "fetch-unanswered", Checkers: []ID{I18},
+		Name: "fetch-unanswered", Promise: "P9", Checkers: []ID{I18},
 		Text: "share fetches got no response, and may have used up a record's deliveries: no " +
 			"member need have seen it",
 		Scope: "the records that those fetches may have acquired",

@@ -60,7 +60,7 @@ func Promises() []Promise {
 				"(`abort-marker-compacted`). A replica may not know an open transaction " +
 				"whose first batch is deleted (`transaction-cut-off`, " +
 				"`transaction-compacted`). With transaction.version 1, a delayed request " +
-				"may change the next transaction (`late-request`, `late-transaction`). A " +
+				"may change the next transaction (`late-request`). A " +
 				"transaction that lost records or its decision may be torn " +
 				"(`records-lost`, `decisions-lost`). Processing may repeat or skip records " +
 				"after a stale offset (`member-misled`) or a commit outside of a " +

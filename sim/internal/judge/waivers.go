@@ -23,6 +23,7 @@ type WaiverRow struct {
 // retired are the names of waivers that no checker uses any more. Schedules and scripts may still
 // be strict about them.
 var retired = []string{
+	"eligible-crashed", "late-transaction", "offset-unknown", "volume-swapped",
 	"batch-retried",
 	"bounds-unknown", "member-searching", "other-writes",
 }

@@ -160,7 +160,7 @@ func (r *restored) wasCommittedBefore(x *source, b *logmodel.Batch) bool {
 // hasSoundTransactions reports whether the source itself kept its transactions atomic.
 func (r *restored) hasSoundTransactions() bool {
 	return !r.MayHang() &&
-		!r.ledger.Waives(judge.I23, judge.LateTransaction, r.ledger.HasWaived(judge.LateRequest))
+		!r.ledger.Waives(judge.I23, judge.LateRequest, r.ledger.HasWaived(judge.LateRequest))
 }
 
 // outcomeOf returns how a transactional batch of the source has ended in the restored cluster. A

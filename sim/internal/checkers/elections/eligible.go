@@ -207,10 +207,8 @@ func (c *Checker) checkELRIsComplete(leader *logmodel.Replica) {
 	}
 	for _, id := range p.In(img).ELR {
 		m := c.Find(id, p)
-		if m == nil ||
-			c.ledger.Waives(judge.I6, judge.EligibleCrashed,
-				m.Crashed || m.Node.Unclean || m.Node.Registered < 0) {
-			continue // the controller learns of a crash when the broker registers again
+		if m == nil {
+			continue
 		}
 		check := c.ledger.Compare(judge.I6)
 		if has := c.Reached(id, leader); has < leader.HighWatermark {

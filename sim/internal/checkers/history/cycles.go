@@ -37,13 +37,11 @@ func (h *History) judgeCycles(now scheduler.Instant) {
 func (h *History) readEdges() [][]int32 {
 	edges := make([][]int32, len(h.txns))
 	for reader := range h.txns {
-		if !h.txns[reader].isCommitted() ||
-			h.ledger.Waives(judge.H2, judge.LateTransaction, h.txns[reader].late) {
+		if !h.txns[reader].isCommitted() {
 			continue
 		}
 		for _, v := range h.txns[reader].reads {
-			if writer := h.lanes[v.lane].find(v.counter).txn; writer >= 0 &&
-				!h.ledger.Waives(judge.H2, judge.LateTransaction, h.txns[writer].late) {
+			if writer := h.lanes[v.lane].find(v.counter).txn; writer >= 0 {
 				edges[writer] = addEdge(edges[writer], int32(reader))
 			}
 		}

@@ -231,7 +231,7 @@ func (h *History) judgeLost(
 	offset := b.offset
 	if offset >= 0 {
 		offset += first
-	} else if h.ledger.Waives(judge.H1, judge.OffsetUnknown, f.start > 0) {
+	} else if check.Waives(judge.Retained, f.start > 0) {
 		return // it may have gone with the start of the log
 	}
 	h.lose(producer, lost)

@@ -17,8 +17,7 @@ const cleanMark = ".kafka_cleanshutdown"
 // checkCleanMark judges a broker that dies while it serves: the next start must not take its logs
 // for closed, and trust what no sync has made durable.
 func (c *Checker) checkCleanMark(n *logmodel.Node) {
-	if n.Registered < 0 || !n.Serves || n.Stopping ||
-		c.ledger.Waives(judge.I13, judge.VolumeSwapped, n.HasOthersDisk) {
+	if n.Registered < 0 || !n.Serves || n.Stopping {
 		return
 	}
 	check := c.ledger.Compare(judge.I13)

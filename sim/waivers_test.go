@@ -1,0 +1,72 @@
+package sim
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/lockstep/lockstep/sim/internal/judge"
+)
+
+// The schedule of each waiver passes with it, and breaks the waiver's promise without it.
+func TestEachWaiverIsNeeded(t *testing.T) {
+	for _, w := range judge.Waivers() {
+		t.Run(w.String(), func(t *testing.T) {
+			s, err := ParseSchedule(readText(t, "testdata/excuses/"+w.String()+".txt"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			want := Passed
+			if w == judge.MetadataForked {
+				want = Inconclusive // most checkers stop
+			}
+			isUse := func(g judge.Gap) bool { return g.Waiver == w.String() }
+			r := Run(s, RunOptions{})
+			if r.Verdict() != want || !slices.ContainsFunc(r.Unchecked, isUse) {
+				t.Errorf("with the waiver: %s %s; unchecked: %v", r.Verdict(), r.Reason(), r.Unchecked)
+			}
+			s.Options.Strict = w.String()
+			r = Run(s, RunOptions{})
+			if r.Verdict() != Violated || r.Violations[0].Promise != w.Row().Promise {
+				t.Errorf("without it: %s %s; want %s broken", r.Verdict(), r.Reason(), w.Row().Promise)
+			}
+		})
+	}
+}
+
+func TestEachWaiverHasAScopeAndEachScheduleAWaiver(t *testing.T) {
+	files, err := filepath.Glob("testdata/excuses/*.txt")
+	if err != nil || len(files) != len(judge.Waivers()) {
+		t.Errorf("%d schedules for %d waivers; %v", len(files), len(judge.Waivers()), err)
+	}
+	for _, w := range judge.Waivers() {
+		if row := w.Row(); row.Scope == "" || row.Text == "" || len(row.Checkers) == 0 {
+			t.Errorf("incomplete row: %+v", row)
+		}
+	}
+}
+
+// A waiver is a limit of a promise, unless it only makes up for what a checker cannot know.
+func TestPromisesStateEachWaiverThatClientsCanNotice(t *testing.T) {
+	ofCheckers := strings.Fields(`
+		batch-compacted cleaning-interrupted controller-deposed file-corrupt files-changing
+		group-migrates group-recreated join-uncertain latest-deleted leader-changed metadata-changed
+		producer-compacted topic-deleted voter-disk-lost write-in-doubt`)
+	stated := map[string]bool{}
+	for _, p := range Promises() {
+		for _, m := range regexp.MustCompile("`([a-z0-9-]+)`").FindAllStringSubmatch(p.Limits, -1) {
+			if found, _ := judge.ParseWaivers(m[1]); len(found) == 0 {
+				t.Errorf("%s names %s, which is no waiver in use", p.ID, m[1])
+			}
+			stated[m[1]] = true
+		}
+	}
+	for _, w := range judge.Waivers() {
+		isOfP9 := !w.IsExcuse() && w.Row().Promise == "P9" // P9 holds where no fault has an effect
+		if !stated[w.String()] && !isOfP9 && !slices.Contains(ofCheckers, w.String()) {
+			t.Errorf("no promise states the limit %s", w)
+		}
+	}
+}
