@@ -27,6 +27,7 @@ type Takeover struct {
 	// hasForcedElections: an operator may ask for an unclean election at any time.
 	hasForcedElections bool
 	processes          map[int32]*process // by node
+	applied            int64              // the highest metadata offset that any node has applied
 }
 
 // Nodes are the nodes of a cluster.
@@ -53,6 +54,10 @@ type Clock struct {
 type process struct {
 	unfenced map[int32]int64 // broker epochs in its committed metadata, by broker
 	fences   []fence         // that it has seen commit
+	// historyEnd is how far the metadata was committed when the process began to load it. The
+	// log does not say when those records were written, so their fences may be of any age.
+	historyEnd int64
+	hasLoaded  bool
 
 	// Of the epoch in which it is the active controller.
 	isActive  bool
@@ -70,7 +75,10 @@ type fence struct {
 
 // NewTakeover starts the checker.
 func NewTakeover(l *judge.Ledger, nodes Nodes, hasForcedElections bool) *Takeover {
-	return &Takeover{l, nodes, hasForcedElections, map[int32]*process{}}
+	return &Takeover{
+		ledger: l, nodes: nodes, hasForcedElections: hasForcedElections,
+		processes: map[int32]*process{},
+	}
 }
 
 // Observe takes an event of a node.
@@ -79,10 +87,7 @@ func (t *Takeover) Observe(node int32, e *event.Event, now scheduler.Instant) {
 	case event.NodeStarting:
 		delete(t.processes, node)
 	case event.MetadataApplied:
-		rules, img := t.nodes.Rules(node), t.nodes.Image(node)
-		if rules.FastFailover && img != nil {
-			t.process(node).noteFences(img, t.nodes.Clock(node).Now.Add(rules.Session))
-		}
+		t.onApplied(node, e.Offset)
 	case event.ControllerActive:
 		p := t.process(node)
 		p.isActive, p.inherited, p.chores = true, slices.Clone(p.fences), nil
@@ -108,6 +113,21 @@ func (t *Takeover) process(node int32) *process {
 		t.processes[node] = &process{unfenced: map[int32]int64{}}
 	}
 	return t.processes[node]
+}
+
+func (t *Takeover) onApplied(node int32, offset int64) {
+	p, rules, img := t.process(node), t.nodes.Rules(node), t.nodes.Image(node)
+	if !p.hasLoaded {
+		p.hasLoaded, p.historyEnd = true, t.applied
+	}
+	t.applied = max(t.applied, offset)
+	if !rules.FastFailover || img == nil {
+		return
+	}
+	p.noteFences(img, t.nodes.Clock(node).Now.Add(rules.Session))
+	if p.historyEnd > 0 && offset <= p.historyEnd {
+		p.fences = nil
+	}
 }
 
 // noteFences finds the brokers that committed metadata has just fenced without a controlled
