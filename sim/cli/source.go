@@ -89,19 +89,31 @@ func (s *source) flags(f *pflag.FlagSet) {
 	variantFlags(f, &s.variant)
 }
 
+// tighten adds the waivers of --strict to those of a stored schedule, which may be nil.
+func (s *source) tighten(stored *sim.Schedule) *sim.Schedule {
+	if stored != nil && s.variant.Strict != "" {
+		stored.Options.Strict = strings.TrimPrefix(stored.Options.Strict+","+s.variant.Strict, ",")
+		stored.Expected = schedules.Expected{}
+	}
+	return stored
+}
+
 // load finds the schedule and the command that replays it.
 func (s *source) load(f *pflag.FlagSet) (schedule *sim.Schedule, repro string, err error) {
 	switch hasSeed := f.Changed("seed"); {
 	case hasSeed && f.NArg() == 0:
 		return s.variant.Draw(s.seed), fmt.Sprintf("lockstep replay --seed %d%s", s.seed, s.variant.Flags()), nil
-	case !hasSeed && f.NArg() == 1 && s.variant != (sim.Variant{}):
-		return nil, "", fmt.Errorf("a schedule file specifies the whole run:%s requires --seed", s.variant.Flags())
+	case !hasSeed && f.NArg() == 1 && s.variant != (sim.Variant{Strict: s.variant.Strict}):
+		drawn := s.variant
+		drawn.Strict = ""
+		return nil, "", fmt.Errorf("a schedule file specifies the whole run:%s requires --seed",
+			drawn.Flags())
 	case !hasSeed && f.NArg() == 1 && schedules.IsLink(f.Arg(0)):
 		schedule, err := schedules.ParseLink(f.Arg(0))
-		return schedule, fmt.Sprintf("lockstep replay '%s'", f.Arg(0)), err
+		return s.tighten(schedule), fmt.Sprintf("lockstep replay '%s'%s", f.Arg(0), s.variant.Flags()), err
 	case !hasSeed && f.NArg() == 1:
 		schedule, err := readSchedule(f.Arg(0))
-		return schedule, "lockstep replay " + f.Arg(0), err
+		return s.tighten(schedule), "lockstep replay " + f.Arg(0) + s.variant.Flags(), err
 	}
 	return nil, "", errors.New("specify --seed N, one schedule file or a link of the web UI; " +
 		"see lockstep help")

@@ -23,7 +23,7 @@ func gapsOf(r *sim.Result) []judge.Gap {
 	}
 	if idle := judge.Idle(r.Stats.Compared); len(idle) > 0 {
 		gaps = append(gaps, judge.Gap{
-			What: idleCheckers, Checkers: idle, Reason: "the run had nothing that they check",
+			What: idleCheckers, Checkers: idle, Reason: "the run had nothing that they check, or did not reach their phase",
 		})
 	}
 	return gaps
@@ -92,7 +92,7 @@ func waiverText(g *judge.Gap) string {
 	}
 	text := fmt.Sprintf("%s (%s), %s %s", g.Waiver, strings.Join(g.Checkers, " "), times, when)
 	if g.What != "" {
-		text += ": " + g.What
+		text += "; scope: " + g.What
 	}
 	return text
 }

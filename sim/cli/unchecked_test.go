@@ -108,3 +108,8 @@ func TestEveryWaiverIsListedAndAMisspeltOneGetsAHint(t *testing.T) {
 	expectOutput(t, []string{"fuzz", "--strict", "acks-0,acks"}, exitUsage,
 		`no excuse or exemption "acks" (similar: acks-0, acks-1); see lockstep promises --excuses`)
 }
+
+func TestStrictAppliesToAScheduleFile(t *testing.T) {
+	expectOutput(t, []string{"replay", "--quiet", "--strict", "acks-0", needsWaiver}, 1,
+		"P1 broken", "--strict acks-0")
+}

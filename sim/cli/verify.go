@@ -114,7 +114,7 @@ func (p *program) printVerified(v *verified) {
 	switch {
 	case v.Same:
 		fmt.Fprintf(p.out, "the run is identical, digest %s\n", v.Digest)
-	case v.Written != v.Build:
+	case v.Written != v.Build && v.Told != "":
 		fmt.Fprintf(p.out, "the report was written by %s, this is %s: the runs differ, digest %s\n", v.Written, v.Build, v.Digest)
 	case v.Told == "":
 		fmt.Fprintf(p.out, "digest %s\n", v.Digest)
