@@ -1,6 +1,9 @@
 package check
 
 import (
+	"fmt"
+	"strings"
+	"testing"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -8,8 +11,10 @@ import (
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/coordlog"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
+
 
 // apidiff does not follow an alias into another package. This file fails to compile if a released
 // method or field of such a type changes, or if an interface gains a method.
@@ -229,3 +234,29 @@ var (
 		IsMoving() bool
 	}(nil)
 )
+
+func TestReleasedConstantsKeepTheirValues(t *testing.T) {
+	excuses := []Excuse{
+		UncleanElection, EligibleDiedAlone, EligibleDied, PowerLost, DisksLost, Retained,
+		Compacted, AcksNone, AcksLeader, EpochForgotten, LateRequest, RecordsLost, OffsetsLost,
+		DecisionsLost, TransactionHangs, MemberMisled, ProducerUnknown, BatchRepeated,
+		ProducerCompacted, TransactionCutOff, TransactionCompacted, LetterRepeated, LettersLost,
+		LeaderDeposed, KafkaElection, ReplicaAbsent, LogsDiverged, MetadataForked,
+	}
+	names := strings.Fields(`
+		unclean-election eligible-died-alone eligible-died power-lost disks-lost retention
+		compaction acks-0 acks-1 epoch-forgotten late-request records-lost offsets-lost
+		decisions-lost transaction-hangs member-misled producer-unknown batch-repeated
+		producer-compacted transaction-cut-off transaction-compacted letter-repeated
+		letters-lost leader-deposed kafka-election replica-absent logs-diverged metadata-forked`)
+	for i, x := range excuses {
+		if int(x) != i+1 || x.String() != names[i] {
+			t.Errorf("%s has the number %d and the name %s", names[i], x, x)
+		}
+	}
+	got := fmt.Sprint(Open, Committed, Aborted, Undecided, Unknown, Acknowledged, Refused,
+		Accepted, Rejected, GaveBack)
+	if want := "0 1 2 3 0 1 2 0 1 2"; got != want || int(NumExcuses) != int(judge.NumExcuses) {
+		t.Errorf("outcomes, fates and acknowledgements are %s; there are %d excuses", got, NumExcuses)
+	}
+}
