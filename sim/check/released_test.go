@@ -15,7 +15,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-
 // apidiff does not follow an alias into another package. This file fails to compile if a released
 // method or field of such a type changes, or if an interface gains a method.
 var (
