@@ -84,11 +84,10 @@ func (a *Checker) onISRProposed(node int32, e *event.Event, now scheduler.Instan
 		if a.stretch.observe(now); !a.hasKeptUp(x, now) { // a fault has begun since the last look
 			return
 		}
-		check := a.Ledger.Compare(judge.A8)
-		if !check.Waives(judge.TimeoutTight, a.bounds.mayMissFetch()) {
-			a.fail(check, "leader %d drops broker %d from the ISR of %s, though that follower has "+
-				"kept up with the leader's log for %s", node, id, e.Partition,
-				a.bounds.node.ReplicaLagTimeMax)
+		if !a.Ledger.Waives(judge.A8, judge.TimeoutTight, a.bounds.mayMissFetch()) {
+			a.fail(a.Ledger.Compare(judge.A8), "leader %d drops broker %d from the ISR of %s, "+
+				"though that follower has kept up with the leader's log for %s",
+				node, id, e.Partition, a.bounds.node.ReplicaLagTimeMax)
 		}
 	}
 }

@@ -210,9 +210,9 @@ func (c *Checker) Awaits(
 func (c *Checker) Refused(
 	broker int32, id event.Partition, sequence int32, why string,
 ) (found judge.Violation) {
-	check := c.ledger.To(func(v judge.Violation) { found = v }).Compare(judge.I8)
-	check.Fail("P5", c.Did(broker, "answered"), "broker %d rejected sequence %d (%s), "+
-		"which is among the last %d batches of its producer in %s, or follows them",
+	l := c.ledger.To(func(v judge.Violation) { found = v })
+	l.Compare(judge.I8).Fail("P5", c.Did(broker, "answered"), "broker %d rejected sequence %d "+
+		"(%s), which is among the last %d batches of its producer in %s, or follows them",
 		broker, sequence, why, rememberedBatches, id)
 	found.Seq = c.Seq
 	return found
