@@ -51,7 +51,7 @@ type Replica = inspect.Replica
 // Loss counts records that were lost as the configuration allows.
 type Loss = logmodel.Loss
 
-// Outcome is how a transaction ended, as somebody knows it.
+// Outcome is how a transaction ended, as its producer or a log knows it.
 type Outcome = logmodel.Outcome
 
 // Promises is the configuration a run is judged by.
@@ -106,7 +106,7 @@ type History = history.History
 // Producer is how a producer produces.
 type Producer = history.Producer
 
-// Unseen is how many acknowledged records nobody had read at an instant.
+// Unseen is how many acknowledged records no consumer had read at an instant.
 type Unseen = history.Unseen
 
 // Deletion is a DeleteRecords request for one partition, with the logs as they were when the client

@@ -12,7 +12,7 @@ func (s *State) Crashed(node int32, powerLoss bool, now scheduler.Instant) {
 	s.model.Crashed(node, powerLoss, now)
 }
 
-// Restarted says that a node's process starts anew, on the disk that the crash left.
+// Restarted says that a node's process starts again, on the disk that the crash left.
 func (s *State) Restarted(node int32, now scheduler.Instant) { s.model.Restarted(node, now) }
 
 // Wiped says that a node that is down lost its whole disk.

@@ -40,7 +40,7 @@ func (s *State) Refused(broker int32, id event.Partition, sequence int32, why st
 	return s.idempotence.Refused(broker, id, sequence, why)
 }
 
-// Ask takes a question that somebody sends to a broker now.
+// Ask takes a ListOffsets request that a client sends to a broker now.
 func (s *State) Ask(broker int32, id event.Partition, timestamp int64, committed bool) *Question {
 	return s.responses.Ask(broker, id, timestamp, committed)
 }

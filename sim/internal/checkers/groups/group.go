@@ -66,7 +66,7 @@ type group struct {
 // GroupKind is what a group's members are like.
 type GroupKind struct {
 	Native bool // some speak the consumer protocol
-	// and some the classic one: then generations begin anew when it changes its kind
+	// and some the classic one: then generations begin again when it changes its kind
 	Mixed bool
 	// they commit offsets in transactions, which come to nothing if the decision about one is lost
 	Transactional bool
