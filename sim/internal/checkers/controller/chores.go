@@ -36,10 +36,9 @@ type wait struct {
 	lateLooks int
 }
 
-// AfterTurn looks at a node that has had a turn.
-func (t *Takeover) AfterTurn(node int32) {
-	p := t.processes[node]
-	if p == nil || !p.isActive {
+// checkChores looks for the overdue tasks of an active controller.
+func (t *Takeover) checkChores(node int32, p *process) {
+	if !p.isActive {
 		return
 	}
 	clock, img := t.nodes.Clock(node), t.nodes.ControllerImage(node)

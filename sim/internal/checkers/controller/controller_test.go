@@ -53,7 +53,14 @@ func (f *fake) emit(e event.Event) {
 	f.takeover.Observe(1, &e, f.now)
 }
 
+// commit applies a record in a turn of its own.
 func (f *fake) commit(r metadata.Record) {
+	f.t.Helper()
+	f.apply(r)
+	f.takeover.AfterTurn(1)
+}
+
+func (f *fake) apply(r metadata.Record) {
 	f.t.Helper()
 	if err := f.img.Apply(r); err != nil {
 		f.t.Fatal(err)
@@ -132,6 +139,25 @@ func TestRestartedControllerKnowsNoEarlierFence(t *testing.T) {
 	f.emit(event.Event{Kind: event.ControllerActive})
 	f.emit(event.Event{Kind: event.BrokerFencedEarly, Peer: 2})
 	f.reports("")
+}
+
+func TestControllerKnowsAFenceOnlyOfABrokerThatItKnewAsAlive(t *testing.T) {
+	for _, c := range []struct {
+		isOneTurn bool
+		want      string
+	}{{true, ""}, {false, "its predecessor had fenced broker 4"}} {
+		f := newFake(t)
+		f.apply(&metadata.RegisterBrokerRecord{BrokerID: 4, BrokerEpoch: 4})
+		if !c.isOneTurn {
+			f.takeover.AfterTurn(1)
+		}
+		f.apply(&metadata.BrokerRegistrationChangeRecord{
+			BrokerID: 4, BrokerEpoch: 4, Fenced: metadata.Fence,
+		})
+		f.emit(event.Event{Kind: event.ControllerActive})
+		f.emit(event.Event{Kind: event.BrokerFencedEarly, Peer: 2})
+		f.reports(c.want)
+	}
 }
 
 func TestNewControllerReturnsLeadersToTheirPreferredReplicas(t *testing.T) {

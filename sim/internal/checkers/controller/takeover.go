@@ -27,7 +27,6 @@ type Takeover struct {
 	// hasForcedElections: an operator may ask for an unclean election at any time.
 	hasForcedElections bool
 	processes          map[int32]*process // by node
-	applied            int64              // the highest metadata offset that any node has applied
 }
 
 // Nodes are the nodes of a cluster.
@@ -52,12 +51,9 @@ type Clock struct {
 
 // process is one incarnation of a node. Its times are by that node's monotonic clock.
 type process struct {
-	unfenced map[int32]int64 // broker epochs in its committed metadata, by broker
-	fences   []fence         // that it has seen commit
-	// historyEnd is how far the metadata was committed when the process began to load it. The
-	// log does not say when those records were written, so their fences may be of any age.
-	historyEnd int64
-	hasLoaded  bool
+	unfenced   map[int32]int64 // broker epochs in its committed metadata, by broker
+	fences     []fence         // that it has seen commit
+	hasApplied bool            // metadata, since the last call of noteFences
 
 	// Of the epoch in which it is the active controller.
 	isActive  bool
@@ -87,9 +83,10 @@ func (t *Takeover) Observe(node int32, e *event.Event, now scheduler.Instant) {
 	case event.NodeStarting:
 		delete(t.processes, node)
 	case event.MetadataApplied:
-		t.onApplied(node, e.Offset)
+		t.process(node).hasApplied = true
 	case event.ControllerActive:
 		p := t.process(node)
+		t.noteFences(node, p)
 		p.isActive, p.inherited, p.chores = true, slices.Clone(p.fences), nil
 		p.cause = fmt.Sprintf("controller %d took over at %s", node, judge.Seconds(now))
 	case event.ControllerResigned:
@@ -108,6 +105,14 @@ func (t *Takeover) Observe(node int32, e *event.Event, now scheduler.Instant) {
 	}
 }
 
+// AfterTurn looks at a node that has had a turn.
+func (t *Takeover) AfterTurn(node int32) {
+	if p := t.processes[node]; p != nil {
+		t.noteFences(node, p)
+		t.checkChores(node, p)
+	}
+}
+
 func (t *Takeover) process(node int32) *process {
 	if t.processes[node] == nil {
 		t.processes[node] = &process{unfenced: map[int32]int64{}}
@@ -115,24 +120,22 @@ func (t *Takeover) process(node int32) *process {
 	return t.processes[node]
 }
 
-func (t *Takeover) onApplied(node int32, offset int64) {
-	p, rules, img := t.process(node), t.nodes.Rules(node), t.nodes.Image(node)
-	if !p.hasLoaded {
-		p.hasLoaded, p.historyEnd = true, t.applied
-	}
-	t.applied = max(t.applied, offset)
-	if !rules.FastFailover || img == nil {
-		return
-	}
-	p.noteFences(img, t.nodes.Clock(node).Now.Add(rules.Session))
-	if p.historyEnd > 0 && offset <= p.historyEnd {
-		p.fences = nil
-	}
-}
-
 // noteFences finds the brokers that committed metadata has just fenced without a controlled
 // shutdown, and forgets those that are back.
-func (p *process) noteFences(img *metadata.Image, until scheduler.Instant) {
+//
+// It compares the images between a node's turns, not those after each batch. A node that replays
+// its log or catches up may apply the unfencing and the fencing of a broker in one turn. That node
+// has never known the broker as alive, and the log does not say how old the fence is.
+func (t *Takeover) noteFences(node int32, p *process) {
+	if !p.hasApplied {
+		return
+	}
+	p.hasApplied = false
+	img := t.nodes.Image(node)
+	if img == nil || !t.nodes.Rules(node).FastFailover {
+		return
+	}
+	until := t.nodes.Clock(node).Now.Add(t.nodes.Rules(node).Session)
 	img.Brokers(func(b *metadata.Broker) bool {
 		epoch, wasUnfenced := p.unfenced[b.ID]
 		delete(p.unfenced, b.ID)
@@ -151,6 +154,7 @@ func (p *process) noteFences(img *metadata.Image, until scheduler.Instant) {
 // checkFences checks a step that must wait while a broker that it concerns may be alive.
 func (t *Takeover) checkFences(node int32, step string, concerns func(broker int32) bool) {
 	p, img, now := t.process(node), t.nodes.ControllerImage(node), t.nodes.Clock(node).Now
+	t.noteFences(node, p)
 	c := t.ledger.Compare(judge.I46)
 	for _, f := range p.inherited {
 		b := img.Broker(f.broker)
