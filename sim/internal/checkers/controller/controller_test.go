@@ -103,16 +103,30 @@ func TestResponsesRestOnCommittedMetadata(t *testing.T) {
 	f := newFake(t)
 	f.commit(&metadata.ProducerIdsRecord{BrokerID: 1, BrokerEpoch: 1, NextProducerID: 1000})
 	f.lead(1, 4)
-	f.emit(event.Event{Kind: event.IsrCommitted, Partition: orders, Offset: 4})
+	f.emit(event.Event{Kind: event.IsrCommitted, Partition: orders, TopicID: ordersID, Offset: 4})
 	f.responses.ProducerID("p0", 999, f.now)
 	f.responses.Accepted("CreateAcls", 2, f.img.Offset(), f.now)
 	f.reports("")
-	f.emit(event.Event{Kind: event.IsrCommitted, Partition: orders, Offset: 5})
+	f.emit(event.Event{Kind: event.IsrCommitted, Partition: orders, TopicID: ordersID, Offset: 5})
 	f.reports("partition epoch 5, but only epoch 4 is committed")
 	f.responses.ProducerID("p0", 1000, f.now)
 	f.reports("producer id 1000 is in use")
 	f.responses.Accepted("CreateAcls", 2, f.img.Offset()+1, f.now)
 	f.reports("accepted CreateAcls on the basis of")
+}
+
+func TestRecreatedTopicDoesNotInheritPartitionEpochs(t *testing.T) {
+	f, newID := newFake(t), [16]byte{2}
+	f.lead(1, 4)
+	f.commit(&metadata.RemoveTopicRecord{TopicID: ordersID})
+	f.commit(&metadata.TopicRecord{Name: orders.Topic, TopicID: newID})
+	f.commit(&metadata.PartitionRecord{
+		TopicID: newID, Replicas: []int32{1}, Isr: []int32{1}, Leader: 1,
+	})
+	f.emit(event.Event{Kind: event.IsrCommitted, Partition: orders, TopicID: ordersID, Offset: 4})
+	f.reports("")
+	f.emit(event.Event{Kind: event.IsrCommitted, Partition: orders, TopicID: newID, Offset: 1})
+	f.reports("partition epoch 1, but only epoch 0 is committed")
 }
 
 func TestNewControllerRespectsTheFencesOfItsPredecessor(t *testing.T) {

@@ -31,12 +31,18 @@ type Responses struct {
 
 	end             int64 // of the metadata log
 	nextProducerID  int64
-	partitionEpochs map[event.Partition]int32
+	partitionEpochs map[partitionID]int32
+}
+
+// partitionID has the topic's id, because the epochs of a recreated topic begin at 0 again.
+type partitionID struct {
+	topic [16]byte
+	index int32
 }
 
 // NewResponses starts the checker.
 func NewResponses(l *judge.Ledger, images Images) *Responses {
-	return &Responses{ledger: l, images: images, partitionEpochs: map[event.Partition]int32{}}
+	return &Responses{ledger: l, images: images, partitionEpochs: map[partitionID]int32{}}
 }
 
 // Observe takes an event of a node.
@@ -49,7 +55,7 @@ func (r *Responses) Observe(node int32, e *event.Event, now scheduler.Instant) {
 			r.takeCommitted(r.images.Image(node))
 		}
 	case event.IsrCommitted:
-		committed := r.partitionEpochs[e.Partition]
+		committed := r.partitionEpochs[partitionID{e.TopicID, e.Partition.Index}]
 		if c := r.ledger.Compare(judge.I45); e.Offset > int64(committed) {
 			c.Fail("P4", received(node, now), "the controller confirmed the ISR [%s] of %s in "+
 				"partition epoch %d, but only epoch %d is committed",
@@ -64,7 +70,8 @@ func (r *Responses) takeCommitted(img *metadata.Image) {
 	}
 	r.nextProducerID = max(r.nextProducerID, img.NextProducerID())
 	img.Partitions(func(p *metadata.Partition) bool {
-		r.partitionEpochs[p.Key()] = max(r.partitionEpochs[p.Key()], p.PartitionEpoch)
+		id := partitionID{p.TopicID, p.Key().Index}
+		r.partitionEpochs[id] = max(r.partitionEpochs[id], p.PartitionEpoch)
 		return true
 	})
 }
