@@ -1,6 +1,8 @@
 package run
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -60,6 +62,36 @@ func TestAcknowledgementsThatTakeLongAreNotLive(t *testing.T) {
 	}
 	s.r.latency.Check()
 	expectBroken(t, s.failure(), "P9 broken: 3 of 4 records of p0 for t0-0 took 10")
+}
+
+func TestLatencyNextToOtherWritesIsAGap(t *testing.T) {
+	s := mustParse(t, `for 1s
+settle 30s
+encore true
+cluster brokers=3
+topic name=t0 partitions=1 rf=3 min.isr=2
+producer acks=-1 idempotent=true interval=500ms
+producer acks=0 idempotent=false interval=500ms
+`)
+	r := Run(s, RunOptions{lie: func(r *run) {
+		slow, other := r.clients.Producers[0], r.clients.Producers[1]
+		const delay = 100 * time.Millisecond
+		leader := r.cluster.Leader(slow.Lanes[0].Part.ID)
+		var write func()
+		write = func() {
+			if r.latency.Unfinished() != "" {
+				r.cluster.Net.SetDelay(slow.Name, leader.Name, delay, delay)
+				other.Lanes[0].Add(1)
+				other.Lanes[0].Pump()
+			}
+			other.Loop.After(2*time.Millisecond, write)
+		}
+		other.Loop.After(2*time.Millisecond, write)
+	}})
+	isLatency := func(g Gap) bool { return strings.Contains(g.Reason, "appended other records") }
+	if r.Verdict() != Passed || !slices.ContainsFunc(r.Unchecked, isLatency) {
+		t.Errorf("%s: %s; unchecked: %+v", r.Verdict(), r.Reason(), r.Unchecked)
+	}
 }
 
 func TestBrokersKeepAProducerWithinItsQuota(t *testing.T) {

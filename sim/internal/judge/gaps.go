@@ -22,7 +22,7 @@ type Gap struct {
 	To    scheduler.Instant `json:"to,omitempty"`
 }
 
-// Exclude says why a kind of run never checks something. Such a run can pass.
+// Exclude says why a run cannot check something. Such a run can pass.
 func (l *Ledger) Exclude(what, reason string, checkers ...ID) {
 	names := append([]string{}, namesOf(checkers)...)
 	l.excluded = append(l.excluded, Gap{What: what, Reason: reason, Checkers: names})

@@ -89,9 +89,15 @@ func (e *Latency) HadOtherWrites() bool {
 	return e.logEnds()-e.ends > int64(answered)
 }
 
-// Check compares the second fastest response of each partition with its bound.
+// Check compares the second fastest response of each partition with its bound. The bound does not
+// hold next to other writes, so Check then records a gap.
 func (e *Latency) Check() {
 	e.on = false
+	if e.HadOtherWrites() {
+		e.Ledger.Exclude("the latency of a healthy cluster",
+			"the brokers appended other records during the measurement", judge.LV)
+		return
+	}
 	for i, p := range e.Clients.Producers {
 		for _, l := range p.Lanes {
 			taken := e.taken[i*len(p.Lanes)+l.Ordinal]
