@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // derivedFake is a fake whose node 1 has one active segment of orders.
@@ -61,6 +62,19 @@ func TestIndexEntryThatOutlivesATruncationIsFoundWhenTheLogIsIdle(t *testing.T) 
 	f.log.busy = false
 	f.d.AfterTurn(1, f.now)
 	f.fires("I25", "P3", "offset index", "offset 1 at position 69", "truncated the log")
+}
+
+func TestStrictAuditComparesALogThatIsChangingItsFiles(t *testing.T) {
+	f := newDerivedFake(t, write(0, 0, "m"))
+	f.log.segment.Offsets, f.log.busy = binary.BigEndian.AppendUint64(nil, 1<<32|69), true
+	f.tell(truncation)
+	if found := f.d.AtEnd(f.now); len(found) > 0 || !f.s.ledger.HasWaived(judge.FilesChanging) {
+		t.Errorf("with the waiver: %v", found)
+	}
+	f.s.ledger.Forbid(judge.FilesChanging)
+	if found := f.d.AtEnd(f.now); len(found) != 1 || found[0].Checker != "I25" {
+		t.Errorf("without it: %v", found)
+	}
 }
 
 func TestEpochCheckpointIsComparedWithTheBatches(t *testing.T) {

@@ -165,7 +165,9 @@ func (d *Derived) AtEnd(now scheduler.Instant) []judge.Violation {
 		}
 		for _, l := range n.sortedLogs() {
 			l.await(l.next, "still had the log", now)
-			d.ledger.Waives(judge.I25, judge.FilesChanging, !d.tryLog(l))
+			if !d.tryLog(l) && !d.ledger.Waives(judge.I25, judge.FilesChanging, true) {
+				d.checkLog(l)
+			}
 		}
 	}
 	return d.found.Take()
