@@ -1,6 +1,7 @@
 package run
 
 import (
+	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -80,7 +81,7 @@ func (j *monitor) init(r *run) {
 	}
 	if o.HasShares() {
 		j.shares = check.NewShares(
-			j.state, partitions[:o.Topics[0].Partitions], schedule.DeliveryLimit, o.Shares.Letters.Name)
+			j.state, partitions[:o.Topics[0].Partitions], deliveryLimit(o), o.Shares.Letters.Name)
 	}
 	j.addCopiers(partitions)
 	if len(o.Groups) > 0 {
@@ -90,6 +91,14 @@ func (j *monitor) init(r *run) {
 			j.groups.Add(schedule.GroupID(i), o.OffsetsPartition(i), check.GroupKind{Native: group.HasNatives(), Mixed: group.Protocol == schedule.BothProtocols, Transactional: group.Copies()})
 		}
 	}
+}
+
+// deliveryLimit is how often the brokers deliver a record to the share group at most.
+func deliveryLimit(o *schedule.Options) int {
+	if limit, err := strconv.Atoi(o.Property("group.share.delivery.count.limit")); err == nil {
+		return min(limit, math.MaxInt16) // a delivery count has 16 bits
+	}
+	return schedule.DeliveryLimit
 }
 
 // addCopiers says which groups copy what they read.

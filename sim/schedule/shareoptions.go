@@ -37,7 +37,7 @@ func PlainShares() ShareOptions {
 // ShareGroup is the group's id.
 const ShareGroup = "s"
 
-// DeliveryLimit is the brokers' group.share.delivery.count.limit.
+// DeliveryLimit is the brokers' group.share.delivery.count.limit, unless a property sets it.
 const DeliveryLimit = 5
 
 // HasShares reports whether there is a share group.
