@@ -116,11 +116,15 @@ func (r *Replica) AgreedEnd() int64 {
 	return end
 }
 
+// IsEpochSuperseded reports whether a leader epoch is from before an unclean election. Its leader
+// may not know that yet, and commit records that the new leader will never have.
+func (p *Partition) IsEpochSuperseded(epoch int32) bool { return epoch < p.Committed.Valid }
+
 // commit takes a leader's high watermark: its log up to there is committed from now on.
 func (c *Cluster) commit(r *Replica, hw int64, epoch int32) {
 	p := r.Partition
 	committed := &p.Committed
-	if epoch < p.Committed.Valid || epoch == None {
+	if p.IsEpochSuperseded(epoch) || epoch == None {
 		p.Losses = extendLoss(p.Losses, LossRange{committed.cut, hw, committed.cutReason, c.Now})
 		c.noteSupersededCommit(r, hw)
 		return

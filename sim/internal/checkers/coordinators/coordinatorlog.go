@@ -189,7 +189,7 @@ func (c *Checker) markLostBatch(l *CoordinatorLog, id int32) {
 // election yet. It acknowledges writes that its successor will never have.
 func (c *Checker) noteIgnoredCommits(l *CoordinatorLog, r *logmodel.Replica) {
 	if l.kind != coordlog.Shares || r.Role != logmodel.Leading ||
-		r.Epoch >= r.Partition.Committed.Valid {
+		!r.Partition.IsEpochSuperseded(r.Epoch) {
 		return // groupresponses.go sees from a response that its group coordinator was deposed
 	}
 	for i := r.Agreed; i < len(r.Slots) && r.At(i).Next <= r.HighWatermark; i++ {

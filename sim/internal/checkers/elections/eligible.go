@@ -198,7 +198,7 @@ func electedUncleanly(p *logmodel.Partition, epoch int32) bool {
 func (c *Checker) checkELRIsComplete(leader *logmodel.Replica) {
 	p := leader.Partition
 	if !leader.IsRegisteredLeader() || len(p.Registration.ISR) >= p.Topic.RF ||
-		c.ledger.Waives(judge.I6, judge.LeaderSuperseded, leader.Epoch < p.Committed.Valid) {
+		c.ledger.Waives(judge.I6, judge.LeaderSuperseded, p.IsEpochSuperseded(leader.Epoch)) {
 		return
 	}
 	img := c.NewestImage()

@@ -169,7 +169,7 @@ func (c *Checker) knownToLeader(p *logmodel.Partition, reg *metadata.Partition) 
 // controller knew may never have been committed.
 func (c *Checker) checkJoins(p *logmodel.Partition, reg *metadata.Partition, b *metadata.Broker) {
 	committed := &p.Committed
-	if c.ledger.Waives(judge.I6, judge.LeaderSuperseded, reg.LeaderEpoch < committed.Valid) ||
+	if c.ledger.Waives(judge.I6, judge.LeaderSuperseded, p.IsEpochSuperseded(reg.LeaderEpoch)) ||
 		reg.LeaderEpoch != committed.LastLeader(p) {
 		return
 	}

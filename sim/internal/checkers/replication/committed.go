@@ -10,11 +10,10 @@ import (
 // I1, the committed-prefix oracle: what a leader's high watermark has passed stays, at the same
 // offset with the same epoch and bytes, in the log of every later leader.
 
-// isSuperseded reports whether a leader epoch is from before an unclean election. Its leader may
-// not know that yet, and commit records that the new leader will never have. A replica without a
-// role has no epoch to compare.
+// isSuperseded reports whether a checker passes over a leader epoch. A replica without a role has
+// no epoch to compare.
 func (c *Checker) isSuperseded(id judge.ID, p *logmodel.Partition, epoch int32) bool {
-	return epoch == none || c.ledger.Waives(id, judge.LeaderSuperseded, epoch < p.Committed.Valid)
+	return epoch == none || c.ledger.Waives(id, judge.LeaderSuperseded, p.IsEpochSuperseded(epoch))
 }
 
 // checkPrefix compares a replica's log below its own high watermark with what is committed.
