@@ -31,6 +31,8 @@ func TestEachWaiverIsNeeded(t *testing.T) {
 			r = Run(s, RunOptions{})
 			if r.Verdict() != Violated || r.Violations[0].Promise != w.Row().Promise {
 				t.Errorf("without it: %s %s; want %s broken", r.Verdict(), r.Reason(), w.Row().Promise)
+			} else if !strings.Contains(r.Reason(), "the waiver "+w.String()+" would have applied") {
+				t.Errorf("the violation does not name the waiver: %s", r.Reason())
 			}
 		})
 	}

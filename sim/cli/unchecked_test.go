@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -65,6 +66,20 @@ func TestReplaySaysWhatItDidNotCheck(t *testing.T) {
 			return g.What == idleCheckers && slices.Contains(g.Checkers, "I39")
 		}) {
 		t.Errorf("unchecked: %+v", end.Unchecked)
+	}
+}
+
+func TestVerifyHasTheGapsOfReplayInItsJSON(t *testing.T) {
+	file := withLines(t, needsWaiver, "outcome passed\n")
+	var gaps [2]struct{ Unchecked []judge.Gap }
+	for i, command := range [][]string{{"replay", "--quiet"}, {"verify"}} {
+		out := expectOutput(t, append(command, "--json", file), 0)
+		if err := json.Unmarshal([]byte(out), &gaps[i]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if len(gaps[0].Unchecked) == 0 || !reflect.DeepEqual(gaps[0], gaps[1]) {
+		t.Errorf("replay has %+v, verify has %+v", gaps[0], gaps[1])
 	}
 }
 

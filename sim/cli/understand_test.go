@@ -71,11 +71,11 @@ func TestDiffOfTwoTracesNamesTheFirstDifference(t *testing.T) {
 	}
 }
 
-func TestExplainPrintsAtMostFortyLinesAndTheVerdict(t *testing.T) {
+func TestExplainPrintsItsMostRelevantEventsAndTheVerdict(t *testing.T) {
 	t.Setenv("COLUMNS", "400") // no line wraps
 	code, out, _ := call("explain", brokenFile(t), "--points", "3", "--runs", "2", "--json")
 	var x explained
-	if err := json.Unmarshal([]byte(out), &x); err != nil || code != 1 || len(x.Causes) == 0 || len(x.Causes) > 40 || len(x.Odds) != 3 {
+	if err := json.Unmarshal([]byte(out), &x); err != nil || code != 1 || len(x.Causes) == 0 || len(x.Causes) > 35 || len(x.Odds) != 3 {
 		t.Errorf("exit code %d, %v: %s", code, err, out)
 	}
 	if code, out, _ := call("explain", brokenFile(t), "--points", "0"); code != 1 || !strings.Contains(out, "\nP9 broken: ") || strings.Count(out, "\n") > 40 {

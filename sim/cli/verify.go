@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // exitUntestable tells git bisect run to try another commit.
@@ -20,6 +21,8 @@ type verified struct {
 	Same    bool   `json:"same"`    // the digest is the report's: the run is the same to the bit
 	Build   string `json:"build"`   // this one
 	Written string `json:"written"` // the build that wrote the report
+
+	Unchecked []judge.Gap `json:"unchecked"` // what this build's run did not check
 }
 
 const verifyUsage = `verify FILE [--bisect]
@@ -80,6 +83,7 @@ func compareReport(s *sim.Schedule, r *sim.Result) *verified {
 	v := &verified{
 		Says: s.Expected.Outcome, Is: is.Outcome, Reason: r.Reason(), Digest: is.Digest, Told: s.Expected.Digest,
 		Same: s.Expected.Digest == is.Digest, Build: sim.Build(), Written: s.Build,
+		Unchecked: gapsOf(r),
 	}
 	v.True = v.Says == v.Is && (v.Same || s.Expected.Digest == "" || v.Written != v.Build)
 	return v

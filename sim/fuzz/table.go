@@ -137,7 +137,7 @@ func (s *Summary) rows() (rows [][2]string) {
 		add("exemptions", "%s", judge.FormatExemptions(s.Exemptions))
 	}
 	if len(s.ComparedIn) > 0 {
-		add("seeds by checker", "%s", judge.FormatExemptions(s.ComparedIn))
+		add("seeds by checker", "%s", judge.FormatCheckers(s.ComparedIn))
 		add("availability", "all bounds applied after the last change in %s",
 			words.Count(s.BoundsApplied, "seed"))
 	}

@@ -17,11 +17,8 @@ import (
 	"github.com/lockstep/lockstep/sim/words"
 )
 
-// explainLines is how many lines an explanation has at most: its causes, how many were left out, an
-// empty line, the checker, the verdict and a link to the page.
-const explainLines = 40
-
-const explainCauses = explainLines - 5
+// explainCauses is how many events an explanation has at most. The manual states the number.
+const explainCauses = 35
 
 // Cause is a line of an explanation: what happened, and why that is told.
 type Cause struct {

@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -26,7 +27,7 @@ func TestExplanationEndsWithTheViolationAndNamesTheFault(t *testing.T) {
 	x := Explain(s, nil)
 	var printed wideTerminal
 	x.Print(&printed)
-	if n := strings.Count(printed.String(), "\n"); x.Left == 0 || n != explainLines-1 { // the link comes last
+	if n := strings.Count(printed.String(), "\n"); x.Left == 0 || n != explainCauses+4 { // with the omitted count, a gap, the checker and the verdict
 		t.Fatalf("%d lines, and %d causes left out", n, x.Left)
 	}
 	last := x.Causes[len(x.Causes)-1]
@@ -38,6 +39,14 @@ func TestExplanationEndsWithTheViolationAndNamesTheFault(t *testing.T) {
 	}
 	if !slices.IsSortedFunc(x.Causes, func(a, b Cause) int { return int(a.T - b.T) }) {
 		t.Error("not in the order of time")
+	}
+}
+
+func TestManualStatesHowManyEventsAnExplanationHas(t *testing.T) {
+	text, err := os.ReadFile("../../docs/simulator.md")
+	want := fmt.Sprintf("at most %d events", explainCauses)
+	if err != nil || !strings.Contains(string(text), want) {
+		t.Errorf("the manual lacks %q; %v", want, err)
 	}
 }
 

@@ -1,8 +1,11 @@
 package judge
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // Counter counts the comparisons of one run. It is an array because checkers count on hot paths.
@@ -33,4 +36,22 @@ func Idle(compared map[string]int64) (names []string) {
 		}
 	}
 	return names
+}
+
+// FormatCheckers lists checkers with their counts, in the order of the table. Custom checkers come
+// last.
+func FormatCheckers(counts map[string]int64) string {
+	place := func(name string) int {
+		if at := slices.IndexFunc(table[:], func(r Row) bool { return r.Name == name }); at >= 0 {
+			return at
+		}
+		return len(table)
+	}
+	names := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
+		return cmp.Or(cmp.Compare(place(a), place(b)), strings.Compare(a, b))
+	})
+	for i, name := range names {
+		names[i] = fmt.Sprintf("%s %d", name, counts[name])
+	}
+	return strings.Join(names, ", ")
 }

@@ -30,6 +30,7 @@ type record struct {
 	excuses  Excuses
 	uses     Exemptions
 	strict   [numWaivers]bool
+	denied   [numCheckers]denial // the latest of each checker
 	phases   [numPhases]phaseState
 	stopped  *Gap  // see Stop
 	excluded []Gap // see Exclude
@@ -94,7 +95,8 @@ func (c Comparison) FailAs(anomaly, promise, cause, format string, args ...any) 
 	}
 	c.ledger.report(Violation{
 		Promise: promise, Checker: c.id.String(), Anomaly: anomaly, T: c.at, FirstCause: cause,
-		Text: promise + " broken: " + fmt.Sprintf(format, args...),
+		Text:   promise + " broken: " + fmt.Sprintf(format, args...),
+		Waiver: c.ledger.deniedTo(c.id),
 	})
 }
 
@@ -110,7 +112,11 @@ func (l *Ledger) WaivesAll(w Waiver, applies bool) bool {
 }
 
 func (l *Ledger) waive(w Waiver, ids ...ID) bool {
-	if w == NoWaiver || l.strict[w] {
+	if w == NoWaiver {
+		return false
+	}
+	if l.strict[w] {
+		l.deny(w, ids)
 		return false
 	}
 	use := &l.uses[w]

@@ -58,6 +58,32 @@ func TestForbiddenWaiverDoesNotApply(t *testing.T) {
 	}
 }
 
+func TestViolationNamesTheForbiddenWaiverThatWouldHaveApplied(t *testing.T) {
+	r := newTestRun()
+	r.Forbid(RecordsLost)
+	expect := func(id ID, want string) {
+		t.Helper()
+		r.Compare(id).Fail("P1", "", "lost")
+		if v := r.found.TakeFirst(); v.Waiver != want {
+			t.Errorf("%s at %d: waiver %q, want %q", id, r.now, v.Waiver, want)
+		}
+	}
+	r.Waives(H1, RecordsLost, false)
+	expect(H1, "")
+	r.Waives(H1, RecordsLost, true)
+	expect(I1, "records-lost")
+	r.now++
+	expect(H1, "records-lost")
+	expect(I2, "")
+}
+
+func TestCheckersAreListedInTheOrderOfTheirIDs(t *testing.T) {
+	got := FormatCheckers(map[string]int64{"own": 3, "A10": 1, "A2": 1, "I10": 3, "I2": 2})
+	if want := "I2 2, I10 3, A2 1, A10 1, own 3"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestCheckerCannotUseAWaiverOfAnother(t *testing.T) {
 	defer func() {
 		if recover() == nil {

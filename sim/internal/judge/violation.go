@@ -17,14 +17,20 @@ type Violation struct {
 	Seq        uint64            `json:"seq"`                  // the event at which it was noticed
 	T          scheduler.Instant `json:"t"`                    // ns
 	FirstCause string            `json:"firstCause,omitempty"` // empty if it is the event itself
+	// Waiver is the name of the waiver that would have applied, if the run were not strict about it.
+	Waiver string `json:"waiver,omitempty"`
 }
 
 // Error is the verdict's sentence.
 func (v *Violation) Error() string {
-	if v.FirstCause == "" {
-		return v.Text
+	text := v.Text
+	if v.FirstCause != "" {
+		text += "; first cause: " + v.FirstCause
 	}
-	return v.Text + "; first cause: " + v.FirstCause
+	if v.Waiver != "" {
+		text += "; without strict, the waiver " + v.Waiver + " would have applied"
+	}
+	return text
 }
 
 // Violations collects what a ledger delivers, for a caller that takes it later.
