@@ -7,7 +7,7 @@ import (
 
 // commitBesides has every other transaction of the member meet a commit outside of it, of the same offsets, when the coordinator has the transaction's and
 // it is still open: what was committed last counts, whenever the transaction ends.
-func (m *member) commitBesides(x *offsetsOfTxn) {
+func (m *member) commitBesides(txn int32, x *offsetsOfTxn) {
 	if m.besides++; m.besides%2 == 0 || !m.active || m.state != steady || m.coordinator == nil || m.id != x.id || m.generation != x.generation {
 		return
 	}
@@ -19,6 +19,9 @@ func (m *member) commitBesides(x *offsetsOfTxn) {
 			continue
 		}
 		c.commit = m.all.committing(m, c.share.Ordinal, c.offset, m.generation, c.share.since)
+		if h := m.all.history; h != nil {
+			h.CommittedLoosely(txn, req.Group, c.share.Ordinal, c.commit.Metadata)
+		}
 		c.epoch = c.share.Epoch()
 		addCommit(req, &c)
 		all = append(all, c)

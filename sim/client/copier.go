@@ -37,9 +37,6 @@ type origin struct {
 
 func newCopier(m *member, t *transactor) *copier {
 	c := &copier{member: m, t: t}
-	if h := m.all.history; h != nil && m.o.Besides {
-		h.CopiesLoosely(schedule.GroupID(m.group)) // an offset may stay that belongs to copies which were aborted
-	}
 	t.mustGoOn, t.ready, t.ended = true, c.pump, c.onEnded
 	m.onRead = func(p *Position, offset int64, producer int, counter int64) {
 		c.inputs = append(c.inputs, input{origin{producer, p.Ordinal, counter, offset}, p})
@@ -270,7 +267,7 @@ func (t *transactor) commitOffsets() {
 		x.state = taken
 		if x.member.o.Besides {
 			t.all.takenInTxn(x, q.unanswered == 0)
-			x.member.commitBesides(x)
+			x.member.commitBesides(t.current.number, x)
 		}
 		t.maybeEnd()
 	}, firstCommitCode)

@@ -38,7 +38,9 @@ func (m *member) fetchOffsets(shares []*share, told func([]fetchedOffset)) {
 		offsets, err := m.readOffsets(shares, resp, err)
 		switch {
 		case err == nil:
-			m.reportFetched(x, offsets, m.hearsTheLatest(x.broker))
+			isLatest := m.hearsTheLatest(x.broker)
+			m.reportFetched(x, offsets, isLatest)
+			m.reportResumed(offsets, isLatest)
 			told(offsets)
 		case isCoordinatorLost(err):
 			m.coordinator = nil
@@ -56,13 +58,7 @@ func (m *member) fetchOffsets(shares []*share, told func([]fetchedOffset)) {
 // Kafka, too.
 func (m *member) hearsTheLatest(broker int32) bool {
 	leader := m.all.cluster.Leader(m.all.schedule.Options.OffsetsPartition(m.group))
-	if m.copier == nil || leader == nil || leader.ID == broker {
-		return true
-	}
-	if h := m.all.history; h != nil {
-		h.Misled(schedule.GroupID(m.group))
-	}
-	return false
+	return m.copier == nil || leader == nil || leader.ID == broker
 }
 
 func (m *member) offsetsRequest(shares []*share) *kmsg.OffsetFetchRequest {
@@ -315,6 +311,15 @@ func (m *member) reportFetched(x exchange, told []fetchedOffset, latest bool) {
 		if r.Offset(t.share.part.ID, t.offset, t.metadata); m.history != nil {
 			m.all.reportAll(m.history.Fetched(
 				m.group, t.share.Ordinal, t.offset, t.metadata, latest, x.sent, m.all.world.Now()))
+		}
+	}
+}
+
+func (m *member) reportResumed(told []fetchedOffset, isLatest bool) {
+	if h := m.all.history; h != nil && m.copier != nil {
+		for _, t := range told {
+			h.Resumed(schedule.GroupID(m.group), t.share.Ordinal, t.offset, t.metadata, isLatest,
+				m.all.world.Now())
 		}
 	}
 }

@@ -171,7 +171,9 @@ func (a *Clients) txnInitialized(t *transactor) {
 func (a *Clients) txnBegun(t *transactor) int32 {
 	a.Counts.Transactions.Begun++
 	if h := a.history; h != nil {
-		return h.BeginAs(t.index, t.suspect && !t.v2, a.world.Now())
+		id := h.BeginAs(t.index, t.suspect && !t.v2, a.world.Now())
+		h.BeganIn(id, t.who.id, t.who.epoch)
+		return id
 	}
 	return 0
 }

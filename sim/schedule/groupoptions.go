@@ -31,7 +31,7 @@ type GroupOptions struct {
 	Protocol  string        // of members: consumer (KIP-848), both (every other one), or empty: classic
 	Retention time.Duration // of what they commit, as old members ask for it; 0: the brokers', which is for ever
 	First     bool          // members commit what they have read before they process it
-	Besides   bool          // members that copy also commit outside of their transactions, while one is open; the copies are not judged then
+	Besides   bool          // members that copy also commit outside of their transactions, while one is open
 	Deaths    int           // how many members, the last ones, die in the main phase, and nobody comes in their place
 
 	Revoke      time.Duration // the longest time that a member takes to revoke partitions

@@ -98,7 +98,8 @@ var excuses = [NumExcuses]WaiverRow{
 		Name: "late-request", Promise: "P6", Checkers: []ID{I23, H1, ExactlyOnce},
 		Text: "transaction.version 1: a delayed request became part of the producer's next " +
 			"transaction (KIP-890)",
-		Scope: "that transaction, the copies of its group, and the transactions in a backup",
+		Scope: "that transaction, the records that its group had consumed by its end, and that " +
+			"producer's transactions in a backup",
 	},
 	RecordsLost: {
 		Name: "records-lost", Promise: "P2", Checkers: []ID{I1, I9, I11, I18, I20, I29, I30, I31, H1, ExactlyOnce},
@@ -110,13 +111,15 @@ var excuses = [NumExcuses]WaiverRow{
 		Name: "offsets-lost", Promise: "P7", Checkers: []ID{I12, I28, I29, I30, I31, ExactlyOnce},
 		Text: "__consumer_offsets has lost that commit, or records of that group's members, as " +
 			"its configuration allows",
-		Scope: "the groups in that partition of __consumer_offsets",
+		Scope: "the commits, assignments and consumed records from before the loss, and the " +
+			"responses of a deposed coordinator; the deletions of a group that existed then",
 	},
 	DecisionsLost: {
 		Name: "decisions-lost", Promise: "P6", Checkers: []ID{I9, I12, I30, H1, ExactlyOnce},
 		Text: "__transaction_state has lost records of that transactional id, as its " +
 			"configuration allows",
-		Scope: "that transactional id, and the groups in the partitions that have its offsets",
+		Scope: "the producer epochs that existed at the loss or that two producers share: their " +
+			"transactions and offsets, and the records that their group had consumed",
 	},
 	TransactionHangs: {
 		Name: "transaction-hangs", Promise: "P9", Checkers: []ID{H1, ExactlyOnce, LV},
@@ -127,7 +130,7 @@ var excuses = [NumExcuses]WaiverRow{
 	MemberMisled: {
 		Name: "member-misled", Promise: "P6", Checkers: []ID{ExactlyOnce},
 		Text:  "a deposed group coordinator returned a stale committed offset to a member",
-		Scope: "the copies of that group",
+		Scope: "the records of that partition from the stale offset on that were already copied",
 	},
 	ProducerUnknown: {
 		Name: "producer-unknown", Promise: "P5", Checkers: []ID{I8},

@@ -125,15 +125,16 @@ var exemptions = [numWaivers]WaiverRow{
 	},
 	LooseCommits: {
 		Name: "loose-commits", Promise: "P6", Checkers: []ID{ExactlyOnce},
-		Text: "a group also commits offsets outside of its transactions: its copies are not " +
-			"counted",
-		Scope: "the copies of that group",
+		Text: "a member resumed from an offset that was committed outside of a transaction: it " +
+			"may skip or repeat records",
+		Scope: "that partition: the input of the transaction with the same offset, and the later " +
+			"records that were already copied",
 	},
 	BackupSourceLost: {
 		Name: "backup-source-lost", Promise: "P12", Checkers: []ID{I23},
 		Text: "the source of a backup lost records: the restored copy of that partition, or the " +
 			"restored transactions, are not compared",
-		Scope: "that partition, or the transactions in the backup",
+		Scope: "that partition, and the transactions of the producers that lost records",
 	},
 	LatestDeleted: {
 		Name: "latest-deleted", Promise: "P3", Checkers: []ID{H3},
@@ -172,7 +173,8 @@ var exemptions = [numWaivers]WaiverRow{
 		Name: "tombstone-missed", Promise: "P3", Checkers: []ID{I11, I12, I28, I29, I30, I31},
 		Text: "a tombstone or abort marker was removed before a replica or a loading coordinator " +
 			"read it: that group's or transactional id's records need not be consistent",
-		Scope: "that key, group or transactional id",
+		Scope: "that key, group or transactional id, until the key's next record; for a key about " +
+			"members, that group",
 	},
 	GroupRecreated: {
 		Name: "group-recreated", Promise: "P7", Checkers: []ID{I12},
@@ -184,7 +186,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Name: "group-migrates", Promise: "P7", Checkers: []ID{I12},
 		Text: "a group has members of both protocols, so an epoch may be used twice: owners are " +
 			"compared by time, not by epoch",
-		Scope: "that group's epochs",
+		Scope: "assignments in one epoch from before and after a change of protocol",
 	},
 	JoinUncertain: {
 		Name: "join-uncertain", Promise: "P7", Checkers: []ID{I31},

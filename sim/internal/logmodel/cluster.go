@@ -44,9 +44,11 @@ type Cluster struct {
 	Ignores func(p *Partition) bool
 
 	HasTiering     bool
-	LostTxnRecords bool // some partition lost a transactional batch or a marker
-	Hangs          bool // the run ended with the excuse transaction-hangs
-	LapsedELR      bool // there was a time without eligible leader replicas
+	LostTxnRecords map[int32]bool // the producers that lost a transactional batch or a marker
+	// LateProducers are the producer ids with a transaction that a late request may have changed.
+	LateProducers map[int64]bool
+	Hangs         bool // the run ended with the excuse transaction-hangs
+	LapsedELR     bool // there was a time without eligible leader replicas
 
 	dirty     []*Replica
 	later     []func() // see AtEndOfTurn

@@ -126,6 +126,7 @@ func (c *Cluster) commit(r *Replica, hw int64, epoch int32) {
 	committed := &p.Committed
 	if p.IsEpochSuperseded(epoch) || epoch == None {
 		p.Losses = extendLoss(p.Losses, LossRange{committed.cut, hw, committed.cutReason, c.Now})
+		p.Committed.Lost.At = c.Now
 		c.noteSupersededCommit(r, hw)
 		return
 	}

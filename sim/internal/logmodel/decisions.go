@@ -1,8 +1,6 @@
 package logmodel
 
 import (
-	"slices"
-
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
@@ -40,6 +38,8 @@ type Decisions struct {
 	// the transactional id of each producer id, also of uncommitted records
 	owners map[int64]string
 	Lost   map[string]bool // the transactional ids that have lost a record
+	// The highest epoch that was written for each producer id: so far, and before its last loss.
+	highest, lostThrough map[int64]int16
 }
 
 type DecidedEnd struct {
@@ -64,11 +64,12 @@ func (c *Cluster) noteDecisions(p *Partition, id int32, b record.Batch) {
 	}
 	p.decided[id] = all
 	if c.Decisions.owners == nil {
-		c.Decisions.owners = map[int64]string{}
+		c.Decisions.owners, c.Decisions.highest = map[int64]string{}, map[int64]int16{}
 	}
 	for _, d := range all {
 		if !d.gone {
 			c.Decisions.owners[d.Producer] = d.ID
+			c.Decisions.highest[d.Producer] = max(c.Decisions.highest[d.Producer], d.Epoch)
 		}
 	}
 }
@@ -118,12 +119,4 @@ func (c *Cluster) onDecided(p *Partition, id int32) {
 				DecidedEnd{d.Epoch, Aborted})
 		}
 	}
-}
-
-// HasLostDecisions reports whether the coordinator has lost a record of a transactional id whose
-// producer has written to a partition.
-func (c *Cluster) HasLostDecisions(p *Partition) bool {
-	return len(c.Decisions.Lost) > 0 && slices.ContainsFunc(p.Batches, func(b Batch) bool {
-		return b.Transactional && c.Decisions.AreLost(c.IDs[b.Producer])
-	})
 }

@@ -51,6 +51,7 @@ func (c *Cluster) forgetLacked(r *Replica, e Election) {
 		// Other records may come to be where a compacted batch was.
 		if b := &p.Batches[id]; b.Gone && committed.cutReason != judge.NoWaiver {
 			p.Losses = extendLoss(p.Losses, LossRange{b.Base, b.Next, committed.cutReason, c.Now})
+			p.Committed.Lost.At = c.Now
 		}
 	}
 	if e.Epoch <= committed.leaderEpoch {
@@ -74,6 +75,7 @@ func (c *Cluster) AllowLoss(p *Partition, id int32, x judge.Waiver) {
 	p.HasGivenUp = p.HasGivenUp || b.GivenUp
 	c.losses = AddLoss(c.losses, x, b.Next-b.Base)
 	p.Losses = extendLoss(p.Losses, LossRange{b.Base, b.Next, x, c.Now})
+	p.Committed.Lost.At = c.Now
 	p.Committed.cutReason = x
 }
 
@@ -151,6 +153,7 @@ func (c *Cluster) ForgetCommitted(p *Partition, n int, epoch int32) {
 	}
 	committed.Valid, committed.cut = epoch, committed.End
 	committed.Lost.addOffsets(committed.End, end)
+	committed.Lost.At = c.Now
 	p.replayTxns()
 	for _, id := range lost {
 		c.noteLost(p, id)

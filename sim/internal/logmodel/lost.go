@@ -3,6 +3,7 @@ package logmodel
 import (
 	"slices"
 
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
@@ -13,6 +14,8 @@ import (
 // LostRecords is what some leader of a partition committed, and the committed log does not have.
 type LostRecords struct {
 	Offsets []OffsetRange // other records may be there now
+	// At is the time of the last loss. A write that was sent later is not lost.
+	At scheduler.Instant
 
 	// Pending has the producers that lost a transactional batch or a marker, until their next
 	// marker is committed. That marker may end the rest of one transaction together with the next
@@ -32,6 +35,11 @@ func (l *LostRecords) Has(offset int64) bool {
 // HasBelow reports whether a record that was committed below an offset is lost.
 func (l *LostRecords) HasBelow(offset int64) bool {
 	return slices.ContainsFunc(l.Offsets, func(r OffsetRange) bool { return r.From < offset })
+}
+
+// HasLostSince reports whether the partition may have lost committed records at or after a time.
+func (p *Partition) HasLostSince(t scheduler.Instant) bool {
+	return !p.Committed.IsWhole(p) && t <= p.Committed.Lost.At
 }
 
 func (l *LostRecords) addOffsets(from, to int64) {
@@ -60,7 +68,10 @@ func (c *Cluster) noteLost(p *Partition, id int32) {
 	p.affect(id)
 	p.Committed.Lost.addOffsets(b.Base, b.Next)
 	if b.Transactional {
-		c.LostTxnRecords, p.Committed.Lost.Pending[b.Producer] = true, true
+		if c.LostTxnRecords == nil {
+			c.LostTxnRecords = map[int32]bool{}
+		}
+		c.LostTxnRecords[b.Producer], p.Committed.Lost.Pending[b.Producer] = true, true
 		for _, open := range p.Txns.Open[b.Producer] {
 			p.affect(open)
 		}
@@ -88,15 +99,33 @@ func (c *Cluster) noteSupersededCommit(r *Replica, hw int64) {
 // lose notes that the coordinator has lost a record of a transactional id.
 func (d *Decisions) lose(transactionalID string) {
 	if d.Lost == nil {
-		d.Lost = map[string]bool{}
+		d.Lost, d.lostThrough = map[string]bool{}, map[int64]int16{}
 	}
 	d.Lost[transactionalID] = true
+	for producerID, owner := range d.owners { // order: each on its own
+		if owner == transactionalID {
+			d.lostThrough[producerID] = d.highest[producerID]
+		}
+	}
+}
+
+// IsEpochLost reports whether a producer epoch existed when its transactional id last lost a
+// record. The coordinator may have forgotten a transaction of such an epoch, and may issue the
+// epoch again. It has all records of a higher epoch, and of a later producer id.
+func (d *Decisions) IsEpochLost(producerID int64, epoch int16) bool {
+	through, isLost := d.lostThrough[producerID]
+	return isLost && epoch <= through
 }
 
 // AreLost reports whether the coordinator has lost a record of a producer's transactional id.
 func (d *Decisions) AreLost(producerID int64) bool {
 	id, known := d.owners[producerID]
 	return known && d.Lost[id]
+}
+
+// HasLostEpoch is IsEpochLost for a batch. It is false outside of transactions.
+func (c *Cluster) HasLostEpoch(b *Batch) bool {
+	return b.Transactional && c.Decisions.IsEpochLost(c.IDs[b.Producer], b.ProducerEpoch)
 }
 
 // MayHangIn reports whether a transaction may stay open for ever in a partition: the coordinator

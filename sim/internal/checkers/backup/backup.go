@@ -158,7 +158,7 @@ func (all *Backups) shareKeys() map[shareKey]int64 {
 // MayHang reports whether the source lost records of transactions, so that the restored cluster
 // need not be able to end them all.
 func (b *Backup) MayHang() bool {
-	isLost := b.model.LostTxnRecords || len(b.model.Decisions.Lost) > 0
+	isLost := len(b.model.LostTxnRecords) > 0 || len(b.model.Decisions.Lost) > 0
 	return b.ledger.Waives(judge.I23, judge.BackupSourceLost, isLost)
 }
 

@@ -134,7 +134,7 @@ func (r *restored) judgeKeys(x *source) string {
 	}
 	for _, id := range x.batchesThen[:x.required] {
 		b := &x.Batches[id]
-		isKept := !b.Transactional || r.hasSoundTransactions() && r.wasCommittedBefore(x, b)
+		isKept := !b.Transactional || r.isComparable(x, b) && r.wasCommittedBefore(x, b)
 		if !isKept || r.mayDelete(x, b.Next) {
 			continue
 		}
@@ -157,10 +157,20 @@ func (r *restored) wasCommittedBefore(x *source, b *logmodel.Batch) bool {
 		r.ordinal(b) < r.decided[b.Producer]
 }
 
-// hasSoundTransactions reports whether the source itself kept its transactions atomic.
-func (r *restored) hasSoundTransactions() bool {
-	return !r.MayHang() &&
-		!r.ledger.Waives(judge.I23, judge.LateRequest, r.ledger.HasWaived(judge.LateRequest))
+// isSound reports whether the source itself kept the transactions of a producer id atomic.
+func (r *restored) isSound(producerID int64) bool {
+	c := r.model
+	dense, isKnown := c.Producers[producerID]
+	isLost := isKnown && c.LostTxnRecords[dense] || c.Decisions.AreLost(producerID)
+	isLate := c.LateProducers[producerID] && r.ledger.HasWaived(judge.LateRequest)
+	return !r.ledger.Waives(judge.I23, judge.BackupSourceLost, isLost) &&
+		!r.ledger.Waives(judge.I23, judge.LateRequest, isLate)
+}
+
+// isComparable reports whether a transactional batch must end as in the source. A copy from before
+// a loss may have another producer's batch at the same offset.
+func (r *restored) isComparable(x *source, b *logmodel.Batch) bool {
+	return r.isSound(r.model.IDs[b.Producer]) && (x.epoch >= x.validThen || !r.MayHang())
 }
 
 // outcomeOf returns how a transactional batch of the source has ended in the restored cluster. A
@@ -175,9 +185,6 @@ func (r *restored) outcomeOf(x *source, b *logmodel.Batch) (logmodel.Outcome, bo
 
 // judgeTransactions compares the outcomes of each transaction's batches.
 func (r *restored) judgeTransactions() string {
-	if !r.hasSoundTransactions() {
-		return ""
-	}
 	type txnKey struct{ producer, ordinal int }
 	committed, dropped := map[txnKey]string{}, map[txnKey]string{} // a record of each
 	for _, x := range r.sources {
@@ -190,7 +197,7 @@ func (r *restored) judgeTransactions() string {
 			if b.Control {
 				delete(open, b.Producer)
 			}
-			if !b.Transactional || b.Control {
+			if !b.Transactional || b.Control || !r.isComparable(x, b) {
 				continue
 			}
 			if _, ok := open[b.Producer]; !ok {
@@ -254,20 +261,20 @@ func (r *restored) judgeOffsets() (wrong string) {
 			}
 			if x := r.whole(r.source(event.Partition{Topic: k.Topic,
 				Index: k.Partition})); x != nil {
-				wrong = cmp.Or(wrong, r.judgeOffset(x, k.Group, v.Offset, b.IsTransactional()))
+				wrong = cmp.Or(wrong, r.judgeOffset(x, k.Group, v.Offset, b))
 			}
 		})
 	}
 	return wrong
 }
 
-func (r *restored) judgeOffset(x *source, group string, offset int64, inTransaction bool) string {
+func (r *restored) judgeOffset(x *source, group string, offset int64, commit record.Batch) string {
 	if offset > x.end {
 		return fmt.Sprintf("group %s has committed offset %d of %s, and the backup of that log "+
 			"ends at %d",
 			group, offset, x.ID, x.end)
 	}
-	if !inTransaction || !r.hasSoundTransactions() {
+	if !commit.IsTransactional() || !r.isSound(commit.ProducerID()) {
 		return ""
 	}
 	// The transactions that the group has read last are the ones that a cut can miss.
@@ -276,7 +283,7 @@ func (r *restored) judgeOffset(x *source, group string, offset int64, inTransact
 	for _, id := range read[max(len(read)-recent, 0):] {
 		b := &x.Batches[id]
 		if o, isKnown := r.outcomeOf(x, b); isKnown && o == logmodel.Aborted &&
-			x.Outcome(b) == logmodel.Committed {
+			x.Outcome(b) == logmodel.Committed && (!b.Transactional || r.isComparable(x, b)) {
 			return fmt.Sprintf("group %s has copied record %s in a transaction, and the restored "+
 				"cluster has aborted that record",
 				group, logmodel.RecordName(x.ID, b.Base))

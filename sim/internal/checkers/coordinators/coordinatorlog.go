@@ -1,6 +1,8 @@
 package coordinators
 
 import (
+	"slices"
+
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
@@ -16,16 +18,14 @@ import (
 
 // CoordinatorLog is one partition of an internal topic.
 type CoordinatorLog struct {
-	Partition *logmodel.Partition
-	kind      coordlog.Kind
-	decoded   map[storedForm]*coordlog.Batch      // as written, and as compaction left them
-	topics    map[int32]map[string]coordlog.Topic // by batch: the topics that its writer knew
-	applied   []int32                             // the committed batches in store
-	store     *coordlog.Store
-	groups    map[string]*GroupLog
-	// incomplete are the groups and transactional ids of which a coordinator has loaded something
-	// else than the committed records: because of a loss, or of a missed tombstone.
-	incomplete map[string]judge.Waiver
+	Partition  *logmodel.Partition
+	kind       coordlog.Kind
+	decoded    map[storedForm]*coordlog.Batch      // as written, and as compaction left them
+	topics     map[int32]map[string]coordlog.Topic // by batch: the topics that its writer knew
+	applied    []int32                             // the committed batches in store
+	store      *coordlog.Store
+	groups     map[string]*GroupLog
+	incomplete map[string]*incompleteOwner // by group or transactional id
 	shortened  map[int32]scheduler.Instant // by node: when its log was last compacted or pruned
 }
 
@@ -51,7 +51,7 @@ func (c *Checker) CoordinatorLog(p *logmodel.Partition) *CoordinatorLog {
 				Partition: next, kind: kind, store: coordlog.NewStore(kind),
 				decoded: map[storedForm]*coordlog.Batch{}, groups: map[string]*GroupLog{},
 				topics:     map[int32]map[string]coordlog.Topic{},
-				incomplete: map[string]judge.Waiver{}, shortened: map[int32]scheduler.Instant{},
+				incomplete: map[string]*incompleteOwner{}, shortened: map[int32]scheduler.Instant{},
 			}
 		}
 		c.logs = append(c.logs, l)
@@ -134,6 +134,7 @@ func (c *Checker) FollowCommitted(l *CoordinatorLog) {
 	for _, id := range committed[len(l.applied):] {
 		l.applied = append(l.applied, id)
 		changes := l.store.Apply(l.written(id))
+		c.noteRewritten(l, changes)
 		switch l.kind {
 		case coordlog.Groups:
 			c.onGroupsCommitted(l, id, changes)
@@ -197,10 +198,31 @@ func (c *Checker) noteIgnoredCommits(l *CoordinatorLog, r *logmodel.Replica) {
 	}
 }
 
-// IsIncomplete reports whether a coordinator has loaded incomplete records of a group or id.
-func (c *Checker) IsIncomplete(id judge.ID, l *CoordinatorLog, owner string) bool {
-	why, incomplete := l.incomplete[owner]
-	return c.ledger.Waives(id, why, incomplete)
+// HasLostDecision reports whether a transaction wrote a commit in a producer epoch whose decisions
+// may be lost.
+func (c *Checker) HasLostDecision(
+	l *CoordinatorLog, group string, p event.Partition, metadata string,
+) bool {
+	isCommit := func(r oracle.Record) bool {
+		k := coordlog.ParseKey(string(r.Key))
+		return k.Part == coordlog.OffsetPart && k.Group == group && k.Name == p.Topic &&
+			k.Partition == p.Index && coordlog.ReadOffset(r.Value).Metadata == metadata
+	}
+	for id := range l.Partition.Batches {
+		if !c.HasLostEpoch(&l.Partition.Batches[id]) {
+			continue
+		}
+		if b := l.written(int32(id)); b != nil && slices.ContainsFunc(b.Records, isCommit) {
+			return true
+		}
+	}
+	return false
+}
+
+// mayHaveLost reports whether the partition has lost records since a group's first one.
+func (l *CoordinatorLog) mayHaveLost(g *GroupLog) bool {
+	return g.LostAt > 0 || l.Partition.Committed.Valid > 0 &&
+		(len(g.presence) == 0 || l.Partition.HasLostSince(g.presence[0].since))
 }
 
 // FollowCoordinators is FollowCommitted for all partitions. A new leader's first high watermark

@@ -64,16 +64,15 @@ func (c *Checker) checkLogComplete(l *CoordinatorLog, r *logmodel.Replica) {
 	actual := l.replay(r, r.Partition.Committed.End)
 	check := c.ledger.Compare(judge.I30)
 	for _, d := range l.store.Diff(actual) {
-		owner := coordlog.Owner(d.Key)
 		// A replica that was away for longer than delete.retention.ms has a record, and neither
 		// the tombstone nor the abort marker that ended it.
 		missed := l.kind != coordlog.Shares && d.New != nil && (d.Old == nil || d.New.Transactional)
 		switch {
-		case c.IsIncomplete(judge.I30, l, owner):
+		case c.staysIncomplete(l, d):
 		case check.Waives(judge.TombstoneMissed, missed && r.Partition.Cleaned.To > 0):
-			l.incomplete[owner] = judge.TombstoneMissed
+			l.markIncomplete(d.Key, judge.TombstoneMissed)
 		case check.Waives(l.lossExcuse(), !r.Partition.Committed.IsWhole(r.Partition)):
-			l.incomplete[owner] = l.lossExcuse() // it was removed for a later record that is lost
+			l.markIncomplete(d.Key, l.lossExcuse()) // removed for a later record that is lost
 		default:
 			check.Fail(coordinatorPromises[l.kind], c.Did(r.Node.ID, "loaded it"),
 				"in broker %d's log of %s, %s is %s, but the committed records give %s",
@@ -105,14 +104,13 @@ func (c *Checker) checkCoordinator(l *CoordinatorLog, r *logmodel.Replica, momen
 	}
 	check := c.ledger.Compare(judge.I30)
 	for _, d := range append(want.Diff(got), want.DiffPending(got)...) {
-		owner := coordlog.Owner(d.Key)
 		switch {
 		case l.kind == coordlog.Groups && isOnlyInMemory(d, moment == ""),
-			c.IsIncomplete(judge.I30, l, owner):
+			c.staysIncomplete(l, d):
 		case check.Waives(judge.TombstoneMissed, moment != "" && d.Old == nil &&
 			l.shortened[r.Node.ID] > r.Since):
 			// it was removed while the coordinator loaded
-			l.incomplete[owner] = judge.TombstoneMissed
+			l.markIncomplete(d.Key, judge.TombstoneMissed)
 		default:
 			if moment == "" {
 				moment = "at the end"

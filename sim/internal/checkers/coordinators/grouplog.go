@@ -20,6 +20,7 @@ type GroupLog struct {
 	readySince  map[string]int32 // by topic id: the epoch since which a share group has state of it
 
 	RestartedAt scheduler.Instant // when it was last deleted; epochs may be used again since
+	ConvertedAt scheduler.Instant // when it last changed to or from the classic protocol
 	LostAt      scheduler.Instant // when records of its members were last lost
 }
 

@@ -64,8 +64,11 @@ func (c *Checker) onGroupsCommitted(l *CoordinatorLog, batch int32, changes []co
 		if b.was != nil && b.was.Exists() && !b.Exists() {
 			b.RestartedAt = c.Now
 		}
+		if b.was != nil && b.was.Exists() && (b.was.Classic == nil) != (b.Classic == nil) {
+			b.ConvertedAt = c.Now
+		}
 		if err := c.checkGroupBatch(b, l.topics[batch]); err != nil &&
-			!c.IsIncomplete(judge.I28, l, b.id) {
+			!c.IsIncomplete(judge.I28, l, b.id, c.Now) {
 			c.ledger.Compare(judge.I28).Fail("P7",
 				c.Did(l.Partition.Registration.Leader, "committed it"),
 				"in group %s after record %s, %v", b.id,

@@ -46,13 +46,21 @@ func (r *GroupResponse) IsDeposed() bool {
 	return false
 }
 
+// stateSince returns the earliest time whose state the response may show.
+func (r *GroupResponse) stateSince() scheduler.Instant {
+	if r.IsDeposed() {
+		return 0
+	}
+	return r.sent
+}
+
 // check looks for the response's content in a timeline.
 func (r *GroupResponse) check(t timeline, matches func(*version) bool, describe func() string) {
 	c, p := r.checker, r.log.Partition
 	check := c.ledger.Compare(judge.I31)
 	ever, current := t.find(r.sent, matches)
 	switch {
-	case current, c.IsIncomplete(judge.I31, r.log, r.id):
+	case current, c.IsIncomplete(judge.I31, r.log, r.id, r.stateSince()):
 	case check.Waives(judge.CoordinatorDeposed, ever && r.IsDeposed()):
 	case check.Waives(judge.OffsetsLost, r.IsDeposed() && !p.Committed.IsWhole(p)):
 	default:
@@ -151,8 +159,8 @@ func (r *GroupResponse) InUse(what string) {
 		return
 	}
 	c, p := r.checker, r.log.Partition
-	lost := r.log.Group(r.id).LostAt > 0 || p.Committed.Valid > 0
-	if !c.IsIncomplete(judge.I31, r.log, r.id) &&
+	lost := r.log.mayHaveLost(r.log.Group(r.id)) || p.Committed.Valid > 0 && r.IsDeposed()
+	if !c.IsIncomplete(judge.I31, r.log, r.id, r.stateSince()) &&
 		!c.ledger.Waives(judge.I31, judge.OffsetsLost, lost) {
 		c.ledger.Compare(judge.I31).Fail("P7", c.Did(r.broker, "deleted it"),
 			"%s of group %s was deleted while a member used it", what, r.id)

@@ -99,7 +99,7 @@ func (c *Checker) onSharesCommitted(l *CoordinatorLog, changes []coordlog.Change
 		}
 		check := c.ledger.Compare(judge.I29)
 		if err := checkShareChange(was, x.State); err != nil &&
-			!c.IsIncomplete(judge.I29, l, x.key.Group) {
+			!c.IsIncomplete(judge.I29, l, x.key.Group, c.Now) {
 			check.Fail("P11", c.Did(l.Partition.Registration.Leader, "committed it"),
 				"in %s after record %s, %v", l.keyText(change.Key),
 				logmodel.RecordName(l.Partition.ID, change.New.Offset), err)
@@ -125,8 +125,8 @@ func (c *Checker) checkAddedPartition(l *CoordinatorLog, x *ShareLog) {
 			continue // the epochs of a deleted group say nothing about their order
 		}
 		check := c.ledger.Compare(judge.I29)
-		if x.State.Start < 0 && !c.IsIncomplete(judge.I29, home, id) &&
-			!c.IsIncomplete(judge.I29, l, id) &&
+		if x.State.Start < 0 && !c.IsIncomplete(judge.I29, home, id, c.Now) &&
+			!c.IsIncomplete(judge.I29, l, id, c.Now) &&
 			!check.Waives(judge.OffsetsLost, c.hasLostGroup(id)) {
 			check.Fail("P11", c.Did(l.Partition.Registration.Leader, "committed it"),
 				"share group %s has read the topic since epoch %d, but initializes the added "+
@@ -157,7 +157,7 @@ func checkShareChange(was, is *coordlog.ShareState) error {
 func (c *Checker) hasLostGroup(id string) bool {
 	return slices.ContainsFunc(c.logs, func(l *CoordinatorLog) bool {
 		return l != nil && l.Partition.ID.Topic == config.ConsumerOffsets && l.groups[id] != nil &&
-			(l.groups[id].LostAt > 0 || l.Partition.Committed.Valid > 0)
+			l.mayHaveLost(l.groups[id])
 	})
 }
 

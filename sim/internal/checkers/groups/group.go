@@ -83,10 +83,11 @@ type gift struct {
 // share.
 type generation struct {
 	number int32
-	since  scheduler.Instant   // when the first was told
-	owners []string            // by partition; empty: not told
-	told   []scheduler.Instant // by partition, when its owner was
-	synced []string            // who was told
+	since  scheduler.Instant // when the first was told
+	owners []string          // by partition; empty: not told
+	// by partition, in a native group: the earliest time whose state its owner may have been told
+	validFrom []scheduler.Instant
+	synced    []string // who was told
 }
 
 // committedOffset is one commit of one partition.
@@ -174,19 +175,20 @@ func (g *Groups) isGiftLost(of *group, since scheduler.Instant) bool {
 // isCommitLost reports whether a commit that was acknowledged is lost as the configuration allows.
 func (g *Groups) isCommitLost(of *group, partition, number int) bool {
 	l, log := g.records(of)
-	metadata := commitMetadata(of.offsets[partition][number].generation, number)
-	missing := !log.HasCommit(g.partitions[partition], metadata)
-	return g.state.IsIncomplete(judge.I12, l, of.id) ||
-		g.ledger.Waives(judge.I12, judge.OffsetsLost,
-			missing && !l.Partition.Committed.IsWhole(l.Partition)) ||
-		g.isDecisionLost(of)
+	o := &of.offsets[partition][number]
+	missing := !log.HasCommit(g.partitions[partition], commitMetadata(o.generation, number))
+	return g.state.IsIncomplete(judge.I12, l, of.id, o.sent) ||
+		g.ledger.Waives(judge.I12, judge.OffsetsLost, missing && l.Partition.HasLostSince(o.sent)) ||
+		g.isDecisionLost(of, partition, number)
 }
 
-// isDecisionLost reports whether a transaction with offsets of the group may have ended otherwise
-// than its producer was told.
-func (g *Groups) isDecisionLost(of *group) bool {
-	isLost := of.Transactional && g.state.HasLostDecisions(g.state.Intern(of.home))
-	return g.ledger.Waives(judge.I12, judge.DecisionsLost, isLost)
+// isDecisionLost reports whether the transaction of a commit may have ended otherwise than its
+// producer was told.
+func (g *Groups) isDecisionLost(of *group, partition, number int) bool {
+	l, _ := g.records(of)
+	metadata := commitMetadata(of.offsets[partition][number].generation, number)
+	return g.ledger.Waives(judge.I12, judge.DecisionsLost,
+		of.Transactional && g.state.HasLostDecision(l, of.id, g.partitions[partition], metadata))
 }
 
 func (g *Groups) violate(
@@ -199,14 +201,15 @@ func (g *Groups) violate(
 
 // refusedCommitWasTold is a violation unless the commit's transaction may have ended otherwise.
 func (g *Groups) refusedCommitWasTold(
-	check judge.Comparison, of *group, p int, offset int64, t scheduler.Instant, cause string,
+	check judge.Comparison, of *group, p, number int, t scheduler.Instant, cause string,
 ) {
 	l, _ := g.records(of)
-	lostMarker := of.Transactional && !l.Partition.Committed.IsWhole(l.Partition)
-	if !g.isDecisionLost(of) && !g.state.IsIncomplete(judge.I12, l, of.id) &&
+	o := &of.offsets[p][number]
+	lostMarker := of.Transactional && l.Partition.HasLostSince(o.sent)
+	if !g.isDecisionLost(of, p, number) && !g.state.IsIncomplete(judge.I12, l, of.id, o.sent) &&
 		!g.ledger.Waives(judge.I12, judge.OffsetsLost, lostMarker) {
 		g.violate(check, of, t, cause,
-			"group %s fetched offset %d of %s, whose commit was rejected", of.id, offset,
+			"group %s fetched offset %d of %s, whose commit was rejected", of.id, o.offset,
 			g.partitions[p])
 	}
 }
@@ -246,7 +249,7 @@ func (g *Groups) Owns(
 				"%s received two assignments in generation %d of group %s, the first without %s",
 				owner, number, of.id, g.partitions[p])
 		}
-		n.owners[p], n.told[p] = owner, t
+		n.owners[p] = owner
 	}
 	if !again {
 		n.synced = append(n.synced, owner)
@@ -283,15 +286,21 @@ func (g *Groups) give(
 	t scheduler.Instant,
 ) {
 	n := of.generation(number, len(g.partitions), t)
+	_, log := g.records(of)
+	validFrom := asked
+	if of.deposedAt == t {
+		validFrom = 0
+	}
 	for _, p := range partitions {
+		isReused := of.Mixed && min(n.validFrom[p], validFrom) <= log.ConvertedAt
 		if other := n.owners[p]; other != "" && other != owner &&
-			!g.ledger.Waives(judge.I12, judge.GroupMigrates, of.Mixed) {
+			!g.ledger.Waives(judge.I12, judge.GroupMigrates, isReused) {
 			g.violate(check, of, t,
 				fmt.Sprintf("%s received the assignment after %s", other, judge.Seconds(n.since)),
 				"%s has two owners in epoch %d of group %s, %s and %s", g.partitions[p], number,
 				of.id, other, owner)
 		}
-		n.owners[p] = owner
+		n.owners[p], n.validFrom[p] = owner, validFrom
 		of.given[p] = append(of.given[p], gift{owner, asked, t})
 	}
 }
@@ -329,7 +338,7 @@ func (of *group) generation(number int32, partitions int, t scheduler.Instant) *
 	if at == len(of.generations) || of.generations[at].number != number {
 		of.generations = slices.Insert(of.generations, at, generation{
 			number: number, since: t, owners: make([]string, partitions),
-			told: make([]scheduler.Instant, partitions),
+			validFrom: make([]scheduler.Instant, partitions),
 		})
 	}
 	return &of.generations[at]
@@ -403,7 +412,7 @@ func (g *Groups) Answered(at int, c Commit, f Fate, t scheduler.Instant) []judge
 				"generation had ended",
 			o.generation, of.id, judge.Seconds(o.sent))
 	case f == Refused && o.fate == Acknowledged:
-		g.refusedCommitWasTold(check, of, c.Partition, o.offset, t,
+		g.refusedCommitWasTold(check, of, c.Partition, c.Number, t,
 			"it received the response before "+judge.Seconds(o.ended))
 	}
 	if o.fate == Unknown {
@@ -439,7 +448,7 @@ func (g *Groups) Fetched(
 	}
 	o := &all[number]
 	if o.fate == Refused {
-		g.refusedCommitWasTold(check, of, partition, offset, now,
+		g.refusedCommitWasTold(check, of, partition, number, now,
 			"it was rejected at "+judge.Seconds(o.ended))
 	}
 	if latest {

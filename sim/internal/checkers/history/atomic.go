@@ -23,6 +23,7 @@ func (h *History) onMarker(p *logmodel.Partition, end logmodel.TxnEnd) {
 	if h.ledger.Waives(judge.I9, judge.RecordsLost, slices.ContainsFunc(ended, isAffected)) {
 		return
 	}
+	h.noteJoined(p, ended)
 	outcome, first := p.Batches[marker].Marker, p.Batches[ended[0]].Txn
 	for _, id := range ended {
 		b := &p.Batches[id]
@@ -84,7 +85,7 @@ func (h *History) noteOutcome(
 func (h *History) violateTorn(
 	check judge.Comparison, p *logmodel.Partition, id int32, format string, args ...any,
 ) {
-	if check.Waives(judge.DecisionsLost, h.decisionsLost(int(h.txns[id].producer))) {
+	if check.Waives(judge.DecisionsLost, h.isInDoubt(id)) {
 		return // a coordinator may have forgotten what it had decided
 	}
 	check.Fail("P6", h.model.Did(p.Registration.Leader, "committed the marker"), format, args...)

@@ -17,7 +17,9 @@ import (
 type copies struct {
 	groups []copyingGroup
 	made   []copied
-	open   map[value]bool // of which there may be a copy; see findOpen
+	loose  map[looseCommit]int32 // the transaction whose offset each repeats
+	readBy map[value][]int32     // the transactions that consumed each record; see readersOf
+	open   map[value]bool        // of which there may be a copy; see findOpen
 }
 
 // copyingGroup is a group whose members copy what they read.
@@ -28,6 +30,7 @@ type copyingGroup struct {
 	first, next int             // its members, among the producers
 	misled      bool            // see Misled
 	loose       bool            // see CopiesLoosely
+	resumes     []resume
 }
 
 // copied is a record that is a copy of another.
@@ -43,12 +46,13 @@ func (h *History) AddCopiers(
 	group string, home event.Partition, partitions []int, first, next int,
 ) {
 	h.copies.groups = append(h.copies.groups, copyingGroup{
-		group, home, partitions, first, next, false, false,
+		name: group, home: home, partitions: partitions, first: first, next: next,
 	})
 }
 
 // Misled says that a member of such a group was told how far that had come by a coordinator that
-// has a successor, where it may have come further.
+// has a successor, where it may have come further. It waives all copies of the group; Resumed
+// waives only those that the response explains.
 func (h *History) Misled(group string) {
 	for i := range h.copies.groups {
 		if g := &h.copies.groups[i]; g.name == group {
@@ -58,7 +62,8 @@ func (h *History) Misled(group string) {
 }
 
 // CopiesLoosely says that members of such a group also commit outside of transactions how far they
-// have read: then copies may be missing, or be there twice.
+// have read: then copies may be missing, or be there twice. It waives all copies of the group;
+// CommittedLoosely waives only those that one commit explains.
 func (h *History) CopiesLoosely(group string) {
 	for i := range h.copies.groups {
 		if g := &h.copies.groups[i]; g.name == group {
@@ -115,30 +120,6 @@ func (h *History) judgeCopies(now scheduler.Instant) {
 	}
 }
 
-// mayCopyOtherwise reports whether the group may have lost its place: its offsets, or decisions
-// about its transactions, are lost as the configuration allows, a deposed coordinator has misled a
-// member, or a late request has changed a transaction of one of its members.
-func (h *History) mayCopyOtherwise(g *copyingGroup) bool {
-	if h.ledger.Waives(judge.ExactlyOnce, judge.MemberMisled, g.misled) {
-		return true
-	}
-	if h.model != nil {
-		_, whole := h.model.CommittedEnd(g.home)
-		if h.ledger.Waives(judge.ExactlyOnce, judge.OffsetsLost, !whole) {
-			return true
-		}
-	}
-	for member := g.first; member < g.next; member++ {
-		if h.ledger.Waives(judge.ExactlyOnce, judge.DecisionsLost, h.decisionsLost(member)) {
-			return true
-		}
-	}
-	late := slices.ContainsFunc(h.txns, func(x txn) bool {
-		return x.late && g.has(int(x.producer))
-	})
-	return h.ledger.Waives(judge.ExactlyOnce, judge.LateRequest, late)
-}
-
 func (g *copyingGroup) has(producer int) bool { return g.first <= producer && producer < g.next }
 
 // findCopied returns, by lane and counter, which records have a committed copy. It reports the
@@ -155,17 +136,17 @@ func (h *History) findCopied(g *copyingGroup, now scheduler.Instant) [][]bool {
 	for i := range h.lanes {
 		isCopied[i] = make([]bool, len(h.lanes[i].seen))
 	}
-	counts, reported := map[input]int{}, false
+	copiers, reported := map[input][]int32{}, false // the transactions that copied each
 	for _, c := range h.copies.made {
 		if !g.has(int(c.to.lane)/len(h.partitions)) || !h.txns[c.txn].isCommitted() {
 			continue
 		}
 		isCopied[c.from.lane][c.from.counter] = true
 		in := input{c.from, c.offset}
-		counts[in]++
+		copiers[in] = append(copiers[in], c.txn)
 		check := h.ledger.Compare(judge.ExactlyOnce)
 		idempotent := h.producers[int(c.from.lane)/len(h.partitions)].Idempotent
-		if reported || counts[in] != 2 || !idempotent || h.mayCopyOtherwise(g) ||
+		if reported || len(copiers[in]) != 2 || !idempotent || h.mayRepeat(g, c, copiers[in][0]) ||
 			check.Waives(judge.RecordsLost, h.mayHaveReset(c.from)) {
 			continue
 		}
@@ -208,8 +189,10 @@ func (h *History) judgeMissing(
 			check.Waives(judge.Compacted, h.isSuperseded(partition, offset)) {
 			continue
 		}
-		if h.mayCopyOtherwise(g) ||
-			check.Waives(judge.TransactionHangs, h.model != nil && h.model.Hangs) {
+		if check.Waives(judge.MemberMisled, g.misled) || h.maySkip(g, v) {
+			continue
+		}
+		if check.Waives(judge.TransactionHangs, h.model != nil && h.model.Hangs) {
 			return
 		}
 		check.At(now).Fail("P6",

@@ -24,7 +24,10 @@ type txn struct {
 	began   scheduler.Instant
 	ending  scheduler.Instant // when its end was first asked for
 	decided scheduler.Instant
-	reads   []value // what it consumed
+	reads   []value      // what it consumed
+	as      *initialized // its producer id and epoch; nil: not known
+	// its marker also ended a transaction that the coordinator may have forgotten
+	joinsForgotten bool
 	// What the logs say: partitions, by place in History.partitions, in which it was committed, and
 	// aborted; none.
 	committedIn, abortedIn int32
@@ -123,7 +126,8 @@ func (h *History) checkFenced(id int32) {
 		check := h.ledger.Compare(judge.H1)
 		if i.producer != x.producer && i.id == h.inits[last].id && i.epoch > h.inits[last].epoch &&
 			i.t < x.ending {
-			if check.Waives(judge.DecisionsLost, h.decisionsLost(int(x.producer))) {
+			isInDoubt := h.isEpochInDoubt(h.inits[last]) || h.isInDoubt(id)
+			if check.Waives(judge.DecisionsLost, isInDoubt) {
 				return
 			}
 			check.At(x.decided).Fail("P6",
@@ -182,7 +186,7 @@ func (h *History) isLate(id int32, records int64) bool {
 // request has changed it.
 func (h *History) mayDiffer(id int32, partition int, records int64) bool {
 	return h.ledger.Waives(judge.H1, judge.RecordsLost, h.lostIn(partition).Txns[id]) ||
-		h.ledger.Waives(judge.H1, judge.DecisionsLost, h.decisionsLost(int(h.txns[id].producer))) ||
+		h.ledger.Waives(judge.H1, judge.DecisionsLost, h.isInDoubt(id)) ||
 		h.isLate(id, records)
 }
 

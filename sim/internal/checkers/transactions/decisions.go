@@ -36,7 +36,8 @@ func (c *Checker) checkDecision(p *logmodel.Partition, d *logmodel.Decision) {
 
 func (c *Checker) checkTransition(p *logmodel.Partition, before, d *logmodel.Decision) {
 	violate := func(check judge.Comparison, format string, args ...any) {
-		if !check.Waives(judge.DecisionsLost, c.Decisions.Lost[d.ID]) {
+		isLost := c.Decisions.IsEpochLost(before.Producer, before.Epoch)
+		if !check.Waives(judge.DecisionsLost, isLost) {
 			check.Fail("P6", c.Did(p.Registration.Leader, "wrote it"), format, args...)
 		}
 	}
@@ -60,7 +61,8 @@ func (c *Checker) checkTransition(p *logmodel.Partition, before, d *logmodel.Dec
 		dense, known := c.Producers[before.Producer]
 		check := c.ledger.Compare(judge.I9)
 		if open := x.Txns.Open[dense]; known && len(open) > 0 && !x.Deleted &&
-			!check.Waives(judge.RecordsLost, x.Committed.Lost.Pending[dense]) {
+			!check.Waives(judge.RecordsLost, x.Committed.Lost.Pending[dense]) &&
+			!check.Waives(judge.DecisionsLost, c.HasLostEpoch(&x.Batches[open[0]])) {
 			violate(check,
 				"transactional id %s is in %s, though its producer's records in %s from offset "+
 					"%d have no marker",
@@ -78,7 +80,7 @@ func (c *Checker) checkDecided(p *logmodel.Partition, end logmodel.TxnEnd) {
 	decided := slices.Contains(c.Decisions.Ends[c.IDs[marker.Producer]],
 		logmodel.DecidedEnd{Epoch: marker.ProducerEpoch, Outcome: marker.Marker})
 	check := c.ledger.Compare(judge.I9)
-	if !decided && !check.Waives(judge.DecisionsLost, c.Decisions.AreLost(c.IDs[marker.Producer])) {
+	if !decided && !check.Waives(judge.DecisionsLost, c.HasLostEpoch(marker)) {
 		check.Fail("P6", c.Did(p.Registration.Leader, "took it"),
 			"the marker %s, of producer epoch %d, ends a transaction in a way that its "+
 				"coordinator has not decided",
