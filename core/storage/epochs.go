@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 )
@@ -95,4 +96,29 @@ func (c *epochCache) epochAt(offset int64) int32 {
 		return -1
 	}
 	return c.entries[n-1].Epoch
+}
+
+// merge combines two histories of the same offsets. In a compacted log a start is only a lower
+// bound, for its epoch and for the unlisted epochs before it, so the higher bound holds. The first
+// entry of a history is no such bound: the log may have begun in the middle of that epoch.
+func (c *epochCache) merge(other epochCache) {
+	all := slices.Concat(c.entries, other.entries)
+	slices.SortStableFunc(all, func(a, b EpochEntry) int { return cmp.Compare(a.Epoch, b.Epoch) })
+	var merged epochCache
+	for _, e := range slices.CompactFunc(all, func(a, b EpochEntry) bool { return a.Epoch == b.Epoch }) {
+		if bound := max(c.lowerBound(e.Epoch), other.lowerBound(e.Epoch)); bound >= 0 {
+			e.Start = bound
+		}
+		merged.assign(e.Epoch, e.Start)
+	}
+	*c = merged
+}
+
+// lowerBound returns an offset below which the log has only epochs before this one, or -1.
+func (c *epochCache) lowerBound(epoch int32) int64 {
+	n := sort.Search(len(c.entries), func(i int) bool { return c.entries[i].Epoch >= epoch })
+	if n == 0 || n == len(c.entries) {
+		return -1
+	}
+	return c.entries[n].Start
 }

@@ -1,5 +1,7 @@
 package storage
 
+import "slices"
+
 // A tiered log has only its tail on disk. The records from the log start to the local start are in
 // the remote store. The log keeps their leader epochs, and a read of them is OFFSET_OUT_OF_RANGE.
 //
@@ -31,6 +33,28 @@ func (l *Log) hasRemotePart() bool { return l.logStart < l.localStart }
 // they are on disk. Local retention deletes only segments below it. It may move either way. A
 // truncation lowers it, and it is 0 after the log was opened, emptied or configured without Tiered.
 func (l *Log) SetCopiedUpTo(offset int64) { l.tier.copiedUpTo = offset }
+
+// RefineEpochs merges the epoch checkpoint of another replica into the log's epochs. The caller
+// knows that both logs have the same records below end. It returns false if the log is busy, and the
+// caller should try again. A corrupt checkpoint has no effect.
+func (l *Log) RefineEpochs(checkpoint []byte, end int64) bool {
+	if !l.isSteady() || l.tier.restarts > 0 {
+		return false
+	}
+	entries, err := parseEpochs(checkpoint)
+	other := epochCache{entries}
+	other.truncateFromEnd(end)
+	if err != nil || len(other.entries) == 0 || len(l.epochs.entries) == 0 {
+		return true
+	}
+	before := l.Epochs()
+	l.epochs.merge(other)
+	l.epochs.truncateFromStart(l.logStart)
+	if !slices.Equal(before, l.epochs.entries) {
+		l.queueEpochs()
+	}
+	return true
+}
 
 // applyTiered follows a new configuration.
 func (l *Log) applyTiered() {

@@ -30,6 +30,7 @@ type partition struct {
 	viewOf     viewSource
 
 	confirming bool
+	refinement epochRefinement
 	copier     copier
 	expirer    expirer
 	gap        gapCheck
@@ -74,7 +75,7 @@ func (t *partition) onChange(topic TopicConfig) {
 	}
 	if r != t.role {
 		t.synced, t.viewOf = false, viewSource{}
-		t.expirer.disabled = nil
+		t.expirer.disabled, t.refinement.source = nil, nil
 	}
 	t.role, t.topic = r, topic
 	t.copier.onChange()
@@ -151,6 +152,7 @@ func (t *partition) runTasks() {
 		return
 	}
 	if t.role.tiered {
+		t.refineEpochs()
 		t.confirmCopies()
 	}
 	if !t.role.leads || !t.synced {

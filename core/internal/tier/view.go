@@ -68,7 +68,8 @@ func (v *view) add(s span) {
 }
 
 // sharedEnd returns up to where a segment has the records of a log, or 0. Two logs that have the
-// same leader epoch at an offset have the same records up to there (KIP-101).
+// same leader epoch at an offset have the same records up to there (KIP-101). That includes the
+// offsets before the epoch, so it does not matter if the two disagree on its start.
 //
 // Counter-example to using a whole segment or none:
 //  1. A leads and copies [0, 100). B deletes its local segment [0, 50).
@@ -91,7 +92,7 @@ func sharedEnd(s *segment, epochs []storage.EpochEntry, logEnd int64) int64 {
 			if at+1 < len(epochs) {
 				ownEnd = epochs[at+1].Start
 			}
-			if shared := min(end, ownEnd); shared > max(e.Start, epochs[at].Start) {
+			if shared := min(end, ownEnd); shared > e.Start {
 				return shared
 			}
 		}
