@@ -52,6 +52,18 @@ func (f *follower) reset(now scheduler.Instant, inISR bool) {
 	}
 }
 
+// setInMaximalISR follows a change of the ISR. A follower that leaves it holds the high watermark
+// back again only after its fetches show that it is caught up.
+//
+// Counter-example: B is paused, and the controller fences it. B resumes within the lag time and is
+// unfenced, but cannot fetch. Writes with acks=all would wait for B, though the ISR is healthy.
+func (f *follower) setInMaximalISR(isMember bool) {
+	if f.inMaximalISR && !isMember {
+		f.lastCaughtUp = never
+	}
+	f.inMaximalISR = isMember
+}
+
 // fetched notes a fetch at offset while the leader's log ended at leaderLEO.
 //
 // The rule is KIP-16's: who fetches at the end that the leader had at the previous fetch was caught up then.

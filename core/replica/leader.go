@@ -119,7 +119,7 @@ func (p *Partition) refreshFollowers() {
 	maximal := l.isr.maximal()
 	for i := range l.followers {
 		f := &l.followers[i]
-		f.inMaximalISR = contains(maximal, f.id)
+		f.setInMaximalISR(contains(maximal, f.id))
 		f.eligible = p.isEligible(f.id, f.brokerEpoch)
 	}
 }
