@@ -226,8 +226,12 @@ func (c *Controller) awaitsStart(r *recovery, k *contest) bool {
 		return b != nil && b.Fenced && c.sessions.alive(b.ID, b.Epoch) &&
 			c.sessions.byID[b.ID].isStarting
 	}
-	if !k.unclean && !k.overdue || !slices.ContainsFunc(k.candidates, isStarting) ||
+	if !k.unclean && !k.overdue ||
 		!slices.ContainsFunc(k.candidates, func(x candidate) bool { return x.live }) {
+		r.startDeadline = 0
+		return false
+	}
+	if !slices.ContainsFunc(k.candidates, isStarting) {
 		return false
 	}
 	now := c.env.Loop.Now()
@@ -289,8 +293,11 @@ func (c *Controller) remind(r *recovery, k *contest, waitsFor []int32) {
 	r.remindAt = now.Add(reminderPeriod)
 	late, limit := *k, "without a time limit"
 	late.overdue = true
-	if leader, _ := late.decide(); leader != none && c.cfg.RecoveryTimeout > 0 {
-		left := c.cfg.RecoveryTimeout - now.Sub(r.since)
+	if now < r.startDeadline {
+		left := r.startDeadline.Sub(now).Round(time.Second)
+		limit = fmt.Sprintf("for another %s, because a replica's broker is starting", left)
+	} else if leader, _ := late.decide(); leader != none && c.cfg.RecoveryTimeout > 0 {
+		left := max(c.cfg.RecoveryTimeout-now.Sub(r.since), 0)
 		limit = fmt.Sprintf("for another %s (unclean.recovery.timeout.ms)", left.Round(time.Second))
 	}
 	c.env.Event.Emit(&event.Event{

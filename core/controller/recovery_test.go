@@ -265,6 +265,14 @@ func TestAnUncleanElectionWaitsOneSessionForAStartingBroker(t *testing.T) {
 		"it is unfenced":    {func(w *world) { w.heartbeat(2) }, 2},
 		"it shuts down":     {func(w *world) { w.heartbeat(2, wantShutdown); w.loop.advance(time.Second) }, 1},
 		"the operator acts": {func(w *world) { w.electUncleanly(1000) }, 1},
+		"both fail and return again": {func(w *world) {
+			w.loop.advance(time.Minute)
+			w.register(registration(2, 2))
+			w.heartbeat(2, wantFence)
+			w.crashed(1, 5)
+			w.expectLeader(metadata.NoLeader)
+			w.heartbeat(2)
+		}, 2},
 		"it keeps loading": {func(w *world) {
 			for range 10 {
 				w.loop.advance(time.Second)
