@@ -120,14 +120,17 @@ func (j *janitor) sweepShard(s *shard, keys []partitionKey) {
 	delete(j.sweeping, s.index)
 }
 
-// due returns the next segments of a partition, if its topic was deleted.
+// due returns the next segments of a partition, if its topic was deleted. If the image only lacks
+// the topic, the janitor finishes the deletions that have begun.
 func (j *janitor) due(s *shard, key partitionKey) (all []verdict) {
 	l := s.table.logs[key]
-	if l == nil || !s.loaded || !j.isDeleted(key.topicID, l) {
+	if l == nil || !s.loaded || j.m.needs.Image().TopicByID(key.topicID) != nil {
 		return nil
 	}
+	isDeleted := j.isDeleted(key.topicID, l)
 	for _, seg := range l.segments {
-		if j.m.isRemovable(seg) && len(all) < removalBatch {
+		isDue := isDeleted || seg.State == remotelog.DeleteStarted
+		if isDue && j.m.isRemovable(seg) && len(all) < removalBatch {
 			all = append(all, verdict{seg, topicDeleted})
 		}
 	}

@@ -49,7 +49,7 @@ func (c *Checker) workOf(
 	case reg == nil &&
 		c.ledger.Waives(judge.I43, judge.QuorumRecovered,
 			img.Offset()-p.Tier.EnabledAt >= recoveryJump):
-		return ""
+		return leftOver(p, "", func(*logmodel.RemoteSegment) bool { return false })
 	case reg == nil:
 		return leftOver(p, "its topic is deleted", always)
 	case !logmodel.IsSet(img, p, "remote.storage.enable"):
