@@ -60,7 +60,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "the votes and records that the voter had before",
 	},
 	TopicDeleted: {
-		Name: "topic-deleted", Promise: "P13", Checkers: []ID{I4, I5, I7, I8, I13, I14, I39},
+		Name: "topic-deleted", Promise: "P13", Checkers: []ID{I4, I5, I7, I8, I13, I14, I39, I40},
 		Text:  "a topic was deleted: the logs that are left of it are not checked",
 		Scope: "the deleted topic's partitions",
 	},
@@ -80,7 +80,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Name: "quorum-recovered", Promise: "P13", Checkers: []ID{I43},
 		Text: "a topic from before `lockstepd recover` is absent: the recovery may have lost it, " +
 			"so brokers keep its remote segments",
-		Scope: "that topic's remote segments",
+		Scope: "that topic's remote segments whose deletion has not begun",
 	},
 	FilesChanging: {
 		Name: "files-changing", Promise: "P8", Checkers: []ID{I13, I14, I25, H1},

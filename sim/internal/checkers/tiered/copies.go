@@ -27,7 +27,7 @@ func (c *Checker) onCopyStarted(g *logmodel.RemoteSegment) {
 	switch cause := c.Did(g.Broker, "began the copy"); {
 	case g.State != oracle.CopyStarted:
 		fail(check, p, cause, "the first record of %s has the state %s", g, g.State)
-	case g.End > p.Tier.StableTo:
+	case g.End > p.Tier.StableTo && !check.Waives(judge.TopicDeleted, p.Deleted):
 		fail(check, p, cause, "%s ends at %d, beyond the last stable offset %d",
 			g, g.End, p.Tier.StableTo)
 	}
