@@ -72,3 +72,23 @@ func TestPromisesStateEachWaiverThatClientsCanNotice(t *testing.T) {
 		}
 	}
 }
+
+// The checker that fails without one of these waivers is a checker that uses it.
+func TestWaiverIsBookedUnderTheCheckerThatAsks(t *testing.T) {
+	for _, name := range []string{"acks-0", "acks-1", "batch-repeated", "late-request"} {
+		s, err := ParseSchedule(readText(t, "testdata/excuses/"+name+".txt"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		gaps := Run(s, RunOptions{}).Unchecked
+		s.Options.Strict = name
+		for _, v := range Run(s, RunOptions{}).Violations {
+			isUse := func(g judge.Gap) bool {
+				return g.Waiver == name && slices.Contains(g.Checkers, v.Checker)
+			}
+			if !slices.ContainsFunc(gaps, isUse) {
+				t.Errorf("%s fails without %s, but the gaps are %+v", v.Checker, name, gaps)
+			}
+		}
+	}
+}

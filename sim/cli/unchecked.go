@@ -79,7 +79,7 @@ func printGaps(w io.Writer, gaps []judge.Gap, verdictReason string) {
 	}
 }
 
-// waiverText is "acks-1 (H1), 3 times from 2.100s to 5.000s: ", and the waiver's scope.
+// waiverText is "acks-1 (I1), 3 times from 2.100s to 5.000s: ", and the waiver's scope.
 func waiverText(g *judge.Gap) string {
 	times := "once"
 	if g.Times > 1 {

@@ -75,12 +75,12 @@ var excuses = [NumExcuses]WaiverRow{
 		Scope: "the offsets that a cleaner has removed",
 	},
 	AcksNone: {
-		Name: "acks-0", Promise: "P1", Checkers: []ID{H1},
+		Name: "acks-0", Promise: "P1", Checkers: []ID{I1},
 		Text:  "acks=0",
 		Scope: "the offsets of the lost records",
 	},
 	AcksLeader: {
-		Name: "acks-1", Promise: "P1", Checkers: []ID{H1},
+		Name: "acks-1", Promise: "P1", Checkers: []ID{I1},
 		Text:  "acks=1",
 		Scope: "the offsets of the lost records",
 	},
@@ -95,7 +95,7 @@ var excuses = [NumExcuses]WaiverRow{
 	// or aborts half of that, and a late TxnOffsetCommit takes its offsets back. Version 2 bumps
 	// the epoch at each end.
 	LateRequest: {
-		Name: "late-request", Promise: "P6", Checkers: []ID{I23, H1, ExactlyOnce},
+		Name: "late-request", Promise: "P6", Checkers: []ID{I9, I23, H1, ExactlyOnce},
 		Text: "transaction.version 1: a delayed request became part of the producer's next " +
 			"transaction (KIP-890)",
 		Scope: "that transaction, the records that its group had consumed by its end, and that " +
@@ -138,7 +138,7 @@ var excuses = [NumExcuses]WaiverRow{
 		Scope: "that producer's next batch",
 	},
 	BatchRepeated: {
-		Name: "batch-repeated", Promise: "P5", Checkers: []ID{H1},
+		Name: "batch-repeated", Promise: "P5", Checkers: []ID{I8, H1},
 		Text:  "a leader that had lost the producer's state appended a batch twice",
 		Scope: "the offsets of that batch",
 	},

@@ -30,7 +30,8 @@ func (h *History) onMarker(p *logmodel.Partition, end logmodel.TxnEnd) {
 		if b.Txn < 0 {
 			continue
 		}
-		if b.Txn != first && first >= 0 && !h.isLate(b.Txn, b.Next-b.Base) && !h.isLate(first, 0) {
+		if b.Txn != first && first >= 0 &&
+			!h.isLate(judge.I9, b.Txn, b.Next-b.Base) && !h.isLate(judge.I9, first, 0) {
 			h.violateTorn(h.prompt.Compare(judge.I9), p, b.Txn,
 				"marker %s ends what producer %d wrote in two transactions, the first from %s on "+
 					"and another from %s on",
@@ -56,7 +57,7 @@ func (h *History) noteOutcome(
 	switch {
 	case x.torn:
 	case x.committedIn >= 0 && x.abortedIn >= 0:
-		if x.torn = true; !h.isLate(id, 1) {
+		if x.torn = true; !h.isLate(judge.I9, id, 1) {
 			h.violateTorn(check, p, id,
 				"a transaction of producer %d, begun at %s, is committed in %s and aborted in %s",
 				x.producer, judge.Seconds(x.began), h.partitions[x.committedIn].id,
@@ -64,7 +65,7 @@ func (h *History) noteOutcome(
 		}
 	case x.fate == logmodel.Committed && o == logmodel.Aborted,
 		x.fate == logmodel.Aborted && o == logmodel.Committed:
-		if x.torn = true; !h.isLate(id, 1) {
+		if x.torn = true; !h.isLate(judge.I9, id, 1) {
 			h.violateTorn(check, p, id,
 				"a transaction of producer %d, whose EndTxn response at %s reported it as %s, is "+
 					"%s by the marker %s",
@@ -72,7 +73,7 @@ func (h *History) noteOutcome(
 				h.record(partition, marker))
 		}
 	case o == logmodel.Committed && !x.asked && x.began > 0:
-		if x.torn = true; !h.isLate(id, 1) {
+		if x.torn = true; !h.isLate(judge.I9, id, 1) {
 			h.violateTorn(check, p, id,
 				"a transaction of producer %d, begun at %s, is committed by the marker %s, but "+
 					"no producer requested the commit",
@@ -102,7 +103,7 @@ func (h *History) judgeOutcomes() {
 		}
 		check := h.ledger.Compare(judge.I9)
 		if at >= 0 && !x.torn && (x.fate == logmodel.Committed || x.fate == logmodel.Aborted) &&
-			!h.mayDiffer(int32(id), int(at), 1) {
+			!h.mayDiffer(judge.I9, int32(id), int(at), 1) {
 			check.At(x.decided).Fail("P6",
 				fmt.Sprintf("producer %d received the response at %s", x.producer,
 					judge.Seconds(x.decided)),

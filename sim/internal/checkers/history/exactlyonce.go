@@ -179,8 +179,8 @@ func (h *History) judgeMissing(
 			continue
 		}
 		b := h.lanes[v.lane].find(v.counter)
-		if b.txn >= 0 &&
-			(h.outcomeOf(partition, offset, b) != logmodel.Committed || h.isLate(b.txn, 1)) {
+		if b.txn >= 0 && (h.outcomeOf(partition, offset, b) != logmodel.Committed ||
+			h.isLate(judge.ExactlyOnce, b.txn, 1)) {
 			continue
 		}
 		lost := h.lostIn(partition)

@@ -155,7 +155,7 @@ func (h *History) take(
 	}
 	wrong := before >= 0 || counter < f.newest[producer]
 	if h.isRepeated(partition, offset, before) &&
-		(!wrong || h.ledger.Waives(judge.H1, judge.BatchRepeated, true)) {
+		(!wrong || h.ledger.Waives(judge.I8, judge.BatchRepeated, true)) {
 		return
 	}
 	switch {
@@ -223,7 +223,7 @@ func (h *History) judgeLost(
 		if acks == 0 {
 			x = judge.AcksNone
 		}
-		if h.ledger.Waives(judge.H1, x, true) {
+		if h.ledger.Waives(judge.I1, x, true) {
 			h.losses = logmodel.AddLoss(h.losses, x, lost)
 			return
 		}

@@ -164,7 +164,7 @@ func (h *History) seeInTxn(
 	}
 	b.seen = true
 	if x.fate == logmodel.Open && !x.asked && h.reading[consumer] != b.txn && x.began > 0 &&
-		!h.mayDiffer(b.txn, partition, 1) {
+		!h.mayDiffer(judge.H1, b.txn, partition, 1) {
 		h.violateAs("aborted-read", "P6", t, readAt(consumer, t),
 			"consumer %d read %s (%s), and its transaction is open", consumer,
 			h.record(partition, offset), h.valueName(v))
@@ -173,8 +173,8 @@ func (h *History) seeInTxn(
 
 // isLate reports whether a transaction of version 1 may have been changed by a late request, and
 // counts the records as lost so.
-func (h *History) isLate(id int32, records int64) bool {
-	if !h.ledger.Waives(judge.H1, judge.LateRequest, h.txns[id].late) {
+func (h *History) isLate(by judge.ID, id int32, records int64) bool {
+	if !h.ledger.Waives(by, judge.LateRequest, h.txns[id].late) {
 		return false
 	}
 	h.losses = logmodel.AddLoss(h.losses, judge.LateRequest, records)
@@ -184,10 +184,10 @@ func (h *History) isLate(id int32, records int64) bool {
 // mayDiffer reports whether a transaction may have ended otherwise in a partition than it was to:
 // records of it are lost as the configuration allows, or decisions of its coordinator, or a late
 // request has changed it.
-func (h *History) mayDiffer(id int32, partition int, records int64) bool {
-	return h.ledger.Waives(judge.H1, judge.RecordsLost, h.lostIn(partition).Txns[id]) ||
-		h.ledger.Waives(judge.H1, judge.DecisionsLost, h.isInDoubt(id)) ||
-		h.isLate(id, records)
+func (h *History) mayDiffer(by judge.ID, id int32, partition int, records int64) bool {
+	return h.ledger.Waives(by, judge.RecordsLost, h.lostIn(partition).Txns[id]) ||
+		h.ledger.Waives(by, judge.DecisionsLost, h.isInDoubt(id)) ||
+		h.isLate(by, id, records)
 }
 
 // outcomeOf is how the transaction of a batch ended, as the log says or, without one, the producer
@@ -261,7 +261,7 @@ func (h *History) judgeAborted(producer, partition int, l *lane, b *sent, now sc
 	}
 	for i := range int64(b.count) {
 		if at := l.seen[b.first+i]; at >= 0 {
-			if h.mayDiffer(b.txn, partition, int64(b.count)) {
+			if h.mayDiffer(judge.H1, b.txn, partition, int64(b.count)) {
 				return
 			}
 			h.violateAs("aborted-read", "P6", now, h.causeOfAbort(b.txn),

@@ -81,7 +81,7 @@ func (h *History) checkSeen(now scheduler.Instant) {
 				break
 			}
 			if x, _ := h.whyGone(i%len(h.partitions), offset, b.batch); x != judge.NoWaiver ||
-				b.txn >= 0 && h.mayDiffer(b.txn, i%len(h.partitions), 1) {
+				b.txn >= 0 && h.mayDiffer(judge.H1, b.txn, i%len(h.partitions), 1) {
 				continue
 			}
 			producer := i / len(h.partitions)

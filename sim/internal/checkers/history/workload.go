@@ -281,7 +281,7 @@ func (h *History) judgeAcked(producer, partition int, l *lane, b *sent, now sche
 func (h *History) onLostWrite(producer, partition int, b *sent, i int64, now scheduler.Instant) {
 	offset := b.offset + i
 	x, cause := h.whyGone(partition, offset, b.batch)
-	if x != judge.NoWaiver || b.txn >= 0 && h.mayDiffer(b.txn, partition, int64(b.count)) {
+	if x != judge.NoWaiver || b.txn >= 0 && h.mayDiffer(judge.H1, b.txn, partition, int64(b.count)) {
 		return
 	}
 	if cause == "" {
