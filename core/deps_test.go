@@ -111,15 +111,17 @@ var edges = map[string]map[string]string{
 		"encoding/base64": "directory ids",
 		kafka + "kmsg":    "quorum requests", kafka + "kerr": "error codes",
 	},
-	"core/internal/async": {},
+	"core/internal/async":    {},
+	"core/internal/handover": {kafka + "kmsg": "tagged fields of requests to the controller"},
 	"core/internal/loginfo": {
 		kafka + "kmsg": "heartbeats carry queries and reports", kafka + "kbin": "their encoding",
 	},
 	"core/internal/probe": {"network": "connections that are opened and closed"},
 	"core/controller": {
 		"core/internal/probe": "whether a broker's process has ended", "network": "brokers' addresses",
-		"core/internal/loginfo": "elections by the replicas' logs",
-		"crypto/subtle":         "comparing tokens", "encoding/base64": "ids of tokens",
+		"core/internal/handover": "leaders resign",
+		"core/internal/loginfo":  "elections by the replicas' logs",
+		"crypto/subtle":          "comparing tokens", "encoding/base64": "ids of tokens",
 		"core/auth":    "ACLs, SCRAM credentials",
 		"core/buggify": "names of its sites",
 		"core/env":     "timers", "core/event": "what the controller decided", "core/invariant": "assertions",
@@ -131,6 +133,7 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg":            "requests and responses", kafka + "kerr": "error codes",
 	},
 	"core/replica": {
+		"core/internal/handover": "leaders resign",
 		"core/internal/freelist": "bounds the structures that are kept for reuse",
 		"core/buggify":           "names of its sites",
 		"core/env":               "timers", "core/event": "leaderships, high watermarks", "core/invariant": "assertions",

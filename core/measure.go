@@ -42,6 +42,7 @@ type Measure struct {
 	UncleanElections int64
 	Leaderless       []PartitionMeasure
 	EarlyFences      controller.EarlyFences
+	HandOvers        map[string]int64 // that this controller accepted, by reason
 
 	FailedAuthentications map[string]int64 // by listener
 	CertificateExpiry     map[string]int64 // Unix ms, by listener with TLS
@@ -122,6 +123,7 @@ func (b *Broker) measureNode() *Measure {
 	if b.controller != nil {
 		m.UncleanElections = b.controller.UncleanElections()
 		m.EarlyFences = b.controller.EarlyFences()
+		m.HandOvers = b.controller.HandOvers()
 	}
 	if b.controller != nil && b.controller.Active() {
 		m.IsActive = true

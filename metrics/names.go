@@ -163,6 +163,9 @@ var (
 			"(its address rejected connections) or restarted (a new process registered).")
 	mistakenFences = counter("lockstep_controller_mistaken_fences_total",
 		"Brokers that proved alive after this controller had fenced them early.")
+	handOvers = counter("lockstep_controller_hand_overs_total",
+		"Partitions whose leader resigned, so that this controller elected another. The reason is "+
+			"cut-off (no follower reached the leader), damaged-log or other.")
 	raftState = gauge("kafka_server_raftmetrics_current_state",
 		"Always 1. The label is this node's state in the metadata quorum.")
 	raftLeader = gauge("kafka_server_raftmetrics_current_leader",

@@ -171,6 +171,9 @@ func (w *writer) controller() {
 	w.count(earlyFences, w.EarlyFences.Refused, w.label("reason", "rejected"))
 	w.count(earlyFences, w.EarlyFences.Restarted, w.label("reason", "restarted"))
 	w.count(mistakenFences, w.EarlyFences.Mistaken, nil)
+	for _, why := range slices.Sorted(maps.Keys(w.HandOvers)) {
+		w.count(handOvers, w.HandOvers[why], w.label("reason", why))
+	}
 	w.count(activeBrokers, int64(w.ActiveBrokers), nil)
 	w.count(fencedBrokers, int64(w.FencedBrokers), nil)
 }

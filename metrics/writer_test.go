@@ -30,6 +30,7 @@ func fullSample() *Sample {
 		Connections:           map[string]int{"SSL": 1},
 		FailedAuthentications: map[string]int64{"SSL": 3},
 		CertificateExpiry:     map[string]int64{"SSL": 86_400_999},
+		HandOvers:             map[string]int64{"cut-off": 1},
 		APIs:                  []api.Meter{{API: "Produce", Requests: 1}},
 		LogDirs:               []core.LogDirMeasure{{Path: "/a", Full: true}, {Path: "/b", Offline: true}},
 		Partitions: []core.PartitionMeasure{{

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
@@ -50,6 +51,10 @@ func (c *Controller) alterPartition(req *kmsg.AlterPartitionRequest, topic *meta
 		return alterPartitionRefused(want, kerr.UnknownTopicID), nil
 	}
 	p := topic.Partition(want.Partition)
+	if p != nil && handover.Reason(want) != "" {
+		r, err := c.handOver(req.BrokerID, p, want, requestedISR(req.Version, want))
+		return alterPartitionRefused(want, err), r
+	}
 	if p == nil {
 		return alterPartitionRefused(want, kerr.UnknownTopicOrPartition), nil
 	}

@@ -121,6 +121,8 @@ type Controller struct {
 	failover   failover
 
 	uncleanElections int64 // that this node has decided
+
+	handOvers map[string]int64 // that this node has accepted, by reason
 }
 
 // New returns an inactive controller.

@@ -191,6 +191,11 @@ const (
 	// segments. Offset: the local start, Note: a missing key
 	RemoteStoreMismatch
 
+	HandOverRequested // a leader resigns. Offset: partition epoch, Note: the reason
+	// LeaderHandedOver: the controller accepts that, and the record follows. Peer: the old leader,
+	// Len: the new one, Note: the reason
+	LeaderHandedOver
+
 	numKinds
 )
 
@@ -244,6 +249,8 @@ var kindNames = [numKinds]string{
 	RemoteMetadataRecovered: "remote-metadata-recovered",
 	LocalSegmentCorrupt:     "local-segment-corrupt",
 	RemoteStoreMismatch:     "remote-store-mismatch",
+
+	HandOverRequested: "hand-over-requested", LeaderHandedOver: "leader-handed-over",
 }
 
 func (k Kind) String() string { return kindNames[k] }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -88,6 +89,9 @@ func (i alterItem) encode() kmsg.AlterPartitionRequestTopicPartition {
 		s.BrokerID, s.BrokerEpoch = member.id, member.epoch
 		p.NewEpochISR = append(p.NewEpochISR, s)
 	}
+	if i.change.handOver != "" {
+		handover.SetReason(&p, i.change.handOver)
+	}
 	return p
 }
 
@@ -149,6 +153,9 @@ func (i alterItem) onAnswer(a *kmsg.AlterPartitionResponseTopicPartition) bool {
 // onRefusal handles an error of one partition. Where it is not known whether the change was applied, by an earlier
 // try perhaps, it stays pending: its expansion must be respected until the metadata log tells.
 func (i alterItem) onRefusal(err *kerr.Error) bool {
+	if i.change.handOver != "" && i.p.onHandOverResult(err) {
+		return true
+	}
 	i.p.emit(event.IsrRejected, -1, int64(i.change.partitionEpoch), err.Message)
 	switch err {
 	case kerr.OperationNotAttempted, kerr.IneligibleReplica:

@@ -97,6 +97,7 @@ type brokerState struct {
 // counts only while the change it answers is still the pending one.
 type isrChange struct {
 	expand         bool
+	handOver       string  // why the leader resigns; empty if it stays in the ISR
 	isr            []int32 // sorted
 	members        []brokerState
 	leaderEpoch    int32

@@ -6,6 +6,7 @@ import (
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/scheduler"
 )
 
 // leader is what a replica knows only while it leads.
@@ -13,6 +14,8 @@ type leader struct {
 	epochStart int64      // where the log ended when this epoch began
 	followers  []follower // by id
 	isr        isrState
+
+	handOverAfter scheduler.Instant // see handOverPause
 }
 
 func (l *leader) follower(id int32) *follower {

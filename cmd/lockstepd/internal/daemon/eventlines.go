@@ -86,6 +86,10 @@ var eventLines = [event.NumKinds]eventLine{
 	event.IsrCommitted: says(loggerStateChange, levelInfo, "%s: the ISR changed to %s", partition, note),
 	event.IsrRejected: says(loggerStateChange, levelDebug,
 		"%s: the controller rejected the proposed ISR: %s", partition, note),
+	event.HandOverRequested: says(loggerStateChange, levelDebug,
+		"%s: requested the election of another leader: %s", partition, note),
+	event.LeaderHandedOver: says(loggerController, levelWarn,
+		"%s: elected broker %d, because its leader %d resigned: %s", partition, length, peer, note),
 	event.ReplicaThrottled: says(loggerStateChange, levelDebug,
 		"%s: the %s throttled the replication to broker %d, which is at offset %d", partition, note, peer, offset),
 	event.ReplicaRemoved: says(loggerStateChange, levelDebug, "removed the replica of %s from "+

@@ -189,7 +189,7 @@ func (a *Checker) Observe(node int32, e *event.Event, now scheduler.Instant) {
 		a.transactions.observe(e, a.hasWrongClock(), now)
 	case event.NodeStopped:
 		a.onStopped(node, now)
-	case event.RaftVoters:
+	case event.RaftVoters, event.LeaderHandedOver:
 		a.stretch.restart(now)
 	case event.Appended:
 		a.rates.onAppended(a, node, e)
