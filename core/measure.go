@@ -37,6 +37,7 @@ type Measure struct {
 	Partitions []PartitionMeasure // that it has a replica of
 	Groups     []group.Progress   // that it coordinates
 	Shares     share.Meter
+	Corruption replica.Corruption
 	// UncleanElections are those that this controller decided. Leaderless are the partitions
 	// without a leader, as the active controller knows.
 	UncleanElections int64
@@ -73,6 +74,7 @@ type PartitionMeasure struct {
 	MinISR                     int
 	Start, HighWatermark, Size int64
 	Traffic                    replica.Traffic
+	CorruptOffsets             int64 // that the replica cannot read until they are repaired
 
 	// Only on the leader.
 	LastStableOffsetLag int64 // offsets between the last stable offset and the high watermark
@@ -140,6 +142,7 @@ func (b *Broker) measureNode() *Measure {
 		for _, d := range b.dirs {
 			m.LogDirs = append(m.LogDirs, LogDirMeasure{d.Path, !d.IsOnline(), d.IsFull()})
 		}
+		m.Corruption = b.replicas.Corruption()
 		m.Throttled, m.Shares = b.replicas.ThrottledRates(), b.shares.Meter()
 		b.replicas.Partitions(func(p *replica.Partition) { m.Partitions = append(m.Partitions, b.measurePartition(p)) })
 	}
@@ -164,6 +167,9 @@ func (b *Broker) measurePartition(p *replica.Partition) (m PartitionMeasure) {
 	}
 	if log := p.Log(); log != nil {
 		m.Start, m.HighWatermark, m.Size = log.LogStartOffset(), log.HighWatermark(), log.Size()
+		for _, r := range log.CorruptRanges() {
+			m.CorruptOffsets += r.To - r.From
+		}
 		if m.Leads {
 			lateBefore := b.env.Loop.UnixMilli() - int64(b.cfg.Transactions.MaxTimeoutMs) -
 				lateTransactionMarginMs

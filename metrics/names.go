@@ -73,6 +73,14 @@ var (
 		"Log directories of this broker that are offline.")
 	logDirOffline = gauge("kafka_log_logmanager_logdirectoryoffline",
 		"1 if the log directory is offline.")
+	corruptOffsets = gauge("lockstep_log_corrupt_offsets",
+		"Offsets whose records are corrupt on this broker and not repaired yet.")
+	corruptRanges = counter("lockstep_log_corrupt_ranges_total",
+		"Ranges of corrupt or unreadable records that this broker has found in its logs.")
+	repairedRanges = counter("lockstep_log_repaired_ranges_total",
+		"Corrupt ranges that this broker has replaced with another replica's copy.")
+	rejectedFetches = counter("lockstep_replica_rejected_fetches_total",
+		"Responses of leaders that this broker rejected because of a CRC, an offset or an epoch.")
 	logDirFull = gauge("lockstep_log_directory_full",
 		"1 if the log directory has no space for records.")
 )

@@ -77,6 +77,7 @@ func (w *writer) all() {
 		w.topics()
 		w.replicaTotals()
 		w.logDirs()
+		w.corruption()
 		w.remote()
 		ends := w.ends()
 		w.consumerGroups(ends)
@@ -162,6 +163,17 @@ func (w *writer) logDirs() {
 		w.flag(logDirFull, d.Full, w.label("logDirectory", d.Path))
 	}
 	w.count(offlineLogDirs, offline, nil)
+}
+
+func (w *writer) corruption() {
+	offsets := int64(0)
+	for i := range w.Partitions {
+		offsets += w.Partitions[i].CorruptOffsets
+	}
+	w.count(corruptOffsets, offsets, nil)
+	w.count(corruptRanges, w.Corruption.Found, nil)
+	w.count(repairedRanges, w.Corruption.Repaired, nil)
+	w.count(rejectedFetches, w.Corruption.RejectedFetches, nil)
 }
 
 func (w *writer) controller() {

@@ -97,6 +97,25 @@ groups:
         annotations:
           summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} is full"
           action: Enlarge the volume, shorten the retention, or delete topics.
+      - alert: CorruptRecordsNotRepaired
+        expr: lockstep_log_corrupt_offsets > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has corrupt records that no other replica has supplied"
+          action: The node's log names the partition. Start its other replicas, or restore a backup.
+      - alert: CorruptRecordsFound
+        expr: increase(lockstep_log_corrupt_ranges_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found corrupt records on its disk"
+          action: The broker repairs them itself. Check the disk, and replace it if this repeats.
+      - alert: CorruptRecordsFetched
+        expr: increase(lockstep_replica_rejected_fetches_total[10m]) > 2
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} receives corrupt records from a leader"
+          action: The node's log names the leader. Move the leadership away, and check that disk.
       - alert: CertificateExpiresSoon
         expr: (lockstep_certificate_expiry_timestamp_seconds - time()) / 86400 < 14
         labels: {severity: warning}

@@ -129,6 +129,27 @@ tests:
         exp_samples:
           - {labels: '{alertname="LogDirectoryOffline"}', value: 1}
           - {labels: '{alertname="LogDirectoryFull"}', value: 1}
+  - name: one broker repairs its corrupt records, one cannot, and a follower rejects a leader's
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x90'}
+      - {series: 'lockstep_log_corrupt_ranges_total{job="lockstep",instance="a"}', values: '0x9 1x80'}
+      - {series: 'lockstep_log_corrupt_offsets{job="lockstep",instance="a"}', values: '0x9 3 0x79'}
+      - {series: 'lockstep_log_corrupt_offsets{job="lockstep",instance="b"}', values: '0x19 3x70'}
+      - {series: 'lockstep_replica_rejected_fetches_total{job="lockstep",instance="c"}', values: '0x19 0+60x70'}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 18m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="CorruptRecordsFound"}', value: 1}
+      - eval_time: 80m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="CorruptRecordsNotRepaired"}', value: 1}
+          - {labels: '{alertname="CorruptRecordsFetched"}', value: 1}
   - name: one certificate expires in 14 days and 10 minutes, and another is replaced by an expired one
     interval: 1m
     input_series:

@@ -195,6 +195,14 @@ const (
 	// LeaderHandedOver: the controller accepts that, and the record follows. Peer: the old leader,
 	// Len: the new one, Note: the reason
 	LeaderHandedOver
+	// RecordsCorrupt: a log cannot read Len offsets from Offset on. Note: the file, and why
+	RecordsCorrupt
+	// RecordsRepaired: another replica's copy has replaced them. Note: where the corrupt file is kept
+	RecordsRepaired
+	RepairFailed // no other replica has a valid copy of corrupt records. Note: which
+	// FetchRejected: a follower has received invalid batches. Peer: the leader, Offset: the
+	// follower's log end, Note: why
+	FetchRejected
 
 	numKinds
 )
@@ -251,6 +259,8 @@ var kindNames = [numKinds]string{
 	RemoteStoreMismatch:     "remote-store-mismatch",
 
 	HandOverRequested: "hand-over-requested", LeaderHandedOver: "leader-handed-over",
+	RecordsCorrupt: "records-corrupt", RecordsRepaired: "records-repaired",
+	RepairFailed: "repair-failed", FetchRejected: "fetch-rejected",
 }
 
 func (k Kind) String() string { return kindNames[k] }

@@ -26,6 +26,9 @@ type FetchParams struct {
 
 func (p *FetchParams) isFollower() bool { return p.ReplicaID >= 0 }
 
+// IsRepair reports whether the fetch has the replica id with which brokers repair their logs.
+func (p *FetchParams) IsRepair() bool { return p.ReplicaID == repairReplicaID }
+
 // FetchEntry is one partition of a fetch. NewFetchEntry fills what versions before 5, 9 and 12 do not say.
 type FetchEntry struct {
 	Partition          event.Partition
@@ -232,6 +235,7 @@ func (op *delayedFetch) readLog(i int, p *Partition, upTo int64) error {
 	}
 	p.readPass = op.m.readPass
 	read := storage.ReadRequest{Offset: e.Offset, MaxBytes: max(room, 0), UpTo: upTo, MinOneBatch: op.bytes == 0}
+	read.Verify = op.params.isFollower() || op.params.IsRepair()
 	if p.IsRemote(e.Offset) {
 		if op.readRemote(i, p, read) {
 			return nil
@@ -245,7 +249,7 @@ func (op *delayedFetch) readLog(i int, p *Partition, upTo int64) error {
 		op.readDisk(i, p, read)
 		op.bytes += max(room, 1) // probably; at worst the answer is smaller than it could be
 	case err != nil:
-		return err
+		return appendError(err)
 	case slice.Len > 0:
 		op.bytes += slice.Len
 		op.slices = op.slices[:len(op.slices)+1]

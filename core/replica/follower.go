@@ -141,6 +141,8 @@ func (f *following) onError(code int16) {
 		f.changed()
 	case kerr.UnknownLeaderEpoch.Code, kerr.UnknownTopicID.Code:
 		f.delay(min(newsDelay, f.p.m.cfg.FetchBackoff))
+	case kerr.CorruptMessage.Code: // wrong CRC, as the leader or this broker has found
+		f.reject(kerr.CorruptMessage)
 	default: // it does not lead any more, or its disk failed
 		f.delay(f.p.m.cfg.FetchBackoff)
 	}
@@ -167,7 +169,7 @@ func (f *following) onAnswer(a *kmsg.FetchResponseTopicPartition, frame *network
 			f.leaderHW = a.HighWatermark
 		}
 		if len(a.RecordBatches) > 0 {
-			f.append(upToEpoch(a.RecordBatches, p.leaderEpoch), frame)
+			f.appendValid(upToEpoch(a.RecordBatches, p.leaderEpoch), a.HighWatermark, frame)
 		}
 		f.onProgress(a.LogStartOffset)
 	}
@@ -207,7 +209,7 @@ func (f *following) append(batches []byte, frame *network.Frame) {
 	if err != nil {
 		a.fetcher.writing--
 		a.free()
-		f.delay(f.p.m.cfg.FetchBackoff) // not a continuation of our log: the leader is to be asked again
+		f.reject(err)
 	}
 }
 

@@ -93,6 +93,7 @@ type Manager struct {
 	failed      error        // why the log directory is offline
 	hasUnread   bool         // a log directory could not be read at the start: nobody knows which logs it has
 	brokers     []brokerInfo
+	corruption  Corruption
 
 	byID          hosted
 	partitions    []*Partition                        // by id; the same as byID

@@ -45,6 +45,7 @@ type Partition struct {
 	move            *move          // to another log directory; nil: none
 	deletions       []*deletion    // wait for the replicas' log starts
 
+	repairing repairing
 	traffic   Traffic
 	throttled throttled
 

@@ -14,6 +14,7 @@ import "github.com/lockstep/lockstep/core/storage"
 func (p *Partition) useLog(l *storage.Log) {
 	p.log = l
 	l.OnFetchable(p.onFetchable)
+	l.OnCorruption(p.onCorruption)
 }
 
 // expectWrite has the followers' parked fetches wait for the write of a batch that was appended.

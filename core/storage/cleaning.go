@@ -271,6 +271,8 @@ type groupWriter struct {
 	end   int64
 	made  *segment
 	sieve sieve
+
+	repaired *repair // nil: the cleaner writes the segment
 }
 
 const (
@@ -351,13 +353,18 @@ func (w *groupWriter) write(next func(error)) {
 
 // store makes the new segment's files durable, under names that a recovery throws away.
 func (w *groupWriter) store(next func(error)) {
-	l, made := w.log, w.made
+	made := w.made
 	made.aborted.entries = w.txns.takeKept()
 	if len(w.old) == 1 && !w.sieve.changed {
 		made.removed = true // all stays as it is
 		next(nil)
 		return
 	}
+	w.persist(next)
+}
+
+func (w *groupWriter) persist(next func(error)) {
+	l, made := w.log, w.made
 	made.seal()
 	steps(w.then(next),
 		made.file.Sync,

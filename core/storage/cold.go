@@ -2,12 +2,12 @@ package storage
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/network"
-	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // readWindow is how much a cold read takes of a file at a time to find batches: an index interval and then some.
@@ -57,6 +57,10 @@ func (c *coldRead) begin() {
 		}
 		c.file = c.seg.file
 		c.file.Retain()
+		if c.r.Verify {
+			c.verify()
+			return
+		}
 		c.seek()
 	})
 }
@@ -83,6 +87,11 @@ func (c *coldRead) letGo() {
 func (c *coldRead) ended(err error) bool {
 	l := c.log
 	if err != nil && l.down() == nil && c.generation == l.generation && !c.seg.removed {
+		if isCorruption(err) {
+			l.Suspect(c.r.Offset)
+			c.finish(Slice{}, fmt.Errorf("%w: %s: %w", ErrCorrupt, l.pathOf(c.seg.base, logSuffix), err))
+			return true
+		}
 		l.fail("read", err)
 	}
 	if l.down() != nil {
@@ -107,7 +116,7 @@ func (c *coldRead) seek() {
 	if i := l.recent.find(c.r.Offset); i >= 0 && l.recent.at(i).seg == g {
 		c.pos = int64(l.recent.at(i).pos)
 	}
-	c.size = l.writtenSize(g)
+	c.pos, c.size = g.validAround(c.r.Offset, c.pos, l.writtenSize(g))
 	c.limit = g.index.lookup(c.upTo - g.base)
 	if c.upTo >= l.endOf(g) && g.cuts == 0 {
 		c.limit = c.size
@@ -144,8 +153,8 @@ func (c *coldRead) look() {
 			c.fill()
 			return
 		}
-		if err != nil {
-			c.finish(Slice{}, kerr.CorruptMessage)
+		if err != nil || int64(h.Size) > c.size-c.pos && c.seg.cuts == 0 {
+			c.onInvalidHeader()
 			return
 		}
 		if c.consider(&h) {
@@ -153,6 +162,10 @@ func (c *coldRead) look() {
 			return
 		}
 	}
+}
+
+func (c *coldRead) onInvalidHeader() {
+	c.ended(fmt.Errorf("%w: no batch at byte %d", ErrCorrupt, c.pos))
 }
 
 // consider takes a batch in, or passes it by; true if the answer ends before or with it.
@@ -207,7 +220,7 @@ func (c *coldRead) fill() {
 			return
 		}
 		if n == 0 {
-			c.finish(Slice{}, kerr.CorruptMessage)
+			c.onInvalidHeader()
 			return
 		}
 		c.window = c.window[:n]

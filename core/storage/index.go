@@ -39,6 +39,17 @@ func (x *offsetIndex) before(position int64) int64 {
 	return int64(x.entries[n-1].position)
 }
 
+// after is the first indexed position above position, or limit if that is lower.
+func (x *offsetIndex) after(position, limit int64) int64 {
+	n := sort.Search(len(x.entries), func(i int) bool {
+		return int64(x.entries[i].position) > position
+	})
+	if n == len(x.entries) {
+		return limit
+	}
+	return min(int64(x.entries[n].position), limit)
+}
+
 // offsetAfter is a relative offset above those of all batches that begin before position.
 func (x *offsetIndex) offsetAfter(position int64) int64 {
 	n := sort.Search(len(x.entries), func(i int) bool { return int64(x.entries[i].position) >= position })

@@ -74,6 +74,7 @@ type Log struct {
 
 	event      event.Event // the latest
 	tier       tiering
+	corruption corruption
 	pipeline   pipeline
 	commit     groupCommit
 	upkeep     upkeep

@@ -17,6 +17,9 @@ type ReadRequest struct {
 	MinOneBatch bool
 	// Exact: the slice's NextOffset is where its last batch ends, though less may be read at once.
 	Exact bool
+	// Verify: batches that come from the disk are validated, and returned in memory. A corrupt first
+	// batch is an error that wraps ErrCorrupt.
+	Verify bool
 }
 
 // Slice is whole batches of a log, perhaps none. What it refers to stays readable until Release.
@@ -53,10 +56,12 @@ func (s *Slice) Release() {
 // files, above it memory: what is there may yet be truncated and written anew.
 //
 // An offset at the end, or not below UpTo, gives an empty slice; one outside [local start, log end] OFFSET_OUT_OF_RANGE.
+// A read ends before a range that is known to be corrupt, and fails with ErrCorrupt within it.
 func (l *Log) Read(r ReadRequest, done func(Slice, error)) (Slice, error) {
 	var s Slice
 	err := l.ReadInto(&s, r)
 	if err == ErrPending && done != nil {
+		_ = l.checkRead(&r) // for its bound; ReadInto has returned its error
 		l.readCold(r, done)
 	}
 	return s, err
@@ -89,6 +94,9 @@ func (l *Log) checkRead(r *ReadRequest) error {
 		return kerr.OffsetOutOfRange
 	}
 	r.UpTo = min(r.UpTo, l.fetchable)
+	if len(l.corruption.segments) > 0 {
+		return l.avoidCorrupt(r)
+	}
 	return nil
 }
 
@@ -105,7 +113,7 @@ func (l *Log) readRecent(s *Slice, r *ReadRequest) bool {
 			break
 		}
 		switch {
-		case e.next <= l.highWatermark && e.seg.file != nil:
+		case e.next <= l.highWatermark && e.seg.file != nil && !r.Verify:
 			s.addRegion(e.seg.file, int64(e.pos), int(e.size))
 		case e.bytes != nil:
 			s.addBytes(e)

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
@@ -23,11 +24,14 @@ type scan struct {
 	visit func(b record.Batch, pos int64) bool // b is valid during the call
 	done  func(pos int64, err error)           // pos: up to where batches were visited
 	buf   []byte
+
+	chunk   int64 // bytes to read at a time; 0: scanChunk
+	largest int   // size of a batch that is still believed; 0: any
 }
 
 func (s *scan) start() {
 	s.file.Retain()
-	chunk := int64(scanChunk)
+	chunk := cmp.Or(s.chunk, scanChunk)
 	if x := s.env.Buggify; x.Fires(buggify.ScanChunk) {
 		chunk = int64(record.HeaderSize + x.Pick(buggify.ScanChunk, 200))
 	}
@@ -107,7 +111,8 @@ func (s *scan) take(chunk []byte, good int, short bool) {
 // widen makes room for a batch larger than the buffer, as far as the file has that many bytes.
 func (s *scan) widen(chunk []byte) {
 	h, err := record.ParseHeader(chunk)
-	if err != nil || int64(h.Size) > s.end-s.pos || h.Size <= len(s.buf) {
+	if err != nil || int64(h.Size) > s.end-s.pos || h.Size <= len(s.buf) ||
+		s.largest > 0 && h.Size > s.largest {
 		s.finish(nil)
 		return
 	}

@@ -34,6 +34,10 @@ func (l *Log) replaceSegments(w *groupWriter, done func(error)) {
 				return
 			}
 			l.adoptSwap(w)
+			if w.repaired != nil {
+				steps(next, w.repaired.keepCorrupt, func(next func(error)) { l.finishSwap(w, next) })
+				return
+			}
 			l.finishSwap(w, next)
 		})
 	})
@@ -58,6 +62,10 @@ func (l *Log) adoptSwap(w *groupWriter) {
 	l.segments.tree.ReplaceOrInsert(w.made)
 	l.recent.forgetBelow(w.end)
 	l.layout++
+	if w.repaired != nil {
+		w.repaired.onAdopted()
+		return
+	}
 	l.emitBatch(event.SegmentsReplaced, -1, w.made.base, w.end-w.made.base, nil)
 }
 

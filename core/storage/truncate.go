@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"math"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -77,6 +78,7 @@ func (l *Log) truncate(c cut, done func(error)) {
 	slices.Reverse(c.removed)
 	if c.seg != nil {
 		c.seg.aborted.truncate(c.offset)
+		l.forgetCorruptFrom(c.seg, c.offset)
 	}
 	l.prepareCut(&c)
 	l.recoveryPoint = min(l.recoveryPoint, l.settledTo())
@@ -234,6 +236,9 @@ func (l *Log) cutSealed(c *cut, done func(error)) {
 }
 
 // findEnd makes a segment end with the last batch below offset.
+//
+// If a corrupt batch comes first, the segment keeps one byte of it. So an inspection finds the
+// offsets from there on corrupt, also after a restart, and does not take them for a gap.
 func (l *Log) findEnd(g *segment, file disk.File, offset int64, done func(error)) {
 	invariant.Check(g.cuts > 0 && g != l.active,
 		"%s: segment %d is cut while it takes appends", l.partition, g.base)
@@ -244,23 +249,30 @@ func (l *Log) findEnd(g *segment, file disk.File, offset int64, done func(error)
 	made.since, made.size = 0, made.index.lastPosition()
 	last := made.times.last()
 	made.maxTimestamp, made.maxTimestampOffset = last.timestamp, g.base+int64(last.relative)
-	s := scan{env: l.env, file: file, pos: made.size, end: g.size}
-	s.visit = func(b record.Batch, pos int64) bool {
+	beyond := 0 // batches from offset on; the second confirms the first
+	visit := func(b record.Batch, _ int64) bool {
 		if b.NextOffset() > offset {
-			return false
+			beyond++
+			return beyond < 2
 		}
 		made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), l.config.IndexIntervalBytes)
 		return true
 	}
-	s.done = func(_ int64, err error) {
-		if err == nil {
-			g.index, g.times, g.size, g.since = made.index, made.times, made.size, made.since
-			g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset
-			g.cuts--
+	check := NewSegmentCheck(g.base, math.MaxInt64, nil)
+	l.scanChecked(checkedScan{file, check, made.size, g.size, 0, visit}, func(r scanResult) {
+		if r.err != nil && !isCorruption(r.err) {
+			done(r.err)
+			return
 		}
-		done(err)
-	}
-	s.start()
+		if r.err != nil && r.next < offset {
+			made.size = r.pos + 1
+			l.suspectSegment(g)
+		}
+		g.index, g.times, g.size, g.since = made.index, made.times, made.size, made.since
+		g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset
+		g.cuts--
+		done(nil)
+	})
 }
 
 // TruncateFullyAndStartAt removes everything; the log begins anew, empty, at offset, where also the high watermark

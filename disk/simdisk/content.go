@@ -24,7 +24,8 @@ type content struct {
 	clock   uint64   // stamp of the latest change
 	sealed  uint64   // a Sync was called at this stamp: nothing merges into what it covers
 
-	forgotten []span // by Syncs that failed, see Disk.ForgetFailedSyncs
+	unreadable []int64 // positions, see Disk.MakeUnreadable
+	forgotten  []span  // by Syncs that failed, see Disk.ForgetFailedSyncs
 }
 
 // change is a write or a truncation.
@@ -45,6 +46,7 @@ func (c *content) write(bufs [][]byte, pos, n int64, now scheduler.Instant) {
 		return
 	}
 	c.recordWrite(pos, n, now)
+	c.cure(pos, pos+n)
 	c.remember(pos, n)
 	c.extend(pos, pos+n)
 	to := c.data[pos : pos+n]
@@ -96,6 +98,7 @@ func (c *content) truncate(size int64, now scheduler.Instant) {
 		t.old = bytes.Clone(c.data[size:])
 	}
 	c.changes = append(c.changes, t)
+	c.cure(size, t.oldSize)
 	c.setSize(size)
 }
 

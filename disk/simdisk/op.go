@@ -133,6 +133,8 @@ func (o *op) apply(fault error) {
 		o.err = o.sync(fault)
 	case fault != nil:
 		o.err = fmt.Errorf("simdisk: %s %s: %w", o.kind, o.target(), fault)
+	case o.kind == OpRead && !o.file.node.isReadable(o.pos, int64(len(o.p))):
+		o.err = fmt.Errorf("simdisk: %s %s: %w", o.kind, o.target(), disk.ErrIO)
 	case o.kind == OpRead:
 		o.n = int64(o.file.node.read(o.p, o.pos))
 	case o.kind == OpTruncate:

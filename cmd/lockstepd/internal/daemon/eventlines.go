@@ -203,6 +203,18 @@ var eventLines = [event.NumKinds]eventLine{
 	event.RecordsSetAside: says(loggerLog, levelError,
 		"truncated %s to offset %d, and moved %d records out of the log: %s. Remove that "+
 			"directory when the records are no longer needed", partition, offset, length, note),
+	event.RecordsCorrupt: says(loggerLog, levelError,
+		"%s has corrupt records at offset %d (%d offsets): %s. The broker does not serve them, and "+
+			"repairs them from another replica", partition, offset, length, note),
+	event.RecordsRepaired: says(loggerLog, levelWarn,
+		"repaired %s at offset %d (%d offsets) from another replica. The corrupt segment is kept "+
+			"as %s; remove it when it is no longer needed", partition, offset, length, note),
+	event.RepairFailed: repeating(says(loggerLog, levelError,
+		"cannot repair the corrupt records of %s: %s. The broker keeps all other records, and "+
+			"retries", partition, note)),
+	event.FetchRejected: repeating(says(loggerLog, levelError,
+		"rejected corrupt records of %s at offset %d from leader %d: %s", partition, offset, peer,
+		note)),
 	event.Uncleanable: says(loggerCleaner, levelError,
 		"cannot compact %s from offset %d: %s. The log keeps all its records; the cleaner "+
 			"retries after the next restart",

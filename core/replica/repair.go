@@ -1,0 +1,120 @@
+package replica
+
+import (
+	"errors"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/handover"
+	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/core/wire"
+)
+
+// A replica whose log has corrupt records hands its leadership over, and copies the records from
+// any other replica. It fetches as Kafka's debugging client does, which followers serve too.
+
+// repairReplicaID is the replica id of such a fetch.
+const repairReplicaID = -2
+
+const (
+	firstRepairBackoff = 200 * time.Millisecond
+	mostRepairBackoff  = 10 * time.Second
+	repairFetchTimeout = 5 * time.Second
+)
+
+// Corruption counts what a broker has found corrupt since it started.
+type Corruption struct {
+	Found, Repaired int64 // ranges of offsets in its own logs
+	RejectedFetches int64 // responses of leaders that had invalid batches
+}
+
+// Corruption returns the counts.
+func (m *Manager) Corruption() Corruption { return m.corruption }
+
+// repairing is a partition's state while its log has corrupt records.
+type repairing struct {
+	isRunning bool // an attempt runs, or waits for its backoff
+	backoff   time.Duration
+	// owesHandOver is true from a finding until the hand-over. The replica hands over once for each
+	// finding. Leadership would circle otherwise if all replicas have the same corrupt records.
+	owesHandOver bool
+}
+
+// onCorruption runs when the log has found corrupt ranges.
+func (p *Partition) onCorruption(found int) {
+	p.m.corruption.Found += int64(found)
+	r := &p.repairing
+	r.owesHandOver, r.backoff = true, firstRepairBackoff
+	if !r.isRunning {
+		r.isRunning = true
+		p.m.loop.AfterFunc(0, p.repair)
+	}
+}
+
+// repair makes one attempt, and schedules the next.
+func (p *Partition) repair() {
+	r := &p.repairing
+	if p.m.stopped || !p.isOnline() || len(p.log.CorruptRanges()) == 0 {
+		*r = repairing{}
+		return
+	}
+	if r.owesHandOver && p.handOver(handover.DamagedLog) {
+		r.owesHandOver = false
+	}
+	p.log.Repair(p.fetchCopies, func(repaired int, err error) {
+		p.m.corruption.Repaired += int64(repaired)
+		if errors.Is(err, storage.ErrNoGoodCopy) && p.isOnline() {
+			p.emit(event.RepairFailed, -1, -1, err.Error())
+		}
+		p.m.loop.AfterFunc(r.backoff, p.repair)
+		r.backoff = min(2*r.backoff, mostRepairBackoff)
+	})
+}
+
+// fetchCopies is a storage.RepairSource.
+func (p *Partition) fetchCopies(offset int64, accept func([]byte) bool, done func(bool)) {
+	var try func(replicas []int32)
+	try = func(replicas []int32) {
+		if len(replicas) == 0 || p.m.stopped || !p.isOnline() {
+			p.m.loop.AfterFunc(0, func() { done(false) })
+			return
+		}
+		b := p.m.broker(replicas[0])
+		if b == nil || b.id == p.m.cfg.NodeID || b.addr == "" || !p.m.isAlive(b.id) {
+			try(replicas[1:])
+			return
+		}
+		lane := p.m.peers.Lane("repair")
+		lane.Send(b.addr, p.repairFetch(offset), repairFetchTimeout, func(r *wire.Response, err error) {
+			isAccepted := err == nil && accept(fetchedBatches(r))
+			if r.Release(); isAccepted {
+				done(true)
+				return
+			}
+			try(replicas[1:])
+		})
+	}
+	try(p.Replicas())
+}
+
+func (p *Partition) repairFetch(offset int64) *kmsg.FetchRequest {
+	req := kmsg.NewPtrFetchRequest()
+	req.Version, req.ReplicaState.ID = fetchVersion, repairReplicaID
+	req.MaxBytes = p.m.cfg.FetchPartitionMaxBytes
+	topic, part := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
+	part.Partition, part.FetchOffset, part.PartitionMaxBytes = p.id.Index, offset, req.MaxBytes
+	topic.TopicID, topic.Partitions = p.topicID, append(topic.Partitions, part)
+	req.Topics = append(req.Topics, topic)
+	return req
+}
+
+// fetchedBatches returns the batches of a response's only partition, or nil after an error.
+func fetchedBatches(r *wire.Response) []byte {
+	topics := r.Body.(*kmsg.FetchResponse).Topics
+	if len(topics) != 1 || len(topics[0].Partitions) != 1 || topics[0].Partitions[0].ErrorCode != 0 {
+		return nil
+	}
+	return topics[0].Partitions[0].RecordBatches
+}

@@ -1,0 +1,186 @@
+package storage
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/core/event"
+)
+
+// A reader that meets corrupt bytes calls Suspect. The log then inspects the segment (inspect.go),
+// and refuses to read the ranges that it finds until Repair has replaced them (repair.go). The
+// ranges are only in memory: after a restart a reader or the scrubber finds them again.
+
+// corruption is what a log knows about its corrupt records.
+type corruption struct {
+	segments   []*segment // that have corrupt ranges, or had some when they left the log
+	suspects   []int64    // the base offsets of the segments that wait for their inspection
+	inspecting bool
+	onFound    func(ranges int)
+}
+
+// corruptRange is a part of a segment file that has no valid batch.
+type corruptRange struct {
+	from, to int64 // the offsets between the valid batches before and after it
+	pos, end int64 // its bytes
+	why      error
+}
+
+// OffsetRange is the offsets from From to just before To.
+type OffsetRange struct{ From, To int64 }
+
+// inspectionRetry is how long an inspection waits for a truncation or a move of its log.
+const inspectionRetry = 100 * time.Millisecond
+
+// OnCorruption has the log call f whenever it finds corrupt ranges that it did not know.
+func (l *Log) OnCorruption(f func(ranges int)) { l.corruption.onFound = f }
+
+// CorruptRanges returns the offsets that the log cannot read, in order.
+func (l *Log) CorruptRanges() (all []OffsetRange) {
+	for _, g := range l.corruptSegments() {
+		for _, r := range g.corrupt {
+			if r.to > l.localStart {
+				all = append(all, OffsetRange{max(r.from, l.localStart), r.to})
+			}
+		}
+	}
+	return all
+}
+
+// corruptSegments returns the segments of the log that have corrupt ranges, oldest first.
+func (l *Log) corruptSegments() []*segment {
+	c := &l.corruption
+	c.segments = slices.DeleteFunc(c.segments, func(g *segment) bool {
+		return g.removed || len(g.corrupt) == 0
+	})
+	return c.segments
+}
+
+// Suspect has the log inspect the segment that holds offset, in the background. It does nothing if
+// that is pending already, or if the offset is known to be corrupt.
+func (l *Log) Suspect(offset int64) {
+	if g := l.segments.floor(offset); g != nil {
+		if r := g.corruptAfter(offset); r == nil || r.from > offset {
+			l.suspectSegment(g)
+		}
+	}
+}
+
+func (l *Log) suspectSegment(g *segment) {
+	c := &l.corruption
+	if l.down() != nil || slices.Contains(c.suspects, g.base) {
+		return
+	}
+	if c.suspects = append(c.suspects, g.base); !c.inspecting {
+		c.inspecting = true
+		l.env.Loop.AfterFunc(0, l.inspectNext)
+	}
+}
+
+// inspectNext inspects the suspected segments one after the other.
+func (l *Log) inspectNext() {
+	c := &l.corruption
+	switch {
+	case len(c.suspects) == 0 || l.down() != nil || l.deleted:
+		c.suspects, c.inspecting = nil, false
+	case l.truncating > 0 || l.moving:
+		l.env.Loop.AfterFunc(inspectionRetry, l.inspectNext)
+	default:
+		l.inspect(l.segments.floor(c.suspects[0]), func(isComplete bool) {
+			if isComplete {
+				c.suspects = c.suspects[1:]
+			}
+			l.env.Loop.AfterFunc(inspectionRetry, l.inspectNext)
+		})
+	}
+}
+
+// setCorrupt takes the result of an inspection.
+func (l *Log) setCorrupt(g *segment, found []corruptRange) {
+	c, known := &l.corruption, g.corrupt
+	g.corrupt = found
+	if !slices.Contains(c.segments, g) {
+		at := slices.IndexFunc(c.segments, func(o *segment) bool { return o.base > g.base })
+		if at < 0 {
+			at = len(c.segments)
+		}
+		c.segments = slices.Insert(c.segments, at, g)
+	}
+	news := 0
+	for _, r := range found {
+		if slices.ContainsFunc(known, func(k corruptRange) bool { return k.pos == r.pos }) {
+			continue
+		}
+		news++
+		l.emitRange(event.RecordsCorrupt, r, fmt.Sprintf("%s, bytes %d to %d: %v",
+			l.fullPath(l.pathOf(g.base, logSuffix)), r.pos, r.end-1, r.why))
+	}
+	if news > 0 && c.onFound != nil {
+		c.onFound(news)
+	}
+}
+
+// forgetCorruptFrom follows a truncation within a segment.
+func (l *Log) forgetCorruptFrom(g *segment, offset int64) {
+	at := slices.IndexFunc(g.corrupt, func(r corruptRange) bool { return r.to > offset })
+	if at < 0 {
+		return
+	}
+	from := g.corrupt[at].from
+	if g.corrupt = g.corrupt[:at]; from < offset {
+		l.suspectSegment(g)
+	}
+}
+
+// corruptAfter returns the first corrupt range that has offset or lies after it, or nil.
+func (s *segment) corruptAfter(offset int64) *corruptRange {
+	for i := range s.corrupt {
+		if s.corrupt[i].to > offset {
+			return &s.corrupt[i]
+		}
+	}
+	return nil
+}
+
+// validAround narrows the positions [pos, end) of a segment to the valid batches around offset.
+func (s *segment) validAround(offset, pos, end int64) (int64, int64) {
+	for _, r := range s.corrupt {
+		if r.to > offset {
+			return pos, min(end, r.pos)
+		}
+		pos = max(pos, r.end)
+	}
+	return pos, end
+}
+
+// avoidCorrupt ends a read before the next corrupt range. It fails if the read begins in one.
+func (l *Log) avoidCorrupt(r *ReadRequest) error {
+	for _, g := range l.corruptSegments() {
+		switch bad := g.corruptAfter(r.Offset); {
+		case bad == nil:
+		case bad.from <= r.Offset && r.Offset < r.UpTo:
+			return fmt.Errorf("%w: %s has no valid batch for offsets %d to %d", ErrCorrupt,
+				l.pathOf(g.base, logSuffix), bad.from, bad.to-1)
+		default:
+			r.UpTo = min(r.UpTo, bad.from)
+		}
+	}
+	return nil
+}
+
+func (l *Log) emitRange(kind event.Kind, r corruptRange, note string) {
+	l.env.Event.Emit(&event.Event{
+		Kind: kind, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: -1,
+		Offset: r.from, Len: r.to - r.from, Note: note,
+	})
+}
+
+// fullPath is the path of a file as an operator finds it.
+func (l *Log) fullPath(name string) string {
+	if l.home == nil {
+		return name
+	}
+	return path.Join(l.home.Path, name)
+}

@@ -1,0 +1,264 @@
+package storage
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/disk"
+)
+
+// corruptDir is the subdirectory of a log that keeps the segment files that repairs have replaced.
+// The broker never removes them.
+const corruptDir = "corrupt"
+
+// ErrNoGoodCopy is the result of a repair for which no other replica had the records.
+var ErrNoGoodCopy = errors.New("storage: no replica has a valid copy")
+
+// RepairSource offers other replicas' batches from offset on, one replica after the other, until
+// accept returns true. Their CRCs must be right. It calls done in a later turn.
+type RepairSource func(offset int64, accept func(batches []byte) bool, done func(isAccepted bool))
+
+// repair writes a segment again, with another replica's batches in place of the corrupt ranges. It
+// runs as the log's cleaning, and replaces the segment in the same way. It never truncates.
+type repair struct {
+	groupWriter
+	source RepairSource
+	seg    *segment
+	ranges []corruptRange
+}
+
+// Repair repairs each segment that has corrupt ranges, as far as it can. done gets the number of
+// repaired ranges and the first error, and may run before Repair returns. The caller repeats it
+// while CorruptRanges has any.
+func (l *Log) Repair(source RepairSource, done func(repaired int, err error)) {
+	all := slices.Clone(l.corruptSegments())
+	var failed error
+	repaired := 0
+	sequence(len(all), func(i int, next func(error)) {
+		l.repairSegment(all[i], source, func(err error) {
+			if failed = cmp.Or(failed, err); err == nil {
+				repaired += len(all[i].corrupt)
+			}
+			next(nil)
+		})
+	}, func(error) { done(repaired, failed) })
+}
+
+func (l *Log) repairSegment(g *segment, source RepairSource, done func(error)) {
+	if g.removed || len(g.corrupt) == 0 || !l.isSteady() || l.isFull() || l.paused || l.deleted ||
+		l.cleaning != nil {
+		done(errAbandoned)
+		return
+	}
+	r := &repair{source: source, seg: g, ranges: slices.Clone(g.corrupt)}
+	r.cleaning = &cleaning{log: l, generation: l.generation, nowMs: l.env.Loop.UnixMilli()}
+	r.old, r.made, r.repaired = []*segment{g}, newSegment(g.base, g.createdMs), r
+	l.cleaning = r.cleaning
+	steps(func(err error) { r.finish(err, func(err error) { r.conclude(err, done) }) },
+		r.findCopies, r.closeSegment, r.create, r.rewrite, r.persist, r.swap)
+}
+
+func (r *repair) conclude(err error, done func(error)) {
+	l := r.log
+	l.cleaning = nil
+	if err != nil && l.down() == nil && !l.deleted && !errors.Is(err, errAbandoned) &&
+		!errors.Is(err, ErrNoGoodCopy) && !errors.Is(err, disk.ErrNoSpace) {
+		l.fail("repair", err)
+	}
+	for _, f := range r.onEnd {
+		f()
+	}
+	done(err)
+}
+
+// findCopies makes sure that a replica has the start of each range, before the work begins.
+func (r *repair) findCopies(done func(error)) {
+	sequence(len(r.ranges), func(i int, next func(error)) {
+		r.fetch(r.ranges[i].from, r.ranges[i].to, func(_ []byte, _ int64, err error) { next(err) })
+	}, done)
+}
+
+// closeSegment rolls the segment if it is the active one, and waits until its files are complete.
+func (r *repair) closeSegment(done func(error)) {
+	l := r.log
+	if r.seg == l.active && l.isSteady() && !l.isFull() {
+		l.roll()
+	}
+	nothing := func(next func(error)) { next(nil) }
+	steps(r.then(done),
+		func(next func(error)) { l.pipeline.queueTask("await the roll", nothing, next) },
+		func(next func(error)) { l.upkeep.queue("await the roll", nothing, next) },
+		func(next func(error)) {
+			if r.end = l.segmentEnd(r.seg); r.seg.removed || !l.isSettled(r.seg) {
+				next(errAbandoned)
+				return
+			}
+			next(nil)
+		})
+}
+
+// rewrite writes the valid batches of the segment and the copies of the others, in order.
+func (r *repair) rewrite(done func(error)) {
+	pos, offset := int64(0), r.seg.base
+	sequence(len(r.ranges), func(i int, next func(error)) {
+		bad := r.ranges[i]
+		steps(func(err error) { pos, offset = bad.end, bad.to; next(err) },
+			func(next func(error)) { r.copyValid(pos, bad.pos, offset, next) },
+			func(next func(error)) { r.copyFetched(bad.from, bad.to, next) })
+	}, func(err error) {
+		if err != nil {
+			done(err)
+			return
+		}
+		r.made.aborted.entries = slices.Clone(r.seg.aborted.entries)
+		r.copyValid(pos, r.seg.size, offset, done)
+	})
+}
+
+// copyValid copies the batches in [pos, end) of the segment, which begin at offset or later.
+func (r *repair) copyValid(pos, end, offset int64, done func(error)) {
+	l := r.log
+	if r.seg.removed || r.seg.file == nil {
+		done(errAbandoned)
+		return
+	}
+	var batches []byte
+	visit := func(b record.Batch, _ int64) bool {
+		if len(batches) >= copyChunkSize {
+			return false
+		}
+		batches = append(batches, b...)
+		return true
+	}
+	check := l.checkOf(r.seg, offset)
+	l.scanChecked(checkedScan{r.seg.file, check, pos, end, 0, visit}, func(found scanResult) {
+		if isCorruption(found.err) { // more than the inspection has found
+			l.suspectSegment(r.seg)
+			found.err = errAbandoned
+		}
+		steps(done,
+			func(next func(error)) { r.then(next)(found.err) },
+			func(next func(error)) { r.append(batches, next) },
+			func(next func(error)) {
+				if found.pos >= end {
+					next(nil)
+					return
+				}
+				r.copyValid(found.pos, end, found.next, next)
+			})
+	})
+}
+
+// copyFetched writes other replicas' batches for the offsets [from, to).
+func (r *repair) copyFetched(from, to int64, done func(error)) {
+	if from >= to {
+		done(nil)
+		return
+	}
+	r.fetch(from, to, func(batches []byte, reached int64, err error) {
+		if err != nil {
+			done(err)
+			return
+		}
+		steps(done,
+			func(next func(error)) { r.append(batches, next) },
+			func(next func(error)) { r.copyFetched(reached, to, next) })
+	})
+}
+
+// fetch gets the first batches of [from, to), and the offset that they reach. Records that were
+// deleted from the log's start need no copy.
+func (r *repair) fetch(from, to int64, done func(batches []byte, reached int64, err error)) {
+	l := r.log
+	start := max(from, l.localStart)
+	if start >= to {
+		done(nil, to, nil)
+		return
+	}
+	var own []byte
+	reached := from
+	r.source(start, func(batches []byte) bool {
+		own, reached = l.ownBatches(batches, from, to)
+		return reached > start
+	}, func(isAccepted bool) {
+		err := r.ended()
+		if err == nil && !isAccepted {
+			err = fmt.Errorf("%w of offsets %d to %d", ErrNoGoodCopy, start, to-1)
+		}
+		done(own, reached, err)
+	})
+}
+
+// ownBatches returns a copy of those batches of another replica that belong in the offsets
+// [from, to) of the log, and up to which offset that is complete.
+//
+// A batch that has the log's epoch at its offset proves that both logs are the same up to there
+// (KIP-101). An earlier batch with another epoch is then one that compaction has removed here.
+func (l *Log) ownBatches(batches []byte, from, to int64) ([]byte, int64) {
+	var own []byte
+	reached, next := from, from
+	for next < to {
+		b, rest, err := record.Parse(batches)
+		if err != nil || b.BaseOffset() < next || b.LastOffset() >= l.next ||
+			b.BaseOffset() < to && b.NextOffset() > to {
+			break
+		}
+		batches, next = rest, b.NextOffset()
+		if b.LeaderEpoch() != l.epochs.epochAt(b.LastOffset()) {
+			if l.config.Compact {
+				continue
+			}
+			break
+		}
+		if reached = min(next, to); next <= to {
+			own = append(own, b...)
+		}
+	}
+	return own, reached
+}
+
+func (r *repair) append(batches []byte, done func(error)) {
+	if len(batches) == 0 {
+		done(nil)
+		return
+	}
+	pos := r.made.size
+	for rest := batches; len(rest) > 0; {
+		b, after, _ := record.Parse(rest)
+		r.made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), r.log.config.IndexIntervalBytes)
+		rest = after
+	}
+	r.made.file.WriteAt([][]byte{batches}, pos, r.then(done))
+}
+
+// onAdopted runs when the new segment has taken the place of the corrupt one.
+func (r *repair) onAdopted() {
+	l := r.log
+	// A replica that is less compacted may have brought superseded records back.
+	l.cleaned, l.uncleanable = min(l.cleaned, r.seg.base), false
+	for _, bad := range r.ranges {
+		l.emitRange(event.RecordsRepaired, bad, l.fullPath(r.keptName()))
+	}
+}
+
+func (r *repair) keptName() string {
+	name := fmt.Sprintf("%020d.at-%d%s", r.seg.base, r.nowMs, logSuffix)
+	return path.Join(r.log.dir, corruptDir, name)
+}
+
+// keepCorrupt moves the corrupt file out of the way of the swap, which would delete it.
+func (r *repair) keepCorrupt(done func(error)) {
+	l, d := r.log, r.log.env.Disk
+	steps(done,
+		func(next func(error)) { d.Mkdir(l.path(corruptDir), next) },
+		func(next func(error)) { d.SyncDir(l.dir, next) },
+		func(next func(error)) {
+			renameFile(d, l.pathOf(r.seg.base, logSuffix), r.keptName(), next)
+		},
+		func(next func(error)) { d.SyncDir(l.path(corruptDir), next) })
+}

@@ -1,0 +1,235 @@
+package storage
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/disk"
+	"pgregory.net/rapid"
+)
+
+// rotting is a log, and the batches that another replica has of it.
+type rotting struct {
+	*node
+	l    *Log
+	good []record.Batch
+}
+
+func newRotting(t fataler, seed uint64, batches int) *rotting {
+	r := &rotting{node: newNode(t, seed)}
+	r.l = r.open(r.options(smallConfig()))
+	for i := range batches {
+		r.append(r.l, batch(0, 0, 1+i%3, 30, int64(1000+i)), int32(i/7))
+	}
+	r.l.SetHighWatermark(r.l.LogEndOffset())
+	r.settle(r.l)
+	r.good = r.content(r.l)
+	return r
+}
+
+// locate returns the file and the position of a byte of a batch.
+func (r *rotting) locate(i, at int) (string, int64) {
+	g := r.l.segments.floor(r.good[i].BaseOffset())
+	for _, b := range r.good[:i] {
+		if b.BaseOffset() >= g.base {
+			at += len(b)
+		}
+	}
+	return r.l.pathOf(g.base, logSuffix), int64(at)
+}
+
+func (r *rotting) flip(i, at int, bit uint) {
+	name, pos := r.locate(i, at)
+	r.disk.CorruptBit(name, pos, bit)
+}
+
+func (r *rotting) wait() {
+	ended := false
+	r.loop.AfterFunc(2*time.Second, func() { ended = true })
+	r.run("a pause", &ended)
+}
+
+func (r *rotting) inspectAll() {
+	for _, g := range r.l.segments.all() {
+		r.l.Suspect(g.base)
+	}
+	r.wait()
+}
+
+// source is a replica that sends two batches at a time.
+func (r *rotting) source(batches []record.Batch) RepairSource {
+	return func(offset int64, accept func([]byte) bool, done func(bool)) {
+		r.loop.AfterFunc(time.Millisecond, func() {
+			at := slices.IndexFunc(batches, func(b record.Batch) bool { return b.NextOffset() > offset })
+			done(at >= 0 && accept(slices.Concat(batches[at:min(at+2, len(batches))]...)))
+		})
+	}
+}
+
+func (r *rotting) repair(from []record.Batch) error {
+	return r.await("repair", func(done func(error)) {
+		r.l.Repair(r.source(from), func(_ int, err error) { done(err) })
+	})
+}
+
+func (r *rotting) expectContent(want []record.Batch) {
+	r.t.Helper()
+	if got := r.content(r.l); !bytes.Equal(slices.Concat(got...), slices.Concat(want...)) {
+		r.t.Fatalf("the log has %d batches that differ from the %d good ones", len(got), len(want))
+	}
+}
+
+func drawFlip(t *rapid.T, r *rotting) int {
+	i := rapid.IntRange(0, len(r.good)-1).Draw(t, "batch")
+	at := rapid.OneOf(rapid.IntRange(0, 17), rapid.IntRange(0, len(r.good[i])-1)).Draw(t, "byte")
+	r.flip(i, at, rapid.UintRange(0, 7).Draw(t, "bit"))
+	return i
+}
+
+func TestVerifiedReadNeverReturnsOrSkipsAFlippedBatch(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		r := newRotting(t, 1, 30)
+		bad := drawFlip(t, r)
+		most := rapid.SampledFrom([]int{1, 300, 5000}).Draw(t, "bytes")
+		for i, b := range r.good {
+			got, err := r.read(r.l, ReadRequest{
+				Offset: b.BaseOffset(), MaxBytes: most, UpTo: 1000, MinOneBatch: true, Verify: true,
+			})
+			if errors.Is(err, ErrCorrupt) && i >= bad {
+				continue
+			}
+			if err != nil || len(got) == 0 || !bytes.HasPrefix(slices.Concat(r.good[i:]...), got) {
+				t.Fatalf("batch %d, with batch %d flipped: %d bytes, %v", i, bad, len(got), err)
+			}
+		}
+	})
+}
+
+func TestOneFlippedBitCostsOneBatchUntilItIsRepaired(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		r := newRotting(t, rapid.Uint64().Draw(t, "seed"), 30)
+		bad := r.good[drawFlip(t, r)]
+		r.inspectAll()
+		want := []OffsetRange{{bad.BaseOffset(), bad.NextOffset()}}
+		if got := r.l.CorruptRanges(); !slices.Equal(got, want) {
+			t.Fatalf("corrupt: %v, want %v", got, want)
+		}
+		for _, b := range r.good {
+			got, err := r.read(r.l, ReadRequest{Offset: b.LastOffset(), MaxBytes: 5000, UpTo: 1000})
+			if isBad := &b[0] == &bad[0]; isBad != errors.Is(err, ErrCorrupt) ||
+				!isBad && !bytes.Equal(split(t, got)[0], b) {
+				t.Fatalf("read at %d with %v corrupt: %v", b.LastOffset(), want, err)
+			}
+		}
+		if err := r.repair(r.good); err != nil || len(r.l.CorruptRanges()) > 0 {
+			t.Fatalf("repair: %v, and %v are left", err, r.l.CorruptRanges())
+		}
+		r.expectContent(r.good)
+		r.disk.List("t-0/corrupt", func(names []string, err error) {
+			if len(names) != 1 {
+				t.Fatalf("kept files: %v, %v", names, err)
+			}
+		})
+		r.wait()
+	})
+}
+
+func TestUnreadableSectorsAndSeveralFlipsAreRepaired(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		r := newRotting(t, rapid.Uint64().Draw(t, "seed"), 30)
+		r.disk.MakeUnreadable(r.locate(rapid.IntRange(0, 29).Draw(t, "unreadable"), 0))
+		for _, i := range rapid.SliceOfNDistinct(rapid.IntRange(0, 29), 0, 3, rapid.ID).Draw(t, "") {
+			r.flip(i, 70, 1)
+		}
+		r.inspectAll()
+		if err := r.repair(r.good); err != nil {
+			t.Fatalf("repair: %v", err)
+		}
+		r.expectContent(r.good)
+	})
+}
+
+func TestRepairWithoutAGoodCopyChangesNothing(t *testing.T) {
+	r := newRotting(t, 1, 30)
+	r.flip(10, 70, 1)
+	r.inspectAll()
+	diverged := slices.Clone(r.good)
+	for i := 10; i < len(diverged); i++ {
+		diverged[i] = bytes.Clone(diverged[i])
+		diverged[i].SetLeaderEpoch(9)
+	}
+	for _, from := range [][]record.Batch{nil, r.good[:10], diverged} {
+		if err := r.repair(from); !errors.Is(err, ErrNoGoodCopy) {
+			t.Fatalf("repair from %d batches: %v", len(from), err)
+		}
+	}
+	r.flip(10, 70, 1)
+	r.inspectAll()
+	r.expectContent(r.good)
+}
+
+func TestPowerLossDuringARepairLeavesTheOldOrTheRepairedSegment(t *testing.T) {
+	for turns := uint64(0); ; turns++ {
+		r, isDone := newRotting(t, turns, 30), false
+		r.flip(3, 70, 1)
+		r.inspectAll()
+		r.l.Repair(r.source(r.good), func(int, error) { isDone = true })
+		for range turns {
+			r.world.Step()
+		}
+		if isDone {
+			return
+		}
+		o := r.options(smallConfig())
+		o.RecoveryPoint = r.l.active.base
+		r.loop.Kill()
+		r.disk.PowerLoss()
+		r.l = r.open(o)
+		r.inspectAll()
+		if err := r.repair(r.good); err != nil {
+			t.Fatalf("after %d turns: %v", turns, err)
+		}
+		r.expectContent(r.good)
+	}
+}
+
+func TestTruncationAfterACorruptBatchLeavesNoGap(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		r := newRotting(t, 1, 30)
+		r.l.recent.releaseAll()
+		drawFlip(t, r)
+		end := rapid.IntRange(1, 29).Draw(t, "end")
+		r.must("truncate", func(done func(error)) { r.l.TruncateTo(r.good[end].BaseOffset(), done) })
+		r.inspectAll()
+		if err := r.repair(r.good); err != nil {
+			t.Fatalf("repair: %v", err)
+		}
+		r.expectContent(r.good[:end])
+	})
+}
+
+func TestDiskThatCannotReadAnyFileGoesOffline(t *testing.T) {
+	r := newRotting(t, 1, 30)
+	r.disk.FailReads(disk.ErrIO)
+	r.inspectAll()
+	if r.l.IsOnline() || len(r.l.CorruptRanges()) > 0 {
+		t.Fatalf("online: %v, corrupt: %v", r.l.IsOnline(), r.l.CorruptRanges())
+	}
+}
+
+func TestCorruptIndexIsRebuilt(t *testing.T) {
+	r := newRotting(t, 1, 30)
+	r.l.recent.releaseAll()
+	r.l.segments.first().index.entries[0].position++
+	r.inspectAll()
+	for _, b := range r.good {
+		got, err := r.read(r.l, ReadRequest{Offset: b.LastOffset(), MaxBytes: len(b), UpTo: 1000})
+		if !bytes.Equal(got, b) {
+			t.Fatalf("read at %d: %v", b.LastOffset(), err)
+		}
+	}
+}

@@ -1,0 +1,76 @@
+package storage
+
+import (
+	"fmt"
+
+	"github.com/lockstep/lockstep/core/record"
+)
+
+// SegmentCheck validates the batches of one segment, in order. It touches no log, so it may run off
+// the loop.
+//
+// The CRC covers neither the base offset nor the leader epoch of a batch. The check compares them
+// with the neighbours and with the log's epochs. Compaction leaves gaps, so only its successor can
+// show that a batch after a gap is misplaced. An offset that stays within a gap goes unnoticed.
+type SegmentCheck struct {
+	end    int64
+	epochs epochCache
+
+	// Of the last batch that was added.
+	next       int64
+	epoch      int32
+	followsGap bool
+	// foreign counts the batches in a row that have this epoch although the log's epochs differ.
+	// Old versions of Kafka wrote such runs, but a flipped bit changes only one batch.
+	foreign int
+
+	blamesLast bool // the error may be the fault of the last batch that was added
+}
+
+// NewSegmentCheck checks batches within the offsets [base, end). epochs may be empty.
+func NewSegmentCheck(base, end int64, epochs []EpochEntry) *SegmentCheck {
+	return &SegmentCheck{next: base, end: end, epochs: epochCache{epochs}}
+}
+
+// Add validates the next batch. The error wraps ErrCorrupt.
+func (c *SegmentCheck) Add(b record.Batch) error {
+	if !b.CheckCRC() {
+		return fmt.Errorf("%w: wrong CRC in the batch after offset %d", ErrCorrupt, c.next-1)
+	}
+	return c.addHeader(b)
+}
+
+// addHeader is Add for a batch whose CRC is right.
+func (c *SegmentCheck) addHeader(b record.Batch) error {
+	base, epoch := b.BaseOffset(), b.LeaderEpoch()
+	known := c.epochs.epochAt(b.LastOffset())
+	isForeign := epoch != -1 && known >= 0 && epoch != known
+	if !isForeign || epoch != c.epoch {
+		if err := c.End(); err != nil {
+			return err
+		}
+		c.foreign = 0
+	}
+	switch {
+	case base < c.next:
+		c.blamesLast = c.followsGap
+		return fmt.Errorf("%w: a batch at offset %d follows offset %d", ErrCorrupt, base, c.next-1)
+	case b.LastOffsetDelta() < 0 || int64(b.LastOffsetDelta()) >= c.end-base:
+		return fmt.Errorf("%w: a batch at offset %d exceeds its segment, which ends at %d",
+			ErrCorrupt, base, c.end)
+	case isForeign:
+		c.foreign++
+	}
+	c.next, c.epoch, c.followsGap = b.NextOffset(), epoch, base > c.next
+	return nil
+}
+
+// End validates the last batch of the segment, which has no successor to confirm it.
+func (c *SegmentCheck) End() error {
+	if c.foreign != 1 {
+		return nil
+	}
+	c.blamesLast = true
+	return fmt.Errorf("%w: the batch that ends at offset %d has leader epoch %d instead of %d",
+		ErrCorrupt, c.next-1, c.epoch, c.epochs.epochAt(c.next-1))
+}

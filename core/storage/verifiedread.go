@@ -1,0 +1,61 @@
+package storage
+
+import (
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/network"
+)
+
+// verify completes a cold read with ReadRequest.Verify. It validates each batch up to the one after
+// its result, and returns the bytes that it has validated instead of a region of the file.
+//
+// It begins with a batch before the offset. Only that batch can show that the first one of the
+// result has a base offset that is too low, and would be skipped.
+func (c *coldRead) verify() {
+	l, g, r := c.log, c.seg, &c.r
+	pos, end := g.validAround(r.Offset, g.index.lookup(r.Offset-1-g.base), l.writtenSize(g))
+	var batches []byte
+	start := end
+	visit := func(b record.Batch, at int64) bool {
+		if b.NextOffset() <= r.Offset {
+			return true
+		}
+		fits := len(batches)+len(b) <= r.MaxBytes || len(batches) == 0 && r.MinOneBatch
+		if len(batches) == 0 {
+			start, c.first = at, b.BaseOffset()
+		}
+		if b.NextOffset() > r.UpTo || !fits {
+			return false
+		}
+		if batches == nil {
+			batches = make([]byte, 0, min(int64(max(r.MaxBytes, len(b))), end-at))
+		}
+		batches = append(batches, b...)
+		return true
+	}
+	chunk := min(scanChunk, int64(r.MaxBytes)+readWindow)
+	l.scanChecked(checkedScan{c.file, l.checkOf(g, g.base), pos, end, chunk, visit},
+		func(found scanResult) {
+			if c.ended(nil) {
+				return
+			}
+			c.pos = found.pos
+			c.onVerified(batches[:max(found.pos-start, 0)], found)
+		})
+}
+
+func (c *coldRead) onVerified(batches []byte, found scanResult) {
+	switch {
+	case len(batches) > 0:
+		if found.err != nil {
+			c.log.suspectSegment(c.seg)
+		}
+		c.finish(Slice{
+			Chunks: []network.Chunk{{Bytes: batches}}, Len: len(batches),
+			FirstOffset: c.first, NextOffset: found.next, UpperBound: found.next,
+		}, nil)
+	case found.err != nil:
+		c.ended(found.err)
+	case !c.goOn():
+		c.finish(Slice{FirstOffset: c.r.Offset, NextOffset: c.r.Offset, UpperBound: c.r.Offset}, nil)
+	}
+}

@@ -1,0 +1,34 @@
+package simdisk
+
+import "slices"
+
+// MakeUnreadable makes reads of the sector that holds a position of a file fail with disk.ErrIO. It
+// reports whether there is such a position. A write to the sector cures it, as does a truncation.
+func (d *Disk) MakeUnreadable(name string, pos int64) bool {
+	n := d.file(name)
+	if n == nil || pos < 0 || pos >= n.size() {
+		return false
+	}
+	n.unreadable = append(n.unreadable, pos)
+	return true
+}
+
+// IsReadable reports whether a file has no unreadable sector.
+func (d *Disk) IsReadable(name string) bool {
+	n := d.file(name)
+	return n == nil || n.isReadable(0, n.size())
+}
+
+func (c *content) isReadable(pos, n int64) bool {
+	end := min(pos+n, c.size())
+	return !slices.ContainsFunc(c.unreadable, func(bad int64) bool {
+		return pos < end && pos/sector <= bad/sector && bad/sector <= (end-1)/sector
+	})
+}
+
+// cure forgets the unreadable positions from pos to just before end.
+func (c *content) cure(pos, end int64) {
+	c.unreadable = slices.DeleteFunc(c.unreadable, func(bad int64) bool {
+		return pos <= bad && bad < end
+	})
+}
