@@ -64,6 +64,13 @@ type File interface {
 	Close()
 }
 
+// UncachedReader is a File that can read what the device holds.
+type UncachedReader interface {
+	// ReadUncached is ReadAt past the page cache: it sees damage that a cached copy hides, and it
+	// evicts nothing. Where the file system cannot do that, it is ReadAt.
+	ReadUncached(p []byte, pos int64, done func(n int, err error))
+}
+
 // Region is a promise: Len bytes at Pos of File are written and will not change while it is in
 // use. Only what lies below a partition's high watermark may be promised.
 type Region struct {

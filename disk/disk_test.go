@@ -239,6 +239,39 @@ func TestReadIsShortOnlyAtTheEnd(t *testing.T) {
 	})
 }
 
+func TestUncachedReadSeesWhatWasWritten(t *testing.T) {
+	content := make([]byte, 3<<20+777)
+	for i := range content {
+		content[i] = byte(i ^ i>>8 ^ i>>16)
+	}
+	onEachDisk(t, func(r *rig) {
+		r.mkdir("a")
+		f := r.create("a/log", string(content))
+		defer f.Close()
+		readAll := func() {
+			for _, c := range [][2]int{
+				{0, 1}, {4095, 2}, {4096, 8192}, {13, 3 << 20}, {3 << 20, 4096}, {len(content), 10},
+			} {
+				p, n := make([]byte, c[1]), 0
+				r.must(func(done func(error)) {
+					f.(disk.UncachedReader).ReadUncached(p, int64(c[0]), func(got int, err error) {
+						n = got
+						done(err)
+					})
+				})
+				if !bytes.Equal(p[:n], content[c[0]:min(c[0]+c[1], len(content))]) {
+					r.Errorf("the read of %d bytes at %d returned %d other bytes", c[1], c[0], n)
+				}
+			}
+		}
+		readAll()
+		r.must(func(done func(error)) { r.Rename("a", "b", done) })
+		readAll()
+		r.must(func(done func(error)) { r.Remove("b/log", done) })
+		readAll()
+	})
+}
+
 func TestTruncateCutsAndExtendsWithZeros(t *testing.T) {
 	onEachDisk(t, func(r *rig) {
 		f := r.create("a", "hello")

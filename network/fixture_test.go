@@ -48,7 +48,7 @@ func simFixture(t *testing.T) *fixture {
 	w := virtual.New(1)
 	n := simnet.New(w, 1, simnet.Options{ReadRegion: func(r disk.Region, p []byte) {
 		copy(p, r.File.(*testFile).content[r.Pos:r.Pos+int64(r.Len)])
-	}})
+	}, RegionErr: func(r disk.Region) error { return r.File.(*testFile).err }})
 	x := &fixture{
 		t: t, server: n.Host("server", w.Node(1)), client: n.Host("client", w.Node(2)), addr: "server:9092",
 		step: w.Step, file: func(content []byte) disk.File { return &testFile{content: content, refs: 1} },
@@ -176,6 +176,7 @@ type testFile struct {
 	disk.File
 	name    string
 	content []byte
+	err     error // of reads by simnet
 	refs    int
 }
 
@@ -190,6 +191,21 @@ type handleFile struct {
 }
 
 func (f handleFile) Handle() *os.File { return f.file }
+
+// makeUnreadable makes all reads of a file fail.
+func makeUnreadable(t *testing.T, f disk.File) disk.File {
+	h, ok := f.(handleFile)
+	if !ok {
+		f.(*testFile).err = disk.ErrIO
+		return f
+	}
+	writeOnly, err := os.OpenFile(h.name, os.O_WRONLY, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { writeOnly.Close() })
+	return handleFile{h.testFile, writeOnly}
+}
 
 func refsOf(f disk.File) int {
 	if h, ok := f.(handleFile); ok {

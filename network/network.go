@@ -49,6 +49,20 @@ func (e *HandshakeError) Error() string { return "network: TLS handshake: " + e.
 
 func (e *HandshakeError) Unwrap() error { return e.Err }
 
+// RegionError ends a connection that could not read a region from its file. The disk has failed,
+// not the peer. The connection has closed its reference to Region.File.
+type RegionError struct {
+	Region disk.Region
+	Err    error
+}
+
+func (e *RegionError) Error() string {
+	return fmt.Sprintf("network: cannot read %d bytes at position %d of %s: %v",
+		e.Region.Len, e.Region.Pos, e.Region.File.Name(), e.Err)
+}
+
+func (e *RegionError) Unwrap() error { return e.Err }
+
 // Chunk is a part of a frame to send: Bytes or, if Region.File is set, Region.
 type Chunk struct {
 	Bytes  []byte

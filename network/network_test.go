@@ -192,6 +192,27 @@ func TestRegionsAndBytesMakeOneFrame(t *testing.T) {
 	})
 }
 
+func TestUnreadableRegionEndsTheConnectionWithItsFile(t *testing.T) {
+	for _, size := range []int{100, 100 << 10, 1 << 20} { // tcpnet sends each in another way
+		each(t, func(t *testing.T, x *fixture) {
+			s, c := defaultPair(t, x)
+			region := disk.Region{File: makeUnreadable(t, x.file(pattern(2<<20, 1))), Pos: 7, Len: size}
+			var sent error
+			c.conn.Send([]network.Chunk{{Region: region}}, func(err error) { sent = err })
+			x.until(func() bool { return c.closed > 0 && s.closed > 0 })
+			for _, err := range []error{sent, c.err} {
+				var unreadable *network.RegionError
+				if !errors.As(err, &unreadable) || unreadable.Region != region {
+					t.Errorf("the sender of %d bytes learned %v", size, err)
+				}
+			}
+			if len(s.got) > 0 || refsOf(region.File) != 1 {
+				t.Errorf("%d frames arrived, file has %d references", len(s.got), refsOf(region.File))
+			}
+		})
+	}
+}
+
 func TestEveryDoneRunsOnceThoughTheConnectionCloses(t *testing.T) {
 	each(t, func(t *testing.T, x *fixture) {
 		const n = 50

@@ -30,6 +30,7 @@ type op struct {
 	held     bool // the file is retained
 	queued   bool // counts as pending
 	short    bool // runs as a job of RunIO, where it should not block
+	uncached bool // a read that bypasses the page cache
 	done     func(err error)
 	readDone func(n int, err error)
 
@@ -136,6 +137,9 @@ func (o *op) workAndPost() {
 
 // work does the call. It runs on a worker.
 func (o *op) work() {
+	if o.uncached && o.readDirect() {
+		return
+	}
 	f := o.file
 	take := f.take
 	if o.kind == opSync {

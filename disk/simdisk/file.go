@@ -60,6 +60,11 @@ func (f *File) ReadAt(p []byte, pos int64, done func(n int, err error)) {
 	}
 }
 
+// ReadUncached implements disk.UncachedReader. Simulated damage hits the page cache too.
+func (f *File) ReadUncached(p []byte, pos int64, done func(n int, err error)) {
+	f.ReadAt(p, pos, done)
+}
+
 // WriteAt implements disk.File. It remembers a checksum of bufs, so that a change of them before
 // done is caught.
 func (f *File) WriteAt(bufs [][]byte, pos int64, done func(err error)) {

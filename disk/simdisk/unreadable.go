@@ -1,6 +1,10 @@
 package simdisk
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/lockstep/lockstep/disk"
+)
 
 // MakeUnreadable makes reads of the sector that holds a position of a file fail with disk.ErrIO. It
 // reports whether there is such a position. A write to the sector cures it, as does a truncation.
@@ -31,4 +35,12 @@ func (c *content) cure(pos, end int64) {
 	c.unreadable = slices.DeleteFunc(c.unreadable, func(bad int64) bool {
 		return pos <= bad && bad < end
 	})
+}
+
+// RegionErr is disk.ErrIO if a region of any simulated disk has an unreadable sector, else nil.
+func RegionErr(r disk.Region) error {
+	if r.File.(*File).node.isReadable(r.Pos, int64(r.Len)) {
+		return nil
+	}
+	return disk.ErrIO
 }

@@ -25,7 +25,10 @@ type Options struct {
 	ReadRegion RegionReader
 	// RegionLen is how many bytes of a region its file has at this moment. If some are missing, the
 	// connection ends, as with sendfile. nil: none are.
-	RegionLen          func(r disk.Region) int
+	RegionLen func(r disk.Region) int
+	// RegionErr is why a region cannot be read at this moment, or nil. An error ends the
+	// connection with a network.RegionError. nil: all regions can be read.
+	RegionErr          func(r disk.Region) error
 	MinDelay, MaxDelay time.Duration // of every link at first: 50 µs and 500 µs
 	DialTimeout        time.Duration // 10 s
 	// RetransmitTimeout is how long a connection bears that nothing it sends is acknowledged; each

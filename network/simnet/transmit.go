@@ -75,6 +75,11 @@ func (c *conn) transmit() {
 			c.err = fmt.Errorf("%w: a file that it was to send from was truncated", network.ErrReset)
 			break
 		}
+		if err := c.regionError(s); err != nil {
+			c.Close()
+			c.err = err
+			break
+		}
 		c.sends[c.nextSend] = send{}
 		c.nextSend++
 		c.transmitFrame(s)
@@ -100,6 +105,18 @@ func (c *conn) isShort(s send) bool {
 		}
 	}
 	return false
+}
+
+// regionError is why a region of the next frame cannot be read, or nil.
+func (c *conn) regionError(s send) error {
+	for _, chunk := range c.chunks[c.nextChunk : c.nextChunk+s.chunks] {
+		if r := chunk.Region; r.File != nil && c.net.opts.RegionErr != nil {
+			if err := c.net.opts.RegionErr(r); err != nil {
+				return &network.RegionError{Region: r, Err: err}
+			}
+		}
+	}
+	return nil
 }
 
 func (c *conn) transmitFrame(s send) {

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/network"
 )
 
 const haveSendfile = true
@@ -42,6 +43,8 @@ func (w *frameWriter) sendfile(r disk.Region) error {
 		return err
 	case left == r.Len && isUnsupported(failed):
 		return w.readAndWrite(r)
+	case isOfFile(failed):
+		return &network.RegionError{Region: r, Err: os.NewSyscallError("sendfile", failed)}
 	}
 	return failed
 }
@@ -67,4 +70,14 @@ func sendSome(out int, in *os.File, pos *int64, left *int) error {
 // isUnsupported reports whether sendfile failed because of where the file lies, not of what it is.
 func isUnsupported(err error) bool {
 	return err == syscall.EINVAL || err == syscall.ENOSYS || err == syscall.ENOTSUP
+}
+
+// isOfFile reports whether sendfile failed at the file, not at the socket: a bad sector, a wrong
+// checksum of the file system, or a descriptor that cannot be read.
+func isOfFile(err error) bool {
+	switch err {
+	case syscall.EIO, syscall.EBADMSG, syscall.EUCLEAN, syscall.ENODATA, syscall.EBADF:
+		return true
+	}
+	return false
 }

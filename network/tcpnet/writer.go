@@ -396,9 +396,12 @@ func (w *frameWriter) readAndWrite(r disk.Region) error {
 func readFull(r disk.Region, p []byte, at int) error {
 	return withHandle(r, func(f *os.File) error {
 		n, err := f.ReadAt(p, r.Pos+int64(at))
-		if n == len(p) {
+		switch {
+		case n == len(p):
 			return nil
+		case errors.Is(err, io.EOF):
+			return err
 		}
-		return err
+		return &network.RegionError{Region: r, Err: err}
 	})
 }

@@ -67,6 +67,7 @@ func New(s Setting) (*Cluster, error) {
 	c.Net = simnet.New(s.World, s.Schedule.Seed, simnet.Options{
 		ReadRegion:  readRegion,
 		RegionLen:   simdisk.RegionLen,
+		RegionErr:   simdisk.RegionErr,
 		MinDelay:    min(50*time.Microsecond, o.MaxLinkDelay),
 		MaxDelay:    o.MaxLinkDelay,
 		DialTimeout: o.DialTimeout,
