@@ -173,6 +173,8 @@ func (b *Broker) openLogs(done func(error)) {
 		b.replicas = replica.NewManager(&b.env, b.replicaConfig(), logs, b.peers, b.alterPartition)
 		b.replicas.OnLogDirFailure(b.onLogDirOffline, b.fail)
 		b.replicas.AssignDirsWith(b.assignDirs)
+		rate, interval := b.cfg.Scrub()
+		logs.StartScrubbing(storage.ScrubConfig{BytesPerSecond: rate, Interval: interval})
 		b.shareClient = b.newShareClient()
 		b.groups = group.New(&b.env, b.groupConfig(), b.loader.Image, b.replicas)
 		b.transactions = txn.New(&b.env, b.txnConfig(), b.txnNeeds(), b.replicas)

@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/share"
 	"github.com/lockstep/lockstep/core/sharestate"
+	"github.com/lockstep/lockstep/core/storage"
 )
 
 // Measure is a node's state in numbers, for monitoring. The loop fills it in and keeps no reference
@@ -62,6 +63,7 @@ type Measure struct {
 type LogDirMeasure struct {
 	Path          string
 	Offline, Full bool
+	Scrub         storage.ScrubMeter
 }
 
 // PartitionMeasure is a replica in numbers.
@@ -140,7 +142,9 @@ func (b *Broker) measureNode() *Measure {
 	if b.replicas != nil {
 		m.Traffic, m.ISRChanges = b.replicas.Traffic(), b.replicas.ISRChanges()
 		for _, d := range b.dirs {
-			m.LogDirs = append(m.LogDirs, LogDirMeasure{d.Path, !d.IsOnline(), d.IsFull()})
+			m.LogDirs = append(m.LogDirs, LogDirMeasure{
+				Path: d.Path, Offline: !d.IsOnline(), Full: d.IsFull(), Scrub: d.ScrubMeter(),
+			})
 		}
 		m.Corruption = b.replicas.Corruption()
 		m.Throttled, m.Shares = b.replicas.ThrottledRates(), b.shares.Meter()

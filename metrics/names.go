@@ -83,6 +83,10 @@ var (
 		"Responses of leaders that this broker rejected because of a CRC, an offset or an epoch.")
 	logDirFull = gauge("lockstep_log_directory_full",
 		"1 if the log directory has no space for records.")
+	scrubBytes = counter("lockstep_log_scrub_bytes_total",
+		"Bytes that the scrubber has read in the log directory.")
+	scrubAge = gauge("lockstep_log_scrub_age_seconds",
+		"Time since the scrubber last completed a pass over the log directory, or began its first.")
 )
 
 // Tiered storage.

@@ -161,6 +161,10 @@ func (w *writer) logDirs() {
 		offline += one(d.Offline)
 		w.flag(logDirOffline, d.Offline, w.label("logDirectory", d.Path))
 		w.flag(logDirFull, d.Full, w.label("logDirectory", d.Path))
+		if d.Scrub.Enabled {
+			w.count(scrubBytes, d.Scrub.Bytes, w.label("logDirectory", d.Path))
+			w.count(scrubAge, d.Scrub.AgeMs/1000, w.label("logDirectory", d.Path))
+		}
 	}
 	w.count(offlineLogDirs, offline, nil)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep/lockstep/core/group"
 	"github.com/lockstep/lockstep/core/share"
 	"github.com/lockstep/lockstep/core/sharestate"
+	"github.com/lockstep/lockstep/core/storage"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/common/expfmt"
 )
@@ -21,6 +22,7 @@ import (
 var (
 	unlimited = Limits{Partitions: math.MaxInt, GroupPartitions: math.MaxInt}
 	orders    = event.Partition{Topic: "orders"}
+	scrub     = storage.ScrubMeter{Enabled: true, Bytes: 4096, AgeMs: 90_500}
 )
 
 // fullSample is a node that has some of everything.
@@ -32,7 +34,7 @@ func fullSample() *Sample {
 		CertificateExpiry:     map[string]int64{"SSL": 86_400_999},
 		HandOvers:             map[string]int64{"cut-off": 1},
 		APIs:                  []api.Meter{{API: "Produce", Requests: 1}},
-		LogDirs:               []core.LogDirMeasure{{Path: "/a", Full: true}, {Path: "/b", Offline: true}},
+		LogDirs:               []core.LogDirMeasure{{Path: "/a", Full: true, Scrub: scrub}, {Path: "/b", Offline: true}},
 		Partitions: []core.PartitionMeasure{{
 			ID: orders, InTopic: 1, Leads: true, Replicas: 2, ISR: 1, MinISR: 1, HighWatermark: 20,
 			LastStableOffsetLag: 4, HasLateTransaction: true,
@@ -69,6 +71,8 @@ func TestMetricsForAlertsHaveTheMeasuredValues(t *testing.T) {
 		`kafka_log_logmanager_offlinelogdirectorycount 1`,
 		`kafka_log_logmanager_logdirectoryoffline{logDirectory="/b"} 1`,
 		`lockstep_log_directory_full{logDirectory="/a"} 1`,
+		`lockstep_log_scrub_bytes_total{logDirectory="/a"} 4096`,
+		`lockstep_log_scrub_age_seconds{logDirectory="/a"} 90`,
 		`lockstep_certificate_expiry_timestamp_seconds{listener="SSL"} 86400`,
 		`kafka_server_socket_server_metrics_failed_authentication_total{listener="SSL"} 3`,
 		`kafka_server_replicamanager_partitionswithlatetransactionscount 1`,

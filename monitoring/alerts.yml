@@ -116,6 +116,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} receives corrupt records from a leader"
           action: The node's log names the leader. Move the leadership away, and check that disk.
+      - alert: ScrubOverdue
+        expr: lockstep_log_scrub_age_seconds > 30 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} was not fully scrubbed for 30 days"
+          action: Corrupt records may go unnoticed. Raise log.scrub.bytes.per.second.
       - alert: CertificateExpiresSoon
         expr: (lockstep_certificate_expiry_timestamp_seconds - time()) / 86400 < 14
         labels: {severity: warning}

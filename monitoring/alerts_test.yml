@@ -150,6 +150,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="CorruptRecordsNotRepaired"}', value: 1}
           - {labels: '{alertname="CorruptRecordsFetched"}', value: 1}
+  - name: the last complete scrub of a log directory becomes 30 days old
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x90'}
+      - {series: 'lockstep_log_scrub_age_seconds{job="lockstep",instance="a",logDirectory="/a"}', values: '2591400+60x90'}
+    promql_expr_test:
+      - eval_time: 60m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 80m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="ScrubOverdue"}', value: 1}
   - name: one certificate expires in 14 days and 10 minutes, and another is replaced by an expired one
     interval: 1m
     input_series:

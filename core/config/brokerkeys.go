@@ -148,6 +148,11 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "log.dir", Type: String, Default: "lockstep-data", Doc: "Log directory, used if log.dirs is not set."},
 	{Name: "log.dir.failure.timeout.ms", Type: Long, Default: "30000", Min: 1, Max: anyLong, Doc: "Time after which a broker shuts down if it cannot report a failed log directory to the controller."},
 	{Name: "log.dirs", Type: List, Null: true, Doc: "Comma-separated log directories. A new partition goes to the one with the fewest partitions."},
+	{
+		Name: KeyVerifyFetches, Type: Boolean, Default: "false",
+		Doc: "Whether the broker validates each batch that it reads from disk for a consumer. " +
+			"true: no consumer gets a corrupt record, and fetches cost more CPU time.",
+	},
 	{Name: "log.flush.interval.messages", Type: Long, Default: "9223372036854775807", Min: 1, Max: anyLong, Doc: "Default for the topic config flush.messages."},
 	{Name: "log.flush.interval.ms", Type: Long, Null: true, Doc: "Default for the topic config flush.ms."},
 	{Name: "log.flush.scheduler.interval.ms", Type: Long, Default: "9223372036854775807", Doc: "Default for log.flush.interval.ms."},
@@ -177,6 +182,15 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "log.roll.jitter.hours", Type: Int, Default: "0", Max: math.MaxInt32, Doc: "Default for the topic config segment.jitter.ms, in hours."},
 	{Name: "log.roll.jitter.ms", Type: Long, Null: true, Max: anyLong, Doc: "Default for the topic config segment.jitter.ms."},
 	{Name: "log.roll.ms", Type: Long, Null: true, Min: 1, Max: anyLong, Doc: "Default for the topic config segment.ms."},
+	{
+		Name: KeyScrubRate, Type: Long, Default: "3145728", Max: 1 << 40,
+		Doc: "Rate at which the scrubber reads each log directory to find corrupt records. " +
+			"0: no scrubbing, as in Apache Kafka.",
+	},
+	{
+		Name: KeyScrubInterval, Type: Long, Default: "86400000", Min: 1, Max: anyLong,
+		Doc: "Minimum time between the starts of two passes of the scrubber over a log directory.",
+	},
 	{Name: "log.segment.bytes", Type: Int, Default: "1073741824", Min: 1024, Max: math.MaxInt32, Doc: "Default for the topic config segment.bytes."},
 	{Name: "log.segment.delete.delay.ms", Inert: true, Type: Long, Default: "60000", Max: anyLong, Doc: "Default for the topic config file.delete.delay.ms."},
 	{

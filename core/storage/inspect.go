@@ -37,7 +37,7 @@ func (l *Log) inspect(g *segment, done func(isComplete bool)) {
 		return
 	}
 	x := &inspection{
-		log: l, seg: g, file: g.file, generation: l.generation,
+		log: l, seg: g, file: g.fileToInspect(), generation: l.generation,
 		size: l.writtenSize(g), end: min(l.endOf(g), l.fetchable),
 	}
 	x.file.Retain()

@@ -36,6 +36,9 @@ type LogDir struct {
 	starts         map[event.Partition]int64 // what the log start checkpoint has at most
 	cleaned        map[event.Partition]int64 // the checkpoint as read, while logs are opened
 	last           map[string][]byte         // content of the checkpoint files
+
+	scrubber                 *scrubber // nil: scrubbing is off
+	scrubbed, scrubbedOnDisk scrubMark // for the next checkpoint, and of the last one
 }
 
 // NewLogDir is the directory on the disk of e.
@@ -123,7 +126,8 @@ func (d *LogDir) readMarks(names []string, done func(error)) {
 		func(next func(error)) { d.readOffsets(recoveryPointFile, &d.points, next) },
 		func(next func(error)) { d.readOffsets(logStartFile, &d.starts, next) },
 		func(next func(error)) { d.readOffsets(replicationFile, &d.highWatermarks, next) },
-		func(next func(error)) { d.readOffsets(cleanerFile, &d.cleaned, next) })
+		func(next func(error)) { d.readOffsets(cleanerFile, &d.cleaned, next) },
+		func(next func(error)) { d.readScrubMark(names, next) })
 }
 
 func (d *LogDir) takeCleanMark(names []string, next func(error)) {
@@ -176,7 +180,8 @@ func (d *LogDir) checkpoint(o offsets, done func(error)) {
 		func(next func(error)) { d.writeLowerable(recoveryPointFile, d.points, o.points, next) },
 		func(next func(error)) { d.writeLowerable(logStartFile, d.starts, o.starts, next) },
 		func(next func(error)) { d.writeLowerable(replicationFile, d.highWatermarks, o.highWatermarks, next) },
-		func(next func(error)) { d.writeCleaned(o.cleaned, next) })
+		func(next func(error)) { d.writeCleaned(o.cleaned, next) },
+		d.writeScrubMark)
 }
 
 // offsets is the content of the checkpoints.

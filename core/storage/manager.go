@@ -332,6 +332,7 @@ func (m *Manager) checkpointed(err error, done func(error)) {
 
 // Shutdown closes all logs, checkpoints, and marks the shutdown as clean in every directory if all went well.
 func (m *Manager) Shutdown(done func(error)) {
+	m.stopScrubbing()
 	var all []*Log
 	m.eachOfAll(func(l *Log) { all = append(all, l) })
 	steps(done,

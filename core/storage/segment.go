@@ -38,7 +38,8 @@ type segment struct {
 	writes, syncedWrites uint64 // to its file: how many have ended, and up to which they are durable
 	named                bool   // the directory has its name durably
 
-	corrupt []corruptRange // in order
+	corrupt     []corruptRange // in order
+	failedScrub bool           // see fileToInspect
 
 	limit int64 // see buggify.TinySegment; 0: none
 

@@ -32,6 +32,7 @@ func (n *Node) Reconfigure() {
 func (n *Node) configure() (err error) {
 	// A simulated cluster has Kafka's timing unless its schedule says otherwise.
 	props := schedule.Properties([][2]string{{config.KeyFastFailover, "false"}})
+	props = append(props, schedule.Properties([][2]string{{config.KeyScrubRate, "0"}})...)
 	props = append(props, n.properties(&n.Cluster.schedule.Options.Cluster)...)
 	if c := n.Cluster; c.HasMoved() {
 		from, to := fmt.Sprint(":", ControllerPort), fmt.Sprint(":", c.ControllerPort())

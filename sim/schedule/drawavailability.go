@@ -70,6 +70,7 @@ func (v Variant) drawAvailability(seed uint64) *Schedule {
 		o.Properties = append(o.Properties, KeyRecoveryRule+"="+v.Rule)
 	}
 	o.drawFailover(seed)
+	o.drawScrubber(seed)
 	if v.Tiered || isTieredByDefault {
 		s.drawTierAvailability()
 	}
