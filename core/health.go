@@ -28,6 +28,10 @@ func (b *Broker) Unready() (reasons []string) {
 	if waiting := b.quorum.Waiting(); len(reasons) > 0 && waiting != "" {
 		reasons = append(reasons, waiting)
 	}
+	if b.replicas != nil {
+		reasons = slices.Concat(reasons, b.groups.Runtime().Stalled(), b.transactions.Stalled(),
+			b.shareState.Stalled())
+	}
 	return reasons
 }
 

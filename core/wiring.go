@@ -146,7 +146,13 @@ func (b *Broker) replicaConfig() replica.Config {
 		TopicMinISR:             b.topicMinISR,
 		LogConfig:               b.logConfig,
 		Cleaner:                 b.cleanerConfig,
+		VerifiesFetches:         verifiesFetches(b.cfg.VerifyFetches()),
 	}
+}
+
+// verifiesFetches is true of the remote log's metadata in any case: brokers load it as consumers.
+func verifiesFetches(all bool) func(topic string) bool {
+	return func(topic string) bool { return all || topic == config.RemoteLogMetadata }
 }
 
 func (b *Broker) throttleConfig() replica.ThrottleConfig {
@@ -215,6 +221,7 @@ func (b *Broker) shareConfig() share.Config {
 	return share.Config{
 		MaxSessions: b.cfg.Shares.MaxSessions,
 		ParseSpan:   config.ParseSpan,
+		Verify:      b.cfg.VerifyFetches(),
 		Settings:    func(id string) share.Values { return b.groupValues(id) },
 		HasDeadLetters: func() bool {
 			return b.loader.Image().Feature(api.ShareVersion) >= api.ShareVersionDeadLetters

@@ -119,6 +119,12 @@ func (c *conn) Closed(_ network.Conn, err error) {
 	if errors.Is(err, network.ErrClosed) || errors.Is(err, network.ErrReset) {
 		return
 	}
+	if unreadable := (*network.RegionError)(nil); errors.As(err, &unreadable) {
+		if c.server.Replicas != nil { // the quorum's leader checks its log when a fetch is repeated
+			c.server.Replicas.OnRegionError(unreadable)
+		}
+		return
+	}
 	if isAuthenticationFailure(err) {
 		c.arrivedOn.failedAuth++
 	}

@@ -1,6 +1,8 @@
 package coordinator
 
 import (
+	"errors"
+	"fmt"
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
@@ -42,7 +44,9 @@ func (s *Shard) read() {
 	}
 	end := log.LogEndOffset()
 	done := func(slice storage.Slice, err error) { s.onRead(slice, end, err) }
-	slice, err := log.Read(storage.ReadRequest{Offset: s.next, MaxBytes: s.runtime.cfg.LoadBytes, UpTo: end, MinOneBatch: true}, done)
+	slice, err := log.Read(storage.ReadRequest{
+		Offset: s.next, MaxBytes: s.runtime.cfg.LoadBytes, UpTo: end, MinOneBatch: true, Verify: true,
+	}, done)
 	if err != storage.ErrPending {
 		done(slice, err)
 	}
@@ -53,6 +57,11 @@ func (s *Shard) read() {
 // Counter-example: B has compacted away the last records before 34, for the sake of one at 41. A, elected though it is not in the ISR, has none from 34 on, and B
 // truncates to there. If B is elected then its log ends in a gap.
 func (s *Shard) onRead(slice storage.Slice, end int64, err error) {
+	if errors.Is(err, storage.ErrCorrupt) {
+		s.awaitRepair(err)
+		return
+	}
+	s.corruption = nil
 	if err != nil {
 		s.again() // retention went past us; or the log is down, and the partition is about to go
 		return
@@ -70,10 +79,31 @@ func (s *Shard) onRead(slice storage.Slice, end int64, err error) {
 			s.again()
 			return
 		default:
-			s.next = end
+			s.next = s.partition.Log().ValidUpTo(s.next, end)
 		}
 		s.soon(s.runtime.env.Buggify.Fires(buggify.CoordinatorReadLate), s.read)
 	})
+}
+
+// awaitRepair retries a read of corrupt records until they are repaired, or until another replica
+// leads. A machine that skipped them would return offsets that no client has committed last.
+func (s *Shard) awaitRepair(err error) {
+	if s.corruption == nil {
+		s.backoff = 50 * time.Millisecond
+	}
+	s.corruption, s.backoff = err, min(2*s.backoff, time.Second)
+	s.Loop().AfterFunc(s.backoff, s.read)
+}
+
+// Stalled returns a sentence for each partition whose load waits for a repair.
+func (r *Runtime) Stalled() (reasons []string) {
+	for _, s := range r.shards {
+		if s.corruption != nil && !s.loaded {
+			reasons = append(reasons, fmt.Sprintf("the coordinator cannot load %s: %v",
+				s.partition.ID(), s.corruption))
+		}
+	}
+	return reasons
 }
 
 // soon runs f in another turn: at once, or late.

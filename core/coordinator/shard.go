@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"errors"
+	"time"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
@@ -22,6 +23,9 @@ type Shard struct {
 	next      int64      // the offset after the last record that the machine has applied
 	waiting   []deferred // in the order of their offsets
 	expiry    scheduler.Timer
+
+	corruption error         // why the load's last read failed, if that was ErrCorrupt
+	backoff    time.Duration // before its next read
 }
 
 // deferred is an answer that waits until all below offset is committed.

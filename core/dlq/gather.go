@@ -1,6 +1,7 @@
 package dlq
 
 import (
+	"errors"
 	"math"
 	"time"
 
@@ -22,7 +23,7 @@ type part struct {
 	// deleted, or cannot be read.
 	log              []byte
 	readFrom, readTo int64
-	waited           time.Duration // for the remote store
+	waited           time.Duration // for the remote store, or a repair
 }
 
 // gather reads the records of the next letter, and of those behind it while there is room.
@@ -57,7 +58,8 @@ func (q *queue) read(p *part, room int, done func()) {
 	}
 	from := max(x.next, leads.Log().LogStartOffset())
 	onRead := func(s storage.Slice, err error) {
-		if err != nil && leads.IsRemote(from) && p.waited < leastPatience {
+		mayHeal := leads.IsRemote(from) || errors.Is(err, storage.ErrCorrupt)
+		if err != nil && mayHeal && p.waited < leastPatience {
 			p.waited += firstBackoff
 			q.w.env.Loop.AfterFunc(firstBackoff, func() { q.read(p, room, done) })
 			return
@@ -79,7 +81,7 @@ func (q *queue) read(p *part, room int, done func()) {
 	}
 	// A new leader may have them above its high watermark, though they were below that of the last one.
 	r := storage.ReadRequest{
-		Offset: from, MaxBytes: room, UpTo: math.MaxInt64, MinOneBatch: true, Exact: true,
+		Offset: from, MaxBytes: room, UpTo: math.MaxInt64, MinOneBatch: true, Exact: true, Verify: true,
 	}
 	if leads.IsRemote(from) {
 		got, err := leads.ReadRemote(r, false)

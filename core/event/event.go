@@ -203,6 +203,7 @@ const (
 	// FetchRejected: a follower has received invalid batches. Peer: the leader, Offset: the
 	// follower's log end, Note: why
 	FetchRejected
+	SendFailed // a connection could not read from the segment at Offset. Note: the file, and why
 
 	numKinds
 )
@@ -261,6 +262,7 @@ var kindNames = [numKinds]string{
 	HandOverRequested: "hand-over-requested", LeaderHandedOver: "leader-handed-over",
 	RecordsCorrupt: "records-corrupt", RecordsRepaired: "records-repaired",
 	RepairFailed: "repair-failed", FetchRejected: "fetch-rejected",
+	SendFailed: "send-failed",
 }
 
 func (k Kind) String() string { return kindNames[k] }

@@ -1,6 +1,8 @@
 package raft
 
 import (
+	"cmp"
+
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
@@ -102,14 +104,15 @@ func (f *feed) onRead(offset int64, slice storage.Slice, err error) {
 	}
 	slice.Gather(func(b []byte, err error) {
 		slice.Release()
+		b = validPrefix(b, offset)
 		f.n.step(func() {
 			switch {
-			case err == nil:
+			case err == nil && len(b) > 0:
 				f.commit(offset, b)
 			case f.isReplaced(offset):
 				f.reading = false
 			default:
-				f.n.fail(err)
+				f.n.fail(cmp.Or(err, errInvalidAt(offset)))
 			}
 		})
 	})

@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"errors"
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
@@ -134,7 +135,9 @@ func (f *fetch) read() {
 	if f.n.env.Buggify.Fires(buggify.RaftOneBatch) {
 		f.maxBytes = 0
 	}
-	slice, err := f.n.log.Read(storage.ReadRequest{Offset: f.offset, MaxBytes: f.maxBytes, UpTo: end, MinOneBatch: true},
+	r := storage.ReadRequest{Offset: f.offset, MaxBytes: f.maxBytes, UpTo: end, MinOneBatch: true}
+	r.Verify = f.isRepeated()
+	slice, err := f.n.log.Read(r,
 		func(slice storage.Slice, err error) { f.n.step(func() { f.onRead(slice, err) }) })
 	if err != storage.ErrPending {
 		f.onRead(slice, err)
@@ -144,6 +147,9 @@ func (f *fetch) read() {
 func (f *fetch) onRead(slice storage.Slice, err error) {
 	code := f.n.checkLeaderRequest(f.leaderOf)
 	switch {
+	case errors.Is(err, storage.ErrCorrupt):
+		f.answerError(kerr.KafkaStorageError.Code)
+		f.n.onCorruptFile()
 	case err != nil:
 		f.answerError(wire.Code(err))
 	case code != 0: // we stepped down while the disk was busy

@@ -240,7 +240,7 @@ func (f *fetcher) onFetched(resp *kmsg.FetchResponse, frame *network.Frame) bool
 func (f *fetcher) append(batches []byte, hw int64, frame *network.Frame) bool {
 	n := f.n
 	n.assert(n.isFollower(), "a node that does not follow appends fetched records")
-	whole := wholeBatches(batches, n.election.epoch)
+	whole := wholeBatches(validPrefix(batches, n.log.NextOffset()), n.election.epoch)
 	if len(whole) > 0 && n.env.Buggify.Fires(buggify.RaftTakeOne) {
 		first, _, _ := record.Parse(whole)
 		whole = whole[:len(first)]

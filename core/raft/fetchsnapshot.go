@@ -32,6 +32,9 @@ func (n *Node) onFetchSnapshot(req *kmsg.FetchSnapshotRequest, done func(*kmsg.F
 	}
 	if r := n.state.(*leader).replica(voterKey{req.ReplicaID, p.ReplicaDirectoryID}); r != nil {
 		r.heard = n.env.Loop.Now()
+		if p.Position == 0 {
+			n.onDownloadBegins(r)
+		}
 	}
 	n.readSnapshot(req, p, done)
 }

@@ -37,6 +37,9 @@ type replica struct {
 	// caughtUpMs is when it last had all that the leader had; leaderEnd is what that was at its previous fetch.
 	caughtUpMs int64
 	leaderEnd  int64
+
+	readAfter int64      // one more than the offset of the last read for it; 0: none
+	download  SnapshotID // the last snapshot that it began to fetch
 }
 
 // checkQuorumFactor makes the leader wait half as long again as its voters: the one that lost it resigns after

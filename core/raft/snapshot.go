@@ -159,6 +159,8 @@ type snapshots struct {
 	writing bool
 	// deleting counts the removals of old snapshots and segments that are under way.
 	deleting int
+	// isWanted: the log or the latest snapshot is corrupt. isChecking: see onDownloadBegins.
+	isWanted, isChecking bool
 }
 
 // LatestSnapshot is the id of the newest whole snapshot; zero if there is none.
@@ -174,7 +176,8 @@ func (n *Node) SnapshotDue() bool {
 	size := n.log.Size()
 	n.snapshots.kept = min(n.snapshots.kept, size)
 	return !n.snapshots.writing && n.feed.next > n.snapshots.latest.EndOffset &&
-		(size-n.snapshots.kept >= n.cfg.SnapshotEveryBytes || n.env.Buggify.Fires(buggify.SnapshotNow))
+		(size-n.snapshots.kept >= n.cfg.SnapshotEveryBytes || n.snapshots.isWanted ||
+			n.env.Buggify.Fires(buggify.SnapshotNow))
 }
 
 // Snapshot writes the listener's state at id, which must have been delivered, and then drops the
@@ -217,7 +220,7 @@ func (n *Node) onSnapshot(id SnapshotID, size int64, err error, done func(error)
 // adoptSnapshot makes a durable snapshot the latest and removes the one before.
 func (n *Node) adoptSnapshot(id SnapshotID, size int64) {
 	old := n.snapshots.latest
-	n.snapshots.latest, n.snapshots.size = id, size
+	n.snapshots.latest, n.snapshots.size, n.snapshots.isWanted = id, size, false
 	n.history.forget(id.EndOffset)
 	if old.EndOffset > 0 && old != id {
 		n.snapshots.deleting++

@@ -36,7 +36,7 @@ func (n *Node) readRange(all []byte, from, to int64, done func([]byte, error)) {
 			return
 		}
 		slice.Gather(func(b []byte, err error) {
-			whole, next := committed(b, to)
+			whole, next := committed(validPrefix(b, from), to)
 			all = append(all, whole...)
 			slice.Release()
 			if err == nil && next <= from {

@@ -235,7 +235,7 @@ func (op *delayedFetch) readLog(i int, p *Partition, upTo int64) error {
 	}
 	p.readPass = op.m.readPass
 	read := storage.ReadRequest{Offset: e.Offset, MaxBytes: max(room, 0), UpTo: upTo, MinOneBatch: op.bytes == 0}
-	read.Verify = op.params.isFollower() || op.params.IsRepair()
+	read.Verify = op.params.isFollower() || op.params.IsRepair() || p.verifiesFetches()
 	if p.IsRemote(e.Offset) {
 		if op.readRemote(i, p, read) {
 			return nil

@@ -51,6 +51,9 @@ type Config struct {
 
 	FastFailover bool // broker.fast.failover.enable: see HurryFollowers
 
+	// VerifiesFetches reports whether the log validates what consumers fetch of a topic. Nil: never.
+	VerifiesFetches func(topic string) bool
+
 	// IsBehind reports whether newer metadata is committed than was applied here. Nil: never.
 	IsBehind func() bool
 

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -166,7 +165,7 @@ func (v *move) step() {
 		v.p.m.assign.submit(v.p)
 		return
 	}
-	if log.IsRebuilding() || future.IsRebuilding() {
+	if log.IsRebuilding() || future.IsRebuilding() || log.IsRewriting() {
 		v.later() // nobody tells when that ends
 		return
 	}
@@ -247,6 +246,7 @@ func (v *move) copy() {
 	v.busy = true
 	log := v.p.log
 	read := storage.ReadRequest{Offset: v.future.NextOffset(), MaxBytes: int(v.p.m.cfg.FetchPartitionMaxBytes), UpTo: log.LogEndOffset(), MinOneBatch: true}
+	read.Verify = true // corrupt bytes get no second copy
 	s, err := log.Read(read, v.onRead)
 	if err != storage.ErrPending {
 		v.onRead(s, err)
@@ -266,30 +266,8 @@ func (v *move) onRead(s storage.Slice, err error) {
 			return
 		}
 		v.p.m.throttles.logDirs.Record(v.p.m.loop.Now(), len(b))
-		bad := false
-		v.p.m.loop.Offload(func() { bad = !areSound(b) }, func() {
-			if bad { // of these bytes there is to be no second copy
-				v.later()
-				return
-			}
-			v.append(b, first)
-		})
+		v.p.m.loop.AfterFunc(0, func() { v.append(b, first) })
 	})
-}
-
-// areSound reports whether all whole batches have their checksum.
-func areSound(b []byte) bool {
-	for len(b) > 0 {
-		batch, rest, err := record.Parse(b)
-		if err == record.ErrShort {
-			return true
-		}
-		if err != nil || !batch.CheckCRC() {
-			return false
-		}
-		b = rest
-	}
-	return true
 }
 
 // append adds what was read. The first batch of all may begin before the log does: it is copied whole.

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/sharestate"
@@ -142,6 +143,8 @@ func (f *fetch) read(k sharestate.Key) (waits bool) {
 		Offset: offset, MaxBytes: f.left, UpTo: p.reach(offset, min(end, offset+int64(f.records)), &l),
 		MinOneBatch: !f.isFull, Exact: true,
 	}
+	// withhold archives records by what it reads, so that must be valid.
+	q.Verify = f.m.cfg.Verify || l.committed && len(leads.Log().AbortedTxns(offset, q.UpTo)) > 0
 	if leads.IsRemote(offset) {
 		if f.readRemote(p, leads, q, end, l.committed) {
 			return false
@@ -213,6 +216,9 @@ func (f *fetch) take(p *Partition, offset int64, s storage.Slice, err error) {
 	p.reading = false
 	if p.gone {
 		err = kerr.NotLeaderForPartition
+	}
+	if errors.Is(err, storage.ErrCorrupt) {
+		err = kerr.KafkaStorageError
 	}
 	if err != nil {
 		s.Release()

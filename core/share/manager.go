@@ -28,6 +28,7 @@ type Config struct {
 	ParseSpan func(string) (time.Duration, bool)
 	// HasDeadLetters reports whether the cluster runs share.version 2 (KIP-1191).
 	HasDeadLetters func() bool
+	Verify         bool // log.fetch.verify.enable
 }
 
 // Persister keeps what a group has done with partitions. Its errors are Kafka's; it tries again by

@@ -180,3 +180,6 @@ func (c *Coordinator) Summary(k Key, done func(*State, error)) {
 	}
 	m.summary(k, done)
 }
+
+// Stalled returns a sentence for each partition of __share_group_state that it cannot load.
+func (c *Coordinator) Stalled() []string { return c.runtime.Stalled() }

@@ -117,7 +117,7 @@ const million = 1_000_000
 // given up each time, and as the dirtiest log keep all others waiting.
 func (l *Log) isCleanable() bool {
 	return l.config.Compact && l.down() == nil && !l.isFull() && !l.paused && !l.moving && !l.uncleanable &&
-		!l.rebuilding && l.cleaning == nil && len(l.corruptSegments()) == 0
+		!l.rebuilding && l.cleaning == nil && len(l.corruptSegments()) == 0 && !l.incomplete.is
 }
 
 // isDue reports whether it is worth it, or time (KIP-354).

@@ -17,6 +17,10 @@ import (
 // errAbandoned ends a cleaning whose log was truncated, or cut at its start, or closed meanwhile.
 var errAbandoned = errors.New("storage: cleaning abandoned")
 
+// errUnreadable ends a cleaning after a read error. An inspection decides whether that was a sector
+// or the whole disk.
+var errUnreadable = fmt.Errorf("%w after a read error", errAbandoned)
+
 // cleaning is one compaction of a log: what became of each key in its dirty part, then all segments anew without what a later record of the
 // same key supersedes, group by group. The log goes on meanwhile; only the swap of a group is in the order of its disk operations.
 //
@@ -172,6 +176,7 @@ type feed struct {
 	enough   func() bool               // ends the walk; may be nil
 	file     disk.File
 	pos, end int64
+	check    *SegmentCheck
 	done     func(error)
 }
 
@@ -186,9 +191,13 @@ func (c *cleaning) feed(g *segment, f *feed, done func(error)) {
 		return
 	}
 	f.cleaning, f.file, f.end = c, g.file, g.size
+	f.check = c.log.checkOf(g, g.base)
 	f.file.Retain()
 	f.done = func(err error) {
 		f.file.Close()
+		if err == errUnreadable || errors.Is(err, ErrCorrupt) {
+			c.log.Suspect(g.base)
+		}
 		done(err)
 	}
 	if f.from <= g.base {
@@ -218,6 +227,9 @@ func (f *feed) read() {
 	}
 	want := f.buf[:n]
 	f.file.ReadAt(want, f.pos, func(n int, err error) {
+		if isCorruption(err) {
+			err = errUnreadable
+		}
 		if err = cmp.Or(f.ended(), err); err != nil {
 			f.done(err)
 			return
@@ -229,7 +241,12 @@ func (f *feed) read() {
 func (f *feed) offer(chunk []byte) {
 	var used int
 	var err error
-	f.log.env.Loop.Offload(func() { used, err = f.take(chunk) }, func() {
+	work := func() {
+		if used, err = f.take(chunk); err == nil {
+			err = f.checkHeaders(chunk[:used])
+		}
+	}
+	f.log.env.Loop.Offload(work, func() {
 		f.pos += int64(used)
 		if err = cmp.Or(f.ended(), err); err == nil && used == 0 && !f.isEnough() {
 			err = f.widen(chunk)
@@ -243,6 +260,21 @@ func (f *feed) offer(chunk []byte) {
 			f.after(f.then(f.taken))
 		}
 	})
+}
+
+// checkHeaders validates the offsets and epochs of the batches at pos. take has checked the CRCs.
+func (f *feed) checkHeaders(batches []byte) error {
+	for rest := batches; len(rest) > 0; {
+		b, after, _ := record.Parse(rest)
+		if err := f.check.addHeader(b); err != nil {
+			return err
+		}
+		rest = after
+	}
+	if f.pos+int64(len(batches)) < f.end {
+		return nil
+	}
+	return f.check.End()
 }
 
 // taken goes on with the next chunk.

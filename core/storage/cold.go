@@ -157,11 +157,23 @@ func (c *coldRead) look() {
 			c.onInvalidHeader()
 			return
 		}
+		if c.isDoubtful(&h) {
+			c.verify()
+			return
+		}
 		if c.consider(&h) {
 			c.conclude()
 			return
 		}
 	}
+}
+
+// isDoubtful reports whether a read would skip offsets that the log should have. A wrong base
+// offset looks like that, and would hide records from a consumer or a backup.
+func (c *coldRead) isDoubtful(h *record.Header) bool {
+	l := c.log
+	return c.start < 0 && h.BaseOffset > c.r.Offset &&
+		(!l.config.Compact || h.NextOffset() > min(l.endOf(c.seg), l.fetchable))
 }
 
 func (c *coldRead) onInvalidHeader() {

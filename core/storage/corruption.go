@@ -35,7 +35,14 @@ type OffsetRange struct{ From, To int64 }
 const inspectionRetry = 100 * time.Millisecond
 
 // OnCorruption has the log call f whenever it finds corrupt ranges that it did not know.
-func (l *Log) OnCorruption(f func(ranges int)) { l.corruption.onFound = f }
+// It calls f at once for those that it has found since it was opened.
+func (l *Log) OnCorruption(f func(ranges int)) {
+	isFirst := l.corruption.onFound == nil
+	l.corruption.onFound = f
+	if known := len(l.CorruptRanges()); isFirst && known > 0 {
+		f(known)
+	}
+}
 
 // CorruptRanges returns the offsets that the log cannot read, in order.
 func (l *Log) CorruptRanges() (all []OffsetRange) {
@@ -47,6 +54,27 @@ func (l *Log) CorruptRanges() (all []OffsetRange) {
 		}
 	}
 	return all
+}
+
+// ValidUpTo returns the offset at which a read of the offsets [from, to) stops at the latest,
+// because a corrupt range begins there. An empty result says nothing about later offsets.
+func (l *Log) ValidUpTo(from, to int64) int64 {
+	r := ReadRequest{Offset: from, UpTo: to}
+	if l.avoidCorrupt(&r) != nil {
+		return from
+	}
+	return r.UpTo
+}
+
+// afterInspections calls f in a later turn, when no segment waits for its inspection.
+func (l *Log) afterInspections(f func()) {
+	l.env.Loop.AfterFunc(inspectionRetry, func() {
+		if l.corruption.inspecting {
+			l.afterInspections(f)
+			return
+		}
+		f()
+	})
 }
 
 // corruptSegments returns the segments of the log that have corrupt ranges, oldest first.

@@ -96,9 +96,13 @@ func (x *export) scan(done func(error)) {
 		switch {
 		case x.check() != nil:
 			err = x.check()
+		case isCorruption(err):
+			l.Suspect(g.base)
+			err = fmt.Errorf("%w: %s: %w", ErrCorrupt, l.pathOf(g.base, logSuffix), err)
 		case err != nil:
 			l.fail("read", err)
 		case pos < g.size:
+			l.Suspect(g.base)
 			err = fmt.Errorf("%w: %s has an invalid batch at byte %d of %d, after offset %d",
 				ErrCorrupt, l.pathOf(g.base, logSuffix), pos, g.size, next-1)
 		}

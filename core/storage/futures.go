@@ -175,6 +175,9 @@ func (m *Manager) Swap(p event.Partition, done func(error)) *Log {
 	return l
 }
 
+// IsRewriting reports whether a repair or the cleaner is writing a segment.
+func (l *Log) IsRewriting() bool { return l.cleaning != nil }
+
 // CanSwap reports whether a future log has all that the log has, and neither is about to change.
 func CanSwap(l, future *Log) bool {
 	return l.down() == nil && future.down() == nil && l.next == l.written && future.next == future.written && future.next == l.next && !l.rebuilding && !future.rebuilding
@@ -184,6 +187,8 @@ func CanSwap(l, future *Log) bool {
 func (l *Log) succeed(old *Log, done func(error)) {
 	l.epochs.entries = slices.Clone(old.epochs.entries)
 	l.producers = old.producers
+	l.incomplete.is, l.incomplete.from = old.incomplete.is, old.incomplete.from
+	l.replayAfterRepair()
 	l.SetHighWatermark(old.highWatermark)
 	l.AdvanceLogStart(old.logStart)
 	l.takeTiering(old)

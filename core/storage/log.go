@@ -75,6 +75,8 @@ type Log struct {
 	event      event.Event // the latest
 	tier       tiering
 	corruption corruption
+	unsendable *segment // the latest from which a connection could not send; see needsCopy
+	incomplete incomplete
 	pipeline   pipeline
 	commit     groupCommit
 	upkeep     upkeep

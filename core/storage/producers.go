@@ -122,6 +122,8 @@ type producers struct {
 
 	verifications map[int64]*verification // by producer id; nil until the first
 	guards        Guard                   // the last one given
+
+	replayed replay // how they were derived from the disk
 }
 
 func (s *producers) isEmpty() bool { return len(s.states) == 0 && len(s.txns) == 0 }

@@ -94,6 +94,7 @@ func (l *Log) checkRead(r *ReadRequest) error {
 		return kerr.OffsetOutOfRange
 	}
 	r.UpTo = min(r.UpTo, l.fetchable)
+	r.Verify = r.Verify || l.needsCopy(r.Offset)
 	if len(l.corruption.segments) > 0 {
 		return l.avoidCorrupt(r)
 	}

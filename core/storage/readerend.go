@@ -14,6 +14,7 @@ func (l *Log) EndOffsetForReader(epoch int32, done func(foundEpoch int32, endOff
 		return
 	}
 	next := ReadRequest{Offset: max(end, l.logStart), MaxBytes: 1, UpTo: l.written, MinOneBatch: true}
+	next.Verify = true
 	answer := func(s Slice, err error) {
 		if err == nil && s.Len > 0 { // else the log has changed meanwhile: the consumer asks again
 			end = max(end, s.FirstOffset)

@@ -11,7 +11,7 @@ import (
 
 // mustRebuild says whether producer states are void after a truncation, and empties them if so.
 func (l *Log) mustRebuild() bool {
-	if !l.keepProducers || l.producers.isEmpty() && !l.rebuilding {
+	if !l.keepProducers || l.producers.isEmpty() && !l.rebuilding && !l.incomplete.is {
 		return false
 	}
 	if !l.rebuilding {
@@ -42,13 +42,19 @@ func (l *Log) queueRebuild(done func(error)) {
 			}
 			invariant.Check(l.rebuilding && len(l.producers.states) == 0,
 				"%s: a rebuild replaces live producer state", l.partition)
-			p.recall(l.remembered, l.segments.first().base)
+			p.recall(l.remembered, max(l.segments.first().base, p.replayed.skippedTo))
 			var snapshot []byte
-			if l.segments.floor(upTo).base == upTo {
+			if l.segments.floor(upTo).base == upTo && p.replayed.isComplete() {
 				snapshot = marshalSnapshot(p.sorted())
 			}
+			reindexed := l.onReplayed(&p.replayed, upTo)
 			l.adoptProducers(p)
 			steps(next,
+				func(next func(error)) {
+					sequence(len(reindexed), func(i int, next func(error)) {
+						l.rewriteAborted(reindexed[i], next)
+					}, next)
+				},
 				func(next func(error)) { l.writeSnapshot(upTo, snapshot, next) },
 				func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
 		})
@@ -84,9 +90,14 @@ func (l *Log) loadProducers(start, upTo int64, aborted func(AbortedTxn), done fu
 			from = first
 		}
 		p.expire(l.env.Loop.UnixMilli(), l.config.ProducerIDExpirationMs)
-		l.walk(from, upTo, func(b record.Batch) {
-			if t, ok := p.update(b); ok && aborted != nil {
+		p.replayed.from = from
+		l.walk(&p.replayed, upTo, func(b record.Batch) {
+			t, ok := p.update(b)
+			if ok && aborted != nil {
 				aborted(t)
+			}
+			if ok && l.incomplete.is {
+				p.replayed.aborted = append(p.replayed.aborted, t)
 			}
 		}, func(err error) {
 			if err == nil && l.segments.first().base != first { // segments went meanwhile, perhaps unread
@@ -131,47 +142,10 @@ func (l *Log) loadSnapshot(upTo int64, done func(from int64, all []ProducerState
 	})
 }
 
-// walk visits the batches on disk that lie in [from, upTo), in order.
-func (l *Log) walk(from, upTo int64, visit func(b record.Batch), done func(error)) {
-	if from >= upTo {
-		done(nil)
-		return
-	}
-	all := l.segmentsBetween(from, upTo)
-	sequence(len(all), func(i int, next func(error)) {
-		l.walkSegment(all[i], from, upTo, visit, next)
-	}, done)
-}
-
 // segmentEnd is where a segment's offsets end: for the last one, open.
 func (l *Log) segmentEnd(g *segment) int64 {
 	if after := l.segments.after(g); after != nil {
 		return after.base
 	}
 	return math.MaxInt64
-}
-
-func (l *Log) walkSegment(g *segment, from, upTo int64, visit func(b record.Batch), done func(error)) {
-	if g.removed || g.file == nil {
-		done(nil)
-		return
-	}
-	l.withIndex(g, func(err error) {
-		if err != nil || g.removed || g.file == nil {
-			done(err)
-			return
-		}
-		s := scan{env: l.env, file: g.file, pos: g.index.lookup(from - g.base), end: g.size}
-		s.visit = func(b record.Batch, _ int64) bool {
-			if b.BaseOffset() >= upTo {
-				return false
-			}
-			if b.NextOffset() > from {
-				visit(b)
-			}
-			return true
-		}
-		s.done = func(_ int64, err error) { done(err) }
-		s.start()
-	})
 }

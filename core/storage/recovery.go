@@ -535,6 +535,7 @@ func (p *opener) loadProducers(next func(error)) {
 		return
 	}
 	l.loadProducers(min(p.reindex, max(p.o.HighWatermark, l.localStart), l.next), l.next, p.keepAborted, func(s producers, err error) {
+		l.onReplayed(&s.replayed, min(p.reindex, l.next))
 		l.producers = s
 		next(err)
 	})

@@ -50,7 +50,7 @@ func (l *Log) Repair(source RepairSource, done func(repaired int, err error)) {
 }
 
 func (l *Log) repairSegment(g *segment, source RepairSource, done func(error)) {
-	if g.removed || len(g.corrupt) == 0 || !l.isSteady() || l.isFull() || l.paused || l.deleted ||
+	if g.removed || len(g.corrupt) == 0 || !l.isSteady() || l.isFull() || l.deleted ||
 		l.cleaning != nil {
 		done(errAbandoned)
 		return

@@ -148,7 +148,7 @@ func (l *Log) writeIndexesAs(g *segment, suffix string, done func(error)) {
 
 // takeSnapshot is the content of a producer snapshot at the next offset, nil for none.
 func (l *Log) takeSnapshot() []byte {
-	if !l.keepProducers || l.rebuilding {
+	if !l.keepProducers || l.rebuilding || l.incomplete.is {
 		return nil
 	}
 	return marshalSnapshot(l.producers.sorted())

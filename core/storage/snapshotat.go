@@ -38,6 +38,9 @@ func (l *Log) snapshotAt(offset int64, done func([]byte, error)) {
 		if err == nil {
 			err = check()
 		}
+		if err == nil && content == nil { // corrupt batches wait for their repair
+			err = ErrTruncated
+		}
 		done(content, err)
 	})
 }
@@ -57,7 +60,7 @@ func (l *Log) readOrDeriveSnapshot(offset int64, isWanted func() bool, done func
 			return
 		}
 		l.loadProducers(offset, offset, nil, func(p producers, err error) {
-			if err != nil || !isWanted() {
+			if err != nil || !isWanted() || !p.replayed.isComplete() {
 				done(nil, err)
 				return
 			}

@@ -95,33 +95,45 @@ func (l *Log) searchSegment(g *segment, ts, upTo int64, hit *found, done func(er
 	})
 }
 
-// scan looks, from pos on, for a batch whose timestamps say that it may have a match.
+// scan looks, from pos on, for a batch whose timestamps say that it may have a match. It reads one
+// batch more, which confirms the offsets of the last.
 func (s *search) scan(pos int64) {
-	g := s.seg
+	l, g, generation := s.log, s.seg, s.log.generation
 	if g.removed || g.file == nil {
 		s.done(nil)
 		return
 	}
 	var batch record.Batch
-	w := scan{env: s.log.env, file: g.file, pos: pos, end: s.log.writtenSize(g)}
-	w.visit = func(b record.Batch, _ int64) bool {
-		if b.NextOffset() > s.upTo {
+	end := int64(-1) // the position after the last batch that counts
+	visit := func(b record.Batch, at int64) bool {
+		switch {
+		case end >= 0:
 			return false
-		}
-		if b.MaxTimestamp() >= s.ts && b.NextOffset() > s.from && b.Count() > 0 { // compaction keeps the timestamp of what it empties
+		case b.NextOffset() > s.upTo:
+		case b.MaxTimestamp() >= s.ts && b.NextOffset() > s.from && b.Count() > 0: // compaction keeps the timestamp of what it empties
 			batch = append(record.Batch(nil), b...)
-			return false
+		default:
+			return true
 		}
+		end = at + int64(len(b))
 		return true
 	}
-	w.done = func(pos int64, err error) {
-		if err != nil || batch == nil {
-			s.done(err)
-			return
+	size := l.writtenSize(g)
+	pos, _ = g.validAround(s.from, pos, size) // a later corrupt range may have the match
+	w := checkedScan{file: g.file, check: l.checkOf(g, g.base), pos: pos, end: size, visit: visit}
+	l.scanChecked(w, func(r scanResult) {
+		switch {
+		case g.removed || generation != l.generation: // the caller searches again
+			s.done(nil)
+		case r.err != nil && (end < 0 || r.pos < end):
+			l.Suspect(r.next)
+			s.done(r.err)
+		case batch == nil:
+			s.done(nil)
+		default:
+			s.look(batch, end)
 		}
-		s.look(batch, pos+int64(len(batch)))
-	}
-	w.start()
+	})
 }
 
 // look looks at the records of a batch, off the loop: they may be compressed. The latest may lie below the log start, and no other match: then the search

@@ -305,7 +305,7 @@ func (l *Log) forgetAll(o origin) cut {
 	l.epochs.entries = append(l.epochs.entries[:0], o.epochs...)
 	l.producers.clear()
 	l.producers.load(o.producers)
-	l.rebuilding, l.missed = false, nil
+	l.rebuilding, l.missed, l.incomplete.is = false, nil, false
 	l.truncating++
 	c := cut{offset: offset, removed: l.dropSegments(0), fresh: newSegment(offset, l.env.Loop.UnixMilli())}
 	slices.Reverse(c.removed)

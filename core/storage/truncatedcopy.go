@@ -55,6 +55,7 @@ type tailCopier struct {
 	log           *Log
 	generation    int
 	next, end     int64 // offsets still to read
+	retried       int64 // one more than the offset of the last read that failed
 	highWatermark int64
 	limited       bool
 	room          int64 // bytes that the limit leaves
@@ -112,6 +113,10 @@ func (c *tailCopier) read(done func(error)) {
 		return
 	}
 	onRead := func(s Slice, err error) {
+		if errors.Is(err, ErrCorrupt) {
+			c.log.afterInspections(func() { c.skipCorrupt(); c.read(done) })
+			return
+		}
 		if err != nil {
 			done(err)
 			return
@@ -126,9 +131,26 @@ func (c *tailCopier) read(done func(error)) {
 		})
 	}
 	r := ReadRequest{Offset: c.next, UpTo: c.end, MaxBytes: copyChunkSize, MinOneBatch: true, Exact: true}
+	r.Verify = true
 	if s, err := c.log.Read(r, onRead); err != ErrPending {
 		onRead(s, err)
 	}
+}
+
+// skipCorrupt continues after a read that has failed. It leaves out the corrupt range there. If the
+// inspection has found none, it tries once more and then leaves out the rest.
+func (c *tailCopier) skipCorrupt() {
+	for _, r := range c.log.CorruptRanges() {
+		if r.From <= c.next && c.next < r.To {
+			c.next = r.To
+			return
+		}
+	}
+	if c.retried == c.next+1 {
+		c.result.LeftOut += c.end - c.next
+		c.next = c.end
+	}
+	c.retried = c.next + 1
 }
 
 // take counts the records of a chunk, and writes the batches that fit.
@@ -151,7 +173,7 @@ func (c *tailCopier) take(batches []byte, done func(error)) {
 		c.result.Records += b.Records()
 	}
 	if c.next == from {
-		c.next = c.end // compaction has left no batch up to the end
+		c.next = c.log.ValidUpTo(from, c.end) // compaction has left no batch up to there
 	}
 	c.room -= int64(fits)
 	steps(done, func(next func(error)) { c.write(batches[:fits], next) }, c.readLater)

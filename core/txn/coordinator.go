@@ -96,3 +96,6 @@ func (c *Coordinator) find(id string) (*machine, *transaction, error) {
 	}
 	return m, m.get(id), nil
 }
+
+// Stalled returns a sentence for each partition of __transaction_state that it cannot load.
+func (c *Coordinator) Stalled() []string { return c.runtime.Stalled() }

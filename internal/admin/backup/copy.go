@@ -170,6 +170,9 @@ func (b *backup) copyPart(l *logCopy, lead leadership, end int64) error {
 		return b.o.Host.Sleep(retryAfter)
 	}
 	before := l.next
+	if got.RecordBatches, err = confirmed(got.RecordBatches); err != nil {
+		return err
+	}
 	size, err := l.append(got.RecordBatches, end, got.HighWatermark)
 	if err == nil && l.next == before {
 		return fmt.Errorf("the leader returned no complete batch at offset %d", before)

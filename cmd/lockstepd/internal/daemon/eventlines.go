@@ -215,9 +215,12 @@ var eventLines = [event.NumKinds]eventLine{
 	event.FetchRejected: repeating(says(loggerLog, levelError,
 		"rejected corrupt records of %s at offset %d from leader %d: %s", partition, offset, peer,
 		note)),
+	event.SendFailed: says(loggerLog, levelError,
+		"cannot send records of %s: %s. The broker checks the segment, and no longer uses sendfile "+
+			"for it", partition, note),
 	event.Uncleanable: says(loggerCleaner, levelError,
 		"cannot compact %s from offset %d: %s. The log keeps all its records; the cleaner "+
-			"retries after the next restart",
+			"retries after a repair or a restart",
 		partition, offset, note),
 
 	event.LocalStartMoved: says(loggerRemote, levelDebug,

@@ -1,0 +1,164 @@
+package storage
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/core/record"
+)
+
+// A log derives its producer states from its batches at the start and after a truncation. If some
+// of these are corrupt, it skips them, and derives the states again after their repair.
+
+// replay is one walk through the batches on disk.
+type replay struct {
+	from      int64
+	skippedTo int64        // an offset after all corrupt batches that it has skipped; 0: none
+	aborted   []AbortedTxn // that it has met, if the log's states were incomplete
+}
+
+func (r *replay) isComplete() bool { return r.skippedTo == 0 }
+
+// incomplete says that the producer states lack corrupt batches. The log then writes no snapshot.
+type incomplete struct {
+	is        bool
+	from      int64 // the transaction index may be wrong for the markers from this offset on
+	isWatched bool
+	backoff   time.Duration // before the next replay
+}
+
+// walk visits the valid batches on disk that lie in [r.from, upTo), in order.
+func (l *Log) walk(r *replay, upTo int64, visit func(b record.Batch), done func(error)) {
+	if r.from >= upTo {
+		done(nil)
+		return
+	}
+	all := l.segmentsBetween(r.from, upTo)
+	sequence(len(all), func(i int, next func(error)) {
+		g := all[i]
+		w := &segmentReplay{log: l, replay: r, seg: g, upTo: min(upTo, l.segmentEnd(g)), visit: visit}
+		if g.removed || g.file == nil {
+			next(nil)
+			return
+		}
+		l.withIndex(g, func(err error) {
+			if err != nil {
+				next(err)
+				return
+			}
+			w.scan(g.index.lookup(r.from-g.base), g.base, next)
+		})
+	}, done)
+}
+
+// segmentReplay is the part of a replay in one segment.
+type segmentReplay struct {
+	log    *Log
+	replay *replay
+	seg    *segment
+	upTo   int64
+	visit  func(b record.Batch)
+
+	held    record.Batch // it follows a gap, and waits for its successor to confirm its offset
+	heldPos int64
+}
+
+// scan continues at a position whose batch begins at the offset next or later.
+func (w *segmentReplay) scan(pos, next int64, done func(error)) {
+	l, g, generation := w.log, w.seg, w.log.generation
+	if g.removed || g.file == nil {
+		done(nil)
+		return
+	}
+	check := NewSegmentCheck(next, w.upTo, nil)
+	visit := func(b record.Batch, at int64) bool {
+		if w.release(at); b.NextOffset() > w.replay.from && b.BaseOffset() > next {
+			w.held, w.heldPos = producerPart(b), at
+		} else if b.NextOffset() > w.replay.from {
+			w.visit(b)
+		}
+		next = b.NextOffset()
+		return true
+	}
+	c := checkedScan{file: g.file, check: check, pos: pos, end: g.size, visit: visit}
+	l.scanChecked(c, func(r scanResult) {
+		w.release(r.pos)
+		switch {
+		case r.err != nil && !isCorruption(r.err):
+			done(r.err)
+		case r.err == nil || r.next >= w.upTo || generation != l.generation:
+			done(nil) // the bytes after upTo may not be written yet
+		default:
+			w.skip(r, done)
+		}
+	})
+}
+
+// release visits the held batch if it lies before a valid position.
+func (w *segmentReplay) release(valid int64) {
+	if w.held != nil && w.heldPos < valid {
+		w.visit(w.held)
+	}
+	w.held = nil
+}
+
+// skip continues after an invalid batch, at the next one that the index knows.
+func (w *segmentReplay) skip(r scanResult, done func(error)) {
+	g := w.seg
+	w.log.Suspect(g.base)
+	pos := g.index.after(r.pos, g.size)
+	w.replay.skippedTo = max(min(g.base+g.index.offsetAfter(pos), w.upTo), 1)
+	if pos >= g.size {
+		done(nil)
+		return
+	}
+	w.scan(pos, r.next, done)
+}
+
+// onReplayed takes the result of a replay up to an offset. The first complete one after an
+// incomplete one corrects the transaction indexes, and returns the segments whose files are stale.
+func (l *Log) onReplayed(r *replay, upTo int64) (stale []*segment) {
+	x := &l.incomplete
+	if !x.is || upTo < x.from {
+		x.from = upTo
+	}
+	if x.is && r.isComplete() {
+		from := max(x.from, r.from)
+		stale = l.segmentsBetween(from, upTo)
+		for _, g := range stale {
+			g.aborted.entries = slices.DeleteFunc(slices.Clone(g.aborted.entries),
+				func(t AbortedTxn) bool { return t.LastOffset >= from })
+			g.aborted.cut = true
+		}
+		for _, t := range r.aborted {
+			if g := l.segments.floor(t.LastOffset); g != nil && t.LastOffset >= from {
+				g.aborted.entries = append(g.aborted.entries, t)
+				l.mayBeUnmarked = l.mayBeUnmarked || t.isUnmarked()
+			}
+		}
+		x.backoff = 0
+	}
+	x.is, r.aborted = !r.isComplete(), nil
+	l.replayAfterRepair()
+	return stale
+}
+
+// replayAfterRepair derives incomplete producer states again once the log has no corrupt range.
+func (l *Log) replayAfterRepair() {
+	x := &l.incomplete
+	if !x.is || x.isWatched || l.down() != nil {
+		return
+	}
+	x.isWatched = true
+	l.env.Loop.AfterFunc(x.backoff, func() {
+		l.afterInspections(func() {
+			x.isWatched = false
+			if x.is && len(l.corruptSegments()) == 0 && l.isSteady() && l.cleaning == nil &&
+				l.mustRebuild() {
+				x.backoff = min(2*x.backoff+inspectionRetry, time.Minute)
+				l.queueRebuild(nil)
+			}
+			l.replayAfterRepair()
+		})
+	})
+}
