@@ -24,6 +24,7 @@ const usage = `Lockstep is a Kafka-compatible broker.
 Usage: lockstepd [flags]
        lockstepd format -c FILE -t ID [-s | -I VOTERS | -N]
        lockstepd check FILE
+       lockstepd verify DIR...
        lockstepd recover -c FILE
        lockstepd backup --bootstrap-server HOST:PORT --out DIR
        lockstepd restore DIR [--config FILE]

@@ -29,7 +29,7 @@ const (
 // commands do something else than run a node.
 var commands = map[string]func(args []string, stdout, stderr io.Writer) int{
 	"format": runFormat, "check": runCheck, "recover": runRecover, "backup": runBackup, "restore": runRestore, "reload": runReload, "container": runContainer, "certificates": runCertificates, "random-uuid": runRandomUUID,
-	"rebalance": runRebalance, "decommission": runDecommission,
+	"rebalance": runRebalance, "decommission": runDecommission, "verify": runVerify,
 }
 
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }

@@ -1,0 +1,105 @@
+package verify
+
+import (
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/lockstep/lockstep/core/storage"
+)
+
+var (
+	partitionName = regexp.MustCompile(`^(.+)-(\d+)(\.[0-9a-f]{32}-future)?$`)
+	segmentName   = regexp.MustCompile(`^(\d{20})\.log$`)
+	snapshotName  = regexp.MustCompile(`^\d{20}-\d{10}\.checkpoint$`)
+)
+
+// noEnd is the end offset of a log's last segment.
+const noEnd = math.MaxInt64
+
+// file is a segment with the offsets from base to end, or a snapshot of the metadata.
+type file struct {
+	path       string
+	size       int64
+	base, end  int64
+	isSnapshot bool
+}
+
+// listPartition returns the files of one partition in the order of their offsets.
+func listPartition(dir string) (files []file, err error) {
+	entries, err := os.ReadDir(dir)
+	last := -1 // the segment before
+	for _, e := range entries {
+		f := file{path: filepath.Join(dir, e.Name()), end: noEnd}
+		if info, err := e.Info(); err == nil {
+			f.size = info.Size()
+		}
+		if m := segmentName.FindStringSubmatch(e.Name()); m != nil {
+			f.base, _ = strconv.ParseInt(m[1], 10, 64)
+			if last >= 0 {
+				files[last].end = f.base
+			}
+			last = len(files)
+		} else if f.isSnapshot = snapshotName.MatchString(e.Name()); !f.isSnapshot {
+			continue
+		}
+		files = append(files, f)
+	}
+	return files, err
+}
+
+// again returns the file as its directory has it now.
+func (f file) again() (file, error) {
+	files, err := listPartition(filepath.Dir(f.path))
+	for _, now := range files {
+		if now.path == f.path {
+			return now, nil
+		}
+	}
+	if err == nil {
+		err = fs.ErrNotExist
+	}
+	return f, err
+}
+
+// epochs returns the leader epochs of the file's log; none if their checkpoint is missing.
+func (f file) epochs() (epochs []storage.EpochEntry) {
+	if f.isSnapshot {
+		return nil
+	}
+	for _, line := range checkpoint(filepath.Dir(f.path), "leader-epoch-checkpoint") {
+		var e storage.EpochEntry
+		if _, err := fmt.Sscan(line, &e.Epoch, &e.Start); err != nil {
+			return nil
+		}
+		epochs = append(epochs, e)
+	}
+	return epochs
+}
+
+// recoveryPoint returns an offset below which the file's log was synced.
+func (f file) recoveryPoint() (offset int64) {
+	dir := filepath.Dir(f.path)
+	m := partitionName.FindStringSubmatch(filepath.Base(dir))
+	if m == nil {
+		return 0
+	}
+	for _, line := range checkpoint(filepath.Dir(dir), "recovery-point-offset-checkpoint") {
+		if rest, ok := strings.CutPrefix(line, m[1]+" "+m[2]+" "); ok {
+			offset, _ = strconv.ParseInt(rest, 10, 64)
+		}
+	}
+	return offset
+}
+
+// checkpoint returns the entries of a checkpoint file, which follow its version and their count.
+func checkpoint(dir, name string) []string {
+	b, _ := os.ReadFile(filepath.Join(dir, name))
+	lines := strings.Split(strings.TrimSpace(string(b)), "\n")
+	return lines[min(2, len(lines)):]
+}

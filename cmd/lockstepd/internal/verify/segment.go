@@ -1,0 +1,150 @@
+package verify
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/core/storage"
+)
+
+var errIncomplete = errors.New("the batch is incomplete")
+
+// checkFile returns the corrupt ranges of a file, and its size.
+func checkFile(f file, onRead func(n int)) ([]Range, int64, error) {
+	h, read, err := open(f.path)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer h.Close()
+	info, err := h.Stat()
+	if err != nil {
+		return nil, 0, err
+	}
+	// The epochs are read after the size: a broker checkpoints an epoch before its first batch.
+	w := &walk{file: f, epochs: f.epochs()}
+	w.window = window{read: read, onRead: onRead, size: info.Size()}
+	return w.run(), info.Size(), nil
+}
+
+// walk goes through the batches of a file.
+type walk struct {
+	file   file
+	epochs []storage.EpochEntry
+	window window
+	check  *storage.SegmentCheck
+	// The last valid batch lies between last and at. The CRC covers neither its base offset nor its
+	// leader epoch, so the next batch may still discredit it.
+	last, at   place
+	followsGap bool
+}
+
+// place is a position in a file, and the lowest offset that the batch there may have.
+type place struct{ pos, offset int64 }
+
+func (w *walk) run() (ranges []Range) {
+	for w.continueAt(place{0, w.file.base}); ; {
+		from, err := w.findInvalid()
+		if err == nil {
+			return ranges
+		}
+		to := w.nextValid(from)
+		if to.pos == w.window.size && errors.Is(err, errIncomplete) && w.mayBeUnwritten() {
+			return ranges
+		}
+		ranges = append(ranges, w.describe(from, to, err))
+		w.continueAt(to)
+	}
+}
+
+func (w *walk) continueAt(p place) {
+	w.last, w.at, w.followsGap = p, p, false
+	w.check = storage.NewSegmentCheck(p.offset, w.file.end, w.epochs)
+}
+
+// findInvalid returns the place of the next invalid batch, and its problem; nil if there is none.
+func (w *walk) findInvalid() (place, error) {
+	for w.at.pos < w.window.size {
+		b, err := w.batchAt(w.at.pos)
+		if err == nil {
+			err = w.check.Add(b)
+		}
+		switch {
+		case err == nil:
+			w.followsGap = b.BaseOffset() > w.at.offset
+			w.last, w.at = w.at, place{w.at.pos + int64(len(b)), b.NextOffset()}
+		case w.check.End() != nil:
+			return w.last, w.check.End()
+		case w.followsGap && b != nil && b.BaseOffset() < w.at.offset:
+			return w.last, err
+		default:
+			return w.at, err
+		}
+	}
+	return w.last, w.check.End()
+}
+
+// batchAt returns the batch at a position. Its bytes are valid until the next read.
+func (w *walk) batchAt(pos int64) (record.Batch, error) {
+	head := w.window.at(pos, record.HeaderSize)
+	h, err := record.ParseHeader(head)
+	switch {
+	case errors.Is(err, record.ErrShort) || len(bytes.Trim(head, "\x00")) == 0:
+		return nil, errIncomplete
+	case err != nil:
+		return nil, errors.New("the batch has an invalid length or format version")
+	case int64(h.Size) > w.window.size-pos:
+		return nil, errIncomplete
+	}
+	b := w.window.at(pos, h.Size)
+	return b, w.window.errorIn(pos, pos+int64(h.Size))
+}
+
+// mayBeUnwritten reports whether the log may end in the middle of the batch at w.at: a broker is
+// writing it, or crashed before it was synced.
+func (w *walk) mayBeUnwritten() bool {
+	return w.file.end == noEnd && !w.file.isSnapshot && w.at.offset >= w.file.recoveryPoint() &&
+		w.window.errorIn(w.at.pos, w.window.size) == nil
+}
+
+// nextValid searches for the first valid batch after the corrupt one at from.
+func (w *walk) nextValid(from place) place {
+	for pos := from.pos + 1; pos < w.window.size; pos++ {
+		h, err := record.ParseHeader(w.window.at(pos, record.HeaderSize))
+		if err != nil || !w.isPlausible(&h, from.offset) {
+			continue
+		}
+		b, err := w.batchAt(pos)
+		if err == nil && storage.NewSegmentCheck(from.offset, w.file.end, w.epochs).Add(b) == nil {
+			return place{pos, b.BaseOffset()}
+		}
+	}
+	return place{w.window.size, w.file.end}
+}
+
+// isPlausible spares nextValid the checksums of bytes that only look like a header. The offsets of
+// a segment are within 31 bits of its base.
+func (w *walk) isPlausible(h *record.Header, least int64) bool {
+	return h.BaseOffset > least && h.BaseOffset < w.file.end && h.BaseOffset-w.file.base < 1<<31 &&
+		(h.IsLegacy() || h.Count >= 0 && int64(h.Count) <= int64(h.LastOffsetDelta)+1)
+}
+
+func (w *walk) describe(from, to place, problem error) Range {
+	if err := w.window.errorIn(from.pos, to.pos); err != nil {
+		problem = fmt.Errorf("the file cannot be read: %w", err)
+	}
+	r := Range{
+		File: w.file.path, Position: from.pos, Length: to.pos - from.pos,
+		FirstOffset: from.offset, LastOffset: to.offset - 1,
+		Problem: strings.TrimPrefix(problem.Error(), storage.ErrCorrupt.Error()+": "),
+	}
+	if to.offset == noEnd {
+		r.LastOffset = -1
+	}
+	if w.file.isSnapshot {
+		r.FirstOffset, r.LastOffset = -1, -1
+	}
+	return r
+}

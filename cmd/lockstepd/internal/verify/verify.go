@@ -1,0 +1,109 @@
+// Package verify finds corrupt record batches in log directories. It only reads and takes no lock,
+// so it also works while a broker runs.
+package verify
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// Report is the result of a check.
+type Report struct {
+	Files   int     `json:"files"`
+	Bytes   int64   `json:"bytes"`
+	Corrupt []Range `json:"corrupt"`
+	// Errors name the files and directories that could not be checked.
+	Errors []string `json:"errors"`
+}
+
+// Range is a corrupt part of a file. The batches before and after it are valid.
+type Range struct {
+	File     string `json:"file"`
+	Position int64  `json:"position"`
+	Length   int64  `json:"length"`
+	// FirstOffset and LastOffset bound the records that it may hold. Both are -1 in a metadata
+	// snapshot. LastOffset is -1 at the end of a log.
+	FirstOffset int64  `json:"firstOffset"`
+	LastOffset  int64  `json:"lastOffset"`
+	Problem     string `json:"problem"`
+}
+
+// Check reads the segments and metadata snapshots in log directories, or in directories of single
+// partitions. It calls progress after each read. An error means that a directory is none of those.
+func Check(dirs []string, progress func(read, total int64)) (*Report, error) {
+	c := &checker{report: &Report{Corrupt: []Range{}, Errors: []string{}}, progress: progress}
+	var files []file
+	for _, dir := range dirs {
+		found, err := c.list(dir)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, found...)
+	}
+	for _, f := range files {
+		c.total += f.size
+	}
+	for _, f := range files {
+		c.check(f)
+	}
+	return c.report, nil
+}
+
+type checker struct {
+	report      *Report
+	progress    func(read, total int64)
+	read, total int64
+}
+
+// list returns the files in dir and in its partitions' directories.
+func (c *checker) list(dir string) ([]file, error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	files, err := listPartition(dir)
+	for _, e := range entries {
+		if e.IsDir() && partitionName.MatchString(e.Name()) {
+			found, err := listPartition(filepath.Join(dir, e.Name()))
+			c.note(err)
+			files = append(files, found...)
+		}
+	}
+	if _, missing := os.Stat(filepath.Join(dir, "meta.properties")); missing != nil &&
+		len(files)+len(c.report.Errors) == 0 {
+		return nil, fmt.Errorf("%s has no log segments and no meta.properties", dir)
+	}
+	return files, err
+}
+
+// note records an error, unless a running broker has only deleted a file.
+func (c *checker) note(err error) {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		c.report.Errors = append(c.report.Errors, err.Error())
+	}
+}
+
+// check reads a file that looks corrupt a second time: a running broker may have truncated or
+// compacted the log during the first.
+func (c *checker) check(f file) {
+	ranges, size, err := checkFile(f, c.advance)
+	if len(ranges) > 0 {
+		if f, err = f.again(); err == nil {
+			c.total += f.size
+			ranges, size, err = checkFile(f, c.advance)
+		}
+	}
+	if c.note(err); err == nil {
+		c.report.Files++
+		c.report.Bytes += size
+		c.report.Corrupt = append(c.report.Corrupt, ranges...)
+	}
+}
+
+func (c *checker) advance(n int) {
+	c.read += int64(n)
+	c.progress(c.read, max(c.read, c.total))
+}
