@@ -1,0 +1,99 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/verify"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// corruptFirstSegment flips a bit of a text in the first segment of a partition.
+func corruptFirstSegment(t *testing.T, p *proc, partition, text string) (path string) {
+	path = filepath.Join(p.data(), partition, "00000000000000000000.log")
+	content, err := os.ReadFile(path)
+	at := bytes.Index(content, []byte(text))
+	if err != nil || at < 0 {
+		t.Fatalf("%s has no %q: %v", path, text, err)
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err == nil {
+		defer f.Close()
+		_, err = f.WriteAt([]byte{text[0] ^ 1}, int64(at))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func threeRecords(t *testing.T, settings ...string) *proc {
+	p, client := monitored(t, settings...)
+	createTopic(t, client, 1, 1, "1")
+	for _, v := range []string{"first", "second", "third"} {
+		if err := client.ProduceSync(deadline(t), kgo.StringRecord(v)).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return p
+}
+
+func TestScrubberAndVerifyFindACorruptRecord(t *testing.T) {
+	t.Parallel()
+	p := threeRecords(t, "log.scrub.interval.ms=200")
+	var out strings.Builder
+	if code := run([]string{"verify", p.data()}, &out, &out); code != exitOK {
+		t.Fatalf("exit code %d before the damage: %s", code, out.String())
+	}
+	path := corruptFirstSegment(t, p, topic+"-0", "second")
+	p.awaitLog(topic + "-0 has corrupt records at offset 1 ")
+	out.Reset()
+	code := run([]string{"verify", p.data(), "--json"}, &out, os.Stderr)
+	var r verify.Report
+	if err := json.Unmarshal([]byte(out.String()), &r); err != nil || code != exitFailed ||
+		len(r.Corrupt) != 1 || r.Corrupt[0].File != path || r.Corrupt[0].FirstOffset != 1 {
+		t.Errorf("exit code %d, %v: %s", code, err, out.String())
+	}
+}
+
+func TestVerifiedFetchEndsBeforeACorruptRecord(t *testing.T) {
+	t.Parallel()
+	p := threeRecords(t, "log.scrub.bytes.per.second=0", "log.fetch.verify.enable=true")
+	corruptFirstSegment(t, p, topic+"-0", "second")
+	consumer := newClient(t, []string{p.addr()}, kgo.ConsumeTopics(topic))
+	if got := consumer.PollFetches(deadline(t)); got.NumRecords() != 1 || got.Err() != nil {
+		t.Errorf("%d records, %v", got.NumRecords(), got.Err())
+	}
+	p.awaitLog(topic + "-0 has corrupt records at offset 1 ")
+}
+
+func TestNodeIsNotReadyWhileItsCoordinatorCannotLoad(t *testing.T) {
+	t.Parallel()
+	p, client := monitored(t, "log.scrub.bytes.per.second=0")
+	createTopic(t, client, 1, 1, "1")
+	var offsets kadm.Offsets
+	offsets.AddOffset(topic, 0, 0, -1)
+	eventually(t, "the commit succeeds", func() bool {
+		return kadm.NewClient(client).CommitAllOffsets(deadline(t), "payments", offsets) == nil
+	})
+	p.terminate()
+	segments, _ := filepath.Glob(filepath.Join(p.data(), "__consumer_offsets-*", "*.log"))
+	for _, path := range segments {
+		if info, err := os.Stat(path); err == nil && info.Size() > 0 {
+			corruptFirstSegment(t, p, filepath.Base(filepath.Dir(path)), "payments")
+		}
+	}
+	p.start()
+	p.awaitReady()
+	eventually(t, "/readyz names the partition", func() bool {
+		status, body := get(t, httpOf(p)+"/readyz")
+		return status == http.StatusServiceUnavailable &&
+			strings.Contains(body, "cannot load __consumer_offsets-")
+	})
+}
