@@ -68,6 +68,23 @@ func TestScrubberKeepsItsRateAndItsInterval(t *testing.T) {
 	}
 }
 
+func TestScrubberLeavesABusyActiveSegment(t *testing.T) {
+	n := newNode(t, 1)
+	m := n.openManager()
+	l := n.create(m, testPartition, 1)
+	l.config.SegmentBytes = 1 << 20
+	n.append(l, batch(0, 0, 100, 1000, 1000), 0)
+	l.SetHighWatermark(l.LogEndOffset())
+	m.StartScrubbing(ScrubConfig{BytesPerSecond: minScrubChunk, Interval: time.Hour})
+	for range 60 {
+		n.append(l, batch(0, 0, 10, 1000, 1000), 0)
+		n.sleep(time.Second)
+	}
+	if got := m.dirs[0].ScrubMeter().Bytes; got != minScrubChunk {
+		t.Errorf("read %d bytes", got)
+	}
+}
+
 func TestScrubberContinuesAfterARestart(t *testing.T) {
 	n, m, size := scrubScene(t)
 	cfg := ScrubConfig{BytesPerSecond: 1000, Interval: time.Hour}

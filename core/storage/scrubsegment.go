@@ -19,7 +19,7 @@ type scrubResult int
 
 const (
 	scrubGoesOn  scrubResult = iota
-	scrubEnded               // the segment is valid, or has left the log
+	scrubEnded               // the segment is valid, has left the log, or is too busy
 	scrubCorrupt             // or unreadable
 	scrubAgain               // the log was truncated meanwhile
 )
@@ -78,10 +78,17 @@ func (s *segmentScrub) result(valid bool) scrubResult {
 		return scrubAgain
 	case !valid:
 		return scrubCorrupt
-	case s.pos >= s.size:
+	case s.pos >= s.size || s.isOutrun():
 		return scrubEnded
 	}
 	return scrubGoesOn
+}
+
+// isOutrun reports whether the active segment grows faster than the scrubber reads. A direct read
+// blocks the writes to its file, so the scrubber leaves such a segment to the next pass. It rolls
+// soon.
+func (s *segmentScrub) isOutrun() bool {
+	return s.seg == s.log.active && s.seg.size-s.size > max(s.pos, s.chunk)
 }
 
 // validate checks the whole batches in buf, and keeps the rest. It runs off the loop.
