@@ -17,6 +17,7 @@ func (b *Broker) openController(done func(error)) {
 		cfg.RecoveryTimeout = b.cfg.RecoveryTimeout()
 		cfg.FastFailover = controller.FastFailover{
 			Enabled: b.cfg.FastFailover(), Listener: b.cfg.InterBrokerListener, Heartbeat: b.cfg.HeartbeatInterval,
+			Silence: b.cfg.SilentFence(),
 		}
 		if err == nil {
 			cfg.Bootstrap, err = parseBootstrap(raw)

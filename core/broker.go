@@ -209,6 +209,7 @@ func (b *Broker) listen(done func(error)) {
 			b.server.QuotasChanged()
 		}
 		b.server.ImageChanged()
+		b.server.GiveUpOnDeposed(d)
 		if slices.ContainsFunc(d.Configs, func(k metadata.ResourceKey) bool { return k.Type == metadata.ResourceBroker }) {
 			b.server.BrokerConfigsChanged()
 			b.secureAgain()

@@ -31,6 +31,7 @@ type lifecycle struct {
 	timer       scheduler.Timer
 	asking      bool              // one request to the controller at a time
 	changed     bool              // the controller changed while we asked
+	askedAt     scheduler.Instant // when the last request left
 	answered    scheduler.Instant // when the controller last did, or the shutdown began
 	untold      bool              // a directory failed of which the controller has not heard
 	untoldTimer scheduler.Timer
@@ -51,6 +52,7 @@ func (l *lifecycle) start() {
 	}
 	l.timer = l.broker.env.Loop.AfterFunc(0, l.tick)
 	l.broker.loader.Subscribe(l.onLeaderless)
+	l.stayAudible()
 }
 
 // stop ends it without a word; the session will time out.
@@ -103,7 +105,7 @@ func (l *lifecycle) lacksDirectories() bool {
 }
 
 func (l *lifecycle) ask(req kmsg.Request, done func(kmsg.Response, error)) {
-	l.asking, l.changed = true, false
+	l.asking, l.changed, l.askedAt = true, false, l.broker.env.Loop.Now()
 	l.broker.server.AskController(req, func(resp kmsg.Response, err error) {
 		l.asking = false
 		if !l.stopped {

@@ -44,7 +44,9 @@ type Measure struct {
 	UncleanElections int64
 	Leaderless       []PartitionMeasure
 	EarlyFences      controller.EarlyFences
-	HandOvers        map[string]int64 // that this controller accepted, by reason
+	// StalledFetches are the fetches of this broker's followers that timed out.
+	StalledFetches int64
+	HandOvers      map[string]int64 // that this controller accepted, by reason
 
 	FailedAuthentications map[string]int64 // by listener
 	CertificateExpiry     map[string]int64 // Unix ms, by listener with TLS
@@ -141,6 +143,7 @@ func (b *Broker) measureNode() *Measure {
 	}
 	if b.replicas != nil {
 		m.Traffic, m.ISRChanges = b.replicas.Traffic(), b.replicas.ISRChanges()
+		m.StalledFetches = b.replicas.StalledFetches()
 		for _, d := range b.dirs {
 			m.LogDirs = append(m.LogDirs, LogDirMeasure{
 				Path: d.Path, Offline: !d.IsOnline(), Full: d.IsFull(), Scrub: d.ScrubMeter(),

@@ -28,6 +28,9 @@ func (b *quorumListener) OnLeader(leader, epoch int32) {
 		if id, addr, ok := b.quorum.RefusedLeader(); ok {
 			b.controller.OnPredecessorRefused(id, addr)
 		}
+		if id, heard, ok := b.quorum.SilentPredecessor(); ok {
+			b.controller.OnPredecessorSilent(id, heard)
+		}
 	}
 	if b.server != nil {
 		b.server.ControllerChanged()

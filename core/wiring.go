@@ -44,6 +44,7 @@ func (b *Broker) raftConfig() raft.Config {
 		FetchTimeout:       b.cfg.QuorumFetchTimeout,
 		RequestTimeout:     b.cfg.QuorumRequest,
 		FastFailover:       b.cfg.FastFailover(),
+		Silence:            b.cfg.Silence(),
 		LogConfig:          log,
 		SnapshotEveryBytes: b.cfg.SnapshotEveryBytes,
 	}
@@ -133,6 +134,8 @@ func (b *Broker) replicaConfig() replica.Config {
 		FastFailover:            b.cfg.FastFailover(),
 		FetchBackoff:            b.cfg.ReplicaFetchBackoff,
 		FetchTimeout:            b.cfg.ReplicaSocketTimeout,
+		FetchSilence:            b.cfg.Silence("replica.socket.timeout.ms"),
+		RetriesAtOnce:           b.cfg.Silence("replica.fetch.backoff.ms") > 0,
 		FetchMinBytes:           b.cfg.ReplicaFetchMinBytes,
 		FetchMaxBytes:           b.cfg.ReplicaResponseMax,
 		FetchPartitionMaxBytes:  b.cfg.ReplicaFetchMaxBytes,

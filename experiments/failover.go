@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -13,6 +14,10 @@ const (
 	fastCrash      = "fast fail-over: crashes"
 	fastController = "fast fail-over: controller"
 	fastFreeze     = "fast fail-over: freezes"
+	// Clients with a request timeout of 1 s show how long the cluster takes.
+	briskFreeze      = "freezes, brisk clients"
+	silentBroker     = "silence timeout: freezes"
+	silentController = "silence timeout: controller"
 )
 
 // failover takes the leader away in each way there is. A crashed process leaves a host that refuses
@@ -56,12 +61,19 @@ func failover() *Experiment {
 				return t.At(fourBrokers, wait) < t.At("crashes, session timeout 9 s", wait)+1.5
 			}},
 			{"With lockstepd's fast fail-over a crash costs less than a second, also that of the " +
-				"active controller. A frozen process still costs the session timeout.",
+				"active controller. With that alone, a frozen process still costs the session timeout.",
 				func(t *Table) bool {
 					const wait = "writes wait (s)"
 					return t.At(fastCrash, wait) < 1 && t.At(fastController, wait) < 1 &&
 						t.At(fastFreeze, wait) > 7
 				}},
+			{"With lockstepd's silence timeout and clients that retry after 1 s, a frozen process " +
+				"costs less than half of what it costs with Kafka's timing. A frozen active " +
+				"controller costs less than 5 s.", func(t *Table) bool {
+				const wait = "writes wait (s)"
+				return t.At(silentBroker, wait) < t.At(briskFreeze, wait)/2 &&
+					t.At(silentController, wait) < 5
+			}},
 			{"With acks=all, no acknowledged record is lost.",
 				func(t *Table) bool { return t.most("lost") == 0 }},
 		},
@@ -82,12 +94,26 @@ func failover() *Experiment {
 		}
 	}
 	e.add(fastCrash, fast(sim.Kill))
-	e.add(fastController, func(p *Plan) {
-		fast(sim.Kill)(p)
-		// The brokers are the voters, and each leads one partition.
-		p.Options.Cluster.Combined, p.Faults[0].Target = true, "controller"
-		p.Options.Topics[0].Partitions, p.Options.Topics[0].Replicas = 3, ""
-	})
+	e.add(fastController, func(p *Plan) { fast(sim.Kill)(p); strikeController(p) })
 	e.add(fastFreeze, fast(sim.Pause))
+	brisk := func(p *Plan) {
+		gone(sim.Pause, 9*time.Second)(p)
+		p.Options.Cluster.RequestTimeout = time.Second
+	}
+	silent := func(p *Plan) {
+		brisk(p)
+		p.Options.Properties = append(p.Options.Properties, schedule.FastFailover,
+			config.KeySilence+"=2000")
+	}
+	e.add(briskFreeze, brisk)
+	e.add(silentBroker, silent)
+	e.add(silentController, func(p *Plan) { silent(p); strikeController(p) })
 	return e
+}
+
+// strikeController makes the brokers the voters, each the leader of one partition, and aims the
+// fault at the active controller.
+func strikeController(p *Plan) {
+	p.Options.Cluster.Combined, p.Faults[0].Target = true, "controller"
+	p.Options.Topics[0].Partitions, p.Options.Topics[0].Replicas = 3, ""
 }

@@ -52,6 +52,8 @@ var (
 		"Replicas removed from the ISR of partitions that this broker leads.")
 	isrExpands = counter("kafka_server_replicamanager_isrexpands_total",
 		"Replicas added to the ISR of partitions that this broker leads.")
+	stalledFetches = counter("lockstep_replica_stalled_fetches_total",
+		"Fetches of this broker's followers that timed out. The follower then connects again.")
 	leaderRate = gauge("kafka_server_leaderreplication_byte_rate",
 		"Bytes per second sent to followers for throttled replicas.")
 	followerRate = gauge("kafka_server_followerreplication_byte_rate",
@@ -172,7 +174,8 @@ var (
 		"Unclean leader elections, which can lose committed records.")
 	earlyFences = counter("lockstep_controller_early_fences_total",
 		"Brokers that this controller fenced before their session expired. The reason is rejected "+
-			"(its address rejected connections) or restarted (a new process registered).")
+			"(its address rejected connections), silent (it sent no metadata fetch and no "+
+			"heartbeat) or restarted (a new process registered).")
 	mistakenFences = counter("lockstep_controller_mistaken_fences_total",
 		"Brokers that proved alive after this controller had fenced them early.")
 	handOvers = counter("lockstep_controller_hand_overs_total",

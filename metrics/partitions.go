@@ -51,6 +51,7 @@ func (w *writer) replicaTotals() {
 	w.count(lateTransactions, late, nil)
 	w.count(isrShrinks, w.ISRChanges.Shrinks, nil)
 	w.count(isrExpands, w.ISRChanges.Expands, nil)
+	w.count(stalledFetches, w.StalledFetches, nil)
 	w.count(leaderRate, w.Throttled.Leader, nil)
 	w.count(followerRate, w.Throttled.Follower, nil)
 	w.count(logDirsRate, w.Throttled.LogDirs, nil)

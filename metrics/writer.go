@@ -186,6 +186,7 @@ func (w *writer) controller() {
 	w.count(uncleanElections, w.UncleanElections, nil)
 	w.count(earlyFences, w.EarlyFences.Refused, w.label("reason", "rejected"))
 	w.count(earlyFences, w.EarlyFences.Restarted, w.label("reason", "restarted"))
+	w.count(earlyFences, w.EarlyFences.Silent, w.label("reason", "silent"))
 	w.count(mistakenFences, w.EarlyFences.Mistaken, nil)
 	for _, why := range slices.Sorted(maps.Keys(w.HandOvers)) {
 		w.count(handOvers, w.HandOvers[why], w.label("reason", why))

@@ -48,6 +48,29 @@ groups:
           action: >-
             kafka-cluster.sh list-endpoints --include-fenced-brokers names them. Start them, or
             unregister those that were removed permanently.
+      - alert: LiveBrokerFencedEarly
+        expr: increase(lockstep_controller_mistaken_fences_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} fenced a broker early that proved alive"
+          action: >-
+            The controller's log names the broker and the evidence. Look for a stalled machine or a
+            firewall. Raise broker.silence.timeout.ms if such stalls are normal.
+      - alert: BrokersGoSilent
+        expr: sum(increase(lockstep_controller_early_fences_total{reason="silent"}[1h])) > 2.5
+        labels: {severity: warning}
+        annotations:
+          summary: Brokers went silent three times or more within an hour
+          action: The controller's log names them. Check their machines and the network.
+      - alert: ReplicaFetchesStall
+        expr: increase(lockstep_replica_stalled_fetches_total[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Fetches of the followers on {{ $labels.instance }} keep timing out"
+          action: >-
+            The broker's log names the leader's address. Check the network between the two, and the
+            leader's disks.
       - alert: PartitionsWithoutLeader
         expr: max(kafka_controller_kafkacontroller_offlinepartitionscount) > 0
         for: 1m

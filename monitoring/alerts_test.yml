@@ -25,6 +25,26 @@ tests:
       - eval_time: 160m
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples: []
+  - name: one silent broker does not alert; a mistake, repeated silence and lasting stalls do
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x150'}
+      - {series: 'lockstep_controller_early_fences_total{job="lockstep",instance="a",reason="silent"}', values: '0x4 1x24 2x4 3x115'}
+      - {series: 'lockstep_controller_mistaken_fences_total{job="lockstep",instance="a"}', values: '0x34 1x115'}
+      - {series: 'lockstep_replica_stalled_fetches_total{job="lockstep",instance="a"}', values: '0x4 1x14 2+1x25 27x100'}
+    promql_expr_test:
+      - eval_time: 25m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 40m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="BrokersGoSilent"}', value: 1}
+          - {labels: '{alertname="LiveBrokerFencedEarly"}', value: 1}
+          - {labels: '{alertname="ReplicaFetchesStall"}', value: 1}
+      - eval_time: 120m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
   - name: all nodes are down
     interval: 1m
     input_series:

@@ -30,7 +30,7 @@ func (s *Setup) changes() (all []change) {
 	}
 	s.tryTopics(try)
 	s.tryCoordinators(try)
-	try(s.Session > briskSession && 3*s.Heartbeat <= briskSession, change{
+	try(!s.hasSilence() && s.Session > briskSession && 3*s.Heartbeat <= briskSession, change{
 		key: "broker.session.timeout.ms", value: millis(briskSession),
 		apply: func(s *Setup) { s.Session = briskSession },
 	})

@@ -1,20 +1,34 @@
 package verdict
 
 import (
+	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/scheduler/virtual"
+	"github.com/lockstep/lockstep/sim/measure"
+	"github.com/lockstep/lockstep/sim/run"
 )
 
 // otherTiming is the variant that differs from the configuration only in fast fail-over.
 const otherTiming = 1
 
-// Timing is what a killed broker costs with the other value of broker.fast.failover.enable.
+// Timing is what a killed broker and a silent machine cost with the other value of
+// broker.fast.failover.enable.
 type Timing struct {
 	FastFailover bool   `json:"fastFailover"` // of these runs; the table has the opposite
 	Text         string `json:"text"`         // for people
 	Row          Row    `json:"process"`
+	Machine      Row    `json:"machine"`
+	// The median seconds until a machine without power is replaced as the leader, in these runs
+	// and in those of the table. 0: in most runs it is not replaced before it is back.
+	Replaced        float64 `json:"replaced"`
+	ReplacedInTable float64 `json:"replacedInTable"`
 }
 
 // readFailover chooses the timing. A file without the key may be Apache Kafka's, so lockstepd's
@@ -25,7 +39,64 @@ func (a *answer) readFailover() error {
 		a.out.Setup.FastFailover = strings.EqualFold(nodes[0].value(key), "true")
 		a.use(key, nodes[0].value(key), nodes[0].given[key])
 	}
+	a.readSilence()
 	return nil
+}
+
+// readSilence follows lockstepd: a session timeout in the file wins over this key's default.
+func (a *answer) readSilence() {
+	const key = config.KeySilence
+	s, n := &a.out.Setup, &node{config: config.Default()}
+	if nodes := a.of(controllers); len(nodes) > 0 {
+		n = nodes[0]
+	}
+	if n.given[key] == "" && n.given["broker.session.timeout.ms"] != "" {
+		return
+	}
+	ms, _ := strconv.ParseInt(n.value(key), 10, 64) // config.Parse has checked it
+	s.Silence = min(config.Duration(ms, time.Millisecond), longest)
+	if s.FastFailover || n.given[key] != "" {
+		a.use(key, n.value(key), cmp.Or(n.given[key], "default"))
+	}
+}
+
+// hasSilence reports whether the controller fences a silent broker before its session expires.
+func (s *Setup) hasSilence() bool { return s.FastFailover && s.Silence > 0 }
+
+// watchElections notes when the clients' partition gets a new leader, unless the old one is back.
+func (c *clients) watchElections(o *run.RunOptions) {
+	var now scheduler.Instant
+	turn, observe := o.Turn, o.Event
+	o.Turn = func(w *virtual.World, node int32) {
+		if now = w.Now(); turn != nil {
+			turn(w, node)
+		}
+	}
+	o.Event = func(node int32, e *event.Event) {
+		if e.Kind == event.BecameLeader && e.Partition.Topic == c.schedule.Options.Topics[0].Name &&
+			c.replaced == 0 && c.struck < now && now < c.back {
+			c.replaced = now.Sub(c.struck)
+		}
+		if observe != nil {
+			observe(node, e)
+		}
+	}
+}
+
+// replaced is the median of Outcome.Replaced in seconds, for a machine that loses power.
+func (p *Plan) replaced(variant int) float64 {
+	var all measure.Sample
+	runs := p.good(variant, Host, len(p.variants[variant].outcomes[Host]))
+	for _, j := range runs {
+		if d := p.outcome(j).Replaced; d > 0 {
+			all = append(all, float64(d.Milliseconds())/1000)
+		}
+	}
+	if 2*len(all) <= len(runs) {
+		return 0
+	}
+	median, _, _ := all.Median()
+	return median
 }
 
 // timing is nil until a run with the other timing is done.
@@ -40,5 +111,12 @@ func (p *Plan) timing() *Timing {
 	}
 	t.Text = fmt.Sprintf("The table has %s. With %s (%s=%t) a killed broker stops writes for %s.",
 		table, other, config.KeyFastFailover, t.FastFailover, t.Row.Writes.Text)
+	t.Machine = p.row(otherTiming, Host)
+	t.Replaced, t.ReplacedInTable = p.replaced(otherTiming), p.replaced(0)
+	if t.Replaced > 0 && t.ReplacedInTable > 0 {
+		t.Text += fmt.Sprintf(" A machine that loses power is then replaced as the leader after "+
+			"%s, against %s for the table. Its clients also wait for their request.timeout.ms, so "+
+			"writes stop for %s.", span(t.Replaced), span(t.ReplacedInTable), t.Machine.Writes.Text)
+	}
 	return t
 }

@@ -32,3 +32,26 @@ func TestAKilledBrokerIsReportedWithBothTimings(t *testing.T) {
 		}
 	}
 }
+
+func TestASilentMachineIsReportedWithBothTimings(t *testing.T) {
+	const plain = "default.replication.factor=3\nmin.insync.replicas=2\n"
+	for file, isEarly := range map[string]bool{ // order: each alone
+		plain: true, plain + "broker.session.timeout.ms=9000\n": false,
+	} {
+		r, err := Read(&Question{Files: []File{{Name: "server.properties", Text: file}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := NewPlan(r, 1)
+		for _, j := range p.Next() {
+			if j.trouble <= Host {
+				p.Add(j, Play(p.Schedule(j), run.RunOptions{}))
+			}
+		}
+		other := p.Report().OtherTiming
+		if other.ReplacedInTable < 6 || other.Replaced == 0 || isEarly != (other.Replaced < 5) ||
+			!strings.Contains(other.Text, "replaced as the leader") {
+			t.Errorf("%q: %s", file, other.Text)
+		}
+	}
+}

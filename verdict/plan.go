@@ -56,7 +56,7 @@ func (p *Plan) Next() []Job {
 	if len(p.path) == 0 {
 		p.path = []int{0}
 		return append(p.jobs(0, p.variants[0].setup.Troubles(), p.seeds),
-			p.jobs(otherTiming, []Trouble{Process}, p.trials())...)
+			p.jobs(otherTiming, []Trouble{Process, Host}, p.trials())...)
 	}
 	for {
 		n := len(p.searches)

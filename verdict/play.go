@@ -27,6 +27,8 @@ type Outcome struct {
 	Failure       string        // why the run says nothing; empty if it does
 	Verdict       run.Verdict
 	Interrupted   bool
+	// Replaced is how long after the trouble the partition had a new leader; 0 if it got none.
+	Replaced time.Duration
 }
 
 // Play does a run of a Setup's schedule.
@@ -37,6 +39,7 @@ func Play(s *schedule.Schedule, o run.RunOptions) *Outcome {
 		c.commits = &commits{log: log}
 		o.Trace = c.commits
 	}
+	c.watchElections(&o)
 	r := run.Run(s, o)
 	out := &Outcome{Digest: r.Expected().Digest, Verdict: r.Verdict(), Interrupted: r.Interrupted}
 	switch {
@@ -55,7 +58,7 @@ func (c *clients) tell(out *Outcome, r *run.Result) {
 	steady := c.Producer(0, r)
 	out.Writes = c.outage(c.writes, steady.Unavailable)
 	out.Reads = c.outage(c.reads, c.Consumer(0).Unavailable)
-	out.Latency = steady.P50
+	out.Latency, out.Replaced = steady.P50, c.replaced
 	for i, lost := range r.Lost {
 		out.Lost += lost
 		out.LostTime += time.Duration(lost) * c.schedule.Options.Producers[i].Interval

@@ -50,6 +50,9 @@ func (s *Setup) Schedule(t Trouble, away time.Duration, seed uint64) *schedule.S
 	if s.FastFailover {
 		o.Properties = append(o.Properties, schedule.FastFailover)
 	}
+	if s.hasSilence() {
+		o.Properties = append(o.Properties, config.KeySilence+"="+millis(s.Silence))
+	}
 	switch t {
 	case Offsets:
 		replicas = s.place(r, s.Offsets.RF)

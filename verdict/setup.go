@@ -19,6 +19,8 @@ type Setup struct {
 
 	ElectionRule string // unclean.recovery.rule, one of its two values; empty: Apache Kafka's
 	FastFailover bool   // broker.fast.failover.enable
+	// Silence is the broker.silence.timeout.ms that applies with FastFailover; 0: none does.
+	Silence time.Duration
 
 	// RacksAreKnown says that brokers have a broker.rack. Else the controller places replicas as if
 	// there were no racks.

@@ -14,8 +14,9 @@ type clients struct {
 	schedule          *schedule.Schedule
 	struck, back, end scheduler.Instant
 	writes, reads     gap
-	before            int64    // records that were acknowledged before the trouble
-	commits           *commits // of a coordinator; nil if none dies
+	before            int64         // records that were acknowledged before the trouble
+	commits           *commits      // of a coordinator; nil if none dies
+	replaced          time.Duration // see Outcome
 }
 
 // gap is the time between the last success before what died was back, and the first one after that.

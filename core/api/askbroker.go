@@ -31,7 +31,7 @@ func (s *Server) AskBroker(id int32, req kmsg.Request, done func(kmsg.Response, 
 		s.Env.Loop.Defer(func() { done(nil, kerr.BrokerNotAvailable) })
 		return
 	}
-	s.Peers.Lane(a.Name).Send(addr, req, askBrokerTimeout, func(r *wire.Response, err error) {
+	s.brokerLane(a.Name).Send(addr, req, askBrokerTimeout, func(r *wire.Response, err error) {
 		if err != nil {
 			done(nil, err)
 			return

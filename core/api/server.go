@@ -85,6 +85,7 @@ type Server struct {
 	topic         topicMemo
 	news          news
 	deadLeaders   deadLeaders
+	brokerLanes   []*wire.Peers // that AskBroker has used
 	telemetry     telemetry
 	quotas        *quota.Manager
 	admission     admission

@@ -26,6 +26,13 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "broker.id", Type: Int, Default: "-1", Min: -1, Max: math.MaxInt32, Doc: "Deprecated name of node.id."},
 	{Name: "broker.rack", Type: String, Null: true, Doc: "Rack or availability zone of this broker. The controller spreads a partition's replicas over racks."},
 	{Name: "broker.session.timeout.ms", Type: Int, Default: "9000", Min: 1, Max: math.MaxInt32, Doc: "Time without a heartbeat after which the controller fences a broker."},
+	{
+		Name: KeySilence, Type: Int, Default: "2000", Max: math.MaxInt32,
+		Doc: "Time without a metadata fetch or heartbeat after which the controller fences a " +
+			"broker early; at least 1000. It also limits how long nodes wait in dead " +
+			"connections. The default does not shorten a timeout that is set, such as " +
+			"broker.session.timeout.ms. 0 or broker.fast.failover.enable=false turns it off.",
+	},
 	{Name: "compression.gzip.level", Type: Int, Default: "-1", Min: -1, Max: 9, Not: []int64{0}, Doc: "Compression level when compression.type is gzip."},
 	{Name: "compression.lz4.level", Type: Int, Default: "9", Min: 1, Max: 17, Doc: "Compression level when compression.type is lz4."},
 	{Name: "compression.type", Type: String, Default: "producer", Values: []string{"uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"}, Doc: "Default for the topic config compression.type."},

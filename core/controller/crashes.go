@@ -39,6 +39,7 @@ type FastFailover struct {
 	Enabled   bool          // broker.fast.failover.enable
 	Listener  string        // inter.broker.listener.name: the listener to probe, if a broker has it
 	Heartbeat time.Duration // broker.heartbeat.interval.ms
+	Silence   time.Duration // broker.silence.timeout.ms; 0: a silent broker keeps its session
 }
 
 // Connection identifies a connection to this node. The controller only compares it.
@@ -56,6 +57,8 @@ type contact struct {
 	reachWait     time.Duration     // from the last attempt to reachAt
 	isUnreachable bool              // the last attempt failed
 	suspicion     *suspicion        // nil: the connections have not ended since the last heartbeat
+
+	hearing hearing // see silence.go
 }
 
 // suspicion is the result of the probes since a broker's connections ended.
@@ -97,6 +100,7 @@ func (c *Controller) OnHeartbeatConnection(id int32, epoch int64, conn Connectio
 		return
 	}
 	k.heartbeats, k.suspicion = conn, nil
+	c.hear(k, c.env.Loop.Now())
 	c.onProofOfLife(id, epoch)
 	if k.addr == "" {
 		c.reach(k)
@@ -109,6 +113,7 @@ func (c *Controller) OnHeartbeatConnection(id int32, epoch int64, conn Connectio
 func (c *Controller) OnFetchConnection(id int32, conn Connection) {
 	if k := c.contactOf(id); k != nil {
 		k.fetches = conn
+		c.hear(k, c.env.Loop.Now())
 	}
 }
 

@@ -13,11 +13,11 @@ import (
 	"github.com/lockstep/lockstep/scheduler"
 )
 
-// Fencing a broker before its session expires, on the evidence of crashes.go.
+// Fencing a broker before its session expires, on the evidence of crashes.go or silence.go.
 //
-// A firewall can forge that evidence. acks=all records are safe all the same, as they are when a
-// timeout fences a live broker: they rest on leader epochs and on ISR changes by the controller.
-// The rules here bound what a mistake costs in availability.
+// A firewall or a stall can forge that evidence. acks=all records are safe all the same, as they
+// are when a timeout fences a live broker: they rest on leader epochs and on ISR changes by the
+// controller. The rules here bound what a mistake costs in availability.
 
 // After a fenced broker has proved alive, the controller fences none early for firstPause. Each
 // further mistake in its epoch doubles that, pauseDoublings times at most.
@@ -33,6 +33,7 @@ type failover struct {
 	absences    []absence
 	mistakes    int
 	pausedUntil scheduler.Instant
+	watch       silenceWatch
 
 	// Of this process: what the committed metadata has shown, also while it was not active.
 	unfenced map[int32]int64 // broker epochs, by broker id
@@ -52,16 +53,21 @@ type absence struct {
 type absenceCause int8
 
 const (
-	crashed   absenceCause = iota // this controller acted on its evidence
+	crashed   absenceCause = iota // this controller acted on refused connections
+	silent                        // this controller acted on missing fetches and heartbeats
 	restarted                     // a new process registered
 	inherited                     // another controller fenced the broker, early or not
 )
+
+// isOwn reports whether this controller fenced the broker early, and has had no heartbeat since.
+func (a absence) isOwn() bool { return a.cause == crashed || a.cause == silent }
 
 // EarlyFences counts what this node has decided before a broker's session expired.
 type EarlyFences struct {
 	Refused   int64 // the broker's address refused connections
 	Restarted int64 // a new process of the broker registered
-	Mistaken  int64 // of Refused: the broker proved alive
+	Mistaken  int64 // of Refused and Silent: the broker proved alive
+	Silent    int64 // the broker sent neither a metadata fetch nor a heartbeat
 }
 
 // EarlyFences returns the counts since this node started.
@@ -106,6 +112,7 @@ func (c *Controller) beginFailover() {
 func (c *Controller) endFailover() {
 	f := &c.failover
 	f.contacts, f.absences, f.mistakes, f.pausedUntil = nil, nil, 0, 0
+	f.watch = silenceWatch{}
 }
 
 // beginAbsence notes an absence. At its end the elections that waited for it take place.
@@ -123,12 +130,12 @@ func (c *Controller) beginAbsence(a absence) {
 // isAway reports whether an absence lasts: the session would still run, and the broker is not back.
 func (c *Controller) isAway(a absence) bool {
 	b := c.img.Broker(a.id)
-	return c.env.Loop.Now() < a.until && b != nil && (b.Fenced || a.cause == crashed && b.Epoch == a.epoch)
+	return c.env.Loop.Now() < a.until && b != nil && (b.Fenced || a.isOwn() && b.Epoch == a.epoch)
 }
 
 func (c *Controller) hasActedOn(k *contact) bool {
 	return slices.ContainsFunc(c.failover.absences, func(a absence) bool {
-		return a.id == k.id && a.epoch == k.epoch && a.cause == crashed
+		return a.id == k.id && a.epoch == k.epoch && a.isOwn()
 	})
 }
 
@@ -204,8 +211,9 @@ func (c *Controller) earlyFenceRecords(b *metadata.Broker) (records []metadata.R
 }
 
 // bumpLeaderEpochs has each change begin a leader epoch, in which the leader forgets how far its
-// followers were. A leader's high watermark also waits for a follower outside the ISR, if that is
-// unfenced and was caught up within replica.lag.time.max.ms.
+// followers were. Apache Kafka's leaders need that, Lockstep's do not: Kafka's high watermark also
+// waits for a follower that has left the ISR, if that is unfenced and was caught up within
+// replica.lag.time.max.ms.
 func (c *Controller) bumpLeaderEpochs(changes []metadata.Record) {
 	for _, change := range changes {
 		if r := change.(*metadata.PartitionChangeRecord); r.Leader == metadata.NoLeaderChange {
@@ -219,12 +227,17 @@ func (c *Controller) bumpLeaderEpochs(changes []metadata.Record) {
 func (c *Controller) onProofOfLife(id int32, epoch int64) {
 	f := &c.failover
 	at := slices.IndexFunc(f.absences, func(a absence) bool {
-		return a.id == id && a.epoch == epoch && a.cause == crashed
+		return a.id == id && a.epoch == epoch && a.isOwn()
 	})
 	if at < 0 {
 		return
 	}
+	was := f.absences[at]
 	f.absences[at].cause = inherited // it is away until the heartbeat has unfenced it
+	if was.cause == silent {
+		c.onSilenceEnded(was)
+		return
+	}
 	pause := firstPause << min(f.mistakes, pauseDoublings)
 	f.mistakes++
 	f.counts.Mistaken++
@@ -268,7 +281,8 @@ func (c *Controller) whyRestarted(old *metadata.Broker, req *kmsg.BrokerRegistra
 	}
 	sameDirs := slices.ContainsFunc(req.LogDirs, func(d [16]byte) bool { return slices.Contains(old.Dirs, d) })
 	sameAddrs := len(old.Endpoints) > 0 && slices.Equal(old.Endpoints, endpoints(req.Listeners))
-	wasRefused := c.absenceOf(old) != nil || k.suspicion != nil && k.suspicion.wasRefused
+	away := c.absenceOf(old)
+	wasRefused := away != nil && away.cause != silent || k.suspicion != nil && k.suspicion.wasRefused
 	switch {
 	case wasRefused && sameDirs:
 		return "the old process has closed its sockets, and the new one has its log directory"
@@ -282,8 +296,8 @@ func (c *Controller) whyRestarted(old *metadata.Broker, req *kmsg.BrokerRegistra
 }
 
 func (c *Controller) missedHeartbeat(b *metadata.Broker) bool {
-	silent := c.cfg.SessionTimeout - c.sessions.byID[b.ID].expires.Sub(c.env.Loop.Now())
-	return silent > c.cfg.FastFailover.Heartbeat*5/4
+	s := c.sessions.byID[b.ID]
+	return s == nil || c.cfg.SessionTimeout-s.expires.Sub(c.env.Loop.Now()) > c.cfg.FastFailover.Heartbeat*5/4
 }
 
 // noteRestart runs before an accepted registration ends the incarnation old, which may be nil.
@@ -297,11 +311,17 @@ func (c *Controller) noteRestart(old *metadata.Broker, req *kmsg.BrokerRegistrat
 }
 
 func (c *Controller) emitAbout(kind event.Kind, b *metadata.Broker, count int, note string) {
+	c.env.Event.Emit(c.eventAbout(kind, b, count, note))
+}
+
+func (c *Controller) eventAbout(
+	kind event.Kind, b *metadata.Broker, count int, note string,
+) *event.Event {
 	left := time.Duration(0)
 	if s := c.sessions.byID[b.ID]; s != nil {
 		left = max(s.expires.Sub(c.env.Loop.Now()), 0)
 	}
-	c.env.Event.Emit(&event.Event{
+	return &event.Event{
 		Kind: kind, Peer: b.ID, Epoch: -1, Offset: left.Milliseconds(), Len: int64(count), Note: note,
-	})
+	}
 }

@@ -158,7 +158,7 @@ const (
 	InternalTopicFailed
 
 	// Events of fast fail-over come from the active controller. Peer: the broker,
-	// Offset: the ms that are left of its session.
+	// Offset: the ms that are left of its session, Reason: ReasonSilent if that is the evidence.
 
 	// BrokerFencedEarly comes before the records. Note: the evidence, Len: partitions of which the
 	// broker is the last in-sync replica; if there are any, it stays unfenced and keeps only those

@@ -25,7 +25,7 @@ var groupTypeNames = [...]string{
 // String returns the type's name in ListGroups.
 func (t GroupType) String() string { return groupTypeNames[t] }
 
-// Reason is why a group or a transaction changed.
+// Reason is why a group, a transaction or a broker changed.
 type Reason uint8
 
 // The reasons. The zero value means that the event has none.
@@ -53,6 +53,8 @@ const (
 	ReasonTransactionTimeout // a transaction was open for longer than transaction.timeout.ms
 	ReasonFenced             // InitProducerId fenced the producer of an open transaction
 
+	ReasonSilent // a broker sent neither a metadata fetch nor a heartbeat
+
 	numReasons
 )
 
@@ -65,6 +67,7 @@ var reasonNames = [numReasons]string{
 	ReasonWriteFailed: "write-failed", ReasonMigration: "migration",
 	ReasonRequested: "requested", ReasonRetention: "retention",
 	ReasonTransactionTimeout: "transaction-timeout", ReasonFenced: "fenced",
+	ReasonSilent: "silent",
 }
 
 func (r Reason) String() string { return reasonNames[r] }

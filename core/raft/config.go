@@ -39,6 +39,7 @@ type Config struct {
 	RequestTimeout     time.Duration // 2 s
 	FetchMaxWait       time.Duration // 500 ms; of our own long polls
 	FastFailover       bool          // a refused connection to the leader starts a pre-vote
+	Silence            time.Duration // broker.silence.timeout.ms; 0: off. See silence.go
 
 	LogConfig          storage.LogConfig
 	SnapshotEveryBytes int64 // 20 MiB; of the log since the latest snapshot, for SnapshotDue

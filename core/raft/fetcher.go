@@ -28,6 +28,10 @@ type fetcher struct {
 	next       int  // voter to ask next
 	timer      scheduler.Timer
 
+	// See silence.go.
+	searchUntil scheduler.Instant
+	sentAt      scheduler.Instant
+
 	truncating  bool
 	truncations int   // so far
 	leaderHW    int64 // latest high watermark that the leader told
@@ -113,6 +117,7 @@ func (f *fetcher) send(to network.Addr) {
 		req = n.fetchSnapshotRequest(f.download)
 	} else {
 		req = n.fetchRequest()
+		f.onSend(req.(*kmsg.FetchRequest))
 	}
 	n.peers.send(to, req, f.patience(), func(r reply, err error) {
 		n.step(func() {
@@ -120,6 +125,7 @@ func (f *fetcher) send(to network.Addr) {
 			case generation != f.generation:
 			case err != nil:
 				n.onFetchFailed(to)
+				f.beginSearch(err)
 			default:
 				n.onFetchResponse(to, r.body)
 			}
@@ -136,6 +142,9 @@ func (f *fetcher) send(to network.Addr) {
 // meanwhile, answers no heartbeat, and gives up in the end.
 func (f *fetcher) patience() time.Duration {
 	if _, ok := f.n.state.(*follower); ok && f.astray {
+		return f.n.cfg.FetchTimeout / 4
+	}
+	if f.isSearching() {
 		return f.n.cfg.FetchTimeout / 4
 	}
 	return f.n.cfg.FetchMaxWait + f.n.cfg.RequestTimeout
@@ -201,6 +210,7 @@ func (f *fetcher) backOff() {
 
 func (f *fetcher) onBackoff() {
 	f.backingOff = false
+	f.astray = f.astray || f.n.isFollower() && f.n.env.Loop.Now() < f.searchUntil
 	f.proceed()
 }
 

@@ -1,5 +1,7 @@
 package raft
 
+import "github.com/lockstep/lockstep/scheduler"
+
 // follower fetches from the leader of the epoch. A voter that hears nothing from it for a fetch
 // timeout asks for an election.
 type follower struct {
@@ -7,6 +9,7 @@ type follower struct {
 	fetched bool // at least once from this leader
 	// wasCutOff: a connection to the leader has failed since it was last heard; see vacancy.go.
 	wasCutOff bool
+	heardAt   scheduler.Instant // the leader's last response, if fetched
 }
 
 func (s *follower) name() string { return "follower" }
@@ -29,11 +32,16 @@ func (s *follower) canGrantVote(_ voterKey, upToDate, preVote bool) bool {
 	return preVote && !s.fetched && upToDate
 }
 
-func (s *follower) onTimeout() { s.n.stand() }
+func (s *follower) onTimeout() {
+	if !s.n.beginSilentVacancy(s) {
+		s.n.stand()
+	}
+}
 
 // onHeard notes an answer of the leader.
 func (s *follower) onHeard() {
 	s.fetched, s.wasCutOff, s.n.vacancy = true, false, nil
+	s.heardAt, s.n.fetcher.searchUntil = s.n.env.Loop.Now(), 0
 	if s.n.mayStand() {
 		s.n.arm(s.n.cfg.FetchTimeout)
 	}

@@ -33,6 +33,10 @@ type vacancy struct {
 	addr          network.Addr // answered a fetch in this epoch, and refused a connection later
 	since         scheduler.Instant
 	timeoutAt     scheduler.Instant // when the fetch timeout would have expired
+
+	// Of a leader that went silent, which has no addr; see silence.go.
+	heardAt    scheduler.Instant
+	isPassedOn bool // to this node's controller
 }
 
 // refusals is what a node needs of its connections for the shortcut; see wire.Peers.
@@ -155,7 +159,7 @@ func (n *Node) seeksSuccessor() bool {
 // connections recently, and the address at which it did.
 func (n *Node) RefusedLeader() (id int32, addr network.Addr, ok bool) {
 	v := n.vacancy
-	if v == nil || n.env.Loop.Now().Sub(v.since) > refusalCounts {
+	if v == nil || v.addr == "" || n.env.Loop.Now().Sub(v.since) > refusalCounts {
 		return none, "", false
 	}
 	return v.leader, v.addr, true

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"slices"
+	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
@@ -37,6 +38,7 @@ type fetcher struct {
 	backoff   scheduler.Timer
 	backing   bool // off, after a request failed as a whole
 	stopped   bool
+	stall     stall
 
 	// Bound once, so that a request allocates no closure.
 	onTurnEnd func()
@@ -94,6 +96,7 @@ func (f *fetcher) add(p *Partition) {
 	w := &p.follow
 	p.assert(w.fetcher == nil, "two fetchers have the partition")
 	p.assert(f.leader != f.m.cfg.NodeID, "the replica follows itself")
+	f.forgetOutage()
 	w.fetcher, w.state, w.inSession, w.dirty = f, fetching, false, false
 	f.byTopicID[p.key()] = w
 	at, _ := slices.BinarySearchFunc(f.active, p.id, compareFollowing)
@@ -156,7 +159,7 @@ func (f *fetcher) send() {
 		return
 	}
 	f.inFlight = true
-	f.lane.Send(f.addr, &f.req, f.m.cfg.FetchTimeout, f.onAnswer)
+	f.lane.Send(f.addr, &f.req, f.beginWait(), f.onAnswer)
 }
 
 // build makes f.req: everything, or what changed since the last request of the session.
@@ -268,8 +271,9 @@ func (f *fetcher) onResponse(r *wire.Response, err error) {
 		r.Release()
 		return
 	}
+	f.endWait(err)
 	if err != nil {
-		f.onFailure()
+		f.backOff(f.retryWait())
 		return
 	}
 	body := r.Body.(*kmsg.FetchResponse)
@@ -319,14 +323,16 @@ func isSessionError(code int16) bool {
 	return code == kerr.FetchSessionIDNotFound.Code || code == kerr.InvalidFetchSessionEpoch.Code || code == kerr.FetchSessionTopicIDError.Code
 }
 
-// onFailure backs off: the leader was not reached, or refused the request as a whole.
-func (f *fetcher) onFailure() {
+// onFailure backs off: the leader refused the request as a whole.
+func (f *fetcher) onFailure() { f.backOff(f.m.cfg.FetchBackoff) }
+
+func (f *fetcher) backOff(wait time.Duration) {
 	f.session.restart()
 	f.backing = true
 	if f.backoff == nil {
-		f.backoff = f.m.loop.AfterFunc(f.m.cfg.FetchBackoff, f.onBackoff)
+		f.backoff = f.m.loop.AfterFunc(wait, f.onBackoff)
 	} else {
-		f.backoff.Reset(f.m.cfg.FetchBackoff)
+		f.backoff.Reset(wait)
 	}
 }
 

@@ -50,6 +50,10 @@ type Config struct {
 	Throttle ThrottleConfig
 
 	FastFailover bool // broker.fast.failover.enable: see HurryFollowers
+	// FetchSilence is broker.silence.timeout.ms, or 0 if a fetch waits for FetchTimeout. See stall.go.
+	FetchSilence time.Duration
+	// RetriesAtOnce: after a lost connection only that connection's backoff delays the next fetch.
+	RetriesAtOnce bool
 
 	// VerifiesFetches reports whether the log validates what consumers fetch of a topic. Nil: never.
 	VerifiesFetches func(topic string) bool
@@ -130,6 +134,7 @@ type Manager struct {
 	throttles       throttles
 	past            Traffic // of partitions that are gone
 	changes         ISRChanges
+	stalledFetches  int64
 	onLogDirFailure func(error)
 	onLogDirOffline func(error)
 }

@@ -90,7 +90,8 @@ func (p *Peers) Send(to network.Addr, req kmsg.Request, timeout time.Duration, d
 	}
 	peer := p.peer(to)
 	c := p.call()
-	c.done, c.deadline = done, p.e.Loop.Now().Add(timeout)
+	c.done, c.sentAt = done, p.e.Loop.Now()
+	c.deadline = c.sentAt.Add(timeout)
 	c.id = CorrelationID(req.Key(), req.GetVersion(), peer.seq)
 	peer.seq++
 	c.buf = AppendRequest(c.buf[:0], req, c.id, p.clientID)
@@ -132,6 +133,7 @@ func (p *Peers) peer(to network.Addr) *peer {
 type call struct {
 	p        *Peers
 	id       int32 // correlation id
+	sentAt   scheduler.Instant
 	deadline scheduler.Instant
 	done     func(*Response, error)
 	buf      []byte

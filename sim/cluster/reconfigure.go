@@ -31,7 +31,9 @@ func (n *Node) Reconfigure() {
 
 func (n *Node) configure() (err error) {
 	// A simulated cluster has Kafka's timing unless its schedule says otherwise.
-	props := schedule.Properties([][2]string{{config.KeyFastFailover, "false"}})
+	props := schedule.Properties([][2]string{
+		{config.KeyFastFailover, "false"}, {config.KeySilence, "0"},
+	})
 	props = append(props, schedule.Properties([][2]string{{config.KeyScrubRate, "0"}})...)
 	props = append(props, n.properties(&n.Cluster.schedule.Options.Cluster)...)
 	if c := n.Cluster; c.HasMoved() {

@@ -18,6 +18,9 @@ import (
 // availabilityScenario is the Scenario of such a seed's schedule.
 const availabilityScenario = "availability"
 
+// clientCut is the label of the fault that isolates a client.
+const clientCut = "isolate/client"
+
 // drawsAvailability reports whether a seed is an availability seed by default: one in five is.
 func drawsAvailability(seed uint64) bool {
 	return virtual.Rand(seed, "options/availability").IntN(5) == 0
@@ -70,6 +73,7 @@ func (v Variant) drawAvailability(seed uint64) *Schedule {
 		o.Properties = append(o.Properties, KeyRecoveryRule+"="+v.Rule)
 	}
 	o.drawFailover(seed)
+	s.drawQuietFault()
 	o.drawScrubber(seed)
 	if v.Tiered || isTieredByDefault {
 		s.drawTierAvailability()
@@ -178,7 +182,7 @@ func (s *Schedule) drawCoordinated(r *rand.Rand) {
 			o.Txns[0].Hold, at = 20*time.Second, at+9*time.Second
 		}
 		s.Faults = append(s.Faults, Fault{
-			Label: Isolate.String() + "/client", Kind: Isolate, Target: client,
+			Label: clientCut, Kind: Isolate, Target: client,
 			At: at, For: o.For - at,
 		})
 	}

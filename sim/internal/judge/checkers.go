@@ -72,6 +72,8 @@ const (
 	A11
 	A12
 	A13
+	A16
+	A17
 
 	numCheckers
 )
@@ -247,6 +249,11 @@ var table = [numCheckers]Row{
 	A13: {"A13", "P9", "tiered reads are served in time",
 		"the time in which a tiered cluster serves a consumer with its bound, and each " +
 			"KAFKA_STORAGE_ERROR with its cause"},
+	A16: {"A16", "P9", "a silent broker leaves its ISRs soon",
+		"the time until a frozen or cut-off broker leaves its ISRs with broker.silence.timeout.ms"},
+	A17: {"A17", "P9", "followers do not wait in dead connections",
+		"the time in which a partition commits, after a fault that broke connections or a " +
+			"network partition that healed, with its bound"},
 }
 
 // Rows returns the table. The index of a row is its ID.

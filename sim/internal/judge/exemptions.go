@@ -223,7 +223,7 @@ var exemptions = [numWaivers]WaiverRow{
 	},
 	FaultLingers: {
 		Name: "fault-lingers", Promise: "P9",
-		Checkers: []ID{A1, A2, A3, A4, A5, A6, A7, A8, A9, A10, A12, A13},
+		Checkers: []ID{A1, A2, A3, A4, A5, A6, A7, A8, A9, A10, A12, A13, A16},
 		Text: "a node is starting, an operator's procedure or a partial fault is under way, a " +
 			"buggify site delays something, or the network still holds up a message after a " +
 			"fault: only fencing has a bound",
@@ -239,7 +239,7 @@ var exemptions = [numWaivers]WaiverRow{
 	},
 	TimeoutTight: {
 		Name: "timeout-tight", Promise: "P9",
-		Checkers: []ID{A1, A2, A3, A4, A5, A6, A7, A8, A9, A10, A12, A13, LV},
+		Checkers: []ID{A1, A2, A3, A4, A5, A6, A7, A8, A9, A10, A12, A13, A16, LV},
 		Text: "a session, fetch or election timeout is so short that a healthy node can miss " +
 			"it: a fence, ISR change or election counts as a fault, and the bounds start " +
 			"again",

@@ -128,12 +128,9 @@ var eventLines = [event.NumKinds]eventLine{
 	event.BrokerRegistered: says(loggerController, levelInfo, "registered broker %d", peer),
 	event.BrokerFenced: {logger: loggerController, text: brokerFenced,
 		levelOf: func(n *node, e *event.Event) level { return levelIf(n.hasSaidGoodbye(e.Peer), levelInfo, levelWarn) }},
-	event.BrokerFencedEarly: {logger: loggerController, level: levelWarn, text: brokerFencedEarly},
-	event.EarlyFenceWithheld: says(loggerController, levelWarn, "broker %d seems to have crashed, "+
-		"but is not fenced before broker.session.timeout.ms while %s", peer, note),
-	event.BrokerProvedAlive: says(loggerController, levelWarn, "broker %d was fenced early, but is "+
-		"alive: a firewall or proxy may have rejected connections. This controller fences no broker "+
-		"early for %d s; broker.fast.failover.enable=false turns that off permanently", peer, length),
+	event.BrokerFencedEarly:  {logger: loggerController, level: levelWarn, text: brokerFencedEarly},
+	event.EarlyFenceWithheld: {logger: loggerController, level: levelWarn, text: earlyFenceWithheld},
+	event.BrokerProvedAlive:  {logger: loggerController, level: levelWarn, text: brokerProvedAlive},
 	event.BrokerRestartedEarly: says(loggerController, levelInfo,
 		"broker %d has restarted, and its old session ends early: %s", peer, note),
 	event.BrokerUnfenced: says(loggerController, levelInfo, "unfenced broker %d: it serves clients", peer),
@@ -327,6 +324,26 @@ func brokerFencedEarly(_ *node, e *event.Event) string {
 	return fmt.Sprintf("broker %d is fenced early from its replicated partitions, %d ms before its "+
 		"session expires: %s. Until then it keeps those of which it is the last in-sync replica "+
 		"(partitions: %d)", e.Peer, e.Offset, e.Note, e.Len)
+}
+
+func earlyFenceWithheld(_ *node, e *event.Event) string {
+	seems := "seems to have crashed"
+	if e.Reason == event.ReasonSilent {
+		seems = "is silent"
+	}
+	return fmt.Sprintf("broker %d %s, but is not fenced before broker.session.timeout.ms while %s",
+		e.Peer, seems, e.Note)
+}
+
+func brokerProvedAlive(_ *node, e *event.Event) string {
+	if e.Reason == event.ReasonSilent {
+		return fmt.Sprintf("broker %d was fenced early, but is alive: its machine or the network "+
+			"has stalled. This controller fences no silent broker early for %d s; raise "+
+			"broker.silence.timeout.ms if such stalls are normal", e.Peer, e.Len)
+	}
+	return fmt.Sprintf("broker %d was fenced early, but is alive: a firewall or proxy may have "+
+		"rejected connections. This controller fences no broker early for %d s; "+
+		"broker.fast.failover.enable=false turns that off permanently", e.Peer, e.Len)
 }
 
 func uncleanElection(_ *node, e *event.Event) string {

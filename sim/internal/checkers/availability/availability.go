@@ -7,6 +7,7 @@
 package availability
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
@@ -59,6 +60,7 @@ type Checker struct {
 	waits map[wait]*waiting
 
 	controller      *cluster.Node // the active one; may be nil or dead
+	predecessor     *cluster.Node // the active controller of the epoch before; may be nil
 	controllerEpoch int32
 	controllerSince scheduler.Instant
 	candidacies     candidacies
@@ -79,6 +81,7 @@ type Checker struct {
 	rates        rates
 
 	earlyFences map[int32]*earlyFences // by controller
+	commitWaits map[event.Partition]commitWait
 
 	// metadataFailed is by broker: until when it reported that __remote_log_metadata fails.
 	metadataFailed map[int32]metadataOutages
@@ -104,6 +107,7 @@ func New(s Setting) *Checker {
 		Setting: s, waits: map[wait]*waiting{}, logEnds: map[event.Partition]logEnd{},
 		paces: map[replicaOf]pace{}, remoteReads: map[int32]remoteReads{},
 		transactions: newTransactions(),
+		commitWaits:  map[event.Partition]commitWait{},
 		earlyFences:  map[int32]*earlyFences{}, metadataFailed: map[int32]metadataOutages{},
 	}
 	a.stretch = stretch{Setting: &a.Setting, bounds: &a.bounds}
@@ -128,6 +132,7 @@ func (a *Checker) Look(now scheduler.Instant) {
 	a.observeController()
 	a.checkFencing()
 	a.checkThrottle()
+	a.checkCommits()
 	if now == a.stretch.start {
 		a.steadySince = now
 		return
@@ -138,6 +143,7 @@ func (a *Checker) Look(now scheduler.Instant) {
 	}
 	img := a.controller.Broker.Controller().Image()
 	a.checkFastFailover(img)
+	a.checkSilentFailover(img)
 	isSteady := a.checkUnfencing(img)
 	img.Partitions(func(p *metadata.Partition) bool {
 		isSteady = a.checkPartition(img, p) && isSteady
@@ -205,6 +211,7 @@ func (a *Checker) observeController() {
 		a.layout.observe(active.Broker.Controller().Image(), a.now)
 	}
 	if active != a.controller || epoch != a.controllerEpoch {
+		a.predecessor = cmp.Or(a.controller, a.predecessor)
 		a.controller, a.controllerEpoch, a.controllerSince = active, epoch, a.now
 	}
 }

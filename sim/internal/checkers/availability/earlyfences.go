@@ -13,9 +13,9 @@ import (
 )
 
 // A12, fast fail-over. A controller fences a broker early only after the network has refused the
-// controller's own connection to it. That may be a false alarm, so the fence must not spread, must
-// not cost a partition its leader, and must not lead to an unclean election. And a broker that is
-// killed in a healthy cluster must in fact lose its partitions soon.
+// controller's own connection to it, or for its silence (silence.go). That may be a false alarm, so
+// the fence must not spread, must not cost a partition its leader, and must not lead to an unclean
+// election. And a broker that is killed in a healthy cluster must in fact lose its partitions soon.
 
 const (
 	refusalCounts  = time.Second // a refusal is evidence for so long
@@ -27,6 +27,8 @@ const (
 type earlyFences struct {
 	all      []earlyFence
 	provedAt scheduler.Instant // when the last of those brokers proved alive; 0: none did
+	// spokeAt is the same for a silent broker, within its session. It pauses only such fences.
+	spokeAt scheduler.Instant
 }
 
 type earlyFence struct {
@@ -35,6 +37,7 @@ type earlyFence struct {
 	at, until scheduler.Instant // until: when the session would have expired
 	turn      uint64
 	isAlive   bool
+	isSilent  bool
 }
 
 // onFailoverEvent takes an event of a controller.
@@ -50,7 +53,7 @@ func (a *Checker) onFailoverEvent(node int32, e *event.Event, now scheduler.Inst
 		epoch := a.Cluster.ControllerImage(node).Broker(e.Peer).Epoch
 		for i := range of.all {
 			if f := &of.all[i]; f.broker == e.Peer && f.epoch == epoch && !f.isAlive {
-				f.isAlive, of.provedAt = true, now
+				of.onProof(f, now)
 			}
 		}
 	case e.Kind == event.PartitionChanged && e.Peer < 0:
@@ -62,12 +65,22 @@ func (a *Checker) onFailoverEvent(node int32, e *event.Event, now scheduler.Inst
 	}
 }
 
+func (of *earlyFences) onProof(f *earlyFence, now scheduler.Instant) {
+	switch f.isAlive = true; {
+	case !f.isSilent:
+		of.provedAt = now
+	case now < f.until:
+		of.spokeAt = now
+	}
+}
+
 func (a *Checker) onEarlyFence(node int32, e *event.Event, now scheduler.Instant) {
 	c := a.Cluster
 	img := c.ControllerImage(node)
 	f := earlyFence{
 		broker: e.Peer, epoch: img.Broker(e.Peer).Epoch, turn: a.World.Cause(),
 		at: now, until: now.Add(time.Duration(e.Offset) * time.Millisecond),
+		isSilent: e.Reason == event.ReasonSilent,
 	}
 	of := a.earlyFences[node]
 	if of == nil {
@@ -82,7 +95,7 @@ func (a *Checker) onEarlyFence(node int32, e *event.Event, now scheduler.Instant
 	switch {
 	case !a.Schedule.Options.HasFastFailover():
 		f.fail(check, node, "fast fail-over is off")
-	case refused == 0 || now.Sub(refused) > refusalCounts:
+	case !f.isSilent && (refused == 0 || now.Sub(refused) > refusalCounts):
 		f.fail(check, node, "that broker has not rejected a connection of the controller")
 	case away >= 0:
 		f.fail(check, node, "broker %d, fenced early at %s, is not back: a cascade",
@@ -90,6 +103,8 @@ func (a *Checker) onEarlyFence(node int32, e *event.Event, now scheduler.Instant
 	case of.provedAt > 0 && now.Sub(of.provedAt) < mistakePause:
 		f.fail(check, node, "a broker that it fenced early proved alive at %s",
 			judge.Seconds(of.provedAt))
+	case f.isSilent:
+		a.checkSilentFence(check, node, f, of)
 	}
 	of.all = append(of.all, f)
 }

@@ -1,0 +1,186 @@
+package controller
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/scheduler"
+)
+
+// The active controller's evidence that a broker's machine is frozen, cut off or without power.
+//
+// Every broker, also Apache Kafka's, fetches the metadata log at least twice a second. A broker
+// whose fetches and heartbeats stay away for broker.silence.timeout.ms is silent, provided that the
+// controller could have heard it. So the time starts again for all brokers whenever
+//
+//   - the controller's own timer is late: their requests may wait in its sockets;
+//   - the metadata log does not commit: fetches wait for disks, and heartbeats for the commit;
+//   - two brokers are quiet at once: the network or a shared host may be at fault.
+//
+// The rules of earlyfence.go then apply as they do to a crash.
+
+// looksPerSilence is how often the controller looks at the brokers within the silence timeout. A
+// look that is late by that interval shows a stall of the controller.
+const looksPerSilence = 8
+
+// hearing is when the controller last heard a broker.
+type hearing struct {
+	isHeard  bool // at all. A broker that has not found this controller yet is not silent
+	at       scheduler.Instant
+	withheld string // why the controller has not acted on the current silence, as last logged
+}
+
+// silenceWatch is the state of one controller epoch.
+type silenceWatch struct {
+	timer scheduler.Timer // nil until the first broker is heard
+	due   scheduler.Instant
+	// doubtedAt is the last look at which the controller may have been unable to hear brokers.
+	doubtedAt scheduler.Instant
+
+	committed   int64             // at the last look
+	committedAt scheduler.Instant // the last look at which the metadata log was not stuck
+
+	// A stall that looks like silence says nothing about refused connections, so mistakes here do
+	// not pause the reaction to crashes.
+	mistakes    int
+	pausedUntil scheduler.Instant
+}
+
+// hear notes a sign of a broker's life.
+func (c *Controller) hear(k *contact, at scheduler.Instant) {
+	k.hearing = hearing{isHeard: true, at: at}
+	w, timeout, epoch := &c.failover.watch, c.cfg.FastFailover.Silence, c.epoch
+	if timeout == 0 || w.timer != nil {
+		return
+	}
+	now, interval := c.env.Loop.Now(), timeout/looksPerSilence
+	w.due, w.committedAt = now.Add(interval), now
+	w.timer = c.env.Loop.AfterFunc(interval, func() {
+		if c.epoch == epoch {
+			c.lookForSilence()
+		}
+	})
+}
+
+// OnPredecessorSilent tells a controller that has just become active when this node last heard the
+// previous leader, which then let a fetch timeout pass. If that node is a broker too, it has half
+// of the silence timeout to find this controller.
+func (c *Controller) OnPredecessorSilent(id int32, heard scheduler.Instant) {
+	if k := c.contactOf(id); k != nil && !k.hearing.isHeard {
+		c.hear(k, max(heard, c.env.Loop.Now().Add(-c.cfg.FastFailover.Silence/2)))
+	}
+}
+
+// lookForSilence fences a broker that is the only quiet one and has been so for the timeout.
+func (c *Controller) lookForSilence() {
+	w, timeout, now := &c.failover.watch, c.cfg.FastFailover.Silence, c.env.Loop.Now()
+	wait := timeout / looksPerSilence
+	quiet, unheard := c.quietBrokers()
+	if why := c.whyDeaf(quiet); why != "" {
+		w.doubtedAt = now
+		for _, k := range quiet {
+			if now.Sub(k.hearing.at) >= timeout {
+				c.withhold(k, why)
+			}
+		}
+	} else if len(quiet) == 1 {
+		k := quiet[0]
+		if left := timeout - now.Sub(max(k.hearing.at, w.doubtedAt)); left > 0 {
+			wait = min(wait, left)
+		} else {
+			c.onSilence(k, unheard)
+		}
+	}
+	if c.Active() { // a failed write ends the epoch
+		w.due = now.Add(wait)
+		w.timer.Reset(wait)
+	}
+}
+
+// quietBrokers returns the active brokers that were last heard over half of the timeout ago, and
+// one that this controller has never heard, or none.
+func (c *Controller) quietBrokers() (quiet []*contact, unheard int32) {
+	unheard = none
+	c.img.Brokers(func(b *metadata.Broker) bool {
+		switch k := c.contactOf(b.ID); {
+		case k == nil || !b.Active() || c.hasActedOn(k):
+		case !k.hearing.isHeard:
+			unheard = b.ID
+		case c.env.Loop.Now().Sub(k.hearing.at) > c.cfg.FastFailover.Silence/2:
+			quiet = append(quiet, k)
+		}
+		return true
+	})
+	return quiet, unheard
+}
+
+// whyDeaf returns why the controller may not hear healthy brokers, or "". Each look calls it once.
+func (c *Controller) whyDeaf(quiet []*contact) string {
+	w, timeout, now := &c.failover.watch, c.cfg.FastFailover.Silence, c.env.Loop.Now()
+	if c.committed >= c.nextOffset || c.committed != w.committed {
+		w.committed, w.committedAt = c.committed, now
+	}
+	switch {
+	case now.Sub(w.due) > timeout/looksPerSilence:
+		return "this controller has just stalled itself"
+	case len(quiet) > 1:
+		return "several brokers are silent, so the network or a shared host may be at fault"
+	case now.Sub(w.committedAt) > timeout/2:
+		return "the metadata log does not commit"
+	}
+	return ""
+}
+
+// onSilence acts on complete evidence, unless a rule withholds that.
+func (c *Controller) onSilence(k *contact, unheard int32) {
+	now, why := c.env.Loop.Now(), c.whyNotEarly(k)
+	switch {
+	case !c.sessions.alive(k.id, k.epoch):
+		return // the session's timer is due
+	case now < c.failover.watch.pausedUntil:
+		why = "a broker that was fenced for its silence has recently proved alive"
+	case why == "" && unheard != none:
+		why = fmt.Sprintf("broker %d has not reached this controller either", unheard)
+	}
+	if why != "" {
+		c.withhold(k, why)
+		return
+	}
+	b := c.img.Broker(k.id)
+	records, kept := c.earlyFenceRecords(b)
+	c.beginAbsence(absence{b.ID, b.Epoch, c.sessions.byID[b.ID].expires, silent})
+	c.failover.counts.Silent++
+	c.emitSilent(event.BrokerFencedEarly, b, kept, fmt.Sprintf(
+		"it has sent no metadata fetch and no heartbeat for %s",
+		now.Sub(k.hearing.at).Round(time.Millisecond)))
+	c.writeInParts(records, func(error) {})
+}
+
+func (c *Controller) withhold(k *contact, why string) {
+	if why != k.hearing.withheld {
+		k.hearing.withheld = why
+		c.emitSilent(event.EarlyFenceWithheld, c.img.Broker(k.id), 0, why)
+	}
+}
+
+// onSilenceEnded takes the first heartbeat of a broker that was fenced for its silence. The fence
+// was a mistake only if the session timeout would not have fenced the broker too.
+func (c *Controller) onSilenceEnded(a absence) {
+	w, now := &c.failover.watch, c.env.Loop.Now()
+	if now >= a.until {
+		return
+	}
+	pause := firstPause << min(w.mistakes, pauseDoublings)
+	w.mistakes++
+	w.pausedUntil = now.Add(pause)
+	c.failover.counts.Mistaken++
+	c.emitSilent(event.BrokerProvedAlive, c.img.Broker(a.id), int(pause/time.Second), "")
+}
+
+func (c *Controller) emitSilent(kind event.Kind, b *metadata.Broker, count int, note string) {
+	e := c.eventAbout(kind, b, count, note)
+	e.Reason = event.ReasonSilent
+	c.env.Event.Emit(e)
+}
