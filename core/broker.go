@@ -62,6 +62,7 @@ type Broker struct {
 	server       *api.Server
 	listeners    []network.Listener
 	secured      []*secured // listeners that encrypt
+	hangs        hangs
 	ready        bool
 	stopping     bool
 	failure      error  // why the node cannot go on
@@ -102,10 +103,12 @@ func (b *Broker) makeLogDirs(e env.Env) {
 			b.metadataDir = dir
 		}
 		b.dirs = append(b.dirs, dir)
+		b.addDiskWatch(dir, d)
 	}
 	if b.metadataDir == nil {
 		b.metadataDir = storage.NewLogDir(&b.env, b.cfg.LogDir, [16]byte{})
 		b.metadataDir.Metadata = true
+		b.addDiskWatch(b.metadataDir, e.Disk)
 	}
 }
 
@@ -229,6 +232,7 @@ func (b *Broker) listen(done func(error)) {
 // join starts the quorum and, for a broker, registers with the controller.
 func (b *Broker) join(done func(error)) {
 	b.quorum.Start()
+	b.watchDisks()
 	if b.cfg.Controller {
 		b.enrolment = newEnrolment(b)
 		b.loader.Subscribe(func(img *metadata.Image, _ *metadata.Delta) { b.enrolment.onImage(img) })

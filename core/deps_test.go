@@ -267,6 +267,7 @@ var edges = map[string]map[string]string{
 		"core/quota":                "windows of the quotas of tiered storage",
 		"core/coordinator":          "the state of a coordinator as records, for the simulator",
 		"core/internal/async":       "disk operations in order",
+		"core/internal/handover":    "heartbeats report hanging disks",
 		"core/internal/loginfo":     "logs are described in heartbeats",
 		"core/auth":                 "logins to other nodes",
 		"core/buggify":              "names of its sites",

@@ -29,10 +29,10 @@ func (b *Broker) onFullDisk() {
 }
 
 // isStale reports whether the image may be old: other nodes commit metadata for which this one has
-// no space.
+// no space, or that it cannot write because its disk hangs.
 func (b *Broker) isStale() bool {
 	leader, _ := b.quorum.LeaderAndEpoch()
-	return b.disk.IsStarving() && leader != b.cfg.NodeID
+	return b.disk.IsStarving() && leader != b.cfg.NodeID || b.missesDemotion()
 }
 
 // closedDirs are the ids of the log directories that take no new partitions, since they have no space for records or an

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
@@ -19,6 +20,9 @@ func (b *Broker) Unready() (reasons []string) {
 		reasons = append(reasons, "the broker is not registered with a controller")
 	case !b.lifecycle.unfenced:
 		reasons = append(reasons, "the controller has fenced the broker, or not unfenced it yet")
+	}
+	if state, operation := b.worstDisk(); state == handover.Hanging {
+		reasons = append(reasons, "a disk hangs: "+operation+" does not end")
 	}
 	if leader, _ := b.quorum.LeaderAndEpoch(); leader < 0 {
 		reasons = append(reasons, "this node knows no leader of the metadata quorum")

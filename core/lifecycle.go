@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/internal/loginfo"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
@@ -39,7 +40,7 @@ type lifecycle struct {
 	stopped     bool
 
 	queries []loginfo.Query // of the controller, for the next heartbeat
-	urgent  bool            // a partition lost its leader after the last heartbeat was sent
+	urgent  bool            // a partition lost its leader, or a disk changed its state, after the last heartbeat was sent
 }
 
 func newLifecycle(b *Broker, ready func()) *lifecycle {
@@ -106,7 +107,7 @@ func (l *lifecycle) lacksDirectories() bool {
 
 func (l *lifecycle) ask(req kmsg.Request, done func(kmsg.Response, error)) {
 	l.asking, l.changed, l.askedAt = true, false, l.broker.env.Loop.Now()
-	l.broker.server.AskController(req, func(resp kmsg.Response, err error) {
+	l.broker.askController(req, func(resp kmsg.Response, err error) {
 		l.asking = false
 		if !l.stopped {
 			done(resp, err)
@@ -179,6 +180,8 @@ func (l *lifecycle) heartbeat() {
 		req.CordonedLogDirs = l.broker.closedDirs() // no new replicas there (KIP-1066)
 	}
 	loginfo.SetReports(req, l.broker.logReports(l.queries))
+	state, operation := l.broker.reportedDisk()
+	handover.SetDisk(req, state, operation)
 	l.urgent = false
 	told := len(req.OfflineLogDirs)
 	l.ask(req, func(resp kmsg.Response, err error) { l.onHeartbeat(resp, err, told) })
@@ -263,6 +266,10 @@ func (l *lifecycle) onHeartbeat(msg kmsg.Response, err error, told int) {
 		l.release()
 		return
 	}
+	disk, _ := l.broker.reportedDisk()
+	if disk == handover.Hanging && handover.IsDemoted(resp) {
+		l.broker.setDemoted(true)
+	}
 	wasUnfenced := l.unfenced
 	l.unfenced = !resp.IsFenced
 	if l.unfenced && !wasUnfenced && l.ready != nil {
@@ -273,6 +280,10 @@ func (l *lifecycle) onHeartbeat(msg kmsg.Response, err error, told int) {
 	l.queries = loginfo.Queries(resp)
 	if l.cordons || l.urgent || len(l.queries) > 0 && !slices.Equal(l.queries, queried) {
 		l.again(0)
+		return
+	}
+	if disk != handover.Working && l.released == nil {
+		l.again(min(hangHeartbeat, l.broker.cfg.HeartbeatInterval))
 		return
 	}
 	if l.unfenced && l.released == nil && !l.untold && len(l.queries) == 0 {

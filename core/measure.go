@@ -47,6 +47,8 @@ type Measure struct {
 	// StalledFetches are the fetches of this broker's followers that timed out.
 	StalledFetches int64
 	HandOvers      map[string]int64 // that this controller accepted, by reason
+	Demotions      int64            // of brokers whose disk hung, by this controller
+	Disks          []DiskMeasure
 
 	FailedAuthentications map[string]int64 // by listener
 	CertificateExpiry     map[string]int64 // Unix ms, by listener with TLS
@@ -125,11 +127,13 @@ func (b *Broker) measureNode() *Measure {
 	if b.tier != nil {
 		m.Remote = b.tier.Measure()
 	}
+	m.Disks = b.measureDisks()
 	m.CertificateExpiry = b.certificateExpiry()
 	if b.controller != nil {
 		m.UncleanElections = b.controller.UncleanElections()
 		m.EarlyFences = b.controller.EarlyFences()
 		m.HandOvers = b.controller.HandOvers()
+		m.Demotions = b.controller.Demotions()
 	}
 	if b.controller != nil && b.controller.Active() {
 		m.IsActive = true

@@ -133,6 +133,7 @@ func (b *Broker) replicaConfig() replica.Config {
 		FetchWaitMax:            b.cfg.ReplicaFetchWaitMax,
 		FastFailover:            b.cfg.FastFailover(),
 		FetchBackoff:            b.cfg.ReplicaFetchBackoff,
+		CutOffHandOver:          b.cfg.CutOffHandOver(),
 		FetchTimeout:            b.cfg.ReplicaSocketTimeout,
 		FetchSilence:            b.cfg.Silence("replica.socket.timeout.ms"),
 		RetriesAtOnce:           b.cfg.Silence("replica.fetch.backoff.ms") > 0,

@@ -48,6 +48,13 @@ type Finder interface {
 	Find(name string, done func(found bool, err error))
 }
 
+// Watched is a Disk that knows its unfinished operations, so that a node can notice one that hangs.
+type Watched interface {
+	// OldestCall describes the operation that began first among those whose done has not run, such
+	// as "fsync" and the name of a file. number identifies it, and is 0 if there is none.
+	OldestCall() (number uint64, verb, name string)
+}
+
 // File is an open file. It is reference counted: Open gives one reference, Retain adds one, Close
 // drops one and the last closes it, so that a region still on its way to a socket stays readable
 // (also after Remove).

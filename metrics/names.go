@@ -89,6 +89,11 @@ var (
 		"Bytes that the scrubber has read in the log directory.")
 	scrubAge = gauge("lockstep_log_scrub_age_seconds",
 		"Time since the scrubber last completed a pass over the log directory, or began its first.")
+	logDirHanging = gauge("lockstep_log_directory_hanging",
+		"1 while a disk operation has held up a log for log.dir.hang.timeout.ms.")
+	logDirStalled = counter("lockstep_log_directory_stalled_seconds_total",
+		"Time in which the directory's oldest disk operation did not end. Operations shorter "+
+			"than a sixteenth of log.dir.hang.timeout.ms do not count.")
 )
 
 // Tiered storage.
@@ -178,6 +183,8 @@ var (
 			"heartbeat) or restarted (a new process registered).")
 	mistakenFences = counter("lockstep_controller_mistaken_fences_total",
 		"Brokers that proved alive after this controller had fenced them early.")
+	demotions = counter("lockstep_controller_demotions_total",
+		"Brokers that this controller took out of their ISRs because a disk hung.")
 	handOvers = counter("lockstep_controller_hand_overs_total",
 		"Partitions whose leader resigned, so that this controller elected another. The reason is "+
 			"cut-off (no follower reached the leader), damaged-log or other.")

@@ -72,6 +72,7 @@ func (w *writer) all() {
 	w.quorum()
 	w.server()
 	w.memory()
+	w.disks()
 	if w.IsBroker {
 		w.traffic(&w.Traffic, nil)
 		w.topics()
@@ -155,6 +156,13 @@ func (w *writer) memory() {
 	}
 }
 
+func (w *writer) disks() {
+	for _, d := range w.Disks {
+		w.flag(logDirHanging, d.IsHanging, w.label("logDirectory", d.Path))
+		w.emit(logDirStalled, d.Stalled.Seconds(), w.label("logDirectory", d.Path))
+	}
+}
+
 func (w *writer) logDirs() {
 	offline := int64(0)
 	for _, d := range w.LogDirs {
@@ -191,6 +199,7 @@ func (w *writer) controller() {
 	for _, why := range slices.Sorted(maps.Keys(w.HandOvers)) {
 		w.count(handOvers, w.HandOvers[why], w.label("reason", why))
 	}
+	w.count(demotions, w.Demotions, nil)
 	w.count(activeBrokers, int64(w.ActiveBrokers), nil)
 	w.count(fencedBrokers, int64(w.FencedBrokers), nil)
 }

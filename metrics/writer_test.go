@@ -33,6 +33,7 @@ func fullSample() *Sample {
 		FailedAuthentications: map[string]int64{"SSL": 3},
 		CertificateExpiry:     map[string]int64{"SSL": 86_400_999},
 		HandOvers:             map[string]int64{"cut-off": 1},
+		Disks:                 []core.DiskMeasure{{Path: "/a", IsHanging: true}},
 		APIs:                  []api.Meter{{API: "Produce", Requests: 1}},
 		LogDirs:               []core.LogDirMeasure{{Path: "/a", Full: true, Scrub: scrub}, {Path: "/b", Offline: true}},
 		Partitions: []core.PartitionMeasure{{

@@ -146,6 +146,34 @@ groups:
         annotations:
           summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} was not fully scrubbed for 30 days"
           action: Corrupt records may go unnoticed. Raise log.scrub.bytes.per.second.
+      - alert: LogDirectoryHanging
+        expr: lockstep_log_directory_hanging > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A write or fsync hangs in {{ $labels.logDirectory }} on {{ $labels.instance }}"
+          action: The node's log names the operation. Check the device or the storage system.
+      - alert: LogDirectorySlow
+        expr: rate(lockstep_log_directory_stalled_seconds_total[5m]) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.logDirectory }} on {{ $labels.instance }} is slow"
+          action: >-
+            Check the device and its load. The broker keeps its partitions, so reassign them if
+            producers suffer.
+      # Also covers a hang that ended between two scrapes, or that stopped the event loop.
+      - alert: BrokerDemoted
+        expr: sum(increase(lockstep_controller_demotions_total[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A broker left its ISRs because its disk hung
+          action: The controller's log names the broker and the operation. Check that disk.
+      - alert: LeaderCutOff
+        expr: sum(increase(lockstep_controller_hand_overs_total{reason="cut-off"}[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A leader resigned because no follower reached it
+          action: The controller's log names the broker. Check the network to its inter-broker listener.
       - alert: CertificateExpiresSoon
         expr: (lockstep_certificate_expiry_timestamp_seconds - time()) / 86400 < 14
         labels: {severity: warning}

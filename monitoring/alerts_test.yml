@@ -183,6 +183,29 @@ tests:
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples:
           - {labels: '{alertname="ScrubOverdue"}', value: 1}
+  - name: one disk hangs, one is slow, one stalls now and then, and a leader is cut off
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x90'}
+      - {series: 'lockstep_log_directory_hanging{job="lockstep",instance="a",logDirectory="/a"}', values: '0x9 1x3 0x30'}
+      - {series: 'lockstep_controller_demotions_total{job="lockstep",instance="a"}', values: '0x9 1x30'}
+      - {series: 'lockstep_controller_hand_overs_total{job="lockstep",instance="a",reason="cut-off"}', values: '0x9 3x30'}
+      - {series: 'lockstep_log_directory_stalled_seconds_total{job="lockstep",instance="a",logDirectory="/b"}', values: '0x9 0+50x30'}
+      - {series: 'lockstep_log_directory_stalled_seconds_total{job="lockstep",instance="a",logDirectory="/c"}', values: '0+5x40'}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 12m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="LogDirectoryHanging"}', value: 1}
+          - {labels: '{alertname="BrokerDemoted"}', value: 1}
+          - {labels: '{alertname="LeaderCutOff"}', value: 1}
+      - eval_time: 30m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="LogDirectorySlow"}', value: 1}
   - name: one certificate expires in 14 days and 10 minutes, and another is replaced by an expired one
     interval: 1m
     input_series:

@@ -20,6 +20,7 @@ func (k *call) fetch() {
 	if k.controllerSide {
 		if k.isOnControllerConnection() {
 			k.server.Controller.OnFetchConnection(max(req.ReplicaID, req.ReplicaState.ID), k.conn)
+			k.server.Controller.OnMetadataFetch(max(req.ReplicaID, req.ReplicaState.ID))
 		}
 		k.server.Quorum.HandleFetch(req, func(resp *wire.FetchResponse, release func()) {
 			k.replyFetched(resp, release)

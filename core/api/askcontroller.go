@@ -36,6 +36,13 @@ func (s *Server) AskController(req kmsg.Request, done func(kmsg.Response, error)
 		done(nil, kerr.NotController)
 		return
 	}
+	s.AskControllerAt(addr, req, done)
+}
+
+// AskControllerAt is AskController for another node, which may not be the active controller.
+func (s *Server) AskControllerAt(addr network.Addr, req kmsg.Request, done func(kmsg.Response, error)) {
+	a, _ := wire.Lookup(req.Key())
+	req.SetVersion(a.Max)
 	lane := controllerLane
 	if req.Key() == int16(kmsg.ControllerRegistration) {
 		lane = enrolmentLane

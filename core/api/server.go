@@ -5,6 +5,7 @@ package api
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -186,6 +187,16 @@ func (s *Server) Close() {
 	s.closing = true
 	for _, c := range s.conns {
 		c.close()
+	}
+}
+
+// DropClients ends the connections to the broker's listeners. Responses keep the order of their
+// requests, so one request that waits for a hanging disk holds up all later ones.
+func (s *Server) DropClients() {
+	for _, c := range slices.Clone(s.conns) {
+		if !c.controllerSide {
+			c.close()
+		}
 	}
 }
 

@@ -139,6 +139,12 @@ var BrokerKeys = withTieredKeys([]Key{
 		Doc: "Whether a broker without tiered storage hosts tiered topics, from their local segments " +
 			"alone. For recordings of lockstep rebuild; on real data it loses remote records.",
 	},
+	{
+		Name: KeyCutOffHandOver, Type: Boolean, Default: "true",
+		Doc: "Whether a leader that no follower reaches resigns, instead of shrinking its ISR " +
+			"below min.insync.replicas. Its unreplicated acks=1 records are then lost. Needs " +
+			"broker.fast.failover.enable.",
+	},
 	{Name: "leader.imbalance.check.interval.seconds", Type: Long, Default: "300", Min: 1, Max: math.MaxInt32, Doc: "Interval at which the controller checks for preferred replicas that are not leaders."},
 	{Name: "listener.security.protocol.map", Type: String, Default: "SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT", Doc: "Security protocol of each listener name: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL."},
 	{Name: "listeners", Type: List, Default: "PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093", Doc: "Addresses on which the node listens: NAME://host:port,... Port 0 selects a free port."},
@@ -154,6 +160,12 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "log.cleanup.policy", Type: List, Default: "delete", Values: []string{"compact", "delete"}, Doc: "Default for the topic config cleanup.policy."},
 	{Name: "log.dir", Type: String, Default: "lockstep-data", Doc: "Log directory, used if log.dirs is not set."},
 	{Name: "log.dir.failure.timeout.ms", Type: Long, Default: "30000", Min: 1, Max: anyLong, Doc: "Time after which a broker shuts down if it cannot report a failed log directory to the controller."},
+	{
+		Name: KeyHangTimeout, Type: Int, Default: "4000", Max: math.MaxInt32,
+		Doc: "Time for which a disk operation may hold up a log before the node logs an error and " +
+			"fails /readyz. With broker.fast.failover.enable the broker then leaves its ISRs " +
+			"until the operation ends. 0 turns the check off.",
+	},
 	{Name: "log.dirs", Type: List, Null: true, Doc: "Comma-separated log directories. A new partition goes to the one with the fewest partitions."},
 	{
 		Name: KeyVerifyFetches, Type: Boolean, Default: "false",

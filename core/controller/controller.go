@@ -123,6 +123,8 @@ type Controller struct {
 	uncleanElections int64 // that this node has decided
 
 	handOvers map[string]int64 // that this node has accepted, by reason
+	demotions int64            // likewise
+	halfAlive halfAlive
 }
 
 // New returns an inactive controller.
@@ -192,6 +194,7 @@ func (c *Controller) resign() {
 	c.epoch, c.img, c.waiting = -1, nil, nil
 	c.recoveries = nil
 	c.endFailover()
+	c.halfAlive = halfAlive{}
 	c.sessions.clear()
 	if c.rebalance != nil {
 		c.rebalance.Stop()

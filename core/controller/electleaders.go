@@ -212,7 +212,7 @@ func (c *Controller) onRebalance() {
 	if !c.Active() {
 		return
 	}
-	isAway := func(p *metadata.Partition) bool { return p.Leader != p.Replicas[0] }
+	isAway := func(p *metadata.Partition) bool { return p.Leader != p.Replicas[0] && !c.isHeld(p) }
 	elected := c.electWhere(isAway, maxElectionsPerRebalance)
 	switch {
 	case !c.Active():

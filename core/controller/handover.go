@@ -41,7 +41,7 @@ func (c *Controller) handOver(
 	if !slices.Contains(handover.Reasons(), why) {
 		why = handover.Other
 	}
-	r := c.succession(p, c.isResponsive)
+	r := c.successionFor(p, why)
 	if r == nil {
 		return nil, kerr.OperationNotAttempted
 	}

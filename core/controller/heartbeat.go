@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/internal/loginfo"
 	"github.com/lockstep/lockstep/core/metadata"
 )
@@ -37,15 +38,28 @@ func (c *Controller) BrokerHeartbeat(req *kmsg.BrokerHeartbeatRequest, done func
 	b := c.img.Broker(req.BrokerID)
 	s := c.sessions.touch(b.ID, b.Epoch)
 	current, next := c.controlStates(b, s, req)
+	c.noteDisk(b, s, req)
+	if next == stateUnfenced && c.staysFenced(b, s) {
+		next = stateFenced
+	}
 	records := c.heartbeatRecords(b, current, next)
 	if len(records) == 0 { // both could change the same partition; directories are told again
 		records = c.offlineRecords(b, req)
+	}
+	if len(records) == 0 && next == stateUnfenced {
+		var fences bool
+		if records, fences = c.demote(b, s); fences {
+			next = stateFenced
+		}
 	}
 	records = c.cordonRecords(records, b, req)
 	s.metadataOffset = req.CurrentMetadataOffset
 	c.takeReports(req)
 	resp := heartbeatResponse(b, req, next)
 	loginfo.SetQueries(resp, c.queriesFor(b))
+	if s.health.isDemoted {
+		handover.SetDemoted(resp)
+	}
 	answerInParts(c, records, resp, heartbeatError, done)
 	c.noteShutdown(s, next)
 	s.isStarting = next == stateFenced && !b.InControlledShutdown

@@ -21,6 +21,7 @@ type session struct {
 	shutdownOffset int64
 	// isStarting: the last heartbeat left the broker fenced, and it is not shutting down.
 	isStarting bool
+	health     health
 }
 
 // sessions tracks who was heard of when, with one timer for the first to expire.

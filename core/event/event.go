@@ -204,6 +204,15 @@ const (
 	// follower's log end, Note: why
 	FetchRejected
 	SendFailed // a connection could not read from the segment at Offset. Note: the file, and why
+	// HandOverWithheld: a broker that is cut off, or whose disk hangs, keeps its partitions. Peer:
+	// the broker, Note: its trouble, and why
+	HandOverWithheld
+	DiskHanging    // an operation holds up a log. Note: which operation, Len: its age in ms
+	DiskResponding // it has ended. Note and Len likewise
+	// BrokerDemoted: a broker leaves its ISRs because its disk hangs, and the records follow. Peer:
+	// the broker, Note: the operation, Len: ISRs in which it has to stay; if any, it stays unfenced
+	BrokerDemoted
+	DemotionEnded // the disk is back. Peer: the broker, Len: seconds without demotions
 
 	numKinds
 )
@@ -262,7 +271,9 @@ var kindNames = [numKinds]string{
 	HandOverRequested: "hand-over-requested", LeaderHandedOver: "leader-handed-over",
 	RecordsCorrupt: "records-corrupt", RecordsRepaired: "records-repaired",
 	RepairFailed: "repair-failed", FetchRejected: "fetch-rejected",
-	SendFailed: "send-failed",
+	SendFailed:       "send-failed",
+	HandOverWithheld: "hand-over-withheld", DiskHanging: "disk-hanging", DiskResponding: "disk-responding",
+	BrokerDemoted: "broker-demoted", DemotionEnded: "demotion-ended",
 }
 
 func (k Kind) String() string { return kindNames[k] }

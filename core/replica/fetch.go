@@ -53,6 +53,9 @@ func NewFetchEntry(p event.Partition, offset int64, maxBytes int) FetchEntry {
 // are taken note of, once, when it asks. done may run before Fetch returns. The chunks are valid until release
 // is called, which must happen once, when they are no longer in use.
 func (m *Manager) Fetch(params FetchParams, done func(parts []wire.FetchPartition, release func())) {
+	if params.isFollower() && m.cfg.CutOffHandOver {
+		m.noteFetchOf(params.ReplicaID)
+	}
 	op := m.newFetch(params, done)
 	op.read(true)
 	if op.isSatisfied() || max(params.MaxWait, op.remote.wait) <= 0 || len(params.Entries) == 0 {

@@ -147,7 +147,7 @@ func (f *fetcher) stop() {
 
 func (f *fetcher) send() {
 	f.scheduled = false
-	if f.stopped || !f.isIdle() {
+	if f.stopped || !f.isIdle() || f.m.isDemoted {
 		return
 	}
 	f.build()

@@ -58,6 +58,7 @@ func (p *Partition) onHandOverResult(err *kerr.Error) bool {
 		p.lead.handOverAfter = p.m.loop.Now().Add(handOverPause)
 		p.lead.isr.revert()
 		p.onISRChanged()
+		p.maybeShrinkISR() // it had to wait for the hand-over
 		return true
 	}
 	return false

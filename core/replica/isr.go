@@ -103,6 +103,7 @@ type isrChange struct {
 	leaderEpoch    int32
 	partitionEpoch int32
 	inFlight       bool
+	repeatUntil    scheduler.Instant // see repeatsCutOff
 }
 
 // isrState is what the controller is known to have committed, and at most one change under way (KIP-497).

@@ -225,7 +225,7 @@ func (p *Partition) maybeExpandISR(f *follower) {
 // KIP-16's rule. Runs every half lag; the high watermark advances once the controller agrees.
 func (p *Partition) maybeShrinkISR() {
 	l := p.lead
-	if l.isr.pending != nil {
+	if l.isr.pending != nil || p.handsOverCutOff() {
 		return
 	}
 	var out []int32

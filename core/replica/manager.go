@@ -57,6 +57,7 @@ type Config struct {
 
 	// VerifiesFetches reports whether the log validates what consumers fetch of a topic. Nil: never.
 	VerifiesFetches func(topic string) bool
+	CutOffHandOver  bool // leader.cut.off.handover.enable: see cutoff.go
 
 	// IsBehind reports whether newer metadata is committed than was applied here. Nil: never.
 	IsBehind func() bool
@@ -130,6 +131,9 @@ type Manager struct {
 	hurryUntil    scheduler.Instant      // see HurryFollowers
 	checkpointDue bool                   // see noteInheritedCommit
 	uncleanEpochs map[partitionKey]int32 // see noteUncleanElections
+
+	isDemoted bool // see SetDemoted
+	audience  audience
 
 	throttles       throttles
 	past            Traffic // of partitions that are gone

@@ -286,6 +286,8 @@ func (p *Partition) serving(epoch int32) error {
 		return kerr.UnknownLeaderEpoch
 	case p.lead == nil:
 		return kerr.NotLeaderForPartition
+	case p.hasSuccessor():
+		return kerr.NotLeaderForPartition
 	}
 	return nil
 }

@@ -34,13 +34,17 @@ type Disk struct {
 	watch       watch
 	broken      error // why there is no directory
 	unused      *op   // records to reuse
+	calls       calls
 
 	mu       sync.Mutex
 	poisoned []fileID // files of which a sync failed, whoever opens them next
 	files    int      // open, and the Disk itself: the directory stays open for them
 }
 
-var _ disk.Disk = (*Disk)(nil)
+var (
+	_ disk.Disk    = (*Disk)(nil)
+	_ disk.Watched = (*Disk)(nil)
+)
 
 // ErrInUse is wrapped by New's error if another process, or another Disk, uses the directory.
 var ErrInUse = errors.New("is in use by another process")
@@ -227,7 +231,7 @@ func (d *Disk) Find(name string, done func(found bool, err error)) {
 
 // SyncDir implements disk.Disk.
 func (d *Disk) SyncDir(dir string, done func(err error)) {
-	d.onNameBy(d.workers.submitSlow, dir, func(name string) error { return d.root.sync(name) }, done)
+	d.onNameBy(d.workers.submitSlow, "fsync", dir, func(name string) error { return d.root.sync(name) }, done)
 }
 
 // Space implements disk.Disk.
@@ -242,10 +246,12 @@ func (d *Disk) Space(done func(total, usable int64, err error)) {
 // onName runs work on a worker with a cleaned name. What finds no such file because the whole log directory is gone has
 // another error: the directory has failed.
 func (d *Disk) onName(name string, work func(name string) error, done func(err error)) {
-	d.onNameBy(d.workers.submit, name, work, done)
+	d.onNameBy(d.workers.submit, "directory operation", name, work, done)
 }
 
-func (d *Disk) onNameBy(submit func(job func()) bool, name string, work func(name string) error, done func(err error)) {
+func (d *Disk) onNameBy(submit func(job func()) bool, verb, name string, work func(name string) error, done func(err error)) {
+	c := new(call)
+	d.calls.add(c, verb, name)
 	d.offload(submit, func() error {
 		clean, err := d.clean(name)
 		if err != nil {
@@ -258,7 +264,10 @@ func (d *Disk) onNameBy(submit func(job func()) bool, name string, work func(nam
 			}
 		}
 		return err
-	}, func(err error) { done(mapError(err)) })
+	}, func(err error) {
+		d.calls.remove(c)
+		done(mapError(err))
+	})
 }
 
 // offload runs work on a worker and then done, with work's error, on the loop.

@@ -34,6 +34,8 @@ type op struct {
 	done     func(err error)
 	readDone func(n int, err error)
 
+	call call
+
 	one              [1][]byte // room for a vector of one
 	onWorker, onLoop func()
 	onShort          func() (done func())
@@ -50,6 +52,7 @@ func (f *File) begin(kind opKind) *op {
 	}
 	f.Retain()
 	o.held = true
+	f.disk.calls.add(&o.call, verbs[kind], f.name)
 	if f.poisoned {
 		o.err = disk.ErrPoisoned
 	}
@@ -193,6 +196,7 @@ func (o *op) complete() {
 			o.err = f.judgeSync(o.err)
 		}
 	}
+	f.disk.calls.remove(&o.call)
 	c := *o
 	f.disk.reuseOp(o)
 	if c.kind == opRead {

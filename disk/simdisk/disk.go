@@ -60,9 +60,10 @@ type Disk struct {
 	mostOpen int   // how many there may be; 0 is without bound
 	refused  int64 // operations that needed one more
 
-	inFlight []*op // each at its own slot
-	held     []*op // due, but the disk is frozen
-	stuck    int64 // how many ever were
+	inFlight []*op  // each at its own slot
+	held     []*op  // due, but the disk is frozen
+	stuck    int64  // how many ever were
+	begun    uint64 // operations
 	unused   *op
 	scratch  []byte // a name, for its checksum
 	names    int    // how many Names returned last
@@ -152,7 +153,8 @@ func (d *Disk) schedule(o *op, r Range) {
 	if world.Seq() == seq {
 		return
 	}
-	o.slot = len(d.inFlight)
+	d.begun++
+	o.slot, o.number = len(d.inFlight), d.begun
 	d.inFlight = append(d.inFlight, o)
 }
 

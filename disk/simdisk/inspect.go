@@ -77,3 +77,13 @@ func ReadRegion(r disk.Region, p []byte) int {
 func RegionLen(r disk.Region) int {
 	return int(max(0, min(int64(r.Len), r.File.(*File).node.size()-r.Pos)))
 }
+
+// OldestCall implements disk.Watched.
+func (d *Disk) OldestCall() (number uint64, verb, name string) {
+	for _, o := range d.inFlight {
+		if number == 0 || o.number < number {
+			number, verb, name = o.number, o.kind.String(), o.target()
+		}
+	}
+	return number, verb, name
+}

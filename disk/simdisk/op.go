@@ -36,8 +36,9 @@ func (o Op) String() string { return opNames[o] }
 type op struct {
 	disk   *Disk
 	kind   Op
-	slot   int   // in disk.inFlight
-	ticket int64 // of the event that completes it; others are late
+	slot   int    // in disk.inFlight
+	ticket int64  // of the event that completes it; others are late
+	number uint64 // in the order of beginning
 	file   *File
 	err    error // set from the start if the call fails anyway
 

@@ -35,6 +35,9 @@ func (n *Node) configure() (err error) {
 		{config.KeyFastFailover, "false"}, {config.KeySilence, "0"},
 	})
 	props = append(props, schedule.Properties([][2]string{{config.KeyScrubRate, "0"}})...)
+	props = append(props, schedule.Properties([][2]string{
+		{config.KeyHangTimeout, "0"}, {config.KeyCutOffHandOver, "false"},
+	})...)
 	props = append(props, n.properties(&n.Cluster.schedule.Options.Cluster)...)
 	if c := n.Cluster; c.HasMoved() {
 		from, to := fmt.Sprint(":", ControllerPort), fmt.Sprint(":", c.ControllerPort())

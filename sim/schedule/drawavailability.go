@@ -75,6 +75,7 @@ func (v Variant) drawAvailability(seed uint64) *Schedule {
 	o.drawFailover(seed)
 	s.drawQuietFault()
 	o.drawScrubber(seed)
+	s.drawHalfAliveFaults()
 	if v.Tiered || isTieredByDefault {
 		s.drawTierAvailability()
 	}
@@ -140,7 +141,7 @@ func drawLongFault(r *rand.Rand, p event.Partition) Fault {
 		Target: pick(r, leader, leader, follower, RoleController),
 	}
 	switch f.Kind {
-	case FrozenDisk: // the controller does not replace a leader whose disk hangs
+	case FrozenDisk: // with Kafka's timing a leader whose disk hangs is not replaced
 		f.Target = follower
 	case FailingDisk: // an idle controller would not notice
 		f.Target = pick(r, leader, follower)

@@ -85,6 +85,7 @@ func (v Variant) Draw(seed uint64) *Schedule {
 	o.Properties = append(o.Properties, v.drawRecoveryProperties(seed)...)
 	o.drawFailover(seed)
 	o.drawScrubber(seed)
+	o.drawHalfAlive(seed)
 	o.drawSweep(seed)
 	o.drawGroupFeatures(seed)
 	s.Faults = append(s.Faults, drawSharedTopicGrowth(seed, &o)...)

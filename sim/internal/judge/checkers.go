@@ -72,6 +72,8 @@ const (
 	A11
 	A12
 	A13
+	A14
+	A15
 	A16
 	A17
 
@@ -249,6 +251,12 @@ var table = [numCheckers]Row{
 	A13: {"A13", "P9", "tiered reads are served in time",
 		"the time in which a tiered cluster serves a consumer with its bound, and each " +
 			"KAFKA_STORAGE_ERROR with its cause"},
+	A14: {"A14", "P9", "a broker that is half alive gives up its partitions in time",
+		"the time until a broker whose disk hangs leaves its ISRs, and until a leader that no " +
+			"follower reaches is replaced, with their bounds"},
+	A15: {"A15", "P9", "demotions and hand-overs have a cause and do no harm",
+		"each demotion and each hand-over of a cut-off leader with the faults, with those before " +
+			"it, and with the elections after it"},
 	A16: {"A16", "P9", "a silent broker leaves its ISRs soon",
 		"the time until a frozen or cut-off broker leaves its ISRs with broker.silence.timeout.ms"},
 	A17: {"A17", "P9", "followers do not wait in dead connections",

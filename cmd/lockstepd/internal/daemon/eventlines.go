@@ -90,6 +90,14 @@ var eventLines = [event.NumKinds]eventLine{
 		"%s: requested the election of another leader: %s", partition, note),
 	event.LeaderHandedOver: says(loggerController, levelWarn,
 		"%s: elected broker %d, because its leader %d resigned: %s", partition, length, peer, note),
+	event.HandOverWithheld: says(loggerController, levelWarn,
+		"broker %d keeps its partitions: %s", peer, note),
+	event.DiskHanging: says(loggerLog, levelError, "a disk hangs: %s has not ended after %d ms, "+
+		"and a log waits for it. Check the device; the node recovers without a restart", note, length),
+	event.DiskResponding: says(loggerLog, levelInfo,
+		"the disk responds again: %s ended after at least %d ms", note, length),
+	event.BrokerDemoted: {logger: loggerController, level: levelWarn, text: brokerDemoted},
+	event.DemotionEnded: {logger: loggerController, level: levelInfo, text: demotionEnded},
 	event.ReplicaThrottled: says(loggerStateChange, levelDebug,
 		"%s: the %s throttled the replication to broker %d, which is at offset %d", partition, note, peer, offset),
 	event.ReplicaRemoved: says(loggerStateChange, levelDebug, "removed the replica of %s from "+
@@ -312,8 +320,8 @@ func brokerFenced(n *node, e *event.Event) string {
 		return fmt.Sprintf("broker %d began a controlled shutdown", e.Peer)
 	}
 	return fmt.Sprintf("fenced broker %d, which now leads no partition: it is shutting down, "+
-		"has crashed, or sent no heartbeat within broker.session.timeout.ms. If it does not return, see "+
-		"its own log", e.Peer)
+		"has crashed, has a disk that hangs, or sent no heartbeat within broker.session.timeout.ms. "+
+		"If it does not return, see its own log", e.Peer)
 }
 
 func brokerFencedEarly(_ *node, e *event.Event) string {

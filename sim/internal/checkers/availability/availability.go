@@ -83,6 +83,8 @@ type Checker struct {
 	earlyFences map[int32]*earlyFences // by controller
 	commitWaits map[event.Partition]commitWait
 
+	halfAlive halfAlive
+
 	// metadataFailed is by broker: until when it reported that __remote_log_metadata fails.
 	metadataFailed map[int32]metadataOutages
 }
@@ -133,6 +135,8 @@ func (a *Checker) Look(now scheduler.Instant) {
 	a.checkFencing()
 	a.checkThrottle()
 	a.checkCommits()
+	a.checkHangingDisk()
+	a.checkCutOffLeader()
 	if now == a.stretch.start {
 		a.steadySince = now
 		return
@@ -186,6 +190,7 @@ func (a *Checker) Observe(node int32, e *event.Event, now scheduler.Instant) {
 	if len(a.earlyFences) > 0 || e.Kind == event.BrokerFencedEarly {
 		a.onFailoverEvent(node, e, now)
 	}
+	a.onHalfAliveEvent(node, e, now)
 	switch e.Kind {
 	case event.RaftBecame, event.BrokerFenced, event.BrokerUnfenced, event.PartitionChanged:
 		a.onDecision(node, e, now)
@@ -195,7 +200,7 @@ func (a *Checker) Observe(node int32, e *event.Event, now scheduler.Instant) {
 		a.transactions.observe(e, a.hasWrongClock(), now)
 	case event.NodeStopped:
 		a.onStopped(node, now)
-	case event.RaftVoters, event.LeaderHandedOver:
+	case event.RaftVoters, event.LeaderHandedOver, event.BrokerDemoted:
 		a.stretch.restart(now)
 	case event.Appended:
 		a.rates.onAppended(a, node, e)

@@ -62,7 +62,8 @@ func (t *Takeover) checkChores(node int32, p *process) {
 		}
 	}
 	img.Partitions(func(part *metadata.Partition) bool {
-		if rules.LeaderRebalance > 0 && mayReturn(img, part) {
+		if rules.LeaderRebalance > 0 && mayReturn(img, part) &&
+			!slices.Contains(p.held, part.Replicas[0]) {
 			c := chore{partition: part.Key(), topicID: part.TopicID}
 			c.partitionEpoch = part.PartitionEpoch
 			due(c, rules.LeaderRebalance)

@@ -59,6 +59,7 @@ type process struct {
 	isActive  bool
 	cause     string  // says when it took over
 	inherited []fence // those from before the epoch
+	held      []int32 // brokers that were half alive: A15 forbids their early return as leaders
 	looked    scheduler.Instant
 	chores    map[chore]*wait
 }
@@ -88,7 +89,12 @@ func (t *Takeover) Observe(node int32, e *event.Event, now scheduler.Instant) {
 		p := t.process(node)
 		t.noteFences(node, p)
 		p.isActive, p.inherited, p.chores = true, slices.Clone(p.fences), nil
+		p.held = nil
 		p.cause = fmt.Sprintf("controller %d took over at %s", node, judge.Seconds(now))
+	case event.DemotionEnded, event.LeaderHandedOver:
+		if e.Kind == event.DemotionEnded || e.Note == "cut-off" {
+			t.process(node).held = append(t.process(node).held, e.Peer)
+		}
 	case event.ControllerResigned:
 		t.process(node).isActive = false
 	case event.BrokerFencedEarly:
