@@ -47,7 +47,6 @@ func confirmed(batches []byte) []byte {
 	return batches[:len(batches)-len(last)]
 }
 
-
 // reject backs off after batches that do not continue the log, and reports the corrupt ones.
 func (f *following) reject(err error) {
 	p := f.p

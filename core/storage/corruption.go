@@ -48,9 +48,7 @@ func (l *Log) OnCorruption(f func(ranges int)) {
 func (l *Log) CorruptRanges() (all []OffsetRange) {
 	for _, g := range l.corruptSegments() {
 		for _, r := range g.corrupt {
-			if r.to > l.localStart {
-				all = append(all, OffsetRange{max(r.from, l.localStart), r.to})
-			}
+			all = append(all, OffsetRange{r.from, r.to})
 		}
 	}
 	return all

@@ -39,6 +39,7 @@ type opener struct {
 	stale   bool         // the epoch checkpoint on disk may lack epochs of the log
 	stored  []EpochEntry // what the epoch checkpoint has; nil if that is not known
 	aside   setAside
+	last    lookback
 }
 
 // Open opens the log in a directory, or creates it. What is in the log when done runs is durable. An error is
@@ -373,7 +374,7 @@ func (p *opener) loadLast(g *segment, next func(error)) {
 // recover walks a segment from its beginning and cuts it where it is damaged.
 func (p *opener) recover(g *segment, next func(error)) {
 	l := p.log
-	size := g.size
+	size, expect := g.size, p.expect
 	g.index, g.times, g.indexed, g.size, g.since = offsetIndex{}, timeIndex{}, true, 0, 0
 	g.maxTimestamp, g.maxTimestampOffset = -1, g.base
 	p.expect, p.reindex = max(p.expect, g.base), min(p.reindex, g.base)
@@ -382,6 +383,11 @@ func (p *opener) recover(g *segment, next func(error)) {
 		p.stale = true
 	}
 	p.walk(g, size, true, func(err error) {
+		if err == nil && p.last.isRefuted {
+			g.size, p.expect, p.last.isRefuted = size, expect, false
+			p.recover(g, next)
+			return
+		}
 		if err != nil || g.size == size {
 			if err == nil && g != p.all[len(p.all)-1] {
 				g.seal()
@@ -403,6 +409,9 @@ func (p *opener) walk(g *segment, size int64, crc bool, done func(error)) {
 	s := scan{env: l.env, file: g.file, pos: g.size, end: size, crc: crc}
 	s.visit = func(b record.Batch, pos int64) bool {
 		epoch, latest := b.LeaderEpoch(), l.epochs.latest().Epoch
+		if !p.accepts(g, b, pos, crc) {
+			return false
+		}
 		goesBack := epoch < latest && epoch >= 0 // messages of version 0 or 1 have none, nor what compaction makes of them
 		if b.BaseOffset() < p.expect && crc || b.LastOffsetDelta() < 0 || b.LastOffset()-g.base > math.MaxInt32 ||
 			crc && goesBack && p.expect >= p.synced {

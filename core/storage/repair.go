@@ -65,7 +65,9 @@ func (l *Log) repairSegment(g *segment, source RepairSource, done func(error)) {
 
 func (r *repair) conclude(err error, done func(error)) {
 	l := r.log
-	l.cleaning = nil
+	if l.cleaning = nil; errors.Is(err, ErrNoGoodCopy) {
+		r.recheck()
+	}
 	if err != nil && l.down() == nil && !l.deleted && !errors.Is(err, errAbandoned) &&
 		!errors.Is(err, ErrNoGoodCopy) && !errors.Is(err, disk.ErrNoSpace) {
 		l.fail("repair", err)
@@ -74,6 +76,24 @@ func (r *repair) conclude(err error, done func(error)) {
 		f()
 	}
 	done(err)
+}
+
+// recheck has the segment inspected again if one of its ranges has become valid. A read error may
+// have been transient, or an operator may have restored the bytes.
+func (r *repair) recheck() {
+	l, g := r.log, r.seg
+	for _, bad := range r.ranges {
+		if g.removed || g.file == nil {
+			return
+		}
+		check := NewSegmentCheck(bad.from, bad.to, l.Epochs())
+		all := func(record.Batch, int64) bool { return true }
+		l.scanChecked(checkedScan{g.file, check, bad.pos, bad.end, 0, all}, func(found scanResult) {
+			if found.err == nil {
+				l.suspectSegment(g)
+			}
+		})
+	}
 }
 
 // findCopies makes sure that a replica has the start of each range, before the work begins.

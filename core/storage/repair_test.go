@@ -167,9 +167,34 @@ func TestRepairWithoutAGoodCopyChangesNothing(t *testing.T) {
 			t.Fatalf("repair from %d batches: %v", len(from), err)
 		}
 	}
-	r.flip(10, 70, 1)
-	r.inspectAll()
+	r.flip(10, 70, 1) // an operator restores the bit
+	if err := r.repair(nil); !errors.Is(err, ErrNoGoodCopy) {
+		t.Fatalf("repair: %v", err)
+	}
+	r.wait()
 	r.expectContent(r.good)
+}
+
+func TestRecoveryKeepsNoBatchWhoseOffsetOrEpochItsSuccessorContradicts(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		r := newRotting(t, 1, 30)
+		i, at := rapid.IntRange(0, 28).Draw(t, "batch"), rapid.IntRange(0, 15).Draw(t, "byte")
+		isLast := r.l.segments.floor(r.good[i+1].BaseOffset()).base == r.good[i+1].BaseOffset()
+		if at >= 12 && (i%7 == 0 || i%7 == 6 || isLast) {
+			at -= 8 // another epoch would fit there
+		}
+		r.flip(i, at, rapid.UintRange(0, 7).Draw(t, "bit"))
+		r.loop.Kill()
+		r.disk.Kill()
+		r.l = r.open(r.options(smallConfig()))
+		r.inspectAll()
+		if err := r.repair(r.good); err != nil || r.l.LogEndOffset() < r.good[i].BaseOffset() {
+			t.Fatalf("repair: %v, and the log ends at %d", err, r.l.LogEndOffset())
+		}
+		r.expectContent(slices.DeleteFunc(r.good, func(b record.Batch) bool {
+			return b.BaseOffset() >= r.l.LogEndOffset()
+		}))
+	})
 }
 
 func TestPowerLossDuringARepairLeavesTheOldOrTheRepairedSegment(t *testing.T) {
