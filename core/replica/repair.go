@@ -60,6 +60,7 @@ func (p *Partition) repair() {
 		*r = repairing{}
 		return
 	}
+	p.log.AcceptIncompleteProducers(len(p.Replicas()) == 1)
 	if r.owesHandOver && p.handOver(handover.DamagedLog) {
 		r.owesHandOver = false
 	}

@@ -80,7 +80,7 @@ func (l *Log) checkLeaderAppend(b record.Batch) error {
 		return kerr.MessageTooLarge
 	case len(b) > int(l.config.SegmentBytes) && !l.anyBatch:
 		return kerr.RecordListTooLarge
-	case l.rebuilding && b.ProducerID() >= 0:
+	case l.IsRebuilding() && b.ProducerID() >= 0:
 		return kerr.NotLeaderForPartition
 	}
 	return nil

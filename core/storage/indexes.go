@@ -36,7 +36,7 @@ func (l *Log) IsIdle() bool {
 	if p.isBusy() || u.busy || len(p.tasks)+len(u.tasks)+len(l.leaving) > 0 || l.written < l.next {
 		return false
 	}
-	return l.indexBuilds == 0 && !l.moving && !l.rebuilding && l.down() == nil
+	return l.indexBuilds == 0 && !l.moving && !l.IsRebuilding() && l.down() == nil
 }
 
 // IsOnline reports whether the log is open and has not failed.

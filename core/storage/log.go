@@ -158,7 +158,7 @@ func (l *Log) HighWatermark() int64 { return l.highWatermark }
 // LastStableOffset is up to where read_committed may read: the first offset of a transaction that is open, or whose marker is not yet
 // below the high watermark, else the high watermark. While IsRebuilding nobody knows, and it is where the log starts.
 func (l *Log) LastStableOffset() int64 {
-	if l.rebuilding {
+	if l.IsRebuilding() {
 		return l.logStart
 	}
 	return max(l.logStart, min(l.highWatermark, l.producers.firstUnstable(l.highWatermark)))
@@ -214,7 +214,10 @@ func (l *Log) AssignEpoch(epoch int32, start int64) {
 }
 
 // IsRebuilding reports whether the producer states are being read back from the disk, after a truncation.
-func (l *Log) IsRebuilding() bool { return l.rebuilding }
+// That includes the wait for the repair of batches that they need.
+func (l *Log) IsRebuilding() bool {
+	return l.rebuilding || l.incomplete.is && !l.incomplete.isAccepted
+}
 
 // IsTruncating reports whether the files have still more than the log, which was truncated.
 func (l *Log) IsTruncating() bool { return l.truncating > 0 }
@@ -223,7 +226,12 @@ func (l *Log) IsTruncating() bool { return l.truncating > 0 }
 func (l *Log) IsMoving() bool { return l.moving }
 
 // Producers is a copy of the producer states by producer id; of what they were before a truncation none while IsRebuilding.
-func (l *Log) Producers() []ProducerState { return l.producers.sorted() }
+func (l *Log) Producers() []ProducerState {
+	if l.IsRebuilding() {
+		return nil
+	}
+	return l.producers.sorted()
+}
 
 // OnFailure calls f, once, when a write, sync or read fails: the log is offline from then on. errors.Is(err,
 // disk.ErrNoSpace) tells a full disk. If the log has failed already, f runs at once.

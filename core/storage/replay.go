@@ -21,11 +21,17 @@ func (r *replay) isComplete() bool { return r.skippedTo == 0 }
 
 // incomplete says that the producer states lack corrupt batches. The log then writes no snapshot.
 type incomplete struct {
-	is        bool
-	from      int64 // the transaction index may be wrong for the markers from this offset on
-	isWatched bool
-	backoff   time.Duration // before the next replay
+	is         bool
+	from       int64 // the transaction index may be wrong for the markers from this offset on
+	isWatched  bool
+	isAccepted bool          // see AcceptIncompleteProducers
+	backoff    time.Duration // before the next replay
 }
+
+// AcceptIncompleteProducers says whether the log serves idempotent producers and read_committed
+// consumers although its producer states lack corrupt batches. That can duplicate records and expose
+// aborted ones, so it is only for a log that no other replica can repair.
+func (l *Log) AcceptIncompleteProducers(isAccepted bool) { l.incomplete.isAccepted = isAccepted }
 
 // walk visits the valid batches on disk that lie in [r.from, upTo), in order.
 func (l *Log) walk(r *replay, upTo int64, visit func(b record.Batch), done func(error)) {

@@ -26,7 +26,7 @@ type verification struct {
 // the coordinator has agreed; 0 if the transaction has begun. INVALID_PRODUCER_EPOCH if a newer epoch is known, NOT_LEADER_OR_FOLLOWER
 // while IsRebuilding.
 func (l *Log) StartVerification(id int64, epoch int16, sequence int32, addsPartitions bool) (Guard, error) {
-	if l.rebuilding {
+	if l.IsRebuilding() {
 		return 0, kerr.NotLeaderForPartition
 	}
 	s := &l.producers
@@ -73,7 +73,7 @@ func isSequenceBefore(a, b int32) bool {
 // the log passes.
 func (l *Log) CheckVerified(b record.Batch, guard Guard) error {
 	p := l.producers.get(b.ProducerID())
-	if l.rebuilding || p.isIn(b.ProducerEpoch()) || p.duplicate(b.ProducerEpoch(), b.BaseSequence(), b.LastSequence()) != nil {
+	if l.IsRebuilding() || p.isIn(b.ProducerEpoch()) || p.duplicate(b.ProducerEpoch(), b.BaseSequence(), b.LastSequence()) != nil {
 		return nil
 	}
 	if err := p.checkEpoch(b.ProducerEpoch()); err != nil {
