@@ -49,6 +49,24 @@ func (l *Log) Export(base int64, done func(*ExportedSegment, error)) {
 	}, x.scan, x.takeSnapshot)
 }
 
+// CheckExported validates the file of an exported segment again, after its upload: the disk may
+// have changed it meanwhile. The error wraps ErrCorrupt. done may run before CheckExported returns.
+func (l *Log) CheckExported(x *ExportedSegment, done func(error)) {
+	c := checkedScan{
+		file: x.Log.File, end: int64(x.Log.Len), check: NewSegmentCheck(x.Base, x.End, l.Epochs()),
+		visit: func(record.Batch, int64) bool { return true },
+	}
+	l.scanChecked(c, func(found scanResult) {
+		if found.err == nil {
+			done(nil)
+			return
+		}
+		l.Suspect(x.Base)
+		done(fmt.Errorf("%w: %s has changed during its upload: %w", ErrCorrupt,
+			l.pathOf(x.Base, logSuffix), found.err))
+	})
+}
+
 // export is one Export under way.
 type export struct {
 	log        *Log

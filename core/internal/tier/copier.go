@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
@@ -152,10 +153,14 @@ func (c *copier) export(base int64) {
 			c.onExportFailed(base, err)
 			return
 		}
-		c.copy(x, func(err error) {
+		log := c.t.log()
+		async.InOrder([]func(func(error)){
+			func(next func(error)) { c.copy(x, next) },
+			func(next func(error)) { log.CheckExported(x, next) },
+		}, func(err error) {
 			x.Log.File.Close()
 			if err != nil {
-				c.end(err)
+				c.onExportFailed(base, err)
 				return
 			}
 			c.attempt.uploaded = true
@@ -191,6 +196,7 @@ func (c *copier) onExportFailed(base int64, err error) {
 			Kind: event.LocalSegmentCorrupt, Partition: t.replica.ID(), TopicID: t.id.TopicID,
 			Peer: -1, Epoch: c.role.epoch, Offset: base, Note: err.Error(),
 		})
+		c.abandon()                             // an upload of corrupt bytes may still arrive under its id
 		c.failures = max(c.failures, doublings) // each try reads the whole segment
 	}
 	c.end(err)
