@@ -105,6 +105,7 @@ const (
 	DisableCopy        = schedule.DisableCopy
 	DisableTiering     = schedule.DisableTiering
 	AlterRetention     = schedule.AlterRetention
+	CorruptSegment     = schedule.CorruptSegment
 )
 
 // Build names the program, with its commit if it was built from one.

@@ -24,6 +24,7 @@ type content struct {
 	clock   uint64   // stamp of the latest change
 	sealed  uint64   // a Sync was called at this stamp: nothing merges into what it covers
 
+	flips      []flip  // see Disk.RotBit
 	unreadable []int64 // positions, see Disk.MakeUnreadable
 	forgotten  []span  // by Syncs that failed, see Disk.ForgetFailedSyncs
 }
@@ -136,7 +137,9 @@ func (c *content) read(p []byte, pos int64) int {
 	if pos >= c.size() {
 		return 0
 	}
-	return copy(p, c.data[pos:])
+	n := copy(p, c.data[pos:])
+	c.applyFlips(p[:n], pos)
+	return n
 }
 
 // durable returns what is left if all that may be lost is lost; valid until the next change.

@@ -30,8 +30,9 @@ func (c *content) isReadable(pos, n int64) bool {
 	})
 }
 
-// cure forgets the unreadable positions from pos to just before end.
+// cure forgets the corruption from pos to just before end.
 func (c *content) cure(pos, end int64) {
+	c.flips = slices.DeleteFunc(c.flips, func(f flip) bool { return pos <= f.pos && f.pos < end })
 	c.unreadable = slices.DeleteFunc(c.unreadable, func(bad int64) bool {
 		return pos <= bad && bad < end
 	})

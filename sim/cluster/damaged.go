@@ -59,7 +59,13 @@ func (n *Node) LastSegments() (last []segmentFile) {
 
 // IsSegment reports whether a file holds a log's records.
 func IsSegment(name string) bool {
-	return strings.HasSuffix(name, ".log") && !strings.Contains(name, "/truncated/")
+	return strings.HasSuffix(name, ".log") && !strings.Contains(name, "/truncated/") &&
+		!strings.Contains(name, "/corrupt/")
+}
+
+// DiskOfLog is the disk that has a partition's log, or the first one.
+func (n *Node) DiskOfLog(p event.Partition, topicID [16]byte) *simdisk.Disk {
+	return n.diskWith(topicID, p.String()+"/")
 }
 
 // LastSegment is the name of a partition's last segment; empty if it has none.

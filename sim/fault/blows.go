@@ -49,10 +49,11 @@ var blows = [schedule.NumKinds]blow{
 	schedule.RestartStorm:     {begin: deadly((*Chaos).storm)},
 	schedule.UnregisterBroker: {begin: (*Chaos).unregister},
 
-	schedule.SlowDisk:    {begin: (*Chaos).slowDisk},
-	schedule.FrozenDisk:  {begin: (*Chaos).freezeDisk},
-	schedule.FailingDisk: {begin: (*Chaos).breakDisk},
-	schedule.FullDisk:    {begin: (*Chaos).fillDisk},
+	schedule.SlowDisk:       {begin: (*Chaos).slowDisk},
+	schedule.FrozenDisk:     {begin: (*Chaos).freezeDisk},
+	schedule.FailingDisk:    {begin: (*Chaos).breakDisk},
+	schedule.CorruptSegment: {begin: (*Chaos).corruptSegment},
+	schedule.FullDisk:       {begin: (*Chaos).fillDisk},
 
 	schedule.ClockOffset: {begin: wrongClock((*Chaos).offsetClock)},
 	schedule.ClockDrift:  {begin: wrongClock((*Chaos).driftClock)},

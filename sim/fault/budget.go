@@ -21,10 +21,12 @@ type budget struct {
 
 	// downgrades counts the faults that have turned ELR off, or whose request may still do so.
 	downgrades int
+	corrupt    map[*cluster.Node]int // corruptions that count as a lost disk while they last
 }
 
 func newBudget(c *cluster.Cluster, o *schedule.Options) budget {
 	b := budget{cluster: c, topics: map[string]*schedule.TopicOptions{}, unbounded: o.Unbounded}
+	b.corrupt = map[*cluster.Node]int{}
 	for _, t := range o.TopicPointers() {
 		b.topics[t.Name] = t
 	}
@@ -65,7 +67,8 @@ func (b *budget) allows(n *cluster.Node, k schedule.Kind) bool {
 // forgive forgets the losses of those that have caught up, and whose disk does not forget.
 func (b *budget) forgive() {
 	for _, n := range b.cluster.Machines {
-		if n.Lost != cluster.LostNothing && !n.Forgetful && !n.Held && b.cluster.CaughtUp(n) {
+		if n.Lost != cluster.LostNothing && !n.Forgetful && !n.Held && b.corrupt[n] == 0 &&
+			b.cluster.CaughtUp(n) {
 			n.Lost = cluster.LostNothing
 		}
 	}

@@ -47,6 +47,9 @@ type Chaos struct {
 	Drawn      [schedule.NumKinds]int
 	Effects    [schedule.NumKinds]int
 
+	corruptions []*corruption // that last
+	everCorrupt []*corruption
+
 	Backups       []*Backup      // in the order they began
 	BackupChecker *check.Backups // nil: backups are not checked
 }

@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -70,7 +71,7 @@ func (c *Chaos) isReadyForProcedure() bool {
 func (c *Chaos) Unfinished() string {
 	p := c.procedure
 	if p == nil {
-		return c.rebalancer.unfinished()
+		return cmp.Or(c.rebalancer.unfinished(), c.unrepaired())
 	}
 	return fmt.Sprintf("the operator of %s waits for %s", p.strike.Fault.Kind, p.waitsFor)
 }

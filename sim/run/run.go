@@ -272,6 +272,9 @@ func (r *run) Observe(node int32, e *event.Event) {
 	if r.cluster.Bucket != nil {
 		r.remoteMetadata.observe(e)
 	}
+	if e.Kind == event.RecordsCorrupt {
+		r.chaos.OnCorruptionReported(node, e)
+	}
 	if len(r.chaos.Armed[e.Kind]) > 0 {
 		r.chaos.Observe(node, e)
 	}
@@ -287,6 +290,7 @@ func (r *run) afterTurn(node int32) {
 
 // Restarted implements Observer.
 func (r *run) Restarted(node int32) {
+	r.chaos.OnRestart(node)
 	r.judge.restarted(node)
 	r.clients.Restarted(node)
 }

@@ -90,6 +90,7 @@ const (
 	DisableCopy
 	DisableTiering
 	AlterRetention
+	CorruptSegment
 	NumKinds
 )
 

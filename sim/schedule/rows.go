@@ -87,6 +87,13 @@ var rows = [NumKinds]Row{
 		Name: "bit-rot", On: Brokers, weight: 1, traits: LeavesOthers | SpoilsDisk | TakesDisk,
 		Does: "the machine dies; a bit in its records is corrupted, fsynced or not",
 	},
+	CorruptSegment: {
+		Name: "corrupt-segment", On: Brokers, traits: SpoilsDisk | TakesDisk, beside: corruptSegment(),
+		Does: "a committed batch in any segment of a running broker is corrupt until the broker " +
+			"repairs it; clients get it unless `log.fetch.verify.enable` is true",
+		Size: "0: any bit flips, 1: a bit of its offset or epoch, 2: a sector is unreadable; " +
+			"plus 3: also another batch on a second replica",
+	},
 	MisdirectedWrite: {
 		Name: "misdirected-write", On: Brokers, weight: 1, traits: LeavesOthers | SpoilsDisk | TakesDisk,
 		Does: "the machine dies; a sector of its records was written to the wrong place",

@@ -51,6 +51,7 @@ const (
 	I44
 	I45
 	I46
+	I47
 
 	H1
 	H2
@@ -206,6 +207,9 @@ var table = [numCheckers]Row{
 	I46: {"I46", "P9", "a new controller keeps its predecessor's rules",
 		"a controller's early fences and unclean elections with the fences before it took over; " +
 			"misplaced leaders and expired delegation tokens with the intervals of their checks"},
+	I47: {"I47", "P8", "brokers repair corrupt records",
+		"corrupt batches on a disk with the time since the last fault, while another replica has a " +
+			"good copy; the corruption that a broker reports with the faults of its disk"},
 	H1: {"H1", "P1 P3 P5 P6", "clients' histories match the final logs",
 		"the responses to clients with the final logs"},
 	H2: {"H2", "P6", "transactions have no dependency cycle",

@@ -78,8 +78,11 @@ func Promises() []Promise {
 		},
 		{
 			ID: "P8", With: "any",
-			Holds: "recovery yields a prefix with every fsynced record; no bytes with a bad " +
-				"CRC are served",
+			Holds: "recovery yields a prefix with every fsynced record; a broker repairs " +
+				"corrupt records while another replica has them, replicates none, and serves " +
+				"none that it has found",
+			Limits: "Consumers can get corrupt bytes until a reader in the broker or the scrubber " +
+				"finds them, unless `log.fetch.verify.enable` is true.",
 		},
 		{
 			ID: "P9", With: "any, after all faults or where no fault has an effect",

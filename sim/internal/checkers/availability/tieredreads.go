@@ -171,6 +171,9 @@ func (a *Checker) hasCause(n *cluster.Node, p event.Partition, sent scheduler.In
 		return true
 	}
 	since := sent.Add(-a.bounds.remoteRetries())
+	if a.Chaos.HadCorruption(n.ID, since) {
+		return true
+	}
 	return a.hadFault(since, failsStoreOf(n)) || a.hadFault(since, func(k *fault.Strike) bool {
 		const troubles = schedule.StopsTime | schedule.SpoilsDisk | schedule.FillsDisk
 		kind := k.Fault.Kind

@@ -1,0 +1,283 @@
+package fault
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/disk/simdisk"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/schedule"
+)
+
+// I47 (P8): while another replica has a good copy of a corrupt batch, its broker finds the
+// corruption and repairs it. A broker reports corruption only in a log that has had some.
+
+// repairWithin is the time after the last fault in which a scrubber makes a pass, and the repair
+// follows.
+const repairWithin = 45 * time.Second
+
+// corruption is a corrupt place in a segment of a running broker. It outlasts its fault.
+type corruption struct {
+	*simdisk.Rot
+	node       *cluster.Node
+	partition  event.Partition
+	topicID    [16]byte
+	from, next int64 // the offsets of the batches that it may spoil
+	// outlastsRestart is false if a restart cures it. Recovery truncates a log at a corrupt batch,
+	// which the budget counts as a lost disk, and a log with an unreadable sector may not open.
+	outlastsRestart bool
+	began           scheduler.Instant
+	dueAt           scheduler.Instant // of the repair; 0 while there are faults
+	ended           scheduler.Instant // 0 while it lasts
+}
+
+// storedBatch is a batch in a file.
+type storedBatch struct {
+	record.Batch
+	disk *simdisk.Disk
+	name string
+	pos  int64
+}
+
+// storedBatches returns the batches that a node has written to a log, in order.
+func storedBatches(n *cluster.Node, p event.Partition, topicID [16]byte) (all []storedBatch) {
+	d := n.DiskOfLog(p, topicID)
+	for _, name := range d.NamesIn(p.String() + "/") {
+		if !cluster.IsSegment(name) {
+			continue
+		}
+		for pos, rest := int64(0), d.Peek(name); ; {
+			b, after, err := record.Parse(rest)
+			if err != nil {
+				break
+			}
+			all = append(all, storedBatch{b, d, name, pos})
+			pos, rest = pos+int64(len(b)), after
+		}
+	}
+	return all
+}
+
+// corruptSegment corrupts a committed batch in any segment of a node, and perhaps another batch of
+// the same partition on a second node.
+func (c *Chaos) corruptSegment(s *Strike, n *cluster.Node) {
+	random := c.rand(s.Fault)
+	p := c.drawCorruptible(random, s, n)
+	if p == nil || !c.corrupt(random, s, n, p, c.budget.allows(n, s.Fault.Kind)) {
+		return
+	}
+	s.did = happened
+	others := slices.DeleteFunc(slices.Clone(p.ISR), func(id int32) bool { return id == n.ID })
+	if s.Fault.Size >= schedule.CorruptTwoReplicas && len(others) > 0 {
+		c.corrupt(random, s, c.cluster.ByID(others[random.IntN(len(others))]), p, false)
+	}
+}
+
+// drawCorruptible returns the fault's partition or another one of a node, or nil. It passes over
+// logs that the cleaner may rewrite: the checkers cannot follow a repair from a replica that is
+// compacted differently.
+func (c *Chaos) drawCorruptible(r *rand.Rand, s *Strike, n *cluster.Node) *metadata.Partition {
+	img, o := c.cluster.NewestImage(), &c.plan.Options
+	if img == nil {
+		return nil
+	}
+	var all []*metadata.Partition
+	img.Partitions(func(p *metadata.Partition) bool {
+		t := c.budget.topics[p.Topic]
+		if t != nil && p.HasReplica(n.ID) && (!t.Compact || o.Cluster.CleanerBackoff >= time.Hour) {
+			all = append(all, p)
+		}
+		return true
+	})
+	named := img.Partition(schedule.ParsePlace(s.Fault.Target).Partition)
+	switch {
+	case len(all) == 0:
+		return nil
+	case slices.Contains(all, named) && r.IntN(2) == 0:
+		return named
+	}
+	return all[r.IntN(len(all))]
+}
+
+// corrupt corrupts a batch of a replica that another replica has too, and reports whether it did.
+func (c *Chaos) corrupt(
+	r *rand.Rand, s *Strike, n *cluster.Node, p *metadata.Partition, mayLoseDisk bool,
+) bool {
+	log := c.cluster.Replica(n.ID, p.Key())
+	if log == nil {
+		return false
+	}
+	all := slices.DeleteFunc(storedBatches(n, p.Key(), p.TopicID), func(b storedBatch) bool {
+		return b.NextOffset() > log.HighWatermark() || b.BaseOffset() < log.LogStartOffset()
+	})
+	if len(all) < 2 {
+		return false
+	}
+	i, how := r.IntN(len(all)-1), s.Fault.Size%schedule.CorruptTwoReplicas
+	b, at := all[i], drawByte(r, all, i, how)
+	x := &corruption{
+		node: n, partition: p.Key(), topicID: p.TopicID, from: b.BaseOffset(), next: b.NextOffset(),
+		outlastsRestart: mayLoseDisk && how != schedule.CorruptSector, began: c.world.Now(),
+	}
+	if how == schedule.CorruptSector {
+		x.widenToSector(all, b.name, b.pos+at)
+	}
+	if !c.hasGoodCopy(x) || slices.ContainsFunc(c.corruptions, x.overlaps) {
+		return false
+	}
+	if how == schedule.CorruptSector {
+		x.Rot = b.disk.RotSector(b.name, b.pos+at)
+	} else {
+		x.Rot = b.disk.RotBit(b.name, b.pos+at, uint(r.IntN(8)))
+	}
+	if x.outlastsRestart {
+		n.Lost = cluster.LostDisk
+		c.budget.corrupt[n]++
+	}
+	c.corruptions, c.everCorrupt = append(c.corruptions, x), append(c.everCorrupt, x)
+	c.world.After(LookEvery, func() { c.watchCorruption(x) })
+	return true
+}
+
+// The CRC does not cover the bytes of a batch before magicPos. The epoch begins at epochPos.
+const epochPos, magicPos = 12, 16
+
+// drawByte draws a position in a batch. It spares an offset or an epoch if the batch's neighbours
+// could not show that it is wrong.
+func drawByte(r *rand.Rand, all []storedBatch, i int, how int64) int64 {
+	b, next := all[i], all[i+1]
+	at := r.Int64N(int64(len(b.Batch)))
+	if how == schedule.CorruptOffsetOrEpoch {
+		at = pick(r, 7, 7, 6, magicPos-1, r.Int64N(magicPos))
+	}
+	isEnclosed := i > 0 && next.name == b.name && all[i-1].LeaderEpoch() == next.LeaderEpoch()
+	if epochPos <= at && at < magicPos && !isEnclosed {
+		return magicPos
+	}
+	return at
+}
+
+func pick(r *rand.Rand, from ...int64) int64 { return from[r.IntN(len(from))] }
+
+// widenToSector includes the batches around the sector that has a position of a file.
+func (x *corruption) widenToSector(all []storedBatch, name string, pos int64) {
+	const sector = 512
+	pos -= pos % sector
+	for _, b := range all {
+		if b.name == name && b.pos < pos+sector && pos < b.pos+int64(len(b.Batch)) {
+			x.from, x.next = min(x.from, b.BaseOffset()), max(x.next, b.NextOffset())
+		}
+	}
+}
+
+// overlaps reports whether two corruptions spoil the same or adjacent batches.
+func (x *corruption) overlaps(y *corruption) bool {
+	return x.topicID == y.topicID && x.partition == y.partition &&
+		x.from <= y.next && y.from <= x.next
+}
+
+// hasGoodCopy reports whether another replica has all batches of a corruption.
+func (c *Chaos) hasGoodCopy(x *corruption) bool {
+	img := c.cluster.NewestImage()
+	if img == nil || img.Partition(x.partition) == nil {
+		return false
+	}
+	batchesOf := func(n *cluster.Node) []storedBatch {
+		return slices.DeleteFunc(storedBatches(n, x.partition, x.topicID), func(b storedBatch) bool {
+			return b.NextOffset() <= x.from || b.BaseOffset() >= x.next
+		})
+	}
+	isSame := func(a, b storedBatch) bool { return slices.Equal(a.Batch, b.Batch) }
+	return slices.ContainsFunc(img.Partition(x.partition).Replicas, func(id int32) bool {
+		n := c.cluster.ByID(id)
+		return n != nil && n != x.node && !n.Absent &&
+			slices.EqualFunc(batchesOf(n), batchesOf(x.node), isSame)
+	})
+}
+
+// watchCorruption follows a corruption until it ends. If other faults have taken its last good
+// copy, an operator restores the file.
+func (c *Chaos) watchCorruption(x *corruption) {
+	now := c.world.Now()
+	if c.Healing && x.dueAt == 0 {
+		x.dueAt = now.Add(repairWithin)
+	}
+	check := c.checks.Compare(judge.I47)
+	switch {
+	case !x.Lasts() || !c.hasGoodCopy(x):
+		c.cure(x)
+	case c.Healing && now > x.dueAt && c.scrubs():
+		check.Fail("P8", "the disk was corrupted at "+judge.Seconds(x.began),
+			"%s passed without a fault, and %s, though another replica has a good copy",
+			repairWithin, x)
+	default:
+		c.world.After(LookEvery, func() { c.watchCorruption(x) })
+	}
+}
+
+func (c *Chaos) scrubs() bool { return c.plan.Options.Property(config.KeyScrubRate) != "" }
+
+func (x *corruption) String() string {
+	return fmt.Sprintf("broker %d has not repaired %s@%d", x.node.ID, x.partition, x.from)
+}
+
+func (c *Chaos) cure(x *corruption) {
+	if at := slices.Index(c.corruptions, x); at >= 0 {
+		x.Cure()
+		x.ended = c.world.Now()
+		if c.corruptions = slices.Delete(c.corruptions, at, at+1); x.outlastsRestart {
+			c.budget.corrupt[x.node]--
+		}
+	}
+}
+
+// unrepaired names a corruption that the brokers have yet to repair, or is empty.
+func (c *Chaos) unrepaired() string {
+	if len(c.corruptions) == 0 || !c.scrubs() {
+		return ""
+	}
+	return c.corruptions[0].String()
+}
+
+// HadCorruption reports whether a node has had a corrupt segment at any time from since on.
+func (c *Chaos) HadCorruption(node int32, since scheduler.Instant) bool {
+	return slices.ContainsFunc(c.everCorrupt, func(x *corruption) bool {
+		return x.node.ID == node && (x.ended == 0 || x.ended >= since)
+	})
+}
+
+// OnRestart runs before a node opens its logs again.
+func (c *Chaos) OnRestart(node int32) {
+	for _, x := range slices.Clone(c.corruptions) {
+		switch {
+		case x.node.ID != node:
+		case x.outlastsRestart && x.Lasts():
+			c.witness.Damaged(node, x.partition, x.from)
+		default:
+			c.cure(x)
+		}
+	}
+}
+
+// OnCorruptionReported checks that a broker has a reason for a RecordsCorrupt event.
+func (c *Chaos) OnCorruptionReported(node int32, e *event.Event) {
+	check := c.checks.Compare(judge.I47)
+	isThere := func(x *corruption) bool { return x.node.ID == node && x.partition == e.Partition }
+	spoils := func(s *Strike) bool {
+		return s.Fault.Kind != schedule.CorruptSegment &&
+			s.Fault.Kind.Has(schedule.TakesDisk|schedule.TakesMetadata)
+	}
+	if !slices.ContainsFunc(c.everCorrupt, isThere) && !slices.ContainsFunc(c.Active, spoils) {
+		check.Fail("P8", fmt.Sprintf("broker %d inspected the segment", node),
+			"broker %d does not serve %s@%d, which is not corrupt: %s", node, e.Partition, e.Offset,
+			e.Note)
+	}
+}
