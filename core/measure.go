@@ -39,6 +39,8 @@ type Measure struct {
 	Groups     []group.Progress   // that it coordinates
 	Shares     share.Meter
 	Corruption replica.Corruption
+	// StalledTxnDisconnects: see transaction.stalled.disconnect.ms.
+	StalledTxnDisconnects int64
 	// UncleanElections are those that this controller decided. Leaderless are the partitions
 	// without a leader, as the active controller knows.
 	UncleanElections int64
@@ -122,6 +124,7 @@ func (b *Broker) measureNode() *Measure {
 	}
 	if b.server != nil {
 		m.Connections, m.APIs = b.server.Connections(), b.server.Meters()
+		m.StalledTxnDisconnects = b.server.StalledTxnDisconnects()
 		m.FailedAuthentications = b.server.FailedAuthentications()
 	}
 	if b.tier != nil {

@@ -81,6 +81,8 @@ var (
 		"Ranges of corrupt or unreadable records that this broker has found in its logs.")
 	repairedRanges = counter("lockstep_log_repaired_ranges_total",
 		"Corrupt ranges that this broker has replaced with another replica's copy.")
+	stalledTxnDisconnects = counter("lockstep_transaction_stalled_disconnects_total",
+		"Connections of producers that this broker closed after transaction.stalled.disconnect.ms.")
 	rejectedFetches = counter("lockstep_replica_rejected_fetches_total",
 		"Responses of leaders that this broker rejected because of a CRC, an offset or an epoch.")
 	logDirFull = gauge("lockstep_log_directory_full",

@@ -84,6 +84,7 @@ func (w *writer) all() {
 		w.consumerGroups(ends)
 		w.shareGroups(ends)
 		w.shareTraffic()
+		w.count(stalledTxnDisconnects, w.StalledTxnDisconnects, nil)
 	}
 	if w.IsController {
 		w.controller()

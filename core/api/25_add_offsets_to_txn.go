@@ -14,6 +14,9 @@ import (
 func (k *call) addOffsetsToTxn() {
 	req := k.req.Body.(*kmsg.AddOffsetsToTxnRequest)
 	reply := func(err error) {
+		if err == nil && k.conn != nil {
+			k.conn.onOffsetsAdded(req.ProducerID)
+		}
 		resp := kmsg.NewPtrAddOffsetsToTxnResponse()
 		resp.ErrorCode = k.fencedCode(err, 2)
 		k.reply(resp)

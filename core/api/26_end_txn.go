@@ -12,6 +12,9 @@ import (
 // Before version 2 PRODUCER_FENCED is INVALID_PRODUCER_EPOCH.
 func (k *call) endTxn() {
 	req := k.req.Body.(*kmsg.EndTxnRequest)
+	if k.conn != nil {
+		k.conn.offsets = addedOffsets{}
+	}
 	p := txn.Producer{ID: req.ProducerID, Epoch: req.ProducerEpoch}
 	k.server.Transactions.End(req.TransactionalID, p, req.Commit, k.spokenInTxn(5), func(next txn.Producer, err error) {
 		resp := kmsg.NewPtrEndTxnResponse()

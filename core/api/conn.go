@@ -32,6 +32,7 @@ type conn struct {
 	deferred       []*call           // wait until the node has loaded its state
 	hold           hold
 	login          login
+	offsets        addedOffsets
 	lastUsed       scheduler.Instant
 	asked          bool // a whole request came
 	index          int  // in server.conns

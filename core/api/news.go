@@ -104,6 +104,7 @@ func (n *news) await(offset int64, done func()) {
 // ImageChanged is called after each change of the image, when the replicas have taken it on.
 func (s *Server) ImageChanged() {
 	s.noteProgress()
+	s.noteBrokers()
 	s.resumeMetadata()
 	n := &s.news
 	if len(n.ahead) == 0 {

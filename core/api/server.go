@@ -87,6 +87,7 @@ type Server struct {
 	news          news
 	deadLeaders   deadLeaders
 	brokerLanes   []*wire.Peers // that AskBroker has used
+	stalledTxns   stalledTxns
 	telemetry     telemetry
 	quotas        *quota.Manager
 	admission     admission

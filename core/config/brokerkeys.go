@@ -350,6 +350,12 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "transaction.max.timeout.ms", Type: Int, Default: "900000", Min: 1, Max: math.MaxInt32, Doc: "Maximum transaction timeout that a producer may request."},
 	{Name: "transaction.partition.verification.enable", Type: Boolean, Default: "true", Doc: "Whether a leader verifies with the transaction coordinator that a partition is in a transaction before it accepts the first records."},
 	{Name: "transaction.remove.expired.transaction.cleanup.interval.ms", Type: Int, Default: "3600000", Min: 1, Max: math.MaxInt32, Doc: "Interval at which the transaction coordinator deletes expired transactional ids."},
+	{
+		Name: KeyStalledTxnDisconnect, Type: Int, Default: "1000", Max: math.MaxInt32,
+		Doc: "Time from AddOffsetsToTxn without an EndTxn after which the coordinator closes the " +
+			"producer's connection, once after each change of the brokers. This ends a hang of " +
+			"librdkafka. 0: never, as in Apache Kafka.",
+	},
 	{Name: "transaction.state.log.load.buffer.size", Type: Int, Default: "5242880", Min: 1, Max: math.MaxInt32, Doc: "Bytes that a transaction coordinator reads at a time while it loads."},
 	{Name: "transaction.state.log.min.isr", Type: Int, Default: "2", Min: 1, Max: math.MaxInt32, Doc: "min.insync.replicas of __transaction_state."},
 	{Name: "transaction.state.log.num.partitions", Type: Int, Default: "50", Min: 1, Max: math.MaxInt32, Doc: "Number of partitions of __transaction_state. Must not change once the topic exists."},

@@ -33,6 +33,7 @@ func (n *Node) configure() (err error) {
 	// A simulated cluster has Kafka's timing unless its schedule says otherwise.
 	props := schedule.Properties([][2]string{
 		{config.KeyFastFailover, "false"}, {config.KeySilence, "0"},
+		{config.KeyStalledTxnDisconnect, "0"},
 	})
 	props = append(props, schedule.Properties([][2]string{{config.KeyScrubRate, "0"}})...)
 	props = append(props, schedule.Properties([][2]string{

@@ -29,6 +29,9 @@ func (o *Options) drawFailover(seed uint64) {
 	if timeout := pick(r, "", "1000", "2000"); timeout != "" && o.HasFastFailover() {
 		o.Properties = append(o.Properties, config.KeySilence+"="+timeout)
 	}
+	if limit := pick(r, "", "20", "1000"); limit != "" && o.HasFastFailover() {
+		o.Properties = append(o.Properties, config.KeyStalledTxnDisconnect+"="+limit)
+	}
 }
 
 // drawQuietFault replaces the only fault of some availability seeds that have a silence timeout.
