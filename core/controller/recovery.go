@@ -49,16 +49,20 @@ type incarnation struct {
 
 // recoveries is the state of all recoveries in one controller epoch.
 type recoveries struct {
-	all      *btree.BTreeG[*recovery]
-	mute     map[int32]int64 // by broker: the broker epoch whose heartbeats have no reports
-	replaced map[int32]bool  // brokers that registered a new directory in place of another
-	due      bool            // a turn of its own will look at all recoveries
-	ticking  bool
+	all        *btree.BTreeG[*recovery]
+	mute       map[int32]int64             // by broker: the broker epoch whose heartbeats have no reports
+	replaced   map[int32]bool              // brokers that registered a new directory in place of another
+	registered map[int32]scheduler.Instant // by broker: when its last process registered
+	due        bool                        // a turn of its own will look at all recoveries
+	ticking    bool
 }
 
 func newRecoveries() *recoveries {
 	less := func(a, b *recovery) bool { return a.id.Compare(b.id) < 0 }
-	return &recoveries{all: btree.NewG(16, less), mute: map[int32]int64{}, replaced: map[int32]bool{}}
+	return &recoveries{
+		all: btree.NewG(16, less), mute: map[int32]int64{}, replaced: map[int32]bool{},
+		registered: map[int32]scheduler.Instant{},
+	}
 }
 
 // beginRecoveries finds the leaderless partitions when the controller becomes active.
@@ -223,8 +227,14 @@ func (c *Controller) contestOf(r *recovery, p *metadata.Partition, forced bool) 
 func (c *Controller) awaitsStart(r *recovery, k *contest) bool {
 	isStarting := func(x candidate) bool {
 		b := c.img.Broker(x.id)
-		return b != nil && b.Fenced && c.sessions.alive(b.ID, b.Epoch) &&
-			c.sessions.byID[b.ID].isStarting
+		if b == nil || !b.Fenced {
+			return false
+		}
+		if c.sessions.alive(b.ID, b.Epoch) {
+			return c.sessions.byID[b.ID].isStarting
+		}
+		at, isKnown := c.recoveries.registered[b.ID] // its first heartbeat is still to come
+		return isKnown && c.env.Loop.Now().Sub(at) < c.sessions.timeout
 	}
 	if !k.unclean && !k.overdue ||
 		!slices.ContainsFunc(k.candidates, func(x candidate) bool { return x.live }) {

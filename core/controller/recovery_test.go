@@ -267,8 +267,7 @@ func TestAnUncleanElectionWaitsOneSessionForAStartingBroker(t *testing.T) {
 		"the operator acts": {func(w *world) { w.electUncleanly(1000) }, 1},
 		"both fail and return again": {func(w *world) {
 			w.loop.advance(time.Minute)
-			w.register(registration(2, 2))
-			w.heartbeat(2, wantFence)
+			w.register(registration(2, 2)) // and has sent no heartbeat yet
 			w.crashed(1, 5)
 			w.expectLeader(metadata.NoLeader)
 			w.heartbeat(2)

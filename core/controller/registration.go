@@ -38,6 +38,7 @@ func (c *Controller) RegisterBroker(req *kmsg.BrokerRegistrationRequest, done fu
 		records = c.endIncarnation(old, req)
 		r.BrokerEpoch = c.nextOffset + int64(len(records))
 		c.sessions.remove(req.BrokerID)
+		c.recoveries.registered[req.BrokerID] = c.env.Loop.Now()
 	}
 	resp := kmsg.NewPtrBrokerRegistrationResponse()
 	resp.BrokerEpoch = r.BrokerEpoch

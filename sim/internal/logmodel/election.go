@@ -175,6 +175,10 @@ type Vacancy struct {
 	since  scheduler.Instant
 	Waited time.Duration // until the election
 	Live   []int32       // the replicas that could have led at the election
+
+	// The change that was the election. Its controller may write another before it is committed.
+	electedBy      *Node
+	partitionEpoch int64
 }
 
 // noteVacancy takes a partition change that a controller wrote.
@@ -192,6 +196,10 @@ func (c *Cluster) noteVacancy(controller *Node, p *Partition, e *event.Event) {
 	if v == nil || img == nil || p.Registration.LeaderEpoch >= e.Epoch || c.IsDeposed(controller) {
 		return
 	}
+	if v.electedBy == controller && e.Offset > v.partitionEpoch {
+		return
+	}
+	v.electedBy, v.partitionEpoch = controller, e.Offset
 	v.Waited, v.Live = c.Now.Sub(v.since), nil
 	reg := p.In(img)
 	if reg == nil {
