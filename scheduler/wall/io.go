@@ -12,7 +12,7 @@ const (
 	ioBatch = 8
 	// mostIOBatches bounds the goroutines that a stalled disk can hold.
 	mostIOBatches = 32
-	// ioHangsAfter is how long a batch may block before the loop waits for it.
+	// ioHangsAfter is how long a batch may block, at least, before the loop waits for it.
 	ioHangsAfter = 5 * time.Second
 )
 
@@ -28,8 +28,8 @@ type ioJob = func() (done func())
 // itself, without the cost of a switch. Otherwise it keeps the loop, and a runner does the I/O.
 //
 // A job that hangs also holds the rest of its batch, which may be responses to any connection. So
-// after ioHangsAfter no turn runs until it returns: the node's heartbeats and its liveness checks
-// then stop, and other nodes take over.
+// after Options.IOPatience no turn runs until it returns: the node's heartbeats and its liveness
+// checks then stop, and other nodes take over.
 func (l *Loop) RunIO(job func() (done func())) {
 	if l.inTurn {
 		l.newIO = append(l.newIO, job)
@@ -44,6 +44,8 @@ type ioQueue struct {
 	next    int                 // jobs before it are taken
 	running []scheduler.Instant // when each running batch began, oldest first
 	now     scheduler.Instant   // the loop's time after its latest batch of turns
+
+	patience time.Duration // see Options.IOPatience
 }
 
 func (q *ioQueue) waiting() int { return len(q.jobs) - q.next }
@@ -51,7 +53,7 @@ func (q *ioQueue) waiting() int { return len(q.jobs) - q.next }
 func (q *ioQueue) isBusy() bool { return q.waiting() > 0 || len(q.running) > 0 }
 
 func (q *ioQueue) hangs() bool {
-	return len(q.running) > 0 && q.now.Sub(q.running[0]) > ioHangsAfter
+	return len(q.running) > 0 && q.now.Sub(q.running[0]) > q.patience
 }
 
 func (q *ioQueue) canStart() bool { return q.waiting() > 0 && len(q.running) < mostIOBatches }

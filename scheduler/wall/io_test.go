@@ -32,6 +32,28 @@ func TestBlockedIOStopsNeitherTurnsNorTimersNorOtherIO(t *testing.T) {
 	<-ended
 }
 
+func TestTurnsContinueWithinTheIOPatience(t *testing.T) {
+	clk := clock.NewMock()
+	l := start(t, clk, wall.Options{IOPatience: 2 * time.Minute})
+	began, release, turned := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	defer close(release)
+	l.Post(func() {
+		l.RunIO(func() func() {
+			close(began)
+			<-release
+			return nil
+		})
+	})
+	<-began
+	clk.Add(time.Minute)
+	l.Post(func() { l.Post(func() { close(turned) }) }) // the loop reads the clock for the first
+	select {
+	case <-turned:
+	case <-time.After(time.Minute):
+		t.Error("the turns stopped after half of the patience")
+	}
+}
+
 func TestHungIOStopsTheTurnsUntilItReturns(t *testing.T) {
 	clk := clock.NewMock()
 	l := start(t, clk, wall.Options{})

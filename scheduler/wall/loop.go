@@ -24,6 +24,8 @@ import (
 type Options struct {
 	// Workers is how many goroutines at most run offloaded work; 0 means GOMAXPROCS.
 	Workers int
+	// IOPatience is how long a job of RunIO may block before the turns stop; at least 5 seconds.
+	IOPatience time.Duration
 }
 
 // Loop implements scheduler.Loop and scheduler.Poster. Post, PostAndRun, Do, Stop and Busy may be called
@@ -69,6 +71,7 @@ var (
 func New(clk clock.Clock, o Options) *Loop {
 	l := &Loop{clk: clk, start: clk.Now(), stop: make(chan struct{})}
 	l.turnTime = l.start
+	l.io.patience = max(o.IOPatience, ioHangsAfter)
 	l.alarm.ring = l.onAlarm
 	l.runners.wake.L, l.runners.left.L = &l.mu, &l.mu
 	l.workers.init(o.Workers, l.Post)

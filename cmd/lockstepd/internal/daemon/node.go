@@ -44,8 +44,17 @@ type node struct {
 	inContainer bool
 }
 
+// loopOptions keep the loop running while a write hangs, until the node has noticed that, has been
+// demoted and has turned its clients away. On an overloaded machine that takes a while.
+func loopOptions(cfg *config.Config) wall.Options {
+	if !cfg.FastFailover() {
+		return wall.Options{}
+	}
+	return wall.Options{IOPatience: cfg.HangTimeout() * 5 / 2}
+}
+
 func newNode(cfg *config.Config, log *Logger, files *openFiles, memory processMemory, ended chan<- error) (*node, error) {
-	n := &node{cfg: cfg, log: log, loop: wall.New(clock.New(), wall.Options{}), ended: ended, ran: make(chan struct{})}
+	n := &node{cfg: cfg, log: log, loop: wall.New(clock.New(), loopOptions(cfg)), ended: ended, ran: make(chan struct{})}
 	n.data = strings.Join(cfg.LogDirs, " and ")
 	if err := RefuseUnfinished(cfg); err != nil {
 		return nil, err
