@@ -26,6 +26,10 @@ func (k *call) refuseStale(req *kmsg.MetadataRequest) bool {
 	if !k.server.isStale() {
 		return false
 	}
+	if s := k.server; k.conn != nil && s.MissesDemotion != nil && s.MissesDemotion() {
+		k.disconnect() // librdkafka asks no other broker while it has a connection to this one
+		return true
+	}
 	k.reply(metadataRefused(req, kerr.LeaderNotAvailable))
 	return true
 }

@@ -59,6 +59,8 @@ type Node struct {
 	NoSpace func() error
 	// IsStale reports whether the image may be an old one, for want of space for the metadata log.
 	IsStale func() bool
+	// MissesDemotion reports whether the broker has lost its partitions, and its image may not say so.
+	MissesDemotion func() bool
 	// BrokerEpoch is the epoch of this broker's registration; -1 before it.
 	BrokerEpoch func() int64
 }
