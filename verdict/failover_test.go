@@ -3,7 +3,9 @@ package verdict
 import (
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/run"
 )
 
@@ -53,5 +55,16 @@ func TestASilentMachineIsReportedWithBothTimings(t *testing.T) {
 			!strings.Contains(other.Text, "replaced as the leader") {
 			t.Errorf("%q: %s", file, other.Text)
 		}
+	}
+}
+
+func TestAPauseBetweenTwoWritesIsNoOutageUntilTheReturn(t *testing.T) {
+	const back = scheduler.Instant(time.Minute)
+	c, pause := &clients{back: back}, 300*time.Millisecond
+	if o := c.outage(gap{back.Add(-pause / 2), back.Add(pause / 2)}, pause); o.UntilBack {
+		t.Errorf("%+v", o)
+	}
+	if o := c.outage(gap{0, back.Add(pause)}, time.Minute+pause); !o.UntilBack {
+		t.Errorf("%+v", o)
 	}
 }

@@ -31,8 +31,10 @@ func (g *gap) succeeded(back, now scheduler.Instant) {
 }
 
 // outage is a client's longest one. It ended only when what died was back if it is that gap.
+// After a fast fail-over the longest gap may be an ordinary pause between two writes.
 func (c *clients) outage(g gap, longest time.Duration) Outage {
-	return Outage{longest, g.next == 0 || g.next.Sub(max(g.last, c.struck)) >= longest}
+	isOutage := longest >= min(time.Second, c.back.Sub(c.struck))
+	return Outage{longest, g.next == 0 || isOutage && g.next.Sub(max(g.last, c.struck)) >= longest}
 }
 
 // Began implements run.Watcher.
