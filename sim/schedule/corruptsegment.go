@@ -3,8 +3,6 @@ package schedule
 import (
 	"math/rand/v2"
 	"time"
-
-	"github.com/lockstep/lockstep/core/config"
 )
 
 // The sizes of a CorruptSegment. CorruptTwoReplicas is added to one of the others.
@@ -24,13 +22,13 @@ func corruptSegment() *Beside {
 			f.Target = of(pick(r, RoleLeader, RoleLeader, RoleFollower), drawPartition(r, o))
 			f.At += 500 * time.Millisecond
 			f.Size = r.Int64N(CorruptTwoReplicas) + pick(r, 0, 0, CorruptTwoReplicas)
+			if f.Size%CorruptTwoReplicas != CorruptSector { // a sector fails the connection
+				o.verifyFetches()
+			}
 		},
 		story: newReplicaMeetsCorruption,
 		shape: func(r *rand.Rand, o *Options) {
 			o.useScrubber(pick(r, 2000, 5000, 10000))
-			if o.Property(config.KeyVerifyFetches) == "" {
-				o.Properties = append(o.Properties, config.KeyVerifyFetches+"=true")
-			}
 			if r.IntN(2) == 0 {
 				o.Cluster.CleanerBackoff = time.Hour // so that compacted logs can be struck too
 			}

@@ -15,6 +15,12 @@ func (o *Options) drawScrubber(seed uint64) {
 		o.useScrubber(pick(r, 2000, 5000, 10000))
 	}
 	if r.IntN(8) == 0 {
+		o.verifyFetches()
+	}
+}
+
+func (o *Options) verifyFetches() {
+	if o.Property(config.KeyVerifyFetches) == "" {
 		o.Properties = append(o.Properties, config.KeyVerifyFetches+"=true")
 	}
 }
