@@ -309,7 +309,7 @@ func (l *Log) withIndex(g *segment, done func(error)) {
 			done(nil)
 		case g.file == nil: // the log is closed
 			done(ErrOffline)
-		case errors.Is(err, ErrCorrupt) || errors.Is(err, disk.ErrNotExist):
+		case isCorruption(err) || errors.Is(err, disk.ErrNotExist):
 			l.buildIndex(g, done)
 		case err != nil:
 			done(err)

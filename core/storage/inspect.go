@@ -75,7 +75,8 @@ func (x *inspection) scan(pos, next, chunk int64) {
 			first = b.BaseOffset()
 		}
 		if entries := x.seg.index.entries; x.indexed < len(entries) &&
-			int64(entries[x.indexed].position) == at {
+			int64(entries[x.indexed].position) == at &&
+			b.LastOffset() <= x.seg.base+int64(entries[x.indexed].relative) {
 			x.indexed++
 		}
 		return true
@@ -123,6 +124,7 @@ func (x *inspection) skip(r scanResult) {
 		x.found, x.isOpen = append(x.found, corruptRange{r.next, x.end, r.pos, x.size, r.err}), true
 	}
 	next := x.found[len(x.found)-1].from + 1
+	r.pos = max(r.pos, r.overlapping)
 	end := x.seg.index.after(r.pos, x.size)
 	if end-r.pos > largestResync {
 		x.scan(end, next, 0)

@@ -88,7 +88,8 @@ func (r *repair) recheck() {
 		}
 		check := NewSegmentCheck(bad.from, bad.to, l.Epochs())
 		all := func(record.Batch, int64) bool { return true }
-		l.scanChecked(checkedScan{g.file, check, bad.pos, bad.end, 0, all}, func(found scanResult) {
+		c := checkedScan{g.fileToInspect(), check, bad.pos, bad.end, 0, all}
+		l.scanChecked(c, func(found scanResult) {
 			if found.err == nil {
 				l.suspectSegment(g)
 			}

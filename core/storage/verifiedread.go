@@ -10,14 +10,19 @@ import (
 //
 // It begins with a batch before the offset. Only that batch can show that the first one of the
 // result has a base offset that is too low, and would be skipped.
-func (c *coldRead) verify() {
+func (c *coldRead) verify() { c.verifyFrom(c.seg.index.lookup(c.r.Offset - 1 - c.seg.base)) }
+
+func (c *coldRead) verifyFrom(indexed int64) {
 	l, g, r := c.log, c.seg, &c.r
-	pos, end := g.validAround(r.Offset, g.index.lookup(r.Offset-1-g.base), l.writtenSize(g))
+	pos, end := g.validAround(r.Offset, indexed, l.writtenSize(g))
 	var batches []byte
-	start := end
+	start, isMisled := end, false
 	visit := func(b record.Batch, at int64) bool {
 		if b.NextOffset() <= r.Offset {
 			return true
+		}
+		if isMisled = at == indexed && at > 0; isMisled {
+			return false // the index entry or this batch has a wrong offset
 		}
 		fits := len(batches)+len(b) <= r.MaxBytes || len(batches) == 0 && r.MinOneBatch
 		if len(batches) == 0 {
@@ -36,6 +41,11 @@ func (c *coldRead) verify() {
 	l.scanChecked(checkedScan{c.file, l.checkOf(g, g.base), pos, end, chunk, visit},
 		func(found scanResult) {
 			if c.ended(nil) {
+				return
+			}
+			if isMisled {
+				l.suspectSegment(g)
+				c.verifyFrom(0)
 				return
 			}
 			c.pos = found.pos
