@@ -32,11 +32,19 @@ type scan struct {
 func (s *scan) start() {
 	s.file.Retain()
 	chunk := cmp.Or(s.chunk, scanChunk)
-	if x := s.env.Buggify; x.Fires(buggify.ScanChunk) {
-		chunk = int64(record.HeaderSize + x.Pick(buggify.ScanChunk, 200))
+	if tiny, is := tinyChunk(s.env); is {
+		chunk = record.HeaderSize + tiny
 	}
 	s.buf = make([]byte, min(chunk, max(s.end-s.pos, 0)))
 	s.read()
+}
+
+// tinyChunk returns a few bytes by which to read, if the buggify site fires.
+func tinyChunk(e *env.Env) (size int64, fires bool) {
+	if x := e.Buggify; x.Fires(buggify.ScanChunk) {
+		return int64(x.Pick(buggify.ScanChunk, 200)), true
+	}
+	return 0, false
 }
 
 func (s *scan) finish(err error) {

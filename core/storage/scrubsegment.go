@@ -3,7 +3,6 @@ package storage
 import (
 	"slices"
 
-	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk"
 )
@@ -54,8 +53,8 @@ func (s *segmentScrub) read(done func(bytes int64, result scrubResult)) {
 		return
 	}
 	n, kept := min(s.chunk, s.size-s.pos), len(s.buf)
-	if x := s.log.env.Buggify; x.Fires(buggify.ScanChunk) {
-		n = min(n, max(s.size/8, int64(1+x.Pick(buggify.ScanChunk, 200))))
+	if tiny, is := tinyChunk(s.log.env); is {
+		n = min(n, max(s.size/8, 1+tiny))
 	}
 	s.buf = slices.Grow(s.buf, int(n))[:kept+int(n)]
 	uncachedFile{s.seg.file}.ReadAt(s.buf[kept:], s.pos, func(got int, err error) {
