@@ -30,11 +30,11 @@ func (c *content) isReadable(pos, n int64) bool {
 	})
 }
 
-// cure forgets the corruption from pos to just before end.
+// cure forgets the corruption from pos to just before end. A device writes whole sectors.
 func (c *content) cure(pos, end int64) {
 	c.flips = slices.DeleteFunc(c.flips, func(f flip) bool { return pos <= f.pos && f.pos < end })
 	c.unreadable = slices.DeleteFunc(c.unreadable, func(bad int64) bool {
-		return pos <= bad && bad < end
+		return pos < end && pos/sector <= bad/sector && bad/sector <= (end-1)/sector
 	})
 }
 
