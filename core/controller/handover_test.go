@@ -27,15 +27,15 @@ func TestALeaderHandsOverToAnotherMemberOfTheISR(t *testing.T) {
 	w.topic("a", 1, 2, 3, 4)
 	w.alter("a", []int32{1, 2, 3})
 	for _, isr := range [][]int32{{1, 2, 3}, {2}, {2, 4}, {2, 3, 4}, {2, 2}, {}} {
-		w.resignLeader("a", handover.DamagedLog, kerr.InvalidRequest, isr...)
+		w.resignLeader("a", handover.CorruptLog, kerr.InvalidRequest, isr...)
 	}
-	w.resignLeader("a", handover.DamagedLog, kerr.NewLeaderElected, 2, 3)
+	w.resignLeader("a", handover.CorruptLog, kerr.NewLeaderElected, 2, 3)
 	w.expect("a", 2, []int32{2, 3}, nil)
 	w.resignLeader("a", "of a later release", kerr.NewLeaderElected, 3)
 	w.expect("a", 3, []int32{3}, []int32{2})
-	w.resignLeader("a", handover.DamagedLog, kerr.OperationNotAttempted)
+	w.resignLeader("a", handover.CorruptLog, kerr.OperationNotAttempted)
 	w.expect("a", 3, []int32{3}, []int32{2})
-	if n := w.HandOvers(); n[handover.DamagedLog] != 1 || n[handover.Other] != 1 || len(n) != 3 {
+	if n := w.HandOvers(); n[handover.CorruptLog] != 1 || n[handover.Other] != 1 || len(n) != 3 {
 		t.Errorf("counted %v", n)
 	}
 }
@@ -46,8 +46,8 @@ func TestASilentBrokerIsNoSuccessor(t *testing.T) {
 	w.topic("a", 1, 2, 3)
 	w.loop.advance(6 * time.Second)
 	w.heartbeat(1)
-	w.resignLeader("a", handover.DamagedLog, kerr.OperationNotAttempted, 2, 3)
+	w.resignLeader("a", handover.CorruptLog, kerr.OperationNotAttempted, 2, 3)
 	w.heartbeat(3)
-	w.resignLeader("a", handover.DamagedLog, kerr.NewLeaderElected, 2, 3)
+	w.resignLeader("a", handover.CorruptLog, kerr.NewLeaderElected, 2, 3)
 	w.expect("a", 3, []int32{2, 3}, nil)
 }

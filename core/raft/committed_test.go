@@ -24,7 +24,7 @@ func (m *machine) damageLog() {
 
 // A topic is committed by 0 and 1 while 2 is down. The power fails, and a bit flips in 1's log before it starts again: what recovery
 // leaves of that log is as short as 2's, and the two must not elect a leader that has never heard of the topic.
-func TestVoterWithADamagedLogDoesNotHelpToElect(t *testing.T) {
+func TestVoterWithACorruptLogDoesNotHelpToElect(t *testing.T) {
 	for seed := range uint64(20) {
 		electNobodyAfter(t, seed, func(m *machine) {
 			m.stop(true)

@@ -13,7 +13,7 @@ import (
 )
 
 func (n *testNode) handOver() (isAsked bool) {
-	n.loop.Post(func() { isAsked = n.partition().handOver(handover.DamagedLog) })
+	n.loop.Post(func() { isAsked = n.partition().handOver(handover.CorruptLog) })
 	n.c.run(time.Millisecond)
 	return isAsked
 }

@@ -61,7 +61,7 @@ func (p *Partition) repair() {
 		return
 	}
 	p.log.AcceptIncompleteProducers(len(p.Replicas()) == 1)
-	if r.owesHandOver && p.handOver(handover.DamagedLog) {
+	if r.owesHandOver && p.handOver(handover.CorruptLog) {
 		r.owesHandOver = false
 	}
 	p.log.Repair(p.fetchCopies, func(repaired int, err error) {

@@ -7,13 +7,13 @@ import "github.com/twmb/franz-go/pkg/kmsg"
 
 // The reasons for which a leader resigns. They are labels of a metric.
 const (
-	DamagedLog = "damaged-log" // the leader cannot read a part of its log
+	CorruptLog = "corrupt-log" // the leader cannot read a part of its log
 	CutOff     = "cut-off"     // no follower reaches the leader
 	Other      = "other"       // a reason that the controller does not know
 )
 
 // Reasons lists the reasons.
-func Reasons() []string { return []string{CutOff, DamagedLog, Other} }
+func Reasons() []string { return []string{CorruptLog, CutOff, Other} }
 
 // reasonTag is a tagged field of a partition in AlterPartition, far from Kafka's own.
 const reasonTag = 0x4c54

@@ -255,7 +255,7 @@ var table = [numCheckers]Row{
 	A13: {"A13", "P9", "tiered reads are served in time",
 		"the time in which a tiered cluster serves a consumer with its bound, and each " +
 			"KAFKA_STORAGE_ERROR with its cause"},
-	A14: {"A14", "P9", "a broker that is half alive gives up its partitions in time",
+	A14: {"A14", "P9", "a broker that is half alive loses its partitions in time",
 		"the time until a broker whose disk hangs leaves its ISRs, and until a leader that no " +
 			"follower reaches is replaced, with their bounds"},
 	A15: {"A15", "P9", "demotions and hand-overs have a cause and do no harm",
