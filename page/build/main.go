@@ -56,7 +56,8 @@ func build(out string, well bool) error {
 	// Inlining adds to the download, so only the runtime and the simulator's inner loop keep it.
 	args := []string{
 		"build", "-tags=webui", "-trimpath", "-ldflags=-s -w", "-o", wasm,
-		"-gcflags=github.com/...=-l",
+		"-gcflags=all=-l",
+		"-gcflags=runtime=", "-gcflags=internal/...=", "-gcflags=math/...=",
 		"-gcflags=github.com/lockstep/lockstep/scheduler/...=",
 		"./wasm",
 	}
