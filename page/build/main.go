@@ -71,7 +71,7 @@ func build(out string, well bool) error {
 	if err := bundle(out); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(out, "lockstep.wasm.zst"), packed, 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(out, "simulator.zst"), packed, 0o644); err != nil {
 		return err
 	}
 	return inline(out, packed)

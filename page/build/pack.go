@@ -5,28 +5,30 @@ import (
 	"encoding/hex"
 	"os"
 	"path/filepath"
-
-	"github.com/klauspost/compress/zstd"
 )
+
+// Levels of zstd. Level 20 has a window of 32 MiB, the largest that fzstd can decompress.
+const quickLevel, bestLevel = "3", "20"
 
 // pack compresses the program: browsers know no format that is as good, so the page unpacks it
 // itself. Well takes half a minute, and is done once for each program.
 func pack(wasm string, well bool) ([]byte, error) {
-	program, err := os.ReadFile(wasm)
-	if err != nil {
-		return nil, err
+	sum := sha256.New()
+	for _, name := range []string{wasm, "build/pack.js", "src/delta.js"} {
+		b, err := os.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		sum.Write(b)
 	}
-	sum := sha256.Sum256(program)
-	packed := filepath.Join("out", hex.EncodeToString(sum[:8])+".zst")
+	packed := filepath.Join("out", hex.EncodeToString(sum.Sum(nil)[:8])+".zst")
 	if b, err := os.ReadFile(packed); err == nil {
 		return b, nil
 	}
 	if !well {
-		w, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedDefault))
-		if err != nil {
-			return nil, err
-		}
-		return w.EncodeAll(program, nil), nil
+		quick := filepath.Join("out", "quick.zst")
+		defer os.Remove(quick)
+		return compress(wasm, quick, quickLevel)
 	}
 	old, _ := filepath.Glob(filepath.Join("out", "????????????????.zst")) // the pattern is right
 	for _, name := range old {
@@ -34,7 +36,12 @@ func pack(wasm string, well bool) ([]byte, error) {
 			return nil, err
 		}
 	}
-	if err := run(nil, "node", "build/pack.js", wasm, packed); err != nil {
+	return compress(wasm, packed, bestLevel)
+}
+
+// compress writes the packed program to a file, and returns its bytes.
+func compress(wasm, packed, level string) ([]byte, error) {
+	if err := run(nil, "node", "build/pack.js", wasm, packed, level); err != nil {
 		return nil, err
 	}
 	return os.ReadFile(packed)

@@ -1,8 +1,8 @@
-// Compresses a file with zstd: node pack.js FROM TO
-// Level 20 has a window of 32 MiB, the largest that fzstd can decompress.
+// Packs a WebAssembly module as src/worker.ts unpacks it: node pack.js FROM TO LEVEL
 import { readFile, writeFile } from "node:fs/promises";
 import { Zstd } from "@hpcc-js/wasm-zstd";
+import { encode } from "../src/delta.js";
 
-const [from, to] = process.argv.slice(2);
+const [from, to, level] = process.argv.slice(2);
 const zstd = await Zstd.load();
-await writeFile(to, zstd.compress(await readFile(from), 20));
+await writeFile(to, zstd.compress(encode(await readFile(from)), Number(level)));

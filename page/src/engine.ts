@@ -7,7 +7,7 @@ import type { Answer, Program, Question } from "./worker.ts";
 /** The program: beside the page, or, in a page that is one file, in it. */
 async function load(): Promise<Program> {
   const inside = document.getElementById("program")?.textContent;
-  const from = inside ? `data:application/zstd;base64,${inside}` : "lockstep.wasm.zst";
+  const from = inside ? `data:application/zstd;base64,${inside}` : "simulator.zst";
   return { packed: new Uint8Array(await (await fetch(from)).arrayBuffer()) };
 }
 

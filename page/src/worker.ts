@@ -1,6 +1,7 @@
 // The worker asks the production core, compiled to WebAssembly, what a schedule does.
 
 import { decompress } from "fzstd";
+import { decode } from "./delta.js";
 import "./wasm_exec.js"; // Go's own; the build copies it here
 
 declare const Go: new () => { importObject: WebAssembly.Imports; run(i: WebAssembly.Instance): Promise<void> };
@@ -20,7 +21,7 @@ function say(answer: Answer, transfer: Transferable[] = []): void {
 }
 
 async function start(program: Program): Promise<void> {
-  const compiled = "compiled" in program ? program.compiled : await WebAssembly.compile(decompress(program.packed) as Uint8Array<ArrayBuffer>);
+  const compiled = "compiled" in program ? program.compiled : await WebAssembly.compile(decode(decompress(program.packed)) as Uint8Array<ArrayBuffer>);
   Object.assign(globalThis, { lockstepReady: () => { say({ compiled }); } });
   const go = new Go();
   void go.run(await WebAssembly.instantiate(compiled, go.importObject));

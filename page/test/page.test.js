@@ -236,7 +236,7 @@ test("the accessibility check has no serious finding", async () => {
 
 test("the page is no larger than it may be", async () => {
   const size = async (name) => (await stat(new URL(`../out/${name}`, import.meta.url))).size;
-  const parts = await Promise.all(["index.html", "app.js", "app.css", "lockstep.wasm.zst"].map(size));
+  const parts = await Promise.all(["index.html", "app.js", "app.css", "simulator.zst"].map(size));
   assert.ok(parts.reduce((a, b) => a + b) < 5.2e6, `${parts} bytes over HTTP`);
   assert.ok(await size("lockstep.html") < 7e6);
 });

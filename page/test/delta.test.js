@@ -1,0 +1,23 @@
+// The delta coding of the simulator. It has to be built: `make page`.
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import test from "node:test";
+import { Zstd } from "@hpcc-js/wasm-zstd";
+import { decompress } from "fzstd";
+import { decode, encode } from "../src/delta.js";
+
+const built = (name) => readFile(new URL(`../out/${name}`, import.meta.url));
+
+test("the download unpacks to the bytes that the linker wrote", async () => {
+  const unpacked = decode(decompress(await built("simulator.zst")));
+  assert.ok((await built("lockstep.wasm")).equals(unpacked));
+});
+
+// The predictions follow Go's code generator. A new release of Go can make them miss.
+test("delta coding saves 12 % of the compressed size", async () => {
+  const zstd = await Zstd.load();
+  const module = await built("lockstep.wasm");
+  const plain = zstd.compress(module, 3).length;
+  const coded = zstd.compress(encode(module), 3).length;
+  assert.ok(coded < 0.88 * plain, `${coded} bytes with delta coding, ${plain} without`);
+});
