@@ -75,7 +75,9 @@ func (p *Partition) repair() {
 }
 
 // fetchCopies is a storage.RepairSource.
-func (p *Partition) fetchCopies(offset int64, accept func([]byte) bool, done func(bool)) {
+func (p *Partition) fetchCopies(
+	offset int64, readCommitted bool, accept func(storage.RepairCopy) bool, done func(bool),
+) {
 	var try func(replicas []int32)
 	try = func(replicas []int32) {
 		if len(replicas) == 0 || p.m.stopped || !p.isOnline() {
@@ -87,9 +89,9 @@ func (p *Partition) fetchCopies(offset int64, accept func([]byte) bool, done fun
 			try(replicas[1:])
 			return
 		}
-		lane := p.m.peers.Lane("repair")
-		lane.Send(b.addr, p.repairFetch(offset), repairFetchTimeout, func(r *wire.Response, err error) {
-			isAccepted := err == nil && accept(fetchedBatches(r))
+		lane, req := p.m.peers.Lane("repair"), p.repairFetch(offset, readCommitted)
+		lane.Send(b.addr, req, repairFetchTimeout, func(r *wire.Response, err error) {
+			isAccepted := err == nil && accept(fetchedCopy(r))
 			if r.Release(); isAccepted {
 				done(true)
 				return
@@ -100,10 +102,13 @@ func (p *Partition) fetchCopies(offset int64, accept func([]byte) bool, done fun
 	try(p.Replicas())
 }
 
-func (p *Partition) repairFetch(offset int64) *kmsg.FetchRequest {
+func (p *Partition) repairFetch(offset int64, readCommitted bool) *kmsg.FetchRequest {
 	req := kmsg.NewPtrFetchRequest()
 	req.Version, req.ReplicaState.ID = fetchVersion, repairReplicaID
 	req.MaxBytes = p.m.cfg.FetchPartitionMaxBytes
+	if readCommitted {
+		req.IsolationLevel = 1
+	}
 	topic, part := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
 	part.Partition, part.FetchOffset, part.PartitionMaxBytes = p.id.Index, offset, req.MaxBytes
 	topic.TopicID, topic.Partitions = p.topicID, append(topic.Partitions, part)
@@ -111,11 +116,17 @@ func (p *Partition) repairFetch(offset int64) *kmsg.FetchRequest {
 	return req
 }
 
-// fetchedBatches returns the batches of a response's only partition, or nil after an error.
-func fetchedBatches(r *wire.Response) []byte {
+// fetchedCopy returns what a response has for its only partition, or nothing after an error.
+func fetchedCopy(r *wire.Response) (c storage.RepairCopy) {
 	topics := r.Body.(*kmsg.FetchResponse).Topics
 	if len(topics) != 1 || len(topics[0].Partitions) != 1 || topics[0].Partitions[0].ErrorCode != 0 {
-		return nil
+		return c
 	}
-	return topics[0].Partitions[0].RecordBatches
+	part := &topics[0].Partitions[0]
+	c.Batches = part.RecordBatches
+	for _, t := range part.AbortedTransactions {
+		c.Aborted = append(c.Aborted,
+			storage.AbortedTxn{ProducerID: t.ProducerID, FirstOffset: t.FirstOffset})
+	}
+	return c
 }

@@ -19,9 +19,11 @@ const corruptDir = "corrupt"
 // ErrNoGoodCopy is the result of a repair for which no other replica had the records.
 var ErrNoGoodCopy = errors.New("storage: no replica has a valid copy")
 
-// RepairSource offers other replicas' batches from offset on, one replica after the other, until
-// accept returns true. Their CRCs must be right. It calls done in a later turn.
-type RepairSource func(offset int64, accept func(batches []byte) bool, done func(isAccepted bool))
+// RepairSource offers other replicas' copies from offset on, one replica after the other, until
+// accept returns true. It calls done in a later turn.
+type RepairSource func(
+	offset int64, readCommitted bool, accept func(RepairCopy) bool, done func(isAccepted bool),
+)
 
 // repair writes a segment again, with another replica's batches in place of the corrupt ranges. It
 // runs as the log's cleaning, and replaces the segment in the same way. It never truncates.
@@ -203,8 +205,9 @@ func (r *repair) fetch(from, to int64, done func(batches []byte, reached int64, 
 	}
 	var own []byte
 	reached := from
-	r.source(start, func(batches []byte) bool {
-		own, reached = l.ownBatches(batches, from, to)
+	mayBeCompacted := l.config.Compact && start < l.LastStableOffset()
+	r.source(start, mayBeCompacted, func(c RepairCopy) bool {
+		own, reached = l.ownBatches(c, from, to)
 		return reached > start
 	}, func(isAccepted bool) {
 		err := r.ended()
@@ -213,34 +216,6 @@ func (r *repair) fetch(from, to int64, done func(batches []byte, reached int64, 
 		}
 		done(own, reached, err)
 	})
-}
-
-// ownBatches returns a copy of those batches of another replica that belong in the offsets
-// [from, to) of the log, and up to which offset that is complete.
-//
-// A batch that has the log's epoch at its offset proves that both logs are the same up to there
-// (KIP-101). An earlier batch with another epoch is then one that compaction has removed here.
-func (l *Log) ownBatches(batches []byte, from, to int64) ([]byte, int64) {
-	var own []byte
-	reached, next := from, from
-	for next < to {
-		b, rest, err := record.Parse(batches)
-		if err != nil || b.BaseOffset() < next || b.LastOffset() >= l.next ||
-			b.BaseOffset() < to && b.NextOffset() > to {
-			break
-		}
-		batches, next = rest, b.NextOffset()
-		if b.LeaderEpoch() != l.epochs.epochAt(b.LastOffset()) {
-			if l.config.Compact {
-				continue
-			}
-			break
-		}
-		if reached = min(next, to); next <= to {
-			own = append(own, b...)
-		}
-	}
-	return own, reached
 }
 
 func (r *repair) append(batches []byte, done func(error)) {

@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -17,6 +18,8 @@ type rotting struct {
 	*node
 	l    *Log
 	good []record.Batch
+
+	aborted []AbortedTxn // of the other replica
 }
 
 func newRotting(t fataler, seed uint64, batches int) *rotting {
@@ -62,10 +65,20 @@ func (r *rotting) inspectAll() {
 
 // source is a replica that sends two batches at a time.
 func (r *rotting) source(batches []record.Batch) RepairSource {
-	return func(offset int64, accept func([]byte) bool, done func(bool)) {
+	return func(offset int64, readCommitted bool, accept func(RepairCopy) bool, done func(bool)) {
 		r.loop.AfterFunc(time.Millisecond, func() {
 			at := slices.IndexFunc(batches, func(b record.Batch) bool { return b.NextOffset() > offset })
-			done(at >= 0 && accept(slices.Concat(batches[at:min(at+2, len(batches))]...)))
+			if at < 0 {
+				done(false)
+				return
+			}
+			c := RepairCopy{Batches: slices.Concat(batches[at:min(at+2, len(batches))]...)}
+			for _, t := range r.aborted {
+				if readCommitted && t.LastOffset >= offset {
+					c.Aborted = append(c.Aborted, t)
+				}
+			}
+			done(accept(c))
 		})
 	}
 }
@@ -297,6 +310,42 @@ func TestCorruptIndexIsRebuilt(t *testing.T) {
 		got, err := r.read(r.l, ReadRequest{Offset: b.LastOffset(), MaxBytes: len(b), UpTo: 1000})
 		if !bytes.Equal(got, b) {
 			t.Fatalf("read at %d: %v", b.LastOffset(), err)
+		}
+	}
+}
+
+func TestRepairBringsBackNoAbortedRecordThatCompactionHasRemoved(t *testing.T) {
+	for _, cleanings := range []int{0, 2} {
+		r := &rotting{node: newNode(t, 1)}
+		r.l = r.open(r.options(compactConfig()))
+		for i, commit := range []bool{false, true, true} {
+			r.append(r.l, producerOf(r.node, 7, int32(i), true, put(fmt.Sprint(i), "x")), 0)
+			end := record.BuildMarker(7, 0, record.Marker{Commit: commit}, r.loop.UnixMilli())
+			r.must("marker", func(done func(error)) { r.l.AppendMarker(end, 0, 1, done) })
+		}
+		r.roll(r.l)
+		r.l.SetHighWatermark(r.l.LogEndOffset())
+		uncompacted := r.content(r.l)
+		r.aborted = r.l.AbortedTxns(0, 6)
+		for range cleanings { // the second one removes the transaction from the index
+			r.clean(r.l)
+			r.l.cleaned = 0
+		}
+		r.good = r.content(r.l)
+		r.flip(0, 65, 1)
+		r.flip(1, 65, 1)
+		r.inspectAll()
+		if err := r.repair(uncompacted); err != nil {
+			t.Fatal(err)
+		}
+		offsets := func(all []record.Batch) (offsets []int64) {
+			for _, b := range all {
+				offsets = append(offsets, b.BaseOffset())
+			}
+			return offsets
+		}
+		if got, want := offsets(r.content(r.l)), offsets(r.good); !slices.Equal(got, want) {
+			t.Errorf("after %d cleanings the repair leaves %v, want %v", cleanings, got, want)
 		}
 	}
 }

@@ -17,12 +17,6 @@ func (d *Disk) MakeUnreadable(name string, pos int64) bool {
 	return true
 }
 
-// IsReadable reports whether a file has no unreadable sector.
-func (d *Disk) IsReadable(name string) bool {
-	n := d.file(name)
-	return n == nil || n.isReadable(0, n.size())
-}
-
 func (c *content) isReadable(pos, n int64) bool {
 	end := min(pos+n, c.size())
 	return !slices.ContainsFunc(c.unreadable, func(bad int64) bool {
