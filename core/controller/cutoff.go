@@ -35,7 +35,7 @@ func (c *Controller) cutOffSuccession(p *metadata.Partition) *metadata.Partition
 		return nil
 	}
 	isFit := func(id int32) bool {
-		return id != p.Leader && c.mayLead(p, id, false) && c.isWell(id) &&
+		return id != p.Leader && c.mayLead(p, id, false) && c.canTakeOver(id) &&
 			(id == c.cfg.NodeID || c.sessions.byID[id].health.heard > h.firstResigned)
 	}
 	fit := 0

@@ -24,19 +24,19 @@ func (c *Controller) noteDisk(b *metadata.Broker, s *session, req *kmsg.BrokerHe
 	if h.heard = now; !c.cfg.FastFailover.Enabled {
 		return
 	}
-	was := h.disk
+	wasHanging := h.disk == handover.Hanging
 	if h.disk, h.operation = handover.Disk(req); h.disk == handover.Hanging {
 		// A timeout or an earlier controller may have fenced it. The broker has to know all the same.
 		h.isDemoted = h.isDemoted || b.Fenced
 		return
 	}
-	if was != handover.Hanging {
-		return
+	if d, ok := c.halfAlive.demotions[b.ID]; ok && d.epoch == b.Epoch {
+		c.endDemotion(b, now.Sub(d.began))
 	}
-	if h.demotedAt > 0 {
-		c.endDemotion(b, now.Sub(h.demotedAt))
+	delete(c.halfAlive.demotions, b.ID)
+	if wasHanging {
+		h.isDemoted, h.withheld = false, ""
 	}
-	h.isDemoted, h.demotedAt, h.withheld = false, 0, ""
 }
 
 // endDemotion runs when the disk is back. A demotion that was shorter than a session was a mistake:
@@ -87,7 +87,10 @@ func (c *Controller) demote(b *metadata.Broker, s *session) (_ []metadata.Record
 	}
 	if !h.isDemoted {
 		x, now := &c.halfAlive, c.env.Loop.Now()
-		h.isDemoted, h.demotedAt = true, now
+		if h.isDemoted = true; x.demotions == nil {
+			x.demotions = map[int32]demotion{}
+		}
+		x.demotions[b.ID] = demotion{b.Epoch, now}
 		x.demoted, x.demotedUntil = b.ID, s.expires
 		c.beginAbsence(absence{b.ID, b.Epoch, s.expires, inherited})
 		c.demotions++
@@ -123,11 +126,15 @@ func (c *Controller) whyNotDemoted(s *session) string {
 	return ""
 }
 
-// demotionRecords take a broker out of every ISR that has another member which is well, and count
-// the other ISRs. The broker is fenced only if there are none, as in earlyFenceRecords.
+// demotionRecords take a broker out of every ISR that has another healthy member. They count the
+// other ISRs, and the partitions that have no leader and might elect this broker. The broker is
+// fenced only if there are none, as in earlyFenceRecords. staysFenced would undo the fence.
 func (c *Controller) demotionRecords(b *metadata.Broker) (records []metadata.Record, kept int) {
 	c.img.Partitions(func(p *metadata.Partition) bool {
 		if !slices.Contains(p.ISR, b.ID) {
+			if p.Leader == metadata.NoLeader && p.HasReplica(b.ID) {
+				kept++
+			}
 			return true
 		}
 		if r := c.withoutMember(p, b.ID); r != nil {
@@ -146,12 +153,12 @@ func (c *Controller) demotionRecords(b *metadata.Broker) (records []metadata.Rec
 	}), 0
 }
 
-// withoutMember returns the change that leaves a partition to a leader which is well, or nil.
+// withoutMember returns the change that leaves a partition to a healthy leader, or nil.
 func (c *Controller) withoutMember(p *metadata.Partition, id int32) *metadata.PartitionChangeRecord {
 	if p.Leader == id {
-		return c.succession(p, c.isWell)
+		return c.succession(p, c.canTakeOver)
 	}
-	if p.Leader == metadata.NoLeader || !c.isWell(p.Leader) {
+	if p.Leader == metadata.NoLeader || !c.canTakeOver(p.Leader) {
 		return nil
 	}
 	b := c.changeOf(p)

@@ -22,12 +22,19 @@ const (
 type halfAlive struct {
 	holds map[int32]scheduler.Instant // by broker: see isHeld
 
-	demoted       int32 // the last broker that was demoted, until demotedUntil
+	demotions     map[int32]demotion // by broker, until its disk is back; they outlast a session
+	demoted       int32              // the last broker that was demoted, until demotedUntil
 	demotedUntil  scheduler.Instant
 	demotionPause backoff
 
 	cutOff      int32 // the only broker that may resign as cut off during cutOffPause
 	cutOffPause backoff
+}
+
+// demotion is the start of a demotion by this controller.
+type demotion struct {
+	epoch int64 // of the broker
+	began scheduler.Instant
 }
 
 // health is what a session knows of a broker's ability to serve.
@@ -36,8 +43,7 @@ type health struct {
 	operation string            // that waits
 	heard     scheduler.Instant // the last heartbeat or metadata fetch; 0: none in this epoch
 	isDemoted bool
-	demotedAt scheduler.Instant // 0: this controller has not demoted it
-	withheld  string            // why the controller has not acted, as last logged
+	withheld  string // why the controller has not acted, as last logged
 
 	// The first and the last request of the current series of cut-off resignations.
 	firstResigned, lastResigned scheduler.Instant
@@ -66,9 +72,9 @@ func (c *Controller) OnMetadataFetch(id int32) {
 	}
 }
 
-// isWell reports whether a broker can take over from another: it is responsive, this controller has
-// had its heartbeat, and its disks work.
-func (c *Controller) isWell(id int32) bool {
+// canTakeOver reports whether a broker is responsive, this controller has had its heartbeat, and
+// its disks work.
+func (c *Controller) canTakeOver(id int32) bool {
 	s := c.sessions.byID[id]
 	return c.isResponsive(id) && s.metadataOffset >= 0 && s.health.disk == handover.Working
 }

@@ -105,6 +105,36 @@ func TestADemotedBrokerReturnsForAPartitionWithoutALeader(t *testing.T) {
 	}
 }
 
+func TestABrokerThatALeaderlessPartitionKeepsUnfencedDoesNotFlap(t *testing.T) {
+	w := newWard(t, 5)
+	w.topic("b", 4, 5, 1)
+	w.disks[1] = handover.Hanging
+	w.pass(time.Second)
+	w.disks = w.disks[:4] // brokers 4 and 5 die
+	w.pass(20 * time.Second)
+	before := w.count(event.BrokerFenced)
+	w.pass(20 * time.Second)
+	if p, n := w.partition("b"), w.count(event.BrokerFenced); p.Leader >= 0 || n != before {
+		t.Errorf("leader %d; %d more fences", p.Leader, n-before)
+	}
+}
+
+func TestADemotionOutlastsTheBrokersSession(t *testing.T) {
+	w := newWard(t, 4)
+	w.topic("b", 4, 2, 3)
+	w.disks[4] = handover.Hanging
+	w.pass(time.Second)
+	w.disks = w.disks[:4]
+	w.pass(20 * time.Second)
+	w.disks = append(w.disks, handover.Working)
+	w.pass(time.Second)
+	w.alter("b", []int32{2, 3, 4})
+	w.pass(4 * time.Minute)
+	if leader := w.partition("b").Leader; leader != 2 {
+		t.Errorf("broker %d leads again at once", leader)
+	}
+}
+
 func TestNoBrokerIsDemotedWhileMostDisksStall(t *testing.T) {
 	w := newWard(t, 3)
 	w.disks[1], w.disks[2] = handover.Hanging, handover.Stalled
