@@ -20,6 +20,7 @@ import (
 type hangs struct {
 	watches   []*diskWatch
 	isDemoted bool
+	isStale   bool // demoted, and the metadata log that says so waits for its disk
 
 	// isMetadataStuck: the metadata log waits for a disk that hangs. The node then learns of no
 	// new leader, of a partition or of the quorum.
@@ -87,6 +88,11 @@ func (b *Broker) lookAtDisks(interval time.Duration) {
 	if state, _ := b.worstDisk(); state != handover.Hanging {
 		b.setDemoted(false)
 	}
+	h := &b.hangs
+	if is := b.missesDemotion() && (h.isStale || h.isMetadataStuck); is != h.isStale {
+		h.isStale = is
+		b.replicas.SetDemoted(h.isDemoted, is)
+	}
 }
 
 func (b *Broker) emitHang(kind event.Kind, w *diskWatch, age time.Duration) {
@@ -144,7 +150,8 @@ func (b *Broker) setDemoted(is bool) {
 		return
 	}
 	b.hangs.isDemoted = is
-	b.replicas.SetDemoted(is)
+	b.hangs.isStale = b.missesDemotion()
+	b.replicas.SetDemoted(is, b.hangs.isStale)
 	if is {
 		b.server.DropClients()
 	}

@@ -98,7 +98,7 @@ func (m *Manager) silenceOf(broker int32) time.Duration {
 
 // handsOverCutOff resigns if the leader is cut off, and reports whether it did.
 func (p *Partition) handsOverCutOff() bool {
-	return p.m.cfg.CutOffHandOver && p.isCutOff() && p.handOver(handover.CutOff)
+	return p.m.cfg.CutOffHandOver && p.lead != nil && p.isCutOff() && p.handOver(handover.CutOff)
 }
 
 // isCutOff reports whether no follower reaches the leader, the ISR is about to fall below

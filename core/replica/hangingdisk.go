@@ -21,13 +21,13 @@ func (m *Manager) DiskWaits(dir *storage.LogDir, f func(id event.Partition, prog
 	}
 }
 
-// SetDemoted follows the controller's decision about a broker whose disk hangs.
+// SetDemoted follows the controller's decision about a broker whose disk hangs. A demoted broker
+// does not fetch, so that it joins no ISR.
 //
-// A demoted broker does not fetch, so that it joins no ISR. It also turns clients away from the
-// partitions that have another in-sync replica. Those have new leaders, but the metadata log that
-// says so may be on the same disk.
-func (m *Manager) SetDemoted(is bool) {
-	m.isDemoted = is
+// isStale means that the broker cannot write the metadata that names the new leaders. It then turns
+// clients away from all partitions that have another in-sync replica.
+func (m *Manager) SetDemoted(is, isStale bool) {
+	m.isDemoted, m.isStale = is, is && isStale
 	for _, f := range m.fetchers {
 		f.schedule()
 	}
@@ -40,5 +40,5 @@ func (m *Manager) SetDemoted(is bool) {
 
 // hasSuccessor reports whether this replica leads only in the old metadata of a demoted broker.
 func (p *Partition) hasSuccessor() bool {
-	return p.m.isDemoted && p.lead != nil && len(p.lead.isr.committed) > 1
+	return p.m.isStale && p.lead != nil && len(p.lead.isr.committed) > 1
 }

@@ -98,6 +98,7 @@ func (p *Partition) commitISR(isr []int32) {
 	p.lead.isr.commit(isr)
 	p.emit(event.IsrCommitted, -1, int64(p.partitionEpoch), event.IDs(p.lead.isr.committed))
 	p.onISRChanged()
+	p.handsOverCutOff() // the last follower may have fallen silent while the change was pending
 }
 
 // onISRChanged follows every change of the ISR, of a pending one, or of the assignment. The high watermark may be free to go

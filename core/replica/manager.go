@@ -132,8 +132,8 @@ type Manager struct {
 	checkpointDue bool                   // see noteInheritedCommit
 	uncleanEpochs map[partitionKey]int32 // see noteUncleanElections
 
-	isDemoted bool // see SetDemoted
-	audience  audience
+	isDemoted, isStale bool // see SetDemoted
+	audience           audience
 
 	throttles       throttles
 	past            Traffic // of partitions that are gone
