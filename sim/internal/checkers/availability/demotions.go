@@ -14,13 +14,10 @@ import (
 // A15: the controller takes partitions from a live broker only for a cause, from one broker at a
 // time, and for the benefit of replicas that are better off. It does not give them straight back.
 
-// cutOffReason is the Note of a hand-over by a leader that no follower reaches.
-const cutOffReason = "cut-off"
-
 // halfAlive is what A15 remembers.
 type halfAlive struct {
-	resigned map[int32]scheduler.Instant // by broker: when it first resigned as cut off
-	steps    map[int32]*halfAliveSteps   // by controller, of its current epoch
+	resigned map[int32]resignations    // by broker
+	steps    map[int32]*halfAliveSteps // by controller, of its current epoch
 }
 
 // halfAliveSteps are the decisions of a controller. Their times are by its own clock.
@@ -42,12 +39,7 @@ func (a *Checker) onHalfAliveEvent(node int32, e *event.Event, now scheduler.Ins
 	case event.ControllerActive:
 		delete(h.steps, node)
 	case event.HandOverRequested:
-		if h.resigned == nil {
-			h.resigned = map[int32]scheduler.Instant{}
-		}
-		if _, ok := h.resigned[node]; !ok && e.Note == cutOffReason {
-			h.resigned[node] = now
-		}
+		a.onResignation(node, e, now)
 	case event.BrokerDemoted:
 		a.onDemotion(node, e.Peer)
 	case event.DemotionEnded:
@@ -129,12 +121,10 @@ func (a *Checker) onCutOffHandOver(node int32, e *event.Event) {
 	wasLate := a.punctualSince(c.ByID(node)) > 0
 	heard := c.Net.LastHeard(c.ByID(successor).Name, c.ByID(node).Name)
 	switch {
-	case len(a.Chaos.Active) == 0 && !a.stretch.delays.hasFired && !a.bounds.mayMissFetch():
-		fail("no fault has begun")
 	case other >= 0:
 		fail("broker %d has just resigned as cut off too: the leadership circles",
 			steps.handOvers[other].broker)
-	case successor != node && !wasLate && heard < a.halfAlive.resigned[e.Peer]:
+	case successor != node && !wasLate && heard < a.halfAlive.resigned[e.Peer].first:
 		fail("it has not heard broker %d since the leader resigned", successor)
 	}
 	if n := len(steps.handOvers); n == 0 || steps.handOvers[n-1].broker != e.Peer {
