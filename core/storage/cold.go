@@ -35,6 +35,9 @@ type coldRead struct {
 
 func (l *Log) readCold(r ReadRequest, done func(Slice, error)) {
 	c := &coldRead{log: l, r: r, done: done}
+	if r.Verify {
+		c.reserve()
+	}
 	// Below the high watermark a region will do; what is above comes with the next read.
 	c.upTo = r.UpTo
 	if r.Offset < l.highWatermark {

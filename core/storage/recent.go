@@ -22,6 +22,7 @@ type heldMemory struct {
 	// pinned is the memory behind bytes: a small batch keeps the whole frame that it came in.
 	pinned, maxPinned int64    // 0: no limit
 	windows           [][]byte // of cold reads that are over, for the next ones
+	verifying         int64    // the bytes that verified reads under way may return
 }
 
 // mostWindows is how many there are for later: a fetch reads several partitions at the same time.

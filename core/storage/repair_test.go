@@ -349,3 +349,26 @@ func TestRepairBringsBackNoAbortedRecordThatCompactionHasRemoved(t *testing.T) {
 		}
 	}
 }
+
+func TestVerifiedReadsShareTheirMemory(t *testing.T) {
+	r := &rotting{node: newNode(t, 1)}
+	r.l = r.open(r.options(compactConfig()))
+	r.l.config.SegmentBytes = 1 << 20
+	for range 50 {
+		r.append(r.l, batch(0, 0, 1, 10_000, 1000), 0)
+	}
+	r.l.SetHighWatermark(r.l.LogEndOffset())
+	r.settle(r.l)
+	r.l.recent.all.maxPinned = 400_000
+	for range 2 { // the first round gives its memory back
+		var sizes []int
+		for range 3 {
+			all := ReadRequest{MaxBytes: 150_000, UpTo: 50, MinOneBatch: true, Verify: true}
+			r.l.readCold(all, func(s Slice, _ error) { sizes = append(sizes, s.Len/10_000) })
+		}
+		r.wait()
+		if slices.Sort(sizes); !slices.Equal(sizes, []int{3, 4, 14}) {
+			t.Fatalf("the reads return %v batches", sizes)
+		}
+	}
+}

@@ -5,6 +5,28 @@ import (
 	"github.com/lockstep/lockstep/network"
 )
 
+const (
+	// verifyingBytes is what all verified reads of a broker may return at a time, if it has no
+	// memory budget.
+	verifyingBytes = 64 << 20
+	// smallVerifiedRead is what a read gets when the others have taken all of that.
+	smallVerifiedRead = 32 << 10
+)
+
+// reserve shortens a verified read to the memory that the others have left, until it is done.
+func (c *coldRead) reserve() {
+	m, limit, done := c.log.recent.all, int64(verifyingBytes), c.done
+	if m.maxPinned > 0 {
+		limit = min(limit, m.maxPinned/2)
+	}
+	granted := min(int64(c.r.MaxBytes), max(limit-m.verifying, smallVerifiedRead))
+	c.r.MaxBytes, m.verifying = int(granted), m.verifying+granted
+	c.done = func(s Slice, err error) {
+		m.verifying -= granted
+		done(s, err)
+	}
+}
+
 // verify completes a cold read with ReadRequest.Verify. It validates each batch up to the one after
 // its result, and returns the bytes that it has validated instead of a region of the file.
 //
