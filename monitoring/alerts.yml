@@ -71,6 +71,17 @@ groups:
           action: >-
             The broker's log names the leader's address. Check the network between the two, and the
             leader's disks.
+      # One fail-over causes disconnects for at most 15 minutes, so it does not alert.
+      - alert: TransactionsKeepStalling
+        expr: sum(increase(lockstep_transaction_stalled_disconnects_total[10m])) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: Coordinators keep disconnecting producers whose transactions stall
+          action: >-
+            Find out why brokers keep leaving or joining. The brokers' logs name the transactional
+            ids: restart a producer that no longer commits, and raise
+            transaction.stalled.disconnect.ms if they are only slow.
       - alert: PartitionsWithoutLeader
         expr: max(kafka_controller_kafkacontroller_offlinepartitionscount) > 0
         for: 1m

@@ -45,6 +45,25 @@ tests:
       - eval_time: 120m
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples: []
+  - name: the disconnects after one fail-over do not alert; lasting ones do
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x150'}
+      - {series: 'lockstep_transaction_stalled_disconnects_total{job="lockstep",instance="a"}', values: '0x4 1+1x15 16x39 17+1x40 57x50'}
+    promql_expr_test:
+      - eval_time: 28m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 36m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 95m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="TransactionsKeepStalling"}', value: 1}
+      - eval_time: 120m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
   - name: all nodes are down
     interval: 1m
     input_series:

@@ -15,7 +15,7 @@ func (k *call) addOffsetsToTxn() {
 	req := k.req.Body.(*kmsg.AddOffsetsToTxnRequest)
 	reply := func(err error) {
 		if err == nil && k.conn != nil {
-			k.conn.onOffsetsAdded(req.ProducerID)
+			k.conn.onOffsetsAdded(req)
 		}
 		resp := kmsg.NewPtrAddOffsetsToTxnResponse()
 		resp.ErrorCode = k.fencedCode(err, 2)

@@ -1,11 +1,12 @@
 package api
 
 import (
-	"fmt"
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A producer sends AddOffsetsToTxn here, and then TxnOffsetCommit to its group's coordinator.
@@ -36,7 +37,9 @@ type stalledTxns struct {
 // addedOffsets is a connection's last AddOffsetsToTxn, until its EndTxn.
 type addedOffsets struct {
 	isOpen   bool
+	id       string
 	producer int64
+	epoch    int16
 	at       scheduler.Instant
 }
 
@@ -67,8 +70,11 @@ func (s *Server) noteBrokers() {
 }
 
 // onOffsetsAdded runs when an AddOffsetsToTxn of this connection has succeeded.
-func (c *conn) onOffsetsAdded(producer int64) {
-	c.offsets = addedOffsets{isOpen: true, producer: producer, at: c.server.Env.Loop.Now()}
+func (c *conn) onOffsetsAdded(req *kmsg.AddOffsetsToTxnRequest) {
+	c.offsets = addedOffsets{
+		isOpen: true, id: req.TransactionalID, producer: req.ProducerID, epoch: req.ProducerEpoch,
+		at: c.server.Env.Loop.Now(),
+	}
 	c.server.scheduleStallCheck()
 }
 
@@ -102,9 +108,11 @@ func (s *Server) disconnectStalled() {
 		}
 		x.disconnected[c.offsets.producer] = true
 		x.count++
-		s.admission.tell("stalled", fmt.Sprintf("closed the connection of producer id %d from %s, "+
-			"which may wait for a former group coordinator: no EndTxn within %v of AddOffsetsToTxn",
-			c.offsets.producer, hostOf(c.net.Remote()), limit))
+		s.Env.Event.Emit(&event.Event{
+			Kind: event.ProducerDisconnected, Peer: -1, Offset: -1, TransactionalID: c.offsets.id,
+			ProducerID: c.offsets.producer, Epoch: int32(c.offsets.epoch),
+			Len: now.Sub(c.offsets.at).Milliseconds(), Note: hostOf(c.net.Remote()),
+		})
 		c.close()
 	}
 }

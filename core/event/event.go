@@ -214,6 +214,10 @@ const (
 	BrokerDemoted
 	DemotionEnded // the disk is back. Peer: the broker, Len: seconds without demotions
 
+	// ProducerDisconnected: a coordinator has closed the connection of a stalled transaction.
+	// TransactionalID, ProducerID, Epoch: the producer's, Len: ms since AddOffsetsToTxn, Note: its host
+	ProducerDisconnected
+
 	numKinds
 )
 
@@ -274,6 +278,7 @@ var kindNames = [numKinds]string{
 	SendFailed:       "send-failed",
 	HandOverWithheld: "hand-over-withheld", DiskHanging: "disk-hanging", DiskResponding: "disk-responding",
 	BrokerDemoted: "broker-demoted", DemotionEnded: "demotion-ended",
+	ProducerDisconnected: "producer-disconnected",
 }
 
 func (k Kind) String() string { return kindNames[k] }

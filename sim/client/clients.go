@@ -37,6 +37,7 @@ type Setting struct {
 
 	Controller      *controller.Responses
 	TxnCoordinators *txncoordinator.Checker
+	Disconnects     *txncoordinator.Disconnects
 }
 
 // Clients are all clients of a run.
@@ -81,6 +82,7 @@ type Clients struct {
 	// These two are nil in a run without checkers.
 	controller      *controller.Responses
 	txnCoordinators *txncoordinator.Checker
+	disconnects     *txncoordinator.Disconnects
 }
 
 // Counts are what clients have done.
@@ -95,7 +97,7 @@ func New(s Setting) *Clients {
 		Reporter: s.Reporter, world: s.World, schedule: s.Schedule, cluster: s.Cluster,
 		state: s.State, history: s.History, groups: s.Groups, shares: s.Shares, onPrompt: s.Prompt, Watching: closely(s.Watcher), Loads: Loads{},
 		onStorageError: s.StorageError, checks: newChecks(&s),
-		controller: s.Controller, txnCoordinators: s.TxnCoordinators,
+		controller: s.Controller, txnCoordinators: s.TxnCoordinators, disconnects: s.Disconnects,
 	}
 	for i := range s.Schedule.Options.Producers {
 		a.Producers = append(a.Producers, newProducer(a, i))

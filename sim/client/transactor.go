@@ -304,12 +304,14 @@ func (t *transactor) insist(of coordinatorOf, build func() kmsg.Request, done fu
 			return
 		}
 		req, sent := build(), t.all.world.Now()
+		t.all.disconnects.Sent(broker, t.id, req, sent)
 		t.Send(broker, req, t.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
 			if t.turn != turn {
 				return
 			}
 			if err == nil {
 				err = kerr.ErrorForCode(code(resp))
+				t.all.disconnects.Responded(broker, t.id, req, sent, t.link(broker).conn, err)
 			}
 			switch {
 			case isSilence(err):

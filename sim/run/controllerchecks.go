@@ -2,9 +2,11 @@ package run
 
 import (
 	"slices"
+	"time"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/internal/checkers/controller"
@@ -20,10 +22,33 @@ func (j *monitor) initResponses() {
 	j.controller = controller.NewResponses(j.ledger.To(outside.Report), c)
 	j.txnCoordinators = txncoordinator.New(j.ledger.To(clientReporter{outside}.Report),
 		func(node int32, p event.Partition) txncoordinator.Log { return c.Replica(node, p) })
+	j.disconnects = txncoordinator.NewDisconnects(j.ledger, coordinatorNodes{c})
 }
 
 func (j *monitor) checkTxnCoordinators(c *Check) {
-	c.onObservation(func(o *check.Observation) { j.txnCoordinators.Observe(o.Node, o.Event, o.T) })
+	c.onObservation(func(o *check.Observation) {
+		j.txnCoordinators.Observe(o.Node, o.Event, o.T)
+		j.disconnects.Observe(o.Node, o.Event, o.T)
+	})
+}
+
+// coordinatorNodes implements txncoordinator.Nodes.
+type coordinatorNodes struct{ cluster *cluster.Cluster }
+
+func (c coordinatorNodes) StallLimit(node int32) time.Duration {
+	return c.cluster.ByID(node).Config().StalledTxnDisconnect()
+}
+
+func (c coordinatorNodes) BrokerEpochs(node int32) (epochs []int64) {
+	if img := c.cluster.Image(node); img != nil {
+		img.Brokers(func(b *metadata.Broker) bool {
+			if !b.Fenced {
+				epochs = append(epochs, b.Epoch)
+			}
+			return true
+		})
+	}
+	return epochs
 }
 
 func (j *monitor) checkController(c *Check) {

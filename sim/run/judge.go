@@ -32,6 +32,7 @@ type monitor struct {
 
 	controller      *controller.Responses
 	txnCoordinators *txncoordinator.Checker
+	disconnects     *txncoordinator.Disconnects
 
 	observation check.Observation // the latest, in memory used again
 

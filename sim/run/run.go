@@ -144,7 +144,8 @@ func (r *run) build() bool {
 		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Reporter: clientReporter{outsideReporter{r}}, Watcher: r.options.Watch, Prompt: r.latency.OnResponse,
 		State: r.judge.state, History: r.judge.history, Groups: r.judge.groups, Shares: r.judge.shares,
 		Controller: r.judge.controller, TxnCoordinators: r.judge.txnCoordinators,
-		Probes: r.schedule.Options.Cluster.Probes > 0, StorageError: r.onStorageError,
+		Disconnects: r.judge.disconnects,
+		Probes:      r.schedule.Options.Cluster.Probes > 0, StorageError: r.onStorageError,
 	})
 	setting := fault.Setting{
 		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Clients: r.clients, Reporter: outsideReporter{r}, Health: &r.progress, Witness: &r.judge,

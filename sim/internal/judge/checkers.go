@@ -52,6 +52,7 @@ const (
 	I45
 	I46
 	I47
+	I48
 
 	H1
 	H2
@@ -210,6 +211,9 @@ var table = [numCheckers]Row{
 	I47: {"I47", "P8", "brokers repair corrupt records",
 		"corrupt batches on a disk with the time since the last fault, while another replica has a " +
 			"good copy; the corruption that a broker reports with the faults of its disk"},
+	I48: {"I48", "P9", "coordinators disconnect only stalled producers",
+		"each disconnect after transaction.stalled.disconnect.ms with the requests that the producer " +
+			"has sent, and with its earlier disconnects"},
 	H1: {"H1", "P1 P3 P5 P6", "clients' histories match the final logs",
 		"the responses to clients with the final logs"},
 	H2: {"H2", "P6", "transactions have no dependency cycle",

@@ -12,7 +12,7 @@ func Families() []Family {
 		{"Replication", []ID{I1, I2, I3, I4, I5, I6, I17, I21}},
 		{"Storage", []ID{I11, I13, I14, I25, I35, I47}},
 		{"Quorum and controller", []ID{I10, I15, I22, I27, I45, I46}},
-		{"Producers and transactions", []ID{I7, I8, I9, I26, I44, H2, ExactlyOnce}},
+		{"Producers and transactions", []ID{I7, I8, I9, I26, I44, I48, H2, ExactlyOnce}},
 		{"Groups and coordinators", []ID{I12, I28, I30, I31}},
 		{"Share groups", []ID{I18, I20, I29}},
 		{"Tiered storage", []ID{I39, I40, I41, I42, I43}},

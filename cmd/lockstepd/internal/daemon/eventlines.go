@@ -174,6 +174,9 @@ var eventLines = [event.NumKinds]eventLine{
 	event.TransactionAborted: transactionAborted(),
 	event.TransactionCompleted: says(loggerCoordinator, levelDebug,
 		"wrote all transaction markers of %s (partitions: %d)", transactionOf, length),
+	event.ProducerDisconnected: says(loggerNetwork, levelWarn,
+		"closed the connection of %s from %s, which may wait for a former group coordinator: no "+
+			"EndTxn in the %d ms since its AddOffsetsToTxn", transactionOf, note, length),
 
 	event.TopicCreated: says(loggerController, levelInfo,
 		"created topic %s (partitions: %d)", topicOf, length),

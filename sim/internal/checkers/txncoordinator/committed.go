@@ -4,6 +4,8 @@
 // a response confirms was the latest record of the transactional id below that broker's high
 // watermark, at some time between the request and the response. This holds for a deposed
 // coordinator and after a loss of records too, so the checker needs no waiver.
+//
+// The package also has I48: see Disconnects.
 package txncoordinator
 
 import (
