@@ -27,6 +27,9 @@ func (k *call) findCoordinator() {
 	resp := kmsg.NewPtrFindCoordinatorResponse()
 	if req.Version < 4 {
 		c := k.coordinator(req.CoordinatorType, req.CoordinatorKey)
+		if k.awaitsCoordinator(req.CoordinatorType, &c) {
+			return
+		}
 		resp.ErrorCode, resp.ErrorMessage = c.ErrorCode, c.ErrorMessage
 		resp.NodeID, resp.Host, resp.Port = c.NodeID, c.Host, c.Port
 		k.reply(resp)
@@ -35,6 +38,9 @@ func (k *call) findCoordinator() {
 	resp.Coordinators = make([]kmsg.FindCoordinatorResponseCoordinator, 0, len(req.CoordinatorKeys))
 	for _, key := range req.CoordinatorKeys {
 		c := k.coordinator(req.CoordinatorType, key)
+		if k.awaitsCoordinator(req.CoordinatorType, &c) {
+			return
+		}
 		if req.CoordinatorType >= 0 && req.CoordinatorType <= shareCoordinator && c.ErrorCode != kerr.ClusterAuthorizationFailed.Code {
 			c.ErrorMessage = kmsg.StringPtr("") // as Kafka says it
 		}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/internal/probe"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/network"
@@ -27,7 +29,7 @@ const (
 // deadLeaders are the brokers that this broker followed and that seem to have crashed.
 type deadLeaders struct {
 	suspects []*deadLeader
-	waiting  []*call // Metadata requests
+	waiting  []*call // Metadata and FindCoordinator requests
 }
 
 type deadLeader struct {
@@ -110,6 +112,27 @@ func (k *call) awaitsLeader(req *kmsg.MetadataRequest) bool {
 	return true
 }
 
+// awaitsCoordinator does the same for a FindCoordinator request whose response would name a suspect
+// as a group's coordinator. Otherwise librdkafka hangs (stalledtxn.go) in a way that no disconnect ends:
+//
+//  1. The coordinator of both the transaction and the group crashes after AddOffsetsToTxn.
+//  2. The producer looks up the group's coordinator, and gets the dead broker.
+//  3. The fence follows within a second, in which librdkafka does not look again.
+//  4. The new transaction coordinator has seen no AddOffsetsToTxn on the new connection.
+func (k *call) awaitsCoordinator(kind int8, c *kmsg.FindCoordinatorResponseCoordinator) bool {
+	s := k.server
+	if kind != groupCoordinator || !s.isSuspected(c.NodeID) || k.conn == nil || k.conn.closed ||
+		s.Config.StalledTxnDisconnect() == 0 {
+		return false
+	}
+	partitions := s.Image().Topic(config.ConsumerOffsets).Partitions
+	if len(partitions[coordinator.PartitionFor(c.Key, len(partitions))].ISR) < 2 {
+		return false
+	}
+	s.deadLeaders.waiting = append(s.deadLeaders.waiting, k)
+	return true
+}
+
 // namesLeader reports whether the response would name such a leader of a replicated partition.
 func (k *call) namesLeader(req *kmsg.MetadataRequest, is func(id int32) bool) (found bool) {
 	s := k.server
@@ -137,6 +160,10 @@ func (s *Server) resumeMetadata() {
 	waiting := s.deadLeaders.waiting
 	s.deadLeaders.waiting = nil
 	for _, k := range waiting {
-		k.serveMetadata()
+		if k.req.Body.Key() == kmsg.FindCoordinator.Int16() {
+			k.findCoordinator()
+		} else {
+			k.serveMetadata()
+		}
 	}
 }

@@ -1,9 +1,11 @@
 package api_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -85,4 +87,33 @@ func TestStalledProducerStaysConnectedIfTheLimitIsZero(t *testing.T) {
 	s.addOffsets()
 	s.killOther()
 	s.expectDisconnect("after the fence", false)
+}
+
+func TestFindCoordinatorWaitsForTheSuccessorOfACrashedBroker(t *testing.T) {
+	for _, version := range []int16{2, 6} {
+		for _, limit := range []string{"1000", "0"} {
+			w := newTxnWorld(t, 3, "broker.fast.failover.enable=true",
+				"transaction.stalled.disconnect.ms="+limit)
+			w.wait(5 * time.Second)
+			leader := w.leader("__consumer_offsets", coordinator.PartitionFor("g", 4))
+			at := slices.Index(w.clients, leader)
+			dead := w.nodes[at]
+			dead.loop.Kill()
+			dead.disk.Kill()
+			dead.host.Crash(false)
+			w.wait(20 * time.Millisecond)
+
+			req := kmsg.NewPtrFindCoordinatorRequest()
+			req.Version, req.CoordinatorKey, req.CoordinatorKeys = version, "g", []string{"g"}
+			resp := ask[*kmsg.FindCoordinatorResponse](w.clients[(at+1)%3], req)
+			got := resp.NodeID
+			if version >= 4 {
+				got = resp.Coordinators[0].NodeID
+			}
+			if got < 0 || (got == dead.id) != (limit == "0") {
+				t.Errorf("version %d, limit %s: the coordinator is %d after the crash of %d",
+					version, limit, got, dead.id)
+			}
+		}
+	}
 }

@@ -354,7 +354,8 @@ var BrokerKeys = withTieredKeys([]Key{
 		Name: KeyStalledTxnDisconnect, Type: Int, Default: "1000", Max: math.MaxInt32,
 		Doc: "Time from AddOffsetsToTxn without an EndTxn after which the coordinator closes the " +
 			"producer's connection, once after each change of the brokers. This ends a hang of " +
-			"librdkafka. 0: never, as in Apache Kafka.",
+			"librdkafka. 0: never, as in Apache Kafka; FindCoordinator then does not wait for " +
+			"the successor of a crashed group coordinator either.",
 	},
 	{Name: "transaction.state.log.load.buffer.size", Type: Int, Default: "5242880", Min: 1, Max: math.MaxInt32, Doc: "Bytes that a transaction coordinator reads at a time while it loads."},
 	{Name: "transaction.state.log.min.isr", Type: Int, Default: "2", Min: 1, Max: math.MaxInt32, Doc: "min.insync.replicas of __transaction_state."},
