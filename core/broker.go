@@ -176,8 +176,7 @@ func (b *Broker) openLogs(done func(error)) {
 		b.replicas = replica.NewManager(&b.env, b.replicaConfig(), logs, b.peers, b.alterPartition)
 		b.replicas.OnLogDirFailure(b.onLogDirOffline, b.fail)
 		b.replicas.AssignDirsWith(b.assignDirs)
-		rate, interval := b.cfg.Scrub()
-		logs.StartScrubbing(storage.ScrubConfig{BytesPerSecond: rate, Interval: interval})
+		b.scrub(b.Image())
 		b.shareClient = b.newShareClient()
 		b.groups = group.New(&b.env, b.groupConfig(), b.loader.Image, b.replicas)
 		b.transactions = txn.New(&b.env, b.txnConfig(), b.txnNeeds(), b.replicas)
@@ -188,6 +187,7 @@ func (b *Broker) openLogs(done func(error)) {
 		b.loader.Subscribe(func(img *metadata.Image, d *metadata.Delta) {
 			if d.Configs != nil {
 				b.cordon(img) // before partitions are put anywhere
+				b.scrub(img)
 			}
 		})
 		b.loader.Subscribe((&tieredGuard{broker: b}).before(b.replicas.Apply))
@@ -197,6 +197,14 @@ func (b *Broker) openLogs(done func(error)) {
 		b.openTier()
 		done(nil)
 	})
+}
+
+// scrub applies the scrubber's keys, which are dynamic.
+func (b *Broker) scrub(img *metadata.Image) {
+	if !b.stopping {
+		rate, interval := b.cfg.Scrub(api.DynamicConfig(b.cfg, img))
+		b.logs.StartScrubbing(storage.ScrubConfig{BytesPerSecond: rate, Interval: interval})
+	}
 }
 
 func (b *Broker) listen(done func(error)) {

@@ -56,6 +56,8 @@ var clusterWideKeys = []string{
 	"log.retention.ms",
 	"log.roll.jitter.ms",
 	"log.roll.ms",
+	KeyScrubRate,
+	KeyScrubInterval,
 	"log.segment.bytes",
 	"log.segment.delete.delay.ms",
 	"max.connection.creation.rate",

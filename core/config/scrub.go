@@ -10,8 +10,9 @@ const (
 )
 
 // Scrub is log.scrub.bytes.per.second and log.scrub.interval.ms.
-func (c *Config) Scrub() (bytesPerSecond int64, interval time.Duration) {
-	return c.long(KeyScrubRate), Duration(c.long(KeyScrubInterval), time.Millisecond)
+func (c *Config) Scrub(dynamic Dynamic) (bytesPerSecond int64, interval time.Duration) {
+	intervalMs := c.dynamicLong(KeyScrubInterval, dynamic)
+	return c.dynamicLong(KeyScrubRate, dynamic), Duration(intervalMs, time.Millisecond)
 }
 
 // VerifyFetches is log.fetch.verify.enable.

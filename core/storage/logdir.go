@@ -37,7 +37,7 @@ type LogDir struct {
 	cleaned        map[event.Partition]int64 // the checkpoint as read, while logs are opened
 	last           map[string][]byte         // content of the checkpoint files
 
-	scrubber                 *scrubber // nil: scrubbing is off
+	scrubber                 *scrubber // nil before StartScrubbing
 	scrubbed, scrubbedOnDisk scrubMark // for the next checkpoint, and of the last one
 }
 

@@ -35,7 +35,7 @@ type scrubber struct {
 	manager *Manager
 	dir     *LogDir
 	cfg     ScrubConfig
-	timer   scheduler.Timer
+	timer   scheduler.Timer // nil: scrubbing is off
 	stopped bool
 	bytes   int64
 
@@ -47,13 +47,21 @@ type scrubber struct {
 }
 
 // StartScrubbing starts the scrubbers of all log directories. Each continues at its checkpoint.
+// A later call with another pace replaces them, and the new ones repeat only the current segment.
 func (m *Manager) StartScrubbing(cfg ScrubConfig) {
 	for _, d := range m.dirs {
-		if cfg.BytesPerSecond <= 0 || !d.IsOnline() {
+		old := d.scrubber
+		if !d.IsOnline() || old != nil && old.cfg == cfg {
 			continue
 		}
-		s := &scrubber{manager: m, dir: d, cfg: cfg, mark: d.scrubbed, savedAt: m.env.Loop.Now()}
-		d.scrubber, s.timer = s, m.env.Loop.AfterFunc(s.untilNextPass(), s.step)
+		s := &scrubber{manager: m, dir: d, cfg: cfg, savedAt: m.env.Loop.Now()}
+		if old != nil {
+			old.stop()
+			s.bytes = old.bytes
+		}
+		if d.scrubber, s.mark = s, d.scrubbed; cfg.BytesPerSecond > 0 {
+			s.timer = m.env.Loop.AfterFunc(s.untilNextPass(), s.step)
+		}
 	}
 }
 
@@ -61,17 +69,22 @@ func (m *Manager) StartScrubbing(cfg ScrubConfig) {
 func (m *Manager) stopScrubbing() {
 	for _, d := range m.dirs {
 		if s := d.scrubber; s != nil {
-			s.stopped = true
-			s.timer.Stop()
-			s.save()
+			s.stop()
 		}
+	}
+}
+
+func (s *scrubber) stop() {
+	if s.stopped = true; s.timer != nil {
+		s.timer.Stop()
+		s.save()
 	}
 }
 
 // ScrubMeter measures the directory's scrubber.
 func (d *LogDir) ScrubMeter() ScrubMeter {
 	s := d.scrubber
-	if s == nil || !d.IsOnline() {
+	if s == nil || s.timer == nil || !d.IsOnline() {
 		return ScrubMeter{}
 	}
 	m := ScrubMeter{Enabled: true, Bytes: s.bytes}

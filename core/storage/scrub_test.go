@@ -68,6 +68,27 @@ func TestScrubberKeepsItsRateAndItsInterval(t *testing.T) {
 	}
 }
 
+func TestScrubberChangesItsPaceWhileItRuns(t *testing.T) {
+	n, m, size := scrubScene(t)
+	after := func(rate int64, interval, wait time.Duration) ScrubMeter {
+		m.StartScrubbing(ScrubConfig{BytesPerSecond: rate, Interval: interval})
+		n.sleep(wait)
+		return m.dirs[0].ScrubMeter()
+	}
+	if got := after(1000, time.Hour, time.Minute); got.Bytes == 0 || got.Bytes >= size {
+		t.Fatalf("%+v in the first pass over %d bytes", got, size)
+	}
+	if got := after(0, time.Hour, time.Minute); got.Enabled {
+		t.Errorf("%+v at a rate of 0", got)
+	}
+	if got := after(1<<20, time.Hour, time.Minute); got.Bytes != size {
+		t.Errorf("%+v: a higher rate must finish the pass over %d bytes", got, size)
+	}
+	if got := after(1<<20, time.Minute, 10*time.Second); got.Bytes != 2*size {
+		t.Errorf("%+v: a shorter interval must begin the second pass", got)
+	}
+}
+
 func TestScrubberLeavesABusyActiveSegment(t *testing.T) {
 	n := newNode(t, 1)
 	m := n.openManager()
