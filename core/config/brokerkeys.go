@@ -18,9 +18,9 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "auto.leader.rebalance.enable", Type: Boolean, Default: "true", Doc: "Whether the controller periodically elects the preferred leaders."},
 	{
 		Name: KeyFastFailover, Type: Boolean, Default: "true",
-		Doc: "Whether a node acts at once when the operating system reports that another node's " +
-			"process has ended. false: only broker.session.timeout.ms and " +
-			"controller.quorum.fetch.timeout.ms detect a crash, as in Apache Kafka.",
+		Doc: "Whether partitions fail over early: when a node's process has ended, its machine " +
+			"is silent, or its disk hangs. false: only broker.session.timeout.ms and " +
+			"controller.quorum.fetch.timeout.ms detect a failed node, as in Apache Kafka.",
 	},
 	{Name: "broker.heartbeat.interval.ms", Type: Int, Default: "2000", Min: 1, Max: math.MaxInt32, Doc: "Interval of a broker's heartbeats to the controller."},
 	{Name: "broker.id", Type: Int, Default: "-1", Min: -1, Max: math.MaxInt32, Doc: "Deprecated name of node.id."},
@@ -29,8 +29,9 @@ var BrokerKeys = withTieredKeys([]Key{
 	{
 		Name: KeySilence, Type: Int, Default: "2000", Max: math.MaxInt32,
 		Doc: "Time without a metadata fetch or heartbeat after which the controller fences a " +
-			"broker early; at least 1000. It also limits how long nodes wait in dead " +
-			"connections. The default does not shorten a timeout that is set, such as " +
+			"broker early. Values from 1 to 999 are raised to 1000. It also limits how long " +
+			"nodes wait in dead connections. " +
+			"The default does not shorten a timeout that is set, such as " +
 			"broker.session.timeout.ms. 0 or broker.fast.failover.enable=false turns it off.",
 	},
 	{Name: "compression.gzip.level", Type: Int, Default: "-1", Min: -1, Max: 9, Not: []int64{0}, Doc: "Compression level when compression.type is gzip."},

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"slices"
 	"time"
 )
@@ -32,3 +33,11 @@ func (c *Config) Silence(replaces ...string) time.Duration {
 
 // SilentFence is the silence after which this node's controller fences a broker; 0 for never.
 func (c *Config) SilentFence() time.Duration { return c.Silence("broker.session.timeout.ms") }
+
+func (c *Config) warnSilence() []string {
+	if set := c.millis(KeySilence); set > 0 && set < c.Silence() {
+		return []string{fmt.Sprintf("%s: %d is raised to the minimum, %d; 0 turns the timeout off",
+			KeySilence, set.Milliseconds(), leastSilence.Milliseconds())}
+	}
+	return nil
+}

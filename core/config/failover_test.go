@@ -21,12 +21,16 @@ func TestATimeoutThatIsSetWinsOverTheDefaultSilence(t *testing.T) {
 			key, value, _ := strings.Cut(setting, "=")
 			props = append(props, Property{Key: key, Value: value})
 		}
-		c, _, err := Parse(props)
+		c, warnings, err := Parse(props)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if got := c.SilentFence(); got != want {
 			t.Errorf("%q: %s, want %s", settings, got, want)
+		}
+		isRaised := strings.Contains(strings.Join(warnings, " "), "is raised to the minimum, 1000")
+		if isRaised != (want == leastSilence) {
+			t.Errorf("%q: warnings %q", settings, warnings)
 		}
 	}
 }

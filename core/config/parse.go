@@ -49,7 +49,7 @@ func ParseOn(machine string, props []Property) (*Config, []string, error) {
 		return nil, warnings, err
 	}
 	return c, slices.Concat(warnMisread(props), warnings, c.warnAdvertised(), c.warnConnections(), c.warnAuthorizer(), c.warnSecurity(),
-		c.warnUnprotected()), nil
+		c.warnUnprotected(), c.warnSilence()), nil
 }
 
 func (c *Config) set(p Property) (warning string, err error) {
