@@ -30,6 +30,8 @@ type hearing struct {
 	isHeard  bool // at all. A broker that has not found this controller yet is not silent
 	at       scheduler.Instant
 	withheld string // why the controller has not acted on the current silence, as last logged
+	// isPredecessor: the node was the active controller, and at only allows it half of the timeout.
+	isPredecessor bool
 }
 
 // silenceWatch is the state of one controller epoch.
@@ -70,6 +72,7 @@ func (c *Controller) hear(k *contact, at scheduler.Instant) {
 func (c *Controller) OnPredecessorSilent(id int32, heard scheduler.Instant) {
 	if k := c.contactOf(id); k != nil && !k.hearing.isHeard {
 		c.hear(k, max(heard, c.env.Loop.Now().Add(-c.cfg.FastFailover.Silence/2)))
+		k.hearing.isPredecessor = true
 	}
 }
 
@@ -152,10 +155,17 @@ func (c *Controller) onSilence(k *contact, unheard int32) {
 	records, kept := c.earlyFenceRecords(b)
 	c.beginAbsence(absence{b.ID, b.Epoch, c.sessions.byID[b.ID].expires, silent})
 	c.failover.counts.Silent++
-	c.emitSilent(event.BrokerFencedEarly, b, kept, fmt.Sprintf(
-		"it has sent no metadata fetch and no heartbeat for %s",
-		now.Sub(k.hearing.at).Round(time.Millisecond)))
+	c.emitSilent(event.BrokerFencedEarly, b, kept, c.describeSilence(k.hearing))
 	c.writeInParts(records, func(error) {})
+}
+
+func (c *Controller) describeSilence(h hearing) string {
+	if h.isPredecessor {
+		return fmt.Sprintf("it went silent as the active controller, and has not reached its "+
+			"successor within %s", c.cfg.FastFailover.Silence/2)
+	}
+	return fmt.Sprintf("it has sent no metadata fetch and no heartbeat for %s",
+		c.env.Loop.Now().Sub(h.at).Round(time.Millisecond))
 }
 
 func (c *Controller) withhold(k *contact, why string) {

@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -128,6 +130,11 @@ func TestSuccessorKnowsOnlyOfItsPredecessorsSilence(t *testing.T) {
 	s.expectFenced()
 	s.hearOnly(400*time.Millisecond, 2, 3)
 	s.expectFenced(1)
+	if !slices.ContainsFunc(s.events, func(e event.Event) bool {
+		return e.Kind == event.BrokerFencedEarly && strings.HasSuffix(e.Note, "successor within 1s")
+	}) {
+		t.Error("no early fence names the time that the successor has waited")
+	}
 }
 
 func TestSilenceDoesNotLetACopyOfTheDiskRegister(t *testing.T) {
