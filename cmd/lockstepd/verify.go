@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"time"
 
@@ -18,11 +19,12 @@ import (
 // a file could not be checked, 2 if an argument is wrong.
 func runVerify(args []string, stdout, stderr io.Writer) int {
 	flags := pflag.NewFlagSet("lockstepd verify", pflag.ContinueOnError)
-	rate := flags.Uint32("rate", 0, "read at most `N` MiB per second; 0: no limit")
+	rateText := flags.String("rate", "0", "read at most `N` MiB per second; 0: no limit")
 	asJSON := flags.Bool("json", false, "print the result as JSON")
 	flags.Usage = func() {
 		terminal.Help(stdout, "Find corrupt records in log directories, or in directories of "+
-			"partitions. It only reads, and the broker may run meanwhile.\n\n"+
+			"partitions. It only reads, and the broker may run meanwhile. The exit code is 1 if "+
+			"a range is corrupt or a file cannot be opened, and 2 if an argument is wrong.\n\n"+
 			"Usage: lockstepd verify DIR... [--rate N] [--json]", flags)
 	}
 	err := flags.Parse(args)
@@ -32,9 +34,13 @@ func runVerify(args []string, stdout, stderr io.Writer) int {
 	if err == nil && flags.NArg() == 0 {
 		err = errors.New("verify takes a log directory; see lockstepd verify --help")
 	}
+	var rate float64
+	if err == nil {
+		rate, err = parseVerifyRate(*rateText)
+	}
 	var report *verify.Report
 	if err == nil {
-		report, err = verify.Check(flags.Args(), verifyProgress(stderr, *rate))
+		report, err = verify.Check(flags.Args(), verifyProgress(stderr, rate))
 	}
 	if err != nil {
 		return usageError(stderr, err)
@@ -55,12 +61,21 @@ func runVerify(args []string, stdout, stderr io.Writer) int {
 	return exitOK
 }
 
+func parseVerifyRate(text string) (float64, error) {
+	const least = 0.001
+	if rate, err := strconv.ParseFloat(text, 64); err == nil && (rate == 0 || rate >= least) {
+		return rate, nil
+	}
+	return 0, fmt.Errorf("--rate: %q is not a number of MiB per second from %v on, or 0 for no "+
+		"limit", text, least)
+}
+
 // verifyProgress keeps the reads below a rate in MiB per second, and prints a line every 2 s.
-func verifyProgress(stderr io.Writer, rate uint32) func(read, total int64) {
+func verifyProgress(stderr io.Writer, rate float64) func(read, total int64) {
 	began, printed := time.Now(), time.Now()
 	return func(read, total int64) {
 		if rate > 0 {
-			due := float64(read) / (1 << 20) / float64(rate) * float64(time.Second)
+			due := float64(read) / (1 << 20) / rate * float64(time.Second)
 			time.Sleep(time.Duration(due) - time.Since(began))
 		}
 		if time.Since(printed) >= 2*time.Second {
@@ -82,10 +97,38 @@ func verifyText(r *verify.Report) string {
 		fmt.Fprintln(&b, safetext.Line(fmt.Sprintf("corrupt: %s: %d bytes at position %d%s: %s",
 			c.File, c.Length, c.Position, offsets, c.Problem)))
 	}
+	for _, m := range r.Missing {
+		fmt.Fprintln(&b, safetext.Line(missingText(m)))
+	}
 	for _, e := range r.Errors {
 		fmt.Fprintln(&b, "not checked:", safetext.Line(e))
 	}
-	fmt.Fprintf(&b, "Files checked: %d (%.1f MiB). Corrupt ranges: %d.\n",
+	fmt.Fprintf(&b, "Files checked: %d (%.1f MiB). Corrupt ranges: %d.",
 		r.Files, float64(r.Bytes)/(1<<20), len(r.Corrupt))
-	return b.String()
+	if len(r.Missing) > 0 {
+		fmt.Fprintf(&b, " Partitions with missing offsets: %d.", len(r.Missing))
+	}
+	return b.String() + "\n"
+}
+
+func missingText(m verify.Missing) string {
+	const mostShown = 3
+	var gaps []string
+	for _, g := range m.Gaps[:min(len(m.Gaps), mostShown)] {
+		text := fmt.Sprint(g.FirstOffset)
+		if g.LastOffset > g.FirstOffset {
+			text += fmt.Sprint(" to ", g.LastOffset)
+		}
+		gaps = append(gaps, text)
+	}
+	if len(m.Gaps) > mostShown {
+		gaps = append(gaps, "and more")
+	}
+	text := fmt.Sprintf("missing offsets: %s: %s (%d in all). That is normal only if the topic is "+
+		"or was compacted", m.Directory, strings.Join(gaps, ", "), m.Offsets)
+	if m.BeforeLastBatch {
+		text += fmt.Sprintf(". The log's last batch follows a gap, so its offset %d may be corrupt",
+			m.Gaps[len(m.Gaps)-1].LastOffset+1)
+	}
+	return text
 }

@@ -197,7 +197,8 @@ const (
 	LeaderHandedOver
 	// RecordsCorrupt: a log cannot read Len offsets from Offset on. Note: the file, and why
 	RecordsCorrupt
-	// RecordsRepaired: another replica's copy has replaced them. Note: where the corrupt file is kept
+	// RecordsRepaired: another replica's copy has replaced them. Len is 0 if they were deleted, and
+	// needed no copy. Note: where the corrupt file is kept
 	RecordsRepaired
 	RepairFailed // no other replica has a valid copy of corrupt records. Note: which
 	// FetchRejected: a follower has received invalid batches. Peer: the leader, Offset: the

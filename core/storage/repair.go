@@ -238,6 +238,7 @@ func (r *repair) onAdopted() {
 	// A replica that is less compacted may have brought superseded records back.
 	l.cleaned, l.uncleanable = min(l.cleaned, r.seg.base), false
 	for _, bad := range r.ranges {
+		bad.from = min(max(bad.from, l.localStart), bad.to) // deleted records got no copy
 		l.emitRange(event.RecordsRepaired, bad, l.fullPath(r.keptName()))
 	}
 }

@@ -212,14 +212,15 @@ var eventLines = [event.NumKinds]eventLine{
 		"truncated %s to offset %d, and moved %d records out of the log: %s. Remove that "+
 			"directory when the records are no longer needed", partition, offset, length, note),
 	event.RecordsCorrupt: says(loggerLog, levelError,
-		"%s has corrupt records at offset %d (%d offsets): %s. The broker does not serve them, and "+
-			"repairs them from another replica", partition, offset, length, note),
+		"%s has corrupt records at %s: %s. The broker does not serve them, and "+
+			"repairs them from another replica", partition, offsets, note),
 	event.RecordsRepaired: says(loggerLog, levelWarn,
-		"repaired %s at offset %d (%d offsets) from another replica. The corrupt segment is kept "+
-			"as %s; remove it when it is no longer needed", partition, offset, length, note),
+		"%s. The corrupt segment is kept as %s; remove it when it is no longer needed",
+		repairOutcome, note),
 	event.RepairFailed: repeating(says(loggerLog, levelError,
 		"cannot repair the corrupt records of %s: %s. The broker keeps all other records, and "+
-			"retries", partition, note)),
+			"retries. Start the replicas that are down. Otherwise restore these records from a "+
+			"backup, or delete them: see docs/corruption.md", partition, note)),
 	event.FetchRejected: repeating(says(loggerLog, levelError,
 		"rejected corrupt records of %s at offset %d from leader %d: %s", partition, offset, peer,
 		note)),

@@ -82,19 +82,32 @@ func (f file) epochs() (epochs []storage.EpochEntry) {
 	return epochs
 }
 
+// dir is the directory of the file's partition. It is absolute, because "." names no partition.
+func (f file) dir() string {
+	dir, _ := filepath.Abs(filepath.Dir(f.path))
+	return dir
+}
+
 // recoveryPoint returns an offset below which the file's log was synced.
-func (f file) recoveryPoint() (offset int64) {
-	dir := filepath.Dir(f.path)
+func (f file) recoveryPoint() int64 {
+	offset, _ := f.checkpointed("recovery-point-offset-checkpoint")
+	return offset
+}
+
+// checkpointed returns the offset of the file's partition in a checkpoint of its log directory.
+func (f file) checkpointed(name string) (offset int64, isListed bool) {
+	dir := f.dir()
 	m := partitionName.FindStringSubmatch(filepath.Base(dir))
 	if m == nil {
-		return 0
+		return 0, false
 	}
-	for _, line := range checkpoint(filepath.Dir(dir), "recovery-point-offset-checkpoint") {
+	for _, line := range checkpoint(filepath.Dir(dir), name) {
 		if rest, ok := strings.CutPrefix(line, m[1]+" "+m[2]+" "); ok {
 			offset, _ = strconv.ParseInt(rest, 10, 64)
+			return offset, true
 		}
 	}
-	return offset
+	return 0, false
 }
 
 // checkpoint returns the entries of a checkpoint file, which follow its version and their count.

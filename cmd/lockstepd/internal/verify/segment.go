@@ -12,21 +12,37 @@ import (
 
 var errIncomplete = errors.New("the batch is incomplete")
 
-// checkFile returns the corrupt ranges of a file, and its size.
-func checkFile(f file, onRead func(n int)) ([]Range, int64, error) {
+// findings is the result for one file.
+type findings struct {
+	size         int64
+	corrupt      []Range
+	gaps         []Gap // outside the corrupt ranges; none in a compacted log
+	hasBatches   bool
+	endsAfterGap bool // the file's last batch is valid, and follows the last gap
+}
+
+func checkFile(f file, onRead func(n int)) (findings, error) {
 	h, read, err := open(f.path)
 	if err != nil {
-		return nil, 0, err
+		return findings{}, err
 	}
 	defer h.Close()
 	info, err := h.Stat()
 	if err != nil {
-		return nil, 0, err
+		return findings{}, err
 	}
 	// The epochs are read after the size: a broker checkpoints an epoch before its first batch.
 	w := &walk{file: f, epochs: f.epochs()}
 	w.window = window{read: read, onRead: onRead, size: info.Size()}
-	return w.run(), info.Size(), nil
+	found := findings{size: info.Size(), corrupt: w.run()}
+	found.hasBatches, found.endsAfterGap = w.at.pos > 0, w.followsGap
+	if f.end != noEnd && w.at.offset < f.end {
+		w.gaps, found.endsAfterGap = append(w.gaps, Gap{w.at.offset, f.end - 1}), false
+	}
+	if len(w.gaps) > 0 && !f.isSnapshot && !f.isCompacted() {
+		found.gaps = w.gaps
+	}
+	return found, nil
 }
 
 // walk goes through the batches of a file.
@@ -39,6 +55,7 @@ type walk struct {
 	// leader epoch, so the next batch may still discredit it.
 	last, at   place
 	followsGap bool
+	gaps       []Gap // before valid batches
 }
 
 // place is a position in a file, and the lowest offset that the batch there may have.
@@ -53,6 +70,9 @@ func (w *walk) run() (ranges []Range) {
 		to := w.nextValid(from)
 		if to.pos == w.window.size && errors.Is(err, errIncomplete) && w.mayBeUnwritten() {
 			return ranges
+		}
+		if w.followsGap && from == w.last { // the gap was a wrong offset
+			w.gaps = w.gaps[:len(w.gaps)-1]
 		}
 		ranges = append(ranges, w.describe(from, to, err))
 		w.continueAt(to)
@@ -73,7 +93,9 @@ func (w *walk) findInvalid() (place, error) {
 		}
 		switch {
 		case err == nil:
-			w.followsGap = b.BaseOffset() > w.at.offset
+			if w.followsGap = b.BaseOffset() > w.at.offset; w.followsGap {
+				w.gaps = append(w.gaps, Gap{w.at.offset, b.BaseOffset() - 1})
+			}
 			w.last, w.at = w.at, place{w.at.pos + int64(len(b)), b.NextOffset()}
 		case w.check.End() != nil:
 			return w.last, w.check.End()

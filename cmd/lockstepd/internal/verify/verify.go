@@ -15,6 +15,8 @@ type Report struct {
 	Files   int     `json:"files"`
 	Bytes   int64   `json:"bytes"`
 	Corrupt []Range `json:"corrupt"`
+	// Missing has the partitions that skip offsets, unless they are known to be compacted.
+	Missing []Missing `json:"missing"`
 	// Errors name the files and directories that could not be checked.
 	Errors []string `json:"errors"`
 }
@@ -34,7 +36,8 @@ type Range struct {
 // Check reads the segments and metadata snapshots in log directories, or in directories of single
 // partitions. It calls progress after each read. An error means that a directory is none of those.
 func Check(dirs []string, progress func(read, total int64)) (*Report, error) {
-	c := &checker{report: &Report{Corrupt: []Range{}, Errors: []string{}}, progress: progress}
+	report := &Report{Corrupt: []Range{}, Missing: []Missing{}, Errors: []string{}}
+	c := &checker{report: report, progress: progress}
 	var files []file
 	for _, dir := range dirs {
 		found, err := c.list(dir)
@@ -60,6 +63,9 @@ type checker struct {
 
 // list returns the files in dir and in its partitions' directories.
 func (c *checker) list(dir string) ([]file, error) {
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
+		return nil, fmt.Errorf("%s is a file; verify takes its directory, %s", dir, filepath.Dir(dir))
+	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
@@ -86,20 +92,21 @@ func (c *checker) note(err error) {
 	}
 }
 
-// check reads a file that looks corrupt a second time: a running broker may have truncated or
-// compacted the log during the first.
+// check reads a file that looks corrupt or has gaps a second time: a running broker may have
+// truncated or compacted the log during the first.
 func (c *checker) check(f file) {
-	ranges, size, err := checkFile(f, c.advance)
-	if len(ranges) > 0 {
+	found, err := checkFile(f, c.advance)
+	if len(found.corrupt)+len(found.gaps) > 0 {
 		if f, err = f.again(); err == nil {
 			c.total += f.size
-			ranges, size, err = checkFile(f, c.advance)
+			found, err = checkFile(f, c.advance)
 		}
 	}
 	if c.note(err); err == nil {
 		c.report.Files++
-		c.report.Bytes += size
-		c.report.Corrupt = append(c.report.Corrupt, ranges...)
+		c.report.Bytes += found.size
+		c.report.Corrupt = append(c.report.Corrupt, found.corrupt...)
+		c.noteMissing(f, found)
 	}
 }
 

@@ -48,7 +48,7 @@ func logDir(t *testing.T, first, last []byte, recoveryPoint int) string {
 func check(t *testing.T, dir string) []Range {
 	t.Helper()
 	r, err := Check([]string{dir}, func(read, total int64) {})
-	if err != nil || len(r.Errors) > 0 || r.Files != 2 {
+	if err != nil || len(r.Errors) > 0 || r.Files != 2 || len(r.Missing) > 0 {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	return r.Corrupt
