@@ -68,3 +68,19 @@ func TestAPauseBetweenTwoWritesIsNoOutageUntilTheReturn(t *testing.T) {
 		t.Errorf("%+v", o)
 	}
 }
+
+func TestAShorterSessionIsAdvisedTogetherWithTheSilenceTimeout(t *testing.T) {
+	for file, isNeeded := range map[string]bool{ // order: each alone
+		"node.id=1\n": true, "broker.session.timeout.ms=9000\n": false,
+	} {
+		q := Question{Files: []File{{Name: "server.properties", Text: file}}}
+		r := pretend(t, q, 3, func(s *Setup, _ Job) *Outcome {
+			return seconds(int(s.Session/time.Second), 0)
+		})
+		step := r.Advice.Steps[0]
+		if step.Key != "broker.session.timeout.ms" ||
+			isNeeded != strings.Contains(step.Where, "together with broker.silence.timeout.ms=2000") {
+			t.Errorf("%q: %+v", file, step)
+		}
+	}
+}

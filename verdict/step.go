@@ -5,6 +5,8 @@ import (
 	"math"
 	"strings"
 	"time"
+
+	"github.com/lockstep/lockstep/core/config"
 )
 
 // Advice is what would help. All of it was run.
@@ -96,6 +98,12 @@ func effects(before, after Row) (all []Effect) {
 func (r *Reading) place(c *change) (key, where string) {
 	if strings.HasSuffix(c.key, "replication.factor") {
 		defer func() { where += "; existing topics need lockstepd rebalance" }()
+	}
+	if silence := r.Setup.Silence; c.key == "broker.session.timeout.ms" && silence > 0 {
+		defer func() {
+			where += fmt.Sprintf("; for lockstepd only together with %s=%s, or a silent machine "+
+				"is replaced later than now", config.KeySilence, millis(silence))
+		}()
 	}
 	own, isTopics := topicKeys[c.key]
 	switch {
