@@ -65,9 +65,8 @@ func badDisk() *Experiment {
 			{"After a crash, log recovery removes what is corrupt in the segments that it reads, " +
 				"and clients wait for one failover.",
 				func(t *Table) bool { return within(t, wait, 5, 16, flip, lands, fails) }},
-			{"A running broker can serve a corrupt record until it notices, unless " +
-				"log.fetch.verify.enable is true. Its scrubber notices within one pass: " +
-				"10 s here, and a day or more by default.",
+			{"A running broker can serve a corrupt record until it notices. Its scrubber " +
+				"notices within one pass: 10 s here, and a day or more by default.",
 				func(t *Table) bool { return within(t, exposed, 1, 11, oldBit, oldSector) }},
 			{"It then hands the partition over and repairs the record, within a second.",
 				func(t *Table) bool {

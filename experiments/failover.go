@@ -15,7 +15,7 @@ const (
 	fastController = "fast fail-over: controller"
 	fastFreeze     = "fast fail-over: freezes"
 	// Clients with a request timeout of 1 s show how long the cluster takes.
-	briskFreeze      = "freezes, brisk clients"
+	briskFreeze      = "freezes, request timeout 1 s"
 	silentBroker     = "silence timeout: freezes"
 	silentController = "silence timeout: controller"
 )
@@ -32,8 +32,9 @@ func failover() *Experiment {
 		}
 	}
 	e := &Experiment{
-		Name: "failover", Varies: "the leader", Mutant: "K17",
-		Question: "How long do clients wait when the leader fails?",
+		Name: "failover", Varies: "the failure", Mutant: "K17",
+		Question: "How long do clients wait when the leader fails? In the cases named controller, " +
+			"that node is also the active controller.",
 		Cases:    []Case{{"stops cleanly", gone(sim.CleanRestart, 9*time.Second)}},
 		Columns: []Column{unavailable("writes wait (s)", 0), unread("reads wait (s)", 0),
 			lost("lost", 0)},
@@ -67,7 +68,7 @@ func failover() *Experiment {
 					return t.At(fastCrash, wait) < 1 && t.At(fastController, wait) < 1 &&
 						t.At(fastFreeze, wait) > 7
 				}},
-			{"With lockstepd's silence timeout and clients that retry after 1 s, a frozen process " +
+			{"With lockstepd's silence timeout and a request timeout of 1 s, a frozen process " +
 				"costs less than half of what it costs with Kafka's timing. A frozen active " +
 				"controller costs less than 5 s.", func(t *Table) bool {
 				const wait = "writes wait (s)"
