@@ -67,7 +67,8 @@ func (r *restored) judgeExtra(x *source) string {
 			own := &x.Batches[x.batchesThen[i]]
 			isSame := x.staysCompacted ||
 				own.HasForm(logmodel.Form{CRC: b.CRC(), Size: int32(len(b))})
-			if own.Base == base && own.Epoch == b.LeaderEpoch() && isSame {
+			if own.Epoch == b.LeaderEpoch() && (own.Base == base && isSame ||
+				own.Base > base && x.hasCompacted(b)) {
 				continue
 			}
 		}
@@ -76,6 +77,18 @@ func (r *restored) judgeExtra(x *source) string {
 			logmodel.RecordName(x.ID, base), b.LeaderEpoch())
 	}
 	return ""
+}
+
+// hasCompacted reports whether a cleaner of the source has removed a batch. The committed log may
+// lack such a batch, though a later one of the same leader epoch shows that it was not truncated:
+//
+//  1. The backup copies offset 2 from A, and A's cleaner then removes it.
+//  2. B is elected uncleanly with an empty log, so nothing counts as committed.
+//  3. A is elected again. Its log is the committed one, with a gap at offset 2.
+func (x *source) hasCompacted(b record.Batch) bool {
+	return slices.ContainsFunc(x.Batches, func(own logmodel.Batch) bool {
+		return own.Gone && own.Base == b.BaseOffset() && own.Epoch == b.LeaderEpoch()
+	})
 }
 
 // mayDelete reports whether the restored cluster may have deleted a record of the source.
