@@ -33,7 +33,7 @@ func variantFlags(f *pflag.FlagSet, v *sim.Variant) {
 		"permitted and denied requests")
 	f.BoolVar(&v.Tokens, "tokens", false, "clients create delegation tokens in each run and "+
 		"authenticate with them; implies ACLs")
-	f.BoolVar(&v.Availability, "availability", false, "each run has a light load and long or permanent faults, not only one in five; overrides the flags that add features or faults, except --tiered")
+	f.BoolVar(&v.Availability, "availability", false, "each run has a light load and long or permanent faults, not only some; overrides the flags that add features or faults, except --tiered")
 	f.BoolVar(&v.Ordinary, "ordinary", false, "draw no availability runs")
 	f.BoolVar(&v.LogDirs, "log-dirs", false, "each broker has two log directories: one may fail, and replicas move between them")
 }

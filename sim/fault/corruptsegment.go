@@ -101,7 +101,7 @@ func (c *Chaos) drawCorruptible(r *rand.Rand, s *Strike, n *cluster.Node) *metad
 	switch {
 	case len(all) == 0:
 		return nil
-	case slices.Contains(all, named) && r.IntN(2) == 0:
+	case slices.Contains(all, named) && (r.IntN(2) == 0 || !c.scrubs()): // else nothing reads it
 		return named
 	}
 	return all[r.IntN(len(all))]
@@ -279,5 +279,23 @@ func (c *Chaos) OnCorruptionReported(node int32, e *event.Event) {
 		check.Fail("P8", fmt.Sprintf("broker %d inspected the segment", node),
 			"broker %d does not serve %s@%d, which is not corrupt: %s", node, e.Partition, e.Offset,
 			e.Note)
+	}
+}
+
+// OnFetchRejected checks that a leader has not sent its corrupt batch to a follower. Faults that
+// change no log or leader leave the follower no other reason to reject a response.
+func (c *Chaos) OnFetchRejected(node int32, e *event.Event) {
+	check := c.checks.Compare(judge.I47)
+	isAhead := func(x *corruption) bool {
+		return x.node.ID == e.Peer && x.partition == e.Partition && x.next > e.Offset
+	}
+	isOther := func(s *Strike) bool {
+		return s.Fault.Kind != schedule.CorruptSegment && s.Fault.Kind != schedule.Reassign
+	}
+	if at := slices.IndexFunc(c.corruptions, isAhead); at >= 0 &&
+		!slices.ContainsFunc(c.Active, isOther) {
+		check.Fail("P8", "the disk was corrupted at "+judge.Seconds(c.corruptions[at].began),
+			"broker %d has sent corrupt records of %s to its follower %d: %s", e.Peer, e.Partition,
+			node, e.Note)
 	}
 }

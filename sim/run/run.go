@@ -273,8 +273,11 @@ func (r *run) Observe(node int32, e *event.Event) {
 	if r.cluster.Bucket != nil {
 		r.remoteMetadata.observe(e)
 	}
-	if e.Kind == event.RecordsCorrupt {
+	switch e.Kind {
+	case event.RecordsCorrupt:
 		r.chaos.OnCorruptionReported(node, e)
+	case event.FetchRejected:
+		r.chaos.OnFetchRejected(node, e)
 	}
 	if len(r.chaos.Armed[e.Kind]) > 0 {
 		r.chaos.Observe(node, e)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestAvailabilitySeedsAreAFifthAndCanBeDrawnAgain(t *testing.T) {
+func TestAvailabilitySeedsAreThreeInTenAndCanBeDrawnAgain(t *testing.T) {
 	count, permanent := 0, 0
 	for seed := range uint64(200) {
 		for _, v := range []Variant{{}, {Availability: true}, {Ordinary: true}, {Groups: true}} {
@@ -24,8 +24,20 @@ func TestAvailabilitySeedsAreAFifthAndCanBeDrawnAgain(t *testing.T) {
 		count += strings.Count(text, "scenario "+availabilityScenario)
 		permanent += strings.Count(text, "permanent=true")
 	}
-	if count < 25 || count > 55 || permanent < 10 {
+	if count < 48 || count > 78 || permanent < 10 {
 		t.Errorf("200 seeds have %d availability seeds and %d permanent faults", count, permanent)
+	}
+}
+
+func TestQuietSeedsTakeEachScenarioInTurn(t *testing.T) {
+	seen := map[int]bool{}
+	for seed := uint64(1000); seed < 1000+quietEvery*quietScenarios; seed++ {
+		if isQuiet(seed) {
+			seen[quietScenario(seed)] = true
+		}
+	}
+	if len(seen) != quietScenarios {
+		t.Errorf("a round has only the scenarios %v", seen)
 	}
 }
 

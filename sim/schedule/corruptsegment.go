@@ -46,3 +46,43 @@ func newReplicaMeetsCorruption(r *rand.Rand, _ *Options, f *Fault) []Fault {
 	}
 	return []Fault{next}
 }
+
+const corruptScenarios = 6
+
+// drawCorruption corrupts one batch, and lets one kind of reader meet it first. Only the last
+// scenario scrubs.
+func (s *Schedule) drawCorruption(r *rand.Rand, scenario int) {
+	const second, moment = time.Second, 100 * time.Millisecond
+	o := &s.Options
+	c, t := &o.Cluster, &o.Topics[0]
+	c.CleanerBackoff, t.Partitions = time.Hour, 1
+	o.drawFailover(s.Seed)
+	leader, at := of(RoleLeader, drawPartition(r, o)), span{4 * second, 7 * second}.draw(r)
+	f := Fault{Kind: CorruptSegment, Target: leader, Size: r.Int64N(CorruptTwoReplicas)}
+	switch scenario {
+	case 0: // a consumer, for which the broker validates
+		f.Size, o.Consumers[0].Rewind = r.Int64N(CorruptSector), 2*second
+	case 1: // a consumer, whose connection fails
+		f.Size, o.Consumers[0].Rewind = CorruptSector, 2*second
+	case 2: // a new replica
+		c.Brokers, f.Size = max(c.Brokers, 4), CorruptOffsetOrEpoch
+		move := Fault{Kind: Reassign, Target: leader, Size: r.Int64N(WaysToReassign)}
+		s.addFault(move, at+time.Millisecond, second)
+	case 3: // the coordinator's successor
+		home, _ := o.drawCoordinatedClients(r)
+		for _, t := range []*TopicOptions{&o.Offsets, &o.Transactions.Log} {
+			t.RF, t.MinISR = min(t.RF, 2), min(t.MinISR, 1)
+		}
+		f.Target, at = of(RoleFollower, home), at+4*second
+		s.addFault(Fault{Kind: CleanRestart, Target: of(RoleLeader, home)}, at+second, second)
+	case 4: // the rebuild of producer states after a truncation
+		c.Session, c.Heartbeat, o.Producers[0].Idempotent = 3*second, second/2, true
+		s.addFault(Fault{Kind: IsolateNodes, Target: leader}, at+2*moment, 8*second)
+	default:
+		o.useScrubber(pick(r, 2000, 5000))
+	}
+	if f.Size != CorruptSector {
+		o.verifyFetches()
+	}
+	s.addFault(f, at, moment)
+}

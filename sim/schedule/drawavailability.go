@@ -21,9 +21,10 @@ const availabilityScenario = "availability"
 // clientCut is the label of the fault that isolates a client.
 const clientCut = "isolate/client"
 
-// drawsAvailability reports whether a seed is an availability seed by default: one in five is.
+// drawsAvailability reports whether a seed is an availability seed by default: each quiet seed
+// is, and one in five of the others.
 func drawsAvailability(seed uint64) bool {
-	return virtual.Rand(seed, "options/availability").IntN(5) == 0
+	return isQuiet(seed) || virtual.Rand(seed, "options/availability").IntN(5) == 0
 }
 
 // isAvailability reports whether the variant makes a seed an availability seed. A variant that
@@ -55,6 +56,8 @@ func (v Variant) drawAvailability(seed uint64) *Schedule {
 		n = 4
 	}
 	switch {
+	case isQuiet(seed):
+		s.drawQuietFailure(r)
 	case n < 2:
 		o.drawQuotas(r)
 	case n < 4:
@@ -67,15 +70,17 @@ func (v Variant) drawAvailability(seed uint64) *Schedule {
 		s.drawCoordinated(r)
 	}
 	// The checkers of quotas and throttles count on every byte of the run.
-	isTieredByDefault := drawsTier(seed, o) && !o.HasQuotas() && len(o.Consumers) > 0
+	isTieredByDefault := drawsTier(seed, o) && !o.HasQuotas() && len(o.Consumers) > 0 &&
+		!slices.ContainsFunc(s.Faults, func(f Fault) bool { return f.Kind == CorruptSegment })
 	o.For, o.Strict = cmp.Or(v.Length, o.For), v.Strict
 	if v.Rule != "" {
 		o.Properties = append(o.Properties, KeyRecoveryRule+"="+v.Rule)
 	}
-	o.drawFailover(seed)
-	s.drawQuietFault()
-	o.drawScrubber(seed)
-	s.drawHalfAliveFaults()
+	if !isQuiet(seed) {
+		o.drawFailover(seed)
+		o.drawScrubber(seed)
+		o.drawHalfAlive(seed)
+	}
 	if v.Tiered || isTieredByDefault {
 		s.drawTierAvailability()
 	}
@@ -149,12 +154,11 @@ func drawLongFault(r *rand.Rand, p event.Partition) Fault {
 	return f
 }
 
-// drawCoordinated adds a group or transactions. Their coordinator fails, or one of their clients.
-func (s *Schedule) drawCoordinated(r *rand.Rand) {
-	o := &s.Options
+// drawCoordinatedClients adds a group or transactions. It returns the partition of their
+// coordinator, and one of their clients.
+func (o *Options) drawCoordinatedClients(r *rand.Rand) (home event.Partition, client string) {
 	o.Offsets = PlainOffsets()
-	o.Producers[0].Interval = time.Second
-	home, client := o.HomeOf(ShareGroup), ""
+	home = o.HomeOf(ShareGroup)
 	switch r.IntN(7) {
 	case 0:
 		o.Shares, client = PlainShares(), SharerName(1)
@@ -172,7 +176,14 @@ func (s *Schedule) drawCoordinated(r *rand.Rand) {
 		o.Txns, o.Consumers[0].Committed = []TxnOptions{x}, true
 		home, client = o.transactionPartition(TransactionalID(0)), TransactorName(0)
 	}
-	o.For = 24 * time.Second
+	return home, client
+}
+
+// drawCoordinated adds a group or transactions. Their coordinator fails, or one of their clients.
+func (s *Schedule) drawCoordinated(r *rand.Rand) {
+	o := &s.Options
+	home, client := o.drawCoordinatedClients(r)
+	o.For, o.Producers[0].Interval = 24*time.Second, time.Second
 	cutsClient := r.IntN(2) == 0
 	if !cutsClient || r.IntN(3) == 0 {
 		s.drawLongFaults(r, home)

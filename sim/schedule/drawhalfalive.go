@@ -2,7 +2,7 @@ package schedule
 
 import (
 	"fmt"
-	"slices"
+	"math/rand/v2"
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
@@ -24,31 +24,21 @@ func (o *Options) useHalfAlive(hangTimeoutMs int) {
 		fmt.Sprint(config.KeyHangTimeout, "=", hangTimeoutMs), config.KeyCutOffHandOver+"=true")
 }
 
-// drawHalfAliveFaults replaces the faults of some availability seeds: one broker is half alive, or
-// it only looks so because the others have failed.
-func (s *Schedule) drawHalfAliveFaults() {
-	o, r := &s.Options, virtual.Rand(s.Seed, "availability/half-alive")
-	hasOtherSubject := o.HasQuotas() || len(o.Producers) > 1 || slices.ContainsFunc(s.Faults,
-		func(f Fault) bool {
-			return f.Kind.IsOperators() || f.Permanent || f.Target == MemberName(0)
-		})
-	if hasOtherSubject || o.Property(config.KeySilence) != "" || r.IntN(3) == 0 {
-		o.drawHalfAlive(s.Seed)
-		return
-	}
+const halfAliveScenarios = 9
+
+// drawHalfAliveFaults has one broker be half alive, or only look so because the others have failed.
+func (s *Schedule) drawHalfAliveFaults(r *rand.Rand, scenario int) {
+	o := &s.Options
+	o.drawScrubber(s.Seed)
 	o.useHalfAlive(pick(r, 1000, 2000, 4000))
 	if r.IntN(2) == 0 {
 		o.Properties = append(o.Properties, config.KeySilence+"=2000")
 	}
 	c, t := &o.Cluster, &o.Topics[0]
 	c.AutoRebalance, t.Partitions, t.MinISR = time.Second, 3, 2
-	o.For, s.Faults = max(o.For, 24*time.Second), nil
 	at, first := span{2 * time.Second, 4 * time.Second}.draw(r), r.IntN(3)
 	broker := func(i int) string { return NodeName(int32(1 + (first+i)%3)) }
-	add := func(f Fault, after, lasts time.Duration) {
-		f.Label, f.At, f.For = fmt.Sprintf("%s/%d", f.Kind, len(s.Faults)), at+after, lasts
-		s.Faults = append(s.Faults, f)
-	}
+	add := func(f Fault, after, lasts time.Duration) { s.addFault(f, at+after, lasts) }
 	freeze := func(target string, after, lasts time.Duration) {
 		add(Fault{Kind: FrozenDisk, Target: target}, after, lasts)
 	}
@@ -56,7 +46,6 @@ func (s *Schedule) drawHalfAliveFaults() {
 		add(Fault{Kind: Bridge, Target: RoleController, Size: 1 << ((first + i) % 3)}, after, lasts)
 	}
 	const second, long = time.Second, 14 * time.Second
-	scenario := r.IntN(9)
 	if scenario >= 5 { // the controllers are apart, and leaders notice their followers' silence
 		c.Brokers, c.Voters, c.Combined = 3, 3, false
 		c.Session, c.Heartbeat, c.ReplicaLag = 9*second, 2*second, pickMillis(r, 1000, 3000)
@@ -79,8 +68,12 @@ func (s *Schedule) drawHalfAliveFaults() {
 	case 4: // the disk holds the only replica of a partition
 		t.RF, t.MinISR, t.Partitions = 1, 1, c.Brokers
 		freeze(broker(0), 0, 8*second)
-	case 5, 6:
+	case 5:
 		cutOff(0, 0, 10*second)
+	case 6: // with a short lag time, the bound's slack hides a hand-over that is late
+		c.ReplicaLag = pickMillis(r, 10_000, 20_000, 30_000)
+		o.For = 3*c.ReplicaLag/2 + 12*second
+		cutOff(0, 0, 3*c.ReplicaLag/2+2*second)
 	case 7: // the successor loses its followers too
 		cutOff(0, 0, 6*second)
 		cutOff(1, 9*second, 7*second)

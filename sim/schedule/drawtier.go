@@ -168,7 +168,7 @@ func (s *Schedule) drawTierAvailability() {
 	late := PlainConsumer()
 	late.Wait, late.Rewind, late.Asks = 2*time.Second, 4*time.Second, 2*time.Second
 	o.Consumers = append(o.Consumers, late)
-	if r.IntN(4) == 0 {
+	if r.IntN(4) == 0 || isQuiet(s.Seed) { // the bounds of a quiet failure need it to be the only one
 		return
 	}
 	f := drawStoreFault(r, drawPartition(r, o))

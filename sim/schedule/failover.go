@@ -2,7 +2,6 @@ package schedule
 
 import (
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"time"
 
@@ -32,49 +31,6 @@ func (o *Options) drawFailover(seed uint64) {
 	if limit := pick(r, "", "20", "1000"); limit != "" && o.HasFastFailover() {
 		o.Properties = append(o.Properties, config.KeyStalledTxnDisconnect+"="+limit)
 	}
-}
-
-// drawQuietFault replaces the only fault of some availability seeds that have a silence timeout.
-// The new faults close no connection, or are over before any other timeout expires.
-func (s *Schedule) drawQuietFault() {
-	o, r := &s.Options, virtual.Rand(s.Seed, "availability/quiet")
-	hasOtherSubject := o.HasQuotas() || len(o.Producers) > 1 || slices.ContainsFunc(s.Faults,
-		func(f Fault) bool { return f.Kind.IsOperators() || f.Label == clientCut })
-	if o.Property(config.KeySilence) == "" || hasOtherSubject || len(s.Faults) > 1 ||
-		r.IntN(3) == 0 {
-		return
-	}
-	c, p := &o.Cluster, drawPartition(r, o)
-	c.Session, c.Heartbeat, c.ReplicaLag = 9*time.Second, 2*time.Second, 30*time.Second
-	leader, follower := of(RoleLeader, p), of(RoleFollower, p)
-	f := Fault{At: span{3 * time.Second, 5 * time.Second}.draw(r), For: 5 * time.Second}
-	s.Faults, o.For = nil, max(o.For, 20*time.Second)
-	switch r.IntN(6) {
-	case 0:
-		f.Kind, f.Target, f.Peer = HalfOpen, leader, follower
-	case 1:
-		f.Kind, f.Target, f.Peer = pick(r, HalfOpen, RejectingFirewall), leader, follower
-		if f.Kind == RejectingFirewall {
-			f.For, f.Size = time.Second, pick(r, RejectBothWays, RejectAllNodes)
-		}
-	case 2:
-		f.Kind, f.Target = pick(r, Pause, IsolateNodes), RoleController
-	case 3: // the broker proves alive, and then another one stalls
-		f.Kind, f.Target = Pause, follower
-		s.Faults = []Fault{{
-			Label: "pause/1", Kind: Pause, Target: leader, At: f.At + 7*time.Second, For: 3 * time.Second,
-		}}
-	case 4: // a new topic makes the broker write to its metadata log
-		f.Kind, f.Target, f.For = FrozenDisk, follower, 8*time.Second
-		s.Faults = []Fault{{
-			Label: "recreate-topic/1", Kind: RecreateTopic, Target: leader, Size: 1,
-			At: f.At + time.Second, For: time.Second,
-		}}
-	default:
-		f.Kind, f.Target = pick(r, Pause, PowerLoss, Isolate), pick(r, leader, follower)
-	}
-	f.Label = f.Kind.String() + "/0"
-	s.Faults = append(s.Faults, f)
 }
 
 func (o *Options) useFastFailover() {

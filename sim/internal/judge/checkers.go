@@ -210,7 +210,7 @@ var table = [numCheckers]Row{
 			"misplaced leaders and expired delegation tokens with the intervals of their checks"},
 	I47: {"I47", "P8", "brokers repair corrupt records",
 		"corrupt batches on a disk with the time since the last fault, while another replica has a " +
-			"good copy; the corruption that a broker reports with the faults of its disk"},
+			"good copy; the corruption that a broker or its follower reports with the faults of its disk"},
 	I48: {"I48", "P9", "coordinators disconnect only stalled producers",
 		"each disconnect after transaction.stalled.disconnect.ms with the requests that the producer " +
 			"has sent, and with its earlier disconnects"},
@@ -261,7 +261,7 @@ var table = [numCheckers]Row{
 			"KAFKA_STORAGE_ERROR with its cause"},
 	A14: {"A14", "P9", "a broker that is half alive loses its partitions in time",
 		"the time until a broker whose disk hangs leaves its ISRs, and until a leader that no " +
-			"follower reaches is replaced, with their bounds"},
+			"follower reaches or that has found corrupt records is replaced, with their bounds"},
 	A15: {"A15", "P9", "demotions and hand-overs have a cause and do no harm",
 		"each demotion and each resignation of a leader with the faults, with those before " +
 			"it, and with the elections after it"},

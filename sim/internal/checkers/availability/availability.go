@@ -83,7 +83,8 @@ type Checker struct {
 	earlyFences map[int32]*earlyFences // by controller
 	commitWaits map[event.Partition]commitWait
 
-	halfAlive halfAlive
+	halfAlive     halfAlive
+	corruptLeader corruptLeader
 
 	// metadataFailed is by broker: until when it reported that __remote_log_metadata fails.
 	metadataFailed map[int32]metadataOutages
@@ -137,6 +138,7 @@ func (a *Checker) Look(now scheduler.Instant) {
 	a.checkCommits()
 	a.checkHangingDisk()
 	a.checkCutOffLeader()
+	a.checkCorruptLeader()
 	if now == a.stretch.start {
 		a.steadySince = now
 		return
@@ -198,6 +200,8 @@ func (a *Checker) Observe(node int32, e *event.Event, now scheduler.Instant) {
 		a.onISRProposed(node, e, now)
 	case event.BecameLeader, event.TransactionBegan:
 		a.transactions.observe(e, a.hasWrongClock(), now)
+	case event.RecordsCorrupt:
+		a.onRecordsCorrupt(node, e, now)
 	case event.NodeStopped:
 		a.onStopped(node, now)
 	case event.RaftVoters, event.LeaderHandedOver, event.BrokerDemoted:

@@ -119,12 +119,13 @@ type commitWait struct {
 // checkCommits (A17) requires partitions to commit while new connections work, whatever the only
 // fault of a run has done to the old ones. The other bounds wait for such connections to time out.
 func (a *Checker) checkCommits() {
-	if a.bounds.node.Silence() == 0 || !a.hasOnlyOldConnectionsFailed() {
+	returned := a.partlyReturned()
+	if a.bounds.node.Silence() == 0 || returned < 0 && !a.hasOnlyOldConnectionsFailed() {
 		return
 	}
 	img := a.Cluster.NewestImage()
 	img.Partitions(func(p *metadata.Partition) bool {
-		if !a.canCommit(p) || !a.followersKnowEpoch(p) {
+		if slices.Contains(p.ISR, returned) || !a.canCommit(p) || !a.followersKnowEpoch(p) {
 			return true
 		}
 		check, log := a.Ledger.Compare(judge.A17), a.knownLeader(p).Log()
@@ -156,6 +157,23 @@ func (a *Checker) hasOnlyOldConnectionsFailed() bool {
 	}
 	k := a.Chaos.Active[0]
 	return k.Ended && (!isSilence || k.EndedAt.Sub(k.Began) > 2*a.bounds.silentFence())
+}
+
+// partlyReturned returns a broker whose long isolation has ended except for one link, or -1. It
+// must not hold up a partition whose ISR it has left.
+func (a *Checker) partlyReturned() int32 {
+	all := a.Chaos.Active
+	if len(all) != 2 || a.stretch.delays.hasFired {
+		return -1
+	}
+	k, link := all[0], all[1]
+	n := a.Cluster.ByName(k.Target())
+	if n == nil || n.IsController() || k.Fault.Kind != schedule.IsolateNodes || !k.Ended ||
+		k.EndedAt.Sub(k.Began) <= 2*a.bounds.silentFence() ||
+		link.Fault.Kind != schedule.PartitionTwo || link.Target() != n.Name || link.Began >= k.EndedAt {
+		return -1
+	}
+	return n.ID
 }
 
 func (a *Checker) followersKnowEpoch(p *metadata.Partition) bool {

@@ -1,0 +1,41 @@
+package availability
+
+import (
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/schedule"
+)
+
+// corruptLeader is a leader that has found corrupt records, and has yet to hand its partition over.
+type corruptLeader struct {
+	broker, partitionEpoch int32
+	partition              event.Partition
+	found                  scheduler.Instant // 0: there is no such leader
+}
+
+// onRecordsCorrupt notes a leader whose followers are all in sync. No other change of the ISR can
+// then be in the way of its hand-over.
+func (a *Checker) onRecordsCorrupt(node int32, e *event.Event, now scheduler.Instant) {
+	p := a.Cluster.NewestImage().Partition(e.Partition)
+	if p != nil && p.Leader == node && len(p.ISR) > 1 && len(p.ISR) == len(p.Replicas) {
+		a.corruptLeader = corruptLeader{node, p.PartitionEpoch, e.Partition, now}
+	}
+}
+
+// checkCorruptLeader (A14) requires the hand-over, if the corruption is the run's only fault.
+func (a *Checker) checkCorruptLeader() {
+	x, b := a.corruptLeader, a.bounds
+	if x.found == 0 || a.now.Sub(x.found) <= b.reaction() {
+		return
+	}
+	a.corruptLeader = corruptLeader{}
+	if !a.isOnlyFault(schedule.CorruptSegment) || b.mayMissSession() || b.mayMissQuorum() {
+		return
+	}
+	check, p := a.Ledger.Compare(judge.A14), a.Cluster.NewestImage().Partition(x.partition)
+	if p != nil && p.PartitionEpoch == x.partitionEpoch {
+		a.fail(check, "broker %d still leads %s, though it found corrupt records more than %s ago",
+			x.broker, x.partition, b.reaction())
+	}
+}
