@@ -1,14 +1,20 @@
 package storage
 
-import "github.com/lockstep/lockstep/core/record"
+import (
+	"math/bits"
+	"slices"
+
+	"github.com/lockstep/lockstep/core/record"
+)
 
 // lookback is what a recovery remembers of the last batch that it took. The CRC covers neither the
 // offset nor the epoch of a batch. If a flipped bit has raised one, only the next batch shows it.
 type lookback struct {
-	seg         *segment
-	pos         int64
-	followsGap  bool
-	beginsEpoch bool // one that the epoch checkpoint does not have at its offset
+	seg                  *segment
+	pos                  int64
+	followsGap           bool
+	expected, base, next int64 // where the batch before it ended, and its own offsets
+	beginsEpoch          bool  // one that the epoch checkpoint does not have at its offset
 
 	isRefuted bool // the next batch contradicts it, so the segment must be walked again
 
@@ -25,11 +31,41 @@ func (p *opener) accepts(g *segment, b record.Batch, pos int64, crc bool) bool {
 		return false
 	case k.seg != g || pos <= k.pos:
 	case k.followsGap && b.BaseOffset() < p.expect, k.beginsEpoch && 0 <= epoch && epoch < latest:
-		k.isRefuted, k.stopSeg, k.stopPos = crc, g, k.pos
+		if crc { // a walk without it begins in the middle of the segment, and a whole one follows
+			k.isRefuted, k.stopSeg, k.stopPos = true, g, k.pos
+		}
 		return false
 	}
 	stored := epochCache{p.stored}
 	k.seg, k.pos, k.followsGap = g, pos, followsGap
+	k.expected, k.base, k.next = p.expect, b.BaseOffset(), b.NextOffset()
 	k.beginsEpoch = crc && epoch > latest && stored.epochAt(b.LastOffset()) != epoch
 	return true
+}
+
+// doubtsLast reports whether the log ends with a batch that follows a gap, and no other file
+// confirms its offset. No successor can do that.
+func (p *opener) doubtsLast(g *segment) bool {
+	k := &p.last
+	return g == p.all[len(p.all)-1] && k.seg == g && k.followsGap && k.pos < g.size &&
+		k.stopSeg == nil && !p.hasEndedAt(k.next)
+}
+
+// refuteMisplacedLast has the last batch of the log cut off if a flipped bit has raised its offset.
+// The replica would otherwise skip the offsets before it, and never fetch them.
+//
+// The gap may be the cleaner's instead. In a compacted log, another file must show that the log
+// ended where it would without the gap.
+func (p *opener) refuteMisplacedLast(g *segment) {
+	k := &p.last
+	isOneBit := bits.OnesCount64(uint64(k.base^k.expected)) == 1
+	if p.doubtsLast(g) &&
+		(p.hasEndedAt(k.expected+k.next-k.base) || isOneBit && !p.log.config.Compact) {
+		k.isRefuted, k.stopSeg, k.stopPos = true, g, k.pos
+	}
+}
+
+// hasEndedAt reports whether a checkpoint or a producer snapshot shows a batch's end at an offset.
+func (p *opener) hasEndedAt(offset int64) bool {
+	return offset == p.o.HighWatermark || slices.Contains(p.log.snapshots, offset)
 }

@@ -372,3 +372,46 @@ func TestVerifiedReadsShareTheirMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestRecoveryCutsALastBatchWithAWrongOffset(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		r := newRotting(t, 1, rapid.IntRange(2, 30).Draw(t, "batches"))
+		last, o := len(r.good)-1, r.options(smallConfig())
+		o.Config.Compact, o.Clean = rapid.Bool().Draw(t, "compact"), rapid.Bool().Draw(t, "clean")
+		if o.Clean {
+			r.must("close", r.l.Close)
+		} else if o.Config.Compact {
+			o.HighWatermark = r.l.HighWatermark()
+		}
+		r.flip(last, rapid.IntRange(0, 7).Draw(t, "byte"), rapid.UintRange(0, 7).Draw(t, "bit"))
+		r.loop.Kill()
+		r.disk.Kill()
+		r.l = r.open(o)
+		if r.l.LogEndOffset() != r.good[last].BaseOffset() || !r.l.shortened {
+			t.Fatalf("the log ends at %d, want %d", r.l.LogEndOffset(), r.good[last].BaseOffset())
+		}
+		r.expectContent(r.good[:last])
+	})
+}
+
+func TestRecoveryKeepsALastBatchAfterAGapThatCompactionHasLeft(t *testing.T) {
+	for _, isStillCompacted := range []bool{true, false} {
+		n := newNode(t, 1)
+		o := n.options(compactConfig())
+		l := n.open(o)
+		n.must("append", func(done func(error)) {
+			both := slices.Concat(batch(1, 0, 1, 30, 1000), batch(6, 0, 1, 30, 1000))
+			if _, err := l.AppendAsFollower(both, nil, done); err != nil {
+				t.Fatal(err)
+			}
+		})
+		if o.Config.Compact = isStillCompacted; !isStillCompacted {
+			o.HighWatermark = 7
+		}
+		n.loop.Kill()
+		n.disk.Kill()
+		if end := n.open(o).LogEndOffset(); end != 7 {
+			t.Errorf("compacted %t: the log ends at %d", isStillCompacted, end)
+		}
+	}
+}

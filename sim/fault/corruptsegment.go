@@ -122,6 +122,9 @@ func (c *Chaos) corrupt(
 		return false
 	}
 	i, how := r.IntN(len(all)-1), s.Fault.Size%schedule.CorruptTwoReplicas
+	if how == schedule.CorruptOffsetOrEpoch && !c.budget.topics[p.Topic].Compact && r.IntN(3) == 0 {
+		i = len(all) - 1 // no successor may contradict it
+	}
 	b, at := all[i], drawByte(r, all, i, how)
 	x := &corruption{
 		node: n, partition: p.Key(), topicID: p.TopicID, from: b.BaseOffset(), next: b.NextOffset(),
@@ -153,12 +156,13 @@ const epochPos, magicPos = 12, 16
 // drawByte draws a position in a batch. It spares an offset or an epoch if the batch's neighbours
 // could not show that it is wrong.
 func drawByte(r *rand.Rand, all []storedBatch, i int, how int64) int64 {
-	b, next := all[i], all[i+1]
+	b, next := all[i], all[min(i+1, len(all)-1)]
 	at := r.Int64N(int64(len(b.Batch)))
 	if how == schedule.CorruptOffsetOrEpoch {
 		at = pick(r, 7, 7, 6, magicPos-1, r.Int64N(magicPos))
 	}
-	isEnclosed := i > 0 && next.name == b.name && all[i-1].LeaderEpoch() == next.LeaderEpoch()
+	isEnclosed := i > 0 && next.pos > b.pos && next.name == b.name &&
+		all[i-1].LeaderEpoch() == next.LeaderEpoch()
 	if epochPos <= at && at < magicPos && !isEnclosed {
 		return magicPos
 	}
