@@ -244,6 +244,11 @@ func TestTruncationAfterACorruptBatchLeavesNoGap(t *testing.T) {
 		end := rapid.IntRange(1, 29).Draw(t, "end")
 		r.must("truncate", func(done func(error)) { r.l.TruncateTo(r.good[end].BaseOffset(), done) })
 		r.inspectAll()
+		for _, bad := range r.l.CorruptRanges() {
+			if bad.To-bad.From > 5 { // two batches
+				t.Fatalf("the truncation has removed valid batches: %v", bad)
+			}
+		}
 		if err := r.repair(r.good); err != nil {
 			t.Fatalf("repair: %v", err)
 		}

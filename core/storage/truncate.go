@@ -237,8 +237,8 @@ func (l *Log) cutSealed(c *cut, done func(error)) {
 
 // findEnd makes a segment end with the last batch below offset.
 //
-// If a corrupt batch comes first, the segment keeps one byte of it. So an inspection finds the
-// offsets from there on corrupt, also after a restart, and does not take them for a gap.
+// If a corrupt batch comes first, the segment keeps it and the valid batches after it. So an
+// inspection finds its offsets corrupt, also after a restart, and does not take them for a gap.
 func (l *Log) findEnd(g *segment, file disk.File, offset int64, done func(error)) {
 	invariant.Check(g.cuts > 0 && g != l.active,
 		"%s: segment %d is cut while it takes appends", l.partition, g.base)
@@ -258,20 +258,46 @@ func (l *Log) findEnd(g *segment, file disk.File, offset int64, done func(error)
 		made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), l.config.IndexIntervalBytes)
 		return true
 	}
+	adopt := func() {
+		g.index, g.times, g.size, g.since = made.index, made.times, made.size, made.since
+		g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset
+		g.cuts--
+		done(nil)
+	}
 	check := NewSegmentCheck(g.base, math.MaxInt64, nil)
 	l.scanChecked(checkedScan{file, check, made.size, g.size, 0, visit}, func(r scanResult) {
 		if r.err != nil && !isCorruption(r.err) {
 			done(r.err)
 			return
 		}
-		if r.err != nil && r.next < offset {
-			made.size = r.pos + 1
-			l.suspectSegment(g)
+		if r.err == nil || r.next >= offset {
+			adopt()
+			return
 		}
-		g.index, g.times, g.size, g.since = made.index, made.times, made.size, made.since
-		g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset
-		g.cuts--
-		done(nil)
+		l.searchOffset(g, file, r.pos, offset, func(pos int64, err error) {
+			if err != nil {
+				done(err)
+				return
+			}
+			made.size = pos
+			l.suspectSegment(g)
+			adopt()
+		})
+	})
+}
+
+// searchOffset finds the position of the first batch from an offset on, after the corrupt batch at
+// pos. The next index entry is not below the offset. If that is too far, it returns pos+1.
+func (l *Log) searchOffset(g *segment, file disk.File, pos, offset int64, done func(int64, error)) {
+	size := g.index.after(pos, g.size) - pos
+	if size <= 0 || size > largestResync {
+		done(pos+1, nil)
+		return
+	}
+	window, found := make([]byte, size), 0
+	readAround(file, window, pos, func(err error) {
+		l.env.Loop.Offload(func() { found = findBatch(window, offset, math.MaxInt64) },
+			func() { done(pos+int64(found), err) })
 	})
 }
 
