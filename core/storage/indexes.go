@@ -11,6 +11,8 @@ type SegmentIndexes struct {
 	InMemory         bool // otherwise Offsets and Times are empty, and a read loads the files
 	Offsets, Times   []byte
 	Aborted          []byte
+	// MayBeCorrupt: the segment has corrupt ranges, or waits for its inspection.
+	MayBeCorrupt bool
 }
 
 // Indexes returns a copy of the indexes of the last segments, oldest first: at most that many, and
@@ -22,6 +24,8 @@ func (l *Log) Indexes(from int64, most int) (all []SegmentIndexes) {
 			IsActive: g == l.active, InMemory: g.indexed,
 			Offsets: g.index.marshal(), Times: g.times.marshal(),
 			Aborted: marshalAborted(g.aborted.entries),
+
+			MayBeCorrupt: len(g.corrupt) > 0 || slices.Contains(l.corruption.suspects, g.base),
 		})
 		return g.base > from && len(all) < most
 	})

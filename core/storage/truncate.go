@@ -280,6 +280,10 @@ func (l *Log) findEnd(g *segment, file disk.File, offset int64, done func(error)
 				return
 			}
 			made.size = pos
+			if g.maxTimestamp > made.maxTimestamp { // retention must not take the unread ones for older
+				made.maxTimestamp = g.maxTimestamp
+				made.maxTimestampOffset = min(g.maxTimestampOffset, offset-1)
+			}
 			l.suspectSegment(g)
 			adopt()
 		})

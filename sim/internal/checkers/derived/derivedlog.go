@@ -89,10 +89,12 @@ func differs(checker judge.ID, promise, piece string, err error) *difference {
 // logCheck is one comparison of an idle log with its files.
 type logCheck struct {
 	*derivedLog
-	model     *logmodel.Cluster
-	ledger    *judge.Ledger
-	topicID   [16]byte
-	segments  []oracle.Segment
+	model    *logmodel.Cluster
+	ledger   *judge.Ledger
+	topicID  [16]byte
+	segments []oracle.Segment
+	// isCorrupt: the broker cannot read the segment that differs. I47 checks its reason.
+	isCorrupt bool
 	snapshots []int64 // the offsets of the producer snapshots that are still to be compared
 }
 
@@ -105,7 +107,7 @@ func (d *Derived) checkLog(l *derivedLog) {
 	}
 	l.producers = nil
 	if d.ledger.Waives(found.checker, judge.FileCorrupt,
-		slices.ContainsFunc(c.segments, oracle.Segment.IsCorrupt)) {
+		c.isCorrupt || slices.ContainsFunc(c.segments, oracle.Segment.IsCorrupt)) {
 		return
 	}
 	d.ledger.Compare(found.checker).Fail(found.promise,
@@ -135,6 +137,7 @@ func (c *logCheck) run() *difference {
 		}
 		c.segments = append(c.segments, segment)
 		if found := c.checkSegment(segment, &all[i], end); found != nil {
+			c.isCorrupt = all[i].MayBeCorrupt
 			return found
 		}
 	}
