@@ -239,9 +239,11 @@ func TestPowerLossDuringARepairLeavesTheOldOrTheRepairedSegment(t *testing.T) {
 func TestTruncationAfterACorruptBatchLeavesNoGap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRotting(t, 1, 30)
-		r.l.recent.releaseAll()
-		drawFlip(t, r)
-		end := rapid.IntRange(1, 29).Draw(t, "end")
+		if rapid.Bool().Draw(t, "positions are forgotten") {
+			r.l.recent.releaseAll()
+		}
+		bad := drawFlip(t, r)
+		end := min(rapid.OneOf(rapid.Just(bad+1), rapid.IntRange(1, 29)).Draw(t, "end"), 29)
 		r.must("truncate", func(done func(error)) { r.l.TruncateTo(r.good[end].BaseOffset(), done) })
 		r.inspectAll()
 		for _, bad := range r.l.CorruptRanges() {

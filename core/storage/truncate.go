@@ -229,17 +229,21 @@ func (l *Log) cutSealed(c *cut, done func(error)) {
 	file.Retain() // a log that fails meanwhile closes it
 	steps(func(err error) { file.Close(); done(err) },
 		func(next func(error)) { l.withIndex(g, next) },
-		func(next func(error)) { l.findEnd(g, file, c.offset, next) },
+		func(next func(error)) { l.findEnd(c, file, next) },
 		func(next func(error)) { file.Truncate(g.size, next) },
 		func(next func(error)) { file.Sync(next) },
 		func(next func(error)) { g.seal(); l.writeIndexes(g, next) })
 }
 
-// findEnd makes a segment end with the last batch below offset.
+// findEnd makes a segment end with the last batch below the cut.
 //
 // If a corrupt batch comes first, the segment keeps it and the valid batches after it. So an
 // inspection finds its offsets corrupt, also after a restart, and does not take them for a gap.
-func (l *Log) findEnd(g *segment, file disk.File, offset int64, done func(error)) {
+func (l *Log) findEnd(c *cut, file disk.File, done func(error)) {
+	g, offset, end := c.seg, c.offset, int64(math.MaxInt64)
+	if c.pos >= 0 {
+		end = offset // the segment's size excludes all later batches, so none can confirm another
+	}
 	invariant.Check(g.cuts > 0 && g != l.active,
 		"%s: segment %d is cut while it takes appends", l.partition, g.base)
 	made := *g
@@ -264,7 +268,7 @@ func (l *Log) findEnd(g *segment, file disk.File, offset int64, done func(error)
 		g.cuts--
 		done(nil)
 	}
-	check := NewSegmentCheck(g.base, math.MaxInt64, nil)
+	check := NewSegmentCheck(g.base, end, nil)
 	l.scanChecked(checkedScan{file, check, made.size, g.size, 0, visit}, func(r scanResult) {
 		if r.err != nil && !isCorruption(r.err) {
 			done(r.err)

@@ -122,7 +122,7 @@ func (c *Chaos) corrupt(
 		return false
 	}
 	i, how := r.IntN(len(all)-1), s.Fault.Size%schedule.CorruptTwoReplicas
-	if how == schedule.CorruptOffsetOrEpoch && !c.budget.topics[p.Topic].Compact && r.IntN(3) == 0 {
+	if how == schedule.CorruptOffsetOrEpoch && !c.budget.topics[p.Topic].Compact && r.IntN(2) == 0 {
 		i = len(all) - 1 // no successor may contradict it
 	}
 	b, at := all[i], drawByte(r, all, i, how)

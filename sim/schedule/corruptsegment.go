@@ -47,7 +47,7 @@ func newReplicaMeetsCorruption(r *rand.Rand, _ *Options, f *Fault) []Fault {
 	return []Fault{next}
 }
 
-const corruptScenarios = 6
+const corruptScenarios = 7
 
 // drawCorruption corrupts one batch, and lets one kind of reader meet it first. Only the last
 // scenario scrubs.
@@ -78,6 +78,9 @@ func (s *Schedule) drawCorruption(r *rand.Rand, scenario int) {
 	case 4: // the rebuild of producer states after a truncation
 		c.Session, c.Heartbeat, o.Producers[0].Idempotent = 3*second, second/2, true
 		s.addFault(Fault{Kind: IsolateNodes, Target: leader}, at+2*moment, 8*second)
+	case 5: // log recovery, often of a last batch
+		f.Size, t.Compact = CorruptOffsetOrEpoch, false
+		s.addFault(Fault{Kind: Kill, Target: leader}, at+10*time.Microsecond, second)
 	default:
 		o.useScrubber(pick(r, 2000, 5000))
 	}
