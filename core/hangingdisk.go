@@ -88,6 +88,7 @@ func (b *Broker) lookAtDisks(interval time.Duration) {
 	if state, _ := b.worstDisk(); state != handover.Hanging {
 		b.setDemoted(false)
 	}
+	// Any write waits for a moment. So a wait counts only if it began before the demotion, or lasts.
 	h := &b.hangs
 	if is := b.missesDemotion() && (h.isStale || h.isMetadataStuck); is != h.isStale {
 		h.isStale = is

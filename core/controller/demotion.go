@@ -77,7 +77,7 @@ func (c *Controller) demote(b *metadata.Broker, s *session) (_ []metadata.Record
 		records, kept = c.demotionRecords(b)
 	}
 	if why == "" && len(records) == 0 && kept > 0 {
-		why = "no other in-sync replica can take over"
+		why = "no other replica can take over"
 	}
 	if why != "" {
 		if !h.isDemoted {
@@ -87,7 +87,8 @@ func (c *Controller) demote(b *metadata.Broker, s *session) (_ []metadata.Record
 	}
 	if !h.isDemoted {
 		x, now := &c.halfAlive, c.env.Loop.Now()
-		if h.isDemoted = true; x.demotions == nil {
+		h.isDemoted = true
+		if x.demotions == nil {
 			x.demotions = map[int32]demotion{}
 		}
 		x.demotions[b.ID] = demotion{b.Epoch, now}

@@ -211,7 +211,7 @@ const (
 	DiskHanging    // an operation holds up a log. Note: which operation, Len: its age in ms
 	DiskResponding // it has ended. Note and Len likewise
 	// BrokerDemoted: a broker leaves its ISRs because its disk hangs, and the records follow. Peer:
-	// the broker, Note: the operation, Len: ISRs in which it has to stay; if any, it stays unfenced
+	// the broker, Note: the operation, Len: partitions that need it; if any, it stays unfenced
 	BrokerDemoted
 	DemotionEnded // the disk is back. Peer: the broker, Len: seconds without demotions
 

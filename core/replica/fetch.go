@@ -245,6 +245,7 @@ func (op *delayedFetch) readLog(i int, p *Partition, upTo int64) error {
 		}
 		read.Offset = p.log.LocalStartOffset()
 	}
+	read.ForConsumer = !op.params.isFollower() && !op.params.IsRepair()
 	slice := op.nextSlice()
 	err := p.log.ReadInto(slice, read)
 	switch {

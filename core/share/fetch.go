@@ -141,7 +141,7 @@ func (f *fetch) read(k sharestate.Key) (waits bool) {
 	leads := f.m.replicas.Partition(p.id)
 	q := storage.ReadRequest{
 		Offset: offset, MaxBytes: f.left, UpTo: p.reach(offset, min(end, offset+int64(f.records)), &l),
-		MinOneBatch: !f.isFull, Exact: true,
+		MinOneBatch: !f.isFull, Exact: true, ForConsumer: true,
 	}
 	// withhold archives records by what it reads, so that must be valid.
 	q.Verify = f.m.cfg.Verify || l.committed && len(leads.Log().AbortedTxns(offset, q.UpTo)) > 0

@@ -35,7 +35,7 @@ type coldRead struct {
 
 func (l *Log) readCold(r ReadRequest, done func(Slice, error)) {
 	c := &coldRead{log: l, r: r, done: done}
-	if r.Verify {
+	if r.Verify && r.ForConsumer {
 		c.reserve()
 	}
 	// Below the high watermark a region will do; what is above comes with the next read.

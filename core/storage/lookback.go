@@ -14,7 +14,10 @@ type lookback struct {
 	pos                  int64
 	followsGap           bool
 	expected, base, next int64 // where the batch before it ended, and its own offsets
+	isLegacy             bool  // a compressed message set has its last offset as its base
 	beginsEpoch          bool  // one that the epoch checkpoint does not have at its offset
+
+	gaps int // before the batches so far, in walks that begin at the start of a segment
 
 	isRefuted bool // the next batch contradicts it, so the segment must be walked again
 
@@ -39,6 +42,10 @@ func (p *opener) accepts(g *segment, b record.Batch, pos int64, crc bool) bool {
 	stored := epochCache{p.stored}
 	k.seg, k.pos, k.followsGap = g, pos, followsGap
 	k.expected, k.base, k.next = p.expect, b.BaseOffset(), b.NextOffset()
+	k.isLegacy = b.IsLegacy()
+	if crc && followsGap {
+		k.gaps++
+	}
 	k.beginsEpoch = crc && epoch > latest && stored.epochAt(b.LastOffset()) != epoch
 	return true
 }
@@ -48,19 +55,20 @@ func (p *opener) accepts(g *segment, b record.Batch, pos int64, crc bool) bool {
 func (p *opener) doubtsLast(g *segment) bool {
 	k := &p.last
 	return g == p.all[len(p.all)-1] && k.seg == g && k.followsGap && k.pos < g.size &&
-		k.stopSeg == nil && !p.hasEndedAt(k.next)
+		!k.isLegacy && k.stopSeg == nil && !p.hasEndedAt(k.next)
 }
 
 // refuteMisplacedLast has the last batch of the log cut off if a flipped bit has raised its offset.
 // The replica would otherwise skip the offsets before it, and never fetch them.
 //
-// The gap may be the cleaner's instead. In a compacted log, another file must show that the log
-// ended where it would without the gap.
+// The gap may be the cleaner's instead, and the topic's configuration is not known yet. So another
+// file must show that the log ended where it would without the gap. Or one bit must explain the
+// gap, in a log without any other sign of compaction.
 func (p *opener) refuteMisplacedLast(g *segment) {
 	k := &p.last
 	isOneBit := bits.OnesCount64(uint64(k.base^k.expected)) == 1
-	if p.doubtsLast(g) &&
-		(p.hasEndedAt(k.expected+k.next-k.base) || isOneBit && !p.log.config.Compact) {
+	looksCompacted, endWithoutGap := k.gaps > 1 || p.o.CleanedUpTo > 0, k.expected+k.next-k.base
+	if p.doubtsLast(g) && (p.hasEndedAt(endWithoutGap) || isOneBit && !looksCompacted) {
 		k.isRefuted, k.stopSeg, k.stopPos = true, g, k.pos
 	}
 }

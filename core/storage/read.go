@@ -20,6 +20,8 @@ type ReadRequest struct {
 	// Verify: batches that come from the disk are validated, and returned in memory. A corrupt first
 	// batch is an error that wraps ErrCorrupt.
 	Verify bool
+	// ForConsumer: there may be thousands of such reads, so the verified ones share their memory.
+	ForConsumer bool
 }
 
 // Slice is whole batches of a log, perhaps none. What it refers to stays readable until Release.

@@ -383,7 +383,8 @@ func (p *opener) recover(g *segment, next func(error)) {
 		p.stale = true
 	}
 	p.walk(g, size, true, func(err error) {
-		if p.refuteMisplacedLast(g); err == nil && p.last.isRefuted {
+		p.refuteMisplacedLast(g)
+		if err == nil && p.last.isRefuted {
 			g.size, p.expect, p.last.isRefuted = size, expect, false
 			p.recover(g, next)
 			return

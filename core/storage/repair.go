@@ -205,7 +205,7 @@ func (r *repair) fetch(from, to int64, done func(batches []byte, reached int64, 
 	}
 	var own []byte
 	reached := from
-	mayBeCompacted := l.config.Compact && start < l.LastStableOffset()
+	mayBeCompacted := l.config.Compact && start < l.decidedUpTo()
 	r.source(start, mayBeCompacted, func(c RepairCopy) bool {
 		own, reached = l.ownBatches(c, from, to)
 		return reached > start

@@ -322,7 +322,7 @@ func TestCorruptIndexIsRebuilt(t *testing.T) {
 }
 
 func TestRepairBringsBackNoAbortedRecordThatCompactionHasRemoved(t *testing.T) {
-	for _, cleanings := range []int{0, 2} {
+	for _, cleanings := range []int{0, 2, 3} {
 		r := &rotting{node: newNode(t, 1)}
 		r.l = r.open(r.options(compactConfig()))
 		for i, commit := range []bool{false, true, true} {
@@ -335,13 +335,14 @@ func TestRepairBringsBackNoAbortedRecordThatCompactionHasRemoved(t *testing.T) {
 		uncompacted := r.content(r.l)
 		r.aborted = r.l.AbortedTxns(0, 6)
 		for range cleanings { // the second one removes the transaction from the index
-			r.clean(r.l)
 			r.l.cleaned = 0
+			r.clean(r.l)
 		}
 		r.good = r.content(r.l)
 		r.flip(0, 65, 1)
 		r.flip(1, 65, 1)
 		r.inspectAll()
+		r.l.incomplete.is = cleanings == 3 // as while a rebuild waits for the repair
 		if err := r.repair(uncompacted); err != nil {
 			t.Fatal(err)
 		}
@@ -371,6 +372,7 @@ func TestVerifiedReadsShareTheirMemory(t *testing.T) {
 		var sizes []int
 		for range 3 {
 			all := ReadRequest{MaxBytes: 150_000, UpTo: 50, MinOneBatch: true, Verify: true}
+			all.ForConsumer = true
 			r.l.readCold(all, func(s Slice, _ error) { sizes = append(sizes, s.Len/10_000) })
 		}
 		r.wait()
@@ -384,10 +386,10 @@ func TestRecoveryCutsALastBatchWithAWrongOffset(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRotting(t, 1, rapid.IntRange(2, 30).Draw(t, "batches"))
 		last, o := len(r.good)-1, r.options(smallConfig())
-		o.Config.Compact, o.Clean = rapid.Bool().Draw(t, "compact"), rapid.Bool().Draw(t, "clean")
+		o.CleanedUpTo, o.Clean = rapid.Int64Range(0, 1).Draw(t, "cleaned"), rapid.Bool().Draw(t, "clean")
 		if o.Clean {
 			r.must("close", r.l.Close)
-		} else if o.Config.Compact {
+		} else if o.CleanedUpTo > 0 {
 			o.HighWatermark = r.l.HighWatermark()
 		}
 		r.flip(last, rapid.IntRange(0, 7).Draw(t, "byte"), rapid.UintRange(0, 7).Draw(t, "bit"))
@@ -401,24 +403,25 @@ func TestRecoveryCutsALastBatchWithAWrongOffset(t *testing.T) {
 	})
 }
 
+// A broker opens its logs before it knows which topics are compacted.
 func TestRecoveryKeepsALastBatchAfterAGapThatCompactionHasLeft(t *testing.T) {
-	for _, isStillCompacted := range []bool{true, false} {
+	for _, c := range []struct{ first, last, highWatermark, cleaned int64 }{
+		{first: 1, last: 6}, {last: 4}, {last: 5, highWatermark: 6}, {last: 5, cleaned: 1},
+	} {
 		n := newNode(t, 1)
-		o := n.options(compactConfig())
+		o := n.options(smallConfig())
 		l := n.open(o)
 		n.must("append", func(done func(error)) {
-			both := slices.Concat(batch(1, 0, 1, 30, 1000), batch(6, 0, 1, 30, 1000))
+			both := slices.Concat(batch(c.first, 0, 1, 30, 1000), batch(c.last, 0, 1, 30, 1000))
 			if _, err := l.AppendAsFollower(both, nil, done); err != nil {
 				t.Fatal(err)
 			}
 		})
-		if o.Config.Compact = isStillCompacted; !isStillCompacted {
-			o.HighWatermark = 7
-		}
+		o.HighWatermark, o.CleanedUpTo = c.highWatermark, c.cleaned
 		n.loop.Kill()
 		n.disk.Kill()
-		if end := n.open(o).LogEndOffset(); end != 7 {
-			t.Errorf("compacted %t: the log ends at %d", isStillCompacted, end)
+		if end := n.open(o).LogEndOffset(); end != c.last+1 {
+			t.Errorf("%+v: the log ends at %d", c, end)
 		}
 	}
 }

@@ -242,7 +242,9 @@ func (l *Log) cutSealed(c *cut, done func(error)) {
 func (l *Log) findEnd(c *cut, file disk.File, done func(error)) {
 	g, offset, end := c.seg, c.offset, int64(math.MaxInt64)
 	if c.pos >= 0 {
-		end = offset // the segment's size excludes all later batches, so none can confirm another
+		// The scan sees no later batch, so none can contradict a raised offset. An earlier cut may
+		// have set the size since.
+		g.size, end = min(g.size, c.pos), offset
 	}
 	invariant.Check(g.cuts > 0 && g != l.active,
 		"%s: segment %d is cut while it takes appends", l.partition, g.base)

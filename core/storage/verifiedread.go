@@ -6,8 +6,8 @@ import (
 )
 
 const (
-	// verifyingBytes is what all verified reads of a broker may return at a time, if it has no
-	// memory budget.
+	// verifyingBytes is what all verified reads for consumers may return at a time, if the broker
+	// has no memory budget.
 	verifyingBytes = 64 << 20
 	// smallVerifiedRead is what a read gets when the others have taken all of that.
 	smallVerifiedRead = 32 << 10

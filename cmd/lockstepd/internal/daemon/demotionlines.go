@@ -9,7 +9,7 @@ import (
 func brokerDemoted(_ *node, e *event.Event) string {
 	line := fmt.Sprintf("demoted broker %d, because %s hangs: it leaves its ISRs", e.Peer, e.Note)
 	if e.Len > 0 {
-		line += fmt.Sprintf(", except %d that have no other healthy member", e.Len)
+		line += fmt.Sprintf(", but stays unfenced for %d partitions that no other replica can lead", e.Len)
 	}
 	return line
 }

@@ -93,7 +93,8 @@ func (w *walk) findInvalid() (place, error) {
 		}
 		switch {
 		case err == nil:
-			if w.followsGap = b.BaseOffset() > w.at.offset; w.followsGap {
+			w.followsGap = b.BaseOffset() > w.at.offset
+			if w.followsGap && !b.IsLegacy() { // a compressed message set begins with its last offset
 				w.gaps = append(w.gaps, Gap{w.at.offset, b.BaseOffset() - 1})
 			}
 			w.last, w.at = w.at, place{w.at.pos + int64(len(b)), b.NextOffset()}

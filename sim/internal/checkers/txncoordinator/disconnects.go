@@ -83,6 +83,11 @@ func (d *Disconnects) Observe(node int32, e *event.Event, now scheduler.Instant)
 	switch e.Kind {
 	case event.NodeStarting:
 		delete(d.rounds, node)
+		for o, open := range d.added { // order: each entry on its own
+			if o.node == node {
+				d.added[o] = slices.DeleteFunc(open, func(x addedOffsets) bool { return x.conn != nil })
+			}
+		}
 	case event.MetadataApplied:
 		if r := d.rounds[node]; r != nil && !slices.Equal(r.brokerEpochs, d.nodes.BrokerEpochs(node)) {
 			delete(d.rounds, node)
@@ -107,6 +112,10 @@ func (d *Disconnects) check(node int32, e *event.Event, now scheduler.Instant) {
 		why = "it has done so before, and no broker has left or joined since"
 	case d.isSimulated[id] && !slices.ContainsFunc(d.added[owner{node, id}], isStalled):
 		why = fmt.Sprintf("no AddOffsetsToTxn has been without its EndTxn for %s", limit)
+	}
+	o := owner{node, e.TransactionalID}
+	if i := slices.IndexFunc(d.added[o], isStalled); i >= 0 { // it is the cause of no other
+		d.added[o] = slices.Delete(d.added[o], i, i+1)
 	}
 	if r.producers = append(r.producers, e.ProducerID); why != "" {
 		check.Fail("P9", fmt.Sprintf("broker %d closed the connection at %s", node, judge.Seconds(now)),

@@ -24,20 +24,22 @@ func (n *fakeNodes) BrokerEpochs(int32) []int64     { return []int64{n.epoch} }
 func TestDisconnectNeedsItsCause(t *testing.T) {
 	const notStalled = "no AddOffsetsToTxn"
 	for history, want := range map[string]string{
-		"add wait close":                   "",
-		"unanswered wait close":            "",
-		"add reconnect end wait close":     "",
-		"add wait close fence wait close":  "",
-		"add wait close restart close":     "",
-		"add wait close apply wait close":  "has done so before",
-		"add close":                        notStalled,
-		"add wait add close":               notStalled,
-		"add end wait close":               notStalled,
-		"rejected wait close":              notStalled,
-		"end wait close":                   notStalled,
-		"add wait rejected close":          "",
-		"add wait off close":               "is 0",
-		"add wait close fence fence close": "",
+		"add wait close":                            "",
+		"unanswered wait close":                     "",
+		"add reconnect end wait close":              "",
+		"add wait close fence add wait close":       "",
+		"add wait close fence wait close":           notStalled,
+		"add wait close restart add wait close":     "",
+		"add wait restart close":                    notStalled,
+		"add wait close apply wait close":           "has done so before",
+		"add close":                                 notStalled,
+		"add wait add close":                        notStalled,
+		"add end wait close":                        notStalled,
+		"rejected wait close":                       notStalled,
+		"end wait close":                            notStalled,
+		"add wait rejected close":                   "",
+		"add wait off close":                        "is 0",
+		"add wait close fence fence add wait close": "",
 	} {
 		var found judge.Violations
 		var now scheduler.Instant
