@@ -147,10 +147,12 @@ func (x *inspection) skip(r scanResult) {
 func (x *inspection) conclude() {
 	l, g := x.log, x.seg
 	l.setCorrupt(g, x.found)
-	if len(x.found) > 0 || x.indexed >= len(g.index.entries) || !l.isSettled(g) || g.size != x.size {
+	isIndexRight := x.indexed >= len(g.index.entries) && !g.isTimeGuessed
+	if len(x.found) > 0 || isIndexRight || !l.isSettled(g) || g.size != x.size {
 		x.done(true)
 		return
 	}
+	g.isTimeGuessed = false
 	l.buildIndex(g, func(err error) {
 		if !x.hasEnded(err) {
 			x.done(true)

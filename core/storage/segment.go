@@ -38,8 +38,10 @@ type segment struct {
 	writes, syncedWrites uint64 // to its file: how many have ended, and up to which they are durable
 	named                bool   // the directory has its name durably
 
-	corrupt     []corruptRange // in order
-	failedScrub bool           // see fileToInspect
+	corrupt []corruptRange // in order
+
+	isTimeGuessed bool // maxTimestamp may be too late: a truncation could not read all batches
+	failedScrub   bool // see fileToInspect
 
 	limit int64 // see buggify.TinySegment; 0: none
 

@@ -287,7 +287,7 @@ func (l *Log) findEnd(c *cut, file disk.File, done func(error)) {
 			}
 			made.size = pos
 			if g.maxTimestamp > made.maxTimestamp { // retention must not take the unread ones for older
-				made.maxTimestamp = g.maxTimestamp
+				made.maxTimestamp, g.isTimeGuessed = g.maxTimestamp, true
 				made.maxTimestampOffset = min(g.maxTimestampOffset, offset-1)
 			}
 			l.suspectSegment(g)
