@@ -289,7 +289,6 @@ func (c *Chaos) OnCorruptionReported(node int32, e *event.Event) {
 // OnFetchRejected checks that a leader has not sent its corrupt batch to a follower. Faults that
 // change no log or leader leave the follower no other reason to reject a response.
 func (c *Chaos) OnFetchRejected(node int32, e *event.Event) {
-	check := c.checks.Compare(judge.I47)
 	isAhead := func(x *corruption) bool {
 		return x.node.ID == e.Peer && x.partition == e.Partition && x.next > e.Offset
 	}
@@ -298,7 +297,8 @@ func (c *Chaos) OnFetchRejected(node int32, e *event.Event) {
 	}
 	if at := slices.IndexFunc(c.corruptions, isAhead); at >= 0 &&
 		!slices.ContainsFunc(c.Active, isOther) {
-		check.Fail("P8", "the disk was corrupted at "+judge.Seconds(c.corruptions[at].began),
+		c.checks.Compare(judge.I47).Fail("P8",
+			"the disk was corrupted at "+judge.Seconds(c.corruptions[at].began),
 			"broker %d has sent corrupt records of %s to its follower %d: %s", e.Peer, e.Partition,
 			node, e.Note)
 	}

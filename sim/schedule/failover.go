@@ -25,7 +25,7 @@ func (o *Options) drawFailover(seed uint64) {
 	if r.IntN(2) == 0 {
 		o.useFastFailover()
 	}
-	if timeout := pick(r, "", "1000", "2000"); timeout != "" && o.HasFastFailover() {
+	if timeout := pick(r, "", "500", "2000"); timeout != "" && o.HasFastFailover() {
 		o.Properties = append(o.Properties, config.KeySilence+"="+timeout)
 	}
 	if limit := pick(r, "", "20", "1000"); limit != "" && o.HasFastFailover() {
