@@ -15,7 +15,7 @@ type lookback struct {
 	followsGap           bool
 	expected, base, next int64 // where the batch before it ended, and its own offsets
 	isLegacy             bool  // a compressed message set has its last offset as its base
-	beginsEpoch          bool  // one that the epoch checkpoint does not have at its offset
+	beginsEpoch          bool  // the epoch checkpoint lacks the batch's epoch at its offset
 
 	gaps int // before the batches so far, in walks that begin at the start of a segment
 

@@ -42,7 +42,7 @@ func (l *Log) hasForgottenAbort(b record.Batch) bool {
 // [from, to) of the log, and up to which offset that is complete.
 //
 // A batch that has the log's epoch at its offset proves that both logs are the same up to there
-// (KIP-101). An earlier batch with another epoch is then one that compaction has removed here.
+// (KIP-101). This log's cleaner has then removed any earlier batch with another epoch.
 func (l *Log) ownBatches(c RepairCopy, from, to int64) ([]byte, int64) {
 	var own []byte
 	batches, reached, next := c.Batches, from, from
