@@ -35,7 +35,7 @@ func failover() *Experiment {
 		Name: "failover", Varies: "the failure", Mutant: "K17",
 		Question: "How long do clients wait when the leader fails? In the cases named controller, " +
 			"that node is also the active controller.",
-		Cases:    []Case{{"stops cleanly", gone(sim.CleanRestart, 9*time.Second)}},
+		Cases: []Case{{"stops cleanly", gone(sim.CleanRestart, 9*time.Second)}},
 		Columns: []Column{unavailable("writes wait (s)", 0), unread("reads wait (s)", 0),
 			lost("lost", 0)},
 		Shape: []Claim{
