@@ -81,7 +81,8 @@ func (q *queue) read(p *part, room int, done func()) {
 	}
 	// A new leader may have them above its high watermark, though they were below that of the last one.
 	r := storage.ReadRequest{
-		Offset: from, MaxBytes: room, UpTo: math.MaxInt64, MinOneBatch: true, Exact: true, Verify: true,
+		Offset: from, MaxBytes: room, UpTo: math.MaxInt64, MinOneBatch: true, Exact: true,
+		Verify: true, ForConsumer: true,
 	}
 	if leads.IsRemote(from) {
 		got, err := leads.ReadRemote(r, false)

@@ -26,8 +26,10 @@ type FetchParams struct {
 
 func (p *FetchParams) isFollower() bool { return p.ReplicaID >= 0 }
 
-// IsRepair reports whether the fetch has the replica id with which brokers repair their logs.
-func (p *FetchParams) IsRepair() bool { return p.ReplicaID == repairReplicaID }
+// IsRepair reports whether the fetch has a replica id with which brokers repair their logs.
+func (p *FetchParams) IsRepair() bool {
+	return p.ReplicaID == debuggingReplicaID || p.ReplicaID == futureReplicaID
+}
 
 // FetchEntry is one partition of a fetch. NewFetchEntry fills what versions before 5, 9 and 12 do not say.
 type FetchEntry struct {
@@ -211,8 +213,10 @@ func (op *delayedFetch) describe(part *wire.FetchPartition, p *Partition) {
 // upTo is the end of what may be read: a follower gets everything, a consumer what is committed.
 func (op *delayedFetch) upTo(p *Partition, part *wire.FetchPartition, from, leo int64, isFollower bool) int64 {
 	switch {
-	case isFollower:
+	case isFollower || op.params.ReplicaID == futureReplicaID:
 		return leo
+	case op.params.ReadCommitted && op.params.IsRepair():
+		return p.log.EndOfAnswer(from, p.log.DecidedUpTo())
 	case op.params.ReadCommitted:
 		return p.log.EndOfAnswer(from, part.LastStableOffset)
 	}
@@ -245,7 +249,7 @@ func (op *delayedFetch) readLog(i int, p *Partition, upTo int64) error {
 		}
 		read.Offset = p.log.LocalStartOffset()
 	}
-	read.ForConsumer = !op.params.isFollower() && !op.params.IsRepair()
+	read.ForConsumer = !op.params.isFollower()
 	slice := op.nextSlice()
 	err := p.log.ReadInto(slice, read)
 	switch {

@@ -13,10 +13,15 @@ import (
 )
 
 // A replica whose log has corrupt records hands its leadership over, and copies the records from
-// any other replica. It fetches as Kafka's debugging client does, which followers serve too.
+// any other replica. It fetches with two of Kafka's special replica ids, which followers serve too.
 
-// repairReplicaID is the replica id of such a fetch.
-const repairReplicaID = -2
+const (
+	// debuggingReplicaID reads as a consumer does, and so can learn the aborted transactions.
+	debuggingReplicaID = -2
+	// futureReplicaID reads up to the log end. A leader's corrupt range may lie above the high
+	// watermark, and hold it there: followers cannot fetch past the range.
+	futureReplicaID = -3
+)
 
 const (
 	firstRepairBackoff = 200 * time.Millisecond
@@ -104,10 +109,10 @@ func (p *Partition) fetchCopies(
 
 func (p *Partition) repairFetch(offset int64, readCommitted bool) *kmsg.FetchRequest {
 	req := kmsg.NewPtrFetchRequest()
-	req.Version, req.ReplicaState.ID = fetchVersion, repairReplicaID
+	req.Version, req.ReplicaState.ID = fetchVersion, futureReplicaID
 	req.MaxBytes = p.m.cfg.FetchPartitionMaxBytes
 	if readCommitted {
-		req.IsolationLevel = 1
+		req.ReplicaState.ID, req.IsolationLevel = debuggingReplicaID, 1
 	}
 	topic, part := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
 	part.Partition, part.FetchOffset, part.PartitionMaxBytes = p.id.Index, offset, req.MaxBytes

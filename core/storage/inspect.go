@@ -152,8 +152,8 @@ func (x *inspection) conclude() {
 		x.done(true)
 		return
 	}
-	g.isTimeGuessed = false
 	l.buildIndex(g, func(err error) {
+		g.isTimeGuessed = g.isTimeGuessed && err != nil
 		if !x.hasEnded(err) {
 			x.done(true)
 		}

@@ -57,6 +57,7 @@ type Log struct {
 	setAside    int64 // records that its recovery took out
 	shortened   bool  // it was opened without the end that it was closed with
 	cleaned     int64 // what lies below was compacted
+	onceCleaned int64 // the same, before a repair lowered it
 	cleaning    *cleaning
 	uncleanable bool       // a batch cannot be read
 	paused      bool       // it is not to be compacted for now

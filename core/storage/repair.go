@@ -205,7 +205,7 @@ func (r *repair) fetch(from, to int64, done func(batches []byte, reached int64, 
 	}
 	var own []byte
 	reached := from
-	mayBeCompacted := l.config.Compact && start < l.decidedUpTo()
+	mayBeCompacted := l.config.Compact && start < l.DecidedUpTo()
 	r.source(start, mayBeCompacted, func(c RepairCopy) bool {
 		own, reached = l.ownBatches(c, from, to)
 		return reached > start
@@ -236,6 +236,7 @@ func (r *repair) append(batches []byte, done func(error)) {
 func (r *repair) onAdopted() {
 	l := r.log
 	// A replica that is less compacted may have brought superseded records back.
+	l.onceCleaned = max(l.onceCleaned, l.cleaned)
 	l.cleaned, l.uncleanable = min(l.cleaned, r.seg.base), false
 	for _, bad := range r.ranges {
 		bad.from = min(max(bad.from, l.localStart), bad.to) // deleted records got no copy

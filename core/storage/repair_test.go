@@ -358,6 +358,32 @@ func TestRepairBringsBackNoAbortedRecordThatCompactionHasRemoved(t *testing.T) {
 	}
 }
 
+func TestSecondRepairStillKnowsWhatWasCompacted(t *testing.T) {
+	r := &rotting{node: newNode(t, 1)}
+	r.l = r.open(r.options(compactConfig()))
+	for i := range 4 {
+		r.append(r.l, producerOf(r.node, 7, int32(i), false, put(fmt.Sprint(i), "x")), 0)
+	}
+	r.roll(r.l)
+	r.l.SetHighWatermark(r.l.LogEndOffset())
+	r.clean(r.l)
+	r.good = r.content(r.l)
+	r.flip(1, 65, 1)
+	r.inspectAll()
+	r.l.incomplete.is = true
+	err := r.await("repair", func(done func(error)) {
+		r.l.Repair(r.source(r.good), func(_ int, err error) {
+			if got := r.l.DecidedUpTo(); got != 4 || r.l.cleaned != 0 {
+				t.Errorf("decided up to %d and cleaned up to %d, want 4 and 0", got, r.l.cleaned)
+			}
+			done(err)
+		})
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestVerifiedReadsShareTheirMemory(t *testing.T) {
 	r := &rotting{node: newNode(t, 1)}
 	r.l = r.open(r.options(compactConfig()))

@@ -26,14 +26,14 @@ func (c *RepairCopy) isAborted(b record.Batch) bool {
 	return b.IsTransactional() && slices.ContainsFunc(c.Aborted, hasBegun)
 }
 
-// decidedUpTo is an offset below which all transactions have ended. The last stable offset is
+// DecidedUpTo is an offset below which all transactions have ended. The last stable offset is
 // unknown while the producers are rebuilt, which may wait for the repair.
-func (l *Log) decidedUpTo() int64 { return max(l.LastStableOffset(), l.cleaned) }
+func (l *Log) DecidedUpTo() int64 { return max(l.LastStableOffset(), l.cleaned, l.onceCleaned) }
 
 // hasForgottenAbort reports whether compaction has removed an aborted batch's transaction from this
 // log and from its transaction index. Consumers would take that batch for committed.
 func (l *Log) hasForgottenAbort(b record.Batch) bool {
-	return b.LastOffset() < l.decidedUpTo() && !slices.ContainsFunc(
+	return b.LastOffset() < l.DecidedUpTo() && !slices.ContainsFunc(
 		l.AbortedTxns(b.BaseOffset(), b.NextOffset()),
 		func(t AbortedTxn) bool { return t.ProducerID == b.ProducerID() })
 }

@@ -103,6 +103,7 @@ func (l *Log) forgetFrom(offset, pos int64) {
 	l.commit.truncate(offset)
 	l.highWatermark = min(l.highWatermark, offset)
 	l.recoveryPoint, l.synced = min(l.recoveryPoint, offset), min(l.synced, offset)
+	l.onceCleaned = min(l.onceCleaned, offset)
 	l.cleaned, l.tier.copiedUpTo = min(l.cleaned, offset), min(l.tier.copiedUpTo, offset)
 	l.epochs.truncateFromEnd(offset)
 }
@@ -341,7 +342,7 @@ func (l *Log) forgetAll(o origin) cut {
 	l.epochs.entries = append(l.epochs.entries[:0], o.epochs...)
 	l.producers.clear()
 	l.producers.load(o.producers)
-	l.rebuilding, l.missed, l.incomplete.is = false, nil, false
+	l.rebuilding, l.missed, l.incomplete.is, l.onceCleaned = false, nil, false, 0
 	l.truncating++
 	c := cut{offset: offset, removed: l.dropSegments(0), fresh: newSegment(offset, l.env.Loop.UnixMilli())}
 	slices.Reverse(c.removed)
