@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/core/record/legacytest"
 )
 
 // missing checks a directory without corrupt ranges, and returns its missing offsets as text.
@@ -72,5 +75,24 @@ func TestCompactedAndDeletedOffsetsAreNotMissing(t *testing.T) {
 	err := os.Rename(filepath.Join(dir, "orders-0"), filepath.Join(dir, "__consumer_offsets-7"))
 	if got := missing(t, dir); err != nil || got != "" {
 		t.Errorf("__consumer_offsets: %q, %v", got, err)
+	}
+}
+
+func TestCompressedMessageSetsLeaveNoGaps(t *testing.T) {
+	var sets [6][]byte
+	for i := range sets {
+		all := make([]legacytest.Message, 5)
+		for j := range all {
+			all[j] = legacytest.Message{Offset: int64(5*i + j), Value: []byte("x")}
+		}
+		sets[i] = legacytest.Set{Magic: 1, Codec: record.Gzip}.Append(nil, all...)
+	}
+	if got := missing(t, logDir(t, slices.Concat(sets[:]...), segment(30, 2), 0)); got != "" {
+		t.Errorf("missing: %s", got)
+	}
+	sets[1][7] ^= 16 // its offset 9 becomes 25
+	got := check(t, logDir(t, slices.Concat(sets[:]...), segment(30, 2), 0))
+	if len(got) != 1 {
+		t.Errorf("corrupt: %+v, want one range", got)
 	}
 }

@@ -35,7 +35,7 @@ func checkFile(f file, onRead func(n int)) (findings, error) {
 	w := &walk{file: f, epochs: f.epochs()}
 	w.window = window{read: read, onRead: onRead, size: info.Size()}
 	found := findings{size: info.Size(), corrupt: w.run()}
-	found.hasBatches, found.endsAfterGap = w.at.pos > 0, w.followsGap
+	found.hasBatches, found.endsAfterGap = w.at.pos > 0, w.isGapListed
 	if f.end != noEnd && w.at.offset < f.end {
 		w.gaps, found.endsAfterGap = append(w.gaps, Gap{w.at.offset, f.end - 1}), false
 	}
@@ -53,9 +53,10 @@ type walk struct {
 	check  *storage.SegmentCheck
 	// The last valid batch lies between last and at. The CRC covers neither its base offset nor its
 	// leader epoch, so the next batch may still discredit it.
-	last, at   place
-	followsGap bool
-	gaps       []Gap // before valid batches
+	last, at    place
+	followsGap  bool
+	isGapListed bool  // it is the last one of gaps
+	gaps        []Gap // before valid batches
 }
 
 // place is a position in a file, and the lowest offset that the batch there may have.
@@ -71,7 +72,7 @@ func (w *walk) run() (ranges []Range) {
 		if to.pos == w.window.size && errors.Is(err, errIncomplete) && w.mayBeUnwritten() {
 			return ranges
 		}
-		if w.followsGap && from == w.last { // the gap was a wrong offset
+		if w.isGapListed && from == w.last { // the gap was a wrong offset
 			w.gaps = w.gaps[:len(w.gaps)-1]
 		}
 		ranges = append(ranges, w.describe(from, to, err))
@@ -80,7 +81,7 @@ func (w *walk) run() (ranges []Range) {
 }
 
 func (w *walk) continueAt(p place) {
-	w.last, w.at, w.followsGap = p, p, false
+	w.last, w.at, w.followsGap, w.isGapListed = p, p, false, false
 	w.check = storage.NewSegmentCheck(p.offset, w.file.end, w.epochs)
 }
 
@@ -94,7 +95,8 @@ func (w *walk) findInvalid() (place, error) {
 		switch {
 		case err == nil:
 			w.followsGap = b.BaseOffset() > w.at.offset
-			if w.followsGap && !b.IsLegacy() { // a compressed message set begins with its last offset
+			// A compressed message set begins with its last offset.
+			if w.isGapListed = w.followsGap && !b.IsLegacy(); w.isGapListed {
 				w.gaps = append(w.gaps, Gap{w.at.offset, b.BaseOffset() - 1})
 			}
 			w.last, w.at = w.at, place{w.at.pos + int64(len(b)), b.NextOffset()}
