@@ -21,8 +21,11 @@ controller.quorum.fetch.timeout.ms=5000
 
 func TestStoppedNodeLosesItsPartitionsAndReturns(t *testing.T) {
 	t.Parallel()
-	for distance, role := range []string{"the active controller", "a broker"} {
-		t.Run(role, func(t *testing.T) {
+	for distance, c := range []struct{ role, reason string }{
+		{"the active controller", "has not reached its successor"},
+		{"a broker", "no metadata fetch"},
+	} {
+		t.Run(c.role, func(t *testing.T) {
 			t.Parallel()
 			nodes := newCluster(t, 3, onlySilence)
 			client := newClient(t, addrs(nodes))
@@ -41,7 +44,7 @@ func TestStoppedNodeLosesItsPartitionsAndReturns(t *testing.T) {
 
 			nodes[at].signal(syscall.SIGSTOP)
 			awaitLine("broker %d is fenced early")
-			if log := activeNode(t, others).logged(); !strings.Contains(log, "no metadata fetch") {
+			if log := activeNode(t, others).logged(); !strings.Contains(log, c.reason) {
 				t.Errorf("the fence has another reason:\n%s", log)
 			}
 			w := startWorkload(t, addrs(others), 3)
