@@ -1,6 +1,7 @@
 package client
 
 import (
+	"github.com/lockstep/lockstep/core/api"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -50,12 +51,18 @@ func (s *sharer) configure(then func()) {
 	}), false)
 }
 
-// awaitConfig waits until each broker has a key. A leader without it would archive records without
-// a dead letter, or deliver aborted ones.
+// hasShareVersion reports whether the cluster has the level that the share group needs. An old
+// cluster begins without it, and may be upgraded one level at a time.
+func (a *Clients) hasShareVersion(img *metadata.Image) bool {
+	return int64(img.Feature(api.ShareVersion)) >= a.schedule.Options.ShareVersion()
+}
+
+// awaitConfig waits until each broker has a key and that level. A leader without them would archive
+// records without a dead letter, or deliver aborted ones.
 func (s *sharer) awaitConfig(key string, then func()) {
 	hasKey := func(img *metadata.Image) bool {
 		_, ok := img.ConfigValue(metadata.ResourceGroup, schedule.ShareGroup, key)
-		return ok
+		return ok && s.all.hasShareVersion(img)
 	}
 	for _, n := range s.all.cluster.Machines {
 		running := n.Up() && n.Failed == nil && n.Broker.Image() != nil

@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/lockstep/lockstep/core/api"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/coordlog"
 	"github.com/lockstep/lockstep/sim/internal/judge"
@@ -212,7 +211,7 @@ func (s *sharer) missing(g *kmsg.DescribeShareGroupOffsetsResponseGroup) string 
 
 // sharesUnsettled says what the share group still waits for: every record was delivered, and every one is done.
 func (a *Clients) sharesUnsettled() string {
-	if len(a.sharers) == 0 || a.cluster.NewestImage().Feature(api.ShareVersion) == 0 { // an old cluster has no share groups
+	if len(a.sharers) == 0 || !a.hasShareVersion(a.cluster.NewestImage()) {
 		return ""
 	}
 	first := a.sharers[0]
