@@ -89,8 +89,9 @@ var exemptions = [numWaivers]WaiverRow{
 	},
 	FileCorrupt: {
 		Name: "file-corrupt", Promise: "P5", Checkers: []ID{I25, I26},
-		Text: "a segment fails its checksums, or a crash tore a producer snapshot: nothing is " +
-			"rebuilt from that file or compared with it",
+		Text: "a segment fails its checksums, a broker suspects it in a run that corrupts " +
+			"segments, or a crash tore a producer snapshot: nothing is rebuilt from that file " +
+			"or compared with it",
 		Scope: "that file",
 	},
 	ProducerExpired: {

@@ -297,7 +297,10 @@ func (c *Cluster) onSegmentsReplaced(r *Replica, e *event.Event) {
 	r.noteGone(r.FirstAt(from), to)
 }
 
+// GaplessFrom is the offset from which on every replica has every batch.
+func (p *Partition) GaplessFrom() int64 { return max(p.Cleaned.To, p.RepairedFrom) }
+
 // Continues reports whether a log that has reached one offset may continue at another.
 func (p *Partition) Continues(reached, at int64) bool {
-	return at == reached || at > reached && at <= p.Cleaned.To
+	return at == reached || at > reached && at <= p.GaplessFrom()
 }

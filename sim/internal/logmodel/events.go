@@ -85,6 +85,10 @@ func (c *Cluster) applyToReplica(r *Replica, e *event.Event) bool {
 		c.onRecovered(r, e)
 	case event.LogStartMoved:
 		c.onLogStartMoved(r, e)
+	case event.RecordsRepaired:
+		if e.Offset <= r.Local() {
+			r.Partition.RepairedFrom = max(r.Partition.RepairedFrom, e.Offset)
+		}
 	case event.LocalStartMoved:
 		r.LocalStart = e.Offset
 		c.mark(r, dirtyLogStart)

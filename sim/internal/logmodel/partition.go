@@ -69,6 +69,9 @@ type Partition struct {
 	Losses       []LossRange
 	Registration Registration
 	Cleaned      Cleaned
+	// RepairedFrom is the highest offset below which a repair may have left a gap. A repair copies
+	// no records from below the log start.
+	RepairedFrom int64
 	Tier         *Tier // nil unless it is tiered, or once was
 	HasTxns      bool  // it has a transactional batch
 	Txns         Txns

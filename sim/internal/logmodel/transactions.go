@@ -53,7 +53,8 @@ func (c *Cluster) onTxnCommitted(p *Partition, id int32) {
 	if ended := p.applyTxnBatch(id); len(ended) > 0 {
 		c.On.TxnEnded.call(p, TxnEnd{ended, id})
 	}
-	if b.Marker != Open {
+	// A new leader may bring markers that are older than the lost one. They do not replace it.
+	if b.Marker != Open && !p.IsEpochSuperseded(b.Epoch) {
 		delete(lost.Pending, b.Producer)
 	}
 }

@@ -55,7 +55,11 @@ func (t *transactions) predatesElection(p event.Partition, log *storage.Log) boo
 	if t.ends[p].elected != t.elected {
 		t.ends[p] = endAfterElection{t.elected, log.NextOffset()}
 	}
-	return log.LastStableOffset() < t.ends[p].offset
+	// The last stable offset does not show where a transaction began below the log start.
+	return log.LastStableOffset() < t.ends[p].offset ||
+		slices.ContainsFunc(log.Producers(), func(s storage.ProducerState) bool {
+			return s.TxnFirstOffset >= 0 && s.TxnFirstOffset < t.ends[p].offset
+		})
 }
 
 func (a *Checker) hasWrongClock() bool {

@@ -30,6 +30,9 @@ type Derived struct {
 	nodes   []*derivedNode
 	decoder oracle.Decoder
 	sampled int64 // the offset of the last image that was sampled
+	// HasCorruption is whether the run has a fault that corrupts segments. Otherwise a broker's
+	// suspicion of a segment excuses nothing.
+	HasCorruption bool
 }
 
 // The limits that keep the comparisons cheap.
@@ -67,8 +70,7 @@ func (d *Derived) node(id int32) *derivedNode {
 func (d *Derived) Observe(o *inspect.Observation) {
 	switch e := o.Event; e.Kind {
 	case event.Recovered, event.Truncated, event.SegmentRolled, event.CleaningBegan,
-		event.SegmentsReplaced, event.BecameLeader, event.BecameFollower, event.RaftBecame,
-		event.RecordsRepaired:
+		event.SegmentsReplaced, event.BecameLeader, event.BecameFollower, event.RaftBecame:
 		d.observeLog(d.node(o.Node), e, o.T)
 	case event.NodeStarting, event.SnapshotLoaded:
 		d.node(o.Node).derivedImage = derivedImage{}
@@ -98,10 +100,6 @@ func (d *Derived) observeLog(n *derivedNode, e *event.Event, now scheduler.Insta
 		l.sample(l.next, "rolled a segment", now)
 	case event.CleaningBegan:
 		l.compactedTo = max(l.compactedTo, e.Offset+e.Len)
-	case event.RecordsRepaired: // a repair leaves a gap below the log start, as a cleaner would
-		if l.open == nil || e.Offset <= l.open.LogStartOffset() {
-			l.compactedTo = max(l.compactedTo, e.Offset)
-		}
 	case event.SegmentsReplaced:
 		l.sample(e.Offset, "compacted the log", now)
 	}

@@ -93,12 +93,13 @@ type logCheck struct {
 	ledger   *judge.Ledger
 	topicID  [16]byte
 	segments []oracle.Segment
-	// isCorrupt: the broker cannot read the segment that differs. I47 checks its reason.
+	// isCorrupt: the broker has found the segment that differs corrupt, or suspects it.
 	isCorrupt bool
 	snapshots []int64 // the offsets of the producer snapshots that are still to be compared
 }
 
 func (d *Derived) checkLog(l *derivedLog) {
+	l.compactedTo = max(l.compactedTo, d.model.Intern(l.id).RepairedFrom)
 	c := logCheck{derivedLog: l, model: d.model, ledger: d.ledger, topicID: l.open.TopicID()}
 	found := c.run()
 	l.dueFrom = notDue
@@ -107,7 +108,8 @@ func (d *Derived) checkLog(l *derivedLog) {
 	}
 	l.producers = nil
 	if d.ledger.Waives(found.checker, judge.FileCorrupt,
-		c.isCorrupt || slices.ContainsFunc(c.segments, oracle.Segment.IsCorrupt)) {
+		c.isCorrupt && d.HasCorruption ||
+			slices.ContainsFunc(c.segments, oracle.Segment.IsCorrupt)) {
 		return
 	}
 	d.ledger.Compare(found.checker).Fail(found.promise,

@@ -79,9 +79,6 @@ func takeBatches(g *logmodel.RemoteSegment, log []byte) error {
 	if (oracle.Segment{Bytes: log}).IsCorrupt() {
 		return errors.New("has a corrupt batch")
 	}
-	continues := func(reached, at int64) bool { // a repair copies no records below the log start
-		return p.Continues(reached, at) || reached < at && at <= p.Start
-	}
 	next, id := g.Start, int32(none)
 	for _, b := range oracle.Batches(log) {
 		base := b.BaseOffset()
@@ -90,14 +87,14 @@ func takeBatches(g *logmodel.RemoteSegment, log []byte) error {
 			!p.Batches[id].HasForm(logmodel.Form{CRC: record.Batch(b).CRC(), Size: int32(len(b))}) {
 			return fmt.Errorf("has a batch at offset %d that no leader wrote", base)
 		}
-		if !continues(next, base) {
+		if !p.Continues(next, base) {
 			return fmt.Errorf("continues at offset %d, not at %d", base, next)
 		}
 		c := p.Tier.CopyOf(id)
 		c.Live, c.Last, c.Bytes = c.Live+1, g, b
 		g.Batches, next = append(g.Batches, id), b.LastOffset()+1
 	}
-	if !continues(next, g.End) {
+	if !p.Continues(next, g.End) {
 		return fmt.Errorf("ends at offset %d, but at %d in its metadata", next, g.End)
 	}
 	return nil

@@ -18,7 +18,7 @@ import (
 func (c *Checker) checkRemoteState(g *logmodel.RemoteSegment, files *oracle.RemoteFiles) error {
 	p := g.Source
 	replay := &p.Tier.Replay
-	if len(g.Batches) == 0 || g.Start < p.Cleaned.To {
+	if len(g.Batches) == 0 || g.Start < p.GaplessFrom() {
 		replay.Producers = nil
 		log := oracle.Segment{BaseOffset: g.Start, Bytes: files.Log}
 		return inFile("a transaction index", log.CheckCompactedTxnIndex(files.Transactions))
