@@ -81,8 +81,10 @@ func (s *Schedule) drawCorruption(r *rand.Rand, scenario int) {
 	case 5: // log recovery, often of a last batch
 		f.Size, t.Compact = CorruptOffsetOrEpoch, false
 		s.addFault(Fault{Kind: Kill, Target: leader}, at+10*time.Microsecond, second)
-	default:
+	default: // the scrubber, which is the only reader of a follower's log
 		o.useScrubber(pick(r, 2000, 5000))
+		f.Target = pick(r, leader, of(RoleFollower, drawPartition(r, o)))
+		f.Size = pick(r, f.Size, CorruptOffsetOrEpoch)
 	}
 	if f.Size != CorruptSector {
 		o.verifyFetches()
