@@ -165,7 +165,11 @@ func (m *Manager) Swap(p event.Partition, done func(error)) *Log {
 	invariant.Check(CanSwap(old, l), "%s: swap of a log that ends at %d, %d, with one that ends at %d, %d", p, old.written, old.next, l.written, l.next)
 	m.futures.Delete(l)
 	m.logs.ReplaceOrInsert(l)
+	m.leaving = append(m.leaving, old)
 	l.succeed(old, func(err error) {
+		if isFoundAtRestart := old.dir == p.String() && !l.deleted; !isFoundAtRestart {
+			m.leaving = slices.DeleteFunc(m.leaving, func(other *Log) bool { return other == old })
+		}
 		if l.swapFailed {
 			m.logs.Delete(l)
 			old.home.lost[p] = old.topicID

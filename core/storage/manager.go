@@ -23,7 +23,7 @@ type Manager struct {
 	deleting map[event.Partition][]func() // or setting aside: what waits for the end of each
 
 	strays  strays
-	leaving []*Log // that are being set aside
+	leaving []*Log // set aside or swapped out; checkpointed while a restart would open them
 
 	makingFuture map[event.Partition]bool
 	futuresMade  int
@@ -297,7 +297,9 @@ func (m *Manager) Checkpoint(done func(error)) {
 	add := func(l *Log) { all[slices.Index(m.dirs, l.home)].add(l.partition, l.saved()) }
 	m.eachOfAll(add)
 	for _, l := range m.leaving {
-		add(l)
+		if successor := m.Get(l.partition); successor == nil || successor.home != l.home {
+			add(l)
+		}
 	}
 	m.strays.all.Ascend(func(s *stray) bool { s.addTo(&all[slices.Index(m.dirs, s.home)]); return true })
 	var failed error

@@ -1,0 +1,46 @@
+package storage
+
+import (
+	"testing"
+
+	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/disk/simdisk"
+)
+
+// movingScene has a saved log start that points into the remote store, and a complete future log.
+func movingScene(t *testing.T) *tieredScene {
+	s := storyScene(t)
+	s.offload(7)
+	s.log.AdvanceLogStart(5)
+	s.must("save", s.log.SaveLogStart)
+	var future *Log
+	s.must("future", func(done func(error)) {
+		s.m.CreateFuture(s.dirs[1], testPartition, 0, func(l *Log, err error) { future = l; done(err) })
+	})
+	s.must("start", func(done func(error)) { future.StartLike(s.log, done) })
+	for _, b := range s.between(7, 11) {
+		s.replicate(future, b)
+		s.settle(future)
+	}
+	return s
+}
+
+// The objects below a saved log start may be gone, so no restart may find a lower one.
+func TestEveryCrashStateOfASwapKeepsTheSavedLogStart(t *testing.T) {
+	s := movingScene(t)
+	found := s.eachCrash(func(done func(error)) { s.log = s.m.Swap(testPartition, done) }, s.verify)
+	if len(found) != 1 || found[[3]int64{5, 7, 11}] == 0 {
+		t.Errorf("crash states: %v", found)
+	}
+}
+
+func TestAFailedSwapKeepsTheSavedLogStart(t *testing.T) {
+	s := movingScene(t)
+	s.disks[1].FailNext(simdisk.OpWrite, disk.ErrIO)
+	if s.await("swap", func(done func(error)) { s.m.Swap(testPartition, done) }) == nil {
+		t.Fatal("the swap has succeeded")
+	}
+	s.must("checkpoint", s.m.Checkpoint)
+	s.crash()
+	s.expect(5, 7, 11)
+}
