@@ -70,6 +70,7 @@ func (m *Manager) settleFutures(done func(error)) {
 		l := m.Get(f.partition)
 		switch {
 		case !f.dir.IsOnline() || l == nil && isShort:
+			m.keepInCheckpoints(f.dir, f.partition, f.dir.savedOf(f.partition))
 			next(nil)
 		case l == nil:
 			m.promote(f, settled)
@@ -165,13 +166,14 @@ func (m *Manager) Swap(p event.Partition, done func(error)) *Log {
 	invariant.Check(CanSwap(old, l), "%s: swap of a log that ends at %d, %d, with one that ends at %d, %d", p, old.written, old.next, l.written, l.next)
 	m.futures.Delete(l)
 	m.logs.ReplaceOrInsert(l)
-	m.leaving = append(m.leaving, old)
+	m.keepInCheckpoints(old.home, p, old.saved())
 	l.succeed(old, func(err error) {
 		if isFoundAtRestart := old.dir == p.String() && !l.deleted; !isFoundAtRestart {
-			m.leaving = slices.DeleteFunc(m.leaving, func(other *Log) bool { return other == old })
+			m.dropFromCheckpoints(old.home, p)
 		}
 		if l.swapFailed {
 			m.logs.Delete(l)
+			m.keepInCheckpoints(l.home, p, l.saved()) // the old log may have lost its name
 			old.home.lost[p] = old.topicID
 		}
 		done(err)
@@ -238,7 +240,13 @@ func (l *Log) settleFuture(end int64, snapshot []byte, done func(error)) {
 		l.writeEpochs,
 		func(next func(error)) { l.writeSnapshot(end, snapshot, next) },
 		l.syncWritten,
-		l.saveTieredStart,
+		func(next func(error)) {
+			if !l.config.Tiered {
+				next(nil)
+				return
+			}
+			l.saveStart(next) // also on a full disk, unlike saveTieredStart
+		},
 		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
 		func(next func(error)) { l.env.Disk.SyncDir(".", next) })
 }

@@ -23,8 +23,9 @@ type Manager struct {
 	deleting map[event.Partition][]func() // or setting aside: what waits for the end of each
 
 	strays  strays
-	leaving []*Log // set aside or swapped out; checkpointed while a restart would open them
+	leaving []*Log // that are being set aside
 
+	closedLogs   []closedLog
 	makingFuture map[event.Partition]bool
 	futuresMade  int
 	foundFutures []foundFuture // at the start
@@ -297,11 +298,10 @@ func (m *Manager) Checkpoint(done func(error)) {
 	add := func(l *Log) { all[slices.Index(m.dirs, l.home)].add(l.partition, l.saved()) }
 	m.eachOfAll(add)
 	for _, l := range m.leaving {
-		if successor := m.Get(l.partition); successor == nil || successor.home != l.home {
-			add(l)
-		}
+		add(l)
 	}
 	m.strays.all.Ascend(func(s *stray) bool { s.addTo(&all[slices.Index(m.dirs, s.home)]); return true })
+	m.addClosedLogs(all)
 	var failed error
 	sequence(len(m.dirs), func(i int, next func(error)) {
 		d := m.dirs[i]

@@ -35,12 +35,50 @@ func TestEveryCrashStateOfASwapKeepsTheSavedLogStart(t *testing.T) {
 }
 
 func TestAFailedSwapKeepsTheSavedLogStart(t *testing.T) {
-	s := movingScene(t)
-	s.disks[1].FailNext(simdisk.OpWrite, disk.ErrIO)
-	if s.await("swap", func(done func(error)) { s.m.Swap(testPartition, done) }) == nil {
-		t.Fatal("the swap has succeeded")
+	for _, c := range []struct {
+		name string
+		disk int
+		op   simdisk.Op
+	}{
+		{"the new directory fails", 1, simdisk.OpWrite},
+		{"the old directory fails after the rename", 0, simdisk.OpSyncDir},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := movingScene(t)
+			s.disks[c.disk].FailNext(c.op, disk.ErrIO)
+			if s.await("swap", func(done func(error)) { s.m.Swap(testPartition, done) }) == nil {
+				t.Fatal("the swap has succeeded")
+			}
+			s.must("checkpoint", s.m.Checkpoint)
+			s.expectAfterRestart(5, 7, 11)
+		})
 	}
+}
+
+func TestAFutureLogThatWaitsForAMissingDirectoryKeepsItsLogStart(t *testing.T) {
+	s := movingScene(t)
 	s.must("checkpoint", s.m.Checkpoint)
-	s.crash()
-	s.expect(5, 7, 11)
+	s.disks[0].Wipe()
+	s.isShort = true
+	s.killAndOpen()
+	s.must("checkpoint", s.m.Checkpoint)
+	s.isShort = false
+	s.expectAfterRestart(5, 7, 11)
+}
+
+func (s *tieredScene) killAndOpen() {
+	s.t.Helper()
+	s.loop.Kill()
+	for _, d := range s.disks {
+		d.Kill()
+	}
+	s.mustOpen()
+}
+
+func (s *tieredScene) expectAfterRestart(logStart, localStart, end int64) {
+	s.t.Helper()
+	s.killAndOpen()
+	s.log = s.m.Get(testPartition)
+	s.log.SetConfig(s.config)
+	s.expect(logStart, localStart, end)
 }
