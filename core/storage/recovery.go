@@ -423,8 +423,13 @@ func (p *opener) walk(g *segment, size int64, crc bool, done func(error)) {
 		}
 		p.expect = b.NextOffset()
 		l.recent.push(b, g, int32(pos), false, nil)
+		newest := b.MaxTimestamp()
+		if !crc && newest > g.maxTimestamp && !b.CheckCRC() { // the time index knows better
+			newest = g.maxTimestamp
+			l.recent.last().maxTimestamp = newest
+		}
 		l.recent.forget(recentBatches, math.MaxInt64)
-		g.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), l.config.IndexIntervalBytes)
+		g.add(b.LastOffset(), newest, int64(len(b)), l.config.IndexIntervalBytes)
 		return true
 	}
 	s.done = func(_ int64, err error) { done(err) }

@@ -451,3 +451,17 @@ func TestRecoveryKeepsALastBatchAfterAGapThatCompactionHasLeft(t *testing.T) {
 		}
 	}
 }
+
+// Retention would wait for that time.
+func TestCleanStartIgnoresTheTimestampOfACorruptBatch(t *testing.T) {
+	const maxTimestampPos = 35
+	r := newRotting(t, 1, 5)
+	last, o := len(r.good)-1, r.options(smallConfig())
+	r.must("close", r.l.Close)
+	r.flip(last, maxTimestampPos, 4)
+	o.Clean = true
+	r.l = r.open(o)
+	if got, want := r.l.active.maxTimestamp, r.good[last].MaxTimestamp(); got != want {
+		t.Errorf("the latest timestamp is %d, want %d", got, want)
+	}
+}
