@@ -132,7 +132,7 @@ func (r *repair) rewrite(done func(error)) {
 		bad := r.ranges[i]
 		steps(func(err error) { pos, offset = bad.end, bad.to; next(err) },
 			func(next func(error)) { r.copyValid(pos, bad.pos, offset, next) },
-			func(next func(error)) { r.copyFetched(bad.from, bad.to, next) })
+			func(next func(error)) { r.copyFetched(bad, next) })
 	}, func(err error) {
 		if err != nil {
 			done(err)
@@ -177,20 +177,53 @@ func (r *repair) copyValid(pos, end, offset int64, done func(error)) {
 	})
 }
 
-// copyFetched writes other replicas' batches for the offsets [from, to).
-func (r *repair) copyFetched(from, to int64, done func(error)) {
-	if from >= to {
+// copyFetched writes other replicas' batches for what is left of a range.
+func (r *repair) copyFetched(rest corruptRange, done func(error)) {
+	if rest.from >= rest.to {
 		done(nil)
 		return
 	}
-	r.fetch(from, to, func(batches []byte, reached int64, err error) {
-		if err != nil {
+	r.fetch(rest.from, rest.to, func(batches []byte, reached int64, err error) {
+		switch {
+		case errors.Is(err, ErrNoGoodCopy):
+			r.copyOwnRest(rest, err, done)
+		case err != nil:
 			done(err)
+		default:
+			rest.from, rest.pos = reached, rest.pos+int64(len(batches))
+			steps(done,
+				func(next func(error)) { r.append(batches, next) },
+				func(next func(error)) { r.copyFetched(rest, next) })
+		}
+	})
+}
+
+// copyOwnRest keeps the segment's own batches if they are valid and fill the rest of a range
+// exactly. Otherwise it fails with missing.
+//
+// Counter-example without it: a flipped bit raises offset 16 to 17, so the range has both batches.
+// The only follower has 16, and cannot fetch 17 until the repair is over.
+func (r *repair) copyOwnRest(rest corruptRange, missing error, done func(error)) {
+	if r.seg.removed || r.seg.file == nil || rest.pos >= rest.end {
+		done(missing)
+		return
+	}
+	next := rest.from
+	continues := func(b record.Batch, _ int64) bool {
+		if b.BaseOffset() != next {
+			return false
+		}
+		next = b.NextOffset()
+		return true
+	}
+	check := r.log.checkOf(r.seg, rest.from)
+	scan := checkedScan{r.seg.file, check, rest.pos, rest.end, 0, continues}
+	r.log.scanChecked(scan, func(found scanResult) {
+		if found.err != nil || found.pos < rest.end || next != rest.to {
+			done(missing)
 			return
 		}
-		steps(done,
-			func(next func(error)) { r.append(batches, next) },
-			func(next func(error)) { r.copyFetched(reached, to, next) })
+		r.copyValid(rest.pos, rest.end, rest.from, done)
 	})
 }
 

@@ -465,3 +465,20 @@ func TestCleanStartIgnoresTheTimestampOfACorruptBatch(t *testing.T) {
 		t.Errorf("the latest timestamp is %d, want %d", got, want)
 	}
 }
+
+func TestRepairNeedsNoCopyOfAValidBatchThatContradictsItsPredecessor(t *testing.T) {
+	for _, c := range []struct {
+		flipped int // a batch of one record, at an even offset, or its successor
+		want    error
+	}{{3, nil}, {4, ErrNoGoodCopy}} {
+		r := newRotting(t, 1, 7)
+		r.flip(c.flipped, 7, 0)
+		r.inspectAll()
+		if err := r.repair(r.good[:4]); !errors.Is(err, c.want) {
+			t.Fatalf("batch %d: %v, want %v", c.flipped, err, c.want)
+		}
+		if c.want == nil {
+			r.expectContent(r.good)
+		}
+	}
+}
