@@ -103,20 +103,28 @@ func (c *Controller) lookForSilence() {
 }
 
 // quietBrokers returns the active brokers that were last heard over half of the timeout ago, and
-// one that this controller has never heard, or none.
+// one that this controller has never heard, or has acted on and still does not hear, or none.
 func (c *Controller) quietBrokers() (quiet []*contact, unheard int32) {
 	unheard = none
 	c.img.Brokers(func(b *metadata.Broker) bool {
 		switch k := c.contactOf(b.ID); {
-		case k == nil || !b.Active() || c.hasActedOn(k):
+		case k == nil || !b.Active():
+		case c.hasActedOn(k): // it is still active if it keeps a partition that has no other replica
+			if c.isQuiet(k) {
+				unheard = b.ID
+			}
 		case !k.hearing.isHeard:
 			unheard = b.ID
-		case c.env.Loop.Now().Sub(k.hearing.at) > c.cfg.FastFailover.Silence/2:
+		case c.isQuiet(k):
 			quiet = append(quiet, k)
 		}
 		return true
 	})
 	return quiet, unheard
+}
+
+func (c *Controller) isQuiet(k *contact) bool {
+	return c.env.Loop.Now().Sub(k.hearing.at) > c.cfg.FastFailover.Silence/2
 }
 
 // whyDeaf returns why the controller may not hear healthy brokers, or "". Each look calls it once.
