@@ -47,12 +47,19 @@ func TestNodeWhoseDiskHangsLeavesItsISRsAndReturns(t *testing.T) {
 	client := newClient(t, seeds)
 	createTopic(t, client, partitions, 3, "2")
 	victim := activeNode(t, nodes)
-	dir := filepath.Join(victim.data(), topic+"-0")
-	eventually(t, "the replica exists", func() bool {
-		_, err := os.Stat(dir)
-		return err == nil
+	var dir string
+	eventually(t, "the node has a follower replica", func() bool {
+		topics, _ := kadm.NewClient(client).ListTopics(t.Context(), topic)
+		for _, p := range topics[topic].Partitions.Sorted() {
+			dir = filepath.Join(victim.data(), fmt.Sprintf("%s-%d", topic, p.Partition))
+			_, err := os.Stat(filepath.Join(dir, "00000000000000000000.log"))
+			if err == nil && p.Leader > 0 && nodes[p.Leader-1] != victim {
+				return true
+			}
+		}
+		return false
 	})
-	// A log writes its leader epoch file before its first record.
+	// A follower writes its leader epoch file before its first record; a leader may have done so.
 	release := holdOpen(t, filepath.Join(dir, "leader-epoch-checkpoint.tmp"))
 	w := startWorkload(t, seeds, partitions)
 	victim.awaitLog("leader-epoch-checkpoint.tmp has not ended")
