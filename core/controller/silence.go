@@ -102,14 +102,15 @@ func (c *Controller) lookForSilence() {
 	}
 }
 
-// quietBrokers returns the active brokers that were last heard over half of the timeout ago, and
-// one that this controller has never heard, or has acted on and still does not hear, or none.
+// quietBrokers returns the active brokers that the controller last heard over half of the timeout
+// ago. unheard is a broker that the controller has never heard, or a quiet broker on which the
+// controller has already acted. Without such a broker, unheard is none.
 func (c *Controller) quietBrokers() (quiet []*contact, unheard int32) {
 	unheard = none
 	c.img.Brokers(func(b *metadata.Broker) bool {
 		switch k := c.contactOf(b.ID); {
 		case k == nil || !b.Active():
-		case c.hasActedOn(k): // it is still active if it keeps a partition that has no other replica
+		case c.hasActedOn(k): // a broker stays active while it keeps a last in-sync replica
 			if c.isQuiet(k) {
 				unheard = b.ID
 			}

@@ -301,15 +301,7 @@ func TestStartAfterRemoteRejectsCorruptState(t *testing.T) {
 func TestEveryCrashStateOfATieredSwapKeepsTheRemotePart(t *testing.T) {
 	s := storyScene(t)
 	s.offload(5)
-	var future *Log
-	s.must("future", func(done func(error)) {
-		s.m.CreateFuture(s.dirs[1], testPartition, 0, func(l *Log, err error) { future = l; done(err) })
-	})
-	s.must("start", func(done func(error)) { future.StartLike(s.log, done) })
-	for _, b := range s.between(5, 11) {
-		s.replicate(future, b)
-		s.settle(future)
-	}
+	s.copyToFuture(5, 11)
 	s.offload(6)
 	s.log.SetCopiedUpTo(11)
 	found := s.eachCrash(func(done func(error)) { s.log = s.m.Swap(testPartition, done) }, s.verify)

@@ -7,21 +7,26 @@ import (
 	"github.com/lockstep/lockstep/disk/simdisk"
 )
 
+// copyToFuture makes a future log in the second directory, with the batches in [from, upTo).
+func (s *tieredScene) copyToFuture(from, upTo int64) {
+	var future *Log
+	s.must("future", func(done func(error)) {
+		s.m.CreateFuture(s.dirs[1], testPartition, 0, func(l *Log, err error) { future = l; done(err) })
+	})
+	s.must("start", func(done func(error)) { future.StartLike(s.log, done) })
+	for _, b := range s.between(from, upTo) {
+		s.replicate(future, b)
+		s.settle(future)
+	}
+}
+
 // movingScene has a saved log start that points into the remote store, and a complete future log.
 func movingScene(t *testing.T) *tieredScene {
 	s := storyScene(t)
 	s.offload(7)
 	s.log.AdvanceLogStart(5)
 	s.must("save", s.log.SaveLogStart)
-	var future *Log
-	s.must("future", func(done func(error)) {
-		s.m.CreateFuture(s.dirs[1], testPartition, 0, func(l *Log, err error) { future = l; done(err) })
-	})
-	s.must("start", func(done func(error)) { future.StartLike(s.log, done) })
-	for _, b := range s.between(7, 11) {
-		s.replicate(future, b)
-		s.settle(future)
-	}
+	s.copyToFuture(7, 11)
 	return s
 }
 
