@@ -44,12 +44,15 @@ type Source struct {
 	CountFrom string // the origin of Count
 	HasRacks  bool   // the nodes get their broker.rack when they start
 	IsTopic   bool   // the settings are a topic's configs, and replication.factor
+	IsClient  bool   // the source is no node, even if it has a broker's keys
+
+	Includes []string // the other resources that the settings come from
 }
 
 // Input is a file or a source that was read.
 type Input struct {
 	Name string `json:"name"`
-	As   string `json:"as"` // "producer", "topic", or a number of nodes
+	As   string `json:"as"` // "producer", "topic", "settings" of another input, or a number of nodes
 }
 
 // Assumed is the From of a number of machines that the files do not give.

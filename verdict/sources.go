@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -34,10 +35,24 @@ func (r *reader) readSource(s Source) error {
 		return nil
 	}
 	before := len(r.nodes)
-	err := r.readProperties(s.Name, slices.Clone(s.Properties))
+	props := slices.DeleteFunc(slices.Clone(s.Properties), func(p config.Property) bool {
+		return s.IsClient && isServers(keyOf(p.Key))
+	})
+	err := r.readProperties(s.Name, props)
+	if len(props) < len(s.Properties) {
+		if errors.Is(err, errNoSettings) {
+			return fmt.Errorf("%s counts as an application, so it %w", s.Name, errNoSettings)
+		}
+		r.note("%s counts as an application, so its broker settings are ignored", s.Name)
+	}
 	r.hasRacks = r.hasRacks || s.HasRacks
 	if err == nil && len(r.nodes) > before && s.Count > 0 {
 		r.repeat(r.nodes[before], s)
+	}
+	for _, name := range s.Includes {
+		if input := (Input{name, "settings"}); err == nil && !slices.Contains(r.inputs, input) {
+			r.inputs = append(r.inputs, input)
+		}
 	}
 	return err
 }

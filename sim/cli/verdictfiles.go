@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -31,8 +32,9 @@ func addVerdictFiles(q *verdict.Question, files []string) (notes []string, err e
 	}
 	q.Sources = yaml.Sources()
 	if len(yamlFiles) > 0 && len(q.Sources) == 0 {
-		return nil, fmt.Errorf("%s has no settings of a broker, such as KAFKA_NODE_ID or KAFKA_LISTENERS",
+		problem := fmt.Sprintf("%s has no settings of a broker, such as KAFKA_NODE_ID or KAFKA_LISTENERS",
 			strings.Join(yamlFiles, ", "))
+		return nil, errors.New(strings.Join(append([]string{problem}, yaml.Notes...), "\n"))
 	}
 	return yaml.Notes, nil
 }

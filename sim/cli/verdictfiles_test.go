@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -43,5 +44,28 @@ func TestVerdictReportsWhatItReadAssumedAndIgnored(t *testing.T) {
 				t.Errorf("%s: no %q in\n%s", file, want, &out)
 			}
 		}
+	}
+}
+
+// Each topic searches all documents for its cluster, which must not exhaust the limit for aliases.
+func TestVerdictReadsHundredsOfKafkaTopics(t *testing.T) {
+	const topics = 500
+	const resource = "---\napiVersion: kafka.strimzi.io/v1\nkind: %s\nmetadata: {name: n%d}\nspec: %s\n"
+	var text []byte
+	for i := range topics {
+		text = fmt.Appendf(text, resource, "KafkaTopic", i, "{replicas: 4}")
+	}
+	text = fmt.Appendf(text, resource, "Kafka", 0, "{kafka: {replicas: 5}}")
+	file := filepath.Join(t.TempDir(), "cluster.yaml")
+	if err := os.WriteFile(file, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	r, err := (&verdictOptions{seeds: 1, workers: 1}).read([]string{file})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ignored := strings.Count(strings.Join(r.Notes, "\n"), "the runs have one topic, KafkaTopic n0")
+	if !strings.HasPrefix(r.Summary, "5 brokers") || r.Setup.Topic.RF != 4 || ignored != topics-1 {
+		t.Errorf("%s; %d topics ignored", r.Summary, ignored)
 	}
 }

@@ -18,6 +18,8 @@ type document struct {
 	kind     string            // of a Kubernetes resource
 	found    []config.Property // anywhere in it
 	isMerged bool              // into the sources of another document
+
+	configMaps []string // that its pods use
 }
 
 func (f *file) addDocument(label string) error {
@@ -67,6 +69,7 @@ func (r *Reader) documentSources() (all []Source) {
 		case d.isMerged || d.root.Tag == "!!null":
 		case len(sources[i]) > 0:
 			all = append(all, sources[i]...)
+			d.noteEphemeralStorage()
 		case d.kind != "":
 			ignored = append(ignored, strings.TrimSpace(d.kind+" "+d.name()))
 		default:
@@ -82,6 +85,7 @@ func (r *Reader) documentSources() (all []Source) {
 func (d *document) sources() []Source {
 	isSpring := func(e entry) bool { return strings.HasPrefix(e.key.Value+".", "spring.") }
 	s := Source{Name: d.label, Properties: d.found}
+	s.IsClient = d.kind == "Job" || d.kind == "CronJob" || isApplication(d.found)
 	switch {
 	case d.isStrimzi():
 		return d.strimziSources()
@@ -89,6 +93,9 @@ func (d *document) sources() []Source {
 		return d.workloadSources()
 	case d.chart() != nil:
 		return d.helmSources()
+	case (&chart{d.file}).hasSections():
+		d.note("%s: replicaCount is ignored, because nothing shows that the chart is Kafka's; "+
+			"if it is, put kafka in the file's name", d.label)
 	case slices.ContainsFunc(d.entries(d.root, 0), isSpring):
 		s.Properties = d.kafkaPaths("", d.root, 0)
 	}

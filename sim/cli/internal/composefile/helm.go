@@ -3,6 +3,7 @@ package composefile
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/lockstep/lockstep/core/config"
 	"go.yaml.in/yaml/v3"
@@ -26,10 +27,12 @@ func (d *document) chart() *chart {
 	}
 	for _, root := range []*yaml.Node{d.at("kafka"), d.at("cp-kafka"), d.root} {
 		c := &chart{&file{Reader: d.Reader, path: d.path, root: root}}
+		props := c.settings(root, 0)
 		isKafka := c.at("zookeeper").Kind != 0 || c.at("kraft").Kind != 0 ||
-			c.at("defaultReplicationFactor").Kind != 0 || hasNodeMark(c.settings(root, 0)) ||
+			c.at("defaultReplicationFactor").Kind != 0 ||
+			hasMark(props, nodeMarks) && !isApplication(props) ||
 			root != d.root && c.at("replicas").Kind == 0 // an application means its topics' replicas
-		if c.hasSections() || isKafka && c.count() != nil {
+		if c.hasSections() && (isKafka || c.hasKafkaSections(props)) || isKafka && c.count() != nil {
 			return c
 		}
 	}
@@ -38,6 +41,16 @@ func (d *document) chart() *chart {
 
 func (c *chart) hasSections() bool {
 	return c.at("controller", "replicaCount").Kind != 0 || c.at("broker", "replicaCount").Kind != 0
+}
+
+// hasKafkaSections tells Kafka's controller and broker from another chart's, such as ingress-nginx.
+func (c *chart) hasKafkaSections(props []config.Property) bool {
+	has := func(path ...string) bool { return c.at(path...).Kind != 0 }
+	return has("controller") && has("broker") || has("controller", "controllerOnly") ||
+		has("listeners", "client") || has("sasl") || has("provisioning", "topics") ||
+		brokerImage.MatchString(c.at("image", "repository").Value) ||
+		strings.Contains(strings.ToLower(filepath.Base(c.path)), "kafka") ||
+		slices.ContainsFunc(props, func(p config.Property) bool { return config.IsKnown(p.Key) })
 }
 
 // count returns the number of brokers of a chart without sections, or nil.

@@ -184,16 +184,12 @@ func (s *service) properties() (props []config.Property) {
 	return slices.Concat(props, bitnami, apache)
 }
 
-// nodeMarks are variables that the tools around a cluster do not have.
-var nodeMarks = []string{
-	"NODE_ID", "BROKER_ID", "PROCESS_ROLES", "LISTENERS", "ADVERTISED_LISTENERS", "ADVERTISED_HOST_NAME",
-	"CONTROLLER_QUORUM_VOTERS", "DEFAULT_REPLICATION_FACTOR", "MIN_INSYNC_REPLICAS", "NUM_PARTITIONS",
-	"OFFSETS_TOPIC_REPLICATION_FACTOR",
-}
-
 // isNode reports whether the service runs a broker or a controller. Confluent's examples give their
 // setup containers KAFKA_BROKER_ID=ignored.
 func (s *service) isNode() bool {
+	if isApplication(s.properties()) {
+		return false
+	}
 	return slices.ContainsFunc(s.properties(), func(p config.Property) bool {
 		name := strings.TrimPrefix(strings.TrimPrefix(p.Key, "KAFKA_"), "CFG_")
 		isMark := slices.Contains(nodeMarks, name) || p.Key == "KAFKA_CFG_ZOOKEEPER_CONNECT"

@@ -38,8 +38,11 @@ func (d *document) strimziSources() []Source {
 		if cluster == nil {
 			cluster = d // it has no config
 		}
-		cluster.isMerged = cluster != d
-		return d.counted(cluster.strimziNode(s.Name, strings.Join(roles, ",")), replicas)
+		s = cluster.strimziNode(s.Name, strings.Join(roles, ","))
+		if cluster != d {
+			cluster.isMerged, s.Includes = true, []string{"Kafka " + cluster.name()}
+		}
+		return d.counted(s, replicas)
 	case d.kind == "KafkaTopic":
 		s.IsTopic, s.Properties = true, d.settings(d.at("spec", "config"), 0)
 		if replicas.Kind != 0 {

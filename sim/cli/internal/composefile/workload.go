@@ -13,6 +13,7 @@ import (
 func (d *document) workloadSources() []Source {
 	pod := d.at("spec", "template", "spec")
 	var shared, own []config.Property
+	runsKafka := false
 	for _, volume := range d.items(d.get(pod, "volumes")) {
 		shared = append(shared, d.configMap(d.get(volume, "configMap")).found...)
 	}
@@ -20,10 +21,16 @@ func (d *document) workloadSources() []Source {
 		for _, from := range d.items(d.get(container, "envFrom")) {
 			shared = append(shared, d.configMap(d.get(from, "configMapRef")).found...)
 		}
+		runsKafka = runsKafka || d.runsKafka(container)
 		own = slices.Concat(own, d.references(container), d.overrides(container))
 	}
 	s := Source{Name: d.kind + " " + d.name(), Properties: slices.Concat(shared, d.found, own)}
-	if !hasNodeMark(s.Properties) { // a tool or an application
+	// An application's Deployment may use the brokers' ConfigMap.
+	isNode := hasMark(slices.Concat(d.found, own), identityMarks) ||
+		d.kind == "StatefulSet" && hasMark(shared, identityMarks) ||
+		runsKafka && !isApplication(s.Properties)
+	s.IsClient, s.Includes = !isNode, d.configMaps
+	if !hasMark(s.Properties, nodeMarks) { // a tool or an application
 		s.Properties = slices.DeleteFunc(s.Properties, func(p config.Property) bool {
 			return p.Key == "KAFKA_ZOOKEEPER_CONNECT"
 		})
@@ -35,12 +42,20 @@ func (d *document) workloadSources() []Source {
 	return d.counted(s, d.at("spec", "replicas"))
 }
 
+// runsKafka reports whether a container has a broker's image or start script.
+func (d *document) runsKafka(container *yaml.Node) bool {
+	words := slices.Concat(d.items(d.get(container, "command")), d.items(d.get(container, "args")))
+	starts := func(word *yaml.Node) bool { return strings.Contains(word.Value, "kafka-server-start") }
+	return brokerImage.MatchString(d.get(container, "image").Value) ||
+		slices.ContainsFunc(words, starts)
+}
+
 // configMap returns the ConfigMap that a reference names, or an empty document.
 func (d *document) configMap(ref *yaml.Node) *document {
 	if name := d.get(ref, "name"); name.Kind != 0 {
 		for _, m := range d.documents {
 			if m.kind == "ConfigMap" && m.name() == name.Value {
-				m.isMerged = true
+				m.isMerged, d.configMaps = true, append(d.configMaps, "ConfigMap "+m.name())
 				return m
 			}
 		}
@@ -78,12 +93,4 @@ func (d *document) overrides(container *yaml.Node) (props []config.Property) {
 		}
 	}
 	return props
-}
-
-// hasNodeMark is service.isNode for variables and keys.
-func hasNodeMark(props []config.Property) bool {
-	return slices.ContainsFunc(props, func(p config.Property) bool {
-		name := strings.TrimPrefix(strings.TrimPrefix(p.Key, "KAFKA_"), "CFG_")
-		return slices.Contains(nodeMarks, strings.ToUpper(strings.ReplaceAll(name, ".", "_")))
-	})
 }

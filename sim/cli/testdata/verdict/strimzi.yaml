@@ -7,7 +7,7 @@ spec: {replicas: 1, roles: [controller]}
 apiVersion: kafka.strimzi.io/v1beta2
 kind: KafkaNodePool
 metadata: {name: data}
-spec: {replicas: 5, roles: [broker]}
+spec: {replicas: 5, roles: [broker], storage: {type: jbod, volumes: [{type: ephemeral}]}}
 ---
 apiVersion: kafka.strimzi.io/v1beta2
 kind: KafkaNodePool
@@ -40,3 +40,5 @@ spec: {replicas: 2, config: {key.converter: x}}
 # want: Not modelled: retention.ms
 # want: KafkaTopic logs is ignored
 # want: ignored documents: KafkaNodePool foreign, KafkaConnect etl
+# want: Kafka shop as settings
+# want: strimzi.yaml:10: ephemeral storage is ignored
