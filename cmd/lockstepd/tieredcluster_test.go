@@ -259,7 +259,7 @@ func (c *tieredCluster) wipeAndElectAReplica() {
 	var order kadm.AlterPartitionAssignmentsReq
 	var partitions kadm.TopicsSet
 	for partition := range int32(tieredPartitions) {
-		p.awaitLog(fmt.Sprintf("%s-%d: restored leader epochs and producers", topic, partition))
+		p.awaitLog(fmt.Sprintf("%s-%d: restored its state from a remote segment", topic, partition))
 		order.Assign(topic, partition, []int32{id, id%3 + 1, (id+1)%3 + 1})
 		partitions.Add(topic, partition)
 	}

@@ -133,6 +133,29 @@ func TestStoreOfAnEarlierReleaseGetsTheMarker(t *testing.T) {
 	}
 }
 
+func TestStoreThatDeniesReadsOfMissingKeysGetsTheMarker(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	denial := w.bucket.Inject(simstore.Fault{Kind: simstore.Reject, Ops: simstore.OpGet})
+	w.bucket.Observe(func(simstore.Change) { denial.Heal() })
+	w.fill(1)
+	w.expectAll()
+}
+
+func TestReadFromTheWrongStoreReportsNoCorruptSegment(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	w.fill(1)
+	w.bucket = simstore.New(w.world, 2, simstore.Options{})
+	w.restartAlone()
+	for range 5 {
+		ask[*kmsg.FetchResponse](w.clients[0], fetchRequest(11, "t", [16]byte{}, 0, 0))
+		w.wait(time.Second)
+	}
+	n := w.nodes[0]
+	if n.count(event.RemoteStoreUnmarked) == 0 || n.count(event.RemoteSegmentCorrupt) > 0 {
+		t.Errorf("events %v", n.remoteEvents)
+	}
+}
+
 func TestDeletionWaitsForTheRightStore(t *testing.T) {
 	w := newTieredWorld(t, 1)
 	w.fill(2)

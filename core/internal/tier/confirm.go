@@ -92,12 +92,9 @@ func (t *partition) confirmNext(from int64) {
 	}
 	s := t.spanToRead(v, from)
 	end, c.reading = min(end, s.end), true
-	t.m.verifiers.acquire(func() {
-		t.readBack(s.segment, from, end, func(reached int64, err error) {
-			t.m.env.Loop.Defer(t.m.verifiers.release)
-			c.reading = false
-			t.onReadBack(s.segment, confirmation{from, reached, t.m.now()}, err)
-		})
+	t.queueReadBack(s.segment, from, end, func(reached int64, err error) {
+		c.reading = false
+		t.onReadBack(s.segment, confirmation{from, reached, t.m.now()}, err)
 	})
 }
 

@@ -97,8 +97,9 @@ func (k *marker) onMissing() {
 }
 
 // adopt tries the segments that the broker knows first, which spares it the other shards.
+// Without s3:ListBucket, S3 denies the read of a missing key, so a denied marker may be missing.
 func (k *marker) adopt(err error) {
-	if !errors.Is(err, errUnmarked) {
+	if !mayBeMissing(err) {
 		k.end(err)
 		return
 	}
@@ -112,6 +113,10 @@ func (k *marker) adopt(err error) {
 			}
 		})
 	})
+}
+
+func mayBeMissing(err error) bool {
+	return errors.Is(err, errUnmarked) || errors.Is(err, disk.ErrStoreRejected)
 }
 
 // syncFrom reads the partitions of the metadata topic from an index on.

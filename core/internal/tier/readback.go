@@ -17,6 +17,16 @@ type readBack struct {
 	err      error // of the first block
 }
 
+// queueReadBack is readBack for a caller that holds no copier's slot.
+func (t *partition) queueReadBack(s *segment, from, upTo int64, done func(int64, error)) {
+	t.m.verifiers.acquire(func() {
+		t.readBack(s, from, upTo, func(reached int64, err error) {
+			t.m.env.Loop.Defer(t.m.verifiers.release)
+			done(reached, err)
+		})
+	})
+}
+
 // readBack reads the offsets [from, upTo) of a segment, unless the partition's role changes.
 // done gets the end of the verified offsets, also after an error.
 func (t *partition) readBack(s *segment, from, upTo int64, done func(reached int64, err error)) {

@@ -166,18 +166,14 @@ func (r *resumption) verifies() bool {
 		return false
 	}
 	r.isLoading, r.obstacle = true, "it is reading back the copies of its local records"
-	m := r.t.m
-	m.verifiers.acquire(func() {
-		r.t.readBack(s.segment, from, s.end, func(reached int64, err error) {
-			m.env.Loop.Defer(m.verifiers.release)
-			r.isLoading, r.verified, r.hasBadCopy = false, min(reached, s.end), isOfObject(err)
-			if err == nil {
-				r.verified = s.end // compaction may have removed its last records
-			} else if !r.hasBadCopy {
-				r.fail(s.segment, err)
-			}
-			m.after(0, r.next)
-		})
+	r.t.queueReadBack(s.segment, from, s.end, func(reached int64, err error) {
+		r.isLoading, r.verified, r.hasBadCopy = false, min(reached, s.end), isOfObject(err)
+		if err == nil {
+			r.verified = s.end // compaction may have removed its last records
+		} else if !r.hasBadCopy {
+			r.fail(s.segment, err)
+		}
+		r.t.m.after(0, r.next)
 	})
 	return true
 }

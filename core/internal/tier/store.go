@@ -102,11 +102,11 @@ func (s *store) probe() {
 	s.probing = true
 	s.m.marker.verify(func(err error) {
 		s.probing = false
-		switch h := &s.health[opRead]; {
-		case errors.Is(err, errUnmarked):
+		if mayBeMissing(err) {
 			s.m.marker.onMissing()
-			fallthrough
-		case err == nil:
+		}
+		switch h := &s.health[opRead]; {
+		case err == nil || errors.Is(err, errUnmarked):
 			s.forgetFailures(opWrite)
 			s.forgetFailures(opDelete)
 		case h.failures > 0 && !h.failing:
@@ -222,8 +222,23 @@ func (m *Manager) reportCorrupt(seg *segment, err error) {
 	}
 	seg.reported = true
 	s.sync(func() {
-		if seg.State == remotelog.CopyFinished {
+		switch {
+		case seg.State != remotelog.CopyFinished:
+		case errors.Is(err, disk.ErrNotExist):
+			m.reportMissing(seg, err)
+		default:
 			m.emitCorrupt(&seg.Segment, err)
+		}
+	})
+}
+
+// reportMissing blames the store instead of the segment if the marker is missing too.
+func (m *Manager) reportMissing(seg *segment, err error) {
+	m.marker.verify(func(unmarked error) {
+		if seg.reported = unmarked == nil; seg.reported {
+			m.emitCorrupt(&seg.Segment, err)
+		} else if errors.Is(unmarked, errUnmarked) {
+			m.marker.onMissing()
 		}
 	})
 }

@@ -61,7 +61,8 @@ var eventLines = [event.NumKinds]eventLine{
 		"%s: appended offsets %d to %d in epoch %d", partition, offset, last, epoch),
 	event.Written: says(loggerLog, levelTrace, "%s: wrote up to offset %d", partition, offset),
 	event.Truncated: says(loggerLog, levelInfo,
-		"truncated %s to offset %d: the log diverged from the leader's", partition, offset),
+		"truncated %s to offset %d: the log diverged from the leader's, or ends before the "+
+			"remote segments", partition, offset),
 	event.Recovered: {logger: loggerLog, level: levelWarn, text: recovered,
 		levelOf: func(_ *node, e *event.Event) level { return levelIf(e.Len == 0, levelDebug, levelWarn) }},
 	event.LogStartMoved: says(loggerLog, levelDebug, "%s: moved the log start offset to %d", partition, offset),
@@ -242,8 +243,8 @@ var eventLines = [event.NumKinds]eventLine{
 			"has them copies them again. "+
 			"Otherwise consumers stop there: restore its objects, or move the consumers past it", remoteSegment, segmentCause)),
 	event.RemoteStateRestored: says(loggerRemote, levelInfo,
-		"%s: restored leader epochs and producers from the object store; this replica continues "+
-			"from offset %d", partition, offset),
+		"%s: restored its state from a remote segment; this replica continues from offset %d",
+		partition, offset),
 	event.RemoteResumeWaiting: says(loggerRemote, levelWarn,
 		"%s is unavailable: this broker is elected, but the object store may have records after "+
 			"its log end offset %d, and it cannot continue after them yet: %s. Repair that, or "+
