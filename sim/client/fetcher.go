@@ -21,6 +21,7 @@ type fetcher struct {
 	asleep   bool
 	sentAt   scheduler.Instant // of the last request
 
+	fullFetches  int
 	sessionID    int32
 	sessionEpoch int32
 	session      []sessionPart // what the broker's session holds; of a full fetch, what was asked for
@@ -58,9 +59,20 @@ func (f *fetcher) poll() {
 	if len(f.current) == 0 && (f.sessionID == 0 || len(f.session) == 0) {
 		return
 	}
+	if f.sessionID == 0 {
+		f.rotate()
+	}
 	f.buildRequest()
 	f.busy, f.sentAt = true, c.Loop.Now()
 	c.Send(f.broker, &f.req, c.Timeout, f, false)
+}
+
+// rotate lets each partition come first in turn. Only the first partition with records gets a batch
+// that exceeds the limits, and without a session the broker keeps the order of the request.
+func (f *fetcher) rotate() {
+	first := f.fullFetches % len(f.current)
+	f.current = slices.Delete(append(f.current, f.current[:first]...), 0, first)
+	f.fullFetches++
 }
 
 func (f *fetcher) buildRequest() {

@@ -239,8 +239,8 @@ func (s *Progress) canAcknowledge(reg *metadata.Partition) bool {
 	if t == nil || !s.IsHealthy(c.ByID(reg.Leader)) {
 		return false
 	}
-	if c.IsResuming(reg) && s.Chaos.Lasts(func(*fault.Strike) bool { return true }) {
-		return false // it also needs the store and __remote_log_metadata; A3 bounds that wait
+	if c.IsResuming(reg) && !s.canResume() {
+		return false
 	}
 	healthy := 0
 	for _, id := range reg.ISR {
@@ -254,6 +254,18 @@ func (s *Progress) canAcknowledge(reg *metadata.Partition) bool {
 		}
 	}
 	return healthy >= min(max(t.MinISR, s.configuredMinISR(reg.Topic)), len(reg.Replicas))
+}
+
+// canResume reports whether the object store and __remote_log_metadata work.
+func (s *Progress) canResume() bool {
+	log, img := &s.Schedule.Options.Tier.Log, s.Cluster.NewestImage()
+	for i := range log.Partitions {
+		reg := img.Partition(event.Partition{Topic: log.Name, Index: int32(i)})
+		if reg == nil || !s.canAcknowledge(reg) {
+			return false
+		}
+	}
+	return !s.Chaos.Lasts(func(k *fault.Strike) bool { return k.Fault.Kind.Has(schedule.FailsStore) })
 }
 
 // configuredMinISR is a topic's min.insync.replicas. An operator may have changed it, and the
