@@ -33,8 +33,13 @@ func (k *call) fetch() {
 		k.replyFetched(&wire.FetchResponse{ErrorCode: err.Code}, nil)
 		return
 	}
-	f.refuseUnauthorized()
-	k.server.Replicas.Fetch(k.server.Replicas.Hurried(f.params()), f.onDone)
+	params := f.params()
+	if f.session != nil {
+		f.coverSession(&params)
+	}
+	params.Entries = f.covered.Entries
+	f.refuseUnauthorized(&params)
+	k.server.Replicas.Fetch(k.server.Replicas.Hurried(params), f.onDone)
 }
 
 func fetchAPI() descriptor {
@@ -56,16 +61,13 @@ func (k *call) replyFetched(resp *wire.FetchResponse, release func()) {
 	k.replyChunks(k.sending, release)
 }
 
-// fetchCall is one Fetch on its way: the partitions it covers, in serving order, and the part of
-// the session behind each, if there is a session. It is used again for another.
+// fetchCall is one Fetch on its way. It is used again for another.
 type fetchCall struct {
 	*call
 	fetch       *kmsg.FetchRequest
 	session     *session
-	epoch       int32 // of the session's next request
 	incremental bool
-	parts       []*sessionPart // of the session; as long as entries, or empty
-	entries     []replica.FetchEntry
+	covered     replica.SessionFetch // without a session, only its Entries are used
 	resp        wire.FetchResponse
 	onDone      func([]wire.FetchPartition, func()) // complete, bound once
 }
@@ -86,30 +88,28 @@ func (s *Server) newFetchCall(k *call, req *kmsg.FetchRequest) *fetchCall {
 // free makes f available for another request. It holds on to nothing of this one.
 func (f *fetchCall) free() {
 	s := f.server
-	clear(f.parts)
-	clear(f.entries)
-	f.parts, f.entries = f.parts[:0], f.entries[:0]
+	f.covered.End()
 	for i := range f.resp.Topics {
 		clear(f.resp.Topics[i].Partitions) // they hold on to chunks
 	}
 	f.resp.Topics, f.resp.NodeEndpoints = f.resp.Topics[:0], nil
 	f.call, f.fetch, f.session, f.incremental = nil, nil, nil, false
-	s.fetches = freelist.Put(s.fetches, f, cap(f.entries))
+	s.fetches = freelist.Put(s.fetches, f, cap(f.covered.Entries))
 }
 
 // refuseUnauthorized marks the partitions that the client may not read: for a consumer those of some topics, for a follower
 // that is no broker all.
-func (f *fetchCall) refuseUnauthorized() {
+func (f *fetchCall) refuseUnauthorized(params *replica.FetchParams) {
 	if f.server.authorizer == nil {
 		return
 	}
-	if params := f.params(); params.IsRepair() && f.mayWithCluster() {
+	if params.IsRepair() && f.mayWithCluster() {
 		return // a broker needs no permission to read topics
 	}
 	isFollower := f.isFollower()
 	isBroker := isFollower && f.mayWithCluster()
-	for i := range f.entries {
-		e := &f.entries[i]
+	for i := range f.covered.Entries {
+		e := &f.covered.Entries[i]
 		isUnknown := e.Partition.Topic == "" // by its id, which is no secret
 		if !isBroker && (isFollower || !isUnknown && !f.mayWithTopic(e.Partition.Topic)) {
 			e.Refused = kerr.TopicAuthorizationFailed
@@ -145,13 +145,7 @@ func (f *fetchCall) open() *kerr.Error {
 		return err
 	}
 	x.update(req, s)
-	f.coverSession(x)
-	if len(x.parts) == 0 || s.sessions.isFull(x) { // nothing is left to remember, or too much
-		s.sessions.remove(x.id)
-		f.parts = f.parts[:0]
-		return nil
-	}
-	f.session, f.epoch, f.incremental = x, x.epoch, true
+	f.session, f.incremental = x, true
 	return nil
 }
 
@@ -161,7 +155,7 @@ func (f *fetchCall) coverRequest() {
 		t := &f.fetch.Topics[i]
 		name := f.server.topicName(f.fetch, t)
 		for j := range t.Partitions {
-			f.entries = append(f.entries, fetchEntry(name, t.TopicID, &t.Partitions[j]))
+			f.covered.Entries = append(f.covered.Entries, fetchEntry(name, t.TopicID, &t.Partitions[j]))
 		}
 	}
 }
@@ -175,27 +169,32 @@ func (f *fetchCall) startSession() {
 	if x == nil {
 		return
 	}
-	for i := range f.entries {
-		x.put(f.entries[i])
+	for i := range f.covered.Entries {
+		x.put(f.covered.Entries[i])
 	}
 	if f.server.sessions.isFull(x) {
 		f.server.sessions.remove(x.id)
 		return
 	}
-	f.session, f.epoch = x, x.epoch
-	f.entries = f.entries[:0] // some may have been named twice
-	f.coverSession(x)
+	f.session = x
 }
 
-// coverSession takes the partitions from the session. A topic id that was unknown may be known by now.
-func (f *fetchCall) coverSession(x *session) {
-	for _, part := range x.parts {
-		if x.byID && part.entry.Partition.Topic == "" {
-			part.entry.Partition.Topic = f.server.topicNameByID(part.entry.TopicID)
+// coverSession takes the session's active partitions. After a change of the ACLs it takes all, so
+// that each is authorized again.
+func (f *fetchCall) coverSession(params *replica.FetchParams) {
+	s, x := f.server, f.session
+	if s.authorizer != nil {
+		now := viewer{s.acls(), f.client.principal, f.client.host, f.client.isNode}
+		if now != x.viewer {
+			x.viewer = now
+			x.parts.ActivateAll()
 		}
-		f.parts = append(f.parts, part)
-		f.entries = append(f.entries, part.entry)
 	}
+	if f.incremental && (x.parts.Len() == 0 || s.sessions.isFull(x)) {
+		s.sessions.remove(x.id) // nothing is left to remember, or too much
+		f.session, f.incremental = nil, false
+	}
+	f.covered.Begin(&x.parts, params, s.topicNameByID)
 }
 
 // topicName is the name of a topic that a request names, or whose id it names.
@@ -215,18 +214,20 @@ func (s *Server) topicNameByID(id [16]byte) string {
 }
 
 func (f *fetchCall) params() replica.FetchParams {
-	req := f.fetch
+	req, remembered := f.fetch, 0
+	if f.session != nil {
+		remembered = f.session.parts.Len()
+	}
 	p := replica.FetchParams{
 		ReplicaID:     req.ReplicaID,
 		ReplicaEpoch:  -1,
-		MaxWait:       f.pollFor(req.MaxWaitMillis, len(f.parts)),
+		MaxWait:       f.pollFor(req.MaxWaitMillis, remembered),
 		MinBytes:      min(int(req.MinBytes), f.server.maxFetchBytes),
 		MaxBytes:      min(int(req.MaxBytes), f.server.maxFetchBytes),
 		ReadCommitted: req.IsolationLevel == 1,
 		AnyReplica:    req.Version >= 11,
 		Rack:          req.Rack,
 		ByID:          req.Version >= 13,
-		Entries:       f.entries,
 	}
 	if !f.isFollower() && !f.isQuotaExempt() {
 		p.MaxBytes = int(min(int64(p.MaxBytes), f.server.quotas.Most(quota.Consume, f.quotaClient()))) // more would be throttled for sure
@@ -249,10 +250,10 @@ func (f *fetchCall) complete(parts []wire.FetchPartition, release func()) {
 	isEmpty := true
 	for i := range parts {
 		isEmpty = isEmpty && parts[i].RecordsLen == 0
-		if len(f.parts) > 0 && !f.parts[i].needsAnswer(&parts[i]) && f.incremental {
+		if f.session != nil && !f.covered.Respond(i, &parts[i]) && f.incremental {
 			continue
 		}
-		f.add(&f.entries[i], &parts[i])
+		f.add(&f.covered.Entries[i], &parts[i])
 		if !f.isFollower() { // which knows where brokers are
 			hints.add(parts[i].CurrentLeader.ID)
 		}
@@ -260,7 +261,6 @@ func (f *fetchCall) complete(parts []wire.FetchPartition, release func()) {
 	f.resp.SessionID = 0
 	if f.session != nil {
 		f.resp.SessionID = f.session.id
-		f.session.rotate(f.epoch, f.parts, parts)
 	}
 	if f.req.Version >= 16 && len(hints.ids) > 0 {
 		f.resp.NodeEndpoints = hints.forFetch()
@@ -268,6 +268,7 @@ func (f *fetchCall) complete(parts []wire.FetchPartition, release func()) {
 	if isEmpty {
 		k.pauseEmptyPoll()
 	}
+	f.covered.End()
 	k.replyFetched(&f.resp, release)
 	f.free()
 }
@@ -275,6 +276,7 @@ func (f *fetchCall) complete(parts []wire.FetchPartition, release func()) {
 // throttled answers with nothing: neither records nor a change of the session. A session that was to begin does not.
 func (f *fetchCall) throttled(ms int64, release func()) {
 	k := f.call
+	f.covered.End()
 	if release != nil {
 		release()
 	}

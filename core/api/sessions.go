@@ -5,9 +5,9 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/replica"
-	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -29,7 +29,7 @@ const maxSessionParts = 1 << 18
 
 const (
 	sessionPartCost = 256 // bytes, with its entry in the index
-	// A longer name is of no topic. A session does not keep it.
+	// A longer name is of no topic. A session does not keep it, nor such a rack.
 	longestTopicName = 249
 )
 
@@ -43,36 +43,17 @@ type session struct {
 	follower    bool
 	hasLongName bool // see longestTopicName
 	owner       *conn
-	parts       []*sessionPart // in the order in which they are served
-	index       map[sessionKey]*sessionPart
+	parts       replica.Session
+	viewer      viewer // of the last request
 	lastUsed    scheduler.Instant
 }
 
-// sessionKey is a partition as the session's requests name it: by the topic's id or else its name.
-type sessionKey struct {
-	topic string
-	id    [16]byte
-	index int32
-}
-
-// sessionPart is one partition of a session. entry is what to fetch; the rest is what was last told.
-type sessionPart struct {
-	entry          replica.FetchEntry
-	told           bool
-	forgotten      bool
-	highWatermark  int64
-	logStartOffset int64
-}
-
-// needsAnswer reports whether the partition has news that an incremental answer must carry; errors
-// are always told.
-func (p *sessionPart) needsAnswer(r *wire.FetchPartition) bool {
-	news := !p.told || r.RecordsLen > 0 || r.ErrorCode != 0 || r.DivergingEpoch.Epoch >= 0 || r.PreferredReadReplica >= 0 ||
-		r.HighWatermark != p.highWatermark || r.LogStartOffset != p.logStartOffset
-	// A follower that has diverged ignores the high watermark, and needs it after its truncation.
-	p.told = r.ErrorCode == 0 && r.DivergingEpoch.Epoch < 0
-	p.highWatermark, p.logStartOffset = r.HighWatermark, r.LogStartOffset
-	return news
+// viewer is all that decides which topics a request may read.
+type viewer struct {
+	acls      *auth.ACLs
+	principal auth.Principal
+	host      string
+	isNode    bool
 }
 
 // sessionParts counts the partitions of some sessions.
@@ -111,7 +92,8 @@ func (s *sessions) limitTo(bytes int64) {
 
 // create makes a session, or returns nil if all slots are taken by sessions that may not be evicted for it.
 func (s *sessions) create(owner *conn, req *kmsg.FetchRequest) *session {
-	x := &session{cache: s, epoch: 1, byID: req.Version >= 13, owner: owner, index: map[sessionKey]*sessionPart{}, lastUsed: s.clock.Now()}
+	x := &session{cache: s, epoch: 1, byID: req.Version >= 13, owner: owner, lastUsed: s.clock.Now()}
+	x.hasLongName = len(req.Rack) > longestTopicName
 	x.follower = req.ReplicaID >= 0 || req.Version >= 15 && req.ReplicaState.ID >= 0
 	if s.isFull(x) || len(s.byID) >= s.slots && !s.evictFor(x) {
 		return nil
@@ -150,7 +132,8 @@ func (x *session) isLessWorthThan(y *session) bool {
 
 func (s *sessions) remove(id int32) {
 	if x := s.byID[id]; x != nil {
-		x.counted().held -= len(x.parts)
+		x.counted().held -= x.parts.Len()
+		x.parts.ActivateAll()
 		delete(s.byID, id)
 	}
 }
@@ -195,6 +178,7 @@ func nextSessionEpoch(epoch int32) int32 {
 
 // update takes over what an incremental request adds and changes, then what it forgets.
 func (x *session) update(req *kmsg.FetchRequest, s *Server) {
+	x.hasLongName = len(req.Rack) > longestTopicName
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		name := s.topicName(req, t)
@@ -205,90 +189,22 @@ func (x *session) update(req *kmsg.FetchRequest, s *Server) {
 	for i := range req.ForgottenTopics {
 		t := &req.ForgottenTopics[i]
 		for _, index := range t.Partitions {
-			x.forget(x.key(t.Topic, t.TopicID, index))
+			x.forget(event.Partition{Topic: t.Topic, Index: index}, t.TopicID)
 		}
 	}
-	if len(x.index) < len(x.parts) {
-		x.dropForgotten()
-	}
-}
-
-func (x *session) key(topic string, id [16]byte, index int32) sessionKey {
-	if x.byID {
-		topic = ""
-	}
-	return sessionKey{topic, id, index}
 }
 
 func (x *session) put(entry replica.FetchEntry) {
-	key := x.key(entry.Partition.Topic, entry.TopicID, entry.Partition.Index)
-	if part := x.find(key); part != nil {
-		part.entry = entry
-		return
-	}
-	part := &sessionPart{entry: entry}
-	x.index[key] = part
-	x.parts = append(x.parts, part)
-	x.counted().held++
+	before := x.parts.Len()
+	x.parts.Put(entry)
+	x.counted().held += x.parts.Len() - before
 	x.hasLongName = x.hasLongName || len(entry.Partition.Topic) > longestTopicName
 }
 
-// fewParts is how many partitions are sooner compared than hashed.
-const fewParts = 8
-
-func (x *session) find(key sessionKey) *sessionPart {
-	if len(x.parts) > fewParts {
-		return x.index[key]
-	}
-	for _, part := range x.parts {
-		e := &part.entry
-		if e.Partition.Index == key.index && e.TopicID == key.id && (x.byID || e.Partition.Topic == key.topic) && !part.forgotten {
-			return part
-		}
-	}
-	return nil
-}
-
-func (x *session) forget(key sessionKey) {
-	if part := x.index[key]; part != nil {
-		part.forgotten = true
-		delete(x.index, key)
-	}
-}
-
-// dropForgotten takes what was forgotten out of the order of service, all at once.
-func (x *session) dropForgotten() {
-	kept := x.parts[:0]
-	for _, part := range x.parts {
-		if !part.forgotten {
-			kept = append(kept, part)
-		}
-	}
-	x.counted().held -= len(x.parts) - len(kept)
-	clear(x.parts[len(kept):])
-	x.parts = kept
-}
-
-// rotate moves the partitions that got records behind those that got none, so that a busy one does not starve the
-// others of the answer's bytes. served are the session's parts as they were when epoch was the next one's; a client that
-// did not wait for its answer has changed them meanwhile.
-func (x *session) rotate(epoch int32, served []*sessionPart, answers []wire.FetchPartition) {
-	if x.epoch != epoch || len(served) < 2 {
-		return
-	}
-	n := 0
-	for i, part := range served {
-		if answers[i].RecordsLen == 0 {
-			x.parts[n] = part
-			n++
-		}
-	}
-	for i, part := range served {
-		if answers[i].RecordsLen > 0 {
-			x.parts[n] = part
-			n++
-		}
-	}
+func (x *session) forget(p event.Partition, topicID [16]byte) {
+	before := x.parts.Len()
+	x.parts.Forget(p, topicID)
+	x.counted().held += x.parts.Len() - before
 }
 
 func fetchEntry(topic string, id [16]byte, p *kmsg.FetchRequestTopicPartition) replica.FetchEntry {

@@ -44,6 +44,7 @@ type cluster struct {
 	hasBudget bool       // likewise: their connections are network.Budgeted
 	// What nodes find at their stopwatches, and how much more at the next look; 0: 20 µs.
 	worked, slowness time.Duration
+	skipped          int // idle partitions in all responses of fetch sessions
 }
 
 type node struct {
@@ -208,8 +209,8 @@ func (c *cluster) env(n *node) env.Env {
 	return env.Env{
 		Loop: n.loop, Disk: n.disk, Disks: disks, Net: c.networkOf(n), Event: n, MaxConnections: c.most, Tokens: signatures{n.loop},
 		Loggers: n.levels, OwnTokens: ownTokens{n.loop}, Stopwatch: c.stopwatch, Memory: c.memory,
-		Store: c.bucket.Client(n.loop),
-		Rand:  func(purpose string) *rand.Rand { return virtual.Rand(1, fmt.Sprint(n.id, "/", n.starts, purpose)) },
+		Store: c.bucket.Client(n.loop), AuditFetch: c.auditFetch,
+		Rand: func(purpose string) *rand.Rand { return virtual.Rand(1, fmt.Sprint(n.id, "/", n.starts, purpose)) },
 	}
 }
 

@@ -84,4 +84,14 @@ type Env struct {
 	Loggers Loggers
 	// Buggify has rare paths taken more often. Only the simulator sets it; nil takes none.
 	Buggify *buggify.Sites
+	// AuditFetch gets each partition that an incremental fetch response has skipped as idle: what the
+	// client has from earlier responses, and what a full fetch returns. Only the simulator sets it.
+	AuditFetch func(p event.Partition, known, full FetchResult)
+}
+
+// FetchResult is the fields of a fetched partition whose change an incremental response must carry.
+type FetchResult struct {
+	ErrorCode                       int16
+	HighWatermark, LogStartOffset   int64
+	HasRecords, Diverges, Redirects bool
 }

@@ -119,6 +119,7 @@ func (p *Partition) isCutOff() bool {
 		if p.isEligible(f.id, -1) {
 			live++
 		}
+		p.creditIdle()
 		isLost := !f.isCaughtUp(leo, now, lag) || silence > lag && now.Sub(f.lastCaughtUp) > lag
 		if !isLost && contains(l.isr.committed, f.id) {
 			staying++

@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"slices"
+
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/internal/freelist"
 	"github.com/lockstep/lockstep/core/invariant"
@@ -23,11 +25,13 @@ type delayedFetch struct {
 	remote    remoteFetch
 
 	expiry expiry
-	waits  []fetchWait // one per partition, while parked
+	waits  []*fetchWait // one per entry, while parked
+	ticket uint64       // Manager.readPass when it was parked
 	parked bool
 	woken  bool
 
-	expected int // waits that expect a write
+	isArriving bool // in its first pass
+	expected   int  // waits that expect a write
 
 	onRelease func() // made once
 	lent      bool   // the answer was given and not yet released
@@ -63,12 +67,19 @@ type fetchList struct{ first, last *fetchWait }
 
 func (l *fetchList) add(w *fetchWait) {
 	w.list, w.prev, w.next = l, l.last, nil
-	if l.last == nil {
+	for w.prev != nil && w.prev.op.ticket > w.op.ticket { // the partition was idle in its session
+		w.prev, w.next = w.prev.prev, w.prev
+	}
+	if w.prev == nil {
 		l.first = w
 	} else {
-		l.last.next = w
+		w.prev.next = w
 	}
-	l.last = w
+	if w.next == nil {
+		l.last = w
+	} else {
+		w.next.prev = w
+	}
 }
 
 func (w *fetchWait) remove() {
@@ -139,19 +150,12 @@ func (m *Manager) flushWoken() {
 // finds out what is committed from its followers' next fetches in any case (KIP-207 covers the meantime).
 func (op *delayedFetch) park() {
 	op.parked, op.urgent, op.expected = true, false, 0
-	if cap(op.waits) < len(op.params.Entries) {
-		op.waits = make([]fetchWait, len(op.params.Entries))
-	}
-	op.waits = op.waits[:len(op.params.Entries)]
+	op.waits, op.ticket = op.waits[:0], op.m.readPass
 	for i := range op.params.Entries {
 		e := &op.params.Entries[i]
 		p := op.m.byID.get(e.Partition)
-		op.waits[i] = fetchWait{op: op, p: p, offset: e.Offset}
-		if op.params.isFollower() {
-			op.waits[i].heldBack = p.holdsBack(p.lead.follower(op.params.ReplicaID))
-			p.followerFetches.add(&op.waits[i])
-		} else {
-			p.consumerFetches.add(&op.waits[i])
+		if w := op.waitAt(p, e.Offset); op.params.isFollower() {
+			w.heldBack = p.holdsBack(p.lead.follower(op.params.ReplicaID))
 		}
 	}
 	wait := max(op.params.MaxWait, op.remote.wait)
@@ -159,6 +163,22 @@ func (op *delayedFetch) park() {
 		wait = x.Delay(buggify.EarlyEmpty, wait)
 	}
 	op.m.purgatory.add(&op.expiry, wait)
+}
+
+// waitAt adds the wait of the next entry.
+func (op *delayedFetch) waitAt(p *Partition, offset int64) *fetchWait {
+	n := len(op.waits)
+	if op.waits = slices.Grow(op.waits, 1)[:n+1]; op.waits[n] == nil {
+		op.waits[n] = new(fetchWait)
+	}
+	w := op.waits[n]
+	*w = fetchWait{op: op, p: p, offset: offset}
+	if op.params.isFollower() {
+		p.followerFetches.add(w)
+	} else {
+		p.consumerFetches.add(w)
+	}
+	return w
 }
 
 func (op *delayedFetch) unpark() {
@@ -214,6 +234,11 @@ func (op *delayedFetch) maybeAnswer() {
 	if op.reading > 0 || op.done == nil {
 		return
 	}
+	if f := op.params.session; f != nil && f.session.current == f {
+		if f.session.responses++; op.m.env.AuditFetch != nil {
+			op.auditIdle(f.session)
+		}
+	}
 	done := op.done
 	op.done, op.lent = nil, true
 	op.countFetched(op.parts)
@@ -229,6 +254,6 @@ func (op *delayedFetch) release() {
 	op.lent = false
 	op.drop()
 	clear(op.parts) // they hold on to chunks
-	op.params.Entries = nil
+	op.params.Entries, op.params.session = nil, nil
 	op.m.fetches = freelist.Put(op.m.fetches, op, cap(op.parts))
 }

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
@@ -23,6 +24,8 @@ type FetchParams struct {
 	Rack          string       // where the consumer is; empty: not said
 	ByID          bool         // topics are named by id: an entry without a topic is one whose id is not known
 	Entries       []FetchEntry // kept until done has run
+
+	session *SessionFetch // whose Entries these are; nil: the request has no session
 }
 
 func (p *FetchParams) isFollower() bool { return p.ReplicaID >= 0 }
@@ -60,8 +63,13 @@ func (m *Manager) Fetch(params FetchParams, done func(parts []wire.FetchPartitio
 		m.noteFetchOf(params.ReplicaID)
 	}
 	op := m.newFetch(params, done)
+	f := params.session
+	if f != nil {
+		f.op, f.session.lastFetch = op, m.loop.Now()
+	}
 	op.read(true)
-	if op.isSatisfied() || max(params.MaxWait, op.remote.wait) <= 0 || len(params.Entries) == 0 {
+	isEmpty := len(params.Entries) == 0 && (f == nil || f.session.Len() == 0)
+	if op.isSatisfied() || max(params.MaxWait, op.remote.wait) <= 0 || isEmpty {
 		op.maybeAnswer()
 		return
 	}
@@ -79,30 +87,37 @@ func (op *delayedFetch) isSatisfied() bool {
 // read looks at every entry, in order: an earlier one takes its share of MaxBytes first. first is whether the
 // request has just come.
 func (op *delayedFetch) read(first bool) {
-	n := len(op.params.Entries)
-	if cap(op.parts) < n {
-		op.parts = make([]wire.FetchPartition, n)
-	}
-	op.parts, op.bytes, op.throttled, op.stale = op.parts[:n], 0, 0, op.isStale()
+	op.beginPass()
 	op.remote = remoteFetch{}
-	op.m.readPass++
 	op.reading++ // ours: whatever ends meanwhile, the answer waits for all entries
-	for i := range op.params.Entries {
+	// A follower's offset may commit a batch, after which a coordinator appends to an idle partition.
+	op.isArriving = first
+	for i := 0; i < len(op.params.Entries); i++ {
+		if i == len(op.parts) {
+			op.parts = append(op.parts, wire.FetchPartition{})
+		}
 		if err := op.readPartition(i, first); err != nil {
 			op.fail(i, err)
 		}
 	}
+	op.isArriving = false
 	op.reading--
+}
+
+func (op *delayedFetch) beginPass() {
+	op.params.session.sortJoined()
+	n := len(op.params.Entries)
+	op.parts = slices.Grow(op.parts[:0], n)[:n]
+	op.bytes, op.throttled, op.stale = 0, 0, op.isStale()
+	op.m.readPass++
 }
 
 // readMoved is read for a fetch that was parked and not found urgent meanwhile: nothing but an append or the high watermark
 // has moved, and there is only something to read where the fetch was told so.
 func (op *delayedFetch) readMoved() {
-	op.bytes, op.throttled, op.stale = 0, 0, op.isStale()
-	op.m.readPass++
+	op.beginPass()
 	op.reading++
-	for i := range op.waits {
-		w := &op.waits[i]
+	for i, w := range op.waits {
 		if !w.moved && !op.stale && op.mayRead(w.p) && w.p.isOnline() {
 			op.parts[i] = wire.NewFetchPartition(w.p.id.Index)
 			op.describe(&op.parts[i], w.p)
@@ -145,11 +160,7 @@ func (op *delayedFetch) readPartition(i int, first bool) error {
 	if op.params.ByID && e.Partition.Topic == "" {
 		return kerr.UnknownTopicID
 	}
-	serve := op.m.leading
-	if op.params.AnyReplica {
-		serve = op.m.readable
-	}
-	p, err := serve(e.Partition, e.TopicID, e.CurrentLeaderEpoch)
+	p, err := op.partitionOf(e)
 	if err != nil {
 		return err
 	}
@@ -199,6 +210,14 @@ func (op *delayedFetch) readPartition(i int, first bool) error {
 		return nil
 	}
 	return op.readLog(i, p, op.upTo(p, part, e.Offset, leo, f != nil))
+}
+
+// partitionOf returns the replica of an entry if it may serve the fetch.
+func (op *delayedFetch) partitionOf(e *FetchEntry) (*Partition, error) {
+	if op.params.AnyReplica {
+		return op.m.readable(e.Partition, e.TopicID, e.CurrentLeaderEpoch)
+	}
+	return op.m.leading(e.Partition, e.TopicID, e.CurrentLeaderEpoch)
 }
 
 // describe fills in the partition's offsets. They are read once, before the records (KAFKA-9807): a high

@@ -40,6 +40,8 @@ type fetcher struct {
 	stopped   bool
 	stall     stall
 
+	isThrottled bool // at the last request
+
 	// Bound once, so that a request allocates no closure.
 	onTurnEnd func()
 	onAnswer  func(*wire.Response, error)

@@ -33,6 +33,7 @@ func (m *Manager) SetDemoted(is, isStale bool) {
 	}
 	for _, p := range m.partitions {
 		if p.hasSuccessor() {
+			p.activateIdle()
 			p.failWaiting(kerr.NotLeaderForPartition)
 		}
 	}

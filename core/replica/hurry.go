@@ -25,6 +25,7 @@ func (m *Manager) HurryFollowers(_ *metadata.Image, d *metadata.Delta) {
 	}
 	m.hurryUntil = m.loop.Now().Add(hurryFor)
 	for _, p := range m.partitions {
+		p.activateIdle()
 		p.followerFetches.wakeAll()
 	}
 }

@@ -87,6 +87,12 @@ func (f *follower) isCaughtUp(leaderLEO int64, now scheduler.Instant, lagMax tim
 	return f.logEndOffset >= leaderLEO || now.Sub(f.lastCaughtUp) <= lagMax
 }
 
+// isAt reports whether the follower's last fetch had these values.
+func (f *follower) isAt(offset, logStartOffset, brokerEpoch int64) bool {
+	return f.logEndOffset == offset && f.logStartOffset == logStartOffset &&
+		f.brokerEpoch == brokerEpoch
+}
+
 // brokerState is a member of a proposed ISR (KIP-903).
 type brokerState struct {
 	id    int32

@@ -119,6 +119,7 @@ func (p *Partition) onBrokersChanged() {
 }
 
 func (p *Partition) refreshFollowers() {
+	p.activateIdle()
 	l := p.lead
 	maximal := l.isr.maximal()
 	for i := range l.followers {
@@ -152,6 +153,9 @@ func (p *Partition) onAppended() {
 // That the offset diverges must be known before: a rejoining old leader whose log is longer than ours fetches at its own
 // end; to count that offset would commit records that it is about to truncate (KAFKA-13141).
 func (p *Partition) onFollowerFetch(f *follower, offset, logStartOffset, brokerEpoch int64) {
+	if !f.isAt(offset, logStartOffset, brokerEpoch) {
+		p.activateIdle()
+	}
 	if f.brokerEpoch != brokerEpoch {
 		f.brokerEpoch = brokerEpoch
 		f.eligible = p.isEligible(f.id, brokerEpoch)

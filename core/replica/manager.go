@@ -120,6 +120,7 @@ type Manager struct {
 	produces   []*delayedProduce // free
 	readPass   uint64            // counts the passes of fetches over their entries
 	fetches    []*delayedFetch   // free
+	audit      delayedFetch      // see auditIdle
 	appends    []*followerAppend // free
 	onWoken    func()            // flushWoken, bound once
 	ticks      [3]scheduler.Timer

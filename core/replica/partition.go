@@ -40,6 +40,7 @@ type Partition struct {
 	produces        produceList    // wait for the high watermark
 	consumerFetches fetchList      // wait for the high watermark
 	followerFetches fetchList      // wait for the log end offset
+	idle            []*member      // of sessions; see idle.go
 	preparing       []*preparation // wait to be appended, in order
 	held            bool           // all batches wait but this broker's own
 	holds           int            // how often they had to
@@ -215,6 +216,7 @@ func (p *Partition) onLogOpen(l *storage.Log) {
 
 // takeOn becomes what the registration says.
 func (p *Partition) takeOn() {
+	p.activateIdle()
 	reg := p.reg
 	p.assert(reg.LeaderEpoch >= p.leaderEpoch, "the leader epoch goes back")
 	p.assert(reg.PartitionEpoch >= p.partitionEpoch, "the partition epoch goes back")
@@ -247,6 +249,7 @@ func (p *Partition) remove() {
 
 // resign stops leading and following and answers what waits.
 func (p *Partition) resign() {
+	p.activateIdle()
 	p.tellResigned()
 	p.lead = nil
 	p.tellChanged()

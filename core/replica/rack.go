@@ -24,6 +24,7 @@ func (p *Partition) preferredReplica(rack string, offset int64) int32 {
 	if !p.m.cfg.RackAware || rack == "" || p.lead == nil || rack == p.m.cfg.Rack {
 		return noReplica
 	}
+	p.creditIdle()
 	var best *follower
 	for i := range p.lead.followers { // by id
 		f := &p.lead.followers[i]

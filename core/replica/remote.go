@@ -96,6 +96,7 @@ func (p *Partition) ReplicatedLogStart() int64 {
 // HasLedSince reports whether no clean election can have deposed a leader before an instant: all
 // replicas that could succeed it have fetched from it since.
 func (p *Partition) HasLedSince(at scheduler.Instant) bool {
+	p.creditIdle()
 	for i := range p.lead.followers {
 		f := &p.lead.followers[i]
 		if f.inMaximalISR && (f.logEndOffset == unknownOffset || f.lastFetch <= at) {

@@ -70,13 +70,18 @@ func (p *Partition) holdsBack(f *follower) bool {
 }
 
 // holdBack leaves throttled partitions out of the next fetch if this broker has fetched too much of
-// them. It looks at them again after a backoff.
+// them. It looks at them again after a backoff. After the first such fetch it looks only at the
+// partitions that have changed.
 func (f *fetcher) holdBack() {
 	m := f.m
-	if !m.throttles.follower.IsExceeded(m.loop.Now()) {
+	candidates := f.active
+	if f.isThrottled {
+		candidates = f.dirty
+	}
+	if f.isThrottled = m.throttles.follower.IsExceeded(m.loop.Now()); !f.isThrottled {
 		return
 	}
-	for _, w := range f.active {
+	for _, w := range candidates {
 		if w.p.throttled.following && w.isReady() && !w.isInSync() {
 			w.p.emit(event.ReplicaThrottled, m.cfg.NodeID, w.p.log.LogEndOffset(), "follower")
 			w.pause(m.cfg.FetchBackoff)

@@ -21,12 +21,16 @@ func (t *Traffic) Add(o *Traffic) {
 }
 
 // Traffic is that of the partition while this broker has had it.
-func (p *Partition) Traffic() Traffic { return p.traffic }
+func (p *Partition) Traffic() Traffic {
+	p.creditIdle()
+	return p.traffic
+}
 
 // Traffic is that of all partitions, also of those that this broker has no more.
 func (m *Manager) Traffic() Traffic {
 	sum := m.past
 	for _, p := range m.partitions {
+		p.creditIdle()
 		sum.Add(&p.traffic)
 	}
 	return sum

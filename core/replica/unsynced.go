@@ -12,7 +12,9 @@ import "github.com/lockstep/lockstep/core/storage"
 
 // useLog makes l the partition's log.
 func (p *Partition) useLog(l *storage.Log) {
+	p.activateIdle()
 	p.log = l
+	l.OnChange(p.activateIdle)
 	l.OnFetchable(p.onFetchable)
 	l.OnCorruption(p.onCorruption)
 }

@@ -184,6 +184,7 @@ func (l *Log) add(b record.Batch, frame *network.Frame) {
 	l.recent.push(b, seg, int32(seg.size), true, frame)
 	seg.add(next-1, maxTimestamp, int64(len(b)), l.indexInterval())
 	l.next = next
+	l.changed()
 	l.emitBatch(event.Appended, epoch, base, next-base, b)
 }
 

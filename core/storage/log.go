@@ -90,6 +90,7 @@ type Log struct {
 	onFailure  []func(error)
 
 	writeBackTimer scheduler.Timer
+	onChange       func() // see OnChange
 	onFetchable    func() // nil: followers fetch only what is below the log end offset
 }
 
@@ -184,6 +185,16 @@ func (l *Log) SetHighWatermark(hw int64) {
 	}
 	l.highWatermark = hw
 	l.recent.releaseBelow(hw)
+}
+
+// OnChange has f called for each append, truncation and move of the log start. f runs in the middle
+// of that change, and must not use the log.
+func (l *Log) OnChange(f func()) { l.onChange = f }
+
+func (l *Log) changed() {
+	if l.onChange != nil {
+		l.onChange()
+	}
 }
 
 // LatestEpoch is the last leader epoch in the log, or assigned; -1 if none.

@@ -19,6 +19,7 @@ func (l *Log) AdvanceLogStart(offset int64) {
 	l.logStart, l.localStart = offset, max(l.localStart, offset)
 	l.epochs.truncateFromStart(offset)
 	l.emit(event.LogStartMoved, offset)
+	l.changed()
 }
 
 // DeleteOldSegments removes the segments that retention or the log start offset no longer keep: whole ones, oldest

@@ -96,6 +96,7 @@ func (l *Log) truncate(c cut, done func(error)) {
 
 // forgetFrom takes the log's memory back to offset, which is at pos of its segment.
 func (l *Log) forgetFrom(offset, pos int64) {
+	l.changed()
 	l.generation++
 	l.pipeline.truncate(offset, pos)
 	l.recent.truncate(offset)
@@ -352,6 +353,7 @@ func (l *Log) forgetAll(o origin) cut {
 	l.endAt(offset)
 	l.emit(event.Truncated, offset)
 	l.env.Event.Emit(&event.Event{Kind: event.LogStartMoved, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: -1, Offset: o.logStart, Note: "emptied"})
+	l.changed()
 	return c
 }
 

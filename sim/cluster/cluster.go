@@ -58,6 +58,7 @@ type Cluster struct {
 	retired []int32            // machines that a permanent fault has taken
 
 	objectStore config.ObjectStore // the brokers' settings of Bucket
+	auditFetch  FetchAudit
 }
 
 // New makes the nodes that a schedule names; none runs yet.

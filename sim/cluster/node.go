@@ -125,9 +125,21 @@ func (n *Node) env() env.Env {
 	stream := func(purpose string) *rand.Rand { return n.Cluster.World.Stream(seed, prefix+purpose) }
 	n.Rare = n.Cluster.sites(stream)
 	return env.Env{Loop: n.Loop, Disk: n.Disk, Disks: n.envDisks(), Net: n.host, Rand: stream, Event: n, Buggify: n.Rare, Stopwatch: newStopwatch(),
-		Tokens: oauthVerifier{n.Loop}, Store: n.Store,
+		Tokens: oauthVerifier{n.Loop}, Store: n.Store, AuditFetch: n.auditFetch,
 		Memory: env.Memory{RemoteReads: n.Cluster.schedule.Options.Tier.CacheBytes}}
 }
+
+func (n *Node) auditFetch(p event.Partition, known, full env.FetchResult) {
+	if audit := n.Cluster.auditFetch; audit != nil {
+		audit(n.ID, p, known, full)
+	}
+}
+
+// FetchAudit is env.Env.AuditFetch with the broker's id.
+type FetchAudit func(broker int32, p event.Partition, known, full env.FetchResult)
+
+// AuditFetches has f see each partition that an incremental fetch response skips.
+func (c *Cluster) AuditFetches(f FetchAudit) { c.auditFetch = f }
 
 // workBetweenLooks is how long a node works, as it seems, between two looks at its stopwatch.
 const workBetweenLooks = 20 * time.Microsecond

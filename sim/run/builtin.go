@@ -1,8 +1,10 @@
 package run
 
 import (
+	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/internal/checkers/replication"
 )
 
 // builtIn is a group of the rows of sim/internal/judge that share one model of the run. It
@@ -22,6 +24,7 @@ func builtIns() []builtIn {
 		{(*monitor).checkTxnCoordinators, false},
 		{(*monitor).checkTier, false},
 		{(*monitor).checkTransfers, true},
+		{(*monitor).checkFetchSessions, true},
 		{(*monitor).checkHistory, false},
 		{(*monitor).checkProgress, false},
 	}
@@ -49,6 +52,12 @@ func (j *monitor) checkLogs(c *Check) {
 	c.AtEnd(func() {
 		j.reportAll(j.state.Liveness(j.run.world.Now()))
 		j.reportAll(j.state.AtEnd(j.run.world.Now()))
+	})
+}
+
+func (j *monitor) checkFetchSessions(*Check) {
+	j.run.cluster.AuditFetches(func(broker int32, p event.Partition, known, full env.FetchResult) {
+		replication.CheckSkipped(j.ledger, broker, p, known, full, j.run.world.Now())
 	})
 }
 

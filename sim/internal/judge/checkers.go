@@ -54,6 +54,7 @@ const (
 	I47
 	I48
 	I49
+	I50
 
 	H1
 	H2
@@ -220,6 +221,8 @@ var table = [numCheckers]Row{
 	I49: {"I49", "P13", "a new leader continues after the remote segments",
 		"the log of a leader that lost its disk or was elected uncleanly with the segments that " +
 			"were copied before its election"},
+	I50: {"I50", "P9", "an incremental fetch response omits no news",
+		"each partition that a fetch session skips as idle with a full fetch of it"},
 	H1: {"H1", "P1 P3 P5 P6", "clients' histories match the final logs",
 		"the responses to clients with the final logs"},
 	H2: {"H2", "P6", "transactions have no dependency cycle",

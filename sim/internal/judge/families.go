@@ -9,7 +9,7 @@ type Family struct {
 // Families returns each checker once.
 func Families() []Family {
 	return []Family{
-		{"Replication", []ID{I1, I2, I3, I4, I5, I6, I17, I21}},
+		{"Replication", []ID{I1, I2, I3, I4, I5, I6, I17, I21, I50}},
 		{"Storage", []ID{I11, I13, I14, I25, I35, I47}},
 		{"Quorum and controller", []ID{I10, I15, I22, I27, I45, I46}},
 		{"Producers and transactions", []ID{I7, I8, I9, I26, I44, I48, H2, ExactlyOnce}},

@@ -1,6 +1,6 @@
 // Package replication checks that committed records stay in the logs of leaders and followers (I1,
-// I2, I3, I5), that throttles spare the ISR (I17), and that the last copy of a committed record
-// survives (I21).
+// I2, I3, I5), that throttles spare the ISR (I17), that the last copy of a committed record
+// survives (I21), and that fetch sessions omit no news (I50).
 package replication
 
 import (
