@@ -25,8 +25,8 @@ const frameCost = 512
 // maxDirect is the largest batch that flush tries to write, with its prefixes.
 const maxDirect = 4 << 10
 
-// isShort reports whether flush may write it: a few bytes in memory.
-func (b *batch) isShort() bool { return !b.regs && b.size+4*len(b.frames) <= maxDirect }
+// isShort reports whether flush may try to write it.
+func (b *batch) isShort() bool { return b.size+4*len(b.frames) <= maxDirect }
 
 type outgoing struct {
 	chunks int // how many of the batch's
@@ -50,18 +50,29 @@ func (b *batch) add(frame []network.Chunk, done func(error)) int {
 	return memory
 }
 
-// appendTo appends the frames as they go out; there are no regions.
-func (b *batch) appendTo(p []byte) []byte {
+// cached is a file that can be read without waiting, as long as the bytes are in the page cache.
+type cached interface {
+	ReadCached(p []byte, pos int64) bool
+}
+
+// appendTo appends the frames as they go out. It returns false if a region needs the disk.
+func (b *batch) appendTo(p []byte) ([]byte, bool) {
 	chunks := b.chunks
 	for i := range b.frames {
 		f := &b.frames[i]
 		p = binary.BigEndian.AppendUint32(p, uint32(f.size))
 		for j := range chunks[:f.chunks] {
 			p = append(p, chunks[j].Bytes...)
+			if r := &chunks[j].Region; r.File != nil {
+				p = p[:len(p)+r.Len]
+				if file, ok := r.File.(cached); !ok || !file.ReadCached(p[len(p)-r.Len:], r.Pos) {
+					return nil, false
+				}
+			}
 		}
 		chunks = chunks[f.chunks:]
 	}
-	return p
+	return p, true
 }
 
 // finish gives back the files and answers the senders. On the loop.

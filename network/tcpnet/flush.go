@@ -24,7 +24,7 @@ func (c *conn) flush() (done func()) {
 		c.work.Signal()
 	}
 	c.mu.Unlock()
-	if all && b.tell {
+	if all && (b.tell || b.regs) {
 		return func() {
 			b.finish(nil)
 			c.recycle(b)
@@ -42,7 +42,10 @@ func (c *conn) flush() (done func()) {
 func (c *conn) writeShort(b *batch) (all bool) {
 	buffer := shortBuffers.Get().(*[maxDirect]byte)
 	defer shortBuffers.Put(buffer)
-	p := b.appendTo(buffer[:0])
+	p, ok := b.appendTo(buffer[:0])
+	if !ok {
+		return false
+	}
 	b.begun = len(b.frames)
 	if c.sealed != nil {
 		return c.sealed.seal(p) != nil || c.writeSome() // the writer finds the rest beneath TLS

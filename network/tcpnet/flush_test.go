@@ -7,10 +7,13 @@ import (
 	"encoding/binary"
 	"io"
 	"net"
+	"os"
+	"sync/atomic"
 	"testing"
 
 	"github.com/benbjohnson/clock"
 
+	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/network/tcpnet"
 	"github.com/lockstep/lockstep/scheduler/wall"
@@ -41,6 +44,49 @@ func TestAnswersStayWholeAndInOrderWhenTheSocketFills(t *testing.T) {
 		if i%3 == 0 {
 			expect(t, r, i, size/2)
 		}
+	}
+}
+
+// halfCached has every second block of eight bytes in the page cache.
+type halfCached struct {
+	file
+	hits   *atomic.Int32
+	closed chan struct{}
+}
+
+func (f halfCached) Close() { f.closed <- struct{}{} }
+
+func (f halfCached) ReadCached(p []byte, pos int64) bool {
+	if pos%16 != 0 {
+		return false
+	}
+	f.hits.Add(1)
+	_, err := f.handle.ReadAt(p, pos)
+	return err == nil
+}
+
+func TestShortRegionsArriveFromThePageCacheOrFromTheDisk(t *testing.T) {
+	f := halfCached{openFile(t, 0), new(atomic.Int32), make(chan struct{}, 1)}
+	var content []byte
+	for i := range uint32(20) {
+		content = append(content, numbered(i, 8)...)
+	}
+	if err := os.WriteFile(f.handle.Name(), content, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c := dialedBy(t, func(c network.Conn, frame *network.Frame) {
+		n := binary.BigEndian.Uint32(frame.Bytes)
+		frame.Release()
+		region := disk.Region{File: f, Pos: 8 * int64(n), Len: 8}
+		c.Send([]network.Chunk{{Bytes: numbered(n, 4)}, {Region: region}}, nil)
+	})
+	for i := range uint32(20) {
+		c.Write(request(i))
+		expect(t, c, i, 12)
+		<-f.closed
+	}
+	if f.hits.Load() == 0 {
+		t.Error("no region came from the page cache")
 	}
 }
 
