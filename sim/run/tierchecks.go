@@ -53,6 +53,10 @@ func (j *monitor) checkTransfers(c *Check) {
 // tierLook is the time between two looks at the work of tiered storage. A look reads whole logs.
 const tierLook = 250 * time.Millisecond
 
+// backlogRounds is how many times to settle a cluster gets while its oldest open work keeps
+// changing. One copier may have thousands of small segments before it.
+const backlogRounds = 20
+
 // settleTier gives a healthy cluster time to copy segments and to apply retention (I43). It expects
 // nothing of a task whose interval is too long for that time.
 func (r *run) settleTier() bool {
@@ -62,7 +66,7 @@ func (r *run) settleTier() bool {
 	}
 	r.phase("tier")
 	work, since, nextLook := "", r.world.Now(), r.world.Now()
-	outcome := r.until(since.Add(o.Settle), func() bool {
+	isSettled := func() bool {
 		if r.world.Now() < nextLook {
 			return false
 		}
@@ -75,10 +79,16 @@ func (r *run) settleTier() bool {
 			work, since = now, r.world.Now()
 		}
 		return work == ""
-	})
+	}
+	began := since
+	outcome := r.until(began.Add(o.Settle), isSettled)
+	hasProgress := func() bool { return r.world.Now().Sub(since) < o.Settle/10 }
+	for n := 1; outcome == outOfTime && hasProgress() && n < backlogRounds; n++ {
+		outcome = r.until(r.world.Now().Add(o.Settle), isSettled)
+	}
 	if outcome == outOfTime {
 		r.judge.ledger.Compare(judge.I43).Fail("P13", work+", first at "+judge.Seconds(since),
-			"%s passed without a fault, and %s", o.Settle, work)
+			"%s passed without a fault, and %s", r.world.Now().Sub(began), work)
 	}
 	return outcome == reached
 }
