@@ -91,6 +91,9 @@ func (p *program) verify(args []string) int {
 		p.printVerified(v)
 		printScope(p.out, r)
 		p.printOtherSeeds(v.OtherSeeds)
+		if *bisect {
+			fmt.Fprintln(p.out, bisectLine(bisectCode(v, r.Verdict())))
+		}
 	}
 	switch {
 	case *bisect:
@@ -156,6 +159,17 @@ func bisectCode(v *verified, verdict sim.Verdict) int {
 		return 0
 	}
 	return exitUntestable
+}
+
+func bisectLine(code int) string {
+	switch code {
+	case exitOK:
+		return "bisect: good"
+	case exitUntestable:
+		return "bisect: skip, because the run is inconclusive or fails in another way; " +
+			"shrink the schedule first"
+	}
+	return "bisect: bad"
 }
 
 func (p *program) printVerified(v *verified) {

@@ -88,6 +88,9 @@ func (h *hunt) keep(ctx context.Context, dir string) error {
 		if text, err = h.drawn(ctx); err != nil {
 			return err
 		}
+		if promise := h.report.Promise; promise != "" {
+			text += "outcome " + promise + "\n" // for verify
+		}
 	}
 	if s, err := sim.ParseSchedule(h.shrunk); err == nil && h.shrunk != "" {
 		if f, _ := h.play(ctx, h.program, s); f != nil {

@@ -15,7 +15,7 @@ func Print(w io.Writer, reports []*Report) {
 		tablewriter.WithHeaderAutoFormat(tw.Off),
 		tablewriter.WithAlignment([]tw.Align{tw.AlignLeft, tw.AlignLeft, tw.AlignLeft, tw.AlignLeft, tw.AlignLeft, tw.AlignRight, tw.AlignRight, tw.AlignRight, tw.AlignRight, tw.AlignRight, tw.AlignRight}),
 	)
-	t.Header("mutant", "title", "tier", "found", "checker", "seed", "seeds", "core s", "faults", "operations", "of 5")
+	t.Header("mutant", "title", "tier", "found", "checker", "seed", "seeds", "CPU s", "faults", "operations", "of 5")
 	for _, r := range reports {
 		_ = t.Append(r.cells())
 	}
