@@ -176,6 +176,20 @@ func (c *cluster) pids() (pids []int) {
 	return pids
 }
 
+// cpuFor is the CPU time that all nodes use while f runs.
+func (c *cluster) cpuFor(f func() error) (time.Duration, error) {
+	pids := c.pids()
+	before, err := cpuOf(pids...)
+	if err == nil {
+		err = f()
+	}
+	if err != nil {
+		return 0, err
+	}
+	after, err := cpuOf(pids...)
+	return after - before, err
+}
+
 // addrs are the plaintext listeners of the nodes that run.
 func (c *cluster) addrs() (addrs []string) {
 	for _, n := range c.nodes {

@@ -9,8 +9,10 @@ import (
 
 // result is one measurement. A row sets the fields that it measures. CPU time is the server's alone.
 type result struct {
-	Row    string `json:",omitzero"`
-	Server string `json:",omitzero"`
+	Row     string `json:",omitzero"`
+	Server  string `json:",omitzero"`
+	Build   string `json:",omitzero"` // of lockstepd
+	Command int    `json:",omitzero"` // its index in the report
 
 	Seconds           float64 `json:",omitzero"`
 	Bytes             int64   `json:",omitzero"` // of records
@@ -21,6 +23,8 @@ type result struct {
 	CPUSecondsPerGB   float64
 	LoopBusyShare     float64 // of wall time, all nodes together
 	LoopMicroseconds  float64 `json:",omitzero"` // for each of Count
+	Cores             float64 `json:",omitzero"` // that all nodes used
+	Cost              bySize  `json:",omitzero"`
 	CompilerShare     float64 `json:",omitzero"` // cores that JIT compilers used
 
 	MedianMs            float64   `json:",omitzero"`
@@ -59,6 +63,8 @@ type figure struct {
 	name, unit string
 	of         func(*result) float64
 }
+
+const ofCore = "% of a core"
 
 var (
 	throughput  = figure{"throughput", "MB/s", func(r *result) float64 { return r.MBPerSecond }}
@@ -99,6 +105,11 @@ var (
 		return r.SimulatedSpeed
 	}}
 )
+
+// over is the quotient of two figures of the same result.
+func (f figure) over(divisor figure, name string) figure {
+	return figure{name, "×", func(r *result) float64 { return quotient(f.of(r), divisor.of(r)) }}
+}
 
 func (f figure) format(value float64) string {
 	if f.unit == "×" {

@@ -43,7 +43,7 @@ func (g goal) String() string {
 // What can become of a goal.
 const (
 	met         = "met"
-	missed      = "**missed**"
+	missed      = "MISSED"
 	notMeasured = "not measured"
 )
 

@@ -65,6 +65,8 @@ func (j job) load() []result {
 		return []result{sharedConsume(j)}
 	case pacedKind:
 		return []result{pacedProduce(j)}
+	case serialKind:
+		return []result{serialWrites(j)}
 	case loneKind:
 		return []result{loneWrites(j)}
 	case numberedKind:
@@ -147,6 +149,7 @@ func (m *meter) result(bytes, count int64) result {
 		MBPerSecond:       float64(bytes) / 1e6 / seconds,
 		RequestsPerSecond: float64(count) / seconds,
 		CPUSecondsPerGB:   cpu.Seconds() / (float64(bytes) / 1e9),
+		Cores:             cpu.Seconds() / seconds,
 		CompilerShare:     (compilerCPU(m.job.PIDs...) - m.compiler).Seconds() / seconds,
 	}
 }

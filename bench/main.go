@@ -5,8 +5,8 @@
 //	go run . --rows "64 KiB" --repeat 5  rows whose name contains this; --list prints the names
 //	go run . --merge                     the rows that failed or did not run last time
 //	go run . --page                      all rows, and the tables of docs/figures.md and README.md
-//	go run . --rows fail-over --page     these rows and their table; the other tables stay
-//	go run . --before /tmp/lockstepd     another build in the same run, for a change's ratio
+//	go run . --rows fail-over --page     these rows, also on the pages; the other rows stay
+//	go run . --before /tmp/lockstepd     another build in the same run; names the rows that are slower
 //	go run . --memory 512                peak memory and latency under heavy loads, with this budget
 //
 // Apache Kafka takes part where KAFKA_LIB names the directory of its jars, which make bench sees to
@@ -74,6 +74,9 @@ func run(ctx context.Context, o *options) error {
 			fmt.Fprintln(o.stdout, r.Name)
 		}
 		return nil
+	}
+	if o.buildName == "" && o.binary == "" && o.simulator == "" {
+		o.buildName = checkedOut(ctx)
 	}
 	if o.page {
 		if err := o.checkPage(); err != nil {

@@ -23,6 +23,7 @@ type options struct {
 	out                       string
 	merge, page, list         bool
 	binary, simulator, before string
+	buildName                 string
 	tls, metrics              bool
 	batchRate                 int
 	restart, memory           int
@@ -49,7 +50,7 @@ func parseOptions(args []string) (*options, error) {
 	f.IntVar(&o.repeat, "repeat", 0, "rounds per row and server (default 3; fewer for long rows)")
 	f.Float64Var(&o.scale, "scale", 1, "share of the usual volume, time and partitions")
 	f.DurationVar(&o.timeout, "timeout", 90*time.Second,
-		"limit for one round; tripled with many partitions")
+		"limit for one round; longer with many partitions")
 	f.StringToStringVar(&o.topic, "topic-config", nil, "configuration of the rows' topics")
 	f.StringArrayVar(&o.settings, "set", nil,
 		"`key=value` for the brokers' server.properties; may be repeated")
@@ -60,6 +61,7 @@ func parseOptions(args []string) (*options, error) {
 	f.StringVar(&o.binary, "lockstepd", "", "measure this `program` instead of building it")
 	f.StringVar(&o.simulator, "lockstep", "", "measure this `program` instead of building it")
 	f.StringVar(&o.before, "before", "", "another lockstepd to compare with")
+	f.StringVar(&o.buildName, "build", "", "the `commit` of --lockstepd and --lockstep, for --page")
 	f.BoolVar(&o.tls, "tls", false, "only the throughput of 1 KiB records with and without TLS")
 	f.BoolVar(&o.metrics, "metrics", false,
 		"compare lockstepd whose metrics are read each second with one without metrics")
@@ -154,7 +156,7 @@ func (o *options) servers(rows []row) ([]server, error) {
 	}
 	servers := []server{own}
 	if o.before != "" {
-		servers = append(servers, server{name: "before", program: lockstepd, binary: o.before})
+		servers = append(servers, server{name: otherBuild, program: lockstepd, binary: o.before})
 	}
 	if kafkaVersion(o.kafkaLib) != "" {
 		servers = append(servers, server{name: kafka, program: kafka, binary: o.kafkaLib})

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -22,6 +23,7 @@ var (
 	threeNodeSection = section{"three-nodes", bothBrokers}
 	latencySection   = section{"latency", bothBrokers}
 	mixedSection     = section{"mixed", bothBrokers}
+	sizeSection      = section{"size", []string{lockstepd}}
 	failoverSection  = section{"failover", bothBrokers}
 	startSection     = section{"start", bothBrokers}
 	tieredSection    = section{"tiered", bothBrokers}
@@ -32,32 +34,31 @@ var (
 const figuresPage, readme = "docs/figures.md", "README.md"
 
 // The generated parts that are no section.
-const runPart, goalsPart, headlinePart = "run", "goals", "headline"
+const runPart, headlinePart = "run", "headline"
 
-// parts is the generated parts of each file, by the names in their markers.
-func (r *report) parts() map[string]map[string]string {
-	rows := allRows()
-	goals, _ := r.goalTable(rows)
-	parts := map[string]string{runPart: r.origin(), goalsPart: goals.markdown()}
-	for _, first := range rows {
-		s := first.section
-		own := slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.section != s })
-		t := r.figureTable(own, s.servers)
-		if s == &simulatorSection {
-			t[0][2] = "lockstep"
+// parts is the generated parts of each file, by the names in their markers, given the present text
+// of docs/figures.md.
+func (r *report) parts(page string) map[string]map[string]string {
+	old, tables := recordIn(page), map[*section]table{}
+	for _, row := range allRows() {
+		s := row.section
+		if tables[s] == nil {
+			tables[s] = table{append(r.figureTable(nil, s.servers)[0], "Build")}
 		}
-		parts[s.name] = t.markdown()
+		tables[s] = append(tables[s], r.linesOf(row, old)...)
 	}
+	tables[&simulatorSection][0][2] = "lockstep"
+	parts, text := map[string]string{}, ""
+	for s, t := range tables {
+		parts[s.name] = t.markdown()
+		text += parts[s.name]
+	}
+	_, origins, _, _ := cutPart(page, runPart) // writeParts reports missing markers
+	parts[runPart] = r.origins(origins, text)
 	return map[string]map[string]string{
 		figuresPage: parts,
-		readme:      {headlinePart: r.headline().markdown()},
+		readme:      {headlinePart: recordIn(text).headline().markdown()},
 	}
-}
-
-// origin says how and where the figures were measured.
-func (r *report) origin() string {
-	return fmt.Sprintf("Command: `%s`.\nMachine: %s; %s; Apache Kafka %s.\n",
-		strings.Join(r.Commands, "`, then `"), r.Hardware, r.Go, r.Kafka)
 }
 
 // headlines are the lines of the README's table.
@@ -75,25 +76,24 @@ var headlines = []struct {
 }
 
 // headline is the README's table.
-func (r *report) headline() table {
-	t := table{{"", lockstepd, "Apache Kafka " + r.Kafka}}
-	for _, line := range headlines {
-		cells := []string{line.text}
-		for _, server := range bothBrokers {
-			withoutSpread, _, _ := strings.Cut(r.cell(line.row, server, line.figure), " (")
-			cells = append(cells, withoutSpread)
-		}
-		t = append(t, cells)
+func (r record) headline() table {
+	t := table{{"", lockstepd, title(kafka)}}
+	for _, h := range headlines {
+		lines := r[h.row]
+		line := lines[slices.IndexFunc(lines, func(l []string) bool { return l[1] == h.figure.name })]
+		t = append(t, []string{h.text, cmp.Or(line[2], notMeasured), cmp.Or(line[3], notMeasured)})
 	}
 	return t
 }
 
 // writePages replaces the generated parts of the files below root.
-func (r *report) writePages(root string) (err error) {
-	for file, parts := range r.parts() {
-		file = filepath.Join(root, file)
-		text, _ := os.ReadFile(file) // writeParts reports the error
-		err = errors.Join(err, writeParts(file, r.updates(string(text), parts)))
+func (r *report) writePages(root string) error {
+	page, err := os.ReadFile(filepath.Join(root, figuresPage))
+	if err != nil {
+		return err
+	}
+	for file, parts := range r.parts(string(page)) {
+		err = errors.Join(err, writeParts(filepath.Join(root, file), parts))
 	}
 	return err
 }

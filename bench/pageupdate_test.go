@@ -39,43 +39,50 @@ func changedLines(t *testing.T, r *report) (changed []string) {
 	return changed
 }
 
-func TestRunOfOneSectionKeepsTheFiguresOfTheOthers(t *testing.T) {
-	r := &report{Commands: []string{"again"}, Hardware: "here", Go: "go", Kafka: "9"}
+func TestRunReplacesOnlyTheRowsThatAllTheirServersRan(t *testing.T) {
+	r := &report{Hardware: "here", Go: "go", Kafka: "9"}
+	r.Commands = []string{"first", commandOf([]string{"--before", "/a b/c", "--rows", "a b"})}
 	r.Results = []result{
-		{Row: mixedRow, Server: lockstepd, MedianMs: 111, P99Ms: 222, CPUSecondsPerGB: 333},
-		{Row: mixedRow, Server: kafka, MedianMs: 111, P99Ms: 444, CPUSecondsPerGB: 333},
+		{Row: startupRow, Server: lockstepd, StartSeconds: 100, ResidentMB: 7, Build: "b", Command: 1},
+		{Row: startupRow, Server: lockstepd, StartSeconds: 300, ResidentMB: 7, Build: "b", Command: 1},
+		{Row: startupRow, Server: kafka, StartSeconds: 400, ResidentMB: 7},
+		{Row: restartRow, Server: lockstepd, StartSeconds: 1, Build: "a"},
 	}
 	want := []string{
-		"| End-to-end p99, three nodes, 1,000 producers, TLS | 222 ms | 444 ms |",
-		"| mixed load, 3 nodes | median | 111 ms | 111 ms | 1.00 × |",
-		"| | p99 | 222 ms | 444 ms | 0.50 × |",
-		"| | CPU time | 333 s/GB | 333 s/GB | 1.00 × |",
-		"Command: `again`.",
-		"Machine: here; go; Apache Kafka 9.",
-		"| mixed load, 3 nodes | p99 at most 0.2 × Apache Kafka | 0.50 × | **missed** |",
+		"| Startup | 200 s (100–300) | 400 s |",
+		"| Idle memory | 7.0 MB | 7.0 MB |",
+		"| startup | until ready | 200 s (100–300) | 400 s | 0.50 × | b |",
+		"| | resident memory | 7.0 MB | 7.0 MB | 1.00 × | |",
+		"- b: `make bench BENCH=\"--before FILE --rows 'a b'\"` on here; go; Apache Kafka 9.",
 	}
 	if got := changedLines(t, r); !slices.Equal(got, want) {
 		t.Errorf("the new lines are\n%s", strings.Join(got, "\n"))
 	}
 }
 
-func TestRunOfAllSectionsNamesItsCommandOnce(t *testing.T) {
-	r := &report{Commands: []string{"all"}}
+func TestRunOfAllRowsIsTheOnlyOneThatThePageNames(t *testing.T) {
+	r := &report{Commands: []string{"all"}, Hardware: "here", Go: "go"}
 	for _, row := range allRows() {
-		r.Results = append(r.Results, result{Row: row.Name, Server: lockstepd})
+		for _, server := range row.servers() {
+			r.Results = append(r.Results, result{Row: row.Name, Server: server, Build: "new"})
+		}
 	}
-	if n := strings.Count(strings.Join(changedLines(t, r), "\n"), "Command: `all`"); n != 1 {
-		t.Errorf("the command is there %d times", n)
+	parts := r.parts("<!-- make bench: run -->\n- old: `some` on there.\n\n<!-- end -->")
+	if got := parts[figuresPage][runPart]; got != "- new: `all` on here; go.\n" {
+		t.Error(got)
 	}
 }
 
-func TestPageNeedsAllRowsOfATable(t *testing.T) {
-	o := options{kafkaLib: "jars", only: []string{"=" + startupRow}}
-	if err := o.checkPage(); err == nil || !strings.Contains(err.Error(), `--rows "=restart"`) {
-		t.Errorf("half of a table: %v", err)
-	}
-	o.only = append(o.only, "="+restartRow)
-	if err := o.checkPage(); err != nil {
-		t.Errorf("a whole table: %v", err)
+func TestPageNeedsAllServersOfARowAndTheBuild(t *testing.T) {
+	for want, o := range map[string]options{
+		"needs kafka in --servers": {names: []string{lockstepd}, buildName: "b"},
+		"needs --build":            {names: bothBrokers},
+		"":                         {names: bothBrokers, buildName: "b"},
+	} {
+		o.kafkaLib, o.only = "jars", []string{"=" + startupRow}
+		err := o.checkPage()
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
 	}
 }

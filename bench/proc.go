@@ -15,11 +15,11 @@ const clockTick = 10 * time.Millisecond // USER_HZ is 100 on Linux
 // cpuOf is the CPU time that the processes have used.
 func cpuOf(pids ...int) (sum time.Duration, err error) {
 	for _, pid := range pids {
-		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+		cpu, err := processCPU(pid)
 		if err != nil {
 			return 0, fmt.Errorf("the server has exited: %w", err)
 		}
-		sum += cpuIn(stat)
+		sum += cpu
 	}
 	return sum, nil
 }

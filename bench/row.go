@@ -18,6 +18,7 @@ const (
 	loneKind  = "lone"  // one Produce request at a time, with pauses
 	mixedKind = "mixed" // many producers and consumers
 
+	serialKind   = "serial"   // one Produce request at a time, without pauses
 	numberedKind = "numbered" // a stock producer of records that a consumer can verify
 	catchUpKind  = "catch-up" // a stock consumer of those records
 )
@@ -69,6 +70,9 @@ type row struct {
 func (r *row) partitions() int32 { return int32(max(r.Partitions, 1)) }
 func (r *row) nodeCount() int    { return max(r.nodes, 1) }
 
+// servers are those that the page shows for the row.
+func (r *row) servers() []string { return append([]string{lockstepd}, r.peers...) }
+
 func (r *row) replicas() int {
 	if r.unreplicated {
 		return 1
@@ -93,7 +97,7 @@ func (r *row) written() int64 {
 // limit is the time after which a round fails.
 func (r *row) limit(timeout time.Duration) time.Duration {
 	if r.Partitions >= 1000 {
-		timeout *= 3
+		timeout *= time.Duration(max(3, r.Partitions/2000))
 	}
 	return timeout + r.For
 }

@@ -54,14 +54,14 @@ func allRows() []row {
 		Kind: mixedKind, nodes: 3, TLS: true, Partitions: 1000, Rate: 500,
 		WarmUp: 20 * time.Second, For: 4 * time.Second, alone: true, rounds: 1,
 		figures: []figure{median, p99, cpuPerGB},
-		goals:   []goal{atMostOfKafka(p99, 0.2)},
+		goals:   []goal{below(cpuPerGB, 200)},
 	}
 	simulator := row{
 		Name: "simulator", section: &simulatorSection, measure: measureSimulator,
 		seeds: 200, rounds: 1, figures: []figure{seedRate, simulatedSpeed},
 	}
 	return slices.Concat([]row{simulator, startup}, oneNodeRows(), []row{latency, restart},
-		threeNodeRows(), []row{mixed}, failoverRows(), tieredRows())
+		threeNodeRows(), []row{mixed}, failoverRows(), []row{idleRow(), deletionRow()}, tieredRows())
 }
 
 func oneNodeRows() []row {
@@ -148,7 +148,7 @@ func failoverRows() []row {
 		{Name: "fail-over to the restarted broker", measure: measureReturn, Partitions: 3,
 			unreplicated: true, figures: []figure{servesAgain}},
 		{Name: "fail-over with 5,000 partitions", measure: measureFailover, Partitions: 5000,
-			last: true, figures: []figure{failover}, goals: []goal{below(failover, 2)}},
+			last: true, figures: []figure{failover}, goals: []goal{below(failover, 1)}},
 	}
 	for i := range rows {
 		r := &rows[i]

@@ -87,7 +87,7 @@ func checkRowsRun(t *testing.T, rows []row) {
 		t.Fatalf("%v\n%s", err, printed)
 	}
 	for _, row := range rows {
-		for _, server := range append([]string{lockstepd}, row.peers...) {
+		for _, server := range row.servers() {
 			if server != kafka && len(r.of(row.Name, server)) == 0 {
 				t.Fatalf("%s has no result of %s", row.Name, server)
 			}
@@ -97,7 +97,7 @@ func checkRowsRun(t *testing.T, rows []row) {
 			canBeZero := []string{
 				cpuPerGB.name, consumerCPU.name, storeCPU.name, fsyncs.name, uploaded.name,
 			}
-			if f.of(&m) <= 0 && !slices.Contains(canBeZero, f.name) {
+			if f.of(&m) <= 0 && f.unit != ofCore && !slices.Contains(canBeZero, f.name) {
 				t.Errorf("%s: %s is %g", row.Name, f.name, f.of(&m))
 			}
 		}

@@ -66,7 +66,11 @@ func (r *runner) runRow(ctx context.Context, row *row) error {
 	if len(trials) > 0 && !failed {
 		r.report.Complete = append(r.report.Complete, row.Name)
 	}
-	return writeJSON(r.out, r.report)
+	err := writeJSON(r.out, r.report)
+	if err == nil && r.page {
+		err = r.report.writePages("..")
+	}
+	return err
 }
 
 func (r *row) runsOn(s server) bool {
@@ -201,7 +205,10 @@ func (t *trial) round(ctx context.Context) error {
 		return err
 	}
 	for _, m := range results {
-		m.Row, m.Server = t.row.Name, t.server.name
+		m.Row, m.Server, m.Command = t.row.Name, t.server.name, len(t.runner.report.Commands)-1
+		if m.Server == lockstepd {
+			m.Build = t.runner.buildName
+		}
 		t.runner.report.Results = append(t.runner.report.Results, m)
 		t.say(t.row.describe(&m))
 	}

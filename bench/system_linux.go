@@ -3,6 +3,9 @@ package main
 import (
 	"os/exec"
 	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 func endWithParent(cmd *exec.Cmd) {
@@ -22,3 +25,11 @@ func mapMemory(bytes int) (memory []byte, unmap func(), err error) {
 
 // freePages gives the pages of mapped memory back to the kernel.
 func freePages(memory []byte) { _ = syscall.Madvise(memory, syscall.MADV_DONTNEED) }
+
+// processCPU reads the clock that clock_getcpuclockid(3) names. /proc counts only whole ticks.
+func processCPU(pid int) (time.Duration, error) {
+	const schedulerClock = 2
+	var t unix.Timespec
+	err := unix.ClockGettime(int32(^pid<<3|schedulerClock), &t)
+	return time.Duration(t.Nano()), err
+}

@@ -5,6 +5,7 @@ package main
 import (
 	"errors"
 	"os/exec"
+	"time"
 )
 
 func endWithParent(*exec.Cmd) {}
@@ -14,3 +15,5 @@ func mapMemory(int) ([]byte, func(), error) {
 }
 
 func freePages([]byte) {}
+
+func processCPU(int) (time.Duration, error) { return 0, errors.New("the benchmarks need Linux") }

@@ -90,6 +90,7 @@ func (r *report) print(w io.Writer, servers []string) {
 	if goals, _ := r.goalTable(ran); len(goals) > 1 {
 		fmt.Fprintln(w, goals.aligned())
 	}
+	r.printSlower(w, rows)
 	_, outcomes := r.goalTable(rows)
 	fmt.Fprintf(w, "%d of %d rows are complete, at scale %g. ", len(r.Complete), len(rows), r.Scale)
 	fmt.Fprintf(w, "Goals: %d met, %d missed, %d not measured.\n",

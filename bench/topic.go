@@ -77,13 +77,20 @@ func (c *cluster) awaitTopic(ctx context.Context, r *row) error {
 		}
 	}
 	return c.admin(func(_ *kgo.Client, admin *kadm.Client) error {
-		return poll(ctx, "the leaders of the topic", func() error {
-			ends, err := admin.ListEndOffsets(ctx, topic)
-			if err == nil && len(ends[topic]) < int(r.partitions()) {
-				err = fmt.Errorf("%d of %d partitions responded", len(ends[topic]), r.partitions())
-			}
-			return errors.Join(err, ends.Error())
-		})
+		return awaitLeaders(ctx, admin, int(r.partitions()), topic)
+	})
+}
+
+// awaitLeaders waits until leaders serve so many partitions of the topics.
+func awaitLeaders(ctx context.Context, admin *kadm.Client, partitions int, topics ...string) error {
+	return poll(ctx, "the leaders of the topic", func() error {
+		ends, err := admin.ListEndOffsets(ctx, topics...)
+		responded := 0
+		ends.Each(func(kadm.ListedOffset) { responded++ })
+		if err == nil && responded < partitions {
+			err = fmt.Errorf("%d of %d partitions responded", responded, partitions)
+		}
+		return errors.Join(err, ends.Error())
 	})
 }
 
