@@ -211,6 +211,7 @@ func (m *Manager) drop(p *Partition) {
 	delete(m.uncleanEpochs, p.key())
 	if at, found := slices.BinarySearchFunc(m.partitions, p.id, comparePartition); found {
 		m.partitions = slices.Delete(m.partitions, at, at+1)
+		p.creditIdle()
 		m.past.Add(&p.traffic)
 	}
 	p.remove()

@@ -1,6 +1,9 @@
 package replica
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/wire"
 )
@@ -74,6 +77,14 @@ func (x *member) activate() {
 
 // activateIdle has all sessions look at the partition again. It ends no fetch.
 func (p *Partition) activateIdle() {
+	if len(p.idle) > 1 { // the oldest fetch joins first, or each would walk the list of waits
+		slices.SortFunc(p.idle, func(a, b *member) int {
+			return cmp.Compare(b.session.lastFetch, a.session.lastFetch)
+		})
+		for i, x := range p.idle {
+			x.idleSlot = i
+		}
+	}
 	for len(p.idle) > 0 {
 		p.idle[len(p.idle)-1].activate()
 	}

@@ -24,13 +24,12 @@ func (p *Partition) preferredReplica(rack string, offset int64) int32 {
 	if !p.m.cfg.RackAware || rack == "" || p.lead == nil || rack == p.m.cfg.Rack {
 		return noReplica
 	}
-	p.creditIdle()
 	var best *follower
 	for i := range p.lead.followers { // by id
 		f := &p.lead.followers[i]
 		switch {
 		case !contains(p.lead.isr.committed, f.id) || offset > f.logEndOffset || offset < f.logStartOffset || !p.m.isInRack(f.id, rack):
-		case best == nil || f.logEndOffset > best.logEndOffset || f.logEndOffset == best.logEndOffset && f.lastCaughtUp >= best.lastCaughtUp:
+		case best == nil || f.logEndOffset > best.logEndOffset || f.logEndOffset == best.logEndOffset && p.caughtUpLast(f, best):
 			best = f
 		}
 	}
@@ -38,6 +37,11 @@ func (p *Partition) preferredReplica(rack string, offset int64) int32 {
 		return noReplica
 	}
 	return best.id
+}
+
+func (p *Partition) caughtUpLast(f, other *follower) bool {
+	p.creditIdle()
+	return f.lastCaughtUp >= other.lastCaughtUp
 }
 
 // isInRack reports whether a broker is alive and in a rack.
