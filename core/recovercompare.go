@@ -97,7 +97,8 @@ func (p *RecoveryPlan) outweighs(c, source *raft.Copy) bool {
 }
 
 // hasDeletedAny reports whether the source had one of c's definitions when their histories parted.
-// c has more only because it missed a deletion then, which may have revoked an access.
+// c has more only because it missed a deletion then, which may have revoked an access. If a
+// snapshot hides where they parted, the source may have had any of them.
 func (p *RecoveryPlan) hasDeletedAny(source, c *raft.Copy, lost []definition) bool {
 	checksums, shared := map[int64]uint32{}, source.Snapshot.EndOffset
 	for b, rest, err := record.Parse(c.Batches); err == nil; b, rest, err = record.Parse(rest) {
@@ -107,6 +108,9 @@ func (p *RecoveryPlan) hasDeletedAny(source, c *raft.Copy, lost []definition) bo
 		if crc, found := checksums[b.NextOffset()]; found && crc == b.CRC() {
 			shared = max(shared, b.NextOffset())
 		}
+	}
+	if shared == source.Snapshot.EndOffset && !source.HasOtherOrigin(c) {
+		return true
 	}
 	then, err := p.definitionsAt(source, shared)
 	return err != nil || len(missingFrom(lost, then)) < len(lost)

@@ -5,8 +5,18 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/core/auth"
+	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/raft"
 )
+
+func TestSnapshotAfterAForkMayHideADeletion(t *testing.T) {
+	source := &raft.Copy{Snapshot: raft.SnapshotID{EndOffset: 120, Epoch: 3}}
+	p := &RecoveryPlan{env: &env.Env{}}
+	if !p.hasDeletedAny(source, &raft.Copy{}, make([]definition, 1)) {
+		t.Error("a copy that shares no batch with the source may bring back a revoked ACL")
+	}
+}
 
 func TestLostDefinitionsAreNamedWithoutSecrets(t *testing.T) {
 	img, id, user := metadata.NewImage(), [16]byte{1}, "ann"

@@ -188,7 +188,12 @@ func TestRecoverComparesDivergedCopies(t *testing.T) {
 		t.Errorf("the other copy has more: %+v", r)
 	}
 
-	runWith(create+"own", "kafka-topics.sh --delete --topic deleted")
+	runWith("kafka-topics.sh --delete --topic deleted")
+	if r := s.recover(p, statusUnconfirmed, "--from", other); !r.Survivors[0].Chosen {
+		t.Errorf("the other copy would undo a deletion: %+v", r)
+	}
+
+	runWith(create + "own")
 	r := s.recover(p, statusUnconfirmed, "--from", other, "--from", snapshot)
 	if !r.Survivors[0].Chosen || len(r.Lost) != 1 || len(r.Lost[0].Items) != 2 {
 		t.Errorf("each copy has a topic of its own: %+v", r)
