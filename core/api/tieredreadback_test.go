@@ -138,6 +138,11 @@ func TestStoreThatDeniesReadsOfMissingKeysGetsTheMarker(t *testing.T) {
 	denial := w.bucket.Inject(simstore.Fault{Kind: simstore.Reject, Ops: simstore.OpGet})
 	w.bucket.Observe(func(simstore.Change) { denial.Heal() })
 	w.fill(1)
+
+	marker := w.bucket.Keys(remotelog.MarkerPrefix)[0]
+	w.bucket.RemoveObject(marker)
+	denial = w.bucket.Inject(simstore.Fault{Kind: simstore.Reject, Ops: simstore.OpGet, Key: marker})
+	w.until("the marker is back", func() bool { return len(w.bucket.Keys(marker)) == 1 })
 	w.expectAll()
 }
 

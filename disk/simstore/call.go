@@ -38,7 +38,7 @@ func (c *call) kind() Kind {
 func (c *call) deliver(size int) {
 	b, node := c.client.bucket, c.client.node
 	c.moving, c.moved = false, node.Now()
-	c.fault = b.drawFault(node.ID(), c.op, size, false)
+	c.fault = b.drawFault(node.ID(), c, size, false)
 	latency := b.latency(size)
 	if c.kind() == Slow {
 		half := c.fault.fault.Delay / 2

@@ -61,7 +61,8 @@ type Fault struct {
 	Percent int           // the probability for each call; 0 means always
 	Delay   time.Duration // of LandLate and Slow
 
-	BytesPerSecond int64 // of Trickle
+	BytesPerSecond int64  // of Trickle
+	Key            string // the only object that it affects; empty means all
 }
 
 // Injection is a fault of a bucket, from Inject to Heal.
@@ -105,13 +106,13 @@ func (i *Injection) count() {
 }
 
 // drawFault returns the injection that affects a new call with a body of that size, or nil.
-func (b *Bucket) drawFault(node int32, op Ops, size int, trickles bool) *Injection {
+func (b *Bucket) drawFault(node int32, c *call, size int, trickles bool) *Injection {
 	for _, i := range b.injections {
 		f := &i.fault
-		if (f.Kind == Trickle) != trickles {
+		if (f.Kind == Trickle) != trickles || f.Key != "" && f.Key != c.key {
 			continue
 		}
-		if f.selects(node, op, size) && (f.Percent == 0 || b.chances.IntN(100) < f.Percent) {
+		if f.selects(node, c.op, size) && (f.Percent == 0 || b.chances.IntN(100) < f.Percent) {
 			return i
 		}
 	}

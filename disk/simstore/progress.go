@@ -49,7 +49,7 @@ func (c *call) send(size int) {
 	if c.op == OpGet {
 		body = min(size, len(b.objects[c.key]))
 	}
-	slow := b.drawFault(node.ID(), c.op, body, true)
+	slow := b.drawFault(node.ID(), c, body, true)
 	if slow == nil {
 		c.deliver(size)
 		return

@@ -1,6 +1,7 @@
 package tier
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -49,7 +50,7 @@ func (s *store) findAny(segments []*segment, done func(found bool, err error)) {
 		return
 	}
 	s.exists(s.m.cfg.Layout.LogKey(&segments[0].Segment), func(found bool, err error) {
-		if found || err != nil {
+		if found || err != nil && (len(segments) == 1 || !mayBeMissing(err)) {
 			done(found, err)
 			return
 		}
@@ -60,12 +61,11 @@ func (s *store) findAny(segments []*segment, done func(found bool, err error)) {
 // verify reads the marker. It follows work whose result counts only in the right store.
 func (k *marker) verify(done func(error)) {
 	k.m.store.exists(k.key(), func(found bool, err error) {
-		if err == nil {
-			if k.isPresent = found; found {
-				k.release(nil)
-			} else {
-				err = errUnmarked
-			}
+		if found {
+			k.isPresent = true
+			k.release(nil)
+		} else if err = cmp.Or(err, errUnmarked); mayBeMissing(err) {
+			k.isPresent = false
 		}
 		done(err)
 	})
