@@ -22,7 +22,6 @@ type cluster struct {
 	startup  time.Duration // from the start of the processes until all were ready
 	remote   store         // nil without tiered storage
 	hasTopic bool
-	warm     bool // it has run a row
 }
 
 // startCluster formats and starts so many nodes in a new directory below dir. The settings are

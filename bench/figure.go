@@ -35,6 +35,9 @@ type result struct {
 	WorstAtSeconds      float64   `json:",omitzero"`
 	WorstMsByTenSeconds []float64 `json:",omitzero"`
 
+	HighestRate         float64 `json:",omitzero"` // batches a second
+	ConsumedMBPerSecond float64 `json:",omitzero"`
+
 	UnflushedMs float64 `json:",omitzero"`
 	FsyncMs     float64 `json:",omitzero"`
 	Fsyncs      float64 `json:",omitzero"`
@@ -44,6 +47,7 @@ type result struct {
 	RecoverySeconds      float64 `json:",omitzero"`
 	FailoverSeconds      float64 `json:",omitzero"`
 	DefaultClientSeconds float64 `json:",omitzero"`
+	TunedClientSeconds   float64 `json:",omitzero"`
 	ResidentMB           float64 `json:",omitzero"`
 	CPUMsPerSecond       float64 `json:",omitzero"`
 
@@ -75,6 +79,12 @@ var (
 		return r.LoopMicroseconds
 	}}
 
+	coresUsed = figure{"CPU use", "cores", func(r *result) float64 { return r.Cores }}
+	compilers = figure{"JIT compilers", "cores", func(r *result) float64 { return r.CompilerShare }}
+	capacity  = figure{"most batches with p99 below 100 ms", "/s", func(r *result) float64 {
+		return r.HighestRate
+	}}
+
 	median = figure{"median", "ms", func(r *result) float64 { return r.MedianMs }}
 	p99    = figure{"p99", "ms", func(r *result) float64 { return r.P99Ms }}
 	p999   = figure{"p99.9", "ms", func(r *result) float64 { return r.P999Ms }}
@@ -98,6 +108,9 @@ var (
 	servesAgain   = figure{"next write", "s", recovery.of}
 	defaultClient = figure{"with franz-go's defaults", "s", func(r *result) float64 {
 		return r.DefaultClientSeconds
+	}}
+	tunedClient = figure{"with short timeouts", "s", func(r *result) float64 {
+		return r.TunedClientSeconds
 	}}
 
 	seedRate       = figure{"seeds", "/s", func(r *result) float64 { return r.SeedsPerSecond }}

@@ -103,7 +103,7 @@ func (c *cluster) addPartitions(ctx context.Context, r *row, first int32) error 
 			kmsg.CreatePartitionsRequestTopicAssignment{Replicas: c.replicasOf(r, p)})
 	}
 	req := kmsg.NewPtrCreatePartitionsRequest()
-	req.Topics = append(req.Topics, grown)
+	req.Topics, req.TimeoutMillis = append(req.Topics, grown), 120_000
 	return c.admin(func(client *kgo.Client, _ *kadm.Client) error {
 		resp, err := req.RequestWith(ctx, client)
 		if err == nil {

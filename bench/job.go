@@ -24,6 +24,8 @@ type job struct {
 	Ceiling bool
 	Dir     string // on the file system of the nodes' data
 	Filled  int64  // records (share, catch-up) or batches (fetch) that the topic has
+
+	WarmUpLimit time.Duration
 }
 
 // run runs the job and returns the results that it prints.
@@ -74,7 +76,9 @@ func (j job) load() []result {
 	case catchUpKind:
 		return []result{consumeNumbered(j)}
 	case mixedKind:
-		return mixedLoad(j)
+		return startMixed(j).run(j.Row.Rate, j.Row.For, windows)
+	case endToEndKind:
+		return endToEnd(j)
 	}
 	panic("no load of kind " + j.Row.Kind)
 }

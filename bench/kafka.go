@@ -12,12 +12,16 @@ import (
 
 const shortLivedJVM = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 
+// scriptJVM is the options of kafka-run-class.sh.
+const scriptJVM = " -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 " +
+	"-XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent -XX:MaxInlineLevel=15"
+
+// toolJVM is the options of the perf-test scripts, and has numbers printed with a decimal point.
+const toolJVM = "-Xmx512M -Duser.language=en -Duser.country=US " +
+	"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn" + scriptJVM
+
 // brokerJVM is the options of kafka-server-start.sh.
-func brokerJVM() string {
-	return cmp.Or(os.Getenv("KAFKA_HEAP_OPTS"), "-Xmx1G -Xms1G") + " -server -XX:+UseG1GC " +
-		"-XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 " +
-		"-XX:+ExplicitGCInvokesConcurrent -XX:MaxInlineLevel=15"
-}
+func brokerJVM() string { return cmp.Or(os.Getenv("KAFKA_HEAP_OPTS"), "-Xmx1G -Xms1G") + scriptJVM }
 
 // java runs a class of the jars in lib.
 func java(ctx context.Context, lib, options, class string, args ...string) *exec.Cmd {

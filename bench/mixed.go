@@ -18,68 +18,85 @@ import (
 const (
 	mixedGroups  = 2
 	mixedMembers = 5 // of each group
-	mixedWindows = 3 // measurements of one run
 )
 
 // mixed is many producers with a connection and a partition each, and consumer groups that read
 // along.
 //
-// Batch i of the run belongs to partition i modulo their number, and is due i intervals after the
-// start. A producer sends it then, whether or not it has the previous acknowledgement. A consumer
-// calculates the same time from partition and offset. So a stall counts for each batch that it
-// delays.
+// Batch i belongs to partition i modulo their number, and is due at a fixed time of its phase. A
+// producer sends it then, whether or not it has the previous acknowledgement. A consumer calculates
+// the same time from partition and offset. So a stall counts for each batch that it delays.
 type mixed struct {
 	job
-	interval time.Duration
-	began    atomic.Pointer[time.Time]
-	took     [mixedGroups][]time.Duration // by batch; each written by the partition's consumer
-	pending  sync.WaitGroup               // producers, and batches for each group
+	producers []mixedProducer
+	phase     atomic.Pointer[phase]
+	pending   sync.WaitGroup // producers, and batches for each group
 }
 
-// mixedLoad warms the cluster up for the row's WarmUp, with a batch to each partition at least. When
-// the consumers have caught up, it measures mixedWindows times without a pause.
-func mixedLoad(j job) (results []result) {
-	x := &mixed{job: j, interval: time.Duration(1e9 / j.Row.Rate)}
-	warmUp := max(int(j.Row.WarmUp/x.interval), j.Row.Partitions)
-	window := max(int(j.Row.For/x.interval), 1)
-	end := warmUp + mixedWindows*window
-	for group := range mixedGroups {
-		x.took[group] = make([]time.Duration, end)
-	}
-	producers := x.connectProducers()
+// phase is the batches from first to before end, at one rate.
+type phase struct {
+	first, end int
+	began      time.Time
+	interval   time.Duration
+	took       [mixedGroups][]time.Duration // by batch; each written by the partition's consumer
+}
+
+func (p *phase) due(batch int) time.Time {
+	return p.began.Add(time.Duration(batch-p.first) * p.interval)
+}
+
+// startMixed connects the clients and warms the cluster up: with a batch to each partition at
+// least, and until JIT compilers are nearly idle.
+func startMixed(j job) *mixed {
+	x := &mixed{job: j}
+	x.phase.Store(new(phase))
+	x.producers = x.connectProducers()
 	x.joinGroups()
-	x.start(producers, 0, warmUp)
-	x.pending.Wait()
-	x.start(producers, warmUp, end)
-	for first := warmUp; first < end; first += window {
-		time.Sleep(time.Until(x.due(first)))
-		m := j.startMeter()
-		time.Sleep(time.Until(x.due(first + window)))
+	toEach := time.Duration(j.Row.Partitions) * time.Duration(1e9/j.Row.Rate)
+	for began := time.Now(); ; {
+		pass := x.run(j.Row.Rate, max(j.Row.WarmUp, toEach), 1)[0]
+		if pass.CompilerShare < nearlyIdle || time.Since(began) > j.WarmUpLimit {
+			return x
+		}
+	}
+}
+
+// run measures so many windows of this length without a pause, at a rate of batches a second. It
+// returns when the consumers have caught up.
+func (x *mixed) run(rate float64, length time.Duration, count int) (results []result) {
+	p := &phase{first: x.phase.Load().end, interval: time.Duration(1e9 / rate)}
+	window := max(int(length/p.interval), 1)
+	p.end = p.first + count*window
+	x.start(p)
+	for first := p.first; first < p.end; first += window {
+		time.Sleep(time.Until(p.due(first)))
+		m := x.startMeter()
+		time.Sleep(time.Until(p.due(first + window)))
 		results = append(results, m.result(int64(window)*mixedBatchBytes, int64(window)))
 	}
 	x.pending.Wait()
 	for i := range results {
 		var took []time.Duration
-		for _, ofGroup := range x.took {
-			took = append(took, ofGroup[warmUp+i*window:][:window]...)
+		for _, ofGroup := range p.took {
+			took = append(took, ofGroup[i*window:][:window]...)
 		}
 		results[i].summarize(took)
 	}
 	return results
 }
 
-func (x *mixed) due(batch int) time.Time {
-	return x.began.Load().Add(time.Duration(batch) * x.interval)
-}
-
-// start has the batches from first to before end sent at the row's rate, beginning now.
-func (x *mixed) start(producers []mixedProducer, first, end int) {
-	x.began.Store(new(time.Now().Add(50*time.Millisecond - time.Duration(first)*x.interval)))
-	x.pending.Add(mixedGroups * (end - first))
-	for i := first; i < min(first+len(producers), end); i++ {
-		p := producers[i%len(producers)]
-		x.pending.Go(func() { x.send(p, i, end) })
-		x.pending.Go(func() { x.readAcknowledgements(p, i, end) })
+// start has the batches of a phase sent, beginning now.
+func (x *mixed) start(p *phase) {
+	for group := range p.took {
+		p.took[group] = make([]time.Duration, p.end-p.first)
+	}
+	p.began = time.Now().Add(50 * time.Millisecond)
+	x.phase.Store(p)
+	x.pending.Add(mixedGroups * (p.end - p.first))
+	for i := p.first; i < min(p.first+len(x.producers), p.end); i++ {
+		producer := x.producers[i%len(x.producers)]
+		x.pending.Go(func() { x.send(producer, i, p.end) })
+		x.pending.Go(func() { x.readAcknowledgements(producer, i, p.end) })
 	}
 }
 
@@ -114,7 +131,7 @@ func (x *mixed) connectProducers() []mixedProducer {
 
 func (x *mixed) send(p mixedProducer, first, end int) {
 	for i := first; i < end; i += x.Row.Partitions {
-		time.Sleep(time.Until(x.due(i)))
+		time.Sleep(time.Until(x.phase.Load().due(i)))
 		if _, err := p.Write(p.next()); err != nil {
 			log.Fatal(err)
 		}
@@ -163,14 +180,14 @@ func (x *mixed) consume(group int, client *kgo.Client) {
 			}
 			log.Print(err)
 		})
-		now := time.Now()
+		now, p := time.Now(), x.phase.Load()
 		fetches.EachRecord(func(r *kgo.Record) {
 			if r.Offset%mixedRecords != mixedRecords-1 {
 				return
 			}
 			i := int(r.Offset/mixedRecords)*x.Row.Partitions + int(r.Partition)
-			if took := &x.took[group][i]; *took == 0 { // a rebalance repeats records
-				*took = now.Sub(x.due(i))
+			if i >= p.first && p.took[group][i-p.first] == 0 { // a rebalance repeats records
+				p.took[group][i-p.first] = now.Sub(p.due(i))
 				x.pending.Done()
 			}
 		})

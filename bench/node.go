@@ -162,6 +162,19 @@ func (n *node) kill() {
 	}
 }
 
+// pause is SIGSTOP: the node responds to nothing, and its connections stay open.
+func (n *node) pause(ctx context.Context) error {
+	if err := n.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+		return err
+	}
+	return n.await(ctx, "to pause", func() error {
+		if state := procField(fmt.Sprint(n.pid(), "/status"), "State"); state != "T (stopped)" {
+			return fmt.Errorf("its state is %s", state)
+		}
+		return nil
+	})
+}
+
 // shutDown stops the node cleanly.
 func (n *node) shutDown(ctx context.Context) error {
 	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {

@@ -18,7 +18,7 @@ type options struct {
 	settings                  []string // of brokers
 	repeat                    int
 	scale                     float64
-	timeout                   time.Duration
+	timeout, longestWarmUp    time.Duration
 	topic                     map[string]string
 	out                       string
 	merge, page, list         bool
@@ -51,6 +51,8 @@ func parseOptions(args []string) (*options, error) {
 	f.Float64Var(&o.scale, "scale", 1, "share of the usual volume, time and partitions")
 	f.DurationVar(&o.timeout, "timeout", 90*time.Second,
 		"limit for one round; longer with many partitions")
+	f.DurationVar(&o.longestWarmUp, "warm-up", 4*time.Minute,
+		"longest warm-up of Apache Kafka for a row; it ends when the JIT compilers are idle")
 	f.StringToStringVar(&o.topic, "topic-config", nil, "configuration of the rows' topics")
 	f.StringArrayVar(&o.settings, "set", nil,
 		"`key=value` for the brokers' server.properties; may be repeated")

@@ -20,6 +20,8 @@ var (
 	bothBrokers = []string{lockstepd, kafka}
 
 	oneNodeSection   = section{"one-node", []string{lockstepd, kafka, kfakeProgram, ceilingProgram}}
+	sustainedSection = section{"sustained", bothBrokers}
+	toolsSection     = section{"tools", bothBrokers}
 	threeNodeSection = section{"three-nodes", bothBrokers}
 	latencySection   = section{"latency", bothBrokers}
 	mixedSection     = section{"mixed", bothBrokers}
@@ -66,10 +68,13 @@ var headlines = []struct {
 	text, row string
 	figure    figure
 }{
-	{"Throughput, 1 KiB records, `acks=all`", throughputRow, throughput},
+	{"Sustained writes, 1 KiB records, `acks=all`", sustainedOne, throughput},
+	{"Sustained writes, three nodes", sustainedThree, throughput},
 	{"Produce latency at 80 MB/s, p99", latencyRow, p99},
-	{"End-to-end p99, three nodes, 1,000 producers, TLS", mixedRow, p99},
-	{"Fail-over after kill -9, three nodes", failoverRow, failover},
+	{"End-to-end p99, three nodes, 1,000 producers, TLS, 500 records/s", endToEndRow, p99},
+	{"Fail-over after kill -9, three nodes, Java client with its defaults", crashRow, failover},
+	{"The same after a silent failure", silenceRow, failover},
+	{"The same with client timeouts of at most 5 s", silenceRow, tunedClient},
 	{"Startup", startupRow, startTime},
 	{"Idle memory", startupRow, resident},
 	{"Restart after a kill, 5,000 partitions", restartRow, recovery},

@@ -18,9 +18,10 @@ const (
 	loneKind  = "lone"  // one Produce request at a time, with pauses
 	mixedKind = "mixed" // many producers and consumers
 
-	serialKind   = "serial"   // one Produce request at a time, without pauses
-	numberedKind = "numbered" // a stock producer of records that a consumer can verify
-	catchUpKind  = "catch-up" // a stock consumer of those records
+	endToEndKind = "end-to-end" // the mixed load at several rates
+	serialKind   = "serial"     // one Produce request at a time, without pauses
+	numberedKind = "numbered"   // a stock producer of records that a consumer can verify
+	catchUpKind  = "catch-up"   // a stock consumer of those records
 )
 
 // leastBytes is the volume of a load at any scale. It fills several of the smallest segments.
@@ -40,20 +41,21 @@ type row struct {
 	Segment     int64         // segment.bytes; 0 is the default
 	FetchBytes  int32         // of a response (catch-up); 0 is the client's default
 	Rate        float64       // MB/s (paced), batches a second (mixed)
-	WarmUp      time.Duration // mixed
+	WarmUp      time.Duration // of each pass (mixed)
 	Partitions  int           // 0 is 1
 	Topic       map[string]string
 	TLS         bool
 
-	section  *section
-	nodes    int      // 0 is 1
-	settings []string // of its brokers; the row must be the first and the last of its cluster
-	store    storeKind
-	prepare  func(context.Context, *trial) error // runs once, before the warm-up
-	measure  func(context.Context, *trial) ([]result, error)
-	figures  []figure
-	goals    []goal
-	peers    []string // the programs that run it in addition to lockstepd
+	section   *section
+	nodes     int      // 0 is 1
+	settings  []string // of its brokers
+	retention int64    // retention.bytes; 0 is the default
+	store     storeKind
+	prepare   func(context.Context, *trial) error // runs once, before the warm-up
+	measure   func(context.Context, *trial) ([]result, error)
+	figures   []figure
+	goals     []goal
+	peers     []string // the programs that run it in addition to lockstepd
 
 	rounds, kafkaRounds int  // without --repeat; 0 is defaultRounds, and rounds
 	warmed              bool // unrecorded rounds come first
@@ -63,6 +65,8 @@ type row struct {
 
 	unreplicated    bool
 	killsController bool
+	silent          bool // the node is paused, not killed
+	needsJava       bool // its client is in Kafka's jars
 	defaultClient   bool // fail-over is also measured with the defaults of franz-go
 	seeds           int  // of the simulator; such a row has no cluster
 }
@@ -82,6 +86,9 @@ func (r *row) replicas() int {
 
 // written is the most that a measurement adds to the page cache.
 func (r *row) written() int64 {
+	if r.retention > 0 {
+		return (r.retention + r.Segment) * int64(r.replicas())
+	}
 	switch r.Kind {
 	case franzKind, rawKind:
 		return r.Bytes * int64(r.replicas())
@@ -99,7 +106,10 @@ func (r *row) limit(timeout time.Duration) time.Duration {
 	if r.Partitions >= 1000 {
 		timeout *= time.Duration(max(3, r.Partitions/2000))
 	}
-	return timeout + r.For
+	if r.Kind == endToEndKind {
+		return timeout + 10*r.For // its windows, and the search
+	}
+	return timeout + windows*r.For
 }
 
 // roundsOn is the number of rounds that a server runs.
@@ -132,15 +142,21 @@ func (r row) adjusted(o *options) row {
 		r.Rate, r.Partitions = cmp.Or(o.rate, r.Rate), cmp.Or(o.partitions, r.Partitions)
 		r.For = cmp.Or(o.length, max(r.For, time.Duration(leastBytes/r.Rate*1e3)))
 	}
-	if r.Kind == mixedKind && o.batchRate > 0 {
+	if r.section == &mixedSection && o.batchRate > 0 {
 		r.Rate = float64(o.batchRate)
 	}
 	if r.Name == restartRow {
 		r.Partitions = cmp.Or(o.restart, r.Partitions)
 	}
 	settings := map[string]string{}
+	scale := o.scale
+	if r.retention > 0 {
+		scale = min(scale, 1) // a longer round takes no more disk
+		r.retention = max(int64(float64(r.retention)*scale), leastBytes)
+		settings["retention.bytes"] = fmt.Sprint(r.retention)
+	}
 	if r.Segment > 0 {
-		r.scaleSegments(o.scale)
+		r.scaleSegments(scale)
 		settings["segment.bytes"] = fmt.Sprint(r.Segment)
 	}
 	maps.Copy(settings, r.Topic)

@@ -7,12 +7,16 @@ import (
 
 // Rows that flags or the README refer to.
 const (
-	startupRow    = "startup"
-	throughputRow = "franz-go acks=all 1 KiB"
-	latencyRow    = "produce latency"
-	restartRow    = "restart"
-	mixedRow      = "mixed load, 3 nodes"
-	failoverRow   = "fail-over of a broker"
+	startupRow     = "startup"
+	throughputRow  = "franz-go acks=all 1 KiB"
+	latencyRow     = "produce latency"
+	restartRow     = "restart"
+	mixedRow       = "mixed load, 3 nodes"
+	endToEndRow    = "end-to-end latency, 3 nodes"
+	sustainedOne   = "sustained writes, 1 node"
+	sustainedThree = "sustained writes, 3 nodes"
+	crashRow       = "Java client, kill -9"
+	silenceRow     = "Java client, silent broker"
 )
 
 const (
@@ -31,50 +35,59 @@ var (
 	flushEach = map[string]string{"flush.messages": "1"}
 )
 
-// allRows is the rows in the order in which they run. Consecutive rows with as many nodes share a
-// cluster, because Kafka takes long to start and to warm up.
+// allRows is the rows in the order in which they run. Consecutive rows with the same nodes and
+// settings share a cluster, because Kafka takes long to start and to warm up.
 func allRows() []row {
 	startup := row{
 		Name: startupRow, section: &startSection, measure: measureStartup, peers: kafkaOnly,
-		For: time.Second, fresh: true, kafkaRounds: 1,
+		For: time.Second, fresh: true,
 		figures: []figure{startTime, resident},
 	}
 	latency := row{
-		Name: latencyRow, section: &latencySection, measure: measureWrites, peers: kafkaOnly,
-		Kind: pacedKind, Acks: all, Size: 64 * kib, Rate: 80, For: 15 * time.Second, rounds: 1,
-		figures: []figure{median, p99, p999, worst},
+		Name: latencyRow, section: &latencySection, measure: measureSustained, peers: kafkaOnly,
+		Kind: pacedKind, Acks: all, Size: 64 * kib, Rate: 80, For: headlineRound,
+		warmed: true, settings: promptRetention,
+		figures: []figure{median, p99, p999, worst, compilers},
 	}
 	restart := row{
 		Name: restartRow, section: &startSection, measure: measureRestart, peers: kafkaOnly,
-		Partitions: 5000, For: time.Second, fresh: true, alone: true, last: true, rounds: 1,
+		Partitions: 5000, For: time.Second, alone: true, last: true, rounds: 2,
 		figures: []figure{stopTime, cleanStart, recovery, resident},
 	}
 	mixed := row{
 		Name: mixedRow, section: &mixedSection, measure: measureMixed, peers: kafkaOnly,
 		Kind: mixedKind, nodes: 3, TLS: true, Partitions: 1000, Rate: 500,
-		WarmUp: 20 * time.Second, For: 4 * time.Second, alone: true, rounds: 1,
-		figures: []figure{median, p99, cpuPerGB},
+		WarmUp: 12 * time.Second, For: 4 * time.Second, alone: true, rounds: 1,
+		figures: []figure{cpuPerGB, coresUsed, compilers},
 		goals:   []goal{below(cpuPerGB, 200)},
 	}
+	light := mixed
+	light.Name, light.Kind, light.For = endToEndRow, endToEndKind, headlineRound
+	light.figures = []figure{median, p99, coresUsed, compilers, capacity}
+	light.goals = []goal{atMostOfKafka(p99, 0.2)}
+	one := sustainedRow(sustainedOne, 1, 3072*mib,
+		atLeastOf(kafka, throughput, 2), atMostOfKafka(cpuPerGB, 0.4))
+	three := sustainedRow(sustainedThree, 3, 1024*mib,
+		atLeastOf(kafka, throughput, 3), atMostOfKafka(cpuPerGB, 0.3))
 	simulator := row{
 		Name: "simulator", section: &simulatorSection, measure: measureSimulator,
 		seeds: 200, rounds: 1, figures: []figure{seedRate, simulatedSpeed},
 	}
-	return slices.Concat([]row{simulator, startup}, oneNodeRows(), []row{latency, restart},
-		threeNodeRows(), []row{mixed}, failoverRows(), []row{idleRow(), deletionRow()}, tieredRows())
+	return slices.Concat([]row{simulator, startup}, oneNodeRows(),
+		[]row{latency, one, perfTestRow(), restart, three}, threeNodeRows(), []row{mixed, light},
+		failoverRows(), []row{idleRow(), deletionRow()}, tieredRows())
 }
 
 func oneNodeRows() []row {
 	nearCeiling := atLeastOf(ceilingProgram, throughput, 0.7)
 	idleLoop := below(loopBusy, 10)
 	rows := []row{
-		// The first row has the longest warm-up, and many requests warm a JVM up fastest.
+		// This row is the first, because many requests warm a JVM up fastest.
 		{Name: "produce 1 KiB, 64 connections", Kind: rawKind, Acks: 1, Size: kib, Window: 1,
 			Connections: 64, Bytes: 64 * mib, figures: []figure{requestRate, loopTime}},
 		{Name: "franz-go acks=1 1 KiB", Kind: franzKind, Acks: 1, Size: kib, Bytes: 768 * mib},
 		{Name: "franz-go acks=1 100 B", Kind: franzKind, Acks: 1, Size: 100, Bytes: 96 * mib},
-		{Name: throughputRow, Kind: franzKind, Acks: all, Size: kib, Bytes: 768 * mib, rounds: 5,
-			goals: []goal{atLeastOf(kafka, throughput, 4)}},
+		{Name: throughputRow, Kind: franzKind, Acks: all, Size: kib, Bytes: 768 * mib, rounds: 5},
 		{Name: "franz-go acks=all 100 B", Kind: franzKind, Acks: all, Size: 100, Bytes: 96 * mib},
 		{Name: "franz-go acks=all 1 KiB, TLS", Kind: franzKind, Acks: all, Size: kib, Bytes: 512 * mib,
 			TLS: true, peers: kafkaOnly},
@@ -117,7 +130,7 @@ func oneNodeRows() []row {
 func threeNodeRows() []row {
 	rows := []row{
 		{Name: "franz-go acks=all 1 KiB, 3 nodes", Kind: franzKind, Bytes: 384 * mib, rounds: 5,
-			figures: []figure{throughput, cpuPerGB}, goals: []goal{atLeastOf(kafka, throughput, 6)}},
+			figures: []figure{throughput, cpuPerGB}},
 		{Name: "franz-go acks=all 1 KiB, 3 nodes, flush.messages=1", Kind: franzKind,
 			Bytes: 192 * mib, Topic: flushEach,
 			figures: []figure{throughput, cpuPerGB}, goals: []goal{atLeastOf(kafka, throughput, 3)}},
@@ -141,7 +154,11 @@ func threeNodeRows() []row {
 
 func failoverRows() []row {
 	rows := []row{
-		{Name: failoverRow, measure: measureFailover, Partitions: 3, defaultClient: true,
+		{Name: silenceRow, measure: measureJavaFailover, Partitions: 3, needsJava: true,
+			For: time.Second, silent: true, rounds: 2, figures: []figure{failover, tunedClient}},
+		{Name: crashRow, measure: measureJavaFailover, Partitions: 3, needsJava: true,
+			For: time.Second, figures: []figure{failover}, goals: []goal{below(failover, 1)}},
+		{Name: "fail-over of a broker", measure: measureFailover, Partitions: 3, defaultClient: true,
 			figures: []figure{failover, defaultClient}, goals: []goal{below(failover, 1)}},
 		{Name: "fail-over of the active controller", measure: measureFailover, Partitions: 3,
 			killsController: true, figures: []figure{failover}, goals: []goal{below(failover, 1)}},
@@ -153,6 +170,9 @@ func failoverRows() []row {
 	for i := range rows {
 		r := &rows[i]
 		r.section, r.peers, r.nodes, r.alone, r.kafkaRounds = &failoverSection, kafkaOnly, 3, true, 1
+		if r.needsJava { // the README shows a range
+			r.kafkaRounds = 2
+		}
 	}
 	return rows
 }

@@ -45,6 +45,9 @@ func bench(t *testing.T, file string, args ...string) (r report, printed string,
 	}
 	var out bytes.Buffer
 	o.stdout = &out
+	if slices.Equal(o.names, []string{lockstepd}) { // for Kafka's clients; its broker takes too long
+		o.kafkaLib = os.Getenv("KAFKA_LIB")
+	}
 	err = run(t.Context(), o)
 	if data, err := os.ReadFile(file); err == nil {
 		if err := json.Unmarshal(data, &r); err != nil {
@@ -65,6 +68,9 @@ func TestEveryRowRuns(t *testing.T) {
 		if r.store == s3Store {
 			name += " on S3"
 		}
+		if r.needsJava {
+			name += " with Java"
+		}
 		groups[name] = append(groups[name], r)
 	}
 	var wg sync.WaitGroup
@@ -79,6 +85,12 @@ func checkRowsRun(t *testing.T, rows []row) {
 		t.Skip(reason)
 	}
 	var args []string
+	if rows[0].needsJava {
+		if os.Getenv("KAFKA_LIB") == "" {
+			t.Skip("KAFKA_LIB does not name the directory of Kafka's jars")
+		}
+		args = []string{"--servers", lockstepd}
+	}
 	for _, r := range rows {
 		args = append(args, "--rows", "="+r.Name)
 	}
@@ -96,12 +108,13 @@ func checkRowsRun(t *testing.T, rows []row) {
 		for _, f := range row.figures {
 			canBeZero := []string{
 				cpuPerGB.name, consumerCPU.name, storeCPU.name, fsyncs.name, uploaded.name,
+				coresUsed.name, compilers.name, capacity.name,
 			}
 			if f.of(&m) <= 0 && f.unit != ofCore && !slices.Contains(canBeZero, f.name) {
 				t.Errorf("%s: %s is %g", row.Name, f.name, f.of(&m))
 			}
 		}
-		if row.Kind != "" && row.Kind != loneKind && row.Kind != mixedKind && m.Segments < 2 {
+		if row.Kind != "" && row.Kind != loneKind && row.section != &mixedSection && m.Segments < 2 {
 			t.Errorf("%s crossed no segment boundary: %+v", row.Name, m)
 		}
 		if row.Kind == fetchKind && (m.Bytes < leastBytes || m.Count < m.Bytes/mib+2) {

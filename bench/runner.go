@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -27,9 +28,11 @@ func (r *runner) run(ctx context.Context, rows []row) error {
 	for i := range rows {
 		row := &rows[i]
 		r.progress = fmt.Sprintf("%d/%d", i+1, len(rows))
-		if i > 0 && (row.nodeCount() != rows[i-1].nodeCount() || row.store != rows[i-1].store) {
+		if i > 0 && !row.sharesCluster(&rows[i-1]) {
 			r.stopClusters()
 		}
+		// A cluster that no row will use needs no clean-up.
+		row.last = row.last || i+1 == len(rows) || rows[i+1].fresh || !row.sharesCluster(&rows[i+1])
 		if err := r.runRow(ctx, row); err != nil {
 			return err
 		}
@@ -46,7 +49,7 @@ func (r *runner) runRow(ctx context.Context, row *row) error {
 		}
 		s.store = row.store
 		t := &trial{row: row, server: s, runner: r}
-		if reason := row.store.lacks(s); reason != "" {
+		if reason := t.lacks(); reason != "" {
 			t.say("skipped: " + reason)
 			continue
 		}
@@ -73,9 +76,27 @@ func (r *runner) runRow(ctx context.Context, row *row) error {
 	return err
 }
 
+// lacks says why the trial cannot run, or is empty.
+func (t *trial) lacks() string {
+	if t.row.needsJava && t.runner.kafkaLib == "" {
+		return "KAFKA_LIB does not name the directory of Kafka's jars"
+	}
+	if t.row.seeds > 0 && t.server.name == otherBuild {
+		if _, err := os.Stat(t.simulator()); err != nil {
+			return err.Error()
+		}
+	}
+	return t.row.store.lacks(t.server)
+}
+
+func (r *row) sharesCluster(other *row) bool {
+	return r.nodeCount() == other.nodeCount() && r.store == other.store &&
+		slices.Equal(r.settings, other.settings)
+}
+
 func (r *row) runsOn(s server) bool {
 	if r.seeds > 0 {
-		return s.name == lockstepd
+		return s.name == lockstepd || s.name == otherBuild
 	}
 	return s.program == lockstepd || slices.Contains(r.peers, s.program)
 }
@@ -87,28 +108,35 @@ func (r *runner) takeTurns(ctx context.Context, trials []*trial) error {
 		*trial
 		do func(context.Context) error
 	}
+	timed := func(t *trial, do func(context.Context) error) step {
+		limit := t.row.limit(r.timeout)
+		if t.row.WarmUp > 0 { // within the round
+			limit += t.warmUpLimit()
+		}
+		return step{t, func(ctx context.Context) error { return within(ctx, limit, do) }}
+	}
 	var steps []step
 	rounds := 0
 	for _, t := range trials {
-		steps = append(steps, step{t, t.prepare}, step{t, t.warmUp})
+		steps = append(steps, timed(t, t.prepare), step{t, t.warmUp})
 		rounds = max(rounds, t.row.roundsOn(t.server, r.repeat))
 	}
 	for round := range rounds {
 		for _, t := range trials {
 			if round < t.row.roundsOn(t.server, r.repeat) {
-				steps = append(steps, step{t, t.round})
+				steps = append(steps, timed(t, t.round))
 			}
 		}
 		slices.Reverse(trials)
 	}
 	for _, t := range trials {
-		steps = append(steps, step{t, t.cleanUp})
+		steps = append(steps, timed(t, t.cleanUp))
 	}
 	for _, s := range steps {
 		if s.failed {
 			continue
 		}
-		err := within(ctx, s.row.limit(r.timeout), s.do)
+		err := s.do(ctx)
 		if ctx.Err() != nil {
 			return errInterrupted
 		}
@@ -169,33 +197,6 @@ func (t *trial) prepare(ctx context.Context) error {
 	return t.row.prepare(ctx, t)
 }
 
-// warmUp runs the row without a result: once, and on a JVM until its compilers are nearly idle or
-// the time is up.
-func (t *trial) warmUp(ctx context.Context) error {
-	if !t.row.warmed {
-		return nil
-	}
-	if err := t.open(ctx, false); err != nil {
-		return err
-	}
-	const nearlyIdle = 0.1 // cores
-	limit := 4 * time.Second
-	if !t.cluster.warm {
-		limit = 20 * time.Second
-	}
-	t.cluster.warm = true
-	for began := time.Now(); ; {
-		results, err := t.row.measure(ctx, t)
-		if err != nil {
-			return err
-		}
-		t.say("warm-up: " + t.row.describe(&results[0]))
-		if results[0].CompilerShare < nearlyIdle || time.Since(began) > t.runner.scaled(limit) {
-			return nil
-		}
-	}
-}
-
 func (t *trial) round(ctx context.Context) error {
 	if err := t.open(ctx, t.row.fresh); err != nil {
 		return err
@@ -237,7 +238,7 @@ func (t *trial) cleanUp(ctx context.Context) error {
 func (r *row) describe(m *result) string {
 	var parts []string
 	for _, f := range r.figures {
-		if value := f.of(m); value != 0 {
+		if value := f.of(m); value != 0 && f.name != compilers.name {
 			parts = append(parts, f.name+" "+f.format(value))
 		}
 	}

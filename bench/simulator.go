@@ -5,12 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"time"
 )
 
 // measureSimulator runs default seeds in the simulator, on all cores.
 func measureSimulator(ctx context.Context, t *trial) ([]result, error) {
-	program := t.runner.simulator
+	program := t.simulator()
 	if program == "" {
 		var err error
 		if program, err = build(ctx, "lockstep", t.runner.dir); err != nil {
@@ -34,4 +35,13 @@ func measureSimulator(ctx context.Context, t *trial) ([]result, error) {
 		SeedsPerSecond: campaign.Seeds / seconds,
 		SimulatedSpeed: campaign.SimulatedHours * 3600 / seconds,
 	}}, nil
+}
+
+// simulator is the trial's lockstep, or empty if it must be built. That of the other build is next
+// to its lockstepd.
+func (t *trial) simulator() string {
+	if t.server.name == otherBuild {
+		return filepath.Join(filepath.Dir(t.server.binary), "lockstep")
+	}
+	return t.runner.simulator
 }

@@ -54,6 +54,8 @@ func (r *report) cell(row, server string, f figure) string {
 		return "failed"
 	case len(s) == 0 || s[len(s)-1] == 0 && f.name == loopTime.name: // only lockstepd has a loop
 		return ""
+	case f.name == compilers.name && server != kafka:
+		return ""
 	}
 	return f.format(s.median()) + s.spread()
 }
@@ -90,6 +92,7 @@ func (r *report) print(w io.Writer, servers []string) {
 	if goals, _ := r.goalTable(ran); len(goals) > 1 {
 		fmt.Fprintln(w, goals.aligned())
 	}
+	r.printCold(w, rows)
 	r.printSlower(w, rows)
 	_, outcomes := r.goalTable(rows)
 	fmt.Fprintf(w, "%d of %d rows are complete, at scale %g. ", len(r.Complete), len(rows), r.Scale)

@@ -18,6 +18,7 @@ type trial struct {
 	runner   *runner
 	filled   int64 // records or batches that the topic has for reading
 	failed   bool
+	warming  bool
 	reversed bool // the next round runs its two measurements in reverse order
 }
 
@@ -50,7 +51,7 @@ func (t *trial) createTopic(ctx context.Context, r *row) error {
 func measureMixed(ctx context.Context, t *trial) ([]result, error) {
 	r := *t.row
 	if t.server.program != kafka {
-		r.WarmUp /= 5
+		r.WarmUp /= 3
 	}
 	// The clean-up deletes the last round's topic. That takes long, and the results come first.
 	err := t.cluster.deleteTopic(ctx)
@@ -92,6 +93,7 @@ func (t *trial) fill(ctx context.Context) error {
 func (t *trial) job(r *row) job {
 	c := t.cluster
 	j := job{Row: *r, PIDs: c.pids(), Ceiling: c.program == ceilingProgram, Dir: c.dir, Filled: t.filled}
+	j.WarmUpLimit = t.warmUpLimit()
 	if c.remote != nil {
 		j.Store = c.remote.pids()
 	}
@@ -108,10 +110,7 @@ func (t *trial) job(r *row) job {
 // load runs a load under the conditions that all servers get.
 func (t *trial) load(ctx context.Context, r *row) ([]result, error) {
 	c := t.cluster
-	if err := t.settle(ctx); err != nil {
-		return nil, err
-	}
-	stop, err := supplyPages(ctx, r.written())
+	stop, err := t.prepareMachine(ctx, r.written())
 	if err != nil {
 		return nil, err
 	}
@@ -134,6 +133,17 @@ func (t *trial) load(ctx context.Context, r *row) ([]result, error) {
 		results[0].Segments = c.segments()
 	}
 	return results, err
+}
+
+// prepareMachine readies the machine for a load that adds so many bytes to the page cache.
+func (t *trial) prepareMachine(ctx context.Context, bytes int64) (stop func(), err error) {
+	if t.warming {
+		return func() {}, nil
+	}
+	if err := t.settle(ctx); err != nil {
+		return nil, err
+	}
+	return supplyPages(ctx, bytes)
 }
 
 // settle waits until the file system has committed earlier deletions and no server uses the CPU.

@@ -1,0 +1,125 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+)
+
+//go:embed Writer.java
+var writerSource []byte
+
+// shortTimeouts are the settings that docs/failover.md recommends.
+var shortTimeouts = []string{"request.timeout.ms=5000", "socket.connection.setup.timeout.ms=3000"}
+
+// measureJavaFailover kills or pauses a leader, and has the Java client write to its partition.
+func measureJavaFailover(ctx context.Context, t *trial) ([]result, error) {
+	victim, err := t.chooseVictim(ctx)
+	if err != nil {
+		return nil, err
+	}
+	settings := [][]string{nil}
+	if t.row.silent {
+		settings = append(settings, shortTimeouts)
+	}
+	var writers []*javaWriter
+	for _, s := range settings {
+		w, err := t.startWriter(ctx, t.cluster.ledBy(victim, t.row)[0], s)
+		if err != nil {
+			return nil, err
+		}
+		defer w.stop()
+		if err := w.write(); err != nil {
+			return nil, err
+		}
+		writers = append(writers, w)
+	}
+	sleep(ctx, t.row.For) // a client that has just fetched metadata would back off
+	if err := t.settle(ctx); err != nil {
+		return nil, err
+	}
+	failed := time.Now()
+	if t.row.silent {
+		defer victim.cmd.Process.Signal(syscall.SIGCONT)
+		if err := victim.pause(ctx); err != nil {
+			return nil, err
+		}
+	} else {
+		victim.kill()
+	}
+	var seconds [2]float64
+	var errs [2]error
+	var wg sync.WaitGroup
+	for i, w := range writers {
+		wg.Go(func() {
+			errs[i] = w.write()
+			seconds[i] = time.Since(failed).Seconds()
+		})
+	}
+	wg.Wait()
+	r := result{FailoverSeconds: seconds[0], TunedClientSeconds: seconds[1]}
+	return []result{r}, errors.Join(errs[:]...)
+}
+
+// javaWriter is a process of Writer.java.
+type javaWriter struct {
+	cmd *exec.Cmd
+	in  io.Writer
+	out io.Reader
+	log bytes.Buffer
+}
+
+func (t *trial) startWriter(
+	ctx context.Context, partition int32, settings []string,
+) (*javaWriter, error) {
+	source := filepath.Join(t.runner.dir, "Writer.java")
+	err := os.WriteFile(source, writerSource, 0o644)
+	if err != nil {
+		return nil, err
+	}
+	servers := "bootstrap.servers=" + strings.Join(t.cluster.addrs(), ",")
+	args := append([]string{topic, fmt.Sprint(partition), servers}, settings...)
+	// The JVM's own warnings must not pass for an acknowledgement.
+	const options = shortLivedJVM + " -Xlog:disable -XX:+DisplayVMOutputToStderr"
+	w := &javaWriter{cmd: java(ctx, t.runner.kafkaLib, options, source, args...)}
+	w.cmd.Stderr = &w.log
+	if w.in, err = w.cmd.StdinPipe(); err != nil {
+		return nil, err
+	}
+	if w.out, err = w.cmd.StdoutPipe(); err != nil {
+		return nil, err
+	}
+	return w, w.cmd.Start()
+}
+
+// write returns when a record is acknowledged.
+func (w *javaWriter) write() error {
+	signal := []byte{0}
+	_, err := w.in.Write(signal)
+	if err == nil {
+		_, err = io.ReadFull(w.out, signal)
+	}
+	if err == nil && signal[0] != '.' {
+		err = fmt.Errorf("it printed %q", signal)
+	}
+	if err != nil {
+		w.stop()
+		return fmt.Errorf("the Java client failed (%w): %s", err, lastOf(w.log.Bytes()))
+	}
+	return nil
+}
+
+func (w *javaWriter) stop() {
+	w.cmd.Process.Kill()
+	w.cmd.Wait()
+}
