@@ -16,12 +16,6 @@ import (
 // with KRaft clients send controller requests to any broker, which forwards them. Addresses are those of
 // the listener that the client came in on.
 func (k *call) metadata() {
-	if !k.awaitsResets() {
-		k.serveMetadata()
-	}
-}
-
-func (k *call) serveMetadata() {
 	req := k.req.Body.(*kmsg.MetadataRequest)
 	if req.Version < 12 && slices.ContainsFunc(req.Topics, isNameless) {
 		k.reply(metadataRefused(req, kerr.InvalidRequest)) // versions 10 and 11 have the fields, but no meaning for them

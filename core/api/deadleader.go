@@ -22,8 +22,6 @@ const (
 	// deadLeaderProbe is the time from the reset to the probe. The listener of a dying process can
 	// outlast its connections for a moment.
 	deadLeaderProbe = 40 * time.Millisecond
-	// resetSkew is how much earlier than this broker a client may learn of a leader's end.
-	resetSkew = 15 * time.Millisecond
 )
 
 // deadLeaders are the brokers that this broker followed and that seem to have crashed.
@@ -86,26 +84,11 @@ func (s *Server) isSuspected(id int32) bool {
 	})
 }
 
-// awaitsResets delays a Metadata request by resetSkew, and reports whether it did. It does so only
-// for franz-go: that client pays 5 s if its request overtakes this broker's own reset, and it has a
-// separate connection for produce and for fetch requests, which thus do not wait.
-func (k *call) awaitsResets() bool {
-	s := k.server
-	isOther := func(id int32) bool { return id != s.Config.NodeID }
-	if k.conn == nil || k.conn.softwareName != "kgo" || !s.Config.FastFailover() ||
-		!k.namesLeader(k.req.Body.(*kmsg.MetadataRequest), isOther) {
-		return false
-	}
-	s.Env.Loop.AfterFunc(resetSkew, k.serveMetadata)
-	return true
-}
-
 // awaitsLeader keeps a Metadata request if its response would name a suspect that another replica
 // can replace, and reports whether it did.
 func (k *call) awaitsLeader(req *kmsg.MetadataRequest) bool {
 	s := k.server
-	if len(s.deadLeaders.suspects) == 0 || k.conn == nil || k.conn.closed ||
-		!k.namesLeader(req, s.isSuspected) {
+	if len(s.deadLeaders.suspects) == 0 || k.conn == nil || k.conn.closed || !k.namesSuspect(req) {
 		return false
 	}
 	s.deadLeaders.waiting = append(s.deadLeaders.waiting, k)
@@ -133,12 +116,13 @@ func (k *call) awaitsCoordinator(kind int8, c *kmsg.FindCoordinatorResponseCoord
 	return true
 }
 
-// namesLeader reports whether the response would name such a leader of a replicated partition.
-func (k *call) namesLeader(req *kmsg.MetadataRequest, is func(id int32) bool) (found bool) {
+// namesSuspect reports whether the response would name a suspect as the leader of a replicated
+// partition.
+func (k *call) namesSuspect(req *kmsg.MetadataRequest) (found bool) {
 	s := k.server
 	look := func(t *metadata.Topic) bool {
 		found = found || t != nil && slices.ContainsFunc(t.Partitions, func(p *metadata.Partition) bool {
-			return p != nil && len(p.ISR) > 1 && is(p.Leader)
+			return p != nil && len(p.ISR) > 1 && s.isSuspected(p.Leader)
 		}) && k.mayWithTopic(t.Name)
 		return !found
 	}
@@ -163,7 +147,7 @@ func (s *Server) resumeMetadata() {
 		if k.req.Body.Key() == kmsg.FindCoordinator.Int16() {
 			k.findCoordinator()
 		} else {
-			k.serveMetadata()
+			k.metadata()
 		}
 	}
 }
