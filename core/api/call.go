@@ -37,6 +37,7 @@ type call struct {
 	listener       string
 	controllerSide bool
 	state          callState
+	cameAtStart    bool // before the node had loaded its state
 	hangUp         bool // close the connection instead of answering
 	isRefusalTold  bool // to the operator
 	chunks         []network.Chunk

@@ -29,8 +29,8 @@ type conn struct {
 	mutedUntil     scheduler.Instant // a quota is used up
 	paused         bool              // what SetReading was told
 	closed         bool              // by either side
-	deferred       []*call           // wait until the node has loaded its state
-	hold           hold
+	blocker        *parked           // see blocksRequests; nil: none
+	queued         []*call           // came after the blocker, and are not dispatched yet
 	login          login
 	offsets        addedOffsets
 	lastUsed       scheduler.Instant
@@ -69,7 +69,7 @@ func (c *conn) Receive(_ network.Conn, msg any, f *network.Frame) {
 	c.asked, c.lastUsed = true, c.server.Env.Loop.Now()
 	k := c.server.newCall(req)
 	k.conn, k.frame, k.bytes, k.listener, k.controllerSide = c, f, len(f.Bytes), c.listener, c.controllerSide
-	k.client, k.came = &c.client, c.lastUsed
+	k.client, k.came, k.cameAtStart = &c.client, c.lastUsed, !c.isLoaded()
 	c.waiting = append(c.waiting, k)
 	k.classify()
 	c.server.admit(k)
@@ -78,6 +78,10 @@ func (c *conn) Receive(_ network.Conn, msg any, f *network.Frame) {
 	}
 	if len(c.waiting) >= maxCallsPerConn {
 		c.updateReading()
+	}
+	if c.blocker != nil {
+		c.queued = append(c.queued, k)
+		return
 	}
 	k.dispatch()
 }
@@ -101,7 +105,9 @@ func (c *conn) receiveEarly() {
 func (c *conn) Closed(_ network.Conn, err error) {
 	c.closed = true
 	c.receiveEarly()
-	c.dropDeferred()
+	if c.blocker != nil && !c.isLoaded() {
+		c.wake() // awaitsStart drops the requests
+	}
 	c.server.remove(c)
 	c.server.admission.leave(c)
 	for _, k := range c.waiting {

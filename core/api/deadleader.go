@@ -27,7 +27,7 @@ const (
 // deadLeaders are the brokers that this broker followed and that seem to have crashed.
 type deadLeaders struct {
 	suspects []*deadLeader
-	waiting  []*call // Metadata and FindCoordinator requests
+	waiting  waitList // Metadata and FindCoordinator requests
 }
 
 type deadLeader struct {
@@ -74,7 +74,7 @@ func (s *Server) probeLeader(d *deadLeader) {
 func (s *Server) clearLeader(d *deadLeader) {
 	all := &s.deadLeaders.suspects
 	*all = slices.DeleteFunc(*all, func(other *deadLeader) bool { return other == d })
-	s.resumeMetadata()
+	s.deadLeaders.waiting.wake()
 }
 
 func (s *Server) isSuspected(id int32) bool {
@@ -84,14 +84,14 @@ func (s *Server) isSuspected(id int32) bool {
 	})
 }
 
-// awaitsLeader keeps a Metadata request if its response would name a suspect that another replica
+// awaitsLeader parks a Metadata request if its response would name a suspect that another replica
 // can replace, and reports whether it did.
 func (k *call) awaitsLeader(req *kmsg.MetadataRequest) bool {
 	s := k.server
 	if len(s.deadLeaders.suspects) == 0 || k.conn == nil || k.conn.closed || !k.namesSuspect(req) {
 		return false
 	}
-	s.deadLeaders.waiting = append(s.deadLeaders.waiting, k)
+	k.park(&s.deadLeaders.waiting, blocksResponses, k.metadata)
 	return true
 }
 
@@ -112,7 +112,7 @@ func (k *call) awaitsCoordinator(kind int8, c *kmsg.FindCoordinatorResponseCoord
 	if len(partitions[coordinator.PartitionFor(c.Key, len(partitions))].ISR) < 2 {
 		return false
 	}
-	s.deadLeaders.waiting = append(s.deadLeaders.waiting, k)
+	k.park(&s.deadLeaders.waiting, blocksResponses, k.findCoordinator)
 	return true
 }
 
@@ -137,17 +137,4 @@ func (k *call) namesSuspect(req *kmsg.MetadataRequest) (found bool) {
 		}
 	}
 	return found
-}
-
-// resumeMetadata serves the waiting requests again, after a change of the image or of the suspects.
-func (s *Server) resumeMetadata() {
-	waiting := s.deadLeaders.waiting
-	s.deadLeaders.waiting = nil
-	for _, k := range waiting {
-		if k.req.Body.Key() == kmsg.FindCoordinator.Int16() {
-			k.findCoordinator()
-		} else {
-			k.metadata()
-		}
-	}
 }

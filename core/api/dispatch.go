@@ -15,7 +15,7 @@ func (s *Server) served(a wire.API, controllerSide bool) bool {
 // dispatch hands a request to its handler, if this listener serves it.
 func (k *call) dispatch() {
 	key := k.req.Key
-	if k.conn != nil && (k.conn.defers(k) || !k.conn.isLetIn(k)) {
+	if k.conn != nil && (k.awaitsStart() || !k.conn.isLetIn(k)) {
 		return
 	}
 	a, known := wire.Lookup(key)
@@ -31,10 +31,14 @@ func (k *call) dispatch() {
 	if merge := k.api().mergeRepeats; merge != nil && k.conn != nil {
 		merge(k.req.Body)
 	}
-	if k.conn != nil && k.conn.holds(k) {
+	if k.conn != nil && k.awaitsTopics() {
 		return
 	}
+	k.runHandler()
+}
+
+func (k *call) runHandler() {
 	k.beginWork()
-	k.server.handlers[key](k)
+	k.server.handlers[k.req.Key](k)
 	k.endWork()
 }

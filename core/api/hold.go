@@ -26,75 +26,42 @@ const (
 	lacksLog          // a log that this broker is to lead is being made
 )
 
-// hold has the requests of a connection that wait because the first of them does.
+// hold is the wait of one request for its topics.
 type hold struct {
-	calls  []*call
-	turn   int               // changes whenever the first goes on, so that what it waited for comes too late
-	asked  bool              // the metadata is up to date for the first
-	until  scheduler.Instant // the first waits no longer
+	call   *call
+	asked  bool // the broker has caught up with the metadata for this request
+	until  scheduler.Instant
 	expiry scheduler.Timer
 }
 
-// holds keeps a request back if the broker cannot serve it yet, or if an earlier one is held.
-func (c *conn) holds(k *call) bool {
-	if len(c.hold.calls) == 0 && k.lacks() == lacksNothing {
+// awaitsTopics takes over a request that the broker cannot serve yet, and reports whether it did.
+func (k *call) awaitsTopics() bool {
+	if k.lacks() == lacksNothing {
 		return false
 	}
-	c.hold.calls = append(c.hold.calls, k)
-	if len(c.hold.calls) == 1 {
-		c.beginHold()
-		c.goOn()
-	}
+	loop := k.server.Env.Loop
+	h := &hold{call: k, until: loop.Now().Add(holdPatience)}
+	h.expiry = loop.AfterFunc(holdPatience, k.conn.wake)
+	h.check()
 	return true
 }
 
-// beginHold gives the first of the requests its time.
-func (c *conn) beginHold() {
-	loop := c.server.Env.Loop
-	c.hold.asked, c.hold.until = false, loop.Now().Add(holdPatience)
-	if c.hold.expiry != nil {
-		c.hold.expiry.Stop()
-	}
-	c.hold.expiry = loop.AfterFunc(holdPatience, c.goOn)
-}
-
-// goOn serves the requests that are held, up to the next that has to wait.
-func (c *conn) goOn() {
-	h := &c.hold
-	for len(h.calls) > 0 {
-		h.turn++
-		k := h.calls[0]
-		lack := k.lacks()
-		if isLate := c.server.Env.Loop.Now() >= h.until; lack != lacksNothing && !isLate && !(lack == lacksNews && h.asked) && !c.closed {
-			c.awaitLack(lack)
-			return
-		}
-		h.calls[0] = nil
-		h.calls = h.calls[1:]
-		if len(h.calls) > 0 {
-			c.beginHold()
-		}
-		c.server.handlers[k.req.Key](k)
-	}
-	if h.expiry != nil {
+// check parks the request for what the broker lacks, or serves it.
+func (h *hold) check() {
+	k, s := h.call, h.call.server
+	mayWait := s.Env.Loop.Now() < h.until && !k.conn.closed
+	switch lack := k.lacks(); {
+	case mayWait && lack == lacksNews && !h.asked:
+		h.asked = true
+		s.news.catchUp(k, h.until, h.check)
+	case mayWait && lack == lacksLog:
+		var dirWork waitList
+		k.park(&dirWork, blocksRequests, h.check)
+		s.Replicas.AfterDirWork(dirWork.wake)
+	default:
 		h.expiry.Stop()
+		k.runHandler()
 	}
-	h.calls, h.expiry = nil, nil
-}
-
-func (c *conn) awaitLack(lack lack) {
-	turn := c.hold.turn
-	again := func() {
-		if c.hold.turn == turn {
-			c.goOn()
-		}
-	}
-	if lack == lacksNews {
-		c.hold.asked = true
-		c.server.news.catchUp(again)
-		return
-	}
-	c.server.Replicas.AfterDirWork(again)
 }
 
 // lacks looks at the topics and partitions that a client's request names.

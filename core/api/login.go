@@ -84,7 +84,7 @@ func (c *conn) isLetIn(k *call) bool {
 	case !x.isDone:
 		c.complain(fmt.Sprintf("received a %s request before SASL authentication", wire.KeyName(k.req.Key)))
 		c.arrivedOn.failedAuth++
-	case x.ends != 0 && c.server.Env.Loop.Now() >= x.ends:
+	case x.ends != 0 && k.came >= x.ends:
 		c.complain("the SASL session expired, and the client did not re-authenticate")
 	default:
 		return true

@@ -16,38 +16,48 @@ const newsRetry = 20 * time.Millisecond
 // here.
 type news struct {
 	server *Server
-	asking bool              // the controller is being asked how far the metadata log is committed
-	asked  []func()          // wait for its answer
-	later  []func()          // came after it was asked, and need a newer answer
-	ahead  []imageEnd        // wait for this broker to apply what is committed
-	until  scheduler.Instant // no request that asks now waits longer for a controller
+	asking bool         // a query is in flight
+	next   *commitQuery // for the requests that came after that one was sent; nil: none
+	ahead  waitList     // wait for this broker to apply what is committed
 }
 
-// imageEnd is a request that waits for the image to reach an offset.
-type imageEnd struct {
-	offset int64
-	done   func()
+// commitQuery asks the active controller how far the metadata log is committed.
+type commitQuery struct {
+	waiting waitList
+	until   scheduler.Instant // the end of its retries
+	end     int64             // the result; 0: no controller has responded
 }
 
-// catchUp calls done when this broker has applied all metadata that is committed now. While controllers change, it asks again until one
-// of them knows; after holdPatience it calls done all the same.
-func (n *news) catchUp(done func()) {
-	n.later = append(n.later, done)
+// catchUp parks a request until this broker has applied all metadata that is committed now, or
+// until it is woken at its deadline. It may call done before it returns.
+func (n *news) catchUp(k *call, deadline scheduler.Instant, done func()) {
+	if n.next == nil {
+		n.next = &commitQuery{}
+	}
+	s, q := n.server, n.next
+	var check func()
+	check = func() {
+		if s.Image().Offset() < q.end && s.Env.Loop.Now() < deadline {
+			k.park(&n.ahead, blocksRequests, check)
+			return
+		}
+		done()
+	}
+	k.park(&q.waiting, blocksRequests, check)
 	n.ask()
 }
 
 func (n *news) ask() {
-	if n.asking || len(n.later) == 0 {
-		return
+	if q := n.next; q != nil && !n.asking {
+		n.asking, n.next, q.until = true, nil, n.server.Env.Loop.Now().Add(holdPatience)
+		n.try(q)
 	}
-	n.asking, n.asked, n.later = true, n.later, nil
-	n.until = n.server.Env.Loop.Now().Add(holdPatience)
-	n.try()
 }
 
-func (n *news) try() {
+// try repeats the query while controllers change.
+func (n *news) try(q *commitQuery) {
 	if n.server.activeHere() {
-		n.onCommitted(n.server.Quorum.HighWatermark())
+		n.onCommitted(q, n.server.Quorum.HighWatermark())
 		return
 	}
 	n.server.AskController(aboutQuorum(), func(resp kmsg.Response, err error) {
@@ -55,21 +65,17 @@ func (n *news) try() {
 		if err == nil {
 			end = committedEnd(resp.(*kmsg.DescribeQuorumResponse))
 		}
-		if loop := n.server.Env.Loop; end == 0 && loop.Now() < n.until {
-			loop.AfterFunc(newsRetry, n.try)
+		if loop := n.server.Env.Loop; end == 0 && loop.Now() < q.until {
+			loop.AfterFunc(newsRetry, func() { n.try(q) })
 			return
 		}
-		n.onCommitted(end)
+		n.onCommitted(q, end)
 	})
 }
 
-// onCommitted takes the end of what is committed, or 0 if no controller has said it.
-func (n *news) onCommitted(end int64) {
-	asked := n.asked
-	n.asking, n.asked = false, nil
-	for _, done := range asked {
-		n.await(end, done)
-	}
+func (n *news) onCommitted(q *commitQuery, end int64) {
+	n.asking, q.end = false, end
+	q.waiting.wake()
 	n.ask()
 }
 
@@ -93,26 +99,10 @@ func committedEnd(resp *kmsg.DescribeQuorumResponse) int64 {
 	return p.HighWatermark
 }
 
-func (n *news) await(offset int64, done func()) {
-	if n.server.Image().Offset() >= offset {
-		done()
-		return
-	}
-	n.ahead = append(n.ahead, imageEnd{offset, done})
-}
-
 // ImageChanged is called after each change of the image, when the replicas have taken it on.
 func (s *Server) ImageChanged() {
 	s.noteProgress()
 	s.noteBrokers()
-	s.resumeMetadata()
-	n := &s.news
-	if len(n.ahead) == 0 {
-		return
-	}
-	waiting := n.ahead
-	n.ahead = nil
-	for _, w := range waiting {
-		n.await(w.offset, w.done)
-	}
+	s.deadLeaders.waiting.wake()
+	s.news.ahead.wake()
 }

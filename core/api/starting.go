@@ -2,10 +2,8 @@ package api
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/scheduler"
 )
 
@@ -21,12 +19,12 @@ const (
 	startNotice = 5 * time.Second       // of deferring, after which the node logs it
 )
 
-// startup is how far a node has loaded its state, with the connections that wait for it.
+// startup is how far a node has loaded its state, with the requests that wait for it.
 // Neither flag is ever cleared.
 type startup struct {
-	informed bool    // see Server.isInformed
-	joined   bool    // see Server.hasJoined
-	conns    []*conn // those with deferred requests, in order of arrival
+	informed bool // see Server.isInformed
+	joined   bool // see Server.hasJoined
+	waiting  waitList
 	since    scheduler.Instant
 	polling  bool
 }
@@ -71,17 +69,18 @@ func beforeLogin(k *call) bool { return k.conn.arrivedOn.early }
 // onControllerListener is descriptor.atStart for the requests by which nodes start: see isAdmitted.
 func onControllerListener(k *call) bool { return k.controllerSide }
 
-// defers keeps a request until the node has loaded its state, and reports whether it did. Later
-// requests of the connection wait behind it.
-func (c *conn) defers(k *call) bool {
-	if len(c.deferred) == 0 && (c.isLoaded() || k.servedAtStart()) {
+// awaitsStart parks a request until the node has loaded its state, or drops it if its connection
+// has closed meanwhile. It reports whether it did either.
+func (k *call) awaitsStart() bool {
+	if k.cameAtStart && k.conn.closed {
+		k.disconnect()
+		return true
+	}
+	if !k.cameAtStart || k.conn.isLoaded() || k.servedAtStart() {
 		return false
 	}
-	s, x := c.server, &c.server.startup
-	if len(c.deferred) == 0 {
-		x.conns = append(x.conns, c)
-	}
-	c.deferred = append(c.deferred, k)
+	s, x := k.server, &k.server.startup
+	k.park(&x.waiting, blocksRequests, k.dispatch)
 	if !x.polling {
 		x.polling, x.since = true, s.Env.Loop.Now()
 		s.Env.Loop.AfterFunc(startPoll, s.pollStart)
@@ -93,16 +92,16 @@ func (c *conn) defers(k *call) bool {
 // busy quorum is caught up only now and then.
 func (s *Server) noteProgress() {
 	s.hasJoined()
-	if s.isInformed() && slices.ContainsFunc(s.startup.conns, (*conn).isLoaded) {
-		s.Env.Loop.Defer(s.resumeDeferred) // the controller has not seen this commit yet
+	if s.isInformed() && len(s.startup.waiting) > 0 {
+		s.Env.Loop.Defer(s.startup.waiting.wake) // the controller has not seen this commit yet
 	}
 }
 
 // pollStart runs while requests are deferred. A node can catch up without a change of its image.
 func (s *Server) pollStart() {
 	x := &s.startup
-	s.resumeDeferred()
-	if x.polling = len(x.conns) > 0; !x.polling {
+	x.waiting.wake()
+	if x.polling = len(x.waiting) > 0; !x.polling {
 		return
 	}
 	if now := s.Env.Loop.Now(); now.Sub(x.since) >= startNotice {
@@ -118,37 +117,4 @@ func (s *Server) awaited() string {
 		return "has not caught up with the metadata log; check that the controller quorum has a leader"
 	}
 	return "the controller has not registered and unfenced it yet"
-}
-
-// resumeDeferred dispatches the deferred requests of each connection whose state is loaded now.
-func (s *Server) resumeDeferred() {
-	for _, c := range slices.Clone(s.startup.conns) {
-		if !c.isLoaded() {
-			continue
-		}
-		for _, k := range c.takeDeferred() {
-			if c.closed {
-				k.disconnect()
-				continue
-			}
-			k.dispatch()
-		}
-	}
-}
-
-// dropDeferred ends the deferred requests of a closed connection without serving them.
-func (c *conn) dropDeferred() {
-	invariant.Check(c.closed, "requests of an open connection on %s were dropped", c.listener)
-	for _, k := range c.takeDeferred() {
-		k.disconnect()
-	}
-}
-
-func (c *conn) takeDeferred() []*call {
-	calls, x := c.deferred, &c.server.startup
-	if len(calls) > 0 {
-		c.deferred = nil
-		x.conns = slices.DeleteFunc(x.conns, func(other *conn) bool { return other == c })
-	}
-	return calls
 }

@@ -1,0 +1,67 @@
+package api
+
+import "github.com/lockstep/lockstep/core/invariant"
+
+// A request that the node cannot serve yet is parked on the waitList of the event that it needs.
+// When it is woken, it checks its condition again, and may park again.
+
+// waitList has the requests that wait for one event, in the order in which they parked.
+type waitList []*parked
+
+// parked is one wait of a request. It is zero after its end, so a second wake has no effect.
+type parked struct {
+	resume  func()
+	blocked *conn // nil with blocksResponses
+}
+
+// blocking is what a parked request holds up on its connection.
+type blocking bool
+
+const (
+	blocksRequests  blocking = true  // later requests are not dispatched, so none overtakes it
+	blocksResponses blocking = false // later requests run, and only their responses wait
+)
+
+// park calls resume once: when the list is woken, or with blocksRequests at conn.wake.
+func (k *call) park(list *waitList, blocks blocking, resume func()) {
+	invariant.Check(k.state == open, "a request was parked after its response")
+	p := &parked{resume: resume}
+	if blocks == blocksRequests {
+		invariant.Check(k.conn.blocker == nil, "two parked requests block one connection")
+		p.blocked, k.conn.blocker = k.conn, p
+	}
+	*list = append(*list, p)
+}
+
+// wake resumes the requests that are on the list now.
+func (l *waitList) wake() {
+	waiting := *l
+	*l = nil
+	for _, p := range waiting {
+		p.wake()
+	}
+}
+
+// wake resumes the request that blocks the connection, if any, before its event.
+func (c *conn) wake() {
+	if c.blocker != nil {
+		c.blocker.wake()
+	}
+}
+
+// wake resumes the request, and then dispatches those behind it until one blocks again.
+func (p *parked) wake() {
+	resume, c := p.resume, p.blocked
+	*p = parked{}
+	if c != nil {
+		c.blocker = nil
+	}
+	if resume != nil {
+		resume()
+	}
+	for c != nil && c.blocker == nil && len(c.queued) > 0 {
+		k := c.queued[0]
+		c.queued[0], c.queued = nil, c.queued[1:]
+		k.dispatch()
+	}
+}
