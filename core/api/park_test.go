@@ -35,7 +35,7 @@ func TestMetadataWaitsOnlyForACrashedLeaderWhateverTheSoftware(t *testing.T) {
 }
 
 // Without a quorum the first request waits until its deadline. The records behind it must wait too,
-// and must be appended even if their producer, which expects no response, has disconnected.
+// and must be appended in order, even if their producer has disconnected.
 func TestRequestsBehindAParkedOneRunAfterItsDeadline(t *testing.T) {
 	for _, disconnects := range []bool{false, true} {
 		c := start(t, 3, "auto.create.topics.enable=false")
@@ -55,9 +55,9 @@ func TestRequestsBehindAParkedOneRunAfterItsDeadline(t *testing.T) {
 			}
 		}
 		x.send(metadataOf("none"))
-		for range 2 {
-			x.send(produceRequest(9, 0, "t", [16]byte{}, partition, plain("x")))
-		}
+		last := produceRequest(9, 1, "t", [16]byte{}, partition, plain("y"))
+		x.send(produceRequest(9, 0, "t", [16]byte{}, partition, plain("x")))
+		x.send(last)
 		c.wait(500 * time.Millisecond)
 		expectEnd(0)
 		if disconnects {
@@ -69,6 +69,9 @@ func TestRequestsBehindAParkedOneRunAfterItsDeadline(t *testing.T) {
 		if !disconnects {
 			resp := x.next(metadataOf("none"), 0).(*kmsg.MetadataResponse)
 			x.code("metadata", resp.Topics[0].ErrorCode, kerr.UnknownTopicOrPartition)
+			if p := x.next(last, 2).(*kmsg.ProduceResponse).Topics[0].Partitions[0]; p.BaseOffset != 1 {
+				t.Errorf("the second record has offset %d", p.BaseOffset)
+			}
 		}
 	}
 }
