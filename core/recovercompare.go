@@ -92,7 +92,7 @@ func (p *RecoveryPlan) outweighs(c, source *raft.Copy) bool {
 		return true
 	default:
 		return !isSuperseded && len(x.lost) > 0 && len(missingFrom(x.chosen, x.own)) == 0 &&
-			!p.hasDeletedAny(source, c, x.lost)
+			!p.hasDeletedAny(source, c, missingFrom(x.own, x.chosen))
 	}
 }
 
