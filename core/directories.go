@@ -192,8 +192,9 @@ func (b *Broker) missDirectories(missing [][16]byte) {
 
 func missingError(path string, missing [][16]byte) error {
 	return fmt.Errorf("%w: %s. %s is new and empty instead. Mount the volume and restart the "+
-		"node or, if that disk is lost permanently, run lockstepd format "+
-		"--ignore-formatted --join", ErrMissingDirectory, storage.JoinIDs(missing), path)
+		"node or, if that disk is lost permanently, stop the node and run lockstepd format "+
+		"--join --cluster-id ID, with the cluster.id in any meta.properties of the cluster",
+		ErrMissingDirectory, storage.JoinIDs(missing), path)
 }
 
 // onRegistered makes the directories the node's own, for good, and has each of them remember the

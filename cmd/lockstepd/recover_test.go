@@ -124,7 +124,8 @@ func TestProcedureForALostMajorityTakesABrokersCopy(t *testing.T) {
 
 	controller.kill()
 	r := s.recover(controller, statusUnconfirmed, "--from", broker.data())
-	wantText(t, strings.Join(r.MayBeLost, " "), "committed records of another history")
+	wantText(t, strings.Join(r.MayBeLost, " "), "committed records of another history",
+		"move __cluster_metadata-0 and metadata-committed-offset out of the log directory of node ")
 	if !r.Survivors[1].Chosen {
 		t.Errorf("the empty log was chosen: %+v", r.Survivors)
 	}

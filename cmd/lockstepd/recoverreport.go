@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/lockstep/lockstep/core"
 	"github.com/lockstep/lockstep/core/raft"
+	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/internal/base/safetext"
 )
 
@@ -91,6 +93,10 @@ func (r *recoveryReport) describe(p *core.RecoveryPlan, dirs []string) {
 
 func survivorState(s core.Survivor) string {
 	switch {
+	case errors.Is(s.Err, wire.ErrDisconnected):
+		return "no response: stopped or unreachable"
+	case errors.Is(s.Err, wire.ErrTimeout):
+		return "no response: timed out"
 	case s.Err != nil:
 		reason, _, _ := strings.Cut(strings.Replace(s.Err.Error(), "network: ", "", 1), ": dial ")
 		return "no response: " + reason
@@ -126,7 +132,8 @@ func mayBeLost(p *core.RecoveryPlan) []string {
 		if s.Diverged {
 			lost = append(lost, fmt.Sprintf("Node %d has committed records of another history, which are "+
 				"certainly lost. To continue that one, leave the chosen copy out: omit its --from, or move "+
-				"%s out of this node's log directory.", s.NodeID, raft.MetadataDir))
+				"%s and %s out of the log directory of node %d.", s.NodeID, raft.MetadataDir,
+				raft.CommittedFile, p.Survivors[0].NodeID))
 		} else if s.Committed > p.Survivors[p.Source].End.EndOffset {
 			lost = append(lost, fmt.Sprintf("Node %d once had committed records up to offset %d, so %d "+
 				"records are certainly lost.", s.NodeID, s.Committed, s.Committed-p.From.EndOffset))

@@ -22,6 +22,9 @@ var ErrMetadataLost = errors.New("raft: committed metadata is missing")
 // committedFile is in the log directory's root, where it is still there when the metadata log's own directory is lost.
 const committedFile = "metadata-committed-offset"
 
+// CommittedFile is the file that must be moved or copied together with MetadataDir.
+const CommittedFile = committedFile
+
 const (
 	committedInterval = time.Second // between syncs of the file
 	committedUnknown  = -1          // there is no file: the log is of an older release, or Kafka's, or new
