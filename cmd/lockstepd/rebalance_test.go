@@ -391,6 +391,7 @@ func TestMovesKeepCordonsAndReportOfflineDisks(t *testing.T) {
 	m.expect(configs+"--alter --delete-config cordoned.log.dirs", exitOK)
 
 	m.fill(topic, 4, 2, 1)
+	m.expect("kafka-topics.sh --create --topic two --replica-assignment 1,1", exitOK)
 	nodes[1].terminate()
 	m.must(os.RemoveAll(bad))
 	startAll(nodes[1:])
@@ -398,6 +399,12 @@ func TestMovesKeepCordonsAndReportOfflineDisks(t *testing.T) {
 		code, out := runCommand(t, t.TempDir(), m.command("rebalance --execute").Args[1:]...)
 		return code == exitFailed && strings.Contains(out, "stay in offline log directories: events-")
 	})
+	nodes[1].awaitLog("lockstepd format --join --cluster-id ID")
+	m.expect("rebalance --topic two", exitOK, "no partition moves")
+	m.expect("rebalance --replication-factor 2 --execute --timeout 30s", exitFailed,
+		"note: replicas stay in offline log directories: events-",
+		"rebalance: the new replica of ", "replace the disk and restart the broker")
+	eventually(t, "the moves are cancelled", func() bool { return m.inProgress() == 0 })
 }
 
 func TestRebalanceUsesClientPropertiesAndReportsMissingPermissions(t *testing.T) {

@@ -205,15 +205,32 @@ func (r *run) noteHigherFactors(s *snapshot) {
 func (r *run) noteOffline(s *snapshot) {
 	for _, b := range r.report.Brokers {
 		if d := s.logs[b.ID]; d != nil && len(d.offline) > 0 {
-			r.notef("broker %d has offline log directories: %s", b.ID, strings.Join(d.offline, ", "))
+			r.notef("broker %d has offline log directories: %s. It gets only the replicas that no "+
+				"other broker can take, and these moves may fail", b.ID, strings.Join(d.offline, ", "))
 		}
 	}
+	r.noteStaying(r.report.Plan)
 	leaderless := slices.DeleteFunc(s.partitions.ids(), func(id plan.ID) bool {
 		return s.logs[s.partitions[id].Leader] != nil
 	})
 	if len(leaderless) > 0 {
 		r.notef("partitions without a leader do not move: %s", some(leaderless))
 	}
+}
+
+// noteStaying names the offline replicas that a plan leaves, so that a run that fails shows them.
+func (r *run) noteStaying(p *plan.Plan) {
+	switch {
+	case len(p.OfflineReplicas) == 0:
+	case len(r.Goal.Remove) > 0:
+		r.notef("%s. Replace the disk, or run lockstepd rebalance", staying(p))
+	default:
+		r.notef("%s", staying(p))
+	}
+}
+
+func staying(p *plan.Plan) string {
+	return "replicas stay in offline log directories: " + some(p.OfflineReplicas)
 }
 
 // noteMinISR warns of moves that stop writes on Apache Kafka. It limits min.insync.replicas to the

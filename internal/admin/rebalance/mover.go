@@ -2,6 +2,7 @@ package rebalance
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ const (
 	shortestPoll = 100 * time.Millisecond
 	longestPoll  = time.Second
 	explainAfter = 20 * time.Second // without progress; a throttle pauses for about half as long
+	blockedAfter = time.Second      // without progress; the metadata may be stale
 )
 
 // move is a move of the plan that has not ended.
@@ -42,6 +44,7 @@ type mover struct {
 	lag        map[plan.ID]int64 // the least that each reassignment had left to copy
 	advanced   time.Time         // when a reassignment last made progress
 	growth     map[newReplica]growth
+	isBlocked  bool // every reassignment waits for a replica in an offline log directory
 }
 
 func (r *run) move(s *snapshot, moves []plan.Move) error {
@@ -82,7 +85,9 @@ func (v *mover) loop() error {
 		case len(v.todo) < before:
 			v.advanced, poll = v.host.Now(), shortestPoll
 		case v.host.Now().Sub(v.advanced) > v.Timeout:
-			return v.giveUp()
+			return v.giveUp(fmt.Errorf("no progress for %s: %s", v.Timeout, v.whyStalled()))
+		case v.isBlocked && v.host.Now().Sub(v.advanced) > blockedAfter:
+			return v.giveUp(errors.New(v.whyStalled()))
 		case v.host.Now().Sub(v.advanced) > explainAfter && v.Retrying != nil:
 			v.Retrying(errors.New(v.whyStalled()))
 		}
@@ -268,6 +273,7 @@ func (v *mover) measure() {
 	// A broker that does not respond shows no progress, which is all that matters here.
 	logs, _ := v.describeLogDirs(plan.Without(v.live, plan.Without(v.live, brokers)), v.moving.ids())
 	v.noteGrowth(logs)
+	v.isBlocked = v.allWaitForDisks(logs)
 	lags := map[plan.ID]int64{}
 	for _, x := range v.moving {
 		lag, isKnown := v.lagOf(&x, logs)

@@ -219,14 +219,13 @@ func (r *run) unreached(p *plan.Plan) error {
 	if len(p.OfflineReplicas) == 0 {
 		return offlineError(p)
 	}
-	stay := "replicas stay in offline log directories: " + some(p.OfflineReplicas)
 	if len(r.Goal.Remove) > 0 {
-		r.notef("%s. Replace the disk, or run lockstepd rebalance", stay)
+		r.noteStaying(p)
 		return offlineError(p)
 	}
 	return errors.Join(offlineError(p), fmt.Errorf("%s. A move needs a leader, and a further "+
-		"broker that keeps the partition's number of racks. Repair or replace the disk, and "+
-		"restart its broker", stay))
+		"broker that is not cordoned and keeps the partition's number of racks. Repair or replace "+
+		"the disk, and restart its broker", staying(p)))
 }
 
 func offlineError(p *plan.Plan) error {

@@ -176,7 +176,7 @@ func (a *admin) snapshot() (s *snapshot, err error) {
 	for _, b := range a.brokers {
 		broker := plan.Broker{ID: b.NodeID, Rack: deref(b.Rack), Down: b.IsFenced}
 		if d := s.logs[b.NodeID]; d != nil {
-			broker.Cordoned, broker.Free = d.cordoned, d.free
+			broker.Cordoned, broker.Free, broker.Degraded = d.cordoned, d.free, len(d.offline) > 0
 		}
 		s.brokers = append(s.brokers, broker)
 	}

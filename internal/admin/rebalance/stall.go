@@ -8,8 +8,7 @@ import (
 
 // giveUp ends a run without progress, and says why. It cancels the run's reassignments to brokers
 // or log directories that are down. The others stay, so that the next run keeps their copies.
-func (v *mover) giveUp() error {
-	stalled := fmt.Errorf("no progress for %s: %s", v.Timeout, v.whyStalled())
+func (v *mover) giveUp(stalled error) error {
 	own, err := v.listOwn()
 	if err != nil {
 		return errors.Join(stalled, err)
@@ -21,6 +20,21 @@ func (v *mover) giveUp() error {
 		}
 	}
 	return errors.Join(stalled, v.cancel(hopeless))
+}
+
+// allWaitForDisks reports whether each reassignment in progress adds an offline replica on a
+// running broker with an offline log directory. Only a restart of that broker ends such a wait.
+func (v *mover) allWaitForDisks(logs map[int32]*logDirs) bool {
+	for _, x := range v.moving {
+		d := logs[v.firstOffline(&x)]
+		if d == nil || len(d.offline) == 0 {
+			return false
+		}
+		if _, hasLog := d.sizes[x.ID]; hasLog {
+			return false
+		}
+	}
+	return len(v.moving) > 0
 }
 
 // firstOffline returns a broker whose new replica is offline, or -1.
@@ -43,7 +57,9 @@ func (v *mover) whyStalled() string {
 			return fmt.Sprintf(isDown, x.ID, down)
 		}
 		if broker := v.firstOffline(&x); broker >= 0 {
-			return fmt.Sprintf("the new replica of %s is in an offline log directory of broker %d",
+			return fmt.Sprintf("the new replica of %s is in an offline log directory of broker %d, "+
+				"or that broker cannot create it while a directory is offline. Repair or replace the "+
+				"disk and restart the broker, or add another broker; then repeat the command",
 				x.ID, broker)
 		}
 		if p, exists := v.partitions[x.ID]; exists && !v.isLive(p.Leader) {

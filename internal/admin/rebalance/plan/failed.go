@@ -8,6 +8,24 @@ func (l *layout) hasFailed(p *part, b int32) bool {
 	return slices.Contains(p.Failed, l.brokers[b].ID)
 }
 
+// mayBeOffline reports whether a partition's replica on a broker is offline, or may be once added.
+func (l *layout) mayBeOffline(p *part, b int32) bool {
+	return l.hasFailed(p, b) || l.brokers[b].Down || l.brokers[b].Degraded && p.copies(b) == 1
+}
+
+// avoidOfflineLeaders keeps an offline replica from succeeding a preferred leader that has moved.
+func (l *layout) avoidOfflineLeaders() {
+	for _, p := range l.parts {
+		at := slices.IndexFunc(p.now, func(b int32) bool { return !l.mayBeOffline(p, b) })
+		if at < 0 { // a new replica is in sync when its move completes
+			at = slices.IndexFunc(p.now, func(b int32) bool { return p.copies(b) == 1 })
+		}
+		if at > 0 && p.now[0] != p.was[0] {
+			p.now[0], p.now[at] = p.now[at], p.now[0]
+		}
+	}
+}
+
 // replaceFailed moves the replicas in offline log directories, as far as brokers and racks allow.
 func (l *layout) replaceFailed() {
 	for _, p := range l.bySize {
@@ -17,7 +35,7 @@ func (l *layout) replaceFailed() {
 			}
 			others := *p
 			others.now = Without(p.now, []int32{from})
-			to := l.bestHome(&others)
+			to := l.requiredHome(&others)
 			if to >= 0 && l.racks(append(others.now, to)) >= l.racks(p.now) {
 				l.move(p, from, to)
 			}

@@ -44,3 +44,46 @@ func TestReplicaOnAnOfflineDiskKeepsItsRack(t *testing.T) {
 		t.Errorf("%+v, %v", plan, err)
 	}
 }
+
+func TestDegradedBrokerIsALastResort(t *testing.T) {
+	remove := []int32{10}
+	for name, test := range map[string]struct {
+		brokers, racks int
+		goal           Goal
+		want           int // replicas of the degraded broker
+	}{
+		"balancing":       {4, 1, Goal{}, 0},
+		"spreading":       {3, 3, Goal{}, 0},
+		"higher factor":   {4, 1, Goal{ReplicationFactor: 3}, 0},
+		"removal":         {4, 1, Goal{Remove: remove}, 0},
+		"no other broker": {3, 1, Goal{Remove: remove}, 6},
+		"no other rack":   {4, 2, Goal{Remove: remove}, 6},
+		"fewer racks":     {4, 2, Goal{Remove: remove, AllowFewerRacks: true}, 0},
+	} {
+		c := Cluster{Brokers: brokersIn(test.brokers, test.racks)}
+		c.Brokers[2].Degraded = true
+		if name == "spreading" {
+			c.Brokers[1].Rack = c.Brokers[0].Rack
+		}
+		for i := range int32(6) {
+			c.Partitions = append(c.Partitions, Partition{ID: ID{"t", i}, Replicas: []int32{10, 11}})
+		}
+		plan, err := Make(c, test.goal)
+		if err != nil || plan.Brokers[2].After != (Load{Replicas: test.want}) {
+			t.Errorf("%s: %+v, %v", name, plan, err)
+		}
+	}
+}
+
+func TestRemovalMakesNoOfflineReplicaThePreferredLeader(t *testing.T) {
+	for _, failed := range [][]int32{{11}, nil} {
+		c := Cluster{Brokers: brokersIn(3, 1), Partitions: []Partition{
+			{ID: ID{"t", 0}, Replicas: []int32{10, 11}, Failed: failed},
+		}}
+		c.Brokers[1].Down = failed == nil
+		plan, err := Make(c, Goal{Remove: []int32{10}})
+		if err != nil || !slices.Equal(plan.Moves[0].To, []int32{12, 11}) {
+			t.Errorf("failed %v: %+v, %v", failed, plan, err)
+		}
+	}
+}

@@ -144,7 +144,7 @@ func (l *layout) mayGiveUp(p *part, b int32) bool {
 
 // mayMove reports whether a replica may move without making the partition's racks less even.
 func (l *layout) mayMove(p *part, from, to int32) bool {
-	if !p.has(from) || p.has(to) || l.hasFailed(p, to) || !l.mayGiveUp(p, from) {
+	if !p.has(from) || p.has(to) || l.mayBeOffline(p, to) || !l.mayGiveUp(p, from) {
 		return false
 	}
 	isSameRack := l.brokers[from].rack == l.brokers[to].rack
@@ -159,7 +159,7 @@ func (l *layout) level() {
 }
 
 // isUnevenAfterRemoval reports whether a removal has moved replicas, and has left a broker more
-// than a tenth from the mean. While another broker is down, the mean says too little.
+// than a tenth from the mean. While another broker is down or degraded, the mean says too little.
 func (l *layout) isUnevenAfterRemoval(before []Load) bool {
 	var moved bool
 	var replicas, bytes int64
@@ -167,7 +167,7 @@ func (l *layout) isUnevenAfterRemoval(before []Load) bool {
 		switch b := &l.brokers[i]; {
 		case b.removed:
 			moved = moved || b.replicas < before[i].Replicas
-		case b.Down && b.replicas > 0:
+		case b.Down && b.replicas > 0, b.Degraded:
 			return false
 		case b.isOpen():
 			replicas, bytes = replicas+int64(b.replicas), bytes+b.bytes

@@ -47,7 +47,7 @@ func (l *layout) levelLeaders() {
 	v := leveller{layout: l}
 	v.holders = func(p *part) []int32 { return p.now[:1] }
 	v.allows = func(p *part, from, to int32) bool {
-		return p.now[0] == from && p.has(to) && !p.Offline && !l.hasFailed(p, to)
+		return p.now[0] == from && p.has(to) && !p.Offline && !l.mayBeOffline(p, to)
 	}
 	v.cost = func(p *part, from, to int32) int { // the leader changes that clients see
 		switch p.was[0] {

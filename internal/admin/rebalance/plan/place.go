@@ -41,7 +41,7 @@ func (l *layout) placeRequired() (offline []ID, err error) {
 // fill adds replicas until a partition has factor of them.
 func (l *layout) fill(p *part, factor int) error {
 	for len(p.now) < factor {
-		b := l.bestHome(p)
+		b := l.requiredHome(p)
 		if b < 0 {
 			return fmt.Errorf("%s needs %d replicas, but only %d brokers can hold one (%s): add a "+
 				"broker", p.ID, factor, len(p.now), l.census())
@@ -55,12 +55,28 @@ func (l *layout) fill(p *part, factor int) error {
 	return nil
 }
 
+// requiredHome returns the broker for a replica that the goal needs, or -1. That is a degraded one
+// only if the partition would otherwise lack a replica or lose a rack.
+func (l *layout) requiredHome(p *part) int32 {
+	addsRack := func(b int32) bool { return b >= 0 && l.inRack(p.now, b) == 0 }
+	needsRack := l.racks(p.now) < l.racks(p.was) && !l.goal.AllowFewerRacks
+	healthy := l.bestHome(p, false)
+	if healthy >= 0 && (!needsRack || addsRack(healthy)) {
+		return healthy
+	}
+	if degraded := l.bestHome(p, true); healthy < 0 || addsRack(degraded) {
+		return degraded
+	}
+	return healthy
+}
+
 // bestHome returns the broker for one more replica: in the rack that has the fewest replicas of
-// the partition, the one with the least load. It returns -1 if every open broker has a replica.
-func (l *layout) bestHome(p *part) int32 {
+// the partition, the one with the least load. It considers either the degraded brokers or the
+// other open ones, and returns -1 if each of them has a replica.
+func (l *layout) bestHome(p *part, degraded bool) int32 {
 	best, bestInRack := int32(-1), 0
 	for _, b := range l.open {
-		if p.has(b) || l.hasFailed(p, b) {
+		if p.has(b) || l.hasFailed(p, b) || l.brokers[b].Degraded != degraded {
 			continue
 		}
 		inRack := l.inRack(p.now, b)
@@ -112,7 +128,7 @@ func (l *layout) spreadOverRacks() {
 			if from < 0 {
 				break
 			}
-			to := l.bestHome(p)
+			to := l.bestHome(p, false)
 			if to < 0 || l.inRack(p.now, to)+2 > l.inRack(p.now, from) {
 				break
 			}

@@ -27,6 +27,9 @@ type Broker struct {
 	Down     bool
 	Cordoned bool
 	Free     int64 // bytes; 0 or less: unknown
+	// Degraded: a log directory is offline. If it was so at the broker's start, which the admin API
+	// does not show, the broker creates no log for an existing partition. So it is a last resort.
+	Degraded bool
 }
 
 // ID names a partition.
@@ -131,6 +134,7 @@ func Make(c Cluster, g Goal) (*Plan, error) {
 		l.movesAny = true
 		l.level()
 	}
+	l.avoidOfflineLeaders()
 	l.levelLeaders()
 	p := l.plan(before)
 	p.Offline, p.OfflineReplicas = offline, l.failedReplicas()
