@@ -62,7 +62,8 @@ func (r *report) printSlower(w io.Writer, rows []row) {
 	if compared == 0 {
 		return
 	}
-	fmt.Fprintf(w, "%d of %d rows ran on both builds. Figures more than %d %% slower than before: %d.\n",
+	fmt.Fprintf(w,
+		"%d of %d rows ran on both builds. Figures more than %d %% slower than before: %d.\n",
 		compared, len(rows), tolerance, len(t)-1)
 	if len(t) > 1 {
 		fmt.Fprintln(w, t.aligned())

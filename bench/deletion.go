@@ -39,7 +39,9 @@ func measureDeletions(ctx context.Context, t *trial) ([]result, error) {
 			return nil, err
 		}
 		for i := range costs {
-			cpu, err := c.cpuFor(func() error { return c.deleteTopics(ctx, names[:each], len(names)-each) })
+			cpu, err := c.cpuFor(func() error {
+				return c.deleteTopics(ctx, names[:each], len(names)-each)
+			})
 			if err != nil {
 				return nil, fmt.Errorf("deleting topics: %w", err)
 			}

@@ -47,9 +47,6 @@ const (
 	notMeasured = "not measured"
 )
 
-// overloadedMs is the median latency that shows a growing queue, and no longer a server's speed.
-const overloadedMs = 1000
-
 // check returns what was measured, and what became of the goal.
 func (g goal) check(r *report, row string) (measured, outcome string) {
 	own := g.figure.sample(r.of(row, lockstepd))
@@ -68,7 +65,7 @@ func (g goal) check(r *report, row string) (measured, outcome string) {
 		if len(other) == 0 {
 			return "", notMeasured
 		}
-		if median.sample(r.of(row, g.peer)).median() > overloadedMs {
+		if median.sample(r.of(row, g.peer)).median() > carriedMs {
 			return title(g.peer) + " did not carry the load", notMeasured
 		}
 		value /= other.median()

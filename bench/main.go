@@ -6,7 +6,7 @@
 //	go run . --merge                     the rows that failed or did not run last time
 //	go run . --page                      all rows, and the tables of docs/figures.md and README.md
 //	go run . --rows fail-over --page     these rows, also on the pages; the other rows stay
-//	go run . --before /tmp/lockstepd     another build in the same run; names the rows that are slower
+//	go run . --before /tmp/lockstepd     another build in the same run; names slower rows
 //	go run . --memory 512                peak memory and latency under heavy loads, with this budget
 //
 // Apache Kafka takes part where KAFKA_LIB names the directory of its jars, which make bench sees to
