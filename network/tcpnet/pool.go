@@ -15,6 +15,7 @@ const (
 	maxClass     = 24
 	headroomFrom = 16
 	headroom     = 4 << 10
+	pageSkew     = 2 << 10 // see newBuffer
 	poison       = 0xDB
 )
 
@@ -64,7 +65,21 @@ func (p *framePool) get(n int) *network.Frame {
 		f.Reuse(f.Bytes[:n])
 		return f
 	}
-	return network.NewFrame(make([]byte, n, classSize(class)), p.free)
+	return network.NewFrame(newBuffer(class)[:n], p.free)
+}
+
+// newBuffer returns the memory of a class. A large buffer begins in the middle of a page, which
+// costs nothing: Go rounds its headroom up to 8 KiB.
+//
+// Linux copies with REP MOVSB, which on AMD Zen 3 takes eight times as long if the target lies 1 to
+// 31 bytes further into its page than the source. An idle socket's buffer begins at a page, and the
+// head of a Fetch response is often that much longer than the head of a Produce request. So with
+// frames that begin at a page, a leader would send most batches to its followers at that speed.
+func newBuffer(class int) []byte {
+	if class < headroomFrom {
+		return make([]byte, classSize(class))
+	}
+	return make([]byte, pageSkew+classSize(class))[pageSkew:]
 }
 
 // put takes back a frame that nobody refers to.

@@ -12,7 +12,7 @@ import (
 // An idle connection holds smallBuffer. One that fills it with a single read gets bigBuffer until a
 // read leaves it half empty. A frame's own memory starts with firstAlloc, once smallBuffer of it
 // has arrived, and grows fourfold whenever it is full: it follows the bytes that came, never the
-// size announced.
+// size announced. See also firstSize.
 const (
 	smallBuffer = 4 << 10
 	bigBuffer   = 64 << 10
@@ -95,6 +95,8 @@ type frameReader struct {
 	to    int
 	full  bool // the last read left no room: there is more
 
+	largest int // size of the largest frame that has arrived whole
+
 	memory  *reservation // nil: frames are not counted
 	buffers buffers      // counts big
 }
@@ -171,7 +173,7 @@ func (r *frameReader) body(size int) (*network.Frame, error) {
 	if err := r.memory.reserveFrame(size, r.buf[r.from:min(r.to, r.from+size)]); err != nil {
 		return nil, err
 	}
-	f := r.pool.get(min(size, firstAlloc))
+	f := r.pool.get(r.firstSize(size))
 	n := copy(f.Bytes, r.buf[r.from:r.to])
 	r.from += n
 	if n < size {
@@ -189,7 +191,14 @@ func (r *frameReader) body(size int) (*network.Frame, error) {
 		n += m
 		r.memory.arrived(m, n == size)
 	}
+	r.largest = max(r.largest, size)
 	return f, nil
+}
+
+// firstSize is the memory that a frame of size bytes starts with. The largest earlier frame counts
+// as bytes that have arrived, so a stream of large frames is read in place, without copies.
+func (r *frameReader) firstSize(size int) int {
+	return min(size, max(firstAlloc, growth*min(r.largest, lastStep)))
 }
 
 // nextSize is the memory for a frame of size bytes, of which n have arrived and fill what it has.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"reflect"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -101,6 +102,51 @@ func TestPoolFindsTheClassABufferWasMadeFor(t *testing.T) {
 		f := p.get(n)
 		if class := classOf(cap(f.Bytes)); len(f.Bytes) != n || classSize(class) != cap(f.Bytes) {
 			t.Errorf("%d bytes: length %d, capacity %d, class of %d", n, len(f.Bytes), cap(f.Bytes), classSize(class))
+		}
+	}
+}
+
+func TestLargeBuffersBeginFarFromAPageBoundary(t *testing.T) {
+	p := newFramePool()
+	for _, n := range []int{32<<10 + 1, 1_000_000, 4 << 20} {
+		if at := reflect.ValueOf(p.get(n).Bytes).Pointer() % 4096; at < 1024 || at > 3072 {
+			t.Errorf("a buffer of %d bytes begins at byte %d of its page", n, at)
+		}
+	}
+}
+
+// readSizes notes how much memory each read is given.
+type readSizes struct {
+	bytes.Buffer
+	sizes []int
+}
+
+func (r *readSizes) Read(p []byte) (int, error) {
+	r.sizes = append(r.sizes, len(p))
+	return r.Buffer.Read(p)
+}
+
+func TestFrameMemoryFollowsWhatTheConnectionHasSent(t *testing.T) {
+	const size, huge = 1_000_000, 100 << 20
+	in := &readSizes{}
+	r := newFrameReader(in, newFramePool(), protocolOf(huge))
+	for _, c := range []struct {
+		name            string
+		announced, sent int
+		least, most     int // memory for the read that follows the frame's head
+	}{
+		{"the first frame starts small", size, size, 1, firstAlloc},
+		{"the second is read in place", size, size, size - bigBuffer, size},
+		{"a huge size is not believed", huge, bigBuffer, 1, growth * size},
+	} {
+		in.sizes = nil
+		in.Write(binary.BigEndian.AppendUint32(nil, uint32(c.announced)))
+		in.Write(make([]byte, c.sent))
+		if _, err := r.next(); (err == nil) != (c.sent == c.announced) {
+			t.Fatalf("%s: %v", c.name, err)
+		}
+		if n := in.sizes[1]; n < c.least || n > c.most {
+			t.Errorf("%s: reads of %v bytes", c.name, in.sizes)
 		}
 	}
 }
