@@ -387,7 +387,7 @@ func (c *Controller) configRecords(a *configChanges, validateOnly bool) []metada
 		if config.ResourceType == metadata.ResourceTopic {
 			clearElr.TopicName = config.ResourceName
 		}
-		if !c.elrEnabled() && len(c.withElr(clearElr.TopicName)) == 0 {
+		if !c.elrEnabled() && len(c.img.WithELR(clearElr.TopicName)) == 0 {
 			continue // an old metadata.version has no such record
 		}
 		records = append(records, clearElr)
@@ -400,7 +400,7 @@ func (c *Controller) configRecords(a *configChanges, validateOnly bool) []metada
 // it, whatever min.insync.replicas is by now, and nobody else may lead: without it the partition would wait for an unclean
 // election, as it does in Kafka. An empty name means all topics.
 func (c *Controller) keptElr(topic string) (records []metadata.Record) {
-	for _, p := range c.withElr(topic) {
+	for _, p := range c.img.WithELR(topic) {
 		if len(p.ISR) == 0 {
 			r := metadata.NewPartitionChange(p.TopicID, p.Index)
 			r.EligibleLeaderReplicas, r.LastKnownElr = orEmpty(p.ELR), orEmpty(p.LastKnownELR)
@@ -408,15 +408,4 @@ func (c *Controller) keptElr(topic string) (records []metadata.Record) {
 		}
 	}
 	return records
-}
-
-// withElr are the partitions that a ClearElrRecord changes. An empty name means all topics.
-func (c *Controller) withElr(topic string) (found []*metadata.Partition) {
-	c.img.Partitions(func(p *metadata.Partition) bool {
-		if (topic == "" || p.Topic == topic) && len(p.ELR)+len(p.LastKnownELR) > 0 {
-			found = append(found, p)
-		}
-		return true
-	})
-	return found
 }

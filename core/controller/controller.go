@@ -231,7 +231,7 @@ func (c *Controller) replay(r metadata.Record) {
 		old := c.img.TopicByID(r.TopicID).Partition(r.PartitionID)
 		emit = func() { c.emitPartitionChange(old, r) }
 	case *metadata.ClearElrRecord:
-		old := c.withElr(r.TopicName)
+		old := c.img.WithELR(r.TopicName)
 		emit = func() { c.emitCleared(old) }
 	}
 	err := c.img.Apply(r)

@@ -1,6 +1,8 @@
 package group
 
 import (
+	"slices"
+
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
@@ -78,21 +80,36 @@ func (m *machine) forgetTopics(deleted []metadata.TopicRef) {
 	for _, t := range deleted {
 		ids[t.Name] = t.ID
 	}
-	var records []coordinator.Record
-	for _, g := range m.sorted() {
+	byGroup := map[string][]coordinator.Record{}
+	for _, g := range m.groups { // order: the groups with records are sorted below
+		var records []coordinator.Record
 		if c, ok := g.members.(*shareGroup); ok {
-			records = append(records, c.forgetTopics(deleted)...)
+			records = c.forgetTopics(deleted)
 		}
-		for _, at := range g.offsets.sorted() {
-			if id, gone := ids[at.topic]; gone && g.offsets[at].isOfTopic(id) {
+		for _, at := range keysOfTopics(g.offsets, ids) {
+			if g.offsets[at].isOfTopic(ids[at.topic]) {
 				records = append(records, offsetTombstone(g.id, at))
 			}
 		}
-		for _, at := range g.sortedPending() {
-			if _, gone := ids[at.topic]; gone && g.offsets[at] == nil {
+		for _, at := range keysOfTopics(g.pending, ids) {
+			if g.offsets[at] == nil {
 				records = append(records, offsetTombstone(g.id, at))
 			}
+		}
+		if len(records) > 0 {
+			byGroup[g.id] = records
 		}
 	}
-	m.appendInPieces(records, func(error) {})
+	m.appendInPieces(slices.Concat(sortedValues(byGroup)...), func(error) {})
+}
+
+// keysOfTopics returns a table's keys of some topics, sorted. It does not sort the other keys.
+func keysOfTopics[V any](table map[offsetKey]V, topics map[string][16]byte) (keys []offsetKey) {
+	for at := range table { // order: sorted below
+		if _, found := topics[at.topic]; found {
+			keys = append(keys, at)
+		}
+	}
+	slices.SortFunc(keys, compareKeys)
+	return keys
 }

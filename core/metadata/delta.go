@@ -122,12 +122,9 @@ func (d *Delta) noteDeleted(img *Image, t *Topic) {
 }
 
 func (d *Delta) noteElr(img *Image, topic string) {
-	img.Partitions(func(p *Partition) bool {
-		if (topic == "" || topic == p.Topic) && len(p.ELR)+len(p.LastKnownELR) > 0 {
-			d.notePartition(img, p.TopicID, p.Index)
-		}
-		return true
-	})
+	for _, p := range img.WithELR(topic) {
+		d.notePartition(img, p.TopicID, p.Index)
+	}
 }
 
 // finish sorts the lists and drops duplicates.

@@ -169,6 +169,24 @@ func (i *Image) Partitions(f func(*Partition) bool) {
 	})
 }
 
+// WithELR returns the partitions that a ClearElrRecord changes. An empty name means all topics.
+func (i *Image) WithELR(topic string) (found []*Partition) {
+	add := func(t *Topic) bool {
+		for _, p := range t.Partitions {
+			if len(p.ELR)+len(p.LastKnownELR) > 0 {
+				found = append(found, p)
+			}
+		}
+		return true
+	}
+	if topic == "" {
+		i.Topics(add)
+	} else if t := i.Topic(topic); t != nil {
+		add(t)
+	}
+	return found
+}
+
 // Config returns what is set for a resource, sorted by name.
 func (i *Image) Config(resourceType int8, name string) []ConfigEntry {
 	if c := i.configResource(resourceType, name); c != nil {

@@ -120,13 +120,12 @@ func (m *Manager) configure() {
 
 // applyConfig has the manager and the partitions look at their configuration again that a change may concern.
 func (m *Manager) applyConfig(key metadata.ResourceKey) {
-	if key.Type == metadata.ResourceBroker {
+	switch key.Type {
+	case metadata.ResourceBroker:
 		m.configure()
-	}
-	for _, p := range m.partitions {
-		if key.Type == metadata.ResourceBroker || key.Type == metadata.ResourceTopic && key.Name == p.id.Topic {
-			p.onConfigChanged()
-		}
+		m.Partitions((*Partition).onConfigChanged)
+	case metadata.ResourceTopic:
+		m.byID.eachOfTopic(key.Name, (*Partition).onConfigChanged)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
-	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/network"
@@ -25,7 +24,7 @@ type fetcher struct {
 	lane   *wire.Peers
 
 	byTopicID map[partitionKey]*following
-	active    []*following // by partition
+	active    []*following // in no order
 	dirty     []*following // to be looked at before the next request
 	forgotten []partitionKey
 	session   fetchSession
@@ -101,8 +100,7 @@ func (f *fetcher) add(p *Partition) {
 	f.forgetOutage()
 	w.fetcher, w.state, w.inSession, w.dirty = f, fetching, false, false
 	f.byTopicID[p.key()] = w
-	at, _ := slices.BinarySearchFunc(f.active, p.id, compareFollowing)
-	f.active = slices.Insert(f.active, at, w)
+	w.activeAt, f.active = len(f.active), append(f.active, w)
 	f.touch(w)
 }
 
@@ -110,23 +108,32 @@ func (f *fetcher) remove(p *Partition) {
 	w := &p.follow
 	f.leave(w)
 	delete(f.byTopicID, p.key())
-	if at, found := slices.BinarySearchFunc(f.active, p.id, compareFollowing); found {
-		f.active = slices.Delete(f.active, at, at+1)
-	}
-	if at := slices.Index(f.dirty, w); at >= 0 {
-		f.dirty = slices.Delete(f.dirty, at, at+1)
+	f.active[len(f.active)-1].activeAt = w.activeAt
+	f.active = swapOut(w, f.active, w.activeAt)
+	if w.dirty {
+		f.dirty[len(f.dirty)-1].dirtyAt = w.dirtyAt
+		f.dirty = swapOut(w, f.dirty, w.dirtyAt)
 	}
 	w.fetcher, w.inSession, w.dirty = nil, false, false
 }
 
-func compareFollowing(w *following, id event.Partition) int { return w.p.id.Compare(id) }
+// swapOut removes w from a list, and puts the last element in its place.
+func swapOut(w *following, all []*following, at int) []*following {
+	w.p.assert(all[at] == w, "the fetcher has the partition in another place")
+	last := len(all) - 1
+	all[at], all[last] = all[last], nil
+	return all[:last]
+}
+
+func (f *fetcher) markDirty(w *following) {
+	if !w.dirty {
+		w.dirty, w.dirtyAt, f.dirty = true, len(f.dirty), append(f.dirty, w)
+	}
+}
 
 // touch has w looked at before the next request.
 func (f *fetcher) touch(w *following) {
-	if !w.dirty {
-		w.dirty = true
-		f.dirty = append(f.dirty, w)
-	}
+	f.markDirty(w)
 	f.schedule()
 }
 
@@ -194,10 +201,7 @@ func (f *fetcher) startOver() {
 	f.members, f.forgotten = 0, f.forgotten[:0]
 	for _, w := range f.active {
 		w.inSession = false
-		if !w.dirty {
-			w.dirty = true
-			f.dirty = append(f.dirty, w)
-		}
+		f.markDirty(w)
 	}
 }
 

@@ -32,6 +32,8 @@ type following struct {
 	expiry  expiry // of a delay
 	dirty   bool   // in fetcher.dirty
 
+	activeAt, dirtyAt int // its index in fetcher.active, and in fetcher.dirty
+
 	// What the session with the leader has of this partition.
 	inSession bool
 	sent      fetchPosition

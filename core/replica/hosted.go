@@ -52,6 +52,17 @@ func (h *hosted) topic(name string) *hostedTopic {
 	return t
 }
 
+// eachOfTopic calls f for the hosted partitions of a topic, by index.
+func (h *hosted) eachOfTopic(name string, f func(*Partition)) {
+	if t := h.topic(name); t != nil {
+		for _, p := range t.partitions {
+			if p != nil {
+				f(p)
+			}
+		}
+	}
+}
+
 // put adds a partition that is not there.
 func (h *hosted) put(p *Partition) {
 	t := h.topic(p.id.Topic)

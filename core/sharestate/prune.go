@@ -69,11 +69,20 @@ func (k Key) Compare(o Key) int {
 
 // forgetTopics deletes the states of topics that were deleted.
 func (m *machine) forgetTopics(deleted []metadata.TopicRef) {
-	var records []coordinator.Record
-	for _, k := range m.keys() {
-		if slices.ContainsFunc(deleted, func(t metadata.TopicRef) bool { return t.ID == k.Topic }) {
-			records = append(records, tombstone(k))
+	isDeleted := make(map[[16]byte]bool, len(deleted))
+	for _, t := range deleted {
+		isDeleted[t.ID] = true
+	}
+	var keys []Key
+	for k := range m.states { // order: sorted below
+		if isDeleted[k.Topic] {
+			keys = append(keys, k)
 		}
+	}
+	slices.SortFunc(keys, Key.Compare)
+	var records []coordinator.Record
+	for _, k := range keys {
+		records = append(records, tombstone(k))
 	}
 	if len(records) > 0 {
 		_ = m.log.Append(records, nil) // what stays is in nobody's way
