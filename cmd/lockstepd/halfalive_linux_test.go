@@ -59,7 +59,7 @@ func TestNodeWhoseDiskHangsLeavesItsISRsAndReturns(t *testing.T) {
 		}
 		return false
 	})
-	// A follower writes its leader epoch file before its first record; a leader may have done so.
+	// A replica writes its leader epoch file soon after its first record.
 	release := holdOpen(t, filepath.Join(dir, "leader-epoch-checkpoint.tmp"))
 	w := startWorkload(t, seeds, partitions)
 	victim.awaitLog("leader-epoch-checkpoint.tmp has not ended")

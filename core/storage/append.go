@@ -177,7 +177,7 @@ func (l *Log) add(b record.Batch, frame *network.Frame) {
 		l.noteEpoch(epoch, l.next, latest)
 	}
 	if l.epochsBehind {
-		l.queueEpochs()
+		l.checkpointEpochs()
 	}
 	l.updateProducers(b)
 	seg, maxTimestamp := l.active, b.MaxTimestamp()

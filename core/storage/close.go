@@ -18,6 +18,7 @@ func (l *Log) Close(done func(error)) {
 		return
 	}
 	l.DropUnwritten()
+	l.queueDeferredEpochs(nil)
 	if l.settled && l.cleaning == nil { // nothing has changed since it was opened after a clean close
 		l.closeFiles()
 		l.env.Loop.Defer(func() { done(nil) })

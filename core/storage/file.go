@@ -15,19 +15,20 @@ const maxSmallFile = 256 << 20
 // WriteFileAtomic replaces a file's content such that after any crash it is the old or the new:
 // a temporary file is written and synced, renamed, and the directory synced. One at a time per name.
 func WriteFileAtomic(d disk.Disk, name string, data []byte, done func(error)) {
+	steps(done,
+		func(next func(error)) { replaceFile(d, name, data, next) },
+		func(next func(error)) { d.SyncDir(path.Dir(name), next) })
+}
+
+// replaceFile is WriteFileAtomic for a caller that syncs the directory itself.
+func replaceFile(d disk.Disk, name string, data []byte, done func(error)) {
 	tmp := name + ".tmp"
 	rewriteFile(d, tmp, data, func(err error) {
 		if err != nil {
 			done(err)
 			return
 		}
-		d.Rename(tmp, name, func(err error) {
-			if err != nil {
-				done(err)
-				return
-			}
-			d.SyncDir(path.Dir(name), done)
-		})
+		d.Rename(tmp, name, done)
 	})
 }
 

@@ -361,6 +361,7 @@ func TestAFutureLogIsNotPromotedWhileADirectoryIsMissing(t *testing.T) {
 	n.append(n.create(n.dirs[0], testPartition, 1), batch(0, 0, 1, 500, 1), 0)
 	n.copied(n.dirs[1])
 	n.wait(time.Second)
+	n.loop.Kill()
 	n.disks[0].Wipe()
 	for _, n.isShort = range []bool{true, true, false} {
 		n.disks[1].Kill()

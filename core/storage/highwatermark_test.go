@@ -58,8 +58,8 @@ func TestALowerHighWatermarkIsSavedWhenAllLogsAreKnown(t *testing.T) {
 	lowered := n.fiveWritten(n.dirs[0], "a")
 	kept := []*Log{n.fiveWritten(n.dirs[0], "z"), n.fiveWritten(n.dirs[1], "u")}
 	for _, l := range kept {
-		n.must("flush", l.Flush)
 		l.AdvanceLogStart(3)
+		n.must("flush", l.Flush)
 	}
 	n.must("checkpoint", n.m.Checkpoint)
 	n.loop.Kill()

@@ -34,7 +34,7 @@ func (l *Log) Indexes(from int64, most int) (all []SegmentIndexes) {
 }
 
 // IsIdle reports whether the log is online and has no disk operation under way or waiting. Its
-// files then have all that it has in memory, except the indexes of the active segment.
+// files then have all that it has in memory, except the active segment's indexes and epochs.
 func (l *Log) IsIdle() bool {
 	p, u := &l.pipeline, &l.upkeep
 	if p.isBusy() || u.busy || len(p.tasks)+len(u.tasks)+len(l.leaving) > 0 || l.written < l.next {

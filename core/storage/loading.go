@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/google/btree"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
@@ -47,10 +46,6 @@ func OpenManager(e *env.Env, dirs []*LogDir, cfg func(event.Partition) LogConfig
 		}
 		m.settleFutures(func(err error) { m.opened(err, done) })
 	})
-}
-
-func newLogTree() *btree.BTreeG[*Log] {
-	return btree.NewG(16, func(a, b *Log) bool { return a.partition.Compare(b.partition) < 0 })
 }
 
 func (m *Manager) load(d *LogDir, done func(error)) {

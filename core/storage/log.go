@@ -42,8 +42,9 @@ type Log struct {
 	writingBack   bool  // a sync behind the appends is under way, or its timer runs
 
 	epochs       epochCache
+	checkpoint   epochCheckpoint
 	epochsQueued bool // a write of the epoch checkpoint waits in the queue
-	epochsBehind bool // the epoch checkpoint must be written before the next batch
+	epochsBehind bool // the next batch must call checkpointEpochs
 	settled      bool // the files are as a clean start wants them; see Close
 
 	producers  producers
@@ -218,7 +219,7 @@ func (l *Log) EpochAt(offset int64) int32 { return l.epochs.epochAt(offset) }
 func (l *Log) Epochs() []EpochEntry { return slices.Clone(l.epochs.entries) }
 
 // AssignEpoch notes that epoch starts at start. A new leader calls it with its next offset before it
-// appends. The checkpoint is durable before any batch appended after this call is written, and is not written before there is one.
+// appends. The checkpoint gets the epoch only when it has a batch; see epochcheckpoint.go.
 func (l *Log) AssignEpoch(epoch int32, start int64) {
 	if l.down() == nil && l.epochs.assign(epoch, start) {
 		l.epochsBehind = true // a start forgets an epoch without batches in any case

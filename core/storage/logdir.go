@@ -37,6 +37,9 @@ type LogDir struct {
 	cleaned        map[event.Partition]int64 // the checkpoint as read, while logs are opened
 	last           map[string][]byte         // content of the checkpoint files
 
+	logs        int // current and future ones, and those being created
+	epochWriter epochWriter
+
 	scrubber                 *scrubber // nil before StartScrubbing
 	scrubbed, scrubbedOnDisk scrubMark // for the next checkpoint, and of the last one
 }
@@ -195,7 +198,7 @@ func (l *Log) saved() saved {
 	if l.tier.restarts > 0 {
 		return l.tier.before
 	}
-	s := saved{l.recoveryPoint, l.logStart, l.highWatermark, l.cleaned}
+	s := saved{l.recoveryPoint, l.checkpoint.covered(l.logStart), l.highWatermark, l.cleaned}
 	if l.logStart <= l.segments.first().base && !l.tier.isPossible {
 		s.logStart = 0
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/google/btree"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/invariant"
@@ -15,8 +14,8 @@ import (
 type Manager struct {
 	env      *env.Env
 	dirs     []*LogDir
-	logs     *btree.BTreeG[*Log]
-	futures  *btree.BTreeG[*Log]
+	logs     logTree
+	futures  logTree
 	rivals   []*Log // of partitions that have a log, in another directory: one of the two is of a topic that is no more
 	pivot    Log
 	creating map[event.Partition]*LogDir  // where
@@ -143,9 +142,11 @@ func (m *Manager) eachOfAll(f func(*Log)) {
 // Emptiest is the directory for a new log: the one with the fewest logs, of the directories that take some if there are any.
 func (m *Manager) Emptiest() *LogDir {
 	counts := map[*LogDir]int{}
-	m.eachOfAll(func(l *Log) { counts[l.home]++ })
-	for _, d := range m.creating { // order: a sum
-		counts[d]++
+	for _, d := range m.dirs {
+		counts[d] = d.logs
+	}
+	for _, l := range m.rivals {
+		counts[l.home]++
 	}
 	var found *LogDir
 	for _, d := range m.dirs {
@@ -175,6 +176,7 @@ func (m *Manager) Create(d *LogDir, p event.Partition, topicID [16]byte, cfg Log
 		return
 	}
 	m.creating[p] = d
+	d.logs++
 	s := m.strays.of(p, topicID)
 	invariant.Check(s == nil || s.home == d, "%s: a log in %s, while it has one that was set aside in another directory", p, d.Path)
 	m.afterEarlierLog(d, p, func() {
@@ -195,6 +197,7 @@ func (m *Manager) Create(d *LogDir, p event.Partition, topicID [16]byte, cfg Log
 
 func (m *Manager) created(d *LogDir, p event.Partition, topicID [16]byte, l *Log, err error, done func(*Log, error)) {
 	delete(m.creating, p)
+	d.logs--
 	if err == nil && !d.IsOnline() { // it failed meanwhile
 		l.closeFiles()
 		l, err = nil, ErrOffline

@@ -70,6 +70,9 @@ func (p *opener) finish(err error, done func(*Log, error)) {
 		return
 	}
 	l.checkOrder()
+	if l.checkpoint.covered(l.next) < l.next {
+		l.home.epochWriter.add(l)
+	}
 	l.setAside, l.shortened = p.aside.records, p.lacksItsEnd()
 	p.aside.tell(l)
 	l.settled = p.o.Clean && p.cut == 0 && (!l.keepProducers || slices.Contains(l.snapshots, l.next))
@@ -83,6 +86,10 @@ func (p *opener) list(next func(error)) {
 		next(err)
 	})
 }
+
+// isNew reports whether the directory was empty. Then begin makes all its files durable at once. A
+// crash before that may leave a log without a topic id, but none with records.
+func (p *opener) isNew() bool { return len(p.names) == 0 }
 
 func (p *opener) has(name string) bool {
 	_, found := slices.BinarySearch(p.names, name) // List sorts
@@ -176,7 +183,11 @@ func (p *opener) writeTopicID(next func(error)) {
 		next(nil)
 		return
 	}
-	WriteFileAtomic(l.env.Disk, l.path(partitionMetadataFile), marshalPartitionMetadata(l.topicID), next)
+	write := WriteFileAtomic
+	if p.isNew() {
+		write = replaceFile
+	}
+	write(l.env.Disk, l.path(partitionMetadataFile), marshalPartitionMetadata(l.topicID), next)
 }
 
 // readEpochs takes the epoch checkpoint. Without a good one the whole log is walked for its epochs.
@@ -510,8 +521,14 @@ func (p *opener) bound(next func(error)) {
 	l.cleaned = min(l.cleaned, l.next)
 	l.epochs.truncateFromStart(l.logStart)
 	l.epochs.truncateFromEnd(l.next)
+	l.checkpoint.last = (&epochCache{p.stored}).latest()
 	l.epochsBehind = p.stored == nil || !slices.Equal(l.epochs.entries, p.stored)
 	if !l.epochsBehind || !p.stale { // entries too many are no harm before the next batch
+		next(nil)
+		return
+	}
+	l.epochsBehind = false
+	if p.deferEpochs() {
 		next(nil)
 		return
 	}
@@ -522,7 +539,7 @@ func (p *opener) bound(next func(error)) {
 func (p *opener) settle(next func(error)) {
 	l := p.log
 	tail := func(at int64) bool { return at > l.next }
-	if p.o.Clean {
+	if p.o.Clean || p.isNew() {
 		l.removeSnapshots(tail, next)
 		return
 	}

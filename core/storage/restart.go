@@ -104,7 +104,7 @@ func (l *Log) restart(o origin, done func(error)) {
 // writeEpochsOfRestart writes the epochs when no segment is left. A later restart has replaced
 // them in memory, but it has also removed the segment that they were for.
 func (l *Log) writeEpochsOfRestart(done func(error)) {
-	WriteFileAtomic(l.env.Disk, l.path(epochFile), marshalEpochs(l.epochs.entries), done)
+	l.writeEpochFile(l.epochs, done)
 }
 
 // emptyFile removes all batches and indexes of a tiered log's only segment; nil is none. Its file

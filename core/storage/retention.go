@@ -16,6 +16,9 @@ func (l *Log) AdvanceLogStart(offset int64) {
 	if l.down() != nil || offset <= l.logStart {
 		return
 	}
+	if l.checkpoint.covered(offset) < offset {
+		l.queueDeferredEpochs(nil)
+	}
 	l.logStart, l.localStart = offset, max(l.localStart, offset)
 	l.epochs.truncateFromStart(offset)
 	l.emit(event.LogStartMoved, offset)

@@ -24,6 +24,7 @@ func (l *Log) roll() {
 	if invariant.Costly {
 		l.checkDerived()
 	}
+	l.queueDeferredEpochs(nil)
 	old := l.active
 	old.seal()
 	old.stored = false
@@ -206,6 +207,5 @@ func (l *Log) writeEpochs(done func(error)) {
 		done(nil)
 		return
 	}
-	l.epochsBehind = false
-	WriteFileAtomic(l.env.Disk, l.path(epochFile), marshalEpochs(l.epochs.entries), done)
+	l.writeEpochFile(l.epochs, done)
 }

@@ -24,6 +24,9 @@ type SegmentCheck struct {
 	// Old versions of Kafka wrote such runs, but a flipped bit changes only one batch.
 	foreign int
 
+	allowsLater bool // see AllowLaterEpochs
+	isLater     bool // the last batch has such an epoch, and no successor has contradicted it
+
 	blamesLast bool // the error may be the fault of the last batch that was added
 }
 
@@ -31,6 +34,10 @@ type SegmentCheck struct {
 func NewSegmentCheck(base, end int64, epochs []EpochEntry) *SegmentCheck {
 	return &SegmentCheck{next: base, end: end, epochs: epochCache{epochs}}
 }
+
+// AllowLaterEpochs accepts rising epochs after the last known one. It is for the last segment of a
+// log that is open or has crashed, if the epochs come from its checkpoint.
+func (c *SegmentCheck) AllowLaterEpochs() { c.allowsLater = true }
 
 // Add validates the next batch. The error wraps ErrCorrupt.
 func (c *SegmentCheck) Add(b record.Batch) error {
@@ -45,6 +52,7 @@ func (c *SegmentCheck) addHeader(b record.Batch) error {
 	base, epoch := b.BaseOffset(), b.LeaderEpoch()
 	known := c.epochs.epochAt(b.LastOffset())
 	isForeign := epoch != -1 && known >= 0 && epoch != known
+	c.isLater = c.isLater && epoch >= c.epoch
 	if !isForeign || epoch != c.epoch {
 		if err := c.End(); err != nil {
 			return err
@@ -61,13 +69,14 @@ func (c *SegmentCheck) addHeader(b record.Batch) error {
 	case isForeign:
 		c.foreign++
 	}
+	c.isLater = c.allowsLater && known == c.epochs.latest().Epoch && epoch > max(known, c.epoch)
 	c.next, c.epoch, c.followsGap = b.NextOffset(), epoch, base > c.next
 	return nil
 }
 
 // End validates the last batch of the segment, which has no successor to confirm it.
 func (c *SegmentCheck) End() error {
-	if c.foreign != 1 {
+	if c.foreign != 1 || c.isLater {
 		return nil
 	}
 	c.blamesLast = true

@@ -27,6 +27,8 @@ type indexedFake struct {
 
 func (l *indexedFake) IsOnline() bool { return true }
 func (l *indexedFake) IsIdle() bool   { return !l.busy }
+
+func (l *indexedFake) HasDeferredEpochs() bool { return false }
 func (l *indexedFake) Indexes(int64, int) []storage.SegmentIndexes {
 	return []storage.SegmentIndexes{l.segment}
 }

@@ -82,6 +82,12 @@ func (f file) epochs() (epochs []storage.EpochEntry) {
 	return epochs
 }
 
+// wasClosedCleanly reports whether the file's log directory has the mark of a clean shutdown.
+func (f file) wasClosedCleanly() bool {
+	_, err := os.Stat(filepath.Join(filepath.Dir(f.dir()), storage.CleanShutdownFile))
+	return err == nil
+}
+
 // dir is the directory of the file's partition. It is absolute, because "." names no partition.
 func (f file) dir() string {
 	dir, _ := filepath.Abs(filepath.Dir(f.path))

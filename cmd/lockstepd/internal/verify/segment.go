@@ -31,8 +31,8 @@ func checkFile(f file, onRead func(n int)) (findings, error) {
 	if err != nil {
 		return findings{}, err
 	}
-	// The epochs are read after the size: a broker checkpoints an epoch before its first batch.
-	w := &walk{file: f, epochs: f.epochs()}
+	// The epochs are read last: a broker checkpoints them before it rolls or closes the log.
+	w := &walk{file: f, mayLackEpochs: f.end == noEnd && !f.wasClosedCleanly(), epochs: f.epochs()}
 	w.window = window{read: read, onRead: onRead, size: info.Size()}
 	found := findings{size: info.Size(), corrupt: w.run()}
 	found.hasBatches, found.endsAfterGap = w.at.pos > 0, w.isGapListed
@@ -57,6 +57,8 @@ type walk struct {
 	followsGap  bool
 	isGapListed bool  // it is the last one of gaps
 	gaps        []Gap // before valid batches
+
+	mayLackEpochs bool // the checkpoint may not have the file's last epochs yet
 }
 
 // place is a position in a file, and the lowest offset that the batch there may have.
@@ -83,6 +85,9 @@ func (w *walk) run() (ranges []Range) {
 func (w *walk) continueAt(p place) {
 	w.last, w.at, w.followsGap, w.isGapListed = p, p, false, false
 	w.check = storage.NewSegmentCheck(p.offset, w.file.end, w.epochs)
+	if w.mayLackEpochs {
+		w.check.AllowLaterEpochs()
+	}
 }
 
 // findInvalid returns the place of the next invalid batch, and its problem; nil if there is none.

@@ -71,6 +71,28 @@ func TestEachFlippedBitIsReportedWithItsBatch(t *testing.T) {
 	}
 }
 
+func TestLastSegmentMayHaveLaterEpochsUntilACleanShutdown(t *testing.T) {
+	const epochByte = 15
+	last := segment(30, 2)
+	size := len(last) / 10
+	last[8*size+epochByte], last[9*size+epochByte] = 3, 4
+	dir := logDir(t, segment(0, 2), last, 30)
+	if got := check(t, dir); len(got) != 0 {
+		t.Errorf("while the broker runs: %+v", got)
+	}
+	if err := os.WriteFile(filepath.Join(dir, ".kafka_cleanshutdown"), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if got := check(t, dir); len(got) == 0 {
+		t.Error("nothing is reported after a clean shutdown")
+	}
+	last[4*size+epochByte] = 6
+	got := check(t, logDir(t, segment(0, 2), last, 30))
+	if len(got) != 1 || got[0].FirstOffset != 42 || got[0].LastOffset != 44 {
+		t.Errorf("with an epoch that the next batch contradicts: %+v", got)
+	}
+}
+
 func TestTwoRangesAmongLargeBatchesAreBothReported(t *testing.T) {
 	bad := segment(0, 400_000)
 	size := len(bad) / 10

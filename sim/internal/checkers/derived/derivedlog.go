@@ -30,6 +30,7 @@ type indexedLog interface {
 	inspect.Replica
 	IsOnline() bool
 	IsIdle() bool
+	HasDeferredEpochs() bool
 	Indexes(from int64, most int) []storage.SegmentIndexes
 }
 
@@ -239,8 +240,12 @@ func (c *logCheck) checkIndexes(g oracle.Segment, x *storage.SegmentIndexes) *di
 // checkEpochCheckpoint complements I4, which sees the file only when a restart loads it.
 func (c *logCheck) checkEpochCheckpoint() *difference {
 	file := c.model.Inspector.File(c.node, c.topicID, c.dir+"leader-epoch-checkpoint")
+	segments := c.segments
+	if c.open.HasDeferredEpochs() { // recovery reads those of the last segment from its batches
+		segments = segments[:len(segments)-1]
+	}
 	return differs(judge.I25, "P3", "leader epoch checkpoint",
-		oracle.CheckEpochCheckpoint(file, c.segments, c.open.LogStartOffset()))
+		oracle.CheckEpochCheckpoint(file, segments, c.open.LogStartOffset()))
 }
 
 func (c *logCheck) checkProducerSnapshot(offset int64) *difference {

@@ -1,0 +1,150 @@
+package storage
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/core/invariant"
+)
+
+// After a crash, recovery always reads the last segment and takes its epochs from the batches. So
+// the first batch of an epoch does not wait for the epoch checkpoint. The checkpoint must have the
+// epoch before recovery could miss that batch:
+//
+//  1. before another segment follows, by a roll or a truncation;
+//  2. before the log is closed cleanly;
+//  3. before a checkpointed log start passes the batch, which a power loss may still take.
+//
+// Otherwise the directory's epochWriter writes it: recovery and `lockstepd verify` use the
+// checkpoint to locate a corrupt epoch, which no CRC covers.
+
+// epochWriteDelay keeps the fsyncs of the checkpoints out of the fail-over that causes them.
+const epochWriteDelay = time.Second
+
+// epochCheckpoint is the state of a log's leader-epoch-checkpoint file.
+type epochCheckpoint struct {
+	last EpochEntry // of the latest write; {-1, -1} if it had none
+	// lacks has, for each deferred write that has not ended, the offset from which the file may
+	// lack epochs without it. Oldest first.
+	lacks    []int64
+	isDue    bool // the last of these writes is not in the pipeline yet
+	isListed bool // in the epochWriter
+}
+
+// lackFrom notes that the file may lack the epochs from an offset on.
+func (c *epochCheckpoint) lackFrom(offset int64) {
+	if !c.isDue {
+		c.lacks, c.isDue = append(c.lacks, offset), true
+	}
+	last := &c.lacks[len(c.lacks)-1]
+	*last = min(*last, offset)
+}
+
+// covered lowers an offset until the file has the epochs of all batches below it.
+func (c *epochCheckpoint) covered(offset int64) int64 {
+	for _, from := range c.lacks {
+		offset = min(offset, from)
+	}
+	return offset
+}
+
+// HasDeferredEpochs reports whether the epoch checkpoint may lack epochs of the last segment.
+func (l *Log) HasDeferredEpochs() bool { return len(l.checkpoint.lacks) > 0 }
+
+// mayDeferEpochs is false for the metadata log, and for a log that may be tiered: that one deletes
+// remote segments by its checkpointed log start, which therefore must not lag.
+func (l *Log) mayDeferEpochs() bool { return l.home != nil && !l.tier.isPossible }
+
+// checkpointEpochs runs before the first batch after a change of the epochs. The file may lack
+// entries, but must not contradict a batch.
+func (l *Log) checkpointEpochs() {
+	last := l.checkpoint.last
+	if !l.mayDeferEpochs() || last.Epoch >= 0 && !slices.Contains(l.epochs.entries, last) {
+		l.queueEpochs()
+		return
+	}
+	l.epochsBehind = false
+	l.checkpoint.lackFrom(l.next)
+	l.home.epochWriter.add(l)
+}
+
+// queueDeferredEpochs puts the deferred write into the pipeline, if one is due. done may be nil,
+// and runs only in that case.
+//
+// It writes the epochs as they are now. A later truncation drops epochs from memory while their
+// segments are still on disk.
+func (l *Log) queueDeferredEpochs(done func(error)) {
+	c := &l.checkpoint
+	if !c.isDue {
+		return
+	}
+	c.isDue = false
+	epochs := epochCache{l.Epochs()}
+	if epochs.truncateFromEnd(l.next) { // a leader that has not written yet
+		l.epochsBehind = true
+	}
+	l.pipeline.queueTask("deferred epochs", func(next func(error)) {
+		l.writeEpochFile(epochs, func(err error) {
+			if err == nil {
+				c.lacks = c.lacks[1:]
+			}
+			next(err)
+		})
+	}, done)
+}
+
+func (l *Log) writeEpochFile(epochs epochCache, done func(error)) {
+	l.checkpoint.last = epochs.latest()
+	WriteFileAtomic(l.env.Disk, l.path(epochFile), marshalEpochs(epochs.entries), done)
+}
+
+// deferEpochs defers the write of the recovered epochs if the file only lacks some of the last
+// segment, and reports whether it did.
+func (p *opener) deferEpochs() bool {
+	l, n := p.log, len(p.stored)
+	all, isUnread := l.epochs.entries, p.stored == nil && p.has(epochFile)
+	if !l.mayDeferEpochs() || isUnread || n > len(all) || !slices.Equal(all[:n], p.stored) {
+		return false
+	}
+	from := l.next
+	if n < len(all) {
+		from = all[n].Start
+	}
+	if from < max(l.active.base, l.logStart) {
+		return false
+	}
+	l.checkpoint.lackFrom(from)
+	return true
+}
+
+// epochWriter writes the deferred epoch checkpoints of one log directory. It writes one at a time,
+// so that other fsyncs do not queue behind thousands of them.
+type epochWriter struct {
+	logs      []*Log
+	isRunning bool
+}
+
+func (w *epochWriter) add(l *Log) {
+	invariant.Check(l.checkpoint.isDue, "%s: no epoch checkpoint is due", l.partition)
+	if l.checkpoint.isListed {
+		return
+	}
+	l.checkpoint.isListed, w.logs = true, append(w.logs, l)
+	if !w.isRunning {
+		w.isRunning = true
+		l.env.Loop.AfterFunc(epochWriteDelay, w.writeNext)
+	}
+}
+
+func (w *epochWriter) writeNext() {
+	for len(w.logs) > 0 {
+		l := w.logs[0]
+		w.logs[0], w.logs = nil, w.logs[1:]
+		l.checkpoint.isListed = false
+		if l.checkpoint.isDue && l.down() == nil {
+			l.queueDeferredEpochs(func(error) { w.writeNext() }) // an error fails the log
+			return
+		}
+	}
+	w.isRunning = false
+}
