@@ -107,6 +107,9 @@ func TestRetentionMakesRoomOnAFullDisk(t *testing.T) {
 	for range 10 {
 		x.code("produce", x.produce(13, -1, "t", id, plain(strings.Repeat("x", 1000))).ErrorCode, nil)
 	}
+	// This disk has no reserve, so only a segment that already has its index files can be deleted.
+	log := n.broker.Replicas().Partition(event.Partition{Topic: "t"}).Log()
+	x.until("the rolled segments are settled", log.IsIdle)
 	n.fill()
 	x.untilStorageError("t", id)
 	x.wait(601 * time.Second)
