@@ -76,7 +76,13 @@ func (k *call) awaitsStart() bool {
 		k.disconnect()
 		return true
 	}
-	if !k.cameAtStart || k.conn.isLoaded() || k.servedAtStart() {
+	if !k.cameAtStart || k.servedAtStart() {
+		return false
+	}
+	if k.conn.isLoaded() {
+		for _, later := range k.conn.queued { // if k parks again, a close must leave no gap after it
+			later.cameAtStart = false
+		}
 		return false
 	}
 	s, x := k.server, &k.server.startup
