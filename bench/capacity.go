@@ -15,7 +15,7 @@ func endToEnd(j job) []result {
 	light := lightShare * j.Row.Rate
 	results := x.run(light, j.Row.For, windows)
 	highest := highestRate(j.Row.Rate, func(rate float64) bool {
-		return x.run(rate, j.Row.For/3, 1)[0].P99Ms < carriedMs
+		return x.run(rate, j.Row.For/4, 1)[0].P99Ms < carriedMs
 	})
 	for i := range results {
 		results[i].HighestRate = highest

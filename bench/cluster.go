@@ -91,6 +91,7 @@ func (c *cluster) properties(n *node) []string {
 		fmt.Sprint("offsets.topic.replication.factor=", len(c.nodes)),
 		fmt.Sprint("share.coordinator.state.topic.replication.factor=", len(c.nodes)),
 		"share.coordinator.state.topic.min.isr=1",
+		"log.retention.ms=-1", // the prepared batches have a fixed, old timestamp
 		// Groups form sooner, which no row measures.
 		"group.initial.rebalance.delay.ms=500",
 		"group.share.min.heartbeat.interval.ms=200", "group.share.heartbeat.interval.ms=200",

@@ -86,9 +86,20 @@ func (r record) headline() table {
 	for _, h := range headlines {
 		lines := r[h.row]
 		line := lines[slices.IndexFunc(lines, func(l []string) bool { return l[1] == h.figure.name })]
-		t = append(t, []string{h.text, cmp.Or(line[2], notMeasured), cmp.Or(line[3], notMeasured)})
+		peer := cmp.Or(line[3], notMeasured)
+		if slices.ContainsFunc(lines, showsBusyCompilers) {
+			peer += ", still compiling"
+		}
+		t = append(t, []string{h.text, cmp.Or(line[2], notMeasured), peer})
 	}
 	return t
+}
+
+// showsBusyCompilers reports whether a line of the page shows that Kafka was not warm.
+func showsBusyCompilers(line []string) bool {
+	var cores float64
+	_, err := fmt.Sscan(line[3], &cores)
+	return line[1] == compilers.name && err == nil && cores >= nearlyIdle
 }
 
 // writePages replaces the generated parts of the files below root.

@@ -62,7 +62,7 @@ func allRows() []row {
 		goals:   []goal{below(cpuPerGB, 200)},
 	}
 	light := mixed
-	light.Name, light.Kind, light.For = endToEndRow, endToEndKind, headlineRound
+	light.Name, light.Kind, light.For = endToEndRow, endToEndKind, 20*time.Second // each sends once
 	light.figures = []figure{median, p99, coresUsed, compilers, capacity}
 	light.goals = []goal{atMostOfKafka(p99, 0.2)}
 	one := sustainedRow(sustainedOne, 1, 3072*mib,

@@ -9,9 +9,8 @@ import (
 // begins only after seconds.
 const headlineRound = 15 * time.Second
 
-// promptRetention has brokers apply retention.bytes during a round. Pre-built batches have old
-// timestamps, so there is no retention by time.
-var promptRetention = []string{"log.retention.check.interval.ms=500", "log.retention.ms=-1"}
+// promptRetention has brokers apply retention.bytes during a round.
+var promptRetention = []string{"log.retention.check.interval.ms=500"}
 
 // sustainedRow writes for longer than the page cache can hide the disk. The retention leaves a
 // broker several seconds to write a segment back before it is deleted.
