@@ -68,6 +68,8 @@ type Broker struct {
 	failure      error  // why the node cannot go on
 	snapshotting bool   // one at a time
 	unserved     string // the cluster's features that were last said to be unserved
+
+	lastLogConfig logConfigMemo
 }
 
 // New makes a node that does nothing until Start.

@@ -344,7 +344,16 @@ func (b *Broker) dynamicLong(key string) int64 {
 
 // logConfig is what the log of a partition obeys.
 func (b *Broker) logConfig(p event.Partition) storage.LogConfig {
-	c := b.topicConfig(p.Topic)
+	log := b.memoizedLogConfig(p.Topic)
+	if b.cfg.TieredEnabled() {
+		addTiering(&log, p.Topic, b.topicConfig(p.Topic))
+	}
+	return log
+}
+
+// localLogConfig is logConfig without tiered storage. It depends on configs, not on the name.
+func (b *Broker) localLogConfig(topic string) storage.LogConfig {
+	c := b.topicConfig(topic)
 	log := storage.LogConfig{
 		SegmentBytes:           int32(c.Long("segment.bytes")),
 		SegmentMs:              c.Long("segment.ms"),
@@ -359,9 +368,6 @@ func (b *Broker) logConfig(p event.Partition) storage.LogConfig {
 		TruncatedMaxBytes:      b.cfg.TruncatedMaxBytes(),
 	}
 	addCleanup(&log, c)
-	if b.cfg.TieredEnabled() {
-		addTiering(&log, p.Topic, c)
-	}
 	return log
 }
 

@@ -171,6 +171,7 @@ func (i *Image) applyTopic(r *TopicRecord) error {
 func (i *Image) putTopic(t *Topic) {
 	i.topics.ReplaceOrInsert(t)
 	i.topicIDs.ReplaceOrInsert(t)
+	i.lastPut = t
 }
 
 // ownTopic returns the topic as a value that may be changed: a copy unless this image made it since
@@ -233,6 +234,7 @@ func (i *Image) applyRemoveTopic(r *RemoveTopicRecord) error {
 	}
 	i.topics.Delete(t)
 	i.topicIDs.Delete(t)
+	i.lastPut = nil
 	i.collidable.Delete(t.Name)
 	i.hash -= t.hash
 	for _, p := range t.Partitions {

@@ -41,6 +41,9 @@ type Image struct {
 	owner   *owner
 	scratch []byte
 	probe   probe
+	// lastPut saves the lookups for the records that follow a topic's first one in a batch.
+	// Invariant: it is nil or in topicIDs.
+	lastPut *Topic
 }
 
 // probe is what lookups search for: in the image, so that a lookup allocates nothing.
@@ -138,6 +141,9 @@ func (i *Image) Topic(name string) *Topic {
 
 // TopicByID returns the topic of an id; nil if there is none.
 func (i *Image) TopicByID(id [16]byte) *Topic {
+	if t := i.lastPut; t != nil && t.ID == id {
+		return t
+	}
 	i.probe.topic.ID = id
 	t, _ := i.topicIDs.Get(&i.probe.topic)
 	return t
