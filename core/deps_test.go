@@ -117,7 +117,9 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg": "heartbeats carry queries and reports", kafka + "kbin": "their encoding",
 	},
 	"core/internal/probe": {"network": "connections that are opened and closed"},
+	"core/internal/yield": {"core/env": "the loop", "core/buggify": "the name of its site"},
 	"core/controller": {
+		"core/internal/yield": "large requests",
 		"core/internal/probe": "whether a broker's process has ended", "network": "brokers' addresses",
 		"core/internal/handover": "leaders resign",
 		"core/internal/loginfo":  "elections by the replicas' logs",
@@ -133,6 +135,7 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg":            "requests and responses", kafka + "kerr": "error codes",
 	},
 	"core/replica": {
+		"core/internal/yield":    "many new logs",
 		"core/internal/handover": "leaders resign",
 		"core/internal/freelist": "bounds the structures that are kept for reuse",
 		"core/buggify":           "names of its sites",
@@ -242,6 +245,7 @@ var edges = map[string]map[string]string{
 		"crypto/subtle": "comparing secrets", "encoding/base64": "SCRAM's messages", "encoding/json": "claims of tokens",
 	},
 	"core/api": {
+		"core/internal/yield":    "large requests",
 		"core/internal/probe":    "whether a leader's process has ended",
 		"core/internal/freelist": "bounds the structures that are kept for reuse",
 		"core/auth":              "who asks",

@@ -20,41 +20,47 @@ func (k *call) listOffsets() {
 	req := k.req.Body.(*kmsg.ListOffsetsRequest)
 	l := listOffsetsCall{call: k, req: req, open: 1} // until the loop below is through
 	named := map[event.Partition]int{}
-	for i := range req.Topics {
-		for j := range req.Topics[i].Partitions {
-			named[event.Partition{Topic: req.Topics[i].Topic, Index: req.Topics[i].Partitions[j].Partition}]++
+	k.pace.Aside(func() {
+		for i := range req.Topics {
+			for j := range req.Topics[i].Partitions {
+				named[event.Partition{Topic: req.Topics[i].Topic, Index: req.Topics[i].Partitions[j].Partition}]++
+			}
 		}
-	}
-	for i := range req.Topics {
-		l.listTopic(named, &req.Topics[i])
-	}
-	l.finish()
+	}, func() {
+		k.pace.Nested(len(req.Topics), func(i int) (int, func(int)) {
+			return len(req.Topics[i].Partitions), l.listTopic(named, &req.Topics[i])
+		}, l.finish)
+	})
 }
 
 func listOffsetsAPI() descriptor {
 	return descriptor{
 		handle: (*call).listOffsets,
+		yields: true,
 		needs:  access{auth.TopicResource: auth.Describe},
 	}
 }
 
-// listTopic answers for each partition once; for one that is named several times with an error.
-func (l *listOffsetsCall) listTopic(named map[event.Partition]int, asked *kmsg.ListOffsetsRequestTopic) {
+// listTopic returns the step for a topic's partitions. A repeated one gets one result, an error.
+func (l *listOffsetsCall) listTopic(
+	named map[event.Partition]int, asked *kmsg.ListOffsetsRequestTopic,
+) func(j int) {
 	partitions := make([]kmsg.ListOffsetsResponseTopicPartition, 0, len(asked.Partitions)) // does not move while lookups are under way
-	for j := range asked.Partitions {
+	return func(j int) {
 		id := event.Partition{Topic: asked.Topic, Index: asked.Partitions[j].Partition}
 		times := named[id]
 		if times == 0 {
-			continue
+			return
+		}
+		if len(partitions) == 0 {
+			l.resp.Topics = append(l.resp.Topics, kmsg.ListOffsetsResponseTopic{Topic: asked.Topic})
 		}
 		partitions = partitions[:len(partitions)+1]
+		l.resp.Topics[len(l.resp.Topics)-1].Partitions = partitions
 		l.list(id, times > 1, &asked.Partitions[j], &partitions[len(partitions)-1])
 		if times > 1 {
 			named[id] = 0
 		}
-	}
-	if len(partitions) > 0 {
-		l.resp.Topics = append(l.resp.Topics, kmsg.ListOffsetsResponseTopic{Topic: asked.Topic, Partitions: partitions})
 	}
 }
 

@@ -15,24 +15,20 @@ func (k *call) offsetFetch() {
 	req := k.req.Body.(*kmsg.OffsetFetchRequest)
 	groups := fetchedGroups(req)
 	answers := make([]kmsg.OffsetFetchResponseGroup, len(groups))
-	left := len(groups)
-	if left == 0 {
-		k.reply(fetchAnswer(req, answers))
-		return
-	}
-	for i := range groups {
+	w := newWaiter(func() { k.reply(fetchAnswer(req, answers)) })
+	k.pace.Each(len(groups), func(i int) {
+		done := w.add()
 		k.fetchGroup(req, &groups[i], func(g kmsg.OffsetFetchResponseGroup) {
 			answers[i] = g
-			if left--; left == 0 {
-				k.reply(fetchAnswer(req, answers))
-			}
+			done()
 		})
-	}
+	}, w.end)
 }
 
 func offsetFetchAPI() descriptor {
 	return descriptor{
 		handle:       (*call).offsetFetch,
+		yields:       true,
 		mergeRepeats: merging(mergeOffsetFetch),
 		needs:        access{auth.GroupResource: auth.Describe, auth.TopicResource: auth.Describe},
 	}

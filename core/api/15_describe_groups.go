@@ -10,29 +10,23 @@ import (
 // that is an error (KIP-1043).
 func (k *call) describeGroups() {
 	req := k.req.Body.(*kmsg.DescribeGroupsRequest)
-	resp := kmsg.NewPtrDescribeGroupsResponse()
-	names := once(req.Groups)
-	resp.Groups = make([]kmsg.DescribeGroupsResponseGroup, len(names))
-	left := len(names)
-	if left == 0 {
-		k.reply(resp)
-		return
-	}
-	for i, name := range names {
+	gather(k, req.Groups, func(name string, done func(kmsg.DescribeGroupsResponseGroup)) {
 		k.describeGroup(name, req.Version, func(told kmsg.DescribeGroupsResponseGroup) {
 			asked := req.IncludeAuthorizedOperations && told.ErrorCode == 0
 			told.AuthorizedOperations = k.operations(asked, groupOperations, auth.GroupResource, name)
-			resp.Groups[i] = told
-			if left--; left == 0 {
-				k.reply(resp)
-			}
+			done(told)
 		})
-	}
+	}, func(groups []kmsg.DescribeGroupsResponseGroup) {
+		resp := kmsg.NewPtrDescribeGroupsResponse()
+		resp.Groups = groups
+		k.reply(resp)
+	})
 }
 
 func describeGroupsAPI() descriptor {
 	return descriptor{
 		handle: (*call).describeGroups,
+		yields: true,
 		needs:  access{auth.GroupResource: auth.Describe},
 	}
 }

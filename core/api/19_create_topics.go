@@ -17,16 +17,7 @@ func createTopics() controllerAPI {
 			auth.ClusterResource: auth.Create,
 			auth.TopicResource:   auth.Create,
 		},
-		serve: func(k *call, req *kmsg.CreateTopicsRequest, done func(*kmsg.CreateTopicsResponse)) {
-			charged := k.mutations(6)
-			allowed, refused := k.splitCreation(req)
-			k.server.Controller.CreateTopics(allowed, charged.take, func(resp *kmsg.CreateTopicsResponse) {
-				k.addConfigs(req, resp)
-				resp.Topics = append(resp.Topics, refused...)
-				charged.tell(resp)
-				done(resp)
-			})
-		},
+		serve: (*call).serveCreateTopics,
 		refuse: func(req *kmsg.CreateTopicsRequest, resp *kmsg.CreateTopicsResponse, f failure) {
 			for _, t := range req.Topics {
 				item := kmsg.NewCreateTopicsResponseTopic()
@@ -42,47 +33,69 @@ func createTopics() controllerAPI {
 	}
 }
 
-// splitCreation parts a request in what the client may create and the answers to the rest.
-func (k *call) splitCreation(req *kmsg.CreateTopicsRequest) (*kmsg.CreateTopicsRequest, []kmsg.CreateTopicsResponseTopic) {
-	if k.mayWithCluster() {
-		return req, nil
-	}
-	allowed := *req
-	allowed.Topics = nil
+func (k *call) serveCreateTopics(
+	req *kmsg.CreateTopicsRequest, done func(*kmsg.CreateTopicsResponse),
+) {
+	charged, allowed := k.mutations(6), *req
 	var refused []kmsg.CreateTopicsResponseTopic
-	for _, t := range req.Topics {
+	create := func() {
+		k.server.Controller.CreateTopics(&allowed, charged.take, func(resp *kmsg.CreateTopicsResponse) {
+			resp.Topics = append(resp.Topics, refused...)
+			charged.tell(resp)
+			k.addConfigs(req, resp, func() { done(resp) })
+		})
+	}
+	if k.mayWithCluster() {
+		create()
+		return
+	}
+	allowed.Topics = nil
+	k.pace.Each(len(req.Topics), func(i int) {
+		t := req.Topics[i]
 		if k.mayWithTopic(t.Topic) {
 			allowed.Topics = append(allowed.Topics, t)
-			continue
+			return
 		}
 		told := kmsg.NewCreateTopicsResponseTopic()
 		told.Topic, told.ErrorCode, told.ErrorMessage = t.Topic, kerr.TopicAuthorizationFailed.Code, messageOf(kerr.TopicAuthorizationFailed)
 		told.Configs = []kmsg.CreateTopicsResponseTopicConfig{}
 		refused = append(refused, told)
-	}
-	return &allowed, refused
+	}, create)
 }
 
 // addConfigs fills in the configuration of the topics that were created, or would have been, for who may see it.
-func (k *call) addConfigs(req *kmsg.CreateTopicsRequest, resp *kmsg.CreateTopicsResponse) {
+func (k *call) addConfigs(
+	req *kmsg.CreateTopicsRequest, resp *kmsg.CreateTopicsResponse, done func(),
+) {
 	if req.Version < 5 {
+		done()
 		return
 	}
-	asked := make(map[string][]kmsg.CreateTopicsRequestTopicConfig, len(req.Topics))
-	for i := range req.Topics {
-		asked[req.Topics[i].Topic] = req.Topics[i].Configs
-	}
-	for i := range resp.Topics {
+	asked := map[string][]kmsg.CreateTopicsRequestTopicConfig{}
+	var defaults []kmsg.CreateTopicsResponseTopicConfig // shared by the topics without configs
+	add := func(i int) {
 		t := &resp.Topics[i]
 		switch {
 		case t.ErrorCode != 0:
-		case k.mayDo(auth.DescribeConfigs, auth.TopicResource, t.Topic):
-			t.Configs = k.server.createdConfigs(asked[t.Topic])
-		default:
+		case !k.mayDo(auth.DescribeConfigs, auth.TopicResource, t.Topic):
 			t.Configs, t.ConfigErrorCode = []kmsg.CreateTopicsResponseTopicConfig{}, kerr.TopicAuthorizationFailed.Code
 			t.NumPartitions, t.ReplicationFactor = -1, -1
+		case asked[t.Topic] != nil:
+			t.Configs = k.server.createdConfigs(asked[t.Topic])
+		default:
+			if defaults == nil {
+				defaults = k.server.createdConfigs(nil)
+			}
+			t.Configs = defaults
 		}
 	}
+	k.pace.Aside(func() {
+		for i := range req.Topics {
+			if t := &req.Topics[i]; len(t.Configs) > 0 {
+				asked[t.Topic] = t.Configs
+			}
+		}
+	}, func() { k.pace.Each(len(resp.Topics), add, done) })
 }
 
 func (s *Server) createdConfigs(asked []kmsg.CreateTopicsRequestTopicConfig) []kmsg.CreateTopicsResponseTopicConfig {

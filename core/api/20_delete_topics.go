@@ -15,15 +15,7 @@ func deleteTopics() controllerAPI {
 			auth.ClusterResource: auth.Delete,
 			auth.TopicResource:   auth.Delete,
 		},
-		serve: func(k *call, req *kmsg.DeleteTopicsRequest, done func(*kmsg.DeleteTopicsResponse)) {
-			charged := k.mutations(5)
-			allowed, refused := k.splitDeletion(req)
-			k.server.Controller.DeleteTopics(allowed, charged.take, func(resp *kmsg.DeleteTopicsResponse) {
-				resp.Topics = append(resp.Topics, refused...)
-				charged.tell(resp)
-				done(resp)
-			})
-		},
+		serve: (*call).serveDeleteTopics,
 		refuse: func(req *kmsg.DeleteTopicsRequest, resp *kmsg.DeleteTopicsResponse, f failure) {
 			for i := range req.TopicNames {
 				item := kmsg.NewDeleteTopicsResponseTopic()
@@ -43,30 +35,40 @@ func deleteTopics() controllerAPI {
 	}
 }
 
-// splitDeletion parts a request in what the client may delete and the answers to the rest. Those tell nobody of a topic that it may not
-// see: neither whether there is one of a name, nor the name that goes with an id.
-func (k *call) splitDeletion(req *kmsg.DeleteTopicsRequest) (*kmsg.DeleteTopicsRequest, []kmsg.DeleteTopicsResponseTopic) {
-	image := k.server.Controller.Image()
+// serveDeleteTopics passes on what the client may delete. The other results reveal no topic that it
+// may not see: neither whether there is one of a name, nor the name that goes with an id.
+func (k *call) serveDeleteTopics(
+	req *kmsg.DeleteTopicsRequest, done func(*kmsg.DeleteTopicsResponse),
+) {
+	c, charged := k.server.Controller, k.mutations(5)
+	var refused []kmsg.DeleteTopicsResponseTopic
+	respond := func(resp *kmsg.DeleteTopicsResponse) {
+		resp.Topics = append(resp.Topics, refused...)
+		charged.tell(resp)
+		done(resp)
+	}
+	image := c.Image()
 	if k.mayWithCluster() || image == nil {
-		return req, nil
+		c.DeleteTopics(req, charged.take, respond)
+		return
 	}
 	allowed := *req
 	allowed.TopicNames, allowed.Topics = nil, nil
-	var refused []kmsg.DeleteTopicsResponseTopic
 	refuse := func(name *string, id [16]byte) {
 		told := kmsg.NewDeleteTopicsResponseTopic()
 		told.Topic, told.TopicID = name, id
 		told.ErrorCode, told.ErrorMessage = kerr.TopicAuthorizationFailed.Code, messageOf(kerr.TopicAuthorizationFailed)
 		refused = append(refused, told)
 	}
-	for i, name := range req.TopicNames {
-		if k.mayDelete(name, image.Topic(name) != nil) {
+	byName := func(i int) {
+		if name := req.TopicNames[i]; k.mayDelete(name, image.Topic(name) != nil) {
 			allowed.TopicNames = append(allowed.TopicNames, name)
 		} else {
 			refuse(&req.TopicNames[i], [16]byte{})
 		}
 	}
-	for _, ref := range req.Topics {
+	byRef := func(i int) {
+		ref := req.Topics[i]
 		t := image.TopicByID(ref.TopicID)
 		switch {
 		case ref.Topic != nil && !k.mayDelete(*ref.Topic, image.Topic(*ref.Topic) != nil):
@@ -79,7 +81,8 @@ func (k *call) splitDeletion(req *kmsg.DeleteTopicsRequest) (*kmsg.DeleteTopicsR
 			refuse(nil, ref.TopicID)
 		}
 	}
-	return &allowed, refused
+	remove := func() { c.DeletePermittedTopics(&allowed, k.mayWithTopic, charged.take, respond) }
+	k.pace.Each(len(req.TopicNames), byName, func() { k.pace.Each(len(req.Topics), byRef, remove) })
 }
 
 // mayDelete reports whether the client may delete a topic, or may know that there is none.

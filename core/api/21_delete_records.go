@@ -16,24 +16,24 @@ import (
 func (k *call) deleteRecords() {
 	req := k.req.Body.(*kmsg.DeleteRecordsRequest)
 	d := deleteRecordsCall{call: k, open: 1} // until the loop below is through
-	for i := range req.Topics {
+	k.pace.Nested(len(req.Topics), func(i int) (int, func(int)) {
 		asked := &req.Topics[i]
 		if len(asked.Partitions) == 0 {
-			continue
+			return 0, nil
 		}
 		told := make([]kmsg.DeleteRecordsResponseTopicPartition, len(asked.Partitions))
 		d.resp.Topics = append(d.resp.Topics, kmsg.DeleteRecordsResponseTopic{Topic: asked.Topic, Partitions: told})
-		for j := range asked.Partitions {
+		return len(asked.Partitions), func(j int) {
 			told[j].Partition = asked.Partitions[j].Partition
 			d.delete(asked.Topic, &asked.Partitions[j], req.TimeoutMillis, &told[j])
 		}
-	}
-	d.finish()
+	}, d.finish)
 }
 
 func deleteRecordsAPI() descriptor {
 	return descriptor{
 		handle:       (*call).deleteRecords,
+		yields:       true,
 		mergeRepeats: merging(mergeDeleteRecords),
 		needs:        access{auth.TopicResource: auth.Delete},
 	}

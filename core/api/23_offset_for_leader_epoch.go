@@ -16,19 +16,20 @@ func (k *call) offsetForLeaderEpoch() {
 	resp.Version = req.Version
 	w := newWaiter(func() { k.reply(resp) })
 	isBroker := k.mayWithCluster()
-	for i := range req.Topics {
+	resp.Topics = make([]kmsg.OffsetForLeaderEpochResponseTopic, len(req.Topics))
+	k.pace.Nested(len(req.Topics), func(i int) (int, func(int)) {
 		asked := &req.Topics[i]
-		told := kmsg.NewOffsetForLeaderEpochResponseTopic()
+		told := &resp.Topics[i]
 		told.Topic = asked.Topic
 		allowed := isBroker || k.mayWithTopic(asked.Topic)
 		told.Partitions = make([]kmsg.OffsetForLeaderEpochResponseTopicPartition, len(asked.Partitions))
-		for j := range asked.Partitions {
+		return len(asked.Partitions), func(j int) {
 			p, answer := &asked.Partitions[j], &told.Partitions[j]
 			answer.Default()
 			answer.Partition = p.Partition
 			if !allowed {
 				answer.ErrorCode = kerr.TopicAuthorizationFailed.Code
-				continue
+				return
 			}
 			partition := event.Partition{Topic: asked.Topic, Index: p.Partition}
 			epoch, end, err := k.server.Replicas.OffsetForLeaderEpoch(partition, p.CurrentLeaderEpoch, p.LeaderEpoch)
@@ -41,14 +42,13 @@ func (k *call) offsetForLeaderEpoch() {
 				})
 			}
 		}
-		resp.Topics = append(resp.Topics, told)
-	}
-	w.end()
+	}, w.end)
 }
 
 func offsetForLeaderEpochAPI() descriptor {
 	return descriptor{
 		handle: (*call).offsetForLeaderEpoch,
+		yields: true,
 		needs: access{ // one of them
 			auth.ClusterResource: auth.ClusterAction,
 			auth.TopicResource:   auth.Describe,

@@ -4,6 +4,7 @@ import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/yield"
 	"github.com/lockstep/lockstep/core/txn"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -23,32 +24,32 @@ func (k *call) addPartitionsToTxn() {
 		return
 	}
 	if req.Version < 4 {
-		k.addToTxn(oldTransaction(req), func(topics []kmsg.AddPartitionsToTxnResponseTransactionTopic) {
+		k.addToTxn(k.pace, oldTransaction(req), func(topics []kmsg.AddPartitionsToTxnResponseTransactionTopic) {
 			resp.Topics = oldTopics(topics)
 			k.reply(resp)
 		})
 		return
 	}
-	open := len(req.Transactions)
-	resp.Transactions = make([]kmsg.AddPartitionsToTxnResponseTransaction, open)
-	for i := range req.Transactions {
-		told := &resp.Transactions[i]
-		told.TransactionalID = req.Transactions[i].TransactionalID
-		k.addToTxn(&req.Transactions[i], func(topics []kmsg.AddPartitionsToTxnResponseTransactionTopic) {
+	var within *yield.Pace // several transactions keep their order, so each is one step
+	if len(req.Transactions) == 1 {
+		within = k.pace
+	}
+	w := newWaiter(func() { k.reply(resp) })
+	resp.Transactions = make([]kmsg.AddPartitionsToTxnResponseTransaction, len(req.Transactions))
+	k.pace.Each(len(req.Transactions), func(i int) {
+		t, told, done := &req.Transactions[i], &resp.Transactions[i], w.add()
+		told.TransactionalID = t.TransactionalID
+		k.addToTxn(within, t, func(topics []kmsg.AddPartitionsToTxnResponseTransactionTopic) {
 			told.Topics = topics
-			if open--; open == 0 {
-				k.reply(resp)
-			}
+			done()
 		})
-	}
-	if len(req.Transactions) == 0 {
-		k.reply(resp)
-	}
+	}, w.end)
 }
 
 func addPartitionsToTxnAPI() descriptor {
 	return descriptor{
 		handle: (*call).addPartitionsToTxn,
+		yields: true,
 		needs: access{ // from clients, and from brokers
 			auth.TransactionalIDResource: auth.Write,
 			auth.TopicResource:           auth.Write,
@@ -79,14 +80,28 @@ func oldTopics(topics []kmsg.AddPartitionsToTxnResponseTransactionTopic) (old []
 }
 
 // addToTxn adds or verifies the partitions of one transaction. A partition that does not exist fails them all.
-func (k *call) addToTxn(t *kmsg.AddPartitionsToTxnRequestTransaction, done func([]kmsg.AddPartitionsToTxnResponseTransactionTopic)) {
+func (k *call) addToTxn(
+	pace *yield.Pace, t *kmsg.AddPartitionsToTxnRequestTransaction,
+	done func([]kmsg.AddPartitionsToTxnResponseTransactionTopic),
+) {
 	codes := map[event.Partition]int16{}
-	answer := func() { done(addedTopics(t, codes)) }
-	partitions, valid := k.namedInTxn(t, codes)
-	if !valid {
-		answer()
-		return
+	answer := func() {
+		var topics []kmsg.AddPartitionsToTxnResponseTransactionTopic
+		pace.Aside(func() { topics = addedTopics(t, codes) }, func() { done(topics) })
 	}
+	k.namedInTxn(pace, t, codes, func(partitions []event.Partition, valid bool) {
+		if !valid {
+			answer()
+			return
+		}
+		k.addValidToTxn(t, partitions, codes, answer)
+	})
+}
+
+func (k *call) addValidToTxn(
+	t *kmsg.AddPartitionsToTxnRequestTransaction, partitions []event.Partition,
+	codes map[event.Partition]int16, answer func(),
+) {
 	set := func(err error) {
 		for _, p := range partitions {
 			codes[p] = k.fencedCode(err, 2)
@@ -113,15 +128,20 @@ func (k *call) addToTxn(t *kmsg.AddPartitionsToTxnRequestTransaction, done func(
 
 // namedInTxn is the partitions of a transaction, each once. If the client may not add some, or they do not exist, it notes their codes, and
 // those of the others.
-func (k *call) namedInTxn(t *kmsg.AddPartitionsToTxnRequestTransaction, codes map[event.Partition]int16) (partitions []event.Partition, valid bool) {
-	valid = true
+func (k *call) namedInTxn(
+	pace *yield.Pace, t *kmsg.AddPartitionsToTxnRequestTransaction, codes map[event.Partition]int16,
+	done func(partitions []event.Partition, valid bool),
+) {
+	var partitions []event.Partition
+	valid := true
 	isClients := k.req.Version < 4
 	isRefused := isClients && !k.may(auth.TransactionalIDResource, t.TransactionalID)
-	for _, topic := range t.Topics {
-		for _, index := range topic.Partitions {
-			id := event.Partition{Topic: topic.Topic, Index: index}
+	pace.Nested(len(t.Topics), func(i int) (int, func(int)) {
+		topic := &t.Topics[i]
+		return len(topic.Partitions), func(j int) {
+			id := event.Partition{Topic: topic.Topic, Index: topic.Partitions[j]}
 			if _, seen := codes[id]; seen {
-				continue
+				return
 			}
 			switch {
 			case isRefused:
@@ -135,8 +155,7 @@ func (k *call) namedInTxn(t *kmsg.AddPartitionsToTxnRequestTransaction, codes ma
 				partitions = append(partitions, id)
 			}
 		}
-	}
-	return partitions, valid
+	}, func() { done(partitions, valid) })
 }
 
 // spokenInTxn is the transaction.version that the sender of a request speaks: 2 if the request's is since or later.

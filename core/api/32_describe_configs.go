@@ -22,8 +22,8 @@ func (k *call) describeConfigs() {
 	resp := kmsg.NewPtrDescribeConfigsResponse()
 	unknown := slices.IndexFunc(req.Resources, func(r kmsg.DescribeConfigsRequestResource) bool { return !isConfigResource(r.ResourceType) })
 	var topics, others int // configs so far
-	seen := make(map[configResource]bool, len(req.Resources))
-	for i := range req.Resources {
+	seen := map[configResource]bool{}
+	k.pace.Each(len(req.Resources), func(i int) {
 		asked := &req.Resources[i]
 		// Each is answered once: the answer is a thousand times the size of the question.
 		if r := (configResource{asked.ResourceType, asked.ResourceName}); !seen[r] {
@@ -36,13 +36,13 @@ func (k *call) describeConfigs() {
 			resp.Resources = append(resp.Resources, told)
 			*described += len(told.Configs)
 		}
-	}
-	k.reply(resp)
+	}, func() { k.reply(resp) })
 }
 
 func describeConfigsAPI() descriptor {
 	return descriptor{
 		handle: (*call).describeConfigs,
+		yields: true,
 		needs: access{
 			auth.ClusterResource: auth.DescribeConfigs,
 			auth.TopicResource:   auth.DescribeConfigs,

@@ -20,7 +20,7 @@ func alterConfigs() controllerAPI {
 			auth.GroupResource:   auth.AlterConfigs,
 		},
 		serve: func(k *call, req *kmsg.AlterConfigsRequest, done func(*kmsg.AlterConfigsResponse)) {
-			_, refused := mayAlter(req.Resources, func(r *kmsg.AlterConfigsRequestResource) error {
+			refused := refusals(req.Resources, func(r *kmsg.AlterConfigsRequestResource) error {
 				return cmp.Or(k.configsRefusal(r.ResourceType, r.ResourceName), k.replacementFault(r))
 			})
 			k.validateReplacedStores(req, refused, func() {
@@ -74,6 +74,7 @@ func (k *call) alterConfigsOnBroker() {
 func mergeAlterConfigs(req *kmsg.AlterConfigsRequest, faults []error, answered *kmsg.AlterConfigsResponse) *kmsg.AlterConfigsResponse {
 	resp := kmsg.NewPtrAlterConfigsResponse()
 	resp.ThrottleMillis = answered.ThrottleMillis
+	resp.Resources = slices.Grow(resp.Resources, len(req.Resources))
 	next := 0
 	for i := range req.Resources {
 		rr := kmsg.NewAlterConfigsResponseResource()

@@ -14,20 +14,23 @@ func (k *call) alterReplicaLogDirs() {
 	req := k.req.Body.(*kmsg.AlterReplicaLogDirsRequest)
 	wanted := map[event.Partition]string{}
 	var all []event.Partition
-	for _, d := range req.Dirs {
-		for _, t := range d.Topics {
-			for _, index := range t.Partitions {
-				id := event.Partition{Topic: t.Topic, Index: index}
-				if _, again := wanted[id]; !again {
-					all = append(all, id)
+	list := func() {
+		for _, d := range req.Dirs {
+			for _, t := range d.Topics {
+				for _, index := range t.Partitions {
+					id := event.Partition{Topic: t.Topic, Index: index}
+					if _, again := wanted[id]; !again {
+						all = append(all, id)
+					}
+					wanted[id] = d.Dir
 				}
-				wanted[id] = d.Dir
 			}
 		}
 	}
 	resp := kmsg.NewPtrAlterReplicaLogDirsResponse()
 	at := map[string]int{}
-	for _, id := range all {
+	move := func(i int) {
+		id := all[i]
 		t, known := at[id.Topic]
 		if !known {
 			t = len(resp.Topics)
@@ -38,12 +41,13 @@ func (k *call) alterReplicaLogDirs() {
 		rp.Partition, rp.ErrorCode = id.Index, wire.Code(k.server.Replicas.AlterReplicaLogDir(id, wanted[id]))
 		resp.Topics[t].Partitions = append(resp.Topics[t].Partitions, rp)
 	}
-	k.reply(resp)
+	k.pace.Aside(list, func() { k.pace.Each(len(all), move, func() { k.reply(resp) }) })
 }
 
 func alterReplicaLogDirsAPI() descriptor {
 	return descriptor{
 		handle: (*call).alterReplicaLogDirs,
+		yields: true,
 		needs:  altersCluster,
 		refuse: refusing(func(
 			req *kmsg.AlterReplicaLogDirsRequest, resp *kmsg.AlterReplicaLogDirsResponse, err *kerr.Error,

@@ -17,19 +17,21 @@ func createPartitions() controllerAPI {
 			allowed := *req
 			allowed.Topics = nil
 			var refused []kmsg.CreatePartitionsResponseTopic
-			for _, t := range req.Topics {
+			k.pace.Each(len(req.Topics), func(i int) {
+				t := req.Topics[i]
 				if k.mayWithTopic(t.Topic) {
 					allowed.Topics = append(allowed.Topics, t)
-					continue
+					return
 				}
 				told := kmsg.NewCreatePartitionsResponseTopic()
 				told.Topic, told.ErrorCode = t.Topic, kerr.TopicAuthorizationFailed.Code
 				refused = append(refused, told)
-			}
-			k.server.Controller.CreatePartitions(&allowed, charged.take, func(resp *kmsg.CreatePartitionsResponse) {
-				resp.Topics = append(resp.Topics, refused...)
-				charged.tell(resp)
-				done(resp)
+			}, func() {
+				k.server.Controller.CreatePartitions(&allowed, charged.take, func(resp *kmsg.CreatePartitionsResponse) {
+					resp.Topics = append(resp.Topics, refused...)
+					charged.tell(resp)
+					done(resp)
+				})
 			})
 		},
 		refuse: func(req *kmsg.CreatePartitionsRequest, resp *kmsg.CreatePartitionsResponse, f failure) {

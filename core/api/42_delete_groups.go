@@ -12,7 +12,7 @@ import (
 // delete.
 func (k *call) deleteGroups() {
 	req := k.req.Body.(*kmsg.DeleteGroupsRequest)
-	gather(req.Groups, func(name string, done func(kmsg.DeleteGroupsResponseGroup)) {
+	gather(k, req.Groups, func(name string, done func(kmsg.DeleteGroupsResponseGroup)) {
 		k.deleteGroup(name, func(err error) {
 			done(kmsg.DeleteGroupsResponseGroup{Group: name, ErrorCode: wire.Code(err)})
 		})
@@ -26,6 +26,7 @@ func (k *call) deleteGroups() {
 func deleteGroupsAPI() descriptor {
 	return descriptor{
 		handle: (*call).deleteGroups,
+		yields: true,
 		needs:  access{auth.GroupResource: auth.Delete},
 	}
 }

@@ -23,7 +23,7 @@ func incrementalAlterConfigs() controllerAPI {
 		},
 		serve: func(k *call, req *kmsg.IncrementalAlterConfigsRequest, done func(*kmsg.IncrementalAlterConfigsResponse)) {
 			rest := *req
-			_, refused := mayAlter(req.Resources, func(r *kmsg.IncrementalAlterConfigsRequestResource) error {
+			refused := refusals(req.Resources, func(r *kmsg.IncrementalAlterConfigsRequestResource) error {
 				return cmp.Or(k.configsRefusal(r.ResourceType, r.ResourceName), k.alterationFault(r))
 			})
 			k.validateAlteredStores(req, refused, func() {
@@ -84,6 +84,7 @@ func (k *call) incrementalAlterConfigsOnBroker() {
 func mergeIncrementalAlterConfigs(req *kmsg.IncrementalAlterConfigsRequest, faults []error, answered *kmsg.IncrementalAlterConfigsResponse) *kmsg.IncrementalAlterConfigsResponse {
 	resp := kmsg.NewPtrIncrementalAlterConfigsResponse()
 	resp.ThrottleMillis = answered.ThrottleMillis
+	resp.Resources = slices.Grow(resp.Resources, len(req.Resources))
 	next := 0
 	for i := range req.Resources {
 		rr := kmsg.NewIncrementalAlterConfigsResponseResource()
@@ -101,15 +102,13 @@ func mergeIncrementalAlterConfigs(req *kmsg.IncrementalAlterConfigsRequest, faul
 	return resp
 }
 
-// mayAlter are the resources whose configs the client may alter, and of each resource why it may not; nil: it may.
-func mayAlter[R any](all []R, refusal func(*R) error) (rest []R, refused []error) {
-	refused = make([]error, len(all))
+// refusals says of each resource why the client may not alter its configs; nil: it may.
+func refusals[R any](all []R, refusal func(*R) error) []error {
+	refused := make([]error, len(all))
 	for i := range all {
-		if refused[i] = refusal(&all[i]); refused[i] == nil {
-			rest = append(rest, all[i])
-		}
+		refused[i] = refusal(&all[i])
 	}
-	return rest, refused
+	return refused
 }
 
 // configFaults says of each of n resources why a broker does not ask the controller to alter its configs; nil: it does.

@@ -25,10 +25,8 @@ func (k *call) describeUserScramCredentials() {
 		return
 	}
 	named := map[string]int{}
-	for _, u := range req.Users {
-		named[u.Name]++
-	}
-	for _, u := range req.Users {
+	describe := func(i int) {
+		u := &req.Users[i]
 		switch times := named[u.Name]; {
 		case times == 1:
 			resp.Results = append(resp.Results, k.describeScram(u.Name))
@@ -38,12 +36,18 @@ func (k *call) describeUserScramCredentials() {
 		}
 		named[u.Name] = 0
 	}
-	k.reply(resp)
+	k.pace.Aside(func() {
+		for _, u := range req.Users {
+			named[u.Name]++
+		}
+		resp.Results = make([]kmsg.DescribeUserSCRAMCredentialsResponseResult, 0, len(named))
+	}, func() { k.pace.Each(len(req.Users), describe, func() { k.reply(resp) }) })
 }
 
 func describeUserScramCredentialsAPI() descriptor {
 	return descriptor{
 		handle: (*call).describeUserScramCredentials,
+		yields: true,
 		needs:  describesCluster,
 		refuse: refusing(func(
 			_ *kmsg.DescribeUserSCRAMCredentialsRequest,

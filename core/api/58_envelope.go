@@ -3,6 +3,7 @@ package api
 import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/internal/yield"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -30,7 +31,9 @@ func (k *call) envelope() {
 		k.reply(resp)
 		return
 	}
-	k.server.serveForwarded(req.RequestData, from, func(data []byte, err error) {
+	// Later requests do not wait: the broker holds back those of the same client.
+	k.pace = yield.For(k.server.Env, len(req.RequestData)/bytesPerStep)
+	k.server.serveForwarded(k.pace, req.RequestData, from, func(data []byte, err error) {
 		resp.ResponseData, resp.ErrorCode = data, wire.Code(err)
 		k.reply(resp)
 	})

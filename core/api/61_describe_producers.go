@@ -15,19 +15,22 @@ import (
 func (k *call) describeProducers() {
 	req := k.req.Body.(*kmsg.DescribeProducersRequest)
 	resp := kmsg.NewPtrDescribeProducersResponse()
-	for _, asked := range req.Topics {
-		told := kmsg.DescribeProducersResponseTopic{Topic: asked.Topic}
-		for _, index := range asked.Partitions {
-			told.Partitions = append(told.Partitions, k.describeProducersOf(event.Partition{Topic: asked.Topic, Index: index}))
+	resp.Topics = make([]kmsg.DescribeProducersResponseTopic, len(req.Topics))
+	k.pace.Nested(len(req.Topics), func(i int) (int, func(int)) {
+		asked, told := &req.Topics[i], &resp.Topics[i]
+		told.Topic = asked.Topic
+		told.Partitions = make([]kmsg.DescribeProducersResponseTopicPartition, len(asked.Partitions))
+		return len(asked.Partitions), func(j int) {
+			id := event.Partition{Topic: asked.Topic, Index: asked.Partitions[j]}
+			told.Partitions[j] = k.describeProducersOf(id)
 		}
-		resp.Topics = append(resp.Topics, told)
-	}
-	k.reply(resp)
+	}, func() { k.reply(resp) })
 }
 
 func describeProducersAPI() descriptor {
 	return descriptor{
 		handle:       (*call).describeProducers,
+		yields:       true,
 		mergeRepeats: merging(mergeDescribeProducers),
 		needs:        access{auth.TopicResource: auth.Read},
 	}

@@ -22,10 +22,11 @@ func (k *call) describeTransactions() {
 			k.reply(resp)
 		}
 	}
-	for i, id := range req.TransactionalIDs {
+	k.pace.Each(len(req.TransactionalIDs), func(i int) {
+		id := req.TransactionalIDs[i]
 		if !k.may(auth.TransactionalIDResource, id) {
 			resp.TransactionStates[i] = describedTransaction(id, nil, kerr.TransactionalIDAuthorizationFailed)
-			continue
+			return
 		}
 		open++
 		k.server.Transactions.Describe(id, func(d txn.Description, err error) {
@@ -33,13 +34,13 @@ func (k *call) describeTransactions() {
 			resp.TransactionStates[i] = describedTransaction(id, &d, err)
 			finish()
 		})
-	}
-	finish()
+	}, finish)
 }
 
 func describeTransactionsAPI() descriptor {
 	return descriptor{
 		handle:       (*call).describeTransactions,
+		yields:       true,
 		mergeRepeats: merging(mergeDescribeTransactions),
 		needs: access{
 			auth.TransactionalIDResource: auth.Describe,

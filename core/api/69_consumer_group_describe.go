@@ -10,7 +10,7 @@ import (
 // which protocol each member speaks. One of another kind, or that does not exist, is not found. Needs group.version 1.
 func (k *call) consumerGroupDescribe() {
 	req := k.req.Body.(*kmsg.ConsumerGroupDescribeRequest)
-	gather(req.Groups, func(name string, done func(kmsg.ConsumerGroupDescribeResponseGroup)) {
+	gather(k, req.Groups, func(name string, done func(kmsg.ConsumerGroupDescribeResponseGroup)) {
 		k.describeConsumerGroup(name, func(told kmsg.ConsumerGroupDescribeResponseGroup) {
 			asked := req.IncludeAuthorizedOperations && told.ErrorCode == 0
 			told.AuthorizedOperations = k.operations(asked, groupOperations, auth.GroupResource, name)
@@ -26,6 +26,7 @@ func (k *call) consumerGroupDescribe() {
 func consumerGroupDescribeAPI() descriptor {
 	return descriptor{
 		handle:     (*call).consumerGroupDescribe,
+		yields:     true,
 		needs:      access{auth.GroupResource: auth.Describe, auth.TopicResource: auth.Describe},
 		advertised: hasConsumerProtocol,
 	}

@@ -10,25 +10,23 @@ import (
 // group of another kind, or that does not exist, is not found.
 func (k *call) shareGroupDescribe() {
 	req := k.req.Body.(*kmsg.ShareGroupDescribeRequest)
-	resp := kmsg.NewPtrShareGroupDescribeResponse()
-	names := once(req.GroupIDs)
-	resp.Groups = make([]kmsg.ShareGroupDescribeResponseGroup, len(names))
-	w := newWaiter(func() { k.reply(resp) })
-	for i, name := range names {
-		done := w.add()
+	gather(k, req.GroupIDs, func(name string, done func(kmsg.ShareGroupDescribeResponseGroup)) {
 		k.describeShareGroup(name, func(told kmsg.ShareGroupDescribeResponseGroup) {
 			asked := req.IncludeAuthorizedOperations && told.ErrorCode == 0
 			told.AuthorizedOperations = k.operations(asked, groupOperations, auth.GroupResource, name)
-			resp.Groups[i] = told
-			done()
+			done(told)
 		})
-	}
-	w.end()
+	}, func(groups []kmsg.ShareGroupDescribeResponseGroup) {
+		resp := kmsg.NewPtrShareGroupDescribeResponse()
+		resp.Groups = groups
+		k.reply(resp)
+	})
 }
 
 func shareGroupDescribeAPI() descriptor {
 	return descriptor{
 		handle: (*call).shareGroupDescribe,
+		yields: true,
 		needs:  access{auth.GroupResource: auth.Describe, auth.TopicResource: auth.Describe},
 	}
 }

@@ -12,11 +12,11 @@ func (k *call) readShareGroupState() {
 	resp := kmsg.NewPtrReadShareGroupStateResponse()
 	w := newWaiter(func() { k.reply(resp) })
 	resp.Topics = make([]kmsg.ReadShareGroupStateResponseTopic, len(req.Topics))
-	for i := range req.Topics {
+	k.pace.Nested(len(req.Topics), func(i int) (int, func(int)) {
 		t, told := &req.Topics[i], &resp.Topics[i]
 		told.TopicID = t.TopicID
 		told.Partitions = make([]kmsg.ReadShareGroupStateResponseTopicPartition, len(t.Partitions))
-		for j := range t.Partitions {
+		return len(t.Partitions), func(j int) {
 			p, answer := &t.Partitions[j], &told.Partitions[j]
 			answer.Partition = p.Partition
 			key := sharestate.Key{Group: req.GroupID, Topic: t.TopicID, Partition: p.Partition}
@@ -28,13 +28,13 @@ func (k *call) readShareGroupState() {
 				done()
 			})
 		}
-	}
-	w.end()
+	}, w.end)
 }
 
 func readShareGroupStateAPI() descriptor {
 	return descriptor{
 		handle:       (*call).readShareGroupState,
+		yields:       true,
 		mergeRepeats: merging(mergeReadShareGroupState),
 		needs:        isAmongBrokers,
 		refuse: refusing(func(

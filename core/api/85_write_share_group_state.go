@@ -13,11 +13,11 @@ func (k *call) writeShareGroupState() {
 	resp := kmsg.NewPtrWriteShareGroupStateResponse()
 	w := newWaiter(func() { k.reply(resp) })
 	resp.Topics = make([]kmsg.WriteShareGroupStateResponseTopic, len(req.Topics))
-	for i := range req.Topics {
+	k.pace.Nested(len(req.Topics), func(i int) (int, func(int)) {
 		t, told := &req.Topics[i], &resp.Topics[i]
 		told.TopicID = t.TopicID
 		told.Partitions = make([]kmsg.WriteShareGroupStateResponseTopicPartition, len(t.Partitions))
-		for j := range t.Partitions {
+		return len(t.Partitions), func(j int) {
 			p, answer := &t.Partitions[j], &told.Partitions[j]
 			answer.Partition = p.Partition
 			key := sharestate.Key{Group: req.GroupID, Topic: t.TopicID, Partition: p.Partition}
@@ -27,13 +27,13 @@ func (k *call) writeShareGroupState() {
 				done()
 			})
 		}
-	}
-	w.end()
+	}, w.end)
 }
 
 func writeShareGroupStateAPI() descriptor {
 	return descriptor{
 		handle: (*call).writeShareGroupState,
+		yields: true,
 		needs:  isAmongBrokers,
 		refuse: refusing(func(
 			req *kmsg.WriteShareGroupStateRequest,

@@ -13,12 +13,12 @@ func (k *call) readShareGroupStateSummary() {
 	resp := kmsg.NewPtrReadShareGroupStateSummaryResponse()
 	w := newWaiter(func() { k.reply(resp) })
 	resp.Topics = make([]kmsg.ReadShareGroupStateSummaryResponseTopic, len(req.Topics))
-	for i := range req.Topics {
+	k.pace.Nested(len(req.Topics), func(i int) (int, func(int)) {
 		t, told := &req.Topics[i], &resp.Topics[i]
 		told.TopicID = t.TopicID
 		told.Partitions = make([]kmsg.ReadShareGroupStateSummaryResponseTopicPartition, len(t.Partitions))
-		for j, p := range t.Partitions {
-			answer := &told.Partitions[j]
+		return len(t.Partitions), func(j int) {
+			p, answer := &t.Partitions[j], &told.Partitions[j]
 			answer.Partition = p.Partition
 			key := sharestate.Key{Group: req.GroupID, Topic: t.TopicID, Partition: p.Partition}
 			done := w.add()
@@ -34,13 +34,13 @@ func (k *call) readShareGroupStateSummary() {
 				done()
 			})
 		}
-	}
-	w.end()
+	}, w.end)
 }
 
 func readShareGroupStateSummaryAPI() descriptor {
 	return descriptor{
 		handle: (*call).readShareGroupStateSummary,
+		yields: true,
 		needs:  isAmongBrokers,
 		refuse: refusing(func(
 			req *kmsg.ReadShareGroupStateSummaryRequest,

@@ -18,7 +18,7 @@ const (
 // broker has none. Needs streams.version 1.
 func (k *call) streamsGroupDescribe() {
 	req := k.req.Body.(*kmsg.StreamsGroupDescribeRequest)
-	gather(req.Groups, func(name string, done func(kmsg.StreamsGroupDescribeResponseGroup)) {
+	gather(k, req.Groups, func(name string, done func(kmsg.StreamsGroupDescribeResponseGroup)) {
 		k.describeStreamsGroup(name, func(told kmsg.StreamsGroupDescribeResponseGroup) {
 			asked := req.IncludeAuthorizedOperations && told.ErrorCode == 0
 			told.AuthorizedOperations = k.operations(asked, groupOperations, auth.GroupResource, name)
@@ -37,6 +37,7 @@ func (k *call) streamsGroupDescribe() {
 func streamsGroupDescribeAPI() descriptor {
 	return descriptor{
 		handle:     (*call).streamsGroupDescribe,
+		yields:     true,
 		needs:      access{auth.GroupResource: auth.Describe, auth.TopicResource: auth.Describe},
 		advertised: hasStreamsProtocol,
 	}

@@ -69,7 +69,7 @@ func (s *Server) createTopics(
 			s.noteUncreated(created)
 		}
 	}
-	f.try()
+	f.start()
 }
 
 // noteUncreated remembers for a while why topics could not be created, for clients that ask again.

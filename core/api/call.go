@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/internal/freelist"
+	"github.com/lockstep/lockstep/core/internal/yield"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/network"
@@ -34,6 +35,7 @@ type call struct {
 	notWaited      time.Duration // see pauseEmptyPoll
 	came           scheduler.Instant
 	work           work
+	pace           *yield.Pace // nil unless the request is large
 	listener       string
 	controllerSide bool
 	state          callState
@@ -111,6 +113,10 @@ func (k *call) reply(resp kmsg.Response) {
 		k.one[0].Bytes = k.slab.encode(k.req, resp)
 	} else {
 		k.throttle(resp, k.recordWork(0))
+		if k.pace != nil {
+			k.replyLarge(resp)
+			return
+		}
 		k.one[0].Bytes = wire.AppendResponse(make([]byte, 0, usualAnswer), k.req, resp)
 	}
 	k.replyChunks(k.one[:], nil)
@@ -155,6 +161,9 @@ func (k *call) answer() {
 	k.server.measure(k)
 	k.letGoOfFrame()
 	k.endPoll()
+	if k.conn.large == k {
+		k.server.Env.Loop.Defer(k.conn.endLarge)
+	}
 	if k.conn.closed {
 		k.finish()
 		return

@@ -30,6 +30,7 @@ type conn struct {
 	paused         bool              // what SetReading was told
 	closed         bool              // by either side
 	blocker        *parked           // see blocksRequests; nil: none
+	large          *call             // blocks requests like a blocker; see beginLarge
 	queued         []*call           // came after the blocker, and are not dispatched yet
 	login          login
 	offsets        addedOffsets
@@ -79,7 +80,7 @@ func (c *conn) Receive(_ network.Conn, msg any, f *network.Frame) {
 	if len(c.waiting) >= maxCallsPerConn {
 		c.updateReading()
 	}
-	if c.blocker != nil {
+	if c.isBlocked() {
 		c.queued = append(c.queued, k)
 		return
 	}

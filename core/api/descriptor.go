@@ -28,6 +28,9 @@ type descriptor struct {
 	// mergeRepeats merges the repeated elements of a request before the handler runs. An API needs it
 	// if the work or the response for one element grows with the broker's state.
 	mergeRepeats func(kmsg.Request)
+	// yields gives a large request a call.pace. Its response is then encoded off the loop, and must
+	// share no memory that the broker changes later.
+	yields bool
 
 	// atStart reports whether a node serves the request before it has loaded its state; nil: never.
 	// The response must then not depend on the metadata, or must say that it is unknown.

@@ -28,9 +28,22 @@ func (k *call) dispatch() {
 		k.rejectTooLarge()
 		return
 	}
+	if k.beginLarge() {
+		k.pace.Aside(k.mergeRepeats, k.runWithTopics)
+		return
+	}
+	k.mergeRepeats()
+	k.runWithTopics()
+}
+
+func (k *call) mergeRepeats() {
 	if merge := k.api().mergeRepeats; merge != nil && k.conn != nil {
 		merge(k.req.Body)
 	}
+}
+
+// runWithTopics runs the handler when the broker has the topics that the request names.
+func (k *call) runWithTopics() {
 	if k.conn != nil && k.awaitsTopics() {
 		return
 	}

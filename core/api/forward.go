@@ -1,12 +1,14 @@
 package api
 
 import (
+	"bytes"
 	"errors"
 	"time"
 
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/internal/yield"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/scheduler"
@@ -38,6 +40,8 @@ type forwarding struct {
 	from     *client // whose rights count
 	clientID string
 	req      kmsg.Request
+	pace     *yield.Pace
+	frame    []byte // req, encoded
 	deadline scheduler.Instant
 	done     func(kmsg.Response, error)
 }
@@ -49,7 +53,13 @@ type forwarding struct {
 // forwardPatience the error is kerr.RequestTimedOut. Clients do not see NOT_CONTROLLER: they are not talking to one.
 func (s *Server) forward(req kmsg.Request, client *call, done func(kmsg.Response, error)) {
 	f := &forwarding{server: s, client: client, from: client.client, clientID: clientIDOf(client), req: req, deadline: s.Env.Loop.Now().Add(forwardPatience), done: done}
-	f.try()
+	f.pace = client.pace
+	f.start()
+}
+
+func (f *forwarding) start() {
+	id := wire.CorrelationID(f.req.Key(), f.req.GetVersion(), 0)
+	f.pace.Aside(func() { f.frame = wire.AppendRequest(nil, f.req, id, f.clientID) }, f.try)
 }
 
 func (f *forwarding) try() {
@@ -59,9 +69,8 @@ func (f *forwarding) try() {
 		f.done(nil, kerr.RequestTimedOut)
 		return
 	}
-	frame := wire.AppendRequest(nil, f.req, wire.CorrelationID(f.req.Key(), f.req.GetVersion(), 0), f.clientID)
 	if s.activeHere() {
-		s.serveForwarded(frame, f.from, f.onAnswer)
+		s.serveForwarded(f.pace, f.frame, f.from, f.onAnswer)
 		return
 	}
 	addr, ok := s.controllerAddr()
@@ -73,14 +82,17 @@ func (f *forwarding) try() {
 		f.askAsMyself(addr, left)
 		return
 	}
-	s.Peers.ControllerLane(controllerLane).Send(addr, envelopeOf(frame, f.from), left, func(r *wire.Response, err error) {
+	s.Peers.ControllerLane(controllerLane).Send(addr, envelopeOf(f.frame, f.from), left, func(r *wire.Response, err error) {
 		if err != nil {
 			f.again()
 			return
 		}
-		defer r.Release()
 		resp := r.Body.(*kmsg.EnvelopeResponse)
-		f.onAnswer(resp.ResponseData, kerr.ErrorForCode(resp.ErrorCode))
+		var data []byte // a copy: the decoded response refers to it, perhaps for several turns
+		f.pace.Aside(func() { data = bytes.Clone(resp.ResponseData) }, func() {
+			r.Release()
+			f.onAnswer(data, kerr.ErrorForCode(resp.ErrorCode))
+		})
 	})
 }
 
@@ -121,9 +133,14 @@ func (f *forwarding) again() { f.server.Env.Loop.AfterFunc(forwardBackoff, f.try
 // onAnswer takes the bytes of the answer, or what the Envelope says instead.
 func (f *forwarding) onAnswer(data []byte, err error) {
 	var resp kmsg.Response
-	if err == nil {
-		resp, err = unwrap(data, f.req)
-	}
+	f.pace.Aside(func() {
+		if err == nil {
+			resp, err = unwrap(data, f.req)
+		}
+	}, func() { f.onDecoded(resp, err) })
+}
+
+func (f *forwarding) onDecoded(resp kmsg.Response, err error) {
 	if err == kerr.NotController || err == nil && f.server.Env.Buggify.Fires(buggify.ForwardTwice) {
 		f.again()
 		return
@@ -147,13 +164,21 @@ func unwrap(data []byte, req kmsg.Request) (kmsg.Response, error) {
 
 // serveForwarded runs the request in frame as if it had come to the controller's listener from a client. The error is
 // kerr.NotController also if the controller stopped being one before it answered.
-func (s *Server) serveForwarded(frame []byte, from *client, done func(data []byte, err error)) {
-	msg, err := wire.DecodeRequest(frame)
-	if err != nil {
-		done(nil, kerr.InvalidRequest)
-		return
-	}
-	req := msg.(*wire.Request)
+func (s *Server) serveForwarded(
+	pace *yield.Pace, frame []byte, from *client, done func(data []byte, err error),
+) {
+	var msg any
+	var err error
+	pace.Aside(func() { msg, err = wire.DecodeRequest(frame) }, func() {
+		if err != nil {
+			done(nil, kerr.InvalidRequest)
+			return
+		}
+		s.serveDecoded(msg.(*wire.Request), from, done)
+	})
+}
+
+func (s *Server) serveDecoded(req *wire.Request, from *client, done func(data []byte, err error)) {
 	a := s.controllerAPI(req.Key)
 	if a == nil || !a.isForwarded() || req.Exceeded != nil { // an Envelope above all
 		done(nil, kerr.InvalidRequest)
@@ -165,7 +190,8 @@ func (s *Server) serveForwarded(frame []byte, from *client, done func(data []byt
 			done(nil, kerr.NotController)
 			return
 		}
-		done(wire.AppendResponse(nil, k.req, resp), nil)
+		var data []byte
+		k.pace.Aside(func() { data = wire.AppendResponse(nil, req, resp) }, func() { done(data, nil) })
 	}
 	k.dispatch()
 }

@@ -122,6 +122,9 @@ type looking struct {
 
 // topic is nil for one that is not known.
 func (l *looking) topic(ref topicRef) (t *metadata.Topic) {
+	if l.lack == lacksNews {
+		return nil // no further topic changes that
+	}
 	if ref.id != [16]byte{} {
 		t = l.server.topicByID(ref.id)
 	} else {

@@ -59,7 +59,15 @@ func (p *parked) wake() {
 	if resume != nil {
 		resume()
 	}
-	for c != nil && c.blocker == nil && len(c.queued) > 0 {
+	if c != nil {
+		c.dispatchQueued()
+	}
+}
+
+func (c *conn) isBlocked() bool { return c.blocker != nil || c.large != nil }
+
+func (c *conn) dispatchQueued() {
+	for !c.isBlocked() && len(c.queued) > 0 {
 		k := c.queued[0]
 		c.queued[0], c.queued = nil, c.queued[1:]
 		k.dispatch()

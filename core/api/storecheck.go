@@ -140,7 +140,8 @@ func (c *storeChange) sets(listener string) bool {
 }
 
 // withoutFaults returns the resources that have no fault.
-func withoutFaults[R any](all []R, faults []error) (rest []R) {
+func withoutFaults[R any](all []R, faults []error) []R {
+	rest := make([]R, 0, len(all))
 	for i := range all {
 		if faults[i] == nil {
 			rest = append(rest, all[i])

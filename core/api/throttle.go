@@ -74,7 +74,7 @@ type mutations struct {
 	quotas     *quota.Manager
 	client     quota.Client
 	free       bool // a node asks for itself, and not for a client
-	now        scheduler.Instant
+	clock      scheduler.Clock
 	strict     bool // refuse what is too much; older clients are only throttled
 	throttleMs int64
 }
@@ -83,7 +83,7 @@ type mutations struct {
 func (k *call) mutations(strictSince int16) *mutations {
 	return &mutations{
 		quotas: k.server.quotas, client: k.quotaClient(), free: k.client.isNode || k.controllerSide && k.conn != nil,
-		now: k.server.Env.Loop.Now(), strict: k.req.Version >= strictSince,
+		clock: k.server.Env.Loop, strict: k.req.Version >= strictSince,
 	}
 }
 
@@ -93,7 +93,7 @@ func (m *mutations) take(partitions int) *kerr.Error {
 	if m.free {
 		return nil
 	}
-	ms := m.quotas.Mutate(m.client, m.now, partitions, m.strict)
+	ms := m.quotas.Mutate(m.client, m.clock.Now(), partitions, m.strict)
 	m.throttleMs = max(m.throttleMs, ms)
 	if m.strict && ms > 0 {
 		return kerr.ThrottlingQuotaExceeded

@@ -42,7 +42,8 @@ func (k *call) recordWork(moved int64) int64 {
 	if k.isAmongBrokers() {
 		return 0
 	}
-	return k.record(quota.Request, int64(k.work.loop+k.work.aside)+nanosPerByte*(int64(k.bytes)+moved))
+	spent := k.work.loop + k.work.aside + k.pace.Spent()
+	return k.record(quota.Request, int64(spent)+nanosPerByte*(int64(k.bytes)+moved))
 }
 
 // isAmongBrokers reports whether the request is one that brokers send each other, on the listener

@@ -94,7 +94,8 @@ func TestEverySiteIsAskedSomewhere(t *testing.T) {
 	var core strings.Builder
 	files, _ := filepath.Glob("../*/*.go")
 	more, _ := filepath.Glob("../*.go")
-	for _, f := range append(files, more...) {
+	internal, _ := filepath.Glob("../internal/*/*.go")
+	for _, f := range append(append(files, more...), internal...) {
 		if strings.HasSuffix(f, "_test.go") || strings.HasPrefix(f, "../buggify/") {
 			continue
 		}

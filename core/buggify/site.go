@@ -86,6 +86,8 @@ const (
 
 	TxnMarkerError // a marker was written, but its response has a retriable error
 
+	TinySlices // a small request takes many turns, as a large one does
+
 	NumSites
 )
 
@@ -105,6 +107,7 @@ var names = [NumSites]string{
 	"api/answer-late", "api/mute", "api/stall-early", "api/idle-close", "api/session-evicted", "api/session-refused", "api/forward-late",
 	"api/forward-twice",
 	"txn/marker-error",
+	"api/tiny-slices",
 }
 
 func (s Site) String() string { return names[s] }

@@ -17,7 +17,10 @@ const maxACLComparisons = 10_000_000
 var (
 	errTooManyComparisons = refuse(kerr.InvalidRequest,
 		"the filters of a request may be compared with at most 10000000 ACLs; send fewer filters")
-	errTooManyACLs        = refuse(kerr.PolicyViolation, "a request may create at most 10000 ACLs")
+	errTooManyACLs = &kerr.Error{
+		Message: kerr.PolicyViolation.Message, Code: kerr.PolicyViolation.Code,
+		Description: "a request may create at most 10000 ACLs",
+	}
 	errTooManyACLsDeleted = refuse(kerr.InvalidRequest, "a request may delete at most 10000 ACLs")
 	errNoNetworks         = refuse(kerr.UnsupportedVersion, "ACLs for networks need metadata.version 4.4-IV1")
 )
@@ -31,24 +34,31 @@ func (c *Controller) CreateACLs(req *kmsg.CreateACLsRequest, done func(*kmsg.Cre
 		done(failed(kerr.NotController))
 		return
 	}
-	resp := kmsg.NewPtrCreateACLsResponse()
-	var records []metadata.Record
-	acls := c.img.ACLs()
-	for i := range req.Creations {
+	added := [passes]map[auth.ACL]bool{{}, {}}
+	check := func(i int, pass pass) (v verdict[kmsg.CreateACLsResponseResult]) {
 		a := newACL(&req.Creations[i])
 		f := c.checkACL(a)
-		if f == nil && !acls.Says(a) {
+		v.result, v.accepted = createdACL(f), f == nil
+		isFull := len(added[pass]) > maxACLsPerRequest // the whole request fails
+		if f == nil && !isFull && !added[pass][*a] && !c.img.ACLs().Says(a) {
+			added[pass][*a] = true
 			a.ID = c.newID()
-			acls = acls.With(a)
-			records = append(records, &metadata.AccessControlEntryRecord{ACL: a})
+			v.records = []metadata.Record{&metadata.AccessControlEntryRecord{ACL: a}}
 		}
-		resp.Results = append(resp.Results, createdACL(f))
+		return v
 	}
-	if len(records) > maxACLsPerRequest {
-		done(createACLsError(req, errTooManyACLs))
-		return
+	write := func(records []metadata.Record, done func(error)) {
+		if len(records) > maxACLsPerRequest {
+			done(errTooManyACLs)
+			return
+		}
+		c.write(records, done)
 	}
-	answer(c, records, resp, failed, done)
+	resp := kmsg.NewPtrCreateACLsResponse()
+	plan[*kmsg.CreateACLsResponse, kmsg.CreateACLsResponseResult]{
+		elements: len(req.Creations), check: check, write: write,
+		resp: resp, results: &resp.Results, failed: failed,
+	}.run(c, done)
 }
 
 func newACL(r *kmsg.CreateACLsRequestCreation) *auth.ACL {

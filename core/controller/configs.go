@@ -41,17 +41,24 @@ func (c *Controller) IncrementalAlterConfigs(req *kmsg.IncrementalAlterConfigsRe
 		done(failed(kerr.NotController))
 		return
 	}
-	a := configChanges{named: map[metadata.ResourceKey]int{}}
-	for _, r := range req.Resources {
-		a.named[metadata.ResourceKey{Type: int8(r.ResourceType), Name: r.ResourceName}]++
+	type result = kmsg.IncrementalAlterConfigsResponseResource
+	named := map[metadata.ResourceKey]int{}
+	prepare := func() {
+		for _, r := range req.Resources {
+			named[metadata.ResourceKey{Type: int8(r.ResourceType), Name: r.ResourceName}]++
+		}
 	}
-	resp := kmsg.NewPtrIncrementalAlterConfigsResponse()
-	for _, r := range req.Resources {
+	check := func(i int, _ pass) verdict[result] {
+		r, a := req.Resources[i], configChanges{named: named}
 		key := metadata.ResourceKey{Type: int8(r.ResourceType), Name: r.ResourceName}
 		f := c.changeConfigs(&a, key, incrementalOps(r.Configs), nil, false)
-		resp.Resources = append(resp.Resources, incrementalResult(r, f))
+		return verdict[result]{result: incrementalResult(r, f), accepted: f == nil, records: a.records}
 	}
-	writeConfigs(c, &a, req.ValidateOnly, resp, failed, done)
+	resp := kmsg.NewPtrIncrementalAlterConfigsResponse()
+	plan[*kmsg.IncrementalAlterConfigsResponse, result]{
+		elements: len(req.Resources), prepare: prepare, check: check, write: c.writeConfigs,
+		validateOnly: req.ValidateOnly, resp: resp, results: &resp.Resources, failed: failed,
+	}.run(c, done)
 }
 
 func incrementalOps(configs []kmsg.IncrementalAlterConfigsRequestResourceConfig) []configOp {
@@ -84,17 +91,24 @@ func (c *Controller) AlterConfigs(req *kmsg.AlterConfigsRequest, done func(*kmsg
 		done(failed(kerr.NotController))
 		return
 	}
-	a := configChanges{named: map[metadata.ResourceKey]int{}}
-	for _, r := range req.Resources {
-		a.named[metadata.ResourceKey{Type: int8(r.ResourceType), Name: r.ResourceName}]++
+	type result = kmsg.AlterConfigsResponseResource
+	named := map[metadata.ResourceKey]int{}
+	prepare := func() {
+		for _, r := range req.Resources {
+			named[metadata.ResourceKey{Type: int8(r.ResourceType), Name: r.ResourceName}]++
+		}
 	}
-	resp := kmsg.NewPtrAlterConfigsResponse()
-	for _, r := range req.Resources {
+	check := func(i int, _ pass) verdict[result] {
+		r, a := req.Resources[i], configChanges{named: named}
 		key := metadata.ResourceKey{Type: int8(r.ResourceType), Name: r.ResourceName}
 		f := c.changeConfigs(&a, key, settingOps(r.Configs), c.unnamed(key, r.Configs), false)
-		resp.Resources = append(resp.Resources, alterResult(r, f))
+		return verdict[result]{result: alterResult(r, f), accepted: f == nil, records: a.records}
 	}
-	writeConfigs(c, &a, req.ValidateOnly, resp, failed, done)
+	resp := kmsg.NewPtrAlterConfigsResponse()
+	plan[*kmsg.AlterConfigsResponse, result]{
+		elements: len(req.Resources), prepare: prepare, check: check, write: c.writeConfigs,
+		validateOnly: req.ValidateOnly, resp: resp, results: &resp.Resources, failed: failed,
+	}.run(c, done)
 }
 
 func settingOps(configs []kmsg.AlterConfigsRequestResourceConfig) []configOp {
@@ -357,9 +371,9 @@ func alterList(list, items string, add bool) string {
 
 // writeConfigs writes the changes, and elects where unclean election may have just been allowed, be it by a value that was deleted: nothing
 // else would happen there until a broker comes.
-func writeConfigs[R any](c *Controller, a *configChanges, validateOnly bool, resp R, failed func(*kerr.Error) R, done func(R)) {
-	records := c.configRecords(a, validateOnly)
-	answer(c, records, resp, failed, done)
+func (c *Controller) writeConfigs(changes []metadata.Record, done func(error)) {
+	records := c.configRecords(changes)
+	c.write(records, done)
 	if c.Active() && slices.ContainsFunc(records, isUncleanElection) {
 		c.electLeaderless()
 	}
@@ -373,12 +387,9 @@ func isUncleanElection(r metadata.Record) bool {
 // configRecords are the changes with what follows from them: another min.insync.replicas empties
 // the ELR that rested on the old one (KIP-966). That includes an ELR from before the feature was
 // turned off: an operator may turn it on again.
-func (c *Controller) configRecords(a *configChanges, validateOnly bool) []metadata.Record {
-	if validateOnly {
-		return nil
-	}
-	records := a.records
-	for _, r := range a.records {
+func (c *Controller) configRecords(changes []metadata.Record) []metadata.Record {
+	records := changes
+	for _, r := range changes {
 		config := r.(*metadata.ConfigRecord)
 		if config.Name != keyMinInsyncReplicas {
 			continue

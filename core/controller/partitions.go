@@ -17,40 +17,40 @@ func (c *Controller) CreatePartitions(req *kmsg.CreatePartitionsRequest, charge 
 		done(failed(kerr.NotController))
 		return
 	}
-	var records []metadata.Record
-	resp := kmsg.NewPtrCreatePartitionsResponse()
-	resp.Topics = []kmsg.CreatePartitionsResponseTopic{}
-	left := maxPartitionsPerRequest
-	named := make(map[string]int, len(req.Topics))
-	for n := range req.Topics {
-		named[req.Topics[n].Topic]++
-	}
-	for n := range req.Topics {
-		t := &req.Topics[n]
-		times := named[t.Topic]
-		if named[t.Topic] = 0; times == 0 {
-			continue // one answer is enough
+	left := [passes]int{maxPartitionsPerRequest, maxPartitionsPerRequest}
+	named := mentions[string]{}
+	prepare := func() {
+		for i := range req.Topics {
+			named[req.Topics[i].Topic]++
 		}
-		rt := kmsg.NewCreatePartitionsResponseTopic()
-		rt.Topic = t.Topic
-		added, f := c.createPartitions(t, times, left)
-		if f == nil {
+	}
+	check := func(i int, pass pass) (v verdict[kmsg.CreatePartitionsResponseTopic]) {
+		t := &req.Topics[i]
+		times := named.take(t.Topic)
+		if v.omitted = times == 0; v.omitted {
+			return v
+		}
+		v.result.Topic = t.Topic
+		added, f := c.createPartitions(t, times, left[pass])
+		if f == nil && pass == firstPass {
 			f = charge.take(len(added))
 		}
 		if f != nil {
-			added = nil
-			rt.ErrorCode, rt.ErrorMessage = f.err.Code, f.told()
+			v.result.ErrorCode, v.result.ErrorMessage = f.err.Code, f.told()
+			return v
 		}
-		left -= len(added)
+		v.accepted = true
+		left[pass] -= len(added)
 		for _, p := range added {
-			records = append(records, p)
+			v.records = append(v.records, p)
 		}
-		resp.Topics = append(resp.Topics, rt)
+		return v
 	}
-	if req.ValidateOnly {
-		records = nil
-	}
-	answer(c, records, resp, failed, done)
+	resp := kmsg.NewPtrCreatePartitionsResponse()
+	plan[*kmsg.CreatePartitionsResponse, kmsg.CreatePartitionsResponseTopic]{
+		elements: len(req.Topics), prepare: prepare, check: check, validateOnly: req.ValidateOnly,
+		resp: resp, results: &resp.Topics, failed: failed,
+	}.run(c, done)
 }
 
 func createPartitionsError(req *kmsg.CreatePartitionsRequest, err *kerr.Error) *kmsg.CreatePartitionsResponse {
@@ -68,7 +68,7 @@ func (c *Controller) createPartitions(t *kmsg.CreatePartitionsRequestTopic, time
 	topic := c.img.Topic(t.Topic)
 	switch {
 	case times > 1:
-		return nil, refuse(kerr.InvalidRequest, "duplicate topic name")
+		return nil, errDuplicateTopic
 	case topic == nil:
 		return nil, refuse(kerr.UnknownTopicOrPartition, "") // as Kafka, which has no words for it
 	}

@@ -23,35 +23,48 @@ func (c *Controller) AlterUserScramCredentials(req *kmsg.AlterUserSCRAMCredentia
 		done(failed(kerr.NotController))
 		return
 	}
-	faults, changes := map[string]*fault{}, map[string]metadata.Record{}
-	note := func(user string, f *fault, r metadata.Record) {
+	type result = kmsg.AlterUserSCRAMCredentialsResponseResult
+	named := mentions[string]{}
+	prepare := func() {
+		for i := range req.Deletions {
+			named[req.Deletions[i].Name]++
+		}
+		for i := range req.Upsertions {
+			named[req.Upsertions[i].Name]++
+		}
+	}
+	check := func(i int, _ pass) verdict[result] {
+		user, r, f := c.scramChange(req, i)
 		if c.img.MetadataVersion() < metadata.VersionScram {
 			f = refuse(kerr.UnsupportedVersion, "The current metadata.version does not support SCRAM")
 		}
-		if changes[user] != nil {
+		times := named.take(user)
+		if f == nil && times != 1 {
 			f = refuse(kerr.DuplicateResource, "each user must appear at most once in a request")
 		}
-		if faults[user] == nil {
-			faults[user], changes[user] = f, r
+		return verdict[result]{
+			result: scramResult(user, f), omitted: times == 0,
+			accepted: f == nil, records: []metadata.Record{r},
 		}
 	}
-	for i := range req.Deletions {
-		d := &req.Deletions[i]
-		note(d.Name, c.checkScramDeletion(d), &metadata.RemoveUserScramCredentialRecord{User: d.Name, Mechanism: d.Mechanism})
-	}
-	for i := range req.Upsertions {
-		u := &req.Upsertions[i]
-		note(u.Name, checkScramUpsertion(u), scramRecord(u))
-	}
-	var records []metadata.Record
 	resp := kmsg.NewPtrAlterUserSCRAMCredentialsResponse()
-	for _, user := range scramUsers(req) {
-		if faults[user] == nil {
-			records = append(records, changes[user])
-		}
-		resp.Results = append(resp.Results, scramResult(user, faults[user]))
+	plan[*kmsg.AlterUserSCRAMCredentialsResponse, result]{
+		elements: len(req.Deletions) + len(req.Upsertions), prepare: prepare, check: check,
+		resp: resp, results: &resp.Results, failed: failed,
+	}.run(c, done)
+}
+
+// scramChange checks change i of a request. Deletions come before upsertions.
+func (c *Controller) scramChange(
+	req *kmsg.AlterUserSCRAMCredentialsRequest, i int,
+) (user string, r metadata.Record, f *fault) {
+	if i < len(req.Deletions) {
+		d := &req.Deletions[i]
+		r = &metadata.RemoveUserScramCredentialRecord{User: d.Name, Mechanism: d.Mechanism}
+		return d.Name, r, c.checkScramDeletion(d)
 	}
-	answer(c, records, resp, failed, done)
+	u := &req.Upsertions[i-len(req.Deletions)]
+	return u.Name, scramRecord(u), checkScramUpsertion(u)
 }
 
 // scramUsers are the users of a request, each once, in its order.

@@ -19,6 +19,8 @@ const maxPartitionsPerRequest = 10_000
 var errTooManyPartitions = refuse(kerr.PolicyViolation,
 	fmt.Sprintf("a request may create at most %d partitions", maxPartitionsPerRequest))
 
+var errDuplicateTopic = refuse(kerr.InvalidRequest, "duplicate topic name")
+
 // fault is an error with what to tell the client.
 type fault struct {
 	err     *kerr.Error
@@ -43,34 +45,28 @@ func (c *Controller) CreateTopics(req *kmsg.CreateTopicsRequest, charge Charge, 
 		done(failed(kerr.NotController))
 		return
 	}
-	var records []metadata.Record
+	type result = kmsg.CreateTopicsResponseTopic
 	resp := kmsg.NewPtrCreateTopicsResponse()
-	left := maxPartitionsPerRequest
-	named := timesNamed(req.Topics)
-	for n := range req.Topics {
-		t := &req.Topics[n]
-		if times := named[t.Topic]; times != 1 {
-			named[t.Topic] = 0 // one answer is enough
-			if times > 1 {
-				resp.Topics = append(resp.Topics, topicRefused(t.Topic, refuse(kerr.InvalidRequest, "duplicate topic name")))
-			}
-			continue
+	left := [passes]int{maxPartitionsPerRequest, maxPartitionsPerRequest}
+	var named mentions[string]
+	check := func(i int, pass pass) verdict[result] {
+		t := &req.Topics[i]
+		if times := named.take(t.Topic); times != 1 {
+			return verdict[result]{result: topicRefused(t.Topic, errDuplicateTopic), omitted: times == 0}
 		}
-		created, err := c.createTopic(t, &left)
-		if err == nil {
+		created, err := c.createTopic(t, &left[pass])
+		if err == nil && pass == firstPass {
 			err = charge.take(len(created.partitions))
 		}
 		if err != nil {
-			resp.Topics = append(resp.Topics, topicRefused(t.Topic, err))
-			continue
+			return verdict[result]{result: topicRefused(t.Topic, err)}
 		}
-		resp.Topics = append(resp.Topics, created.response())
-		records = append(records, created.records()...)
+		return verdict[result]{result: created.response(), accepted: true, records: created.records()}
 	}
-	if req.ValidateOnly {
-		records = nil
-	}
-	answer(c, records, resp, failed, done)
+	plan[*kmsg.CreateTopicsResponse, result]{
+		elements: len(req.Topics), prepare: func() { named = timesNamed(req.Topics) }, check: check,
+		validateOnly: req.ValidateOnly, resp: resp, results: &resp.Topics, failed: failed,
+	}.run(c, done)
 }
 
 // timesNamed counts how often each topic is named. A request can have half a million, so they are not compared in pairs.
@@ -318,8 +314,18 @@ func (c *Controller) newID() (id [16]byte) {
 
 // DeleteTopics deletes topics by name or, from version 6 on, by id.
 func (c *Controller) DeleteTopics(req *kmsg.DeleteTopicsRequest, charge Charge, done func(*kmsg.DeleteTopicsResponse)) {
-	refs := topicRefs(req)
-	failed := func(err *kerr.Error) *kmsg.DeleteTopicsResponse { return deleteTopicsError(refs, err) }
+	c.DeletePermittedTopics(req, func(string) bool { return true }, charge, done)
+}
+
+// DeletePermittedTopics is DeleteTopics for a client that may delete only some topics. A check by
+// the caller is not enough: a topic can be created between two turns of a large request.
+func (c *Controller) DeletePermittedTopics(
+	req *kmsg.DeleteTopicsRequest, may func(topic string) bool, charge Charge,
+	done func(*kmsg.DeleteTopicsResponse),
+) {
+	failed := func(err *kerr.Error) *kmsg.DeleteTopicsResponse {
+		return deleteTopicsError(topicRefs(req), err)
+	}
 	if !c.Active() {
 		done(failed(kerr.NotController))
 		return
@@ -328,43 +334,45 @@ func (c *Controller) DeleteTopics(req *kmsg.DeleteTopicsRequest, charge Charge, 
 		done(failed(deletionDisabled(req.Version)))
 		return
 	}
-	var records []metadata.Record
-	named := make(map[topicKey]int, len(refs))
-	for _, ref := range refs {
-		named[c.refKey(ref)]++
-	}
-	resp := kmsg.NewPtrDeleteTopicsResponse()
-	for _, ref := range refs {
-		key := c.refKey(ref)
-		times := named[key]
-		if named[key] = 0; times == 0 {
-			continue // one answer is enough
+	var refs []kmsg.DeleteTopicsRequestTopic
+	named := mentions[topicKey]{}
+	prepare := func() {
+		refs = topicRefs(req)
+		for _, ref := range refs {
+			named[refKey(ref)]++
 		}
-		t, err := c.findTopic(ref)
-		if times > 1 {
-			err = kerr.InvalidRequest
+	}
+	check := func(i int, pass pass) (v verdict[kmsg.DeleteTopicsResponseTopic]) {
+		t, err := c.findTopic(refs[i])
+		if times := takeTopic(named, refs[i], t); times != 1 {
+			err, v.omitted = kerr.InvalidRequest, times == 0 && pass == firstPass
+		}
+		if err == nil && !may(t.Name) {
+			err = kerr.TopicAuthorizationFailed
 		}
 		if err == nil {
 			if why := c.neededByTiering(t.Name); why != "" {
-				refused := deleteRefused(ref, kerr.PolicyViolation)
-				refused.ErrorMessage = &why
-				resp.Topics = append(resp.Topics, refused)
-				continue
+				v.result = deleteRefused(refs[i], kerr.PolicyViolation)
+				v.result.ErrorMessage = &why
+				return v
 			}
 		}
-		if err == nil && charge != nil {
+		if err == nil && charge != nil && pass == firstPass {
 			err = charge(len(t.Partitions))
 		}
 		if err != nil {
-			resp.Topics = append(resp.Topics, deleteRefused(ref, err))
-			continue
+			v.result = deleteRefused(refs[i], err)
+			return v
 		}
-		records = append(records, &metadata.RemoveTopicRecord{TopicID: t.ID})
-		rt := kmsg.NewDeleteTopicsResponseTopic()
-		rt.Topic, rt.TopicID = &t.Name, t.ID
-		resp.Topics = append(resp.Topics, rt)
+		v.accepted, v.records = true, []metadata.Record{&metadata.RemoveTopicRecord{TopicID: t.ID}}
+		v.result.Topic, v.result.TopicID = &t.Name, t.ID
+		return v
 	}
-	answer(c, records, resp, failed, done)
+	resp := kmsg.NewPtrDeleteTopicsResponse()
+	plan[*kmsg.DeleteTopicsResponse, kmsg.DeleteTopicsResponseTopic]{
+		elements: len(req.Topics) + len(req.TopicNames), prepare: prepare, check: check,
+		resp: resp, results: &resp.Topics, failed: failed,
+	}.run(c, done)
 }
 
 // deletionDisabled is the error of delete.topic.enable=false; old clients do not know the newer one.
@@ -375,17 +383,27 @@ func deletionDisabled(version int16) *kerr.Error {
 	return kerr.TopicDeletionDisabled
 }
 
-// topicKey tells the topics of a request apart: by their id, if they are known.
+// topicKey is a topic as a request names it.
 type topicKey struct {
 	id    [16]byte
 	name  string
 	named bool
 }
 
-func (c *Controller) refKey(ref kmsg.DeleteTopicsRequestTopic) topicKey {
-	if t, err := c.findTopic(ref); err == nil {
-		return topicKey{id: t.ID}
+// takeTopic is mentions.take for a topic, which may be named both ways. t is nil if it is unknown.
+func takeTopic(named mentions[topicKey], ref kmsg.DeleteTopicsRequestTopic, t *metadata.Topic) int {
+	if t == nil {
+		return named.take(refKey(ref))
 	}
+	byID, byName := topicKey{id: t.ID}, topicKey{name: t.Name, named: true}
+	times := named[byID] + named[byName]
+	if times > 1 {
+		named[byID], named[byName] = 0, 0
+	}
+	return times
+}
+
+func refKey(ref kmsg.DeleteTopicsRequestTopic) topicKey {
 	if ref.Topic == nil {
 		return topicKey{id: ref.TopicID}
 	}

@@ -46,7 +46,7 @@ const (
 func (c *consumerGroup) tellMember(mb *consumerMember) kmsg.ConsumerGroupDescribeResponseGroupMember {
 	m := kmsg.NewConsumerGroupDescribeResponseGroupMember()
 	m.MemberID, m.InstanceID, m.RackID, m.MemberEpoch, m.ClientID, m.ClientHost = mb.id, mb.instanceID, mb.rackID, mb.epoch, mb.client.ID, mb.client.Host
-	m.SubscribedTopics, m.SubscribedTopicRegex = mb.meta.topics, &mb.meta.regex
+	m.SubscribedTopics, m.SubscribedTopicRegex = mb.meta.topics, new(mb.meta.regex)
 	m.Assignment.TopicPartitions = c.tellPartitions(mb.assigned.union(mb.revoking))
 	m.TargetAssignment.TopicPartitions = c.tellPartitions(c.target[mb.id])
 	m.MemberType = consumerMemberType

@@ -79,7 +79,7 @@ func (g *Group) tellOffset(at offsetKey, topicID [16]byte, requireStable bool) k
 	case requireStable && g.isPending(at):
 		told.ErrorCode = kerr.UnstableOffsetCommit.Code
 	case o != nil && o.isOfTopic(topicID):
-		told.Offset, told.LeaderEpoch, told.Metadata = o.offset, o.leaderEpoch, &o.metadata
+		told.Offset, told.LeaderEpoch, told.Metadata = o.offset, o.leaderEpoch, new(o.metadata)
 	}
 	return told
 }

@@ -83,6 +83,7 @@ func (m *Manager) applyDelta(d *metadata.Delta) {
 	if len(d.Brokers) > 0 {
 		m.applyBrokers()
 	}
+	m.beginCreations(d)
 	for _, id := range d.Partitions {
 		if reg := m.image.Partition(id); reg != nil {
 			m.applyPartition(reg, m.hasNoLog(d, id))
@@ -90,6 +91,7 @@ func (m *Manager) applyDelta(d *metadata.Delta) {
 			m.drop(p)
 		}
 	}
+	m.endCreations()
 	for _, key := range d.Configs {
 		m.applyConfig(key)
 	}
@@ -198,7 +200,9 @@ func (m *Manager) host(id event.Partition, topicID [16]byte, isNew bool) *Partit
 	m.byID.put(p)
 	at, _ := slices.BinarySearchFunc(m.partitions, id, comparePartition)
 	m.partitions = slices.Insert(m.partitions, at, p)
-	m.openLog(p)
+	if !m.postponeCreation(id) {
+		m.openLog(p)
+	}
 	return p
 }
 

@@ -104,8 +104,9 @@ type Manager struct {
 	corruption  Corruption
 
 	byID          hosted
-	partitions    []*Partition                        // by id; the same as byID
-	busy          map[event.Partition]bool            // a log directory is being made or removed
+	partitions    []*Partition             // by id; the same as byID
+	busy          map[event.Partition]bool // a log directory is being made or removed
+	creations     creations
 	afterDirWork  []func()                            // called when one of them was
 	preferred     map[event.Partition]*storage.LogDir // where an administrator wants replicas that are not there yet
 	deletedTopics map[[16]byte]deletedTopic           // by id; see noteDeletedTopics

@@ -50,7 +50,7 @@ func (b bounds) delayOf(site buggify.Site) time.Duration {
 	case buggify.ScanLate, buggify.DelayedSync, buggify.DelayedWrite, buggify.SwapLate,
 		buggify.HWLate, buggify.AnswerLate, buggify.IdleClose:
 		return 100 * time.Millisecond
-	case buggify.CommitLate, buggify.Mute:
+	case buggify.CommitLate, buggify.Mute, buggify.TinySlices:
 		return 200 * time.Millisecond
 	case buggify.TxnMarkersLate, buggify.TxnMarkersTwice, buggify.TxnCompleteLate,
 		buggify.TxnVerifyLate, buggify.TxnMarkerError, buggify.RaftBackoff, buggify.ForwardLate:
