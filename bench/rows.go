@@ -75,7 +75,7 @@ func allRows() []row {
 	}
 	return slices.Concat([]row{simulator, startup}, oneNodeRows(),
 		[]row{latency, one, perfTestRow(), restart, three}, threeNodeRows(), []row{mixed, light},
-		failoverRows(), []row{idleRow(), deletionRow()}, tieredRows())
+		failoverRows(), []row{idleRow(), deletionRow(), longestTurnRow()}, tieredRows())
 }
 
 func oneNodeRows() []row {
