@@ -167,9 +167,11 @@ func (m *Manager) Swap(p event.Partition, done func(error)) *Log {
 	m.futures.Delete(l)
 	m.logs.ReplaceOrInsert(l)
 	m.keepInCheckpoints(old.home, p, old.saved())
+	old.home.unclosed++
 	l.succeed(old, func(err error) {
 		if isFoundAtRestart := old.dir == p.String() && !l.deleted; !isFoundAtRestart {
 			m.dropFromCheckpoints(old.home, p)
+			old.home.unclosed--
 		}
 		if l.swapFailed {
 			m.logs.Delete(l)

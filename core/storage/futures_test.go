@@ -208,6 +208,27 @@ func TestASwapOutOfADirectoryThatFails(t *testing.T) {
 	}
 }
 
+func TestLogThatAFailedSwapLeftKeepsItsEpochsThroughAShutdown(t *testing.T) {
+	n := newTwoDirs(t)
+	n.mustOpen()
+	l := n.create(n.dirs[0], testPartition, 1)
+	n.append(l, batch(0, 0, 1, 100, 1), 0)
+	n.wait(2 * epochWriteDelay)
+	n.append(l, batch(0, 4, 1, 100, 1), 4)
+	n.copied(n.dirs[1])
+	n.disks[1].FailNext(simdisk.OpWrite, disk.ErrIO)
+	err := n.await("swap", func(done func(error)) { n.m.Swap(testPartition, done) })
+	n.m.Fail(n.dirs[1], err)
+	n.must("shutdown", n.m.Shutdown)
+	if slices.Contains(n.disks[0].Names(), cleanShutdownFile) {
+		t.Error("the directory has the mark of a clean shutdown")
+	}
+	n.mustOpen()
+	if got := n.m.Get(testPartition).EpochAt(1); got != 4 {
+		t.Errorf("offset 1 has epoch %d", got)
+	}
+}
+
 // Who needs an index while a swap is under way waits for its end; also if that is a failure, of either directory, or a deletion.
 func TestAFailedSwapAnswersWhoWaitsForIt(t *testing.T) {
 	for name, fail := range map[string]func(n *twoDirs){ // order: cases are independent

@@ -39,6 +39,9 @@ type LogDir struct {
 
 	logs        int // current and future ones, and those being created
 	epochWriter epochWriter
+	// unclosed counts the logs that a failed swap has left here without their fsync and their epoch
+	// checkpoint. The next start must recover them, so the shutdown is not clean.
+	unclosed int
 
 	scrubber                 *scrubber // nil before StartScrubbing
 	scrubbed, scrubbedOnDisk scrubMark // for the next checkpoint, and of the last one

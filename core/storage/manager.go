@@ -345,7 +345,7 @@ func (m *Manager) Shutdown(done func(error)) {
 		m.Checkpoint,
 		func(next func(error)) {
 			sequence(len(m.dirs), func(i int, next func(error)) {
-				if d := m.dirs[i]; d.IsOnline() {
+				if d := m.dirs[i]; d.IsOnline() && d.unclosed == 0 {
 					d.writeCleanMark(m.brokerEpoch, next)
 					return
 				}
