@@ -198,7 +198,11 @@ func (r *frameReader) body(size int) (*network.Frame, error) {
 // firstSize is the memory that a frame of size bytes starts with. The largest earlier frame counts
 // as bytes that have arrived, so a stream of large frames is read in place, without copies.
 func (r *frameReader) firstSize(size int) int {
-	return min(size, max(firstAlloc, growth*min(r.largest, lastStep)))
+	earned := max(firstAlloc, growth*min(r.largest, lastStep))
+	if size <= earned {
+		return size
+	}
+	return min(earned, lastStep) // the budget does not count this first copy
 }
 
 // nextSize is the memory for a frame of size bytes, of which n have arrived and fill what it has.
