@@ -42,13 +42,27 @@ func ParseEpochCheckpoint(file []byte) (all Epochs, err error) {
 }
 
 // CheckEpochCheckpoint verifies that a leader-epoch-checkpoint file assigns each batch from the log
-// start offset on to the epoch in the batch's header.
-func CheckEpochCheckpoint(file []byte, segments []Segment, logStartOffset int64) error {
+// start offset on to the epoch in the batch's header. With mayLag it may lack the last epochs of
+// the last segment, which recovery reads from the batches.
+func CheckEpochCheckpoint(file []byte, segments []Segment, logStartOffset int64, mayLag bool) error {
 	epochs, err := ParseEpochCheckpoint(file)
 	if err != nil {
 		return err
 	}
+	if mayLag {
+		epochs = epochs.continuedBy(segments[len(segments)-1])
+	}
 	return epochs.Check(segments, logStartOffset)
+}
+
+// continuedBy appends the epochs that begin in a segment after the last entry.
+func (all Epochs) continuedBy(s Segment) Epochs {
+	for _, b := range Batches(s.Bytes) {
+		if n := len(all); n == 0 || all[n-1].Epoch < b.LeaderEpoch() && all[n-1].Start < b.BaseOffset() {
+			all = append(all, Epoch{Epoch: b.LeaderEpoch(), Start: b.BaseOffset()})
+		}
+	}
+	return all
 }
 
 // Check verifies that each batch from an offset on has the epoch that the entries assign to it.

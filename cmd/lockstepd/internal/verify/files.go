@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/storage"
 )
 
@@ -80,6 +81,11 @@ func (f file) epochs() (epochs []storage.EpochEntry) {
 		epochs = append(epochs, e)
 	}
 	return epochs
+}
+
+// mayLackEpochs reports whether the broker may have deferred the checkpoint of the file's epochs.
+func (f file) mayLackEpochs() bool {
+	return f.end == noEnd && filepath.Base(f.dir()) != raft.MetadataDir && !f.wasClosedCleanly()
 }
 
 // wasClosedCleanly reports whether the file's log directory has the mark of a clean shutdown.

@@ -32,7 +32,7 @@ func checkFile(f file, onRead func(n int)) (findings, error) {
 		return findings{}, err
 	}
 	// The epochs are read last: a broker checkpoints them before it rolls or closes the log.
-	w := &walk{file: f, mayLackEpochs: f.end == noEnd && !f.wasClosedCleanly(), epochs: f.epochs()}
+	w := &walk{file: f, mayLackEpochs: f.mayLackEpochs(), epochs: f.epochs()}
 	w.window = window{read: read, onRead: onRead, size: info.Size()}
 	found := findings{size: info.Size(), corrupt: w.run()}
 	found.hasBatches, found.endsAfterGap = w.at.pos > 0, w.isGapListed

@@ -240,12 +240,9 @@ func (c *logCheck) checkIndexes(g oracle.Segment, x *storage.SegmentIndexes) *di
 // checkEpochCheckpoint complements I4, which sees the file only when a restart loads it.
 func (c *logCheck) checkEpochCheckpoint() *difference {
 	file := c.model.Inspector.File(c.node, c.topicID, c.dir+"leader-epoch-checkpoint")
-	segments := c.segments
-	if c.open.HasDeferredEpochs() { // recovery reads those of the last segment from its batches
-		segments = segments[:len(segments)-1]
-	}
-	return differs(judge.I25, "P3", "leader epoch checkpoint",
-		oracle.CheckEpochCheckpoint(file, segments, c.open.LogStartOffset()))
+	err := oracle.CheckEpochCheckpoint(file, c.segments, c.open.LogStartOffset(),
+		c.open.HasDeferredEpochs())
+	return differs(judge.I25, "P3", "leader epoch checkpoint", err)
 }
 
 func (c *logCheck) checkProducerSnapshot(offset int64) *difference {
