@@ -87,6 +87,7 @@ const (
 	TxnMarkerError // a marker was written, but its response has a retriable error
 
 	TinySlices // a small request takes many turns, as a large one does
+	CheckAgain // the controller checks a request twice, as if the metadata had changed meanwhile
 
 	NumSites
 )
@@ -107,7 +108,7 @@ var names = [NumSites]string{
 	"api/answer-late", "api/mute", "api/stall-early", "api/idle-close", "api/session-evicted", "api/session-refused", "api/forward-late",
 	"api/forward-twice",
 	"txn/marker-error",
-	"api/tiny-slices",
+	"api/tiny-slices", "controller/check-again",
 }
 
 func (s Site) String() string { return names[s] }

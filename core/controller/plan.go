@@ -3,6 +3,7 @@ package controller
 import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/internal/yield"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/metadata"
@@ -78,7 +79,7 @@ func (p plan[R, E]) run(c *Controller, done func(R)) {
 			respond(kerr.NotController)
 			return
 		}
-		if c.nextOffset != offset {
+		if c.nextOffset != offset || c.env.Buggify.Fires(buggify.CheckAgain) {
 			records = p.checkAgain(accepted)
 		}
 		p.write(records, respond)

@@ -40,7 +40,8 @@ func (b bounds) delayOf(site buggify.Site) time.Duration {
 		buggify.CleanAbandon, buggify.EarlyEmpty, buggify.SessionReset, buggify.ISRCheckEarly,
 		buggify.RaftEmptyEarly, buggify.DeliverOne, buggify.RebalanceNow, buggify.SessionEvicted,
 		buggify.SessionRefused, buggify.ColdWindow, buggify.CleanChunk, buggify.WriteBack,
-		buggify.UpkeepLate, buggify.SnapshotNow, buggify.SnapshotLate, buggify.TxnEpochLeap:
+		buggify.UpkeepLate, buggify.SnapshotNow, buggify.SnapshotLate, buggify.TxnEpochLeap,
+		buggify.CheckAgain:
 		return 0
 	case buggify.ShortRead, buggify.TinySegment, buggify.ScanChunk, buggify.EarlyFlush,
 		buggify.WriteAlone, buggify.OnePartition, buggify.OneBatch, buggify.FollowerHWLate,
