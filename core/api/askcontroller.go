@@ -16,6 +16,9 @@ const controllerLane = "controller"
 // hears of a request that it does not know.
 const enrolmentLane = "enrolment"
 
+// largeLane carries large Envelopes. Responses keep their order, so a heartbeat would wait for one.
+const largeLane = "large-envelopes"
+
 const askTimeout = 5 * time.Second // longest wait for the controller's answer to this broker's own requests
 
 // AskController sends one of this broker's own requests (registration, heartbeat, AlterPartition,
@@ -76,6 +79,7 @@ func (s *Server) ControllerChanged() {
 	addr, ok := s.Quorum.LeaderAddr()
 	if ok && s.lastAsked != "" && s.lastAsked != addr {
 		s.Peers.ControllerLane(controllerLane).Abandon(s.lastAsked)
+		s.Peers.ControllerLane(largeLane).Abandon(s.lastAsked)
 		s.lastAsked = ""
 	}
 }

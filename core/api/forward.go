@@ -82,7 +82,11 @@ func (f *forwarding) try() {
 		f.askAsMyself(addr, left)
 		return
 	}
-	s.Peers.ControllerLane(controllerLane).Send(addr, envelopeOf(f.frame, f.from), left, func(r *wire.Response, err error) {
+	lane := s.Peers.ControllerLane(controllerLane)
+	if f.pace != nil {
+		lane = s.Peers.ControllerLane(largeLane)
+	}
+	lane.Send(addr, envelopeOf(f.frame, f.from), left, func(r *wire.Response, err error) {
 		if err != nil {
 			f.again()
 			return

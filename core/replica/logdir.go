@@ -92,6 +92,10 @@ func (m *Manager) AfterDirWork(f func()) { m.afterDirWork = append(m.afterDirWor
 
 func (m *Manager) onDirDone(id event.Partition, dir *storage.LogDir, err error) {
 	m.settleDir(id, dir, err)
+	m.endDirWork()
+}
+
+func (m *Manager) endDirWork() {
 	waiting := m.afterDirWork
 	m.afterDirWork = nil
 	for _, f := range waiting {
