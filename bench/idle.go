@@ -119,7 +119,7 @@ func (c *cluster) addPartitions(ctx context.Context, r *row, first int32) error 
 // awaitWriteBack waits for the background work that follows the creation of many partitions.
 func (t *trial) awaitWriteBack(ctx context.Context) error {
 	const watch, limit = 3 * time.Second, 36 * time.Second
-	const fewCores, fewBytes = 0.5, 16 * mib
+	const fewCores, fewBytes = 0.1, 16 * mib
 	for range limit / watch {
 		cores, err := t.cluster.coresDuring(ctx, t.runner.scaled(watch))
 		if err != nil {
