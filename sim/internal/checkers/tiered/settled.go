@@ -183,6 +183,12 @@ func (c *Checker) keptLocally(r *logmodel.Replica, settings *tierConfig) string 
 	if len(bases) < 2 || firstUncopied(r, bases[0], bases[1]) != none {
 		return ""
 	}
+	// The segment may end with batches that the leader has compacted away, and not yet copied past.
+	if !slices.ContainsFunc(r.Partition.Tier.Segments, func(g *logmodel.RemoteSegment) bool {
+		return g.State == oracle.CopyFinished && g.End >= bases[1]
+	}) {
+		return ""
+	}
 	age, rest := c.ageAndRest(r, bases[0], bases[1])
 	if age < -1 {
 		age = futureAgeMs
