@@ -43,7 +43,7 @@ func (w *smallWorld) partitionsShareCopyQuota() {
 func (w *smallWorld) timestampsLieAhead() {
 	w.stage(Fault{
 		Kind: ClockOffset, Target: w.leader(), Size: (30 * time.Minute).Milliseconds(),
-		At: 2*time.Second + w.drawStart(), For: 500 * time.Millisecond,
+		At: 2*time.Second + w.drawStart(), For: 3 * time.Second, // outlasts a restart
 	})
 	w.tune = func(t *TopicOptions, _ *ConsumerOptions) {
 		t.Timestamps, t.LocalRetention = LogAppendTime, time.Second
