@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -118,6 +119,8 @@ func (w *Workshop) Run(ctx context.Context, m *Mutant, o Hunt) *Report {
 	if err != nil {
 		r.Error = err.Error()
 	}
+	// An assertion names its file, and a record must not depend on where the source tree is.
+	r.Reason = strings.ReplaceAll(r.Reason, filepath.ToSlash(w.Root)+"/", "")
 	return r
 }
 
