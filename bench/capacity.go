@@ -23,7 +23,7 @@ func endToEnd(j job) []result {
 	return results
 }
 
-// highestRate doubles or halves a rate until it has one that is carried and one that is not, and
+// highestRate doubles or halves a rate until the server carries one rate and not the next, and
 // then bisects to within a tenth. It returns 0 if no rate is carried.
 func highestRate(first float64, carries func(rate float64) bool) float64 {
 	const least, most, bisections = 1.0 / 16, 128, 3 // the limits are multiples of first

@@ -74,7 +74,7 @@ type row struct {
 func (r *row) partitions() int32 { return int32(max(r.Partitions, 1)) }
 func (r *row) nodeCount() int    { return max(r.nodes, 1) }
 
-// servers are those that the page shows for the row.
+// servers returns the servers that the page shows for the row.
 func (r *row) servers() []string { return append([]string{lockstepd}, r.peers...) }
 
 func (r *row) replicas() int {

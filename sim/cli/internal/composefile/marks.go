@@ -15,7 +15,7 @@ var identityMarks = []string{
 	"OFFSETS_TOPIC_REPLICATION_FACTOR",
 }
 
-// nodeMarks add those that an application may have for its topics. KAFKA_ZOOKEEPER_CONNECT is no
+// nodeMarks add the keys that an application may have for its topics. KAFKA_ZOOKEEPER_CONNECT is no
 // mark, because tools have it too.
 var nodeMarks = slices.Concat(identityMarks,
 	[]string{"DEFAULT_REPLICATION_FACTOR", "MIN_INSYNC_REPLICAS", "NUM_PARTITIONS"})
