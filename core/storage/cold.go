@@ -40,7 +40,7 @@ func (l *Log) readCold(r ReadRequest, done func(Slice, error)) {
 	}
 	// Below the high watermark a region will do; what is above comes with the next read.
 	c.upTo = r.UpTo
-	if r.Offset < l.highWatermark {
+	if r.Offset < l.highWatermark && !r.Verify {
 		c.upTo = min(r.UpTo, l.highWatermark)
 	}
 	c.begin()
@@ -60,10 +60,6 @@ func (c *coldRead) begin() {
 		}
 		c.file = c.seg.file
 		c.file.Retain()
-		if c.r.Verify {
-			c.verify()
-			return
-		}
 		c.seek()
 	})
 }
@@ -101,7 +97,7 @@ func (c *coldRead) ended(err error) bool {
 		c.finish(Slice{}, ErrOffline)
 		return true
 	}
-	if c.generation == l.generation && !c.seg.removed && c.r.Offset >= l.localStart {
+	if !c.isStale() {
 		return false
 	}
 	c.letGo()
@@ -110,6 +106,13 @@ func (c *coldRead) ended(err error) bool {
 		c.done(s, err)
 	}
 	return true
+}
+
+// isStale reports whether the log has changed in a way that voids what the read has found.
+func (c *coldRead) isStale() bool {
+	l := c.log
+	return l.down() != nil || c.generation != l.generation || c.seg.removed ||
+		c.r.Offset < l.localStart
 }
 
 // seek takes the best position known at or before the offset.
@@ -180,6 +183,10 @@ func (c *coldRead) isDoubtful(h *record.Header) bool {
 }
 
 func (c *coldRead) onInvalidHeader() {
+	if c.r.Verify { // the index may be wrong, or the batches before this one valid
+		c.verify()
+		return
+	}
 	c.ended(fmt.Errorf("%w: no batch at byte %d", ErrCorrupt, c.pos))
 }
 
@@ -245,6 +252,10 @@ func (c *coldRead) fill() {
 
 // conclude answers with [start, end) of the file.
 func (c *coldRead) conclude() {
+	if c.r.Verify {
+		c.verifyRegion()
+		return
+	}
 	l := c.log
 	s := Slice{FirstOffset: c.first, NextOffset: c.next, UpperBound: min(c.upTo, c.seg.base+c.seg.index.offsetAfter(c.end))}
 	switch {

@@ -23,6 +23,8 @@ type heldMemory struct {
 	pinned, maxPinned int64    // 0: no limit
 	windows           [][]byte // of cold reads that are over, for the next ones
 	verifying         int64    // the bytes that verified reads under way may return
+	spare             [][]byte // of verified reads that are over, oldest first
+	spareBytes        int
 }
 
 // mostWindows is how many there are for later: a fetch reads several partitions at the same time.

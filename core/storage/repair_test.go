@@ -122,6 +122,32 @@ func TestVerifiedReadNeverReturnsOrSkipsAFlippedBatch(t *testing.T) {
 	})
 }
 
+func TestVerifiedReadsReuseOnlyReleasedMemory(t *testing.T) {
+	r := newRotting(t, 1, 30)
+	r.l.recent.releaseAll()
+	read := func(i int) (s Slice) {
+		q := ReadRequest{
+			Offset: r.good[i].BaseOffset(), MaxBytes: 1, UpTo: 1000, MinOneBatch: true, Verify: true,
+		}
+		err := r.await("read", func(done func(error)) {
+			_, _ = r.l.Read(q, func(got Slice, err error) { s = got; done(err) })
+		})
+		if err != nil || !bytes.Equal(s.Chunks[0].Bytes, r.good[i]) {
+			t.Fatalf("batch %d: %d bytes, %v", i, s.Len, err)
+		}
+		return s
+	}
+	first := read(0)
+	memory := &first.Chunks[0].Bytes[0]
+	if second := read(3); &second.Chunks[0].Bytes[0] == memory {
+		t.Fatal("a read has overwritten a slice that is in use")
+	}
+	first.Release()
+	if third := read(3); &third.Chunks[0].Bytes[0] != memory {
+		t.Fatal("a read has taken fresh memory, although a buffer was free")
+	}
+}
+
 func TestOneFlippedBitCostsAtMostTwoBatchesUntilItIsRepaired(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRotting(t, rapid.Uint64().Draw(t, "seed"), 30)

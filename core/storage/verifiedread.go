@@ -27,8 +27,8 @@ func (c *coldRead) reserve() {
 	}
 }
 
-// verify completes a cold read with ReadRequest.Verify. It validates each batch up to the one after
-// its result, and returns the bytes that it has validated instead of a region of the file.
+// verify completes a cold read that verifyRegion cannot. It validates each batch up to the one
+// after its result, and returns the bytes that it has validated instead of a region of the file.
 //
 // It begins with a batch before the offset. Only that batch can show that the first one of the
 // result has a base offset that is too low, and would be skipped.
@@ -36,6 +36,10 @@ func (c *coldRead) verify() { c.verifyFrom(c.seg.index.lookup(c.r.Offset - 1 - c
 
 func (c *coldRead) verifyFrom(indexed int64) {
 	l, g, r := c.log, c.seg, &c.r
+	if err := l.avoidCorrupt(r); err != nil { // an inspection may have ended during this read
+		c.finish(Slice{}, err)
+		return
+	}
 	pos, end := g.validAround(r.Offset, indexed, l.writtenSize(g))
 	var batches []byte
 	start, isMisled := end, false
