@@ -158,6 +158,9 @@ func (op *delayedFetch) park() {
 			w.heldBack = p.holdsBack(p.lead.follower(op.params.ReplicaID))
 		}
 	}
+	if op.params.isFollower() {
+		op.m.parkedFollowers = append(op.m.parkedFollowers, op)
+	}
 	wait := max(op.params.MaxWait, op.remote.wait)
 	if x := op.m.env.Buggify; x.Fires(buggify.EarlyEmpty) {
 		wait = x.Delay(buggify.EarlyEmpty, wait)
@@ -183,6 +186,11 @@ func (op *delayedFetch) waitAt(p *Partition, offset int64) *fetchWait {
 
 func (op *delayedFetch) unpark() {
 	op.parked = false
+	if op.params.isFollower() {
+		at := slices.Index(op.m.parkedFollowers, op)
+		invariant.Check(at >= 0, "replica: a follower's fetch ends its wait twice")
+		op.m.parkedFollowers = slices.Delete(op.m.parkedFollowers, at, at+1)
+	}
 	op.m.purgatory.remove(&op.expiry)
 	for i := range op.waits {
 		op.waits[i].remove()

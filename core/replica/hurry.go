@@ -24,9 +24,8 @@ func (m *Manager) HurryFollowers(_ *metadata.Image, d *metadata.Delta) {
 		return
 	}
 	m.hurryUntil = m.loop.Now().Add(hurryFor)
-	for _, p := range m.partitions {
-		p.activateIdle()
-		p.followerFetches.wakeAll()
+	for _, op := range m.parkedFollowers {
+		op.wake(true)
 	}
 }
 

@@ -131,9 +131,10 @@ type Manager struct {
 	onPartitionChange func(*Partition) // nil: the broker has no tiered storage
 	resumes           func() bool      // see SetResumes
 
-	hurryUntil    scheduler.Instant      // see HurryFollowers
-	checkpointDue bool                   // see noteInheritedCommit
-	uncleanEpochs map[partitionKey]int32 // see noteUncleanElections
+	parkedFollowers []*delayedFetch        // about one for each other broker
+	hurryUntil      scheduler.Instant      // see HurryFollowers
+	checkpointDue   bool                   // see noteInheritedCommit
+	uncleanEpochs   map[partitionKey]int32 // see noteUncleanElections
 
 	isDemoted, isStale bool // see SetDemoted
 	audience           audience
