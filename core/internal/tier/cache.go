@@ -33,11 +33,12 @@ type cache struct {
 	limit     int64
 	blockSize int
 
-	segments   []*cachedSegment
-	blocks     []*block // ready, least recently used first
-	spare      [][]byte // buffers of a whole block
-	blockBytes int64    // of all buffers, also spare ones and those that responses still use
-	indexBytes int64
+	segments    []*cachedSegment
+	blocks      []*block // ready, least recently used first
+	spare       [][]byte // buffers of a whole block
+	blockBytes  int64    // of all buffers, also spare ones and those that responses still use
+	indexBytes  int64
+	allocatedAt scheduler.Instant // of the last buffer
 
 	queue   []*load // wait for a reader or for memory
 	running int
@@ -123,6 +124,7 @@ func (c *cache) allocate(size int, isAhead bool) *network.Frame {
 	if size > c.blockSize/2 && size < c.bufferSize() {
 		capacity = c.bufferSize()
 	}
+	c.allocatedAt = c.m.now()
 	c.trimFinished()
 	for {
 		last := len(c.spare) - 1
@@ -224,6 +226,8 @@ func (c *cache) dropIdle() {
 		s.segment.cached = nil
 		return true
 	})
-	c.blockBytes -= int64(len(c.spare) * c.bufferSize())
-	c.spare = nil
+	if now.Sub(c.allocatedAt) >= dropAfter {
+		c.blockBytes -= int64(len(c.spare) * c.bufferSize())
+		c.spare = nil
+	}
 }

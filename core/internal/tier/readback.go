@@ -1,6 +1,16 @@
 package tier
 
-import "github.com/lockstep/lockstep/disk"
+import (
+	"time"
+
+	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/scheduler"
+)
+
+// distantStore is the time for one load above which a read-back mostly waits for the store, and so
+// loads several blocks at once. A nearer store delivers as fast as the CPUs can copy and verify:
+// parallel loads would take all of them from the producers, and no client waits for a read-back.
+const distantStore = 20 * time.Millisecond
 
 // readBack downloads and verifies all that a consumer needs to read some offsets of a remote
 // segment: the indexes and the batches. It uses the cache's readers and memory, but none of its
@@ -11,10 +21,12 @@ type readBack struct {
 	reached, upTo int64
 	done          func(reached int64, err error)
 
-	isWanted func() bool
-	blocks   []*block // that load together; all but the first are optional
-	pending  int
-	err      error // of the first block
+	isWanted  func() bool
+	blocks    []*block          // that load together; all but the first are optional
+	began     scheduler.Instant // their loads
+	isDistant bool              // the last loads took longer than distantStore
+	pending   int
+	err       error // of the first block
 }
 
 // queueReadBack is readBack for a caller that holds no copier's slot.
@@ -44,7 +56,8 @@ func (t *partition) readBack(s *segment, from, upTo int64, done func(reached int
 	}})
 }
 
-// readFrom loads the block at a position, and the next ones as far as readers are idle.
+// readFrom loads the block at a position, and from a distant store the next ones as far as readers
+// are idle.
 func (r *readBack) readFrom(pos, floor int64) {
 	if !r.isWanted() {
 		r.end(disk.ErrCanceled)
@@ -53,14 +66,14 @@ func (r *readBack) readFrom(pos, floor int64) {
 	b := r.c.plan(r.of, pos, floor)
 	r.blocks = []*block{b}
 	last := r.of.index.Lookup(r.upTo - 1)
-	for len(r.blocks) < blocksAhead && b.endsAtBatch && b.end <= last {
+	for r.isDistant && len(r.blocks) < blocksAhead && b.endsAtBatch && b.end <= last {
 		b = r.c.plan(r.of, b.end, -1)
 		if b.isAhead = true; !r.c.requestAhead(r.loadOf(b)) {
 			break
 		}
 		r.blocks = append(r.blocks, b)
 	}
-	r.pending = len(r.blocks)
+	r.pending, r.began = len(r.blocks), r.c.m.now()
 	r.c.enqueue(r.loadOf(r.blocks[0]))
 }
 
@@ -84,6 +97,7 @@ func (r *readBack) advance() {
 		r.end(r.err)
 		return
 	}
+	r.isDistant = r.c.m.now().Sub(r.began) > distantStore
 	last := r.blocks[0]
 	for _, b := range r.blocks[1:] {
 		if b.ready && b.pos == last.end {
