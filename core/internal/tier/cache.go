@@ -124,7 +124,6 @@ func (c *cache) allocate(size int, isAhead bool) *network.Frame {
 	if size > c.blockSize/2 && size < c.bufferSize() {
 		capacity = c.bufferSize()
 	}
-	c.allocatedAt = c.m.now()
 	c.trimFinished()
 	for {
 		last := len(c.spare) - 1

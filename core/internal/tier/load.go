@@ -77,6 +77,7 @@ func (c *cache) pump() {
 func (l *load) start() bool {
 	if b := l.block; b != nil {
 		size := min(b.end+record.HeaderSize, int64(l.of.Size)) - b.pos
+		l.c.allocatedAt = l.c.m.now()
 		if b.frame = l.c.allocate(int(size), b.isAhead); b.frame == nil {
 			return false
 		}
