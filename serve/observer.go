@@ -2,6 +2,7 @@ package serve
 
 import (
 	"fmt"
+	"net"
 
 	"github.com/lockstep/lockstep/sim/run"
 )
@@ -17,10 +18,20 @@ type Observer interface {
 	OnHealAll()
 }
 
+// SenderObserver is an Observer that also learns which socket sends each request.
+type SenderObserver interface {
+	Observer
+	// OnSender is called just before OnRequest, with the two ends of the request's connection.
+	OnSender(client, server net.Addr)
+}
+
 // observe shows a request to the observer, unless the broker has closed its connection.
 func (s *Server) observe(a *arrival) {
 	if s.observer == nil || s.conns[a.conn.id] == nil {
 		return
+	}
+	if o, ok := s.observer.(SenderObserver); ok {
+		o.OnSender(a.conn.socket.RemoteAddr(), a.conn.socket.LocalAddr())
 	}
 	for _, f := range s.observer.OnRequest(s.live, int32(a.conn.broker), a.input.Frame) {
 		if _, err := s.beginClientFault(f, true); err != nil {
