@@ -32,7 +32,8 @@ func Seeds(n int) Option { return func(o *options) { o.fuzz.seeds = n } }
 func Workers(n int) Option { return func(o *options) { o.fuzz.workers = n } }
 
 // LongestFault is the longest duration of a fault that Fuzz draws. Choose more than the
-// application's timeouts. Default: 15 seconds, or 150 seconds with InMemory.
+// application's timeouts. Default: 15 seconds and a minute for an outage of all brokers, or 150
+// seconds with InMemory.
 func LongestFault(d time.Duration) Option { return func(o *options) { o.fuzz.longestFault = d } }
 
 // Timeout limits one run of Fuzz, by the test's clock. Default: five times a run without faults,
@@ -43,11 +44,21 @@ func Timeout(d time.Duration) Option { return func(o *options) { o.fuzz.timeout 
 // and the test's name.
 func RegressionDir(dir string) Option { return func(o *options) { o.fuzz.dir = dir } }
 
+// KeepGoing has Fuzz run all seeds, also after a failure. It reports one failure for each cause.
+func KeepGoing() Option { return func(o *options) { o.fuzz.keepGoing = true } }
+
+// Without names kinds of fault that Fuzz does not draw, such as "outage".
+func Without(kinds ...string) Option {
+	return func(o *options) { o.fuzz.without = append(o.fuzz.without, kinds...) }
+}
+
 // fuzzOptions are the options that only Fuzz uses.
 type fuzzOptions struct {
 	seeds, workers        int
 	longestFault, timeout time.Duration
 	dir                   string
+	keepGoing             bool
+	without               []string
 	waitTimeout           time.Duration // of one run
 }
 
@@ -69,7 +80,7 @@ func Fuzz(t *testing.T, test func(t T, c *Cluster), opts ...Option) {
 		if kept := flag.Lookup("test.artifacts"); kept != nil && kept.Value.String() == "true" {
 			dir = t.ArtifactDir()
 		}
-		err = errors.Join(err, result.Failure.KeepRecording(dir))
+		err = errors.Join(err, result.KeepFiles(dir))
 		t.Errorf("kafkatest: %s", result)
 	}
 	switch {
@@ -140,6 +151,10 @@ func (o *options) search(test string) (s appfuzz.Options, err error) {
 		Name: test, FirstSeed: o.seed, Seeds: uint64(f.seeds), Workers: cmp.Or(f.workers, workers),
 		LongestFault: cmp.Or(f.longestFault, longestFault), Timeout: f.timeout,
 		ShrinkFor: 5 * time.Minute, Repeats: repeats, Dir: cmp.Or(f.dir, regressionDir(test)),
+		KeepGoing: f.keepGoing, Without: f.without,
+	}
+	if f.longestFault == 0 {
+		s.OutageFor = appfuzz.DefaultOutage
 	}
 	s.Files, err = appfuzz.ReadDir(s.Dir)
 	return s, err

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -132,8 +133,10 @@ func (t *runT) get(flag *bool) bool {
 func (t *runT) Write(b []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.output = append(t.output, b...); len(t.output) > 2*appfuzz.MaxOutput {
-		t.output = t.output[len(t.output)-2*appfuzz.MaxOutput:]
+	if t.output = append(t.output, b...); len(t.output) > appfuzz.MaxKept { // keep start and end
+		const quarter = appfuzz.MaxKept / 4
+		t.output = slices.Concat(t.output[:quarter], []byte(appfuzz.Omission),
+			t.output[len(t.output)-quarter:])
 	}
 	return len(b), nil
 }

@@ -10,19 +10,25 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
+	"github.com/lockstep/lockstep/internal/apptest/apprun"
+	"github.com/lockstep/lockstep/internal/apptest/procgroup"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim"
-	"github.com/lockstep/lockstep/sim/cli/internal/procgroup"
 	"github.com/spf13/pflag"
 )
 
-const testUsage = `test [--seeds N|A..B] -- COMMAND [ARGUMENT...]
+const testUsage = `test --app COMMAND --input TOPIC --output TOPIC | -- COMMAND [ARGUMENT...]
 
-Runs your application's test once for each seed, against a fresh cluster with that seed's faults.
-COMMAND gets KAFKA_BOOTSTRAP_SERVERS, LOCKSTEP_CONTROL and LOCKSTEP_SEED. A non-zero exit code or a
-timeout is a failure. The first failure is shrunk and saved as a regression file, which later calls
-replay before their seeds. Clusters that COMMAND starts with lockstep serve, or with the clients
-for Python, Java and TypeScript, get the run's faults.
+Runs your application once for each seed, against a fresh cluster with that seed's faults. COMMAND
+gets KAFKA_BOOTSTRAP_SERVERS, LOCKSTEP_CONTROL and LOCKSTEP_SEED. The first failure is shrunk and
+saved as a regression file, which later calls replay before their seeds.
+
+With --app, COMMAND is the application itself, and also gets LOCKSTEP_INSTANCE and LOCKSTEP_RUN_DIR.
+lockstep writes its input, kills, pauses, stops and adds instances, and checks the output. An input
+record has an id such as id-000017, which its output must have in the key, the value or a header.
+
+Without --app, COMMAND is your own test. A non-zero exit code or a timeout is a failure. Clusters
+that it starts with lockstep serve, or with Lockstep's clients, get the run's faults.
 
 With --tls or --sasl, COMMAND also gets KAFKA_SECURITY_PROTOCOL, KAFKA_SSL_CA_LOCATION,
 KAFKA_SASL_MECHANISM, KAFKA_SASL_USERNAME, KAFKA_SASL_PASSWORD, KAFKA_SASL_JAAS_CONFIG and
@@ -34,6 +40,7 @@ Exit codes: 0 passed, 1 failed, 2 usage, 3 the test fails without any fault, 130
 // testFlags are the flags of lockstep test.
 type testFlags struct {
 	appfuzz.Options
+	app     appFlags
 	cluster serveFlags
 	seeds   seedRange
 	replay  []string
@@ -44,12 +51,18 @@ func (o *testFlags) define(f *pflag.FlagSet) {
 	o.seeds = seedRange{from: 1, count: 20}
 	o.LongestFault, o.ShrinkFor = 15*time.Second, 10*time.Minute
 	f.SetInterspersed(false) // the flags after COMMAND are its own
+	o.app.define(f)
 	f.Var(&o.seeds, "seeds", "seeds to run: a number, or a range; 0 only replays the regression files")
 	f.IntVar(&o.Workers, "workers", max(runtime.NumCPU(), 4), "number of runs in parallel")
 	f.Var((*duration)(&o.LongestFault), "longest-fault", "longest duration of a fault; choose "+
-		"more than the application's session and request timeouts")
+		"more than the application's session and request timeouts. Without this flag an outage of "+
+		"all brokers lasts a minute")
+	f.StringSliceVar(&o.Without, "without", nil, "`kinds` of fault that seeds do not draw, "+
+		"separated by commas")
+	f.BoolVar(&o.KeepGoing, "keep-going", false, "run all seeds, and report one failure for each "+
+		"cause")
 	f.Var((*duration)(&o.Timeout), "timeout", "time limit of one run. Default: five times a run "+
-		"without faults, plus a minute, plus each fault's duration and a minute")
+		"without faults, plus a minute, plus each fault's duration and a minute; with --app none")
 	f.Var((*duration)(&o.ShrinkFor), "shrink-for", "time limit for shrinking a failure")
 	f.IntVar(&o.Repeats, "repeats", 5, "number of runs that measure how often a failure reproduces")
 	f.StringVar(&o.Dir, "dir", "lockstep-faults", "directory of this test's regression files")
@@ -64,8 +77,11 @@ func (o *testFlags) define(f *pflag.FlagSet) {
 // complete validates the flags, and reads the regression files.
 func (o *testFlags) complete(f *pflag.FlagSet) (err error) {
 	switch {
-	case f.NArg() == 0:
-		return errors.New("test needs a command, as in: lockstep test -- pytest tests/test_app.py")
+	case f.NArg() == 0 && !o.app.isUsed():
+		return errors.New("test needs a command, as in: lockstep test --app 'python app.py' " +
+			"--input orders --output invoices, or: lockstep test -- pytest tests/test_app.py")
+	case f.NArg() > 0 && o.app.isUsed():
+		return fmt.Errorf("%q is not part of --app: put the whole command in quotes", f.Arg(0))
 	case o.Workers < 1:
 		return fmt.Errorf("--workers %d: must be at least 1", o.Workers)
 	case o.Repeats < 1:
@@ -77,7 +93,15 @@ func (o *testFlags) complete(f *pflag.FlagSet) (err error) {
 	case o.replay != nil && f.Changed("seeds"):
 		return errors.New("--replay cannot be used with --seeds: it runs no seeds")
 	}
-	o.Name, o.FirstSeed = strings.Join(f.Args(), " "), o.seeds.from
+	if err := o.app.complete(&o.cluster); err != nil {
+		return err
+	}
+	o.Name, o.FirstSeed = o.app.App+strings.Join(f.Args(), " "), o.seeds.from
+	o.RunsApplication, o.app.Timeout = o.app.isUsed(), o.Timeout
+	o.Without = append(o.Without, apprun.Unsupported()...)
+	if !f.Changed("longest-fault") {
+		o.OutageFor = appfuzz.DefaultOutage
+	}
 	if o.replay == nil {
 		o.Seeds = o.seeds.count
 		if o.Files, err = appfuzz.ReadDir(o.Dir); err == nil && o.Seeds == 0 && o.Files == nil {
@@ -122,8 +146,11 @@ func (p *program) test(args []string) int {
 	ctx, stop := procgroup.UntilHangUp(p.ctx)
 	defer stop()
 	o.Progress = func(e appfuzz.Event) { fmt.Fprintln(p.err, e.Text) }
-	command := &testCommand{args: f.Args(), cluster: o.cluster}
-	result, err := appfuzz.Search(ctx, command.run, o.Options)
+	test := (&testCommand{args: f.Args(), cluster: o.cluster}).run
+	if o.RunsApplication {
+		test = (&testApp{&o.app.Options, o.cluster}).run
+	}
+	result, err := appfuzz.Search(ctx, test, o.Options)
 	if err == nil || result.Failure != nil {
 		p.printTestResult(result, o.asJSON)
 	}
@@ -141,10 +168,8 @@ func (p *program) test(args []string) int {
 }
 
 func (p *program) printTestResult(r *appfuzz.Result, asJSON bool) {
-	if r.Failure != nil {
-		if err := r.Failure.KeepRecording(""); err != nil {
-			fmt.Fprintf(p.err, "lockstep: cannot save the recording: %v\n", err)
-		}
+	if err := r.KeepFiles(""); err != nil {
+		fmt.Fprintf(p.err, "lockstep: cannot save the files of the failed run: %v\n", err)
 	}
 	if asJSON {
 		p.printJSON(r)

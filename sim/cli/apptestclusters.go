@@ -260,6 +260,15 @@ func (c *runCluster) OnRequest(l *simrun.Live, broker int32, frame []byte) []ser
 	return c.run.trial.Observer.OnRequest(l, broker, frame)
 }
 
+// OnSender implements serve.SenderObserver.
+func (c *runCluster) OnSender(client, server net.Addr) {
+	if o, ok := c.run.trial.Observer.(serve.SenderObserver); ok {
+		c.run.observing.Lock()
+		defer c.run.observing.Unlock()
+		o.OnSender(client, server)
+	}
+}
+
 // OnHealAll implements serve.Observer. The clusters of later tests still get faults.
 func (c *runCluster) OnHealAll() {
 	c.run.observing.Lock()

@@ -6,11 +6,12 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
+	"github.com/lockstep/lockstep/internal/apptest/procgroup"
 	"github.com/lockstep/lockstep/serve"
-	"github.com/lockstep/lockstep/sim/cli/internal/procgroup"
 )
 
 // testCommand is the command of lockstep test.
@@ -20,12 +21,20 @@ type testCommand struct {
 }
 
 // run implements appfuzz.Test.
-func (c *testCommand) run(ctx context.Context, t appfuzz.Trial) (out appfuzz.Outcome, err error) {
-	r, err := startRun(c.cluster, t)
+func (c *testCommand) run(ctx context.Context, t appfuzz.Trial) (appfuzz.Outcome, error) {
+	return withCluster(c.cluster, t, func(r *testRun) (appfuzz.Outcome, error) {
+		return c.execute(ctx, t.Timeout, r.environment...)
+	})
+}
+
+// withCluster runs a test against a fresh cluster, and adds the recording to its outcome.
+func withCluster(flags serveFlags, t appfuzz.Trial,
+	test func(*testRun) (appfuzz.Outcome, error)) (out appfuzz.Outcome, err error) {
+	r, err := startRun(flags, t)
 	if err != nil {
 		return out, err
 	}
-	out, err = c.execute(ctx, t.Timeout, r.environment...)
+	out, err = test(r)
 	recording, stopErr := r.close()
 	if stopErr != nil {
 		return out, fmt.Errorf("seed %d: the cluster failed, not the test: %w", t.Seed, stopErr)
@@ -74,20 +83,26 @@ func (c *testCommand) execute(ctx context.Context, timeout time.Duration,
 	default:
 		out.Failure = err.Error()
 	}
-	out.Output, err = readEnd(output)
+	out.Output, err = readOutput(output)
 	if !out.TimedOut {
 		out.Failure = appfuzz.WithAssertion(out.Failure, out.Output)
 	}
 	return out, err
 }
 
-// readEnd reads the end of a command's output.
-func readEnd(f *os.File) (string, error) {
+// readOutput reads a command's output. Of one that is too long it reads the start and the end.
+func readOutput(f *os.File) (string, error) {
 	size, err := f.Seek(0, io.SeekEnd)
 	if err != nil {
 		return "", err
 	}
-	b := make([]byte, min(size, 2*appfuzz.MaxOutput))
-	_, err = f.ReadAt(b, size-int64(len(b)))
+	parts := []io.Reader{io.NewSectionReader(f, 0, size)}
+	if half := int64(appfuzz.MaxKept / 2); size > 2*half {
+		parts = []io.Reader{
+			io.NewSectionReader(f, 0, half), strings.NewReader(appfuzz.Omission),
+			io.NewSectionReader(f, size-half, half),
+		}
+	}
+	b, err := io.ReadAll(io.MultiReader(parts...))
 	return string(b), err
 }

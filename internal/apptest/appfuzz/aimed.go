@@ -33,11 +33,14 @@ func (s *Step) aimAt(client string) serve.Fault {
 	}
 	f.Client = cmp.Or(client, "*") // clients without an id cannot be told apart
 	// An instance of Kafka Streams has several clients, whose ids share a prefix.
-	if prefix, _, ok := strings.Cut(client, "-StreamThread-"); ok && isOfInstance {
+	if prefix, _, ok := strings.Cut(client, streamThread); ok && isOfInstance {
 		f.Client = prefix + "-*"
 	}
 	return f
 }
+
+// streamThread is in the client ids of Kafka Streams, after the id of the instance.
+const streamThread = "-StreamThread-"
 
 var instanceKinds = []string{serve.StallClient, serve.CutClient, serve.ZombieClient}
 

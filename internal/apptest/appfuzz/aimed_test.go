@@ -11,16 +11,21 @@ import (
 func TestEveryDrawnStepIsValidAndSurvivesItsFile(t *testing.T) {
 	var p profile
 	for api := range weights { // order: the test holds for any
-		p = append(p, apiUse{1, []sourceUse{{Source{api, "my app"}, 5}}})
+		p = append(p, apiUse{weight: 1, sources: []sourceUse{{Source{api, "my app"}, 5}}})
 	}
 	drawn := map[string]bool{}
 	for seed := range uint64(500) {
-		for _, step := range p.draw(seed, time.Minute).Steps {
+		for _, step := range p.draw(seed, &Options{LongestFault: time.Minute, RunsApplication: true}).Steps {
 			drawn[step.kind()] = true
 			read, err := readBack(step)
 			if err != nil || read != step {
 				t.Fatalf("%s is read as %s, error %v", step, read, err)
 			}
+		}
+	}
+	for kind := range ownKinds {
+		if !drawn[kind] {
+			t.Errorf("%s is not drawn", kind)
 		}
 	}
 	for _, kind := range serve.ClientKinds {

@@ -1,77 +1,158 @@
 package appfuzz
 
 import (
+	"fmt"
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim/schedule"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// choice is a fault that seeds draw.
+// choice is a fault that seeds draw. Its step has neither a request nor a duration.
 type choice struct {
 	weight int
-	fault  schedule.Fault
-	aimed  string // in place of fault: a kind of serve.ClientKinds, for the request's sender
+	Step
 }
+
+func atReceiver(kind schedule.Kind, peer string, size int64) Step {
+	return Step{Fault: schedule.Fault{Kind: kind, Target: receiver, Peer: peer, Size: size}}
+}
+
+func atSender(kind string) Step { return Step{Aimed: serve.Fault{Kind: kind, Client: sender}} }
 
 // menu has faults that a correct application survives. None of them changes a clock, a setting or
 // fsynced data.
 var menu = []choice{
-	{4, schedule.Fault{Kind: schedule.Kill, Target: receiver}, ""},
-	{2, schedule.Fault{Kind: schedule.PowerLoss, Target: receiver, Size: 1}, ""},
-	{2, schedule.Fault{Kind: schedule.CleanRestart, Target: receiver}, ""},
-	{2, schedule.Fault{Kind: schedule.Pause, Target: receiver}, ""},
-	{3, schedule.Fault{Kind: schedule.IsolateNodes, Target: receiver}, ""},
-	{1, schedule.Fault{Kind: schedule.Isolate, Target: receiver}, ""},
-	{1, schedule.Fault{Kind: schedule.Delay, Target: receiver, Size: 400_000}, ""},
-	{2, schedule.Fault{Kind: schedule.PartitionTwo, Target: receiver, Peer: schedule.Clients}, ""},
-	{3, schedule.Fault{Kind: schedule.PartitionOne, Target: receiver, Peer: schedule.Clients}, ""},
-	{1, schedule.Fault{Kind: schedule.Reset, Target: receiver, Peer: schedule.Clients}, ""},
-	{2, schedule.Fault{Kind: schedule.Isolate, Target: schedule.Clients}, ""},
-	{weight: 2, aimed: serve.StallClient},
-	{weight: 1, aimed: serve.CutClient},
-	{weight: 3, aimed: serve.ZombieClient},
-	{weight: 4, aimed: serve.FailRequest},
-	{weight: 1, aimed: serve.DelayRequest},
-	{weight: 2, aimed: serve.LoseResponse},
+	{4, atReceiver(schedule.Kill, "", 0)},
+	{2, atReceiver(schedule.PowerLoss, "", 1)},
+	{2, atReceiver(schedule.CleanRestart, "", 0)},
+	{2, atReceiver(schedule.RollingRestart, "", 0)},
+	{2, atReceiver(schedule.Pause, "", 0)},
+	{3, atReceiver(schedule.IsolateNodes, "", 0)},
+	{1, atReceiver(schedule.Isolate, "", 0)},
+	{1, atReceiver(schedule.Delay, "", 400_000)},
+	{2, atReceiver(schedule.PartitionTwo, schedule.Clients, 0)},
+	{3, atReceiver(schedule.PartitionOne, schedule.Clients, 0)},
+	{1, atReceiver(schedule.Reset, schedule.Clients, 0)},
+	{2, Step{Fault: schedule.Fault{Kind: schedule.Isolate, Target: schedule.Clients}}},
+	{2, atSender(serve.StallClient)},
+	{1, atSender(serve.CutClient)},
+	{3, atSender(serve.ZombieClient)},
+	{5, atSender(serve.FailRequest)},
+	{1, atSender(serve.DelayRequest)},
+	{3, atSender(serve.LoseResponse)},
+	{1, Step{Own: Outage}},
+	{1, Step{Own: BrokerStaysDown}},
+	{3, Step{Own: MoveLeaders}},
+	{8, Step{Own: KillInstance}},
+	{4, Step{Own: PauseInstance}},
+	{2, Step{Own: StopInstance}},
+	{2, Step{Own: RestartInstance}},
+	{2, Step{Own: AddInstance}},
+	{1, Step{Own: MorePartitions}},
+}
+
+// checkKinds rejects a name that is not the kind of a fault that seeds draw.
+func checkKinds(names []string) error {
+	var kinds []string
+	for _, c := range menu {
+		kinds = append(kinds, c.kind())
+	}
+	slices.Sort(kinds)
+	for _, name := range names {
+		if !slices.Contains(kinds, name) {
+			return fmt.Errorf("seeds draw no fault %q; they draw %s", name,
+				strings.Join(slices.Compact(kinds), ", "))
+		}
+	}
+	return nil
 }
 
 const maxSteps = 6
 
 // draw returns the plan of a seed. It depends only on its arguments and on the profile.
-func (p profile) draw(seed uint64, longest time.Duration) Plan {
+func (p profile) draw(seed uint64, o *Options) Plan {
 	r := virtual.Rand(seed, "application/faults")
 	plan := Plan{Seed: seed}
-	for range 2 + r.IntN(maxSteps-1) {
-		use := weighted(r, p, func(u apiUse) int { return u.weight })
-		source := use.sources[r.IntN(len(use.sources))]
-		step := Step{Source: source.Source, Number: 1 + int(r.Float64()*float64(source.requests))}
-		c := weighted(r, menu, func(c choice) int {
-			if !isFairAt(step.API, c.aimed) {
-				return 0
-			}
-			return c.weight
+	for i := range 2 + r.IntN(maxSteps-1) {
+		var place Step
+		if i > 0 && r.IntN(3) == 0 {
+			place = p.drawSequel(r, &plan.Steps[i-1])
+		} else {
+			use := weighted(r, p, func(u apiUse) int { return u.weight })
+			source := use.sources[r.IntN(len(use.sources))]
+			place = Step{Source: source.Source, Number: 1 + int(r.Float64()*float64(source.requests))}
+		}
+		choices := slices.DeleteFunc(slices.Clone(menu), func(c choice) bool {
+			return !isFairAt(place.API, c.Aimed.Kind) || !p.allows(&c.Step, o)
 		})
-		if step.Fault = c.fault; c.aimed != "" {
-			step.Aimed = drawAimed(r, step.API, c.aimed)
+		if len(choices) == 0 {
+			break
 		}
-		if d := drawDuration(r, longest); step.Fault.Kind != schedule.Reset {
-			step.Fault.For = d
+		step := weighted(r, choices, func(c choice) int { return c.weight }).Step
+		step.Source, step.Number, step.IsSequel = place.Source, place.Number, place.IsSequel
+		if step.isAimed() {
+			step.Aimed = drawAimed(r, step.API, step.Aimed.Kind)
 		}
-		if c.aimed == serve.ZombieClient { // the group needs time to move on
-			step.Fault.For = max(step.Fault.For, (longest / 2).Round(time.Millisecond))
-		}
+		step.Fault.For = step.drawDuration(r, o)
 		plan.Steps = append(plan.Steps, step)
 	}
 	return plan
 }
 
+// allows reports whether seeds may draw a kind of fault for this application.
+func (p profile) allows(s *Step, o *Options) bool {
+	hasGroup := p.uses(kmsg.JoinGroup, kmsg.ConsumerGroupHeartbeat, kmsg.ShareGroupHeartbeat,
+		kmsg.StreamsGroupHeartbeat)
+	switch {
+	case slices.Contains(o.Without, s.kind()), s.needsApplication() && !o.RunsApplication:
+		return false
+	case s.Own == AddInstance: // without a group, two instances would read the same partitions
+		return hasGroup
+	case s.Own == MorePartitions: // Kafka Streams stops: its internal topics no longer fit
+		return !slices.ContainsFunc(p, apiUse.isOfStreams) && (hasGroup || !p.uses(kmsg.Fetch))
+	}
+	return true
+}
+
+// recoveryAPIs are the requests with which a client finds its way back after a fault.
+var recoveryAPIs = []kmsg.Key{
+	kmsg.Metadata, kmsg.FindCoordinator, kmsg.InitProducerID, kmsg.JoinGroup, kmsg.SyncGroup,
+	kmsg.OffsetFetch, kmsg.ListOffsets,
+}
+
+// drawSequel draws the request of a fault that follows another one: the retry of that fault's
+// request, or a request of the recovery.
+func (p profile) drawSequel(r *rand.Rand, first *Step) Step {
+	sequel := Step{Source: first.Source, Number: 1, IsSequel: true}
+	recovery := slices.DeleteFunc(slices.Clone(p), func(u apiUse) bool {
+		return !slices.Contains(recoveryAPIs, u.sources[0].API)
+	})
+	if len(recovery) > 0 && r.IntN(2) == 0 {
+		sequel.Source = Source{API: recovery[r.IntN(len(recovery))].sources[0].API}
+	}
+	return sequel
+}
+
 // drawDuration draws from below to above the timeouts that an application may have.
-func drawDuration(r *rand.Rand, longest time.Duration) time.Duration {
+func (s *Step) drawDuration(r *rand.Rand, o *Options) time.Duration {
 	parts := []time.Duration{30, 10, 3, 2, 1, 1}
-	return max((longest / parts[r.IntN(len(parts))]).Round(time.Millisecond), time.Millisecond)
+	part := parts[r.IntN(len(parts))]
+	switch kind := s.kind(); {
+	case s.Own != "" && !ownKinds[s.Own].hasDuration, kind == schedule.Reset.String():
+		return 0
+	case kind == Outage:
+		return max(o.OutageFor, o.LongestFault)
+	case kind == serve.ZombieClient, kind == PauseInstance, kind == AddInstance,
+		kind == schedule.RollingRestart.String():
+		part = min(part, 2) // the group, or the cluster, needs time to move on
+	}
+	return max((o.LongestFault / part).Round(time.Millisecond), time.Millisecond)
 }
 
 func weighted[T any](r *rand.Rand, all []T, weight func(T) int) T {

@@ -20,6 +20,11 @@ type File struct {
 	Name string
 	Runs int // how often a replay runs the plan
 	Plan
+	// IsKnown: the file is not replayed, and a failure with its cause does not fail the search.
+	IsKnown bool
+
+	symptom   string // of its failure; may be empty
+	knownText string // see cause.text
 }
 
 const (
@@ -63,7 +68,7 @@ func ReadFile(name string) (File, error) {
 			return f, fmt.Errorf("%s:%d: %w", name, i+1, err)
 		}
 	}
-	if len(f.Steps) == 0 {
+	if len(f.Steps) == 0 && f.knownText == "" {
 		return f, fmt.Errorf("%s has no fault", name)
 	}
 	return f, nil
@@ -71,10 +76,17 @@ func ReadFile(name string) (File, error) {
 
 func (f *File) parseLine(verb string, words []string) (err error) {
 	switch value := strings.Join(words, " "); verb {
-	case "at":
+	case "at", "then":
 		step, err := parseStep(words)
+		if step.IsSequel = verb == "then"; step.IsSequel && f.Steps == nil {
+			return errors.New(`"then" needs a fault in an earlier line`)
+		}
 		f.Steps = append(f.Steps, step)
 		return err
+	case "symptom":
+		f.symptom = value
+	case "known":
+		f.IsKnown, f.knownText = true, value
 	case "seed":
 		if f.Seed, err = strconv.ParseUint(value, 10, 64); err != nil {
 			return fmt.Errorf("seed %q is not a number", value)
@@ -84,20 +96,22 @@ func (f *File) parseLine(verb string, words []string) (err error) {
 			return fmt.Errorf("runs %q: must be between 1 and %d", value, maxRuns)
 		}
 	default:
-		return fmt.Errorf("a line of a regression file starts with seed, runs or at, not %q", verb)
+		return fmt.Errorf("a line of a regression file starts with seed, runs, at, then, symptom "+
+			"or known, not %q", verb)
 	}
 	return nil
 }
 
-// save writes a regression file, and returns its name. The same faults get the same name.
+// save writes a regression file, and returns its name. The same failure gets the same name.
 func save(dir, test string, p Plan, f *Failure) (name string, err error) {
 	steps := ""
 	for _, step := range p.Steps {
 		steps += step.String() + "\n"
 	}
-	text := fmt.Sprintf("# %s: %s\n# %s\nseed %d\nruns %d\n%s", safetext.Line(test),
-		safetext.Line(f.Reason), f.Reproduced, p.Seed, runsFor(f.Reproduced), steps)
-	sum := sha256.Sum256([]byte(steps))
+	text := fmt.Sprintf("# %s\n# %s\nsymptom %s\nseed %d\nruns %d\n%s",
+		safetext.Line(withoutLocalPaths(test+": "+f.Reason)), f.Reproduced,
+		quoteWord(f.cause.symptom), p.Seed, runsFor(f.Reproduced), steps)
+	sum := sha256.Sum256([]byte(f.cause.symptom + steps))
 	name = filepath.Join(dir, fmt.Sprintf("%s-%x%s", p.Steps[0].kind(), sum[:4], extension))
 	if err = os.MkdirAll(dir, 0o755); err == nil {
 		err = os.WriteFile(name, []byte(text), 0o644)

@@ -18,10 +18,15 @@ const sparedPrefix = "lockstep"
 // injector counts the requests of one run, and begins the faults of its plan. It implements
 // serve.Observer. Its fields may be read after the cluster has stopped.
 type injector struct {
+	plan     []Step
 	pending  []Step
-	injected []Step
+	injected []Step // in the order in which they began, but a sequel follows its step directly
 	activity activity
 	err      error // of a step that does not fit the cluster
+
+	application Application // nil if the test runs the application itself
+	// sequelStarts has, by a sequel's index, the count of its source when the step before it began.
+	sequelStarts map[int]int
 
 	isHealed bool // the test has healed all faults, so no further fault begins
 	// isRecovering: a broker has lost power, and the cluster has not been healthy since.
@@ -29,7 +34,14 @@ type injector struct {
 }
 
 func newInjector(p Plan) *injector {
-	return &injector{pending: slices.Clone(p.Steps), activity: newActivity()}
+	in := &injector{
+		plan: p.Steps, pending: slices.Clone(p.Steps), activity: newActivity(),
+		sequelStarts: map[int]int{},
+	}
+	for i := range in.pending {
+		in.pending[i].index = i
+	}
+	return in
 }
 
 // OnHealAll implements serve.Observer.
@@ -39,24 +51,49 @@ func (in *injector) OnHealAll() { in.isHealed = true }
 // of its source.
 func (in *injector) OnRequest(l *simrun.Live, broker int32, frame []byte) (begin []serve.Fault) {
 	from, ok := sourceOf(frame)
-	if !ok || in.isHealed || strings.HasPrefix(from.Client, sparedPrefix) {
+	if !ok || in.isHealed || IsSpared(from.Client) {
 		return nil
 	}
 	in.activity.add(from)
 	in.pending = slices.DeleteFunc(in.pending, func(s Step) bool {
-		isDue := s.API == from.API && (s.Client == "" || s.Client == from.Client) &&
-			in.activity.counts[s.Source] >= s.Number
-		if isDue && s.isAimed() {
-			begin, in.injected = append(begin, s.aimAt(from.Client)), append(in.injected, s)
-			return true
-		}
-		if !isDue || !in.isFair(l, &s.Fault) {
+		if !in.isDue(&s, from) || !s.isAimed() && !in.isFair(l, &s, broker) {
 			return false
 		}
-		in.begin(l, s, broker)
+		if s.isAimed() {
+			begin = append(begin, s.aimAt(from.Client))
+		}
+		hasBegun, err := in.begin(l, &s, broker)
+		if err != nil {
+			in.err = fmt.Errorf("%s: %w", s, err)
+		}
+		if hasBegun {
+			in.addInjected(s)
+		}
 		return true
 	})
 	return begin
+}
+
+// IsSpared reports whether the requests of a client id trigger no fault.
+func IsSpared(client string) bool { return strings.HasPrefix(client, sparedPrefix) }
+
+func (in *injector) isDue(s *Step, from Source) bool {
+	before, hasStart := in.sequelStarts[s.index]
+	return s.API == from.API && (s.Client == "" || s.Client == from.Client) &&
+		(hasStart || !s.IsSequel) && in.activity.counts[s.Source] >= before+s.Number
+}
+
+// addInjected lists a step that has begun, and starts to count the requests for its sequel.
+func (in *injector) addInjected(s Step) {
+	s.began = in.activity.counts[s.Source]
+	at := len(in.injected)
+	if s.IsSequel {
+		at = 1 + slices.IndexFunc(in.injected, func(t Step) bool { return t.index == s.index-1 })
+	}
+	in.injected = slices.Insert(in.injected, at, s)
+	if next := s.index + 1; next < len(in.plan) && in.plan[next].IsSequel {
+		in.sequelStarts[next] = in.activity.counts[in.plan[next].Source]
+	}
 }
 
 // sourceOf reads a request's header.
@@ -65,40 +102,56 @@ func sourceOf(frame []byte) (s Source, ok bool) {
 	return Source{h.API, h.Client}, ok
 }
 
-// begin injects a step's fault.
-func (in *injector) begin(l *simrun.Live, s Step, broker int32) {
-	f := s.Fault
-	for _, host := range []*string{&f.Target, &f.Peer} {
-		if *host == receiver {
-			*host = schedule.NodeName(broker)
+// begin injects a step's fault, and reports whether it has changed anything.
+func (in *injector) begin(l *simrun.Live, s *Step, broker int32) (hasBegun bool, err error) {
+	var faults []schedule.Fault
+	switch {
+	case s.isAimed():
+		return true, nil // the server begins it
+	case s.needsApplication():
+		return in.application.Strike(l, s.Own, s.Fault.For)
+	case s.Own != "":
+		faults = ownKinds[s.Own].faults(l, s, broker)
+	default:
+		faults = []schedule.Fault{s.Fault}
+	}
+	for _, f := range faults {
+		for _, host := range []*string{&f.Target, &f.Peer} {
+			if *host == receiver {
+				*host = schedule.NodeName(broker)
+			}
+		}
+		switch strike, err := l.Strike(f); {
+		case err != nil:
+			return false, err
+		case strike != nil && (strike.Held != nil || strike.Refused): // it has changed nothing
+			_ = l.End(strike) // a cluster that has failed reports that when it is stopped
+		default:
+			hasBegun = true
+			in.isRecovering = in.isRecovering || f.Kind == schedule.PowerLoss
 		}
 	}
-	switch strike, err := l.Strike(f); {
-	case err != nil:
-		in.err = fmt.Errorf("%s: %w", s, err)
-	case strike != nil && (strike.Held != nil || strike.Refused): // it has changed nothing
-		_ = l.End(strike) // a cluster that has failed reports that when it is stopped
-	default:
-		in.injected = append(in.injected, s)
-		in.isRecovering = in.isRecovering || f.Kind == schedule.PowerLoss
-	}
+	return hasBegun, nil
 }
 
 // isFair reports whether every record that was acknowledged with acks=all survives a fault that
 // begins now. Only a power loss destroys data. So it needs a healthy cluster with another copy of
-// each partition, and no other broker fails until the cluster is healthy again.
-func (in *injector) isFair(l *simrun.Live, f *schedule.Fault) bool {
-	if isOfClients(f) {
+// each partition, and no other broker fails until the cluster is healthy again. A broker stays down
+// only if the others can do its work.
+func (in *injector) isFair(l *simrun.Live, s *Step, broker int32) bool {
+	if isOfClients(&s.Fault) || s.needsApplication() {
 		return true
 	}
-	if f.Kind != schedule.PowerLoss && !in.isRecovering {
+	losesPower := s.kind() == schedule.PowerLoss.String()
+	if !losesPower && s.Own != BrokerStaysDown && !in.isRecovering {
 		return true
 	}
 	if !isHealthy(l) {
 		return false
 	}
 	in.isRecovering = false
-	return f.Kind != schedule.PowerLoss || isReplicated(l)
+	return (!losesPower || isReplicated(l)) &&
+		(s.Own != BrokerStaysDown || canSpareBroker(l, broker))
 }
 
 // isOfClients reports whether a fault leaves the brokers and the links between them alone.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/serve"
 	simrun "github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
@@ -29,8 +30,9 @@ func newBench(t *testing.T, replicas int, lines ...string) *bench {
 	t.Cleanup(live.Close)
 	var p Plan
 	for _, line := range lines {
+		line, isSequel := strings.CutPrefix(line, "then ")
 		step, err := parseStep(strings.Fields(line))
-		if err != nil {
+		if step.IsSequel = isSequel; err != nil {
 			t.Fatal(err)
 		}
 		p.Steps = append(p.Steps, step)
@@ -86,4 +88,61 @@ func TestPowerLossOverlapsNoOtherBrokerFault(t *testing.T) {
 func TestPowerLossSparesAnOnlyReplica(t *testing.T) {
 	b := newBench(t, 1, "Produce 1 fault kind=power-loss target=receiver size=1 for=1s")
 	b.produce("app", 1, 0)
+}
+
+func TestSequelCountsRequestsFromTheFaultBeforeIt(t *testing.T) {
+	b := newBench(t, 3, "Produce 3 fault kind=lose-response client=sender for=1s",
+		"then Produce 2 fault kind=kill target=receiver for=1s",
+		"Produce 4 fault kind=cut-client client=sender for=1s")
+	for _, want := range []int{0, 0, 1, 2, 3} {
+		b.produce("app", 1, want)
+	}
+	if b.injected[1].kind() != "kill" {
+		t.Errorf("the sequel does not follow its fault: %v", b.injected)
+	}
+	alone := without(b.injected, 0, 1)[0].String()
+	if !strings.HasPrefix(alone, "at Produce 5 ") {
+		t.Errorf("without the fault before it, the sequel is %s", alone)
+	}
+}
+
+func (b *bench) brokersUp() (n int) {
+	for _, node := range b.live.Cluster().Machines {
+		if node.Up() {
+			n++
+		}
+	}
+	return n
+}
+
+func TestOutageKillsAllBrokersForItsDuration(t *testing.T) {
+	b := newBench(t, 3, "Produce 1 fault kind=outage for=1m")
+	b.produce("app", 1, 1)
+	if b.pass(59 * time.Second); b.brokersUp() != 0 {
+		t.Errorf("%d brokers are up", b.brokersUp())
+	}
+	if b.pass(30 * time.Second); !isHealthy(b.live) {
+		t.Errorf("after the outage, %s", b.live.Cluster().Ailment())
+	}
+}
+
+func TestBrokerStaysDownOnlyIfTheOthersSuffice(t *testing.T) {
+	const line = "Produce 1 fault kind=broker-stays-down"
+	newBench(t, 1, line).produce("app", 1, 0)
+	b := newBench(t, 3, line, line)
+	b.produce("app", 1, 1)
+	b.pass(5 * time.Minute)
+	if b.produce("app", 2, 1); b.brokersUp() != 2 {
+		t.Errorf("%d brokers are up", b.brokersUp())
+	}
+}
+
+func TestLeadersMoveWithoutACrash(t *testing.T) {
+	b := newBench(t, 3, "Produce 1 fault kind=move-leaders")
+	c, p := b.live.Cluster(), event.Partition{Topic: "t"}
+	first := c.Leader(p).ID
+	b.produce("app", first, 1)
+	if b.pass(time.Second); c.Leader(p).ID == first || b.brokersUp() != 3 {
+		t.Errorf("broker %d leads after %d, and %d are up", c.Leader(p).ID, first, b.brokersUp())
+	}
 }

@@ -15,6 +15,9 @@ var (
 	// assertion is the message of a failed assertion of JUnit, AssertJ, Python or Node.js.
 	assertion = regexp.MustCompile(`(?m)\b(?:Assertion(?:Failed)?Error|ComparisonFailure)` +
 		`(?: \[ERR_ASSERTION\])?:\s+(\S.*)|^E +(assert .*)`)
+	// crash is the line of a panic of Go, or of an uncaught exception of Java, Python or Node.js.
+	crash = regexp.MustCompile(`(?m)^(panic: .*)|^(?:Exception in thread ".*?" |E +)?` +
+		`((?:\w+\.)*\w*(?:Error|Exception): .*)`)
 )
 
 // withoutFrameworkFrames shortens JVM stack traces. One of JUnit has some 70 frames, which would
@@ -23,14 +26,25 @@ func withoutFrameworkFrames(output string) string {
 	return frameworkFrame.ReplaceAllString(output, "")
 }
 
-// WithAssertion adds to a command's exit status the first failed assertion in its output.
+// WithAssertion adds to a command's exit status the first failed assertion in its output, or else
+// the last crash.
 func WithAssertion(status, output string) string {
-	const most = 160
 	m := assertion.FindStringSubmatch(output)
+	if m == nil {
+		if crashes := crash.FindAllStringSubmatch(output, -1); crashes != nil {
+			m = crashes[len(crashes)-1]
+		}
+	}
 	if m == nil {
 		return status
 	}
-	message := []rune(strings.TrimSpace(m[1] + m[2]))
+	return WithMessage(status, m[1]+m[2])
+}
+
+// WithMessage adds a line of a command's output to its exit status.
+func WithMessage(status, line string) string {
+	const most = 160
+	message := []rune(strings.TrimSpace(line))
 	if len(message) > most {
 		message = append(message[:most], '…')
 	}

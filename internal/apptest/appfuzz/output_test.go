@@ -13,6 +13,8 @@ func TestReasonHasTheFailedAssertion(t *testing.T) {
 		"E       assert 1 == 2\n\ntest_a.py:3: AssertionError\n":                   ": assert 1 == 2",
 		"AssertionError [ERR_ASSERTION]: \x1b[2Jgone\n":                            `: \u001b[2Jgone`,
 		"AssertionError: " + strings.Repeat("é", 200):                              ": " + strings.Repeat("é", 160) + "…",
+		"KeyError: 1\n\nDuring handling…\nkafka.errors.KafkaError: fatal\n":        ": kafka.errors.KafkaError: fatal",
+		"panic: nil map\n\ngoroutine 1\n":                                          ": panic: nil map",
 		"connection refused\n":                                                     "",
 	} {
 		if got := WithAssertion("exit status 1", output); got != "exit status 1"+want {

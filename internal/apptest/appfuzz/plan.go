@@ -19,19 +19,39 @@ type Plan struct {
 	Steps []Step
 }
 
+func (p Plan) withSeed(seed uint64) Plan { return Plan{Seed: seed, Steps: p.Steps} }
+
 // Step is a fault that begins just before a request takes effect.
 type Step struct {
 	Source
 	Number int // of the request among those of its source, from 1
-	Fault  schedule.Fault
+	// IsSequel: Number counts only the requests after the begin of the plan's previous step.
+	IsSequel bool
+	Fault    schedule.Fault
 	// Aimed is a fault of a client or of requests, if it has a kind. Its duration is Fault.For, and
 	// the rest of Fault is unused.
 	Aimed serve.Fault
+	// Own is one of ownKinds, or empty. Its duration is Fault.For, too.
+	Own string
+
+	// The injector sets these.
+	index int // in the plan
+	began int // the number of its request among all of its source
+}
+
+// without returns the steps of a run except those from i up to j. A sequel of a removed step keeps
+// the request at which it began.
+func without(steps []Step, i, j int) []Step {
+	rest := slices.Delete(slices.Clone(steps), i, j)
+	if i < len(rest) && i < j && rest[i].IsSequel {
+		rest[i].IsSequel, rest[i].Number = false, max(rest[i].began, 1)
+	}
+	return rest
 }
 
 func (s *Step) isAimed() bool { return s.Aimed.Kind != "" }
 
-func (s *Step) kind() string { return cmp.Or(s.Aimed.Kind, s.Fault.Kind.String()) }
+func (s *Step) kind() string { return cmp.Or(s.Own, s.Aimed.Kind, s.Fault.Kind.String()) }
 
 // Source is the requests of one API from one client id.
 type Source struct {
@@ -48,14 +68,19 @@ func (s Step) String() string {
 	if s.Client != "" {
 		from = " from " + quoteWord(s.Client)
 	}
-	fault := schedule.FormatFault(s.Fault)
+	verb, fault := "at", schedule.FormatFault(s.Fault)
+	if s.IsSequel {
+		verb = "then"
+	}
 	if s.isAimed() {
 		fault = s.formatAimed()
+	} else if s.Own != "" {
+		fault = s.formatOwn()
 	}
-	return fmt.Sprintf("at %s %d%s fault %s", s.API.Name(), s.Number, from, fault)
+	return fmt.Sprintf("%s %s %d%s fault %s", verb, s.API.Name(), s.Number, from, fault)
 }
 
-// parseStep reads the words after "at".
+// parseStep reads the words after "at" or "then".
 func parseStep(words []string) (s Step, err error) {
 	if len(words) > 3 && words[2] == "from" {
 		s.Client = words[3]
@@ -72,6 +97,10 @@ func parseStep(words []string) (s Step, err error) {
 	}
 	if slices.ContainsFunc(words[3:], isAimedKind) {
 		err = s.parseAimed(words[3:])
+		return s, err
+	}
+	if slices.ContainsFunc(words[3:], isOwnKind) {
+		err = s.parseOwn(words[3:])
 		return s, err
 	}
 	s.Fault, err = schedule.ParseFault(words[3:])

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -16,7 +17,7 @@ var weights = map[kmsg.Key]int{
 	kmsg.AddPartitionsToTxn: 1, kmsg.AddOffsetsToTxn: 1, kmsg.InitProducerID: 1,
 	kmsg.JoinGroup: 1, kmsg.SyncGroup: 1, kmsg.OffsetFetch: 1, kmsg.ListOffsets: 1,
 	kmsg.Heartbeat: 1, kmsg.ConsumerGroupHeartbeat: 1, kmsg.ShareGroupHeartbeat: 1,
-	kmsg.StreamsGroupHeartbeat: 1,
+	kmsg.StreamsGroupHeartbeat: 1, kmsg.Metadata: 1, kmsg.FindCoordinator: 1,
 }
 
 // activity counts the requests of one run.
@@ -53,10 +54,31 @@ func (a *activity) requests(s Source) int { return cmp.Or(a.busy[s], a.counts[s]
 // profile is where an application is active, by API.
 type profile []apiUse
 
+func (p profile) uses(apis ...kmsg.Key) bool {
+	return slices.ContainsFunc(p, func(u apiUse) bool {
+		return slices.Contains(apis, u.sources[0].API)
+	})
+}
+
+// hasWork reports whether the application does more than look for brokers.
+func (p profile) hasWork() bool {
+	return slices.ContainsFunc(p, func(u apiUse) bool {
+		return u.sources[0].API != kmsg.Metadata && u.sources[0].API != kmsg.FindCoordinator
+	})
+}
+
 // apiUse is the sources of one API's requests.
 type apiUse struct {
 	weight  int
 	sources []sourceUse
+	clients []string // of the first run, also those with random ids
+}
+
+// isOfStreams reports whether Kafka Streams sends some of the requests.
+func (u apiUse) isOfStreams() bool {
+	return slices.ContainsFunc(u.clients, func(id string) bool {
+		return strings.Contains(id, streamThread)
+	})
 }
 
 type sourceUse struct {
@@ -71,6 +93,9 @@ func newProfile(a, b *activity) (p profile) {
 		use, all := apiUse{weight: weights[api]}, Source{API: api}
 		unnamed := a.counts[all]
 		for s, n := range a.counts { // order: sorted below
+			if s.API == api {
+				use.clients = append(use.clients, s.Client)
+			}
 			if s.API == api && s != all && b.counts[s] > 0 {
 				use.sources = append(use.sources, sourceUse{s, min(a.requests(s), b.requests(s))})
 				unnamed -= n

@@ -1,15 +1,12 @@
 package appfuzz
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/lockstep/lockstep/internal/apptest/timeline"
-	"github.com/lockstep/lockstep/sim/schedule"
 )
 
 // Verdict is the conclusion of a search.
@@ -33,6 +30,21 @@ type Result struct {
 	// Outdated are regression files that passed, but with a fault that began in none of the runs.
 	Outdated []string `json:"outdatedFiles,omitempty"`
 	Failure  *Failure `json:"failure,omitempty"`
+	// Further are the failures after the first one, each with another cause.
+	Further []*Failure `json:"furtherFailures,omitempty"`
+	// Known has the regression files that are marked as known, and how many seeds failed like each.
+	Known map[string]int `json:"knownFailures,omitempty"`
+	// SeedsWithoutFaults passed, but none of their faults began. Seeds does not count them.
+	SeedsWithoutFaults int `json:"seedsWithoutFaults,omitempty"`
+	Restarts           int `json:"restarts,omitempty"` // of instances that exited, in all seeds
+}
+
+// Failures are the first failure and the further ones.
+func (r *Result) Failures() []*Failure {
+	if r.Failure == nil {
+		return nil
+	}
+	return append([]*Failure{r.Failure}, r.Further...)
 }
 
 // Failure is the smallest failed run.
@@ -46,46 +58,37 @@ type Failure struct {
 	File         string   `json:"file,omitempty"`
 	IsRegression bool     `json:"regression"` // File existed before
 	Recording    string   `json:"recording,omitempty"`
-	Output       string   `json:"output"`
+	Output       string   `json:"output"`               // its end
+	OutputFile   string   `json:"outputFile,omitempty"` // has all of it
+	Report       string   `json:"report,omitempty"`     // an HTML file
+	OtherSeeds   []uint64 `json:"otherSeeds,omitempty"` // that failed with the same cause
+	Restarts     int      `json:"restarts,omitempty"`   // of instances that exited by themselves
+	// Fate is what happened to the record that Reason names.
+	Fate timeline.Timeline `json:"fate,omitempty"`
 	// Timeline is the lines of the recording's timeline that most likely explain the failure.
 	Timeline timeline.Timeline `json:"timeline,omitempty"`
 
-	recording *schedule.Schedule
+	outcome Outcome
+	cause   cause
 }
 
 // Rate is how many of some runs failed.
 type Rate struct {
 	Failed int `json:"failed"`
 	Runs   int `json:"runs"`
+	// FailedOtherwise are further runs that failed, but with another symptom.
+	FailedOtherwise int `json:"failedOtherwise,omitempty"`
 }
 
 func (r Rate) String() string {
 	if r.Runs == 0 {
 		return "It was not run again, so it may not reproduce."
 	}
-	return fmt.Sprintf("It failed again in %d of %s.", r.Failed, count(r.Runs, "run"))
-}
-
-// KeepRecording writes the failed run's recording into a directory, by default the temporary one.
-// It also replays the recording for the failure's Timeline.
-func (f *Failure) KeepRecording(dir string) error {
-	if f.recording == nil {
-		return nil
+	text := fmt.Sprintf("It failed again in %d of %s.", r.Failed, count(r.Runs, "run"))
+	if r.FailedOtherwise > 0 {
+		text += fmt.Sprintf(" %s failed in another way.", count(r.FailedOtherwise, "run"))
 	}
-	file, err := os.CreateTemp(dir, "lockstep-recording-*.txt")
-	if err != nil {
-		return err
-	}
-	_, err = file.WriteString(f.recording.String())
-	if closeErr := file.Close(); err == nil {
-		err = closeErr
-	}
-	if err == nil {
-		f.Recording = file.Name()
-	}
-	lines, replayErr := timeline.Of(f.recording, nil)
-	f.Timeline = lines.Highlights()
-	return cmp.Or(err, replayErr)
+	return text
 }
 
 // String is the report for the user.
@@ -94,8 +97,20 @@ func (r *Result) String() string {
 	for _, name := range r.Outdated {
 		fmt.Fprintf(&b, "warning: %s may be outdated: one of its faults never began\n", name)
 	}
+	if r.SeedsWithoutFaults > 0 {
+		fmt.Fprintf(&b, "warning: no fault began in %s, which did not count as passed\n",
+			count(r.SeedsWithoutFaults, "seed"))
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Known)) {
+		fmt.Fprintf(&b, "known: %s was skipped, and explains %s\n", name,
+			count(r.Known[name], "failed seed"))
+	}
 	if r.Failure != nil {
 		r.Failure.write(&b, r.Verdict)
+		for i, f := range r.Further {
+			fmt.Fprintf(&b, "\nFailure %d of %d: ", i+2, len(r.Further)+1)
+			f.write(&b, Failed)
+		}
 		return b.String()
 	}
 	if r.Seeds == 0 && r.Replayed > 0 { // only the faults of seeds are counted
@@ -111,6 +126,10 @@ func (r *Result) String() string {
 		count(r.Seeds, "seed"), count(total, "fault"))
 	if total > 0 {
 		fmt.Fprintf(&b, "faults: %s\n", strings.Join(kinds, ", "))
+	}
+	if r.Restarts > 0 {
+		fmt.Fprintf(&b, "instances exited by themselves and were restarted: %s\n",
+			count(r.Restarts, "time"))
 	}
 	return b.String()
 }
@@ -128,17 +147,22 @@ func (f *Failure) write(b *strings.Builder, v Verdict) {
 	for _, line := range f.Faults {
 		fmt.Fprintf(b, "    %s\n", line)
 	}
-	if output := strings.TrimRight(f.Output, "\r\n"); output != "" && output != f.Reason {
+	output := strings.TrimRight(f.Output, "\r\n")
+	if output != "" && output != f.Reason && f.Fate == nil { // a fate says more, in fewer lines
 		b.WriteString("Its output:\n")
 		for line := range strings.SplitSeq(output, "\n") {
 			fmt.Fprintf(b, "    %s\n", strings.TrimRight(line, "\r"))
 		}
 	}
-	if len(f.Timeline) > 0 {
-		b.WriteString("From the timeline of this run:\n")
-		for _, line := range f.Timeline.Strings() {
-			fmt.Fprintf(b, "  %s\n", line)
-		}
+	writeLines(b, "What happened to the record:", f.Fate)
+	writeLines(b, "From the timeline of this run:", f.Timeline)
+	if f.Restarts > 0 {
+		fmt.Fprintf(b, "Instances exited by themselves and were restarted: %s\n",
+			count(f.Restarts, "time"))
+	}
+	if len(f.OtherSeeds) > 0 {
+		fmt.Fprintf(b, "Seeds that failed in the same way with such faults: %s\n",
+			strings.Trim(fmt.Sprint(f.OtherSeeds), "[]"))
 	}
 	switch {
 	case v == FailsWithoutFaults:
@@ -153,19 +177,33 @@ func (f *Failure) write(b *strings.Builder, v Verdict) {
 			fmt.Fprintf(b, "Saved as a regression test: %s\n", f.File)
 		}
 	}
-	if f.Recording != "" {
-		fmt.Fprintf(b, "See what happened: lockstep explain %s\n", f.Recording)
+	for _, file := range [][2]string{
+		{"All output:", f.OutputFile}, {"Open in a browser:", f.Report},
+		{"See what happened: lockstep explain", f.Recording},
+	} {
+		if file[1] != "" {
+			fmt.Fprintln(b, file[0], file[1])
+		}
 	}
 }
 
-// MaxOutput is how many bytes of a run's output a report has at most.
-const MaxOutput = 16 << 10
+func writeLines(b *strings.Builder, title string, t timeline.Timeline) {
+	if len(t) > 0 {
+		fmt.Fprintln(b, title)
+	}
+	for _, line := range t.Strings() {
+		fmt.Fprintf(b, "  %s\n", line)
+	}
+}
+
+// maxShown is how many bytes of a run's output a report has at most.
+const maxShown = 16 << 10
 
 // tail is the end of a run's output.
 func tail(output string) string {
 	const maxLines = 60
 	output = withoutFrameworkFrames(output)
-	lines := strings.SplitAfter(output[max(len(output)-MaxOutput, 0):], "\n")
+	lines := strings.SplitAfter(output[max(len(output)-maxShown, 0):], "\n")
 	end := strings.Join(lines[max(len(lines)-maxLines-1, 0):], "")
 	if len(end) < len(output) {
 		return "(earlier output omitted)\n" + end

@@ -42,15 +42,28 @@ type Trial struct {
 	Timeout  time.Duration
 	// WaitTimeout is the default timeout of the cluster's waits. It outlasts the faults.
 	WaitTimeout time.Duration
+
+	injector *injector
 }
+
+// Attach has an Application begin the faults of instances. The test calls it before the cluster
+// starts.
+func (t Trial) Attach(a Application) { t.injector.application = a }
+
+// Begun is how many faults have begun. The test calls it on the simulation's loop.
+func (t Trial) Begun() int { return len(t.injector.injected) }
 
 // Outcome is how one run ended.
 type Outcome struct {
-	Failure   string // one line; empty if the test passed
+	Failure string // one line; empty if the test passed
+	// Symptom is equal for failures that are alike. Default: Failure without its numbers.
+	Symptom   string
 	TimedOut  bool
-	Output    string
+	Output    string        // up to MaxKept bytes
 	Took      time.Duration // by the test's clock
 	Recording *schedule.Schedule
+	Restarts  int      // of instances that exited by themselves
+	Reporter  Reporter // may be nil
 }
 
 // Options configure a search.
@@ -66,6 +79,26 @@ type Options struct {
 	Files        []File        // regression files, which run before the seeds
 	Dir          string        // for a new regression file
 	Progress     func(Event)   // called by one goroutine at a time; may be nil
+
+	OutageFor       time.Duration // the duration of an outage, if it exceeds LongestFault
+	Without         []string      // kinds of fault that seeds do not draw
+	RunsApplication bool          // the test calls Trial.Attach
+	KeepGoing       bool          // all files and seeds run, also after a failure
+}
+
+// DefaultOutage outlasts the default session and request timeouts of Kafka's clients.
+const DefaultOutage = time.Minute
+
+// check finds options and regression files that no run can follow.
+func (o *Options) check() error {
+	for _, f := range o.Files {
+		for _, step := range f.Steps {
+			if step.needsApplication() && !o.RunsApplication && !f.IsKnown {
+				return fmt.Errorf("%s: %s needs lockstep test --app", f.Name, step.Own)
+			}
+		}
+	}
+	return checkKinds(o.Without)
 }
 
 // Event reports progress.
@@ -82,6 +115,7 @@ type search struct {
 	Options
 	test   Test
 	usual  time.Duration // the longest run without faults; 0 if there was none
+	known  []knownCause
 	result Result
 }
 
@@ -91,16 +125,20 @@ type run struct {
 	plan     Plan
 	injected []Step // the steps of plan whose faults began
 	activity *activity
+	redraws  int // earlier runs of its seed, in which no fault began
 }
 
 func (r *run) failed() bool { return r.Failure != "" }
 
 // Search runs the test without faults, then with the regression files, then with the seeds, up to
-// the first failure. If ctx ends, it returns what is known by then.
+// the first failure unless KeepGoing is set. If ctx ends, it returns what is known by then.
 func Search(ctx context.Context, test Test, o Options) (*Result, error) {
 	s := &search{Options: o, test: test}
-	s.result.Verdict, s.result.Injected = Passed, map[string]int{}
-	err := s.all(ctx)
+	s.result = Result{Verdict: Passed, Injected: map[string]int{}, Known: map[string]int{}}
+	err := o.check()
+	if err == nil {
+		err = s.all(ctx)
+	}
 	if ctx.Err() != nil && (err == nil || errors.Is(err, ctx.Err())) {
 		if err = nil; s.result.Verdict == Passed {
 			s.result.Verdict = Interrupted
@@ -110,65 +148,68 @@ func Search(ctx context.Context, test Test, o Options) (*Result, error) {
 }
 
 func (s *search) all(ctx context.Context) error {
-	profile, err := s.baseline(ctx)
+	seen, err := s.baseline(ctx)
 	if err != nil || s.result.Failure != nil {
 		return err
 	}
 	for _, f := range s.Files {
-		if err := s.replay(ctx, f); err != nil || s.result.Failure != nil {
+		if f.IsKnown {
+			s.known = append(s.known, knownCause{cause{f.symptom, f.knownText, f.Steps}, f.Name})
+			s.result.Known[f.Name] = 0
+		}
+	}
+	for _, f := range s.Files {
+		if f.IsKnown {
+			continue
+		}
+		if err := s.replay(ctx, f); err != nil || s.result.Failure != nil && !s.KeepGoing {
 			return err
 		}
 	}
 	if s.Seeds == 0 {
 		return nil
 	}
-	if len(profile) == 0 {
+	profile := newProfile(seen[0], seen[1])
+	if !profile.hasWork() {
 		return fmt.Errorf("the test passed, but no client produced, consumed or committed, so "+
 			"there is nothing to inject faults into: check that the application uses this "+
 			"cluster's brokers, and that its client id does not start with %q", sparedPrefix)
 	}
-	found, err := s.seeds(ctx, profile)
-	if found == nil {
-		return err
-	}
-	return s.triage(ctx, found)
+	return s.seeds(ctx, seen[0], profile)
 }
 
 // baseline runs the test without faults. Two runs show which client ids are stable, and whether
 // parallel runs disturb each other.
-func (s *search) baseline(ctx context.Context) (profile, error) {
+func (s *search) baseline(ctx context.Context) (seen []*activity, err error) {
 	s.report(false, "running the test twice without faults")
-	var seen []*activity
 	var usual time.Duration
-	err := s.each(ctx, 2, same(Plan{Seed: s.FirstSeed}), func(r *run) bool {
+	err = s.each(ctx, 2, s.inTurn(Plan{Seed: s.FirstSeed}), func(r *run) bool {
 		if r.failed() {
 			s.fail(FailsWithoutFaults, r)
 		}
 		seen, usual = append(seen, r.activity), max(usual, r.Took, time.Millisecond)
 		return !r.failed()
 	})
-	if err != nil || s.result.Failure != nil {
-		return nil, err
-	}
 	s.usual = usual
-	return newProfile(seen[0], seen[1]), nil
+	return seen, err
 }
 
 // replay runs a regression file as often as the file says.
 func (s *search) replay(ctx context.Context, f File) error {
 	s.report(false, "replaying %s", f.Name)
+	var failure *Failure
 	complete := false
-	err := s.each(ctx, uint64(f.Runs), same(f.Plan), func(r *run) bool {
+	err := s.each(ctx, uint64(f.Runs), s.inTurn(f.Plan), func(r *run) bool {
 		if complete = complete || len(r.injected) == len(f.Steps); r.failed() {
-			s.fail(Failed, r)
-			s.result.Failure.File, s.result.Failure.IsRegression = f.Name, true
+			failure = s.fail(Failed, r)
+			failure.File, failure.IsRegression = f.Name, true
 		}
 		return !r.failed()
 	})
 	if err != nil {
 		return fmt.Errorf("%s: %w", f.Name, err)
 	}
-	if s.result.Failure == nil {
+	if failure == nil {
 		s.result.Replayed++
 		if !complete {
 			s.result.Outdated = append(s.result.Outdated, f.Name)
@@ -177,33 +218,19 @@ func (s *search) replay(ctx context.Context, f File) error {
 	return nil
 }
 
-// seeds returns the first run that fails; nil if all pass.
-func (s *search) seeds(ctx context.Context, p profile) (found *run, err error) {
-	plan := func(i uint64) Plan { return p.draw(s.FirstSeed+i, s.LongestFault) }
-	err = s.each(ctx, s.Seeds, plan, func(r *run) bool {
-		for _, step := range r.injected {
-			s.result.Injected[step.kind()]++
-		}
-		if r.failed() {
-			found = r
-			s.report(false, "seed %d failed with %s: %s", r.plan.Seed,
-				count(len(r.injected), "fault"), r.Failure)
-			return false
-		}
-		s.result.Seeds++
-		s.report(true, "seed %d passed with %s in %s (%d of %d)", r.plan.Seed,
-			count(len(r.injected), "fault"), r.Took.Round(time.Millisecond), s.result.Seeds, s.Seeds)
-		return true
-	})
-	return found, err
+// runner does the run with a number.
+type runner func(ctx context.Context, i uint64) (*run, error)
+
+// inTurn runs some plans in turn.
+func (s *search) inTurn(plans ...Plan) runner {
+	return func(ctx context.Context, i uint64) (*run, error) {
+		return s.once(ctx, plans[i%uint64(len(plans))])
+	}
 }
 
-func same(p Plan) func(uint64) Plan { return func(uint64) Plan { return p } }
-
-// each runs n plans, Workers at a time, and passes the runs to take, one at a time. When take
-// returns false, each cancels the other runs and waits for them.
-func (s *search) each(ctx context.Context, n uint64, plan func(uint64) Plan,
-	take func(*run) bool) error {
+// each does n runs, Workers at a time, and passes them to take, one at a time. When take returns
+// false, each cancels the other runs and waits for them.
+func (s *search) each(ctx context.Context, n uint64, do runner, take func(*run) bool) error {
 	running, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var (
@@ -218,10 +245,10 @@ func (s *search) each(ctx context.Context, n uint64, plan func(uint64) Plan,
 			mu.Lock()
 			defer mu.Unlock()
 			for next < n && running.Err() == nil {
-				p := plan(next)
+				i := next
 				next++
 				mu.Unlock()
-				r, err := s.once(running, p)
+				r, err := do(running, i)
 				mu.Lock()
 				if running.Err() != nil {
 					return // a cancelled run proves nothing
@@ -243,13 +270,18 @@ func (s *search) each(ctx context.Context, n uint64, plan func(uint64) Plan,
 
 func (s *search) once(ctx context.Context, p Plan) (*run, error) {
 	in := newInjector(p)
-	t := Trial{Seed: p.Seed, Observer: in, Timeout: s.timeout(p), WaitTimeout: time.Minute}
+	t := Trial{
+		Seed: p.Seed, Observer: in, Timeout: s.timeout(p), WaitTimeout: time.Minute, injector: in,
+	}
 	for _, step := range p.Steps {
 		t.WaitTimeout += step.Fault.For
 	}
 	out, err := s.test(ctx, t)
 	if err = cmp.Or(err, in.err); err != nil {
 		return nil, err
+	}
+	if out.Failure == "" {
+		out.Recording, out.Reporter = nil, nil
 	}
 	return &run{Outcome: out, plan: p, injected: in.injected, activity: &in.activity}, nil
 }
@@ -267,15 +299,22 @@ func (s *search) timeout(p Plan) time.Duration {
 	return limit.Round(time.Second)
 }
 
-func (s *search) fail(v Verdict, r *run) {
-	s.result.Verdict = v
-	s.result.Failure = &Failure{
+// fail adds a failure to the result. One without faults becomes the first, and decides the verdict.
+func (s *search) fail(v Verdict, r *run) *Failure {
+	f := &Failure{
 		Seed: r.plan.Seed, Reason: r.Failure, Output: tail(r.Output), Faults: []string{},
-		recording: r.Recording,
+		Restarts: r.Restarts, outcome: r.Outcome,
+		cause: cause{symptom: r.symptom(), steps: r.injected},
 	}
 	for _, step := range r.injected {
-		s.result.Failure.Faults = append(s.result.Failure.Faults, step.String())
+		f.Faults = append(f.Faults, step.String())
 	}
+	all := append(s.result.Failures(), f)
+	if v == FailsWithoutFaults {
+		all = append([]*Failure{f}, s.result.Failures()...)
+	}
+	s.result.Verdict, s.result.Failure, s.result.Further = v, all[0], all[1:]
+	return f
 }
 
 func (s *search) report(isDetail bool, format string, args ...any) {

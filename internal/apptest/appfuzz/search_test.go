@@ -32,7 +32,7 @@ func model(fails func(faults []Step) bool) Test {
 
 func has(steps []Step, kind schedule.Kind, atLeast time.Duration) bool {
 	return slices.ContainsFunc(steps, func(s Step) bool {
-		return s.Fault.Kind == kind && s.Fault.For >= atLeast
+		return s.kind() == kind.String() && s.Fault.For >= atLeast
 	})
 }
 
@@ -59,7 +59,7 @@ func TestFailureIsShrunkSavedAndReplayed(t *testing.T) {
 	o := testOptions(t)
 	o.Workers = 3
 	f := mustSearch(t, buggy, o, Failed).Failure
-	if len(f.Faults) != 2 || f.Reproduced != (Rate{10, 10}) || !f.IsShrunk {
+	if len(f.Faults) != 2 || f.Reproduced != (Rate{Failed: 10, Runs: 10}) || !f.IsShrunk {
 		t.Fatalf("%+v", f)
 	}
 	var err error
@@ -90,7 +90,7 @@ func TestRareFailureIsShrunkWithRetriesAndReportedAsRare(t *testing.T) {
 		return kills%2 == 0
 	}), o, Failed).Failure
 	file, err := ReadFile(f.File)
-	if err != nil || len(f.Faults) != 1 || f.Reproduced != (Rate{5, 10}) || file.Runs != 5 {
+	if err != nil || len(f.Faults) != 1 || f.Reproduced != (Rate{Failed: 5, Runs: 10}) || file.Runs != 5 {
 		t.Errorf("%+v, %+v, %v", f, file, err)
 	}
 }
@@ -151,7 +151,7 @@ func TestSeedsDrawFaultsThatEndWhereTheApplicationIsBusy(t *testing.T) {
 	}
 	p := newProfile(record("c-17"), record("c-4"))
 	for seed := range uint64(300) {
-		plan := p.draw(seed, time.Minute)
+		plan := p.draw(seed, &Options{LongestFault: time.Minute})
 		for _, s := range plan.Steps {
 			isKnown := s.Source == Source{API: kmsg.Fetch} || s.Source == Source{kmsg.Produce, "my app\n"}
 			isUnfair := s.Fault.Kind.Has(schedule.BendsClock | schedule.TakesDisk)
@@ -162,7 +162,7 @@ func TestSeedsDrawFaultsThatEndWhereTheApplicationIsBusy(t *testing.T) {
 				t.Fatalf("%s is read as %s, %v", s, read, err)
 			}
 		}
-		if !reflect.DeepEqual(plan, p.draw(seed, time.Minute)) {
+		if !reflect.DeepEqual(plan, p.draw(seed, &Options{LongestFault: time.Minute})) {
 			t.Fatalf("seed %d draws two plans", seed)
 		}
 	}
@@ -172,7 +172,12 @@ func TestRegressionFileErrorsNameTheLine(t *testing.T) {
 	const good = "at produce 2 fault kind=kill target=receiver for=1s"
 	for text, want := range map[string]string{
 		"\ufeff# a comment\r\n\r\n" + good + "\r\n": "",
-		"":                             "has no fault",
+		"":                               "has no fault",
+		"then " + good[3:]:               "an earlier line",
+		"at Produce 1 fault kind=outage": "needs a duration",
+		"at Produce 1 fault kind=move-leaders for=1s": "has no duration",
+		"at Produce 1 fault kind=outage target=n1":    "takes only for=",
+		`known "a text"`:               "",
 		"runs 0":                       ":1: runs",
 		"seed x":                       ":1: seed",
 		"\ncluster brokers=3":          ":2: a line",

@@ -13,6 +13,9 @@ const retries = 3
 // triage shrinks a failure, measures how often it reproduces, and saves it. An interrupted triage
 // saves the smallest failure so far.
 func (s *search) triage(ctx context.Context, found *run) error {
+	if s.KeepGoing {
+		s.report(false, "shrinking the failure of seed %d", found.plan.Seed)
+	}
 	k := &shrinker{search: s, best: found}
 	limited, cancel := context.WithTimeout(ctx, s.ShrinkFor)
 	defer cancel()
@@ -20,6 +23,9 @@ func (s *search) triage(ctx context.Context, found *run) error {
 	isCutShort := limited.Err() != nil
 	if errors.Is(err, limited.Err()) {
 		err = nil
+	}
+	if err == nil && len(k.best.injected) > 0 && s.addToFailure(k.best) {
+		return nil
 	}
 	var reproduced Rate
 	if err == nil && len(k.best.injected) > 0 {
@@ -34,8 +40,7 @@ func (s *search) triage(ctx context.Context, found *run) error {
 		s.fail(FailsWithoutFaults, k.best)
 		return err
 	}
-	s.fail(Failed, k.best)
-	f := s.result.Failure
+	f := s.fail(Failed, k.best)
 	f.FaultsBefore, f.Reproduced, f.IsShrunk = len(found.injected), reproduced, !isCutShort
 	var saveErr error
 	if f.File, saveErr = save(s.Dir, s.Name, k.plan(k.best.injected), f); saveErr != nil {
@@ -55,8 +60,8 @@ func (k *shrinker) plan(steps []Step) Plan { return Plan{Seed: k.best.plan.Seed,
 func (k *shrinker) shrink(ctx context.Context) error {
 	if len(k.best.injected) > 1 {
 		var singles [][]Step
-		for _, step := range k.best.injected {
-			singles = append(singles, []Step{step})
+		for i := range k.best.injected {
+			singles = append(singles, without(k.best.injected[:i+1], 0, i))
 		}
 		k.report(false, "shrinking: trying each of %d faults alone", len(singles))
 		if _, err := k.try(ctx, retries, singles...); err != nil {
@@ -66,7 +71,7 @@ func (k *shrinker) shrink(ctx context.Context) error {
 	for isSmaller := true; isSmaller && len(k.best.injected) > 2; {
 		var smaller [][]Step
 		for i := range k.best.injected {
-			smaller = append(smaller, slices.Delete(slices.Clone(k.best.injected), i, i+1))
+			smaller = append(smaller, without(k.best.injected, i, i+1))
 		}
 		k.report(false, "shrinking: trying without one of %d faults", len(smaller))
 		var err error
@@ -95,11 +100,14 @@ func (k *shrinker) hitOnce(ctx context.Context) error {
 	return nil
 }
 
-// try runs each candidate up to n times, and keeps the first run that fails like the best one: a
-// timeout does not stand for a failed assertion.
+// try runs each candidate up to n times, and keeps the first run that fails like the best one, or
+// without any fault.
 func (k *shrinker) try(ctx context.Context, n int, candidates ...[]Step) (ok bool, err error) {
-	plan := func(i uint64) Plan { return k.plan(candidates[i%uint64(len(candidates))]) }
-	err = k.each(ctx, uint64(n*len(candidates)), plan, func(r *run) bool {
+	var plans []Plan
+	for _, steps := range candidates {
+		plans = append(plans, k.plan(steps))
+	}
+	err = k.each(ctx, uint64(n*len(plans)), k.inTurn(plans...), func(r *run) bool {
 		if ok = k.isAlike(r) || r.failed() && len(r.injected) == 0; ok {
 			k.best = r
 		}
@@ -108,7 +116,7 @@ func (k *shrinker) try(ctx context.Context, n int, candidates ...[]Step) (ok boo
 	return ok, err
 }
 
-func (k *shrinker) isAlike(r *run) bool { return r.failed() && r.TimedOut == k.best.TimedOut }
+func (k *shrinker) isAlike(r *run) bool { return r.failed() && r.symptom() == k.best.symptom() }
 
 // shorten cuts each fault to a quarter while the test then fails in every retry. A duration at the
 // edge of a timeout would reproduce less often.
@@ -136,7 +144,7 @@ func (k *shrinker) shorten(ctx context.Context) error {
 // tryReliably keeps a candidate only if it fails in every retry.
 func (k *shrinker) tryReliably(ctx context.Context, steps []Step) (ok bool, err error) {
 	var last *run
-	err = k.each(ctx, retries, same(k.plan(steps)), func(r *run) bool {
+	err = k.each(ctx, retries, k.inTurn(k.plan(steps)), func(r *run) bool {
 		if last = r; !k.isAlike(r) {
 			last = nil
 		}
@@ -152,9 +160,12 @@ func (k *shrinker) tryReliably(ctx context.Context, steps []Step) (ok bool, err 
 func (k *shrinker) measure(ctx context.Context) (rate Rate, err error) {
 	k.report(false, "running the test %s with %s", count(k.Repeats, "time"),
 		count(len(k.best.injected), "fault"))
-	err = k.each(ctx, uint64(k.Repeats), same(k.plan(k.best.injected)), func(r *run) bool {
+	again := k.inTurn(k.plan(k.best.injected))
+	err = k.each(ctx, uint64(k.Repeats), again, func(r *run) bool {
 		if rate.Runs++; k.isAlike(r) {
 			rate.Failed++
+		} else if r.failed() {
+			rate.FailedOtherwise++
 		}
 		return true
 	})

@@ -35,6 +35,7 @@ var transients = map[kmsg.Key][]transient{
 	},
 	kmsg.Fetch:                  {notLeader, storageError},
 	kmsg.ListOffsets:            {notLeader},
+	kmsg.FindCoordinator:        {unavailable},
 	kmsg.OffsetCommit:           {loading, moved, unavailable, unconfirmed},
 	kmsg.OffsetFetch:            {loading}, // librdkafka 2.16 hangs after NOT_COORDINATOR
 	kmsg.JoinGroup:              {loading, moved, unavailable},
@@ -54,7 +55,8 @@ var transients = map[kmsg.Key][]transient{
 // would move offsets back, and a late EndTxn of an older client would end its next transaction. No
 // application can prevent that.
 var harmlessLate = []kmsg.Key{
-	kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.OffsetFetch, kmsg.Heartbeat,
+	kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.OffsetFetch, kmsg.Heartbeat, kmsg.Metadata,
+	kmsg.FindCoordinator,
 }
 
 // isFairAt reports whether seeds may draw a kind of fault for an API.

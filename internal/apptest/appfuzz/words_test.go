@@ -18,7 +18,9 @@ func readBack(s Step) (Step, error) {
 	if err != nil {
 		return s, err
 	}
-	return parseStep(words[1:])
+	read, err := parseStep(words[1:])
+	read.IsSequel = words[0] == "then"
+	return read, err
 }
 
 func TestHandWrittenFileMayHaveQuotesAndComments(t *testing.T) {

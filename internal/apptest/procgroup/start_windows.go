@@ -36,3 +36,11 @@ func start(cmd *exec.Cmd) (kill, release func(), err error) {
 		_ = cmd.Process.Kill()
 	}, release, nil
 }
+
+// Shell returns the command that runs a line of the system's shell. cmd.exe has its own rules for
+// quotes, so the line is not escaped.
+func Shell(line string) *exec.Cmd {
+	cmd := exec.Command("cmd.exe")
+	cmd.SysProcAttr = &windows.SysProcAttr{CmdLine: `cmd.exe /S /C "` + line + `"`}
+	return cmd
+}

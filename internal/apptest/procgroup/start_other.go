@@ -10,3 +10,6 @@ import (
 func start(*exec.Cmd) (kill, release func(), err error) {
 	return nil, nil, errors.New("this system cannot run commands")
 }
+
+// Shell returns a command that cannot start.
+func Shell(line string) *exec.Cmd { return exec.Command(line) }

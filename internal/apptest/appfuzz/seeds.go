@@ -1,0 +1,104 @@
+package appfuzz
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+)
+
+// redraws is how often a seed is drawn again if none of its faults began.
+const redraws = 2
+
+// knownCause is the cause of a regression file that is marked as known.
+type knownCause struct {
+	cause
+	file string
+}
+
+// seeds runs the seeds, and then shrinks and saves each failure with a new cause. Without KeepGoing
+// the first such failure ends the seeds.
+func (s *search) seeds(ctx context.Context, usual *activity, p profile) error {
+	var failed []*run
+	done := 0
+	seed := func(ctx context.Context, i uint64) (*run, error) {
+		return s.runSeed(ctx, s.FirstSeed+i, usual, p)
+	}
+	err := s.each(ctx, s.Seeds, seed, func(r *run) bool {
+		done++
+		if isNew := s.countSeed(r, done); isNew {
+			failed = append(failed, r)
+		}
+		return s.KeepGoing || failed == nil
+	})
+	for _, r := range failed {
+		if s.result.Verdict != FailsWithoutFaults && !s.addToFailure(r) {
+			err = errors.Join(err, s.triage(ctx, r))
+		}
+	}
+	if err == nil && uint64(s.result.SeedsWithoutFaults) == s.Seeds {
+		return errors.New("no fault began in any seed: the application did not send the " +
+			"requests that it had sent in its runs without faults, or the faults do not fit " +
+			"this cluster")
+	}
+	return err
+}
+
+// runSeed runs a seed's plan. A busy machine makes clients send fewer and larger requests. So if no
+// fault begins, it draws the seed again from the requests that this run has sent, too.
+func (s *search) runSeed(ctx context.Context, seed uint64, usual *activity,
+	p profile) (*run, error) {
+	for attempt := 0; ; attempt++ {
+		r, err := s.once(ctx, p.draw(seed+uint64(attempt)<<32, &s.Options).withSeed(seed))
+		if err != nil {
+			return nil, err
+		}
+		r.redraws = attempt
+		if r.failed() || len(r.injected) > 0 || attempt == redraws || ctx.Err() != nil {
+			return r, nil
+		}
+		if p = newProfile(usual, r.activity); !p.hasWork() {
+			return r, nil
+		}
+	}
+}
+
+// countSeed adds a seed's run to the result. It reports whether the run has failed, and no known
+// cause explains that.
+func (s *search) countSeed(r *run, done int) (isNew bool) {
+	s.result.Runs += r.redraws
+	s.result.Restarts += r.Restarts
+	for _, step := range r.injected {
+		s.result.Injected[step.kind()]++
+	}
+	faults := count(len(r.injected), "fault")
+	known := slices.IndexFunc(s.known, func(k knownCause) bool { return k.explains(r) })
+	switch {
+	case r.failed() && known >= 0:
+		s.result.Known[s.known[known].file]++
+		s.report(false, "seed %d failed as known from %s: %s", r.plan.Seed, s.known[known].file,
+			r.Failure)
+	case r.failed():
+		s.report(false, "seed %d failed with %s: %s", r.plan.Seed, faults, r.Failure)
+		return true
+	case len(r.injected) == 0:
+		s.result.SeedsWithoutFaults++
+		s.report(false, "warning: no fault of seed %d began, so it does not count", r.plan.Seed)
+	default:
+		s.result.Seeds++
+		s.report(true, "seed %d passed with %s in %s (%d of %d)", r.plan.Seed, faults,
+			r.Took.Round(time.Millisecond), done, s.Seeds)
+	}
+	return false
+}
+
+// addToFailure adds a run's seed to the first failure whose cause explains it, if there is one.
+func (s *search) addToFailure(r *run) bool {
+	for _, f := range s.result.Failures() {
+		if f.cause.explains(r) {
+			f.OtherSeeds = append(f.OtherSeeds, r.plan.Seed)
+			return true
+		}
+	}
+	return false
+}

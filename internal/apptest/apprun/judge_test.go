@@ -1,0 +1,91 @@
+package apprun
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// ledgerOf has the records 1 to 4 in the lanes 0, 0, 0 and 1, all below the committed offsets. Each
+// stream is a list of ids; "2x" is record 2 in an aborted transaction.
+func ledgerOf(o Options, streams ...string) *ledger {
+	o.Input, o.Output = "in", "out"
+	l := &ledger{options: &o}
+	for i, lane := range []int{0, 0, 0, 1} {
+		l.items = append(l.items, &item{id: id(i + 1), lane: lane, offset: int64(i), consumedAt: 1})
+	}
+	var outputs []sighting
+	for p, stream := range streams {
+		for offset, word := range strings.Fields(stream) {
+			word, isAborted := strings.CutSuffix(word, "x")
+			n, _ := strconv.Atoi(word)
+			s := sighting{stream: "out-" + strconv.Itoa(p), offset: int64(offset), ids: []id{id(n)}}
+			if isAborted {
+				s.state = aborted
+			}
+			outputs = append(outputs, s)
+		}
+	}
+	l.setOutputs(outputs)
+	return l
+}
+
+func TestOutputIsJudgedByItsGuarantee(t *testing.T) {
+	for _, c := range []struct {
+		expect        Guarantee
+		ordered       bool
+		streams, want string
+	}{
+		{ExactlyOnce, true, "1 4 2 3", ""},
+		{ExactlyOnce, false, "1 2x 2 3 4 99", ""},
+		{ExactlyOnce, false, "1 2 3 | 4 2", "id-000002 is duplicated: it is in out-0@1 and in out-1@1"},
+		{ExactlyOnce, false, "1 2x 3 4", "id-000002 is lost: the group has committed an offset after in-0@1"},
+		{AtLeastOnce, true, "1 2 1 2 3 4", ""},
+		{AtLeastOnce, false, "4", "id-000001 is lost, and so are 2 other records"},
+		{AtLeastOnce, false, "2 1 3 4", ""},
+		{AtLeastOnce, true, "2 1 3 4", "id-000001 is reordered: it precedes id-000002 in in-0"},
+		{AtLeastOnce, true, "3 2 1 | 4", "id-000001 is reordered"},
+		{AtLeastOnce, true, "2 3 | 4 1", ""},
+		{AtLeastOnce, true, "3 1 2 | 1 2 4", ""}, // a second instance repeats 1 and 2
+		{AtMostOnce, true, "1 3", ""},
+		{AtMostOnce, false, "1 1", "id-000001 is duplicated"},
+	} {
+		l := ledgerOf(Options{Expect: c.expect, Ordered: c.ordered}, strings.Split(c.streams, "|")...)
+		got := ""
+		if f := l.judgeSoFar(); f != nil {
+			got = f.reason
+		} else if f := l.lost(); f != nil {
+			got = f.reason
+		}
+		if !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%s, %s: %q, want %q", c.expect, c.streams, got, c.want)
+		}
+	}
+}
+
+func TestProducerOwesOnlyWhatItHasAcknowledged(t *testing.T) {
+	l := ledgerOf(Options{Expect: AtLeastOnce}, "1 4")
+	l.options.Input, l.items[1].consumedAt = Standard, 0
+	if f := l.lost(); f == nil || !strings.HasPrefix(f.reason, "id-000003 is lost: instance-1 has") {
+		t.Errorf("%+v", f)
+	}
+}
+
+func TestCommitsWithoutOutputAreNoProgressIfLossesAreAllowed(t *testing.T) {
+	if l := ledgerOf(Options{Expect: AtMostOnce}); l.progress() != 0 {
+		t.Error("an application that writes nothing would pass")
+	}
+}
+
+func TestStopwatchLeavesOutTheTimeOfABusyMachine(t *testing.T) {
+	var late, starved, idle stopwatch
+	starved.starved = 3 // three threads have waited all the time
+	for range 100 {
+		late.count(100 * tick)
+		starved.count(tick)
+		idle.count(tick)
+	}
+	if idle.counted != 100*tick || late.counted != 200*tick || starved.counted != 10*tick {
+		t.Errorf("idle %s, late %s, starved %s", idle.counted, late.counted, starved.counted)
+	}
+}

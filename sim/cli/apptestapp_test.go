@@ -1,0 +1,193 @@
+//go:build unix
+
+package cli
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// TestApplicationInstance is an instance of the applications of the tests below.
+func TestApplicationInstance(t *testing.T) {
+	kind := os.Getenv("APPLICATION")
+	if kind == "" {
+		return // lockstep test has not started this process
+	}
+	ctx, stop := signal.NotifyContext(t.Context(), syscall.SIGTERM)
+	defer stop()
+	options := []kgo.Opt{
+		kgo.SeedBrokers(strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")...),
+		kgo.ClientID("app"), kgo.DefaultProduceTopic("out"), kgo.ProducerLinger(0),
+		kgo.MetadataMinAge(100 * time.Millisecond),
+	}
+	if strings.HasSuffix(kind, "producer") {
+		produceLines(ctx, must(kgo.NewClient(options...)), kind == "careless-producer")
+		return
+	}
+	client := must(kgo.NewClient(append(options, kgo.ConsumeTopics("in"), kgo.ConsumerGroup("g"),
+		kgo.DisableAutoCommit(), kgo.SessionTimeout(time.Second), kgo.RebalanceTimeout(2*time.Second),
+		kgo.HeartbeatInterval(100*time.Millisecond), kgo.FetchMaxWait(100*time.Millisecond))...))
+	defer client.Close()
+	for ctx.Err() == nil {
+		for _, r := range client.PollRecords(ctx, 1).Records() {
+			if kind == "commit-first" {
+				_ = client.CommitRecords(ctx, r)
+			}
+			if kind == "consumer" {
+				fmt.Printf("%s\n", r.Value)
+			} else if err := client.ProduceSync(t.Context(), kgo.SliceRecord(r.Value)).FirstErr(); err != nil {
+				panic(err)
+			}
+			if kind != "commit-first" {
+				_ = client.CommitRecords(t.Context(), r)
+			}
+		}
+	}
+}
+
+func produceLines(ctx context.Context, client *kgo.Client, isCareless bool) {
+	go func() {
+		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+			err := client.ProduceSync(ctx, kgo.StringRecord(lines.Text())).FirstErr()
+			if err == nil || isCareless && ctx.Err() == nil {
+				fmt.Println(lines.Text())
+			}
+		}
+	}()
+	<-ctx.Done()
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// replayApp runs an application with some lines of a regression file.
+func replayApp(t *testing.T, wantCode int, kind, flags, faults string, more ...string) appfuzz.Result {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.WriteFile(dir+"/a.faults", []byte(faults), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	app := fmt.Sprintf("APPLICATION=%s '%s' -test.run=TestApplicationInstance", kind, os.Args[0])
+	return callTest(t, wantCode, slices.Concat([]string{
+		"--app", app, "--records", "10", "--replay", dir + "/a.faults",
+		"--set", "group.min.session.timeout.ms=100",
+	}, strings.Fields(flags), more)...)
+}
+
+const killAtCommit = "at OffsetCommit 5 fault kind=kill-instance for=100ms\n"
+
+func TestCorrectApplicationSurvivesEveryFaultOfAnInstance(t *testing.T) {
+	r := replayApp(t, exitOK, "relay", "--instances 2 --input in --output out --ordered", `
+		at Produce 2 fault kind=kill-instance for=100ms
+		at Produce 4 fault kind=add-instance for=1s
+		at Produce 6 fault kind=pause-instance for=1500ms
+		at Produce 7 fault kind=broker-stays-down
+		at Produce 8 fault kind=restart-instance
+		at Produce 9 fault kind=more-partitions
+		at Produce 10 fault kind=stop-instance for=100ms`)
+	if r.Replayed != 1 || r.Restarts != 0 {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestKillAfterAnEarlyCommitLosesARecord(t *testing.T) {
+	f := replayApp(t, 1, "commit-first", "--input in --output out --stuck-after 1m", killAtCommit).Failure
+	fate := strings.Join(f.Fate.Strings(), "\n")
+	if !strings.Contains(f.Reason, " is lost") || !strings.Contains(fate, "below the group's committed") {
+		t.Errorf("%s\n%s", f.Reason, fate)
+	}
+	output := string(must(os.ReadFile(f.OutputFile)))
+	for _, want := range []string{"fault: kill-instance 1", "gets SIGKILL", "fault ends: kill-instance"} {
+		if !strings.Contains(output, want) {
+			t.Errorf("the timeline lacks %q:\n%s", want, output)
+		}
+	}
+	if code, out, _ := call("explain", f.Recording); code != exitOK || !strings.Contains(out, "kill-instance 1") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+}
+
+func TestKillBeforeACommitRepeatsARecord(t *testing.T) {
+	const faults = "at Produce 5 fault kind=kill-instance for=100ms"
+	f := replayApp(t, 1, "relay", "--input in --output out --expect exactly-once", faults).Failure
+	if !strings.Contains(f.Reason, " is duplicated") {
+		t.Errorf("%s", f.Reason)
+	}
+}
+
+func TestProducerAloneMustNotAcknowledgeAFailedWrite(t *testing.T) {
+	const faults = "at Produce 5 fault kind=fail-request client=sender error=INVALID_RECORD for=1m"
+	replayApp(t, exitOK, "producer", "--input - --output out --expect exactly-once", faults)
+	f := replayApp(t, 1, "careless-producer", "--input - --output out", faults).Failure
+	if !strings.Contains(f.Reason, "is lost: instance-1 has acknowledged it") {
+		t.Errorf("%s", f.Reason)
+	}
+}
+
+func TestConsumerAloneIsCheckedByItsLinesOrByACommand(t *testing.T) {
+	replayApp(t, exitOK, "consumer", "--input in --output -", killAtCommit)
+	const check = `test -d "$LOCKSTEP_RUN_DIR" && echo "<b>no row for $(head -1 "$LOCKSTEP_INPUT")"; exit 4`
+	f := replayApp(t, 3, "consumer", "--input in", killAtCommit, "--check", check).Failure
+	const want = `the check fails with exit status 4: <b>no row for {"id":"id-000001"}`
+	page := string(must(os.ReadFile(f.Report)))
+	if f.Reason != want || f.Fate == nil || !strings.Contains(page, "&lt;b&gt;no row") || strings.Contains(page, "<b>") {
+		t.Errorf("%s\n%s", f.Reason, page)
+	}
+}
+
+func TestApplicationThatDoesNotWorkIsNamedSo(t *testing.T) {
+	for app, want := range map[string]string{
+		"sleep 3600": "is stuck: .*it has sent no request",
+		"echo 'KeyError: BROKERS' >&2; exit 2": "exits before it has handled a record, with exit " +
+			"status 2: KeyError: BROKERS",
+	} {
+		flags := []string{"--app", app, "--input", "in", "--output", "out", "--stuck-after", "20s"}
+		if strings.HasPrefix(app, "sleep") {
+			flags = append(flags, "--stuck-after", "3s")
+		}
+		reason := callTest(t, 3, flags...).Failure.Reason
+		for part := range strings.SplitSeq(want, ".*") {
+			if !strings.Contains(reason, part) {
+				t.Errorf("%s: %s", app, reason)
+			}
+		}
+	}
+}
+
+func TestApplicationFlagErrorsNameTheCause(t *testing.T) {
+	for args, want := range map[string]string{
+		"--input in true":                                   "--input needs --app",
+		"--app python app.py":                               "put the whole command in quotes",
+		"--app a":                                           "needs --input",
+		"--app a --input in":                                "needs something to check",
+		"--app a --input in --output in":                    "must differ",
+		"--app a --input - --output -":                      "needs --output TOPIC",
+		"--app a --input in --check true --ordered":         "need --output",
+		"--app a --input in --output out --expect once":     "must be exactly-once",
+		"--app a --input in --output out --instances 0":     "between 1 and 16",
+		"--app a --input in:x --output out":                 "not a number of partitions",
+		"--app a --input in --output out --sample /no/such": "--sample",
+		"--app a --input in --output out --without kil":     "no fault \"kil\"",
+		"--app /no/such/program --input in --output out":    "cannot run the application",
+	} {
+		code, _, stderr := call(strings.Fields("test " + args)...)
+		if code != exitUsage || !strings.Contains(stderr, want) {
+			t.Errorf("%s: exit code %d, %s", args, code, stderr)
+		}
+	}
+}
