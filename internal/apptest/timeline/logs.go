@@ -18,6 +18,7 @@ type logs struct {
 	// offsetsPartitions is the partition count of __consumer_offsets.
 	offsetsPartitions int
 	scratch           record.Scratch
+	byContent         map[topicRecord][]placed // nil until copies has built it
 }
 
 type partition struct {
@@ -43,7 +44,7 @@ type batch struct {
 	at          scheduler.Instant
 	raw         record.Batch // only in internal topics
 	client      string
-	isReal      bool // no simulated client has written it
+	writer      *attempt // nil if a simulated client or a coordinator has written it
 
 	isTransactional, isMarker bool
 	isAbort                   bool // of a marker
@@ -59,11 +60,12 @@ type content struct {
 	producerEpoch int16
 	sequence      int32
 	prints        []uint64 // a hash of each record's key and value
+	exact         []uint64 // the same with the headers, and with null unlike empty
 }
 
 func (c *content) equals(d *content) bool {
 	return c.producer == d.producer && c.producerEpoch == d.producerEpoch &&
-		c.sequence == d.sequence && slices.Equal(c.prints, d.prints)
+		c.sequence == d.sequence && slices.Equal(c.exact, d.exact)
 }
 
 func (t *batch) isAborted() bool { return t.marker != nil && t.marker.isAbort }
@@ -162,7 +164,7 @@ func (l *logs) onAppended(node int32, e *event.Event, now scheduler.Instant) (ad
 }
 
 func (l *logs) contentOf(raw record.Batch) content {
-	c := content{raw.ProducerID(), raw.ProducerEpoch(), raw.BaseSequence(), nil}
+	c := content{raw.ProducerID(), raw.ProducerEpoch(), raw.BaseSequence(), nil, nil}
 	h := fnv.New64a()
 	// A broker rejects a batch with a record that cannot be read, so the other records suffice.
 	_ = raw.Each(&l.scratch, func(r record.Record) error {
@@ -171,9 +173,24 @@ func (l *logs) contentOf(raw record.Batch) content {
 		h.Write(r.Key)
 		h.Write(r.Value)
 		c.prints = append(c.prints, h.Sum64())
+		h.Write(appendLength(appendLength(nil, r.Key), r.Value))
+		for _, header := range r.Headers {
+			h.Write(appendLength(appendLength(nil, header.Key), header.Value))
+			h.Write(header.Key)
+			h.Write(header.Value)
+		}
+		c.exact = append(c.exact, h.Sum64())
 		return nil
 	})
 	return c
+}
+
+// appendLength appends -1 for null.
+func appendLength(to, field []byte) []byte {
+	if field == nil {
+		return binary.AppendVarint(to, -1)
+	}
+	return binary.AppendVarint(to, int64(len(field)))
 }
 
 // final is the log of the last leader.

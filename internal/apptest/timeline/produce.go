@@ -1,12 +1,9 @@
 package timeline
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/sim/schedule"
-	"github.com/lockstep/lockstep/sim/words"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -14,6 +11,20 @@ import (
 type produces struct {
 	attempts []*attempt
 	waiting  map[replica][]*attempt // a broker may still append them
+	// sequenced has the appended batches of idempotent producers, by time.
+	sequenced map[sequenceID][]*batch
+}
+
+// sequenceID is what a broker recognizes a retry by. It does not compare the records.
+type sequenceID struct {
+	partition event.Partition
+	producer  int64
+	epoch     int16
+	sequence  int32
+}
+
+func (c *content) sequenceID(p event.Partition) sequenceID {
+	return sequenceID{p, c.producer, c.producerEpoch, c.sequence}
 }
 
 type replica struct {
@@ -38,7 +49,9 @@ type try struct {
 	index int
 }
 
-func newProduces() produces { return produces{waiting: map[replica][]*attempt{}} }
+func newProduces() produces {
+	return produces{waiting: map[replica][]*attempt{}, sequenced: map[sequenceID][]*batch{}}
+}
 
 func (b *builder) onProduce(c *call) {
 	attempts := map[event.Partition]*attempt{}
@@ -69,6 +82,7 @@ func (b *builder) onProduce(c *call) {
 			for _, p := range t.Partitions {
 				if a := attempts[b.logs.name(t.Topic, t.TopicID, p.Partition)]; a != nil {
 					a.failure, a.offset, a.isSettled = errorName(p.ErrorCode), p.BaseOffset, true
+					b.correctWriter(a)
 				}
 			}
 		}
@@ -78,6 +92,10 @@ func (b *builder) onProduce(c *call) {
 // onAppended finds the attempt that a batch came from. Of equal attempts it prefers one whose
 // client still waits: the network may have dropped the others.
 func (p *produces) onAppended(node int32, t *batch) {
+	if t.producer >= 0 && !t.isMarker {
+		id := t.sequenceID(t.partition)
+		p.sequenced[id] = append(p.sequenced[id], t)
+	}
 	to := replica{node, t.partition}
 	waiting := slices.DeleteFunc(p.waiting[to], func(a *attempt) bool {
 		return a.isSettled || a.written != nil
@@ -90,8 +108,55 @@ func (p *produces) onAppended(node int32, t *batch) {
 		i = slices.IndexFunc(waiting, func(a *attempt) bool { return a.equals(&t.content) })
 	}
 	if i >= 0 {
-		waiting[i].written, t.client, t.isReal = t, waiting[i].client, true
+		waiting[i].wrote(t)
 	}
+}
+
+// wrote links an attempt and its batch, which may be nil.
+func (a *attempt) wrote(t *batch) {
+	if a.written = t; t != nil {
+		t.writer, t.client = a, a.client
+	}
+}
+
+// correctWriter gives an attempt without idempotence the batch at its acknowledged offset.
+// onAppended can only guess between equal attempts.
+func (b *builder) correctWriter(a *attempt) {
+	if a.failure != "" || a.producer >= 0 || a.written != nil && a.written.first == a.offset {
+		return
+	}
+	log := b.logs.of(a.partition).replicas[a.conn.broker]
+	i := slices.IndexFunc(log, func(t *batch) bool { return t.first == a.offset })
+	if i < 0 || log[i].writer == nil || !a.equals(&log[i].content) {
+		return
+	}
+	other, to := log[i].writer, replica{a.conn.broker, a.partition}
+	other.wrote(a.written)
+	a.wrote(log[i])
+	b.produces.waiting[to] = append(b.produces.waiting[to], other)
+}
+
+// original returns the batch that an attempt repeats by its sequence number, or nil. If the attempt
+// was acknowledged, that is the batch at the acknowledged offset, whose records may be others.
+func (p *produces) original(a *attempt) *batch {
+	if a.written != nil {
+		return nil
+	}
+	for _, t := range slices.Backward(p.sequenced[a.sequenceID(a.partition)]) {
+		if a.offset < 0 || a.failure != "" {
+			if t.inLog && t.equals(&a.content) {
+				return t
+			}
+		} else if t.first == a.offset && t.at <= a.ended {
+			return t
+		}
+	}
+	return nil
+}
+
+// isIn reports whether a batch, which may be nil, has the record at the same index.
+func (t try) isIn(other *batch) bool {
+	return other != nil && t.index < len(other.exact) && other.exact[t.index] == t.exact[t.index]
 }
 
 // histories returns the tries of each record. A record is a retry if its client id has sent the
@@ -125,134 +190,4 @@ func (a *attempt) follows(earlier *attempt) bool {
 	hasEnded := earlier.ended != 0 && earlier.ended <= a.sent
 	// A client's new connection can arrive before the close of its old one.
 	return hasEnded || a.conn != earlier.conn && a.partition == earlier.partition
-}
-
-func (b *builder) describeProduces() {
-	// A batch is one event, so its records with a like outcome become one entry.
-	type outcome struct {
-		last *attempt
-		text string
-	}
-	index := map[outcome]int{}
-	for _, tries := range b.produces.histories() {
-		e, ok := b.describeRecord(tries)
-		if !ok {
-			continue
-		}
-		o := outcome{last: last(tries).attempt}
-		if e.kind != Produced {
-			o.text = e.say(nil, 0)
-		}
-		if i, ok := index[o]; ok {
-			b.entries[i].offsets = append(b.entries[i].offsets, e.offsets...)
-			b.entries[i].records++
-			continue
-		}
-		index[o] = len(b.entries)
-		b.add(e)
-	}
-}
-
-// describeRecord says what became of one record.
-func (b *builder) describeRecord(tries []try) (e entry, ok bool) {
-	first, final := tries[0], last(tries)
-	e = entry{at: final.sent, client: final.client, records: 1}
-	wasWritten := false
-	for _, t := range tries {
-		if w := t.written; w != nil {
-			wasWritten = true
-			// Consumers should not see a copy that was aborted before the retry.
-			if w.inLog && (!w.isAborted() || w.marker.at > final.sent) {
-				offset := w.first + int64(t.index)
-				e.offsets = append(e.offsets, span(w.partition, offset, offset))
-			}
-		}
-	}
-	copies := len(e.offsets)
-	switch {
-	case final.failure == "" && copies == 0 && (wasWritten || final.Produce.Acks == 0):
-		return b.describeLost(final, e)
-	case copies > 1:
-		e.kind, e.weight = Duplicated, harmful
-		e.say = func(o offsets, n int) string {
-			return fmt.Sprintf("sends %s again after %s, %s: the log has duplicates, %s",
-				words.Count(n, "record"), first.failure, whyNotDeduplicated(final.attempt), o)
-		}
-	case final.failure != "":
-		return b.describeFailed(final, e)
-	case len(tries) > 1:
-		e.kind, e.weight = Retried, background
-		result := "written once"
-		if final.written == nil {
-			e.kind, result = Deduplicated, "the broker deduplicates the retry"
-		}
-		e.say = func(o offsets, n int) string {
-			return fmt.Sprintf("retries %s after %s: %s, %s", words.Count(n, "record"), first.failure,
-				result, o)
-		}
-	case final.written == nil: // the client sent a batch again that had been acknowledged
-		offset := final.offset + int64(final.index)
-		e.kind, e.weight = Deduplicated, background
-		e.offsets = offsets{span(final.partition, offset, offset)}
-		e.say = func(o offsets, _ int) string {
-			return fmt.Sprintf("repeats %s: the broker deduplicates it", o)
-		}
-	default:
-		e.kind, e.say = Produced, sayProduced
-	}
-	return e, true
-}
-
-func sayProduced(o offsets, n int) string {
-	return fmt.Sprintf("produces %s to %s", words.Count(n, "record"), o.partitions())
-}
-
-func whyNotDeduplicated(a *attempt) string {
-	if a.producer < 0 {
-		return "without idempotence"
-	}
-	return "as a new batch"
-}
-
-func (b *builder) describeLost(t try, e entry) (entry, bool) {
-	e.kind, e.weight = Lost, harmful
-	if t.Produce.Acks == 0 {
-		e.say = func(_ offsets, n int) string {
-			return fmt.Sprintf("loses %s with acks=0: not in the log of %s", words.Count(n, "record"),
-				t.partition)
-		}
-		return e, !b.isCutOff(t.call)
-	}
-	if t.written != nil && !b.logs.has(t.written) {
-		return e, false // its topic was deleted
-	}
-	acks := "all"
-	if t.Produce.Acks == 1 {
-		acks = "1"
-	}
-	offset := t.offset + int64(t.index)
-	e.offsets = offsets{span(t.partition, offset, offset)}
-	e.say = func(o offsets, n int) string {
-		return fmt.Sprintf("produces %s with acks=%s, acknowledged by %s and lost later: %s",
-			words.Count(n, "record"), acks, schedule.NodeName(t.conn.broker), o)
-	}
-	return e, true
-}
-
-// describeFailed describes a record whose last try was not acknowledged.
-func (b *builder) describeFailed(t try, e entry) (entry, bool) {
-	e.kind, e.weight = ProduceFailed, harmful
-	isWritten := len(e.offsets) > 0
-	if isWritten {
-		e.weight = notable
-	}
-	e.say = func(o offsets, n int) string {
-		result := "not in the log"
-		if isWritten {
-			result = "written nevertheless, " + o.String()
-		}
-		return fmt.Sprintf("gets %s for %s to %s, and does not retry: %s", t.failure,
-			words.Count(n, "record"), t.partition.Topic, result)
-	}
-	return e, !b.isCutOff(t.call)
 }

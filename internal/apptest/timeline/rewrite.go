@@ -19,7 +19,11 @@ type placed struct {
 func (p placed) span() Range { return span(p.partition, p.offset, p.offset) }
 
 // copies returns the records of each key and value, by time, without aborted transactions.
+// The logs must be settled.
 func (l *logs) copies() map[topicRecord][]placed {
+	if l.byContent != nil {
+		return l.byContent
+	}
 	all := map[topicRecord][]placed{}
 	for _, name := range slices.SortedFunc(maps.Keys(l.partitions), event.Partition.Compare) {
 		for _, t := range l.of(name).final() {
@@ -35,6 +39,7 @@ func (l *logs) copies() map[topicRecord][]placed {
 	for _, same := range all { // order: each is sorted alone
 		slices.SortStableFunc(same, func(a, b placed) int { return cmp.Compare(a.at, b.at) })
 	}
+	l.byContent = all
 	return all
 }
 
@@ -62,7 +67,7 @@ func (b *builder) describeRewrites() {
 		if len(same) != 2 || retried[same[1].span()] || !same[0].isDecided() || !same[1].isDecided() {
 			continue
 		}
-		if same[1].isReal && firstRefetch < same[1].at && same[0].batch != same[1].batch {
+		if same[1].writer != nil && firstRefetch < same[1].at && same[0].batch != same[1].batch {
 			repeated[same[1].batch] = append(repeated[same[1].batch], same[0].span(), same[1].span())
 		}
 	}

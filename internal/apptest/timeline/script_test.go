@@ -25,6 +25,8 @@ type script struct {
 	responses map[int][]byte
 	// fault changes the next request.
 	fault func(*schedule.Input)
+	// staysConnected keeps connections open after their requests.
+	staysConnected bool
 }
 
 const oneBroker = `cluster brokers=1 voters=1
@@ -67,6 +69,17 @@ func (s *script) pass(d time.Duration) { s.must(s.live.Advance(s.live.Now() + d)
 
 func (s *script) loseResponse() { s.fault = func(in *schedule.Input) { in.Lost = true } }
 
+// failProduce fails the next Produce to out-0 before the broker sees it.
+func (s *script) failProduce(err *kerr.Error) {
+	s.fault = func(in *schedule.Input) {
+		resp := kmsg.ProduceResponse{Version: 9, Topics: []kmsg.ProduceResponseTopic{{
+			Topic:      "out",
+			Partitions: []kmsg.ProduceResponseTopicPartition{{ErrorCode: err.Code}},
+		}}}
+		in.Response = resp.AppendTo(append(slices.Clone(in.Frame[4:8]), 0))
+	}
+}
+
 // send sends a request to n1 on a new connection. It returns nil if no response comes.
 func (s *script) send(client string, version int16, req kmsg.Request) kmsg.Response {
 	s.conns++
@@ -80,7 +93,9 @@ func (s *script) send(client string, version int16, req kmsg.Request) kmsg.Respo
 	s.must(s.live.Take(schedule.Input{Kind: schedule.Connect, Conn: s.conns, Broker: 1}))
 	s.must(s.live.Take(in))
 	s.pass(200 * time.Millisecond)
-	s.must(s.live.Take(schedule.Input{Kind: schedule.HangUp, Conn: s.conns}))
+	if !s.staysConnected {
+		s.must(s.live.Take(schedule.Input{Kind: schedule.HangUp, Conn: s.conns}))
+	}
 	if s.responses[s.conns] == nil {
 		return nil
 	}
@@ -106,6 +121,7 @@ type producer struct {
 	id            int64
 	epoch         int16
 	sequence      int32
+	headers       []kmsg.Header // of every record
 }
 
 func (s *script) plain(client, topic string) *producer {
@@ -119,7 +135,7 @@ func (s *script) idempotent(client string, txn *string) *producer {
 	}
 	for range 10 {
 		if resp := s.send(client, 4, req).(*kmsg.InitProducerIDResponse); resp.ErrorCode == 0 {
-			return &producer{s, client, "out", -1, txn, resp.ProducerID, resp.ProducerEpoch, 0}
+			return &producer{s, client, "out", -1, txn, resp.ProducerID, resp.ProducerEpoch, 0, nil}
 		}
 	}
 	s.Fatal("InitProducerId keeps failing")
@@ -143,7 +159,7 @@ func (p *producer) produce(values ...string) {
 		})
 	}
 	for i, value := range values {
-		r := kmsg.Record{OffsetDelta: int32(i), Value: []byte(value)}
+		r := kmsg.Record{OffsetDelta: int32(i), Value: []byte(value), Headers: p.headers}
 		r.Length = int32(len(r.AppendTo(nil)) - 1)
 		batch.Records = r.AppendTo(batch.Records)
 	}
@@ -246,8 +262,19 @@ func (s *script) timeline() Timeline {
 // expect compares the whole timeline, without its times.
 func (s *script) expect(want string) {
 	s.Helper()
+	s.compare(s.timeline(), want)
+}
+
+// expectOf compares the lines of one kind.
+func (s *script) expectOf(k Kind, want string) {
+	s.Helper()
+	s.compare(slices.DeleteFunc(s.timeline(), func(l Line) bool { return l.Kind != k }), want)
+}
+
+func (s *script) compare(lines Timeline, want string) {
+	s.Helper()
 	var got bytes.Buffer
-	for _, l := range s.timeline() {
+	for _, l := range lines {
 		got.WriteString("\n" + l.actor() + " | " + l.Text + strings.Repeat(" +", l.Count-1))
 	}
 	if got.String() != want {

@@ -56,13 +56,7 @@ func TestFailedWriteIsShownBetweenItsClientsCommits(t *testing.T) {
 	}
 	p := s.plain("app", "out")
 	s.must(s.live.Take(schedule.Input{Kind: schedule.ClientFault, Label: "f", Text: "fail-request app"}))
-	s.fault = func(in *schedule.Input) {
-		resp := kmsg.ProduceResponse{Version: 9, Topics: []kmsg.ProduceResponseTopic{{
-			Topic:      "out",
-			Partitions: []kmsg.ProduceResponseTopicPartition{{ErrorCode: kerr.NotEnoughReplicas.Code}},
-		}}}
-		in.Response = resp.AppendTo(append(slices.Clone(in.Frame[4:8]), 0))
-	}
+	s.failProduce(kerr.NotEnoughReplicas)
 	p.produce("a")
 	s.must(s.live.Take(schedule.Input{Kind: schedule.ClientFault, Label: "f", Ends: true}))
 	s.commit("app", membership{}, 4)

@@ -179,7 +179,6 @@ func (l *logs) readTransactions(p *partition) (all []*transaction) {
 }
 
 func (b *builder) describeTransactions() {
-	var written map[topicRecord][]placed
 	for _, txn := range b.logs.transactions() {
 		if b.txns.uses[txn.id] == nil {
 			continue // a simulated client's
@@ -196,10 +195,7 @@ func (b *builder) describeTransactions() {
 			e.kind, e.weight = TxnOpen, notable
 			e.say = text(fmt.Sprintf("begins a transaction (%s) that is still open at the end", txn.id))
 		case txn.isAbort:
-			if written == nil {
-				written = b.logs.copies()
-			}
-			e = b.describeAbort(txn, e, written)
+			e = b.describeAbort(txn, e)
 			b.txns.aborted[e.client] = append(b.txns.aborted[e.client], txn)
 		default:
 			e.at, e.kind = txn.decision.at, TxnCommitted
@@ -217,13 +213,12 @@ type topicRecord struct {
 	print uint64
 }
 
-func (b *builder) describeAbort(txn *transaction, e entry,
-	written map[topicRecord][]placed) entry {
+func (b *builder) describeAbort(txn *transaction, e entry) entry {
 	e.at, e.kind, e.weight = txn.decision.at, TxnAborted, notable
 	missing := 0
 	for _, t := range txn.batches {
 		for _, print := range t.prints {
-			same := written[topicRecord{t.partition.Topic, print}]
+			same := b.logs.copies()[topicRecord{t.partition.Topic, print}]
 			if len(same) == 0 || last(same).at < txn.began {
 				missing++
 			}
