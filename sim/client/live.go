@@ -236,7 +236,7 @@ func (c *liveConn) deliver(frame []byte) {
 	c.asked = slices.Delete(c.asked, 0, at+1)
 	switch {
 	case a.fault.isLost:
-		c.Closed(nil, errResponseLost)
+		c.Closed(nil, ErrResponseLost)
 		c.conn.Close()
 	case a.fault.response != nil:
 		c.answer(a, a.fault.response)

@@ -25,7 +25,8 @@ type requestFault struct {
 	isLost    bool
 }
 
-var errResponseLost = errors.New("a fault has lost a response")
+// ErrResponseLost closes a connection on which a fault has dropped a broker's response.
+var ErrResponseLost = errors.New("a fault has lost a response")
 
 func (f *requestFault) isAnsweredHere() bool { return f.response != nil && !f.isApplied }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -133,6 +134,14 @@ func (b *builder) describeCommit(k *commit) (e entry, ok bool) {
 			return fmt.Sprintf("%s for group %s in a transaction", o, k.group)
 		}
 		return fmt.Sprintf("%s for group %s", o, k.group)
+	}
+	if k.failure == "" && k.written != nil && !k.written.inLog {
+		e.kind, e.weight = CommitFailed, notable
+		e.say = func(o offsets, _ int) string {
+			return fmt.Sprintf("commits %s: acknowledged by %s and lost later", what(o),
+				schedule.NodeName(k.conn.broker))
+		}
+		return e, true
 	}
 	if k.failure == "" {
 		e.say = func(o offsets, _ int) string { return "commits " + what(o) }

@@ -64,7 +64,14 @@ func (b *builder) onHit(in *schedule.Input, c *call) {
 	default:
 		return
 	}
-	b.addFault(c.sent, c.client, background, "fault: "+fmt.Sprintf(effect, kmsg.NameForKey(c.Key)))
+	needsBroker := in.Lost || in.Response != nil && in.Applied
+	say := func(offsets, int) string { // runs after the replay
+		if needsBroker && !c.hasResponse {
+			effect = "waits for the response to its %s, but none arrives"
+		}
+		return "fault: " + fmt.Sprintf(effect, kmsg.NameForKey(c.Key))
+	}
+	b.add(entry{at: c.sent, client: c.client, kind: Fault, weight: background, say: say})
 }
 
 func (b *builder) addFault(at scheduler.Instant, client string, w weight, what string) {

@@ -170,9 +170,9 @@ func (b *builder) fetchedBefore(d *delivery) (found *delivery) {
 	return found
 }
 
-// unfetched returns the records from one offset to below another that no client of a group has
-// fetched since some time.
-func (b *builder) unfetched(group string, name event.Partition, from, to int64,
+// unfetched returns the records from one offset to below another that neither the client of a
+// commit nor a member of its group has fetched since some time.
+func (b *builder) unfetched(k *commit, name event.Partition, from, to int64,
 	since scheduler.Instant) (missed offsets) {
 	p := b.logs.of(name)
 	if p.isCompacted {
@@ -188,7 +188,7 @@ func (b *builder) unfetched(group string, name event.Partition, from, to int64,
 		}
 		end := min(t.last+1, to)
 		for _, d := range b.fetches.byBatch[t] {
-			if d.when >= since && b.groups.mayFetchFor(group, d.to) {
+			if d.when >= since && (d.to == k.client || b.groups.mayFetchFor(k.group, d.to)) {
 				end = min(end, d.from)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/internal/kafka/errorreply"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/trace"
@@ -53,7 +54,10 @@ type call struct {
 	response kmsg.Response     // nil if there was none; set only while done runs
 	// isFaked: a fault answers in the broker's place, so the broker never sees the request.
 	isFaked bool
-	done    func() // called when it ends, or the recording does; may be nil
+	// losesResponse: a fault closes the connection in place of the broker's response.
+	losesResponse bool
+	hasResponse   bool   // even if a fault has dropped or replaced it
+	done          func() // called when it ends, or the recording does; may be nil
 }
 
 // Of replays a recording of real clients. If the replay stops early, because of a violation or
@@ -146,7 +150,7 @@ func (b *builder) onRequest(in *schedule.Input, at scheduler.Instant) {
 	}
 	req := msg.(*wire.Request)
 	c := &call{Request: req, client: string(req.ClientID), conn: b.conns[in.Conn], sent: at}
-	c.isFaked = in.Response != nil && !in.Applied
+	c.isFaked, c.losesResponse = in.Response != nil && !in.Applied, in.Lost
 	b.onHit(in, c)
 	isClosed := c.conn == nil // and the client did not know yet
 	if isClosed {
@@ -189,6 +193,7 @@ func (b *builder) Answered(id int, frame []byte) {
 	}
 	c := conn.pending[i]
 	conn.pending, c.ended = slices.Delete(conn.pending, i, i+1), b.now()
+	c.hasResponse = true
 	if c.done == nil {
 		return
 	}
@@ -201,7 +206,15 @@ func (b *builder) Answered(id int, frame []byte) {
 }
 
 // Closed implements client.Listener.
-func (b *builder) Closed(id int, _ error) { b.close(id, b.now()) }
+func (b *builder) Closed(id int, err error) {
+	if conn := b.conns[id]; conn != nil && errors.Is(err, client.ErrResponseLost) {
+		i := slices.IndexFunc(conn.pending, func(c *call) bool { return c.losesResponse })
+		if i >= 0 {
+			conn.pending[i].hasResponse = true
+		}
+	}
+	b.close(id, b.now())
+}
 
 func (b *builder) close(id int, at scheduler.Instant) {
 	if conn := b.conns[id]; conn != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/wire"
+	"github.com/lockstep/lockstep/internal/kafka/errorreply"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -78,6 +79,16 @@ func (s *script) failProduce(err *kerr.Error) {
 		}}}
 		in.Response = resp.AppendTo(append(slices.Clone(in.Frame[4:8]), 0))
 	}
+}
+
+// fail sends a request that gets an error before the broker sees it.
+func (s *script) fail(client string, version int16, req kmsg.Request, err *kerr.Error) {
+	s.fault = func(in *schedule.Input) {
+		id := int32(binary.BigEndian.Uint32(in.Frame[4:]))
+		header := errorreply.Header{API: kmsg.Key(req.Key()), CorrelationID: id}
+		in.Response = header.Frame(errorreply.New(req, err.Code))
+	}
+	s.send(client, version, req)
 }
 
 // send sends a request to n1 on a new connection. It returns nil if no response comes.

@@ -24,10 +24,10 @@ func (b *builder) describeSkips() {
 		aborted := b.txns.abortedBetween(k.client, lastCommit[k.client], k.sent)
 		for _, r := range k.applied {
 			at := position{k.group, r.partition()}
-			missed = append(missed, b.unfetched(k.group, at.partition, highest[at], r.First, 0)...)
+			missed = append(missed, b.unfetched(k, at.partition, highest[at], r.First, 0)...)
 			if aborted != nil && k.written.isTransactional {
 				stale = append(stale,
-					b.unfetched(k.group, at.partition, highest[at], r.First, aborted.began)...)
+					b.unfetched(k, at.partition, highest[at], r.First, aborted.began)...)
 			}
 			highest[at] = max(highest[at], r.First)
 		}

@@ -105,19 +105,19 @@ func (b *builder) onTxnResponse(c *call, subject string) {
 	}
 }
 
-// lastUser is the client id that last used a transactional id up to some time, with InitProducerId
-// or with another request.
-func (t *txns) lastUser(id string, until scheduler.Instant, isInit bool) string {
+// lastUse is the last InitProducerId, or the last other request, with a transactional id up to some
+// time. It is nil if there is none.
+func (t *txns) lastUse(id string, until scheduler.Instant, isInit bool) *call {
 	uses := t.uses[id]
 	end, _ := slices.BinarySearchFunc(uses, until+1, func(c *call, at scheduler.Instant) int {
 		return cmp.Compare(c.sent, at)
 	})
 	for _, c := range slices.Backward(uses[:end]) {
-		if (c.Key == kmsg.InitProducerID.Int16()) == isInit {
-			return c.client
+		if (c.Key == kmsg.InitProducerID.Int16()) == isInit && !c.isFaked {
+			return c
 		}
 	}
-	return ""
+	return nil
 }
 
 // transactions reads the final transaction log, and finds the batches of each transaction.
@@ -183,7 +183,10 @@ func (b *builder) describeTransactions() {
 		if b.txns.uses[txn.id] == nil {
 			continue // a simulated client's
 		}
-		e := entry{at: txn.began, client: b.txns.lastUser(txn.id, txn.began, false)}
+		e := entry{at: txn.began}
+		if c := b.txns.lastUse(txn.id, txn.began, false); c != nil {
+			e.client = c.client
+		}
 		for _, t := range txn.batches {
 			e.client, e.records = t.client, e.records+len(t.prints)
 			e.offsets = append(e.offsets, t.span())
@@ -214,25 +217,31 @@ type topicRecord struct {
 }
 
 func (b *builder) describeAbort(txn *transaction, e entry) entry {
-	e.at, e.kind, e.weight = txn.decision.at, TxnAborted, notable
-	missing := 0
+	e.at, e.kind, e.weight, e.records = txn.decision.at, TxnAborted, notable, 0
+	sequel := ", written again later"
 	for _, t := range txn.batches {
 		for _, print := range t.prints {
 			same := b.logs.copies()[topicRecord{t.partition.Topic, print}]
-			if len(same) == 0 || last(same).at < txn.began {
-				missing++
+			isCommitted := func(p placed) bool { return p.at >= txn.began && p.isDecided() }
+			switch {
+			case len(same) == 0 || last(same).at < txn.began:
+				e.weight = harmful
+				e.records++
+			case !slices.ContainsFunc(same, isCommitted):
+				sequel = ", written again in a transaction that is still open at the end"
+			case last(same).at < t.at:
+				sequel = ", and the log has equal records from an earlier write"
 			}
 		}
 	}
-	sequel := ", written again later"
-	if missing > 0 {
-		e.weight = harmful
-		sequel = fmt.Sprintf(", of which %s never written again", were(missing))
-	}
-	cause := b.abortCause(txn)
-	e.say = func(o offsets, _ int) string {
-		if len(txn.batches) == 0 {
+	cause, isHarmful := b.abortCause(txn), e.weight == harmful
+	e.say = func(o offsets, missing int) string {
+		switch {
+		case len(txn.batches) == 0:
 			return cause
+		case isHarmful:
+			return fmt.Sprintf("%s; it wrote %s, of which %s never written again", cause, o,
+				were(missing))
 		}
 		return fmt.Sprintf("%s; it wrote %s%s", cause, o, sequel)
 	}
@@ -242,7 +251,7 @@ func (b *builder) describeAbort(txn *transaction, e entry) entry {
 func (b *builder) abortCause(txn *transaction) string {
 	var reason event.Reason
 	for _, a := range b.txns.aborts[txn.id] {
-		if a.node == txn.decision.node && a.at <= txn.decision.at {
+		if a.node == txn.decision.node && txn.began <= a.at && a.at <= txn.decision.at {
 			reason = a.reason
 		}
 	}
@@ -252,8 +261,14 @@ func (b *builder) abortCause(txn *transaction) string {
 	case event.ReasonTransactionTimeout:
 		return fmt.Sprintf("its transaction (%s) is aborted by timeout", txn.id)
 	case event.ReasonFenced:
-		return fmt.Sprintf("its transaction (%s) is aborted by fencing: %s has started a new producer",
-			txn.id, clientName(b.txns.lastUser(txn.id, txn.decision.at, true)))
+		if c := b.txns.lastUse(txn.id, txn.decision.at, true); c != nil {
+			deed := "started a new producer"
+			if c.Version >= 3 && c.Body.(*kmsg.InitProducerIDRequest).ProducerID >= 0 { // KIP-360
+				deed = "bumped its producer epoch"
+			}
+			return fmt.Sprintf("its transaction (%s) is aborted by fencing: %s has %s", txn.id,
+				clientName(c.client), deed)
+		}
 	}
 	return fmt.Sprintf("its transaction (%s) is aborted", txn.id)
 }
