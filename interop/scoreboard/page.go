@@ -102,6 +102,7 @@ func Page(clients []string, results []Result) string {
 	for _, f := range findings {
 		fmt.Fprintf(&b, "\n### %s\n\n%s\n\n    $ lockstep explain sim/testdata/live/%s.txt\n", f.title, f.text, f.recording)
 	}
+	b.WriteString(pageConfirmed)
 	b.WriteString(pageMethod)
 	return b.String()
 }
@@ -161,6 +162,29 @@ before it is replicated. A retry without idempotence may duplicate or reorder a 
 the settings, and are no bug of a library.
 
 The following cases were traced record by record. Each has a recording of the cluster, which replays without the client.
+`
+
+const pageConfirmed = `
+## Client bugs confirmed on Apache Kafka
+
+Both were reproduced on Apache Kafka 4.4.0, apart from the outages above.
+
+### aiokafka: a consumer keeps sending ListOffsets to a former leader
+
+A consumer of aiokafka 0.15.0 that has no committed offset sends ListOffsets to find its first position. If the leader has
+just moved, it retries the former leader about ten times a second, and does not request new metadata. It reads nothing
+from the partition until the next metadata refresh, by default up to five minutes later.
+
+A lower ` + "`metadata_max_age_ms`" + ` shortens the stall.
+
+### kafka-python: one timeout of InitProducerId is fatal for a producer
+
+A producer of kafka-python 3.0.13 is idempotent by default, and starts with an InitProducerId request. If that request times out,
+the producer does not retry it. Every later send fails with "Could not execute transactional request for unknown reasons", although
+the brokers are healthy. With a ` + "`transactional_id`" + `, ` + "`init_transactions`" + ` fails, and so does each further call of it.
+
+After this error, close the producer and create a new one. With ` + "`enable_idempotence=False`" + ` a producer sends no InitProducerId,
+but its retries may duplicate records.
 `
 
 const pageMethod = `
