@@ -15,9 +15,19 @@ type entry struct {
 	weight  weight
 	offsets offsets
 	records int
+	failed  failedCall // of an error
+	// An entry for several events has the number of the others, and the last one's time. It
+	// folds with no other entry.
+	repeats int
+	until   scheduler.Instant
 	// say writes the text for the sum of the folded entries. Entries fold if they have the same
 	// text for no offsets and no records.
 	say func(o offsets, records int) string
+}
+
+type failedCall struct {
+	call *call
+	code int16
 }
 
 func text(s string) func(offsets, int) string { return func(offsets, int) string { return s } }
@@ -44,7 +54,7 @@ func fold(entries []entry) Timeline {
 		if e.weight == routine {
 			like.period = periods[e.client]
 		}
-		if i, ok := open[like]; ok && e.kind != Assignment && e.kind != Rebalance {
+		if i, ok := open[like]; ok && e.repeats == 0 && e.kind != Assignment && e.kind != Rebalance {
 			sums[i].offsets = append(sums[i].offsets, e.offsets...)
 			sums[i].records += e.records
 			lines[i].Count++
@@ -56,7 +66,10 @@ func fold(entries []entry) Timeline {
 		}
 		open[like], e.offsets = len(lines), slices.Clone(e.offsets)
 		sums = append(sums, e)
-		lines = append(lines, Line{T: e.at, Count: 1, Client: e.client, Kind: e.kind, weight: e.weight})
+		lines = append(lines, Line{
+			T: e.at, Until: e.until, Count: 1 + e.repeats, Client: e.client, Kind: e.kind,
+			weight: e.weight,
+		})
 	}
 	for i, sum := range sums {
 		o := sum.offsets.latest()

@@ -189,11 +189,18 @@ func (b *builder) onAssigned(c *call, m member, assignment string) {
 
 // onError reports an error that no other line covers. Clients hide the retriable ones.
 func (b *builder) onError(c *call, code int16, subject string) {
-	if code == 0 || kerr.TypedErrorForCode(code).Retriable || isRoutineError(errorName(code)) {
+	if code == 0 || isRetriable(code) {
 		return
 	}
 	what := fmt.Sprintf("gets %s for %s of %s", errorName(code), kmsg.NameForKey(c.Key), subject)
-	b.add(entry{at: c.ended, client: c.client, kind: Error, weight: notable, say: text(what)})
+	b.add(entry{
+		at: c.ended, client: c.client, kind: Error, weight: notable, say: text(what),
+		failed: failedCall{c, code},
+	})
+}
+
+func isRetriable(code int16) bool {
+	return kerr.TypedErrorForCode(code).Retriable || isRoutineError(errorName(code))
 }
 
 // onGroupEvent ignores a coordinator that has been replaced: its changes never take effect.

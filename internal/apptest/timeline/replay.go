@@ -36,6 +36,7 @@ type builder struct {
 	commits  commits
 	groups   groups
 	txns     txns
+	streaks  streaks
 }
 
 // conn is a client's connection.
@@ -68,7 +69,7 @@ func Of(s *schedule.Schedule, interrupted func() bool) (Timeline, error) {
 	}
 	b := &builder{
 		schedule: s, conns: map[int]*conn{}, logs: newLogs(), produces: newProduces(),
-		fetches: newFetches(), groups: newGroups(), txns: newTxns(),
+		fetches: newFetches(), groups: newGroups(), txns: newTxns(), streaks: newStreaks(),
 		clientFaults: map[string]string{},
 	}
 	live, err := run.NewLive(s, run.LiveOptions{Listener: b, RunOptions: run.RunOptions{
@@ -90,6 +91,7 @@ func Of(s *schedule.Schedule, interrupted func() bool) (Timeline, error) {
 	b.describeGroups()
 	b.describeProduces()
 	b.describeStalls()
+	b.describeStreaks()
 	b.describeTransactions()
 	b.describeFetches()
 	b.describeRewrites()
@@ -151,6 +153,7 @@ func (b *builder) onRequest(in *schedule.Input, at scheduler.Instant) {
 	req := msg.(*wire.Request)
 	c := &call{Request: req, client: string(req.ClientID), conn: b.conns[in.Conn], sent: at}
 	c.isFaked, c.losesResponse = in.Response != nil && !in.Applied, in.Lost
+	b.streaks.lastRequest[c.client] = at
 	b.onHit(in, c)
 	isClosed := c.conn == nil // and the client did not know yet
 	if isClosed {
@@ -194,13 +197,11 @@ func (b *builder) Answered(id int, frame []byte) {
 	c := conn.pending[i]
 	conn.pending, c.ended = slices.Delete(conn.pending, i, i+1), b.now()
 	c.hasResponse = true
-	if c.done == nil {
-		return
-	}
 	frame = slices.Clone(frame) // the decoder takes the API from the correlation id
 	binary.BigEndian.PutUint32(frame, uint32(wire.CorrelationID(c.Key, c.Version, 0)))
 	if msg, err := wire.DecodeResponse(frame); err == nil {
 		c.response = msg.(*wire.Response).Body
+		b.onCodes(c)
 	}
 	c.finish()
 }

@@ -28,6 +28,8 @@ type script struct {
 	fault func(*schedule.Input)
 	// staysConnected keeps connections open after their requests.
 	staysConnected bool
+	// reusesConn sends requests on the last connection, which must be open.
+	reusesConn bool
 }
 
 const oneBroker = `cluster brokers=1 voters=1
@@ -93,7 +95,10 @@ func (s *script) fail(client string, version int16, req kmsg.Request, err *kerr.
 
 // send sends a request to n1 on a new connection. It returns nil if no response comes.
 func (s *script) send(client string, version int16, req kmsg.Request) kmsg.Response {
-	s.conns++
+	if !s.reusesConn {
+		s.conns++
+		s.must(s.live.Take(schedule.Input{Kind: schedule.Connect, Conn: s.conns, Broker: 1}))
+	}
 	req.SetVersion(version)
 	frame := wire.AppendRequest(nil, req, wire.CorrelationID(req.Key(), version, 0), client)
 	in := schedule.Input{Kind: schedule.Request, Conn: s.conns, Frame: frame}
@@ -101,7 +106,6 @@ func (s *script) send(client string, version int16, req kmsg.Request) kmsg.Respo
 		s.fault(&in)
 		s.fault = nil
 	}
-	s.must(s.live.Take(schedule.Input{Kind: schedule.Connect, Conn: s.conns, Broker: 1}))
 	s.must(s.live.Take(in))
 	s.pass(200 * time.Millisecond)
 	if !s.staysConnected {

@@ -62,6 +62,7 @@ const (
 	NotRewound     Kind = "not-rewound"
 	Skipped        Kind = "skipped"
 	Error          Kind = "error"
+	RepeatedError  Kind = "repeated-error"
 )
 
 // weight is how likely a line explains a failed test.
@@ -72,7 +73,7 @@ const (
 	background               // follows from a fault, and does no harm
 	notable                  // the application has to handle it
 	injected                 // a fault begins
-	harmful                  // records are lost, repeated or skipped
+	harmful                  // records are lost, repeated or skipped, or a client is stuck
 )
 
 // Highlights returns the few lines that most likely explain a failure.
