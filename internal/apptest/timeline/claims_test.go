@@ -52,7 +52,8 @@ func TestFoldedAbortsCountAllMissingRecords(t *testing.T) {
 		p.end(false)
 	}
 	s.expectOf(TxnAborted, `
-app | aborts its transaction (tx); it wrote out-0@0,2, of which 2 records are never written again +`)
+app | aborts its transaction (tx); it wrote out-0@0,2, `+
+		`of which 2 records are never written again +`)
 }
 
 func TestRewriteInAnOpenTransactionIsNotFinal(t *testing.T) {
@@ -91,7 +92,8 @@ func TestEpochBumpIsNoNewProducer(t *testing.T) {
 	p := s.idempotent("app", &id)
 	p.produce("a")
 	s.send("app", 4, &kmsg.InitProducerIDRequest{
-		TransactionalID: &id, TransactionTimeoutMillis: 5000, ProducerID: p.id, ProducerEpoch: p.epoch,
+		TransactionalID: &id, TransactionTimeoutMillis: 5000,
+		ProducerID: p.id, ProducerEpoch: p.epoch,
 	})
 	s.expectOf(TxnAborted, `
 app | its transaction (tx) is aborted by fencing: app has bumped its producer epoch; `+

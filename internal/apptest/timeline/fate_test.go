@@ -121,3 +121,15 @@ slow | fault: its Produce is delayed by 1s
 slow | produces 1 record to out-0
 fast | produces 1 record to out-0`)
 }
+
+func TestSameBatchOnTheSameConnectionIsARetry(t *testing.T) {
+	s := newScript(t, oneBroker)
+	p := s.idempotent("app", nil)
+	s.staysConnected = true
+	s.fault = func(in *schedule.Input) { in.By = time.Hour }
+	p.produce("a")
+	s.reusesConn, p.sequence = true, 0
+	p.produce("a")
+	s.expectOf(ProduceFailed, `
+app | gets no response for 1 record to out, and does not retry: not in the log`)
+}

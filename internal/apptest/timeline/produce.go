@@ -188,6 +188,7 @@ func last[T any](all []T) T { return all[len(all)-1] }
 // follows reports whether a can be a retry of an earlier attempt.
 func (a *attempt) follows(earlier *attempt) bool {
 	hasEnded := earlier.ended != 0 && earlier.ended <= a.sent
+	isSameBatch := a.producer >= 0 && a != earlier && a.equals(&earlier.content)
 	// A client's new connection can arrive before the close of its old one.
-	return hasEnded || a.conn != earlier.conn && a.partition == earlier.partition
+	return hasEnded || a.partition == earlier.partition && (a.conn != earlier.conn || isSameBatch)
 }
