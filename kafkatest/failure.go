@@ -20,6 +20,7 @@ func (c *Cluster) end() {
 	if recording == nil || !c.t.Failed() && !isPanicking() {
 		return
 	}
+	recording.Expected.TestFailure = c.t.Name() // package testing keeps the messages to itself
 	name, err := c.keep(recording)
 	if err != nil {
 		c.t.Logf("kafkatest: the recording is lost: %v", err)

@@ -45,6 +45,9 @@ func TestFailedTestLeavesItsRecording(t *testing.T) {
 	if r := run.Run(s, run.RunOptions{}); len(s.Faults) != 1 || r.Surprise() != "" {
 		t.Errorf("%d faults, %s", len(s.Faults), r.Surprise())
 	}
+	if got := s.Expected.TestFailure; got != t.Name() {
+		t.Errorf("the recording names the failure %q", got)
+	}
 }
 
 // The test runs itself again, and panics there.

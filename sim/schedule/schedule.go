@@ -27,6 +27,8 @@ type Schedule struct {
 type Expected struct {
 	Digest  string // of that run, 16 hexadecimal digits; empty: nobody says
 	Outcome string // "passed", or the promise that was broken, as P1; likewise
+	// TestFailure is why the application's test failed, in a recording. No replay can check it.
+	TestFailure string
 }
 
 // String is the schedule as text, which ParseSchedule reads.
@@ -110,6 +112,9 @@ func (s *Schedule) String() string {
 	}
 	if e := s.Expected; e.Outcome != "" {
 		fmt.Fprintf(&b, "outcome %s\n", e.Outcome)
+	}
+	if e := s.Expected; e.TestFailure != "" {
+		fmt.Fprintf(&b, "test-failure %s\n", quoteWord(e.TestFailure))
 	}
 	return b.String()
 }
@@ -219,6 +224,8 @@ func (s *Schedule) parseScalar(verb, value string) (err error) {
 		s.Expected.Digest = value
 	case "outcome":
 		s.Expected.Outcome = value
+	case "test-failure":
+		s.Expected.TestFailure = value
 	case "seed":
 		s.Seed, err = strconv.ParseUint(value, 10, 64)
 	case "for":
