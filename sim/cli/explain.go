@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/internal/apptest/timeline"
+	"github.com/lockstep/lockstep/internal/base/safetext"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/table"
 )
@@ -20,6 +21,9 @@ type explained struct {
 	Link      string         `json:"link"` // to the page
 
 	Timeline timeline.Timeline `json:"timeline,omitempty"` // of a recording's real clients
+	// TestFailure is what the recording says of its test. Verdict is only about the cluster.
+	TestFailure string `json:"testFailure,omitempty"`
+	Warning     string `json:"warning,omitempty"` // the replay differs from the recorded run
 }
 
 func (p *program) explain(args []string) int {
@@ -81,9 +85,24 @@ func (p *program) printExplanation(x *sim.Explanation, lines timeline.Timeline) 
 	}
 	if len(lines) == 0 || len(x.Result.Violations) > 0 {
 		x.Print(p.out)
-		return
+	} else {
+		table.Paragraph(p.out, "", x.Verdict())
 	}
-	table.Paragraph(p.out, "", x.Verdict())
+	if warning := replayWarning(x.Result); warning != "" {
+		table.Paragraph(p.out, "warning: ", warning)
+	}
+	if failure := x.Result.Schedule.Expected.TestFailure; failure != "" {
+		table.Paragraph(p.out, "the test failed: ", safetext.Line(failure))
+	}
+}
+
+// replayWarning is empty unless the replay of a recording is known to differ from the recorded run.
+func replayWarning(r *sim.Result) string {
+	if !r.Schedule.Options.Live.On() || r.Interrupted || r.Surprise() == "" {
+		return ""
+	}
+	return "the replay differs from the recorded run, so the clients may have got other " +
+		"responses: " + r.Surprise()
 }
 
 func (p *program) odds(s *sim.Schedule, x *sim.Explanation, o sim.BlameOptions) []sim.Odds {
@@ -100,7 +119,8 @@ func (p *program) odds(s *sim.Schedule, x *sim.Explanation, o sim.BlameOptions) 
 func (p *program) printExplained(x *sim.Explanation, lines timeline.Timeline, row []sim.Odds,
 	repro, page string) {
 	out := explained{Verdict: x.Result.Verdict().String(), Reason: x.Verdict(), Causes: x.Causes, Left: x.Left, Odds: row, Repro: repro, Link: x.Result.Link(page)}
-	out.Timeline = lines
+	out.Timeline, out.Warning = lines, replayWarning(x.Result)
+	out.TestFailure = x.Result.Schedule.Expected.TestFailure
 	if len(x.Result.Violations) > 0 {
 		out.Violation = &x.Result.Violations[0]
 	}

@@ -313,13 +313,15 @@ func (c *cone) weighTiered(e *trace.Entry) (int, string) {
 	return 0, ""
 }
 
-// Verdict is the violation in a sentence, with its first cause.
+// Verdict is the violation in a sentence, with its first cause. It never calls a recording of real
+// clients passed: their test may have failed.
 func (x *Explanation) Verdict() string {
 	if reason := x.Result.Reason(); len(x.Result.Violations) == 0 && reason != "" {
 		return x.Result.Verdict().String() + ": " + reason
 	}
 	if told := x.Result.ToldClients(); x.Result.Verdict() == run.Passed && told != "" {
-		return x.Result.Verdict().String() + ": the cluster has kept its promises; " + told
+		return told + "; the cluster's checkers found no violation, but they do not check the " +
+			"application"
 	}
 	if len(x.Result.Violations) == 0 {
 		return x.Result.Verdict().String() + ": nothing to explain"
