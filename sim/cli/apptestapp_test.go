@@ -117,7 +117,8 @@ func TestKillAfterAnEarlyCommitLosesARecord(t *testing.T) {
 			t.Errorf("the timeline lacks %q:\n%s", want, output)
 		}
 	}
-	if code, out, _ := call("explain", f.Recording); code != exitOK || !strings.Contains(out, "kill-instance 1") {
+	code, out, _ := call("explain", f.Recording)
+	if code != exitOK || !strings.Contains(out, "kill-instance 1") || !strings.Contains(out, "the test failed: id-") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
 }

@@ -43,6 +43,7 @@ func (f *Failure) keepFiles(dir string) (err error) {
 	}
 	var lines timeline.Timeline
 	if recording := f.outcome.Recording; recording != nil {
+		recording.Expected.TestFailure = f.Reason
 		lines, err = timeline.Of(recording, nil)
 		keep(&f.Recording, "lockstep-recording-*.txt", recording.String())
 	}
