@@ -90,7 +90,7 @@ interop: ## stock clients and tools of five languages against one real node, thr
 	cd interop && $(GO) run .
 
 .PHONY: clients-test
-clients-test: ## the clients of lockstep serve in Python, Java and TypeScript; skips languages that are not installed
+clients-test: ## the clients of lockstep serve in Go, Python, Java and TypeScript; skips languages that are not installed
 	GO=$(GO) scripts/clients
 
 .PHONY: fuzz-examples

@@ -18,7 +18,7 @@ import (
 // lower layers. A package belongs to the longest listed folder that contains it.
 var layers = [][]string{
 	{"cmd", "examples", "bench", "interop", "packaging", "internal/dev"},
-	{"sim/cli", "kafkatest"}, // sim/cli has a released path, so it cannot leave sim
+	{"sim/cli", "kafkatest", "clients/go"}, // sim/cli has a released path, so it cannot leave sim
 	{"page", "internal/apptest"},
 	{"lesson", "verdict", "experiments", "rebuild"},
 	{"serve"},
