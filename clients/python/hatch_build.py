@@ -23,12 +23,13 @@ class BinaryHook(BuildHookInterface):
         repository = Path(self.root).resolve().parent.parent
         if os.environ.get("LOCKSTEP_WHEEL_BINARY"):
             binary = Path(os.environ["LOCKSTEP_WHEEL_BINARY"])
-            build_data["tag"] = "py3-none-" + os.environ["LOCKSTEP_WHEEL_TAG"]
+            platform = os.environ["LOCKSTEP_WHEEL_TAG"]
         elif not os.environ.get("LOCKSTEP") and shutil.which("go") and (repository / "cmd/lockstep").is_dir():
             binary = compile_lockstep(repository, Path(self.scratch.name))
-            build_data["infer_tag"] = True
+            platform = self.build_config.builder.get_best_matching_tag().rpartition("-")[2]
         else:
             return
+        build_data["tag"] = f"py3-none-{platform}"  # the binary does not depend on Python's version
         build_data["pure_python"] = False
         build_data["shared_scripts"][str(binary)] = binary.name
 
