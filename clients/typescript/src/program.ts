@@ -1,6 +1,6 @@
 // Finds the program lockstep.
 
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 
 const file = process.platform === "win32" ? "lockstep.exe" : "lockstep";
@@ -12,12 +12,32 @@ export function findProgram(): string {
   const program = named === "" ? (packaged() ?? onPath()) : named;
   if (program === undefined) {
     throw new Error(
-      `cannot run lockstep: it is not on the PATH, and the optional dependency ${binaryPackage} ` +
-        "is not installed; install that package of a release, or set $LOCKSTEP to the path of " +
-        "a lockstep binary",
+      "cannot run lockstep: it is not on the PATH, $LOCKSTEP does not name a binary, and " +
+        missingBinary(),
     );
   }
   return program;
+}
+
+/** Explains how to add the binary. Package managers skip an optional dependency silently. */
+function missingBinary(): string {
+  const manifest = JSON.parse(readFileSync(join(__dirname, "../package.json"), "utf8")) as {
+    optionalDependencies?: Record<string, string | undefined>;
+  };
+  const source = manifest.optionalDependencies?.[binaryPackage];
+  if (source === undefined) {
+    return `this package has no binary for ${process.platform}-${process.arch}; install the ` +
+      "package of a release for this platform, or set $LOCKSTEP to the path of a lockstep binary";
+  }
+  const missing = `the optional dependency ${binaryPackage} is not installed. ` +
+    "Install again if optional dependencies were omitted.";
+  if (source.startsWith("file:")) {
+    // Without the prefix, pnpm takes DIRECTORY/FILE for a repository on GitHub.
+    return `${missing} pnpm always skips this one; with the release's directory as RELEASE, run\n` +
+      `    pnpm add --save-optional file:RELEASE/${source.slice("file:".length)}`;
+  }
+  return `${missing} npm 12 skips a URL by default; add allow-remote=root to .npmrc, and run\n` +
+    `    npm install --save-optional ${source}`;
 }
 
 function packaged(): string | undefined {
