@@ -33,8 +33,13 @@ func (l *ledger) duplicated() *finding {
 		return nil
 	}
 	it := all[0]
-	return &finding{"duplicated", fmt.Sprintf("%s is duplicated%s: it is in %s and in %s", it.id,
-		others(len(all)), l.outputs[it.outputs[0]].place(), l.outputs[it.outputs[1]].place()), it}
+	first, second := l.outputs[it.outputs[0]].place(), l.outputs[it.outputs[1]].place()
+	places := "in " + first + " and in " + second
+	if first == second {
+		places = "twice in " + first
+	}
+	reason := fmt.Sprintf("%s is duplicated%s: it is %s", it.id, others(len(all)), places)
+	return &finding{"duplicated", reason, it}
 }
 
 // reordered compares the records of one lane within one stream of the output. Only a record's first
