@@ -206,7 +206,7 @@ func (c *coldRead) consider(h *record.Header) bool {
 	}
 	c.pos += size
 	c.end, c.next = c.pos, h.NextOffset()
-	return isFirst && !c.r.Exact && c.leap()
+	return isFirst && (!c.r.Exact || c.r.Verify) && c.leap() // validation finds the exact end
 }
 
 // leap ends the answer at a batch's begin that the index knows, if that is further than here.

@@ -508,3 +508,23 @@ func TestRepairNeedsNoCopyOfAValidBatchThatContradictsItsPredecessor(t *testing.
 		}
 	}
 }
+
+func TestExactVerifiedReadGoesBeyondItsFirstWindow(t *testing.T) {
+	n, config := newNode(t, 1), smallConfig()
+	config.SegmentBytes = 1 << 20
+	l := n.open(n.options(config))
+	for i := range 1000 {
+		n.append(l, batch(0, 0, 1, 30, int64(1000+i)), 0)
+	}
+	l.SetHighWatermark(l.LogEndOffset())
+	n.settle(l)
+	l.recent.releaseAll()
+	var s Slice
+	q := ReadRequest{MaxBytes: 1 << 20, UpTo: 1000, Verify: true, Exact: true}
+	err := n.await("read", func(done func(error)) {
+		_, _ = l.Read(q, func(got Slice, err error) { s = got; done(err) })
+	})
+	if err != nil || s.NextOffset != 1000 || s.Len <= readWindow {
+		t.Fatalf("%d bytes up to offset %d, %v", s.Len, s.NextOffset, err)
+	}
+}

@@ -15,11 +15,12 @@ import (
 // The first batch must begin at the requested offset. Else its predecessor has to confirm it.
 func (c *coldRead) verifyRegion() {
 	l := c.log
-	if c.start < 0 || c.end == c.start || c.first != c.r.Offset || c.seg.cuts > 0 {
+	size := int(c.end - c.start)
+	if c.start < 0 || size == 0 || c.first != c.r.Offset || c.seg.cuts > 0 ||
+		size > max(c.r.MaxBytes, l.largestBatch()) {
 		c.verify()
 		return
 	}
-	size := int(c.end - c.start)
 	frame := l.recent.all.takeBuffer(int(min(c.end+record.HeaderSize, c.size) - c.start))
 	check, isValid := l.checkOf(c.seg, c.first), false
 	onChecked := func() {
