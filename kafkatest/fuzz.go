@@ -32,8 +32,8 @@ func Seeds(n int) Option { return func(o *options) { o.fuzz.seeds = n } }
 func Workers(n int) Option { return func(o *options) { o.fuzz.workers = n } }
 
 // LongestFault is the longest duration of a fault that Fuzz draws. Choose more than the
-// application's timeouts. Default: 15 seconds and a minute for an outage of all brokers, or 150
-// seconds with InMemory.
+// application's timeouts. Default: 15 seconds, or 150 seconds with InMemory. Without this option
+// and Timeout, an outage of all brokers lasts at least a minute.
 func LongestFault(d time.Duration) Option { return func(o *options) { o.fuzz.longestFault = d } }
 
 // Timeout limits one run of Fuzz, by the test's clock. Default: five times a run without faults,
@@ -153,7 +153,7 @@ func (o *options) search(test string) (s appfuzz.Options, err error) {
 		ShrinkFor: 5 * time.Minute, Repeats: repeats, Dir: cmp.Or(f.dir, regressionDir(test)),
 		KeepGoing: f.keepGoing, Without: f.without,
 	}
-	if f.longestFault == 0 {
+	if f.longestFault == 0 && f.timeout == 0 { // a limit may leave no time for an outage
 		s.OutageFor = appfuzz.DefaultOutage
 	}
 	s.Files, err = appfuzz.ReadDir(s.Dir)

@@ -20,7 +20,11 @@
   <build>
     <plugins>
       <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
-      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.14.0</version></plugin>
+      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.14.0</version>
+        <configuration>
+          <compilerArgs><arg>-Xlint:all,-options,-path</arg><arg>-Werror</arg></compilerArgs>
+        </configuration>
+      </plugin>
     </plugins>
   </build>
 </project>

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
-	"github.com/lockstep/lockstep/internal/apptest/apprun"
 	"github.com/lockstep/lockstep/internal/apptest/procgroup"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim"
@@ -55,8 +54,8 @@ func (o *testFlags) define(f *pflag.FlagSet) {
 	f.Var(&o.seeds, "seeds", "seeds to run: a number, or a range; 0 only replays the regression files")
 	f.IntVar(&o.Workers, "workers", max(runtime.NumCPU(), 4), "number of runs in parallel")
 	f.Var((*duration)(&o.LongestFault), "longest-fault", "longest duration of a fault; choose "+
-		"more than the application's session and request timeouts. Without this flag an outage of "+
-		"all brokers lasts a minute")
+		"more than the application's session and request timeouts. Without this flag and "+
+		"--timeout, an outage of all brokers lasts a minute")
 	f.StringSliceVar(&o.Without, "without", nil, "`kinds` of fault that seeds do not draw, "+
 		"separated by commas")
 	f.BoolVar(&o.KeepGoing, "keep-going", false, "run all seeds, and report one failure for each "+
@@ -98,8 +97,8 @@ func (o *testFlags) complete(f *pflag.FlagSet) (err error) {
 	}
 	o.Name, o.FirstSeed = o.app.App+strings.Join(f.Args(), " "), o.seeds.from
 	o.RunsApplication, o.app.Timeout = o.app.isUsed(), o.Timeout
-	o.Without = append(o.Without, apprun.Unsupported()...)
-	if !f.Changed("longest-fault") {
+	o.Without = append(o.Without, o.app.Unfit()...)
+	if !f.Changed("longest-fault") && o.Timeout == 0 { // a limit may leave no time for an outage
 		o.OutageFor = appfuzz.DefaultOutage
 	}
 	if o.replay == nil {
@@ -113,6 +112,9 @@ func (o *testFlags) complete(f *pflag.FlagSet) (err error) {
 		file, err := appfuzz.ReadFile(name)
 		if err != nil {
 			return err
+		}
+		if file.IsKnown = false; file.Steps == nil {
+			return fmt.Errorf("--replay: %s has no fault", name)
 		}
 		o.Files = append(o.Files, file)
 	}

@@ -55,7 +55,7 @@ func callTest(t *testing.T, wantCode int, args ...string) (r appfuzz.Result) {
 func TestCommandRunsWithARegressionFile(t *testing.T) {
 	file := t.TempDir() + "/a.faults"
 	for number, code := range map[string]int{"1": 1, "2": exitOK} {
-		line := "at InitProducerID " + number + " fault kind=kill target=receiver for=1h"
+		line := "known\nat InitProducerID " + number + " fault kind=kill target=receiver for=1h"
 		if err := os.WriteFile(file, []byte(line), 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -62,6 +62,8 @@ func produceLines(ctx context.Context, client *kgo.Client, isCareless bool) {
 			err := client.ProduceSync(ctx, kgo.StringRecord(lines.Text())).FirstErr()
 			if err == nil || isCareless && ctx.Err() == nil {
 				fmt.Println(lines.Text())
+			} else {
+				fmt.Println("cannot send", lines.Text())
 			}
 		}
 	}()
@@ -149,6 +151,17 @@ func TestConsumerAloneIsCheckedByItsLinesOrByACommand(t *testing.T) {
 	if f.Reason != want || f.Fate == nil || !strings.Contains(page, "&lt;b&gt;no row") || strings.Contains(page, "<b>") {
 		t.Errorf("%s\n%s", f.Reason, page)
 	}
+}
+
+func TestInstanceStopsGracefullyBehindAShellThatHidesItsOutput(t *testing.T) {
+	dir := t.TempDir()
+	script := fmt.Sprintf(`trap 'sleep 0.3; touch "$LOCKSTEP_RUN_DIR/stopped"; exit' TERM
+		APPLICATION=consumer '%s' -test.run=TestApplicationInstance & wait`, os.Args[0])
+	if err := os.WriteFile(dir+"/run.sh", []byte(script), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	replayApp(t, exitOK, "", "--input in", "at OffsetCommit 1000 fault kind=restart-instance",
+		"--app", "sh "+dir+"/run.sh >/dev/null 2>&1; true", "--check", `cat; test -e "$LOCKSTEP_RUN_DIR/stopped"`)
 }
 
 func TestApplicationThatDoesNotWorkIsNamedSo(t *testing.T) {

@@ -10,11 +10,12 @@ import (
 
 var (
 	// directories are those of an absolute path, up to the file's name.
-	directories = regexp.MustCompile(`(^|[\s='"(])(?:/|[A-Za-z]:\\)(?:[^\s/\\'"]+[/\\])+`)
-	exitStatus  = regexp.MustCompile(`^exit status \d+`)
-	list        = regexp.MustCompile(`\[[^\]]*(\]|$)|\{[^}]*(\}|$)`)
-	numbered    = regexp.MustCompile(`[\pL\d_.:@-]*\d[\pL\d_.@-]*`)
-	numbers     = regexp.MustCompile(`#(?:['",; ]+#)+`)
+	directories = regexp.MustCompile(
+		`(^|[\s='"(\[,:;])(?:(?:file://)?/|[A-Za-z]:\\)(?:[^\s/\\'":;,]+[/\\])+`)
+	exitStatus = regexp.MustCompile(`^exit status \d+`)
+	list       = regexp.MustCompile(`\[[^\]]*(\]|$)|\{[^}]*(\}|$)`)
+	numbered   = regexp.MustCompile(`[\pL\d_.:@-]*\d[\pL\d_.@-]*`)
+	numbers    = regexp.MustCompile(`#(?:['",; ]+#)+`)
 )
 
 // withoutLocalPaths makes the paths in a text relative to the working directory. Of any other

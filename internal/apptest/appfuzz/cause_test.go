@@ -134,12 +134,13 @@ func TestSeedWithoutAFaultIsDrawnAgainOrDoesNotCount(t *testing.T) {
 func TestSavedFileHasNoLocalPath(t *testing.T) {
 	here, _ := os.Getwd()
 	o := testOptions(t)
-	o.Name = "/home/ann/venv/bin/python " + here + "/tests/app.py --db=/var/ann/db"
+	o.Name = "/home/ann/venv/bin/python " + here + "/tests/app.py --db=file:///var/ann/db " +
+		"-cp a:/home/ann/b.jar:/opt/c.jar http://host/d/e"
 	f := mustSearch(t, failing(func(s []Step) string {
 		return strings.Repeat(`cannot open "C:\Users\ann\x.db"`, min(len(s), 1))
 	}), o, Failed).Failure
 	text, _ := os.ReadFile(f.File)
-	const want = `# python tests/app.py --db=db: cannot open "x.db"`
+	const want = `# python tests/app.py --db=db -cp a:b.jar:c.jar http://host/d/e: cannot open "x.db"`
 	if !strings.HasPrefix(string(text), want) || strings.Contains(string(text), "Users") {
 		t.Errorf("%s", text)
 	}

@@ -31,6 +31,7 @@ type injector struct {
 	isHealed bool // the test has healed all faults, so no further fault begins
 	// isRecovering: a broker has lost power, and the cluster has not been healthy since.
 	isRecovering bool
+	staysDown    []int32 // brokers
 }
 
 func newInjector(p Plan) *injector {
@@ -131,16 +132,22 @@ func (in *injector) begin(l *simrun.Live, s *Step, broker int32) (hasBegun bool,
 			in.isRecovering = in.isRecovering || f.Kind == schedule.PowerLoss
 		}
 	}
+	if hasBegun && s.Own == BrokerStaysDown {
+		in.staysDown = append(in.staysDown, broker)
+	}
 	return hasBegun, nil
 }
 
 // isFair reports whether every record that was acknowledged with acks=all survives a fault that
 // begins now. Only a power loss destroys data. So it needs a healthy cluster with another copy of
 // each partition, and no other broker fails until the cluster is healthy again. A broker stays down
-// only if the others can do its work.
+// only if the others can do its work, and they fail only when no election can wait for it.
 func (in *injector) isFair(l *simrun.Live, s *Step, broker int32) bool {
 	if isOfClients(&s.Fault) || s.needsApplication() {
 		return true
+	}
+	if slices.ContainsFunc(in.staysDown, func(id int32) bool { return isEligible(l, id) }) {
+		return false
 	}
 	losesPower := s.kind() == schedule.PowerLoss.String()
 	if !losesPower && s.Own != BrokerStaysDown && !in.isRecovering {
@@ -152,6 +159,19 @@ func (in *injector) isFair(l *simrun.Live, s *Step, broker int32) bool {
 	in.isRecovering = false
 	return (!losesPower || isReplicated(l)) &&
 		(s.Own != BrokerStaysDown || canSpareBroker(l, broker))
+}
+
+// isEligible reports whether a broker is in the ISR or the ELR of a partition.
+func isEligible(l *simrun.Live, broker int32) (is bool) {
+	image := l.Cluster().NewestImage()
+	if image == nil {
+		return true
+	}
+	image.Partitions(func(p *metadata.Partition) bool {
+		is = slices.Contains(p.ISR, broker) || slices.Contains(p.ELR, broker)
+		return !is
+	})
+	return is
 }
 
 // isOfClients reports whether a fault leaves the brokers and the links between them alone.

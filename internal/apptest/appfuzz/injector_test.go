@@ -21,6 +21,7 @@ type bench struct {
 
 func newBench(t *testing.T, replicas int, lines ...string) *bench {
 	s := serve.Plain(3, 1)
+	s.Set(Properties()...)
 	s.Options.Live.Brokers = "a:1,b:1,c:1"
 	s.Options.Topics = []schedule.TopicOptions{{Name: "t", Partitions: 3, RF: replicas, MinISR: 1}}
 	live, err := simrun.NewLive(s, simrun.LiveOptions{RunOptions: simrun.RunOptions{Unchecked: true}})
@@ -134,6 +135,20 @@ func TestBrokerStaysDownOnlyIfTheOthersSuffice(t *testing.T) {
 	b.pass(5 * time.Minute)
 	if b.produce("app", 2, 1); b.brokersUp() != 2 {
 		t.Errorf("%d brokers are up", b.brokersUp())
+	}
+}
+
+func TestOutageWaitsUntilNoElectionNeedsTheBrokerThatStaysDown(t *testing.T) {
+	b := newBench(t, 3, "Produce 1 fault kind=broker-stays-down", "Produce 2 fault kind=outage for=5s")
+	b.produce("app", 3, 1)
+	b.produce("app", 1, 1)
+	b.pass(10 * time.Second)
+	b.produce("app", 1, 2)
+	b.pass(time.Minute)
+	for index := range int32(3) {
+		if b.live.Cluster().Leader(event.Partition{Topic: "t", Index: index}) == nil {
+			t.Errorf("partition %d has no leader", index)
+		}
 	}
 }
 

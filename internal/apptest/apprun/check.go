@@ -37,12 +37,15 @@ func (r *Run) check(ctx context.Context, dir string, env []string) (*finding, er
 	if err != nil {
 		return nil, fmt.Errorf("cannot run --check: %w", err)
 	}
+	close(p.input)
 	limited, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	defer context.AfterFunc(limited, p.Kill)()
 	switch <-p.done; {
 	case ctx.Err() != nil || p.err == nil:
 		return nil, ctx.Err()
+	case isNotRunnable(p.status()):
+		return nil, fmt.Errorf("cannot run --check: %s", r.journal.lastMessage())
 	case limited.Err() != nil:
 		return &finding{reason: "the check timed out after " + checkTimeout.String()}, nil
 	}

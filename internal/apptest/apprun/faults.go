@@ -70,7 +70,7 @@ func timeoutOf(api kmsg.Key, frame []byte) int32 {
 func (o *observer) Strike(l *simrun.Live, kind string, d time.Duration) (bool, error) {
 	s := o.supervisor
 	if kind == appfuzz.MorePartitions {
-		return true, addPartitions(l, s.options.Topics())
+		return addPartitions(l, s.options.Topics())
 	}
 	s.journal.setClock(l.Cluster().World.Now())
 	s.mu.Lock()
@@ -94,17 +94,21 @@ func (o *observer) Strike(l *simrun.Live, kind string, d time.Duration) (bool, e
 	return true, l.Take(*in.fault)
 }
 
-func addPartitions(l *simrun.Live, topics []string) error {
+func addPartitions(l *simrun.Live, topics []string) (hasBegun bool, _ error) {
+	if l.Cluster().Controller() == nil {
+		return false, nil
+	}
 	for _, topic := range topics {
-		_, err := l.Strike(schedule.Fault{
+		strike, err := l.Strike(schedule.Fault{
 			Kind: schedule.AddPartitions, Target: schedule.RoleLeader + ":" + topic + "/0", Size: 1,
 			For: appfuzz.OperatorTime,
 		})
 		if err != nil {
-			return err
+			return false, err
 		}
+		hasBegun = hasBegun || strike != nil && len(strike.Claims) > 0
 	}
-	return nil
+	return hasBegun, nil
 }
 
 // sender returns the instance that has sent the current request, or else one without a fault. It

@@ -24,9 +24,10 @@ func others(all int) string {
 	return fmt.Sprintf(", and so are %d other records", all-1)
 }
 
-// judgeSoFar finds what no later output can mend.
-func (l *ledger) judgeSoFar() *finding { return cmp.Or(l.duplicated(), l.reordered()) }
+// judge checks the final output.
+func (l *ledger) judge() *finding { return cmp.Or(l.duplicated(), l.lost(), l.reordered()) }
 
+// duplicated finds what no later output can mend.
 func (l *ledger) duplicated() *finding {
 	all := l.filter(func(it *item) bool { return len(it.outputs) > 1 })
 	if len(all) == 0 || !l.options.Expect.forbidsDuplicates() {
@@ -54,8 +55,8 @@ func (l *ledger) reordered() *finding {
 	}
 	last := map[path]*item{}
 	for _, it := range l.inputs() { // the ids of a lane are in its order
-		if len(it.outputs) == 0 {
-			continue
+		if len(it.outputs) == 0 || !l.options.readsTopic() && it.consumedAt == 0 {
+			continue // the write of a producer that has died or given up may arrive late
 		}
 		first := &l.outputs[it.outputs[0]]
 		if slices.ContainsFunc(it.outputs, func(i int) bool {
@@ -106,7 +107,7 @@ func (l *ledger) hint(f *finding, hasRequests bool) string {
 	case len(l.outputs) > 0 && !hasIDs:
 		return "no output record has an id such as id-000001 in its key, value or headers"
 	case !o.readsTopic() && l.progress() == 0:
-		return "an instance must print each line when the broker has acknowledged it, unbuffered"
+		return "an instance must print each line unchanged when the broker has acknowledged it, unbuffered"
 	case o.Output == "":
 		return "without --output, only committed offsets show progress"
 	case o.Output == Standard && !hasIDs:

@@ -52,9 +52,7 @@ func TestOutputIsJudgedByItsGuarantee(t *testing.T) {
 	} {
 		l := ledgerOf(Options{Expect: c.expect, Ordered: c.ordered}, strings.Split(c.streams, "|")...)
 		got := ""
-		if f := l.judgeSoFar(); f != nil {
-			got = f.reason
-		} else if f := l.lost(); f != nil {
+		if f := l.judge(); f != nil {
 			got = f.reason
 		}
 		if !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
@@ -67,6 +65,14 @@ func TestProducerOwesOnlyWhatItHasAcknowledged(t *testing.T) {
 	l := ledgerOf(Options{Expect: AtLeastOnce}, "1 4")
 	l.options.Input, l.items[1].consumedAt = Standard, 0
 	if f := l.lost(); f == nil || !strings.HasPrefix(f.reason, "id-000003 is lost: instance-1 has") {
+		t.Errorf("%+v", f)
+	}
+}
+
+func TestLateWriteOfADeadProducerIsNoReordering(t *testing.T) {
+	l := ledgerOf(Options{Expect: AtLeastOnce, Ordered: true}, "1 3 2 4")
+	l.options.Input, l.items[1].consumedAt = Standard, 0
+	if f := l.judge(); f != nil {
 		t.Errorf("%+v", f)
 	}
 }

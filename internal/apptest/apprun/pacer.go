@@ -56,7 +56,7 @@ func (p *pacer) untilCaughtUp(ctx context.Context) (*finding, error) {
 			return nil, err
 		}
 		found, err := p.judgeExits()
-		if found = cmp.Or(found, p.ledger.judgeSoFar()); found != nil || err != nil {
+		if found = cmp.Or(found, p.ledger.duplicated()); found != nil || err != nil {
 			return found, err
 		}
 		if hasWritten := p.feed(); !hasWritten && !p.isDisturbed {
@@ -95,14 +95,13 @@ func (p *pacer) resetCalm() {
 
 // judgeExits fails an application that cannot start, or that must not exit.
 func (p *pacer) judgeExits() (*finding, error) {
-	const notExecutable, notFound = "exit status 126", "exit status 127" // of the shell
 	exits := p.supervisor.exitsSoFar()
 	if len(exits) == 0 {
 		return nil, nil
 	}
 	last, hasRequests := exits[len(exits)-1], p.observer.hasRequests.Load()
 	switch {
-	case !hasRequests && (last.status == notExecutable || last.status == notFound):
+	case !hasRequests && isNotRunnable(last.status):
 		return nil, fmt.Errorf("cannot run the application: %s", p.journal.lastMessage())
 	case p.options.ExitFails:
 		return &finding{reason: last.instance + " exits by itself with " + last.reason}, nil

@@ -16,9 +16,9 @@ import (
 // process is one start of a command. It passes each line of the command's output to a function.
 type process struct {
 	*procgroup.Process
-	input chan string // lines for its standard input
+	input chan string // lines for its standard input, which ends with the channel
 	// isStopping: the process has got SIGTERM. The shell dies of that at once, so the process ends
-	// only when all of its descendants have closed their output.
+	// only with the last member of its group.
 	isStopping atomic.Bool
 
 	done   chan struct{} // closed when it and its descendants have ended
@@ -61,7 +61,10 @@ func (p *process) write(stdin *os.File) {
 	defer stdin.Close()
 	for {
 		select {
-		case line := <-p.input:
+		case line, ok := <-p.input:
+			if !ok {
+				return
+			}
 			_, _ = io.WriteString(stdin, line+"\n") // a dead process acknowledges nothing
 		case <-p.done:
 			return
@@ -97,8 +100,10 @@ func (p *process) read(stdout, stderr *os.File, onLine func(text string, isStdou
 		reading.Wait()
 		close(isRead)
 	}()
-	if <-p.Exited(); p.isStopping.Load() {
-		awaitClosed(isRead, stopTimeout)
+	<-p.Exited()
+	for limit := time.Now().Add(stopTimeout); p.isStopping.Load() && p.HasMembers() &&
+		time.Now().Before(limit); {
+		time.Sleep(tick)
 	}
 	p.err = p.Close()
 	awaitClosed(isRead, stopTimeout) // a descendant that cannot be killed may hold the pipes
@@ -134,6 +139,11 @@ func (p *process) hasEnded() bool {
 	default:
 		return false
 	}
+}
+
+// isNotRunnable reports whether an exit status is the shell's for a command that it cannot run.
+func isNotRunnable(status string) bool {
+	return status == "exit status 126" || status == "exit status 127"
 }
 
 // status describes how an ended process has exited.

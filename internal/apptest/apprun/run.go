@@ -41,12 +41,15 @@ type Run struct {
 	finding       *finding
 }
 
-// Unsupported are the kinds of fault that this system lacks.
-func Unsupported() []string {
-	if procgroup.HasSignals {
-		return nil
+// Unfit are the kinds of fault that this system lacks, or that break the guarantee by themselves.
+func (o *Options) Unfit() (kinds []string) {
+	if !procgroup.HasSignals {
+		kinds = []string{appfuzz.PauseInstance, appfuzz.StopInstance, appfuzz.RestartInstance}
 	}
-	return []string{appfuzz.PauseInstance, appfuzz.StopInstance, appfuzz.RestartInstance}
+	if o.Ordered { // keys move to other partitions
+		kinds = append(kinds, appfuzz.MorePartitions)
+	}
+	return kinds
 }
 
 // New prepares a run. Its cluster must have the run's Observer in place of the trial's.
@@ -108,7 +111,7 @@ func (r *Run) runAndJudge(ctx context.Context, dir string, env []string) (*findi
 	found, err := p.untilCaughtUp(ctx)
 	if found == nil && err == nil {
 		if err = r.settle(ctx); err == nil {
-			found = cmp.Or(r.ledger.judgeSoFar(), r.ledger.lost())
+			found = r.ledger.judge()
 		}
 	}
 	if found == nil && err == nil && r.options.Check != "" {

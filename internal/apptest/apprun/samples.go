@@ -76,6 +76,11 @@ func (s *Samples) line(n id) string {
 		numberPlaceholder, strconv.Itoa(numberBase+int(n))).Replace(template)
 }
 
+// isLine reports whether a text is the line of the one record whose id it has.
+func (s *Samples) isLine(text string, ids []id) bool {
+	return len(ids) == 1 && strings.TrimSpace(text) == strings.TrimSpace(s.line(ids[0]))
+}
+
 // record splits a record's line. Lines without a key share some keys, as an application's do.
 func (s *Samples) record(n id) (key, value []byte) {
 	const keys = 64

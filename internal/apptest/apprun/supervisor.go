@@ -124,7 +124,8 @@ func (s *supervisor) start(in *instance) (err error) {
 	s.enter(in, "running", "starts", false)
 	in.process, err = startProcess(s.options.App, env, func(text string, isStdout bool) {
 		ids := s.options.Samples.find(nil, []byte(text))
-		if isStdout {
+		// A producer's log may name a record that it has not written.
+		if isStdout && (s.options.readsTopic() || s.options.Samples.isLine(text, ids)) {
 			s.journal.print(name, text, ids, stream)
 		} else {
 			s.journal.print(name, text, ids, "")

@@ -16,3 +16,6 @@ func (p *Process) Pause() {}
 
 // Resume does nothing.
 func (p *Process) Resume() {}
+
+// HasMembers reports false: Terminate has killed all descendants.
+func (p *Process) HasMembers() bool { return false }

@@ -25,6 +25,9 @@ func (p *Process) Pause() { p.signal(syscall.SIGSTOP) }
 // Resume sends SIGCONT to the process group.
 func (p *Process) Resume() { p.signal(syscall.SIGCONT) }
 
+// HasMembers reports whether a process of the group is left.
+func (p *Process) HasMembers() bool { return syscall.Kill(-p.pid, 0) == nil }
+
 func (p *Process) signal(s syscall.Signal) {
 	select {
 	case <-p.closed: // another group may have the id by now
