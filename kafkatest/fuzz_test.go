@@ -16,6 +16,9 @@ import (
 // initProducerID sends one request without any retry. It is a client with no randomness.
 func initProducerID(t T, c *Cluster) error {
 	conn, err := c.Dial(t.Context(), "tcp", c.Brokers()[0])
+	if err != nil { // a broker may stay down
+		conn, err = c.Dial(t.Context(), "tcp", c.Brokers()[1])
+	}
 	if err != nil {
 		return err
 	}

@@ -165,6 +165,9 @@ func (f *Failure) write(b *strings.Builder, v Verdict) {
 			strings.Trim(fmt.Sprint(f.OtherSeeds), "[]"))
 	}
 	switch {
+	case v == FailsWithoutFaults && f.outcome.Reporter != nil:
+		b.WriteString("The application fails even without a fault, or it does not do what --app " +
+			"expects of it. If its parallel runs share a file or a port, try one worker.\n")
 	case v == FailsWithoutFaults:
 		b.WriteString("The test is broken or flaky, or its parallel runs share a file, a port " +
 			"or a variable: try one worker.\n")
