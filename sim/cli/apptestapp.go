@@ -33,8 +33,8 @@ func (o *appFlags) define(all *pflag.FlagSet) {
 	f.BoolVar(&o.Ordered, "ordered", false, "the records of an input partition must keep their order")
 	f.StringVar(&o.Check, "check", "", "shell `command` that checks the result after each run; "+
 		"$LOCKSTEP_INPUT is a file with the input")
-	f.StringVar(&o.sample, "sample", "", "`file` with an input record in each line, and {id} or "+
-		"{number} in each record")
+	f.StringVar(&o.sample, "sample", "", "`file` with an input record in each line: VALUE, or KEY, "+
+		"a tab and VALUE, with {id} or {number}")
 	f.IntVar(&o.Records, "records", 100, "number of input records; faults add some")
 	f.StringVar(&o.exits, "exits", "restart", "`effect` of an instance that exits by itself: "+
 		"restart or fail")

@@ -190,6 +190,7 @@ func TestApplicationFlagErrorsNameTheCause(t *testing.T) {
 		"--app a":                                           "needs --input",
 		"--app a --input in":                                "needs something to check",
 		"--app a --input in --output in":                    "must differ",
+		"--app a --input a,b --output c":                    "one topic each",
 		"--app a --input - --output -":                      "needs --output TOPIC",
 		"--app a --input in --check true --ordered":         "need --output",
 		"--app a --input in --output out --expect once":     "must be exactly-once",

@@ -29,6 +29,7 @@ type observer struct {
 	clientID       string
 
 	hasRequests    atomic.Bool
+	hasFetches     atomic.Bool
 	longestTimeout atomic.Int64 // in ms, that a request has announced
 }
 
@@ -40,6 +41,9 @@ func (o *observer) OnRequest(l *simrun.Live, broker int32, frame []byte) []serve
 	if h, ok := errorreply.ReadHeader(frame); ok && !appfuzz.IsSpared(h.Client) {
 		o.clientID = h.Client
 		o.hasRequests.Store(true)
+		if h.API == kmsg.Fetch || h.API == kmsg.ShareFetch {
+			o.hasFetches.Store(true)
+		}
 		o.longestTimeout.Store(max(o.longestTimeout.Load(), int64(timeoutOf(h.API, frame))))
 	}
 	return o.Observer.OnRequest(l, broker, frame)

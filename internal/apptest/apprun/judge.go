@@ -96,14 +96,17 @@ func (l *ledger) lost() *finding {
 }
 
 // hint names the usual mistakes in the setup of a run that fails without a fault.
-func (l *ledger) hint(f *finding, hasRequests bool) string {
+func (l *ledger) hint(f *finding, seen *observer) string {
 	o := l.options
 	hasIDs := slices.ContainsFunc(l.outputs, func(s sighting) bool { return s.ids != nil })
 	switch {
 	case f.symptom != "lost" && f.symptom != "stuck":
 		return ""
-	case !hasRequests:
-		return "it has sent no request: it must connect to $KAFKA_BOOTSTRAP_SERVERS"
+	case !seen.hasRequests.Load():
+		return "it has sent no request: it must connect to $KAFKA_BOOTSTRAP_SERVERS, with " +
+			"$KAFKA_SECURITY_PROTOCOL if that is set"
+	case o.readsTopic() && !seen.hasFetches.Load():
+		return "it has sent no Fetch: it must read the topic " + o.Input
 	case len(l.outputs) > 0 && !hasIDs:
 		return "no output record has an id such as id-000001 in its key, value or headers"
 	case !o.readsTopic() && l.progress() == 0:

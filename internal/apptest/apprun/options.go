@@ -8,6 +8,7 @@ package apprun
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -67,6 +68,8 @@ func (o *Options) Validate() error {
 			"a producer that reads lines from its standard input")
 	case o.Input == Standard && !o.writesTopic():
 		return errors.New("--input - needs --output TOPIC, to which the application sends the lines")
+	case strings.Contains(o.Input+o.Output, ","):
+		return errors.New("--input and --output take one topic each; --topic creates further ones")
 	case o.Input == o.Output:
 		return fmt.Errorf("--input and --output are both %s: they must differ", o.Input)
 	case o.Output == "" && o.Check == "":

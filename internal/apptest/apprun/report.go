@@ -22,11 +22,12 @@ var reportSource string
 // report is what report.html shows.
 type report struct {
 	*appfuzz.Failure
-	Command string
-	Charts  []chart
-	Axis    []mark
-	Lines   timeline.Timeline
-	Omitted int // lines
+	Command   string
+	HasOutput bool
+	Charts    []chart
+	Axis      []mark
+	Lines     timeline.Timeline
+	Omitted   int // lines
 
 	run *Run
 }
@@ -57,7 +58,7 @@ func (r *Run) WriteHTML(w io.Writer, f *appfuzz.Failure, recording *schedule.Sch
 		return err
 	}
 	p := &report{Failure: f, Command: r.options.App, Lines: merged.Heaviest(mostLines), run: r}
-	p.Omitted = len(merged) - len(p.Lines)
+	p.Omitted, p.HasOutput = len(merged)-len(p.Lines), r.options.Output != ""
 	p.Charts = slices.DeleteFunc([]chart{
 		{"Faults", p.faultRows(recording)}, {"Instances", p.instanceRows()},
 		{"Input", p.inputRows()}, {"Output", p.outputRows()},
@@ -134,7 +135,7 @@ func (p *report) addDot(rows []row, name string, at scheduler.Instant, it *item,
 	const most = 2000 // of records without a problem
 	if it == p.run.finding.item {
 		dot.Class += " chosen"
-	} else if fate == "once" && len(rows[i].Marks) >= most {
+	} else if (fate == "once" || fate == "committed") && len(rows[i].Marks) >= most {
 		return rows
 	}
 	rows[i].Marks = append(rows[i].Marks, dot)
@@ -145,8 +146,10 @@ func (p *report) fateOf(it *item) string {
 	switch l := &p.run.ledger; {
 	case len(it.outputs) > 1:
 		return "repeated"
-	case len(it.outputs) == 1 || l.options.Output == "" && it.consumedAt != 0:
+	case len(it.outputs) == 1:
 		return "once"
+	case l.options.Output == "" && it.consumedAt != 0:
+		return "committed"
 	case it.consumedAt != 0 || p.run.finding.symptom == "lost" && l.isMissing(it):
 		return "missing"
 	}

@@ -118,7 +118,7 @@ func (r *Run) runAndJudge(ctx context.Context, dir string, env []string) (*findi
 		return r.check(ctx, dir, env)
 	}
 	if found != nil && p.begun == 0 {
-		if hint := r.ledger.hint(found, r.observer.hasRequests.Load()); hint != "" {
+		if hint := r.ledger.hint(found, &r.observer); hint != "" {
 			found.reason += " (" + hint + ")"
 		}
 	}

@@ -49,7 +49,7 @@ type instance struct {
 // period is the begin of a state of an instance.
 type period struct {
 	at    scheduler.Instant
-	state string // running, paused, stopping or down
+	state string // running, paused, stopping, down or retired
 }
 
 // exit is the end of a process that no signal of the supervisor caused.
@@ -141,7 +141,11 @@ func (s *supervisor) onEnded(in *instance, now time.Time) {
 	const firstBackoff, lastBackoff = 100 * time.Millisecond, 3 * time.Second
 	p := in.process
 	if in.isSignalled {
-		s.enter(in, "down", "has ended: "+p.status(), false)
+		state := "down"
+		if in.isRetired {
+			state = "retired"
+		}
+		s.enter(in, state, "has ended", false) // the status would be that of the shell
 		in.startAt = now.Add(in.downFor)
 	} else {
 		if now.Sub(in.startedAt) > stopTimeout {
