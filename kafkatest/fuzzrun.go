@@ -105,7 +105,7 @@ func (r *runner) runHere(trial appfuzz.Trial, isWanted func() bool) (appfuzz.Out
 	out, skip := t.outcome()
 	out.Took = time.Since(began)
 	if !isDone && out.Failure == "" {
-		out.Failure, out.TimedOut = fmt.Sprintf("timed out after %s", trial.Timeout), true
+		out.Failure = fmt.Sprintf("timed out after %s", trial.Timeout)
 	}
 	t.cancel()
 	recording, err := c.server.Stop()

@@ -78,19 +78,17 @@ func (c *testCommand) execute(ctx context.Context, timeout time.Duration,
 		return out, fmt.Errorf("cannot run the test: %w", err)
 	case err == nil:
 		return out, nil
-	case ctx.Err() != nil:
-		out.Failure, out.TimedOut = fmt.Sprintf("timed out after %s", timeout), true
-	default:
-		out.Failure = err.Error()
 	}
-	out.Output, err = readOutput(output)
-	if !out.TimedOut {
-		out.Failure = appfuzz.WithAssertion(out.Failure, out.Output)
+	status, hasTimedOut := err.Error(), ctx.Err() != nil
+	if out.Output, err = readOutput(output); hasTimedOut {
+		out.Failure = fmt.Sprintf("timed out after %s", timeout)
+	} else {
+		out.Failure = appfuzz.WithAssertion(status, out.Output)
 	}
 	return out, err
 }
 
-// readOutput reads a command's output. Of one that is too long it reads the start and the end.
+// readOutput reads a command's output. It omits the middle of an output that is too long.
 func readOutput(f *os.File) (string, error) {
 	size, err := f.Seek(0, io.SeekEnd)
 	if err != nil {

@@ -58,7 +58,6 @@ type Outcome struct {
 	Failure string // one line; empty if the test passed
 	// Symptom is equal for failures that are alike. Default: Failure without its numbers.
 	Symptom   string
-	TimedOut  bool
 	Output    string        // up to MaxKept bytes
 	Took      time.Duration // by the test's clock
 	Recording *schedule.Schedule

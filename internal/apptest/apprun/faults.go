@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
 	"github.com/lockstep/lockstep/internal/apptest/procgroup"
 	"github.com/lockstep/lockstep/internal/kafka/errorreply"
@@ -79,11 +80,10 @@ func (o *observer) Strike(l *simrun.Live, kind string, d time.Duration) (bool, e
 	s.journal.setClock(l.Cluster().World.Now())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	in := o.sender()
+	var in *instance
 	if kind == appfuzz.AddInstance {
 		in = s.add()
-	}
-	if in == nil {
+	} else if in = o.sender(); in == nil {
 		return false, nil
 	}
 	s.apply(in, kind, d)
@@ -103,9 +103,9 @@ func addPartitions(l *simrun.Live, topics []string) (hasBegun bool, _ error) {
 		return false, nil
 	}
 	for _, topic := range topics {
+		place := schedule.Place{Role: schedule.RoleLeader, Partition: event.Partition{Topic: topic}}
 		strike, err := l.Strike(schedule.Fault{
-			Kind: schedule.AddPartitions, Target: schedule.RoleLeader + ":" + topic + "/0", Size: 1,
-			For: appfuzz.OperatorTime,
+			Kind: schedule.AddPartitions, Target: place.String(), Size: 1, For: appfuzz.OperatorTime,
 		})
 		if err != nil {
 			return false, err
@@ -116,8 +116,8 @@ func addPartitions(l *simrun.Live, topics []string) (hasBegun bool, _ error) {
 }
 
 // sender returns the instance that has sent the current request, or else one without a fault. It
-// returns nil if the sender has a fault already. Where the system does not tell who has a
-// connection, the last digits of the client id may be the instance's number.
+// returns nil if the sender has a fault already. Where the system does not name a connection's
+// process, the last digits of the client id may be the instance's number.
 func (o *observer) sender() *instance {
 	var running []*instance
 	var processes []*procgroup.Process

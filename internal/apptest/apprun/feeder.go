@@ -58,7 +58,7 @@ func adminAccess(s *clustersecurity.Security) (options []kgo.Opt) {
 		return options
 	}
 	login := scram.Auth{User: clustersecurity.Admin, Pass: password}
-	return append(options, kgo.SASL( // the client chooses one that the cluster has
+	return append(options, kgo.SASL( // the client chooses a mechanism that the cluster has
 		plain.Auth{User: login.User, Pass: password}.AsMechanism(), login.AsSha256Mechanism(),
 		login.AsSha512Mechanism()))
 }

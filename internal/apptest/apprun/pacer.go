@@ -21,7 +21,7 @@ const (
 	// shortPatience is for a record that the application has committed or acknowledged, and for a
 	// group to notice an added partition.
 	shortPatience = 10 * time.Second
-	// startAttempts is how often the application may exit before its first request.
+	// startAttempts is how often the application may exit, per instance, before its first record.
 	startAttempts = 3
 )
 

@@ -103,7 +103,7 @@ func (p *process) read(stdout, stderr *os.File, onLine func(text string, isStdou
 	<-p.Exited()
 	for limit := time.Now().Add(stopTimeout); p.isStopping.Load() && p.HasMembers() &&
 		time.Now().Before(limit); {
-		time.Sleep(tick)
+		time.Sleep(tick) // a process can wait only for its own children
 	}
 	p.err = p.Close()
 	awaitClosed(isRead, stopTimeout) // a descendant that cannot be killed may hold the pipes

@@ -34,9 +34,8 @@ type Run struct {
 
 	server        *serve.Server
 	feeder        feeder
-	input, output *topicReader // nil without that topic
-	inputsRead    int          // sightings of input that the ledger has
-	printed       []sighting
+	input, output *topicReader      // nil without that topic
+	inputsRead    int               // sightings of input that the ledger has
 	began, ended  scheduler.Instant // of the recording
 	finding       *finding
 }
@@ -94,7 +93,6 @@ func (r *Run) Do(ctx context.Context, c *Cluster) (out appfuzz.Outcome, err erro
 	r.supervisor.killAll()
 	if errors.Is(err, context.DeadlineExceeded) {
 		r.finding, err = &finding{reason: "timed out after " + r.options.Timeout.String()}, nil
-		out.TimedOut = true
 	}
 	out.Took, out.Restarts, r.ended = time.Since(start), len(r.supervisor.exits), r.journal.now()
 	if f := r.finding; f != nil {
@@ -191,8 +189,7 @@ func (r *Run) noteInputs(groups []serve.Group) {
 func (r *Run) noteOutputs() {
 	printed := r.journal.takePrinted()
 	if r.output == nil {
-		r.printed = append(r.printed, printed...)
-		r.ledger.setOutputs(r.printed)
+		r.ledger.setOutputs(append(r.ledger.outputs, printed...))
 		return
 	}
 	r.ledger.setOutputs(r.output.sightings)

@@ -1,7 +1,6 @@
 package procgroup
 
 import (
-	"bytes"
 	"fmt"
 	"net"
 	"os"
@@ -58,8 +57,7 @@ func (p *Process) members() (dirs []string) {
 	const group = 2 // the field after the name
 	all, _ := filepath.Glob("/proc/[0-9]*")
 	for _, dir := range all {
-		text, _ := os.ReadFile(dir + "/stat") // the process may have exited
-		f := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
+		f := statFields(filepath.Base(dir))
 		if len(f) > group && f[group] == strconv.Itoa(p.pid) {
 			dirs = append(dirs, dir)
 		}

@@ -62,8 +62,7 @@ func readEnvironment(pid string, buffer []byte) (environment []byte, ok bool) {
 // started. The start is 0 for a kernel thread and for a process that has exited.
 func stat(pid string) (isRunning bool, start uint64) {
 	const state, flags, startTime, kernelThread = 0, 6, 19, 0x200000 // fields after the name
-	text, _ := os.ReadFile("/proc/" + pid + "/stat")
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
+	fields := statFields(pid)
 	if len(fields) <= startTime {
 		return false, 0
 	}
@@ -72,4 +71,10 @@ func stat(pid string) (isRunning bool, start uint64) {
 	}
 	start, _ = strconv.ParseUint(fields[startTime], 10, 64)
 	return fields[state] == "R" || fields[state] == "D", start
+}
+
+// statFields returns the fields of /proc/PID/stat after the name; none if the process has exited.
+func statFields(pid string) []string {
+	text, _ := os.ReadFile("/proc/" + pid + "/stat")
+	return strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
 }

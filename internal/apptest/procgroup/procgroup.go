@@ -11,19 +11,13 @@ import (
 //
 // The command's output must go to files: a descendant could keep a pipe open.
 func Run(ctx context.Context, cmd *exec.Cmd) (started bool, err error) {
-	kill, release, err := start(cmd)
+	p, err := Start(cmd)
 	if err != nil {
 		return false, err
 	}
-	defer release()
-	exited := make(chan error, 1)
-	go func() { exited <- cmd.Wait() }()
 	select {
-	case err = <-exited:
-		kill()
+	case <-p.Exited():
 	case <-ctx.Done():
-		kill()
-		err = <-exited
 	}
-	return true, err
+	return true, p.Close()
 }

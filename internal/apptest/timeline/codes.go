@@ -29,7 +29,7 @@ func (s subject) element() string {
 }
 
 // eachCode calls f with every error code of a call's response, also with 0. It skips the elements
-// below one that has failed: their codes repeat that error, or mean nothing.
+// below a failed element: their codes repeat that error, or mean nothing.
 //
 // It uses reflection, because kmsg names these fields alike in all APIs.
 func (l *logs) eachCode(c *call, f func(subject, int16)) {

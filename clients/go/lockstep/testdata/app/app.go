@@ -1,4 +1,4 @@
-// Package app is a user's application. Its franz-go is older than the one that Lockstep requires.
+// Package app is a user's application. Its franz-go is older than the version that Lockstep requires.
 package app
 
 import (
