@@ -42,7 +42,11 @@ func (p *Partition) tieredOffset(q *ListOffsetQuery, done func(ListOffsetResult)
 		if q.Timestamp == earliestPendingUploadTS {
 			offset = max(end, p.log.LogStartOffset())
 		}
-		if err != nil || offset < 0 {
+		// Records that neither tier has are not pending. A power loss can undo the move of the log
+		// start past deleted segments, and the leader repeats the move only after it has listed
+		// the store.
+		inGap := q.Timestamp == earliestPendingUploadTS && offset < p.log.LocalStartOffset()
+		if err != nil || offset < 0 || inGap {
 			done(noOffset(err))
 			return
 		}
