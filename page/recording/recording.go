@@ -249,6 +249,9 @@ func (r *recorder) finish(result *run.Result) (*Run, error) {
 		r.out.Fates[i] -= zero
 	}
 	r.measure(result)
+	for i := range r.out.Readers {
+		r.out.Readers[i].StaleStretches = r.staleStretches(i)
+	}
 	r.out.Build, r.out.Schedule = schedule.Build(), r.schedule.Short()
 	r.out.Digest = result.Expected().Digest
 	r.out.Verdict, r.out.Reason = result.Verdict().String(), result.Reason()

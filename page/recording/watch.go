@@ -116,6 +116,21 @@ type Reader struct {
 	Service
 	Stale      int64   `json:"stale"`
 	StaleReads float64 `json:"staleReads"` // 0 to 1
+	// StaleStretches is when the consumer got those stale reads.
+	StaleStretches []Stretch `json:"staleStretches,omitempty"`
+}
+
+// Stretch is a time on the clients' clock, in µs.
+type Stretch struct {
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
+}
+
+func (r *recorder) staleStretches(consumer int) (all []Stretch) {
+	for _, s := range r.StaleStretches(consumer) {
+		all = append(all, Stretch{micros(s.From) - micros(r.began), micros(s.To) - micros(r.began)})
+	}
+	return all
 }
 
 func serviceOf(s *measure.Service) Service {
@@ -134,7 +149,7 @@ func (r *recorder) measure(result *run.Result) {
 	for i := range r.schedule.Options.Consumers {
 		c := r.Consumer(i)
 		r.out.Readers = append(r.out.Readers, Reader{
-			serviceOf(&c.Service), c.Stale.Microseconds(), c.StaleReads,
+			Service: serviceOf(&c.Service), Stale: c.Stale.Microseconds(), StaleReads: c.StaleReads,
 		})
 	}
 }

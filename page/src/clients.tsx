@@ -6,7 +6,7 @@ import { kindOf, type ClientKind } from "./hosts.ts";
 import type { Host } from "./recording.ts";
 import type { Run } from "./run.ts";
 import { canPlay, now, strike } from "./state.ts";
-import { noticed } from "./story.ts";
+import { noticed, staleReads } from "./story.ts";
 
 interface Props { run: Run; host: Host }
 
@@ -34,13 +34,16 @@ function Client(props: Props) {
   const waits = now.value - last > noticed;
   const kind = kindOf(props.host.name);
   const lacks = kind === "p" ? "no ack" : "no records";
+  const isStale = staleReads(props.run, props.host.id)
+    .some((s) => s.from <= now.value && now.value <= s.to);
+  const state = waits ? `${lacks} for ${seconds(now.value - last)}` : "✓ active";
   const done = kind ? `${String(records)} ${kind === "p" ? "acked" : "read"}` : count(records, "record");
   return (
-    <section class={`client ${waits ? "waits" : ""}`} data-thing={thingOf(props)}
+    <section class={`client ${waits || isStale ? "waits" : ""}`} data-thing={thingOf(props)}
       data-host={props.host.id} aria-label={name}>
       <h2>{name}</h2>
       <p class="count">{done}</p>
-      <p class="count state">{waits ? `${lacks} for ${seconds(now.value - last)}` : "✓ active"}</p>
+      <p class="count state">{isStale ? "stale reads" : state}</p>
     </section>
   );
 }

@@ -36,7 +36,11 @@ export async function unpack(text: string): Promise<Recording> {
 /** What a client got, as sim/measure in Go defines it. */
 export interface Service { availability: number; unavailable: number }
 export interface Writer extends Service { p50: number; p99: number; acked: number; lost: number; duplicates: number; reordered: number }
-export interface Reader extends Service { stale: number; staleReads?: number }
+export interface Reader extends Service {
+  stale: number;
+  staleReads?: number;
+  staleStretches?: { from: number; to: number }[];
+}
 
 /** A row of the table of events. */
 export interface Happening {

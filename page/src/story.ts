@@ -2,6 +2,7 @@
 
 import { count, seconds, sum } from "./format.ts";
 import { gapsOf, groupsOf } from "./groups.ts";
+import { kindOf } from "./hosts.ts";
 import type { Recording, Sight } from "./recording.ts";
 import type { Run } from "./run.ts";
 import { faults, fieldsOf, microseconds } from "./schedule.ts";
@@ -23,6 +24,13 @@ export function waits(run: Run, host: number): Wait[] {
     last = s.at;
   }
   return found;
+}
+
+/** When a consumer got stale reads. Other clients, and those of older recordings, have none. */
+export function staleReads(run: Run, host: number): Wait[] {
+  const name = run.recording.hosts.find((h) => h.id === host)?.name ?? "";
+  if (kindOf(name) !== "c") return [];
+  return run.recording.readers?.[Number(name.slice(1))]?.staleStretches ?? [];
 }
 
 function isSuccess(s: Sight): boolean {

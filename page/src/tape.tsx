@@ -8,7 +8,7 @@ import { gapsOf, groupsOf, type Gap } from "./groups.ts";
 import { marksOf, partitionsOf, reigns, signs } from "./marks.ts";
 import type { Run } from "./run.ts";
 import { now, playing, span } from "./state.ts";
-import { noticed, waits } from "./story.ts";
+import { noticed, staleReads, waits } from "./story.ts";
 
 const percent = (at: number): string => `${String((100 * at) / span())}%`;
 
@@ -31,12 +31,21 @@ function Leaders({ run, partition }: { run: Run; partition: string }) {
   );
 }
 
+const meanings = {
+  waited: "no service",
+  lost: "acknowledged records that were lost later",
+  stale: "stale reads: fetches succeed, but miss acknowledged records",
+};
+
 /** Stretches with a text, which is left out where it has no room. */
-function Stretches({ all, look, text }: { all: Gap[]; look: string; text: (g: Gap) => string }) {
+function Stretches({ all, look, text }: {
+  all: Gap[]; look: keyof typeof meanings; text: (g: Gap) => string;
+}) {
   return (
     <>
       {all.map((g) => (
-        <b key={g.from} class={look} style={place(g.from, g.to)}>
+        <b key={g.from} class={look} style={place(g.from, g.to)}
+          title={`${seconds(g.from)} to ${seconds(g.to)}: ${meanings[look]}`}>
           {g.to - g.from > span() / 16 && text(g)}
         </b>
       ))}
@@ -46,12 +55,13 @@ function Stretches({ all, look, text }: { all: Gap[]; look: string; text: (g: Ga
 
 const lengthOf = (g: Gap): string => seconds(g.to - g.from);
 
-function Service({ run, name, gaps, lost = [] }: {
-  run: Run; name: string; gaps: Gap[]; lost?: Gap[];
+function Service({ run, name, gaps, lost = [], stale = [] }: {
+  run: Run; name: string; gaps: Gap[]; lost?: Gap[]; stale?: Gap[];
 }) {
   return (
     <Row name={name}>
       <b class="served" style={place(0, run.recording.length)} />
+      <Stretches all={stale} look="stale" text={() => "stale reads"} />
       <Stretches all={gaps} look="waited" text={lengthOf} />
       <Stretches all={lost} look="lost" text={() => "acked, then lost"} />
     </Row>
@@ -76,7 +86,7 @@ function Track({ run, label }: { run: Run; label: string }) {
       {partitionsOf(run).slice(0, shown).map((p) => <Leaders key={p} run={run} partition={p} />)}
       {clients.map((c) => (
         <Service key={c.id} run={run} name={run.name(c.id)} gaps={waits(run, c.id)}
-          lost={lostWrites(run, c.id)} />
+          lost={lostWrites(run, c.id)} stale={staleReads(run, c.id)} />
       ))}
       {groupsOf(r).slice(0, shown).map((g) => (
         <Service key={g.id} run={run} name={`Group ${g.id}`} gaps={gapsOf(g, run.events, r.length)} />
@@ -89,6 +99,7 @@ function Track({ run, label }: { run: Run; label: string }) {
 function Legend({ runs }: { runs: Run[] }) {
   const sorts = [...new Set(runs.flatMap(marksOf).map((m) => m.sort))];
   const hasGroups = runs.some((run) => run.clients("m").length > 0);
+  const hasStale = runs.some((run) => run.recording.readers?.some((r) => r.staleStretches));
   return (
     <p class="legend">
       {sorts.map((s) => (
@@ -98,6 +109,7 @@ function Legend({ runs }: { runs: Run[] }) {
         <i class="swatch waited" /> no successful response for over {seconds(noticed, 0)}
         {hasGroups && "; group: a partition has no member"}
       </span>
+      {hasStale && <span><i class="swatch stale" /> {meanings.stale}</span>}
     </p>
   );
 }

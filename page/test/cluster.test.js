@@ -109,6 +109,25 @@ test("one click shows AP and CP side by side, and the link shows the same", asyn
   await says(tradeOff);
 });
 
+test("the timeline shows the stale reads of the consumer next to the isolated leader", async () => {
+  const rowsWithStaleReads = () => tab.locator(".row:has(.stale)")
+    .evaluateAll((rows) => rows.map((row) => row.previousSibling.textContent));
+  await open();
+  assert.doesNotMatch(await tab.locator(".legend").innerText(), /stale/);
+  await click("Compare AP and CP");
+  assert.deepEqual(await rowsWithStaleReads(), ["Consumer 1", "Consumer 1"]);
+  assert.match(await tab.locator(".legend").innerText(), /stale reads: fetches succeed/);
+  const title = await tab.locator(".row .stale").first().getAttribute("title");
+  const [from, to] = title.match(/\d+\.\d/g).map(Number);
+  assert.ok(from > 6 && to > from && to <= 20, `${title}; the partition lasts from 5 s to 20 s`);
+  await click("Open AP alone");
+  assert.deepEqual(await rowsWithStaleReads(), ["Consumer 1"]);
+  await moveTo(to - 1);
+  assert.match(await region("Consumer 1").innerText(), /stale reads/);
+  assert.match(await region("Consumer 2").innerText(), /active/);
+  await isUsable();
+});
+
 test("a comparison keeps the user's faults, and adds a new fault to both runs", async () => {
   await open(linkTo(`${first}fault label=a kind=isolate at=3s for=2s target=c0\n`));
   await says(/acknowledged/);
@@ -245,6 +264,7 @@ test("an older recording opens with its own threshold, and its names stay text",
   await moveTo(5);
   assert.equal(await tab.locator(".partition").first().textContent(), markup);
   assert.equal(await tab.locator(".group").count(), 0, "it has no assignments to show");
+  assert.equal(await tab.locator(".stale").count(), 0);
   assert.match(await tab.locator(".definitions").innerText(), /succeeded within 5\ss/);
   await isText();
 });
