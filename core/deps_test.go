@@ -32,7 +32,9 @@ var edges = map[string]map[string]string{
 	"core/buggify": {
 		"math/rand/v2": "streams of random numbers, one a site",
 	},
+	"core/rules": {},
 	"core/env": {
+		"core/rules":   "decisions that a lab replaces",
 		"core/auth":    "how this node asks for a token",
 		"core/buggify": "rare paths that a simulated run arms",
 		"core/event":   "where to say what happened",
@@ -98,6 +100,7 @@ var edges = map[string]map[string]string{
 		kafka + "kbin":            "metadata records are written by hand",
 	},
 	"core/raft": {
+		"core/rules":          "the decisions that a lab replaces",
 		"core/internal/async": "disk operations in order",
 		"core/buggify":        "names of its sites",
 		"core/env":            "all three seams", "core/event": "elections, commits", "core/invariant": "assertions",
@@ -119,6 +122,7 @@ var edges = map[string]map[string]string{
 	"core/internal/probe": {"network": "connections that are opened and closed"},
 	"core/internal/yield": {"core/env": "the loop", "core/buggify": "the name of its site"},
 	"core/controller": {
+		"core/rules":          "the decisions that a lab replaces",
 		"core/internal/yield": "large requests",
 		"core/internal/probe": "whether a broker's process has ended", "network": "brokers' addresses",
 		"core/internal/handover": "leaders resign",
@@ -135,6 +139,7 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg":            "requests and responses", kafka + "kerr": "error codes",
 	},
 	"core/replica": {
+		"core/rules":             "the decisions that a lab replaces",
 		"core/internal/yield":    "many new logs",
 		"core/internal/handover": "leaders resign",
 		"core/internal/freelist": "bounds the structures that are kept for reuse",

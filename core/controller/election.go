@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/rules"
 )
 
 // electionType says how far an election may go.
@@ -41,6 +42,8 @@ type partitionChange struct {
 	emptiesISR bool // even without eligible leader replicas
 
 	targetELR []int32
+
+	rule func([]rules.Replica) int32 // env.Rules.Elect; nil outside the simulator's labs
 }
 
 // build returns the record that makes the change, or nil if there is nothing to change.
@@ -224,7 +227,11 @@ func (b *partitionChange) chooseLeader() (leader int32, unclean bool) {
 	if b.eligible(p.Leader) {
 		return p.Leader, false
 	}
-	if n := slices.IndexFunc(replicas, b.eligible); n >= 0 {
+	if b.rule != nil {
+		if id := b.electByRule(); id != metadata.NoLeader {
+			return id, !b.eligible(id)
+		}
+	} else if n := slices.IndexFunc(replicas, b.eligible); n >= 0 {
 		return replicas[n], false
 	}
 	if len(b.recovered) > 0 {

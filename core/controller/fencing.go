@@ -84,6 +84,7 @@ func (c *Controller) changeOf(p *metadata.Partition) *partitionChange {
 		minISR: c.minISR(p.Topic), elrEnabled: c.elrEnabled(), uncleanShutdown: none,
 		byLogs:     !c.cfg.KafkaRecovery,
 		acceptable: func(id int32) bool { return c.mayLead(p, id, false) },
+		rule:       c.env.Rules.Elect,
 	}
 	if c.uncleanElection(p.Topic) && !c.awaitsSession(p) {
 		b.election = electUnclean

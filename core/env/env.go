@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/rules"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/scheduler"
@@ -84,6 +85,8 @@ type Env struct {
 	Loggers Loggers
 	// Buggify has rare paths taken more often. Only the simulator sets it; nil takes none.
 	Buggify *buggify.Sites
+	// Rules replace decisions of replication in the simulator's labs. The daemon sets none.
+	Rules rules.Rules
 	// AuditFetch gets each partition that an incremental fetch response has skipped as idle: what the
 	// client has from earlier responses, and what a full fetch returns. Only the simulator sets it.
 	AuditFetch func(p event.Partition, known, full FetchResult)

@@ -3,6 +3,7 @@ package raft
 import (
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/rules"
 	"github.com/lockstep/lockstep/network"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -62,6 +63,9 @@ func (n *Node) vote(voterID int32, version int16, p *kmsg.VoteRequestTopicPartit
 	if isInquiry(p) {
 		return upToDate && !n.onProbation(), 0
 	}
+	if rule := n.env.Rules.Vote; rule != nil { // only in the simulator's labs
+		upToDate = rule(p.CandidateID, end.forRule(), n.promised().forRule())
+	}
 	if !n.mayVote() || !n.probation.mayVoteFor(p.CandidateID, end, p.PreVote) || !n.state.canGrantVote(candidate, upToDate, p.PreVote) {
 		return false, 0
 	}
@@ -92,6 +96,8 @@ func isUpToDate(candidate, mine SnapshotID) bool {
 	}
 	return candidate.EndOffset >= mine.EndOffset
 }
+
+func (id SnapshotID) forRule() rules.End { return rules.End{Epoch: id.Epoch, Offset: id.EndOffset} }
 
 // promised is the end of the log as far as this node may be held to it: what is synced.
 func (n *Node) promised() SnapshotID {

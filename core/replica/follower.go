@@ -264,6 +264,9 @@ func (f *following) truncate(leader wire.EpochEnd, leaderLogStart int64) {
 	p := f.p
 	own, ownEnd := p.log.EndOffsetForEpoch(leader.Epoch)
 	offset := truncationOffset(leader, wire.EpochEnd{Epoch: own, EndOffset: ownEnd}, p.log.LogEndOffset())
+	if p.m.env.Rules.Truncate != nil {
+		offset = p.truncationByRule(leader)
+	}
 	isForgotten := leaderLogStart > 0 && leader.EndOffset <= leaderLogStart
 	if isForgotten {
 		offset = leaderLogStart

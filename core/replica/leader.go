@@ -16,6 +16,7 @@ type leader struct {
 	isr        isrState
 
 	handOverAfter scheduler.Instant // see handOverPause
+	awaitsRule    bool              // see commitByRule
 }
 
 func (l *leader) follower(id int32) *follower {
@@ -176,6 +177,10 @@ func (p *Partition) onFollowerFetch(f *follower, offset, logStartOffset, brokerE
 // While the ISR is smaller than min.insync.replicas nothing is committed (KIP-966), whatever acks
 // a produce asked for: consumers would see records of which fewer copies exist than was promised (KAFKA-15583).
 func (p *Partition) maybeAdvanceHighWatermark() {
+	if p.m.env.Rules.Commit != nil && p.lead != nil {
+		p.commitByRule()
+		return
+	}
 	l := p.lead
 	if l == nil || len(l.isr.committed) < p.minISR {
 		return
@@ -189,6 +194,10 @@ func (p *Partition) maybeAdvanceHighWatermark() {
 		return
 	}
 	p.checkReplicated(hw)
+	p.advanceHighWatermark(hw)
+}
+
+func (p *Partition) advanceHighWatermark(hw int64) {
 	p.log.SetHighWatermark(hw)
 	p.checkOffsets()
 	p.emit(event.HighWatermark, -1, hw, "")
