@@ -97,7 +97,8 @@ func (c *Class) answers(folder string) (names []string, err error) {
 		switch {
 		case err != nil:
 			return err
-		case path == folder || name == listName || name == c.Lesson.ID+".txt":
+		case path == folder || name == listName || name == PictureName ||
+			name == c.Subject()+".txt":
 			return nil
 		case strings.HasPrefix(d.Name(), ".") || slices.Contains(notAnswers, strings.ToLower(d.Name())):
 			if d.IsDir() {

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/internal/base/textfile"
+	"github.com/lockstep/lockstep/internal/lab"
 	"github.com/lockstep/lockstep/lesson"
 )
 
@@ -28,10 +29,14 @@ type Student struct {
 	Link string `json:"link"`
 }
 
-// Class is a lesson and the students that have its task.
+// Class is a lesson or a lab, and the students that have its task.
 type Class struct {
-	Lesson   *lesson.Lesson
+	Lesson   *lesson.Lesson // nil if the task is a lab
 	Students []Student
+	// Progress gets the number of files that Grade has graded, and of all. It may be nil.
+	Progress func(graded, files int)
+
+	lab *lab.Lab
 }
 
 // seedStep is from one student's seed to where the next one's is looked for.
@@ -49,14 +54,24 @@ func (c *Class) Add(names []string, from uint64, page string, limit lesson.Limit
 		if has[name]--; has[name] >= 0 {
 			continue
 		}
-		seed, err := c.Lesson.NextSeed(from, limit)
+		seed, link, err := c.nextTask(from, limit)
 		if err != nil {
 			return err
 		}
-		c.Students = append(c.Students, Student{name, seed, page + c.Lesson.Link(seed)})
+		c.Students = append(c.Students, Student{name, seed, page + link})
 		from = seed + seedStep
 	}
 	return nil
+}
+
+// nextTask returns the first fit seed from one on, and the fragment of its link. In a lab, the seed
+// only identifies the student.
+func (c *Class) nextTask(from uint64, limit lesson.Limit) (seed uint64, link string, err error) {
+	if c.lab != nil {
+		return from, c.lab.Begin(from, c.lab.Starter).Link(), nil
+	}
+	seed, err = c.Lesson.NextSeed(from, limit)
+	return seed, c.Lesson.Link(seed), err
 }
 
 // Open reads the class in a folder. One that is not there is an error that errors.Is
@@ -82,7 +97,7 @@ func Open(folder string) (*Class, error) {
 		}
 	}
 	if err == nil {
-		c.Lesson, err = openLesson(folder, rows[1][2])
+		err = c.openSubject(folder, rows[1][2])
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
@@ -99,13 +114,17 @@ func (c *Class) addRow(row []string) error {
 	return nil
 }
 
-// openLesson reads the lesson as it was when the class was made.
-func openLesson(folder, id string) (*lesson.Lesson, error) {
-	text, err := textfile.Read(filepath.Join(folder, filepath.Base(id)+".txt"))
-	if err != nil {
-		return nil, err
+// openSubject finds the lab, or reads the lesson as it was when the class was made.
+func (c *Class) openSubject(folder, id string) error {
+	if name, isLab := strings.CutPrefix(id, labPrefix); isLab && lab.Find(name) != nil {
+		c.lab = lab.Find(name)
+		return nil
 	}
-	return lesson.Parse(id, text)
+	text, err := textfile.Read(filepath.Join(folder, filepath.Base(id)+".txt"))
+	if err == nil {
+		c.Lesson, err = lesson.Parse(id, text)
+	}
+	return err
 }
 
 // Save writes the class to a folder.
@@ -113,9 +132,11 @@ func (c *Class) Save(folder string) error {
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return err
 	}
-	lessonFile := filepath.Join(folder, c.Lesson.ID+".txt")
-	if err := os.WriteFile(lessonFile, []byte(c.Lesson.Source), 0o644); err != nil {
-		return err
+	if c.Lesson != nil {
+		lessonFile := filepath.Join(folder, c.Lesson.ID+".txt")
+		if err := os.WriteFile(lessonFile, []byte(c.Lesson.Source), 0o644); err != nil {
+			return err
+		}
 	}
 	var b strings.Builder
 	b.WriteString(bom)
@@ -123,7 +144,7 @@ func (c *Class) Save(folder string) error {
 	rows := [][]string{{"name", "seed", "lesson", "link"}}
 	for _, s := range c.Students {
 		seed := strconv.FormatUint(s.Seed, 10)
-		rows = append(rows, []string{TextCell(s.Name), seed, c.Lesson.ID, s.Link})
+		rows = append(rows, []string{TextCell(s.Name), seed, c.Subject(), s.Link})
 	}
 	if err := w.WriteAll(rows); err != nil {
 		return err

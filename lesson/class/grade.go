@@ -33,6 +33,8 @@ type Mark struct {
 	Seed    uint64  `json:"seed,omitempty"`
 	Digest  string  `json:"digest,omitempty"`
 
+	Service *Service `json:"service,omitempty"` // of a lab's rule that has passed
+
 	student int                // its place in the class; -1: none
 	answer  *schedule.Schedule // nil: none was read
 }
@@ -48,7 +50,10 @@ func (c *Class) Grade(folder string, limit lesson.Limit) ([]Mark, error) {
 	for i, s := range c.Students {
 		best[i] = Mark{Student: s.Name, Outcome: Missing, student: i}
 	}
-	for _, file := range files {
+	for i, file := range files {
+		if c.Progress != nil {
+			c.Progress(i, len(files))
+		}
 		m := c.mark(folder, file, limit)
 		switch {
 		case limit.Interrupted != nil && limit.Interrupted():
@@ -60,7 +65,7 @@ func (c *Class) Grade(folder string, limit lesson.Limit) ([]Mark, error) {
 		}
 	}
 	marks := append(best, strangers...)
-	if c.Lesson.Task.HasFaults() {
+	if c.lab != nil || c.Lesson.Task.HasFaults() {
 		noteCopies(marks)
 	}
 	return marks, nil
@@ -71,10 +76,9 @@ func (c *Class) mark(folder, file string, limit lesson.Limit) (m Mark) {
 	m = Mark{File: file, Outcome: Invalid, student: c.named(file)}
 	content, err := readFile(filepath.Join(folder, file))
 	if err == nil {
-		m.answer, err = readAnswer(content, c.Lesson.IsBegun)
+		err = c.read(&m, content)
 	}
 	if err == nil {
-		m.Seed = m.answer.Seed
 		err = c.claim(&m)
 	}
 	if m.student >= 0 {
@@ -89,7 +93,22 @@ func (c *Class) mark(folder, file string, limit lesson.Limit) (m Mark) {
 	return m
 }
 
+// read sets a mark's answer and seed.
+func (c *Class) read(m *Mark, content []byte) (err error) {
+	if c.lab != nil {
+		if m.answer, err = c.readRule(content, m.student); err == nil {
+			m.Seed = uint64(m.answer.Options.Rule.Task)
+		}
+	} else if m.answer, err = readAnswer(content, c.Lesson.IsBegun); err == nil {
+		m.Seed = m.answer.Seed
+	}
+	return err
+}
+
 func (c *Class) judge(m *Mark, limit lesson.Limit) error {
+	if c.lab != nil {
+		return c.attack(m, limit)
+	}
 	g, err := c.Lesson.Grade(m.answer, limit)
 	if err != nil {
 		return err
@@ -119,7 +138,7 @@ func (c *Class) claim(m *Mark) error {
 	return nil
 }
 
-// noteCopies notes answers that have the same faults at the same moments.
+// noteCopies notes answers that have the same faults at the same moments, or the same code.
 func noteCopies(marks []Mark) {
 	for i := range marks {
 		for j := range marks {
@@ -135,8 +154,11 @@ func noteCopies(marks []Mark) {
 	}
 }
 
-// isCopy reports whether one answer has another one's faults with a seed of its own.
+// isCopy reports whether one answer has another one's code, or its faults with a seed of its own.
 func isCopy(a, b *schedule.Schedule) bool {
+	if a != nil && b != nil && a.Options.Rule.On() {
+		return isSameCode(a.Options.Rule.Code, b.Options.Rule.Code)
+	}
 	return a != nil && b != nil && a.Seed != b.Seed && len(a.Faults) > 0 &&
 		slices.EqualFunc(a.Faults, b.Faults, sameFault)
 }

@@ -48,6 +48,7 @@ type Run struct {
 	// Batches numbers the batch that each row of Fates is about. An offset does not identify it:
 	// during a network partition two leaders can acknowledge the same offset.
 	Batches []int64 `json:"batches,omitempty"`
+	Rule    *Rule   `json:"rule,omitempty"`
 }
 
 // Host is a node or a client.
@@ -255,6 +256,7 @@ func (r *recorder) finish(result *run.Result) (*Run, error) {
 	r.out.Length = r.schedule.Options.For.Microseconds()
 	r.out.End = result.Stats.Simulated.Microseconds() - zero
 	r.out.Lost, r.out.LeftOut = result.Lost, int64(r.left)
+	r.addRule(result)
 	if result.Verdict() == run.Violated {
 		r.explain()
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"strconv"
 	"time"
 
@@ -20,13 +22,13 @@ import (
 
 // classFlags are the flags of lockstep class.
 type classFlags struct {
-	lesson, students, out, page string
-	seed                        uint64
-	limit                       time.Duration
-	json, csv                   bool
+	lesson, lab, students, out, page string
+	seed                             uint64
+	limit                            time.Duration
+	json, csv                        bool
 }
 
-const classUsage = `class new --lesson L --students FILE | class grade DIRECTORY
+const classUsage = `class new --lesson L | --lab L --students FILE | class grade DIRECTORY
 
   new     give each student a link with a seed of their own, and save them in a directory
   grade   run the answers in that directory, and print which students have solved the task
@@ -39,26 +41,27 @@ func (p *program) class(args []string) int {
 		return code
 	}
 	switch {
-	case f.Arg(0) == "new" && f.NArg() == 1 && o.lesson != "" && o.students != "":
+	case f.Arg(0) == "new" && f.NArg() == 1 && (o.lesson == "") != (o.lab == "") && o.students != "":
 		return p.newClass(&o)
 	case f.Arg(0) == "grade" && f.NArg() == 2:
 		return p.gradeClass(f.Arg(1), &o)
 	}
-	fmt.Fprintln(p.err, "lockstep: class needs new with --lesson and --students, or grade with a "+
-		"directory; "+
-		"see lockstep class --help")
+	fmt.Fprintln(p.err, "lockstep: class needs new with --students and either --lesson or --lab, "+
+		"or grade with a directory; see lockstep class --help")
 	return exitUsage
 }
 
 func (p *program) classFlags(o *classFlags) *pflag.FlagSet {
 	f := p.flags("class", classUsage)
 	f.StringVar(&o.lesson, "lesson", "", "new: a lesson's number or name, or a file of your own")
+	f.StringVar(&o.lab, "lab", "", "new: a lab's number or name, in place of a lesson")
 	f.StringVar(&o.students, "students", "", "new: a list of names, one a line")
 	f.StringVar(&o.out, "out", "class", "new: the directory of the class; its students keep "+
 		"their links")
 	f.StringVar(&o.page, "page", "", "new: the address of the web UI, which begins each link")
 	f.Uint64Var(&o.seed, "seed", 0, "new: the first seed. Default: drawn")
-	f.DurationVar(&o.limit, "limit", lesson.DefaultLimit.Time, "grade: how long one run may take")
+	f.DurationVar(&o.limit, "limit", lesson.DefaultLimit.Time,
+		"grade: how long the runs of one answer may take")
 	f.BoolVar(&o.csv, "csv", false, "print the table as CSV, for spreadsheets")
 	f.BoolVar(&o.json, "json", false, "print the table as JSON")
 	return f
@@ -96,18 +99,26 @@ func (p *program) newClass(o *classFlags) int {
 
 // openClass is the class in the folder, or a new one.
 func (p *program) openClass(o *classFlags) (*class.Class, error) {
-	l, err := findLesson(o.lesson)
+	fresh, err := o.emptyClass()
 	if err != nil {
 		return nil, err
 	}
 	c, err := class.Open(o.out)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return &class.Class{Lesson: l}, nil
-	case err == nil && c.Lesson.ID != l.ID:
-		return nil, fmt.Errorf("%s is a class with lesson %s: choose another --out", o.out, c.Lesson.ID)
+		return fresh, nil
+	case err == nil && c.Subject() != fresh.Subject():
+		return nil, fmt.Errorf("%s is a class with lesson %s: choose another --out", o.out, c.Subject())
 	}
 	return c, err
+}
+
+func (o *classFlags) emptyClass() (*class.Class, error) {
+	if o.lab != "" {
+		return class.ForLab(o.lab)
+	}
+	l, err := findLesson(o.lesson)
+	return &class.Class{Lesson: l}, err
 }
 
 // firstSeed is where the seeds of a class begin.
@@ -128,19 +139,45 @@ func (p *program) gradeClass(folder string, o *classFlags) int {
 	}
 	limit := lesson.DefaultLimit
 	limit.Time, limit.Interrupted = o.limit, p.interrupted
+	status := newStatus(p.err)
+	c.Progress = func(graded, files int) {
+		status.Progress(fmt.Sprintf("%d of %d files graded", graded, files))
+	}
 	marks, err := c.Grade(folder, limit)
+	status.close()
 	if err != nil {
 		return p.failed(err)
 	}
+	code := p.printRows(markRows(marks, c.Lesson == nil), marks, o)
+	if svg := c.Picture(marks); svg != "" && !p.interrupted() {
+		name := filepath.Join(folder, class.PictureName)
+		if err := os.WriteFile(name, []byte(svg), 0o644); err != nil {
+			return p.failed(err)
+		}
+		fmt.Fprintf(p.err, "%s shows the whole class\n", name)
+	}
+	return p.exitCode(code)
+}
+
+// markRows is the table of a class. That of a lab also has what the producers got.
+func markRows(marks []class.Mark, isLab bool) [][]string {
 	rows := [][]string{{"student", "outcome", "why", "note", "file", "seed"}}
+	if isLab {
+		rows[0] = append(rows[0], "available %", "lost", "without service s")
+	}
 	for _, m := range marks {
 		seed := ""
 		if m.Seed != 0 {
 			seed = strconv.FormatUint(m.Seed, 10)
 		}
-		rows = append(rows, []string{m.Student, string(m.Outcome), m.Why, m.Note, m.File, seed})
+		row := []string{m.Student, string(m.Outcome), m.Why, m.Note, m.File, seed}
+		if s := m.Service; s != nil {
+			row = append(row, fmt.Sprintf("%.0f", 100*s.Availability), fmt.Sprint(s.Lost),
+				fmt.Sprintf("%.1f", s.Downtime().Seconds()))
+		}
+		rows = append(rows, append(row, make([]string, len(rows[0])-len(row))...))
 	}
-	return p.exitCode(p.printRows(rows, marks, o))
+	return rows
 }
 
 // printRows prints a table, whose first row is its header, or the same as JSON.

@@ -84,6 +84,7 @@ func verbs() []verb {
 		{"experiment", "NAME", "measure a trade-off, such as CAP, acks or fail-over", (*program).experiment},
 		{"class", "new | grade DIR", "give each student a task, and grade the submissions", (*program).class},
 		{"lesson", "[LESSON...]", "list the lessons, and check their statements against their runs", (*program).lesson},
+		{"lab", "[LAB [FILE]]", "write a rule of replication, and let the simulator attack it", (*program).lab},
 		{"version", "", "print the version", (*program).version},
 		{"help", "", "print this", (*program).help},
 	}

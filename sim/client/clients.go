@@ -27,6 +27,8 @@ type Setting struct {
 	Probes   bool    // a client queries each node that restarts; see Clients.Restarted
 	// Prompt is told how long an answered batch was under way when it was sent last, or NeverAnswered; may be nil.
 	Prompt func(b *Batch, took time.Duration)
+	// Acknowledged gets the offsets that a broker has acknowledged to a producer; may be nil.
+	Acknowledged func(producer int, broker int32, p event.Partition, first int64, records int)
 	// StorageError is told of each KAFKA_STORAGE_ERROR that a consumer receives; may be nil.
 	StorageError func(host string, broker int32, p event.Partition, sent scheduler.Instant)
 	// Who compares what clients were told with what is so; nil in a run without checkers.
@@ -53,6 +55,7 @@ type Clients struct {
 	shares   *check.Shares
 	Watching CloseWatcher
 	onPrompt func(b *Batch, took time.Duration)
+	onAcked  func(producer int, broker int32, p event.Partition, first int64, records int)
 	Loads    Loads
 
 	onStorageError func(host string, broker int32, p event.Partition, sent scheduler.Instant)
@@ -96,6 +99,7 @@ func New(s Setting) *Clients {
 	a := &Clients{
 		Reporter: s.Reporter, world: s.World, schedule: s.Schedule, cluster: s.Cluster,
 		state: s.State, history: s.History, groups: s.Groups, shares: s.Shares, onPrompt: s.Prompt, Watching: closely(s.Watcher), Loads: Loads{},
+		onAcked:        s.Acknowledged,
 		onStorageError: s.StorageError, checks: newChecks(&s),
 		controller: s.Controller, txnCoordinators: s.TxnCoordinators, disconnects: s.Disconnects,
 	}

@@ -47,6 +47,9 @@ func (a *Clients) Acked(p *Producer, b *Batch, offset int64) {
 	if offset >= 0 {
 		a.Watching.Placed(b.broker, b.Lane.Part.ID, offset, b.Count, a.world.Now())
 		a.prompt(b)
+		if a.onAcked != nil {
+			a.onAcked(p.index, b.broker, b.Lane.Part.ID, offset, b.Count)
+		}
 	}
 	if offset >= 0 && a.state != nil {
 		a.checkStored(p, b, offset)

@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/rules"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/datadir"
 	"github.com/lockstep/lockstep/disk/simdisk"
@@ -59,6 +60,7 @@ type Cluster struct {
 
 	objectStore config.ObjectStore // the brokers' settings of Bucket
 	auditFetch  FetchAudit
+	rulesOf     func(node int32) rules.Rules // nil: the built-in rules
 }
 
 // New makes the nodes that a schedule names; none runs yet.

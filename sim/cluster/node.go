@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/rules"
 	"github.com/lockstep/lockstep/core/txn"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/simdisk"
@@ -125,8 +126,18 @@ func (n *Node) env() env.Env {
 	stream := func(purpose string) *rand.Rand { return n.Cluster.World.Stream(seed, prefix+purpose) }
 	n.Rare = n.Cluster.sites(stream)
 	return env.Env{Loop: n.Loop, Disk: n.Disk, Disks: n.envDisks(), Net: n.host, Rand: stream, Event: n, Buggify: n.Rare, Stopwatch: newStopwatch(),
-		Tokens: oauthVerifier{n.Loop}, Store: n.Store, AuditFetch: n.auditFetch,
+		Tokens: oauthVerifier{n.Loop}, Store: n.Store, AuditFetch: n.auditFetch, Rules: n.rules(),
 		Memory: env.Memory{RemoteReads: n.Cluster.schedule.Options.Tier.CacheBytes}}
+}
+
+// ReplaceRules gives the nodes that start from now on the rules that f returns for them.
+func (c *Cluster) ReplaceRules(f func(node int32) rules.Rules) { c.rulesOf = f }
+
+func (n *Node) rules() rules.Rules {
+	if n.Cluster.rulesOf == nil {
+		return rules.Rules{}
+	}
+	return n.Cluster.rulesOf(n.ID)
 }
 
 func (n *Node) auditFetch(p event.Partition, known, full env.FetchResult) {

@@ -8,6 +8,10 @@ func (r *run) excludeCheckers() {
 	if r.schedule.Options.Cluster.IsRebuilt() {
 		reason = "the checkers do not know the history of a rebuilt cluster"
 	}
+	if r.schedule.Options.Rule.On() {
+		reason = "the checkers assume the built-in rules; this run checks only that acknowledged " +
+			"records and committed metadata survive, and that the cluster recovers"
+	}
 	r.judge.ledger.Exclude("logs, metadata and clients' histories", reason)
 }
 

@@ -44,7 +44,7 @@ type monitor struct {
 func (j *monitor) init(r *run) {
 	j.run = r
 	j.ledger = judge.New(r.world.Now, r.Report)
-	if r.options.Unchecked || r.schedule.Options.Cluster.IsRebuilt() { // the checkers have not seen how it came to be
+	if r.options.Unchecked || r.schedule.Options.Cluster.IsRebuilt() || r.schedule.Options.Rule.On() {
 		r.excludeCheckers()
 		return
 	}

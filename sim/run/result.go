@@ -46,6 +46,7 @@ type Result struct {
 	Duplicates  []int64          // records that the final logs have a second time, by producer; likewise
 	Reordered   []int64          // records that come there after a later one of their producer, by producer; likewise
 	Missing     []client.Missing // records that were acknowledged to live clients, and are gone in the end
+	Rule        *RuleReport      // nil unless the schedule has a rule
 	Stats       Stats
 	Behaviours  map[Behaviour]struct{}
 	Unchecked   []Gap // the phases that the run did not finish, and the waivers that it used

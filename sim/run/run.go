@@ -24,6 +24,7 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/checkers/availability"
 	"github.com/lockstep/lockstep/sim/internal/checkers/liveness"
 	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/labrule"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/trace"
 )
@@ -71,6 +72,7 @@ type run struct {
 	buggify    *buggify.Plan // nil: nothing armed
 	clients    *client.Clients
 	judge      monitor
+	rule       *labrule.Runner // nil: the core has its own rules
 	result     *Result
 	sightings  sightings
 	behaviours behaviours
@@ -146,6 +148,9 @@ func (r *run) build() bool {
 		return false
 	}
 	r.judge.init(r)
+	if !r.startRule() {
+		return false
+	}
 	r.remoteMetadata.committed = map[int32]int64{}
 	r.clients = client.New(client.Setting{
 		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Reporter: clientReporter{outsideReporter{r}}, Watcher: r.options.Watch, Prompt: r.latency.OnResponse,
@@ -153,6 +158,7 @@ func (r *run) build() bool {
 		Controller: r.judge.controller, TxnCoordinators: r.judge.txnCoordinators,
 		Disconnects: r.judge.disconnects,
 		Probes:      r.schedule.Options.Cluster.Probes > 0, StorageError: r.onStorageError,
+		Acknowledged: r.onAcknowledged,
 	})
 	setting := fault.Setting{
 		World: r.world, Schedule: r.schedule, Cluster: r.cluster, Clients: r.clients, Reporter: outsideReporter{r}, Health: &r.progress, Witness: &r.judge,
@@ -259,6 +265,7 @@ func (r *run) finish(wall time.Duration) {
 	}
 	s.Buggify = r.buggifyHits()
 	r.judge.finish(s)
+	r.finishRule()
 	if r.availability != nil && r.availability.AppliedAfterLastChange() {
 		s.BoundsApplied = 1
 	}
@@ -281,6 +288,9 @@ func (r *run) Observe(node int32, e *event.Event) {
 		r.options.Event(node, e)
 	}
 	r.judge.observe(node, e)
+	if r.rule != nil {
+		r.rule.Observe(node, e)
+	}
 	if r.availability != nil {
 		r.availability.Observe(node, e, r.world.Now())
 	}

@@ -31,6 +31,7 @@ type Options struct {
 	Idle         time.Duration   // how long the cluster then runs without a load, and must stay calm (A8, A9)
 	Encore       bool            // then producers write a little more, and are to be answered promptly
 	Live         LiveOptions     // clients outside of the simulation; none if it is zero
+	Rule         RuleOptions     // a student's code in place of the core's rules; none if it is zero
 	Properties   []string        // of every node's server.properties, as "key=value", above what the other options say
 }
 

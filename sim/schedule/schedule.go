@@ -101,6 +101,9 @@ func (s *Schedule) String() string {
 	if o.HasDeadLetters() {
 		fmt.Fprintf(&b, "letters %s\n", formatFields(given(o.Shares.Letters.fields()[1:])))
 	}
+	if o.Rule.On() {
+		fmt.Fprintf(&b, "rule %s\n", formatFields(newAreGiven(o.Rule.fields(), "lab")))
+	}
 	for i := range s.Faults {
 		fmt.Fprintf(&b, "fault %s\n", formatFields(newAreGiven(s.Faults[i].fields(), "label")))
 	}
@@ -146,6 +149,8 @@ func (s *Schedule) parseLine(verb string, words []string) (err error) {
 	case "node":
 		o.Cluster.Nodes = append(o.Cluster.Nodes, NodeOptions{ID: -1})
 		return parseFields(words, o.Cluster.Nodes[len(o.Cluster.Nodes)-1].fields())
+	case "rule":
+		return parseFields(words, o.Rule.fields())
 	case "live":
 		return parseFields(words, o.Live.fields())
 	case "property":

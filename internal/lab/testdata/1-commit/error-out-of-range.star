@@ -1,0 +1,2 @@
+def commit(leader, followers, min_isr):
+    return leader.end_offset + 1

@@ -1,0 +1,2 @@
+def commit(leader, followers, min_isr):
+    return min([f.end_offset for f in followers])

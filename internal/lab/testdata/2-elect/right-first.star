@@ -1,0 +1,5 @@
+def elect(replicas):
+    for r in replicas:
+        if r.alive and (r.in_isr or r.in_elr):
+            return r.id
+    return None

@@ -1,0 +1,2 @@
+def truncate(log, leader):
+    return log.end_offset

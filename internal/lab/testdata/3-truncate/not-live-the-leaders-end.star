@@ -1,0 +1,2 @@
+def truncate(log, leader):
+    return min(leader.end_offset, log.end_offset)

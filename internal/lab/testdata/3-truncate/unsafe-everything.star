@@ -1,0 +1,2 @@
+def truncate(log, leader):
+    return 0

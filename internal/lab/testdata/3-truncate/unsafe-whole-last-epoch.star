@@ -1,0 +1,2 @@
+def truncate(log, leader):
+    return log.epochs[-1].start_offset

@@ -1,0 +1,2 @@
+def vote(candidate, own):
+    return candidate.id < own.id
