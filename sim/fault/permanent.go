@@ -32,12 +32,16 @@ func (c *Chaos) survivesWithout(lost *cluster.Node) bool {
 	isReady := func(id int32) bool { return stays(id) && c.cluster.ByID(id).IsServing() }
 	voters, img := c.cluster.QuorumVoters(), c.cluster.NewestImage()
 	survives := img != nil && 2*countIDs(voters, stays) > len(voters)
-	if !survives || c.cluster.Controller() == nil {
+	// A student's rule may be the reason why there is no leader, and must not get the node back.
+	hasRule := c.plan.Options.Rule.On()
+	if !survives || c.cluster.Controller() == nil && !hasRule {
 		return false
 	}
 	img.Partitions(func(p *metadata.Partition) bool {
+		mayLead := slices.ContainsFunc(p.ISR, isReady) ||
+			hasRule && slices.ContainsFunc(p.ELR, isReady)
 		survives = countIDs(p.Replicas, stays) >= minISROf(&c.plan.Options, p) &&
-			slices.ContainsFunc(p.ISR, isReady) && !slices.Contains(p.Adding, lost.ID)
+			mayLead && !slices.Contains(p.Adding, lost.ID)
 		return survives
 	})
 	return survives
