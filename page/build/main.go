@@ -51,30 +51,15 @@ func build(out string, well bool) error {
 		}
 	}
 	fmt.Fprintln(os.Stderr, "page: compiling the simulator; the first time takes a minute or two")
-	wasm := filepath.Join("out", "lockstep.wasm")
-	target := []string{"GOOS=js", "GOARCH=wasm"}
-	// Inlining adds to the download, so only the runtime and the simulator's inner loop keep it.
-	args := []string{
-		"build", "-tags=webui", "-trimpath", "-ldflags=-s -w", "-o", wasm,
-		"-gcflags=all=-l",
-		"-gcflags=runtime=", "-gcflags=internal/...=", "-gcflags=math/...=",
-		"-gcflags=github.com/lockstep/lockstep/scheduler/...=",
-		"./wasm",
-	}
-	if err := run(target, "go", args...); err != nil {
-		return err
-	}
-	packed, err := pack(wasm, well)
-	if err != nil {
-		return err
+	for _, p := range programs() {
+		if err := p.build(out, well); err != nil {
+			return err
+		}
 	}
 	if err := bundle(out); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(out, "simulator.zst"), packed, 0o644); err != nil {
-		return err
-	}
-	return inline(out, packed)
+	return inline(out)
 }
 
 // bundle makes the worker a text, which the page's own script holds.
@@ -98,6 +83,9 @@ func bundle(out string) error {
 		return err
 	}
 	if err := lessons("out/lessons.txt"); err != nil {
+		return err
+	}
+	if err := labs("out/labs.txt"); err != nil {
 		return err
 	}
 	if err := script("src/app.tsx", filepath.Join(out, "app.js")); err != nil {
@@ -136,13 +124,16 @@ func firstRun() (string, error) {
 }
 
 // inline writes the page as one file.
-func inline(out string, packed []byte) error {
-	text := base64.StdEncoding.EncodeToString(packed)
-	program := `<script type="text/plain" id="program">` + text + "</script>\n"
+func inline(out string) error {
+	embedded := ""
+	for _, p := range programs() {
+		text := base64.StdEncoding.EncodeToString([]byte(read(p.packed(out))))
+		embedded += `<script type="text/plain" id="` + p.name + `">` + text + "</script>\n"
+	}
 	app, style := inScript(read(filepath.Join(out, "app.js"))), read(filepath.Join(out, "app.css"))
 	page := strings.NewReplacer(
 		`<link rel="stylesheet" href="app.css">`, "<style>"+style+"</style>",
-		`<script src="app.js" defer></script>`, program+"<script>"+app+"</script>",
+		`<script src="app.js" defer></script>`, embedded+"<script>"+app+"</script>",
 	).Replace(read(filepath.Join(out, "index.html")))
 	return os.WriteFile(filepath.Join(out, "lockstep.html"), []byte(page), 0o644)
 }

@@ -21,7 +21,7 @@ func pack(wasm string, well bool) ([]byte, error) {
 		}
 		sum.Write(b)
 	}
-	packed := filepath.Join("out", hex.EncodeToString(sum.Sum(nil)[:8])+".zst")
+	packed := wasm + "." + hex.EncodeToString(sum.Sum(nil)[:8]) + ".zst"
 	if b, err := os.ReadFile(packed); err == nil {
 		return b, nil
 	}
@@ -30,7 +30,7 @@ func pack(wasm string, well bool) ([]byte, error) {
 		defer os.Remove(quick)
 		return compress(wasm, quick, quickLevel)
 	}
-	old, _ := filepath.Glob(filepath.Join("out", "????????????????.zst")) // the pattern is right
+	old, _ := filepath.Glob(wasm + ".*.zst") // the pattern is right
 	for _, name := range old {
 		if err := os.Remove(name); err != nil {
 			return nil, err

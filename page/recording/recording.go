@@ -130,7 +130,9 @@ type way struct {
 
 func newRecorder(s *schedule.Schedule) *recorder {
 	r := &recorder{Watch: measure.New(s), schedule: s}
-	r.out = &Run{Clients: []int64{}, Fates: []int64{}} // the page reads no null
+	r.out = &Run{ // the page reads no null
+		Events: []int64{}, Messages: []int64{}, Clients: []int64{}, Fates: []int64{},
+	}
 	r.words, r.hosts, r.sent = map[string]int64{}, map[int32]bool{}, map[way]int{}
 	r.commits = map[commitKey]*kmsg.OffsetCommitRequest{}
 	batches := map[*acked]int64{}

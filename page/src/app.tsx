@@ -1,11 +1,15 @@
 // The page: a cluster that runs, and what one can do to it.
 
 import { render } from "preact";
+import { WrongCall } from "./call.tsx";
 import { Comparison } from "./compare.tsx";
 import { pointed } from "./drive.ts";
 import { Engine } from "./engine.ts";
 import { Header } from "./header.tsx";
 import { onKey } from "./keys.ts";
+import { lab } from "./lab-state.ts";
+import { LabChooser, LabPanel } from "./lab.tsx";
+import { lesson } from "./lesson-state.ts";
 import { Lessons } from "./lesson.tsx";
 import { Links } from "./links.tsx";
 import { Open } from "./open.tsx";
@@ -26,7 +30,10 @@ function App() {
   return (
     <main class={comparison ? "wide" : ""}>
       <Header />
-      <Lessons />
+      {lab.value
+        ? <LabPanel />
+        : <div class="choosers"><Lessons />{!lesson.value && <LabChooser />}</div>}
+      {!comparison && <WrongCall />}
       {comparison ?? <><Telling /><Picture pointed={pointed.value} /></>}
       <Settings />
       <Partition />

@@ -3,6 +3,7 @@
 import { signal } from "@preact/signals";
 import { Button } from "./button.tsx";
 import { toggle } from "./playback.ts";
+import { hasRule } from "./rule.ts";
 import { faults, first, upTo, withoutLastFault } from "./schedule.ts";
 import { act, busy, canPlay, earlier, goOn, now, play, playing, run, schedule, span, stop } from "./state.ts";
 
@@ -32,10 +33,12 @@ async function copyLink(): Promise<void> {
   setTimeout(() => { copied.value = false; }, 2000);
 }
 
+/** In a lab the student's rule and its cluster stay, and the faults are removed. */
 function startOver(): void {
+  const text = schedule.value;
   now.value = 0;
   goOn();
-  void act(first);
+  void act(hasRule(text) ? upTo(text, -1) : first);
 }
 
 function Keys() {

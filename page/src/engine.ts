@@ -1,62 +1,63 @@
 // An engine asks the simulator in a worker, one question at a time. What takes too long can be stopped: the worker ends.
 
 import source from "../out/worker.txt";
+import { startIn } from "./programs.ts";
+import { hasRule } from "./rule.ts";
 import type { Simulator } from "./simulator.ts";
-import type { Answer, Program, Question } from "./worker.ts";
+import type { Answer, ProgramName, Question } from "./worker.ts";
 
-/** The program: beside the page, or, in a page that is one file, in it. */
-async function load(): Promise<Program> {
-  const inside = document.getElementById("program")?.textContent;
-  const from = inside ? `data:application/zstd;base64,${inside}` : "simulator.zst";
-  return { packed: new Uint8Array(await (await fetch(from)).arrayBuffer()) };
-}
-
-let program: Promise<Program> | null = null;
-
-/** Gives a worker the program, and waits until it runs. */
-async function start(): Promise<Worker> {
-  const worker = new Worker(URL.createObjectURL(new Blob([source], { type: "text/javascript" })));
-  program ??= load();
-  const question: Question = await program;
-  return new Promise((resolve, reject) => {
-    worker.onmessage = ({ data }: MessageEvent<Answer>) => {
-      if ("error" in data) {
-        reject(new Error(data.error));
-        return;
-      }
-      if ("compiled" in data) program = Promise.resolve(data);
-      resolve(worker);
-    };
-    worker.postMessage(question);
-  });
-}
+const script = URL.createObjectURL(new Blob([source], { type: "text/javascript" }));
 
 /** After this time a question has no answer, in ms: a link may ask for anything. */
 const longest = 120_000;
 
 export class Engine implements Simulator {
-  #worker: Promise<Worker> | null = null;
+  readonly #withInterpreter: boolean;
+  #worker: Worker | null = null;
+  #started = new Set<ProgramName>(); // in that worker
   #end: (() => void) | null = null; // of the question that is under way
   #turn = 0;
   #last: Promise<unknown> = Promise.resolve();
 
+  /** Without the option, an engine starts the interpreter when a schedule has a rule. */
+  constructor({ withInterpreter = false } = {}) {
+    this.#withInterpreter = withInterpreter;
+  }
+
   ask<T>(name: string, ...args: unknown[]): Promise<T | null> {
     const turn = this.#turn;
-    const answer = this.#last.then(() => (turn === this.#turn ? this.#put<T>({ name, args }) : null));
+    const answer = this.#last.then(() => (turn === this.#turn ? this.#put<T>(name, args) : null));
     this.#last = answer.catch(() => null);
     return answer;
   }
 
-  async #put<T>(question: Question): Promise<T | null> {
+  /** The worker, once the programs that a question needs run in it. */
+  async #prepared(args: unknown[]): Promise<Worker> {
+    const interprets = this.#withInterpreter
+      || args.some((a) => typeof a === "string" && hasRule(a));
+    const needed: ProgramName[] = interprets ? ["simulator", "interpreter"] : ["simulator"];
+    const worker = this.#worker ??= new Worker(script);
+    for (const name of needed.filter((n) => !this.#started.has(n))) {
+      await startIn(worker, name);
+      this.#started.add(name);
+    }
+    return worker;
+  }
+
+  #discard(): void {
+    this.#worker?.terminate();
+    this.#worker = null;
+    this.#started.clear();
+  }
+
+  async #put<T>(name: string, args: unknown[]): Promise<T | null> {
     const turn = this.#turn;
-    this.#worker ??= start();
-    const worker = await this.#worker;
+    const worker = await this.#prepared(args);
     if (turn !== this.#turn) return null;
     return new Promise((resolve, reject) => {
       this.#end = () => {
         clearTimeout(timer);
-        worker.terminate();
-        this.#worker = null;
+        this.#discard();
         this.#end = null;
         resolve(null);
       };
@@ -67,10 +68,11 @@ export class Engine implements Simulator {
       worker.onmessage = ({ data }: MessageEvent<Answer>) => {
         clearTimeout(timer);
         this.#end = null;
+        if ("hasCrashed" in data) this.#discard();
         if ("error" in data) reject(new Error(data.error));
         else if ("json" in data) resolve(JSON.parse(new TextDecoder().decode(data.json)) as T);
       };
-      worker.postMessage(question);
+      worker.postMessage({ name, args } satisfies Question);
     });
   }
 
@@ -82,7 +84,6 @@ export class Engine implements Simulator {
   /** Stops, and gives the worker's memory back. */
   close(): void {
     this.stop();
-    void this.#worker?.then((w) => { w.terminate(); });
-    this.#worker = null;
+    this.#last = this.#last.then(() => { this.#discard(); }); // a program may still be starting
   }
 }

@@ -3,6 +3,7 @@
 import { Button } from "./button.tsx";
 import { compare } from "./compare.tsx";
 import { isComparison } from "./presets.ts";
+import { hasRule } from "./rule.ts";
 import { isTask } from "./schedule.ts";
 import { membersOf, withGroup } from "./shape.ts";
 import { act, goOn, now, schedule } from "./state.ts";
@@ -18,7 +19,7 @@ export function Header() {
   return (
     <header>
       <h1>Lockstep</h1>
-      {!isTask(text) && (
+      {!isTask(text) && !hasRule(text) && (
         <nav class="controls" aria-label="Views">
           <Button idle={isComparison(text)} onClick={compare}>Compare AP and CP</Button>
           <Button idle={membersOf(text) > 0} onClick={addGroup}>Add a consumer group</Button>

@@ -4,7 +4,8 @@ import type { Happening } from "./recording.ts";
 import type { Run } from "./run.ts";
 import { sentenceOf } from "./sentences.ts";
 
-export type Sort = "crash" | "trouble" | "election" | "isr" | "rebalance" | "violation";
+export type Sort =
+  "crash" | "trouble" | "election" | "isr" | "rebalance" | "violation" | "wrong-call";
 
 export interface Mark { at: number; sort: Sort; what: string }
 
@@ -16,6 +17,7 @@ export const signs: Record<Sort, { sign: string; name: string }> = {
   isr: { sign: "◔", name: "ISR change" },
   rebalance: { sign: "↻", name: "rebalance" },
   violation: { sign: "‼", name: "violation" },
+  "wrong-call": { sign: "ƒ", name: "the call that went wrong" },
 };
 
 /** The partitions that clients see. */
@@ -53,8 +55,15 @@ function changes(run: Run): Mark[] {
   });
 }
 
+function wrongCall(run: Run): Mark[] {
+  const call = run.recording.rule?.call;
+  if (!call) return [];
+  const what = `${run.name(call.host)} called ${call.function}`;
+  return [{ at: Math.max(0, call.at), sort: "wrong-call", what }];
+}
+
 export function marksOf(run: Run): Mark[] {
-  const all = [...run.events.flatMap((e) => markOf(run, e)), ...changes(run)]
+  const all = [...run.events.flatMap((e) => markOf(run, e)), ...changes(run), ...wrongCall(run)]
     .filter((m) => m.at >= 0 && m.at <= run.span);
   const crashes = new Set(all.filter((m) => m.sort === "crash").map((m) => m.at));
   const distinct = all.filter((m) => m.sort !== "trouble" || !crashes.has(m.at));

@@ -2,7 +2,7 @@
 
 import { signal } from "@preact/signals";
 import { unpack } from "./recording.ts";
-import { act, begin, now, playing, showRecording, trouble } from "./state.ts";
+import { act, begin, now, playing, showRecording, showWrongCall, trouble } from "./state.ts";
 import { textOf } from "./textfile.ts";
 
 export const isOver = signal(false); // a file is held over the page
@@ -17,7 +17,7 @@ export async function openFile(file: File): Promise<void> {
   playing.value = false;
   trouble.value = "";
   if (packed) showRecording(await unpack(packed));
-  else if (/^cluster /m.test(text)) await act(text);
+  else if (/^cluster /m.test(text)) await act(text).then(showWrongCall);
   else if (text.includes("#s=")) await begin(text); // what a student hands in
   else trouble.value = `${file.name} is not a Lockstep report, a schedule or a link.`;
 }

@@ -22,6 +22,26 @@ export interface Recording {
   lost: number[] | null;
   deadline?: number; // of availability; older recordings used the request timeout
   batches?: number[]; // for each row of fates, the batch that it is about
+  rule?: PlayedRule;
+}
+
+/** A student's rule in a run. call and lost are absent unless something went wrong. */
+export interface PlayedRule {
+  code: string;
+  call?: Call;
+  lost?: { partition: string; offset: number; epoch: number; text: string };
+}
+
+export interface Argument { name: string; value: unknown }
+
+export interface Call {
+  at: number;
+  host: number | string;
+  function: string;
+  args: Argument[] | null;
+  result: string;
+  line?: number;
+  printed?: string[] | null;
 }
 
 export interface Host { id: number; name: string; isBroker?: boolean; rack?: string }

@@ -1,6 +1,7 @@
 // A report: one run that was recorded elsewhere, as for a failed CI job. It has no simulator, and names the page that has one.
 
 import { render } from "preact";
+import { WrongCall } from "./call.tsx";
 import { onKey } from "./keys.ts";
 import { usePlayback } from "./playback.ts";
 import { unpack } from "./recording.ts";
@@ -27,6 +28,7 @@ function Report() {
   return (
     <main>
       <h1>Lockstep report</h1>
+      <WrongCall />
       <Telling />
       <Picture />
       <Details />

@@ -23,9 +23,15 @@ export class Run {
     this.cluster = computed(() => film.at(now.value));
   }
 
-  /** The time to show, in µs: that of the clients, or longer if a violation came later. */
+  /** The time to show, in µs: that of the clients, or up to a later violation or wrong call. */
   get span(): number {
-    return this.recording.verdict === "violation" ? this.recording.end : this.recording.length;
+    const r = this.recording;
+    return r.verdict === "violation" ? r.end : Math.max(r.length, r.rule?.call?.at ?? 0);
+  }
+
+  /** Whether a student's code did not compile, so that no node has started. */
+  get hasNotBegun(): boolean {
+    return this.recording.rule !== undefined && this.recording.messages.length === 0;
   }
 
   /** The UI's name for a host, given by its id or by its name in schedules. */

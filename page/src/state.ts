@@ -54,6 +54,15 @@ export function showRecording(r: Recording): void {
     recording.value = r;
     apRecording.value = null;
   });
+  showWrongCall();
+}
+
+/** Pauses at the call of a student's rule that went wrong, if the run has one. */
+export function showWrongCall(): void {
+  const call = recording.value?.rule?.call;
+  if (!call) return;
+  playing.value = false;
+  now.value = Math.max(0, call.at);
 }
 
 /** Runs a schedule, or both runs of a comparison; null if the user stopped it. */
@@ -150,6 +159,7 @@ export async function begin(link = location.hash): Promise<void> {
     const text = await fromFragment(link);
     if (text !== null) {
       await play(text);
+      showWrongCall();
       return;
     }
   } catch {

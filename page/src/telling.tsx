@@ -26,6 +26,14 @@ function Invitation({ played }: { played: string }) {
   );
 }
 
+/** The reason without its first cause, which is the call that the UI shows as a table. */
+function RuleFailure({ reason }: { reason: string }) {
+  const isMistake = reason.startsWith("rule broken: ");
+  const title = isMistake ? "The code has a mistake:" : "A guarantee was violated:";
+  const text = reason.replace(/^\w+ broken: /, "").replace(/; first cause: \w+ called .*/s, "");
+  return <><strong class="bad">{title}</strong> {text}</>;
+}
+
 function Result() {
   const r = run.value?.recording;
   const s = told.value;
@@ -34,6 +42,7 @@ function Result() {
   if (canPlay.value && (isOutdated || isComparison(schedule.value))) {
     return <>Running the schedule…</>;
   }
+  if (r.verdict === "violation" && r.rule) return <RuleFailure reason={r.reason} />;
   if (r.verdict === "violation") {
     return <><strong class="bad">A guarantee was violated.</strong> {r.reason}</>;
   }

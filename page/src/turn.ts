@@ -57,7 +57,7 @@ export async function search(isWanted: boolean): Promise<void> {
   const r = recording.value;
   turns.value = { tried: 0, found: [], state: "done" };
   if (!r || apRun.value || !helper.value || faults(r.schedule).length === 0 || r.verdict === "violation") return;
-  if (isLong(r) && !isWanted) {
+  if ((isLong(r) || r.rule) && !isWanted) {
     turns.value = { tried: 0, found: [], state: "waits" };
     return;
   }

@@ -19,13 +19,17 @@ interface Props { pointed?: string }
 
 export function Picture({ pointed }: Props) {
   const r = run.value;
+  if (r?.hasNotBegun) return null;
+  const timeline = <Timeline runs={r ? [{ label: "", run: r }] : []} />;
+  const hasCall = Boolean(r?.recording.rule?.call); // the timeline is then next to that call
   return (
     <>
+      {hasCall && timeline}
       {r && pointed === "meters" && <Meters run={r} />}
       {r && pointed === "group" && <Groups run={r} />}
       {r && <><Brokers run={r} /><Key /></>}
       {r && pointed !== "group" && <Groups run={r} />}
-      <Timeline runs={r ? [{ label: "", run: r }] : []} />
+      {!hasCall && timeline}
       <Controls />
       <Feed />
     </>
@@ -34,7 +38,7 @@ export function Picture({ pointed }: Props) {
 
 export function Details({ pointed }: Props) {
   const r = run.value;
-  if (!r) return null;
+  if (!r || r.hasNotBegun) return null;
   return (
     <>
       <Causes />

@@ -9,14 +9,16 @@ import { decode, encode } from "../src/delta.js";
 const built = (name) => readFile(new URL(`../out/${name}`, import.meta.url));
 
 test("the download unpacks to the bytes that the linker wrote", async () => {
-  const unpacked = decode(decompress(await built("simulator.zst")));
-  assert.ok((await built("lockstep.wasm")).equals(unpacked));
+  for (const name of ["simulator", "interpreter"]) {
+    const unpacked = decode(decompress(await built(`${name}.zst`)));
+    assert.ok((await built(`${name}.wasm`)).equals(unpacked), name);
+  }
 });
 
 // The predictions follow Go's code generator. A new release of Go can make them miss.
 test("delta coding saves 12 % of the compressed size", async () => {
   const zstd = await Zstd.load();
-  const module = await built("lockstep.wasm");
+  const module = await built("simulator.wasm");
   const plain = zstd.compress(module, 3).length;
   const coded = zstd.compress(encode(module), 3).length;
   assert.ok(coded < 0.88 * plain, `${coded} bytes with delta coding, ${plain} without`);

@@ -48,6 +48,7 @@ func main() {
 	}))
 	all.Set("verdict", offer(new(asked).goOn))
 	offerLessons(all)
+	offerLabs(all)
 	js.Global().Set("lockstep", all)
 	js.Global().Call("lockstepReady")
 	select {}

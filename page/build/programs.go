@@ -1,0 +1,44 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+)
+
+// program is a WebAssembly module that the page's workers run.
+type program struct {
+	name   string // as src/worker.ts calls it
+	source string // its main package
+	flags  []string
+}
+
+// programs returns the simulator, and the interpreter of students' code. They are two modules so
+// that only a lab loads the interpreter.
+func programs() []program {
+	return []program{
+		// Inlining adds to the download, so only the runtime and the simulator's inner loop keep it.
+		{name: "simulator", source: "./wasm", flags: []string{
+			"-tags=webui", "-gcflags=all=-l",
+			"-gcflags=runtime=", "-gcflags=internal/...=", "-gcflags=math/...=",
+			"-gcflags=github.com/lockstep/lockstep/scheduler/...=",
+		}},
+		{name: "interpreter", source: "./wasm/interpreter"},
+	}
+}
+
+// packed is the file that the page fetches.
+func (p program) packed(out string) string { return filepath.Join(out, p.name+".zst") }
+
+// build compiles the program, and writes it packed to the directory out.
+func (p program) build(out string, well bool) error {
+	wasm := filepath.Join("out", p.name+".wasm")
+	args := append([]string{"build", "-trimpath", "-ldflags=-s -w", "-o", wasm}, p.flags...)
+	if err := run([]string{"GOOS=js", "GOARCH=wasm"}, "go", append(args, p.source)...); err != nil {
+		return err
+	}
+	packed, err := pack(wasm, well)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(p.packed(out), packed, 0o644)
+}
