@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"hash"
 	"hash/fnv"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -239,5 +240,7 @@ func (a *Attack) fail(result *run.Result) {
 		r.Line = r.Call.Line
 	}
 	_, text, _ := strings.Cut(result.Violations[0].Text, " broken: ")
-	a.finish(failureOf(result), text)
+	a.finish(failureOf(result), afterHeal.ReplaceAllString(text, "$1 s after the last write, "))
 }
+
+var afterHeal = regexp.MustCompile(`^after the heal, (\d+)s passed and `)

@@ -46,7 +46,7 @@ func (p *program) class(args []string) int {
 	case f.Arg(0) == "grade" && f.NArg() == 2:
 		return p.gradeClass(f.Arg(1), &o)
 	}
-	fmt.Fprintln(p.err, "lockstep: class needs new with --students and either --lesson or --lab, "+
+	fmt.Fprintln(p.err, "lockstep: class needs new with --lesson or --lab, and with --students; "+
 		"or grade with a directory; see lockstep class --help")
 	return exitUsage
 }

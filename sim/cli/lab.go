@@ -70,9 +70,12 @@ func readLabAnswer(args []string) (a labAnswer, err error) {
 		if err != nil {
 			return a, err
 		}
-		rule := s.Options.Rule
-		if a = (labAnswer{lab.Find(rule.Lab), rule.Code, uint64(rule.Task)}); a.lab == nil {
+		rule, named := s.Options.Rule, a.lab
+		switch a = (labAnswer{lab.Find(rule.Lab), rule.Code, uint64(rule.Task)}); {
+		case a.lab == nil:
 			return a, errors.New("the link has no lab's code")
+		case named != nil && named != a.lab:
+			return a, fmt.Errorf("the link answers lab %s, not lab %s", a.lab.ID, named.ID)
 		}
 		return a, nil
 	case a.lab == nil:

@@ -21,7 +21,8 @@ func (p *program) printAttack(r attacked, code string, o *labFlags) {
 		_ = t.Render()
 	}
 	if r.Schedule != "" {
-		fmt.Fprintf(p.out, "\nThe run has %s. %s\n", sim.Count(r.Faults, "fault"), r.Scene)
+		fmt.Fprintln(p.out)
+		table.Paragraph(p.out, "", "The run has "+sim.Count(r.Faults, "fault")+". "+r.Scene)
 		for line := range strings.Lines(r.Schedule) {
 			if strings.HasPrefix(line, "fault ") {
 				fmt.Fprint(p.out, "  ", line)
