@@ -28,8 +28,9 @@ type link struct {
 	from, to *Host
 	key      uint64
 	min, max time.Duration
-	perSec   int64 // bytes; 0: no limit
-	slowed   bool  // SetDelay changed the delay
+	distance time.Duration // see Options.Distance
+	perSec   int64         // bytes; 0: no limit
+	slowed   bool          // SetDelay changed the delay
 	cut      bool
 	clogged  bool
 
@@ -52,6 +53,9 @@ func (n *Net) link(from, to *Host) *link {
 	l := from.links[to.id]
 	if l == nil {
 		l = &link{net: n, from: from, to: to, key: mix(mix(n.seed, hash(from.name)), hash(to.name)), min: n.opts.MinDelay, max: n.opts.MaxDelay}
+		if n.opts.Distance != nil {
+			l.distance = n.opts.Distance(from.name, to.name)
+		}
 		from.links[to.id] = l
 	}
 	return l
@@ -196,7 +200,7 @@ func (l *link) blocked() bool {
 // control draws the delay of a packet that carries no frame.
 func (l *link) control() time.Duration {
 	l.controls++
-	return between(mix(^l.key, l.controls), l.min, l.max)
+	return l.distance + between(mix(^l.key, l.controls), l.min, l.max)
 }
 
 // arrival draws when the n-th frame, sent now, arrives.
@@ -214,7 +218,7 @@ func (l *link) pass(n uint64, size int) scheduler.Instant {
 		sent = max(sent, l.idleAt).Add(time.Duration(int64(size) * int64(time.Second) / l.perSec))
 		l.idleAt = sent
 	}
-	return sent.Add(between(mix(l.key, n), l.min, l.max))
+	return sent.Add(l.distance + between(mix(l.key, n), l.min, l.max))
 }
 
 // wake lets all that wait for this link try again.

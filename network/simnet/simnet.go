@@ -37,6 +37,9 @@ type Options struct {
 	// Window is how many bytes one side may have under way, or arrived and not taken, before its
 	// sends wait. 1 MiB.
 	Window int
+	// Distance is the time that each packet takes from one host to another, in addition to the
+	// link's delay. No fault changes it. It is called once for each link. nil: there is none.
+	Distance func(from, to string) time.Duration
 	// Tap sees each frame when it is sent and when it is delivered. nil costs nothing.
 	Tap func(m Message)
 }

@@ -23,6 +23,6 @@ func (n *Net) Stalled(include func(from, to string) bool) bool {
 func (c *conn) isStalled() bool {
 	// The peer of an idle connection may be gone: the next frame then gets a reset.
 	waitsInVain := c.isDialer && c.balance > 0 && c.peer.state == gone
-	isDelayed := c.lastDue > c.net.world.Now().Add(2*c.net.opts.MaxDelay)
+	isDelayed := c.lastDue > c.net.world.Now().Add(2*(c.link.distance+c.net.opts.MaxDelay))
 	return c.state == open && (c.waiting || c.lost != nil || waitsInVain || isDelayed)
 }
