@@ -11,11 +11,13 @@ import (
 type (
 	ClusterOptions     = schedule.ClusterOptions
 	ConsumerOptions    = schedule.ConsumerOptions
+	Distance           = schedule.Distance
 	Fault              = schedule.Fault
 	GroupOptions       = schedule.GroupOptions
 	Kind               = schedule.Kind
 	LineFile           = schedule.LineFile
 	Options            = schedule.Options
+	Placement          = schedule.Placement
 	ProducerOptions    = schedule.ProducerOptions
 	Schedule           = schedule.Schedule
 	SeedKind           = schedule.SeedKind

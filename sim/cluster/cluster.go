@@ -72,6 +72,7 @@ func New(s Setting) (*Cluster, error) {
 		MinDelay:    min(50*time.Microsecond, o.MaxLinkDelay),
 		MaxDelay:    o.MaxLinkDelay,
 		DialTimeout: o.DialTimeout,
+		Distance:    o.DelayBetween,
 		Tap:         s.Tap,
 
 		RetransmitTimeout: o.Retransmit,

@@ -77,6 +77,9 @@ type ClusterOptions struct {
 
 	Admin AdminOptions
 
+	Placements []Placement // hosts that are not in their default rack
+	Distances  []Distance  // between racks; none: all hosts are equally near
+
 	Nodes []NodeOptions // of a cluster that is rebuilt from copies of its log directories; none otherwise
 }
 

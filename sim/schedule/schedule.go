@@ -62,6 +62,7 @@ func (s *Schedule) String() string {
 	for i := range o.Cluster.Nodes {
 		fmt.Fprintf(&b, "node %s\n", formatFields(newAreGiven(o.Cluster.Nodes[i].fields(), "voter")))
 	}
+	o.Cluster.writeRacks(&b)
 	if o.Live.On() {
 		fmt.Fprintf(&b, "live %s\n", formatFields(given(o.Live.fields())))
 	}
@@ -146,6 +147,10 @@ func (s *Schedule) parseLine(verb string, words []string) (err error) {
 	case "node":
 		o.Cluster.Nodes = append(o.Cluster.Nodes, NodeOptions{ID: -1})
 		return parseFields(words, o.Cluster.Nodes[len(o.Cluster.Nodes)-1].fields())
+	case "rack":
+		return o.Cluster.parsePlacement(words)
+	case "distance":
+		return o.Cluster.parseDistance(words)
 	case "live":
 		return parseFields(words, o.Live.fields())
 	case "property":

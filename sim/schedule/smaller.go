@@ -57,8 +57,10 @@ func (s *Schedule) FewerBrokers(n int) {
 }
 
 // Retarget gives faults whose host is gone another one of its sort, and forgets those that have none.
+// It also removes such hosts from their racks.
 func (s *Schedule) Retarget() {
 	hosts := HostNames(&s.Options)
+	s.Options.Cluster.keepPlaced(hosts)
 	for i := range s.Faults {
 		f := &s.Faults[i]
 		f.dropMissingFromSide(&s.Options)
@@ -167,6 +169,8 @@ func (s *Schedule) freeLabel(k Kind) string {
 func (s *Schedule) Clone() *Schedule {
 	c := *s
 	c.Options.Cluster.Nodes = append([]NodeOptions(nil), s.Options.Cluster.Nodes...)
+	c.Options.Cluster.Placements = slices.Clone(s.Options.Cluster.Placements)
+	c.Options.Cluster.Distances = slices.Clone(s.Options.Cluster.Distances)
 	c.Options.Topics = append([]TopicOptions(nil), s.Options.Topics...)
 	c.Options.Producers = append([]ProducerOptions(nil), s.Options.Producers...)
 	c.Options.Consumers = append([]ConsumerOptions(nil), s.Options.Consumers...)

@@ -18,7 +18,8 @@ import (
 // Check finds what cannot be run, or would not mean what its writer meant.
 func (s *Schedule) Check() error {
 	o := &s.Options
-	for _, check := range []func() error{o.Cluster.check, o.checkSigns, o.checkTopics, o.checkClients, o.checkGroups, o.checkTransactions, o.checkShares, o.checkTier, o.checkFormats, o.Cluster.checkAdmin, o.checkProperties, s.checkFaults, s.checkLive} {
+	for _, check := range []func() error{o.Cluster.check, o.checkSigns, o.checkTopics, o.checkClients, o.checkGroups, o.checkTransactions, o.checkShares, o.checkTier, o.checkFormats, o.Cluster.checkAdmin, o.checkProperties,
+		o.checkPlacements, o.Cluster.checkDistances, s.checkFaults, s.checkLive} {
 		if err := check(); err != nil {
 			return fmt.Errorf("schedule: %w", err)
 		}
@@ -42,8 +43,8 @@ func (c *ClusterOptions) check() error {
 	switch {
 	case c.Metadata != 0 && metadata.Version(c.Metadata).Check() != nil:
 		return metadata.Version(c.Metadata).Check()
-	case c.Racks > 9:
-		return fmt.Errorf("cluster: racks=%d is above the limit of 9", c.Racks)
+	case c.Racks > MaxRacks:
+		return fmt.Errorf("cluster: racks=%d is above the limit of %d", c.Racks, MaxRacks)
 	case c.LogDirs > 4:
 		return errors.New("cluster: log.dirs must be at most 4")
 	case c.Threads < 0 || c.Threads > MaxThreads:

@@ -151,7 +151,8 @@ func (k *shrinker) dropInputs() (gave bool) {
 
 // simplifyOptions tries less of everything, then the plain value of each option that has another.
 func (k *shrinker) simplifyOptions() (gave bool) {
-	for _, pass := range []func() bool{k.dropTier, k.dropShares, k.dropProperties, k.dropTxns, k.dropGroups, k.dropMembers, k.dropConsumers, k.dropProducers, k.dropTopics, k.dropPartitions, k.dropNodes, k.dropBuggify, k.plain} {
+	for _, pass := range []func() bool{k.dropTier, k.dropShares, k.dropProperties, k.dropTxns, k.dropGroups, k.dropMembers, k.dropConsumers, k.dropProducers, k.dropTopics, k.dropPartitions,
+		k.dropDistances, k.dropPlacements, k.dropNodes, k.dropBuggify, k.plain} {
 		gave = pass() || gave
 	}
 	return gave
@@ -216,6 +217,18 @@ func (k *shrinker) dropProducers() bool {
 
 func (k *shrinker) dropTopics() bool {
 	return dropSome(k, 1, func(c *schedule.Schedule) *[]schedule.TopicOptions { return &c.Options.Topics })
+}
+
+func (k *shrinker) dropDistances() bool {
+	return dropSome(k, 0, func(c *schedule.Schedule) *[]schedule.Distance {
+		return &c.Options.Cluster.Distances
+	})
+}
+
+func (k *shrinker) dropPlacements() bool {
+	return dropSome(k, 0, func(c *schedule.Schedule) *[]schedule.Placement {
+		return &c.Options.Cluster.Placements
+	})
 }
 
 // dropBuggify looks for the fewest rare paths that have to be taken.

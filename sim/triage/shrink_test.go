@@ -208,3 +208,24 @@ func TestCountedWordsAreSingularForOne(t *testing.T) {
 		}
 	}
 }
+
+func TestShrinkDropsRacksThatTheFailureDoesNotNeed(t *testing.T) {
+	s, err := schedule.ParseSchedule(`for 1s
+cluster brokers=4 racks=2
+rack name=r2 hosts=n3,n4,p0
+distance rtt=20ms
+topic name=t partitions=1 rf=3 min.isr=2 segment.bytes=1048576
+producer
+fault kind=kill at=500ms for=10s target=n2
+`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := countedRuns(150)
+	o.Smallest = true
+	out := Shrink(s, o)
+	c := &out.Schedule.Options.Cluster
+	if out.Result.Verdict() != run.Violated || c.Racks+len(c.Placements)+len(c.Distances) > 0 {
+		t.Errorf("%s:\n%s", out.Result.Verdict(), out.Schedule)
+	}
+}

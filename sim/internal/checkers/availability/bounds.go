@@ -32,7 +32,7 @@ type bounds struct {
 
 // step bounds an operation that waits for no timer: a few round trips and fsyncs.
 func (b bounds) step() time.Duration {
-	return 10 * (b.options.Cluster.MaxLinkDelay + b.options.Cluster.DiskSync)
+	return 10 * (b.options.Cluster.LongestDelay() + b.options.Cluster.DiskSync)
 }
 
 // reaction bounds how long a decision takes to be committed and known to all healthy nodes.

@@ -151,7 +151,7 @@ func (a *Checker) checkFastFailover(img *metadata.Image) {
 	}
 	kill := a.Chaos.Active[0]
 	n := a.Cluster.ByName(kill.Target())
-	bound := failoverWithin + 10*(o.Cluster.MaxLinkDelay+o.Cluster.DiskSync)
+	bound := failoverWithin + 10*(o.Cluster.LongestDelay()+o.Cluster.DiskSync)
 	if n == nil || n.Up() || a.now.Sub(kill.Began) <= bound ||
 		kill.Began.Sub(a.controllerSince) < o.Cluster.Heartbeat {
 		return

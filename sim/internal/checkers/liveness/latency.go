@@ -119,7 +119,7 @@ const smallSegment = 64 << 10
 // Promptness is the time in which a record is acknowledged by a cluster that has nothing else to do: the request, two fetches of a follower and the answer are
 // under way, and two disks write, and sync if the topic says so. In 1,300 seeds that took at most 16 ms with usual links and disks.
 func Promptness(o *schedule.Options, topic string) time.Duration {
-	most := 40*time.Millisecond + 8*o.Cluster.MaxLinkDelay
+	most := 40*time.Millisecond + 8*o.Cluster.LongestDelay()
 	t := o.Topic(topic)
 	if t.FlushMessages > 0 {
 		most += 4 * o.Cluster.DiskSync
