@@ -241,7 +241,7 @@ var exemptions = [numWaivers]WaiverRow{
 	},
 	TimeoutTight: {
 		Name: "timeout-tight", Promise: "P9",
-		Checkers: []ID{A1, A2, A3, A4, A5, A6, A7, A8, A9, A10, A12, A13, A16, LV},
+		Checkers: []ID{A1, A2, A3, A4, A5, A6, A7, A8, A9, A10, A12, A13, A15, A16, LV},
 		Text: "a session, fetch or election timeout is so short that a healthy node can miss " +
 			"it: a fence, ISR change or election counts as a fault, and the bounds start " +
 			"again",
