@@ -183,6 +183,20 @@ func (w *Watch) Producer(i int, r *run.Result) Producer {
 	return p
 }
 
+// HealthyLatency is the median latency of the i-th producer's writes that were acknowledged before
+// the first fault; 0 if there are none. In a run without faults all writes count.
+func (w *Watch) HealthyLatency(i int) time.Duration {
+	var took []time.Duration
+	first := w.window().start()
+	for _, x := range w.producers[i] {
+		if x.ok && (x.ended < first || len(w.schedule.Faults) == 0) {
+			took = append(took, x.ended.Sub(x.began))
+		}
+	}
+	slices.Sort(took)
+	return Quantile(took, 0.5)
+}
+
 // Consumer is the measures of the i-th consumer, when the run is over.
 func (w *Watch) Consumer(i int) Consumer {
 	c := &w.consumers[i]

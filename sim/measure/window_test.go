@@ -71,3 +71,17 @@ func TestAReadIsStaleIfItMissesARecordOlderThanTheDeadline(t *testing.T) {
 		t.Errorf("stale reads: %v, want one of four", got)
 	}
 }
+
+func TestHealthyLatencyEndsAtTheFirstFault(t *testing.T) {
+	for want, w := range map[time.Duration]*Watch{
+		10 * time.Millisecond: watched(schedule.Fault{At: 5 * time.Second, For: time.Second}),
+		time.Second:           watched(),
+	} {
+		w.Wrote(0, start, start+second/100, true)
+		w.Wrote(0, start+9*second/2, start+11*second/2, true)
+		w.Wrote(0, start+7*second, start+8*second, true)
+		if got := w.HealthyLatency(0); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
