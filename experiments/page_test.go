@@ -50,6 +50,22 @@ isolated leader serves stale reads. AP is not available on a side that has no le
 Power loss is a different failure, which CAP does not cover. 'lockstep experiment durability' shows
 it: when all replicas lose power at once, only an fsync before the acknowledgement (CP+D) helps.
 
+## Sites
+
+'lockstep experiment sites' spreads one cluster over [sites with delays](schedules.md#racks-and-sites): a round trip takes 10 ms
+between A and B, and 40 ms to C. A has the leader. Then A or B loses power, or A is cut off.
+
+| Layout | Replicas in A, B, C | Voters | 'acks=all' waits for | Survives the loss of |
+|---|---|---|---|---|
+| one site | 3, 0, 0 | 3, 0, 0 | no other site | nothing |
+| two sites | 2, 2, 0 | 2, 1, 0 | B | B, but not A |
+| two sites, equal voters | 2, 2, 0 | 2, 2, 0 | B | neither |
+| two sites and a tie-breaker | 2, 2, 0 | 1, 1, 1 | B | A or B |
+| three sites | 1, 1, 1 | 1, 1, 1 | C | A or B |
+
+Electing a leader takes a majority of the voters, and at most one of two sites has it. The records survive in the other site,
+but it serves them only when the majority returns, or an operator [recovers the quorum](recovery.md#a-lost-majority).
+
 ## Measures
 
 The experiments, the lessons and the web UI share these [definitions](../sim/measure/measure.go).

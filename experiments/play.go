@@ -17,6 +17,8 @@ type Run struct {
 	Consumers []measure.Consumer
 	Unowned   time.Duration // how long a partition had no reader in its group
 	Events    *Events       // nil unless the experiment asks for them
+
+	healthy []time.Duration // by producer: its median latency before the first fault
 }
 
 // Options says which seeds to play.
@@ -57,6 +59,7 @@ func (e *Experiment) runOf(s *sim.Schedule, o sim.RunOptions) *Run {
 	r.Unowned = w.Unowned()
 	for i := range s.Options.Producers {
 		r.Producers = append(r.Producers, w.Producer(i, r.Result))
+		r.healthy = append(r.healthy, w.HealthyLatency(i))
 	}
 	for i := range s.Options.Consumers {
 		r.Consumers = append(r.Consumers, w.Consumer(i))
