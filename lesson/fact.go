@@ -45,6 +45,7 @@ var kinds = []kind{
 	{"availability", "client", share, true, "requests begun during faults that succeeded within " +
 		"1 s"},
 	{"latency", "producer", seconds, true, "the median time from a write to its acknowledgement"},
+	{"healthy latency", "producer", seconds, true, "the same for the writes before the first fault"},
 	{"leader", "topic", word, false, "the leader's broker id, or none"},
 	{"isr", "topic", word, false, "the in-sync replicas, as 1,2,3"},
 	{"in sync", "topic", count, false, "the size of the ISR"},

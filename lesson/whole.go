@@ -27,6 +27,9 @@ func (s *Seen) atEnd(f Fact) Value {
 		}
 		return clientValue(f.kind.name, c.Service, c.Stale)
 	}
+	if f.kind.name == "healthy latency" {
+		return lasting(s.HealthyLatency(number))
+	}
 	if f.kind.of != "" {
 		return s.ofWriter(f.kind.name, s.Producer(number, s.Result))
 	}
