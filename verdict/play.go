@@ -29,6 +29,8 @@ type Outcome struct {
 	Interrupted   bool
 	// Replaced is how long after the trouble the partition had a new leader; 0 if it got none.
 	Replaced time.Duration
+	// HealthyLatency is the median latency of writes before the trouble.
+	HealthyLatency time.Duration
 }
 
 // Play does a run of a Setup's schedule.
@@ -59,6 +61,7 @@ func (c *clients) tell(out *Outcome, r *run.Result) {
 	out.Writes = c.outage(c.writes, steady.Unavailable)
 	out.Reads = c.outage(c.reads, c.Consumer(0).Unavailable)
 	out.Latency, out.Replaced = steady.P50, c.replaced
+	out.HealthyLatency = c.HealthyLatency(0)
 	for i, lost := range r.Lost {
 		out.Lost += lost
 		out.LostTime += time.Duration(lost) * c.schedule.Options.Producers[i].Interval

@@ -30,6 +30,12 @@ type Question struct {
 	// ElectionRule is unclean.recovery.rule; empty: as the files say, else Apache Kafka's.
 	ElectionRule string `json:"electionRule,omitempty"`
 
+	// RackRTT is the round-trip times between racks, with commas between them: "a:b=20ms" for one
+	// pair, "20ms" for all others. Empty: racks add no delay.
+	RackRTT string `json:"rackRtt,omitempty"`
+	// ClientRack is where the clients are, with RackRTT; empty: in the first rack.
+	ClientRack string `json:"clientRack,omitempty"`
+
 	// Sources are settings that the caller has found in YAML. A source that has none of a broker or
 	// a producer is skipped.
 	Sources []Source `json:"-"`
@@ -107,8 +113,8 @@ func Read(q *Question) (*Reading, error) {
 	}
 	a := &answer{reader: r, question: q, out: &Reading{client: r.client, ofTopic: len(r.topic) > 0}}
 	for _, step := range []func() error{
-		a.agree, a.readTopics, a.readMachines, a.readTimes, a.readRule, a.readFailover,
-		a.readProducer, a.bound,
+		a.agree, a.readTopics, a.readMachines, a.readDistances, a.readTimes, a.readRule,
+		a.readFailover, a.readProducer, a.bound,
 	} {
 		if err := step(); err != nil {
 			return nil, err
@@ -125,6 +131,8 @@ type answer struct {
 	out      *Reading
 
 	assumesBrokers, assumesControllers, assumesRacks bool
+
+	rackNames []string // the broker.rack of the first racks, unless --racks replaces them
 }
 
 func (a *answer) use(key, value, from string) {

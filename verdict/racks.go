@@ -18,6 +18,7 @@ func (a *answer) readRacks() {
 		}
 		s.Machines[i].Rack = 1 + slices.Index(names, n.rack)
 	}
+	a.rackNames = names
 	s.RacksAreKnown = len(names) > 0 || len(a.nodes) == 0 || a.hasRacks
 	count := cmp.Or(a.question.Racks, len(names))
 	switch {
@@ -32,6 +33,7 @@ func (a *answer) readRacks() {
 		for i := range s.Machines {
 			s.Machines[i].Rack = 0
 		}
+		a.rackNames = nil
 	case count == 1 && len(a.nodes) == 1 && s.brokers() > 1:
 		count, a.assumesRacks = min(usual, s.brokers()), true
 		a.note("one file names one rack; the runs have %d of them (--racks N)", count)

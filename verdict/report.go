@@ -13,6 +13,7 @@ type Report struct {
 	*Reading
 	AwaySeconds float64   `json:"awaySeconds"` // how long what died stayed away
 	Rows        []Row     `json:"troubles"`
+	Latency     *Latency  `json:"writeLatency,omitempty"` // only with distances between racks
 	OtherTiming *Timing   `json:"otherTiming,omitempty"`
 	Advice      *Advice   `json:"advice,omitempty"`
 	Failures    []Failure `json:"failures,omitempty"`
@@ -74,7 +75,7 @@ func (r *Report) Verdict() run.Verdict {
 // Report is what is known so far.
 func (p *Plan) Report() *Report {
 	r := &Report{Reading: p.reading, AwaySeconds: p.reading.Away.Seconds(), Advice: p.advice()}
-	r.OtherTiming = p.timing()
+	r.OtherTiming, r.Latency = p.timing(), p.healthyLatency()
 	for _, t := range p.variants[0].setup.Troubles() {
 		r.Rows = append(r.Rows, p.row(0, t))
 	}

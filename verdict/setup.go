@@ -25,6 +25,15 @@ type Setup struct {
 	// RacksAreKnown says that brokers have a broker.rack. Else the controller places replicas as if
 	// there were no racks.
 	RacksAreKnown bool
+
+	Distances  []Distance // one for each pair of racks; none: racks add no delay
+	ClientRack int        // from 1 on, with Distances
+}
+
+// Distance is the round-trip time between two racks.
+type Distance struct {
+	From, To int // as Machine.Rack; From < To
+	RTT      time.Duration
 }
 
 // Machine is a node of the cluster.

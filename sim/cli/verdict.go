@@ -16,6 +16,8 @@ import (
 // verdictOptions are the flags of verdict.
 type verdictOptions struct {
 	brokers, racks int
+	rackRTT        []string
+	clientRack     string
 	topic          []string
 	acks           string
 	away           time.Duration
@@ -30,6 +32,10 @@ func (p *program) verdict(args []string) int {
 	f := p.flags("verdict", "verdict [server.properties... | compose.yaml] [producer.properties]")
 	f.IntVar(&o.brokers, "brokers", 0, "how many brokers there are. Default: as the files say, or 3")
 	f.IntVar(&o.racks, "racks", 0, "how many racks they are in. Default: as broker.rack says")
+	f.StringArrayVar(&o.rackRTT, "rack-rtt", nil,
+		"round-trip `time` between racks, as ping prints it: 20ms for all pairs, or a:b=20ms for one")
+	f.StringVar(&o.clientRack, "client-rack", "",
+		"the `rack` of the clients, with --rack-rtt. Default: the first")
 	f.StringArrayVar(&o.topic, "topic", nil, "the topic's own settings, as `min.insync.replicas=2,replication.factor=3`")
 	f.StringVar(&o.acks, "acks", "", "what producers wait for: 0, 1 or all. Default: as their file says, or all")
 	f.Var((*duration)(&o.away), "away", "how long what died stays away. Default: longer than anything waits for it")
@@ -76,6 +82,7 @@ func (o *verdictOptions) read(files []string) (*verdict.Reading, error) {
 	}
 	q := &verdict.Question{Brokers: o.brokers, Racks: o.racks, Acks: o.acks, Away: o.away}
 	q.ElectionRule = string(o.rule)
+	q.RackRTT, q.ClientRack = strings.Join(o.rackRTT, ","), o.clientRack
 	q.Topic = map[string]string{}
 	for _, setting := range strings.Split(strings.Join(o.topic, ","), ",") {
 		if setting == "" {

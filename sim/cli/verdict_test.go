@@ -48,3 +48,11 @@ func TestSameQuestionHasTheSameAnswer(t *testing.T) {
 		t.Errorf("%s\nis not\n%s", out, again)
 	}
 }
+
+func TestVerdictJoinsItsRackFlags(t *testing.T) {
+	code, _, stderr := call("verdict", "--racks", "3", "--rack-rtt", "r1:r2=2ms",
+		"--rack-rtt", "60ms", "--client-rack", "r4")
+	if want := `--client-rack: no rack "r4"`; code == exitOK || !strings.Contains(stderr, want) {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+}

@@ -39,6 +39,9 @@ func printTroubles(w io.Writer, r *verdict.Report) {
 	}
 	fmt.Fprintf(w, "The failed node leads the clients' partition, and returns after %.0f s.\n",
 		r.AwaySeconds)
+	if r.Latency != nil {
+		table.Paragraph(w, "", r.Latency.Text)
+	}
 	table.Paragraph(w, "", electionrule.Describe(r.ElectionRule))
 	if r.OtherTiming != nil {
 		table.Paragraph(w, "", r.OtherTiming.Text)
