@@ -41,9 +41,21 @@ function hasHost(text: string, host: string): boolean {
   }
 }
 
+/** Removes the hosts and racks that no longer exist from the lines `rack` and `distance`. */
+function withoutLostRacks(text: string): string {
+  const has = (rack = "r1"): boolean => !(Number(rack.slice(1)) > racksOf(text));
+  const placed = mapLines(text, "rack", (line) => {
+    const f = fieldsOf(line);
+    const hosts = (f.hosts ?? "").split(",").filter((h) => hasHost(text, h));
+    return has(f.name) && hosts.length > 0 ? withField(line, "hosts", hosts.join(",")) : null;
+  });
+  return mapLines(placed, "distance", (line) =>
+    (has(fieldsOf(line).from) && has(fieldsOf(line).to) ? line : null));
+}
+
 /** Removes the faults whose hosts no longer exist, and these hosts from the side of a split. */
 function withoutOrphans(text: string): string {
-  return mapLines(text, "fault", (line) => {
+  return mapLines(withoutLostRacks(text), "fault", (line) => {
     const f = fieldsOf(line);
     if (f.kind !== "split" || !f.side) {
       return [f.target, f.peer].every((h) => hasHost(text, h ?? "")) ? line : null;
