@@ -29,7 +29,8 @@ func TestEachPairOfRacksGetsItsRoundTrip(t *testing.T) {
 func TestRunsPlaceEveryHostAndHaveNoNameOfARack(t *testing.T) {
 	s := read(t, zones("east:west=2ms,60ms", "west")).Setup
 	for trouble, want := range map[Trouble]string{
-		Host:    "rack name=r2 hosts=n2,p0,c0\nrack name=r3 hosts=n3\ndistance from=r1 to=r2 rtt=2ms\n",
+		Host:    "rack name=r2 hosts=n2,p0,c0\nrack name=r3 hosts=n3\n",
+		Process: "distance from=r1 to=r2 rtt=2ms\ndistance from=r1 to=r3 rtt=60ms\n",
 		Disk:    "rack name=r1 hosts=n101,n1\n",
 		Offsets: "rack name=r2 hosts=n2,p0,c0,m0\n",
 	} {
@@ -50,9 +51,10 @@ func TestRunsWithoutDistancesHaveNoRacks(t *testing.T) {
 	}
 }
 
-// A write takes one round trip for the followers, and another if the leader is in another rack.
-func TestLatencyIsOneOrTwoRoundTrips(t *testing.T) {
-	p := NewPlan(read(t, zones("50ms", "")), 5)
+// latency is that of five runs with one round-trip time between all racks.
+func latency(t *testing.T, rtt string) *Latency {
+	t.Helper()
+	p := NewPlan(read(t, zones(rtt, "")), 5)
 	for _, j := range p.Next() {
 		if j.variant == 0 && j.trouble == Rack {
 			p.Add(j, Play(p.Schedule(j), run.RunOptions{}))
@@ -62,7 +64,20 @@ func TestLatencyIsOneOrTwoRoundTrips(t *testing.T) {
 	if len(r.Failures) > 0 {
 		t.Fatalf("%+v", r.Failures)
 	}
-	if l := r.Latency; l.Least < 0.050 || l.Least > 0.075 || l.Most < 0.100 || l.Most > 0.125 {
+	return r.Latency
+}
+
+// A write takes one round trip for the followers, and another if the leader is in another rack.
+func TestLatencyIsOneOrTwoRoundTrips(t *testing.T) {
+	l := latency(t, "50ms")
+	if l.Least < 0.050 || l.Least > 0.075 || l.Most < 0.100 || l.Most > 0.125 {
+		t.Errorf("%+v", l)
+	}
+}
+
+// The followers' last fetch may be under way, which adds up to one more round trip.
+func TestWritesDoNotQueueOverLongDistances(t *testing.T) {
+	if l := latency(t, "300ms"); l.Least < 0.3 || l.Most > 0.9 {
 		t.Errorf("%+v", l)
 	}
 }
@@ -72,7 +87,8 @@ func TestWrongDistancesAreRejected(t *testing.T) {
 		`no rack "south"; there are "east", "west", "north"`: zones("east:south=1ms", ""),
 		`--client-rack: no rack "r1"`:                        zones("1ms", "r1"),
 		`no time for the racks "east" and "north"`:           zones("east:west=1ms", ""),
-		`"west:east=2ms": the same racks already have 1ms`:   zones("east:west=1ms,west:east=2ms", ""),
+		`"2ms": the same racks already have 1ms`:             zones("1ms,2ms", ""),
+		"the same racks already have 0s":                     zones("east:west=0,west:east=1s", ""),
 		`"-1ms": a round trip must take 0 to 1s`:             zones("-1ms", ""),
 		`"20s": a round trip must take 0 to 1s`:              zones("20s", ""),
 		`"20": expected a time with its unit`:                zones("20", ""),

@@ -90,6 +90,11 @@ func (s *Setup) producers(at time.Duration) []schedule.ProducerOptions {
 	steady := schedule.ProducerOptions{
 		Acks: p.Acks, Idempotent: p.Idempotent, Interval: interval, Records: 1, Size: 20, Version: 9,
 	}
+	for _, d := range s.Distances {
+		// A real producer would fill its batches. This one has a record in each, and they would
+		// queue for its five requests in flight.
+		steady.Interval = max(steady.Interval, d.RTT)
+	}
 	if steady.Acks == -1 {
 		return []schedule.ProducerOptions{steady}
 	}

@@ -33,7 +33,7 @@ func (p *program) verdict(args []string) int {
 	f.IntVar(&o.brokers, "brokers", 0, "how many brokers there are. Default: as the files say, or 3")
 	f.IntVar(&o.racks, "racks", 0, "how many racks they are in. Default: as broker.rack says")
 	f.StringArrayVar(&o.rackRTT, "rack-rtt", nil,
-		"round-trip `time` between racks, as ping prints it: 20ms for all pairs, or a:b=20ms for one")
+		"round-trip `time` between racks: 20ms for all pairs, or a:b=20ms for one")
 	f.StringVar(&o.clientRack, "client-rack", "",
 		"the `rack` of the clients, with --rack-rtt. Default: the first")
 	f.StringArrayVar(&o.topic, "topic", nil, "the topic's own settings, as `min.insync.replicas=2,replication.factor=3`")
