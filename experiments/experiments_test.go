@@ -120,7 +120,7 @@ func TestPicturesAreXMLAndNameEachCase(t *testing.T) {
 			}
 		}
 		for _, row := range table.Rows {
-			if !strings.Contains(text, row.Label) {
+			if !strings.Contains(text, row.Label) || !strings.Contains(text, row.Scenario) {
 				t.Errorf("%s: no %q", e.Name, row.Case)
 			}
 		}

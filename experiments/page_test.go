@@ -52,8 +52,9 @@ it: when all replicas lose power at once, only an fsync before the acknowledgeme
 
 ## Sites
 
-'lockstep experiment sites' spreads one cluster over [sites with delays](schedules.md#racks-and-sites): a round trip takes 10 ms
-between A and B, and 40 ms to C. A has the leader. Then A or B loses power, or A is cut off.
+'lockstep experiment sites' spreads one cluster over [sites](schedules.md#racks-and-sites). A round
+trip takes 10 ms between A and B, and 40 ms to C. A has the leader. Then A or B loses power, or A is
+cut off.
 
 | Layout | Replicas in A, B, C | Voters | 'acks=all' waits for | Survives the loss of |
 |---|---|---|---|---|
@@ -63,8 +64,9 @@ between A and B, and 40 ms to C. A has the leader. Then A or B loses power, or A
 | two sites and a tie-breaker | 2, 2, 0 | 1, 1, 1 | B | A or B |
 | three sites | 1, 1, 1 | 1, 1, 1 | C | A or B |
 
-Electing a leader takes a majority of the voters, and at most one of two sites has it. The records survive in the other site,
-but it serves them only when the majority returns, or an operator [recovers the quorum](recovery.md#a-lost-majority).
+Electing a leader takes a majority of the voters, and at most one of two sites has it. The records
+survive in the other site, but it gets a leader only when the majority returns, or when an operator
+[recovers the quorum](recovery.md#a-lost-majority).
 
 ## Measures
 

@@ -61,21 +61,37 @@ func (p *picture) bars(t *Table) {
 	for _, row := range t.Rows {
 		x = max(x, 2*margin+letter*len(row.Label))
 	}
-	for i, row := range t.Rows {
-		p.text(x-8, headHeight+rowHeight*i+barHeight+margin, 12, "end", black, row.Label)
-	}
+	tops, bottom := p.rowLabels(t, x-8)
 	for j, c := range t.experiment.Columns {
 		most := 0.0
 		for _, row := range t.Rows {
 			most = max(most, row.Cells[j].High)
 		}
 		p.text(x, headHeight, 12, "start", grey, labelOf(c.Name))
-		for i, row := range t.Rows {
-			p.bar(x, headHeight+rowHeight*i+margin, most, &row.Cells[j])
+		for _, row := range t.Rows {
+			p.bar(x, tops[row], most, &row.Cells[j])
 		}
 		x += max(panelWidth+valueWidth, letter*len(labelOf(c.Name))+margin)
 	}
-	p.width, p.height = x+margin, headHeight+rowHeight*len(t.Rows)+2*margin
+	p.width, p.height = x+margin, bottom+margin
+}
+
+// rowLabels writes the labels so that they end at x, under the titles of their scenarios. It
+// returns the y of each row's bars, and the y below the last row.
+func (p *picture) rowLabels(t *Table, x int) (tops map[*Row]int, y int) {
+	tops, y = map[*Row]int{}, headHeight+margin
+	for _, rows := range t.byScenario() {
+		if title := rows[0].Scenario; title != "" {
+			p.text(margin, y+barHeight, 14, "start", black, title)
+			y += rowHeight
+		}
+		for _, row := range rows {
+			p.text(x, y+barHeight, 12, "end", black, row.Label)
+			tops[row] = y
+			y += rowHeight
+		}
+	}
+	return tops, y
 }
 
 // bar is a number from 0 to most, with its bounds.
