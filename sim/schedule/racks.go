@@ -139,10 +139,10 @@ func (o *Options) checkPlacements() error {
 
 // keepPlaced removes all other hosts from the placements.
 func (c *ClusterOptions) keepPlaced(hosts []string) {
+	isMissing := func(host string) bool { return !slices.Contains(hosts, host) }
 	var kept []Placement
 	for _, p := range c.Placements {
-		left := slices.DeleteFunc(p.hosts(), func(h string) bool { return !slices.Contains(hosts, h) })
-		if len(left) > 0 {
+		if left := slices.DeleteFunc(p.hosts(), isMissing); len(left) > 0 {
 			kept = append(kept, Placement{p.Rack, strings.Join(left, ",")})
 		}
 	}

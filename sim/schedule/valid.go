@@ -18,8 +18,11 @@ import (
 // Check finds what cannot be run, or would not mean what its writer meant.
 func (s *Schedule) Check() error {
 	o := &s.Options
-	for _, check := range []func() error{o.Cluster.check, o.checkSigns, o.checkTopics, o.checkClients, o.checkGroups, o.checkTransactions, o.checkShares, o.checkTier, o.checkFormats, o.Cluster.checkAdmin, o.checkProperties,
-		o.checkPlacements, o.Cluster.checkDistances, s.checkFaults, s.checkLive} {
+	for _, check := range []func() error{
+		o.Cluster.check, o.checkSigns, o.checkTopics, o.checkClients, o.checkGroups,
+		o.checkTransactions, o.checkShares, o.checkTier, o.checkFormats, o.Cluster.checkAdmin,
+		o.checkProperties, o.checkPlacements, o.Cluster.checkDistances, s.checkFaults, s.checkLive,
+	} {
 		if err := check(); err != nil {
 			return fmt.Errorf("schedule: %w", err)
 		}

@@ -151,8 +151,11 @@ func (k *shrinker) dropInputs() (gave bool) {
 
 // simplifyOptions tries less of everything, then the plain value of each option that has another.
 func (k *shrinker) simplifyOptions() (gave bool) {
-	for _, pass := range []func() bool{k.dropTier, k.dropShares, k.dropProperties, k.dropTxns, k.dropGroups, k.dropMembers, k.dropConsumers, k.dropProducers, k.dropTopics, k.dropPartitions,
-		k.dropDistances, k.dropPlacements, k.dropNodes, k.dropBuggify, k.plain} {
+	for _, pass := range []func() bool{
+		k.dropTier, k.dropShares, k.dropProperties, k.dropTxns, k.dropGroups, k.dropMembers,
+		k.dropConsumers, k.dropProducers, k.dropTopics, k.dropPartitions, k.dropDistances,
+		k.dropPlacements, k.dropNodes, k.dropBuggify, k.plain,
+	} {
 		gave = pass() || gave
 	}
 	return gave
