@@ -79,6 +79,7 @@ func (l *Lab) Begin(task uint64, code string) *schedule.Schedule {
 
 func (l *Lab) withRule(s *schedule.Schedule, task uint64, code string) *schedule.Schedule {
 	s = s.Clone()
+	s.Build = schedule.Build()
 	s.Options.Rule = schedule.RuleOptions{
 		Lab: l.ID, Task: int64(task), MayLose: l.IsOpen, Code: lineEnds.Replace(code),
 	}
