@@ -24,6 +24,7 @@ func TestDocsDescribeEveryField(t *testing.T) {
 		new(TransactionOptions).fields(), new(ShareOptions).fields(), new(Fault).fields(),
 		new(TierOptions).fields(), new(NodeOptions).fields(), new(LiveOptions).fields(),
 		new(Window).fields(), new(Placement).fields(), new(Distance).fields(),
+		new(RuleOptions).fields(),
 	) {
 		if !strings.Contains(page, "`"+f.Key+"`") {
 			t.Errorf("docs/schedules.md lacks the field %s", f.Key)
