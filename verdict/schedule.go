@@ -66,6 +66,7 @@ func (s *Setup) Schedule(t Trouble, away time.Duration, seed uint64) *schedule.S
 		o.Transactions.Log = s.State.options(config.TransactionState, l.replicaList(replicas))
 		o.Txns = []schedule.TxnOptions{transactions()}
 	}
+	s.addDistances(&o, &l)
 	return &schedule.Schedule{
 		Build: schedule.Build(), Scenario: "verdict/" + t.String(), Seed: seed, Options: o,
 		Faults: s.faults(t, &l, struck, at, away),
@@ -88,6 +89,11 @@ func (s *Setup) producers(at time.Duration) []schedule.ProducerOptions {
 	p := &s.Producer
 	steady := schedule.ProducerOptions{
 		Acks: p.Acks, Idempotent: p.Idempotent, Interval: interval, Records: 1, Size: 20, Version: 9,
+	}
+	for _, d := range s.Distances {
+		// A real producer would fill its batches. This one has a record in each, and they would
+		// queue for its five requests in flight.
+		steady.Interval = max(steady.Interval, d.RTT)
 	}
 	if steady.Acks == -1 {
 		return []schedule.ProducerOptions{steady}

@@ -62,6 +62,7 @@ func (s *Schedule) String() string {
 	for i := range o.Cluster.Nodes {
 		fmt.Fprintf(&b, "node %s\n", formatFields(newAreGiven(o.Cluster.Nodes[i].fields(), "voter")))
 	}
+	o.Cluster.writeRacks(&b)
 	if o.Live.On() {
 		fmt.Fprintf(&b, "live %s\n", formatFields(given(o.Live.fields())))
 	}
@@ -151,6 +152,10 @@ func (s *Schedule) parseLine(verb string, words []string) (err error) {
 		return parseFields(words, o.Cluster.Nodes[len(o.Cluster.Nodes)-1].fields())
 	case "rule":
 		return parseFields(words, o.Rule.fields())
+	case "rack":
+		return o.Cluster.parsePlacement(words)
+	case "distance":
+		return o.Cluster.parseDistance(words)
 	case "live":
 		return parseFields(words, o.Live.fields())
 	case "property":
