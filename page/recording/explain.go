@@ -17,11 +17,14 @@ type Cause struct {
 	Why  string `json:"why"`
 }
 
-// explain runs the schedule again to look back from its violation.
+// explain runs the schedule again to look back from its violation. A run with a student's rule
+// needs no second one: its cause is the call that went wrong.
 func (r *recorder) explain() {
-	for _, c := range triage.Explain(r.schedule, nil).Causes {
-		r.out.Causes = append(r.out.Causes,
-			Cause{micros(c.T) - micros(r.began), c.Node, r.onClientsClock(c.What), c.Why})
+	if r.out.Rule == nil {
+		for _, c := range triage.Explain(r.schedule, nil).Causes {
+			r.out.Causes = append(r.out.Causes,
+				Cause{micros(c.T) - micros(r.began), c.Node, r.onClientsClock(c.What), c.Why})
+		}
 	}
 	r.out.Reason = r.onClientsClock(r.out.Reason)
 	for i, word := range r.out.Words {

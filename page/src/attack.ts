@@ -1,10 +1,10 @@
 // The attack on a student's code, and its report, which grows while runs are done.
 
-import { effect, signal, untracked } from "@preact/signals";
+import { effect, signal } from "@preact/signals";
 import { show } from "./drive.ts";
-import { beginning, draft, labEngine, labProblem, rule, showAttacked } from "./lab-state.ts";
+import { beginning, draft, labEngine, labProblem, rule, markAttacked } from "./lab-state.ts";
 import { ruleOf, type Rule } from "./rule.ts";
-import { showWrongCall } from "./state.ts";
+import { play, schedule, showWrongCall } from "./state.ts";
 
 export interface Scene { title: string; lost: number; unavailable: number; schedule: string }
 
@@ -42,9 +42,8 @@ let turn = 0;
 /** Attacks the editor's code until the report is complete, or the student stops it. */
 export async function startAttack(): Promise<void> {
   if (!rule.value) return;
-  stopAttack();
   const attacked = { ...rule.value, code: draft.value.code };
-  const own = turn;
+  const own = ++turn;
   labProblem.value = "";
   attack.value = { rule: attacked, report: null, state: "runs" };
   try {
@@ -56,18 +55,18 @@ export async function startAttack(): Promise<void> {
   }
 }
 
+/** No other run is simulated meanwhile, because it would slow the attack down. */
 async function work(attacked: Rule, isWanted: () => boolean): Promise<void> {
   const text = await beginning(attacked);
   if (text === null || !isWanted()) return;
   begun = ruleOf(text);
-  void showAttacked(text);
-  await labEngine.ask("beginAttack", attacked.lab, attacked.task, attacked.code);
+  await markAttacked(text);
+  if (isWanted()) await labEngine.ask("beginAttack", attacked.lab, attacked.task, attacked.code);
   while (isWanted()) {
     const report = await labEngine.ask<Report>("attack", piece);
     if (!report || !isWanted()) return;
-    if (report.done && report.schedule) await openRun(report.schedule);
-    if (isWanted()) attack.value = { rule: attacked, report, state: report.done ? "done" : "runs" };
-    if (report.done) return;
+    attack.value = { rule: attacked, report, state: report.done ? "done" : "runs" };
+    if (report.done) return openRun(report.schedule ?? text);
   }
 }
 
@@ -79,14 +78,16 @@ export async function openRun(text: string): Promise<void> {
 
 /** The worker finishes its piece of work, and stays ready for the next attack. */
 export function stopAttack(): void {
+  if (attack.value?.state !== "runs") return;
   turn++;
-  if (attack.value?.state === "runs") attack.value = { ...attack.value, state: "stopped" };
+  attack.value = { ...attack.value, state: "stopped" };
+  void play(schedule.value);
 }
 
 // A report is about one rule. It ends when a link, a file or Undo brings another one.
 effect(() => {
   if (JSON.stringify(rule.value) === JSON.stringify(begun)) return;
-  untracked(stopAttack);
+  turn++;
   begun = rule.value;
   attack.value = null;
   labProblem.value = "";

@@ -2,7 +2,8 @@
 
 import { seconds } from "./format.ts";
 import type { Argument, Call, PlayedRule } from "./recording.ts";
-import { nameOf, recording, showWrongCall } from "./state.ts";
+import { ruleOf } from "./rule.ts";
+import { nameOf, recording, schedule, showWrongCall } from "./state.ts";
 
 type Fields = Record<string, unknown>;
 
@@ -106,6 +107,7 @@ function Effects({ rule: { call, lost, code } }: { rule: PlayedRule }) {
 export function WrongCall() {
   const rule = recording.value?.rule;
   if (!rule?.call && !rule?.lost) return null;
+  if (rule.code !== ruleOf(schedule.value)?.code) return null; // the next run is under way
   return (
     <section class="call" aria-label="The call that went wrong">
       {rule.call && <><Heading call={rule.call} /><Arguments args={rule.call.args ?? []} /></>}

@@ -81,7 +81,7 @@ function Summary({ report: r }: { report: Report }) {
         {failing
           ? (
             <button type="button" onClick={() => { void openRun(failing); }}>
-              Show the shortest failing run: {count(r.faults ?? 0, "fault")}
+              Show the shortest failing run: {r.faults ? count(r.faults, "fault") : "no fault"}
             </button>
           )
           : "Hand in the link in the address bar."}

@@ -10,7 +10,7 @@ import { Engine } from "./engine.ts";
 import { close as closeLesson } from "./lesson-state.ts";
 import { ruleOf, type Rule } from "./rule.ts";
 import { first } from "./schedule.ts";
-import { act, goOn, now, schedule } from "./state.ts";
+import { act, goOn, now, propose, schedule } from "./state.ts";
 
 /** The lab package's Lab in Go. */
 export interface Lab {
@@ -79,11 +79,11 @@ export function closeLab(): void {
   void act(first);
 }
 
-/** Shows a schedule with the code that is being attacked. The editor keeps its text. */
-export function showAttacked(text: string): Promise<void> {
+/** Puts the schedule with the attacked code into the address. The editor keeps its text. */
+export function markAttacked(text: string): Promise<void> {
   return batch(() => {
     keep({ ...draft.value, attacked: ruleOf(text)?.code ?? "" });
-    return show(text);
+    return propose(text);
   });
 }
 

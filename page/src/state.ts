@@ -103,6 +103,18 @@ export async function play(given: string): Promise<void> {
   busy.value = false;
 }
 
+/** Puts a schedule into the address without running it. The last run stays on the screen. */
+export async function propose(text: string): Promise<void> {
+  player.value?.stop();
+  batch(() => {
+    schedule.value = text;
+    busy.value = false;
+    earlier.value = [];
+  });
+  const address = await toFragment(text);
+  if (schedule.value === text) history.replaceState(null, "", address);
+}
+
 /** The schedules before each thing that the user did, the latest one last. */
 export const earlier = signal<string[]>([]);
 

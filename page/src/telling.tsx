@@ -2,6 +2,7 @@
 
 import { computed } from "@preact/signals";
 import { isComparison } from "./presets.ts";
+import { ruleOf } from "./rule.ts";
 import { faults } from "./schedule.ts";
 import { membersOf } from "./shape.ts";
 import { canPlay, run, schedule, trouble } from "./state.ts";
@@ -26,11 +27,11 @@ function Invitation({ played }: { played: string }) {
   );
 }
 
-/** The reason without its first cause, which is the call that the UI shows as a table. */
+/** The reason without its first cause, for which the UI shows the call that went wrong. */
 function RuleFailure({ reason }: { reason: string }) {
   const isMistake = reason.startsWith("rule broken: ");
   const title = isMistake ? "The code has a mistake:" : "A guarantee was violated:";
-  const text = reason.replace(/^\w+ broken: /, "").replace(/; first cause: \w+ called .*/s, "");
+  const text = reason.replace(/^\w+ broken: /, "").replace(/; first cause: .*/s, "");
   return <><strong class="bad">{title}</strong> {text}</>;
 }
 
@@ -38,7 +39,8 @@ function Result() {
   const r = run.value?.recording;
   const s = told.value;
   if (!r || !s) return <>The cluster is starting…</>;
-  const isOutdated = faults(schedule.value).length !== faults(r.schedule).length;
+  const isOutdated = faults(schedule.value).length !== faults(r.schedule).length
+    || ruleOf(schedule.value)?.code !== ruleOf(r.schedule)?.code;
   if (canPlay.value && (isOutdated || isComparison(schedule.value))) {
     return <>Running the schedule…</>;
   }

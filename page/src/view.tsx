@@ -19,7 +19,7 @@ interface Props { pointed?: string }
 
 export function Picture({ pointed }: Props) {
   const r = run.value;
-  if (r?.hasNotBegun) return null;
+  if (r?.hasNotBegun) return <Controls />;
   const timeline = <Timeline runs={r ? [{ label: "", run: r }] : []} />;
   const hasCall = Boolean(r?.recording.rule?.call); // the timeline is then next to that call
   return (
