@@ -3,7 +3,6 @@
 package main
 
 import (
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -127,8 +126,7 @@ func firstRun() (string, error) {
 func inline(out string) error {
 	embedded := ""
 	for _, p := range programs() {
-		text := base64.StdEncoding.EncodeToString([]byte(read(p.packed(out))))
-		embedded += `<script type="text/plain" id="` + p.name + `">` + text + "</script>\n"
+		embedded += p.element(out)
 	}
 	app, style := inScript(read(filepath.Join(out, "app.js"))), read(filepath.Join(out, "app.css"))
 	page := strings.NewReplacer(

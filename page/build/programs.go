@@ -1,8 +1,10 @@
 package main
 
 import (
+	"encoding/ascii85"
 	"os"
 	"path/filepath"
+	"strings"
 )
 
 // program is a WebAssembly module that the page's workers run.
@@ -28,6 +30,15 @@ func programs() []program {
 
 // packed is the file that the page fetches.
 func (p program) packed(out string) string { return filepath.Join(out, p.name+".zst") }
+
+// element is the packed program as a part of the single file. Ascii85 is 6 % shorter than base64.
+// Its digit "<" could end the element, so "~" replaces it.
+func (p program) element(out string) string {
+	packed := []byte(read(p.packed(out)))
+	text := make([]byte, ascii85.MaxEncodedLen(len(packed)))
+	digits := strings.ReplaceAll(string(text[:ascii85.Encode(text, packed)]), "<", "~")
+	return `<script type="text/plain" id="` + p.name + `">` + digits + "</script>\n"
+}
 
 // build compiles the program, and writes it packed to the directory out.
 func (p program) build(out string, well bool) error {

@@ -1,12 +1,13 @@
 // Starts the WebAssembly programs in workers. Each is fetched once, when a worker first needs it.
 
+import { fromAscii85 } from "./ascii85.ts";
 import type { Answer, Program, ProgramName, Question } from "./worker.ts";
 
 /** A program is a file next to the page, or an element of a page that is one file. */
 async function load(name: ProgramName): Promise<Program> {
   const inside = document.getElementById(name)?.textContent;
-  const from = inside ? `data:application/zstd;base64,${inside}` : `${name}.zst`;
-  const response = await fetch(from).catch(() => null);
+  if (inside) return { packed: fromAscii85(inside) };
+  const response = await fetch(`${name}.zst`).catch(() => null);
   if (!response?.ok) {
     throw new Error(`The ${name} could not be loaded. Check the connection, and try again.`);
   }

@@ -33,8 +33,10 @@ for (const { id } of labs) {
     for (const name of readdirSync(answersOf(id))) {
       const file = join(answersOf(id), name);
       const began = Date.now();
-      await s.attack(readFileSync(file, "utf8"));
-      t.diagnostic(`${id}/${name}: ${Date.now() - began} ms`);
+      await s.attackWithoutRun(readFileSync(file, "utf8"));
+      const result = Date.now() - began;
+      await s.runIsShown();
+      t.diagnostic(`${id}/${name}: result after ${result} ms, run after ${Date.now() - began} ms`);
       const is = await outcome(s);
       assert.ok(name.startsWith(is), `${name} is ${is}`);
       const native = JSON.parse(lockstep("lab", id, file, "--json"));

@@ -69,12 +69,16 @@ export class Student {
 
   runIsShown() { return this.button("Stop the run").waitFor({ state: "detached" }); }
 
-  /** Attacks a code, and waits for the result. */
+  /** Attacks a code, and waits for the result and its run. */
   async attack(code) {
+    await this.attackWithoutRun(code);
+    await this.runIsShown();
+  }
+
+  async attackWithoutRun(code) {
     await this.editor.fill(code);
     await this.click("Attack");
     await this.button("Attack").waitFor();
-    await this.runIsShown();
   }
 
   answers() { return this.result.locator("dd").allTextContents(); }
