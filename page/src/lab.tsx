@@ -39,7 +39,8 @@ function blamedLine(): number {
   const { code } = draft.value;
   const a = attack.value;
   if (a?.report?.outcome === "error") return a.rule.code === code ? a.report.line ?? 0 : 0;
-  const played = recording.value?.rule;
+  // In the open lab a call may lose records, and is no mistake.
+  const played = recording.value?.verdict === "violation" ? recording.value.rule : undefined;
   return played?.code === code ? played.call?.line ?? 0 : 0;
 }
 

@@ -16,7 +16,8 @@ export const noticed = 1_000_000;
 /** The waits of a client, from the first fault to the end. */
 export function waits(run: Run, host: number): Wait[] {
   const found: Wait[] = [];
-  const [from, to] = [firstFault(run.recording), run.recording.length];
+  const from = firstFault(run.recording);
+  const to = Math.min(run.recording.length, run.span); // a violation ends the run early
   const successes = run.seen.filter((s) => s.host === host && isSuccess(s));
   let last = from;
   for (const s of [...successes.filter((x) => x.at > from && x.at <= to), { at: to }]) {

@@ -69,6 +69,9 @@ test("an unsafe answer opens its run at the wrong call, and so does the link", a
   assert.ok(Math.abs(await moment(s) - at) <= 0.1, "the slider has steps of 0.1 s");
   assert.equal(await s.tab.locator(".mark.wrong-call").count(), 1);
   assert.equal(await s.markedLine(), "3");
+  const waits = await s.tab.locator(".row .waited").evaluateAll((all) => all.map((e) => e.title));
+  const last = Number(await s.tab.getByLabel("Moment").getAttribute("max")) / 1e6;
+  for (const wait of waits) assert.ok(/to ([\d.]+)/.exec(wait)[1] <= last + 0.1, wait);
   await s.isUsable("unsafe");
 
   const teacher = await Student.at(s.tab.url(), { reducedMotion: "no-preference" });
@@ -152,6 +155,7 @@ test("the open lab has the costs of each scene, and each scene opens", async () 
   const [total, without] = await s.answers();
   assert.equal(total, `${lost.reduce((sum, n) => sum + Number(n), 0)} records`);
   assert.match(without, /^\d+\.\d\ss$/);
+  assert.equal(await s.tab.locator(".editor .marked").count(), 0, "a loss is no mistake here");
   await s.isUsable("measured");
   const rule = s.ruleLine;
   assert.match(rule, / may\.lose=true /);
