@@ -11,6 +11,7 @@ type Rules struct {
 	// result that would lower the high watermark.
 	Commit func(leader Log, followers []Follower, minISR int) int64
 	// Elect returns a live replica to lead a partition that has lost its leader, or -1 to wait.
+	// After -1 the controller's unclean recovery still applies, as configured.
 	Elect func(replicas []Replica) int32
 	// Truncate returns the offset, from 0 to the log end offset, at which a follower truncates a
 	// log that has diverged. leader is the diverging epoch of the fetch response.

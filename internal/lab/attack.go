@@ -57,7 +57,7 @@ type Report struct {
 type Service struct {
 	Availability float64 `json:"availability"` // 0 to 1, the producers' mean
 	Lost         int64   `json:"lost"`
-	Unavailable  int64   `json:"unavailable"` // µs, of the producer that has waited longest
+	Unavailable  int64   `json:"unavailable"` // µs, the mean of the producers' longest waits
 }
 
 // Downtime is Unavailable as a duration.
@@ -179,7 +179,7 @@ func serviceOf(watch *measure.Watch, result *run.Result) (s Service) {
 		p := watch.Producer(i, result)
 		s.Availability += p.Availability / float64(producers)
 		s.Lost += p.Lost
-		s.Unavailable = max(s.Unavailable, p.Unavailable.Microseconds())
+		s.Unavailable += p.Unavailable.Microseconds() / int64(producers)
 	}
 	return s
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/triage"
@@ -159,6 +160,25 @@ fault label=c kind=kill at=3s for=4s target=n1
 	if got.Digest != want.Digest || got.Lost[0] != want.Lost[0] || want.Lost[0] == 0 {
 		t.Errorf("%v lost with the rule, %v without; digests %x and %x",
 			got.Lost, want.Lost, got.Digest, want.Digest)
+	}
+}
+
+func TestRecordsThatRetentionHasDeletedAreNotLost(t *testing.T) {
+	s := parse(t, `seed 1
+for 10s
+settle 1m
+cluster brokers=3 voters=1 combined=false session=1s heartbeat=250ms retention.check=200ms
+topic name=orders partitions=1 rf=3 min.isr=2 segment.bytes=1024 retention=1s replicas=1,2,3
+producer acks=-1 interval=50ms size=100
+fault label=a kind=kill at=6s for=2s target=n1
+`)
+	s.Options.Rule.Code = answer(t, "2-elect/right-first")
+	hasDeleted := false
+	r := run.Run(s, run.RunOptions{Event: func(_ int32, e *event.Event) {
+		hasDeleted = hasDeleted || e.Kind == event.LogStartMoved && e.Partition.Topic == "orders"
+	}})
+	if r.Verdict() != run.Passed || r.Rule.Calls == 0 || !hasDeleted {
+		t.Errorf("%s after %d calls: %s", r.Verdict(), r.Rule.Calls, r.Reason())
 	}
 }
 

@@ -64,7 +64,13 @@ func (c *Class) isStarter(s *schedule.Schedule) bool {
 	return isSameCode(s.Options.Rule.Code, c.lab.Starter)
 }
 
-func isSameCode(a, b string) bool { return slices.Equal(strings.Fields(a), strings.Fields(b)) }
+var comment = regexp.MustCompile(`#.*`)
+
+// isSameCode ignores comments and white space.
+func isSameCode(a, b string) bool {
+	words := func(code string) []string { return strings.Fields(comment.ReplaceAllString(code, "")) }
+	return slices.Equal(words(a), words(b))
+}
 
 // attack grades a rule. Of the student's schedule, only the code counts.
 func (c *Class) attack(m *Mark, limit lesson.Limit) error {
@@ -81,7 +87,7 @@ func (c *Class) attack(m *Mark, limit lesson.Limit) error {
 	m.Outcome, m.Digest, m.Why = NotYet, r.Digest, string(r.Outcome)+": "+r.Message
 	switch {
 	case c.isStarter(m.answer):
-		m.Why = "nothing was changed"
+		m.Why, m.answer = "nothing was changed", nil // so it is no copy of another starter
 	case r.Outcome == lab.Passed || r.Outcome == lab.Measured:
 		m.Outcome, m.Why, m.Service = Passed, "", &r.Service
 	}

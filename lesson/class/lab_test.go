@@ -44,16 +44,17 @@ func labClass(t *testing.T, names ...string) (c *Class, dir string, handIn func(
 
 func TestLabIsGradedFromLinksAndFromCode(t *testing.T) {
 	const hostile = `<script>&"Eve"`
-	c, dir, handIn := labClass(t, "Ada", "Bob", "Cy", "Di", "Ed", hostile, "Fay")
+	c, dir, handIn := labClass(t, "Ada", "Bob", "Cy", "Di", "Ed", hostile, "Fay", "Gus")
 	link := func(student int, code string) string {
 		return c.lab.Begin(c.Students[student].Seed, code).Link()
 	}
 	handIn("mail.txt", "You sent "+c.Students[0].Link+"\nMine is "+link(0, wholeISR+inSync))
-	handIn("bob.py", strings.ReplaceAll(wholeISR+inSync, "\n", "\r\n"))
+	handIn("bob.py", strings.ReplaceAll("# mine\n"+wholeISR+inSync, "\n", "\r\n"))
 	handIn("cy.txt", c.Students[2].Link)
 	handIn("di.txt", link(3, atOnce+"def elect(rs):\n  fail('=1+1')\n"))
 	handIn("ed.txt", link(0, atOnce+inSync))
 	handIn("other.txt", link(5, atOnce+inSync))
+	handIn("gus.txt", c.Students[7].Link)
 	handIn(PictureName, "<svg/>")
 	marks, err := c.Grade(dir, lesson.Limit{})
 	if err != nil || len(marks) != len(c.Students) {
@@ -62,7 +63,7 @@ func TestLabIsGradedFromLinksAndFromCode(t *testing.T) {
 	for i, want := range []string{
 		"passed//same answer as Bob", "passed//same answer as Ada", "not yet/nothing was changed/",
 		"not yet/error: line 4: fail: =1+1/", "not valid/it is the task of Ada/has the seed of Ada",
-		"passed//", "not handed in//",
+		"passed//", "not handed in//", "not yet/nothing was changed/",
 	} {
 		if m := marks[i]; string(m.Outcome)+"/"+m.Why+"/"+m.Note != want {
 			t.Errorf("%+v, want %s", m, want)

@@ -26,29 +26,36 @@ func wordsOf(text string) []string {
 // named finds the student whose whole name is in a file's path; -1 if there is none, or more than
 // one.
 func (c *Class) named(path string) int {
-	words, found, longest := wordsOf(path), -1, 0
+	words, found, best := wordsOf(path), -1, 0
 	for i, s := range c.Students {
 		name := wordsOf(s.Name)
+		rank := 2 * len(name)
+		if hasWords(words, name) {
+			rank++ // "Ann Leeson" also has the letters of Ann Lee
+		}
 		switch {
-		case !hasName(words, name) || len(name) < longest:
-		case len(name) == longest:
+		case !hasName(words, name) || rank < best:
+		case rank == best:
 			found = -1
 		default:
-			found, longest = i, len(name)
+			found, best = i, rank
 		}
 	}
 	return found
 }
 
+func hasWords(path, name []string) bool {
+	return !slices.ContainsFunc(name, func(word string) bool { return !slices.Contains(path, word) })
+}
+
 // hasName reports whether the words of a path have a name: its words in any order, or in one
 // piece.
 func hasName(path, name []string) bool {
-	isMissing := func(word string) bool { return !slices.Contains(path, word) }
 	if len(name) < 2 {
-		return len(name) == 1 && !isMissing(name[0])
+		return len(name) == 1 && hasWords(path, name)
 	}
 	joined := strings.Join(path, "")
-	return !slices.ContainsFunc(name, isMissing) ||
+	return hasWords(path, name) ||
 		strings.Contains(joined, strings.Join(name, "")) || strings.Contains(joined, turned(name))
 }
 

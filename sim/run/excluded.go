@@ -9,8 +9,8 @@ func (r *run) excludeCheckers() {
 		reason = "the checkers do not know the history of a rebuilt cluster"
 	}
 	if r.schedule.Options.Rule.On() {
-		reason = "the checkers assume the built-in rules; this run checks only that acknowledged " +
-			"records and committed metadata survive, and that the cluster recovers"
+		reason = "the checkers assume the built-in rules; this run checks only that committed " +
+			"records and metadata survive, and that the cluster recovers"
 	}
 	r.judge.ledger.Exclude("logs, metadata and clients' histories", reason)
 }

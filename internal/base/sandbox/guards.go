@@ -16,6 +16,7 @@ import (
 // They keep three rules, which together bound the memory and the time of a call:
 //
 //  1. A value that an operation uses has at most MaxSize elements, and each costs a step.
+//     Formatting, whose result can be the product of two sizes, is checked before it allocates.
 //  2. An integer has 64 bits.
 //  3. No container holds a list, dict or set. Otherwise a program could grow a value that has
 //     passed its check, through another name for one of its parts.
@@ -24,7 +25,9 @@ import (
 const (
 	valueGuard   = "<value>"
 	elementGuard = "<element>"
+	numberGuard  = "<number>"
 	timesGuard   = "<times>"
+	percentGuard = "<percent>"
 	callGuard    = "<call>"
 	returnGuard  = "<return>"
 )
@@ -34,6 +37,8 @@ var predeclared = starlark.StringDict{
 	valueGuard:   builtin(valueGuard, guardValue),
 	elementGuard: builtin(elementGuard, guardElement),
 	timesGuard:   builtin(timesGuard, guardTimes),
+	numberGuard:  builtin(numberGuard, guardNumber),
+	percentGuard: builtin(percentGuard, guardPercent),
 	callGuard:    builtin(callGuard, guardCall),
 	returnGuard:  builtin(returnGuard, guardReturn),
 	"sum":        builtin("sum", sum),
@@ -61,8 +66,42 @@ func builtin(
 	})
 }
 
+// guardValue checks all its arguments, and returns the first.
 func guardValue(t *starlark.Thread, a arguments) (starlark.Value, error) {
-	return a.list[0], charge(t, a.list[0])
+	return a.list[0], charge(t, a.list...)
+}
+
+// guardNumber checks the right side of x[i] += y, whose left side no guard can see.
+func guardNumber(t *starlark.Thread, a arguments) (starlark.Value, error) {
+	if _, ok := a.list[0].(starlark.Int); !ok {
+		return nil, errors.New("x[i] += y works only for whole numbers: write x[i] = x[i] + y")
+	}
+	return guardValue(t, a)
+}
+
+// guardPercent is the operator %.
+func guardPercent(_ *starlark.Thread, a arguments) (starlark.Value, error) {
+	if err := checkFormatting(a.list[0], a.list[1:]); err != nil {
+		return nil, err
+	}
+	return starlark.Binary(syntax.PERCENT, a.list[0], a.list[1])
+}
+
+// maxFormatted bounds the product of a string's length and the size of what is inserted into it.
+const maxFormatted = 16 * MaxSize
+
+// checkFormatting checks an operation of a string, such as format, join or replace. The operands
+// have passed charge.
+func checkFormatting(text starlark.Value, operands []starlark.Value) error {
+	inserted := 0
+	for _, v := range operands {
+		size, _ := sizeOf(v, false)
+		inserted += 1 + size
+	}
+	if max(starlark.Len(text), 0)*inserted > maxFormatted && text.Type() == "string" {
+		return errTooLarge
+	}
+	return nil
 }
 
 // guardElement checks the value of an assignment to an index.
@@ -98,6 +137,9 @@ func guardCall(t *starlark.Thread, a arguments) (starlark.Value, error) {
 		return nil, errTooLarge
 	}
 	if err := charge(t, append(used, receiver)...); err != nil {
+		return nil, err
+	}
+	if err := checkFormatting(receiver, used); err != nil {
 		return nil, err
 	}
 	result, err := starlark.Call(t, f, a.list[1:], a.keywords)
@@ -139,6 +181,8 @@ func sizeOf(v starlark.Value, isElement bool) (size int, err error) {
 		}
 	case starlark.String, starlark.Bytes:
 		size = starlark.Len(v)
+	case *starlark.Function:
+		size = len(v.Name()) // which str prints
 	case *starlark.Builtin:
 		if v.Receiver() != nil && slices.Contains(mutators, v.Name()) {
 			return 0, fmt.Errorf("the method %s must be called, as in x.%[1]s(y)", v.Name())

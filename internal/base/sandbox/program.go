@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/lockstep/lockstep/internal/base/safetext"
 	"go.starlark.net/resolve"
 	"go.starlark.net/starlark"
 	"go.starlark.net/syntax"
@@ -78,22 +79,11 @@ func syntaxError(err error, code string) *Error {
 		}
 		lines := strings.Split(strings.TrimRight(code, "\n"), "\n")
 		line = min(max(line, 1), len(lines))
-		return &Error{line, "syntax error: " + scan.Msg + pythonHint(lines[line-1])}
+		return &Error{line, "syntax error: " + scan.Msg + pythonHint(scan.Msg, lines[line-1])}
 	case errors.As(err, &names):
 		return &Error{int(names[0].Pos.Line), names[0].Msg}
 	}
 	return &Error{Text: err.Error()}
-}
-
-// pythonHint explains a construct of Python that Starlark lacks.
-func pythonHint(line string) string {
-	switch {
-	case strings.Contains(line, " is "):
-		return "; write == or != in place of `is`"
-	case strings.Contains(line, " for ") && !strings.Contains(line, "["):
-		return "; write a comprehension in square brackets, as in min([x for x in xs])"
-	}
-	return ""
 }
 
 // call is the state of one call. The guards find it in the thread.
@@ -147,7 +137,7 @@ func (c *call) print(_ *starlark.Thread, text string) {
 }
 
 func runError(err error, t *starlark.Thread, line int) *Error {
-	e := &Error{Line: line, Text: shorten(err.Error())}
+	e := &Error{Line: line, Text: shorten(err.Error()) + pythonHint(err.Error(), "")}
 	if eval := (*starlark.EvalError)(nil); errors.As(err, &eval) {
 		for _, frame := range eval.CallStack {
 			if frame.Pos.Filename() == fileName && frame.Pos.Line > 0 {
@@ -161,10 +151,10 @@ func runError(err error, t *starlark.Thread, line int) *Error {
 	return e
 }
 
-// shorten returns valid UTF-8, so that JSON carries the text unchanged.
+// shorten returns one line of valid UTF-8, so that it cannot pass for output of the program.
 func shorten(text string) string {
 	if len(text) > maxPrintedBytes {
 		text = text[:maxPrintedBytes] + "…"
 	}
-	return strings.ToValidUTF8(text, "?")
+	return safetext.Line(strings.ToValidUTF8(text, "?"))
 }

@@ -38,7 +38,7 @@ func (r *rewriter) statements(all []syntax.Stmt) {
 			r.statements(s.True)
 			r.statements(s.False)
 		case *syntax.ForStmt:
-			r.target(s.Vars)
+			r.loopVariables(s.Vars)
 			s.X = r.expr(s.X)
 			r.statements(s.Body)
 		case *syntax.WhileStmt:
@@ -60,19 +60,39 @@ func (r *rewriter) assignment(s *syntax.AssignStmt) {
 		op := s.Op.String()
 		r.reject(s.OpPos, "a rule cannot use %s: write x = x %s y", op, op[:len(op)-1])
 	}
-	name := valueGuard
-	if r.target(s.LHS) {
-		name = elementGuard
+	name, checked := valueGuard, []syntax.Expr{r.expr(s.RHS)}
+	r.target(s.LHS)
+	switch left := unparen(s.LHS).(type) {
+	case *syntax.Ident:
+		if s.Op != syntax.EQ {
+			checked = append(checked, &syntax.Ident{NamePos: left.NamePos, Name: left.Name})
+		}
+	case *syntax.TupleExpr, *syntax.ListExpr: // the guarded right side holds no container
+	default:
+		if name = elementGuard; s.Op != syntax.EQ {
+			name = numberGuard
+		}
 	}
-	s.RHS = guard(name, s.OpPos, r.expr(s.RHS))
+	s.RHS = guard(name, s.OpPos, checked...)
 }
 
-// target rewrites the left side of an assignment, and reports whether it is an index.
-func (r *rewriter) target(e syntax.Expr) (isIndex bool) {
+func unparen(e syntax.Expr) syntax.Expr {
+	for p, ok := e.(*syntax.ParenExpr); ok; p, ok = e.(*syntax.ParenExpr) {
+		e = p.X
+	}
+	return e
+}
+
+func (r *rewriter) loopVariables(e syntax.Expr) {
+	if at, _ := e.Span(); r.target(e) {
+		r.reject(at, "the variables of a loop must be names")
+	}
+}
+
+// target rewrites the left side of an assignment, and reports whether it has an index or a field.
+func (r *rewriter) target(e syntax.Expr) (hasIndex bool) {
 	var parts []syntax.Expr
-	switch e := e.(type) {
-	case *syntax.ParenExpr:
-		return r.target(e.X)
+	switch e := unparen(e).(type) {
 	case *syntax.TupleExpr:
 		parts = e.List
 	case *syntax.ListExpr:
@@ -82,9 +102,9 @@ func (r *rewriter) target(e syntax.Expr) (isIndex bool) {
 		return true
 	}
 	for _, part := range parts {
-		r.target(part)
+		hasIndex = r.target(part) || hasIndex
 	}
-	return false
+	return hasIndex
 }
 
 func (r *rewriter) parameters(all []syntax.Expr) {
@@ -166,7 +186,7 @@ func (r *rewriter) container(e syntax.Expr) {
 		for _, clause := range e.Clauses {
 			switch c := clause.(type) {
 			case *syntax.ForClause:
-				r.target(c.Vars)
+				r.loopVariables(c.Vars)
 				r.each(&c.X)
 			case *syntax.IfClause:
 				r.each(&c.Cond)
@@ -184,8 +204,11 @@ func (r *rewriter) binary(e *syntax.BinaryExpr) syntax.Expr {
 		return e
 	}
 	e.X, e.Y = r.used(e.X), r.used(e.Y)
-	if e.Op == syntax.STAR {
+	switch e.Op {
+	case syntax.STAR:
 		return guard(valueGuard, e.OpPos, guard(timesGuard, e.OpPos, e.X, e.Y))
+	case syntax.PERCENT:
+		return guard(valueGuard, e.OpPos, guard(percentGuard, e.OpPos, e.X, e.Y))
 	}
 	return guard(valueGuard, e.OpPos, e)
 }

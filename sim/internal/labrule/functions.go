@@ -123,9 +123,13 @@ func (n node) elect(replicas []rules.Replica) int32 {
 	}
 	c, value := n.call("elect", list(all))
 	for _, r := range replicas {
-		if r.Alive && string(value) == fmt.Sprint(r.ID) {
+		switch {
+		case string(value) != fmt.Sprint(r.ID):
+		case r.Alive:
 			n.onElected(r, c)
 			return r.ID
+		default:
+			n.outOfRange(c, "a replica that is alive, and broker %d is not", r.ID)
 		}
 	}
 	if string(value) != "null" {

@@ -1,7 +1,7 @@
 // Package labrule runs a student's code in place of the core's rules, and checks such a run.
 //
 // The simulator's checkers know Kafka's rules, so they would fail a correct rule that differs.
-// This package checks only that acknowledged records and committed metadata survive. Liveness is
+// This package checks only that committed records and committed metadata survive. Liveness is
 // checked as in every run.
 package labrule
 

@@ -23,11 +23,13 @@ type partition struct {
 	// acknowledgement names only the offset, and may arrive after the broker has truncated.
 	below     map[int32]map[int64]int32
 	commits   map[recordID]*Call // nil if the built-in rule has committed the record
+	committed []recordID         // the same records, in order
 	acked     []acked
 	drops     []drop
 	leader    int32 // of the newest epoch; -1 before the first
 	epoch     int32
 	inherited []storage.EpochEntry // that leader's epochs at its election
+	start     int64                // and its log start offset: retention has deleted what is below
 }
 
 type acked struct {
@@ -84,7 +86,7 @@ func (r *Runner) onHighWatermark(broker int32, p *partition, hw int64) {
 	if c := r.last; c != nil && c.Function == "commit" {
 		call = c // a leader moves its high watermark at once, and before any follower
 	}
-	log, known := r.log(broker, p), p.below[broker]
+	log, known, first := r.log(broker, p), p.below[broker], len(p.committed)
 	for offset := hw - 1; offset >= log.LogStartOffset(); offset-- {
 		id := recordID{offset, log.EpochAt(offset)}
 		if epoch, ok := known[offset]; ok && epoch == id.epoch {
@@ -92,8 +94,12 @@ func (r *Runner) onHighWatermark(broker int32, p *partition, hw int64) {
 		}
 		known[offset] = id.epoch
 		if _, ok := p.commits[id]; !ok {
-			p.commits[id] = call
+			p.commits[id], p.committed = call, append(p.committed, id)
 		}
+	}
+	slices.Reverse(p.committed[first:])
+	for _, id := range p.committed[first:] {
+		r.check(p, id, wasCommitted)
 	}
 }
 
@@ -106,7 +112,7 @@ func (r *Runner) Acknowledged(producer int, broker int32, id event.Partition, fi
 	for offset := first; offset < first+int64(n); offset++ {
 		if epoch, ok := p.below[broker][offset]; ok {
 			p.acked = append(p.acked, acked{recordID{offset, epoch}, producer})
-			r.check(p, recordID{offset, epoch})
+			r.check(p, recordID{offset, epoch}, wasAcknowledged)
 		}
 	}
 }
@@ -115,9 +121,13 @@ func (r *Runner) onLeader(broker int32, p *partition, epoch int32) {
 	if epoch <= p.epoch {
 		return // the broker has learned of an election that is out of date
 	}
-	p.leader, p.epoch, p.inherited = broker, epoch, r.log(broker, p).Epochs()
+	log := r.log(broker, p)
+	p.leader, p.epoch, p.inherited, p.start = broker, epoch, log.Epochs(), log.LogStartOffset()
 	for _, a := range p.acked {
-		r.check(p, a.recordID)
+		r.check(p, a.recordID, wasAcknowledged)
+	}
+	for _, id := range p.committed {
+		r.check(p, id, wasCommitted)
 	}
 }
 
@@ -129,16 +139,22 @@ func (p *partition) survives(id recordID) bool {
 			epoch = e.Epoch
 		}
 	}
-	return epoch == id.epoch
+	return epoch == id.epoch || id.offset < p.start
 }
 
-func (r *Runner) check(p *partition, id recordID) {
+// What clients have seen of a record. A producer may have stopped waiting for a committed one.
+const (
+	wasAcknowledged = "acknowledged to the producer"
+	wasCommitted    = "committed, so consumers could read it"
+)
+
+func (r *Runner) check(p *partition, id recordID, seen string) {
 	if p.survives(id) || r.report.Lost != nil {
 		return
 	}
 	r.lose(durability, r.blame(p, id), Record{p.id.String(), id.offset, id.epoch, fmt.Sprintf(
-		"the record %s@%d was acknowledged to the producer, and the new leader, broker %d, lacks it",
-		p.id, id.offset, p.leader)})
+		"the record %s@%d was %s, and the new leader, broker %d, lacks it",
+		p.id, id.offset, seen, p.leader)})
 }
 
 func (r *Runner) lose(promise string, call *Call, record Record) {
