@@ -49,6 +49,8 @@ type Run struct {
 	// during a network partition two leaders can acknowledge the same offset.
 	Batches []int64 `json:"batches,omitempty"`
 	Rule    *Rule   `json:"rule,omitempty"`
+	// StaleStretches is when each consumer got stale reads.
+	StaleStretches [][]Stretch `json:"staleStretches,omitempty"`
 }
 
 // Host is a node or a client.
@@ -253,7 +255,7 @@ func (r *recorder) finish(result *run.Result) (*Run, error) {
 	}
 	r.measure(result)
 	for i := range r.out.Readers {
-		r.out.Readers[i].StaleStretches = r.staleStretches(i)
+		r.out.StaleStretches = append(r.out.StaleStretches, r.staleStretches(i))
 	}
 	r.out.Build, r.out.Schedule = schedule.Build(), r.schedule.Short()
 	r.out.Digest = result.Expected().Digest

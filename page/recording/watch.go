@@ -116,8 +116,6 @@ type Reader struct {
 	Service
 	Stale      int64   `json:"stale"`
 	StaleReads float64 `json:"staleReads"` // 0 to 1
-	// StaleStretches is when the consumer got those stale reads.
-	StaleStretches []Stretch `json:"staleStretches,omitempty"`
 }
 
 // Stretch is a time on the clients' clock, in µs.
@@ -126,7 +124,8 @@ type Stretch struct {
 	To   int64 `json:"to"`
 }
 
-func (r *recorder) staleStretches(consumer int) (all []Stretch) {
+func (r *recorder) staleStretches(consumer int) []Stretch {
+	all := []Stretch{} // the page reads no null
 	for _, s := range r.StaleStretches(consumer) {
 		all = append(all, Stretch{micros(s.From) - micros(r.began), micros(s.To) - micros(r.began)})
 	}

@@ -23,6 +23,7 @@ export interface Recording {
   deadline?: number; // of availability; older recordings used the request timeout
   batches?: number[]; // for each row of fates, the batch that it is about
   rule?: PlayedRule;
+  staleStretches?: { from: number; to: number }[][]; // by consumer
 }
 
 /** A student's rule in a run. call and lost are absent unless something went wrong. */
@@ -56,11 +57,7 @@ export async function unpack(text: string): Promise<Recording> {
 /** What a client got, as sim/measure in Go defines it. */
 export interface Service { availability: number; unavailable: number }
 export interface Writer extends Service { p50: number; p99: number; acked: number; lost: number; duplicates: number; reordered: number }
-export interface Reader extends Service {
-  stale: number;
-  staleReads?: number;
-  staleStretches?: { from: number; to: number }[];
-}
+export interface Reader extends Service { stale: number; staleReads?: number }
 
 /** A row of the table of events. */
 export interface Happening {

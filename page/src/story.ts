@@ -31,7 +31,7 @@ export function waits(run: Run, host: number): Wait[] {
 export function staleReads(run: Run, host: number): Wait[] {
   const name = run.recording.hosts.find((h) => h.id === host)?.name ?? "";
   if (kindOf(name) !== "c") return [];
-  return run.recording.readers?.[Number(name.slice(1))]?.staleStretches ?? [];
+  return run.recording.staleStretches?.[Number(name.slice(1))] ?? [];
 }
 
 function isSuccess(s: Sight): boolean {

@@ -99,7 +99,7 @@ function Track({ run, label }: { run: Run; label: string }) {
 function Legend({ runs }: { runs: Run[] }) {
   const sorts = [...new Set(runs.flatMap(marksOf).map((m) => m.sort))];
   const hasGroups = runs.some((run) => run.clients("m").length > 0);
-  const hasStale = runs.some((run) => run.recording.readers?.some((r) => r.staleStretches));
+  const hasStale = runs.some((run) => run.recording.staleStretches?.some((s) => s.length > 0));
   return (
     <p class="legend">
       {sorts.map((s) => (
