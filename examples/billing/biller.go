@@ -31,8 +31,11 @@ func Bill(ctx context.Context, c Config, instance string, logf func(string, ...a
 	}
 }
 
+// consumerOptions forbid an automatic offset reset. A former leader that is cut off responds to a
+// fetch from the committed offset with OFFSET_OUT_OF_RANGE, and a reset would bill orders again.
 func consumerOptions(c Config, instance string) []kgo.Opt {
 	return c.options(instance, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics(Orders),
+		kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.DisableAutoCommit(), kgo.SessionTimeout(10*time.Second))
 }
 

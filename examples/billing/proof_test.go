@@ -14,9 +14,11 @@ import (
 
 // causes match the line of a report's timeline that shows each bug.
 var causes = map[Bug]string{
-	IgnoredProduceError: `shop +gets (no write acknowledged|.* does not retry: not in the log)`,
-	NoIdempotence:       `shop +sends .* without idempotence: the log has duplicates`,
-	AcksOne:             `shop +produces .* with acks=1, acknowledged by n\d and lost later`,
+	// A shop that is cut off from its start sends no request, so the timeline has only the fault.
+	IgnoredProduceError: `shop +gets (no write acknowledged|.* does not retry: not in the log)|` +
+		`fault: isolate clients`,
+	NoIdempotence: `shop +sends .* without idempotence: the log has duplicates`,
+	AcksOne:       `shop +produces .* with acks=1, acknowledged by n\d and lost later`,
 	// The commit is followed by a failed write or an abort, or its own response is lost.
 	CommitFirst: `(?s)biller-\d +commits orders.*(not in the log|never written again)|` +
 		`takes effect nevertheless|biller-\d +gets (no write acknowledged|\w+ for InitProducerID)`,
