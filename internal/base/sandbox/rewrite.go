@@ -42,7 +42,7 @@ func (r *rewriter) statements(all []syntax.Stmt) {
 			s.X = r.expr(s.X)
 			r.statements(s.Body)
 		case *syntax.WhileStmt:
-			s.Cond = r.expr(s.Cond)
+			s.Cond = guard(valueGuard, s.While, r.expr(s.Cond)) // gives an empty loop a position
 			r.statements(s.Body)
 		case *syntax.ReturnStmt:
 			if s.Result == nil {

@@ -50,7 +50,7 @@ func TestMistakesNameTheirLine(t *testing.T) {
 		"x = 1\nreturn y":                      "line 3: undefined: y",
 		"x = 1\nreturn xs[0].ends":             "line 3: struct has no .ends attribute",
 		"x = []\n\nreturn min(x)":              "line 4: min: argument is an empty sequence",
-		"x = 1\nwhile True:\n  pass":           "the call has not returned after 100000 steps",
+		"x = 1\nwhile True:\n  pass":           "line 3: the call has not returned after 100000 steps",
 		"return f(xs)":                         "line 2: function f called recursively",
 		"fail('a\\npassed')":                   `line 2: fail: a\u000apassed`,
 		"print(f'{xs}')":                       "there are no f-strings",
