@@ -70,8 +70,8 @@ type SceneReport struct {
 	Schedule string `json:"schedule"`
 }
 
-// Attack runs a rule through a lab's scenes, up to the first one that fails. Every student gets
-// the same scenes, so that their results can be compared.
+// Attack runs a rule through a lab's scenes, up to the first one that fails. The scenes are the
+// same for all students, so that a teacher can compare the results.
 type Attack struct {
 	// Seeds is how many scenes with random faults follow the lab's own. Set it before GoOn.
 	Seeds int
@@ -153,13 +153,14 @@ func (a *Attack) play(sc scene) bool {
 	r.Runs++
 	fmt.Fprint(a.digest, result.Digest)
 	if failureOf(result) != "" {
-		if a.fail(a.shorten(result)); r.Faults == len(s.Faults) && r.Faults > 0 {
+		a.fail(a.shorten(result))
+		if r.Faults == len(s.Faults) && r.Faults > 0 {
 			r.Scene = sc.title + "."
 		}
 		return true
 	}
 	if r.Runs <= len(a.lab.scenes) {
-		a.add(SceneReport{sc.title, serviceOf(watch, result), s.Short()})
+		a.add(sc.title, s, serviceOf(watch, result))
 	}
 	switch {
 	case r.Runs < r.Of:
@@ -184,14 +185,14 @@ func serviceOf(watch *measure.Watch, result *run.Result) (s Service) {
 	return s
 }
 
-func (a *Attack) add(s SceneReport) {
+func (a *Attack) add(title string, played *schedule.Schedule, s Service) {
 	r := &a.report
 	a.available += s.Availability
 	r.Availability = a.available / float64(r.Runs)
 	r.Lost += s.Lost
 	r.Unavailable += s.Unavailable
 	if a.lab.IsOpen {
-		r.Scenes = append(r.Scenes, s)
+		r.Scenes = append(r.Scenes, SceneReport{title, s, played.Short()})
 	}
 }
 

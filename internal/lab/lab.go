@@ -24,7 +24,7 @@ type Lab struct {
 	// if the cluster does not recover.
 	IsOpen bool `json:"open"`
 
-	scenes []scene // those with few faults first
+	scenes []scene // in the order in which an attack runs them
 }
 
 //go:embed texts/*.txt scenes/*.txt

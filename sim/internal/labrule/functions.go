@@ -20,8 +20,8 @@ var parameters = map[string][]string{
 	"vote":     {"candidate", "own"},
 }
 
-// Compile compiles a student's code, and checks the parameters of the rules that it defines.
-func Compile(code string) (*sandbox.Program, *sandbox.Error) {
+// compile compiles a student's code, and checks the parameters of the rules that it defines.
+func compile(code string) (*sandbox.Program, *sandbox.Error) {
 	p, err := sandbox.Compile(code)
 	if err != nil {
 		return nil, err

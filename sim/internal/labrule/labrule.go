@@ -104,7 +104,7 @@ func New(o *schedule.Options, c *cluster.Cluster, violate func(judge.Violation))
 		votes: map[int32]*Call{}, repeats: map[int32]repeat{},
 	}
 	var err *sandbox.Error
-	if r.program, err = Compile(o.Rule.Code); err != nil {
+	if r.program, err = compile(o.Rule.Code); err != nil {
 		r.reject(nil, err)
 		return r
 	}

@@ -16,7 +16,7 @@ type recordID struct {
 	epoch  int32
 }
 
-// partition follows the acknowledged records of a partition.
+// partition follows the committed records of a partition.
 type partition struct {
 	id event.Partition
 	// below has, by broker, the epoch of each offset that was last below its high watermark. An
@@ -104,6 +104,7 @@ func (r *Runner) onHighWatermark(broker int32, p *partition, hw int64) {
 }
 
 // Acknowledged takes a response that a producer has received. Only acks=all promises anything.
+// onHighWatermark has checked these records already.
 func (r *Runner) Acknowledged(producer int, broker int32, id event.Partition, first int64, n int) {
 	if r.options.Producers[producer].Acks != -1 {
 		return
@@ -112,7 +113,6 @@ func (r *Runner) Acknowledged(producer int, broker int32, id event.Partition, fi
 	for offset := first; offset < first+int64(n); offset++ {
 		if epoch, ok := p.below[broker][offset]; ok {
 			p.acked = append(p.acked, acked{recordID{offset, epoch}, producer})
-			r.check(p, recordID{offset, epoch}, wasAcknowledged)
 		}
 	}
 }
