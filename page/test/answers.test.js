@@ -71,6 +71,7 @@ test("a report shows stale reads", async () => {
   const s = await Student.at();
   await s.click("Compare AP and CP");
   await s.tab.locator(".difference", { hasText: /^AP / }).waitFor();
+  await s.isUsable("stale");
   const reader = await reportOf(s.schedule);
   await reader.tab.locator(".row .stale").waitFor();
 });

@@ -147,6 +147,24 @@ test("an attack shows its progress, can be stopped, and leaves its code in the l
   assert.equal((await s.answers())[0], "✗ no");
 });
 
+test("a worker that crashes in an attack loses no code, and another one takes over", async () => {
+  const s = await inLab("1-commit");
+  for (const worker of s.tab.workers()) {
+    await worker.evaluate(() => {
+      globalThis.lockstep.attack = () => { throw new RangeError("out of memory"); };
+    });
+  }
+  await s.attack(hasty);
+  assert.equal(await s.mistake.textContent(), "The simulator failed: RangeError: out of memory");
+  assert.equal(await s.result.count(), 0);
+  assert.equal(await s.editor.inputValue(), hasty);
+  assert.match(s.ruleLine, /print/);
+  await s.isUsable("crashed");
+  await s.attack(hasty);
+  assert.equal((await s.answers())[0], "✗ no");
+  assert.equal(await s.mistake.count(), 0);
+});
+
 test("the open lab has the costs of each scene, and each scene opens", async () => {
   const s = await inLab("5-cap");
   await s.attack(await s.editor.inputValue());
@@ -217,11 +235,15 @@ test("a student's code and what it prints stay text, also through a link", async
 
 test("only a lab fetches the interpreter, and a failed fetch can be repeated", async (t) => {
   let fetches = 0;
+  let failFirstFetch;
+  const failure = new Promise((resolve) => { failFirstFetch = resolve; });
   const server = createServer((request, response) => {
     const name = request.url === "/" ? "index.html" : request.url.slice(1);
     const types = { html: "text/html", js: "text/javascript", css: "text/css" };
     const type = types[name.split(".").pop()] ?? "application/octet-stream";
-    if (name === "interpreter.zst" && ++fetches === 1) return response.writeHead(503).end();
+    if (name === "interpreter.zst" && ++fetches === 1) {
+      return failure.then(() => response.writeHead(503).end());
+    }
     readFile(new URL(`../out/${name}`, import.meta.url)).then(
       (body) => response.writeHead(200, { "content-type": type }).end(body),
       () => response.writeHead(404).end());
@@ -234,7 +256,12 @@ test("only a lab fetches the interpreter, and a failed fetch can be repeated", a
   await s.tab.getByText("Labs").click();
   assert.equal(fetches, 0);
   await s.choose("1-commit");
+  const opening = s.tab.getByRole("status").filter({ hasText: "Opening the lab…" });
+  await opening.waitFor();
+  await s.isUsable("opening");
+  failFirstFetch();
   assert.match(await s.tab.getByRole("alert").textContent(), /interpreter could not be loaded/);
+  assert.equal(await opening.count(), 0);
   await s.isUsable("not-loaded");
   await s.openLab("1-commit");
   await s.attack(hasty);
