@@ -52,6 +52,7 @@ export async function startAttack(): Promise<void> {
     if (own !== turn) return;
     attack.value = null;
     labProblem.value = e instanceof Error ? e.message : String(e);
+    await play(schedule.value); // the attack has put it into the address without its run
   }
 }
 

@@ -159,6 +159,7 @@ test("a worker that crashes in an attack loses no code, and another one takes ov
   assert.equal(await s.result.count(), 0);
   assert.equal(await s.editor.inputValue(), hasty);
   assert.match(s.ruleLine, /print/);
+  await s.tab.getByText("Running the schedule…").waitFor({ state: "detached" });
   await s.isUsable("crashed");
   await s.attack(hasty);
   assert.equal((await s.answers())[0], "✗ no");
