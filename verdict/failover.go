@@ -109,14 +109,14 @@ func (p *Plan) timing() *Timing {
 	if t.FastFailover {
 		table, other = other, table
 	}
-	t.Text = fmt.Sprintf("The table has %s. With %s (%s=%t) a killed broker stops writes for %s.",
-		table, other, config.KeyFastFailover, t.FastFailover, t.Row.Writes.Text)
+	t.Text = fmt.Sprintf("The table has %s. With %s (%s=%t) a killed broker stops writes %s.",
+		table, other, config.KeyFastFailover, t.FastFailover, howLong(t.Row.Writes.Text))
 	t.Machine = p.row(otherTiming, Host)
 	t.Replaced, t.ReplacedInTable = p.replaced(otherTiming), p.replaced(0)
 	if t.Replaced > 0 && t.ReplacedInTable > 0 {
 		t.Text += fmt.Sprintf(" A machine that loses power is then replaced as the leader after "+
 			"%s, against %s for the table. Its clients also wait for their request.timeout.ms, so "+
-			"writes stop for %s.", span(t.Replaced), span(t.ReplacedInTable), t.Machine.Writes.Text)
+			"writes stop %s.", span(t.Replaced), span(t.ReplacedInTable), howLong(t.Machine.Writes.Text))
 	}
 	return t
 }

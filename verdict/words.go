@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/sim/measure"
@@ -47,6 +48,14 @@ func (d *Down) phrase(away float64) string {
 		return typical
 	}
 	return fmt.Sprintf("%s, at most %s", typical, most)
+}
+
+// howLong lets the phrase of an outage follow a verb: "for 3 s", or "until it is back".
+func howLong(phrase string) string {
+	if strings.HasPrefix(phrase, "until ") {
+		return phrase
+	}
+	return "for " + phrase
 }
 
 // phrase is a loss for people: how likely it is, and how much it is at most.
