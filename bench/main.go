@@ -27,6 +27,7 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
 	"github.com/spf13/pflag"
 )
 
@@ -76,7 +77,7 @@ func run(ctx context.Context, o *options) error {
 		return nil
 	}
 	if o.buildName == "" && o.binary == "" && o.simulator == "" {
-		o.buildName = checkedOut(ctx)
+		o.buildName = recorded.Build()
 	}
 	if o.page {
 		if err := o.checkPage(); err != nil {

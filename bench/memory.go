@@ -10,6 +10,8 @@ import (
 	"runtime"
 	"slices"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
 )
 
 const p99Goal = 100 // ms
@@ -63,7 +65,7 @@ func measureMemory(ctx context.Context, o *options, program, dir string) error {
 				l.name, o.memory, p99Goal))
 		}
 		r.Results = append(r.Results, m)
-		failed = append(failed, writeJSON(o.out, &r))
+		failed = append(failed, recorded.Write(o.out, &r))
 	}
 	r.print(o.stdout)
 	return errors.Join(failed...)

@@ -2,12 +2,13 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
 )
 
 // section is a heading of docs/figures.md. The page has the markers of its table.
@@ -38,28 +39,27 @@ const figuresPage, readme = "docs/figures.md", "README.md"
 // The generated parts that are no section.
 const runPart, headlinePart = "run", "headline"
 
-// parts is the generated parts of each file, by the names in their markers, given the present text
-// of docs/figures.md.
-func (r *report) parts(page string) map[string]map[string]string {
-	old, tables := recordIn(page), map[*section]table{}
+// parts is the generated parts of each file, by the names in their markers.
+func (f figures) parts() map[string]map[string]string {
+	tables := map[*section]table{}
 	for _, row := range allRows() {
 		s := row.section
 		if tables[s] == nil {
-			tables[s] = table{append(r.figureTable(nil, s.servers)[0], "Build")}
+			tables[s] = table{append(new(report).figureTable(nil, s.servers)[0], "Build")}
 		}
-		tables[s] = append(tables[s], r.linesOf(row, old)...)
+		tables[s] = append(tables[s], f.Rows[row.Name]...)
 	}
 	tables[&simulatorSection][0][2] = "lockstep"
-	parts, text := map[string]string{}, ""
+	parts := map[string]string{runPart: ""}
 	for s, t := range tables {
 		parts[s.name] = t.markdown()
-		text += parts[s.name]
 	}
-	_, origins, _, _ := cutPart(page, runPart) // writeParts reports missing markers
-	parts[runPart] = r.origins(origins, text)
+	for _, origin := range f.Origins {
+		parts[runPart] += "- " + origin + "\n"
+	}
 	return map[string]map[string]string{
 		figuresPage: parts,
-		readme:      {headlinePart: recordIn(text).headline().markdown()},
+		readme:      {headlinePart: f.headline().markdown()},
 	}
 }
 
@@ -81,16 +81,16 @@ var headlines = []struct {
 }
 
 // headline is the README's table.
-func (r record) headline() table {
-	t := table{{"", lockstepd, title(kafka)}}
+func (f figures) headline() table {
+	t := table{{"", lockstepd, title(kafka), "Build"}}
 	for _, h := range headlines {
-		lines := r[h.row]
+		lines := f.Rows[h.row]
 		line := lines[slices.IndexFunc(lines, func(l []string) bool { return l[1] == h.figure.name })]
 		peer := cmp.Or(line[3], notMeasured)
 		if slices.ContainsFunc(lines, showsBusyCompilers) {
 			peer += ", still compiling"
 		}
-		t = append(t, []string{h.text, cmp.Or(line[2], notMeasured), peer})
+		t = append(t, []string{h.text, cmp.Or(line[2], notMeasured), peer, buildIn(lines)})
 	}
 	return t
 }
@@ -102,41 +102,53 @@ func showsBusyCompilers(line []string) bool {
 	return line[1] == compilers.name && err == nil && cores >= nearlyIdle
 }
 
-// writePages replaces the generated parts of the files below root.
+// writePages updates the record below root, and the generated parts of the files.
 func (r *report) writePages(root string) error {
-	page, err := os.ReadFile(filepath.Join(root, figuresPage))
-	if err != nil {
+	var f figures
+	if err := recorded.Read(filepath.Join(root, figuresRecord), &f); err != nil {
 		return err
 	}
-	for file, parts := range r.parts(string(page)) {
-		err = errors.Join(err, writeParts(filepath.Join(root, file), parts))
+	f = r.updated(f)
+	for file, parts := range f.parts() {
+		file = filepath.Join(root, file)
+		text, err := withParts(file, parts)
+		if err == nil {
+			err = os.WriteFile(file, []byte(text), 0o644)
+		}
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return recorded.Write(filepath.Join(root, figuresRecord), f)
 }
 
-func writeParts(file string, parts map[string]string) error {
+// withParts is the text of a file with new generated parts.
+func withParts(file string, parts map[string]string) (string, error) {
 	data, err := os.ReadFile(file)
 	if err != nil {
-		return err
+		return "", err
 	}
 	text := string(data)
+	if n := strings.Count(text, "<!-- make bench: "); n != len(parts) {
+		return "", fmt.Errorf("%s has %d generated parts, not %d", file, n, len(parts))
+	}
 	for name, part := range parts {
-		before, _, after, err := cutPart(text, name)
+		before, after, err := cutPart(text, name)
 		if err != nil {
-			return fmt.Errorf("%s: %w", file, err)
+			return "", fmt.Errorf("%s: %w", file, err)
 		}
 		text = before + part + after
 	}
-	return os.WriteFile(file, []byte(text), 0o644)
+	return text, nil
 }
 
 // cutPart splits a text at the markers of a generated part. The markers stay in before and after.
-func cutPart(text, name string) (before, part, after string, err error) {
+func cutPart(text, name string) (before, after string, err error) {
 	begin, end := "<!-- make bench: "+name+" -->\n", "\n<!-- end -->"
 	before, rest, hasBegin := strings.Cut(text, begin)
-	part, after, hasEnd := strings.Cut(rest, end)
+	_, after, hasEnd := strings.Cut(rest, end)
 	if !hasBegin || !hasEnd {
-		return "", "", "", fmt.Errorf("the markers %q and %q are missing", begin, end)
+		return "", "", fmt.Errorf("the markers %q and %q are missing", begin, end)
 	}
-	return before + begin, part, end + after, nil
+	return before + begin, end + after, nil
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"regexp"
@@ -9,8 +8,34 @@ import (
 	"strings"
 )
 
-// docs/figures.md is the record of what was measured. A run replaces the rows that it has measured
-// on all their servers. Every other row keeps its figures, and the name of its build.
+// figuresRecord is the file of the figures, below the repository's root.
+const figuresRecord = "docs/records/figures.json"
+
+// figures is the record from which the tables of docs/figures.md and README.md are rendered.
+type figures struct {
+	Origins []string         // how and where each build was measured
+	Rows    map[string]table // the lines of each row, by its name
+}
+
+// updated replaces the rows that the run has measured on all their servers. Every other row keeps
+// its figures, and the name of its build.
+func (r *report) updated(old figures) figures {
+	f, builds := figures{Rows: map[string]table{}}, map[string]bool{}
+	for _, row := range allRows() {
+		f.Rows[row.Name] = r.linesOf(row, old.Rows[row.Name])
+		builds[buildIn(f.Rows[row.Name])] = true
+	}
+	for _, origin := range slices.Concat(old.Origins, r.origins()) {
+		build, _, _ := strings.Cut(origin, ": ")
+		if builds[build] && !slices.Contains(f.Origins, origin) {
+			f.Origins = append(f.Origins, origin)
+		}
+	}
+	return f
+}
+
+// buildIn is the build that the lines of a row name.
+func buildIn(lines table) string { return lines[0][len(lines[0])-1] }
 
 // checkPage returns an error if --page could not write a row that is selected.
 func (o *options) checkPage() error {
@@ -33,16 +58,6 @@ func (o *options) checkPage() error {
 	return nil
 }
 
-// checkedOut names the sources that build compiles. It is empty outside a git repository.
-func checkedOut(ctx context.Context) string {
-	out, _ := command(ctx, "git", "rev-parse", "--short=8", "HEAD").Output()
-	commit := strings.TrimSpace(string(out))
-	if commit != "" && command(ctx, "git", "diff", "--quiet", "HEAD", "--", ":/*.go").Run() != nil {
-		return commit + "-dirty"
-	}
-	return commit
-}
-
 // buildOf is the build on which a row was measured, or empty if one of its servers has no result.
 func (r *report) buildOf(row row) string {
 	for _, server := range row.servers() {
@@ -53,32 +68,9 @@ func (r *report) buildOf(row row) string {
 	return r.of(row.Name, lockstepd)[0].Build
 }
 
-// record is the lines of the page's tables, by the name of their row.
-type record map[string]table
-
-func recordIn(page string) record {
-	rows, name := record{}, ""
-	for line := range strings.Lines(page) {
-		if !strings.HasPrefix(line, "| ") {
-			name = ""
-			continue
-		}
-		cells := strings.Split(line, "|")
-		cells = cells[1 : len(cells)-1]
-		for i := range cells {
-			cells[i] = strings.TrimSpace(cells[i])
-		}
-		if cells[0] != "" {
-			name = cells[0]
-		}
-		rows[name] = append(rows[name], cells)
-	}
-	return rows
-}
-
 // linesOf is a row on the page, with its build in the last column. A row whose figures are not
 // those of the old record has no values until it is measured again.
-func (r *report) linesOf(of row, old record) table {
+func (r *report) linesOf(of row, old table) table {
 	build := r.buildOf(of)
 	if build == "" {
 		r, build = new(report), notMeasured
@@ -89,8 +81,8 @@ func (r *report) linesOf(of row, old record) table {
 	}
 	lines[0][len(lines[0])-1] = build
 	sameFigure := func(a, b []string) bool { return len(a) == len(b) && a[1] == b[1] }
-	if build == notMeasured && slices.EqualFunc(lines, old[of.Name], sameFigure) {
-		return old[of.Name]
+	if build == notMeasured && slices.EqualFunc(lines, old, sameFigure) {
+		return old
 	}
 	return lines
 }
@@ -98,25 +90,18 @@ func (r *report) linesOf(of row, old record) table {
 // pathFlag is a flag whose value means something only on the machine that ran the command.
 var pathFlag = regexp.MustCompile(`(--(?:before|lockstepd?|json)[ =])('[^']*'|[^ "]+)`)
 
-// origins says how and where each build in the tables was measured. It continues the old list.
-func (r *report) origins(old, tables string) string {
+// origins says how and where each row was measured.
+func (r *report) origins() (lines []string) {
 	machine := r.Hardware + "; " + r.Go
 	if r.Kafka != "" {
 		machine += "; Apache Kafka " + r.Kafka
 	}
-	lines := slices.Collect(strings.Lines(old))
 	for _, row := range allRows() {
 		if build := r.buildOf(row); build != "" {
 			command := r.Commands[r.of(row.Name, lockstepd)[0].Command]
-			line := fmt.Sprintf("- %s: `%s` on %s.\n",
-				build, pathFlag.ReplaceAllString(command, "${1}FILE"), machine)
-			if !slices.Contains(lines, line) {
-				lines = append(lines, line)
-			}
+			lines = append(lines, fmt.Sprintf("%s: `%s` on %s.",
+				build, pathFlag.ReplaceAllString(command, "${1}FILE"), machine))
 		}
 	}
-	return strings.Join(slices.DeleteFunc(lines, func(line string) bool {
-		build, _, _ := strings.Cut(strings.TrimPrefix(line, "- "), ": ")
-		return !strings.Contains(tables, "| "+build+" |\n")
-	}), "")
+	return lines
 }

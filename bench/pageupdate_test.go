@@ -11,11 +11,11 @@ import (
 // changedLines writes a report into copies of the pages, and returns the lines that are new.
 func changedLines(t *testing.T, r *report) (changed []string) {
 	root := t.TempDir()
-	if err := os.Mkdir(filepath.Join(root, "docs"), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Join(root, "docs/records"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	before := map[string][]string{}
-	for _, file := range []string{readme, figuresPage} {
+	for _, file := range []string{readme, figuresPage, figuresRecord} {
 		text, err := os.ReadFile(filepath.Join("..", file))
 		if err == nil {
 			err = os.WriteFile(filepath.Join(root, file), text, 0o644)
@@ -49,8 +49,8 @@ func TestRunReplacesOnlyTheRowsThatAllTheirServersRan(t *testing.T) {
 		{Row: restartRow, Server: lockstepd, StartSeconds: 1, Build: "a"},
 	}
 	want := []string{
-		"| Startup | 200 s (100–300) | 400 s |",
-		"| Idle memory | 7.0 MB | 7.0 MB |",
+		"| Startup | 200 s (100–300) | 400 s | b |",
+		"| Idle memory | 7.0 MB | 7.0 MB | b |",
 		"| startup | until ready | 200 s (100–300) | 400 s | 0.50 × | b |",
 		"| | resident memory | 7.0 MB | 7.0 MB | 1.00 × | |",
 		"- b: `make bench BENCH=\"--before FILE --rows 'a b'\"` on here; go; Apache Kafka 9.",
@@ -67,7 +67,7 @@ func TestRunOfAllRowsIsTheOnlyOneThatThePageNames(t *testing.T) {
 			r.Results = append(r.Results, result{Row: row.Name, Server: server, Build: "new"})
 		}
 	}
-	parts := r.parts("<!-- make bench: run -->\n- old: `some` on there.\n\n<!-- end -->")
+	parts := r.updated(figures{Origins: []string{"old: `some` on there."}}).parts()
 	if got := parts[figuresPage][runPart]; got != "- new: `all` on here; go.\n" {
 		t.Error(got)
 	}

@@ -3,10 +3,11 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"runtime"
 	"slices"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
 )
 
 // report is what goes to the JSON file.
@@ -52,25 +53,19 @@ type failure struct{ Row, Server, Error string }
 
 // openReport begins a report, or continues the one in the JSON file.
 func openReport(o *options) (*report, error) {
-	memory, err := procBytes("meminfo", "MemTotal")
-	if err != nil {
+	if _, err := procBytes("meminfo", "MemTotal"); err != nil {
 		return nil, fmt.Errorf("the benchmarks need Linux: %w", err)
 	}
 	r := &report{
 		Go: runtime.Version(), CPUs: runtime.NumCPU(), Time: time.Now(), Scale: o.scale,
-		Kafka: kafkaVersion(o.kafkaLib),
-		Hardware: fmt.Sprintf("%d cores (%s) and %.0f GiB of memory",
-			runtime.NumCPU(), procField("cpuinfo", "model name"), float64(memory)/(1<<30)),
+		Kafka:    kafkaVersion(o.kafkaLib),
+		Hardware: recorded.Hardware(),
 	}
 	if !o.merge {
 		return r, nil
 	}
 	var earlier report
-	data, err := os.ReadFile(o.out)
-	if err == nil {
-		err = json.Unmarshal(data, &earlier)
-	}
-	if err != nil {
+	if err := recorded.Read(o.out, &earlier); err != nil {
 		return nil, fmt.Errorf("--merge needs the results in %s: %w", o.out, err)
 	}
 	if earlier.Scale != r.Scale || earlier.Hardware != r.Hardware {
@@ -115,19 +110,4 @@ func (r *report) forget(row, server string) {
 	})
 	r.Failures = slices.DeleteFunc(r.Failures, failureOf(row, server))
 	r.Complete = slices.DeleteFunc(r.Complete, func(name string) bool { return name == row })
-}
-
-// writeJSON replaces a file, which an interruption does not leave half written.
-func writeJSON(file string, value any) error {
-	data, err := json.MarshalIndent(value, "", "  ")
-	if err != nil {
-		return err
-	}
-	if info, err := os.Lstat(file); err == nil && !info.Mode().IsRegular() { // such as /dev/null
-		return os.WriteFile(file, append(data, '\n'), 0o644)
-	}
-	if err := os.WriteFile(file+".new", append(data, '\n'), 0o644); err != nil {
-		return err
-	}
-	return os.Rename(file+".new", file)
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
 )
 
 // runner runs rows and keeps the clusters between them.
@@ -69,7 +71,7 @@ func (r *runner) runRow(ctx context.Context, row *row) error {
 	if len(trials) > 0 && !failed {
 		r.report.Complete = append(r.report.Complete, row.Name)
 	}
-	err := writeJSON(r.out, r.report)
+	err := recorded.Write(r.out, r.report)
 	if err == nil && r.page {
 		err = r.report.writePages("..")
 	}
@@ -143,7 +145,7 @@ func (r *runner) takeTurns(ctx context.Context, trials []*trial) error {
 		if err != nil {
 			s.fail(err)
 		}
-		if err := writeJSON(r.out, r.report); err != nil {
+		if err := recorded.Write(r.out, r.report); err != nil {
 			return err
 		}
 	}

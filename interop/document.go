@@ -3,7 +3,6 @@ package main
 import (
 	_ "embed"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -18,30 +17,31 @@ var onPurpose string
 // servers are the suites whose cases are about data and nodes, not about a client's features.
 var servers = []string{serversOfKafka, "lockstepd"}
 
-// document writes docs/COMPATIBILITY.md: what was tried and what came of it.
-func document(file string, results []result, found []differential.Difference, compared bool) error {
+// Page is docs/COMPATIBILITY.md: what was tried and what came of it.
+func (c *compatibility) Page() string {
 	var b strings.Builder
-	ofBroker := slices.DeleteFunc(slices.Clone(results), func(r result) bool { return r.Served && r.Outcome == pass })
+	ofBroker := slices.DeleteFunc(slices.Clone(c.Results), func(r result) bool { return r.Served && r.Outcome == pass })
 	clients, others := split(rows(ofBroker), func(r row) bool { return !slices.Contains(servers, r.client) })
 	fmt.Fprintf(&b, `# Compatibility with Apache Kafka
 
 %s speaks the protocol of Apache Kafka 4.4 and keeps its data in Kafka's formats. This page lists the clients and tools that
 were tested with it, how data and nodes move between the two, and where they differ.
 
-%s writes the page from a run of all of this; do not edit it. %s
+%s writes the page from [its record](records/compatibility.json); do not edit it.
+%s That run was of %s.
 
-`, "`lockstepd`", "`make compatibility`", verdict(results))
+`, "`lockstepd`", "`make compatibility`", verdict(c.Results), c.Origin)
 	documentClients(&b, clients)
 	documentServers(&b, others)
 	documentTrouble(&b, append(clients, others...))
 	b.WriteString(onPurpose)
 	b.WriteString("\n## Responses compared with Apache Kafka 4.4.0\n\n")
-	if compared {
-		documentDifferences(&b, found)
+	if c.Differences != nil {
+		documentDifferences(&b, c.Differences)
 	} else {
 		b.WriteString("Not compared: Java or Maven is missing.\n")
 	}
-	return os.WriteFile(file, []byte(b.String()), 0o644)
+	return b.String()
 }
 
 // verdict is the result in a sentence.
@@ -196,7 +196,7 @@ func requests(found []differential.Difference) string {
 	atBroker := map[string]bool{}
 	var names []string
 	for _, d := range found {
-		atBroker[d.API] = atBroker[d.API] || !strings.HasPrefix(d.Story, "controller, ")
+		atBroker[d.API] = atBroker[d.API] || !isAtController(d)
 		if !slices.Contains(names, d.API) {
 			names = append(names, d.API)
 		}

@@ -3,7 +3,6 @@ package main
 import (
 	"flag"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -11,7 +10,6 @@ import (
 )
 
 func TestWhatFailedOrIsNotExplainedIsWrittenDown(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "doc.md")
 	results := []result{
 		{Client: "a", Version: "1", Feature: "f", Nodes: 1, Outcome: pass},
 		{Client: "a", Version: "1", Feature: "f", Nodes: 3, Outcome: fail, Detail: "broke | down\nat once"},
@@ -31,13 +29,7 @@ func TestWhatFailedOrIsNotExplainedIsWrittenDown(t *testing.T) {
 		{API: "Fetch", Story: "s", Path: "id", Kafka: "1", Lockstep: "2", Reason: "another cluster"},
 		{API: "Produce", Versions: []int16{3}, Story: "s", Path: "y", Kafka: "3", Lockstep: "4"},
 	}
-	if err := document(file, results, found, true); err != nil {
-		t.Fatal(err)
-	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := newCompatibility(results, found).Page()
 	for _, want := range []string{
 		"6 cases of the last run passed and 2 failed.",
 		"| a | 1 | g, h |",
@@ -51,11 +43,11 @@ func TestWhatFailedOrIsNotExplainedIsWrittenDown(t *testing.T) {
 		"| because | Envelope (to a controller) |",
 		"- not explained: Produce v3 [s] y: Kafka 3, lockstepd 4",
 	} {
-		if !strings.Contains(string(text), want) {
+		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in\n%s", want, text)
 		}
 	}
-	if strings.Contains(string(text), "another cluster") {
+	if strings.Contains(text, "another cluster") {
 		t.Error("a difference of the two clusters is in the page")
 	}
 }

@@ -14,7 +14,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -26,12 +25,13 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
 	"github.com/lockstep/lockstep/interop/differential"
 	"github.com/spf13/pflag"
 )
 
 func main() {
-	var o options
+	o := options{origin: recorded.Here()}
 	pflag.StringVar(&o.bootstrap, "bootstrap", "", "a cluster that runs already, for instance Apache Kafka, instead of lockstepd")
 	pflag.IntVar(&o.bootstrapNodes, "nodes", 0, "nodes of the cluster at --bootstrap; else run only this many nodes of lockstepd")
 	pflag.BoolVar(&o.served, "served", false, "only lockstep serve, a simulated cluster whose leader dies")
@@ -46,6 +46,7 @@ func main() {
 	pflag.StringVar(&o.results, "results", "", "a file that --json has written: those results instead of a run")
 	pflag.StringVar(&o.compared, "compared", "", "a file that --json has written with --differential: those differences instead of a comparison")
 	pflag.StringVar(&o.doc, "doc", "", "a file for the results as Markdown, docs/COMPATIBILITY.md")
+	pflag.StringVar(&o.record, "record", "", "with --doc, a file for the page's record")
 	pflag.StringVar(&o.binary, "lockstepd", "", "a lockstepd to try instead of one that is built")
 	pflag.StringArrayVar(&o.settings, "set", nil, "a setting for lockstepd: `key=value`")
 	pflag.StringVar(&o.kafka, "differential", "", "only compare the answers with those of the Kafka at this `address`, or \"new\" for one of its own")
@@ -78,6 +79,8 @@ type options struct {
 	clients         []string
 	features, cache string
 	out, doc        string
+	record          string
+	origin          recorded.Origin
 	results         string
 	compared        string
 	binary          string
@@ -140,7 +143,9 @@ func (o *options) run(ctx context.Context) (failed int, err error) {
 	o.kafka = "new"
 	unexplained, found, err := o.compare(ctx, work)
 	if err == nil {
-		err = document(o.doc, results, found, found != nil)
+		record := newCompatibility(results, found)
+		record.Origin = o.origin
+		err = o.publish(record)
 	}
 	return failed + unexplained, err
 }
@@ -306,21 +311,13 @@ func (o *options) write(found any) error {
 	if o.out == "" {
 		return nil
 	}
-	text, err := json.MarshalIndent(found, "", "\t")
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(o.out, append(text, '\n'), 0o644)
+	return recorded.Write(o.out, found)
 }
 
 // read reports the results of an earlier run.
 func (o *options) read(report func(result)) error {
-	text, err := os.ReadFile(o.results)
-	if err != nil {
-		return err
-	}
 	var results []result
-	if err := json.Unmarshal(text, &results); err != nil {
+	if err := recorded.Read(o.results, &results); err != nil {
 		return err
 	}
 	for _, r := range results {

@@ -37,7 +37,8 @@ func contestants() []contestant {
 func (o *options) runScoreboard(ctx context.Context, work string) (failed int, err error) {
 	e := &env{dir: work, cache: o.cache, names: new(int)}
 	c := scoreboard.Campaign{
-		Dir: filepath.Join(o.cache, "scoreboard"), First: o.differ.Seed, Outages: o.outages, Together: o.together,
+		Dir:   filepath.Join(o.cache, "scoreboard", o.origin.Build), // another build starts again
+		First: o.differ.Seed, Outages: o.outages, Together: o.together,
 	}
 	c.Report = func(r scoreboard.Result) {
 		fmt.Println(r)
@@ -76,7 +77,11 @@ func (o *options) runScoreboard(ctx context.Context, work string) (failed int, e
 	for _, one := range contestants() {
 		names = append(names, one.name)
 	}
-	return failed, os.WriteFile(o.doc, []byte(scoreboard.Page(names, results)), 0o644)
+	record := scoreboard.Summarize(names, results)
+	record.Origin = o.origin
+	fmt.Printf("scoreboard: %d clients and settings in %d outages, %d runs without a result\n",
+		len(record.Scores), record.Outages, failed)
+	return failed, o.publish(record)
 }
 
 // keepsAll is the scoreboard in small: a client whose defaults are safe has each record there once.

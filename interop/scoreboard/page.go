@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
 )
 
 // row is all that came of a client with some settings.
@@ -72,31 +74,34 @@ func (r *row) stalled(pause func(*Verdict) time.Duration) string {
 	return fmt.Sprintf("%.0f s, %.0f s", all[len(all)/2].Seconds(), all[len(all)*9/10].Seconds())
 }
 
-// Page is docs/clients.md.
+// Page is docs/clients.md for results of this build and machine.
 func Page(clients []string, results []Result) string {
+	r := Summarize(clients, results)
+	r.Origin = recorded.Here()
+	return r.Page()
+}
+
+// Page is docs/clients.md.
+func (r *Record) Page() string {
 	var b strings.Builder
-	all := rows(clients, results)
-	outages := 0
-	if len(all) > 0 {
-		outages = len(all[0].results)
-	}
-	fmt.Fprintf(&b, pageHead, outages)
-	for _, r := range all {
-		fmt.Fprintf(&b, "| %s | %s | %d | %s | %s | %s | %s | %d |\n", r.client, r.settings.Name,
-			r.sum(func(v *Verdict) int { return v.Acked }),
-			r.harmed(func(v *Verdict) []int { return v.Lost }), r.harmed(func(v *Verdict) []int { return v.Doubled }),
-			r.harmed(func(v *Verdict) []int { return v.Reordered }), r.harmed(func(v *Verdict) []int { return v.Skipped }),
-			r.sum(func(v *Verdict) int { return v.Failed }))
+	fmt.Fprintf(&b, pageHead, r.Origin, r.Outages)
+	for _, s := range r.Scores {
+		fmt.Fprintf(&b, "| %s | %s | %d | %s | %s | %s | %s | %d |\n", s.Client, s.Settings,
+			s.Acknowledged, s.Lost, s.Duplicated, s.Reordered, s.Skipped, s.Failed)
 	}
 	b.WriteString(pageColumns)
-	for _, r := range all {
-		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", r.client, r.settings.Name,
-			r.stalled(func(v *Verdict) time.Duration { return v.WriteStall }),
-			r.stalled(func(v *Verdict) time.Duration { return v.ReadStall }))
+	for _, s := range r.Scores {
+		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n",
+			s.Client, s.Settings, s.ProducerStall, s.ConsumerStall)
 	}
 	b.WriteString(pageSettings)
-	for _, r := range all {
-		fmt.Fprintf(&b, "| %s %s | %s | %s | [documentation](%s) |\n", r.client, r.version, r.settings.Name, r.settings.Words, r.settings.Says)
+	for _, s := range r.Scores {
+		for _, known := range settings[s.Client] {
+			if known.Name == s.Settings {
+				fmt.Fprintf(&b, "| %s %s | %s | %s | [documentation](%s) |\n",
+					s.Client, s.Version, s.Settings, known.Words, known.Says)
+			}
+		}
 	}
 	b.WriteString(pageFindings)
 	for _, f := range findings {
@@ -113,7 +118,8 @@ Client libraries of several languages face the same outages here: brokers are ki
 slow or full disk, one to three of these at a time. Meanwhile a program produces numbered records and consumes them
 in a consumer group. When the cluster has recovered, the brokers' logs show the outcome for each record.
 
-` + "`make scoreboard`" + ` writes this page; do not edit it.
+` + "`make scoreboard`" + ` writes this page from [its record](records/clients.json); do not edit it.
+The tables are of %s.
 
 ## Lost, duplicated and reordered records
 
@@ -137,7 +143,7 @@ const pageColumns = `
 
 The time that a client still stalls after the cluster has recovered: the median and the 90th percentile of the
 outages. A producer stalls while records of a partition have no result. A
-consumer stalls while it gets none of a partition's acknowledged records. All ran on two shared cores of an AMD EPYC,
+consumer stalls while it gets none of a partition's acknowledged records. Several runs share the machine,
 so a difference of a second or two is noise.
 
 | Client | Settings | Producer | Consumer |
@@ -161,7 +167,8 @@ Settings decide most of this table. With ` + "`acks=1`" + ` a record is acknowle
 before it is replicated. A retry without idempotence may duplicate or reorder a record. Such results follow from
 the settings, and are no bug of a library.
 
-The following cases were traced record by record. Each has a recording of the cluster, which replays without the client.
+The following cases come from 300 outages on build 03121819, and were traced record by record.
+Each has a recording of the cluster, which replays without the client.
 `
 
 const pageConfirmed = `

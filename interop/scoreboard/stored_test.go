@@ -1,20 +1,20 @@
 package scoreboard
 
 import (
-	"os"
-	"strings"
+	"flag"
 	"testing"
+
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
 )
 
-// The measurements take hours, so the stored page is compared in all that is not measured.
-func TestStoredPageHasTheGeneratorsText(t *testing.T) {
-	stored, err := os.ReadFile("../../docs/clients.md")
-	if err != nil {
+var update = flag.Bool("update", false, "render docs/clients.md from its record")
+
+func TestPageMatchesItsRecord(t *testing.T) {
+	var r Record
+	if err := recorded.Read("../../docs/records/clients.json", &r); err != nil {
 		t.Fatal(err)
 	}
-	for line := range strings.Lines(Page(nil, nil)) {
-		if !strings.Contains(string(stored), line) && !strings.Contains(line, "the same 0 outages") {
-			t.Errorf("docs/clients.md lacks the line %q", line)
-		}
+	if err := recorded.CheckPage("../../docs/clients.md", r.Page(), *update); err != nil {
+		t.Error(err)
 	}
 }
