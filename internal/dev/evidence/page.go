@@ -1,0 +1,74 @@
+package main
+
+import (
+	_ "embed"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// pageText is docs/evidence.md, with the word RESULTS in the place of the record.
+//
+//go:embed page.txt
+var pageText string
+
+// plain keeps a command's output from becoming Markdown.
+var plain = strings.NewReplacer("|", `\|`, "<", "&lt;", "\n", " ", "*", `\*`, "_", `\_`, "[", `\[`)
+
+func (r *record) page() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s\n%s\n\n| Step | Result | Machine |\n|---|---|---|\n", r.summary(), r.seeds())
+	var machines []string
+	for _, e := range r.Steps {
+		number := "–"
+		if e.Hardware != "" {
+			if !slices.Contains(machines, e.Hardware) {
+				machines = append(machines, e.Hardware)
+			}
+			number = fmt.Sprint(slices.Index(machines, e.Hardware) + 1)
+		}
+		fmt.Fprintf(&b, "| %s | %s | %s |\n", e.Name, plain.Replace(e.describe()), number)
+	}
+	for i, machine := range machines {
+		fmt.Fprintf(&b, "\nMachine %d has %s.\n", i+1, machine)
+	}
+	for _, e := range r.Steps {
+		for _, f := range e.Failures {
+			fmt.Fprintf(&b, "\n- %s, %s: %s\n", e.Name, f.Case, plain.Replace(f.Reason))
+		}
+	}
+	return strings.Replace(pageText, "RESULTS\n", b.String(), 1)
+}
+
+// seeds sums up the default seeds, and compares the last ones with the goal.
+func (r *record) seeds() string {
+	var seeds, failures, lastFailures int
+	for _, e := range slices.Backward(r.Steps) {
+		if e.Seeds == 0 {
+			continue
+		}
+		if seeds < lastSeeds {
+			lastFailures += len(e.Failures)
+		}
+		seeds, failures = seeds+e.Seeds, failures+len(e.Failures)
+	}
+	text := fmt.Sprintf("%s of %s default seeds have run, and %d failed.",
+		thousands(seeds), thousands(seedParts*seedsPerPart), failures)
+	if seeds < seedParts*seedsPerPart {
+		return text
+	}
+	return text + fmt.Sprintf(" Of the last %s, %d failed; the goal is at most %d.",
+		thousands(lastSeeds), lastFailures, allowedViolations)
+}
+
+func (r *result) describe() string {
+	return strings.TrimSuffix(string(r.Outcome)+": "+r.Summary, ": ")
+}
+
+func (e *entry) describe() string {
+	if e.Replay == nil {
+		return e.result.describe()
+	}
+	return fmt.Sprintf("%s. The replay on %s %s",
+		e.result.describe(), e.Replay.Build, e.Replay.describe())
+}

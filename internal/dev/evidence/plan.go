@@ -1,0 +1,90 @@
+package main
+
+import (
+	"fmt"
+	"hash/crc32"
+	"strings"
+)
+
+// step is one check of the evidence.
+type step struct {
+	name string
+	// command is for sh, in the clone's root. $WORK outlasts an interruption, and "lockstep" is
+	// the clone's program.
+	command string
+	// read makes a result of the command's output.
+	read func(output) result
+	// again is a format for the command that repeats one failure. If empty, the step is repeated.
+	again string
+	// writes is the record that the command writes, if any. It is copied to the working tree.
+	writes string
+	// needsIdle makes the step wait until the machine does nothing else.
+	needsIdle bool
+}
+
+const (
+	// The seeds run in parts, so that another machine need not repeat finished ones.
+	seedParts, seedsPerPart = 10, 5_000
+
+	// The goal is at most allowedViolations in the last lastSeeds seeds.
+	lastSeeds, allowedViolations = 20_000, 1
+
+	// The commit is a part of the program's name for its build, and so of each result.
+	buildSimulator = `go build -buildvcs=true -o "$WORK/bin/" ./cmd/lockstep`
+)
+
+// fullPlan returns the steps for a commit. The longest come last.
+func fullPlan(commit string) (steps []step) {
+	for part := range uint64(seedParts) {
+		steps = append(steps, seedsStep(part+1, firstSeed(commit)+part*seedsPerPart))
+	}
+	steps = append(steps,
+		step{name: "double-faults", read: readScenes,
+			command: `make -s explore RECORD="$WORK" EXPLORE=--json`},
+		mutantsStep("A", "1m"),
+		step{name: "chaos", command: "make chaos", read: readLines(`^chaos: (.*)`)},
+	)
+	for _, name := range []string{
+		"release", "package", "cluster", "image", "engine", "kubernetes", "rebalance", "tiered",
+		"kafka-backup",
+	} {
+		steps = append(steps, step{name: name, command: "make " + name + "-test", read: readLog})
+	}
+	return append(steps,
+		step{name: "compatibility", command: "make compatibility",
+			read:   readLines(`^(\d+ passed, \d+ failed), `, `^(differential: .*)`),
+			writes: "docs/records/compatibility.json"},
+		step{name: "scoreboard", command: "make scoreboard", read: readLines(`^scoreboard: (.*)`),
+			writes: "docs/records/clients.json"},
+		step{name: "bench", read: readLog, needsIdle: true,
+			command: `make bench BENCH="--page $(test -e bench/results.json && echo --merge)"`,
+			writes:  "docs/records/figures.json"},
+		mutantsStep("B", "15m"),
+		mutantsStep("C", "8h"),
+	)
+}
+
+// firstSeed derives the seeds from the commit, so the commit cannot have been tuned to them.
+func firstSeed(commit string) uint64 {
+	const spacing = seedParts * seedsPerPart
+	return (10_000+uint64(crc32.ChecksumIEEE([]byte(commit))%90_000))*spacing + 1
+}
+
+func seedsStep(part, first uint64) step {
+	const fuzz = "lockstep fuzz --json --shard 0/1 --seeds " // a job's index must select no shard
+	name := fmt.Sprint("seeds-", part)
+	return step{
+		name: name, read: readSeeds, again: fuzz + "%[1]s..%[1]s",
+		command: fmt.Sprintf(fuzz+`%d..%d --out "$WORK/%s.ndjson"`, first, first+seedsPerPart-1, name),
+	}
+}
+
+// mutantsStep gives each mutant of a tier its budget of CPU time, and more seeds than fit in it.
+func mutantsStep(tier, budget string) step {
+	name := "mutants-" + strings.ToLower(tier)
+	hunt := "lockstep mutants --json --default-seeds --seeds 100000000 --budget " + budget
+	return step{
+		name: name, read: readMutants, again: hunt + " %s",
+		command: fmt.Sprintf(`%s --tier %s --out "$WORK/%s.ndjson"`, hunt, tier, name),
+	}
+}

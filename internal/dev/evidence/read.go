@@ -1,0 +1,140 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/lockstep/lockstep/sim/words"
+)
+
+// output is what a step's command has left.
+type output struct {
+	stdout, stderr string
+	err            error // of its exit
+}
+
+// skipLine matches the lines with which scripts, benchmarks and Go tests skip a check, and that
+// with which interop skips all cases of a client.
+var skipLine = regexp.MustCompile(`(?m)^(.*: skipped[,:]|skipping | *--- SKIP|skip .* all  ).*`)
+
+// readLog decides by the exit code. A command that skipped a part has not passed.
+func readLog(o output) result {
+	if o.err != nil {
+		return result{Outcome: failed, Summary: o.err.Error()}
+	}
+	if line := skipLine.FindString(o.stdout + "\n" + o.stderr); line != "" {
+		return result{Outcome: skipped, Summary: strings.TrimSpace(line)}
+	}
+	return result{Outcome: passed}
+}
+
+// readLines is readLog with a summary: the group of each pattern's last match.
+func readLines(patterns ...string) func(output) result {
+	return func(o output) result {
+		r := readLog(o)
+		if r.Outcome == skipped {
+			return r
+		}
+		var lines []string
+		for _, pattern := range patterns {
+			all := regexp.MustCompile("(?m)"+pattern).FindAllStringSubmatch(o.stdout, -1)
+			if len(all) == 0 {
+				return noResult(o)
+			}
+			lines = append(lines, all[len(all)-1][1])
+		}
+		r.Summary = strings.Join(lines, "; ")
+		return r
+	}
+}
+
+func noResult(o output) result {
+	reason := cmp.Or(readLog(o).Summary, "exit status 0")
+	return result{Outcome: failed, Summary: "the command printed no result; " + reason}
+}
+
+func thousands(n int) string { return words.Thousands(uint64(n)) }
+
+func readSeeds(o output) result {
+	var s struct {
+		Seeds, Passed, Inconclusive int
+		Failures                    []struct {
+			Seed   uint64
+			Reason string
+		}
+	}
+	if json.Unmarshal([]byte(o.stdout), &s) != nil || s.Seeds == 0 {
+		return noResult(o)
+	}
+	r := result{Outcome: readLog(o).Outcome, Seeds: s.Seeds}
+	r.Summary = fmt.Sprintf("%s passed, %d failed, %s inconclusive",
+		thousands(s.Passed), len(s.Failures), thousands(s.Inconclusive))
+	for _, f := range s.Failures {
+		r.Failures = append(r.Failures, failure{fmt.Sprint(f.Seed), f.Reason})
+	}
+	return r
+}
+
+// readScenes reads one JSON document for each scene.
+func readScenes(o output) result {
+	var scenes, schedules, passes, refused int
+	for decoder := json.NewDecoder(strings.NewReader(o.stdout)); decoder.More(); scenes++ {
+		var s struct {
+			Scene, Verdict string
+			Levels         []struct{ Faults, Schedules, Passed, Refused int }
+		}
+		if decoder.Decode(&s) != nil {
+			return noResult(o)
+		}
+		if s.Verdict != "passed" {
+			return result{Outcome: failed, Summary: s.Scene + ": " + s.Verdict}
+		}
+		for _, l := range s.Levels {
+			if l.Faults == 2 {
+				schedules, passes, refused = schedules+l.Schedules, passes+l.Passed, refused+l.Refused
+			}
+		}
+	}
+	if schedules == 0 {
+		return noResult(o)
+	}
+	return result{Outcome: readLog(o).Outcome, Summary: fmt.Sprintf(
+		"%s schedules in %d scenes: %s passed, %s had more power losses than the promises tolerate",
+		thousands(schedules), scenes, thousands(passes), thousands(refused))}
+}
+
+// readMutants fails if a mutant of tier A or B was missed. Tier A must be found by default seeds.
+func readMutants(o output) result {
+	var s struct {
+		Mutants, Found, FoundByDefaultSeeds int
+		Missed                              []string
+		Reports                             []struct {
+			ID, Title, Tier            string
+			Found, FoundByDefaultSeeds bool
+		}
+	}
+	if json.Unmarshal([]byte(o.stdout), &s) != nil || s.Mutants == 0 {
+		return noResult(o)
+	}
+	r := result{Outcome: readLog(o).Outcome}
+	r.Summary = fmt.Sprintf("%d of %d found, %d by default seeds",
+		s.Found, s.Mutants, s.FoundByDefaultSeeds)
+	var missed []string
+	for _, m := range s.Reports {
+		if !m.Found {
+			missed = append(missed, m.ID)
+		}
+		if slices.Contains(s.Missed, m.ID) || m.Tier == "A" && !m.FoundByDefaultSeeds {
+			r.Outcome = failed
+			r.Failures = append(r.Failures, failure{m.ID, "default seeds missed the bug: " + m.Title})
+		}
+	}
+	if len(missed) > 0 {
+		r.Summary += "; not found: " + strings.Join(missed, " ")
+	}
+	return r
+}

@@ -1,0 +1,30 @@
+package main
+
+import "testing"
+
+func TestExitCodeZeroIsNotEnoughToPass(t *testing.T) {
+	const scene = `{"verdict":"passed","levels":[{"faults":2,"schedules":3,"passed":3}]}`
+	for _, c := range []struct {
+		read   func(output) result
+		stdout string
+		want   outcome
+	}{
+		{readLog, "ok\n    --- SKIP: TestA (0.00s)\n", skipped},
+		{readLog, "skipping Apache Kafka: no jars", skipped},
+		{readLog, "skip  1  kcat  all      0.0s  not installed", skipped},
+		{readLog, "Java: skipped: no mvn", skipped},
+		{readLog, "skip  1  Java  voters  0.0s  skipped: one node\n1 passed, 1 skipped", passed},
+		{readLines(`^total (.*)`), "something else", failed},
+		{readSeeds, "{}", failed},
+		{readScenes, "", failed},
+		{readScenes, scene + scene, passed},
+		{readScenes, scene + `{"verdict":"inconclusive"}`, failed},
+		{readMutants, `{"mutants":1,"reports":[{"tier":"A","found":true}]}`, failed},
+		{readMutants, `{"mutants":1,"reports":[{"tier":"B","found":true}]}`, passed},
+		{readMutants, `{"mutants":1,"missed":["M"],"reports":[{"id":"M","tier":"B"}]}`, failed},
+	} {
+		if got := c.read(output{stdout: c.stdout}); got.Outcome != c.want {
+			t.Errorf("%q: %s, want %s", c.stdout, got.describe(), c.want)
+		}
+	}
+}

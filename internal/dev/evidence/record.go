@@ -1,0 +1,90 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
+)
+
+// The files that a run writes, below the repository's root.
+const recordFile, pageFile = "docs/records/evidence.json", "docs/evidence.md"
+
+// record is the evidence of one commit.
+type record struct {
+	Commit string
+	Steps  []*entry
+}
+
+// entry is a step in the record.
+type entry struct {
+	Name    string
+	Command string
+	result
+	// Replay is the last run of the failed cases. It never replaces the first result.
+	Replay *result `json:",omitempty"`
+}
+
+type outcome string
+
+const (
+	passed  outcome = "passed"
+	failed  outcome = "failed"
+	skipped outcome = "skipped" // as a whole or in part
+	pending outcome = "not run yet"
+)
+
+type result struct {
+	Outcome outcome
+	Summary string `json:",omitempty"`
+	// Seeds counts the default seeds that the step ran.
+	Seeds int `json:",omitempty"`
+	// Failures is empty if the step failed as a whole.
+	Failures []failure `json:",omitempty"`
+
+	Build    string `json:",omitempty"`
+	Hardware string `json:",omitempty"`
+	Date     string `json:",omitempty"`
+}
+
+// failure is a seed or a mutant that can be run again on its own.
+type failure struct{ Case, Reason string }
+
+func newRecord(commit string, steps []step) *record {
+	r := &record{Commit: commit}
+	for _, s := range steps {
+		r.Steps = append(r.Steps, &entry{s.name, s.command, result{Outcome: pending}, nil})
+	}
+	return r
+}
+
+// isOpen reports whether the step has failed, and no replay has passed.
+func (e *entry) isOpen() bool {
+	return e.Outcome == failed && (e.Replay == nil || e.Replay.Outcome != passed)
+}
+
+func (r *record) count(o outcome) (n int) {
+	for _, e := range r.Steps {
+		if e.Outcome == o {
+			n++
+		}
+	}
+	return n
+}
+
+// summary counts the steps by their first outcome.
+func (r *record) summary() string {
+	var counts []string
+	for _, o := range []outcome{passed, failed, skipped, pending} {
+		counts = append(counts, fmt.Sprint(r.count(o), " ", o))
+	}
+	return fmt.Sprintf("Build %.8s, %d steps: %s.", r.Commit, len(r.Steps), strings.Join(counts, ", "))
+}
+
+func (r *record) save() error {
+	if err := recorded.Write(recordFile, r); err != nil {
+		return err
+	}
+	return os.WriteFile(pageFile, []byte(r.page()), 0o644)
+}

@@ -1,0 +1,181 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
+)
+
+var errFailed = errors.New("a step has failed; after a fix, run make evidence EVIDENCE=--replay")
+
+// runner continues the record of the repository in the working directory.
+type runner struct {
+	options
+	plan    func(commit string) []step
+	prepare string // a command that runs once in each clone
+	out     io.Writer
+
+	record *record
+	clone  *clone // nil until a step needs it
+}
+
+func (r *runner) run(ctx context.Context) error {
+	if err := r.open(); err != nil {
+		return err
+	}
+	if err := r.checkOptions(); err != nil {
+		return err
+	}
+	if !r.isList {
+		if err := r.runSteps(ctx); err != nil {
+			return err
+		}
+	}
+	for _, e := range r.record.Steps {
+		fmt.Fprintf(r.out, "%-14s %s\n", e.Name, e.describe())
+	}
+	fmt.Fprintln(r.out, r.record.summary())
+	if !r.isList && slices.ContainsFunc(r.record.Steps, (*entry).isOpen) {
+		return errFailed
+	}
+	return nil
+}
+
+// open reads the record. It starts a new one if there is none, or if that of another commit is
+// finished and no option refers to it.
+func (r *runner) open() error {
+	head, err := git("rev-parse", "HEAD")
+	if err != nil {
+		return err
+	}
+	err = recorded.Read(recordFile, &r.record)
+	if !r.isNew && !errors.Is(err, fs.ErrNotExist) {
+		isNamed := r.replay || r.isList || r.only != nil
+		if err != nil || isNamed || r.record.Commit == head || r.record.count(pending) > 0 {
+			return err
+		}
+	}
+	r.record = newRecord(head, r.plan(head))
+	return nil
+}
+
+func (r *runner) checkOptions() error {
+	for _, pattern := range slices.Concat(r.only, r.skip) {
+		if !slices.ContainsFunc(r.record.Steps, func(e *entry) bool { return e.matches(pattern) }) {
+			return fmt.Errorf("there is no step %q: --list prints their names", pattern)
+		}
+	}
+	if (r.skip == nil) != (r.why == "") {
+		return errors.New("--skip and --why need each other: the record gives the reason of a skip")
+	}
+	if r.isNew && r.replay {
+		return errors.New("--new would discard the failures that --replay needs")
+	}
+	return nil
+}
+
+func (e *entry) matches(pattern string) bool { return strings.HasPrefix(e.Name+"-", pattern+"-") }
+
+// wants reports whether this call runs a step. A first result is final unless it is a skip.
+func (r *runner) wants(e *entry) bool {
+	switch {
+	case slices.ContainsFunc(r.skip, e.matches):
+		return false
+	case r.only != nil && !slices.ContainsFunc(r.only, e.matches):
+		return false
+	case r.replay:
+		return e.isOpen()
+	}
+	return e.Outcome == pending || e.Outcome == skipped && r.only != nil
+}
+
+func (r *runner) runSteps(ctx context.Context) error {
+	for _, e := range r.record.Steps {
+		if e.Outcome == pending && slices.ContainsFunc(r.skip, e.matches) {
+			e.result = result{Outcome: skipped, Summary: r.why}
+		}
+	}
+	for i, e := range r.record.Steps {
+		if !r.wants(e) {
+			continue
+		}
+		if err := errors.Join(r.record.save(), r.openClone(ctx)); err != nil {
+			return err
+		}
+		fmt.Fprintf(r.out, "step %d of %d: %s\n", i+1, len(r.record.Steps), e.Name)
+		if err := r.runStep(ctx, e); err != nil {
+			return errors.Join(err, r.record.save())
+		}
+		fmt.Fprintf(r.out, "%s: %s\n", e.Name, e.describe())
+	}
+	return r.record.save()
+}
+
+func (r *runner) openClone(ctx context.Context) (err error) {
+	if r.clone != nil {
+		return nil
+	}
+	commit := r.record.Commit
+	if r.replay {
+		commit = "HEAD"
+	}
+	r.clone, err = newClone(ctx, r.work, commit, r.prepare, r.out)
+	return err
+}
+
+// runStep records a result. It returns an error only if the whole run must end.
+func (r *runner) runStep(ctx context.Context, e *entry) error {
+	steps := r.plan(r.record.Commit)
+	i := slices.IndexFunc(steps, func(s step) bool { return s.name == e.Name })
+	if i < 0 {
+		return fmt.Errorf("the record's step %s no longer exists: use --skip or --new", e.Name)
+	}
+	s := steps[i]
+	if s.needsIdle {
+		if err := awaitIdle(ctx, r.out); err != nil {
+			return err
+		}
+	}
+	measured, err := r.measure(ctx, s, e)
+	if err != nil {
+		return err
+	}
+	measured.Build, measured.Hardware = r.clone.commit[:8], recorded.Hardware()
+	measured.Date = time.Now().UTC().Format(time.DateOnly)
+	if r.replay {
+		e.Replay = &measured
+	} else {
+		e.result = measured
+	}
+	if s.writes == "" || measured.Outcome == skipped { // a skip would remove rows from the page
+		return nil
+	}
+	return r.clone.publish(ctx, s.writes)
+}
+
+// measure runs the step's command, or else each case that has failed.
+func (r *runner) measure(ctx context.Context, s step, e *entry) (result, error) {
+	if len(e.Failures) == 0 {
+		out, err := r.clone.run(ctx, s.name, e.Command)
+		return s.read(out), err
+	}
+	all := result{Outcome: passed}
+	for _, f := range e.Failures {
+		out, err := r.clone.run(ctx, s.name+"-"+f.Case, fmt.Sprintf(s.again, f.Case))
+		if err != nil {
+			return result{}, err
+		}
+		if one := s.read(out); one.Outcome != passed {
+			all.Outcome, all.Failures = failed, append(all.Failures, failure{f.Case, one.Summary})
+		}
+	}
+	all.Summary = fmt.Sprintf("%d of %d cases pass", len(e.Failures)-len(all.Failures), len(e.Failures))
+	return all, nil
+}

@@ -1,0 +1,113 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+)
+
+func shell(t *testing.T, command string) string {
+	t.Helper()
+	out, err := exec.Command("sh", "-ec", command).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", command, err, out)
+	}
+	return string(out)
+}
+
+// commit makes a commit whose file "version" has the text.
+func commit(t *testing.T, version string) {
+	shell(t, "echo "+version+" >version; git add version; "+
+		"git -c user.name=a -c user.email=a@example.com -c commit.gpgsign=false commit -qm a")
+}
+
+// inRepository returns a function that runs the steps in a new repository, and gives their results.
+func inRepository(t *testing.T, steps ...step) func(context.Context, options) (string, error) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip(err)
+	}
+	t.Chdir(t.TempDir())
+	t.Setenv("SHARED", t.TempDir())
+	shell(t, "git init -q; mkdir -p docs/records")
+	commit(t, "old")
+	return func(ctx context.Context, o options) (string, error) {
+		o.work = t.TempDir() // as on another machine
+		r := runner{options: o, plan: func(string) []step { return steps }, out: io.Discard}
+		err := r.run(ctx)
+		page, _ := os.ReadFile(pageFile)
+		return string(page), err
+	}
+}
+
+func expect(t *testing.T, page string, err, wantErr error, parts ...string) {
+	t.Helper()
+	if !errors.Is(err, wantErr) {
+		t.Errorf("got the error %v, want %v", err, wantErr)
+	}
+	for _, part := range parts {
+		if !strings.Contains(page, part) {
+			t.Errorf("%q is missing in\n%s", part, page)
+		}
+	}
+}
+
+func TestAnInterruptedRunContinuesOnItsCommit(t *testing.T) {
+	anyLine := readLines(`(.+)`)
+	run := inRepository(t,
+		step{name: "a", read: anyLine, command: `printf x >>"$SHARED/a"; cat "$SHARED/a"`},
+		step{name: "b", read: anyLine, command: `mkdir "$SHARED/b" && sleep 600; cat version`})
+	ctx, interrupt := context.WithCancel(t.Context())
+	go func() {
+		for range time.Tick(10 * time.Millisecond) {
+			if _, err := os.Stat(os.Getenv("SHARED") + "/b"); err == nil || ctx.Err() != nil {
+				interrupt()
+				return
+			}
+		}
+	}()
+	page, err := run(ctx, options{})
+	expect(t, page, err, context.Canceled, "| a | passed: x |", "| b | not run yet |")
+	commit(t, "new")
+	page, err = run(t.Context(), options{})
+	expect(t, page, err, nil, "| a | passed: x |", "| b | passed: old |")
+	page, err = run(t.Context(), options{})
+	expect(t, page, err, nil, "| a | passed: xx |", "| b | passed: new |")
+}
+
+func TestAFailureStaysOnRecordNextToItsReplay(t *testing.T) {
+	run := inRepository(t,
+		step{name: "whole", read: readLog, command: "grep new version"},
+		step{name: "seeds-1", read: readSeeds,
+			command: `echo '{"seeds":9,"passed":8,"failures":[{"seed":7,"reason":"a|b"}]}'; false`,
+			again:   `echo '{"seeds":1}'; test %s = 7 && grep -q new version`})
+	page, err := run(t.Context(), options{})
+	expect(t, page, err, errFailed, "0 passed, 2 failed", `- seeds-1, 7: a\|b`)
+	page, err = run(t.Context(), options{replay: true})
+	expect(t, page, err, errFailed, "failed: 0 of 1 cases pass")
+	commit(t, "new")
+	page, err = run(t.Context(), options{replay: true})
+	expect(t, page, err, nil, "0 passed, 2 failed", "passed: 1 of 1 cases pass",
+		"| whole | failed: exit status 1. The replay on "+shell(t, "git rev-parse HEAD")[:8]+" passed")
+}
+
+func TestSkipsAreRecordedAndCanBeMadeUpFor(t *testing.T) {
+	run := inRepository(t,
+		step{name: "a", read: readLog, command: "echo 'x: skipped, it needs root' >&2"},
+		step{name: "b-1", read: readLog, command: "echo 42 >figure", writes: "figure"})
+	shell(t, `printf 'pages:\n\tcp figure page\n' >Makefile`)
+	for _, o := range []options{{skip: []string{"b"}}, {only: []string{"c"}}} {
+		if page, err := run(t.Context(), o); err == nil || page != "" {
+			t.Errorf("%+v was accepted", o)
+		}
+	}
+	page, err := run(t.Context(), options{skip: []string{"b"}, why: "too long"})
+	expect(t, page, err, nil, "| a | skipped: x: skipped, it needs root", "| b-1 | skipped: too long")
+	page, err = run(t.Context(), options{only: []string{"b"}})
+	expect(t, page, err, nil, "| a | skipped", "| b-1 | passed")
+	expect(t, shell(t, "cat page"), nil, nil, "42")
+}
