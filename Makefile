@@ -14,21 +14,81 @@ run: ## fuzz 2,000 seeds in the simulator
 serve: ## run one broker on 127.0.0.1:9092, its data in ./lockstep-data
 	$(GO) run ./cmd/lockstepd
 
+# go test reports packages in their order, so a slow one hides the progress of all later ones.
+TOOL = $(GO) tool -modfile=scripts/tools.mod
+GOTEST = $(TOOL) gotestsum --format-hide-empty-pkg --raw-command -- $(GO) test -json
+
+.PHONY: quick
+quick: ## the core's unit tests, the golden traces and 100 seeds; within a minute on a warm cache
+	$(GO) test -short -vet=off -skip EveryAPIHasBoundedCost ./core/... ./sim/script
+	$(GO) run ./cmd/lockstep fuzz --seeds 100
+
 .PHONY: test
 test: ## the tests of the simulator and the broker; Go and make are enough
-	$(GO) test -skip EveryAPIHasBoundedCost $$($(GO) list ./... | grep -v '/sim/mutant$$')
+	$(GOTEST) -skip EveryAPIHasBoundedCost $$($(GO) list ./... | grep -v '/sim/mutant$$')
+
+# In the order in which .ci/run starts them: the longest first.
+CHECKS = page-test test mutants-test reach interop-test determinism lint clients-test modes \
+	tiered-test bench-test fuzz-short cost-test apidiff alerts-test
+
+.PHONY: checks
+checks: ## print the targets that .ci/run and the forge's workflow run
+	@echo $(CHECKS)
 
 .PHONY: test-more
-test-more: ## the tests that need further builds: other modules, fuzz targets, -race, WebAssembly, mutants
-	$(GO) vet ./...
-	$(GO) test ./core/api -run EveryAPIHasBoundedCost # builds a core that counts its steps
-	cd bench && $(GO) vet ./... && $(GO) test ./...
-	cd interop && $(GO) vet ./... && $(GO) test -parallel 4 ./... # clients mostly wait
+test-more: vet cost-test bench-test interop-test fuzz-short determinism mutants-test ## the next seven targets, which need further builds
+
+.PHONY: vet
+vet: ## gofmt, and go vet in all modules
+	@! git ls-files -co --exclude-standard '*.go' | xargs gofmt -l | sed 's/^/not formatted: /' | grep .
+	for module in . bench interop; do $(GO) -C $$module vet ./... || exit; done
+
+.PHONY: cost-test
+cost-test: ## every API has a bounded cost, in a core that counts its steps
+	$(GO) test ./core/api -run EveryAPIHasBoundedCost
+
+.PHONY: bench-test
+bench-test: ## the tests of the benchmarks
+	cd bench && $(GO) test ./...
+
+.PHONY: interop-test
+interop-test: ## Go clients on real nodes, and rolling upgrades from each release
+	cd interop && $(GO) test -parallel 4 ./... # clients mostly wait
+
+.PHONY: fuzz-short
+fuzz-short: ## a thousand inputs for each fuzz target
 	GO=$(GO) scripts/fuzz-short
-	$(GO) run ./cmd/lockstep fuzz --seeds 200 --twice
+
+.PHONY: determinism
+determinism: race ## a seed has one digest, also with the race detector and as WebAssembly
 	GO=$(GO) scripts/digests
+
+.PHONY: mutants-test
+mutants-test: mutants-replay ## the tests of mutation testing itself
 	$(GO) run ./cmd/lockstep mutants K01 K06 M16 --seeds 40
 	$(GO) test -timeout 30m ./sim/mutant -compare K01,M16
+
+.PHONY: race
+race: ## the race detector on the daemon's packages that have goroutines
+	@if [ "$$($(GO) env CGO_ENABLED)" = 1 ] && command -v gcc >/dev/null; then \
+		$(GO) test -race ./network/... ./disk/... ./scheduler/... ./internal/base/budget \
+			./cmd/lockstepd/internal/daemon ./cmd/lockstepd/internal/tokens; \
+	else echo "-race: skipped, it needs cgo and a C compiler"; fi
+
+.PHONY: evidence
+evidence: ## run every long check on one commit, and write docs/evidence.md; resumes after an interruption
+	$(GO) run ./internal/dev/evidence $(EVIDENCE)
+
+.PHONY: pages
+pages: ## render the measured pages of the manual from docs/records
+	$(GO) test -count=1 ./internal/dev/evidence -run PageMatchesItsRecord -update
+	cd bench && $(GO) test -count=1 . -run PageMatchesItsRecord -update
+	cd interop && $(GO) test -count=1 . ./scoreboard -run PageMatchesItsRecord -update
+
+.PHONY: chaos
+chaos: ## five real nodes under random faults for 20 minutes, or CHAOS="--for 5m"; needs Linux and nftables
+	-@scripts/need nft nftables && scripts/need ip iproute2
+	cd interop && $(GO) run ./chaos $(CHAOS)
 
 .PHONY: reach
 reach: ## fail if 2,000 default seeds cover too little of the core, or miss a feature, API or checker
@@ -37,7 +97,7 @@ reach: ## fail if 2,000 default seeds cover too little of the core, or miss a fe
 .PHONY: modes
 modes: ## run every mode of fuzz, and the tests with the expensive invariants enabled
 	$(GO) test -tags invariants ./sim/cli -run EveryModeOfFuzz -mode-seeds 36
-	$(GO) test -tags invariants $$(grep -rl --include='*.go' 'invariant\.Costly' . | sed 's,/[^/]*$$,,' | sort -u)
+	$(GO) test -tags invariants $$(grep -rl --include='*.go' --exclude-dir=node_modules 'invariant\.Costly' . | sed 's,/[^/]*$$,,' | sort -u)
 
 .PHONY: mutants
 mutants: ## build each bug of the mutant suite into the core and check that the simulator finds it
@@ -64,7 +124,7 @@ explore: ## run every combination of FAULTS=2 faults in the six scenes; resumes 
 	$(GO) build -o $(RECORD)/explore ./cmd/lockstep
 	build=$$(cksum <$(RECORD)/explore | cut -d' ' -f1); \
 	for scene in $$($(RECORD)/explore explore --list | cut -d' ' -f1); do \
-		$(RECORD)/explore explore $$scene --faults $(FAULTS) --state $(RECORD)/$$scene-$$build.json || exit; done
+		$(RECORD)/explore explore $$scene --faults $(FAULTS) $(EXPLORE) --state $(RECORD)/$$scene-$$build.json || exit; done
 
 .PHONY: explore-compare
 explore-compare: ## give explore and default seeds the same CPU time for each of MUTANTS="M20 X01 ..."
@@ -109,12 +169,12 @@ OUTAGES ?= 20
 
 .PHONY: scoreboard
 scoreboard: ## run client libraries through the same OUTAGES=20 and write docs/clients.md; resumes after an interruption
-	cd interop && $(GO) run . --scoreboard --outages $(OUTAGES) --doc ../docs/clients.md
+	cd interop && $(GO) run . --scoreboard --outages $(OUTAGES) --doc ../docs/clients.md \
+		--record ../docs/records/clients.json
 
 .PHONY: compatibility
 compatibility: ## run interop and differential and write docs/COMPATIBILITY.md
-	mkdir -p docs
-	cd interop && $(GO) run . --doc ../docs/COMPATIBILITY.md
+	cd interop && $(GO) run . --doc ../docs/COMPATIBILITY.md --record ../docs/records/compatibility.json
 
 .PHONY: play
 play: ## the web UI: a cluster in your browser, on loopback; needs Node.js
@@ -131,6 +191,7 @@ screenshot: ## regenerate the README's picture of the web UI, docs/images/web-ui
 
 .PHONY: page-test
 page-test: page ## type-check, lint and test the web UI in Chromium, which is installed if you are root on Debian
+	@git diff --quiet page/report/page.html || echo "page/report/page.html was older than its sources: commit it"
 	cd page && npm run check && CHROMIUM=$$(../scripts/browser) npm test
 
 .PHONY: bench
@@ -196,7 +257,8 @@ alerts-test: ## test the alert rules with promtool, which is downloaded on Debia
 	scripts/alerts-test
 
 .PHONY: lint
-lint: ## staticcheck, which is downloaded, on files that are newer than the linter
+lint: vet ## also staticcheck on files that are newer than it, and actionlint; both are downloaded
+	$(TOOL) actionlint
 	GO=$(GO) scripts/lint
 
 .PHONY: apidiff

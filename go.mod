@@ -2,6 +2,8 @@ module github.com/lockstep/lockstep
 
 go 1.26.0
 
+ignore node_modules
+
 require (
 	github.com/MicahParks/jwkset v0.12.0
 	github.com/benbjohnson/clock v1.3.5

@@ -1,11 +1,18 @@
 package main
 
 import (
+	_ "embed"
 	"encoding/ascii85"
 	"os"
 	"path/filepath"
 	"strings"
 )
+
+// Inlining adds to the download, so only the runtime and the simulator's inner loop keep it.
+// scripts/digests uses these flags too, and so the same compiled packages.
+//
+//go:embed gcflags.txt
+var gcflags string
 
 // program is a WebAssembly module that the page's workers run.
 type program struct {
@@ -18,12 +25,7 @@ type program struct {
 // that only a lab loads the interpreter.
 func programs() []program {
 	return []program{
-		// Inlining adds to the download, so only the runtime and the simulator's inner loop keep it.
-		{name: "simulator", source: "./wasm", flags: []string{
-			"-tags=webui", "-gcflags=all=-l",
-			"-gcflags=runtime=", "-gcflags=internal/...=", "-gcflags=math/...=",
-			"-gcflags=github.com/lockstep/lockstep/scheduler/...=",
-		}},
+		{name: "simulator", source: "./wasm", flags: append(strings.Fields(gcflags), "-tags=webui")},
 		{name: "interpreter", source: "./wasm/interpreter"},
 	}
 }

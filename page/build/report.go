@@ -25,11 +25,11 @@ func report() error {
 		"SCRIPT",
 		inScript(read("out/report.js")),
 	)
-	return os.WriteFile(
-		filepath.Join("report", "page.html"),
-		[]byte(fill.Replace(string(page))),
-		0o644,
-	)
+	// Another build may embed the page at this moment.
+	if err := os.WriteFile("out/report.new", []byte(fill.Replace(string(page))), 0o644); err != nil {
+		return err
+	}
+	return os.Rename("out/report.new", filepath.Join("report", "page.html"))
 }
 
 // read is a file that was written just now.

@@ -1,0 +1,19 @@
+name: Tools
+description: Installs the languages and programs that the checks need.
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-go@v5
+      with:
+        go-version: "1.26"
+        cache: false # each job has its own builds, and so its own cache
+    - uses: actions/setup-node@v4
+      with:
+        node-version: 20
+    - uses: actions/setup-java@v4
+      with:
+        distribution: temurin
+        java-version: 17
+    - uses: mamba-org/setup-micromamba@v2
+    - run: sudo apt-get update -qq && sudo apt-get install -y -qq kcat maven python3-venv
+      shell: bash
