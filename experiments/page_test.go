@@ -93,24 +93,20 @@ Elections follow the rule of Apache Kafka. '--election-rule most-complete' selec
 
 ## All experiments
 
-Each experiment names a [mutant](mutants.md), a planted bug. With that bug in the core, the
+Each experiment names a [mutant](campaigns.md#the-mutant-suite), a planted bug. With that bug in the core, the
 experiment must exit with 1. 'make experiments' checks that.
-
-| Name | Question | Statements | Mutant |
-|---|---|---|---|
 `
 
 func page() string {
 	var b strings.Builder
 	b.WriteString(strings.ReplaceAll(pageHead, "'", "`"))
-	fmt.Fprintf(&b, "| `availability` | %s | A table of 28 configurations. | |\n", availability.Doc)
+	fmt.Fprintf(&b, "\n### `availability`\n\n%s It compares 28 configurations, and has no mutant.\n",
+		availability.Doc)
 	for _, e := range All() {
-		var shape []string
+		fmt.Fprintf(&b, "\n### `%s`\n\n%s (Mutant %s.)\n\n", e.Name, e.Question, e.Mutant)
 		for _, c := range e.Shape {
-			shape = append(shape, c.Text)
+			fmt.Fprintf(&b, "- %s\n", c.Text)
 		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", e.Name, e.Question, strings.Join(shape, " "),
-			e.Mutant)
 	}
 	return b.String()
 }
