@@ -46,17 +46,17 @@ func TestDocsListEveryChecker(t *testing.T) {
 	var tables strings.Builder
 	rows := judge.Rows()
 	for _, family := range judge.Families() {
-		fmt.Fprintf(&tables, "\n\n### %s\n\n| Invariant | Id | Promises | What it compares |\n"+
-			"|---|---|---|---|", family.Name)
+		fmt.Fprintf(&tables, "\n\n### %s\n\n| Id | Guarantee | Promises |\n|---|---|---|",
+			family.Name)
 		for _, id := range family.Checkers {
 			c := rows[id]
 			if c.Name == "" || c.Title == "" || c.Promises == "" || c.Compares == "" {
 				t.Errorf("incomplete row in the table of checkers: %+v", c)
 			}
-			fmt.Fprintf(&tables, "\n| %s | %s | %s | %s |", c.Title, c.Name, c.Promises, c.Compares)
+			fmt.Fprintf(&tables, "\n| %s | %s | %s |", c.Name, c.Title, c.Promises)
 		}
 	}
-	requireGenerated(t, "checkers.md", "prints the same rows.", "\n\n## ", tables.String())
+	requireGenerated(t, "checkers.md", "what each checker compares.", "\n\n## ", tables.String())
 }
 
 func TestDocsListEveryPromise(t *testing.T) {
