@@ -6,6 +6,30 @@
 //
 // scheduler/virtual drives many loops from one seeded queue; scheduler/wall drives one loop from
 // the real clock.
+//
+// # Callbacks
+//
+// A function that has to wait takes a last argument named done.
+//
+//   - Unlike a seam, a function of the core may call done before it returns, if its comment says
+//     so. Produce and Fetch do.
+//   - Callbacks come in any order that the seam allows: two writes in flight, or two pieces of work
+//     off the loop, may complete in either order. Frames of one connection keep theirs. The
+//     simulator draws the order from the seed, so code that relies on more fails in some seed.
+//   - A callback first compares what it captured (leader epoch, log, connection) with the current
+//     state. The broker may have stopped leading meanwhile.
+//   - Work off the loop gets bytes and returns values. It never touches a broker's state.
+//   - A failed fsync takes the log directory offline. The file is never retried.
+//
+// # Buffers
+//
+//   - The bytes of a received network.Frame belong to the network. Code that keeps them after the
+//     callback calls Retain, and later Release.
+//   - A frame counts against the memory budget until Settle or its last Release. A cache holds it
+//     with Pin, and counts it itself.
+//   - A buffer that was given to a disk or a connection is not touched until done has run.
+//   - A disk.Region lets the daemon send a file's bytes without reading them. It may cover only
+//     records below the high watermark, which no longer change.
 package scheduler
 
 import "time"

@@ -3,6 +3,8 @@
 //
 // The simulation is one loop. Goroutines of the connections only hand over what clients send, and
 // take what they are answered. So the run is recorded, and a replay is the same run.
+//
+// Brokers have a separate listener for these clients, which is advertised at the real ports.
 package serve
 
 import (

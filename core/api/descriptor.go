@@ -8,6 +8,10 @@ import (
 )
 
 // descriptor is all that the server knows of one API. The API's own file makes it.
+//
+// A handler is a method of call that reads k.req.Body and ends in k.reply. It waits for the node's
+// state with k.park, and walks large arrays with k.pace, as 61_describe_producers.go does; in the
+// controller a plan does that. A starting node defers an API without atStart.
 type descriptor struct {
 	handle func(*call)
 	// controller is set for an API that the active controller serves; see byController.

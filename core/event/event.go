@@ -1,5 +1,8 @@
 // Package event is what happened inside a broker, as typed values with one stable text form. The
 // simulator's digest, traces and checkers are built on it; the daemon logs some of it.
+//
+// A value that a checker needs belongs in a typed field, not in Note. A coordinator emits an event
+// after it has appended the change, never in Replay; see core/txn/events.go.
 package event
 
 import (

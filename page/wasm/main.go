@@ -2,6 +2,9 @@
 
 // Command wasm is the simulator for the page: functions that take a schedule, and give what its run
 // shows.
+//
+// The functions come from page/recording. A component calls one with helper.value.ask("outcome",
+// schedule), and reads the state of the UI from the signals of page/src/state.ts.
 package main
 
 import (

@@ -4,6 +4,10 @@
 // History, Groups and Shares see what clients saw. None of them has an effect on the run. This
 // package only connects them: the model is in sim/internal/logmodel, each family of checkers is a
 // package in sim/internal/checkers, and their ledger is in sim/internal/judge.
+//
+// A new family needs a place in sim/rooms_test.go. It starts in state.go, or in sim/run/builtin.go
+// if it needs the run's clients or faults. A checker's test builds a history step by step: it
+// starts from cluster(t, safe), and ends in f.fires or f.silent.
 package check
 
 import (

@@ -8,6 +8,11 @@ import (
 )
 
 // blow is how a kind of fault strikes.
+//
+// Its method claims the resources that no other fault may touch meanwhile, sets s.did to whether
+// anything changed, and sets s.undo to the function that ends the fault. A fault with several steps
+// of an operator is a method of procedure, wrapped in asProcedure. Other faults leave the nodes
+// that it has stopped alone.
 type blow struct {
 	begin begin
 	watch func(c *Chaos, s *Strike, n *cluster.Node, now scheduler.Instant) // judges now and then while the fault lasts; may be nil

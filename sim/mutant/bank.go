@@ -5,6 +5,24 @@
 // Source (where the bug is documented), Tier, Checkers (which properties are to notice), Faults (what a
 // schedule needs), With if all its seeds are to have certain kinds of fault (see lockstep fuzz --with), Share: true if they are to have a share group, and, in plain words, what goes wrong. No switch of the code under test knows of
 // mutants: a mutant is built with go build -overlay.
+//
+// The header "Run: NAME" gives each seed the flag --NAME of lockstep fuzz. With --default-seeds,
+// With, Share and Run apply only after default seeds have missed the mutant.
+//
+// A bug that an assertion of the core stops counts as found, but tests no checker. So the patch
+// should remove that assertion too.
+//
+// Patches that change function bodies share one build, in which LOCKSTEP_MUTANT selects the mutant.
+// A run there has the same digest as in a build with only that patch. Such a patch may also add
+// imports, declarations, and unexported fields and methods. A patch that changes a constant, a
+// table or a signature needs its own build, and cannot be of tier A.
+//
+// The score of a stored schedule (the column "of 5") is optimistic, because the same five seed
+// values chose the schedule. After a miss, removed code counts the seeds that passed its place.
+//
+// Y01 to Y20 are 19 bugs from the history of Kafka's tiered storage, and the later ones break rules
+// of this design. KAFKA-15388 has no mutant: it needs a gap at the end of a segment, which only
+// Kafka's cleaner leaves.
 package mutant
 
 import (

@@ -63,6 +63,8 @@ type changesSearch struct {
 
 // FuzzChanges builds the working tree with probes at its changed lines, and runs seeds until one
 // fails. It prefers the kinds of seed that run those lines.
+//
+// A fifth of the time goes equally to all kinds. The rest favors the lines that run rarely.
 func (w *Workshop) FuzzChanges(ctx context.Context, o ChangesOptions) (*Changes, error) {
 	s := &changesSearch{ChangesOptions: o, workshop: w, next: o.From}
 	result := &Changes{Outside: []string{}}

@@ -37,6 +37,11 @@ type Variant struct {
 }
 
 // Draw is the schedule of a seed.
+//
+// Large seeds draw every feature; a field of the variant only gives one to all seeds.
+// property.Schedule draws them too, and shrinking turns them off. In some seeds clients behave
+// unusually: group members die permanently, requests have several partitions, consumers send extra
+// ListOffsets requests, and members commit outside of an open transaction.
 func (v Variant) Draw(seed uint64) *Schedule {
 	switch kind := v.KindOf(seed); kind.family {
 	case smallFamily:

@@ -5,6 +5,9 @@
 // never used a feature, never sent an API version, or never reached a comparison of a checker,
 // and if the availability bounds applied in too few seeds.
 // Run it with "make reach".
+//
+// The coverage includes the code of the costly invariants. REACH='-uncovered FILE' lists the
+// functions with uncovered statements.
 package main
 
 import (

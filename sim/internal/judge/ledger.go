@@ -8,6 +8,14 @@
 //	}
 //
 // So every violation is a counted comparison, and every waiver is on record with its checker.
+//
+// Fail takes the promise, the first cause, and a sentence that names the record and the broker.
+// "make reach" fails if no seed reaches a call of Compare. A checker passes over a comparison only
+// with Waives, and tests require of each waiver:
+//
+//   - a row in excuses.go or exemptions.go, with its checkers and its scope;
+//   - a schedule in sim/testdata/excuses that needs it, which "lockstep fuzz --strict NAME" finds;
+//   - a sentence in the limits of a promise (promises.go), if a client can notice it.
 package judge
 
 import (

@@ -1,9 +1,13 @@
-// Package availability has the checkers A1 to A13: the cluster reacts to a fault within the bounds
+// Package availability has the checkers A1 to A17: the cluster reacts to a fault within the bounds
 // of its configuration, and then does nothing more.
 //
 // A reaction has steps: the quorum elects a controller, the controller fences the dead broker and
 // elects leaders, the ISRs shrink, and clients are served again. Each bound counts from when the
 // steps before it were seen to be complete, so a late step is reported as itself.
+//
+// The bounds read the nodes' configuration and the current metadata, so they also hold after an
+// operator's change. After the recovery, a seed runs without a load for a heartbeat interval and 4
+// s, so that the cluster becomes calm again.
 package availability
 
 import (
@@ -46,7 +50,7 @@ type Model interface {
 	BuggifyHits(site buggify.Site) uint64
 }
 
-// Checker runs A1 to A13 in one run.
+// Checker runs A1 to A17 in one run.
 type Checker struct {
 	Setting
 	on      bool // from the start of the main phase

@@ -1,6 +1,10 @@
 // Package coordinators follows the committed records of the coordinators' internal topics. It
 // checks those of groups (I28) and share-partitions (I29), a coordinator's state (I30), and a group
 // coordinator's responses (I31).
+//
+// After a loss that the configuration allows, the checkers continue from the remaining records.
+// They excuse only the commits, assignments, share group offsets and dead letters that the loss
+// concerns.
 package coordinators
 
 import (

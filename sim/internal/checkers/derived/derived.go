@@ -1,5 +1,8 @@
 // Package derived compares indexes (I25), producer state (I26) and the metadata image (I27) with
 // independent rebuilds.
+//
+// If a comparison reads only a part of a log, or compaction has rewritten it, the checkers compare
+// only what the remaining batches determine.
 package derived
 
 import (

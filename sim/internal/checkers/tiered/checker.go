@@ -1,5 +1,13 @@
 // Package tiered checks tiered storage: local deletions (I39), copies (I40), remote deletions
 // (I41), fetches (I42), the work of a healthy cluster (I43), and elections (I49).
+//
+// The checkers follow the committed records of __remote_log_metadata and each change of the bucket.
+// The model of a replica has the batches of both tiers. So I4, I7 and I8 compare a follower that
+// starts after a remote segment with the whole log, and I14 counts each byte once.
+//
+// After the heal, every consumer reads all partitions again from the log start, and the cluster
+// must finish its copies and deletions. I43 needs a task interval of at most an eighth of the time
+// to settle, and checks local retention only if retention.check is that short too.
 package tiered
 
 import (
