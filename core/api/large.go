@@ -6,6 +6,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// A large request takes many turns of the loop. This work still takes one turn, however long:
+//
+//   - writing or applying one metadata batch, such as that of 10,000 new or deleted topics;
+//   - one element with a huge array, such as one resource's configs or a member's subscription;
+//   - Produce, Fetch, FindCoordinator, LeaveGroup, WriteTxnMarkers, AlterPartition,
+//     AlterPartitionReassignments, DeleteAcls, DescribeLogDirs, DescribeTopicPartitions,
+//     DeleteShareGroupOffsets, ElectLeaders and AlterClientQuotas;
+//   - the second check of the accepted elements, if the controller has written meanwhile;
+//   - building a response that lists all topics or groups.
+
 // bytesPerStep converts Request.Cost, which has at least so much for each element, into steps.
 const bytesPerStep = 256
 

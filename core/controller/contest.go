@@ -9,6 +9,9 @@ import (
 )
 
 // contest decides an election by logs. It is a pure function of its fields.
+//
+// A former member of the ELR that returned, and went down again before it reported, is awaited only
+// until the timeout. KIP-966's balanced recovery would wait for it without a limit.
 type contest struct {
 	candidates []candidate // all replicas, the preferred one first
 	lastLeader int32       // none if it is unknown, or has lost its log directory

@@ -10,4 +10,19 @@
 // tree in time and memory; they reach their files when the segment is rolled or the log closed.
 //
 // Files have Kafka's names and formats, to the byte.
+//
+// # Limits of validation
+//
+// The CRC covers neither offsets nor leader epochs, and SegmentCheck cannot always make up for it:
+//
+//   - Recovery misses a wrong epoch in the last batch, an epoch that equals a neighbour's, and a
+//     wrong offset in a last batch of version 0 or 1.
+//   - It misses a wrong offset in the last batch of a compacted log, if the broker crashed before
+//     it checkpointed that batch's high watermark. It may then also take a gap for a flipped bit.
+//   - A new epoch reaches leader-epoch-checkpoint seconds after its first batch. After a crash in
+//     that time, a lowered epoch in the second batch sets the first one aside too.
+//   - lockstepd verify finds a raised epoch in a log's last batch only after a clean shutdown.
+//   - Any topic may have been compacted once, so a deleted or emptied segment counts as a gap.
+//   - A follower accepts a wrong offset in a response's only batch, so leaders validate what they
+//     read from disk for it. Apache Kafka's leaders and older releases do not.
 package storage

@@ -14,6 +14,8 @@ const Minimum = 64 << 20
 //
 // The shares, the caches and the connections add up to less than HeapLimit. What they do not use
 // is for the state of partitions, groups and metadata, for compaction, and for garbage.
+// It also covers decompression, responses from leaders, TLS state, and up to 7 MiB of buffers in
+// the object store's client.
 type Budget struct {
 	Total int64
 

@@ -1,5 +1,10 @@
 // Package takeover decides whether a node can run on its configuration and its log directories
 // without losing data that depends on something which Lockstep lacks. It only reads.
+//
+// Unknown data need not block a start. Snapshots keep metadata records of unknown types and unknown
+// configuration keys. Compaction keeps unknown control records, and treats unknown coordinator
+// records like any other key. Coordinators skip records of unknown types or versions, and snapshots
+// drop unknown tagged fields, but Kafka introduces those with a feature level, which does block.
 package takeover
 
 import (
