@@ -8,8 +8,8 @@ import (
 
 func TestGoExamplesAreTestedCode(t *testing.T) {
 	for page, test := range map[string]string{
-		"README.md":      "kafkatest/example_test.go",
-		"docs/go-api.md": "serve/example_test.go",
+		"docs/testing.md": "kafkatest/example_test.go",
+		"docs/go-api.md":  "serve/example_test.go",
 	} {
 		_, code, found := strings.Cut(read(t, page), "```go\n")
 		if !found {

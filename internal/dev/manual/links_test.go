@@ -71,7 +71,7 @@ func brokenLinks(files fs.FS, name, page string) (broken []string) {
 }
 
 func TestEveryLinkHasItsTarget(t *testing.T) {
-	for _, name := range append(docsPages(t), "README.md") {
+	for _, name := range append(docsPages(t), "README.md", "CONTRIBUTING.md") {
 		for _, target := range brokenLinks(os.DirFS(root), name, read(t, name)) {
 			t.Errorf("%s: broken link %s", name, target)
 		}

@@ -7,8 +7,6 @@ import (
 	"testing"
 )
 
-var number = regexp.MustCompile(`\d[\d,.]*`)
-
 // step is a command of the README, and the lines that it shows below the command.
 type step struct {
 	command string
@@ -71,9 +69,6 @@ func TestReadmeCommandsWork(t *testing.T) {
 			expected := make([]string, len(step.output))
 			for i, line := range step.output {
 				expected[i] = s.ports.Replace(line)
-				if step.command == "make run" { // fewer seeds give other counts
-					expected[i] = number.ReplaceAllString(line, "…")
-				}
 			}
 			output := s.run(t, step.command)
 			if line := missingLine(output, expected); line != "" {
@@ -86,7 +81,7 @@ func TestReadmeCommandsWork(t *testing.T) {
 func TestMakeTargetsOfTheManualExist(t *testing.T) {
 	mention := regexp.MustCompile("(?:`|\\$ )make ([a-z-]+)")
 	makefile := read(t, "Makefile")
-	for _, name := range append(docsPages(t), "README.md") {
+	for _, name := range append(docsPages(t), "README.md", "CONTRIBUTING.md") {
 		for _, m := range mention.FindAllStringSubmatch(read(t, name), -1) {
 			if !strings.Contains(makefile, "\n"+m[1]+":") {
 				t.Errorf("%s: the Makefile has no target %s", name, m[1])

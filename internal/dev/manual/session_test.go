@@ -73,10 +73,10 @@ func (s *session) run(t *testing.T, command string) string {
 		return s.startDaemon(t, strings.Fields(command)[1:])
 	case strings.HasPrefix(command, "lockstep experiment "):
 		return s.shell(t, command+" --seeds 2", 0)
-	case strings.HasPrefix(command, "lockstep explain "):
+	case strings.HasPrefix(command, "lockstep explain "), strings.Contains(command, " --strict "):
 		return s.shell(t, command, 1) // a violation
 	case strings.Contains(command, "kcat "):
-		if _, err := exec.LookPath("kcat"); err != nil {
+		if _, err := exec.LookPath("kcat"); err != nil && os.Getenv("CI") == "" {
 			t.Skip("kcat is not installed")
 		}
 	}
