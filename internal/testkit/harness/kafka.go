@@ -1,0 +1,41 @@
+package harness
+
+import (
+	"cmp"
+	"context"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// SmallJVM is the options of a JVM that starts quickly and fits next to several others.
+const SmallJVM = "-Xmx300m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"
+
+// Kafka is an installation of Apache Kafka.
+type Kafka struct {
+	Lib      string // the directory of its jars, as scripts/kafka-jars prints it
+	JVM      string // options for java, separated by spaces; empty means SmallJVM
+	LogLevel string // such as "warn"; empty means "info"
+}
+
+// Tool returns the Command that runs a class of the jars, or a source file that uses them.
+func (k Kafka) Tool(ctx context.Context, class string, args ...string) *exec.Cmd {
+	options := strings.Fields(cmp.Or(k.JVM, SmallJVM))
+	if k.LogLevel != "" {
+		options = append(options, "-Dorg.slf4j.simpleLogger.defaultLogLevel="+k.LogLevel)
+	}
+	classes := []string{"-cp", filepath.Join(k.Lib, "*"), class}
+	return Command(ctx, "java", slices.Concat(options, classes, args)...)
+}
+
+// Format runs kafka-storage format for a server.properties, with options such as --standalone.
+func (k Kafka) Format(ctx context.Context, properties, clusterID string, options ...string) error {
+	args := append([]string{"format", "-t", clusterID, "-c", properties}, options...)
+	return Run(k.Tool(ctx, "kafka.tools.StorageTool", args...))
+}
+
+// Start starts a formatted node, which is killed when ctx ends. The node does not listen yet.
+func (k Kafka) Start(ctx context.Context, properties, logFile string) (*Process, error) {
+	return Start(k.Tool(ctx, "kafka.Kafka", properties), logFile)
+}
