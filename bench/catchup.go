@@ -88,7 +88,7 @@ func (n *node) checkServedFromStore(ctx context.Context, bytes int64) error {
 }
 
 func (t *trial) restartTiered(ctx context.Context, n *node) error {
-	if err := n.shutDown(ctx); err != nil {
+	if err := n.Stop(ctx); err != nil {
 		return err
 	}
 	if _, err := t.restart(ctx, n); err != nil {

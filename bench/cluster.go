@@ -12,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // cluster is the nodes of one server. Each is a process, and both broker and controller.
@@ -55,10 +57,12 @@ func (c *cluster) configure(nodes int, settings []string) error {
 	for id := int32(1); id <= int32(nodes); id++ {
 		n := &node{server: c.server, id: id, dir: filepath.Join(c.dir, fmt.Sprint(id))}
 		c.nodes = append(c.nodes, n)
-		err := freeAddrs(&n.addr, &n.secureAddr, &n.controllerAddr, &n.httpAddr)
+		port, err := harness.Ports(nodePorts)
 		if err = errors.Join(err, os.Mkdir(n.dir, 0o755)); err != nil {
 			return err
 		}
+		n.firstPort, n.addr, n.secureAddr = port, harness.Addr(port), harness.Addr(port+1)
+		n.controllerAddr, n.httpAddr = harness.Addr(port+2), harness.Addr(port+3)
 	}
 	if err := writeCertificate(c.certificateFile()); err != nil {
 		return err
@@ -147,7 +151,8 @@ func (c *cluster) onEach(f func(*node) error) error {
 // stop kills the nodes and deletes their data.
 func (c *cluster) stop() {
 	for _, n := range c.nodes {
-		n.kill()
+		n.Kill()
+		harness.ReleasePorts(n.firstPort, nodePorts)
 	}
 	if c.remote != nil {
 		c.remote.stop()
@@ -156,10 +161,11 @@ func (c *cluster) stop() {
 	os.RemoveAll(c.dir)
 }
 
-// withLogs adds the end of each node's log to an error.
+// withLogs adds the end of each node's log to an error that does not have it yet.
 func (c *cluster) withLogs(err error) error {
 	for _, n := range c.nodes {
-		if end := n.logEnd(); end != "" {
+		log, _ := os.ReadFile(n.logFile())
+		if end := harness.Tail(string(log)); !strings.Contains(err.Error(), end) {
 			err = fmt.Errorf("%w\nthe log of node %d ends:\n%s", err, n.id, end)
 		}
 	}
@@ -169,8 +175,8 @@ func (c *cluster) withLogs(err error) error {
 // pids are those of the nodes that run.
 func (c *cluster) pids() (pids []int) {
 	for _, n := range c.nodes {
-		if n.running() {
-			pids = append(pids, n.pid())
+		if n.Running() {
+			pids = append(pids, n.PID())
 		}
 	}
 	return pids
@@ -193,7 +199,7 @@ func (c *cluster) cpuFor(f func() error) (time.Duration, error) {
 // addrs are the plaintext listeners of the nodes that run.
 func (c *cluster) addrs() (addrs []string) {
 	for _, n := range c.nodes {
-		if n.running() {
+		if n.Running() {
 			addrs = append(addrs, n.addr)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 func deletionRow() row {
@@ -88,7 +90,7 @@ func (c *cluster) deleteTopics(ctx context.Context, names []string, left int) er
 }
 
 func (c *cluster) awaitLogs(ctx context.Context, each int) error {
-	return poll(ctx, "the directories of the topics", func() error {
+	return harness.Poll(ctx, "the directories of the topics", func() error {
 		if got, want := len(c.files(topic+"*")), each*len(c.nodes); got != want {
 			return fmt.Errorf("there are %d, not %d", got, want)
 		}

@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // A batch of the mixed load.
@@ -32,7 +34,7 @@ func newEventBatches(client *kgo.Client, partition int32) (*eventBatches, error)
 	var id *kmsg.InitProducerIDResponse
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	err := poll(ctx, "a producer id", func() (err error) {
+	err := harness.Poll(ctx, "a producer id", func() (err error) {
 		if id, err = kmsg.NewPtrInitProducerIDRequest().RequestWith(ctx, client); err != nil {
 			return err
 		}

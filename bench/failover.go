@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // javaBackoff is the Java client's default of retry.backoff.ms. With its own defaults franz-go
@@ -45,7 +47,7 @@ func measureFailover(ctx context.Context, t *trial) ([]result, error) {
 		return nil, err
 	}
 	killed := time.Now()
-	victim.kill()
+	victim.Kill()
 	var seconds [2]float64
 	var errs [2]error
 	var wg sync.WaitGroup
@@ -80,9 +82,9 @@ func measureReturn(ctx context.Context, t *trial) ([]result, error) {
 		return nil, err
 	}
 	killed := time.Now()
-	victim.kill()
+	victim.Kill()
 	if err = victim.start(); err == nil {
-		err = victim.awaitListener(ctx)
+		err = victim.AwaitListener(ctx, victim.addr)
 	}
 	if err != nil {
 		return nil, err
@@ -125,7 +127,7 @@ func (c *cluster) revive(ctx context.Context) error {
 		return nil
 	}
 	return c.onEach(func(n *node) error {
-		if !n.running() {
+		if !n.Running() {
 			if err := n.start(); err != nil {
 				return err
 			}
@@ -140,7 +142,7 @@ func (c *cluster) activeController(ctx context.Context) (id int32, err error) {
 		{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}},
 	}}
 	err = c.admin(func(client *kgo.Client, _ *kadm.Client) error {
-		return poll(ctx, "the active controller", func() error {
+		return harness.Poll(ctx, "the active controller", func() error {
 			resp, err := req.RequestWith(ctx, client)
 			if err == nil {
 				err = kerr.ErrorForCode(resp.ErrorCode)

@@ -12,8 +12,9 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 //go:embed Writer.java
@@ -50,12 +51,12 @@ func measureJavaFailover(ctx context.Context, t *trial) ([]result, error) {
 	}
 	failed := time.Now()
 	if t.row.silent {
-		defer victim.cmd.Process.Signal(syscall.SIGCONT)
+		defer victim.Resume()
 		if err := victim.pause(ctx); err != nil {
 			return nil, err
 		}
 	} else {
-		victim.kill()
+		victim.Kill()
 	}
 	var seconds [2]float64
 	var errs [2]error
@@ -91,7 +92,8 @@ func (t *trial) startWriter(
 	args := append([]string{topic, fmt.Sprint(partition), servers}, settings...)
 	// The JVM's own warnings must not pass for an acknowledgement.
 	const options = shortLivedJVM + " -Xlog:disable -XX:+DisplayVMOutputToStderr"
-	w := &javaWriter{cmd: java(ctx, t.runner.kafkaLib, options, source, args...)}
+	clients := harness.Kafka{Lib: t.runner.kafkaLib, JVM: options}
+	w := &javaWriter{cmd: clients.Tool(ctx, source, args...)}
 	w.cmd.Stderr = &w.log
 	if w.in, err = w.cmd.StdinPipe(); err != nil {
 		return nil, err
@@ -114,7 +116,7 @@ func (w *javaWriter) write() error {
 	}
 	if err != nil {
 		w.stop()
-		return fmt.Errorf("the Java client failed (%w): %s", err, lastOf(w.log.Bytes()))
+		return fmt.Errorf("the Java client failed (%w): %s", err, harness.Tail(w.log.String()))
 	}
 	return nil
 }

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // job is a load for a process of its own. That process ends with log.Fatal if the server fails.
@@ -39,7 +41,7 @@ func (j job) run(ctx context.Context) (results []result, err error) {
 	cmd.Stderr = &message
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("the load failed (%w): %s", err, lastOf(message.Bytes()))
+		return nil, fmt.Errorf("the load failed (%w): %s", err, harness.Tail(message.String()))
 	}
 	return results, json.Unmarshal(out, &results)
 }

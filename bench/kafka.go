@@ -2,11 +2,7 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"os"
-	"os/exec"
-	"path/filepath"
-	"slices"
 	"strings"
 )
 
@@ -22,12 +18,6 @@ const toolJVM = "-Xmx512M -Duser.language=en -Duser.country=US " +
 
 // brokerJVM is the options of kafka-server-start.sh.
 func brokerJVM() string { return cmp.Or(os.Getenv("KAFKA_HEAP_OPTS"), "-Xmx1G -Xms1G") + scriptJVM }
-
-// java runs a class of the jars in lib.
-func java(ctx context.Context, lib, options, class string, args ...string) *exec.Cmd {
-	classes := []string{"-cp", filepath.Join(lib, "*"), class}
-	return command(ctx, "java", slices.Concat(strings.Fields(options), classes, args)...)
-}
 
 // kafkaVersion is the version of the jars in lib, or empty if Kafka's are not there.
 func kafkaVersion(lib string) string {

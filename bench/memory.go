@@ -103,7 +103,7 @@ func (l memoryLoad) measure(
 	if m.PeakMiB, err = n.peakMiB(); err != nil {
 		return m, err
 	}
-	cpu, err := cpuOf(n.pid())
+	cpu, err := cpuOf(n.PID())
 	m.CPUSeconds = cpu.Seconds()
 	return m, err
 }
@@ -138,7 +138,7 @@ func connect(ctx context.Context, addr string) (net.Conn, error) {
 
 // peakMiB is the most resident memory that the process has had.
 func (n *node) peakMiB() (int, error) {
-	bytes, err := procBytes(fmt.Sprint(n.pid(), "/status"), "VmHWM")
+	bytes, err := procBytes(fmt.Sprint(n.PID(), "/status"), "VmHWM")
 	if err != nil {
 		return 0, fmt.Errorf("lockstepd has exited: %w", err)
 	}
@@ -150,7 +150,7 @@ func (n *node) killAbove(mib int) {
 	for peak, err := n.peakMiB(); err == nil; peak, err = n.peakMiB() {
 		if peak > mib {
 			fmt.Fprintf(os.Stderr, "killed lockstepd at %d MiB\n", peak)
-			n.cmd.Process.Kill()
+			n.Kill()
 			return
 		}
 		time.Sleep(50 * time.Millisecond)

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 func perfTestRow() row {
@@ -67,14 +69,15 @@ func (t *trial) perfTest(
 	records := t.row.Bytes / int64(t.row.Size)
 	args = append(args, "--topic", topic, "--num-records", fmt.Sprint(records),
 		"--bootstrap-server", strings.Join(t.cluster.addrs(), ","))
-	cmd := java(ctx, t.runner.kafkaLib, toolJVM, "org.apache.kafka.tools."+class, args...)
+	tools := harness.Kafka{Lib: t.runner.kafkaLib, JVM: toolJVM}
+	cmd := tools.Tool(ctx, "org.apache.kafka.tools."+class, args...)
 	out, err := cmd.CombinedOutput()
 	var rate float64
 	if err == nil {
 		rate, err = recordRate(string(out), summary, records)
 	}
 	if err != nil {
-		return 0, fmt.Errorf("%s: %w: %s", class, err, lastOf(out))
+		return 0, fmt.Errorf("%s: %w: %s", class, err, harness.Tail(string(out)))
 	}
 	return rate * float64(t.row.Size) / 1e6, nil
 }

@@ -9,12 +9,12 @@ import (
 func measureStartup(ctx context.Context, t *trial) ([]result, error) {
 	n := t.cluster.nodes[0]
 	sleep(ctx, t.row.For)
-	before, err := cpuOf(n.pid())
+	before, err := cpuOf(n.PID())
 	if err != nil {
 		return nil, err
 	}
 	sleep(ctx, t.row.For)
-	after, err := cpuOf(n.pid())
+	after, err := cpuOf(n.PID())
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func measureRestart(ctx context.Context, t *trial) ([]result, error) {
 	}
 	var r result
 	began := time.Now()
-	if err := n.shutDown(ctx); err != nil {
+	if err := n.Stop(ctx); err != nil {
 		return nil, err
 	}
 	r.StopSeconds = time.Since(began).Seconds()
@@ -50,7 +50,7 @@ func measureRestart(ctx context.Context, t *trial) ([]result, error) {
 	if r.ResidentMB, err = n.residentMB(); err != nil {
 		return nil, err
 	}
-	n.kill()
+	n.Kill()
 	r.RecoverySeconds, err = t.restart(ctx, n)
 	return []result{r}, err
 }
@@ -58,10 +58,10 @@ func measureRestart(ctx context.Context, t *trial) ([]result, error) {
 // restart starts a node again, and returns the time until it leads and serves its partitions.
 func (t *trial) restart(ctx context.Context, n *node) (seconds float64, err error) {
 	if err = n.start(); err == nil {
-		err = n.awaitListener(ctx)
+		err = n.AwaitListener(ctx, n.addr)
 	}
 	if err == nil {
 		err = t.cluster.awaitTopic(ctx, t.row)
 	}
-	return time.Since(n.started).Seconds(), err
+	return time.Since(n.Started).Seconds(), err
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // built is lockstepd, built once.
@@ -26,7 +28,7 @@ func TestMain(m *testing.M) {
 	}
 	defer os.RemoveAll(dir)
 	built = sync.OnceValues(func() (string, error) {
-		return build(context.Background(), lockstepd, dir)
+		return harness.Build(context.Background(), lockstepd, dir)
 	})
 	m.Run()
 }

@@ -6,9 +6,10 @@ import (
 	"log"
 	"os"
 	"os/exec"
-	"path/filepath"
 
 	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // The programs that are compared. A server has its program's name, unless it is a variant.
@@ -33,17 +34,6 @@ type server struct {
 
 func (s server) isBroker() bool { return s.program == lockstepd || s.program == kafka }
 
-// build builds one of the project's commands into dir.
-func build(ctx context.Context, command, dir string) (string, error) {
-	binary := filepath.Join(dir, command)
-	cmd := exec.CommandContext(ctx, "go", "build", "-o", binary, "./cmd/"+command)
-	cmd.Dir = ".."
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("building %s: %w: %s", command, err, out)
-	}
-	return binary, nil
-}
-
 // serveKfake runs kfake with one broker on a free port, which it prints.
 func serveKfake() {
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1))
@@ -60,12 +50,7 @@ func child(ctx context.Context, role, arg string) *exec.Cmd {
 	if err != nil {
 		self = os.Args[0]
 	}
-	return command(ctx, self, role, arg)
+	return harness.Command(ctx, self, role, arg)
 }
 
-// command is a process that ends with ctx or with this process, whichever is first.
-func command(ctx context.Context, name string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, name, args...)
-	endWithParent(cmd)
-	return cmd
-}
+var build, command = harness.Build, harness.Command

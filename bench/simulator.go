@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // measureSimulator runs default seeds in the simulator, on all cores.
@@ -14,11 +16,11 @@ func measureSimulator(ctx context.Context, t *trial) ([]result, error) {
 	program := t.simulator()
 	if program == "" {
 		var err error
-		if program, err = build(ctx, "lockstep", t.runner.dir); err != nil {
+		if program, err = harness.Build(ctx, "lockstep", t.runner.dir); err != nil {
 			return nil, err
 		}
 	}
-	cmd := command(ctx, program, "fuzz", "--json", "--seeds", fmt.Sprint("1..", t.row.seeds))
+	cmd := harness.Command(ctx, program, "fuzz", "--json", "--seeds", fmt.Sprint("1..", t.row.seeds))
 	cmd.Dir = t.runner.dir
 	began := time.Now()
 	out, err := cmd.Output()

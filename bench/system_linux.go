@@ -1,16 +1,11 @@
 package main
 
 import (
-	"os/exec"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 )
-
-func endWithParent(cmd *exec.Cmd) {
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-}
 
 // mapMemory maps memory outside Go's heap, until unmap is called.
 func mapMemory(bytes int) (memory []byte, unmap func(), err error) {

@@ -4,11 +4,8 @@ package main
 
 import (
 	"errors"
-	"os/exec"
 	"time"
 )
-
-func endWithParent(*exec.Cmd) {}
 
 func mapMemory(int) ([]byte, func(), error) {
 	return nil, nil, errors.New("the benchmarks need Linux")

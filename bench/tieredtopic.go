@@ -12,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // leastSegment is the smallest segment.bytes that Apache Kafka accepts.
@@ -127,7 +129,7 @@ func (c *cluster) deleteTieredTopic(ctx context.Context) error {
 	if err := c.deleteTopic(ctx); err != nil {
 		return err
 	}
-	return poll(ctx, "the deletion of the remote segments", func() error {
+	return harness.Poll(ctx, "the deletion of the remote segments", func() error {
 		left, err := c.remote.segments(ctx)
 		if err == nil && len(left) > 0 {
 			err = fmt.Errorf("%s exists", left[0].key)

@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // topic is the one topic that a cluster has at a time.
@@ -83,7 +85,7 @@ func (c *cluster) awaitTopic(ctx context.Context, r *row) error {
 
 // awaitLeaders waits until leaders serve so many partitions of the topics.
 func awaitLeaders(ctx context.Context, admin *kadm.Client, partitions int, topics ...string) error {
-	return poll(ctx, "the leaders of the topic", func() error {
+	return harness.Poll(ctx, "the leaders of the topic", func() error {
 		ends, err := admin.ListEndOffsets(ctx, topics...)
 		responded := 0
 		ends.Each(func(kadm.ListedOffset) { responded++ })
@@ -145,7 +147,7 @@ func (c *cluster) deleteTopic(ctx context.Context) error {
 	}
 	c.hasTopic = false
 	if c.program == ceilingProgram { // whose file has no name
-		c.nodes[0].kill()
+		c.nodes[0].Kill()
 		return c.nodes[0].start()
 	}
 	err := c.admin(func(_ *kgo.Client, admin *kadm.Client) error {
@@ -155,7 +157,7 @@ func (c *cluster) deleteTopic(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("deleting the topic: %w", err)
 	}
-	return poll(ctx, "the deletion of the topic", func() error {
+	return harness.Poll(ctx, "the deletion of the topic", func() error {
 		if left := c.files(topic + "-*"); len(left) > 0 {
 			return fmt.Errorf("%s exists", left[0])
 		}
