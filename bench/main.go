@@ -28,6 +28,8 @@ import (
 	"syscall"
 
 	"github.com/spf13/pflag"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 func main() {
@@ -116,7 +118,7 @@ func run(ctx context.Context, o *options) error {
 func (o *options) build(ctx context.Context, dir string) (err error) {
 	if o.binary == "" {
 		fmt.Fprintln(o.stdout, "building lockstepd")
-		o.binary, err = build(ctx, lockstepd, dir)
+		o.binary, err = harness.Build(ctx, lockstepd, dir)
 	}
 	return err
 }

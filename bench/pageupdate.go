@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // docs/figures.md is the record of what was measured. A run replaces the rows that it has measured
@@ -35,9 +37,10 @@ func (o *options) checkPage() error {
 
 // checkedOut names the sources that build compiles. It is empty outside a git repository.
 func checkedOut(ctx context.Context) string {
-	out, _ := command(ctx, "git", "rev-parse", "--short=8", "HEAD").Output()
+	out, _ := harness.Command(ctx, "git", "rev-parse", "--short=8", "HEAD").Output()
 	commit := strings.TrimSpace(string(out))
-	if commit != "" && command(ctx, "git", "diff", "--quiet", "HEAD", "--", ":/*.go").Run() != nil {
+	diff := harness.Command(ctx, "git", "diff", "--quiet", "HEAD", "--", ":/*.go")
+	if commit != "" && diff.Run() != nil {
 		return commit + "-dirty"
 	}
 	return commit

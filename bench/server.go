@@ -52,5 +52,3 @@ func child(ctx context.Context, role, arg string) *exec.Cmd {
 	}
 	return harness.Command(ctx, self, role, arg)
 }
-
-var build, command = harness.Build, harness.Command
