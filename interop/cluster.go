@@ -1,12 +1,8 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"fmt"
-	"io"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // cluster is what the clients talk to.
@@ -23,7 +21,7 @@ type cluster struct {
 	controllers string
 	metrics     string // over HTTP; empty: unknown
 	dir         string // data lies below it; empty where somebody else runs the cluster
-	daemon      *exec.Cmd
+	daemon      *harness.Process
 	log         string
 	login       *login // nil: none is asked for
 }
@@ -43,27 +41,14 @@ func (c *cluster) dataDirs() []string {
 }
 
 func buildLockstepd(ctx context.Context, dir string) (string, error) {
-	binary := filepath.Join(dir, "lockstepd")
-	build := exec.CommandContext(ctx, "go", "build", "-o", binary, "./cmd/lockstepd")
-	build.Dir = ".." // with the versions of its own go.mod
-	build.Stderr = os.Stderr
-	return binary, build.Run()
+	return harness.Build(ctx, "lockstepd", dir)
 }
 
 // startCluster runs lockstepd --dev on free ports in a row, and returns when all nodes are ready.
-func startCluster(ctx context.Context, binary, dir string, nodes int, settings ...string) (*cluster, error) {
-	var err error
-	for range 5 { // another process may take the ports in between
-		var c *cluster
-		if c, err = tryCluster(ctx, binary, dir, nodes, settings); err == nil {
-			return c, nil
-		}
-	}
-	return nil, err
-}
-
-func tryCluster(ctx context.Context, binary, parent string, nodes int, settings []string) (*cluster, error) {
-	port, err := freePorts(3 * nodes)
+func startCluster(
+	ctx context.Context, binary, parent string, nodes int, settings ...string,
+) (*cluster, error) {
+	port, err := harness.Ports(3 * nodes)
 	if err != nil {
 		return nil, err
 	}
@@ -85,12 +70,14 @@ func (c *cluster) start(ctx context.Context, binary string, settings []string, a
 	for _, s := range settings {
 		args = append(args, "--set", s)
 	}
-	c.daemon = exec.CommandContext(ctx, binary, args...)
-	c.daemon.Dir = c.dir
-	c.daemon.Cancel = func() error { return c.daemon.Process.Signal(syscall.SIGTERM) }
-	c.daemon.WaitDelay = 20 * time.Second
-	err := c.awaitReady()
-	if err != nil {
+	cmd := exec.CommandContext(ctx, binary, args...)
+	cmd.Dir, cmd.WaitDelay = c.dir, 20*time.Second
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	var err error
+	if c.daemon, err = harness.Start(cmd, c.log); err != nil {
+		return err
+	}
+	if err = c.daemon.AwaitReady(ctx, c.nodes); err != nil {
 		c.stop()
 	}
 	return err
@@ -98,7 +85,7 @@ func (c *cluster) start(ctx context.Context, binary string, settings []string, a
 
 // startLikeKafka formats and runs one node with the file that startKafka gives to Kafka.
 func startLikeKafka(ctx context.Context, binary, parent string, settings []string) (*cluster, error) {
-	port, err := freePorts(nodePorts)
+	port, err := harness.Ports(nodePorts)
 	if err != nil {
 		return nil, err
 	}
@@ -124,79 +111,10 @@ func startLikeKafka(ctx context.Context, binary, parent string, settings []strin
 func addresses(port, n int) string {
 	var all []string
 	for i := range n {
-		all = append(all, net.JoinHostPort("127.0.0.1", strconv.Itoa(port+i)))
+		all = append(all, harness.Addr(port+i))
 	}
 	return strings.Join(all, ",")
 }
 
-// freePorts finds n ports in a row that nobody listens on, below those that Linux gives to clients.
-func freePorts(n int) (int, error) {
-	for range 100 {
-		first := 20000 + rand.IntN(12000)
-		if allFree(first, n) {
-			return first, nil
-		}
-	}
-	return 0, fmt.Errorf("no %d free ports in a row", n)
-}
-
-func allFree(first, n int) bool {
-	for i := range n {
-		l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(first+i)))
-		if err != nil {
-			return false
-		}
-		l.Close()
-	}
-	return true
-}
-
-func (c *cluster) awaitReady() error {
-	logged, err := c.daemon.StderrPipe()
-	if err != nil {
-		return err
-	}
-	file, err := os.Create(c.log)
-	if err != nil {
-		return err
-	}
-	if err := c.daemon.Start(); err != nil {
-		return err
-	}
-	ready := make(chan int)
-	go follow(logged, file, ready)
-	for n := range ready {
-		if n == c.nodes {
-			go func() { // until the daemon ends
-				for range ready {
-				}
-			}()
-			return nil
-		}
-	}
-	return fmt.Errorf("lockstepd ended before it was ready; its log is %s", c.log)
-}
-
-// follow copies the daemon's log to a file and tells how many nodes are ready.
-func follow(logged io.Reader, file io.WriteCloser, ready chan<- int) {
-	defer close(ready)
-	defer file.Close()
-	n := 0
-	lines := bufio.NewScanner(logged)
-	for lines.Scan() {
-		fmt.Fprintln(file, lines.Text())
-		if strings.Contains(lines.Text(), ": ready on ") {
-			n++
-			ready <- n
-		}
-	}
-}
-
 // stop is a controlled shutdown, which a healthy lockstepd ends with exit code 0.
-func (c *cluster) stop() error {
-	if c.daemon == nil || c.daemon.Process == nil {
-		return nil
-	}
-	c.daemon.Process.Signal(syscall.SIGTERM)
-	return c.daemon.Wait()
-}
+func (c *cluster) stop() error { return c.daemon.Stop(context.Background()) }

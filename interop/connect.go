@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 const connectPackages = "java/connect/pom.xml"
@@ -63,7 +65,7 @@ func connectFiles(ctx context.Context, e *env) error {
 	if err != nil {
 		return err
 	}
-	port, err := freePorts(1)
+	port, err := harness.Ports(1)
 	if err != nil {
 		return err
 	}

@@ -8,13 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 const javaPackages = "java/pom.xml"
@@ -108,8 +109,9 @@ func (e *env) jars() string { return cmp.Or(e.kafka, "java") }
 
 // jvm runs a class among the jars of a name; its heap is small, for several may run beside a cluster.
 func (e *env) jvm(ctx context.Context, jars, in string, class string, args ...string) (string, error) {
-	options := []string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", filepath.Join(e.cache, jars, "lib", "*"), class}
-	cmd := exec.CommandContext(ctx, "java", append(options, args...)...)
+	tools := harness.Kafka{Lib: filepath.Join(e.cache, jars, "lib"), LogLevel: "error",
+		JVM: "-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"}
+	cmd := tools.Tool(ctx, class, args...)
 	var out, logged bytes.Buffer
 	cmd.Env = append(os.Environ(), e.login.variables()...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.Dir, cmd.WaitDelay = strings.NewReader(in), &out, &logged, e.dir, time.Second

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -187,10 +186,7 @@ func (e *env) countThroughOutages(ctx context.Context, nodes []*fileNode, guaran
 		return err
 	}
 	for i, n := range nodes {
-		if err := n.daemon.Process.Signal(syscall.SIGKILL); err != nil {
-			return err
-		}
-		n.daemon.Wait()
+		n.daemon.Kill()
 		if err := c.count(ctx, 5); err != nil {
 			return fmt.Errorf("without node %d: %w", i+1, err)
 		}

@@ -5,14 +5,11 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"fmt"
-	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
-	"syscall"
-	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // kafkaProperties are those of one node, for Kafka and for lockstepd.
@@ -56,7 +53,7 @@ func startKafka(ctx context.Context, e *env, settings ...string) (addr string, s
 func atPorts(first int, settings []string) (filled []string) {
 	for _, s := range settings {
 		for i := range nodePorts {
-			s = strings.ReplaceAll(s, fmt.Sprintf("{%d}", i), net.JoinHostPort("127.0.0.1", strconv.Itoa(first+i)))
+			s = strings.ReplaceAll(s, fmt.Sprintf("{%d}", i), harness.Addr(first+i))
 		}
 		filled = append(filled, s)
 	}
@@ -73,7 +70,7 @@ func addLines(file string, lines []string) error {
 
 // formatKafka has kafka-storage format the folder data beside the configuration.
 func formatKafka(ctx context.Context, e *env, options ...string) (config string, port int, err error) {
-	if port, err = freePorts(nodePorts); err != nil {
+	if port, err = harness.Ports(nodePorts); err != nil {
 		return "", 0, err
 	}
 	dir := filepath.Join(e.dir, e.name("kafka"))
@@ -87,46 +84,33 @@ func formatKafka(ctx context.Context, e *env, options ...string) (config string,
 	var id [16]byte
 	rand.Read(id[:])
 	id[0] = 0 // tools take an id that begins with a dash for a flag
-	_, err = e.java(ctx, "", storageTool, append([]string{"format", "--standalone", "-t", base64.RawURLEncoding.EncodeToString(id[:]), "-c", config}, options...)...)
-	return config, port, err
+	clusterID := base64.RawURLEncoding.EncodeToString(id[:])
+	options = append([]string{"--standalone"}, options...)
+	return config, port, e.apacheKafka().Format(ctx, config, clusterID, options...)
 }
 
-// storageTool is kafka-storage.
-const storageTool = "kafka.tools.StorageTool"
+func (e *env) apacheKafka() harness.Kafka {
+	return harness.Kafka{Lib: filepath.Join(e.cache, e.jars(), "lib"), LogLevel: "warn"}
+}
 
 func runKafka(ctx context.Context, e *env, config string, port int) (addr string, stop func(), err error) {
-	return runKafkaAt(ctx, e, config, net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+	return runKafkaAt(ctx, e, config, harness.Addr(port))
 }
 
 // runKafkaAt returns when somebody listens at the address that the configuration names.
 func runKafkaAt(ctx context.Context, e *env, config, addr string) (_ string, stop func(), err error) {
-	cmd := exec.CommandContext(ctx, "java", "-Xmx300m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", filepath.Join(e.cache, e.jars(), "lib", "*"), "kafka.Kafka", config)
-	cmd.Dir = e.dir
-	if err := cmd.Start(); err != nil {
+	node, err := e.apacheKafka().Start(ctx, config, config+".out")
+	if err != nil {
 		return "", nil, err
 	}
-	stop = func() {
-		cmd.Process.Signal(syscall.SIGTERM)
-		cmd.Wait()
-	}
-	if err := awaitPort(ctx, addr); err != nil {
+	stop = func() { node.Stop(ctx) }
+	starting, cancel := context.WithTimeout(ctx, withServers/2)
+	defer cancel()
+	if err := node.AwaitListener(starting, addr); err != nil {
 		stop()
 		return "", nil, err
 	}
 	return addr, stop, nil
-}
-
-// awaitPort returns when somebody listens, or after a while.
-func awaitPort(ctx context.Context, addr string) error {
-	ctx, cancel := context.WithTimeout(ctx, withServers/2)
-	defer cancel()
-	return await(ctx, func() (bool, error) {
-		c, err := net.DialTimeout("tcp", addr, time.Second)
-		if err == nil {
-			c.Close()
-		}
-		return err == nil, nil
-	})
 }
 
 // scratch is an env of nothing but a folder.

@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // brokerProperties are those of a broker that joins the cluster of another node.
@@ -64,8 +66,7 @@ func javaMixedUnderLockstepd(ctx context.Context, e *env) error {
 		return err
 	}
 	joining, addr, err := joiningBroker(e, filepath.Join(c.dir, "data"), controller, func(config, cluster string) error {
-		_, err := e.java(ctx, "", storageTool, "format", "--no-initial-controllers", "-c", config, "-t", cluster)
-		return err
+		return e.apacheKafka().Format(ctx, config, cluster, "--no-initial-controllers")
 	})
 	if err != nil {
 		return err
@@ -88,7 +89,7 @@ func joiningBroker(e *env, data string, controller int, format func(config, clus
 	if id == nil {
 		return "", "", fmt.Errorf("no cluster.id in %s", data)
 	}
-	port, err := freePorts(1)
+	port, err := harness.Ports(1)
 	if err != nil {
 		return "", "", err
 	}

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // processor is a stream processing framework with a job that copies one topic to another.
@@ -102,10 +104,7 @@ func (p *processor) killEach(
 		return fmt.Errorf("before the first kill: %w", err)
 	}
 	for i, n := range nodes {
-		if err := n.daemon.Process.Kill(); err != nil {
-			return err
-		}
-		_ = n.daemon.Wait() // it reports the signal
+		n.daemon.Kill()
 		if err := progress(); err != nil {
 			return fmt.Errorf("without node %d: %w", i+1, err)
 		}
@@ -144,30 +143,22 @@ func (p *processor) start(
 	if err != nil {
 		return nil, nil, err
 	}
-	log, err := os.Create(filepath.Join(e.dir, "job.log"))
-	if err != nil {
-		return nil, nil, err
-	}
-	defer log.Close()
 	ctx, cancel := context.WithCancelCause(ctx)
-	job := exec.CommandContext(ctx, "java", slices.Concat(p.options, []string{
+	cmd := exec.CommandContext(ctx, "java", slices.Concat(p.options, []string{
 		"-Xmx768m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + e.dir,
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", classes, p.class,
 		e.bootstrap, from, to, filepath.Join(e.dir, "checkpoints"),
 	})...)
-	job.Dir, job.Stdout, job.Stderr = e.dir, log, log
-	job.Env = append(os.Environ(), "SPARK_LOCAL_IP=127.0.0.1")
-	if err := job.Start(); err != nil {
+	cmd.Dir, cmd.Env = e.dir, append(os.Environ(), "SPARK_LOCAL_IP=127.0.0.1")
+	job, err := harness.Start(cmd, filepath.Join(e.dir, "job.log"))
+	if err != nil {
 		cancel(err)
 		return nil, nil, err
 	}
-	exited := make(chan struct{})
 	go func() {
-		defer close(exited)
 		err := job.Wait()
-		logged, _ := os.ReadFile(log.Name())
-		_, thrown, _ := strings.Cut(string(logged), "Exception in thread ")
-		cancel(fmt.Errorf("the job exited: %v: %s", err, firstOf(thrown, string(logged))))
+		_, thrown, _ := strings.Cut(job.Log(), "Exception in thread ")
+		cancel(fmt.Errorf("the job exited: %v: %s", err, firstOf(thrown, job.Log())))
 	}()
-	return ctx, func() { cancel(nil); <-exited }, nil
+	return ctx, func() { cancel(nil); job.Kill() }, nil
 }

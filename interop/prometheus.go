@@ -13,10 +13,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // prometheus scrapes the cluster, and is asked what the dashboard and the alert rules ask it.
@@ -129,11 +130,11 @@ func dashboardQueries(file string) (queries []string, err error) {
 // prometheusServer is a running one.
 type prometheusServer struct {
 	address string
-	process *exec.Cmd
+	process *harness.Process
 }
 
 func (e *env) startPrometheus(ctx context.Context) (*prometheusServer, error) {
-	port, err := freePorts(1)
+	port, err := harness.Ports(1)
 	if err != nil {
 		return nil, err
 	}
@@ -146,16 +147,14 @@ func (e *env) startPrometheus(ctx context.Context) (*prometheusServer, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &prometheusServer{address: fmt.Sprintf("127.0.0.1:%d", port)}
-	p.process = exec.CommandContext(ctx, "prometheus", "--config.file="+config, "--web.listen-address="+p.address,
-		"--storage.tsdb.path="+filepath.Join(e.dir, "prometheus"))
-	return p, p.process.Start()
+	p := &prometheusServer{address: harness.Addr(port)}
+	cmd := exec.CommandContext(ctx, "prometheus", "--config.file="+config,
+		"--web.listen-address="+p.address, "--storage.tsdb.path="+filepath.Join(e.dir, "prometheus"))
+	p.process, err = harness.Start(cmd, filepath.Join(e.dir, "prometheus.log"))
+	return p, err
 }
 
-func (p *prometheusServer) stop() {
-	p.process.Process.Signal(syscall.SIGTERM)
-	p.process.Wait()
-}
+func (p *prometheusServer) stop() { p.process.Stop(context.Background()) }
 
 // rules waits until Prometheus has evaluated the alert rules, and gives their queries. A healthy cluster has no
 // answer to them, so that no alarm is raised; here their comparisons say 0 instead.

@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // registryRecipe is the version of Apicurio Registry to fetch, the newest that runs on Java 17.
@@ -77,11 +79,11 @@ func schemasOutlive(ctx context.Context, e *env) error {
 // registryServer is a running registry; its address speaks Confluent's protocol.
 type registryServer struct {
 	address string
-	java    *exec.Cmd
+	java    *harness.Process
 }
 
 func (e *env) startRegistry(ctx context.Context, topic string) (*registryServer, error) {
-	port, err := freePorts(1)
+	port, err := harness.Ports(1)
 	if err != nil {
 		return nil, err
 	}
@@ -96,9 +98,9 @@ func (e *env) startRegistry(ctx context.Context, topic string) (*registryServer,
 	}
 	options = append(options, "-Dapicurio.storage.kind=kafkasql", "-Dapicurio.kafkasql.bootstrap.servers="+e.bootstrap,
 		"-Dapicurio.kafkasql.topic="+topic, fmt.Sprintf("-Dquarkus.http.port=%d", port), "-Dquarkus.http.host=127.0.0.1", "-jar", jars[0])
-	r.java = exec.CommandContext(ctx, "java", options...)
-	r.java.Dir = e.dir
-	if err := r.java.Start(); err != nil {
+	cmd := exec.CommandContext(ctx, "java", options...)
+	cmd.Dir = e.dir
+	if r.java, err = harness.Start(cmd, filepath.Join(e.dir, "registry.log")); err != nil {
 		return nil, err
 	}
 	err = await(ctx, func() (bool, error) {
@@ -112,10 +114,7 @@ func (e *env) startRegistry(ctx context.Context, topic string) (*registryServer,
 	return r, nil
 }
 
-func (r *registryServer) stop() {
-	r.java.Process.Kill()
-	r.java.Wait()
-}
+func (r *registryServer) stop() { r.java.Kill() }
 
 func (r *registryServer) register(ctx context.Context, subject, schema string) error {
 	body, err := json.Marshal(map[string]string{"schema": schema})

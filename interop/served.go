@@ -15,6 +15,8 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // leaderDies is what each client is tried with on lockstep serve: it writes a hundred records, the
@@ -78,10 +80,7 @@ func buildLockstep(ctx context.Context, dir string) (string, error) {
 	if program := os.Getenv("LOCKSTEP"); program != "" {
 		return program, nil
 	}
-	binary := filepath.Join(dir, "lockstep")
-	build := exec.CommandContext(ctx, "go", "build", "-pgo=off", "-o", binary, "./cmd/lockstep")
-	build.Dir, build.Stderr = "..", os.Stderr
-	return binary, build.Run()
+	return harness.Build(ctx, "lockstep", dir, "-pgo=off")
 }
 
 // recording is where a client's run on lockstep serve is kept.
@@ -141,7 +140,8 @@ func servedGo(
 
 // serve starts lockstep serve; stop ends it, once, and keeps the recording.
 func (e *env) serve(ctx context.Context) (stop func() error, err error) {
-	cmd := exec.CommandContext(ctx, e.simulator, "serve", "--port=0", "--topic=orders", "--record="+e.recording())
+	cmd := harness.Command(ctx, e.simulator, "serve", "--port=0", "--topic=orders",
+		"--record="+e.recording())
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	if err != nil {

@@ -74,8 +74,7 @@ func tieredUnderLockstepd(ctx context.Context, e *env) error {
 		return err
 	}
 	joining, addr, err := joiningBroker(e, data, controller, func(config, cluster string) error {
-		_, err := e.java(ctx, "", storageTool,
-			"format", "--no-initial-controllers", "-c", config, "-t", cluster)
+		err := e.apacheKafka().Format(ctx, config, cluster, "--no-initial-controllers")
 		return errors.Join(err, addLines(config, tieredSettings(store)))
 	})
 	if err != nil {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +11,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // releases are the commits of the releases that a cluster is upgraded from, and goes back to.
@@ -27,42 +30,16 @@ func upgrades() *suite {
 	return s
 }
 
-// buildReleased builds lockstepd as it was released, once.
-func buildReleased(ctx context.Context, cache, released string) (string, error) {
-	dir := filepath.Join(cache, "lockstepd-"+released)
-	binary := filepath.Join(dir, "lockstepd")
-	if _, err := os.Stat(binary); err == nil {
-		return binary, nil
-	}
-	if err := have("git", "tar"); err != nil {
-		return "", fmt.Errorf("%w: %w", errSkip, err)
-	}
-	if err := quiet(ctx, "..", "git", "cat-file", "-e", released+"^{commit}"); err != nil {
-		return "", fmt.Errorf("%w: this copy of the repository does not have the commit: %w", errSkip, err)
-	}
-	source := filepath.Join(dir, "source")
-	if err := os.MkdirAll(source, 0o755); err != nil {
-		return "", err
-	}
-	defer os.RemoveAll(source)
-	tar := filepath.Join(dir, "source.tar")
-	defer os.Remove(tar)
-	if err := quiet(ctx, "..", "git", "archive", "-o", tar, released); err != nil {
-		return "", err
-	}
-	if err := quiet(ctx, source, "tar", "-xf", tar); err != nil {
-		return "", err
-	}
-	return binary, quiet(ctx, source, "go", "build", "-buildvcs=false", "-trimpath", "-o", binary, "./cmd/lockstepd")
-}
-
 // rollingUpgrade replaces the nodes of a cluster one at a time, first by this lockstepd and then by the released one again, while a
 // producer writes. Every record that was acknowledged is there in the end, once and in order.
 func rollingUpgrade(ctx context.Context, e *env, released string) error {
 	if e.nodes != 3 || e.binary == "" {
 		return fmt.Errorf("%w: it takes three nodes of its own", errSkip)
 	}
-	old, err := buildReleased(ctx, e.cache, released)
+	old, err := harness.BuildCommit(ctx, "lockstepd", released)
+	if errors.Is(err, harness.ErrNoCommit) {
+		return fmt.Errorf("%w: %w", errSkip, err)
+	}
 	if err != nil {
 		return err
 	}
@@ -118,7 +95,7 @@ func (n *fileNode) run(ctx context.Context, binary string) error {
 
 // threeNodes writes the files of three combined nodes with static voters.
 func threeNodes(e *env) ([]*fileNode, error) {
-	port, err := freePorts(6)
+	port, err := harness.Ports(6)
 	if err != nil {
 		return nil, err
 	}

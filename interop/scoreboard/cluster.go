@@ -11,6 +11,8 @@ import (
 	"os"
 	"os/exec"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 const topic = "orders"
@@ -34,7 +36,7 @@ type served struct {
 
 // serve starts a cluster that writes its recording to a file at the end.
 func serve(ctx context.Context, lockstep, recording string, seed uint64) (*served, error) {
-	cmd := exec.CommandContext(ctx, lockstep, "serve", "--port=0", fmt.Sprintf("--seed=%d", seed),
+	cmd := harness.Command(ctx, lockstep, "serve", "--port=0", fmt.Sprintf("--seed=%d", seed),
 		fmt.Sprintf("--topic=%s:%d", topic, partitions), "--record="+recording)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()

@@ -4,18 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // kafkaNode is the configuration of an Apache Kafka as lockstep serve has it, where that matters.
@@ -38,31 +38,33 @@ group.initial.rebalance.delay.ms=0
 
 // Kafka is a cluster of Apache Kafka, which runs can follow each other on. Each has a topic of its own.
 type Kafka struct {
-	jars, dir string
+	installed harness.Kafka
+	dir       string
 	nodes     []string // addresses, by id - 1
 	client    *kadm.Client
 	topic     string // of the run
 
-	mu        sync.Mutex
-	processes []*exec.Cmd // by id - 1; nil: the node is down
+	processes [3]atomic.Pointer[harness.Process] // by id - 1: the latest of each node
 	healing   sync.WaitGroup
 }
 
 // StartKafka formats and starts three nodes with the jars of a folder, and returns when all are well.
 func StartKafka(jars, dir string) (*Kafka, error) {
-	addresses, err := freeAddresses(6)
+	port, err := harness.Ports(6)
 	if err != nil {
 		return nil, err
 	}
-	k := &Kafka{jars: jars, dir: dir, nodes: addresses[:3], processes: make([]*exec.Cmd, 3)}
+	k := &Kafka{installed: harness.Kafka{Lib: jars, LogLevel: "warn"}, dir: dir}
 	var voters []string
-	for i, at := range addresses[3:] {
-		voters = append(voters, fmt.Sprintf("%d@%s", i+1, at))
+	for i := range 3 {
+		k.nodes = append(k.nodes, harness.Addr(port+i))
+		voters = append(voters, fmt.Sprintf("%d@%s", i+1, harness.Addr(port+3+i)))
 	}
 	errs := make([]error, len(k.nodes))
 	var all sync.WaitGroup
 	for i := range k.nodes {
-		config := fmt.Appendf(nil, kafkaNode, i+1, k.nodes[i], addresses[3+i], strings.Join(voters, ","), k.path(i, "data"))
+		config := fmt.Appendf(nil, kafkaNode, i+1, k.nodes[i], harness.Addr(port+3+i),
+			strings.Join(voters, ","), k.path(i, "data"))
 		all.Go(func() { errs[i] = k.formatAndStart(i, config) })
 	}
 	all.Wait()
@@ -83,66 +85,24 @@ func (k *Kafka) formatAndStart(node int, config []byte) error {
 	if err := os.WriteFile(k.path(node, "properties"), config, 0o644); err != nil {
 		return err
 	}
-	format := k.java("kafka.tools.StorageTool", "format", "-t", "c2NvcmVib2FyZC1rYWZrYQ", "-c", k.path(node, "properties"))
-	if out, err := format.CombinedOutput(); err != nil {
-		return fmt.Errorf("%w: %s", err, out)
+	const id = "c2NvcmVib2FyZC1rYWZrYQ"
+	if err := k.installed.Format(context.Background(), k.path(node, "properties"), id); err != nil {
+		return err
 	}
 	return k.start(node)
-}
-
-func freeAddresses(n int) (all []string, err error) {
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		defer l.Close()
-		all = append(all, l.Addr().String())
-	}
-	return all, nil
 }
 
 func (k *Kafka) path(node int, what string) string {
 	return filepath.Join(k.dir, fmt.Sprintf("%d.%s", node+1, what))
 }
 
-func (k *Kafka) java(args ...string) *exec.Cmd {
-	options := []string{"-Xmx300m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"}
-	return exec.Command("java", append(append(options, "-cp", filepath.Join(k.jars, "*")), args...)...)
-}
-
 func (k *Kafka) start(node int) error {
-	logged, err := os.OpenFile(k.path(node, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
-	if err != nil {
-		return err
+	properties, log := k.path(node, "properties"), k.path(node, "log")
+	p, err := k.installed.Start(context.Background(), properties, log)
+	if err == nil {
+		k.processes[node].Store(p)
 	}
-	defer logged.Close() // the process has its own
-	cmd := k.java("kafka.Kafka", k.path(node, "properties"))
-	cmd.Stdout, cmd.Stderr = logged, logged
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.processes[node] = cmd
-	return cmd.Start()
-}
-
-// signal sends a signal to a node that is up, and says whether it is.
-func (k *Kafka) signal(node int, s syscall.Signal) bool {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	p := k.processes[node]
-	return p != nil && p.Process.Signal(s) == nil
-}
-
-// end ends a node's process by a signal.
-func (k *Kafka) end(node int, s syscall.Signal) {
-	k.mu.Lock()
-	p := k.processes[node]
-	k.processes[node] = nil
-	k.mu.Unlock()
-	if p != nil {
-		_ = p.Process.Signal(s)
-		_ = p.Wait()
-	}
+	return err
 }
 
 // Begin creates a topic for a run.
@@ -181,17 +141,18 @@ func (k *Kafka) Strike(ctx context.Context, f Fault) error {
 		return err
 	}
 	k.healing.Go(func() {
+		p := k.processes[node].Load()
 		switch f.Kind {
 		case "pause":
-			if k.signal(node, syscall.SIGSTOP) {
+			if p.Pause() == nil {
 				time.Sleep(f.For)
-				k.signal(node, syscall.SIGCONT)
+				_ = p.Resume() // another fault may have killed it
 			}
 			return
 		case "kill":
-			k.end(node, syscall.SIGKILL)
+			p.Kill()
 		case "clean-restart":
-			k.end(node, syscall.SIGTERM)
+			_ = p.Stop(context.Background()) // the run checks the clients only
 		}
 		time.Sleep(f.For)
 		_ = k.start(node) // one that does not start keeps the cluster from being healthy
@@ -245,6 +206,6 @@ func (runOnKafka) Stop(context.Context) error { return nil }
 func (k *Kafka) Stop() {
 	k.healing.Wait()
 	for i := range k.nodes {
-		k.end(i, syscall.SIGKILL)
+		k.processes[i].Load().Kill()
 	}
 }
