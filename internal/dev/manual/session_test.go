@@ -1,17 +1,17 @@
 package manual
 
 import (
-	"bufio"
+	"context"
 	"fmt"
-	"io"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 const (
@@ -30,35 +30,17 @@ type session struct {
 }
 
 func newSession(t *testing.T) *session {
-	s := &session{owner: t, bin: t.TempDir(), port: freePorts(t)}
+	port, err := harness.Ports(devPorts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &session{owner: t, bin: t.TempDir(), port: port}
 	var pairs []string
 	for i := range devPorts {
 		pairs = append(pairs, fmt.Sprint(":", firstPort+i), fmt.Sprint(":", s.port+i))
 	}
 	s.ports = strings.NewReplacer(pairs...)
 	return s
-}
-
-// freePorts returns the first of devPorts free ports in a row, below the ephemeral range.
-func freePorts(t *testing.T) int {
-	for range 100 {
-		if first := 10000 + rand.IntN(9000); areFree(first) {
-			return first
-		}
-	}
-	t.Fatal("no free ports between 10000 and 19000")
-	return 0
-}
-
-func areFree(first int) bool {
-	for i := range devPorts {
-		l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", first+i))
-		if err != nil {
-			return false
-		}
-		l.Close()
-	}
-	return true
 }
 
 // run runs a command of the README, or a cheaper one with the same flags, and returns its output.
@@ -97,31 +79,19 @@ func (s *session) shell(t *testing.T, command string, wantCode int) string {
 	return string(output)
 }
 
-// startDaemon returns the log up to the line with which the last node is ready.
+// startDaemon returns the log as soon as the last node is ready.
 func (s *session) startDaemon(t *testing.T, args []string) string {
 	cmd := exec.Command(s.bin+"/lockstepd", append(args, "--port", strconv.Itoa(s.port))...)
 	cmd.Dir = s.owner.TempDir()
-	pipe, err := cmd.StdoutPipe()
+	daemon, err := harness.Start(cmd, filepath.Join(cmd.Dir, "log"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd.Stderr = cmd.Stdout
-	if err := cmd.Start(); err != nil {
+	s.owner.Cleanup(daemon.Kill)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	if err := daemon.AwaitReady(ctx, devNodes); err != nil {
 		t.Fatal(err)
 	}
-	s.owner.Cleanup(func() {
-		cmd.Process.Kill()
-		cmd.Wait()
-	})
-	defer time.AfterFunc(patience, func() { cmd.Process.Kill() }).Stop()
-	var log strings.Builder
-	for lines := bufio.NewScanner(pipe); lines.Scan(); {
-		fmt.Fprintln(&log, lines.Text())
-		if strings.Count(log.String(), "ready on") == devNodes {
-			go io.Copy(io.Discard, pipe)
-			return log.String()
-		}
-	}
-	t.Fatalf("lockstepd exited or hung before %d nodes were ready:\n%s", devNodes, &log)
-	return ""
+	return daemon.Log()
 }

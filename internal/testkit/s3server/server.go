@@ -4,10 +4,7 @@ package s3server
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +13,8 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // Variable is the environment variable in which make passes the path of the program, weed.
@@ -44,15 +43,14 @@ type Server struct {
 	Client   *minio.Client // of an administrator, without retries
 
 	program, dir string
-	ports        []int
-	cmd          *exec.Cmd
-	exited       chan struct{}
+	firstPort    int
+	process      *harness.Process
 }
 
 // Start runs the program with its data and its log in dir, and waits until the bucket accepts
 // objects or ctx ends. That takes about 17 seconds, which SeaweedFS spends waiting for volumes.
 func Start(ctx context.Context, program, dir string) (*Server, error) {
-	ports, err := freePorts(2 * len(parts))
+	port, err := harness.Ports(2 * len(parts))
 	if err != nil {
 		return nil, err
 	}
@@ -65,8 +63,8 @@ func Start(ctx context.Context, program, dir string) (*Server, error) {
 	if err := os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600); err != nil {
 		return nil, err
 	}
-	address := fmt.Sprintf("127.0.0.1:%d", ports[0])
-	s := &Server{Endpoint: "http://" + address, program: program, dir: dir, ports: ports}
+	address := harness.Addr(port)
+	s := &Server{Endpoint: "http://" + address, program: program, dir: dir, firstPort: port}
 	s.Client, err = minio.New(address, &minio.Options{
 		Creds:  credentials.NewStaticV4("admin-key-id", "admin-secret-key", ""),
 		Region: Region, MaxRetries: 1,
@@ -81,55 +79,39 @@ func Start(ctx context.Context, program, dir string) (*Server, error) {
 }
 
 // Restart stops the server if it runs, and starts it with the same objects and ports.
-func (s *Server) Restart(ctx context.Context) error {
+func (s *Server) Restart(ctx context.Context) (err error) {
 	s.Stop()
-	log, err := os.Create(s.logFile())
-	if err != nil {
-		return err
-	}
-	defer log.Close()
 	cmd := exec.Command(s.program, s.arguments()...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = s.dir, log, log, diesWithParent()
+	cmd.Dir = s.dir
 	cmd.Env = []string{"HOME=" + s.dir, "TMPDIR=" + s.dir} // none of the user's keys or settings
-	if err := cmd.Start(); err != nil {
+	if s.process, err = harness.Start(cmd, filepath.Join(s.dir, "weed.log")); err != nil {
 		return err
 	}
-	exited := make(chan struct{})
-	s.cmd, s.exited = cmd, exited
-	go func() {
-		_ = cmd.Wait() // the log has the cause
-		close(exited)
-	}()
-	if err := s.AddBucket(ctx, Bucket); err != nil {
+	if err = s.AddBucket(ctx, Bucket); err != nil {
 		s.Stop()
-		text, _ := os.ReadFile(s.logFile())
-		return fmt.Errorf("s3server: %w; its log ends:\n%s", err, text[max(0, len(text)-4000):])
 	}
-	return nil
+	return err
 }
 
 // Stop kills the server, also a paused one, and waits until it has exited.
 func (s *Server) Stop() {
-	if s.cmd != nil {
-		_ = s.cmd.Process.Kill() // it may have exited
-		<-s.exited
-		s.cmd = nil
+	if s.process != nil {
+		s.process.Kill()
+		s.process = nil
 		for i, part := range parts { // SeaweedFS has no option for these paths
-			_ = os.Remove(fmt.Sprintf("/tmp/seaweedfs-%s-grpc-%d.sock", part, s.ports[2*i+1]))
+			_ = os.Remove(fmt.Sprintf("/tmp/seaweedfs-%s-grpc-%d.sock", part, s.firstPort+2*i+1))
 		}
 	}
 }
 
 // Pause makes the running server hang: its port accepts connections, but it does not respond.
-func (s *Server) Pause() error { return setPaused(s.cmd.Process, true) }
+func (s *Server) Pause() error { return s.process.Pause() }
 
 // Resume ends a Pause.
-func (s *Server) Resume() error { return setPaused(s.cmd.Process, false) }
+func (s *Server) Resume() error { return s.process.Resume() }
 
 // PID is the process id of the running server.
-func (s *Server) PID() int { return s.cmd.Process.Pid }
-
-func (s *Server) logFile() string { return filepath.Join(s.dir, "weed.log") }
+func (s *Server) PID() int { return s.process.PID() }
 
 func (s *Server) arguments() []string {
 	args := []string{
@@ -139,27 +121,15 @@ func (s *Server) arguments() []string {
 		"-s3", "-s3.config=s3.json", "-s3.port.iceberg=0", "-s3.localSocket=s3.sock",
 	}
 	for i, part := range parts {
-		args = append(args, fmt.Sprintf("-%s.port=%d", part, s.ports[2*i]),
-			fmt.Sprintf("-%s.port.grpc=%d", part, s.ports[2*i+1]))
+		args = append(args, fmt.Sprintf("-%s.port=%d", part, s.firstPort+2*i),
+			fmt.Sprintf("-%s.port.grpc=%d", part, s.firstPort+2*i+1))
 	}
 	return args
 }
 
 // AddBucket creates a bucket if it is missing, and waits until it accepts objects.
 func (s *Server) AddBucket(ctx context.Context, name string) error {
-	for {
-		err := s.tryWrite(ctx, name)
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-s.exited:
-			return errors.New("the server has exited")
-		case <-ctx.Done():
-			return fmt.Errorf("the server is not ready: %w", err)
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
+	return s.process.Await(ctx, "the S3 server", func() error { return s.tryWrite(ctx, name) })
 }
 
 func (s *Server) tryWrite(ctx context.Context, bucket string) error {
@@ -182,22 +152,4 @@ func (s *Server) tryWrite(ctx context.Context, bucket string) error {
 		}
 	}
 	return s.Client.RemoveObject(ctx, bucket, key, minio.RemoveObjectOptions{})
-}
-
-// freePorts returns ports below the range of outgoing connections, so that they are still free
-// after a restart.
-func freePorts(n int) ([]int, error) {
-	var ports []int
-	for range 1000 {
-		port := 12000 + rand.IntN(8000)
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-		if err != nil {
-			continue
-		}
-		defer l.Close() // held until all are found, so that they differ
-		if ports = append(ports, port); len(ports) == n {
-			return ports, nil
-		}
-	}
-	return nil, errors.New("s3server: no free ports between 12000 and 20000")
 }
