@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -20,7 +19,7 @@ import (
 // runCommand runs one of lockstepd's commands to its end.
 func runCommand(t *testing.T, dir string, args ...string) (code int, out string) {
 	t.Helper()
-	cmd := exec.Command(program, args...)
+	cmd := daemonCommand(t, args...)
 	cmd.Dir = dir
 	text, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {

@@ -1,35 +1,43 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // kafka is an Apache Kafka of one node, with its data in a folder.
 type kafka struct {
 	t          *testing.T
-	lib        string // its jars
+	installed  harness.Kafka
 	dir        string
 	properties string
 	addr       string
 }
 
-// newKafka is a node that is not formatted yet. The test is skipped where Apache Kafka's jars are not.
-func newKafka(t *testing.T, quorum, data string) *kafka {
+// installedKafka skips the test if Apache Kafka's jars are missing.
+func installedKafka(t *testing.T) harness.Kafka {
 	t.Helper()
 	lib := os.Getenv("KAFKA_LIB")
 	if lib == "" {
 		t.Skip("KAFKA_LIB does not say where Apache Kafka's jars are: see make kafka-backup-test")
 	}
+	return harness.Kafka{Lib: lib}
+}
+
+// newKafka is a node that is not formatted yet.
+func newKafka(t *testing.T, quorum, data string) *kafka {
+	t.Helper()
 	ports := freePorts(t, 2)
-	k := &kafka{t: t, lib: lib, dir: t.TempDir(), addr: fmt.Sprintf("127.0.0.1:%d", ports[0])}
+	k := &kafka{t: t, installed: installedKafka(t), dir: t.TempDir(), addr: harness.Addr(ports[0])}
 	k.properties = filepath.Join(k.dir, "server.properties")
 	write(t, k.properties, fmt.Sprintf("process.roles=broker,controller\nnode.id=1\nlisteners=PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d\ncontroller.listener.names=CONTROLLER\n"+
 		"%s127.0.0.1:%d\nlog.dirs=%s\noffsets.topic.replication.factor=1\ntransaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\ngroup.initial.rebalance.delay.ms=0\n",
@@ -37,45 +45,40 @@ func newKafka(t *testing.T, quorum, data string) *kafka {
 	return k
 }
 
-func (k *kafka) java(class string, args ...string) *exec.Cmd {
-	args = append([]string{"-Xmx300m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", filepath.Join(k.lib, "*"), class}, args...)
-	return exec.Command("java", args...)
+func (k *kafka) format(options ...string) error {
+	return k.installed.Format(k.t.Context(), k.properties, "4L6g3nShT-eMCtK--X86sw", options...)
 }
 
-// start runs it until the test ends, or until stop.
+// launch runs the node until the test ends. The log is shown if the test fails.
+func (k *kafka) launch() *harness.Process {
+	k.t.Helper()
+	node, err := k.installed.Start(context.Background(), k.properties, filepath.Join(k.dir, "log"))
+	mustSucceed(k.t, err)
+	k.t.Cleanup(func() {
+		if node.Kill(); k.t.Failed() {
+			k.t.Logf("the log of %s:\n%s", k.addr, node.Log())
+		}
+	})
+	return node
+}
+
+// start launches the node and waits until it serves. stop shuts it down cleanly.
 func (k *kafka) start() (stop func()) {
 	k.t.Helper()
-	cmd := k.java("kafka.Kafka", k.properties)
-	log, err := os.Create(filepath.Join(k.dir, "log"))
-	if err != nil {
-		k.t.Fatal(err)
-	}
-	cmd.Stdout, cmd.Stderr = log, log
-	if err := cmd.Start(); err != nil {
-		k.t.Fatal(err)
-	}
-	stop = func() {
-		_ = cmd.Process.Signal(os.Interrupt) // it may have ended
-		_ = cmd.Wait()
-	}
-	k.t.Cleanup(stop)
+	node := k.launch()
 	admin := kadm.NewClient(newClient(k.t, []string{k.addr}))
 	eventually(k.t, "Apache Kafka serves", func() bool {
 		_, err := admin.ListTopics(deadline(k.t))
 		return err == nil
 	})
-	return stop
+	return func() { mustSucceed(k.t, node.Stop(k.t.Context())) }
 }
 
 // filledKafka runs a new node whose topic has records in three partitions. stop ends it.
 func filledKafka(t *testing.T, data string, records int) (source *kafka, client *kgo.Client, stop func()) {
 	t.Helper()
 	source = newKafka(t, "controller.quorum.bootstrap.servers=", data)
-	format := source.java("kafka.tools.StorageTool", "format", "--standalone",
-		"-t", "4L6g3nShT-eMCtK--X86sw", "-c", source.properties)
-	if out, err := format.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	mustSucceed(t, source.format("--standalone"))
 	stop = source.start()
 	client = newClient(t, []string{source.addr})
 	createTopic(t, client, 3, 1, "1")

@@ -178,14 +178,7 @@ func TestSignalTwiceAtOnceIsStillACleanShutdown(t *testing.T) {
 
 func TestDevelopmentClusterReplicates(t *testing.T) {
 	t.Parallel()
-	// The ports of a development cluster follow each other.
-	var p *proc
-	eventually(t, "a development cluster starts", func() bool {
-		p = newProc(t, "dev", "--dev", "3", "--port", fmt.Sprint(freePorts(t, 1)[0]), "--set", "log.dirs=elsewhere")
-		p.start()
-		eventually(t, "it is ready or fails", func() bool { return strings.Count(p.logged(), "ready on") == 3 || !p.running() })
-		return p.running()
-	})
+	p := devCluster(t, 3, "--set", "log.dirs=elsewhere")
 	client := newClient(t, []string{p.addr()})
 	createTopic(t, client, 3, -1, "2")
 	for i := range int32(3) {

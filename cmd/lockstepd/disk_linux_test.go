@@ -11,7 +11,7 @@ import (
 func limitFiles(t *testing.T, p *proc, size uint64) {
 	t.Helper()
 	limit := unix.Rlimit{Cur: size, Max: size}
-	if err := unix.Prlimit(p.cmd.Process.Pid, unix.RLIMIT_FSIZE, &limit, nil); err != nil {
+	if err := unix.Prlimit(p.process.PID(), unix.RLIMIT_FSIZE, &limit, nil); err != nil {
 		t.Skipf("the size of files cannot be limited here: %v", err)
 	}
 }

@@ -170,12 +170,7 @@ func TestConsumersShareATopicAndCommit(t *testing.T) {
 		for _, dev := range []int{1, 3} {
 			t.Run(fmt.Sprint(name, " on ", dev), func(t *testing.T) {
 				t.Parallel()
-				ports := freePorts(t, 1)
-				p := newProc(t, "dev", "--dev", fmt.Sprint(dev), "--port", fmt.Sprint(ports[0]))
-				p.start()
-				for n := range dev {
-					p.awaitLog(fmt.Sprintf("node %d: ready on", n+1))
-				}
+				p := devCluster(t, dev)
 				shareATopic(t, []string{p.addr()}, int16(dev), balancer)
 			})
 		}

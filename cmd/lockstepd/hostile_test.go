@@ -128,7 +128,7 @@ func TestTruncatedRequestsCostOnlyTheirConnections(t *testing.T) {
 // residentMiB is the process' peak resident memory, where the system tells.
 func residentMiB(t *testing.T, p *proc) int {
 	t.Helper()
-	status, err := os.ReadFile("/proc/" + strconv.Itoa(p.cmd.Process.Pid) + "/status")
+	status, err := os.ReadFile("/proc/" + strconv.Itoa(p.process.PID()) + "/status")
 	if err != nil {
 		t.Skip("no /proc/PID/status here to tell a process' memory")
 	}

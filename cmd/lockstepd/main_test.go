@@ -1,11 +1,13 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"testing"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // program is the path of the lockstepd under test, built once.
@@ -20,10 +22,16 @@ func buildAndRun(m *testing.M) int {
 		return exitFailed
 	}
 	defer os.RemoveAll(dir)
-	program = filepath.Join(dir, "lockstepd")
-	if out, err := exec.Command("go", "build", "-o", program, ".").CombinedOutput(); err != nil {
-		fmt.Fprintf(os.Stderr, "building lockstepd: %v\n%s", err, out)
+	if program, err = harness.Build(context.Background(), "lockstepd", dir); err != nil {
+		fmt.Fprintln(os.Stderr, err)
 		return exitFailed
 	}
+	os.Unsetenv("GOGC") // it is meant for the compiler and this process, not for lockstepd
 	return m.Run()
+}
+
+// daemonCommand returns a command that runs lockstepd.
+func daemonCommand(t *testing.T, args ...string) *exec.Cmd {
+	t.Helper()
+	return harness.Command(context.Background(), program, args...)
 }

@@ -26,6 +26,6 @@ func memoryKiB(t *testing.T, process, field string) int {
 func TestIdleNodeHasLessThan15MBResident(t *testing.T) {
 	t.Parallel()
 	p := single(t)
-	pid := strconv.Itoa(p.cmd.Process.Pid)
+	pid := strconv.Itoa(p.process.PID())
 	eventually(t, "less than 15 MB are resident", func() bool { return memoryKiB(t, pid, "VmRSS") < 15_000_000/1024 })
 }

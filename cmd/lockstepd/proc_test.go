@@ -1,21 +1,18 @@
 package main
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
-	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // patience is how long a test waits for what must happen. It is no promise of speed: a busy machine takes its time.
@@ -38,12 +35,8 @@ type proc struct {
 	dir  string // its working directory; the data is in data()
 	args []string
 
-	cmd    *exec.Cmd
-	exited chan struct{}
-
-	mu   sync.Mutex
-	log  strings.Builder
-	from int // where the log of this start begins
+	logFile string           // of all starts
+	process *harness.Process // the latest; nil before the first start
 }
 
 // quickSession are settings that make a killed broker's session end soon.
@@ -55,6 +48,7 @@ var quickSession = []string{
 func newProc(t *testing.T, name string, args ...string) *proc {
 	t.Helper()
 	p := &proc{t: t, name: name, dir: t.TempDir(), args: args}
+	p.logFile = filepath.Join(t.TempDir(), "log")
 	t.Cleanup(func() {
 		p.kill()
 		if t.Failed() {
@@ -74,77 +68,47 @@ func single(t *testing.T, args ...string) *proc {
 	return p
 }
 
+// devCluster starts lockstepd --dev on free ports and waits until all its nodes are ready.
+func devCluster(t *testing.T, nodes int, args ...string) *proc {
+	t.Helper()
+	port := freePorts(t, 3*nodes)[0] // broker, controller and HTTP
+	p := newProc(t, "dev", append(args, "--dev", fmt.Sprint(nodes), "--port", fmt.Sprint(port))...)
+	p.start()
+	mustSucceed(t, p.process.AwaitReady(deadline(t), nodes))
+	return p
+}
+
 func (p *proc) data() string { return filepath.Join(p.dir, "lockstep-data") }
 
 // start runs the daemon; it must not be running.
 func (p *proc) start() {
 	p.t.Helper()
-	p.mu.Lock()
-	p.from = p.log.Len()
-	p.mu.Unlock()
-	p.cmd = exec.Command(program, p.args...)
-	p.cmd.Dir = p.dir
-	stderr, err := p.cmd.StderrPipe()
-	if err == nil {
-		err = p.cmd.Start()
-	}
-	if err != nil {
-		p.t.Fatal(err)
-	}
-	p.exited = make(chan struct{})
-	go p.watch(p.cmd, stderr, p.exited)
-}
-
-func (p *proc) watch(cmd *exec.Cmd, stderr io.Reader, exited chan struct{}) {
-	defer close(exited)
-	for r := bufio.NewReader(stderr); ; {
-		line, err := r.ReadString('\n')
-		p.mu.Lock()
-		p.log.WriteString(line)
-		p.mu.Unlock()
-		if err != nil {
-			break
-		}
-	}
-	cmd.Wait()
+	cmd := daemonCommand(p.t, p.args...)
+	cmd.Dir, cmd.Stdout = p.dir, io.Discard // the log must go to stderr
+	var err error
+	p.process, err = harness.Start(cmd, p.logFile)
+	mustSucceed(p.t, err)
 }
 
 // logged is what the process has logged since its last start.
-func (p *proc) logged() string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.log.String()[p.from:]
-}
+func (p *proc) logged() string { return p.process.Log() }
 
 func (p *proc) wholeLog() string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.log.String()
+	log, _ := os.ReadFile(p.logFile) // it is missing before the first start
+	return string(log)
 }
 
-func (p *proc) running() bool {
-	select {
-	case <-p.exited:
-		return false
-	default:
-		return true
-	}
-}
+func (p *proc) running() bool { return p.process.Running() }
 
 // awaitLog waits for text in the log.
 func (p *proc) awaitLog(text string) {
 	p.t.Helper()
-	eventually(p.t, fmt.Sprintf("%s logs %q", p.name, text), func() bool { return strings.Contains(p.logged(), text) })
+	mustSucceed(p.t, p.process.AwaitLog(deadline(p.t), text, 1))
 }
 
 func (p *proc) awaitReady() {
 	p.t.Helper()
-	eventually(p.t, p.name+" is ready", func() bool {
-		if !p.running() && !strings.Contains(p.logged(), "ready on") {
-			p.t.Fatalf("%s ended before it was ready", p.name)
-		}
-		return strings.Contains(p.logged(), "ready on")
-	})
+	mustSucceed(p.t, p.process.AwaitReady(deadline(p.t), 1))
 }
 
 var readyLine = regexp.MustCompile(`ready on ([0-9a-f.:\[\]]+:[0-9]+)`)
@@ -159,12 +123,7 @@ func (p *proc) addr() string {
 }
 
 // kill ends the process as kill -9 does, if it runs.
-func (p *proc) kill() {
-	if p.cmd != nil {
-		p.cmd.Process.Kill()
-		<-p.exited
-	}
-}
+func (p *proc) kill() { p.process.Kill() }
 
 // terminate asks the process to end and returns its exit code.
 func (p *proc) terminate() int {
@@ -176,7 +135,7 @@ func (p *proc) terminate() int {
 // format says of the node's empty log directories that they are meant to be.
 func (p *proc) format() {
 	p.t.Helper()
-	cmd := exec.Command(program, "format", "--ignore-formatted", "--config", "server.properties")
+	cmd := daemonCommand(p.t, "format", "--ignore-formatted", "--config", "server.properties")
 	cmd.Dir = p.dir
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "Formatted ") {
 		p.t.Fatalf("lockstepd format: %v: %s", err, out)
@@ -185,7 +144,7 @@ func (p *proc) format() {
 
 func (p *proc) signal(s os.Signal) {
 	p.t.Helper()
-	if err := p.cmd.Process.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
+	if err := p.process.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		p.t.Fatal(err)
 	}
 }
@@ -193,31 +152,17 @@ func (p *proc) signal(s os.Signal) {
 func (p *proc) awaitExit() int {
 	p.t.Helper()
 	eventually(p.t, p.name+" ends", func() bool { return !p.running() })
-	return p.cmd.ProcessState.ExitCode()
+	return p.process.ExitCode()
 }
 
-// givenPorts are the ports that tests have. A node may not listen at its port yet, or be down for a moment.
-var givenPorts sync.Map
-
-// freePorts finds n ports that nobody listens on, outside the range from which systems take the ports of
-// outgoing connections: a node must find its port free again after a restart.
-func freePorts(t *testing.T, n int) []int {
+// freePorts reserves n consecutive ports until the test ends.
+func freePorts(t *testing.T, n int) (ports []int) {
 	t.Helper()
-	var ports []int
-	for tries := 0; len(ports) < n; tries++ {
-		if tries > 1000 {
-			t.Fatal("no free ports between 20000 and 32000")
-		}
-		port := 20000 + rand.IntN(12000)
-		if _, isGiven := givenPorts.LoadOrStore(port, true); isGiven {
-			continue
-		}
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-		if err != nil {
-			continue
-		}
-		defer l.Close() // held until all are found, so that they differ
-		ports = append(ports, port)
+	first, err := harness.Ports(n)
+	mustSucceed(t, err)
+	t.Cleanup(func() { harness.ReleasePorts(first, n) })
+	for i := range n {
+		ports = append(ports, first+i)
 	}
 	return ports
 }

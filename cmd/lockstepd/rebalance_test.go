@@ -60,7 +60,7 @@ func (m *moving) must(err error) {
 
 func (m *moving) command(line string) *exec.Cmd {
 	args := append(strings.Fields(line), "--bootstrap-server", strings.Join(m.seeds, ","))
-	return exec.Command(program, args...)
+	return daemonCommand(m.t, args...)
 }
 
 // expect runs a command, and checks its exit code and parts of its output.

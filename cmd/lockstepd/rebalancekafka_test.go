@@ -1,8 +1,8 @@
 package main
 
 import (
+	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -30,37 +30,17 @@ func kafkaNode(t *testing.T, id, controllerPort int) *kafka {
 // startKafkas formats and starts nodes at the same time, and waits until each lists total brokers.
 // Several JVMs may take minutes to start on a busy machine.
 func startKafkas(t *testing.T, nodes []*kafka, total int) (seeds []string) {
-	var starting sync.WaitGroup
+	var formatting sync.WaitGroup
+	errs := make([]error, len(nodes))
+	for i, k := range nodes {
+		formatting.Go(func() { errs[i] = k.format() })
+	}
+	formatting.Wait()
+	mustSucceed(t, errors.Join(errs...))
 	for _, k := range nodes {
-		log, err := os.Create(filepath.Join(k.dir, "log"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		format := k.java("kafka.tools.StorageTool", "format", "-t", "4L6g3nShT-eMCtK--X86sw",
-			"-c", k.properties)
-		server := k.java("kafka.Kafka", k.properties)
-		format.Stdout, format.Stderr, server.Stdout, server.Stderr = log, log, log, log
-		starting.Go(func() {
-			err := format.Run()
-			if err == nil {
-				err = server.Start()
-			}
-			if err != nil {
-				t.Error(err)
-			}
-		})
-		t.Cleanup(func() {
-			if server.Process != nil {
-				_ = server.Process.Kill() // it may have ended
-				_ = server.Wait()
-			}
-			if _ = log.Close(); t.Failed() {
-				t.Logf("the log of %s:\n%s", k.addr, read(t, log.Name()))
-			}
-		})
+		k.launch()
 		seeds = append(seeds, k.addr)
 	}
-	starting.Wait()
 	for _, seed := range seeds {
 		admin := kadm.NewClient(newClient(t, []string{seed}))
 		for end := time.Now().Add(10 * patience); ; time.Sleep(200 * time.Millisecond) {

@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -130,7 +129,7 @@ func (s *site) awaitVoters(want string) {
 // recover runs the command with --json, and compares its status and its exit code.
 func (s *site) recover(p *proc, status string, args ...string) (r recoveryReport) {
 	s.t.Helper()
-	cmd := exec.Command(program, append([]string{"recover", "-c", "server.properties", "--json",
+	cmd := daemonCommand(s.t, append([]string{"recover", "-c", "server.properties", "--json",
 		"--set", "controller.quorum.request.timeout.ms=1000"}, args...)...)
 	cmd.Dir = p.dir
 	out, err := cmd.Output()

@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"fmt"
 	"net"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -47,7 +46,7 @@ func securedCluster(t *testing.T, a *testcerts.Authority, extra string) []*proc 
 		write(t, filepath.Join(p.dir, "server.properties"), text)
 		write(t, filepath.Join(p.dir, "ca.pem"), string(a.PEM()))
 		write(t, filepath.Join(p.dir, "node.pem"), string(a.Issue(p.name).PEM()))
-		cmd := exec.Command(program, "format", "-c", "server.properties",
+		cmd := daemonCommand(t, "format", "-c", "server.properties",
 			"-S", "SCRAM-SHA-512=[name=broker,password=br0ker-secret]", "--add-scram", "SCRAM-SHA-256=[name=alice,password=alice-secret]")
 		cmd.Dir = p.dir
 		if out, err := cmd.CombinedOutput(); err != nil {

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"io"
 	"net"
-	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,7 +21,7 @@ func TestHangupIsAControlledShutdown(t *testing.T) {
 // A broker whose log goes to "| head", or to a test harness that waits for one line, outlives that reader.
 func TestBrokerOutlivesTheReaderOfItsLog(t *testing.T) {
 	t.Parallel()
-	cmd := exec.Command(program, "--set", "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
+	cmd := daemonCommand(t, "--set", "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
 	cmd.Dir = t.TempDir()
 	log, err := cmd.StderrPipe()
 	if err == nil {

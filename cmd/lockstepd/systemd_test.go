@@ -107,7 +107,7 @@ func TestReloadTakesWhatMayChange(t *testing.T) {
 		return configs[0].Configs[at].MaybeValue()
 	}
 	reload := func() (int, string) {
-		return runCommand(t, p.dir, "reload", "--config", file, strconv.Itoa(p.cmd.Process.Pid))
+		return runCommand(t, p.dir, "reload", "--config", file, strconv.Itoa(p.process.PID()))
 	}
 	write(t, file, fixed+"log.retention.ms=2000000\nnum.partitions=7\n")
 	if code, out := reload(); code != exitOK {

@@ -79,11 +79,8 @@ func (c *tieredCluster) wantMemoryWithinTheBudget() {
 }
 
 func (c *tieredCluster) readWithJava(t *testing.T) {
-	k := kafka{lib: os.Getenv("KAFKA_LIB")}
-	if k.lib == "" {
-		t.Skip("KAFKA_LIB does not say where Apache Kafka's jars are")
-	}
-	consumer := k.java("org.apache.kafka.tools.consumer.ConsoleConsumer",
+	const class = "org.apache.kafka.tools.consumer.ConsoleConsumer"
+	consumer := installedKafka(t).Tool(t.Context(), class,
 		"--bootstrap-server", strings.Join(addrs(c.nodes), ","), "--topic", topic,
 		"--partition", "0", "--offset", "earliest", "--max-messages", fmt.Sprint(c.records.sent),
 		"--timeout-ms", fmt.Sprint(patience.Milliseconds()))

@@ -315,11 +315,7 @@ func TestTieredTopicOfApacheKafkaIsBackedUpAndRebuilt(t *testing.T) {
 	data, store := filepath.Join(t.TempDir(), "data"), t.TempDir()
 	source := newKafka(t, "controller.quorum.bootstrap.servers=", data)
 	write(t, source.properties, read(t, source.properties)+quickTiering(store)+archiveLocal)
-	format := source.java("kafka.tools.StorageTool", "format", "--standalone",
-		"-t", "4L6g3nShT-eMCtK--X86sw", "-c", source.properties)
-	if out, err := format.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	mustSucceed(t, source.format("--standalone"))
 	stop := source.start()
 	a := fillArchive(t, source.addr, store)
 	dir := backUp(t, a.seeds)

@@ -202,15 +202,11 @@ func TestTransactionsAreSeenWholeOrNotAtAll(t *testing.T) {
 		for _, dev := range []int{1, 3} {
 			t.Run(fmt.Sprint(name, " on ", dev), func(t *testing.T) {
 				t.Parallel()
-				args := []string{"--dev", fmt.Sprint(dev), "--port", fmt.Sprint(freePorts(t, 1)[0])}
+				var args []string
 				for _, line := range strings.Fields(quickAborts) {
 					args = append(args, "--set", line)
 				}
-				p := newProc(t, "dev", args...)
-				p.start()
-				for n := range dev {
-					p.awaitLog(fmt.Sprintf("node %d: ready on", n+1))
-				}
+				p := devCluster(t, dev, args...)
 				testTransactions(t, []string{p.addr()}, int16(dev), opts)
 			})
 		}

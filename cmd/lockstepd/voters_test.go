@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -61,7 +60,7 @@ func newVoters(t *testing.T, n, initial int, extra string) *voters {
 }
 
 func (v *voters) run(p *proc, args ...string) string {
-	cmd := exec.Command(program, args...)
+	cmd := daemonCommand(v.t, args...)
 	cmd.Dir = p.dir
 	out, err := cmd.CombinedOutput()
 	if err != nil {
