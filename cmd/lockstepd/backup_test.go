@@ -111,9 +111,7 @@ func read(t *testing.T, file string) string {
 // Consumers read, producers write, and each transaction has the offsets of what it is made of: in the restored cluster the
 // work goes on where the backup has cut it, and still each number is there exactly once.
 func TestBackupOfABusyClusterShowsOneMoment(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts six processes")
-	}
+	t.Parallel()
 	for name, opts := range protocols {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -233,9 +231,7 @@ func restoredAlone(t *testing.T, dir string, args ...string) *proc {
 
 // Several backups, since a moment that tears a transaction is only met now and then.
 func TestBackupHasEachTransactionWholeOrNotAtAll(t *testing.T) {
-	if testing.Short() {
-		t.Skip("makes many backups")
-	}
+	t.Parallel()
 	for name, opts := range protocols {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -272,6 +268,7 @@ func TestBackupHasEachTransactionWholeOrNotAtAll(t *testing.T) {
 }
 
 func TestBackupLeavesNothingHalfDoneUnnoticed(t *testing.T) {
+	t.Parallel()
 	p := single(t)
 	client := newClient(t, []string{p.addr()})
 	createTopic(t, client, 2, 1, "1")

@@ -4,18 +4,20 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // churn has topics come and go, and the values of a compacted one superseded all the time, until stop.
@@ -54,9 +56,6 @@ func (c *churn) run(ctx context.Context, t *testing.T, seeds []string) {
 }
 
 func TestBackupHoldsWhileTopicsComeAndGoAndLogsAreCompacted(t *testing.T) {
-	if testing.Short() {
-		t.Skip("makes many backups")
-	}
 	t.Parallel()
 	p := single(t, "--set", "log.cleaner.backoff.ms=20", "--set", "log.initial.task.delay.ms=1", "--set", "log.retention.check.interval.ms=50")
 	seeds := []string{p.addr()}
@@ -83,7 +82,12 @@ func TestBackupHoldsWhileTopicsComeAndGoAndLogsAreCompacted(t *testing.T) {
 			}
 		}
 	})
-	time.Sleep(time.Second) // there is something to compact and to delete
+	eventually(t, "there is something to compact, and retention has begun", func() bool {
+		starts, _ := admin.ListStartOffsets(deadline(t), topic)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		return c.acked["0"] >= 50 && starts[topic][0].Offset > 0
+	})
 	var dirs []string
 	var before []map[string]int
 	for range 8 {
@@ -171,10 +175,19 @@ func TestRestoredClusterGivesNoProducerIDOutTwice(t *testing.T) {
 	}
 }
 
+// awaitFirstSegment polls often, so that the backup b is still copying when it returns.
+func awaitFirstSegment(b *proc, dir string) {
+	b.t.Helper()
+	mustSucceed(b.t, harness.Poll(deadline(b.t), "the backup's first segment", func() error {
+		names, _ := filepath.Glob(filepath.Join(dir, topic+"-*", "*.log"))
+		if len(names) == 0 && b.running() {
+			return os.ErrNotExist
+		}
+		return nil
+	}))
+}
+
 func TestInterruptedBackupBeginsAnew(t *testing.T) {
-	if testing.Short() {
-		t.Skip("writes 200 MB")
-	}
 	t.Parallel()
 	p := single(t)
 	client := newClient(t, []string{p.addr()}, kgo.ProducerBatchCompression(kgo.NoCompression()))
@@ -192,10 +205,7 @@ func TestInterruptedBackupBeginsAnew(t *testing.T) {
 	for _, s := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
 		b := newProc(t, "backup", args...)
 		b.start()
-		eventually(t, "the backup has begun", func() bool {
-			names, _ := filepath.Glob(filepath.Join(dir, topic+"-*", "*.log"))
-			return len(names) > 0 || !b.running()
-		})
+		awaitFirstSegment(b, dir)
 		b.signal(s)
 		if code := b.awaitExit(); code == exitOK {
 			t.Skip("the backup was quicker than its end")
@@ -215,9 +225,6 @@ func TestInterruptedBackupBeginsAnew(t *testing.T) {
 }
 
 func TestBackupGoesOnWhenABrokerDies(t *testing.T) {
-	if testing.Short() {
-		t.Skip("writes 200 MB")
-	}
 	t.Parallel()
 	const records = 120
 	nodes := newCluster(t, 3, quickElections+"offsets.topic.num.partitions=5\n")
@@ -232,10 +239,7 @@ func TestBackupGoesOnWhenABrokerDies(t *testing.T) {
 	dir := t.TempDir() + "/backup"
 	b := newProc(t, "backup", "backup", "--bootstrap-server", strings.Join(addrs(nodes), ","), "--out", dir)
 	b.start()
-	eventually(t, "the backup has begun", func() bool {
-		names, _ := filepath.Glob(filepath.Join(dir, topic+"-*", "*.log"))
-		return len(names) > 0 || !b.running()
-	})
+	awaitFirstSegment(b, dir)
 	nodes[2].kill()
 	if code := b.awaitExit(); code != exitOK {
 		t.Fatalf("exit code %d: %s", code, b.logged())

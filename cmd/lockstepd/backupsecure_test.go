@@ -147,9 +147,6 @@ func set(t *testing.T, client *kgo.Client) {
 }
 
 func TestBackupOfASecuredClusterHasItsSettings(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts nine processes")
-	}
 	t.Parallel()
 	a := testcerts.New("test authority")
 	nodes := securedCluster(t, a, controlled)

@@ -82,6 +82,7 @@ func TestCheckNamesWhatIsWrongWithTheBucket(t *testing.T) {
 }
 
 func TestCheckReportsVersioningAndOutlastsOne503(t *testing.T) {
+	t.Parallel()
 	s := tests3.Fake(t)
 	for _, test := range []struct {
 		status, versionID string // without a status, the request for it is denied

@@ -34,9 +34,6 @@ func awaitFullISR(t *testing.T, admin *kadm.Client, replicas int) {
 }
 
 func TestNothingAcknowledgedIsLostWhileNodesAreKilledInTurn(t *testing.T) {
-	if testing.Short() {
-		t.Skip("kills processes for half a minute")
-	}
 	t.Parallel()
 	const partitions, rounds = 6, 6
 	nodes := newCluster(t, 3, quickElections)
@@ -92,9 +89,6 @@ auto.leader.rebalance.enable=false
 `
 
 func TestTerminatedNodeHandsItsPartitionsOverFirst(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three processes")
-	}
 	t.Parallel()
 	const partitions = 6
 	nodes := newCluster(t, 3, longSession)

@@ -55,9 +55,6 @@ func TestToolsOfAnInitContainer(t *testing.T) {
 }
 
 func TestToolsShowWhatABrokerFailureAffects(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three processes")
-	}
 	t.Parallel()
 	nodes := newCluster(t, 3, longSession+"offsets.topic.num.partitions=1\nhttp.listeners=127.0.0.1:0\n")
 	u := toolUser{t, nodes[0].addr()}

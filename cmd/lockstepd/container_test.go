@@ -7,6 +7,7 @@ import (
 )
 
 func TestContainerHasItsClustersIDAndSaysSo(t *testing.T) {
+	t.Parallel()
 	p := newProc(t, "container", "container", "KAFKA_NODE_ID=1", "KAFKA_LISTENERS=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
 		"KAFKA_LOG_DIRS=data", "CLUSTER_ID=my-cluster-1")
 	p.start()
@@ -26,6 +27,7 @@ func TestContainerHasItsClustersIDAndSaysSo(t *testing.T) {
 }
 
 func TestBitnamiContainerAuthenticatesItsUsers(t *testing.T) {
+	t.Parallel()
 	ports := freePorts(t, 2)
 	address := fmt.Sprintf("127.0.0.1:%d", ports[0])
 	p := newProc(t, "container", "container", "KAFKA_CFG_NODE_ID=0", "KAFKA_CFG_PROCESS_ROLES=broker,controller",

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sys/unix"
 )
 
@@ -16,13 +17,22 @@ func limitFiles(t *testing.T, p *proc, size uint64) {
 	}
 }
 
+// startFilling starts a workload that soon fills a small disk.
+func startFilling(t *testing.T, p *proc, partitions int32) *workload {
+	t.Helper()
+	uncompressed := kgo.ProducerBatchCompression(kgo.NoCompression())
+	w := startWorkload(t, []string{p.addr()}, partitions, uncompressed)
+	w.flood()
+	return w
+}
+
 func TestFullDiskIsNamedAndCostsNothingAcknowledged(t *testing.T) {
 	t.Parallel()
 	const partitions = 2
 	p := newCluster(t, 1, quickElections)[0]
 	createTopic(t, newClient(t, []string{p.addr()}), partitions, 1, "1")
 	limitFiles(t, p, 1<<20)
-	w := startWorkload(t, []string{p.addr()}, partitions)
+	w := startFilling(t, p, partitions)
 	if code := p.awaitExit(); code != exitFailed {
 		t.Errorf("exit code %d, want %d", code, exitFailed)
 	}

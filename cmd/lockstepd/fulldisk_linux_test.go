@@ -40,7 +40,7 @@ func TestAFullFileSystemIsWaitedFor(t *testing.T) {
 	p.awaitReady()
 	client := newClient(t, []string{p.addr()})
 	createTopic(t, client, 2, 1, "1")
-	w := startWorkload(t, []string{p.addr()}, 2)
+	w := startFilling(t, p, 2)
 	p.awaitLog("no space left in log directory lockstep-data")
 	time.Sleep(2 * time.Second) // it is tried again, in vain
 	if !p.running() {
@@ -67,7 +67,7 @@ func TestAFullFileSystemDoesNotKeepABrokerFromStopping(t *testing.T) {
 	p.start()
 	p.awaitReady()
 	createTopic(t, newClient(t, []string{p.addr()}), 2, 1, "1")
-	w := startWorkload(t, []string{p.addr()}, 2)
+	w := startFilling(t, p, 2)
 	p.awaitLog("no space left in log directory lockstep-data")
 	p.terminate()
 	resize("256m")

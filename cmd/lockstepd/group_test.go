@@ -166,6 +166,7 @@ func (r *readers) verify(admin *kadm.Client) {
 }
 
 func TestConsumersShareATopicAndCommit(t *testing.T) {
+	t.Parallel()
 	for name, balancer := range map[string]kgo.GroupBalancer{"eager": kgo.RangeBalancer(), "cooperative": kgo.CooperativeStickyBalancer()} {
 		for _, dev := range []int{1, 3} {
 			t.Run(fmt.Sprint(name, " on ", dev), func(t *testing.T) {
@@ -213,9 +214,6 @@ offsets.topic.num.partitions=10
 `
 
 func TestNoCommittedOffsetIsLostWhileCoordinatorsAreKilled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("kills processes")
-	}
 	t.Parallel()
 	const partitions, rounds = 6, 2
 	nodes := newCluster(t, 3, threeNodes)

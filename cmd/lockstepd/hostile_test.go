@@ -147,9 +147,9 @@ func TestAnnouncedSizesCostNoMemory(t *testing.T) {
 	const connections, limitMiB = 10000, 256
 	p := single(t)
 	before := residentMiB(t, p)
-	request := frame(100<<20, 0)
+	addr, request := p.addr(), frame(100<<20, 0)
 	for i := range connections {
-		c, err := net.DialTimeout("tcp", p.addr(), patience)
+		c, err := net.DialTimeout("tcp", addr, patience)
 		if err != nil {
 			t.Skipf("no more than %d connections here: %v", i, err)
 		}

@@ -12,9 +12,6 @@ import (
 
 // What an operator does first: a topic, a user, and what that user may do.
 func TestToolsMakeTopicsUsersAndACLs(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three processes")
-	}
 	t.Parallel()
 	a := testcerts.New("test authority")
 	seeds := addrs(securedCluster(t, a, controlled))

@@ -2,9 +2,11 @@ package main
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"testing"
 
 	"github.com/lockstep/lockstep/internal/testkit/harness"
@@ -13,7 +15,15 @@ import (
 // program is the path of the lockstepd under test, built once.
 var program string
 
-func TestMain(m *testing.M) { os.Exit(buildAndRun(m)) }
+func TestMain(m *testing.M) {
+	// The tests mostly wait. A -parallel on the command line overrides this default.
+	flag.Set("test.parallel", fmt.Sprint(min(4*runtime.GOMAXPROCS(0), 16)))
+	flag.Parse()
+	if testing.Short() {
+		os.Exit(m.Run())
+	}
+	os.Exit(buildAndRun(m))
+}
 
 func buildAndRun(m *testing.M) int {
 	dir, err := os.MkdirTemp("", "lockstepd-test-")
@@ -30,8 +40,11 @@ func buildAndRun(m *testing.M) int {
 	return m.Run()
 }
 
-// daemonCommand returns a command that runs lockstepd.
+// daemonCommand returns a command that runs lockstepd. With -short it skips the test.
 func daemonCommand(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("runs lockstepd as a process")
+	}
 	return harness.Command(context.Background(), program, args...)
 }

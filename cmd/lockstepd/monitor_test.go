@@ -80,9 +80,6 @@ func TestMetricsSayWhatClientsDid(t *testing.T) {
 
 // A node that a rolling restart must not stop yet says so, with its reasons, and so does one that leaves.
 func TestHealthSaysWhyNot(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three processes")
-	}
 	t.Parallel()
 	nodes := newCluster(t, 3, longSession+"http.listeners=127.0.0.1:0\n")
 	client := newClient(t, addrs(nodes))

@@ -36,9 +36,6 @@ sasl.oauthbearer.jwks.endpoint.url=` + p.URL + "/keys\n"
 }
 
 func TestClusterReplicatesWhileTheOAuthProviderIsDown(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three processes")
-	}
 	t.Parallel()
 	id, _, properties := oauthSetup(t)
 	nodes := newCluster(t, 3, properties+"sasl.oauthbearer.jwks.endpoint.refresh.ms=200\n"+

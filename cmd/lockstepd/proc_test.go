@@ -18,11 +18,12 @@ import (
 // patience is how long a test waits for what must happen. It is no promise of speed: a busy machine takes its time.
 const patience = 60 * time.Second
 
-// eventually polls until cond holds.
+// eventually polls until cond holds, less often as the wait gets longer.
 func eventually(t *testing.T, what string, cond func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !cond(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
+	began := time.Now()
+	for ; !cond(); time.Sleep(min(5*time.Millisecond+time.Since(began)/10, 100*time.Millisecond)) {
+		if time.Since(began) > patience {
 			t.Fatalf("waited %v in vain: %s", patience, what)
 		}
 	}
@@ -34,6 +35,7 @@ type proc struct {
 	name string
 	dir  string // its working directory; the data is in data()
 	args []string
+	env  []string // in addition to that of the test
 
 	logFile string           // of all starts
 	process *harness.Process // the latest; nil before the first start
@@ -85,6 +87,7 @@ func (p *proc) start() {
 	p.t.Helper()
 	cmd := daemonCommand(p.t, p.args...)
 	cmd.Dir, cmd.Stdout = p.dir, io.Discard // the log must go to stderr
+	cmd.Env = append(cmd.Environ(), p.env...)
 	var err error
 	p.process, err = harness.Start(cmd, p.logFile)
 	mustSucceed(p.t, err)

@@ -217,6 +217,7 @@ func (m *moving) growAndShrink(partitions int32, records int, grow func()) {
 	}{{"rebalance", 5}, {"decommission 5", 4}, {"decommission 4", 3}} {
 		began, before := time.Now(), w.count()
 		w.resetPause()
+		w.flood()
 		r := m.report(step.line + " --execute")
 		t.Logf("%s: %d replicas, %s in %.1f s; %d records acknowledged meanwhile, longest pause %v",
 			step.line, r.CopiedReplicas, sizeText(r.CopiedBytes), time.Since(began).Seconds(),
@@ -231,9 +232,6 @@ func (m *moving) growAndShrink(partitions int32, records int, grow func()) {
 }
 
 func TestClusterUnderLoadGrowsToFiveBrokersAndShrinksBack(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts five processes")
-	}
 	t.Parallel()
 	partitions, records := int32(20), 100
 	if os.Getenv("REBALANCE_LARGE") != "" { // make rebalance-test
@@ -281,9 +279,6 @@ func (m *moving) interruptAndResume() {
 }
 
 func TestRebalanceResumesAndSurvivesOtherChanges(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three processes")
-	}
 	t.Parallel()
 	m := newMoving(t, addrs(newCluster(t, 3, longSession+
 		"offsets.topic.replication.factor=1\noffsets.topic.num.partitions=4\n")))
@@ -314,9 +309,6 @@ func TestRebalanceResumesAndSurvivesOtherChanges(t *testing.T) {
 }
 
 func TestRebalanceStopsWhenAnotherClientCancelsIt(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three processes")
-	}
 	t.Parallel()
 	m := newMoving(t, addrs(newCluster(t, 3, longSession)))
 	m.seeds = []string{"PLAINTEXT://" + m.seeds[0]} // as Kafka's tools accept it
@@ -349,9 +341,6 @@ func TestRebalanceStopsWhenAnotherClientCancelsIt(t *testing.T) {
 }
 
 func TestDeadBrokerIsDecommissionedButForItsOnlyReplicas(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts four processes")
-	}
 	t.Parallel()
 	nodes := addBroker(t, newCluster(t, 3, longSession), longSession)
 	m := newMoving(t, addrs(nodes[:3]))
@@ -373,9 +362,6 @@ func TestDeadBrokerIsDecommissionedButForItsOnlyReplicas(t *testing.T) {
 }
 
 func TestMovesKeepCordonsAndReportOfflineDisks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts two processes")
-	}
 	t.Parallel()
 	nodes := addBroker(t, newCluster(t, 1, longSession), longSession+"log.dirs=good,bad\n")
 	m := newMoving(t, addrs(nodes[:1]))
@@ -408,9 +394,6 @@ func TestMovesKeepCordonsAndReportOfflineDisks(t *testing.T) {
 }
 
 func TestRebalanceUsesClientPropertiesAndReportsMissingPermissions(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three processes")
-	}
 	t.Parallel()
 	a := testcerts.New("test authority")
 	m := &moving{t: t, seeds: addrs(securedCluster(t, a, controlled))}

@@ -15,9 +15,6 @@ import (
 
 // A backup of three brokers comes back on other ones: alone with two disks, as a pair, and where the voters stand in the metadata log.
 func TestRestoreFitsOtherNodes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts many processes")
-	}
 	t.Parallel()
 	const partitions, records = 12, 600
 	nodes := newCluster(t, 3, quickElections+"offsets.topic.num.partitions=5\n")

@@ -70,9 +70,6 @@ func mustMention(t *testing.T, out string, texts ...string) {
 // The steps of "Restore from a backup" in docs/recovery.md. All disks are lost, and so are the
 // lines of server.properties that kept old records and offsets.
 func TestProcedureRestoreFromABackup(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts six processes")
-	}
 	t.Parallel()
 	const partitions, records, committed = 3, 90, 7
 	const keeps = "log.retention.hours=-1\noffsets.retention.minutes=525600\n"

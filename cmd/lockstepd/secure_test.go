@@ -67,9 +67,6 @@ func trusting(a *testcerts.Authority) *tls.Config {
 func as(mechanism sasl.Mechanism) kgo.Opt { return kgo.SASL(mechanism) }
 
 func TestSecuredClusterServesWhoeverProvesWhoTheyAre(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three processes")
-	}
 	t.Parallel()
 	a := testcerts.New("test authority")
 	nodes := securedCluster(t, a, quickElections+"connections.max.reauth.ms=3000\n")
@@ -116,9 +113,6 @@ func TestSecuredClusterServesWhoeverProvesWhoTheyAre(t *testing.T) {
 }
 
 func TestPasswordsOfUsersChangeWhileTheClusterRuns(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three processes")
-	}
 	t.Parallel()
 	a := testcerts.New("test authority")
 	seeds := addrs(securedCluster(t, a, quickElections))

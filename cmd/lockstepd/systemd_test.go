@@ -54,22 +54,39 @@ func (n *notified) count(line string) (count int) {
 	return count
 }
 
+// drain waits until all that was sent to the socket has been counted.
+func (n *notified) drain(t *testing.T, socket string) {
+	t.Helper()
+	c, err := net.Dial("unixgram", socket)
+	mustSucceed(t, err)
+	defer c.Close()
+	before := n.count("MARK")
+	_, err = c.Write([]byte("MARK"))
+	mustSucceed(t, err)
+	eventually(t, "the socket is drained", func() bool { return n.count("MARK") > before })
+}
+
 func TestSystemdIsToldWhenTheNodeIsReadyAndThatItLives(t *testing.T) {
+	t.Parallel()
 	n, socket := listenAsSystemd(t)
-	t.Setenv("NOTIFY_SOCKET", socket)
-	t.Setenv("WATCHDOG_USEC", "300000")
-	p := single(t)
+	p := newProc(t, "single", "--set", "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
+	p.env = []string{"NOTIFY_SOCKET=" + socket, "WATCHDOG_USEC=300000"}
+	startAll([]*proc{p})
 	eventually(t, "systemd is told that the node is ready", func() bool { return n.count("READY=1") == 1 })
 	eventually(t, "and that it lives", func() bool { return n.count("WATCHDOG=1") > 5 })
 	p.signal(syscall.SIGSTOP)
-	time.Sleep(100 * time.Millisecond)
+	_, err := syscall.Wait4(p.process.PID(), nil, syscall.WUNTRACED, nil) // until it has stopped
+	mustSucceed(t, err)
+	n.drain(t, socket)
 	before := n.count("WATCHDOG=1")
 	time.Sleep(500 * time.Millisecond)
 	if after := n.count("WATCHDOG=1"); after != before {
 		t.Errorf("a process that stands still says %d times that it lives", after-before)
 	}
 	p.signal(syscall.SIGCONT)
-	if code := p.terminate(); code != exitOK || n.count("STOPPING=1") != 1 {
+	code := p.terminate()
+	n.drain(t, socket)
+	if code != exitOK || n.count("STOPPING=1") != 1 {
 		t.Errorf("exit code %d; %v", code, n.lines)
 	}
 }
@@ -77,9 +94,10 @@ func TestSystemdIsToldWhenTheNodeIsReadyAndThatItLives(t *testing.T) {
 // Otherwise systemctl start would wait, on the first node, for a second one that the operator has
 // not started yet.
 func TestSystemdNeedNotWaitForOtherNodes(t *testing.T) {
+	t.Parallel()
 	n, socket := listenAsSystemd(t)
-	t.Setenv("NOTIFY_SOCKET", socket)
 	p := newProc(t, "one of three", "--set", "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0", "--set", "controller.quorum.voters=1@127.0.0.1:1,2@127.0.0.1:2,3@127.0.0.1:3")
+	p.env = []string{"NOTIFY_SOCKET=" + socket}
 	p.start()
 	eventually(t, "the start is over", func() bool { return n.count("READY=1") == 1 })
 	if n.count("STATUS=waiting for the other nodes of the cluster") != 1 {
@@ -88,6 +106,7 @@ func TestSystemdNeedNotWaitForOtherNodes(t *testing.T) {
 }
 
 func TestReloadTakesWhatMayChange(t *testing.T) {
+	t.Parallel()
 	p := newProc(t, "single", "--config", "server.properties")
 	file := filepath.Join(p.dir, "server.properties")
 	const fixed = "node.id=1\nlisteners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0\noffsets.topic.replication.factor=1\n"

@@ -65,6 +65,7 @@ func stateOfTree(t *testing.T, root string) map[string]string {
 }
 
 func TestNodeRefusesTieredStorage(t *testing.T) {
+	t.Parallel()
 	p := single(t)
 	p.terminate()
 	appendTieredTopic(t, p.data(), "orders")

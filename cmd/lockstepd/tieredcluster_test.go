@@ -49,9 +49,6 @@ type tieredCluster struct {
 }
 
 func TestThreeNodesKeepTenTimesTheirLocalRetentionInADirectory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three processes")
-	}
 	t.Parallel()
 	store := directoryStore{t, filepath.Join(t.TempDir(), "store")}
 	mustSucceed(t, os.Mkdir(store.root, 0o755))

@@ -68,9 +68,6 @@ func TestClientsLogInByTheTokenOfAnIdentityProvider(t *testing.T) {
 }
 
 func TestNodesLogInToEachOtherByToken(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three processes")
-	}
 	t.Parallel()
 	id := newProvider(t)
 	own := filepath.Join(t.TempDir(), "token")

@@ -198,6 +198,7 @@ func (l *ledger) verify() {
 }
 
 func TestTransactionsAreSeenWholeOrNotAtAll(t *testing.T) {
+	t.Parallel()
 	for name, opts := range protocols {
 		for _, dev := range []int{1, 3} {
 			t.Run(fmt.Sprint(name, " on ", dev), func(t *testing.T) {
@@ -257,9 +258,7 @@ offsets.topic.num.partitions=10
 `
 
 func TestTransactionsStayWholeWhileCoordinatorsAreKilled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("kills processes")
-	}
+	t.Parallel()
 	for name, opts := range protocols {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -348,9 +347,7 @@ func transformSome(ctx context.Context, session *kgo.GroupTransactSession) error
 }
 
 func TestEachRecordIsTransformedExactlyOnce(t *testing.T) {
-	if testing.Short() {
-		t.Skip("kills processes")
-	}
+	t.Parallel()
 	for name, opts := range protocols {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

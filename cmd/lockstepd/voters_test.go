@@ -128,9 +128,6 @@ func (v *voters) await(c *kgo.Client, want string) int {
 }
 
 func TestVotersComeAndGoWhileProcessesAreKilled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("kills processes")
-	}
 	t.Parallel()
 	v := newVoters(t, 4, 3, quickElections)
 	c := newClient(t, addrs(v.nodes))

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -42,14 +43,20 @@ func createTopic(t *testing.T, client *kgo.Client, partitions int32, replicas in
 	}
 }
 
-// workload produces numbered records to every partition in turn, as many at a time as the client
-// buffers, until stopped. The client is idempotent and asks for acks=all.
+const burstRecords = 2000
+
+// workload produces numbered records to every partition in turn, until stopped. The client is
+// idempotent and asks for acks=all.
+//
+// It runs at full speed while the test waits for its progress, and for burstRecords more, so that
+// the test's next fault meets requests in flight. Otherwise it leaves the CPU to other tests.
 type workload struct {
 	t          *testing.T
 	client     *kgo.Client
 	partitions int32
 	cancel     context.CancelFunc
 	ended      chan struct{}
+	burst      atomic.Int64 // so many more records are sent at full speed
 
 	mu      sync.Mutex
 	sent    []int64           // by partition
@@ -84,8 +91,14 @@ func (w *workload) run(ctx context.Context) {
 			w.mu.Unlock()
 			w.client.Produce(context.Background(), &kgo.Record{Partition: p, Value: number(p, n)}, w.onAck)
 		}
+		if w.burst.Add(-int64(w.partitions)) < 0 {
+			time.Sleep(20 * time.Millisecond)
+		}
 	}
 }
+
+// flood produces at full speed until the test next waits for progress.
+func (w *workload) flood() { w.burst.Store(1 << 62) }
 
 // number is the value of the n-th record of a partition.
 func number(p int32, n int64) []byte {
@@ -138,6 +151,7 @@ func (w *workload) awaitProgressEverywhere(n int) {
 // more.
 func (w *workload) countOf(p int32) int {
 	w.t.Helper()
+	w.burst.Store(burstRecords)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(w.errs) > 0 {
