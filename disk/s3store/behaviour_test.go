@@ -1,6 +1,7 @@
 package s3store
 
 import (
+	"crypto/x509"
 	"encoding/pem"
 	"fmt"
 	"io"
@@ -71,6 +72,9 @@ func TestCheckTestsWhatABrokerReliesOn(t *testing.T) {
 }
 
 func TestCABundleAppliesToTheBucketAndToSTS(t *testing.T) {
+	// Otherwise the first handshake parses the system's CAs within roleTimeout, and that takes
+	// seconds with -race on a busy machine.
+	_, _ = x509.SystemCertPool()
 	_, fake := mockedChain(t, "role_arn=r\nsource_profile=base", "")
 	fake.AccessKeyID, fake.SecretAccessKey = "r<static", "s"
 	fake.SetFault(where(func(r *http.Request) bool { return r.Method == "POST" }, serveRoles))
