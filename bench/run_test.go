@@ -33,13 +33,23 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// bench runs the command at the smallest scale, with segments that end within a response.
-func bench(t *testing.T, file string, args ...string) (r report, printed string, err error) {
+// needLockstepd skips the test with -short.
+func needLockstepd(t *testing.T) string {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("runs lockstepd as a process")
+	}
 	binary, err := built()
 	if err != nil {
 		t.Fatal(err)
 	}
+	return binary
+}
+
+// bench runs the command at the smallest scale, with segments that end within a response.
+func bench(t *testing.T, file string, args ...string) (r report, printed string, err error) {
+	t.Helper()
+	binary := needLockstepd(t)
 	o, err := parseOptions(append([]string{"--lockstepd", binary, "--json", file, "--timeout", "5m",
 		"--scale", "0.001", "--repeat", "1", "--topic-config", "segment.bytes=1200000"}, args...))
 	if err != nil {
@@ -127,6 +137,7 @@ func checkRowsRun(t *testing.T, rows []row) {
 }
 
 func TestFailedRowKeepsOtherResultsAndIsMergedLater(t *testing.T) {
+	t.Parallel()
 	const first, second = "produce 16 KiB batches", "produce 64 KiB batches"
 	file := resultsFile(t)
 	r, printed, err := bench(t, file, "--servers", "lockstepd,ceiling",
@@ -157,7 +168,8 @@ func TestFailedRowKeepsOtherResultsAndIsMergedLater(t *testing.T) {
 }
 
 func TestServersTakeTurnsInAlternatingOrder(t *testing.T) {
-	binary, _ := built()
+	t.Parallel()
+	binary := needLockstepd(t)
 	r, printed, err := bench(t, resultsFile(t), "--before", binary, "--servers", "lockstepd,before",
 		"--rows", "produce 64 KiB", "--repeat", "3")
 	var order []string
@@ -192,10 +204,7 @@ func TestMistakesInFlagsAreNamed(t *testing.T) {
 
 func TestMemoryLoadRuns(t *testing.T) {
 	t.Parallel()
-	binary, err := built()
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary := needLockstepd(t)
 	i := slices.IndexFunc(memoryLoads, func(l memoryLoad) bool {
 		return strings.HasPrefix(l.name, "denied")
 	})

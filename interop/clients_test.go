@@ -28,7 +28,12 @@ func TestGoClients(t *testing.T) {
 // TestFranzGoPassesItsOwnTests calmly on one node, and with connections that die at random on three.
 func TestFranzGoPassesItsOwnTests(t *testing.T) {
 	t.Parallel()
-	onClusters(t, func(t *testing.T, c *cluster, work string) {
+	needLockstepd(t)
+	work := t.TempDir() // of both clusters, so that they share the test binary
+	if _, err := buildKgo(t.Context(), work); err != nil {
+		t.Fatal(err)
+	}
+	onClusters(t, func(t *testing.T, c *cluster, _ string) {
 		chaos := "KGO_TEST_CHAOS=0"
 		if c.nodes > 1 {
 			chaos = "KGO_TEST_CHAOS=1"
@@ -45,10 +50,7 @@ func TestFranzGoPassesItsOwnTests(t *testing.T) {
 
 // onClusters runs f beside itself on a cluster of one node and on one of three: clients mostly wait.
 func onClusters(t *testing.T, f func(t *testing.T, c *cluster, work string)) {
-	binary, err := buildLockstepd(t.Context(), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary := needLockstepd(t)
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			t.Parallel()

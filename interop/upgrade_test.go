@@ -9,12 +9,10 @@ import (
 // TestRollingUpgradeLosesNothing replaces each released lockstepd by this one, node by node, and goes back.
 func TestRollingUpgradeLosesNothing(t *testing.T) {
 	t.Parallel()
-	binary, err := buildLockstepd(t.Context(), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary := needLockstepd(t)
 	for _, released := range releases {
 		t.Run(released, func(t *testing.T) {
+			t.Parallel()
 			work := t.TempDir()
 			e, err := newEnv(&cluster{nodes: 3}, work, work, "upgrade", 5*time.Minute)
 			if err != nil {
