@@ -20,7 +20,8 @@ func measureSimulator(ctx context.Context, t *trial) ([]result, error) {
 			return nil, err
 		}
 	}
-	cmd := harness.Command(ctx, program, "fuzz", "--json", "--seeds", fmt.Sprint("1..", t.row.seeds))
+	cmd := harness.Command(ctx, program, "fuzz", "--json",
+		"--seeds", fmt.Sprint("1..", t.row.seeds))
 	cmd.Dir = t.runner.dir
 	began := time.Now()
 	out, err := cmd.Output()

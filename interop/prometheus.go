@@ -149,7 +149,8 @@ func (e *env) startPrometheus(ctx context.Context) (*prometheusServer, error) {
 	}
 	p := &prometheusServer{address: harness.Addr(port)}
 	cmd := exec.CommandContext(ctx, "prometheus", "--config.file="+config,
-		"--web.listen-address="+p.address, "--storage.tsdb.path="+filepath.Join(e.dir, "prometheus"))
+		"--web.listen-address="+p.address,
+		"--storage.tsdb.path="+filepath.Join(e.dir, "prometheus"))
 	p.process, err = harness.Start(cmd, filepath.Join(e.dir, "prometheus.log"))
 	return p, err
 }

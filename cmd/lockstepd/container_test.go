@@ -49,7 +49,8 @@ func TestBitnamiContainerAuthenticatesItsUsers(t *testing.T) {
 		dir := t.TempDir()
 		write(t, filepath.Join(dir, "client.properties"), "security.protocol=SASL_PLAINTEXT\nsasl.mechanism="+c.mechanism)
 		write(t, filepath.Join(dir, "jaas.conf"), "KafkaClient { "+c.module+` required username="ann" password="${pw}"; };`)
-		tool := daemonCommand(t, "kafka-topics.sh", "--bootstrap-server", address, "--command-config", "client.properties", "--list")
+		tool := daemonCommand(t, "kafka-topics.sh", "--bootstrap-server", address,
+			"--command-config", "client.properties", "--list")
 		tool.Dir, tool.Env = dir, []string{"KAFKA_OPTS=-Djava.security.auth.login.config=jaas.conf -Dpw=" + c.password}
 		if out, err := tool.CombinedOutput(); tool.ProcessState.ExitCode() != c.exit {
 			t.Errorf("%v: %v: %s", c, err, out)
