@@ -2,12 +2,12 @@ package main
 
 import (
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"testing"
 )
 
 func TestContainerHasItsClustersIDAndSaysSo(t *testing.T) {
+	t.Parallel()
 	p := newProc(t, "container", "container", "KAFKA_NODE_ID=1", "KAFKA_LISTENERS=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
 		"KAFKA_LOG_DIRS=data", "CLUSTER_ID=my-cluster-1")
 	p.start()
@@ -27,6 +27,7 @@ func TestContainerHasItsClustersIDAndSaysSo(t *testing.T) {
 }
 
 func TestBitnamiContainerAuthenticatesItsUsers(t *testing.T) {
+	t.Parallel()
 	ports := freePorts(t, 2)
 	address := fmt.Sprintf("127.0.0.1:%d", ports[0])
 	p := newProc(t, "container", "container", "KAFKA_CFG_NODE_ID=0", "KAFKA_CFG_PROCESS_ROLES=broker,controller",
@@ -48,7 +49,8 @@ func TestBitnamiContainerAuthenticatesItsUsers(t *testing.T) {
 		dir := t.TempDir()
 		write(t, filepath.Join(dir, "client.properties"), "security.protocol=SASL_PLAINTEXT\nsasl.mechanism="+c.mechanism)
 		write(t, filepath.Join(dir, "jaas.conf"), "KafkaClient { "+c.module+` required username="ann" password="${pw}"; };`)
-		tool := exec.Command(program, "kafka-topics.sh", "--bootstrap-server", address, "--command-config", "client.properties", "--list")
+		tool := daemonCommand(t, "kafka-topics.sh", "--bootstrap-server", address,
+			"--command-config", "client.properties", "--list")
 		tool.Dir, tool.Env = dir, []string{"KAFKA_OPTS=-Djava.security.auth.login.config=jaas.conf -Dpw=" + c.password}
 		if out, err := tool.CombinedOutput(); tool.ProcessState.ExitCode() != c.exit {
 			t.Errorf("%v: %v: %s", c, err, out)

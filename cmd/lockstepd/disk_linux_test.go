@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sys/unix"
 )
 
@@ -11,9 +12,18 @@ import (
 func limitFiles(t *testing.T, p *proc, size uint64) {
 	t.Helper()
 	limit := unix.Rlimit{Cur: size, Max: size}
-	if err := unix.Prlimit(p.cmd.Process.Pid, unix.RLIMIT_FSIZE, &limit, nil); err != nil {
+	if err := unix.Prlimit(p.process.PID(), unix.RLIMIT_FSIZE, &limit, nil); err != nil {
 		t.Skipf("the size of files cannot be limited here: %v", err)
 	}
+}
+
+// startFilling starts a workload that soon fills a small disk.
+func startFilling(t *testing.T, p *proc, partitions int32) *workload {
+	t.Helper()
+	uncompressed := kgo.ProducerBatchCompression(kgo.NoCompression())
+	w := startWorkload(t, []string{p.addr()}, partitions, uncompressed)
+	w.flood()
+	return w
 }
 
 func TestFullDiskIsNamedAndCostsNothingAcknowledged(t *testing.T) {
@@ -22,7 +32,7 @@ func TestFullDiskIsNamedAndCostsNothingAcknowledged(t *testing.T) {
 	p := newCluster(t, 1, quickElections)[0]
 	createTopic(t, newClient(t, []string{p.addr()}), partitions, 1, "1")
 	limitFiles(t, p, 1<<20)
-	w := startWorkload(t, []string{p.addr()}, partitions)
+	w := startFilling(t, p, partitions)
 	if code := p.awaitExit(); code != exitFailed {
 		t.Errorf("exit code %d, want %d", code, exitFailed)
 	}

@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"fmt"
 	"net"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -47,7 +46,7 @@ func securedCluster(t *testing.T, a *testcerts.Authority, extra string) []*proc 
 		write(t, filepath.Join(p.dir, "server.properties"), text)
 		write(t, filepath.Join(p.dir, "ca.pem"), string(a.PEM()))
 		write(t, filepath.Join(p.dir, "node.pem"), string(a.Issue(p.name).PEM()))
-		cmd := exec.Command(program, "format", "-c", "server.properties",
+		cmd := daemonCommand(t, "format", "-c", "server.properties",
 			"-S", "SCRAM-SHA-512=[name=broker,password=br0ker-secret]", "--add-scram", "SCRAM-SHA-256=[name=alice,password=alice-secret]")
 		cmd.Dir = p.dir
 		if out, err := cmd.CombinedOutput(); err != nil {
@@ -68,9 +67,6 @@ func trusting(a *testcerts.Authority) *tls.Config {
 func as(mechanism sasl.Mechanism) kgo.Opt { return kgo.SASL(mechanism) }
 
 func TestSecuredClusterServesWhoeverProvesWhoTheyAre(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three processes")
-	}
 	t.Parallel()
 	a := testcerts.New("test authority")
 	nodes := securedCluster(t, a, quickElections+"connections.max.reauth.ms=3000\n")
@@ -117,9 +113,6 @@ func TestSecuredClusterServesWhoeverProvesWhoTheyAre(t *testing.T) {
 }
 
 func TestPasswordsOfUsersChangeWhileTheClusterRuns(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three processes")
-	}
 	t.Parallel()
 	a := testcerts.New("test authority")
 	seeds := addrs(securedCluster(t, a, quickElections))

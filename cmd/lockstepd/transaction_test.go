@@ -198,19 +198,16 @@ func (l *ledger) verify() {
 }
 
 func TestTransactionsAreSeenWholeOrNotAtAll(t *testing.T) {
+	t.Parallel()
 	for name, opts := range protocols {
 		for _, dev := range []int{1, 3} {
 			t.Run(fmt.Sprint(name, " on ", dev), func(t *testing.T) {
 				t.Parallel()
-				args := []string{"--dev", fmt.Sprint(dev), "--port", fmt.Sprint(freePorts(t, 1)[0])}
+				var args []string
 				for _, line := range strings.Fields(quickAborts) {
 					args = append(args, "--set", line)
 				}
-				p := newProc(t, "dev", args...)
-				p.start()
-				for n := range dev {
-					p.awaitLog(fmt.Sprintf("node %d: ready on", n+1))
-				}
+				p := devCluster(t, dev, args...)
 				testTransactions(t, []string{p.addr()}, int16(dev), opts)
 			})
 		}
@@ -261,9 +258,7 @@ offsets.topic.num.partitions=10
 `
 
 func TestTransactionsStayWholeWhileCoordinatorsAreKilled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("kills processes")
-	}
+	t.Parallel()
 	for name, opts := range protocols {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -352,9 +347,7 @@ func transformSome(ctx context.Context, session *kgo.GroupTransactSession) error
 }
 
 func TestEachRecordIsTransformedExactlyOnce(t *testing.T) {
-	if testing.Short() {
-		t.Skip("kills processes")
-	}
+	t.Parallel()
 	for name, opts := range protocols {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -61,7 +60,7 @@ func newVoters(t *testing.T, n, initial int, extra string) *voters {
 }
 
 func (v *voters) run(p *proc, args ...string) string {
-	cmd := exec.Command(program, args...)
+	cmd := daemonCommand(v.t, args...)
 	cmd.Dir = p.dir
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -129,9 +128,6 @@ func (v *voters) await(c *kgo.Client, want string) int {
 }
 
 func TestVotersComeAndGoWhileProcessesAreKilled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("kills processes")
-	}
 	t.Parallel()
 	v := newVoters(t, 4, 3, quickElections)
 	c := newClient(t, addrs(v.nodes))
