@@ -36,6 +36,9 @@ func (k Kafka) Format(ctx context.Context, properties, clusterID string, options
 }
 
 // Start starts a formatted node, which is killed when ctx ends. The node does not listen yet.
+// It runs in the directory of its properties, so both that path and Lib must be absolute.
 func (k Kafka) Start(ctx context.Context, properties, logFile string) (*Process, error) {
-	return Start(k.Tool(ctx, "kafka.Kafka", properties), logFile)
+	cmd := k.Tool(ctx, "kafka.Kafka", properties)
+	cmd.Dir = filepath.Dir(properties)
+	return Start(cmd, logFile)
 }
