@@ -27,8 +27,11 @@ func (c *client) consume() error {
 		return err
 	}
 	defer cl.Close()
-	for c.pace() {
+	for c.ctx.Err() == nil {
 		records := c.received(cl.PollFetches(c.ctx), "")
+		if len(records) == 0 || !c.draining.Load() { // at the end, the run waits for the consumers
+			c.pace()
+		}
 		c.mu.Lock()
 		for _, r := range records {
 			c.positions[position{c.name, partitionOf(r)}] = r.Offset + 1
