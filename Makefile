@@ -53,7 +53,7 @@ bench-test: ## the tests of the benchmarks
 
 .PHONY: interop-test
 interop-test: ## Go clients on real nodes, and rolling upgrades from each release
-	cd interop && $(GO) test -parallel 4 ./... # clients mostly wait
+	cd interop && $(GO) test ./...
 
 .PHONY: fuzz-short
 fuzz-short: ## a thousand inputs for each fuzz target

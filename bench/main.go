@@ -27,10 +27,10 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/lockstep/lockstep/internal/testkit/recorded"
 	"github.com/spf13/pflag"
 
 	"github.com/lockstep/lockstep/internal/testkit/harness"
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
 )
 
 func main() {

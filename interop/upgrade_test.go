@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"os"
 	"testing"
 	"time"
 )
@@ -19,7 +20,8 @@ func TestRollingUpgradeLosesNothing(t *testing.T) {
 				t.Fatal(err)
 			}
 			e.binary = binary
-			if err := rollingUpgrade(t.Context(), e, released); errors.Is(err, errSkip) {
+			err = rollingUpgrade(t.Context(), e, released)
+			if errors.Is(err, errSkip) && os.Getenv("CI") == "" {
 				t.Skip(err)
 			} else if err != nil {
 				t.Fatal(err)

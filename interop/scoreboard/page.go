@@ -82,7 +82,7 @@ func Page(clients []string, results []Result) string {
 }
 
 // Page is docs/clients.md.
-func (r *Record) Page() string {
+func (r *Summary) Page() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, pageHead, r.Origin, r.Outages)
 	for _, s := range r.Scores {

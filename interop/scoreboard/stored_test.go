@@ -10,7 +10,7 @@ import (
 var update = flag.Bool("update", false, "render docs/clients.md from its record")
 
 func TestPageMatchesItsRecord(t *testing.T) {
-	var r Record
+	var r Summary
 	if err := recorded.Read("../../docs/records/clients.json", &r); err != nil {
 		t.Fatal(err)
 	}

@@ -15,5 +15,7 @@ runs:
         distribution: temurin
         java-version: 17
     - uses: mamba-org/setup-micromamba@v2
-    - run: sudo apt-get update -qq && sudo apt-get install -y -qq kcat maven python3-venv
+    - run: |
+        sudo apt-get update -qq
+        sudo apt-get install -y -qq --no-install-recommends kcat maven prometheus python3-venv
       shell: bash

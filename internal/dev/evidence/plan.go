@@ -42,7 +42,7 @@ func fullPlan(commit string) (steps []step) {
 		step{name: "double-faults", read: readScenes,
 			command: `make -s explore RECORD="$WORK" EXPLORE=--json`},
 		mutantsStep("A", "1m"),
-		step{name: "chaos", command: "make chaos", read: readLines(`^chaos: (.*)`)},
+		step{name: "chaos", command: "make chaos", read: readLines(`^chaos: (.* faults: .*)\.$`)},
 	)
 	for _, name := range []string{
 		"release", "package", "cluster", "image", "engine", "kubernetes", "rebalance", "tiered",

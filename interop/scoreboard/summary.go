@@ -6,8 +6,8 @@ import (
 	"github.com/lockstep/lockstep/internal/testkit/recorded"
 )
 
-// Record is the measured part of docs/clients.md.
-type Record struct {
+// Summary is the record: the measured part of docs/clients.md.
+type Summary struct {
 	recorded.Origin
 	Outages int
 	Scores  []Score
@@ -22,8 +22,8 @@ type Score struct {
 }
 
 // Summarize returns the record of the outages that all clients have met, without its origin.
-func Summarize(clients []string, results []Result) *Record {
-	record := new(Record)
+func Summarize(clients []string, results []Result) *Summary {
+	record := new(Summary)
 	for _, r := range rows(clients, results) {
 		record.Outages = len(r.results)
 		record.Scores = append(record.Scores, Score{
