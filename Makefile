@@ -40,7 +40,8 @@ test-more: vet cost-test bench-test interop-test fuzz-short determinism mutants-
 
 .PHONY: vet
 vet: ## gofmt, and go vet in all modules
-	@! git ls-files -co --exclude-standard '*.go' | xargs gofmt -l | sed 's/^/not formatted: /' | grep .
+	@files=$$(find . \( -name node_modules -o -name target -o -name dist \) -prune -o -name '*.go' \
+		-exec gofmt -l {} +) && test -z "$$files" || { echo "not formatted: $$files"; exit 1; }
 	for module in . bench interop; do $(GO) -C $$module vet ./... || exit; done
 
 .PHONY: cost-test
@@ -49,7 +50,7 @@ cost-test: ## every API has a bounded cost, in a core that counts its steps
 
 .PHONY: bench-test
 bench-test: ## the tests of the benchmarks
-	cd bench && $(GO) test ./...
+	cd bench && $(GO) test ./... # the rows with Java and S3 also need KAFKA_LIB and S3_SERVER
 
 .PHONY: interop-test
 interop-test: ## Go clients on real nodes, and rolling upgrades from each release
@@ -124,6 +125,7 @@ explore: ## run every combination of FAULTS=2 faults in the six scenes; resumes 
 	$(GO) build -o $(RECORD)/explore ./cmd/lockstep
 	build=$$(cksum <$(RECORD)/explore | cut -d' ' -f1); \
 	for scene in $$($(RECORD)/explore explore --list | cut -d' ' -f1); do \
+		echo "exploring $$scene" >&2; \
 		$(RECORD)/explore explore $$scene --faults $(FAULTS) $(EXPLORE) --state $(RECORD)/$$scene-$$build.json || exit; done
 
 .PHONY: explore-compare

@@ -53,7 +53,6 @@ jobs:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     name: evidence (${{ matrix.steps }})
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
     strategy:
       fail-fast: false
       matrix:
@@ -69,6 +68,7 @@ jobs:
           fetch-depth: 0
       - uses: ./.github/actions/tools
       - run: sudo -E env "PATH=$PATH" "HOME=$HOME" make evidence
+        timeout-minutes: 340 # leaves time for the upload
         env:
           EVIDENCE: >-
             --new --only ${{ matrix.steps }} --work ${{ runner.temp }}/evidence

@@ -17,5 +17,6 @@ runs:
     - uses: mamba-org/setup-micromamba@v2
     - run: |
         sudo apt-get update -qq
-        sudo apt-get install -y -qq --no-install-recommends kcat maven prometheus python3-venv
+        sudo apt-get install -y -qq --no-install-recommends \
+          debian-archive-keyring kcat maven prometheus python3-venv
       shell: bash

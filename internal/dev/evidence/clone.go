@@ -70,6 +70,13 @@ func (c *clone) checkOut() error {
 	return err
 }
 
+// restore removes the pages that a step has written. Later builds would count as modified.
+func (c *clone) restore() error {
+	_, resetErr := git("-C", c.source(), "reset", "--quiet", "--hard")
+	_, cleanErr := git("-C", c.source(), "clean", "--quiet", "--force", "docs")
+	return errors.Join(resetErr, cleanErr)
+}
+
 // run runs a shell command with the logs NAME.out and NAME.err. If the command fails, the output
 // has that error. An error that run returns means that there is no result.
 func (c *clone) run(ctx context.Context, name, command string) (output, error) {
@@ -85,7 +92,13 @@ func (c *clone) run(ctx context.Context, name, command string) (output, error) {
 	}
 	c.follow(ctx, p, name)
 	exit := p.Close()
-	return output{err: exit, stdout: c.text(name + ".out"), stderr: c.text(name + ".err")}, ctx.Err()
+	o := c.output(name)
+	o.err = exit
+	return o, ctx.Err()
+}
+
+func (c *clone) output(name string) output {
+	return output{stdout: c.text(name + ".out"), stderr: c.text(name + ".err")}
 }
 
 // follow prints progress until the process exits or ctx ends.
@@ -102,13 +115,16 @@ func (c *clone) follow(ctx context.Context, p *procgroup.Process, name string) {
 			return
 		case <-time.After(progressEvery):
 			fmt.Fprintf(c.out, "  %s, %s: %.100s\n",
-				name, time.Since(began).Round(time.Second), c.lastLine(name))
+				name, time.Since(began).Round(time.Second), c.progress(name))
 		}
 	}
 }
 
-// lastLine is the end of the log that the command wrote last.
-func (c *clone) lastLine(name string) (line string) {
+// progress counts a command's results, or is the end of the log that it wrote last.
+func (c *clone) progress(name string) (line string) {
+	if results := c.text(name + ".ndjson"); results != "" {
+		return thousands(strings.Count(results, "\n")) + " results"
+	}
 	var latest time.Time
 	for _, log := range []string{name + ".out", name + ".err"} {
 		info, err := os.Stat(filepath.Join(c.work, log))

@@ -23,10 +23,11 @@ type options struct {
 	why                   string
 	isNew, replay, isList bool
 	work                  string
+	isCI                  bool
 }
 
 func main() {
-	var o options
+	o := options{isCI: os.Getenv("CI") != ""}
 	cache, _ := os.UserCacheDir() // without one, the directory is relative
 	pflag.BoolVar(&o.isList, "list", false, "only print the steps and their results")
 	pflag.BoolVar(&o.isNew, "new", false, "start a record for HEAD although the last is unfinished")

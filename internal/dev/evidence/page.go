@@ -33,7 +33,7 @@ func (r *record) page() string {
 		fmt.Fprintf(&b, "\nMachine %d has %s.\n", i+1, machine)
 	}
 	for _, e := range r.Steps {
-		for _, f := range e.Failures {
+		for _, f := range e.counted().Failures {
 			fmt.Fprintf(&b, "\n- %s, %s: %s\n", e.Name, f.Case, plain.Replace(f.Reason))
 		}
 	}
@@ -44,6 +44,7 @@ func (r *record) page() string {
 func (r *record) seeds() string {
 	var seeds, failures, lastFailures int
 	for _, e := range slices.Backward(r.Steps) {
+		e := e.counted()
 		if e.Seeds == 0 {
 			continue
 		}
@@ -59,6 +60,14 @@ func (r *record) seeds() string {
 	}
 	return text + fmt.Sprintf(" Of the last %s, %d failed; the goal is at most %d.",
 		thousands(lastSeeds), lastFailures, allowedViolations)
+}
+
+// counted is the first result, or the replay of a step that had failed as a whole.
+func (e *entry) counted() *result {
+	if len(e.Failures) == 0 && e.Replay != nil {
+		return e.Replay
+	}
+	return &e.result
 }
 
 func (r *result) describe() string {

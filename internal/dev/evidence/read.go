@@ -17,17 +17,23 @@ type output struct {
 	err            error // of its exit
 }
 
-// skipLine matches the lines with which scripts, benchmarks and Go tests skip a check, and that
-// with which interop skips all cases of a client.
-var skipLine = regexp.MustCompile(`(?m)^(.*: skipped[,:]|skipping | *--- SKIP|skip .* all  ).*`)
+// skipLine matches the lines with which scripts, benchmarks and Go tests skip a check. Those of
+// interop count if something is missing, but not if a case is only for another size of cluster.
+var skipLine = regexp.MustCompile(`(?m)^(.*: skipped[,:]|skipping | *--- SKIP|` +
+	`skip .*( all  |is not installed|does not have the commit)).*`)
+
+// skip returns the first line that reports a skip, or "".
+func (o output) skip() string {
+	return strings.TrimSpace(skipLine.FindString(o.stdout + "\n" + o.stderr))
+}
 
 // readLog decides by the exit code. A command that skipped a part has not passed.
 func readLog(o output) result {
 	if o.err != nil {
 		return result{Outcome: failed, Summary: o.err.Error()}
 	}
-	if line := skipLine.FindString(o.stdout + "\n" + o.stderr); line != "" {
-		return result{Outcome: skipped, Summary: strings.TrimSpace(line)}
+	if line := o.skip(); line != "" {
+		return result{Outcome: skipped, Summary: line}
 	}
 	return result{Outcome: passed}
 }
@@ -91,7 +97,7 @@ func readScenes(o output) result {
 			return noResult(o)
 		}
 		if s.Verdict != "passed" {
-			return result{Outcome: failed, Summary: s.Scene + ": " + s.Verdict}
+			return result{Outcome: failed, Summary: s.Scene + ": " + s.Verdict + "; no later scene ran"}
 		}
 		for _, l := range s.Levels {
 			if l.Faults == 2 {
@@ -113,7 +119,8 @@ func readMutants(o output) result {
 		Mutants, Found, FoundByDefaultSeeds int
 		Missed                              []string
 		Reports                             []struct {
-			ID, Title, Tier            string
+			ID, Title, Tier, Error     string
+			Dirty                      []uint64 // seeds that fail without the mutant
 			Found, FoundByDefaultSeeds bool
 		}
 	}
@@ -129,9 +136,15 @@ func readMutants(o output) result {
 			missed = append(missed, m.ID)
 		}
 		if slices.Contains(s.Missed, m.ID) || m.Tier == "A" && !m.FoundByDefaultSeeds {
-			r.Outcome = failed
-			r.Failures = append(r.Failures, failure{m.ID, "default seeds missed the bug: " + m.Title})
+			reason := cmp.Or(m.Error, "default seeds missed the bug: "+m.Title)
+			r.Failures = append(r.Failures, failure{m.ID, reason})
+		} else if len(m.Dirty) > 0 {
+			reason := fmt.Sprintf("the seeds %v fail without the mutant, too", m.Dirty)
+			r.Failures = append(r.Failures, failure{m.ID, reason})
 		}
+	}
+	if len(r.Failures) > 0 {
+		r.Outcome = failed
 	}
 	if len(missed) > 0 {
 		r.Summary += "; not found: " + strings.Join(missed, " ")

@@ -15,6 +15,8 @@ func TestExitCodeZeroIsNotEnoughToPass(t *testing.T) {
 		{readLog, "Java: skipped: no mvn", skipped},
 		{readLog, "skip  1  Java  voters  0.0s  skipped: one node\n1 passed, 1 skipped", passed},
 		{readLines(`^total (.*)`), "something else", failed},
+		{readLog, "skip  1  Java  JKS  0.0s  skipped: keytool is not installed", skipped},
+		{readMutants, `{"mutants":1,"reports":[{"tier":"C","dirty":[5]}]}`, failed},
 		{readSeeds, "{}", failed},
 		{readScenes, "", failed},
 		{readScenes, scene + scene, passed},

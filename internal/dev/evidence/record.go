@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/lockstep/lockstep/internal/testkit/recorded"
@@ -64,6 +65,10 @@ func (e *entry) isOpen() bool {
 	return e.Outcome == failed && (e.Replay == nil || e.Replay.Outcome != passed)
 }
 
+func (r *record) isFinished() bool {
+	return r.count(pending) == 0 && !slices.ContainsFunc(r.Steps, (*entry).isOpen)
+}
+
 func (r *record) count(o outcome) (n int) {
 	for _, e := range r.Steps {
 		if e.Outcome == o {
@@ -80,6 +85,20 @@ func (r *record) summary() string {
 		counts = append(counts, fmt.Sprint(r.count(o), " ", o))
 	}
 	return fmt.Sprintf("Build %.8s, %d steps: %s.", r.Commit, len(r.Steps), strings.Join(counts, ", "))
+}
+
+// store saves one step, and keeps what other calls have saved meanwhile.
+func (r *record) store(step int) error {
+	var saved record
+	if err := recorded.Read(recordFile, &saved); err != nil {
+		return err
+	}
+	if saved.Commit != r.Commit || len(saved.Steps) != len(r.Steps) {
+		return fmt.Errorf("%s now has another record, of build %.8s", recordFile, saved.Commit)
+	}
+	saved.Steps[step] = r.Steps[step]
+	*r = saved
+	return r.save()
 }
 
 func (r *record) save() error {

@@ -13,7 +13,10 @@ import (
 	"github.com/lockstep/lockstep/internal/testkit/recorded"
 )
 
-var errFailed = errors.New("a step has failed; after a fix, run make evidence EVIDENCE=--replay")
+var (
+	errFailed  = errors.New("a step has failed; after a fix, run make evidence EVIDENCE=--replay")
+	errSkipped = errors.New("a step could not run whole, and $CI is set")
+)
 
 // runner continues the record of the repository in the working directory.
 type runner struct {
@@ -22,8 +25,9 @@ type runner struct {
 	prepare string // a command that runs once in each clone
 	out     io.Writer
 
-	record *record
-	clone  *clone // nil until a step needs it
+	record     *record
+	clone      *clone // nil until a step needs it
+	hasSkipped bool   // a step could not run whole
 }
 
 func (r *runner) run(ctx context.Context) error {
@@ -45,6 +49,9 @@ func (r *runner) run(ctx context.Context) error {
 	if !r.isList && slices.ContainsFunc(r.record.Steps, (*entry).isOpen) {
 		return errFailed
 	}
+	if r.hasSkipped && r.isCI {
+		return errSkipped
+	}
 	return nil
 }
 
@@ -58,7 +65,7 @@ func (r *runner) open() error {
 	err = recorded.Read(recordFile, &r.record)
 	if !r.isNew && !errors.Is(err, fs.ErrNotExist) {
 		isNamed := r.replay || r.isList || r.only != nil
-		if err != nil || isNamed || r.record.Commit == head || r.record.count(pending) > 0 {
+		if err != nil || isNamed || r.record.Commit == head || !r.record.isFinished() {
 			return err
 		}
 	}
@@ -102,20 +109,25 @@ func (r *runner) runSteps(ctx context.Context) error {
 			e.result = result{Outcome: skipped, Summary: r.why}
 		}
 	}
-	for i, e := range r.record.Steps {
+	if err := r.record.save(); err != nil {
+		return err
+	}
+	for i := range r.record.Steps {
+		e := r.record.Steps[i] // store replaces the other entries
 		if !r.wants(e) {
 			continue
 		}
-		if err := errors.Join(r.record.save(), r.openClone(ctx)); err != nil {
+		if err := r.openClone(ctx); err != nil {
 			return err
 		}
 		fmt.Fprintf(r.out, "step %d of %d: %s\n", i+1, len(r.record.Steps), e.Name)
-		if err := r.runStep(ctx, e); err != nil {
-			return errors.Join(err, r.record.save())
+		if err := errors.Join(r.runStep(ctx, e), r.record.store(i)); err != nil {
+			return err
 		}
 		fmt.Fprintf(r.out, "%s: %s\n", e.Name, e.describe())
+		r.hasSkipped = r.hasSkipped || e.Outcome == skipped
 	}
-	return r.record.save()
+	return nil
 }
 
 func (r *runner) openClone(ctx context.Context) (err error) {
@@ -154,10 +166,13 @@ func (r *runner) runStep(ctx context.Context, e *entry) error {
 	} else {
 		e.result = measured
 	}
-	if s.writes == "" || measured.Outcome == skipped { // a skip would remove rows from the page
+	if s.writes == "" {
 		return nil
 	}
-	return r.clone.publish(ctx, s.writes)
+	if r.clone.output(s.name).skip() == "" { // a skip would remove rows from the page
+		err = r.clone.publish(ctx, s.writes)
+	}
+	return errors.Join(err, r.clone.restore())
 }
 
 // measure runs the step's command, or else each case that has failed.

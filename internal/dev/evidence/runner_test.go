@@ -90,6 +90,8 @@ func TestAFailureStaysOnRecordNextToItsReplay(t *testing.T) {
 	page, err = run(t.Context(), options{replay: true})
 	expect(t, page, err, errFailed, "failed: 0 of 1 cases pass")
 	commit(t, "new")
+	page, err = run(t.Context(), options{})
+	expect(t, page, err, errFailed, "0 passed, 2 failed")
 	page, err = run(t.Context(), options{replay: true})
 	expect(t, page, err, nil, "0 passed, 2 failed", "passed: 1 of 1 cases pass",
 		"| whole | failed: exit status 1. The replay on "+shell(t, "git rev-parse HEAD")[:8]+" passed")
@@ -110,4 +112,18 @@ func TestSkipsAreRecordedAndCanBeMadeUpFor(t *testing.T) {
 	page, err = run(t.Context(), options{only: []string{"b"}})
 	expect(t, page, err, nil, "| a | skipped", "| b-1 | passed")
 	expect(t, shell(t, "cat page"), nil, nil, "42")
+	page, err = run(t.Context(), options{only: []string{"a"}, isCI: true})
+	expect(t, page, err, errSkipped)
+}
+
+func TestTwoCallsKeepEachOthersResults(t *testing.T) {
+	inRepository(t)
+	first, second := newRecord("a", fullPlan("a")), newRecord("a", fullPlan("a"))
+	err := first.save()
+	first.Steps[0].Outcome, second.Steps[1].Outcome = passed, failed
+	err = errors.Join(err, first.store(0), second.store(1))
+	expect(t, shell(t, "cat "+pageFile), err, nil, "1 passed, 1 failed")
+	if newRecord("b", fullPlan("b")).store(0) == nil {
+		t.Error("a result went into the record of another commit")
+	}
 }
