@@ -268,7 +268,8 @@ func segmentioReads(ctx context.Context, e *env, n int) (got []string, err error
 func javaOnServed(ctx context.Context, e *env) error {
 	jars := filepath.Join(e.cache, e.jars(), "lib", "*")
 	classes := filepath.Join(e.dir, "classes")
-	err := quiet(ctx, "", "javac", "-d", classes, "-cp", jars, "java/Served.java", "../clients/java/src/main/java/lockstep/Cluster.java")
+	err := quiet(ctx, "", "javac", "-d", classes, "-cp", jars,
+		"-sourcepath", "../clients/java/src/main/java", "java/Served.java")
 	if err != nil {
 		return err
 	}
