@@ -2,10 +2,10 @@ package main
 
 import (
 	"flag"
-	"os"
 	"strings"
 	"testing"
 
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
 	"github.com/lockstep/lockstep/interop/differential"
 )
 
@@ -18,7 +18,7 @@ func TestWhatFailedOrIsNotExplainedIsWrittenDown(t *testing.T) {
 		{Client: "a", Version: "1", Feature: "h", Nodes: 3, Outcome: pass},
 		{Client: "a", Version: "1", Feature: "h", Nodes: 3, Secured: true, Outcome: pass},
 		{Client: "a", Version: "1", Feature: "i", Nodes: 3, Outcome: pass},
-		{Client: "a", Version: "1", Feature: "i", Nodes: 3, Secured: true, Outcome: fail, Detail: "denied"},
+		{Client: "a", Version: "1", Feature: "i", Nodes: 3, Secured: true, Outcome: fail, Detail: "denied /a/b/key"},
 		{Client: "b", Feature: "all", Nodes: 1, Outcome: skip, Detail: "no Java"},
 		{Client: "lockstepd", Feature: "an upgrade", Nodes: 3, Outcome: pass},
 	}
@@ -34,7 +34,7 @@ func TestWhatFailedOrIsNotExplainedIsWrittenDown(t *testing.T) {
 		"6 cases of the last run passed and 2 failed.",
 		"| a | 1 | g, h |",
 		`| a | f | 3 | **fails**: broke \| down |`,
-		"| a | i | 3, secured | **fails**: denied |",
+		"| a | i | 3, secured | **fails**: denied …/key |",
 		"Clients were also tested on three nodes with TLS",
 		"| b | all | 1 | not tried: no Java |",
 		"| an upgrade | yes |",
@@ -52,26 +52,14 @@ func TestWhatFailedOrIsNotExplainedIsWrittenDown(t *testing.T) {
 	}
 }
 
-var update = flag.Bool("update", false, "copy onpurpose.md into docs/COMPATIBILITY.md")
+var update = flag.Bool("update", false, "render docs/COMPATIBILITY.md from its record")
 
-// A row that only the stored page has would be lost at the next make compatibility.
-func TestStoredPageHasTheDifferencesOnPurpose(t *testing.T) {
-	stored, err := os.ReadFile("../docs/COMPATIBILITY.md")
-	if err != nil {
+func TestPageMatchesItsRecord(t *testing.T) {
+	var c compatibility
+	if err := recorded.Read("../docs/records/compatibility.json", &c); err != nil {
 		t.Fatal(err)
 	}
-	if strings.Contains(string(stored), onPurpose+"\n## ") {
-		return
-	}
-	if !*update {
-		t.Fatal("docs/COMPATIBILITY.md and onpurpose.md differ: run this test with -update")
-	}
-	text := strings.TrimSpace(onPurpose)
-	heading, _, _ := strings.Cut(text, "\n")
-	before, rest, _ := strings.Cut(string(stored), heading)
-	sections := strings.SplitN(rest, "\n## ", strings.Count(text, "\n## ")+2)
-	page := before + text + "\n\n## " + sections[len(sections)-1]
-	if err := os.WriteFile("../docs/COMPATIBILITY.md", []byte(page), 0o644); err != nil {
-		t.Fatal(err)
+	if err := recorded.CheckPage("../docs/COMPATIBILITY.md", c.Page(), *update); err != nil {
+		t.Error(err)
 	}
 }

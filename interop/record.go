@@ -1,7 +1,9 @@
 package main
 
 import (
+	"fmt"
 	"os"
+	"regexp"
 	"strings"
 
 	"github.com/lockstep/lockstep/internal/testkit/recorded"
@@ -16,12 +18,15 @@ type compatibility struct {
 	Differences []differential.Difference
 }
 
-// newCompatibility keeps what the page shows: the first line of each detail, every unexplained
+// absolutePath matches the directories of a path, which mean nothing on another machine.
+var absolutePath = regexp.MustCompile(`(^|[ ="])/\S*/`)
+
+// newCompatibility keeps what the page shows: the start of each detail, every unexplained
 // difference, and the APIs of each explained one.
 func newCompatibility(results []result, found []differential.Difference) *compatibility {
 	c := new(compatibility)
 	for _, r := range results {
-		r.Detail = firstLine(r.Detail)
+		r.Detail = fmt.Sprintf("%.300s", absolutePath.ReplaceAllString(firstLine(r.Detail), "$1…/"))
 		c.Results = append(c.Results, r)
 	}
 	seen := map[[3]any]bool{}
