@@ -17,7 +17,7 @@ func (c *client) bookmark() error {
 		return err
 	}
 	defer admin.Close()
-	for c.pace() && c.pace() && !c.draining.Load() {
+	for c.wait(2*tick) && !c.draining.Load() {
 		n := c.bookmarks.Add(1)
 		group, r := bookmarkGroup(n), kgo.Record{Topic: history.Plain, Offset: n, LeaderEpoch: -1}
 		c.recordOffsets(history.Commit, group, []*kgo.Record{&r})

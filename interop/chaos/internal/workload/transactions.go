@@ -76,7 +76,7 @@ func (c *client) copyRecords() error {
 	defer session.Close()
 	// This fences the previous session before the new one fetches its offsets.
 	_, _, err = session.Client().ProducerID(c.ctx)
-	for err == nil && c.pace() && c.pace() {
+	for err == nil && c.wait(2*tick) {
 		if records := c.received(session.PollFetches(c.ctx), history.Copier); len(records) > 0 {
 			err = c.copyOnce(session, records)
 		}

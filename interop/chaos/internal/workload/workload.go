@@ -135,8 +135,10 @@ func (w *Clients) succeed(name string) {
 }
 
 // pace waits for a tick, and reports whether the run continues.
-func (w *Clients) pace() bool {
-	time.Sleep(tick)
+func (w *Clients) pace() bool { return w.wait(tick) }
+
+func (w *Clients) wait(d time.Duration) bool {
+	time.Sleep(d)
 	return w.ctx.Err() == nil
 }
 
