@@ -2,12 +2,12 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
 	"github.com/lockstep/lockstep/interop/differential"
 )
 
@@ -110,11 +110,7 @@ func readCompared(file string) (unexplained int, found []differential.Difference
 	if err != nil {
 		return 0, nil, err
 	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return 0, nil, err
-	}
-	if err := json.Unmarshal(text, &found); err != nil {
+	if err := recorded.Read(file, &found); err != nil {
 		return 0, nil, err
 	}
 	for i := range found {

@@ -1,11 +1,10 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
-	"os"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
 	"github.com/lockstep/lockstep/interop/chaos/internal/check"
 	"github.com/lockstep/lockstep/interop/chaos/internal/history"
 )
@@ -67,9 +66,5 @@ func (r report) save(file string) error {
 	if file == "" {
 		return nil
 	}
-	text, err := json.MarshalIndent(r, "", "  ")
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(file, append(text, '\n'), 0o644)
+	return recorded.Write(file, r)
 }
