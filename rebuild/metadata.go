@@ -69,12 +69,17 @@ func readMetadata(r *datadir.Reader, root string) (*metadataLog, error) {
 		m.learn(b)
 	}
 	slices.Sort(segments)
+	isBootstrap := snapshot != "" && newest.EndOffset == 0
 	for _, name := range segments {
 		b, err := r.Read(filepath.Join(dir, name))
 		if err != nil {
 			return nil, err
 		}
 		whole, next := soundPart(b)
+		if isBootstrap && len(whole) > 0 { // the log repeats the bootstrap snapshot's records
+			loader.OnSnapshot(0, 0, nil)
+			isBootstrap = false
+		}
 		m.learn(whole)
 		loader.OnCommit(whole, next)
 	}

@@ -16,8 +16,13 @@ func TestDirectoryOfApacheKafkaIsRebuilt(t *testing.T) {
 		t.Error("the directory is in use, and is read")
 	}
 	stop()
+	wantRebuilt(t, records, data)
+}
 
-	c, err := rebuild.Read([]string{data}, rebuild.Options{Topics: []string{topic}})
+// wantRebuilt starts the simulator on log directories, and counts the test topic's records.
+func wantRebuilt(t *testing.T, records int64, dirs ...string) {
+	t.Helper()
+	c, err := rebuild.Read(dirs, rebuild.Options{Topics: []string{topic}})
 	if err != nil {
 		t.Fatal(err)
 	}

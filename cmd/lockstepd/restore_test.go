@@ -64,6 +64,8 @@ func TestRestoreFitsOtherNodes(t *testing.T) {
 				t.Errorf("exit code %d", code)
 			}
 		}
+		// Both the bootstrap snapshot and the log now have the restored topics.
+		wantRebuilt(t, records, filepath.Join(p.dir, "a"), filepath.Join(p.dir, "b"))
 	})
 	t.Run("as a pair", func(t *testing.T) {
 		ports := freePorts(t, 4)

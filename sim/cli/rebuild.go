@@ -21,7 +21,8 @@ Name the directories of all nodes that you have; a node without a copy stays dow
 may be those of Apache Kafka 4 or of lockstepd.
 
 Exit codes: 0 each partition's leader has all committed records that any copy has, 1 a leader lacks
-some or cannot read remote ones, 3 no controller was elected or a fault had no effect.
+some or cannot read remote ones, 2 an argument or a directory cannot be used, 3 no controller was
+elected or a fault had no effect.
 
 `
 
