@@ -45,10 +45,16 @@ func TestCommandLineErrorsAreOneClearLineEach(t *testing.T) {
 		{name: "a tool that is not built in", args: []string{"kafka-features.sh", "-b", "n1:9092"},
 			says: []string{`lockstepd: "kafka-features.sh" is not a built-in tool; lockstepd ` +
 				`--help lists those. Run other tools from Apache Kafka's distribution`}},
+		{name: "a tool without .sh", args: []string{"kafka-configs", "--describe"},
+			says: []string{`lockstepd: unknown command "kafka-configs"; the tool's name is ` +
+				`kafka-configs.sh`}},
+		{name: "a mistyped command with its flags", args: []string{"fromat", "--standalone"},
+			says: []string{`lockstepd: unknown command "fromat"; lockstepd --help lists the ` +
+				`commands`}},
 		{name: "an unknown flag", args: []string{"--cluster"}, says: []string{`lockstepd: unknown flag: --cluster`}},
 		{name: "an argument", args: []string{"server.properties"},
 			says: []string{`lockstepd: unexpected argument "server.properties"; pass a configuration file with --config`}},
-		{name: "no command", args: []string{"kafka-topics"}, says: []string{`lockstepd: unknown command "kafka-topics"; lockstepd --help lists the commands`}},
+		{name: "no command", args: []string{"topics"}, says: []string{`lockstepd: unknown command "topics"; lockstepd --help lists the commands`}},
 		{name: "too many nodes", args: []string{"--dev", "10"}, says: []string{`lockstepd: --dev 10: the number of nodes must be 1 to 9`}},
 		{name: "no such file", args: []string{"--config", "absent.properties"},
 			says: []string{`lockstepd: open absent.properties: no such file or directory`}},

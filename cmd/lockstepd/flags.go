@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/kafkatools"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/lockstep/lockstep/internal/base/textfile"
@@ -51,9 +52,10 @@ type options struct {
 }
 
 func parseFlags(args []string, stdout io.Writer) (*options, error) {
-	if len(args) > 0 && strings.HasPrefix(args[0], "kafka-") && strings.HasSuffix(args[0], ".sh") {
-		return nil, fmt.Errorf("%q is not a built-in tool; lockstepd --help lists those. Run "+
-			"other tools from Apache Kafka's distribution", args[0])
+	if len(args) > 0 {
+		if err := unknownCommand(args[0]); err != nil {
+			return nil, err
+		}
 	}
 	o := &options{}
 	flags := pflag.NewFlagSet("lockstepd", pflag.ContinueOnError)
@@ -77,6 +79,21 @@ func parseFlags(args []string, stdout io.Writer) (*options, error) {
 	var err error
 	o.log, err = daemon.ParseLogOptions(*logFormat, *logLevels)
 	return o, errors.Join(o.check(flags), err)
+}
+
+// unknownCommand returns an error if the first argument is meant as a command. The flags after it
+// are then not those of a node, and an error about them would hide the cause.
+func unknownCommand(name string) error {
+	switch {
+	case kafkatools.Commands()[name+".sh"] != nil:
+		return fmt.Errorf("unknown command %q; the tool's name is %s.sh", name, name)
+	case strings.HasPrefix(name, "kafka-") && strings.HasSuffix(name, ".sh"):
+		return fmt.Errorf("%q is not a built-in tool; lockstepd --help lists those. Run "+
+			"other tools from Apache Kafka's distribution", name)
+	case !strings.HasPrefix(name, "-") && !strings.ContainsAny(name, "./"):
+		return fmt.Errorf("unknown command %q; lockstepd --help lists the commands", name)
+	}
+	return nil
 }
 
 func (o *options) check(flags *pflag.FlagSet) error {
