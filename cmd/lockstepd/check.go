@@ -97,7 +97,9 @@ func foresee(o *options) (*forecast, int) {
 	if f.Store != nil && f.Store.Versioned {
 		f.Warnings = append(f.Warnings, versionedBucket)
 	}
-	err = errors.Join(err, takeover.Check(cfg), malformed, missing, checkPorts(cfg), ended)
+	overridden, unsupported := takeover.Check(cfg)
+	f.Warnings = append(f.Warnings, overridden...)
+	err = errors.Join(err, unsupported, malformed, missing, checkPorts(cfg), ended)
 	if f.Starts = err == nil; !f.Starts {
 		f.Errors = strings.Split(err.Error(), "\n")
 	}

@@ -135,7 +135,7 @@ func (o *recoverOptions) run(cfg *config.Config, voters []raft.Voter,
 	dirs := append([]string{cfg.LogDir}, o.from...)
 	copies, err := openCopies(o.from)
 	if err == nil {
-		err = takeover.Check(cfg)
+		_, err = takeover.Check(cfg) // the next start logs the warnings
 	}
 	if err == nil {
 		err = w.lock(cfg.LogDir)

@@ -59,10 +59,13 @@ func newNode(cfg *config.Config, log *Logger, files *openFiles, memory processMe
 	if err := RefuseUnfinished(cfg); err != nil {
 		return nil, err
 	}
-	if err := takeover.Check(cfg); err != nil {
+	warnings, err := takeover.Check(cfg)
+	if err != nil {
 		return nil, err
 	}
-	var err error
+	for _, warning := range warnings {
+		log.Warn("warning: " + warning)
+	}
 	if n.oauth, err = tokens.NewNode(cfg); err != nil {
 		return nil, err
 	}

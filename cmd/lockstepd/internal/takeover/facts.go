@@ -22,6 +22,7 @@ type facts struct {
 	tiered    map[string]bool // by topic name
 	features  *metadata.Image // has nothing else
 	migration byte
+	minISR    int64 // the cluster's dynamic default; 0 if there is none
 }
 
 // readFacts reads the newest snapshot in a metadata directory and the log after it.
@@ -112,6 +113,11 @@ func (f *facts) apply(raw []byte) {
 	case *metadata.ConfigRecord:
 		if r.ResourceType == metadata.ResourceTopic && r.Name == "remote.storage.enable" {
 			f.tiered[r.ResourceName] = r.Value != nil && strings.EqualFold(strings.TrimSpace(*r.Value), "true")
+		}
+		if r.ResourceType == metadata.ResourceBroker && r.ResourceName == "" && r.Name == keyMinISR {
+			if f.minISR = 0; r.Value != nil { // the controller has validated the value
+				f.minISR, _ = strconv.ParseInt(strings.TrimSpace(*r.Value), 10, 32)
+			}
 		}
 	case *metadata.FeatureLevelRecord:
 		_ = f.features.Apply(r) // a feature level is never inconsistent

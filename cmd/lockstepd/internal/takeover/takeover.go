@@ -23,9 +23,9 @@ import (
 	"github.com/lockstep/lockstep/core/raft"
 )
 
-// Check returns every reason why the node must not start. A directory or file that cannot be read
-// is no reason: the start reports it.
-func Check(cfg *config.Config) error {
+// Check returns warnings, and every reason why the node must not start. A directory or file that
+// cannot be read is no reason: the start reports it.
+func Check(cfg *config.Config) (warnings []string, err error) {
 	dir := filepath.Join(cfg.LogDir, raft.MetadataDir)
 	f := readFacts(dir)
 	errs := []error{cfg.CheckIgnored(), checkFeatures(cfg, f.features, dir), checkMigration(f, dir)}
@@ -34,7 +34,22 @@ func Check(cfg *config.Config) error {
 			errs = append(errs, checkTiered(dir, f))
 		}
 	}
-	return errors.Join(errs...)
+	return checkMinISR(cfg, f), errors.Join(errs...)
+}
+
+const keyMinISR = "min.insync.replicas"
+
+// checkMinISR warns if the cluster is less durable than the node's configuration suggests. With
+// eligible leader replicas (KIP-966), the first controller stores its value as a dynamic default.
+func checkMinISR(cfg *config.Config, f *facts) []string {
+	configured := cfg.TopicConfig(nil, config.Dynamic{}).Long(keyMinISR)
+	if f.minISR == 0 || f.minISR >= configured {
+		return nil
+	}
+	return []string{fmt.Sprintf("%[1]s=%[2]d has no effect: this node's metadata log has the "+
+		"cluster-wide default %[3]d, which overrides it. Raise that with lockstepd "+
+		"kafka-configs.sh --bootstrap-server HOST:PORT --alter --entity-type brokers "+
+		"--entity-default --add-config %[1]s=%[2]d", keyMinISR, configured, f.minISR)}
 }
 
 // remoteIndexCache is a directory that Apache Kafka makes when tiered storage is on.

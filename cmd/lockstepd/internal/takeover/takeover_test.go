@@ -48,7 +48,7 @@ type node struct {
 	dirs                     string
 }
 
-func (n node) check(t *testing.T) error {
+func (n node) check(t *testing.T) ([]string, error) {
 	root := t.TempDir()
 	for _, dir := range append(strings.Fields(n.dirs), raft.MetadataDir) {
 		must(t, os.Mkdir(filepath.Join(root, dir), 0o755))
@@ -151,7 +151,7 @@ func TestWhatANodeRefusesToTakeOver(t *testing.T) {
 			node{after: records{opaque(keyMigrationState, 1), opaque(keyMigrationState, 3)}}, starts,
 		},
 	} {
-		err := c.check(t)
+		_, err := c.check(t)
 		if (err == nil) != (c.want == starts) || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
@@ -174,6 +174,26 @@ func TestSnapshotKeepsUnknownRecordsAndConfigs(t *testing.T) {
 	for _, raw := range metadata.MarshalAll(unknown, metadata.DefaultVersion) {
 		if !slices.ContainsFunc(kept, func(k []byte) bool { return slices.Equal(k, raw) }) {
 			t.Errorf("the snapshot lacks %x", raw)
+		}
+	}
+}
+
+func TestWarnsIfADynamicDefaultLowersMinISR(t *testing.T) {
+	set := func(value *string) records {
+		return records{&metadata.ConfigRecord{
+			ResourceType: metadata.ResourceBroker, Name: keyMinISR, Value: value,
+		}}
+	}
+	for name, c := range map[string]struct {
+		later    records
+		warnings int
+	}{
+		"lower": {nil, 1}, "raised": {set(new("2")), 0}, "higher": {set(new("3")), 0},
+		"deleted": {set(nil), 0},
+	} {
+		n := node{set: keyMinISR + "=2", snapshot: set(new("1")), after: c.later}
+		if warnings, err := n.check(t); err != nil || len(warnings) != c.warnings {
+			t.Errorf("%s: warnings %q, error %v", name, warnings, err)
 		}
 	}
 }
