@@ -45,6 +45,7 @@ type Kafka struct {
 	topic     string // of the run
 
 	processes [3]atomic.Pointer[harness.Process] // by id - 1: the latest of each node
+	starting  sync.Mutex
 	healing   sync.WaitGroup
 }
 
@@ -155,7 +156,11 @@ func (k *Kafka) Strike(ctx context.Context, f Fault) error {
 			_ = p.Stop(context.Background()) // the run checks the clients only
 		}
 		time.Sleep(f.For)
-		_ = k.start(node) // one that does not start keeps the cluster from being healthy
+		k.starting.Lock()
+		defer k.starting.Unlock()
+		if k.processes[node].Load() == p { // else another fault has already restarted the node
+			_ = k.start(node) // one that does not start keeps the cluster from being healthy
+		}
 	})
 	return nil
 }
