@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,6 +26,7 @@ import (
 func prometheus() *suite {
 	return &suite{client: "Prometheus", version: prometheusVersion, need: needPrometheus, cases: []testCase{
 		{"the queries of the dashboard and the alert rules return data", prometheusAnswers},
+		{"their queries of tiered storage return data", prometheusAnswersTiered},
 	}}
 }
 
@@ -54,11 +57,6 @@ var mayBeEmpty = regexp.MustCompile(`^absent\(|lockstep_certificate_|kafka_share
 
 // prometheusAnswers has a group read a part of a topic, so that nothing is zero for want of traffic.
 func prometheusAnswers(ctx context.Context, e *env) error {
-	p, err := e.startPrometheus(ctx)
-	if err != nil {
-		return err
-	}
-	defer p.stop()
 	topic, err := e.topic(ctx, 2, nil)
 	if err != nil {
 		return err
@@ -73,6 +71,42 @@ func prometheusAnswers(ctx context.Context, e *env) error {
 	if err := kadm.NewClient(client).CommitAllOffsets(ctx, e.name("g"), offsets); err != nil {
 		return err
 	}
+	return e.awaitSeries(ctx, false, func() error { return e.send(ctx, topic, 2, 100) })
+}
+
+// prometheusAnswersTiered copies and reads remote segments on a node of its own.
+func prometheusAnswersTiered(ctx context.Context, e *env) error {
+	if err := e.mayStart(); err != nil {
+		return err
+	}
+	if e.nodes > 1 {
+		return fmt.Errorf("%w: it has one node of its own", errSkip)
+	}
+	store := filepath.Join(e.dir, "store")
+	c, err := startCluster(ctx, e.binary, e.dir, 1, tieredSettings(store)...)
+	if err != nil {
+		return err
+	}
+	defer c.stop()
+	e = e.at(c)
+	t, err := filledTopic(ctx, e, store, c.dataDirs()[0])
+	if err != nil {
+		return err
+	}
+	return e.awaitSeries(ctx, true, func() error { return t.check(ctx, e) })
+}
+
+// lookBack matches the part of a query that refers to a time before the cluster's start.
+var lookBack = regexp.MustCompile(` offset \d+m`)
+
+// awaitSeries repeats traffic until each query has returned data: those of tiered storage, or all
+// the others.
+func (e *env) awaitSeries(ctx context.Context, ofTiering bool, traffic func() error) error {
+	p, err := e.startPrometheus(ctx)
+	if err != nil {
+		return err
+	}
+	defer p.stop()
 	queries, err := dashboardQueries("../monitoring/dashboard.json")
 	if err != nil {
 		return err
@@ -81,21 +115,23 @@ func prometheusAnswers(ctx context.Context, e *env) error {
 	if err != nil {
 		return err
 	}
-	var silent []string
+	silent := slices.DeleteFunc(append(queries, rules...), func(query string) bool {
+		return strings.Contains(query, "_remote") != ofTiering
+	})
+	if len(silent) == 0 {
+		return errors.New("the dashboard and the alert rules have no such query")
+	}
 	err = await(ctx, func() (bool, error) {
-		if err := e.send(ctx, topic, 2, 100); err != nil {
-			return false, err
-		}
-		silent = nil
-		for _, query := range append(queries, rules...) {
-			if n, err := p.ask(ctx, query); err != nil || n == 0 && !mayBeEmpty.MatchString(query) {
-				silent = append(silent, fmt.Sprintf("%s (%v)", query, err))
-			}
-		}
-		return len(silent) == 0, nil
+		err := traffic()
+		silent = slices.DeleteFunc(silent, func(query string) bool {
+			n, failure := p.ask(ctx, lookBack.ReplaceAllString(query, ""))
+			err = cmp.Or(err, failure)
+			return failure == nil && (n > 0 || mayBeEmpty.MatchString(query))
+		})
+		return len(silent) == 0, err
 	})
 	if err != nil {
-		return fmt.Errorf("%w: no answer to %s", err, strings.Join(silent, "; "))
+		return fmt.Errorf("%w: no data for %s", err, strings.Join(silent, "; "))
 	}
 	return nil
 }
@@ -150,7 +186,7 @@ func (e *env) startPrometheus(ctx context.Context) (*prometheusServer, error) {
 	p := &prometheusServer{address: harness.Addr(port)}
 	cmd := exec.CommandContext(ctx, "prometheus", "--config.file="+config,
 		"--web.listen-address="+p.address,
-		"--storage.tsdb.path="+filepath.Join(e.dir, "prometheus"))
+		"--storage.tsdb.path="+filepath.Join(e.dir, e.name("prometheus")))
 	p.process, err = harness.Start(cmd, filepath.Join(e.dir, "prometheus.log"))
 	return p, err
 }
