@@ -32,6 +32,21 @@ func TestAReassignmentEndsWithTheNewReplicaInSync(t *testing.T) {
 	f.fires("I6", "P3", "ended the reassignment of orders-2, though broker 3, which gets a replica, is not in the ISR")
 }
 
+func TestANewControllerAnswersOnlyForCommittedReassignments(t *testing.T) {
+	for _, committed := range [][]int32{{}, {3}} {
+		f := quorumOf(t)
+		f.changed(f.adding(1, []int32{3}, 1, 2))
+		f.images[1] = f.adding(1, committed, 1, 2)
+		f.activate(1, 1)
+		f.changed(f.adding(2, []int32{}, 1, 2))
+		if len(committed) == 0 {
+			f.silent()
+		} else {
+			f.fires("I6", "P3", "ended the reassignment of orders-2")
+		}
+	}
+}
+
 func TestAReassignmentToFewerReplicasEndsWithAllOfThemInSync(t *testing.T) {
 	for _, stays := range []int32{2, 3} {
 		f := cluster(t, safe)

@@ -32,6 +32,7 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	}
 	on := &model.On
 	on.BeforeNode[event.BrokerRegistered].Add(c.onBrokerRegistered)
+	on.AfterNode[event.ControllerActive].Add(c.forgetUncommitted)
 	on.AfterNode[event.PartitionChanged].Add(c.onPartitionChanged)
 	on.AfterNode[event.UncleanElection].Add(c.checkUncleanElection)
 	on.ImageCommitted.Add(c.forgetELR)

@@ -108,6 +108,21 @@ func (c *Checker) checkAdded(p *logmodel.Partition, img *metadata.Image, reg *me
 	c.adding[p] = append(c.adding[p][:0], reg.Adding...)
 }
 
+// forgetUncommitted forgets the new replicas of reassignments that an earlier controller wrote and
+// that were never committed. A controller becomes active with all committed metadata.
+func (c *Checker) forgetUncommitted(controller *logmodel.Node, _ *event.Event) {
+	img := c.Inspector.Image(controller.ID)
+	if img == nil {
+		return
+	}
+	for p, ids := range c.adding { // order: the partitions are independent
+		reg := p.In(img)
+		c.adding[p] = slices.DeleteFunc(ids, func(id int32) bool {
+			return reg == nil || !slices.Contains(reg.Adding, id)
+		})
+	}
+}
+
 // forgetWithdrawn forgets the new replicas that another reassignment is to remove. A third one may
 // name them again in the same turn, and then they count as old replicas, as they do in Kafka.
 func (c *Checker) forgetWithdrawn(controller *logmodel.Node, p *logmodel.Partition) {
