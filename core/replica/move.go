@@ -108,7 +108,6 @@ func (p *Partition) resumeMove() {
 
 func (v *move) begin(l *storage.Log) {
 	v.future = l
-	l.OnFailure(func(err error) { v.p.m.onFailure(v.to, err) })
 	v.poke()
 }
 

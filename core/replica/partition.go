@@ -204,7 +204,6 @@ func (p *Partition) onConfigChanged() {
 // before a restart was opened without knowing the topic's configuration, which only the image has.
 func (p *Partition) onLogOpen(l *storage.Log) {
 	p.useLog(l)
-	l.OnFailure(func(err error) { p.m.onFailure(l.LogDir(), err) })
 	l.SetConfig(p.m.cfg.LogConfig(p.id))
 	p.refreshThrottled()
 	if p.reg != nil {

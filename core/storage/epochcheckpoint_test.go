@@ -1,7 +1,9 @@
 package storage
 
 import (
+	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -91,6 +93,42 @@ func TestRecoveredEpochsAreWrittenInTheBackground(t *testing.T) {
 	n.wantEpochFile()
 	n.wait(2 * epochWriteDelay)
 	n.wantEpochFile(EpochEntry{3, 0})
+}
+
+// stallingDisk opens the other logs so late that the test log's deferred write comes first, and
+// fails that write.
+type stallingDisk struct {
+	disk.Disk
+	n *node
+}
+
+func (d stallingDisk) Open(name string, done func(disk.File, int64, error)) {
+	switch {
+	case strings.HasSuffix(name, epochFile+".tmp"):
+		d.n.loop.AfterFunc(0, func() { done(nil, 0, disk.ErrIO) })
+	case strings.HasPrefix(name, "slow-0/"):
+		d.n.loop.AfterFunc(2*epochWriteDelay, func() { d.Disk.Open(name, done) })
+	default:
+		d.Disk.Open(name, done)
+	}
+}
+
+func TestLogThatFailsWhileOthersAreOpenedFailsItsDirectory(t *testing.T) {
+	n := newNode(t, 1)
+	m := n.smallManager()
+	n.create(m, event.Partition{Topic: "slow"}, 2)
+	l := n.smallLog(m)
+	n.append(l, batch(0, 3, 1, 10, 0), 3)
+	n.must("flush", l.Flush)
+	n.losePower()
+	n.env.Disk = stallingDisk{n.env.Disk, n}
+	err := n.await("open", func(done func(error)) {
+		OpenManager(n.env, oneDir(n.env), func(event.Partition) LogConfig { return smallConfig() },
+			func(_ *Manager, err error) { done(err) })
+	})
+	if !errors.Is(err, disk.ErrIO) || !strings.Contains(err.Error(), "deferred epochs") {
+		t.Errorf("OpenManager returned %v", err)
+	}
 }
 
 func TestEpochOfLostBatchesLeavesTheCheckpointBeforeTheNextBatch(t *testing.T) {

@@ -93,7 +93,26 @@ func (m *Manager) onLoaded(d *LogDir, err error) error {
 	return nil
 }
 
+// failBrokenDirs handles the logs that have failed in the background while others were opened.
+// Nothing listens to OnFailure at that time.
+func (m *Manager) failBrokenDirs() error {
+	for _, d := range m.dirs {
+		for _, l := range m.in(d) {
+			if !d.IsOnline() {
+				break
+			}
+			if err := m.onLoaded(d, l.failure); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 func (m *Manager) opened(err error, done func(*Manager, error)) {
+	if err == nil {
+		err = m.failBrokenDirs()
+	}
 	for _, d := range m.dirs {
 		d.cleaned = nil
 		m.distrustCleanShutdown(d)
