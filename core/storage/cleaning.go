@@ -33,6 +33,7 @@ type cleaning struct {
 	generation int
 	aborted    bool
 	onEnd      []func() // when it has ended
+	onAbort    func()   // ends a wait for work outside of the log; may be nil
 
 	keys  cleanMap
 	txns  *cleanTxns
@@ -59,6 +60,9 @@ func (l *Log) stopCleaning(done func(error)) {
 	}
 	l.cleaning.aborted = true
 	l.cleaning.onEnd = append(l.cleaning.onEnd, func() { done(nil) })
+	if f := l.cleaning.onAbort; f != nil {
+		l.env.Loop.Defer(f)
+	}
 }
 
 // PauseCleaning ends the cleaning under way, if there is one, and begins none until ResumeCleaning: while the log is copied, copy and log are

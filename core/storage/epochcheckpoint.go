@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/invariant"
+	"github.com/lockstep/lockstep/core/record"
 )
 
 // After a crash, recovery always reads the last segment and takes its epochs from the batches. So
@@ -115,6 +116,22 @@ func (p *opener) deferEpochs() bool {
 	}
 	l.checkpoint.lackFrom(from)
 	return true
+}
+
+// assignEpoch adds a recovered batch's epoch to the cache, and reports whether that changed it. A
+// new epoch starts where the log ended, as in noteEpoch. But a repair may have left a gap below the
+// log start, and only the checkpoint has the epochs of that gap.
+func (p *opener) assignEpoch(b record.Batch) (changed bool) {
+	epochs, start := &p.log.epochs, p.expect
+	if gapEnd := min(b.BaseOffset(), p.o.LogStartOffset); start < gapEnd {
+		for _, e := range p.stored {
+			isInGap := start <= e.Start && e.Start <= gapEnd
+			if isInGap && epochs.latest().Epoch < e.Epoch && e.Epoch <= b.LeaderEpoch() {
+				start, changed = e.Start, epochs.assign(e.Epoch, e.Start)
+			}
+		}
+	}
+	return epochs.assign(b.LeaderEpoch(), start) || changed
 }
 
 // epochWriter writes the deferred epoch checkpoints of one log directory. It writes one at a time,

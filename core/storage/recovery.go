@@ -429,7 +429,7 @@ func (p *opener) walk(g *segment, size int64, crc bool, done func(error)) {
 			crc && goesBack && p.expect >= p.synced {
 			return false
 		}
-		if crc && epoch >= latest && epoch >= 0 && l.epochs.assign(epoch, p.expect) { // as noteEpoch does
+		if crc && epoch >= latest && epoch >= 0 && p.assignEpoch(b) {
 			p.stale = true
 		}
 		p.expect = b.NextOffset()

@@ -62,7 +62,7 @@ func (l *Log) repairSegment(g *segment, source RepairSource, done func(error)) {
 	r.old, r.made, r.repaired = []*segment{g}, newSegment(g.base, g.createdMs), r
 	l.cleaning = r.cleaning
 	steps(func(err error) { r.finish(err, func(err error) { r.conclude(err, done) }) },
-		r.findCopies, r.closeSegment, r.create, r.rewrite, r.persist, r.swap)
+		r.findCopies, r.closeSegment, r.create, r.rewrite, r.persist, r.saveLogStart, r.swap)
 }
 
 func (r *repair) conclude(err error, done func(error)) {
@@ -228,10 +228,11 @@ func (r *repair) copyOwnRest(rest corruptRange, missing error, done func(error))
 }
 
 // fetch gets the first batches of [from, to), and the offset that they reach. Records that were
-// deleted from the log's start need no copy.
+// deleted from the log's start need no copy. Those that are only below the local start do: a
+// restart moves that back to the segment's base.
 func (r *repair) fetch(from, to int64, done func(batches []byte, reached int64, err error)) {
 	l := r.log
-	start := max(from, l.localStart)
+	start := max(from, l.logStart)
 	if start >= to {
 		done(nil, to, nil)
 		return
@@ -265,6 +266,26 @@ func (r *repair) append(batches []byte, done func(error)) {
 	r.made.file.WriteAt([][]byte{batches}, pos, r.then(done))
 }
 
+// saveLogStart checkpoints the log start if the new segment may lack records below it.
+//
+// Counter-example without it: offset 40 is corrupt, the log start moves from 36 to 41, and the
+// repair omits 40. After a crash the log starts at 36 again, and has a hole.
+func (r *repair) saveLogStart(done func(error)) {
+	if err := r.ended(); err != nil || r.ranges[0].from >= r.log.logStart {
+		done(err)
+		return
+	}
+	resume := func(err error) {
+		if r.onAbort != nil {
+			r.onAbort = nil
+			r.then(done)(err)
+		}
+	}
+	// The checkpoint may wait for the disk space that the deletion of this log would free.
+	r.onAbort = func() { resume(errAbandoned) }
+	r.log.saveCheckpoints(resume)
+}
+
 // onAdopted runs when the new segment has taken the place of the corrupt one.
 func (r *repair) onAdopted() {
 	l := r.log
@@ -272,7 +293,7 @@ func (r *repair) onAdopted() {
 	l.onceCleaned = max(l.onceCleaned, l.cleaned)
 	l.cleaned, l.uncleanable = min(l.cleaned, r.seg.base), false
 	for _, bad := range r.ranges {
-		bad.from = min(max(bad.from, l.localStart), bad.to) // deleted records got no copy
+		bad.from = min(max(bad.from, l.logStart), bad.to) // deleted records got no copy
 		l.emitRange(event.RecordsRepaired, bad, l.fullPath(r.keptName()))
 	}
 }

@@ -528,3 +528,54 @@ func TestExactVerifiedReadGoesBeyondItsFirstWindow(t *testing.T) {
 		t.Fatalf("%d bytes up to offset %d, %v", s.Len, s.NextOffset, err)
 	}
 }
+
+// corruptAtOffset1 returns a log with checkpoints, whose only batch of epoch 1 is corrupt.
+func corruptAtOffset1(t *testing.T) *rotting {
+	r := &rotting{node: newNode(t, 1)}
+	r.l = r.smallLog(r.smallManager())
+	for _, epoch := range []int32{0, 1, 2, 2} {
+		r.append(r.l, batch(0, epoch, 1, 30, 1000), epoch)
+	}
+	r.l.SetHighWatermark(4)
+	r.settle(r.l)
+	r.good = r.content(r.l)
+	r.flip(1, 70, 1)
+	r.inspectAll()
+	return r
+}
+
+func TestRepairOmitsNoRecordThatIsOnlyBelowTheLocalStart(t *testing.T) {
+	r := corruptAtOffset1(t)
+	r.l.tier.isPossible, r.l.localStart = true, 2 // as after a move to another directory
+	if err := r.repair(r.good); err != nil {
+		t.Fatal(err)
+	}
+	r.losePower()
+	r.l = r.smallManager().Get(testPartition)
+	r.expectContent(r.good)
+}
+
+func TestDeletionDoesNotWaitForTheCheckpointOfARepair(t *testing.T) {
+	r, isWaiting := corruptAtOffset1(t), false
+	r.l.AdvanceLogStart(2)
+	r.l.home.save = func(func(error)) { isWaiting = true } // as on a full disk
+	r.l.Repair(r.source(nil), func(int, error) {})
+	r.run("the checkpoint", &isWaiting)
+	r.must("delete", r.l.Delete)
+}
+
+func TestRepairThatOmitsDeletedRecordsLeavesNoHoleAfterACrash(t *testing.T) {
+	r := corruptAtOffset1(t)
+	r.l.AdvanceLogStart(2)
+	if err := r.repair(r.good[2:]); err != nil {
+		t.Fatal(err)
+	}
+	r.losePower()
+	r.must("have all segments recovered", func(done func(error)) {
+		WriteFileAtomic(r.disk, recoveryPointFile, appendHead(nil, 0), done)
+	})
+	r.l = r.smallManager().Get(testPartition)
+	if r.l.logStart != 2 || !slices.Equal(r.l.Epochs(), []EpochEntry{{1, 1}, {2, 2}}) {
+		t.Errorf("the log starts at %d, with the epochs %v", r.l.logStart, r.l.Epochs())
+	}
+}
