@@ -108,7 +108,7 @@ func (c *Cluster) readMetadata(r *datadir.Reader) error {
 			"run, or %s is truncated in every copy", raft.MetadataDir)
 	case len(c.meta.voters) == 0:
 		return fmt.Errorf("no copy has a complete %s, which lists the controllers: copy that "+
-			"file, too",
+			"file, too. A restored cluster has it only after its first start",
 			raft.QuorumStateFile)
 	}
 	return nil

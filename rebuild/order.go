@@ -14,34 +14,40 @@ type Order struct {
 // theirs.
 func (c *Cluster) playOrders(f *Future, partitions []Partition) (orders []Order, err error) {
 	orders = []Order{}
-	if !slices.ContainsFunc(partitions, func(p Partition) bool { return p.dependsOnOrder() }) {
+	var starting []int32
+	for _, n := range c.nodes() {
+		if n.Has("broker") && n.Data != "" {
+			starting = append(starting, int32(n.ID))
+		}
+	}
+	matters := func(p Partition) bool { return p.dependsOnOrder(starting) }
+	if !slices.ContainsFunc(partitions, matters) {
 		return orders, nil
 	}
 	onlyStart := *f
 	onlyStart.Faults, onlyStart.For = nil, 0
-	for _, n := range c.nodes() {
-		if !n.Has("broker") || n.Data == "" {
-			continue
-		}
-		s, err := c.play(&onlyStart, nil, int32(n.ID))
+	for _, id := range starting {
+		s, err := c.play(&onlyStart, nil, id)
 		if err != nil {
 			return nil, err
 		}
-		orders = append(orders, Order{int32(n.ID), s.outcome.Offline, s.outcome.Lost})
+		orders = append(orders, Order{id, s.outcome.Offline, s.outcome.Lost})
 	}
 	return orders, nil
 }
 
-// dependsOnOrder reports whether a replica may lead that lacks committed records of another one.
-func (p *Partition) dependsOnOrder() bool {
-	least, committed, count := int64(-1), int64(0), 0
+// dependsOnOrder reports whether a replica may lead that lacks committed records of another one. A
+// node that starts without the partition's log has no records.
+func (p *Partition) dependsOnOrder(starting []int32) bool {
+	committed := int64(0)
 	for _, b := range p.Before {
 		committed = max(committed, b.Committed)
-		if slices.Contains(p.inSync(), b.Node) {
-			if count++; least < 0 || b.End < least {
-				least = b.End
-			}
+	}
+	var ends []int64
+	for _, id := range p.inSync() {
+		if b, _ := p.before(id); slices.Contains(starting, id) {
+			ends = append(ends, b.End)
 		}
 	}
-	return count > 1 && least < committed
+	return len(ends) > 1 && slices.Min(ends) < committed
 }

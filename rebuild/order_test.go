@@ -1,6 +1,8 @@
 package rebuild
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -28,5 +30,21 @@ func TestOrderOfTheStartDecidesWhereAMachineLostCommittedRecords(t *testing.T) {
 	bad := slices.ContainsFunc(r.Orders, func(o Order) bool { return o.Lost == 75 })
 	if len(r.Orders) != 3 || !good || !bad {
 		t.Errorf("an order should save all records, and another one not: %+v", r.Orders)
+	}
+}
+
+func TestOrderOfTheStartDecidesWhereANodeLostAWholeLog(t *testing.T) {
+	s := newStage(t, nil)
+	s.write(15 * time.Second)
+	dirs := s.copy()
+	if err := os.RemoveAll(filepath.Join(dirs[3][0], "orders-0")); err != nil {
+		t.Fatal(err)
+	}
+	r := rebuilt(t, of(dirs, 1, 2, 3), Future{})
+	if !slices.ContainsFunc(r.Orders, func(o Order) bool { return o.Lost == 150 }) {
+		t.Errorf("an order should lose all records: %+v", r.Orders)
+	}
+	if r = rebuilt(t, of(dirs, 1, 2), Future{}); len(r.Orders) != 0 {
+		t.Errorf("node 3 stays down, and still the order is to matter: %+v", r.Orders)
 	}
 }
