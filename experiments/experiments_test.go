@@ -139,3 +139,13 @@ func TestWorkersChangeNothing(t *testing.T) {
 		t.Errorf("with one worker\n%s\nwith three\n%s", one, three)
 	}
 }
+
+func TestInterruptedExperimentDecidesNothing(t *testing.T) {
+	var b strings.Builder
+	o := Options{From: 1, Seeds: 30, Workers: 1, Interrupted: func() bool { return true }}
+	Find("cap").Play(o).Print(&b)
+	if text := b.String(); !strings.Contains(text, "Interrupted after 0 of 30 seeds") ||
+		strings.Contains(text, "REFUTED") || strings.Contains(text, "holds:") {
+		t.Error(text)
+	}
+}

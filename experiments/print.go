@@ -33,7 +33,9 @@ func (t *Table) Print(w io.Writer) {
 	fmt.Fprintln(w)
 	for _, j := range t.Shape {
 		mark := "holds:   "
-		if !j.Holds {
+		if t.Interrupted {
+			mark = "open:    "
+		} else if !j.Holds {
 			mark = "REFUTED: "
 		}
 		table.Paragraph(w, mark, j.Text)
@@ -73,9 +75,13 @@ func (t *Table) footnote(brackets string) string {
 		fewest = min(fewest, row.Seeds)
 	}
 	_, most := measure.Rate{Of: int(fewest)}.Bounds()
+	seeds := sim.Count(t.Seeds, "seed")
+	if t.Interrupted {
+		seeds = fmt.Sprintf("Interrupted after %d of %s", fewest, seeds)
+	}
 	return fmt.Sprintf("%s of each case in %.1f s. %s A 0 occurred in every run; "+
 		"another value may still occur in up to %s %% of runs.",
-		sim.Count(t.Seeds, "seed"), t.WallSeconds, brackets, measure.Number(100*most))
+		seeds, t.WallSeconds, brackets, measure.Number(100*most))
 }
 
 // withInterval is String without the bound of a zero, which the footnote gives once.

@@ -69,6 +69,9 @@ func (p *program) verdict(args []string) int {
 	} else {
 		printRest(p.out, report, o.page, p.printsLinks)
 	}
+	if p.interrupted() {
+		fmt.Fprintln(p.err, "lockstep: interrupted; the figures and the advice are incomplete")
+	}
 	return p.exitCode(report.Verdict().ExitCode())
 }
 
