@@ -52,7 +52,9 @@ func CheckDirectories(cfg *config.Config, all []Directory) error {
 			return fmt.Errorf("meta.properties: log directory %s belongs to cluster %s, another one to %s", d.Path, m.ClusterID, cluster)
 		case !isFormatted && d.IsMetadata && d.HasMetadataLog && cfg.Broker: // the file is written before the log
 			return fmt.Errorf("log directory %s: %w. Restore that file, or run lockstepd "+
-				"format --ignore-formatted, which writes a new one and keeps the records", d.Path, ErrLostMetaProperties)
+				"format --ignore-formatted --cluster-id ID, which writes a new one and keeps the "+
+				"records. ID is cluster.id in another node's meta.properties",
+				d.Path, ErrLostMetaProperties)
 		case d.HasMetadataLog && elsewhere == "" && !d.IsMetadata:
 			elsewhere = d.Path
 		}
