@@ -135,9 +135,8 @@ explore-compare: ## give explore and default seeds the same CPU time for each of
 .PHONY: record record-campaign record-mutants
 record: record-campaign record-mutants ## record-campaign and record-mutants with one build; takes hours, and resumes after an interruption
 
-record-campaign: $(RECORD)/lockstep ## run SEEDS=1..100000 and write sim/testdata/campaign.json
+record-campaign: $(RECORD)/lockstep ## run SEEDS=1..100000 and write campaign.json to the directory RECORD
 	$< fuzz --seeds $(SEEDS) --out $(RECORD)/campaign.ndjson --json >$(RECORD)/campaign.json
-	cp $(RECORD)/campaign.json sim/testdata/
 
 record-mutants: $(RECORD)/lockstep ## test all mutants with the flags in HUNT and write sim/testdata/bank.json
 	$< mutants --default-seeds $(HUNT) --out $(RECORD)/bank.ndjson --json >$(RECORD)/bank.json || test $$? = 1 # missed mutants are on record, too
