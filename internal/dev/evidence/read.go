@@ -17,14 +17,25 @@ type output struct {
 	err            error // of its exit
 }
 
-// skipLine matches the lines with which scripts, benchmarks and Go tests skip a check. Those of
-// interop count if something is missing, but not if a case is only for another size of cluster.
-var skipLine = regexp.MustCompile(`(?m)^(.*: skipped[,:]|skipping | *--- SKIP|` +
-	`skip .*( all  |is not installed|does not have the commit)).*`)
+// skipLine matches the lines with which scripts, benchmarks and Go tests skip a check.
+var skipLine = regexp.MustCompile(`: skipped[,:]|^skipping |^ *--- SKIP`)
+
+// lacksProgram matches a skipped row of interop if something is missing: "all" then fills the
+// column of the case. Its other skipped rows are cases that run on another kind of cluster.
+var lacksProgram = regexp.MustCompile(` all {26}|is not installed|does not have the commit`)
 
 // skip returns the first line that reports a skip, or "".
 func (o output) skip() string {
-	return strings.TrimSpace(skipLine.FindString(o.stdout + "\n" + o.stderr))
+	for line := range strings.Lines(o.stdout + "\n" + o.stderr) {
+		pattern := skipLine
+		if strings.HasPrefix(line, "skip  ") {
+			pattern = lacksProgram
+		}
+		if pattern.MatchString(line) {
+			return strings.TrimSpace(line)
+		}
+	}
+	return ""
 }
 
 // readLog decides by the exit code. A command that skipped a part has not passed.

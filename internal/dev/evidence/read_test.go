@@ -11,7 +11,9 @@ func TestExitCodeZeroIsNotEnoughToPass(t *testing.T) {
 	}{
 		{readLog, "ok\n    --- SKIP: TestA (0.00s)\n", skipped},
 		{readLog, "skipping Apache Kafka: no jars", skipped},
-		{readLog, "skip  1  kcat  all      0.0s  not installed", skipped},
+		{readLog, "skip  1  kcat  all                            0.0s  no kcat", skipped},
+		{readLog, "skip  3  kcat  SASL_SSL between all           0.0s  skipped: secured", passed},
+		{readLog, "skip  3  Java  users   0.0s  JKS: skipped: it has a cluster of its own", passed},
 		{readLog, "Java: skipped: no mvn", skipped},
 		{readLog, "skip  1  Java  voters  0.0s  skipped: one node\n1 passed, 1 skipped", passed},
 		{readLines(`^total (.*)`), "something else", failed},
