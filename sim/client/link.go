@@ -335,10 +335,19 @@ func (c *Client) HangUp(broker int32) {
 	c.link(broker).hangUp()
 }
 
+// persistent marks a request that must be sent again after a hang-up, such as the one that removes
+// a throttle. Others are forgotten: two calls of AskOnce would keep interrupting each other.
+type persistent struct{ AskerFunc }
+
 func (l *Link) hangUp() {
 	if conn := l.conn; conn != nil {
 		conn.Close()
 	}
-	l.drop()
+	waiting, queue := l.drop()
 	l.failures, l.retryAt = 0, 0
+	for _, k := range append(waiting, queue...) {
+		if _, ok := k.asker.(persistent); ok {
+			k.finish(nil, errDisconnected)
+		}
+	}
 }

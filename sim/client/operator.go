@@ -47,7 +47,7 @@ func (o *Operator) Ask(w Wish) {
 	if w.To != nil {
 		to = w.To()
 	}
-	o.Send(to, w.Req, o.Timeout, AskerFunc(func(resp kmsg.Response, err error) {
+	o.Send(to, w.Req, o.Timeout, persistent{func(resp kmsg.Response, err error) {
 		v, why := w.judge(resp, err)
 		if why != nil {
 			o.all.Note(OperatorNode, "not-granted", why.Error())
@@ -58,7 +58,7 @@ func (o *Operator) Ask(w Wish) {
 		default:
 			w.end(v == granted)
 		}
-	}), false)
+	}}, false)
 }
 
 func (w *Wish) judge(resp kmsg.Response, err error) (verdict, error) {
