@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"hash/crc32"
-	"strings"
 )
 
 // step is one check of the evidence.
@@ -41,7 +40,7 @@ func fullPlan(commit string) (steps []step) {
 	steps = append(steps,
 		step{name: "double-faults", read: readScenes,
 			command: `make -s explore RECORD="$WORK" EXPLORE=--json`},
-		mutantsStep("A", "1m"),
+		mutantsStep("mutants-a", "1m", "--tier A"),
 		step{name: "chaos", command: "make chaos", read: readLines(`^chaos: (.* faults: .*)\.$`)},
 	)
 	for _, name := range []string{
@@ -50,7 +49,7 @@ func fullPlan(commit string) (steps []step) {
 	} {
 		steps = append(steps, step{name: name, command: "make " + name + "-test", read: readLog})
 	}
-	return append(steps,
+	steps = append(steps,
 		step{name: "compatibility", command: "make compatibility",
 			read:   readLines(`^(\d+ passed, \d+ failed), `, `^(differential: .*)`),
 			writes: "docs/records/compatibility.json"},
@@ -59,9 +58,13 @@ func fullPlan(commit string) (steps []step) {
 		step{name: "bench", read: readLog, needsIdle: true,
 			command: `make bench BENCH="--page $(test -e bench/results.json && echo --merge)"`,
 			writes:  "docs/records/figures.json"},
-		mutantsStep("B", "15m"),
-		mutantsStep("C", "8h"),
 	)
+	// Tier B takes hours, so it runs in parts as the seeds do: by the first letter of the id.
+	for i, letters := range []string{"A-K", "L-Q", "R", "S-W", "X-Z"} {
+		ids := "$(cd sim/mutant && grep -l '^Tier: B' [" + letters + "]*.patch | cut -d- -f1)"
+		steps = append(steps, mutantsStep(fmt.Sprint("mutants-b-", i+1), "15m", ids))
+	}
+	return append(steps, mutantsStep("mutants-c", "8h", "--tier C"))
 }
 
 // firstSeed derives the seeds from the commit, so the commit cannot have been tuned to them.
@@ -79,12 +82,11 @@ func seedsStep(part, first uint64) step {
 	}
 }
 
-// mutantsStep gives each mutant of a tier its budget of CPU time, and more seeds than fit in it.
-func mutantsStep(tier, budget string) step {
-	name := "mutants-" + strings.ToLower(tier)
+// mutantsStep gives each selected mutant its budget of CPU time, and more seeds than fit in it.
+func mutantsStep(name, budget, selection string) step {
 	hunt := "lockstep mutants --json --default-seeds --seeds 100000000 --budget " + budget
 	return step{
 		name: name, read: readMutants, again: hunt + " %s",
-		command: fmt.Sprintf(`%s --tier %s --out "$WORK/%s.ndjson"`, hunt, tier, name),
+		command: fmt.Sprintf(`%s %s --out "$WORK/%s.ndjson"`, hunt, selection, name),
 	}
 }

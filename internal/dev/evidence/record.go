@@ -60,6 +60,21 @@ func newRecord(commit string, steps []step) *record {
 	return r
 }
 
+// split replaces each step that has not run with its parts, if the plan now has those.
+func (r *record) split(plan []step) {
+	var steps []*entry
+	for _, e := range r.Steps {
+		parts := slices.DeleteFunc(newRecord(r.Commit, plan).Steps, func(part *entry) bool {
+			return !strings.HasPrefix(part.Name, e.Name+"-")
+		})
+		if e.Outcome != pending || len(parts) == 0 {
+			parts = []*entry{e}
+		}
+		steps = append(steps, parts...)
+	}
+	r.Steps = steps
+}
+
 // isOpen reports whether the step has failed, and no replay has passed.
 func (e *entry) isOpen() bool {
 	return e.Outcome == failed && (e.Replay == nil || e.Replay.Outcome != passed)

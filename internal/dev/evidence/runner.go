@@ -34,6 +34,7 @@ func (r *runner) run(ctx context.Context) error {
 	if err := r.open(); err != nil {
 		return err
 	}
+	r.record.split(r.plan(r.record.Commit))
 	if err := r.checkOptions(); err != nil {
 		return err
 	}

@@ -127,3 +127,10 @@ func TestTwoCallsKeepEachOthersResults(t *testing.T) {
 		t.Error("a result went into the record of another commit")
 	}
 }
+
+func TestOnlyAStepWithoutAResultIsSplit(t *testing.T) {
+	r := newRecord("c", []step{{name: "a"}, {name: "b"}})
+	r.Steps[0].Outcome = failed
+	r.split([]step{{name: "a-1"}, {name: "a-2"}, {name: "b-1"}, {name: "b-2"}})
+	expect(t, r.summary(), nil, nil, "3 steps: 0 passed, 1 failed, 0 skipped, 2 not run yet")
+}
