@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"hash/crc32"
+	"strconv"
 )
 
 // step is one check of the evidence.
@@ -15,6 +16,8 @@ type step struct {
 	read func(output) result
 	// again is a format for the command that repeats one failure. If empty, the step is repeated.
 	again string
+	// findsSeeds says that a failure with a number is a default seed, which needs no mutant.
+	findsSeeds bool
 	// writes is the record that the command writes, if any. It is copied to the working tree.
 	writes string
 	// needsIdle makes the step wait until the machine does nothing else.
@@ -55,8 +58,9 @@ func fullPlan(commit string) (steps []step) {
 			writes: "docs/records/compatibility.json"},
 		step{name: "scoreboard", command: "make scoreboard", read: readLines(`^scoreboard: (.*)`),
 			writes: "docs/records/clients.json"},
-		step{name: "bench", read: readLog, needsIdle: true,
+		step{name: "bench", read: readBench, needsIdle: true,
 			command: `make bench BENCH="--page $(test -e bench/results.json && echo --merge)"`,
+			again:   `ROW="=%s" make bench BENCH='--page --rows "$$ROW"'`,
 			writes:  "docs/records/figures.json"},
 	)
 	// Tier B takes hours, so it runs in parts as the seeds do: by the first letter of the id.
@@ -82,11 +86,20 @@ func seedsStep(part, first uint64) step {
 	}
 }
 
+// replayOf returns the step that repeats a failed case.
+func (s step) replayOf(failedCase string) step {
+	if seed, err := strconv.ParseUint(failedCase, 10, 64); err == nil && s.findsSeeds {
+		s = seedsStep(0, seed)
+	}
+	s.command = fmt.Sprintf(s.again, failedCase)
+	return s
+}
+
 // mutantsStep gives each selected mutant its budget of CPU time, and more seeds than fit in it.
 func mutantsStep(name, budget, selection string) step {
 	hunt := "lockstep mutants --json --default-seeds --seeds 100000000 --budget " + budget
 	return step{
-		name: name, read: readMutants, again: hunt + " %s",
+		name: name, read: readMutants, again: hunt + " %s", findsSeeds: true,
 		command: fmt.Sprintf(`%s %s --out "$WORK/%s.ndjson"`, hunt, selection, name),
 	}
 }

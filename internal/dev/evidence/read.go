@@ -96,6 +96,28 @@ func readSeeds(o output) result {
 	return r
 }
 
+var failedRow = regexp.MustCompile(`(?m)^\[\d+/\d+ [\d:]+\] (.+?): (\w+): FAILED: (.*)`)
+
+// readBench lists the rows that failed, if the run has reached its end.
+func readBench(o output) result {
+	r := readLog(o)
+	if r.Outcome != failed || o.skip() != "" || !strings.Contains(o.stdout, "\nAll measurements:") {
+		return r
+	}
+	for _, m := range failedRow.FindAllStringSubmatch(o.stdout, -1) {
+		r.addFailure(m[1], m[2]+": "+m[3])
+		r.Summary = fmt.Sprintf("all rows but %d were measured", len(r.Failures))
+	}
+	return r
+}
+
+// addFailure keeps the first reason of each case.
+func (r *result) addFailure(name, reason string) {
+	if !slices.ContainsFunc(r.Failures, func(f failure) bool { return f.Case == name }) {
+		r.Failures = append(r.Failures, failure{name, reason})
+	}
+}
+
 // readScenes reads one JSON document for each scene.
 func readScenes(o output) result {
 	var scenes, schedules, passes, refused int
@@ -131,6 +153,7 @@ func readMutants(o output) result {
 		Missed                              []string
 		Reports                             []struct {
 			ID, Title, Tier, Error     string
+			Flags                      string   // of the seeds after the default ones
 			Dirty                      []uint64 // seeds that fail without the mutant
 			Found, FoundByDefaultSeeds bool
 		}
@@ -147,11 +170,13 @@ func readMutants(o output) result {
 			missed = append(missed, m.ID)
 		}
 		if slices.Contains(s.Missed, m.ID) || m.Tier == "A" && !m.FoundByDefaultSeeds {
-			reason := cmp.Or(m.Error, "default seeds missed the bug: "+m.Title)
-			r.Failures = append(r.Failures, failure{m.ID, reason})
-		} else if len(m.Dirty) > 0 {
-			reason := fmt.Sprintf("the seeds %v fail without the mutant, too", m.Dirty)
-			r.Failures = append(r.Failures, failure{m.ID, reason})
+			r.addFailure(m.ID, cmp.Or(m.Error, "default seeds missed the bug: "+m.Title))
+		}
+		for _, seed := range m.Dirty {
+			r.addFailure(fmt.Sprint(seed), "the seed fails without a mutant")
+			if m.Flags != "" { // the report does not say whether the seed had them
+				r.addFailure(m.ID, fmt.Sprintf("the seeds %v fail without the mutant, too", m.Dirty))
+			}
 		}
 	}
 	if len(r.Failures) > 0 {

@@ -1,6 +1,11 @@
 package main
 
-import "testing"
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+)
 
 func TestExitCodeZeroIsNotEnoughToPass(t *testing.T) {
 	const scene = `{"verdict":"passed","levels":[{"faults":2,"schedules":3,"passed":3}]}`
@@ -29,6 +34,34 @@ func TestExitCodeZeroIsNotEnoughToPass(t *testing.T) {
 	} {
 		if got := c.read(output{stdout: c.stdout}); got.Outcome != c.want {
 			t.Errorf("%q: %s, want %s", c.stdout, got.describe(), c.want)
+		}
+	}
+}
+
+func TestAFailedRowIsReplayedAloneOnlyIfTheOthersRan(t *testing.T) {
+	o := output{err: errors.New("exit status 2")}
+	o.stdout = "[2/40 19:39] writes, 3 nodes: kafka: FAILED: deleting: no\n" +
+		"[2/40 19:50] writes, 3 nodes: lockstepd: FAILED: late\n"
+	if got := readBench(o); got.Outcome != failed || got.Failures != nil {
+		t.Errorf("a run that broke off: %+v", got)
+	}
+	o.stdout += "All measurements: results.json\n"
+	want := []failure{{"writes, 3 nodes", "kafka: deleting: no"}}
+	if got := readBench(o); got.Outcome != failed || !slices.Equal(got.Failures, want) {
+		t.Errorf("a whole run: %+v", got)
+	}
+}
+
+func TestASeedThatFailsWithoutAMutantIsReplayedOnce(t *testing.T) {
+	s := mutantsStep("mutants", "15m", "")
+	r := s.read(output{stdout: `{"mutants":2,"missed":["M"],
+		"reports":[{"id":"M","dirty":[5]},{"id":"N","found":true,"dirty":[5]}]}`})
+	if len(r.Failures) != 2 {
+		t.Fatalf("failures: %v", r.Failures)
+	}
+	for i, want := range []string{"--budget 15m M", "--seeds 5..5"} {
+		if got := s.replayOf(r.Failures[i].Case).command; !strings.HasSuffix(got, want) {
+			t.Errorf("%q does not end with %q", got, want)
 		}
 	}
 }

@@ -49,7 +49,7 @@ type result struct {
 	Date     string `json:",omitempty"`
 }
 
-// failure is a seed or a mutant that can be run again on its own.
+// failure is a seed, a mutant or a benchmark's row that can be run again on its own.
 type failure struct{ Case, Reason string }
 
 func newRecord(commit string, steps []step) *record {

@@ -184,11 +184,12 @@ func (r *runner) measure(ctx context.Context, s step, e *entry) (result, error) 
 	}
 	all := result{Outcome: passed}
 	for _, f := range e.Failures {
-		out, err := r.clone.run(ctx, s.name+"-"+f.Case, fmt.Sprintf(s.again, f.Case))
+		replay := s.replayOf(f.Case)
+		out, err := r.clone.run(ctx, s.name+"-"+f.Case, replay.command)
 		if err != nil {
 			return result{}, err
 		}
-		if one := s.read(out); one.Outcome != passed {
+		if one := replay.read(out); one.Outcome != passed {
 			all.Outcome, all.Failures = failed, append(all.Failures, failure{f.Case, one.Summary})
 		}
 	}
