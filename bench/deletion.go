@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -63,8 +64,8 @@ func (c *cluster) createTopics(ctx context.Context, names []string, total int) e
 	return c.admin(func(_ *kgo.Client, admin *kadm.Client) error {
 		for some := range slices.Chunk(names, atOnce) {
 			created, err := admin.CreateTopics(ctx, 1, int16(len(c.nodes)), nil, some...)
-			if err == nil {
-				err = created.Error()
+			for _, t := range created {
+				err = cmp.Or(err, unlessRepeated(t.Err))
 			}
 			if err == nil {
 				err = awaitLeaders(ctx, admin, len(some), some...)
@@ -81,7 +82,7 @@ func (c *cluster) createTopics(ctx context.Context, names []string, total int) e
 func (c *cluster) deleteTopics(ctx context.Context, names []string, left int) error {
 	return c.admin(func(_ *kgo.Client, admin *kadm.Client) error {
 		for _, name := range names {
-			if _, err := admin.DeleteTopic(ctx, name); err != nil {
+			if _, err := admin.DeleteTopic(ctx, name); unlessRepeated(err) != nil {
 				return err
 			}
 		}

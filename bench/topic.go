@@ -49,13 +49,22 @@ func (c *cluster) createTopic(ctx context.Context, r *row) error {
 	return c.admin(func(client *kgo.Client, admin *kadm.Client) error {
 		resp, err := req.RequestWith(ctx, client)
 		if err == nil {
-			err = kerr.ErrorForCode(resp.Topics[0].ErrorCode)
+			err = unlessRepeated(kerr.ErrorForCode(resp.Topics[0].ErrorCode))
 		}
 		if err != nil {
 			return fmt.Errorf("creating the topic: %w", err)
 		}
 		return c.awaitTopic(ctx, r)
 	})
+}
+
+// unlessRepeated drops the errors of a creation or deletion that has already taken effect. A broker
+// repeats the request if the controller changes meanwhile. Callers wait for the effect itself.
+func unlessRepeated(err error) error {
+	if errors.Is(err, kerr.TopicAlreadyExists) || errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return nil
+	}
+	return err
 }
 
 // preferredLeader is the node that leads a partition while all nodes are healthy.
@@ -152,7 +161,7 @@ func (c *cluster) deleteTopic(ctx context.Context) error {
 	}
 	err := c.admin(func(_ *kgo.Client, admin *kadm.Client) error {
 		_, err := admin.DeleteTopic(ctx, topic)
-		return err
+		return unlessRepeated(err)
 	})
 	if err != nil {
 		return fmt.Errorf("deleting the topic: %w", err)

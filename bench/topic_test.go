@@ -1,0 +1,31 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
+)
+
+func TestATopicRequestMayArriveTwice(t *testing.T) {
+	broker, err := kfake.NewCluster(kfake.NumBrokers(1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer broker.Close()
+	running := &node{addr: broker.ListenAddrs()[0], Process: &harness.Process{}}
+	c := &cluster{dir: t.TempDir(), nodes: []*node{running}}
+	for range 2 {
+		if err := c.createTopics(t.Context(), []string{topic}, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := c.deleteTopics(t.Context(), []string{topic, topic}, 0); err != nil {
+		t.Fatal(err)
+	}
+	c.hasTopic = true
+	if err := c.deleteTopic(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+}
