@@ -21,6 +21,8 @@ type draw struct {
 	spoils bool // the request gets invalid parts and extreme values
 	bad    bool // the current list element is to be invalid
 
+	forQuorum bool // the request goes to a controller
+
 	group, transaction string              // the first ones that the request names
 	topic              *metadata.Topic     // of the current element; it may not exist
 	partition          *metadata.Partition // of the current element; nil if there is none
@@ -87,7 +89,7 @@ func (d *draw) destination(key int16) (n *Node, toController bool) {
 	if n = d.node; n != nil {
 		return n, !n.Broker || a.Controller && n.Controller && d.oneIn(4)
 	}
-	toController = !a.Broker || a.Controller && d.oneIn(3)
+	toController = !a.Broker || a.Controller && (d.forQuorum || d.oneIn(3))
 	serving := d.serving()
 	var all []*Node // those that cannot serve it
 	var right *Node

@@ -90,7 +90,7 @@ func fetch(d *draw, req *kmsg.FetchRequest) {
 	req.ReplicaID, req.SessionID, req.SessionEpoch = -1, 0, pick[int32](d, -1, -1, 0, 1)
 	req.ReplicaState.Default()
 	if d.oneIn(8) {
-		aboutMetadataLog(d, req)
+		fetchMetadataLog(d, req)
 	}
 }
 
