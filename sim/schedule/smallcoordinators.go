@@ -150,6 +150,8 @@ func (w *smallWorld) shareGroup() {
 	case 2:
 		o.Shares.Letters, o.Producers[0].Interval = PlainLetters(), 100*time.Millisecond
 		w.messageFails(LoseMessage, "Produce"+responseSuffix, 0)
+	default:
+		w.rarely(w.shareCoordinatorStaysAway)
 	}
 	for i := range o.Shares.Members {
 		w.clients = append(w.clients, SharerName(i))

@@ -1,0 +1,57 @@
+package schedule
+
+import (
+	"time"
+
+	"github.com/lockstep/lockstep/core/event"
+)
+
+// The stories in this file leave little to chance, so a few seeds are enough for each.
+
+// rarely gives every sixteenth seed of a kind one of some stories, and no other fault. Those seeds
+// have odd turns.
+func (w *smallWorld) rarely(stories ...func()) {
+	const every = 16
+	if w.inTurn(every) == every-1 {
+		w.isStaged, w.hasNoAmbush = true, true
+		stories[w.turn/every%uint64(len(stories))]()
+	}
+}
+
+// controllerOutsleepsSessions pauses the only voter. Its timers then fire before it reads the
+// heartbeats of that time.
+func (w *smallWorld) controllerOutsleepsSessions() {
+	c := &w.o.Cluster
+	c.Combined, c.Voters, w.o.Buggify = false, 1, nil
+	w.stage(Fault{
+		Kind: Pause, Size: 1, Target: RoleController, At: w.drawStart(),
+		For: span{c.Session, 3 * c.Session}.draw(w.Rand),
+	})
+}
+
+// leaderMissesAnEpoch has broker 1 hear at once that it was replaced and elected again. In between,
+// broker 3 has truncated its log to that of broker 2, which was behind.
+func (w *smallWorld) leaderMissesAnEpoch() {
+	const moment = 200 * time.Millisecond
+	c, t, at := &w.o.Cluster, w.topic(), w.drawStart()
+	c.Combined, c.Voters, c.ReplicaLag = false, 1, 10*time.Second
+	t.Replicas, t.MinISR, w.o.Producers[0].Interval = "1,2,3", 2, moment/4
+	w.stage(
+		Fault{Kind: PartitionTwo, Target: "n1", Peer: "n2", At: at, For: 3 * time.Second},
+		Fault{Kind: Clog, Target: RoleController, Peer: "n1", At: at + moment, For: time.Second},
+		Fault{Kind: ElectLeader, Target: w.leader(), At: at + moment, For: moment},
+		Fault{
+			Kind: CleanRestart, Target: "n2", At: at, On: event.Truncated.String() + "@n3",
+			For: 3 * time.Second,
+		})
+}
+
+// shareCoordinatorStaysAway lasts until the partition's leader gives up a write of share state.
+func (w *smallWorld) shareCoordinatorStaysAway() {
+	state := &w.o.Shares.Log
+	state.RF, state.MinISR, w.o.For = 1, 1, 15*time.Second
+	w.stage(Fault{
+		Kind: Kill, Target: of(RoleLeader, firstPartition(state)), At: time.Second + w.drawStart(),
+		For: 12 * time.Second,
+	})
+}
