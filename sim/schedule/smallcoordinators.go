@@ -72,6 +72,7 @@ func (w *smallWorld) transactions() {
 			Target: of(RoleLeader, firstPartition(w.topic())),
 		})
 	}
+	w.rarely(w.backupsMeetTransactions)
 }
 
 // addGroup adds a group whose members crash, leave or stall about once a second. The topic gets

@@ -27,7 +27,7 @@ func (w *smallWorld) replication() {
 	w.o.Consumers[0].Asks = pickMillis(w.Rand, 0, 200)
 	w.topic().MinISR = pick(w.Rand, 2, 2, 2, 1, 3)
 	w.o.Encore = w.IntN(8) == 0
-	w.rarely(w.leaderMissesAnEpoch, w.controllerOutsleepsSessions)
+	w.rarely(w.leaderMissesAnEpoch, w.controllerOutsleepsSessions, w.backupsMeetDeposedLeader)
 }
 
 func (w *smallWorld) elections() {

@@ -55,3 +55,31 @@ func (w *smallWorld) shareCoordinatorStaysAway() {
 		For: 12 * time.Second,
 	})
 }
+
+// backUpOften begins three backups within a second. Each has this round trip in ms.
+func (w *smallWorld) backUpOften(from time.Duration, roundTrip int64) {
+	w.o.Properties = append(w.o.Properties, KeepForEver)
+	for range 3 {
+		w.stage(Fault{
+			Kind: Restore, Size: roundTrip, Target: of(RoleLeader, firstPartition(w.topic())),
+			At: from + drawUpTo(w.Rand, time.Second), For: time.Second,
+		})
+	}
+}
+
+// backupsMeetTransactions commits transactions on three leaders while a backup samples them.
+func (w *smallWorld) backupsMeetTransactions() {
+	w.topic().Partitions, w.o.For, w.o.Txns = 3, 3*time.Second, nil
+	w.o.addBusyTransactions(w.Rand)
+	w.backUpOften(500*time.Millisecond, pick[int64](w.Rand, 40, 100))
+}
+
+// backupsMeetDeposedLeader lets backups reach a leader that has not heard of its successor. It is
+// the first broker of each list.
+func (w *smallWorld) backupsMeetDeposedLeader() {
+	c, at := &w.o.Cluster, w.drawStart()/2
+	c.Combined, c.Voters, c.RequestTimeout, c.MetadataAge = false, 1, time.Second, time.Second/2
+	w.topic().Replicas, w.topic().MinISR, w.o.For = "1,2,3", 2, 7*time.Second
+	w.stage(Fault{Kind: IsolateNodes, Target: w.leader(), At: at, For: 6 * time.Second})
+	w.backUpOften(at+4*time.Second, 0)
+}
