@@ -45,6 +45,7 @@ func (w *smallWorld) elections() {
 	if turn := w.inTurn(4); turn%2 == 0 {
 		w.lastReplicaFails(turn == 0)
 	}
+	w.rarely(w.lastCopyReturnsLate)
 }
 
 func (w *smallWorld) metadataQuorum() {

@@ -46,6 +46,24 @@ func (w *smallWorld) leaderMissesAnEpoch() {
 		})
 }
 
+// lastCopyReturnsLate leaves committed records only on broker 2, which is down for longer than
+// unclean recovery waits. It then registers, and is cut off before it can report its log.
+func (w *smallWorld) lastCopyReturnsLate() {
+	const second = time.Second
+	t, at := w.topic(), w.drawStart()
+	t.Replicas, t.RF, t.MinISR, t.Unclean = "1,2,3", 3, 2, false
+	w.o.For, w.o.Unbounded = 18*second, true
+	w.o.Properties = append(w.o.Properties, KeyRecoveryTimeout+"=3500")
+	w.stage(
+		Fault{Kind: Kill, Target: "n3", At: at, For: 6 * second},
+		Fault{Kind: Kill, Target: "n2", At: at + 3*second, For: 9 * second},
+		Fault{Kind: PowerLoss, Size: 1, Target: "n1", At: at + 5*second, For: second},
+		Fault{
+			Kind: IsolateNodes, Target: "n2", At: at + 11*second, On: anywhere(event.BrokerRegistered),
+			For: span{2 * second, 3 * second}.draw(w.Rand),
+		})
+}
+
 // shareCoordinatorStaysAway lasts until the partition's leader gives up a write of share state.
 func (w *smallWorld) shareCoordinatorStaysAway() {
 	state := &w.o.Shares.Log
