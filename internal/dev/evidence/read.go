@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/lockstep/lockstep/sim/words"
@@ -96,17 +97,24 @@ func readSeeds(o output) result {
 	return r
 }
 
-var failedRow = regexp.MustCompile(`(?m)^\[\d+/\d+ [\d:]+\] (.+?): (\w+): FAILED: (.*)`)
+var (
+	failedRow    = regexp.MustCompile(`(?m)^\[\d+/\d+ [\d:]+\] (.+?): (\w+): FAILED: (.*)`)
+	completeRows = regexp.MustCompile(`(?ms)^(\d+) of (\d+) rows are complete.*^Wrote `)
+)
 
-// readBench lists the rows that failed, if the run has reached its end.
+// readBench lists the rows that failed, if all others are complete and on the page.
 func readBench(o output) result {
-	r := readLog(o)
-	if r.Outcome != failed || o.skip() != "" || !strings.Contains(o.stdout, "\nAll measurements:") {
-		return r
+	whole, counts := readLog(o), completeRows.FindStringSubmatch(o.stdout)
+	if whole.Outcome != failed || o.skip() != "" || counts == nil {
+		return whole
 	}
+	r := whole
 	for _, m := range failedRow.FindAllStringSubmatch(o.stdout, -1) {
 		r.addFailure(m[1], m[2]+": "+m[3])
 		r.Summary = fmt.Sprintf("all rows but %d were measured", len(r.Failures))
+	}
+	if complete, _ := strconv.Atoi(counts[1]); strconv.Itoa(complete+len(r.Failures)) != counts[2] {
+		return whole
 	}
 	return r
 }
