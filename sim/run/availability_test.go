@@ -126,6 +126,13 @@ func TestEachAvailabilityCheckerFires(t *testing.T) {
 			checker: "A8", says: "fenced the healthy broker 4", lines: slowProducer,
 			lie: secretly(func(r *run) { r.cluster.Net.Clog("n4", r.cluster.Controller().Name) }),
 		}, {
+			checker: "A8", says: "after its own pause",
+			lines: slowProducer + "cluster voters=1\nfault label=f kind=pause at=1s for=8s target=n101",
+			lie: func(r *run) {
+				fenced := &event.Event{Kind: event.BrokerFenced, Peer: 4}
+				r.world.After(9100*time.Millisecond, func() { r.Observe(101, fenced) })
+			},
+		}, {
 			checker: "A8", says: "though that follower has kept up", lines: slowProducer + "cluster lag=1s",
 			lie: secretly(func(r *run) {
 				p := r.cluster.Registration(event.Partition{Topic: "t0"})

@@ -8,8 +8,8 @@ import (
 
 // The stories in this file leave little to chance, so a few seeds are enough for each.
 
-// rarely gives every sixteenth seed of a kind one of some stories, and no other fault. Those seeds
-// have odd turns.
+// rarely gives every sixteenth seed of a kind one of some stories in place of random faults. Those
+// seeds have odd turns.
 func (w *smallWorld) rarely(stories ...func()) {
 	const every = 16
 	if w.inTurn(every) == every-1 {
@@ -100,4 +100,16 @@ func (w *smallWorld) backupsMeetDeposedLeader() {
 	w.topic().Replicas, w.topic().MinISR, w.o.For = "1,2,3", 2, 7*time.Second
 	w.stage(Fault{Kind: IsolateNodes, Target: w.leader(), At: at, For: 6 * time.Second})
 	w.backUpOften(at+4*time.Second, 0)
+}
+
+// segmentsSpanEpochs changes the leader several times within each segment of a tiered topic that
+// has retention.bytes.
+func (w *smallWorld) segmentsSpanEpochs() {
+	const every = 250 * time.Millisecond
+	w.stage(Fault{
+		Kind: ElectLeader, Size: ElectAnother, Target: w.leader(), For: every / 2, Every: every,
+	})
+	w.tune = func(t *TopicOptions, _ *ConsumerOptions) {
+		t.SegmentTime, t.RetentionBytes = 1500*time.Millisecond, w.o.bytesIn(time.Second)
+	}
 }

@@ -121,7 +121,8 @@ var table = [numCheckers]Row{
 	I12: {"I12", "P7", "a partition has one owner in its group",
 		"the members of a group, their partitions and their committed offsets"},
 	I13: {"I13", "P2 P8", "a restart keeps what was written or fsynced",
-		"a log after a restart with the bytes that were written and fsynced"},
+		"a log after a restart with the bytes that were written and fsynced; a shortened log with " +
+			"its checkpoints"},
 	I14: {"I14", "P1 P3", "only retention moves the log start offset",
 		"the log start offset with retention and snapshots"},
 	I15: {"I15", "P4", "all nodes have the same metadata",

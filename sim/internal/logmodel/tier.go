@@ -115,14 +115,18 @@ type logDirs interface {
 	DurableInLogDirs(node int32, name string) [][]byte
 }
 
+// DurableCheckpoints returns a checkpoint file of each log directory of a replica's node, as a
+// power loss would leave it.
+func (c *Cluster) DurableCheckpoints(r *Replica, name string) [][]byte {
+	if dirs, ok := c.Inspector.(logDirs); ok {
+		return dirs.DurableInLogDirs(r.Node.ID, name)
+	}
+	return [][]byte{c.Inspector.Durable(r.Node.ID, r.Partition.TopicID, name)}
+}
+
 // checkpointedStart is the log start offset that a power loss would leave a replica.
 func (c *Cluster) checkpointedStart(r *Replica) (start int64) {
-	const name = "log-start-offset-checkpoint"
-	files := [][]byte{c.Inspector.Durable(r.Node.ID, r.Partition.TopicID, name)}
-	if dirs, ok := c.Inspector.(logDirs); ok {
-		files = dirs.DurableInLogDirs(r.Node.ID, name)
-	}
-	for _, file := range files {
+	for _, file := range c.DurableCheckpoints(r, "log-start-offset-checkpoint") {
 		start = max(start,
 			oracle.CheckpointedOffset(file, r.Partition.ID.Topic, r.Partition.ID.Index))
 	}

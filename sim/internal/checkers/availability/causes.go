@@ -1,6 +1,7 @@
 package availability
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -79,7 +80,8 @@ func (a *Checker) checkFenceAfterPause(node, broker int32, now scheduler.Instant
 		return
 	}
 	check, length := a.Ledger.Compare(judge.A8), pause.EndedAt.Sub(pause.Began)
-	if length > session*5/4 && now.Sub(pause.EndedAt) < session/2 {
+	shortest := min(session, cmp.Or(a.bounds.node.SilentFence(), session))
+	if length > session*5/4 && now.Sub(pause.EndedAt) < shortest/2 {
 		a.fail(check, "controller %d fenced the healthy broker %d after its own pause of %s",
 			node, broker, length)
 	}

@@ -3,6 +3,7 @@
 package localstorage
 
 import (
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/internal/inspect"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
@@ -15,11 +16,13 @@ type Checker struct {
 	*logmodel.Cluster
 	ledger    *judge.Ledger
 	deletions *deletions // nil in a run without DeleteRecords
+
+	shortened map[*logmodel.Replica]bool // and not written to after that
 }
 
 // New starts the checkers.
 func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
-	c := &Checker{Cluster: model, ledger: l}
+	c := &Checker{Cluster: model, ledger: l, shortened: map[*logmodel.Replica]bool{}}
 	model.Ignores = func(p *logmodel.Partition) bool {
 		return l.WaivesAll(judge.TopicDeleted, p.Deleted)
 	}
@@ -31,6 +34,9 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	on.Crashing.Add(c.checkCleanMark)
 	on.PowerLost.Add(c.checkFlushed)
 	on.Recovering.Add(c.checkRecovery)
+	on.After[event.Truncated].Add(c.onShortened)
+	on.After[event.Recovered].Add(c.onShortened)
+	on.After[event.Written].Add(c.checkCheckpoints)
 	on.Opened.Add(func(r *logmodel.Replica, log inspect.Replica) {
 		if r.Partition.Tier != nil {
 			c.checkFirstSegment(r, log)
