@@ -27,6 +27,7 @@ type fetcher struct {
 	active    []*following // in no order
 	dirty     []*following // to be looked at before the next request
 	forgotten []partitionKey
+	dropped   []partitionKey // whose part of the last response was ignored; see repeatDropped
 	session   fetchSession
 	members   int // partitions in the session
 	req       kmsg.FetchRequest
@@ -176,6 +177,7 @@ func (f *fetcher) build() {
 	if f.m.env.Buggify.Fires(buggify.SessionReset) {
 		f.session.restart()
 	}
+	f.repeatDropped()
 	if f.session.isFull() {
 		f.startOver()
 	}
@@ -194,6 +196,28 @@ func (f *fetcher) build() {
 	clear(f.dirty)
 	f.dirty = f.dirty[:0]
 	f.forget()
+}
+
+// repeatDropped restarts the session if it keeps a partition whose last response was ignored. A
+// leader sends a high watermark or log start only once in a session.
+//
+//  1. Leader A responds with a new log start, and the response is slow.
+//  2. A is elected again, so the follower ignores that response.
+//  3. No record follows. The follower keeps the deleted records, and A waits for it forever.
+func (f *fetcher) repeatDropped() {
+	for _, key := range f.dropped {
+		if w := f.byTopicID[key]; w != nil && w.isReady() {
+			f.session.restart()
+		}
+	}
+	f.dropped = f.dropped[:0]
+}
+
+// noteDropped takes an ignored part of a response. The leader repeats its offsets after an error.
+func (f *fetcher) noteDropped(topicID [16]byte, a *kmsg.FetchResponseTopicPartition) {
+	if a.ErrorCode == 0 {
+		f.dropped = append(f.dropped, partitionKey{topicID, a.Partition})
+	}
 }
 
 // startOver makes the next request name all that can be fetched.
@@ -304,6 +328,8 @@ func (f *fetcher) deliver(body *kmsg.FetchResponse, frame *network.Frame) {
 			w := f.find(topic.TopicID, topic.Partitions[i].Partition)
 			if w != nil && w.inSession {
 				w.onAnswer(&topic.Partitions[i], frame)
+			} else {
+				f.noteDropped(topic.TopicID, &topic.Partitions[i])
 			}
 		}
 	}

@@ -156,6 +156,7 @@ func (f *following) onAnswer(a *kmsg.FetchResponseTopicPartition, frame *network
 	if !f.isReady() || f.sent != f.position() {
 		f.changed()
 		if !f.isReady() || !f.sent.hasSameEnd(f.position()) {
+			f.fetcher.noteDropped(p.topicID, a)
 			return // truncated, re-elected or delayed meanwhile
 		}
 	}
