@@ -75,6 +75,7 @@ func (p *opener) finish(err error, done func(*Log, error)) {
 	}
 	l.setAside, l.shortened = p.aside.records, p.lacksItsEnd()
 	p.aside.tell(l)
+	l.suspectGuessedTimes()
 	l.settled = p.o.Clean && p.cut == 0 && (!l.keepProducers || slices.Contains(l.snapshots, l.next))
 	l.env.Event.Emit(&event.Event{Kind: event.Recovered, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: l.LatestEpoch(), Offset: l.next, Len: p.cut})
 	done(l, nil)

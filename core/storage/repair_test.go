@@ -579,3 +579,22 @@ func TestRepairThatOmitsDeletedRecordsLeavesNoHoleAfterACrash(t *testing.T) {
 		t.Errorf("the log starts at %d, with the epochs %v", r.l.logStart, r.l.Epochs())
 	}
 }
+
+func TestGuessedTimestampIsCorrectedAfterARestart(t *testing.T) {
+	r := newRotting(t, 1, 3)
+	r.l.recent.releaseAll()
+	r.flip(0, 70, 1)
+	r.must("truncate", func(done func(error)) { r.l.TruncateTo(r.good[1].BaseOffset(), done) })
+	if !r.l.segments.first().isTimeGuessed {
+		t.Fatal("the truncation has read all batches")
+	}
+	r.must("close", r.l.Close)
+	r.flip(0, 70, 1) // an operator restores the bytes
+	o := r.options(smallConfig())
+	o.Clean = true
+	r.l = r.open(o)
+	r.wait()
+	if got, want := r.l.segments.first().maxTimestamp, r.good[0].MaxTimestamp(); got != want {
+		t.Errorf("the latest timestamp is %d, want %d", got, want)
+	}
+}

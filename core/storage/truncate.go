@@ -291,12 +291,23 @@ func (l *Log) findEnd(c *cut, file disk.File, done func(error)) {
 			made.size = pos
 			if g.maxTimestamp > made.maxTimestamp { // retention must not take the unread ones for older
 				made.maxTimestamp, g.isTimeGuessed = g.maxTimestamp, true
-				made.maxTimestampOffset = min(g.maxTimestampOffset, offset-1)
+				made.maxTimestampOffset = offset // beyond the segment: see suspectGuessedTimes
 			}
 			l.suspectSegment(g)
 			adopt()
 		})
 	})
+}
+
+// suspectGuessedTimes has each segment of an opened log inspected whose time index ends with a
+// guess of findEnd. The inspection corrects the index if the batches are valid again.
+func (l *Log) suspectGuessedTimes() {
+	for _, g := range l.segments.all() {
+		if g != l.active && g.maxTimestampOffset >= l.endOf(g) {
+			g.isTimeGuessed = true
+			l.suspectSegment(g)
+		}
+	}
 }
 
 // searchOffset finds the position of the first batch from an offset on, after the corrupt batch at
