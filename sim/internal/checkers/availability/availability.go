@@ -100,6 +100,7 @@ type wait struct {
 	partition event.Partition // or a group's name as the topic
 	id        int32           // of a node or producer
 	member    string
+	epoch     int32 // of the partition's leader
 }
 
 // waiting is since when a checker has waited at every look, without progress.

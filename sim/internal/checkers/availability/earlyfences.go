@@ -3,6 +3,7 @@ package availability
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -38,6 +39,8 @@ type earlyFence struct {
 	turn      uint64
 	isAlive   bool
 	isSilent  bool
+	// reported has the leaderless partitions whose election knows the broker's log.
+	reported []event.Partition
 }
 
 // onFailoverEvent takes an event of a controller.
@@ -60,8 +63,22 @@ func (a *Checker) onFailoverEvent(node int32, e *event.Event, now scheduler.Inst
 		if f := of.all[len(of.all)-1]; f.turn == a.World.Cause() && f.at == now {
 			f.fail(a.Ledger.Compare(judge.A12), node, "that left %s without a leader", e.Partition)
 		}
+	case e.Kind == event.LogsCompared:
+		for i := range of.all {
+			of.all[i].onLogsCompared(e)
+		}
 	case e.Kind == event.UncleanElection && e.Note == "":
 		a.checkUncleanElection(node, of, e, now)
+	}
+}
+
+// onLogsCompared notes whether an election knows the broker's log. The broker may have reported it
+// before the fence, and then the controller has no reason to wait.
+func (f *earlyFence) onLogsCompared(e *event.Event) {
+	isSame := func(p event.Partition) bool { return p == e.Partition }
+	f.reported = slices.DeleteFunc(f.reported, isSame)
+	if !strings.Contains(e.Note, fmt.Sprintf("broker %d has not reported", f.broker)) {
+		f.reported = append(f.reported, e.Partition)
 	}
 }
 
@@ -128,7 +145,7 @@ func (a *Checker) checkUncleanElection(
 		return
 	}
 	for _, f := range of.all {
-		if p.HasReplica(f.broker) && f.isAway(img, now) {
+		if p.HasReplica(f.broker) && f.isAway(img, now) && !slices.Contains(f.reported, e.Partition) {
 			f.fail(a.Ledger.Compare(judge.A12), node, "it elected broker %d uncleanly to lead "+
 				"%s, before that session would have expired", e.Peer, e.Partition)
 		}

@@ -307,6 +307,7 @@ func (a *Checker) checkProducers(img *metadata.Image) {
 			}
 			check := a.Ledger.Compare(judge.A5)
 			w := wait{checker: judge.A5, partition: l.Part.ID, id: int32(p.Index())}
+			w.epoch = img.Partition(l.Part.ID).LeaderEpoch // each leader gets the whole time
 			if bound := a.bounds.acknowledgement(); a.waited(w, l.Batches[0].First) > bound {
 				a.fail(check, "leader %d of %s has not acknowledged record %d of %s "+
 					"within %s, though its ISR is healthy",
