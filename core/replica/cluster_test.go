@@ -300,6 +300,20 @@ func (s *testConn) Receive(conn network.Conn, msg any, f *network.Frame) {
 type testSession struct {
 	epoch   int32
 	entries []FetchEntry
+	told    map[int32][2]int64 // by partition: the high watermark and the log start
+}
+
+// news leaves out the partitions of which the follower has been told everything.
+func (s *testSession) news(parts []wire.FetchPartition) []wire.FetchPartition {
+	return slices.DeleteFunc(slices.Clone(parts), func(p wire.FetchPartition) bool {
+		if p.ErrorCode != 0 || p.DivergingEpoch.Epoch >= 0 {
+			delete(s.told, p.Index)
+			return false
+		}
+		before, isKnown := s.told[p.Index]
+		s.told[p.Index] = [2]int64{p.HighWatermark, p.LogStartOffset}
+		return isKnown && before == s.told[p.Index] && p.RecordsLen == 0
+	})
 }
 
 func (s *testSession) update(req *kmsg.FetchRequest) {
@@ -315,6 +329,7 @@ func (s *testSession) update(req *kmsg.FetchRequest) {
 	for _, t := range req.ForgottenTopics {
 		for _, p := range t.Partitions {
 			s.drop(p)
+			delete(s.told, p)
 		}
 	}
 }
@@ -327,7 +342,7 @@ func (x *testConn) serveFetch(conn network.Conn, r *wire.Request, req *kmsg.Fetc
 	n := x.n
 	s, id := n.sessions[req.SessionID], req.SessionID
 	if req.SessionEpoch == 0 {
-		s, id = &testSession{}, int32(len(n.sessions)+1)
+		s, id = &testSession{told: map[int32][2]int64{}}, int32(len(n.sessions)+1)
 		n.sessions[id] = s
 	}
 	if s == nil || s.epoch != req.SessionEpoch {
@@ -343,7 +358,7 @@ func (x *testConn) serveFetch(conn network.Conn, r *wire.Request, req *kmsg.Fetc
 		MinBytes: int(req.MinBytes), MaxBytes: int(req.MaxBytes), Entries: slices.Clone(s.entries),
 	}
 	n.m.Fetch(params, func(parts []wire.FetchPartition, release func()) {
-		resp := &wire.FetchResponse{SessionID: id, Topics: []wire.FetchTopic{{TopicID: topicID, Partitions: parts}}}
+		resp := &wire.FetchResponse{SessionID: id, Topics: []wire.FetchTopic{{TopicID: topicID, Partitions: s.news(parts)}}}
 		x.send(conn, wire.EncodeFetch(resp, r.Version, r.CorrelationID), release)
 	})
 }

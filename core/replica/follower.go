@@ -26,6 +26,9 @@ const (
 
 // following is a partition's part in the fetcher of its leader.
 type following struct {
+	// leaderLogStart is from the last response. It may lie within records that are being written.
+	leaderLogStart int64
+
 	p       *Partition
 	fetcher *fetcher // nil: none
 	state   followState
@@ -166,6 +169,7 @@ func (f *following) onAnswer(a *kmsg.FetchResponseTopicPartition, frame *network
 	case a.DivergingEpoch.EndOffset >= 0 && a.DivergingEpoch.Epoch >= 0:
 		f.truncate(wire.EpochEnd{Epoch: a.DivergingEpoch.Epoch, EndOffset: a.DivergingEpoch.EndOffset}, a.LogStartOffset)
 	default:
+		f.leaderLogStart = a.LogStartOffset
 		if p.m.env.Buggify.Fires(buggify.FollowerHWLate) {
 			f.fetcher.session.restart() // whose answer tells it again
 		} else {

@@ -31,7 +31,9 @@ func (a *followerAppend) written(err error) {
 	a.free()
 	fetcher.onWritten()
 	if p := f.p; err == nil && p.lead == nil && p.leaderEpoch == epoch && p.isOnline() {
-		f.onProgress(unknownOffset)
+		f.onProgress(f.leaderLogStart)
+	} else {
+		fetcher.dropped = append(fetcher.dropped, p.key())
 	}
 	f.p.onAppended()
 }

@@ -3,6 +3,7 @@ package replica
 import (
 	"math"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -33,4 +34,21 @@ func TestFetchSessionFollowsTheLeader(t *testing.T) {
 			t.Errorf("%s: %+v %v, want %+v %v", c.claim, s, ok, c.want, c.ok)
 		}
 	}
+}
+
+func TestFollowerLearnsTheHighWatermarkIfTheEpochChangesDuringItsWrite(t *testing.T) {
+	c := newCluster(t, 2, func(cfg *Config) { cfg.DefaultMinISR = 1 })
+	a, b := c.nodes[1], c.nodes[2]
+	c.change(1, 1)
+	c.publish(1)
+	c.run(time.Second)
+	c.mustProduce(a, 1, "m1")
+	b.disk.Freeze()
+	c.publish(2)
+	c.until("B writes", func() bool { return b.partition().log.NextOffset() == 1 })
+	c.change(1, 1)
+	c.publish(1, 2)
+	c.run(time.Second)
+	b.disk.Thaw()
+	c.until("B knows the commit", func() bool { return b.partition().log.HighWatermark() == 1 })
 }
