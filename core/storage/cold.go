@@ -371,6 +371,7 @@ func (l *Log) buildIndex(g *segment, done func(error)) {
 		l.indexBuilds--
 		answer(err)
 	}
+	wasIndexed, generation := g.indexed, l.generation
 	made := newSegment(g.base, g.createdMs)
 	s := scan{env: l.env, file: g.file, end: g.size}
 	s.visit = func(b record.Batch, _ int64) bool {
@@ -384,6 +385,9 @@ func (l *Log) buildIndex(g *segment, done func(error)) {
 			return
 		case g.file == nil: // another log may have its directory by now
 			done(ErrOffline)
+			return
+		case wasIndexed && generation != l.generation: // a truncation may have cut the old index
+			done(errAbandoned)
 			return
 		}
 		made.seal()

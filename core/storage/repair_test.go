@@ -598,3 +598,16 @@ func TestGuessedTimestampIsCorrectedAfterARestart(t *testing.T) {
 		t.Errorf("the latest timestamp is %d, want %d", got, want)
 	}
 }
+
+func TestRebuiltIndexIsDiscardedAfterATruncation(t *testing.T) {
+	r := newRotting(t, 1, 30)
+	g := r.l.segments.first()
+	err := r.await("the rebuild", func(done func(error)) {
+		r.l.buildIndex(g, done)
+		r.l.TruncateTo(r.good[1].BaseOffset(), func(error) {})
+	})
+	r.wait()
+	if err != errAbandoned || g.maxTimestamp != r.good[0].MaxTimestamp() {
+		t.Errorf("the rebuild returned %v, and the latest timestamp is %d", err, g.maxTimestamp)
+	}
+}
