@@ -39,8 +39,7 @@ type earlyFence struct {
 	turn      uint64
 	isAlive   bool
 	isSilent  bool
-	// reported has the leaderless partitions whose election knows the broker's log.
-	reported []event.Partition
+	matched   []event.Partition // see onLogsCompared
 }
 
 // onFailoverEvent takes an event of a controller.
@@ -72,14 +71,26 @@ func (a *Checker) onFailoverEvent(node int32, e *event.Event, now scheduler.Inst
 	}
 }
 
-// onLogsCompared notes whether an election knows the broker's log. The broker may have reported it
-// before the fence, and then the controller has no reason to wait.
+// onLogsCompared notes whether the winner's log is known to be at least as complete as the fenced
+// broker's. That broker may have reported before the fence, and a wait would then save nothing.
 func (f *earlyFence) onLogsCompared(e *event.Event) {
 	isSame := func(p event.Partition) bool { return p == e.Partition }
-	f.reported = slices.DeleteFunc(f.reported, isSame)
-	if !strings.Contains(e.Note, fmt.Sprintf("broker %d has not reported", f.broker)) {
-		f.reported = append(f.reported, e.Partition)
+	f.matched = slices.DeleteFunc(f.matched, isSame)
+	own, winner := reportedLog(e.Note, f.broker), reportedLog(e.Note, e.Peer)
+	if own != nil && slices.Compare(own, winner) <= 0 {
+		f.matched = append(f.matched, e.Partition)
 	}
+}
+
+// reportedLog returns a broker's last epoch and end offset from a note of LogsCompared, or nil.
+func reportedLog(note string, broker int32) []int64 {
+	_, text, _ := strings.Cut(note, fmt.Sprintf("broker %d has ", broker))
+	epoch, end := int64(-1), int64(0)
+	_, err := fmt.Sscanf(text, "end offset %d in epoch %d", &end, &epoch)
+	if err != nil && !strings.HasPrefix(text, "an empty log") {
+		return nil
+	}
+	return []int64{epoch, end}
 }
 
 func (of *earlyFences) onProof(f *earlyFence, now scheduler.Instant) {
@@ -145,7 +156,7 @@ func (a *Checker) checkUncleanElection(
 		return
 	}
 	for _, f := range of.all {
-		if p.HasReplica(f.broker) && f.isAway(img, now) && !slices.Contains(f.reported, e.Partition) {
+		if p.HasReplica(f.broker) && f.isAway(img, now) && !slices.Contains(f.matched, e.Partition) {
 			f.fail(a.Ledger.Compare(judge.A12), node, "it elected broker %d uncleanly to lead "+
 				"%s, before that session would have expired", e.Peer, e.Partition)
 		}
