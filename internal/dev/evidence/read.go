@@ -154,7 +154,7 @@ func readScenes(o output) result {
 		thousands(schedules), scenes, thousands(passes), thousands(refused))}
 }
 
-// readMutants fails if a mutant of tier A or B was missed. Tier A must be found by default seeds.
+// readMutants fails if default seeds have missed a mutant of tier A or B.
 func readMutants(o output) result {
 	var s struct {
 		Mutants, Found, FoundByDefaultSeeds int
@@ -177,7 +177,7 @@ func readMutants(o output) result {
 		if !m.Found {
 			missed = append(missed, m.ID)
 		}
-		if slices.Contains(s.Missed, m.ID) || m.Tier == "A" && !m.FoundByDefaultSeeds {
+		if slices.Contains(s.Missed, m.ID) || m.Tier != "C" && !m.FoundByDefaultSeeds {
 			r.addFailure(m.ID, cmp.Or(m.Error, "default seeds missed the bug: "+m.Title))
 		}
 		for _, seed := range m.Dirty {

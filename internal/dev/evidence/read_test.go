@@ -29,7 +29,8 @@ func TestExitCodeZeroIsNotEnoughToPass(t *testing.T) {
 		{readScenes, scene + scene, passed},
 		{readScenes, scene + `{"verdict":"inconclusive"}`, failed},
 		{readMutants, `{"mutants":1,"reports":[{"tier":"A","found":true}]}`, failed},
-		{readMutants, `{"mutants":1,"reports":[{"tier":"B","found":true}]}`, passed},
+		{readMutants, `{"mutants":1,"reports":[{"tier":"B","found":true}]}`, failed},
+		{readMutants, `{"mutants":1,"reports":[{"tier":"B","foundByDefaultSeeds":true}]}`, passed},
 		{readMutants, `{"mutants":1,"missed":["M"],"reports":[{"id":"M","tier":"B"}]}`, failed},
 	} {
 		if got := c.read(output{stdout: c.stdout}); got.Outcome != c.want {
@@ -56,7 +57,7 @@ func TestAFailedRowIsReplayedAloneOnlyIfTheOthersRan(t *testing.T) {
 func TestASeedThatFailsWithoutAMutantIsReplayedOnce(t *testing.T) {
 	s := mutantsStep("mutants", "15m", "")
 	r := s.read(output{stdout: `{"mutants":2,"missed":["M"],
-		"reports":[{"id":"M","dirty":[5]},{"id":"N","found":true,"dirty":[5]}]}`})
+		"reports":[{"id":"M","dirty":[5]},{"id":"N","foundByDefaultSeeds":true,"dirty":[5]}]}`})
 	if len(r.Failures) != 2 {
 		t.Fatalf("failures: %v", r.Failures)
 	}
