@@ -160,7 +160,7 @@ func readMutants(o output) result {
 		Mutants, Found, FoundByDefaultSeeds int
 		Missed                              []string
 		Reports                             []struct {
-			ID, Title, Tier, Error     string
+			ID, Tier, Error            string
 			Flags                      string   // of the seeds after the default ones
 			Dirty                      []uint64 // seeds that fail without the mutant
 			Found, FoundByDefaultSeeds bool
@@ -178,7 +178,7 @@ func readMutants(o output) result {
 			missed = append(missed, m.ID)
 		}
 		if slices.Contains(s.Missed, m.ID) || m.Tier != "C" && !m.FoundByDefaultSeeds {
-			r.addFailure(m.ID, cmp.Or(m.Error, "default seeds missed the bug: "+m.Title))
+			r.addFailure(m.ID, cmp.Or(m.Error, "default seeds missed the mutant"))
 		}
 		for _, seed := range m.Dirty {
 			r.addFailure(fmt.Sprint(seed), "the seed fails without a mutant")
