@@ -72,6 +72,7 @@ func (a *Checker) onDecision(node int32, e *event.Event, now scheduler.Instant) 
 // checkFenceAfterPause (A8) forbids a controller to blame a broker for its own long pause. The
 // heartbeats of that time wait in the controller's sockets (KAFKA-15019).
 func (a *Checker) checkFenceAfterPause(node, broker int32, now scheduler.Instant) {
+	check := a.Ledger.Compare(judge.A8)
 	if !a.isOnlyFault(schedule.Pause) {
 		return
 	}
@@ -79,7 +80,7 @@ func (a *Checker) checkFenceAfterPause(node, broker int32, now scheduler.Instant
 	if !pause.Ended || pause.Target() != schedule.NodeName(node) {
 		return
 	}
-	check, length := a.Ledger.Compare(judge.A8), pause.EndedAt.Sub(pause.Began)
+	length := pause.EndedAt.Sub(pause.Began)
 	shortest := min(session, cmp.Or(a.bounds.node.SilentFence(), session))
 	if length > session*5/4 && now.Sub(pause.EndedAt) < shortest/2 {
 		a.fail(check, "controller %d fenced the healthy broker %d after its own pause of %s",
