@@ -104,6 +104,9 @@ func (d *draw) settings(kind kmsg.ConfigResourceType, anything bool) (all []sett
 var specialKeys = map[kmsg.ConfigResourceType][]config.Key{
 	topicConfigs: {
 		{Name: "cleanup.policy", Default: "compact"},
+		{Name: "min.cleanable.dirty.ratio", Default: "1.5"},
+		{Name: "compression.gzip.level", Default: "0"},
+		{Name: "remote.storage.enable", Default: "true"},
 		{Name: "leader.replication.throttled.replicas", Default: "0:1"},
 	},
 	groupConfigs: {
