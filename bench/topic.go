@@ -24,6 +24,9 @@ func (c *cluster) createTopic(ctx context.Context, r *row) error {
 	if c.program == ceilingProgram {
 		return nil
 	}
+	if left := c.files(topic + "-*"); len(left) > 0 { // TopicAlreadyExists is no error below
+		return fmt.Errorf("an earlier topic has left %s", left[0])
+	}
 	settings := map[string]string{}
 	if len(c.nodes) > 1 {
 		settings["min.insync.replicas"] = "2"

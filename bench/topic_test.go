@@ -1,6 +1,9 @@
 package main
 
 import (
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -27,5 +30,16 @@ func TestATopicRequestMayArriveTwice(t *testing.T) {
 	c.hasTopic = true
 	if err := c.deleteTopic(t.Context()); err != nil {
 		t.Fatal(err)
+	}
+}
+
+func TestARowDoesNotReuseAnEarlierTopic(t *testing.T) {
+	c := &cluster{dir: t.TempDir()}
+	left := filepath.Join(c.dir, "1", "data", topic+"-0")
+	if err := os.MkdirAll(left, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.createTopic(t.Context(), &row{}); err == nil || !strings.Contains(err.Error(), left) {
+		t.Errorf("got %v", err)
 	}
 }
