@@ -26,9 +26,6 @@ const (
 
 // following is a partition's part in the fetcher of its leader.
 type following struct {
-	// leaderLogStart is from the last response. It may lie within records that are being written.
-	leaderLogStart int64
-
 	p       *Partition
 	fetcher *fetcher // nil: none
 	state   followState
@@ -42,6 +39,8 @@ type following struct {
 	sent      fetchPosition
 
 	leaderHW int64 // from the last answer
+	// leaderLogStart is from the last response too. It may lie within records that are being written.
+	leaderLogStart int64
 
 	copy     tailCopy
 	restores int // counts the calls of restore

@@ -32,7 +32,7 @@ func (a *followerAppend) written(err error) {
 	fetcher.onWritten()
 	if p := f.p; err == nil && p.lead == nil && p.leaderEpoch == epoch && p.isOnline() {
 		f.onProgress(f.leaderLogStart)
-	} else {
+	} else { // the leader will not send its offsets again in this session
 		fetcher.dropped = append(fetcher.dropped, p.key())
 	}
 	f.p.onAppended()
