@@ -569,7 +569,10 @@ func (p *opener) loadProducers(next func(error)) {
 	}
 	l.loadProducers(min(p.reindex, max(p.o.HighWatermark, l.localStart), l.next), l.next, p.keepAborted, func(s producers, err error) {
 		l.onReplayed(&s.replayed, min(p.reindex, l.next))
-		l.producers = s
-		next(err)
+		if l.producers = s; err != nil {
+			next(err)
+			return
+		}
+		l.settleSnapshotsAfter(p.reindex, next)
 	})
 }

@@ -58,7 +58,7 @@ func (l *Log) settle(old, seg *segment, snapshot []byte, done func(error)) {
 	}
 	steps(func(err error) { l.onSettled(old, seg, generation, err); done(err) },
 		func(next func(error)) { l.syncSealed(old, next) },
-		func(next func(error)) { l.writeSnapshot(seg.base, snapshot, next) },
+		func(next func(error)) { l.settleSnapshot(seg, snapshot, next) },
 		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
 }
 
@@ -158,6 +158,10 @@ func (l *Log) takeSnapshot() []byte {
 func (l *Log) writeSnapshot(offset int64, content []byte, done func(error)) {
 	if content == nil {
 		done(nil)
+		return
+	}
+	if slices.Contains(l.snapshots, offset) { // no batch may be left from which to derive it again
+		replaceFile(l.env.Disk, l.pathOf(offset, snapshotSuffix), content, done)
 		return
 	}
 	rewriteFile(l.env.Disk, l.pathOf(offset, snapshotSuffix), content, func(err error) {

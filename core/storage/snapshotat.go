@@ -45,6 +45,44 @@ func (l *Log) snapshotAt(offset int64, done func([]byte, error)) {
 	})
 }
 
+// settleSnapshotsAfter makes the snapshot at each segment's base after an offset durable. A crash
+// may have interrupted those rolls.
+//
+//  1. The broker is killed after a roll, before it has written or fsynced the snapshot.
+//  2. It restarts, and retention deletes the segment with a producer's last batch.
+//  3. The next crash makes it forget the producer, so it appends a retry of that batch again.
+func (l *Log) settleSnapshotsAfter(offset int64, done func(error)) {
+	all := l.segments.from(offset)
+	all = slices.DeleteFunc(all, func(g *segment) bool { return g.base == offset })
+	sequence(len(all), func(i int, next func(error)) {
+		base := all[i].base
+		l.readOrDeriveSnapshot(base, func() bool { return true }, func(content []byte, err error) {
+			if err != nil || content == nil { // corrupt batches wait for their repair
+				next(err)
+				return
+			}
+			// The bytes are the same, so a crash cannot harm them. An fsync alone would leave out
+			// pages whose earlier fsync has failed.
+			rewriteFile(l.env.Disk, l.pathOf(base, snapshotSuffix), content, next)
+		})
+	}, done)
+}
+
+// settleSnapshot writes the snapshot of a roll. If the roll took none, because a truncation had
+// cleared the producer states, it derives one while the log has all the batches for that.
+func (l *Log) settleSnapshot(seg *segment, taken []byte, done func(error)) {
+	if taken != nil || !l.keepProducers {
+		l.writeSnapshot(seg.base, taken, done)
+		return
+	}
+	generation, first := l.generation, l.segments.first()
+	isWanted := func() bool {
+		return !seg.removed && !l.incomplete.is && generation == l.generation &&
+			first == l.segments.first() && len(l.leaving) == 0
+	}
+	l.readOrDeriveSnapshot(seg.base, isWanted, func(_ []byte, err error) { done(err) })
+}
+
 // readOrDeriveSnapshot ends early, without content or error, once isWanted reports false.
 func (l *Log) readOrDeriveSnapshot(offset int64, isWanted func() bool, done func([]byte, error)) {
 	if !isWanted() {

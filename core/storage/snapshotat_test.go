@@ -1,0 +1,79 @@
+package storage
+
+import (
+	"testing"
+	"time"
+)
+
+// expectProducer fails unless a log that is opened after a power loss knows producer 7, though
+// retention has deleted its only batch.
+func (n *node) expectProducer(o OpenOptions, step int) {
+	n.t.Helper()
+	n.loop.Kill()
+	n.disk.PowerLossTo(0)
+	l := n.open(o)
+	if p := l.Producers(); l.LogStartOffset() == 0 || len(p) == 0 || p[0].ProducerID != 7 {
+		n.t.Fatalf("step %d: the log starts at %d, with the producers %+v", step, l.logStart, p)
+	}
+}
+
+// logWithExpiredBatch returns a log with one batch of producer 7, which is beyond retention.ms.
+func logWithExpiredBatch(t *testing.T) (*node, OpenOptions, *Log) {
+	n := newNode(t, 1)
+	o := n.options(smallConfig())
+	o.Config.RetentionMs = 60_000
+	l := n.open(o)
+	n.append(l, producerBatch(0, 0, 1, 1000, n.loop.UnixMilli()-70_000, 7, 0, 0), 0)
+	return n, o, l
+}
+
+// killAfter kills the process after some steps, and reports whether there were as many.
+func (n *node) killAfter(steps int) bool {
+	for steps > 0 && n.world.Step() {
+		steps--
+	}
+	n.loop.Kill()
+	return steps == 0
+}
+
+func TestRecoveryCompletesTheSnapshotOfAnInterruptedRoll(t *testing.T) {
+	for step, more := 0, true; more; step++ {
+		n, o, l := logWithExpiredBatch(t)
+		l.roll()
+		more = n.killAfter(step)
+		l = n.open(o)
+		l.SetHighWatermark(1)
+		n.must("retention", l.DeleteOldSegments)
+		n.expectProducer(o, step)
+	}
+}
+
+func TestARollDuringARebuildGetsItsSnapshot(t *testing.T) {
+	n, o, l := logWithExpiredBatch(t)
+	n.append(l, batch(0, 0, 1, 1, 1), 0)
+	l.TruncateTo(1, func(error) {})
+	for _, b := range [][]byte{batch(1, 1, 1, 1, 1), batch(2, 1, 1, 1000, n.loop.UnixMilli())} {
+		if _, err := l.AppendAsFollower(b, nil, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	n.wait(time.Second)
+	l.SetHighWatermark(3)
+	n.must("retention", l.DeleteOldSegments)
+	n.expectProducer(o, 0)
+}
+
+// The close writes a shorter snapshot at the same offset, because producer 8 has expired.
+func TestAnInterruptedCloseKeepsTheOnlySnapshot(t *testing.T) {
+	for step, more := 0, true; more; step++ {
+		n, o, l := logWithExpiredBatch(t)
+		n.append(l, producerBatch(0, 0, 1, 1, n.loop.UnixMilli()-90_000, 8, 0, 0), 0)
+		l.SetHighWatermark(2)
+		n.must("retention", l.DeleteOldSegments)
+		l.producers.expire(n.loop.UnixMilli(), 80_000)
+		l.Close(func(error) {})
+		more = n.killAfter(step)
+		n.open(o)
+		n.expectProducer(o, step)
+	}
+}
