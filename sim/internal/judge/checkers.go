@@ -122,7 +122,8 @@ var table = [numCheckers]Row{
 		"the members of a group, their partitions and their committed offsets"},
 	I13: {"I13", "P2 P8", "a restart keeps what was written or fsynced",
 		"a log after a restart with the bytes that were written and fsynced; a shortened log with " +
-			"its checkpoints"},
+			"its checkpoints; removed segments with the durable files that replace them; a " +
+			"reopened segment's age with segment.ms"},
 	I14: {"I14", "P1 P3", "only retention moves the log start offset",
 		"the log start offset with retention and snapshots"},
 	I15: {"I15", "P4", "all nodes have the same metadata",
@@ -141,7 +142,8 @@ var table = [numCheckers]Row{
 		"a new leader's log with the disks of all replicas; a truncation below a high watermark " +
 			"with its copy"},
 	I22: {"I22", "P4 P12", "the last copy of committed metadata survives",
-		"the metadata log after a lost disk or `lockstepd recover` with the surviving disks"},
+		"the metadata log after a lost disk or `lockstepd recover` with the surviving disks; " +
+			"the replicas that the recovered metadata lacks with the logs that are set aside"},
 	I23: {"I23", "P12", "a restored cluster has what was committed before its backup",
 		"a restored cluster with the records, transactions, offsets and share state that were " +
 			"committed before its backup began"},

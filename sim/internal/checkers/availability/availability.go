@@ -68,6 +68,7 @@ type Checker struct {
 	controllerEpoch int32
 	controllerSince scheduler.Instant
 	candidacies     candidacies
+	suspicions      suspicions
 
 	// steadySince is since when the cluster has had nothing left to do, and has done nothing.
 	steadySince scheduler.Instant
@@ -139,6 +140,7 @@ func (a *Checker) Look(now scheduler.Instant) {
 	a.stretch.observe(now)
 	a.observeController()
 	a.checkFencing()
+	a.checkPause()
 	a.checkThrottle()
 	a.checkCommits()
 	a.checkHangingDisk()
@@ -200,6 +202,7 @@ func (a *Checker) Observe(node int32, e *event.Event, now scheduler.Instant) {
 	a.onHalfAliveEvent(node, e, now)
 	switch e.Kind {
 	case event.RaftBecame, event.BrokerFenced, event.BrokerUnfenced, event.PartitionChanged:
+		a.suspicions.observe(node, e, now)
 		a.onDecision(node, e, now)
 	case event.IsrProposed:
 		a.onISRProposed(node, e, now)

@@ -1,13 +1,11 @@
 package availability
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/judge"
-	"github.com/lockstep/lockstep/sim/schedule"
 )
 
 // isQuiet reports whether the cluster had finished reacting to the faults of this stretch.
@@ -49,9 +47,6 @@ func (a *Checker) mayBeTimeout(e *event.Event) bool {
 // onDecision takes a node's change of role in the quorum, or a controller's change of a broker or
 // a partition. Dead nodes do not count: an isolated controller fences all brokers, to no effect.
 func (a *Checker) onDecision(node int32, e *event.Event, now scheduler.Instant) {
-	if e.Kind == event.BrokerFenced {
-		a.checkFenceAfterPause(node, e.Peer, now)
-	}
 	a.catchUp(now)
 	if len(a.stretch.conditions) == 0 || !a.stretch.isHealthy(node) {
 		return
@@ -66,25 +61,6 @@ func (a *Checker) onDecision(node int32, e *event.Event, now scheduler.Instant) 
 	c := &a.candidacies
 	if e.Kind == event.RaftBecame && e.Note == "candidate" && e.Epoch > c.epoch {
 		c.epoch, c.count = e.Epoch, c.count+1
-	}
-}
-
-// checkFenceAfterPause (A8) forbids a controller to blame a broker for its own long pause. The
-// heartbeats of that time wait in the controller's sockets (KAFKA-15019).
-func (a *Checker) checkFenceAfterPause(node, broker int32, now scheduler.Instant) {
-	check := a.Ledger.Compare(judge.A8)
-	if !a.isOnlyFault(schedule.Pause) {
-		return
-	}
-	pause, session := a.Chaos.Active[0], a.bounds.node.SessionTimeout
-	if !pause.Ended || pause.Target() != schedule.NodeName(node) {
-		return
-	}
-	length := pause.EndedAt.Sub(pause.Began)
-	shortest := min(session, cmp.Or(a.bounds.node.SilentFence(), session))
-	if length > session*5/4 && now.Sub(pause.EndedAt) < shortest/2 {
-		a.fail(check, "controller %d fenced the healthy broker %d after its own pause of %s",
-			node, broker, length)
 	}
 }
 

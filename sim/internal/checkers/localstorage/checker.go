@@ -33,10 +33,13 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	on.LogStartChanged.Add(c.checkLogStart)
 	on.Crashing.Add(c.checkCleanMark)
 	on.PowerLost.Add(c.checkFlushed)
+	on.PowerLost.Add(c.checkFirstSnapshot)
 	on.Recovering.Add(c.checkRecovery)
 	on.After[event.Truncated].Add(c.onShortened)
 	on.After[event.Recovered].Add(c.onShortened)
 	on.After[event.Written].Add(c.checkCheckpoints)
+	on.After[event.SegmentsReplaced].Add(c.checkSwap)
+	c.watchSegmentAge(on)
 	on.Opened.Add(func(r *logmodel.Replica, log inspect.Replica) {
 		if r.Partition.Tier != nil {
 			c.checkFirstSegment(r, log)

@@ -17,6 +17,7 @@ type Checker struct {
 	ledger   *judge.Ledger
 	images   imageHashes
 	ledUntil map[int32]scheduler.Instant // by node: when it last stopped leading the quorum
+	strays   []stray
 }
 
 // New starts the checkers.
@@ -31,10 +32,15 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	on.Before[event.RaftHighWatermark].Add(c.checkHighWatermarkRises)
 	on.After[event.RaftHighWatermark].Add(c.checkHighWatermark)
 	on.After[event.RaftTruncated].Add(c.checkTruncation)
+	on.After[event.SnapshotLoaded].Add(c.checkSnapshotContinued)
 	on.After[event.Appended].Add(c.onMetadataAppended)
 	on.VotersChanging.Add(c.checkChange)
 	on.AfterNode[event.ControllerActive].Add(c.onControllerActive)
 	on.AfterNode[event.MetadataApplied].Add(c.onMetadataApplied)
 	on.ImageCommitted.Add(c.checkFeatures)
+	for _, kind := range []event.Kind{event.ReplicaRemoved, event.LogSetAside, event.BecameFollower} {
+		on.Before[kind].Add(c.onStrayEvent)
+	}
+	on.Audit.Add(c.checkStrays)
 	return c
 }

@@ -53,6 +53,16 @@ func (c *Checker) checkTruncation(r *logmodel.Replica, e *event.Event) {
 	}
 }
 
+// checkSnapshotContinued rejects a deposed leader's records after a successor's snapshot.
+func (c *Checker) checkSnapshotContinued(r *logmodel.Replica, e *event.Event) {
+	check, next := c.ledger.Compare(judge.I10), r.SlotAt(e.Offset)
+	if next < len(r.Slots) && r.At(next).Epoch < e.Epoch {
+		check.Fail("P4", c.Did(r.Node.ID, "loaded the snapshot"), "node %d continues a snapshot of "+
+			"epoch %d with record %s of epoch %d", r.Node.ID, e.Epoch,
+			logmodel.RecordName(r.Partition.ID, e.Offset), r.At(next).Epoch)
+	}
+}
+
 func (c *Checker) checkHighWatermarkRises(r *logmodel.Replica, e *event.Event) {
 	if check := c.ledger.Compare(judge.I10); e.Offset < r.HighWatermark {
 		check.Fail("P4", c.Did(r.Node.ID, "moved it"), "node %d decreased the quorum's high "+

@@ -90,6 +90,7 @@ func (m *MetadataCopies) Recovered(node int32, now scheduler.Instant) {
 	}
 	if !m.forked {
 		m.continueAt(c.metadataOnDisk(node, c.Inspector.Durable), before.source.end)
+		c.noteStrays(img)
 		c.UndoLostChanges(img)
 		c.NoteVacancies(img)
 	}
