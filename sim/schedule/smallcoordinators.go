@@ -72,7 +72,7 @@ func (w *smallWorld) transactions() {
 			Target: of(RoleLeader, firstPartition(w.topic())),
 		})
 	}
-	w.rarely(w.backupsMeetTransactions)
+	w.rarely(w.backupsMeetTransactions, w.diskFillsBeforeCompletion)
 }
 
 // addGroup adds a group whose members crash, leave or stall about once a second. The topic gets
@@ -106,6 +106,7 @@ func (w *smallWorld) classicGroup() {
 	}
 	w.o.Consumers = nil
 	w.o.drawDeaths(w.seed)
+	w.rarely(w.coordinatorLogEndsInGap)
 }
 
 func (w *smallWorld) consumerGroup() {

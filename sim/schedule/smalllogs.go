@@ -45,10 +45,13 @@ func (w *smallWorld) elections() {
 	if turn := w.inTurn(4); turn%2 == 0 {
 		w.lastReplicaFails(turn == 0)
 	}
-	w.rarely(w.lastCopyReturnsLate)
+	w.rarely(w.lastCopyReturnsLate, w.leaderHasNoRecordOfItsEpoch, w.followersReturnTogether)
 }
 
 func (w *smallWorld) metadataQuorum() {
+	if w.rarely(w.followerQueriesPausedVoter, w.snapshotReplacesLongerLog) {
+		return
+	}
 	w.quorum, w.events = true, quorumEvents
 	w.kinds = []Kind{PowerLoss, Isolate, PartitionOne, Clog, Pause, RecreateTopic, AlterConfig}
 	c := &w.o.Cluster
@@ -64,6 +67,9 @@ func (w *smallWorld) metadataQuorum() {
 }
 
 func (w *smallWorld) storage() {
+	if w.rarely(w.truncationsOverlap, w.powerFailsBeforeIndexesSettle, w.twoCrashesMeetAMove) {
+		return
+	}
 	w.events = []event.Kind{
 		event.Appended, event.Written, event.SegmentRolled, event.SegmentRolled, event.LogStartMoved,
 		event.Truncated, event.Recovered,
@@ -145,6 +151,9 @@ func (w *smallWorld) corruption() {
 }
 
 func (w *smallWorld) compaction() {
+	if w.rarely(w.lastBatchIsSuperseded, w.newReplicaGetsEmptyMarker) {
+		return
+	}
 	w.events = []event.Kind{
 		event.CleaningBegan, event.BatchRetained, event.SegmentsReplaced, event.SegmentsReplaced,
 		event.SegmentRolled, event.BecameLeader, event.Recovered,
@@ -162,6 +171,9 @@ func (w *smallWorld) compaction() {
 }
 
 func (w *smallWorld) reassignment() {
+	if w.rarely(w.assignmentHidesBehindRetry, w.moveMeetsShutdown, w.replicaLeavesUnderRead) {
+		return
+	}
 	w.events = []event.Kind{
 		event.PartitionChanged, event.PartitionChanged, event.BecameFollower, event.IsrProposed,
 		event.IsrCommitted, event.ReplicaRemoved, event.BecameLeader,

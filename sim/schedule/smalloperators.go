@@ -15,6 +15,9 @@ func (w *smallWorld) recovery() {
 	c.Voters, c.Combined = 3, w.IntN(3) > 0
 	c.SnapshotBytes = pick[int64](w.Rand, 20<<20, 1<<10)
 	w.o.For, w.o.Producers[0].Interval = 5*time.Second, 200*time.Millisecond
+	if w.rarely(w.recoveryForgetsAReplica) {
+		return
+	}
 	stories := []func(){
 		func() { w.survivorMissesAnElection(ReplacedMajority, SurvivorRuns, SurvivorIsDown) },
 		func() { w.survivorMissesAnElection(LostMajority, 0, RecoverIsInterrupted) },
@@ -92,6 +95,9 @@ func (w *smallWorld) pressure() {
 
 // failover has long sessions, so that only fast fail-over fences a broker.
 func (w *smallWorld) failover() {
+	if w.rarely(w.proposalOutlivesItsFollower) {
+		return
+	}
 	w.events, w.kinds, w.isStaged = replicationEvents, strikes, true
 	c := &w.o.Cluster
 	c.Session, c.Heartbeat, c.ReplicaLag = 9*time.Second, 2*time.Second, 30*time.Second

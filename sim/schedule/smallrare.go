@@ -3,19 +3,30 @@ package schedule
 import (
 	"time"
 
+	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
 )
 
 // The stories in this file leave little to chance, so a few seeds are enough for each.
 
 // rarely gives every sixteenth seed of a kind one of some stories in place of random faults. Those
-// seeds have odd turns.
-func (w *smallWorld) rarely(stories ...func()) {
+// seeds have odd turns. It reports whether this seed is one of them.
+func (w *smallWorld) rarely(stories ...func()) bool {
 	const every = 16
-	if w.inTurn(every) == every-1 {
-		w.isStaged, w.hasNoAmbush = true, true
-		stories[w.turn/every%uint64(len(stories))]()
+	if w.inTurn(every) != every-1 {
+		return false
 	}
+	w.isStaged, w.hasNoAmbush = true, true
+	stories[w.turn/every%uint64(len(stories))]()
+	return true
+}
+
+// always arms buggify sites so that they fire each time.
+func always(sites ...buggify.Site) (armed []buggify.Armed) {
+	for _, s := range sites {
+		armed = append(armed, buggify.Armed{Site: s, OneIn: 1})
+	}
+	return armed
 }
 
 // controllerOutsleepsSessions pauses the only voter. Its timers then fire before it reads the
@@ -103,13 +114,16 @@ func (w *smallWorld) backupsMeetDeposedLeader() {
 }
 
 // segmentsSpanEpochs changes the leader several times within each segment of a tiered topic that
-// has retention.bytes.
+// has retention.bytes. Segments roll by size, so the copies of different leaders do not overlap.
 func (w *smallWorld) segmentsSpanEpochs() {
-	const every = 250 * time.Millisecond
+	const every, segment = 500 * time.Millisecond, 4 << 10
+	p := &w.o.Producers[0]
+	p.Interval, p.Records, p.Size, p.Version, w.o.Buggify = every/5, 1, 180, 13, nil
 	w.stage(Fault{
-		Kind: ElectLeader, Size: ElectAnother, Target: w.leader(), For: every / 2, Every: every,
+		Kind: ElectLeader, Size: ElectAnother, Target: w.leader(), For: every / 4, Every: every,
 	})
 	w.tune = func(t *TopicOptions, _ *ConsumerOptions) {
-		t.SegmentTime, t.RetentionBytes = 1500*time.Millisecond, w.o.bytesIn(time.Second)
+		t.SegmentTime, t.SegmentBytes, t.RetentionBytes = 0, segment, segment
+		t.LocalRetention, t.LocalBytes = 0, 1
 	}
 }
