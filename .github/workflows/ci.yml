@@ -62,6 +62,7 @@ jobs:
           - compatibility,scoreboard
           - bench
           - mutants-b
+          - mutants-c
     steps:
       - uses: actions/checkout@v4
         with:
@@ -72,7 +73,6 @@ jobs:
         env:
           EVIDENCE: >-
             --new --only ${{ matrix.steps }} --work ${{ runner.temp }}/evidence
-            --skip mutants-c --why 'a hosted job ends after six hours'
       - if: always()
         uses: actions/upload-artifact@v4
         with:

@@ -68,10 +68,7 @@ func fullPlan(commit string) (steps []step) {
 		ids := "$(cd sim/mutant && grep -l '^Tier: B' [" + letters + "]*.patch | cut -d- -f1)"
 		steps = append(steps, mutantsStep(fmt.Sprint("mutants-b-", i+1), "15m", ids))
 	}
-	// A miss of tier C costs eight hours, so a short round gives a first result for each mutant.
-	return append(steps,
-		mutantsStep("mutants-c-short", "15m", "--tier C"),
-		mutantsStep("mutants-c-full", "8h", "--tier C"))
+	return append(steps, mutantsStep("mutants-c", "8h", "--tier C"))
 }
 
 // firstSeed derives the seeds from the commit, so the commit cannot have been tuned to them.

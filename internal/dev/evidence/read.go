@@ -154,13 +154,13 @@ func readScenes(o output) result {
 		thousands(schedules), scenes, thousands(passes), thousands(refused))}
 }
 
-// readMutants fails if default seeds have missed a mutant of tier A or B.
+// readMutants fails if default seeds have missed a mutant.
 func readMutants(o output) result {
 	var s struct {
 		Mutants, Found, FoundByDefaultSeeds int
 		Missed                              []string
 		Reports                             []struct {
-			ID, Tier, Error            string
+			ID, Error                  string
 			Flags                      string   // of the seeds after the default ones
 			Dirty                      []uint64 // seeds that fail without the mutant
 			Found, FoundByDefaultSeeds bool
@@ -177,7 +177,7 @@ func readMutants(o output) result {
 		if !m.Found {
 			missed = append(missed, m.ID)
 		}
-		if slices.Contains(s.Missed, m.ID) || m.Tier != "C" && !m.FoundByDefaultSeeds {
+		if slices.Contains(s.Missed, m.ID) || !m.FoundByDefaultSeeds {
 			r.addFailure(m.ID, cmp.Or(m.Error, "default seeds missed the mutant"))
 		}
 		for _, seed := range m.Dirty {

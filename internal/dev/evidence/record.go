@@ -75,9 +75,12 @@ func (r *record) split(plan []step) {
 	r.Steps = steps
 }
 
-// isOpen reports whether the step has failed, and no replay has passed.
+// isOpen reports whether the step or its replay has failed, and no replay has passed after.
 func (e *entry) isOpen() bool {
-	return e.Outcome == failed && (e.Replay == nil || e.Replay.Outcome != passed)
+	if e.Replay != nil {
+		return e.Replay.Outcome != passed
+	}
+	return e.Outcome == failed
 }
 
 func (r *record) isFinished() bool {

@@ -99,7 +99,7 @@ func (r *runner) wants(e *entry) bool {
 	case r.only != nil && !slices.ContainsFunc(r.only, e.matches):
 		return false
 	case r.replay:
-		return e.isOpen()
+		return e.isOpen() || e.Outcome == skipped && r.only != nil
 	}
 	return e.Outcome == pending || e.Outcome == skipped && r.only != nil
 }
@@ -165,7 +165,7 @@ func (r *runner) runStep(ctx context.Context, e *entry) error {
 	if r.replay {
 		e.Replay = &measured
 	} else {
-		e.result = measured
+		e.result, e.Replay = measured, nil
 	}
 	if s.writes == "" {
 		return nil

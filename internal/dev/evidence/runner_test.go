@@ -116,6 +116,18 @@ func TestSkipsAreRecordedAndCanBeMadeUpFor(t *testing.T) {
 	expect(t, page, err, errSkipped)
 }
 
+func TestASkippedStepCanRunOnALaterCommit(t *testing.T) {
+	run := inRepository(t, step{name: "a", read: readLog, command: "grep new version"})
+	page, err := run(t.Context(), options{skip: []string{"a"}, why: "it needs a fix"})
+	expect(t, page, err, nil, "1 skipped")
+	page, err = run(t.Context(), options{replay: true, only: []string{"a"}})
+	expect(t, page, err, errFailed, "1 skipped")
+	commit(t, "new")
+	page, err = run(t.Context(), options{replay: true})
+	expect(t, page, err, nil, "1 skipped",
+		"skipped: it needs a fix. The replay on "+shell(t, "git rev-parse HEAD")[:8]+" passed")
+}
+
 func TestTwoCallsKeepEachOthersResults(t *testing.T) {
 	inRepository(t)
 	first, second := newRecord("a", fullPlan("a")), newRecord("a", fullPlan("a"))
