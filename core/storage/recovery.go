@@ -573,6 +573,6 @@ func (p *opener) loadProducers(next func(error)) {
 			next(err)
 			return
 		}
-		l.settleSnapshotsAfter(p.reindex, next)
+		l.settleSnapshots(p.reindex, next)
 	})
 }

@@ -28,6 +28,7 @@ func (l *Log) AdvanceLogStart(offset int64) {
 // DeleteOldSegments removes the segments that retention or the log start offset no longer keep: whole ones, oldest
 // first, only below the high watermark. If all are to go, the active one too, a new one is begun: a log to which nobody appends
 // any more becomes empty, at the offset where it ended. The log start follows at once, done when the files are gone.
+// A missing producer snapshot delays both.
 //
 // A tiered log then applies local retention, which moves only the local start.
 func (l *Log) DeleteOldSegments(done func(error)) {
@@ -48,6 +49,37 @@ func (l *Log) DeleteOldSegments(done func(error)) {
 		l.deleteAtOnce(l.dropOldest(stored[len(l.leaving):]), stored, done)
 		return
 	}
+	if ends := l.missingSnapshots(gone); len(ends) > 0 && !l.isFull() {
+		l.deleteAfterSnapshots(ends, gone, done)
+		return
+	}
+	l.deleteOldest(gone, done)
+}
+
+// deleteAfterSnapshots derives the producer states at some offsets while the log has the batches
+// for that. Corrupt batches prevent a snapshot, but not the deletion.
+//
+//  1. A roll writes no snapshot: the broker is killed, or a truncation has cleared the states.
+//  2. Retention deletes the segment with a producer's last batch.
+//  3. The next crash makes the log forget the producer, so it appends a retry of that batch again.
+func (l *Log) deleteAfterSnapshots(ends []int64, gone []*segment, done func(error)) {
+	generation, last := l.generation, gone[len(gone)-1]
+	resume := func(error) {
+		if !l.isSteady() || generation != l.generation { // the next check decides; see also OnFailure
+			done(nil)
+			return
+		}
+		isLater := func(g *segment) bool { return g.base > last.base }
+		l.deleteOldest(slices.DeleteFunc(l.deletable(), isLater), done)
+	}
+	l.pipeline.queueTask("await the rolls", func(next func(error)) { next(nil) }, func(error) {
+		sequence(len(ends), func(i int, next func(error)) {
+			l.snapshotAt(ends[i], func(_ []byte, err error) { next(err) })
+		}, resume)
+	})
+}
+
+func (l *Log) deleteOldest(gone []*segment, done func(error)) {
 	if len(gone) == 0 {
 		done(nil)
 		return

@@ -16,6 +16,8 @@ const indexesKept = 4
 type settling struct {
 	seg *segment
 	end int64 // where the next one begins
+
+	hasSnapshot bool // the roll has taken one, which settle writes
 }
 
 // roll begins a new segment at the next offset. Appends go on as soon as its file is there: the old one is settled behind them, so the
@@ -30,7 +32,7 @@ func (l *Log) roll() {
 	old.stored = false
 	l.activate(newSegment(l.next, l.env.Loop.UnixMilli()))
 	seg, snapshot := l.active, l.takeSnapshot()
-	l.unsettled = append(l.unsettled, settling{old, seg.base})
+	l.unsettled = append(l.unsettled, settling{old, seg.base, snapshot != nil})
 	l.pipeline.queueTask("roll", func(done func(error)) {
 		l.openNext(seg, func(err error) {
 			l.upkeep.queue("settle", func(done func(error)) { l.settle(old, seg, snapshot, done) }, nil)
@@ -58,7 +60,7 @@ func (l *Log) settle(old, seg *segment, snapshot []byte, done func(error)) {
 	}
 	steps(func(err error) { l.onSettled(old, seg, generation, err); done(err) },
 		func(next func(error)) { l.syncSealed(old, next) },
-		func(next func(error)) { l.settleSnapshot(seg, snapshot, next) },
+		func(next func(error)) { l.writeSnapshot(seg.base, snapshot, next) },
 		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
 }
 

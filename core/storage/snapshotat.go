@@ -45,42 +45,44 @@ func (l *Log) snapshotAt(offset int64, done func([]byte, error)) {
 	})
 }
 
-// settleSnapshotsAfter makes the snapshot at each segment's base after an offset durable. A crash
-// may have interrupted those rolls.
-//
-//  1. The broker is killed after a roll, before it has written or fsynced the snapshot.
-//  2. It restarts, and retention deletes the segment with a producer's last batch.
-//  3. The next crash makes it forget the producer, so it appends a retry of that batch again.
-func (l *Log) settleSnapshotsAfter(offset int64, done func(error)) {
-	all := l.segments.from(offset)
-	all = slices.DeleteFunc(all, func(g *segment) bool { return g.base == offset })
+// settleSnapshots makes the snapshots of the segments from an offset on durable, and removes torn
+// ones. A crash may have interrupted the roll or the truncation that wrote them.
+func (l *Log) settleSnapshots(from int64, done func(error)) {
+	all := l.segments.from(from)
 	sequence(len(all), func(i int, next func(error)) {
-		base := all[i].base
-		l.readOrDeriveSnapshot(base, func() bool { return true }, func(content []byte, err error) {
-			if err != nil || content == nil { // corrupt batches wait for their repair
-				next(err)
-				return
+		base, name := all[i].base, l.pathOf(all[i].base, snapshotSuffix)
+		if !slices.Contains(l.snapshots, base) {
+			next(nil)
+			return
+		}
+		readExisting(l.env.Disk, name, func(content []byte, err error) {
+			if err == nil {
+				_, err = parseSnapshot(content)
 			}
-			// The bytes are the same, so a crash cannot harm them. An fsync alone would leave out
-			// pages whose earlier fsync has failed.
-			rewriteFile(l.env.Disk, l.pathOf(base, snapshotSuffix), content, next)
+			switch {
+			case errors.Is(err, ErrCorrupt):
+				l.removeSnapshots(func(at int64) bool { return at == base }, next)
+			case err != nil:
+				next(err)
+			default: // an fsync alone would leave out pages whose earlier fsync has failed
+				rewriteFile(l.env.Disk, name, content, next)
+			}
 		})
 	}, done)
 }
 
-// settleSnapshot writes the snapshot of a roll. If the roll took none, because a truncation had
-// cleared the producer states, it derives one while the log has all the batches for that.
-func (l *Log) settleSnapshot(seg *segment, taken []byte, done func(error)) {
-	if taken != nil || !l.keepProducers {
-		l.writeSnapshot(seg.base, taken, done)
-		return
+// missingSnapshots returns the ends of those closed segments that no snapshot follows, neither on
+// disk nor on its way there.
+func (l *Log) missingSnapshots(segments []*segment) (ends []int64) {
+	for _, g := range segments {
+		end := l.segmentEnd(g)
+		_, has := slices.BinarySearch(l.snapshots, end)
+		has = has || slices.Contains(l.unsettled, settling{seg: g, end: end, hasSnapshot: true})
+		if !has && l.keepProducers && g != l.active {
+			ends = append(ends, end)
+		}
 	}
-	generation, first := l.generation, l.segments.first()
-	isWanted := func() bool {
-		return !seg.removed && !l.incomplete.is && generation == l.generation &&
-			first == l.segments.first() && len(l.leaving) == 0
-	}
-	l.readOrDeriveSnapshot(seg.base, isWanted, func(_ []byte, err error) { done(err) })
+	return ends
 }
 
 // readOrDeriveSnapshot ends early, without content or error, once isWanted reports false.

@@ -1,9 +1,6 @@
 package storage
 
-import (
-	"testing"
-	"time"
-)
+import "testing"
 
 // expectProducer fails unless a log that is opened after a power loss knows producer 7, though
 // retention has deleted its only batch.
@@ -36,13 +33,28 @@ func (n *node) killAfter(steps int) bool {
 	return steps == 0
 }
 
-func TestRecoveryCompletesTheSnapshotOfAnInterruptedRoll(t *testing.T) {
+func TestAnInterruptedRollGetsItsSnapshot(t *testing.T) {
 	for step, more := 0, true; more; step++ {
 		n, o, l := logWithExpiredBatch(t)
 		l.roll()
 		more = n.killAfter(step)
 		l = n.open(o)
 		l.SetHighWatermark(1)
+		n.must("retention", l.DeleteOldSegments)
+		n.expectProducer(o, step)
+	}
+}
+
+func TestAnInterruptedTruncationGetsItsSnapshot(t *testing.T) {
+	for step, more := 0, true; more; step++ {
+		n, o, l := logWithExpiredBatch(t)
+		n.append(l, batch(0, 0, 1, 1, 1), 0)
+		n.must("flush", l.Flush)
+		l.recent.releaseAll() // so a new segment begins at the cut
+		l.TruncateTo(1, func(error) {})
+		more, o.RecoveryPoint = n.killAfter(step), 1
+		l = n.open(o)
+		l.SetHighWatermark(l.LogEndOffset())
 		n.must("retention", l.DeleteOldSegments)
 		n.expectProducer(o, step)
 	}
@@ -57,7 +69,8 @@ func TestARollDuringARebuildGetsItsSnapshot(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	n.wait(time.Second)
+	for l.LogEndOffset() < 3 && n.world.Step() {
+	}
 	l.SetHighWatermark(3)
 	n.must("retention", l.DeleteOldSegments)
 	n.expectProducer(o, 0)
