@@ -105,7 +105,7 @@ func (w *smallWorld) followerQueriesPausedVoter() {
 // successor's snapshot, and loses power before it has dropped its own log.
 func (w *smallWorld) snapshotReplacesLongerLog() {
 	c, at := &w.o.Cluster, w.drawStart()/2
-	c.Combined, c.Voters, c.QuorumTimeout, w.topic().Partitions = false, 3, 0, 8
+	c.Combined, c.Voters, c.QuorumTimeout, w.topic().Partitions = false, 3, 0, 3
 	w.o.Buggify = always(buggify.SnapshotNow)
 	w.stage(
 		Fault{
