@@ -75,7 +75,7 @@ func (r *record) split(plan []step) {
 	r.Steps = steps
 }
 
-// isOpen reports whether the step or its replay has failed, and no replay has passed after.
+// isOpen reports whether the step has failed or was replayed, and its last replay has not passed.
 func (e *entry) isOpen() bool {
 	if e.Replay != nil {
 		return e.Replay.Outcome != passed

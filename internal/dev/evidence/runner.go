@@ -91,7 +91,8 @@ func (r *runner) checkOptions() error {
 
 func (e *entry) matches(pattern string) bool { return strings.HasPrefix(e.Name+"-", pattern+"-") }
 
-// wants reports whether this call runs a step. A first result is final unless it is a skip.
+// wants reports whether this call runs a step. A first result is final unless it is a skip
+// without a replay.
 func (r *runner) wants(e *entry) bool {
 	switch {
 	case slices.ContainsFunc(r.skip, e.matches):
@@ -101,7 +102,7 @@ func (r *runner) wants(e *entry) bool {
 	case r.replay:
 		return e.isOpen() || e.Outcome == skipped && r.only != nil
 	}
-	return e.Outcome == pending || e.Outcome == skipped && r.only != nil
+	return e.Outcome == pending || e.Outcome == skipped && r.only != nil && e.Replay == nil
 }
 
 func (r *runner) runSteps(ctx context.Context) error {
@@ -126,7 +127,7 @@ func (r *runner) runSteps(ctx context.Context) error {
 			return err
 		}
 		fmt.Fprintf(r.out, "%s: %s\n", e.Name, e.describe())
-		r.hasSkipped = r.hasSkipped || e.Outcome == skipped
+		r.hasSkipped = r.hasSkipped || e.counted().Outcome == skipped
 	}
 	return nil
 }
@@ -165,7 +166,7 @@ func (r *runner) runStep(ctx context.Context, e *entry) error {
 	if r.replay {
 		e.Replay = &measured
 	} else {
-		e.result, e.Replay = measured, nil
+		e.result = measured
 	}
 	if s.writes == "" {
 		return nil

@@ -123,7 +123,7 @@ func TestASkippedStepCanRunOnALaterCommit(t *testing.T) {
 	page, err = run(t.Context(), options{replay: true, only: []string{"a"}})
 	expect(t, page, err, errFailed, "1 skipped")
 	commit(t, "new")
-	page, err = run(t.Context(), options{replay: true})
+	page, err = run(t.Context(), options{replay: true, isCI: true})
 	expect(t, page, err, nil, "1 skipped",
 		"skipped: it needs a fix. The replay on "+shell(t, "git rev-parse HEAD")[:8]+" passed")
 }
