@@ -60,7 +60,7 @@ func (l *Log) settleSnapshots(from int64, done func(error)) {
 				_, err = parseSnapshot(content)
 			}
 			switch {
-			case errors.Is(err, ErrCorrupt):
+			case isCorruption(err):
 				l.removeSnapshots(func(at int64) bool { return at == base }, next)
 			case err != nil:
 				next(err)
