@@ -18,7 +18,7 @@ func (w *smallWorld) tiering() {
 		w.objectsAreSpoiled, w.storeIsUnmounted, w.partitionsShareCopyQuota,
 		w.transactionsSpanSegments, w.storeSpoilsReads, w.copyStaysUnfinished,
 		w.leaderFailsAfterRemoteDeletion, w.corruptSegmentIsCopied, w.leaderLacksRemoteMetadata,
-		w.lastDiskIsLost, w.laggingReplicaIsElected, w.transfersTakeLong,
+		w.lastDiskIsLost, w.laggingReplicaIsElected, w.transfersTakeLong, w.overlappingCopiesExpire,
 	}
 	if turn := w.inTurn(uint64(3 * len(stories))); turn%3 < 2 {
 		w.o.For, w.isStaged = 6*time.Second, true
@@ -72,6 +72,20 @@ func (w *smallWorld) copyStaysUnfinished() {
 	w.stage(
 		Fault{Kind: StoreDown, Size: StoreSilent, Target: w.leader(), At: at, For: lasts},
 		Fault{Kind: ElectLeader, Size: ElectAnother, Target: w.leader(), At: at + lasts*2/3, For: lasts})
+}
+
+// overlappingCopiesExpire changes the leader of a topic with retention.ms. Each replica rolls by
+// its own jitter, so a new leader's first copy begins within its predecessor's last one.
+func (w *smallWorld) overlappingCopiesExpire() {
+	w.o.Producers[0].Interval = 100 * time.Millisecond
+	w.stage(Fault{
+		Kind: ElectLeader, Size: ElectAnother, Target: w.leader(), At: w.drawStart(),
+		For: time.Second / 2, Every: time.Second,
+	})
+	w.tune = func(t *TopicOptions, _ *ConsumerOptions) {
+		t.Retention, t.LocalRetention, t.LocalBytes = 2500*time.Millisecond, 0, 1
+		w.o.Tier.Interval = 100 * time.Millisecond // so the two copies expire in different rounds
+	}
 }
 
 // transfersTakeLong slows uploads and downloads beyond the request timeout. It then pauses the leader
