@@ -13,7 +13,7 @@ import (
 // LeaderLog is a follower's access to its leader while it looks for a remote segment.
 type LeaderLog struct {
 	LocalStart int64
-	// EndOfEpoch gives where an epoch ends in the leader's log, or -1 if the log lacks it.
+	// EndOfEpoch gives where an epoch ends in the leader's log, or -1 if the log lacks its records.
 	EndOfEpoch func(epoch int32, done func(end int64, err error))
 	// StartAfter empties the follower's log and restores a state. It sets the state's LogStart.
 	StartAfter func(storage.RemoteState) error
@@ -65,7 +65,13 @@ func (f *following) leaderLog(logStart, localStart int64, isCurrent func() bool)
 				done(-1, errOvertaken)
 				return
 			}
-			f.askEndOfEpoch(epoch, done)
+			f.askEndOfEpoch(epoch, func(end int64, err error) {
+				if err != nil || end < 0 || !isCurrent() {
+					done(-1, err)
+					return
+				}
+				f.confirmEndOfEpoch(end, done)
+			})
 		},
 		StartAfter: func(s storage.RemoteState) error {
 			if !isCurrent() || !p.log.Config().Tiered {
@@ -75,6 +81,22 @@ func (f *following) leaderLog(logStart, localStart int64, isCurrent func() bool)
 			return p.startAfterRemote(s)
 		},
 	}
+}
+
+// confirmEndOfEpoch rejects an end that is not above the leader's log start. For an epoch that it
+// has forgotten, a leader returns the start of its first known epoch, which may be much later. If
+// the request fails, the follower backs off and done is not called.
+//
+//  1. A has copied offsets 9 and 10 of epoch 0. B is elected uncleanly, and writes others there.
+//  2. A begins to restore. B's retention then deletes all epochs before the one that starts at 30.
+//  3. B returns 30 as the end of epoch 0, so A would continue after its own lost records.
+func (f *following) confirmEndOfEpoch(end int64, done func(int64, error)) {
+	f.ask(earliestTimestamp, func(logStart int64) {
+		if end <= logStart {
+			end = -1
+		}
+		done(end, nil)
+	})
 }
 
 func (p *Partition) startAfterRemote(s storage.RemoteState) error {
