@@ -108,6 +108,9 @@ func (w *markersCall) marker(asked *kmsg.WriteTxnMarkersRequestMarker, id event.
 	m := record.Marker{Commit: asked.Committed, CoordinatorEpoch: asked.CoordinatorEpoch}
 	b := record.BuildMarker(asked.ProducerID, asked.ProducerEpoch, m, w.server.Env.Loop.UnixMilli())
 	version := int16(asked.TransactionVersion)
+	if w.req.Version >= 2 { // versions 0 and 1 have the same markers, and the log takes 0 for unknown
+		version = max(version, 1)
+	}
 	if id.Topic == config.ConsumerOffsets {
 		w.offsetsMarker(id.Index, b, version, code)
 		return

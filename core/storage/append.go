@@ -57,6 +57,9 @@ func (l *Log) AppendMarker(b record.Batch, epoch int32, version int16, done func
 			return AppendInfo{}, err
 		}
 	}
+	if version == 1 {
+		l.producers.endVerificationOfEpoch(b)
+	}
 	return l.appendNext(b, epoch, nil, done), nil
 }
 

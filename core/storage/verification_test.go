@@ -131,3 +131,17 @@ func TestTheLowestSequenceTriedComesFirst(t *testing.T) {
 		t.Errorf("a question that nobody answered for long: %v", err)
 	}
 }
+
+func TestAMarkerOfVersion1EndsAVerificationOfVersion2(t *testing.T) {
+	for version, want := range []error{nil, kerr.InvalidTxnState, nil} { // 0 is unknown
+		n := newNode(t, 1)
+		l := n.open(n.options(smallConfig()))
+		guard := begin(t, l, 1, 0, 0, true)
+		if _, err := l.AppendMarker(marker(1, 0, false), 0, int16(version), nil); err != nil {
+			t.Fatal(err)
+		}
+		if err := l.CheckVerified(txnBatch(1, 0, 0, 1, 1), guard); err != want {
+			t.Errorf("version %d: got %v, want %v", version, err, want)
+		}
+	}
+}
