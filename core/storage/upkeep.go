@@ -52,7 +52,7 @@ func (u *upkeep) queue(what string, run func(done func(error)), done func(error)
 }
 
 func (u *upkeep) wake() {
-	if u.woken {
+	if u.woken && !u.isAwaited() { // else UpkeepLate may have put the pump off
 		return
 	}
 	u.woken = true
@@ -117,6 +117,7 @@ func (u *upkeep) runAlone(run func(done func(error)), done func(error)) {
 	}
 	if u.busy || len(u.tasks) > 0 {
 		u.onIdle = begin
+		u.wake()
 		return
 	}
 	begin()
