@@ -38,7 +38,7 @@ func (a *Checker) onResignation(node int32, e *event.Event, now scheduler.Instan
 		if id == node {
 			continue
 		}
-		why := a.whyFollowerFetches(node, id, e.Partition, now)
+		why := a.whyFollowerFetches(node, id, e, now)
 		if why != "" && !a.Ledger.Waives(judge.A15, judge.TimeoutTight, a.bounds.mayMissFetch()) {
 			a.fail(check, "broker %d resigned from %s as cut off, though %s", node, e.Partition, why)
 			return
@@ -61,7 +61,7 @@ func (h *halfAlive) noteResignation(node int32, now scheduler.Instant) {
 
 // whyFollowerFetches returns the evidence that a follower reaches its leader, or "".
 func (a *Checker) whyFollowerFetches(
-	leader, follower int32, p event.Partition, now scheduler.Instant,
+	leader, follower int32, e *event.Event, now scheduler.Instant,
 ) string {
 	a.stretch.observe(now)
 	from, to := a.Cluster.ByID(follower).Name, a.Cluster.ByID(leader).Name
@@ -73,9 +73,9 @@ func (a *Checker) whyFollowerFetches(
 		n := a.Cluster.ByName(k.Target()) // a controller can withhold the metadata from a follower
 		return k.Touches(from) || k.Touches(to) || n != nil && n.IsController()
 	}
-	x := a.paces[replicaOf{p, follower}]
+	x := a.paces[replicaOf{e.Partition, follower}]
 	switch delays := a.stretch.delays; {
-	case x.seen == a.now && a.hasKeptUp(x, now):
+	case x.seen == a.now && x.leaderEpoch == e.Epoch && a.hasKeptUp(x, now):
 		return "its follower " + from + " has kept up with its log"
 	case !a.hasHad(mayStop) && (!delays.hasFired || delays.until < since):
 		return "no recent fault can have kept its follower " + from + " from fetching"
