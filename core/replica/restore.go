@@ -14,7 +14,7 @@ import (
 type LeaderLog struct {
 	LocalStart int64
 	// EndOfEpoch gives where an epoch ends in the leader's log, or -1 if the log lacks its records.
-	// It does not call done if the follower has abandoned this attempt.
+	// It may not call done if the follower has abandoned this attempt.
 	EndOfEpoch func(epoch int32, done func(end int64, err error))
 	// StartAfter empties the follower's log and restores a state. It sets the state's LogStart.
 	StartAfter func(storage.RemoteState) error

@@ -30,7 +30,9 @@ const mostBehind = 16
 // catchUp calls done when few tasks wait.
 func (u *upkeep) catchUp(done func()) {
 	u.behind = done
-	u.tellWhoWaits()
+	if u.tellWhoWaits(); u.behind != nil {
+		u.wake()
+	}
 }
 
 func (u *upkeep) tellWhoWaits() {

@@ -99,12 +99,15 @@ func (s *producers) endVerification(b record.Batch) {
 	}
 }
 
-// endVerificationOfEpoch follows a marker that is known to have the epoch of its transaction's
-// records. A client may mix the versions of the protocol:
+// endVerificationOfEpoch follows a marker of version 1, which may have the epoch of its
+// transaction's records. A client may mix the versions of the protocol:
 //
 //  1. It writes with version 2. The coordinator adds the partition, and that response is slow.
 //  2. It ends the transaction with version 1, which keeps the epoch. The marker arrives.
 //  3. The leader appends the batch, and so begins a transaction that no marker will end.
+//
+// The log cannot tell that from a client that moves to version 2 without a new epoch. If its last
+// marker is late, that client's first transaction fails with INVALID_TXN_STATE.
 func (s *producers) endVerificationOfEpoch(marker record.Batch) {
 	if v := s.verifications[marker.ProducerID()]; v != nil && v.epoch == marker.ProducerEpoch() {
 		delete(s.verifications, marker.ProducerID())
