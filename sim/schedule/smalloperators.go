@@ -15,9 +15,6 @@ func (w *smallWorld) recovery() {
 	c.Voters, c.Combined = 3, w.IntN(3) > 0
 	c.SnapshotBytes = pick[int64](w.Rand, 20<<20, 1<<10)
 	w.o.For, w.o.Producers[0].Interval = 5*time.Second, 200*time.Millisecond
-	if w.rarely(w.recoveryForgetsAReplica) {
-		return
-	}
 	stories := []func(){
 		func() { w.survivorMissesAnElection(ReplacedMajority, SurvivorRuns, SurvivorIsDown) },
 		func() { w.survivorMissesAnElection(LostMajority, 0, RecoverIsInterrupted) },
@@ -27,6 +24,10 @@ func (w *smallWorld) recovery() {
 	procedures := []Kind{
 		OutageAndDisk, ReplacedMajority, LostMajority, DamagedMetadata, GrowQuorum, MissingVolume,
 		Restore, ReplacedDisk, NeedlessRecover, NewAddresses, SwappedVolumes,
+	}
+	isFirstRound := w.turn/2 < uint64(len(procedures)) // in which each procedure gets its seed
+	if !isFirstRound && w.rarely(w.recoveryForgetsAReplica) {
+		return
 	}
 	if half := int(w.turn / 2 % uint64(len(stories)*len(procedures))); w.inTurn(2) == 0 {
 		w.isStaged = true
