@@ -88,9 +88,9 @@ func (f *following) leaderLog(logStart, localStart int64, isCurrent func() bool)
 // has forgotten, a leader returns the start of its first known epoch, which may be much later. If
 // the request fails, the follower backs off and done is not called.
 //
-//  1. A has copied offsets 9 and 10 of epoch 0. B is elected uncleanly, and writes others there.
-//  2. A begins to restore. B's retention then deletes all epochs before the one that starts at 30.
-//  3. B returns 30 as the end of epoch 0, so A would continue after its own lost records.
+//  1. Leader A copies offsets 9 and 10 of epoch 0. Broker B is elected uncleanly and reuses them.
+//  2. Follower A begins to restore. Leader B then deletes all epochs that start below offset 30.
+//  3. Leader B returns 30 as the end of epoch 0, so A would continue after its own lost records.
 func (f *following) confirmEndOfEpoch(end int64, done func(int64, error)) {
 	f.ask(earliestTimestamp, func(logStart int64) {
 		if end <= logStart {

@@ -41,9 +41,7 @@ func (l *Log) deleteCopied(done func(error)) {
 	}
 	l.tier.preparing = true
 	generation := l.generation
-	sequence(len(ends), func(i int, next func(error)) {
-		l.snapshotAt(ends[i], func(_ []byte, err error) { next(err) })
-	}, func(err error) {
+	l.ensureSnapshots(ends, func(err error) {
 		l.tier.preparing = false
 		if err != nil || generation != l.generation { // closed, changed, or failed: see OnFailure
 			done(nil)

@@ -73,9 +73,7 @@ func (l *Log) deleteAfterSnapshots(ends []int64, gone []*segment, done func(erro
 		l.deleteOldest(slices.DeleteFunc(l.deletable(), isLater), done)
 	}
 	l.pipeline.queueTask("await the rolls", func(next func(error)) { next(nil) }, func(error) {
-		sequence(len(ends), func(i int, next func(error)) {
-			l.snapshotAt(ends[i], func(_ []byte, err error) { next(err) })
-		}, resume)
+		l.ensureSnapshots(ends, resume)
 	})
 }
 

@@ -45,6 +45,13 @@ func (l *Log) snapshotAt(offset int64, done func([]byte, error)) {
 	})
 }
 
+// ensureSnapshots calls snapshotAt for each offset, and stops at the first error.
+func (l *Log) ensureSnapshots(offsets []int64, done func(error)) {
+	sequence(len(offsets), func(i int, next func(error)) {
+		l.snapshotAt(offsets[i], func(_ []byte, err error) { next(err) })
+	}, done)
+}
+
 // settleSnapshots makes the snapshots of the segments from an offset on durable, and removes torn
 // ones. A crash may have interrupted the roll or the truncation that wrote them.
 func (l *Log) settleSnapshots(from int64, done func(error)) {

@@ -102,8 +102,8 @@ func (s *producers) endVerification(b record.Batch) {
 // endVerificationOfEpoch follows a marker of version 1, which may have the epoch of its
 // transaction's records. A client may mix the versions of the protocol:
 //
-//  1. It writes with version 2. The coordinator adds the partition, and that response is slow.
-//  2. It ends the transaction with version 1, which keeps the epoch. The marker arrives.
+//  1. The client writes with version 2. The coordinator adds the partition; its response is slow.
+//  2. The client ends the transaction with version 1, which keeps the epoch. The marker arrives.
 //  3. The leader appends the batch, and so begins a transaction that no marker will end.
 //
 // The log cannot tell that from a client that moves to version 2 without a new epoch. If its last
