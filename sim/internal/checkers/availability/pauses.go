@@ -21,13 +21,15 @@ type suspicion struct {
 	at     scheduler.Instant
 }
 
-// suspicions has the latest one of each kind.
-type suspicions struct{ fence, preVote suspicion }
+type suspicions struct {
+	fences  []suspicion // all after the last look
+	preVote suspicion   // the latest
+}
 
 func (s *suspicions) observe(node int32, e *event.Event, now scheduler.Instant) {
 	switch {
 	case e.Kind == event.BrokerFenced:
-		s.fence = suspicion{node, e.Peer, now}
+		s.fences = append(s.fences, suspicion{node, e.Peer, now})
 	case e.Kind == event.RaftBecame && e.Note == "prospective":
 		s.preVote = suspicion{node, e.Peer, now}
 	}
@@ -41,6 +43,7 @@ func (a *Checker) checkPause() {
 	default:
 		a.checkLeaderKept(faults[0])
 	}
+	a.suspicions.fences = a.suspicions.fences[:0]
 }
 
 // checkFenceAfterPause forbids a controller to blame a broker for its own long pause. The
@@ -51,10 +54,13 @@ func (a *Checker) checkFenceAfterPause(pause *fault.Strike) {
 	if length <= session*5/4 || a.last >= until || a.stretch.delays.hasFired {
 		return
 	}
-	check, f := a.Ledger.Compare(judge.A8), a.suspicions.fence
-	if f.at >= pause.EndedAt && f.at < until && schedule.NodeName(f.by) == pause.Target() {
-		a.fail(check, "controller %d fenced the healthy broker %d after its own pause of %s",
-			f.by, f.of, length)
+	check := a.Ledger.Compare(judge.A8)
+	for _, f := range a.suspicions.fences {
+		if f.at >= pause.EndedAt && f.at < until && schedule.NodeName(f.by) == pause.Target() {
+			a.fail(check, "controller %d fenced the healthy broker %d after its own pause of %s",
+				f.by, f.of, length)
+			return
+		}
 	}
 }
 
