@@ -37,6 +37,9 @@ func (r *record) page() string {
 			fmt.Fprintf(&b, "\n- %s, %s: %s\n", e.Name, f.Case, plain.Replace(f.Reason))
 		}
 	}
+	if len(r.Earlier) > 0 {
+		fmt.Fprintf(&b, "\nThe record has replaced these:\n\n- %s\n", strings.Join(r.Earlier, "\n- "))
+	}
 	return strings.Replace(pageText, "RESULTS\n", b.String(), 1)
 }
 

@@ -16,6 +16,8 @@ const recordFile, pageFile = "docs/records/evidence.json", "docs/evidence.md"
 type record struct {
 	Commit string
 	Steps  []*entry
+	// Earlier sums up each record that this one has replaced, so that a new count hides no failure.
+	Earlier []string `json:",omitempty"`
 }
 
 // entry is a step in the record.
@@ -58,6 +60,17 @@ func newRecord(commit string, steps []step) *record {
 		r.Steps = append(r.Steps, &entry{s.name, s.command, result{Outcome: pending}, nil})
 	}
 	return r
+}
+
+// history returns the summaries that the next record keeps, the newest first. r may be nil.
+func (r *record) history() []string {
+	switch {
+	case r == nil:
+		return nil
+	case r.count(pending) == len(r.Steps):
+		return r.Earlier
+	}
+	return append([]string{r.summary() + " " + r.seeds()}, r.Earlier...)
 }
 
 // split replaces each step that has not run with its parts, if the plan now has those.

@@ -70,7 +70,9 @@ func (r *runner) open() error {
 			return err
 		}
 	}
+	earlier := r.record.history()
 	r.record = newRecord(head, r.plan(head))
+	r.record.Earlier = earlier
 	return nil
 }
 

@@ -97,6 +97,20 @@ func TestAFailureStaysOnRecordNextToItsReplay(t *testing.T) {
 		"| whole | failed: exit status 1. The replay on "+shell(t, "git rev-parse HEAD")[:8]+" passed")
 }
 
+func TestANewRecordKeepsTheEarlierCounts(t *testing.T) {
+	run := inRepository(t, step{name: "seeds-1", read: readSeeds, command: `grep -q old version ||
+		exec echo '{"seeds":9}'; echo '{"seeds":9,"failures":[{"seed":7}]}'; false`})
+	const count = "9 of 50,000 default seeds have run, and 1 failed."
+	page, err := run(t.Context(), options{})
+	expect(t, page, err, errFailed, count)
+	first := "- Build " + shell(t, "git rev-parse HEAD")[:8]
+	for _, version := range []string{"second", "third"} {
+		commit(t, version)
+		page, err = run(t.Context(), options{isNew: true})
+		expect(t, page, err, nil, "| seeds-1 | passed", first, count)
+	}
+}
+
 func TestSkipsAreRecordedAndCanBeMadeUpFor(t *testing.T) {
 	run := inRepository(t,
 		step{name: "a", read: readLog, command: "echo 'x: skipped, it needs root' >&2"},
