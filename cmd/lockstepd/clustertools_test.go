@@ -9,6 +9,18 @@ import (
 	"testing"
 )
 
+// A container cannot reach the port that its broker advertises for the host.
+func TestAHealthCheckNeedsOnlyTheBootstrapServer(t *testing.T) {
+	t.Parallel()
+	ports := freePorts(t, 3)
+	at := func(i int) string { return fmt.Sprintf("127.0.0.1:%d", ports[i]) }
+	single(t, "--set=listeners=PLAINTEXT://"+at(0)+",HOST://"+at(1)+",CONTROLLER://127.0.0.1:0",
+		"--set=advertised.listeners=PLAINTEXT://"+at(0)+",HOST://"+at(2),
+		"--set=listener.security.protocol.map=PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT,CONTROLLER:PLAINTEXT")
+	toolUser{t, at(0)}.prints("kafka-broker-api-versions.sh", "Fetch(1): 4 to ")
+	toolUser{t, at(1)}.prints("kafka-broker-api-versions.sh", "-> ERROR: unable to dial")
+}
+
 // An init container starts before the broker, and its commands run unchanged.
 func TestToolsOfAnInitContainer(t *testing.T) {
 	t.Parallel()
