@@ -32,6 +32,7 @@ func checkMachine(cfg *config.Config, now time.Time) (warnings []string, err err
 			err = errors.Join(err, wrong)
 		}
 	}
+	warnings = append(warnings, ownerWarnings(cfg)...)
 	warnings = append(warnings, daemon.PlatformWarnings(cfg)...)
 	warnings = append(warnings, checkClock(cfg, now)...)
 	return append(warnings, checkOpenFiles(platform.OpenFileLimit())...), err
@@ -51,6 +52,9 @@ func checkDisk(dir string, seen map[string]bool) (warnings []string, err error) 
 		return nil, fmt.Errorf("log directory %s: %w", dir, daemon.ErrUnfinished)
 	}
 	d, err := inspectDisk(existing(dir))
+	if err == nil {
+		err = checkAccess(dir)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("log directory %s: %w", dir, err)
 	}

@@ -61,6 +61,7 @@ func runFormat(args []string, stdout, stderr io.Writer) int {
 	if err != nil {
 		return usageError(stderr, err)
 	}
+	defer printOwnerWarnings(cfg, stderr)
 	return o.format(cfg, f, stdout, stderr)
 }
 

@@ -78,6 +78,7 @@ func runRecover(args []string, stdout, stderr io.Writer) int {
 	if err != nil {
 		return usageError(stderr, err)
 	}
+	defer printOwnerWarnings(configs[0], stderr)
 	report := o.run(configs[0], voters, func(step string) { fmt.Fprintln(stderr, step) })
 	if *asJSON {
 		e := json.NewEncoder(stdout)
