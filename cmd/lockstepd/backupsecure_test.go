@@ -203,8 +203,24 @@ func TestBackupOfASecuredClusterHasItsSettings(t *testing.T) {
 			t.Errorf("who has alice's token reads %d records", n)
 		}
 	})
+	t.Run("a warning without users", func(t *testing.T) {
+		for dir, isWarned := range map[string]bool{open: true, secret: false} {
+			out := mustRun(t, t.TempDir(), "restore", dir, "--set=sasl.enabled.mechanisms=SCRAM-SHA-256",
+				"--set=listeners=PLAINTEXT://:9092,S://:9094,CONTROLLER://:9093",
+				"--set=listener.security.protocol.map=PLAINTEXT:PLAINTEXT,S:SASL_PLAINTEXT,"+
+					"CONTROLLER:PLAINTEXT")
+			if strings.Contains(out, "the backup has no credentials") != isWarned {
+				t.Errorf("want a warning: %v, got:\n%s", isWarned, out)
+			}
+		}
+	})
 	t.Run("without", func(t *testing.T) {
-		again := addrs(restored(t, nodes, open, "-S", "SCRAM-SHA-512=[name=broker,password=br0ker-secret]", "-S", "SCRAM-SHA-256=[name=alice,password=alice-secret]"))
+		passwords := filepath.Join(t.TempDir(), "passwords")
+		write(t, passwords, "alice=alice-secret\n")
+		again := addrs(restored(t, nodes, open, "--set=config.providers=f",
+			"--set=config.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider",
+			"-S", "SCRAM-SHA-512=[name=broker,password=br0ker-secret]",
+			"-S", "SCRAM-SHA-256=[name=alice,password=${f:"+passwords+":alice}]"))
 		client := login(again, "alice")
 		if got := settings(t, client); !reflect.DeepEqual(got, want) {
 			t.Errorf("restored:\n%v\nbacked up:\n%v", got, want)

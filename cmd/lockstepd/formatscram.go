@@ -56,7 +56,7 @@ func scramRecord(mechanism string, number int8, values map[string]string) (*meta
 	}
 	if p := values["password"]; strings.HasPrefix(p, "${") && strings.HasSuffix(p, "}") && strings.Contains(p, ":") {
 		return nil, errors.New("--add-scram: the password has the form ${PROVIDER:NAME} and is not " +
-			"resolved; lockstepd format resolves it if config.providers lists the provider")
+			"resolved; format and restore resolve it if config.providers lists the provider")
 	}
 	iterations := auth.MinIterations
 	if text, ok := values["iterations"]; ok {

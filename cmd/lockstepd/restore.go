@@ -107,6 +107,9 @@ func restoreFrom(path string, r backup.RestoreOptions) (*backup.Manifest, error)
 
 func (o *restoreOptions) read(stderr io.Writer) (r backup.RestoreOptions, err error) {
 	configs, err := o.node.configs(func(warning string) { fmt.Fprintf(stderr, "lockstepd: warning: %s\n", warning) })
+	if err == nil {
+		err = o.resolveUsers()
+	}
 	if err != nil {
 		return r, err
 	}
@@ -126,6 +129,19 @@ func (o *restoreOptions) read(stderr io.Writer) (r backup.RestoreOptions, err er
 		}
 	}
 	return r, err
+}
+
+// resolveUsers resolves the secrets of --add-scram with the node's config providers.
+func (o *restoreOptions) resolveUsers() (err error) {
+	var props []config.Property
+	if o.node.config != "" && o.voters.scram != nil {
+		props, err = readProperties(o.node.config)
+	}
+	overrides, wrong := o.node.overrides()
+	if err = errors.Join(err, wrong); err != nil {
+		return err
+	}
+	return o.voters.resolveUsers(append(props, overrides...))
 }
 
 // isAlone reports whether a node is a cluster by itself, as its configuration has it.

@@ -89,6 +89,7 @@ func Restore(o RestoreOptions) (*Manifest, error) {
 	}
 	restored := *m
 	restored.Topics, restored.Warnings = r.own, r.warnings(node, overrides)
+	restored.Warnings = append(restored.Warnings, r.credentialWarnings()...)
 	return &restored, nil
 }
 
@@ -203,6 +204,9 @@ func (r *restore) plan() error {
 	}
 	brokers = slices.Compact(slices.Sorted(slices.Values(brokers)))
 	if cfg.Broker && !slices.Contains(brokers, cfg.NodeID) {
+		if r.o.Brokers != nil {
+			return fmt.Errorf("--brokers lists %v, but not this broker, %d", brokers, cfg.NodeID)
+		}
 		return fmt.Errorf("the backup is of brokers %v, and this node is %d: list the brokers "+
 			"of the restored cluster with --brokers", r.from.Brokers, cfg.NodeID)
 	}
