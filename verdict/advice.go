@@ -126,12 +126,12 @@ func (p *Plan) cost(variant int, t Trouble) Cost {
 // unknown is the cost, in seconds, of what no run could tell.
 const unknown = 1e6
 
-// latency is how long a write takes with a variant: the median of its runs.
+// latency is how long a write takes with a variant before the failure: the median of its runs.
 func (p *Plan) latency(variant int) time.Duration {
 	var all []time.Duration
 	for t := range Offsets { // the others are about commits, not writes
 		for _, j := range p.good(variant, t, p.trials()) {
-			all = append(all, p.outcome(j).Latency)
+			all = append(all, p.outcome(j).HealthyLatency)
 		}
 	}
 	slices.Sort(all)

@@ -67,6 +67,17 @@ func latency(t *testing.T, rtt string) *Latency {
 	return r.Latency
 }
 
+// A shorter timeout changes how many writes a failure delays, but not how long a write takes.
+func TestAdviceComparesTheLatencyBeforeTheFailure(t *testing.T) {
+	p := NewPlan(read(t, zones("50ms", "")), 5)
+	for _, j := range p.Next() {
+		p.Add(j, &Outcome{Latency: time.Minute, HealthyLatency: time.Second})
+	}
+	if got := p.latency(0); got != time.Second {
+		t.Errorf("got %s, want 1s", got)
+	}
+}
+
 // A write takes one round trip for the followers, and another if the leader is in another rack.
 func TestLatencyIsOneOrTwoRoundTrips(t *testing.T) {
 	l := latency(t, "50ms")

@@ -116,6 +116,8 @@ func (r *reader) pass(p config.Property) {
 	switch meant := config.Meant(p.Key); {
 	case strings.HasPrefix(p.Key, "listener.name."):
 		r.idle["listener.name.*"] = true // a name of the user's follows
+	case strings.HasPrefix(p.Key, "config.providers."):
+		r.idle["config.providers.*"] = true
 	case config.FindTopic(p.Key) != nil && config.FindBroker(p.Key) == nil:
 		r.note("%s: %s is a topic's key, and has no effect in a broker's file", p.Origin, p.Key)
 	case p.Key == "log.dirs" && strings.Contains(p.Value, ","):
