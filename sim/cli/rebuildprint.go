@@ -139,7 +139,7 @@ func printOrders(w io.Writer, r *rebuild.Report) {
 		return
 	}
 	fmt.Fprintln(w, "\nA node has lost committed records but is still eligible to lead, so the "+
-		"start order matters:")
+		"start order can matter:")
 	t := newLeftTable(w, "node that starts last", "records lost", "partitions without a leader")
 	for _, o := range r.Orders {
 		_ = t.Append(o.Last, o.Lost, o.Offline)

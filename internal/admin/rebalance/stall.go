@@ -84,5 +84,6 @@ func (v *mover) whyStalled() string {
 	}
 	return fmt.Sprintf("the reassignments of %s do not catch up. The throttle must be above the "+
 		"rate at which these partitions replicate new records: raise --throttle, or lower "+
-		"--moves-per-broker", some(v.moving.ids()))
+		"--moves-per-broker. If they get few records, look for corrupt records in their "+
+		"leaders' logs", some(v.moving.ids()))
 }
