@@ -20,6 +20,8 @@ type inspection struct {
 	found   []corruptRange
 	isOpen  bool // no valid batch has followed the last range yet
 	indexed int  // entries of the offset index that point at a batch
+
+	latest [2]placement // two batches with the same flipped bit agree with each other
 }
 
 const (
@@ -69,10 +71,13 @@ func (x *inspection) hasEnded(err error) bool {
 
 // scan continues at a position where a batch at the offset next or later should begin.
 func (x *inspection) scan(pos, next, chunk int64) {
-	first := int64(-1) // the base offset of the batch at pos
+	var head []placement
+	expected := next
 	visit := func(b record.Batch, at int64) bool {
-		if at == pos {
-			first = b.BaseOffset()
+		seen := placement{at, at + int64(len(b)), b.BaseOffset(), b.NextOffset(), expected}
+		x.latest, expected = [2]placement{x.latest[1], seen}, seen.next
+		if len(head) < 2 {
+			head = append(head, seen)
 		}
 		if entries := x.seg.index.entries; x.indexed < len(entries) &&
 			int64(entries[x.indexed].position) == at &&
@@ -87,8 +92,7 @@ func (x *inspection) scan(pos, next, chunk int64) {
 			return
 		}
 		if x.isOpen && r.pos > pos {
-			last := &x.found[len(x.found)-1]
-			last.to, last.end, x.isOpen = first, pos, false
+			x.closeRange(head, r)
 		}
 		switch {
 		case r.err == nil:
@@ -121,7 +125,7 @@ func (x *inspection) afterReadError(r scanResult) {
 // skip begins or extends a corrupt range, and continues at the next position that may have a batch.
 func (x *inspection) skip(r scanResult) {
 	if !x.isOpen {
-		x.found, x.isOpen = append(x.found, corruptRange{r.next, x.end, r.pos, x.size, r.err}), true
+		x.openRange(r)
 	}
 	next := x.found[len(x.found)-1].from + 1
 	r.pos = max(r.pos, r.overlapping)

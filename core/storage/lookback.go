@@ -51,10 +51,11 @@ func (p *opener) accepts(g *segment, b record.Batch, pos int64, crc bool) bool {
 }
 
 // doubtsLast reports whether the log ends with a batch that follows a gap, and no other file
-// confirms its offset. No successor can do that.
-func (p *opener) doubtsLast(g *segment) bool {
-	k := &p.last
-	return g == p.all[len(p.all)-1] && k.seg == g && k.followsGap && k.pos < g.size &&
+// confirms its offset. No successor can do that. The log also ends where the walk of a segment has
+// stopped below the file's size.
+func (p *opener) doubtsLast(g *segment, size int64) bool {
+	k, endsLog := &p.last, g == p.all[len(p.all)-1] || g.size < size
+	return endsLog && k.seg == g && k.followsGap && k.pos < g.size &&
 		!k.isLegacy && k.stopSeg == nil && !p.hasEndedAt(k.next)
 }
 
@@ -64,11 +65,11 @@ func (p *opener) doubtsLast(g *segment) bool {
 // The gap may be the cleaner's instead, and the topic's configuration is not known yet. So another
 // file must show that the log ended where it would without the gap. Or one bit must explain the
 // gap, in a log without any other sign of compaction.
-func (p *opener) refuteMisplacedLast(g *segment) {
+func (p *opener) refuteMisplacedLast(g *segment, size int64) {
 	k := &p.last
 	isOneBit := bits.OnesCount64(uint64(k.base^k.expected)) == 1
 	looksCompacted, endWithoutGap := k.gaps > 1 || p.o.CleanedUpTo > 0, k.expected+k.next-k.base
-	if p.doubtsLast(g) && (p.hasEndedAt(endWithoutGap) || isOneBit && !looksCompacted) {
+	if p.doubtsLast(g, size) && (p.hasEndedAt(endWithoutGap) || isOneBit && !looksCompacted) {
 		k.isRefuted, k.stopSeg, k.stopPos = true, g, k.pos
 	}
 }

@@ -372,7 +372,7 @@ func (p *opener) loadLast(g *segment, next func(error)) {
 		size := g.size
 		g.size, g.since = g.index.lastPosition(), 0
 		p.walk(g, size, false, func(err error) {
-			if err == nil && (g.size < size || p.wasLonger(g) || p.doubtsLast(g)) {
+			if err == nil && (g.size < size || p.wasLonger(g) || p.doubtsLast(g, size)) {
 				p.o.Clean = false // it was not, after all
 				g.size, p.expect = size, g.base
 				p.recover(g, next)
@@ -395,7 +395,7 @@ func (p *opener) recover(g *segment, next func(error)) {
 		p.stale = true
 	}
 	p.walk(g, size, true, func(err error) {
-		p.refuteMisplacedLast(g)
+		p.refuteMisplacedLast(g, size)
 		if err == nil && p.last.isRefuted {
 			g.size, p.expect, p.last.isRefuted = size, expect, false
 			p.recover(g, next)

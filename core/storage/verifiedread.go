@@ -43,7 +43,12 @@ func (c *coldRead) verifyFrom(indexed int64) {
 	pos, end := g.validAround(r.Offset, indexed, l.writtenSize(g))
 	var batches []byte
 	start, isMisled := end, false
+	beforeGap, expected := scanResult{pos: end}, g.base
 	visit := func(b record.Batch, at int64) bool {
+		if (at > pos || at == 0) && at < beforeGap.pos && l.isOddGap(expected, b.BaseOffset()) {
+			beforeGap = scanResult{pos: at, next: expected}
+		}
+		expected = b.NextOffset()
 		if b.NextOffset() <= r.Offset {
 			return true
 		}
@@ -73,6 +78,9 @@ func (c *coldRead) verifyFrom(indexed int64) {
 				l.suspectSegment(g)
 				c.verifyFrom(0)
 				return
+			}
+			if isCorruption(found.err) && beforeGap.pos < found.pos { // the inspection decides
+				found.pos, found.next = beforeGap.pos, beforeGap.next
 			}
 			c.pos = found.pos
 			c.onVerified(batches[:max(found.pos-start, 0)], found)
