@@ -4,6 +4,9 @@ package scoreboard
 type finding struct {
 	title, text string
 	recording   string // in sim/testdata/live
+	// onlyOn is the commit that replays the recording as it happened. If it is empty, this build
+	// does, and a test of the timeline checks that.
+	onlyOn string
 }
 
 var findings = []finding{{
@@ -15,6 +18,7 @@ Java consumer waits 28 seconds. A killed process on a running machine causes no 
 
 A shorter timeout helps: ` + "`request.timeout.ms`" + `, or librdkafka's ` + "`socket.timeout.ms`" + `.`,
 	recording: "a-reader-waits-for-a-dead-machine",
+	onlyOn:    "03121819",
 }, {
 	title: "librdkafka: an idempotent producer may duplicate records",
 	text: `A broker writes a record and stops before it responds. The next leader rejects the retry, because
@@ -22,6 +26,7 @@ too few replicas are in sync. librdkafka concludes that the record was not writt
 partition then needs a new producer epoch, all queued records get new sequence numbers, and brokers
 cannot deduplicate them. This happened in one of 300 outages, to three records.`,
 	recording: "librdkafka-writes-twice",
+	onlyOn:    "03121819",
 }, {
 	title: "kafkajs: an idempotent producer loses acknowledged records if sends overlap",
 	text: `A program calls ` + "`send`" + ` before an earlier ` + "`send`" + ` to the partition has completed. A
@@ -46,6 +51,7 @@ are empty, and 262 records are lost.
 
 A program can detect it: ` + "`send`" + ` returns an empty list.`,
 	recording: "kafkajs-sends-nothing",
+	onlyOn:    "ec131f77",
 }, {
 	title: "kafka-go: `ReadMessage` skips a record whose commit fails",
 	text: `In a consumer group ` + "`ReadMessage`" + ` commits a record's offset before it returns the record.
@@ -54,6 +60,7 @@ and not the record, and the next call returns the next record. The library's doc
 recommends ` + "`FetchMessage`" + ` and ` + "`CommitMessages`" + ` for more control. With these no record
 was skipped.`,
 	recording: "kafka-go-passes-over",
+	onlyOn:    "e1dba94d",
 }, {
 	title: "kafka-go: a consumer waits for its own old session",
 	text: `After its group coordinator has died, a consumer rejoins as a new member. The coordinator still has
@@ -61,4 +68,5 @@ the old member, and waits until its session expires: ` + "`SessionTimeout`" + `,
 default. The consumer reads nothing meanwhile. In the same recording as above it sends JoinGroup at
 24 seconds, and gets the response at 51.`,
 	recording: "kafka-go-passes-over",
+	onlyOn:    "e1dba94d",
 }}

@@ -105,7 +105,12 @@ func (r *Summary) Page() string {
 	}
 	b.WriteString(pageFindings)
 	for _, f := range findings {
-		fmt.Fprintf(&b, "\n### %s\n\n%s\n\n    $ lockstep explain sim/testdata/live/%s.txt\n", f.title, f.text, f.recording)
+		fmt.Fprintf(&b, "\n### %s\n\n%s\n\n", f.title, f.text)
+		if file := "sim/testdata/live/" + f.recording + ".txt"; f.onlyOn == "" {
+			fmt.Fprintf(&b, "    $ lockstep explain %s\n", file)
+		} else {
+			fmt.Fprintf(&b, "[The recording](../%s) needs build %s.\n", file, f.onlyOn)
+		}
 	}
 	b.WriteString(pageConfirmed)
 	b.WriteString(pageMethod)
@@ -168,7 +173,9 @@ before it is replicated. A retry without idempotence may duplicate or reorder a 
 the settings, and are no bug of a library.
 
 The following cases come from 300 outages on build 03121819, and were traced record by record.
-Each has a recording of the cluster, which replays without the client.
+Each has a recording of the clients' requests. A later build may choose other leaders and ids, which
+these requests do not fit. On the named build, ` + "`lockstep replay FILE --export jsonl`" + `
+lists the messages.
 `
 
 const pageConfirmed = `
@@ -203,7 +210,7 @@ second to six seconds. A power loss is the only fault of its outage, because dur
 each outage.
 
 The seed of an outage decides its faults. It does not decide the client's timing, so a second run can have another result;
-a recording always replays the same.
+a recording replays the same on the build that made it.
 
     $ make scoreboard                                                     # 20 outages; resumes after an interruption
     $ cd interop && go run . --scoreboard --clients kafkajs --seed 7 --outages 1
