@@ -115,12 +115,12 @@ Brackets are 95 %% confidence intervals. ` + "`lockstep replay 'LINK'`" + ` repl
 result, and the web UI (` + "`make play`" + `) opens the same link. The [experiments](experiments.md) have more.
 If all N runs show 0, another result may still occur with a probability of up to 3/N.
 
-` + "`lockstep experiment claims >docs/CLAIMS.md`" + ` generates this file.
+` + "`lockstep experiment claims >docs/CLAIMS.md`" + ` generated this file on build %s.
 `
 
 // writeClaims writes the page.
 func writeClaims(w io.Writer, measured map[string]*Table, seeds uint64) {
-	fmt.Fprintf(w, claimsHead, seeds)
+	fmt.Fprintf(w, claimsHead, seeds, sim.Build())
 	for i, o := range opinions() {
 		fmt.Fprintf(w, "\n## %d. %s\n\n", 1+i, strings.TrimSuffix(o.claim, "."))
 		fmt.Fprintln(w, words.Wrap(o.verdict(measured), 100, ""))

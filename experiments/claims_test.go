@@ -16,7 +16,7 @@ import (
 const claimsPage = "../docs/CLAIMS.md"
 
 // numbers and links differ with the seeds, and with every change of the core.
-var numbers = regexp.MustCompile(`'#s=[^']*'|\d[\d.]*(e[+-]\d+)?( \([^)]*\))?`)
+var numbers = regexp.MustCompile(`'#s=[^']*'|lockstep-\d\S*|\d[\d.]*(e[+-]\d+)?( \([^)]*\))?`)
 
 func TestClaimsPageSaysWhatRunsShow(t *testing.T) {
 	if testing.Short() {

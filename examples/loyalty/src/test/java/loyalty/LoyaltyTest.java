@@ -18,7 +18,10 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Run with: lockstep test --topic purchases:1 --topic balances:1 -- mvn -q surefire:test */
+/**
+ * Run with:
+ * lockstep test --topic purchases:1 --topic balances:1 -- mvn -B -q surefire:test -DforkCount=0
+ */
 class LoyaltyTest {
     static final String BROKERS = System.getenv("KAFKA_BOOTSTRAP_SERVERS");
     // Requests of this client id trigger no fault.

@@ -16,7 +16,10 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 
-/** Run with: lockstep test --topic payments:1 --topic receipts:1 -- mvn -q surefire:test */
+/**
+ * Run with:
+ * lockstep test --topic payments:1 --topic receipts:1 -- mvn -B -q surefire:test -DforkCount=0
+ */
 class PaymentsTest {
     static final String BROKERS = System.getenv("KAFKA_BOOTSTRAP_SERVERS");
     // Requests of this client id trigger no fault.
