@@ -74,7 +74,10 @@ func (x *inspection) scan(pos, next, chunk int64) {
 	var head []placement
 	expected := next
 	visit := func(b record.Batch, at int64) bool {
-		seen := placement{at, at + int64(len(b)), b.BaseOffset(), b.NextOffset(), expected}
+		seen := placement{
+			pos: at, end: at + int64(len(b)), base: b.BaseOffset(), next: b.NextOffset(),
+			expected: expected, followsGap: x.log.followsOddGap(b, expected),
+		}
 		x.latest, expected = [2]placement{x.latest[1], seen}, seen.next
 		if len(head) < 2 {
 			head = append(head, seen)

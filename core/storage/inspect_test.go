@@ -2,8 +2,10 @@ package storage
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"testing"
 
@@ -69,4 +71,42 @@ func TestVerifiedReadReturnsNoFlippedOffsetNextToACorruptBatch(t *testing.T) {
 			}
 		}
 	})
+}
+
+// corruptCopy is a follower's log of seven batches at every tenth offset. The fourth is corrupt.
+func corruptCopy(t *testing.T, at func(offset int64) record.Batch) *rotting {
+	r := newRotting(t, 1, 0)
+	for i := range int64(7) {
+		r.good = append(r.good, at(10*i))
+	}
+	r.must("append", func(done func(error)) {
+		if _, err := r.l.AppendAsFollower(slices.Concat(r.good...), nil, done); err != nil {
+			t.Fatal(err)
+		}
+	})
+	r.settle(r.l)
+	r.flip(3, recordByte, 1)
+	r.inspectAll()
+	return r
+}
+
+func TestExplainedGapsDoNotWidenACorruptRange(t *testing.T) {
+	compacted := corruptCopy(t, func(offset int64) record.Batch { return batch(offset, 0, 1, 30, 1) })
+	compacted.l.SetConfig(compactConfig())
+	compacted.wait()
+	legacy := corruptCopy(t, func(offset int64) record.Batch {
+		const size, version, gzip = 100, 1, 1
+		m, be := make([]byte, size), binary.BigEndian
+		be.PutUint64(m, uint64(offset))
+		be.PutUint32(m[8:], size-12)
+		m[16], m[17] = version, gzip
+		be.PutUint32(m[30:], size-34) // the value's length
+		be.PutUint32(m[12:], crc32.ChecksumIEEE(m[16:]))
+		return m
+	})
+	for name, r := range map[string]*rotting{"compacted": compacted, "legacy": legacy} {
+		if got := r.l.CorruptRanges(); !slices.Equal(got, []OffsetRange{{21, 40}}) {
+			t.Errorf("%s: %v are corrupt, want 21 to 40", name, got)
+		}
+	}
 }

@@ -138,6 +138,9 @@ func (l *Log) ProduceRules() *record.ProduceRules { return &l.config.Produce }
 // SetConfig changes the configuration; it holds from the next append on. A compaction that is under way
 // ends if there is to be none. Without Tiered the log start moves up to the local start.
 func (l *Log) SetConfig(c LogConfig) {
+	if c.Compact && !l.config.Compact {
+		l.narrowCorruptRanges()
+	}
 	l.config = c
 	if l.cleaning != nil && !c.Compact {
 		l.cleaning.aborted = true

@@ -45,7 +45,7 @@ func (c *coldRead) verifyFrom(indexed int64) {
 	start, isMisled := end, false
 	beforeGap, expected := scanResult{pos: end}, g.base
 	visit := func(b record.Batch, at int64) bool {
-		if (at > pos || at == 0) && at < beforeGap.pos && l.isOddGap(expected, b.BaseOffset()) {
+		if (at > pos || at == 0) && at < beforeGap.pos && l.followsOddGap(b, expected) {
 			beforeGap = scanResult{pos: at, next: expected}
 		}
 		expected = b.NextOffset()
