@@ -5,7 +5,9 @@ import { Button } from "./button.tsx";
 import { toggle } from "./playback.ts";
 import { hasRule } from "./rule.ts";
 import { faults, first, upTo, withoutLastFault } from "./schedule.ts";
-import { act, busy, canPlay, earlier, goOn, now, play, playing, run, schedule, span, stop } from "./state.ts";
+import {
+  act, busy, canPlay, currentLink, earlier, goOn, now, play, playing, run, schedule, span, stop,
+} from "./state.ts";
 
 /** Takes back what was done last; in a run that came by a link, the last fault. */
 export function undo(): void {
@@ -28,7 +30,7 @@ function Fork() {
 const copied = signal(false);
 
 async function copyLink(): Promise<void> {
-  await navigator.clipboard.writeText(location.href);
+  await navigator.clipboard.writeText(await currentLink());
   copied.value = true;
   setTimeout(() => { copied.value = false; }, 2000);
 }

@@ -18,7 +18,8 @@ const keys: Record<string, (() => void) | undefined> = {
 
 function isTaken(e: KeyboardEvent): boolean {
   const t = e.target;
-  return e.ctrlKey || e.metaKey || e.altKey || t instanceof HTMLInputElement || t instanceof HTMLSelectElement || t instanceof HTMLTextAreaElement
+  const isInput = t instanceof HTMLInputElement && (t.type !== "range" || e.key.startsWith("Arrow"));
+  return e.ctrlKey || e.metaKey || e.altKey || isInput || t instanceof HTMLSelectElement || t instanceof HTMLTextAreaElement
     || document.querySelector("dialog[open]") !== null || e.key === " " && t instanceof HTMLElement && t.matches("button, summary, a");
 }
 

@@ -91,7 +91,7 @@ export async function play(given: string): Promise<void> {
     const played = ap ? withPreset(text, "CP") : text;
     const address = await toFragment(signed(played, main.build, main.digest));
     if (schedule.value !== text) return;
-    history.replaceState(null, "", address); // before the user sees the result and copies the link
+    setAddress(address); // before the user sees the result and copies the link
     batch(() => {
       surprise.value = surpriseOf(text, main);
       recording.value = main;
@@ -112,7 +112,21 @@ export async function propose(text: string): Promise<void> {
     earlier.value = [];
   });
   const address = await toFragment(text);
-  if (schedule.value === text) history.replaceState(null, "", address);
+  if (schedule.value === text) setAddress(address);
+}
+
+/** The schedule that the address stands for. */
+let addressed = "";
+
+function setAddress(fragment: string): void {
+  history.replaceState(null, "", fragment);
+  addressed = schedule.value;
+}
+
+/** The link to the schedule, even if it still runs or came in a recording. */
+export async function currentLink(): Promise<string> {
+  if (addressed === schedule.value) return location.href;
+  return new URL(await toFragment(schedule.value), location.href).href;
 }
 
 /** The schedules before each thing that the user did, the latest one last. */

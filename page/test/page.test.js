@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
 import { pathToFileURL } from "node:url";
-import { deflateRawSync } from "node:zlib";
+import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { chromium } from "playwright-core";
 
 const page = new URL("../out/lockstep.html", import.meta.url);
@@ -36,6 +36,19 @@ async function says(tab, words) {
 async function moveTo(tab, seconds) {
   await tab.getByLabel("Moment").fill(String(seconds * 1e6));
 }
+
+test("a key works on the slider, and a link has its fault before the run ends", async () => {
+  const tab = await open();
+  await tab.getByRole("button", { name: "Copy link" }).waitFor();
+  await moveTo(tab, 5);
+  const link = await tab.getByLabel("Moment").evaluate((slider) => new Promise((resolve) => {
+    window.navigator.clipboard.writeText = resolve;
+    slider.dispatchEvent(new window.KeyboardEvent("keydown", { key: "2", bubbles: true }));
+    [...document.querySelectorAll("button")].find((b) => b.textContent === "Copy link").click();
+  }));
+  const text = inflateRawSync(Buffer.from(link.split("#s=")[1], "base64url")).toString();
+  assert.match(text, /^fault .*target=n2/m);
+});
 
 test("killing the leader costs time, and no record", async () => {
   const tab = await open();
