@@ -26,6 +26,8 @@ type corruptRange struct {
 	from, to int64 // the offsets between the valid batches before and after it
 	pos, end int64 // its bytes
 	why      error
+
+	neighbours []neighbour
 }
 
 // OffsetRange is the offsets from From to just before To.

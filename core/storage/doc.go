@@ -20,8 +20,11 @@
 //   - It misses a wrong offset in the last batch of a compacted log, if the broker crashed before
 //     it checkpointed that batch's high watermark. It may then also take a gap for a flipped bit.
 //   - Recovery and verified reads can miss wrong offsets in two batches in a row.
-//   - In a compacted topic, a wrong offset next to a corrupt batch counts as a gap. In a topic that
-//     is no longer compacted, a gap can add up to three valid batches to a corrupt range.
+//   - In a compacted topic, and in a compressed batch of version 0 or 1, a wrong offset next to a
+//     corrupt batch counts as a gap until the repair finds that batch in another replica. If none
+//     has it unchanged, the repair can fail, or omit the records of that gap.
+//   - In a topic that is no longer compacted, a gap can add up to three valid batches to a corrupt
+//     range.
 //   - A new epoch reaches leader-epoch-checkpoint seconds after its first batch. After a crash in
 //     that time, a lowered epoch in the second batch sets the first one aside too.
 //   - lockstepd verify finds a raised epoch in a log's last batch only after a clean shutdown.

@@ -10,12 +10,13 @@ import (
 // inspection finds the corrupt ranges of a segment. It keeps them small, so that two replicas with
 // different corrupt batches in the same offsets can repair each other.
 type inspection struct {
-	log        *Log
-	seg        *segment
-	file       disk.File
-	generation int
-	size, end  int64 // of what was written when the inspection began: bytes and offsets
-	done       func(isComplete bool)
+	log         *Log
+	seg         *segment
+	file        disk.File
+	generation  int
+	isCompacted bool
+	size, end   int64 // of what was written when the inspection began: bytes and offsets
+	done        func(isComplete bool)
 
 	found   []corruptRange
 	isOpen  bool // no valid batch has followed the last range yet
@@ -40,7 +41,7 @@ func (l *Log) inspect(g *segment, done func(isComplete bool)) {
 	}
 	x := &inspection{
 		log: l, seg: g, file: g.fileToInspect(), generation: l.generation,
-		size: l.writtenSize(g), end: min(l.endOf(g), l.fetchable),
+		size: l.writtenSize(g), end: min(l.endOf(g), l.fetchable), isCompacted: l.config.Compact,
 	}
 	x.file.Retain()
 	x.done = func(isComplete bool) {
@@ -58,7 +59,7 @@ func (l *Log) inspect(g *segment, done func(isComplete bool)) {
 func (x *inspection) hasEnded(err error) bool {
 	l := x.log
 	isCurrent := l.down() == nil && !l.deleted && !l.moving && l.generation == x.generation &&
-		!x.seg.removed
+		!x.seg.removed && x.isCompacted == l.config.Compact
 	if isCurrent && (err == nil || isCorruption(err)) {
 		return false
 	}
@@ -77,6 +78,7 @@ func (x *inspection) scan(pos, next, chunk int64) {
 		seen := placement{
 			pos: at, end: at + int64(len(b)), base: b.BaseOffset(), next: b.NextOffset(),
 			expected: expected, followsGap: x.log.followsOddGap(b, expected),
+			allowsGaps: x.log.allowsGap(b, expected), crc: b.CRC(),
 		}
 		x.latest, expected = [2]placement{x.latest[1], seen}, seen.next
 		if len(head) < 2 {

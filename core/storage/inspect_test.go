@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/lockstep/lockstep/core/record"
 )
@@ -73,11 +74,11 @@ func TestVerifiedReadReturnsNoFlippedOffsetNextToACorruptBatch(t *testing.T) {
 	})
 }
 
-// corruptCopy is a follower's log of seven batches at every tenth offset. The fourth is corrupt.
-func corruptCopy(t *testing.T, at func(offset int64) record.Batch) *rotting {
+// followerCopy is a follower's log of seven batches, whose offsets are a stride apart.
+func followerCopy(t *testing.T, stride int64, at func(offset int64) record.Batch) *rotting {
 	r := newRotting(t, 1, 0)
 	for i := range int64(7) {
-		r.good = append(r.good, at(10*i))
+		r.good = append(r.good, at(stride*i))
 	}
 	r.must("append", func(done func(error)) {
 		if _, err := r.l.AppendAsFollower(slices.Concat(r.good...), nil, done); err != nil {
@@ -85,28 +86,88 @@ func corruptCopy(t *testing.T, at func(offset int64) record.Batch) *rotting {
 		}
 	})
 	r.settle(r.l)
-	r.flip(3, recordByte, 1)
-	r.inspectAll()
 	return r
 }
 
-func TestExplainedGapsDoNotWidenACorruptRange(t *testing.T) {
-	compacted := corruptCopy(t, func(offset int64) record.Batch { return batch(offset, 0, 1, 30, 1) })
-	compacted.l.SetConfig(compactConfig())
-	compacted.wait()
-	legacy := corruptCopy(t, func(offset int64) record.Batch {
-		const size, version, gzip = 100, 1, 1
+func singleRecord(offset int64) record.Batch { return batch(offset, 0, 1, 30, 1+offset) }
+
+func messageOfVersion1(codec record.Codec) func(offset int64) record.Batch {
+	return func(offset int64) record.Batch {
+		const size, version = 100, 1
 		m, be := make([]byte, size), binary.BigEndian
 		be.PutUint64(m, uint64(offset))
 		be.PutUint32(m[8:], size-12)
-		m[16], m[17] = version, gzip
+		m[16], m[17], m[size-1] = version, byte(codec), byte(offset)
 		be.PutUint32(m[30:], size-34) // the value's length
 		be.PutUint32(m[12:], crc32.ChecksumIEEE(m[16:]))
 		return m
+	}
+}
+
+// expectRepair allows two attempts, because the first may only find a misplaced neighbour.
+func (r *rotting) expectRepair() {
+	r.t.Helper()
+	r.inspectAll()
+	err := r.repair(r.good)
+	if errors.Is(err, errAbandoned) {
+		r.wait()
+		err = r.repair(r.good)
+	}
+	if err != nil {
+		r.t.Fatalf("repair: %v", err)
+	}
+	r.expectContent(r.good)
+}
+
+func TestAFlippedOffsetInACompactedTopicIsRepaired(t *testing.T) {
+	withTwoFlips(t, []int{offsetByte, recordByte}, func(_ *testing.T, r *rotting) {
+		config := smallConfig()
+		config.Compact = true
+		r.l.SetConfig(config)
+		r.expectRepair()
 	})
-	for name, r := range map[string]*rotting{"compacted": compacted, "legacy": legacy} {
-		if got := r.l.CorruptRanges(); !slices.Equal(got, []OffsetRange{{21, 40}}) {
-			t.Errorf("%s: %v are corrupt, want 21 to 40", name, got)
+}
+
+func TestAFlippedOffsetAmongGapsOrOldFormatsIsRepaired(t *testing.T) {
+	for name, c := range map[string]struct {
+		stride int64
+		at     func(int64) record.Batch
+	}{
+		"compacted":    {3, singleRecord},
+		"compressed":   {3, messageOfVersion1(record.Gzip)},
+		"uncompressed": {1, messageOfVersion1(record.None)},
+	} {
+		for i := range 5 * 2 * 4 {
+			corrupt, side, bit := 1+i/8, i/4%2*2-1, uint(i%4)
+			t.Run(fmt.Sprint(name, corrupt, side, bit), func(t *testing.T) {
+				r := followerCopy(t, c.stride, c.at)
+				if name == "compacted" {
+					r.l.SetConfig(compactConfig())
+				}
+				r.flip(corrupt, recordByte, 1)
+				r.flip(corrupt+side, offsetByte, bit)
+				r.expectRepair()
+			})
 		}
+	}
+}
+
+func TestExplainedGapsDoNotWidenACorruptRange(t *testing.T) {
+	check := func(name string, r *rotting) {
+		r.flip(3, recordByte, 1)
+		r.inspectAll()
+		if got := r.l.CorruptRanges(); !slices.Equal(got, []OffsetRange{{21, 40}}) {
+			t.Fatalf("%s: %v are corrupt, want 21 to 40", name, got)
+		}
+		if err := r.repair(r.good); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		r.expectContent(r.good)
+	}
+	check("compressed", followerCopy(t, 10, messageOfVersion1(record.Gzip)))
+	for delay := time.Microsecond; delay < time.Second; delay += delay / 4 {
+		r := followerCopy(t, 10, singleRecord)
+		r.loop.AfterFunc(delay, func() { r.l.SetConfig(compactConfig()) })
+		check(fmt.Sprint("compacted after ", delay), r)
 	}
 }

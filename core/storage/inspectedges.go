@@ -1,9 +1,14 @@
 package storage
 
-import "github.com/lockstep/lockstep/core/record"
+import (
+	"slices"
+
+	"github.com/lockstep/lockstep/core/record"
+)
 
 // No CRC covers a batch's offset, and a corrupt neighbour cannot contradict it. So a batch between
-// a corrupt range and a gap joins the range, unless compaction explains the gap.
+// a corrupt range and a gap joins the range, unless compaction explains the gap. In that case the
+// repair compares the batch with another replica (repairedges.go).
 //
 // Counter-example without it: the batch with offsets 1 and 2 is corrupt, and a flipped bit raises
 // the batch before it from 0 to 2. The range begins at 3, so the repair drops two records.
@@ -14,18 +19,27 @@ type placement struct {
 	base, next int64 // its offsets
 	expected   int64 // the offset after its predecessor
 	followsGap bool  // that is odd
+	allowsGaps bool  // so only another replica can tell whether its offset is right
+	crc        uint32
 }
 
-// isOddGap reports whether the offsets [from, to) are missing without a sign of compaction. A
+// mayBeCompactedAt reports whether compaction would explain a gap that begins at an offset. A
 // follower copies its leader's gaps, so the log's own cleanings are not enough to tell.
-func (l *Log) isOddGap(from, to int64) bool {
-	return from < to && !l.config.Compact && from >= max(l.cleaned, l.onceCleaned)
+func (l *Log) mayBeCompactedAt(offset int64) bool {
+	return l.config.Compact || offset < max(l.cleaned, l.onceCleaned)
 }
 
-// followsOddGap reports whether a batch begins later than expected. A compressed message set of
-// version 0 or 1 always seems to, because its base is its last offset.
+// isOddGap reports whether the offsets [from, to) are missing without a sign of compaction.
+func (l *Log) isOddGap(from, to int64) bool { return from < to && !l.mayBeCompactedAt(from) }
+
+// allowsGap reports whether a batch may begin later than expected. A compressed message set of
+// version 0 or 1 seems to, because its base is its last offset.
+func (l *Log) allowsGap(b record.Batch, expected int64) bool {
+	return b.IsLegacy() && b.Codec() != record.None || l.mayBeCompactedAt(expected)
+}
+
 func (l *Log) followsOddGap(b record.Batch, expected int64) bool {
-	return !b.IsLegacy() && l.isOddGap(expected, b.BaseOffset())
+	return expected < b.BaseOffset() && !l.allowsGap(b, expected)
 }
 
 // narrowCorruptRanges follows the news that the topic is compacted. An inspection during the
@@ -36,14 +50,24 @@ func (l *Log) narrowCorruptRanges() {
 	}
 }
 
+func (x *inspection) isMisplaced(b placement) bool {
+	return b.allowsGaps && slices.Contains(x.seg.misplaced, b.crc)
+}
+
 // openRange begins a corrupt range where a scan has failed, or at a gap just before that.
 func (x *inspection) openRange(r scanResult) {
-	bad := corruptRange{r.next, x.end, r.pos, x.size, r.err}
+	bad := corruptRange{from: r.next, to: x.end, pos: r.pos, end: x.size, why: r.err}
 	for _, b := range x.latest {
 		followsRange := len(x.found) > 0 && b.pos <= x.found[len(x.found)-1].end
-		if b.end <= r.pos && !followsRange && b.followsGap {
+		if b.end > r.pos || followsRange {
+			continue
+		}
+		if b.followsGap || x.isMisplaced(b) {
 			bad.from, bad.pos = b.expected, b.pos
 			break
+		}
+		if b.allowsGaps {
+			bad.neighbours = append(bad.neighbours, neighbour{b.crc, b.base, b.expected, b.next})
 		}
 	}
 	x.found, x.isOpen = append(x.found, bad), true
@@ -54,10 +78,17 @@ func (x *inspection) openRange(r scanResult) {
 func (x *inspection) closeRange(head []placement, r scanResult) {
 	bad, first := &x.found[len(x.found)-1], head[0]
 	bad.to, bad.end, x.isOpen = first.base, first.pos, false
+	gapEnd, isOdd := first.next, false
 	switch {
-	case r.pos > first.end && head[1].followsGap:
-		bad.to, bad.end = head[1].base, first.end
-	case r.pos == first.end && r.err == nil && x.log.isOddGap(first.next, x.end):
-		bad.to, bad.end = x.end, first.end
+	case r.pos > first.end:
+		gapEnd, isOdd = head[1].base, head[1].followsGap
+	case r.pos == first.end && r.err == nil:
+		gapEnd, isOdd = x.end, x.log.isOddGap(first.next, x.end)
+	}
+	switch {
+	case isOdd || x.isMisplaced(first):
+		bad.to, bad.end = gapEnd, first.end
+	case first.allowsGaps:
+		bad.neighbours = append(bad.neighbours, neighbour{first.crc, first.base, bad.from, gapEnd})
 	}
 }

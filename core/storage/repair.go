@@ -103,7 +103,9 @@ func (r *repair) recheck() {
 func (r *repair) findCopies(done func(error)) {
 	sequence(len(r.ranges), func(i int, next func(error)) {
 		r.fetch(r.ranges[i].from, r.ranges[i].to, func(_ []byte, _ int64, err error) { next(err) })
-	}, done)
+	}, func(missing error) { // a misplaced neighbour can be the reason
+		r.checkNeighbours(func(err error) { done(cmp.Or(err, missing)) })
+	})
 }
 
 // closeSegment rolls the segment if it is the active one, and waits until its files are complete.
