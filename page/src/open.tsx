@@ -1,8 +1,7 @@
 // Opens a file: a report with the recording of a run that is too long for the page, or a schedule to play.
 
 import { signal } from "@preact/signals";
-import { unpack } from "./recording.ts";
-import { act, begin, now, playing, showRecording, showWrongCall, trouble } from "./state.ts";
+import { act, begin, now, playing, showPacked, showWrongCall, trouble } from "./state.ts";
 import { textOf } from "./textfile.ts";
 
 export const isOver = signal(false); // a file is held over the page
@@ -16,7 +15,7 @@ export async function openFile(file: File): Promise<void> {
   now.value = 0;
   playing.value = false;
   trouble.value = "";
-  if (packed) showRecording(await unpack(packed));
+  if (packed) await showPacked(packed);
   else if (/^cluster /m.test(text)) await act(text).then(showWrongCall);
   else if (text.includes("#s=")) await begin(text); // what a student hands in
   else trouble.value = `${file.name} is not a Lockstep report, a schedule or a link.`;

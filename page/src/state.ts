@@ -49,7 +49,9 @@ export function nameOf(host: number | string): string {
 
 /** Shows a recording that was made elsewhere. */
 export function showRecording(r: Recording): void {
+  if (busy.value) player.value?.stop();
   batch(() => {
+    busy.value = false;
     schedule.value = r.schedule;
     recording.value = r;
     apRecording.value = null;
@@ -192,6 +194,13 @@ export async function begin(link = location.hash): Promise<void> {
     trouble.value = "The link holds no valid schedule: it may have been cut short. The default cluster is shown instead.";
   }
   const inside = document.getElementById("recording")?.textContent;
-  if (inside) showRecording(await unpack(inside));
-  else await play(first);
+  await (inside ? showPacked(inside) : play(first));
+}
+
+/** Shows a packed recording. A change that the user makes while it unpacks stays in force. */
+export async function showPacked(packed: string): Promise<void> {
+  const before = schedule.value;
+  const r = await unpack(packed);
+  if (schedule.value === before) showRecording(r);
+  else recording.value ??= r;
 }

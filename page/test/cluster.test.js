@@ -24,12 +24,13 @@ test.afterEach(() => context?.close());
 const linkTo = (schedule) => `#s=${deflateRawSync(schedule).toString("base64url")}`;
 const linked = () => inflateRawSync(Buffer.from(tab.url().split("#s=")[1], "base64url")).toString();
 
-async function open(fragment = "") {
+async function open(fragment = "", prepare = () => {}) {
   await context?.close();
   context = await browser.newContext({ viewport: laptop, reducedMotion: "reduce" });
   context.setDefaultTimeout(120_000); // CI's machines may be busy
   tab = await context.newPage();
   tab.on("pageerror", (e) => { throw e; });
+  await tab.addInitScript(prepare);
   await tab.goto(page.href + fragment);
 }
 
@@ -179,6 +180,31 @@ test("older kinds of partitions are drawn as sides too", async () => {
   await moveTo(3);
   await tab.getByText("Clients outside the sides reach both.").waitFor();
   await isUsable();
+});
+
+test("a change during the page's start stays in force", async () => {
+  await open("", () => { // the first recording unpacks only after the change
+    const changed = new Promise((resolve) => { window.addEventListener("change", resolve); });
+    const { fetch } = window;
+    window.fetch = (...args) => changed.then(() => fetch(...args));
+  });
+  await choose("Brokers", 5);
+  await region("Broker 5").waitFor();
+  assert.equal(await tab.getByRole("combobox", { name: "Brokers" }).inputValue(), "5");
+});
+
+test("a report that opens during a run ends that run", async () => {
+  await open("", () => { window.Worker.prototype.postMessage = () => {}; }); // no run ends
+  await region("Broker 3").waitFor();
+  const report = await tab.locator("#recording").evaluate((e) => e.outerHTML);
+  const brokers = tab.getByRole("combobox", { name: "Brokers" });
+  const stop = tab.getByRole("button", { name: "Stop the run" });
+  await brokers.selectOption("5");
+  await stop.waitFor();
+  await tab.getByLabel("Open a report")
+    .setInputFiles({ name: "report.html", mimeType: "text/html", buffer: Buffer.from(report) });
+  await stop.waitFor({ state: "detached" });
+  assert.equal(await brokers.inputValue(), "3");
 });
 
 test("brokers, racks and the replication factor change, and a rack fails", async () => {
