@@ -21,8 +21,10 @@
 //     it checkpointed that batch's high watermark. It may then also take a gap for a flipped bit.
 //   - Recovery and verified reads can miss wrong offsets in two batches in a row.
 //   - In a compacted topic, and in a compressed batch of version 0 or 1, a wrong offset next to a
-//     corrupt batch counts as a gap until the repair finds that batch in another replica. If none
-//     has it unchanged, the repair can fail, or omit the records of that gap.
+//     corrupt batch counts as a gap until the repair finds that batch in another replica. The
+//     repair can fail, or omit the records of that gap, if no replica serves the batch unchanged,
+//     or if one has an equal batch at the wrong offset. If the only replica that answers has such
+//     a batch at a wrong offset within a gap, the repair adopts that offset.
 //   - In a topic that is no longer compacted, a gap can add up to three valid batches to a corrupt
 //     range.
 //   - A new epoch reaches leader-epoch-checkpoint seconds after its first batch. After a crash in

@@ -67,7 +67,8 @@ func (x *inspection) openRange(r scanResult) {
 			break
 		}
 		if b.allowsGaps {
-			bad.neighbours = append(bad.neighbours, neighbour{b.crc, b.base, b.expected, b.next})
+			n := neighbour{b.crc, b.base, b.expected, b.next, b.expected < b.base}
+			bad.neighbours = append(bad.neighbours, n)
 		}
 	}
 	x.found, x.isOpen = append(x.found, bad), true
@@ -89,6 +90,7 @@ func (x *inspection) closeRange(head []placement, r scanResult) {
 	case isOdd || x.isMisplaced(first):
 		bad.to, bad.end = gapEnd, first.end
 	case first.allowsGaps:
-		bad.neighbours = append(bad.neighbours, neighbour{first.crc, first.base, bad.from, gapEnd})
+		n := neighbour{first.crc, first.base, bad.from, gapEnd, first.next < gapEnd}
+		bad.neighbours = append(bad.neighbours, n)
 	}
 }

@@ -104,7 +104,7 @@ func (r *repair) findCopies(done func(error)) {
 	sequence(len(r.ranges), func(i int, next func(error)) {
 		r.fetch(r.ranges[i].from, r.ranges[i].to, func(_ []byte, _ int64, err error) { next(err) })
 	}, func(missing error) { // a misplaced neighbour can be the reason
-		r.checkNeighbours(func(err error) { done(cmp.Or(err, missing)) })
+		r.checkNeighbours(missing == nil, func(err error) { done(cmp.Or(err, missing)) })
 	})
 }
 

@@ -6,55 +6,96 @@ import (
 	"github.com/lockstep/lockstep/core/record"
 )
 
+// mostPostponements limits how often a segment's repair waits for a comparison. It cannot wait
+// forever: the other replica may be corrupt at that batch, and wait for this one.
+const mostPostponements = 3
+
 // neighbour is a batch next to a corrupt range, where compaction or an old format allows
 // gaps. It stays readable, because another replica may need it for its own repair.
 type neighbour struct {
 	crc      uint32
 	base     int64
 	from, to int64 // the offsets in which it belongs
+	hasGap   bool  // on its far side, so a wrong offset would make the range too short
+}
+
+// comparison is the search for a neighbour in the other replicas. It moves from up as it goes.
+type comparison struct {
+	neighbour
+	isInPlace, isElsewhere bool // in any replica
+}
+
+// Batches can be equal, so a match elsewhere counts only after a look at the batch's own offset.
+func (c *comparison) isMisplaced() bool { return !c.isInPlace && c.isElsewhere && c.from > c.base }
+
+func (c *comparison) isComplete() bool { return c.isInPlace || c.from >= c.to }
+
+func (c *comparison) search(batches []byte) {
+	for len(batches) > 0 {
+		b, rest, _ := record.Parse(batches)
+		if batches = rest; b.CRC() == c.crc {
+			c.isInPlace = c.isInPlace || b.BaseOffset() == c.base
+			c.isElsewhere = c.isElsewhere || b.BaseOffset() != c.base
+		}
+	}
 }
 
 // checkNeighbours abandons the repair if another replica has a neighbour at another offset. The
-// next inspection then adds that batch to the range.
-func (r *repair) checkNeighbours(done func(error)) {
-	var all []neighbour
+// next inspection then adds that batch to the range. A repair that has copies of its ranges is also
+// abandoned after an incomplete comparison.
+func (r *repair) checkNeighbours(hasCopies bool, done func(error)) {
+	var all []comparison
 	for _, bad := range r.ranges {
 		for _, n := range bad.neighbours {
 			n.to = max(n.to, bad.to)
-			all = append(all, n)
+			all = append(all, comparison{neighbour: n})
 		}
 	}
 	sequence(len(all), func(i int, next func(error)) {
-		r.locate(all[i], false, func(isMisplaced bool) {
-			if isMisplaced {
-				r.seg.misplaced = append(r.seg.misplaced, all[i].crc)
-			}
-			if slices.Contains(r.seg.misplaced, all[i].crc) {
-				r.log.suspectSegment(r.seg)
-				next(errAbandoned)
-				return
-			}
-			next(r.ended())
-		})
+		r.compare(&all[i], func() { next(r.judge(&all[i], hasCopies)) })
 	}, done)
 }
 
-// locate searches the other replicas for a neighbour, as far as they have its offsets. Batches can
-// be equal, so a match at the neighbour's own offset outweighs all others.
-func (r *repair) locate(n neighbour, isElsewhere bool, done func(isMisplaced bool)) {
-	r.fetch(n.from, n.to, func(batches []byte, reached int64, err error) {
-		for err == nil && len(batches) > 0 {
-			b, rest, _ := record.Parse(batches)
-			if b.CRC() == n.crc && b.BaseOffset() == n.base {
-				done(false)
-				return
-			}
-			batches, isElsewhere = rest, isElsewhere || b.CRC() == n.crc
+func (r *repair) judge(c *comparison, hasCopies bool) error {
+	if err := r.ended(); err != nil {
+		return err
+	}
+	g := r.seg
+	if c.isMisplaced() {
+		g.misplaced = append(g.misplaced, c.crc)
+	}
+	switch {
+	case slices.Contains(g.misplaced, c.crc):
+		r.log.suspectSegment(g)
+		return errAbandoned
+	case hasCopies && c.hasGap && !c.isComplete() && g.postponements < mostPostponements:
+		g.postponements++
+		return errAbandoned
+	}
+	return nil
+}
+
+// compare goes on until the comparison is complete, or no replica answers. It asks every replica,
+// because one of them may have compacted the batch away or have a wrong offset itself.
+func (r *repair) compare(c *comparison, done func()) {
+	l, from := r.log, c.from
+	if c.from = max(from, l.logStart); c.isComplete() || r.ended() != nil {
+		done()
+		return
+	}
+	var ends []int64
+	r.source(c.from, l.config.Compact && c.from < l.DecidedUpTo(), func(other RepairCopy) bool {
+		if batches, end := l.ownBatches(other, from, c.to); end > c.from {
+			c.search(batches)
+			ends = append(ends, end)
 		}
-		if n.from = reached; err != nil || n.from >= n.to {
-			done(isElsewhere)
+		return c.isInPlace
+	}, func(bool) {
+		if len(ends) == 0 {
+			done()
 			return
 		}
-		r.locate(n, isElsewhere, done)
+		c.from = slices.Min(ends)
+		r.compare(c, done)
 	})
 }

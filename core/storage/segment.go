@@ -38,8 +38,9 @@ type segment struct {
 	writes, syncedWrites uint64 // to its file: how many have ended, and up to which they are durable
 	named                bool   // the directory has its name durably
 
-	corrupt   []corruptRange // in order
-	misplaced []uint32       // the CRCs of batches that another replica has at other offsets
+	corrupt       []corruptRange // in order
+	misplaced     []uint32       // the CRCs of batches that another replica has at other offsets
+	postponements int            // see mostPostponements
 
 	isTimeGuessed bool // maxTimestamp may be too late: a truncation could not read all batches
 	failedScrub   bool // see fileToInspect

@@ -1,0 +1,94 @@
+package storage
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/lockstep/lockstep/core/record"
+)
+
+// compactedCopy has seven batches at the given offsets. Those at the offsets in equal are alike.
+func compactedCopy(t *testing.T, offsets [7]int64, equal ...int64) *rotting {
+	r := followerCopy(t, 1, func(i int64) record.Batch {
+		if slices.Contains(equal, offsets[i]) {
+			return batch(offsets[i], 0, 1, 30, 999)
+		}
+		return singleRecord(offsets[i])
+	})
+	r.l.SetConfig(compactConfig())
+	return r
+}
+
+// withRaisedNeighbour has its first batch at offset 4 instead of 0, and a corrupt second batch.
+func withRaisedNeighbour(t *testing.T) *rotting {
+	r := compactedCopy(t, [7]int64{0, 1, 2, 3, 4, 5, 6})
+	r.flip(0, offsetByte, 2)
+	r.flip(1, recordByte, 1)
+	return r
+}
+
+func (r *rotting) expectRepairFrom(source RepairSource) {
+	r.t.Helper()
+	r.inspectAll()
+	var err error
+	for range mostPostponements + 2 {
+		err = r.await("repair", func(done func(error)) {
+			r.l.Repair(source, func(_ int, err error) { done(err) })
+		})
+		r.wait()
+	}
+	if err != nil {
+		r.t.Fatalf("repair: %v", err)
+	}
+	r.expectContent(r.good)
+}
+
+func (r *rotting) twoSources(first, second []record.Batch) RepairSource {
+	return func(offset int64, committed bool, accept func(RepairCopy) bool, done func(bool)) {
+		r.source(first)(offset, committed, accept, func(isAccepted bool) {
+			if isAccepted {
+				done(true)
+				return
+			}
+			r.source(second)(offset, committed, accept, done)
+		})
+	}
+}
+
+func TestAFailedFetchDoesNotHideAMisplacedNeighbour(t *testing.T) {
+	for failing := 1; failing < 8; failing++ {
+		t.Run(fmt.Sprint(failing), func(t *testing.T) {
+			r, fetches := withRaisedNeighbour(t), 0
+			r.expectRepairFrom(func(at int64, _ bool, ok func(RepairCopy) bool, done func(bool)) {
+				batches := r.good
+				if fetches++; fetches == failing {
+					batches = nil
+				}
+				r.source(batches)(at, false, ok, done)
+			})
+		})
+	}
+}
+
+func TestTheSecondReplicaShowsAMisplacedNeighbour(t *testing.T) {
+	r := withRaisedNeighbour(t)
+	all := r.good
+	r.good = all[1:] // the first replica has compacted that batch away
+	r.expectRepairFrom(r.twoSources(r.good, all))
+}
+
+func TestTheSecondReplicaConfirmsANeighbour(t *testing.T) {
+	r := compactedCopy(t, [7]int64{0, 1, 2, 3, 4, 8, 9})
+	r.flip(3, recordByte, 1)
+	wrong := slices.Clone(r.good)
+	wrong[4] = slices.Clone(wrong[4])
+	wrong[4][offsetByte] ^= 1
+	r.expectRepairFrom(r.twoSources(wrong, r.good))
+}
+
+func TestARepairEndsIfNoReplicaServesAnEqualNeighbour(t *testing.T) {
+	r := compactedCopy(t, [7]int64{0, 1, 2, 3, 4, 8, 9}, 3, 4)
+	r.flip(3, recordByte, 1)
+	r.expectRepairFrom(r.source(r.good[:4]))
+}
