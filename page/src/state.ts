@@ -79,9 +79,13 @@ async function simulate(text: string): Promise<{ main: Recording; ap: Recording 
   return ap && main && { main, ap };
 }
 
+/** Counts the requests for a schedule or a recording, so that the latest one wins. */
+let requests = 0;
+
 /** Runs a schedule and shows its result at the current moment. */
 export async function play(given: string): Promise<void> {
   const text = normalized(given);
+  requests++;
   schedule.value = text;
   busy.value = true;
   trouble.value = "";
@@ -107,6 +111,7 @@ export async function play(given: string): Promise<void> {
 
 /** Puts a schedule into the address without running it. The last run stays on the screen. */
 export async function propose(text: string): Promise<void> {
+  requests++;
   player.value?.stop();
   batch(() => {
     schedule.value = text;
@@ -199,8 +204,8 @@ export async function begin(link = location.hash): Promise<void> {
 
 /** Shows a packed recording. A change that the user makes while it unpacks stays in force. */
 export async function showPacked(packed: string): Promise<void> {
-  const before = schedule.value;
+  const request = ++requests;
   const r = await unpack(packed);
-  if (schedule.value === before) showRecording(r);
+  if (request === requests) showRecording(r);
   else recording.value ??= r;
 }
