@@ -21,10 +21,11 @@
 //     it checkpointed that batch's high watermark. It may then also take a gap for a flipped bit.
 //   - Recovery and verified reads can miss wrong offsets in two batches in a row.
 //   - In a compacted topic, and in a compressed batch of version 0 or 1, a wrong offset next to a
-//     corrupt batch counts as a gap until the repair finds that batch in another replica. The
-//     repair can fail, or omit the records of that gap, if no replica serves the batch unchanged,
-//     or if one has an equal batch at the wrong offset. If the only replica that answers has such
+//     corrupt batch counts as a gap until the repair compares it with the other replicas. The
+//     repair omits the records of that gap if no replica serves one of them in four attempts, or if
+//     a replica has an equal batch at the wrong offset. If the only replica that answers has such
 //     a batch at a wrong offset within a gap, the repair adopts that offset.
+//   - A repair can miss a wrong offset in a batch that lies between two corrupt batches.
 //   - In a topic that is no longer compacted, a gap can add up to three valid batches to a corrupt
 //     range.
 //   - A new epoch reaches leader-epoch-checkpoint seconds after its first batch. After a crash in

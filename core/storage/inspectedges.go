@@ -67,7 +67,7 @@ func (x *inspection) openRange(r scanResult) {
 			break
 		}
 		if b.allowsGaps {
-			n := neighbour{b.crc, b.base, b.expected, b.next, b.expected < b.base}
+			n := neighbour{b.crc, b.base, b.expected, b.next, OffsetRange{b.expected, b.base}}
 			bad.neighbours = append(bad.neighbours, n)
 		}
 	}
@@ -90,7 +90,7 @@ func (x *inspection) closeRange(head []placement, r scanResult) {
 	case isOdd || x.isMisplaced(first):
 		bad.to, bad.end = gapEnd, first.end
 	case first.allowsGaps:
-		n := neighbour{first.crc, first.base, bad.from, gapEnd, first.next < gapEnd}
+		n := neighbour{first.crc, first.base, bad.from, gapEnd, OffsetRange{first.next, gapEnd}}
 		bad.neighbours = append(bad.neighbours, n)
 	}
 }

@@ -15,24 +15,30 @@ const mostPostponements = 3
 type neighbour struct {
 	crc      uint32
 	base     int64
-	from, to int64 // the offsets in which it belongs
-	hasGap   bool  // on its far side, so a wrong offset would make the range too short
+	from, to int64       // the offsets in which it belongs
+	gap      OffsetRange // on its far side: the range is too short by this if the offset is wrong
 }
 
 // comparison is the search for a neighbour in the other replicas. It moves from up as it goes.
 type comparison struct {
 	neighbour
-	isInPlace, isElsewhere bool // in any replica
+	isInPlace, isElsewhere, isGapFilled bool // in any replica
 }
 
-// Batches can be equal, so a match elsewhere counts only after a look at the batch's own offset.
-func (c *comparison) isMisplaced() bool { return !c.isInPlace && c.isElsewhere && c.from > c.base }
+// isMisplaced prefers a range that is too long to one that omits records. Batches can be equal, so
+// a match outside the gap counts only after a look at the batch's own offset.
+func (c *comparison) isMisplaced() bool {
+	return !c.isInPlace && (c.isGapFilled || c.isElsewhere && c.from > c.base)
+}
 
 func (c *comparison) isComplete() bool { return c.isInPlace || c.from >= c.to }
 
 func (c *comparison) search(batches []byte) {
 	for len(batches) > 0 {
 		b, rest, _ := record.Parse(batches)
+		if max(b.BaseOffset(), c.gap.From) < min(b.NextOffset(), c.gap.To) {
+			c.isGapFilled = true
+		}
 		if batches = rest; b.CRC() == c.crc {
 			c.isInPlace = c.isInPlace || b.BaseOffset() == c.base
 			c.isElsewhere = c.isElsewhere || b.BaseOffset() != c.base
@@ -40,7 +46,7 @@ func (c *comparison) search(batches []byte) {
 	}
 }
 
-// checkNeighbours abandons the repair if another replica has a neighbour at another offset. The
+// checkNeighbours abandons the repair if the other replicas contradict a neighbour's offset. The
 // next inspection then adds that batch to the range. A repair that has copies of its ranges is also
 // abandoned after an incomplete comparison.
 func (r *repair) checkNeighbours(hasCopies bool, done func(error)) {
@@ -60,7 +66,7 @@ func (r *repair) judge(c *comparison, hasCopies bool) error {
 	if err := r.ended(); err != nil {
 		return err
 	}
-	g := r.seg
+	g, hasGap := r.seg, c.gap.From < c.gap.To
 	if c.isMisplaced() {
 		g.misplaced = append(g.misplaced, c.crc)
 	}
@@ -68,7 +74,7 @@ func (r *repair) judge(c *comparison, hasCopies bool) error {
 	case slices.Contains(g.misplaced, c.crc):
 		r.log.suspectSegment(g)
 		return errAbandoned
-	case hasCopies && c.hasGap && !c.isComplete() && g.postponements < mostPostponements:
+	case hasCopies && hasGap && !c.isComplete() && g.postponements < mostPostponements:
 		g.postponements++
 		return errAbandoned
 	}

@@ -71,11 +71,21 @@ func TestAFailedFetchDoesNotHideAMisplacedNeighbour(t *testing.T) {
 	}
 }
 
-func TestTheSecondReplicaShowsAMisplacedNeighbour(t *testing.T) {
+func TestRecordsInTheGapShowAMisplacedNeighbour(t *testing.T) {
 	r := withRaisedNeighbour(t)
-	all := r.good
-	r.good = all[1:] // the first replica has compacted that batch away
-	r.expectRepairFrom(r.twoSources(r.good, all))
+	r.good = r.good[1:] // the other replica has compacted that batch away
+	r.expectRepairFrom(r.source(r.good))
+}
+
+func TestAPartOfTheGapShowsAMisplacedNeighbour(t *testing.T) {
+	r := withRaisedNeighbour(t)
+	r.expectRepairFrom(func(at int64, _ bool, ok func(RepairCopy) bool, done func(bool)) {
+		batches := r.good
+		if at <= 3 { // the other replica is corrupt at 3
+			batches = batches[:3]
+		}
+		r.source(batches)(at, false, ok, done)
+	})
 }
 
 func TestTheSecondReplicaConfirmsANeighbour(t *testing.T) {

@@ -39,7 +39,7 @@ type segment struct {
 	named                bool   // the directory has its name durably
 
 	corrupt       []corruptRange // in order
-	misplaced     []uint32       // the CRCs of batches that another replica has at other offsets
+	misplaced     []uint32       // the CRCs of batches whose offsets other replicas contradict
 	postponements int            // see mostPostponements
 
 	isTimeGuessed bool // maxTimestamp may be too late: a truncation could not read all batches
