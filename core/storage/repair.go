@@ -32,6 +32,8 @@ type repair struct {
 	source RepairSource
 	seg    *segment
 	ranges []corruptRange
+
+	omitted []OffsetRange // the parts of the ranges that were below the log start
 }
 
 // Repair repairs each segment that has corrupt ranges, as far as it can. done gets the number of
@@ -140,8 +142,15 @@ func (r *repair) rewrite(done func(error)) {
 			done(err)
 			return
 		}
-		r.made.aborted.entries = slices.Clone(r.seg.aborted.entries)
+		r.made.aborted.entries = slices.DeleteFunc(slices.Clone(r.seg.aborted.entries), r.omits)
 		r.copyValid(pos, r.seg.size, offset, done)
+	})
+}
+
+// omits reports whether the new segment lacks a transaction's marker because it was deleted.
+func (r *repair) omits(t AbortedTxn) bool {
+	return slices.ContainsFunc(r.omitted, func(o OffsetRange) bool {
+		return o.From <= t.LastOffset && t.LastOffset < o.To
 	})
 }
 
@@ -185,6 +194,7 @@ func (r *repair) copyFetched(rest corruptRange, done func(error)) {
 		done(nil)
 		return
 	}
+	deleted := OffsetRange{rest.from, min(r.log.logStart, rest.to)}
 	r.fetch(rest.from, rest.to, func(batches []byte, reached int64, err error) {
 		switch {
 		case errors.Is(err, ErrNoGoodCopy):
@@ -192,6 +202,9 @@ func (r *repair) copyFetched(rest corruptRange, done func(error)) {
 		case err != nil:
 			done(err)
 		default:
+			if deleted.From < deleted.To {
+				r.omitted = append(r.omitted, deleted)
+			}
 			rest.from, rest.pos = reached, rest.pos+int64(len(batches))
 			steps(done,
 				func(next func(error)) { r.append(batches, next) },
