@@ -115,7 +115,10 @@ func (c *Chaos) corrupt(
 	if log == nil {
 		return false
 	}
-	all := slices.DeleteFunc(storedBatches(n, p.Key(), p.TopicID), func(b storedBatch) bool {
+	stored := slices.DeleteFunc(storedBatches(n, p.Key(), p.TopicID), func(b storedBatch) bool {
+		return b.NextOffset() <= log.LogStartOffset()
+	})
+	all := slices.DeleteFunc(slices.Clone(stored), func(b storedBatch) bool {
 		return b.NextOffset() > log.HighWatermark() || b.BaseOffset() < log.LogStartOffset()
 	})
 	if len(all) < 2 {
@@ -131,7 +134,7 @@ func (c *Chaos) corrupt(
 		outlastsRestart: mayLoseDisk && how != schedule.CorruptSector, began: c.world.Now(),
 	}
 	if how == schedule.CorruptSector {
-		x.widenToSector(all, b.name, b.pos+at)
+		x.widenToSector(stored, b.name, b.pos+at) // it may have uncommitted batches too
 	}
 	if !c.hasGoodCopy(x) || slices.ContainsFunc(c.corruptions, x.overlaps) {
 		return false
