@@ -260,17 +260,24 @@ func (w *formatter) writeQuorum(done func(error)) {
 // it follows from the list of voters where one is configured; a node that is all by itself draws one.
 func newMetaProperties(random *rand.Rand, cfg *config.Config) storage.MetaProperties {
 	m := storage.MetaProperties{Version: 1, NodeID: cfg.NodeID}
-	id := [16]byte{}
-	binary.BigEndian.PutUint64(id[:8], random.Uint64())
-	binary.BigEndian.PutUint64(id[8:], random.Uint64())
+	id := drawID(random)
 	if cfg.IsSet("controller.quorum.voters") {
 		id = hashVoters(cfg.Voters)
 	}
 	m.ClusterID = base64.RawURLEncoding.EncodeToString(asUUID(id))
-	binary.BigEndian.PutUint64(m.DirectoryID[:8], random.Uint64())
-	binary.BigEndian.PutUint64(m.DirectoryID[8:], random.Uint64())
-	copy(m.DirectoryID[:], asUUID(m.DirectoryID))
+	copy(m.DirectoryID[:], asUUID(drawID(random)))
 	return m
+}
+
+// drawID draws an id whose text does not begin with a dash, which Kafka's tools take for a flag.
+func drawID(random *rand.Rand) (id [16]byte) {
+	for {
+		binary.BigEndian.PutUint64(id[:8], random.Uint64())
+		binary.BigEndian.PutUint64(id[8:], random.Uint64())
+		if base64.RawURLEncoding.EncodeToString(id[:])[0] != '-' {
+			return id
+		}
+	}
 }
 
 func hashVoters(voters []config.Voter) (id [16]byte) {

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"encoding/base64"
 	"testing"
 
 	"github.com/lockstep/lockstep/core/config"
@@ -25,5 +26,19 @@ func TestNodesWithTheSameVotersAgreeOnTheClusterID(t *testing.T) {
 	}
 	if formatted(t, 1) == formatted(t, 2) {
 		t.Error("two nodes that know nothing of each other have one cluster id")
+	}
+}
+
+func TestDrawnIDsDoNotLookLikeFlags(t *testing.T) {
+	cfg, _, err := config.Parse(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed := range uint64(1000) {
+		m := newMetaProperties(virtual.Rand(seed, "format"), cfg)
+		directory := base64.RawURLEncoding.EncodeToString(m.DirectoryID[:])
+		if m.ClusterID[0] == '-' || directory[0] == '-' {
+			t.Fatalf("seed %d draws cluster %s and directory %s", seed, m.ClusterID, directory)
+		}
 	}
 }
