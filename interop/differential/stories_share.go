@@ -360,6 +360,12 @@ func shareStates(t *talk) {
 		maps.Copy(p, change)
 		t.ask(label, 85, of(p))
 	}
+	for range 500 { // Kafka's share coordinator learns of a topic later than the topic's leader
+		if !hasCode(told(t.until(87, of(M{"LeaderEpoch": 1})), nil), map[string]bool{"3": true}) {
+			break
+		}
+		pause()
+	}
 	read("nothing yet")
 	written("nothing yet, written", nil)
 	t.ask("nothing yet, deleted", 86, of(M{}))
