@@ -45,17 +45,23 @@ func TestFranzGoPassesItsOwnTests(t *testing.T) {
 		if err := runKgo(t.Context(), e, "5000", chaos); err != nil {
 			t.Error(err)
 		}
-	})
+	}, manyDeliveries...)
+}
+
+// manyDeliveries keeps share groups from archiving records. TestShareGroupETL waits for every
+// record, and on a busy machine its dying connections use up the default of five deliveries.
+var manyDeliveries = []string{
+	"group.share.delivery.count.limit=100", "group.share.max.delivery.count.limit=100",
 }
 
 // onClusters runs f beside itself on a cluster of one node and on one of three: clients mostly wait.
-func onClusters(t *testing.T, f func(t *testing.T, c *cluster, work string)) {
+func onClusters(t *testing.T, f func(t *testing.T, c *cluster, work string), settings ...string) {
 	binary := needLockstepd(t)
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			t.Parallel()
 			work := t.TempDir()
-			c, err := startCluster(context.Background(), binary, work, nodes)
+			c, err := startCluster(context.Background(), binary, work, nodes, settings...)
 			if err != nil {
 				t.Fatal(err)
 			}
