@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from confluent_kafka import KafkaError, Producer
+from confluent_kafka import KafkaError, KafkaException, Producer
 
 from lockstep import Cluster, Error, Requests
 
@@ -30,7 +30,10 @@ class Writer:
         return self.results.pop()
 
     def write(self, topic: str = "orders") -> int:
-        self.send(topic)
+        try:
+            self.send(topic)
+        except KafkaException as refused:  # the topic's metadata has brought the error first
+            return int(refused.args[0].code())
         return self.result()
 
 
