@@ -118,6 +118,7 @@ func staticConsumers(t *talk) {
 
 func consumersByRegex(t *talk) {
 	topic, group := t.topic("re", 1), t.name("g")
+	time.Sleep(assignmentInterval) // Kafka's coordinator learns of the topic later than its leader
 	a := &native{talk: t, group: group, id: "a", more: M{"SubscribedTopicNames": L{}, "SubscribedTopicRegex": t.prefix + "re.*"}}
 	a.say("a joins", topic, nil, nil)
 	time.Sleep(assignmentInterval)
