@@ -22,7 +22,7 @@
 //   - Recovery and verified reads can miss wrong offsets in two batches in a row.
 //   - In a compacted topic, and in a compressed batch of version 0 or 1, a wrong offset next to a
 //     corrupt batch counts as a gap until the repair compares it with the other replicas. The
-//     repair omits the records of that gap if no replica serves one of them in four attempts, or if
+//     repair omits the records of that gap if no replica serves any during the comparison, or if
 //     a replica has an equal batch at the wrong offset. If the only replica that answers has such
 //     a batch at a wrong offset within a gap, the repair adopts that offset.
 //   - A repair can miss a wrong offset in a batch that lies between two corrupt batches.

@@ -19,14 +19,14 @@ type neighbour struct {
 	gap      OffsetRange // on its far side: the range is too short by this if the offset is wrong
 }
 
-// comparison is the search for a neighbour in the other replicas. It moves from up as it goes.
+// comparison is the search for a neighbour in the other replicas. Each fetch raises from.
 type comparison struct {
 	neighbour
 	isInPlace, isElsewhere, isGapFilled bool // in any replica
 }
 
-// isMisplaced prefers a range that is too long to one that omits records. Batches can be equal, so
-// a match outside the gap counts only after a look at the batch's own offset.
+// isMisplaced errs towards a longer range, because a short range loses records. Batches can be
+// equal, so a match outside the gap counts only after a look at the batch's own offset.
 func (c *comparison) isMisplaced() bool {
 	return !c.isInPlace && (c.isGapFilled || c.isElsewhere && c.from > c.base)
 }
