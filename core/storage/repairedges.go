@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/record"
@@ -25,10 +26,13 @@ type comparison struct {
 	isInPlace, isElsewhere, isGapFilled bool // in any replica
 }
 
-// isMisplaced errs towards a longer range, because a short range loses records. Batches can be
-// equal, so a match outside the gap counts only after a look at the batch's own offset.
+// isMisplaced needs both signs until a replica has served the batch's own offset. A replica that
+// is less compacted fills a gap too, and batches can be equal.
 func (c *comparison) isMisplaced() bool {
-	return !c.isInPlace && (c.isGapFilled || c.isElsewhere && c.from > c.base)
+	if c.from <= c.base {
+		return !c.isInPlace && c.isGapFilled && c.isElsewhere
+	}
+	return !c.isInPlace && (c.isGapFilled || c.isElsewhere)
 }
 
 func (c *comparison) isComplete() bool { return c.isInPlace || c.from >= c.to }
@@ -74,6 +78,10 @@ func (r *repair) judge(c *comparison, hasCopies bool) error {
 	case slices.Contains(g.misplaced, c.crc):
 		r.log.suspectSegment(g)
 		return errAbandoned
+	case c.isGapFilled && !c.isInPlace:
+		// The short range could lose the gap's records. A longer one would hide the batch from a
+		// replica that needs it for its own repair, so this repair waits for that replica.
+		return fmt.Errorf("%w of offset %d, next to the corrupt range", ErrNoGoodCopy, c.base)
 	case hasCopies && hasGap && !c.isComplete() && g.postponements < mostPostponements:
 		g.postponements++
 		return errAbandoned
@@ -97,11 +105,15 @@ func (r *repair) compare(c *comparison, done func()) {
 		}
 		return c.isInPlace
 	}, func(bool) {
-		if len(ends) == 0 {
+		switch {
+		case len(ends) > 0:
+			c.from = slices.Min(ends)
+		case c.isGapFilled && c.from < c.base: // the batch's own offset decides
+			c.from = c.base
+		default:
 			done()
 			return
 		}
-		c.from = slices.Min(ends)
 		r.compare(c, done)
 	})
 }

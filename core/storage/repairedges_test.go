@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -28,17 +29,21 @@ func withRaisedNeighbour(t *testing.T) *rotting {
 	return r
 }
 
-func (r *rotting) expectRepairFrom(source RepairSource) {
-	r.t.Helper()
+// repairFrom makes enough attempts to outlast all postponements, and returns the last result.
+func (r *rotting) repairFrom(source RepairSource) (err error) {
 	r.inspectAll()
-	var err error
 	for range mostPostponements + 2 {
 		err = r.await("repair", func(done func(error)) {
 			r.l.Repair(source, func(_ int, err error) { done(err) })
 		})
 		r.wait()
 	}
-	if err != nil {
+	return err
+}
+
+func (r *rotting) expectRepairFrom(source RepairSource) {
+	r.t.Helper()
+	if err := r.repairFrom(source); err != nil {
 		r.t.Fatalf("repair: %v", err)
 	}
 	r.expectContent(r.good)
@@ -78,14 +83,68 @@ func TestRecordsInTheGapShowAMisplacedNeighbour(t *testing.T) {
 }
 
 func TestAPartOfTheGapShowsAMisplacedNeighbour(t *testing.T) {
-	r := withRaisedNeighbour(t)
-	r.expectRepairFrom(func(at int64, _ bool, ok func(RepairCopy) bool, done func(bool)) {
-		batches := r.good
-		if at <= 3 { // the other replica is corrupt at 3
-			batches = batches[:3]
+	for _, other := range []struct{ first, corrupt int64 }{{0, 3}, {0, 4}, {1, 3}} {
+		t.Run(fmt.Sprint(other), func(t *testing.T) {
+			r := withRaisedNeighbour(t)
+			r.good = r.good[other.first:]
+			r.expectRepairFrom(r.sourceExcept(r.good, OffsetRange{other.corrupt, other.corrupt + 1}))
+		})
+	}
+}
+
+// sourceExcept is a replica whose reads stop at its corrupt ranges.
+func (r *rotting) sourceExcept(batches []record.Batch, corrupt ...OffsetRange) RepairSource {
+	return func(at int64, _ bool, accept func(RepairCopy) bool, done func(bool)) {
+		readable := slices.Clone(batches)
+		for _, bad := range corrupt {
+			readable = slices.DeleteFunc(readable, func(b record.Batch) bool {
+				return at < bad.To && b.NextOffset() > bad.From
+			})
 		}
-		r.source(batches)(at, false, ok, done)
+		r.source(readable)(at, false, accept, done)
+	}
+}
+
+func TestARepairWaitsIfItCouldOmitTheRecordsOfAGap(t *testing.T) {
+	r := withRaisedNeighbour(t)
+	r.good = r.good[1:]
+	err := r.repairFrom(r.sourceExcept(r.good, OffsetRange{4, 5}))
+	if !errors.Is(err, ErrNoGoodCopy) {
+		t.Fatalf("repair: %v", err)
+	}
+	r.expectRepairFrom(r.source(r.good))
+}
+
+func TestReplicasThatAreCompactedDifferentlyRepairEachOther(t *testing.T) {
+	for i := range 8 {
+		inSparse, inDense := 2+i/4, 1+i%4
+		t.Run(fmt.Sprint(inSparse, inDense), func(t *testing.T) {
+			sparse := compactedCopy(t, [7]int64{0, 4, 5, 6, 7, 8, 9})
+			dense := compactedCopy(t, [7]int64{0, 1, 2, 3, 4, 5, 6})
+			sparse.flip(inSparse, recordByte, 1)
+			dense.flip(inDense, recordByte, 1)
+			dense.inspectAll()
+			err := sparse.repairFrom(sparse.sourceExcept(dense.good, dense.l.CorruptRanges()...))
+			t.Log("first repair:", err)
+			if inDense < 4 { // the other replica has compacted that batch away
+				dense.good = slices.Delete(dense.good, inDense, inDense+1)
+			}
+			dense.expectRepairFrom(dense.sourceExcept(sparse.good, sparse.l.CorruptRanges()...))
+			sparse.expectRepairFrom(sparse.source(dense.good))
+		})
+	}
+}
+
+func TestTheSecondReplicaShowsAMisplacedNeighbour(t *testing.T) {
+	r := withRaisedNeighbour(t)
+	r.inspectAll()
+	err := r.await("repair", func(done func(error)) { // the first replica has the gap too
+		r.l.Repair(r.twoSources(r.good[5:], r.good), func(_ int, err error) { done(err) })
 	})
+	if !errors.Is(err, errAbandoned) {
+		t.Fatalf("repair: %v", err)
+	}
+	r.expectRepairFrom(r.source(r.good))
 }
 
 func TestTheSecondReplicaConfirmsANeighbour(t *testing.T) {
