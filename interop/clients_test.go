@@ -55,9 +55,10 @@ var manyDeliveries = []string{
 }
 
 // onClusters runs f beside itself on a cluster of one node and on one of three: clients mostly wait.
-func onClusters(t *testing.T, f func(t *testing.T, c *cluster, work string), settings ...string) {
+// Only the three nodes get the settings.
+func onClusters(t *testing.T, f func(t *testing.T, c *cluster, work string), ofThree ...string) {
 	binary := needLockstepd(t)
-	for _, nodes := range []int{1, 3} {
+	for nodes, settings := range map[int][]string{1: nil, 3: ofThree} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			t.Parallel()
 			work := t.TempDir()
