@@ -25,9 +25,9 @@
 //     repair omits the records of that gap if no replica serves any during the comparison, or if
 //     a replica has an equal batch at the wrong offset. If the only replica that answers has such
 //     a batch at a wrong offset within a gap, the repair adopts that offset.
-//   - A repair waits if a replica has records in such a gap and none serves the batch's offset. If
-//     that replica also has an equal batch, or has compacted the batch away, a valid batch joins
-//     the corrupt range. Two corrupt replicas can then block each other's repair.
+//   - If a replica has records in such a gap and none confirms the batch's offset, the batch joins
+//     the corrupt range although it may be valid. Two replicas then block each other's repair if
+//     the other one needs that range. Serving the batch instead could spread a wrong offset.
 //   - A repair can miss a wrong offset in a batch that lies between two corrupt batches.
 //   - In a topic that is no longer compacted, a gap can add up to three valid batches to a corrupt
 //     range.

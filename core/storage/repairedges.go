@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/record"
@@ -12,7 +11,7 @@ import (
 const mostPostponements = 3
 
 // neighbour is a batch next to a corrupt range, where compaction or an old format allows
-// gaps. It stays readable, because another replica may need it for its own repair.
+// gaps. It stays readable unless it seems misplaced: another replica may need it for its repair.
 type neighbour struct {
 	crc      uint32
 	base     int64
@@ -26,13 +25,10 @@ type comparison struct {
 	isInPlace, isElsewhere, isGapFilled bool // in any replica
 }
 
-// isMisplaced needs both signs until a replica has served the batch's own offset. A replica that
-// is less compacted fills a gap too, and batches can be equal.
+// isMisplaced errs towards a longer range, because a short range loses records. Batches can be
+// equal, so a match outside the gap counts only after a look at the batch's own offset.
 func (c *comparison) isMisplaced() bool {
-	if c.from <= c.base {
-		return !c.isInPlace && c.isGapFilled && c.isElsewhere
-	}
-	return !c.isInPlace && (c.isGapFilled || c.isElsewhere)
+	return !c.isInPlace && (c.isGapFilled || c.isElsewhere && c.from > c.base)
 }
 
 func (c *comparison) isComplete() bool { return c.isInPlace || c.from >= c.to }
@@ -78,10 +74,6 @@ func (r *repair) judge(c *comparison, hasCopies bool) error {
 	case slices.Contains(g.misplaced, c.crc):
 		r.log.suspectSegment(g)
 		return errAbandoned
-	case c.isGapFilled && !c.isInPlace:
-		// The short range could lose the gap's records. A longer one would hide the batch from a
-		// replica that needs it for its own repair, so this repair waits for that replica.
-		return fmt.Errorf("%w of offset %d, next to the corrupt range", ErrNoGoodCopy, c.base)
 	case hasCopies && hasGap && !c.isComplete() && g.postponements < mostPostponements:
 		g.postponements++
 		return errAbandoned
@@ -108,7 +100,7 @@ func (r *repair) compare(c *comparison, done func()) {
 		switch {
 		case len(ends) > 0:
 			c.from = slices.Min(ends)
-		case c.isGapFilled && c.from < c.base: // the batch's own offset decides
+		case c.isGapFilled && c.from < c.base: // a replica that is less compacted fills a gap too
 			c.from = c.base
 		default:
 			done()

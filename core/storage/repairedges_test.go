@@ -29,21 +29,17 @@ func withRaisedNeighbour(t *testing.T) *rotting {
 	return r
 }
 
-// repairFrom makes enough attempts to outlast all postponements, and returns the last result.
-func (r *rotting) repairFrom(source RepairSource) (err error) {
+func (r *rotting) expectRepairFrom(source RepairSource) {
+	r.t.Helper()
 	r.inspectAll()
+	var err error
 	for range mostPostponements + 2 {
 		err = r.await("repair", func(done func(error)) {
 			r.l.Repair(source, func(_ int, err error) { done(err) })
 		})
 		r.wait()
 	}
-	return err
-}
-
-func (r *rotting) expectRepairFrom(source RepairSource) {
-	r.t.Helper()
-	if err := r.repairFrom(source); err != nil {
+	if err != nil {
 		r.t.Fatalf("repair: %v", err)
 	}
 	r.expectContent(r.good)
@@ -83,7 +79,7 @@ func TestRecordsInTheGapShowAMisplacedNeighbour(t *testing.T) {
 }
 
 func TestAPartOfTheGapShowsAMisplacedNeighbour(t *testing.T) {
-	for _, other := range []struct{ first, corrupt int64 }{{0, 3}, {0, 4}, {1, 3}} {
+	for _, other := range []struct{ first, corrupt int64 }{{0, 3}, {0, 4}, {1, 3}, {1, 4}} {
 		t.Run(fmt.Sprint(other), func(t *testing.T) {
 			r := withRaisedNeighbour(t)
 			r.good = r.good[other.first:]
@@ -105,32 +101,18 @@ func (r *rotting) sourceExcept(batches []record.Batch, corrupt ...OffsetRange) R
 	}
 }
 
-func TestARepairWaitsIfItCouldOmitTheRecordsOfAGap(t *testing.T) {
-	r := withRaisedNeighbour(t)
-	r.good = r.good[1:]
-	err := r.repairFrom(r.sourceExcept(r.good, OffsetRange{4, 5}))
-	if !errors.Is(err, ErrNoGoodCopy) {
-		t.Fatalf("repair: %v", err)
-	}
-	r.expectRepairFrom(r.source(r.good))
-}
-
 func TestReplicasThatAreCompactedDifferentlyRepairEachOther(t *testing.T) {
-	for i := range 8 {
-		inSparse, inDense := 2+i/4, 1+i%4
+	for i := range 6 {
+		inSparse, inDense := 2+i/3, 1+i%3
 		t.Run(fmt.Sprint(inSparse, inDense), func(t *testing.T) {
 			sparse := compactedCopy(t, [7]int64{0, 4, 5, 6, 7, 8, 9})
 			dense := compactedCopy(t, [7]int64{0, 1, 2, 3, 4, 5, 6})
 			sparse.flip(inSparse, recordByte, 1)
 			dense.flip(inDense, recordByte, 1)
 			dense.inspectAll()
-			err := sparse.repairFrom(sparse.sourceExcept(dense.good, dense.l.CorruptRanges()...))
-			t.Log("first repair:", err)
-			if inDense < 4 { // the other replica has compacted that batch away
-				dense.good = slices.Delete(dense.good, inDense, inDense+1)
-			}
-			dense.expectRepairFrom(dense.sourceExcept(sparse.good, sparse.l.CorruptRanges()...))
-			sparse.expectRepairFrom(sparse.source(dense.good))
+			sparse.expectRepairFrom(sparse.sourceExcept(dense.good, dense.l.CorruptRanges()...))
+			dense.good = slices.Delete(dense.good, inDense, inDense+1) // sparse has compacted it
+			dense.expectRepairFrom(dense.source(sparse.good))
 		})
 	}
 }
