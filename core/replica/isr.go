@@ -59,7 +59,7 @@ func (f *follower) reset(now scheduler.Instant, inISR bool) {
 // unfenced, but cannot fetch. Writes with acks=all would wait for B, though the ISR is healthy.
 func (f *follower) setInMaximalISR(isMember bool) {
 	if f.inMaximalISR && !isMember {
-		f.lastCaughtUp = never
+		f.lastCaughtUp, f.lastFetch = never, never // fetched would restore one from the other
 	}
 	f.inMaximalISR = isMember
 }

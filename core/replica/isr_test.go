@@ -139,3 +139,17 @@ func TestHighWatermarkWaitsForAReplicaThatIsAboutToJoin(t *testing.T) {
 		t.Errorf("high watermark %d is held back by a replica that fell behind", hw)
 	}
 }
+
+func TestAFollowerThatLeftTheISRMustCatchUpAgain(t *testing.T) {
+	f := newFollower(2)
+	f.setInMaximalISR(true)
+	f.fetched(at(time.Second), 5, 0, 5)
+	f.setInMaximalISR(false)
+	now := at(lag / 2)
+	if f.fetched(now, 5, 0, 16); f.isCaughtUp(16, now, lag) {
+		t.Error("a fetch at the old end counts as caught up")
+	}
+	if f.fetched(now, 16, 0, 17); !f.isCaughtUp(17, now, lag) {
+		t.Error("a fetch at the end of the previous fetch does not count as caught up")
+	}
+}
