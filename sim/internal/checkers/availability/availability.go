@@ -75,6 +75,9 @@ type Checker struct {
 
 	// overloaded is the last look at which a member of an ISR fell behind though it appended.
 	overloaded scheduler.Instant
+	// backlogs has the last look at which a follower was still writing what it had fetched by the
+	// look before. Its fetcher waits for that, also with the partitions that are up to date.
+	backlogs map[fetcherOf]scheduler.Instant
 	// applied is the last look at which all bounds applied and the cluster was calm.
 	applied scheduler.Instant
 
@@ -114,7 +117,9 @@ type waiting struct {
 func New(s Setting) *Checker {
 	a := &Checker{
 		Setting: s, waits: map[wait]*waiting{}, logEnds: map[event.Partition]logEnd{},
-		paces: map[replicaOf]pace{}, remoteReads: map[int32]remoteReads{},
+		paces:        map[replicaOf]pace{},
+		backlogs:     map[fetcherOf]scheduler.Instant{},
+		remoteReads:  map[int32]remoteReads{},
 		transactions: newTransactions(),
 		commitWaits:  map[event.Partition]commitWait{},
 		earlyFences:  map[int32]*earlyFences{}, metadataFailed: map[int32]metadataOutages{},

@@ -18,6 +18,9 @@ type replicaOf struct {
 	broker    int32
 }
 
+// fetcherOf names the fetcher that copies all of a leader's partitions to a follower.
+type fetcherOf struct{ follower, leader int32 }
+
 // pace is how a replica follows its leader from look to look.
 type pace struct {
 	seen        scheduler.Instant
@@ -28,6 +31,8 @@ type pace struct {
 	// keptUp is since when the replica had, at each look, all that the leader had accepted at the
 	// look before.
 	keptUp scheduler.Instant
+	// fetched is up to where the replica had accepted records at the last look.
+	fetched int64
 }
 
 // observePaces looks at the healthy replicas of a partition, also outside an ISR that flaps. A
@@ -45,6 +50,9 @@ func (a *Checker) observePaces(p *metadata.Partition, leader *replica.Partition)
 		}
 		key, end := replicaOf{p.Key(), id}, r.Log().LogEndOffset()
 		x, isInSync := a.paces[key], slices.Contains(p.ISR, id)
+		if x.seen == a.last && id != p.Leader && x.end < end && end < x.fetched {
+			a.backlogs[fetcherOf{id, p.Leader}] = a.now
+		}
 		switch {
 		case x.seen != a.last || x.leaderEpoch != p.LeaderEpoch:
 			x.keptUp = a.now.Add(a.bounds.replication()) // it may have to find the leader first
@@ -56,7 +64,7 @@ func (a *Checker) observePaces(p *metadata.Partition, leader *replica.Partition)
 		case isInSync && id != p.Leader && accepted > x.accepted && a.hasKeptUp(x, a.now):
 			a.Ledger.Compare(judge.A8) // the leader has not dropped it since the last look
 		}
-		a.paces[key] = pace{a.now, p.LeaderEpoch, end, accepted, x.keptUp}
+		a.paces[key] = pace{a.now, p.LeaderEpoch, end, accepted, x.keptUp, r.Log().NextOffset()}
 	}
 }
 
@@ -84,7 +92,10 @@ func (a *Checker) onISRProposed(node int32, e *event.Event, now scheduler.Instan
 		if a.stretch.observe(now); !a.hasKeptUp(x, now) { // a fault has begun since the last look
 			return
 		}
-		if !a.Ledger.Waives(judge.A8, judge.TimeoutTight, a.bounds.mayMissFetch()) {
+		backlog := a.backlogs[fetcherOf{id, node}]
+		isBusy := backlog > 0 && now.Sub(backlog) <= a.bounds.node.ReplicaLagTimeMax
+		if !a.Ledger.Waives(judge.A8, judge.TimeoutTight, a.bounds.mayMissFetch()) &&
+			!a.Ledger.Waives(judge.A8, judge.HeavyLoad, isBusy) {
 			a.fail(a.Ledger.Compare(judge.A8), "leader %d drops broker %d from the ISR of %s, "+
 				"though that follower has kept up with the leader's log for %s",
 				node, id, e.Partition, a.bounds.node.ReplicaLagTimeMax)
