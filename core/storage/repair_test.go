@@ -83,9 +83,11 @@ func (r *rotting) source(batches []record.Batch) RepairSource {
 	}
 }
 
-func (r *rotting) repair(from []record.Batch) error {
+func (r *rotting) repair(from []record.Batch) error { return r.repairFrom(r.source(from)) }
+
+func (r *rotting) repairFrom(source RepairSource) error {
 	return r.await("repair", func(done func(error)) {
-		r.l.Repair(r.source(from), func(_ int, err error) { done(err) })
+		r.l.Repair(source, func(_ int, err error) { done(err) })
 	})
 }
 

@@ -34,9 +34,7 @@ func (r *rotting) expectRepairFrom(source RepairSource) {
 	r.inspectAll()
 	var err error
 	for range mostPostponements + 2 {
-		err = r.await("repair", func(done func(error)) {
-			r.l.Repair(source, func(_ int, err error) { done(err) })
-		})
+		err = r.repairFrom(source)
 		r.wait()
 	}
 	if err != nil {
@@ -120,9 +118,7 @@ func TestReplicasThatAreCompactedDifferentlyRepairEachOther(t *testing.T) {
 func TestTheSecondReplicaShowsAMisplacedNeighbour(t *testing.T) {
 	r := withRaisedNeighbour(t)
 	r.inspectAll()
-	err := r.await("repair", func(done func(error)) { // the first replica has the gap too
-		r.l.Repair(r.twoSources(r.good[5:], r.good), func(_ int, err error) { done(err) })
-	})
+	err := r.repairFrom(r.twoSources(r.good[5:], r.good)) // the first replica has the gap too
 	if !errors.Is(err, errAbandoned) {
 		t.Fatalf("repair: %v", err)
 	}
