@@ -344,6 +344,8 @@ func (x *testConn) serveFetch(conn network.Conn, r *wire.Request, req *kmsg.Fetc
 	if req.SessionEpoch == 0 {
 		s, id = &testSession{told: map[int32][2]int64{}}, int32(len(n.sessions)+1)
 		n.sessions[id] = s
+	} else if req.SessionEpoch == -1 {
+		s = &testSession{epoch: -1, told: map[int32][2]int64{}} // for this request only
 	}
 	if s == nil || s.epoch != req.SessionEpoch {
 		resp := &wire.FetchResponse{ErrorCode: kerr.FetchSessionIDNotFound.Code}

@@ -104,8 +104,8 @@ func (p *Partition) handsOverCutOff() bool {
 // isCutOff reports whether no follower reaches the leader, the ISR is about to fall below
 // min.insync.replicas, and the followers are enough to commit without the leader.
 //
-// A follower that is merely slow keeps fetching. A silent one counts as lost also if the partition
-// is idle, so that all partitions move at once.
+// A follower that is merely slow keeps fetching; see keepalive.go. A silent one counts as lost also
+// if the partition is idle, so that all partitions move at once.
 func (p *Partition) isCutOff() bool {
 	l, lag := p.lead, p.m.cfg.ReplicaLagTimeMax
 	now, leo := p.m.loop.Now(), p.log.LogEndOffset()

@@ -39,6 +39,7 @@ type fetcher struct {
 	backing   bool // off, after a request failed as a whole
 	stopped   bool
 	stall     stall
+	keepAlive keepAlive
 
 	isThrottled bool // at the last request
 
@@ -166,9 +167,11 @@ func (f *fetcher) send() {
 	}
 	if f.members == 0 { // nothing to fetch; touch will tell
 		f.session.restart()
+		f.planKeepAlive()
 		return
 	}
 	f.inFlight = true
+	f.postponeKeepAlive()
 	f.lane.Send(f.addr, &f.req, f.beginWait(), f.onAnswer)
 }
 
@@ -309,6 +312,7 @@ func (f *fetcher) onResponse(r *wire.Response, err error) {
 	body := r.Body.(*kmsg.FetchResponse)
 	if f.session.onResponse(body.ErrorCode, body.SessionID) {
 		f.deliver(body, r.Frame())
+		f.planKeepAlive()
 		if f.m.env.Buggify.Fires(buggify.FollowerBackoff) {
 			f.onFailure()
 		}
