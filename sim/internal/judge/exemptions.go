@@ -250,8 +250,10 @@ var exemptions = [numWaivers]WaiverRow{
 	HeavyLoad: {
 		Name: "heavy-load", Promise: "P9", Checkers: []ID{A5, A6, A7, A8, A9, A10, A13},
 		Text: "a member of an ISR appends records and still falls 250 ms behind: clients have " +
-			"no bound, and the ISR may shrink",
-		Scope: "while the replica is behind; for A8 to A10 until the cluster is calm again",
+			"no bound, and the ISR may shrink. Or a follower writes one Fetch response for " +
+			"250 ms, and fetches nothing meanwhile: that leader may drop it from any ISR",
+		Scope: "while the replica is behind; for A8 to A10 until the cluster is calm again; " +
+			"during a long write, and at most a second after it",
 	},
 	TransactionMayHang: {
 		Name: "transaction-may-hang", Promise: "P9", Checkers: []ID{A7},

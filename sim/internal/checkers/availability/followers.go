@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
@@ -20,6 +21,9 @@ type replicaOf struct {
 
 // fetcherOf names the fetcher that copies all of a leader's partitions to a follower.
 type fetcherOf struct{ follower, leader int32 }
+
+// afterBacklog is the time that a follower gets to fetch, from the last look that saw its backlog.
+const afterBacklog = time.Second
 
 // pace is how a replica follows its leader from look to look.
 type pace struct {
@@ -93,7 +97,8 @@ func (a *Checker) onISRProposed(node int32, e *event.Event, now scheduler.Instan
 			return
 		}
 		backlog := a.backlogs[fetcherOf{id, node}]
-		isBusy := backlog > 0 && now.Sub(backlog) <= a.bounds.node.ReplicaLagTimeMax
+		isBusy := backlog > 0 &&
+			now.Sub(backlog) <= min(afterBacklog, a.bounds.node.ReplicaLagTimeMax)
 		if !a.Ledger.Waives(judge.A8, judge.TimeoutTight, a.bounds.mayMissFetch()) &&
 			!a.Ledger.Waives(judge.A8, judge.HeavyLoad, isBusy) {
 			a.fail(a.Ledger.Compare(judge.A8), "leader %d drops broker %d from the ISR of %s, "+
