@@ -56,6 +56,7 @@ public final class Refunds {
             writes.add(producer.send(new ProducerRecord<>("refunds", item.key(), item.value())));
         }
         if (WAITS) {
+            producer.flush();
             for (var write : writes) {
                 write.get();
             }
@@ -81,7 +82,7 @@ public final class Refunds {
 
     private static Producer<String, String> newProducer() {
         var config = new HashMap<>(CONNECTION);
-        config.put("linger.ms", 50);
+        config.put("linger.ms", 500);
         return new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
     }
 }
