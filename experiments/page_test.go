@@ -94,7 +94,8 @@ Elections follow the rule of Apache Kafka. '--election-rule most-complete' selec
 ## All experiments
 
 Each experiment names a [mutant](campaigns.md#the-mutant-suite), a planted bug. With that bug in the core, the
-experiment must exit with 1. 'make experiments' checks that.
+experiment must exit with 1. 'make experiments' checks that. It builds the core once for each mutant,
+which takes a minute or two on two cores, and shows its progress on a terminal.
 `
 
 func page() string {
