@@ -28,6 +28,8 @@ type modelled struct {
 	sent   partitionSet // what it said in the last one
 	all    bool         // it is to say all: it has missed an answer, or is new
 	idle   bool         // it is in no group
+
+	isUnanswered bool // its last heartbeat has not succeeded
 }
 
 func newNatives(t *rapid.T, tb testing.TB) *natives {
@@ -71,7 +73,7 @@ func (m *natives) send(c *modelled) {
 	if !all && c.sent.equal(c.has) {
 		req.Topics = nil // as before
 	}
-	c.sent = c.has
+	c.sent, c.isUnanswered = c.has, true
 	c.flying = m.w.heartbeatOf(req)
 }
 
@@ -89,7 +91,7 @@ func (m *natives) exchange(c *modelled) {
 func (m *natives) talk(*rapid.T) {
 	c := m.any()
 	m.exchange(c)
-	if c.flying == nil && rapid.Bool().Draw(m.T, "act") {
+	if !c.isUnanswered && rapid.Bool().Draw(m.T, "act") {
 		c.native.take()
 	}
 }
@@ -101,7 +103,7 @@ func (m *natives) listen(c *modelled) {
 	resp := c.flying.answer
 	c.flying = nil
 	err := c.hear(resp)
-	c.all = err != nil
+	c.all, c.isUnanswered = err != nil, err != nil
 	switch err {
 	case nil, kerr.FencedMemberEpoch, kerr.NotCoordinator, kerr.CoordinatorNotAvailable, kerr.UnreleasedInstanceID, kerr.GroupMaxSizeReached, kerr.GroupIDNotFound:
 	case kerr.UnknownMemberID, kerr.FencedInstanceID:
@@ -128,8 +130,9 @@ func (m *natives) revoke(*rapid.T) {
 }
 
 // take is a client that has said that it has revoked what it must, and reads what it is to have.
+// It waits for a response, because a coordinator takes a partition that is not reported as revoked.
 func (m *natives) take(*rapid.T) {
-	if c := m.any(); c.flying == nil {
+	if c := m.any(); !c.isUnanswered {
 		c.native.take()
 	}
 }

@@ -33,8 +33,12 @@ func (b *streamsBeat) answer(c *streamsGroup) *kmsg.StreamsGroupHeartbeatRespons
 //
 // Counter-example if only too few tasks counted: a member is told to give up a task, and the answer
 // is lost. It runs the task until it is fenced for that, while another member waits for it.
+//
+// A member that reports its tasks with an old epoch may have missed a response too. If that took
+// away a task which it had not started yet, it would start the task and commit in the new epoch.
 func (b *streamsBeat) hasMissed() bool {
-	return b.owned != nil && !b.owned.SameTasks(b.is.assigned.tasks())
+	return b.owned != nil &&
+		(b.req.MemberEpoch != b.is.epoch || !b.owned.SameTasks(b.is.assigned.tasks()))
 }
 
 // status is what is wrong with the group, as far as the member can know of it.

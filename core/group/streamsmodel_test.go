@@ -31,6 +31,8 @@ type modelledThread struct {
 	flying *call[StreamsAnswer]
 	sent   *streams.Tasks // nil: it is to say what it has
 	idle   bool           // it is in no group
+
+	isUnanswered bool // its last heartbeat has not succeeded
 }
 
 func newApplication(t *rapid.T, tb testing.TB) *application {
@@ -80,6 +82,7 @@ func (m *application) send(c *modelledThread) {
 	} else {
 		req.RebalanceTimeoutMillis = 300_000 // as Kafka's default: longer than finish waits
 	}
+	c.isUnanswered = true
 	c.flying = &call[StreamsAnswer]{w: m.w, what: "heartbeat of " + c.id}
 	m.w.machine.streamsHeartbeat(req, Client{"client", "/host"}, c.flying.take)
 }
@@ -92,7 +95,7 @@ func (m *application) listen(c *modelledThread) {
 	c.flying = nil
 	switch err := kerr.ErrorForCode(resp.ErrorCode); err {
 	case nil:
-		c.epoch = resp.MemberEpoch
+		c.epoch, c.isUnanswered = resp.MemberEpoch, false
 		if resp.ActiveTasks != nil {
 			c.told = streams.TasksOf(resp.ActiveTasks, resp.StandbyTasks, resp.WarmupTasks)
 		}
@@ -125,8 +128,10 @@ func (m *application) talk(*rapid.T) {
 	}
 }
 
+// obey starts no task after a heartbeat without a response. That heartbeat has reported the task
+// as not owned, which a coordinator cannot tell from a revocation.
 func (m *application) obey(c *modelledThread) {
-	if c.flying == nil {
+	if c.flying == nil && (!c.isUnanswered || c.has.Contains(&c.told)) {
 		c.has = c.told
 	}
 }
@@ -299,4 +304,61 @@ func TestStreamsGroupKeepsItsPromisesWhateverItsMembersDo(t *testing.T) {
 		})
 		m.finish()
 	})
+}
+
+// exchange is a heartbeat and its response, on which the thread does not act yet.
+func (m *application) exchange(c *modelledThread) {
+	m.w.pass(time.Second)
+	m.send(c)
+	m.w.pass(0)
+	m.listen(c)
+}
+
+func TestSlowThreadHearsThatItHasLostTasksItNeverStarted(t *testing.T) {
+	for _, reportsTasks := range []bool{true, false} { // in the heartbeat without a response
+		m := newApplication(nil, t)
+		slow := m.threads[0]
+		m.exchange(slow)
+		if !reportsTasks {
+			m.exchange(slow)
+		}
+		if slow.told.IsEmpty() {
+			t.Fatal("the only thread has got no task")
+		}
+		m.alterTopic(nil) // no task can run
+		m.w.pass(time.Second)
+		m.send(slow)
+		slow.sent = nil
+		if m.exchange(slow); !slow.told.IsEmpty() {
+			t.Errorf("reports tasks: %t; the thread will start %v", reportsTasks, slow.told)
+		}
+	}
+}
+
+// A real client may do what obey leaves out. The task then runs twice, but only its owner commits.
+func TestThreadThatStartsAReleasedTaskIsFenced(t *testing.T) {
+	m := newApplication(nil, t)
+	late, owner := m.threads[4], m.threads[0]
+	m.exchange(late) // it gets all tasks, and starts none yet
+	m.exchange(owner)
+	m.send(late) // the response is lost
+	m.w.pass(0)
+	m.exchange(owner)
+	late.has, owner.has = late.told, owner.told
+	if !late.has.Intersects(&owner.has) {
+		t.Fatalf("no task runs twice:\n%s", m.w.streamsState())
+	}
+
+	for _, c := range []*modelledThread{late, owner} {
+		req, before := commitRequest(c.id, c.epoch, 5), len(m.w.log)
+		req.Topics[0].Topic, req.Topics[0].TopicID = "lines", topicID("lines", 1)
+		req.Topics[0].Partitions[0].Partition = owner.has[streams.Active].Sorted()[0].Partition
+		m.w.machine.commitOffsets(req, func(*kmsg.OffsetCommitResponse, error) {})
+		if isWritten := len(m.w.log) > before; isWritten != (c == owner) {
+			t.Errorf("the commit of %s is written: %t", c.id, isWritten)
+		}
+	}
+	if err := late.beat(); err != kerr.FencedMemberEpoch {
+		t.Errorf("the late thread's next heartbeat gets %v", err)
+	}
 }
