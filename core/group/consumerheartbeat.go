@@ -183,7 +183,7 @@ func (b *consumerBeat) answer() *kmsg.ConsumerGroupHeartbeatResponse {
 	return resp
 }
 
-// hasMissed reports whether the member says that it has other partitions than it was told to have.
+// hasMissed reports whether the member has an old epoch, or other partitions than it was assigned.
 //
 // Counter-example without it, in Kafka, too: a member joins, hears nothing, and joins again by another connection. Its first request comes after
 // the second one, and gets the answer with the partitions. The member never hears of them, and nobody reads them.
@@ -191,7 +191,7 @@ func (b *consumerBeat) answer() *kmsg.ConsumerGroupHeartbeatResponse {
 // Counter-example if only too few partitions counted: that request's answer says what the member must give up. It keeps that until it is
 // fenced, while another member waits for it.
 func (b *consumerBeat) hasMissed() bool {
-	return b.owned != nil && !b.owned.samePartitions(b.is.assigned)
+	return b.isBehind || b.owned != nil && !b.owned.samePartitions(b.is.assigned)
 }
 
 func tellAssignment(assigned partitionSet) *kmsg.ConsumerGroupHeartbeatResponseAssignment {

@@ -29,7 +29,7 @@ type modelled struct {
 	all    bool         // it is to say all: it has missed an answer, or is new
 	idle   bool         // it is in no group
 
-	isUnanswered bool // its last heartbeat has not succeeded
+	isUnanswered bool // no heartbeat has succeeded after its last report of partitions
 }
 
 func newNatives(t *rapid.T, tb testing.TB) *natives {
@@ -73,7 +73,7 @@ func (m *natives) send(c *modelled) {
 	if !all && c.sent.equal(c.has) {
 		req.Topics = nil // as before
 	}
-	c.sent, c.isUnanswered = c.has, true
+	c.sent, c.isUnanswered = c.has, c.isUnanswered || req.Topics != nil
 	c.flying = m.w.heartbeatOf(req)
 }
 
@@ -91,7 +91,7 @@ func (m *natives) exchange(c *modelled) {
 func (m *natives) talk(*rapid.T) {
 	c := m.any()
 	m.exchange(c)
-	if !c.isUnanswered && rapid.Bool().Draw(m.T, "act") {
+	if c.flying == nil && !c.isUnanswered && rapid.Bool().Draw(m.T, "act") {
 		c.native.take()
 	}
 }
@@ -103,7 +103,7 @@ func (m *natives) listen(c *modelled) {
 	resp := c.flying.answer
 	c.flying = nil
 	err := c.hear(resp)
-	c.all, c.isUnanswered = err != nil, err != nil
+	c.all, c.isUnanswered = err != nil, c.isUnanswered && err != nil
 	switch err {
 	case nil, kerr.FencedMemberEpoch, kerr.NotCoordinator, kerr.CoordinatorNotAvailable, kerr.UnreleasedInstanceID, kerr.GroupMaxSizeReached, kerr.GroupIDNotFound:
 	case kerr.UnknownMemberID, kerr.FencedInstanceID:
@@ -132,7 +132,7 @@ func (m *natives) revoke(*rapid.T) {
 // take is a client that has said that it has revoked what it must, and reads what it is to have.
 // It waits for a response, because a coordinator takes a partition that is not reported as revoked.
 func (m *natives) take(*rapid.T) {
-	if c := m.any(); !c.isUnanswered {
+	if c := m.any(); c.flying == nil && !c.isUnanswered {
 		c.native.take()
 	}
 }

@@ -184,12 +184,13 @@ func (b *shareBeat) isUnsubscribed(p topicPartition) bool {
 	return !found
 }
 
-// answer has the assignment if it has changed, or if the member has sent its subscription.
+// answer has the assignment if it has changed, or if the member has sent its subscription or has
+// missed a response.
 func (b *shareBeat) answer(resp *kmsg.ShareGroupHeartbeatResponse) {
 	resp.MemberEpoch = b.is.epoch
 	resp.HeartbeatIntervalMillis = int32(b.group.timing().Heartbeat.Milliseconds())
 	asks := b.memberEpoch == 0 || b.req.SubscribedTopicNames != nil
-	if !asks && b.is.assigned.samePartitions(b.was.assigned) {
+	if !asks && !b.isBehind && b.is.assigned.samePartitions(b.was.assigned) {
 		return
 	}
 	a := kmsg.NewShareGroupHeartbeatResponseAssignment()

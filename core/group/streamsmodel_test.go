@@ -32,7 +32,7 @@ type modelledThread struct {
 	sent   *streams.Tasks // nil: it is to say what it has
 	idle   bool           // it is in no group
 
-	isUnanswered bool // its last heartbeat has not succeeded
+	isUnanswered bool // no heartbeat has succeeded after its last report of tasks
 }
 
 func newApplication(t *rapid.T, tb testing.TB) *application {
@@ -82,7 +82,7 @@ func (m *application) send(c *modelledThread) {
 	} else {
 		req.RebalanceTimeoutMillis = 300_000 // as Kafka's default: longer than finish waits
 	}
-	c.isUnanswered = true
+	c.isUnanswered = c.isUnanswered || req.ActiveTasks != nil
 	c.flying = &call[StreamsAnswer]{w: m.w, what: "heartbeat of " + c.id}
 	m.w.machine.streamsHeartbeat(req, Client{"client", "/host"}, c.flying.take)
 }
@@ -128,12 +128,21 @@ func (m *application) talk(*rapid.T) {
 	}
 }
 
-// obey starts no task after a heartbeat without a response. That heartbeat has reported the task
-// as not owned, which a coordinator cannot tell from a revocation.
+// obey starts no task after a report without a response. That report has left the task
+// out, which a coordinator cannot tell from a revocation.
 func (m *application) obey(c *modelledThread) {
-	if c.flying == nil && (!c.isUnanswered || c.has.Contains(&c.told)) {
-		c.has = c.told
+	if c.flying != nil {
+		return
 	}
+	next := streams.NoTasks()
+	for role, tasks := range c.told {
+		for task, epoch := range tasks { // order: a set
+			if !c.isUnanswered || c.has[role].Has(task) {
+				next[role][task] = epoch
+			}
+		}
+	}
+	c.has = next
 }
 
 // lose has the answer to a heartbeat never come.
@@ -329,13 +338,13 @@ func TestSlowThreadHearsThatItHasLostTasksItNeverStarted(t *testing.T) {
 		m.w.pass(time.Second)
 		m.send(slow)
 		slow.sent = nil
-		if m.exchange(slow); !slow.told.IsEmpty() {
+		if m.exchange(slow); slow.epoch == 0 || !slow.told.IsEmpty() {
 			t.Errorf("reports tasks: %t; the thread will start %v", reportsTasks, slow.told)
 		}
 	}
 }
 
-// A real client may do what obey leaves out. The task then runs twice, but only its owner commits.
+// A real client may do what obey leaves out. The task then runs twice, but the old epoch is fenced.
 func TestThreadThatStartsAReleasedTaskIsFenced(t *testing.T) {
 	m := newApplication(nil, t)
 	late, owner := m.threads[4], m.threads[0]
