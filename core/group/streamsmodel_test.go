@@ -114,15 +114,20 @@ func (m *application) listen(c *modelledThread) {
 	}
 }
 
-// talk is a heartbeat and its answer, after which the thread does as it was told, or is slow.
-func (m *application) talk(*rapid.T) {
-	c := m.any()
+// exchange is a heartbeat and its response, on which the thread does not act yet.
+func (m *application) exchange(c *modelledThread) {
 	m.w.pass(time.Second)
 	if c.flying == nil {
 		m.send(c)
 		m.w.pass(0)
 	}
 	m.listen(c)
+}
+
+// talk is a heartbeat and its answer, after which the thread does as it was told, or is slow.
+func (m *application) talk(*rapid.T) {
+	c := m.any()
+	m.exchange(c)
 	if rapid.IntRange(0, 3).Draw(m.T, "act") > 0 {
 		m.obey(c)
 	}
@@ -175,6 +180,16 @@ func (m *application) crashed(c *modelledThread) {
 
 func (m *application) crash(*rapid.T) { m.crashed(m.any()) }
 
+// commit sends a thread's offset for a task, and reports whether the coordinator writes it.
+func (m *application) commit(c *modelledThread, task streams.Task) bool {
+	req := commitRequest(c.id, c.epoch, 5)
+	req.Topics[0].Topic, req.Topics[0].TopicID = "lines", topicID("lines", 1)
+	req.Topics[0].Partitions[0].Partition = task.Partition
+	before := len(m.w.log)
+	m.w.machine.commitOffsets(req, func(*kmsg.OffsetCommitResponse, error) {})
+	return len(m.w.log) > before
+}
+
 // commitOffset commits for a task that a thread may believe to be its own. Another's must not get
 // through.
 func (m *application) commitOffset(*rapid.T) {
@@ -183,12 +198,7 @@ func (m *application) commitOffset(*rapid.T) {
 		return
 	}
 	task := rapid.SampledFrom(c.has[streams.Active].Sorted()).Draw(m.T, "task")
-	req := commitRequest(c.id, c.epoch, 5)
-	req.Topics[0].Topic, req.Topics[0].TopicID = "lines", topicID("lines", 1)
-	req.Topics[0].Partitions[0].Partition = task.Partition
-	before := len(m.w.log)
-	m.w.machine.commitOffsets(req, func(*kmsg.OffsetCommitResponse, error) {})
-	if len(m.w.log) == before {
+	if !m.commit(c, task) {
 		return
 	}
 	for id, mb := range m.w.machine.streams("g").members { // order: any fails
@@ -315,14 +325,6 @@ func TestStreamsGroupKeepsItsPromisesWhateverItsMembersDo(t *testing.T) {
 	})
 }
 
-// exchange is a heartbeat and its response, on which the thread does not act yet.
-func (m *application) exchange(c *modelledThread) {
-	m.w.pass(time.Second)
-	m.send(c)
-	m.w.pass(0)
-	m.listen(c)
-}
-
 func TestSlowThreadHearsThatItHasLostTasksItNeverStarted(t *testing.T) {
 	for _, reportsTasks := range []bool{true, false} { // in the heartbeat without a response
 		m := newApplication(nil, t)
@@ -337,7 +339,7 @@ func TestSlowThreadHearsThatItHasLostTasksItNeverStarted(t *testing.T) {
 		m.alterTopic(nil) // no task can run
 		m.w.pass(time.Second)
 		m.send(slow)
-		slow.sent = nil
+		slow.flying, slow.sent = nil, nil
 		if m.exchange(slow); slow.epoch == 0 || !slow.told.IsEmpty() {
 			t.Errorf("reports tasks: %t; the thread will start %v", reportsTasks, slow.told)
 		}
@@ -359,11 +361,8 @@ func TestThreadThatStartsAReleasedTaskIsFenced(t *testing.T) {
 	}
 
 	for _, c := range []*modelledThread{late, owner} {
-		req, before := commitRequest(c.id, c.epoch, 5), len(m.w.log)
-		req.Topics[0].Topic, req.Topics[0].TopicID = "lines", topicID("lines", 1)
-		req.Topics[0].Partitions[0].Partition = owner.has[streams.Active].Sorted()[0].Partition
-		m.w.machine.commitOffsets(req, func(*kmsg.OffsetCommitResponse, error) {})
-		if isWritten := len(m.w.log) > before; isWritten != (c == owner) {
+		task := owner.has[streams.Active].Sorted()[0]
+		if isWritten := m.commit(c, task); isWritten != (c == owner) {
 			t.Errorf("the commit of %s is written: %t", c.id, isWritten)
 		}
 	}
