@@ -95,7 +95,7 @@ Elections follow the rule of Apache Kafka. '--election-rule most-complete' selec
 
 Each experiment names a [mutant](campaigns.md#the-mutant-suite), a planted bug. With that bug in the core, the
 experiment must exit with 1. 'make experiments' checks that. It builds the core once for each mutant,
-which takes a minute or two on two cores, and shows its progress on a terminal.
+and shows its progress on a terminal. Each build takes a minute or two on two cores.
 `
 
 func page() string {

@@ -33,8 +33,8 @@ func (f *fetcher) postponeKeepAlive() {
 	f.keepAlive.due = f.m.loop.Now().Add(max(f.m.cfg.ReplicaLagTimeMax/4, time.Millisecond))
 }
 
-// waitsForWrites reports whether writes keep the next request back: those of the last response, or
-// those that a partition began before this leader was elected.
+// waitsForWrites reports whether the fetcher cannot send yet. The follower is still writing the
+// last response, or records that it accepted before this leader was elected.
 func (f *fetcher) waitsForWrites() bool {
 	hasBacklog := func(w *following) bool {
 		return w.p.isOnline() && w.p.log.NextOffset() != w.p.log.LogEndOffset()
