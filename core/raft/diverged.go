@@ -30,7 +30,9 @@ func (n *Node) refuse(leader int32, how string) {
 
 // committedEnd is the offset below which this node knows its own records to be committed. Unlike
 // the high watermark, it survives a restart.
-func (n *Node) committedEnd() int64 { return max(n.hw, n.committed.known.EndOffset) }
+func (n *Node) committedEnd() int64 {
+	return max(n.hw, n.committed.known.EndOffset, n.history.proven)
+}
 
 // lastEpoch is the epoch of the log's last record, or 0.
 func (n *Node) lastEpoch() int32 { return max(0, n.epochBefore(n.log.LogEndOffset())) }

@@ -172,14 +172,18 @@ func (c *cluster) awaitRefusal(m *machine, start func()) {
 }
 
 // Two disks are formatted as a new cluster while the survivor is down. The new log outgrows the old
-// one in the same epoch.
+// one in the same epoch. Every second survivor has no note of what was committed.
 func TestSurvivorDoesNotFollowANewCluster(t *testing.T) {
-	for seed := range uint64(10) {
+	for seed := range uint64(20) {
 		c := newControllers(t, seed, 3, 3, true)
 		c.awaitCaughtUp()
+		c.commitMore()
 		c.run(2 * time.Second)
 		survivor := c.machines[(c.leader().m.id+1)%3]
 		survivor.stop(true)
+		if seed%2 == 1 {
+			survivor.disk.Lose(committedFile)
+		}
 		others := slices.DeleteFunc(slices.Clone(c.machines),
 			func(m *machine) bool { return m == survivor })
 		for _, m := range others {
@@ -195,6 +199,10 @@ func TestSurvivorDoesNotFollowANewCluster(t *testing.T) {
 		c.commitMore()
 		c.rewind(c.end)
 		c.awaitRefusal(survivor, func() { survivor.start(3) })
+		others[0].stop(false)
+		if !inspect(t, c.world, others[0].disk).HasForkedFrom(inspect(t, c.world, survivor.disk)) {
+			c.fail("a recovery could prefer the new cluster's log")
+		}
 	}
 }
 

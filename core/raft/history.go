@@ -17,6 +17,7 @@ type history struct {
 	voters   []votersAt
 	versions []versionAt
 	lineage  lineage
+	proven   int64 // see provenCommitted
 }
 
 // votersAt is the voters from an offset on. Those of a snapshot are at its last offset, and those a directory was formatted with at -1.
@@ -91,6 +92,7 @@ func (h *history) controlsAt(offset int64) (c controls) {
 // reset starts anew from a snapshot that ends at offset.
 func (h *history) reset(c controls, end int64) {
 	h.voters, h.versions, h.lineage = h.voters[:0], h.versions[:0], c.lineage
+	h.proven = 0
 	if c.version > 0 {
 		h.versions = append(h.versions, versionAt{end - 1, c.version})
 	}
@@ -140,6 +142,7 @@ func (h *history) add(f found) {
 	h.versions = append(h.versions, f.versions...)
 	h.voters = append(h.voters, f.voters...)
 	h.lineage.origin = cmp.Or(f.origin, h.lineage.origin)
+	h.proven = max(h.proven, f.proven)
 }
 
 // found is what the control records of some batches say, in order.
@@ -148,13 +151,14 @@ type found struct {
 	versions []versionAt
 	origin   uint64  // if the batches begin a log
 	lineage  lineage // if they are a snapshot
+	proven   int64   // see provenCommitted
 }
 
 func (f *found) any() bool { return len(f.voters)+len(f.versions) > 0 }
 
 // findControls reads the control records in whole batches. listener is whose endpoint the quorum speaks to.
 func findControls(batches []byte, listener string) (f found, err error) {
-	f.origin = originOf(batches)
+	f.origin, f.proven = originOf(batches), provenCommitted(batches)
 	err = eachControl(batches, func(offset int64, kind int16, value []byte) error {
 		switch kind {
 		case controlSnapshotHeader:

@@ -149,7 +149,8 @@ func (i *inspection) readEpoch(done func(error)) {
 
 func (i *inspection) readCommitted(done func(error)) {
 	storage.ReadFile(i.disk, committedFile, func(b []byte, err error) {
-		i.copy.Committed = max(parseKnown(b, i.directoryID).EndOffset, i.copy.Snapshot.EndOffset)
+		i.copy.Committed = max(parseKnown(b, i.directoryID).EndOffset, i.copy.Snapshot.EndOffset,
+			i.history.proven)
 		done(ignoreAbsent(err))
 	})
 }

@@ -47,6 +47,24 @@ func originOf(batches []byte) uint64 {
 	return 1<<32 | uint64(first.CRC())
 }
 
+// provenCommitted returns an offset below which a log with these batches is committed. A leader
+// appends metadata only after it has committed a record, so any metadata proves the log's origin.
+//
+// Counter-example without it: a new node loses its power before it has synced committedFile. The
+// other voters are formatted as a new cluster, and their leader truncates the last copy.
+func provenCommitted(batches []byte) int64 {
+	for {
+		batch, rest, err := record.Parse(batches)
+		if err != nil {
+			return 0
+		}
+		if !batch.IsControl() {
+			return 1
+		}
+		batches = rest
+	}
+}
+
 // after returns the forks that a log whose last record has this epoch has not passed.
 func (l lineage) after(epoch int32) []fork {
 	at := slices.IndexFunc(l.forks, func(f fork) bool { return f.epoch > epoch })
