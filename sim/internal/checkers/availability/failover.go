@@ -161,11 +161,16 @@ func (a *Checker) checkPartition(img *metadata.Image, p *metadata.Partition) (is
 		b := img.Broker(id)
 		return a.stretch.isHealthy(id) && b != nil && b.Active()
 	}
+	mayNotLead := func(id int32) bool { return !mayLead(id) }
 	switch c, b := a.stretch.of(p.Leader), img.Broker(p.Leader); {
 	case c == hanging || c == dead && b != nil && !b.Fenced:
 		return false // the controller does not know
 	case !slices.ContainsFunc(p.ISR, mayLead):
 		return p.Leader < 0
+	case p.Leader < 0 && p.Recovering && slices.ContainsFunc(p.Replicas, mayNotLead):
+		// Without eligible leader replicas, the last member stays in the ISR after its crash. It
+		// may lack records, so the controller waits for the logs of the other replicas.
+		return true
 	}
 	if slices.ContainsFunc(p.Replicas, a.isUnhealthy) {
 		a.Ledger.Compare(judge.A3)
