@@ -199,19 +199,28 @@ func (c *Chaos) useNew(s *Strike, p event.Partition, i int, done func()) {
 		return
 	}
 	began, reg := c.world.Now(), c.cluster.Registration(p)
+	epoch := c.controllerEpoch()
 	req := firstRequests[i%len(firstRequests)](p, c.operator.Loop.UnixMilli())
 	c.operator.AskOnce(n.ID, req, func(resp kmsg.Response, err error) {
 		if err == nil {
 			err = kerr.ErrorForCode(firstError(resp))
 		}
 		compared := c.checks.Compare(judge.LV)
-		if s.did = happened; err != nil && !s.Ended && c.wasCalm(s, began) && isSame(reg, c.cluster.Registration(p)) {
+		s.did = happened
+		// A controller that resigns may not have told the leader that the topic is committed.
+		isUndisturbed := !s.Ended && c.wasCalm(s, began) && c.controllerEpoch() == epoch
+		if err != nil && isUndisturbed && isSame(reg, c.cluster.Registration(p)) {
 			compared.Fail("P9", "it was sent at "+check.Seconds(began),
 				"leader %d returned %v for the first %s to %s, which was just created",
 				n.ID, err, kmsg.NameForKey(req.Key()), p)
 		}
 		done()
 	})
+}
+
+// controllerEpoch is the epoch of the active controller, which a calm cluster has.
+func (c *Chaos) controllerEpoch() int32 {
+	return c.cluster.Controller().Broker.Controller().Epoch()
 }
 
 // isSame reports whether a partition has the leader that it had.
