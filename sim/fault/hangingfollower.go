@@ -35,6 +35,9 @@ func (c *Chaos) hang(s *Strike, n *cluster.Node) {
 	waits.Name, waits.Partitions, waits.Replicas = s.topicName(0), 1, fmt.Sprintf("%d,%d", leader.ID, n.ID)
 	free.Name, free.Partitions, free.Replicas = s.topicName(1), 1, fmt.Sprint(leader.ID)
 	waits.SegmentBytes, free.SegmentBytes = 0, 0
+	if c.plan.Options.Tier.CopyQuota > 0 { // a copy of the flood would use up many minutes of it
+		waits.Tiered, waits.LocalRetention = false, 0
+	}
 	c.createOnce(s, free, func() {
 		c.createOnce(s, waits, func() {
 			n.Loop.Pause()
