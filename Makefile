@@ -2,6 +2,9 @@
 
 GO ?= go
 
+# Property tests draw the same cases in each run. RAPID_SEED=0 draws new ones.
+export RAPID_SEED ?= 1
+
 .PHONY: help
 help: ## print the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-17s %s\n", $$1, $$2}'
