@@ -152,7 +152,7 @@ func (a *Checker) checkUncleanElection(
 	p := img.Partition(e.Partition)
 	byOperator := o.Cluster.Sweep > 0 || slices.ContainsFunc(a.Schedule.Faults,
 		func(f schedule.Fault) bool { return f.Kind == schedule.ElectLeader })
-	if byOperator || o.Property(schedule.KeyRecoveryRule) == "kafka" || p.Leader != e.Peer {
+	if byOperator || !a.comparesLogs() || p.Leader != e.Peer {
 		return
 	}
 	for _, f := range of.all {

@@ -167,7 +167,8 @@ func (a *Checker) checkPartition(img *metadata.Image, p *metadata.Partition) (is
 		return false // the controller does not know
 	case !slices.ContainsFunc(p.ISR, mayLead):
 		return p.Leader < 0
-	case p.Leader < 0 && p.Recovering && slices.ContainsFunc(p.Replicas, mayNotLead):
+	case p.Leader < 0 && p.Recovering && a.comparesLogs() &&
+		slices.ContainsFunc(p.Replicas, mayNotLead):
 		// Without eligible leader replicas, the last member stays in the ISR after its crash. It
 		// may lack records, so the controller waits for the logs of the other replicas.
 		return true
@@ -194,6 +195,11 @@ func (a *Checker) checkPartition(img *metadata.Image, p *metadata.Partition) (is
 	}
 	a.observePaces(p, leader)
 	return a.checkShrink(p, leader)
+}
+
+// comparesLogs reports whether the controller compares logs before an unsafe election.
+func (a *Checker) comparesLogs() bool {
+	return a.Schedule.Options.Property(schedule.KeyRecoveryRule) != "kafka"
 }
 
 func (a *Checker) isUnhealthy(id int32) bool { return !a.stretch.isHealthy(id) }
