@@ -79,7 +79,7 @@ func (n *Node) onOtherOrigin(leader, epoch int32) {
 
 // truncateSafely truncates the log where the leader's diverges, unless that loses committed
 // records. After an election that skipped epochs, records may be committed without this node
-// knowing it, so the node keeps a copy.
+// knowing it, so the node keeps a copy. Its log may reach into the skipped epochs.
 func (f *fetcher) truncateSafely(leader SnapshotID) {
 	n := f.n
 	to := truncationPoint(leader, n.log.LogStartOffset(), n.log.LogEndOffset(),
@@ -87,7 +87,7 @@ func (f *fetcher) truncateSafely(leader SnapshotID) {
 	switch {
 	case to < max(n.committedEnd(), n.log.LogStartOffset()):
 		n.refuse(n.election.leader, fmt.Sprintf("has this node's records only up to offset %d", to))
-	case n.election.epoch-n.lastEpoch() >= forgottenEpochs:
+	case n.election.epoch-n.lastEpoch() >= forgottenEpochs/2:
 		f.setAside(to, func() { f.truncate(to) })
 	default:
 		f.truncate(to)

@@ -201,34 +201,60 @@ func TestSurvivorDoesNotFollowANewCluster(t *testing.T) {
 		c.awaitRefusal(survivor, func() { survivor.start(3) })
 		others[0].stop(false)
 		if !inspect(t, c.world, others[0].disk).HasForkedFrom(inspect(t, c.world, survivor.disk)) {
-			c.fail("a recovery could prefer the new cluster's log")
+			c.fail("a recovery would not report that the two logs have diverged")
 		}
 	}
 }
 
-// Voter 0 lags when 1 and 2 lose their disks, and is elected. A broker has what 0 lacks.
+// electLaggingVoter lets voter 0 miss records and a number of elections. Voters 1 and 2 then lose
+// their disks, and elect 0. A stopped broker has what 0 lacks.
+func (c *cluster) electLaggingVoter(seed uint64, elections int) (broker *machine, start func()) {
+	c.addMachine(seed, 3)
+	broker = c.machines[3]
+	start = func() {
+		broker.startWith(Config{NodeID: 3, ClusterID: "test", Voters: c.voters(3)}.withDefaults())
+	}
+	start()
+	c.awaitCaughtUp()
+	c.machines[0].stop(true)
+	c.commitMore()
+	for range elections {
+		m := c.awaitLeader().m
+		m.stop(false)
+		m.start(3)
+		c.commitMore()
+		c.run(5 * time.Second)
+	}
+	c.run(time.Second)
+	broker.stop(false)
+	c.machines[1].wipe()
+	c.machines[2].wipe()
+	c.rewind(inspect(c.t, c.world, c.machines[0].disk).End.EndOffset)
+	for _, m := range c.machines[:3] {
+		m.start(3)
+	}
+	c.commitMore()
+	c.commitMore()
+	return broker, start
+}
+
+// The broker does not know that its records are committed, so it follows the leader.
+func TestBrokerCopiesRecordsThatMayBeCommitted(t *testing.T) {
+	for seed := range uint64(10) {
+		c := newControllers(t, seed, 3, 3, true)
+		broker, start := c.electLaggingVoter(seed, int(seed%5))
+		broker.disk.Lose(committedFile)
+		end, files := inspect(t, c.world, broker.disk).End, segmentsOf(broker.disk)
+		c.rewind(c.end)
+		start()
+		c.await("copy", func() bool { return hasCopy(broker.disk, end, files) })
+	}
+}
+
 func TestBrokerKeepsTheLastCopy(t *testing.T) {
 	for seed := range uint64(10) {
 		c := newControllers(t, seed, 3, 3, true)
-		c.addMachine(seed, 3)
-		broker := c.machines[3]
-		start := func() {
-			broker.startWith(Config{NodeID: 3, ClusterID: "test", Voters: c.voters(3)}.withDefaults())
-		}
-		start()
-		c.awaitCaughtUp()
-		c.machines[0].stop(true)
-		c.commitMore()
-		c.run(time.Second)
-		broker.stop(false)
-		c.machines[1].wipe()
-		c.machines[2].wipe()
-		c.rewind(inspect(t, c.world, c.machines[0].disk).End.EndOffset)
-		for _, m := range c.machines[:3] {
-			m.start(3)
-		}
-		c.commitMore()
-		c.commitMore()
+		broker, start := c.electLaggingVoter(seed, 0)
 		if seed%2 == 1 { // the broker is then offered a snapshot instead of a truncation
 			c.leader().snapshot = true
 			c.commitMore()
