@@ -117,6 +117,10 @@ func (c *tailCopier) read(done func(error)) {
 			c.log.afterInspections(func() { c.skipCorrupt(); c.read(done) })
 			return
 		}
+		if err != nil && c.next < c.log.localStart { // retention has overtaken the read
+			c.read(done)
+			return
+		}
 		if err != nil {
 			done(err)
 			return

@@ -44,6 +44,26 @@ func TestACopyOfTheTailOutlastsTruncationAndRestart(t *testing.T) {
 	}
 }
 
+// The log start moves at each turn of a copy. An error would take the log directory offline.
+func TestACopyOfTheTailSkipsWhatRetentionDeletes(t *testing.T) {
+	for turns, isLast := 0, false; !isLast; turns++ {
+		n := newNode(t, 1)
+		l, batches := logWithTail(n)
+		var got TailCopy
+		n.must("copy", func(done func(error)) {
+			l.CopyTail(0, -1, func(c TailCopy, err error) { got = c; done(err) })
+			for range turns {
+				n.world.Step()
+			}
+			isLast = got.Path != ""
+			l.AdvanceLogStart(45)
+		})
+		if !bytes.HasSuffix(n.disk.Peek(got.Path), slices.Concat(batches[15:]...)) {
+			t.Fatalf("after %d turns: the copy lacks retained batches: %+v", turns, got)
+		}
+	}
+}
+
 func TestAllCopiesOfALogShareOneLimit(t *testing.T) {
 	n := newNode(t, 1)
 	l, batches := logWithTail(n)
