@@ -19,7 +19,8 @@ func (l *Log) Close(done func(error)) {
 	}
 	l.DropUnwritten()
 	l.queueDeferredEpochs(nil)
-	if l.settled && l.cleaning == nil { // nothing has changed since it was opened after a clean close
+	// A log that was opened clean and has not changed needs no write.
+	if l.settled && l.cleaning == nil && l.freeing.running == 0 {
 		l.closeFiles()
 		l.env.Loop.Defer(func() { done(nil) })
 		return
@@ -31,6 +32,7 @@ func (l *Log) Close(done func(error)) {
 		l.active.seal()
 		steps(end,
 			l.stopCleaning,
+			l.freeing.await,
 			func(next func(error)) { l.active.file.Sync(next) },
 			func(next func(error)) { l.writeIndexes(l.active, next) },
 			func(next func(error)) { l.rewriteAborted(l.active, next) },
@@ -71,6 +73,7 @@ func (l *Log) Delete(done func(error)) {
 	l.pipeline.queueAlone("delete", func(next func(error)) {
 		steps(next,
 			l.stopCleaning,
+			l.freeing.await,
 			func(next func(error)) { l.closeFiles(); l.setPatient(true); next(nil) },
 			func(next func(error)) { l.env.Disk.Rename(l.dir, gone, next) },
 			func(next func(error)) { l.env.Disk.SyncDir(path.Dir(l.dir), next) },

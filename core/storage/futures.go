@@ -218,6 +218,7 @@ func (l *Log) succeed(old *Log, done func(error)) {
 					next(err)
 				})
 			},
+			l.freeing.pause,
 			func(next func(error)) { l.env.Disk.Rename(l.dir, l.partition.String(), next) },
 			func(next func(error)) {
 				l.dir = l.partition.String()
@@ -262,6 +263,7 @@ func (l *Log) moveAside(name string, done func(error)) {
 	l.pipeline.queueAlone("move aside", func(next func(error)) {
 		steps(next,
 			l.stopCleaning,
+			l.freeing.await,
 			func(next func(error)) { l.closeFiles(); next(nil) },
 			func(next func(error)) { l.env.Disk.Rename(l.dir, name, next) },
 			func(next func(error)) {
@@ -273,7 +275,7 @@ func (l *Log) moveAside(name string, done func(error)) {
 
 // endMove lets those go on who need the files by their names, or tells them that the log has failed.
 func (l *Log) endMove() {
-	l.moving = false
+	l.moving, l.freeing.isPaused = false, false
 	waiting := l.afterMove
 	l.afterMove = nil
 	for _, f := range waiting {

@@ -60,13 +60,14 @@ type Log struct {
 	cleaned     int64 // what lies below was compacted
 	onceCleaned int64 // the same, before a repair lowered it
 	cleaning    *cleaning
-	uncleanable bool       // a batch cannot be read
-	paused      bool       // it is not to be compacted for now
-	indexBuilds int        // of all segments, under way
-	truncating  int        // truncations that the files have not followed yet
-	moving      bool       // its directory is about to get another name
-	afterMove   []func()   // what waits for that
-	swapFailed  bool       // it could not take the place of another log
+	uncleanable bool     // a batch cannot be read
+	paused      bool     // it is not to be compacted for now
+	indexBuilds int      // of all segments, under way
+	truncating  int      // truncations that the files have not followed yet
+	moving      bool     // its directory is about to get another name
+	afterMove   []func() // what waits for that
+	swapFailed  bool     // it could not take the place of another log
+	freeing     freeing
 	jitter      *rand.Rand // of segment.jitter.ms; made at its first use
 	layout      int        // changes whenever cleaned segments take the place of others
 

@@ -88,17 +88,6 @@ func (l *Log) deleteOldest(gone []*segment, done func(error)) {
 	l.queueDeletion(l.dropOldest(gone), gone, done)
 }
 
-// deleteAtOnce removes files on a full disk. Queued after a write that waits for space, the
-// deletion could never free any.
-func (l *Log) deleteAtOnce(start int64, gone []*segment, done func(error)) {
-	l.deleteBelow(start, gone, func(err error) {
-		if err != nil {
-			l.fail("delete segments", err)
-		}
-		done(offlineIf(err))
-	})
-}
-
 // queueDeletion removes the files of segments that have left the log, which is on disk from start.
 func (l *Log) queueDeletion(start int64, gone []*segment, done func(error)) {
 	remove := func(next func(error)) {

@@ -1,0 +1,49 @@
+package storage
+
+// freeing tracks the deletions that free a full disk. They bypass the log's queues and use paths,
+// so they must not overlap a rename of the log's directory.
+type freeing struct {
+	running  int
+	waiting  []func(error) // for the end of all that run
+	isPaused bool          // until the log's move ends
+}
+
+// deleteAtOnce removes files on a full disk. Queued after a write that waits for space, the
+// deletion could never free any.
+func (l *Log) deleteAtOnce(start int64, gone []*segment, done func(error)) {
+	f := &l.freeing
+	if f.isPaused {
+		l.afterMove = append(l.afterMove, func() { l.deleteAtOnce(start, gone, done) })
+		return
+	}
+	f.running++
+	l.deleteBelow(start, gone, func(err error) {
+		if err != nil && !l.deleted {
+			l.fail("delete segments", err)
+		}
+		done(offlineIf(err))
+		if f.running--; f.running > 0 {
+			return
+		}
+		waiting := f.waiting
+		f.waiting = nil
+		for _, next := range waiting {
+			next(l.failure)
+		}
+	})
+}
+
+// await calls done when no deletion runs. A closed log begins no more.
+func (f *freeing) await(done func(error)) {
+	if f.running == 0 {
+		done(nil)
+		return
+	}
+	f.waiting = append(f.waiting, done)
+}
+
+// pause is await for a moving log, which stays open.
+func (f *freeing) pause(done func(error)) {
+	f.isPaused = true
+	f.await(done)
+}
