@@ -101,3 +101,17 @@ func TestBatchesWaitForAMoveForAWhileOnly(t *testing.T) {
 		t.Errorf("it waits still, or failed: %v", r.Err)
 	}
 }
+
+func TestASourceThatFailsInASwapLeavesTheDestinationOnline(t *testing.T) {
+	c := newCluster(t, 1, func(cfg *Config) { cfg.DefaultMinISR = 1 })
+	n := c.nodes[1]
+	p := n.partition()
+	log := p.log
+	n.loop.Post(func() {
+		p.onOffline()                         // the swap has failed
+		p.onLogError(log, storage.ErrOffline) // so has a task that waited for it
+	})
+	if c.run(time.Second); !log.LogDir().IsOnline() || n.m.failed != nil {
+		t.Errorf("the directory is offline: %v", n.m.failed)
+	}
+}

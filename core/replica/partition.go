@@ -323,7 +323,7 @@ func (p *Partition) emit(kind event.Kind, peer int32, offset int64, note string)
 // onLogError takes the error of a change of the log. One that is removed, or that another takes the place of, ends what is under way with
 // an error that says nothing of the disk.
 func (p *Partition) onLogError(log *storage.Log, err error) {
-	if err != nil && !p.removed && p.log == log && !errors.Is(err, storage.ErrTruncated) {
+	if err != nil && p.isOnline() && p.log == log && !errors.Is(err, storage.ErrTruncated) {
 		p.m.onFailure(log.LogDir(), err)
 	}
 }

@@ -392,3 +392,17 @@ func TestAFutureLogIsNotPromotedWhileADirectoryIsMissing(t *testing.T) {
 		}
 	}
 }
+
+// An error would take the healthy destination offline.
+func TestSettingALogAsideSucceedsIfItsSwapFails(t *testing.T) {
+	n := newTwoDirs(t)
+	n.mustOpen()
+	n.append(n.create(n.dirs[0], testPartition, 1), batch(0, 0, 1, 100, 1), 0)
+	n.copied(n.dirs[1])
+	n.disks[0].FailNext(simdisk.OpRename, disk.ErrIO)
+	n.m.Swap(testPartition, func(error) {})
+	n.must("set aside", func(done func(error)) { n.m.SetAside(testPartition, done) })
+	if !n.m.HasLost(testPartition, [16]byte{1}) {
+		t.Error("the partition could get a second log")
+	}
+}

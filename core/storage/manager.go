@@ -253,6 +253,9 @@ func (m *Manager) dismiss(p event.Partition, end func(l *Log, done func(error)),
 		if err != nil {
 			l.home.lost[p] = l.topicID
 		}
+		if l.swapFailed { // the directory that the log came from has failed, not its own
+			err = nil
+		}
 		m.promoteRival(p)
 		done(err)
 		for _, f := range waiting {
