@@ -18,7 +18,7 @@ func (l *Log) deleteAtOnce(start int64, gone []*segment, done func(error)) {
 	}
 	f.running++
 	l.deleteBelow(start, gone, func(err error) {
-		if err != nil && !l.deleted {
+		if err != nil {
 			l.fail("delete segments", err)
 		}
 		done(offlineIf(err))
@@ -42,7 +42,8 @@ func (f *freeing) await(done func(error)) {
 	f.waiting = append(f.waiting, done)
 }
 
-// pause is await for a moving log, which stays open.
+// pause is await for a moving log, which stays open. If the rename itself finds no space, only the
+// reserve or another log can free some.
 func (f *freeing) pause(done func(error)) {
 	f.isPaused = true
 	f.await(done)

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Retention frees a full disk outside the log's queues. Here it begins at each turn of an operation
-// that renames the log's directory, and just before it.
+// Retention frees a full disk outside the log's queues. Here it begins just before an operation that
+// renames the log's directory, and at each turn of it in which the log is open.
 func TestRetentionOnAFullDiskSurvivesARename(t *testing.T) {
 	swap := func(n *twoDirs, done func(error)) { n.m.Swap(testPartition, done) }
 	for _, c := range []struct {
@@ -39,7 +39,7 @@ func TestRetentionOnAFullDiskSurvivesARename(t *testing.T) {
 				if turns >= 0 {
 					l.DeleteOldSegments(done)
 				}
-				if n.wait(time.Minute); pending > 0 {
+				if n.wait(time.Minute); pending != 0 {
 					t.Fatalf("after %d turns: %d operations have not ended", turns, pending)
 				}
 			}

@@ -253,7 +253,7 @@ func (m *Manager) dismiss(p event.Partition, end func(l *Log, done func(error)),
 		if err != nil {
 			l.home.lost[p] = l.topicID
 		}
-		if l.swapFailed { // the directory that the log came from has failed, not its own
+		if l.swapFailed && !l.deleted { // the directory that it came from has failed, not its own
 			err = nil
 		}
 		m.promoteRival(p)
