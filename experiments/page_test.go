@@ -25,7 +25,8 @@ Each experiment answers one question about Kafka with runs of the production cor
 
 The exit code is 1 if the numbers refute a statement or a run violates a guarantee. In the JSON,
 'case' and 'column' are stable names, and 'label' is the text of the table. [Common claims](CLAIMS.md)
-are checked with these experiments.
+are checked with these experiments. Fewer seeds than the default can refute a true statement by chance.
+'lockstep replay' accepts a link of the JSON, in quotes.
 
 ## CAP: network partitions
 
@@ -93,7 +94,7 @@ Elections follow the rule of Apache Kafka. '--election-rule most-complete' selec
 
 ## All experiments
 
-Each experiment names a [mutant](campaigns.md#the-mutant-suite), a planted bug. With that bug in the core, the
+All experiments but one name a [mutant](campaigns.md#the-mutant-suite), a planted bug. With that bug in the core, the
 experiment must exit with 1. 'make experiments' checks that. It builds the core once for each mutant,
 and shows its progress on a terminal. Each build takes a minute or two on two cores.
 `
