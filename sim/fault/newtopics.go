@@ -188,7 +188,7 @@ func (c *Chaos) isLedByOneWhoKnows(p event.Partition, known *metadata.Image) boo
 		return false
 	}
 	_, epoch := n.Broker.Raft().LeaderAndEpoch()
-	return epoch == active.Broker.Controller().Epoch() && n.Broker.Image().Offset() >= known.Offset()
+	return epoch == c.controllerEpoch() && n.Broker.Image().Offset() >= known.Offset()
 }
 
 // useNew sends a new partition its first request.
@@ -218,7 +218,7 @@ func (c *Chaos) useNew(s *Strike, p event.Partition, i int, done func()) {
 	})
 }
 
-// controllerEpoch is the epoch of the active controller, which a calm cluster has.
+// controllerEpoch is the epoch of the active controller. There must be one.
 func (c *Chaos) controllerEpoch() int32 {
 	return c.cluster.Controller().Broker.Controller().Epoch()
 }

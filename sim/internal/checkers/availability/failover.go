@@ -3,6 +3,7 @@ package availability
 import (
 	"slices"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/replica"
@@ -199,7 +200,7 @@ func (a *Checker) checkPartition(img *metadata.Image, p *metadata.Partition) (is
 
 // comparesLogs reports whether the controller compares logs before an unsafe election.
 func (a *Checker) comparesLogs() bool {
-	return a.Schedule.Options.Property(schedule.KeyRecoveryRule) != "kafka"
+	return a.Schedule.Options.Property(schedule.KeyRecoveryRule) != config.RuleKafka
 }
 
 func (a *Checker) isUnhealthy(id int32) bool { return !a.stretch.isHealthy(id) }
