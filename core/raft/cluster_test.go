@@ -260,6 +260,9 @@ func (p *proc) handle(req kmsg.Request, done func(kmsg.Response)) {
 	case *kmsg.EndQuorumEpochRequest:
 		req.Version = 1
 		p.raft.HandleEndQuorumEpoch(req, func(r *kmsg.EndQuorumEpochResponse) { done(r) })
+	case *kmsg.DescribeQuorumRequest:
+		req.Version = 2
+		p.raft.HandleDescribeQuorum(req, func(r *kmsg.DescribeQuorumResponse) { done(r) })
 	case *kmsg.ApiVersionsRequest:
 		resp := kmsg.NewPtrApiVersionsResponse()
 		resp.SupportedFeatures = append(resp.SupportedFeatures, kmsg.ApiVersionsResponseSupportedFeature{Name: FeatureKRaftVersion, MinVersion: 0, MaxVersion: 1})

@@ -22,6 +22,7 @@ type fetch struct {
 	hw       int64 // that the replica knows
 	maxBytes int
 	deadline scheduler.Instant
+	waited   bool // in the purgatory
 	done     func(*wire.FetchResponse, func())
 }
 
@@ -106,6 +107,9 @@ func (f *fetch) try(mayWait bool) {
 	}
 	if r != nil {
 		r.fetchDir = f.from.dir
+		if !f.waited {
+			s.onFetchArrived(r, f.offset)
+		}
 		s.onFetched(r, f.offset)
 	}
 	switch {

@@ -151,16 +151,21 @@ func (s *leader) onBegun(r *replica, epoch int32, p *kmsg.BeginQuorumEpochRespon
 // onFetched records that a replica has everything below offset synced (a voter) or written (an
 // observer), and reports whether the high watermark moved.
 func (s *leader) onFetched(r *replica, offset int64) bool {
-	now, ms := s.n.env.Loop.Now(), s.n.env.Loop.UnixMilli()
-	end := s.n.log.LogEndOffset()
+	r.heard, r.end, r.acked = s.n.env.Loop.Now(), offset, true
+	return r.isVoter && s.maybeAdvanceHighWatermark()
+}
+
+// onFetchArrived sets the times that DescribeQuorum reports. The end of a long poll does not set
+// them, because the replica may have stopped meanwhile.
+func (s *leader) onFetchArrived(r *replica, offset int64) {
+	ms, end := s.n.env.Loop.UnixMilli(), s.n.log.LogEndOffset()
 	switch {
 	case offset >= end:
 		r.caughtUpMs = ms
 	case offset >= r.leaderEnd && r.fetchedMs >= 0:
 		r.caughtUpMs = max(r.caughtUpMs, r.fetchedMs)
 	}
-	r.leaderEnd, r.fetchedMs, r.heard, r.end, r.acked = end, ms, now, offset, true
-	return r.isVoter && s.maybeAdvanceHighWatermark()
+	r.leaderEnd, r.fetchedMs = end, ms
 }
 
 // replica returns the voter or observer of a fetch; nil for a consumer, which has no id, and for

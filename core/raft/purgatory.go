@@ -15,6 +15,7 @@ type purgatory struct {
 }
 
 func (p *purgatory) add(f *fetch) {
+	f.waited = true
 	p.waiting = append(p.waiting, f)
 	p.arm()
 }

@@ -2,52 +2,131 @@ package raft
 
 import (
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// restartPoll is the pause between two requests of a restartCheck.
+const restartPoll = 50 * time.Millisecond
+
+type quorumReport = kmsg.DescribeQuorumResponseTopicPartition
+
 // WouldLoseQuorum reports why the quorum would have no majority if this node stopped now. The
-// reason is empty if it would keep one. A quorum of one or two voters does not count: every
-// restart interrupts it. A follower asks the leader, and done may run at once.
+// reason is empty if it would keep one. A quorum of one or two voters does not count, because every
+// restart interrupts it, unless a voter is about to rejoin it.
+//
+// The check waits for the other voters' next fetches, for at most two long polls. An earlier fetch
+// may be from a voter that has just stopped or lost its disk. done may also run at once.
 func (n *Node) WouldLoseQuorum(done func(reason string)) {
+	c := &restartCheck{n: n, done: done, deadline: n.env.Loop.Now().Add(2 * n.cfg.FetchMaxWait)}
+	c.ask()
+}
+
+// restartCheck is one call of WouldLoseQuorum.
+type restartCheck struct {
+	n        *Node
+	done     func(reason string)
+	deadline scheduler.Instant
+	epoch    int32 // of the leader whose clock gave beganMs; 0 before the first report
+	beganMs  int64
+}
+
+func (c *restartCheck) ask() {
+	n := c.n
 	leader, _ := n.LeaderAndEpoch()
 	switch at := n.peer(leader); {
-	case n.gone || !n.isVoter || len(n.voters) < 3:
-		done("")
+	case n.gone || !n.isVoter || len(n.voters) < 3 && n.mayReturn() == nil:
+		c.done("")
 	case at == nil || !n.hasQuorum():
-		done("the metadata quorum has no leader that this voter can reach")
+		c.done("the metadata quorum has no leader that this voter can reach")
 	case leader == n.cfg.NodeID:
-		done(n.majorityWithoutSelf(describedQuorum(n.onDescribeQuorum(describeRequest()))))
+		c.onReport(describedQuorum(n.onDescribeQuorum(describeRequest())))
 	default:
 		n.peers.send(at.Addr, describeRequest(), n.cfg.RequestTimeout, func(r reply, err error) {
-			var q *kmsg.DescribeQuorumResponseTopicPartition
+			var q *quorumReport
 			if err == nil {
 				defer r.release()
 				q = describedQuorum(r.body)
 			}
-			done(n.majorityWithoutSelf(q))
+			c.onReport(q)
 		})
 	}
 }
 
-// majorityWithoutSelf counts the other voters that were caught up within two long polls, by the
-// leader's clock.
-func (n *Node) majorityWithoutSelf(q *kmsg.DescribeQuorumResponseTopicPartition) (reason string) {
+func (c *restartCheck) onReport(q *quorumReport) {
+	n := c.n
 	if q == nil {
-		return "the leader of the metadata quorum did not report on its voters"
+		c.done("the leader of the metadata quorum did not report on its voters")
+		return
 	}
-	var now int64
-	for _, v := range q.CurrentVoters {
-		now = max(now, v.LastFetchTimestamp)
+	recently := reportTime(q) - 2*n.cfg.FetchMaxWait.Milliseconds()
+	if v := n.mayReturn(); v != nil && len(q.CurrentVoters) < 3 {
+		c.done(awaitedVoter(q, v, recently))
+		return
 	}
+	if reason := n.majorityWithoutSelf(q, recently); reason != "" {
+		c.done(reason)
+		return
+	}
+	if c.epoch != q.LeaderEpoch {
+		c.epoch, c.beganMs = q.LeaderEpoch, reportTime(q)
+	}
+	reason := n.majorityWithoutSelf(q, c.beganMs)
+	if reason == "" || n.env.Loop.Now() >= c.deadline {
+		c.done(reason)
+		return
+	}
+	n.env.Loop.AfterFunc(restartPoll, c.ask)
+}
+
+// mayReturn returns the voter whose removal left two voters, if controllers join automatically.
+// A controller with a new disk first removes its old directory, and adds the new one seconds later.
+func (n *Node) mayReturn() *Voter {
+	offset, ok := n.history.votersOffset()
+	if !ok || !n.cfg.AutoJoin || len(n.voters) != 2 {
+		return nil
+	}
+	before := n.history.votersBefore(offset)
+	if i := slices.IndexFunc(before, func(v Voter) bool { return n.voter(v.ID) == nil }); i >= 0 {
+		return &before[i]
+	}
+	return nil
+}
+
+// awaitedVoter returns a reason if a removed voter has fetched into a new directory after a time.
+func awaitedVoter(q *quorumReport, removed *Voter, afterMs int64) (reason string) {
+	for _, o := range q.Observers {
+		if o.ReplicaID == removed.ID && o.ReplicaDirectoryID != removed.DirectoryID &&
+			o.LastFetchTimestamp > afterMs {
+			return fmt.Sprintf("the metadata quorum has only 2 voters until controller %d has "+
+				"joined it with its new disk", removed.ID)
+		}
+	}
+	return ""
+}
+
+// reportTime returns the leader's clock, which the leader reports as its own last fetch.
+func reportTime(q *quorumReport) (ms int64) {
+	for _, r := range slices.Concat(q.CurrentVoters, q.Observers) {
+		if r.ReplicaID == q.LeaderID {
+			ms = max(ms, r.LastFetchTimestamp)
+		}
+	}
+	return ms
+}
+
+// majorityWithoutSelf counts the other voters that were caught up after a time of the leader.
+func (n *Node) majorityWithoutSelf(q *quorumReport, afterMs int64) (reason string) {
 	var lagging []int32
 	left := 0
 	for _, v := range q.CurrentVoters {
 		switch {
 		case v.ReplicaID == n.cfg.NodeID:
-		case v.LastCaughtUpTimestamp >= 0 &&
-			now-v.LastCaughtUpTimestamp <= 2*n.cfg.FetchMaxWait.Milliseconds():
+		case v.LastCaughtUpTimestamp >= 0 && v.LastCaughtUpTimestamp > afterMs:
 			left++
 		default:
 			lagging = append(lagging, v.ReplicaID)

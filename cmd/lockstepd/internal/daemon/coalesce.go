@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"sync"
 	"time"
 )
@@ -16,6 +17,7 @@ const (
 // of a run that began after its call, so it sees all that happened before.
 type coalescer[T any] struct {
 	compute func() T
+	maxRest time.Duration // replaces the constant, for a computation that mostly waits
 
 	mu      sync.Mutex
 	next    *run[T] // has not begun; new callers join it
@@ -49,7 +51,7 @@ func (c *coalescer[T]) execute(r *run[T]) {
 	c.mu.Unlock()
 	began := time.Now()
 	r.result = c.compute()
-	c.rested = time.Now().Add(min(restFactor*time.Since(began), maxRest))
+	c.rested = time.Now().Add(min(restFactor*time.Since(began), cmp.Or(c.maxRest, maxRest)))
 	close(r.done)
 }
 

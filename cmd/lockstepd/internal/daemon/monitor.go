@@ -136,15 +136,17 @@ func (m *monitor) probe(check func(*core.Broker) []string) func() []string {
 	}
 }
 
-// restartProbe returns the check of /healthz/restart-safe: partitions first, then the quorum.
+// restartProbe returns the check of /healthz/restart-safe. It reads the partitions last, because
+// the quorum's check waits for the other voters.
 func (m *monitor) restartProbe() func() []string {
 	partitions, quorum := m.probe((*core.Broker).WouldMiss), onLoop(m, (*core.Broker).WouldLoseQuorum)
+	quorum.maxRest = 10 * time.Millisecond
 	return func() []string {
-		reasons := partitions()
 		reason, ok := quorum.join().wait(loopPatience)
 		if !ok {
 			reason = "the metadata quorum did not respond within " + loopPatience.String()
 		}
+		reasons := partitions()
 		if reason != "" {
 			return append(slices.Clip(reasons), reason) // other requests share the slice
 		}
