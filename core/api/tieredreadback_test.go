@@ -161,6 +161,22 @@ func TestReadFromTheWrongStoreReportsNoCorruptSegment(t *testing.T) {
 	}
 }
 
+func TestFollowerWithoutRecordsReportsTheWrongStore(t *testing.T) {
+	w := newTieredWorld(t, 3, "replica.lag.time.max.ms=2000")
+	away := w.nodes[1] // the test reads the first node's metadata
+	if away == w.leaderNode() {
+		away = w.nodes[2]
+	}
+	w.kill(away)
+	w.wait(15 * time.Second)
+	w.fill(3)
+	mount := w.bucket.Unmount(away.id)
+	w.boot(away, func(error) {})
+	w.until("it reports the store", func() bool { return away.count(event.RemoteStoreUnmarked) > 0 })
+	mount()
+	w.until("it continues", func() bool { return away.count(event.RemoteStateRestored) > 0 })
+}
+
 func TestDeletionWaitsForTheRightStore(t *testing.T) {
 	w := newTieredWorld(t, 1)
 	w.fill(2)

@@ -238,7 +238,7 @@ func (m *Manager) reportMissing(seg *segment, err error) {
 		if seg.reported = unmarked == nil; seg.reported {
 			m.emitCorrupt(&seg.Segment, err)
 		} else if errors.Is(unmarked, errUnmarked) {
-			m.marker.onMissing()
+			m.marker.require(func(error) {}) // reports the store, also if no replica has records yet
 		}
 	})
 }
