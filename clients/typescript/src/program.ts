@@ -24,10 +24,11 @@ function missingBinary(): string {
   const manifest = JSON.parse(readFileSync(join(__dirname, "../package.json"), "utf8")) as {
     optionalDependencies?: Record<string, string | undefined>;
   };
-  const source = manifest.optionalDependencies?.[binaryPackage];
+  const sources = manifest.optionalDependencies ?? {};
+  const source = sources[binaryPackage];
   if (source === undefined) {
     return `this package has no binary for ${process.platform}-${process.arch}; install the ` +
-      "package of a release for this platform, or set $LOCKSTEP to the path of a lockstep binary";
+      `file ${binaryPackage}-*.tgz of a release, or set $LOCKSTEP to the path of a lockstep binary`;
   }
   const missing = `the optional dependency ${binaryPackage} is not installed. ` +
     "Install again if optional dependencies were omitted.";
@@ -36,8 +37,9 @@ function missingBinary(): string {
     return `${missing} pnpm always skips this one; with the release's directory as RELEASE, run\n` +
       `    pnpm add --save-optional file:RELEASE/${source.slice("file:".length)}`;
   }
+  // npm ci fails unless the lock file has the packages of all platforms.
   return `${missing} npm 12 skips a URL by default; add allow-remote=root to .npmrc, and run\n` +
-    `    npm install --save-optional ${source}`;
+    `    npm install --save-optional ${Object.values(sources).join(" ")}`;
 }
 
 function packaged(): string | undefined {
