@@ -21,6 +21,9 @@ func (n *Node) foundControls(f found) {
 // followers and, with a snapshot that was on its way, in any state.
 func (n *Node) adoptVoters() {
 	was := n.isVoter
+	if len(n.history.lastVoters()) < len(n.voters) {
+		n.rejoinUntil = n.env.Loop.Now().Add(rejoinWait)
+	}
 	n.voters = n.history.lastVoters()
 	n.isVoter = isVoter(n.voters, n.cfg.key())
 	n.emitVoters()

@@ -42,6 +42,8 @@ type Node struct {
 	listener Listener
 	rand     *rand.Rand
 
+	rejoinUntil scheduler.Instant // rejoinWait after the last removal of a voter
+
 	history  history
 	voters   []Voter // of the history's end
 	isVoter  bool

@@ -10,14 +10,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// restartPoll is the pause between two requests of a restartCheck.
-const restartPoll = 50 * time.Millisecond
+const (
+	// restartPoll is the pause between two requests of a restartCheck.
+	restartPoll = 50 * time.Millisecond
+	// rejoinWait is how long two voters expect a removed third one to return. A controller with a
+	// new disk first removes its old directory, and adds the new one seconds later.
+	rejoinWait = 30 * time.Second
+)
 
 type quorumReport = kmsg.DescribeQuorumResponseTopicPartition
 
 // WouldLoseQuorum reports why the quorum would have no majority if this node stopped now. The
 // reason is empty if it would keep one. A quorum of one or two voters does not count, because every
-// restart interrupts it, unless a voter is about to rejoin it.
+// restart interrupts it, unless a third voter has just been removed.
 //
 // The check waits for the other voters' next fetches, for at most two long polls. An earlier fetch
 // may be from a voter that has just stopped or lost its disk. done may also run at once.
@@ -39,7 +44,12 @@ func (c *restartCheck) ask() {
 	n := c.n
 	leader, _ := n.LeaderAndEpoch()
 	switch at := n.peer(leader); {
-	case n.gone || !n.isVoter || len(n.voters) < 3 && n.mayReturn() == nil:
+	case n.gone || !n.isVoter:
+		c.done("")
+	case len(n.voters) == 2 && n.env.Loop.Now() < n.rejoinUntil:
+		c.done(fmt.Sprintf("the metadata quorum has only 2 voters; the third was removed less than "+
+			"%s ago, and may rejoin with a new disk", rejoinWait))
+	case len(n.voters) < 3:
 		c.done("")
 	case at == nil || !n.hasQuorum():
 		c.done("the metadata quorum has no leader that this voter can reach")
@@ -64,10 +74,6 @@ func (c *restartCheck) onReport(q *quorumReport) {
 		return
 	}
 	recently := reportTime(q) - 2*n.cfg.FetchMaxWait.Milliseconds()
-	if v := n.mayReturn(); v != nil && len(q.CurrentVoters) < 3 {
-		c.done(awaitedVoter(q, v, recently))
-		return
-	}
 	if reason := n.majorityWithoutSelf(q, recently); reason != "" {
 		c.done(reason)
 		return
@@ -81,32 +87,6 @@ func (c *restartCheck) onReport(q *quorumReport) {
 		return
 	}
 	n.env.Loop.AfterFunc(restartPoll, c.ask)
-}
-
-// mayReturn returns the voter whose removal left two voters, if controllers join automatically.
-// A controller with a new disk first removes its old directory, and adds the new one seconds later.
-func (n *Node) mayReturn() *Voter {
-	offset, ok := n.history.votersOffset()
-	if !ok || !n.cfg.AutoJoin || len(n.voters) != 2 {
-		return nil
-	}
-	before := n.history.votersBefore(offset)
-	if i := slices.IndexFunc(before, func(v Voter) bool { return n.voter(v.ID) == nil }); i >= 0 {
-		return &before[i]
-	}
-	return nil
-}
-
-// awaitedVoter returns a reason if a removed voter has fetched into a new directory after a time.
-func awaitedVoter(q *quorumReport, removed *Voter, afterMs int64) (reason string) {
-	for _, o := range q.Observers {
-		if o.ReplicaID == removed.ID && o.ReplicaDirectoryID != removed.DirectoryID &&
-			o.LastFetchTimestamp > afterMs {
-			return fmt.Sprintf("the metadata quorum has only 2 voters until controller %d has "+
-				"joined it with its new disk", removed.ID)
-		}
-	}
-	return ""
 }
 
 // reportTime returns the leader's clock, which the leader reports as its own last fetch.

@@ -31,13 +31,8 @@ func (m *machine) replaceDisk() {
 
 // threeVoters returns a machine that asks and a follower to harm. The seed decides whether the
 // first one leads, and how far the long polls have run.
-func threeVoters(t *testing.T, seed uint64, autoJoin bool) (asker, follower *machine) {
+func threeVoters(t *testing.T, seed uint64) (asker, follower *machine) {
 	c := newDynamicCluster(t, seed, 3, 0, false)
-	c.autoJoin = autoJoin
-	for _, m := range c.machines {
-		m.stop(false)
-		m.start(0)
-	}
 	leader := c.awaitLeader().m.id
 	c.awaitCaughtUp()
 	asker, follower = c.machines[(leader+int32(seed%2))%3], c.machines[(leader+2)%3]
@@ -54,7 +49,7 @@ func TestRestartIsUnsafeRightAfterAnotherVoterIsLost(t *testing.T) {
 		"new disk": (*machine).replaceDisk,
 	} {
 		for seed := range uint64(20) {
-			asker, follower := threeVoters(t, seed, false)
+			asker, follower := threeVoters(t, seed)
 			lose(follower)
 			asker.c.run(5 * time.Millisecond) // its last fetch may still be on the network
 			want := fmt.Sprintf("down or lagging: %d", follower.id)
@@ -67,8 +62,9 @@ func TestRestartIsUnsafeRightAfterAnotherVoterIsLost(t *testing.T) {
 
 func TestRestartIsUnsafeUntilANewDiskHasJoined(t *testing.T) {
 	for seed := range uint64(20) {
-		asker, follower := threeVoters(t, seed, true)
+		asker, follower := threeVoters(t, seed)
 		c := asker.c
+		c.autoJoin = true // only for the node that restarts
 		follower.replaceDisk()
 		c.run(5 * time.Millisecond)
 		c.await("a safe restart", func() bool { return asker.restartReason() == "" })
@@ -81,9 +77,10 @@ func TestRestartIsUnsafeUntilANewDiskHasJoined(t *testing.T) {
 }
 
 func TestRestartIsSafeWithTwoVotersIfTheThirdIsGoneForGood(t *testing.T) {
-	asker, follower := threeVoters(t, 1, true)
-	follower.stop(false)
+	asker, follower := threeVoters(t, 1)
+	follower.replaceDisk() // it stays an observer
 	asker.c.mustChange(false, follower.id)
+	asker.c.run(rejoinWait)
 	if reason := asker.restartReason(); reason != "" {
 		t.Error(reason)
 	}
