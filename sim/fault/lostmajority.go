@@ -19,7 +19,7 @@ func (p *procedure) replaceMajority(n *cluster.Node) bool {
 	if size == schedule.FormattedAsNewCluster {
 		command = cluster.FormatFirst
 	}
-	nodes := slices.Clone(lost)
+	nodes, oldEnd := slices.Clone(lost), p.cluster.MetadataEnd()
 	if size != schedule.SurvivorRuns {
 		stop(survivor, schedule.OutageKills)
 		nodes = append(nodes, survivor)
@@ -29,6 +29,9 @@ func (p *procedure) replaceMajority(n *cluster.Node) bool {
 		n.ReplaceDisks(command)
 	}
 	p.witness.MajorityLost(command == cluster.FormatFirst)
+	if size == schedule.FormattedAsNewCluster && p.stream("use").IntN(3) > 0 {
+		p.useNewCluster(oldEnd)
+	}
 	delays := p.drawDelays(len(nodes))
 	if size != schedule.SurvivorRuns {
 		for i := range lost {
