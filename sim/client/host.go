@@ -1,6 +1,7 @@
 package client
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/auth"
@@ -24,7 +25,8 @@ type host struct {
 	*Operator
 	pause  time.Duration // between two changes
 	rights []auth.ACL
-	given  []bool // as the host was told last
+	first  []auth.ACL // the host gives these rights before it draws any
+	given  []bool     // as the host was told last
 	over   bool
 }
 
@@ -40,6 +42,9 @@ func (h *host) changeRights() {
 		return
 	}
 	which := h.rand.IntN(len(h.rights))
+	if len(h.first) > 0 {
+		which, h.first = slices.Index(h.rights, h.first[0]), h.first[1:]
+	}
 	w := allowing(&h.rights[which])
 	if h.given[which] {
 		w = disallowing(&h.rights[which])
