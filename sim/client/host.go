@@ -25,7 +25,7 @@ type host struct {
 	*Operator
 	pause  time.Duration // between two changes
 	rights []auth.ACL
-	first  []auth.ACL // the host gives these rights before it draws any
+	first  []auth.ACL // the host creates these ACLs before it draws any
 	given  []bool     // as the host was told last
 	over   bool
 }

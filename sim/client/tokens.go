@@ -49,7 +49,7 @@ func newTokens(a *Clients) *tokens {
 	alice, bob := auth.User(cluster.Owners[0]).String(), auth.User(cluster.Owners[1]).String()
 	rights = append(rights, actingFor(alice, bob, auth.CreateTokens), actingFor(alice, bob, auth.DescribeTokens))
 	t.steward = newHost(a, StewardHost, StewardNode, stewardPause, rights...)
-	// Even a short run then has tokens whose requester has more rights than their owner.
+	// Even a short run then has tokens whose requester has more permissions than their owner.
 	t.steward.first = []auth.ACL{actingFor(alice, bob, auth.CreateTokens), mayRead(bob, t.topic)}
 	return t
 }

@@ -29,6 +29,7 @@ func (p *procedure) replaceMajority(n *cluster.Node) bool {
 		n.ReplaceDisks(command)
 	}
 	p.witness.MajorityLost(command == cluster.FormatFirst)
+	// A third of the new logs stay short, so that the survivor can win an election.
 	if size == schedule.FormattedAsNewCluster && p.stream("use").IntN(3) > 0 {
 		p.useNewCluster(oldEnd)
 	}

@@ -8,10 +8,10 @@ import (
 )
 
 // useNewCluster sets quotas in a cluster that was formatted by mistake, while the surviving voter
-// is down. The new metadata log then is longer than the survivor's, so only its origin shows that
+// is down. The new metadata log can then outgrow the survivor's, and only its origin shows that
 // it is another log. No client would make it grow, because clients stop when the metadata forks.
 func (p *procedure) useNewCluster(oldEnd int64) {
-	const maxQuotas = 1000 // the controller limits the records of one request
+	const maxQuotas = 1000 // bounds the cost of a run
 	req := kmsg.NewPtrAlterClientQuotasRequest()
 	for i := range min(oldEnd+1, maxQuotas) {
 		id := fmt.Sprintf("unused-%d", i)

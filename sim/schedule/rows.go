@@ -278,7 +278,8 @@ var rows = [NumKinds]Row{
 	ReplacedMajority: {
 		Name: "replaced-majority", traits: SpoilsDisk | TakesDisk, beside: replacedMajority(),
 		Does: "the operator replaces and formats the disks of all static voters but Target",
-		Size: "Target 0: runs meanwhile, 1: is down until the end, 2: likewise, and the others are formatted as a new cluster by mistake",
+		Size: "Target 0: runs meanwhile, 1: is down until the end, 2: likewise, and the others are formatted as a new cluster by mistake" +
+			", in which the operator may set quotas",
 	},
 	LostMajority: {
 		Name: "lost-majority", traits: SpoilsDisk | TakesDisk, beside: lostMajority(),
