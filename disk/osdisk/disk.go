@@ -67,7 +67,7 @@ func NewShared(root string, p scheduler.Poster, c *Descriptors) (*Disk, error) {
 	}
 	dir, err := openDirectory(root)
 	if err != nil {
-		lock.Close()
+		unlockDir(lock)
 		return nil, fmt.Errorf("osdisk: %w", err)
 	}
 	return &Disk{root: dir, poster: p, workers: newWorkers(), lock: lock, descriptors: c, names: newNames(), files: 1}, nil
@@ -122,7 +122,7 @@ func (d *Disk) Close() error {
 		return nil
 	}
 	d.count(-1)
-	return d.lock.Close()
+	return unlockDir(d.lock)
 }
 
 // count counts the files that are open. The last one closes the directory.

@@ -31,3 +31,10 @@ func lockHolder(f *os.File) int {
 func wholeFile() *unix.Flock_t {
 	return &unix.Flock_t{Type: unix.F_WRLCK, Whence: io.SeekStart}
 }
+
+// unlockRange releases the lock of lockRange. After an error, the file's last close releases it.
+func unlockRange(f *os.File) {
+	whole := wholeFile()
+	whole.Type = unix.F_UNLCK
+	_ = unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, whole)
+}

@@ -45,3 +45,22 @@ func TestKafkaIsKeptOffAnOpenDirectory(t *testing.T) {
 		t.Errorf("the lock answers %v, want %v", err, unix.EAGAIN)
 	}
 }
+
+// A child process has a copy of each descriptor between its fork and its exec.
+func TestCloseUnlocksThoughTheDescriptorHasACopy(t *testing.T) {
+	root := t.TempDir()
+	d, err := New(root, newTurns())
+	if err != nil {
+		t.Fatal(err)
+	}
+	copied, err := unix.Dup(int(d.lock.Fd()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unix.Close(copied)
+	d.Close()
+	if d, err = New(root, newTurns()); err != nil {
+		t.Fatalf("the directory is still locked: %v", err)
+	}
+	d.Close()
+}

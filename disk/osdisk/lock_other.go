@@ -8,3 +8,5 @@ import "os"
 func lockRange(*os.File) error { return nil }
 
 func lockHolder(*os.File) int { return 0 }
+
+func unlockRange(*os.File) {}

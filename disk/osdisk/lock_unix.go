@@ -24,7 +24,7 @@ func lockDir(root string) (*os.File, error) {
 	if err == nil {
 		return f, nil
 	}
-	defer f.Close()
+	defer unlockDir(f)
 	if errors.Is(err, syscall.EWOULDBLOCK) || errors.Is(err, syscall.EACCES) {
 		return nil, fmt.Errorf("osdisk: log directory %s %w%s", root, ErrInUse, namePID(lockHolder(f)))
 	}
@@ -36,4 +36,12 @@ func namePID(pid int) string {
 		return ""
 	}
 	return fmt.Sprintf(" (pid %d)", pid)
+}
+
+// unlockDir releases the locks of lockDir and closes the file. Closing alone would leave them to a
+// child process that is between its fork and its exec.
+func unlockDir(f *os.File) error {
+	unlockRange(f)
+	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_UN) // after an error, the last close unlocks
+	return f.Close()
 }

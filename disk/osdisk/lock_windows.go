@@ -29,3 +29,6 @@ func lockDir(root string) (*os.File, error) {
 	}
 	return nil, fmt.Errorf("osdisk: locking log directory %s: %w", root, err)
 }
+
+// unlockDir releases the lock of lockDir. No child process inherits the file.
+func unlockDir(f *os.File) error { return f.Close() }
