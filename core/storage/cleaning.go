@@ -14,9 +14,6 @@ import (
 	"github.com/lockstep/lockstep/disk"
 )
 
-// errAbandoned ends a cleaning whose log was truncated, or cut at its start, or closed meanwhile.
-var errAbandoned = errors.New("storage: cleaning abandoned")
-
 // errUnreadable ends a cleaning after a read error. An inspection decides whether that was a sector
 // or the whole disk.
 var errUnreadable = fmt.Errorf("%w after a read error", errAbandoned)

@@ -35,7 +35,7 @@ type TailCopy struct {
 // anyway, done gets ErrTruncated. done runs in a later turn.
 func (l *Log) CopyTail(offset, maxBytes int64, done func(TailCopy, error)) {
 	invariant.Check(offset < l.written, "%s: copy from %d, log ends at %d", l.partition, offset, l.written)
-	c := &tailCopier{log: l, generation: l.generation, next: offset, end: l.written, room: maxBytes}
+	c := &tailCopier{job: newJob(l, nil, stablePaths), next: offset, end: l.written, room: maxBytes}
 	c.limited, c.highWatermark = maxBytes >= 0, l.highWatermark
 	// The name identifies the content, so a copy that is repeated after a crash takes no more space.
 	c.name = fmt.Sprintf("%020d.to-%d.epoch-%d%s", offset, c.end, l.EpochAt(c.end-1), logSuffix)
@@ -52,8 +52,7 @@ func (l *Log) CopyTail(offset, maxBytes int64, done func(TailCopy, error)) {
 
 // tailCopier is one CopyTail under way.
 type tailCopier struct {
-	log           *Log
-	generation    int
+	job
 	next, end     int64 // offsets still to read
 	retried       int64 // one more than the offset of the last read that failed
 	highWatermark int64
@@ -63,10 +62,6 @@ type tailCopier struct {
 	file          disk.File // nil until there is something to write
 	size          int64
 	result        TailCopy
-}
-
-func (c *tailCopier) isStale() bool {
-	return c.log.down() != nil || c.log.deleted || c.log.moving || c.log.generation != c.generation
 }
 
 func (c *tailCopier) path(name string) string { return path.Join(c.log.dir, truncatedDir, name) }
