@@ -8,9 +8,14 @@ import (
 
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/internal/blocking"
+	"github.com/lockstep/lockstep/internal/base/directio"
 )
 
 const bufferSize = 256 << 10
+
+// probeSize is the size up to which an object is read from the device. Brokers and `lockstepd
+// check` read such an object to learn whether the store works.
+const probeSize = 512
 
 // buffers are for system calls that may hang. Such a call cannot be interrupted, so it must not
 // use the memory of a caller that may cancel.
@@ -38,7 +43,9 @@ func (d *directory) Get(_ context.Context, key string, pos int64, p *blocking.Si
 		if !info.Mode().IsRegular() {
 			return disk.ErrNotExist
 		}
-		size = info.Size()
+		if size = info.Size(); size <= probeSize {
+			directio.Evict(f, 0, size)
+		}
 		return read(f, pos, int(min(int64(p.Room()), max(size-pos, 0))), p)
 	})
 	return size, err
