@@ -9,14 +9,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lockstep/lockstep/disk"
-	"github.com/lockstep/lockstep/network"
+	"github.com/lockstep/lockstep/internal/base/platform"
 )
 
 const haveSendfile = true
 
 // sendfile sends a region from the page cache. The offset is ours, not the file's shared position,
-// which connections would race for. io.EOF if the file ends before the region. On a file system that cannot do it
-// the region is read and written. While the peer takes nothing, the file is given back.
+// which connections would race for. io.EOF if the file ends before the region.
+// While the peer takes nothing, the file is given back.
 func (w *frameWriter) sendfile(r disk.Region) error {
 	if w.raw == nil {
 		raw, err := w.sock.SyscallConn()
@@ -41,12 +41,12 @@ func (w *frameWriter) sendfile(r disk.Region) error {
 	switch {
 	case err != nil:
 		return err
-	case left == r.Len && isUnsupported(failed):
-		return w.readAndWrite(r)
-	case isOfFile(failed):
-		return &network.RegionError{Region: r, Err: os.NewSyscallError("sendfile", failed)}
+	case failed == nil, failed == io.EOF, platform.IsReset(failed):
+		return failed
 	}
-	return failed
+	// An errno such as ETIMEDOUT may come from the file or from the socket, and some file systems
+	// have no sendfile. Separate reads and writes show which it is.
+	return w.readAndWrite(r, r.Len-left)
 }
 
 // sendSome sends until nothing is left, or the socket takes no more: EAGAIN.
@@ -65,19 +65,4 @@ func sendSome(out int, in *os.File, pos *int64, left *int) error {
 	}
 	runtime.KeepAlive(in)
 	return nil
-}
-
-// isUnsupported reports whether sendfile failed because of where the file lies, not of what it is.
-func isUnsupported(err error) bool {
-	return err == syscall.EINVAL || err == syscall.ENOSYS || err == syscall.ENOTSUP
-}
-
-// isOfFile reports whether sendfile failed at the file, not at the socket: a bad sector, a wrong
-// checksum of the file system, or a descriptor that cannot be read.
-func isOfFile(err error) bool {
-	switch err {
-	case syscall.EIO, syscall.EBADMSG, syscall.EUCLEAN, syscall.ENODATA, syscall.EBADF:
-		return true
-	}
-	return false
 }

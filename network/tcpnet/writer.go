@@ -343,7 +343,7 @@ func (w *frameWriter) regionOf(r disk.Region) error {
 	case r.Len < minSendfile:
 		return w.gather(r)
 	case (r.Len > maxSendfile || !canSendfile) && w.forRegion.take(capacityFor(min(r.Len, maxWrite))):
-		return w.readAndWrite(r)
+		return w.readAndWrite(r, 0)
 	case canSendfile:
 		if err := w.flush(); err != nil {
 			return err
@@ -372,11 +372,11 @@ func (w *frameWriter) gather(r disk.Region) error {
 	return nil
 }
 
-// readAndWrite sends a large region through a pooled buffer.
-func (w *frameWriter) readAndWrite(r disk.Region) error {
+// readAndWrite sends a large region through a pooled buffer, without its first done bytes.
+func (w *frameWriter) readAndWrite(r disk.Region, done int) error {
 	buf := w.pool.get(min(r.Len, maxWrite))
 	defer w.pool.put(buf)
-	for done := 0; done < r.Len; {
+	for done < r.Len {
 		p := buf.Bytes[:min(r.Len-done, len(buf.Bytes))]
 		if err := readFull(r, p, done); err != nil {
 			return err
