@@ -14,7 +14,9 @@ import "errors"
 var (
 	ErrNotExist = errors.New("disk: no such file")
 	ErrNoSpace  = errors.New("disk: no space left")
-	ErrIO       = errors.New("disk: input/output error")
+	// ErrIO means that the device or the file system failed the call. After a read it may concern
+	// one sector, or the whole disk.
+	ErrIO = errors.New("disk: input/output error")
 	// ErrTooManyFiles is what Open, List and SyncDir answer while the process has as many files open as it may
 	// (EMFILE, ENFILE). Nothing has happened to the disk: the same call may succeed when a file is closed.
 	ErrTooManyFiles = errors.New("disk: too many open files")
@@ -73,8 +75,12 @@ type File interface {
 
 // UncachedReader is a File that can read what the device holds.
 type UncachedReader interface {
-	// ReadUncached is ReadAt past the page cache: it sees damage that a cached copy hides, and it
-	// evicts nothing. Where the file system cannot do that, it is ReadAt.
+	// ReadUncached is ReadAt past the page cache, also after a Rename or Remove. It first writes
+	// the dirty pages of its range to the device, which does not make them durable. It sees
+	// corruption that a cached copy hides, and not the bytes that a failed Sync has lost. A bad
+	// sector fails only the reads of its block, whereas ReadAt may fail for megabytes around it.
+	//
+	// Where the file system has no direct reads, it evicts the range and is ReadAt.
 	ReadUncached(p []byte, pos int64, done func(n int, err error))
 }
 

@@ -143,8 +143,11 @@ func (r *directory) remove(name string) error {
 		return err
 	}
 	entries, listErr := r.read(name)
-	if listErr != nil {
+	if errors.Is(listErr, unix.ENOTDIR) {
 		return err
+	}
+	if listErr != nil {
+		return listErr
 	}
 	for _, e := range entries {
 		if err := r.remove(name + "/" + e.Name()); err != nil && !errors.Is(err, fs.ErrNotExist) {

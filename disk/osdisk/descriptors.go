@@ -1,12 +1,10 @@
 package osdisk
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"os"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/lockstep/lockstep/disk"
@@ -144,12 +142,15 @@ func (c *Descriptors) release(f *File) *os.File {
 	return nil
 }
 
-// closeHandle closes the descriptor that a closed file had. It drops the error: what must be durable was synced, and had
-// the error there.
+// closeHandle closes the descriptor that a closed file had. NFS reports a lost write to close,
+// and then to no later fsync. So an error poisons a file that could be opened again.
 func (c *Descriptors) closeHandle(f *File, h *os.File) {
-	_ = h.Close()
+	err := h.Close()
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if err != nil && f.unsynced && !f.pinned {
+		f.disk.poison(f.id)
+	}
 	c.open--
 	if f.pinned {
 		c.pinned--
@@ -278,7 +279,7 @@ func (c *Descriptors) syncOldest() {
 			startWriting(f.handle)
 		}
 		for _, f := range batch {
-			if err := syncData(f.handle); err != nil {
+			if err := f.sync(f.handle); err != nil {
 				f.disk.condemn(f, err)
 			}
 			f.drop(false)
@@ -326,11 +327,6 @@ func (c *Descriptors) waitFor(op func() error, tries int) error {
 			time.Sleep(pause)
 		}
 	}
-}
-
-// isShortage reports whether the process, or the whole system, has too many files open.
-func isShortage(err error) bool {
-	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
 // ring is files with an idle descriptor, the least recently used first.

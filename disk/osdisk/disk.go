@@ -13,7 +13,6 @@ import (
 	"path"
 	"path/filepath"
 	"sync"
-	"syscall"
 
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/internal/base/platform"
@@ -298,24 +297,4 @@ func (d *Disk) clean(name string) (string, error) {
 		return "", fmt.Errorf("osdisk: name %q is reserved", name)
 	}
 	return clean, nil
-}
-
-// mapError adds to an error of the operating system the seam's error that it means, if any.
-func mapError(err error) error {
-	var kind error
-	switch {
-	case err == nil:
-		return nil
-	case errors.Is(err, fs.ErrNotExist):
-		kind = disk.ErrNotExist
-	case platform.IsDiskFull(err):
-		kind = disk.ErrNoSpace
-	case errors.Is(err, syscall.EIO):
-		kind = disk.ErrIO
-	case isShortage(err):
-		kind = disk.ErrTooManyFiles
-	default:
-		return err
-	}
-	return fmt.Errorf("%w: %w", kind, err)
 }

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/lockstep/lockstep/disk"
@@ -44,6 +45,9 @@ type File struct {
 	older, newer *File
 
 	checked atomic.Int64 // see watch
+
+	syncing sync.Mutex // held during an fsync; guards syncErr
+	syncErr error      // of the first fsync that failed
 }
 
 var _ disk.File = (*File)(nil)
@@ -198,6 +202,17 @@ func (f *File) Truncate(size int64, done func(err error)) {
 	o := f.begin(opTruncate)
 	o.pos, o.done = size, done
 	o.submit()
+}
+
+// sync runs one fsync of the file at a time, and none after a failure. The kernel reports a lost
+// page to only one of two calls that overlap, and the other one could complete first.
+func (f *File) sync(h *os.File) error {
+	f.syncing.Lock()
+	defer f.syncing.Unlock()
+	if f.syncErr == nil {
+		f.syncErr = syncData(h)
+	}
+	return f.syncErr
 }
 
 // judgeSync makes a failed Sync final, for this and every later opening of the file: the kernel

@@ -82,7 +82,7 @@ func syncData(f *os.File) error {
 
 // startWriting begins to write what is unsynced, so that the syncs of many files do not wait one for the other.
 func startWriting(f *os.File) {
-	_ = unix.SyncFileRange(int(f.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WRITE) // syncData tells of errors
+	_ = unix.SyncFileRange(int(f.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WRITE) // an error stays for syncData
 }
 
 // hasLooseIDs reports whether a file may get another inode number while it is not open, as on FUSE.

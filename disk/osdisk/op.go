@@ -6,6 +6,7 @@ import (
 	"os"
 
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/internal/base/directio"
 )
 
 type opKind uint8
@@ -170,6 +171,9 @@ func (o *op) workNow() bool {
 func (o *op) workWith(h *os.File) {
 	switch o.kind {
 	case opRead:
+		if o.uncached { // the file system has no direct reads
+			directio.Evict(h, o.pos, int64(len(o.p)))
+		}
 		o.n, o.err = h.ReadAt(o.p, o.pos)
 		if errors.Is(o.err, io.EOF) {
 			o.err = nil
@@ -177,7 +181,7 @@ func (o *op) workWith(h *os.File) {
 	case opWrite:
 		o.err = writeAll(h, o.bufs, o.pos)
 	case opSync:
-		o.err = syncData(h)
+		o.err = o.file.sync(h)
 	case opTruncate:
 		o.err = h.Truncate(o.pos)
 	}

@@ -1,6 +1,8 @@
 package osdisk
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 
 	"github.com/lockstep/lockstep/disk"
@@ -9,7 +11,8 @@ import (
 
 var _ disk.UncachedReader = (*File)(nil)
 
-// ReadUncached implements disk.UncachedReader.
+// ReadUncached implements disk.UncachedReader. It copies nothing if p and pos are multiples of
+// 4 KiB, as the start of a large allocation is.
 func (f *File) ReadUncached(p []byte, pos int64, done func(n int, err error)) {
 	o := f.begin(opRead)
 	o.p, o.pos, o.readDone, o.uncached = p, pos, done, directio.Flag != 0
@@ -18,42 +21,52 @@ func (f *File) ReadUncached(p []byte, pos int64, done func(n int, err error)) {
 
 // readDirect does a read through a descriptor of its own, which counts against Descriptors while
 // it is open. The file's usual descriptor keeps its place in the order of use. readDirect reports
-// false if the file has no name any more, or cannot be read in this way. It runs on a worker.
+// false if the system cannot read the file in this way. It runs on a worker.
 func (o *op) readDirect() bool {
 	c := o.file.disk.descriptors
 	c.reserve()
 	defer c.unreserve()
-	h := o.file.openDirect()
-	if h == nil {
-		return false
+	var h *os.File
+	err := c.waitOut(func() (err error) {
+		h, err = o.file.openDirect()
+		return err
+	})
+	if err == nil {
+		o.n, err = directio.ReadAt(h, o.p, o.pos)
+		_ = h.Close() // it was only read
 	}
-	defer h.Close()
-	n, err := directio.ReadAt(h, o.p, o.pos)
-	if directio.IsUnsupported(err) {
-		return false
-	}
-	o.n, o.err = n, err
-	return true
+	o.err = err
+	return !directio.IsUnsupported(err)
 }
 
-// openDirect opens the file by its present name; nil if that fails.
-func (f *File) openDirect() *os.File {
+// openDirect opens the file by its present name, or else through its descriptor.
+func (f *File) openDirect() (*os.File, error) {
+	if h, err := f.openDirectByName(); !errors.Is(err, fs.ErrNotExist) {
+		return h, err
+	}
+	usual := f.tryTake()
+	if usual == nil {
+		return nil, errors.ErrUnsupported // the usual read finds out why
+	}
+	defer f.drop(false)
+	return directio.Reopen(usual)
+}
+
+// openDirectByName returns fs.ErrNotExist if no name leads to the file.
+func (f *File) openDirectByName() (*os.File, error) {
 	d := f.disk
 	d.names.mu.RLock()
 	defer d.names.mu.RUnlock()
 	name := f.path()
 	if name == "" {
-		return nil
+		return nil, fs.ErrNotExist
 	}
 	h, err := d.root.open(name, os.O_RDONLY|directio.Flag)
-	if err != nil {
-		return nil
-	}
-	if !f.isSame(h) {
+	if err == nil && !f.isSame(h) {
 		h.Close()
-		return nil
+		return nil, fs.ErrNotExist
 	}
-	return h
+	return h, err
 }
 
 // reserve waits for room for one descriptor that belongs to no File, until unreserve.
