@@ -7,22 +7,22 @@ import "github.com/lockstep/lockstep/core/record"
 // that began anew at each start would never roll the segment of a slow topic.
 //
 // A damaged batch leaves the timestamp unknown; an error is the disk's.
-func (l *Log) learnFirst(g *segment, done func(error)) {
-	if g.hasFirst || g.file == nil || g.size == 0 {
+func (s *segment) learnFirst(done func(error)) {
+	if s.hasFirst || s.file == nil || s.size == 0 {
 		done(nil)
 		return
 	}
 	var head [record.HeaderSize]byte
-	file := g.file
+	file := s.file
 	file.Retain()
 	file.ReadAt(head[:], 0, func(n int, err error) {
 		file.Close()
 		if h, bad := record.ParseHeader(head[:n]); err == nil && bad == nil {
-			g.hasFirst, g.firstTimestamp = true, h.MaxTimestamp
+			s.hasFirst, s.firstTimestamp = true, h.MaxTimestamp
 		}
 		done(err)
 	})
 }
 
 // learnAge has the segment that takes the next batches go on ageing where it was before the restart.
-func (p *opener) learnAge(next func(error)) { p.log.learnFirst(p.log.active, next) }
+func (p *opener) learnAge(next func(error)) { p.log.active.learnFirst(next) }

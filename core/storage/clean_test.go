@@ -75,11 +75,11 @@ func (n *node) clean(l *Log) {
 func (n *node) cleanAs(l *Log, cfg *CleanerConfig) {
 	n.t.Helper()
 	n.settle(l)
-	span := l.cleanable()
+	span := dirtyRangeOf(l)
 	if span.ratio == 0 {
 		return
 	}
-	n.must("clean", func(done func(error)) { l.clean(cfg, span, func() { done(l.failure) }) })
+	n.must("clean", func(done func(error)) { span.clean(cfg, func() { done(l.failure) }) })
 }
 
 // records reads the whole log.
@@ -268,17 +268,17 @@ func TestWhatIsNotToBeCompactedYetStays(t *testing.T) {
 	n.roll(l)
 	n.put(l, put("a", "2"))
 	n.roll(l)
-	if span := l.cleanable(); span.ratio != 0 {
+	if span := dirtyRangeOf(l); span.ratio != 0 {
 		t.Errorf("records younger than min.compaction.lag.ms: %+v", span)
 	}
 	n.pass(2000)
-	if span := l.cleanable(); span.upTo != 2 {
+	if span := dirtyRangeOf(l); span.upTo != 2 {
 		t.Errorf("old enough: %+v", span)
 	}
 	n.append(l, keyed(record.BatchOptions{ProducerID: -1}, n.loop.UnixMilli(), put("a", "3")), 0)
 	n.roll(l)
 	n.pass(2000)
-	if span := l.cleanable(); span.upTo != 2 {
+	if span := dirtyRangeOf(l); span.upTo != 2 {
 		t.Errorf("above the high watermark: %+v", span)
 	}
 	l.SetHighWatermark(3)
@@ -286,7 +286,7 @@ func TestWhatIsNotToBeCompactedYetStays(t *testing.T) {
 	n.roll(l)
 	l.SetHighWatermark(4)
 	n.pass(2000)
-	if span := l.cleanable(); span.upTo != 3 {
+	if span := dirtyRangeOf(l); span.upTo != 3 {
 		t.Errorf("of an open transaction: %+v", span)
 	}
 }
@@ -306,9 +306,9 @@ func TestRecordsOlderThanMaxCompactionLagMakeALogDue(t *testing.T) {
 	n.roll(l)
 	l = n.reopen(l)
 	due := func() bool {
-		n.must("ages", func(done func(error)) { l.learnAges(func() { done(nil) }); n.loop.Defer(func() {}) })
-		span := l.cleanable()
-		return l.isDue(&span)
+		n.must("ages", func(done func(error)) { dirtyRangeOf(l).learnAges(done); n.loop.Defer(func() {}) })
+		span := dirtyRangeOf(l)
+		return span.isDue()
 	}
 	n.pass(4000)
 	if due() {
@@ -330,7 +330,7 @@ func TestCleaningEndsWhenCompactionIsTurnedOff(t *testing.T) {
 	cfg, off := DefaultCleanerConfig(), l.Config()
 	off.Compact = false
 	n.must("clean", func(done func(error)) {
-		l.clean(&cfg, l.cleanable(), func() { done(l.failure) })
+		dirtyRangeOf(l).clean(&cfg, func() { done(l.failure) })
 		l.SetConfig(off)
 	})
 	if got := fmt.Sprint(n.records(l)); got != "[0:a=1 1:b=1 2:a=2]" {
@@ -401,8 +401,8 @@ func TestDamagedBatchMakesALogUncleanable(t *testing.T) {
 	n.roll(l)
 	n.must("damage", func(done func(error)) { l.segments.first().file.WriteAt([][]byte{{0xff}}, 70, done) })
 	n.clean(l)
-	if !l.uncleanable || l.failure != nil || l.cleaned != 0 || l.isCleanable() {
-		t.Errorf("uncleanable %t, failure %v, cleaned %d", l.uncleanable, l.failure, l.cleaned)
+	if !l.rewriter.isUncleanable || l.failure != nil || l.cleaned != 0 || isCleanable(l) {
+		t.Errorf("uncleanable %t, failure %v, cleaned %d", l.rewriter.isUncleanable, l.failure, l.cleaned)
 	}
 	if last := n.events[len(n.events)-1]; last.Kind != event.Uncleanable || !strings.Contains(last.Note, "offset 1") {
 		t.Errorf("told %v", last)
@@ -453,7 +453,7 @@ func TestColdReadGoesOnWhenItsSegmentIsReplaced(t *testing.T) {
 		l.recent.releaseAll()
 		ended := false
 		cfg := DefaultCleanerConfig()
-		l.clean(&cfg, l.cleanable(), func() { ended = true })
+		dirtyRangeOf(l).clean(&cfg, func() { ended = true })
 		for range turns {
 			n.world.Step()
 		}
@@ -489,7 +489,7 @@ func TestCleaningMayBeInterrupted(t *testing.T) {
 			fill(n, l)
 			cleaned, ended := false, false
 			cfg := DefaultCleanerConfig()
-			l.clean(&cfg, l.cleanable(), func() { cleaned = true })
+			dirtyRangeOf(l).clean(&cfg, func() { cleaned = true })
 			for range turns {
 				n.world.Step()
 			}
@@ -740,7 +740,7 @@ func (s *crashScene) clean() {
 	s.env.Event = &cleanSink{crashScene: s}
 	s.do("clean", func(done func(error)) {
 		cfg := DefaultCleanerConfig()
-		s.log.clean(&cfg, s.log.cleanable(), func() {
+		dirtyRangeOf(s.log).clean(&cfg, func() {
 			s.versions = s.versions[:1]
 			done(s.log.failure)
 		})

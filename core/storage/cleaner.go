@@ -3,7 +3,6 @@ package storage
 import (
 	"time"
 
-	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/scheduler"
 )
 
@@ -63,13 +62,14 @@ func (c *Cleaner) next() {
 		return
 	}
 	c.learnAges(func() {
-		l, span := c.dirtiest()
+		dirty := c.dirtiest()
+		l := dirty.log
 		if l == nil || c.stopped {
 			c.timer.Reset(c.cfg.Backoff)
 			return
 		}
 		before, cfg := l.cleaned, c.cfg
-		l.clean(&cfg, span, func() {
+		dirty.clean(&cfg, func() {
 			if l.cleaned == before { // given up: not at once again
 				c.timer.Reset(c.cfg.Backoff)
 				return
@@ -83,101 +83,33 @@ func (c *Cleaner) next() {
 func (c *Cleaner) learnAges(done func()) {
 	var all []*Log
 	c.manager.Each(func(l *Log) {
-		if l.isCleanable() && l.config.MaxCompactionLagMs < Never {
+		if isCleanable(l) && l.config.MaxCompactionLagMs < Never {
 			all = append(all, l)
 		}
 	})
-	sequence(len(all), func(i int, next func(error)) { all[i].learnAges(func() { next(nil) }) }, func(error) { done() })
+	sequence(len(all), func(i int, next func(error)) { dirtyRangeOf(all[i]).learnAges(next) },
+		func(error) { done() })
 }
 
-func (c *Cleaner) dirtiest() (*Log, cleanable) {
-	var found *Log
-	var most cleanable
+// dirtiest returns the range with the highest ratio among those that are due. Its log is nil if
+// there is none.
+func (c *Cleaner) dirtiest() (most dirtyRange) {
 	c.manager.Each(func(l *Log) {
-		if !l.isCleanable() {
+		if !isCleanable(l) {
 			return
 		}
-		span := l.cleanable()
-		if l.isDue(&span) && (found == nil || span.ratio > most.ratio) {
-			found, most = l, span
+		if d := dirtyRangeOf(l); d.isDue() && d.ratio > most.ratio {
+			most = d
 		}
 	})
-	return found, most
+	return most
 }
 
-// cleanable is the part of a log that may be compacted.
-type cleanable struct {
-	from, upTo int64 // dirty offsets. upTo is where a segment begins
-	ratio      int64 // of the dirty bytes to all up to there, in millionths
-}
-
-const million = 1_000_000
-
-// isCleanable reports whether the log may be compacted now. One in a full directory may not: it would be
-// given up each time, and as the dirtiest log keep all others waiting.
-func (l *Log) isCleanable() bool {
-	return l.config.Compact && l.down() == nil && !l.isFull() && !l.paused && !l.moving && !l.uncleanable &&
-		!l.rebuilding && l.cleaning == nil && len(l.corruptSegments()) == 0 && !l.incomplete.is
-}
-
-// isDue reports whether it is worth it, or time (KIP-354).
-func (l *Log) isDue(span *cleanable) bool {
-	switch {
-	case span.ratio == 0:
-		return false
-	case span.ratio > l.config.MinCleanableRatio || l.env.Buggify.Fires(buggify.CleanNow):
-		return true
-	}
-	return l.isOverdue(span)
-}
-
-// cleanable is what lies between what was compacted and what may not be: beyond the last stable offset, in the active segment, not
-// synced yet, or younger than min.compaction.lag.ms.
-func (l *Log) cleanable() cleanable {
-	span := cleanable{from: l.cleaned}
-	if span.from < l.localStart || span.from > l.written {
-		span.from = l.localStart
-	}
-	bound := min(l.LastStableOffset(), l.active.base, l.recoveryPoint)
-	now := l.env.Loop.UnixMilli()
-	clean, dirty := int64(0), int64(0)
-	for g, end := range l.segments.ends() {
-		young := end > span.from && l.config.MinCompactionLagMs > 0 && g.maxTimestamp > now-l.config.MinCompactionLagMs
-		if end > bound || g.cuts > 0 || g.file == nil || young {
-			break
-		}
-		span.upTo = end
-		if end > span.from {
-			dirty += g.size
-		} else {
-			clean += g.size
-		}
-	}
-	if dirty > 0 {
-		span.ratio = max(dirty*million/(clean+dirty), 1)
-	}
-	return span
-}
-
-// isOverdue reports whether a record has waited for longer than max.compaction.lag.ms. A segment is as old as its first batch.
-func (l *Log) isOverdue(span *cleanable) bool {
-	if l.config.MaxCompactionLagMs == Never {
-		return false
-	}
-	oldest := int64(Never)
-	for _, g := range l.segmentsBetween(span.from, span.upTo) {
-		if g.hasFirst && g.firstTimestamp > 0 {
-			oldest = min(oldest, g.firstTimestamp)
-		}
-	}
-	return oldest < l.env.Loop.UnixMilli()-l.config.MaxCompactionLagMs
-}
-
-// learnAges reads the first timestamp of dirty segments that were written before the log was opened.
-func (l *Log) learnAges(done func()) {
-	span := l.cleanable()
-	all := l.segmentsBetween(span.from, span.upTo)
-	sequence(len(all), func(i int, next func(error)) {
-		l.learnFirst(all[i], func(error) { next(nil) }) // of a segment that cannot be read, the cleaning tells
-	}, func(error) { done() })
+// isCleanable reports whether a log may be compacted now. One in a full directory may not: its
+// compaction would be abandoned each time, and as the dirtiest log it would block all others.
+func isCleanable(l *Log) bool {
+	w := &l.rewriter
+	return l.config.Compact && l.down() == nil && !l.isFull() && !l.moving && !l.rebuilding &&
+		w.running == nil && !w.isPaused && !w.isUncleanable &&
+		len(l.corruptSegments()) == 0 && !l.incomplete.is
 }

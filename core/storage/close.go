@@ -20,7 +20,7 @@ func (l *Log) Close(done func(error)) {
 	l.DropUnwritten()
 	l.queueDeferredEpochs(nil)
 	// A log that was opened clean and has not changed needs no write.
-	if l.settled && l.cleaning == nil && l.freeing.running == 0 {
+	if l.settled && !l.IsRewriting() && l.freeing.running == 0 {
 		l.closeFiles()
 		l.env.Loop.Defer(func() { done(nil) })
 		return
@@ -31,7 +31,7 @@ func (l *Log) Close(done func(error)) {
 		end := func(err error) { l.closeFiles(); next(err) }
 		l.active.seal()
 		steps(end,
-			l.stopCleaning,
+			l.rewriter.stop,
 			l.freeing.await,
 			func(next func(error)) { l.active.file.Sync(next) },
 			func(next func(error)) { l.writeIndexes(l.active, next) },
@@ -72,7 +72,7 @@ func (l *Log) Delete(done func(error)) {
 	gone := l.deletedName()
 	l.pipeline.queueAlone("delete", func(next func(error)) {
 		steps(next,
-			l.stopCleaning,
+			l.rewriter.stop,
 			l.freeing.await,
 			func(next func(error)) { l.closeFiles(); l.setPatient(true); next(nil) },
 			func(next func(error)) { l.env.Disk.Rename(l.dir, gone, next) },

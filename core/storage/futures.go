@@ -183,9 +183,6 @@ func (m *Manager) Swap(p event.Partition, done func(error)) *Log {
 	return l
 }
 
-// IsRewriting reports whether a repair or the cleaner is writing a segment.
-func (l *Log) IsRewriting() bool { return l.cleaning != nil }
-
 // CanSwap reports whether a future log has all that the log has, and neither is about to change.
 func CanSwap(l, future *Log) bool {
 	return l.down() == nil && future.down() == nil && l.next == l.written && future.next == future.written && future.next == l.next && !l.rebuilding && !future.rebuilding
@@ -262,7 +259,7 @@ func (l *Log) moveAside(name string, done func(error)) {
 	}
 	l.pipeline.queueAlone("move aside", func(next func(error)) {
 		steps(next,
-			l.stopCleaning,
+			l.rewriter.stop,
 			l.freeing.await,
 			func(next func(error)) { l.closeFiles(); next(nil) },
 			func(next func(error)) { l.env.Disk.Rename(l.dir, name, next) },

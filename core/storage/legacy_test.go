@@ -173,7 +173,7 @@ func TestCompactionKeepsTheLastOfAnOldFormatsKeys(t *testing.T) {
 	l.SetHighWatermark(111)
 	n.roll(l)
 	n.clean(l)
-	if l.uncleanable || l.cleaned != 111 {
+	if l.rewriter.isUncleanable || l.cleaned != 111 {
 		t.Fatalf("cleaned up to %d", l.cleaned)
 	}
 	got := n.records(l)

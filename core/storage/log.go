@@ -59,9 +59,7 @@ type Log struct {
 	shortened   bool  // it was opened without the end that it was closed with
 	cleaned     int64 // what lies below was compacted
 	onceCleaned int64 // the same, before a repair lowered it
-	cleaning    *cleaning
-	uncleanable bool     // a batch cannot be read
-	paused      bool     // it is not to be compacted for now
+	rewriter    rewriter
 	indexBuilds int      // of all segments, under way
 	truncating  int      // truncations that the files have not followed yet
 	moving      bool     // its directory is about to get another name
@@ -143,8 +141,8 @@ func (l *Log) SetConfig(c LogConfig) {
 		l.narrowCorruptRanges()
 	}
 	l.config = c
-	if l.cleaning != nil && !c.Compact {
-		l.cleaning.aborted = true
+	if r := l.rewriter.running; r != nil && !c.Compact {
+		r.isCancelled = true
 	}
 	l.applyTiered()
 }

@@ -115,7 +115,7 @@ func TestALogThatWaitsForSpaceCanBeDeleted(t *testing.T) {
 		"append, roll": func(n *node, l *Log) { n.lead(l, batch(0, 0, 1, 100, 1), 0, nil); l.roll() },
 		"clean": func(n *node, l *Log) {
 			cfg := DefaultCleanerConfig()
-			l.clean(&cfg, l.cleanable(), func() {})
+			dirtyRangeOf(l).clean(&cfg, func() {})
 		},
 	} {
 		waited := false

@@ -59,7 +59,7 @@ func TestCleanerReportsACorruptBatch(t *testing.T) {
 		r.l.config.Compact = true
 		cfg := DefaultCleanerConfig()
 		r.must("clean", func(done func(error)) {
-			r.l.clean(&cfg, r.l.cleanable(), func() { done(nil) })
+			dirtyRangeOf(r.l).clean(&cfg, func() { done(nil) })
 		})
 		if r.l.cleaned != 0 {
 			t.Errorf("cleaned up to %d", r.l.cleaned)

@@ -9,7 +9,6 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/disk"
 )
 
 // corruptDir is the subdirectory of a log that keeps the segment files that repairs have replaced.
@@ -26,9 +25,9 @@ type RepairSource func(
 )
 
 // repair writes a segment again, with another replica's batches in place of the corrupt ranges. It
-// runs as the log's cleaning, and replaces the segment in the same way. It never truncates.
+// never truncates.
 type repair struct {
-	groupWriter
+	replacement
 	source RepairSource
 	seg    *segment
 	ranges []corruptRange
@@ -44,7 +43,7 @@ func (l *Log) Repair(source RepairSource, done func(repaired int, err error)) {
 	var failed error
 	repaired := 0
 	sequence(len(all), func(i int, next func(error)) {
-		l.repairSegment(all[i], source, func(err error) {
+		startRepair(l, all[i], source, func(err error) {
 			if failed = cmp.Or(failed, err); err == nil {
 				repaired += len(all[i].corrupt)
 			}
@@ -53,33 +52,24 @@ func (l *Log) Repair(source RepairSource, done func(repaired int, err error)) {
 	}, func(error) { done(repaired, failed) })
 }
 
-func (l *Log) repairSegment(g *segment, source RepairSource, done func(error)) {
-	if g.removed || len(g.corrupt) == 0 || !l.isSteady() || l.isFull() || l.deleted ||
-		l.cleaning != nil {
+func startRepair(l *Log, g *segment, source RepairSource, done func(error)) {
+	if g.removed || len(g.corrupt) == 0 || !l.isSteady() || l.isFull() || l.IsRewriting() {
 		done(errAbandoned)
 		return
 	}
 	r := &repair{source: source, seg: g, ranges: slices.Clone(g.corrupt)}
-	r.cleaning = &cleaning{log: l, generation: l.generation, nowMs: l.env.Loop.UnixMilli()}
-	r.old, r.made, r.repaired = []*segment{g}, newSegment(g.base, g.createdMs), r
-	l.cleaning = r.cleaning
-	steps(func(err error) { r.finish(err, func(err error) { r.conclude(err, done) }) },
-		r.findCopies, r.closeSegment, r.create, r.rewrite, r.persist, r.saveLogStart, r.swap)
+	r.replacement = newReplacement(beginRewrite(l), []*segment{g})
+	r.onAdopted, r.saveOld = r.onRepaired, r.keepCorrupt
+	steps(func(err error) { r.cleanUp(err, func(err error) { r.conclude(err); done(err) }) },
+		r.findCopies, r.closeSegment, r.create, r.write, r.persist, r.saveLogStart, r.swap)
 }
 
-func (r *repair) conclude(err error, done func(error)) {
-	l := r.log
-	if l.cleaning = nil; errors.Is(err, ErrNoGoodCopy) {
+func (r *repair) conclude(err error) {
+	if errors.Is(err, ErrNoGoodCopy) {
 		r.recheck()
+		err = nil
 	}
-	if err != nil && l.down() == nil && !l.deleted && !errors.Is(err, errAbandoned) &&
-		!errors.Is(err, ErrNoGoodCopy) && !errors.Is(err, disk.ErrNoSpace) {
-		l.fail("repair", err)
-	}
-	for _, f := range r.onEnd {
-		f()
-	}
-	done(err)
+	r.end("repair", err)
 }
 
 // recheck has the segment inspected again if one of its ranges has become valid. A read error may
@@ -117,11 +107,11 @@ func (r *repair) closeSegment(done func(error)) {
 		l.roll()
 	}
 	nothing := func(next func(error)) { next(nil) }
-	steps(r.then(done),
+	steps(r.step(done),
 		func(next func(error)) { l.pipeline.queueTask("await the roll", nothing, next) },
 		func(next func(error)) { l.upkeep.queue("await the roll", nothing, next) },
 		func(next func(error)) {
-			if r.end = l.segmentEnd(r.seg); r.seg.removed || !l.isSettled(r.seg) {
+			if r.upTo = l.segmentEnd(r.seg); r.seg.removed || !l.isSettled(r.seg) {
 				next(errAbandoned)
 				return
 			}
@@ -129,8 +119,8 @@ func (r *repair) closeSegment(done func(error)) {
 		})
 }
 
-// rewrite writes the valid batches of the segment and the copies of the others, in order.
-func (r *repair) rewrite(done func(error)) {
+// write writes the valid batches of the segment and the copies of the others, in order.
+func (r *repair) write(done func(error)) {
 	pos, offset := int64(0), r.seg.base
 	sequence(len(r.ranges), func(i int, next func(error)) {
 		bad := r.ranges[i]
@@ -176,7 +166,7 @@ func (r *repair) copyValid(pos, end, offset int64, done func(error)) {
 			found.err = errAbandoned
 		}
 		steps(done,
-			func(next func(error)) { r.then(next)(found.err) },
+			func(next func(error)) { next(r.check(found.err)) },
 			func(next func(error)) { r.append(batches, next) },
 			func(next func(error)) {
 				if found.pos >= end {
@@ -256,10 +246,10 @@ func (r *repair) fetch(from, to int64, done func(batches []byte, reached int64, 
 	reached := from
 	mayBeCompacted := l.config.Compact && start < l.DecidedUpTo()
 	r.source(start, mayBeCompacted, func(c RepairCopy) bool {
-		own, reached = l.ownBatches(c, from, to)
+		own, reached = r.ownBatches(c, from, to)
 		return reached > start
 	}, func(isAccepted bool) {
-		err := r.ended()
+		err := r.check(nil)
 		if err == nil && !isAccepted {
 			err = fmt.Errorf("%w of offsets %d to %d", ErrNoGoodCopy, start, to-1)
 		}
@@ -278,7 +268,7 @@ func (r *repair) append(batches []byte, done func(error)) {
 		r.made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), r.log.config.IndexIntervalBytes)
 		rest = after
 	}
-	r.made.file.WriteAt([][]byte{batches}, pos, r.then(done))
+	r.made.file.WriteAt([][]byte{batches}, pos, r.step(done))
 }
 
 // saveLogStart checkpoints the log start if the new segment may lack records below it.
@@ -286,27 +276,27 @@ func (r *repair) append(batches []byte, done func(error)) {
 // Counter-example without it: offset 40 is corrupt, the log start moves from 36 to 41, and the
 // repair omits 40. After a crash the log starts at 36 again, and has a hole.
 func (r *repair) saveLogStart(done func(error)) {
-	if err := r.ended(); err != nil || r.ranges[0].from >= r.log.logStart {
+	if err := r.check(nil); err != nil || r.ranges[0].from >= r.log.logStart {
 		done(err)
 		return
 	}
 	resume := func(err error) {
-		if r.onAbort != nil {
-			r.onAbort = nil
-			r.then(done)(err)
+		if r.onCancel != nil {
+			r.onCancel = nil
+			done(r.check(err))
 		}
 	}
 	// The checkpoint may wait for the disk space that the deletion of this log would free.
-	r.onAbort = func() { resume(errAbandoned) }
+	r.onCancel = func() { resume(errAbandoned) }
 	r.log.saveCheckpoints(resume)
 }
 
-// onAdopted runs when the new segment has taken the place of the corrupt one.
-func (r *repair) onAdopted() {
+// onRepaired runs when the new segment has taken the place of the corrupt one.
+func (r *repair) onRepaired() {
 	l := r.log
 	// A replica that is less compacted may have brought superseded records back.
 	l.onceCleaned = max(l.onceCleaned, l.cleaned)
-	l.cleaned, l.uncleanable = min(l.cleaned, r.seg.base), false
+	l.cleaned, l.rewriter.isUncleanable = min(l.cleaned, r.seg.base), false
 	for _, bad := range r.ranges {
 		bad.from = min(max(bad.from, l.logStart), bad.to) // deleted records got no copy
 		l.emitRange(event.RecordsRepaired, bad, l.fullPath(r.keptName()))

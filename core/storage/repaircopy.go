@@ -32,7 +32,8 @@ func (l *Log) DecidedUpTo() int64 { return max(l.LastStableOffset(), l.cleaned, 
 
 // hasForgottenAbort reports whether compaction has removed an aborted batch's transaction from this
 // log and from its transaction index. Consumers would take that batch for committed.
-func (l *Log) hasForgottenAbort(b record.Batch) bool {
+func (r *repair) hasForgottenAbort(b record.Batch) bool {
+	l := r.log
 	return b.LastOffset() < l.DecidedUpTo() && !slices.ContainsFunc(
 		l.AbortedTxns(b.BaseOffset(), b.NextOffset()),
 		func(t AbortedTxn) bool { return t.ProducerID == b.ProducerID() })
@@ -43,7 +44,8 @@ func (l *Log) hasForgottenAbort(b record.Batch) bool {
 //
 // A batch that has the log's epoch at its offset proves that both logs are the same up to there
 // (KIP-101). This log's cleaner has then removed any earlier batch with another epoch.
-func (l *Log) ownBatches(c RepairCopy, from, to int64) ([]byte, int64) {
+func (r *repair) ownBatches(c RepairCopy, from, to int64) ([]byte, int64) {
+	l := r.log
 	var own []byte
 	batches, reached, next := c.Batches, from, from
 	for next < to {
@@ -60,7 +62,7 @@ func (l *Log) ownBatches(c RepairCopy, from, to int64) ([]byte, int64) {
 			}
 			break
 		}
-		if reached = min(next, to); next <= to && !(isAborted && l.hasForgottenAbort(b)) {
+		if reached = min(next, to); next <= to && !(isAborted && r.hasForgottenAbort(b)) {
 			own = append(own, b...)
 		}
 	}

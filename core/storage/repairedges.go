@@ -63,7 +63,7 @@ func (r *repair) checkNeighbours(hasCopies bool, done func(error)) {
 }
 
 func (r *repair) judge(c *comparison, hasCopies bool) error {
-	if err := r.ended(); err != nil {
+	if err := r.check(nil); err != nil {
 		return err
 	}
 	g, hasGap := r.seg, c.gap.From < c.gap.To
@@ -85,13 +85,13 @@ func (r *repair) judge(c *comparison, hasCopies bool) error {
 // because one of them may have compacted the batch away or have a wrong offset itself.
 func (r *repair) compare(c *comparison, done func()) {
 	l, from := r.log, c.from
-	if c.from = max(from, l.logStart); c.isComplete() || r.ended() != nil {
+	if c.from = max(from, l.logStart); c.isComplete() || r.isStale() {
 		done()
 		return
 	}
 	var ends []int64
 	r.source(c.from, l.config.Compact && c.from < l.DecidedUpTo(), func(other RepairCopy) bool {
-		if batches, end := l.ownBatches(other, from, c.to); end > c.from {
+		if batches, end := r.ownBatches(other, from, c.to); end > c.from {
 			c.search(batches)
 			ends = append(ends, end)
 		}

@@ -39,7 +39,7 @@ func (l *Log) walk(r *replay, upTo int64, visit func(b record.Batch), done func(
 		done(nil)
 		return
 	}
-	all := l.segmentsBetween(r.from, upTo)
+	all := l.segments.overlapping(r.from, upTo)
 	sequence(len(all), func(i int, next func(error)) {
 		g := all[i]
 		w := &segmentReplay{log: l, replay: r, seg: g, upTo: min(upTo, l.segmentEnd(g)), visit: visit}
@@ -130,7 +130,7 @@ func (l *Log) onReplayed(r *replay, upTo int64) (stale []*segment) {
 	}
 	if x.is && r.isComplete() {
 		from := max(x.from, r.from)
-		stale = l.segmentsBetween(from, upTo)
+		stale = l.segments.overlapping(from, upTo)
 		for _, g := range stale {
 			g.aborted.entries = slices.DeleteFunc(slices.Clone(g.aborted.entries),
 				func(t AbortedTxn) bool { return t.LastOffset >= from })
@@ -159,7 +159,7 @@ func (l *Log) replayAfterRepair() {
 	l.env.Loop.AfterFunc(x.backoff, func() {
 		l.afterInspections(func() {
 			x.isWatched = false
-			if x.is && len(l.corruptSegments()) == 0 && l.isSteady() && l.cleaning == nil &&
+			if x.is && len(l.corruptSegments()) == 0 && l.isSteady() && !l.IsRewriting() &&
 				l.mustRebuild() {
 				x.backoff = min(2*x.backoff+inspectionRetry, time.Minute)
 				l.queueRebuild(nil)

@@ -181,7 +181,7 @@ func TestACleaningEndsWhenTheDiskIsFull(t *testing.T) {
 	n.put(l, put("k", "v"))
 	n.fill()
 	cfg := DefaultCleanerConfig()
-	n.must("clean", func(done func(error)) { l.clean(&cfg, l.cleanable(), func() { done(nil) }) })
+	n.must("clean", func(done func(error)) { dirtyRangeOf(l).clean(&cfg, func() { done(nil) }) })
 	if !p.IsFull() || l.failure != nil {
 		t.Errorf("full: %t; %v", p.IsFull(), l.failure)
 	}

@@ -161,6 +161,12 @@ func (s *segments) between(from, upTo int64, f func(*segment) bool) {
 	s.tree.AscendGreaterOrEqual(&s.pivot, func(g *segment) bool { return g.base < upTo && f(g) })
 }
 
+// overlapping lists the segments that may hold offsets of [from, upTo).
+func (s *segments) overlapping(from, upTo int64) (all []*segment) {
+	s.between(from, upTo, func(g *segment) bool { all = append(all, g); return true })
+	return all
+}
+
 // from lists the segments that begin at offset or later.
 func (s *segments) from(offset int64) (all []*segment) {
 	s.pivot.base = offset
