@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/env"
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/storage"
@@ -113,5 +115,19 @@ func TestASourceThatFailsInASwapLeavesTheDestinationOnline(t *testing.T) {
 	})
 	if c.run(time.Second); !log.LogDir().IsOnline() || n.m.failed != nil {
 		t.Errorf("the directory is offline: %v", n.m.failed)
+	}
+}
+
+// A read or a lookup that began earlier may end after the removal.
+func TestARemovedReplicaNoLongerReportsItsFailedDirectory(t *testing.T) {
+	c := newCluster(t, 2, nil)
+	b := c.nodes[2]
+	p := b.partition()
+	b.loop.Post(p.onOffline)
+	c.assign([]int32{1}, 1)
+	c.publish(1, 2)
+	c.until("removed", func() bool { return b.partition() == nil })
+	if err := p.refusal(); err != kerr.NotLeaderForPartition {
+		t.Errorf("got %v, want NOT_LEADER_OR_FOLLOWER", err)
 	}
 }

@@ -242,7 +242,7 @@ func (p *Partition) takeOn() {
 
 // remove ends everything that goes on; the manager deletes the log.
 func (p *Partition) remove() {
-	p.removed = true
+	p.removed, p.offline = true, false
 	p.resign()
 }
 
