@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/handover"
+	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/network"
@@ -85,7 +86,11 @@ func (b *Broker) lookAtDisks(interval time.Duration) {
 		l.urgent = true
 		l.again(0)
 	}
-	if state, _ := b.worstDisk(); state != handover.Hanging {
+	state, _ := b.worstDisk()
+	if b.replicas != nil {
+		b.replicas.SetDiskHanging(state == handover.Hanging)
+	}
+	if state != handover.Hanging {
 		b.setDemoted(false)
 	}
 	// Any write waits for a moment. So a wait counts only if it began before the demotion, or lasts.
@@ -139,7 +144,7 @@ func (b *Broker) worstDisk() (state handover.DiskState, operation string) {
 
 // reportedDisk is worstDisk as the controller is to know it.
 func (b *Broker) reportedDisk() (handover.DiskState, string) {
-	if !b.cfg.FastFailover() {
+	if !b.cfg.FastFailover() || replica.DiskHanging.ResignsBy() != replica.BrokerHeartbeat {
 		return handover.Working, ""
 	}
 	return b.worstDisk()

@@ -30,7 +30,7 @@ type alterItem struct {
 
 // current reports whether the change is still the pending one. It is not after an election, a newer
 // partition epoch, or the partition's removal; then what the controller says of it is of no interest.
-func (i alterItem) current() bool { return i.p.lead != nil && i.p.lead.isr.pending == i.change }
+func (i alterItem) current() bool { return i.p.IsLeader() && i.p.lead.isr.pending == i.change }
 
 func (q *alterQueue) submit(p *Partition) {
 	q.queue(p)
@@ -43,7 +43,7 @@ func (q *alterQueue) flush() {
 	}
 	var sent []alterItem
 	for _, p := range q.waiting {
-		if p.lead != nil && p.lead.isr.pending != nil {
+		if p.IsLeader() && p.lead.isr.pending != nil {
 			p.checkPending()
 			sent = append(sent, alterItem{p, p.lead.isr.pending})
 		}

@@ -217,7 +217,7 @@ func (m *Manager) drop(p *Partition) {
 		p.creditIdle()
 		m.past.Add(&p.traffic)
 	}
-	p.remove()
+	p.stop(Removed)
 	m.env.Event.Emit(&event.Event{Kind: event.ReplicaRemoved, Partition: p.id, TopicID: p.topicID, Peer: -1, Epoch: p.leaderEpoch, Offset: -1})
 	m.logs.DeleteFuture(p.id, func(error) {})
 	m.dismissLog(p.id)
@@ -235,7 +235,7 @@ func (m *Manager) applyBrokers() {
 		f.updateAddr()
 	}
 	for _, p := range m.partitions {
-		if p.lead != nil {
+		if p.IsLeader() {
 			p.onBrokersChanged()
 		}
 	}

@@ -60,7 +60,7 @@ func (q *assignQueue) request(all []*Partition) *kmsg.AssignReplicasToDirsReques
 	req.BrokerID, req.BrokerEpoch = q.m.cfg.NodeID, q.m.brokerEpoch
 	for _, p := range all {
 		dir, untold := p.untoldDir()
-		if !untold || p.removed {
+		if !untold {
 			continue
 		}
 		d := slices.IndexFunc(req.Directories, func(x kmsg.AssignReplicasToDirsRequestDirectory) bool { return x.ID == dir })
@@ -103,7 +103,7 @@ func (q *assignQueue) onResponse(sent []*Partition, resp *kmsg.AssignReplicasToD
 		return
 	}
 	for _, p := range sent {
-		if !p.removed {
+		if p.role != Removed {
 			q.queue(p)
 		}
 	}

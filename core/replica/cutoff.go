@@ -3,7 +3,6 @@ package replica
 import (
 	"time"
 
-	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/scheduler"
 )
 
@@ -82,7 +81,7 @@ func (m *Manager) checkAudience() {
 		m.armAudience(next)
 	}
 	for i := 0; hasNews && i < len(m.partitions); i++ {
-		if p := m.partitions[i]; p.lead != nil {
+		if p := m.partitions[i]; p.IsLeader() {
 			p.maybeShrinkISR()
 		}
 	}
@@ -94,11 +93,6 @@ func (m *Manager) silenceOf(broker int32) time.Duration {
 		return m.loop.Now().Sub(f.at)
 	}
 	return m.loop.Now().Sub(never)
-}
-
-// handsOverCutOff resigns if the leader is cut off, and reports whether it did.
-func (p *Partition) handsOverCutOff() bool {
-	return p.m.cfg.CutOffHandOver && p.lead != nil && p.isCutOff() && p.handOver(handover.CutOff)
 }
 
 // isCutOff reports whether no follower reaches the leader, the ISR is about to fall below
@@ -131,7 +125,7 @@ func (p *Partition) isCutOff() bool {
 // repeatsCutOff takes the controller's "not yet", and reports whether the leader should ask again.
 // A leader that was only paused has heard from its followers by now.
 func (p *Partition) repeatsCutOff(c *isrChange) bool {
-	if c.handOver != handover.CutOff {
+	if c.handOver != CutOff.String() {
 		return false
 	}
 	if c.repeatUntil == 0 {

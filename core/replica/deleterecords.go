@@ -67,7 +67,7 @@ func (p *Partition) deleteRecords(offset int64) (int64, error) {
 
 // lowWatermark is the least log start of the replicas on living brokers; -1 if one has not told its own.
 func (p *Partition) lowWatermark() int64 {
-	if p.lead == nil || !p.isOnline() {
+	if !p.IsLeader() {
 		return unknownOffset
 	}
 	low := p.log.LogStartOffset()

@@ -129,7 +129,7 @@ func (op *delayedFetch) readMoved() {
 }
 
 // mayRead reports whether this broker may answer, as far as its role goes.
-func (op *delayedFetch) mayRead(p *Partition) bool { return p.lead != nil || op.params.AnyReplica }
+func (op *delayedFetch) mayRead(p *Partition) bool { return p.IsLeader() || op.params.AnyReplica }
 
 // isStale reports whether the follower that asks has registered anew since.
 func (op *delayedFetch) isStale() bool {

@@ -158,7 +158,7 @@ func (f *fetcher) stop() {
 
 func (f *fetcher) send() {
 	f.scheduled = false
-	if f.stopped || !f.isIdle() || f.m.isDemoted {
+	if f.stopped || !f.isIdle() || !f.m.mayFetch() {
 		return
 	}
 	f.build()

@@ -67,21 +67,27 @@ func (f *following) init(p *Partition) {
 	f.expiry = expiry{pos: notWaiting, onExpire: f.resume}
 }
 
-// becomeFollower starts to follow in a leader epoch.
+// becomeFollower begins a leader epoch in which the replica does not lead, or not yet: an elected
+// replica resumes, as if the partition had no leader.
 //
 // Nothing is truncated here, least of all to the high watermark (KIP-101): ours lags behind the leader's, so
 // records above it may be committed, and this replica may be the last to have them. Where our log and the
 // leader's part is found out by the fetches (KIP-595).
 func (p *Partition) becomeFollower(reg *metadata.Partition) {
-	p.m.unfollow(p)
-	p.tellResigned()
-	p.lead = nil
-	p.leaderID, p.leaderEpoch, p.partitionEpoch = reg.Leader, reg.LeaderEpoch, reg.PartitionEpoch
+	role, leader := Follower, reg.Leader
+	switch {
+	case leader == p.m.cfg.NodeID:
+		role, leader = Resuming, metadata.NoLeader
+	case leader < 0:
+		role = NoLeader
+	}
+	p.become(role)
+	p.leaderID, p.leaderEpoch, p.partitionEpoch = leader, reg.LeaderEpoch, reg.PartitionEpoch
 	p.follow.leaderHW = unknownOffset
-	p.emit(event.BecameFollower, reg.Leader, -1, "")
+	p.emit(event.BecameFollower, leader, -1, "")
 	p.failWaiting(p.refusal())
-	if reg.Leader >= 0 {
-		p.m.follow(p, reg.Leader)
+	if role == Follower {
+		p.m.follow(p, leader)
 	}
 	p.log.DropUnwritten()
 }
@@ -236,7 +242,7 @@ func (f *following) startWithin(batches []byte) bool {
 // It is never taken back: what was committed stays so. A new leader may know less of it than we do.
 func (f *following) onProgress(leaderLogStart int64) {
 	p := f.p
-	p.assert(p.lead == nil, "the leader takes another broker's high watermark")
+	p.assert(!p.IsLeader(), "the leader takes another broker's high watermark")
 	before, hw := p.log.HighWatermark(), min(f.leaderHW, p.log.LogEndOffset())
 	p.log.SetHighWatermark(hw)
 	f.takeLogStart(leaderLogStart) // first: below it we may have other records than the leader had
@@ -304,7 +310,7 @@ func truncationOffset(leader, own wire.EpochEnd, leo int64) int64 {
 }
 
 func (f *following) truncateTo(offset int64) {
-	f.p.assert(f.p.lead == nil, "the leader truncates its log")
+	f.p.assert(!f.p.IsLeader(), "the leader truncates its log")
 	f.p.log.TruncateTo(offset, f.truncated())
 	f.changed()
 }
@@ -312,7 +318,7 @@ func (f *following) truncateTo(offset int64) {
 // startAt drops the whole log and goes on at offset. The high watermark goes there too (KAFKA-9491): left behind, it would be
 // below the log start of what may be the next leader.
 func (f *following) startAt(offset int64) {
-	f.p.assert(f.p.lead == nil, "the leader drops its log")
+	f.p.assert(!f.p.IsLeader(), "the leader drops its log")
 	f.p.log.TruncateFullyAndStartAt(offset, f.truncated())
 	f.p.log.SetHighWatermark(offset)
 	f.changed()

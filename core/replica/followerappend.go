@@ -30,7 +30,7 @@ func (a *followerAppend) written(err error) {
 	f, fetcher, epoch := a.f, a.fetcher, a.epoch
 	a.free()
 	fetcher.onWritten()
-	if p := f.p; err == nil && p.lead == nil && p.leaderEpoch == epoch && p.isOnline() {
+	if p := f.p; err == nil && !p.IsLeader() && p.leaderEpoch == epoch && p.isOnline() {
 		f.onProgress(f.leaderLogStart)
 	} else { // the leader will not send its offsets again in this session
 		fetcher.dropped = append(fetcher.dropped, p.key())

@@ -12,8 +12,8 @@ import (
 func (m *Manager) DiskWaits(dir *storage.LogDir, f func(id event.Partition, progress int64)) {
 	for _, p := range m.partitions {
 		switch l := p.log; {
-		case p.offline:
-		case l == nil:
+		case p.role == Offline:
+		case p.role == Opening:
 			f(p.id, unknownOffset)
 		case p.held, l.LogDir() == dir && (l.NextOffset() != l.LogEndOffset() || l.IsTruncating()):
 			f(p.id, l.LogEndOffset())
@@ -21,25 +21,20 @@ func (m *Manager) DiskWaits(dir *storage.LogDir, f func(id event.Partition, prog
 	}
 }
 
-// SetDemoted follows the controller's decision about a broker whose disk hangs. A demoted broker
-// does not fetch, so that it joins no ISR.
-//
-// isStale means that the broker cannot write the metadata that names the new leaders. It then turns
-// clients away from all partitions that have another in-sync replica.
+// SetDiskHanging sets whether a disk of this broker hangs.
+func (m *Manager) SetDiskHanging(is bool) { m.impaired[DiskHanging] = is }
+
+// SetDemoted follows the controller's decision about a broker whose disk hangs. isStale means that
+// the broker cannot write the metadata that names the new leaders.
 func (m *Manager) SetDemoted(is, isStale bool) {
-	m.isDemoted, m.isStale = is, is && isStale
+	m.impaired[Demoted], m.impaired[StaleMetadata] = is, is && isStale
 	for _, f := range m.fetchers {
 		f.schedule()
 	}
 	for _, p := range m.partitions {
-		if p.hasSuccessor() {
+		if p.IsLeader() && p.turnsClientsAway() {
 			p.activateIdle()
 			p.failWaiting(kerr.NotLeaderForPartition)
 		}
 	}
-}
-
-// hasSuccessor reports whether this replica leads only in the old metadata of a demoted broker.
-func (p *Partition) hasSuccessor() bool {
-	return p.m.isStale && p.lead != nil && len(p.lead.isr.committed) > 1
 }

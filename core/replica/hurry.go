@@ -33,7 +33,7 @@ func (m *Manager) HurryFollowers(_ *metadata.Image, d *metadata.Delta) {
 // follower has not fetched it yet.
 func (m *Manager) awaitsFollower(id event.Partition) bool {
 	p := m.byID.get(id)
-	return p != nil && p.lead != nil && p.leaderEpoch > 0 &&
+	return p != nil && p.IsLeader() && p.leaderEpoch > 0 &&
 		slices.ContainsFunc(p.lead.followers, func(f follower) bool {
 			return f.inMaximalISR && f.logEndOffset == unknownOffset
 		})

@@ -108,7 +108,7 @@ func (x *member) credit() {
 		x.credited = s.responses
 		return
 	}
-	p.assert(p.lead != nil, "a follower is idle at a replica that does not lead")
+	p.assert(p.IsLeader(), "a follower is idle at a replica that does not lead")
 	f := p.lead.follower(s.reader.replicaID)
 	f.lastFetch, f.lastCaughtUp = max(f.lastFetch, s.lastFetch), max(f.lastCaughtUp, s.lastFetch)
 }

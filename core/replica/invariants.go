@@ -19,8 +19,8 @@ func (p *Partition) assert(ok bool, broken string) {
 }
 
 func (p *Partition) describeState() string {
-	return fmt.Sprintf("leader %d, leader epoch %d, partition epoch %d, ISR %v, high watermark %d",
-		p.leaderID, p.leaderEpoch, p.partitionEpoch, p.ISR(), p.HighWatermark())
+	return fmt.Sprintf("%s, leader %d, leader epoch %d, partition epoch %d, ISR %v, high watermark %d",
+		p.role, p.leaderID, p.leaderEpoch, p.partitionEpoch, p.ISR(), p.HighWatermark())
 }
 
 // assert is Partition.assert for the state that the partitions of one leader share.
@@ -33,12 +33,14 @@ func (f *fetcher) assert(ok bool, broken string) {
 // checkRole runs after each change of the role. A replica leads, follows, or does neither.
 func (p *Partition) checkRole() {
 	from := p.follow.fetcher
-	if p.lead != nil {
+	p.assert((p.lead != nil) == p.IsLeader(), "the leader's state does not match the role")
+	if p.IsLeader() {
 		p.assert(p.leaderID == p.m.cfg.NodeID, "the replica leads, but another broker is elected")
 		p.assert(from == nil, "the leader fetches")
 		p.checkPending()
 		return
 	}
+	p.assert((from != nil) == (p.role == Follower), "the fetcher does not match the role")
 	p.assert(from == nil || from.leader == p.leaderID, "the replica fetches from a former leader")
 	p.assert(p.produces.first == nil, "a produce waits at a replica that does not lead")
 	p.assert(len(p.deletions) == 0, "a DeleteRecords waits at a replica that does not lead")

@@ -23,6 +23,8 @@ func TestCorruptStateBreaksAnInvariant(t *testing.T) {
 		"another broker is elected": func(l, _ *Partition) { l.leaderID = 2; l.takeOn() },
 		"the leader fetches":        func(l, _ *Partition) { l.m.follow(l, 2); l.takeOn() },
 		"from a former leader":      func(_, f *Partition) { f.follow.fetcher.leader = 3; f.takeOn() },
+		"leader's state does not":   func(_, f *Partition) { f.lead = &leader{}; f.takeOn() },
+		"fetcher does not match":    func(_, f *Partition) { f.m.unfollow(f); f.takeOn() },
 		"a produce waits":           func(_, f *Partition) { f.produces.add(&produceWait{}); f.takeOn() },
 		"a DeleteRecords waits":     func(_, f *Partition) { f.deletions = []*deletion{{}}; f.takeOn() },
 
@@ -55,7 +57,7 @@ func TestCorruptStateBreaksAnInvariant(t *testing.T) {
 		"follows itself":    func(l, _ *Partition) { l.m.follow(l, 1) },
 		"append ends twice": func(l, _ *Partition) { newFetcher(l.m, 2).onWritten() },
 		"has no request":    func(l, _ *Partition) { newFetcher(l.m, 2).onResponse(nil, nil) },
-		"leaves an empty":   func(_, f *Partition) { f.follow.fetcher.members = 0; f.resign() },
+		"leaves an empty":   func(_, f *Partition) { f.follow.fetcher.members = 0; f.onShutdown() },
 		"has miscounted": func(_, f *Partition) {
 			f.follow.fetcher.members++
 			f.follow.fetcher.checkSession()

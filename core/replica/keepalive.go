@@ -80,7 +80,7 @@ func (f *fetcher) onKeepAliveTimer() {
 }
 
 func (f *fetcher) sendKeepAlive() {
-	if f.keepAlive.inFlight || f.addr == "" || len(f.active) == 0 || f.m.isDemoted {
+	if f.keepAlive.inFlight || f.addr == "" || len(f.active) == 0 || !f.m.mayFetch() {
 		return
 	}
 	req := kmsg.NewPtrFetchRequest()

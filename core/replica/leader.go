@@ -53,11 +53,7 @@ func (l *leader) assign(replicas []int32, self int32) {
 // The high watermark stays where it is, perhaps below what the last leader committed: nothing
 // that it committed can be missing here, only our knowledge of it.
 func (p *Partition) becomeLeader(reg *metadata.Partition) {
-	p.m.unfollow(p)
-	p.tellResigned()
-	if p.lead == nil {
-		p.lead = &leader{}
-	}
+	p.become(Leader)
 	l := p.lead
 	l.epochStart, p.seenLEO = p.log.NextOffset(), unknownOffset
 	p.log.AssignEpoch(reg.LeaderEpoch, l.epochStart)
@@ -99,7 +95,7 @@ func (p *Partition) commitISR(isr []int32) {
 	p.lead.isr.commit(isr)
 	p.emit(event.IsrCommitted, -1, int64(p.partitionEpoch), event.IDs(p.lead.isr.committed))
 	p.onISRChanged()
-	p.handsOverCutOff() // the last follower may have fallen silent while the change was pending
+	p.handsOverIf(CutOff) // the last follower may have fallen silent while the change was pending
 }
 
 // onISRChanged follows every change of the ISR, of a pending one, or of the assignment. The high watermark may be free to go
@@ -136,7 +132,7 @@ func (p *Partition) onAppended() {
 	if p.move != nil {
 		p.move.poke()
 	}
-	if p.lead == nil {
+	if !p.IsLeader() {
 		p.follow.changed()
 		return
 	}
@@ -177,7 +173,7 @@ func (p *Partition) onFollowerFetch(f *follower, offset, logStartOffset, brokerE
 // While the ISR is smaller than min.insync.replicas nothing is committed (KIP-966), whatever acks
 // a produce asked for: consumers would see records of which fewer copies exist than was promised (KAFKA-15583).
 func (p *Partition) maybeAdvanceHighWatermark() {
-	if p.m.env.Rules.Commit != nil && p.lead != nil {
+	if p.m.env.Rules.Commit != nil && p.IsLeader() {
 		p.commitByRule()
 		return
 	}
@@ -239,7 +235,7 @@ func (p *Partition) maybeExpandISR(f *follower) {
 // KIP-16's rule. Runs every half lag; the high watermark advances once the controller agrees.
 func (p *Partition) maybeShrinkISR() {
 	l := p.lead
-	if l.isr.pending != nil || p.handsOverCutOff() {
+	if l.isr.pending != nil || p.handsOverIf(CutOff) {
 		return
 	}
 	var out []int32

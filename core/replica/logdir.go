@@ -84,7 +84,7 @@ func (m *Manager) IsMakingLog(id event.Partition) bool {
 		return false
 	}
 	p := m.byID.get(id)
-	return p != nil && p.log == nil && !p.offline && p.reg != nil && p.reg.Leader == m.cfg.NodeID
+	return p != nil && p.role == Opening && p.reg != nil && p.reg.Leader == m.cfg.NodeID
 }
 
 // AfterDirWork calls f, once, when the next log has been made or removed.
@@ -175,7 +175,7 @@ func (p *Partition) untoldDir() (dir [16]byte, untold bool) {
 	}
 	known := p.reg.Dir(p.m.cfg.NodeID)
 	switch {
-	case p.offline:
+	case p.role == Offline:
 		return metadata.DirLost, p.m.seemsOnline(known)
 	case p.isOnline():
 		if dir = p.log.LogDir().ID; p.move != nil && p.move.near {

@@ -53,7 +53,7 @@ func TestAPartitionThatReturnsGetsNoSecondLogWhileADirectoryIsUnread(t *testing.
 	c.mustProduce(c.nodes[1], acksAll, "m1")
 	mend := withoutItsDisk(c, b)
 	c.publish(1, 2)
-	c.until("offline", func() bool { return b.partition() != nil && b.partition().offline })
+	c.until("offline", func() bool { return b.partition() != nil && b.partition().role == Offline })
 	c.assign([]int32{1}, 1)
 	c.publish(1, 2)
 	c.until("gone", func() bool { return b.partition() == nil })
@@ -61,7 +61,7 @@ func TestAPartitionThatReturnsGetsNoSecondLogWhileADirectoryIsUnread(t *testing.
 	c.publish(1, 2)
 	c.until("back", func() bool { return b.partition() != nil })
 	c.run(time.Second)
-	if !b.partition().offline || b.logs.Get(tp) != nil {
+	if b.partition().role != Offline || b.logs.Get(tp) != nil {
 		t.Error("it has a second log")
 	}
 	mend()
@@ -77,7 +77,7 @@ func TestANewPartitionGetsALogWhileADirectoryIsUnread(t *testing.T) {
 	b := c.nodes[2]
 	withoutItsDisk(c, b)
 	c.publish(1, 2)
-	c.until("offline", func() bool { return b.partition() != nil && b.partition().offline })
+	c.until("offline", func() bool { return b.partition() != nil && b.partition().role == Offline })
 	id, created := [16]byte{9}, event.Partition{Topic: "new"}
 	c.apply(&metadata.TopicRecord{Name: created.Topic, TopicID: id})
 	c.apply(&metadata.PartitionRecord{TopicID: id, Replicas: []int32{2}, Isr: []int32{2}, Leader: 2})

@@ -4,6 +4,9 @@
 // watermark and asks the controller to change the ISR (KIP-497). A follower fetches from the leader,
 // truncates where its log diverges (KIP-101, KIP-279, KIP-595) and learns the high watermark.
 // Requests that must wait for either are kept here until they can be answered.
+//
+// Start with two tables: role.go has a replica's roles and their transitions, and impairment.go
+// says what a replica does when its disk, its log or its network is not healthy.
 package replica
 
 import (
@@ -136,8 +139,8 @@ type Manager struct {
 	checkpointDue   bool                   // see noteInheritedCommit
 	uncleanEpochs   map[partitionKey]int32 // see noteUncleanElections
 
-	isDemoted, isStale bool // see SetDemoted
-	audience           audience
+	impaired [len(reactions)]bool // the impairments of all its replicas; see hangingdisk.go
+	audience audience
 
 	throttles       throttles
 	past            Traffic // of partitions that are gone
@@ -239,7 +242,7 @@ func (m *Manager) Shutdown() {
 	}
 	m.fetchers = nil
 	for _, p := range m.partitions {
-		p.resign()
+		p.onShutdown()
 	}
 	m.alter.stop()
 	m.assign.stop()
@@ -281,7 +284,7 @@ func (m *Manager) checkISRs() {
 		m.deleteOldSegments()
 	}
 	for _, p := range m.partitions {
-		if p.lead != nil {
+		if p.IsLeader() {
 			p.maybeShrinkISR()
 			p.maybeAdvanceHighWatermark()
 		}

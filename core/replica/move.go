@@ -43,10 +43,10 @@ func (m *Manager) AlterReplicaLogDir(id event.Partition, path string) error {
 	switch {
 	case p == nil && (m.image == nil || m.image.Partition(id) == nil):
 		return kerr.UnknownTopicOrPartition
-	case p == nil || p.log == nil && !p.offline:
+	case p == nil || p.role == Opening:
 		m.preferred[id] = to
 		return kerr.ReplicaNotAvailable
-	case p.offline:
+	case p.role == Offline:
 		return kerr.KafkaStorageError
 	}
 	return p.moveTo(to)
@@ -288,7 +288,7 @@ func (v *move) swap() {
 	p := v.p
 	v.ended, p.move = true, nil
 	p.useLog(p.m.logs.Swap(p.id, func(err error) {
-		if err != nil && !p.removed && p.m.failed == nil {
+		if err != nil && p.role != Removed && p.m.failed == nil {
 			p.onOffline()
 		}
 	}))

@@ -96,7 +96,7 @@ func (p *Partition) onLookup(q ListOffsetQuery, done func(ListOffsetResult)) fun
 		switch {
 		case err != nil:
 			done(noOffset(appendError(err)))
-		case p.lead == nil || p.leaderEpoch != leaderEpoch:
+		case !p.IsLeader() || p.leaderEpoch != leaderEpoch:
 			done(noOffset(p.refusal()))
 		case offset >= 0 && offset < p.readableEnd(&q):
 			done(ListOffsetResult{Timestamp: timestamp, Offset: offset, LeaderEpoch: epoch})

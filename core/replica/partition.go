@@ -11,15 +11,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// Partition is a hosted partition. It leads (lead != nil), follows, or waits: for its log to be opened, or for a leader.
+// Partition is this broker's replica of a partition. It has one Role, and may have Impairments.
 type Partition struct {
 	m       *Manager
 	id      event.Partition
 	topicID [16]byte
 	log     *storage.Log // nil until opened
-	removed bool         // no longer hosted; callbacks may still come
-	offline bool         // its log directory failed
-	isNew   bool         // it has no log yet, in no directory but perhaps one that failed since the start
+	role    Role
+	isNew   bool // it has no log yet, in no directory but perhaps one that failed since the start
 
 	readPass uint64 // Manager.readPass when a fetch last read records here
 
@@ -30,9 +29,8 @@ type Partition struct {
 	minISR         int                 // effective
 	seenLEO        int64               // the log end offset that the leader has acted upon
 	isAwaitingNews bool                // see awaitsNews
-	isResuming     bool                // see IsResuming
 
-	lead    *leader // nil: not leading
+	lead    *leader // Invariant: nil unless the role is Leader
 	watcher Watcher // nil: nobody's business
 	follow  following
 	remote  RemoteLog // nil: the topic has no tiered storage
@@ -67,9 +65,6 @@ func (p *Partition) ID() event.Partition { return p.id }
 // TopicID is the incarnation of the topic that this is a partition of.
 func (p *Partition) TopicID() [16]byte { return p.topicID }
 
-// IsLeader reports whether this broker leads the partition and its log is ready.
-func (p *Partition) IsLeader() bool { return p.lead != nil }
-
 // Leader is the leader's id as far as this replica took it on; -1 if none.
 func (p *Partition) Leader() int32 { return p.leaderID }
 
@@ -97,7 +92,7 @@ func (p *Partition) ISR() []int32 {
 
 // MaximalISR is what the high watermark waits for: the ISR with a pending addition; nil unless leading.
 func (p *Partition) MaximalISR() []int32 {
-	if p.lead == nil {
+	if !p.IsLeader() {
 		return nil
 	}
 	return p.lead.isr.maximal()
@@ -124,7 +119,7 @@ func (p *Partition) HighWatermark() int64 {
 
 // RemoteLEO is the log end offset of another replica as its fetches tell the leader; -1 if unknown.
 func (p *Partition) RemoteLEO(id int32) int64 {
-	if p.lead == nil {
+	if !p.IsLeader() {
 		return unknownOffset
 	}
 	if f := p.lead.follower(id); f != nil {
@@ -138,13 +133,11 @@ func (p *Partition) MinISR() int { return p.minISR }
 
 // IsUnderMinISR reports whether the committed ISR is smaller than MinISR; false unless leading.
 func (p *Partition) IsUnderMinISR() bool {
-	return p.lead != nil && len(p.lead.isr.committed) < p.minISR
+	return p.IsLeader() && len(p.lead.isr.committed) < p.minISR
 }
 
-func (p *Partition) isOnline() bool { return p.log != nil && !p.offline && !p.removed }
-
 func (p *Partition) currentLeader() wire.Leader {
-	if p.removed {
+	if p.role == Removed {
 		return p.m.leaderOf(p.id)
 	}
 	return wire.Leader{ID: p.leaderID, Epoch: p.leaderEpoch}
@@ -195,7 +188,7 @@ func (p *Partition) onConfigChanged() {
 	if p.IsResuming() && !p.log.Config().Tiered {
 		p.Lead()
 	}
-	if p.lead != nil {
+	if p.IsLeader() {
 		p.maybeAdvanceHighWatermark()
 	}
 }
@@ -204,6 +197,7 @@ func (p *Partition) onConfigChanged() {
 // before a restart was opened without knowing the topic's configuration, which only the image has.
 func (p *Partition) onLogOpen(l *storage.Log) {
 	p.useLog(l)
+	p.become(NoLeader)
 	l.SetConfig(p.m.cfg.LogConfig(p.id))
 	p.refreshThrottled()
 	if p.reg != nil {
@@ -221,17 +215,19 @@ func (p *Partition) takeOn() {
 	p.assert(reg.PartitionEpoch >= p.partitionEpoch, "the partition epoch goes back")
 	newEpoch := reg.LeaderEpoch > p.leaderEpoch
 	isElected := reg.Leader == p.m.cfg.NodeID
-	p.isResuming = p.isResuming && isElected && !newEpoch
+	if p.role == Resuming && (newEpoch || !isElected) {
+		p.become(NoLeader)
+	}
 	switch {
-	case p.isResuming:
+	case p.role == Resuming:
 		p.partitionEpoch = reg.PartitionEpoch
 	case isElected && newEpoch && p.mayLackRemoteRecords(reg):
-		p.becomeResuming(reg)
-	case isElected && (newEpoch || p.lead == nil):
+		p.becomeFollower(reg) // it resumes
+	case isElected && (newEpoch || !p.IsLeader()):
 		p.becomeLeader(reg)
 	case isElected:
 		p.updateISR(reg)
-	case newEpoch || p.lead != nil || reg.Leader != p.leaderID:
+	case newEpoch || p.IsLeader() || reg.Leader != p.leaderID:
 		p.becomeFollower(reg)
 	default:
 		p.partitionEpoch = reg.PartitionEpoch // the fetchers go on: only the ISR or the assignment changed
@@ -240,38 +236,12 @@ func (p *Partition) takeOn() {
 	p.tellChanged()
 }
 
-// remove ends everything that goes on; the manager deletes the log.
-func (p *Partition) remove() {
-	p.removed, p.offline = true, false
-	p.resign()
-}
-
-// resign stops leading and following and answers what waits.
-func (p *Partition) resign() {
-	p.activateIdle()
-	p.tellResigned()
-	p.lead = nil
-	p.tellChanged()
-	p.m.unfollow(p)
-	if p.move != nil {
-		p.move.end()
-	}
-	p.failWaiting(p.refusal())
-	p.checkRole()
-}
-
-func (p *Partition) onOffline() {
-	p.offline = true
-	p.resign()
-	p.m.assign.submit(p)
-}
-
 // refusal is why this replica does not serve as leader now.
 func (p *Partition) refusal() error {
-	switch {
-	case p.offline:
+	switch p.role {
+	case Offline:
 		return kerr.KafkaStorageError
-	case p.removed:
+	case Removed:
 		return p.m.notHosted(p.id) // deleted, or moved to other brokers
 	}
 	return kerr.NotLeaderForPartition
@@ -300,15 +270,13 @@ const noEpoch = -1
 // watermark by an offset that means other records now (KAFKA-7395). Who is ahead of us knows a leader that we do not.
 func (p *Partition) serving(epoch int32) error {
 	switch {
-	case p.offline:
+	case p.role == Offline:
 		return kerr.KafkaStorageError
 	case epoch != noEpoch && epoch < p.leaderEpoch:
 		return kerr.FencedLeaderEpoch
 	case epoch > p.leaderEpoch:
 		return kerr.UnknownLeaderEpoch
-	case p.lead == nil:
-		return kerr.NotLeaderForPartition
-	case p.hasSuccessor():
+	case !p.IsLeader() || p.turnsClientsAway():
 		return kerr.NotLeaderForPartition
 	}
 	return nil

@@ -78,7 +78,7 @@ func (x *preparation) append() {
 	case x.err != nil:
 		op.results[w.index].RecordErrors = x.wrong
 		w.settle(x.err)
-	case p.lead == nil || p.leaderEpoch != x.epoch:
+	case !p.IsLeader() || p.leaderEpoch != x.epoch:
 		w.settle(p.refusal())
 	case op.acks == acksAll && p.IsUnderMinISR():
 		w.settle(kerr.NotEnoughReplicas)

@@ -80,7 +80,7 @@ func (r *ProduceResult) fail(err error, p *Partition) {
 		r.CurrentLeader = p.currentLeader()
 	case kerr.MessageTooLarge, kerr.RecordListTooLarge, kerr.CorruptMessage, kerr.KafkaStorageError:
 	default:
-		if p.lead != nil {
+		if p.IsLeader() {
 			r.LogStartOffset = p.log.LogStartOffset()
 		}
 	}
@@ -231,7 +231,7 @@ func (w *produceWait) append(e *ProduceEntry, frame *network.Frame) {
 }
 
 func (p *Partition) append(e *ProduceEntry, frame *network.Frame, done func(error)) (storage.AppendInfo, error) {
-	p.assert(p.lead != nil, "a replica that does not lead appends a producer's batch")
+	p.assert(p.IsLeader(), "a replica that does not lead appends a producer's batch")
 	if e.Batch.IsControl() {
 		return p.log.AppendMarker(e.Batch, p.leaderEpoch, e.TransactionVersion, done)
 	}

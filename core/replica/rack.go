@@ -11,7 +11,7 @@ const noReplica = -1
 // readable returns a partition that a consumer may read here, though another broker leads it (KIP-392).
 func (m *Manager) readable(id event.Partition, topicID [16]byte, epoch int32) (*Partition, error) {
 	p, err := m.leading(id, topicID, epoch)
-	if err == kerr.NotLeaderForPartition && p != nil && p.isOnline() && p.lead == nil && !p.isResuming {
+	if err == kerr.NotLeaderForPartition && p != nil && (p.role == Follower || p.role == NoLeader) {
 		return p, nil
 	}
 	return p, err
@@ -21,7 +21,7 @@ func (m *Manager) readable(id event.Partition, topicID [16]byte, epoch int32) (*
 // RackAwareReplicaSelector. Of the in-sync ones in that rack which have the offset it is the one that is furthest, was caught up last, and has the
 // highest id.
 func (p *Partition) preferredReplica(rack string, offset int64) int32 {
-	if !p.m.cfg.RackAware || rack == "" || p.lead == nil || rack == p.m.cfg.Rack {
+	if !p.m.cfg.RackAware || rack == "" || !p.IsLeader() || rack == p.m.cfg.Rack {
 		return noReplica
 	}
 	var best *follower

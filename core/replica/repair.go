@@ -7,7 +7,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/wire"
 )
@@ -61,12 +60,12 @@ func (p *Partition) onCorruption(found int) {
 // repair makes one attempt, and schedules the next.
 func (p *Partition) repair() {
 	r := &p.repairing
-	if p.m.stopped || !p.isOnline() || len(p.log.CorruptRanges()) == 0 {
+	if p.m.stopped || !p.has(CorruptLog) {
 		*r = repairing{}
 		return
 	}
 	p.log.AcceptIncompleteProducers(len(p.Replicas()) == 1)
-	if r.owesHandOver && p.handOver(handover.CorruptLog) {
+	if r.owesHandOver && p.handsOverIf(CorruptLog) {
 		r.owesHandOver = false
 	}
 	p.log.Repair(p.fetchCopies, func(repaired int, err error) {

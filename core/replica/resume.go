@@ -8,9 +8,9 @@ import (
 )
 
 // The remote store may have records that an elected replica lacks. Such a replica resumes before it
-// leads: it has no role until tiered storage has compared its log with the remote segments, and has
-// moved its end after them. None of this state is durable, because the election after a crash meets
-// the same conditions.
+// leads: it serves nothing until tiered storage has compared its log with the remote segments, and
+// has moved its end after them. None of this state is durable, because the election after a crash
+// meets the same conditions.
 
 var errCopyingTail = errors.New("the replica first copies its records that the store lacks")
 
@@ -19,7 +19,7 @@ var errCopyingTail = errors.New("the replica first copies its records that the s
 func (m *Manager) SetResumes(f func() bool) { m.resumes = f }
 
 // IsResuming reports whether the replica is elected, and waits for Lead.
-func (p *Partition) IsResuming() bool { return p.isResuming && p.IsOnline() }
+func (p *Partition) IsResuming() bool { return p.role == Resuming && !p.m.stopped }
 
 // mayLackRemoteRecords reports whether a replica has to resume after this election.
 //
@@ -27,21 +27,13 @@ func (p *Partition) IsResuming() bool { return p.isResuming && p.IsOnline() }
 // comparison, and neither does a sole replica that still has its log. An empty log is compared in
 // any case: without eligible leader replicas, the last member of the ISR stays in it with a new disk.
 func (p *Partition) mayLackRemoteRecords(reg *metadata.Partition) bool {
-	keepsLeading := p.lead != nil && reg.LeaderEpoch == p.leaderEpoch+1
+	keepsLeading := p.IsLeader() && reg.LeaderEpoch == p.leaderEpoch+1
 	if !p.log.Config().Tiered || reg.LeaderEpoch == 0 || len(reg.ISR) > 1 || keepsLeading {
 		return false
 	}
 	isEmpty := p.log.NextOffset() == p.log.LogStartOffset()
 	isUnclean := reg.Recovering && len(reg.Replicas) > 1
 	return (isEmpty || isUnclean) && p.m.resumes != nil && p.m.resumes()
-}
-
-// becomeResuming takes on the leader epoch as if the partition had no leader.
-func (p *Partition) becomeResuming(reg *metadata.Partition) {
-	vacant := *reg
-	vacant.Leader = metadata.NoLeader
-	p.becomeFollower(&vacant)
-	p.isResuming = true
 }
 
 // ResumeAfter empties the log of a resuming replica, which continues with a remote segment's state.
@@ -64,7 +56,6 @@ func (p *Partition) ResumeAt(offset int64) {
 // Lead makes a resuming replica the leader.
 func (p *Partition) Lead() {
 	p.assert(p.IsResuming() && p.reg.LeaderEpoch == p.leaderEpoch, "the replica is not elected")
-	p.isResuming = false
 	p.becomeLeader(p.reg)
 	p.checkRole()
 	p.tellChanged()

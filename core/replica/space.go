@@ -29,7 +29,7 @@ func (m *Manager) onSpaceChange(d *storage.LogDir) {
 // cedes reports whether the replica leaves the ISR for want of space. The last replica in sync does
 // not, because no other one could lead.
 func (p *Partition) cedes() bool {
-	if !p.log.IsFull() || p.reg.Leader < 0 {
+	if !p.resignsBy(AssignReplicasToDirs) || p.reg.Leader < 0 {
 		return false
 	}
 	return p.reg.Leader != p.m.cfg.NodeID || len(p.reg.ISR) > 1 || p.stepsDown()
@@ -40,7 +40,7 @@ func (p *Partition) cedes() bool {
 // them. A leader cannot take back offsets that it has assigned. A replica that begins a new leader
 // epoch can.
 func (p *Partition) stepsDown() bool {
-	return p.lead != nil && p.watcher == nil && p.log.IsHeldByUnwritten()
+	return p.IsLeader() && p.watcher == nil && p.log.IsHeldByUnwritten()
 }
 
 // awaitsElection reports whether the broker has to tell the controller once more where the replica
@@ -49,14 +49,13 @@ func (p *Partition) stepsDown() bool {
 func (p *Partition) awaitsElection() bool {
 	self := p.m.cfg.NodeID
 	last := len(p.reg.ISR) == 1 && p.reg.ISR[0] == self || len(p.reg.ISR) == 0 && slices.Contains(p.reg.ELR, self)
-	return p.log.IsFull() && p.reg.Leader < 0 && last
+	return p.has(DiskFull) && p.reg.Leader < 0 && last
 }
 
 // freeSpace deletes old segments at once in a full directory. Elsewhere they wait for the next
 // check.
 func (p *Partition) freeSpace() {
-	log := p.log
-	if !p.isOnline() || !log.IsFull() {
+	if !p.has(DiskFull) {
 		return
 	}
 	p.DeleteOldSegments(func() {})

@@ -4,7 +4,6 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
-	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // StartVerification is the guard with which a batch that begins a transaction in a partition may be appended once the coordinator
@@ -27,10 +26,8 @@ func (m *Manager) Producers(id event.Partition) ([]storage.ProducerState, error)
 	switch {
 	case p == nil:
 		return nil, m.notHosted(id)
-	case p.offline:
-		return nil, kerr.KafkaStorageError
-	case p.log == nil:
-		return nil, kerr.NotLeaderForPartition
+	case !p.isOnline():
+		return nil, p.refusal()
 	}
 	return p.log.Producers(), nil
 }

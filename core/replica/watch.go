@@ -47,13 +47,6 @@ func (p *Partition) tellElected() {
 	}
 }
 
-// tellResigned runs while p.lead is still there.
-func (p *Partition) tellResigned() {
-	if p.watcher != nil && p.lead != nil {
-		p.watcher.OnResigned(p)
-	}
-}
-
 // OnReadable has f called whenever there may be more to read in a partition, or another leader of it. It is called in the middle of a change of
 // the partition and must not change it before the turn ends.
 func (m *Manager) OnReadable(f func(event.Partition)) { m.onReadable = f }
