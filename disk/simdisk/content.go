@@ -24,9 +24,8 @@ type content struct {
 	clock   uint64   // stamp of the latest change
 	sealed  uint64   // a Sync was called at this stamp: nothing merges into what it covers
 
-	flips      []flip  // see Disk.RotBit
-	unreadable []int64 // positions, see Disk.MakeUnreadable
-	forgotten  []span  // by Syncs that failed, see Disk.ForgetFailedSyncs
+	rots      []*Rot
+	forgotten []span // by Syncs that failed, see Disk.ForgetFailedSyncs
 }
 
 // change is a write or a truncation.
@@ -132,16 +131,6 @@ func (c *content) writeBack(before scheduler.Instant) {
 	c.changes = slices.Delete(c.changes, 0, n)
 }
 
-// read copies what lies at pos.
-func (c *content) read(p []byte, pos int64) int {
-	if pos >= c.size() {
-		return 0
-	}
-	n := copy(p, c.data[pos:])
-	c.applyFlips(p[:n], pos)
-	return n
-}
-
 // durable returns what is left if all that may be lost is lost; valid until the next change.
 func (c *content) durable() []byte {
 	if len(c.changes) == 0 && len(c.forgotten) == 0 && c.data != nil {
@@ -187,7 +176,7 @@ func (c *content) losePower(random *rand.Rand, now scheduler.Instant, writeback 
 		}
 	}
 	c.changes = nil
-	c.dropForgotten()
+	c.evict()
 }
 
 // loseAll takes back every change that is not durable.
@@ -199,7 +188,7 @@ func (c *content) loseAll(loss *Loss) {
 		loss.Bytes += w.n
 	}
 	c.changes = nil
-	c.dropForgotten()
+	c.evict()
 }
 
 func (c *content) redoTruncation(w *change, kept bool, loss *Loss) {

@@ -192,5 +192,5 @@ func (c *content) keep(decisions outcome, loss *Loss) {
 		loss.count(kept, w.n)
 	}
 	c.changes = nil
-	c.dropForgotten()
+	c.evict()
 }

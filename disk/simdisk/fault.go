@@ -178,7 +178,10 @@ func (d *Disk) MovesLoss() Loss {
 	d.forgetInFlight()
 	d.journal.moves = nil
 	d.root.restore()
-	d.root.files("", func(_ string, f *inode) { f.changes = nil })
+	d.root.files("", func(_ string, f *inode) {
+		f.changes = nil
+		f.evict()
+	})
 	d.recount()
 	d.book(loss)
 	return loss

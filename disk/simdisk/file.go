@@ -53,16 +53,18 @@ func (f *File) Close() {
 }
 
 // ReadAt implements disk.File.
-func (f *File) ReadAt(p []byte, pos int64, done func(n int, err error)) {
-	if o := f.begin(OpRead); o != nil {
-		o.p, o.pos, o.readDone = p, pos, done
-		f.disk.schedule(o, f.disk.options.ReadDelay)
-	}
+func (f *File) ReadAt(p []byte, pos int64, done func(n int, err error)) { f.read(p, pos, false, done) }
+
+// ReadUncached implements disk.UncachedReader.
+func (f *File) ReadUncached(p []byte, pos int64, done func(n int, err error)) {
+	f.read(p, pos, true, done)
 }
 
-// ReadUncached implements disk.UncachedReader. Simulated damage hits the page cache too.
-func (f *File) ReadUncached(p []byte, pos int64, done func(n int, err error)) {
-	f.ReadAt(p, pos, done)
+func (f *File) read(p []byte, pos int64, isDirect bool, done func(n int, err error)) {
+	if o := f.begin(OpRead); o != nil {
+		o.p, o.pos, o.isDirect, o.readDone = p, pos, isDirect, done
+		f.disk.schedule(o, f.disk.options.ReadDelay)
+	}
 }
 
 // WriteAt implements disk.File. It remembers a checksum of bufs, so that a change of them before

@@ -9,7 +9,9 @@ func (d *Disk) ForgetFailedSyncs(on bool) { d.faults.forgetful = on }
 
 // HasForgotten reports whether there is anything that reads see and the device will never have.
 func (d *Disk) HasForgotten() (yes bool) {
-	d.root.files("", func(_ string, f *inode) { yes = yes || len(f.forgotten) > 0 })
+	d.root.files("", func(_ string, f *inode) {
+		yes = yes || slices.ContainsFunc(f.forgotten, func(s span) bool { return s.pos < f.size() })
+	})
 	return yes
 }
 
@@ -52,13 +54,19 @@ func (s span) part(from, to int64) []span {
 	return []span{{from, to - from, old}}
 }
 
-// dropForgotten puts in place of what was forgotten what the device has.
+// dropForgotten puts in place of what was forgotten what the device has. It keeps the spans after
+// the end of the file, because a power loss may undo the truncation.
 func (c *content) dropForgotten() {
-	for i := len(c.forgotten) - 1; i >= 0; i-- {
-		s := c.forgotten[i]
-		from, to := min(s.pos, c.size()), min(s.pos+s.n, c.size())
-		clear(c.data[from:to])
-		copy(c.data[from:to], s.old)
+	c.showForgotten(c.data, 0)
+	c.remember(0, c.size())
+}
+
+// showForgotten replaces the forgotten bytes in p, which lies at pos, by those of the device.
+func (c *content) showForgotten(p []byte, pos int64) {
+	for _, whole := range slices.Backward(c.forgotten) {
+		for _, s := range whole.part(max(whole.pos, pos), min(whole.pos+whole.n, pos+int64(len(p)))) {
+			to := p[s.pos-pos:][:s.n]
+			clear(to[copy(to, s.old):])
+		}
 	}
-	c.forgotten = nil
 }

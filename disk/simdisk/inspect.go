@@ -70,7 +70,7 @@ func ReadRegion(r disk.Region, p []byte) int {
 	f := r.File.(*File)
 	f.checkOpen("ReadRegion")
 	invariant.Check(len(p) <= r.Len, "simdisk: read of more than a region")
-	return f.node.read(p, r.Pos)
+	return f.node.read(p, r.Pos, false)
 }
 
 // RegionLen is how many bytes of a region its file has: fewer than Len after a truncation.

@@ -48,6 +48,7 @@ type op struct {
 	pos, n   int64  // of a truncation pos is the new size; of a read n is what was read
 	sum      uint32 // of bufs when they were lent
 	upTo     uint64 // what a Sync or SyncDir covers
+	isDirect bool   // of a read: it bypasses the page cache
 
 	opened *File
 	names  []string
@@ -134,10 +135,11 @@ func (o *op) apply(fault error) {
 		o.err = o.sync(fault)
 	case fault != nil:
 		o.err = fmt.Errorf("simdisk: %s %s: %w", o.kind, o.target(), fault)
-	case o.kind == OpRead && !o.file.node.isReadable(o.pos, int64(len(o.p))):
+	case o.kind == OpRead && !o.file.node.isReadable(o.pos, int64(len(o.p)), o.isDirect),
+		o.kind == OpTruncate && !o.file.node.isTruncatable(o.pos):
 		o.err = fmt.Errorf("simdisk: %s %s: %w", o.kind, o.target(), disk.ErrIO)
 	case o.kind == OpRead:
-		o.n = int64(o.file.node.read(o.p, o.pos))
+		o.n = int64(o.file.node.read(o.p, o.pos, o.isDirect))
 	case o.kind == OpTruncate:
 		o.err = d.truncate(o.file.node, o.pos)
 	default:
@@ -187,6 +189,9 @@ func (o *op) write(fault error) error {
 	node := o.file.node
 	if growth := o.pos + n - node.size(); growth > d.room() {
 		n, fault = max(n-(growth-d.room()), 0), disk.ErrNoSpace
+	}
+	if writable := node.writable(o.pos, n); writable < n {
+		n, fault = writable, disk.ErrIO
 	}
 	d.put(node, o.bufs, o.pos, n)
 	if fault != nil {
@@ -305,6 +310,7 @@ func (o *op) dieWriting(random *rand.Rand, loss *Loss) {
 	if o.pos+n-o.file.node.size() > o.disk.room() {
 		n = 0
 	}
+	n = o.file.node.writable(o.pos, n)
 	o.disk.put(o.file.node, o.bufs, o.pos, n)
 	loss.count(n, o.n)
 }

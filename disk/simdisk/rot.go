@@ -1,56 +1,83 @@
 package simdisk
 
-import "slices"
+import (
+	"slices"
 
-// Rot is corruption that only the node's reads see: Peek returns the bytes that were written. So
-// checkers can still compare a file with what a broker has appended. A write to its position ends
-// it, as does a truncation.
+	"github.com/lockstep/lockstep/internal/base/invariant"
+)
+
+// Rot is a flipped bit or a bad sector on the device. Only the node's reads see it: Peek returns
+// the bytes that were written. So checkers can still compare a file with what a broker has
+// appended. It ends when it is overwritten or truncated away.
 type Rot struct {
 	disk *Disk
 	name string
 	file *inode
 	pos  int64
-}
+	mask byte // the flipped bit; 0 for a bad sector
 
-// flip is a bit that reads return inverted.
-type flip struct {
-	pos  int64
-	mask byte
+	folio       int64 // see InFolio; 0 without a call of it
+	isCached    bool
+	failedWrite bool
 }
 
 // RotBit makes reads return a bit of a file inverted. It returns nil if there is no such bit.
-func (d *Disk) RotBit(name string, pos int64, bit uint) *Rot {
+func (d *Disk) RotBit(name string, pos int64, bit uint) *Rot { return d.rot(name, pos, 1<<(bit%8)) }
+
+// RotSector makes reads of the sector that holds a position of a file fail with disk.ErrIO. It
+// returns nil if there is no such position.
+func (d *Disk) RotSector(name string, pos int64) *Rot { return d.rot(name, pos, 0) }
+
+// MakeUnreadable is RotSector, and reports whether there is such a position.
+func (d *Disk) MakeUnreadable(name string, pos int64) bool { return d.RotSector(name, pos) != nil }
+
+func (d *Disk) rot(name string, pos int64, mask byte) *Rot {
 	n := d.file(name)
 	if n == nil || pos < 0 || pos >= n.size() {
 		return nil
 	}
-	n.flips = append(n.flips, flip{pos, 1 << (bit % 8)})
-	return &Rot{d, name, n, pos}
+	r := &Rot{disk: d, name: name, file: n, pos: pos, mask: mask}
+	n.rots = append(n.rots, r)
+	return r
 }
 
-// RotSector is MakeUnreadable. It returns nil if there is no such position.
-func (d *Disk) RotSector(name string, pos int64) *Rot {
-	if !d.MakeUnreadable(name, pos) {
-		return nil
-	}
-	return &Rot{d, name, d.file(name), pos}
+// InFolio puts the page cache between the corruption and the node, with folios of size bytes.
+// Without it, all reads see the same, and any write to a bad sector cures it.
+//
+// While the folio is cached, only ReadUncached sees the corruption, and any write to its sector
+// cures it. After Evict or a power loss, a bad sector fails each ReadAt of its whole folio. It also
+// fails each write or truncation that keeps a part of it, because the system must read that part.
+func (r *Rot) InFolio(size int64, isCached bool) *Rot {
+	invariant.Check(size > 0 && size%sector == 0, "simdisk: a folio of %d bytes", size)
+	r.folio, r.isCached = size, isCached
+	return r
 }
 
 // Lasts reports whether the file still has its name and the corruption.
-func (r *Rot) Lasts() bool {
-	isHere := func(f flip) bool { return f.pos == r.pos }
-	return r.disk.file(r.name) == r.file &&
-		(slices.ContainsFunc(r.file.flips, isHere) || slices.Contains(r.file.unreadable, r.pos))
-}
+func (r *Rot) Lasts() bool { return r.disk.file(r.name) == r.file && slices.Contains(r.file.rots, r) }
+
+// HasFailedWrite reports whether the bad sector has failed a write or a truncation.
+func (r *Rot) HasFailedWrite() bool { return r.failedWrite }
 
 // Cure ends the corruption.
-func (r *Rot) Cure() { r.file.cure(r.pos, r.pos+1) }
+func (r *Rot) Cure() {
+	r.file.rots = slices.DeleteFunc(r.file.rots, func(other *Rot) bool { return other == r })
+}
 
-// applyFlips corrupts the bytes that were read from a position.
-func (c *content) applyFlips(p []byte, pos int64) {
-	for _, f := range c.flips {
-		if at := f.pos - pos; 0 <= at && at < int64(len(p)) {
-			p[at] ^= f.mask
+// start is the position of the corruption's sector.
+func (r *Rot) start() int64 { return r.pos - r.pos%sector }
+
+// touches reports whether [from, to) overlaps the aligned unit of so many bytes around r.
+func (r *Rot) touches(from, to, unit int64) bool {
+	return from < to && from/unit <= r.pos/unit && r.pos/unit <= (to-1)/unit
+}
+
+// cure forgets the corruption that a change of [from, to) replaces. A device writes whole sectors.
+func (c *content) cure(from, to int64) {
+	c.rots = slices.DeleteFunc(c.rots, func(r *Rot) bool {
+		if r.mask == 0 || r.isCached {
+			return r.touches(from, to, sector)
 		}
-	}
+		return r.touches(from, to, 1)
+	})
 }
