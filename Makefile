@@ -240,6 +240,10 @@ rebalance-test: ## grow a loaded cluster from three brokers to five and back, on
 tiered-test: ## the S3 store, and three nodes through kill -9 and an outage, on a real S3 server; needs micromamba
 	GO=$(GO) scripts/tiered-test
 
+.PHONY: disk-test
+disk-test: ## the disk's conformance test, and real nodes, on ext4 and XFS with bad sectors and failed fsyncs; needs root
+	GO=$(GO) scripts/disk-test
+
 .PHONY: image
 image: ## a container image, dist/lockstep-image.tar, that replaces apache/kafka; needs apt-get, but no container engine
 	GO=$(GO) packaging/image/build

@@ -26,7 +26,7 @@ var layers = [][]string{
 	{"internal/admin"},
 	{"metrics", "internal/kafka"},
 	{"core"},
-	{"network"},
+	{"network", "internal/disktest"},
 	{"disk"},
 	{"scheduler"},
 	{"internal/format"},
