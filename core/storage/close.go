@@ -20,7 +20,7 @@ func (l *Log) Close(done func(error)) {
 	l.DropUnwritten()
 	l.queueDeferredEpochs(nil)
 	// A log that was opened clean and has not changed needs no write.
-	if l.settled && !l.IsRewriting() && l.freeing.running == 0 {
+	if l.settled && !l.IsRewriting() && l.retention.freeing.running == 0 {
 		l.closeFiles()
 		l.env.Loop.Defer(func() { done(nil) })
 		return
@@ -32,7 +32,7 @@ func (l *Log) Close(done func(error)) {
 		l.active.seal()
 		steps(end,
 			l.rewriter.stop,
-			l.freeing.await,
+			l.retention.freeing.await,
 			func(next func(error)) { l.active.file.Sync(next) },
 			func(next func(error)) { l.writeIndexes(l.active, next) },
 			func(next func(error)) { l.rewriteAborted(l.active, next) },
@@ -73,7 +73,7 @@ func (l *Log) Delete(done func(error)) {
 	l.pipeline.queueAlone("delete", func(next func(error)) {
 		steps(next,
 			l.rewriter.stop,
-			l.freeing.await,
+			l.retention.freeing.await,
 			func(next func(error)) { l.closeFiles(); l.setPatient(true); next(nil) },
 			func(next func(error)) { l.env.Disk.Rename(l.dir, gone, next) },
 			func(next func(error)) { l.env.Disk.SyncDir(path.Dir(l.dir), next) },

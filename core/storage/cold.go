@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/buggify"
@@ -15,26 +14,24 @@ const readWindow = 8 << 10
 
 // coldRead finds positions by the sparse index and the headers in the file.
 type coldRead struct {
-	log        *Log
-	r          ReadRequest
-	upTo       int64 // of this attempt
-	done       func(Slice, error)
-	generation int
-	seg        *segment
-	file       disk.File // retained while the read uses it
-	pos        int64     // of the header looked at
-	size       int64     // of what is written of the segment
-	limit      int64     // batches that end at or below this position also end at or below upTo
-	window     []byte    // bytes of the file from windowPos on
-	windowPos  int64
-	start      int64 // of the first batch, -1 until it is found
-	end        int64
-	first      int64
-	next       int64
+	job       // of this attempt
+	r         ReadRequest
+	upTo      int64 // of this attempt
+	done      func(Slice, error)
+	file      disk.File // retained while the read uses it
+	pos       int64     // of the header looked at
+	size      int64     // of what is written of the segment
+	limit     int64     // batches that end at or below this position also end at or below upTo
+	window    []byte    // bytes of the file from windowPos on
+	windowPos int64
+	start     int64 // of the first batch, -1 until it is found
+	end       int64
+	first     int64
+	next      int64
 }
 
-func (l *Log) readCold(r ReadRequest, done func(Slice, error)) {
-	c := &coldRead{log: l, r: r, done: done}
+func startColdRead(l *Log, r ReadRequest, done func(Slice, error)) {
+	c := &coldRead{job: job{log: l}, r: r, done: done}
 	if r.Verify && r.ForConsumer {
 		c.reserve()
 	}
@@ -48,8 +45,7 @@ func (l *Log) readCold(r ReadRequest, done func(Slice, error)) {
 
 func (c *coldRead) begin() {
 	l := c.log
-	c.generation, c.start = l.generation, -1
-	c.seg = l.segments.floor(c.r.Offset)
+	c.job, c.start = newJob(l, l.segments.floor(c.r.Offset), openLog), -1
 	l.withIndex(c.seg, func(err error) {
 		if c.ended(err) {
 			return
@@ -85,7 +81,7 @@ func (c *coldRead) letGo() {
 // ended re-checks the world after a disk operation; true if the read is over, or begins anew.
 func (c *coldRead) ended(err error) bool {
 	l := c.log
-	if err != nil && l.down() == nil && c.generation == l.generation && !c.seg.removed {
+	if err != nil && !c.isStale() {
 		if isCorruption(err) {
 			l.Suspect(c.r.Offset)
 			c.finish(Slice{}, fmt.Errorf("%w: %s: %w", ErrCorrupt, l.pathOf(c.seg.base, logSuffix), err))
@@ -97,7 +93,7 @@ func (c *coldRead) ended(err error) bool {
 		c.finish(Slice{}, ErrOffline)
 		return true
 	}
-	if !c.isStale() {
+	if !c.isOvertaken() {
 		return false
 	}
 	c.letGo()
@@ -108,12 +104,8 @@ func (c *coldRead) ended(err error) bool {
 	return true
 }
 
-// isStale reports whether the log has changed in a way that voids what the read has found.
-func (c *coldRead) isStale() bool {
-	l := c.log
-	return l.down() != nil || c.generation != l.generation || c.seg.removed ||
-		c.r.Offset < l.localStart
-}
+// isOvertaken reports whether the log has changed in a way that voids what the read has found.
+func (c *coldRead) isOvertaken() bool { return c.isStale() || c.r.Offset < c.log.localStart }
 
 // seek takes the best position known at or before the offset.
 func (c *coldRead) seek() {
@@ -298,102 +290,4 @@ func (c *coldRead) copy(s Slice) {
 		s.Chunks, s.Len = []network.Chunk{{Bytes: b[:n]}}, n
 		c.finish(s, nil)
 	})
-}
-
-// withIndex calls done when a segment's indexes are in memory: at once if they are. Index files that are
-// missing or damaged are made anew from the batches.
-func (l *Log) withIndex(g *segment, done func(error)) {
-	if g.indexed {
-		done(nil)
-		return
-	}
-	if l.moving {
-		l.afterMove = append(l.afterMove, func() {
-			if err := l.down(); err != nil { // it has failed, or is deleted
-				done(err)
-				return
-			}
-			l.withIndex(g, done)
-		})
-		return
-	}
-	l.readIndexes(g, func(index offsetIndex, times timeIndex, err error) {
-		switch {
-		case g.indexed || g.removed:
-			done(nil)
-		case g.file == nil: // the log is closed
-			done(ErrOffline)
-		case isCorruption(err) || errors.Is(err, disk.ErrNotExist):
-			l.buildIndex(g, done)
-		case err != nil:
-			done(err)
-		default:
-			l.adoptIndex(g, index, times)
-			done(nil)
-		}
-	})
-}
-
-func (l *Log) adoptIndex(g *segment, index offsetIndex, times timeIndex) {
-	g.index, g.times, g.indexed, g.stored = index, times, true, true
-	if last := times.last(); last.timestamp > g.maxTimestamp {
-		g.maxTimestamp, g.maxTimestampOffset = last.timestamp, g.base+int64(last.relative)
-	}
-}
-
-func (l *Log) readIndexes(g *segment, done func(offsetIndex, timeIndex, error)) {
-	ReadFile(l.env.Disk, l.pathOf(g.base, indexSuffix), func(b []byte, err error) {
-		var index offsetIndex
-		if err == nil {
-			index, err = parseIndex(b, g.size)
-		}
-		if err != nil {
-			done(index, timeIndex{}, err)
-			return
-		}
-		ReadFile(l.env.Disk, l.pathOf(g.base, timeIndexSuffix), func(b []byte, err error) {
-			var times timeIndex
-			if err == nil {
-				times, err = parseTimeIndex(b)
-			}
-			done(index, times, err)
-		})
-	})
-}
-
-// buildIndex makes a segment's indexes from its batches and stores them.
-func (l *Log) buildIndex(g *segment, done func(error)) {
-	g.builds++
-	l.indexBuilds++
-	answer := done
-	done = func(err error) {
-		g.builds--
-		l.indexBuilds--
-		answer(err)
-	}
-	wasIndexed, generation := g.indexed, l.generation
-	made := newSegment(g.base, g.createdMs)
-	s := scan{env: l.env, file: g.file, end: g.size}
-	s.visit = func(b record.Batch, _ int64) bool {
-		made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), l.config.IndexIntervalBytes)
-		return true
-	}
-	s.done = func(_ int64, err error) {
-		switch {
-		case err != nil || g.removed:
-			done(err)
-			return
-		case g.file == nil: // another log may have its directory by now
-			done(ErrOffline)
-			return
-		case wasIndexed && generation != l.generation: // a truncation may have cut the old index
-			done(errAbandoned)
-			return
-		}
-		made.seal()
-		g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset
-		l.adoptIndex(g, made.index, made.times)
-		l.writeIndexes(g, done)
-	}
-	s.start()
 }

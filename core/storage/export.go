@@ -28,20 +28,17 @@ type ExportedSegment struct {
 // replicas delete their segments once the copy is finished, so a corrupt copy would replace good
 // ones.
 func (l *Log) Export(base int64, done func(*ExportedSegment, error)) {
-	x := &export{log: l, seg: l.segments.floor(base), generation: l.generation}
+	x := &export{job: newJob(l, l.segments.floor(base), steadyLog)}
 	if x.seg != nil && x.seg.base == base {
 		x.end = l.segmentEnd(x.seg)
 	}
-	if err := x.check(); err != nil {
+	if err := x.checkSegment(nil); err != nil {
 		done(nil, err)
 		return
 	}
 	x.made = newSegment(base, x.seg.createdMs)
 	steps(func(err error) {
-		if changed := x.check(); changed != nil {
-			err = changed
-		}
-		if err != nil {
+		if err = x.checkSegment(err); err != nil {
 			done(nil, err)
 			return
 		}
@@ -69,27 +66,20 @@ func (l *Log) CheckExported(x *ExportedSegment, done func(error)) {
 
 // export is one Export under way.
 type export struct {
-	log        *Log
-	seg        *segment
-	end        int64 // 0: the log has no such segment
-	generation int
+	job
+	end int64 // 0: the log has no such segment
 
 	made     *segment   // the indexes, made from the batches: index files have no checksum
 	epochs   epochCache // of the batches
 	snapshot []byte
 }
 
-// check returns an error unless the log still has the segment as it was.
-func (x *export) check() error {
-	l, g := x.log, x.seg
-	if err := l.down(); err != nil {
-		return err
+// checkSegment is checkForCaller, and also requires that the segment is in the log and settled.
+func (x *export) checkSegment(err error) error {
+	if l, g := x.log, x.seg; x.end == 0 || l.segments.floor(g.base) != g || !l.isSettled(g) {
+		err = ErrTruncated
 	}
-	if x.end == 0 || x.generation != l.generation || !l.isSteady() ||
-		l.segments.floor(g.base) != g || !l.isSettled(g) {
-		return ErrTruncated
-	}
-	return nil
+	return x.checkForCaller(err)
 }
 
 func (x *export) scan(done func(error)) {
@@ -112,8 +102,8 @@ func (x *export) scan(done func(error)) {
 	}
 	s.done = func(pos int64, err error) {
 		switch {
-		case x.check() != nil:
-			err = x.check()
+		case x.checkSegment(nil) != nil:
+			err = x.checkSegment(nil)
 		case isCorruption(err):
 			l.Suspect(g.base)
 			err = fmt.Errorf("%w: %s: %w", ErrCorrupt, l.pathOf(g.base, logSuffix), err)

@@ -37,9 +37,9 @@ func (l *Log) Flush(done func(error)) {
 
 // syncWritten makes durable all that is written now, whatever is written meanwhile.
 func (l *Log) syncWritten(done func(error)) {
-	end, generation := l.written, l.generation
+	j, end := newJob(l, nil, samePositions), l.written
 	l.syncSegments(func(err error) {
-		if err == nil && generation == l.generation { // else some of it may have been truncated, and written anew
+		if j.check(err) == nil { // else some of it may have been truncated, and written anew
 			l.noteSynced(end)
 		}
 		done(err)

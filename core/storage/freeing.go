@@ -10,14 +10,15 @@ type freeing struct {
 
 // deleteAtOnce removes files on a full disk. Queued after a write that waits for space, the
 // deletion could never free any.
-func (l *Log) deleteAtOnce(start int64, gone []*segment, done func(error)) {
-	f := &l.freeing
+func (r *retention) deleteAtOnce(start int64, gone []*segment, done func(error)) {
+	l := r.log
+	f := &r.freeing
 	if f.isPaused {
-		l.afterMove = append(l.afterMove, func() { l.deleteAtOnce(start, gone, done) })
+		l.afterMove = append(l.afterMove, func() { r.deleteAtOnce(start, gone, done) })
 		return
 	}
 	f.running++
-	l.deleteBelow(start, gone, func(err error) {
+	r.deleteBelow(start, gone, func(err error) {
 		if err != nil {
 			l.fail("delete segments", err)
 		}

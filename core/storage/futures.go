@@ -2,13 +2,11 @@ package storage
 
 import (
 	"encoding/hex"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/core/invariant"
 )
 
 // A future log is a copy of a partition's log that is being made in another directory (KIP-113). It is its partition's log once it has all
@@ -159,123 +157,7 @@ func (m *Manager) DeleteFuture(p event.Partition, done func(error)) {
 	l.Delete(done)
 }
 
-// Swap has a partition's future log, which has all that the log has, take its place. What is appended from here on is written when the
-// directories have been renamed. done gets an error if the log's own directory failed before: then the partition is in neither, until the next start.
-func (m *Manager) Swap(p event.Partition, done func(error)) *Log {
-	old, l := m.Get(p), m.Future(p)
-	invariant.Check(CanSwap(old, l), "%s: swap of a log that ends at %d, %d, with one that ends at %d, %d", p, old.written, old.next, l.written, l.next)
-	m.futures.Delete(l)
-	m.logs.ReplaceOrInsert(l)
-	m.keepInCheckpoints(old.home, p, old.saved())
-	old.home.unclosed++
-	l.succeed(old, func(err error) {
-		if isFoundAtRestart := old.dir == p.String() && !l.deleted; !isFoundAtRestart {
-			m.dropFromCheckpoints(old.home, p)
-			old.home.unclosed--
-		}
-		if l.swapFailed {
-			m.logs.Delete(l)
-			m.keepInCheckpoints(l.home, p, l.saved()) // the old log may have lost its name
-			old.home.lost[p] = old.topicID
-		}
-		done(err)
-	})
-	return l
-}
-
 // CanSwap reports whether a future log has all that the log has, and neither is about to change.
 func CanSwap(l, future *Log) bool {
 	return l.down() == nil && future.down() == nil && l.next == l.written && future.next == future.written && future.next == l.next && !l.rebuilding && !future.rebuilding
-}
-
-// succeed takes over from old what the batches alone do not tell, and then its name.
-func (l *Log) succeed(old *Log, done func(error)) {
-	l.epochs.entries = slices.Clone(old.epochs.entries)
-	l.producers = old.producers
-	l.incomplete.is, l.incomplete.from = old.incomplete.is, old.incomplete.from
-	l.replayAfterRepair()
-	l.SetHighWatermark(old.highWatermark)
-	l.AdvanceLogStart(old.logStart)
-	l.takeTiering(old)
-	l.config, l.cleaned, l.moving = old.config, old.cleaned, true
-	l.env.Event = l.home.env.Event // the Env is the future log's own
-	old.closed = true
-	old.generation++
-	old.stopTimer()
-	aside := strings.TrimSuffix(l.dir, futureSuffix) + deleteSuffix
-	at, snapshot := l.next, l.takeSnapshot()
-	l.pipeline.queueAlone("swap", func(next func(error)) {
-		steps(next,
-			func(next func(error)) { l.settleFuture(at, snapshot, next) },
-			func(next func(error)) {
-				old.moveAside(aside, func(err error) {
-					if err != nil {
-						l.swapFailed, l.onFailure = true, nil // it is not this log's directory that failed
-					}
-					next(err)
-				})
-			},
-			l.freeing.pause,
-			func(next func(error)) { l.env.Disk.Rename(l.dir, l.partition.String(), next) },
-			func(next func(error)) {
-				l.dir = l.partition.String()
-				l.env.Disk.SyncDir(".", next)
-			})
-	}, func(err error) {
-		l.endMove()
-		switch {
-		case err == nil:
-			old.env.Disk.Remove(aside, func(error) {}) // left behind, it is removed by the next start
-		case l.deleted:
-			old.closed = false
-			old.Delete(func(error) {})
-		}
-		done(err)
-	})
-}
-
-// settleFuture makes all of a future log durable, with the producers' states at its end.
-func (l *Log) settleFuture(end int64, snapshot []byte, done func(error)) {
-	steps(done,
-		l.writeEpochs,
-		func(next func(error)) { l.writeSnapshot(end, snapshot, next) },
-		l.syncWritten,
-		func(next func(error)) {
-			if !l.config.Tiered {
-				next(nil)
-				return
-			}
-			l.saveStart(next) // also on a full disk, unlike saveTieredStart
-		},
-		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
-		func(next func(error)) { l.env.Disk.SyncDir(".", next) })
-}
-
-// moveAside ends a log that another one takes the place of, and gives up its name.
-func (l *Log) moveAside(name string, done func(error)) {
-	if l.failure != nil {
-		done(l.failure)
-		return
-	}
-	l.pipeline.queueAlone("move aside", func(next func(error)) {
-		steps(next,
-			l.rewriter.stop,
-			l.freeing.await,
-			func(next func(error)) { l.closeFiles(); next(nil) },
-			func(next func(error)) { l.env.Disk.Rename(l.dir, name, next) },
-			func(next func(error)) {
-				l.dir = name
-				l.env.Disk.SyncDir(path.Dir(name), next)
-			})
-	}, done)
-}
-
-// endMove lets those go on who need the files by their names, or tells them that the log has failed.
-func (l *Log) endMove() {
-	l.moving, l.freeing.isPaused = false, false
-	waiting := l.afterMove
-	l.afterMove = nil
-	for _, f := range waiting {
-		f()
-	}
 }

@@ -37,7 +37,7 @@ func (l *Log) Indexes(from int64, most int) (all []SegmentIndexes) {
 // files then have all that it has in memory, except the active segment's indexes and epochs.
 func (l *Log) IsIdle() bool {
 	p, u := &l.pipeline, &l.upkeep
-	if p.isBusy() || u.busy || len(p.tasks)+len(u.tasks)+len(l.leaving) > 0 || l.written < l.next {
+	if p.isBusy() || u.busy || len(p.tasks)+len(u.tasks)+len(l.retention.leaving) > 0 || l.written < l.next {
 		return false
 	}
 	return l.indexBuilds == 0 && !l.moving && !l.IsRebuilding() && l.down() == nil

@@ -1,6 +1,9 @@
 package storage
 
-import "errors"
+import (
+	"cmp"
+	"errors"
+)
 
 // errAbandoned ends a job without a result, usually because its log has changed. It says nothing
 // about the disk, and the job's owner may start another job.
@@ -67,4 +70,13 @@ func (j *job) check(err error) error {
 // step returns a callback that passes its error through check to next.
 func (j *job) step(next func(error)) func(error) {
 	return func(err error) { next(j.check(err)) }
+}
+
+// checkForCaller is check for a job whose result leaves the package. It returns ErrOffline or
+// ErrTruncated in place of errAbandoned.
+func (j *job) checkForCaller(err error) error {
+	if j.isStale() {
+		return cmp.Or(j.log.down(), ErrTruncated)
+	}
+	return err
 }

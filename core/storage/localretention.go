@@ -9,13 +9,13 @@ import (
 )
 
 // thenDeleteCopied returns a callback that applies local retention, and then calls done.
-func (l *Log) thenDeleteCopied(done func(error)) func(error) {
+func (r *retention) thenDeleteCopied(done func(error)) func(error) {
 	return func(err error) {
-		if err != nil || !l.config.Tiered || l.down() != nil {
+		if err != nil || !r.log.config.Tiered || r.log.down() != nil {
 			done(err)
 			return
 		}
-		l.deleteCopied(done)
+		r.deleteCopied(done)
 	}
 }
 
@@ -25,66 +25,69 @@ func (l *Log) thenDeleteCopied(done func(error)) func(error) {
 // the local start. Counter-example: a transaction begins in a deleted segment and is still open.
 // After a restart the log would date it from its first batch on disk, and its abort marker would
 // not cover the remote batches.
-func (l *Log) deleteCopied(done func(error)) {
-	l.noteSizes()
-	if upTo := l.LocallyExpiredUpTo(); upTo > l.tier.copiedUpTo && l.tier.onExpired != nil {
-		l.tier.onExpired(upTo)
+func (r *retention) deleteCopied(done func(error)) {
+	l := r.log
+	r.noteSizes()
+	if upTo := l.LocallyExpiredUpTo(); upTo > l.tier.copiedUpTo && r.onExpired != nil {
+		r.onExpired(upTo)
 	}
-	gone, ends := l.locallyExpired()
-	if l.isFull() && l.freeCopied(gone, ends, done) {
+	gone, ends := r.locallyExpired()
+	if l.isFull() && r.freeCopied(gone, ends, done) {
 		return
 	}
-	if len(gone) == 0 || l.tier.preparing {
-		l.rollExpired()
+	if len(gone) == 0 || r.isPreparing {
+		r.rollExpired()
 		done(nil)
 		return
 	}
-	l.tier.preparing = true
-	generation := l.generation
-	l.ensureSnapshots(ends, func(err error) {
-		l.tier.preparing = false
-		if err != nil || generation != l.generation { // closed, changed, or failed: see OnFailure
+	r.isPreparing = true
+	j := newJob(l, nil, samePositions)
+	r.ensureSnapshots(ends, func(err error) {
+		r.isPreparing = false
+		if j.check(err) != nil { // the next check decides
 			done(nil)
 			return
 		}
-		l.deleteCopiedBelow(ends[len(ends)-1], done)
+		r.deleteCopiedBelow(ends[len(ends)-1], done)
 	})
 }
 
 // deleteCopiedBelow decides again, because the copied offset and the configuration may have changed
 // while the snapshots up to limit were prepared.
-func (l *Log) deleteCopiedBelow(limit int64, done func(error)) {
-	gone, ends := l.locallyExpired()
+func (r *retention) deleteCopiedBelow(limit int64, done func(error)) {
+	gone, ends := r.locallyExpired()
 	n, _ := slices.BinarySearch(ends, limit+1)
-	if n == 0 || !l.config.Tiered || l.down() != nil {
+	if n == 0 || !r.log.config.Tiered || r.log.down() != nil {
 		done(nil)
 		return
 	}
-	l.queueDeletion(l.dropCopied(gone[:n]), gone[:n], done)
-	l.rollExpired()
+	r.queueDeletion(r.dropCopied(gone[:n]), gone[:n], done)
+	r.rollExpired()
 }
 
 // freeCopied deletes segments on a full disk, as far as that needs no write. It reports whether
 // there were any; only then it calls done.
-func (l *Log) freeCopied(gone []*segment, ends []int64, done func(error)) bool {
+func (r *retention) freeCopied(gone []*segment, ends []int64, done func(error)) bool {
+	l := r.log
 	n := len(gone)
 	for n > 0 && l.keepProducers && !slices.Contains(l.snapshots, ends[n-1]) {
 		n--
 	}
-	all := slices.Concat(l.leaving, gone[:n])
+	all := slices.Concat(r.leaving, gone[:n])
 	if len(all) == 0 || slices.ContainsFunc(all, func(g *segment) bool { return !l.isSettled(g) }) {
 		return false
 	}
 	if n > 0 {
-		l.dropCopied(gone[:n])
+		r.dropCopied(gone[:n])
 	}
-	l.deleteAtOnce(l.segments.first().base, all, done)
+	r.deleteAtOnce(l.segments.first().base, all, done)
 	return true
 }
 
 // dropCopied takes the oldest segments out of the log and moves the local start to their end.
-func (l *Log) dropCopied(gone []*segment) (start int64) {
-	start = l.detach(gone)
+func (r *retention) dropCopied(gone []*segment) (start int64) {
+	l := r.log
+	start = r.detach(gone)
 	invariant.Check(start <= max(l.tier.copiedUpTo, l.localStart) && start <= l.highWatermark,
 		"%s: local retention deletes up to %d; copied up to %d, high watermark %d",
 		l.partition, start, l.tier.copiedUpTo, l.highWatermark)
@@ -96,12 +99,13 @@ func (l *Log) dropCopied(gone []*segment) (start int64) {
 }
 
 // locallyExpired is the oldest segments that need not stay on disk, and where each ends.
-func (l *Log) locallyExpired() (gone []*segment, ends []int64) {
+func (r *retention) locallyExpired() (gone []*segment, ends []int64) {
+	l := r.log
 	after := l.segments.certain()
 	for g, end := range l.segments.ends() {
 		after -= g.certain()
 		isCopied := end <= min(l.tier.copiedUpTo, l.highWatermark)
-		isExpired := end <= l.localStart || isCopied && l.exceedsLocalRetention(g, after)
+		isExpired := end <= l.localStart || isCopied && r.exceedsLocalRetention(g, after)
 		if !isExpired || !l.isSettled(g) {
 			break
 		}
@@ -114,7 +118,7 @@ func (l *Log) locallyExpired() (gone []*segment, ends []int64) {
 func (l *Log) LocallyExpiredUpTo() int64 {
 	upTo, after := l.localStart, l.segments.certain()
 	for g, end := range l.segments.ends() {
-		if after -= g.certain(); g == l.active || !l.exceedsLocalRetention(g, after) {
+		if after -= g.certain(); g == l.active || !l.retention.exceedsLocalRetention(g, after) {
 			break
 		}
 		upTo = max(upTo, end)
@@ -128,10 +132,10 @@ type sighting struct {
 	at   scheduler.Instant
 }
 
-func (l *Log) noteSizes() {
-	for g := range l.segments.ends() {
+func (r *retention) noteSizes() {
+	for g := range r.log.segments.ends() {
 		if g.seen.size != g.size {
-			g.seen = sighting{g.size, l.env.Loop.Now()}
+			g.seen = sighting{g.size, r.log.env.Loop.Now()}
 		}
 	}
 }
@@ -139,28 +143,29 @@ func (l *Log) noteSizes() {
 // localAgeMs is the age of a segment's newest record, but at least the time for which the segment
 // has not grown. Otherwise one timestamp in the future would keep all later segments on disk
 // (KAFKA-20609).
-func (l *Log) localAgeMs(g *segment) int64 {
-	age := l.env.Loop.UnixMilli() - g.newest()
+func (r *retention) localAgeMs(g *segment) int64 {
+	age := r.log.env.Loop.UnixMilli() - g.newest()
 	if g.size > 0 && g.seen.size == g.size {
-		age = max(age, l.env.Loop.Now().Sub(g.seen.at).Milliseconds())
+		age = max(age, r.log.env.Loop.Now().Sub(g.seen.at).Milliseconds())
 	}
 	return age
 }
 
 // exceedsLocalRetention reports whether a segment with so many bytes after it is to leave the disk.
-func (l *Log) exceedsLocalRetention(g *segment, after int64) bool {
-	c, age := &l.config, l.localAgeMs(g)
+func (r *retention) exceedsLocalRetention(g *segment, after int64) bool {
+	c, age := &r.log.config, r.localAgeMs(g)
 	exceeds := func(bytes, ms int64) bool { return bytes >= 0 && after >= bytes || ms >= 0 && age > ms }
-	return l.isFull() || exceeds(c.LocalRetentionBytes, c.LocalRetentionMs) ||
+	return r.log.isFull() || exceeds(c.LocalRetentionBytes, c.LocalRetentionMs) ||
 		exceeds(c.RetentionBytes, c.RetentionMs)
 }
 
 // rollExpired closes the active segment if it is the only one and exceeds local retention. The
 // leader copies only closed segments.
-func (l *Log) rollExpired() {
+func (r *retention) rollExpired() {
+	l := r.log
 	g := l.active
 	if g == l.segments.first() && g.size > 0 && l.next == l.highWatermark && l.isSteady() &&
-		l.exceedsLocalRetention(g, 0) {
+		r.exceedsLocalRetention(g, 0) {
 		l.roll()
 	}
 }

@@ -60,16 +60,15 @@ type Log struct {
 	cleaned     int64 // what lies below was compacted
 	onceCleaned int64 // the same, before a repair lowered it
 	rewriter    rewriter
-	indexBuilds int      // of all segments, under way
-	truncating  int      // truncations that the files have not followed yet
-	moving      bool     // its directory is about to get another name
-	afterMove   []func() // what waits for that
-	swapFailed  bool     // it could not take the place of another log
-	freeing     freeing
+	indexBuilds int        // of all segments, under way
+	truncating  int        // truncations that the files have not followed yet
+	moving      bool       // its directory is about to get another name
+	afterMove   []func()   // what waits for that
+	swapFailed  bool       // it could not take the place of another log
 	jitter      *rand.Rand // of segment.jitter.ms; made at its first use
 	layout      int        // changes whenever cleaned segments take the place of others
 
-	// generation changes whenever batches are removed: what a callback remembers of positions is void then.
+	// generation changes when the log is truncated, fails or closes its files. That ends its jobs.
 	generation int
 	patient    *PatientDisk // the log's own view; nil: the disk is another
 
@@ -82,7 +81,7 @@ type Log struct {
 	commit     groupCommit
 	upkeep     upkeep
 	unsettled  []settling // oldest first
-	leaving    []*segment // that are no more in the log, and whose files are not all gone; oldest first
+	retention  retention
 	flushTimer scheduler.Timer
 	closed     bool
 	deleted    bool // its files go: what fails on them does not matter
@@ -112,7 +111,7 @@ func newLog(e *env.Env, o *OpenOptions) *Log {
 	}
 	l.pipeline.init(l)
 	l.commit.init(l)
-	l.upkeep.log = l
+	l.upkeep.log, l.retention.log = l, l
 	return l
 }
 

@@ -87,6 +87,11 @@ func (p *pipeline) queueTask(what string, run func(done func(error)), done func(
 	p.wake()
 }
 
+// await calls done after all appends and tasks so far.
+func (p *pipeline) await(done func(error)) {
+	p.queueTask("await", func(next func(error)) { next(nil) }, done)
+}
+
 // endFollowUps has tasks wait no longer for an append that has not come: another task comes first, and the append may need that.
 //
 // Counter-example: the producers are read back, and a marker that came meanwhile queues the transaction index behind append 8. The next

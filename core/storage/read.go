@@ -64,7 +64,7 @@ func (l *Log) Read(r ReadRequest, done func(Slice, error)) (Slice, error) {
 	err := l.ReadInto(&s, r)
 	if err == ErrPending && done != nil {
 		_ = l.checkRead(&r) // for its bound; ReadInto has returned its error
-		l.readCold(r, done)
+		startColdRead(l, r, done)
 	}
 	return s, err
 }

@@ -29,14 +29,14 @@ func (l *Log) mustRebuild() bool {
 // Counter-example without that: retention takes the segments before it, and their snapshots. At the next truncation nothing is left from which to
 // read the states back, and a batch that comes again is written again.
 func (l *Log) queueRebuild(done func(error)) {
-	generation, upTo := l.generation, l.next
+	j, upTo := newJob(l, nil, samePositions), l.next
 	l.pipeline.queueAlone("rebuild producers", func(next func(error)) {
-		if generation != l.generation {
+		if j.isStale() {
 			next(nil) // another truncation came: its rebuild waits behind this
 			return
 		}
 		l.loadProducers(min(upTo, l.highWatermark), upTo, nil, func(p producers, err error) {
-			if err != nil || generation != l.generation {
+			if err != nil || j.isStale() {
 				next(err)
 				return
 			}

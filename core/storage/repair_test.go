@@ -427,7 +427,7 @@ func TestVerifiedReadsShareTheirMemory(t *testing.T) {
 		for range 3 {
 			all := ReadRequest{MaxBytes: 150_000, UpTo: 50, MinOneBatch: true, Verify: true}
 			all.ForConsumer = true
-			r.l.readCold(all, func(s Slice, _ error) { sizes = append(sizes, s.Len/10_000) })
+			startColdRead(r.l, all, func(s Slice, _ error) { sizes = append(sizes, s.Len/10_000) })
 		}
 		r.wait()
 		if slices.Sort(sizes); !slices.Equal(sizes, []int{3, 4, 14}) {

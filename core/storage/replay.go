@@ -71,7 +71,7 @@ type segmentReplay struct {
 
 // scan continues at a position whose batch begins at the offset next or later.
 func (w *segmentReplay) scan(pos, next int64, done func(error)) {
-	l, g, generation := w.log, w.seg, w.log.generation
+	l, g, j := w.log, w.seg, newJob(w.log, nil, samePositions)
 	if g.removed || g.file == nil {
 		done(nil)
 		return
@@ -92,7 +92,7 @@ func (w *segmentReplay) scan(pos, next int64, done func(error)) {
 		switch {
 		case r.err != nil && !isCorruption(r.err):
 			done(r.err)
-		case r.err == nil || r.next >= w.upTo || generation != l.generation:
+		case r.err == nil || r.next >= w.upTo || j.isStale():
 			done(nil) // the bytes after upTo may not be written yet
 		default:
 			w.skip(r, done)

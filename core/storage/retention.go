@@ -31,29 +31,44 @@ func (l *Log) AdvanceLogStart(offset int64) {
 // A missing producer snapshot delays both.
 //
 // A tiered log then applies local retention, which moves only the local start.
-func (l *Log) DeleteOldSegments(done func(error)) {
+func (l *Log) DeleteOldSegments(done func(error)) { l.retention.run(done) }
+
+// retention deletes a log's oldest segments. localretention.go has the part for tiered logs, and
+// freeing.go the part for a full disk.
+type retention struct {
+	log     *Log
+	leaving []*segment // that have left the log, and whose files are not all deleted; oldest first
+	freeing freeing
+
+	isPreparing bool             // local retention waits for producer snapshots
+	onExpired   func(upTo int64) // see OnLocallyExpired; may be nil
+}
+
+func (r *retention) run(done func(error)) {
+	l := r.log
 	if err := l.down(); err != nil {
 		done(err)
 		return
 	}
 	if l.rebuilding && !l.isFull() {
-		l.deleteWhenRebuilt(done)
+		r.deleteWhenRebuilt(done)
 		return
 	}
 	if l.config.Tiered {
-		done = l.thenDeleteCopied(done)
+		done = r.thenDeleteCopied(done)
 	}
 	l.producers.expire(l.env.Loop.UnixMilli(), l.config.ProducerIDExpirationMs)
-	gone := l.deletable()
-	if stored := l.storedOf(slices.Concat(l.leaving, gone)); l.isFull() && len(stored) > len(l.leaving) {
-		l.deleteAtOnce(l.dropOldest(stored[len(l.leaving):]), stored, done)
+	gone := r.deletable()
+	stored := r.storedOf(slices.Concat(r.leaving, gone))
+	if l.isFull() && len(stored) > len(r.leaving) {
+		r.deleteAtOnce(r.dropOldest(stored[len(r.leaving):]), stored, done)
 		return
 	}
-	if ends := l.missingSnapshots(gone); len(ends) > 0 && !l.isFull() {
-		l.deleteAfterSnapshots(ends, gone, done)
+	if ends := r.missingSnapshots(gone); len(ends) > 0 && !l.isFull() {
+		r.deleteAfterSnapshots(ends, gone, done)
 		return
 	}
-	l.deleteOldest(gone, done)
+	r.deleteOldest(gone, done)
 }
 
 // deleteAfterSnapshots derives the producer states at some offsets while the log has the batches
@@ -62,36 +77,59 @@ func (l *Log) DeleteOldSegments(done func(error)) {
 //  1. A roll writes no snapshot: the broker is killed, or a truncation has cleared the states.
 //  2. Retention deletes the segment with a producer's last batch.
 //  3. The next crash makes the log forget the producer, so it appends a retry of that batch again.
-func (l *Log) deleteAfterSnapshots(ends []int64, gone []*segment, done func(error)) {
-	generation, last := l.generation, gone[len(gone)-1]
+func (r *retention) deleteAfterSnapshots(ends []int64, gone []*segment, done func(error)) {
+	j, last := newJob(r.log, nil, steadyLog), gone[len(gone)-1]
 	resume := func(error) {
-		if !l.isSteady() || generation != l.generation { // the next check decides; see also OnFailure
+		if j.isStale() { // the next check decides
 			done(nil)
 			return
 		}
 		isLater := func(g *segment) bool { return g.base > last.base }
-		l.deleteOldest(slices.DeleteFunc(l.deletable(), isLater), done)
+		r.deleteOldest(slices.DeleteFunc(r.deletable(), isLater), done)
 	}
-	l.pipeline.queueTask("await the rolls", func(next func(error)) { next(nil) }, func(error) {
-		l.ensureSnapshots(ends, resume)
+	r.log.pipeline.await(func(error) {
+		r.ensureSnapshots(ends, resume)
 	})
 }
 
-func (l *Log) deleteOldest(gone []*segment, done func(error)) {
+// missingSnapshots returns the ends of those closed segments that no snapshot follows, neither on
+// disk nor on its way there.
+func (r *retention) missingSnapshots(segments []*segment) (ends []int64) {
+	l := r.log
+	for _, g := range segments {
+		end := l.segmentEnd(g)
+		_, has := slices.BinarySearch(l.snapshots, end)
+		has = has || slices.Contains(l.unsettled, settling{seg: g, end: end, hasSnapshot: true})
+		if !has && l.keepProducers && g != l.active {
+			ends = append(ends, end)
+		}
+	}
+	return ends
+}
+
+// ensureSnapshots calls snapshotAt for each offset, and stops at the first error.
+func (r *retention) ensureSnapshots(offsets []int64, done func(error)) {
+	sequence(len(offsets), func(i int, next func(error)) {
+		r.log.snapshotAt(offsets[i], func(_ []byte, err error) { next(err) })
+	}, done)
+}
+
+func (r *retention) deleteOldest(gone []*segment, done func(error)) {
 	if len(gone) == 0 {
 		done(nil)
 		return
 	}
-	if gone[len(gone)-1] == l.active {
-		l.roll()
+	if gone[len(gone)-1] == r.log.active {
+		r.log.roll()
 	}
-	l.queueDeletion(l.dropOldest(gone), gone, done)
+	r.queueDeletion(r.dropOldest(gone), gone, done)
 }
 
 // queueDeletion removes the files of segments that have left the log, which is on disk from start.
-func (l *Log) queueDeletion(start int64, gone []*segment, done func(error)) {
+func (r *retention) queueDeletion(start int64, gone []*segment, done func(error)) {
+	l := r.log
 	remove := func(next func(error)) {
-		steps(next, l.saveTieredStart, func(next func(error)) { l.deleteBelow(start, gone, next) })
+		steps(next, l.saveTieredStart, func(next func(error)) { r.deleteBelow(start, gone, next) })
 	}
 	l.pipeline.queueTask("delete segments", func(next func(error)) { // behind the roll, which has the active segment settled first
 		l.upkeep.queue("delete segments", remove, done)
@@ -108,38 +146,38 @@ func (l *Log) queueDeletion(start int64, gone []*segment, done func(error)) {
 //
 // Counter-example: a truncation voids the states. The last snapshot has an open transaction, and the segment behind it has the marker.
 // Without that segment the transaction would stay open, and read_committed consumers would wait for ever.
-func (l *Log) deleteWhenRebuilt(done func(error)) {
-	l.pipeline.queueTask("await the producers", func(next func(error)) { next(nil) }, func(err error) {
-		if err != nil || l.closed { // meanwhile
+func (r *retention) deleteWhenRebuilt(done func(error)) {
+	r.log.pipeline.await(func(err error) {
+		if err != nil || r.log.closed { // meanwhile
 			done(err)
 			return
 		}
-		l.DeleteOldSegments(done)
+		r.run(done)
 	})
 }
 
 // dropOldest takes the oldest segments out of the log, which starts behind them from here on.
-func (l *Log) dropOldest(gone []*segment) (start int64) {
-	start = l.detach(gone)
-	l.AdvanceLogStart(start)
+func (r *retention) dropOldest(gone []*segment) (start int64) {
+	start = r.detach(gone)
+	r.log.AdvanceLogStart(start)
 	return start
 }
 
 // detach takes the oldest segments out of the log and returns where they end.
-func (l *Log) detach(gone []*segment) (end int64) {
-	end = l.segmentEnd(gone[len(gone)-1])
+func (r *retention) detach(gone []*segment) (end int64) {
+	end = r.log.segmentEnd(gone[len(gone)-1])
 	for _, g := range gone {
-		l.segments.tree.Delete(g)
+		r.log.segments.tree.Delete(g)
 	}
-	l.leaving = append(l.leaving, gone...)
+	r.leaving = append(r.leaving, gone...)
 	return end
 }
 
 // storedOf is the first of these segments, as far as no disk operation that concerns them waits. The active one is not among them: it goes
 // once another one has begun.
-func (l *Log) storedOf(gone []*segment) []*segment {
+func (r *retention) storedOf(gone []*segment) []*segment {
 	for i, g := range gone {
-		if g == l.active || !g.stored || g.cuts > 0 || l.isUnsettled(g) {
+		if g == r.log.active || !g.stored || g.cuts > 0 || r.log.isUnsettled(g) {
 			return gone[:i]
 		}
 	}
@@ -150,12 +188,14 @@ func (l *Log) storedOf(gone []*segment) []*segment {
 //
 // They were settled before: of a file whose removal a loss of power undoes, all must be there, or the next segment would seem to
 // come after a gap.
-func (l *Log) deleteBelow(start int64, gone []*segment, done func(error)) {
+func (r *retention) deleteBelow(start int64, gone []*segment, done func(error)) {
+	l := r.log
 	for _, g := range gone {
 		g.removed = true
 	}
 	end := func(err error) {
-		l.leaving = slices.DeleteFunc(l.leaving, func(g *segment) bool { return slices.Contains(gone, g) })
+		isGone := func(g *segment) bool { return slices.Contains(gone, g) }
+		r.leaving = slices.DeleteFunc(r.leaving, isGone)
 		done(err)
 	}
 	steps(end,
@@ -164,7 +204,8 @@ func (l *Log) deleteBelow(start int64, gone []*segment, done func(error)) {
 }
 
 // deletable is the oldest segments that need not stay, oldest first.
-func (l *Log) deletable() (gone []*segment) {
+func (r *retention) deletable() (gone []*segment) {
+	l := r.log
 	after, now := int64(0), l.env.Loop.UnixMilli()
 	if l.config.RetentionBytes >= 0 {
 		after = l.segments.certain()
@@ -174,7 +215,7 @@ func (l *Log) deletable() (gone []*segment) {
 		if g == l.active {
 			end = l.next
 		}
-		if end > l.highWatermark || !l.outdated(g, end, after, now) {
+		if end > l.highWatermark || !r.outdated(g, end, after, now) {
 			break
 		}
 		gone = append(gone, g)
@@ -184,7 +225,8 @@ func (l *Log) deletable() (gone []*segment) {
 
 // outdated says whether a segment that ends at end, of a log that has at least so many bytes after it, need not stay. The active
 // one stays if it is empty, and unless the disk is full whatever the log start says: it has the next records.
-func (l *Log) outdated(g *segment, end, after, nowMs int64) bool {
+func (r *retention) outdated(g *segment, end, after, nowMs int64) bool {
+	l := r.log
 	if l.hasRemotePart() { // its records are older, so they must expire first
 		return false
 	}

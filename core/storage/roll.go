@@ -54,11 +54,11 @@ func (l *Log) openNext(seg *segment, done func(error)) {
 // settle makes all durable of a segment that seg follows: its batches, its indexes, and the producers' states at its end. Then
 // recovery need not look at it again.
 func (l *Log) settle(old, seg *segment, snapshot []byte, done func(error)) {
-	generation := l.generation
+	j := newJob(l, old, samePositions)
 	if seg.removed {
 		snapshot = nil
 	}
-	steps(func(err error) { l.onSettled(old, seg, generation, err); done(err) },
+	steps(func(err error) { l.onSettled(old, seg, j.isStale(), err); done(err) },
 		func(next func(error)) { l.syncSealed(old, next) },
 		func(next func(error)) { l.writeSnapshot(seg.base, snapshot, next) },
 		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
@@ -76,13 +76,13 @@ func (l *Log) syncSealed(g *segment, done func(error)) {
 		func(next func(error)) { l.rewriteAborted(g, next) })
 }
 
-func (l *Log) onSettled(old, seg *segment, generation int, err error) {
+func (l *Log) onSettled(old, seg *segment, isStale bool, err error) {
 	if err != nil {
 		return
 	}
 	l.unsettled = slices.DeleteFunc(l.unsettled, func(s settling) bool { return s.seg == old })
 	old.named, seg.named = true, seg.file != nil
-	if old.removed || generation != l.generation { // then what lies there now was written since
+	if isStale { // then what lies there now was written since
 		l.noteSynced(l.synced)
 		return
 	}

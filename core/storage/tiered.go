@@ -13,11 +13,9 @@ import "slices"
 
 // tiering is a log's state for tiered storage.
 type tiering struct {
-	isPossible bool             // the log may be tiered, now or later
-	copiedUpTo int64            // see SetCopiedUpTo
-	savedStart int64            // the checkpoint has at least this log start
-	preparing  bool             // local retention waits for producer snapshots
-	onExpired  func(upTo int64) // see OnLocallyExpired; may be nil
+	isPossible bool  // the log may be tiered, now or later
+	copiedUpTo int64 // see SetCopiedUpTo
+	savedStart int64 // the checkpoint has at least this log start
 
 	restarts int   // calls of restart that have not removed the old files yet
 	before   saved // what the checkpoints keep until then
@@ -37,7 +35,7 @@ func (l *Log) SetCopiedUpTo(offset int64) { l.tier.copiedUpTo = offset }
 
 // OnLocallyExpired has each retention check call f if it would delete segments beyond the copied
 // offset, up to upTo. f must not change the log.
-func (l *Log) OnLocallyExpired(f func(upTo int64)) { l.tier.onExpired = f }
+func (l *Log) OnLocallyExpired(f func(upTo int64)) { l.retention.onExpired = f }
 
 // RefineEpochs merges the epoch checkpoint of another replica into the log's epochs. The caller
 // knows that both logs have the same records below end. It returns false if the log is busy, and the
@@ -113,7 +111,7 @@ func (l *Log) SaveLogStart(done func(error)) {
 	case l.down() != nil:
 		done(ErrOffline)
 	case l.tier.restarts > 0 || l.moving:
-		l.pipeline.queueTask("await the files", func(next func(error)) { next(nil) }, func(error) {
+		l.pipeline.await(func(error) {
 			l.SaveLogStart(done)
 		})
 	default:
@@ -140,9 +138,9 @@ func (l *Log) saveCheckpoints(done func(error)) {
 		done(nil)
 		return
 	}
-	start, generation, isCurrent := l.logStart, l.generation, l.tier.restarts == 0
+	j, start, isCurrent := newJob(l, nil, samePositions), l.logStart, l.tier.restarts == 0
 	l.home.save(func(err error) {
-		if err == nil && isCurrent && generation == l.generation {
+		if isCurrent && j.check(err) == nil {
 			l.tier.savedStart = max(l.tier.savedStart, start)
 		}
 		done(err)

@@ -30,7 +30,7 @@ func (l *Log) OffsetForTimestamp(ts, upTo int64, done func(offset, timestamp int
 		}
 	}
 	hit := found{-1, -1, -1}
-	generation, layout := l.generation, l.layout
+	j, layout := newJob(l, nil, samePositions), l.layout
 	sequence(len(all), func(i int, next func(error)) {
 		if hit.offset >= 0 {
 			next(nil)
@@ -41,7 +41,7 @@ func (l *Log) OffsetForTimestamp(ts, upTo int64, done func(offset, timestamp int
 		switch {
 		case l.down() != nil:
 			done(-1, -1, -1, ErrOffline)
-		case err == nil && (generation != l.generation || layout != l.layout):
+		case err == nil && (j.isStale() || layout != l.layout):
 			l.OffsetForTimestamp(ts, upTo, done)
 		default:
 			done(hit.offset, hit.timestamp, hit.epoch, err)
@@ -98,7 +98,7 @@ func (l *Log) searchSegment(g *segment, ts, upTo int64, hit *found, done func(er
 // scan looks, from pos on, for a batch whose timestamps say that it may have a match. It reads one
 // batch more, which confirms the offsets of the last.
 func (s *search) scan(pos int64) {
-	l, g, generation := s.log, s.seg, s.log.generation
+	l, g, j := s.log, s.seg, newJob(s.log, s.seg, samePositions)
 	if g.removed || g.file == nil {
 		s.done(nil)
 		return
@@ -123,7 +123,7 @@ func (s *search) scan(pos int64) {
 	w := checkedScan{file: g.file, check: l.checkOf(g, g.base), pos: pos, end: size, visit: visit}
 	l.scanChecked(w, func(r scanResult) {
 		switch {
-		case g.removed || generation != l.generation: // the caller searches again
+		case j.isStale(): // the caller searches again
 			s.done(nil)
 		case r.err != nil && (end < 0 || r.pos < end):
 			l.Suspect(r.next)

@@ -33,7 +33,7 @@ func (l *Log) DropUnwritten() {
 // IsHeldByUnwritten reports whether the last segment need not stay, but for batches that wait for space: they would come after the rest of it.
 func (l *Log) IsHeldByUnwritten() bool {
 	return l.down() == nil && l.isFull() && l.next > l.fetchable && l.written == l.highWatermark && l.written > l.active.base &&
-		l.outdated(l.active, l.written, 0, l.env.Loop.UnixMilli())
+		l.retention.outdated(l.active, l.written, 0, l.env.Loop.UnixMilli())
 }
 
 // isCut reports whether all that is being written was truncated since: whether that succeeds does not matter.

@@ -24,7 +24,7 @@ func (c *coldRead) verifyRegion() {
 	frame := l.recent.all.takeBuffer(int(min(c.end+record.HeaderSize, c.size) - c.start))
 	check, isValid := l.checkOf(c.seg, c.first), false
 	onChecked := func() {
-		if !isValid || c.next > c.r.UpTo || c.isStale() {
+		if !isValid || c.next > c.r.UpTo || c.isOvertaken() {
 			frame.Release()
 			if !c.ended(nil) {
 				c.verify()

@@ -1,0 +1,119 @@
+package storage
+
+import (
+	"errors"
+
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/disk"
+)
+
+// withIndex calls done when a segment's indexes are in memory, or the segment has left the log: at
+// once if they are. It builds them again if their files are missing or corrupt.
+//
+// A truncation needs the indexes too, so a load is no job that another truncation could end.
+func (l *Log) withIndex(g *segment, done func(error)) {
+	if g.indexed {
+		done(nil)
+		return
+	}
+	if l.moving {
+		l.afterMove = append(l.afterMove, func() {
+			if err := l.down(); err != nil { // it has failed, or is deleted
+				done(err)
+				return
+			}
+			l.withIndex(g, done)
+		})
+		return
+	}
+	readIndexes(l, g, func(index offsetIndex, times timeIndex, err error) {
+		switch {
+		case g.indexed || g.removed:
+			done(nil)
+		case g.file == nil: // the log is closed
+			done(ErrOffline)
+		case isCorruption(err) || errors.Is(err, disk.ErrNotExist):
+			l.buildIndex(g, done)
+		case err != nil:
+			done(err)
+		default:
+			g.adoptIndex(index, times)
+			done(nil)
+		}
+	})
+}
+
+func readIndexes(l *Log, g *segment, done func(offsetIndex, timeIndex, error)) {
+	ReadFile(l.env.Disk, l.pathOf(g.base, indexSuffix), func(b []byte, err error) {
+		var index offsetIndex
+		if err == nil {
+			index, err = parseIndex(b, g.size)
+		}
+		if err != nil {
+			done(index, timeIndex{}, err)
+			return
+		}
+		ReadFile(l.env.Disk, l.pathOf(g.base, timeIndexSuffix), func(b []byte, err error) {
+			var times timeIndex
+			if err == nil {
+				times, err = parseTimeIndex(b)
+			}
+			done(index, times, err)
+		})
+	})
+}
+
+func (s *segment) adoptIndex(index offsetIndex, times timeIndex) {
+	s.index, s.times, s.indexed, s.stored = index, times, true, true
+	if last := times.last(); last.timestamp > s.maxTimestamp {
+		s.maxTimestamp, s.maxTimestampOffset = last.timestamp, s.base+int64(last.relative)
+	}
+}
+
+// indexBuild makes a segment's indexes from its batches, and stores them.
+type indexBuild struct {
+	job
+	made *segment
+	// isReplacing: the segment had indexes in memory. A truncation may cut those meanwhile, and the
+	// build must not undo that. A truncation of a segment without indexes loads them first.
+	isReplacing bool
+}
+
+// buildIndex runs an indexBuild.
+func (l *Log) buildIndex(g *segment, done func(error)) {
+	b := &indexBuild{newJob(l, g, samePositions), newSegment(g.base, g.createdMs), g.indexed}
+	g.builds++
+	l.indexBuilds++
+	steps(func(err error) {
+		g.builds--
+		l.indexBuilds--
+		done(err)
+	}, b.scan, b.store)
+}
+
+func (b *indexBuild) scan(done func(error)) {
+	s := scan{env: b.log.env, file: b.seg.file, end: b.seg.size}
+	s.visit = func(batch record.Batch, _ int64) bool {
+		interval := b.log.config.IndexIntervalBytes
+		b.made.add(batch.LastOffset(), batch.MaxTimestamp(), int64(len(batch)), interval)
+		return true
+	}
+	s.done = func(_ int64, err error) { done(err) }
+	s.start()
+}
+
+func (b *indexBuild) store(done func(error)) {
+	switch g, made := b.seg, b.made; {
+	case g.removed:
+		done(nil)
+	case g.file == nil: // another log may have its directory by now
+		done(ErrOffline)
+	case b.isReplacing && b.isStale():
+		done(errAbandoned)
+	default:
+		made.seal()
+		g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset
+		g.adoptIndex(made.index, made.times)
+		b.log.writeIndexes(g, done)
+	}
+}
