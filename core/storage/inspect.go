@@ -22,15 +22,11 @@ type inspection struct {
 	isOpen  bool // no valid batch has followed the last range yet
 	indexed int  // entries of the offset index that point at a batch
 
-	latest [2]placement // two batches with the same flipped bit agree with each other
+	latest [2]sighted // two batches with the same flipped bit agree with each other
 }
 
-const (
-	// sectorSize is the least that a disk fails to read.
-	sectorSize = 512
-	// largestResync bounds the bytes in which an inspection searches for the next valid batch.
-	largestResync = 16 << 20
-)
+// largestResync bounds the bytes in which an inspection searches for the next valid batch.
+const largestResync = 16 << 20
 
 // inspect records the corrupt ranges of a segment, which may be nil. isComplete is false if the
 // log has changed meanwhile.
@@ -72,15 +68,15 @@ func (x *inspection) hasEnded(err error) bool {
 
 // scan continues at a position where a batch at the offset next or later should begin.
 func (x *inspection) scan(pos, next, chunk int64) {
-	var head []placement
+	var head []sighted
 	expected := next
 	visit := func(b record.Batch, at int64) bool {
-		seen := placement{
+		seen := sighted{
 			pos: at, end: at + int64(len(b)), base: b.BaseOffset(), next: b.NextOffset(),
 			expected: expected, followsGap: x.log.followsOddGap(b, expected),
 			allowsGaps: x.log.allowsGap(b, expected), crc: b.CRC(),
 		}
-		x.latest, expected = [2]placement{x.latest[1], seen}, seen.next
+		x.latest, expected = [2]sighted{x.latest[1], seen}, seen.next
 		if len(head) < 2 {
 			head = append(head, seen)
 		}

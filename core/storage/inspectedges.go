@@ -13,8 +13,8 @@ import (
 // Counter-example without it: the batch with offsets 1 and 2 is corrupt, and a flipped bit raises
 // the batch before it from 0 to 2. The range begins at 3, so the repair drops two records.
 
-// placement is where an inspection has seen a batch.
-type placement struct {
+// sighted is where an inspection has seen a batch.
+type sighted struct {
 	pos, end   int64 // its bytes
 	base, next int64 // its offsets
 	expected   int64 // the offset after its predecessor
@@ -50,7 +50,7 @@ func (l *Log) narrowCorruptRanges() {
 	}
 }
 
-func (x *inspection) isMisplaced(b placement) bool {
+func (x *inspection) isMisplaced(b sighted) bool {
 	return b.allowsGaps && slices.Contains(x.seg.misplaced, b.crc)
 }
 
@@ -76,7 +76,7 @@ func (x *inspection) openRange(r scanResult) {
 
 // closeRange ends the open range before the first batch of a scan, or after that batch. head has
 // the scan's first two batches, or its only one.
-func (x *inspection) closeRange(head []placement, r scanResult) {
+func (x *inspection) closeRange(head []sighted, r scanResult) {
 	bad, first := &x.found[len(x.found)-1], head[0]
 	bad.to, bad.end, x.isOpen = first.base, first.pos, false
 	gapEnd, isOdd := first.next, false

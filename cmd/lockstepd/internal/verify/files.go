@@ -3,7 +3,6 @@ package verify
 import (
 	"fmt"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -21,7 +20,7 @@ var (
 )
 
 // noEnd is the end offset of a log's last segment.
-const noEnd = math.MaxInt64
+const noEnd = storage.NoEnd
 
 // file is a segment with the offsets from base to end, or a snapshot of the metadata.
 type file struct {
@@ -100,8 +99,11 @@ func (f file) dir() string {
 	return dir
 }
 
-// recoveryPoint returns an offset below which the file's log was synced.
-func (f file) recoveryPoint() int64 {
+// durable returns an offset below which the file was fsynced.
+func (f file) durable() int64 {
+	if f.isSnapshot {
+		return noEnd
+	}
 	offset, _ := f.checkpointed("recovery-point-offset-checkpoint")
 	return offset
 }

@@ -1,16 +1,14 @@
 package verify
 
 import (
-	"bytes"
-	"errors"
-	"fmt"
+	"io"
+	"math"
+	"os"
 	"strings"
 
-	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/internal/base/directio"
 )
-
-var errIncomplete = errors.New("the batch is incomplete")
 
 // findings is the result for one file.
 type findings struct {
@@ -19,6 +17,24 @@ type findings struct {
 	gaps         []Gap // outside the corrupt ranges; none in a compacted log
 	hasBatches   bool
 	endsAfterGap bool // the file's last batch is valid, and follows the last gap
+}
+
+// reader reads like os.File.ReadAt.
+type reader func(p []byte, pos int64) (int, error)
+
+// open opens a file for reads that bypass the page cache, if its file system allows that.
+func open(path string) (f *os.File, read reader, err error) {
+	if f, err = os.OpenFile(path, os.O_RDONLY|directio.Flag, 0); err == nil {
+		read = func(p []byte, pos int64) (int, error) { return directio.ReadAt(f, p, pos) }
+		if _, err = read(make([]byte, 1), 0); !directio.IsUnsupported(err) {
+			return f, read, nil
+		}
+		f.Close()
+	}
+	if f, err = os.Open(path); err != nil {
+		return nil, nil, err
+	}
+	return f, f.ReadAt, nil
 }
 
 func checkFile(f file, onRead func(n int)) (findings, error) {
@@ -31,149 +47,66 @@ func checkFile(f file, onRead func(n int)) (findings, error) {
 	if err != nil {
 		return findings{}, err
 	}
+	f.size = info.Size()
+	return f.examine(read, onRead), nil
+}
+
+// walk visits the spans of the file, in order.
+func (f file) walk(read reader, onRead func(n int), visit func(storage.Span)) {
 	// The epochs are read last: a broker checkpoints them before it rolls or closes the log.
-	w := &walk{file: f, mayLackEpochs: f.mayLackEpochs(), epochs: f.epochs()}
-	w.window = window{read: read, onRead: onRead, size: info.Size()}
-	found := findings{size: info.Size(), corrupt: w.run()}
-	found.hasBatches, found.endsAfterGap = w.at.pos > 0, w.isGapListed
-	if f.end != noEnd && w.at.offset < f.end {
-		w.gaps, found.endsAfterGap = append(w.gaps, Gap{w.at.offset, f.end - 1}), false
-	}
-	if len(w.gaps) > 0 && !f.isSnapshot && !f.isCompacted() {
-		found.gaps = w.gaps
-	}
-	return found, nil
-}
-
-// walk goes through the batches of a file.
-type walk struct {
-	file   file
-	epochs []storage.EpochEntry
-	window window
-	check  *storage.SegmentCheck
-	// The last valid batch lies between last and at. The CRC covers neither its base offset nor its
-	// leader epoch, so the next batch may still discredit it.
-	last, at    place
-	followsGap  bool
-	isGapListed bool  // it is the last one of gaps
-	gaps        []Gap // before valid batches
-
-	mayLackEpochs bool // the checkpoint may not have the file's last epochs yet
-}
-
-// place is a position in a file, and the lowest offset that the batch there may have.
-type place struct{ pos, offset int64 }
-
-func (w *walk) run() (ranges []Range) {
-	for w.continueAt(place{0, w.file.base}); ; {
-		from, err := w.findInvalid()
+	w := storage.NewWalker(storage.WalkOptions{
+		Size: f.size, Base: f.base, End: f.end, Durable: f.durable(),
+		CompactedBelow: math.MaxInt64, // a directory cannot prove that it was never compacted
+		MayLackEpochs:  f.mayLackEpochs(), Epochs: f.epochs(),
+	})
+	for r, more := w.Next(); more; r, more = w.Next() {
+		n, err := read(r.Buf, r.Pos)
+		if err == io.EOF {
+			err = nil
+		}
 		if err == nil {
-			return ranges
+			onRead(n)
 		}
-		to := w.nextValid(from)
-		if to.pos == w.window.size && errors.Is(err, errIncomplete) && w.mayBeUnwritten() {
-			return ranges
-		}
-		if w.isGapListed && from == w.last { // the gap was a wrong offset
-			w.gaps = w.gaps[:len(w.gaps)-1]
-		}
-		ranges = append(ranges, w.describe(from, to, err))
-		w.continueAt(to)
-	}
-}
-
-func (w *walk) continueAt(p place) {
-	w.last, w.at, w.followsGap, w.isGapListed = p, p, false, false
-	w.check = storage.NewSegmentCheck(p.offset, w.file.end, w.epochs)
-	if w.mayLackEpochs {
-		w.check.AllowLaterEpochs()
-	}
-}
-
-// findInvalid returns the place of the next invalid batch, and its problem; nil if there is none.
-func (w *walk) findInvalid() (place, error) {
-	for w.at.pos < w.window.size {
-		b, err := w.batchAt(w.at.pos)
-		if err == nil {
-			err = w.check.Add(b)
-		}
-		switch {
-		case err == nil:
-			w.followsGap = b.BaseOffset() > w.at.offset
-			// A compressed message set begins with its last offset.
-			if w.isGapListed = w.followsGap && !b.IsLegacy(); w.isGapListed {
-				w.gaps = append(w.gaps, Gap{w.at.offset, b.BaseOffset() - 1})
-			}
-			w.last, w.at = w.at, place{w.at.pos + int64(len(b)), b.NextOffset()}
-		case w.check.End() != nil:
-			return w.last, w.check.End()
-		case w.followsGap && b != nil && b.BaseOffset() < w.at.offset:
-			return w.last, err
-		default:
-			return w.at, err
+		for _, s := range w.Feed(n, err) {
+			visit(s)
 		}
 	}
-	return w.last, w.check.End()
 }
 
-// batchAt returns the batch at a position. Its bytes are valid until the next read.
-func (w *walk) batchAt(pos int64) (record.Batch, error) {
-	head := w.window.at(pos, record.HeaderSize)
-	h, err := record.ParseHeader(head)
-	switch {
-	case errors.Is(err, record.ErrShort) || len(bytes.Trim(head, "\x00")) == 0:
-		return nil, errIncomplete
-	case err != nil:
-		return nil, errors.New("the batch has an invalid length or format version")
-	case int64(h.Size) > w.window.size-pos:
-		return nil, errIncomplete
-	}
-	b := w.window.at(pos, h.Size)
-	return b, w.window.errorIn(pos, pos+int64(h.Size))
-}
-
-// mayBeUnwritten reports whether the log may end in the middle of the batch at w.at: a broker is
-// writing it, or crashed before it was synced.
-func (w *walk) mayBeUnwritten() bool {
-	return w.file.end == noEnd && !w.file.isSnapshot && w.at.offset >= w.file.recoveryPoint() &&
-		w.window.errorIn(w.at.pos, w.window.size) == nil
-}
-
-// nextValid searches for the first valid batch after the corrupt one at from.
-func (w *walk) nextValid(from place) place {
-	for pos := from.pos + 1; pos < w.window.size; pos++ {
-		h, err := record.ParseHeader(w.window.at(pos, record.HeaderSize))
-		if err != nil || !w.isPlausible(&h, from.offset) {
-			continue
+func (f file) examine(read reader, onRead func(n int)) findings {
+	found, next := findings{size: f.size}, f.base
+	f.walk(read, onRead, func(s storage.Span) {
+		if s.Kind == storage.SpanTorn && s.End == f.size && f.end == noEnd {
+			return // a broker is writing it, or crashed before it was fsynced
 		}
-		b, err := w.batchAt(pos)
-		if err == nil && storage.NewSegmentCheck(from.offset, w.file.end, w.epochs).Add(b) == nil {
-			return place{pos, b.BaseOffset()}
+		// A compressed message set begins with its last offset.
+		found.hasBatches, found.endsAfterGap = true, s.From > next && !s.Header.IsLegacy()
+		if found.endsAfterGap {
+			found.gaps = append(found.gaps, Gap{next, s.From - 1})
 		}
+		if next = s.To; s.Kind != storage.SpanValid {
+			found.corrupt = append(found.corrupt, f.describe(s))
+		}
+	})
+	if f.end != noEnd && next < f.end {
+		found.gaps, found.endsAfterGap = append(found.gaps, Gap{next, f.end - 1}), false
 	}
-	return place{w.window.size, w.file.end}
+	if len(found.gaps) > 0 && (f.isSnapshot || f.isCompacted()) {
+		found.gaps = nil
+	}
+	return found
 }
 
-// isPlausible spares nextValid the checksums of bytes that only look like a header. The offsets of
-// a segment are within 31 bits of its base.
-func (w *walk) isPlausible(h *record.Header, least int64) bool {
-	return h.BaseOffset > least && h.BaseOffset < w.file.end && h.BaseOffset-w.file.base < 1<<31 &&
-		(h.IsLegacy() || h.Count >= 0 && int64(h.Count) <= int64(h.LastOffsetDelta)+1)
-}
-
-func (w *walk) describe(from, to place, problem error) Range {
-	if err := w.window.errorIn(from.pos, to.pos); err != nil {
-		problem = fmt.Errorf("the file cannot be read: %w", err)
-	}
+func (f file) describe(s storage.Span) Range {
 	r := Range{
-		File: w.file.path, Position: from.pos, Length: to.pos - from.pos,
-		FirstOffset: from.offset, LastOffset: to.offset - 1,
-		Problem: strings.TrimPrefix(problem.Error(), storage.ErrCorrupt.Error()+": "),
+		File: f.path, Position: s.Pos, Length: s.End - s.Pos,
+		FirstOffset: s.From, LastOffset: s.To - 1,
+		Problem: strings.TrimPrefix(s.Problem.Error(), storage.ErrCorrupt.Error()+": "),
 	}
-	if to.offset == noEnd {
+	if s.To == noEnd {
 		r.LastOffset = -1
 	}
-	if w.file.isSnapshot {
+	if f.isSnapshot {
 		r.FirstOffset, r.LastOffset = -1, -1
 	}
 	return r

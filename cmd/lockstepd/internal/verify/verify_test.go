@@ -118,6 +118,7 @@ func TestIncompleteLastBatchIsCorruptOnlyIfItWasSynced(t *testing.T) {
 }
 
 func TestUnreadableBlockIsReportedAndTheRestIsChecked(t *testing.T) {
+	const blockSize = 4 << 10
 	content := segment(0, 3000)
 	read := func(p []byte, pos int64) (int, error) {
 		if pos < 4*blockSize && pos+int64(len(p)) > 3*blockSize {
@@ -125,9 +126,7 @@ func TestUnreadableBlockIsReportedAndTheRestIsChecked(t *testing.T) {
 		}
 		return copy(p, content[pos:]), nil
 	}
-	w := &walk{file: file{end: 30}}
-	w.window = window{read: read, onRead: func(int) {}, size: int64(len(content))}
-	got := w.run()
+	got := file{end: 30, size: int64(len(content))}.examine(read, func(int) {}).corrupt
 	if len(got) != 1 || got[0].FirstOffset != 3 || got[0].LastOffset != 5 ||
 		!strings.Contains(got[0].Problem, "cannot be read") {
 		t.Errorf("%+v", got)
