@@ -26,9 +26,6 @@ type scanResult struct {
 	pos  int64 // the position after the last valid batch
 	next int64 // the offset after it
 	err  error // why there is no valid batch at pos; nil if the scan ended for another reason
-	// overlapping is the position of a batch that overlaps the one at pos, or 0. Either one may be
-	// misplaced: in a compacted log a valid batch can follow a gap.
-	overlapping int64
 }
 
 // isCorruption reports whether an error concerns the bytes of one file and not the whole disk.
@@ -78,9 +75,6 @@ func (l *Log) scanChecked(c checkedScan, done func(scanResult)) {
 		}
 		if c.check.blamesLast {
 			valid = beforeLast
-		}
-		if c.check.blamesLast && c.check.foreign != 1 {
-			valid.overlapping = pos
 		}
 		valid.err = cmp.Or(err, invalid)
 		done(valid)

@@ -54,7 +54,9 @@ func (c *coldRead) begin() {
 			c.finish(Slice{FirstOffset: c.r.Offset, NextOffset: c.r.Offset, UpperBound: c.r.Offset}, nil)
 			return
 		}
-		c.file = c.seg.file
+		if c.file = c.seg.file; c.r.Verify { // so it returns no region
+			c.file = c.seg.reader()
+		}
 		c.file.Retain()
 		c.seek()
 	})

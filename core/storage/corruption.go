@@ -2,6 +2,7 @@ package storage
 
 import (
 	"fmt"
+	"math"
 	"path"
 	"slices"
 	"time"
@@ -28,6 +29,10 @@ type corruptRange struct {
 	why      error
 
 	neighbours []neighbour
+}
+
+func rangeOf(s *Span) corruptRange {
+	return corruptRange{s.From, s.To, s.Pos, s.End, s.Problem, s.neighbours}
 }
 
 // OffsetRange is the offsets from From to just before To.
@@ -116,7 +121,7 @@ func (l *Log) inspectNext() {
 	case l.truncating > 0 || l.moving:
 		l.env.Loop.AfterFunc(inspectionRetry, l.inspectNext)
 	default:
-		l.inspect(l.segments.floor(c.suspects[0]), func(isComplete bool) {
+		inspect(l, l.segments.floor(c.suspects[0]), func(isComplete bool) {
 			if isComplete {
 				c.suspects = c.suspects[1:]
 			}
@@ -128,7 +133,10 @@ func (l *Log) inspectNext() {
 // setCorrupt takes the result of an inspection.
 func (l *Log) setCorrupt(g *segment, found []corruptRange) {
 	c, known := &l.corruption, g.corrupt
-	g.corrupt = found
+	g.corrupt, g.bypassesCache = found, g.bypassesCache && len(found) > 0
+	if g.bypassesCache && !l.needsCopy(g.base) {
+		l.unsendable = g // sendfile reads through the page cache
+	}
 	if !slices.Contains(c.segments, g) {
 		at := slices.IndexFunc(c.segments, func(o *segment) bool { return o.base > g.base })
 		if at < 0 {
@@ -148,6 +156,23 @@ func (l *Log) setCorrupt(g *segment, found []corruptRange) {
 	if news > 0 && c.onFound != nil {
 		c.onFound(news)
 	}
+}
+
+// narrowCorruptRanges follows the news that the topic is compacted. A walk during the broker's start
+// has not known that.
+func (l *Log) narrowCorruptRanges() {
+	for _, g := range l.corruptSegments() {
+		l.suspectSegment(g)
+	}
+}
+
+// compactedBelow is the offset below which compaction would explain a gap. A follower copies its
+// leader's gaps, so the log's own cleanings are not enough to tell.
+func (l *Log) compactedBelow() int64 {
+	if l.config.Compact {
+		return math.MaxInt64
+	}
+	return max(l.cleaned, l.onceCleaned)
 }
 
 // forgetCorruptFrom follows a truncation within a segment.

@@ -82,7 +82,7 @@ func (r *repair) recheck() {
 		}
 		check := NewSegmentCheck(bad.from, bad.to, l.Epochs())
 		all := func(record.Batch, int64) bool { return true }
-		c := checkedScan{g.fileToInspect(), check, bad.pos, bad.end, 0, all}
+		c := checkedScan{g.reader(), check, bad.pos, bad.end, 0, all}
 		l.scanChecked(c, func(found scanResult) {
 			if found.err == nil {
 				l.suspectSegment(g)
@@ -160,7 +160,7 @@ func (r *repair) copyValid(pos, end, offset int64, done func(error)) {
 		return true
 	}
 	check := l.checkOf(r.seg, offset)
-	l.scanChecked(checkedScan{r.seg.file, check, pos, end, 0, visit}, func(found scanResult) {
+	l.scanChecked(checkedScan{r.seg.reader(), check, pos, end, 0, visit}, func(found scanResult) {
 		if isCorruption(found.err) { // more than the inspection has found
 			l.suspectSegment(r.seg)
 			found.err = errAbandoned
@@ -222,7 +222,7 @@ func (r *repair) copyOwnRest(rest corruptRange, missing error, done func(error))
 		return true
 	}
 	check := r.log.checkOf(r.seg, rest.from)
-	scan := checkedScan{r.seg.file, check, rest.pos, rest.end, 0, continues}
+	scan := checkedScan{r.seg.reader(), check, rest.pos, rest.end, 0, continues}
 	r.log.scanChecked(scan, func(found scanResult) {
 		if found.err != nil || found.pos < rest.end || next != rest.to {
 			done(missing)

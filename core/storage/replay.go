@@ -86,7 +86,7 @@ func (w *segmentReplay) scan(pos, next int64, done func(error)) {
 		next = b.NextOffset()
 		return true
 	}
-	c := checkedScan{file: g.file, check: check, pos: pos, end: g.size, visit: visit}
+	c := checkedScan{file: g.reader(), check: check, pos: pos, end: g.size, visit: visit}
 	l.scanChecked(c, func(r scanResult) {
 		w.release(r.pos)
 		switch {

@@ -192,7 +192,7 @@ func (s *scrubber) onChunk(bytes int64, result scrubResult) {
 		s.timer.Reset(time.Second)
 		return
 	case scrubCorrupt:
-		g.seg.failedScrub = true
+		g.seg.bypassesCache = true
 		s.log.Suspect(g.seg.base)
 	}
 	s.segment, s.mark.offset = nil, max(s.mark.offset+1, g.end)

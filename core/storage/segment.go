@@ -43,7 +43,7 @@ type segment struct {
 	postponements int            // see mostPostponements
 
 	isTimeGuessed bool // maxTimestamp may be too late: a truncation could not read all batches
-	failedScrub   bool // see fileToInspect
+	bypassesCache bool // the device has failed a read or a scrub of it; see uncached.go
 
 	limit int64 // see buggify.TinySegment; 0: none
 

@@ -120,7 +120,7 @@ func (s *search) scan(pos int64) {
 	}
 	size := l.writtenSize(g)
 	pos, _ = g.validAround(s.from, pos, size) // a later corrupt range may have the match
-	w := checkedScan{file: g.file, check: l.checkOf(g, g.base), pos: pos, end: size, visit: visit}
+	w := checkedScan{file: g.reader(), check: l.checkOf(g, g.base), pos: pos, end: size, visit: visit}
 	l.scanChecked(w, func(r scanResult) {
 		switch {
 		case j.isStale(): // the caller searches again

@@ -45,8 +45,10 @@ func (c *coldRead) verifyFrom(indexed int64) {
 	start, isMisled := end, false
 	beforeGap, expected := scanResult{pos: end}, g.base
 	visit := func(b record.Batch, at int64) bool {
-		if (at > pos || at == 0) && at < beforeGap.pos && l.followsOddGap(b, expected) {
-			beforeGap = scanResult{pos: at, next: expected}
+		if (at > pos || at == 0) && at < beforeGap.pos && expected < b.BaseOffset() {
+			if h := b.Header(); !allowsGap(&h, expected, l.compactedBelow()) {
+				beforeGap = scanResult{pos: at, next: expected}
+			}
 		}
 		expected = b.NextOffset()
 		if b.NextOffset() <= r.Offset {

@@ -86,8 +86,9 @@ type Walker struct {
 	open   *Span
 	search batchSearch
 
-	spans  []Span // that Feed returns next
-	isDone bool
+	spans      []Span // that Feed returns next
+	hasInvalid bool   // a range has begun, whether or not Feed has returned it
+	isDone     bool
 }
 
 // NewWalker returns a Walker at the start of a file.

@@ -133,7 +133,7 @@ func (w *Walker) openRange(bad Span, batches int) {
 		}
 	}
 	w.confirm(len(w.run))
-	w.open = &bad
+	w.open, w.hasInvalid = &bad, true
 }
 
 // closeRange ends the open range, if there is one, before the first batch of the run or after it.
