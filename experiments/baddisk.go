@@ -62,7 +62,7 @@ func badDisk() *Experiment {
 		Shape: []Claim{
 			{"No record is lost: the other replicas have it.",
 				func(t *Table) bool { return t.most("lost") == 0 }},
-			{"After a crash, log recovery removes what is corrupt in the segments that it reads, " +
+			{"After a crash, log recovery finds the corrupt records in the segments that it reads, " +
 				"and clients wait for one failover.",
 				func(t *Table) bool { return within(t, wait, 5, 16, flip, lands, fails) }},
 			{"A running broker can serve a corrupt record until it notices. Its scrubber " +

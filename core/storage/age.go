@@ -12,12 +12,10 @@ func (s *segment) learnFirst(done func(error)) {
 		done(nil)
 		return
 	}
-	var head [record.HeaderSize]byte
-	file := s.file
+	file := s.reader()
 	file.Retain()
-	file.ReadAt(head[:], 0, func(n int, err error) {
-		file.Close()
-		if h, bad := record.ParseHeader(head[:n]); err == nil && bad == nil {
+	readHeader(file, func(h record.Header, bad, err error) {
+		if file.Close(); err == nil && bad == nil {
 			s.hasFirst, s.firstTimestamp = true, h.MaxTimestamp
 		}
 		done(err)

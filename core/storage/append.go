@@ -184,7 +184,7 @@ func (l *Log) add(b record.Batch, frame *network.Frame) {
 	}
 	l.updateProducers(b)
 	seg, maxTimestamp := l.active, b.MaxTimestamp()
-	l.recent.push(b, seg, int32(seg.size), true, frame)
+	l.recent.push(b, seg, int32(seg.size), frame)
 	seg.add(next-1, maxTimestamp, int64(len(b)), l.indexInterval())
 	l.next = next
 	l.changed()
@@ -232,7 +232,7 @@ func (l *Log) applyToProducers(b record.Batch) {
 // producerPart is a copy of what producers.update reads of a batch.
 func producerPart(b record.Batch) []byte {
 	if !b.IsControl() {
-		b = b[:record.HeaderSize]
+		b = b[:min(len(b), record.HeaderSize)] // a message of version 0 or 1 may be shorter
 	}
 	return append([]byte(nil), b...)
 }

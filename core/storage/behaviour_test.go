@@ -337,17 +337,17 @@ func TestTheLongestFlushMsDoesNotSync(t *testing.T) {
 	}
 }
 
-func TestFlippedBitEndsTheRecoveredLog(t *testing.T) {
+func TestALostSectorEndsTheRecoveredLog(t *testing.T) {
 	n := newNode(t, 1)
 	o := n.options(DefaultLogConfig())
 	l := n.open(o)
 	for range 5 {
-		n.append(l, batch(0, 0, 1, 100, 1), 0)
+		n.append(l, batch(0, 0, 1, 1200, 1), 0)
 	}
 	size := l.Size()
 	n.loop.Kill()
 	n.disk.Kill()
-	n.disk.CorruptBit("t-0/00000000000000000000.log", size/5*3+80, 3)
+	n.loseSector("t-0/00000000000000000000.log", size/5*3+sectorSize)
 	if l = n.open(o); l.LogEndOffset() != 3 {
 		t.Fatalf("log ends at %d", l.LogEndOffset())
 	}
@@ -356,7 +356,7 @@ func TestFlippedBitEndsTheRecoveredLog(t *testing.T) {
 	}
 }
 
-func TestDamageAfterACleanCloseIsCutAndAppendsGoOn(t *testing.T) {
+func TestCorruptionAfterACleanCloseIsMarkedAndAppendsContinue(t *testing.T) {
 	n := newNode(t, 1)
 	l := n.open(n.options(smallConfig()))
 	for range 7 {
@@ -366,18 +366,15 @@ func TestDamageAfterACleanCloseIsCutAndAppendsGoOn(t *testing.T) {
 	n.disk.CorruptBit("t-0/00000000000000000006.log", 16, 7) // the magic
 	o := n.options(smallConfig())
 	o.Clean = true
-	if l = n.open(o); l.LogEndOffset() != 6 {
-		t.Fatalf("log ends at %d", l.LogEndOffset())
+	if l = n.open(o); !slices.Equal(l.CorruptRanges(), []OffsetRange{{6, 7}}) {
+		t.Fatalf("%v are corrupt", l.CorruptRanges())
 	}
-	for range 7 {
-		n.append(l, batch(0, 0, 1, 600, 1), 1)
-	}
-	if got := n.content(l); len(got) != 13 {
-		t.Fatalf("%d batches", len(got))
+	if info := n.append(l, batch(0, 0, 1, 600, 1), 1); info.FirstOffset != 7 {
+		t.Fatalf("the next record has offset %d", info.FirstOffset)
 	}
 }
 
-func TestFlippedBitInAnOlderSegmentEndsTheLogThere(t *testing.T) {
+func TestALostSectorInAnOlderSegmentEndsTheLogThere(t *testing.T) {
 	n := newNode(t, 1)
 	l := n.open(n.options(smallConfig()))
 	for range 9 {
@@ -385,7 +382,7 @@ func TestFlippedBitInAnOlderSegmentEndsTheLogThere(t *testing.T) {
 	}
 	n.loop.Kill()
 	n.disk.Kill()
-	n.disk.CorruptBit("t-0/00000000000000000004.log", 100, 1)
+	n.loseSector("t-0/00000000000000000004.log", 0)
 	if l = n.open(n.options(smallConfig())); l.LogEndOffset() != 4 {
 		t.Fatalf("log ends at %d", l.LogEndOffset())
 	}

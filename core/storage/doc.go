@@ -11,6 +11,16 @@
 //
 // Files have Kafka's names and formats, to the byte.
 //
+// # Corruption
+//
+// One Walker divides a segment into valid batches, corrupt ranges and torn writes. Log recovery
+// (recoverywalk.go), the inspection (inspect.go), the scrubber and lockstepd verify feed it. Reads
+// avoid the corrupt ranges until a repair has replaced them (corruption.go, repair.go).
+//
+// Recovery takes corruption for a torn write only from the recovery point on, and only if a length
+// exceeds the file or the batch has a sector's share of zeros. See segmentRecovery for the other
+// ranges at which it cuts the log.
+//
 // # Limits of validation
 //
 // The CRC covers neither offsets nor leader epochs, and SegmentCheck cannot always make up for it:
@@ -32,7 +42,7 @@
 //   - In a topic that is no longer compacted, a gap can add up to three valid batches to a corrupt
 //     range.
 //   - A new epoch reaches leader-epoch-checkpoint seconds after its first batch. After a crash in
-//     that time, a lowered epoch in the second batch sets the first one aside too.
+//     that time, recovery cuts the log at a corrupt range next to that batch.
 //   - lockstepd verify finds a raised epoch in a log's last batch only after a clean shutdown.
 //   - Any topic may have been compacted once, so a deleted or emptied segment counts as a gap.
 //   - A follower accepts a wrong offset in a response's only batch, so leaders validate what they

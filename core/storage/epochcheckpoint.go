@@ -121,17 +121,17 @@ func (p *opener) deferEpochs() bool {
 // assignEpoch adds a recovered batch's epoch to the cache, and reports whether that changed it. A
 // new epoch starts where the log ended, as in noteEpoch. But a repair may have left a gap below the
 // log start, and only the checkpoint has the epochs of that gap.
-func (p *opener) assignEpoch(b record.Batch) (changed bool) {
+func (p *opener) assignEpoch(b *record.Header) (changed bool) {
 	epochs, start := &p.log.epochs, p.expect
-	if gapEnd := min(b.BaseOffset(), p.o.LogStartOffset); start < gapEnd {
+	if gapEnd := min(b.BaseOffset, p.o.LogStartOffset); start < gapEnd {
 		for _, e := range p.stored {
 			isInGap := start <= e.Start && e.Start <= gapEnd
-			if isInGap && epochs.latest().Epoch < e.Epoch && e.Epoch <= b.LeaderEpoch() {
+			if isInGap && epochs.latest().Epoch < e.Epoch && e.Epoch <= b.LeaderEpoch {
 				start, changed = e.Start, epochs.assign(e.Epoch, e.Start)
 			}
 		}
 	}
-	return epochs.assign(b.LeaderEpoch(), start) || changed
+	return epochs.assign(b.LeaderEpoch, start) || changed
 }
 
 // epochWriter writes the deferred epoch checkpoints of one log directory. It writes one at a time,

@@ -239,15 +239,16 @@ func TestWhatRecoveryCutsOffIsKept(t *testing.T) {
 	n := newNode(t, 1)
 	files := n.oldLog()
 	second, _, _ := record.Parse(files[40])
-	n.disk.CorruptBit("t-0/"+fileName(40, logSuffix), int64(len(second))+30, 3)
+	clear(files[40][len(second):sectorSize]) // a write that a power loss has taken
+	n.write("t-0/"+fileName(40, logSuffix), files[40])
 	l := n.openOld(false, 0)
 	if l.LogEndOffset() != 41 {
 		t.Fatalf("log ends at %d", l.LogEndOffset())
 	}
-	if e := n.aside(); e.Offset != 41 || e.Len != 68 || !strings.Contains(e.Note, "00000000000000000040.log is corrupt at byte") || !strings.HasSuffix(e.Note, "t-0/damaged-1") {
+	if e := n.aside(); e.Offset != 41 || e.Len != 57 || !strings.Contains(e.Note, "00000000000000000040.log is corrupt at byte") || !strings.HasSuffix(e.Note, "t-0/damaged-1") {
 		t.Errorf("%v", e)
 	}
-	want := "00000000000000000041.damaged 00000000000000000042.log 00000000000000000100.log"
+	want := "00000000000000000041.damaged 00000000000000000053.log 00000000000000000100.log"
 	if got := n.list("t-0/damaged-1"); got != want {
 		t.Errorf("set aside %s, want %s", got, want)
 	}
@@ -257,7 +258,6 @@ func TestWhatRecoveryCutsOffIsKept(t *testing.T) {
 			ReadFile(n.disk, "t-0/damaged-1/"+name, func(b []byte, err error) { kept = append(kept, b...); done(err) })
 		})
 	}
-	kept[30] ^= 1 << 3
 	if cut := append(files[40][len(second):], files[100]...); !bytes.Equal(kept, cut) {
 		t.Errorf("%d bytes kept of %d", len(kept), len(cut))
 	}
@@ -267,7 +267,7 @@ func TestWhatRecoveryCutsOffIsKept(t *testing.T) {
 	if l = n.openOld(true, 0); l.LogEndOffset() != 42 || n.aside().Kind != 0 {
 		t.Errorf("log ends at %d; %v", l.LogEndOffset(), n.aside())
 	}
-	n.disk.CorruptBit("t-0/"+fileName(40, logSuffix), 40, 3)
+	n.write("t-0/"+fileName(40, logSuffix), files[40][len(second):3*len(second)])
 	n.loop.Kill()
 	n.disk.Kill()
 	if l = n.openOld(false, 40); l.LogEndOffset() != 40 || !strings.HasSuffix(n.aside().Note, "damaged-2") {
@@ -283,7 +283,7 @@ func TestNothingIsKeptOfATornTail(t *testing.T) {
 	}
 	n.loop.Kill()
 	n.disk.Kill()
-	n.disk.CorruptBit("t-0/"+fileName(0, logSuffix), l.Size()-3, 3)
+	n.loseSector("t-0/"+fileName(0, logSuffix), l.Size()-3)
 	if l = n.openOld(false, 0); l.LogEndOffset() != 2 || n.aside().Kind != 0 || strings.Contains(n.list("t-0"), "damaged") {
 		t.Errorf("log ends at %d; %v; %s", l.LogEndOffset(), n.aside(), n.list("t-0"))
 	}
@@ -296,7 +296,7 @@ func TestBatchesOfANewerVersionAreKept(t *testing.T) {
 	newer[16] = 3
 	n.write("t-0/"+fileName(100, logSuffix), newer)
 	l := n.openOld(true, 110)
-	if e := n.aside(); l.LogEndOffset() != 100 || !strings.Contains(e.Note, "version 3 from byte 0 on") {
+	if e := n.aside(); l.LogEndOffset() != 100 || !strings.Contains(e.Note, "format version 3") {
 		t.Fatalf("log ends at %d; %v", l.LogEndOffset(), e)
 	}
 	if got := n.list("t-0/damaged-1"); got != "00000000000000000100.damaged" {

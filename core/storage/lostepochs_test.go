@@ -7,11 +7,10 @@ import "testing"
 func TestLogThatEndsBelowItsStartKeepsTheEpochOfItsLastOffset(t *testing.T) {
 	n := newNode(t, 1)
 	l := n.open(n.options(smallConfig()))
-	first := batch(0, 0, 2, 10, 0)
-	n.append(l, first, 0)
+	n.append(l, batch(0, 0, 2, 10, 0), 0)
 	n.append(l, batch(0, 1, 4, 10, 0), 1)
 	n.must("close", l.Close)
-	n.write(l.pathOf(0, logSuffix), first)
+	n.write(l.pathOf(0, logSuffix), batch(0, 0, 2, 10, 0))
 
 	o := n.options(smallConfig())
 	o.Clean, o.RecoveryPoint, o.LogStartOffset = false, 0, 5

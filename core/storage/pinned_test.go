@@ -16,7 +16,7 @@ func TestRecentBatchesCountTheFramesThatTheyKeep(t *testing.T) {
 		frames++
 		f := network.NewFrame(make([]byte, 1<<20), func(*network.Frame) { frames-- })
 		for offset := range int64(2) {
-			logs[i].push(batch(offset, 0, 1, 100, 1), nil, 0, true, f)
+			logs[i].push(batch(offset, 0, 1, 100, 1), nil, 0, f)
 		}
 		f.Release()
 	}

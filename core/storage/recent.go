@@ -76,17 +76,10 @@ func (r *recent) at(i int) *recentBatch { return &r.buf[(r.head+i)&(len(r.buf)-1
 
 func (r *recent) last() *recentBatch { return r.at(r.n - 1) }
 
-// push adds a batch at the end. With hold its bytes and frame are kept until they are released.
-func (r *recent) push(b record.Batch, seg *segment, pos int32, hold bool, frame *network.Frame) {
-	if r.n == len(r.buf) {
-		r.grow()
-	}
-	r.n++
-	e := r.last()
+// push adds a batch at the end. Its bytes and frame are kept until they are released.
+func (r *recent) push(b record.Batch, seg *segment, pos int32, frame *network.Frame) {
+	e := r.extend()
 	*e = recentBatch{base: b.BaseOffset(), next: b.NextOffset(), maxTimestamp: b.MaxTimestamp(), seg: seg, pos: pos, size: int32(len(b)), epoch: b.LeaderEpoch()}
-	if !hold {
-		return
-	}
 	if frame != nil {
 		r.all.pinned += int64(frame.Pin())
 	} else {
@@ -99,6 +92,22 @@ func (r *recent) push(b record.Batch, seg *segment, pos int32, hold bool, frame 
 	for r.holdsTooMuch() {
 		r.releaseOldest()
 	}
+}
+
+// pushStored adds a batch that is only on disk.
+func (r *recent) pushStored(h *record.Header, seg *segment, pos int32) {
+	*r.extend() = recentBatch{
+		base: h.BaseOffset, next: h.NextOffset(), maxTimestamp: h.MaxTimestamp,
+		seg: seg, pos: pos, size: int32(h.Size), epoch: h.LeaderEpoch,
+	}
+}
+
+func (r *recent) extend() *recentBatch {
+	if r.n == len(r.buf) {
+		r.grow()
+	}
+	r.n++
+	return r.last()
 }
 
 func (r *recent) holdsTooMuch() bool {

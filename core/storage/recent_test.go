@@ -18,7 +18,7 @@ func TestLogsShareTheMemoryOfTheirUncommittedBatches(t *testing.T) {
 			held++
 			b := batch(int64(round), 0, 1, size, 1)
 			f := network.NewFrame(b, func(*network.Frame) { held-- })
-			r.push(b, nil, 0, true, f)
+			r.push(b, nil, 0, f)
 			f.Release() // the request's own reference
 			if r.bytes > mostBytes {
 				t.Fatalf("a log holds %d bytes", r.bytes)

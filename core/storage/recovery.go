@@ -18,12 +18,12 @@ import (
 
 // opener brings a log back from its directory.
 //
-// After a clean close the indexes are trusted and only what follows the last index entry is looked
-// at. Else each segment from the recovery point on, and always the last, is walked batch by batch:
-// at the first byte that does not continue the log it is cut, and later segments are removed. What
-// was synced before the crash is a prefix of that walk, unless it was damaged since: see setAside.
+// After a clean close it trusts the indexes, and reads only from the last index entry on. After a
+// crash it walks each segment from the recovery point on, and always the last one. It marks corrupt
+// ranges for the repair. It cuts the log at a torn write, and removes later segments. See
+// segmentRecovery and setAside.
 type opener struct {
-	log    *Log
+	job
 	o      OpenOptions
 	names  []string
 	all    []*segment
@@ -32,21 +32,24 @@ type opener struct {
 	damage bool  // what follows is not to be kept
 	gone   []*segment
 	torn   *segment // ends at its size, but its file goes on
-	tail   int64    // up to here
+	tail   []piece  // with these
 	// reindex is the base of the first segment whose transaction index is to be made anew, as are those of all after it.
 	reindex int64
 	synced  int64        // below it everything was synced, whatever else is distrusted
 	stale   bool         // the epoch checkpoint on disk may lack epochs of the log
 	stored  []EpochEntry // what the epoch checkpoint has; nil if that is not known
 	aside   setAside
-	last    lookback
+	rules   recoveryRules
+
+	durableEnd int64 // see the function
 }
 
 // Open opens the log in a directory, or creates it. What is in the log when done runs is durable. An error is
 // KAFKA_STORAGE_ERROR's cause as it is; INCONSISTENT_TOPIC_ID if the directory is another topic's.
 func Open(e *env.Env, o OpenOptions, done func(*Log, error)) {
 	l := newLog(e, &o)
-	p := &opener{log: l, o: o, reindex: math.MaxInt64}
+	p := &opener{job: newJob(l, nil, samePositions), o: o, reindex: math.MaxInt64}
+	p.durableEnd = durableEnd(&o)
 	l.cleaned, p.synced = o.CleanedUpTo, max(o.RecoveryPoint, o.CleanedUpTo)
 	if o.Clean {
 		p.synced = math.MaxInt64
@@ -195,15 +198,17 @@ func (p *opener) writeTopicID(next func(error)) {
 func (p *opener) readEpochs(next func(error)) {
 	if !p.has(epochFile) || p.log.env.Buggify.Fires(buggify.DistrustEpochs) {
 		p.distrust()
-		// Only the checkpoint has the epochs below the first segment. The walk replaces the others.
-		if !p.has(epochFile) || !p.log.tier.isPossible {
-			next(nil)
-			return
-		}
+	}
+	if !p.has(epochFile) {
+		next(nil)
+		return
 	}
 	readExisting(p.log.env.Disk, p.log.path(epochFile), func(b []byte, err error) {
 		if err == nil {
 			p.stored, err = parseEpochs(b)
+		}
+		// Only the checkpoint has the epochs below the first segment. The walk replaces the others.
+		if !p.stale || p.log.tier.isPossible {
 			p.log.epochs.entries = slices.Clone(p.stored)
 		}
 		if errors.Is(err, ErrCorrupt) {
@@ -359,95 +364,6 @@ func (p *opener) loadTimeless(g *segment, size int64, next func(error)) {
 	})
 }
 
-// loadLast finds the end of a log that was closed cleanly: from the last index entry on.
-func (p *opener) loadLast(g *segment, next func(error)) {
-	l := p.log
-	p.expect = g.base
-	g.indexed = false
-	l.withIndex(g, func(err error) {
-		if err != nil {
-			next(err)
-			return
-		}
-		size := g.size
-		g.size, g.since = g.index.lastPosition(), 0
-		p.walk(g, size, false, func(err error) {
-			if err == nil && (g.size < size || p.wasLonger(g) || p.doubtsLast(g, size)) {
-				p.o.Clean = false // it was not, after all
-				g.size, p.expect = size, g.base
-				p.recover(g, next)
-				return
-			}
-			next(err)
-		})
-	})
-}
-
-// recover walks a segment from its beginning and cuts it where it is damaged.
-func (p *opener) recover(g *segment, next func(error)) {
-	l := p.log
-	size, expect := g.size, p.expect
-	g.index, g.times, g.indexed, g.size, g.since = offsetIndex{}, timeIndex{}, true, 0, 0
-	g.maxTimestamp, g.maxTimestampOffset = -1, g.base
-	p.expect, p.reindex = max(p.expect, g.base), min(p.reindex, g.base)
-	l.recent.releaseAll()
-	if l.epochs.truncateFromEnd(g.base) {
-		p.stale = true
-	}
-	p.walk(g, size, true, func(err error) {
-		p.refuteMisplacedLast(g, size)
-		if err == nil && p.last.isRefuted {
-			g.size, p.expect, p.last.isRefuted = size, expect, false
-			p.recover(g, next)
-			return
-		}
-		if err != nil || g.size == size {
-			if err == nil && g != p.all[len(p.all)-1] {
-				g.seal()
-				l.writeIndexes(g, next)
-				return
-			}
-			next(err)
-			return
-		}
-		p.cut += size - g.size
-		p.damage, p.torn, p.tail = true, g, size
-		next(nil)
-	})
-}
-
-// walk takes in the batches of a segment from its g.size to size, as far as each continues the log.
-func (p *opener) walk(g *segment, size int64, crc bool, done func(error)) {
-	l := p.log
-	s := scan{env: l.env, file: g.file, pos: g.size, end: size, crc: crc}
-	s.visit = func(b record.Batch, pos int64) bool {
-		epoch, latest := b.LeaderEpoch(), l.epochs.latest().Epoch
-		if !p.accepts(g, b, pos, crc) {
-			return false
-		}
-		goesBack := epoch < latest && epoch >= 0 // messages of version 0 or 1 have none, nor what compaction makes of them
-		if b.BaseOffset() < p.expect && crc || b.LastOffsetDelta() < 0 || b.LastOffset()-g.base > math.MaxInt32 ||
-			crc && goesBack && p.expect >= p.synced {
-			return false
-		}
-		if crc && epoch >= latest && epoch >= 0 && p.assignEpoch(b) {
-			p.stale = true
-		}
-		p.expect = b.NextOffset()
-		l.recent.push(b, g, int32(pos), false, nil)
-		newest := b.MaxTimestamp()
-		if !crc && newest > g.maxTimestamp && !b.CheckCRC() { // the time index knows better
-			newest = g.maxTimestamp
-			l.recent.last().maxTimestamp = newest
-		}
-		l.recent.forget(recentBatches, math.MaxInt64)
-		g.add(b.LastOffset(), newest, int64(len(b)), l.config.IndexIntervalBytes)
-		return true
-	}
-	s.done = func(_ int64, err error) { done(err) }
-	s.start()
-}
-
 // removeRest removes the segments behind damage, the last one first: what a power loss leaves has no hole.
 func (p *opener) removeRest(next func(error)) {
 	l := p.log
@@ -472,7 +388,7 @@ func (p *opener) cutTail(next func(error)) {
 		return
 	}
 	steps(next,
-		func(next func(error)) { p.saveTail(g, p.tail, next) },
+		func(next func(error)) { p.saveTail(g, next) },
 		func(next func(error)) { g.file.Truncate(g.size, next) })
 }
 
@@ -480,8 +396,11 @@ func (p *opener) cutTail(next func(error)) {
 func (p *opener) begin(next func(error)) {
 	l := p.log
 	if last, ok := l.segments.tree.Max(); ok && p.expect >= p.o.LogStartOffset {
-		l.active = last
-		l.next = max(p.expect, last.base)
+		l.active, l.next = last, max(p.expect, last.base)
+		if len(last.corrupt) > 0 { // an append to a partly written bad sector would fail
+			p.beginSegment(next)
+			return
+		}
 		next(nil)
 		return
 	}
@@ -499,10 +418,17 @@ func (p *opener) begin(next func(error)) {
 	slices.Reverse(gone)
 	l.recent.releaseAll()
 	l.next = p.o.LogStartOffset
-	l.activate(newSegment(l.next, l.env.Loop.UnixMilli()))
 	steps(next,
 		func(next func(error)) { p.saveStale(gone, next) },
 		func(next func(error)) { l.removeSegments(gone, next) },
+		p.beginSegment)
+}
+
+// beginSegment creates the active segment at the log's next offset, durably.
+func (p *opener) beginSegment(next func(error)) {
+	l := p.log
+	l.activate(newSegment(l.next, l.env.Loop.UnixMilli()))
+	steps(next,
 		func(next func(error)) { l.openSegment(l.active, next) },
 		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
 		func(next func(error)) { l.env.Disk.SyncDir(path.Dir(l.dir), next) },

@@ -436,7 +436,7 @@ func TestVerifiedReadsShareTheirMemory(t *testing.T) {
 	}
 }
 
-func TestRecoveryCutsALastBatchWithAWrongOffset(t *testing.T) {
+func TestRecoveryNeverKeepsALastBatchAtAWrongOffset(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRotting(t, 1, rapid.IntRange(2, 30).Draw(t, "batches"))
 		last, o := len(r.good)-1, r.options(smallConfig())
@@ -450,6 +450,10 @@ func TestRecoveryCutsALastBatchWithAWrongOffset(t *testing.T) {
 		r.loop.Kill()
 		r.disk.Kill()
 		r.l = r.open(o)
+		if o.Clean {
+			r.expectWholeAfterRepair()
+			return
+		}
 		if r.l.LogEndOffset() != r.good[last].BaseOffset() || !r.l.shortened {
 			t.Fatalf("the log ends at %d, want %d", r.l.LogEndOffset(), r.good[last].BaseOffset())
 		}
@@ -489,8 +493,12 @@ func TestCleanStartIgnoresTheTimestampOfACorruptBatch(t *testing.T) {
 	r.flip(last, maxTimestampPos, 4)
 	o.Clean = true
 	r.l = r.open(o)
-	if got, want := r.l.active.maxTimestamp, r.good[last].MaxTimestamp(); got != want {
-		t.Errorf("the latest timestamp is %d, want %d", got, want)
+	if got, now := r.l.segments.first().maxTimestamp, r.loop.UnixMilli(); got > now {
+		t.Errorf("the latest timestamp is %d, and the time is %d", got, now)
+	}
+	r.expectWholeAfterRepair()
+	if got, want := r.l.segments.first().maxTimestamp, r.good[last].MaxTimestamp(); got != want {
+		t.Errorf("the latest timestamp is %d after the repair, want %d", got, want)
 	}
 }
 

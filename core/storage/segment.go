@@ -42,7 +42,7 @@ type segment struct {
 	misplaced     []uint32       // the CRCs of batches whose offsets other replicas contradict
 	postponements int            // see mostPostponements
 
-	isTimeGuessed bool // maxTimestamp may be too late: a truncation could not read all batches
+	isTimeGuessed bool // maxTimestamp may be too late: see guessTime
 	bypassesCache bool // the device has failed a read or a scrub of it; see uncached.go
 
 	limit int64 // see buggify.TinySegment; 0: none
@@ -72,11 +72,31 @@ func (s *segment) add(lastOffset, maxTimestamp, size int64, interval int32) {
 	}
 	if s.since > int64(interval) {
 		s.index.append(int32(lastOffset-s.base), int32(s.size))
-		s.times.maybeAppend(s.maxTimestamp, int32(s.maxTimestampOffset-s.base))
+		if !s.isTimeGuessed {
+			s.times.maybeAppend(s.maxTimestamp, int32(s.maxTimestampOffset-s.base))
+		}
 		s.since = 0
 	}
 	s.since += size
 	s.size += size
+}
+
+// addSpan is add for a span of the segment's file. After an invalid span the next batch gets an
+// entry in the offset index, and the time index gets no more entries until guessTime.
+func (s *segment) addSpan(span *Span, interval int32) {
+	if span.Kind == SpanValid {
+		s.add(span.To-1, span.Header.MaxTimestamp, span.End-span.Pos, interval)
+		return
+	}
+	s.size, s.since, s.isTimeGuessed = span.End, int64(interval)+1, true
+}
+
+// guessTime gives a segment with invalid spans a last timestamp that is late enough for them. So
+// retention keeps the segment, and a search by timestamp does not skip them. The guess gets the
+// offset after the segment, by which the next start recognizes it: see suspectGuessedTimes.
+func (s *segment) guessTime(end, nowMs int64) {
+	s.maxTimestamp = max(s.maxTimestamp+1, nowMs)
+	s.maxTimestampOffset = min(end, s.base+math.MaxInt32)
 }
 
 // shouldRoll says whether a batch of size bytes does not belong here any more (Kafka's LogSegment.shouldRoll).

@@ -81,10 +81,7 @@ func (w *Walker) reject(c *candidate, problem error, blamesLast bool) {
 		Kind: SpanCorrupt, Pos: w.pos, From: w.expected(), Header: c.header, Problem: problem,
 		isCut: c.problem == errCut,
 	}
-	resume, hint := w.pos+1, int64(0)
-	if c.header.Size > 0 && int64(c.header.Size) <= w.o.Size-w.pos {
-		hint = w.pos + int64(c.header.Size)
-	}
+	mayBeValid := false
 	switch {
 	case bad.From >= w.o.Durable && c.looksTorn(w.pos):
 		bad.Kind = SpanTorn
@@ -93,16 +90,18 @@ func (w *Walker) reject(c *candidate, problem error, blamesLast bool) {
 	case blamesLast:
 		last := w.discredit()
 		w.openRange(last.asRange(problem), reach-1)
-		// Either of two overlapping batches may be misplaced, unless this one continues the log.
+		// Either of two overlapping batches may be misplaced, unless this one continues a dense log.
 		base := c.header.BaseOffset
-		if c.problem == nil && (base >= last.To || base == last.expected+last.To-last.From) {
-			resume, hint = w.pos, w.pos
-		}
+		continues := !last.allowsGaps && base == last.expected+last.To-last.From
+		mayBeValid = c.problem == nil && (base >= last.To || continues)
 	default:
 		w.openRange(bad, reach)
 	}
-	w.pos, w.search.isRunning, w.search.hint = resume, true, hint
-	w.checkFrom(w.open.From + 1)
+	if w.checkFrom(w.open.From + 1); mayBeValid {
+		w.searchHere()
+		return
+	}
+	w.searchAfter(&c.header, bad.From)
 }
 
 // expected is the offset after the last batch with the right CRC.

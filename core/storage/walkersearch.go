@@ -8,13 +8,36 @@ import (
 
 // batchSearch is a Walker's search for the first valid batch after an invalid one.
 //
-// A record's value may contain batches, or be full of bytes that look like their headers. So the
-// search first tries the position at which the invalid batch claims to end. Elsewhere the header of
-// a later batch, or the end of the file, must follow.
+// It first tries the position at which the invalid batch claims to end. A batch anywhere else may be
+// a part of a record's value, or of a block that the device has written to the wrong place. So valid
+// batches must lead from there to the end of the file, or to a batch's header in a later block.
 type batchSearch struct {
 	isRunning bool
 	hint      int64 // the position to try first; 0: none
+	hintedAt  int64 // the offset that the batch there must have; -1: any
 	patience  int64 // the bytes that all searches of the walk may still checksum
+}
+
+// blockSize is what file systems usually write as one piece.
+const blockSize = 4 << 10
+
+// searchAfter starts the search after a batch that the walk has rejected at w.pos. It should have
+// begun at an offset.
+func (w *Walker) searchAfter(h *record.Header, offset int64) {
+	s := &w.search
+	s.isRunning, s.hint, s.hintedAt = true, 0, offset+int64(h.LastOffsetDelta)+1
+	if h.Size > 0 && int64(h.Size) <= w.o.Size-w.pos {
+		s.hint = w.pos + int64(h.Size)
+	}
+	if h.IsLegacy() || offset < w.o.CompactedBelow {
+		s.hintedAt = -1
+	}
+	w.pos++
+}
+
+// searchHere starts the search with the batch at w.pos.
+func (w *Walker) searchHere() {
+	w.search.isRunning, w.search.hint, w.search.hintedAt = true, w.pos, -1
 }
 
 // searchBatch moves w.pos to the next valid batch, or to the end of the file. It returns false if
@@ -22,18 +45,18 @@ type batchSearch struct {
 func (w *Walker) searchBatch() (hasBytes bool) {
 	s := &w.search
 	if s.hint > 0 {
-		isBatch, hasBytes := w.mayResumeAt(s.hint, false)
+		h, hasBytes := w.batchAt(s.hint, w.check.next)
 		if !hasBytes {
 			return false
 		}
-		if isBatch || s.hint == w.o.Size {
-			w.pos, s.isRunning = s.hint, !isBatch
+		if h.Size > 0 && (s.hintedAt < 0 || s.hintedAt == h.BaseOffset) || s.hint == w.o.Size {
+			w.pos, s.isRunning = s.hint, false
 			return true
 		}
 		s.hint = 0
 	}
 	for ; w.pos < w.o.Size && s.patience > 0; w.pos++ {
-		if isBatch, hasBytes := w.mayResumeAt(w.pos, true); isBatch || !hasBytes {
+		if isBatch, hasBytes := w.leadsOutOfBlock(w.pos); isBatch || !hasBytes {
 			s.isRunning = !isBatch
 			return hasBytes
 		}
@@ -42,33 +65,41 @@ func (w *Walker) searchBatch() (hasBytes bool) {
 	return true
 }
 
-// mayResumeAt reports whether a position has a batch that may follow the open range.
-func (w *Walker) mayResumeAt(pos int64, needsSuccessor bool) (isBatch, hasBytes bool) {
-	head, hasBytes := w.window.at(pos, record.HeaderSize)
-	h, err := record.ParseHeader(head)
-	if err != nil || !w.isPlausible(&h, pos) {
-		return false, hasBytes
-	}
-	all, hasBytes := w.window.at(pos, h.Size+record.HeaderSize)
-	if !hasBytes {
-		return false, false
-	}
-	if rest := all[h.Size:]; needsSuccessor && len(rest) > 0 {
-		if after, err := record.ParseHeader(rest); err != nil || after.BaseOffset < h.NextOffset() {
-			return false, true
+// leadsOutOfBlock reports whether valid batches lead from a position to the end of the file, or to
+// a header after the position's block.
+func (w *Walker) leadsOutOfBlock(pos int64) (leads, hasBytes bool) {
+	blockEnd, next := pos-pos%blockSize+blockSize, w.check.next
+	for pos < w.o.Size {
+		if pos > blockEnd {
+			head, hasBytes := w.window.at(pos, record.HeaderSize)
+			h, err := record.ParseHeader(head)
+			return err == nil && h.BaseOffset >= next, hasBytes
 		}
+		h, hasBytes := w.batchAt(pos, next)
+		if h.Size == 0 {
+			return false, hasBytes
+		}
+		pos, next = pos+int64(h.Size), h.NextOffset()
 	}
-	c, _ := w.candidateAt(pos)
-	if c.problem != nil {
-		w.search.patience -= int64(h.Size)
+	return true, true
+}
+
+// batchAt returns the header of a valid batch at a position, if it has the offset next or a later
+// one. Otherwise the header is zero.
+func (w *Walker) batchAt(pos, next int64) (_ record.Header, hasBytes bool) {
+	head, hasBytes := w.window.at(pos, record.HeaderSize)
+	if h, err := record.ParseHeader(head); err != nil || h.BaseOffset < next || !w.isPlausible(&h) {
+		return record.Header{}, hasBytes
 	}
-	return c.problem == nil, true
+	c, hasBytes := w.candidateAt(pos)
+	if w.search.patience -= int64(len(c.bytes)); !hasBytes || c.problem != nil {
+		return record.Header{}, hasBytes
+	}
+	return c.header, true
 }
 
 // isPlausible spares the search the checksums of bytes that only look like a header.
-func (w *Walker) isPlausible(h *record.Header, pos int64) bool {
-	fits := int64(h.Size) <= w.o.Size-pos && (w.o.largest == 0 || h.Size <= w.o.largest)
-	return fits && w.check.next <= h.BaseOffset && h.BaseOffset < w.o.End &&
-		h.BaseOffset-w.o.Base <= math.MaxInt32 &&
+func (w *Walker) isPlausible(h *record.Header) bool {
+	return h.BaseOffset < w.o.End && h.BaseOffset-w.o.Base <= math.MaxInt32 &&
 		0 <= h.Count && int64(h.Count) <= int64(h.LastOffsetDelta)+1
 }

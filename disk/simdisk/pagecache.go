@@ -26,8 +26,10 @@ func (c *content) read(p []byte, pos int64, isDirect bool) int {
 		c.showForgotten(p, pos)
 	}
 	for _, r := range c.rots {
-		if (isDirect || !r.isCached) && r.touches(pos, pos+int64(len(p)), 1) {
-			p[r.pos-pos] ^= r.mask
+		for i, bits := range r.mask {
+			if at := r.pos + int64(i) - pos; (isDirect || !r.isCached) && 0 <= at && at < int64(len(p)) {
+				p[at] ^= bits
+			}
 		}
 	}
 	return len(p)
@@ -38,7 +40,7 @@ func (c *content) isReadable(pos, n int64, isDirect bool) bool {
 	end := min(pos+n, c.size())
 	for _, r := range c.rots {
 		switch {
-		case r.mask != 0 || r.start() >= c.size():
+		case r.mask != nil || r.start() >= c.size():
 		case isDirect && r.touches(pos, end, sector),
 			!isDirect && !r.isCached && r.touches(pos, end, max(r.folio, sector)):
 			return false
@@ -51,7 +53,7 @@ func (c *content) isReadable(pos, n int64, isDirect bool) bool {
 // system cannot change a part of a sector that it can neither read nor find in its cache.
 func (c *content) blockChange(from, to int64) int64 {
 	for _, r := range c.rots {
-		isBad := r.mask == 0 && r.folio > 0 && !r.isCached && r.start() < c.size()
+		isBad := r.mask == nil && r.folio > 0 && !r.isCached && r.start() < c.size()
 		if isBad && r.touches(from, to, sector) && (from > r.start() || to < r.start()+sector) {
 			r.failedWrite, to = true, max(from, r.start())
 		}

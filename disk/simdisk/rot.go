@@ -1,6 +1,8 @@
 package simdisk
 
 import (
+	"bytes"
+	"crypto/subtle"
 	"slices"
 
 	"github.com/lockstep/lockstep/internal/base/invariant"
@@ -14,7 +16,7 @@ type Rot struct {
 	name string
 	file *inode
 	pos  int64
-	mask byte // the flipped bit; 0 for a bad sector
+	mask []byte // the flipped bits from pos on; nil for a bad sector
 
 	folio       int64 // see InFolio; 0 without a call of it
 	isCached    bool
@@ -22,16 +24,31 @@ type Rot struct {
 }
 
 // RotBit makes reads return a bit of a file inverted. It returns nil if there is no such bit.
-func (d *Disk) RotBit(name string, pos int64, bit uint) *Rot { return d.rot(name, pos, 1<<(bit%8)) }
+func (d *Disk) RotBit(name string, pos int64, bit uint) *Rot {
+	return d.rot(name, pos, []byte{1 << (bit % 8)})
+}
+
+// AsRot turns the changes that CorruptBit and Misdirect have made to a file into a Rot. was is the
+// file's content before them. It returns nil if nothing has changed.
+func (d *Disk) AsRot(name string, was []byte) *Rot {
+	data := d.file(name).data
+	mask := make([]byte, len(data))
+	subtle.XORBytes(mask, data, was)
+	copy(data, was)
+	if mask = bytes.TrimLeft(mask, "\x00"); len(mask) == 0 {
+		return nil
+	}
+	return d.rot(name, int64(len(data)-len(mask)), bytes.TrimRight(mask, "\x00"))
+}
 
 // RotSector makes reads of the sector that holds a position of a file fail with disk.ErrIO. It
 // returns nil if there is no such position.
-func (d *Disk) RotSector(name string, pos int64) *Rot { return d.rot(name, pos, 0) }
+func (d *Disk) RotSector(name string, pos int64) *Rot { return d.rot(name, pos, nil) }
 
 // MakeUnreadable is RotSector, and reports whether there is such a position.
 func (d *Disk) MakeUnreadable(name string, pos int64) bool { return d.RotSector(name, pos) != nil }
 
-func (d *Disk) rot(name string, pos int64, mask byte) *Rot {
+func (d *Disk) rot(name string, pos int64, mask []byte) *Rot {
 	n := d.file(name)
 	if n == nil || pos < 0 || pos >= n.size() {
 		return nil
@@ -56,6 +73,17 @@ func (r *Rot) InFolio(size int64, isCached bool) *Rot {
 // Lasts reports whether the file still has its name and the corruption.
 func (r *Rot) Lasts() bool { return r.disk.file(r.name) == r.file && slices.Contains(r.file.rots, r) }
 
+// Place returns the file, and the bytes of it that are changed or unreadable.
+func (r *Rot) Place() (name string, pos, end int64) {
+	if r.mask == nil {
+		return r.name, r.start(), r.start() + sector
+	}
+	return r.name, r.pos, r.pos + int64(len(r.mask))
+}
+
+// IsUnreadable reports whether it is a bad sector.
+func (r *Rot) IsUnreadable() bool { return r.mask == nil }
+
 // HasFailedWrite reports whether the bad sector has failed a write or a truncation.
 func (r *Rot) HasFailedWrite() bool { return r.failedWrite }
 
@@ -75,7 +103,7 @@ func (r *Rot) touches(from, to, unit int64) bool {
 // cure forgets the corruption that a change of [from, to) replaces. A device writes whole sectors.
 func (c *content) cure(from, to int64) {
 	c.rots = slices.DeleteFunc(c.rots, func(r *Rot) bool {
-		if r.mask == 0 || r.isCached {
+		if r.mask == nil || r.isCached {
 			return r.touches(from, to, sector)
 		}
 		return r.touches(from, to, 1)

@@ -27,7 +27,6 @@ func (n *Node) ShowDamage(name string, was []byte) {
 		}
 		if !bytes.Equal(b, was[pos:pos+len(b)]) {
 			n.Disk.CorruptBit(name, int64(pos+crcPosition), 0)
-			return
 		}
 		pos += len(b)
 	}
@@ -60,7 +59,7 @@ func (n *Node) LastSegments() (last []segmentFile) {
 // IsSegment reports whether a file holds a log's records.
 func IsSegment(name string) bool {
 	return strings.HasSuffix(name, ".log") && !strings.Contains(name, "/truncated/") &&
-		!strings.Contains(name, "/corrupt/")
+		!strings.Contains(name, "/corrupt/") && !strings.Contains(name, "/damaged-")
 }
 
 // DiskOfLog is the disk that has a partition's log, or the first one.

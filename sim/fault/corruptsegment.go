@@ -31,8 +31,8 @@ type corruption struct {
 	partition  event.Partition
 	topicID    [16]byte
 	from, next int64 // the offsets of the batches that it may spoil
-	// outlastsRestart is false if a restart cures it. Recovery truncates a log at a corrupt batch,
-	// which the budget counts as a lost disk, and a log with an unreadable sector may not open.
+	// outlastsRestart is false if a restart cures it. Recovery may have to cut a log at a corrupt
+	// batch, which the budget counts as a lost disk.
 	outlastsRestart bool
 	began           scheduler.Instant
 	dueAt           scheduler.Instant // of the repair; 0 while there are faults
@@ -47,13 +47,18 @@ type storedBatch struct {
 	pos  int64
 }
 
+func (b *storedBatch) end() int64 { return b.pos + int64(len(b.Batch)) }
+
+// segmentNames returns the segment files of a log, in order.
+func segmentNames(n *cluster.Node, p event.Partition, topicID [16]byte) []string {
+	names := slices.Clone(n.DiskOfLog(p, topicID).NamesIn(p.String() + "/"))
+	return slices.DeleteFunc(names, func(name string) bool { return !cluster.IsSegment(name) })
+}
+
 // storedBatches returns the batches that a node has written to a log, in order.
 func storedBatches(n *cluster.Node, p event.Partition, topicID [16]byte) (all []storedBatch) {
 	d := n.DiskOfLog(p, topicID)
-	for _, name := range d.NamesIn(p.String() + "/") {
-		if !cluster.IsSegment(name) {
-			continue
-		}
+	for _, name := range segmentNames(n, p, topicID) {
 		for pos, rest := int64(0), d.Peek(name); ; {
 			b, after, err := record.Parse(rest)
 			if err != nil {
@@ -81,18 +86,22 @@ func (c *Chaos) corruptSegment(s *Strike, n *cluster.Node) {
 	}
 }
 
-// drawCorruptible returns the fault's partition or another one of a node, or nil. It passes over
-// logs that the cleaner may rewrite: the checkers cannot follow a repair from a replica that is
-// compacted differently.
+// mayCorrupt passes over logs that the cleaner may rewrite: the checkers cannot follow a repair
+// from a replica that is compacted differently.
+func (c *Chaos) mayCorrupt(p *metadata.Partition) bool {
+	t := c.budget.topics[p.Topic]
+	return t != nil && (!t.Compact || c.plan.Options.Cluster.CleanerBackoff >= time.Hour)
+}
+
+// drawCorruptible returns the fault's partition or another one of a node, or nil.
 func (c *Chaos) drawCorruptible(r *rand.Rand, s *Strike, n *cluster.Node) *metadata.Partition {
-	img, o := c.cluster.NewestImage(), &c.plan.Options
+	img := c.cluster.NewestImage()
 	if img == nil {
 		return nil
 	}
 	var all []*metadata.Partition
 	img.Partitions(func(p *metadata.Partition) bool {
-		t := c.budget.topics[p.Topic]
-		if t != nil && p.HasReplica(n.ID) && (!t.Compact || o.Cluster.CleanerBackoff >= time.Hour) {
+		if p.HasReplica(n.ID) && c.mayCorrupt(p) {
 			all = append(all, p)
 		}
 		return true
@@ -131,7 +140,7 @@ func (c *Chaos) corrupt(
 	b, at := all[i], drawByte(r, all, i, how)
 	x := &corruption{
 		node: n, partition: p.Key(), topicID: p.TopicID, from: b.BaseOffset(), next: b.NextOffset(),
-		outlastsRestart: mayLoseDisk && how != schedule.CorruptSector, began: c.world.Now(),
+		outlastsRestart: mayLoseDisk, began: c.world.Now(),
 	}
 	if how == schedule.CorruptSector {
 		x.widenToSector(stored, b.name, b.pos+at) // it may have uncommitted batches too
@@ -144,13 +153,18 @@ func (c *Chaos) corrupt(
 	} else {
 		x.Rot = b.disk.RotBit(b.name, b.pos+at, uint(r.IntN(8)))
 	}
+	c.addCorruption(x)
+	return true
+}
+
+// addCorruption follows a new corruption.
+func (c *Chaos) addCorruption(x *corruption) {
 	if x.outlastsRestart {
-		n.Lost = cluster.LostDisk
-		c.budget.corrupt[n]++
+		x.node.Lost = cluster.LostDisk
+		c.budget.corrupt[x.node]++
 	}
 	c.corruptions, c.everCorrupt = append(c.corruptions, x), append(c.everCorrupt, x)
 	c.world.After(LookEvery, func() { c.watchCorruption(x) })
-	return true
 }
 
 // The CRC does not cover the bytes of a batch before magicPos. The epoch begins at epochPos.
@@ -176,10 +190,9 @@ func pick(r *rand.Rand, from ...int64) int64 { return from[r.IntN(len(from))] }
 
 // widenToSector includes the batches around the sector that has a position of a file.
 func (x *corruption) widenToSector(all []storedBatch, name string, pos int64) {
-	const sector = 512
-	pos -= pos % sector
+	pos -= pos % sectorSize
 	for _, b := range all {
-		if b.name == name && b.pos < pos+sector && pos < b.pos+int64(len(b.Batch)) {
+		if b.name == name && b.pos < pos+sectorSize && pos < b.end() {
 			x.from, x.next = min(x.from, b.BaseOffset()), max(x.next, b.NextOffset())
 		}
 	}
@@ -259,19 +272,6 @@ func (c *Chaos) HadCorruption(node int32, since scheduler.Instant) bool {
 	return slices.ContainsFunc(c.everCorrupt, func(x *corruption) bool {
 		return x.node.ID == node && (x.ended == 0 || x.ended >= since)
 	})
-}
-
-// OnRestart runs before a node opens its logs again.
-func (c *Chaos) OnRestart(node int32) {
-	for _, x := range slices.Clone(c.corruptions) {
-		switch {
-		case x.node.ID != node:
-		case x.outlastsRestart && x.Lasts():
-			c.witness.Damaged(node, x.partition, x.from)
-		default:
-			c.cure(x)
-		}
-	}
 }
 
 // OnCorruptionReported checks that a broker has a reason for a RecordsCorrupt event.

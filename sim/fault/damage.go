@@ -2,35 +2,49 @@ package fault
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
-// damage spoils records on the disk of a node that is down: a bit of them, or a sector. It keeps to the last segment of a
-// partition, which recovery reads through unless the node was shut down cleanly before; what a broker does not read again it
-// could only notice by reading everything it serves, which Kafka does not either. It reports whether there was anything to spoil.
+// damage corrupts a bit or a sector of the records of a node that is down, and reports whether it
+// had any. It keeps to the last segment of a partition, which recovery reads after a crash. Clients
+// could get corrupt bytes from any other segment.
 func (c *Chaos) damage(s *Strike, n *cluster.Node) bool {
 	random := c.rand(s.Fault)
-	files := n.LastSegments()
-	if len(files) == 0 || n.Disk.Peek(cluster.CleanShutdownMark) != nil {
+	files, img := n.LastSegments(), c.cluster.NewestImage()
+	if len(files) == 0 || img == nil || n.Disk.Peek(cluster.CleanShutdownMark) != nil {
 		return false
 	}
 	f := files[random.IntN(len(files))]
-	at := random.Int64N(int64(len(n.Disk.Peek(f.Name))))
+	p := img.Partition(f.Partition)
+	if p == nil || !c.mayCorrupt(p) {
+		return false
+	}
 	was := bytes.Clone(n.Disk.Peek(f.Name))
-	offset := cluster.BatchAt(was, at)
+	at := random.Int64N(int64(len(was)))
 	if s.Fault.Kind == schedule.BitRot {
 		n.Disk.CorruptBit(f.Name, at, uint(random.IntN(8)))
 	} else {
-		offset = cluster.BatchAt(was, at-at%512)
-		from := files[random.IntN(len(files))]
-		if !n.Disk.Misdirect(from.Name, random.Int64N(int64(len(n.Disk.Peek(from.Name)))), f.Name, at) {
+		from := files[random.IntN(len(files))].Name
+		if !n.Disk.Misdirect(from, random.Int64N(int64(len(n.Disk.Peek(from)))), f.Name, at) {
 			return false
 		}
 	}
 	n.ShowDamage(f.Name, was)
-	n.Lost = cluster.LostDisk
-	c.witness.Damaged(n.ID, f.Partition, offset)
+	x := &corruption{
+		Rot: n.Disk.AsRot(f.Name, was), node: n, partition: f.Partition, topicID: p.TopicID,
+		outlastsRestart: true, began: c.world.Now(),
+	}
+	spoiled := x.spoiledOf(storedBatches(n, x.partition, x.topicID))
+	if len(spoiled) > 0 {
+		x.from, x.next = spoiled[0].BaseOffset(), spoiled[len(spoiled)-1].NextOffset()
+	}
+	if len(spoiled) == 0 || slices.ContainsFunc(c.corruptions, x.overlaps) {
+		x.Cure()
+		return false
+	}
+	c.addCorruption(x)
 	return true
 }

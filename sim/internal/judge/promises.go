@@ -82,7 +82,9 @@ func Promises() []Promise {
 				"corrupt records while another replica has them, replicates none, and serves " +
 				"none that it has found",
 			Limits: "Consumers can get corrupt bytes until a reader in the broker or the scrubber " +
-				"finds them, unless `log.fetch.verify.enable` is true.",
+				"finds them, unless `log.fetch.verify.enable` is true. Recovery truncates a replica " +
+				"at corruption that looks like a torn write above the recovery point, or whose " +
+				"offsets or leader epochs no checkpoint has yet.",
 		},
 		{
 			ID: "P9", With: "any, after all faults or where no fault has an effect",

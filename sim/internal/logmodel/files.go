@@ -48,12 +48,26 @@ func (c *Cluster) WalkLog(r *Replica, read Reader, visit func(record.Batch)) (ba
 		if w.Expect >= 0 && (base < w.Expect || isGap && !r.Partition.AreGone(w.Expect, base)) {
 			return fmt.Sprintf("segment %s does not continue the log at %d", name, w.Expect)
 		}
-		w.Expect = base
+		w.Expect, w.End = base, c.endOfDamaged(r, base)
 		if bad = w.Segment(name, read(r.Node.ID, r.Partition.TopicID, name)); bad != "" {
 			return bad
 		}
 	}
 	return ""
+}
+
+// endOfDamaged is the base of the segment after one, or 0, in a log that was opened with corruption.
+// A corrupt range at its end may have had more batches than recovery could account for. They stay in
+// the file until the repair.
+func (c *Cluster) endOfDamaged(r *Replica, base int64) int64 {
+	if r.wasDamaged {
+		for _, next := range c.SegmentBases(r) {
+			if next > base {
+				return next
+			}
+		}
+	}
+	return 0
 }
 
 // SegmentBase is the base offset in the name of a segment's file in dir.
@@ -70,6 +84,7 @@ func SegmentBase(name, dir string) (int64, bool) {
 // Walk is a walk of a log's files.
 type Walk struct {
 	Expect int64 // the least offset that may come; none: any
+	End    int64 // the walk of a file ends before a batch at this offset or later; 0: never
 	Visit  func(record.Batch)
 }
 
@@ -84,6 +99,8 @@ func (w *Walk) Segment(name string, b []byte) (bad string) {
 			return fmt.Sprintf("%s has no batch at position %d", name, pos)
 		case !batch.CheckCRC():
 			return fmt.Sprintf("%s has a batch with a bad CRC at position %d", name, pos)
+		case w.End > 0 && batch.BaseOffset() >= w.End:
+			return ""
 		case batch.BaseOffset() < w.Expect:
 			return fmt.Sprintf("%s goes back to offset %d at position %d", name, batch.BaseOffset(),
 				pos)

@@ -61,6 +61,7 @@ type Replica struct {
 	Crashed     bool  // the node went down and the log was not opened since
 	PowerLoss   bool  // so
 	Damaged     bool  // so, and its files were damaged meanwhile
+	wasDamaged  bool  // at any time
 	Opened      int32 // the node's incarnation that opened the log last
 	OpenedAt    scheduler.Instant
 	OpenedEnd   int64 // the log end offset then

@@ -127,6 +127,6 @@ func (c *Cluster) Damaged(node int32, p event.Partition, offset int64, now sched
 		if r.Partition == c.Metadata && offset == 0 {
 			r.Node.Voters = Voters{} // they may have been in what is lost
 		}
-		r.Required, r.Damaged = min(r.Required, r.endBelow(offset)), true
+		r.Required, r.Damaged, r.wasDamaged = min(r.Required, r.endBelow(offset)), true, true
 	}
 }

@@ -28,6 +28,10 @@ type file struct {
 	size       int64
 	base, end  int64
 	isSnapshot bool
+
+	// See storage.WalkOptions. The defaults hide no finding, and spare a valid file the reads of the
+	// directory's checkpoints. again sets the true values.
+	durable, compactedBelow int64
 }
 
 // listPartition returns the files of one partition in the order of their offsets.
@@ -35,7 +39,7 @@ func listPartition(dir string) (files []file, err error) {
 	entries, err := os.ReadDir(dir)
 	last := -1 // the segment before
 	for _, e := range entries {
-		f := file{path: filepath.Join(dir, e.Name()), end: noEnd}
+		f := file{path: filepath.Join(dir, e.Name()), end: noEnd, durable: noEnd}
 		if info, err := e.Info(); err == nil {
 			f.size = info.Size()
 		}
@@ -58,7 +62,7 @@ func (f file) again() (file, error) {
 	files, err := listPartition(filepath.Dir(f.path))
 	for _, now := range files {
 		if now.path == f.path {
-			return now, nil
+			return now.withCheckpoints(), nil
 		}
 	}
 	if err == nil {
@@ -99,13 +103,15 @@ func (f file) dir() string {
 	return dir
 }
 
-// durable returns an offset below which the file was fsynced.
-func (f file) durable() int64 {
-	if f.isSnapshot {
-		return noEnd
+// withCheckpoints adds what the checkpoints of its log directory say about a segment.
+func (f file) withCheckpoints() file {
+	if !f.isSnapshot {
+		f.durable, _ = f.checkpointed("recovery-point-offset-checkpoint")
 	}
-	offset, _ := f.checkpointed("recovery-point-offset-checkpoint")
-	return offset
+	if f.isCompacted() {
+		f.compactedBelow = noEnd
+	}
+	return f
 }
 
 // checkpointed returns the offset of the file's partition in a checkpoint of its log directory.

@@ -2,7 +2,6 @@ package verify
 
 import (
 	"io"
-	"math"
 	"os"
 	"strings"
 
@@ -55,9 +54,8 @@ func checkFile(f file, onRead func(n int)) (findings, error) {
 func (f file) walk(read reader, onRead func(n int), visit func(storage.Span)) {
 	// The epochs are read last: a broker checkpoints them before it rolls or closes the log.
 	w := storage.NewWalker(storage.WalkOptions{
-		Size: f.size, Base: f.base, End: f.end, Durable: f.durable(),
-		CompactedBelow: math.MaxInt64, // a directory cannot prove that it was never compacted
-		MayLackEpochs:  f.mayLackEpochs(), Epochs: f.epochs(),
+		Size: f.size, Base: f.base, End: f.end, Durable: f.durable,
+		CompactedBelow: f.compactedBelow, MayLackEpochs: f.mayLackEpochs(), Epochs: f.epochs(),
 	})
 	for r, more := w.Next(); more; r, more = w.Next() {
 		n, err := read(r.Buf, r.Pos)
