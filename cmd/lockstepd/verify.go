@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,18 +16,26 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// runVerify is "lockstepd verify": exit code 0 if all records are valid, 1 if some are corrupt or
-// a file could not be checked, 2 if an argument is wrong.
+const verifyUsage = `Find corrupt records in log directories, or in directories of partitions.
+Without --patch-from and --cut it only reads, and the broker may run meanwhile.
+
+With them it repairs a stopped broker's segments for which no replica has a good copy, and keeps
+the originals. It prints the offsets that would be lost, and loses none without --confirm.
+
+The exit code is 1 if a corrupt range is left or a file cannot be opened, and 2 if an argument is
+wrong.
+
+Usage: lockstepd verify DIR... [--patch-from DIR] [--cut] [--confirm CODE] [--rate N] [--json]
+
+`
+
+// runVerify is "lockstepd verify".
 func runVerify(args []string, stdout, stderr io.Writer) int {
-	flags := pflag.NewFlagSet("lockstepd verify", pflag.ContinueOnError)
+	flags, repair := pflag.NewFlagSet("lockstepd verify", pflag.ContinueOnError), &repairOptions{}
 	rateText := flags.String("rate", "0", "read at most `N` MiB per second; 0: no limit")
 	asJSON := flags.Bool("json", false, "print the result as JSON")
-	flags.Usage = func() {
-		terminal.Help(stdout, "Find corrupt records in log directories, or in directories of "+
-			"partitions. It only reads, and the broker may run meanwhile. The exit code is 1 if "+
-			"a range is corrupt or a file cannot be opened, and 2 if an argument is wrong.\n\n"+
-			"Usage: lockstepd verify DIR... [--rate N] [--json]", flags)
-	}
+	repair.addFlags(flags)
+	flags.Usage = func() { terminal.Help(stdout, verifyUsage, flags) }
 	err := flags.Parse(args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return exitOK
@@ -34,28 +43,43 @@ func runVerify(args []string, stdout, stderr io.Writer) int {
 	if err == nil && flags.NArg() == 0 {
 		err = errors.New("verify takes a log directory; see lockstepd verify --help")
 	}
-	var rate float64
-	if err == nil {
-		rate, err = parseVerifyRate(*rateText)
+	rate, badRate := parseVerifyRate(*rateText)
+	if err = cmp.Or(err, badRate, repair.validate()); err != nil {
+		return usageError(stderr, err)
 	}
-	var report *verify.Report
-	if err == nil {
-		report, err = verify.Check(flags.Args(), verifyProgress(stderr, rate))
+	unlock, err := repair.lock(flags.Args())
+	defer unlock()
+	if err != nil {
+		fmt.Fprintln(stderr, "lockstepd:", safetext.Line(err.Error()))
+		return exitFailed
 	}
+	report, err := verify.Check(flags.Args(), verifyProgress(stderr, "checked", rate))
 	if err != nil {
 		return usageError(stderr, err)
 	}
-	if *asJSON {
+	return concludeVerify(report, repair, *asJSON, stdout, stderr)
+}
+
+// concludeVerify prints the findings, repairs them if it may, and returns the exit code.
+func concludeVerify(r *verify.Report, o *repairOptions, asJSON bool, stdout, stderr io.Writer) int {
+	var err error
+	text, isWhole := stderr, len(r.Corrupt) == 0
+	if !asJSON {
+		text = stdout
+		_, err = io.WriteString(stdout, verifyText(r))
+	}
+	if err == nil && o.isOn() {
+		isWhole = o.repair(r, text, stderr)
+	}
+	if asJSON {
 		e := json.NewEncoder(stdout)
 		e.SetIndent("", "  ")
-		err = e.Encode(report)
-	} else {
-		_, err = io.WriteString(stdout, verifyText(report))
+		err = e.Encode(r)
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "lockstepd: the output is incomplete: %v\n", err)
 	}
-	if err != nil || len(report.Corrupt)+len(report.Errors) > 0 {
+	if err != nil || !isWhole || len(r.Errors) > 0 {
 		return exitFailed
 	}
 	return exitOK
@@ -71,7 +95,7 @@ func parseVerifyRate(text string) (float64, error) {
 }
 
 // verifyProgress keeps the reads below a rate in MiB per second, and prints a line every 2 s.
-func verifyProgress(stderr io.Writer, rate float64) func(read, total int64) {
+func verifyProgress(stderr io.Writer, verb string, rate float64) func(read, total int64) {
 	began, printed := time.Now(), time.Now()
 	return func(read, total int64) {
 		if rate > 0 {
@@ -80,7 +104,8 @@ func verifyProgress(stderr io.Writer, rate float64) func(read, total int64) {
 		}
 		if time.Since(printed) >= 2*time.Second {
 			printed = time.Now()
-			fmt.Fprintf(stderr, "checked %d of %d MiB (%d%%)\n", read>>20, total>>20, 100*read/total)
+			fmt.Fprintf(stderr, "%s %d of %d MiB (%d%%)\n", verb, read>>20, total>>20,
+				100*read/total)
 		}
 	}
 }

@@ -221,7 +221,7 @@ var eventLines = [event.NumKinds]eventLine{
 	event.RepairFailed: repeating(says(loggerLog, levelError,
 		"cannot repair the corrupt records of %s: %s. The broker keeps all other records, and "+
 			"retries. Start the replicas that are down. Otherwise restore these records from a "+
-			"backup, or delete them: see docs/corruption.md", partition, note)),
+			"backup or cut them out, with lockstepd verify: see docs/corruption.md", partition, note)),
 	event.FetchRejected: repeating(says(loggerLog, levelError,
 		"rejected corrupt records of %s at offset %d from leader %d: %s", partition, offset, peer,
 		note)),

@@ -100,6 +100,7 @@ func (f file) describe(s storage.Span) Range {
 		File: f.path, Position: s.Pos, Length: s.End - s.Pos,
 		FirstOffset: s.From, LastOffset: s.To - 1,
 		Problem: strings.TrimPrefix(s.Problem.Error(), storage.ErrCorrupt.Error()+": "),
+		file:    f, span: s,
 	}
 	if s.To == noEnd {
 		r.LastOffset = -1

@@ -1,5 +1,5 @@
-// Package verify finds corrupt record batches in log directories. It only reads and takes no lock,
-// so it also works while a broker runs.
+// Package verify finds corrupt record batches in log directories, and patches or cuts them. A check
+// only reads and takes no lock, so it also works while a broker runs.
 package verify
 
 import (
@@ -8,6 +8,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/lockstep/lockstep/core/storage"
 )
 
 // Report is the result of a check.
@@ -19,6 +21,10 @@ type Report struct {
 	Missing []Missing `json:"missing"`
 	// Errors name the files and directories that could not be checked.
 	Errors []string `json:"errors"`
+	// Repairs has an entry for each corrupt file, if a repair was requested.
+	Repairs []Repair `json:"repairs,omitempty"`
+	// Confirm is the code that the repairs wait for, because they lose records.
+	Confirm string `json:"confirm,omitempty"`
 }
 
 // Range is a corrupt part of a file. The batches before and after it are valid.
@@ -31,6 +37,9 @@ type Range struct {
 	FirstOffset int64  `json:"firstOffset"`
 	LastOffset  int64  `json:"lastOffset"`
 	Problem     string `json:"problem"`
+
+	file file
+	span storage.Span
 }
 
 // Check reads the segments and metadata snapshots in log directories, or in directories of single
