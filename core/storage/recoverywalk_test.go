@@ -183,7 +183,10 @@ func TestBatchesOfAMisdirectedBlockAreNotTakenForTheLogs(t *testing.T) {
 	}
 	for from := 1; from+sectorSize < len(other); from += 29 {
 		r := inOneSegment(t)
-		name := r.l.pathOf(0, logSuffix)
+		name, pos := r.locate(4, 0)
+		if from%(len(other)/30) == int(sectorSize-pos) {
+			continue // a foreign batch would begin where the log's did, and nothing could tell
+		}
 		content := slices.Clone(r.disk.Peek(name))
 		copy(content[sectorSize:2*sectorSize], other[from:])
 		r.write(name, content)

@@ -44,7 +44,7 @@ func (w *Walker) searchHere() {
 // it has to wait for a read.
 func (w *Walker) searchBatch() (hasBytes bool) {
 	s := &w.search
-	if s.hint > 0 {
+	for s.hint > 0 {
 		h, hasBytes := w.batchAt(s.hint, w.check.next)
 		if !hasBytes {
 			return false
@@ -53,7 +53,12 @@ func (w *Walker) searchBatch() (hasBytes bool) {
 			w.pos, s.isRunning = s.hint, false
 			return true
 		}
-		s.hint = 0
+		head, _ := w.window.at(s.hint, record.HeaderSize)
+		h, err := record.ParseHeader(head)
+		if s.hint += int64(h.Size); err != nil || h.BaseOffset != s.hintedAt || s.hint > w.o.Size {
+			s.hint = 0
+		}
+		s.hintedAt = h.NextOffset() // that batch is invalid too, but its header is in place
 	}
 	for ; w.pos < w.o.Size && s.patience > 0; w.pos++ {
 		if isBatch, hasBytes := w.leadsOutOfBlock(w.pos); isBatch || !hasBytes {
