@@ -2,8 +2,8 @@ package storage
 
 import (
 	"errors"
+	"math"
 
-	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk"
 )
 
@@ -91,15 +91,15 @@ func (l *Log) buildIndex(g *segment, done func(error)) {
 	}, b.scan, b.store)
 }
 
+// scan leaves corrupt ranges to an inspection, which knows the log's epochs.
 func (b *indexBuild) scan(done func(error)) {
-	s := scan{env: b.log.env, file: b.seg.file, end: b.seg.size}
-	s.visit = func(batch record.Batch, _ int64) bool {
-		interval := b.log.config.IndexIntervalBytes
-		b.made.add(batch.LastOffset(), batch.MaxTimestamp(), int64(len(batch)), interval)
-		return true
+	l, g := b.log, b.seg
+	o, reader := walkOptions(l, g, g.size, l.segmentEnd(g)), newJob(l, g, anyLog)
+	if o.CompactedBelow = math.MaxInt64; g.cuts > 0 {
+		o.End = NoEnd // the file still has the truncated batches
 	}
-	s.done = func(_ int64, err error) { done(err) }
-	s.start()
+	visit := func(s *Span) bool { b.made.addSpan(s, l.config.IndexIntervalBytes); return true }
+	reader.walk(g, o, visit, done)
 }
 
 func (b *indexBuild) store(done func(error)) {
@@ -111,6 +111,10 @@ func (b *indexBuild) store(done func(error)) {
 	case b.isReplacing && b.isStale():
 		done(errAbandoned)
 	default:
+		if g.isTimeGuessed = made.isTimeGuessed; g.isTimeGuessed {
+			made.guessTime(b.log.segmentEnd(g), b.log.env.Loop.UnixMilli())
+			b.log.suspectSegment(g)
+		}
 		made.seal()
 		g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset
 		g.adoptIndex(made.index, made.times)

@@ -27,9 +27,11 @@ type job struct {
 type need uint8
 
 const (
+	// anyLog: no change of the log ends the work, which judges its result itself.
+	anyLog need = iota
 	// samePositions: the log has not been truncated, has not failed, and has its files open. This is
 	// enough for the tasks in the log's queues, which Close waits for.
-	samePositions need = iota
+	samePositions
 	// openLog: Close has not been called. This is enough for reading files that are open.
 	openLog
 	// stablePaths: the log's directory is not about to be renamed, so files can be used by name.
@@ -47,6 +49,8 @@ func newJob(l *Log, g *segment, needs need) job {
 func (j *job) isStale() bool {
 	l := j.log
 	switch {
+	case j.needs == anyLog:
+		return false
 	case j.isCancelled || j.generation != l.generation || j.seg != nil && j.seg.removed:
 		return true
 	case j.needs >= openLog && l.down() != nil:

@@ -1,9 +1,9 @@
 package storage
 
 import (
+	"math"
 	"strings"
 
-	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk"
 )
 
@@ -69,16 +69,18 @@ func (p *opener) endOfFile(name string, base int64, done func(end int64, err err
 			done(base, err)
 			return
 		}
-		end := base
-		s := scan{env: l.env, file: f, end: size}
-		s.visit = func(b record.Batch, _ int64) bool {
-			end = b.NextOffset()
+		g, end := &segment{base: base, file: f}, base
+		o := walkOptions(l, g, size, NoEnd)
+		o.CompactedBelow = math.MaxInt64
+		visit := func(s *Span) bool {
+			if s.Kind == SpanValid {
+				end = s.To
+			}
 			return true
 		}
-		s.done = func(_ int64, err error) {
+		p.walk(g, o, visit, func(err error) {
 			f.Close()
 			done(end, err)
-		}
-		s.start()
+		})
 	})
 }

@@ -6,8 +6,6 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/invariant"
-	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/disk"
 )
 
 // cut is what a truncation does to the files.
@@ -232,7 +230,7 @@ func (l *Log) cutSealed(c *cut, done func(error)) {
 	file.Retain() // a log that fails meanwhile closes it
 	steps(func(err error) { file.Close(); done(err) },
 		func(next func(error)) { l.withIndex(g, next) },
-		func(next func(error)) { l.findEnd(c, file, next) },
+		func(next func(error)) { l.findEnd(c, next) },
 		func(next func(error)) { file.Truncate(g.size, next) },
 		func(next func(error)) { file.Sync(next) },
 		func(next func(error)) { g.seal(); l.writeIndexes(g, next) })
@@ -240,10 +238,14 @@ func (l *Log) cutSealed(c *cut, done func(error)) {
 
 // findEnd makes a segment end with the last batch below the cut.
 //
-// If a corrupt batch comes first, the segment keeps it and the valid batches after it. So an
-// inspection finds its offsets corrupt, also after a restart, and does not take them for a gap.
-func (l *Log) findEnd(c *cut, file disk.File, done func(error)) {
-	g, offset, end := c.seg, c.offset, int64(math.MaxInt64)
+// The segment keeps a corrupt range that begins below the cut. So an inspection finds its offsets
+// corrupt, also after a restart, and does not take them for a gap.
+func (l *Log) findEnd(c *cut, done func(error)) {
+	g, offset, end := c.seg, c.offset, int64(NoEnd)
+	if g.file == nil { // the log has failed
+		done(ErrOffline)
+		return
+	}
 	if c.pos >= 0 {
 		// The scan sees no later batch, so none can contradict a raised offset. An earlier cut may
 		// have set the size since.
@@ -258,49 +260,35 @@ func (l *Log) findEnd(c *cut, file disk.File, done func(error)) {
 	made.since, made.size = 0, made.index.lastPosition()
 	last := made.times.last()
 	made.maxTimestamp, made.maxTimestampOffset = last.timestamp, g.base+int64(last.relative)
-	beyond := 0 // batches from offset on; the second confirms the first
-	visit := func(b record.Batch, _ int64) bool {
-		if b.NextOffset() > offset {
-			beyond++
-			return beyond < 2
+	o, reader := walkOptions(l, g, g.size, end), newJob(l, g, anyLog)
+	o.pos, o.CompactedBelow = made.size, math.MaxInt64
+	visit := func(s *Span) bool {
+		isBelow := s.To <= offset || s.Kind != SpanValid && s.From < offset
+		if isBelow {
+			made.addSpan(s, l.config.IndexIntervalBytes)
 		}
-		made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), l.config.IndexIntervalBytes)
-		return true
+		return isBelow
 	}
-	adopt := func() {
+	reader.walk(g, o, visit, func(err error) {
+		if err != nil {
+			done(err)
+			return
+		}
+		if g.isTimeGuessed = made.isTimeGuessed; g.isTimeGuessed {
+			if g.maxTimestamp > made.maxTimestamp { // it is late enough: see guessTime
+				made.maxTimestamp, made.maxTimestampOffset = g.maxTimestamp, offset
+			}
+			l.suspectSegment(g)
+		}
 		g.index, g.times, g.size, g.since = made.index, made.times, made.size, made.since
 		g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset
 		g.cuts--
 		done(nil)
-	}
-	check := NewSegmentCheck(g.base, end, nil)
-	l.scanChecked(checkedScan{file, check, made.size, g.size, 0, visit}, func(r scanResult) {
-		if r.err != nil && !isCorruption(r.err) {
-			done(r.err)
-			return
-		}
-		if r.err == nil || r.next >= offset {
-			adopt()
-			return
-		}
-		l.searchOffset(g, file, r.pos, offset, func(pos int64, err error) {
-			if err != nil {
-				done(err)
-				return
-			}
-			made.size = pos
-			if g.maxTimestamp > made.maxTimestamp { // retention must not take the unread ones for older
-				made.maxTimestamp, g.isTimeGuessed = g.maxTimestamp, true
-				made.maxTimestampOffset = offset // beyond the segment: see suspectGuessedTimes
-			}
-			l.suspectSegment(g)
-			adopt()
-		})
 	})
 }
 
 // suspectGuessedTimes has each segment of an opened log inspected whose time index ends with a
-// guess of findEnd. The inspection corrects the index if the batches are valid again.
+// guess. The inspection corrects the index if the batches are valid again.
 func (l *Log) suspectGuessedTimes() {
 	for _, g := range l.segments.all() {
 		if g != l.active && g.maxTimestampOffset >= l.endOf(g) {
@@ -308,21 +296,6 @@ func (l *Log) suspectGuessedTimes() {
 			l.suspectSegment(g)
 		}
 	}
-}
-
-// searchOffset finds the position of the first batch from an offset on, after the corrupt batch at
-// pos. The next index entry is not below the offset. If that is too far, it returns pos+1.
-func (l *Log) searchOffset(g *segment, file disk.File, pos, offset int64, done func(int64, error)) {
-	size := g.index.after(pos, g.size) - pos
-	if size <= 0 || size > largestResync {
-		done(pos+1, nil)
-		return
-	}
-	window, found := make([]byte, size), 0
-	readAround(file, window, pos, func(err error) {
-		l.env.Loop.Offload(func() { found = findBatch(window, offset, math.MaxInt64) },
-			func() { done(pos+int64(found), err) })
-	})
 }
 
 // TruncateFullyAndStartAt removes everything; the log begins anew, empty, at offset, where also the high watermark

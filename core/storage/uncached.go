@@ -1,6 +1,10 @@
 package storage
 
-import "github.com/lockstep/lockstep/disk"
+import (
+	"errors"
+
+	"github.com/lockstep/lockstep/disk"
+)
 
 // The page cache can hide the state of the device in both directions. It keeps valid bytes that the
 // device has lost or never got. And one bad sector makes it fail for all of a folio around it.
@@ -41,5 +45,25 @@ func probeFile(d disk.Disk, name string, done func(error)) {
 				done(err)
 			})
 		})
+	})
+}
+
+// readAround fills p from a file, and leaves zeros where sectors are unreadable.
+func readAround(f disk.File, p []byte, pos int64, done func(error)) {
+	f.ReadAt(p, pos, func(_ int, err error) {
+		if !errors.Is(err, disk.ErrIO) {
+			done(err)
+			return
+		}
+		clear(p)
+		first, last := pos/sectorSize, (pos+int64(len(p))-1)/sectorSize
+		if first == last {
+			done(nil)
+			return
+		}
+		half := (first+last+1)/2*sectorSize - pos
+		steps(done,
+			func(next func(error)) { readAround(f, p[:half], pos, next) },
+			func(next func(error)) { readAround(f, p[half:], pos+half, next) })
 	})
 }
