@@ -65,7 +65,7 @@ const (
 
 	HighWatermark  // Offset: new high watermark, Epoch: leader epoch under which it was set
 	BecameLeader   // Offset: start of the epoch
-	BecameFollower // Peer: the leader, or -1
+	BecameFollower // Peer: the leader, or -1. Note: "resuming" if this replica is elected
 	Diverged       // a follower was told to truncate. Peer: leader, Offset: end offset of Epoch at the leader
 	IsrProposed    // the leader asked for an ISR. Note: "1,2,3"
 	IsrCommitted   // the leader learned of a committed ISR. Note: "1,2,3", Offset: partition epoch
@@ -231,6 +231,11 @@ const (
 	// BecameLeader follows. Offset: its log end, Note: which of these
 	RemoteLogResumed
 
+	ReplicaOffline // a replica's log directory has failed, or may be one that has
+	// BrokerImpaired: a broker has learned of an impairment of all its replicas, which DiskResponding
+	// ends. Note: "demoted" or "stale-metadata"
+	BrokerImpaired
+
 	numKinds
 )
 
@@ -295,6 +300,8 @@ var kindNames = [numKinds]string{
 	ProducerDisconnected: "producer-disconnected",
 
 	RemoteResumeWaiting: "remote-resume-waiting", RemoteLogResumed: "remote-log-resumed",
+
+	ReplicaOffline: "replica-offline", BrokerImpaired: "broker-impaired",
 }
 
 func (k Kind) String() string { return kindNames[k] }

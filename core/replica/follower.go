@@ -74,17 +74,17 @@ func (f *following) init(p *Partition) {
 // records above it may be committed, and this replica may be the last to have them. Where our log and the
 // leader's part is found out by the fetches (KIP-595).
 func (p *Partition) becomeFollower(reg *metadata.Partition) {
-	role, leader := Follower, reg.Leader
+	role, leader, note := Follower, reg.Leader, ""
 	switch {
 	case leader == p.m.cfg.NodeID:
-		role, leader = Resuming, metadata.NoLeader
+		role, leader, note = Resuming, metadata.NoLeader, Resuming.String()
 	case leader < 0:
 		role = NoLeader
 	}
 	p.become(role)
 	p.leaderID, p.leaderEpoch, p.partitionEpoch = leader, reg.LeaderEpoch, reg.PartitionEpoch
 	p.follow.leaderHW = unknownOffset
-	p.emit(event.BecameFollower, leader, -1, "")
+	p.emit(event.BecameFollower, leader, -1, note)
 	p.failWaiting(p.refusal())
 	if role == Follower {
 		p.m.follow(p, leader)

@@ -27,7 +27,8 @@ func (m *Manager) SetDiskHanging(is bool) { m.impaired[DiskHanging] = is }
 // SetDemoted follows the controller's decision about a broker whose disk hangs. isStale means that
 // the broker cannot write the metadata that names the new leaders.
 func (m *Manager) SetDemoted(is, isStale bool) {
-	m.impaired[Demoted], m.impaired[StaleMetadata] = is, is && isStale
+	m.setImpaired(Demoted, is)
+	m.setImpaired(StaleMetadata, is && isStale)
 	for _, f := range m.fetchers {
 		f.schedule()
 	}
@@ -36,5 +37,15 @@ func (m *Manager) SetDemoted(is, isStale bool) {
 			p.activateIdle()
 			p.failWaiting(kerr.NotLeaderForPartition)
 		}
+	}
+}
+
+func (m *Manager) setImpaired(i Impairment, is bool) {
+	was := m.impaired[i]
+	m.impaired[i] = is
+	if is && !was {
+		m.env.Event.Emit(&event.Event{
+			Kind: event.BrokerImpaired, Peer: -1, Epoch: -1, Offset: -1, Note: i.String(),
+		})
 	}
 }

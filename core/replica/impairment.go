@@ -23,7 +23,7 @@ type Resignation string
 const (
 	AssignReplicasToDirs Resignation = "AssignReplicasToDirs" // names the lost directory
 	AlterPartition       Resignation = "AlterPartition"       // proposes an ISR without the leader
-	BrokerHeartbeat      Resignation = "BrokerHeartbeat"      // reports the disk; the broker sends it
+	BrokerHeartbeat      Resignation = "BrokerHeartbeat"      // reports the broker's disk
 )
 
 // reactions says what each impairment does.

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/lockstep/lockstep/core/event"
 )
 
 func (n *testNode) setDemoted(is, isStale bool) {
@@ -19,7 +21,8 @@ func TestADemotedBrokerDoesNotFetch(t *testing.T) {
 	b.setDemoted(true, false)
 	c.mustProduce(a, 1, "m1")
 	c.run(time.Second)
-	if got := b.partition().Impairments(); b.leo() != 0 || !slices.Equal(got, []Impairment{Demoted}) {
+	got := b.partition().Impairments()
+	if b.leo() != 0 || !slices.Equal(got, []Impairment{Demoted}) {
 		t.Errorf("the log ends at %d, with impairments %v", b.leo(), got)
 	}
 	b.setDemoted(false, false)
@@ -48,5 +51,21 @@ func TestOnlyImpairmentsOfTheBrokerStopItsFetchers(t *testing.T) {
 		if !reactions[i].fetches {
 			t.Errorf("no fetcher would stop for %s", i)
 		}
+	}
+}
+
+func TestABrokerReportsEachImpairmentOnce(t *testing.T) {
+	n := newCluster(t, 2, nil).nodes[2]
+	n.setDemoted(true, false)
+	n.setDemoted(true, true)
+	n.setDemoted(false, false)
+	var got []string
+	for _, e := range n.events {
+		if e.Kind == event.BrokerImpaired {
+			got = append(got, e.Note)
+		}
+	}
+	if want := []string{"demoted", "stale-metadata"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -1,6 +1,10 @@
 package replica
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/lockstep/lockstep/core/event"
+)
 
 // Role is what a replica does for its partition. Only Partition.become changes it.
 type Role uint8
@@ -74,7 +78,11 @@ func (p *Partition) stop(next Role) {
 }
 
 func (p *Partition) onOffline() {
+	was := p.role
 	p.stop(Offline)
+	if was != Offline {
+		p.emit(event.ReplicaOffline, -1, -1, "")
+	}
 	p.m.assign.submit(p)
 }
 

@@ -82,6 +82,20 @@ func TestEveryListedTransitionHappens(t *testing.T) {
 	}
 }
 
+func TestResumingAndOfflineReplicasEmitTheirRole(t *testing.T) {
+	n, p := newReplica(t)
+	n.cause(p, NoLeader)
+	n.cause(p, Resuming)
+	isResuming := func(e event.Event) bool {
+		return e.Kind == event.BecameFollower && e.Note == "resuming"
+	}
+	n.cause(p, Offline)
+	p.onOffline() // a second directory fails
+	if !slices.ContainsFunc(n.events, isResuming) || n.count(event.ReplicaOffline) != 1 {
+		t.Errorf("events: %v", n.events)
+	}
+}
+
 func TestEveryOtherTransitionBreaksAnInvariant(t *testing.T) {
 	for from := range Role(len(roles)) {
 		for next := range Role(len(roles)) {

@@ -123,3 +123,26 @@ func TestDebugTellsOfEachEvent(t *testing.T) {
 		t.Errorf("%d lines of 100:\n%.500s", got, out)
 	}
 }
+
+func TestLinesNameRolesAndImpairments(t *testing.T) {
+	n, _ := quietNode(t)
+	for want, e := range map[string]event.Event{
+		"became leader of t-0":                {Kind: event.BecameLeader},
+		"became follower of broker 2 for t-0": {Kind: event.BecameFollower, Peer: 2},
+		"t-0 has no leader":                   {Kind: event.BecameFollower, Peer: -1},
+		"t-0 is resuming":                     {Kind: event.BecameFollower, Peer: -1, Note: "resuming"},
+		"t-0 is offline":                      {Kind: event.ReplicaOffline},
+		"removed the replica of t-0":          {Kind: event.ReplicaRemoved},
+		"no space left":                       {Kind: event.DiskFull},
+		"t-0 has corrupt records":             {Kind: event.RecordsCorrupt},
+		"resigned: cut-off":                   {Kind: event.LeaderHandedOver, Note: "cut-off"},
+		"a disk hangs":                        {Kind: event.DiskHanging},
+		"is demoted":                          {Kind: event.BrokerImpaired, Note: "demoted"},
+		"has stale metadata":                  {Kind: event.BrokerImpaired, Note: "stale-metadata"},
+	} {
+		e.Partition.Topic = "t"
+		if text := eventLines[e.Kind].text(n, &e); !strings.Contains(text, want) {
+			t.Errorf("%q lacks %q", text, want)
+		}
+	}
+}
