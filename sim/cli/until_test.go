@@ -135,3 +135,43 @@ func TestUntilReportsAViolationAndAMomentThatNeverComes(t *testing.T) {
 		}
 	}
 }
+
+func TestUntilShowsTheRoleAndTheImpairmentsOfAReplica(t *testing.T) {
+	const cluster = `seed 1
+for 10s
+cluster brokers=3 voters=3 lag=2s
+property broker.fast.failover.enable=true
+property leader.cut.off.handover.enable=true
+property log.dir.hang.timeout.ms=1000
+property log.scrub.bytes.per.second=67108864
+property log.scrub.interval.ms=1000
+topic name=t0 partitions=1 rf=3 min.isr=2 replicas=1,2,3
+producer acks=-1 interval=100ms
+fault at=1s for=8s target=n1 kind=`
+	for _, c := range []struct{ fault, moment, want string }{
+		{"full-disk", "4s", "leader,disk-full"},
+		{"corrupt-segment", "hand-over-requested@n1", "leader,corrupt-log"},
+		{"isolate-from-nodes", "hand-over-requested@n1", "leader,cut-off"},
+		{"frozen-disk", "4s", "leader,disk-hanging,demoted,stale-metadata"},
+		{"failing-disk", "replica-offline@n1", "offline"},
+	} {
+		t.Run(c.fault, func(t *testing.T) {
+			file := filepath.Join(t.TempDir(), "schedule.txt")
+			if err := os.WriteFile(file, []byte(cluster+c.fault+"\n"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			_, _, end := stopAt(t, file, c.moment, "--quiet")
+			if end.State == nil {
+				t.Fatal(end.Missed)
+			}
+			r := end.State.Nodes[0].Replicas[0]
+			if got := append([]string{r.Role}, r.Impairments...); strings.Join(got, ",") != c.want {
+				t.Errorf("the JSON has %v, want %s", got, c.want)
+			}
+			_, text, _ := call("replay", file, "--quiet", "--until", c.moment)
+			if !strings.Contains(text, " "+c.want+" ") {
+				t.Errorf("the text lacks %s:\n%s", c.want, text)
+			}
+		})
+	}
+}

@@ -97,7 +97,8 @@ func (t *rows) addReplica(n *Node, r *Replica) {
 	for _, e := range r.Epochs[max(len(r.Epochs)-shown, 0):] {
 		epochs = append(epochs, fmt.Sprintf("%d@%d", e.Epoch, e.StartOffset))
 	}
-	t.add(r.Partition, n.Name, r.Role, r.Leader, r.LeaderEpoch, isr, r.LogStartOffset,
+	role := strings.Join(append([]string{r.Role}, r.Impairments...), ",")
+	t.add(r.Partition, n.Name, role, r.Leader, r.LeaderEpoch, isr, r.LogStartOffset,
 		r.LastStableOffset, r.HighWatermark, r.LogEndOffset, list(epochs))
 }
 

@@ -50,11 +50,12 @@ type Quorum struct {
 
 // Replica is a partition on a broker.
 type Replica struct {
-	Partition      string `json:"partition"`
-	Role           string `json:"role"` // leader, follower, no-leader, opening or offline
-	Leader         int32  `json:"leader"`
-	LeaderEpoch    int32  `json:"leaderEpoch"`
-	PartitionEpoch int32  `json:"partitionEpoch"`
+	Partition      string   `json:"partition"`
+	Role           string   `json:"role"` // a replica.Role
+	Impairments    []string `json:"impairments,omitempty"`
+	Leader         int32    `json:"leader"`
+	LeaderEpoch    int32    `json:"leaderEpoch"`
+	PartitionEpoch int32    `json:"partitionEpoch"`
 	// ISR is the leader's own. Any other replica has the ISR of its broker's metadata.
 	ISR        []int32    `json:"isr"`
 	MaximalISR []int32    `json:"maximalIsr,omitempty"` // of a leader: with a proposed member
@@ -177,9 +178,12 @@ func (out *Node) addPartitions(n *cluster.Node) {
 
 func replicaOf(n *cluster.Node, p *replica.Partition) Replica {
 	r := Replica{
-		Partition: p.ID().String(), Role: roleOf(p), Leader: p.Leader(), ISR: []int32{},
+		Partition: p.ID().String(), Role: p.Role().String(), Leader: p.Leader(), ISR: []int32{},
 		LeaderEpoch: p.LeaderEpoch(), PartitionEpoch: p.PartitionEpoch(),
 		LogStartOffset: -1, LastStableOffset: -1, HighWatermark: -1, LogEndOffset: -1,
+	}
+	for _, i := range p.Impairments() {
+		r.Impairments = append(r.Impairments, i.String())
 	}
 	if registered := n.Broker.Image().Partition(p.ID()); registered != nil {
 		r.ISR, r.ELR = append(r.ISR, registered.ISR...), slices.Clone(registered.ELR)
@@ -198,20 +202,6 @@ func replicaOf(n *cluster.Node, p *replica.Partition) Replica {
 		r.addLog(p.Log())
 	}
 	return r
-}
-
-func roleOf(p *replica.Partition) string {
-	switch {
-	case p.Log() == nil:
-		return "opening"
-	case !p.IsOnline():
-		return "offline"
-	case p.IsLeader():
-		return "leader"
-	case p.Leader() < 0:
-		return "no-leader"
-	}
-	return "follower"
 }
 
 func (r *Replica) addLog(log *storage.Log) {
