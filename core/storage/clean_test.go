@@ -737,7 +737,7 @@ func (s *crashScene) clean() {
 	s.t.Helper()
 	s.compacts = true
 	s.log.SetHighWatermark(s.log.LogEndOffset())
-	s.env.Event = &cleanSink{crashScene: s}
+	s.log.env.Event = &cleanSink{crashScene: s}
 	s.do("clean", func(done func(error)) {
 		cfg := DefaultCleanerConfig()
 		dirtyRangeOf(s.log).clean(&cfg, func() {
@@ -745,7 +745,7 @@ func (s *crashScene) clean() {
 			done(s.log.failure)
 		})
 	})
-	s.env.Event = s.node
+	s.log.env.Event = s.node
 }
 
 // keyed appends a batch of keyed records of an idempotent producer, whose only batches are these.

@@ -76,7 +76,7 @@ func (m *Manager) settleFutures(done func(error)) {
 			if l.home != f.dir {
 				m.interrupted[f.partition] = f.dir
 			}
-			f.dir.env.Disk.Remove(f.name, settled)
+			f.dir.Disk().Remove(f.name, settled)
 		}
 	}, done)
 }
@@ -90,7 +90,7 @@ func (m *Manager) TakeInterrupted(p event.Partition) *LogDir {
 
 // promote ends a swap that a crash has interrupted.
 func (m *Manager) promote(f foundFuture, done func(error)) {
-	d := f.dir.env.Disk
+	d := f.dir.Disk()
 	steps(done,
 		func(next func(error)) { d.Rename(f.name, f.partition.String(), next) },
 		func(next func(error)) { d.SyncDir(".", next) },

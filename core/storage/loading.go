@@ -49,7 +49,7 @@ func OpenManager(e *env.Env, dirs []*LogDir, cfg func(event.Partition) LogConfig
 }
 
 func (m *Manager) load(d *LogDir, done func(error)) {
-	d.env.Disk.List(".", func(names []string, err error) {
+	d.Disk().List(".", func(names []string, err error) {
 		if err != nil {
 			done(err)
 			return
@@ -57,7 +57,7 @@ func (m *Manager) load(d *LogDir, done func(error)) {
 		steps(done,
 			func(next func(error)) { d.readMarks(names, next) },
 			func(next func(error)) { d.removeDeleted(names, next) },
-			func(next func(error)) { d.env.Disk.SyncDir(".", next) },
+			func(next func(error)) { d.Disk().SyncDir(".", next) },
 			func(next func(error)) { m.openAll(d, names, next) })
 	})
 }
@@ -74,7 +74,7 @@ func (d *LogDir) removeDeleted(names []string, next func(error)) {
 	sequence(len(names), func(i int, next func(error)) {
 		dir, isDir := strings.CutSuffix(names[i], "/")
 		if _, isLog := parseUniqueName(dir, deleteSuffix); isDir && isLog {
-			d.env.Disk.Remove(dir, next)
+			d.Disk().Remove(dir, next)
 			return
 		}
 		next(nil)

@@ -95,7 +95,7 @@ type Log struct {
 
 func newLog(e *env.Env, o *OpenOptions) *Log {
 	l := &Log{
-		env: e, partition: o.Partition, topicID: o.TopicID, dir: o.Dir, home: o.home, config: o.Config,
+		partition: o.Partition, topicID: o.TopicID, dir: o.Dir, home: o.home, config: o.Config,
 		keepProducers: o.KeepProducers, anyBatch: o.AnyBatch, segments: newSegments(),
 		producers: producers{states: map[int64]*ProducerState{}},
 	}
@@ -104,11 +104,12 @@ func newLog(e *env.Env, o *OpenOptions) *Log {
 	if l.recent.all == nil {
 		l.recent.all = &heldMemory{}
 	}
+	own := *e
 	if p, ok := e.Disk.(*PatientDisk); ok {
-		own := *e
 		l.patient = p.view(useOfRecords(o), l.isCut)
-		own.Disk, l.env = l.patient, &own
+		own.Disk = l.patient
 	}
+	own.Disk, l.env = &checkedDisk{Disk: own.Disk, dir: o.home}, &own
 	l.pipeline.init(l)
 	l.commit.init(l)
 	l.upkeep.log, l.retention.log = l, l

@@ -52,8 +52,8 @@ func NewLogDir(e *env.Env, path string, id [16]byte) *LogDir {
 	return &LogDir{Path: path, ID: id, env: e, noSpace: noSpaceError(path), cleanEpoch: -1, last: map[string][]byte{}, lost: map[event.Partition][16]byte{}}
 }
 
-// Disk is the directory as a disk.
-func (d *LogDir) Disk() disk.Disk { return d.env.Disk }
+// Disk is the directory as a disk, whose errors are DiskErrors.
+func (d *LogDir) Disk() disk.Disk { return &checkedDisk{Disk: d.env.Disk, dir: d} }
 
 // IsOnline reports whether the directory has not failed.
 func (d *LogDir) IsOnline() bool { return d.failure == nil }
@@ -148,24 +148,24 @@ func (d *LogDir) takeCleanMark(names []string, next func(error)) {
 	}
 	steps(next,
 		d.readCleanMark,
-		func(next func(error)) { removeFile(d.env.Disk, cleanShutdownFile, next) })
+		func(next func(error)) { removeFile(d.Disk(), cleanShutdownFile, next) })
 }
 
 func (d *LogDir) readCleanMark(next func(error)) {
-	ReadFile(d.env.Disk, cleanShutdownFile, func(b []byte, err error) {
+	ReadFile(d.Disk(), cleanShutdownFile, func(b []byte, err error) {
 		d.cleanEpoch = parseCleanShutdown(b)
 		next(err)
 	})
 }
 
 func (d *LogDir) writeCleanMark(brokerEpoch int64, done func(error)) {
-	WriteFileAtomic(d.env.Disk, cleanShutdownFile, marshalCleanShutdown(brokerEpoch), done)
+	WriteFileAtomic(d.Disk(), cleanShutdownFile, marshalCleanShutdown(brokerEpoch), done)
 }
 
 // readOffsets reads an offset checkpoint; a missing or damaged one is as good as an empty one.
 func (d *LogDir) readOffsets(file string, into *map[event.Partition]int64, next func(error)) {
 	*into = map[event.Partition]int64{}
-	ReadFile(d.env.Disk, file, func(b []byte, err error) {
+	ReadFile(d.Disk(), file, func(b []byte, err error) {
 		if errors.Is(err, disk.ErrNotExist) {
 			next(nil)
 			return
@@ -239,7 +239,7 @@ func (d *LogDir) writeOffsets(file string, entries []partitionOffset, next func(
 		next(nil)
 		return
 	}
-	WriteFileAtomic(d.env.Disk, file, content, func(err error) {
+	WriteFileAtomic(d.Disk(), file, content, func(err error) {
 		if err == nil {
 			d.last[file] = content
 		}

@@ -173,6 +173,9 @@ func (f *patientFile) Truncate(size int64, done func(error)) {
 
 // unwrapped is the file as its disk knows it: what is sent from it goes to the network, which may know that disk.
 func unwrapped(f disk.File) disk.File {
+	if c, ok := f.(*checkedFile); ok {
+		f = c.File
+	}
 	if p, ok := f.(*patientFile); ok {
 		return p.File
 	}

@@ -58,7 +58,7 @@ func Open(e *env.Env, o OpenOptions, done func(*Log, error)) {
 		p.o.Clean = false
 	}
 	steps(func(err error) { p.finish(err, done) },
-		func(next func(error)) { e.Disk.Mkdir(o.Dir, next) },
+		func(next func(error)) { l.env.Disk.Mkdir(o.Dir, next) },
 		p.list, p.dropSplits, p.sweep, p.finishSwaps, p.readTopicID, p.readEpochs, p.openSegments, p.checkEpochs, p.load, p.removeRest, p.cutTail,
 		p.begin, p.learnAge, p.bound, p.settle, p.readAborted, p.loadProducers, p.writeAborted)
 }

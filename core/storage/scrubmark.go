@@ -50,7 +50,7 @@ func (d *LogDir) readScrubMark(names []string, next func(error)) {
 		next(nil)
 		return
 	}
-	readExisting(d.env.Disk, scrubFile, func(b []byte, _ error) {
+	readExisting(d.Disk(), scrubFile, func(b []byte, _ error) {
 		d.scrubbed = parseScrubMark(b) // an unreadable file is no reason to lose the directory
 		d.scrubbedOnDisk = d.scrubbed
 		next(nil)
@@ -65,5 +65,5 @@ func (d *LogDir) writeScrubMark(next func(error)) {
 		return
 	}
 	d.scrubbedOnDisk = mark // an error takes the directory offline
-	WriteFileAtomic(d.env.Disk, scrubFile, mark.marshal(), next)
+	WriteFileAtomic(d.Disk(), scrubFile, mark.marshal(), next)
 }

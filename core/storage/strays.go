@@ -48,7 +48,7 @@ func (m *Manager) findStray(d *LogDir, name string, done func(error)) {
 		done(nil)
 		return
 	}
-	ReadFile(d.env.Disk, name+"/"+partitionMetadataFile, func(b []byte, err error) {
+	ReadFile(d.Disk(), name+"/"+partitionMetadataFile, func(b []byte, err error) {
 		if err != nil && !errors.Is(err, disk.ErrNotExist) {
 			done(err)
 			return
@@ -142,8 +142,8 @@ func (m *Manager) moveToStray(l *Log, done func(error)) {
 			m.strays.add(s)
 			d.save(next)
 		},
-		func(next func(error)) { d.env.Disk.Rename(l.dir, s.name, next) },
-		func(next func(error)) { d.env.Disk.SyncDir(".", next) })
+		func(next func(error)) { d.Disk().Rename(l.dir, s.name, next) },
+		func(next func(error)) { d.Disk().SyncDir(".", next) })
 }
 
 // strayName is one that no stray has.
@@ -173,8 +173,8 @@ func (m *Manager) takeBack(s *stray, p event.Partition, done func(known saved, e
 		done(s.saved, err)
 	},
 		s.home.save,
-		func(next func(error)) { s.home.env.Disk.Rename(s.name, p.String(), next) },
-		func(next func(error)) { s.home.env.Disk.SyncDir(".", next) })
+		func(next func(error)) { s.home.Disk().Rename(s.name, p.String(), next) },
+		func(next func(error)) { s.home.Disk().SyncDir(".", next) })
 }
 
 // Adopt gives a partition's log that has no topic id this one, and writes it into the log's

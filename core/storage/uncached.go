@@ -13,7 +13,7 @@ import (
 type uncachedFile struct{ disk.File }
 
 func (f uncachedFile) ReadAt(p []byte, pos int64, done func(n int, err error)) {
-	if u, ok := unwrapped(f.File).(disk.UncachedReader); ok {
+	if u, ok := f.File.(disk.UncachedReader); ok {
 		u.ReadUncached(p, pos, done)
 		return
 	}
