@@ -33,6 +33,6 @@ func (m *Manager) endCreations() {
 	c := m.creations
 	m.creations = creations{}
 	if len(c.ids) > 0 {
-		c.pace.Each(len(c.ids), func(i int) { m.settleDir(c.ids[i], nil, nil) }, m.endDirWork)
+		c.pace.Each(len(c.ids), func(i int) { m.settleDir(c.ids[i]) }, m.endDirWork)
 	}
 }

@@ -311,7 +311,7 @@ func truncationOffset(leader, own wire.EpochEnd, leo int64) int64 {
 
 func (f *following) truncateTo(offset int64) {
 	f.p.assert(!f.p.IsLeader(), "the leader truncates its log")
-	f.p.log.TruncateTo(offset, f.truncated())
+	f.p.log.TruncateTo(offset, ignoreResult)
 	f.changed()
 }
 
@@ -319,14 +319,11 @@ func (f *following) truncateTo(offset int64) {
 // below the log start of what may be the next leader.
 func (f *following) startAt(offset int64) {
 	f.p.assert(!f.p.IsLeader(), "the leader drops its log")
-	f.p.log.TruncateFullyAndStartAt(offset, f.truncated())
+	f.p.log.TruncateFullyAndStartAt(offset, ignoreResult)
 	f.p.log.SetHighWatermark(offset)
 	f.changed()
 }
 
-// truncated is called when a truncation ends, which need not be waited for: the log's ends have moved already, and its disk operations
-// keep their order.
-func (f *following) truncated() func(error) {
-	log := f.p.log
-	return func(err error) { f.p.onLogError(log, err) }
-}
+// ignoreResult is the callback of a truncation, which a replica need not wait for: the log's ends
+// have moved already, its disk operations keep their order, and it reports a failure itself.
+func ignoreResult(error) {}

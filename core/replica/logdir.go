@@ -20,7 +20,7 @@ func (m *Manager) openLog(p *Partition) {
 		}
 		if m.isUnnamed(l, p) {
 			m.busy[p.id] = true
-			m.logs.Adopt(p.id, p.topicID, func(err error) { m.onDirDone(p.id, l.LogDir(), err) })
+			m.logs.Adopt(p.id, p.topicID, func(error) { m.onDirDone(p.id) })
 			return
 		}
 		m.dismissFound(l) // another topic of this name
@@ -32,7 +32,7 @@ func (m *Manager) openLog(p *Partition) {
 		return
 	}
 	m.busy[p.id] = true
-	m.logs.Create(dir, p.id, p.topicID, m.cfg.LogConfig(p.id), func(_ *storage.Log, err error) { m.onDirDone(p.id, dir, err) })
+	m.logs.Create(dir, p.id, p.topicID, m.cfg.LogConfig(p.id), func(*storage.Log, error) { m.onDirDone(p.id) })
 }
 
 // dirFor is the log directory to make p's log in: the one where it was set aside, else the one that an administrator asked for, or that the
@@ -75,7 +75,7 @@ func (m *Manager) dismissLog(id event.Partition) {
 	if m.isDeleted(l) {
 		end = m.logs.Delete
 	}
-	end(id, func(err error) { m.onDirDone(id, l.LogDir(), err) })
+	end(id, func(error) { m.onDirDone(id) })
 }
 
 // IsMakingLog reports whether this broker is to lead a partition and has yet to make its log.
@@ -90,8 +90,9 @@ func (m *Manager) IsMakingLog(id event.Partition) bool {
 // AfterDirWork calls f, once, when the next log has been made or removed.
 func (m *Manager) AfterDirWork(f func()) { m.afterDirWork = append(m.afterDirWork, f) }
 
-func (m *Manager) onDirDone(id event.Partition, dir *storage.LogDir, err error) {
-	m.settleDir(id, dir, err)
+// onDirDone needs no error: storage has reported a failure, and HasLost knows the partition.
+func (m *Manager) onDirDone(id event.Partition) {
+	m.settleDir(id)
 	m.endDirWork()
 }
 
@@ -103,11 +104,8 @@ func (m *Manager) endDirWork() {
 	}
 }
 
-func (m *Manager) settleDir(id event.Partition, dir *storage.LogDir, err error) {
+func (m *Manager) settleDir(id event.Partition) {
 	delete(m.busy, id)
-	if err != nil {
-		m.onFailure(dir, err)
-	}
 	if m.stopped || m.failed != nil {
 		return
 	}
@@ -119,10 +117,10 @@ func (m *Manager) settleDir(id event.Partition, dir *storage.LogDir, err error) 
 	m.forgetDeletedTopics()
 }
 
-// onFailure takes a log directory offline: what its files hold is unknown from here. Without the last one, or the one with the metadata
-// log, the broker cannot go on.
+// onFailure takes a log directory offline: what its files hold is unknown from here. Without the
+// last one, or the one with the metadata log, the broker cannot go on. Only LogDir.Report calls it.
 func (m *Manager) onFailure(dir *storage.LogDir, err error) {
-	if m.failed != nil || !dir.IsOnline() {
+	if m.failed != nil {
 		return
 	}
 	if m.logs.CanLose(dir) {
@@ -140,12 +138,12 @@ func (m *Manager) onFailure(dir *storage.LogDir, err error) {
 }
 
 // FailLogDir takes a directory offline that failed for another part of the broker.
-func (m *Manager) FailLogDir(dir *storage.LogDir, err error) { m.onFailure(dir, err) }
+func (m *Manager) FailLogDir(dir *storage.LogDir, err error) { dir.Report(err) }
 
 // MissLogDir goes on without a directory of which nobody knows which logs it has, before any partition is hosted.
 func (m *Manager) MissLogDir(dir *storage.LogDir, err error) {
 	m.hasUnread = true
-	m.onFailure(dir, err)
+	dir.Report(err)
 }
 
 // onDirOffline goes on without a directory: the partitions in it are offline until the broker starts again (KIP-112).

@@ -107,14 +107,27 @@ func TestBatchesWaitForAMoveForAWhileOnly(t *testing.T) {
 func TestASourceThatFailsInASwapLeavesTheDestinationOnline(t *testing.T) {
 	c := newCluster(t, 1, func(cfg *Config) { cfg.DefaultMinISR = 1 })
 	n := c.nodes[1]
-	p := n.partition()
-	log := p.log
+	n.kill(false)
+	second := simdisk.New(n.loop, 8, simdisk.Options{})
+	c.dirs = func(n *testNode, e *env.Env) []*storage.LogDir {
+		other := *e
+		other.Disk = second
+		return append(oneDir(n, e), storage.NewLogDir(&other, "e", [16]byte{2}))
+	}
+	n.start()
+	c.publish(1)
+	c.until("1 leads", func() bool { return n.partition() != nil && n.partition().IsLeader() })
+	c.mustProduce(n, 1, "m1")
+	p, from, to := n.partition(), n.logs.Dirs()[0], n.logs.Dirs()[1]
+	n.loop.Post(func() { _ = p.moveTo(to) })
+	c.until("the copy is complete", func() bool { return p.move != nil && p.move.near })
+	n.disk.FailNextOf(func(name string) bool { return name == tp.String() }, simdisk.OpRename, disk.ErrIO)
 	n.loop.Post(func() {
-		p.onOffline()                         // the swap has failed
-		p.onLogError(log, storage.ErrOffline) // so has a task that waited for it
+		p.move.swap()
+		p.log.TruncateTo(p.log.LogEndOffset(), ignoreResult) // it waits for the swap
 	})
-	if c.run(time.Second); !log.LogDir().IsOnline() || n.m.failed != nil {
-		t.Errorf("the directory is offline: %v", n.m.failed)
+	if c.run(time.Second); from.IsOnline() || !to.IsOnline() || p.role != Offline {
+		t.Errorf("source online %t, destination online %t, role %v", from.IsOnline(), to.IsOnline(), p.role)
 	}
 }
 

@@ -178,8 +178,6 @@ func NewManager(e *env.Env, cfg Config, logs *storage.Manager, peers *wire.Peers
 	m.assign.init(m, assignRetry, m.assign.flush)
 	m.onWoken = m.flushWoken
 	logs.OnDirFailure(m.onFailure)
-	// A log may fail before a partition uses it: recovery leaves writes to the background.
-	logs.OnFailure(func(l *storage.Log, err error) { m.onFailure(l.LogDir(), err) })
 	for _, d := range logs.Dirs() {
 		d.OnSpaceChange(func() { m.onSpaceChange(d) })
 	}

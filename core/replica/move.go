@@ -90,7 +90,6 @@ func (v *move) onCreated(l *storage.Log, err error) {
 	v.busy = false
 	switch {
 	case err != nil:
-		v.p.m.onFailure(v.to, err)
 		v.end()
 	case v.ended: // meanwhile
 		v.p.m.logs.DeleteFuture(v.p.id, func(error) {})

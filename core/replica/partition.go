@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -286,14 +285,6 @@ func (p *Partition) emit(kind event.Kind, peer int32, offset int64, note string)
 	e := &p.event
 	e.Kind, e.Partition, e.TopicID, e.Peer, e.Epoch, e.Offset, e.Note = kind, p.id, p.topicID, peer, p.leaderEpoch, offset, note
 	p.m.env.Event.Emit(e)
-}
-
-// onLogError takes the error of a change of the log. One that is removed, or that another takes the place of, ends what is under way with
-// an error that says nothing of the disk.
-func (p *Partition) onLogError(log *storage.Log, err error) {
-	if err != nil && p.isOnline() && p.log == log && !errors.Is(err, storage.ErrTruncated) {
-		p.m.onFailure(log.LogDir(), err)
-	}
 }
 
 func contains(sortedIDs []int32, id int32) bool {

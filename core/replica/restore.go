@@ -101,7 +101,7 @@ func (f *following) confirmEndOfEpoch(end int64, done func(int64, error)) {
 }
 
 func (p *Partition) startAfterRemote(s storage.RemoteState) error {
-	if err := p.log.StartAfterRemote(s, p.follow.truncated()); err != nil {
+	if err := p.log.StartAfterRemote(s, ignoreResult); err != nil {
 		return err
 	}
 	p.m.env.Event.Emit(&event.Event{

@@ -46,7 +46,6 @@ func (f *following) mayDrop(offset int64) bool {
 		if c.running = false; err == nil {
 			c.log, c.result = log, result
 		}
-		p.onLogError(log, err)
 		f.changed()
 	})
 	return false

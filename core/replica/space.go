@@ -67,9 +67,5 @@ func (p *Partition) freeSpace() {
 // DeleteOldSegments applies retention to the log of an online replica. It may call done before it
 // returns.
 func (p *Partition) DeleteOldSegments(done func()) {
-	log := p.log
-	log.DeleteOldSegments(func(err error) {
-		p.onLogError(log, err)
-		done()
-	})
+	p.log.DeleteOldSegments(func(error) { done() })
 }

@@ -71,7 +71,7 @@ func (l *Log) Delete(done func(error)) {
 	l.setPatient(false) // the space that is waited for may be what this gives
 	gone := l.deletedName()
 	l.pipeline.queueAlone("delete", func(next func(error)) {
-		steps(next,
+		steps(func(err error) { l.home.onError(err); next(err) },
 			l.rewriter.stop,
 			l.retention.freeing.await,
 			func(next func(error)) { l.closeFiles(); l.setPatient(true); next(nil) },

@@ -83,15 +83,12 @@ func (c *coldRead) letGo() {
 // ended re-checks the world after a disk operation; true if the read is over, or begins anew.
 func (c *coldRead) ended(err error) bool {
 	l := c.log
-	if err != nil && !c.isStale() {
-		if isCorruption(err) {
-			l.Suspect(c.r.Offset)
-			c.finish(Slice{}, fmt.Errorf("%w: %s: %w", ErrCorrupt, l.pathOf(c.seg.base, logSuffix), err))
-			return true
-		}
-		l.fail("read", err)
+	if err != nil && isCorruption(c.check(err)) {
+		l.Suspect(c.r.Offset)
+		c.finish(Slice{}, fmt.Errorf("%w: %s: %w", ErrCorrupt, l.pathOf(c.seg.base, logSuffix), err))
+		return true
 	}
-	if l.down() != nil {
+	if c.fail("read", err); l.down() != nil {
 		c.finish(Slice{}, ErrOffline)
 		return true
 	}

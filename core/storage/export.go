@@ -108,7 +108,7 @@ func (x *export) scan(done func(error)) {
 			l.Suspect(g.base)
 			err = fmt.Errorf("%w: %s: %w", ErrCorrupt, l.pathOf(g.base, logSuffix), err)
 		case err != nil:
-			l.fail("read", err)
+			x.fail("read", err)
 		case pos < g.size:
 			l.Suspect(g.base)
 			err = fmt.Errorf("%w: %s has an invalid batch at byte %d of %d, after offset %d",

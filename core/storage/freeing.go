@@ -19,9 +19,7 @@ func (r *retention) deleteAtOnce(start int64, gone []*segment, done func(error))
 	}
 	f.running++
 	r.deleteBelow(start, gone, func(err error) {
-		if err != nil {
-			l.fail("delete segments", err)
-		}
+		l.fail("delete segments", err)
 		done(offlineIf(err))
 		if f.running--; f.running > 0 {
 			return

@@ -58,13 +58,7 @@ func (m *Manager) settleFutures(done func(error)) {
 	isShort := m.AnyOffline() || slices.ContainsFunc(m.dirs, func(d *LogDir) bool { return d.IsShort })
 	sequence(len(found), func(i int, next func(error)) {
 		f := found[i]
-		settled := func(err error) {
-			if err != nil && m.CanLose(f.dir) {
-				m.Fail(f.dir, err)
-				err = nil
-			}
-			next(err)
-		}
+		settled := func(err error) { next(m.onLoaded(f.dir, err)) }
 		l := m.Get(f.partition)
 		switch {
 		case !f.dir.IsOnline() || l == nil && isShort:
@@ -135,6 +129,7 @@ func (m *Manager) CreateFuture(d *LogDir, p event.Partition, start int64, done f
 			err = ErrOffline
 		}
 		if err != nil {
+			d.Report(err)
 			done(nil, err)
 			return
 		}

@@ -85,8 +85,11 @@ func (s *futureSwap) moveOldAside(done func(error)) {
 	end := func(err error) {
 		if err != nil {
 			s.future.swapFailed, s.future.onFailure = true, nil // its own directory has not failed
+			if !s.future.deleted {                              // else its deletion is queued, and goes on
+				s.future.stop("swap", ErrOffline)
+			}
 		}
-		done(err)
+		done(offlineIf(err))
 	}
 	if l.failure != nil {
 		end(l.failure)
@@ -124,7 +127,7 @@ func (s *futureSwap) conclude(err error) {
 	}
 	switch {
 	case err == nil:
-		old.env.Disk.Remove(s.aside, func(error) {}) // left behind, it is removed by the next start
+		old.env.Disk.Remove(s.aside, old.home.onError)
 	case l.deleted:
 		old.closed = false
 		old.Delete(func(error) {})

@@ -1,7 +1,5 @@
 package storage
 
-import "errors"
-
 // inspection finds the corrupt ranges of a segment.
 type inspection struct {
 	job
@@ -25,10 +23,8 @@ func inspect(l *Log, g *segment, done func(isComplete bool)) {
 	o := walkOptions(l, g, x.size, min(l.endOf(g), l.fetchable))
 	o.Epochs = l.Epochs()
 	steps(func(err error) {
-		if err = x.check(err); err != nil && !errors.Is(err, errAbandoned) {
-			l.fail("read", err)
-		}
-		done(err == nil)
+		x.fail("read", err)
+		done(x.check(err) == nil)
 	},
 		func(next func(error)) { l.withIndex(g, x.step(next)) },
 		func(next func(error)) { x.walk(g, o, x.visit, next) },

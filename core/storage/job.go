@@ -76,6 +76,14 @@ func (j *job) step(next func(error)) func(error) {
 	return func(err error) { next(j.check(err)) }
 }
 
+// fail takes the error, or nil, that the job ends with. It fails the log unless the job was
+// abandoned or is stale.
+func (j *job) fail(what string, err error) {
+	if err = j.check(err); !errors.Is(err, errAbandoned) {
+		j.log.fail(what, err)
+	}
+}
+
 // checkForCaller is check for a job whose result leaves the package. It returns ErrOffline or
 // ErrTruncated in place of errAbandoned.
 func (j *job) checkForCaller(err error) error {

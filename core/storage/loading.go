@@ -93,17 +93,15 @@ func (m *Manager) onLoaded(d *LogDir, err error) error {
 	return nil
 }
 
-// failBrokenDirs handles the logs that have failed in the background while others were opened.
-// Nothing listens to OnFailure at that time.
+// failBrokenDirs handles the directories whose logs have failed in the background while others were
+// opened. Nothing listens to OnDirFailure at that time.
 func (m *Manager) failBrokenDirs() error {
 	for _, d := range m.dirs {
-		for _, l := range m.in(d) {
-			if !d.IsOnline() {
-				break
-			}
-			if err := m.onLoaded(d, l.failure); err != nil {
-				return err
-			}
+		if !d.IsOnline() {
+			continue
+		}
+		if err := m.onLoaded(d, d.reported); err != nil {
+			return err
 		}
 	}
 	return nil

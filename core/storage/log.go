@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -84,7 +83,7 @@ type Log struct {
 	retention  retention
 	flushTimer scheduler.Timer
 	closed     bool
-	deleted    bool // its files go: what fails on them does not matter
+	deleted    bool // Delete was called; implies closed
 	failure    error
 	onFailure  []func(error)
 
@@ -281,22 +280,6 @@ func (l *Log) setPatient(on bool) {
 	default:
 		l.patient.abandon()
 	}
-}
-
-// fail takes the log offline for good: what is durable is unknown from here.
-func (l *Log) fail(what string, err error) {
-	if l.failure != nil {
-		return
-	}
-	l.failure = fmt.Errorf("storage: %s: %s: %w", l.dir, what, err)
-	l.generation++
-	l.stopTimer()
-	l.pipeline.abort(ErrOffline)
-	l.upkeep.abort(ErrOffline)
-	for _, f := range l.onFailure {
-		f(l.failure)
-	}
-	l.onFailure = nil
 }
 
 func (l *Log) path(name string) string { return l.dir + "/" + name }

@@ -20,9 +20,11 @@ type LogDir struct {
 	// MayBeTiered is remote.log.storage.system.enable. Set it before OpenManager.
 	MayBeTiered bool
 
-	env     *env.Env // the broker's, with this disk
-	failure error    // why it is offline
-	noSpace error    // a noSpaceError
+	env       *env.Env             // the broker's, with this disk
+	failure   error                // why it is offline
+	reported  error                // the first error that Report got
+	onFailure func(*LogDir, error) // see Manager.OnDirFailure; nil while OpenManager runs
+	noSpace   error                // a noSpaceError
 	// What lay in it when it failed, or was being made or removed: it may come back with the next incarnation, and there must not be another log of
 	// those until then.
 	lost map[event.Partition][16]byte

@@ -30,21 +30,25 @@ type Manager struct {
 	foundFutures []foundFuture // at the start
 	interrupted  map[event.Partition]*LogDir
 
-	config       func(event.Partition) LogConfig
-	onFailure    func(*Log, error)
-	onDirFailure func(*LogDir, error)
-	held         heldMemory
+	config    func(event.Partition) LogConfig
+	onFailure func(*Log, error)
+	held      heldMemory
 
 	checkpointing bool          // or still opening the logs
 	waiting       []func(error) // for a checkpoint after that
 	brokerEpoch   int64
 }
 
-// OnFailure calls f when any log fails: its whole directory is then to be taken offline.
+// OnFailure calls f when any log fails, before OnDirFailure reports its directory.
 func (m *Manager) OnFailure(f func(*Log, error)) { m.onFailure = f }
 
-// OnDirFailure calls f when the checkpoints of a directory cannot be written, whoever asked for that: it is then to be taken offline.
-func (m *Manager) OnDirFailure(f func(*LogDir, error)) { m.onDirFailure = f }
+// OnDirFailure calls f for each failure of a directory that is online, whichever work has met it.
+// f calls Fail, or ends the process if CanLose is false.
+func (m *Manager) OnDirFailure(f func(*LogDir, error)) {
+	for _, d := range m.dirs {
+		d.onFailure = f
+	}
+}
 
 // SetBrokerEpoch is what the clean-shutdown mark will say (KIP-966).
 func (m *Manager) SetBrokerEpoch(epoch int64) { m.brokerEpoch = epoch }
@@ -110,7 +114,7 @@ func (m *Manager) Fail(d *LogDir, err error) {
 			m.logs.Delete(l)
 			m.promoteRival(l.partition)
 		}
-		l.fail("log directory", err) // its files stay open: an operation that has several steps may be under way
+		l.stop("log directory", err) // its files stay open: an operation that has several steps may be under way
 		l.recent.releaseAll()
 	}
 }
@@ -206,6 +210,9 @@ func (m *Manager) created(d *LogDir, p event.Partition, topicID [16]byte, l *Log
 		m.logs.ReplaceOrInsert(l)
 	} else {
 		d.lost[p] = topicID
+	}
+	if err != nil {
+		d.Report(err) // also a file that the log cannot be opened with
 	}
 	done(l, err)
 }
@@ -316,9 +323,8 @@ func (m *Manager) Checkpoint(done func(error)) {
 			return
 		}
 		d.checkpoint(all[i], func(err error) {
-			if d.unsaved = err; err != nil && m.onDirFailure != nil {
-				m.onDirFailure(d, err)
-			}
+			d.unsaved = err
+			d.onError(err)
 			failed = cmp.Or(failed, err)
 			next(nil)
 		})

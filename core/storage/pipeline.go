@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"sort"
@@ -159,14 +160,10 @@ func (p *pipeline) startTask() {
 	p.tasks[0] = task{}
 	p.tasks = p.tasks[1:]
 	t.run(func(err error) {
-		if p.log.failure != nil {
-			err = p.log.failure // its done has not run: abort did not know of it
-		} else if err != nil && !p.log.deleted {
-			p.log.fail(t.what, err)
-		}
+		p.log.fail(t.what, err)
 		p.busy = false
-		if t.done != nil {
-			t.done(offlineIf(err))
+		if t.done != nil { // abort does not answer a task that has begun
+			t.done(offlineIf(cmp.Or(p.log.failure, err)))
 		}
 		p.pump()
 	})
@@ -212,12 +209,6 @@ func (p *pipeline) nextWrite() int {
 
 func (p *pipeline) onWritten(err error) {
 	l := p.log
-	if l.deleted {
-		p.releaseInflight()
-		p.busy = false
-		p.pump()
-		return
-	}
 	if errors.Is(err, disk.ErrNoSpace) && l.isCut() {
 		err = nil // nobody wants it any more
 	}
@@ -226,6 +217,12 @@ func (p *pipeline) onWritten(err error) {
 	}
 	if l.failure != nil {
 		p.releaseInflight()
+		return
+	}
+	if l.deleted {
+		p.releaseInflight()
+		p.busy = false
+		p.pump()
 		return
 	}
 	size := int64(0)

@@ -34,11 +34,9 @@ func beginRewrite(l *Log) *rewrite {
 // end lets the next rewrite begin. err is an error that the rewrite has not handled, or nil. A
 // rewrite that was abandoned or found no space is tried again later.
 func (r *rewrite) end(op string, err error) {
-	l := r.log
-	l.rewriter.running = nil
-	if err != nil && l.down() == nil && !errors.Is(err, errAbandoned) &&
-		!errors.Is(err, disk.ErrNoSpace) {
-		l.fail(op, err)
+	r.log.rewriter.running = nil
+	if !errors.Is(err, disk.ErrNoSpace) {
+		r.fail(op, err)
 	}
 	for _, f := range r.onEnd {
 		f()

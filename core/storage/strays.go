@@ -129,7 +129,7 @@ func (m *Manager) moveToStray(l *Log, done func(error)) {
 	m.leaving = append(m.leaving, l)
 	steps(func(err error) {
 		m.leaving = slices.DeleteFunc(m.leaving, func(other *Log) bool { return other == l })
-		if err == nil {
+		if d.onError(err); err == nil {
 			d.env.Event.Emit(&event.Event{
 				Kind: event.LogSetAside, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: -1, Offset: l.written, Len: size, Note: d.Path + "/" + s.name,
 			})
@@ -183,7 +183,7 @@ func (m *Manager) Adopt(p event.Partition, topicID [16]byte, done func(error)) {
 	l := m.Get(p)
 	invariant.Check(l != nil && l.topicID == [16]byte{}, "%s: there is no log without a topic id", p)
 	WriteFileAtomic(l.env.Disk, l.path(partitionMetadataFile), marshalPartitionMetadata(topicID), func(err error) {
-		if err == nil {
+		if l.home.onError(err); err == nil {
 			l.topicID = topicID
 			l.emit(event.LogAdopted, l.written)
 		}

@@ -43,8 +43,9 @@ func (l *Log) CopyTail(offset, maxBytes int64, done func(TailCopy, error)) {
 		if c.file != nil {
 			c.file.Close()
 		}
-		if err != nil && c.isStale() {
-			err = ErrTruncated // a log that was deleted or closed says nothing about its disk
+		wasStale := c.isStale()
+		if c.fail("copy the tail", err); err != nil && wasStale {
+			err = ErrTruncated
 		}
 		done(c.result, err)
 	}, c.measure, c.read, c.finish)
@@ -100,7 +101,7 @@ func (c *tailCopier) subtract(name string, done func(error)) {
 // read copies the rest of the tail, a chunk at a time.
 func (c *tailCopier) read(done func(error)) {
 	if c.isStale() {
-		done(ErrTruncated)
+		done(errAbandoned)
 		return
 	}
 	if c.next = max(c.next, c.log.localStart); c.next >= c.end {
@@ -199,7 +200,7 @@ func (c *tailCopier) open(done func(error)) {
 		return
 	}
 	if c.isStale() {
-		done(ErrTruncated) // Mkdir would create the directory of a deleted log again
+		done(errAbandoned) // Mkdir would create the directory of a deleted log again
 		return
 	}
 	d := c.log.env.Disk

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
@@ -88,14 +89,10 @@ func (u *upkeep) start() {
 	u.tasks = u.tasks[1:]
 	u.busy = true
 	t.run(func(err error) {
-		if l.failure != nil {
-			err = l.failure // abort did not know of this task
-		} else if err != nil && !l.deleted {
-			l.fail(t.what, err)
-		}
+		l.fail(t.what, err)
 		u.busy = false
-		if t.done != nil {
-			t.done(offlineIf(err))
+		if t.done != nil { // abort does not answer a task that has begun
+			t.done(offlineIf(cmp.Or(l.failure, err)))
 		}
 		u.wake()
 		u.tellWhoWaits()
