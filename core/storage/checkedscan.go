@@ -30,7 +30,7 @@ type scanResult struct {
 
 // isCorruption reports whether an error concerns the bytes of one file and not the whole disk.
 func isCorruption(err error) bool {
-	return errors.Is(err, ErrCorrupt) || errors.Is(err, disk.ErrIO)
+	return errors.Is(err, ErrCorrupt) || errors.Is(err, disk.ErrIO) && !isDeviceFailure(err)
 }
 
 // checkOf returns a check for the written batches of a segment, from the offset next on.

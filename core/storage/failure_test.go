@@ -105,6 +105,37 @@ func TestAFailedDiskCallIsReportedOnceForItsOwnDirectory(t *testing.T) {
 	}
 }
 
+// A reader builds a missing index again, and writes it.
+func TestAFailedWriteOfAnIndexIsNoCorruption(t *testing.T) {
+	for _, read := range []func(l *Log){
+		func(l *Log) {
+			startColdRead(l, ReadRequest{UpTo: 8, MaxBytes: 1000}, func(Slice, error) {})
+		},
+		func(l *Log) { l.OffsetForTimestamp(1, 8, func(int64, int64, int32, error) {}) },
+	} {
+		s := newFailureScene(t)
+		s.must("remove", func(done func(error)) {
+			s.disks[0].Remove(s.log.pathOf(0, indexSuffix), done)
+		})
+		s.log.segments.first().indexed = false
+		s.disks[0].FailNext(simdisk.OpWrite, disk.ErrIO)
+		read(s.log)
+		s.expectOffline("a")
+	}
+}
+
+func TestAStaleJobReportsOnlyAFailureOfTheDevice(t *testing.T) {
+	s := newFailureScene(t)
+	j := newJob(s.log, nil, openLog)
+	s.must("truncate", func(done func(error)) { s.log.TruncateTo(4, done) })
+	j.fail("job", &DiskError{s.dirs[0], opRead, disk.ErrIO})
+	j.fail("job", &DiskError{s.dirs[0], "write", disk.ErrClosed})
+	j.fail("job", &DiskError{s.dirs[0], "rename", disk.ErrNotExist})
+	s.expectOffline()
+	j.fail("job", &DiskError{s.dirs[0], "fsync", disk.ErrIO})
+	s.expectOffline("a")
+}
+
 func TestWorkThatADeletionEndsReportsNoFailure(t *testing.T) {
 	s := newFailureScene(t)
 	var copied, truncated error

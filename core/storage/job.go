@@ -62,10 +62,10 @@ func (j *job) isStale() bool {
 }
 
 // check returns errAbandoned if the job is stale, and otherwise err, the result of its last wait.
-// The error of a stale job is dropped: a file that was closed or removed under it proves nothing
-// about the disk.
+// A file that was closed or removed under a job proves nothing about the disk, so check drops the
+// error of a stale job, unless the device has failed.
 func (j *job) check(err error) error {
-	if j.isStale() {
+	if j.isStale() && !isDeviceFailure(err) {
 		return errAbandoned
 	}
 	return err
@@ -76,8 +76,8 @@ func (j *job) step(next func(error)) func(error) {
 	return func(err error) { next(j.check(err)) }
 }
 
-// fail takes the error, or nil, that the job ends with. It fails the log unless the job was
-// abandoned or is stale.
+// fail takes the error, or nil, that the job ends with. It fails the log unless check
+// returns nil or errAbandoned.
 func (j *job) fail(what string, err error) {
 	if err = j.check(err); !errors.Is(err, errAbandoned) {
 		j.log.fail(what, err)

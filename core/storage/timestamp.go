@@ -86,6 +86,9 @@ type search struct {
 
 func (l *Log) searchSegment(g *segment, ts, upTo int64, hit *found, done func(error)) {
 	l.withIndex(g, func(err error) {
+		if isDeviceFailure(err) {
+			l.fail("read", err)
+		}
 		if err != nil {
 			done(err)
 			return
