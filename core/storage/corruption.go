@@ -5,21 +5,18 @@ import (
 	"math"
 	"path"
 	"slices"
-	"time"
 
 	"github.com/lockstep/lockstep/core/event"
 )
 
 // A reader that meets corrupt bytes calls Suspect. The log then inspects the segment (inspect.go),
 // and refuses to read the ranges that it finds until Repair has replaced them (repair.go). The
-// ranges are only in memory: after a restart a reader or the scrubber finds them again.
+// ranges are only in memory: after a restart recovery, a reader or the scrubber finds them again.
 
 // corruption is what a log knows about its corrupt records.
 type corruption struct {
-	segments   []*segment // that have corrupt ranges, or had some when they left the log
-	suspects   []int64    // the base offsets of the segments that wait for their inspection
-	inspecting bool
-	onFound    func(ranges int)
+	segments []*segment // that have corrupt ranges, or had some when they left the log
+	onFound  func(ranges int)
 }
 
 // corruptRange is a part of a segment file that has no valid batch.
@@ -37,9 +34,6 @@ func rangeOf(s *Span) corruptRange {
 
 // OffsetRange is the offsets from From to just before To.
 type OffsetRange struct{ From, To int64 }
-
-// inspectionRetry is how long an inspection waits for a truncation or a move of its log.
-const inspectionRetry = 100 * time.Millisecond
 
 // OnCorruption has the log call f whenever it finds corrupt ranges that it did not know.
 // It calls f at once for those that it has found since it was opened.
@@ -71,17 +65,6 @@ func (l *Log) ValidUpTo(from, to int64) int64 {
 	return r.UpTo
 }
 
-// afterInspections calls f in a later turn, when no segment waits for its inspection.
-func (l *Log) afterInspections(f func()) {
-	l.env.Loop.AfterFunc(inspectionRetry, func() {
-		if l.corruption.inspecting {
-			l.afterInspections(f)
-			return
-		}
-		f()
-	})
-}
-
 // corruptSegments returns the segments of the log that have corrupt ranges, oldest first.
 func (l *Log) corruptSegments() []*segment {
 	c := &l.corruption
@@ -96,41 +79,12 @@ func (l *Log) corruptSegments() []*segment {
 func (l *Log) Suspect(offset int64) {
 	if g := l.segments.floor(offset); g != nil {
 		if r := g.corruptAfter(offset); r == nil || r.from > offset {
-			l.suspectSegment(g)
+			l.inspector.suspect(g)
 		}
 	}
 }
 
-func (l *Log) suspectSegment(g *segment) {
-	c := &l.corruption
-	if l.down() != nil || slices.Contains(c.suspects, g.base) {
-		return
-	}
-	if c.suspects = append(c.suspects, g.base); !c.inspecting {
-		c.inspecting = true
-		l.env.Loop.AfterFunc(0, l.inspectNext)
-	}
-}
-
-// inspectNext inspects the suspected segments one after the other.
-func (l *Log) inspectNext() {
-	c := &l.corruption
-	switch {
-	case len(c.suspects) == 0 || l.down() != nil || l.deleted:
-		c.suspects, c.inspecting = nil, false
-	case l.truncating > 0 || l.moving:
-		l.env.Loop.AfterFunc(inspectionRetry, l.inspectNext)
-	default:
-		inspect(l, l.segments.floor(c.suspects[0]), func(isComplete bool) {
-			if isComplete {
-				c.suspects = c.suspects[1:]
-			}
-			l.env.Loop.AfterFunc(inspectionRetry, l.inspectNext)
-		})
-	}
-}
-
-// setCorrupt takes the result of an inspection.
+// setCorrupt takes the result of an inspection, or of recovery.
 func (l *Log) setCorrupt(g *segment, found []corruptRange) {
 	c, known := &l.corruption, g.corrupt
 	g.corrupt, g.bypassesCache = found, g.bypassesCache && len(found) > 0
@@ -158,14 +112,6 @@ func (l *Log) setCorrupt(g *segment, found []corruptRange) {
 	}
 }
 
-// narrowCorruptRanges follows the news that the topic is compacted. A walk during the broker's start
-// has not known that.
-func (l *Log) narrowCorruptRanges() {
-	for _, g := range l.corruptSegments() {
-		l.suspectSegment(g)
-	}
-}
-
 // compactedBelow is the offset below which compaction would explain a gap. A follower copies its
 // leader's gaps, so the log's own cleanings are not enough to tell.
 func (l *Log) compactedBelow() int64 {
@@ -183,7 +129,7 @@ func (l *Log) forgetCorruptFrom(g *segment, offset int64) {
 	}
 	from := g.corrupt[at].from
 	if g.corrupt = g.corrupt[:at]; from < offset {
-		l.suspectSegment(g)
+		l.inspector.suspect(g)
 	}
 }
 

@@ -25,7 +25,7 @@ func (l *Log) Indexes(from int64, most int) (all []SegmentIndexes) {
 			Offsets: g.index.marshal(), Times: g.times.marshal(),
 			Aborted: marshalAborted(g.aborted.entries),
 
-			MayBeCorrupt: len(g.corrupt) > 0 || slices.Contains(l.corruption.suspects, g.base),
+			MayBeCorrupt: len(g.corrupt) > 0 || slices.Contains(l.inspector.suspects, g.base),
 		})
 		return g.base > from && len(all) < most
 	})

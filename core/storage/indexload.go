@@ -113,7 +113,7 @@ func (b *indexBuild) store(done func(error)) {
 	default:
 		if g.isTimeGuessed = made.isTimeGuessed; g.isTimeGuessed {
 			made.guessTime(b.log.segmentEnd(g), b.log.env.Loop.UnixMilli())
-			b.log.suspectSegment(g)
+			b.log.inspector.suspect(g)
 		}
 		made.seal()
 		g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset

@@ -1,5 +1,65 @@
 package storage
 
+import (
+	"slices"
+	"time"
+)
+
+// inspectionRetry is how long an inspection waits for a truncation or a move of its log.
+const inspectionRetry = 100 * time.Millisecond
+
+// inspector inspects the suspected segments of a log, one after the other.
+type inspector struct {
+	log       *Log
+	suspects  []int64 // the base offsets of the segments that wait for their inspection
+	isRunning bool
+}
+
+func (q *inspector) suspect(g *segment) {
+	if q.log.down() != nil || slices.Contains(q.suspects, g.base) {
+		return
+	}
+	if q.suspects = append(q.suspects, g.base); !q.isRunning {
+		q.isRunning = true
+		q.log.env.Loop.AfterFunc(0, q.next)
+	}
+}
+
+// narrowRanges follows the news that the topic is compacted. A walk during the broker's start has
+// not known that.
+func (q *inspector) narrowRanges() {
+	for _, g := range q.log.corruptSegments() {
+		q.suspect(g)
+	}
+}
+
+// whenIdle calls f in a later turn, when no segment waits for its inspection.
+func (q *inspector) whenIdle(f func()) {
+	q.log.env.Loop.AfterFunc(inspectionRetry, func() {
+		if q.isRunning {
+			q.whenIdle(f)
+			return
+		}
+		f()
+	})
+}
+
+func (q *inspector) next() {
+	switch l := q.log; {
+	case len(q.suspects) == 0 || l.down() != nil:
+		q.suspects, q.isRunning = nil, false
+	case l.truncating > 0 || l.moving:
+		l.env.Loop.AfterFunc(inspectionRetry, q.next)
+	default:
+		inspect(l, l.segments.floor(q.suspects[0]), func(isComplete bool) {
+			if isComplete {
+				q.suspects = q.suspects[1:]
+			}
+			l.env.Loop.AfterFunc(inspectionRetry, q.next)
+		})
+	}
+}
+
 // inspection finds the corrupt ranges of a segment.
 type inspection struct {
 	job

@@ -74,6 +74,7 @@ type Log struct {
 	event      event.Event // the latest
 	tier       tiering
 	corruption corruption
+	inspector  inspector
 	unsendable *segment // the latest from which a connection could not send; see needsCopy
 	incomplete incomplete
 	pipeline   pipeline
@@ -111,7 +112,7 @@ func newLog(e *env.Env, o *OpenOptions) *Log {
 	own.Disk, l.env = &checkedDisk{Disk: own.Disk, dir: o.home}, &own
 	l.pipeline.init(l)
 	l.commit.init(l)
-	l.upkeep.log, l.retention.log = l, l
+	l.upkeep.log, l.retention.log, l.inspector.log = l, l, l
 	return l
 }
 
@@ -137,7 +138,7 @@ func (l *Log) ProduceRules() *record.ProduceRules { return &l.config.Produce }
 // ends if there is to be none. Without Tiered the log start moves up to the local start.
 func (l *Log) SetConfig(c LogConfig) {
 	if c.Compact && !l.config.Compact {
-		l.narrowCorruptRanges()
+		l.inspector.narrowRanges()
 	}
 	l.config = c
 	if r := l.rewriter.running; r != nil && !c.Compact {

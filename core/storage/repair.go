@@ -85,7 +85,7 @@ func (r *repair) recheck() {
 		c := checkedScan{g.reader(), check, bad.pos, bad.end, 0, all}
 		l.scanChecked(c, func(found scanResult) {
 			if found.err == nil {
-				l.suspectSegment(g)
+				l.inspector.suspect(g)
 			}
 		})
 	}
@@ -162,7 +162,7 @@ func (r *repair) copyValid(pos, end, offset int64, done func(error)) {
 	check := l.checkOf(r.seg, offset)
 	l.scanChecked(checkedScan{r.seg.reader(), check, pos, end, 0, visit}, func(found scanResult) {
 		if isCorruption(found.err) { // more than the inspection has found
-			l.suspectSegment(r.seg)
+			l.inspector.suspect(r.seg)
 			found.err = errAbandoned
 		}
 		steps(done,

@@ -72,7 +72,7 @@ func (r *repair) judge(c *comparison, hasCopies bool) error {
 	}
 	switch {
 	case slices.Contains(g.misplaced, c.crc):
-		r.log.suspectSegment(g)
+		r.log.inspector.suspect(g)
 		return errAbandoned
 	case hasCopies && hasGap && !c.isComplete() && g.postponements < mostPostponements:
 		g.postponements++

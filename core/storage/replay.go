@@ -157,7 +157,7 @@ func (l *Log) replayAfterRepair() {
 	}
 	x.isWatched = true
 	l.env.Loop.AfterFunc(x.backoff, func() {
-		l.afterInspections(func() {
+		l.inspector.whenIdle(func() {
 			x.isWatched = false
 			if x.is && len(l.corruptSegments()) == 0 && l.isSteady() && !l.IsRewriting() &&
 				l.mustRebuild() {

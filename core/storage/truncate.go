@@ -278,7 +278,7 @@ func (l *Log) findEnd(c *cut, done func(error)) {
 			if g.maxTimestamp > made.maxTimestamp { // it is late enough: see guessTime
 				made.maxTimestamp, made.maxTimestampOffset = g.maxTimestamp, offset
 			}
-			l.suspectSegment(g)
+			l.inspector.suspect(g)
 		}
 		g.index, g.times, g.size, g.since = made.index, made.times, made.size, made.since
 		g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset
@@ -293,7 +293,7 @@ func (l *Log) suspectGuessedTimes() {
 	for _, g := range l.segments.all() {
 		if g != l.active && g.maxTimestampOffset >= l.endOf(g) {
 			g.isTimeGuessed = true
-			l.suspectSegment(g)
+			l.inspector.suspect(g)
 		}
 	}
 }

@@ -110,7 +110,7 @@ func (c *tailCopier) read(done func(error)) {
 	}
 	onRead := func(s Slice, err error) {
 		if errors.Is(err, ErrCorrupt) {
-			c.log.afterInspections(func() { c.skipCorrupt(); c.read(done) })
+			c.log.inspector.whenIdle(func() { c.skipCorrupt(); c.read(done) })
 			return
 		}
 		if err != nil && c.next < c.log.localStart { // retention has overtaken the read

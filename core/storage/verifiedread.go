@@ -77,7 +77,7 @@ func (c *coldRead) verifyFrom(indexed int64) {
 				return
 			}
 			if isMisled {
-				l.suspectSegment(g)
+				l.inspector.suspect(g)
 				c.verifyFrom(0)
 				return
 			}
@@ -93,7 +93,7 @@ func (c *coldRead) onVerified(batches []byte, found scanResult) {
 	switch {
 	case len(batches) > 0:
 		if found.err != nil {
-			c.log.suspectSegment(c.seg)
+			c.log.inspector.suspect(c.seg)
 		}
 		c.finish(Slice{
 			Chunks: []network.Chunk{{Bytes: batches}}, Len: len(batches),
