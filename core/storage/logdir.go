@@ -203,7 +203,8 @@ func (l *Log) saved() saved {
 	if l.tier.restarts > 0 {
 		return l.tier.before
 	}
-	s := saved{l.recoveryPoint, l.checkpoint.covered(l.logStart), l.highWatermark, l.cleaned}
+	covered := l.checkpoint.covered
+	s := saved{covered(l.recoveryPoint), covered(l.logStart), l.highWatermark, l.cleaned}
 	if l.logStart <= l.segments.first().base && !l.tier.isPossible {
 		s.logStart = 0
 	}

@@ -35,7 +35,11 @@ func (l *Log) queueRebuild(done func(error)) {
 			next(nil) // another truncation came: its rebuild waits behind this
 			return
 		}
-		l.loadProducers(min(upTo, l.highWatermark), upTo, nil, func(p producers, err error) {
+		start := min(upTo, l.highWatermark)
+		if l.incomplete.is {
+			start = min(start, l.incomplete.from) // a later snapshot would not correct the indexes
+		}
+		l.loadProducers(start, upTo, nil, func(p producers, err error) {
 			if err != nil || j.isStale() {
 				next(err)
 				return
@@ -50,11 +54,13 @@ func (l *Log) queueRebuild(done func(error)) {
 			reindexed := l.onReplayed(&p.replayed, upTo)
 			l.adoptProducers(p)
 			steps(next,
+				func(next func(error)) { l.incomplete.saveMark(l, next) },
 				func(next func(error)) {
 					sequence(len(reindexed), func(i int, next func(error)) {
 						l.rewriteAborted(reindexed[i], next)
 					}, next)
 				},
+				func(next func(error)) { l.incomplete.removeMarks(l, next) },
 				func(next func(error)) { l.writeSnapshot(upTo, snapshot, next) },
 				func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
 		})

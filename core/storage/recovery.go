@@ -60,7 +60,10 @@ func Open(e *env.Env, o OpenOptions, done func(*Log, error)) {
 	steps(func(err error) { p.finish(err, done) },
 		func(next func(error)) { l.env.Disk.Mkdir(o.Dir, next) },
 		p.list, p.dropSplits, p.sweep, p.finishSwaps, p.readTopicID, p.readEpochs, p.openSegments, p.checkEpochs, p.load, p.removeRest, p.cutTail,
-		p.begin, p.learnAge, p.bound, p.settle, p.readAborted, p.loadProducers, p.writeAborted)
+		p.begin, p.learnAge, p.bound, p.settle, p.readReindexMarks, p.readAborted, p.loadProducers,
+		func(next func(error)) { l.incomplete.saveMark(l, next) },
+		p.writeAborted,
+		func(next func(error)) { l.incomplete.removeMarks(l, next) })
 }
 
 func (p *opener) finish(err error, done func(*Log, error)) {

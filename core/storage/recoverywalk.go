@@ -15,7 +15,7 @@ import (
 // write, or at a corrupt range that it cannot place:
 //
 //   - the range ends the log, and no other file shows which offsets it has;
-//   - a new leader epoch follows the range, and the epoch checkpoint lacks its start;
+//   - a new leader epoch begins in the range or after it, and the epoch checkpoint lacks its start;
 //   - the range is in the metadata log, which has no repair. The quorum sends the rest again.
 type segmentRecovery struct {
 	*opener
@@ -81,13 +81,13 @@ func (p *opener) knownEnds() []int64 {
 	return append(slices.Clone(p.log.snapshots), p.o.HighWatermark)
 }
 
-// durableEnd is the highest offset that the checkpoints show both as fsynced and as a batch's end.
-// The recovery point of a log that is fsynced whole lies just before its end.
+// durableEnd is an offset that the checkpoints show both as fsynced and as a batch's end, or 0. The
+// recovery point may lie within a batch: that of a log which is fsynced whole is its last offset.
 func durableEnd(o *OpenOptions) int64 {
-	if o.HighWatermark == o.RecoveryPoint+1 {
+	if o.HighWatermark <= o.RecoveryPoint+1 {
 		return o.HighWatermark
 	}
-	return min(o.HighWatermark, o.RecoveryPoint)
+	return 0
 }
 
 // addBatch puts a valid batch at the end of a segment.
@@ -159,6 +159,16 @@ func (r *segmentRecovery) knowsEpochs(after *Span) bool {
 	return epoch <= r.log.epochs.latest().Epoch || r.rules.stored.epochAt(after.From) == epoch
 }
 
+// knowsLastEpochs is knowsEpochs for a pending range that ends its segment. The checkpoint has all
+// epochs below the checkpointed recovery point, but a range may reach beyond that.
+func (r *segmentRecovery) knowsLastEpochs() bool {
+	h, latest := &r.pending.Header, r.log.epochs.latest().Epoch
+	if h.Size == 0 {
+		return r.stored != nil
+	}
+	return h.LeaderEpoch <= max(latest, r.rules.stored.epochAt(r.pending.From))
+}
+
 // mark keeps the pending range in the log. Its leader epochs are the checkpoint's, up to one.
 func (r *segmentRecovery) mark(lastEpoch int32) {
 	l, bad := r.log, r.pending
@@ -183,7 +193,7 @@ func (r *segmentRecovery) endLog() {
 	if bad.From < r.synced {
 		end = max(end, bad.claimedEnd(bad.End))
 	}
-	if end = min(end, bad.To); end <= bad.From || bad.isCut {
+	if end = min(end, bad.To); end <= bad.From || bad.isCut || !r.knowsLastEpochs() {
 		r.cutAt(bad)
 		return
 	}
@@ -212,7 +222,9 @@ func (r *segmentRecovery) conclude(size int64, done func(error)) {
 		return
 	case isLast:
 		r.endLog()
-	case r.pending != nil:
+	case r.pending != nil && r.stored == nil && !r.knowsLastEpochs():
+		r.cutAt(r.pending)
+	case r.pending != nil: // the checkpoint has all epochs of a segment that another one follows
 		r.mark(math.MaxInt32)
 	}
 	r.cut += size - g.size

@@ -215,3 +215,98 @@ func TestBatchesInsideARecordAreNotTakenForTheLogs(t *testing.T) {
 		t.Fatalf("the spans are %q, want %s", got, want)
 	}
 }
+
+func TestACorruptAbortMarkerIsNotForgottenByLaterRestarts(t *testing.T) {
+	for _, restart := range []string{"none", "kill", "clean", "kill after the repair"} {
+		r := newRotting(t, 1, 0)
+		for _, b := range []record.Batch{
+			singleRecord(0), txnBatch(7, 0, 0, 2, 30), marker(7, 0, false),
+			txnBatch(7, 0, 2, 2, 30), marker(7, 0, true), singleRecord(0), singleRecord(0),
+		} {
+			r.append(r.l, b, 0)
+		}
+		r.good = r.content(r.l)
+		want := r.l.AbortedTxns(0, 100)
+		r.flip(2, 65, 1)
+		r.restartAfterKill(true)
+		switch o := r.options(r.l.config); restart {
+		case "kill":
+			r.restartAfterKill(true)
+		case "clean":
+			o.Clean = true
+			r.must("close", r.l.Close)
+			r.l = r.open(o)
+		case "kill after the repair":
+			if err := r.repair(r.good); err != nil {
+				t.Fatal(err)
+			}
+			r.restartAfterKill(true)
+		}
+		r.l.SetHighWatermark(r.l.LogEndOffset())
+		r.expectRepair()
+		r.wait()
+		if got := r.l.AbortedTxns(0, 100); len(want) != 1 || !slices.Equal(got, want) ||
+			strings.Contains(r.list("t-0"), reindexSuffix) {
+			t.Errorf("%s: %v are aborted, want %v; files: %s", restart, got, want, r.list("t-0"))
+		}
+	}
+}
+
+func TestALogNeverEndsAtARecoveryPointWithinABatch(t *testing.T) {
+	r := inOneSegment(t)
+	r.must("flush", r.l.Flush)
+	o := r.options(r.l.config)
+	o.RecoveryPoint = r.l.RecoveryPoint()
+	r.append(r.l, batch(0, 0, 2, 30, 2000), 4)
+	r.good, o.HighWatermark = r.content(r.l), r.l.LogEndOffset()
+	r.flip(29, recordByte, 1)
+	r.flip(30, recordByte, 1)
+	r.loop.Kill()
+	r.disk.Kill()
+	if end := r.open(o).LogEndOffset(); end != r.good[29].BaseOffset() {
+		t.Fatalf("the log ends at %d", end)
+	}
+}
+
+func TestALastRangeInAnEpochThatTheCheckpointLacksIsCut(t *testing.T) {
+	r := inOneSegment(t)
+	old := slices.Clone(r.disk.Peek(r.l.path(epochFile)))
+	r.append(r.l, batch(0, 0, 2, 30, 2000), 9)
+	r.good = r.content(r.l)
+	r.write(r.l.path(epochFile), old)
+	r.flip(30, recordByte, 1)
+	if r.restartAfterKill(true); r.l.LogEndOffset() != 60 {
+		t.Fatalf("the log ends at %d with the epochs %v", r.l.LogEndOffset(), r.l.Epochs())
+	}
+}
+
+func TestALastOffsetBeyondTheSegmentsReachIsNoGapOfCompaction(t *testing.T) {
+	r := inOneSegment(t)
+	o := r.options(r.l.config)
+	o.CleanedUpTo = 1
+	r.flip(29, 2, 0)
+	r.loop.Kill()
+	r.disk.Kill()
+	if end := r.open(o).LogEndOffset(); end != r.good[29].BaseOffset() {
+		t.Fatalf("the log ends at %d", end)
+	}
+}
+
+func TestAFlippedBitAboveTheRecoveryPointIsNoTornWrite(t *testing.T) {
+	const lengthByte = 9
+	for _, at := range []int{lengthByte, recordByte} {
+		r := newRotting(t, 1, 0)
+		config := smallConfig()
+		config.SegmentBytes = 1 << 20
+		r.l.SetConfig(config)
+		for range 5 {
+			r.append(r.l, batch(0, 0, 1, 443, 1), 0)
+		}
+		if r.good = r.content(r.l); len(r.good[0]) != sectorSize+1 {
+			t.Fatalf("a batch of %d bytes has no last byte alone in a sector", len(r.good[0]))
+		}
+		r.flip(0, at, 1)
+		r.restartAfterKill(false)
+		r.expectWholeAfterRepair()
+	}
+}

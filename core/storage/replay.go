@@ -22,7 +22,8 @@ func (r *replay) isComplete() bool { return r.skippedTo == 0 }
 // incomplete says that the producer states lack corrupt batches. The log then writes no snapshot.
 type incomplete struct {
 	is         bool
-	from       int64 // the transaction index may be wrong for the markers from this offset on
+	from       int64   // the transaction index may be wrong for the markers from this offset on
+	marks      []int64 // see reindexmark.go
 	isWatched  bool
 	isAccepted bool          // see AcceptIncompleteProducers
 	backoff    time.Duration // before the next replay

@@ -43,7 +43,7 @@ type segment struct {
 	postponements int            // see mostPostponements
 
 	isTimeGuessed bool // maxTimestamp may be too late: see guessTime
-	bypassesCache bool // the device has failed a read or a scrub of it; see uncached.go
+	bypassesCache bool // the page cache may differ from the device; see uncached.go
 
 	limit int64 // see buggify.TinySegment; 0: none
 

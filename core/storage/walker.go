@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"errors"
 	"fmt"
 	"math"
 
@@ -134,44 +133,6 @@ func (w *Walker) Feed(n int, err error) []Span {
 	return w.spans
 }
 
-// candidate is the bytes at which a batch should begin.
-type candidate struct {
-	header  record.Header // zero if there is none
-	bytes   []byte        // of the batch; only of the header if the batch's size is impossible
-	problem error         // nil if they are a whole batch with the right CRC
-}
-
-var (
-	errCut     = fmt.Errorf("%w: the batch is incomplete", ErrCorrupt)
-	errFraming = fmt.Errorf("%w: the batch has an invalid length or format version", ErrCorrupt)
-	errCRC     = fmt.Errorf("%w: wrong CRC", ErrCorrupt)
-)
-
-// candidateAt examines a position. It returns false if it has to wait for a read.
-func (w *Walker) candidateAt(pos int64) (c candidate, hasBytes bool) {
-	if c.bytes, hasBytes = w.window.at(pos, record.HeaderSize); !hasBytes {
-		return c, false
-	}
-	var err error
-	switch c.header, err = record.ParseHeader(c.bytes); {
-	case err == record.ErrShort || err == nil && int64(c.header.Size) > w.o.Size-pos:
-		c.problem = errCut
-	case err != nil || w.o.largest > 0 && c.header.Size > w.o.largest:
-		c.header, c.problem = record.Header{}, errFraming
-	default:
-		if c.bytes, hasBytes = w.window.at(pos, c.header.Size); !hasBytes {
-			return c, false
-		}
-		if !record.Batch(c.bytes).CheckCRC() {
-			c.problem = errCRC
-		}
-	}
-	if err := w.window.errorIn(pos, pos+int64(len(c.bytes))); err != nil {
-		c.problem = err
-	}
-	return c, true
-}
-
 // takeBatch accepts or rejects the batch at w.pos. It returns false if it has to wait for a read.
 func (w *Walker) takeBatch() (hasBytes bool) {
 	c, hasBytes := w.candidateAt(w.pos)
@@ -180,7 +141,15 @@ func (w *Walker) takeBatch() (hasBytes bool) {
 		return false
 	}
 	if c.problem != nil {
+		if !w.examineEnd(&c) {
+			return false
+		}
 		w.reject(&c, c.describe(expected), w.check.End() != nil)
+		return true
+	}
+	if w.o.End == NoEnd && c.header.LastOffset()-w.o.Base > math.MaxInt32 {
+		w.reject(&c, fmt.Errorf("%w: a batch at offset %d is too far from its segment's base",
+			ErrCorrupt, c.header.BaseOffset), false)
 		return true
 	}
 	blamesLast, problem := w.o.recovery.checkEpoch(w, &c.header)
@@ -194,45 +163,5 @@ func (w *Walker) takeBatch() (hasBytes bool) {
 	}
 	w.accept(w.place(&c.header, expected))
 	w.pos += int64(c.header.Size)
-	return true
-}
-
-// describe returns the problem of a candidate that should begin at an offset, for an operator.
-func (c *candidate) describe(offset int64) error {
-	if version, is := record.NewerVersion(c.bytes); is {
-		return fmt.Errorf("%w: the batch has format version %d, which only a newer release could "+
-			"read", ErrCorrupt, version)
-	}
-	if c.problem == errCRC {
-		return fmt.Errorf("%w in the batch after offset %d", errCRC, offset-1)
-	}
-	return c.problem
-}
-
-// looksTorn reports whether an interrupted write explains an invalid candidate at a position. Such
-// a write leaves the file too short, or leaves zeros in the sectors that it has not reached.
-func (c *candidate) looksTorn(pos int64) bool {
-	const offsetSize = 8
-	if c.problem != nil && !errors.Is(c.problem, ErrCorrupt) {
-		return false // it is unreadable
-	}
-	for start := 0; start < len(c.bytes); {
-		end := min(start+sectorSize-int((pos+int64(start))%sectorSize), len(c.bytes))
-		// Zeros in the base offset explain only a wrong offset, and later zeros only a wrong CRC.
-		explains := c.problem == nil && start == 0 || c.problem != nil && end > offsetSize
-		if explains && isZero(c.bytes[start:end]) {
-			return true
-		}
-		start = end
-	}
-	return c.problem == errCut
-}
-
-func isZero(b []byte) bool {
-	for _, x := range b {
-		if x != 0 {
-			return false
-		}
-	}
 	return true
 }

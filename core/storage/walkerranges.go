@@ -112,8 +112,8 @@ func (w *Walker) expected() int64 {
 	return w.o.Base
 }
 
-// openRange begins an invalid range, which may take in some batches of the run. It does nothing if
-// no valid batch has followed the open range.
+// openRange begins an invalid range, which may take in some batches of the run. If no valid batch
+// has followed the open range, that one continues instead and keeps its kind.
 func (w *Walker) openRange(bad Span, batches int) {
 	if w.open != nil && len(w.run) == 0 {
 		return

@@ -61,6 +61,8 @@ func (w *Walker) searchBatch() (hasBytes bool) {
 		s.hintedAt = h.NextOffset() // that batch is invalid too, but its header is in place
 	}
 	for ; w.pos < w.o.Size && s.patience > 0; w.pos++ {
+		// A batch's length is not zero. Kafka's preallocated files end with up to 1 GiB of zeros.
+		w.pos += int64(max(leadingZeros(w.window.rest(w.pos))-record.HeaderSize, 0))
 		if isBatch, hasBytes := w.leadsOutOfBlock(w.pos); isBatch || !hasBytes {
 			s.isRunning = !isBatch
 			return hasBytes

@@ -59,6 +59,9 @@ func (w *window) at(pos int64, n int) ([]byte, bool) {
 	return w.buf[pos-w.start : w.wanted-w.start], true
 }
 
+// rest returns the bytes that the window has from a position on.
+func (w *window) rest(pos int64) []byte { return w.buf[min(pos, w.end())-w.start:] }
+
 // mayUse reports whether the bytes in the window may stand for a batch that has an offset. If not,
 // the window drops them, and reads them again past the page cache.
 func (w *window) mayUse(offset int64) bool {
@@ -72,7 +75,7 @@ func (w *window) mayUse(offset int64) bool {
 // nextRead drops the bytes before a position, and plans the read that extends the window.
 func (w *window) nextRead(keep int64) WalkRead {
 	if keep > w.start {
-		w.buf = w.buf[:copy(w.buf, w.buf[min(keep, w.end())-w.start:])]
+		w.buf = w.buf[:copy(w.buf, w.rest(keep))]
 		w.start = keep
 	}
 	pos := w.end()
