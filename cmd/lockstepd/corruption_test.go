@@ -112,7 +112,7 @@ func TestVerifyPrintsOneLineForAPartitionsMissingOffsets(t *testing.T) {
 		{Directory: "a-0", Offsets: 1025, Gaps: gaps, BeforeLastBatch: true},
 	}})
 	want := "missing offsets: a-0: 4, 29 to 1052 (1025 in all). That is normal only if the topic " +
-		"is or was compacted. The log's last batch follows a gap, so its offset 1053 may be " +
+		"is or was compacted, or after --cut. The log's last batch follows a gap, so its offset 1053 may be " +
 		"corrupt\nFiles checked: 0 (0.0 MiB). Corrupt ranges: 0. Partitions with missing offsets: 1.\n"
 	if got != want {
 		t.Error(got)

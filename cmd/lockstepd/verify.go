@@ -25,7 +25,8 @@ the originals. It prints the offsets that would be lost, and loses none without 
 The exit code is 1 if a corrupt range is left or a file cannot be opened, and 2 if an argument is
 wrong.
 
-Usage: lockstepd verify DIR... [--patch-from DIR] [--cut] [--confirm CODE] [--rate N] [--json]
+Usage: lockstepd verify DIR... [--rate N] [--json]
+       lockstepd verify DIR... [--patch-from DIR] [--cut [--confirm CODE]] [--dry-run] [--json]
 
 `
 
@@ -44,7 +45,7 @@ func runVerify(args []string, stdout, stderr io.Writer) int {
 		err = errors.New("verify takes a log directory; see lockstepd verify --help")
 	}
 	rate, badRate := parseVerifyRate(*rateText)
-	if err = cmp.Or(err, badRate, repair.validate()); err != nil {
+	if err = cmp.Or(err, badRate, repair.validate(flags)); err != nil {
 		return usageError(stderr, err)
 	}
 	unlock, err := repair.lock(flags.Args())
@@ -150,7 +151,7 @@ func missingText(m verify.Missing) string {
 		gaps = append(gaps, "and more")
 	}
 	text := fmt.Sprintf("missing offsets: %s: %s (%d in all). That is normal only if the topic is "+
-		"or was compacted", m.Directory, strings.Join(gaps, ", "), m.Offsets)
+		"or was compacted, or after --cut", m.Directory, strings.Join(gaps, ", "), m.Offsets)
 	if m.BeforeLastBatch {
 		text += fmt.Sprintf(". The log's last batch follows a gap, so its offset %d may be corrupt",
 			m.Gaps[len(m.Gaps)-1].LastOffset+1)

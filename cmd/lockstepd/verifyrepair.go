@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/verify"
@@ -35,17 +37,17 @@ func (o *repairOptions) addFlags(flags *pflag.FlagSet) {
 
 func (o *repairOptions) isOn() bool { return o.Cut || o.PatchFrom != "" }
 
-func (o *repairOptions) validate() error {
+func (o *repairOptions) validate(flags *pflag.FlagSet) error {
 	switch {
 	case o.confirm != "" && !o.Cut:
 		return errors.New("verify: --confirm needs --cut")
 	case o.dryRun && !o.isOn():
 		return errors.New("verify: --dry-run needs --patch-from or --cut")
-	case o.PatchFrom == "":
+	case !flags.Changed("patch-from"):
 		return nil
 	}
 	if info, err := os.Stat(o.PatchFrom); err != nil || !info.IsDir() {
-		return fmt.Errorf("verify: --patch-from: %s is not a directory", o.PatchFrom)
+		return fmt.Errorf("verify: --patch-from: %q is not a directory that this user can read", o.PatchFrom)
 	}
 	return nil
 }
@@ -65,6 +67,9 @@ func (o *repairOptions) lock(dirs []string) (unlock func(), err error) {
 			continue
 		}
 		d, err := osdisk.New(root, nil)
+		if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
+			return unlock, fmt.Errorf("verify: cannot write to %s: %w", root, err)
+		}
 		if err != nil {
 			return unlock, fmt.Errorf("verify: --patch-from and --cut need a stopped broker: %w", err)
 		}
@@ -76,7 +81,8 @@ func (o *repairOptions) lock(dirs []string) (unlock func(), err error) {
 // logDirectoryOf returns the log directory that is dir or has it, or "".
 func logDirectoryOf(dir string) string {
 	dir, _ = filepath.Abs(dir)
-	for _, root := range []string{dir, filepath.Dir(dir)} {
+	target, _ := filepath.EvalSymlinks(dir)
+	for _, root := range []string{target, filepath.Dir(dir), filepath.Dir(target)} {
 		if _, err := os.Stat(filepath.Join(root, "meta.properties")); err == nil {
 			return root
 		}
@@ -140,7 +146,7 @@ func planText(p *verify.Repair) string {
 	}
 	parts = append(parts, "LOSE "+verify.Offsets(lost))
 	if lost[len(lost)-1].LastOffset < 0 {
-		parts = append(parts, "new records will reuse these offsets")
+		parts = append(parts, "new records will reuse these offsets, and groups may skip them")
 	}
 	return fmt.Sprintf("plan: %s: %s", p.File, strings.Join(parts, "; "))
 }

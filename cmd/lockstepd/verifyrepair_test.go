@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -40,6 +41,13 @@ func TestVerifyPatchesTheOnlyReplicaFromABackup(t *testing.T) {
 	corruptFirstSegment(t, p, topic+"-0", "second")
 	patch := []string{"verify", p.data(), "--patch-from", backup}
 	expectRun(t, exitFailed, "need a stopped broker", patch...)
+	link := filepath.Join(t.TempDir(), topic+"-0")
+	if err := os.Symlink(filepath.Join(p.data(), topic+"-0"), link); err != nil {
+		t.Fatal(err)
+	}
+	expectRun(t, exitFailed, "need a stopped broker", "verify", link, "--patch-from", backup)
+	expectRun(t, exitFailed, "Corrupt ranges: 1.", "verify", p.data(), p.data()+"/"+topic+"-0")
+	expectRun(t, 2, `"" is not a directory`, "verify", p.data(), "--patch-from=", "--cut")
 	expectRun(t, exitFailed, "patch offset 1; lose nothing", append(patch, "--dry-run")...)
 	p.terminate()
 	expectRun(t, exitOK, "the original is "+filepath.Join(p.data(), topic+"-0", "corrupt"), patch...)
@@ -52,6 +60,7 @@ func TestAFlippedBitAndAKillCostOneRecordOnceTheOperatorConfirmsIt(t *testing.T)
 	p := threeRecords(t)
 	p.kill()
 	corruptFirstSegment(t, p, topic+"-0", "second")
+	expectRun(t, exitFailed, "needs a clean shutdown", "verify", p.data(), "--cut")
 	p.start()
 	p.awaitLog(topic + "-0 has corrupt records at offset 1: ")
 	p.awaitReady()

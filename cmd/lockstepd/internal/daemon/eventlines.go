@@ -212,7 +212,7 @@ var eventLines = [event.NumKinds]eventLine{
 		"%s has records of %d stray partitions, which are not in the cluster's metadata and "+
 			"were set aside earlier: see its directories *-stray", note, length),
 	event.RecordsSetAside: says(loggerLog, levelError,
-		"truncated %s to offset %d, and moved %d records out of the log: %s. Remove that "+
+		"truncated %s to offset %d, and moved %d valid records out of the log: %s. Remove that "+
 			"directory when the records are no longer needed", partition, offset, length, note),
 	event.RecordsCorrupt: says(loggerLog, levelError,
 		"%s has corrupt records at %s: %s. The broker does not serve them, and "+

@@ -3,12 +3,16 @@ package verify
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 
 	"github.com/lockstep/lockstep/core/storage"
 )
+
+const otherwise = "use another backup, or --cut alone"
 
 // stored is a valid batch in a file.
 type stored struct {
@@ -40,13 +44,19 @@ func partitionIn(source string, f file) (string, error) {
 	if filepath.Base(dir) != name {
 		dir = filepath.Join(dir, name)
 	}
-	if _, err := os.Stat(dir); err != nil {
-		return "", fmt.Errorf("%s has no directory %s", source, name)
+	info, err := os.Stat(dir)
+	switch self, _ := os.Stat(f.dir()); {
+	case errors.Is(err, fs.ErrNotExist):
+		return "", fmt.Errorf("%s has no directory %s; %s", source, name, otherwise)
+	case err != nil:
+		return "", err
+	case os.SameFile(info, self):
+		return "", fmt.Errorf("%s is the corrupt directory itself, and no copy of it", source)
 	}
 	own, other := topicID(f.dir()), topicID(dir)
 	if own != "" && other != "" && own != other {
-		return "", fmt.Errorf("%s is of another topic with that name: its id is %s, not %s", dir,
-			other, own)
+		return "", fmt.Errorf("%s is of another topic with that name: its id is %s, not %s; %s", dir,
+			other, own, otherwise)
 	}
 	return dir, nil
 }

@@ -97,6 +97,13 @@ func (f file) wasClosedCleanly() bool {
 	return err == nil
 }
 
+// awaitsRecovery reports whether the next start of the file's broker reads it. Recovery may truncate a
+// torn write there and fetch its records again, and may take the gap of a cut for a wrong offset.
+func (f file) awaitsRecovery() bool {
+	_, err := os.Stat(filepath.Join(filepath.Dir(f.dir()), "meta.properties"))
+	return err == nil && !f.wasClosedCleanly() && f.end > f.durable
+}
+
 // dir is the directory of the file's partition. It is absolute, because "." names no partition.
 func (f file) dir() string {
 	dir, _ := filepath.Abs(filepath.Dir(f.path))

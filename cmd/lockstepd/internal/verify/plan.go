@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -58,7 +59,7 @@ func Plan(r *Report, remedies Remedies) []Repair {
 
 func (p *Repair) add(bad Range, remedies Remedies) error {
 	if filepath.Base(p.segment.dir()) == raft.MetadataDir {
-		return fmt.Errorf("the metadata log cannot be patched or cut; a node fetches it again " +
+		return errors.New("the metadata log cannot be patched or cut; a node fetches it again " +
 			"from the other voters, and lockstepd recover helps if they are lost")
 	}
 	c := Change{Position: bad.Position, Length: bad.Length, Patched: []Gap{}, Lost: []Gap{}}
@@ -70,8 +71,12 @@ func (p *Repair) add(bad Range, remedies Remedies) error {
 	}
 	c.account(bad)
 	if len(c.Lost) > 0 && !remedies.Cut {
-		return fmt.Errorf("%s has no copy of %s that fits; add --cut to lose them",
+		return fmt.Errorf("%s has no valid copy of %s that fits; add --cut to lose them",
 			remedies.PatchFrom, Offsets(c.Lost))
+	}
+	if len(c.Lost) > 0 && p.segment.awaitsRecovery() {
+		return errors.New("a cut in this segment needs a clean shutdown; if the broker has " +
+			"crashed, start it, stop it, and repeat the command")
 	}
 	p.Changes = append(p.Changes, c)
 	return nil

@@ -67,7 +67,7 @@ func TestACutLosesOnlyWhatTheBackupLacks(t *testing.T) {
 	backup := logDir(t, flipped(0, 4), segment(30, 2), 60)
 	dir := logDir(t, flipped(0, 3, 4, 8), segment(30, 2), 60)
 	p := plan(t, dir, Remedies{PatchFrom: backup})
-	if !strings.Contains(p.Problem, "no copy of offsets 12 to 14") {
+	if !strings.Contains(p.Problem, "no valid copy of offsets 12 to 14") {
 		t.Fatalf("without a cut: %+v", p)
 	}
 	p = plan(t, dir, Remedies{PatchFrom: backup, Cut: true})
@@ -104,7 +104,7 @@ func TestRecordsOfAnotherHistoryAreNoPatch(t *testing.T) {
 			write(backup, "orders-0/"+firstSegment, string(content))
 			write(backup, "orders-0/leader-epoch-checkpoint", "0\n1\n3 0\n")
 		},
-		"no copy of offsets 12 to 14 that fits": func(dir, backup string) {
+		"no valid copy of offsets 12 to 14 that fits": func(dir, backup string) {
 			write(dir, "cleaner-offset-checkpoint", "0\n1\norders 0 30\n")
 			write(backup, "orders-0/"+firstSegment, string(segment(0, 3)))
 		},

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/lockstep/lockstep/core/storage"
 )
@@ -55,6 +56,7 @@ func Check(dirs []string, progress func(read, total int64)) (*Report, error) {
 		}
 		files = append(files, found...)
 	}
+	files = withoutRepeats(files)
 	for _, f := range files {
 		c.total += f.size
 	}
@@ -62,6 +64,17 @@ func Check(dirs []string, progress func(read, total int64)) (*Report, error) {
 		c.check(f)
 	}
 	return c.report, nil
+}
+
+// withoutRepeats drops the files that an earlier argument has named too.
+func withoutRepeats(files []file) []file {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(files, func(f file) bool {
+		name := filepath.Join(f.dir(), filepath.Base(f.path))
+		isRepeat := seen[name]
+		seen[name] = true
+		return isRepeat
+	})
 }
 
 type checker struct {
