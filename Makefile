@@ -32,7 +32,7 @@ test: ## the tests of the simulator and the broker; Go and make are enough
 
 # In the order in which .ci/run starts them: the longest first.
 CHECKS = page-test test mutants-test reach interop-test determinism lint clients-test modes \
-	tiered-test bench-test fuzz-short cost-test apidiff alerts-test
+	tiered-test disk-test bench-test fuzz-short cost-test apidiff alerts-test
 
 .PHONY: checks
 checks: ## print the targets that .ci/run and the forge's workflow run
