@@ -73,6 +73,8 @@ type Disk struct {
 	frozen bool
 	faults faults
 	lost   Loss
+
+	hasFailedSync bool // in the living incarnation
 }
 
 var _ disk.Disk = (*Disk)(nil)

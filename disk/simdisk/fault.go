@@ -253,6 +253,7 @@ func (d *Disk) endIncarnation(how string) (loss Loss) {
 func (d *Disk) forgetInFlight() {
 	clear(d.inFlight)
 	d.inFlight, d.held = d.inFlight[:0], d.held[:0]
+	d.hasFailedSync = false
 	d.incarnation++
 }
 

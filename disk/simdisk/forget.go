@@ -15,6 +15,9 @@ func (d *Disk) HasForgotten() (yes bool) {
 	return yes
 }
 
+// HasFailedSync reports whether a Sync of a file has failed for the running process.
+func (d *Disk) HasFailedSync() bool { return d.hasFailedSync }
+
 // span is bytes that reads see and the device will never have.
 type span struct {
 	pos, n int64

@@ -226,6 +226,7 @@ func (o *op) sync(fault error) error {
 	case node.poisoned:
 		return disk.ErrPoisoned
 	case fault != nil:
+		o.disk.hasFailedSync = true
 		if node.poisoned = !o.disk.faults.forgetful; !node.poisoned {
 			node.forget(o.upTo)
 		}

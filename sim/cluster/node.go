@@ -177,11 +177,9 @@ func (n *Node) Emit(e *event.Event) {
 	n.Cluster.observer.Observe(n.ID, e)
 }
 
-// Crash ends the process, or the machine's power. If a sync has failed, the page cache holds pages
-// that the disk will never get. A new process must not start on those, so the machine has to go,
-// too.
+// Crash ends the process, or the machine's power. Only the latter empties the page cache.
 func (n *Node) Crash(power bool) {
-	if !power && !n.HasForgotten() {
+	if !power {
 		n.end(false)
 		for _, d := range n.Disks() {
 			d.Kill()

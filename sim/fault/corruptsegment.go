@@ -37,6 +37,8 @@ type corruption struct {
 	began           scheduler.Instant
 	dueAt           scheduler.Instant // of the repair; 0 while there are faults
 	ended           scheduler.Instant // 0 while it lasts
+	failedIn        int               // the incarnation that was restarted because it failed a write, or 0
+	foundIn         int               // the incarnation that reported it last, or 0
 }
 
 // storedBatch is a batch in a file.
@@ -81,7 +83,7 @@ func (c *Chaos) corruptSegment(s *Strike, n *cluster.Node) {
 	}
 	s.did = happened
 	others := slices.DeleteFunc(slices.Clone(p.ISR), func(id int32) bool { return id == n.ID })
-	if s.Fault.Size >= schedule.CorruptTwoReplicas && len(others) > 0 {
+	if s.Fault.Size%schedule.CorruptUnderCache >= schedule.CorruptTwoReplicas && len(others) > 0 {
 		c.corrupt(random, s, c.cluster.ByID(others[random.IntN(len(others))]), p, false)
 	}
 }
@@ -153,6 +155,7 @@ func (c *Chaos) corrupt(
 	} else {
 		x.Rot = b.disk.RotBit(b.name, b.pos+at, uint(r.IntN(8)))
 	}
+	c.putInFolio(s, x)
 	c.addCorruption(x)
 	return true
 }
@@ -230,11 +233,12 @@ func (c *Chaos) watchCorruption(x *corruption) {
 	if c.Healing && x.dueAt == 0 {
 		x.dueAt = now.Add(repairWithin)
 	}
+	c.restartAfterFailedWrite(x)
 	check := c.checks.Compare(judge.I47)
 	switch {
 	case !x.Lasts() || !c.hasGoodCopy(x):
 		c.cure(x)
-	case c.Healing && now > x.dueAt && c.scrubs():
+	case c.Healing && now > x.dueAt && c.mustRepair(x):
 		check.Fail("P8", "the disk was corrupted at "+judge.Seconds(x.began),
 			"%s passed without a fault, and %s, though another replica has a good copy",
 			repairWithin, x)
@@ -244,6 +248,11 @@ func (c *Chaos) watchCorruption(x *corruption) {
 }
 
 func (c *Chaos) scrubs() bool { return c.plan.Options.Property(config.KeyScrubRate) != "" }
+
+// mustRepair reports whether a broker knows of a corruption, or will find it.
+func (c *Chaos) mustRepair(x *corruption) bool {
+	return c.scrubs() || x.node.Up() && x.foundIn == x.node.Incarnation
+}
 
 func (x *corruption) String() string {
 	return fmt.Sprintf("broker %d has not repaired %s@%d", x.node.ID, x.partition, x.from)
@@ -261,10 +270,10 @@ func (c *Chaos) cure(x *corruption) {
 
 // unrepaired names a corruption that the brokers have yet to repair, or is empty.
 func (c *Chaos) unrepaired() string {
-	if len(c.corruptions) == 0 || !c.scrubs() {
-		return ""
+	if at := slices.IndexFunc(c.corruptions, c.mustRepair); at >= 0 {
+		return c.corruptions[at].String()
 	}
-	return c.corruptions[0].String()
+	return ""
 }
 
 // HadCorruption reports whether a node has had a corrupt segment at any time from since on.
@@ -278,6 +287,11 @@ func (c *Chaos) HadCorruption(node int32, since scheduler.Instant) bool {
 func (c *Chaos) OnCorruptionReported(node int32, e *event.Event) {
 	check := c.checks.Compare(judge.I47)
 	isThere := func(x *corruption) bool { return x.node.ID == node && x.partition == e.Partition }
+	for _, x := range c.corruptions {
+		if isThere(x) && x.from <= e.Offset && e.Offset < x.next {
+			x.foundIn = x.node.Incarnation
+		}
+	}
 	spoils := func(s *Strike) bool {
 		return s.Fault.Kind != schedule.CorruptSegment &&
 			s.Fault.Kind.Has(schedule.TakesDisk|schedule.TakesMetadata)

@@ -37,28 +37,37 @@ func (c *Chaos) breakDisk(s *Strike, n *cluster.Node) {
 	if !n.Up() || !c.claim(s, "process "+n.Name) || !c.claim(s, "disk "+n.Name) {
 		return
 	}
-	if s.Fault.Size == schedule.ForgottenSync {
-		c.forgetSync(s, n)
+	size, d := s.Fault.Size, c.diskOf(s, n)
+	if size == schedule.ForgottenSync && !c.allows(s, n) {
 		return
 	}
-	d := c.diskOf(s, n)
-	switch size := s.Fault.Size; {
+	switch {
 	case size == schedule.FailedSyncs:
 		d.FailSyncs(disk.ErrIO)
+		c.forgetFailedSyncs(s, n, d)
 	case size == schedule.FailedWrite:
 		d.FailNext(simdisk.OpWrite, disk.ErrIO)
-	case size == schedule.FailedSync:
+	case size == schedule.FailedSync, size == schedule.ForgottenSync:
 		d.FailNext(simdisk.OpSync, disk.ErrIO)
+		c.forgetFailedSyncs(s, n, d)
 	case size >= schedule.FailedAside:
 		part := schedule.AsideFiles[(size-schedule.FailedAside)%int64(len(schedule.AsideFiles))]
-		d.FailNextOf(func(name string) bool { return strings.Contains(name, part) }, simdisk.OpWrite, disk.ErrIO)
+		op := simdisk.OpWrite
+		if size >= schedule.FailedAsideSync {
+			op = simdisk.OpSync
+			c.forgetFailedSyncs(s, n, d)
+		}
+		d.FailNextOf(func(name string) bool { return strings.Contains(name, part) }, op, disk.ErrIO)
 	default:
 		d.FailWrites(disk.ErrIO)
 	}
-	s.did = n.IsOffline
+	s.did = func() bool { return n.IsOffline() || d.HasFailedSync() }
 	s.undo = func() {
-		n.Repair()
-		if n.IsOffline() {
+		if n.Forgetful {
+			c.checkOffline(n, d)
+			c.evictLater(c.cacheRand(s, n), n)
+		}
+		if n.Repair(); s.did() {
 			n.Restart()
 		}
 	}
@@ -78,32 +87,20 @@ func (c *Chaos) fill(s *Strike, n *cluster.Node) {
 	s.undo = func() { d.SetCapacity(0) }
 }
 
-// forgetSync fails a sync as systems do (fsyncgate): what it was to make durable never will be,
-// though reads see it and the next sync succeeds. So a failed sync is final (P8): a broker that
-// goes on, or tries again, takes for safe what is gone. In the end the machine starts anew and has
-// what its device has, which the budget counts as a loss of power from the beginning.
-func (c *Chaos) forgetSync(s *Strike, n *cluster.Node) {
-	if !c.allows(s, n) {
-		return
-	}
-	d := c.diskOf(s, n)
-	d.ForgetFailedSyncs(true)
-	d.FailNext(simdisk.OpSync, disk.ErrIO)
-	n.Forgetful, n.Lost = true, max(n.Lost, cluster.LostPower)
-	s.did = func() bool { return n.IsOffline() || n.HasForgotten() }
-	s.undo = func() {
-		c.checkOffline(n)
-		n.Repair()
-		if n.IsOffline() || n.HasForgotten() {
-			n.Restart()
-		}
+// forgetFailedSyncs has an fsync fail as on ext4 and XFS: its bytes never reach the device, although
+// reads see them and the next fsync succeeds. They vanish when the page cache evicts them. The
+// budget counts that as a power loss. If it allows none, the pages stay dirty.
+func (c *Chaos) forgetFailedSyncs(s *Strike, n *cluster.Node, d *simdisk.Disk) {
+	if c.budget.allows(n, s.Fault.Kind) {
+		d.ForgetFailedSyncs(true)
+		n.Forgetful, n.Lost = true, max(n.Lost, cluster.LostPower)
 	}
 }
 
 // checkOffline judges that a broker has stopped using a disk that failed a sync. One that stands still has not heard of it.
-func (c *Chaos) checkOffline(n *cluster.Node) {
+func (c *Chaos) checkOffline(n *cluster.Node, d *simdisk.Disk) {
 	compared := c.checks.Compare(judge.I13)
-	if n.HasForgotten() && n.Up() && !n.Loop.Paused() && !n.Stopping && !n.IsOffline() {
+	if d.HasFailedSync() && n.Up() && !n.Loop.Paused() && !n.Stopping && !n.IsOffline() {
 		compared.Fail("P8", fmt.Sprintf("an fsync of broker %d failed", n.ID),
 			"broker %d keeps using a disk after a failed fsync", n.ID)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 func TestALeaderWithCorruptRecordsHandsOverAndRepairsThem(t *testing.T) {
-	for size := range 2 * schedule.CorruptTwoReplicas {
+	for size := range 2 * schedule.CorruptUnderCache {
 		s := calm(schedule.Fault{
 			Label: "rot", Kind: schedule.CorruptSegment, At: 2 * time.Second, For: time.Second,
 			Target: "leader:t0/0", Size: size,

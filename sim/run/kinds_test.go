@@ -125,7 +125,7 @@ func TestFaultOfNoSizeHasNoEffect(t *testing.T) {
 
 // Each size of a failing disk is noticed: the broker gives its directory up, and is started again when it is repaired.
 func TestEachFailureOfADiskIsNoticed(t *testing.T) {
-	for _, size := range []int64{schedule.FailedWrites, schedule.FailedSyncs, schedule.FailedWrite, schedule.FailedSync, schedule.ForgottenSync, schedule.FailedAside, schedule.FailedAside + 1, schedule.FailedAside + schedule.ProducersFile} {
+	for _, size := range []int64{schedule.FailedWrites, schedule.FailedSyncs, schedule.FailedWrite, schedule.FailedSync, schedule.ForgottenSync, schedule.FailedAside, schedule.FailedAside + 1, schedule.FailedAside + schedule.ProducersFile, schedule.FailedAsideSync} {
 		s := witness(schedule.FailingDisk)
 		s.Faults[0].Size = size
 		s.Options.Topics[0].FlushMessages, s.Options.Topics[0].SegmentBytes = 1, 4096 // indexes, too, are written all the time
@@ -135,22 +135,22 @@ func TestEachFailureOfADiskIsNoticed(t *testing.T) {
 	}
 }
 
-// fsyncgate: what the failed sync was to make durable is gone, the broker gives its disk up, and all is well when its machine is back.
+// fsyncgate: what the failed sync was to make durable is gone, the broker gives its disk up, and a new process recovers without a reboot.
 func TestFailedSyncIsFinal(t *testing.T) {
 	s := witness(schedule.FailingDisk)
 	s.Faults[0].Size = schedule.ForgottenSync
 	s.Options.Topics[0].FlushMessages = 1
-	var offline, power int
+	var offline, kills int
 	r := Run(s, RunOptions{Trace: trace.TracerFunc(func(e *trace.Entry) {
 		switch e.Kind {
 		case "log-dir-failed":
 			offline++
-		case "lost-power":
-			power++
+		case "killed":
+			kills++
 		}
 	})})
-	if r.Verdict() != Passed || r.Stats.Effective[schedule.FailingDisk] != 1 || offline != 1 || power != 1 {
-		t.Errorf("%s: %s, %d effects, %d offline, %d losses of power", r.Verdict(), r.Reason(), r.Stats.Effective[schedule.FailingDisk], offline, power)
+	if r.Verdict() != Passed || r.Stats.Effective[schedule.FailingDisk] != 1 || offline != 1 || kills != 1 {
+		t.Errorf("%s: %s, %d effects, %d offline, %d kills", r.Verdict(), r.Reason(), r.Stats.Effective[schedule.FailingDisk], offline, kills)
 	}
 }
 

@@ -333,7 +333,8 @@ func (r *run) Crashed(node int32, power bool) {
 		kind = "lost-power"
 	}
 	r.Note(node, kind, "")
-	r.judge.crashed(node, power)
+	// The bytes of a failed fsync are lost to the next process as in a power loss.
+	r.judge.crashed(node, power || r.cluster.ByID(node).HasForgotten())
 }
 
 // Violate books a broken promise and ends the run.

@@ -5,12 +5,14 @@ import (
 	"time"
 )
 
-// The sizes of a CorruptSegment. CorruptTwoReplicas is added to one of the others.
+// The sizes of a CorruptSegment. CorruptTwoReplicas and CorruptUnderCache are added to one of the
+// first three.
 const (
 	CorruptAnyBit int64 = iota
 	CorruptOffsetOrEpoch
 	CorruptSector
 	CorruptTwoReplicas
+	CorruptUnderCache = 2 * CorruptTwoReplicas
 )
 
 // corruptSegment draws corruption in the old records of a running broker. The brokers scrub, and
@@ -22,6 +24,7 @@ func corruptSegment() *Beside {
 			f.Target = of(pick(r, RoleLeader, RoleLeader, RoleFollower), drawPartition(r, o))
 			f.At += 500 * time.Millisecond
 			f.Size = r.Int64N(CorruptTwoReplicas) + pick(r, 0, 0, CorruptTwoReplicas)
+			f.Size += pick(r, 0, 0, CorruptUnderCache)
 			if f.Size%CorruptTwoReplicas != CorruptSector { // a sector fails the connection
 				o.verifyFetches()
 			}
@@ -39,7 +42,7 @@ func corruptSegment() *Beside {
 // newReplicaMeetsCorruption has a new replica copy the log, or a restarted broker read it, soon
 // after the corruption.
 func newReplicaMeetsCorruption(r *rand.Rand, _ *Options, f *Fault) []Fault {
-	next := Fault{Kind: pick(r, Reassign, Reassign, Kill, CleanRestart), Target: f.Target}
+	next := Fault{Kind: pick(r, Reassign, Reassign, Kill, PowerLoss, CleanRestart), Target: f.Target}
 	next.At, next.For = f.At+drawUpTo(r, 100*time.Millisecond), 500*time.Millisecond
 	if next.Kind == Reassign {
 		next.Size = r.Int64N(WaysToReassign)
@@ -79,14 +82,14 @@ func (s *Schedule) drawCorruption(r *rand.Rand, scenario int) {
 		c.Session, c.Heartbeat, o.Producers[0].Idempotent = 3*second, second/2, true
 		s.addFault(Fault{Kind: IsolateNodes, Target: leader}, at+2*moment, 8*second)
 	case 5: // log recovery, often of a last batch
-		f.Size, t.Compact = CorruptOffsetOrEpoch, false
+		f.Size, t.Compact = pick(r, CorruptOffsetOrEpoch, f.Size), false
 		s.addFault(Fault{Kind: Kill, Target: leader}, at+10*time.Microsecond, second)
 	default: // the scrubber, which is the only reader of a follower's log
 		o.useScrubber(pick(r, 2000, 5000))
 		f.Target = pick(r, leader, of(RoleFollower, drawPartition(r, o)))
-		f.Size = pick(r, f.Size, CorruptOffsetOrEpoch)
+		f.Size = pick(r, f.Size, CorruptOffsetOrEpoch) + pick(r, 0, CorruptUnderCache)
 	}
-	if f.Size != CorruptSector {
+	if f.Size%CorruptTwoReplicas != CorruptSector {
 		o.verifyFetches()
 	}
 	s.addFault(f, at, moment)

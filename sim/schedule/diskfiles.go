@@ -7,12 +7,15 @@ const (
 	FailedWrite
 	FailedSync
 	ForgottenSync // as of fsyncgate
-	FailedAside   // and more: one write of a file of asideFiles, by its place
+	FailedAside   // and the next six: one write of a file of asideFiles, by its place
 )
 
 // AsideFiles are the kinds of files beside the records, by a part of their names. Some are written a thousand times as often as others, so
 // that what fails next of all of them is hardly ever one of those.
 var AsideFiles = []string{".index", ".timeindex", txnIndexFile: ".txnindex", ProducersFile: ".snapshot", "-checkpoint", ".checkpoint", "quorum-state"}
+
+// FailedAsideSync and more are the sizes that fail one fsync of a file of AsideFiles.
+const FailedAsideSync = FailedAside + 7
 
 const txnIndexFile, ProducersFile = 2, 3
 

@@ -101,7 +101,8 @@ var rows = [NumKinds]Row{
 		Does: "a committed batch in any segment of a running broker is corrupt until the broker " +
 			"repairs it; clients get it unless `log.fetch.verify.enable` is true",
 		Size: "0: any bit flips, 1: a bit of its offset or epoch, 2: a sector is unreadable; " +
-			"plus 3: also another batch on a second replica",
+			"plus 3: also another batch on a second replica; plus 6: the page cache hides it " +
+			"for some seconds",
 	},
 	MisdirectedWrite: {
 		Name: "misdirected-write", On: Brokers, weight: 1, traits: LeavesOthers | SpoilsDisk | TakesDisk,
@@ -145,8 +146,10 @@ var rows = [NumKinds]Row{
 	},
 	FailingDisk: {
 		Name: "failing-disk", weight: 4, traits: SpoilsDisk, draw: drawFailure,
-		Does: "operations fail; the node is restarted with the disk repaired",
-		Size: "0: writes, 1: fsyncs, 2: one write, 3: one fsync, 4: one fsync, whose bytes are lost though the next succeeds, 5 and more: one write to a kind of file other than segments",
+		Does: "operations fail; the process is restarted with the disk repaired. After a failed " +
+			"fsync the page cache keeps bytes that the device lacks, if the topics tolerate that loss",
+		Size: "0: writes, 1: fsyncs, 2: one write, 3: one fsync, 4: one fsync, and only with " +
+			"that loss, 5 to 11: one write to a kind of file other than segments, 12 to 18: one fsync of it",
 	},
 	FullDisk: {
 		Name: "full-disk", weight: 1, traits: FillsDisk,
@@ -403,7 +406,10 @@ var clockError = oneOf(-3_000_000, -60_000, -1000, 60_000, 3_000_000, week, week
 // often.
 func drawFailure(r *rand.Rand, files []int64) int64 {
 	size, aside := r.Int64N(2*FailedAside), pick(r, files...)
-	if size >= FailedAside {
+	switch {
+	case size >= 2*FailedAside-2:
+		return FailedAsideSync + aside
+	case size >= FailedAside:
 		return FailedAside + aside
 	}
 	return size

@@ -91,6 +91,8 @@ func (w *smallWorld) storage() {
 		w.writesFailUnderLoad()
 	case 4:
 		w.powerFailsAfterRolls()
+	case 5:
+		w.fsyncsFail()
 	}
 	switch w.IntN(6) {
 	case 0, 1:
@@ -98,6 +100,16 @@ func (w *smallWorld) storage() {
 	case 2, 3:
 		w.extras = []Kind{pick(w.Rand, CorruptSegment, LostPartitionLog, FewFiles)}
 	}
+}
+
+// fsyncsFail has the fsync of an append or of a roll fail. The process restarts on its page cache,
+// and takes more records.
+func (w *smallWorld) fsyncsFail() {
+	w.topic().FlushMessages, w.isStaged = pick[int64](w.Rand, 0, 1, 1), true
+	w.stage(Fault{
+		Kind: FailingDisk, Size: FailedSyncs, Target: of(pick(w.Rand, RoleLeader, RoleFollower), w.focus),
+		At: w.drawStart(), For: 1200 * time.Millisecond, Every: 2500 * time.Millisecond,
+	})
 }
 
 // rollOften has a segment fill up about once a second.
@@ -135,11 +147,12 @@ func (w *smallWorld) corruption() {
 		w.stage(f)
 		return
 	case 1: // log recovery
-		f.Size, restart.Kind = CorruptOffsetOrEpoch, Kill
+		f.Size, restart.Kind = pick(w.Rand, CorruptOffsetOrEpoch, CorruptSector), Kill
 	case 2: // the rebuild of producer states, from a snapshot that is too old
 		f.Size, restart.Kind = CorruptAnyBit, CleanRestart
 	default: // the scrubber, which is the only reader of a follower's log
-		f.Size, f.Target = pick(w.Rand, CorruptAnyBit, CorruptOffsetOrEpoch), of(RoleFollower, w.focus)
+		f.Size = w.Int64N(CorruptTwoReplicas) + pick(w.Rand, 0, CorruptUnderCache)
+		f.Target, p.Size = of(RoleFollower, w.focus), 400
 		f.Every = 1500 * time.Millisecond
 		w.o.useScrubber(2000)
 		w.o.verifyFetches()

@@ -71,10 +71,14 @@ func (c *Cluster) requireDurable(r *Replica) {
 	r.Required, r.RequiredWhy = end, "synced"
 }
 
-// isMoving reports whether a log is about to have the name of one in another log directory.
+// isMoving reports whether a log is about to have the name of one in another log directory. A
+// failed directory may have interrupted that, so an offline log counts if its node has several.
 func (c *Cluster) isMoving(r *Replica) bool {
-	log := c.Open(r)
-	return log != nil && log.IsMoving()
+	if log := c.Open(r); log != nil {
+		return log.IsMoving()
+	}
+	dirs, ok := c.Inspector.(logDirs)
+	return ok && len(dirs.DurableInLogDirs(r.Node.ID, "meta.properties")) > 1
 }
 
 // Recovery is a log that a node has opened, compared with the model of before its crash.

@@ -374,15 +374,16 @@ func (s *Progress) hasHadDisk(n *cluster.Node, long scheduler.Instant) bool {
 
 // onLogDirFailed requires a fault of the disk when a broker takes a log directory offline. A node
 // may find what a fault has left behind while it starts, and one that stops does not wait for space.
+// A corrupt segment is no reason, unless a bad sector has failed a write of the running broker.
 func (s *Progress) onLogDirFailed(node int32, e *event.Event, now scheduler.Instant) {
 	n := s.Cluster.ByID(node)
 	spoiled := slices.ContainsFunc(s.Chaos.Active, func(k *fault.Strike) bool {
 		kind := k.Fault.Kind
 		isRecent := !k.Ended || now.Sub(k.EndedAt) <= fault.AckWithin ||
 			s.ready[node] < k.EndedAt && !n.Ready
-		return isRecent && k.Strikes(n.Name) &&
+		return isRecent && k.Strikes(n.Name) && kind != schedule.CorruptSegment &&
 			(kind.Has(schedule.SpoilsDisk) || kind.Has(schedule.FillsDisk) && n.Stopping)
-	})
+	}) || n.Ready && s.Chaos.HasFailedWrite(n)
 	if check := s.Ledger.Compare(judge.LV); !check.Waives(judge.DiskFaulty, spoiled) {
 		cause := fmt.Sprintf("broker %d took it offline at %s", node, judge.Seconds(now))
 		check.Fail("P9", cause, "broker %d took its log directory offline (%s), though its disk had "+

@@ -1,6 +1,7 @@
 package localstorage
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/lockstep/lockstep/sim/internal/judge"
@@ -41,6 +42,7 @@ func (c *Checker) checkFlushed(r *logmodel.Replica, end int64) {
 
 // checkRecovery compares an opened log with the model.
 func (c *Checker) checkRecovery(r *logmodel.Replica, x *logmodel.Recovery) {
+	c.checkOnDevice(r)
 	check, n := c.ledger.Compare(judge.I13), len(x.Found)
 	if n > 0 && x.Found[n-1].Next != x.End && x.Bad != "" {
 		check.Fail(r.Safety("P8"), r.Node.LastEnd(), "broker %d opened %s with its end at %d, "+
@@ -66,6 +68,23 @@ func (c *Checker) checkRecovery(r *logmodel.Replica, x *logmodel.Recovery) {
 		check.Fail(r.Safety("P8"), r.Node.LastEnd(), "broker %d opened %s with its end at %d, "+
 			"though everything below %d was %s before it %s",
 			r.Node.ID, r.Partition.ID, x.End, r.Required, r.RequiredWhy, howItDied(r))
+	}
+}
+
+// checkOnDevice requires the device to have the bytes of a log that was just opened. After a failed
+// fsync the page cache has bytes that no later fsync writes, and all later records depend on them.
+func (c *Checker) checkOnDevice(r *logmodel.Replica) {
+	node, p := r.Node.ID, r.Partition
+	for _, name := range c.Inspector.Files(node, p.TopicID, p.Dir) {
+		if _, isSegment := logmodel.SegmentBase(name, p.Dir); !isSegment {
+			continue
+		}
+		cached, stored := c.Inspector.File(node, p.TopicID, name), c.Inspector.Durable(node, p.TopicID, name)
+		n := min(len(cached), len(stored))
+		if check := c.ledger.Compare(judge.I13); !bytes.Equal(cached[:n], stored[:n]) {
+			check.Fail("P8", c.Did(node, "restarted after a failed fsync"),
+				"broker %d recovered records of %s that only its page cache has", node, name)
+		}
 	}
 }
 
