@@ -11,6 +11,14 @@
 //
 // Files have Kafka's names and formats, to the byte.
 //
+// # Background work and disk failures
+//
+// Work that takes several turns is a job (job.go). It names what it needs of the log, and checks
+// that after each wait. Compaction and repair are rewrites, which run one at a time.
+//
+// Each error of a disk call is a DiskError. A caller handles the few that have a meaning for it.
+// The others stop the log and reach LogDir.Report, which takes the directory offline (failure.go).
+//
 // # Corruption
 //
 // One Walker divides a segment into valid batches, corrupt ranges and torn writes. Log recovery
