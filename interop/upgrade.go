@@ -16,7 +16,7 @@ import (
 )
 
 // releases are the commits of the releases that a cluster is upgraded from, and goes back to.
-var releases = []string{"50a58d4", "61ac4f1", "f5e87f1"}
+var releases = []string{"50a58d4", "61ac4f1", "f5e87f1", "aff0c4a7"}
 
 // upgrades are lockstepd with itself.
 func upgrades() *suite {
