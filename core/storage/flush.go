@@ -95,6 +95,9 @@ func (l *Log) syncSegment(g *segment, done func(error)) {
 	}
 	writes := g.writes
 	g.file.Sync(func(err error) {
+		if err == nil && l.failure != nil { // an overlapping fsync may have lost the pages
+			err = ErrOffline
+		}
 		if err == nil {
 			g.syncedWrites = max(g.syncedWrites, writes)
 		}
