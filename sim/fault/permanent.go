@@ -34,7 +34,9 @@ func (c *Chaos) survivesWithout(lost *cluster.Node) bool {
 	survives := img != nil && 2*countIDs(voters, stays) > len(voters)
 	// A student's rule may be the reason why there is no leader, and must not get the node back.
 	hasRule := c.plan.Options.Rule.On()
-	if !survives || c.cluster.Controller() == nil && !hasRule {
+	// Without a working controller, the next one may commit records that change the ISRs.
+	controller := c.cluster.Controller()
+	if !survives || (controller == nil || !isReady(controller.ID)) && !hasRule {
 		return false
 	}
 	img.Partitions(func(p *metadata.Partition) bool {
