@@ -26,7 +26,7 @@ func (c *content) read(p []byte, pos int64, isDirect bool) int {
 		c.showForgotten(p, pos)
 	}
 	for _, r := range c.rots {
-		for i, bits := range r.mask {
+		for i, bits := range []byte(r.mask) {
 			if at := r.pos + int64(i) - pos; (isDirect || !r.isCached) && 0 <= at && at < int64(len(p)) {
 				p[at] ^= bits
 			}
@@ -40,7 +40,7 @@ func (c *content) isReadable(pos, n int64, isDirect bool) bool {
 	end := min(pos+n, c.size())
 	for _, r := range c.rots {
 		switch {
-		case r.mask != nil || r.start() >= c.size():
+		case r.mask != "" || r.start() >= c.size():
 		case isDirect && r.touches(pos, end, sector),
 			!isDirect && !r.isCached && r.touches(pos, end, max(r.folio, sector)):
 			return false
@@ -53,7 +53,7 @@ func (c *content) isReadable(pos, n int64, isDirect bool) bool {
 // system cannot change a part of a sector that it can neither read nor find in its cache.
 func (c *content) blockChange(from, to int64) int64 {
 	for _, r := range c.rots {
-		isBad := r.mask == nil && r.folio > 0 && !r.isCached && r.start() < c.size()
+		isBad := r.mask == "" && r.folio > 0 && !r.isCached && r.start() < c.size()
 		if isBad && r.touches(from, to, sector) && (from > r.start() || to < r.start()+sector) {
 			r.failedWrite, to = true, max(from, r.start())
 		}

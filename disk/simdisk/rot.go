@@ -16,7 +16,7 @@ type Rot struct {
 	name string
 	file *inode
 	pos  int64
-	mask []byte // the flipped bits from pos on; nil for a bad sector
+	mask string // the flipped bits from pos on; empty for a bad sector
 
 	folio       int64 // see InFolio; 0 without a call of it
 	isCached    bool
@@ -25,7 +25,7 @@ type Rot struct {
 
 // RotBit makes reads return a bit of a file inverted. It returns nil if there is no such bit.
 func (d *Disk) RotBit(name string, pos int64, bit uint) *Rot {
-	return d.rot(name, pos, []byte{1 << (bit % 8)})
+	return d.rot(name, pos, string([]byte{1 << (bit % 8)}))
 }
 
 // AsRot turns the changes that CorruptBit and Misdirect have made to a file into a Rot. was is the
@@ -38,17 +38,17 @@ func (d *Disk) AsRot(name string, was []byte) *Rot {
 	if mask = bytes.TrimLeft(mask, "\x00"); len(mask) == 0 {
 		return nil
 	}
-	return d.rot(name, int64(len(data)-len(mask)), bytes.TrimRight(mask, "\x00"))
+	return d.rot(name, int64(len(data)-len(mask)), string(bytes.TrimRight(mask, "\x00")))
 }
 
 // RotSector makes reads of the sector that holds a position of a file fail with disk.ErrIO. It
 // returns nil if there is no such position.
-func (d *Disk) RotSector(name string, pos int64) *Rot { return d.rot(name, pos, nil) }
+func (d *Disk) RotSector(name string, pos int64) *Rot { return d.rot(name, pos, "") }
 
 // MakeUnreadable is RotSector, and reports whether there is such a position.
 func (d *Disk) MakeUnreadable(name string, pos int64) bool { return d.RotSector(name, pos) != nil }
 
-func (d *Disk) rot(name string, pos int64, mask []byte) *Rot {
+func (d *Disk) rot(name string, pos int64, mask string) *Rot {
 	n := d.file(name)
 	if n == nil || pos < 0 || pos >= n.size() {
 		return nil
@@ -75,14 +75,14 @@ func (r *Rot) Lasts() bool { return r.disk.file(r.name) == r.file && slices.Cont
 
 // Place returns the file, and the bytes of it that are changed or unreadable.
 func (r *Rot) Place() (name string, pos, end int64) {
-	if r.mask == nil {
+	if r.mask == "" {
 		return r.name, r.start(), r.start() + sector
 	}
 	return r.name, r.pos, r.pos + int64(len(r.mask))
 }
 
 // IsUnreadable reports whether it is a bad sector.
-func (r *Rot) IsUnreadable() bool { return r.mask == nil }
+func (r *Rot) IsUnreadable() bool { return r.mask == "" }
 
 // HasFailedWrite reports whether the bad sector has failed a write or a truncation.
 func (r *Rot) HasFailedWrite() bool { return r.failedWrite }
@@ -103,7 +103,7 @@ func (r *Rot) touches(from, to, unit int64) bool {
 // cure forgets the corruption that a change of [from, to) replaces. A device writes whole sectors.
 func (c *content) cure(from, to int64) {
 	c.rots = slices.DeleteFunc(c.rots, func(r *Rot) bool {
-		if r.mask == nil || r.isCached {
+		if r.mask == "" || r.isCached {
 			return r.touches(from, to, sector)
 		}
 		return r.touches(from, to, 1)
