@@ -9,6 +9,10 @@ import (
 	"github.com/lockstep/lockstep/disk"
 )
 
+// inlineTailBytes is the size up to which a log's end is checked on the loop. A start reads the end
+// of every log, and the hand-over to another goroutine would cost more than such a check.
+const inlineTailBytes = 16 << 10
+
 // segmentRecovery takes in the spans of a segment that a crash may have torn.
 //
 // A corrupt range stays in the log until a repair replaces it. Recovery cuts the log only at a torn
@@ -44,6 +48,7 @@ func (p *opener) loadLast(g *segment, next func(error)) {
 			g.size, g.since = g.index.lastPosition(), 0
 			o := p.walkOptions(g, size)
 			o.pos, o.CompactedBelow = g.size, math.MaxInt64
+			o.isInline = size-o.pos <= inlineTailBytes
 			p.walk(g, o, visit, next)
 		},
 		func(next func(error)) {

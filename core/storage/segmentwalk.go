@@ -86,19 +86,28 @@ func (w *segmentWalk) onUnreadable(readErr error) {
 	})
 }
 
+// feed passes the result of a read to the walker.
 func (w *segmentWalk) feed(n int, readErr error) {
+	if readErr == nil && w.walker.o.isInline {
+		w.take(w.walker.Feed(n, nil))
+		return
+	}
 	var spans []Span
 	w.job.log.env.Loop.Offload(func() { spans = w.walker.Feed(n, readErr) }, func() {
 		if w.job.isStale() {
 			w.done(errAbandoned)
 			return
 		}
-		for i := range spans {
-			if !w.visit(&spans[i]) {
-				w.done(nil)
-				return
-			}
-		}
-		w.read()
+		w.take(spans)
 	})
+}
+
+func (w *segmentWalk) take(spans []Span) {
+	for i := range spans {
+		if !w.visit(&spans[i]) {
+			w.done(nil)
+			return
+		}
+	}
+	w.read()
 }

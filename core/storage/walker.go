@@ -59,6 +59,7 @@ type WalkOptions struct {
 	largest     int      // the size of the largest batch to believe in; 0: any
 	misplaced   []uint32 // see segment.misplaced
 	recovery    *recoveryRules
+	isInline    bool // the bytes are so few that the loop checks them itself
 }
 
 // Walker divides a segment file into valid batches and invalid ranges. Log recovery, the running
