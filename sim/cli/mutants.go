@@ -19,6 +19,8 @@ type mutantOptions struct {
 	hunt     mutant.Hunt
 	ids      []string
 	tier     string
+	sample   int
+	seed     uint64 // of the sample
 	jobs     int
 	check    bool
 	replay   bool
@@ -33,6 +35,9 @@ func (p *program) mutants(args []string) int {
 	var o mutantOptions
 	f := p.flags("mutants", "mutants [ID | FILE.patch | DIRECTORY]…")
 	f.StringVar(&o.tier, "tier", "", "test all mutants of this tier: A, B, C or equivalent")
+	f.IntVar(&o.sample, "sample", 0, "test this many mechanical mutants of the core in place of "+
+		"the suite: negated conditions, dropped statements and boundaries that are off by one")
+	f.Uint64Var(&o.seed, "sample-seed", 1, "seed that chooses the mutants of --sample")
 	f.DurationVar(&o.hunt.Budget, "budget", time.Minute, "CPU time to spend on each mutant")
 	f.Uint64Var(&o.hunt.Seeds, "seeds", 100_000, "maximum number of seeds to run for each mutant")
 	f.Uint64Var(&o.hunt.From, "seed-from", 1, "first seed")
@@ -64,7 +69,7 @@ func (p *program) mutants(args []string) int {
 }
 
 func (p *program) runMutants(w *mutant.Workshop, o *mutantOptions) int {
-	bank, err := w.Choose(o.ids, o.tier)
+	bank, err := p.chooseMutants(w, o)
 	if err != nil {
 		return p.failed(err)
 	}
@@ -91,6 +96,21 @@ func (p *program) runMutants(w *mutant.Workshop, o *mutantOptions) int {
 		return p.failed(err)
 	}
 	return code
+}
+
+// chooseMutants returns the mutants that the arguments name. With --sample, ids are of the sample.
+func (p *program) chooseMutants(w *mutant.Workshop, o *mutantOptions) ([]*mutant.Mutant, error) {
+	if o.sample == 0 {
+		return w.Choose(o.ids, o.tier)
+	}
+	if o.tier != "" || o.replay || o.hunt.Store {
+		return nil, errors.New("--sample cannot be combined with --tier, --replay or --store")
+	}
+	sample, err := w.Sample(p.ctx, o.seed, o.sample)
+	if err != nil {
+		return nil, err
+	}
+	return mutant.Select(sample, o.ids, "")
 }
 
 // huntInto hunts and keeps the reports in a file, if there is one.

@@ -1,6 +1,7 @@
 package mutant
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -266,6 +267,9 @@ func (h *hunt) fuzz(ctx context.Context, from, seeds uint64) (*failure, error) {
 	if errors.Is(err, errCrashed) {
 		return h.findCrash(ctx, from, seeds, err)
 	}
+	if errors.Is(err, errHung) {
+		return &failure{Seed: from + uint64(len(probe.Take(h.log))), Reason: err.Error()}, nil
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -338,28 +342,41 @@ func (h *hunt) exec(ctx context.Context, program simulator, limit time.Duration,
 	defer cancel()
 	c := exec.CommandContext(ctx, program.path, args...)
 	c.Env = append(os.Environ(), "GOMAXPROCS=1", schemata.Variable+"="+program.active, probe.Variable+"="+h.log)
-	out, err = c.Output()
-	if c.ProcessState != nil {
-		h.used += c.ProcessState.UserTime() + c.ProcessState.SystemTime()
-		code = c.ProcessState.ExitCode()
+	var stdout, stderr bytes.Buffer
+	c.Stdout, c.Stderr = &stdout, &stderr
+	if err = c.Start(); err != nil {
+		return nil, 0, err
 	}
-	var exit *exec.ExitError
-	if errors.As(err, &exit) && exit.Exited() {
-		err = crashOf(exit) // otherwise the code says it all
+	if args[0] == "fuzz" {
+		limitProcess(c.Process.Pid, hangTime)
 	}
-	if ctx.Err() != nil {
+	err = c.Wait()
+	used := c.ProcessState.UserTime() + c.ProcessState.SystemTime()
+	h.used, code = h.used+used, c.ProcessState.ExitCode()
+	switch {
+	case ctx.Err() != nil:
 		err = fmt.Errorf("%s: %w", args[0], ctx.Err())
+	case c.ProcessState.Exited():
+		err = crashOf(code, stderr.String()) // otherwise the code says it all
+	case used > hangTime-time.Second:
+		err = errHung
 	}
-	return out, code, err
+	return stdout.Bytes(), code, err
 }
 
-var errCrashed = errors.New("the simulator crashed")
+// hangTime is the CPU time after which a batch of seeds hangs. It is three times a batch's length.
+var hangTime = 30 * time.Second
+
+var (
+	errCrashed = errors.New("the simulator crashed")
+	errHung    = errors.New("the simulator hangs")
+)
 
 // crashOf returns errCrashed if the Go runtime ended the process, as after a stack overflow.
-func crashOf(exit *exec.ExitError) error {
-	for line := range strings.Lines(string(exit.Stderr)) {
+func crashOf(code int, stderr string) error {
+	for line := range strings.Lines(stderr) {
 		isFatal := strings.HasPrefix(line, "fatal error: ") || strings.HasPrefix(line, "panic: ")
-		if isFatal && exit.ExitCode() == 2 {
+		if isFatal && code == 2 {
 			return fmt.Errorf("%w: %s", errCrashed, strings.TrimSpace(line))
 		}
 	}

@@ -4,11 +4,14 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"testing"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/base/probe"
 	"github.com/lockstep/lockstep/sim/internal/schemata"
 )
 
@@ -65,6 +68,12 @@ func fakeRareBug(from, seeds int, args []string) (code int, handled bool) {
 	case reached && kind == "crash":
 		fmt.Fprintln(os.Stderr, "fatal error: stack overflow")
 		return 2, true
+	case reached && kind == "hang":
+		for seed := from; seed < 23; seed++ {
+			_ = probe.EndSeed(uint64(seed))
+		}
+		for os.Getppid() > 1 {
+		}
 	case reached && slices.Contains(args, "--share"):
 		fmt.Print(`{"failures":[{"seed":23,"checker":"I1"}]}`)
 		return 1, true
@@ -99,6 +108,21 @@ func TestSeedThatEndsTheProcessFindsAMutant(t *testing.T) {
 	err := h.run(t.Context(), "")
 	if r := h.report; err != nil || r.Seed != 23 || r.Checker != crash || !r.Expected ||
 		r.Reason != "the simulator crashed: fatal error: stack overflow" {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
+func TestSeedThatHangsFindsAMutant(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux limits a mutant's CPU time")
+	}
+	t.Setenv("LOCKSTEP_FAKE_RARE", "hang")
+	defer func(usual time.Duration) { hangTime = usual }(hangTime)
+	hangTime = 2 * time.Second
+	h := newHunt(t)
+	h.mutant.outside, h.log = true, filepath.Join(h.dir, "probes")
+	err := h.run(t.Context(), "")
+	if r := h.report; err != nil || r.Seed != 23 || r.Reason != errHung.Error() {
 		t.Errorf("%+v, %v", r, err)
 	}
 }
