@@ -2,9 +2,8 @@ package schedule
 
 import (
 	"errors"
+	"math/rand/v2"
 	"time"
-
-	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
 // AdminOptions are the admin clients that work beside producers and consumers. Each field is the
@@ -43,12 +42,9 @@ func (c *ClusterOptions) checkAdmin() error {
 // KeyAllowEveryone opens resources without ACLs to all principals.
 const KeyAllowEveryone = "allow.everyone.if.no.acl.found"
 
-// drawAdmin gives a share of the seeds each admin client. A run of minutes has none.
-func (o *Options) drawAdmin(seed uint64) {
-	r, c := virtual.Rand(seed, "options/admin"), &o.Cluster
-	if o.For > time.Minute {
-		return
-	}
+// drawAdmin gives a share of the seeds each admin client.
+func (o *Options) drawAdmin(r *rand.Rand) {
+	c := &o.Cluster
 	if pause := pickMillis(r, 200, 500, 2000); r.IntN(8) == 0 {
 		c.Admin.DeleteRecords = pause
 	}
@@ -76,17 +72,11 @@ func (o *Options) drawAdmin(seed uint64) {
 	}
 }
 
-// drawRestartAfterDeletions restarts a broker cleanly in half of the seeds with DeleteRecords. The
-// broker must keep its log start offsets.
-func (o *Options) drawRestartAfterDeletions(seed uint64) []Fault {
-	r := virtual.Rand(seed, "fault/admin")
-	if o.Cluster.Admin.DeleteRecords == 0 || r.IntN(2) == 0 {
-		return nil
-	}
-	main := min(o.For, DrawOptions(seed).For) // an extra fault may need the time after it for itself
-	return []Fault{{
+// restartAfterDeletions restarts a broker cleanly, which must keep its log start offsets.
+func (d *drawing) restartAfterDeletions(r *rand.Rand) {
+	d.Faults = append(d.Faults, Fault{
 		Label: CleanRestart.String() + "/deletions", Kind: CleanRestart,
-		At: span{main / 3, main * 2 / 3}.draw(r), For: main / 8,
-		Target: of(RoleLeader, drawPartition(r, o)),
-	}}
+		At: span{d.main / 3, d.main * 2 / 3}.draw(r), For: d.main / 8,
+		Target: of(RoleLeader, drawPartition(r, &d.Options)),
+	})
 }

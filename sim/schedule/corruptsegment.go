@@ -59,7 +59,7 @@ func (s *Schedule) drawCorruption(r *rand.Rand, scenario int) {
 	o := &s.Options
 	c, t := &o.Cluster, &o.Topics[0]
 	c.CleanerBackoff, t.Partitions = time.Hour, 1
-	o.drawFailover(s.Seed)
+	o.drawFailover(r)
 	leader, at := of(RoleLeader, drawPartition(r, o)), span{4 * second, 7 * second}.draw(r)
 	f := Fault{Kind: CorruptSegment, Target: leader, Size: r.Int64N(CorruptTwoReplicas)}
 	switch scenario {

@@ -1,14 +1,12 @@
 package schedule
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
 // An availability seed has a light load, no buggify site, and at most two faults that are long or
@@ -18,22 +16,9 @@ import (
 // clientCut is the label of the fault that isolates a client.
 const clientCut = "isolate/client"
 
-// availabilityVariant is Schedule.Variant for an availability seed.
-func (s *Schedule) availabilityVariant() Variant {
-	o, drawn := &s.Options, &Variant{Kind: s.Scenario}.Draw(s.Seed).Options
-	v := Variant{Strict: o.Strict, Rule: o.Property(KeyRecoveryRule), Checkers: s.checkerNames()}
-	if o.For != drawn.For {
-		v.Length = o.For
-	}
-	v.Tiered = o.HasTier() && !drawn.HasTier()
-	return v.naming(s.Scenario, s.Seed)
-}
-
-func (v Variant) drawAvailability(seed uint64, kind *SeedKind) *Schedule {
-	r := virtual.Rand(seed, "availability")
-	s := &Schedule{Build: Build(), Scenario: kind.Name, Seed: seed}
-	s.Options = drawLightOptions(r)
-	o := &s.Options
+func (d *drawing) availabilityWorld(r *rand.Rand) {
+	d.Options = drawLightOptions(r)
+	s, o, kind := d.Schedule, &d.Options, d.kind
 	isQuiet, n := kind.family == quietFamily, r.IntN(16)
 	if kind.tiered {
 		n = max(n, 5) // the checkers of quotas and throttles count on every byte of the run
@@ -52,24 +37,6 @@ func (v Variant) drawAvailability(seed uint64, kind *SeedKind) *Schedule {
 	default:
 		s.drawCoordinated(r)
 	}
-	o.For, o.Strict = cmp.Or(v.Length, o.For), v.Strict
-	if v.Rule != "" {
-		o.Properties = append(o.Properties, KeyRecoveryRule+"="+v.Rule)
-	}
-	if !isQuiet {
-		o.drawFailover(seed)
-		o.drawScrubber(seed)
-		o.drawHalfAlive(seed)
-	}
-	if kind.tiered || isQuiet && (v.Tiered || s.isQuietAndTiered()) {
-		s.drawTierAvailability(isQuiet)
-	}
-	o.drawWraps(seed)
-	o.drawLateMembers(seed)
-	o.giveIdleTime()
-	s.addCheckers(v.Checkers)
-	SortFaults(s.Faults)
-	return s
 }
 
 // drawLightOptions draws a cluster that survives the loss of any node, and two slow clients.

@@ -3,8 +3,6 @@ package schedule
 import (
 	"math/rand/v2"
 	"time"
-
-	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
 // stuckRevocation is longer than any bound of a rebalance: only the coordinator can end the wait.
@@ -12,8 +10,7 @@ const stuckRevocation = 2 * time.Minute
 
 // drawWraps has the sequences of every other idempotent producer wrap during the main phase. It
 // runs when the seed has all its producers and partitions.
-func (o *Options) drawWraps(seed uint64) {
-	r := virtual.Rand(seed, "options/wraps")
+func (o *Options) drawWraps(r *rand.Rand) {
 	partitions := 0
 	for i := range o.Topics {
 		partitions += o.Topics[i].Partitions
@@ -32,8 +29,7 @@ func (o *Options) drawWraps(seed uint64) {
 // drawLateMembers has the members of some groups revoke late, and commit for earlier assignments.
 // Fewer groups without churn revoke late, because A9 checks more in a plain group. Their few
 // rebalances are those that A6 times, so their members mostly get stuck.
-func (o *Options) drawLateMembers(seed uint64) {
-	r := virtual.Rand(seed, "options/late-members")
+func (o *Options) drawLateMembers(r *rand.Rand) {
 	for i := range o.Groups {
 		g := &o.Groups[i]
 		g.Stale = r.IntN(4) > 0 && !g.Copies()

@@ -12,6 +12,7 @@ func TestElectionRuleChangesNothingElse(t *testing.T) {
 		s.Options.Properties = slices.DeleteFunc(s.Options.Properties, func(p string) bool {
 			return strings.HasPrefix(p, KeyRecoveryRule+"=")
 		})
+		s.variant.Rule, s.variant.Kind = "", ""
 		return s.String()
 	}
 	for seed := range uint64(100) {

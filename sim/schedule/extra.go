@@ -106,14 +106,6 @@ func (x *Beside) drawLast(r *rand.Rand, k Kind, o *Options) Fault {
 	return f
 }
 
-// tailOf is how much longer a schedule goes on for its kinds of extra faults.
-func tailOf(kinds []Kind) (d time.Duration) {
-	for _, k := range kinds {
-		d += rows[k].beside.tail
-	}
-	return d
-}
-
 // tell draws the faults of a fault's story and labels them after it.
 func (x *Beside) tell(r *rand.Rand, o *Options, f *Fault) []Fault {
 	others := x.story(r, o, f)
@@ -121,20 +113,4 @@ func (x *Beside) tell(r *rand.Rand, o *Options, f *Fault) []Fault {
 		others[i].Label = fmt.Sprintf("%s/%s.%d", others[i].Kind, f.Label, i)
 	}
 	return others
-}
-
-// extrasIn are the kinds of extra faults in a schedule that its seed alone does not have, as a list.
-func (s *Schedule) extrasIn() string {
-	drawn, names := extrasOf(s.Seed, ""), []string(nil)
-	has := [NumKinds]bool{}
-	for _, k := range drawn {
-		has[k] = true
-	}
-	for i := range s.Faults {
-		if k := s.Faults[i].Kind; rows[k].beside != nil && !has[k] {
-			has[k] = true
-			names = append(names, k.String())
-		}
-	}
-	return strings.Join(names, ",")
 }

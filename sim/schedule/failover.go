@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
-	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
 // FastFailover is the property that gives a schedule lockstepd's reaction to crashes. Without it
@@ -20,8 +19,7 @@ func (o *Options) HasFastFailover() bool {
 
 // drawFailover turns fast fail-over on in every other seed. Two thirds of the seeds that have it
 // also have a silence timeout. Nodes raise one of 500 ms to their minimum of 1000.
-func (o *Options) drawFailover(seed uint64) {
-	r := virtual.Rand(seed, "options/failover")
+func (o *Options) drawFailover(r *rand.Rand) {
 	if r.IntN(2) == 0 {
 		o.useFastFailover()
 	}

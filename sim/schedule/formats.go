@@ -3,10 +3,9 @@ package schedule
 import (
 	"cmp"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
-
-	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
 // Values of TopicOptions.Compression, besides the codecs, and of TopicOptions.Timestamps.
@@ -57,8 +56,7 @@ func VariesFeature(property string) bool {
 }
 
 // drawFormats draws how producers build their batches, and how topics store them.
-func (o *Options) drawFormats(seed uint64) {
-	r := virtual.Rand(seed, "options/formats")
+func (o *Options) drawFormats(r *rand.Rand) {
 	compresses, varies := r.IntN(7) == 0, r.IntN(4) == 0
 	for i := range o.Producers {
 		p := &o.Producers[i]

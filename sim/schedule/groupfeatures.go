@@ -1,17 +1,16 @@
 package schedule
 
 import (
+	"math/rand/v2"
 	"strconv"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
 // drawGroupFeatures has the groups of a seed use more of their protocols. It runs when the seed
 // has all its groups and its faults.
-func (o *Options) drawGroupFeatures(seed uint64) {
-	r := virtual.Rand(seed, "options/group-features")
+func (o *Options) drawGroupFeatures(r *rand.Rand) {
 	for i := range o.Groups {
 		g := &o.Groups[i]
 		if !g.HasNatives() {
@@ -38,19 +37,15 @@ func (o *Options) drawGroupFeatures(seed uint64) {
 	}
 }
 
-// drawSharedTopicGrowth adds a partition to the topic of a third of the share groups, halfway
-// through the run: by then the group reads the topic.
-func drawSharedTopicGrowth(seed uint64, o *Options) []Fault {
-	r := virtual.Rand(seed, "faults/shared-topic-growth")
-	if !o.HasShares() || r.IntN(3) > 0 {
-		return nil
-	}
-	f := Fault{
+// sharedTopicGrowth adds a partition to the topic of a share group, halfway through the run: by
+// then the group reads the topic.
+func (d *drawing) sharedTopicGrowth(*rand.Rand) {
+	o := &d.Options
+	d.Faults = append(d.Faults, Fault{
 		Kind: AddPartitions, Label: "add-partitions/shares", Size: 1, For: time.Second,
 		At:     (o.For / 2).Truncate(time.Millisecond),
 		Target: of(RoleLeader, event.Partition{Topic: o.Topics[0].Name}),
-	}
-	return []Fault{f}
+	})
 }
 
 // LeastOffsetsRetention is a lower bound of the brokers' offsets.retention.minutes.

@@ -2,6 +2,7 @@
 package schedule
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,6 +22,8 @@ type Schedule struct {
 	Expected Expected
 	Checkers []CustomChecker
 	Window   Window
+
+	variant Variant
 }
 
 // Expected is how a run of the schedule ended, for whoever runs it again. It decides nothing.
@@ -41,6 +44,7 @@ func (s *Schedule) String() string {
 		fmt.Fprintf(&b, "scenario %s\n", quoteWord(s.Scenario))
 	}
 	fmt.Fprintf(&b, "seed %d\n", s.Seed)
+	b.WriteString(s.variant.variantLine())
 	o := &s.Options
 	fmt.Fprintf(&b, "for %s\nsettle %s\nunbounded %t\n", o.For, o.Settle, o.Unbounded)
 	if s.Window != (Window{}) {
@@ -227,6 +231,8 @@ func (s *Schedule) parseScalar(verb, value string) (err error) {
 		s.Build = value
 	case "scenario":
 		s.Scenario = value
+	case "variant":
+		err = json.Unmarshal([]byte(value), &s.variant)
 	case "digest":
 		if _, err := strconv.ParseUint(value, 16, 64); err != nil || len(value) != 16 {
 			return fmt.Errorf("a digest has 16 hexadecimal digits, but this one is %q", value)

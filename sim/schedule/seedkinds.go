@@ -2,11 +2,8 @@ package schedule
 
 import (
 	"fmt"
-	"math/bits"
 	"slices"
 	"strings"
-
-	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
 // SeedKind is a kind of seed: a family of schedules with its own share of a campaign's CPU time.
@@ -15,19 +12,17 @@ type SeedKind struct {
 	Share int    // of the CPU time of default seeds, in percent
 	Has   string // what its schedules have, for the manual
 
-	// cost is the mean CPU time of a seed, in ms. Only its ratio to the other costs matters.
-	// `lockstep fuzz --details` shows when it is out of date.
-	cost   int
+	slots  slotRange // its seeds in each thousand; `lockstep fuzz --details` measures their share
 	family family
 	tiered bool              // each seed has tiered storage
 	world  func(*smallWorld) // gives a small world its feature
 }
 
-// family selects the code that draws a kind's schedules.
+// family selects the features that a kind's seeds may have. Families combine as bits.
 type family uint8
 
 const (
-	smallFamily family = iota
+	smallFamily family = 1 << iota
 	largeFamily
 	availabilityFamily
 	quietFamily
@@ -41,60 +36,86 @@ const (
 	quietKind              = "quiet"
 )
 
-// seedKinds is the table from which all seeds are drawn. The shares add up to 100.
+// seedKinds is the table from which all seeds are drawn. The shares add up to 100. The first kind
+// has the slots that no other kind takes.
 var seedKinds = []SeedKind{
-	{Name: largeKind, Share: 26, cost: 125, family: largeFamily,
+	{Name: largeKind, Share: 26, family: largeFamily,
 		Has: "two to five brokers, up to nine partitions, any mix of features and faults"},
-	{Name: largeTieredKind, Share: 5, cost: 260, family: largeFamily, tiered: true,
+	{Name: largeTieredKind, Share: 5, slots: slotRange{0, 8},
+		family: largeFamily, tiered: true,
 		Has: "the same with tiered storage"},
-	{Name: availabilityKind, Share: 5, cost: 36, family: availabilityFamily,
-		Has: "a light load, and at most two long or permanent faults"},
-	{Name: availabilityTieredKind, Share: 1, cost: 75, family: availabilityFamily, tiered: true,
+	{Name: availabilityKind, Share: 5, slots: slotRange{8, 69},
+		family: availabilityFamily,
+		Has:    "a light load, and at most two long or permanent faults"},
+	{Name: availabilityTieredKind, Share: 1, slots: slotRange{69, 75},
+		family: availabilityFamily, tiered: true,
 		Has: "the same with tiered storage"},
-	{Name: quietKind, Share: 8, cost: 45, family: quietFamily,
-		Has: "a silent machine, a broker that is half alive, or a corrupt segment"},
+	{Name: quietKind, Share: 8, slots: slotRange{75, 153},
+		family: quietFamily,
+		Has:    "a silent machine, a broker that is half alive, or a corrupt segment"},
 
-	{Name: "small-replication", Share: 3, cost: 25, world: (*smallWorld).replication,
+	{Name: "small-replication", Share: 3, slots: slotRange{153, 213},
+		family: smallFamily, world: (*smallWorld).replication,
 		Has: "leader changes, ISR changes and truncations"},
-	{Name: "small-elections", Share: 3, cost: 25, world: (*smallWorld).elections,
+	{Name: "small-elections", Share: 3, slots: slotRange{213, 266},
+		family: smallFamily, world: (*smallWorld).elections,
 		Has: "outages of all replicas, eligible leader replicas and unclean elections"},
-	{Name: "small-quorum", Share: 3, cost: 23, world: (*smallWorld).metadataQuorum,
+	{Name: "small-quorum", Share: 3, slots: slotRange{266, 338},
+		family: smallFamily, world: (*smallWorld).metadataQuorum,
 		Has: "controller elections and snapshots; in most seeds voters join and leave"},
-	{Name: "small-storage", Share: 4, cost: 30, world: (*smallWorld).storage,
+	{Name: "small-storage", Share: 4, slots: slotRange{338, 397},
+		family: smallFamily, world: (*smallWorld).storage,
 		Has: "small segments, retention, DeleteRecords, log directories and disk faults"},
-	{Name: "small-corruption", Share: 1, cost: 17, world: (*smallWorld).corruption,
+	{Name: "small-corruption", Share: 1, slots: slotRange{397, 423},
+		family: smallFamily, world: (*smallWorld).corruption,
 		Has: "a corrupt batch, which a consumer, a restart or the scrubber meets"},
-	{Name: "small-compaction", Share: 2, cost: 33, world: (*smallWorld).compaction,
+	{Name: "small-compaction", Share: 2, slots: slotRange{423, 450},
+		family: smallFamily, world: (*smallWorld).compaction,
 		Has: "a compacted topic, with transactions in half of the seeds"},
-	{Name: "small-reassignment", Share: 2, cost: 26, world: (*smallWorld).reassignment,
+	{Name: "small-reassignment", Share: 2, slots: slotRange{450, 484},
+		family: smallFamily, world: (*smallWorld).reassignment,
 		Has: "replicas that move, and a replication factor that changes"},
-	{Name: "small-idempotence", Share: 1, cost: 30, world: (*smallWorld).idempotence,
+	{Name: "small-idempotence", Share: 1, slots: slotRange{484, 499},
+		family: smallFamily, world: (*smallWorld).idempotence,
 		Has: "idempotent producers that lose responses and retry"},
-	{Name: "small-transactions", Share: 3, cost: 28, world: (*smallWorld).transactions,
+	{Name: "small-transactions", Share: 3, slots: slotRange{499, 550},
+		family: smallFamily, world: (*smallWorld).transactions,
 		Has: "transactional producers that commit, abort, crash and fence each other"},
-	{Name: "small-exactly-once", Share: 2, cost: 41, world: (*smallWorld).exactlyOnce,
+	{Name: "small-exactly-once", Share: 2, slots: slotRange{550, 572},
+		family: smallFamily, world: (*smallWorld).exactlyOnce,
 		Has: "a group that copies records and commits its offsets in transactions"},
-	{Name: "small-classic-group", Share: 2, cost: 33, world: (*smallWorld).classicGroup,
+	{Name: "small-classic-group", Share: 2, slots: slotRange{572, 599},
+		family: smallFamily, world: (*smallWorld).classicGroup,
 		Has: "members of a classic group that join, leave, stall, crash and commit"},
-	{Name: "small-consumer-group", Share: 2, cost: 37, world: (*smallWorld).consumerGroup,
+	{Name: "small-consumer-group", Share: 2, slots: slotRange{599, 623},
+		family: smallFamily, world: (*smallWorld).consumerGroup,
 		Has: "the same with the consumer protocol (KIP-848), or with both protocols"},
-	{Name: "small-share-group", Share: 3, cost: 43, world: (*smallWorld).shareGroup,
+	{Name: "small-share-group", Share: 3, slots: slotRange{623, 654},
+		family: smallFamily, world: (*smallWorld).shareGroup,
 		Has: "a share group; in some seeds with a dead-letter topic, or with transactions"},
-	{Name: "small-streams-group", Share: 2, cost: 31, world: (*smallWorld).streamsGroup,
+	{Name: "small-streams-group", Share: 2, slots: slotRange{654, 682},
+		family: smallFamily, world: (*smallWorld).streamsGroup,
 		Has: "a streams group"},
-	{Name: "small-tiering", Share: 6, cost: 45, world: (*smallWorld).tiering, tiered: true,
+	{Name: "small-tiering", Share: 6, slots: slotRange{682, 741},
+		family: smallFamily, world: (*smallWorld).tiering, tiered: true,
 		Has: "a tiered topic, and faults of the object store"},
-	{Name: "small-recovery", Share: 5, cost: 30, world: (*smallWorld).recovery,
+	{Name: "small-recovery", Share: 5, slots: slotRange{741, 789},
+		family: smallFamily, world: (*smallWorld).recovery,
 		Has: "a procedure of disaster recovery, a lost volume or corrupt metadata"},
-	{Name: "small-admin", Share: 2, cost: 28, world: (*smallWorld).admin,
+	{Name: "small-admin", Share: 2, slots: slotRange{789, 821},
+		family: smallFamily, world: (*smallWorld).admin,
 		Has: "an admin client that changes configs or features, or creates topics"},
-	{Name: "small-security", Share: 3, cost: 48, world: (*smallWorld).security,
+	{Name: "small-security", Share: 3, slots: slotRange{821, 849},
+		family: smallFamily, world: (*smallWorld).security,
 		Has: "ACLs and credentials, delegation tokens, or nodes that authenticate to each other"},
-	{Name: "small-every-api", Share: 3, cost: 70, world: (*smallWorld).everyAPI,
+	{Name: "small-every-api", Share: 3, slots: slotRange{849, 868},
+		family: smallFamily, world: (*smallWorld).everyAPI,
 		Has: "a client that sends every API in every version"},
-	{Name: "small-pressure", Share: 2, cost: 140, world: (*smallWorld).pressure,
+	{Name: "small-pressure", Share: 2, slots: slotRange{868, 874},
+		family: smallFamily, world: (*smallWorld).pressure,
 		Has: "a disk that stays full, or a follower that hangs"},
-	{Name: "small-failover", Share: 1, cost: 13, world: (*smallWorld).failover,
+	{Name: "small-failover", Share: 1, slots: slotRange{874, 908},
+		family: smallFamily, world: (*smallWorld).failover,
 		Has: "fast fail-over: a broker stops, crashes, or only seems to"},
 }
 
@@ -109,45 +130,6 @@ func (v Variant) SeedKinds() []SeedKind {
 	}
 	return admitted
 }
-
-// KindOf returns the kind of a seed.
-func (v Variant) KindOf(seed uint64) SeedKind {
-	kind, _ := v.turnOf(seed)
-	return kind
-}
-
-// turnOf returns the kind of a seed, and the number of lower seeds of that kind.
-//
-// The first kind takes its fraction of all seeds at even distances, the second its fraction of the
-// rest, and so on. So in any range of seeds each kind is within a few seeds of its fraction.
-func (v Variant) turnOf(seed uint64) (kind SeedKind, turn uint64) {
-	kinds, rest := v.SeedKinds(), uint64(0)
-	for i := range kinds {
-		rest += kinds[i].weight()
-	}
-	for _, k := range kinds[:len(kinds)-1] {
-		high, low := bits.Mul64(seed, k.weight())
-		low, carry := bits.Add64(low, rest/2, 0)
-		taken, remainder := bits.Div64(high+carry, low, rest)
-		if remainder+k.weight() >= rest {
-			return k, taken
-		}
-		seed, rest = seed-taken, rest-k.weight()
-	}
-	return kinds[len(kinds)-1], seed
-}
-
-// turnIn numbers the default seeds of a kind, so that they can take its scenarios in turn. A seed
-// that has the kind only by a variant draws its number.
-func turnIn(kind string, seed uint64) uint64 {
-	if k, turn := (Variant{}).turnOf(seed); k.Name == kind {
-		return turn
-	}
-	return virtual.Rand(seed, "turn").Uint64()
-}
-
-// weight is proportional to the number of seeds with which the kind uses its share.
-func (k *SeedKind) weight() uint64 { return uint64(k.Share * 1_000_000 / k.cost) }
 
 // admits reports whether the other fields of the variant can apply to a kind. Only large seeds
 // take any feature, and a variant that forces something draws another kind only if it names it.
@@ -211,9 +193,10 @@ func seedKindNames(kinds []SeedKind) string {
 	return strings.Join(names, ", ")
 }
 
-// naming returns the variant, with the kind if the seed would be of another kind without it.
-func (v Variant) naming(kind string, seed uint64) Variant {
-	if v.KindOf(seed).Name != kind {
+// least returns the variant without its Kind, unless the seed would be of another kind then.
+func (v Variant) least(seed uint64) Variant {
+	kind := v.KindOf(seed).Name
+	if v.Kind = ""; v.KindOf(seed).Name != kind {
 		v.Kind = kind
 	}
 	return v

@@ -1,20 +1,30 @@
 package schedule
 
 import (
+	"maps"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lockstep/lockstep/core/config"
 )
 
-func TestAnyRangeOfSeedsHasTheStatedShares(t *testing.T) {
-	shares, weights := 0, uint64(0)
+func TestEachSlotHasOneKind(t *testing.T) {
+	shares, end := 0, uint64(0)
 	for _, k := range seedKinds {
-		shares, weights = shares+k.Share, weights+k.weight()
+		if shares += k.Share; k.Name != largeKind && (k.slots.first < end || k.seeds() == 0) {
+			t.Errorf("%s has the slots %v, and the kind before it ends at %d", k.Name, k.slots, end)
+		}
+		end = k.slots.end
 	}
-	if shares != 100 {
-		t.Errorf("the shares add up to %d", shares)
+	if shares != 100 || end >= numSlots {
+		t.Errorf("the shares add up to %d, and the slots end at %d", shares, end)
 	}
+}
+
+func TestAnyRangeOfSeedsHasEachKindInProportion(t *testing.T) {
 	const seeds = 200
 	for _, first := range []uint64{1, 777, 31_000_000, math.MaxUint64 - seeds} {
 		count := map[string]float64{}
@@ -22,9 +32,95 @@ func TestAnyRangeOfSeedsHasTheStatedShares(t *testing.T) {
 			count[Variant{}.KindOf(first+i).Name]++
 		}
 		for _, k := range seedKinds {
-			if want := seeds * float64(k.weight()) / float64(weights); math.Abs(count[k.Name]-want) > 3 {
+			if want := seeds * float64(k.seeds()) / numSlots; math.Abs(count[k.Name]-want) > 3 {
 				t.Errorf("from seed %d: %v of kind %s, want %.1f", first, count[k.Name], k.Name, want)
 			}
+		}
+	}
+}
+
+// changedBy returns those of 2,000 default seeds whose schedules an edit of the tables changes.
+func changedBy(t *testing.T, edit func()) (changed []*Schedule) {
+	var before []string
+	for seed := range uint64(2000) {
+		before = append(before, Draw(seed).String())
+	}
+	kinds, all := seedKinds, features
+	t.Cleanup(func() { seedKinds, features = kinds, all })
+	edit()
+	for seed := range uint64(2000) {
+		if s := Draw(seed); s.String() != before[seed] {
+			changed = append(changed, s)
+		}
+	}
+	return changed
+}
+
+func TestNewKindChangesOnlyTheSeedsThatItTakes(t *testing.T) {
+	changed := changedBy(t, func() {
+		free := seedKinds[len(seedKinds)-1].slots.end
+		seedKinds = append(slices.Clone(seedKinds), SeedKind{
+			Name: "new", slots: slotRange{free, free + 10},
+			family: smallFamily, world: (*smallWorld).replication,
+		})
+	})
+	if len(changed) != 20 || slices.ContainsFunc(changed, func(s *Schedule) bool {
+		return s.Scenario != "new"
+	}) {
+		t.Errorf("a kind with 20 seeds has changed %d", len(changed))
+	}
+}
+
+func TestNewFeatureChangesOnlyTheSeedsThatGetIt(t *testing.T) {
+	const key = "new.key"
+	changed := changedBy(t, func() {
+		features = slices.Insert(slices.Clone(features), 4,
+			feature{name: "new", in: anyFamily, oneIn: 20, draw: setting(key, 1)})
+	})
+	if len(changed) == 0 || slices.ContainsFunc(changed, func(s *Schedule) bool {
+		return s.Options.Property(key) == ""
+	}) {
+		t.Errorf("%d seeds have changed, and not all have the feature", len(changed))
+	}
+}
+
+func TestEachFeatureHasItsOwnStream(t *testing.T) {
+	seen := map[string]bool{}
+	for _, f := range features {
+		if seen[f.name] {
+			t.Errorf("two features are called %s", f.name)
+		}
+		seen[f.name] = true
+	}
+}
+
+func TestEachSmallKindMeetsEachTrait(t *testing.T) {
+	traits := map[string]func(*Options) bool{
+		"transactions": (*Options).HasTransactions,
+		"log-dirs":     func(o *Options) bool { return o.Cluster.LogDirs > 1 },
+		"retention":    func(o *Options) bool { return o.Topics[0].Retention > 0 },
+		"scrubber":     func(o *Options) bool { return o.Property(config.KeyScrubRate) != "" },
+		"early end":    func(o *Options) bool { return o.Producers[0].Keep != "" },
+	}
+	for _, k := range seedKinds {
+		if k.family != smallFamily {
+			continue
+		}
+		missing := maps.Clone(traits)
+		for seed := range uint64(200) {
+			o := &Variant{Kind: k.Name}.Draw(seed).Options
+			maps.DeleteFunc(missing, func(_ string, has func(*Options) bool) bool { return has(o) })
+		}
+		for name := range missing {
+			t.Errorf("no seed of %s has %s", k.Name, name)
+		}
+	}
+}
+
+func TestDefaultSeedsAreValidSchedules(t *testing.T) {
+	for seed := range uint64(5000) {
+		if err := Draw(seed).Check(); err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
 		}
 	}
 }
@@ -40,7 +136,8 @@ func TestEachKindCanBeSelectedAndDrawnAgain(t *testing.T) {
 			if _, err := ParseSchedule(s.String()); err != nil || k.tiered && !s.Options.HasTier() {
 				t.Fatalf("seed %d%s: %v\n%s", seed, v.Flags(), err, s)
 			}
-			if got := s.Variant(); got.Draw(seed).String() != s.String() {
+			read, _ := ParseSchedule(s.String())
+			if got := read.Variant(); got.Draw(seed).String() != s.String() {
 				t.Errorf("seed %d%s is another schedule with%s", seed, v.Flags(), got.Flags())
 			}
 		}
@@ -74,6 +171,9 @@ func TestSmallWorldsAreSmallAndFollowEvents(t *testing.T) {
 				t.Fatalf("seed %d of %s is not small:\n%s", seed, k.Name, s)
 			}
 			for _, f := range s.Faults {
+				if strings.Contains(f.Label, "/"+traitLabel) {
+					continue
+				}
 				if faults++; f.On != "" {
 					reactive++
 				}

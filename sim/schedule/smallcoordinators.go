@@ -72,7 +72,6 @@ func (w *smallWorld) transactions() {
 			Target: of(RoleLeader, firstPartition(w.topic())),
 		})
 	}
-	w.rarely(w.backupsMeetTransactions, w.diskFillsBeforeCompletion)
 }
 
 // addGroup adds a group whose members crash, leave or stall about once a second. The topic gets
@@ -106,7 +105,6 @@ func (w *smallWorld) classicGroup() {
 	}
 	w.o.Consumers = nil
 	w.o.drawDeaths(w.seed)
-	w.rarely(w.coordinatorLogEndsInGap)
 }
 
 func (w *smallWorld) consumerGroup() {
@@ -152,8 +150,6 @@ func (w *smallWorld) shareGroup() {
 	case 2:
 		o.Shares.Letters, o.Producers[0].Interval = PlainLetters(), 100*time.Millisecond
 		w.messageFails(LoseMessage, "Produce"+responseSuffix, 0)
-	default:
-		w.rarely(w.shareCoordinatorStaysAway)
 	}
 	for i := range o.Shares.Members {
 		w.clients = append(w.clients, SharerName(i))

@@ -41,13 +41,7 @@ func (w *smallWorld) drawFaults() (faults []Fault) {
 		faults = append(faults, p.DrawFar(virtual.Rand(w.seed, "faults/far"))...)
 		faults = append(faults, p.drawChangedEligibility(virtual.Rand(w.seed, "faults/eligibility"))...)
 	}
-	if w.o.Cluster.Controllers > 0 {
-		faults = append(faults, drawVoterFaults(w.seed, w.o)...)
-	}
-	if w.o.Cluster.LogDirs > 1 {
-		faults = append(faults, drawLogDirFaults(w.seed, w.o)...)
-	}
-	return faults
+	return append(faults, drawSetupFaults(w.seed, w.o)...)
 }
 
 func (w *smallWorld) drawPlan(r *rand.Rand) *plan {

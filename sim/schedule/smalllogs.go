@@ -27,7 +27,6 @@ func (w *smallWorld) replication() {
 	w.o.Consumers[0].Asks = pickMillis(w.Rand, 0, 200)
 	w.topic().MinISR = pick(w.Rand, 2, 2, 2, 1, 3)
 	w.o.Encore = w.IntN(8) == 0
-	w.rarely(w.leaderMissesAnEpoch, w.controllerOutsleepsSessions, w.backupsMeetDeposedLeader)
 }
 
 func (w *smallWorld) elections() {
@@ -45,13 +44,9 @@ func (w *smallWorld) elections() {
 	if turn := w.inTurn(4); turn%2 == 0 {
 		w.lastReplicaFails(turn == 0)
 	}
-	w.rarely(w.lastCopyReturnsLate, w.leaderHasNoRecordOfItsEpoch, w.followersReturnTogether)
 }
 
 func (w *smallWorld) metadataQuorum() {
-	if w.rarely(w.followerQueriesPausedVoter, w.snapshotReplacesLongerLog) {
-		return
-	}
 	w.quorum, w.events = true, quorumEvents
 	w.kinds = []Kind{PowerLoss, Isolate, PartitionOne, Clog, Pause, RecreateTopic, AlterConfig}
 	c := &w.o.Cluster
@@ -67,9 +62,6 @@ func (w *smallWorld) metadataQuorum() {
 }
 
 func (w *smallWorld) storage() {
-	if w.rarely(w.truncationsOverlap, w.powerFailsBeforeIndexesSettle, w.twoCrashesMeetAMove) {
-		return
-	}
 	w.events = []event.Kind{
 		event.Appended, event.Written, event.SegmentRolled, event.SegmentRolled, event.LogStartMoved,
 		event.Truncated, event.Recovered,
@@ -95,9 +87,9 @@ func (w *smallWorld) storage() {
 		w.fsyncsFail()
 	}
 	switch w.IntN(6) {
-	case 0, 1:
+	case 0:
 		w.o.Cluster.LogDirs = 2
-	case 2, 3:
+	case 1, 2:
 		w.extras = []Kind{pick(w.Rand, CorruptSegment, LostPartitionLog, FewFiles)}
 	}
 }
@@ -164,9 +156,6 @@ func (w *smallWorld) corruption() {
 }
 
 func (w *smallWorld) compaction() {
-	if w.rarely(w.lastBatchIsSuperseded, w.newReplicaGetsEmptyMarker) {
-		return
-	}
 	w.events = []event.Kind{
 		event.CleaningBegan, event.BatchRetained, event.SegmentsReplaced, event.SegmentsReplaced,
 		event.SegmentRolled, event.BecameLeader, event.Recovered,
@@ -184,9 +173,6 @@ func (w *smallWorld) compaction() {
 }
 
 func (w *smallWorld) reassignment() {
-	if w.rarely(w.assignmentHidesBehindRetry, w.moveMeetsShutdown, w.replicaLeavesUnderRead) {
-		return
-	}
 	w.events = []event.Kind{
 		event.PartitionChanged, event.PartitionChanged, event.BecameFollower, event.IsrProposed,
 		event.IsrCommitted, event.ReplicaRemoved, event.BecameLeader,

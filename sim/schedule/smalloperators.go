@@ -19,21 +19,19 @@ func (w *smallWorld) recovery() {
 		func() { w.survivorMissesAnElection(ReplacedMajority, SurvivorRuns, SurvivorIsDown) },
 		func() { w.survivorMissesAnElection(LostMajority, 0, RecoverIsInterrupted) },
 		w.survivorMeetsNewCluster, w.observersLagWhenQuorumGrows, w.onlyVoterIsDamaged,
-		w.survivorMeetsNewCluster, w.onlyReplicaMissesItsVolume, w.singleNodeGrows,
+		w.onlyReplicaMissesItsVolume, w.singleNodeGrows,
 	}
+	// A replaced majority often cuts the run short, so only its two stories have it.
 	procedures := []Kind{
-		OutageAndDisk, ReplacedMajority, LostMajority, DamagedMetadata, GrowQuorum, MissingVolume,
-		Restore, ReplacedDisk, NeedlessRecover, NewAddresses, SwappedVolumes,
+		OutageAndDisk, LostMajority, DamagedMetadata, GrowQuorum, MissingVolume, Restore,
+		ReplacedDisk, NeedlessRecover, NewAddresses, SwappedVolumes,
 	}
-	isFirstRound := w.turn/2 < uint64(len(procedures)) // in which each procedure gets its seed
-	if !isFirstRound && w.rarely(w.recoveryForgetsAReplica) {
-		return
-	}
-	if half := int(w.turn / 2 % uint64(len(stories)*len(procedures))); w.inTurn(2) == 0 {
+	if round := w.turn / 3; w.inTurn(3) == 0 {
 		w.isStaged = true
-		stories[half%len(stories)]()
+		stories[round%uint64(len(stories))]()
 	} else {
-		w.extras, w.isStaged = []Kind{procedures[half%len(procedures)]}, w.IntN(3) > 0
+		next := (w.turn - round) % uint64(len(procedures))
+		w.extras, w.isStaged = []Kind{procedures[next]}, w.IntN(3) > 0
 	}
 }
 
@@ -96,9 +94,6 @@ func (w *smallWorld) pressure() {
 
 // failover has long sessions, so that only fast fail-over fences a broker.
 func (w *smallWorld) failover() {
-	if w.rarely(w.proposalOutlivesItsFollower) {
-		return
-	}
 	w.events, w.kinds, w.isStaged = replicationEvents, strikes, true
 	c := &w.o.Cluster
 	c.Session, c.Heartbeat, c.ReplicaLag = 9*time.Second, 2*time.Second, 30*time.Second

@@ -164,6 +164,7 @@ func (w *smallWorld) messageFails(kind Kind, message string, lasts time.Duration
 func (w *smallWorld) responsesComeLate() {
 	w.o.Cluster.RequestTimeout, w.o.Cluster.ReplicaLag = 500*time.Millisecond, 3*time.Second
 	w.o.For, w.isStaged = pickMillis(w.Rand, 1500, 2500, 4000), true // a later change would hide it
+	w.o.Producers[0].Interval = w.o.For / 8
 	w.stage(Fault{
 		Kind: Clog, Target: w.leader(), Peer: of(RoleFollower, w.focus), For: 700 * time.Millisecond,
 		On: anywhere(event.GroupAssigned), Every: time.Second,

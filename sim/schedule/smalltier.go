@@ -23,8 +23,6 @@ func (w *smallWorld) tiering() {
 	if turn := w.inTurn(uint64(3 * len(stories))); turn%3 < 2 {
 		w.o.For, w.isStaged = 6*time.Second, true
 		stories[int(turn-turn/3)%len(stories)]()
-	} else {
-		w.rarely(w.segmentsSpanEpochs)
 	}
 }
 

@@ -1,10 +1,8 @@
 package schedule
 
 import (
-	"cmp"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -46,38 +44,23 @@ type smallWorld struct {
 // inTurn returns one of n scenarios. Consecutive default seeds of the kind get consecutive ones.
 func (w *smallWorld) inTurn(n uint64) uint64 { return w.turn % n }
 
-func (v Variant) drawSmall(seed uint64, kind *SeedKind) *Schedule {
-	s := &Schedule{Build: Build(), Scenario: kind.Name, Seed: seed}
-	o := &s.Options
-	w := &smallWorld{Rand: virtual.Rand(seed, kind.Name), seed: seed, o: o}
-	w.turn = turnIn(kind.Name, seed)
-	w.drawOptions()
-	kind.world(w)
-	o.For, o.Strict = cmp.Or(v.Length, o.For), v.Strict
+func (d *drawing) smallWorld(*rand.Rand) {
+	name := d.kind.Name
+	d.small = &smallWorld{
+		Rand: virtual.Rand(d.Seed, name), seed: d.Seed, turn: turnIn(name, d.Seed), o: &d.Options,
+	}
+	d.small.drawOptions()
+	d.kind.world(d.small)
+}
 
-	s.Faults = w.drawFaults()
-	s.Faults = append(s.Faults, w.drawExtras()...)
-	v.With = s.extrasIn()
-	for _, p := range v.drawRecoveryProperties(seed) {
-		if key, _, _ := strings.Cut(p, "="); o.Property(key) == "" { // else the story needs its own
-			o.Properties = append(o.Properties, p)
-		}
-	}
-	o.drawFailover(seed)
-	o.drawHalfAlive(seed)
-	o.drawGroupFeatures(seed)
-	s.Faults = append(s.Faults, drawSharedTopicGrowth(seed, o)...)
-	s.Faults = append(s.Faults, o.drawRestartAfterDeletions(seed)...)
-	o.drawFormats(seed)
-	if kind.tiered {
-		w.addTier(s)
-	}
-	o.drawWraps(seed)
-	o.drawLateMembers(seed)
-	o.giveIdleTime()
-	s.addCheckers(v.Checkers)
-	SortFaults(s.Faults)
-	return s
+// with switches to the stream of a feature.
+func (w *smallWorld) with(r *rand.Rand) *smallWorld {
+	w.Rand = r
+	return w
+}
+
+func (d *drawing) smallFaults(r *rand.Rand) {
+	d.Faults = append(d.Faults, d.small.with(r).drawFaults()...)
 }
 
 func (w *smallWorld) drawExtras() []Fault {
@@ -126,18 +109,3 @@ func (w *smallWorld) drawProducer(intervals ...int) ProducerOptions {
 }
 
 func (w *smallWorld) topic() *TopicOptions { return &w.o.Topics[0] }
-
-// smallVariant is Schedule.Variant for a small world.
-func (s *Schedule) smallVariant() Variant {
-	o, drawn := &s.Options, &Variant{Kind: s.Scenario}.Draw(s.Seed).Options
-	v := Variant{Strict: o.Strict, Checkers: s.checkerNames()}
-	if o.For != drawn.For {
-		const probe = time.Minute // an extra fault may add time to the length
-		longer := Variant{Kind: s.Scenario, Length: probe}.Draw(s.Seed)
-		v.Length = o.For - (longer.Options.For - probe)
-	}
-	if rule := o.Property(KeyRecoveryRule); rule != drawn.Property(KeyRecoveryRule) {
-		v.Rule = rule
-	}
-	return v.naming(s.Scenario, s.Seed)
-}

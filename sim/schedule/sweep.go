@@ -1,9 +1,8 @@
 package schedule
 
 import (
+	"math/rand/v2"
 	"time"
-
-	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
 // sweepPauses is how many of the sweep's pauses fit into the main phase. The sweep sends fewer
@@ -12,13 +11,13 @@ const sweepPauses = 1200
 
 // drawSweep gives some short seeds the client that sends every API in every version. It prefers
 // seeds with an authorizer, where some of its requests are denied.
-func (o *Options) drawSweep(seed uint64) {
+func (o *Options) drawSweep(r *rand.Rand) {
 	oneIn := 16
 	if o.Cluster.Guests > 0 {
 		oneIn = 5
 	}
 	isCheap := o.For <= 15*time.Second && !o.HasQuotas() // a quota needs its producer's full rate
-	if virtual.Rand(seed, "options/sweep").IntN(oneIn) > 0 || !isCheap {
+	if r.IntN(oneIn) > 0 || !isCheap {
 		return
 	}
 	o.Cluster.Sweep = (o.For / sweepPauses).Truncate(time.Microsecond)
