@@ -22,7 +22,8 @@ var rooms = []string{
 	"internal/checkers/backup", "internal/checkers/admin", "internal/checkers/health",
 	"internal/checkers/controller", "internal/checkers/txncoordinator",
 	"words", "table", "schedule", "trace", "check", "cluster", "internal/crashpoint", "client", "fault",
-	"internal/checkers/liveness", "internal/checkers/availability", "internal/labrule",
+	"internal/checkers/liveness", "internal/checkers/availability", "internal/checkers/causes",
+	"internal/labrule",
 	"run", "measure",
 	"internal/halt", "internal/exchange", "internal/explore", "internal/otherseeds", "triage", "fuzz",
 }

@@ -23,6 +23,7 @@ func (k *call) fetch() {
 			k.server.Controller.OnMetadataFetch(max(req.ReplicaID, req.ReplicaState.ID))
 		}
 		k.server.Quorum.HandleFetch(req, func(resp *wire.FetchResponse, release func()) {
+			k.audit(resp)
 			k.replyFetched(resp, release)
 		})
 		return

@@ -98,11 +98,18 @@ func (k *call) comeBack() {
 // isAbandoned reports that nobody is there to be answered.
 func (k *call) isAbandoned() bool { return k.conn != nil && k.conn.closed }
 
+func (k *call) audit(response any) {
+	if audit := k.server.Env.AuditCall; audit != nil {
+		audit(k.req, response, k.came)
+	}
+}
+
 // usualAnswer is room for most answers without records, so that encoding one allocates once.
 const usualAnswer = 128
 
 // reply answers with a response, once.
 func (k *call) reply(resp kmsg.Response) {
+	k.audit(resp)
 	if k.own != nil {
 		invariant.Check(k.state == open, "a request of our own was answered twice")
 		k.state = done

@@ -85,6 +85,7 @@ func (a byController[Q, R]) answer(k *call) {
 		k.reply(a.refusal(req, full))
 		return
 	}
+	k.audit(nil)
 	a.serve(k, req, replyTo[R](k))
 }
 

@@ -133,6 +133,9 @@ func (s *State) Ledger() *judge.Ledger {
 	return s.ledger
 }
 
+// Model returns the model of the logs, for checkers that also need the run's nodes and faults.
+func (s *State) Model() *logmodel.Cluster { return s.model }
+
 // Counter returns how often each checker has compared something. It is nil without checkers.
 func (s *State) Counter() *judge.Counter {
 	if s == nil {

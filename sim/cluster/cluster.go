@@ -19,6 +19,7 @@ import (
 	"github.com/lockstep/lockstep/disk/simstore"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/network/simnet"
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -51,6 +52,8 @@ type Cluster struct {
 	copies   datadir.Reader   // of a rebuilt cluster
 	Machines []*Node          // by id
 	Bucket   *simstore.Bucket // the object store; nil without tiered storage
+	// AuditCall is env.Env.AuditCall of all nodes; it may be nil.
+	AuditCall func(n *Node, request, response any, arrived scheduler.Instant)
 
 	id      string             // the cluster's, once the operator has noted it
 	moves   int                // how often the controllers got new addresses

@@ -17,6 +17,7 @@ import (
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/network/simnet"
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -83,7 +84,8 @@ func (n *Node) Start() {
 	if n.Incarnation > 1 {
 		n.Cluster.observer.Restarted(n.ID)
 	}
-	n.Broker = core.New(n.env(), n.config)
+	e := n.env()
+	n.Broker, n.Rare = core.New(e, n.config), e.Buggify
 	broker := n.Broker
 	n.Loop.After(0, func() {
 		n.format(func() { broker.Start(func(err error) { n.onStarted(broker, err) }) })
@@ -124,10 +126,10 @@ func (n *Node) onStarted(broker *core.Broker, err error) {
 func (n *Node) env() env.Env {
 	seed, prefix := n.Cluster.schedule.Seed, n.Name+"/"+strconv.Itoa(n.Incarnation)+"/"
 	stream := func(purpose string) *rand.Rand { return n.Cluster.World.Stream(seed, prefix+purpose) }
-	n.Rare = n.Cluster.sites(stream)
-	return env.Env{Loop: n.Loop, Disk: n.Disk, Disks: n.envDisks(), Net: n.host, Rand: stream, Event: n, Buggify: n.Rare, Stopwatch: newStopwatch(),
+	return env.Env{Loop: n.Loop, Disk: n.Disk, Disks: n.envDisks(), Net: n.host, Rand: stream, Event: n, Buggify: n.Cluster.sites(stream), Stopwatch: newStopwatch(),
 		Tokens: oauthVerifier{n.Loop}, Store: n.Store, AuditFetch: n.auditFetch, Rules: n.rules(),
-		Memory: env.Memory{RemoteReads: n.Cluster.schedule.Options.Tier.CacheBytes}}
+		AuditCall: n.auditCall,
+		Memory:    env.Memory{RemoteReads: n.Cluster.schedule.Options.Tier.CacheBytes}}
 }
 
 // ReplaceRules gives the nodes that start from now on the rules that f returns for them.
@@ -143,6 +145,12 @@ func (n *Node) rules() rules.Rules {
 func (n *Node) auditFetch(p event.Partition, known, full env.FetchResult) {
 	if audit := n.Cluster.auditFetch; audit != nil {
 		audit(n.ID, p, known, full)
+	}
+}
+
+func (n *Node) auditCall(request, response any, arrived scheduler.Instant) {
+	if audit := n.Cluster.AuditCall; audit != nil {
+		audit(n, request, response, arrived)
 	}
 }
 

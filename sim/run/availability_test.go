@@ -2,6 +2,7 @@ package run
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -182,8 +183,9 @@ func TestEachAvailabilityCheckerFires(t *testing.T) {
 					c.lie(r)
 				}
 			}})
-			if len(r.Violations) == 0 || r.Violations[0].Checker != c.checker ||
-				!strings.Contains(r.Violations[0].Text, c.says) {
+			// Two rules of a checker may report the same event.
+			says := func(v Violation) bool { return strings.Contains(v.Text, c.says) }
+			if !slices.ContainsFunc(r.Violations, says) || r.Violations[0].Checker != c.checker {
 				t.Errorf("%s: %s", r.Verdict(), r.Reason())
 			}
 		})

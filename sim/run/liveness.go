@@ -5,6 +5,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/checkers/availability"
+	"github.com/lockstep/lockstep/sim/internal/checkers/causes"
 	"github.com/lockstep/lockstep/sim/internal/checkers/liveness"
 )
 
@@ -21,6 +22,10 @@ func (r *run) startLiveness() {
 		r.availability = availability.New(availability.Setting{
 			Ledger: s.Ledger, World: s.World, Schedule: s.Schedule, Cluster: s.Cluster,
 			Clients: s.Clients, Chaos: s.Chaos, Model: runView{r},
+		})
+		causes.New(causes.Setting{
+			Ledger: s.Ledger, Cluster: s.Cluster, Chaos: s.Chaos, Model: r.judge.state.Model(),
+			IsForked: r.judge.isForked,
 		})
 	}
 }
