@@ -41,6 +41,23 @@ func (s *Schedule) drawQuietFailure(r *rand.Rand) {
 	if o.Offsets.Partitions == 0 && !o.HasTransactions() && r.IntN(2) == 0 {
 		o.drawCoordinatedClients(r)
 	}
+	s.drawLaterFault()
+}
+
+// drawLaterFault has a third of the single faults followed by another, when the cluster is calm
+// again: the same one, or the kill of a leader. The first outlasts a session, so it is no false
+// alarm.
+func (s *Schedule) drawLaterFault() {
+	o, r := &s.Options, virtual.Rand(s.Seed, "faults/later")
+	if len(s.Faults) != 1 || s.Faults[0].Kind.Has(TakesDisk) || r.IntN(3) > 0 {
+		return
+	}
+	first := &s.Faults[0]
+	later := pick(r, *first, *first, Fault{Kind: Kill, Target: of(RoleLeader, drawPartition(r, o))})
+	first.For = max(first.For, o.Cluster.Session+5*time.Second)
+	at := first.At + first.For + 12*time.Second
+	o.For = max(o.For, (at + 8*time.Second).Truncate(time.Second))
+	s.addFault(later, at, 7*time.Second)
 }
 
 // addFault labels a fault and adds it.

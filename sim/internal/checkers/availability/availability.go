@@ -80,6 +80,10 @@ type Checker struct {
 	backlogs map[fetcherOf]scheduler.Instant
 	// applied is the last look at which all bounds applied and the cluster was calm.
 	applied scheduler.Instant
+	// forgotten is how many of the run's faults have left no trace; see recentFaults.
+	forgotten int
+	// mayPause: a controller has paused its fail-over, for a minute or longer.
+	mayPause bool
 
 	paces        map[replicaOf]pace
 	transactions transactions
@@ -184,6 +188,7 @@ func (a *Checker) checkClients(img *metadata.Image) {
 	if a.isCalm(judge.A8, a.now) {
 		a.Ledger.Compare(judge.A8) // no event has come since the last look
 		a.applied = a.now
+		a.forgetFaults(img)
 	}
 	a.checkQuotas(img)
 }
@@ -205,6 +210,8 @@ func (a *Checker) Observe(node int32, e *event.Event, now scheduler.Instant) {
 		a.onFailoverEvent(node, e, now)
 	}
 	a.onHalfAliveEvent(node, e, now)
+	a.mayPause = a.mayPause || e.Kind == event.BrokerProvedAlive ||
+		e.Kind == event.DemotionEnded && e.Len > 0 || e.Kind == event.LeaderHandedOver
 	switch e.Kind {
 	case event.RaftBecame, event.BrokerFenced, event.BrokerUnfenced, event.PartitionChanged:
 		a.suspicions.observe(node, e, now)

@@ -23,7 +23,7 @@ func (a *Checker) onRecordsCorrupt(node int32, e *event.Event, now scheduler.Ins
 	}
 }
 
-// checkCorruptLeader (A14) requires the hand-over, if the corruption is the run's only fault.
+// checkCorruptLeader (A14) requires the hand-over, if the corruption is the only recent fault.
 func (a *Checker) checkCorruptLeader() {
 	x, b := a.corruptLeader, a.bounds
 	if x.found == 0 || a.now.Sub(x.found) <= b.reaction() {

@@ -170,14 +170,14 @@ func (f earlyFence) fail(check judge.Comparison, node int32, format string, args
 		fmt.Sprintf(format, args...))
 }
 
-// checkFastFailover requires the controller to act on the only fault of a run, if that is
+// checkFastFailover requires the controller to act on the only recent fault, if that is
 // the kill of a broker which it has known for a heartbeat.
 func (a *Checker) checkFastFailover(img *metadata.Image) {
 	o := &a.Schedule.Options
 	if !a.isOnlyFault(schedule.Kill) || !o.HasFastFailover() {
 		return
 	}
-	kill := a.Chaos.Active[0]
+	kill := a.recentFaults()[0]
 	n := a.Cluster.ByName(kill.Target())
 	bound := failoverWithin + 10*(o.Cluster.LongestDelay()+o.Cluster.DiskSync)
 	if n == nil || n.Up() || a.now.Sub(kill.Began) <= bound ||

@@ -226,12 +226,6 @@ func (a *Checker) knownLeader(p *metadata.Partition) *replica.Partition {
 	return leader
 }
 
-// isOnlyFault reports whether a fault of a kind is all that has disturbed the cluster so far.
-func (a *Checker) isOnlyFault(kind schedule.Kind) bool {
-	active := a.Chaos.Active
-	return len(active) == 1 && active[0].Fault.Kind == kind && !a.stretch.delays.hasFired
-}
-
 // checkShutdowns (A3) requires a controlled shutdown in a healthy cluster to end soon.
 func (a *Checker) checkShutdowns() {
 	at := slices.Index(a.stretch.conditions, leaving)

@@ -15,7 +15,7 @@ import (
 )
 
 // A14: a broker that sends heartbeats but cannot serve loses its partitions. The bounds apply to
-// the first fault of a run: after an earlier one, the controller may have reasons to wait.
+// a single recent fault: after another one, the controller may have reasons to wait.
 
 // demotion is the bound of A14 for a hanging disk, from the first write that waits. The active
 // controller first has to notice that its own log waits too, and to be replaced.
@@ -32,21 +32,21 @@ func (b bounds) handOver() time.Duration {
 	return b.node.ReplicaLagTimeMax + quorumFetchWait + b.reaction()
 }
 
-// firstFault returns the run's only fault so far, if it has a kind and lasts. Timeouts that a
+// lastingFault returns the only recent fault, if it has a kind and lasts. Timeouts that a
 // healthy node can miss are faults too.
-func (a *Checker) firstFault(kind schedule.Kind) *fault.Strike {
+func (a *Checker) lastingFault(kind schedule.Kind) *fault.Strike {
 	b := a.bounds
-	if !a.isOnlyFault(kind) || a.Chaos.Active[0].Ended ||
+	if !a.isOnlyFault(kind) || a.recentFaults()[0].Ended ||
 		b.mayMissSession() || b.mayMissFetch() || b.mayMissQuorum() {
 		return nil
 	}
-	return a.Chaos.Active[0]
+	return a.recentFaults()[0]
 }
 
 // checkHangingDisk requires a broker to leave the ISR of a partition whose log it cannot write. It
 // must also turn clients away, though it may never learn of the new leader.
 func (a *Checker) checkHangingDisk() {
-	k := a.firstFault(schedule.FrozenDisk)
+	k := a.lastingFault(schedule.FrozenDisk)
 	if k == nil || a.bounds.node.HangTimeout() == 0 || !a.bounds.node.FastFailover() {
 		return
 	}
@@ -88,7 +88,7 @@ func (a *Checker) hasQuorumWithout(n *cluster.Node) bool {
 // checkCutOffLeader takes a bridge that leaves one broker only the active controller. That broker
 // must lose each partition whose other replicas can commit without it.
 func (a *Checker) checkCutOffLeader() {
-	k := a.firstFault(schedule.Bridge)
+	k := a.lastingFault(schedule.Bridge)
 	if k == nil || !a.bounds.node.CutOffHandOver() || a.controller == nil ||
 		a.controller.Name != k.Target() || a.controller.IsBroker() || a.controllerSince > k.Began {
 		return

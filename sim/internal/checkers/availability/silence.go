@@ -81,13 +81,13 @@ func (a *Checker) checkSilenceHasCause(node int32, f earlyFence) {
 	}
 }
 
-// checkSilentFailover (A16) requires the controller to act on the only fault of a run, if that
+// checkSilentFailover (A16) requires the controller to act on the only recent fault, if that
 // silences a broker which the controller has heard, or which it has replaced as the controller.
 func (a *Checker) checkSilentFailover(img *metadata.Image) {
 	if a.bounds.node.SilentFence() == 0 || !slices.ContainsFunc(silencing, a.isOnlyFault) {
 		return
 	}
-	k := a.Chaos.Active[0]
+	k := a.recentFaults()[0]
 	n := a.Cluster.ByName(k.Target())
 	if n == nil || a.stretch.of(n.ID) != dead ||
 		n != a.predecessor && k.Began.Sub(a.controllerSince) < time.Second {
@@ -117,7 +117,7 @@ type commitWait struct {
 }
 
 // checkCommits (A17) requires partitions to commit while new connections work, whatever the only
-// fault of a run has done to the old ones. The other bounds wait for such connections to time out.
+// recent fault has done to the old ones. The other bounds wait for such connections to time out.
 func (a *Checker) checkCommits() {
 	returned := a.partlyReturned()
 	if a.bounds.node.Silence() == 0 || returned < 0 && !a.hasOnlyOldConnectionsFailed() {
@@ -145,7 +145,7 @@ func (a *Checker) checkCommits() {
 	})
 }
 
-// hasOnlyOldConnectionsFailed reports whether the only fault of a run lets nodes connect again at
+// hasOnlyOldConnectionsFailed reports whether the only recent fault lets nodes connect again at
 // once. After a short network partition, a connection attempt may still wait to be repeated.
 func (a *Checker) hasOnlyOldConnectionsFailed() bool {
 	if a.isOnlyFault(schedule.HalfOpen) {
@@ -155,14 +155,14 @@ func (a *Checker) hasOnlyOldConnectionsFailed() bool {
 	if !isSilence && !a.isOnlyFault(schedule.RejectingFirewall) {
 		return false
 	}
-	k := a.Chaos.Active[0]
+	k := a.recentFaults()[0]
 	return k.Ended && (!isSilence || k.EndedAt.Sub(k.Began) > 2*a.bounds.silentFence())
 }
 
 // partlyReturned returns a broker whose long isolation has ended except for one link, or -1. It
 // must not hold up a partition whose ISR it has left.
 func (a *Checker) partlyReturned() int32 {
-	all := a.Chaos.Active
+	all := a.recentFaults()
 	if len(all) != 2 || a.stretch.delays.hasFired {
 		return -1
 	}
