@@ -70,7 +70,15 @@ type fetchCall struct {
 	incremental bool
 	covered     replica.SessionFetch // without a session, only its Entries are used
 	resp        wire.FetchResponse
+	audited     Fetched
 	onDone      func([]wire.FetchPartition, func()) // complete, bound once
+}
+
+// Fetched is the response to a broker's Fetch as Env.AuditCall gets it. It also has the partitions
+// that an incremental request or response omits, unless they are idle.
+type Fetched struct {
+	Entries []replica.FetchEntry
+	Results []wire.FetchPartition // of each entry
 }
 
 func (s *Server) newFetchCall(k *call, req *kmsg.FetchRequest) *fetchCall {
@@ -242,6 +250,10 @@ func (f *fetchCall) params() replica.FetchParams {
 }
 
 func (f *fetchCall) complete(parts []wire.FetchPartition, release func()) {
+	if f.server.Env.AuditCall != nil {
+		f.audited = Fetched{f.covered.Entries, parts}
+		f.audit(&f.audited)
+	}
 	if ms := f.recordFetched(parts); ms > 0 {
 		f.throttled(ms, release)
 		return

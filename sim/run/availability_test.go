@@ -202,7 +202,9 @@ func TestBoundsApplyAgainAfterAChange(t *testing.T) {
 		"cluster configs=500ms",
 		"property log.retention.ms=-1",
 	} {
-		s := lightSchedule(t, slowProducer+lines)
+		// I13 would report the missing checkpoint first.
+		const rareCheckpoints = "property replica.high.watermark.checkpoint.interval.ms=120000\n"
+		s := lightSchedule(t, slowProducer+rareCheckpoints+lines)
 		if r := Run(s, RunOptions{}); r.Verdict() != Passed {
 			t.Errorf("%s: %s: %s", lines, r.Verdict(), r.Reason())
 		}

@@ -1,6 +1,8 @@
 package run
 
 import (
+	"time"
+
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
@@ -23,9 +25,10 @@ func (r *run) startLiveness() {
 			Ledger: s.Ledger, World: s.World, Schedule: s.Schedule, Cluster: s.Cluster,
 			Clients: s.Clients, Chaos: s.Chaos, Model: runView{r},
 		})
-		causes.New(causes.Setting{
+		r.causes = causes.New(causes.Setting{
 			Ledger: s.Ledger, Cluster: s.Cluster, Chaos: s.Chaos, Model: r.judge.state.Model(),
-			IsForked: r.judge.isForked,
+			HealthySince: r.availability.HealthySince, IsForked: r.judge.isForked,
+			Margin: 2500*time.Millisecond + 50*s.Schedule.Options.Cluster.DiskSync,
 		})
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
 	"github.com/lockstep/lockstep/sim/internal/checkers/availability"
+	"github.com/lockstep/lockstep/sim/internal/checkers/causes"
 	"github.com/lockstep/lockstep/sim/internal/checkers/liveness"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/labrule"
@@ -81,6 +82,7 @@ type run struct {
 	recovery     liveness.Recovery
 	latency      liveness.Latency
 	availability *availability.Checker // nil in an unchecked run, and with live clients
+	causes       *causes.Checker       // likewise
 
 	remoteMetadata remoteMetadataEnds
 	tape           *tape             // nil: nothing comes from outside
@@ -312,6 +314,7 @@ func (r *run) Observe(node int32, e *event.Event) {
 func (r *run) afterTurn(node int32) {
 	if r.availability != nil {
 		r.availability.Look(r.world.Now())
+		r.causes.Look()
 	}
 	r.judge.afterTurn(node)
 }

@@ -85,6 +85,8 @@ var features = []feature{
 	// Settings and the clients' behavior, which depend on the faults or on all clients.
 	{name: "recovery-timeout", in: ordinary, oneIn: 4, draw: setting(KeyRecoveryTimeout, 500, 2000)},
 	{name: "truncated-bytes", in: ordinary, oneIn: 3, draw: setting(KeyTruncatedMaxBytes, 100, 2000)},
+	{name: "cleaner-limits", in: ordinary, oneIn: 3, draw: ofOptions((*Options).drawCleanerLimits),
+		needs: func(o *Options) bool { return o.Cluster.CleanerBackoff > 0 }},
 	{name: "election-rule", in: ordinary, oneIn: 16, draw: (*drawing).kafkaRule},
 	{name: "failover", in: notQuiet, oneIn: 1, draw: ofOptions((*Options).drawFailover)},
 	{name: "scrubber", in: largeFamily | availabilityFamily, oneIn: 1,

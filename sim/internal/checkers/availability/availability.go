@@ -200,6 +200,15 @@ func (a *Checker) AppliedAfterLastChange() bool {
 	return isCurrent && a.applied > max(a.stretch.changed, a.layout.changed)
 }
 
+// HealthySince returns since when a node has been healthy, and no fault has begun or ended. It
+// returns the current time if the node is not healthy.
+func (a *Checker) HealthySince(node int32) scheduler.Instant {
+	if !a.on || !a.stretch.isHealthy(node) {
+		return a.World.Now()
+	}
+	return a.stretch.start
+}
+
 // Observe takes an event of a node.
 func (a *Checker) Observe(node int32, e *event.Event, now scheduler.Instant) {
 	a.observeRemoteMetadata(node, e, now)

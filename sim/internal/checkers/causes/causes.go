@@ -1,6 +1,6 @@
 // Package causes confirms the cause of what a node does on its own, and of its negative responses.
 // It compares them with the model of the logs, the requests that the node has received, and its
-// configuration, also during faults.
+// configuration, also during faults. It also requires background work to continue.
 //
 // table_test.go names the checker that confirms the cause of each kind of event.
 package causes
@@ -8,7 +8,10 @@ package causes
 import (
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/lockstep/lockstep/core/api"
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/scheduler"
@@ -22,25 +25,31 @@ import (
 
 // Setting is the run that a Checker watches.
 type Setting struct {
-	Ledger   *judge.Ledger
-	Cluster  *cluster.Cluster
-	Chaos    *fault.Chaos
-	Model    *logmodel.Cluster
-	IsForked func() bool // the model no longer follows the run
+	Ledger       *judge.Ledger
+	Cluster      *cluster.Cluster
+	Chaos        *fault.Chaos
+	Model        *logmodel.Cluster
+	HealthySince func(node int32) scheduler.Instant // and without a change of the faults
+	IsForked     func() bool                        // the model no longer follows the run
+	Margin       time.Duration                      // for background work, after its timer
 }
 
 // Checker has the package's rules for one run.
 type Checker struct {
 	Setting
 	processes map[int32]*process
+	nextLook  scheduler.Instant
 }
 
 // process is what the checker knows of one incarnation of a node.
 type process struct {
 	*Checker
 	*cluster.Node
-	voter voter
-	term  *term // nil until its controller is active
+	isImpaired bool // it has reported a fault of its disks, whose cause another checker confirms
+	voter      voter
+	term       *term // nil until its controller is active
+	logs       map[*logmodel.Replica]*log
+	upkeep     upkeep
 }
 
 // New starts the checker.
@@ -56,15 +65,25 @@ func (c *Checker) now() scheduler.Instant { return c.Cluster.World.Now() }
 // onEvent runs before the model takes an event.
 func (c *Checker) onEvent(n *logmodel.Node, e *event.Event) {
 	if e.Kind == event.NodeStarting {
-		c.processes[n.ID] = &process{Checker: c, Node: c.Cluster.ByID(n.ID)}
+		c.processes[n.ID] = &process{
+			Checker: c, Node: c.Cluster.ByID(n.ID), logs: map[*logmodel.Replica]*log{},
+		}
 	}
 	switch p := c.processes[n.ID]; {
 	case p == nil || !p.Up():
+	case slices.Contains(impairments, e.Kind):
+		p.isImpaired = true
 	case e.Partition == event.MetadataPartition:
 		p.onQuorumEvent(c.Model.Replica(n, c.Model.Metadata), e)
 	default:
 		p.onControllerEvent(e)
+		p.onLogEvent(n, e)
 	}
+}
+
+var impairments = []event.Kind{
+	event.LogDirFailed, event.LogDirOffline, event.DiskFull, event.RecordsCorrupt,
+	event.Uncleanable, event.BrokerImpaired,
 }
 
 func (c *Checker) onCall(n *cluster.Node, request, response any, arrived scheduler.Instant) {
@@ -83,6 +102,12 @@ func (c *Checker) onCall(n *cluster.Node, request, response any, arrived schedul
 		p.onSnapshotFetched(req.Body.(*kmsg.FetchSnapshotRequest), resp, arrived)
 	case *wire.FetchResponse:
 		p.onMetadataFetched(req.Body.(*kmsg.FetchRequest), resp, arrived)
+	case *api.Fetched:
+		p.onFetched(req.Body.(*kmsg.FetchRequest), resp, arrived)
+	case *kmsg.ProduceResponse:
+		p.onProduced(req.Produce, resp, arrived)
+	case *kmsg.OffsetForLeaderEpochResponse:
+		p.onEpochEnds(req.Body.(*kmsg.OffsetForLeaderEpochRequest), resp, arrived)
 	}
 }
 
@@ -104,4 +129,9 @@ func (c *Checker) hasHad(traits schedule.Trait) bool {
 	return slices.ContainsFunc(c.Chaos.Active, func(k *fault.Strike) bool {
 		return k.Fault.Kind.Has(traits)
 	})
+}
+
+// configOf returns the configuration of a replica's topic, as its node knows it.
+func (p *process) configOf(r *logmodel.Replica) config.TopicConfig {
+	return api.TopicConfig(p.Config(), p.Broker.Image(), r.Partition.ID.Topic)
 }

@@ -1,6 +1,7 @@
 package causes
 
 import (
+	"math"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/buggify"
@@ -37,6 +38,14 @@ func (p *process) onQuorumEvent(r *logmodel.Replica, e *event.Event) {
 		v.onProbation = e.Note != "ended"
 	case event.Appended:
 		v.heard = p.now()
+		p.upkeep.unsnapshotted += int64(len(e.Batch))
+	case event.RaftTruncated:
+		p.checkTruncation(r, e.Offset)
+		fallthrough
+	case event.SnapshotWritten:
+		p.upkeep.unsnapshotted, p.upkeep.snapshots = 0, p.upkeep.snapshots+1
+	case event.SnapshotLoaded: // the node may not count what it fetches next
+		p.upkeep.unsnapshotted = math.MinInt64
 	}
 }
 

@@ -42,15 +42,15 @@ var actions = []struct {
 	{kinds{event.HighWatermark}, "I5"},
 	{kinds{event.Appended, event.Diverged, event.Truncated}, "I1 I2"},
 	{kinds{event.ReplicaThrottled}, "I17"},
-	{kinds{event.CommittedSetAside}, "I21"},
-	{kinds{event.Recovered, event.RecordsSetAside}, "I13"},
+	{kinds{event.ReplicaRemoved, event.CommittedSetAside}, "I21"},
+	{kinds{event.Recovered, event.RecordsSetAside, event.SegmentRolled}, "I13"},
 	{kinds{event.LogStartMoved}, "I14 I35"},
-	{kinds{event.BatchRetained, event.SegmentsReplaced}, "I11"},
+	{kinds{event.CleaningBegan, event.BatchRetained, event.SegmentsReplaced}, "I11"},
 	{kinds{event.RecordsCorrupt, event.RecordsRepaired, event.FetchRejected}, "I47"},
 	{kinds{event.LogDirFailed, event.LogDirOffline, event.ReplicaOffline}, "LV"},
 
 	// Tiered storage.
-	{kinds{event.RemoteStateRestored}, "I39"},
+	{kinds{event.LocalStartMoved, event.RemoteStateRestored}, "I39"},
 	{kinds{event.RemoteCopyFinished}, "I40"},
 	{kinds{event.RemoteSegmentDeleted}, "I41"},
 	{kinds{event.RemoteLogResumed}, "I49"},
@@ -64,11 +64,8 @@ var actions = []struct {
 	{kinds{event.AccessDenied}, "I16"},
 }
 
-// others have no such checker, by reason.
+// others are no action of a node's own, by reason.
 var others = map[string]kinds{
-	"a gap: checkers confirm its result, but not its cause": {
-		event.ReplicaRemoved, event.SegmentRolled, event.CleaningBegan, event.LocalStartMoved,
-	},
 	"an operator, a client or another node has requested it": {
 		event.NodeStarting, event.NodeStopping, event.BrokerRegistered, event.BrokerRestartedEarly,
 		event.TopicCreated, event.TopicDeleted, event.PartitionsAdded, event.MemberJoined,
