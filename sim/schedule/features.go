@@ -69,7 +69,7 @@ var features = []feature{
 	{name: "compaction", in: smallFamily, oneIn: 12, draw: (*drawing).compaction},
 	{name: "log-dirs", in: ordinary, oneIn: 7, draw: (*drawing).logDirs,
 		forced: func(v Variant) bool { return v.LogDirs }},
-	{name: "busy-scrubber", in: notQuiet, oneIn: 10, needs: isBrief, draw: (*drawing).busyScrubber},
+	{name: "busy-scrubber", in: ordinary, oneIn: 10, needs: isShort, draw: (*drawing).busyScrubber},
 	{name: "early-end", in: notQuiet, oneIn: 5, needs: hasFreeLoad, draw: (*drawing).earlyEnd},
 
 	// Faults.

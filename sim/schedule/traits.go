@@ -53,7 +53,7 @@ func (d *drawing) compaction(r *rand.Rand) {
 func (d *drawing) logDirs(*rand.Rand) { d.Options.Cluster.LogDirs = 2 }
 
 // busyScrubber starts a pass so often that truncations, deletions and moves meet one.
-func (d *drawing) busyScrubber(r *rand.Rand) { d.Options.useScrubber(pick(r, 100, 300)) }
+func (d *drawing) busyScrubber(r *rand.Rand) { d.Options.useScrubber(pick(r, 200, 500)) }
 
 // hasFreeLoad reports whether no checker or story counts on the producers' rate.
 func hasFreeLoad(o *Options) bool {
