@@ -120,7 +120,8 @@ func (c *changeFinder) inspect(function *ast.FuncType, body *ast.BlockStmt) {
 
 func isAssertion(e ast.Expr) bool {
 	text := types.ExprString(e)
-	return strings.HasPrefix(text, "invariant.") || strings.HasPrefix(text, "panic(")
+	return strings.HasPrefix(text, "invariant.") || strings.HasPrefix(text, "panic(") ||
+		strings.Contains(text, ".assert(")
 }
 
 func (c *changeFinder) negate(condition ast.Expr) {
