@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// pageText is docs/evidence.md, with the word RESULTS in the place of the record.
+// pageText is docs/evidence.md, with the words RESULTS and SCORES in the place of the record.
 //
 //go:embed page.txt
 var pageText string
@@ -40,7 +40,7 @@ func (r *record) page() string {
 	if len(r.Earlier) > 0 {
 		fmt.Fprintf(&b, "\nThe record has replaced these:\n\n- %s\n", strings.Join(r.Earlier, "\n- "))
 	}
-	return strings.Replace(pageText, "RESULTS\n", b.String(), 1)
+	return strings.NewReplacer("RESULTS\n", b.String(), "SCORES\n", r.scoreTable()).Replace(pageText)
 }
 
 // seeds sums up the default seeds, and compares the last ones with the goal.

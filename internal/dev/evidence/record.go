@@ -18,6 +18,7 @@ type record struct {
 	Steps  []*entry
 	// Earlier sums up each record that this one has replaced, so that a new count hides no failure.
 	Earlier []string `json:",omitempty"`
+	Scores  []score  `json:",omitempty"`
 }
 
 // entry is a step in the record.
@@ -62,12 +63,9 @@ func newRecord(commit string, steps []step) *record {
 	return r
 }
 
-// history returns the summaries that the next record keeps, the newest first. r may be nil.
+// history returns the summaries that the next record keeps, the newest first.
 func (r *record) history() []string {
-	switch {
-	case r == nil:
-		return nil
-	case r.count(pending) == len(r.Steps):
+	if r.count(pending) == len(r.Steps) {
 		return r.Earlier
 	}
 	return append([]string{r.summary() + " " + r.seeds()}, r.Earlier...)

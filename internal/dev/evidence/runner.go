@@ -70,9 +70,11 @@ func (r *runner) open() error {
 			return err
 		}
 	}
-	earlier := r.record.history()
+	last := r.record
 	r.record = newRecord(head, r.plan(head))
-	r.record.Earlier = earlier
+	if last != nil {
+		r.record.Earlier, r.record.Scores = last.history(), last.Scores
+	}
 	return nil
 }
 

@@ -111,6 +111,13 @@ func TestANewRecordKeepsTheEarlierCounts(t *testing.T) {
 	}
 }
 
+func TestScoresCountHarmfulSurvivors(t *testing.T) {
+	r := record{Scores: []score{{
+		Bugs: "blind", Build: "a", Seeds: 1200, Mutants: 8, Survivors: []survivor{{Harmful: true}, {}},
+	}}}
+	expect(t, r.page(), nil, nil, "| blind | a | 6 of 8 | 1 (12.5 %) | 1,200 |")
+}
+
 func TestSkipsAreRecordedAndCanBeMadeUpFor(t *testing.T) {
 	run := inRepository(t,
 		step{name: "a", read: readLog, command: "echo 'x: skipped, it needs root' >&2"},
