@@ -274,14 +274,12 @@ func (j *monitor) atEnd() bool {
 	return true
 }
 
-// whyStuck is what the state checkers know of why a cluster is not well, in brackets; empty if they know nothing.
-func (j *monitor) whyStuck() string {
-	if j.state != nil {
-		for _, v := range j.state.Liveness(j.run.world.Now()) {
-			return " (" + v.FirstCause + ")"
-		}
+// unhealthy returns the brokers and partitions that the state checkers find unhealthy.
+func (j *monitor) unhealthy() []Violation {
+	if j.state == nil {
+		return nil
 	}
-	return ""
+	return j.state.Liveness(j.run.world.Now())
 }
 
 func (j *monitor) finish(s *Stats) {

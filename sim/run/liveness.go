@@ -45,7 +45,7 @@ type runView struct{ *run }
 func (r runView) IsForked() bool             { return r.judge.isForked() }
 func (r runView) MayHang() bool              { return r.judge.state.MayHang() }
 func (r runView) MayLackRemoteRecords() bool { return r.mayLackRemoteRecords() }
-func (r runView) WhyStuck() string           { return r.judge.whyStuck() }
+func (r runView) Unhealthy() []Violation     { return r.judge.unhealthy() }
 
 func (r runView) BuggifyHits(site buggify.Site) uint64 { return r.buggify.Hits[site] }
 

@@ -2,6 +2,7 @@ package liveness
 
 import (
 	"fmt"
+	"regexp"
 	"time"
 
 	"github.com/lockstep/lockstep/scheduler"
@@ -20,8 +21,8 @@ type Run interface {
 	// ExcusesDelay reports whether lost records explain why the cluster has not settled, and if
 	// so, whether the run can continue. state describes what is missing.
 	ExcusesDelay(state string) (isExcused, canContinue bool)
-	// WhyStuck returns what the other checkers know of the cause, in brackets. It may be empty.
-	WhyStuck() string
+	// Unhealthy returns the brokers and partitions that the other checkers find unhealthy.
+	Unhealthy() []judge.Violation
 }
 
 // Recovery requires a cluster without faults to become healthy, and its clients to finish.
@@ -56,7 +57,25 @@ func (r *Recovery) Await(d time.Duration, when string, ailment func() string) bo
 	if isExcused, canContinue := r.Run.ExcusesDelay(when + ", " + last); isExcused {
 		return canContinue
 	}
-	cause := fmt.Sprintf("%s, first at %s%s", last, judge.Seconds(since), r.Run.WhyStuck())
+	cause := fmt.Sprintf("%s, first at %s%s", last, judge.Seconds(since),
+		whyStuck(last, r.Run.Unhealthy()))
 	check.Fail("P9", cause, "%s, %s passed and %s", when, d, last)
 	return false
+}
+
+var partitionIn = regexp.MustCompile(`\b[A-Za-z_][\w.-]*-\d+\b`)
+
+// whyStuck returns, in brackets, the cause of the first finding that can explain an ailment. It is
+// empty if there is none. The state of one partition does not explain that of another.
+func whyStuck(ailment string, found []judge.Violation) string {
+	ours := partitionIn.FindString(ailment)
+	for _, v := range found {
+		switch its := partitionIn.FindString(v.Text); {
+		case its == "" || its == ours:
+			return " (" + v.FirstCause + ")"
+		case ours == "":
+			return " (" + its + ": " + v.FirstCause + ")"
+		}
+	}
+	return ""
 }
