@@ -1,8 +1,6 @@
 package triage
 
 import (
-	"strings"
-
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/run"
@@ -24,8 +22,7 @@ var noticeable = []struct{ kind, why string }{
 func (c *cone) whatClientsMet() (causes []Cause) {
 	for i := range c.entries {
 		e := &c.entries[i]
-		topic := e.Partition[:max(strings.LastIndexByte(e.Partition, '-'), 0)]
-		if e.T < c.began || config.IsInternal(topic) {
+		if e.T < c.began || config.IsInternal(topicOf(e.Partition)) {
 			continue
 		}
 		for at, n := range noticeable {

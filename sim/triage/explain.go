@@ -2,7 +2,6 @@ package triage
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -10,16 +9,17 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/sim/internal/exchange"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/trace"
-	"github.com/lockstep/lockstep/sim/words"
 )
 
 // explainCauses is how many events an explanation has at most. The manual states the number.
 const explainCauses = 35
+
+// leastWeight keeps remote and repeated events from filling the lines that are left.
+const leastWeight = 20
 
 // Cause is a line of an explanation: what happened, and why that is told.
 type Cause struct {
@@ -37,20 +37,20 @@ type Cause struct {
 	isDecisive bool // its code is worth printing
 }
 
-// Explanation is the happens-before cone of a violation, as far as it tells something.
+// Explanation is the most relevant events before a violation.
 type Explanation struct {
 	Result *run.Result `json:"-"`
 	Causes []Cause     `json:"causes"` // by time
 	Left   int         `json:"left"`   // causes that were left out, as less telling
 }
 
-// Explain runs a schedule and looks back from its violation: along what scheduled what, and along what happened on each node
-// to the partition concerned.
+// Explain runs a schedule, and selects the events and requests that are related to its first
+// violation: to its record, partition, group, transaction, producer or node.
 func Explain(s *schedule.Schedule, interrupted func() bool) *Explanation {
 	c := &cone{options: &s.Options, exchanges: exchange.NewLog(), stacks: stacks{}}
 	x := &Explanation{}
 	x.Result = run.Run(s, run.RunOptions{
-		Trace: c, Messages: true, Turn: c.turn, Interrupted: interrupted, Watch: startWatch{began: &c.began},
+		Trace: c, Messages: true, Interrupted: interrupted, Watch: startWatch{began: &c.began},
 		Event: c.onEvent, Frame: c.onFrame,
 	})
 	var causes []Cause
@@ -58,13 +58,15 @@ func Explain(s *schedule.Schedule, interrupted func() bool) *Explanation {
 	case len(x.Result.Violations) > 0:
 		c.aim(&x.Result.Violations[0])
 		causes = c.diversify(append(c.collectEvents(), c.collectRequests()...))
+		x.Left = len(causes)
+		causes = slices.DeleteFunc(causes, func(c Cause) bool { return c.weight < leastWeight })
 	case s.Options.Live.On():
 		causes = c.whatClientsMet()
 	default:
 		return x
 	}
 	slices.SortStableFunc(causes, func(a, b Cause) int { return cmp.Or(b.weight-a.weight, b.order-a.order) })
-	x.Left = max(len(causes)-explainCauses, 0)
+	x.Left = max(x.Left, len(causes)) - min(len(causes), explainCauses)
 	causes = causes[:min(len(causes), explainCauses)]
 	slices.SortStableFunc(causes, func(a, b Cause) int { return a.order - b.order })
 	for i := range causes {
@@ -74,12 +76,11 @@ func Explain(s *schedule.Schedule, interrupted func() bool) *Explanation {
 	return x
 }
 
-// cone is a run's trace, and what scheduled each of its events.
+// cone is a run's trace, and what its violation is about.
 type cone struct {
 	options   *schedule.Options
 	began     scheduler.Instant // the main phase
 	entries   []trace.Entry
-	parents   []uint64 // by seq
 	details   []detail // by entry
 	stacks    stacks
 	exchanges *exchange.Log
@@ -87,16 +88,19 @@ type cone struct {
 	subject
 	violation      *run.Violation
 	violationEntry int
-	lastTurn       uint64 // in which a checker noticed the violation; 0: none
-	chain          map[uint64]int
+	lastTurn       uint64         // in which a checker noticed the violation; 0: none
 	leftDisk       map[int32]bool // nodes whose local start has passed the record
 }
 
 // detail is what an entry of the trace lacks.
 type detail struct {
-	stack      *callers
-	batch      string // of an append, if its producer is idempotent
-	producerID int64
+	stack           *callers
+	subject         string // see event.Event.Subject
+	transactionalID string
+	batch           string // of an append, if its producer is idempotent
+	producerID      int64  // of the batch or the transaction
+	isMarker        bool
+	endsOurs        bool // the marker ends the transaction of the violation's record
 }
 
 // Trace implements Tracer.
@@ -116,8 +120,9 @@ func (c *cone) onEvent(_ int32, e *event.Event) {
 	c.exchanges.OnEvent(e)
 	d := &c.details[len(c.details)-1]
 	d.stack = c.stacks.capture()
+	d.subject, d.transactionalID, d.producerID = e.Subject(), e.TransactionalID, e.ProducerID
 	if d.batch = exchange.DescribeBatch(e.Batch); d.batch != "" {
-		d.producerID = record.Batch(e.Batch).ProducerID()
+		d.producerID, d.isMarker = record.Batch(e.Batch).ProducerID(), record.Batch(e.Batch).IsControl()
 	}
 }
 
@@ -131,26 +136,6 @@ func (c *cone) onFrame(_ *trace.Entry, frame []byte) {
 	}
 }
 
-func (c *cone) turn(w *virtual.World, _ int32) {
-	for uint64(len(c.parents)) <= w.Cause() {
-		c.parents = append(c.parents, 0)
-	}
-	c.parents[w.Cause()] = w.Parent()
-}
-
-// ancestors are the events that an event hangs on, each with how many steps it is away.
-func (c *cone) ancestors(seq uint64) map[uint64]int {
-	chain := map[uint64]int{}
-	for step := 0; seq != 0; step++ {
-		chain[seq] = step
-		if seq >= uint64(len(c.parents)) {
-			break
-		}
-		seq = c.parents[seq]
-	}
-	return chain
-}
-
 func (c *cone) isOurs(e *trace.Entry) bool { return e.Partition != "" && e.Partition == c.partition }
 
 func (c *cone) holds(e *trace.Entry) bool { return c.covers(e.Offset, e.Offset+max(e.Len, 1)) }
@@ -160,7 +145,7 @@ func (c *cone) collectEvents() (causes []Cause) {
 	passed := map[int32]bool{} // nodes whose high watermark has passed the record
 	for i := range c.entries[:c.violationEntry+1] {
 		e := &c.entries[i]
-		if weight, why := c.weigh(e, passed); weight > 0 {
+		if weight, why := c.weigh(i, passed); weight > 0 {
 			what := strings.TrimSpace(e.String() + " " + c.details[i].batch)
 			causes = append(causes, c.causeOf(i, what, weight, why))
 		}
@@ -177,54 +162,58 @@ func (c *cone) causeOf(entry int, what string, weight int, why string) Cause {
 // diversify lowers the weight of each further cause of one kind, so that no kind displaces all the
 // others. A cause also loses weight with its distance from the moments of the violation.
 func (c *cone) diversify(causes []Cause) []Cause {
-	const step, pointPer, mostForDistance = 3, 200 * time.Millisecond, 20
-	const decisive, decisiveIfNearest = 86, 85
+	const step, mostForReason, pointPer, mostForDistance = 3, 8, 200 * time.Millisecond, 20
+	const decisive, decisiveIfFirst = 86, 85
 	distance := func(x *Cause) time.Duration { return min(c.distance(x.T), c.distance(x.until)) }
+	near := func(x *Cause) int { return x.weight - min(int(distance(x)/pointPer), mostForDistance) }
 	slices.SortStableFunc(causes, func(a, b Cause) int {
-		return cmp.Or(cmp.Compare(distance(&a), distance(&b)), b.order-a.order)
+		return cmp.Or(near(&b)-near(&a), cmp.Compare(distance(&a), distance(&b)), b.order-a.order)
 	})
 	seen := map[string]int{}
 	for i := range causes {
-		causes[i].isDecisive = causes[i].weight >= decisive ||
-			causes[i].weight >= decisiveIfNearest && seen[causes[i].Why] == 0
-		causes[i].weight -= step*seen[causes[i].Why] +
-			min(int(distance(&causes[i])/pointPer), mostForDistance)
-		seen[causes[i].Why]++
+		x := &causes[i]
+		kind, _, _ := strings.Cut(x.What, " ")
+		x.isDecisive = x.weight >= decisive || x.weight >= decisiveIfFirst && seen[x.Why] == 0
+		x.weight = near(x) - step*seen[x.Why+kind] - min(seen[x.Why]-seen[x.Why+kind], mostForReason)
+		seen[x.Why]++
+		seen[x.Why+kind]++
 	}
 	return causes
 }
 
 // weigh says how relevant an entry is, 0 if it is not, and why.
-func (c *cone) weigh(e *trace.Entry, passed map[int32]bool) (weight int, why string) {
-	weight, why = c.weighKind(e, passed)
-	step, isAncestor := c.chain[e.Seq]
-	isAboutIt := c.isOurs(e) || weight >= 80
+func (c *cone) weigh(entry int, passed map[int32]bool) (weight int, why string) {
+	e, d := &c.entries[entry], &c.details[entry]
+	weight, why = c.weighKind(e, d, passed)
+	if related, how := c.weighRelatedEvent(e, d); c.discountStart(e.T, related) > weight {
+		weight, why = c.discountStart(e.T, related), cmp.Or(why, how)
+	}
+	isAboutIt := c.isOurs(e) || weight >= 80 || entry == c.violationEntry-1 && e.Node >= 0
 	switch {
 	case trace.IsMessage(e) || e.Kind == "violation":
 	case e.Seq == c.lastTurn && isAboutIt:
 		return max(weight, 96), cmp.Or(why, "in the turn of the violation")
 	case c.isNamed(e.T) && isAboutIt && weight > 0:
 		return max(weight, 94), why
-	case isAncestor && weight == 0 && step < 100 && trace.IsNews(e) && e.Partition == "" && e.Kind != "fault":
-		return 45, fmt.Sprintf("cause, %s earlier", words.Count(step, "event"))
 	}
 	return weight, why
 }
 
-func (c *cone) weighKind(e *trace.Entry, passed map[int32]bool) (int, string) {
+// weighKind weighs the kinds whose meaning for a violation is known.
+func (c *cone) weighKind(e *trace.Entry, d *detail, passed map[int32]bool) (int, string) {
 	switch e.Kind {
 	case "violation":
 		return 100, "the violation"
 	case "fault":
 		if strings.HasPrefix(e.Note, "begins") {
-			return 68, "a fault"
+			return 76, "a fault"
 		}
 		if e.Note == "ends" {
-			return 55, "a fault ended"
+			return 62, "a fault ended"
 		}
 		return 0, ""
 	case "killed", "lost-power":
-		if len(c.nodes) > 0 && !c.nodes[e.Node] {
+		if len(c.nodes) > 0 && !c.nodes[e.Node] && !c.suspects[e.Node] {
 			return 50, "another process exited"
 		}
 		return 84, "the process exited"
@@ -242,13 +231,13 @@ func (c *cone) weighKind(e *trace.Entry, passed map[int32]bool) (int, string) {
 		}
 		return 40, "determines the leader"
 	}
-	if weight, why := c.weighCoordinator(e); weight > 0 {
+	if weight, why := c.weighCoordinator(e, d); weight > 0 {
 		return weight, why
 	}
 	if c.isOurs(e) {
 		return c.weighOurs(e, passed)
 	}
-	return c.weighReaction(e)
+	return 0, ""
 }
 
 // weighOurs weighs an entry about the violation's partition.
@@ -283,32 +272,15 @@ func (c *cone) weighOurs(e *trace.Entry, passed map[int32]bool) (int, string) {
 		return 66, "the state after a restart"
 	case "isr-proposed", "isr-committed", "isr-rejected":
 		return 64, "an ISR change"
-	}
-	return c.weighTiered(e)
-}
-
-// weighTiered weighs an event of tiered storage in the violation's partition.
-func (c *cone) weighTiered(e *trace.Entry) (int, string) {
-	switch e.Kind {
-	case "remote-copy-finished":
-		if c.holds(e) {
-			return 88, "copied the record to the store"
-		}
-		return 30, "a copy to the store"
 	case "remote-segment-deleted":
 		if c.holds(e) {
 			return 94, "deleted a remote copy of the record"
 		}
-		return 32, "a deletion in the store"
 	case "local-start-moved":
 		if c.offset >= 0 && e.Offset > c.offset && !c.leftDisk[e.Node] {
 			c.leftDisk[e.Node] = true
 			return 86, "deleted the record from this node's disk"
 		}
-	case "remote-state-restored":
-		return 79, "the follower skipped the remote records"
-	case "remote-records-missing", "remote-segment-corrupt":
-		return 84, "the store lacks records"
 	}
 	return 0, ""
 }

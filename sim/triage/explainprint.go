@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -20,13 +21,16 @@ import (
 	"github.com/lockstep/lockstep/sim/words"
 )
 
+// longWord matches a word, such as a path, that would split a table of 100 columns in two.
+var longWord = regexp.MustCompile(`(\S{24})\S{5,}(\S{26})`)
+
 // Print writes the explanation for people; the verdict is its last line.
 func (x *Explanation) Print(w io.Writer) {
 	columns := []tw.Align{tw.AlignRight, tw.AlignLeft, tw.AlignLeft, tw.AlignLeft}
 	t := table.New(w, tablewriter.WithRowAlignmentConfig(tw.CellAlignment{PerColumn: columns}))
 	for i := range x.Causes {
 		c := &x.Causes[i]
-		_ = t.Append(trace.Clock(c.T), c.Node, c.What, c.Why)
+		_ = t.Append(trace.Clock(c.T), c.Node, longWord.ReplaceAllString(c.What, "$1..$2"), c.Why)
 	}
 	_ = t.Render()
 	if x.Left > 0 {

@@ -23,14 +23,10 @@ func (c *cone) collectRequests() (causes []Cause) {
 	latest := map[series]*line{}
 	for _, x := range c.exchanges.All {
 		weight, why := c.weighExchange(x)
-		if weight == 0 || x.Entry > c.violationEntry {
+		if weight <= 0 || x.Entry > c.violationEntry {
 			continue
 		}
-		shown := c.partition
-		if x.Request.Find(shown) == nil && x.Response.Find(shown) == nil {
-			shown = ""
-		}
-		text := x.Text(run.HostName(c.options, x.Client), shown)
+		text := x.Text(run.HostName(c.options, x.Client), c.shownPartition(x), c.names)
 		id, e := series{x.Client, x.Server, x.API}, &c.entries[x.Entry]
 		if l := latest[id]; l != nil && l.text == text && !c.isLast(x) {
 			l.count++
@@ -52,25 +48,23 @@ func (c *cone) weighExchange(x *exchange.Exchange) (int, string) {
 		return c.weighFetch(x, asked, answered)
 	case c.isLast(x):
 		return 97, "the request that showed it"
-	case c.group != "" && x.Request.Group == c.group:
-		return weighGroupRequest(x)
-	case c.transactionalID != "" && x.Request.TransactionalID == c.transactionalID:
-		return 80, "a request of the transaction"
-	case asked == nil:
-		return 0, ""
-	case x.API == "Produce":
+	case asked != nil && x.API == "Produce":
 		return c.weighProduce(x, asked, answered)
-	case x.API == "AlterPartition":
+	case c.isOfGroup(x):
+		weight, why := weighGroupRequest(x, c.shownPartition(x))
+		if c.shownPartition(x) == "" && len(c.partitions) > 0 && len(x.Request.Parts) > 0 {
+			weight -= 20 // it is about other partitions
+		} else if weight > 0 && (c.hasOffset(x) || x.Matches(c.names) > 1) { // one is the group
+			weight += 8
+		}
+		return weight, why
+	case c.transactions[x.Request.TransactionalID]:
+		return c.transactionWeight(), "a request of the transaction"
+	case asked != nil && x.API == "AlterPartition":
 		return 77, "a request to change the ISR"
-	case slices.Contains(logRequests, x.API):
-		return 60, "a request about the log"
 	}
-	return 0, ""
+	return c.weighRelatedRequest(x)
 }
-
-// logRequests change a log, or decide where it ends.
-var logRequests = []string{"OffsetForLeaderEpoch", "DeleteRecords", "WriteTxnMarkers", "Vote",
-	"BeginQuorumEpoch", "EndQuorumEpoch", "ShareAcknowledge"}
 
 func (c *cone) weighProduce(x *exchange.Exchange, asked, answered *exchange.Part) (int, string) {
 	switch {
@@ -104,17 +98,17 @@ func (c *cone) weighFetch(x *exchange.Exchange, asked, answered *exchange.Part) 
 		return 0, ""
 	case c.isLast(x):
 		return 97, "the request that showed it"
-	case c.covers(answered.From, answered.To):
+	case c.isCovered(answered):
 		return 72, "fetched that offset"
 	}
 	return 46, "fetched other records"
 }
 
-func weighGroupRequest(x *exchange.Exchange) (int, string) {
+func weighGroupRequest(x *exchange.Exchange, partition string) (int, string) {
 	switch {
 	case strings.Contains(x.API, "Fetch") && x.API != "OffsetFetch" && x.Error("") == "":
 		return 0, ""
-	case x.Error("") != "":
+	case x.Error(partition) != "":
 		return 78, "an error in the group"
 	case strings.Contains(x.API, "OffsetCommit"):
 		return 86, "a commit"
@@ -126,22 +120,30 @@ func weighGroupRequest(x *exchange.Exchange) (int, string) {
 	return 82, "the group's protocol"
 }
 
-// weighCoordinator weighs an event of the violation's group or transaction.
-func (c *cone) weighCoordinator(e *trace.Entry) (int, string) {
+// weighCoordinator weighs an event of the violation's group or transactions.
+func (c *cone) weighCoordinator(e *trace.Entry, d *detail) (int, string) {
+	isOurProducer := d.transactionalID != "" && slices.Contains(c.producerIDs, d.producerID)
 	switch {
 	case c.isOurGroup(e):
 		return 85, "a change of the group"
-	case strings.HasPrefix(e.Kind, "transaction-") && c.isOurTransaction(e.Note):
-		return 80, "a change of the transaction"
-	case strings.HasPrefix(e.Kind, "coordinator-") && (c.group != "" || c.transactionalID != ""):
+	case d.endsOurs:
+		return c.transactionWeight() + 8, "ended the record's transaction"
+	case c.transactions[d.transactionalID] || isOurProducer:
+		return c.transactionWeight(), "a change of the transaction"
+	case strings.HasPrefix(e.Kind, "coordinator-") && (c.group != "" || c.isAboutTransactions()):
 		return 60, "a coordinator moved"
 	}
 	return 0, ""
 }
 
-func (c *cone) isOurTransaction(note string) bool {
-	return strings.Contains(note, fmt.Sprintf("transactional-id=%q", c.transactionalID)) ||
-		slices.ContainsFunc(c.producerIDs, func(id int64) bool {
-			return slices.Contains(strings.Fields(note), fmt.Sprint("producer=", id))
-		})
+// transactionWeight is lower if the violation is about a record that merely is in a transaction.
+func (c *cone) transactionWeight() int {
+	if c.isAboutTransactions() {
+		return 80
+	}
+	return 56
+}
+
+func (c *cone) isAboutTransactions() bool {
+	return c.violation.Promise == "P6" || strings.Contains(c.violation.Text, "transaction")
 }

@@ -3,6 +3,7 @@ package exchange
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -141,16 +142,35 @@ func (x *Exchange) Error(partition string) string {
 	return name
 }
 
+// Matches counts the names, and the fields such as "offset=7", that the exchange has.
+func (x *Exchange) Matches(names map[string]bool) int {
+	var found []string
+	for _, m := range []*Message{x.Request, cmp.Or(x.Response, &Message{})} {
+		found = slices.Concat(found, m.Names, m.Fields)
+		for _, p := range m.Parts {
+			found = append(found, p.Fields...)
+		}
+	}
+	found = slices.DeleteFunc(found, func(word string) bool { return !names[word] })
+	slices.Sort(found)
+	return len(slices.Compact(found))
+}
+
 // Text describes the exchange as its server sees it, limited to a partition if that is not empty.
-func (x *Exchange) Text(client, partition string) string {
+// A long message is cut, but keeps the fields with the names.
+func (x *Exchange) Text(client, partition string, names map[string]bool) string {
 	text := x.API + " from " + client
-	if fields := x.Request.text(partition, true); fields != "" {
+	if fields := x.Request.text(partition, true, names); fields != "" {
 		text += " (" + fields + ")"
 	}
 	if x.Response == nil {
 		return text + ": no response"
 	}
-	return text + ": " + cmp.Or(x.Response.text(partition, false), "ok")
+	isNews := func(field string) bool { return !slices.Contains(x.Request.Fields, field) }
+	if r := x.Response; r.Error == "" && len(r.Parts) == 0 && !slices.ContainsFunc(r.Fields, isNews) {
+		return text + ": ok" // it only repeats the request
+	}
+	return text + ": " + cmp.Or(x.Response.text(partition, false, names), "ok")
 }
 
 // Delivery says what was unusual about the response's way; empty if nothing was.

@@ -16,9 +16,11 @@ import (
 
 // Message has the fields of a request or response that explain what a node does.
 type Message struct {
-	Part                   // the fields that belong to no partition
-	Parts                  []*Part
-	Group, TransactionalID string
+	Part            // the fields that belong to no partition
+	Parts           []*Part
+	Groups          []string
+	TransactionalID string
+	Names           []string // of groups, members, topics without partitions, users, keys and so on
 
 	key           int16
 	correlationID int32
@@ -33,7 +35,7 @@ type Part struct {
 	// ProducerID and Batch describe the batch of a Produce request. The id is -1 if it has none.
 	ProducerID int64
 	Batch      string
-	// From and To are the offsets of the records of a Fetch response. To is exclusive.
+	// From and To are the offsets of the records that the part has or names. To is exclusive.
 	From, To int64
 	Diverges bool // the fetcher has to truncate
 
@@ -76,6 +78,9 @@ func (r *reader) readRequest(request *wire.Request) {
 	m.key, m.correlationID = request.Key, request.CorrelationID
 	if request.Body != nil {
 		r.read(reflect.ValueOf(request.Body).Elem(), "", &m.Part)
+	}
+	if add, ok := request.Body.(*kmsg.AddPartitionsToTxnRequest); ok && len(add.Transactions) > 0 {
+		m.Fields = m.Fields[2:] // the producer id and epoch of earlier versions
 	}
 	if request.Produce == nil {
 		return
@@ -164,18 +169,18 @@ func span(first, last int64) string {
 
 // text lists the message's own fields and those of a partition. If partition is empty, it lists
 // the first few partitions. A response does not repeat a partition about which it says nothing.
-func (m *Message) text(partition string, isRequest bool) string {
+func (m *Message) text(partition string, isRequest bool, names map[string]bool) string {
 	const most = 4
 	parts := slices.DeleteFunc(slices.Clone(m.Parts), func(p *Part) bool {
 		return partition != "" && p.Partition != partition ||
-			!isRequest && !p.isListed && len(p.words()) == 0
+			!isRequest && !p.isListed && len(p.words(nil)) == 0
 	})
-	words := m.Part.words()
+	words := m.Part.words(names)
 	for _, p := range parts[:min(len(parts), most)] {
 		if isRequest || partition == "" {
 			words = append(words, p.Partition)
 		}
-		words = append(words, p.words()...)
+		words = append(words, p.words(names)...)
 	}
 	if len(parts) > most {
 		words = append(words, fmt.Sprintf("and %d more", len(parts)-most))
@@ -183,9 +188,25 @@ func (m *Message) text(partition string, isRequest bool) string {
 	return strings.Join(words, " ")
 }
 
-func (p *Part) words() []string {
+// words returns the part's first fields. Those with one of the names, and the field after each of
+// them, are never left out: a list of configs has the value there.
+func (p *Part) words(names map[string]bool) (words []string) {
+	const most = 10
 	if p.Error != "" {
 		return []string{p.Error} // the other fields of a response with an error mean nothing
 	}
-	return slices.Clone(p.Fields)
+	for i, f := range p.Fields {
+		if i < most || isNamed(f, names) || isNamed(p.Fields[i-1], names) {
+			words = append(words, f)
+		} else if words[len(words)-1] != ".." {
+			words = append(words, "..")
+		}
+	}
+	return words
+}
+
+// isNamed reports whether names has a field, or its value.
+func isNamed(field string, names map[string]bool) bool {
+	_, value, _ := strings.Cut(field, "=")
+	return names[field] || names[value]
 }
