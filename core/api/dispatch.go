@@ -50,7 +50,11 @@ func (k *call) runWithTopics() {
 	k.runHandler()
 }
 
+// Began stands for the response in Env.AuditCall when a request's handler begins.
+type Began struct{}
+
 func (k *call) runHandler() {
+	k.audit(Began{})
 	k.beginWork()
 	k.server.handlers[k.req.Key](k)
 	k.endWork()

@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/checkers/admin"
 	"github.com/lockstep/lockstep/sim/internal/checkers/backup"
+	"github.com/lockstep/lockstep/sim/internal/checkers/coordinators"
 	"github.com/lockstep/lockstep/sim/internal/checkers/derived"
 	"github.com/lockstep/lockstep/sim/internal/checkers/groups"
 	"github.com/lockstep/lockstep/sim/internal/checkers/history"
@@ -31,6 +32,11 @@ func NewHistory(
 // NewGroups starts the history of groups that share some partitions.
 func NewGroups(state *State, partitions []event.Partition) *Groups {
 	return groups.New(state.ledger, state.coordinators, partitions)
+}
+
+// NewCauses starts the checks of the causes of coordinators' actions.
+func NewCauses(state *State, nodes coordinators.Nodes) *coordinators.Causes {
+	return state.coordinators.NewCauses(nodes)
 }
 
 // NewShares starts the history of a share group.

@@ -22,6 +22,7 @@ func builtIns() []builtIn {
 		{(*monitor).checkLogs, false},
 		{(*monitor).checkController, false},
 		{(*monitor).checkTxnCoordinators, false},
+		{(*monitor).checkCoordinatorCauses, false},
 		{(*monitor).checkTier, false},
 		{(*monitor).checkTransfers, true},
 		{(*monitor).checkFetchSessions, true},

@@ -4,14 +4,18 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep/lockstep/core/api"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/wire"
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/internal/checkers/controller"
 	"github.com/lockstep/lockstep/sim/internal/checkers/txncoordinator"
 	"github.com/lockstep/lockstep/sim/schedule"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // initResponses starts the checkers that clients call with the responses of the controller and of
@@ -32,8 +36,29 @@ func (j *monitor) checkTxnCoordinators(c *Check) {
 	})
 }
 
-// coordinatorNodes implements txncoordinator.Nodes.
+func (j *monitor) checkCoordinatorCauses(*Check) {
+	causes := check.NewCauses(j.state, coordinatorNodes{j.run.cluster})
+	c, others := j.run.cluster, j.run.cluster.AuditCall
+	c.AuditCall = func(n *cluster.Node, request, response any, arrived scheduler.Instant) {
+		if others != nil {
+			others(n, request, response, arrived)
+		}
+		resp, isResponse := response.(kmsg.Response)
+		req := request.(*wire.Request).Body
+		if req != nil && (isResponse || response == api.Began{}) && !j.isForked() {
+			causes.Handle(n.ID, req, resp, j.run.world.Now())
+		}
+	}
+}
+
+// coordinatorNodes implements txncoordinator.Nodes and coordinators.Nodes.
 type coordinatorNodes struct{ cluster *cluster.Cluster }
+
+func (c coordinatorNodes) Config(node int32) *config.Config { return c.cluster.ByID(node).Config() }
+
+func (c coordinatorNodes) ClockSets(node int32) uint64 {
+	return c.cluster.ByID(node).Loop.WallSets()
+}
 
 func (c coordinatorNodes) StallLimit(node int32) time.Duration {
 	return c.cluster.ByID(node).Config().StalledTxnDisconnect()

@@ -102,6 +102,9 @@ var features = []feature{
 		needs: func(o *Options) bool { return o.Cluster.Admin.DeleteRecords > 0 }},
 	{name: "formats", in: ordinary, oneIn: 1, draw: ofOptions((*Options).drawFormats)},
 	{name: "tier", in: anyFamily, oneIn: 1, draw: (*drawing).tier},
+	{name: "transactional-id-expiry", in: ordinary, oneIn: 4, needs: (*Options).HasTransactions,
+		draw: (*drawing).transactionalIDExpiry},
+	{name: "producer-expiry", in: ordinary, oneIn: 10, draw: (*drawing).producerExpiry},
 	{name: "wraps", in: anyFamily, oneIn: 1, draw: ofOptions((*Options).drawWraps)},
 	{name: "late-members", in: anyFamily, oneIn: 1, draw: ofOptions((*Options).drawLateMembers)},
 }

@@ -55,7 +55,8 @@ type Entry struct {
 	Value         []byte
 	Offset        int64
 	Transactional bool
-	Share         *ShareState // of share state
+	Share         *ShareState  // of share state
+	Txn           *Transaction // of a transactional id
 }
 
 // Change is a key whose value was written. Old or New is nil if the key had or has no value.
@@ -108,7 +109,8 @@ func (s *Store) read(r *oracle.Record) (key string, entry *Entry, known bool) {
 	case r.Value == nil:
 		return string(r.Key), nil, true
 	case s.kind == Transactions:
-		return string(r.Key), &Entry{Value: []byte(ReadTransaction(r.Value).String()), Offset: r.Offset}, true
+		t := ReadTransaction(r.Value)
+		return string(r.Key), &Entry{Value: []byte(t.String()), Offset: r.Offset, Txn: &t}, true
 	}
 	return string(r.Key), &Entry{Value: r.Value, Offset: r.Offset}, true
 }

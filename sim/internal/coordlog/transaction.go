@@ -12,8 +12,8 @@ type Transaction struct {
 	State                                    int8
 	Partitions                               []string // sorted, as "orders-2"
 
-	timeout          int32
-	started, updated int64
+	Timeout          int32 // ms
+	Started, Updated int64 // ms
 	version          int16
 }
 
@@ -21,7 +21,7 @@ type Transaction struct {
 func ReadTransaction(value []byte) Transaction {
 	c, t := &cursor{rest: value}, Transaction{PreviousProducer: -1, NextProducer: -1}
 	flexible := c.int16() >= 1
-	t.Producer, t.Epoch, t.timeout, t.State = c.int64(), c.int16(), c.int32(), c.int8()
+	t.Producer, t.Epoch, t.Timeout, t.State = c.int64(), c.int16(), c.int32(), c.int8()
 	array, text := c.fixedArray, c.fixedString
 	if flexible {
 		array, text = c.array, c.string
@@ -34,7 +34,7 @@ func ReadTransaction(value []byte) Transaction {
 		}
 	})
 	slices.Sort(t.Partitions)
-	t.updated, t.started = c.int64(), c.int64()
+	t.Updated, t.Started = c.int64(), c.int64()
 	if flexible {
 		tags := c.tags()
 		if f := tags[0]; f != nil {
@@ -55,5 +55,5 @@ func (t Transaction) String() string {
 	return fmt.Sprintf("producer %d (previous %d, next %d), epoch %d, state %d, "+
 		"partitions %v, timeout %d, started %d, updated %d, transaction.version %d",
 		t.Producer, t.PreviousProducer, t.NextProducer, t.Epoch, t.State, t.Partitions,
-		t.timeout, t.started, t.updated, t.version)
+		t.Timeout, t.Started, t.Updated, t.version)
 }

@@ -110,10 +110,11 @@ var table = [numCheckers]Row{
 	I7: {"I7", "P6", "the last stable offset stops at open transactions",
 		"the last stable offset with the open transactions"},
 	I8: {"I8", "P5", "producer sequences have no gap or repeat",
-		"the sequence numbers of idempotent producers, in each log"},
+		"the sequence numbers of idempotent producers, in each log; " +
+			"expired producers with the interval of their check"},
 	I9: {"I9", "P6", "transactions are atomic",
 		"a transaction's records and markers, in all partitions, with the responses to its " +
-			"producer"},
+			"producer; each end, fence and expiry with the requests and timeouts"},
 	I10: {"I10", "P4", "the quorum follows Raft",
 		"votes, voters and commits of the quorum; the active controller with the quorum's leader"},
 	I11: {"I11", "P1 P3 P5 P6", "compaction keeps the last record of each key",

@@ -1,0 +1,135 @@
+package coordinators
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/coordlog"
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
+)
+
+// Causes confirms the cause of a transaction coordinator's own actions (txncauses.go), and that
+// state expires when it is due (expiries.go).
+//
+// Its model of a node is the requests that the node handles, the node's own logs, and its clock.
+// A deposed coordinator decides from the same facts, so the rules hold during any fault.
+type Causes struct {
+	*Checker
+	nodes   Nodes
+	servers map[int32]*server
+}
+
+// Nodes tells Causes how a node is set up.
+type Nodes interface {
+	Config(node int32) *config.Config
+	// ClockSets returns how often a fault has set the node's wall clock.
+	ClockSets(node int32) uint64
+}
+
+// server is one process of a node.
+type server struct {
+	id     int32
+	shards map[event.Partition]*shard // that it has loaded
+	calls  []*question                // that it has not responded to yet
+
+	isFull, isImpaired bool // its logs may reject appends
+	hasFailedDir       bool // some of its logs are offline
+	looked             scheduler.Instant
+	due                map[chore]scheduler.Instant
+}
+
+// shard is the state that a coordinator's own log gives, with the records that are not committed.
+type shard struct {
+	*server
+	log     *CoordinatorLog
+	replica *logmodel.Replica
+	store   *coordlog.Store
+	txns    map[string]*coordlog.Transaction
+}
+
+// NewCauses starts the rules. The caller must pass each request and response to Handle.
+func (c *Checker) NewCauses(nodes Nodes) *Causes {
+	x := &Causes{c, nodes, map[int32]*server{}}
+	c.On.Event.Add(x.onEvent)
+	c.On.After[event.CoordinatorLoaded].Add(x.onLoaded)
+	c.On.After[event.Appended].Add(x.onAppended)
+	return x
+}
+
+func (c *Causes) server(node int32) *server {
+	if c.servers[node] == nil {
+		c.servers[node] = &server{id: node, shards: map[event.Partition]*shard{}}
+	}
+	return c.servers[node]
+}
+
+// number returns a numeric key of a node. It parses the text, as the core's copy may be wrong.
+func (c *Causes) number(n *server, key string) int64 {
+	text, _ := c.nodes.Config(n.id).Value(key)
+	value, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		panic(fmt.Sprintf("check: %s is %q, not a number", key, text))
+	}
+	return value
+}
+
+func millis[T int32 | int64](ms T) time.Duration {
+	return config.Duration(int64(ms), time.Millisecond)
+}
+
+func (c *Causes) onEvent(node *logmodel.Node, e *event.Event) {
+	switch e.Kind {
+	case event.NodeStarting:
+		delete(c.servers, node.ID)
+	case event.CoordinatorUnloaded:
+		delete(c.server(node.ID).shards, e.Partition)
+	case event.LogDirFailed, event.LogDirOffline, event.ReplicaOffline:
+		c.server(node.ID).hasFailedDir = true
+	case event.DiskFull, event.DiskHasRoom:
+		n := c.server(node.ID)
+		n.isFull, n.due = e.Kind == event.DiskFull, nil
+	case event.BrokerImpaired, event.DiskResponding:
+		n := c.server(node.ID)
+		n.isImpaired, n.due = e.Kind == event.BrokerImpaired, nil
+	}
+}
+
+// onLoaded begins to follow a coordinator, unless compaction has changed its log during the load.
+// The log then no longer shows what the coordinator has read.
+func (c *Causes) onLoaded(r *logmodel.Replica, _ *event.Event) {
+	l := c.CoordinatorLog(r.Partition)
+	if l == nil || l.kind != coordlog.Transactions || l.shortened[r.Node.ID] >= r.Since {
+		return
+	}
+	s := &shard{
+		server: c.server(r.Node.ID), log: l, replica: r, store: l.replay(r, r.End),
+		txns: map[string]*coordlog.Transaction{},
+	}
+	s.shards[r.Partition.ID] = s
+	for _, change := range coordlog.NewStore(l.kind).Diff(s.store) {
+		s.apply(change)
+	}
+}
+
+func (c *Causes) onAppended(r *logmodel.Replica, _ *event.Event) {
+	if r.Role != logmodel.Leading || c.CoordinatorLog(r.Partition) == nil {
+		return
+	}
+	s := c.server(r.Node.ID).shards[r.Partition.ID]
+	if s == nil {
+		return
+	}
+	c.checkTxnRecords(s, s.store.Apply(s.log.written(r.Last())))
+}
+
+func (s *shard) apply(change coordlog.Change) {
+	if id := coordlog.Owner(change.Key); change.New == nil {
+		delete(s.txns, id)
+	} else {
+		s.txns[id] = change.New.Txn
+	}
+}

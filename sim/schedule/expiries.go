@@ -1,0 +1,28 @@
+package schedule
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// The features in this file let the state of coordinators and producers expire within a run. Other
+// seeds keep it for ever, as does one that compares a restored cluster with its source.
+
+func (d *drawing) restores() bool {
+	return slices.ContainsFunc(d.Faults, func(f Fault) bool { return f.Kind == Restore })
+}
+
+func (d *drawing) transactionalIDExpiry(r *rand.Rand) {
+	if !d.restores() {
+		setting("transactional.id.expiration.ms", 500, 2000)(d, r)
+	}
+}
+
+func (d *drawing) producerExpiry(r *rand.Rand) {
+	if c := &d.Options.Cluster; !d.restores() {
+		setting("producer.id.expiration.ms", 1000, 2000)(d, r)
+		c.RetentionCheck = min(cmp.Or(c.RetentionCheck, time.Second), time.Second)
+	}
+}
