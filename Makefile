@@ -95,7 +95,8 @@ chaos: ## five real nodes under random faults for 20 minutes, or CHAOS="--for 5m
 	cd interop && $(GO) run ./chaos $(CHAOS)
 
 .PHONY: reach
-reach: ## fail if 2,000 default seeds cover too little of the core, or miss a feature, API or checker
+reach: ## fail if 2,000 default seeds cover too little of the core, or miss a feature, API, setting or checker
+	$(GO) test ./sim/client -run SeedsDrawEverySetting
 	$(GO) run ./internal/dev/reach -go $(GO) $(REACH)
 
 .PHONY: modes

@@ -182,6 +182,7 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg": "what members say of their topology and tasks",
 	},
 	"core/group": {
+		"core/buggify":     "thresholds",
 		"core/streams":     "topics and tasks of streams groups",
 		"core/event":       "names of partitions",
 		"core/coordinator": "shards of __consumer_offsets",

@@ -31,6 +31,9 @@ var (
 	unchecked  = regexp.MustCompile("`[^`]*`|\\d+/\\d+") // keys and fractions
 	limitName  = regexp.MustCompile(`\.([mM]ax|most|[lL]ongest)[A-Z]\w*$`)
 
+	thresholdName = regexp.MustCompile(`^core\S*\.((few|inline|kept|small)[A-Z]\w*|` +
+		`\w*(Ahead|AtOnce|Batch|Batches|Bytes|[cC]hunk|[cC]hunkSize|Kept))$`)
+
 	tableUnits = map[string]int64{
 		"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "ms": int64(time.Millisecond),
 		"s": int64(time.Second), "min": int64(time.Minute), "h": int64(time.Hour),
@@ -88,8 +91,10 @@ func checkEveryAPIIsListed(t *testing.T, page string) {
 	}
 }
 
-// checkEveryLimitIsListed: a constant that is named like a limit is on the page, or is internal.
+// checkEveryLimitIsListed: a constant that is named like a limit or a threshold is on the page, or
+// seeds lower it, or a list says why they do not.
 func checkEveryLimitIsListed(t *testing.T, sources map[string]ast.Expr, listed map[string]bool) {
+	_, lowered := thresholdsOfCore(t)
 	text, err := os.ReadFile("testdata/internal-limits.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -97,9 +102,15 @@ func checkEveryLimitIsListed(t *testing.T, sources map[string]ast.Expr, listed m
 	internal := strings.Fields(regexp.MustCompile(`#.*`).ReplaceAllString(string(text), ""))
 	for name := range sources {
 		_, isNumber := valueOfSource(name, sources)
-		if isNumber && limitName.MatchString(name) && !listed[name] && !slices.Contains(internal, name) {
-			t.Errorf("add %s to docs/limits.md, or to core/testdata/internal-limits.txt "+
-				"if no user can notice it", name)
+		isKnown := listed[name] || lowered[name] || slices.Contains(internal, name)
+		if isNumber && !isKnown && (limitName.MatchString(name) || thresholdName.MatchString(name)) {
+			t.Errorf("add %s to docs/limits.md. If no user can notice it, read it with "+
+				"buggify.Sites.Threshold, or give a reason in core/testdata/internal-limits.txt", name)
+		}
+	}
+	for _, name := range internal {
+		if sources[name] == nil || lowered[name] {
+			t.Errorf("remove %s from core/testdata/internal-limits.txt", name)
 		}
 	}
 }

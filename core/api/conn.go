@@ -77,7 +77,7 @@ func (c *conn) Receive(_ network.Conn, msg any, f *network.Frame) {
 	if x := c.server.Env.Buggify; x.Fires(buggify.Mute) {
 		c.mute(x.Delay(buggify.Mute, 200*time.Millisecond))
 	}
-	if len(c.waiting) >= maxCallsPerConn {
+	if c.hasTooManyCalls() {
 		c.updateReading()
 	}
 	if c.isBlocked() {
@@ -189,8 +189,12 @@ func (c *conn) closeIfIdle(d time.Duration) {
 	})
 }
 
+func (c *conn) hasTooManyCalls() bool {
+	return len(c.waiting) >= c.server.Env.Buggify.Threshold("api/calls-per-conn", maxCallsPerConn)
+}
+
 func (c *conn) updateReading() {
-	pause := c.inLine || c.stalled || c.isMuted() || len(c.waiting) >= maxCallsPerConn
+	pause := c.inLine || c.stalled || c.isMuted() || c.hasTooManyCalls()
 	if pause != c.paused && !c.closed {
 		c.paused = pause
 		c.net.SetReading(!pause)

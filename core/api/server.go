@@ -118,7 +118,7 @@ func NewServer(n Node) *Server {
 	s.itself.isNode = true
 	s.initAccess()
 	s.sessions.init(n.Config.FetchSessionSlots, n.Env.Loop, n.Env.Rand("api"))
-	s.sessions.limitTo(n.Env.Memory.FetchSessions)
+	s.sessions.limitTo(n.Env.Memory.FetchSessions, n.Env.Buggify)
 	s.maxFetchBytes = n.Config.FetchMaxBytes()
 	s.telemetry.init(s)
 	s.news.server = s

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/auth"
+	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/scheduler"
@@ -75,6 +76,7 @@ type sessions struct {
 	consumers, followers sessionParts
 	clock                scheduler.Clock
 	rand                 *rand.Rand
+	buggify              *buggify.Sites
 }
 
 func (s *sessions) init(slots int, clock scheduler.Clock, rand *rand.Rand) {
@@ -83,17 +85,18 @@ func (s *sessions) init(slots int, clock scheduler.Clock, rand *rand.Rand) {
 }
 
 // limitTo gives consumers and followers half of so many bytes each; 0 changes nothing.
-func (s *sessions) limitTo(bytes int64) {
+func (s *sessions) limitTo(bytes int64, x *buggify.Sites) {
+	parts := x.Threshold("api/session-partitions", maxSessionParts)
 	if bytes > 0 {
-		parts := int(min(bytes/2/sessionPartCost, maxSessionParts))
-		s.consumers.limit, s.followers.limit = parts, parts
+		parts = int(min(bytes/2/sessionPartCost, int64(parts)))
 	}
+	s.consumers.limit, s.followers.limit, s.buggify = parts, parts, x
 }
 
 // create makes a session, or returns nil if all slots are taken by sessions that may not be evicted for it.
 func (s *sessions) create(owner *conn, req *kmsg.FetchRequest) *session {
 	x := &session{cache: s, epoch: 1, byID: req.Version >= 13, owner: owner, lastUsed: s.clock.Now()}
-	x.hasLongName = len(req.Rack) > longestTopicName
+	x.hasLongName, x.parts.Buggify = len(req.Rack) > longestTopicName, s.buggify
 	x.follower = req.ReplicaID >= 0 || req.Version >= 15 && req.ReplicaState.ID >= 0
 	if s.isFull(x) || len(s.byID) >= s.slots && !s.evictFor(x) {
 		return nil

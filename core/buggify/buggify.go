@@ -21,6 +21,9 @@ type Plan struct {
 	Hits  [NumSites]uint64
 	oneIn [NumSites]int64 // 0: not armed
 	on    bool
+
+	thresholds []Threshold
+	isRead     []bool // of each threshold
 }
 
 // NewPlan arms sites, from Switch(true) on.

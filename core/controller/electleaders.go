@@ -213,10 +213,11 @@ func (c *Controller) onRebalance() {
 		return
 	}
 	isAway := func(p *metadata.Partition) bool { return p.Leader != p.Replicas[0] && !c.isHeld(p) }
-	elected := c.electWhere(isAway, maxElectionsPerRebalance)
+	most := c.env.Buggify.Threshold("controller/elections", maxElectionsPerRebalance)
+	elected := c.electWhere(isAway, most)
 	switch {
 	case !c.Active():
-	case elected == maxElectionsPerRebalance:
+	case elected == most:
 		c.rebalanceIn(rebalancePause)
 	default:
 		c.scheduleRebalance()

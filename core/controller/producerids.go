@@ -29,8 +29,9 @@ func (c *Controller) AllocateProducerIds(req *kmsg.AllocateProducerIDsRequest, d
 		return
 	}
 	resp := kmsg.NewPtrAllocateProducerIDsResponse()
-	resp.ProducerIDStart, resp.ProducerIDLen = first, producerIDBlock
-	record := &metadata.ProducerIdsRecord{BrokerID: req.BrokerID, BrokerEpoch: req.BrokerEpoch, NextProducerID: first + producerIDBlock}
+	count := c.env.Buggify.Threshold("controller/producer-ids", producerIDBlock)
+	resp.ProducerIDStart, resp.ProducerIDLen = first, int32(count)
+	record := &metadata.ProducerIdsRecord{BrokerID: req.BrokerID, BrokerEpoch: req.BrokerEpoch, NextProducerID: first + int64(count)}
 	answer(c, []metadata.Record{record}, resp, producerIDsError, done)
 }
 

@@ -137,7 +137,7 @@ func (c *Controller) queriesFor(b *metadata.Broker) (queries []loginfo.Query) {
 			queries = append(queries,
 				loginfo.Query{TopicID: r.topicID, Partition: r.id.Index, LeaderEpoch: r.leaderEpoch})
 		}
-		return len(queries) < loginfo.MaxQueries
+		return len(queries) < c.env.Buggify.Threshold("controller/log-queries", loginfo.MaxQueries)
 	})
 	return queries
 }

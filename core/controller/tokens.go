@@ -167,18 +167,19 @@ func (c *Controller) scheduleSweep() {
 
 func (c *Controller) sweepTokens() {
 	var records []metadata.Record
+	most := c.env.Buggify.Threshold("controller/expired-tokens", maxTokensPerSweep)
 	now := c.env.Loop.UnixMilli()
 	c.img.DelegationTokens(func(t *metadata.DelegationTokenRecord) bool {
 		if t.Expires < now {
 			records = append(records, &metadata.RemoveDelegationTokenRecord{ID: t.ID})
 		}
-		return len(records) < maxTokensPerSweep
+		return len(records) < most
 	})
 	if len(records) == 0 {
 		return
 	}
 	c.write(records, func(err error) {
-		if err == nil && len(records) == maxTokensPerSweep {
+		if err == nil && len(records) == most {
 			c.sweepTokens() // there may be more
 		}
 	})

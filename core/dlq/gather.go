@@ -29,7 +29,8 @@ type part struct {
 
 // gather reads the records of the next letter, and of those behind it while there is room.
 func (q *queue) gather(parts []part, room int) {
-	if len(parts) == min(len(q.letters), gatheredLetters) || room <= 0 {
+	most := q.w.env.Buggify.Threshold("dlq/letters", gatheredLetters)
+	if len(parts) == min(len(q.letters), most) || room <= 0 {
 		q.compose(parts)
 		return
 	}

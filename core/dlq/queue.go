@@ -52,8 +52,9 @@ func (q *queue) next() {
 		return
 	}
 	q.busy = true
+	room := q.w.env.Buggify.Threshold("dlq/bytes", gatheredBytes)
 	if q.producerID >= 0 {
-		q.gather(nil, gatheredBytes)
+		q.gather(nil, room)
 		return
 	}
 	q.w.needs.NewProducerID(func(id int64, err error) {
@@ -62,7 +63,7 @@ func (q *queue) next() {
 			return
 		}
 		q.producerID, q.sequence = id, 0
-		q.gather(nil, gatheredBytes)
+		q.gather(nil, room)
 	})
 }
 

@@ -23,6 +23,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
@@ -83,6 +84,7 @@ type Coordinator struct {
 	rand    *rand.Rand // member ids
 	image   func() *metadata.Image
 	events  event.Sink
+	buggify *buggify.Sites
 
 	topicsAt    int64 // offset of the metadata when a topic last changed
 	newTopicsAt int64 // and when one was created
@@ -91,7 +93,7 @@ type Coordinator struct {
 
 // New makes the coordinator. It must be called before the first replicas.Apply.
 func New(e *env.Env, cfg Config, image func() *metadata.Image, replicas *replica.Manager) *Coordinator {
-	c := &Coordinator{cfg: cfg, rand: e.Rand("group"), image: image, events: e.Event}
+	c := &Coordinator{cfg: cfg, rand: e.Rand("group"), image: image, events: e.Event, buggify: e.Buggify}
 	c.runtime = coordinator.New(e, coordinator.Config{
 		Topic: cfg.Topic, WriteTimeout: cfg.CommitTimeout, LoadBytes: cfg.LoadBufferSize, Codec: cfg.Codec, IsStale: cfg.IsStale,
 		NewMachine: func(s *coordinator.Shard) coordinator.Machine { return newMachine(c, s) },

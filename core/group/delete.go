@@ -103,8 +103,9 @@ const maxPiece = 256 << 10
 // appendInPieces appends records that need not come together; done runs when all are committed, or with the error of the first
 // piece that could not be appended: what was before it stays.
 func (m *machine) appendInPieces(records []coordinator.Record, done func(error)) {
+	pieceBytes := m.coordinator.buggify.Threshold("group/piece-bytes", maxPiece)
 	for most := len(records); len(records) > 0; {
-		n := min(pieceOf(records), most)
+		n := min(pieceOf(records, pieceBytes), most)
 		switch err := m.log.Append(records[:n], nil); {
 		case err == nil:
 			records = records[n:]
@@ -119,10 +120,10 @@ func (m *machine) appendInPieces(records []coordinator.Record, done func(error))
 }
 
 // pieceOf is how many of the records are one piece: at least one.
-func pieceOf(records []coordinator.Record) int {
+func pieceOf(records []coordinator.Record, pieceBytes int) int {
 	bytes := 0
 	for i, r := range records {
-		if bytes += len(r.Key) + len(r.Value); bytes > maxPiece {
+		if bytes += len(r.Key) + len(r.Value); bytes > pieceBytes {
 			return max(i, 1)
 		}
 	}

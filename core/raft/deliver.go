@@ -71,7 +71,7 @@ func (f *feed) deliver() {
 			return // what comes next is the snapshot
 		}
 		f.reading = true
-		most := deliverMaxBytes
+		most := f.n.readBytes()
 		if f.n.env.Buggify.Fires(buggify.DeliverOne) {
 			most = 0
 		}
@@ -154,3 +154,6 @@ func committed(b []byte, hw int64) (batches []byte, next int64) {
 	}
 	return b[:len(b)-len(rest)], next
 }
+
+// readBytes is how much of its own log the node reads at a time.
+func (n *Node) readBytes() int { return n.env.Buggify.Threshold("raft/read-bytes", deliverMaxBytes) }

@@ -154,13 +154,14 @@ func (n *Node) fetchRequest() kmsg.Request {
 	end := n.log.LogEndOffset()
 	p := kmsg.NewFetchRequestTopicPartition()
 	p.CurrentLeaderEpoch, p.FetchOffset, p.LastFetchedEpoch = n.election.epoch, end, max(0, n.epochBefore(end))
-	p.LogStartOffset, p.PartitionMaxBytes = n.log.LogStartOffset(), fetchMaxBytes
+	maxBytes := int32(n.env.Buggify.Threshold("raft/fetch-bytes", fetchMaxBytes))
+	p.LogStartOffset, p.PartitionMaxBytes = n.log.LogStartOffset(), maxBytes
 	p.ReplicaDirectoryID, p.HighWatermark = n.cfg.DirectoryID, n.fetcher.leaderHW
 	n.tagOrigin(&p)
 	t := kmsg.NewFetchRequestTopic()
 	t.Topic, t.TopicID, t.Partitions = metadataTopic, metadataTopicID, append(t.Partitions, p)
 	r := kmsg.NewPtrFetchRequest()
-	r.Version, r.ClusterID, r.MaxBytes = -1, &n.cfg.ClusterID, fetchMaxBytes
+	r.Version, r.ClusterID, r.MaxBytes = -1, &n.cfg.ClusterID, maxBytes
 	id := n.probation.fetchesAs()
 	r.ReplicaID, r.ReplicaState.ID, r.SessionEpoch = id, id, -1
 	r.MaxWaitMillis, r.Topics = int32(n.cfg.FetchMaxWait.Milliseconds()), append(r.Topics, t)

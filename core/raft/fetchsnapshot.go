@@ -57,7 +57,8 @@ func (n *Node) checkSnapshotRequest(req *kmsg.FetchSnapshotRequest, p *kmsg.Fetc
 
 func (n *Node) readSnapshot(req *kmsg.FetchSnapshotRequest, p *kmsg.FetchSnapshotRequestTopicPartition, done func(*kmsg.FetchSnapshotResponse)) {
 	id, size, position, epoch, version := n.snapshots.latest, n.snapshots.size, p.Position, p.CurrentLeaderEpoch, req.Version
-	part := make([]byte, min(int64(req.MaxBytes), snapshotMaxBytes, size-position))
+	most := n.env.Buggify.Threshold("raft/snapshot-chunk", snapshotMaxBytes)
+	part := make([]byte, min(int64(req.MaxBytes), int64(most), size-position))
 	if x := n.env.Buggify; x.Fires(buggify.SnapshotChunk) {
 		part = part[:x.Pick(buggify.SnapshotChunk, min(len(part), 1000))]
 	}

@@ -254,7 +254,7 @@ func (n *Node) readLog(offset int64, done func(error)) {
 			n.readLog(next, done)
 		})
 	}
-	slice, err := n.log.Read(storage.ReadRequest{Offset: offset, MaxBytes: deliverMaxBytes, UpTo: n.log.LogEndOffset(), MinOneBatch: true}, onRead)
+	slice, err := n.log.Read(storage.ReadRequest{Offset: offset, MaxBytes: n.readBytes(), UpTo: n.log.LogEndOffset(), MinOneBatch: true}, onRead)
 	if err != storage.ErrPending {
 		onRead(slice, err)
 	}

@@ -53,6 +53,11 @@ func parseSnapshotName(name string) (id SnapshotID, ok bool) {
 // appendSnapshot is a snapshot's file: batches whose offsets count from zero, between a header and a
 // footer record (KIP-630). The voters come with the header (KIP-853).
 func appendSnapshot(dst []byte, id SnapshotID, c controls, records [][]byte, timestamp int64) []byte {
+	return appendSnapshotIn(snapshotBatch, dst, id, c, records, timestamp)
+}
+
+func appendSnapshotIn(batchBytes int, dst []byte, id SnapshotID, c controls, records [][]byte,
+	timestamp int64) []byte {
 	header := binary.BigEndian.AppendUint64([]byte{0, 0}, uint64(timestamp))
 	opening := append([]controlRecord{{controlSnapshotHeader, c.lineage.appendTags(header)}}, c.records()...)
 	dst = append(dst, controlBatch(0, id.Epoch, timestamp, opening...)...)
@@ -60,7 +65,7 @@ func appendSnapshot(dst []byte, id SnapshotID, c controls, records [][]byte, tim
 	for len(records) > 0 {
 		b := record.NewBuilder(dst, record.BatchOptions{BaseOffset: offset, LeaderEpoch: id.Epoch, ProducerID: record.NoProducerID, BaseTimestamp: timestamp})
 		n := 0
-		for n < len(records) && (n == 0 || b.Size()+len(records[n]) < snapshotBatch) {
+		for n < len(records) && (n == 0 || b.Size()+len(records[n]) < batchBytes) {
 			b.Append(timestamp, nil, records[n])
 			n++
 		}
@@ -191,7 +196,8 @@ func (n *Node) Snapshot(id SnapshotID, records [][]byte, done func(error)) {
 	}
 	c := n.history.controlsAt(id.EndOffset)
 	c.lineage = n.lineageAt(id.EndOffset)
-	b := appendSnapshot(nil, id, c, records, n.env.Loop.UnixMilli())
+	batchBytes := n.env.Buggify.Threshold("raft/snapshot-batch", snapshotBatch)
+	b := appendSnapshotIn(batchBytes, nil, id, c, records, n.env.Loop.UnixMilli())
 	n.snapshots.writing = true
 	write := func() { n.writeSnapshot(id, b, func(err error) { n.onSnapshot(id, int64(len(b)), err, done) }) }
 	if x := n.env.Buggify; x.Fires(buggify.SnapshotLate) {

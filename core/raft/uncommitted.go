@@ -49,7 +49,7 @@ func (n *Node) readRange(all []byte, from, to int64, done func([]byte, error)) {
 			n.readRange(all, next, to, done)
 		})
 	}
-	request := storage.ReadRequest{Offset: from, MaxBytes: deliverMaxBytes, UpTo: to,
+	request := storage.ReadRequest{Offset: from, MaxBytes: n.readBytes(), UpTo: to,
 		MinOneBatch: true}
 	if slice, err := n.log.Read(request, onRead); err != storage.ErrPending {
 		onRead(slice, err)

@@ -43,7 +43,7 @@ func (q *assignQueue) flush() {
 	if !q.begin() {
 		return
 	}
-	n := min(len(q.waiting), maxAssigned)
+	n := min(len(q.waiting), q.m.env.Buggify.Threshold("replica/assigned", maxAssigned))
 	sent := slices.Clone(q.waiting[:n])
 	q.waiting = slices.Delete(q.waiting, 0, n)
 	req := q.request(sent)

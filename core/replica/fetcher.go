@@ -343,7 +343,7 @@ func (f *fetcher) deliver(body *kmsg.FetchResponse, frame *network.Frame) {
 const fewActive = 8
 
 func (f *fetcher) find(topicID [16]byte, index int32) *following {
-	if len(f.active) > fewActive {
+	if len(f.active) > f.m.env.Buggify.Threshold("replica/few-active", fewActive) {
 		return f.byTopicID[partitionKey{topicID, index}]
 	}
 	for _, w := range f.active {

@@ -72,7 +72,7 @@ func (h *hosted) put(p *Partition) {
 		}
 		t = &hostedTopic{name: p.id.Topic}
 		h.topics[t.name] = t
-		if len(h.few) < fewTopics {
+		if len(h.few) < p.m.env.Buggify.Threshold("replica/few-topics", fewTopics) {
 			h.few = append(h.few, t)
 		}
 	}

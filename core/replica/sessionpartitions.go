@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 )
@@ -8,6 +9,8 @@ import (
 // Session is the partitions of a fetch session that this broker serves (KIP-227). Its requests
 // look only at the active partitions; see idle.go. The zero value is an empty session.
 type Session struct {
+	Buggify *buggify.Sites // may be nil
+
 	members []*member // the active ones first
 	active  int
 	index   map[memberKey]*member
@@ -106,7 +109,7 @@ func (s *Session) supersede() {
 const fewMembers = 8
 
 func (s *Session) find(key memberKey) *member {
-	if len(s.members) > fewMembers {
+	if len(s.members) > s.Buggify.Threshold("replica/few-members", fewMembers) {
 		return s.index[key]
 	}
 	for _, x := range s.members {

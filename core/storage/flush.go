@@ -140,8 +140,9 @@ func (l *Log) settledTo() int64 {
 
 // maybeWriteBack has the log synced behind its appends once there are enough of them.
 func (l *Log) maybeWriteBack() {
-	atOnce := l.unwritten < writeBackBytes && l.env.Buggify.Fires(buggify.WriteBack)
-	if l.unwritten < writeBackBytes && !atOnce || l.writingBack {
+	isDue := l.unwritten >= int64(l.env.Buggify.Threshold("storage/write-back-bytes", writeBackBytes))
+	atOnce := !isDue && l.env.Buggify.Fires(buggify.WriteBack)
+	if !isDue && !atOnce || l.writingBack {
 		return
 	}
 	l.writingBack = true

@@ -99,7 +99,7 @@ func (c *groupCommit) finish(end int64) {
 		return
 	}
 	l.written, l.fetchable = end, max(l.fetchable, end)
-	keep := recentBatches
+	keep := l.recent.all.keptBatches()
 	if l.env.Buggify.Fires(buggify.ForgetRecent) {
 		keep = l.env.Buggify.Pick(buggify.ForgetRecent, 4) - 1
 	}

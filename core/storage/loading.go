@@ -19,7 +19,7 @@ var ErrTwice = errors.New("storage: in two log directories")
 func OpenManager(e *env.Env, dirs []*LogDir, cfg func(event.Partition) LogConfig, done func(*Manager, error)) {
 	m := &Manager{
 		env: e, dirs: dirs, config: cfg, brokerEpoch: -1,
-		held:     heldMemory{maxPinned: e.Memory.RecentBatches},
+		held:     heldMemory{maxPinned: e.Memory.RecentBatches, buggify: e.Buggify},
 		creating: map[event.Partition]*LogDir{},
 		strays:   newStrays(),
 		deleting: map[event.Partition][]func(){},
@@ -148,7 +148,8 @@ func (m *Manager) openAll(d *LogDir, names []string, done func(error)) {
 			return
 		}
 		progress := newProgress(d, len(found))
-		several(len(found), openedAtOnce, func(i int, next func(error)) {
+		atOnce := m.env.Buggify.Threshold("storage/opened-at-once", openedAtOnce)
+		several(len(found), atOnce, func(i int, next func(error)) {
 			m.reopen(d, found[i], func(l *Log, err error) {
 				if err == nil {
 					progress.add()

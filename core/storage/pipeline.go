@@ -197,7 +197,9 @@ func (p *pipeline) nextWrite() int {
 	if p.log.env.Buggify.Fires(buggify.WriteAlone) {
 		return 1
 	}
-	for ; n < len(p.writes) && n < maxWriteBuffers && (n == 0 || size < maxWriteBytes); n++ {
+	buffers := p.log.env.Buggify.Threshold("storage/write-buffers", maxWriteBuffers)
+	bytes := p.log.env.Buggify.Threshold("storage/write-bytes", maxWriteBytes)
+	for ; n < len(p.writes) && n < buffers && (n == 0 || size < bytes); n++ {
 		w := &p.writes[n]
 		if w.seg != p.writes[0].seg || len(p.tasks) > 0 && w.number > p.tasks[0].after {
 			break

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/network"
 )
@@ -25,6 +26,11 @@ type heldMemory struct {
 	verifying         int64    // the bytes that verified reads under way may return
 	spare             [][]byte // of verified reads that are over, oldest first
 	spareBytes        int
+	buggify           *buggify.Sites
+}
+
+func (m *heldMemory) keptBatches() int {
+	return m.buggify.Threshold("storage/recent-batches", recentBatches)
 }
 
 // mostWindows is how many there are for later: a fetch reads several partitions at the same time.
@@ -114,7 +120,8 @@ func (r *recent) holdsTooMuch() bool {
 	if r.held > 0 && r.all.maxPinned > 0 && r.all.pinned > r.all.maxPinned {
 		return true
 	}
-	return r.bytes > mostBytes || r.bytes > ownBytes && r.all.bytes > allBytes
+	most := r.all.buggify.Threshold("storage/recent-bytes", mostBytes)
+	return r.bytes > most || r.bytes > ownBytes && r.all.bytes > allBytes
 }
 
 func (r *recent) grow() {

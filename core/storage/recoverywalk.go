@@ -48,7 +48,8 @@ func (p *opener) loadLast(g *segment, next func(error)) {
 			g.size, g.since = g.index.lastPosition(), 0
 			o := p.walkOptions(g, size)
 			o.pos, o.CompactedBelow = g.size, math.MaxInt64
-			o.isInline = size-o.pos <= inlineTailBytes
+			inline := l.env.Buggify.Threshold("storage/inline-tail-bytes", inlineTailBytes)
+			o.isInline = size-o.pos <= int64(inline)
 			p.walk(g, o, visit, next)
 		},
 		func(next func(error)) {
@@ -100,7 +101,7 @@ func (p *opener) addBatch(g *segment, s *Span) {
 	l := p.log
 	p.expect = s.To
 	l.recent.pushStored(&s.Header, g, int32(s.Pos))
-	l.recent.forget(recentBatches, math.MaxInt64)
+	l.recent.forget(l.recent.all.keptBatches(), math.MaxInt64)
 	g.addSpan(s, l.config.IndexIntervalBytes)
 }
 

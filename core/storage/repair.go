@@ -153,7 +153,7 @@ func (r *repair) copyValid(pos, end, offset int64, done func(error)) {
 	}
 	var batches []byte
 	visit := func(b record.Batch, _ int64) bool {
-		if len(batches) >= copyChunkSize {
+		if len(batches) >= l.copyBytes() {
 			return false
 		}
 		batches = append(batches, b...)

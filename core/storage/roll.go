@@ -119,17 +119,17 @@ func (l *Log) drawJitter() int64 {
 
 // dropOldIndexes keeps memory bounded; a cold read loads an index again.
 func (l *Log) dropOldIndexes() {
-	kept := 0
+	kept, most := 0, l.env.Buggify.Threshold("storage/indexes-kept", indexesKept)
 	if l.env.Buggify.Fires(buggify.IndexEvicted) {
-		kept = indexesKept
+		kept = most
 	}
 	l.segments.tree.Descend(func(g *segment) bool {
 		if g != l.active && g.indexed && g.stored {
-			if kept++; kept > indexesKept {
+			if kept++; kept > most {
 				g.indexed, g.index.entries, g.times.entries = false, nil, nil
 			}
 		}
-		return kept <= indexesKept
+		return kept <= most
 	})
 }
 

@@ -31,13 +31,15 @@ type scan struct {
 
 func (s *scan) start() {
 	s.file.Retain()
-	chunk := cmp.Or(s.chunk, scanChunk)
+	chunk := cmp.Or(s.chunk, scanBytes(s.env))
 	if tiny, is := tinyChunk(s.env); is {
 		chunk = record.HeaderSize + tiny
 	}
 	s.buf = make([]byte, min(chunk, max(s.end-s.pos, 0)))
 	s.read()
 }
+
+func scanBytes(e *env.Env) int64 { return int64(e.Buggify.Threshold("storage/scan-chunk", scanChunk)) }
 
 // tinyChunk returns a few bytes by which to read, if the buggify site fires.
 func tinyChunk(e *env.Env) (size int64, fires bool) {

@@ -33,7 +33,7 @@ func newSegmentScrub(l *Log, g *segment, bytesPerSecond int64) *segmentScrub {
 	}
 	o := walkOptions(l, g, s.size, min(s.end, l.fetchable))
 	o.Epochs, o.cachedBelow = l.Epochs(), 0
-	if isTiny := o.chunk > 0; isTiny {
+	if isTiny := o.chunk < scanChunk; isTiny {
 		s.chunk = min(s.chunk, max(s.size/8, o.chunk))
 	}
 	o.chunk = s.chunk

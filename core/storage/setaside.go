@@ -161,17 +161,17 @@ func (p *opener) copyPiece(g *segment, part *piece, done func(error)) {
 			done(err)
 			return
 		}
-		size := part.end - part.pos
-		buf := make([]byte, min(scanChunk, size))
+		size, most := part.end-part.pos, scanBytes(p.log.env)
+		buf := make([]byte, min(most, size))
 		copyChunk := func(i int, next func(error)) {
-			at := int64(i) * scanChunk
-			chunk := buf[:min(scanChunk, size-at)]
+			at := int64(i) * most
+			chunk := buf[:min(most, size-at)]
 			steps(next,
 				func(next func(error)) { readAround(uncachedFile{g.file}, chunk, part.pos+at, next) },
 				func(next func(error)) { to.WriteAt([][]byte{chunk}, at, next) })
 		}
 		steps(func(err error) { to.Close(); done(err) },
-			func(next func(error)) { sequence(int((size+scanChunk-1)/scanChunk), copyChunk, next) },
+			func(next func(error)) { sequence(int((size+most-1)/most), copyChunk, next) },
 			to.Sync)
 	})
 }

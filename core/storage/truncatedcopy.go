@@ -98,6 +98,8 @@ func (c *tailCopier) subtract(name string, done func(error)) {
 	})
 }
 
+func (l *Log) copyBytes() int { return l.env.Buggify.Threshold("storage/copy-chunk", copyChunkSize) }
+
 // read copies the rest of the tail, a chunk at a time.
 func (c *tailCopier) read(done func(error)) {
 	if c.isStale() {
@@ -130,7 +132,7 @@ func (c *tailCopier) read(done func(error)) {
 			c.take(batches, done)
 		})
 	}
-	r := ReadRequest{Offset: c.next, UpTo: c.end, MaxBytes: copyChunkSize, MinOneBatch: true, Exact: true}
+	r := ReadRequest{Offset: c.next, UpTo: c.end, MaxBytes: c.log.copyBytes(), MinOneBatch: true, Exact: true}
 	r.Verify = true
 	if s, err := c.log.Read(r, onRead); err != ErrPending {
 		onRead(s, err)

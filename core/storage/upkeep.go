@@ -37,7 +37,8 @@ func (u *upkeep) catchUp(done func()) {
 }
 
 func (u *upkeep) tellWhoWaits() {
-	if done := u.behind; done != nil && len(u.tasks) <= mostBehind {
+	most := u.log.env.Buggify.Threshold("storage/upkeep-behind", mostBehind)
+	if done := u.behind; done != nil && len(u.tasks) <= most {
 		u.behind = nil
 		done()
 	}

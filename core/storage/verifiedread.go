@@ -15,11 +15,13 @@ const (
 
 // reserve shortens a verified read to the memory that the others have left, until it is done.
 func (c *coldRead) reserve() {
-	m, limit, done := c.log.recent.all, int64(verifyingBytes), c.done
+	m, done := c.log.recent.all, c.done
+	limit := int64(m.buggify.Threshold("storage/verifying-bytes", verifyingBytes))
+	small := int64(m.buggify.Threshold("storage/verifying-bytes", smallVerifiedRead))
 	if m.maxPinned > 0 {
 		limit = min(limit, m.maxPinned/2)
 	}
-	granted := min(int64(c.r.MaxBytes), max(limit-m.verifying, smallVerifiedRead))
+	granted := min(int64(c.r.MaxBytes), max(limit-m.verifying, small))
 	c.r.MaxBytes, m.verifying = int(granted), m.verifying+granted
 	c.done = func(s Slice, err error) {
 		m.verifying -= granted

@@ -83,9 +83,9 @@ func (m *heldMemory) takeBuffer(size int) *network.Frame {
 }
 
 func (m *heldMemory) returnBuffer(f *network.Frame) {
-	limit := spareBytes
+	limit := m.buggify.Threshold("storage/spare-bytes", spareBytes)
 	if m.maxPinned > 0 {
-		limit = int(min(spareBytes, m.maxPinned/8))
+		limit = int(min(int64(limit), m.maxPinned/8))
 	}
 	m.spare, m.spareBytes = append(m.spare, f.Bytes), m.spareBytes+cap(f.Bytes)
 	for m.spareBytes > limit || len(m.spare) > mostWindows {

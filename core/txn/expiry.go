@@ -56,7 +56,8 @@ func (m *machine) isUnused(t *transaction) bool {
 
 // forget writes tombstones, in batches that the log takes: ids can be long.
 func (m *machine) forget(all []*transaction) {
-	for n := maxTombstones; len(all) > 0; {
+	n := m.coordinator.env.Buggify.Threshold("txn/tombstones", maxTombstones)
+	for len(all) > 0 {
 		n = min(n, len(all))
 		switch err := m.log.Append(tombstones(all[:n]), nil); {
 		case err == nil:

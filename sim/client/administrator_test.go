@@ -53,8 +53,8 @@ func TestComparisonsOfRecordsAndAdminResultsFire(t *testing.T) {
 			(&oauthToken{flaw: "has expired"}).judge(0),
 		},
 		"mutation quota": {
-			(&mutations{sent: 16, accepted: 8}).judge(true, 0),
-			(&mutations{sent: 24, accepted: 16}).judge(true, 0), (&mutations{sent: 8}).judge(false, 0),
+			(&mutations{burst: 11, sent: 16, accepted: 8}).judge(true, 0),
+			(&mutations{burst: 11, sent: 24, accepted: 16}).judge(true, 0), (&mutations{burst: 11, sent: 8}).judge(false, 0),
 		},
 		"feature": {
 			judgeUpdate(upgrade, true, false, false, 2), judgeUpdate(upgrade, true, false, true, 2),

@@ -17,9 +17,8 @@ import (
 // topics, which counts against the quota. I37: the controller accepts a request only while the
 // client's token bucket is not overdrawn, and accepts the first copy of the first one.
 const (
-	mutationRate       = 1  // partitions per second
-	mutationBurst      = 11 // the rate over the default of controller.quota.window.num
-	mutationPartitions = 8  // in each request
+	mutationRate       = 1 // partitions per second
+	mutationPartitions = 8 // in each request
 )
 
 // forwardBackoff is the least time after which a broker forwards a request again. Each copy counts
@@ -31,6 +30,7 @@ type mutations struct {
 	process        *core.Broker
 	since          scheduler.Instant // by the controller's clock
 	sent, accepted int64             // partitions
+	burst          int64             // the rate over all of the quota's windows
 }
 
 // judge takes the response to a request, and returns what is wrong with it; empty if nothing is.
@@ -40,7 +40,7 @@ func (m *mutations) judge(accepted bool, now scheduler.Instant) string {
 		m.accepted += mutationPartitions
 	}
 	switch {
-	case accepted && earlier > mutationBurst+mutationRate*int64(elapsed/time.Second+1):
+	case accepted && earlier > m.burst+mutationRate*int64(elapsed/time.Second+1):
 		return fmt.Sprintf("a client with controller_mutation_rate=%d was not throttled after %d "+
 			"partitions in %s", mutationRate, earlier, elapsed)
 	case !accepted && m.sent == mutationPartitions && elapsed < forwardBackoff:
@@ -61,7 +61,9 @@ func (x *configAdmin) mutate(n *cluster.Node) {
 	}
 	m := x.mutations[active.ID]
 	if m == nil || m.process != active.Broker {
-		m = &mutations{process: active.Broker, since: active.Loop.Now()}
+		cfg := active.Config()
+		burst := mutationRate * int64(cfg.MutationQuotaWindows) * int64(cfg.MutationQuotaWindow/time.Second)
+		m = &mutations{process: active.Broker, since: active.Loop.Now(), burst: burst}
 		x.mutations[active.ID] = m
 	}
 	m.sent += mutationPartitions

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/sim/internal/judge"
-	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -34,13 +33,15 @@ func (m *meter) underWay(l *Link, size int) {
 func (l *Link) onProduced(size int, resp *kmsg.ProduceResponse) {
 	c, m := l.Client, &l.meter
 	limit, now := int64(c.quota), time.Duration(c.all.world.Now())
-	if n := c.all.cluster.ByID(l.Broker); n == nil || !n.Ready {
+	n := c.all.cluster.ByID(l.Broker)
+	if n == nil || !n.Ready {
 		m.began, m.answered = now, 0 // a broker that starts may not know of the limit yet
 		return
 	}
 	m.answered += int64(size)
 	x := c.all.checks.Compare(judge.Client)
-	switch most := 2*limit*int64((now-m.began+schedule.QuotaWindows*time.Second)/time.Millisecond)/1000 + 2*m.burst; {
+	window := time.Duration(n.Config().QuotaWindows) * n.Config().QuotaWindow
+	switch most := 2*limit*int64((now-m.began+window)/time.Millisecond)/1000 + 2*m.burst; {
 	case limit > 0 && m.answered > most && !c.all.Admin.unlimited:
 		x.Fail("P9", c.answeredBy(l.Broker),
 			"%s has a quota of %d bytes a second, and broker %d accepted %d in %s",

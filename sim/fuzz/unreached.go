@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/settings"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -17,10 +18,16 @@ type Unreached struct {
 	APIs        []string `json:"apis"`        // that no client sent in any version
 	APIVersions []string `json:"apiVersions"` // unsent versions of the other APIs: "Fetch/4"
 	Checkers    []string `json:"checkers"`    // built-in checkers that compared nothing
+	Thresholds  []string `json:"thresholds"`  // that the core never read while they were lowered
 }
 
 func unreachedOf(s *run.Stats) Unreached {
-	u := Unreached{[]string{}, []string{}, []string{}, []string{}, []string{}}
+	u := Unreached{[]string{}, []string{}, []string{}, []string{}, []string{}, []string{}}
+	for _, name := range settings.ThresholdNames() {
+		if s.Thresholds[name] == 0 {
+			u.Thresholds = append(u.Thresholds, name)
+		}
+	}
 	for f, runs := range s.Features {
 		if runs == 0 {
 			u.Features = append(u.Features, run.Feature(f).String())

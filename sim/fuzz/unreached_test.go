@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/settings"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -17,6 +18,10 @@ func completeCampaign() *Fuzz {
 	s.Requests, s.Compared = run.RequestCounts{}, map[string]int64{}
 	for _, version := range s.Requests.Never() {
 		s.Requests[version] = 1
+	}
+	s.Thresholds = map[string]int64{}
+	for _, name := range settings.ThresholdNames() {
+		s.Thresholds[name] = 1
 	}
 	for _, row := range judge.Rows() {
 		s.Compared[row.Name] = 1
@@ -43,7 +48,7 @@ func TestSummaryNamesWhatWasNotReached(t *testing.T) {
 			t.Errorf("got %s, %v; want %s", got, err, want)
 		}
 	}
-	expect(`{"features":[],"faults":[],"apis":[],"apiVersions":[],"checkers":[]}`)
+	expect(`{"features":[],"faults":[],"apis":[],"apiVersions":[],"checkers":[],"thresholds":[]}`)
 	f.Stats.Features[run.AcksOne], f.Stats.Effective[schedule.Kill] = 0, 0
 	delete(f.Stats.Compared, "I7")
 	for version := range f.Stats.Requests { // order: independent deletions
@@ -52,7 +57,7 @@ func TestSummaryNamesWhatWasNotReached(t *testing.T) {
 		}
 	}
 	expect(`{"features":["acks=1"],"faults":["kill"],"apis":["ListGroups"],` +
-		`"apiVersions":["Fetch/12"],"checkers":["I7"]}`)
+		`"apiVersions":["Fetch/12"],"checkers":["I7"],"thresholds":[]}`)
 	const want = "features never used acks=1 faults without effect kill APIs never sent ListGroups " +
 		"versions never sent Fetch/12 checkers never used " +
 		"the last stable offset stops at open transactions (I7)"

@@ -147,8 +147,9 @@ func promisesOf(s *schedule.Schedule) check.Promises {
 	for _, t := range o.TopicPointers() {
 		p.Topics[t.Name] = check.Topic{RF: t.RF, MinISR: t.MinISR, Unclean: t.Unclean, FlushEveryAppend: t.FlushMessages == 1}
 	}
-	if o.Live.On() {
-		promiseToLive(&p, s)
+	p.Default = defaultTopic(o)
+	for _, in := range s.Inputs {
+		p.ClockAhead += in.By
 	}
 	return p
 }
@@ -163,20 +164,18 @@ func promiseRecovery(p *check.Promises, o *schedule.Options) {
 	p.TruncatedMaxBytes, _ = strconv.ParseInt(o.Property(schedule.KeyTruncatedMaxBytes), 10, 64)
 }
 
-// promiseToLive adds what live clients are promised: of the topics that they create, and of clocks
-// that jump.
-func promiseToLive(p *check.Promises, s *schedule.Schedule) {
+// defaultTopic is what the brokers' defaults promise of a topic that a client creates.
+func defaultTopic(o *schedule.Options) check.Topic {
 	number := func(key string, otherwise int) int {
-		if n, err := strconv.Atoi(s.Options.Property(key)); err == nil {
+		if n, err := strconv.Atoi(o.Property(key)); err == nil {
 			return n
 		}
 		return otherwise
 	}
-	p.Default.MinISR = number("min.insync.replicas", 1)
-	p.Default.Unclean = s.Options.Property("unclean.leader.election.enable") == "true"
-	p.Default.FlushEveryAppend = number("log.flush.interval.messages", 0) == 1
-	for _, in := range s.Inputs {
-		p.ClockAhead += in.By
+	return check.Topic{
+		MinISR:           number("min.insync.replicas", 1),
+		Unclean:          o.Property("unclean.leader.election.enable") == "true",
+		FlushEveryAppend: number("log.flush.interval.messages", 0) == 1,
 	}
 }
 

@@ -4,16 +4,18 @@ import (
 	"math/rand/v2"
 
 	"github.com/lockstep/lockstep/core/buggify"
-	"github.com/lockstep/lockstep/sim/schedule"
 )
 
-// sites is what a new incarnation asks whether rare paths are taken; nil if none is armed.
+// sites is what a new incarnation asks whether rare paths are taken; nil if the schedule
+// arms none and lowers no threshold.
 func (r *run) sites(stream func(purpose string) *rand.Rand) *buggify.Sites {
-	if len(r.schedule.Options.Buggify) == 0 {
+	o := &r.schedule.Options
+	if len(o.Buggify)+len(o.Thresholds) == 0 {
 		return nil
 	}
 	if r.buggify == nil {
-		r.buggify = buggify.NewPlan(r.schedule.Options.Buggify)
+		r.buggify = buggify.NewPlan(o.Buggify)
+		r.buggify.Lower(o.Thresholds)
 	}
 	return r.buggify.Sites(stream)
 }
@@ -26,9 +28,12 @@ func (r *run) switchBuggify(on bool) {
 	}
 }
 
-func (r *run) buggifyHits() (hits schedule.SiteCounts) {
-	if r.buggify != nil {
-		hits = r.buggify.Hits
+func (r *run) countBuggify(s *Stats) {
+	if r.buggify == nil {
+		return
 	}
-	return hits
+	s.Buggify, s.Thresholds = r.buggify.Hits, map[string]int64{}
+	for _, name := range r.buggify.ThresholdsRead() {
+		s.Thresholds[name] = 1
+	}
 }

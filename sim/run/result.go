@@ -79,6 +79,8 @@ type Stats struct {
 	Compared        map[string]int64    `json:"compared,omitempty"`   // comparisons, by the name of the checker
 	Exemptions      map[string]int64    `json:"exemptions,omitempty"` // runs that used each, by its name
 
+	// Thresholds counts the runs in which the core read a lowered threshold, by its name.
+	Thresholds map[string]int64 `json:"thresholds,omitempty"`
 	// ComparedIn counts the runs in which each checker compared something. Only a sum has it.
 	ComparedIn map[string]int64 `json:"comparedIn,omitempty"`
 	// BoundsApplied counts the runs in which all availability bounds applied at some time after the
@@ -141,6 +143,12 @@ func (s *Stats) Add(o *Stats) {
 	}
 	for name, n := range o.Compared { // order: sums
 		s.Compared[name] += n
+	}
+	if s.Thresholds == nil {
+		s.Thresholds = map[string]int64{}
+	}
+	for name, n := range o.Thresholds { // order: sums
+		s.Thresholds[name] += n
 	}
 	s.addComparedIn(o)
 	s.BoundsApplied += o.BoundsApplied

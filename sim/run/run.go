@@ -265,7 +265,7 @@ func (r *run) finish(wall time.Duration) {
 			r.result.Missing = live.Ledger.Missing()
 		}
 	}
-	s.Buggify = r.buggifyHits()
+	r.countBuggify(s)
 	r.judge.finish(s)
 	r.finishRule()
 	if r.availability != nil && r.availability.AppliedAfterLastChange() {

@@ -107,6 +107,9 @@ var features = []feature{
 	{name: "producer-expiry", in: ordinary, oneIn: 10, draw: (*drawing).producerExpiry},
 	{name: "wraps", in: anyFamily, oneIn: 1, draw: ofOptions((*Options).drawWraps)},
 	{name: "late-members", in: anyFamily, oneIn: 1, draw: ofOptions((*Options).drawLateMembers)},
+
+	// Every other configuration key, and the core's thresholds. They must come last.
+	{name: "settings", in: anyFamily, oneIn: 1, draw: (*drawing).settings},
 }
 
 // Draw is the schedule of a seed.

@@ -46,15 +46,6 @@ func (o *Options) checkFormats() error {
 	return nil
 }
 
-var lowestLevels = []string{
-	"compression.gzip.level=1", "compression.lz4.level=1", "compression.zstd.level=1",
-}
-
-// VariesFeature reports whether a property is one that seeds draw to vary compression or ACLs.
-func VariesFeature(property string) bool {
-	return slices.Contains(lowestLevels, property) || property == KeyAllowEveryone+"=true"
-}
-
 // drawFormats draws how producers build their batches, and how topics store them.
 func (o *Options) drawFormats(r *rand.Rand) {
 	compresses, varies := r.IntN(7) == 0, r.IntN(4) == 0
@@ -80,9 +71,6 @@ func (o *Options) drawFormats(r *rand.Rand) {
 		if varies {
 			t.Timestamps = pick(r, CreateTime, CreateTime, LogAppendTime)
 		}
-	}
-	if compresses && r.IntN(4) == 0 {
-		o.Properties = append(o.Properties, lowestLevels...)
 	}
 	if o.Cluster.Admin.Configs == 0 {
 		return

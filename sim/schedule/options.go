@@ -33,6 +33,8 @@ type Options struct {
 	Live         LiveOptions     // clients outside of the simulation; none if it is zero
 	Rule         RuleOptions     // a student's code in place of the core's rules; none if it is zero
 	Properties   []string        // of every node's server.properties, as "key=value", above what the other options say
+
+	Thresholds []buggify.Threshold // constants of the core that the run lowers
 }
 
 // ClusterOptions is the shape of the cluster and the brokers' configuration.

@@ -76,6 +76,9 @@ func (s *Schedule) String() string {
 	if len(o.Buggify) > 0 {
 		fmt.Fprintf(&b, "buggify %s\n", formatBuggify(o.Buggify))
 	}
+	for _, t := range o.Thresholds {
+		fmt.Fprintf(&b, "threshold %s=%d\n", t.Name, t.Value)
+	}
 	if o.HasTier() {
 		fmt.Fprintf(&b, "tiered %s\n", formatFields(newAreGiven(o.Tier.fields(), "cache.bytes")))
 	}
@@ -251,6 +254,8 @@ func (s *Schedule) parseScalar(verb, value string) (err error) {
 	case "checker":
 		err = ValidateCheckerName(value)
 		s.addChecker(value)
+	case "threshold":
+		err = s.Options.parseThreshold(value)
 	case "strict":
 		s.Options.Strict = value
 	case "encore":

@@ -154,7 +154,7 @@ func (k *shrinker) simplifyOptions() (gave bool) {
 	for _, pass := range []func() bool{
 		k.dropTier, k.dropShares, k.dropProperties, k.dropTxns, k.dropGroups, k.dropMembers,
 		k.dropConsumers, k.dropProducers, k.dropTopics, k.dropPartitions, k.dropDistances,
-		k.dropPlacements, k.dropNodes, k.dropBuggify, k.plain,
+		k.dropPlacements, k.dropNodes, k.dropBuggify, k.dropThresholds, k.plain,
 	} {
 		gave = pass() || gave
 	}
@@ -186,12 +186,21 @@ func (k *shrinker) dropShares() bool {
 	})
 }
 
-// dropProperties tries the run without the properties that only vary a feature. The others may
+// dropProperties looks for the fewest of the properties that only vary a feature. The others may
 // change what the run promises.
 func (k *shrinker) dropProperties() bool {
-	kept := slices.DeleteFunc(slices.Clone(k.best.Options.Properties), schedule.VariesFeature)
-	return len(kept) < len(k.best.Options.Properties) &&
-		k.change(func(c *schedule.Schedule) { c.Options.Properties = kept })
+	all := k.best.Options.Properties
+	isKept := func(p string) bool { return !schedule.VariesFeature(p) }
+	varied := slices.DeleteFunc(slices.Clone(all), isKept)
+	return ddmin(len(varied), func(left []int) bool {
+		isDropped := func(p string) bool { return !isKept(p) && !slices.Contains(subset(varied, left), p) }
+		kept := slices.DeleteFunc(slices.Clone(all), isDropped)
+		return k.change(func(c *schedule.Schedule) { c.Options.Properties = kept })
+	})
+}
+
+func (k *shrinker) dropThresholds() bool {
+	return dropSome(k, 0, func(c *schedule.Schedule) *[]buggify.Threshold { return &c.Options.Thresholds })
 }
 
 func (k *shrinker) dropTxns() bool {

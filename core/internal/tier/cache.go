@@ -157,7 +157,7 @@ func (c *cache) free(f *network.Frame) {
 
 // trimFinished evicts the least recently used finished blocks that exceed keptFinished.
 func (c *cache) trimFinished() {
-	room := keptFinished * c.bufferSize()
+	room := c.m.env.Buggify.Threshold("tier/kept-blocks", keptFinished) * c.bufferSize()
 	for i := len(c.blocks) - 1; i >= 0; i-- {
 		if b := c.blocks[i]; b.finished {
 			if room -= cap(b.frame.Bytes); room < 0 {

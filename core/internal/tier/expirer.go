@@ -64,7 +64,7 @@ func (e *expirer) due(start int64) (all []verdict) {
 	off := e.confirmedDisabling()
 	for _, s := range t.remote().segments {
 		why := e.reason(s, start, off)
-		if why != "" && t.m.isRemovable(s) && len(all) < removalBatch {
+		if why != "" && t.m.isRemovable(s) && len(all) < t.m.removedAtOnce() {
 			all = append(all, verdict{s, why})
 		}
 		if why == "" && s.End < t.log().LogStartOffset() && s.lastEpoch() <= t.role.epoch {

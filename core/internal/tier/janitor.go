@@ -133,7 +133,7 @@ func (j *janitor) due(s *shard, key partitionKey) (all []verdict) {
 	isDeleted := j.isDeleted(key.topicID, l)
 	for _, seg := range l.segments {
 		isDue := isDeleted || seg.State == remotelog.DeleteStarted
-		if isDue && j.m.isRemovable(seg) && len(all) < removalBatch {
+		if isDue && j.m.isRemovable(seg) && len(all) < j.m.removedAtOnce() {
 			all = append(all, verdict{seg, topicDeleted})
 		}
 	}

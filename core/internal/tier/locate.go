@@ -95,7 +95,7 @@ func (t *partition) readAhead(v *view, from span, served *block) {
 	c, b, s := t.m.cache, served, served.of
 	count := 1
 	if served.isAhead {
-		count = blocksAhead
+		count = t.m.env.Buggify.Threshold("tier/blocks-ahead", blocksAhead)
 	}
 	for ; count > 0 && (b.ready || b.endsAtBatch); count-- {
 		pos, floor := b.end, int64(-1)

@@ -149,8 +149,9 @@ func (s *search) examine(seg *cachedSegment, end int64) error {
 		return err
 	}
 	s.offset = min(max(s.offset, seg.index.LookupTime(s.timestamp)), end)
+	most := s.t.m.env.Buggify.Threshold("tier/search-bytes", searchBytes)
 	got, err := s.t.read(storage.ReadRequest{
-		Offset: s.offset, MaxBytes: searchBytes, UpTo: end, MinOneBatch: true,
+		Offset: s.offset, MaxBytes: most, UpTo: end, MinOneBatch: true,
 	})
 	if err != nil || got.Len == 0 {
 		return err

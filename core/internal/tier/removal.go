@@ -11,6 +11,8 @@ import (
 // removalBatch is how many segments share the records of one removal.
 const removalBatch = 32
 
+func (m *Manager) removedAtOnce() int { return m.env.Buggify.Threshold("tier/removals", removalBatch) }
+
 // verdict is a segment to delete, and why.
 type verdict struct {
 	*segment

@@ -89,6 +89,10 @@ func (s *shard) listOffset(reg *metadata.Partition, timestamp int64, done func(i
 	})
 }
 
+func (s *shard) fetchBytes() int {
+	return s.m.env.Buggify.Threshold("tier/metadata-fetch-bytes", metadataFetchBytes)
+}
+
 // fetch reads the next committed batches. The error is errTruncated if the leader does not have the
 // last record of the table.
 func (s *shard) fetch(reg *metadata.Partition, done func([]byte, error)) {
@@ -97,9 +101,9 @@ func (s *shard) fetch(reg *metadata.Partition, done func([]byte, error)) {
 		return
 	}
 	req := kmsg.NewPtrFetchRequest()
-	req.ReplicaID, req.MaxBytes, req.SessionEpoch = -1, metadataFetchBytes, -1
+	req.ReplicaID, req.MaxBytes, req.SessionEpoch = -1, int32(s.fetchBytes()), -1
 	t, p := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
-	p.Partition, p.FetchOffset, p.PartitionMaxBytes = s.index, s.next, metadataFetchBytes
+	p.Partition, p.FetchOffset, p.PartitionMaxBytes = s.index, s.next, req.MaxBytes
 	p.CurrentLeaderEpoch, p.LastFetchedEpoch = reg.LeaderEpoch, s.lastEpoch
 	t.Topic, t.TopicID, t.Partitions = s.m.needs.MetadataTopic, reg.TopicID, append(t.Partitions, p)
 	req.Topics = append(req.Topics, t)
@@ -120,10 +124,10 @@ func (s *shard) fetch(reg *metadata.Partition, done func([]byte, error)) {
 }
 
 func (s *shard) fetchLocally(reg *metadata.Partition, done func([]byte, error)) {
-	e := replica.NewFetchEntry(s.partition(), s.next, metadataFetchBytes)
+	e := replica.NewFetchEntry(s.partition(), s.next, s.fetchBytes())
 	e.TopicID, e.CurrentLeaderEpoch, e.LastFetchedEpoch = reg.TopicID, reg.LeaderEpoch, s.lastEpoch
 	params := replica.FetchParams{
-		ReplicaID: -1, ReplicaEpoch: -1, MaxBytes: metadataFetchBytes,
+		ReplicaID: -1, ReplicaEpoch: -1, MaxBytes: s.fetchBytes(),
 		Entries: []replica.FetchEntry{e},
 	}
 	s.m.needs.Replicas.Fetch(params, func(parts []wire.FetchPartition, release func()) {

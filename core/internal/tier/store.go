@@ -171,7 +171,7 @@ const (
 
 // getAll reads a whole object of unknown size. It is a remotelog.Getter.
 func (s *store) getAll(key string, done func([]byte, error)) {
-	head := make([]byte, firstIndexRead)
+	head := make([]byte, s.m.env.Buggify.Threshold("tier/first-index-read", firstIndexRead))
 	s.get(key, 0, head, func(n int, size int64, err error) {
 		switch {
 		case err != nil:

@@ -25,8 +25,8 @@ type Pace struct {
 
 // For returns the Pace of a request with so many elements.
 func For(e *env.Env, elements int) *Pace {
-	if elements > Slice {
-		return &Pace{env: e, slice: Slice}
+	if slice := e.Buggify.Threshold("yield/slice", Slice); elements > slice {
+		return &Pace{env: e, slice: slice}
 	}
 	// With more elements, the pauses would add up to a timeout.
 	if x := e.Buggify; elements <= 32 && x.Fires(buggify.TinySlices) {

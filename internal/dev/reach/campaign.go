@@ -39,6 +39,7 @@ var gaps = []struct{ key, message string }{
 	{"apis", "APIs that were never sent"},
 	{"apiVersions", "API versions that were never sent"},
 	{"checkers", "checkers that compared nothing"},
+	{"thresholds", "thresholds that the core never read while they were lowered"},
 }
 
 // check returns an error for each failed seed and for each kind of gap.

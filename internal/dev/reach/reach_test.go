@@ -104,7 +104,8 @@ func TestCommittedFloorsAreWellFormed(t *testing.T) {
 
 func TestEachGapOfACampaignFires(t *testing.T) {
 	const complete = `{"verdict": "passed", "failures": null, "unreached":
-		{"features": [], "faults": [], "apis": [], "apiVersions": [], "checkers": []}}`
+		{"features": [], "faults": [], "apis": [], "apiVersions": [], "checkers": [],
+		"thresholds": []}}`
 	for _, c := range []struct{ old, new, want string }{
 		{"", "", ""},
 		{`"features": []`, `"features": ["elr"]`, "features that no seed used: elr"},
@@ -112,6 +113,7 @@ func TestEachGapOfACampaignFires(t *testing.T) {
 		{`"apis": []`, `"apis": ["Vote"]`, "APIs that were never sent: Vote"},
 		{`"apiVersions": []`, `"apiVersions": ["Fetch/4"]`, "versions that were never sent: Fetch/4"},
 		{`"checkers": []`, `"checkers": ["I1", "I2"]`, "checkers that compared nothing: I1, I2"},
+		{`"thresholds": []`, `"thresholds": ["yield/slice"]`, "while they were lowered: yield/slice"},
 		{`"checkers"`, `"renamed"`, "the summary lacks unreached.checkers"},
 		{`"verdict"`, `"seeds": 100, "boundsApplied": 79, "verdict"`, "in 79 of 100 seeds, below"},
 		{"passed", "inconclusive", `verdict is "inconclusive"`},

@@ -1,0 +1,42 @@
+package buggify
+
+// Threshold is a lower value for a constant of the core that separates the path for few things from
+// the path for many, or splits work into pieces. It holds for a whole run, and on all nodes.
+type Threshold struct {
+	Name  string
+	Value int
+}
+
+// Lower sets the thresholds of the run. Unlike the sites, they do not depend on Switch.
+func (p *Plan) Lower(thresholds []Threshold) {
+	p.thresholds, p.isRead = thresholds, make([]bool, len(thresholds))
+}
+
+// ThresholdsRead returns the names of the lowered thresholds that the core has read.
+func (p *Plan) ThresholdsRead() (names []string) {
+	for i, t := range p.thresholds {
+		if p.isRead[i] {
+			names = append(names, t.Name)
+		}
+	}
+	return names
+}
+
+// Threshold returns constant, or the lower value that the run has for the name. The name must be a
+// literal, and needs a line in sim/internal/settings/thresholds.txt.
+func (x *Sites) Threshold(name string, constant int) int {
+	if x == nil {
+		return constant
+	}
+	return x.plan.threshold(name, constant)
+}
+
+func (p *Plan) threshold(name string, constant int) int {
+	for i, t := range p.thresholds {
+		if t.Name == name {
+			p.isRead[i] = true
+			return min(t.Value, constant)
+		}
+	}
+	return constant
+}
