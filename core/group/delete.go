@@ -1,6 +1,8 @@
 package group
 
 import (
+	"slices"
+
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -79,8 +81,8 @@ func (m *machine) deleteGroup(id string, done func(error)) {
 		m.deleteShareGroup(c, done)
 		return
 	}
-	records := append(g.offsetTombstones(), g.members.tombstones()...)
-	m.appendInPieces(records, func(err error) { done(appendError(err)) })
+	units := append(singly(g.offsetTombstones()), g.members.tombstones())
+	m.appendInPieces(units, func(err error) { done(appendError(err)) })
 	m.reportIfDeleted(g, event.ReasonRequested)
 }
 
@@ -100,15 +102,22 @@ func (g *Group) offsetTombstones() (records []coordinator.Record) {
 // maxPiece is the most bytes of records that are appended at once, far below what a batch may have.
 const maxPiece = 256 << 10
 
-// appendInPieces appends records that need not come together; done runs when all are committed, or with the error of the first
+// unit is records that must be in one batch. The tombstones of a group are one: a coordinator that
+// took over after only some of them would load a group that lacks a part of its state.
+type unit = []coordinator.Record
+
+// singly makes a unit of each record.
+func singly(records []coordinator.Record) []unit { return slices.Collect(slices.Chunk(records, 1)) }
+
+// appendInPieces appends units that need not come together; done runs when all are committed, or with the error of the first
 // piece that could not be appended: what was before it stays.
-func (m *machine) appendInPieces(records []coordinator.Record, done func(error)) {
+func (m *machine) appendInPieces(units []unit, done func(error)) {
 	pieceBytes := m.coordinator.buggify.Threshold("group/piece-bytes", maxPiece)
-	for most := len(records); len(records) > 0; {
-		n := min(pieceOf(records, pieceBytes), most)
-		switch err := m.log.Append(records[:n], nil); {
+	for most := len(units); len(units) > 0; {
+		n := min(pieceOf(units, pieceBytes), most)
+		switch err := m.log.Append(slices.Concat(units[:n]...), nil); {
 		case err == nil:
-			records = records[n:]
+			units = units[n:]
 		case n > 1 && (err == kerr.MessageTooLarge || err == kerr.RecordListTooLarge): // max.message.bytes is low
 			most = n / 2
 		default:
@@ -119,15 +128,18 @@ func (m *machine) appendInPieces(records []coordinator.Record, done func(error))
 	m.log.WhenCommitted(done)
 }
 
-// pieceOf is how many of the records are one piece: at least one.
-func pieceOf(records []coordinator.Record, pieceBytes int) int {
+// pieceOf is how many of the units are one piece: at least one.
+func pieceOf(units []unit, pieceBytes int) int {
 	bytes := 0
-	for i, r := range records {
-		if bytes += len(r.Key) + len(r.Value); bytes > pieceBytes {
+	for i, u := range units {
+		for _, r := range u {
+			bytes += len(r.Key) + len(r.Value)
+		}
+		if bytes > pieceBytes {
 			return max(i, 1)
 		}
 	}
-	return len(records)
+	return len(units)
 }
 
 // checkDeleteOffsets implements members: of other members than consumers it is not known what they read.

@@ -11,18 +11,18 @@ import (
 // onCleanup drops the offsets that have been of no use for too long, and groups without offsets and members (KIP-211).
 func (m *machine) onCleanup() {
 	m.cleanup.Reset(m.coordinator.cfg.RetentionCheckInterval)
-	var records []coordinator.Record
+	var units []unit
 	groups := m.sorted()
 	for _, g := range groups {
 		expired, all := m.expired(g)
 		for _, at := range expired {
-			records = append(records, offsetTombstone(g.id, at))
+			units = append(units, unit{offsetTombstone(g.id, at)})
 		}
 		if all && g.members.isEmpty() && g.members.groupType() != event.ShareGroup { // a share group has no offsets here
-			records = append(records, g.members.tombstones()...)
+			units = append(units, g.members.tombstones())
 		}
 	}
-	m.appendInPieces(records, func(error) {}) // what could not be written is found again next time
+	m.appendInPieces(units, func(error) {}) // what could not be written is found again next time
 	for _, g := range groups {
 		m.reportIfDeleted(g, event.ReasonRetention)
 	}
@@ -100,7 +100,7 @@ func (m *machine) forgetTopics(deleted []metadata.TopicRef) {
 			byGroup[g.id] = records
 		}
 	}
-	m.appendInPieces(slices.Concat(sortedValues(byGroup)...), func(error) {})
+	m.appendInPieces(singly(slices.Concat(sortedValues(byGroup)...)), func(error) {})
 }
 
 // keysOfTopics returns a table's keys of some topics, sorted. It does not sort the other keys.

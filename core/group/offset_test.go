@@ -414,7 +414,7 @@ func TestManyTombstonesAreAppendedInPieces(t *testing.T) {
 	records := w.machine.groups["g"].offsetTombstones()
 	pieces := 0
 	for len(records) > 0 {
-		n := pieceOf(records, maxPiece)
+		n := pieceOf(singly(records), maxPiece)
 		if size := n * (len(records[0].Key)); size > maxPiece {
 			t.Errorf("a piece of %d bytes", size)
 		}
@@ -423,7 +423,7 @@ func TestManyTombstonesAreAppendedInPieces(t *testing.T) {
 	if pieces < 4 {
 		t.Errorf("%d pieces", pieces)
 	}
-	if n := pieceOf([]coordinator.Record{{Key: make([]byte, 2*maxPiece)}, {}}, maxPiece); n != 1 {
+	if n := pieceOf(singly([]coordinator.Record{{Key: make([]byte, 2*maxPiece)}, {}}), maxPiece); n != 1 {
 		t.Errorf("a record that is larger than a piece: %d", n)
 	}
 	w.fails("delete", w.deleteGroup("g"), nil)

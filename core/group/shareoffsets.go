@@ -309,7 +309,7 @@ func (m *machine) deleteShareGroup(c *shareGroup, done func(error)) {
 			done(err)
 			return
 		}
-		m.appendInPieces(c.tombstones(), func(err error) { done(appendError(err)) })
+		m.appendInPieces([]unit{c.tombstones()}, func(err error) { done(appendError(err)) })
 		m.reportIfDeleted(c.group, event.ReasonRequested)
 	})
 	if err != nil {
