@@ -132,6 +132,9 @@ type Start = responses.Start
 // Acknowledgement is what a member said of a record.
 type Acknowledgement = shares.Acknowledgement
 
+// Lock is a share group member's lock on some records.
+type Lock = shares.Lock
+
 // Letter is a record of the dead-letter topic.
 type Letter = shares.Letter
 

@@ -24,6 +24,9 @@ type shareSession struct {
 	said   []saying // goes with the next request
 	sent   []saying
 	asked  scheduler.Instant
+	// wasPaused: the broker did not run when the request was sent, and may handle it before timers
+	// that were due.
+	wasPaused bool
 }
 
 // saying is what a member says of records that it has.
@@ -31,6 +34,7 @@ type saying struct {
 	partition   int32
 	first, last int64
 	kind        int8
+	lock        check.Lock // zero after a renewal
 }
 
 // The types of acknowledgements.
@@ -46,7 +50,7 @@ func (s *shareSession) poll() {
 	if s.busy || s.over {
 		return
 	}
-	s.asked = s.all.world.Now()
+	s.asked, s.wasPaused = s.all.world.Now(), s.all.cluster.ByID(s.broker).Loop.Paused()
 	s.sent, s.said = s.said, nil
 	s.tell((*check.Shares).Said, s.sent)
 	if s.epoch > 0 && len(s.sent) > 0 && s.rand.IntN(4) == 0 {
@@ -209,6 +213,7 @@ func (s *shareSession) heard(partition int32, code int16) {
 		}
 		return a.partition == partition
 	})
+	s.checkLocks(answered, code)
 	if code != 0 {
 		if code == kerr.InvalidRecordState.Code {
 			s.tell((*check.Shares).Refused, answered)
@@ -219,6 +224,24 @@ func (s *shareSession) heard(partition int32, code int16) {
 	s.tell(func(c *check.Shares, partition int, offset int64, a check.Acknowledgement) {
 		s.all.reportAll(c.Acknowledged(s.id, partition, offset, a, s.asked, now))
 	}, answered)
+}
+
+// checkLocks compares the response to a partition's acknowledgements with their records' locks.
+func (s *shareSession) checkLocks(answered []saying, code int16) {
+	isRefused := code == kerr.InvalidRecordState.Code
+	if s.all.shares == nil || len(answered) == 0 || code != 0 && !isRefused {
+		return
+	}
+	var locks []check.Lock
+	for _, a := range answered {
+		locks = append(locks, a.lock)
+	}
+	partition, now := int(answered[0].partition), s.all.world.Now()
+	if isRefused {
+		s.all.reportAll(s.all.shares.LocksDenied(s.broker, partition, locks, now))
+	} else if !s.wasPaused {
+		s.all.reportAll(s.all.shares.LocksHeld(partition, locks, s.asked, now))
+	}
 }
 
 // tell tells the checker of each record of which something was said.
@@ -249,6 +272,7 @@ func (s *shareSession) take(partition int32, first, last int64, count int16) {
 			))
 		}
 	}
+	lasts := s.all.schedule.Options.ShareLock()
 	for first <= last {
 		end, kind := last, int8(sayAccept)
 		if s.active {
@@ -265,10 +289,11 @@ func (s *shareSession) take(partition int32, first, last int64, count int16) {
 			}
 		}
 		if kind != 0 {
-			s.say(saying{partition, first, end, kind})
+			lock := check.Lock{Offset: first, From: s.asked, To: s.all.world.Now(), Lasts: lasts}
+			s.say(saying{partition, first, end, kind, lock})
 		}
 		if kind == sayRenew {
-			a, born := saying{partition, first, end, sayAccept}, s.born
+			a, born := saying{partition, first, end, sayAccept, check.Lock{}}, s.born
 			s.Loop.After(s.all.schedule.Options.Shares.Lock*2/3, func() {
 				if s.born == born && !s.over { // else nobody knows of them any more
 					s.say(a)

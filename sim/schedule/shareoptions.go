@@ -3,6 +3,7 @@ package schedule
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -39,6 +40,14 @@ const ShareGroup = "s"
 
 // DeliveryLimit is the brokers' group.share.delivery.count.limit, unless a property sets it.
 const DeliveryLimit = 5
+
+// ShareLock returns the brokers' group.share.record.lock.duration.ms.
+func (o *Options) ShareLock() time.Duration {
+	if ms, err := strconv.Atoi(o.Property("group.share.record.lock.duration.ms")); err == nil {
+		return time.Duration(ms) * time.Millisecond
+	}
+	return o.Shares.Lock
+}
 
 // HasShares reports whether there is a share group.
 func (o *Options) HasShares() bool { return o.Shares.Members > 0 }

@@ -134,7 +134,8 @@ var table = [numCheckers]Row{
 	I17: {"I17", "P9", "throttles spare in-sync replicas",
 		"throttled replicas with the ISR"},
 	I18: {"I18", "P11", "a share group delivers a record to one member at a time",
-		"the records delivered to a share group with its earlier acknowledgements"},
+		"the records delivered to a share group with its earlier acknowledgements; " +
+			"rejected and accepted acknowledgements with the lock duration"},
 	I19: {"I19", "P10", "delegation tokens work only while they are valid",
 		"each use of a delegation token with the deciding node's metadata"},
 	I20: {"I20", "P11", "an archived record has one dead letter",
