@@ -34,7 +34,7 @@ func NewGroups(state *State, partitions []event.Partition) *Groups {
 	return groups.New(state.ledger, state.coordinators, partitions)
 }
 
-// NewCauses starts the checks of the causes of coordinators' actions.
+// NewCauses starts the checks of why coordinators act, and why they reject requests.
 func NewCauses(state *State, nodes coordinators.Nodes) *coordinators.Causes {
 	return state.coordinators.NewCauses(nodes)
 }

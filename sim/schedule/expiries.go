@@ -10,6 +10,8 @@ import (
 // The features in this file let the state of coordinators and producers expire within a run. Other
 // seeds keep it for ever, as does one that compares a restored cluster with its source.
 
+const keyOffsetsRetention = "offsets.retention.minutes"
+
 func (d *drawing) restores() bool {
 	return slices.ContainsFunc(d.Faults, func(f Fault) bool { return f.Kind == Restore })
 }
@@ -24,5 +26,14 @@ func (d *drawing) producerExpiry(r *rand.Rand) {
 	if c := &d.Options.Cluster; !d.restores() {
 		setting("producer.id.expiration.ms", 1000, 2000)(d, r)
 		c.RetentionCheck = min(cmp.Or(c.RetentionCheck, time.Second), time.Second)
+	}
+}
+
+// offsetsExpiry sets the shortest retention, which giveIdleTime waits for. A clock that jumps would
+// also expire the offsets of a group whose members have just crashed.
+func (d *drawing) offsetsExpiry(*rand.Rand) {
+	bendsClock := func(f Fault) bool { return f.Kind.Has(BendsClock) }
+	if !d.restores() && !slices.ContainsFunc(d.Faults, bendsClock) {
+		d.Options.setUnlessGiven(keyOffsetsRetention, "1")
 	}
 }

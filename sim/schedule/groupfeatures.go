@@ -50,7 +50,7 @@ func (d *drawing) sharedTopicGrowth(*rand.Rand) {
 
 // LeastOffsetsRetention is a lower bound of the brokers' offsets.retention.minutes.
 func (o *Options) LeastOffsetsRetention() time.Duration {
-	if minutes, err := strconv.Atoi(o.Property("offsets.retention.minutes")); err == nil {
+	if minutes, err := strconv.Atoi(o.Property(keyOffsetsRetention)); err == nil {
 		return time.Duration(min(minutes, defaultRetentionMinutes)) * time.Minute
 	}
 	return defaultRetentionMinutes * time.Minute

@@ -214,7 +214,11 @@ func DrawOptions(seed uint64) Options {
 
 // giveIdleTime lets the recovered cluster become calm, so that all availability bounds apply once
 // more. That takes a heartbeat interval and at most 3.5 s with the links and disks of seeds.
-func (o *Options) giveIdleTime() { o.Idle = o.Cluster.Heartbeat + 4*time.Second }
+func (o *Options) giveIdleTime() {
+	if o.Idle = o.Cluster.Heartbeat + 4*time.Second; o.Property(keyOffsetsRetention) == "1" {
+		o.Idle += time.Minute
+	}
+}
 
 // RecordOverhead is more than a record takes beside its value, in bytes.
 const RecordOverhead = 20

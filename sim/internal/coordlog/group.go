@@ -69,6 +69,8 @@ type Group struct {
 	Topology           map[string]Subtopology // by id
 	Standbys           int                    // num.standby.replicas
 
+	Changed int64 // ms: the time of its last classic metadata or epoch
+
 	records int
 }
 
@@ -101,7 +103,9 @@ func (g *Group) Apply(k Key, change Change) bool {
 		g.delete(k)
 		return true
 	}
-	g.records++
+	if g.records++; k.Part == ClassicPart || k.Part == EpochPart {
+		g.Changed = change.New.Timestamp
+	}
 	c := &cursor{rest: change.New.Value}
 	version := c.int16()
 	if k.Part == ClassicPart {

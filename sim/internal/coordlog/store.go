@@ -57,6 +57,7 @@ type Entry struct {
 	Transactional bool
 	Share         *ShareState  // of share state
 	Txn           *Transaction // of a transactional id
+	Timestamp     int64        // of the record, in ms; only of groups
 }
 
 // Change is a key whose value was written. Old or New is nil if the key had or has no value.
@@ -112,7 +113,7 @@ func (s *Store) read(r *oracle.Record) (key string, entry *Entry, known bool) {
 		t := ReadTransaction(r.Value)
 		return string(r.Key), &Entry{Value: []byte(t.String()), Offset: r.Offset, Txn: &t}, true
 	}
-	return string(r.Key), &Entry{Value: r.Value, Offset: r.Offset}, true
+	return string(r.Key), &Entry{Value: r.Value, Offset: r.Offset, Timestamp: r.Timestamp}, true
 }
 
 // set replaces a key's entry. A tombstone also deletes the key from open transactions.
@@ -139,6 +140,18 @@ func (s *Store) endTransaction(producer int64, commit bool) (changes []Change) {
 		}
 	}
 	return changes
+}
+
+// HasPending reports whether an open transaction has an offset of a group.
+func (s *Store) HasPending(group string) bool {
+	for _, pending := range s.pending { // order: any will do
+		for key := range pending { // order: likewise
+			if Owner(key) == group {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Diff returns the changes that turn s into other: deletions first, then by key.

@@ -137,7 +137,8 @@ var table = [numCheckers]Row{
 		"the records delivered to a share group with its earlier acknowledgements; " +
 			"rejected and accepted acknowledgements with the lock duration"},
 	I19: {"I19", "P10", "delegation tokens work only while they are valid",
-		"each use of a delegation token with the deciding node's metadata"},
+		"each use of a delegation token with the deciding node's metadata; " +
+			"its lifetime and its removal with the settings"},
 	I20: {"I20", "P11", "an archived record has one dead letter",
 		"a share group's dead-letter topic with the records that it archived"},
 	I21: {"I21", "P12", "the last copy of a committed record survives",
@@ -161,7 +162,7 @@ var table = [numCheckers]Row{
 		"the metadata image and metadata snapshots with an independent replay of the metadata log"},
 	I28: {"I28", "P7", "a group's records are consistent",
 		"a group's committed records with its earlier ones: epochs, owners, the assignor's " +
-			"promises, deletions"},
+			"promises, deletions; expired offsets and groups with their retention"},
 	I29: {"I29", "P11", "share state never goes back",
 		"a share-partition's committed state with its earlier state and with the acknowledgements " +
 			"that succeeded"},
@@ -170,7 +171,7 @@ var table = [numCheckers]Row{
 			"log; that log with all committed records"},
 	I31: {"I31", "P7", "group coordinators respond from committed state",
 		"the epochs, assignments, offsets and deletions in a group coordinator's responses with " +
-			"its committed records"},
+			"its committed records; its errors with its own log and the requests"},
 	I32: {"I32", "P3", "each part of a request has one result",
 		"a request of any API and version with its response: it decodes, and each part has one " +
 			"result, which an invalid part does not spoil"},
@@ -210,7 +211,7 @@ var table = [numCheckers]Row{
 			"is applied, no object stays without a use; each repeated transfer with its cause"},
 	I44: {"I44", "P6", "transaction coordinators respond from committed state",
 		"the producer ids, epochs, partitions and outcomes that a transaction coordinator confirms " +
-			"with its committed records"},
+			"with its committed records; its errors with its own log"},
 	I45: {"I45", "P4", "the controller responds from committed metadata",
 		"the ISR changes, producer ids and admin changes that the controller confirms with the " +
 			"committed metadata"},
@@ -262,7 +263,8 @@ var table = [numCheckers]Row{
 		"each election, fencing and ISR shrink with the faults: none lacks a cause, and no follower " +
 			"that keeps up leaves the ISR (KIP-16)"},
 	A9: {"A9", "P9", "rebalances and expiries have a cause",
-		"each rebalance and expiry with the group's members: none lacks a cause"},
+		"each rebalance and expiry with the group's members: none lacks a cause; " +
+			"each removal of a member with the requests and its timeouts"},
 	A10: {"A10", "P9", "clients move bytes at their quota",
 		"the bytes that a client moves with its quota, from above and from below"},
 	A11: {"A11", "P9", "throttled replicas copy at their throttle",

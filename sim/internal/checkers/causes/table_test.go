@@ -56,7 +56,7 @@ var actions = []struct {
 	{kinds{event.RemoteLogResumed}, "I49"},
 
 	// Coordinators.
-	{kinds{event.MemberExpired, event.RebalanceBegan}, "A9"},
+	{kinds{event.MemberLeft, event.MemberExpired, event.RebalanceBegan}, "A9"},
 	{kinds{event.GroupAssigned, event.GroupDeleted}, "I28"},
 	{kinds{event.TransactionCommitted, event.TransactionAborted, event.TransactionCompleted}, "I9"},
 	{kinds{event.ProducerDisconnected}, "I48"},
@@ -69,7 +69,7 @@ var others = map[string]kinds{
 	"an operator, a client or another node has requested it": {
 		event.NodeStarting, event.NodeStopping, event.BrokerRegistered, event.BrokerRestartedEarly,
 		event.TopicCreated, event.TopicDeleted, event.PartitionsAdded, event.MemberJoined,
-		event.MemberLeft, event.TransactionBegan,
+		event.TransactionBegan,
 	},
 	"it reports progress, or a state that follows from other events": {
 		event.NodeReady, event.NodeStopped, event.Written, event.LogsOpening, event.LogAdopted,

@@ -6,21 +6,24 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/coordlog"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// Causes confirms the cause of a transaction coordinator's own actions (txncauses.go), and that
-// state expires when it is due (expiries.go).
+// Causes confirms the cause of a coordinator's own actions (groupcauses.go, txncauses.go) and of
+// its negative responses (denials.go), and that state expires when it is due (expiries.go).
 //
 // Its model of a node is the requests that the node handles, the node's own logs, and its clock.
 // A deposed coordinator decides from the same facts, so the rules hold during any fault.
 type Causes struct {
 	*Checker
-	nodes   Nodes
-	servers map[int32]*server
+	nodes    Nodes
+	servers  map[int32]*server
+	declared map[memberKey]*declaration
 }
 
 // Nodes tells Causes how a node is set up.
@@ -34,12 +37,13 @@ type Nodes interface {
 type server struct {
 	id     int32
 	shards map[event.Partition]*shard // that it has loaded
-	calls  []*question                // that it has not responded to yet
+	calls  []*call                    // that it has not responded to yet
 
 	isFull, isImpaired bool // its logs may reject appends
 	hasFailedDir       bool // some of its logs are offline
 	looked             scheduler.Instant
 	due                map[chore]scheduler.Instant
+	tokens             []token
 }
 
 // shard is the state that a coordinator's own log gives, with the records that are not committed.
@@ -48,12 +52,13 @@ type shard struct {
 	log     *CoordinatorLog
 	replica *logmodel.Replica
 	store   *coordlog.Store
+	groups  map[string]*liveGroup
 	txns    map[string]*coordlog.Transaction
 }
 
 // NewCauses starts the rules. The caller must pass each request and response to Handle.
 func (c *Checker) NewCauses(nodes Nodes) *Causes {
-	x := &Causes{c, nodes, map[int32]*server{}}
+	x := &Causes{c, nodes, map[int32]*server{}, map[memberKey]*declaration{}}
 	c.On.Event.Add(x.onEvent)
 	c.On.After[event.CoordinatorLoaded].Add(x.onLoaded)
 	c.On.After[event.Appended].Add(x.onAppended)
@@ -65,6 +70,19 @@ func (c *Causes) server(node int32) *server {
 		c.servers[node] = &server{id: node, shards: map[event.Partition]*shard{}}
 	}
 	return c.servers[node]
+}
+
+// shardOf returns the shard of a group or transactional id, or nil if the node has not loaded it.
+func (c *Causes) shardOf(n *server, topic, owner string) *shard {
+	if len(n.shards) == 0 {
+		return nil
+	}
+	t := c.Inspector.Image(n.id).Topic(topic)
+	if t == nil {
+		return nil
+	}
+	index := coordinator.PartitionFor(owner, len(t.Partitions))
+	return n.shards[event.Partition{Topic: topic, Index: index}]
 }
 
 // number returns a numeric key of a node. It parses the text, as the core's copy may be wrong.
@@ -87,6 +105,7 @@ func (c *Causes) onEvent(node *logmodel.Node, e *event.Event) {
 		delete(c.servers, node.ID)
 	case event.CoordinatorUnloaded:
 		delete(c.server(node.ID).shards, e.Partition)
+		c.reconsider(c.server(node.ID))
 	case event.LogDirFailed, event.LogDirOffline, event.ReplicaOffline:
 		c.server(node.ID).hasFailedDir = true
 	case event.DiskFull, event.DiskHasRoom:
@@ -96,23 +115,34 @@ func (c *Causes) onEvent(node *logmodel.Node, e *event.Event) {
 		n := c.server(node.ID)
 		n.isImpaired, n.due = e.Kind == event.BrokerImpaired, nil
 	}
+	if e.GroupType == 0 {
+		return
+	}
+	if s := c.shardOf(c.server(node.ID), config.ConsumerOffsets, e.Group); s != nil {
+		c.onGroupEvent(s, s.group(e.Group), e)
+		c.reconsider(s.server)
+	}
 }
 
 // onLoaded begins to follow a coordinator, unless compaction has changed its log during the load.
 // The log then no longer shows what the coordinator has read.
 func (c *Causes) onLoaded(r *logmodel.Replica, _ *event.Event) {
 	l := c.CoordinatorLog(r.Partition)
-	if l == nil || l.kind != coordlog.Transactions || l.shortened[r.Node.ID] >= r.Since {
+	if l == nil || l.kind == coordlog.Shares || l.shortened[r.Node.ID] >= r.Since {
 		return
 	}
 	s := &shard{
 		server: c.server(r.Node.ID), log: l, replica: r, store: l.replay(r, r.End),
-		txns: map[string]*coordlog.Transaction{},
+		groups: map[string]*liveGroup{}, txns: map[string]*coordlog.Transaction{},
 	}
 	s.shards[r.Partition.ID] = s
 	for _, change := range coordlog.NewStore(l.kind).Diff(s.store) {
-		s.apply(change)
+		s.apply(change, c.Now)
 	}
+	for _, g := range s.groups { // order: each on its own
+		g.restartTimers(c.Now)
+	}
+	c.reconsider(s.server)
 }
 
 func (c *Causes) onAppended(r *logmodel.Replica, _ *event.Event) {
@@ -123,13 +153,32 @@ func (c *Causes) onAppended(r *logmodel.Replica, _ *event.Event) {
 	if s == nil {
 		return
 	}
-	c.checkTxnRecords(s, s.store.Apply(s.log.written(r.Last())))
+	changes := s.store.Apply(s.log.written(r.Last()))
+	if s.log.kind == coordlog.Groups {
+		c.checkGroupRecords(s, changes)
+	} else {
+		c.checkTxnRecords(s, changes)
+	}
+	c.reconsider(s.server)
 }
 
-func (s *shard) apply(change coordlog.Change) {
-	if id := coordlog.Owner(change.Key); change.New == nil {
-		delete(s.txns, id)
-	} else {
-		s.txns[id] = change.New.Txn
+func (s *shard) apply(change coordlog.Change, now scheduler.Instant) {
+	switch owner := coordlog.Owner(change.Key); {
+	case s.log.kind == coordlog.Groups:
+		s.group(owner).apply(change, now)
+	case change.New == nil:
+		delete(s.txns, owner)
+	default:
+		s.txns[owner] = change.New.Txn
+	}
+}
+
+// fail reports what a coordinator has done to a group or transactional id. The records of a group
+// may contradict each other if the coordinator has missed some.
+func (c *Causes) fail(check judge.Comparison, s *shard, owner, format string, args ...any) {
+	promise := coordinatorPromises[s.log.kind]
+	if s.log.kind != coordlog.Groups || !c.IsIncomplete(judge.I28, s.log, owner, 0) {
+		check.Fail(promise, c.Did(s.id, "decided that"), "the coordinator of %s on broker "+
+			"%d %s", s.replica.Partition.ID, s.id, fmt.Sprintf(format, args...))
 	}
 }

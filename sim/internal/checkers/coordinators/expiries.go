@@ -12,8 +12,8 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
-// State expires when it is due: a node's periodic tasks remove transactions, transactional ids
-// and producers within two of their intervals.
+// State expires when it is due: a node's periodic tasks remove offsets, groups, transactions,
+// transactional ids and producers within two of their intervals.
 
 const lookEvery = 200 * time.Millisecond
 
@@ -46,6 +46,7 @@ func (c *Causes) checkExpiries(n *server) {
 				"%s is %d", n.id, x.what, waited, x.interval, interval.Milliseconds())
 		}
 	}
+	c.checkTokens(n)
 }
 
 // chores lists the work that is due on a node, sorted.
@@ -60,7 +61,7 @@ func (c *Causes) chores(n *server) (all []chore) {
 		if n.isFull || n.isImpaired || isUnderMinISR {
 			continue
 		}
-		for _, x := range c.txnChores(s, now) {
+		for _, x := range append(c.groupChores(s, now), c.txnChores(s, now)...) {
 			x.since = r.ISRSince
 			all = append(all, x)
 		}

@@ -251,6 +251,9 @@ func (c *Checker) checkOffsetDeletion(
 	if w == nil || w.deleting {
 		return nil
 	}
+	if b.Classic != nil { // an empty one counts from its last rebalance, as in Kafka
+		o.CommittedAt = min(o.CommittedAt, b.Changed)
+	}
 	if o.ExpiresAt < 0 {
 		o.ExpiresAt = o.CommittedAt + w.retention.Milliseconds()
 	}

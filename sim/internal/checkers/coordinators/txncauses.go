@@ -17,12 +17,11 @@ func (c *Causes) checkTxnRecords(s *shard, changes []coordlog.Change) {
 	for _, change := range changes {
 		id := coordlog.Owner(change.Key)
 		was := s.txns[id]
-		s.apply(change)
+		s.apply(change, c.Now)
 		check := c.ledger.Compare(judge.I9)
 		if why := c.txnObjection(s, id, was, s.txns[id], change.Timestamp); why != "" {
-			check.Fail("P6", c.Did(s.id, "decided that"), "the coordinator of %s on broker %d %s: "+
-				"transactional id %s went from [%v] to [%v] at %d", s.replica.Partition.ID, s.id, why,
-				id, was, s.txns[id], change.Timestamp)
+			c.fail(check, s, id, "%s: transactional id %s went from [%v] to [%v] at %d", why, id,
+				was, s.txns[id], change.Timestamp)
 		}
 	}
 }
