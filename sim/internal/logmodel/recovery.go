@@ -61,7 +61,7 @@ func (c *Cluster) requireDurable(r *Replica) {
 		}
 	}
 	if r.Partition.Topic.FlushEveryAppend && !r.Crashed && end < r.WrittenRecords() &&
-		(r.Partition.Topic.Compact || c.isMoving(r)) {
+		(r.Partition.Topic.Compact || c.IsMoving(r)) {
 		// A cleaner may have been between two names of a file, or a log between two directories:
 		// what the next recovery makes of them has all that was answered.
 		r.Required, r.RequiredWhy = r.WrittenRecords(), "written with flush.messages=1"
@@ -71,9 +71,9 @@ func (c *Cluster) requireDurable(r *Replica) {
 	r.Required, r.RequiredWhy = end, "synced"
 }
 
-// isMoving reports whether a log is about to have the name of one in another log directory. A
+// IsMoving reports whether a log is about to have the name of one in another log directory. A
 // failed directory may have interrupted that, so an offline log counts if its node has several.
-func (c *Cluster) isMoving(r *Replica) bool {
+func (c *Cluster) IsMoving(r *Replica) bool {
 	if log := c.Open(r); log != nil {
 		return log.IsMoving()
 	}

@@ -61,7 +61,7 @@ func (c *Checker) watchSegmentAge(on *logmodel.Hooks) {
 // from the restart, retention and compaction might never get the records of a slow topic.
 func (c *Checker) checkSegmentAge(r *logmodel.Replica, appended record.Batch) {
 	node, img, bases := r.Node.ID, c.Inspector.Image(r.Node.ID), c.SegmentBases(r)
-	if img == nil || len(bases) == 0 {
+	if img == nil || len(bases) == 0 || c.IsMoving(r) { // then the files are those of the old copy
 		return
 	}
 	value, _ := img.ConfigValue(metadata.ResourceTopic, r.Partition.ID.Topic, "segment.ms")
