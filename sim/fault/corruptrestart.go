@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/record"
@@ -54,7 +55,7 @@ func (x *corruption) survey() (v surroundings) {
 	})
 	v.before, all = all[:at], all[at:]
 	whole := 0
-	for whole < len(all) && all[whole].name == last.name && all[whole].CheckCRC() &&
+	for whole < len(all) && all[whole].name == last.name && all[whole].isIntact() &&
 		all[whole].BaseOffset() >= last.BaseOffset() {
 		last = all[whole]
 		whole++
@@ -63,6 +64,13 @@ func (x *corruption) survey() (v surroundings) {
 	v.isTorn = whole < len(v.spoiled) || last.end() < int64(len(last.disk.Peek(last.name))) ||
 		last.name != lastSegment(x) && (whole == len(all) || all[whole].BaseOffset() > last.NextOffset())
 	return v
+}
+
+// isIntact reports whether recovery will find the batch. A failed fsync leaves it only in the cache.
+func (b storedBatch) isIntact() bool {
+	stored := b.disk.PeekDurable(b.name)
+	stored = stored[min(b.pos, int64(len(stored))):min(b.end(), int64(len(stored)))]
+	return b.CheckCRC() && bytes.HasPrefix(b.Batch, stored)
 }
 
 func lastSegment(x *corruption) (last string) {
