@@ -90,9 +90,9 @@ type Env struct {
 	// AuditFetch gets each partition that an incremental fetch response has skipped as idle: what the
 	// client has from earlier responses, and what a full fetch returns. Only the simulator sets it.
 	AuditFetch func(p event.Partition, known, full FetchResult)
-	// AuditCall gets each *wire.Request with its response and the time of its arrival. It also gets
-	// a request to the controller before that decides, with a nil response. Both are valid during
-	// the call. Only the simulator sets it.
+	// AuditCall gets each *wire.Request and the time of its arrival: with api.Began when its handler
+	// begins, with nil before the controller decides, and with its response; see also api.Fetched.
+	// The arguments are valid during the call. Only the simulator sets it.
 	AuditCall func(request, response any, arrived scheduler.Instant)
 }
 

@@ -119,7 +119,8 @@ func (p *process) dueRetention(r *logmodel.Replica) int64 {
 // dueCleaning accepts the compaction of any log as progress, because the dirtiest one comes first.
 func (p *process) dueCleaning(r *logmodel.Replica) int64 {
 	c := p.configOf(r)
-	if r.Partition.Tier != nil || !hasPolicy(c, "compact") {
+	isEnabled := p.Config().Cleaner(config.Dynamic{}).Enabled
+	if r.Partition.Tier != nil || !hasPolicy(c, "compact") || !isEnabled {
 		return 0
 	}
 	all, from := p.segmentsOf(r), max(r.Local(), p.checkpointed(r, "cleaner-offset-checkpoint"))

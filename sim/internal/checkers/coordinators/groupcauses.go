@@ -97,6 +97,9 @@ func (c *Causes) checkExpired(s *shard, g *liveGroup, e *event.Event) {
 	since, timeout := g.moved[e.Member], d.rebalance
 	if e.Reason == event.ReasonSessionTimeout {
 		since, timeout = g.heard[e.Member], d.session
+		if d.protocol != 0 && d.protocol != event.ClassicGroup { // a load uses the current setting
+			timeout = min(timeout, c.sessionOf(s.server, g.id, d.protocol))
+		}
 	}
 	if check := c.ledger.Compare(judge.A9); since > 0 && c.Now.Sub(since) < timeout {
 		c.fail(check, s, g.id, "expired member %s of group %s (%s) after %s, but the timeout is %s",
@@ -158,7 +161,7 @@ func (c *Causes) groupChores(s *shard, now int64) (all []chore) {
 			continue
 		}
 		if len(g.offsets) == 0 {
-			add("deleted the empty group "+id, g.emptied)
+			add("deleted the empty group "+id, g.emptied+g.Changed)
 		}
 		for key, e := range g.offsets { // order: likewise
 			if now >= g.expiry(e, c.retention(s.server)) {

@@ -2,6 +2,7 @@ package coordinators
 
 import (
 	"strconv"
+	"time"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
@@ -86,12 +87,17 @@ func (c *Causes) asHeartbeat(n *server, q *question, protocol event.GroupType, t
 		q.timeout = max(millis(timeout), 1)
 	}
 	q.joins, q.leaves, q.beats = q.epoch == 0, q.epoch < 0, q.epoch >= 0
+	q.session = c.sessionOf(n, q.owner, protocol)
+}
+
+// sessionOf returns the session timeout that the settings give a group's members now.
+func (c *Causes) sessionOf(n *server, group string, protocol event.GroupType) time.Duration {
 	key := protocol.String() + ".session.timeout.ms"
-	q.session = millis(c.number(n, "group."+key))
 	if img := c.Inspector.Image(n.id); img != nil {
-		own, _ := img.ConfigValue(metadata.ResourceGroup, q.owner, key)
+		own, _ := img.ConfigValue(metadata.ResourceGroup, group, key)
 		if ms, err := strconv.ParseInt(own, 10, 64); err == nil {
-			q.session = millis(ms)
+			return millis(ms)
 		}
 	}
+	return millis(c.number(n, "group."+key))
 }

@@ -48,7 +48,7 @@ func (c *Causes) checkTokens(n *server) {
 // checkNewToken compares a new token's times with the node's settings.
 func (c *Causes) checkNewToken(n *server, resp kmsg.Response) {
 	r, ok := resp.(*kmsg.CreateDelegationTokenResponse)
-	if !ok || r.ErrorCode != 0 {
+	if !ok || r.ErrorCode != 0 || c.Inspector.ControllerImage(n.id) == nil { // a broker only forwards
 		return
 	}
 	most, lasts := r.MaxTimestamp-r.IssueTimestamp, r.ExpiryTimestamp-r.IssueTimestamp
