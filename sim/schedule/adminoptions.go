@@ -26,9 +26,6 @@ func (a *AdminOptions) fields() []field {
 // HasLoginListener reports whether brokers have a SASL listener for clients.
 func (c *ClusterOptions) HasLoginListener() bool { return c.Tokens > 0 || c.Admin.Credentials > 0 }
 
-// hasGuest reports whether the run has the guest client.
-func (c *ClusterOptions) hasGuest() bool { return c.Guests > 0 && c.Admin.ACLs == 0 }
-
 func (c *ClusterOptions) checkAdmin() error {
 	switch a := &c.Admin; {
 	case (a.ACLs > 0 || a.Credentials > 0) && c.Guests == 0:

@@ -117,9 +117,9 @@ var features = []feature{
 // Draw is the schedule of a seed.
 //
 // Large seeds draw every feature; a field of the variant only gives one to all seeds.
-// property.Schedule draws them too, and shrinking turns them off. In some seeds clients behave
-// unusually: group members die permanently, requests have several partitions, consumers send extra
-// ListOffsets requests, and members commit outside of an open transaction.
+// In some seeds clients behave unusually: group members die permanently, requests have several
+// partitions, consumers send extra ListOffsets requests, and members commit outside of an open
+// transaction.
 func (v Variant) Draw(seed uint64) *Schedule {
 	kind := v.KindOf(seed)
 	s := &Schedule{Build: Build(), Scenario: kind.Name, Seed: seed, variant: v.least(seed)}

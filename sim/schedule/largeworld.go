@@ -15,21 +15,25 @@ func (d *drawing) groups(*rand.Rand) {
 	}
 }
 
-// payForClients leaves one producer to a seed that gets costly clients.
-func (o *Options) payForClients() { o.Producers = o.Producers[:1] }
+// payForClients leaves one producer to a seed that has drawn costly clients.
+func (d *drawing) payForClients(isForced bool) {
+	if !isForced {
+		d.Options.Producers = d.Options.Producers[:1]
+	}
+}
 
 func (d *drawing) shareGroup(*rand.Rand) {
-	d.Options.payForClients()
+	d.payForClients(d.variant.Shares)
 	d.Options.drawShares(d.Seed)
 }
 
 func (d *drawing) streamsGroup(r *rand.Rand) {
-	d.Options.payForClients()
+	d.payForClients(d.variant.Streams)
 	d.Options.Cluster.Threads = 2 + r.IntN(3)
 }
 
 func (d *drawing) tokens(*rand.Rand) {
-	d.Options.payForClients()
+	d.payForClients(d.variant.Tokens)
 	d.Options.Cluster.Guests, d.Options.Cluster.Tokens = 1, 1
 }
 

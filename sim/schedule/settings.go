@@ -56,7 +56,7 @@ func (o *Options) needsMet() map[string]bool {
 // with and without it.
 func VariesFeature(property string) bool {
 	key, _, _ := strings.Cut(property, "=")
-	return settings.IsDrawn(key) || property == KeyAllowEveryone+"=true"
+	return settings.IsIncidental(key) || property == KeyAllowEveryone+"=true"
 }
 
 // parseThreshold reads "name=value".

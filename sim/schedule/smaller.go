@@ -176,6 +176,7 @@ func (s *Schedule) Clone() *Schedule {
 	c.Options.Consumers = append([]ConsumerOptions(nil), s.Options.Consumers...)
 	c.Options.Groups = append([]GroupOptions(nil), s.Options.Groups...)
 	c.Options.Txns = append([]TxnOptions(nil), s.Options.Txns...)
+	c.Options.Thresholds = slices.Clone(s.Options.Thresholds)
 	c.Faults = append([]Fault(nil), s.Faults...)
 	c.Inputs = append([]Input(nil), s.Inputs...)
 	c.Checkers = slices.Clone(s.Checkers)

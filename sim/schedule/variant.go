@@ -94,7 +94,11 @@ func (v Variant) Flags() (flags string) {
 }
 
 // Variant is what its seed was drawn with. It is zero for a default seed.
-func (s *Schedule) Variant() Variant { return s.variant }
+func (s *Schedule) Variant() Variant {
+	v := s.variant
+	v.Checkers = s.checkerNames()
+	return v
+}
 
 // variantLine is the line of a schedule's text that keeps its variant. It decides nothing in a run.
 func (v Variant) variantLine() string {

@@ -104,8 +104,13 @@ var drawable = sync.OnceValue(func() (rows []Row) {
 	return rows
 })
 
-// IsDrawn reports whether Keys may return a broker key.
-func IsDrawn(key string) bool { return config.FindBroker(key) != nil && RowOf(key).Use == Drawn }
+// IsIncidental reports whether Keys may return a broker key whose value changes no promise. A key
+// that any client can bear is one, unless it decides when records are fsynced.
+func IsIncidental(key string) bool {
+	r := RowOf(key)
+	return config.FindBroker(key) != nil && r.Use == Drawn && r.need != "only-sweep" &&
+		r.need != "newest-transactions" && !strings.HasPrefix(key, "log.flush.")
+}
 
 // Keys yields the broker keys that a seed sets, with their values. has says which of the needs in
 // keys.txt the seed meets.
