@@ -268,7 +268,7 @@ func (h *hunt) fuzz(ctx context.Context, from, seeds uint64) (*failure, error) {
 		return h.findCrash(ctx, from, seeds, err)
 	}
 	if errors.Is(err, errHung) {
-		return &failure{Seed: from + uint64(len(probe.Take(h.log))), Reason: err.Error()}, nil
+		return h.findHang(ctx, from, seeds)
 	}
 	if err != nil {
 		return nil, err
@@ -295,12 +295,27 @@ func (h *hunt) findCrash(ctx context.Context, from, seeds uint64, cause error) (
 	return h.fuzz(ctx, from+half, seeds-half)
 }
 
+// findHang runs the seed alone at which a batch ran out of time. The batch may only have been slow.
+func (h *hunt) findHang(ctx context.Context, from, seeds uint64) (*failure, error) {
+	if seeds == 1 {
+		return &failure{Seed: from, Reason: errHung.Error()}, nil
+	}
+	suspect, last := from, from+seeds-1
+	for _, ended := range probe.Take(h.log) {
+		suspect = min(max(suspect, ended.Seed+1), last)
+	}
+	if f, err := h.fuzz(ctx, suspect, 1); f != nil || err != nil || suspect == last {
+		return f, err
+	}
+	return h.fuzz(ctx, suspect+1, last-suspect)
+}
+
 // isDirty reports whether a seed fails without the mutant too. It costs the mutant nothing.
 func (h *hunt) isDirty(ctx context.Context, seed uint64) bool {
 	used := h.used
 	_, code, err := h.exec(ctx, simulator{path: h.Clean}, time.Minute, h.with("replay", "--quiet", "--json", "--seed", strconv.FormatUint(seed, 10))...)
 	h.used = used
-	return code == 1 || code == 4 || errors.Is(err, errCrashed)
+	return code == 1 || code == 4 || errors.Is(err, errCrashed) || errors.Is(err, errHung)
 }
 
 func (h *hunt) take(f *failure) {
@@ -347,9 +362,11 @@ func (h *hunt) exec(ctx context.Context, program simulator, limit time.Duration,
 	if err = c.Start(); err != nil {
 		return nil, 0, err
 	}
-	if args[0] == "fuzz" {
-		limitProcess(c.Process.Pid, hangTime)
+	most := hangTime
+	if args[0] == "shrink" {
+		most = limit
 	}
+	limitProcess(c.Process.Pid, most)
 	err = c.Wait()
 	used := c.ProcessState.UserTime() + c.ProcessState.SystemTime()
 	h.used, code = h.used+used, c.ProcessState.ExitCode()
@@ -358,13 +375,13 @@ func (h *hunt) exec(ctx context.Context, program simulator, limit time.Duration,
 		err = fmt.Errorf("%s: %w", args[0], ctx.Err())
 	case c.ProcessState.Exited():
 		err = crashOf(code, stderr.String()) // otherwise the code says it all
-	case used > hangTime-time.Second:
+	case used > most-time.Second:
 		err = errHung
 	}
 	return stdout.Bytes(), code, err
 }
 
-// hangTime is the CPU time after which a batch of seeds hangs. It is three times a batch's length.
+// hangTime is the CPU time after which a run hangs. It is three times a batch's usual length.
 var hangTime = 30 * time.Second
 
 var (
