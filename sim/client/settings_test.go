@@ -42,7 +42,7 @@ func TestSeedsDrawEverySetting(t *testing.T) {
 	}
 	delete(brokers, "broker.id") // Parse copies node.id to it
 	for _, k := range withEffect(config.BrokerKeys) {
-		checkSetting(t, k, brokers[k.Name] && (drawn[k.Name] || !settings.IsDrawn(k.Name)))
+		checkSetting(t, k, brokers[k.Name] && (drawn[k.Name] || !isDrawn(k.Name)))
 	}
 	for _, k := range withEffect(slices.Concat(config.TopicKeys, config.GroupKeys)) {
 		if config.FindBroker(k.Name) != nil {
@@ -88,7 +88,7 @@ func TestDrawnSettingsOverrideNoOption(t *testing.T) {
 		s.Options.Properties = nil
 		cfg := nodeConfigs(t, s)[0]
 		for _, p := range properties {
-			if key, _, _ := strings.Cut(p, "="); settings.IsDrawn(key) && cfg.IsSet(key) {
+			if key, _, _ := strings.Cut(p, "="); isDrawn(key) && cfg.IsSet(key) {
 				if overridden[key] == nil {
 					overridden[key] = map[string]bool{}
 				}
@@ -119,4 +119,8 @@ func nodeConfigs(t *testing.T, s *schedule.Schedule) (configs []*config.Config) 
 		configs = append(configs, n.Config())
 	}
 	return configs
+}
+
+func isDrawn(key string) bool {
+	return config.FindBroker(key) != nil && settings.RowOf(key).Use == settings.Drawn
 }

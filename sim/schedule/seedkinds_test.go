@@ -159,7 +159,7 @@ func TestSmallWorldsAreSmallAndFollowEvents(t *testing.T) {
 			continue
 		}
 		faults, reactive := 0, 0
-		for seed := range uint64(50) {
+		for seed := range uint64(300) {
 			s := Variant{Kind: k.Name}.Draw(seed)
 			o, length := &s.Options, s.Options.For
 			for _, f := range s.Faults {
