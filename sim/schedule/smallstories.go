@@ -146,8 +146,10 @@ func (w *smallWorld) falseAlarmsRepeat() {
 	for i := range int32(2) {
 		f := Fault{Kind: RejectingFirewall, Size: pick(w.Rand, RejectBothWays, RejectInbound)}
 		f.Target, f.Peer, f.At, f.For = NodeName(1+(first+i)%3), RoleController, at, time.Second
+		if i > 0 { // after the first broker has proved alive
+			f.On, f.Delay = anywhere(event.BrokerUnfenced), span{0, 2 * time.Second}.draw(w.Rand)
+		}
 		w.stage(f)
-		at += span{2 * time.Second, 3 * time.Second}.draw(w.Rand)
 	}
 }
 
