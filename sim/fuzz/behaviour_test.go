@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/run"
+	"github.com/lockstep/lockstep/sim/schedule"
 )
 
 func behavioursOf(kinds ...event.Kind) map[run.Behaviour]struct{} {
@@ -38,11 +39,12 @@ func TestNoveltyIsTheShareOfRunsThatAloneShowSomething(t *testing.T) {
 }
 
 func TestMoreSeedsLeaveLessThatIsNew(t *testing.T) {
-	few := RunFuzz(FuzzOptions{From: 1, Seeds: 4, Workers: 2})
-	more := RunFuzz(FuzzOptions{From: 1, Seeds: 100, Workers: 2})
+	kind := schedule.Variant{Kind: "small-corruption"} // all kinds together need thousands of seeds
+	few := RunFuzz(FuzzOptions{From: 1, Seeds: 4, Workers: 2, Variant: kind})
+	more := RunFuzz(FuzzOptions{From: 1, Seeds: 150, Workers: 2, Variant: kind})
 	a, _, _ := few.Novelty.Chance()
 	b, _, _ := more.Novelty.Chance()
 	if few.Novelty.Runs != 4 || a < 0.8 || b > 0.9*a {
-		t.Errorf("%.2f after 4 seeds, %.2f after 100", a, b)
+		t.Errorf("%.2f after 4 seeds, %.2f after 150", a, b)
 	}
 }

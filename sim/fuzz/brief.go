@@ -19,7 +19,9 @@ func (s *Summary) PrintBrief(w io.Writer) {
 	add("seeds", "%s: %s passed, %s failed, %s inconclusive", words.Thousands(s.Seeds),
 		words.Thousands(s.Passed), words.Thousands(s.Violated+s.Broken), words.Thousands(s.Inconclusive))
 	for _, x := range s.InconclusiveReasons {
-		add("inconclusive", "%s", x.text())
+		if s.Violated+s.Broken == 0 { // otherwise the failures need the screen
+			add("inconclusive", "%s", x.text())
+		}
 	}
 	add("simulated", "%s", s.simulatedTime())
 	add("faults", "%s", s.faultsInBrief())
