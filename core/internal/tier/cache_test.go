@@ -3,10 +3,12 @@ package tier
 import (
 	"slices"
 	"testing"
+
+	"github.com/lockstep/lockstep/core/env"
 )
 
 func TestLongReadReusesItsMemoryAndKeepsUnreadBlocks(t *testing.T) {
-	c := &cache{m: &Manager{}, limit: 1 << 30, blockSize: smallestBlock}
+	c := &cache{m: &Manager{env: &env.Env{}}, limit: 1 << 30, blockSize: smallestBlock}
 	s := &cachedSegment{}
 	load := func(finished bool) *block {
 		b := &block{of: s, frame: c.allocate(c.bufferSize(), true), ready: true, finished: finished}
