@@ -203,6 +203,7 @@ func readAll(t *testing.T, seeds []string, total int) map[int32][]*kgo.Record {
 	}
 	left := int64(0)
 	ends.Each(func(o kadm.ListedOffset) { left += o.Offset })
+	left = max(left, int64(total)) // a node that was stopped may still take itself for the leader
 	got := map[int32][]*kgo.Record{}
 	for ctx := deadline(t); left > 0; {
 		fetches := client.PollFetches(ctx)
