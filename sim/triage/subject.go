@@ -40,7 +40,7 @@ var (
 	groupIn   = regexp.MustCompile(`\bgroup ([\w.-]*\w)`)
 	instantIn = regexp.MustCompile(`\b(\d+\.\d{3}) s\b`)
 	wordIn    = regexp.MustCompile(`[\w.-]*\w`)
-	numberIn  = regexp.MustCompile(`(to )?\b([a-z]+) (\d+)\b`)
+	numberIn  = regexp.MustCompile(`(to |record \d+ of )?\b([a-z]+) (\d+)\b`)
 	quorumIn  = regexp.MustCompile(`^P4 |\b(quorum|voters?)\b`)
 )
 
@@ -104,7 +104,7 @@ func (c *cone) aimAtNumbers(v *run.Violation) {
 			c.suspects[int32(n)] = true
 		case m[2] != "producer":
 			c.names[m[2]+"="+m[3]] = true
-		case m[1] == "": // "acknowledged to producer 1" has the number of a client
+		case m[1] == "": // "to producer 1" and "record 8 of producer 1" name a client
 			c.producerIDs = append(c.producerIDs, n)
 		}
 	}
