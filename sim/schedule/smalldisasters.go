@@ -22,6 +22,21 @@ func (w *smallWorld) survivorMissesAnElection(loss Kind, sizes ...int64) {
 		Fault{Kind: loss, Size: pick(w.Rand, sizes...), Target: survivor, At: at + away, For: away})
 }
 
+// recoveryForgetsAReplica loses a reassignment: the surviving voter has missed it, and the brokers
+// have not fsynced it. The new replica has fsynced its records.
+func (w *smallWorld) recoveryForgetsAReplica() {
+	const away = 3 * time.Second
+	c, t, at := &w.o.Cluster, w.topic(), w.drawStart()/2
+	c.Combined, c.SnapshotBytes, t.RF, t.FlushMessages = false, 20<<20, 2, 1
+	w.o.For, w.o.Unbounded, w.o.Buggify = 8*time.Second, true, nil
+	survivor := NodeName(pick(w.Rand, VoterIDs(c)...))
+	w.stage(
+		Fault{Kind: Kill, Target: survivor, At: at, For: away + time.Millisecond},
+		Fault{Kind: Reassign, Target: w.leader(), At: at + away/10, For: away * 2 / 3},
+		Fault{Kind: Blackout, Size: 1, Target: "n1", At: at + away - time.Millisecond, For: away / 100},
+		Fault{Kind: LostMajority, Target: survivor, At: at + away, For: away})
+}
+
 // survivorMeetsNewCluster formats two voters as a new cluster. The third was the leader, so it
 // causes an election when it returns. Its log begins at a snapshot, which it can offer the others.
 func (w *smallWorld) survivorMeetsNewCluster() {

@@ -26,10 +26,14 @@ func (w *smallWorld) recovery() {
 		OutageAndDisk, LostMajority, DamagedMetadata, GrowQuorum, MissingVolume, Restore,
 		ReplacedDisk, NeedlessRecover, NewAddresses, SwappedVolumes,
 	}
-	if round := w.turn / 3; w.inTurn(3) == 0 {
+	switch round := w.turn / 3; {
+	case w.inTurn(3) == 0:
 		w.isStaged = true
 		stories[round%uint64(len(stories))]()
-	} else {
+	case w.inTurn(12) == 10: // no other seed leaves a broker a log that the metadata does not know
+		w.isStaged, w.hasNoAmbush = true, true
+		w.recoveryForgetsAReplica()
+	default:
 		next := (w.turn - round) % uint64(len(procedures))
 		w.extras, w.isStaged = []Kind{procedures[next]}, w.IntN(3) > 0
 	}
