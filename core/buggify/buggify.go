@@ -22,8 +22,7 @@ type Plan struct {
 	oneIn [NumSites]int64 // 0: not armed
 	on    bool
 
-	thresholds []Threshold
-	isRead     []bool // of each threshold
+	lowered *lowered // nil: no threshold is; the pointer keeps Plan comparable
 }
 
 // NewPlan arms sites, from Switch(true) on.

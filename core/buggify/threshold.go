@@ -7,15 +7,24 @@ type Threshold struct {
 	Value int
 }
 
+// lowered is the thresholds of a run.
+type lowered struct {
+	thresholds []Threshold
+	isRead     []bool // of each threshold
+}
+
 // Lower sets the thresholds of the run. Unlike the sites, they do not depend on Switch.
 func (p *Plan) Lower(thresholds []Threshold) {
-	p.thresholds, p.isRead = thresholds, make([]bool, len(thresholds))
+	p.lowered = &lowered{thresholds, make([]bool, len(thresholds))}
 }
 
 // ThresholdsRead returns the names of the lowered thresholds that the core has read.
 func (p *Plan) ThresholdsRead() (names []string) {
-	for i, t := range p.thresholds {
-		if p.isRead[i] {
+	if p.lowered == nil {
+		return nil
+	}
+	for i, t := range p.lowered.thresholds {
+		if p.lowered.isRead[i] {
 			names = append(names, t.Name)
 		}
 	}
@@ -28,13 +37,16 @@ func (x *Sites) Threshold(name string, constant int) int {
 	if x == nil {
 		return constant
 	}
-	return x.plan.threshold(name, constant)
+	return x.plan.lowered.threshold(name, constant)
 }
 
-func (p *Plan) threshold(name string, constant int) int {
-	for i, t := range p.thresholds {
+func (l *lowered) threshold(name string, constant int) int {
+	if l == nil {
+		return constant
+	}
+	for i, t := range l.thresholds {
 		if t.Name == name {
-			p.isRead[i] = true
+			l.isRead[i] = true
 			return min(t.Value, constant)
 		}
 	}
