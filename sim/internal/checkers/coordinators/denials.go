@@ -64,7 +64,8 @@ func (c *Causes) considerGroup(s *shard, g *liveGroup, q *question) {
 	kind := g.groupType()
 	fits := q.protocol == kind || q.protocol == 0 && kind != event.ShareGroup
 	isMember := g.has(q.member) && !c.declaration(g.id, q.member).isErratic &&
-		(fits || q.protocol == event.ClassicGroup && kind == event.ConsumerGroup)
+		(fits || q.protocol == event.ClassicGroup && kind == event.ConsumerGroup) &&
+		(q.api != kmsg.LeaveGroup || kind != event.StreamsGroup)
 	replaces := func(o *question) bool { // a classic group responds before it reports that
 		return o.joins && o.member == "" && o.instance == q.instance
 	}
