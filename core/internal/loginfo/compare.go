@@ -62,8 +62,10 @@ func divergence(a, b *Log) int64 {
 	if !differ(at) {
 		return -1
 	}
-	if b.epochAt(at) < a.LastEpoch() && b.HighWatermark > at {
-		return -1 // b may have copied a compacted log in which a's last epoch has no batch left
+	// b may have copied a compacted log in which a's last epoch has no batch left up to that offset.
+	// A log that ends in an earlier epoch has not.
+	if b.epochAt(at) < a.LastEpoch() && a.LastEpoch() <= b.LastEpoch() && b.HighWatermark > at {
+		return -1
 	}
 	for _, e := range slices.Concat(a.Epochs, b.Epochs) {
 		if e.Start < at && differ(e.Start) {

@@ -35,6 +35,7 @@ func TestMostComplete(t *testing.T) {
 		"the committed branch":         {[]*Log{logOf(2, 1, 1), logOf(1, 1, 2)}, unknown, 0, 3},
 		"the last epoch's own records": {[]*Log{logOf(2, 1, 1), logOf(1, 1, 2)}, unknown, 1, 2},
 		"a log restarted later":        {[]*Log{logOf(2, 1, 1), {EndOffset: 9}}, unknown, 1, 1},
+		"the last leader's checkpoint": {[]*Log{logOf(3, 1, 1, 1), logOf(1, 1, 2)}, 0, 0, 3},
 		"an epoch lost to compaction":  {[]*Log{logOf(0, 1, 2), logOf(3, 1, 1, 3)}, 0, 1, 3},
 	} {
 		var lastLeader *Log
@@ -48,7 +49,7 @@ func TestMostComplete(t *testing.T) {
 }
 
 // The model elects leaders that have all committed records, replicates to some followers, and ends
-// with an outage in which the followers lose any suffix. Checkpoints of the high watermark are lost.
+// with an outage in which the followers lose any suffix. Checkpoints of the high watermark may be old.
 func TestTheWinnerHasEveryCommittedRecordThatSurvives(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		logs := make([][]int32, 3)
@@ -69,7 +70,9 @@ func TestTheWinnerHasEveryCommittedRecordThatSurvives(t *testing.T) {
 			if id != leader {
 				logs[id] = logs[id][:rapid.IntRange(0, len(logs[id])).Draw(t, "kept")]
 			}
-			all, survives = append(all, logOf(0, logs[id]...)), max(survives, common(logs[id], committed))
+			held := common(logs[id], committed)
+			checkpoint := rapid.Int64Range(0, int64(held)).Draw(t, "checkpoint")
+			all, survives = append(all, logOf(checkpoint, logs[id]...)), max(survives, held)
 		}
 		winner := logs[slices.Index(all, MostComplete(all, all[leader], epochs-1)[0])]
 		if common(winner, committed) < survives {
