@@ -96,7 +96,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "that file",
 	},
 	ProducerExpired: {
-		Name: "producer-expired", Promise: "P5", Checkers: []ID{I8, I11, I26, I40},
+		Name: "producer-expired", Promise: "P5", Checkers: []ID{I8, I11, I26, I40, H1},
 		Text: "a producer's timestamp is older than producer.id.expiration.ms by the broker's " +
 			"clock: the broker need not know the producer",
 		Scope: "that producer, until its next batch",

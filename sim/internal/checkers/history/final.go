@@ -163,7 +163,8 @@ func (h *History) take(
 		h.ledger.Compare(judge.I8).At(now).Fail("P5", f.found(now),
 			"record %s is a duplicate of %s (record %d of idempotent producer %d)",
 			h.record(partition, offset), h.record(partition, before), counter, producer)
-	case counter < f.newest[producer]:
+	case counter < f.newest[producer] &&
+		!h.mayBeLate(judge.I8, partition, places[f.newest[producer]], offset):
 		h.ledger.Compare(judge.I8).At(now).Fail("P5", f.found(now),
 			"record %s (record %d of idempotent producer %d) comes after its record %d at %s",
 			h.record(partition, offset), counter, producer, f.newest[producer],

@@ -2,6 +2,7 @@ package history
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/judge"
@@ -149,6 +150,21 @@ func (h *History) isRepeated(partition int, a, b int64) bool {
 	}
 	p := h.model.Intern(h.partitions[partition].id)
 	return p.IsRepeated(a) || p.IsRepeated(b)
+}
+
+// mayBeLate reports whether a producer's record may lie at the offset late, although a newer record
+// lies at the offset early. A leader that has forgotten the producer accepts any sequence.
+func (h *History) mayBeLate(checker judge.ID, partition int, early, late int64) bool {
+	if h.model == nil {
+		return false
+	}
+	p := h.model.Intern(h.partitions[partition].id)
+	id := p.Committed.At(p, late)
+	breaksOrder := func(b logmodel.Batch) bool {
+		return b.Stranger && b.Producer == p.Batches[id].Producer && early < b.Base && b.Base <= late
+	}
+	isForgotten := id != logmodel.None && slices.ContainsFunc(p.Batches, breaksOrder)
+	return h.ledger.Waives(checker, judge.ProducerExpired, isForgotten)
 }
 
 // judgeWorkload judges what shows only in the end.
@@ -321,7 +337,8 @@ func (h *History) judgeOrder(producer, partition int, l *lane, now scheduler.Ins
 			continue
 		}
 		if x, _ := h.whyGone(partition, at, none); x != judge.NoWaiver || at == newest ||
-			h.ledger.Waives(judge.H1, judge.BatchRepeated, h.isRepeated(partition, at, newest)) {
+			h.ledger.Waives(judge.H1, judge.BatchRepeated, h.isRepeated(partition, at, newest)) ||
+			h.mayBeLate(judge.H1, partition, at, newest) {
 			continue
 		}
 		a, b := l.find(of), l.find(int64(counter))
