@@ -174,7 +174,7 @@ func ReadShareRecord(r *oracle.Record) *ShareState {
 		c.take(16) // two timestamps
 	}
 	c.structs(func() {
-		x := span{c.int64(), c.int64() + 1, Delivery{c.int8(), c.int16()}}
+		x := span{c.int64(), min(c.int64(), math.MaxInt64-1) + 1, Delivery{c.int8(), c.int16()}}
 		state.spans = append(state.spans, x)
 	})
 	if isSnapshot { // an update keeps its spans of undelivered records, which replace older ones
