@@ -34,7 +34,8 @@ func (w *smallWorld) recovery() {
 		w.isStaged, w.hasNoAmbush = true, true
 		w.recoveryForgetsAReplica()
 	default:
-		next := (w.turn - round) % uint64(len(procedures))
+		forgetful := (w.turn + 2) / 12 // the earlier turns of the case above
+		next := (w.turn - round - forgetful) % uint64(len(procedures))
 		w.extras, w.isStaged = []Kind{procedures[next]}, w.IntN(3) > 0
 	}
 }
