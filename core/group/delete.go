@@ -102,8 +102,8 @@ func (g *Group) offsetTombstones() (records []coordinator.Record) {
 // maxPiece is the most bytes of records that are appended at once, far below what a batch may have.
 const maxPiece = 256 << 10
 
-// unit is records that must be in one batch. The tombstones of a group are one: a coordinator that
-// took over after only some of them would load a group that lacks a part of its state.
+// unit is records that go into one batch if they fit. The tombstones of a group are one: a
+// coordinator that took over after only some of them would load a part of the group's state.
 type unit = []coordinator.Record
 
 // singly makes a unit of each record.
@@ -115,11 +115,14 @@ func (m *machine) appendInPieces(units []unit, done func(error)) {
 	pieceBytes := m.coordinator.buggify.Threshold("group/piece-bytes", maxPiece)
 	for most := len(units); len(units) > 0; {
 		n := min(pieceOf(units, pieceBytes), most)
-		switch err := m.log.Append(slices.Concat(units[:n]...), nil); {
+		err := m.log.Append(slices.Concat(units[:n]...), nil)
+		switch isTooLarge := err == kerr.MessageTooLarge || err == kerr.RecordListTooLarge; {
 		case err == nil:
 			units = units[n:]
-		case n > 1 && (err == kerr.MessageTooLarge || err == kerr.RecordListTooLarge): // max.message.bytes is low
+		case isTooLarge && n > 1: // max.message.bytes is low
 			most = n / 2
+		case isTooLarge && len(units[0]) > 1: // it would block all later units at each attempt
+			units = append(singly(units[0]), units[1:]...)
 		default:
 			done(err)
 			return

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -461,5 +462,16 @@ func TestGroupWithManyOffsetsIsDeletedThoughBatchesAreSmall(t *testing.T) {
 	w.fails("delete", w.deleteGroup("g"), nil)
 	if g := w.machine.groups["g"]; g != nil {
 		t.Errorf("%d offsets are left", len(g.offsets))
+	}
+}
+
+func TestAUnitThatExceedsABatchDoesNotBlockTheNext(t *testing.T) {
+	w := newWorld(t)
+	w.fails("commit", w.commitOffset(commitRequest("", -1, 5)), nil)
+	large := slices.Repeat(unit{offsetTombstone("h", offsetKey{"t", 0})}, 3)
+	w.most = 2
+	w.machine.appendInPieces([]unit{large, w.machine.groups["g"].offsetTombstones()}, func(error) {})
+	if got := w.committed(false); got != -1 {
+		t.Errorf("the offset %d is still committed", got)
 	}
 }
