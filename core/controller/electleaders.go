@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 )
@@ -106,13 +107,19 @@ func (c *Controller) electLeaders(req *kmsg.ElectLeadersRequest) (*kmsg.ElectLea
 	if all {
 		topics = c.allPartitions()
 	}
+	elected := map[event.Partition]bool{} // a request may name a partition twice
 	for _, t := range topics {
 		rt := kmsg.NewElectLeadersResponseTopic()
 		rt.Topic = t.Topic
 		for _, index := range t.Partitions {
+			id := event.Partition{Topic: t.Topic, Index: index}
+			if elected[id] {
+				rt.Partitions = append(rt.Partitions, electionResult(index, nil))
+				continue
+			}
 			r, err := c.electLeader(t.Topic, index, req.ElectionType)
 			if r != nil {
-				records = append(records, r)
+				records, elected[id] = append(records, r), true
 			}
 			if !all || err != kerr.ElectionNotNeeded {
 				rt.Partitions = append(rt.Partitions, electionResult(index, err))

@@ -308,6 +308,25 @@ func TestLeadersAreElectedOnRequest(t *testing.T) {
 	w.expect("a", 2, []int32{2}, nil)
 }
 
+func TestAPartitionThatIsNamedTwiceGetsOneElection(t *testing.T) {
+	w := newWorld(t, func(c *Config) { c.MinInsyncReplicas = 1 })
+	w.up(1, 2)
+	w.topicOf("a", []int32{1, 2})
+	w.alter("a", []int32{1})
+	w.expire(1)
+	epoch := w.partition("a").LeaderEpoch
+	req := kmsg.NewPtrElectLeadersRequest()
+	req.ElectionType = uncleanElection
+	req.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: "a", Partitions: []int32{0, 0}}}
+	results := got(w, w.ElectLeaders, req).Topics[0].Partitions
+	if len(results) != 2 || results[0].ErrorCode != 0 || results[1].ErrorCode != 0 {
+		t.Errorf("%+v", results)
+	}
+	if now := w.partition("a").LeaderEpoch; now != epoch+1 {
+		t.Errorf("the leader epoch went from %d to %d", epoch, now)
+	}
+}
+
 func TestDeletionCanBeDisabled(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.NoDeletion = true })
 	w.up(1)
