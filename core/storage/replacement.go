@@ -203,5 +203,5 @@ func (r *replacement) cleanUp(err error, done func(error)) {
 		done(err)
 		return
 	}
-	r.files(cleanedSuffix).remove(func(removal error) { done(cmp.Or(err, removal)) })
+	r.files(cleanedSuffix).remove(func(removal error) { done(cmp.Or(removal, err)) })
 }
