@@ -63,6 +63,7 @@ func isSoftwareName(s string) bool {
 }
 
 func (k *call) addKeys(resp *kmsg.ApiVersionsResponse) {
+	resp.ApiKeys = make([]kmsg.ApiVersionsResponseApiKey, 0, len(wire.APIs))
 	for _, a := range wire.APIs {
 		if k.server.advertised(a, k.controllerSide) {
 			resp.ApiKeys = append(resp.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: a.Key, MinVersion: advertisedMin(a), MaxVersion: a.Max})

@@ -166,7 +166,15 @@ func find(keys []Key, name string) *Key {
 }
 
 // FindBroker returns the broker key of that name, or nil.
-func FindBroker(name string) *Key { return find(BrokerKeys, name) }
+func FindBroker(name string) *Key { return brokerKeysByName[name] }
+
+var brokerKeysByName = func() map[string]*Key {
+	byName := make(map[string]*Key, len(BrokerKeys))
+	for i := range BrokerKeys {
+		byName[BrokerKeys[i].Name] = &BrokerKeys[i]
+	}
+	return byName
+}()
 
 // FindTopic returns the topic key of that name, or nil.
 func FindTopic(name string) *Key { return find(TopicKeys, name) }

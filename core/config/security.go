@@ -401,21 +401,34 @@ func (c *Config) checkSecurity() error {
 
 // allValues are those that a key has for a listener, or for a mechanism of it.
 func (c *Config) allValues(listener, key string) (values []string) {
-	for _, name := range slices.Sorted(maps.Keys(c.values)) {
-		if name == key || strings.HasPrefix(name, listenerPrefix+strings.ToLower(listener)+".") && strings.HasSuffix(name, "."+key) {
+	if value, isSet := c.values[key]; isSet {
+		values = append(values, value)
+	}
+	for _, name := range c.keysUnder(listenerPrefix + strings.ToLower(listener) + ".") {
+		if strings.HasSuffix(name, "."+key) {
 			values = append(values, c.values[name])
 		}
 	}
 	return values
 }
 
+// keysUnder returns the keys that are set and begin with a prefix, sorted.
+func (c *Config) keysUnder(prefix string) (names []string) {
+	for name := range c.values { // order: sorted below
+		if strings.HasPrefix(name, prefix) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
 // warnSecurity names keys of listeners that do not exist: what they were to protect is not protected by them.
 func (c *Config) warnSecurity() (warnings []string) {
-	for _, name := range slices.Sorted(maps.Keys(c.values)) {
-		rest, isOwn := strings.CutPrefix(name, listenerPrefix)
-		listener, _, _ := strings.Cut(rest, ".")
+	for _, name := range c.keysUnder(listenerPrefix) {
+		listener, _, _ := strings.Cut(name[len(listenerPrefix):], ".")
 		isSecurity := slices.ContainsFunc(slices.Concat(tlsKeys, saslKeys, tokenKeys), func(key string) bool { return strings.HasSuffix(name, "."+key) })
-		if _, known := c.protocols[strings.ToUpper(listener)]; isOwn && isSecurity && !known {
+		if _, known := c.protocols[strings.ToUpper(listener)]; isSecurity && !known {
 			warnings = append(warnings, fmt.Sprintf("%s has no effect: there is no listener %s", name, strings.ToUpper(listener)))
 		}
 	}

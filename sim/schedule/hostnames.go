@@ -1,11 +1,14 @@
 package schedule
 
-import "fmt"
+import (
+	"fmt"
+	"strconv"
+)
 
 // The names of hosts. Nodes are n and their id; controllers of their own have ids from firstVoter on.
 const FirstVoter = 101
 
-func NodeName(id int32) string { return fmt.Sprintf("n%d", id) }
+func NodeName(id int32) string { return "n" + strconv.Itoa(int(id)) }
 
 // NodeIDs lists the nodes: brokers, then controllers of their own.
 func NodeIDs(c *ClusterOptions) []int32 {
