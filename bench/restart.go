@@ -25,9 +25,16 @@ func measureStartup(ctx context.Context, t *trial) ([]result, error) {
 }
 
 // measureRestart stops, starts, kills and starts a node that has a record in each of many
-// partitions. A start ends when the node serves all of them.
+// partitions. A start ends when the node serves all of them. The node is down between its rounds,
+// so the servers can take turns without disturbing each other.
 func measureRestart(ctx context.Context, t *trial) ([]result, error) {
 	c, n := t.cluster, t.cluster.nodes[0]
+	defer func() { n.Kill() }()
+	if !n.Running() {
+		if _, err := t.restart(ctx, n); err != nil {
+			return nil, err
+		}
+	}
 	if !c.hasTopic {
 		if err := t.createTopic(ctx, t.row); err != nil {
 			return nil, err

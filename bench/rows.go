@@ -51,7 +51,7 @@ func allRows() []row {
 	}
 	restart := row{
 		Name: restartRow, section: &startSection, measure: measureRestart, peers: kafkaOnly,
-		Partitions: 5000, For: time.Second, alone: true, last: true, rounds: 2,
+		Partitions: 5000, For: time.Second, last: true, rounds: 2,
 		figures: []figure{stopTime, cleanStart, recovery, resident},
 	}
 	mixed := row{
