@@ -125,7 +125,7 @@ func (r *recent) holdsTooMuch() bool {
 }
 
 func (r *recent) grow() {
-	buf := make([]recentBatch, max(16, 2*len(r.buf)))
+	buf := make([]recentBatch, max(2, 2*len(r.buf)))
 	for i := range r.n {
 		buf[i] = *r.at(i)
 	}

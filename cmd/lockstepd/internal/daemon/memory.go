@@ -9,7 +9,7 @@ import (
 const (
 	// startPercent is how far the heap grows between collections while a node starts. What stays of a
 	// start lies between its garbage, so the more garbage there is, the more memory has gaps for good.
-	startPercent = 50
+	startPercent = 75
 	// garbagePercent is how far the heap of a small node grows between collections: it is mostly
 	// pooled buffers, so a collection costs more than the memory it gives back.
 	garbagePercent = 400
