@@ -70,6 +70,11 @@ func (c *Cluster) endOfDamaged(r *Replica, base int64) int64 {
 	return 0
 }
 
+// SegmentFile is the name of a file of the segment that begins at an offset.
+func (p *Partition) SegmentFile(base int64, suffix string) string {
+	return fmt.Sprintf("%s%020d%s", p.Dir, base, suffix)
+}
+
 // SegmentBase is the base offset in the name of a segment's file in dir.
 func SegmentBase(name, dir string) (int64, bool) {
 	base, inDir := strings.CutPrefix(name, dir)

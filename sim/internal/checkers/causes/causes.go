@@ -45,7 +45,9 @@ type Checker struct {
 type process struct {
 	*Checker
 	*cluster.Node
-	isImpaired bool // it has reported a fault of its disks, whose cause another checker confirms
+	isImpaired bool              // by a fault of its disks; another checker confirms the cause
+	isBroken   bool              // one of those faults has lasting effects
+	impaired   scheduler.Instant // when it last reported one
 	voter      voter
 	term       *term // nil until its controller is active
 	logs       map[*logmodel.Replica]*log
@@ -72,7 +74,8 @@ func (c *Checker) onEvent(n *logmodel.Node, e *event.Event) {
 	switch p := c.processes[n.ID]; {
 	case p == nil || !p.Up():
 	case slices.Contains(impairments, e.Kind):
-		p.isImpaired = true
+		p.isImpaired, p.impaired = true, c.now()
+		p.isBroken = p.isBroken || e.Kind != event.DiskFull && e.Kind != event.BrokerImpaired
 	case e.Partition == event.MetadataPartition:
 		p.onQuorumEvent(c.Model.Replica(n, c.Model.Metadata), e)
 	default:
@@ -124,10 +127,10 @@ func (p *process) expect(id judge.ID, hasCause bool, format string, args ...any)
 	}
 }
 
-// hasHad reports whether the run has had a fault with one of some traits.
-func (c *Checker) hasHad(traits schedule.Trait) bool {
+// hasHad reports whether a fault with one of some traits has been active since a time.
+func (c *Checker) hasHad(traits schedule.Trait, since scheduler.Instant) bool {
 	return slices.ContainsFunc(c.Chaos.Active, func(k *fault.Strike) bool {
-		return k.Fault.Kind.Has(traits)
+		return k.Fault.Kind.Has(traits) && (!k.Ended || k.EndedAt >= since)
 	})
 }
 

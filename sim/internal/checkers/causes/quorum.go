@@ -66,8 +66,8 @@ func (p *process) checkTransition(r *logmodel.Replica, next string) {
 		p.expect(judge.A8, hasMajority(func(granted scheduler.Instant) bool { return granted > 0 }),
 			"became a candidate without the pre-votes of a majority of %v", voters)
 	case next == "resigned" && v.state == "leader":
-		const troubles = schedule.SlowsDisk | schedule.FillsDisk | schedule.SpoilsDisk
-		isFit := !p.Stopping && slices.Contains(voters, p.ID) && !p.hasHad(troubles) &&
+		isFit := !p.Stopping && slices.Contains(voters, p.ID) && !p.hasHad(schedule.SpoilsDisk, 0) &&
+			!p.hasHad(schedule.SlowsDisk|schedule.FillsDisk, p.now().Add(-timeout*3/2-p.Margin)) &&
 			p.Rare.Hits(buggify.ResignEarly) == 0
 		p.expect(judge.A8, !isFit || !hasMajority(func(fetched scheduler.Instant) bool {
 			return p.now().Sub(max(fetched, v.stood)) < timeout*3/2
@@ -106,7 +106,7 @@ func (p *process) onVote(req *kmsg.VoteRequest, resp *kmsg.VoteResponse) {
 	case answer.ErrorCode == 0 && !v.onProbation && len(r.Slots) > 0:
 		isTaken := r.Role != logmodel.Idle
 		if !ask.PreVote {
-			isTaken = v.knowsLeader || p.hasHad(schedule.SpoilsDisk) ||
+			isTaken = v.knowsLeader || p.hasHad(schedule.SpoilsDisk, 0) ||
 				vote.Epoch == ask.CandidateEpoch && vote.Candidate != ask.CandidateID
 		}
 		p.expect(judge.I10, isTaken || isBehind(r.At(len(r.Slots)-1)),

@@ -11,8 +11,9 @@ import (
 
 // log is what a process has done with one of its replicas.
 type log struct {
-	followers map[int32]*follower // of a leader: the members of its ISR
-	diverged  bool                // the next truncation follows the leader's response
+	followers  map[int32]*follower // of a leader: the members of its ISR
+	diverged   bool                // the next truncation follows the leader's response
+	isReopened bool                // it has recovered the log, and not changed it
 	// The active segment begins at base, and the one before it at oldBase; -1: not known.
 	base, oldBase int64
 	due           [duties]int64 // see duty
@@ -50,6 +51,7 @@ func (p *process) onLogEvent(n *logmodel.Node, e *event.Event) {
 			p.checkTruncation(r, e.Offset)
 		}
 		l.base, l.oldBase, l.diverged = -min(e.Offset, 1), -1, false
+		l.isReopened = e.Kind == event.Recovered
 	case event.Diverged:
 		p.logOf(replica()).diverged = true
 	case event.BecameLeader, event.BecameFollower, event.IsrCommitted:

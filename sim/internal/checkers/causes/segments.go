@@ -1,7 +1,6 @@
 package causes
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,7 +34,7 @@ func extentOf(r *logmodel.Replica, base, end int64) extent {
 func (p *process) segmentsOf(r *logmodel.Replica) (all []extent) {
 	bases := append(p.Model.SegmentBases(r), r.End)
 	for i, base := range bases[:len(bases)-1] {
-		x, name := extentOf(r, base, bases[i+1]), fmt.Sprintf("%s%020d.log", r.Partition.Dir, base)
+		x, name := extentOf(r, base, bases[i+1]), r.Partition.SegmentFile(base, ".log")
 		x.size = int64(len(p.Model.Inspector.File(p.ID, r.Partition.TopicID, name)))
 		all = append(all, x)
 	}
@@ -43,15 +42,20 @@ func (p *process) segmentsOf(r *logmodel.Replica) (all []extent) {
 }
 
 // checkRoll (I13) compares a leader's segment with segment.bytes and segment.ms: when it rolls for
-// a batch, and at some of its appends. A move between log directories changes the segments.
+// a batch, at its first append after a restart, and at some others. A move between log directories
+// changes the segments.
 func (p *process) checkRoll(r *logmodel.Replica, e *event.Event) {
 	l := p.logOf(r)
 	base, hasRolled := l.base, l.base == e.Offset
+	isSampled := hasRolled || l.isReopened || e.Offset%64 == 1
 	if hasRolled {
 		base = l.oldBase
+	} else if l.isReopened {
+		base = slices.Max(append(p.Model.SegmentBases(r), -1))
 	}
-	if !hasRolled && e.Offset%64 != 1 || base < r.Local() || r.Role != logmodel.Leading ||
-		len(p.More) > 0 || p.isImpaired {
+	l.isReopened = false
+	if !isSampled || base < r.Local() || r.Role != logmodel.Leading || len(p.More) > 0 ||
+		p.isImpaired {
 		return
 	}
 	c, x := p.configOf(r), extentOf(r, base, e.Offset)
@@ -123,7 +127,7 @@ func (p *process) isExpired(r *logmodel.Replica, x extent, ms, bytes int64) bool
 // A broker does not trust a timestamp in the future, and deletes all that it can from a full disk.
 func (p *process) checkLocalRetention(r *logmodel.Replica, start int64) {
 	t, x := p.configOf(r).Tiering(), extentOf(r, r.Local(), start)
-	if x.size > 0 && !p.isImpaired && !p.hasHad(schedule.BendsClock) {
+	if x.size > 0 && !p.isImpaired && !p.hasHad(schedule.BendsClock, 0) {
 		p.expect(judge.I39, p.isExpired(r, x, t.LocalRetentionMs, t.LocalRetentionBytes),
 			"deleted the local record %s within its retention of %d ms and %d bytes",
 			logmodel.RecordName(r.Partition.ID, start-1), t.LocalRetentionMs, t.LocalRetentionBytes)

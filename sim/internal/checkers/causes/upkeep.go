@@ -54,10 +54,12 @@ func (c *Checker) Look() {
 	}
 	c.nextLook = c.now().Add(time.Second)
 	for _, n := range c.Cluster.Machines {
-		p := c.processes[n.ID]
-		if p != nil && n.IsServing() && !p.isImpaired &&
-			c.HealthySince(n.ID) < c.now().Add(-time.Second/4) {
-			p.checkUpkeep()
+		if p := c.processes[n.ID]; p != nil && n.IsServing() {
+			healthy := c.now().Sub(max(c.HealthySince(n.ID), p.impaired))
+			p.isImpaired = p.isBroken || p.isImpaired && healthy < c.Margin
+			if !p.isImpaired && healthy > time.Second/4 {
+				p.checkUpkeep()
+			}
 		}
 	}
 }

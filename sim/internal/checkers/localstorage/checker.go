@@ -39,7 +39,6 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	on.After[event.Recovered].Add(c.onShortened)
 	on.After[event.Written].Add(c.checkCheckpoints)
 	on.After[event.SegmentsReplaced].Add(c.checkSwap)
-	c.watchSegmentAge(on)
 	on.Opened.Add(func(r *logmodel.Replica, log inspect.Replica) {
 		if r.Partition.Tier != nil {
 			c.checkFirstSegment(r, log)
