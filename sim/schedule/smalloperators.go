@@ -106,11 +106,11 @@ func (w *smallWorld) failover() {
 	w.o.useFastFailover()
 	switch turn := w.inTurn(4); turn {
 	case 0, 2: // the reaction is only timed without buggify sites
-		w.o.Buggify, w.o.For = nil, 8*time.Second
-		f := Fault{Kind: Kill, Target: w.leader(), For: 3 * time.Second}
+		w.o.Buggify, w.o.For = nil, 20*time.Second
+		f := Fault{Kind: Kill, Target: w.leader(), For: 3 * time.Second, Every: 12 * time.Second}
 		f.At = c.Heartbeat + w.drawStart() // the controller has reached the broker by then
 		if turn == 2 {
-			f.Kind, w.o.For = CleanRestart, 20*time.Second
+			f.Kind, f.Every = CleanRestart, 0
 		}
 		w.stage(f)
 	case 1:
