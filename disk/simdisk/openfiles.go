@@ -7,6 +7,9 @@ func (d *Disk) SetMostOpen(files int) { d.mostOpen = files }
 // OpenFiles is how many files the living process has open.
 func (d *Disk) OpenFiles() int { return d.handles }
 
+// Handles is how often the living process has opened an existing file, and not closed it.
+func (d *Disk) Handles(name string) int { return d.file(name).opens }
+
 // Refused is how many operations have failed so far because too many files were open.
 func (d *Disk) Refused() int64 { return d.refused }
 

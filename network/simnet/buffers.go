@@ -2,6 +2,7 @@ package simnet
 
 import (
 	"bytes"
+	"fmt"
 	"math/bits"
 	"sync"
 
@@ -15,15 +16,33 @@ const minClass = 8 // 256 bytes
 
 // buffers keeps released frames with their memory, by powers of two.
 type buffers struct {
-	classes [64][]*network.Frame
-	free    func(*network.Frame)
-	poison  []byte
+	classes  [64][]*network.Frame
+	free     func(*network.Frame)
+	poison   []byte
+	received map[*network.Frame]receipt // by handlers, and not released
+}
+
+// receipt is the delivery of a link's n-th frame to one incarnation of a process.
+type receipt struct {
+	conn    *conn
+	n       uint64
+	crashes uint32
+}
+
+// Unreleased names the frames that a host's process has received and not released, in no order.
+func (n *Net) Unreleased(host string) (all []string) {
+	for _, r := range n.buffers.received {
+		if h := r.conn.host; h.name == host && h.crashes == r.crashes {
+			all = append(all, fmt.Sprintf("frame %d from %s", r.n, r.conn.peer.host.name))
+		}
+	}
+	return all
 }
 
 // spare is the memory of networks that are no more: a campaign plays run after run.
 var spare = sync.Pool{New: func() any {
 	b := &buffers{poison: bytes.Repeat([]byte{Poison}, 4<<10)}
-	b.free = b.put
+	b.free, b.received = b.put, map[*network.Frame]receipt{}
 	return b
 }}
 
@@ -53,6 +72,7 @@ func (b *buffers) put(f *network.Frame) {
 	for p := f.Bytes; len(p) > 0; {
 		p = p[copy(p, b.poison):]
 	}
+	delete(b.received, f)
 	class := classOf(cap(f.Bytes))
 	b.classes[class] = append(b.classes[class], f)
 }

@@ -371,6 +371,7 @@ func (c *conn) receive(s segment) {
 	}
 	c.peer.link.heard = c.net.world.Now()
 	c.balance--
+	c.net.buffers.received[s.frame] = receipt{c, s.n, c.host.crashes}
 	c.handler.Receive(c, msg, s.frame)
 }
 

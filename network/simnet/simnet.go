@@ -98,6 +98,7 @@ func (n *Net) Renew(seed uint64, o Options) {
 	n.hosts = n.hosts[:0]
 	clear(n.byName)
 	clear(n.aliases)
+	clear(n.buffers.received)
 }
 
 // Host returns the host of that name, a new one at the first call. Its callbacks run on node.

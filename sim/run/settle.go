@@ -22,14 +22,17 @@ func (r *run) settle() bool {
 }
 
 // idle runs the recovered cluster without a load. It must not fence, elect or rebalance without a
-// cause, but it may return a partition to its preferred leader.
+// cause, but it may return a partition to its preferred leader. Its leftovers must go away.
 func (r *run) idle() bool {
 	o := &r.schedule.Options
 	if o.Idle == 0 || r.unsettled() != "" { // lost records may excuse a run that has not settled
 		return true
 	}
+	leftover := liveness.Leftovers(r.cluster)
 	return r.until(r.world.Now().Add(o.Idle), never) != interrupted &&
-		r.recovery.Await(o.Settle, "after the idle time", r.unsettled)
+		r.recovery.Await(o.Settle, "after the idle time", func() string {
+			return cmp.Or(r.unsettled(), leftover())
+		})
 }
 
 // readAgain has the consumers of a tiered run read everything from the log start, when most of it

@@ -124,7 +124,7 @@ var table = [numCheckers]Row{
 	I13: {"I13", "P2 P8", "a restart keeps what was written or fsynced",
 		"a log after a restart with the bytes that were written and fsynced; a shortened log with " +
 			"its checkpoints; removed segments with the durable files that replace them; a " +
-			"reopened segment's age with segment.ms"},
+			"leader's segments with segment.bytes and segment.ms"},
 	I14: {"I14", "P1 P3", "only retention moves the log start offset",
 		"the log start offset with retention and snapshots"},
 	I15: {"I15", "P4", "all nodes have the same metadata",
@@ -243,7 +243,8 @@ var table = [numCheckers]Row{
 		"each response with what the protocol allows in the client's state: error codes, " +
 			"checksums, throttle times"},
 	LV: {"LV", "P9", "operations that no fault affects make progress",
-		"the progress of each operation with the faults that are active"},
+		"the progress of each operation with the faults that are active; an idle node's calls, " +
+			"work, buffers and files with its earlier ones, and its directories with the metadata"},
 	A1: {"A1", "P9", "brokers are fenced and unfenced in time",
 		"the time until a dead broker is fenced, and a healthy one unfenced, with its bound"},
 	A2: {"A2", "P9", "the quorum elects a controller in time",

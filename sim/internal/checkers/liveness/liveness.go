@@ -1,7 +1,7 @@
 // Package liveness has the checker LV: every operation that no fault affects makes progress.
 //
 // Progress checks that while faults last, Recovery after they have ended, and Latency in the
-// healthy cluster at the end of a run.
+// healthy cluster at the end of a run. Leftovers finds work that never ends, and leaks.
 package liveness
 
 import (
