@@ -168,17 +168,6 @@ func TestCommittedGroupRecordsKeepTheirInvariants(t *testing.T) {
 	}
 }
 
-func TestOffsetIsDeletedOnlyOnRequestOrWhenItExpires(t *testing.T) {
-	l := newInternalLog(t, offsetsHome.Topic)
-	l.s.WatchGroup("g0", 1e9)
-	for _, want := range []string{"1000 ms before it expires", ""} {
-		l.write(offsetOf(orders, 7, "m"))
-		l.write(deleted(offsetOf(orders, 0, "")))
-		l.reports(want)
-		l.s.DeletingGroup("g0")
-	}
-}
-
 func TestResponsesAreTheLatestCommittedRecords(t *testing.T) {
 	l := consumerGroup(t)
 	all := []coordlog.Unit{{Name: "orders"}, {Name: "orders", Index: 1}, {Name: "orders", Index: 2}}

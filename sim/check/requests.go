@@ -96,14 +96,14 @@ func (s *State) DeletionAnswered(
 // Deleted says that a client asked for everything below an offset to be deleted (DeleteRecords).
 func (s *State) Deleted(id event.Partition, offset int64) { s.model.Deleted(id, offset) }
 
-// WatchGroup says that the offsets of a group may only disappear when they have expired, with their
-// topic, or after a call of DeletingGroup.
-func (s *State) WatchGroup(id string, retention time.Duration) {
-	s.coordinators.WatchGroup(id, retention)
-}
+// WatchGroup says that only the simulator's own members and admin use a group. The checkers read
+// the retention from the brokers' settings.
+func (s *State) WatchGroup(id string, _ time.Duration) { s.coordinators.WatchGroup(id) }
 
-// DeletingGroup says that a client requests to delete a watched group or some of its offsets.
-func (s *State) DeletingGroup(id string) { s.coordinators.DeletingGroup(id) }
+// DeletingGroup does nothing.
+//
+// Deprecated: the checkers see the requests that delete groups and offsets.
+func (s *State) DeletingGroup(string) {}
 
 // GroupResponse begins to check a response that has come now, to a request that was sent then.
 func (s *State) GroupResponse(
@@ -116,7 +116,4 @@ func (s *State) GroupResponse(
 }
 
 // RequestedFromOutside notes a live client's request that permits a broker to discard data.
-func (s *State) RequestedFromOutside(req kmsg.Request) {
-	s.model.RequestedFromOutside(req)
-	s.coordinators.NoteLiveRequest(req)
-}
+func (s *State) RequestedFromOutside(req kmsg.Request) { s.model.RequestedFromOutside(req) }

@@ -62,10 +62,10 @@ func newGroupAdmin(a *Clients) *groupAdmin {
 	return admin
 }
 
-// watchGroup has the checkers judge the deletions of a group's offsets.
+// watchGroup tells the checkers that no other client uses a group.
 func (a *Clients) watchGroup(id string) {
 	if a.state != nil {
-		a.state.WatchGroup(id, a.schedule.Options.LeastOffsetsRetention())
+		a.state.WatchGroup(id, 0)
 	}
 }
 
@@ -279,17 +279,13 @@ func (g *scratchGroup) delete(
 	what string, req kmsg.Request, code func(kmsg.Response) int16,
 	deleted func(*check.GroupResponse), next func(),
 ) {
-	a := g.client.all
-	if a.state != nil {
-		a.state.DeletingGroup(g.groupID)
-	}
 	g.request(req, code, func(r *check.GroupResponse, _ kmsg.Response) {
 		if deleted(r); g.inUse {
 			r.InUse(what)
 		}
 	}, func() {
 		if g.inUse {
-			a.checks.Compare(judge.I31)
+			g.client.all.checks.Compare(judge.I31)
 		}
 		next()
 	})

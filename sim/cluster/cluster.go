@@ -52,8 +52,8 @@ type Cluster struct {
 	copies   datadir.Reader   // of a rebuilt cluster
 	Machines []*Node          // by id
 	Bucket   *simstore.Bucket // the object store; nil without tiered storage
-	// AuditCall is env.Env.AuditCall of all nodes; it may be nil.
-	AuditCall func(n *Node, request, response any, arrived scheduler.Instant)
+	// CallAudits get the calls of env.Env.AuditCall on all nodes.
+	CallAudits []func(n *Node, request, response any, arrived scheduler.Instant)
 
 	id      string             // the cluster's, once the operator has noted it
 	moves   int                // how often the controllers got new addresses

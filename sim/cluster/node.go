@@ -149,7 +149,7 @@ func (n *Node) auditFetch(p event.Partition, known, full env.FetchResult) {
 }
 
 func (n *Node) auditCall(request, response any, arrived scheduler.Instant) {
-	if audit := n.Cluster.AuditCall; audit != nil {
+	for _, audit := range n.Cluster.CallAudits {
 		audit(n, request, response, arrived)
 	}
 }

@@ -38,17 +38,14 @@ func (j *monitor) checkTxnCoordinators(c *Check) {
 
 func (j *monitor) checkCoordinatorCauses(*Check) {
 	causes := check.NewCauses(j.state, coordinatorNodes{j.run.cluster})
-	c, others := j.run.cluster, j.run.cluster.AuditCall
-	c.AuditCall = func(n *cluster.Node, request, response any, arrived scheduler.Instant) {
-		if others != nil {
-			others(n, request, response, arrived)
-		}
+	audit := func(n *cluster.Node, request, response any, _ scheduler.Instant) {
 		resp, isResponse := response.(kmsg.Response)
 		req := request.(*wire.Request).Body
 		if req != nil && (isResponse || response == api.Began{}) && !j.isForked() {
 			causes.Handle(n.ID, req, resp, j.run.world.Now())
 		}
 	}
+	j.run.cluster.CallAudits = append(j.run.cluster.CallAudits, audit)
 }
 
 // coordinatorNodes implements txncoordinator.Nodes and coordinators.Nodes.

@@ -57,7 +57,7 @@ type process struct {
 // New starts the checker.
 func New(s Setting) *Checker {
 	c := &Checker{Setting: s, processes: map[int32]*process{}}
-	s.Cluster.AuditCall = c.onCall
+	s.Cluster.CallAudits = append(s.Cluster.CallAudits, c.onCall)
 	s.Model.On.Event.Add(c.onEvent)
 	return c
 }

@@ -23,7 +23,7 @@ type Checker struct {
 
 	logs       []*CoordinatorLog // by the partition's handle; nil for other partitions
 	shares     map[coordlog.ShareKey]*ShareLog
-	watched    map[string]*watchedGroup
+	watched    map[string]bool
 	topicNames map[string]string // by topic id
 }
 
@@ -31,7 +31,7 @@ type Checker struct {
 func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	c := &Checker{
 		Cluster: model, ledger: l, shares: map[coordlog.ShareKey]*ShareLog{},
-		watched: map[string]*watchedGroup{}, topicNames: map[string]string{},
+		watched: map[string]bool{}, topicNames: map[string]string{},
 	}
 	for _, kind := range []event.Kind{
 		event.Appended, event.BatchRetained, event.SegmentsReplaced, event.LogStartMoved,

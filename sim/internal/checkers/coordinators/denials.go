@@ -1,8 +1,8 @@
 package coordinators
 
 import (
+	"cmp"
 	"reflect"
-	"slices"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
@@ -64,8 +64,7 @@ func (c *Causes) considerGroup(s *shard, g *liveGroup, q *question) {
 	kind := g.groupType()
 	fits := q.protocol == kind || q.protocol == 0 && kind != event.ShareGroup
 	isMember := g.has(q.member) && !c.declaration(g.id, q.member).isErratic &&
-		(fits || q.protocol == event.ClassicGroup && kind == event.ConsumerGroup) &&
-		(q.api != kmsg.LeaveGroup || kind != event.StreamsGroup)
+		(fits || q.protocol == event.ClassicGroup && kind == event.ConsumerGroup)
 	replaces := func(o *question) bool { // a classic group responds before it reports that
 		return o.joins && o.member == "" && o.instance == q.instance
 	}
@@ -79,24 +78,28 @@ func (c *Causes) considerGroup(s *shard, g *liveGroup, q *question) {
 	q.allow(q.api == kmsg.OffsetFetch && s.store.HasPending(g.id), kerr.UnstableOffsetCommit)
 }
 
-// checkErrors checks the error codes in a part of a response. All APIs use the same field names.
-func (c *Causes) checkErrors(n *server, k *call, part reflect.Value, owner string) {
+// checkErrors checks the error codes in a part of a response, and returns the part's own. All APIs
+// use the same field names, and name a group or transactional id before its parts. The name of a
+// field is slow to get, so it is read only for what may be an error.
+func (c *Causes) checkErrors(n *server, k *call, part, outer reflect.Value) (code int16) {
 	for i := range part.NumField() {
 		switch f := part.Field(i); {
-		case f.Kind() == reflect.String && slices.Contains(ownerFields, part.Type().Field(i).Name):
-			owner = f.String()
-		case f.Kind() == reflect.Slice && f.Type().Elem().Kind() == reflect.Struct:
+		case f.Kind() == reflect.Int16 && f.Int() > 0 && part.Type().Field(i).Name == "ErrorCode":
+			code = int16(f.Int())
+			c.checkError(n, k, ownerOf(cmp.Or(outer, part)), code)
+		case f.Kind() == reflect.Slice && f.Len() > 0 && f.Index(0).Kind() == reflect.Struct:
 			for j := range f.Len() {
-				c.checkErrors(n, k, f.Index(j), owner)
+				c.checkErrors(n, k, f.Index(j), cmp.Or(outer, f.Index(j)))
 			}
 		}
 	}
-	if code := part.FieldByName("ErrorCode"); code.IsValid() && code.Int() > 0 {
-		c.checkError(n, k, owner, int16(code.Int()))
-	}
+	return code
 }
 
-var ownerFields = []string{"Group", "GroupID", "TransactionalID"}
+func ownerOf(part reflect.Value) string {
+	return cmp.Or(part.FieldByName("Group"), part.FieldByName("GroupID"),
+		part.FieldByName("TransactionalID")).String()
+}
 
 func (c *Causes) checkError(n *server, k *call, owner string, code int16) {
 	var asked *question
@@ -123,7 +126,7 @@ func (c *Causes) checkError(n *server, k *call, owner string, code int16) {
 }
 
 // noteResponse learns the id and generation of a classic member, and when a session restarts.
-func (c *Causes) noteResponse(n *server, k *call, resp kmsg.Response) {
+func (c *Causes) noteResponse(n *server, k *call, resp kmsg.Response, code int16) {
 	q := &k.questions[0]
 	joined, isJoin := resp.(*kmsg.JoinGroupResponse)
 	if isJoin {
@@ -133,8 +136,7 @@ func (c *Causes) noteResponse(n *server, k *call, resp kmsg.Response) {
 	if s == nil || !isJoin && !q.beats {
 		return
 	}
-	g, code := s.group(q.owner), int16(reflect.ValueOf(resp).Elem().FieldByName("ErrorCode").Int())
-	switch {
+	switch g := s.group(q.owner); {
 	case q.beats && (code == 0 || code == kerr.RebalanceInProgress.Code):
 		g.heard[q.member] = max(g.heard[q.member], k.began)
 	case isJoin && code == 0 && g.classic[joined.MemberID]:

@@ -41,9 +41,12 @@ func (c *Causes) groupQuestions(n *server, request kmsg.Request) (all questions)
 		q := all.member(r.Group, r.MemberID, r.InstanceID, r.Generation)
 		q.protocol, q.beats = event.ClassicGroup, true
 	case *kmsg.LeaveGroupRequest:
-		all.member(r.Group, r.MemberID, nil, -1).leaves = true
+		all.member(r.Group, r.MemberID, nil, -1)
 		for _, m := range r.Members {
-			all.member(r.Group, m.MemberID, m.InstanceID, -1).leaves = true
+			all.member(r.Group, m.MemberID, m.InstanceID, -1)
+		}
+		for i := range all {
+			all[i].protocol, all[i].leaves = event.ClassicGroup, true
 		}
 	case *kmsg.ConsumerGroupHeartbeatRequest:
 		q := all.member(r.Group, r.MemberID, r.InstanceID, r.MemberEpoch)

@@ -5,12 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/lockstep/lockstep/sim/internal/coordlog"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // I28, the committed records of groups (P7): epochs do not go back, and rise when a member leaves
@@ -18,20 +16,8 @@ import (
 // promises for the subscriptions; a member gains only what its target has; and neither a group
 // nor an offset is deleted while members use it.
 
-// watchedGroup is a group whose clients report each deletion that they request.
-type watchedGroup struct {
-	retention time.Duration // the least that offsets.retention.minutes may be
-	deleting  bool          // a client has requested to delete the group or some of its offsets
-}
-
-// WatchGroup says that the offsets of a group may only disappear when they have expired, with
-// their topic, or after a call of DeletingGroup.
-func (c *Checker) WatchGroup(id string, retention time.Duration) {
-	c.watched[id] = &watchedGroup{retention: retention}
-}
-
-// DeletingGroup says that a client requests to delete a watched group or some of its offsets.
-func (c *Checker) DeletingGroup(id string) { c.watched[id].deleting = true }
+// WatchGroup says that only the simulator's own members and admin use a group.
+func (c *Checker) WatchGroup(id string) { c.watched[id] = true }
 
 // groupBatch is what one batch has done to one group.
 type groupBatch struct {
@@ -235,7 +221,7 @@ func (b *groupBatch) checkMembers(name coordlog.Namer) error {
 }
 
 // checkOffsetDeletion: an offset is deleted with its topic, or else only if no member reads the
-// topic, and it has expired or a client has requested that.
+// topic. checkOffsetCause requires the expiry or a request.
 func (c *Checker) checkOffsetDeletion(
 	b *groupBatch, change coordlog.Change, topics map[string]coordlog.Topic,
 ) error {
@@ -247,33 +233,8 @@ func (c *Checker) checkOffsetDeletion(
 	if member := b.Subscriber(k.Name); member != "" {
 		return fmt.Errorf("%s is deleted, though %s reads the topic", k, member)
 	}
-	w := c.watched[b.id]
-	if w == nil || w.deleting {
-		return nil
-	}
-	if b.Classic != nil { // an empty one counts from its last rebalance, as in Kafka
-		o.CommittedAt = min(o.CommittedAt, b.Changed)
-	}
-	if o.ExpiresAt < 0 {
-		o.ExpiresAt = o.CommittedAt + w.retention.Milliseconds()
-	}
-	if change.Timestamp < o.ExpiresAt {
-		return fmt.Errorf("%s is deleted %d ms before it expires, though no client has requested "+
-			"that",
-			k, o.ExpiresAt-change.Timestamp)
-	}
 	return nil
 }
 
-// NoteLiveRequest notes a live client's request that may delete groups or offsets.
-func (c *Checker) NoteLiveRequest(req kmsg.Request) {
-	switch req.(type) {
-	case *kmsg.DeleteGroupsRequest, *kmsg.OffsetDeleteRequest:
-		for _, w := range c.watched { // order: each is set alone
-			w.deleting = true
-		}
-	}
-}
-
 // IsWatched reports whether WatchGroup was called for a group.
-func (c *Checker) IsWatched(id string) bool { return c.watched[id] != nil }
+func (c *Checker) IsWatched(id string) bool { return c.watched[id] }

@@ -47,8 +47,7 @@ func (c *Causes) Handle(node int32, req kmsg.Request, resp kmsg.Response, now sc
 	c.checkNewToken(n, resp)
 	if i := slices.IndexFunc(n.calls, func(k *call) bool { return k.request == req }); i >= 0 {
 		k := n.calls[i]
-		c.checkErrors(n, k, reflect.ValueOf(resp).Elem(), "")
-		c.noteResponse(n, k, resp)
+		c.noteResponse(n, k, resp, c.checkErrors(n, k, reflect.ValueOf(resp).Elem(), reflect.Value{}))
 		n.calls = slices.Delete(n.calls, i, i+1)
 	}
 }

@@ -112,7 +112,7 @@ func (c *Checker) onSharesCommitted(l *CoordinatorLog, changes []coordlog.Change
 // earlier epoch, the reset policy could skip records that were written while the group read it.
 func (c *Checker) checkAddedPartition(l *CoordinatorLog, x *ShareLog) {
 	id := x.key.Group
-	if c.watched[id] == nil {
+	if !c.watched[id] {
 		return // its client may ask for any start offset
 	}
 	for _, home := range c.logs {
