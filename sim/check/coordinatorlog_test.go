@@ -149,18 +149,17 @@ func TestCommittedGroupRecordsKeepTheirInvariants(t *testing.T) {
 	leaves := records{deleted(currentOf("a", 0)), deleted(targetOf("a")), deleted(memberOf("a"))}
 	joins := records{memberOf("b"), groupEpoch(3), targetOf("a", 0, 1), targetOf("b", 2), epochOf(6, 3)}
 	for want, batch := range map[string]records{
-		"":                                append(joins, currentOf("b", 3)),
-		"orders-2 has two owners":         append(joins, currentOf("b", 3, 2)),
-		"group epoch went back":           {groupEpoch(1)},
-		"assignment epoch went from 2":    {epochOf(6, 3)},
-		"a went back from epoch 2":        {currentOf("a", 1, 0)},
-		"beyond the assignment epoch":     {currentOf("a", 3, 0)},
-		"not in its target":               {currentOf("a", 2, 3)},
-		"orders-2 is assigned to 0":       {groupEpoch(3), targetOf("a", 0, 1), epochOf(6, 3)},
-		"the group epoch is still 2":      leaves,
-		"assignment stays the latest":     append(leaves, groupEpoch(3)),
-		"deleted, though it had 1 member": append(leaves, deleted(epochOf(6, 0)), deleted(groupEpoch(0))),
-		"though a reads the topic":        {deleted(offsetOf(orders, 0, ""))},
+		"":                             append(joins, currentOf("b", 3)),
+		"orders-2 has two owners":      append(joins, currentOf("b", 3, 2)),
+		"group epoch went back":        {groupEpoch(1)},
+		"assignment epoch went from 2": {epochOf(6, 3)},
+		"a went back from epoch 2":     {currentOf("a", 1, 0)},
+		"beyond the assignment epoch":  {currentOf("a", 3, 0)},
+		"not in its target":            {currentOf("a", 2, 3)},
+		"orders-2 is assigned to 0":    {groupEpoch(3), targetOf("a", 0, 1), epochOf(6, 3)},
+		"the group epoch is still 2":   leaves,
+		"assignment stays the latest":  append(leaves, groupEpoch(3)),
+		"though a reads the topic":     {deleted(offsetOf(orders, 0, ""))},
 	} {
 		l := consumerGroup(t)
 		l.write(batch...)

@@ -5,10 +5,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -24,6 +26,7 @@ type fetcher struct {
 	fullFetches  int
 	sessionID    int32
 	sessionEpoch int32
+	sessionConn  *dialled      // on which the session began
 	session      []sessionPart // what the broker's session holds; of a full fetch, what was asked for
 	current      []*Position   // what is to be fetched now
 	req          kmsg.FetchRequest
@@ -160,6 +163,7 @@ func (f *fetcher) answered(msg kmsg.Response, err error) {
 	f.busy = false
 	if err == nil {
 		err = kerr.ErrorForCode(msg.(*kmsg.FetchResponse).ErrorCode)
+		f.checkSession(err)
 	}
 	if err != nil {
 		f.onFailed(err)
@@ -184,6 +188,20 @@ func (f *fetcher) answered(msg kmsg.Response, err error) {
 // checkSize compares the bytes of a response with the limits of its request (I42).
 func (c *consumer) checkSize(broker int32, req *kmsg.FetchRequest, resp *kmsg.FetchResponse) {
 	c.all.state.FetchedWithin(broker, resp, int(req.MaxBytes), int(c.o.MaxBytes), c.all.world.Now())
+}
+
+// checkSession (I50) requires a cause for a lost session: another connection, or an eviction.
+func (f *fetcher) checkSession(err error) {
+	a, conn := f.consumer.all, f.consumer.link(f.broker).dialled
+	evicts := func(x buggify.Armed) bool { return x.Site == buggify.SessionEvicted }
+	if o := &a.schedule.Options; f.sessionID == 0 {
+		f.sessionConn = conn
+	} else if (err == kerr.FetchSessionIDNotFound || err == kerr.InvalidFetchSessionEpoch) &&
+		conn == f.sessionConn && a.state != nil && !slices.ContainsFunc(o.Buggify, evicts) &&
+		o.Property("max.incremental.fetch.session.cache.slots") == "" {
+		a.checks.Compare(judge.I50).Fail("P9", "it responded before "+check.Seconds(a.world.Now()),
+			"broker %d has lost the fetch session of %s: %v", f.broker, f.consumer.Name, err)
+	}
 }
 
 func (f *fetcher) advanceSession(resp *kmsg.FetchResponse) {

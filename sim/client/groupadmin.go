@@ -185,6 +185,9 @@ func (g *scratchGroup) expiringLife() []step {
 
 // offsetsLife is that of a group whose member commits.
 func (g *scratchGroup) offsetsLife(join, leave step) []step {
+	if o := &g.client.all.schedule.Options; o.LeastOffsetsRetention() < o.Idle {
+		return []step{join, g.commit, leave} // the offset expires in the run's idle time
+	}
 	return []step{
 		join, g.commit, g.admin.oneOf(g.deleteGroup, g.deleteOffsets), g.fetchOffsets, leave,
 		g.admin.oneOf(g.deleteGroup, g.deleteOffsets, g.deleteOffsets, g.commit), g.fetchOffsets,

@@ -272,13 +272,13 @@ func (s *shareSession) take(partition int32, first, last int64, count int16) {
 			))
 		}
 	}
-	lasts := s.all.schedule.Options.ShareLock()
+	lasts, poison := s.all.schedule.Options.ShareLock(), int64(s.all.schedule.Options.Shares.Poison)
 	for first <= last {
 		end, kind := last, int8(sayAccept)
 		if s.active {
 			end = first + s.churn.Int64N(last-first+1)
 			switch n := s.churn.IntN(20); {
-			case n < 2:
+			case n < 2, poison > 0 && first%poison == 0:
 				kind = sayRelease
 			case n == 2:
 				kind = sayReject

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -49,7 +50,7 @@ type sweepRoute struct {
 // newSweeper returns nil for a run without a sweep.
 func newSweeper(a *Clients) *sweeper {
 	o := &a.schedule.Options
-	if o.Cluster.Sweep == 0 {
+	if o.Cluster.Sweep+o.Cluster.ReadSweep == 0 {
 		return nil
 	}
 	s := &sweeper{
@@ -58,12 +59,16 @@ func newSweeper(a *Clients) *sweeper {
 	}
 	s.asking, s.denied.asking = true, true // they need no metadata of their own
 	s.sweep = sweep.New(s.rand)
-	s.sweep.HasAuthorizer = o.Cluster.Guests > 0
+	s.sweep.OnlyReads = o.Cluster.Sweep == 0
+	s.sweep.HasAuthorizer = o.Cluster.Guests > 0 && !s.sweep.OnlyReads
 	for i := range o.Groups {
 		s.sweep.Groups = append(s.sweep.Groups, schedule.GroupID(i))
 	}
 	if o.HasShares() {
 		s.sweep.Groups = append(s.sweep.Groups, schedule.ShareGroup)
+	}
+	if o.Cluster.Threads > 0 && s.sweep.OnlyReads {
+		s.sweep.Groups = append(s.sweep.Groups, schedule.StreamsGroup)
 	}
 	for i := range o.TransactorCount() {
 		s.sweep.TransactionalIDs = append(s.sweep.TransactionalIDs, schedule.TransactionalID(i))
@@ -119,7 +124,8 @@ func (s *sweeper) view() *sweep.View {
 }
 
 func (s *sweeper) later() {
-	pause := s.all.schedule.Options.Cluster.Sweep
+	c := &s.all.schedule.Options.Cluster
+	pause := cmp.Or(c.Sweep, c.ReadSweep)
 	s.Loop.After(time.Duration(s.rand.Int64N(2*int64(pause)+1)), s.next)
 }
 

@@ -37,3 +37,9 @@ func (d *drawing) offsetsExpiry(*rand.Rand) {
 		d.Options.setUnlessGiven(keyOffsetsRetention, "1")
 	}
 }
+
+// poisonRecords lets some records of a share group reach the delivery limit.
+func (d *drawing) poisonRecords(r *rand.Rand) {
+	d.Options.Shares.Poison = pick(r, 7, 23)
+	setting("group.share.delivery.count.limit", 2, 3, 4, 7)(d, r)
+}

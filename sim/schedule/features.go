@@ -105,8 +105,12 @@ var features = []feature{
 	{name: "transactional-id-expiry", in: ordinary, oneIn: 4, needs: (*Options).HasTransactions,
 		draw: (*drawing).transactionalIDExpiry},
 	{name: "producer-expiry", in: ordinary, oneIn: 10, draw: (*drawing).producerExpiry},
-	{name: "offsets-expiry", in: ordinary, oneIn: 6, draw: (*drawing).offsetsExpiry,
+	{name: "offsets-expiry", in: smallFamily, oneIn: 3, draw: (*drawing).offsetsExpiry,
 		needs: func(o *Options) bool { return len(o.Groups) > 0 && o.Cluster.GroupAdmin > 0 }},
+	{name: "poison-records", in: ordinary, oneIn: 3, needs: (*Options).HasShares,
+		draw: (*drawing).poisonRecords},
+	{name: "read-sweep", in: ordinary, oneIn: 4, draw: ofOptions((*Options).drawReadSweep),
+		needs: func(o *Options) bool { return o.Cluster.Sweep == 0 && !o.HasQuotas() }},
 	{name: "wraps", in: anyFamily, oneIn: 1, draw: ofOptions((*Options).drawWraps)},
 	{name: "late-members", in: anyFamily, oneIn: 1, draw: ofOptions((*Options).drawLateMembers)},
 

@@ -20,11 +20,12 @@ type ShareOptions struct {
 	// Committed is 1 if the group's share.isolation.level is read_committed.
 	Committed int
 	Late      time.Duration // how long after the start of the main phase the members join
+	Poison    int           // members always release the offsets that this divides; 0: none
 }
 
 func (s *ShareOptions) fields() []field {
 	return append([]field{{"members", &s.Members}, {"lock", &s.Lock}, {"committed", &s.Committed},
-		{"late", &s.Late}}, s.Log.fields()[1:]...)
+		{"late", &s.Late}}, append(s.Log.fields()[1:], field{"poison", &s.Poison})...)
 }
 
 // PlainShares is a share group of which a schedule's line says nothing else.

@@ -23,3 +23,9 @@ func (o *Options) drawSweep(r *rand.Rand) {
 	o.Cluster.Sweep = (o.For / sweepPauses).Truncate(time.Microsecond)
 	o.Thin(200 * time.Millisecond) // pays for the sweep
 }
+
+// drawReadSweep adds some twenty reads of the run's own topics, groups and transactions. They need
+// no scratch resources or settings, so any seed can afford them.
+func (o *Options) drawReadSweep(*rand.Rand) {
+	o.Cluster.ReadSweep = (o.For / 24).Truncate(time.Microsecond)
+}

@@ -127,7 +127,7 @@ func (c *ClusterOptions) fields() []field {
 		{"threads.static", &c.StaticThreads}, {"threads.commit", &c.ThreadCommits},
 		{"threads.state", &c.ThreadState}, {"group.admin", &c.GroupAdmin},
 		{"threads.revoke", &c.ThreadRevoke}, {"threads.stale", &c.ThreadStale},
-	}, append(c.Admin.fields(), field{"racks", &c.Racks})...)
+	}, append(c.Admin.fields(), field{"racks", &c.Racks}, field{"sweep.reads", &c.ReadSweep})...)
 }
 
 func (t *TopicOptions) fields() []field {

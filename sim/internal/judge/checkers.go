@@ -171,10 +171,11 @@ var table = [numCheckers]Row{
 			"log; that log with all committed records"},
 	I31: {"I31", "P7", "group coordinators respond from committed state",
 		"the epochs, assignments, offsets and deletions in a group coordinator's responses with " +
-			"its committed records; its errors with its own log and the requests"},
+			"its committed records; its errors and lists with its own log and the requests"},
 	I32: {"I32", "P3", "each part of a request has one result",
 		"a request of any API and version with its response: it decodes, and each part has one " +
-			"result, which an invalid part does not spoil"},
+			"result, which an invalid part does not spoil; a valid request gets only errors " +
+			"that have a cause"},
 	I33: {"I33", "P3", "describe responses match the metadata",
 		"describe responses with the node's metadata; the metadata with changes that were " +
 			"acknowledged, rejected or only validated"},
@@ -211,7 +212,7 @@ var table = [numCheckers]Row{
 			"is applied, no object stays without a use; each repeated transfer with its cause"},
 	I44: {"I44", "P6", "transaction coordinators respond from committed state",
 		"the producer ids, epochs, partitions and outcomes that a transaction coordinator confirms " +
-			"with its committed records; its errors with its own log"},
+			"with its committed records; its errors and lists with its own log"},
 	I45: {"I45", "P4", "the controller responds from committed metadata",
 		"the ISR changes, producer ids and admin changes that the controller confirms with the " +
 			"committed metadata"},
@@ -228,14 +229,15 @@ var table = [numCheckers]Row{
 		"the log of a leader that lost its disk or was elected uncleanly with the segments that " +
 			"were copied before its election"},
 	I50: {"I50", "P9", "an incremental fetch response omits no news",
-		"each partition that a fetch session skips as idle with a full fetch of it"},
+		"each partition that a fetch session skips as idle with a full fetch of it; the eviction " +
+			"of a session with its causes"},
 	H1: {"H1", "P1 P3 P5 P6", "clients' histories match the final logs",
 		"the responses to clients with the final logs"},
 	H2: {"H2", "P6", "transactions have no dependency cycle",
 		"the transactions with each other, by what they read and wrote"},
 	H3: {"H3", "P3", "a leader's responses match its log",
 		"a leader's responses with its log: offsets of acks=1 writes, start and end offsets of " +
-			"both tiers, lookups by timestamp"},
+			"both tiers, lookups by timestamp, errors"},
 	ExactlyOnce: {"P6", "P6", "consume-transform-produce is exactly once",
 		"the output of a consume-transform-produce group with its input: the record at each " +
 			"input offset appears once"},

@@ -15,6 +15,7 @@ type api struct {
 	then   []kmsg.Key // the APIs that continue its protocol
 	refine func(*draw, kmsg.Request)
 
+	filters    bool // it lists everything unless a field says otherwise
 	atomic     bool // one invalid part fails all parts
 	lenient    bool // a part that does not exist is no error
 	omits      bool // the results are not those of the request's parts
@@ -161,7 +162,7 @@ var apis = map[kmsg.Key]api{
 	kmsg.OffsetCommit:   {refine: refines(commitOffsets), then: afterCommit},
 	kmsg.OffsetFetch:    {reads: true, lenient: true},
 	kmsg.DescribeGroups: {reads: true},
-	kmsg.ListGroups:     {reads: true},
+	kmsg.ListGroups:     {reads: true, filters: true},
 	kmsg.ConsumerGroupHeartbeat: {
 		group: consumerGroup, refine: refines(consumerHeartbeat), then: inConsumerGroup,
 	},
@@ -228,7 +229,7 @@ var apis = map[kmsg.Key]api{
 	},
 	kmsg.WriteTxnMarkers:      {refine: refines(writeMarkers)},
 	kmsg.DescribeTransactions: {reads: true},
-	kmsg.ListTransactions:     {reads: true},
+	kmsg.ListTransactions:     {reads: true, filters: true},
 
 	// Between nodes
 	kmsg.Vote:               {refine: staleEpochs},

@@ -37,7 +37,8 @@ func (s *Sweep) Check(r *Request, resp kmsg.Response, now *View) (o Outcome) {
 	if o.Form = x.unknownError(); o.Form != "" && r.api.asksOthers {
 		return Outcome{Retry: true}
 	}
-	o.Form = cmp.Or(o.Form, x.checkResults(), x.checkRepeated(), x.checkQuorumEpoch())
+	o.Form = cmp.Or(o.Form, x.checkResults(), x.checkRepeated(), x.checkQuorumEpoch(),
+		x.checkErrors())
 	o.State = cmp.Or(x.checkChanges(), x.checkOffsets(), x.checkDescription())
 	o.ComparedState = x.compared
 	return o

@@ -161,7 +161,9 @@ func (d *draw) alteration(at any, validates bool) (kmsg.ConfigResourceType, stri
 	}
 	marker := all[0]
 	if d.spoil(3) {
-		all, d.invalid = append(all, d.invalidSetting(kind)), append(d.invalid, at)
+		invalid := d.invalidSetting(kind) // a second copy of its key would be rejected for itself
+		all = slices.DeleteFunc(all, func(s setting) bool { return s.key == invalid.key })
+		all, d.invalid = append(all, invalid), append(d.invalid, at)
 	}
 	d.expect(at, "the configs of "+name, func(img *metadata.Image) bool {
 		value, _ := img.ConfigValue(int8(kind), name, marker.key)

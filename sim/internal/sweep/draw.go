@@ -31,7 +31,7 @@ type draw struct {
 	exhausted          bool                // the current element found nothing new to name
 
 	node    *Node // the destination, once it is chosen
-	invalid []any // pointers to parts that are invalid for another reason than their name
+	invalid []any // the request, or pointers to parts, that are invalid apart from their names
 	changes []change
 }
 
@@ -55,7 +55,9 @@ func (d *draw) unique() int64 {
 func (d *draw) request(c card, spoils bool) *Request {
 	body := kmsg.RequestForKey(c.key)
 	d.api, d.spoils = apiOf(c.key), spoils
-	d.fill(reflect.ValueOf(body).Elem())
+	if isPlain := d.OnlyReads && d.api.filters && !spoils; !isPlain {
+		d.fill(reflect.ValueOf(body).Elem())
+	}
 	body.SetVersion(c.version)
 	if d.api.refine != nil {
 		d.bad = false
@@ -67,6 +69,8 @@ func (d *draw) request(c card, spoils bool) *Request {
 // finish chooses the destination and finds the request's parts.
 func (d *draw) finish(body kmsg.Request) *Request {
 	r := &Request{Body: body, api: d.api, sent: d.view, group: d.group}
+	r.isWrong = slices.Contains(d.invalid, any(body))
+	r.isValid = !d.spoils && !r.isWrong
 	n, toController := d.destination(body.Key())
 	if n == nil {
 		return nil

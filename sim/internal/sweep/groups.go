@@ -47,6 +47,9 @@ func consumerHeartbeat(d *draw, req *kmsg.ConsumerGroupHeartbeatRequest) {
 	if d.oneIn(4) {
 		req.SubscribedTopicRegex = kmsg.StringPtr(pick(d, scratch+"-.*", "", "("))
 	}
+	if text(req.SubscribedTopicRegex) == "(" && req.Version >= 1 && req.MemberEpoch >= 0 {
+		d.invalid = append(d.invalid, req)
+	}
 }
 
 func shareHeartbeat(d *draw, req *kmsg.ShareGroupHeartbeatRequest) {

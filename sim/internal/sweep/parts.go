@@ -130,9 +130,22 @@ func (w *walk) element(list string, position int, v reflect.Value, p *part) {
 			}
 		}
 		if slices.Contains(positionalLists, list) {
-			p.key += "/#" + strconv.Itoa(position)
+			p.key += "/#" + strconv.Itoa(position) + echoOf(v)
 		}
 	}
+}
+
+// echoOf returns what a result repeats of a part that has no name: a member, or a quota's entity.
+func echoOf(v reflect.Value) string {
+	names := []string{stringOf(fieldOf(v, "MemberID")), stringOf(fieldOf(v, "InstanceID"))}
+	if entity := fieldOf(v, "Entity"); entity.IsValid() {
+		for i := range entity.Len() {
+			e := entity.Index(i)
+			names = append(names, stringOf(fieldOf(e, "Type"))+"="+stringOf(fieldOf(e, "Name")))
+		}
+	}
+	slices.Sort(names)
+	return strings.TrimRight(" "+strings.TrimSpace(strings.Join(names, " ")), " ")
 }
 
 // name adds a name or number to the key. field is the name of its field or list.

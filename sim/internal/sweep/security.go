@@ -89,6 +89,9 @@ func quotasRequest(d *draw, req *kmsg.DescribeClientQuotasRequest) {
 		if c.MatchType == kmsg.QuotasMatchTypeExact != d.spoil(8) {
 			c.Match = kmsg.StringPtr(d.user())
 		}
+		if c.EntityType == scratch || (c.MatchType == kmsg.QuotasMatchTypeExact) != (c.Match != nil) {
+			d.invalid = append(d.invalid, req)
+		}
 	}
 }
 

@@ -59,6 +59,8 @@ type Request struct {
 	parts   []part
 	changes []change
 	group   string   // the first group that it names
+	isValid bool     // nothing in it was spoiled
+	isWrong bool     // the node must reject it as a whole
 	whole   *Request // of which this request repeats one part; nil otherwise
 	failure int16    // the error of that part in whole's response
 
@@ -72,6 +74,8 @@ type Sweep struct {
 	Groups, TransactionalIDs []string
 	// HasAuthorizer makes some requests Denied.
 	HasAuthorizer bool
+	// OnlyReads leaves out all that could change the cluster, and prefers the run's own resources.
+	OnlyReads bool
 
 	rand   *rand.Rand
 	deck   []card   // the versions left in this round
@@ -143,7 +147,10 @@ func (s *Sweep) deal() card {
 		for _, a := range wire.APIs {
 			versions := a.Max - a.Min + 1
 			cards := versions
-			if row := apiOf(a.Key); row.describe != nil || row.refine != nil && a.Broker {
+			if row := apiOf(a.Key); s.OnlyReads && (!row.reads || a.Key == kmsg.FindCoordinator.Int16() ||
+				row.group != "" && len(s.Groups) == 0) {
+				continue // FindCoordinator creates the internal topics
+			} else if row.describe != nil || row.refine != nil && a.Broker {
 				cards = max(versions, leastCards)
 			}
 			for i := range cards {
@@ -169,7 +176,7 @@ func (s *Sweep) followUp() (c card, ok bool) {
 // setUp returns a request that creates a missing scratch or internal topic, half of the time.
 func (d *draw) setUp() kmsg.Request {
 	img := d.view.Newest
-	if d.oneIn(2) {
+	if d.OnlyReads || d.oneIn(2) {
 		return nil
 	}
 	if img.Topic(stableTopic) == nil {

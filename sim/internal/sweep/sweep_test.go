@@ -145,13 +145,36 @@ func TestEachPartNeedsOneFittingResult(t *testing.T) {
 func TestAValidPartMustNotFailBecauseOfAnInvalidOne(t *testing.T) {
 	for code, want := range map[int32]string{0: "next to an invalid part", 3: ""} { // order: any
 		s, v := newSweep(), viewOf(t)
-		first := s.Check(sent(s, v, mixedRequest(), nil), producers([2]int32{0, 3}, [2]int32{-1, 3}), v)
+		mixed := sent(s, v, mixedRequest(), func(d *draw) { d.spoils = true })
+		first := s.Check(mixed, producers([2]int32{0, 3}, [2]int32{-1, 3}), v)
 		wantText(t, first.Form, "")
 		alone := s.Next(v)
 		if got := alone.Body.(*kmsg.DescribeProducersRequest).Topics[0].Partitions; len(got) != 1 {
 			t.Fatalf("the second request has the partitions %v", got)
 		}
 		wantText(t, s.Check(alone, producers([2]int32{0, code}), v).Form, want)
+	}
+}
+
+func TestAnErrorOfAValidRequestNeedsACause(t *testing.T) {
+	for err, want := range map[*kerr.Error]string{ // order: independent cases
+		kerr.NotLeaderForPartition: "", kerr.UnknownTopicOrPartition: "which is valid",
+	} {
+		s, v := newSweep(), viewOf(t)
+		req := &kmsg.DescribeProducersRequest{
+			Topics: []kmsg.DescribeProducersRequestTopic{{Topic: "orders", Partitions: []int32{0}}},
+		}
+		wantText(t, s.Check(sent(s, v, req, nil), producers([2]int32{0, int32(err.Code)}), v).Form, want)
+	}
+}
+
+func TestASweepOfReadsChangesNothing(t *testing.T) {
+	s, v := newSweep(), viewOf(t)
+	s.OnlyReads, s.Groups = true, []string{"orders"}
+	for range 500 {
+		if r := s.Next(v); !r.api.reads || r.Body.Key() == kmsg.FindCoordinator.Int16() {
+			t.Fatalf("drew %s", r.Name())
+		}
 	}
 }
 

@@ -200,7 +200,7 @@ func (d *draw) chooseGroup() string {
 	case d.group != "":
 		name = d.group
 	}
-	if d.api.reads && len(d.Groups) > 0 && d.oneIn(3) {
+	if d.api.reads && len(d.Groups) > 0 && (d.OnlyReads && !d.bad || d.oneIn(3)) {
 		name = pick(d, d.Groups...)
 	}
 	if !d.named["group"] {
@@ -214,7 +214,7 @@ func (d *draw) chooseTransaction() string {
 	switch {
 	case d.bad || d.transaction != "":
 		name = pick(d, "", scratch+"-unknown")
-	case d.api.reads && len(d.TransactionalIDs) > 0 && d.oneIn(2):
+	case d.api.reads && len(d.TransactionalIDs) > 0 && (d.OnlyReads || d.oneIn(2)):
 		name = pick(d, d.TransactionalIDs...)
 	}
 	if d.transaction == "" {

@@ -109,6 +109,8 @@ func (c *Checker) onCall(n *cluster.Node, request, response any, arrived schedul
 		p.onFetched(req.Body.(*kmsg.FetchRequest), resp, arrived)
 	case *kmsg.ProduceResponse:
 		p.onProduced(req.Produce, resp, arrived)
+	case *kmsg.ListOffsetsResponse:
+		p.onOffsetsListed(req.Body.(*kmsg.ListOffsetsRequest), resp, arrived)
 	case *kmsg.OffsetForLeaderEpochResponse:
 		p.onEpochEnds(req.Body.(*kmsg.OffsetForLeaderEpochRequest), resp, arrived)
 	}

@@ -134,6 +134,23 @@ func (p *process) mayFailProduce(
 	return true
 }
 
+// onOffsetsListed takes requests for one partition that needed no search. A leader may withhold an
+// offset only until its high watermark has reached the start of its epoch (KIP-207).
+func (p *process) onOffsetsListed(
+	req *kmsg.ListOffsetsRequest, resp *kmsg.ListOffsetsResponse, arrived scheduler.Instant,
+) {
+	if len(req.Topics) != 1 || len(req.Topics[0].Partitions) != 1 || len(resp.Topics) != 1 {
+		return
+	}
+	ask, code := &req.Topics[0].Partitions[0], resp.Topics[0].Partitions[0].ErrorCode
+	id := event.Partition{Topic: req.Topics[0].Topic, Index: ask.Partition}
+	if r := p.leading(id, [16]byte{}, arrived); r != nil && code != 0 && arrived == p.now() {
+		x := p.Model.ExtentOf(r, false)
+		withholds := code == kerr.OffsetNotAvailable.Code || code == kerr.LeaderNotAvailable.Code
+		p.checkError(r, code, ask.CurrentLeaderEpoch, !withholds || !x.Known || x.End < x.Began)
+	}
+}
+
 // onEpochEnds requires an epoch to end between its own batches and those of later epochs.
 func (p *process) onEpochEnds(
 	req *kmsg.OffsetForLeaderEpochRequest, resp *kmsg.OffsetForLeaderEpochResponse,

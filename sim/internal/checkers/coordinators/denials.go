@@ -117,7 +117,8 @@ func (c *Causes) checkError(n *server, k *call, owner string, code int16) {
 	if asked.topic == config.TransactionState {
 		id = judge.I44
 	}
-	if check := c.ledger.Compare(id); s != nil && asked.errors[code] == unfounded {
+	if check := c.ledger.Compare(id); s != nil && asked.errors[code] == unfounded &&
+		s.replica.Since <= k.began {
 		c.fail(check, s, asked.owner, "responded with %s to %s for %q (member %q, epoch %d), "+
 			"which its log and the earlier requests do not explain",
 			kerr.TypedErrorForCode(code).Message, asked.api.Name(), asked.owner, asked.member,

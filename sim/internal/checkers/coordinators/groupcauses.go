@@ -101,6 +101,7 @@ func (c *Causes) checkExpired(s *shard, g *liveGroup, e *event.Event) {
 			timeout = min(timeout, c.sessionOf(s.server, g.id, d.protocol))
 		}
 	}
+	timeout = timeout.Truncate(time.Millisecond) // a declared timeout of 0 is kept as 1 ns
 	if check := c.ledger.Compare(judge.A9); since > 0 && c.Now.Sub(since) < timeout {
 		c.fail(check, s, g.id, "expired member %s of group %s (%s) after %s, but the timeout is %s",
 			e.Member, g.id, e.Reason, c.Now.Sub(since), timeout)

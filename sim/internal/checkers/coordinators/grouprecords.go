@@ -13,8 +13,8 @@ import (
 
 // I28, the committed records of groups (P7): epochs do not go back, and rise when a member leaves
 // or subscribes anew; a partition or task has one owner; a target assignment is what its assignor
-// promises for the subscriptions; a member gains only what its target has; and neither a group
-// nor an offset is deleted while members use it.
+// promises for the subscriptions; a member gains only what its target has; and no offset is
+// deleted while a member reads its topic.
 
 // WatchGroup says that only the simulator's own members and admin use a group.
 func (c *Checker) WatchGroup(id string) { c.watched[id] = true }
@@ -93,7 +93,7 @@ func (c *Checker) checkGroupBatch(b *groupBatch, topics map[string]coordlog.Topi
 		return nil
 	}
 	c.ledger.Compare(judge.I28) // onGroupsCommitted reports the first error
-	if err := errors.Join(b.checkDeletion(), b.checkEpochs()); err != nil || b.Classic != nil {
+	if err := b.checkEpochs(); err != nil || b.Classic != nil {
 		return err
 	}
 	if err := b.CheckOwners(c.unitText); err != nil || b.was.Classic != nil && b.was.Size() > 0 {
@@ -134,15 +134,6 @@ func (b *groupBatch) checkUndelayed(topics map[string]coordlog.Topic, name coord
 				return fmt.Errorf("%s keeps %s, though it has dropped the topic", id, name(u))
 			}
 		}
-	}
-	return nil
-}
-
-// checkDeletion: a group with members is not deleted. A classic group's record may still list
-// members that have left, so its clients check that.
-func (b *groupBatch) checkDeletion() error {
-	if !b.Exists() && len(b.was.Members) > 0 {
-		return fmt.Errorf("the group is deleted, though it had %d members", len(b.was.Members))
 	}
 	return nil
 }

@@ -47,13 +47,14 @@ func (c *Causes) Handle(node int32, req kmsg.Request, resp kmsg.Response, now sc
 	c.checkNewToken(n, resp)
 	if i := slices.IndexFunc(n.calls, func(k *call) bool { return k.request == req }); i >= 0 {
 		k := n.calls[i]
+		c.checkList(n, k, resp)
 		c.noteResponse(n, k, resp, c.checkErrors(n, k, reflect.ValueOf(resp).Elem(), reflect.Value{}))
 		n.calls = slices.Delete(n.calls, i, i+1)
 	}
 }
 
 func (c *Causes) onRequest(n *server, req kmsg.Request) {
-	all := append(c.groupQuestions(n, req), txnQuestions(req)...)
+	all := slices.Concat(c.groupQuestions(n, req), txnQuestions(req), c.listQuestions(n, req))
 	if len(all) == 0 {
 		return
 	}

@@ -1,0 +1,45 @@
+package sweep
+
+import (
+	_ "embed"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/lockstep/lockstep/core/wire"
+)
+
+//go:embed errors.txt
+var possibleErrors string
+
+// checkErrors requires an error for a wrong request, and a cause for an error of a valid one.
+func (x *exchange) checkErrors() string {
+	if x.isWrong && x.code == 0 {
+		return "returned no error for an invalid request"
+	}
+	if !x.isValid || x.Denied || x.isLate || x.isRepeated || !x.isSteady() ||
+		x.now.node(x.Node).Offset != x.now.Offset ||
+		slices.ContainsFunc(x.parts, func(p part) bool { return p.invalid }) {
+		return ""
+	}
+	for _, r := range append(x.results, part{key: "the request", code: x.code}) {
+		if r.code != 0 && !isPossible(x.Body.Key(), r.code) {
+			return "returned " + errorName(r.code) + " for " + r.key + ", which is valid"
+		}
+	}
+	return ""
+}
+
+// isPossible reports whether errors.txt has an error for an API.
+func isPossible(key, code int16) bool {
+	got := wire.KeyName(key) + " " + errorName(code)
+	for line := range strings.Lines(possibleErrors) {
+		api, errors, _ := strings.Cut(line, " ")
+		for name := range strings.FieldsSeq(errors) {
+			if ok, _ := path.Match(api+" "+name, got); ok {
+				return true
+			}
+		}
+	}
+	return false
+}
