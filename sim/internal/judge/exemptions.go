@@ -99,7 +99,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Name: "producer-expired", Promise: "P5", Checkers: []ID{I8, I11, I26, I40, H1},
 		Text: "a producer's timestamp is older than producer.id.expiration.ms by the broker's " +
 			"clock: the broker need not know the producer",
-		Scope: "that producer, until its next batch",
+		Scope: "that producer until its next batch, and the order of the batches around that one",
 	},
 	BatchCompacted: {
 		Name: "batch-compacted", Promise: "P3", Checkers: []ID{I8, H1, H3},

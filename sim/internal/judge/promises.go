@@ -46,9 +46,10 @@ func Promises() []Promise {
 		{
 			ID: "P5", With: "idempotent producer",
 			Holds: "no duplicates and no reordering, per partition and session",
-			Limits: "A leader may append a retry late, or twice (`batch-repeated`), if the " +
-				"producer has expired (`producer-expired`) or all its records are deleted " +
-				"(`producer-unknown`). A coordinator that lost records may issue an epoch " +
+			Limits: "A leader may append a retry twice (`batch-repeated`) if the producer has " +
+				"expired (`producer-expired`) or all its records are deleted " +
+				"(`producer-unknown`). An expired producer's retry may also follow its newer " +
+				"records. A coordinator that lost records may issue an epoch " +
 				"twice (`epoch-forgotten`).",
 		},
 		{

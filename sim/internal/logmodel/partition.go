@@ -33,7 +33,8 @@ type Batch struct {
 	forms         []Form  // what compaction left of it
 	GivenUp       bool    // it was committed, and an election passed over a disk that held it
 	Stranger      bool    // its leader knew nothing of its producer, as it may
-	Repeats       bool    // so, or it follows such a one: and an older batch has its sequence
+	AfterExpiry   bool    // it is a Stranger because its producer had expired
+	Repeats       bool    // a Stranger, or it follows one: and an older batch has its sequence
 }
 
 // IsRewritten reports whether compaction has removed records of the batch from some replica.

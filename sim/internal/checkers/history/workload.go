@@ -153,18 +153,20 @@ func (h *History) isRepeated(partition int, a, b int64) bool {
 }
 
 // mayBeLate reports whether a producer's record may lie at the offset late, although a newer record
-// lies at the offset early. A leader that has forgotten the producer accepts any sequence.
+// lies at the offset early. A leader accepts any sequence from a producer that has expired.
 func (h *History) mayBeLate(checker judge.ID, partition int, early, late int64) bool {
 	if h.model == nil {
 		return false
 	}
 	p := h.model.Intern(h.partitions[partition].id)
-	id := p.Committed.At(p, late)
-	breaksOrder := func(b logmodel.Batch) bool {
-		return b.Stranger && b.Producer == p.Batches[id].Producer && early < b.Base && b.Base <= late
+	last := p.Committed.At(p, late)
+	breaksOrder := func(id int32) bool {
+		b := &p.Batches[id]
+		return b.AfterExpiry && b.Producer == p.Batches[last].Producer &&
+			early < b.Base && b.Base <= late
 	}
-	isForgotten := id != logmodel.None && slices.ContainsFunc(p.Batches, breaksOrder)
-	return h.ledger.Waives(checker, judge.ProducerExpired, isForgotten)
+	hasExpired := last != logmodel.None && slices.ContainsFunc(p.Committed.Batches, breaksOrder)
+	return h.ledger.Waives(checker, judge.ProducerExpired, hasExpired)
 }
 
 // judgeWorkload judges what shows only in the end.

@@ -42,6 +42,7 @@ func (c *Checker) checkSequence(r *logmodel.Replica, _ *event.Event) {
 		return
 	case c.mayHaveExpired(r, a):
 		if isWriter {
+			b.AfterExpiry = true
 			noteUnknownProducer(r.Partition, b, b.Base)
 		}
 		return
