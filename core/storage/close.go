@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"math/rand/v2"
 	"path"
+	"slices"
 	"strconv"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -50,7 +51,7 @@ func (l *Log) closeFiles() {
 	l.generation++
 	l.stopTimer()
 	l.recent.releaseAll()
-	for _, g := range l.segments.all() {
+	for _, g := range slices.Concat(l.segments.all(), l.retention.leaving, l.segments.dropped) {
 		g.close()
 	}
 }

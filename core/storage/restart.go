@@ -90,7 +90,7 @@ func (l *Log) restart(o origin, done func(error)) {
 	c := l.forgetAll(o)
 	l.checkOrder()
 	l.pipeline.queueAlone("truncate fully", func(next func(error)) {
-		steps(func(err error) { l.truncating--; next(err) },
+		steps(func(err error) { l.endTruncation(err); next(err) },
 			func(next func(error)) { l.removeSegments(c.removed, next) },
 			func(next func(error)) { l.removeSnapshots(func(int64) bool { return true }, next) },
 			l.writeEpochsOfRestart,
@@ -115,7 +115,8 @@ func (l *Log) emptyFile(g *segment, done func(error)) {
 		return
 	}
 	file := g.file
-	steps(func(err error) { g.close(); done(err) },
+	file.Retain() // a log that fails meanwhile closes it
+	steps(func(err error) { file.Close(); g.close(); done(err) },
 		func(next func(error)) { file.Truncate(0, next) },
 		file.Sync,
 		func(next func(error)) { removeFile(l.env.Disk, l.pathOf(g.base, indexSuffix), next) },

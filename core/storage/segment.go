@@ -145,6 +145,15 @@ func (s *segment) close() {
 type segments struct {
 	tree  *btree.BTreeG[*segment]
 	pivot segment // the key of look-ups
+	// dropped has the segments that truncations took out, until those have removed their files.
+	dropped []*segment
+}
+
+// drop takes a segment out for a truncation.
+func (s *segments) drop(g *segment) {
+	g.removed = true
+	s.tree.Delete(g)
+	s.dropped = append(s.dropped, g)
 }
 
 func newSegments() segments {

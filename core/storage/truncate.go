@@ -112,8 +112,7 @@ func (l *Log) forgetFrom(offset, pos int64) {
 func (l *Log) dropSegments(offset int64) []*segment {
 	removed := l.segments.from(offset)
 	for _, g := range removed {
-		g.removed = true
-		l.segments.tree.Delete(g)
+		l.segments.drop(g)
 	}
 	return removed
 }
@@ -125,8 +124,7 @@ func (l *Log) prepareCut(c *cut) {
 		return
 	}
 	if c.seg.base == c.offset {
-		c.seg.removed = true
-		l.segments.tree.Delete(c.seg)
+		l.segments.drop(c.seg)
 		if l.hasRemotePart() && l.segments.tree.Len() == 0 {
 			c.emptied, c.seg = c.seg, nil
 		} else {
@@ -179,7 +177,7 @@ func (l *Log) recentCovers(g *segment, pos int64) bool {
 // runCut brings the files after the memory. What it leaves is durable before anything else is written:
 // removed bytes must not come back after a power loss among those that took their place.
 func (l *Log) runCut(c *cut, done func(error)) {
-	steps(func(err error) { l.truncating--; done(err) },
+	steps(func(err error) { l.endTruncation(err); done(err) },
 		func(next func(error)) { l.removeSegments(c.removed, next) },
 		func(next func(error)) { l.emptyFile(c.emptied, next) },
 		func(next func(error)) { l.cutFile(c, next) },
@@ -187,6 +185,12 @@ func (l *Log) runCut(c *cut, done func(error)) {
 		func(next func(error)) { l.openFresh(c.fresh, next) },
 		func(next func(error)) { l.removeSnapshots(func(at int64) bool { return at > c.offset }, next) },
 		l.writeEpochs)
+}
+
+func (l *Log) endTruncation(err error) {
+	if l.truncating--; l.truncating == 0 && err == nil {
+		l.segments.dropped = nil
+	}
 }
 
 func (l *Log) openFresh(g *segment, done func(error)) {
