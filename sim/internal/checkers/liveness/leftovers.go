@@ -39,8 +39,10 @@ func Leftovers(c *cluster.Cluster) func() string {
 // handle for each segment, and one for the committed offset of the metadata log.
 func findFiles(n *cluster.Node) (all []string) {
 	for _, d := range n.Disks() {
+		removed := d.OpenFiles()
 		for _, name := range d.Names() {
 			opens, suffix := d.Handles(name), path.Ext(name)
+			removed -= opens
 			if opens > 1 || opens == 1 && suffix != ".log" && !strings.HasSuffix(name, "-offset") {
 				all = append(all, name+" open")
 			}
@@ -49,6 +51,9 @@ func findFiles(n *cluster.Node) (all []string) {
 				d.Peek(strings.TrimSuffix(name, suffix)+".log") == nil {
 				all = append(all, "the file "+name)
 			}
+		}
+		if removed > 0 {
+			all = append(all, "a removed file open")
 		}
 	}
 	return all
