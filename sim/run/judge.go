@@ -136,14 +136,16 @@ func promisesOf(s *schedule.Schedule) check.Promises {
 		p.ProducerExpiry = time.Duration(ms) * time.Millisecond
 	}
 	promiseRecovery(&p, o)
+	var ahead, behind int64 // the largest errors of a clock, in ms
 	for i := range s.Faults {
 		switch f := &s.Faults[i]; {
 		case f.Kind == schedule.ElectLeader && f.Size == 1:
 			p.Unclean = append(p.Unclean, schedule.ParsePlace(f.Target).Partition)
 		case f.Kind == schedule.ClockOffset || f.Kind == schedule.ClockJump:
-			p.ClockAhead = max(p.ClockAhead, time.Duration(f.Size)*time.Millisecond)
+			ahead, behind = max(ahead, f.Size), max(behind, -f.Size)
 		}
 	}
+	p.ClockAhead = time.Duration(ahead+behind) * time.Millisecond
 	for _, t := range o.TopicPointers() {
 		p.Topics[t.Name] = check.Topic{RF: t.RF, MinISR: t.MinISR, Unclean: t.Unclean, FlushEveryAppend: t.FlushMessages == 1}
 	}

@@ -15,7 +15,7 @@ type Promises struct {
 	// Unbounded: machines may lose their power while no eligible leader replicas are kept.
 	Unbounded bool
 	// ProducerExpiry is producer.id.expiration.ms; 0: Kafka's default. A wall clock may have been
-	// ahead by ClockAhead.
+	// ahead of its present time by ClockAhead.
 	ProducerExpiry, ClockAhead time.Duration
 	Strict                     judge.Excuse // that does not count; 0: all do
 	// for which an operator may ask for an unclean election (KIP-460)

@@ -54,16 +54,19 @@ func (c *Causes) txnObjection(
 	case !isPrepared(is) || isPrepared(was) || s.isAsked(id, ends):
 	case is.State == logmodel.TxnPrepareCommit:
 		return "committed a transaction without such an EndTxn"
-	case !s.isAsked(id, initializes) && !isLate(was, now) && !c.mayHaveBeenLate(s, was):
+	case !s.isAsked(id, initializes) && !isLate(was, now+c.fenceSlack(was)):
 		return "aborted a transaction before its timeout, though no request asks for that"
 	}
 	return ""
 }
 
-// mayHaveBeenLate reports whether the clock may have gone back between a timeout and its abort. In
-// the last epoch the coordinator has to wait for a new producer id first.
-func (c *Causes) mayHaveBeenLate(s *shard, t *coordlog.Transaction) bool {
-	return t.Epoch >= math.MaxInt16-1 && c.nodes.ClockSets(s.id) > 0
+// fenceSlack returns by how many ms the clock may go back between a timeout and its abort. In the
+// last epoch the coordinator has to wait for a new producer id first.
+func (c *Causes) fenceSlack(t *coordlog.Transaction) int64 {
+	if t.Epoch < math.MaxInt16-1 {
+		return 0
+	}
+	return 2 * c.Promises.ClockAhead.Milliseconds()
 }
 
 func isOngoing(t *coordlog.Transaction) bool { return t != nil && t.State == logmodel.TxnOngoing }
