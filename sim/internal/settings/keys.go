@@ -104,8 +104,8 @@ var drawable = sync.OnceValue(func() (rows []Row) {
 	return rows
 })
 
-// IsIncidental reports whether Keys may return a broker key whose value changes no promise. A key
-// that any client can bear is one, unless it decides when records are fsynced.
+// IsIncidental reports whether Keys may return a broker key whose value changes no promise. That
+// excludes the limits that only the sweep tolerates, the verification of transactions, and fsyncs.
 func IsIncidental(key string) bool {
 	r := RowOf(key)
 	return config.FindBroker(key) != nil && r.Use == Drawn && r.need != "only-sweep" &&

@@ -121,8 +121,8 @@ func (p *process) dueRetention(r *logmodel.Replica) int64 {
 // dueCleaning accepts the compaction of any log as progress, because the dirtiest one comes first.
 func (p *process) dueCleaning(r *logmodel.Replica) int64 {
 	c := p.configOf(r)
-	isEnabled := p.Config().Cleaner(config.Dynamic{}).Enabled
-	if r.Partition.Tier != nil || !hasPolicy(c, "compact") || !isEnabled {
+	if r.Partition.Tier != nil || !hasPolicy(c, "compact") ||
+		!p.Config().Cleaner(config.Dynamic{}).Enabled {
 		return 0
 	}
 	all, from := p.segmentsOf(r), max(r.Local(), p.checkpointed(r, "cleaner-offset-checkpoint"))

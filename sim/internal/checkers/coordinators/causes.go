@@ -141,6 +141,7 @@ func (c *Causes) onLoaded(r *logmodel.Replica, _ *event.Event) {
 	}
 	for _, g := range s.groups { // order: each on its own
 		g.restartTimers(c.Now)
+		c.reloadSessions(s, g)
 	}
 	c.reconsider(s.server)
 }

@@ -91,15 +91,22 @@ func (c *Causes) checkLeft(s *shard, g *liveGroup, e *event.Event) {
 	}
 }
 
+// reloadSessions notes that a load gives the members of a group the current session timeout. Classic
+// members keep their own.
+func (c *Causes) reloadSessions(s *shard, g *liveGroup) {
+	for member := range g.heard { // order: each on its own
+		if d := c.declaration(g.id, member); d.protocol != 0 && d.protocol != event.ClassicGroup {
+			d.session = min(d.session, c.sessionOf(s.server, g.id, d.protocol))
+		}
+	}
+}
+
 // checkExpired requires that the member's timeout has passed.
 func (c *Causes) checkExpired(s *shard, g *liveGroup, e *event.Event) {
 	d := c.declaration(g.id, e.Member)
 	since, timeout := g.moved[e.Member], d.rebalance
 	if e.Reason == event.ReasonSessionTimeout {
 		since, timeout = g.heard[e.Member], d.session
-		if d.protocol != 0 && d.protocol != event.ClassicGroup { // a load uses the current setting
-			timeout = min(timeout, c.sessionOf(s.server, g.id, d.protocol))
-		}
 	}
 	timeout = timeout.Truncate(time.Millisecond) // a declared timeout of 0 is kept as 1 ns
 	if check := c.ledger.Compare(judge.A9); since > 0 && c.Now.Sub(since) < timeout {
@@ -161,7 +168,7 @@ func (c *Causes) groupChores(s *shard, now int64) (all []chore) {
 			s.log.incomplete[id] != nil || s.store.HasPending(id) {
 			continue
 		}
-		if len(g.offsets) == 0 {
+		if len(g.offsets) == 0 { // the wait begins again when the group becomes empty again
 			add("deleted the empty group "+id, g.emptied+g.Changed)
 		}
 		for key, e := range g.offsets { // order: likewise
