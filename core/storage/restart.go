@@ -93,6 +93,7 @@ func (l *Log) restart(o origin, done func(error)) {
 		steps(func(err error) { l.endTruncation(err); next(err) },
 			func(next func(error)) { l.removeSegments(c.removed, next) },
 			func(next func(error)) { l.removeSnapshots(func(int64) bool { return true }, next) },
+			func(next func(error)) { l.incomplete.removeMarks(l, next) },
 			l.writeEpochsOfRestart,
 			func(next func(error)) { l.writeSnapshot(o.end, o.snapshot, next) },
 			func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },

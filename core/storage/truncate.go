@@ -318,7 +318,8 @@ func (l *Log) TruncateFullyAndStartAt(offset int64, done func(error)) {
 	l.pipeline.queueAlone("truncate fully", func(next func(error)) {
 		steps(next,
 			func(next func(error)) { l.removeSnapshots(func(int64) bool { return true }, next) },
-			func(next func(error)) { l.runCut(&c, next) })
+			func(next func(error)) { l.runCut(&c, next) },
+			func(next func(error)) { l.incomplete.removeMarks(l, next) })
 	}, done)
 	l.saveLowered()
 }
