@@ -159,9 +159,6 @@ func (o *Options) checkGroups() error {
 	if len(o.Groups) == 0 && o.Cluster.Threads == 0 {
 		return nil
 	}
-	if o.Offsets.Partitions == 0 {
-		return errors.New("groups need an offsets line")
-	}
 	for i := range o.Groups {
 		if err := o.Groups[i].check(o); err != nil {
 			return fmt.Errorf("group %d: %w", i, err)

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // Schedule is all that decides a run. As text it outlives changes of whatever drew it.
@@ -168,6 +167,12 @@ func (s *Schedule) parseLine(verb string, words []string) (err error) {
 	case "property":
 		o.Properties = append(o.Properties, withoutSecret(unquoteWord(strings.Join(words, " "))))
 		return nil
+	case "variant":
+		text := unquoteWord(strings.Join(words, " "))
+		if json.Unmarshal([]byte(text), &s.variant) != nil {
+			return fmt.Errorf(`variant: %s is not JSON with flags, such as {"shares":true}`, text)
+		}
+		return nil
 	case "buggify":
 		o.Buggify, err = parseBuggify(words)
 		return err
@@ -234,8 +239,6 @@ func (s *Schedule) parseScalar(verb, value string) (err error) {
 		s.Build = value
 	case "scenario":
 		s.Scenario = value
-	case "variant":
-		err = json.Unmarshal([]byte(value), &s.variant)
 	case "digest":
 		if _, err := strconv.ParseUint(value, 16, 64); err != nil || len(value) != 16 {
 			return fmt.Errorf("a digest has 16 hexadecimal digits, but this one is %q", value)
@@ -247,10 +250,12 @@ func (s *Schedule) parseScalar(verb, value string) (err error) {
 		s.Expected.TestFailure = value
 	case "seed":
 		s.Seed, err = strconv.ParseUint(value, 10, 64)
-	case "for":
-		s.Options.For, err = time.ParseDuration(value)
-	case "unbounded":
-		s.Options.Unbounded, err = strconv.ParseBool(value)
+	case "for", "unbounded", "encore", "idle", "settle":
+		o := &s.Options
+		err = parseField(verb, value, []field{
+			{"for", &o.For}, {"unbounded", &o.Unbounded}, {"encore", &o.Encore}, {"idle", &o.Idle},
+			{"settle", &o.Settle},
+		})
 	case "checker":
 		err = ValidateCheckerName(value)
 		s.addChecker(value)
@@ -258,12 +263,6 @@ func (s *Schedule) parseScalar(verb, value string) (err error) {
 		err = s.Options.parseThreshold(value)
 	case "strict":
 		s.Options.Strict = value
-	case "encore":
-		s.Options.Encore, err = strconv.ParseBool(value)
-	case "idle":
-		s.Options.Idle, err = time.ParseDuration(value)
-	case "settle":
-		s.Options.Settle, err = time.ParseDuration(value)
 	default:
 		err = fmt.Errorf("%w %q", errUnknownLine, verb)
 	}

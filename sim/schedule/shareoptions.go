@@ -77,8 +77,8 @@ func (o *Options) checkShares() error {
 	switch {
 	case !o.HasShares():
 		return nil
-	case o.Offsets.Partitions == 0:
-		return errors.New("shares need an offsets line")
+	case o.Shares.Poison < 0:
+		return fmt.Errorf("shares: poison=%d is negative", o.Shares.Poison)
 	case o.Shares.Members > 9:
 		return errors.New("shares: members must be at most 9")
 	case o.Shares.Late < 0:

@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -113,6 +114,11 @@ func ParseValue(s string, at any) (err error) {
 		*v, err = ParseKind(s)
 	default:
 		panic(fmt.Sprintf("sim: no text form for %T", at))
+	}
+	if _, isBool := at.(*bool); errors.Is(err, strconv.ErrSyntax) && isBool {
+		return fmt.Errorf("%q is not true or false", s)
+	} else if errors.Is(err, strconv.ErrSyntax) {
+		return fmt.Errorf("%q is not an integer", s)
 	}
 	return err
 }

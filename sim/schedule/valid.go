@@ -107,6 +107,9 @@ func (o *Options) checkTopics() error {
 	if len(o.Topics) == 0 && len(o.Producers)+len(o.Consumers)+len(o.Groups)+len(o.Txns) > 0 {
 		return errors.New("there are clients, but no topic")
 	}
+	if (o.hasOffsets() || o.Cluster.Threads > 0) && o.Offsets.Partitions == 0 {
+		return errors.New("groups and shares need an offsets line")
+	}
 	partitions := 0
 	for _, t := range o.TopicPointers() {
 		fault := metadata.TopicNameFault(t.Name)
