@@ -66,6 +66,7 @@ type Partition struct {
 	Unclean      []UncleanElection
 	Vacancies    []Vacancy
 	HasGivenUp   bool          // some batch has GivenUp set
+	HasForgotten bool          // some batch has AfterExpiry set
 	Repeated     []OffsetRange // of batches that repeat others
 	Losses       []LossRange
 	Registration Registration

@@ -104,8 +104,8 @@ func (p *process) needsCleaning(
 
 // checkCleaning (I11) confirms the cause of a compaction.
 func (p *process) checkCleaning(r *logmodel.Replica, from, upTo int64) {
-	if p.isImpaired { // the model has other batches than the files
-		return
+	if log := p.Model.Open(r); p.isImpaired || log != nil && log.IsTruncating() {
+		return // the model has other batches than the files
 	}
 	c := p.configOf(r)
 	isOutside := func(x extent) bool { return x.end <= r.Local() || x.end > upTo }

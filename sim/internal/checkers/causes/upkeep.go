@@ -128,6 +128,9 @@ func (p *process) dueCleaning(r *logmodel.Replica) int64 {
 	all, from := p.segmentsOf(r), max(r.Local(), p.checkpointed(r, "cleaner-offset-checkpoint"))
 	// I7 checks the last stable offset. A segment that a truncation has closed waits for a roll.
 	upTo := min(p.Model.Open(r).LastStableOffset(), p.logOf(r).base)
+	if p.Broker.Replicas().Partition(r.Partition.ID).FutureLog() != nil {
+		return 0 // a log and its copy in another directory must keep the same bytes
+	}
 	if end := slices.IndexFunc(all, func(x extent) bool {
 		return x.end > upTo || x.end > from && p.isYoung(c, x)
 	}); end < 0 || !p.needsCleaning(c, all[:end], from, -0.01) {

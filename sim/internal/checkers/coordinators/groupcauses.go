@@ -38,7 +38,7 @@ func (c *Causes) declare(q *question, member string) {
 		d.protocol, d.instance = q.protocol, q.instance
 	}
 	d.isErratic = d.isErratic || cmp.Or(q.protocol, d.protocol) != d.protocol ||
-		cmp.Or(q.instance, d.instance) != d.instance
+		(q.joins || q.instance != "") && q.instance != d.instance
 	if q.session > 0 {
 		d.session = min(cmp.Or(d.session, q.session), q.session)
 	}

@@ -36,13 +36,13 @@ func (c *Checker) checkSequence(r *logmodel.Replica, _ *event.Event) {
 	check := c.ledger.Compare(judge.I8)
 	switch {
 	case a.LastSequence < 0, b.ProducerEpoch >= a.ProducerEpoch && b.Sequence == want:
-		if isWriter && a.Repeats {
+		if isWriter && (a.Repeats || r.Partition.HasForgotten && c.repeats(r, slot)) {
 			noteRepetition(r.Partition, b, b.Base)
 		}
 		return
 	case c.mayHaveExpired(r, a):
 		if isWriter {
-			b.AfterExpiry = true
+			b.AfterExpiry, r.Partition.HasForgotten = true, true
 			noteUnknownProducer(r.Partition, b, b.Base)
 		}
 		return

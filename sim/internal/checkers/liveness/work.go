@@ -19,9 +19,10 @@ var (
 		`leaving|joining|preparing|verifying|truncating|checkpointing|snapshotting|adopting|` +
 		`resolving|retrying|storing|pumping|after(Move|DirWork)|onEnd)$`)
 	// skipped matches long polls, of which an idle node always has some, a load that members repeat
-	// for ever if the state is lost, a limit, and a cache.
+	// for ever if the state is lost, a limit, a cache, and a record that awaits a group's deletion.
 	skipped = regexp.MustCompile(`^raft.purgatory.waiting$|^share.Partition.(wait|load)ing$|` +
-		`^(raft.fetcher|replica.fetcher|share.limits).in[fF]light$|^storage.Log.recent$`)
+		`^(raft.fetcher|replica.fetcher|share.limits).in[fF]light$|^storage.Log.recent$|` +
+		`^group.shareReady.deleting$`)
 	stateful = regexp.MustCompile(`lockstep/core(/(controller|coordinator|dlq|group|` +
 		`internal/tier|raft|replica|share|sharestate|storage|txn))?$`)
 )
