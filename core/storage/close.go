@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/disk"
 )
 
 // Close writes and syncs everything, with indexes and a producer snapshot, and closes the files: the
@@ -35,7 +36,7 @@ func (l *Log) Close(done func(error)) {
 			l.rewriter.stop,
 			l.retention.freeing.await,
 			func(next func(error)) { l.active.file.Sync(next) },
-			func(next func(error)) { l.writeIndexes(l.active, next) },
+			func(next func(error)) { closeIndexes(l, next) },
 			func(next func(error)) { l.rewriteAborted(l.active, next) },
 			func(next func(error)) { l.writeSnapshot(l.next, l.takeSnapshot(), next) },
 			func(next func(error)) {
@@ -43,6 +44,31 @@ func (l *Log) Close(done func(error)) {
 				l.env.Disk.SyncDir(l.dir, next)
 			})
 	}, done)
+}
+
+// closeIndexes writes the active segment's indexes. A segment with few records has an empty offset
+// index, and an empty file that stays empty needs no fsync of its own.
+//
+// A killed process may have emptied the file only in the page cache. If a power loss brings its
+// entries back, the last one points at no batch, and loadLast recovers the segment.
+func closeIndexes(l *Log, done func(error)) {
+	g := l.active
+	if len(g.index.entries) > 0 {
+		l.writeIndexes(g, done)
+		return
+	}
+	l.env.Disk.Open(l.pathOf(g.base, indexSuffix), func(f disk.File, size int64, err error) {
+		if err != nil {
+			done(err)
+			return
+		}
+		f.Close()
+		if size > 0 {
+			l.writeIndexes(g, done)
+			return
+		}
+		rewriteFile(l.env.Disk, l.pathOf(g.base, timeIndexSuffix), g.times.marshal(), done)
+	})
 }
 
 // closeFiles drops what the log holds; regions and slices given out stay readable.
