@@ -151,7 +151,7 @@ func FindSettable(name string) *Key {
 		own.Name = name
 		return &own
 	}
-	return find(dynamicOnlyKeys, name)
+	return dynamicOnlyKeysByName[name]
 }
 
 // IsDynamic reports whether Kafka lets a broker key be set while brokers run.

@@ -107,7 +107,7 @@ func (b *groupBound) of(c *Config) (least, most int64) {
 // GroupValue is the value that a group obeys. A broker may have got other bounds after the group got its
 // value: the nearest one within them holds.
 func (c *Config) GroupValue(key string, group map[string]string, dynamic Dynamic) string {
-	e := c.GroupChain(key, group, dynamic)[0]
+	e := c.appendGroupChain(make([]Entry, 0, usualChain), key, group, dynamic)[0]
 	if e.Source != SourceGroup {
 		return e.Value
 	}

@@ -5,7 +5,6 @@ package config
 import (
 	"fmt"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 )
@@ -155,42 +154,42 @@ func SplitList(v string) []string {
 	return items
 }
 
-// find looks a name up in keys sorted by name.
-func find(keys []Key, name string) *Key {
-	// slices.BinarySearchFunc would copy a whole Key for each comparison.
-	i, ok := sort.Find(len(keys), func(i int) int { return strings.Compare(name, keys[i].Name) })
-	if !ok {
-		return nil
+// byName indexes a table of keys.
+func byName(keys []Key) map[string]*Key {
+	index := make(map[string]*Key, len(keys))
+	for i := range keys {
+		index[keys[i].Name] = &keys[i]
 	}
-	return &keys[i]
+	return index
 }
+
+var (
+	brokerKeysByName        = byName(BrokerKeys)
+	topicKeysByName         = byName(TopicKeys)
+	groupKeysByName         = byName(GroupKeys)
+	clientMetricsKeysByName = byName(ClientMetricsKeys)
+	inertShapesByName       = byName(inertShapes)
+	dynamicOnlyKeysByName   = byName(dynamicOnlyKeys)
+)
 
 // FindBroker returns the broker key of that name, or nil.
 func FindBroker(name string) *Key { return brokerKeysByName[name] }
 
-var brokerKeysByName = func() map[string]*Key {
-	byName := make(map[string]*Key, len(BrokerKeys))
-	for i := range BrokerKeys {
-		byName[BrokerKeys[i].Name] = &BrokerKeys[i]
-	}
-	return byName
-}()
-
 // FindTopic returns the topic key of that name, or nil.
-func FindTopic(name string) *Key { return find(TopicKeys, name) }
+func FindTopic(name string) *Key { return topicKeysByName[name] }
 
 // FindGroup returns the group key of that name, or nil.
-func FindGroup(name string) *Key { return find(GroupKeys, name) }
+func FindGroup(name string) *Key { return groupKeysByName[name] }
 
 // FindClientMetrics returns the client metrics key of that name, or nil.
-func FindClientMetrics(name string) *Key { return find(ClientMetricsKeys, name) }
+func FindClientMetrics(name string) *Key { return clientMetricsKeysByName[name] }
 
 // DescribedBroker returns the broker key of that name, with an effect or without, or nil.
 func DescribedBroker(name string) *Key {
 	if k := FindBroker(name); k != nil {
 		return k
 	}
-	return find(inertShapes, name)
+	return inertShapesByName[name]
 }
 
 // undescribed are keys that Kafka does not describe to clients either.

@@ -69,7 +69,7 @@ func (c *Config) set(p Property) (warning string, err error) {
 	case FindListenerKey(p.Key) != nil:
 		c.values[p.Key] = strings.TrimSpace(p.Value)
 		return "", FindListenerKey(p.Key).Check(p.Value)
-	case find(dynamicOnlyKeys, p.Key) != nil:
+	case dynamicOnlyKeysByName[p.Key] != nil:
 		return p.Key + " has no effect in a file: set it with kafka-configs while brokers run", nil
 	case isInert(p.Key):
 		c.values[p.Key] = strings.TrimSpace(p.Value)

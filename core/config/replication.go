@@ -26,7 +26,7 @@ func (d Dynamic) onlyLong(key string) int64 {
 		value, isSet = d.Cluster[key]
 	}
 	if !isSet {
-		value = find(dynamicOnlyKeys, key).Default
+		value = dynamicOnlyKeysByName[key].Default
 	}
 	n, _ := strconv.ParseInt(strings.TrimSpace(value), 10, 64) // checked when it was set
 	return n

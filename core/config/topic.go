@@ -28,13 +28,15 @@ type Entry struct {
 	Source      Source
 }
 
+var synonyms = [][]string{
+	{"log.roll.ms", "log.roll.hours"},
+	{"log.roll.jitter.ms", "log.roll.jitter.hours"},
+	{"log.retention.ms", "log.retention.minutes", "log.retention.hours"},
+}
+
 // synonymsOf are the broker keys that say the same in other units, most specific first: a key itself if it has none.
 func synonymsOf(name string) []string {
-	for _, group := range [][]string{
-		{"log.roll.ms", "log.roll.hours"},
-		{"log.roll.jitter.ms", "log.roll.jitter.hours"},
-		{"log.retention.ms", "log.retention.minutes", "log.retention.hours"},
-	} {
+	for _, group := range synonyms {
 		if slices.Contains(group, name) {
 			return group
 		}
@@ -45,9 +47,16 @@ func synonymsOf(name string) []string {
 	return []string{name}
 }
 
+// usualChain is the length up to which a lookup of one value keeps its chain on the stack.
+const usualChain = 4
+
 // BrokerChain lists all values that a broker key and its synonyms have, the effective one first: set for this broker, set for
 // all, static, default.
 func (c *Config) BrokerChain(key string, dynamic Dynamic) (chain []Entry) {
+	return c.appendBrokerChain(nil, key, dynamic)
+}
+
+func (c *Config) appendBrokerChain(chain []Entry, key string, dynamic Dynamic) []Entry {
 	names := synonymsOf(key)
 	for _, layer := range []struct {
 		values map[string]string
@@ -78,7 +87,7 @@ func Told(chain []Entry, key string) []Entry {
 
 // BrokerValue is the effective value of a broker key; ok is false if it has none.
 func (c *Config) BrokerValue(key string, dynamic Dynamic) (value string, ok bool) {
-	for _, e := range c.BrokerChain(key, dynamic) {
+	for _, e := range c.appendBrokerChain(make([]Entry, 0, usualChain), key, dynamic) {
 		if e.Name == key {
 			return e.Value, true
 		}
@@ -100,16 +109,16 @@ func (c *Config) TopicConfig(overrides map[string]string, dynamic Dynamic) Topic
 }
 
 // Chain lists all values that key has, the effective one first: the override, then the broker's.
-func (t TopicConfig) Chain(key string) []Entry {
-	k := FindTopic(key)
-	var chain []Entry
-	if v, ok := t.overrides[key]; ok {
-		chain = append(chain, Entry{key, v, SourceTopic})
+func (t TopicConfig) Chain(key string) []Entry { return t.appendChain(nil, FindTopic(key)) }
+
+func (t TopicConfig) appendChain(chain []Entry, k *Key) []Entry {
+	if v, ok := t.overrides[k.Name]; ok {
+		chain = append(chain, Entry{k.Name, v, SourceTopic})
 	}
 	if len(k.Synonyms) == 0 {
 		return chain
 	}
-	return append(chain, t.config.BrokerChain(k.Synonyms[0].Name, t.dynamic)...)
+	return t.config.appendBrokerChain(chain, k.Synonyms[0].Name, t.dynamic)
 }
 
 // Told is Chain as Kafka tells it.
@@ -132,7 +141,7 @@ func firstSynonym(key string) string {
 // Value is the effective value of key in the key's own unit.
 func (t TopicConfig) Value(key string) string {
 	k := FindTopic(key)
-	chain := t.Chain(key)
+	chain := t.appendChain(make([]Entry, 0, usualChain), k)
 	if len(chain) == 0 || chain[0].Source == SourceDefault {
 		return k.Default
 	}
@@ -194,6 +203,12 @@ func checkThrottledReplicas(key, value string) error {
 
 // GroupChain lists the values that a group key has, the effective one first: the group's own, then the broker's.
 func (c *Config) GroupChain(key string, group map[string]string, dynamic Dynamic) (chain []Entry) {
+	return c.appendGroupChain(nil, key, group, dynamic)
+}
+
+func (c *Config) appendGroupChain(
+	chain []Entry, key string, group map[string]string, dynamic Dynamic,
+) []Entry {
 	k := FindGroup(key)
 	if v, ok := group[key]; ok {
 		chain = append(chain, Entry{key, k.Normal(v), SourceGroup})
@@ -201,5 +216,5 @@ func (c *Config) GroupChain(key string, group map[string]string, dynamic Dynamic
 	if len(k.Synonyms) == 0 {
 		return append(chain, Entry{key, k.Default, SourceDefault})
 	}
-	return append(chain, c.BrokerChain(k.Synonyms[0].Name, dynamic)...)
+	return c.appendBrokerChain(chain, k.Synonyms[0].Name, dynamic)
 }
