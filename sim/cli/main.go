@@ -10,10 +10,12 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/base/platform"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/internal/schemata"
 	"github.com/lockstep/lockstep/sim/table"
@@ -29,6 +31,9 @@ const (
 // memoryLimit is when the collector starts to run: until then nothing is collected, which makes the
 // simulator twice as fast.
 const memoryLimit = 1 << 30
+
+// runsManySeeds lists the commands whose heap gets huge pages, which saves CPU time.
+var runsManySeeds = []string{"campaign", "explore", "fuzz"}
 
 // launched is when the process began.
 var launched = time.Now()
@@ -98,6 +103,9 @@ func Main(checkers ...sim.Checker) {
 	}
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(memoryLimit)
+		if len(os.Args) > 1 && slices.Contains(runsManySeeds, os.Args[1]) {
+			platform.UseHugePages(memoryLimit / 2)
+		}
 	}
 	p := &program{in: os.Stdin, out: os.Stdout, err: os.Stderr, ctx: untilInterrupted()}
 	p.checkers = checkers
