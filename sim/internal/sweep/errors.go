@@ -32,14 +32,25 @@ func (x *exchange) checkErrors() string {
 
 // isPossible reports whether errors.txt has an error for an API.
 func isPossible(key, code int16) bool {
-	got := wire.KeyName(key) + " " + errorName(code)
+	api, got := wire.KeyName(key), errorName(code)
 	for line := range strings.Lines(possibleErrors) {
-		api, errors, _ := strings.Cut(line, " ")
+		apis, errors, _ := strings.Cut(line, " ")
+		if !matches(apis, api) {
+			continue
+		}
 		for name := range strings.FieldsSeq(errors) {
-			if ok, _ := path.Match(api+" "+name, got); ok {
+			if matches(name, got) {
 				return true
 			}
 		}
 	}
 	return false
+}
+
+func matches(pattern, name string) bool {
+	if !strings.Contains(pattern, "*") {
+		return pattern == name
+	}
+	ok, _ := path.Match(pattern, name)
+	return ok
 }

@@ -10,8 +10,9 @@ import (
 	"github.com/lockstep/lockstep/sim/cluster"
 )
 
-// Leftovers notes all that the nodes have yet to finish or release. Its result returns the first of
-// those that each call has found again, or "". A cluster without faults and load must get to "".
+// Leftovers notes all that the nodes have yet to finish or release. The returned function
+// looks again, and names the first leftover that every look has found, or returns "". A cluster
+// without faults and load must get to "".
 func Leftovers(c *cluster.Cluster) func() string {
 	findFrames := func(n *cluster.Node) []string { return c.Net.Unreleased(n.Name) }
 	finders := []func(*cluster.Node) []string{findFrames, findWork, findFiles, findUnassigned}
