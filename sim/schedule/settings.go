@@ -26,11 +26,8 @@ func (o *Options) needsMet() map[string]bool {
 	c := &o.Cluster
 	hasCoordinated := len(o.Groups)+len(o.Txns)+c.Threads > 0 || o.HasShares()
 	compresses := func(p ProducerOptions) bool { return p.Codec != "" }
-	bytesPerSecond := 0
-	for _, p := range o.Producers {
-		size := max(p.Spread, 1) * p.Records * (p.Size + RecordOverhead)
-		bytesPerSecond += int(time.Duration(size) * time.Second / p.Interval)
-	}
+	isOld := func(x TxnOptions) bool { return x.Old }
+	isNewest := o.Transactions.Version == NewestTxnVersion && !slices.ContainsFunc(o.Txns, isOld)
 	return map[string]bool{
 		"anything":            true,
 		"authorizer":          c.Guests > 0,
@@ -38,10 +35,10 @@ func (o *Options) needsMet() map[string]bool {
 		"config-admin":        c.Admin.Configs > 0,
 		"consumer-groups":     o.HasNatives(),
 		"groups":              len(o.Groups) > 0,
-		"light-load":          bytesPerSecond < 10_000,
+		"light-load":          o.hasLightLoad(),
 		"log-dirs":            c.LogDirs > 1,
 		"logins":              c.Login > 0 || c.HasLoginListener(),
-		"newest-transactions": o.Transactions.Version == NewestTxnVersion && c.Sweep+c.Admin.Features == 0,
+		"newest-transactions": isNewest && c.Sweep+c.Admin.Features == 0,
 		"no-config-admin":     c.Admin.Configs == 0,
 		"only-sweep":          c.Sweep > 0 && c.Brokers >= 3 && !hasCoordinated,
 		"quotas":              o.HasQuotas(),
@@ -50,6 +47,15 @@ func (o *Options) needsMet() map[string]bool {
 		"tier":                o.HasTier(),
 		"transactions":        o.HasTransactions(),
 	}
+}
+
+func (o *Options) hasLightLoad() bool {
+	bytesPerSecond := 0
+	for _, p := range o.Producers {
+		size := max(p.Spread, 1) * p.Records * (p.Size + RecordOverhead)
+		bytesPerSecond += int(time.Duration(size) * time.Second / p.Interval)
+	}
+	return bytesPerSecond < 10_000
 }
 
 // VariesFeature reports whether a property is one that seeds draw to vary a feature. A run is valid
