@@ -30,7 +30,7 @@ func (o *Options) drawManners(seed uint64) {
 	}
 	for i := range o.Consumers {
 		if r := virtual.Rand(seed, "options/asks/"+strconv.Itoa(i)); r.IntN(3) == 0 {
-			o.Consumers[i].Asks = pickMillis(r, 100, 500, 2000)
+			o.Consumers[i].Asks = pickMillis(r, 100, 500, 500, 2000, 2000)
 		}
 	}
 	for i := range o.Groups {

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"github.com/lockstep/lockstep/core/config"
 )
 
 // The features in this file let the state of coordinators and producers expire within a run. Other
@@ -30,10 +32,12 @@ func (d *drawing) producerExpiry(r *rand.Rand) {
 }
 
 // offsetsExpiry sets the shortest retention, which giveIdleTime waits for. A clock that jumps would
-// also expire the offsets of a group whose members have just crashed.
+// also expire the offsets of a group whose members have just crashed. A busy scrubber would make
+// that minute too costly.
 func (d *drawing) offsetsExpiry(*rand.Rand) {
 	bendsClock := func(f Fault) bool { return f.Kind.Has(BendsClock) }
-	if !d.restores() && !slices.ContainsFunc(d.Faults, bendsClock) {
+	scrubs := d.Options.Property(config.KeyScrubRate) != ""
+	if !d.restores() && !slices.ContainsFunc(d.Faults, bendsClock) && !scrubs {
 		d.Options.setUnlessGiven(keyOffsetsRetention, "1")
 	}
 }

@@ -60,7 +60,7 @@ var features = []feature{
 		forced: func(v Variant) bool { return v.Logins }},
 	{name: "voters", in: largeFamily, oneIn: 5, draw: (*drawing).voters,
 		forced: func(v Variant) bool { return v.Voters }},
-	{name: "probes", in: largeFamily, oneIn: 2, draw: (*drawing).probes},
+	{name: "probes", in: largeFamily, oneIn: 3, draw: (*drawing).probes},
 
 	// Traits meet the feature of any kind. DrawOptions has the first three for large seeds.
 	{name: "transactions", in: smallFamily, oneIn: 6, draw: (*drawing).transactions,
@@ -69,7 +69,8 @@ var features = []feature{
 	{name: "compaction", in: smallFamily, oneIn: 12, draw: (*drawing).compaction},
 	{name: "log-dirs", in: ordinary, oneIn: 7, draw: (*drawing).logDirs,
 		forced: func(v Variant) bool { return v.LogDirs }},
-	{name: "busy-scrubber", in: ordinary, oneIn: 10, needs: isShort, draw: (*drawing).busyScrubber},
+	{name: "busy-scrubber", in: ordinary, oneIn: 10, needs: hasShortLogs,
+		draw: (*drawing).busyScrubber},
 	{name: "early-end", in: notQuiet, oneIn: 5, needs: hasFreeLoad, draw: (*drawing).earlyEnd},
 
 	// Faults.
@@ -109,7 +110,7 @@ var features = []feature{
 		needs: func(o *Options) bool { return len(o.Groups) > 0 && o.Cluster.GroupAdmin > 0 }},
 	{name: "poison-records", in: ordinary, oneIn: 3, needs: (*Options).HasShares,
 		draw: (*drawing).poisonRecords},
-	{name: "read-sweep", in: ordinary, oneIn: 4, draw: ofOptions((*Options).drawReadSweep),
+	{name: "read-sweep", in: ordinary, oneIn: 5, draw: ofOptions((*Options).drawReadSweep),
 		needs: func(o *Options) bool { return o.Cluster.Sweep == 0 && !o.HasQuotas() }},
 	{name: "wraps", in: anyFamily, oneIn: 1, draw: ofOptions((*Options).drawWraps)},
 	{name: "late-members", in: anyFamily, oneIn: 1, draw: ofOptions((*Options).drawLateMembers)},
@@ -158,6 +159,11 @@ func ofOptions(draw func(*Options, *rand.Rand)) func(*drawing, *rand.Rand) {
 
 // isShort admits the seeds that can afford costly clients.
 func isShort(o *Options) bool { return o.For <= 15*time.Second }
+
+// hasShortLogs admits the seeds that can afford to read all their logs several times a second.
+func hasShortLogs(o *Options) bool {
+	return isShort(o) && o.hasLightLoad() && o.Cluster.Brokers <= 3
+}
 
 // isBrief leaves out the runs of minutes, in which anything frequent would cost too much.
 func isBrief(o *Options) bool { return o.For <= time.Minute }

@@ -205,7 +205,7 @@ func drawGroup(r *rand.Rand, o *Options) GroupOptions {
 	g.Session = pickMillis(r, 500, 1000, 3000, 6000)
 	g.Rebalance = pickMillis(r, 300, 1000, 3000, 6000)
 	g.Static = r.IntN(3) == 0
-	g.Commit = pickMillis(r, 100, 500, 2000)
+	g.Commit = pickMillis(r, 100, 500, 500, 2000)
 	g.Churn = pickMillis(r, 0, 1000, 3000, 10_000)
 	g.Version = pick(r, 3, 4, 5, 7, 9)
 	if all := r.IntN(3) > 0; !all {

@@ -199,12 +199,12 @@ func DrawOptions(seed uint64) Options {
 		o.Topics = append(o.Topics, drawTopic(virtual.Rand(seed, "options/topic/"+strconv.Itoa(i)), i, o.Cluster.Brokers))
 	}
 	clients := virtual.Rand(seed, "options/clients")
-	for i := range 1 + clients.IntN(3) {
+	for i := range pick(clients, 1, 1, 2, 3) {
 		p := drawProducer(virtual.Rand(seed, "options/producer/"+strconv.Itoa(i)))
 		p.Records = max(min(p.Records, o.LargestBatch()/(p.Size+RecordOverhead)), 1)
 		o.Producers = append(o.Producers, p)
 	}
-	for i := range 1 + clients.IntN(2) {
+	for i := range pick(clients, 1, 1, 2) {
 		o.Consumers = append(o.Consumers, drawConsumer(virtual.Rand(seed, "options/consumer/"+strconv.Itoa(i))))
 	}
 	o.drawOffsetsAndGroups(seed, false)
@@ -242,7 +242,7 @@ func pickMillis(r *rand.Rand, values ...int) time.Duration {
 
 func drawCluster(r *rand.Rand) ClusterOptions {
 	c := DefaultCluster()
-	c.Brokers = pick(r, 3, 3, 3, 3, 4, 5, 2)
+	c.Brokers = pick(r, 3, 3, 3, 3, 3, 3, 4, 5, 2, 2)
 	c.Combined = r.IntN(3) > 0
 	c.Voters = pick(r, 3, 3, 3, 1)
 	if c.Combined && c.Brokers < c.Voters {
@@ -254,7 +254,8 @@ func drawCluster(r *rand.Rand) ClusterOptions {
 		c.ReplicaLag = pickMillis(r, 1000, 3000, 10_000)
 		c.AutoRebalance = pickMillis(r, 1000, 5000, 20_000, 300_000)
 	}
-	c.FetchWait = pickMillis(r, 500, 500, 100, 20)
+	// Short waits are rare, because their empty fetches can double the cost of a run.
+	c.FetchWait = pickMillis(r, 500, 500, 500, 500, 500, 500, 500, 500, 500, 100, 100, 20)
 	c.SnapshotBytes = pick[int64](r, 20<<20, 4<<10, 1<<10)
 	c.MaxLinkDelay = pick(r, 200*time.Microsecond, 500*time.Microsecond, 500*time.Microsecond, 5*time.Millisecond)
 	c.DiskSync = pickMillis(r, 1, 4, 4, 20)
@@ -289,18 +290,19 @@ func drawTopic(r *rand.Rand, i, brokers int) TopicOptions {
 func drawProducer(r *rand.Rand) ProducerOptions {
 	p := ProducerOptions{Acks: pick(r, -1, -1, -1, -1, 1, 0), Idempotent: r.IntN(4) > 0}
 	p.Idempotent = p.Idempotent && p.Acks == -1
-	p.Interval = pickMillis(r, 20, 50, 50, 50, 100, 100, 200, 200, 200, 1000, 1000)
-	if r.IntN(24) == 0 {
+	p.Interval = pickMillis(r, 20, 50, 100, 100, 100, 200, 200, 200, 500, 1000, 1000)
+	if r.IntN(48) == 0 {
 		p.Interval = 5 * time.Millisecond // costs as much as ten others
 	}
-	p.Records = pick(r, 1, 1, 4, 20)
+	p.Records = pick(r, 1, 1, 1, 4, 4, 20)
 	p.Size = pick(r, 20, 100, 1000)
 	p.Version = pick(r, 7, 9, 12, 13)
 	return p
 }
 
 func drawConsumer(r *rand.Rand) ConsumerOptions {
-	c := ConsumerOptions{Wait: pickMillis(r, 500, 500, 50), MaxBytes: pick(r, 1<<20, 1<<20, 4<<10)}
+	c := ConsumerOptions{Wait: pickMillis(r, 500, 500, 500, 500, 500, 50)}
+	c.MaxBytes = pick(r, 1<<20, 1<<20, 4<<10)
 	c.Sessions = r.IntN(4) > 0
 	c.Version = pick(r, 11, 12, 13, 17)
 	return c

@@ -39,7 +39,7 @@ func (w *smallWorld) addTier(s *Schedule) {
 	t, late := w.topic(), &w.o.Consumers[0]
 	t.Tiered, t.SegmentTime, t.CopyLag, t.CopyLagBytes = true, pickMillis(w.Rand, 400, 700), 0, 0
 	t.LocalRetention, t.LocalBytes, t.Retention, t.RetentionBytes = time.Millisecond, 0, 0, 0
-	late.Rewind, late.Asks = 500*time.Millisecond, 100*time.Millisecond
+	late.Rewind, late.Asks = 500*time.Millisecond, 200*time.Millisecond
 	if w.tune != nil {
 		w.tune(t, late)
 	}

@@ -84,15 +84,15 @@ func (w *smallWorld) drawOptions() {
 	c.ReplicaLag, c.FetchWait = pickMillis(w.Rand, 1000, 1000, 3000), 500*time.Millisecond
 	c.QuorumTimeout, c.AutoRebalance = time.Second, pickMillis(w.Rand, 1000, 300_000)
 	c.RequestTimeout, c.DialTimeout = pickMillis(w.Rand, 1000, 2000, 10_000), time.Second
-	c.MetadataAge = pickMillis(w.Rand, 500, 2000, 0)
+	c.MetadataAge = pickMillis(w.Rand, 500, 2000, 2000, 2000, 0, 0)
 	c.SnapshotBytes, c.SegmentBytes, c.RetentionCheck = 20<<20, 0, 0
-	c.Probes = w.IntN(4) / 3
+	c.Probes = w.IntN(5) / 4
 	consumer := drawConsumer(w.Rand)
 	consumer.Wait = 500 * time.Millisecond
 	*w.o = Options{
 		Cluster:   c,
 		Topics:    []TopicOptions{{Name: "t0", Partitions: 1, RF: 3, MinISR: 2, SegmentBytes: 1 << 20}},
-		Producers: []ProducerOptions{w.drawProducer(100, 200)},
+		Producers: []ProducerOptions{w.drawProducer(100, 200, 200, 200)},
 		Consumers: []ConsumerOptions{consumer},
 		For:       pickMillis(w.Rand, 6000, 8000), Settle: 90 * time.Second,
 		Buggify: DrawBuggify(w.seed),

@@ -15,6 +15,7 @@ import (
 func (d *drawing) transactions(r *rand.Rand) {
 	w := d.small.with(r)
 	w.addTransactions()
+	d.Options.Txns[0].Interval *= 2 // the kind's own feature takes CPU time too
 	if t := w.topic(); t.Compact {
 		t.SharedKeys = 5
 	}
@@ -27,7 +28,7 @@ func (t *TopicOptions) rollByTime(r *rand.Rand) { t.SegmentTime = pickMillis(r, 
 func (d *drawing) retention(r *rand.Rand) {
 	o, t := &d.Options, d.small.topic()
 	t.rollByTime(r)
-	o.Cluster.RetentionCheck = pickMillis(r, 200, 500)
+	o.Cluster.RetentionCheck = pickMillis(r, 200, 500, 500)
 	switch keeps := pickMillis(r, 500, 1000, 3000); r.IntN(3) {
 	case 0:
 		t.Retention = keeps

@@ -195,7 +195,7 @@ func (o *Options) armTransactions(seed uint64) {
 func drawTxn(r *rand.Rand, o *Options) TxnOptions {
 	x := PlainTxn()
 	x.IDs, x.Twins = pick(r, 1, 1, 2, 3), pick(r, 1, 1, 1, 2)
-	x.Interval = pickMillis(r, 5, 50, 200, 1000)
+	x.Interval = pickMillis(r, 5, 50, 200, 200, 500, 1000)
 	x.Batches, x.Records, x.Size = pick(r, 1, 3, 8), pick(r, 1, 1, 10), pick(r, 20, 100)
 	x.Timeout, x.Delivery = pickMillis(r, 1000, 3000, 10_000), pickMillis(r, 1500, 5000, 20_000)
 	x.Hold = pickMillis(r, 0, 0, 300, 2000, 6000)
