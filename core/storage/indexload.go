@@ -28,7 +28,9 @@ func (l *Log) withIndex(g *segment, done func(error)) {
 	}
 	readIndexes(l, g, func(index offsetIndex, times timeIndex, err error) {
 		switch {
-		case g.indexed || g.removed:
+		case g.removed:
+			removeOpenedIndexes(l, g, done)
+		case g.indexed:
 			done(nil)
 		case g.file == nil: // the log is closed
 			done(ErrOffline)
@@ -41,6 +43,21 @@ func (l *Log) withIndex(g *segment, done func(error)) {
 			done(nil)
 		}
 	})
+}
+
+// removeOpenedIndexes follows a read or a write of the indexes of a segment that has left the log
+// meanwhile. Opening a file creates it, so that may have undone the removal.
+func removeOpenedIndexes(l *Log, g *segment, done func(error)) {
+	successor := l.segments.floor(g.base)
+	if l.down() != nil || l.moving || successor != nil && successor.base == g.base {
+		done(nil) // the names are not this segment's any more
+		return
+	}
+	remove := func(suffix string) func(func(error)) {
+		name := l.pathOf(g.base, suffix)
+		return func(next func(error)) { removeFile(l.env.Disk, name, next) }
+	}
+	steps(done, remove(indexSuffix), remove(timeIndexSuffix))
 }
 
 func readIndexes(l *Log, g *segment, done func(offsetIndex, timeIndex, error)) {
@@ -118,6 +135,12 @@ func (b *indexBuild) store(done func(error)) {
 		made.seal()
 		g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset
 		g.adoptIndex(made.index, made.times)
-		b.log.writeIndexes(g, done)
+		b.log.writeIndexes(g, func(err error) {
+			if err == nil && g.removed {
+				removeOpenedIndexes(b.log, g, done)
+				return
+			}
+			done(err)
+		})
 	}
 }
