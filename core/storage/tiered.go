@@ -147,10 +147,11 @@ func (l *Log) saveCheckpoints(done func(error)) {
 	})
 }
 
-// saveTieredStart saves the start of a tiered log before its files change. A restart would take
-// the offsets of expired segments for remote ones otherwise. A full disk does not wait for that.
+// saveTieredStart saves the start of a log that is or may become tiered, before its files change. A
+// restart would take the offsets of expired segments for remote ones otherwise. A full disk does
+// not wait for that.
 func (l *Log) saveTieredStart(done func(error)) {
-	if !l.config.Tiered || l.isFull() {
+	if !l.tier.isPossible || l.isFull() {
 		done(nil)
 		return
 	}
