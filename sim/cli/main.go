@@ -104,7 +104,7 @@ func Main(checkers ...sim.Checker) {
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(memoryLimit)
 		if len(os.Args) > 1 && slices.Contains(runsManySeeds, os.Args[1]) {
-			platform.UseHugePages(memoryLimit / 2)
+			platform.UseHugePages(memoryLimit * 3 / 4)
 		}
 	}
 	p := &program{in: os.Stdin, out: os.Stdout, err: os.Stderr, ctx: untilInterrupted()}

@@ -42,7 +42,7 @@ func (d *drawing) availabilityWorld(r *rand.Rand) {
 // drawLightOptions draws a cluster that survives the loss of any node, and two slow clients.
 func drawLightOptions(r *rand.Rand) Options {
 	c := drawCluster(r)
-	c.Brokers, c.Voters = pick(r, 3, 3, 4, 5), 3
+	c.Brokers, c.Voters = pick(r, 3, 3, 3, 3, 4, 5), 3
 	if c.Brokers == 5 && c.Combined {
 		c.Voters = 5
 	}

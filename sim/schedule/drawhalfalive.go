@@ -9,10 +9,10 @@ import (
 	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
-// drawHalfAlive has two thirds of the seeds with fast fail-over react to hanging disks and to
+// drawHalfAlive has half of the seeds with fast fail-over react to hanging disks and to
 // leaders that are cut off. The short timeout lets ordinary faults reach it.
 func (o *Options) drawHalfAlive(seed uint64) {
-	timeout := pick(virtual.Rand(seed, "options/half-alive"), 0, 500, 1000)
+	timeout := pick(virtual.Rand(seed, "options/half-alive"), 0, 0, 500, 1000)
 	if timeout > 0 && o.HasFastFailover() {
 		o.useHalfAlive(timeout)
 	}

@@ -43,7 +43,7 @@ func (o *Options) tierPace() time.Duration { return max(o.For/(15*time.Second), 
 func drawTierOptions(r *rand.Rand, brokers int, pace time.Duration) TierOptions {
 	t := PlainTier()
 	t.Layout = pick(r, LocalLayout, AivenLayout)
-	t.Interval, t.Timeout = pace*pickMillis(r, 100, 250, 500), pickMillis(r, 500, 1000, 2000)
+	t.Interval, t.Timeout = pace*pickMillis(r, 100, 250, 500, 500), pickMillis(r, 500, 1000, 2000)
 	t.Latency = pickMillis(r, 2, 20, 20, 50)
 	t.Log.Partitions, t.Log.RF = pick(r, 1, 1, 2, 3), min(3, brokers)
 	t.Log.MinISR = min(2, t.Log.RF)

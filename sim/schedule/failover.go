@@ -17,13 +17,13 @@ func (o *Options) HasFastFailover() bool {
 	return strings.EqualFold(o.Property(config.KeyFastFailover), "true")
 }
 
-// drawFailover turns fast fail-over on in every other seed. Two thirds of the seeds that have it
+// drawFailover turns fast fail-over on in every other seed. Half of the seeds that have it
 // also have a silence timeout. Nodes raise one of 500 ms to their minimum of 1000.
 func (o *Options) drawFailover(r *rand.Rand) {
 	if r.IntN(2) == 0 {
 		o.useFastFailover()
 	}
-	if timeout := pick(r, "", "500", "2000"); timeout != "" && o.HasFastFailover() {
+	if timeout := pick(r, "", "", "500", "2000"); timeout != "" && o.HasFastFailover() {
 		o.Properties = append(o.Properties, config.KeySilence+"="+timeout)
 	}
 	if limit := pick(r, "", "20", "1000"); limit != "" && o.HasFastFailover() {

@@ -63,11 +63,11 @@ var features = []feature{
 	{name: "probes", in: largeFamily, oneIn: 3, draw: (*drawing).probes},
 
 	// Traits meet the feature of any kind. DrawOptions has the first three for large seeds.
-	{name: "transactions", in: smallFamily, oneIn: 6, draw: (*drawing).transactions,
+	{name: "transactions", in: smallFamily, oneIn: 8, draw: (*drawing).transactions,
 		needs: func(o *Options) bool { return !o.HasTransactions() }},
-	{name: "retention", in: smallFamily, oneIn: 6, draw: (*drawing).retention},
+	{name: "retention", in: smallFamily, oneIn: 7, draw: (*drawing).retention},
 	{name: "compaction", in: smallFamily, oneIn: 12, draw: (*drawing).compaction},
-	{name: "log-dirs", in: ordinary, oneIn: 7, draw: (*drawing).logDirs,
+	{name: "log-dirs", in: ordinary, oneIn: 8, draw: (*drawing).logDirs,
 		forced: func(v Variant) bool { return v.LogDirs }},
 	{name: "busy-scrubber", in: ordinary, oneIn: 10, needs: hasShortLogs,
 		draw: (*drawing).busyScrubber},

@@ -195,11 +195,11 @@ func DrawOptions(seed uint64) Options {
 	o.Unbounded = shape.IntN(12) == 0
 	o.Buggify = DrawBuggify(seed)
 	topics := virtual.Rand(seed, "options/topics")
-	for i := range 1 + topics.IntN(3) {
+	for i := range pick(topics, 1, 1, 2, 3) {
 		o.Topics = append(o.Topics, drawTopic(virtual.Rand(seed, "options/topic/"+strconv.Itoa(i)), i, o.Cluster.Brokers))
 	}
 	clients := virtual.Rand(seed, "options/clients")
-	for i := range pick(clients, 1, 1, 2, 3) {
+	for i := range pick(clients, 1, 1, 1, 2, 2, 3) {
 		p := drawProducer(virtual.Rand(seed, "options/producer/"+strconv.Itoa(i)))
 		p.Records = max(min(p.Records, o.LargestBatch()/(p.Size+RecordOverhead)), 1)
 		o.Producers = append(o.Producers, p)
@@ -256,11 +256,11 @@ func drawCluster(r *rand.Rand) ClusterOptions {
 	}
 	// Short waits are rare, because their empty fetches can double the cost of a run.
 	c.FetchWait = pickMillis(r, 500, 500, 500, 500, 500, 500, 500, 500, 500, 100, 100, 20)
-	c.SnapshotBytes = pick[int64](r, 20<<20, 4<<10, 1<<10)
+	c.SnapshotBytes = pick[int64](r, 20<<20, 20<<20, 4<<10, 1<<10)
 	c.MaxLinkDelay = pick(r, 200*time.Microsecond, 500*time.Microsecond, 500*time.Microsecond, 5*time.Millisecond)
 	c.DiskSync = pickMillis(r, 1, 4, 4, 20)
 	c.RequestTimeout = pickMillis(r, 2000, 5000, 10_000)
-	c.RetentionCheck = pickMillis(r, 0, 500, 2000)
+	c.RetentionCheck = pickMillis(r, 0, 500, 2000, 2000)
 	c.Retransmit = pickMillis(r, 0, 0, 1000, 15_000)
 	c.SegmentBytes = pick[int64](r, 0, 0, 16<<10, 2<<10)
 	c.QuorumTimeout = pickMillis(r, 0, 0, 1000, 1500) // a fetch waits 500 ms at the leader: less would be an election at every turn

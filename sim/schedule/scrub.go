@@ -7,11 +7,11 @@ import (
 	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
-// drawScrubber turns the scrubber on in every other seed, and validates all fetches in one of
+// drawScrubber turns the scrubber on in one seed of three, and validates all fetches in one of
 // eight.
 func (o *Options) drawScrubber(seed uint64) {
 	r := virtual.Rand(seed, "options/scrubber")
-	if r.IntN(2) == 0 {
+	if r.IntN(3) == 0 {
 		o.useScrubber(pick(r, 2000, 5000, 10000))
 	}
 	if r.IntN(8) == 0 {

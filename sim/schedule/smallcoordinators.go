@@ -45,7 +45,7 @@ func (w *smallWorld) addTransactions() {
 	x := PlainTxn()
 	x.Twins = pick(w.Rand, 1, 1, 2)
 	x.IDs = pick(w.Rand, 1, 3-x.Twins)
-	x.Interval, x.Hold = pickMillis(w.Rand, 100, 300), pickMillis(w.Rand, 0, 0, 300, 2000)
+	x.Interval, x.Hold = pickMillis(w.Rand, 100, 300, 300), pickMillis(w.Rand, 0, 0, 300, 2000)
 	x.Timeout, x.Delivery = pickMillis(w.Rand, 1000, 3000), pickMillis(w.Rand, 1500, 5000)
 	x.Aborts, x.Churn = pick(w.Rand, 1, 2, 4), pickMillis(w.Rand, 0, 1000, 3000)
 	x.Old = w.o.Transactions.Version >= 2 && w.IntN(5) == 0
@@ -83,7 +83,7 @@ func (w *smallWorld) addGroup() *GroupOptions {
 	g := PlainGroup()
 	g.Members, g.Static = pick(w.Rand, 2, 3, 3), w.IntN(3) == 0
 	g.Session, g.Rebalance = pickMillis(w.Rand, 500, 1000, 1500), pickMillis(w.Rand, 300, 1000, 2000)
-	g.Commit, g.Churn = pickMillis(w.Rand, 200, 500), pickMillis(w.Rand, 700, 1500, 3000, 3000, 0)
+	g.Commit, g.Churn = pickMillis(w.Rand, 200, 500, 500), pickMillis(w.Rand, 700, 1500, 3000, 3000, 0)
 	o.Groups = []GroupOptions{g}
 	for i := range g.Members {
 		w.clients = append(w.clients, MemberName(i))

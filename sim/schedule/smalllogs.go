@@ -19,7 +19,7 @@ var replicationEvents = []event.Kind{
 func (w *smallWorld) replication() {
 	w.events = replicationEvents
 	w.kinds = []Kind{Clog, Clog, PartitionTwo, PartitionOne, IsolateNodes, PowerLoss, ElectLeader}
-	second := w.drawProducer(100, 200)
+	second := w.drawProducer(100, 200, 400)
 	if w.IntN(2) == 0 { // a deposed leader keeps appending these records
 		second.Acks, second.Idempotent = 1, false
 	}
@@ -67,7 +67,7 @@ func (w *smallWorld) storage() {
 		event.Truncated, event.Recovered,
 	}
 	w.kinds = []Kind{PowerLoss, PowerLoss, FailingDisk, FailingDisk, RenameNotDurable, Blackout,
-		FullDisk, BitRot, WipedDisk}
+		FullDisk, BitRot, MisdirectedWrite, WipedDisk}
 	w.rollOften()
 	w.drawRetention()
 	if w.IntN(2) == 0 {

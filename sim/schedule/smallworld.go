@@ -86,7 +86,7 @@ func (w *smallWorld) drawOptions() {
 	c.RequestTimeout, c.DialTimeout = pickMillis(w.Rand, 1000, 2000, 10_000), time.Second
 	c.MetadataAge = pickMillis(w.Rand, 500, 2000, 2000, 2000, 0, 0)
 	c.SnapshotBytes, c.SegmentBytes, c.RetentionCheck = 20<<20, 0, 0
-	c.Probes = w.IntN(5) / 4
+	c.Probes = w.IntN(6) / 5
 	consumer := drawConsumer(w.Rand)
 	consumer.Wait = 500 * time.Millisecond
 	*w.o = Options{
