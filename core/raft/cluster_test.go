@@ -343,7 +343,8 @@ func (s sink) Emit(e *event.Event) {
 			c.fail("vote of node %d is not on its disk", m.id)
 		}
 	case event.LogDirFailed:
-		if c.mayDiverge && errors.Is(s.p.raft.Failure(), ErrDiverged) {
+		if err := s.p.raft.Failure(); c.mayDiverge && errors.Is(err, ErrDiverged) ||
+			errors.Is(err, ErrDuplicateVoter) && m != c.machines[m.id] {
 			m.refused = s.p.raft.Failure()
 			return
 		}

@@ -11,6 +11,7 @@ import (
 func (n *Node) HandleBeginQuorumEpoch(req *kmsg.BeginQuorumEpochRequest, done func(*kmsg.BeginQuorumEpochResponse)) {
 	n.step(func() {
 		resp := n.onBeginQuorumEpoch(req)
+		n.tagProcess(&resp.UnknownTags)
 		n.say(func() { done(resp) })
 	})
 }

@@ -24,6 +24,8 @@ type fetch struct {
 	deadline scheduler.Instant
 	waited   bool // in the purgatory
 	done     func(*wire.FetchResponse, func())
+	process  uint64 // the sender's incarnation
+	claim    *claim // nil unless the sender did not count as its voter when the fetch arrived
 }
 
 // HandleFetch answers a fetch of the metadata log, by voters, observers and readers alike. A
@@ -59,6 +61,9 @@ func (n *Node) onFetch(req *kmsg.FetchRequest, done func(*wire.FetchResponse, fu
 	if n.hasOtherOrigin(p) {
 		f.answerError(errOtherOrigin.Code)
 		return
+	}
+	if f.process = incarnationOf(&p.UnknownTags); n.checkLeaderRequest(f.leaderOf) == 0 {
+		f.claim = n.state.(*leader).checkClaim(f, findTag(&p.UnknownTags, processTag))
 	}
 	f.try(req.MaxWaitMillis > 0)
 }
@@ -96,7 +101,7 @@ func (f *fetch) try(mayWait bool) {
 		return
 	}
 	s := n.state.(*leader)
-	r := s.replica(f.from)
+	r := s.counted(f.from, f.process)
 	if r != nil {
 		r.heard = n.env.Loop.Now()
 	}
@@ -111,6 +116,8 @@ func (f *fetch) try(mayWait bool) {
 			s.onFetchArrived(r, f.offset)
 		}
 		s.onFetched(r, f.offset)
+	} else if f.claim != nil {
+		f.claim.offset = f.offset
 	}
 	switch {
 	case f.offset < n.log.LogEndOffset():

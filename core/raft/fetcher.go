@@ -158,6 +158,7 @@ func (n *Node) fetchRequest() kmsg.Request {
 	p.LogStartOffset, p.PartitionMaxBytes = n.log.LogStartOffset(), maxBytes
 	p.ReplicaDirectoryID, p.HighWatermark = n.cfg.DirectoryID, n.fetcher.leaderHW
 	n.tagOrigin(&p)
+	n.tagProcess(&p.UnknownTags)
 	t := kmsg.NewFetchRequestTopic()
 	t.Topic, t.TopicID, t.Partitions = metadataTopic, metadataTopicID, append(t.Partitions, p)
 	r := kmsg.NewPtrFetchRequest()

@@ -30,7 +30,8 @@ func (n *Node) onFetchSnapshot(req *kmsg.FetchSnapshotRequest, done func(*kmsg.F
 		done(n.fetchSnapshotResponse(req.Version, code, nil))
 		return
 	}
-	if r := n.state.(*leader).replica(voterKey{req.ReplicaID, p.ReplicaDirectoryID}); r != nil {
+	from := voterKey{req.ReplicaID, p.ReplicaDirectoryID}
+	if r := n.state.(*leader).counted(from, incarnationOf(&p.UnknownTags)); r != nil {
 		r.heard = n.env.Loop.Now()
 		if p.Position == 0 {
 			n.onDownloadBegins(r)
@@ -127,6 +128,7 @@ func (n *Node) fetchSnapshotRequest(d *download) kmsg.Request {
 	p := kmsg.NewFetchSnapshotRequestTopicPartition()
 	p.CurrentLeaderEpoch, p.Position, p.ReplicaDirectoryID = n.election.epoch, int64(len(d.data)), n.cfg.DirectoryID
 	p.SnapshotID.EndOffset, p.SnapshotID.Epoch = d.id.EndOffset, d.id.Epoch
+	n.tagProcess(&p.UnknownTags)
 	t := kmsg.NewFetchSnapshotRequestTopic()
 	t.Topic, t.Partitions = metadataTopic, append(t.Partitions, p)
 	r := kmsg.NewPtrFetchSnapshotRequest()

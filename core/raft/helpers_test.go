@@ -309,6 +309,7 @@ func TestWhoMayVoteInWhichState(t *testing.T) {
 		{"unattached, old log", &unattached{free}, 1, false, false, false},
 		{"unattached, pre-vote of an old log", &unattached{free}, 1, false, true, false},
 		{"unattached, asked again by its choice", &unattached{voted}, 1, true, false, true},
+		{"unattached, asked by its choice's copy", &unattached{voted}, 1, false, false, false},
 		{"unattached, asked by another", &unattached{voted}, 2, true, false, false},
 		{"prospective that knows a leader", &prospective{n: led}, 1, true, false, false},
 		{"prospective that knows a leader, pre-vote", &prospective{n: led}, 1, true, true, true},

@@ -87,6 +87,7 @@ func (n *Node) updateVoterRequest() kmsg.Request {
 	r := kmsg.NewPtrUpdateRaftVoterRequest()
 	r.Version, r.ClusterID, r.CurrentLeaderEpoch, r.VoterID, r.VoterDirectoryID = -1, &n.cfg.ClusterID, n.election.epoch, own.ID, own.DirectoryID
 	r.KRaftVersionFeature.MinSupportedVersion, r.KRaftVersionFeature.MaxSupportedVersion = own.KRaftVersion.Min, own.KRaftVersion.Max
+	n.tagProcess(&r.UnknownTags)
 	for _, e := range own.Endpoints {
 		l := kmsg.NewUpdateRaftVoterRequestListener()
 		l.Name, l.Host, l.Port = e.Name, e.Host, e.Port

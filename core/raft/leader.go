@@ -40,6 +40,10 @@ type replica struct {
 
 	readAfter int64      // one more than the offset of the last read for it; 0: none
 	download  SnapshotID // the last snapshot that it began to fetch
+
+	incarnation uint64 // of the process that counts as this voter; see identity.go
+	claim       *claim // nil if no other process has fetched as this voter since
+	asking      int    // BeginQuorumEpoch requests under way
 }
 
 // checkQuorumFactor makes the leader wait half as long again as its voters: the one that lost it resigns after
@@ -127,15 +131,19 @@ func (s *leader) wakeVoters() {
 
 // begin tells a voter who leads the epoch.
 func (s *leader) begin(r *replica) {
-	n, epoch := s.n, s.n.election.epoch
+	n, epoch, before := s.n, s.n.election.epoch, r.claim
+	r.asking++
 	n.peers.send(r.addr.Addr, n.beginRequest(&r.addr), n.cfg.RequestTimeout, func(a reply, err error) {
+		incarnation, responded := uint64(0), false
+		defer n.step(func() { s.onIdentified(r, before, incarnation, responded) })
 		if err != nil {
 			return // the next onTimeout repeats it
 		}
+		defer a.release()
 		resp, ok := a.body.(*kmsg.BeginQuorumEpochResponse)
-		a.release()
 		if ok && resp.ErrorCode == 0 && len(resp.Topics) == 1 && len(resp.Topics[0].Partitions) == 1 {
 			p := resp.Topics[0].Partitions[0]
+			incarnation, responded = incarnationOf(&resp.UnknownTags), p.ErrorCode == 0
 			n.step(func() { s.onBegun(r, epoch, &p) })
 		}
 	})

@@ -41,6 +41,7 @@ type Node struct {
 	peers    sender
 	listener Listener
 	rand     *rand.Rand
+	process  []byte // the value of processTag
 
 	rejoinUntil scheduler.Instant // rejoinWait after the last removal of a voter
 
@@ -161,6 +162,7 @@ func (n *Node) Start() {
 		n.become(n.initialState())
 		n.joiner.arm()
 		n.probation.start()
+		n.say(n.probeOwnAddress)
 		if n.isOnlyVoter() && !n.onProbation() && !n.isSuperseded() {
 			n.becomeProspective()
 		}

@@ -77,6 +77,7 @@ func (n *Node) tagVoteResponse(p *kmsg.VoteRequestTopicPartition,
 			votes = 1
 		}
 		a.UnknownTags.Set(standingTag, append(b, votes))
+		n.tagProcess(&a.UnknownTags)
 	}
 	if a.VoteGranted && p.PreVote && p.LastOffset > 0 && n.probation.lacksWitnesses(p) {
 		a.UnknownTags.Set(forgottenTag, []byte{1})

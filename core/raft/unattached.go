@@ -59,7 +59,7 @@ func (n *Node) mayVoteWithoutLeader(c voterKey, upToDate, preVote bool) bool {
 	case preVote:
 		return upToDate
 	case e.voted != none:
-		return e.voted == c.id && matchesDirectory(e.votedDir, c.dir)
+		return e.voted == c.id && matchesDirectory(e.votedDir, c.dir) && upToDate // a copy may lag
 	case e.leader != none:
 		return false
 	default:

@@ -47,6 +47,10 @@ func (n *Node) onUpdateRaftVoter(req *kmsg.UpdateRaftVoterRequest, answer func(*
 		answer(err, why)
 		return
 	}
+	if from := incarnationOf(&req.UnknownTags); from != 0 && s.counted(k, from) == nil {
+		answer(kerr.RequestTimedOut, "") // it may be a copy; a voter that has moved asks again
+		return
+	}
 	v := newVoter(k, endpoints, versions, n.cfg.ListenerName)
 	c := s.beginChange(k, answer)
 	s.askVersions(c, &v, func(versions versionRange) { s.updateVoter(c, v, versions) })

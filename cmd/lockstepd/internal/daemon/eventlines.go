@@ -288,7 +288,7 @@ var eventLines = [event.NumKinds]eventLine{
 }
 
 func logDirFailed(n *node, e *event.Event) string {
-	if n.hasDiverged() {
+	if n.quorumFailed(raft.ErrDiverged) || n.quorumFailed(raft.ErrDuplicateVoter) {
 		return n.withContainerHint(strings.TrimPrefix(e.Note, "raft: ")) + ". The node stops"
 	}
 	if n.refusesTieredTopic() {
@@ -302,10 +302,9 @@ func logDirFailed(n *node, e *event.Event) string {
 		"is repaired", n.data, n.withContainerHint(why))
 }
 
-// hasDiverged reports whether the node stops to protect its metadata, with a healthy disk.
-func (n *node) hasDiverged() bool {
-	return n.broker != nil && n.broker.Raft() != nil &&
-		errors.Is(n.broker.Raft().Failure(), raft.ErrDiverged)
+// quorumFailed reports whether the node has left the quorum for a reason.
+func (n *node) quorumFailed(reason error) bool {
+	return n.broker != nil && n.broker.Raft() != nil && errors.Is(n.broker.Raft().Failure(), reason)
 }
 
 func levelIf(so bool, then, otherwise level) level {

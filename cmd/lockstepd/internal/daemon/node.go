@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep/lockstep/core"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/env"
+	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/osdisk"
 	"github.com/lockstep/lockstep/internal/base/budget"
@@ -203,8 +204,10 @@ func (n *node) fail(err error) {
 	if n.refusesTieredTopic() {
 		err = core.ErrTieredStorage
 	}
-	if n.hasDiverged() {
+	if n.quorumFailed(raft.ErrDiverged) {
 		err = errors.New("the leader of the quorum lacks this node's committed metadata")
+	} else if n.quorumFailed(raft.ErrDuplicateVoter) {
+		err = errors.New("another process runs as this voter")
 	}
 	select {
 	case n.ended <- fmt.Errorf("node %d: %w", n.cfg.NodeID, err):

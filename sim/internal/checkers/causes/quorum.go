@@ -117,8 +117,8 @@ func (p *process) onVote(req *kmsg.VoteRequest, resp *kmsg.VoteResponse) {
 func (p *process) onSnapshotFetched(
 	req *kmsg.FetchSnapshotRequest, resp *kmsg.FetchSnapshotResponse, arrived scheduler.Instant,
 ) {
-	isLeader := p.voter.state == "leader"
-	if isLeader && resp.ErrorCode == 0 && resp.Topics[0].Partitions[0].ErrorCode == 0 {
+	if resp.ErrorCode == 0 && resp.Topics[0].Partitions[0].ErrorCode == 0 &&
+		p.Broker.Raft().Counts(req.ReplicaID, &req.Topics[0].Partitions[0].UnknownTags) {
 		p.voter.contacts[req.ReplicaID] = max(p.voter.contacts[req.ReplicaID], arrived)
 	}
 }
@@ -131,7 +131,9 @@ func (p *process) onMetadataFetched(
 		return
 	}
 	id, ask := max(req.ReplicaID, req.ReplicaState.ID), &req.Topics[0].Partitions[0]
-	p.voter.contacts[id] = max(p.voter.contacts[id], arrived)
+	if p.Broker.Raft().Counts(id, &ask.UnknownTags) { // not before it has responded at its address
+		p.voter.contacts[id] = max(p.voter.contacts[id], arrived)
+	}
 	last := batchBefore(p.Model.Find(p.ID, p.Model.Metadata), ask.FetchOffset, ask.LastFetchedEpoch)
 	if follower := p.processes[id]; follower != nil && last != nil && follower.voter.heard > 0 {
 		follower.voter.promised = last

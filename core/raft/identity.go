@@ -1,0 +1,126 @@
+package raft
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/network"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// processTag has the sender's incarnation, which it draws at its start, and then its own address.
+// It tells a voter from a copy of its machine, which has the same ids. Candidates request votes at
+// a voter's address, and the leader counts the process that responds to BeginQuorumEpoch there.
+const processTag = 10857
+
+// ErrDuplicateVoter is the failure of a node that runs with the ids of a running voter.
+var ErrDuplicateVoter = errors.New("raft: two processes run as one voter")
+
+const duplicateAdvice = "empty its log directories and give it a node.id of its own"
+
+func (n *Node) tagProcess(tags *kmsg.Tags) {
+	if n.mayVote() {
+		tags.Set(processTag, n.process)
+	}
+}
+
+// incarnationOf returns 0 for a message of Apache Kafka or of an older release.
+func incarnationOf(tags *kmsg.Tags) uint64 {
+	if b := findTag(tags, processTag); len(b) >= 8 {
+		return binary.BigEndian.Uint64(b)
+	}
+	return 0
+}
+
+// claim is a process that fetches as a voter, and has not responded at the voter's address.
+type claim struct {
+	incarnation uint64
+	addr        network.Addr // by its own account; empty without processTag
+	offset      int64        // of its last valid fetch
+	isCopy      bool         // another process has responded at that address since the claim
+}
+
+// counted is replica for the request of one process; nil if that process is not the voter.
+func (s *leader) counted(k voterKey, incarnation uint64) *replica {
+	if r := s.replica(k); r != nil && (!r.isVoter || r.incarnation == incarnation) {
+		return r
+	}
+	return nil
+}
+
+// Counts reports whether this node leads, and takes the sender of these tagged fields for a voter.
+func (n *Node) Counts(voter int32, tags *kmsg.Tags) bool {
+	s, leads := n.state.(*leader)
+	isSender := func(r *replica) bool { return r.id == voter && r.incarnation == incarnationOf(tags) }
+	return leads && slices.ContainsFunc(s.voters, isSender)
+}
+
+// checkClaim runs when a fetch arrives. It returns the claim of a process that does not count.
+func (s *leader) checkClaim(f *fetch, tag []byte) *claim {
+	r := s.replica(f.from)
+	if r == nil || s.counted(f.from, f.process) != nil {
+		return nil
+	}
+	if r.claim == nil || r.claim.incarnation != f.process {
+		r.claim = &claim{incarnation: f.process, addr: network.Addr(tag[min(8, len(tag)):])}
+		r.end = min(r.end, f.offset) // the voter may be back with less than it had
+	}
+	if l, ok := s.n.peers.(lanes); ok && l.contacts[r.addr.Addr] == unreachable {
+		l.votes.ResetBackoff(r.addr.Addr) // a request under way may be waiting for it
+		s.begin(r)
+	} else if r.asking == 0 {
+		s.begin(r)
+	}
+	return r.claim
+}
+
+// onIdentified takes the outcome of a BeginQuorumEpoch. before is the claim when it was sent: the
+// response to an earlier request may be from the process that the claimant has succeeded.
+func (s *leader) onIdentified(r *replica, before *claim, incarnation uint64, responded bool) {
+	if r.asking--; responded {
+		r.incarnation = incarnation
+	}
+	c := r.claim
+	if c == nil || s.n.state != s {
+		return
+	}
+	hasMoved := s.n.history.version() > 0 && c.addr != "" && c.addr != r.addr.Addr && !c.isCopy
+	switch {
+	case c.incarnation != r.incarnation && c != before:
+		s.begin(r)
+	case c.incarnation == r.incarnation, responded && incarnation == 0, !responded && hasMoved:
+		r.incarnation, r.claim = c.incarnation, nil
+		s.onFetched(r, c.offset)
+	default:
+		c.isCopy = c.isCopy || responded
+		s.n.env.Event.Emit(&event.Event{Kind: event.ConnectionLost, Peer: -1, Epoch: -1, Offset: -1,
+			Note: fmt.Sprintf("the controller at %q does not count as voter %d, because it does "+
+				"not respond at that voter's address %s. If it is a copy of the voter, %s",
+				c.addr, r.id, r.addr.Addr, duplicateAdvice)})
+	}
+}
+
+// probeOwnAddress stops a copy whose original responds, before it wins an election as that voter.
+func (n *Node) probeOwnAddress() {
+	v := n.voter(n.cfg.NodeID)
+	if !n.isVoter || n.isOnlyVoter() || len(n.cfg.Endpoints) == 0 || n.isOwnAddr(v.Addr) {
+		return
+	}
+	n.peers.send(v.Addr, probeRequest(n.cfg.ClusterID), n.cfg.FetchTimeout, func(r reply, _ error) {
+		resp, ok := r.body.(*kmsg.VoteResponse)
+		if !ok {
+			return
+		}
+		defer r.release()
+		if s, err := readStanding(resp); err == nil && s.NodeID == v.ID &&
+			!slices.Equal(findTag(&resp.Topics[0].Partitions[0].UnknownTags, processTag), n.process) {
+			err = fmt.Errorf("%w: meta.properties says that this node, at %s, is voter %d, "+
+				"which runs at %s. If this node is a copy, %s",
+				ErrDuplicateVoter, n.ownVoter().Addr, v.ID, v.Addr, duplicateAdvice)
+			n.step(func() { n.fail(err) })
+		}
+	})
+}
