@@ -83,6 +83,9 @@ func (d *LogDir) removeDeleted(names []string, next func(error)) {
 
 // onLoaded has the broker go on without a directory that failed, if it can.
 func (m *Manager) onLoaded(d *LogDir, err error) error {
+	if p, ok := d.env.Disk.(*PatientDisk); ok {
+		p.started = true
+	}
 	if err == nil {
 		return nil
 	}

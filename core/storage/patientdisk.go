@@ -25,7 +25,9 @@ type PatientDisk struct {
 // NewPatientDisk wraps the disk of e. onFull, if not nil, is called whenever it gets full.
 func NewPatientDisk(e *env.Env, onFull func()) *PatientDisk {
 	d := newFrugalDisk(e)
-	return &PatientDisk{Disk: d, room: &room{loop: e.Loop, events: e.Event, onFull: onFull, reserve: reserve{disk: d, rand: e.Rand}}}
+	r := &room{loop: e.Loop, events: e.Event, onFull: onFull, reserve: reserve{disk: d, rand: e.Rand}}
+	r.reserve.inodes, _ = e.Disk.(inodeCounter)
+	return &PatientDisk{Disk: d, room: r}
 }
 
 // view is the same disk for one log, which may abandon what it waits for. isUnwanted is asked of its records that wait.
@@ -61,7 +63,7 @@ func (p *PatientDisk) useOf(name string) use {
 
 // Open implements disk.Disk.
 func (p *PatientDisk) Open(name string, done func(f disk.File, size int64, err error)) {
-	p.Disk.Open(name, func(f disk.File, size int64, err error) {
+	p.open(name, func(f disk.File, size int64, err error) {
 		switch {
 		case p.mustWait(err, forBroker):
 			p.openLater(name, err, done)
@@ -83,7 +85,7 @@ func (p *PatientDisk) openLater(name string, why error, done func(f disk.File, s
 	var file disk.File
 	var end int64
 	try := func(done func(error)) {
-		p.Disk.Open(name, func(f disk.File, size int64, err error) {
+		p.open(name, func(f disk.File, size int64, err error) {
 			file, end = f, size
 			done(err)
 		})
@@ -108,9 +110,10 @@ func (p *PatientDisk) Mkdir(dir string, done func(error)) {
 	p.attempt(func(done func(error)) { p.Disk.Mkdir(dir, done) }, done)
 }
 
-// Rename implements disk.Disk.
+// Rename implements disk.Disk. The inode of a replaced file goes back to the reserve.
 func (p *PatientDisk) Rename(from, to string, done func(error)) {
-	p.attempt(func(done func(error)) { p.Disk.Rename(from, to, done) }, done)
+	p.attempt(func(done func(error)) { p.Disk.Rename(from, to, done) },
+		func(err error) { p.reserve.keepSpares(func(error) { done(err) }) })
 }
 
 // patientFile is a file of a PatientDisk.

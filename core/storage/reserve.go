@@ -3,6 +3,7 @@ package storage
 import (
 	"encoding/binary"
 	"math/rand/v2"
+	"strconv"
 
 	"github.com/lockstep/lockstep/disk"
 )
@@ -33,6 +34,9 @@ type reserve struct {
 	size   int64 // 0: there is none
 	margin int64 // what must be free besides, before it is restored
 	busy   bool  // the file is being removed or written
+
+	inodes        inodeCounter // nil if the disk is none
+	spares, spent []string     // the spare files that exist, and the others
 }
 
 // reserveOf returns how much to keep back of a disk of total bytes; -1 is an unknown size, for
@@ -56,6 +60,9 @@ func (p *PatientDisk) KeepReserve(done func()) {
 			return
 		}
 		r.size = size
+		for i := 0; i < spareFiles && r.inodes != nil; i++ {
+			r.spent = append(r.spent, reserveFile+"."+strconv.Itoa(i))
+		}
 		r.write(func(err error) {
 			switch {
 			case err == nil && p.full: // meanwhile
@@ -101,10 +108,14 @@ func (r *reserve) restore(done func()) {
 	})
 }
 
-// write makes the file as large as it is to be, of bytes that no file system can compress. Without space for all of it there is none.
+// write makes the spare files, and then the file.
 func (r *reserve) write(done func(error)) {
 	r.busy = true
-	end := func(err error) { r.busy = false; done(err) }
+	steps(func(err error) { r.busy = false; done(err) }, r.keepSpares, r.writeFile)
+}
+
+// writeFile writes the whole file or none, of bytes that no file system can compress.
+func (r *reserve) writeFile(end func(error)) {
 	r.disk.Open(reserveFile, func(f disk.File, size int64, err error) {
 		if err != nil {
 			end(err)

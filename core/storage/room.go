@@ -50,6 +50,7 @@ type room struct {
 	starving int        // of those the broker's own that found none in the reserve either
 	full     bool
 	gaveUp   bool
+	started  bool // all logs are open
 
 	fullSince, regainedAt scheduler.Instant
 	calm                  time.Duration // the least time to be full
@@ -137,7 +138,17 @@ func (r *room) becomeFull(why error) {
 		r.calm = roomRetry
 	}
 	r.full, r.fullSince = true, now
-	r.emit(event.DiskFull, why.Error())
+	report := func(total, free int64) {
+		if total > 0 && free < spareFiles {
+			why = fmt.Errorf("the file system has run out of inodes (%d in all): %w", total, why)
+		}
+		r.emit(event.DiskFull, why.Error())
+	}
+	if r.reserve.inodes == nil {
+		report(0, 0)
+	} else {
+		r.reserve.inodes.Inodes(report)
+	}
 	if r.reserve.size > 0 {
 		r.arm()
 		r.reserve.release(r.retry)
