@@ -116,6 +116,7 @@ const (
 	CorruptSegment     = schedule.CorruptSegment
 	HoldMessage        = schedule.HoldMessage
 	LoseMessage        = schedule.LoseMessage
+	DamagedFile        = schedule.DamagedFile
 )
 
 // Build names the program, with its commit if it was built from one.

@@ -53,9 +53,9 @@ func TestEachWaiverHasAScopeAndEachScheduleAWaiver(t *testing.T) {
 // A waiver is a limit of a promise, unless it only makes up for what a checker cannot know.
 func TestPromisesStateEachWaiverThatClientsCanNotice(t *testing.T) {
 	ofCheckers := strings.Fields(`
-		batch-compacted cleaning-interrupted controller-deposed file-corrupt files-changing
-		group-migrates group-recreated join-uncertain latest-deleted leader-changed metadata-changed
-		producer-compacted topic-deleted voter-disk-lost write-in-doubt`)
+		batch-compacted cleaning-interrupted controller-deposed file-corrupt file-damaged
+		files-changing group-migrates group-recreated join-uncertain latest-deleted leader-changed
+		metadata-changed producer-compacted topic-deleted voter-disk-lost write-in-doubt`)
 	stated := map[string]bool{}
 	for _, p := range Promises() {
 		for _, m := range regexp.MustCompile("`([a-z0-9-]+)`").FindAllStringSubmatch(p.Limits, -1) {

@@ -5,8 +5,8 @@ import (
 	"path"
 )
 
-// Lose takes a file or a directory from the disk for good, as a repair of the file system does; the process must be dead. It reports
-// whether there was one.
+// Lose deletes a file or a directory durably, as a repair of the file system does. Open handles
+// keep the file. It reports whether there was one.
 func (d *Disk) Lose(name string) bool {
 	p, err := d.locateExisting(name)
 	if err != nil {
@@ -30,6 +30,14 @@ func (d *Disk) Put(name string, b []byte) error {
 	n.data, n.lends, n.changes = bytes.Clone(b), false, nil
 	d.recount()
 	return nil
+}
+
+// Overwrite gives an existing file other bytes, on the device and in the page cache. The process
+// may be running, and its open handles then read them.
+func (d *Disk) Overwrite(name string, b []byte) {
+	n := d.file(name)
+	d.used += int64(len(b)) - n.size()
+	n.data, n.lends, n.changes, n.forgotten = bytes.Clone(b), false, nil, nil
 }
 
 // Dir is a directory, whatever its name becomes.

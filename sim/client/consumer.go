@@ -52,6 +52,7 @@ type Position struct {
 	valid      int32       // the leader epoch under which the position was found right
 	doubts     int         // leaders asked in turn that were older than what was read
 	lease      int         // counts how often a group gave the partition or took it
+	rereadTo   int64       // see Clients.Reread
 	follower   follower    // that serves old records in place of the leader
 }
 

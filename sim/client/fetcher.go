@@ -300,12 +300,18 @@ func (p *Position) Read(answer *kmsg.FetchResponseTopicPartition) {
 		if b.NextOffset() <= from {
 			from = b.BaseOffset()
 		}
+		if l := p.consumer.lister; l != nil && p.Offset < p.rereadTo {
+			l.ask(p, b.MaxTimestamp())
+		}
 		if left.takes(b) {
 			p.readBatch(b, from)
 		} else {
 			p.advance(b)
 		}
 		rest, from = next, 0
+	}
+	if p.Offset >= p.rereadTo {
+		p.rereadTo = 0
 	}
 	p.consumer.all.passed(p.consumer, p)
 	if p.consumer.onPolled != nil && len(answer.RecordBatches) > 0 {

@@ -2,6 +2,7 @@ package client
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -60,6 +61,24 @@ func (a *Clients) ReadAgain() {
 		}
 		c.Loop.After(0, c.onLeaders)
 	}
+}
+
+// Reread is ReadAgain, in which a consumer that sends ListOffsets also looks up the timestamp of
+// each batch. isDone reports whether all consumers are back where they were.
+func (a *Clients) Reread() (isDone func() bool) {
+	var all []*Position
+	for _, c := range a.Consumers {
+		all = append(all, c.Positions...)
+	}
+	for _, p := range all {
+		p.rereadTo = max(p.rereadTo, p.Offset)
+	}
+	a.ReadAgain()
+	isBehind := func(p *Position) bool {
+		log := a.cluster.Replica(p.part.Leader, p.part.ID) // an unclean election may shorten it
+		return p.phase != fetching || log == nil || p.Offset < min(p.rereadTo, log.HighWatermark())
+	}
+	return func() bool { return !slices.ContainsFunc(all, isBehind) }
 }
 
 // Positions calls f for the position of each consumer in each partition that it is fetching from

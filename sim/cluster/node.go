@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"strconv"
 	"time"
@@ -57,6 +58,7 @@ type Node struct {
 	Lost        Loss   // what its machine lost without having been seen in every ISR since
 
 	failedFormats int
+	logDirError   string // why LogDirLost was set first
 }
 
 // Loss is what a machine's death took.
@@ -74,13 +76,25 @@ func (n *Node) Up() bool { return n.Broker != nil }
 // IsOffline reports whether the broker has given up its log directory, or could not start with it.
 func (n *Node) IsOffline() bool { return n.LogDirLost || n.Failed != nil }
 
+// Failure returns why the latest process did not start, stopped or lost a log directory, or "".
+func (n *Node) Failure() string {
+	err := n.Failed
+	if err == nil && n.Up() {
+		err = n.Broker.Failure()
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return n.logDirError
+}
+
 // Start runs a new incarnation.
 func (n *Node) Start() {
 	if n.Absent || n.Held {
 		return
 	}
 	n.Incarnation++
-	n.Ready, n.Failed, n.LogDirLost, n.Stopping = false, nil, false, false
+	n.Ready, n.Failed, n.LogDirLost, n.Stopping, n.logDirError = false, nil, false, false, ""
 	if n.Incarnation > 1 {
 		n.Cluster.observer.Restarted(n.ID)
 	}
@@ -180,7 +194,7 @@ func (n *Node) Emit(e *event.Event) {
 	case event.DiskFull:
 		n.Filled++
 	case event.LogDirFailed, event.LogDirOffline:
-		n.LogDirLost = true
+		n.LogDirLost, n.logDirError = true, cmp.Or(n.logDirError, e.Note)
 	}
 	n.Cluster.observer.Observe(n.ID, e)
 }

@@ -100,6 +100,7 @@ var blows = [schedule.NumKinds]blow{
 	schedule.GrowQuorum:       {begin: asProcedure((*procedure).growQuorum)},
 
 	schedule.LostPartitionLog: {begin: asProcedure((*procedure).loseLog)},
+	schedule.DamagedFile:      {begin: asProcedure((*procedure).damageFile)},
 	schedule.Restore:          {begin: (*Chaos).backUp},
 
 	schedule.StoreDown:       {begin: (*Chaos).takeStoreDown},

@@ -51,6 +51,7 @@ type Chaos struct {
 
 	corruptions []*corruption // that last
 	everCorrupt []*corruption
+	versions    map[[2]string][][]byte // the contents that files have had, by node and name
 
 	Backups       []*Backup      // in the order they began
 	BackupChecker *check.Backups // nil: backups are not checked
@@ -66,6 +67,7 @@ func New(s Setting) *Chaos {
 	c := &Chaos{
 		Reporter: s.Reporter, world: s.World, plan: s.Schedule, cluster: s.Cluster, clients: s.Clients, health: s.Health, witness: s.Witness, trace: s.Trace, end: s.End,
 		claims: map[string]*Strike{}, cuts: map[direction]int{}, series: map[string]*series{},
+		versions: map[[2]string][][]byte{},
 	}
 	c.checks = s.Clients.Checks().To(func(v judge.Violation) { c.Report(v) })
 	if c.end == nil {
@@ -88,6 +90,9 @@ func (c *Chaos) Arm(faults []schedule.Fault) {
 		f := &faults[i]
 		c.Drawn[f.Kind]++
 		c.world.After(f.At, func() { c.onDue(f) })
+		if f.Kind == schedule.DamagedFile {
+			c.keepVersions(f.At)
+		}
 		if f.Every > 0 {
 			c.world.After(f.At+f.Every, func() { c.onRound(f, 2) })
 		}

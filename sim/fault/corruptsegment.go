@@ -189,7 +189,7 @@ func drawByte(r *rand.Rand, all []storedBatch, i int, how int64) int64 {
 	return at
 }
 
-func pick(r *rand.Rand, from ...int64) int64 { return from[r.IntN(len(from))] }
+func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 
 // widenToSector includes the batches around the sector that has a position of a file.
 func (x *corruption) widenToSector(all []storedBatch, name string, pos int64) {
@@ -294,6 +294,7 @@ func (c *Chaos) OnCorruptionReported(node int32, e *event.Event) {
 	}
 	spoils := func(s *Strike) bool {
 		return s.Fault.Kind != schedule.CorruptSegment &&
+			(s.Fault.Kind != schedule.DamagedFile || s.target == schedule.NodeName(node)) &&
 			s.Fault.Kind.Has(schedule.TakesDisk|schedule.TakesMetadata)
 	}
 	if !slices.ContainsFunc(c.everCorrupt, isThere) && !slices.ContainsFunc(c.Active, spoils) {

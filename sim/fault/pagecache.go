@@ -44,9 +44,11 @@ func (c *Chaos) restartAfterFailedWrite(x *corruption) {
 }
 
 // HasFailedWrite reports whether a bad sector has failed a write of a node's running process.
+// A damaged file counts too, because fileDamage checks why its node stops.
 func (c *Chaos) HasFailedWrite(n *cluster.Node) bool {
 	for _, x := range c.everCorrupt {
-		if x.node == n && x.HasFailedWrite() && x.failedIn == 0 {
+		isDamagedFile := x.Rot == nil && x.ended == 0
+		if x.node == n && (isDamagedFile || x.Rot != nil && x.HasFailedWrite() && x.failedIn == 0) {
 			return true
 		}
 	}

@@ -39,6 +39,7 @@ type Strike struct {
 	Held *Strike
 	// Refused: the run's promises, or its quorum, would not have survived this fault.
 	Refused bool
+	Files   []File           // of the node of a DamagedFile, before the damage
 	logs    []cluster.OwnLog // of a node whose metadata was damaged: it may delete none of them
 	left    int64            // how many times it is still to do what it does several times
 

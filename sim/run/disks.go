@@ -1,10 +1,14 @@
 package run
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/lockstep/lockstep/core"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/fault"
 	"github.com/lockstep/lockstep/sim/internal/checkers/quorum"
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
 var _ fault.RecoveryWitness = (*monitor)(nil)
@@ -14,6 +18,35 @@ func (j *monitor) Replaced(node int32, had func(p event.Partition) bool) {
 	if j.state != nil {
 		j.state.Replaced(node, had, j.run.world.Now())
 		j.onDiskLost(node, had(event.MetadataPartition))
+	}
+}
+
+// FileDamaged says that a fault has changed a file of a node, which may be running.
+func (j *monitor) FileDamaged(node int32, name string) {
+	if j.state != nil {
+		j.state.Model().Node(node).FileDamaged(name)
+		j.onDiskLost(node, strings.HasPrefix(name, event.MetadataPartition.String()))
+	}
+}
+
+// Unrepaired describes a log whose files on a node lack records or have wrong ones, or returns "".
+func (j *monitor) Unrepaired(node int32) string {
+	if j.state == nil || j.isForked() {
+		return ""
+	}
+	// A wrong topic id in partition.metadata gives the model a replica of a topic that never was.
+	model := j.state.Model()
+	n := *model.Node(node)
+	n.Replicas = slices.DeleteFunc(slices.Clone(n.Replicas), func(r *logmodel.Replica) bool {
+		return r != nil && model.Names[r.Partition.ID] != r.Partition
+	})
+	return model.Unrepaired(&n)
+}
+
+// FileDamageEnded says that a node has had its time to repair a damaged file.
+func (j *monitor) FileDamageEnded(node int32) {
+	if j.state != nil {
+		j.state.Model().Node(node).HasDamagedFile = false
 	}
 }
 

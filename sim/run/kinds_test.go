@@ -61,6 +61,10 @@ func witness(k schedule.Kind) *schedule.Schedule {
 	case schedule.LostPartitionLog: // the broker has to catch up before it may lose a log again
 		s.Options.Cluster.Session, s.Options.Cluster.Heartbeat = 1500*time.Millisecond, 300*time.Millisecond
 		s.Options.Cluster.QuorumTimeout = time.Second
+	case schedule.DamagedFile:
+		f := &s.Faults[0]
+		f.State, f.Damage = schedule.NodeStopped, schedule.RemovedFile
+		f.File = "t0-0/leader-epoch-checkpoint"
 	case schedule.NeedlessRecover:
 		s.Faults[0].Target = "voter"
 	case schedule.FewFiles: // a segment has to begin

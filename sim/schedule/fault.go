@@ -99,6 +99,7 @@ const (
 	ArchiveObjects
 	StoreUnmounted
 	StoreTrickles
+	DamagedFile
 	NumKinds
 )
 
@@ -157,6 +158,8 @@ type Fault struct {
 	Image int
 	// Every repeats the fault at this interval, from At until the main phase ends. 0: it comes once.
 	Every time.Duration
+	// State, File and Damage of a DamagedFile; see NodeStates and Damages. Empty: it is drawn.
+	State, File, Damage string
 }
 
 // Check finds what no run could do.
@@ -175,7 +178,8 @@ func (f *Fault) Check(o *Options) error {
 			return err
 		}
 	}
-	if err := cmp.Or(f.checkTrigger(o), f.checkEvent(f.Until, o), f.checkMessage()); err != nil {
+	err := cmp.Or(f.checkTrigger(o), f.checkEvent(f.Until, o), f.checkMessage(), f.checkDamage())
+	if err != nil {
 		return err
 	}
 	switch {

@@ -309,6 +309,13 @@ var rows = [NumKinds]Row{
 		Does: "all replicas of a partition shut down cleanly; Target loses its log of the partition and returns first",
 		Size: "0: the log's directory is deleted, 1: the second half of its last segment",
 	},
+	DamagedFile: {
+		Name: "damaged-file", traits: SpoilsDisk | TakesDisk | TakesMetadata,
+		Does: "one file of a node is damaged; the node then starts and leads all its partitions, " +
+			"and consumers read everything again. No seed draws it, and some damages break promises",
+		Size: "which bit flips, where the zeros or the cut begin, or which older or foreign " +
+			"file it is",
+	},
 	Restore: {
 		Name: "restore", On: Cluster, traits: LeavesOthers, beside: restore(),
 		Does: "the operator makes a backup, and after the run restores it on new nodes", Size: "the round trip of its ListOffsets requests in ms",

@@ -163,6 +163,6 @@ func (f *Fault) fields() []field {
 		{"label", &f.Label}, {"kind", &f.Kind}, {"at", &f.At}, {"on", &f.On}, {"series", &f.Series}, {"delay", &f.Delay}, {"for", &f.For}, {"ended", &f.Ended}, {"target", &f.Target},
 		{"peer", &f.Peer}, {"size", &f.Size}, {"permanent", &f.Permanent}, {"side", &f.Side},
 		{"message", &f.Message}, {"nth", &f.Nth}, {"until", &f.Until}, {"image", &f.Image},
-		{"every", &f.Every},
+		{"every", &f.Every}, {"state", &f.State}, {"file", &f.File}, {"damage", &f.Damage},
 	}
 }

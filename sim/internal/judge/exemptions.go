@@ -37,6 +37,7 @@ const (
 	HeavyLoad
 	TransactionMayHang
 	StoreUnavailable
+	FileDamaged
 	numWaivers
 )
 
@@ -94,6 +95,14 @@ var exemptions = [numWaivers]WaiverRow{
 			"segments, or a crash tore a producer snapshot: nothing is rebuilt from that file " +
 			"or compared with it",
 		Scope: "that file",
+	},
+	FileDamaged: {
+		Name: "file-damaged", Promise: "P8",
+		Checkers: []ID{I2, I4, I7, I8, I10, I11, I13, I14, I21, I25, I26, I27, I39},
+		Text: "a fault has damaged a file of a node: its own files and caches are not compared " +
+			"with its logs, but its responses and the other nodes are",
+		Scope: "that node, until it has had its time to repair them; for indexes and producer " +
+			"snapshots, the file's directory",
 	},
 	ProducerExpired: {
 		Name: "producer-expired", Promise: "P5", Checkers: []ID{I8, I11, I26, I40, H1},

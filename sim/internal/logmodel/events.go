@@ -91,6 +91,9 @@ func (c *Cluster) applyToReplica(r *Replica, e *event.Event) bool {
 			r.repairedFrom = max(r.repairedFrom, e.Offset)
 			r.Partition.RepairedFrom = max(r.Partition.RepairedFrom, e.Offset)
 		}
+		if r.Node.HasDamagedFile && r.Partition.Cleaned.To > 0 {
+			c.adoptRepair(r, e.Offset, e.Offset+e.Len)
+		}
 	case event.LocalStartMoved:
 		r.LocalStart = e.Offset
 		c.mark(r, dirtyLogStart)

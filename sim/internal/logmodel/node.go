@@ -38,6 +38,9 @@ type Node struct {
 	// the vote was given while the volume was missing, and is gone with the mount point
 	VotedAway bool
 	Term      int32 // in which its controller was active last
+
+	HasDamagedFile bool     // and has not had its time to repair it
+	DamagedDirs    []string // the directories of all files that were damaged
 }
 
 // Node returns a node, and creates it if it is new.

@@ -103,6 +103,10 @@ func (c *Cluster) onRecovered(r *Replica, e *event.Event) {
 		c.recoverVoters(r, e.Offset)
 	}
 	found, bad := c.ReadLog(r, c.Inspector.File)
+	r.Damaged = r.Damaged || r.Node.HasDamagedFile
+	if r.Node.HasDamagedFile && !r.isWhole(found, bad, e.Offset) {
+		found, bad = r.expectedBatches(), ""
+	}
 	n := 0
 	for n < len(found) && found[n].Next <= e.Offset {
 		n++

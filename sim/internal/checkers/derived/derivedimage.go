@@ -76,6 +76,10 @@ func (d *Derived) metadataFile(n *derivedNode, name string) []byte {
 // returns false if the node's files no longer reach there: a snapshot from the leader has just
 // replaced them.
 func (d *Derived) replayTo(n *derivedNode, offset, trusted int64) bool {
+	if d.ledger.Waives(judge.I27, judge.FileDamaged, d.model.Node(n.id).HasDamagedMetadata()) {
+		n.replay = nil
+		return false
+	}
 	names := d.model.Inspector.Files(n.id, d.model.Metadata.TopicID, d.model.Metadata.Dir)
 	var err error
 	snapshot, end := d.newestMetadataFile(names, ".checkpoint", trusted)

@@ -108,6 +108,11 @@ func (d *Derived) checkLog(l *derivedLog) {
 		return
 	}
 	l.producers = nil
+	n := d.model.Node(l.node)
+	isDamaged := n.HasDamagedFile || slices.Contains(n.DamagedDirs, l.dir)
+	if d.ledger.Waives(found.checker, judge.FileDamaged, isDamaged) {
+		return
+	}
 	if d.ledger.Waives(found.checker, judge.FileCorrupt,
 		c.isCorrupt && d.HasCorruption ||
 			slices.ContainsFunc(c.segments, oracle.Segment.IsCorrupt)) {

@@ -218,9 +218,24 @@ func (h *History) GaveUp(producer, partition int, first int64, n int, t schedule
 // Reset says that a consumer was told where the log starts, and begins there.
 func (h *History) Reset(consumer, partition int, offset int64, t scheduler.Instant) {
 	p := h.partitions[partition]
+	if h.model != nil {
+		h.checkStart(consumer, h.model.Intern(p.id), offset, t)
+	}
 	p.start = max(p.start, offset)
 	h.pollers[consumer*len(h.partitions)+partition].start = offset
 	h.Moved(consumer, partition, offset, t)
+}
+
+// checkStart rejects a log start offset that stems from a damaged file. I14 sees all other moves.
+func (h *History) checkStart(
+	consumer int, p *logmodel.Partition, start int64, t scheduler.Instant,
+) {
+	isDamaged := func(r *logmodel.Replica) bool { return len(r.Node.DamagedDirs) > 0 }
+	if start > p.Start && slices.ContainsFunc(p.Replicas, isDamaged) {
+		h.prompt.Compare(judge.H1).Fail("P1", readAt(consumer, t), "consumer %d received the log "+
+			"start offset %d of %s, though only the records below %d were deleted", consumer, start,
+			p.ID, p.Start)
+	}
 }
 
 // Moved says that a consumer put its position to offset because the broker told it that what it had

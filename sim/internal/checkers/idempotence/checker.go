@@ -27,7 +27,9 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 		c.checkProducerState(r, log, !log.IsRebuilding())
 	})
 	on.ProducersChanged.Add(func(r *logmodel.Replica, log inspect.Replica) {
-		c.checkProducerState(r, log, false)
+		if !r.Node.IsSpared(l, judge.I8) {
+			c.checkProducerState(r, log, false)
+		}
 	})
 	on.Audit.Add(func(r *logmodel.Replica, log inspect.Replica) {
 		c.checkProducerState(r, log, true)

@@ -28,19 +28,19 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	}
 	on := &model.On
 	on.Appending.Add(c.checkAppendEpoch)
-	on.EpochsChanged.Add(c.checkEpochs)
+	on.EpochsChanged.Add(logmodel.UnlessSpared(l, judge.I4, c.checkEpochs))
 	on.LogStartMoving.Add(c.checkRetention)
 	on.LogStartChanged.Add(c.checkLogStart)
 	on.Crashing.Add(c.checkCleanMark)
 	on.PowerLost.Add(c.checkFlushed)
 	on.PowerLost.Add(c.checkFirstSnapshot)
-	on.Recovering.Add(c.checkRecovery)
+	on.Recovering.Add(logmodel.UnlessSpared(l, judge.I13, c.checkRecovery))
 	on.After[event.Truncated].Add(c.onShortened)
 	on.After[event.Recovered].Add(c.onShortened)
-	on.After[event.Written].Add(c.checkCheckpoints)
+	on.After[event.Written].Add(logmodel.UnlessSpared(l, judge.I13, c.checkCheckpoints))
 	on.After[event.SegmentsReplaced].Add(c.checkSwap)
 	on.Opened.Add(func(r *logmodel.Replica, log inspect.Replica) {
-		if r.Partition.Tier != nil {
+		if r.Partition.Tier != nil && !r.Node.IsSpared(l, judge.I14) {
 			c.checkFirstSegment(r, log)
 		}
 	})

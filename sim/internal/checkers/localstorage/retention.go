@@ -34,6 +34,9 @@ func (c *Checker) checkRetention(r *logmodel.Replica, start int64) {
 		}
 		check := c.ledger.Compare(judge.I14)
 		if b.Next > p.Start && b.Next <= start && !keep.Drops(r.Slots[i].Newest, now, size) {
+			if r.Node.IsSpared(c.ledger, judge.I14) {
+				return // the others must keep the records, and this replica must fetch them again
+			}
 			check.Fail(r.Safety(p.Topic.Promise()),
 				c.Did(r.Node.ID, fmt.Sprintf("moved its log start offset to %d", start)),
 				"record %s (%s) was deleted by broker %d, though retention.ms=%d and "+

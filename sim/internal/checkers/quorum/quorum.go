@@ -93,7 +93,8 @@ func (c *Checker) checkMajority(r *logmodel.Replica) {
 		if m := c.Find(id, c.Metadata); m != nil &&
 			(c.durableEnd(m) >= r.HighWatermark || m.IsAway(r.HighWatermark) ||
 				c.ledger.Waives(judge.I10, judge.VoterDiskLost,
-					m.Node.HasOthersDisk || m.Damaged || c.lostWithDisk(id, r))) {
+					m.Node.HasOthersDisk || m.Node.HasDamagedMetadata() || m.Damaged ||
+						c.lostWithDisk(id, r))) {
 			synced++
 		}
 	}

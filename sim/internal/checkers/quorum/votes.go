@@ -44,7 +44,7 @@ func (c *Checker) checkVotes(r *logmodel.Replica, epoch int32) {
 // hasLostDiskSince reports whether a voter's disk was replaced or corrupted after an instant.
 func (c *Checker) hasLostDiskSince(id int32, t scheduler.Instant) bool {
 	m := c.Find(id, c.Metadata)
-	return c.Node(id).Replaced > t || m != nil && m.Damaged ||
+	return c.Node(id).Replaced > t || c.Node(id).HasDamagedMetadata() || m != nil && m.Damaged ||
 		slices.ContainsFunc(c.Metadata.Removals, func(x logmodel.Removal) bool {
 			return x.Node == id && x.Kind == logmodel.Spoiled && x.T > t
 		})

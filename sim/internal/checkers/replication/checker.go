@@ -31,7 +31,7 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	on.Before[event.BecameLeader].Add(c.checkEpochRises)
 	on.Before[event.BecameFollower].Add(c.checkEpochRises)
 	on.Before[event.Truncated].Add(c.checkLeaderTruncates)
-	on.Before[event.Truncated].Add(c.checkTruncatedCopy)
+	on.Before[event.Truncated].Add(logmodel.UnlessSpared(l, judge.I21, c.checkTruncatedCopy))
 	on.Before[event.HighWatermark].Add(c.checkMove)
 	on.After[event.HighWatermark].Add(c.checkMoved)
 	on.After[event.ReplicaThrottled].Add(c.onReplicaThrottled)

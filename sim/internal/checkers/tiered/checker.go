@@ -41,7 +41,7 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	on.Elected.Add(c.checkElected)
 	on.LogStartMoving.Add(c.allowTieredStart)
 	on.LogStartChanged.Add(c.checkLocalStart)
-	on.Opened.Add(c.checkOpened)
+	on.Opened.Add(logmodel.UnlessSpared(l, judge.I39, c.checkOpened))
 	on.LeaderOpen.Add(func(r *logmodel.Replica, log inspect.Replica) {
 		c.checkTieredStart(r, log.LogStartOffset(), "became leader")
 	})

@@ -1,0 +1,224 @@
+package fault
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/disk/simdisk"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/client"
+	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/schedule"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// fileWitness is a Witness that can follow a node with a damaged file.
+type fileWitness interface {
+	FileDamaged(node int32, name string)
+	Unrepaired(node int32) string
+	FileDamageEnded(node int32)
+}
+
+// fileDamage damages one file of a node, and then brings out what the node makes of it: the node
+// starts, leads all its partitions, and the consumers read everything again. A running node does
+// that before and after a restart. The node then has half the time to settle to make its logs
+// whole.
+type fileDamage struct {
+	*procedure
+	witness fileWitness
+	node    *cluster.Node
+	file    File           // as it was
+	sectors []*simdisk.Rot // of an unreadable file
+	record  corruption     // in Chaos.everCorrupt; it has no Rot
+
+	mustRestart bool
+	mayStop     bool              // the file has the node's identity or its votes
+	nextAsk     scheduler.Instant // for the leaderships
+}
+
+func (p *procedure) damageFile(n *cluster.Node) bool {
+	witness, ok := p.Chaos.witness.(fileWitness)
+	d := &fileDamage{procedure: p, witness: witness, node: n}
+	hasFewCopies := func(x *metadata.Partition) bool { return len(x.ISR) < 3 }
+	if !ok || !n.IsServing() || !p.allows(p.strike, n) || !p.mayReplace(n) ||
+		slices.ContainsFunc(d.partitions(), hasFewCopies) || !p.claim(p.strike, "disk "+n.Name) {
+		return false
+	}
+	p.callOperator()
+	n.Lost = cluster.LostDisk
+	p.budget.corrupt[n]++
+	whileDown := func() { d.damage(); d.startAfter(p.left()) }
+	switch cmp.Or(p.strike.Fault.State, pick(p.stream("state"), schedule.NodeStates...)) {
+	case schedule.NodeRunning:
+		d.mustRestart = true
+		d.damage()
+		d.lead()
+	case schedule.NodeStopped:
+		p.shutDown([]*cluster.Node{n}, whileDown)
+	default:
+		stop(n, schedule.OutageKills)
+		whileDown()
+	}
+	return true
+}
+
+func (d *fileDamage) damage() {
+	f, files := d.strike.Fault, d.listFiles(d.node)
+	d.strike.Files = files
+	damage := cmp.Or(f.Damage, pick(d.stream("damage"), schedule.Damages...))
+	name := cmp.Or(f.File, pick(d.stream("file"), files...).Name)
+	if at := slices.IndexFunc(files, func(x File) bool { return x.Name == name }); at >= 0 {
+		d.file = files[at]
+	}
+	content, applies := d.file.Damaged(damage, f.Size)
+	if d.file.disk == nil || !applies {
+		d.strike.did = func() bool { return damage == schedule.NoDamage }
+		return
+	}
+	switch disk, name := d.file.disk, d.file.path; damage {
+	case schedule.RemovedFile:
+		disk.Lose(name)
+	case schedule.Unreadable:
+		for pos := 0; pos < len(content); pos += sectorSize {
+			d.sectors = append(d.sectors, disk.RotSector(name, int64(pos)))
+		}
+	default:
+		disk.Overwrite(name, content)
+	}
+	d.Note(d.node.ID, "file-damaged", name+": "+damage)
+	d.witness.FileDamaged(d.node.ID, d.file.path)
+	d.record = corruption{node: d.node, began: d.world.Now()}
+	d.everCorrupt = append(d.everCorrupt, &d.record)
+	d.mayStop = d.file.path == storage.MetaPropertiesFile || path.Base(name) == "quorum-state"
+}
+
+func (d *fileDamage) startAfter(delay time.Duration) {
+	d.start([]*cluster.Node{d.node}, []time.Duration{delay}, d.lead)
+}
+
+// lead has the consumers read everything from the node. It begins again after a hand-over.
+func (d *fileDamage) lead() {
+	d.watch(d.node.Name+" to lead its partitions", d.takeLeaderships, func() {
+		isRead := d.clients.Reread()
+		isOver := func() bool { return !d.leads() || isRead() }
+		d.watch("the consumers to read everything from "+d.node.Name, isOver, func() {
+			switch {
+			case !d.leads():
+				d.lead()
+			case d.mustRestart:
+				d.mustRestart = false
+				d.shutDown([]*cluster.Node{d.node}, func() {
+					d.watch("", happened, func() { d.startAfter(0) }) // the shutdown may fail
+				})
+			default:
+				d.awaitRepair()
+			}
+		})
+	})
+}
+
+func (d *fileDamage) partitions() (all []*metadata.Partition) {
+	if img := d.cluster.NewestImage(); img != nil {
+		img.Partitions(func(p *metadata.Partition) bool {
+			if p.HasReplica(d.node.ID) {
+				all = append(all, p)
+			}
+			return true
+		})
+	}
+	return all
+}
+
+func (d *fileDamage) isLedByOther(p *metadata.Partition) bool { return p.Leader != d.node.ID }
+
+func (d *fileDamage) leads() bool { return !slices.ContainsFunc(d.partitions(), d.isLedByOther) }
+
+// takeLeaderships makes the node the preferred leader of its partitions, and has it elected. It
+// reports whether the node leads them all in a healthy cluster.
+func (d *fileDamage) takeLeaderships() bool {
+	n, now := d.node, d.world.Now()
+	if d.leads() || now < d.nextAsk || !d.cluster.CaughtUp(n) {
+		return d.leads() && d.cluster.Ailment() == ""
+	}
+	d.nextAsk = now.Add(LookEvery)
+	ignore := client.AskerFunc(func(kmsg.Response, error) {}) // the metadata shows the result
+	send := func(req kmsg.Request, _ func(kmsg.Response) int16) {
+		d.operator.Send(n.ID, req, d.operator.Timeout, ignore, false)
+	}
+	for _, p := range d.partitions() {
+		if at := slices.Index(p.Replicas, n.ID); at > 0 && len(p.Adding)+len(p.Removing) == 0 {
+			send(client.ReassignRequest(p.Key(), slices.Concat(p.Replicas[at:], p.Replicas[:at])))
+		}
+		if d.isLedByOther(p) {
+			send(client.ElectRequest(p.Key(), false))
+		}
+	}
+	return false
+}
+
+func (d *fileDamage) awaitRepair() {
+	since, unrepaired := d.world.Now(), ""
+	d.watch(d.node.Name+" to repair its logs", func() bool {
+		if !d.Healing {
+			since = d.world.Now()
+		}
+		unrepaired = d.witness.Unrepaired(d.node.ID)
+		if cluster.IsSegment(d.file.path) && slices.ContainsFunc(d.sectors, (*simdisk.Rot).Lasts) {
+			unrepaired = "the unreadable segment" // the checkers read past a bad sector
+		}
+		return unrepaired == "" || d.world.Now().Sub(since) > d.plan.Options.Settle/2
+	}, func() {
+		if unrepaired != "" {
+			d.fail("has not repaired " + unrepaired)
+		}
+		d.witness.FileDamageEnded(d.node.ID)
+		d.record.ended = d.world.Now()
+		d.budget.corrupt[d.node]--
+		d.finish()
+	})
+}
+
+// watch is await for a node that may stop. If it stops for its identity or its votes and names the
+// file, the operator restores that.
+func (d *fileDamage) watch(what string, holds func() bool, then func()) {
+	d.await(what, func() bool { return d.failure() != "" || holds() }, func() {
+		switch why, f := d.failure(), &d.file; {
+		case why == "":
+			then()
+		case !d.mayStop:
+			d.fail("stopped: " + why)
+		case !strings.Contains(why, path.Base(f.path)):
+			d.fail("stopped without naming the file: " + why)
+		default:
+			d.mayStop, d.mustRestart = false, false
+			stop(d.node, schedule.OutageKills)
+			f.disk.Lose(f.path)
+			if err := f.disk.Put(f.path, f.Content); err != nil {
+				panic(cluster.HarnessError(err.Error()))
+			}
+			d.Note(d.node.ID, "file-restored", f.Name)
+			d.startAfter(0)
+		}
+	})
+}
+
+// failure returns why the node has stopped, unless another fault may be the cause.
+func (d *fileDamage) failure() string {
+	isOther := func(k *Strike) bool { return k != d.strike && k.Strikes(d.node.Name) }
+	if d.Lasts(isOther) {
+		return ""
+	}
+	return d.node.Failure()
+}
+
+func (d *fileDamage) fail(what string) {
+	cause := fmt.Sprintf("%s was damaged at %s", d.file.Name, judge.Seconds(d.record.began))
+	d.checks.Compare(judge.I47).Fail("P8", cause, "node %d %s", d.node.ID, what)
+}

@@ -1,0 +1,107 @@
+package logmodel
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+)
+
+// While a node has a damaged file, the model keeps the logs that the node should have. Checkers
+// compare its responses and the other nodes with those logs as ever. They do not compare its own
+// files and caches, until it has had its time to repair them.
+
+// FileDamaged says that a fault has changed a file of a node, which may be running.
+func (n *Node) FileDamaged(name string) {
+	n.HasDamagedFile, n.DamagedDirs = true, append(n.DamagedDirs, path.Dir(name)+"/")
+}
+
+// HasDamagedMetadata is HasDamagedFile for the directory of the metadata log.
+func (n *Node) HasDamagedMetadata() bool {
+	return n.HasDamagedFile && slices.Contains(n.DamagedDirs, event.MetadataPartition.String()+"/")
+}
+
+// IsSpared reports whether a checker passes over the files and caches of a node.
+func (n *Node) IsSpared(l *judge.Ledger, id judge.ID) bool {
+	return l.Waives(id, judge.FileDamaged, n.HasDamagedFile)
+}
+
+// UnlessSpared returns a function for a hook, which calls check unless the node IsSpared.
+func UnlessSpared[D any](l *judge.Ledger, id judge.ID, check func(*Replica, D)) func(*Replica, D) {
+	return func(r *Replica, detail D) {
+		if !r.Node.IsSpared(l, id) {
+			check(r, detail)
+		}
+	}
+}
+
+// Unrepaired describes a log whose files on a node lack records or have wrong ones, or returns "".
+func (c *Cluster) Unrepaired(n *Node) string {
+	for _, r := range n.Replicas {
+		if r == nil || r.Partition.Deleted {
+			continue
+		}
+		p := r.Partition
+		if p != c.Metadata && r.LogStart > p.Start {
+			return fmt.Sprintf("%s, which starts at %d instead of %d", p.ID, r.LogStart, p.Start)
+		}
+		if found, bad := c.ReadLog(r, c.Inspector.File); !r.isWhole(found, bad, r.Written) {
+			return fmt.Sprintf("%s: %s", p.ID, cmp.Or(bad, "a batch is missing or foreign"))
+		}
+	}
+	return ""
+}
+
+// isWhole reports whether ReadLog has found all batches below an offset, and no foreign one.
+func (r *Replica) isWhole(found []LogBatch, bad string, end int64) bool {
+	ids := r.identify(found)
+	isMissing := func(x Slot) bool {
+		b := &r.Partition.Batches[x.Batch]
+		return !x.Gone && b.Base >= r.UnderWay() && b.Next <= end && !slices.Contains(ids, x.Batch)
+	}
+	return bad == "" && len(ids) == len(found) &&
+		!slices.ContainsFunc(r.Slots[r.FirstLocal():], isMissing)
+}
+
+// expectedBatches returns what ReadLog would return without a damage.
+func (r *Replica) expectedBatches() (all []LogBatch) {
+	for _, x := range r.Slots[r.FirstLocal():] {
+		if b := &r.Partition.Batches[x.Batch]; !x.Gone {
+			all = append(all,
+				LogBatch{b.Base, b.Next, b.Epoch, x.Form.CRC, x.Form.Size, x.Horizon, x.Newest})
+		}
+	}
+	return all
+}
+
+// adoptRepair takes the batches between two offsets as a repair has copied them. Their source may
+// be compacted more, or less, than this log was. The new segment still has its temporary name.
+func (c *Cluster) adoptRepair(r *Replica, from, to int64) {
+	p := r.Partition
+	for i := r.FirstAt(from); i < r.FirstAt(to); i++ {
+		r.Slots[i].Gone = r.At(i).Gone
+	}
+	adopt := func(b record.Batch) {
+		id, i := p.Committed.At(p, b.BaseOffset()), r.FirstAt(b.BaseOffset())
+		if b.BaseOffset() < from || b.BaseOffset() >= to || id < 0 ||
+			!p.Batches[id].HasForm(Form{b.CRC(), int32(len(b))}) {
+			return
+		}
+		if !r.Holds(id) {
+			r.Slots = slices.Insert(r.Slots, i, Slot{})
+		}
+		r.Slots[i] = Slot{Batch: id}
+		r.Slots[i].Took(b)
+	}
+	for _, name := range c.Inspector.Files(r.Node.ID, p.TopicID, p.Dir) {
+		if w := (Walk{Expect: None, Visit: adopt}); strings.HasSuffix(name, ".log.swap") {
+			w.Segment(name, c.Inspector.File(r.Node.ID, p.TopicID, name))
+		}
+	}
+	r.relink()
+}
