@@ -25,17 +25,22 @@ type exploreFlags struct {
 	asJSON               bool
 }
 
+// damageScene is the name of explore.DamageScene.
+const damageScene = "damage"
+
 // saveEvery is how much of a search is lost if its process is killed.
 const saveEvery = 5 * time.Second
 
 func (p *program) explore(args []string) int {
 	var s explore.Search
 	var flags exploreFlags
-	f := p.flags("explore", "explore FILE | SCENE [--faults N] [--state FILE]")
+	f := p.flags("explore", "explore FILE | SCENE | --damage [FILE] [--faults N] [--state FILE]")
 	f.IntVar(&s.Faults, "faults", 1, "run every combination of up to this many faults")
 	f.StringSliceVar(&flags.choices, "choices", explore.Names(explore.Kinds), "kinds of fault")
 	f.IntVar(&s.Images, "images", explore.DefaultImages, "most disk images per crash point; 0: "+
 		"no crash points")
+	f.BoolVar(&s.Damage, "damage", false, "in place of these faults, run every damage of every file")
+	f.IntVar(&s.Sample, "sample", 0, "with --damage: run only this many, chosen by the seed")
 	f.Uint64Var(&flags.seed, "seed", 0, "seed of the delays. Default: that of the scene")
 	f.Var((*duration)(&flags.limit), "for", "stop after this time")
 	f.IntVar(&s.Workers, "workers", runtime.NumCPU(), "number of schedules to run in parallel")
@@ -52,10 +57,13 @@ func (p *program) explore(args []string) int {
 	if *lists {
 		return p.listScenes(flags.asJSON)
 	}
-	if f.NArg() != 1 {
+	name := f.Arg(0)
+	if s.Damage && f.NArg() == 0 {
+		name = damageScene
+	} else if f.NArg() != 1 {
 		return p.failed(errors.New("specify one schedule file or scene; see lockstep explore --list"))
 	}
-	if err := p.prepareSearch(&s, f.Arg(0), &flags); err != nil {
+	if err := p.prepareSearch(&s, name, &flags); err != nil {
 		return p.failed(err)
 	}
 	if f.Changed("seed") {
@@ -65,7 +73,7 @@ func (p *program) explore(args []string) int {
 		fmt.Fprint(p.out, s.Scene)
 		return exitOK
 	}
-	return p.runSearch(&s, f.Arg(0), &flags)
+	return p.runSearch(&s, name, &flags)
 }
 
 func (p *program) prepareSearch(s *explore.Search, name string, flags *exploreFlags) (err error) {
@@ -77,6 +85,8 @@ func (p *program) prepareSearch(s *explore.Search, name string, flags *exploreFl
 		return fmt.Errorf("--images %d must be 0 to %d", s.Images, maxImages)
 	case s.Faults == 0 && s.Images == 0:
 		return errors.New("--faults 0 with --images 0 leaves nothing to run")
+	case s.Sample < 0 || s.Sample > 0 && !s.Damage:
+		return fmt.Errorf("--sample %d must be above 0, and needs --damage", s.Sample)
 	case s.Workers < 1:
 		return errors.New("--workers must be above 0")
 	}
@@ -89,6 +99,9 @@ func (p *program) prepareSearch(s *explore.Search, name string, flags *exploreFl
 	if s.Scene, err = p.bind(s.Scene, flags.checkers); err != nil {
 		return err
 	}
+	if s.Damage && len(s.Scene.Options.Topics) == 0 {
+		return errors.New("--damage needs a scene with a topic")
+	}
 	s.Scene, err = explore.Stage(s.Scene)
 	return err
 }
@@ -98,6 +111,9 @@ func readScene(name string) (*sim.Schedule, error) {
 	info, err := os.Stat(name)
 	if err == nil && !info.IsDir() {
 		return readSchedule(name)
+	}
+	if name == damageScene {
+		return sim.ParseSchedule(explore.DamageScene)
 	}
 	var names []string
 	for _, scene := range explore.Scenes() {

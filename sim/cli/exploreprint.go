@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/internal/explore"
+	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/table"
 	"github.com/lockstep/lockstep/sim/words"
 )
@@ -51,6 +52,10 @@ func newExplored(s *explore.Search, name string, state *explore.State,
 	}
 	e.judge(failure)
 	e.LeftOut = e.leftOut()
+	if s.Damage {
+		e.Choices, e.Images, e.Completed = schedule.Damages, 0, 0
+		e.LeftOut = []string{"other seeds, moments and positions; further faults"}
+	}
 	return e
 }
 
@@ -67,6 +72,10 @@ func (e *explored) judge(failure *sim.Result) {
 		e.Schedule = cmp.Or(e.Schedule, l.FirstInconclusive)
 	}
 	switch {
+	case done > 0 && e.Levels[0].Failed > 0:
+		first := e.Levels[0].Groups[0]
+		e.Verdict, e.Reason, e.Schedule = sim.Violated, first.Reason, first.Schedule
+		return
 	case e.isStopped:
 		e.Reason = "the search stopped before it had completed its bound"
 	case e.Schedule != "":
@@ -145,7 +154,9 @@ func (p *program) printExplored(e *explored, flags *exploreFlags) {
 		return
 	}
 	table.Paragraph(p.out, "", fmt.Sprintf("%s, seed %d, window %s", e.Scene, e.Seed, e.Window))
-	if len(e.Levels) > 0 {
+	if len(e.Levels) > 0 && e.Levels[0].Damages > 0 {
+		p.printDamages(e.Levels[0], e.Seconds)
+	} else if len(e.Levels) > 0 {
 		fmt.Fprintf(p.out, "%s, %s", words.Count(e.Points.Events, "protocol event"),
 			words.Count(e.Points.Messages, "message"))
 		if e.Images > 0 {

@@ -31,6 +31,9 @@ type Search struct {
 	Kinds  []schedule.Kind    // some of Kinds, in that order
 	Images int                // per crash point; 0 leaves the crash points out
 
+	Damage bool // damage every file when the window opens, in place of all the above
+	Sample int  // of the damages; 0: all
+
 	Workers     int
 	Interrupted func() bool  // may be nil; called concurrently
 	Progress    func(*Level) // called after each run, on the caller's goroutine; may be nil
@@ -62,6 +65,9 @@ func Stage(s *schedule.Schedule) (*schedule.Schedule, error) {
 // points, two faults, and so on. It returns the first run that is a violation or broken, or nil.
 // The state does not count that run, so a resumed search finds it again.
 func (s *Search) Run(state *State) (failure *run.Result, err error) {
+	if s.Damage {
+		return s.runDamages(state)
+	}
 	scene := s.play(trial{}, run.RunOptions{})
 	switch scene.result.Verdict() {
 	case run.Interrupted:
@@ -143,7 +149,9 @@ func (s *Search) complete(level *Level, trials iter.Seq[trial]) (failure *run.Re
 		case run.Interrupted:
 			return nil
 		case run.Violated, run.Broken:
-			return out.result
+			if !s.Damage || out.result.Verdict() == run.Broken {
+				return out.result
+			}
 		}
 		level.count(out)
 		if s.Progress != nil {

@@ -29,7 +29,7 @@ type Level struct {
 	AtCrashPoints bool `json:"atCrashPoints"`
 	Schedules     int  `json:"schedules"`
 
-	Done         int `json:"done"` // the sum of the next three
+	Done         int `json:"done"` // the sum of the next three and Failed
 	Passed       int `json:"passed"`
 	Refused      int `json:"refused"` // their last fault exceeds what the promises tolerate
 	Inconclusive int `json:"inconclusive"`
@@ -42,9 +42,17 @@ type Level struct {
 	Turns      uint64 `json:"turns"`          // of the runs, a measure of their cost
 	Extensions int    `json:"extensions"`     // of those that are done, by one fault
 	Last       []int  `json:"last,omitempty"` // the path of the last one that is done
+
+	// A search of damaged files has one level, and continues after a violation.
+	Damages int      `json:"damages,omitempty"` // in the whole list; Schedules may be a sample
+	Failed  int      `json:"failed,omitempty"`
+	Groups  []*Group `json:"groups,omitempty"`
 }
 
 func (l *Level) String() string {
+	if l.Damages > 0 {
+		return "damaged files"
+	}
 	if l.AtCrashPoints {
 		return "crash points"
 	}
@@ -59,6 +67,9 @@ func (l *Level) count(o *outcome) {
 	l.Last, l.Extensions = o.trial.path, l.Extensions+len(o.next)
 	l.Turns += o.result.Stats.Events
 	switch {
+	case o.result.Verdict() == run.Violated:
+		l.addFailure(o)
+		return
 	case o.isRefused:
 		l.Refused++
 	case o.result.Verdict() == run.Inconclusive:
@@ -78,21 +89,27 @@ func (l *Level) count(o *outcome) {
 
 // begin starts a new search with the scene's own run, or checks that the state is of this search.
 func (st *State) begin(s *Search, scene *outcome) error {
-	id := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, s.Scene, scene.result.Digest, s.Kinds,
-		s.Images)))
-	switch {
-	case st.Search == "":
-		st.Search, st.Points = id, scene.listing.Points
+	isNew, err := st.identify(s.Scene, scene.result.Digest, s.Kinds, s.Images)
+	if isNew {
+		st.Points = scene.listing.Points
 		st.Levels = []*Level{{Faults: 1, Schedules: len(scene.next)}}
 		if s.Images > 0 {
 			crashes := len(scene.listing.crashes)
 			st.Levels = append(st.Levels, &Level{Faults: 1, AtCrashPoints: true, Schedules: crashes})
 		}
-	case st.Search != id:
-		return errors.New("the state file is of another scene, seed, --choices or --images; " +
-			"delete it or name another file")
 	}
-	return nil
+	return err
+}
+
+// identify gives a new state the hash of what defines its search, or compares the two.
+func (st *State) identify(parts ...any) (isNew bool, err error) {
+	id := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, parts...)))
+	if st.Search != "" && st.Search != id {
+		return false, errors.New("the state file is of another scene, seed, --choices or " +
+			"--images; delete it or name another file")
+	}
+	isNew, st.Search = st.Search == "", id
+	return isNew, nil
 }
 
 // levels yields the levels within a bound. The caller completes each before it gets the next.

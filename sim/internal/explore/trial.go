@@ -16,11 +16,13 @@ type trial struct {
 	// path has the index of each choice in the listing of the run without it. A fault leaves the run
 	// before it unchanged, so the choice has the same index in the listing of its own run.
 	path []int
+
+	damage *schedule.Fault // in place of choices; may be nil
 }
 
 // with returns the trial with one more choice.
 func (t trial) with(index int, c choice) trial {
-	return trial{append(slices.Clip(t.choices), c), append(slices.Clip(t.path), index)}
+	return trial{append(slices.Clip(t.choices), c), append(slices.Clip(t.path), index), nil}
 }
 
 const labelPrefix = "explore/"
@@ -39,6 +41,9 @@ func (t trial) schedule(scene *schedule.Schedule) *schedule.Schedule {
 	for i := range t.choices {
 		s.Faults = slices.Insert(s.Faults, at+i, t.choices[i].fault(label(i), w))
 	}
+	if t.damage != nil {
+		s.Faults = slices.Insert(s.Faults, at, *t.damage)
+	}
 	return s
 }
 
@@ -55,13 +60,17 @@ type outcome struct {
 // play runs a trial. Only the scene's own run lists crash points.
 func (s *Search) play(t trial, o run.RunOptions) *outcome {
 	l := &listing{kinds: s.Kinds, window: s.Scene.Window}
-	if len(t.choices) == 0 {
+	out := &outcome{trial: t, listing: l}
+	o, find := l.watch(o), out.findNext
+	if t.damage != nil {
+		o.Event, o.Sent, find = nil, nil, out.findDamage
+	} else if len(t.choices) == 0 {
 		l.images = s.Images
 	}
 	o.Interrupted = s.Interrupted
-	out := &outcome{trial: t, listing: l, result: run.Run(t.schedule(s.Scene), l.watch(o))}
+	out.result = run.Run(t.schedule(s.Scene), o)
 	if v := out.result.Verdict(); v == run.Passed || v == run.Inconclusive {
-		out.result.Bug = out.findNext()
+		out.result.Bug = find()
 	}
 	return out
 }
