@@ -32,7 +32,7 @@ func (d *drawing) producerExpiry(r *rand.Rand) {
 }
 
 // offsetsExpiry sets the shortest retention, which giveIdleTime waits for. A clock that jumps would
-// also expire the offsets of a group whose members have just crashed. A busy scrubber would make
+// also expire the offsets of a group whose members have just crashed. A scrubber would make
 // that minute too costly.
 func (d *drawing) offsetsExpiry(*rand.Rand) {
 	bendsClock := func(f Fault) bool { return f.Kind.Has(BendsClock) }
