@@ -87,6 +87,7 @@ func (c *Cluster) applyToReplica(r *Replica, e *event.Event) bool {
 	case event.LogStartMoved:
 		c.onLogStartMoved(r, e)
 	case event.RecordsRepaired:
+		r.wasRepaired = true
 		if e.Offset <= r.Local() {
 			r.repairedFrom = max(r.repairedFrom, e.Offset)
 			r.Partition.RepairedFrom = max(r.Partition.RepairedFrom, e.Offset)

@@ -61,9 +61,9 @@ func (c *Cluster) requireDurable(r *Replica) {
 		}
 	}
 	if r.Partition.Topic.FlushEveryAppend && !r.Crashed && end < r.WrittenRecords() &&
-		(r.Partition.Topic.Compact || c.IsMoving(r)) {
-		// A cleaner may have been between two names of a file, or a log between two directories:
-		// what the next recovery makes of them has all that was answered.
+		(r.Partition.Topic.Compact || r.wasRepaired || c.IsMoving(r)) {
+		// A cleaner or a repair may have been between two names of a file, or a log between two
+		// directories. The next recovery must find all records that were acknowledged.
 		r.Required, r.RequiredWhy = r.WrittenRecords(), "written with flush.messages=1"
 		return
 	}

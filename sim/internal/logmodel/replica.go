@@ -48,6 +48,7 @@ type Replica struct {
 	diverged divergence
 
 	repairedFrom int64 // Partition.RepairedFrom for the repairs of this replica
+	wasRepaired  bool
 
 	// The log is known to be the committed one as far as Agreed slots, which are the committed
 	// batches up to AgreedCommit.

@@ -165,17 +165,20 @@ func (a *Checker) checkThrottle() {
 	}
 	limit, elapsed := k.Fault.Size/schedule.WaysToReassign, a.now.Sub(c.since)
 	burst := max(int64(a.bounds.node.ReplicaFetchMaxBytes), c.largest)
-	least, most := a.bounds.rate(limit, burst, a.bounds.window("replication.quota.window."), elapsed)
+	window := a.bounds.window("replication.quota.window.")
+	least, most := a.bounds.rate(limit, burst, window, elapsed)
 	if c.bytes <= burst && least <= 0 { // no throttle holds back the first fetch
 		return
 	}
+	// A throttled follower waits for replica.fetch.backoff.ms, and its quota's samples expire then.
+	sleepsLong := 2*a.bounds.node.ReplicaFetchBackoff > window
 	check := a.Ledger.Compare(judge.A11)
 	switch {
 	case c.bytes > most:
 		a.fail(check, "broker %d copied %d bytes of %s in %s, with a throttle of %d "+
 			"bytes a second",
 			c.follower, c.bytes, c.partition, elapsed.Round(time.Millisecond), limit)
-	case c.bytes < least && a.isCopyingAlone(k):
+	case c.bytes < least && !sleepsLong && a.isCopyingAlone(k):
 		a.fail(check, "broker %d is starved: it copied only %d bytes of %s in %s, with a "+
 			"throttle of %d bytes a second", c.follower, c.bytes, c.partition,
 			elapsed.Round(time.Millisecond), limit)

@@ -64,6 +64,9 @@ func (c *Causes) onRequest(n *server, req kmsg.Request) {
 		c.declare(&all[i], all[i].member)
 		c.consider(n, &all[i])
 	}
+	if all[0].joins && all[0].instance != "" {
+		c.reconsider(n) // it may fence a request of its predecessor that is still waiting
+	}
 }
 
 // isAsked reports whether the node is handling a certain request about a group or id.

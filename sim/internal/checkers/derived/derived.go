@@ -151,6 +151,8 @@ func (d *Derived) tryLog(l *derivedLog) (done bool) {
 	}
 	if l.open != nil && l.open != open { // the log has moved, and no event tells of that
 		l.restart("used a copy from another log directory", d.model.Now)
+		// The copy may have batches below the log start that the source's producer state lacks.
+		l.compactedTo = max(l.compactedTo, open.LogStartOffset())
 	}
 	if l.open = open; !open.IsIdle() {
 		return false
