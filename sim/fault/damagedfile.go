@@ -219,6 +219,6 @@ func (d *fileDamage) failure() string {
 }
 
 func (d *fileDamage) fail(what string) {
-	cause := fmt.Sprintf("%s was damaged at %s", d.file.Name, judge.Seconds(d.record.began))
+	cause := fmt.Sprintf("the fault hit %s at %s", d.file.Name, judge.Seconds(d.record.began))
 	d.checks.Compare(judge.I47).Fail("P8", cause, "node %d %s", d.node.ID, what)
 }

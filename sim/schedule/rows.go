@@ -311,8 +311,9 @@ var rows = [NumKinds]Row{
 	},
 	DamagedFile: {
 		Name: "damaged-file", traits: SpoilsDisk | TakesDisk | TakesMetadata,
-		Does: "one file of a node is damaged; the node then starts and leads all its partitions, " +
-			"and consumers read everything again. No seed draws it, and some damages break promises",
+		Does: "one file of a node is corrupted or removed; the node then starts and leads all its " +
+			"partitions, and consumers read everything again. No seed draws it, and some damages " +
+			"break promises",
 		Size: "which bit flips, where the zeros or the cut begin, or which older or foreign " +
 			"file it is",
 	},

@@ -51,7 +51,7 @@ type Level struct {
 
 func (l *Level) String() string {
 	if l.Damages > 0 {
-		return "damaged files"
+		return "corrupt files"
 	}
 	if l.AtCrashPoints {
 		return "crash points"

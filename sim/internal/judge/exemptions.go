@@ -99,7 +99,7 @@ var exemptions = [numWaivers]WaiverRow{
 	FileDamaged: {
 		Name: "file-damaged", Promise: "P8",
 		Checkers: []ID{I2, I4, I7, I8, I10, I11, I13, I14, I21, I25, I26, I27, I39},
-		Text: "a fault has damaged a file of a node: its own files and caches are not compared " +
+		Text: "a fault has corrupted a node's file: its own files and caches are not compared " +
 			"with its logs, but its responses and the other nodes are",
 		Scope: "that node, until it has had its time to repair them; for indexes and producer " +
 			"snapshots, the file's directory",
