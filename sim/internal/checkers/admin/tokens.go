@@ -45,7 +45,8 @@ func (t *Token) TakenBack(end int64) { t.goneBy = end }
 // Seen looks up the token in what a node knows.
 //
 // A node without the token has either removed it or has not heard of it yet. Its metadata offset
-// tells which: a token is removed at most once, and never comes back.
+// tells which: a token is removed at most once, and never comes back. Only `lockstepd recover` may
+// lose a removal, and the quorum's checkers confirm that no surviving disk had it.
 func (t *Token) Seen(m Moment) TokenSight {
 	s := TokenSight{Moment: m}
 	if m.Image == nil {
@@ -55,7 +56,7 @@ func (t *Token) Seen(m Moment) TokenSight {
 	switch offset := m.Image.Offset(); {
 	case s.record == nil:
 		s.removed = t.knownAt != 0 && offset >= t.knownAt
-	case t.goneBy != 0 && offset >= t.goneBy:
+	case t.goneBy != 0 && offset >= t.goneBy && offset-t.goneBy < recoveryLeap:
 		s.removed = true
 	case t.knownAt == 0 || offset < t.knownAt:
 		t.knownAt = offset
@@ -202,3 +203,6 @@ func JudgeList(
 	}
 	return ""
 }
+
+// recoveryLeap is less than what `lockstepd recover` adds to the metadata offsets.
+const recoveryLeap = 100_000_000
