@@ -97,7 +97,7 @@ func TestANodeWithoutInodesRestartsAndADeletionHealsIt(t *testing.T) {
 	}
 }
 
-// Files of partitions that wait for inodes must not take those that checkpoints give back.
+// Partition logs that wait for inodes must not take the inodes that checkpoints release.
 func TestCheckpointsDoNotUseUpTheSpareFiles(t *testing.T) {
 	n := newNode(t, 1)
 	p, _ := n.startWithFewInodes()
