@@ -242,6 +242,7 @@ func (b *Broker) listen(done func(error)) {
 
 // join starts the quorum and, for a broker, registers with the controller.
 func (b *Broker) join(done func(error)) {
+	b.keepMetadataValid()
 	b.quorum.Start()
 	b.watchDisks()
 	if b.cfg.Controller {

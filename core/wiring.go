@@ -39,6 +39,7 @@ func (b *Broker) raftConfig() raft.Config {
 		AutoJoin:           b.cfg.AutoJoin,
 		Endpoints:          Endpoints(b.cfg.ControllerEndpoints),
 		ListenerName:       b.cfg.ControllerListenerNames[0],
+		CheckRecord:        metadata.CheckFrame,
 		ElectionTimeout:    b.cfg.ElectionTimeout,
 		ElectionBackoffMax: b.cfg.ElectionBackoffMax,
 		FetchTimeout:       b.cfg.QuorumFetchTimeout,

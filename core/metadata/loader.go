@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/env"
@@ -96,6 +97,14 @@ func applyRaw(img *Image, raw []byte) error {
 		return err
 	}
 	return img.Apply(r)
+}
+
+// CheckFrame returns an error for a record that is not metadata of any release.
+func CheckFrame(r record.Record) error {
+	if len(r.Key) > 0 || len(r.Value) == 0 || r.Value[0] != frameVersion {
+		return errors.New("metadata: not a metadata record")
+	}
+	return nil
 }
 
 // checkVersion refuses a metadata.version that this release does not know: records may follow that mean something else than it takes

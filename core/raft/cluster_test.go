@@ -163,7 +163,7 @@ func (m *machine) open(p *proc, e *env.Env, cfg Config) {
 	cfg.LogConfig.SegmentBytes = 4096
 	cfg.LogConfig.MaxMessageBytes = 1000
 	open(e, cfg, fakePeers{p}, p, func(n *Node, err error) {
-		if errors.Is(err, ErrMetadataLost) {
+		if errors.Is(err, ErrMetadataLost) || isCorrupt(err) && len(cfg.Voters) == 1 {
 			m.refused = err
 			return
 		}

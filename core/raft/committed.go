@@ -53,7 +53,7 @@ type committedMark struct {
 func (o *opening) readCommitted() {
 	storage.ReadFile(o.env.Disk, committedFile, func(b []byte, err error) {
 		switch {
-		case errors.Is(err, disk.ErrNotExist):
+		case errors.Is(err, disk.ErrNotExist), errors.Is(err, disk.ErrIO):
 			o.committed, err = committedUnknown, nil
 		case err == nil:
 			o.committed, o.votersThen = parseCommitted(b, o.cfg.DirectoryID)
@@ -79,8 +79,9 @@ func (o *opening) compare(n *Node) {
 			o.done(n, nil)
 			return
 		}
-		if n.isOnlyVoter() || slices.Equal(o.votersThen, []int32{o.cfg.NodeID}) {
-			o.done(nil, c.missing(end))
+		isAlone := n.isOnlyVoter() && !hasOtherVoters(&o.cfg, o.votersThen)
+		if isAlone || slices.Equal(o.votersThen, []int32{o.cfg.NodeID}) {
+			o.done(nil, errMissing(end, c.offset))
 			return
 		}
 		n.election.memory = forgotten
@@ -94,12 +95,12 @@ func (o *opening) compare(n *Node) {
 	storage.WriteFileAtomic(o.env.Disk, committedFile, c.content(), o.check(then))
 }
 
-func (c *committedMark) missing(end int64) error {
+func errMissing(end, committed int64) error {
 	return fmt.Errorf("%w: the log in %s ends at offset %d, and had at least %d. There is no "+
 		"other voter to fetch the rest from. Restore that directory from a backup; or "+
 		"remove the file %s next to it to continue without the rest: logs of partitions "+
 		"that are then unknown are set aside",
-		ErrMetadataLost, metadataDir, end, c.offset, committedFile)
+		ErrMetadataLost, metadataDir, end, committed, committedFile)
 }
 
 // isShort reports whether a log that ends there lacks what was committed.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/network"
 )
@@ -32,6 +33,8 @@ type Config struct {
 	AutoJoin     bool       // it asks the leader to be made one (controller.quorum.auto.join.enable)
 	Endpoints    []Endpoint // where its controller listens
 	ListenerName string     // the listener by which controllers reach each other
+	// CheckRecord returns an error for a record that no metadata log has. nil accepts all.
+	CheckRecord func(record.Record) error
 
 	ElectionTimeout    time.Duration // 1 s; jitter up to twice that
 	ElectionBackoffMax time.Duration // 1 s; after a leader said goodbye

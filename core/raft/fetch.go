@@ -160,7 +160,10 @@ func (f *fetch) onRead(slice storage.Slice, err error) {
 	switch {
 	case errors.Is(err, storage.ErrCorrupt):
 		f.answerError(kerr.KafkaStorageError.Code)
-		f.n.onCorruptFile()
+		f.n.onCorruptLog()
+		if code == 0 && f.offset >= f.n.hw { // no snapshot has it, and it may never commit
+			f.n.becomeResigned()
+		}
 	case err != nil:
 		f.answerError(wire.Code(err))
 	case code != 0: // we stepped down while the disk was busy

@@ -77,6 +77,7 @@ type Node struct {
 	probation probation
 	committed committedMark
 	feed      feed // to the listener
+	scrubber  scrubber
 	meter     meter
 	waiting   waiting
 	gone      bool // no step runs any more

@@ -14,8 +14,8 @@ import (
 )
 
 // Open reads what a node knew: its newest snapshot, its quorum-state and its log, which is
-// recovered and synced. done gets a node that waits for Start. A file that cannot be understood is
-// an error: a voter must not guess what it voted.
+// recovered and synced. done gets a node that waits for Start. A corrupt quorum-state is an error:
+// a voter must not guess what it voted. For a corrupt log or snapshot, see discard.go.
 func Open(e *env.Env, cfg Config, peers *wire.Peers, l Listener, done func(*Node, error)) {
 	open(e, cfg, newLanes(e, cfg.ClusterID, peers), l, done)
 }
@@ -23,15 +23,16 @@ func Open(e *env.Env, cfg Config, peers *wire.Peers, l Listener, done func(*Node
 func open(e *env.Env, cfg Config, peers sender, l Listener, done func(*Node, error)) {
 	o := &opening{env: e, cfg: cfg.withDefaults(), done: done}
 	o.then = func(log *storage.Log) {
-		if start := log.LogStartOffset(); start > o.found.id.EndOffset {
-			o.done(nil, fmt.Errorf("raft: open: %w", badSnapshot(fmt.Errorf("%w: no snapshot or "+
-				"segment covers the offsets below %d", ErrSnapshot, start))))
+		o.log = log
+		if err := o.checkLastEpoch(); err != nil {
+			o.reject(err)
 			return
 		}
 		n := newNode(e, o.cfg, peers, l, log, &quorumStateFile{e.Disk, quorumStateName}, o.election)
 		n.written = o.fileVersion
 		log.OnFailure(func(err error) { n.step(func() { n.fail(err) }) })
-		n.load(o.found, o.check(func() { o.compare(n) }))
+		log.OnCorruption(func(int) { n.step(n.onCorruptLog) })
+		n.load(o.found, o.checkLog(func() { o.compare(n) }))
 	}
 	o.snapshotRead = o.readElection
 	e.Disk.Mkdir(metadataDir, o.check(func() { e.Disk.SyncDir(".", o.check(o.list)) }))
@@ -52,6 +53,10 @@ type opening struct {
 	committed    int64 // what its file says
 	votersThen   []int32
 	known        SnapshotID // see committedMark
+
+	log                      *storage.Log // nil unless it is open
+	corruption               error        // of the snapshot, or a gap after it
+	hasRetried, hasDiscarded bool
 }
 
 // snapshotFile is a snapshot that was read, or the bootstrap snapshot, which ends at 0: who was to vote when the directory was
@@ -74,64 +79,66 @@ func (o *opening) check(next func()) func(error) {
 	}
 }
 
-// list finds the newest whole snapshot and removes the others: a file has its name only when it is complete.
+// list finds the newest snapshot, and the others: a file has its name only when it is complete.
 func (o *opening) list() {
 	o.env.Disk.List(metadataDir, func(names []string, err error) {
 		o.check(func() {
 			var stale []string
 			newest := ""
-			for _, name := range names {
-				id, ok := parseSnapshotName(name)
+			for _, name := range names { // sorted, and so by offset
+				_, isSnapshot := parseSnapshotName(name)
 				switch {
-				case ok && (newest == "" || id.EndOffset > o.found.id.EndOffset):
-					if newest != "" {
-						stale = append(stale, newest)
-					}
-					o.found.id, newest = id, name
-				case ok || strings.HasSuffix(name, checkpointSuffix+partSuffix):
+				case isSnapshot && newest != "":
+					stale, newest = append(stale, newest), name
+				case isSnapshot:
+					newest = name
+				case strings.HasSuffix(name, checkpointSuffix+partSuffix):
 					stale = append(stale, name)
 				}
 			}
-			o.remove(stale, newest)
+			o.readSnapshot(newest, func(err error) {
+				if err == nil {
+					err = findGap(names, o.found.id)
+				}
+				if o.corruption = err; isCorrupt(err) {
+					o.snapshotRead() // an older snapshot may be all that is left
+					return
+				}
+				o.check(func() { o.remove(stale) })(err)
+			})
 		})(err)
 	})
 }
 
-func (o *opening) remove(stale []string, newest string) {
+func (o *opening) remove(stale []string) {
 	if len(stale) == 0 {
-		o.readSnapshot(newest)
-		return
-	}
-	o.env.Disk.Remove(metadataDir+"/"+stale[0], func(err error) {
-		if errors.Is(err, disk.ErrNotExist) {
-			err = nil
-		}
-		o.check(func() { o.remove(stale[1:], newest) })(err)
-	})
-}
-
-func (o *opening) readSnapshot(name string) {
-	if name == "" {
 		o.snapshotRead()
 		return
 	}
-	storage.ReadFile(o.env.Disk, metadataDir+"/"+name, func(b []byte, err error) {
-		if err == nil {
-			o.found, err = readSnapshot(o.found.id, b, o.cfg.ListenerName)
-			err = badSnapshot(err)
-		}
-		o.check(o.snapshotRead)(err)
+	o.env.Disk.Remove(metadataDir+"/"+stale[0], func(err error) {
+		o.check(func() { o.remove(stale[1:]) })(ignoreAbsent(err))
 	})
 }
 
-// badSnapshot says what to do about a snapshot that is damaged or missing.
-func badSnapshot(err error) error {
-	if err == nil {
-		return nil
+// readSnapshot sets found, which is zero without a valid snapshot.
+func (o *opening) readSnapshot(name string, done func(error)) {
+	id, exists := parseSnapshotName(name)
+	if o.found = (snapshotFile{}); !exists {
+		done(nil)
+		return
 	}
-	return fmt.Errorf("%w. Restore %s from a backup or, if there are other controllers, remove "+
-		"it: the node then fetches the metadata from them",
-		err, metadataDir)
+	storage.ReadFile(o.env.Disk, metadataDir+"/"+name, func(b []byte, err error) {
+		var s snapshotFile
+		if err == nil {
+			s, err = readSnapshot(id, b, o.cfg.ListenerName)
+		}
+		if err != nil {
+			done(fmt.Errorf("%s: %w", name, err))
+			return
+		}
+		o.found = s
+		done(nil)
+	})
 }
 
 func (o *opening) readElection() {
@@ -163,9 +170,13 @@ func (o *opening) firstMemory() memory {
 }
 
 func (o *opening) openLog() {
+	if o.corruption != nil {
+		o.reject(o.corruption)
+		return
+	}
 	storage.Open(o.env, storage.OpenOptions{Dir: metadataDir, Partition: event.MetadataPartition, TopicID: metadataTopicID,
 		Config: o.cfg.LogConfig, LogStartOffset: o.found.id.EndOffset, AnyBatch: true}, func(log *storage.Log, err error) {
-		o.check(func() { o.then(log) })(err)
+		o.checkLog(func() { o.then(log) })(err)
 	})
 }
 
@@ -182,6 +193,7 @@ func newNode(e *env.Env, cfg Config, peers sender, l Listener, log metadataLog, 
 	n.feed = feed{n: n, leader: none}
 	n.joiner.n, n.waiting.stranger = n, none
 	n.probation.n, n.committed.n = n, n
+	n.scrubber = scrubber{n: n, began: e.Loop.Now()}
 	n.voters = n.history.lastVoters()
 	n.isVoter = isVoter(n.voters, n.cfg.key())
 	return n
@@ -241,9 +253,9 @@ func (n *Node) readLog(offset int64, done func(error)) {
 		}
 		slice.Gather(func(b []byte, err error) {
 			slice.Release()
-			whole, next := committed(b, n.log.LogEndOffset())
-			if err == nil && next <= offset {
-				err = errNoProgress
+			whole, next := committed(validPrefix(b, offset), n.log.LogEndOffset())
+			if err == nil && (next <= offset || n.isForeign(whole)) {
+				err = errInvalidAt(offset)
 			}
 			var f found
 			if err == nil {

@@ -59,7 +59,7 @@ func (s *resigned) onTimeout() {
 	n := s.n
 	n.enterEpoch(n.election.epoch+1, none)
 	n.become(n.newUnattached(n.randomElectionTimeout()))
-	if n.isOnlyVoter() {
+	if n.isOnlyVoter() && !n.onProbation() { // a short log may lack the other voters
 		n.becomeProspective()
 	}
 }

@@ -164,8 +164,11 @@ type snapshots struct {
 	writing bool
 	// deleting counts the removals of old snapshots and segments that are under way.
 	deleting int
-	// isWanted: the log or the latest snapshot is corrupt. isChecking: see onDownloadBegins.
-	isWanted, isChecking bool
+
+	// See corruption.go.
+	isCorrupt, isChecking bool  // the latest one
+	corruptBelow          int64 // a segment below this offset was corrupt
+	onDue                 func()
 }
 
 // LatestSnapshot is the id of the newest whole snapshot; zero if there is none.
@@ -176,21 +179,27 @@ func (n *Node) SnapshotIDAt(offset int64) SnapshotID {
 	return SnapshotID{offset, max(0, n.epochBefore(offset))}
 }
 
-// SnapshotDue reports whether the log has grown enough since the latest snapshot for another one.
+// SnapshotDue reports whether the log has grown enough since the latest snapshot for another one,
+// or a corrupt file needs one.
 func (n *Node) SnapshotDue() bool {
-	size := n.log.Size()
-	n.snapshots.kept = min(n.snapshots.kept, size)
-	return !n.snapshots.writing && n.feed.next > n.snapshots.latest.EndOffset &&
-		(size-n.snapshots.kept >= n.cfg.SnapshotEveryBytes || n.snapshots.isWanted ||
+	s, size := &n.snapshots, n.log.Size()
+	s.kept = min(s.kept, size)
+	return !s.writing && s.isOutdatedBy(n.feed.next) &&
+		(size-s.kept >= n.cfg.SnapshotEveryBytes || s.isCorrupt || s.isWanted() ||
 			n.env.Buggify.Fires(buggify.SnapshotNow))
 }
 
+// isOutdatedBy reports whether a snapshot that ends at an offset may replace the latest one.
+func (s *snapshots) isOutdatedBy(end int64) bool {
+	return end > s.latest.EndOffset || end == s.latest.EndOffset && end > 0 && s.isCorrupt
+}
+
 // Snapshot writes the listener's state at id, which must have been delivered, and then drops the
-// log below it. A snapshot no newer than the latest one, or while another is being written, is
-// skipped without an error.
+// log below it. A snapshot no newer than a valid latest one, or while another is being written,
+// is skipped without an error.
 func (n *Node) Snapshot(id SnapshotID, records [][]byte, done func(error)) {
 	invariant.Check(id.EndOffset <= n.feed.next, "snapshot at %d, delivered only to %d", id.EndOffset, n.feed.next)
-	if n.gone || n.snapshots.writing || id.EndOffset <= n.snapshots.latest.EndOffset {
+	if n.gone || n.snapshots.writing || !n.snapshots.isOutdatedBy(id.EndOffset) {
 		done(nil)
 		return
 	}
@@ -213,11 +222,12 @@ func (n *Node) onSnapshot(id SnapshotID, size int64, err error, done func(error)
 		n.snapshots.writing = false
 		if err != nil {
 			n.fail(err)
-		} else if id.EndOffset > n.snapshots.latest.EndOffset {
+		} else if n.snapshots.isOutdatedBy(id.EndOffset) {
 			n.history.lineage = n.lineageAt(id.EndOffset)
 			n.adoptSnapshot(id, size)
 			n.emit(event.SnapshotWritten, id.EndOffset, id.Epoch)
 			n.cleanLog()
+			n.requestSnapshot() // if commits have passed a corrupt segment meanwhile
 		}
 		done(err)
 	})
@@ -226,7 +236,7 @@ func (n *Node) onSnapshot(id SnapshotID, size int64, err error, done func(error)
 // adoptSnapshot makes a durable snapshot the latest and removes the one before.
 func (n *Node) adoptSnapshot(id SnapshotID, size int64) {
 	old := n.snapshots.latest
-	n.snapshots.latest, n.snapshots.size, n.snapshots.isWanted = id, size, false
+	n.snapshots.latest, n.snapshots.size, n.snapshots.isCorrupt = id, size, false
 	n.history.forget(id.EndOffset)
 	if old.EndOffset > 0 && old != id {
 		n.snapshots.deleting++
@@ -240,15 +250,19 @@ func (n *Node) adoptSnapshot(id SnapshotID, size int64) {
 func (n *Node) cleanLog() {
 	if to := n.snapshots.latest.EndOffset; to > n.log.LogStartOffset() {
 		n.log.AdvanceLogStart(to)
-		n.snapshots.deleting++
-		n.log.DeleteOldSegments(func(err error) {
-			n.snapshots.deleting--
-			if n.isLogError(err) {
-				n.step(func() { n.fail(err) })
-			}
-		})
+		n.deleteOldSegments()
 	}
 	n.snapshots.kept = n.log.Size()
+}
+
+func (n *Node) deleteOldSegments() {
+	n.snapshots.deleting++
+	n.log.DeleteOldSegments(func(err error) {
+		n.snapshots.deleting--
+		if n.isLogError(err) {
+			n.step(func() { n.fail(err) })
+		}
+	})
 }
 
 // writeSnapshot writes a file under its own name only when all of it is synced.

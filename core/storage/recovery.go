@@ -211,7 +211,8 @@ func (p *opener) readEpochs(next func(error)) {
 			p.stored, err = parseEpochs(b)
 		}
 		// Only the checkpoint has the epochs below the first segment. The walk replaces the others.
-		if !p.stale || p.log.tier.isPossible {
+		// The metadata log has its snapshot for them, and a wrong entry would outrank its batches.
+		if !p.stale && p.log.partition != event.MetadataPartition || p.log.tier.isPossible {
 			p.log.epochs.entries = slices.Clone(p.stored)
 		}
 		if errors.Is(err, ErrCorrupt) {

@@ -214,9 +214,7 @@ var eventLines = [event.NumKinds]eventLine{
 	event.RecordsSetAside: says(loggerLog, levelError,
 		"truncated %s to offset %d, and moved %d valid records out of the log: %s. Remove that "+
 			"directory when the records are no longer needed", partition, offset, length, note),
-	event.RecordsCorrupt: says(loggerLog, levelError,
-		"%s has corrupt records at %s: %s. The broker does not serve them, and "+
-			"repairs them from another replica", partition, offsets, note),
+	event.RecordsCorrupt: {logger: loggerLog, level: levelError, text: recordsCorrupt},
 	event.RecordsRepaired: says(loggerLog, levelWarn,
 		"%s. The corrupt segment is kept as %s; remove it when it is no longer needed",
 		repairOutcome, note),
@@ -399,6 +397,15 @@ func recovered(_ *node, e *event.Event) string {
 }
 
 // probation says what a controller without quorum-state waits for, and that it waits no more.
+func recordsCorrupt(_ *node, e *event.Event) string {
+	if e.Partition == event.MetadataPartition {
+		return fmt.Sprintf("%s has corrupt records: %s. The node replaces them with a snapshot of "+
+			"its memory or, at a start, fetches them from the quorum's leader", e.Partition, e.Note)
+	}
+	return fmt.Sprintf("%s has corrupt records at %s: %s. The broker does not serve them, and "+
+		"repairs them from another replica", e.Partition, offsets(e), e.Note)
+}
+
 func probation(n *node, e *event.Event) string {
 	switch e.Note {
 	case "ended":

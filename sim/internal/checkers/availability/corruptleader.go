@@ -17,6 +17,9 @@ type corruptLeader struct {
 // onRecordsCorrupt notes a leader whose followers are all in sync. No other change of the ISR can
 // then be in the way of its hand-over.
 func (a *Checker) onRecordsCorrupt(node int32, e *event.Event, now scheduler.Instant) {
+	if e.Partition == event.MetadataPartition { // no node may have an image yet
+		return
+	}
 	p := a.Cluster.NewestImage().Partition(e.Partition)
 	if p != nil && p.Leader == node && len(p.ISR) > 1 && len(p.ISR) == len(p.Replicas) {
 		a.corruptLeader = corruptLeader{node, p.PartitionEpoch, e.Partition, now}
