@@ -15,6 +15,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/group"
 	"github.com/lockstep/lockstep/core/internal/async"
+	"github.com/lockstep/lockstep/core/internal/clock"
 	"github.com/lockstep/lockstep/core/internal/tier"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/metadata"
@@ -44,7 +45,8 @@ type Broker struct {
 	metadataDir  *storage.LogDir      // usually one of them
 	meta         storage.MetaProperties
 	found        []foundDirectory
-	missing      [][16]byte // log directories that the node goes on without
+	missing      [][16]byte   // log directories that the node goes on without
+	clock        *clock.Clock // nil if clock.max.skew.ms is 0
 	peers        *wire.Peers
 	loader       *metadata.Loader
 	quorum       *raft.Node
@@ -74,7 +76,9 @@ type Broker struct {
 
 // New makes a node that does nothing until Start.
 func New(e env.Env, cfg *config.Config) *Broker {
-	b := &Broker{env: e, cfg: cfg}
+	b := &Broker{cfg: cfg}
+	b.checkClock(&e)
+	b.env = e
 	for i, random := 0, e.Rand("broker lifecycle"); i < len(b.incarnation); i++ {
 		b.incarnation[i] = byte(random.Uint32())
 	}
@@ -245,6 +249,9 @@ func (b *Broker) join(done func(error)) {
 	b.keepMetadataValid()
 	b.quorum.Start()
 	b.watchDisks()
+	if b.clock != nil {
+		b.clock.Start()
+	}
 	if b.cfg.Controller {
 		b.enrolment = newEnrolment(b)
 		b.loader.Subscribe(func(img *metadata.Image, _ *metadata.Delta) { b.enrolment.onImage(img) })
@@ -295,6 +302,9 @@ func (b *Broker) fail(err error) {
 func (b *Broker) halt() {
 	b.stopping = true
 	b.stopTier()
+	if b.clock != nil {
+		b.clock.Stop()
+	}
 	if b.enrolment != nil {
 		b.enrolment.stop()
 	}

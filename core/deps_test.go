@@ -114,7 +114,10 @@ var edges = map[string]map[string]string{
 		"encoding/base64": "directory ids",
 		kafka + "kmsg":    "quorum requests", kafka + "kerr": "error codes",
 	},
-	"core/internal/async":    {},
+	"core/internal/async": {},
+	"core/internal/clock": {
+		"scheduler": "the loop that it wraps", "core/event": "warnings", "core/invariant": "assertions",
+	},
 	"core/internal/handover": {kafka + "kmsg": "tagged fields of requests to the controller"},
 	"core/internal/loginfo": {
 		kafka + "kmsg": "heartbeats carry queries and reports", kafka + "kbin": "their encoding",
@@ -278,6 +281,7 @@ var edges = map[string]map[string]string{
 		"core/quota":                "windows of the quotas of tiered storage",
 		"core/coordinator":          "the state of a coordinator as records, for the simulator",
 		"core/internal/async":       "disk operations in order",
+		"core/internal/clock":       "wiring",
 		"core/internal/handover":    "heartbeats report hanging disks",
 		"core/internal/loginfo":     "logs are described in heartbeats",
 		"core/auth":                 "logins to other nodes",

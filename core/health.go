@@ -21,6 +21,9 @@ func (b *Broker) Unready() (reasons []string) {
 	case !b.lifecycle.unfenced:
 		reasons = append(reasons, "the controller has fenced the broker, or not unfenced it yet")
 	}
+	if !b.env.MayExpire() {
+		reasons = append(reasons, "no other node has confirmed this node's wall clock yet")
+	}
 	if state, operation := b.worstDisk(); state == handover.Hanging {
 		reasons = append(reasons, "a disk hangs: "+operation+" does not end")
 	}

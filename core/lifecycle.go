@@ -115,8 +115,9 @@ func (l *lifecycle) ask(req kmsg.Request, done func(kmsg.Response, error)) {
 	})
 }
 
+// register waits for a confirmed clock, because a broker hosts nothing until it has registered.
 func (l *lifecycle) register() {
-	if !l.broker.mayRegister() {
+	if !l.broker.mayRegister() || !l.broker.env.MayExpire() {
 		if !l.stopped {
 			l.again(catchUpInterval)
 		}

@@ -63,6 +63,9 @@ type Measure struct {
 	ActiveBrokers, FencedBrokers int
 	// Remote is nil without tiered storage.
 	Remote *RemoteMeasure
+	// ClockSkewMs is how far the machine's wall clock is ahead of the other nodes'; 0 if unknown.
+	ClockSkewMs  int64
+	IsClockWrong bool // by more than clock.max.skew.ms
 }
 
 // LogDirMeasure is the state of a log directory.
@@ -129,6 +132,9 @@ func (b *Broker) measureNode() *Measure {
 	}
 	if b.tier != nil {
 		m.Remote = b.tier.Measure()
+	}
+	if b.clock != nil {
+		m.ClockSkewMs, m.IsClockWrong = b.clock.Skew(), b.clock.IsWrong()
 	}
 	m.Disks = b.measureDisks()
 	m.CertificateExpiry = b.certificateExpiry()

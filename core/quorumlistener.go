@@ -14,6 +14,9 @@ func (b *quorumListener) OnCommit(batches []byte, next int64) {
 		b.controller.OnCommit(next)
 	}
 	(*Broker)(b).maybeSnapshot()
+	if !b.env.MayExpire() {
+		b.env.Loop.Defer(b.clock.Compare) // a single node need not wait for a tick
+	}
 }
 
 // OnSnapshot implements raft.Listener.

@@ -28,6 +28,10 @@ func (b *Broker) raftConfig() raft.Config {
 	log := storage.DefaultLogConfig()
 	log.SegmentBytes = b.cfg.MetadataSegment
 	view := &uncommittedView{}
+	var clocks raft.Clocks
+	if b.clock != nil {
+		clocks = b.clock
+	}
 	return raft.Config{
 		NodeID:             b.cfg.NodeID,
 		ClusterID:          b.meta.ClusterID,
@@ -48,6 +52,7 @@ func (b *Broker) raftConfig() raft.Config {
 		Silence:            b.cfg.Silence(),
 		LogConfig:          log,
 		SnapshotEveryBytes: b.cfg.SnapshotEveryBytes,
+		Clocks:             clocks,
 	}
 }
 

@@ -91,6 +91,11 @@ var (
 		"Bytes that the scrubber has read in the log directory.")
 	scrubAge = gauge("lockstep_log_scrub_age_seconds",
 		"Time since the scrubber last completed a pass over the log directory, or began its first.")
+	clockSkew = gauge("lockstep_clock_skew_seconds",
+		"Time by which the machine's wall clock is ahead of the other nodes', to within a second. "+
+			"0 if the node compares no clocks.")
+	clockWrong = gauge("lockstep_clock_wrong",
+		"1 while the machine's wall clock differs from the others by more than clock.max.skew.ms.")
 	logDirHanging = gauge("lockstep_log_directory_hanging",
 		"1 while a disk operation has held up a log for log.dir.hang.timeout.ms.")
 	logDirStalled = counter("lockstep_log_directory_stalled_seconds_total",

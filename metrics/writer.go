@@ -73,6 +73,8 @@ func (w *writer) all() {
 	w.server()
 	w.memory()
 	w.disks()
+	w.emit(clockSkew, float64(w.ClockSkewMs)/1000, nil)
+	w.flag(clockWrong, w.IsClockWrong, nil)
 	if w.IsBroker {
 		w.traffic(&w.Traffic, nil)
 		w.topics()

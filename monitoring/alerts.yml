@@ -157,6 +157,13 @@ groups:
         annotations:
           summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} was not fully scrubbed for 30 days"
           action: Corrupt records may go unnoticed. Raise log.scrub.bytes.per.second.
+      - alert: ClockWrong
+        expr: lockstep_clock_wrong > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The wall clock of {{ $labels.instance }} differs from the other nodes'"
+          action: Synchronize it, for example with NTP. lockstep_clock_skew_seconds has the difference.
       - alert: LogDirectoryHanging
         expr: lockstep_log_directory_hanging > 0
         labels: {severity: critical}

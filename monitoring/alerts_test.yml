@@ -207,6 +207,7 @@ tests:
     input_series:
       - {series: 'up{job="lockstep",instance="a"}', values: '1x90'}
       - {series: 'lockstep_log_directory_hanging{job="lockstep",instance="a",logDirectory="/a"}', values: '0x9 1x3 0x30'}
+      - {series: 'lockstep_clock_wrong{job="lockstep",instance="a"}', values: '0x9 1x3 0x30'}
       - {series: 'lockstep_controller_demotions_total{job="lockstep",instance="a"}', values: '0x9 1x30'}
       - {series: 'lockstep_controller_hand_overs_total{job="lockstep",instance="a",reason="cut-off"}', values: '0x9 3x30'}
       - {series: 'lockstep_log_directory_stalled_seconds_total{job="lockstep",instance="a",logDirectory="/b"}', values: '0x9 0+50x30'}
@@ -219,6 +220,7 @@ tests:
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples:
           - {labels: '{alertname="LogDirectoryHanging"}', value: 1}
+          - {labels: '{alertname="ClockWrong"}', value: 1}
           - {labels: '{alertname="BrokerDemoted"}', value: 1}
           - {labels: '{alertname="LeaderCutOff"}', value: 1}
       - eval_time: 30m

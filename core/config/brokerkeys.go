@@ -34,6 +34,12 @@ var BrokerKeys = withTieredKeys([]Key{
 			"The default does not shorten a timeout that is set, such as " +
 			"broker.session.timeout.ms. 0 or broker.fast.failover.enable=false turns it off.",
 	},
+	{
+		Name: KeyMaxClockSkew, Type: Int, Default: "300000", Max: math.MaxInt32,
+		Doc: "Largest difference between a node's wall clock and the majority's, at least 2000. " +
+			"Beyond it the node logs a warning and uses the majority's time. With 0 a node always " +
+			"uses its own clock, as in Apache Kafka.",
+	},
 	{Name: "compression.gzip.level", Type: Int, Default: "-1", Min: -1, Max: 9, Not: []int64{0}, Doc: "Compression level when compression.type is gzip."},
 	{Name: "compression.lz4.level", Type: Int, Default: "9", Min: 1, Max: 17, Doc: "Compression level when compression.type is lz4."},
 	{Name: "compression.type", Type: String, Default: "producer", Values: []string{"uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"}, Doc: "Default for the topic config compression.type."},

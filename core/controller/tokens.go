@@ -166,6 +166,9 @@ func (c *Controller) scheduleSweep() {
 }
 
 func (c *Controller) sweepTokens() {
+	if !c.env.MayExpire() {
+		return
+	}
 	var records []metadata.Record
 	most := c.env.Buggify.Threshold("controller/expired-tokens", maxTokensPerSweep)
 	now := c.env.Loop.UnixMilli()

@@ -94,7 +94,13 @@ type Env struct {
 	// begins, with nil before the controller decides, and with its response; see also api.Fetched.
 	// The arguments are valid during the call. Only the simulator sets it.
 	AuditCall func(request, response any, arrived scheduler.Instant)
+	// IsClockConfirmed is set by a node that compares its wall clock with others; see MayExpire.
+	IsClockConfirmed func() bool
 }
+
+// MayExpire reports whether Loop.UnixMilli may decide that something has expired. It is false only
+// while a node starts. Code that runs only on a registered broker need not check it.
+func (e *Env) MayExpire() bool { return e.IsClockConfirmed == nil || e.IsClockConfirmed() }
 
 // FetchResult is the fields of a fetched partition whose change an incremental response must carry.
 type FetchResult struct {

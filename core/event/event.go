@@ -236,6 +236,11 @@ const (
 	// ends. Note: "demoted" or "stale-metadata"
 	BrokerImpaired
 
+	// ClockWrong: the node uses the majority's time. Len: by how many ms its wall clock is ahead
+	ClockWrong
+	ClockDisputed // a starting node waits, because no clock has a majority. Len likewise
+	ClockRight    // the node uses its own clock again
+
 	numKinds
 )
 
@@ -302,6 +307,8 @@ var kindNames = [numKinds]string{
 	RemoteResumeWaiting: "remote-resume-waiting", RemoteLogResumed: "remote-log-resumed",
 
 	ReplicaOffline: "replica-offline", BrokerImpaired: "broker-impaired",
+
+	ClockWrong: "clock-wrong", ClockDisputed: "clock-disputed", ClockRight: "clock-right",
 }
 
 func (k Kind) String() string { return kindNames[k] }

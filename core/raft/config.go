@@ -46,6 +46,8 @@ type Config struct {
 
 	LogConfig          storage.LogConfig
 	SnapshotEveryBytes int64 // 20 MiB; of the log since the latest snapshot, for SnapshotDue
+
+	Clocks Clocks // nil: the node neither reports nor compares wall clocks
 }
 
 const (

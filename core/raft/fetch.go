@@ -64,6 +64,7 @@ func (n *Node) onFetch(req *kmsg.FetchRequest, done func(*wire.FetchResponse, fu
 	}
 	if f.process = incarnationOf(&p.UnknownTags); n.checkLeaderRequest(f.leaderOf) == 0 {
 		f.claim = n.state.(*leader).checkClaim(f, findTag(&p.UnknownTags, processTag))
+		f.takeClockReport(req)
 	}
 	f.try(req.MaxWaitMillis > 0)
 }

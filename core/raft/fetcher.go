@@ -166,6 +166,7 @@ func (n *Node) fetchRequest() kmsg.Request {
 	id := n.probation.fetchesAs()
 	r.ReplicaID, r.ReplicaState.ID, r.SessionEpoch = id, id, -1
 	r.MaxWaitMillis, r.Topics = int32(n.cfg.FetchMaxWait.Milliseconds()), append(r.Topics, t)
+	n.reportClock(r)
 	return r
 }
 
@@ -235,6 +236,7 @@ func (f *fetcher) onFetched(resp *kmsg.FetchResponse, frame *network.Frame) bool
 	if !ok {
 		return false
 	}
+	f.n.takeClockVerdict(resp)
 	s.onHeard()
 	switch {
 	case p.DivergingEpoch.Epoch >= 0:

@@ -64,7 +64,7 @@ func (c *Cleaner) next() {
 	c.learnAges(func() {
 		dirty := c.dirtiest()
 		l := dirty.log
-		if l == nil || c.stopped {
+		if l == nil || c.stopped || !l.env.MayExpire() {
 			c.timer.Reset(c.cfg.Backoff)
 			return
 		}

@@ -95,7 +95,9 @@ func (l *Log) loadProducers(start, upTo int64, aborted func(AbortedTxn), done fu
 			p.forgetOpen()
 			from = first
 		}
-		p.expire(l.env.Loop.UnixMilli(), l.config.ProducerIDExpirationMs)
+		if l.env.MayExpire() {
+			p.expire(l.env.Loop.UnixMilli(), l.config.ProducerIDExpirationMs)
+		}
 		p.replayed.from = from
 		l.walk(&p.replayed, upTo, func(b record.Batch) {
 			t, ok := p.update(b)

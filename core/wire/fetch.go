@@ -14,7 +14,12 @@ type FetchResponse struct {
 	SessionID     int32
 	Topics        []FetchTopic
 	NodeEndpoints []NodeEndpoint // where the CurrentLeaders are (KIP-951); sent from version 16 on
+	Clock         []byte         // ClockTag; nil: absent
 }
+
+// ClockTag is a tagged field of metadata fetches and their responses, by which nodes compare their
+// wall clocks. Apache Kafka and older releases ignore it.
+const ClockTag = 10870
 
 // NodeEndpoint is where a broker listens.
 type NodeEndpoint struct {
@@ -112,7 +117,7 @@ func AppendFetch(buf []byte, chunks []network.Chunk, resp *FetchResponse, versio
 
 // bounds is at least how many bytes the heads take, and at least how many chunks there are.
 func (r *FetchResponse) bounds() (size, chunks int) {
-	size, chunks = 32, 1
+	size, chunks = 40+len(r.Clock), 1
 	for i := range r.Topics {
 		t := &r.Topics[i]
 		size += 24 + len(t.Topic) + 112*len(t.Partitions)
@@ -137,11 +142,17 @@ func (e *encoder) response(r *FetchResponse) {
 	for i := range r.Topics {
 		e.topic(&r.Topics[i])
 	}
-	if e.version < fetchNodeEndpoints || len(r.NodeEndpoints) == 0 {
-		e.noTags()
-		return
+	tags := len(e.buf)
+	e.noTags()
+	if e.version >= fetchNodeEndpoints && len(r.NodeEndpoints) > 0 {
+		e.nodeEndpoints(r.NodeEndpoints)
+		e.buf[tags]++
 	}
-	e.nodeEndpoints(r.NodeEndpoints)
+	if e.flexible && r.Clock != nil {
+		e.buf = appendUvarint(appendUvarint(e.buf, ClockTag), uint32(len(r.Clock)))
+		e.buf = append(e.buf, r.Clock...)
+		e.buf[tags]++
+	}
 }
 
 func (e *encoder) topic(t *FetchTopic) {
@@ -228,7 +239,7 @@ func (e *encoder) partitionTags(p *FetchPartition) {
 	}
 }
 
-// nodeEndpoints writes the response's tags: one, number 0.
+// nodeEndpoints writes the response's tag number 0.
 func (e *encoder) nodeEndpoints(list []NodeEndpoint) {
 	body := encoder{flexible: true}
 	body.length(len(list))
@@ -244,7 +255,7 @@ func (e *encoder) nodeEndpoints(list []NodeEndpoint) {
 		}
 		body.noTags()
 	}
-	e.buf = append(e.buf, 1, 0)
+	e.buf = append(e.buf, 0)
 	e.buf = appendUvarint(e.buf, uint32(len(body.buf)))
 	e.buf = append(e.buf, body.buf...)
 }

@@ -95,6 +95,9 @@ func (w *World) StartWallClocksAt(unixMilli int64) { w.wallBase = unixMilli }
 // JumpWallClocks moves the wall clocks of all nodes. Timers do not notice.
 func (w *World) JumpWallClocks(d time.Duration) { w.wallBase += d.Milliseconds() }
 
+// UnixMilli is the true time, which a wall clock shows unless it is wrong.
+func (w *World) UnixMilli() int64 { return w.wallBase + time.Duration(w.now).Milliseconds() }
+
 // Stats returns the number of events run.
 func (w *World) Stats() (events uint64) { return w.events }
 

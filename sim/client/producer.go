@@ -286,7 +286,7 @@ func (l *Lane) send(b *Batch) {
 	b.inFlight, b.broker, b.sent = true, l.Part.Leader, p.all.world.Now()
 	b.awaited = awaited{}
 	if leader := p.all.cluster.ByID(b.broker); leader != nil {
-		b.leaderTime, b.clockSets = leader.Loop.PeekUnixMilli(), leader.Loop.WallSets()
+		b.leaderTime, b.clockSets = leader.UnixMilli(), leader.ClockSets()
 	}
 	if b.attempts++; p.o.Idempotent {
 		b.awaited = p.all.awaited(l.Part.Leader, l, b)

@@ -110,7 +110,7 @@ func (c *Cluster) Replica(id int32, p event.Partition) check.Replica {
 }
 
 // UnixMilli implements check.Inspector.
-func (c *Cluster) UnixMilli(id int32) int64 { return c.ByID(id).Loop.PeekUnixMilli() }
+func (c *Cluster) UnixMilli(id int32) int64 { return c.ByID(id).UnixMilli() }
 
 // Durable implements check.Inspector.
 func (c *Cluster) Durable(id int32, topicID [16]byte, name string) []byte {
@@ -120,7 +120,7 @@ func (c *Cluster) Durable(id int32, topicID [16]byte, name string) []byte {
 // Moment is what the node knows now.
 func (n *Node) Moment() check.Moment {
 	return check.Moment{
-		Image: n.Cluster.Image(n.ID), At: n.Loop.Now(), UnixMilli: n.Loop.PeekUnixMilli(), ClockSets: n.Loop.WallSets(),
+		Image: n.Cluster.Image(n.ID), At: n.Loop.Now(), UnixMilli: n.UnixMilli(), ClockSets: n.ClockSets(),
 	}
 }
 

@@ -57,6 +57,7 @@ type Node struct {
 	Stopping    bool   // a controlled shutdown is under way or over
 	Lost        Loss   // what its machine lost without having been seen in every ISR since
 
+	maxClockError time.Duration // 0: unlimited
 	failedFormats int
 	logDirError   string // why LogDirLost was set first
 }

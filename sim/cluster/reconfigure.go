@@ -46,7 +46,9 @@ func (n *Node) configure() (err error) {
 	props = append(props, schedule.Properties([][2]string{{config.KeyScrubRate, "0"}})...)
 	props = append(props, schedule.Properties([][2]string{
 		{config.KeyHangTimeout, "0"}, {config.KeyCutOffHandOver, "false"},
+		{config.KeyMaxClockSkew, "0"},
 	})...)
+	n.maxClockError = n.Cluster.schedule.MaxClockError(n.IsController())
 	props = append(props, n.properties(&n.Cluster.schedule.Options.Cluster)...)
 	if c := n.Cluster; c.HasMoved() {
 		from, to := fmt.Sprint(":", ControllerPort), fmt.Sprint(":", c.ControllerPort())

@@ -54,7 +54,7 @@ type coordinatorNodes struct{ cluster *cluster.Cluster }
 func (c coordinatorNodes) Config(node int32) *config.Config { return c.cluster.ByID(node).Config() }
 
 func (c coordinatorNodes) ClockSets(node int32) uint64 {
-	return c.cluster.ByID(node).Loop.WallSets()
+	return c.cluster.ByID(node).ClockSets()
 }
 
 func (c coordinatorNodes) StallLimit(node int32) time.Duration {
@@ -94,8 +94,8 @@ type controllerNodes struct {
 }
 
 func (c controllerNodes) Clock(node int32) controller.Clock {
-	loop := c.ByID(node).Loop
-	return controller.Clock{Now: loop.Now(), UnixMilli: loop.PeekUnixMilli(), Sets: loop.WallSets()}
+	n := c.ByID(node)
+	return controller.Clock{Now: n.Loop.Now(), UnixMilli: n.UnixMilli(), Sets: n.ClockSets()}
 }
 
 func (c controllerNodes) Rules(node int32) controller.Rules {

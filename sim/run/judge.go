@@ -146,6 +146,9 @@ func promisesOf(s *schedule.Schedule) check.Promises {
 		}
 	}
 	p.ClockAhead = time.Duration(ahead+behind) * time.Millisecond
+	if most := s.MaxClockError(false); most > 0 {
+		p.ClockAhead = min(p.ClockAhead, 2*most)
+	}
 	for _, t := range o.TopicPointers() {
 		p.Topics[t.Name] = check.Topic{RF: t.RF, MinISR: t.MinISR, Unclean: t.Unclean, FlushEveryAppend: t.FlushMessages == 1}
 	}

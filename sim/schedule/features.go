@@ -81,6 +81,7 @@ var features = []feature{
 		draw: (*drawing).changingLeaders},
 	{name: "past-elections", in: ordinary, oneIn: 5, draw: (*drawing).pastElections},
 	{name: "extras", in: ordinary, oneIn: 1, draw: (*drawing).extras},
+	{name: "far-clock", in: ordinary, oneIn: 12, draw: (*drawing).farClock},
 	{name: "certain-fault", in: ordinary, oneIn: 1, draw: (*drawing).certainFault},
 
 	// Settings and the clients' behavior, which depend on the faults or on all clients.
@@ -112,6 +113,8 @@ var features = []feature{
 		draw: (*drawing).poisonRecords},
 	{name: "read-sweep", in: ordinary, oneIn: 5, draw: ofOptions((*Options).drawReadSweep),
 		needs: func(o *Options) bool { return o.Cluster.Sweep == 0 && !o.HasQuotas() }},
+	{name: "compared-clocks", in: anyFamily, oneIn: 2, draw: ofOptions((*Options).compareClocks)},
+	{name: "one-far-clock", in: ordinary, oneIn: 1, draw: (*drawing).oneFarClock},
 	{name: "wraps", in: anyFamily, oneIn: 1, draw: ofOptions((*Options).drawWraps)},
 	{name: "late-members", in: anyFamily, oneIn: 1, draw: ofOptions((*Options).drawLateMembers)},
 

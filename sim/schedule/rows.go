@@ -159,7 +159,7 @@ var rows = [NumKinds]Row{
 	// Wall clocks. Timers do not follow them.
 	ClockOffset: {
 		Name: "clock-offset", weight: 4, traits: LeavesOthers | BendsClock, draw: clockError,
-		Does: "the wall clock is wrong", Size: "by how many ms",
+		Does: "the wall clock is wrong", Size: "by how many ms", beside: farClock(),
 	},
 	ClockDrift: {
 		Name: "clock-drift", weight: 1, traits: LeavesOthers | BendsClock, draw: oneOf(-100_000, -1000, 1000, 100_000),
@@ -168,6 +168,7 @@ var rows = [NumKinds]Row{
 	ClockJump: {
 		Name: "clock-jump", weight: 1, traits: BendsClock, draw: clockError,
 		Does: "the wall clock jumps forward or back repeatedly", Size: "by how many ms",
+		beside: farClock(),
 	},
 	ClockFreeze: {
 		Name: "clock-freeze", weight: 1, traits: LeavesOthers | BendsClock,

@@ -39,10 +39,11 @@ func (w *smallWorld) partitionsShareCopyQuota() {
 	}
 }
 
-// timestampsLieAhead has a leader stamp some batches with a clock that is half an hour fast.
+// timestampsLieAhead has a leader stamp some batches with a clock that is fast, though
+// by less than the nodes notice.
 func (w *smallWorld) timestampsLieAhead() {
 	w.stage(Fault{
-		Kind: ClockOffset, Target: w.leader(), Size: (30 * time.Minute).Milliseconds(),
+		Kind: ClockOffset, Target: w.leader(), Size: (drawnMaxSkew * 4 / 5).Milliseconds(),
 		At: 2*time.Second + w.drawStart(), For: 3 * time.Second, // outlasts a restart
 	})
 	w.tune = func(t *TopicOptions, _ *ConsumerOptions) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/raft"
@@ -40,6 +41,15 @@ func note(e *event.Event) any      { return e.Note }
 // last is the highest offset that an event covers.
 func last(e *event.Event) any { return e.Offset + e.Len - 1 }
 
+// skew words by how much a clock is ahead.
+func skew(e *event.Event) any {
+	d := (time.Duration(e.Len) * time.Millisecond).Round(time.Second)
+	if d < 0 {
+		return d.Abs().String() + " behind"
+	}
+	return d.String() + " ahead of"
+}
+
 // eventLines has every kind of event. Lines from INFO on say what to do, if anything has to be done.
 var eventLines = [event.NumKinds]eventLine{
 	event.NodeStarting: says(loggerServer, levelDebug, "starting the node"),
@@ -52,6 +62,12 @@ var eventLines = [event.NumKinds]eventLine{
 		return fmt.Sprintf("a log directory and its partitions are offline: %s. The node keeps "+
 			"running with its other directories; restart it when the disk is repaired", n.withContainerHint(e.Note))
 	}},
+	event.ClockWrong: says(loggerServer, levelWarn, "this machine's wall clock is %s that of "+
+		"most nodes, so the node uses their time. Synchronize the clock, for example with NTP", skew),
+	event.ClockDisputed: says(loggerServer, levelWarn, "this machine's wall clock is %s another "+
+		"node's, and neither has a majority, so the node waits. Synchronize the wrong clock, or "+
+		"start another node", skew),
+	event.ClockRight:      says(loggerServer, levelInfo, "the node uses this machine's wall clock again"),
 	event.BadRequest:      says(loggerNetwork, levelWarn, "%s", note),
 	event.AccessDenied:    says(loggerAuthorizer, levelInfo, "%s", note),
 	event.RequestAnswered: says(loggerRequests, levelDebug, "%s", note),

@@ -79,8 +79,20 @@ func (c *Checker) onEvent(n *logmodel.Node, e *event.Event) {
 	case e.Partition == event.MetadataPartition:
 		p.onQuorumEvent(c.Model.Replica(n, c.Model.Metadata), e)
 	default:
+		p.checkClock(e)
 		p.onControllerEvent(e)
 		p.onLogEvent(n, e)
+	}
+}
+
+// checkClock (I14) requires a broker to be near the true time before it works on a log.
+func (p *process) checkClock(e *event.Event) {
+	works := e.Kind == event.BecameLeader || e.Kind == event.BecameFollower ||
+		e.Kind == event.CleaningBegan
+	if works && p.Config().MaxClockSkew() > 0 {
+		used, _ := p.WallTime()
+		p.expect(judge.I14, used == p.UnixMilli(), "works on %s by a clock that is wrong by %d ms",
+			e.Partition, used-p.Cluster.World.UnixMilli())
 	}
 }
 

@@ -80,7 +80,7 @@ func hasPolicy(c config.TopicConfig, policy string) bool {
 // isYoung reports whether min.compaction.lag.ms keeps a segment from the cleaner.
 func (p *process) isYoung(c config.TopicConfig, x extent) bool {
 	lag := c.Long("min.compaction.lag.ms")
-	return lag > 0 && p.Loop.PeekUnixMilli()-x.newest < lag
+	return lag > 0 && p.UnixMilli()-x.newest < lag
 }
 
 // needsCleaning reports whether the segments from an offset on exceed min.cleanable.dirty.ratio or
@@ -93,7 +93,7 @@ func (p *process) needsCleaning(
 		if total += float64(x.size); x.end <= from {
 			continue
 		}
-		if x.first > 0 && p.Loop.PeekUnixMilli()-x.first > c.Long("max.compaction.lag.ms") {
+		if x.first > 0 && p.UnixMilli()-x.first > c.Long("max.compaction.lag.ms") {
 			return true
 		}
 		dirty += float64(x.size)
@@ -119,7 +119,7 @@ func (p *process) checkCleaning(r *logmodel.Replica, from, upTo int64) {
 
 // isExpired reports whether a part of a log exceeds a retention. Negative limits never apply.
 func (p *process) isExpired(r *logmodel.Replica, x extent, ms, bytes int64) bool {
-	return ms >= 0 && x.newest >= 0 && p.Loop.PeekUnixMilli()-x.newest > ms ||
+	return ms >= 0 && x.newest >= 0 && p.UnixMilli()-x.newest > ms ||
 		bytes >= 0 && extentOf(r, x.end, r.End).size >= bytes
 }
 

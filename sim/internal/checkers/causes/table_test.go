@@ -85,7 +85,7 @@ var others = map[string]kinds{
 		event.InternalTopicFailed, event.LocalSegmentCorrupt, event.RemoteSegmentCorrupt,
 		event.RemoteRecordsMissing, event.RemoteStoreFailing, event.RemoteStoreRecovered,
 		event.RemoteMetadataFailing, event.RemoteMetadataRecovered, event.RemoteStoreMismatch,
-		event.RemoteStoreUnmarked,
+		event.RemoteStoreUnmarked, event.ClockWrong, event.ClockDisputed, event.ClockRight,
 	},
 	"it reports that the node waits": {
 		event.RecoveryWaiting, event.EarlyFenceWithheld, event.HandOverWithheld,

@@ -67,7 +67,7 @@ func (c *Checker) Look() {
 func (p *process) checkUpkeep() {
 	u, img := &p.upkeep, p.Broker.Image()
 	conditions := img.ConfigsHash(metadata.ResourceTopic) +
-		img.ConfigsHash(metadata.ResourceBroker) + p.Loop.WallSets() +
+		img.ConfigsHash(metadata.ResourceBroker) + p.ClockSets() +
 		p.Rare.Hits(buggify.CheckpointSkip) + p.Rare.Hits(buggify.UpkeepLate) +
 		p.Rare.Hits(buggify.SnapshotLate) + p.Rare.Hits(buggify.CleanAbandon)
 	if conditions != u.conditions {
@@ -171,7 +171,7 @@ func (p *process) dueScrub(*logmodel.Replica) (sum int64) {
 	for _, dir := range p.Broker.Replicas().LogDirs() {
 		m := dir.ScrubMeter()
 		if sum += 1 + m.Bytes; m.Enabled {
-			sum += p.Loop.PeekUnixMilli() - m.AgeMs
+			sum += p.UnixMilli() - m.AgeMs
 		}
 	}
 	return sum
