@@ -114,8 +114,10 @@ func (d *fileDamage) lead() {
 				d.lead()
 			case d.mustRestart:
 				d.mustRestart = false
-				d.shutDown([]*cluster.Node{d.node}, func() {
-					d.watch("", happened, func() { d.startAfter(0) }) // the shutdown may fail
+				d.awaitMetadataScrub(func() {
+					d.shutDown([]*cluster.Node{d.node}, func() {
+						d.watch("", happened, func() { d.startAfter(0) }) // the shutdown may fail
+					})
 				})
 			default:
 				d.awaitRepair()
