@@ -38,9 +38,10 @@ func incarnationOf(tags *kmsg.Tags) uint64 {
 // claim is a process that fetches as a voter, and has not responded at the voter's address.
 type claim struct {
 	incarnation uint64
-	addr        network.Addr // by its own account; empty without processTag
+	addr        network.Addr // as it reports it; empty without processTag
 	offset      int64        // of its last valid fetch
 	isCopy      bool         // another process has responded at that address since the claim
+	isReported  bool         // since its last fetch; the process may have crashed
 }
 
 // counted is replica for the request of one process; nil if that process is not the voter.
@@ -68,6 +69,7 @@ func (s *leader) checkClaim(f *fetch, tag []byte) *claim {
 		r.claim = &claim{incarnation: f.process, addr: network.Addr(tag[min(8, len(tag)):])}
 		r.end = min(r.end, f.offset) // the voter may be back with less than it had
 	}
+	r.claim.isReported = false
 	if l, ok := s.n.peers.(lanes); ok && l.contacts[r.addr.Addr] == unreachable {
 		l.votes.ResetBackoff(r.addr.Addr) // a request under way may be waiting for it
 		s.begin(r)
@@ -87,15 +89,18 @@ func (s *leader) onIdentified(r *replica, before *claim, incarnation uint64, res
 	if c == nil || s.n.state != s {
 		return
 	}
-	hasMoved := s.n.history.version() > 0 && c.addr != "" && c.addr != r.addr.Addr && !c.isCopy
+	hasMoved := s.n.history.version() > 0 && c.addr != "" && c.addr != r.addr.Addr && !c.isCopy &&
+		s.isSilent(r)
 	switch {
 	case c.incarnation != r.incarnation && c != before:
 		s.begin(r)
 	case c.incarnation == r.incarnation, responded && incarnation == 0, !responded && hasMoved:
 		r.incarnation, r.claim = c.incarnation, nil
 		s.onFetched(r, c.offset)
-	default:
+	case c.isReported:
 		c.isCopy = c.isCopy || responded
+	default:
+		c.isCopy, c.isReported = c.isCopy || responded, true
 		s.n.env.Event.Emit(&event.Event{Kind: event.ConnectionLost, Peer: -1, Epoch: -1, Offset: -1,
 			Note: fmt.Sprintf("the controller at %q does not count as voter %d, because it does "+
 				"not respond at that voter's address %s. If it is a copy of the voter, %s",
@@ -117,7 +122,7 @@ func (n *Node) probeOwnAddress() {
 		defer r.release()
 		if s, err := readStanding(resp); err == nil && s.NodeID == v.ID &&
 			!slices.Equal(findTag(&resp.Topics[0].Partitions[0].UnknownTags, processTag), n.process) {
-			err = fmt.Errorf("%w: meta.properties says that this node, at %s, is voter %d, "+
+			err = fmt.Errorf("%w: meta.properties identifies this node, at %s, as voter %d, "+
 				"which runs at %s. If this node is a copy, %s",
 				ErrDuplicateVoter, n.ownVoter().Addr, v.ID, v.Addr, duplicateAdvice)
 			n.step(func() { n.fail(err) })

@@ -142,3 +142,26 @@ func TestVoterWithoutTheTagCounts(t *testing.T) {
 		t.Fatalf("the voter has sent incarnation %d", got)
 	}
 }
+
+func TestLeaderWarnsOfACrashedCopyOnlyOnce(t *testing.T) {
+	c, leader, original, twin := withCopy(t, false)
+	startCopy(original, twin, false)
+	c.await("warning", func() bool { return c.hasTraced("does not count as voter") })
+	twin.stop(false)
+	c.run(time.Second)
+	c.trace = nil
+	original.stop(false)
+	if c.await("resignation", func() bool { return !leader.raft.isLeader() }); c.hasTraced("does not count") {
+		c.fail("the leader still warns of the copy")
+	}
+}
+
+func TestVoterThatStillFetchesHasNotMoved(t *testing.T) {
+	c, p, original, _ := withCopy(t, true)
+	s := p.raft.state.(*leader)
+	r := s.replica(voterKey{original.id, original.dir()})
+	r.claim, r.asking = &claim{incarnation: 7, addr: "copy:9093"}, r.asking+1
+	if s.onIdentified(r, r.claim, 0, false); r.incarnation == 7 {
+		c.fail("a copy counts because the leader cannot reach the original")
+	}
+}

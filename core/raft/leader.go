@@ -121,12 +121,15 @@ func (s *leader) majorityHeard() scheduler.Instant {
 
 // wakeVoters repeats BeginQuorumEpoch to those that have not fetched lately: they may not know us.
 func (s *leader) wakeVoters() {
-	now := s.n.env.Loop.Now()
 	for _, r := range s.voters {
-		if r.id != s.n.cfg.NodeID && (!r.acked || now.Sub(r.heard) >= s.n.cfg.FetchTimeout/2) {
+		if r.id != s.n.cfg.NodeID && s.isSilent(r) {
 			s.begin(r)
 		}
 	}
+}
+
+func (s *leader) isSilent(r *replica) bool {
+	return !r.acked || s.n.env.Loop.Now().Sub(r.heard) >= s.n.cfg.FetchTimeout/2
 }
 
 // begin tells a voter who leads the epoch.
