@@ -1,7 +1,6 @@
 package raft
 
 import (
-	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -10,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
 )
@@ -223,14 +221,37 @@ func (c *committedMark) content() []byte {
 	if !c.isShort(c.n.synced) {
 		voters = voterIDs(c.n.history.votersBefore(c.offset))
 	}
-	line := fmt.Sprintf("%s %019d %s %019d", base64.RawURLEncoding.EncodeToString(c.n.cfg.DirectoryID[:]), c.offset, cmp.Or(event.IDs(voters), "-"), c.offset)
-	return appendKnown(fmt.Appendf(nil, "%-*s\n", committedSize-1, line), c.n.cfg.DirectoryID, c.known)
+	dir := c.n.cfg.DirectoryID
+	b := appendMark(make([]byte, 0, committedSize*3/2), dir, c.offset, 1, voters...)
+	b = append(b, spaces[min(len(b), len(spaces)):]...)
+	return appendKnown(append(b, '\n'), dir, c.known)
 }
+
+var spaces = strings.Repeat(" ", committedSize-1)
 
 // appendKnown appends the file's second line, which older releases neither read nor overwrite.
 func appendKnown(dst []byte, dir [16]byte, known SnapshotID) []byte {
-	return fmt.Appendf(dst, "%s %019d %010d %019d\n", base64.RawURLEncoding.EncodeToString(dir[:]),
-		known.EndOffset, known.Epoch, known.EndOffset)
+	return append(appendMark(dst, dir, known.EndOffset, 10, known.Epoch), '\n')
+}
+
+// appendMark appends what parseCommitted reads. Each id has at least width digits.
+func appendMark(dst []byte, dir [16]byte, offset int64, width int, ids ...int32) []byte {
+	dst = append(base64.RawURLEncoding.AppendEncode(dst, dir[:]), ' ')
+	dst = append(appendPadded(dst, offset, 19), ' ')
+	for _, id := range ids {
+		dst = append(appendPadded(dst, int64(id), width), ',')
+	}
+	if len(ids) == 0 {
+		dst = append(dst, "-,"...)
+	}
+	return appendPadded(append(dst[:len(dst)-1], ' '), offset, 19)
+}
+
+// appendPadded appends a number that is not negative, with leading zeros. fmt is too slow for
+// each commit.
+func appendPadded(dst []byte, number int64, width int) []byte {
+	digits := strconv.AppendInt(make([]byte, 0, 19), number, 10)
+	return append(append(dst, "0000000000000000000"[:max(0, width-len(digits))]...), digits...)
 }
 
 // parseKnown reads the file's second line. It returns zero if that is absent, torn, or of another

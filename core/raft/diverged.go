@@ -37,10 +37,9 @@ func (n *Node) committedEnd() int64 {
 // lastEpoch is the epoch of the log's last record, or 0.
 func (n *Node) lastEpoch() int32 { return max(0, n.epochBefore(n.log.LogEndOffset())) }
 
-// tagOrigin adds the log's origin to a fetch, once the first batch is known to be committed.
-func (n *Node) tagOrigin(p *kmsg.FetchRequestTopicPartition) {
-	if origin := n.history.lineage.origin; origin != 0 && n.committedEnd() > 0 {
-		p.UnknownTags.Set(lineageTag, binary.BigEndian.AppendUint64(nil, origin))
+func tagOrigin(tags *kmsg.Tags, origin uint64) {
+	if origin != 0 {
+		tags.Set(lineageTag, binary.BigEndian.AppendUint64(nil, origin))
 	}
 }
 
@@ -50,11 +49,11 @@ func (n *Node) tagOrigin(p *kmsg.FetchRequestTopicPartition) {
 // Counter-example without it: voters 2 and 3 lose their disks and are formatted as a new cluster
 // while 1 is down. Their epoch 1 grows longer than 1's epoch 1. 1 then appends their records to its
 // own, and has an image that no other node has.
-func (n *Node) hasOtherOrigin(p *kmsg.FetchRequestTopicPartition) bool {
-	own, theirs := n.history.lineage, findTag(&p.UnknownTags, lineageTag)
+func (n *Node) hasOtherOrigin(offset int64, theirs []byte) bool {
+	own := n.history.lineage
 	_, leads := n.state.(*leader)
 	return leads && own.origin != 0 && len(theirs) == 8 &&
-		binary.BigEndian.Uint64(theirs) != own.origin && p.FetchOffset >= own.lastForced().forcedAt
+		binary.BigEndian.Uint64(theirs) != own.origin && offset >= own.lastForced().forcedAt
 }
 
 // findTag returns the value of a tagged field, or nil.

@@ -58,15 +58,29 @@ func (n *Node) onFetch(req *kmsg.FetchRequest, done func(*wire.FetchResponse, fu
 		f.answerError(kerr.InvalidRequest.Code)
 		return
 	}
-	if n.hasOtherOrigin(p) {
+	origin, process := fetchTags(&p.UnknownTags)
+	if n.hasOtherOrigin(f.offset, origin) {
 		f.answerError(errOtherOrigin.Code)
 		return
 	}
-	if f.process = incarnationOf(&p.UnknownTags); n.checkLeaderRequest(f.leaderOf) == 0 {
-		f.claim = n.state.(*leader).checkClaim(f, findTag(&p.UnknownTags, processTag))
+	if f.process = incarnationIn(process); n.checkLeaderRequest(f.leaderOf) == 0 {
+		f.claim = n.state.(*leader).checkClaim(f, process)
 		f.takeClockReport(req)
 	}
 	f.try(req.MaxWaitMillis > 0)
+}
+
+// fetchTags returns the values of lineageTag and processTag in one pass, as each pass sorts the tags.
+func fetchTags(tags *kmsg.Tags) (origin, process []byte) {
+	tags.Each(func(tag uint32, b []byte) {
+		switch tag {
+		case lineageTag:
+			origin = b
+		case processTag:
+			process = b
+		}
+	})
+	return origin, process
 }
 
 func isMetadataFetch(req *kmsg.FetchRequest) bool {

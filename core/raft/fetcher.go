@@ -37,6 +37,11 @@ type fetcher struct {
 	leaderHW    int64 // latest high watermark that the leader told
 	download    *download
 	proceedFunc func() // proceed, bound once
+
+	// See requestTags.
+	tags       kmsg.Tags
+	tagsOrigin uint64
+	tagsVote   bool
 }
 
 // restart forgets what was under way and starts anew when the state allows.
@@ -157,8 +162,7 @@ func (n *Node) fetchRequest() kmsg.Request {
 	maxBytes := int32(n.env.Buggify.Threshold("raft/fetch-bytes", fetchMaxBytes))
 	p.LogStartOffset, p.PartitionMaxBytes = n.log.LogStartOffset(), maxBytes
 	p.ReplicaDirectoryID, p.HighWatermark = n.cfg.DirectoryID, n.fetcher.leaderHW
-	n.tagOrigin(&p)
-	n.tagProcess(&p.UnknownTags)
+	p.UnknownTags = n.fetcher.requestTags()
 	t := kmsg.NewFetchRequestTopic()
 	t.Topic, t.TopicID, t.Partitions = metadataTopic, metadataTopicID, append(t.Partitions, p)
 	r := kmsg.NewPtrFetchRequest()
@@ -168,6 +172,21 @@ func (n *Node) fetchRequest() kmsg.Request {
 	r.MaxWaitMillis, r.Topics = int32(n.cfg.FetchMaxWait.Milliseconds()), append(r.Topics, t)
 	n.reportClock(r)
 	return r
+}
+
+// requestTags returns the tagged fields of a fetch, which the requests share. They have the log's
+// origin once the first batch is known to be committed.
+func (f *fetcher) requestTags() kmsg.Tags {
+	n, origin := f.n, f.n.history.lineage.origin
+	if n.committedEnd() == 0 {
+		origin = 0
+	}
+	if origin != f.tagsOrigin || n.mayVote() != f.tagsVote {
+		f.tags, f.tagsOrigin, f.tagsVote = kmsg.Tags{}, origin, n.mayVote()
+		tagOrigin(&f.tags, origin)
+		n.tagProcess(&f.tags)
+	}
+	return f.tags
 }
 
 // onAnswer takes the answer to the request of one generation.

@@ -28,9 +28,11 @@ func (n *Node) tagProcess(tags *kmsg.Tags) {
 }
 
 // incarnationOf returns 0 for a message of Apache Kafka or of an older release.
-func incarnationOf(tags *kmsg.Tags) uint64 {
-	if b := findTag(tags, processTag); len(b) >= 8 {
-		return binary.BigEndian.Uint64(b)
+func incarnationOf(tags *kmsg.Tags) uint64 { return incarnationIn(findTag(tags, processTag)) }
+
+func incarnationIn(tag []byte) uint64 {
+	if len(tag) >= 8 {
+		return binary.BigEndian.Uint64(tag)
 	}
 	return 0
 }
@@ -52,10 +54,13 @@ func (s *leader) counted(k voterKey, incarnation uint64) *replica {
 	return nil
 }
 
-// Counts reports whether this node leads, and takes the sender of these tagged fields for a voter.
+// Counts reports whether this node leads, and takes the sender of a fetch that it has served for a
+// voter. The fetch has these tagged fields.
 func (n *Node) Counts(voter int32, tags *kmsg.Tags) bool {
 	s, leads := n.state.(*leader)
-	isSender := func(r *replica) bool { return r.id == voter && r.incarnation == incarnationOf(tags) }
+	isSender := func(r *replica) bool {
+		return r.id == voter && (r.claim == nil || r.incarnation == incarnationOf(tags))
+	}
 	return leads && slices.ContainsFunc(s.voters, isSender)
 }
 
