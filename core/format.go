@@ -57,7 +57,8 @@ func (b *Broker) readDirectory(d *storage.LogDir, found *Directory, next func(er
 			next(nil)
 			return
 		default:
-			next(fmt.Errorf("meta.properties: %w", err))
+			next(fmt.Errorf("meta.properties: %w. If the file in %s is corrupt, restore it, or remove it "+
+				"and run lockstepd format --ignore-formatted --cluster-id ID", err, d.Path))
 			return
 		}
 		raft.HasLog(d.Disk(), func(has bool, err error) {

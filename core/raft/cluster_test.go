@@ -344,7 +344,8 @@ func (s sink) Emit(e *event.Event) {
 		}
 	case event.LogDirFailed:
 		if err := s.p.raft.Failure(); c.mayDiverge && errors.Is(err, ErrDiverged) ||
-			errors.Is(err, ErrDuplicateVoter) && m != c.machines[m.id] {
+			errors.Is(err, ErrDuplicateVoter) && m != c.machines[m.id] ||
+			errors.Is(err, ErrClusterID) && s.p.raft.cfg.ClusterID != "test" {
 			m.refused = s.p.raft.Failure()
 			return
 		}

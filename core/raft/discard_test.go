@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -76,4 +77,19 @@ func TestFirstVoterOfAGrownQuorumFetchesItsCorruptLog(t *testing.T) {
 	c.heal()
 	c.awaitCaughtUp()
 	c.await("end of the probation", m.proc.raft.MayVote)
+}
+
+func TestNodeStopsOnlyIfItsOwnClusterIDIsCorrupt(t *testing.T) {
+	for _, voters := range []int{1, 3} {
+		c := newClusterOn(t, 1, voters, 1, true)
+		c.awaitCaughtUp()
+		m := c.machines[0]
+		cfg := m.proc.raft.cfg
+		cfg.ClusterID = "tesu"
+		m.stop(false)
+		m.startWith(cfg)
+		if c.run(20 * time.Second); errors.Is(m.refused, ErrClusterID) != (voters == 3) {
+			c.fail("of %d voters, the corrupt one ends with %v", voters, m.refused)
+		}
+	}
 }

@@ -38,6 +38,8 @@ type fetcher struct {
 	download    *download
 	proceedFunc func() // proceed, bound once
 
+	rejectedBy []int32 // see checkClusterID
+
 	// See requestTags.
 	tags       kmsg.Tags
 	tagsOrigin uint64
@@ -46,7 +48,7 @@ type fetcher struct {
 
 // restart forgets what was under way and starts anew when the state allows.
 func (f *fetcher) restart() {
-	f.generation++
+	f.generation, f.rejectedBy = f.generation+1, nil
 	f.inflight, f.backingOff, f.astray, f.failures, f.leaderHW, f.download = false, false, false, 0, -1, nil
 	f.n.say(f.proceedFunc)
 }
@@ -133,6 +135,7 @@ func (f *fetcher) send(to network.Addr) {
 				f.beginSearch(err)
 			default:
 				n.onFetchResponse(to, r.body)
+				f.checkClusterID(to, r.body)
 			}
 			f.onAnswer(generation, r, err)
 			if err == nil {

@@ -119,7 +119,8 @@ func (n *Node) probeOwnAddress() {
 	if !n.isVoter || n.isOnlyVoter() || len(n.cfg.Endpoints) == 0 || n.isOwnAddr(v.Addr) {
 		return
 	}
-	n.peers.send(v.Addr, probeRequest(n.cfg.ClusterID), n.cfg.FetchTimeout, func(r reply, _ error) {
+	req := probeRequest(&n.cfg.ClusterID)
+	n.peers.send(v.Addr, req, n.cfg.FetchTimeout, func(r reply, _ error) {
 		resp, ok := r.body.(*kmsg.VoteResponse)
 		if !ok {
 			return

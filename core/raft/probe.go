@@ -34,7 +34,7 @@ type Standing struct {
 func Probe(p *wire.Peers, cluster string, to network.Addr, timeout time.Duration,
 	done func(Standing, error)) {
 	lane := p.ControllerLane("raft probe")
-	lane.Send(to, probeRequest(cluster), timeout, func(r *wire.Response, err error) {
+	lane.Send(to, probeRequest(&cluster), timeout, func(r *wire.Response, err error) {
 		if err != nil {
 			done(Standing{}, err)
 			return
@@ -56,14 +56,14 @@ func Probe(p *wire.Peers, cluster string, to network.Addr, timeout time.Duration
 }
 
 // probeRequest is an inquiry without a candidate. Every controller rejects it before it acts on it.
-func probeRequest(cluster string) kmsg.Request {
+func probeRequest(cluster *string) kmsg.Request {
 	p := kmsg.NewVoteRequestTopicPartition()
 	p.CandidateID, p.PreVote = none, true
 	p.UnknownTags.Set(inquiryTag, []byte{1})
 	t := kmsg.NewVoteRequestTopic()
 	t.Topic, t.Partitions = metadataTopic, append(t.Partitions, p)
 	r := kmsg.NewPtrVoteRequest()
-	r.Version, r.ClusterID, r.VoterID, r.Topics = -1, &cluster, none, append(r.Topics, t)
+	r.Version, r.ClusterID, r.VoterID, r.Topics = -1, cluster, none, append(r.Topics, t)
 	return r
 }
 
@@ -78,6 +78,7 @@ func (n *Node) tagVoteResponse(p *kmsg.VoteRequestTopicPartition,
 		}
 		a.UnknownTags.Set(standingTag, append(b, votes))
 		n.tagProcess(&a.UnknownTags)
+		tagOrigin(&a.UnknownTags, n.history.lineage.origin)
 	}
 	if a.VoteGranted && p.PreVote && p.LastOffset > 0 && n.probation.lacksWitnesses(p) {
 		a.UnknownTags.Set(forgottenTag, []byte{1})

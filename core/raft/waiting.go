@@ -65,7 +65,8 @@ func (n *Node) advice(anyMissing, anyForeign bool) string {
 		return "If this node is new, stop it, empty its log directories, and run lockstepd format " +
 			"--join --cluster-id ID with the cluster.id in the other nodes' meta.properties"
 	case anyForeign:
-		return "If those nodes are new, stop them, empty their log directories, and run lockstepd " +
+		return "Compare cluster.id in the meta.properties of all nodes, and correct a corrupt one. " +
+			"Only if those nodes are new, stop them, empty their log directories, and run lockstepd " +
 			"format --join --cluster-id " + n.cfg.ClusterID + " there"
 	case len(n.StaleAddresses()) > 0:
 		return strings.Join(n.StaleAddresses(), "; ") + ". " + StaleAdvice

@@ -64,6 +64,7 @@ func marshalMetaProperties(m MetaProperties) []byte {
 
 func parseMetaProperties(b []byte) (m MetaProperties, err error) {
 	m.NodeID = -1
+	unknown := ""
 	for line := range strings.Lines(string(b)) {
 		key, value, ok := cutProperty(line)
 		if !ok || err != nil {
@@ -84,7 +85,12 @@ func parseMetaProperties(b []byte) (m MetaProperties, err error) {
 			m.IsNew = value == "true"
 		case siblingsKey:
 			m.Siblings = value
+		default:
+			unknown = key
 		}
+	}
+	if err == nil && m.Version == 1 && unknown != "" && m.DirectoryID == [16]byte{} {
+		err = fmt.Errorf("no directory.id, and the unknown key %.60q", unknown) // old files have neither
 	}
 	if err == nil && (m.Version != 1 || m.ClusterID == "" || m.NodeID < 0) {
 		err = fmt.Errorf("version %d, cluster id %.60q, node id %d", m.Version, m.ClusterID, m.NodeID)

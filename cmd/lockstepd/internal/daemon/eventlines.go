@@ -302,7 +302,8 @@ var eventLines = [event.NumKinds]eventLine{
 }
 
 func logDirFailed(n *node, e *event.Event) string {
-	if n.quorumFailed(raft.ErrDiverged) || n.quorumFailed(raft.ErrDuplicateVoter) {
+	if n.quorumFailed(raft.ErrDiverged) || n.quorumFailed(raft.ErrDuplicateVoter) ||
+		n.quorumFailed(raft.ErrClusterID) {
 		return n.withContainerHint(strings.TrimPrefix(e.Note, "raft: ")) + ". The node stops"
 	}
 	if n.refusesTieredTopic() {
