@@ -111,6 +111,7 @@ var edges = map[string]map[string]string{
 		"scheduler":       "election and fetch timers",
 		"math/rand/v2":    "election jitter",
 		"encoding/json":   "quorum-state is JSON",
+		"hash/crc32":      "the checksum of quorum-state",
 		"encoding/base64": "directory ids",
 		kafka + "kmsg":    "quorum requests", kafka + "kerr": "error codes",
 	},

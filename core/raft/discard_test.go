@@ -79,6 +79,22 @@ func TestFirstVoterOfAGrownQuorumFetchesItsCorruptLog(t *testing.T) {
 	c.await("end of the probation", m.proc.raft.MayVote)
 }
 
+func TestNoBitChangesTheElectionStateUnnoticed(t *testing.T) {
+	for version, e := range []electionState{
+		{epoch: 14, leader: 2, voted: 1, memory: forgotten},
+		{epoch: 14, leader: none, voted: 1, votedDir: [16]byte{7}},
+	} {
+		file := appendQuorumState(nil, e, quorum{version: int16(version)})
+		for bit := range 8 * len(file) {
+			b := slices.Clone(file)
+			b[bit/8] ^= 1 << (bit % 8)
+			if got, err := parseQuorumState(b); err == nil && got != e {
+				t.Errorf("%s passes for valid", b)
+			}
+		}
+	}
+}
+
 func TestNodeStopsOnlyIfItsOwnClusterIDIsCorrupt(t *testing.T) {
 	for _, voters := range []int{1, 3} {
 		c := newClusterOn(t, 1, voters, 1, true)

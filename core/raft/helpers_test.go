@@ -3,6 +3,7 @@ package raft
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -223,8 +224,8 @@ func TestDescribeQuorumShowsVotersAndObservers(t *testing.T) {
 func TestQuorumStateIsKafkasAndComesBack(t *testing.T) {
 	e := electionState{epoch: 4, leader: 2, voted: none}
 	b := appendQuorumState(nil, e, quorum{voters: []Voter{{ID: 1}, {ID: 2}}})
-	want := `{"clusterId":"","leaderId":2,"leaderEpoch":4,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1},{"voterId":2}],"data_version":0}`
-	if string(b) != want {
+	want := `{"clusterId":"","leaderId":2,"leaderEpoch":4,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1},{"voterId":2}],"data_version":0`
+	if kafkas, _, _ := strings.Cut(string(b), `,"lockstep_checksum":`); kafkas != want {
 		t.Fatalf("%s", b)
 	}
 	if got, err := parseQuorumState(b); err != nil || got != e {

@@ -153,7 +153,7 @@ func (o *opening) readElection() {
 			o.fileVersion = quorumStateVersion(b)
 			o.election = afterVoterChange(o.election, StaticVoters(b), o.cfg)
 		}
-		o.check(o.readCommitted)(err)
+		o.check(o.readCommitted)(withVotesAdvice(err))
 	})
 }
 

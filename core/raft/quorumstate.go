@@ -3,9 +3,11 @@ package raft
 import (
 	"bytes"
 	"encoding/base64"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
@@ -58,6 +60,29 @@ type quorumStateJSON struct {
 	DataVersion      *int16       `json:"data_version"`
 	// Memory is not Kafka's, which passes over what it does not know. It is there as long as a controller is on probation.
 	Memory memory `json:"lockstep_probation,omitempty"`
+	// Checksum is not Kafka's either. A wrong digit would change a vote, or name a wrong leader.
+	Checksum *uint32 `json:"lockstep_checksum,omitempty"`
+}
+
+// checksum covers the fields of the election state.
+func (j *quorumStateJSON) checksum() *uint32 {
+	var b []byte
+	for _, n := range []int32{*j.LeaderID, *j.LeaderEpoch, *j.VotedID, int32(j.Memory)} {
+		b = binary.BigEndian.AppendUint32(b, uint32(n))
+	}
+	if j.VotedDirectoryID != nil {
+		b = append(b, *j.VotedDirectoryID...)
+	}
+	return new(crc32.ChecksumIEEE(append(b, byte(*j.DataVersion))))
+}
+
+// withVotesAdvice adds the remedy to an error about the file's content.
+func withVotesAdvice(err error) error {
+	if !errors.Is(err, ErrQuorumState) && !errors.Is(err, disk.ErrIO) {
+		return err
+	}
+	return fmt.Errorf("%w. Remove %s: a controller then votes only after the other voters have "+
+		"reported their logs", err, quorumStateName)
 }
 
 type voterJSON struct {
@@ -80,6 +105,7 @@ func appendQuorumState(dst []byte, e electionState, q quorum) []byte {
 		}
 		j.CurrentVoters = &ids
 	}
+	j.Checksum = j.checksum()
 	b, err := json.Marshal(j)
 	if err != nil {
 		panic(err) // plain fields: cannot fail
@@ -116,6 +142,9 @@ func (j *quorumStateJSON) electionState() (electionState, error) {
 	}
 	if j.LeaderID == nil || j.LeaderEpoch == nil || j.VotedID == nil {
 		return electionState{}, fmt.Errorf("%w: a field is missing", ErrQuorumState)
+	}
+	if j.Checksum != nil && *j.Checksum != *j.checksum() {
+		return electionState{}, fmt.Errorf("%w: wrong checksum", ErrQuorumState)
 	}
 	e := electionState{epoch: *j.LeaderEpoch, leader: *j.LeaderID, voted: *j.VotedID, memory: j.Memory}
 	if e.epoch < 0 || e.leader < none || e.voted < none || e.memory < remembers || e.memory > joining {
