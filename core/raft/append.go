@@ -71,6 +71,7 @@ func (n *Node) appendBatch(b record.Batch) (next int64, err error) {
 	n.assert(n.durable.epoch == n.election.epoch, "the leader appends before its epoch is durable")
 	info, err := n.log.AppendAsLeader(b, n.election.epoch, nil, n.onAppended)
 	if err == nil {
+		n.feed.keep(b)
 		n.meter.appended(info.NextOffset-info.FirstOffset, info.NextOffset, n.env.Loop.Now())
 	}
 	return info.NextOffset, err

@@ -91,3 +91,18 @@ func TestScrubberHasAnIdleOnlyVoterRewriteItsMetadata(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordsThatAreCorruptedBeforeTheirCommitAreDelivered(t *testing.T) {
+	c := newControllers(t, 1, 3, 3, false)
+	c.awaitCaughtUp()
+	c.commitSome(false)
+	m := c.machines[(c.leader().m.id+1)%3]
+	m.stop(false)
+	c.cutOff(m.id)
+	m.start(3)
+	c.run(100 * time.Millisecond)
+	m.damageLog()
+	c.heal()
+	c.awaitCaughtUp()
+	c.await("report", func() bool { return c.hasTraced("records-corrupt") })
+}

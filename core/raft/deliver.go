@@ -1,7 +1,7 @@
 package raft
 
 import (
-	"cmp"
+	"errors"
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/record"
@@ -28,6 +28,34 @@ type feed struct {
 	reading       bool
 	delivering    bool // inside a call of the listener
 	leader, epoch int32
+	// kept are the batches that were not delivered yet. The disk may corrupt them meanwhile, and a
+	// snapshot cannot replace them.
+	kept []record.Batch
+}
+
+// keep takes over valid batches that the log was given. They replace those of a truncated tail.
+func (f *feed) keep(batches []byte) {
+	for len(batches) > 0 {
+		b, rest, _ := record.Parse(batches)
+		for len(f.kept) > 0 && f.kept[len(f.kept)-1].NextOffset() > b.BaseOffset() {
+			f.kept = f.kept[:len(f.kept)-1]
+		}
+		f.kept, batches = append(f.kept, b), rest
+	}
+}
+
+func (f *feed) forgetDelivered() {
+	for len(f.kept) > 0 && f.kept[0].NextOffset() <= f.next {
+		f.kept[0], f.kept = nil, f.kept[1:]
+	}
+}
+
+// onUnreadable has the log inspect its file, and delivers the next batch from memory.
+func (f *feed) onUnreadable() {
+	f.forgetDelivered()
+	f.n.assert(len(f.kept) > 0 && f.kept[0].BaseOffset() <= f.next, "a committed batch was not kept")
+	f.n.Log().Suspect(f.next)
+	f.commit(f.next, f.kept[0])
 }
 
 // publish runs after every step.
@@ -93,6 +121,9 @@ func (f *feed) onRead(offset int64, slice storage.Slice, err error) {
 			slice.Release()
 		}
 		return
+	case errors.Is(err, storage.ErrCorrupt):
+		f.onUnreadable()
+		return
 	case err != nil:
 		f.n.fail(err)
 		return
@@ -112,7 +143,7 @@ func (f *feed) onRead(offset int64, slice storage.Slice, err error) {
 			case f.isReplaced(offset):
 				f.reading = false
 			default:
-				f.n.fail(cmp.Or(err, errInvalidAt(offset)))
+				f.onUnreadable()
 			}
 		})
 	})
@@ -136,6 +167,7 @@ func (f *feed) commit(offset int64, b []byte) {
 		return
 	}
 	f.next = next
+	f.forgetDelivered()
 	f.delivering = true
 	f.n.listener.OnCommit(b, next)
 	f.delivering = false

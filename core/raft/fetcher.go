@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"bytes"
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
@@ -290,6 +291,7 @@ func (f *fetcher) append(batches []byte, hw int64, frame *network.Frame) bool {
 		if err != nil {
 			return false
 		}
+		n.feed.keep(bytes.Clone(whole))
 		n.meter.Fetched += info.NextOffset - info.FirstOffset
 		n.foundControls(controls)
 	}

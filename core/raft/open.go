@@ -266,6 +266,7 @@ func (n *Node) readLog(offset int64, done func(error)) {
 				return
 			}
 			n.history.add(f)
+			n.feed.keep(whole)
 			n.readLog(next, done)
 		})
 	}
