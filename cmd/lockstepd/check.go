@@ -90,8 +90,8 @@ func foresee(o *options) (*forecast, int) {
 	f.LogDirs, err = foreseeLogDirs(cfg)
 	soon, ended := checkCertificates(cfg, time.Now())
 	short, missing := checkMachine(cfg, time.Now())
-	f.Warnings = slices.Concat(f.Warnings, soon, short, checkNames(cfg), checkVoterAddresses(cfg),
-		checkStoreSettings(cfg))
+	stale, corrupt := checkQuorum(cfg)
+	f.Warnings = slices.Concat(f.Warnings, soon, short, checkNames(cfg), stale, checkStoreSettings(cfg))
 	var malformed error
 	f.Store, malformed = foreseeStore(cfg)
 	if f.Store != nil && f.Store.Versioned {
@@ -99,7 +99,7 @@ func foresee(o *options) (*forecast, int) {
 	}
 	overridden, unsupported := takeover.Check(cfg)
 	f.Warnings = append(f.Warnings, overridden...)
-	err = errors.Join(err, unsupported, malformed, missing, checkPorts(cfg), ended)
+	err = errors.Join(err, corrupt, unsupported, malformed, missing, checkPorts(cfg), ended)
 	if f.Starts = err == nil; !f.Starts {
 		f.Errors = strings.Split(err.Error(), "\n")
 	}

@@ -12,24 +12,28 @@ import (
 	"github.com/lockstep/lockstep/network"
 )
 
-// checkVoterAddresses warns of addresses in the metadata log that the configuration contradicts.
-// A log that cannot be read is left to the start, which reports it.
-func checkVoterAddresses(cfg *config.Config) (warnings []string) {
+// checkQuorum warns of addresses in the metadata log that the configuration contradicts. The error
+// is corruption that a start would reject.
+func checkQuorum(cfg *config.Config) (warnings []string, corrupt error) {
 	file := filepath.Join(cfg.LogDir, storage.MetaPropertiesFile)
 	m, err := storage.ParseMetaProperties(os.ReadFile(file))
 	if err != nil {
-		return nil
+		return nil, nil
 	}
-	own := raft.Config{NodeID: cfg.NodeID, DirectoryID: m.DirectoryID,
+	own := raft.Config{NodeID: cfg.NodeID, DirectoryID: m.DirectoryID, CanBecomeVoter: cfg.Controller,
 		Endpoints: core.Endpoints(cfg.ControllerEndpoints), ListenerName: cfg.ControllerListenerNames[0]}
 	for _, l := range cfg.BootstrapServers {
 		own.Bootstrap = append(own.Bootstrap, network.Addr(l.Addr()))
 	}
+	for _, v := range cfg.Voters {
+		own.Voters = append(own.Voters, raft.Voter{ID: v.ID})
+	}
 	d := readOnlyDisk{root: cfg.LogDir}
+	raft.CheckStart(d, own, func(err error) { corrupt = err })
 	raft.Inspect(d, m.DirectoryID, own.ListenerName, func(c *raft.Copy, err error) {
 		if stale := raft.StaleAddresses(c.Voters, own); err == nil && len(stale) > 0 {
 			warnings = append(warnings, strings.Join(stale, "; ")+". "+raft.StaleAdvice)
 		}
 	})
-	return warnings
+	return warnings, corrupt
 }
