@@ -176,8 +176,8 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "log.dirs", Type: List, Null: true, Doc: "Comma-separated log directories. A new partition goes to the one with the fewest partitions."},
 	{
 		Name: KeyVerifyFetches, Type: Boolean, Default: "false",
-		Doc: "Whether the broker validates each batch that it reads from disk for a consumer. " +
-			"true: no consumer gets a corrupt record, and fetches cost more CPU time.",
+		Doc: "Whether the broker also validates the batches of the last 30 seconds that it reads " +
+			"for a consumer. It always validates older ones. true: no fetch uses sendfile.",
 	},
 	{Name: "log.flush.interval.messages", Type: Long, Default: "9223372036854775807", Min: 1, Max: anyLong, Doc: "Default for the topic config flush.messages."},
 	{Name: "log.flush.interval.ms", Type: Long, Null: true, Doc: "Default for the topic config flush.ms."},

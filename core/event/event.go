@@ -235,6 +235,9 @@ const (
 	// BrokerImpaired: a broker has learned of an impairment of all its replicas, which DiskResponding
 	// ends. Note: "demoted" or "stale-metadata"
 	BrokerImpaired
+	// FileCorrupt: a file of a log or of a log directory is corrupt, unreadable or missing, and the
+	// broker makes it again. Note: the file, and why
+	FileCorrupt
 
 	// ClockWrong: the node uses the majority's time. Len: by how many ms its wall clock is ahead
 	ClockWrong
@@ -309,6 +312,7 @@ var kindNames = [numKinds]string{
 	ReplicaOffline: "replica-offline", BrokerImpaired: "broker-impaired",
 
 	ClockWrong: "clock-wrong", ClockDisputed: "clock-disputed", ClockRight: "clock-right",
+	FileCorrupt: "file-corrupt",
 }
 
 func (k Kind) String() string { return kindNames[k] }

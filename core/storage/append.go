@@ -185,7 +185,11 @@ func (l *Log) add(b record.Batch, frame *network.Frame) {
 	l.updateProducers(b)
 	seg, maxTimestamp := l.active, b.MaxTimestamp()
 	l.recent.push(b, seg, int32(seg.size), frame)
-	seg.add(next-1, maxTimestamp, int64(len(b)), l.indexInterval())
+	if seg.size == 0 {
+		l.manifest.saveSoon()
+	}
+	seg.add(next-1, maxTimestamp, int64(len(b)), b.CRC(), l.indexInterval())
+	l.fresh.onAppend(l.next, l.env.Loop.Now())
 	l.next = next
 	l.changed()
 	l.emitBatch(event.Appended, epoch, base, next-base, b)

@@ -39,7 +39,9 @@ func (l *Log) checkOf(g *segment, next int64) *SegmentCheck {
 	if g.cuts > 0 {
 		end = math.MaxInt64 // the file still has the truncated batches
 	}
-	return NewSegmentCheck(next, end, l.Epochs())
+	c := NewSegmentCheck(next, end, l.Epochs())
+	c.identity = g.identity()
+	return c
 }
 
 // largestBatch bounds the memory that a corrupt length field can claim. A topic may have accepted
@@ -56,6 +58,10 @@ func (l *Log) scanChecked(c checkedScan, done func(scanResult)) {
 		chunk: c.chunk, largest: l.largestBatch(),
 	}
 	s.visit = func(b record.Batch, pos int64) bool {
+		if c.check.identity.rejects(b.CRC(), pos) {
+			invalid = errForeign
+			return false
+		}
 		if invalid = c.check.addHeader(b); invalid != nil {
 			return false
 		}

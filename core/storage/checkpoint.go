@@ -3,6 +3,7 @@ package storage
 import (
 	"cmp"
 	"encoding/base64"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -22,6 +23,40 @@ const (
 	cleanerFile           = "cleaner-offset-checkpoint"
 	cleanShutdownFile     = ".kafka_cleanshutdown"
 )
+
+// generationFile is an offset checkpoint with the generation of each log's manifest. It shows that
+// a manifest was replaced by an older one, which describes segments that are gone.
+const generationFile = "manifest-checkpoint"
+
+// sumEntry is the last entry of an offset checkpoint, and has the checksum of the others. No topic
+// can have this name, so Apache Kafka and older releases ignore the entry, and do not write it.
+var sumEntry = event.Partition{Topic: "#checksum"}
+
+// withSum appends the sumEntry.
+func withSum(entries []partitionOffset) []partitionOffset {
+	var sum uint32
+	var b []byte
+	for _, e := range entries { // the order does not count
+		b = binary.BigEndian.AppendUint32(append(b[:0], e.partition.Topic...), uint32(e.partition.Index))
+		b = binary.BigEndian.AppendUint64(b, uint64(e.offset))
+		sum += checksum(b)
+	}
+	return append(slices.Clip(entries), partitionOffset{sumEntry, int64(sum)})
+}
+
+// withoutSum checks and removes the sumEntry, if there is one.
+func withoutSum(entries []partitionOffset) (_ []partitionOffset, hasSum bool, err error) {
+	at := slices.IndexFunc(entries, func(e partitionOffset) bool { return e.partition == sumEntry })
+	if at < 0 {
+		return entries, false, nil
+	}
+	stated := entries[at]
+	entries = slices.Delete(entries, at, at+1)
+	if withSum(entries)[len(entries)] != stated {
+		return nil, false, errChecksum
+	}
+	return entries, true, nil
+}
 
 // parseCheckpoint returns the lines of a Kafka checkpoint file: version 0, count, that many lines.
 func parseCheckpoint(b []byte) ([]string, error) {

@@ -216,6 +216,9 @@ func (f *feed) offer(chunk []byte) {
 func (f *feed) checkHeaders(batches []byte) error {
 	for rest := batches; len(rest) > 0; {
 		b, after, _ := record.Parse(rest)
+		if f.headers.identity.rejects(b.CRC(), f.pos+int64(len(batches)-len(rest))) {
+			return errForeign
+		}
 		if err := f.headers.addHeader(b); err != nil {
 			return err
 		}
@@ -290,7 +293,7 @@ func (w *groupWriter) write(next func(error)) {
 	}
 	for rest := out; len(rest) > 0; {
 		b, after, _ := record.Parse(rest)
-		w.made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), w.log.config.IndexIntervalBytes)
+		w.made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), b.CRC(), w.log.config.IndexIntervalBytes)
 		w.log.emitBatch(event.BatchRetained, b.LeaderEpoch(), b.BaseOffset(), b.NextOffset()-b.BaseOffset(), b)
 		rest = after
 	}

@@ -67,7 +67,9 @@ func closeIndexes(l *Log, done func(error)) {
 			l.writeIndexes(g, done)
 			return
 		}
-		rewriteFile(l.env.Disk, l.pathOf(g.base, timeIndexSuffix), g.times.marshal(), done)
+		times := g.times.marshal()
+		g.sums.index, g.sums.times = checksum(nil), checksum(times)
+		rewriteFile(l.env.Disk, l.pathOf(g.base, timeIndexSuffix), times, done)
 	})
 }
 

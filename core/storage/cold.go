@@ -110,7 +110,7 @@ func (c *coldRead) isOvertaken() bool { return c.isStale() || c.r.Offset < c.log
 func (c *coldRead) seek() {
 	l, g := c.log, c.seg
 	c.pos = g.index.lookup(c.r.Offset - g.base)
-	if i := l.recent.find(c.r.Offset); i >= 0 && l.recent.at(i).seg == g {
+	if i := l.recent.find(c.r.Offset); i >= 0 && l.recent.at(i).seg == g && !c.r.Verify {
 		c.pos = int64(l.recent.at(i).pos)
 	}
 	c.pos, c.size = g.validAround(c.r.Offset, c.pos, l.writtenSize(g))
@@ -154,7 +154,7 @@ func (c *coldRead) look() {
 			c.onInvalidHeader()
 			return
 		}
-		if c.isDoubtful(&h) {
+		if c.isDoubtful(&h) || c.seg.identity().rejects(h.CRC, c.pos) {
 			c.verify()
 			return
 		}

@@ -113,4 +113,6 @@ type OpenOptions struct {
 
 	held *heldMemory // shared by a Manager's logs; nil: the log's own
 	home *LogDir     // nil: not a Manager's
+
+	generation int64 // that its manifest has at least
 }

@@ -2,7 +2,6 @@ package storage
 
 import (
 	"slices"
-	"time"
 
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/record"
@@ -20,12 +19,10 @@ import (
 // Otherwise the directory's epochWriter writes it: recovery and `lockstepd verify` use the
 // checkpoint to locate a corrupt epoch, which no CRC covers.
 
-// epochWriteDelay keeps the fsyncs of the checkpoints out of the fail-over that causes them.
-const epochWriteDelay = time.Second
-
 // epochCheckpoint is the state of a log's leader-epoch-checkpoint file.
 type epochCheckpoint struct {
 	last EpochEntry // of the latest write; {-1, -1} if it had none
+	sum  uint32     // of the file; 0: there is none
 	// lacks has, for each deferred write that has not ended, the offset from which the file may
 	// lack epochs without it. Oldest first.
 	lacks    []int64
@@ -67,7 +64,7 @@ func (l *Log) checkpointEpochs() {
 	}
 	l.epochsBehind = false
 	l.checkpoint.lackFrom(l.next)
-	l.home.epochWriter.add(l)
+	l.writeEpochsSoon()
 }
 
 // queueDeferredEpochs puts the deferred write into the pipeline, if one is due. done may be nil,
@@ -96,8 +93,9 @@ func (l *Log) queueDeferredEpochs(done func(error)) {
 }
 
 func (l *Log) writeEpochFile(epochs epochCache, done func(error)) {
-	l.checkpoint.last = epochs.latest()
-	WriteFileAtomic(l.env.Disk, l.path(epochFile), marshalEpochs(epochs.entries), done)
+	content := marshalEpochs(epochs.entries)
+	l.checkpoint.last, l.checkpoint.sum = epochs.latest(), checksum(content)
+	WriteFileAtomic(l.env.Disk, l.path(epochFile), content, done)
 }
 
 // deferEpochs defers the write of the recovered epochs if the file only lacks some of the last
@@ -135,34 +133,19 @@ func (p *opener) assignEpoch(b *record.Header) (changed bool) {
 	return epochs.assign(b.LeaderEpoch, start) || changed
 }
 
-// epochWriter writes the deferred epoch checkpoints of one log directory. It writes one at a time,
-// so that other fsyncs do not queue behind thousands of them.
-type epochWriter struct {
-	logs      []*Log
-	isRunning bool
-}
-
-func (w *epochWriter) add(l *Log) {
-	invariant.Check(l.checkpoint.isDue, "%s: no epoch checkpoint is due", l.partition)
-	if l.checkpoint.isListed {
+// writeEpochsSoon gives the deferred write to the directory's epochWriter.
+func (l *Log) writeEpochsSoon() {
+	c := &l.checkpoint
+	invariant.Check(c.isDue, "%s: no epoch checkpoint is due", l.partition)
+	if c.isListed {
 		return
 	}
-	l.checkpoint.isListed, w.logs = true, append(w.logs, l)
-	if !w.isRunning {
-		w.isRunning = true
-		l.env.Loop.AfterFunc(epochWriteDelay, w.writeNext)
-	}
-}
-
-func (w *epochWriter) writeNext() {
-	for len(w.logs) > 0 {
-		l := w.logs[0]
-		w.logs[0], w.logs = nil, w.logs[1:]
-		l.checkpoint.isListed = false
-		if l.checkpoint.isDue && l.down() == nil {
-			l.queueDeferredEpochs(func(error) { w.writeNext() }) // an error fails the log
+	c.isListed = true
+	l.home.epochWriter.add(l.env.Loop, func(done func()) {
+		if c.isListed = false; !c.isDue || l.down() != nil {
+			done()
 			return
 		}
-	}
-	w.isRunning = false
+		l.queueDeferredEpochs(func(error) { done() }) // an error fails the log
+	})
 }

@@ -85,7 +85,10 @@ func (x *export) checkSegment(err error) error {
 func (x *export) scan(done func(error)) {
 	l, g, next := x.log, x.seg, x.seg.base
 	s := scan{env: l.env, file: g.file, end: g.size, crc: true}
-	s.visit = func(b record.Batch, _ int64) bool {
+	s.visit = func(b record.Batch, pos int64) bool {
+		if g.identity().rejects(b.CRC(), pos) {
+			return false
+		}
 		if b.BaseOffset() < next || b.LastOffsetDelta() < 0 || b.NextOffset() > x.end {
 			return false // the CRC does not cover the base offset
 		}
@@ -97,7 +100,7 @@ func (x *export) scan(done func(error)) {
 			x.epochs.assign(epoch, next)
 		}
 		next = b.NextOffset()
-		x.made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), l.config.IndexIntervalBytes)
+		x.made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), b.CRC(), l.config.IndexIntervalBytes)
 		return true
 	}
 	s.done = func(pos int64, err error) {

@@ -18,7 +18,9 @@ func (r *retention) deleteAtOnce(start int64, gone []*segment, done func(error))
 		return
 	}
 	f.running++
-	r.deleteBelow(start, gone, func(err error) {
+	remove := func(next func(error)) { r.deleteBelow(start, gone, next) }
+	end := func(err error) {
+		l.manifest.saveSoon()
 		l.fail("delete segments", err)
 		done(offlineIf(err))
 		if f.running--; f.running > 0 {
@@ -29,7 +31,8 @@ func (r *retention) deleteAtOnce(start int64, gone []*segment, done func(error))
 		for _, next := range waiting {
 			next(l.failure)
 		}
-	})
+	}
+	steps(end, l.manifest.remove, remove)
 }
 
 // await calls done when no deletion runs. A closed log begins no more.

@@ -76,6 +76,7 @@ func (s *futureSwap) settle(done func(error)) {
 			l.saveStart(next) // also on a full disk, unlike saveTieredStart
 		},
 		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
+		l.manifest.save,
 		func(next func(error)) { l.env.Disk.SyncDir(".", next) })
 }
 

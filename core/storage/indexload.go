@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"math"
 
@@ -26,7 +27,7 @@ func (l *Log) withIndex(g *segment, done func(error)) {
 		})
 		return
 	}
-	readIndexes(l, g, func(index offsetIndex, times timeIndex, err error) {
+	readIndexes(l, g, func(made *segment, name string, err error) {
 		switch {
 		case g.removed:
 			removeOpenedIndexes(l, g, done)
@@ -35,12 +36,14 @@ func (l *Log) withIndex(g *segment, done func(error)) {
 		case g.file == nil: // the log is closed
 			done(ErrOffline)
 		case isCorruption(err) || errors.Is(err, disk.ErrNotExist):
+			l.reportFile(name, err)
 			l.buildIndex(g, done)
 		case err != nil:
 			done(err)
 		default:
-			g.adoptIndex(index, times)
-			done(nil)
+			g.sums.index, g.sums.times = made.sums.index, made.sums.times
+			g.adoptIndex(made.index, made.times)
+			l.checkIdentity(g, done)
 		}
 	})
 }
@@ -60,24 +63,26 @@ func removeOpenedIndexes(l *Log, g *segment, done func(error)) {
 	steps(done, remove(indexSuffix), remove(timeIndexSuffix))
 }
 
-func readIndexes(l *Log, g *segment, done func(offsetIndex, timeIndex, error)) {
-	ReadFile(l.env.Disk, l.pathOf(g.base, indexSuffix), func(b []byte, err error) {
-		var index offsetIndex
-		if err == nil {
-			index, err = parseIndex(b, g.size)
+// readIndexes returns a segment with the indexes and their checksums, or the file that has failed.
+func readIndexes(l *Log, g *segment, done func(made *segment, name string, err error)) {
+	made, name := &segment{sums: g.sums}, ""
+	read := func(suffix string, sum *uint32, parse func([]byte) error) func(func(error)) {
+		return func(next func(error)) {
+			name = l.pathOf(g.base, suffix)
+			readOptional(l.env.Disk, name, func(b []byte) error {
+				return cmp.Or(parse(b), checkSum(sum, b))
+			}, next)
 		}
-		if err != nil {
-			done(index, timeIndex{}, err)
-			return
-		}
-		ReadFile(l.env.Disk, l.pathOf(g.base, timeIndexSuffix), func(b []byte, err error) {
-			var times timeIndex
-			if err == nil {
-				times, err = parseTimeIndex(b)
-			}
-			done(index, times, err)
-		})
-	})
+	}
+	steps(func(err error) { done(made, name, err) },
+		read(indexSuffix, &made.sums.index, func(b []byte) (err error) {
+			made.index, err = parseIndex(b, g.size)
+			return err
+		}),
+		read(timeIndexSuffix, &made.sums.times, func(b []byte) (err error) {
+			made.times, err = parseTimeIndex(b)
+			return err
+		}))
 }
 
 func (s *segment) adoptIndex(index offsetIndex, times timeIndex) {
@@ -129,13 +134,14 @@ func (b *indexBuild) store(done func(error)) {
 		done(errAbandoned)
 	default:
 		if g.isTimeGuessed = made.isTimeGuessed; g.isTimeGuessed {
-			made.guessTime(b.log.segmentEnd(g), b.log.env.Loop.UnixMilli())
+			made.guessTime(b.log.segmentEnd(g), g.latestMs(b.log.env.Loop.UnixMilli()))
 			b.log.inspector.suspect(g)
 		}
 		made.seal()
 		g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset
 		g.adoptIndex(made.index, made.times)
 		b.log.writeIndexes(g, func(err error) {
+			b.log.manifest.saveSoon()
 			if err == nil && g.removed {
 				removeOpenedIndexes(b.log, g, done)
 				return

@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -115,7 +116,7 @@ func (m *Manager) opened(err error, done func(*Manager, error)) {
 		err = m.failBrokenDirs()
 	}
 	for _, d := range m.dirs {
-		d.cleaned = nil
+		d.cleaned, d.closedSums = nil, nil
 		m.distrustCleanShutdown(d)
 	}
 	if err != nil {
@@ -123,6 +124,12 @@ func (m *Manager) opened(err error, done func(*Manager, error)) {
 		return
 	}
 	m.tellStrays()
+	if slices.ContainsFunc(m.dirs, func(d *LogDir) bool { return !d.wasOurs }) {
+		m.Checkpoint(func(error) {}) // so that the next start trusts the new manifests
+	}
+	for _, d := range m.dirs {
+		d.wasOurs = true
+	}
 	m.checkpointed(nil, func(error) { done(m, nil) })
 }
 
@@ -202,6 +209,7 @@ func (m *Manager) reopen(d *LogDir, p event.Partition, done func(*Log, error)) {
 func (m *Manager) openAs(d *LogDir, name string, o OpenOptions, known saved, isFuture bool, done func(*Log, error)) {
 	o.Dir, o.KeepProducers, o.held, o.home = name, true, &m.held, d
 	o.RecoveryPoint, o.LogStartOffset, o.HighWatermark, o.CleanedUpTo = known.recoveryPoint, known.logStart, known.highWatermark, known.cleaned
+	o.generation = d.generations[o.Partition]
 	o.MayBeTiered = d.MayBeTiered && !config.IsInternal(o.Partition.Topic)
 	e := d.env
 	if isFuture {

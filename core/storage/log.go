@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
@@ -53,6 +54,7 @@ type Log struct {
 	remembered    []ProducerState // until then: what was known of them, see recall
 	missed        [][]byte        // copies of the headers (and markers) of batches appended meanwhile
 	snapshots     []int64         // offsets of the snapshot files, sorted
+	lastSnapshot  snapshotSum     // of the latest one that was written, or that a clean shutdown left
 
 	setAside    int64 // records that its recovery took out
 	shortened   bool  // it was opened without the end that it was closed with
@@ -75,6 +77,8 @@ type Log struct {
 	tier       tiering
 	corruption corruption
 	inspector  inspector
+	manifest   manifestWriter
+	fresh      freshness
 	unsendable *segment // the latest from which a connection could not send; see needsCopy
 	incomplete incomplete
 	pipeline   pipeline
@@ -112,7 +116,8 @@ func newLog(e *env.Env, o *OpenOptions) *Log {
 	own.Disk, l.env = &checkedDisk{Disk: own.Disk, dir: o.home}, &own
 	l.pipeline.init(l)
 	l.commit.init(l)
-	l.upkeep.log, l.retention.log, l.inspector.log = l, l, l
+	l.upkeep.log, l.retention.log, l.inspector.log, l.manifest.log = l, l, l, l
+	l.fresh.age = time.Duration(e.Buggify.Threshold("storage/fresh-seconds", freshSeconds)) * time.Second
 	return l
 }
 

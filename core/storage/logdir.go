@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"errors"
+	"path"
 
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
@@ -29,6 +30,10 @@ type LogDir struct {
 	// those until then.
 	lost map[event.Partition][16]byte
 
+	// wasOurs: no other program has run here since the manifests were written. Apache Kafka and older
+	// releases replace the checkpoint of the high watermarks within seconds, without its sumEntry.
+	wasOurs bool
+
 	clean          bool
 	cleanEpoch     int64                     // the broker epoch in the mark that was read; -1 without one
 	highWatermarks map[event.Partition]int64 // what their checkpoint has at most
@@ -37,10 +42,12 @@ type LogDir struct {
 	unsaved        error                     // why its own were not written the last time
 	starts         map[event.Partition]int64 // what the log start checkpoint has at most
 	cleaned        map[event.Partition]int64 // the checkpoint as read, while logs are opened
+	closedSums     map[event.Partition]int64 // likewise
+	generations    map[event.Partition]int64 // what the generationFile has at most
 	last           map[string][]byte         // content of the checkpoint files
 
-	logs        int // current and future ones, and those being created
-	epochWriter epochWriter
+	logs                        int // current and future ones, and those being created
+	epochWriter, manifestWriter lateWriter
 	// unclosed counts the logs that a failed swap has left here without their fsync and their epoch
 	// checkpoint. The next start must recover them, so the shutdown is not clean.
 	unclosed int
@@ -135,6 +142,8 @@ func (d *LogDir) readMarks(names []string, done func(error)) {
 		func(next func(error)) { d.readOffsets(logStartFile, &d.starts, next) },
 		func(next func(error)) { d.readOffsets(replicationFile, &d.highWatermarks, next) },
 		func(next func(error)) { d.readOffsets(cleanerFile, &d.cleaned, next) },
+		func(next func(error)) { d.readOffsets(generationFile, &d.generations, next) },
+		d.readClosedSums,
 		func(next func(error)) { d.readScrubMark(names, next) })
 }
 
@@ -155,7 +164,9 @@ func (d *LogDir) takeCleanMark(names []string, next func(error)) {
 
 func (d *LogDir) readCleanMark(next func(error)) {
 	ReadFile(d.Disk(), cleanShutdownFile, func(b []byte, err error) {
-		d.cleanEpoch = parseCleanShutdown(b)
+		if d.cleanEpoch = parseCleanShutdown(b); isCorruption(err) {
+			err = nil // the next file shows whether the disk has failed
+		}
 		next(err)
 	})
 }
@@ -167,18 +178,25 @@ func (d *LogDir) writeCleanMark(brokerEpoch int64, done func(error)) {
 // readOffsets reads an offset checkpoint; a missing or damaged one is as good as an empty one.
 func (d *LogDir) readOffsets(file string, into *map[event.Partition]int64, next func(error)) {
 	*into = map[event.Partition]int64{}
-	ReadFile(d.Disk(), file, func(b []byte, err error) {
-		if errors.Is(err, disk.ErrNotExist) {
-			next(nil)
+	readOptional(d.Disk(), file, func(b []byte) error {
+		entries, err := parseOffsets(b)
+		if err != nil {
+			return err
+		}
+		entries, hasSum, err := withoutSum(entries)
+		d.wasOurs = d.wasOurs || hasSum && file == replicationFile
+		for _, e := range entries {
+			(*into)[e.partition] = e.offset
+		}
+		return err
+	}, func(err error) {
+		if errors.Is(err, ErrCorrupt) {
+			reportFile(d.env, event.Partition{}, path.Join(d.Path, file), err)
+		} else if !errors.Is(err, disk.ErrNotExist) {
+			next(err)
 			return
 		}
-		entries, bad := parseOffsets(b)
-		if bad == nil {
-			for _, e := range entries {
-				(*into)[e.partition] = e.offset
-			}
-		}
-		next(err)
+		next(nil)
 	})
 }
 
@@ -189,22 +207,23 @@ func (d *LogDir) checkpoint(o offsets, done func(error)) {
 		func(next func(error)) { d.writeLowerable(logStartFile, d.starts, o.starts, next) },
 		func(next func(error)) { d.writeLowerable(replicationFile, d.highWatermarks, o.highWatermarks, next) },
 		func(next func(error)) { d.writeCleaned(o.cleaned, next) },
+		func(next func(error)) { d.writeLowerable(generationFile, d.generations, o.generations, next) },
 		d.writeScrubMark)
 }
 
 // offsets is the content of the checkpoints.
-type offsets struct{ points, starts, highWatermarks, cleaned []partitionOffset }
+type offsets struct{ points, starts, highWatermarks, cleaned, generations []partitionOffset }
 
 // saved is what the checkpoints have of one log. Where a log starts is 0 if its first segment tells.
 // That segment does not tell it of a log that may be tiered.
-type saved struct{ recoveryPoint, logStart, highWatermark, cleaned int64 }
+type saved struct{ recoveryPoint, logStart, highWatermark, cleaned, generation int64 }
 
 func (l *Log) saved() saved {
 	if l.tier.restarts > 0 {
 		return l.tier.before
 	}
 	covered := l.checkpoint.covered
-	s := saved{covered(l.recoveryPoint), covered(l.logStart), l.highWatermark, l.cleaned}
+	s := saved{covered(l.recoveryPoint), covered(l.logStart), l.highWatermark, l.cleaned, l.manifest.stored.generation}
 	if l.logStart <= l.segments.first().base && !l.tier.isPossible {
 		s.logStart = 0
 	}
@@ -217,6 +236,9 @@ func (o *offsets) add(p event.Partition, s saved) {
 	if s.logStart > 0 {
 		o.starts = append(o.starts, partitionOffset{p, s.logStart})
 	}
+	if s.generation > 0 {
+		o.generations = append(o.generations, partitionOffset{p, s.generation})
+	}
 	if s.cleaned > 0 {
 		o.cleaned = append(o.cleaned, partitionOffset{p, s.cleaned})
 	}
@@ -224,7 +246,7 @@ func (o *offsets) add(p event.Partition, s saved) {
 
 // savedOf is what the checkpoints had of a log at the start.
 func (d *LogDir) savedOf(p event.Partition) saved {
-	return saved{d.points[p], d.starts[p], d.highWatermarks[p], d.cleaned[p]}
+	return saved{d.points[p], d.starts[p], d.highWatermarks[p], d.cleaned[p], d.generations[p]}
 }
 
 // writeCleaned writes the cleaner's checkpoint, which is not there until a log was compacted.
@@ -237,6 +259,9 @@ func (d *LogDir) writeCleaned(entries []partitionOffset, next func(error)) {
 }
 
 func (d *LogDir) writeOffsets(file string, entries []partitionOffset, next func(error)) {
+	if file != recoveryPointFile { // older releases would miss the log of the sumEntry
+		entries = withSum(entries)
+	}
 	content := marshalOffsets(entries)
 	if bytes.Equal(d.last[file], content) {
 		next(nil)

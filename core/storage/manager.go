@@ -355,7 +355,9 @@ func (m *Manager) Shutdown(done func(error)) {
 		func(next func(error)) {
 			sequence(len(m.dirs), func(i int, next func(error)) {
 				if d := m.dirs[i]; d.IsOnline() && d.unclosed == 0 {
-					d.writeCleanMark(m.brokerEpoch, next)
+					steps(next,
+						func(next func(error)) { d.writeClosedSums(all, next) },
+						func(next func(error)) { d.writeCleanMark(m.brokerEpoch, next) })
 					return
 				}
 				next(nil)

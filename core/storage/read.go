@@ -20,7 +20,8 @@ type ReadRequest struct {
 	// Verify: batches that come from the disk are validated, and returned in memory. A corrupt first
 	// batch is an error that wraps ErrCorrupt.
 	Verify bool
-	// ForConsumer: there may be thousands of such reads, so the verified ones share their memory.
+	// ForConsumer implies Verify, unless the batches were appended in the last seconds. There may be
+	// thousands of such reads, so the verified ones share their memory.
 	ForConsumer bool
 }
 
@@ -96,7 +97,8 @@ func (l *Log) checkRead(r *ReadRequest) error {
 		return kerr.OffsetOutOfRange
 	}
 	r.UpTo = min(r.UpTo, l.fetchable)
-	r.Verify = r.Verify || l.needsCopy(r.Offset)
+	r.Verify = r.Verify || l.needsCopy(r.Offset) ||
+		r.ForConsumer && !l.fresh.has(r.Offset, l.env.Loop.Now())
 	if len(l.corruption.segments) > 0 {
 		return l.avoidCorrupt(r)
 	}

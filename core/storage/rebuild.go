@@ -1,12 +1,10 @@
 package storage
 
 import (
-	"errors"
 	"math"
 
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/disk"
 )
 
 // mustRebuild says whether producer states are void after a truncation, and empties them if so.
@@ -62,7 +60,8 @@ func (l *Log) queueRebuild(done func(error)) {
 				},
 				func(next func(error)) { l.incomplete.removeMarks(l, next) },
 				func(next func(error)) { l.writeSnapshot(upTo, snapshot, next) },
-				func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
+				func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
+				l.manifest.save)
 		})
 	}, done)
 }
@@ -130,20 +129,9 @@ func (l *Log) loadSnapshot(upTo int64, done func(from int64, all []ProducerState
 		done(l.segments.first().base, nil, nil)
 		return
 	}
-	ReadFile(l.env.Disk, l.pathOf(at, snapshotSuffix), func(b []byte, err error) {
-		if err != nil && !errors.Is(err, disk.ErrNotExist) { // a missing file counts as corrupt
-			done(0, nil, err)
-			return
-		}
-		all, err := parseSnapshot(b)
-		if errors.Is(err, ErrCorrupt) {
-			l.removeSnapshots(func(s int64) bool { return s == at }, func(err error) {
-				if err != nil {
-					done(0, nil, err)
-					return
-				}
-				l.loadSnapshot(upTo, done)
-			})
+	l.readSnapshot(at, func(content []byte, all []ProducerState, err error) {
+		if err == nil && content == nil {
+			l.loadSnapshot(upTo, done)
 			return
 		}
 		done(at, all, err)

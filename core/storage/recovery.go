@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -41,7 +42,9 @@ type opener struct {
 	aside   setAside
 	rules   recoveryRules
 
-	durableEnd int64 // see the function
+	durableEnd int64      // see the function
+	suspects   []*segment // whose files differ from the manifest
+	loadedLast *segment   // whose transaction index loadLast has read
 }
 
 // Open opens the log in a directory, or creates it. What is in the log when done runs is durable. An error is
@@ -59,11 +62,13 @@ func Open(e *env.Env, o OpenOptions, done func(*Log, error)) {
 	}
 	steps(func(err error) { p.finish(err, done) },
 		func(next func(error)) { l.env.Disk.Mkdir(o.Dir, next) },
-		p.list, p.dropSplits, p.sweep, p.finishSwaps, p.readTopicID, p.readEpochs, p.openSegments, p.checkEpochs, p.load, p.removeRest, p.cutTail,
+		p.list, p.readManifest, p.dropSplits, p.sweep, p.finishSwaps, p.readTopicID, p.readEpochs,
+		p.openSegments, p.restoreEpochs, p.checkEpochs, p.load, p.withdrawManifest, p.removeRest, p.cutTail,
 		p.begin, p.learnAge, p.bound, p.settle, p.readReindexMarks, p.readAborted, p.loadProducers,
 		func(next func(error)) { l.incomplete.saveMark(l, next) },
 		p.writeAborted,
-		func(next func(error)) { l.incomplete.removeMarks(l, next) })
+		func(next func(error)) { l.incomplete.removeMarks(l, next) },
+		p.updateManifest)
 }
 
 func (p *opener) finish(err error, done func(*Log, error)) {
@@ -77,11 +82,14 @@ func (p *opener) finish(err error, done func(*Log, error)) {
 	}
 	l.checkOrder()
 	if l.checkpoint.covered(l.next) < l.next {
-		l.home.epochWriter.add(l)
+		l.writeEpochsSoon()
 	}
 	l.setAside, l.shortened = p.aside.records, p.lacksItsEnd()
 	p.aside.tell(l)
 	l.suspectGuessedTimes()
+	for _, g := range p.suspects {
+		l.inspector.suspect(g)
+	}
 	l.settled = p.o.Clean && p.cut == 0 && (!l.keepProducers || slices.Contains(l.snapshots, l.next))
 	l.env.Event.Emit(&event.Event{Kind: event.Recovered, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: l.LatestEpoch(), Offset: l.next, Len: p.cut})
 	done(l, nil)
@@ -152,7 +160,7 @@ func (p *opener) isJunk(name string) bool {
 	}
 	for _, suffix := range []string{indexSuffix, timeIndexSuffix, txnIndexSuffix} {
 		if base, ok := parseFileName(name, suffix); ok && !p.has(fileName(base, logSuffix)) {
-			return true
+			return p.log.manifest.stored.find(base) == nil
 		}
 	}
 	return false
@@ -161,35 +169,34 @@ func (p *opener) isJunk(name string) bool {
 // readTopicID takes the id from partition.metadata, or writes it there.
 func (p *opener) readTopicID(next func(error)) {
 	l := p.log
-	name := l.path(partitionMetadataFile)
-	if !p.has(partitionMetadataFile) {
-		p.writeTopicID(next)
-		return
-	}
-	readExisting(l.env.Disk, name, func(b []byte, err error) {
-		if err != nil {
-			next(err)
-			return
-		}
-		id, err := parsePartitionMetadata(b)
+	var stored [16]byte
+	decide := func(err error) {
+		id := p.checkTopicID(stored)
 		switch {
-		case err != nil || p.o.TopicID == [16]byte{}:
-			l.topicID = id
+		case err != nil && !errors.Is(err, ErrCorrupt):
 			next(err)
-		case id != p.o.TopicID:
+		case id != p.o.TopicID && id != [16]byte{} && p.o.TopicID != [16]byte{}:
 			next(kerr.InconsistentTopicID)
 		default:
-			next(nil)
+			if l.topicID = cmp.Or(id, p.o.TopicID); l.topicID == stored {
+				next(nil)
+				return
+			}
+			p.writeTopicID(next)
 		}
-	})
+	}
+	if !p.has(partitionMetadataFile) {
+		decide(nil)
+		return
+	}
+	l.readDerived(l.path(partitionMetadataFile), func(b []byte) (err error) {
+		stored, err = parsePartitionMetadata(b)
+		return err
+	}, decide)
 }
 
 func (p *opener) writeTopicID(next func(error)) {
 	l := p.log
-	if l.topicID == [16]byte{} {
-		next(nil)
-		return
-	}
 	write := WriteFileAtomic
 	if p.isNew() {
 		write = replaceFile
@@ -206,10 +213,11 @@ func (p *opener) readEpochs(next func(error)) {
 		next(nil)
 		return
 	}
-	readExisting(p.log.env.Disk, p.log.path(epochFile), func(b []byte, err error) {
-		if err == nil {
-			p.stored, err = parseEpochs(b)
-		}
+	p.log.readDerived(p.log.path(epochFile), func(b []byte) (err error) {
+		p.log.checkpoint.sum = checksum(b)
+		p.stored, err = parseEpochs(b)
+		return err
+	}, func(err error) {
 		// Only the checkpoint has the epochs below the first segment. The walk replaces the others.
 		// The metadata log has its snapshot for them, and a wrong entry would outrank its batches.
 		if !p.stale && p.log.partition != event.MetadataPartition || p.log.tier.isPossible {
@@ -230,20 +238,18 @@ func (p *opener) distrust() {
 
 func (p *opener) openSegments(next func(error)) {
 	l := p.log
-	for _, name := range p.names {
-		if base, ok := parseFileName(name, logSuffix); ok {
-			g := newSegment(base, l.env.Loop.UnixMilli())
-			g.aborted.exists = p.has(fileName(base, txnIndexSuffix))
-			p.all = append(p.all, g)
-		}
+	for _, base := range p.segmentBases() {
+		g := newSegment(base, l.env.Loop.UnixMilli())
+		g.aborted.exists, g.sums.aborted = p.has(fileName(base, txnIndexSuffix)), 0
+		p.all = append(p.all, g)
 	}
-	slices.SortFunc(p.all, func(a, b *segment) int { return int(min(max(a.base-b.base, -1), 1)) })
 	sequence(len(p.all), func(i int, next func(error)) {
 		g := p.all[i]
 		l.env.Disk.Open(l.pathOf(g.base, logSuffix), func(f disk.File, size int64, err error) {
 			if err == nil {
 				g.file, g.size, g.named = f, size, true // settle sees to the name
 				l.segments.tree.ReplaceOrInsert(g)
+				p.applyDescription(g)
 			}
 			next(err)
 		})
@@ -272,6 +278,7 @@ func (p *opener) checkEpochs(next func(error)) {
 
 // load brings the segments in, in order.
 func (p *opener) load(next func(error)) {
+	p.extendSynced()
 	from := p.recoverFrom()
 	sequence(len(p.all), func(i int, next func(error)) {
 		g := p.all[i]
@@ -326,6 +333,10 @@ func (p *opener) loadOld(g *segment, next func(error)) {
 	l := p.log
 	p.expect = g.base
 	g.indexed = false
+	if g.isDescribed {
+		next(nil)
+		return
+	}
 	if !p.has(fileName(g.base, indexSuffix)) || !p.has(fileName(g.base, timeIndexSuffix)) {
 		p.reindex = min(p.reindex, g.base)
 		l.buildIndex(g, next)
@@ -345,7 +356,7 @@ func (p *opener) loadOld(g *segment, next func(error)) {
 		f.ReadAt(b, size-int64(len(b)), func(n int, err error) {
 			f.Close()
 			times, bad := parseTimeIndex(b[:n])
-			if err == nil && bad != nil {
+			if err == nil && bad != nil || isCorruption(err) {
 				l.buildIndex(g, next)
 				return
 			}
@@ -400,7 +411,7 @@ func (p *opener) cutTail(next func(error)) {
 func (p *opener) begin(next func(error)) {
 	l := p.log
 	if last, ok := l.segments.tree.Max(); ok && p.expect >= p.o.LogStartOffset {
-		l.active, l.next = last, max(p.expect, last.base)
+		l.active, l.next, last.isDescribed = last, max(p.expect, last.base), false
 		if len(last.corrupt) > 0 { // an append to a partly written bad sector would fail
 			p.beginSegment(next)
 			return

@@ -44,6 +44,7 @@ func (p *opener) loadLast(g *segment, next func(error)) {
 	}
 	steps(next,
 		func(next func(error)) { l.withIndex(g, next) },
+		func(next func(error)) { p.loadedLast = g; p.readAbortedOf(g, next) },
 		func(next func(error)) {
 			g.size, g.since = g.index.lastPosition(), 0
 			o := p.walkOptions(g, size)
@@ -54,7 +55,7 @@ func (p *opener) loadLast(g *segment, next func(error)) {
 		},
 		func(next func(error)) {
 			isConfirmed := !followsGap || slices.Contains(p.knownEnds(), p.expect)
-			if isValid && isConfirmed && !g.isTimeGuessed && !p.wasLonger(g) {
+			if isValid && isConfirmed && !g.isTimeGuessed && !p.wasLonger(g) && p.isAsClosed(g) {
 				next(nil)
 				return
 			}
@@ -108,6 +109,7 @@ func (p *opener) addBatch(g *segment, s *Span) {
 // recover walks a segment from its beginning.
 func (p *opener) recover(g *segment, next func(error)) {
 	l, size := p.log, g.size
+	latestMs := g.latestMs(l.env.Loop.UnixMilli())
 	g.index, g.times, g.indexed, g.size, g.since = offsetIndex{}, timeIndex{}, true, 0, 0
 	g.maxTimestamp, g.maxTimestampOffset, g.isTimeGuessed = -1, g.base, false
 	p.expect, p.reindex = max(p.expect, g.base), min(p.reindex, g.base)
@@ -121,7 +123,7 @@ func (p *opener) recover(g *segment, next func(error)) {
 	p.rules.epoch = l.epochs.latest().Epoch
 	steps(next,
 		func(next func(error)) { p.walk(g, o, r.visit, next) },
-		func(next func(error)) { r.conclude(size, next) })
+		func(next func(error)) { r.conclude(size, latestMs, next) })
 }
 
 func (r *segmentRecovery) visit(s *Span) bool {
@@ -219,7 +221,7 @@ func (r *segmentRecovery) cutAt(s *Span) {
 
 // conclude follows the walk of a file that has a size. A segment with a corrupt range is sealed
 // even if it is the last one: see begin.
-func (r *segmentRecovery) conclude(size int64, done func(error)) {
+func (r *segmentRecovery) conclude(size, latestMs int64, done func(error)) {
 	l, g := r.log, r.seg
 	isLast := g == r.all[len(r.all)-1]
 	switch {
@@ -235,7 +237,7 @@ func (r *segmentRecovery) conclude(size int64, done func(error)) {
 	}
 	r.cut += size - g.size
 	if len(r.found) > 0 {
-		g.guessTime(r.expect, l.env.Loop.UnixMilli())
+		g.guessTime(r.expect, latestMs)
 		g.bypassesCache = true
 		l.setCorrupt(g, r.found)
 	} else if isLast || r.torn != nil {

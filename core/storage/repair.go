@@ -57,9 +57,18 @@ func startRepair(l *Log, g *segment, source RepairSource, done func(error)) {
 		done(errAbandoned)
 		return
 	}
+	newRepair(l, g, source).run(done)
+}
+
+// newRepair begins a rewrite. A segment without corrupt ranges needs no source.
+func newRepair(l *Log, g *segment, source RepairSource) *repair {
 	r := &repair{source: source, seg: g, ranges: slices.Clone(g.corrupt)}
 	r.replacement = newReplacement(beginRewrite(l), []*segment{g})
 	r.onAdopted, r.saveOld = r.onRepaired, r.keepCorrupt
+	return r
+}
+
+func (r *repair) run(done func(error)) {
 	steps(func(err error) { r.cleanUp(err, func(err error) { r.conclude(err); done(err) }) },
 		r.findCopies, r.closeSegment, r.create, r.write, r.persist, r.saveLogStart, r.swap)
 }
@@ -265,7 +274,7 @@ func (r *repair) append(batches []byte, done func(error)) {
 	pos := r.made.size
 	for rest := batches; len(rest) > 0; {
 		b, after, _ := record.Parse(rest)
-		r.made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), r.log.config.IndexIntervalBytes)
+		r.made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), b.CRC(), r.log.config.IndexIntervalBytes)
 		rest = after
 	}
 	r.made.file.WriteAt([][]byte{batches}, pos, r.step(done))
@@ -276,7 +285,7 @@ func (r *repair) append(batches []byte, done func(error)) {
 // Counter-example without it: offset 40 is corrupt, the log start moves from 36 to 41, and the
 // repair omits 40. After a crash the log starts at 36 again, and has a hole.
 func (r *repair) saveLogStart(done func(error)) {
-	if err := r.check(nil); err != nil || r.ranges[0].from >= r.log.logStart {
+	if err := r.check(nil); err != nil || len(r.ranges) == 0 || r.ranges[0].from >= r.log.logStart {
 		done(err)
 		return
 	}

@@ -112,7 +112,15 @@ func (r *replacement) runSwap(done func(error)) {
 		done(errAbandoned)
 		return
 	}
-	steps(done,
+	l := r.log
+	setReplaced := func(is bool) {
+		for _, g := range r.old {
+			g.isReplaced = is
+		}
+	}
+	setReplaced(true)
+	steps(func(err error) { setReplaced(false); l.manifest.saveSoon(); done(err) },
+		l.manifest.save,
 		func(next func(error)) { r.files(cleanedSuffix).rename(swapSuffix, next) },
 		r.syncDir,
 		func(next func(error)) {
@@ -151,7 +159,7 @@ func (r *replacement) adopt() {
 		g.removed = true
 		l.segments.tree.Delete(g)
 	}
-	r.made.stored = false
+	r.made.stored, r.made.sums.snapshot = false, r.old[0].sums.snapshot
 	l.segments.tree.ReplaceOrInsert(r.made)
 	l.recent.forgetBelow(r.upTo)
 	l.layout++
@@ -177,10 +185,11 @@ func (r *replacement) finishSwap(done func(error)) {
 		func(next func(error)) { r.files(swapSuffix).rename("", next) },
 		r.syncDir,
 		func(next func(error)) {
-			r.made.stored = true
+			r.made.stored, r.made.named = true, true
 			l.dropOldIndexes()
 			l.removeSnapshots(isInner, next)
-		})
+		},
+		l.manifest.save)
 }
 
 // removeOld needs no order on disk, because recovery removes what is left.

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -78,6 +79,7 @@ func (w *segmentReplay) scan(pos, next int64, done func(error)) {
 		return
 	}
 	check := NewSegmentCheck(next, w.upTo, nil)
+	check.identity = g.identity()
 	visit := func(b record.Batch, at int64) bool {
 		if w.release(at); b.NextOffset() > w.replay.from && b.BaseOffset() > next {
 			w.held, w.heldPos = producerPart(b), at
@@ -114,6 +116,9 @@ func (w *segmentReplay) skip(r scanResult, done func(error)) {
 	g := w.seg
 	w.log.Suspect(g.base)
 	pos := g.index.after(r.pos, g.size)
+	if errors.Is(r.err, errForeign) {
+		pos = g.size
+	}
 	w.replay.skippedTo = max(min(g.base+g.index.offsetAfter(pos), w.upTo), 1)
 	if pos >= g.size {
 		done(nil)

@@ -91,6 +91,7 @@ func (l *Log) restart(o origin, done func(error)) {
 	l.checkOrder()
 	l.pipeline.queueAlone("truncate fully", func(next func(error)) {
 		steps(func(err error) { l.endTruncation(err); next(err) },
+			l.manifest.save,
 			func(next func(error)) { l.removeSegments(c.removed, next) },
 			func(next func(error)) { l.removeSnapshots(func(int64) bool { return true }, next) },
 			func(next func(error)) { l.incomplete.removeMarks(l, next) },
@@ -98,7 +99,8 @@ func (l *Log) restart(o origin, done func(error)) {
 			func(next func(error)) { l.writeSnapshot(o.end, o.snapshot, next) },
 			func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
 			func(next func(error)) { l.tier.restarts--; l.saveCheckpoints(next) },
-			func(next func(error)) { l.openFresh(c.fresh, next) })
+			func(next func(error)) { l.openFresh(c.fresh, next) },
+			l.manifest.save)
 	}, done)
 }
 

@@ -129,7 +129,8 @@ func (r *retention) deleteOldest(gone []*segment, done func(error)) {
 func (r *retention) queueDeletion(start int64, gone []*segment, done func(error)) {
 	l := r.log
 	remove := func(next func(error)) {
-		steps(next, l.saveTieredStart, func(next func(error)) { r.deleteBelow(start, gone, next) })
+		steps(next, l.saveTieredStart, l.manifest.save,
+			func(next func(error)) { r.deleteBelow(start, gone, next) })
 	}
 	l.pipeline.queueTask("delete segments", func(next func(error)) { // behind the roll, which has the active segment settled first
 		l.upkeep.queue("delete segments", remove, done)

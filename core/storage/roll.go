@@ -58,10 +58,11 @@ func (l *Log) settle(old, seg *segment, snapshot []byte, done func(error)) {
 	if seg.removed {
 		snapshot = nil
 	}
-	steps(func(err error) { l.onSettled(old, seg, j.isStale(), err); done(err) },
+	steps(done,
 		func(next func(error)) { l.syncSealed(old, next) },
 		func(next func(error)) { l.writeSnapshot(seg.base, snapshot, next) },
-		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
+		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
+		func(next func(error)) { l.onSettled(old, seg, j.isStale()); l.manifest.save(next) })
 }
 
 // syncSealed makes a segment and its index files durable. A truncation may have taken it, with its own disk operations waiting behind this.
@@ -76,10 +77,7 @@ func (l *Log) syncSealed(g *segment, done func(error)) {
 		func(next func(error)) { l.rewriteAborted(g, next) })
 }
 
-func (l *Log) onSettled(old, seg *segment, isStale bool, err error) {
-	if err != nil {
-		return
-	}
+func (l *Log) onSettled(old, seg *segment, isStale bool) {
 	l.unsettled = slices.DeleteFunc(l.unsettled, func(s settling) bool { return s.seg == old })
 	old.named, seg.named = true, seg.file != nil
 	if isStale { // then what lies there now was written since
@@ -140,13 +138,13 @@ func (l *Log) writeIndexes(g *segment, done func(error)) {
 
 // writeIndexesAs writes them under names that have another suffix behind their own.
 func (l *Log) writeIndexesAs(g *segment, suffix string, done func(error)) {
+	write := func(own string, sum *uint32, content []byte, next func(error)) {
+		*sum = checksum(content)
+		rewriteFile(l.env.Disk, l.pathOf(g.base, own, suffix), content, next)
+	}
 	steps(done,
-		func(next func(error)) {
-			rewriteFile(l.env.Disk, l.pathOf(g.base, indexSuffix, suffix), g.index.marshal(), next)
-		},
-		func(next func(error)) {
-			rewriteFile(l.env.Disk, l.pathOf(g.base, timeIndexSuffix, suffix), g.times.marshal(), next)
-		})
+		func(next func(error)) { write(indexSuffix, &g.sums.index, g.index.marshal(), next) },
+		func(next func(error)) { write(timeIndexSuffix, &g.sums.times, g.times.marshal(), next) })
 }
 
 // takeSnapshot is the content of a producer snapshot at the next offset, nil for none.
@@ -155,23 +153,6 @@ func (l *Log) takeSnapshot() []byte {
 		return nil
 	}
 	return marshalSnapshot(l.producers.sorted())
-}
-
-func (l *Log) writeSnapshot(offset int64, content []byte, done func(error)) {
-	if content == nil {
-		done(nil)
-		return
-	}
-	if slices.Contains(l.snapshots, offset) { // no batch may be left from which to derive it again
-		replaceFile(l.env.Disk, l.pathOf(offset, snapshotSuffix), content, done)
-		return
-	}
-	rewriteFile(l.env.Disk, l.pathOf(offset, snapshotSuffix), content, func(err error) {
-		if n := len(l.snapshots); err == nil && (n == 0 || l.snapshots[n-1] < offset) {
-			l.snapshots = append(l.snapshots, offset)
-		}
-		done(err)
-	})
 }
 
 // openSegment opens, or creates, a segment's file.

@@ -38,6 +38,11 @@ type segment struct {
 	writes, syncedWrites uint64 // to its file: how many have ended, and up to which they are durable
 	named                bool   // the directory has its name durably
 
+	sums        segmentSums
+	isDescribed bool // the manifest had its size and its timestamp when the log was opened
+	isReplaced  bool // a swap is about to remove its files
+	isForeign   bool // see foreignsegment.go
+
 	corrupt       []corruptRange // in order
 	misplaced     []uint32       // the CRCs of batches whose offsets other replicas contradict
 	postponements int            // see mostPostponements
@@ -58,14 +63,17 @@ type segment struct {
 }
 
 func newSegment(base, nowMs int64) *segment {
-	return &segment{base: base, indexed: true, maxTimestamp: -1, maxTimestampOffset: base, createdMs: nowMs}
+	return &segment{
+		base: base, indexed: true, maxTimestamp: -1, maxTimestampOffset: base, createdMs: nowMs,
+		sums: segmentSums{aborted: checksum(nil)},
+	}
 }
 
 // add accounts for a batch that is put at the segment's end. Kafka's LogSegment.append: an index
 // entry is made for the first batch that begins more than interval bytes after the last one.
-func (s *segment) add(lastOffset, maxTimestamp, size int64, interval int32) {
+func (s *segment) add(lastOffset, maxTimestamp, size int64, crc uint32, interval int32) {
 	if s.size == 0 {
-		s.hasFirst, s.firstTimestamp = true, maxTimestamp
+		s.hasFirst, s.firstTimestamp, s.sums.firstBatch, s.isForeign = true, maxTimestamp, crc, false
 	}
 	if maxTimestamp > s.maxTimestamp {
 		s.maxTimestamp, s.maxTimestampOffset = maxTimestamp, lastOffset
@@ -85,7 +93,7 @@ func (s *segment) add(lastOffset, maxTimestamp, size int64, interval int32) {
 // entry in the offset index, and the time index gets no more entries until guessTime.
 func (s *segment) addSpan(span *Span, interval int32) {
 	if span.Kind == SpanValid {
-		s.add(span.To-1, span.Header.MaxTimestamp, span.End-span.Pos, interval)
+		s.add(span.To-1, span.Header.MaxTimestamp, span.End-span.Pos, span.Header.CRC, interval)
 		return
 	}
 	s.size, s.since, s.isTimeGuessed = span.End, int64(interval)+1, true
@@ -97,6 +105,14 @@ func (s *segment) addSpan(span *Span, interval int32) {
 func (s *segment) guessTime(end, nowMs int64) {
 	s.maxTimestamp = max(s.maxTimestamp+1, nowMs)
 	s.maxTimestampOffset = min(end, s.base+math.MaxInt32)
+}
+
+// latestMs is a time after which the segment has no record.
+func (s *segment) latestMs(nowMs int64) int64 {
+	if s.isDescribed {
+		return s.maxTimestamp
+	}
+	return nowMs
 }
 
 // shouldRoll says whether a batch of size bytes does not belong here any more (Kafka's LogSegment.shouldRoll).

@@ -15,6 +15,8 @@ import (
 type SegmentCheck struct {
 	end    int64
 	epochs epochCache
+	// identity is for the callers that know the positions of the batches.
+	identity identity
 
 	// Of the last batch that was added.
 	next       int64

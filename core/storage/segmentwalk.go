@@ -24,6 +24,7 @@ func walkOptions(l *Log, g *segment, size, end int64) WalkOptions {
 		Size: size, Base: g.base, End: end, Durable: math.MaxInt64,
 		CompactedBelow: l.compactedBelow(), cachedBelow: math.MaxInt64,
 		largest: l.largestBatch(), misplaced: g.misplaced, chunk: scanBytes(l.env),
+		identity: g.identity(),
 	}
 	if g.bypassesCache {
 		o.cachedBelow = 0

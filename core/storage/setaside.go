@@ -117,7 +117,7 @@ func (p *opener) saveTail(g *segment, next func(error)) {
 // saveSegment moves the log file of a segment that is to be removed, unless all of it is torn.
 func (p *opener) saveSegment(g *segment, next func(error)) {
 	l, o := p.log, p.walkOptions(g, g.size)
-	o.End, o.CompactedBelow = NoEnd, math.MaxInt64
+	o.End, o.CompactedBelow, o.identity = NoEnd, math.MaxInt64, identity{}
 	var found []piece
 	p.walk(g, o, func(s *Span) bool { found = addPiece(found, s); return true }, func(err error) {
 		if err != nil || !isWorthKeeping(found) {

@@ -3,8 +3,6 @@ package storage
 import (
 	"errors"
 	"slices"
-
-	"github.com/lockstep/lockstep/disk"
 )
 
 // snapshotLookup finds the producer snapshot at an offset.
@@ -43,21 +41,15 @@ func (s *snapshotLookup) isWanted() bool {
 	return !s.isStale() && s.offset >= s.log.segments.first().base
 }
 
-func (s *snapshotLookup) path() string { return s.log.pathOf(s.offset, snapshotSuffix) }
-
 // read takes the snapshot from its file, or else derives it.
 func (s *snapshotLookup) read(done func(error)) {
 	if !s.isWanted() {
 		done(nil)
 		return
 	}
-	ReadFile(s.log.env.Disk, s.path(), func(b []byte, err error) {
-		if err == nil {
-			_, err = parseSnapshot(b)
-		}
-		switch {
-		case !errors.Is(err, ErrCorrupt) && !errors.Is(err, disk.ErrNotExist):
-			s.content = b
+	s.log.readSnapshot(s.offset, func(content []byte, _ []ProducerState, err error) {
+		switch s.content = content; {
+		case err != nil || content != nil:
 			done(err)
 		case s.isWanted():
 			s.derive(done)
@@ -77,13 +69,8 @@ func (s *snapshotLookup) derive(done func(error)) {
 		}
 		s.content = marshalSnapshot(p.sorted())
 		steps(done,
-			func(next func(error)) { rewriteFile(l.env.Disk, s.path(), s.content, next) },
-			func(next func(error)) {
-				if i, found := slices.BinarySearch(l.snapshots, s.offset); !found {
-					l.snapshots = slices.Insert(l.snapshots, i, s.offset)
-				}
-				l.env.Disk.SyncDir(l.dir, next)
-			})
+			func(next func(error)) { l.writeSnapshot(s.offset, s.content, next) },
+			func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
 	})
 }
 
@@ -97,18 +84,13 @@ func (l *Log) settleSnapshots(from int64, done func(error)) {
 			next(nil)
 			return
 		}
-		readExisting(l.env.Disk, name, func(content []byte, err error) {
-			if err == nil {
-				_, err = parseSnapshot(content)
-			}
-			switch {
-			case isCorruption(err):
-				l.removeSnapshots(func(at int64) bool { return at == base }, next)
-			case err != nil:
+		l.readSnapshot(base, func(content []byte, _ []ProducerState, err error) {
+			if err != nil || content == nil {
 				next(err)
-			default: // an fsync alone would leave out pages whose earlier fsync has failed
-				rewriteFile(l.env.Disk, name, content, next)
+				return
 			}
+			// An fsync alone would leave out pages whose earlier fsync has failed.
+			rewriteFile(l.env.Disk, name, content, next)
 		})
 	}, done)
 }

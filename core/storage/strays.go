@@ -49,7 +49,7 @@ func (m *Manager) findStray(d *LogDir, name string, done func(error)) {
 		return
 	}
 	ReadFile(d.Disk(), name+"/"+partitionMetadataFile, func(b []byte, err error) {
-		if err != nil && !errors.Is(err, disk.ErrNotExist) {
+		if err != nil && !errors.Is(err, disk.ErrNotExist) && !isCorruption(err) {
 			done(err)
 			return
 		}
@@ -185,6 +185,7 @@ func (m *Manager) Adopt(p event.Partition, topicID [16]byte, done func(error)) {
 	WriteFileAtomic(l.env.Disk, l.path(partitionMetadataFile), marshalPartitionMetadata(topicID), func(err error) {
 		if l.home.onError(err); err == nil {
 			l.topicID = topicID
+			l.manifest.saveSoon()
 			l.emit(event.LogAdopted, l.written)
 		}
 		done(err)

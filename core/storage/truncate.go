@@ -178,13 +178,14 @@ func (l *Log) recentCovers(g *segment, pos int64) bool {
 // removed bytes must not come back after a power loss among those that took their place.
 func (l *Log) runCut(c *cut, done func(error)) {
 	steps(func(err error) { l.endTruncation(err); done(err) },
+		l.manifest.save,
 		func(next func(error)) { l.removeSegments(c.removed, next) },
 		func(next func(error)) { l.emptyFile(c.emptied, next) },
 		func(next func(error)) { l.cutFile(c, next) },
 		func(next func(error)) { l.cutAborted(c, next) },
 		func(next func(error)) { l.openFresh(c.fresh, next) },
 		func(next func(error)) { l.removeSnapshots(func(at int64) bool { return at > c.offset }, next) },
-		l.writeEpochs)
+		l.writeEpochs, l.manifest.save)
 }
 
 func (l *Log) endTruncation(err error) {

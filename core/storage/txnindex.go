@@ -1,7 +1,9 @@
 package storage
 
 import (
+	"cmp"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -162,6 +164,7 @@ func (l *Log) rewriteAborted(g *segment, done func(error)) {
 	x := &g.aborted
 	if g.removed || len(x.entries) == 0 && !x.exists {
 		x.cut = false // else storeAborted would skip all later entries
+		g.sums.aborted = checksum(nil)
 		done(nil)
 		return
 	}
@@ -172,7 +175,9 @@ func (l *Log) rewriteAborted(g *segment, done func(error)) {
 func (l *Log) writeAbortedAs(g *segment, suffix string, done func(error)) {
 	x := &g.aborted
 	x.exists, x.cut, x.stored = true, false, len(x.entries)
-	rewriteFile(l.env.Disk, l.pathOf(g.base, txnIndexSuffix, suffix), marshalAborted(x.entries), done)
+	content := marshalAborted(x.entries)
+	g.sums.aborted = checksum(content)
+	rewriteFile(l.env.Disk, l.pathOf(g.base, txnIndexSuffix, suffix), content, done)
 }
 
 // readAborted takes the transaction indexes of the segments that the opener trusts. A damaged one is made anew, as are those after it.
@@ -181,22 +186,40 @@ func (p *opener) readAborted(next func(error)) {
 	all := l.segments.all()
 	sequence(len(all), func(i int, next func(error)) {
 		g := all[i]
-		if g.base >= p.reindex || !g.aborted.exists {
+		if g.base >= p.reindex {
+			g.aborted.entries = nil // loadLast may have read them
+		}
+		if g.base >= p.reindex || g == p.loadedLast {
 			next(nil)
 			return
 		}
-		readExisting(l.env.Disk, l.pathOf(g.base, txnIndexSuffix), func(b []byte, err error) {
-			if err == nil {
-				entries, bad := parseAborted(b, g.base)
-				if bad != nil {
-					p.reindex = g.base
-				}
-				g.aborted.entries, g.aborted.stored = entries, len(entries)
-				l.mayBeUnmarked = l.mayBeUnmarked || slices.ContainsFunc(entries, AbortedTxn.isUnmarked)
-			}
-			next(err)
-		})
+		p.readAbortedOf(g, next)
 	}, next)
+}
+
+func (p *opener) readAbortedOf(g *segment, next func(error)) {
+	l, x, name := p.log, &g.aborted, p.log.pathOf(g.base, txnIndexSuffix)
+	if !x.exists {
+		if checkSum(&g.sums.aborted, nil) != nil {
+			l.reportFile(name, errMissing)
+			p.reindex = min(p.reindex, g.base)
+		}
+		next(nil)
+		return
+	}
+	l.readDerived(name, func(b []byte) error {
+		entries, err := parseAborted(b, g.base)
+		if err = cmp.Or(err, checkSum(&g.sums.aborted, b)); err == nil {
+			x.entries, x.stored = entries, len(entries)
+			l.mayBeUnmarked = l.mayBeUnmarked || slices.ContainsFunc(entries, AbortedTxn.isUnmarked)
+		}
+		return err
+	}, func(err error) {
+		if errors.Is(err, ErrCorrupt) {
+			p.reindex, err = min(p.reindex, g.base), nil
+		}
+		next(err)
+	})
 }
 
 // keepAborted takes a transaction found by the walk that derives the producer states.

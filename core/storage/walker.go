@@ -58,6 +58,7 @@ type WalkOptions struct {
 	chunk       int64    // bytes to read at a time; 0: scanChunk
 	largest     int      // the size of the largest batch to believe in; 0: any
 	misplaced   []uint32 // see segment.misplaced
+	identity    identity
 	recovery    *recoveryRules
 	isInline    bool // the bytes are so few that the loop checks them itself
 }
@@ -140,6 +141,10 @@ func (w *Walker) takeBatch() (hasBytes bool) {
 	expected := w.check.next
 	if !hasBytes || !w.window.mayUse(max(expected, c.header.LastOffset())) {
 		return false
+	}
+	if w.o.identity.isForeign || c.problem == nil && w.o.identity.rejects(c.header.CRC, w.pos) {
+		w.rejectFile()
+		return true
 	}
 	if c.problem != nil {
 		if !w.examineEnd(&c) {

@@ -231,6 +231,8 @@ var eventLines = [event.NumKinds]eventLine{
 		"truncated %s to offset %d, and moved %d valid records out of the log: %s. Remove that "+
 			"directory when the records are no longer needed", partition, offset, length, note),
 	event.RecordsCorrupt: {logger: loggerLog, level: levelError, text: recordsCorrupt},
+	event.FileCorrupt: says(loggerLog, levelWarn,
+		"%s. The broker rebuilds the file, or repairs its records from another replica", note),
 	event.RecordsRepaired: says(loggerLog, levelWarn,
 		"%s. The corrupt segment is kept as %s; remove it when it is no longer needed",
 		repairOutcome, note),

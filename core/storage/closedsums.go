@@ -1,0 +1,72 @@
+package storage
+
+import (
+	"encoding/binary"
+	"errors"
+	"math"
+)
+
+// A start after a clean shutdown trusts the files of each active segment, which no manifest has the
+// checksums of. One file in the log directory has them for all logs, so that a shutdown needs no
+// further fsync for each log.
+
+// closedSumsFile has a number for each log: activeSum in its upper half, and the checksum of the
+// producer snapshot at the log's end, or zero, in its lower half.
+const closedSumsFile = "clean-shutdown-checkpoint"
+
+var errNotAsClosed = errors.New("it, its indexes or " + epochFile + " changed after the shutdown")
+
+// snapshotSum is the checksum of the producer snapshot at an offset.
+type snapshotSum struct {
+	offset int64
+	sum    uint32
+}
+
+// activeSum covers the last segment's size, its indexes and the epoch checkpoint. It has 31 bits.
+func (l *Log) activeSum(g *segment) int64 {
+	b := binary.BigEndian.AppendUint64(make([]byte, 0, 32), uint64(g.base))
+	for _, sum := range [...]uint32{
+		uint32(g.size), g.sums.index, g.sums.times, g.sums.aborted, l.checkpoint.sum,
+	} {
+		b = binary.BigEndian.AppendUint32(b, sum)
+	}
+	return int64(checksum(b) & math.MaxInt32)
+}
+
+// writeClosedSums follows the closing of a directory's logs.
+func (d *LogDir) writeClosedSums(closed []*Log, done func(error)) {
+	var entries []partitionOffset
+	for _, l := range closed {
+		if sums := l.activeSum(l.active) << 32; l.home == d {
+			if l.lastSnapshot.offset == l.next {
+				sums |= int64(l.lastSnapshot.sum)
+			}
+			entries = append(entries, partitionOffset{l.partition, sums})
+		}
+	}
+	d.writeOffsets(closedSumsFile, entries, done)
+}
+
+func (d *LogDir) readClosedSums(done func(error)) {
+	if !d.clean || !d.wasOurs {
+		done(nil)
+		return
+	}
+	d.readOffsets(closedSumsFile, &d.closedSums, done)
+}
+
+// isAsClosed reports whether the last segment of a cleanly closed log is unchanged, as far as that
+// is known. If so, the snapshot at its end must be unchanged too.
+func (p *opener) isAsClosed(g *segment) bool {
+	l := p.log
+	if l.home == nil {
+		return true
+	}
+	sums, isKnown := l.home.closedSums[l.partition]
+	if isKnown && sums>>32 != l.activeSum(g) {
+		l.reportFile(l.pathOf(g.base, logSuffix), errNotAsClosed)
+		return false
+	}
+	l.lastSnapshot = snapshotSum{p.expect, uint32(sums)}
+	return true
+}

@@ -1,0 +1,127 @@
+package storage
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"slices"
+
+	"github.com/lockstep/lockstep/core/event"
+)
+
+// Kafka's files have no record of what a log should hold, and most have no checksum. So a log has a
+// manifest, which Apache Kafka and older releases ignore. It tells a lost segment from a gap of
+// compaction or from retention, and a corrupt index from a valid one.
+//
+// A start takes a segment that differs from its description for corrupt. So the manifest loses a
+// description durably before that segment is deleted, truncated or replaced, and gains one only
+// when the files are durable. A file without a description is trusted.
+
+// ManifestFile is the name of the manifest in a log's directory.
+const ManifestFile = "segment-manifest"
+
+const manifestVersion = 0
+
+// manifest is the content of a ManifestFile.
+type manifest struct {
+	generation int64 // counts the writes; see generationFile
+	topicID    [16]byte
+	segments   []description // in order
+	epochs     []EpochEntry  // that start before the last of these segments
+}
+
+// description is what a manifest has of one segment.
+type description struct {
+	base int64
+	size int64 // unsettled: the description has only base, sums.firstBatch and sums.snapshot
+	sums segmentSums
+
+	maxTimestamp, maxTimestampOffset int64
+}
+
+// unsettled is the size of a segment that may still grow, or is not durable yet.
+const unsettled = -1
+
+// segmentSums has the checksums of a segment's files. Zero means that one is not known.
+type segmentSums struct {
+	firstBatch            uint32 // its CRC, which tells the segment from another log's
+	index, times, aborted uint32
+	snapshot              uint32 // of the producer snapshot at the segment's base
+}
+
+// checksum is not zero for an empty file, which also stands for a missing transaction index.
+func checksum(b []byte) uint32 { return crc32.Update(1, castagnoli, b) }
+
+func (m *manifest) equals(other *manifest) bool {
+	return m.topicID == other.topicID && slices.Equal(m.segments, other.segments) &&
+		slices.Equal(m.epochs, other.epochs)
+}
+
+// find returns the description of the segment at a base offset, or nil.
+func (m *manifest) find(base int64) *description {
+	at, found := slices.BinarySearchFunc(m.segments, base, func(d description, base int64) int {
+		return int(min(max(d.base-base, -1), 1))
+	})
+	if !found {
+		return nil
+	}
+	return &m.segments[at]
+}
+
+// marshal returns the topic id, a series of varints, and a checksum. The checksum also covers the
+// partition's name, so that no other log accepts the file.
+func (m *manifest) marshal(p event.Partition) []byte {
+	b := append(make([]byte, 0, 64+48*len(m.segments)), m.topicID[:]...)
+	put := func(values ...int64) {
+		for _, v := range values {
+			b = binary.AppendVarint(b, v)
+		}
+	}
+	put(manifestVersion, m.generation, int64(len(m.segments)))
+	for _, d := range m.segments {
+		put(d.base, d.size, d.maxTimestamp, d.maxTimestampOffset, int64(d.sums.firstBatch),
+			int64(d.sums.index), int64(d.sums.times), int64(d.sums.aborted), int64(d.sums.snapshot))
+	}
+	for _, e := range m.epochs {
+		put(int64(e.Epoch), e.Start)
+	}
+	return binary.BigEndian.AppendUint32(b, manifestSum(p, b))
+}
+
+func manifestSum(p event.Partition, content []byte) uint32 {
+	return crc32.Update(checksum([]byte(p.String())), castagnoli, content)
+}
+
+func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
+	end := len(b) - crc32.Size
+	if end < len(m.topicID) || binary.BigEndian.Uint32(b[end:]) != manifestSum(p, b[:end]) {
+		return m, errChecksum
+	}
+	m.topicID, b = [16]byte(b), b[len(m.topicID):end]
+	next := func() int64 {
+		v, n := binary.Varint(b)
+		if n <= 0 {
+			n, err = len(b), fmt.Errorf("%w: it ends early", ErrCorrupt)
+		}
+		b = b[n:]
+		return v
+	}
+	if version := next(); version != manifestVersion {
+		return manifest{}, fmt.Errorf("%w: it has version %d", ErrCorrupt, version)
+	}
+	sum := func() uint32 { return uint32(next()) }
+	m.generation = next()
+	for n := next(); n > 0 && err == nil; n-- {
+		m.segments = append(m.segments, description{
+			base: next(), size: next(), maxTimestamp: next(), maxTimestampOffset: next(),
+			sums: segmentSums{sum(), sum(), sum(), sum(), sum()},
+		})
+	}
+	for len(b) > 0 {
+		m.epochs = append(m.epochs, EpochEntry{int32(next()), next()})
+	}
+	if err != nil {
+		return manifest{}, err
+	}
+	return m, nil
+}

@@ -1,0 +1,96 @@
+package storage
+
+// manifestWriter keeps a log's manifest up to date. A log without a Manager has no manifest.
+type manifestWriter struct {
+	log      *Log
+	stored   manifest // in the file; it has no segments if there is no file
+	isDue    bool     // the directory's lateWriter has the log
+	isOpen   bool     // the opener has ended
+	removals int
+}
+
+// current describes the log's files, as far as no change of them is pending.
+func (w *manifestWriter) current() manifest {
+	l := w.log
+	m := manifest{generation: w.stored.generation + 1, topicID: l.topicID}
+	m.segments = make([]description, 0, l.segments.tree.Len())
+	l.segments.tree.Ascend(func(g *segment) bool {
+		d := description{g.base, g.size, g.sums, g.maxTimestamp, g.maxTimestampOffset}
+		if !l.isSettled(g) {
+			d = description{base: g.base, size: unsettled, sums: segmentSums{snapshot: g.sums.snapshot}}
+			if l.written > g.base {
+				d.sums.firstBatch = g.sums.firstBatch
+			}
+		}
+		if g.named && !g.isReplaced {
+			m.segments = append(m.segments, d)
+		}
+		return true
+	})
+	if n := len(m.segments); n > 0 {
+		epochs := epochCache{l.Epochs()}
+		epochs.truncateFromEnd(m.segments[n-1].base)
+		m.epochs = epochs.entries
+	}
+	return m
+}
+
+// save makes the manifest current and durable. The caller is the opener, a task of the upkeep or a
+// task that runs alone, so two writes never overlap.
+func (w *manifestWriter) save(done func(error)) {
+	l := w.log
+	m, removals := w.current(), w.removals
+	if l.home == nil || m.equals(&w.stored) {
+		done(nil)
+		return
+	}
+	if len(m.segments) == 0 {
+		w.remove(done)
+		return
+	}
+	d, name := l.env.Disk, l.path(ManifestFile)
+	steps(done,
+		func(next func(error)) { rewriteFile(d, name+".tmp", m.marshal(l.partition), next) },
+		func(next func(error)) {
+			if w.removals != removals { // a full disk has lost segments that m describes
+				removeFile(d, name, next)
+				return
+			}
+			w.stored.segments, w.stored.epochs, w.stored.topicID = m.segments, m.epochs, m.topicID
+			d.Rename(name+".tmp", name, next)
+		},
+		func(next func(error)) { d.SyncDir(l.dir, next) },
+		func(next func(error)) { w.stored.generation = m.generation; next(nil) })
+}
+
+// saveSoon is save for a change that only adds to what the manifest knows.
+func (w *manifestWriter) saveSoon() {
+	l := w.log
+	if l.home == nil || w.isDue || !w.isOpen {
+		return
+	}
+	w.isDue = true
+	l.home.manifestWriter.add(l.env.Loop, func(done func()) {
+		if m := w.current(); l.down() != nil || m.equals(&w.stored) {
+			w.isDue = false
+			done()
+			return
+		}
+		l.upkeep.queue("manifest", func(next func(error)) { w.isDue = false; w.save(next) },
+			func(error) { done() })
+	})
+}
+
+// remove takes all descriptions back durably, and needs no space on the disk for that.
+func (w *manifestWriter) remove(done func(error)) {
+	l := w.log
+	if l.home == nil {
+		done(nil)
+		return
+	}
+	w.removals++
+	w.stored = manifest{generation: w.stored.generation}
+	steps(done,
+		func(next func(error)) { removeFile(l.env.Disk, l.path(ManifestFile), next) },
+		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
+}
