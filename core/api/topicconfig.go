@@ -54,8 +54,12 @@ func (v Values) Time(key string) time.Duration {
 }
 
 func configsOf(image *metadata.Image, kind kmsg.ConfigResourceType, name string) map[string]string {
-	configs := map[string]string{}
-	for _, kv := range image.Config(int8(kind), name) {
+	all := image.Config(int8(kind), name)
+	if len(all) == 0 {
+		return nil
+	}
+	configs := make(map[string]string, len(all))
+	for _, kv := range all {
 		configs[kv.Key] = kv.Value
 	}
 	return configs

@@ -42,6 +42,8 @@ type following struct {
 	// leaderLogStart is from the last response too. It may lie within records that are being written.
 	leaderLogStart int64
 
+	openedEnd int64 // of its log; see dropLastEpoch
+
 	copy     tailCopy
 	restores int // counts the calls of restore
 }
@@ -88,6 +90,7 @@ func (p *Partition) becomeFollower(reg *metadata.Partition) {
 	p.failWaiting(p.refusal())
 	if role == Follower {
 		p.m.follow(p, leader)
+		p.follow.checkStart()
 	}
 	p.log.DropUnwritten()
 }
@@ -135,6 +138,7 @@ func (f *following) pause(d time.Duration) {
 // resume fetches again, after a delay or a reset.
 func (f *following) resume() {
 	f.state = fetching
+	f.checkStart()
 	f.changed()
 }
 
@@ -143,7 +147,9 @@ func (f *following) onError(code int16) {
 	f.p.assert(f.state == fetching, "a follower that does not fetch handles a fetch error")
 	switch code {
 	case kerr.OffsetOutOfRange.Code:
-		f.reset()
+		if f.p.log.LatestEpoch() <= f.p.leaderEpoch || !f.dropLastEpoch() {
+			f.reset()
+		}
 	case kerr.OffsetMovedToTieredStorage.Code:
 		f.restore()
 	case kerr.FencedLeaderEpoch.Code: // there is a newer epoch, of which the metadata log will tell
@@ -221,6 +227,9 @@ func (f *following) append(batches []byte, frame *network.Frame) {
 	if err != nil {
 		a.fetcher.writing--
 		a.free()
+		if err == storage.ErrEpochOutOfOrder {
+			f.dropLastEpoch()
+		}
 		f.reject(err)
 	}
 }

@@ -54,6 +54,7 @@ func (l *leader) assign(replicas []int32, self int32) {
 // that it committed can be missing here, only our knowledge of it.
 func (p *Partition) becomeLeader(reg *metadata.Partition) {
 	p.become(Leader)
+	p.log.AcceptStart()
 	l := p.lead
 	l.epochStart, p.seenLEO = p.log.NextOffset(), unknownOffset
 	p.log.AssignEpoch(reg.LeaderEpoch, l.epochStart)

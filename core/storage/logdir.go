@@ -223,7 +223,7 @@ func (l *Log) saved() saved {
 		return l.tier.before
 	}
 	covered := l.checkpoint.covered
-	s := saved{covered(l.recoveryPoint), covered(l.logStart), l.highWatermark, l.cleaned, l.manifest.stored.generation}
+	s := saved{covered(l.recoveryPoint), covered(l.logStart), l.highWatermark, l.cleaned, l.manifest.checkpointed()}
 	if l.logStart <= l.segments.first().base && !l.tier.isPossible {
 		s.logStart = 0
 	}

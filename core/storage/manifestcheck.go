@@ -14,8 +14,12 @@ import (
 func (p *opener) readManifest(next func(error)) {
 	l, w := p.log, &p.log.manifest
 	w.stored.generation = p.o.generation
+	w.isLost = p.o.generation > 0 && l.home.wasOurs && !p.isNew()
 	switch {
 	case !p.has(ManifestFile) || l.home == nil:
+		if w.isLost {
+			l.reportFile(l.path(ManifestFile), errMissing)
+		}
 		next(nil)
 	case !l.home.wasOurs:
 		w.remove(next)
@@ -26,7 +30,7 @@ func (p *opener) readManifest(next func(error)) {
 				err = fmt.Errorf("%w: it is older than %s requires", ErrCorrupt, generationFile)
 			}
 			if err == nil {
-				w.stored = m
+				w.stored, w.isLost = m, false
 			}
 			return err
 		}, func(err error) {
@@ -130,7 +134,7 @@ func (p *opener) withdrawManifest(next func(error)) {
 // follow before the log takes appends. A first one can wait.
 func (p *opener) updateManifest(next func(error)) {
 	w := &p.log.manifest
-	w.isOpen = true
+	w.isOpen, w.isLost = true, w.isLost && p.log.localStart > p.o.LogStartOffset
 	if len(w.stored.segments) > 0 {
 		w.save(next)
 		return

@@ -2,11 +2,34 @@ package storage
 
 // manifestWriter keeps a log's manifest up to date. A log without a Manager has no manifest.
 type manifestWriter struct {
-	log      *Log
-	stored   manifest // in the file; it has no segments if there is no file
-	isDue    bool     // the directory's lateWriter has the log
-	isOpen   bool     // the opener has ended
+	log    *Log
+	stored manifest // in the file; it has no segments if there is no file
+	isDue  bool     // the directory's lateWriter has the log
+	isOpen bool     // the opener has ended
+	// isLost: the log had a manifest, and its first segment is all that is left to show where it
+	// starts. It writes no new manifest until AcceptStart, so the next start has the same doubt.
+	isLost   bool
 	removals int
+}
+
+// IsStartInDoubt reports whether the log may have lost its oldest segments with its manifest. Only
+// another replica can tell.
+func (l *Log) IsStartInDoubt() bool { return l.manifest.isLost }
+
+// AcceptStart ends that doubt.
+func (l *Log) AcceptStart() {
+	if l.manifest.isLost {
+		l.manifest.isLost = false
+		l.manifest.saveSoon()
+	}
+}
+
+// checkpointed is the log's entry in the generationFile; 0 if it has no manifest on purpose.
+func (w *manifestWriter) checkpointed() int64 {
+	if len(w.stored.segments) == 0 && !w.isLost {
+		return 0
+	}
+	return w.stored.generation
 }
 
 // current describes the log's files, as far as no change of them is pending.
@@ -40,7 +63,7 @@ func (w *manifestWriter) current() manifest {
 func (w *manifestWriter) save(done func(error)) {
 	l := w.log
 	m, removals := w.current(), w.removals
-	if l.home == nil || m.equals(&w.stored) {
+	if l.home == nil || w.isLost || m.equals(&w.stored) {
 		done(nil)
 		return
 	}

@@ -96,6 +96,7 @@ type Walker struct {
 func NewWalker(o WalkOptions) *Walker {
 	invariant.Check(0 <= o.pos && o.pos <= o.Size, "walk from byte %d of %d", o.pos, o.Size)
 	w := &Walker{o: o, pos: o.pos, window: newWindow(&o), isDone: o.pos == o.Size}
+	w.spans = make([]Span, 0, min((o.Size-o.pos)/256, 16))
 	w.search.patience = 4*o.Size + 64*scanChunk
 	w.checkFrom(o.Base)
 	return w

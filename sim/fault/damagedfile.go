@@ -8,7 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/scheduler"
@@ -47,7 +49,11 @@ func (p *procedure) damageFile(n *cluster.Node) bool {
 	witness, ok := p.Chaos.witness.(fileWitness)
 	d := &fileDamage{procedure: p, witness: witness, node: n}
 	hasFewCopies := func(x *metadata.Partition) bool { return len(x.ISR) < 3 }
-	if !ok || !n.IsServing() || !p.allows(p.strike, n) || !p.mayReplace(n) ||
+	o := &p.plan.Options
+	state := cmp.Or(p.strike.Fault.State, pick(p.stream("state"), schedule.NodeStates...))
+	isNoticed := o.Property(config.KeyScrubInterval) != "" &&
+		(state != schedule.NodeRunning || o.Property(config.KeyVerifyFetches) == "true")
+	if !ok || !isNoticed || !n.IsServing() || !p.allows(p.strike, n) || !p.mayReplace(n) ||
 		slices.ContainsFunc(d.partitions(), hasFewCopies) || !p.claim(p.strike, "disk "+n.Name) {
 		return false
 	}
@@ -55,7 +61,7 @@ func (p *procedure) damageFile(n *cluster.Node) bool {
 	n.Lost = cluster.LostDisk
 	p.budget.corrupt[n]++
 	whileDown := func() { d.damage(); d.startAfter(p.left()) }
-	switch cmp.Or(p.strike.Fault.State, pick(p.stream("state"), schedule.NodeStates...)) {
+	switch state {
 	case schedule.NodeRunning:
 		d.mustRestart = true
 		d.damage()
@@ -63,17 +69,31 @@ func (p *procedure) damageFile(n *cluster.Node) bool {
 	case schedule.NodeStopped:
 		p.shutDown([]*cluster.Node{n}, whileDown)
 	default:
-		stop(n, schedule.OutageKills)
-		whileDown()
+		p.await("the logs of "+n.Name+" to be idle", d.isIdle, func() {
+			stop(n, schedule.OutageKills)
+			whileDown()
+		})
 	}
 	return true
+}
+
+// isIdle is false in the milliseconds in which a log changes its segments. No manifest describes
+// those, so a crash then and a damage of just that file are a limit of the promise.
+func (d *fileDamage) isIdle() bool {
+	isIdle := true
+	if d.node.IsServing() && d.node.IsBroker() {
+		d.node.Broker.Replicas().Partitions(func(p *replica.Partition) {
+			isIdle = isIdle && (p.Log() == nil || !p.Log().IsOnline() || p.Log().IsIdle())
+		})
+	}
+	return isIdle
 }
 
 func (d *fileDamage) damage() {
 	f, files := d.strike.Fault, d.listFiles(d.node)
 	d.strike.Files = files
 	damage := cmp.Or(f.Damage, pick(d.stream("damage"), schedule.Damages...))
-	name := cmp.Or(f.File, pick(d.stream("file"), files...).Name)
+	name := cmp.Or(f.File, drawFile(d.stream("file"), files).Name)
 	if at := slices.IndexFunc(files, func(x File) bool { return x.Name == name }); at >= 0 {
 		d.file = files[at]
 	}
@@ -85,6 +105,10 @@ func (d *fileDamage) damage() {
 	switch disk, name := d.file.disk, d.file.path; damage {
 	case schedule.RemovedFile:
 		disk.Lose(name)
+	case schedule.Purged:
+		for _, name := range d.file.purged {
+			disk.Lose(name)
+		}
 	case schedule.Unreadable:
 		for pos := 0; pos < len(content); pos += sectorSize {
 			d.sectors = append(d.sectors, disk.RotSector(name, int64(pos)))
@@ -222,5 +246,5 @@ func (d *fileDamage) failure() string {
 
 func (d *fileDamage) fail(what string) {
 	cause := fmt.Sprintf("the fault hit %s at %s", d.file.Name, judge.Seconds(d.record.began))
-	d.checks.Compare(judge.I47).Fail("P8", cause, "node %d %s", d.node.ID, what)
+	d.checks.Compare(judge.I47).Fail("P14", cause, "node %d %s", d.node.ID, what)
 }

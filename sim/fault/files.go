@@ -2,12 +2,14 @@ package fault
 
 import (
 	"bytes"
+	"math/rand/v2"
 	"path"
 	"regexp"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/schedule"
@@ -21,6 +23,7 @@ type File struct {
 
 	disk    *simdisk.Disk
 	path    string
+	purged  []string // the paths that go with a closed segment of a partition
 	foreign [][]byte // the contents of the corresponding files in other directories
 }
 
@@ -82,8 +85,48 @@ func (c *Chaos) listFiles(n *cluster.Node) []File {
 		if f.foreign == nil {
 			f.foreign = similar
 		}
+		f.purged = purgedWith(f, all)
 	}
 	return all
+}
+
+// purgedWith returns what an operator removes who keeps only a log's files after a segment.
+func purgedWith(f *File, all []File) (paths []string) {
+	dir, hasLater := path.Dir(f.Name), false
+	if !cluster.IsSegment(f.path) || path.Dir(f.path) == event.MetadataPartition.String() {
+		return nil
+	}
+	for _, other := range all {
+		offset := digits.FindString(path.Base(other.Name))
+		switch {
+		case path.Dir(other.Name) != dir:
+		case offset > digits.FindString(path.Base(f.Name)):
+			hasLater = hasLater || cluster.IsSegment(other.path)
+		default:
+			paths = append(paths, other.path)
+		}
+	}
+	if !hasLater {
+		return nil
+	}
+	return paths
+}
+
+// drawFile first draws the kind of file. Those that decide what consumers get count more.
+func drawFile(r *rand.Rand, all []File) File {
+	kindOf := func(f File) string { return KindOfFile(path.Base(f.path)) }
+	var kinds []string
+	for _, f := range all {
+		if !slices.Contains(kinds, kindOf(f)) {
+			kinds = append(kinds, kindOf(f))
+		}
+	}
+	kind := pick(r, append(kinds, "N.log", "N.log", "N.log", "N.txnindex")...)
+	ofKind := slices.DeleteFunc(slices.Clone(all), func(f File) bool { return kindOf(f) != kind })
+	if len(ofKind) == 0 {
+		return pick(r, all...)
+	}
+	return pick(r, ofKind...)
 }
 
 // Damaged returns the content that a damage leaves, and whether the damage changes anything. The
@@ -93,6 +136,8 @@ func (f *File) Damaged(damage string, size int64) (content []byte, applies bool)
 	switch length := int64(len(content)); {
 	case damage == schedule.RemovedFile, damage == schedule.Unreadable && length > 0:
 		return content, true
+	case damage == schedule.Purged:
+		return content, f.purged != nil
 	case damage == schedule.OlderVersion && len(f.Older) > 0:
 		content = f.Older[size%int64(len(f.Older))]
 	case damage == schedule.ForeignFile && len(f.foreign) > 0:

@@ -39,7 +39,7 @@ func Schedule(length time.Duration) *rapid.Generator[*sim.Schedule] {
 // kindsOf deals the kinds of fault to the families, as cards are dealt.
 func kindsOf(family int) (kinds []sim.Kind) {
 	for i, k := range sim.Kinds() {
-		if i%families == family && k.IsDrawn() {
+		if i%families == family {
 			kinds = append(kinds, k)
 		}
 	}

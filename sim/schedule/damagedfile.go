@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // The states of the node whose file a DamagedFile damages.
@@ -21,6 +22,7 @@ const (
 	OlderVersion = "older"
 	ForeignFile  = "foreign" // the corresponding file of another partition
 	RemovedFile  = "removed"
+	Purged       = "purged" // a closed segment goes, with all files but those of later segments
 	Unreadable   = "unreadable"
 	NoDamage     = "none" // a control: only the operator's steps happen
 )
@@ -29,13 +31,33 @@ const (
 var (
 	NodeStates = []string{NodeRunning, NodeStopped, NodeKilled}
 	Damages    = []string{
-		FlippedBit, Zeros, CutShort, OlderVersion, ForeignFile, RemovedFile, Unreadable,
+		FlippedBit, Zeros, CutShort, OlderVersion, ForeignFile, RemovedFile, Purged, Unreadable,
 	}
 )
 
-// IsDrawn reports whether seeds and generators may draw the kind. They leave DamagedFile out until
-// its row has a beside, because the core does not survive every damage.
-func (k Kind) IsDrawn() bool { return k != DamagedFile || rows[k].beside != nil }
+// damage damages two files of a cluster in turn. Its logs have closed segments and aborted
+// transactions, and its traits add compaction, retention and further log directories.
+func (w *smallWorld) damage() {
+	o, c := w.o, &w.o.Cluster
+	c.Combined, c.Voters, c.SnapshotBytes, c.SegmentBytes = true, 3, 3000, 1<<10
+	w.isStaged, w.hasNoAmbush, o.For = true, true, 7*time.Second
+	w.addTransactions()
+	x := &o.Txns[0]
+	x.IDs, x.Twins, x.Churn, x.Hold, x.Aborts, x.Interval = 1, 1, 0, 0, 4, 300*time.Millisecond
+	o.Producers[0].Interval, o.Producers[0].Size = 300*time.Millisecond, 130
+	w.topic().SegmentBytes, o.Consumers[0].Committed = 2<<10, true
+	o.useScrubber(6000)
+	o.checkpointOften()
+	for _, at := range []time.Duration{3 * time.Second, 6 * time.Second} {
+		f := Fault{Kind: DamagedFile, At: at + drawUpTo(w.Rand, 500*time.Millisecond)}
+		f.Target = of(pick(w.Rand, RoleLeader, RoleFollower), w.focus)
+		f.For, f.Size = 100*time.Millisecond, w.Int64N(1<<30)
+		if f.State = pick(w.Rand, NodeStates...); f.State == NodeRunning {
+			o.verifyFetches()
+		}
+		w.stage(f)
+	}
+}
 
 func (f *Fault) checkDamage() error {
 	switch {

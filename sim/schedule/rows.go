@@ -99,7 +99,7 @@ var rows = [NumKinds]Row{
 	CorruptSegment: {
 		Name: "corrupt-segment", On: Brokers, traits: SpoilsDisk | TakesDisk, beside: corruptSegment(),
 		Does: "a committed batch in any segment of a running broker is corrupt until the broker " +
-			"repairs it; clients get it unless `log.fetch.verify.enable` is true",
+			"repairs it; clients get a new batch unchecked unless `log.fetch.verify.enable` is true",
 		Size: "0: any bit flips, 1: a bit of its offset or epoch, 2: a sector is unreadable; " +
 			"plus 3: also another batch on a second replica; plus 6: the page cache hides it " +
 			"for some seconds",
@@ -313,8 +313,8 @@ var rows = [NumKinds]Row{
 	DamagedFile: {
 		Name: "damaged-file", traits: SpoilsDisk | TakesDisk | TakesMetadata,
 		Does: "one file of a node is corrupted or removed; the node then starts and leads all its " +
-			"partitions, and consumers read everything again. No seed draws it, and some damages " +
-			"break promises",
+			"partitions, and consumers read everything again. It needs `log.scrub.interval.ms`, " +
+			"and on a running node `log.fetch.verify.enable=true`",
 		Size: "which bit flips, where the zeros or the cut begin, or which older or foreign " +
 			"file it is",
 	},

@@ -39,7 +39,7 @@ const (
 // seedKinds is the table from which all seeds are drawn. The shares add up to 100. The first kind
 // has the slots that no other kind takes.
 var seedKinds = []SeedKind{
-	{Name: largeKind, Share: 21, family: largeFamily,
+	{Name: largeKind, Share: 19, family: largeFamily,
 		Has: "two to five brokers, up to nine partitions, any mix of features and faults"},
 	{Name: largeTieredKind, Share: 4, slots: slotRange{0, 8},
 		family: largeFamily, tiered: true,
@@ -117,6 +117,9 @@ var seedKinds = []SeedKind{
 	{Name: "small-failover", Share: 2, slots: slotRange{874, 908},
 		family: smallFamily, world: (*smallWorld).failover,
 		Has: "fast fail-over: a broker stops, crashes, or only seems to"},
+	{Name: "small-damage", Share: 2, slots: slotRange{908, 920},
+		family: smallFamily, world: (*smallWorld).damage,
+		Has: "a file of a node is corrupted, replaced or removed"},
 }
 
 // SeedKinds returns the kinds of seed that the variant draws. The zero Variant draws all.

@@ -7,11 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/lockstep/lockstep/sim/schedule"
 )
 
 // campaign is the result of running default seeds in a build that records coverage.
@@ -56,12 +53,6 @@ func (s *summary) check() (failures []error) {
 	if 100*s.BoundsApplied < boundsFloor*s.Seeds {
 		failures = append(failures, fmt.Errorf("the availability bounds applied after the last "+
 			"change in %d of %d seeds, below the floor of %d %%", s.BoundsApplied, s.Seeds, boundsFloor))
-	}
-	if names, ok := s.Unreached["faults"]; ok {
-		s.Unreached["faults"] = slices.DeleteFunc(names, func(name string) bool {
-			kind, err := schedule.ParseKind(name)
-			return err == nil && !kind.IsDrawn() // `lockstep explore --damage` runs it
-		})
 	}
 	for _, gap := range gaps {
 		switch names, ok := s.Unreached[gap.key]; {

@@ -110,7 +110,6 @@ func TestEachGapOfACampaignFires(t *testing.T) {
 		{"", "", ""},
 		{`"features": []`, `"features": ["elr"]`, "features that no seed used: elr"},
 		{`"faults": []`, `"faults": ["kill"]`, "faults that never had an effect: kill"},
-		{`"faults": []`, `"faults": ["damaged-file", "kill"]`, "never had an effect: kill"},
 		{`"apis": []`, `"apis": ["Vote"]`, "APIs that were never sent: Vote"},
 		{`"apiVersions": []`, `"apiVersions": ["Fetch/4"]`, "versions that were never sent: Fetch/4"},
 		{`"checkers": []`, `"checkers": ["I1", "I2"]`, "checkers that compared nothing: I1, I2"},

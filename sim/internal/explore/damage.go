@@ -120,8 +120,8 @@ func (o *outcome) findDamage() string {
 		return f.Damage == schedule.NoDamage || x.Name == f.File && applies
 	}
 	if strike == nil || !slices.ContainsFunc(strike.Files, applies) {
-		return fmt.Sprintf("the fault %s did not happen; it needs three voters, and three replicas "+
-			"of each partition in sync", schedule.FormatFault(*f))
+		return fmt.Sprintf("the fault %s did not happen; it needs three voters, three replicas "+
+			"of each partition in sync, and the property log.scrub.interval.ms", schedule.FormatFault(*f))
 	}
 	return ""
 }

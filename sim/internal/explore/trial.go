@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -43,6 +44,9 @@ func (t trial) schedule(scene *schedule.Schedule) *schedule.Schedule {
 	}
 	if t.damage != nil {
 		s.Faults = slices.Insert(s.Faults, at, *t.damage)
+		if t.damage.State == schedule.NodeRunning && s.Options.Property(config.KeyVerifyFetches) == "" {
+			s.Options.Properties = append(s.Options.Properties, config.KeyVerifyFetches+"=true")
+		}
 	}
 	return s
 }

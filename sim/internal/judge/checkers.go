@@ -219,7 +219,7 @@ var table = [numCheckers]Row{
 	I46: {"I46", "P9", "a new controller keeps its predecessor's rules",
 		"a controller's early fences and unclean elections with the fences before it took over; " +
 			"misplaced leaders and expired delegation tokens with the intervals of their checks"},
-	I47: {"I47", "P8", "brokers repair corrupt records",
+	I47: {"I47", "P8 P14", "brokers repair corrupt records",
 		"corrupt batches on a disk with the time since the last fault, while another replica has a " +
 			"good copy; the corruption that a broker or its follower reports with the faults of its disk"},
 	I48: {"I48", "P9", "coordinators disconnect only stalled producers",

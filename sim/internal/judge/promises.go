@@ -82,8 +82,8 @@ func Promises() []Promise {
 			Holds: "recovery yields a prefix with every fsynced record; a broker repairs " +
 				"corrupt records while another replica has them, replicates none, and serves " +
 				"none that it has found",
-			Limits: "Consumers can get corrupt bytes until a reader in the broker or the scrubber " +
-				"finds them, unless `log.fetch.verify.enable` is true. Recovery truncates a replica " +
+			Limits: "Consumers get the records of the last 30 s from the page cache unchecked, " +
+				"unless `log.fetch.verify.enable` is true. Recovery truncates a replica " +
 				"at corruption that looks like a torn write above the recovery point, or whose " +
 				"offsets or leader epochs no checkpoint has yet.",
 		},
@@ -134,6 +134,17 @@ func Promises() []Promise {
 				"(`quorum-recovered`). A new leader may reuse remote offsets if " +
 				"`remote.log.resume.timeout.ms` is set, or if it is the only replica and " +
 				"has lost just a part of its log.",
+		},
+		{
+			ID: "P14", With: "three replicas and voters, min.insync.replicas=2",
+			Holds: "whatever happens by accident to the files or the wall clock of one node, " +
+				"clients get right answers and the other nodes keep their records; the node " +
+				"logs what it found and heals itself, or stops and names the file with its " +
+				"identity or its votes. A single replica rebuilds a corrupt derived file, and " +
+				"reports a hole",
+			Limits: "The limits of P8 apply. A node cannot notice damage to a file that no " +
+				"manifest describes: one that a crash found in the midst of a change, or one " +
+				"that Apache Kafka or an older release has left.",
 		},
 	}
 }

@@ -45,7 +45,7 @@ func (t *Takeover) checkChores(node int32, p *process) {
 	if img == nil || clock.Now.Sub(p.looked) < lookEvery {
 		return
 	}
-	rules, earlier := t.nodes.Rules(node), p.chores
+	rules, earlier := t.rulesOf(node, p), p.chores
 	p.looked, p.chores = clock.Now, map[chore]*wait{}
 	due := func(c chore, interval time.Duration) {
 		w := earlier[c]

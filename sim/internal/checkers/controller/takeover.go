@@ -53,6 +53,7 @@ type Clock struct {
 type process struct {
 	unfenced   map[int32]int64 // broker epochs in its committed metadata, by broker
 	fences     []fence         // that it has seen commit
+	rules      *Rules          // nil until rulesOf
 	hasApplied bool            // metadata, since the last call of noteFences
 
 	// Of the epoch in which it is the active controller.
@@ -126,6 +127,14 @@ func (t *Takeover) process(node int32) *process {
 	return t.processes[node]
 }
 
+// rulesOf reads a process's static configuration once.
+func (t *Takeover) rulesOf(node int32, p *process) *Rules {
+	if p.rules == nil {
+		p.rules = new(t.nodes.Rules(node))
+	}
+	return p.rules
+}
+
 // noteFences finds the brokers that committed metadata has just fenced without a controlled
 // shutdown, and forgets those that are back.
 //
@@ -138,10 +147,10 @@ func (t *Takeover) noteFences(node int32, p *process) {
 	}
 	p.hasApplied = false
 	img := t.nodes.Image(node)
-	if img == nil || !t.nodes.Rules(node).FastFailover {
+	if img == nil || !t.rulesOf(node, p).FastFailover {
 		return
 	}
-	until := t.nodes.Clock(node).Now.Add(t.nodes.Rules(node).Session)
+	until := t.nodes.Clock(node).Now.Add(p.rules.Session)
 	img.Brokers(func(b *metadata.Broker) bool {
 		epoch, wasUnfenced := p.unfenced[b.ID]
 		delete(p.unfenced, b.ID)

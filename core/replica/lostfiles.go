@@ -1,0 +1,47 @@
+package replica
+
+import "slices"
+
+// A follower mends here what a log cannot tell from its own files. It does so only outside of the
+// ISR, where a replica is after each restart unless it has the last copy.
+
+// isOutOfSync reports whether no election counts on the replica's records.
+func (p *Partition) isOutOfSync() bool {
+	self := p.m.cfg.NodeID
+	return !slices.Contains(p.reg.ISR, self) && !slices.Contains(p.reg.ELR, self)
+}
+
+// checkStart precedes the first fetch of a log that may have lost its oldest segments. If the
+// leader's log starts earlier, the follower fetches all of it again.
+//
+// Counter-example without it: an operator removes all old files of B's log, with the manifest. B
+// joins the ISR and leads. Its followers take its log start, and delete the last copies.
+func (f *following) checkStart() {
+	p := f.p
+	if !p.log.IsStartInDoubt() || f.fetcher == nil {
+		return
+	}
+	f.state = resetting
+	f.ask(earliestTimestamp, func(start int64) {
+		if start < p.log.LocalStartOffset() && p.isOutOfSync() {
+			f.startAt(start)
+		}
+		p.log.AcceptStart()
+		f.resume()
+	})
+}
+
+// dropLastEpoch truncates the last epoch of a log that has not grown since it was opened, and
+// reports whether it does. No CRC covers the epoch of a batch, and recovery cannot check that of
+// the last one. The leader would reject each fetch after a raised epoch, or the log each response.
+func (f *following) dropLastEpoch() bool {
+	p, epochs := f.p, f.p.log.Epochs()
+	if p.log.LogEndOffset() != f.openedEnd || len(epochs) == 0 || !p.isOutOfSync() {
+		return false
+	}
+	if start := max(epochs[len(epochs)-1].Start, p.log.LogStartOffset()); f.mayDrop(start) {
+		f.openedEnd = unknownOffset
+		f.truncateTo(start)
+	}
+	return true
+}
