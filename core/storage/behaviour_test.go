@@ -466,7 +466,7 @@ func TestManagerFindsItsLogsAgain(t *testing.T) {
 	}
 	m.SetBrokerEpoch(77)
 	n.must("shutdown", m.Shutdown)
-	if got := string(n.disk.Peek("replication-offset-checkpoint")); got != "0\n2\na-b 0 0\na-b 1 4\n" {
+	if got := string(n.disk.Peek("replication-offset-checkpoint")); got != "0\n3\na-b 0 0\na-b 1 4\n#checksum 0 3291108951\n" {
 		t.Fatalf("%q", got)
 	}
 	m = n.openManager()

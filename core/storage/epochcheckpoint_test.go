@@ -67,10 +67,10 @@ func TestNewLogWaitsForThreeFsyncsAndNewEpochsForNone(t *testing.T) {
 		t.Errorf("%d fsyncs", d.syncs)
 	}
 	l.AssignEpoch(2, 2)
-	n.wait(2 * epochWriteDelay)
+	n.wait(2 * lateWriteDelay)
 	n.wantEpochFile(EpochEntry{0, 0}, EpochEntry{1, 1})
 	n.append(l, batch(0, 2, 1, 10, 0), 2)
-	n.wait(2 * epochWriteDelay)
+	n.wait(2 * lateWriteDelay)
 	n.wantEpochFile(l.Epochs()...)
 }
 
@@ -91,7 +91,7 @@ func TestRecoveredEpochsAreWrittenInTheBackground(t *testing.T) {
 	n.losePower()
 	n.smallManager()
 	n.wantEpochFile()
-	n.wait(2 * epochWriteDelay)
+	n.wait(2 * lateWriteDelay)
 	n.wantEpochFile(EpochEntry{3, 0})
 }
 
@@ -107,7 +107,7 @@ func (d stallingDisk) Open(name string, done func(disk.File, int64, error)) {
 	case strings.HasSuffix(name, epochFile+".tmp"):
 		d.n.loop.AfterFunc(0, func() { done(nil, 0, disk.ErrIO) })
 	case strings.HasPrefix(name, "slow-0/"):
-		d.n.loop.AfterFunc(2*epochWriteDelay, func() { d.Disk.Open(name, done) })
+		d.n.loop.AfterFunc(2*lateWriteDelay, func() { d.Disk.Open(name, done) })
 	default:
 		d.Disk.Open(name, done)
 	}
@@ -148,7 +148,7 @@ func TestEveryCrashStateOfDeferredEpochsRecovers(t *testing.T) {
 		"shutdown":   func(s *crashScene, m *Manager) { s.do("shutdown", m.Shutdown) },
 		"roll": func(s *crashScene, m *Manager) {
 			s.append(s.ofProducer(3, 900), 1)
-			s.loop.AfterFunc(epochWriteDelay/2, func() { m.Checkpoint(func(error) {}) })
+			s.loop.AfterFunc(lateWriteDelay/2, func() { m.Checkpoint(func(error) {}) })
 			s.wait()
 		},
 		"truncation": func(s *crashScene, m *Manager) {
@@ -175,14 +175,14 @@ func TestCheckpointedLogStartDoesNotPassADeferredEpoch(t *testing.T) {
 	m := n.smallManager()
 	l := n.smallLog(m)
 	n.append(l, batch(0, 0, 2, 10, 0), 0)
-	n.wait(2 * epochWriteDelay)
+	n.wait(2 * lateWriteDelay)
 	n.append(l, batch(0, 1, 4, 10, 0), 1)
 	l.SetHighWatermark(6)
 	l.AdvanceLogStart(5)
 	if start := l.saved().logStart; start != 2 {
 		t.Errorf("a checkpoint would have the log start %d before it has epoch 1", start)
 	}
-	n.wait(epochWriteDelay / 2)
+	n.wait(lateWriteDelay / 2)
 	n.must("checkpoint", m.Checkpoint)
 	n.losePower()
 	if l = n.smallManager().Get(testPartition); l.LogEndOffset() != 5 || l.LatestEpoch() != 1 {

@@ -213,7 +213,7 @@ func TestLogThatAFailedSwapLeftKeepsItsEpochsThroughAShutdown(t *testing.T) {
 	n.mustOpen()
 	l := n.create(n.dirs[0], testPartition, 1)
 	n.append(l, batch(0, 0, 1, 100, 1), 0)
-	n.wait(2 * epochWriteDelay)
+	n.wait(2 * lateWriteDelay)
 	n.append(l, batch(0, 4, 1, 100, 1), 4)
 	n.copied(n.dirs[1])
 	n.disks[1].FailNext(simdisk.OpWrite, disk.ErrIO)

@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -116,7 +115,7 @@ func (m *Manager) opened(err error, done func(*Manager, error)) {
 		err = m.failBrokenDirs()
 	}
 	for _, d := range m.dirs {
-		d.cleaned, d.closedSums = nil, nil
+		d.cleaned, d.closedSums, d.wasOurs = nil, nil, true // the outdated manifests are gone
 		m.distrustCleanShutdown(d)
 	}
 	if err != nil {
@@ -124,12 +123,6 @@ func (m *Manager) opened(err error, done func(*Manager, error)) {
 		return
 	}
 	m.tellStrays()
-	if slices.ContainsFunc(m.dirs, func(d *LogDir) bool { return !d.wasOurs }) {
-		m.Checkpoint(func(error) {}) // so that the next start trusts the new manifests
-	}
-	for _, d := range m.dirs {
-		d.wasOurs = true
-	}
 	m.checkpointed(nil, func(error) { done(m, nil) })
 }
 

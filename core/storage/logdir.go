@@ -223,7 +223,8 @@ func (l *Log) saved() saved {
 		return l.tier.before
 	}
 	covered := l.checkpoint.covered
-	s := saved{covered(l.recoveryPoint), covered(l.logStart), l.highWatermark, l.cleaned, l.manifest.checkpointed()}
+	s := saved{covered(l.recoveryPoint), covered(l.logStart), l.highWatermark, l.cleaned, 0}
+	s.generation = l.manifest.checkpointed()
 	if l.logStart <= l.segments.first().base && !l.tier.isPossible {
 		s.logStart = 0
 	}

@@ -134,7 +134,7 @@ func (p *opener) withdrawManifest(next func(error)) {
 // follow before the log takes appends. A first one can wait.
 func (p *opener) updateManifest(next func(error)) {
 	w := &p.log.manifest
-	w.isOpen, w.isLost = true, w.isLost && p.log.localStart > p.o.LogStartOffset
+	w.isOpen, w.isLost = true, w.isLost && p.log.segments.first().base >= max(p.o.LogStartOffset, 1)
 	if len(w.stored.segments) > 0 {
 		w.save(next)
 		return

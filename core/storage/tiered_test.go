@@ -132,7 +132,7 @@ func TestARestartKeepsTheLogStartAndTheEpochs(t *testing.T) {
 	s.crash()
 	s.log.SetConfig(s.config)
 	s.expect(2, 10, 11)
-	if got := string(s.disk.Peek(logStartFile)); got != "0\n1\nt 0 2\n" {
+	if got := string(s.disk.Peek(logStartFile)); got != "0\n2\nt 0 2\n#checksum 0 2812239403\n" {
 		t.Errorf("checkpoint %q", got)
 	}
 }
@@ -149,13 +149,26 @@ func TestALogStartCheckpointWithoutTheLogLosesNoRemoteRecords(t *testing.T) {
 	}
 }
 
-func TestALostEpochCheckpointLeavesTheRemoteEpochsUnknown(t *testing.T) {
+func TestALostEpochCheckpointAndManifestLeaveTheRemoteEpochsUnknown(t *testing.T) {
 	s := storyScene(t)
 	s.offload(7)
 	s.write(s.log.path(epochFile), []byte("garbage"))
+	s.disk.Lose(s.log.path(ManifestFile))
 	s.crash()
 	if l := s.log; l.LogStartOffset() != 0 || l.EpochAt(6) != -1 || l.EpochAt(7) != 4 {
 		t.Errorf("log start %d, epochs %v", l.LogStartOffset(), l.Epochs())
+	}
+}
+
+func TestTheManifestRestoresTheRemoteEpochs(t *testing.T) {
+	s := storyScene(t)
+	s.offload(7)
+	want := s.log.Epochs()
+	s.must("checkpoint", s.m.Checkpoint)
+	s.write(s.log.path(epochFile), []byte("garbage"))
+	s.crash()
+	if got := s.log.Epochs(); !slices.Equal(got, want) {
+		t.Errorf("epochs %v, want %v", got, want)
 	}
 }
 
