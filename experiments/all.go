@@ -19,6 +19,6 @@ func All() []*Experiment {
 		rebalanceStorm(), compaction(),
 
 		// Operation.
-		scaleOut(), tieredRecovery(), badDisk(), rollingRestart(),
+		scaleOut(), tieredRecovery(), badDisk(), oneBadNode(), rollingRestart(),
 	}
 }

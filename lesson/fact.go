@@ -54,6 +54,7 @@ var kinds = []kind{
 	{"epoch", "topic", count, false, "the leader epoch"},
 	{"elections", "topic", count, false, "how often a broker became the leader"},
 	{"controller", "", word, false, "the id of the active controller, or none"},
+	{"log start", "broker", count, false, "the log start offset"},
 	{"log end", "broker", count, false, "the log end offset"},
 	{"high watermark", "broker", count, false, "the high watermark"},
 	{"truncated", "broker", count, false, "records that the broker truncated from its log"},

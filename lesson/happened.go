@@ -112,6 +112,8 @@ func (s *Seen) log(broker string, e *trace.Entry) {
 			s.add("truncated", broker, e.T, cut)
 		}
 		s.set("log end", broker, e.T, counted(e.Offset))
+	case event.LogStartMoved.String():
+		s.set("log start", broker, e.T, counted(e.Offset))
 	case event.HighWatermark.String():
 		s.set("high watermark", broker, e.T, counted(e.Offset))
 	}

@@ -9,7 +9,8 @@
 // grow at the end and are cut at the end, so a binary search over eight bytes an entry beats a
 // tree in time and memory; they reach their files when the segment is rolled or the log closed.
 //
-// Files have Kafka's names and formats, to the byte.
+// Files have Kafka's names and formats, to the byte. Each log also has a manifest (manifest.go),
+// and each directory a few checkpoints, which Apache Kafka ignores.
 //
 // # Background work and disk failures
 //
@@ -52,7 +53,6 @@
 //   - A new epoch reaches leader-epoch-checkpoint seconds after its first batch. After a crash in
 //     that time, recovery cuts the log at a corrupt range next to that batch.
 //   - lockstepd verify finds a raised epoch in a log's last batch only after a clean shutdown.
-//   - Any topic may have been compacted once, so a deleted or emptied segment counts as a gap.
 //   - A follower accepts a wrong offset in a response's only batch, so leaders validate what they
 //     read from disk for it. Apache Kafka's leaders and older releases do not.
 package storage

@@ -24,6 +24,7 @@ import (
 // fileWitness is a Witness that can follow a node with a damaged file.
 type fileWitness interface {
 	FileDamaged(node int32, name string)
+	RecordsRemoved(node int32, dir string, upTo int64)
 	Unrepaired(node int32) string
 	FileDamageEnded(node int32)
 }
@@ -105,6 +106,10 @@ func (d *fileDamage) damage() {
 	switch disk, name := d.file.disk, d.file.path; damage {
 	case schedule.RemovedFile:
 		disk.Lose(name)
+	case schedule.PurgedUnnoticed:
+		disk.Lose("manifest-checkpoint")
+		d.witness.RecordsRemoved(d.node.ID, path.Dir(name)+"/", d.file.end)
+		fallthrough
 	case schedule.Purged:
 		for _, name := range d.file.purged {
 			disk.Lose(name)

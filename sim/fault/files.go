@@ -23,6 +23,7 @@ type File struct {
 
 	disk    *simdisk.Disk
 	path    string
+	end     int64    // the base of the next segment
 	purged  []string // the paths that go with a closed segment of a partition
 	foreign [][]byte // the contents of the corresponding files in other directories
 }
@@ -85,31 +86,31 @@ func (c *Chaos) listFiles(n *cluster.Node) []File {
 		if f.foreign == nil {
 			f.foreign = similar
 		}
-		f.purged = purgedWith(f, all)
+		f.purged, f.end = purgedWith(f, all)
 	}
 	return all
 }
 
-// purgedWith returns what an operator removes who keeps only a log's files after a segment.
-func purgedWith(f *File, all []File) (paths []string) {
-	dir, hasLater := path.Dir(f.Name), false
+// purgedWith returns what an operator removes who keeps only a log's files after a segment, and
+// where the log then starts.
+func purgedWith(f *File, all []File) (paths []string, start int64) {
+	dir := path.Dir(f.Name)
 	if !cluster.IsSegment(f.path) || path.Dir(f.path) == event.MetadataPartition.String() {
-		return nil
+		return nil, 0
 	}
 	for _, other := range all {
 		offset := digits.FindString(path.Base(other.Name))
 		switch {
 		case path.Dir(other.Name) != dir:
 		case offset > digits.FindString(path.Base(f.Name)):
-			hasLater = hasLater || cluster.IsSegment(other.path)
+			if start == 0 && cluster.IsSegment(other.path) { // the names are sorted
+				start, _ = strconv.ParseInt(offset, 10, 64)
+			}
 		default:
 			paths = append(paths, other.path)
 		}
 	}
-	if !hasLater {
-		return nil
-	}
-	return paths
+	return paths, start
 }
 
 // drawFile first draws the kind of file. Those that decide what consumers get count more.
@@ -136,8 +137,8 @@ func (f *File) Damaged(damage string, size int64) (content []byte, applies bool)
 	switch length := int64(len(content)); {
 	case damage == schedule.RemovedFile, damage == schedule.Unreadable && length > 0:
 		return content, true
-	case damage == schedule.Purged:
-		return content, f.purged != nil
+	case damage == schedule.Purged, damage == schedule.PurgedUnnoticed:
+		return content, f.end > 0
 	case damage == schedule.OlderVersion && len(f.Older) > 0:
 		content = f.Older[size%int64(len(f.Older))]
 	case damage == schedule.ForeignFile && len(f.foreign) > 0:

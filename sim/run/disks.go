@@ -29,6 +29,13 @@ func (j *monitor) FileDamaged(node int32, name string) {
 	}
 }
 
+// RecordsRemoved says that an operator has deleted the oldest records of a node's log.
+func (j *monitor) RecordsRemoved(node int32, dir string, upTo int64) {
+	if j.state != nil {
+		j.state.Model().Node(node).RecordsRemoved(dir, upTo)
+	}
+}
+
 // Unrepaired describes a log whose files on a node lack records or have wrong ones, or returns "".
 func (j *monitor) Unrepaired(node int32) string {
 	if j.state == nil || j.isForked() {

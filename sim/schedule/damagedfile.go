@@ -25,6 +25,9 @@ const (
 	Purged       = "purged" // a closed segment goes, with all files but those of later segments
 	Unreadable   = "unreadable"
 	NoDamage     = "none" // a control: only the operator's steps happen
+	// PurgedUnnoticed is Purged on a broker that keeps no manifests, as Apache Kafka. The records
+	// count as deleted.
+	PurgedUnnoticed = "purged-unnoticed"
 )
 
 // NodeStates and Damages are what a DamagedFile draws from if its line names none.
@@ -60,14 +63,14 @@ func (w *smallWorld) damage() {
 }
 
 func (f *Fault) checkDamage() error {
+	all := slices.Concat(Damages, []string{PurgedUnnoticed, NoDamage})
 	switch {
 	case f.Kind != DamagedFile && f.State+f.File+f.Damage != "":
 		return fmt.Errorf("only %s has a state, a file and a damage", DamagedFile)
 	case f.State != "" && !slices.Contains(NodeStates, f.State):
 		return fmt.Errorf("state=%s is not one of %s", f.State, strings.Join(NodeStates, ", "))
-	case f.Damage != "" && f.Damage != NoDamage && !slices.Contains(Damages, f.Damage):
-		return fmt.Errorf("damage=%s is not one of %s, %s", f.Damage, strings.Join(Damages, ", "),
-			NoDamage)
+	case f.Damage != "" && !slices.Contains(all, f.Damage):
+		return fmt.Errorf("damage=%s is not one of %s", f.Damage, strings.Join(all, ", "))
 	}
 	return nil
 }

@@ -21,6 +21,16 @@ func (n *Node) FileDamaged(name string) {
 	n.HasDamagedFile, n.DamagedDirs = true, append(n.DamagedDirs, path.Dir(name)+"/")
 }
 
+// RecordsRemoved lets the log in a directory start at an offset, as DeleteRecords does.
+func (n *Node) RecordsRemoved(dir string, upTo int64) {
+	for _, r := range n.Replicas {
+		if r != nil && r.Partition.Dir == dir {
+			r.Partition.Start = max(r.Partition.Start, upTo)
+			r.startAt(upTo)
+		}
+	}
+}
+
 // HasDamagedMetadata is HasDamagedFile for the directory of the metadata log.
 func (n *Node) HasDamagedMetadata() bool {
 	return n.HasDamagedFile && slices.Contains(n.DamagedDirs, event.MetadataPartition.String()+"/")
