@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/trialstart"
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/verify"
 	"github.com/lockstep/lockstep/internal/base/safetext"
 	"github.com/lockstep/lockstep/internal/base/terminal"
@@ -17,13 +18,14 @@ import (
 )
 
 const verifyUsage = `Find corrupt records in log directories, or in directories of partitions.
-Without --patch-from and --cut it only reads, and the broker may run meanwhile.
+Without --patch-from and --cut it only reads, and the broker may run meanwhile. If the broker is
+stopped, it also finds the corrupt and missing files that the next start would report.
 
 With them it repairs a stopped broker's segments for which no replica has a good copy, and keeps
 the originals. It prints the offsets that would be lost, and loses none without --confirm.
 
-The exit code is 1 if a corrupt range is left or a file cannot be opened, and 2 if an argument is
-wrong.
+The exit code is 1 if a corrupt range or file is left or a file cannot be opened, and 2 if an
+argument is wrong.
 
 Usage: lockstepd verify DIR... [--rate N] [--json]
        lockstepd verify DIR... [--patch-from DIR] [--cut [--confirm CODE]] [--dry-run] [--json]
@@ -48,6 +50,10 @@ func runVerify(args []string, stdout, stderr io.Writer) int {
 	if err = cmp.Or(err, badRate, repair.validate(flags)); err != nil {
 		return usageError(stderr, err)
 	}
+	started := verify.Report{AtStart: []trialstart.Finding{}, NotStarted: []string{}}
+	for _, dir := range flags.Args() { // before the lock, which looks like a running broker's
+		tryStart(&started, dir)
+	}
 	unlock, err := repair.lock(flags.Args())
 	defer unlock()
 	if err != nil {
@@ -58,6 +64,8 @@ func runVerify(args []string, stdout, stderr io.Writer) int {
 	if err != nil {
 		return usageError(stderr, err)
 	}
+	report.AtStart, report.NotStarted = started.AtStart, started.NotStarted
+	report.Errors = append(report.Errors, started.Errors...)
 	return concludeVerify(report, repair, *asJSON, stdout, stderr)
 }
 
@@ -80,7 +88,7 @@ func concludeVerify(r *verify.Report, o *repairOptions, asJSON bool, stdout, std
 	if err != nil {
 		fmt.Fprintf(stderr, "lockstepd: the output is incomplete: %v\n", err)
 	}
-	if err != nil || !isWhole || len(r.Errors) > 0 {
+	if err != nil || !isWhole || len(r.Errors) > 0 || hasOpenFindings(r) {
 		return exitFailed
 	}
 	return exitOK
@@ -126,6 +134,12 @@ func verifyText(r *verify.Report) string {
 	for _, m := range r.Missing {
 		fmt.Fprintln(&b, safetext.Line(missingText(m)))
 	}
+	for _, f := range r.AtStart {
+		fmt.Fprintln(&b, "at start:", safetext.Line(f.Problem+". "+f.Effect))
+	}
+	for _, why := range r.NotStarted {
+		fmt.Fprintln(&b, "only records checked:", safetext.Line(why))
+	}
 	for _, e := range r.Errors {
 		fmt.Fprintln(&b, "not checked:", safetext.Line(e))
 	}
@@ -133,6 +147,9 @@ func verifyText(r *verify.Report) string {
 		r.Files, float64(r.Bytes)/(1<<20), len(r.Corrupt))
 	if len(r.Missing) > 0 {
 		fmt.Fprintf(&b, " Partitions with missing offsets: %d.", len(r.Missing))
+	}
+	if len(r.AtStart) > 0 {
+		fmt.Fprintf(&b, " Findings of a start: %d.", len(r.AtStart))
 	}
 	return b.String() + "\n"
 }

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/lockstep/lockstep/core/storage"
 )
 
 // keptDir is the subdirectory of a partition in which a broker's repair keeps originals, too.
@@ -33,14 +35,13 @@ func (p *Repair) Apply(now time.Time, progress func(written, total int64)) error
 	if err != nil {
 		return err
 	}
-	dir, base := filepath.Dir(p.File), strings.TrimSuffix(p.File, ".log")
+	dir := filepath.Dir(p.File)
 	kept := filepath.Join(dir, keptDir, fmt.Sprintf("%020d.at-%d.log", p.segment.base, now.UnixMilli()))
 	for _, step := range []func() error{
 		func() error { return makeDirLike(filepath.Dir(kept), dir) },
 		func() error { return os.Link(p.File, kept) },
 		func() error { return syncDir(filepath.Dir(kept)) },
-		// The broker builds the indexes again. They must be gone before the positions change.
-		func() error { return removeAll(base+".index", base+".timeindex") },
+		p.removeDescriptions,
 		func() error { return syncDir(dir) },
 		func() error { return os.Rename(tmp, p.File) },
 		func() error { p.Original = kept; return syncDir(dir) },
@@ -50,6 +51,29 @@ func (p *Repair) Apply(now time.Time, progress func(written, total int64)) error
 		}
 	}
 	return nil
+}
+
+// removeDescriptions removes the indexes and checksums of the original, by which a start would take
+// the new file for corrupt. The broker builds them again. The caller syncs the log's directory.
+func (p *Repair) removeDescriptions() error {
+	dir, base := p.segment.dir(), strings.TrimSuffix(p.File, ".log")
+	err := removeAll(base+".index", base+".timeindex", filepath.Join(dir, storage.ManifestFile))
+	if err != nil || p.segment.end != noEnd || !p.segment.wasClosedCleanly() {
+		return err
+	}
+	// After a clean shutdown a start expects the last segment's indexes, and has their checksums.
+	root := filepath.Dir(dir)
+	return errors.Join(removeAll(filepath.Join(root, "clean-shutdown-checkpoint")), syncDir(root),
+		createLike(base+".index", p.File), createLike(base+".timeindex", p.File))
+}
+
+// createLike creates an empty file with the owner and the permissions of another.
+func createLike(name, other string) error {
+	like, err := os.Stat(other)
+	if err != nil {
+		return err
+	}
+	return errors.Join(os.WriteFile(name, nil, like.Mode().Perm()), chownLike(name, like))
 }
 
 // write makes a durable file of the original's valid parts and the copies.

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/trialstart"
 	"github.com/lockstep/lockstep/core/storage"
 )
 
@@ -20,6 +21,10 @@ type Report struct {
 	Corrupt []Range `json:"corrupt"`
 	// Missing has the partitions that skip offsets, unless they are known to be compacted.
 	Missing []Missing `json:"missing"`
+	// AtStart is what the next start would report. NotStarted says why that is unknown for some
+	// directories. Check leaves both to its caller.
+	AtStart    []trialstart.Finding `json:"atStart"`
+	NotStarted []string             `json:"notStarted"`
 	// Errors name the files and directories that could not be checked.
 	Errors []string `json:"errors"`
 	// Repairs has an entry for each corrupt file, if a repair was requested.
