@@ -20,7 +20,12 @@
 // The nodes start as f5e87f1, are upgraded one by one to this tree, and are rolled back near the
 // end. Faults continue throughout, on one or two nodes at a time: kill -9, SIGSTOP, and dropped or
 // rejected packets. The cluster must recover after each round. Only while all nodes run this tree,
-// the run also kills all of them at once, and flips bits in committed batches of single replicas.
+// the run also kills all of them at once, and corrupts one file of one node at a time.
+//
+// That can be any file in the log directory. It gets a flipped bit or zeros, or is cut, removed, or
+// replaced by an older version or another partition's file. The node is stopped, killed or, if it
+// validates all reads for consumers, running. It may exit only for meta.properties or quorum-state,
+// and must then name the file, which the run restores.
 //
 // The seed determines the sequence of faults in each phase, but not the timing of the processes.
 // Each kind of fault occurs in each run, so a run takes some minutes even with a shorter --for.
@@ -54,6 +59,6 @@
 // # Limits
 //
 // The page cache survives kill -9, so the run does not test fsync. Disks and the object store never
-// fail, tombstones and remote segments never expire, and bits flip only where the CRC covers them.
+// fail, and tombstones and remote segments never expire.
 // The check reads no index or snapshot. The run has no TLS, ACLs, share groups or reassignments.
 package main

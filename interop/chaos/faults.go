@@ -15,8 +15,8 @@ import (
 func (r *run) round(ctx context.Context, kind string) (effective bool, err error) {
 	random := rand.New(rand.NewPCG(r.random.Uint64(), 0))
 	sleep(ctx, time.Second+time.Duration(random.Int64N(int64(3*time.Second))))
-	if kind == history.Flip {
-		effective, err = r.flip(ctx, random)
+	if kind == history.Damage {
+		effective, err = r.damage(ctx, random)
 	} else {
 		effective, err = r.disturb(ctx, random, kind)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/interop/chaos/internal/cluster"
@@ -21,13 +22,14 @@ type run struct {
 	history *history.Writer
 	clients *workload.Clients
 	started time.Time
-	random  *rand.Rand // of the current phase
+	random  *rand.Rand        // of the current phase
+	older   map[string][]byte // the first content that a Damage has seen at each path
 }
 
 // record performs a run and saves its history. A violation is part of the history, not an error.
 func record(ctx context.Context, o options) (err error) {
 	r := &run{
-		options: o, started: time.Now(),
+		options: o, started: time.Now(), older: map[string][]byte{},
 		old:     cluster.Release{Binary: o.binaries[0]},
 		current: cluster.Release{Binary: o.binaries[1], Settings: "log.scrub.interval.ms=10000\n"},
 	}
@@ -101,7 +103,9 @@ func (r *run) roll(ctx context.Context, kind string, to cluster.Release) error {
 		if err := n.Stop(ctx); err != nil {
 			return err
 		}
-		n.Release = to
+		if n.Release = to; to == r.current && checksAllReads(n) {
+			n.Release.Settings += "log.fetch.verify.enable=true\n"
+		}
 		if err := n.Start(ctx); err != nil {
 			return err
 		}
@@ -116,7 +120,7 @@ func (r *run) roll(ctx context.Context, kind string, to cluster.Release) error {
 // afterUpgrade is the main phase. It begins with each kind of fault.
 func (r *run) afterUpgrade(ctx context.Context) error {
 	r.clients.StartConsumer(history.Late)
-	kinds := append(commonFaults(), history.Flip, outage)
+	kinds := append(commonFaults(), history.Damage, outage)
 	for _, i := range r.random.Perm(len(kinds)) {
 		for range 10 { // the check fails the run if no attempt has an effect
 			if effective, err := r.round(ctx, kinds[i]); err != nil {
@@ -126,7 +130,7 @@ func (r *run) afterUpgrade(ctx context.Context) error {
 			}
 		}
 	}
-	kinds = append(append(kinds, commonFaults()...), history.Flip) // halves the share of outages
+	kinds = slices.Concat(kinds, commonFaults(), slices.Repeat([]string{history.Damage}, 5))
 	return r.faultsUntil(ctx, 0.85, kinds)
 }
 

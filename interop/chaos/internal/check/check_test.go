@@ -86,7 +86,7 @@ func TestEachRuleFires(t *testing.T) {
 		{"offsets", fetch(-1)},
 		{"offsets", fetch(1)},
 		{"offsets", fetch(3)},
-		{`idle: the count "flip"`, without(history.Fault, history.Flip)},
+		{`idle: the count "damage"`, without(history.Fault, history.Damage)},
 		{`idle: the count "records compacted"`, keepOn("old", 1, 2)},
 		{`idle: the count "records read`, without(history.Remote, "")},
 		{`idle: the count "batches`, func(f *fixture) { clear(f.ends); f.batches = nil }},

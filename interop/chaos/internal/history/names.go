@@ -36,7 +36,7 @@ const (
 	Pause    = "pause"
 	Drop     = "drop"
 	Reject   = "reject"
-	Flip     = "flip"
+	Damage   = "damage"
 	Upgrade  = "upgrade"
 	Rollback = "rollback"
 )
@@ -48,7 +48,7 @@ func Topics() []string { return []string{Plain, Compacted, Tiered, Ledger, Copie
 func Groups() []string { return []string{Classic, Consumer, Copier} }
 
 // Faults returns the kinds of fault that each run must have.
-func Faults() []string { return []string{Kill, Pause, Drop, Reject, Flip, Upgrade, Rollback} }
+func Faults() []string { return []string{Kill, Pause, Drop, Reject, Damage, Upgrade, Rollback} }
 
 // Partition names a partition.
 type Partition struct {

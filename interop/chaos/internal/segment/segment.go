@@ -31,9 +31,8 @@ const (
 // Batch is a batch with a valid CRC.
 type Batch struct {
 	kmsg.RecordBatch
-	Position int
-	Bytes    []byte
-	Decoded  []kmsg.Record
+	Bytes   []byte
+	Decoded []kmsg.Record
 }
 
 // End returns the offset after the batch.
@@ -68,7 +67,7 @@ func Parse(data []byte) ([]Batch, error) {
 	var batches []Batch
 	decompressor := kgo.DefaultDecompressor()
 	for position := 0; position < len(data); {
-		b := Batch{Position: position}
+		b := Batch{}
 		if err := b.parse(data[position:], decompressor); err != nil {
 			return batches, fmt.Errorf("batch at position %d: %w", position, err)
 		}
