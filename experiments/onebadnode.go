@@ -17,10 +17,10 @@ func oneBadNode() *Experiment {
 		kafkaRemoval, ownRemoval  = "Kafka: a removed segment", "Lockstep: a removed segment"
 		week, month, firstSegment = 7 * 24 * time.Hour, 30 * 24 * time.Hour, "00000000000000000000.log"
 	)
-	scene := func(p *Plan, property string) {
+	scene := func(p *Plan, properties ...string) {
 		t := &p.Options.Topics[0]
 		t.Retention, t.SegmentBytes, p.Options.Cluster.RetentionCheck = week, 4<<10, time.Second
-		p.Options.For, p.Options.Properties = 20*time.Second, []string{property}
+		p.Options.For, p.Options.Properties = 20*time.Second, properties
 		p.write(acksAll)
 	}
 	clock := func(maxSkewMs string) func(p *Plan) {
@@ -31,7 +31,7 @@ func oneBadNode() *Experiment {
 	}
 	removal := func(damage string) func(p *Plan) {
 		return func(p *Plan) {
-			scene(p, config.KeyScrubInterval+"=10000")
+			scene(p, config.KeyScrubRate+"=3145728")
 			f := p.strike(sim.DamagedFile, 10*time.Second, time.Second, "n1")
 			f.State, f.File, f.Damage = schedule.NodeStopped, "t0-0/"+firstSegment, damage
 		}

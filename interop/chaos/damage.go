@@ -56,10 +56,14 @@ func (r *run) damage(ctx context.Context, random *rand.Rand) (effective bool, er
 	}
 	r.count(history.Damage, n)
 	err, name := r.outlive(ctx, n, d), filepath.Base(d.path)
-	if (name == "meta.properties" || name == "quorum-state") && n.Crashed() != nil &&
-		strings.Contains(n.Process.Log(), name) {
+	switch {
+	case n.Crashed() == nil || !strings.Contains(n.Process.Log(), name):
+	case name == "meta.properties" || name == "quorum-state":
 		r.logf("node %d has stopped; restoring %s", n.ID, name)
 		err = cmp.Or(os.WriteFile(d.path, d.before, 0o644), n.Start(ctx))
+	case state == "running" && d.kind == "removed" && filepath.Ext(name) == ".log": // a limit of P14
+		r.logf("node %d has stopped, because it was writing to %s", n.ID, name)
+		err = cmp.Or(n.Start(ctx), r.awaitRepair(ctx, d))
 	}
 	return true, err
 }

@@ -52,7 +52,7 @@ func (p *procedure) damageFile(n *cluster.Node) bool {
 	hasFewCopies := func(x *metadata.Partition) bool { return len(x.ISR) < 3 }
 	o := &p.plan.Options
 	state := cmp.Or(p.strike.Fault.State, pick(p.stream("state"), schedule.NodeStates...))
-	isNoticed := o.Property(config.KeyScrubInterval) != "" &&
+	isNoticed := p.scrubs() &&
 		(state != schedule.NodeRunning || o.Property(config.KeyVerifyFetches) == "true")
 	if !ok || !isNoticed || !n.IsServing() || !p.allows(p.strike, n) || !p.mayReplace(n) ||
 		slices.ContainsFunc(d.partitions(), hasFewCopies) || !p.claim(p.strike, "disk "+n.Name) {

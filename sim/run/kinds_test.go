@@ -65,7 +65,8 @@ func witness(k schedule.Kind) *schedule.Schedule {
 		f := &s.Faults[0]
 		f.State, f.Damage = schedule.NodeStopped, schedule.RemovedFile
 		f.File = "t0-0/leader-epoch-checkpoint"
-		s.Options.Properties = append(s.Options.Properties, "log.scrub.interval.ms=6000")
+		s.Options.Properties = append(s.Options.Properties,
+			"log.scrub.bytes.per.second=67108864", "log.scrub.interval.ms=6000")
 	case schedule.NeedlessRecover:
 		s.Faults[0].Target = "voter"
 	case schedule.FewFiles: // a segment has to begin

@@ -313,7 +313,7 @@ var rows = [NumKinds]Row{
 	DamagedFile: {
 		Name: "damaged-file", traits: SpoilsDisk | TakesDisk | TakesMetadata,
 		Does: "one file of a node is corrupted or removed; the node then starts and leads all its " +
-			"partitions, and consumers read everything again. It needs `log.scrub.interval.ms`, " +
+			"partitions, and consumers read everything again. It needs the scrubber, " +
 			"and on a running node `log.fetch.verify.enable=true`",
 		Size: "which bit flips, where the zeros or the cut begin, or which older or foreign " +
 			"file it is",

@@ -121,7 +121,7 @@ func (o *outcome) findDamage() string {
 	}
 	if strike == nil || !slices.ContainsFunc(strike.Files, applies) {
 		return fmt.Sprintf("the fault %s did not happen; it needs three voters, three replicas "+
-			"of each partition in sync, and the property log.scrub.interval.ms", schedule.FormatFault(*f))
+			"of each partition in sync, and a scrubber (log.scrub.bytes.per.second)", schedule.FormatFault(*f))
 	}
 	return ""
 }
