@@ -17,9 +17,6 @@ func (p *opener) readManifest(next func(error)) {
 	w.isLost = p.o.generation > 0 && l.home.wasOurs && !p.isNew()
 	switch {
 	case !p.has(ManifestFile) || l.home == nil:
-		if w.isLost {
-			l.reportFile(l.path(ManifestFile), errMissing)
-		}
 		next(nil)
 	case !l.home.wasOurs:
 		w.remove(next)
@@ -135,6 +132,10 @@ func (p *opener) withdrawManifest(next func(error)) {
 func (p *opener) updateManifest(next func(error)) {
 	w := &p.log.manifest
 	w.isOpen, w.isLost = true, w.isLost && p.log.segments.first().base >= max(p.o.LogStartOffset, 1)
+	if w.isLost && !p.has(ManifestFile) {
+		p.log.reportFile(p.log.path(ManifestFile), fmt.Errorf("%w, and so may be records before offset %d",
+			errMissing, p.log.localStart))
+	}
 	if len(w.stored.segments) > 0 {
 		w.save(next)
 		return

@@ -59,4 +59,4 @@ var doubtful = []term{
 var properUses = regexp.MustCompile(`(?i)` +
 	`connections? (is |are |was )?refused|login ?(module|context|callback)s?|` +
 	`\bwell[- ](formed|known|below|above)|` +
-	`--[\w-]+|[\w.-]+=|\w+([./_]\w+)+`) // flags, fields, keys, paths
+	`--[\w-]+|kind=[\w-]+|[\w.-]+=|\w+([./_]\w+)+`) // flags, fields, keys, paths

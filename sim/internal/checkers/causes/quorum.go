@@ -41,7 +41,7 @@ func (p *process) onQuorumEvent(r *logmodel.Replica, e *event.Event) {
 		p.upkeep.unsnapshotted += int64(len(e.Batch))
 	case event.RaftTruncated:
 		p.checkTruncation(r, e.Offset)
-		fallthrough
+		p.upkeep.unsnapshotted = math.MinInt64 // the node may not count what replaces the tail
 	case event.SnapshotWritten:
 		p.upkeep.unsnapshotted, p.upkeep.snapshots = 0, p.upkeep.snapshots+1
 	case event.SnapshotLoaded: // the node may not count what it fetches next

@@ -41,6 +41,7 @@ type server struct {
 
 	isFull, isImpaired bool // its logs may reject appends
 	hasFailedDir       bool // some of its logs are offline
+	isStopping         bool // its periodic tasks may have ended
 	looked             scheduler.Instant
 	due                map[chore]scheduler.Instant
 	tokens             []token
@@ -108,6 +109,8 @@ func (c *Causes) onEvent(node *logmodel.Node, e *event.Event) {
 		c.reconsider(c.server(node.ID))
 	case event.LogDirFailed, event.LogDirOffline, event.ReplicaOffline:
 		c.server(node.ID).hasFailedDir = true
+	case event.NodeStopping:
+		c.server(node.ID).isStopping = true
 	case event.DiskFull, event.DiskHasRoom:
 		n := c.server(node.ID)
 		n.isFull, n.due = e.Kind == event.DiskFull, nil

@@ -51,7 +51,7 @@ func (c *Causes) checkExpiries(n *server) {
 
 // chores lists the work that is due on a node, sorted.
 func (c *Causes) chores(n *server) (all []chore) {
-	if n.hasFailedDir {
+	if n.hasFailedDir || n.isStopping {
 		return nil
 	}
 	now := c.Inspector.UnixMilli(n.id)
