@@ -162,6 +162,22 @@ func TestOperatorAcceptsTheLossOfASegment(t *testing.T) {
 	expectNoFinding(t, p.data())
 }
 
+func TestAnEmptiedSegmentIsPatchedOrCut(t *testing.T) {
+	t.Parallel()
+	p, backup := smallLog(t), t.TempDir()
+	p.terminate()
+	mustSucceed(t, os.CopyFS(backup, os.DirFS(p.data())))
+	segments, _ := filepath.Glob(filepath.Join(p.data(), topic+"-0", "*.log"))
+	want, _ := os.ReadFile(segments[1])
+	write(t, segments[1], "")
+	expectRun(t, exitFailed, "LOSE", "verify", p.data(), "--cut")
+	expectRun(t, exitOK, "repaired: ", "verify", p.data(), "--patch-from", backup)
+	if got, _ := os.ReadFile(segments[1]); string(got) != string(want) {
+		t.Errorf("the segment has %d bytes, and had %d", len(got), len(want))
+	}
+	expectNoFinding(t, p.data())
+}
+
 func TestAStartAcceptsEachSegmentAfterACut(t *testing.T) {
 	t.Parallel()
 	whole := smallLog(t)

@@ -42,8 +42,6 @@ type following struct {
 	// leaderLogStart is from the last response too. It may lie within records that are being written.
 	leaderLogStart int64
 
-	openedEnd int64 // of its log; see dropLastEpoch
-
 	copy     tailCopy
 	restores int // counts the calls of restore
 }

@@ -24,6 +24,10 @@ func (f *following) checkStart() {
 	f.state = resetting
 	f.ask(earliestTimestamp, func(start int64) {
 		if start < p.log.LocalStartOffset() && p.isOutOfSync() {
+			if !f.mayDrop(start) { // the leader's copy may be corrupt
+				f.delay(p.m.cfg.FetchBackoff)
+				return
+			}
 			f.startAt(start)
 		}
 		p.log.AcceptStart()
@@ -31,16 +35,15 @@ func (f *following) checkStart() {
 	})
 }
 
-// dropLastEpoch truncates the last epoch of a log that has not grown since it was opened, and
-// reports whether it does. No CRC covers the epoch of a batch, and recovery cannot check that of
-// the last one. The leader would reject each fetch after a raised epoch, or the log each response.
+// dropLastEpoch truncates a last batch whose epoch recovery could not check, and reports whether it
+// does. The leader would reject each fetch after a raised epoch, or the log each response.
 func (f *following) dropLastEpoch() bool {
-	p, epochs := f.p, f.p.log.Epochs()
-	if p.log.LogEndOffset() != f.openedEnd || len(epochs) == 0 || !p.isOutOfSync() {
+	log := f.p.log
+	start, isUnchecked := log.UncheckedEpoch()
+	if !isUnchecked || !f.p.isOutOfSync() {
 		return false
 	}
-	if start := max(epochs[len(epochs)-1].Start, p.log.LogStartOffset()); f.mayDrop(start) {
-		f.openedEnd = unknownOffset
+	if start = max(start, log.LogStartOffset()); f.mayDrop(start) {
 		f.truncateTo(start)
 	}
 	return true

@@ -196,7 +196,6 @@ func (p *Partition) onConfigChanged() {
 // before a restart was opened without knowing the topic's configuration, which only the image has.
 func (p *Partition) onLogOpen(l *storage.Log) {
 	p.useLog(l)
-	p.follow.openedEnd = l.LogEndOffset()
 	p.become(NoLeader)
 	l.SetConfig(p.m.cfg.LogConfig(p.id))
 	p.refreshThrottled()

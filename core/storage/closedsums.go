@@ -48,7 +48,7 @@ func (d *LogDir) writeClosedSums(closed []*Log, done func(error)) {
 }
 
 func (d *LogDir) readClosedSums(done func(error)) {
-	if !d.clean || !d.wasOurs {
+	if !d.clean || d.isInherited {
 		done(nil)
 		return
 	}

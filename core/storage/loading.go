@@ -115,7 +115,7 @@ func (m *Manager) opened(err error, done func(*Manager, error)) {
 		err = m.failBrokenDirs()
 	}
 	for _, d := range m.dirs {
-		d.cleaned, d.closedSums, d.wasOurs = nil, nil, true // the outdated manifests are gone
+		d.cleaned, d.closedSums, d.isInherited = nil, nil, false // the outdated manifests are gone
 		m.distrustCleanShutdown(d)
 	}
 	if err != nil {

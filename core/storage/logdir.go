@@ -30,9 +30,9 @@ type LogDir struct {
 	// those until then.
 	lost map[event.Partition][16]byte
 
-	// wasOurs: no other program has run here since the manifests were written. Apache Kafka and older
-	// releases replace the checkpoint of the high watermarks within seconds, without its sumEntry.
-	wasOurs bool
+	// isInherited: Apache Kafka or an older release has run here last, so the manifests are outdated.
+	// They replace the checkpoint of the high watermarks within seconds, without its sumEntry.
+	isInherited bool
 
 	clean          bool
 	cleanEpoch     int64                     // the broker epoch in the mark that was read; -1 without one
@@ -184,7 +184,9 @@ func (d *LogDir) readOffsets(file string, into *map[event.Partition]int64, next 
 			return err
 		}
 		entries, hasSum, err := withoutSum(entries)
-		d.wasOurs = d.wasOurs || hasSum && file == replicationFile
+		if file == replicationFile {
+			d.isInherited = err == nil && len(b) > 0 && !hasSum
+		}
 		for _, e := range entries {
 			(*into)[e.partition] = e.offset
 		}

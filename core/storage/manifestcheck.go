@@ -14,11 +14,11 @@ import (
 func (p *opener) readManifest(next func(error)) {
 	l, w := p.log, &p.log.manifest
 	w.stored.generation = p.o.generation
-	w.isLost = p.o.generation > 0 && l.home.wasOurs && !p.isNew()
+	w.isLost = p.o.generation > 0 && !l.home.isInherited && !p.isNew()
 	switch {
 	case !p.has(ManifestFile) || l.home == nil:
 		next(nil)
-	case !l.home.wasOurs:
+	case l.home.isInherited:
 		w.remove(next)
 	default:
 		l.readDerived(l.path(ManifestFile), func(b []byte) error {
@@ -106,9 +106,11 @@ func (p *opener) restoreEpochs(next func(error)) {
 	if !l.tier.isPossible {
 		start = max(start, p.all[0].base)
 	}
-	if !slices.Equal(within(p.stored), within(m.epochs)) {
+	if start <= end && !slices.Equal(within(p.stored), within(m.epochs)) {
 		// A crash can take the log start back to epochs that a valid checkpoint has dropped.
-		if p.stored != nil && (len(p.stored) == 0 || !slices.Contains(m.epochs[1:], p.stored[0])) {
+		isLater := len(p.stored) > 0 &&
+			(p.stored[0].Start >= end || slices.Contains(m.epochs[1:], p.stored[0]))
+		if p.stored != nil && (!isLater || p.o.Clean) {
 			l.reportFile(l.path(epochFile), errors.New("its epochs are not those of the segments"))
 		}
 		l.epochs.entries, p.stored = slices.Clone(m.epochs), nil

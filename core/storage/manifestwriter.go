@@ -1,5 +1,10 @@
 package storage
 
+import "time"
+
+// fullDiskDelay is how long a write that can wait does so on a full disk.
+const fullDiskDelay = 10 * time.Second
+
 // manifestWriter keeps a log's manifest up to date. A log without a Manager has no manifest.
 type manifestWriter struct {
 	log    *Log
@@ -72,16 +77,23 @@ func (w *manifestWriter) save(done func(error)) {
 		return
 	}
 	d, name := l.env.Disk, l.path(ManifestFile)
-	steps(done,
-		func(next func(error)) { rewriteFile(d, name+".tmp", m.marshal(l.partition), next) },
-		func(next func(error)) {
-			if w.removals != removals { // a full disk has lost segments that m describes
+	// A full disk deletes segments at once, also while a step waits for space.
+	unlessOutdated := func(step func(func(error))) func(func(error)) {
+		return func(next func(error)) {
+			if w.removals != removals {
 				removeFile(d, name, next)
 				return
 			}
+			step(next)
+		}
+	}
+	steps(done,
+		func(next func(error)) { rewriteFile(d, name+".tmp", m.marshal(l.partition), next) },
+		unlessOutdated(func(next func(error)) { d.Rename(name+".tmp", name, next) }),
+		unlessOutdated(func(next func(error)) {
 			w.stored.segments, w.stored.epochs, w.stored.topicID = m.segments, m.epochs, m.topicID
-			d.Rename(name+".tmp", name, next)
-		},
+			next(nil)
+		}),
 		func(next func(error)) { d.SyncDir(l.dir, next) },
 		func(next func(error)) { w.stored.generation = m.generation; next(nil) })
 }
@@ -94,13 +106,17 @@ func (w *manifestWriter) saveSoon() {
 	}
 	w.isDue = true
 	l.home.manifestWriter.add(l.env.Loop, func(done func()) {
-		if m := w.current(); l.down() != nil || m.equals(&w.stored) {
-			w.isDue = false
-			done()
+		switch m := w.current(); {
+		case l.down() != nil || m.equals(&w.stored):
+		case l.isFull(): // the reserve is for the writes that free space
+			l.env.Loop.AfterFunc(fullDiskDelay, w.saveSoon)
+		default:
+			l.upkeep.queue("manifest", func(next func(error)) { w.isDue = false; w.save(next) },
+				func(error) { done() })
 			return
 		}
-		l.upkeep.queue("manifest", func(next func(error)) { w.isDue = false; w.save(next) },
-			func(error) { done() })
+		w.isDue = false
+		done()
 	})
 }
 

@@ -100,10 +100,17 @@ func durableEnd(o *OpenOptions) int64 {
 // addBatch puts a valid batch at the end of a segment.
 func (p *opener) addBatch(g *segment, s *Span) {
 	l := p.log
-	p.expect = s.To
+	l.lastOpened, p.expect = OffsetRange{p.expect, s.To}, s.To
 	l.recent.pushStored(&s.Header, g, int32(s.Pos))
 	l.recent.forget(l.recent.all.keptBatches(), math.MaxInt64)
 	g.addSpan(s, l.config.IndexIntervalBytes)
+}
+
+// UncheckedEpoch returns where the log's last epoch starts, and whether it has only the batch with
+// which the log was opened. No CRC covers that batch's epoch, and no successor confirms it.
+func (l *Log) UncheckedEpoch() (start int64, isUnchecked bool) {
+	start = l.epochs.latest().Start
+	return start, l.generation == 0 && start < l.next && l.lastOpened == OffsetRange{start, l.next}
 }
 
 // recover walks a segment from its beginning.

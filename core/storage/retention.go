@@ -64,6 +64,10 @@ func (r *retention) run(done func(error)) {
 		r.deleteAtOnce(r.dropOldest(stored[len(r.leaving):]), stored, done)
 		return
 	}
+	if l.isFull() && len(stored) > 0 && len(stored) == len(r.leaving) && r.freeing.running == 0 {
+		r.deleteAtOnce(l.segments.first().base, stored, done) // their task may wait for space
+		return
+	}
 	if ends := r.missingSnapshots(gone); len(ends) > 0 && !l.isFull() {
 		r.deleteAfterSnapshots(ends, gone, done)
 		return

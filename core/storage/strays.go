@@ -55,7 +55,13 @@ func (m *Manager) findStray(d *LogDir, name string, done func(error)) {
 		}
 		id, _ := parsePartitionMetadata(b) // zero: it cannot be taken back
 		m.strays.add(&stray{home: d, name: name, key: strayKey{id, p.Index}, saved: d.savedOf(event.Partition{Topic: name})})
-		done(nil)
+		if !d.isInherited {
+			done(nil)
+			return
+		}
+		steps(done,
+			func(next func(error)) { removeFile(d.Disk(), name+"/"+ManifestFile, next) },
+			func(next func(error)) { d.Disk().SyncDir(name, next) })
 	})
 }
 

@@ -168,7 +168,7 @@ func (t *trial) Emit(e *event.Event) {
 	}
 	if strings.Contains(problem, ".log") && e.Partition != event.MetadataPartition &&
 		e.Kind != event.RecordsSetAside && !strings.Contains(problem, "wrong CRC") {
-		effect += ". If no replica has them, restore the file from a backup, or remove " +
+		effect += ". If no replica has them, use --patch-from after that start, or remove " +
 			filepath.Join(dir, storage.ManifestFile) +
 			" while the broker is stopped to accept the files as they are"
 	}

@@ -57,12 +57,14 @@ func (p *Repair) Apply(now time.Time, progress func(written, total int64)) error
 // the new file for corrupt. The broker builds them again. The caller syncs the log's directory.
 func (p *Repair) removeDescriptions() error {
 	dir, base := p.segment.dir(), strings.TrimSuffix(p.File, ".log")
-	err := removeAll(base+".index", base+".timeindex", filepath.Join(dir, storage.ManifestFile))
+	root := filepath.Dir(dir)
+	// With its entry in the checkpoint, a log would take the manifest for lost and fetch all again.
+	err := errors.Join(removeAll(filepath.Join(root, "manifest-checkpoint")), syncDir(root),
+		removeAll(base+".index", base+".timeindex", filepath.Join(dir, storage.ManifestFile)))
 	if err != nil || p.segment.end != noEnd || !p.segment.wasClosedCleanly() {
 		return err
 	}
 	// After a clean shutdown a start expects the last segment's indexes, and has their checksums.
-	root := filepath.Dir(dir)
 	return errors.Join(removeAll(filepath.Join(root, "clean-shutdown-checkpoint")), syncDir(root),
 		createLike(base+".index", p.File), createLike(base+".timeindex", p.File))
 }

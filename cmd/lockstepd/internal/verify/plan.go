@@ -41,10 +41,10 @@ type Change struct {
 	batches []stored
 }
 
-// Plan decides how to repair each file that has corrupt ranges. It only reads.
+// Plan decides how to repair each file that has corrupt ranges or is lost. It only reads.
 func Plan(r *Report, remedies Remedies) []Repair {
 	all := []Repair{}
-	for _, bad := range r.Corrupt {
+	for _, bad := range slices.Concat(r.Corrupt, r.lost) {
 		if n := len(all); n == 0 || all[n-1].File != bad.File {
 			all = append(all, Repair{File: bad.File, Changes: []Change{}, segment: bad.file})
 		}
@@ -91,7 +91,7 @@ func (c *Change) account(bad Range) {
 	for _, b := range c.batches {
 		size += b.End - b.Pos
 	}
-	if size == bad.Length {
+	if size == bad.Length && size > 0 {
 		last := max(bad.LastOffset, c.batches[len(c.batches)-1].To-1)
 		c.Patched = append(c.Patched, Gap{bad.FirstOffset, last})
 		return

@@ -13,7 +13,8 @@ import (
 type findings struct {
 	size         int64
 	corrupt      []Range
-	gaps         []Gap // outside the corrupt ranges; none in a compacted log
+	lost         []Range // the whole file, if it is empty and should have offsets
+	gaps         []Gap   // outside the corrupt ranges; none in a compacted log
 	hasBatches   bool
 	endsAfterGap bool // the file's last batch is valid, and follows the last gap
 }
@@ -91,6 +92,10 @@ func (f file) examine(read reader, onRead func(n int)) findings {
 	}
 	if len(found.gaps) > 0 && (f.isSnapshot || f.isCompacted()) {
 		found.gaps = nil
+	}
+	if len(found.gaps) > 0 && f.size == 0 { // a start leaves such a file for a missing segment
+		all := storage.Span{Kind: storage.SpanCorrupt, From: f.base, To: f.end, Problem: io.EOF}
+		found.lost = append(found.lost, f.describe(all))
 	}
 	return found
 }

@@ -31,6 +31,8 @@ type Report struct {
 	Repairs []Repair `json:"repairs,omitempty"`
 	// Confirm is the code that the repairs wait for, because they lose records.
 	Confirm string `json:"confirm,omitempty"`
+
+	lost []Range // the empty segments among Missing, which a repair can fill or give up
 }
 
 // Range is a corrupt part of a file. The batches before and after it are valid.
@@ -133,6 +135,7 @@ func (c *checker) check(f file) {
 		c.report.Files++
 		c.report.Bytes += found.size
 		c.report.Corrupt = append(c.report.Corrupt, found.corrupt...)
+		c.report.lost = append(c.report.lost, found.lost...)
 		c.noteMissing(f, found)
 	}
 }
