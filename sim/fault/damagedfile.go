@@ -93,8 +93,10 @@ func (d *fileDamage) isIdle() bool {
 func (d *fileDamage) damage() {
 	f, files := d.strike.Fault, d.listFiles(d.node)
 	d.strike.Files = files
-	damage := cmp.Or(f.Damage, pick(d.stream("damage"), schedule.Damages...))
-	name := cmp.Or(f.File, drawFile(d.stream("file"), files).Name)
+	name, damage := f.File, f.Damage
+	if damage == "" || name == "" && damage != schedule.NoDamage {
+		name, damage = drawDamage(d.stream("file"), files, *f)
+	}
 	if at := slices.IndexFunc(files, func(x File) bool { return x.Name == name }); at >= 0 {
 		d.file = files[at]
 	}

@@ -2,11 +2,13 @@ package fault
 
 import (
 	"bytes"
+	"cmp"
 	"math/rand/v2"
 	"path"
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -113,21 +115,30 @@ func purgedWith(f *File, all []File) (paths []string, start int64) {
 	return paths, start
 }
 
-// drawFile first draws the kind of file. Those that decide what consumers get count more.
-func drawFile(r *rand.Rand, all []File) File {
-	kindOf := func(f File) string { return KindOfFile(path.Base(f.path)) }
-	var kinds []string
-	for _, f := range all {
-		if !slices.Contains(kinds, kindOf(f)) {
-			kinds = append(kinds, kindOf(f))
+// drawDamage completes a fault with a file and a damage that changes it. It first draws the kind of
+// file and the damage, and prefers the files that decide what consumers get.
+func drawDamage(r *rand.Rand, all []File, f schedule.Fault) (name, damage string) {
+	kindOf := func(x File) string { return KindOfFile(path.Base(x.path)) }
+	kinds := []string{"N.log", "N.log", "N.log", "N.log", "N.txnindex", "N.txnindex"}
+	for _, x := range all {
+		if !slices.Contains(kinds, kindOf(x)) {
+			kinds = append(kinds, kindOf(x))
 		}
 	}
-	kind := pick(r, append(kinds, "N.log", "N.log", "N.log", "N.txnindex")...)
-	ofKind := slices.DeleteFunc(slices.Clone(all), func(f File) bool { return kindOf(f) != kind })
-	if len(ofKind) == 0 {
-		return pick(r, all...)
+	for range 1000 {
+		kind, isOfClients := pick(r, kinds...), r.IntN(3) > 0
+		ofKind := slices.DeleteFunc(slices.Clone(all), func(x File) bool {
+			return kindOf(x) != kind || isOfClients && strings.HasPrefix(x.path, "__") ||
+				f.File != "" && x.Name != f.File
+		})
+		if damage = cmp.Or(f.Damage, pick(r, schedule.Damages...)); len(ofKind) > 0 {
+			x := pick(r, ofKind...)
+			if _, applies := x.Damaged(damage, f.Size); applies {
+				return x.Name, damage
+			}
+		}
 	}
-	return pick(r, ofKind...)
+	return f.File, f.Damage
 }
 
 // Damaged returns the content that a damage leaves, and whether the damage changes anything. The

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/lockstep/lockstep/core/event"
 )
 
 // The states of the node whose file a DamagedFile damages.
@@ -38,27 +40,31 @@ var (
 	}
 )
 
-// damage damages two files of a cluster in turn. Its logs have closed segments and aborted
+// damage damages three files of a cluster in turn. Its logs have closed segments and aborted
 // transactions, and its traits add compaction, retention and further log directories.
 func (w *smallWorld) damage() {
 	o, c := w.o, &w.o.Cluster
 	c.Combined, c.Voters, c.SnapshotBytes, c.SegmentBytes = true, 3, 3000, 1<<10
-	w.isStaged, w.hasNoAmbush, o.For = true, true, 7*time.Second
+	w.isStaged, w.hasNoAmbush, o.For = true, true, 9*time.Second
+	w.events = []event.Kind{event.Appended, event.HighWatermark, event.SegmentRolled}
 	w.addTransactions()
 	x := &o.Txns[0]
-	x.IDs, x.Twins, x.Churn, x.Hold, x.Aborts, x.Interval = 1, 1, 0, 0, 4, 300*time.Millisecond
+	x.IDs, x.Twins, x.Churn, x.Hold, x.Aborts, x.Interval = 1, 1, 0, 0, 2, 300*time.Millisecond
 	o.Producers[0].Interval, o.Producers[0].Size = 300*time.Millisecond, 130
 	w.topic().SegmentBytes, o.Consumers[0].Committed = 2<<10, true
 	o.useScrubber(6000)
 	o.checkpointOften()
-	for _, at := range []time.Duration{3 * time.Second, 6 * time.Second} {
-		f := Fault{Kind: DamagedFile, At: at + drawUpTo(w.Rand, 500*time.Millisecond)}
-		f.Target = of(pick(w.Rand, RoleLeader, RoleFollower), w.focus)
-		f.For, f.Size = 100*time.Millisecond, w.Int64N(1<<30)
-		if f.State = pick(w.Rand, NodeStates...); f.State == NodeRunning {
-			o.verifyFetches()
-		}
-		w.stage(f)
+	state := NodeStates[w.inTurn(3)]
+	if state == NodeRunning {
+		o.verifyFetches()
+	}
+	for _, at := range []time.Duration{2500 * time.Millisecond, 5 * time.Second, 7500 * time.Millisecond} {
+		w.stage(Fault{
+			Kind: DamagedFile, State: state, Size: w.Int64N(1 << 30),
+			Target: of(pick(w.Rand, RoleLeader, RoleFollower), w.focus),
+			At:     at, On: w.drawStep(w.Rand), Delay: drawUpTo(w.Rand, 50*time.Millisecond),
+			For: 100 * time.Millisecond,
+		})
 	}
 }
 
