@@ -119,12 +119,16 @@ func (l *Lesson) Solve(seed uint64) (*schedule.Schedule, error) {
 	return s, nil
 }
 
-// withKey changes a key on all lines of a schedule that begin with a verb.
+// withKey changes a key on all lines of a schedule that begin with a verb. A property has a line of
+// its own, so the other properties keep theirs.
 func withKey(text, verb, key, value string) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
 		words := strings.Fields(line)
 		if len(words) == 0 || words[0] != verb {
+			continue
+		}
+		if _, has := keysOf(words)[key]; verb == "property" && !has {
 			continue
 		}
 		words = slices.DeleteFunc(words, func(w string) bool { return strings.HasPrefix(w, key+"=") })
