@@ -258,8 +258,8 @@ func TestProcedureForGrowingFromOneNode(t *testing.T) {
 	for _, p := range s.nodes { // without format, the new nodes derive another id
 		p.start()
 	}
-	s.awaitHealth(s.nodes[0], "/readyz", http.StatusServiceUnavailable, "format --join --cluster-id")
-	_, body := get(t, httpOf(s.nodes[0])+"/readyz")
+	body := s.awaitHealth(s.nodes[0], "/readyz", http.StatusServiceUnavailable,
+		"format --join --cluster-id")
 	id := regexp.MustCompile(`--cluster-id (\S+)`).FindStringSubmatch(body)[1]
 
 	for _, p := range s.nodes[1:] {

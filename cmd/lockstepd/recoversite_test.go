@@ -147,12 +147,14 @@ func (s *site) recoverConfirmed(p *proc, args ...string) recoveryReport {
 	return s.recover(p, statusRecovered, append(args, "--confirm", plan.Confirm)...)
 }
 
-func (s *site) awaitHealth(p *proc, path string, want int, says string) {
+func (s *site) awaitHealth(p *proc, path string, want int, says string) (body string) {
 	s.t.Helper()
 	eventually(s.t, fmt.Sprintf("%s of %s is %d, with %q", path, p.name, want, says), func() bool {
-		code, body := get(s.t, httpOf(p)+path)
+		var code int
+		code, body = get(s.t, httpOf(p)+path)
 		return code == want && strings.Contains(body, says)
 	})
+	return body
 }
 
 func (s *site) awaitRestartSafe() {
