@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -27,8 +28,13 @@ func (c *Chaos) damage(s *Strike, n *cluster.Node) bool {
 	if s.Fault.Kind == schedule.BitRot {
 		n.Disk.CorruptBit(f.Name, at, uint(random.IntN(8)))
 	} else {
-		from := files[random.IntN(len(files))].Name
-		if !n.Disk.Misdirect(from, random.Int64N(int64(len(n.Disk.Peek(from)))), f.Name, at) {
+		comesFrom := func(from string) bool {
+			size := int64(len(n.Disk.Peek(from)))
+			return size > 0 && n.Disk.Misdirect(from, random.Int64N(size), f.Name, at)
+		}
+		// The records of a node often fit in one sector, which only another file can overwrite.
+		if !comesFrom(files[random.IntN(len(files))].Name) &&
+			!comesFrom(n.LastSegment(event.MetadataPartition)) {
 			return false
 		}
 	}
