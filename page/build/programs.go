@@ -2,7 +2,6 @@ package main
 
 import (
 	_ "embed"
-	"encoding/ascii85"
 	"os"
 	"path/filepath"
 	"strings"
@@ -33,13 +32,34 @@ func programs() []program {
 // packed is the file that the page fetches.
 func (p program) packed(out string) string { return filepath.Join(out, p.name+".zst") }
 
-// element is the packed program as a part of the single file. Ascii85 is 6 % shorter than base64.
-// Its digit "<" could end the element, so "~" replaces it.
+// element is the packed program as a part of the single file.
 func (p program) element(out string) string {
-	packed := []byte(read(p.packed(out)))
-	text := make([]byte, ascii85.MaxEncodedLen(len(packed)))
-	digits := strings.ReplaceAll(string(text[:ascii85.Encode(text, packed)]), "<", "~")
-	return `<script type="text/plain" id="` + p.name + `">` + digits + "</script>\n"
+	return `<script type="text/plain" id="` + p.name + `">` + septets(read(p.packed(out))) + "</script>\n"
+}
+
+// septets returns a text with seven bits of data in each character, which is 12 % shorter than
+// base64. An HTML parser changes NUL and CR, "<" could end the element, and tools convert line
+// ends. These characters get an eighth bit, which src/septets.ts ignores.
+func septets(data string) string {
+	var text strings.Builder
+	write := func(bits uint) {
+		r := rune(bits & 0x7f)
+		if strings.ContainsRune("\x00\r\n<", r) {
+			r |= 0x80
+		}
+		text.WriteRune(r)
+	}
+	var bits, count uint
+	for _, b := range []byte(data) {
+		bits = bits<<8 | uint(b)
+		for count += 8; count >= 7; count -= 7 {
+			write(bits >> (count - 7))
+		}
+	}
+	if count > 0 {
+		write(bits << (7 - count))
+	}
+	return text.String()
 }
 
 // build compiles the program, and writes it packed to the directory out.

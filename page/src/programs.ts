@@ -1,12 +1,12 @@
 // Starts the WebAssembly programs in workers. Each is fetched once, when a worker first needs it.
 
-import { fromAscii85 } from "./ascii85.ts";
+import { fromSeptets } from "./septets.ts";
 import type { Answer, Program, ProgramName, Question } from "./worker.ts";
 
 /** A program is a file next to the page, or an element of a page that is one file. */
 async function load(name: ProgramName): Promise<Program> {
   const inside = document.getElementById(name)?.textContent;
-  if (inside) return { packed: fromAscii85(inside) };
+  if (inside) return { packed: fromSeptets(inside) };
   const response = await fetch(`${name}.zst`).catch(() => null);
   if (!response?.ok) {
     throw new Error(`The ${name} could not be loaded. Check the connection, and try again.`);
