@@ -56,6 +56,9 @@ func (c *coldRead) verifyFrom(indexed int64) {
 		if b.NextOffset() <= r.Offset {
 			return true
 		}
+		if len(batches) == 0 && start < at {
+			return false // the batch before this one was only checked
+		}
 		if isMisled = at == indexed && at > 0; isMisled {
 			return false // the index entry or this batch has a wrong offset
 		}
@@ -64,7 +67,8 @@ func (c *coldRead) verifyFrom(indexed int64) {
 			start, c.first = at, b.BaseOffset()
 		}
 		if b.NextOffset() > r.UpTo || !fits {
-			return false
+			// Only the next batch can show whether a raised offset hides the first one.
+			return len(batches) == 0 && beforeGap.pos == at
 		}
 		if batches == nil {
 			batches = make([]byte, 0, min(int64(max(r.MaxBytes, len(b))), end-at))
@@ -86,8 +90,8 @@ func (c *coldRead) verifyFrom(indexed int64) {
 			if isCorruption(found.err) && beforeGap.pos < found.pos { // the inspection decides
 				found.pos, found.next = beforeGap.pos, beforeGap.next
 			}
-			c.pos = found.pos
-			c.onVerified(batches[:max(found.pos-start, 0)], found)
+			c.pos = min(found.pos, start+int64(len(batches)))
+			c.onVerified(batches[:max(c.pos-start, 0)], found)
 		})
 }
 
