@@ -264,9 +264,13 @@ func (c *copier) prepare(x *storage.ExportedSegment, checksums []byte) {
 }
 
 // isOpen reports whether an attempt may still be finished: no other broker has begun to delete it.
+// A leader that is cut off would not know that, and its uploads would outlast the deletion. It
+// cannot write the first record of a new attempt.
 func (c *copier) isOpen(a *attempt) bool {
-	s := c.t.m.lookup(&a.segment)
-	return s == nil && !a.started || s != nil && s.State == remotelog.CopyStarted
+	m := c.t.m
+	s := m.lookup(&a.segment)
+	return s == nil && !a.started || s != nil && s.State == remotelog.CopyStarted &&
+		c.t.replica.HasLedSince(m.now().Add(-m.grace()))
 }
 
 func (c *copier) start(done func(error)) {
