@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -62,4 +63,23 @@ func (r *room) sparesDeniedTo(name string) int {
 		return spareFiles * 3 / 4
 	}
 	return spareFiles / 2
+}
+
+// keepIfBegun calls keep for a log's directory, or removes it if the disk lacks inodes and the
+// log's creation has not reached its first segment. A start could not complete hundreds of those.
+func (d *LogDir) keepIfBegun(dir string, keep func(), done func(error)) {
+	if p, ok := d.env.Disk.(*PatientDisk); !ok || len(p.reserve.spent) == 0 {
+		keep()
+		done(nil)
+		return
+	}
+	d.Disk().List(dir, func(names []string, err error) {
+		isBegun := func(name string) bool { return !strings.HasPrefix(name, partitionMetadataFile) }
+		if err == nil && !slices.ContainsFunc(names, isBegun) {
+			d.Disk().Remove(dir, done)
+			return
+		}
+		keep()
+		done(err)
+	})
 }

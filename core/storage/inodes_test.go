@@ -114,3 +114,17 @@ func TestCheckpointsDoNotUseUpTheSpareFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestAStartWithoutInodesRemovesLogsThatWereNotBegun(t *testing.T) {
+	n := newNode(t, 1)
+	_, m := n.startWithFewInodes()
+	n.append(n.create(m, testPartition, 1), batch(0, 0, 1, 100, 1), 0)
+	for i := range int32(testInodes) {
+		m.Create(m.Emptiest(), event.Partition{Topic: "big", Index: i}, [16]byte{2}, smallConfig(),
+			func(*Log, error) {})
+	}
+	n.wait(5 * time.Second)
+	if _, m = n.startWithFewInodes(); m.Get(testPartition).LogEndOffset() != 1 {
+		t.Error("the record is lost")
+	}
+}

@@ -142,7 +142,8 @@ func (m *Manager) openAll(d *LogDir, names []string, done func(error)) {
 			m.findStray(d, dir, next)
 			return
 		case ok && p != event.MetadataPartition:
-			found = append(found, p)
+			d.keepIfBegun(dir, func() { found = append(found, p) }, next)
+			return
 		}
 		next(nil)
 	}, func(err error) {
