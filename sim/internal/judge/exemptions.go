@@ -90,7 +90,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "that log, at that moment",
 	},
 	FileCorrupt: {
-		Name: "file-corrupt", Promise: "P5", Checkers: []ID{I25, I26},
+		Name: "file-corrupt", Promise: "P5", Checkers: []ID{I8, I25, I26},
 		Text: "a segment fails its checksums, a broker suspects it in a run that corrupts " +
 			"segments, or a crash tore a producer snapshot: nothing is rebuilt from that file " +
 			"or compared with it",

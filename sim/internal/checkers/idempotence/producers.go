@@ -131,6 +131,11 @@ func (c *Checker) checkProducerState(r *logmodel.Replica, log inspect.Replica, s
 	if r.Partition == c.Metadata || len(states) == 0 && !settled {
 		return
 	}
+	// A single replica serves its producers without a corrupt batch. I47 checks that it is one.
+	stored, isLog := log.(*storage.Log)
+	if c.ledger.Waives(judge.I8, judge.FileCorrupt, isLog && len(stored.CorruptRanges()) > 0) {
+		return
+	}
 	known := 0
 	for i := range states {
 		dense, ok := c.Producers[states[i].ProducerID]
