@@ -111,5 +111,5 @@ func isCleanable(l *Log) bool {
 	w := &l.rewriter
 	return l.config.Compact && l.down() == nil && !l.isFull() && !l.moving && !l.rebuilding &&
 		w.running == nil && !w.isPaused && !w.isUncleanable &&
-		len(l.corruptSegments()) == 0 && !l.incomplete.is
+		len(l.corruptSegments()) == 0 && !l.incomplete.is && !l.IsStartInDoubt()
 }

@@ -55,7 +55,7 @@ func (p *opener) loadLast(g *segment, next func(error)) {
 		},
 		func(next func(error)) {
 			isConfirmed := !followsGap || slices.Contains(p.knownEnds(), p.expect)
-			if isValid && isConfirmed && !g.isTimeGuessed && !p.wasLonger(g) && p.isAsClosed(g) {
+			if p.isAsClosed(g) && isValid && isConfirmed && !g.isTimeGuessed && !p.wasLonger(g) {
 				next(nil)
 				return
 			}
