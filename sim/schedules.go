@@ -117,6 +117,7 @@ const (
 	HoldMessage        = schedule.HoldMessage
 	LoseMessage        = schedule.LoseMessage
 	DamagedFile        = schedule.DamagedFile
+	ClonedVoter        = schedule.ClonedVoter
 )
 
 // Build names the program, with its commit if it was built from one.

@@ -62,6 +62,9 @@ func (f *File) ReadUncached(p []byte, pos int64, done func(n int, err error)) {
 
 func (f *File) read(p []byte, pos int64, isDirect bool, done func(n int, err error)) {
 	if o := f.begin(OpRead); o != nil {
+		if f.node.onRead != nil {
+			f.node.onRead()
+		}
 		o.p, o.pos, o.isDirect, o.readDone = p, pos, isDirect, done
 		f.disk.schedule(o, f.disk.options.ReadDelay)
 	}

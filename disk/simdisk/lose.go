@@ -40,6 +40,15 @@ func (d *Disk) Overwrite(name string, b []byte) {
 	n.data, n.lends, n.changes, n.forgotten = bytes.Clone(b), false, nil, nil
 }
 
+// WatchReads returns a function that reports whether the node has read a file since this call,
+// while the file had the content that it has now.
+func (d *Disk) WatchReads(name string) func() bool {
+	n, wasRead := d.file(name), false
+	content := bytes.Clone(n.data)
+	n.onRead = func() { wasRead = wasRead || bytes.Equal(n.data, content) }
+	return func() bool { return wasRead }
+}
+
 // Dir is a directory, whatever its name becomes.
 type Dir struct{ node *inode }
 

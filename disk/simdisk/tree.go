@@ -17,6 +17,7 @@ type inode struct {
 	linked   bool // a name leads to it
 	ended    bool // nor will one after a power loss
 	poisoned bool
+	onRead   func() // see WatchReads
 
 	entries map[string]*inode // nil for a file
 	durable map[string]*inode // what entries a power loss cannot take away

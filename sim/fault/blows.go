@@ -76,6 +76,7 @@ var blows = [schedule.NumKinds]blow{
 	schedule.AddPartitions:  {begin: ofPartition((*Chaos).addPartitions)},
 	schedule.RecreateTopic:  {begin: (*Chaos).recreate},
 	schedule.UpdateFeatures: {begin: (*Chaos).updateFeatures},
+	schedule.ClonedVoter:    {begin: (*Chaos).cloneVoter},
 	schedule.AddVoter:       {begin: ofVoters((*Chaos).addVoter)},
 	schedule.RemoveVoter:    {begin: ofVoters((*Chaos).removeVoter)},
 	schedule.MoveLogDir:     {begin: ofPartition((*Chaos).moveLogDir)},

@@ -51,6 +51,7 @@ type Chaos struct {
 
 	corruptions []*corruption // that last
 	everCorrupt []*corruption
+	reports     map[int32]int          // how often each node has reported corruption
 	versions    map[[2]string][][]byte // the contents that files have had, by node and name
 
 	Backups       []*Backup      // in the order they began
@@ -67,7 +68,7 @@ func New(s Setting) *Chaos {
 	c := &Chaos{
 		Reporter: s.Reporter, world: s.World, plan: s.Schedule, cluster: s.Cluster, clients: s.Clients, health: s.Health, witness: s.Witness, trace: s.Trace, end: s.End,
 		claims: map[string]*Strike{}, cuts: map[direction]int{}, series: map[string]*series{},
-		versions: map[[2]string][][]byte{},
+		versions: map[[2]string][][]byte{}, reports: map[int32]int{},
 	}
 	c.checks = s.Clients.Checks().To(func(v judge.Violation) { c.Report(v) })
 	if c.end == nil {

@@ -41,6 +41,7 @@ type fileDamage struct {
 	sectors []*simdisk.Rot // of an unreadable file
 	record  corruption     // in Chaos.everCorrupt; it has no Rot
 
+	checkReport func() // may be nil
 	mustRestart bool
 	mayStop     bool              // the file has the node's identity or its votes
 	nextAsk     scheduler.Instant // for the leaderships
@@ -105,6 +106,7 @@ func (d *fileDamage) damage() {
 		d.strike.did = func() bool { return damage == schedule.NoDamage }
 		return
 	}
+	d.mayStop = d.file.path == storage.MetaPropertiesFile || path.Base(name) == "quorum-state"
 	switch disk, name := d.file.disk, d.file.path; damage {
 	case schedule.RemovedFile:
 		disk.Lose(name)
@@ -122,12 +124,12 @@ func (d *fileDamage) damage() {
 		}
 	default:
 		disk.Overwrite(name, content)
+		d.checkReport = d.expectReport(damage)
 	}
 	d.Note(d.node.ID, "file-damaged", name+": "+damage)
 	d.witness.FileDamaged(d.node.ID, d.file.path)
 	d.record = corruption{node: d.node, began: d.world.Now()}
 	d.everCorrupt = append(d.everCorrupt, &d.record)
-	d.mayStop = d.file.path == storage.MetaPropertiesFile || path.Base(name) == "quorum-state"
 }
 
 func (d *fileDamage) startAfter(delay time.Duration) {
@@ -210,6 +212,8 @@ func (d *fileDamage) awaitRepair() {
 	}, func() {
 		if unrepaired != "" {
 			d.fail("has not repaired " + unrepaired)
+		} else if d.checkReport != nil {
+			d.checkReport()
 		}
 		d.witness.FileDamageEnded(d.node.ID)
 		d.record.ended = d.world.Now()

@@ -118,7 +118,12 @@ func purgedWith(f *File, all []File) (paths []string, start int64) {
 // drawDamage completes a fault with a file and a damage that changes it. It first draws the kind of
 // file and the damage, and prefers the files that decide what consumers get.
 func drawDamage(r *rand.Rand, all []File, f schedule.Fault) (name, damage string) {
-	kindOf := func(x File) string { return KindOfFile(path.Base(x.path)) }
+	kindOf := func(x File) string {
+		if path.Dir(x.path) == event.MetadataPartition.String() {
+			return KindOfFile(x.path)
+		}
+		return KindOfFile(path.Base(x.path))
+	}
 	kinds := []string{"N.log", "N.log", "N.log", "N.log", "N.txnindex", "N.txnindex"}
 	for _, x := range all {
 		if !slices.Contains(kinds, kindOf(x)) {
@@ -126,7 +131,8 @@ func drawDamage(r *rand.Rand, all []File, f schedule.Fault) (name, damage string
 		}
 	}
 	for range 1000 {
-		kind, isOfClients := pick(r, kinds...), r.IntN(3) > 0
+		kind := pick(r, kinds...)
+		isOfClients := r.IntN(3) > 0 && path.Dir(kind) == "."
 		ofKind := slices.DeleteFunc(slices.Clone(all), func(x File) bool {
 			return kindOf(x) != kind || isOfClients && strings.HasPrefix(x.path, "__") ||
 				f.File != "" && x.Name != f.File

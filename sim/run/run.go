@@ -300,7 +300,10 @@ func (r *run) Observe(node int32, e *event.Event) {
 		r.remoteMetadata.observe(e)
 	}
 	switch e.Kind {
+	case event.FileCorrupt:
+		r.chaos.OnReport(node)
 	case event.RecordsCorrupt:
+		r.chaos.OnReport(node)
 		r.chaos.OnCorruptionReported(node, e)
 	case event.FetchRejected:
 		r.chaos.OnFetchRejected(node, e)

@@ -100,6 +100,7 @@ const (
 	StoreUnmounted
 	StoreTrickles
 	DamagedFile
+	ClonedVoter
 	NumKinds
 )
 

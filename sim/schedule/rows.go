@@ -209,6 +209,10 @@ var rows = [NumKinds]Row{
 		Name: "remove-voter", On: Controllers,
 		Does: "a voter is removed, if the quorum is dynamic", Size: "1: the request goes to the quorum's leader, not to a broker",
 	},
+	ClonedVoter: {
+		Name: "cloned-voter", On: Controllers, traits: LeavesOthers,
+		Does: "a copy of a voter's machine fetches the metadata log with that voter's ids",
+	},
 	MoveLogDir: {
 		Name: "move-log-dir", On: Partitions,
 		Does: "a replica of the partition moves to its broker's other log directory", Size: "which one",

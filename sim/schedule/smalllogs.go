@@ -58,6 +58,9 @@ func (w *smallWorld) metadataQuorum() {
 	if w.inTurn(4) == 0 {
 		w.votersChangeAfterElections()
 	}
+	if w.inTurn(4) == 1 {
+		w.stage(Fault{Kind: ClonedVoter, Target: RoleVoter, At: w.drawStart(), For: 3 * time.Second})
+	}
 	w.o.Producers[0].Interval, w.o.Consumers = 500*time.Millisecond, nil
 }
 

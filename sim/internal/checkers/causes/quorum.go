@@ -131,9 +131,10 @@ func (p *process) onMetadataFetched(
 		return
 	}
 	id, ask := max(req.ReplicaID, req.ReplicaState.ID), &req.Topics[0].Partitions[0]
-	if p.Broker.Raft().Counts(id, &ask.UnknownTags) { // not before it has responded at its address
-		p.voter.contacts[id] = max(p.voter.contacts[id], arrived)
+	if !p.Broker.Raft().Counts(id, &ask.UnknownTags) { // not before it has responded at its address
+		return
 	}
+	p.voter.contacts[id] = max(p.voter.contacts[id], arrived)
 	last := batchBefore(p.Model.Find(p.ID, p.Model.Metadata), ask.FetchOffset, ask.LastFetchedEpoch)
 	if follower := p.processes[id]; follower != nil && last != nil && follower.voter.heard > 0 {
 		follower.voter.promised = last
