@@ -22,7 +22,9 @@ func (d *fileDamage) expectReport(damage string) (check func()) {
 	// A checkpoint is valid as an older version, and without a checksum, as Apache Kafka writes it.
 	isValid := path.Dir(f.path) == "." && (damage == schedule.OlderVersion ||
 		!bytes.Contains(f.disk.Peek(f.path), []byte("\n#checksum 0 ")))
-	isIgnored := f.path == event.MetadataPartition.String()+"/leader-epoch-checkpoint"
+	// The metadata log does not use its epoch checkpoint, nor the offsets in a snapshot's batches.
+	isIgnored := f.path == event.MetadataPartition.String()+"/leader-epoch-checkpoint" ||
+		path.Ext(f.path) == ".checkpoint" && damage == schedule.FlippedBit
 	skipsChecks := func(a buggify.Armed) bool {
 		return a.Site == buggify.DistrustClean || a.Site == buggify.DistrustEpochs
 	}
