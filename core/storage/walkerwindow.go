@@ -9,6 +9,8 @@ import (
 // sectorSize is the least that a disk fails to read or to write.
 const sectorSize = 512
 
+var errShortFile = fmt.Errorf("%w: the file ends early", ErrCorrupt)
+
 // WalkRead is a read that a Walker needs.
 type WalkRead struct {
 	Buf []byte
@@ -89,7 +91,8 @@ func (w *window) nextRead(keep int64) WalkRead {
 	return w.read
 }
 
-// onRead takes the result of that read. Bytes that a truncation has taken appear as zeros.
+// onRead takes the result of that read. Bytes that the file lacks count as unreadable: the zeros
+// in their place could complete a batch, most of which end with a zero.
 func (w *window) onRead(n int, err error) {
 	pos, end := w.read.Pos, w.read.Pos+int64(len(w.read.Buf))
 	switch {
@@ -101,7 +104,9 @@ func (w *window) onRead(n int, err error) {
 		return
 	case err != nil:
 		n = 0
-		w.noteUnreadable(pos, end, err)
+		w.noteUnreadable(pos, end, fmt.Errorf("the file cannot be read: %w", err))
+	case n < len(w.read.Buf):
+		w.noteUnreadable(pos+int64(n), end, errShortFile)
 	}
 	clear(w.read.Buf[n:])
 	w.buf = w.buf[:end-w.start]
@@ -112,7 +117,6 @@ func (w *window) noteUnreadable(pos, end int64, err error) {
 		w.unreadable[last].end = end
 		return
 	}
-	err = fmt.Errorf("the file cannot be read: %w", err)
 	w.unreadable = append(w.unreadable, unreadable{pos, end, err})
 }
 
