@@ -60,7 +60,10 @@ func (c *Cluster) Unrepaired(n *Node) string {
 		if p != c.Metadata && r.LogStart > p.Start {
 			return fmt.Sprintf("%s, which starts at %d instead of %d", p.ID, r.LogStart, p.Start)
 		}
-		if found, bad := c.ReadLog(r, c.Inspector.File); !r.isWhole(found, bad, r.Written) {
+		// The log has no epochs below its start, and so cannot notice a wrong one there.
+		found, bad := c.ReadLog(r, c.Inspector.File)
+		found = slices.DeleteFunc(found, func(b LogBatch) bool { return b.Next <= r.LogStart })
+		if !r.isWhole(found, bad, r.Written) {
 			return fmt.Sprintf("%s: %s", p.ID, cmp.Or(bad, "a batch is missing or foreign"))
 		}
 	}
