@@ -90,6 +90,7 @@ type PartitionMeasure struct {
 	// Only on the leader.
 	LastStableOffsetLag int64 // offsets between the last stable offset and the high watermark
 	HasLateTransaction  bool
+	RemovalsWait        bool // its tombstones and markers, for a replica outside the ISR
 }
 
 // lateTransactionMarginMs is how long after transaction.max.timeout.ms an open transaction counts
@@ -195,6 +196,7 @@ func (b *Broker) measurePartition(p *replica.Partition) (m PartitionMeasure) {
 				lateTransactionMarginMs
 			m.LastStableOffsetLag = m.HighWatermark - log.LastStableOffset()
 			m.HasLateTransaction = log.HasTransactionIdleSince(lateBefore)
+			m.RemovalsWait = p.RemovalsWait()
 		}
 	}
 	return m

@@ -33,7 +33,7 @@ func (e *Experiment) Main(args []string, out, errOut io.Writer, interrupted func
 	f.Uint64Var(&o.Seeds, "seeds", e.seeds(), "number of seeds to run for each case")
 	f.Uint64Var(&o.From, "seed-from", 1, "first seed")
 	f.IntVar(&o.Workers, "workers", runtime.NumCPU(), "number of concurrent runs")
-	f.Var((*electionrule.Flag)(&o.ElectionRule), "election-rule", electionrule.Usage)
+	(*electionrule.Flag)(&o.ElectionRule).AddFlags(f)
 	f.BoolVar(&o.JSON, "json", false, "print the table as JSON")
 	f.StringVar(&o.SVG, "svg", "", "write the picture to this `file`")
 	f.BoolVar(&o.schedule, "schedule", false,

@@ -21,7 +21,8 @@ type Experiment struct {
 	Traced   bool   // columns ask for Run.Events
 	Points   bool   // the picture has a point for each case, the first column against the second
 
-	ownRules bool // each case chooses its election rule
+	ownRules  bool // each case chooses its election rule
+	ownTiming bool // and whether it has fast fail-over
 
 	notes     string     // printed below the table and the picture
 	scenarios []scenario // group the cases; none: one group

@@ -32,7 +32,7 @@ func failover() *Experiment {
 		}
 	}
 	e := &Experiment{
-		Name: "failover", Varies: "the failure", Mutant: "K17",
+		Name: "failover", Varies: "the failure", Mutant: "K17", ownTiming: true,
 		Question: "How long do clients wait when the leader fails? In the cases named controller, " +
 			"that node is also the active controller.",
 		Cases: []Case{{"stops cleanly", gone(sim.CleanRestart, 9*time.Second)}},

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/sim"
@@ -40,6 +41,9 @@ func newPlan(e *Experiment, c *Case, seed uint64, rule string) *Plan {
 	s := &sim.Schedule{Build: sim.Build(), Scenario: e.Name, Seed: seed, Options: o}
 	p := &Plan{Schedule: s, Rand: virtual.Rand(seed, "experiment")}
 	c.Make(p)
+	if rule == electionrule.Lockstepd && e.ownTiming && !p.Options.HasFastFailover() {
+		p.Options.Properties = append(p.Options.Properties, config.KeyFastFailover+"=false")
+	}
 	p.Options.Properties = electionrule.With(p.Options.Properties, rule)
 	sim.SortFaults(p.Faults)
 	return p

@@ -28,7 +28,7 @@ type Options struct {
 	Interrupted func() bool       // may be nil
 	Progress    func(done uint64) // is told how many runs are done; may be nil
 
-	ElectionRule string // unclean.recovery.rule; empty: Apache Kafka's
+	ElectionRule string // unclean.recovery.rule; empty: Apache Kafka's; "lockstepd": all its rules
 }
 
 func (o *Options) isInterrupted() bool { return o.Interrupted != nil && o.Interrupted() }

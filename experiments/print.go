@@ -1,6 +1,7 @@
 package experiments
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 
@@ -44,7 +45,7 @@ func (t *Table) Print(w io.Writer) {
 	fmt.Fprintln(w)
 	table.Paragraph(w, "", t.footnote(brackets))
 	if t.ElectionRule != "" {
-		table.Paragraph(w, "", electionrule.Describe(t.ElectionRule))
+		table.Paragraph(w, "", electionrule.Describe(cmp.Or(t.Model, t.ElectionRule)))
 	}
 }
 
@@ -115,8 +116,12 @@ func (t *Table) printFailures(w io.Writer) {
 		fmt.Fprintln(w)
 		table.Paragraph(w, "not counted: ",
 			fmt.Sprintf("seed %d of %s: %s: %s", f.Seed, f.Case, f.Verdict, f.Reason))
+		rules := "--election-rule " + electionrule.OrKafka(t.ElectionRule)
+		if t.Model != "" {
+			rules = "--model " + t.Model
+		}
 		fmt.Fprintf(w, "    lockstep experiment %s --case '%s' \\\n"+
-			"      --seed-from %d --election-rule %s --schedule >seed.txt\n",
-			t.Name, f.Case, f.Seed, electionrule.OrKafka(t.ElectionRule))
+			"      --seed-from %d %s --schedule >seed.txt\n",
+			t.Name, f.Case, f.Seed, rules)
 	}
 }

@@ -22,6 +22,7 @@ type Table struct {
 	Interrupted bool      `json:"interrupted,omitempty"`
 	// ElectionRule is unclean.recovery.rule of all runs; empty if the cases differ in it.
 	ElectionRule string `json:"electionRule,omitempty"`
+	Model        string `json:"model,omitempty"` // "lockstepd" if the runs have all its rules
 	experiment   *Experiment
 }
 
@@ -59,6 +60,9 @@ type Judged struct {
 
 func newTable(e *Experiment, o *Options) *Table {
 	t := &Table{Name: e.Name, Question: e.Question, From: o.From, Seeds: o.Seeds, experiment: e}
+	if o.ElectionRule == electionrule.Lockstepd {
+		t.Model = o.ElectionRule
+	}
 	if !e.ownRules {
 		t.ElectionRule = electionrule.OrKafka(o.ElectionRule)
 	}

@@ -40,6 +40,9 @@ var (
 		"Partitions that this broker leads.")
 	underReplicated = gauge("kafka_server_replicamanager_underreplicatedpartitions",
 		"Partitions led by this broker with a replica outside the ISR.")
+	removalsWaiting = gauge("lockstep_partitions_keeping_tombstones",
+		"Compacted partitions that this broker leads in which new tombstones and markers stay, "+
+			"because a replica outside the ISR has not compacted past them.")
 	underMinISRCount = gauge("kafka_server_replicamanager_underminisrpartitioncount",
 		"Partitions led by this broker with an ISR smaller than min.insync.replicas.")
 	atMinISRCount = gauge("kafka_server_replicamanager_atminisrpartitioncount",

@@ -33,13 +33,14 @@ func (w *writer) topics() {
 
 // replicaTotals counts all partitions, whatever the limit: alerts depend on these metrics.
 func (w *writer) replicaTotals() {
-	var leads, under, belowMin, atMin, late int64
+	var leads, under, belowMin, atMin, late, waiting int64
 	for i := range w.Partitions {
 		if p := &w.Partitions[i]; p.Leads {
 			leads++
 			under += one(p.ISR < p.Replicas)
 			belowMin += one(p.ISR < p.MinISR)
 			atMin += one(p.ISR == p.MinISR)
+			waiting += one(p.RemovalsWait)
 			late += one(p.HasLateTransaction)
 		}
 	}
@@ -49,6 +50,7 @@ func (w *writer) replicaTotals() {
 	w.count(underMinISRCount, belowMin, nil)
 	w.count(atMinISRCount, atMin, nil)
 	w.count(lateTransactions, late, nil)
+	w.count(removalsWaiting, waiting, nil)
 	w.count(isrShrinks, w.ISRChanges.Shrinks, nil)
 	w.count(isrExpands, w.ISRChanges.Expands, nil)
 	w.count(stalledFetches, w.StalledFetches, nil)

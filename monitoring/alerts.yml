@@ -157,6 +157,13 @@ groups:
         annotations:
           summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} was not fully scrubbed for 30 days"
           action: Corrupt records may go unnoticed. Raise log.scrub.bytes.per.second.
+      - alert: TombstonesWaitForReplica
+        expr: lockstep_partitions_keeping_tombstones > 0
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps tombstones for a replica that is away"
+          action: Start that broker, or reassign its replicas. Deleted keys take space until then.
       - alert: ClockWrong
         expr: lockstep_clock_wrong > 0
         for: 1m

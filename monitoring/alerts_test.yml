@@ -227,6 +227,19 @@ tests:
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples:
           - {labels: '{alertname="LogDirectorySlow"}', value: 1}
+  - name: a replica of a compacted topic is away for seven hours
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep",instance="a"}', values: '1x480'}
+      - {series: 'lockstep_partitions_keeping_tombstones{job="lockstep",instance="a"}', values: '3x420 0x60'}
+    promql_expr_test:
+      - eval_time: 5h
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 390m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="TombstonesWaitForReplica"}', value: 1}
   - name: one certificate expires in 14 days and 10 minutes, and another is replaced by an expired one
     interval: 1m
     input_series:

@@ -6,6 +6,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/table"
 )
@@ -108,11 +109,16 @@ func Promises() []Promise { return run.Promises() }
 
 // PrintPromises writes it for people.
 func PrintPromises(w io.Writer) {
+	table.Paragraph(w, "", "Safe settings: "+judge.SafeSettings+".")
+	table.Paragraph(w, "", judge.SafeGuarantee)
 	t := table.NewLeft(w)
 	for _, p := range Promises() {
 		_ = t.Append(p.ID, p.With, p.Holds)
 		if p.Limits != "" {
 			_ = t.Append("", "limits of "+p.ID, p.Limits)
+		}
+		if p.Unsafe != "" {
+			_ = t.Append("", "without safe settings", p.Unsafe)
 		}
 	}
 	_ = t.Render()

@@ -44,7 +44,7 @@ func TestEachWaiverHasAScopeAndEachScheduleAWaiver(t *testing.T) {
 		t.Errorf("%d schedules for %d waivers; %v", len(files), len(judge.Waivers()), err)
 	}
 	for _, w := range judge.Waivers() {
-		if row := w.Row(); row.Scope == "" || row.Text == "" || len(row.Checkers) == 0 {
+		if row := w.Row(); row.Scope == "" || row.Text == "" || len(row.Checkers) == 0 || w.Cause() == "" {
 			t.Errorf("incomplete row: %+v", row)
 		}
 	}
@@ -52,13 +52,9 @@ func TestEachWaiverHasAScopeAndEachScheduleAWaiver(t *testing.T) {
 
 // A waiver is a limit of a promise, unless it only makes up for what a checker cannot know.
 func TestPromisesStateEachWaiverThatClientsCanNotice(t *testing.T) {
-	ofCheckers := strings.Fields(`
-		batch-compacted cleaning-interrupted controller-deposed file-corrupt file-damaged
-		files-changing group-migrates group-recreated join-uncertain latest-deleted leader-changed
-		metadata-changed producer-compacted topic-deleted voter-disk-lost write-in-doubt`)
 	stated := map[string]bool{}
 	for _, p := range Promises() {
-		for _, m := range regexp.MustCompile("`([a-z0-9-]+)`").FindAllStringSubmatch(p.Limits, -1) {
+		for _, m := range regexp.MustCompile("`([a-z0-9-]+)`").FindAllStringSubmatch(p.Limits+p.Unsafe, -1) {
 			if found, _ := judge.ParseWaivers(m[1]); len(found) == 0 {
 				t.Errorf("%s names %s, which is no waiver in use", p.ID, m[1])
 			}
@@ -66,8 +62,7 @@ func TestPromisesStateEachWaiverThatClientsCanNotice(t *testing.T) {
 		}
 	}
 	for _, w := range judge.Waivers() {
-		isOfP9 := !w.IsExcuse() && w.Row().Promise == "P9" // P9 holds where no fault has an effect
-		if !stated[w.String()] && !isOfP9 && !slices.Contains(ofCheckers, w.String()) {
+		if !stated[w.String()] && w.Cause() != judge.Delay && w.Cause() != judge.Unnoticed {
 			t.Errorf("no promise states the limit %s", w)
 		}
 	}
@@ -89,6 +84,43 @@ func TestWaiverIsBookedUnderTheCheckerThatAsks(t *testing.T) {
 			if !slices.ContainsFunc(gaps, isUse) {
 				t.Errorf("%s fails without %s, but the gaps are %+v", v.Checker, name, gaps)
 			}
+		}
+	}
+}
+
+func TestCoordinationMakesTheWaiversOfKafkasRulesNeedless(t *testing.T) {
+	for _, w := range judge.Waivers() {
+		if w.Cause() != judge.KafkaRule {
+			continue
+		}
+		text := readText(t, "testdata/excuses/"+w.String()+".txt")
+		s, err := ParseSchedule(text + "property replica.coordination.enable=true\n")
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Options.Strict = w.String()
+		if r := Run(s, RunOptions{}); r.Verdict() != Passed {
+			t.Errorf("%s: %s %s", w, r.Verdict(), r.Reason())
+		}
+	}
+}
+
+func TestSafeSettingsLeaveFourPromisesWithoutLimits(t *testing.T) {
+	for _, p := range Promises() {
+		if slices.Contains([]string{"P3", "P5", "P6", "P7"}, p.ID) && p.Limits != "" {
+			t.Errorf("%s has the limits %q", p.ID, p.Limits)
+		}
+	}
+	for seed := range uint64(1000) {
+		s := Variant{Safe: true}.Draw(seed)
+		for _, topic := range s.Options.Topics {
+			if topic.RF != 3 || topic.MinISR != 2 || topic.Unclean || !s.Options.HasCoordination() {
+				t.Fatalf("seed %d has the topic %+v", seed, topic)
+			}
+		}
+		if strict, err := judge.ParseWaivers(s.Options.Strict); err != nil ||
+			!slices.Contains(strict, judge.RecordsLost) || !slices.Contains(strict, judge.TombstoneMissed) {
+			t.Fatalf("seed %d is strict about %v; %v", seed, strict, err)
 		}
 	}
 }

@@ -38,6 +38,9 @@ func (a *answer) readFailover() error {
 	if nodes := a.of(controllers); len(nodes) > 0 && nodes[0].given[key] != "" {
 		a.out.Setup.FastFailover = strings.EqualFold(nodes[0].value(key), "true")
 		a.use(key, nodes[0].value(key), nodes[0].given[key])
+	} else if a.isLockstepd() {
+		a.out.Setup.FastFailover = true
+		a.use(key, "true", "--model")
 	}
 	a.readSilence()
 	return nil

@@ -32,6 +32,7 @@ var obeyed = map[string]role{
 	"broker.session.timeout.ms":                controllers,
 	"controller.quorum.fetch.timeout.ms":       controllers,
 	config.KeyFastFailover:                     controllers,
+	config.KeyCoordination:                     brokers,
 	config.KeySilence:                          controllers,
 	electionrule.Key:                           controllers,
 }

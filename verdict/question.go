@@ -28,6 +28,7 @@ type Question struct {
 	Away    time.Duration     `json:"away"`    // of what died, in ns; 0: longer than a client waits
 
 	// ElectionRule is unclean.recovery.rule; empty: as the files say, else Apache Kafka's.
+	// "lockstepd" gives the keys that the files lack lockstepd's defaults.
 	ElectionRule string `json:"electionRule,omitempty"`
 
 	// RackRTT is the round-trip times between racks, with commas between them: "a:b=20ms" for one

@@ -9,13 +9,26 @@ import (
 // other rule, so lockstepd's default does not apply.
 func (a *answer) readRule() error {
 	rule, from := config.RuleKafka, "default"
+	a.out.Setup.Coordination = a.isLockstepd()
+	if a.isLockstepd() {
+		rule, from = config.RuleMostComplete, "--model"
+	}
+	const key = config.KeyCoordination
+	if nodes := a.of(brokers); len(nodes) > 0 && nodes[0].given[key] != "" {
+		a.out.Setup.Coordination = nodes[0].config.Coordination()
+		a.use(key, nodes[0].value(key), nodes[0].given[key])
+	} else if a.isLockstepd() {
+		a.use(key, "true", "--model")
+	}
 	if nodes := a.of(controllers); len(nodes) > 0 && nodes[0].given[electionrule.Key] != "" {
 		rule, from = nodes[0].value(electionrule.Key), nodes[0].given[electionrule.Key]
 	}
-	if a.question.ElectionRule != "" {
+	if a.question.ElectionRule != "" && !a.isLockstepd() {
 		rule, from = a.question.ElectionRule, "--election-rule"
 	}
 	a.use(electionrule.Key, rule, from)
 	a.out.Setup.ElectionRule, a.out.ElectionRule = rule, rule
 	return electionrule.Check(rule)
 }
+
+func (a *answer) isLockstepd() bool { return a.question.ElectionRule == electionrule.Lockstepd }

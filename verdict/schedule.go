@@ -47,6 +47,9 @@ func (s *Setup) Schedule(t Trouble, away time.Duration, seed uint64) *schedule.S
 		Consumers: []schedule.ConsumerOptions{{Wait: fetchWait, MaxBytes: 1 << 20, Version: 13}},
 	}
 	o.Properties = electionrule.With(nil, s.ElectionRule)
+	if s.Coordination {
+		o.Properties = append(o.Properties, config.KeyCoordination+"=true")
+	}
 	if s.FastFailover {
 		o.Properties = append(o.Properties, schedule.FastFailover)
 	}

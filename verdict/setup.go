@@ -18,6 +18,7 @@ type Setup struct {
 	QuorumTimeout time.Duration // controller.quorum.fetch.timeout.ms
 
 	ElectionRule string // unclean.recovery.rule, one of its two values; empty: Apache Kafka's
+	Coordination bool   // replica.coordination.enable
 	FastFailover bool   // broker.fast.failover.enable
 	// Silence is the broker.silence.timeout.ms that applies with FastFailover; 0: none does.
 	Silence time.Duration

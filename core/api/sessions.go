@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/replica"
+	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -211,7 +212,9 @@ func (x *session) forget(p event.Partition, topicID [16]byte) {
 }
 
 func fetchEntry(topic string, id [16]byte, p *kmsg.FetchRequestTopicPartition) replica.FetchEntry {
+	coordination, _ := wire.FindCoordination(&p.UnknownTags)
 	return replica.FetchEntry{
+		Coordination:       coordination,
 		Partition:          event.Partition{Topic: topic, Index: p.Partition},
 		TopicID:            id,
 		Offset:             p.FetchOffset,

@@ -271,6 +271,12 @@ var BrokerKeys = withTieredKeys([]Key{
 	},
 	{Name: "quota.window.num", Type: Int, Default: "11", Min: 1, Max: math.MaxInt32, Doc: "Number of samples for client quotas."},
 	{Name: "quota.window.size.seconds", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32, Doc: "Length of each sample for client quotas."},
+	{
+		Name: KeyCoordination, Type: Boolean, Default: "true",
+		Doc: "Whether tombstones and markers stay until every replica has compacted past them, " +
+			"coordinators confirm that they lead before they respond, and new replicas get the " +
+			"producers' state. false: Apache Kafka's rules.",
+	},
 	{Name: "replica.fetch.backoff.ms", Type: Int, Default: "1000", Max: math.MaxInt32, Doc: "Time that a follower waits after a failed fetch."},
 	{Name: "replica.fetch.max.bytes", Type: Int, Default: "1048576", Max: math.MaxInt32, Doc: "Maximum bytes per partition in a follower's fetch."},
 	{Name: "replica.fetch.min.bytes", Type: Int, Default: "1", Max: math.MaxInt32, Doc: "Minimum bytes for which a follower's fetch waits."},

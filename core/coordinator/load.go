@@ -176,5 +176,9 @@ func clone(b []byte) []byte {
 func (s *Shard) onLoaded() {
 	s.loaded = true
 	s.runtime.emit(event.CoordinatorLoaded, s.partition, s.next)
+	s.partition.HoldRemovals(false)
+	if len(s.waiting) > 0 {
+		s.Loop().Defer(s.answerDue)
+	}
 	s.machine.Loaded()
 }

@@ -146,6 +146,8 @@ func (r *Runtime) OnElected(p *replica.Partition) {
 	at, _ := r.find(p.ID().Index)
 	s := newShard(r, p)
 	r.shards = slices.Insert(r.shards, at, s)
+	p.HoldRemovals(true)
+	s.awaitPredecessor()
 	s.load()
 }
 

@@ -23,14 +23,17 @@ type Shard struct {
 	next      int64      // the offset after the last record that the machine has applied
 	waiting   []deferred // in the order of their offsets
 	expiry    scheduler.Timer
+	lease     lease
 
 	corruption error         // why the load's last read failed, if that was ErrCorrupt
 	backoff    time.Duration // before its next read
 }
 
-// deferred is an answer that waits until all below offset is committed.
+// deferred is an answer that waits until all below offset is committed, and a round has ended.
 type deferred struct {
 	offset   int64
+	round    int64 // see replica.Partition.BeginRound; 0: none
+	confirms bool  // its success shows that the broker led when the wait began
 	deadline scheduler.Instant
 	answer   func(error)
 }
@@ -63,6 +66,7 @@ type Transaction struct {
 // Append appends records as one batch, has the machine apply them at once, and calls answer when they are committed, with nil, or
 // when nobody knows whether they ever will be: NOT_COORDINATOR if the leader epoch ended, COORDINATOR_NOT_AVAILABLE if it took too
 // long; then the machine has applied them all the same, and they may be committed yet. answer never runs within the call; it may be nil.
+// Without records it is WhenCommitted for a heartbeat, which may rely on the lease.
 //
 // An error means that nothing was appended nor applied: COORDINATOR_NOT_AVAILABLE while the ISR is below
 // min.insync.replicas, NOT_COORDINATOR, or the log's own: MESSAGE_TOO_LARGE, INVALID_PRODUCER_EPOCH and its like.
@@ -80,7 +84,7 @@ func (s *Shard) append(records []Record, t *Transaction, answer func(error)) err
 		return kerr.NotCoordinator
 	}
 	if len(records) == 0 {
-		s.WhenCommitted(answer)
+		s.whenLeased(answer)
 		return nil
 	}
 	now := s.Loop().UnixMilli()
@@ -102,7 +106,7 @@ func (s *Shard) append(records []Record, t *Transaction, answer func(error)) err
 		})
 	}
 	s.applied(info.NextOffset)
-	s.WhenCommitted(answer)
+	s.wait(deferred{confirms: true, answer: answer})
 	return nil
 }
 
@@ -132,36 +136,57 @@ func (s *Shard) AppendMarker(marker record.Batch, version int16, answer func(err
 		s.machine.ReplayMarker(marker.ProducerID(), marker.ProducerEpoch(), m.Commit)
 	}
 	s.applied(info.NextOffset)
-	s.WhenCommitted(answer)
+	s.wait(deferred{confirms: true, answer: answer})
 	return nil
 }
 
 func (s *Shard) applied(next int64) { s.next = next }
 
-// WhenCommitted calls answer when all that the machine has applied so far is committed: the time for an answer that tells of
-// the machine's state. It never runs within the call; see Append for what it gets.
+// WhenCommitted calls answer when all that the machine has applied so far is committed, and the
+// followers have confirmed that this broker still leads. That is the time for a response about the
+// machine's state. It never runs within the call; see Append for what it gets.
 func (s *Shard) WhenCommitted(answer func(error)) {
-	if answer == nil {
+	d := deferred{confirms: true, answer: answer}
+	if answer != nil && !s.gone {
+		d.round = s.partition.BeginRound()
+	}
+	s.wait(d)
+}
+
+// wait queues an answer behind all that the machine has applied.
+func (s *Shard) wait(d deferred) {
+	if d.answer == nil {
 		return
 	}
-	if s.gone {
+	if answer := d.answer; s.gone {
 		s.Loop().Defer(func() { answer(kerr.NotCoordinator) })
 		return
 	}
-	deadline := s.Loop().Now().Add(s.runtime.cfg.WriteTimeout)
-	s.waiting = append(s.waiting, deferred{s.next, deadline, answer})
+	d.offset, d.deadline = s.next, s.Loop().Now().Add(s.runtime.cfg.WriteTimeout)
+	s.waiting = append(s.waiting, d)
 	if len(s.waiting) > 1 {
 		return
 	}
-	s.arm(deadline)
-	if s.next <= s.partition.HighWatermark() {
-		s.Loop().Defer(func() { s.onCommitted(s.partition.HighWatermark()) })
+	s.arm(d.deadline)
+	if s.isDue(s.partition.HighWatermark()) {
+		s.Loop().Defer(s.answerDue)
 	}
 }
 
-// onCommitted answers what waited for the high watermark. An answer may append more.
+// isDue reports whether the first answer that waits may be given.
+func (s *Shard) isDue(hw int64) bool {
+	return len(s.waiting) > 0 && !s.gone && s.loaded && !s.lease.isPredecessors &&
+		s.waiting[0].offset <= hw && s.partition.HasLedThrough(s.waiting[0].round)
+}
+
+func (s *Shard) answerDue() { s.onCommitted(s.partition.HighWatermark()) }
+
+// onCommitted answers what waited for the high watermark or a round. An answer may append more.
 func (s *Shard) onCommitted(hw int64) {
-	for len(s.waiting) > 0 && !s.gone && s.waiting[0].offset <= hw {
+	for s.isDue(hw) {
+		if d := &s.waiting[0]; d.confirms {
+			s.lease.end = d.deadline.Add(leaseTime - s.runtime.cfg.WriteTimeout)
+		}
 		s.pop()(nil)
 	}
 }
@@ -188,6 +213,7 @@ func (s *Shard) onExpiry() {
 	for len(s.waiting) > 0 && !s.gone && s.waiting[0].deadline <= now {
 		s.pop()(kerr.CoordinatorNotAvailable)
 	}
+	s.answerDue()
 	if len(s.waiting) > 0 && !s.gone {
 		s.arm(s.waiting[0].deadline)
 	}

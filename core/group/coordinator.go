@@ -47,6 +47,7 @@ type Config struct {
 	LoadBufferSize         int
 	Codec                  record.Codec
 	IsStale                func() bool // see coordinator.Config
+	Coordination           bool        // replica.coordination.enable
 
 	// Of groups of the consumer protocol.
 	Assignors            []string // those that members may want; the first is the default

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/coordinator"
@@ -24,13 +25,13 @@ func (c *Coordinator) DeleteOffsets(req *kmsg.OffsetDeleteRequest, done func(*km
 }
 
 func (m *machine) deleteOffsets(req *kmsg.OffsetDeleteRequest, done func(*kmsg.OffsetDeleteResponse, error)) {
-	g := m.groups[req.Group]
+	g, fail := m.groups[req.Group], func(err error) { done(nil, err) }
 	if g == nil {
-		done(nil, kerr.GroupIDNotFound)
+		m.reject(kerr.GroupIDNotFound, fail)
 		return
 	}
 	if err := g.members.checkDeleteOffsets(); err != nil {
-		done(nil, err)
+		m.reject(err, fail)
 		return
 	}
 	resp := kmsg.NewPtrOffsetDeleteResponse()
@@ -71,10 +72,10 @@ func (m *machine) deleteGroup(id string, done func(error)) {
 	g := m.groups[id]
 	switch {
 	case g == nil:
-		done(kerr.GroupIDNotFound)
+		m.reject(kerr.GroupIDNotFound, done)
 		return
 	case !g.members.isEmpty():
-		done(kerr.NonEmptyGroup)
+		m.reject(kerr.NonEmptyGroup, done)
 		return
 	}
 	if c := m.share(id); c != nil {
@@ -84,6 +85,16 @@ func (m *machine) deleteGroup(id string, done func(error)) {
 	units := append(singly(g.offsetTombstones()), g.members.tombstones())
 	m.appendInPieces(units, func(err error) { done(appendError(err)) })
 	m.reportIfDeleted(g, event.ReasonRequested)
+}
+
+// reject returns an error that tells an operator the group's state, which a successor may have
+// changed.
+func (m *machine) reject(why error, done func(error)) {
+	if !m.coordinator.cfg.Coordination {
+		done(why)
+		return
+	}
+	m.log.WhenCommitted(func(err error) { done(cmp.Or(err, why)) })
 }
 
 // offsetTombstones delete all offsets, also those that are pending.

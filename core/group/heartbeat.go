@@ -12,11 +12,26 @@ func (c *Coordinator) Heartbeat(req *kmsg.HeartbeatRequest, done func(error)) {
 	case req.Group == "":
 		done(kerr.InvalidGroupID)
 	case err == kerr.CoordinatorLoadInProgress:
-		done(nil) // its session begins when the group is loaded
+		c.heartbeatWhenLoaded(req, done)
 	case err != nil:
 		done(err)
 	default:
 		m.heartbeat(req, done)
+	}
+}
+
+// heartbeatWhenLoaded holds a heartbeat back, because clients treat COORDINATOR_LOAD_IN_PROGRESS as
+// fatal here. Apache Kafka accepts it instead, whatever its generation is.
+func (c *Coordinator) heartbeatWhenLoaded(req *kmsg.HeartbeatRequest, done func(error)) {
+	waits := c.runtime.WhenLoaded(req.Group, func(err error) {
+		if err != nil {
+			done(err)
+			return
+		}
+		c.Heartbeat(req, done)
+	})
+	if !waits {
+		done(nil) // its session begins when the group is loaded
 	}
 }
 
@@ -27,11 +42,12 @@ func (m *machine) heartbeat(req *kmsg.HeartbeatRequest, done func(error)) {
 	} else if c := m.consumer(req.Group); c != nil {
 		err = c.heartbeat(req)
 	}
+	if err == nil {
+		err = m.log.Append(nil, done)
+	}
 	if err != nil {
 		done(err)
-		return
 	}
-	m.log.WhenCommitted(done)
 }
 
 func (c *classic) heartbeat(req *kmsg.HeartbeatRequest) error {

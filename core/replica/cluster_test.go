@@ -278,7 +278,7 @@ func (s *testConn) send(conn network.Conn, frame []network.Chunk, release func()
 
 func (s *testConn) Receive(conn network.Conn, msg any, f *network.Frame) {
 	n, r := s.n, msg.(*wire.Request)
-	f.Release()
+	defer f.Release()
 	switch body := r.Body.(type) {
 	case *kmsg.FetchRequest:
 		s.serveFetch(conn, r, body)
@@ -312,16 +312,23 @@ func (s *testSession) news(parts []wire.FetchPartition) []wire.FetchPartition {
 		}
 		before, isKnown := s.told[p.Index]
 		s.told[p.Index] = [2]int64{p.HighWatermark, p.LogStartOffset}
-		return isKnown && before == s.told[p.Index] && p.RecordsLen == 0
+		return isKnown && before == s.told[p.Index] && p.RecordsLen == 0 && !p.Coordination.IsSet
 	})
 }
 
 func (s *testSession) update(req *kmsg.FetchRequest) {
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
+			c, _ := wire.FindCoordination(&p.UnknownTags)
+			for _, old := range s.entries {
+				if old.Partition.Index == p.Partition && !c.IsSet {
+					c = old.Coordination
+				}
+			}
 			s.drop(p.Partition)
 			s.entries = append(s.entries, FetchEntry{
-				Partition: event.Partition{Topic: tp.Topic, Index: p.Partition}, TopicID: t.TopicID, Offset: p.FetchOffset, MaxBytes: int(p.PartitionMaxBytes),
+				Coordination: c,
+				Partition:    event.Partition{Topic: tp.Topic, Index: p.Partition}, TopicID: t.TopicID, Offset: p.FetchOffset, MaxBytes: int(p.PartitionMaxBytes),
 				LastFetchedEpoch: p.LastFetchedEpoch, CurrentLeaderEpoch: p.CurrentLeaderEpoch, LogStartOffset: p.LogStartOffset,
 			})
 		}

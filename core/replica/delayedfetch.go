@@ -156,6 +156,9 @@ func (op *delayedFetch) park() {
 		p := op.m.byID.get(e.Partition)
 		if w := op.waitAt(p, e.Offset); op.params.isFollower() {
 			w.heldBack = p.holdsBack(p.lead.follower(op.params.ReplicaID))
+			if p.awaitsRound(&e.Coordination) { // it began while the fetch read a later entry
+				op.wake(true)
+			}
 		}
 	}
 	if op.params.isFollower() {

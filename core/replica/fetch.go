@@ -44,7 +44,8 @@ type FetchEntry struct {
 	CurrentLeaderEpoch int32 // -1: not said
 	LogStartOffset     int64 // of a follower; -1
 	MaxBytes           int
-	Refused            *kerr.Error // why the partition may not be read by who asks; nil: it may
+	Coordination       wire.Coordination // of a follower
+	Refused            *kerr.Error       // why the partition may not be read by who asks; nil: it may
 }
 
 // NewFetchEntry is an entry that says nothing of epochs.
@@ -121,6 +122,7 @@ func (op *delayedFetch) readMoved() {
 		if !w.moved && !op.stale && op.mayRead(w.p) && w.p.isOnline() {
 			op.parts[i] = wire.NewFetchPartition(w.p.id.Index)
 			op.describe(&op.parts[i], w.p)
+			op.coordinate(i, w.p)
 		} else if err := op.readPartition(i, false); err != nil {
 			op.fail(i, err)
 		}
@@ -199,10 +201,18 @@ func (op *delayedFetch) readPartition(i int, first bool) error {
 	if f != nil && p.mustRestore(e.Offset) {
 		return kerr.OffsetMovedToTieredStorage
 	}
+	if f != nil && e.Coordination.WantsProducers && p.m.cfg.Coordination {
+		op.describe(part, p)
+		op.coordinate(i, p)
+		return nil // the fetch is not noted: without them the follower is not in sync
+	}
 	if f != nil && first {
+		report := e.Coordination // a coordinator may append, and so move the entries
 		p.onFollowerFetch(f, e.Offset, e.LogStartOffset, op.params.ReplicaEpoch)
+		p.onReport(f, report)
 	}
 	op.describe(part, p)
+	op.coordinate(i, p)
 	if f != nil && e.Offset < leo && p.holdsBack(f) {
 		if first {
 			p.emit(event.ReplicaThrottled, f.id, e.Offset, "leader")

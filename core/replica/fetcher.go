@@ -243,12 +243,15 @@ func (f *fetcher) include(w *following) {
 	if w.inSession && w.sent == at {
 		return
 	}
+	p := kmsg.NewFetchRequestTopicPartition()
+	if at.report.IsSet && (!w.inSession || w.sent.report != at.report) {
+		p.UnknownTags.Set(wire.CoordinationTag, at.report.Append(nil))
+	}
 	if !w.inSession {
 		w.inSession = true
 		f.members++
 	}
 	w.sent = at
-	p := kmsg.NewFetchRequestTopicPartition()
 	p.Partition, p.PartitionMaxBytes = w.p.id.Index, f.m.cfg.FetchPartitionMaxBytes
 	p.FetchOffset, p.LogStartOffset = at.offset, at.logStartOffset
 	p.CurrentLeaderEpoch, p.LastFetchedEpoch = at.leaderEpoch, at.lastFetchedEpoch

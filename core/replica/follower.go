@@ -42,6 +42,11 @@ type following struct {
 	// leaderLogStart is from the last response too. It may lie within records that are being written.
 	leaderLogStart int64
 
+	// See coordination.go. heardRemovable is unknownOffset until this leader has sent its tag.
+	heardRemovable, heardRound int64
+	checkedEnd                 int64 // a log end whose epoch needs no check; see truncate
+	wantsProducers             bool
+
 	copy     tailCopy
 	restores int // counts the calls of restore
 }
@@ -52,13 +57,14 @@ type fetchPosition struct {
 	logStartOffset   int64
 	leaderEpoch      int32
 	lastFetchedEpoch int32
+	report           wire.Coordination
 }
 
 // hasSameEnd reports whether a response to a fetch at one position is valid at the other. Retention
 // may have moved the log start meanwhile. A fetch session does not repeat the high watermark and
 // the log start of a response, so the follower must not drop it for that reason.
 func (at fetchPosition) hasSameEnd(now fetchPosition) bool {
-	at.logStartOffset = now.logStartOffset
+	at.logStartOffset, at.report = now.logStartOffset, now.report
 	return at == now
 }
 
@@ -84,6 +90,7 @@ func (p *Partition) becomeFollower(reg *metadata.Partition) {
 	p.become(role)
 	p.leaderID, p.leaderEpoch, p.partitionEpoch = leader, reg.LeaderEpoch, reg.PartitionEpoch
 	p.follow.leaderHW = unknownOffset
+	p.follow.resetCoordination()
 	p.emit(event.BecameFollower, leader, -1, note)
 	p.failWaiting(p.refusal())
 	if role == Follower {
@@ -106,7 +113,14 @@ func (f *following) isReady() bool {
 func (f *following) position() fetchPosition {
 	log := f.p.log
 	end := log.LogEndOffset()
-	return fetchPosition{offset: end, logStartOffset: log.LogStartOffset(), leaderEpoch: f.p.leaderEpoch, lastFetchedEpoch: log.EpochAt(end - 1)}
+	at := fetchPosition{
+		offset: end, logStartOffset: log.LogStartOffset(), leaderEpoch: f.p.leaderEpoch,
+		lastFetchedEpoch: log.EpochAt(end - 1), report: f.report(),
+	}
+	if end == f.checkedEnd {
+		at.lastFetchedEpoch = noEpoch
+	}
+	return at
 }
 
 // changed has the fetcher look at the partition before its next request.
@@ -177,7 +191,7 @@ func (f *following) onAnswer(a *kmsg.FetchResponseTopicPartition, frame *network
 		f.onError(a.ErrorCode)
 	case a.DivergingEpoch.EndOffset >= 0 && a.DivergingEpoch.Epoch >= 0:
 		f.truncate(wire.EpochEnd{Epoch: a.DivergingEpoch.Epoch, EndOffset: a.DivergingEpoch.EndOffset}, a.LogStartOffset)
-	default:
+	case f.onCoordination(a):
 		f.leaderLogStart = a.LogStartOffset
 		if p.m.env.Buggify.Fires(buggify.FollowerHWLate) {
 			f.fetcher.session.restart() // whose answer tells it again
@@ -240,7 +254,8 @@ func (f *following) startWithin(batches []byte) bool {
 	if err != nil || f.p.log.LogEndOffset() != start || start <= b.BaseOffset() || start >= b.NextOffset() {
 		return false
 	}
-	f.startAt(b.BaseOffset())
+	f.p.log.StartWithBatch(b.BaseOffset(), ignoreResult)
+	f.changed()
 	return true
 }
 
@@ -277,6 +292,8 @@ func (f *following) takeLogStart(leaderLogStart int64) {
 //
 // A leader that has forgotten the epoch says that it ended where its log starts. Where it really ended nobody knows: of ours, what
 // comes before the log start may be other records, and other producers' sequences, than the leader's were. So all goes.
+// A replica that may be eligible keeps its producers until it has the leader's, because it may be
+// elected before that.
 func (f *following) truncate(leader wire.EpochEnd, leaderLogStart int64) {
 	p := f.p
 	own, ownEnd := p.log.EndOffsetForEpoch(leader.Epoch)
@@ -292,7 +309,9 @@ func (f *following) truncate(leader wire.EpochEnd, leaderLogStart int64) {
 		return
 	}
 	p.emit(event.Diverged, p.leaderID, leader.EndOffset, "")
-	if isForgotten {
+	if isForgotten && p.m.cfg.Coordination && !p.isOutOfSync() && offset <= p.log.LogEndOffset() {
+		f.checkedEnd, f.wantsProducers = offset, offset > p.log.HighWatermark()
+	} else if isForgotten {
 		f.startAt(offset)
 		return
 	}
@@ -319,6 +338,7 @@ func truncationOffset(leader, own wire.EpochEnd, leo int64) int64 {
 func (f *following) truncateTo(offset int64) {
 	f.p.assert(!f.p.IsLeader(), "the leader truncates its log")
 	f.p.log.TruncateTo(offset, ignoreResult)
+	f.wantsProducers = f.wantsProducers || f.p.log.LacksProducers()
 	f.changed()
 }
 
@@ -328,6 +348,7 @@ func (f *following) startAt(offset int64) {
 	f.p.assert(!f.p.IsLeader(), "the leader drops its log")
 	f.p.log.TruncateFullyAndStartAt(offset, ignoreResult)
 	f.p.log.SetHighWatermark(offset)
+	f.wantsProducers = offset > 0
 	f.changed()
 }
 

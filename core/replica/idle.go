@@ -44,7 +44,8 @@ func (p *Partition) hasNoted(x *member) bool {
 	s, e := x.session, &x.entry
 	f := p.lead.follower(s.reader.replicaID)
 	return f != nil && contains(p.lead.isr.committed, f.id) && f.lastCaughtUp >= s.lastFetch &&
-		f.isAt(e.Offset, e.LogStartOffset, s.reader.replicaEpoch)
+		f.isAt(e.Offset, e.LogStartOffset, s.reader.replicaEpoch) &&
+		f.report == e.Coordination && !p.hasNewsFor(&e.Coordination)
 }
 
 func (x *member) becomeIdle(p *Partition) {

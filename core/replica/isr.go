@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/scheduler"
 )
 
@@ -28,6 +29,9 @@ type follower struct {
 	lastFetchLeaderLEO int64 // the leader's log end offset at the previous fetch
 	lastFetch          scheduler.Instant
 	lastCaughtUp       scheduler.Instant // the latest instant whose log end offset at the leader it has reached
+
+	report      wire.Coordination // of its last fetch
+	hasReported bool              // it has fetched, with or without that tag
 
 	inMaximalISR bool // cached from the ISR state
 	eligible     bool // cached from metadata: unfenced, not shutting down, broker epoch as it fetched with (KIP-841, KIP-903)

@@ -17,6 +17,9 @@ type leader struct {
 
 	handOverAfter scheduler.Instant // see handOverPause
 	awaitsRule    bool              // see commitByRule
+	round         int64             // see BeginRound
+	holdsRemovals bool              // see HoldRemovals
+	producers     producersAt
 }
 
 func (l *leader) follower(id int32) *follower {
@@ -57,6 +60,8 @@ func (p *Partition) becomeLeader(reg *metadata.Partition) {
 	p.log.AcceptStart()
 	l := p.lead
 	l.epochStart, p.seenLEO = p.log.NextOffset(), unknownOffset
+	p.followsKafka, l.producers = false, producersAt{}
+	p.log.SetRemovable(min(p.log.Removable(), l.epochStart))
 	p.log.AssignEpoch(reg.LeaderEpoch, l.epochStart)
 	p.leaderID, p.leaderEpoch, p.partitionEpoch = reg.Leader, reg.LeaderEpoch, reg.PartitionEpoch
 	l.assign(reg.Replicas, p.m.cfg.NodeID)
@@ -104,6 +109,8 @@ func (p *Partition) commitISR(isr []int32) {
 func (p *Partition) onISRChanged() {
 	p.refreshFollowers()
 	p.maybeAdvanceHighWatermark()
+	p.raiseRemovable()
+	p.tellConfirmed()
 }
 
 // onBrokersChanged follows a change of who is registered, fenced or shutting down. Nobody joins the ISR for it: only a fetch
@@ -245,7 +252,8 @@ func (p *Partition) maybeShrinkISR() {
 		if id == p.m.cfg.NodeID {
 			continue
 		}
-		if f := l.follower(id); f == nil || !f.isCaughtUp(leo, now, p.m.cfg.ReplicaLagTimeMax) {
+		if f := l.follower(id); f == nil ||
+			!f.isCaughtUp(l.dueFrom(f, leo), now, p.m.cfg.ReplicaLagTimeMax) {
 			out = append(out, id)
 		}
 	}

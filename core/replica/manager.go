@@ -61,6 +61,7 @@ type Config struct {
 	// VerifiesFetches reports whether the log validates what consumers fetch of a topic. Nil: never.
 	VerifiesFetches func(topic string) bool
 	CutOffHandOver  bool // leader.cut.off.handover.enable: see cutoff.go
+	Coordination    bool // replica.coordination.enable: see coordination.go
 
 	// IsBehind reports whether newer metadata is committed than was applied here. Nil: never.
 	IsBehind func() bool

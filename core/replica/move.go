@@ -20,6 +20,8 @@ type move struct {
 	busy   bool         // a disk operation is under way
 	near   bool         // it has caught up, once
 	ended  bool
+
+	hasProducers bool // see copyProducers
 }
 
 // AlterReplicaLogDir has a partition's replica moved to the log directory of that path, instead of a move that may be under way. One that is not hosted yet will
@@ -149,7 +151,7 @@ func (v *move) step() {
 		return
 	}
 	log, future := v.p.log, v.future
-	if v.align() {
+	if v.align() || v.copyProducers() {
 		return
 	}
 	future.SetHighWatermark(min(log.HighWatermark(), future.LogEndOffset()))
@@ -208,8 +210,25 @@ func (v *move) align() bool {
 
 // restart empties the future log, which continues at the first offset that the log has on disk.
 func (v *move) restart() {
-	v.busy = true
+	v.busy, v.hasProducers = true, false
 	v.future.StartLike(v.p.log, v.then)
+}
+
+// copyProducers gives an empty future log the producers at its start, and reports whether it does.
+// Its snapshots would lack them, and so would the log after a later restart.
+func (v *move) copyProducers() bool {
+	future, offset := v.future, v.future.NextOffset()
+	if !v.p.m.cfg.Coordination || v.hasProducers || !future.LacksProducers() {
+		return false
+	}
+	v.busy = true
+	v.p.log.ProducerSnapshotAt(offset, func(snapshot []byte, err error) {
+		if v.hasProducers = err == nil; !v.ended {
+			future.AdoptProducers(snapshot)
+		}
+		v.then(err)
+	})
+	return true
 }
 
 func (v *move) truncating(truncate func(done func(error))) {
@@ -275,7 +294,7 @@ func (v *move) append(b []byte, first int64) {
 	}
 	future := v.future
 	if first < future.NextOffset() && future.NextOffset() == future.LogStartOffset() {
-		future.TruncateFullyAndStartAt(first, func(error) {})
+		future.StartWithBatch(first, ignoreResult)
 	}
 	if _, err := future.AppendAsFollower(b, nil, v.then); err != nil {
 		v.later()

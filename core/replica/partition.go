@@ -29,6 +29,8 @@ type Partition struct {
 	seenLEO        int64               // the log end offset that the leader has acted upon
 	isAwaitingNews bool                // see awaitsNews
 
+	followsKafka bool // the last leader does not coordinate; see removal.go
+
 	lead    *leader // Invariant: nil unless the role is Leader
 	watcher Watcher // nil: nobody's business
 	follow  following

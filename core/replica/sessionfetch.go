@@ -59,7 +59,7 @@ func (f *SessionFetch) Respond(i int, r *wire.FetchPartition) (hasNews bool) {
 	x, s := f.members[i], f.session
 	// A follower that has diverged ignores the high watermark, and needs it after its truncation.
 	isValid := r.ErrorCode == 0 && r.DivergingEpoch.Epoch < 0
-	isPlain := isValid && r.RecordsLen == 0 && r.PreferredReadReplica < 0
+	isPlain := isValid && r.RecordsLen == 0 && r.PreferredReadReplica < 0 && !r.Coordination.IsSet
 	hasNews = !isPlain || !x.isKnown ||
 		r.HighWatermark != x.highWatermark || r.LogStartOffset != x.logStartOffset
 	x.isKnown, x.highWatermark, x.logStartOffset = isValid, r.HighWatermark, r.LogStartOffset

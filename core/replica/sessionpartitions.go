@@ -69,6 +69,9 @@ func (s *Session) Put(e FetchEntry) {
 		s.active++
 	}
 	x.activate()
+	if !e.Coordination.IsSet { // a follower sends it only when it changes
+		e.Coordination = x.entry.Coordination
+	}
 	x.entry = e
 }
 

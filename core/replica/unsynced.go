@@ -17,6 +17,9 @@ func (p *Partition) useLog(l *storage.Log) {
 	l.OnChange(p.activateIdle)
 	l.OnFetchable(p.onFetchable)
 	l.OnCorruption(p.onCorruption)
+	if p.m.cfg.Coordination {
+		l.GuardRemovals(removalGuard{p})
+	}
 }
 
 // expectWrite has the followers' parked fetches wait for the write of a batch that was appended.

@@ -25,6 +25,7 @@ type cleaning struct {
 	cfg        *CleanerConfig
 	from, upTo int64 // see dirtyRange
 
+	limit removalLimit
 	keys  cleanMap
 	txns  *cleanTxns
 	buf   []byte
@@ -41,7 +42,7 @@ func (d dirtyRange) clean(cfg *CleanerConfig, done func()) {
 	if x := l.env.Buggify; x.Fires(buggify.CleanChunk) {
 		c.chunk = record.HeaderSize + x.Pick(buggify.CleanChunk, 500)
 	}
-	c.onEnd = append(c.onEnd, done)
+	c.onEnd, c.limit = append(c.onEnd, done), l.removals.limit(l, c.nowMs)
 	l.emitBatch(event.CleaningBegan, -1, c.from, c.upTo-c.from, nil)
 	steps(c.conclude, c.mapKeys, c.writeGroups)
 }
@@ -52,6 +53,9 @@ func (c *cleaning) conclude(err error) {
 	case err == nil:
 		if end := c.keys.keys.latest + 1; end > c.from { // else the first batch has too many keys
 			l.cleaned = end
+		}
+		if l.removals.guard != nil {
+			l.removals.guard.OnCleaned()
 		}
 	case errors.Is(err, ErrCorrupt):
 		l.rewriter.isUncleanable = true
@@ -267,8 +271,9 @@ func (c *cleaning) writeGroup(old []*segment, done func(error)) {
 	base := w.made.base
 	w.onAdopted = func() { l.emitBatch(event.SegmentsReplaced, -1, base, w.upTo-base, nil) }
 	w.sieve = sieve{
-		keys: &c.keys.keys, txns: c.txns, producers: l.producers.lastRecords(),
+		keys: &c.keys.keys, txns: c.txns, producers: l.producers.lastRecords(l.highWatermark),
 		bounds: bounds{base, w.upTo}, nowMs: c.nowMs, retentionMs: l.config.DeleteRetentionMs,
+		limit: c.limit,
 	}
 	steps(func(err error) { w.cleanUp(err, done) }, w.create, w.copy, w.store)
 }

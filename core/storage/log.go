@@ -61,6 +61,7 @@ type Log struct {
 	shortened   bool        // it was opened without the end that it was closed with
 	cleaned     int64       // what lies below was compacted
 	onceCleaned int64       // the same, before a repair lowered it
+	removals    removals
 	rewriter    rewriter
 	indexBuilds int        // of all segments, under way
 	truncating  int        // truncations that the files have not followed yet

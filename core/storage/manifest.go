@@ -22,12 +22,16 @@ const ManifestFile = "segment-manifest"
 
 const manifestVersion = 0
 
+// removableEntry stands in the place of an epoch, before manifest.removable.
+const removableEntry = -2
+
 // manifest is the content of a ManifestFile.
 type manifest struct {
 	generation int64 // counts the writes; see generationFile
 	topicID    [16]byte
 	segments   []description // in order
 	epochs     []EpochEntry  // that start before the last of these segments
+	removable  int64         // see Log.Removable
 }
 
 // description is what a manifest has of one segment.
@@ -54,7 +58,7 @@ func checksum(b []byte) uint32 { return crc32.Update(1, castagnoli, b) }
 
 func (m *manifest) equals(other *manifest) bool {
 	return m.topicID == other.topicID && slices.Equal(m.segments, other.segments) &&
-		slices.Equal(m.epochs, other.epochs)
+		slices.Equal(m.epochs, other.epochs) && m.removable == other.removable
 }
 
 // find returns the description of the segment at a base offset, or nil.
@@ -84,6 +88,9 @@ func (m *manifest) marshal(p event.Partition) []byte {
 	}
 	for _, e := range m.epochs {
 		put(int64(e.Epoch), e.Start)
+	}
+	if m.removable > 0 {
+		put(removableEntry, m.removable)
 	}
 	return binary.BigEndian.AppendUint32(b, manifestSum(p, b))
 }
@@ -118,7 +125,11 @@ func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
 		})
 	}
 	for len(b) > 0 {
-		m.epochs = append(m.epochs, EpochEntry{int32(next()), next()})
+		if key, offset := next(), next(); key == removableEntry {
+			m.removable = offset
+		} else {
+			m.epochs = append(m.epochs, EpochEntry{int32(key), offset})
+		}
 	}
 	if err != nil {
 		return manifest{}, err

@@ -27,7 +27,7 @@ func (p *opener) readManifest(next func(error)) {
 				err = fmt.Errorf("%w: it is older than %s requires", ErrCorrupt, generationFile)
 			}
 			if err == nil {
-				w.stored, w.isLost = m, false
+				w.stored, w.isLost, l.removals.offset = m, false, m.removable
 			}
 			return err
 		}, func(err error) {

@@ -40,7 +40,7 @@ func (w *manifestWriter) checkpointed() int64 {
 // current describes the log's files, as far as no change of them is pending.
 func (w *manifestWriter) current() manifest {
 	l := w.log
-	m := manifest{generation: w.stored.generation + 1, topicID: l.topicID}
+	m := manifest{generation: w.stored.generation + 1, topicID: l.topicID, removable: l.Removable()}
 	m.segments = make([]description, 0, l.segments.tree.Len())
 	l.segments.tree.Ascend(func(g *segment) bool {
 		d := description{g.base, g.size, g.sums, g.maxTimestamp, g.maxTimestampOffset}
@@ -92,6 +92,7 @@ func (w *manifestWriter) save(done func(error)) {
 		unlessOutdated(func(next func(error)) { d.Rename(name+".tmp", name, next) }),
 		unlessOutdated(func(next func(error)) {
 			w.stored.segments, w.stored.epochs, w.stored.topicID = m.segments, m.epochs, m.topicID
+			w.stored.removable = m.removable
 			next(nil)
 		}),
 		func(next func(error)) { d.SyncDir(l.dir, next) },

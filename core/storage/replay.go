@@ -13,6 +13,7 @@ import (
 
 // replay is one walk through the batches on disk.
 type replay struct {
+	stopAt    int64 // the walk ends before a batch that exceeds this offset; 0: none
 	from      int64
 	skippedTo int64        // an offset after all corrupt batches that it has skipped; 0: none
 	aborted   []AbortedTxn // that it has met, if the log's states were incomplete
@@ -81,7 +82,10 @@ func (w *segmentReplay) scan(pos, next int64, done func(error)) {
 	check := NewSegmentCheck(next, w.upTo, nil)
 	check.identity = g.identity()
 	visit := func(b record.Batch, at int64) bool {
-		if w.release(at); b.NextOffset() > w.replay.from && b.BaseOffset() > next {
+		if w.release(at); w.replay.stopAt > 0 && b.NextOffset() > w.replay.stopAt {
+			return false
+		}
+		if b.NextOffset() > w.replay.from && b.BaseOffset() > next {
 			w.held, w.heldPos = producerPart(b), at
 		} else if b.NextOffset() > w.replay.from {
 			w.visit(b)

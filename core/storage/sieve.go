@@ -73,19 +73,23 @@ func (m *cleanMap) note(b record.Batch) error {
 
 // lastRecord is the end of what a producer wrote: Kafka's LastRecord.
 type lastRecord struct {
-	lastOffset int64 // of its last batch of data; -1: only markers are known
-	epoch      int16
+	lastOffset  int64 // of its last batch of data; -1: only markers are known
+	epoch       int16
+	retriedFrom int64 // the producer may send its batches from this offset on again
 }
 
 // lastRecords is the end of what each producer wrote that the log knows.
-func (s *producers) lastRecords() map[int64]lastRecord {
+func (s *producers) lastRecords(highWatermark int64) map[int64]lastRecord {
 	last := make(map[int64]lastRecord, len(s.states))
 	for id, p := range s.states { // order: independent entries
-		at := int64(-1)
+		at, from := int64(-1), int64(0)
 		if p.count > 0 {
 			at = p.batches[p.count-1].LastOffset
 		}
-		last[id] = lastRecord{at, p.Epoch}
+		if p.batches[0].LastOffset < highWatermark { // else a truncation may take all of them
+			from = p.batches[0].LastOffset
+		}
+		last[id] = lastRecord{at, p.Epoch, from}
 	}
 	return last
 }
@@ -98,6 +102,7 @@ type sieve struct {
 	bounds      // of the segments that are written as one: the batch that ends at their end stays, if empty, so that the log has its end
 	nowMs       int64
 	retentionMs int64 // delete.retention.ms
+	limit       removalLimit
 	record      record.Sieve
 
 	out     []byte // what the last chunk left
@@ -124,7 +129,7 @@ func (s *sieve) sift(b record.Batch) error {
 	canDiscard := s.txns.canDiscard(b)
 	discard := canDiscard
 	if b.IsControl() { // a marker stays for a while after the last of its transaction's data (KIP-534)
-		discard = canDiscard && b.HasDeleteHorizon() && b.DeleteHorizon() <= s.nowMs
+		discard = canDiscard && s.limit.allowsMarker(b)
 	}
 	kept, tombstones := 0, false
 	if !discard {
@@ -163,6 +168,8 @@ func (s *sieve) stays(b record.Batch, r record.Record) bool {
 		return false
 	case offset < s.keys.get(hashKey(r.Key)):
 		return false
+	case offset >= s.limit.offset:
+		return true
 	}
 	return r.Value != nil || !b.HasDeleteHorizon() || s.nowMs < b.DeleteHorizon()
 }
@@ -181,6 +188,8 @@ func (s *sieve) staysEmpty(b record.Batch) bool {
 	switch {
 	case !active || b.ProducerID() < 0:
 		return false
+	case last.lastOffset >= 0 && s.limit.keepsRetries && b.BaseSequence() >= 0:
+		return b.LastOffset() >= last.retriedFrom
 	case last.lastOffset >= 0:
 		return b.LastOffset() == last.lastOffset
 	}

@@ -68,6 +68,8 @@ type FetchPartition struct {
 	PreferredReadReplica int32
 	Records              []network.Chunk
 	RecordsLen           int // of Records, in bytes
+	Coordination         Coordination
+	Producers            []byte // the snapshot that follows Coordination
 }
 
 // The values of the tagged fields that mean: absent.
@@ -120,9 +122,9 @@ func (r *FetchResponse) bounds() (size, chunks int) {
 	size, chunks = 40+len(r.Clock), 1
 	for i := range r.Topics {
 		t := &r.Topics[i]
-		size += 24 + len(t.Topic) + 112*len(t.Partitions)
+		size += 24 + len(t.Topic) + 144*len(t.Partitions)
 		for j := range t.Partitions {
-			size += 17 * len(t.Partitions[j].AbortedTransactions)
+			size += 17*len(t.Partitions[j].AbortedTransactions) + len(t.Partitions[j].Producers)
 			chunks += 1 + len(t.Partitions[j].Records)
 		}
 	}
@@ -235,6 +237,12 @@ func (e *encoder) partitionTags(p *FetchPartition) {
 		e.int64(p.SnapshotID.EndOffset)
 		e.int32(p.SnapshotID.Epoch)
 		e.noTags()
+		e.buf[at]++
+	}
+	if p.Coordination.IsSet {
+		e.buf = appendUvarint(e.buf, CoordinationTag)
+		e.buf = appendUvarint(e.buf, uint32(coordinationSize+len(p.Producers)))
+		e.buf = append(p.Coordination.Append(e.buf), p.Producers...)
 		e.buf[at]++
 	}
 }

@@ -36,7 +36,7 @@ func Main(args []string, out, errOut io.Writer, interrupted func() bool) int {
 	f.Uint64Var(&o.from, "seed-from", 1, "first seed")
 	f.IntVar(&o.workers, "workers", runtime.NumCPU(), "number of concurrent runs")
 	f.StringVar(&o.rows, "rows", "", "only the rows whose name matches this regular expression, such as ^rf3-isr2-one")
-	f.Var(&o.rule, "election-rule", electionrule.Usage)
+	o.rule.AddFlags(f)
 	f.BoolVar(&o.JSON, "json", false, "print the report as JSON")
 	f.StringVar(&o.SVG, "svg", "", "write the picture to this `file`")
 	f.BoolVar(&o.schedule, "schedule", false, "print the first seed's schedule of each row, for lockstep replay FILE, and run nothing")

@@ -68,6 +68,7 @@ func (o *testFlags) define(f *pflag.FlagSet) {
 	f.StringArrayVar(&o.replay, "replay", nil, "run only this regression file, and no seeds")
 	f.IntVar(&o.cluster.brokers, "brokers", 3, "number of brokers, 1 to 9")
 	f.StringArrayVar(&o.cluster.topics, "topic", nil, "create a topic, NAME or NAME:PARTITIONS")
+	o.cluster.model.AddFlag(f)
 	f.StringArrayVar(&o.cluster.set, "set", nil, "KEY=VALUE of every broker's server.properties")
 	o.cluster.secured.define(f)
 	f.BoolVar(&o.asJSON, "json", false, "print the result as JSON")
@@ -131,7 +132,7 @@ func (p *program) test(args []string) int {
 	if err := o.complete(f); err != nil {
 		return p.failed(err)
 	}
-	o.cluster.set = append(appfuzz.Properties(), o.cluster.set...)
+	o.cluster.set, o.cluster.model = append(appfuzz.Properties(), o.cluster.properties()...), ""
 	o.cluster.speed = speed(serve.Wall)
 	if _, err := o.cluster.plain(); err != nil {
 		return p.failed(err)

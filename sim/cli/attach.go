@@ -103,7 +103,7 @@ func (o *serveFlags) attachRequest(f *pflag.FlagSet) (*attachRequest, error) {
 		return nil, fmt.Errorf("--time %s cannot be used under lockstep test, because brokers "+
 			"and clients would disagree about timeouts", &o.speed)
 	}
-	a := &attachRequest{Port: o.port, Topics: o.topics, Set: o.set, Record: o.out != ""}
+	a := &attachRequest{Port: o.port, Topics: o.topics, Set: o.properties(), Record: o.out != ""}
 	a.Secured = o.secured
 	if f.Changed("brokers") {
 		a.Brokers = o.brokers

@@ -101,3 +101,14 @@ func TestDocsListEveryKindOfSeed(t *testing.T) {
 	}
 	requireGenerated(t, "campaigns.md", "Its seeds have |\n|---|---|---|", "\n\n", rows.String())
 }
+
+func TestDocsDefineTheSafeSettingsAndWhatOthersGiveUp(t *testing.T) {
+	text := " " + judge.SafeSettings + ".\n\n" + judge.SafeGuarantee +
+		"\n\n| | What other settings give up |\n|---|---|"
+	for _, p := range sim.Promises() {
+		if p.Unsafe != "" {
+			text += fmt.Sprintf("\n| %s | %s |", p.ID, p.Unsafe)
+		}
+	}
+	requireGenerated(t, "simulator.md", "The *safe settings* are:", "\n\n`lockstep fuzz --safe`", text)
+}

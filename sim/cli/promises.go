@@ -80,10 +80,11 @@ func (p *program) printHeading(follows bool, text string) {
 // waiverRow is an excuse or an exemption in JSON.
 type waiverRow struct {
 	check.ExcuseRow
-	Kind     string   `json:"kind"` // "excuse" or "exemption"
-	Scope    string   `json:"scope"`
-	Checkers []string `json:"checkers"`
-	Retired  bool     `json:"retired,omitempty"` // no checker uses it any more
+	Kind     string      `json:"kind"` // "excuse" or "exemption"
+	Cause    judge.Cause `json:"cause"`
+	Scope    string      `json:"scope"`
+	Checkers []string    `json:"checkers"`
+	Retired  bool        `json:"retired,omitempty"` // no checker uses it any more
 }
 
 // waiverRows lists every released excuse, and then the exemptions in use.
@@ -93,7 +94,8 @@ func waiverRows() (rows []waiverRow) {
 		r := w.Row()
 		row := waiverRow{
 			ExcuseRow: check.ExcuseRow{Name: r.Name, Promise: r.Promise, Text: r.Text},
-			Kind:      kind, Scope: r.Scope, Checkers: []string{}, Retired: !slices.Contains(inUse, w),
+			Kind:      kind, Cause: w.Cause(),
+			Scope: r.Scope, Checkers: []string{}, Retired: !slices.Contains(inUse, w),
 		}
 		for _, id := range r.Checkers {
 			row.Checkers = append(row.Checkers, id.String())
@@ -130,5 +132,6 @@ func (p *program) printWaivers() {
 		if w.Scope != "" {
 			table.Paragraph(p.out, "    scope: ", w.Scope)
 		}
+		table.Paragraph(p.out, "    cause: ", string(w.Cause))
 	}
 }

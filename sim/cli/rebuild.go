@@ -53,7 +53,7 @@ func (p *program) rebuild(args []string) int {
 	f.StringArrayVar(&o.set, "set", nil,
 		"run again with this KEY=VALUE for brokers or topics, or replication.factor=N; may be "+
 			"repeated")
-	f.Var(&o.rule, "election-rule", electionrule.Usage)
+	o.rule.AddFlags(f)
 	f.StringArrayVar(&o.faults, "fault", nil,
 		`what comes next, as "kind=power-loss target=n1 at=5s for=20s"; may be repeated`)
 	f.StringVar(&o.file, "schedule", "", "inject the faults of this schedule `file`")
@@ -113,7 +113,9 @@ func (o *rebuildFlags) read() error {
 			return err
 		}
 	}
-	if o.rule != "" { // the last value of a key counts
+	if o.rule == electionrule.Lockstepd {
+		o.future.Properties = electionrule.With(o.future.Properties, electionrule.Lockstepd)
+	} else if o.rule != "" { // the last value of a key counts
 		o.future.Properties = append(o.future.Properties, electionrule.Key+"="+string(o.rule))
 	}
 	texts := o.faults

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/spf13/pflag"
@@ -24,6 +25,7 @@ type serveFlags struct {
 	seed          uint64
 	speed         speed
 	topics, set   []string
+	model         electionrule.Model
 	out           string
 	attached      bool
 	secured       securityFlags
@@ -62,6 +64,7 @@ func (p *program) serve(args []string) int {
 	f.Var(&o.speed, "time", "speed of simulated time: wall clock, N times as fast, or only by "+
 		"lockstep ctl advance")
 	f.StringArrayVar(&o.topics, "topic", nil, "create a topic, NAME or NAME:PARTITIONS")
+	o.model.AddFlag(f)
 	f.StringArrayVar(&o.set, "set", nil, "KEY=VALUE of every broker's server.properties")
 	o.secured.define(f)
 	f.Uint64Var(&o.seed, "seed", 1, "random seed of the simulated network and disks")
@@ -140,7 +143,7 @@ func (o *serveFlags) complete(s *sim.Schedule) (*sim.Schedule, error) {
 	if last := o.port + s.Options.Cluster.Brokers; o.port < 0 || last > 65535 {
 		return nil, fmt.Errorf("--port %d: the highest port is 65535, and the cluster needs %d", o.port, last)
 	}
-	if err := serve.SetProperties(s, o.set...); err != nil {
+	if err := serve.SetProperties(s, o.properties()...); err != nil {
 		return nil, fmt.Errorf("--set: %w", err)
 	}
 	for _, t := range o.topics {
@@ -215,3 +218,6 @@ func (p *program) endServing(c *serve.Server, control *http.Server, out string) 
 	}
 	return exitOK
 }
+
+// properties returns the settings of --model, and after them those of --set, which win.
+func (o *serveFlags) properties() []string { return append(o.model.Properties(), o.set...) }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/schemata"
@@ -32,6 +33,10 @@ func variantFlags(f *pflag.FlagSet, v *sim.Variant) {
 	f.Var((*strict)(&v.Strict), "strict", "comma-separated excuses and exemptions that do not "+
 		"apply, so that a run which needs one fails; see lockstep promises --excuses")
 	f.Var((*electionRule)(&v.Rule), "election-rule", "unclean.recovery.rule in each run: most-complete or kafka. Default: drawn from the seed")
+	f.Var((*electionrule.Model)(&v.Model), "model", "the `broker` whose rules each run has, for "+
+		"elections, tombstones and coordinators: kafka or lockstepd. Default: drawn from the seed")
+	f.BoolVar(&v.Safe, "safe", false, "each run has the safe settings, and fails if it needs a "+
+		"waiver of other settings; see lockstep promises")
 	f.BoolVar(&v.Logins, "logins", false, "brokers and controllers authenticate to each other, "+
 		"and re-authenticate when a session expires")
 	f.BoolVar(&v.Guests, "guests", false, "each run has ACLs, and a client that sends both "+

@@ -39,7 +39,7 @@ func (p *program) verdict(args []string) int {
 	f.StringArrayVar(&o.topic, "topic", nil, "the topic's own settings, as `min.insync.replicas=2,replication.factor=3`")
 	f.StringVar(&o.acks, "acks", "", "what producers wait for: 0, 1 or all. Default: as their file says, or all")
 	f.Var((*duration)(&o.away), "away", "how long what died stays away. Default: longer than anything waits for it")
-	f.Var(&o.rule, "election-rule", electionrule.Usage)
+	o.rule.AddFlags(f)
 	f.IntVar(&o.seeds, "seeds", verdict.DefaultSeeds, "runs per failure")
 	f.IntVar(&o.workers, "workers", runtime.NumCPU(), "how many runs at once")
 	f.BoolVar(&o.json, "json", false, "print the answer as JSON")

@@ -268,7 +268,7 @@ func (m *member) onBeatAnswer(x exchange, resp kmsg.Response, err error) {
 	}
 	switch {
 	case err == nil:
-		loading := !m.all.Loads.Since(m.home(), x.sent)
+		loading := !m.all.checks.IsCoordinated() && !m.all.Loads.Since(m.home(), x.sent)
 		if !m.all.checks.Waives(judge.I12, judge.CoordinatorLoading, loading) {
 			m.response(x)
 			m.reportAllKept(x.sent)

@@ -46,7 +46,7 @@ func (n *Node) configure() (err error) {
 	props = append(props, schedule.Properties([][2]string{{config.KeyScrubRate, "0"}})...)
 	props = append(props, schedule.Properties([][2]string{
 		{config.KeyHangTimeout, "0"}, {config.KeyCutOffHandOver, "false"},
-		{config.KeyMaxClockSkew, "0"},
+		{config.KeyMaxClockSkew, "0"}, {config.KeyCoordination, "false"},
 	})...)
 	n.maxClockError = n.Cluster.schedule.MaxClockError(n.IsController())
 	props = append(props, n.properties(&n.Cluster.schedule.Options.Cluster)...)

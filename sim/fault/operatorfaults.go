@@ -183,6 +183,9 @@ const tieredScratchPause = 200 * time.Millisecond
 func (c *Chaos) scratch() *schedule.TopicOptions {
 	rf := min(3, c.plan.Options.Cluster.Brokers)
 	t := &schedule.TopicOptions{Name: "scratch", Partitions: 2, RF: rf, MinISR: 1, SegmentBytes: 16 << 10}
+	if c.plan.Options.IsSafe() {
+		t.MinISR, c.budget.topics[t.Name] = min(2, rf), t
+	}
 	if c.plan.Options.HasTier() {
 		t.Tiered, t.SegmentTime, t.LocalRetention = true, tieredScratchPause, tieredScratchPause
 	}

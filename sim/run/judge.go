@@ -57,6 +57,9 @@ func (j *monitor) init(r *run) {
 		panic(cluster.HarnessError(err.Error()))
 	}
 	j.ledger.Forbid(strict...)
+	if o.HasCoordination() {
+		j.ledger.Coordinate()
+	}
 	r.excludeSimulatedClients()
 	j.initResponses()
 	j.copies = check.NewMetadataCopies(j.state, r.cluster.MetadataDiskFiles)

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
@@ -90,6 +91,7 @@ var features = []feature{
 	{name: "cleaner-limits", in: ordinary, oneIn: 3, draw: ofOptions((*Options).drawCleanerLimits),
 		needs: func(o *Options) bool { return o.Cluster.CleanerBackoff > 0 }},
 	{name: "election-rule", in: ordinary, oneIn: 16, draw: (*drawing).kafkaRule},
+	{name: "coordination", in: anyFamily, oneIn: 1, draw: (*drawing).coordination},
 	{name: "failover", in: notQuiet, oneIn: 1, draw: ofOptions((*Options).drawFailover)},
 	{name: "scrubber", in: largeFamily | availabilityFamily, oneIn: 1,
 		draw: func(d *drawing, _ *rand.Rand) { d.Options.drawScrubber(d.Seed) }},
@@ -120,6 +122,8 @@ var features = []feature{
 
 	// Every other configuration key, and the core's thresholds. They must come last.
 	{name: "settings", in: anyFamily, oneIn: 1, draw: (*drawing).settings},
+	{name: "safe", in: anyFamily, draw: (*drawing).safe,
+		forced: func(v Variant) bool { return v.Safe }},
 }
 
 // Draw is the schedule of a seed.
@@ -178,6 +182,13 @@ func (d *drawing) flags(*rand.Rand) {
 	o.Unbounded = o.Unbounded || v.Unbounded && d.kind.family == largeFamily
 	if d.main = o.For; v.Rule != "" {
 		o.setUnlessGiven(KeyRecoveryRule, v.Rule)
+	}
+	if v.Model == config.RuleKafka {
+		o.setUnlessGiven(KeyRecoveryRule, config.RuleKafka)
+		o.setUnlessGiven(config.KeyCoordination, "false")
+	} else if v.Model != "" {
+		o.setUnlessGiven(KeyRecoveryRule, config.RuleMostComplete)
+		o.setUnlessGiven(config.KeyCoordination, "true")
 	}
 }
 

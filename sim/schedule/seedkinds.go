@@ -1,9 +1,12 @@
 package schedule
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/lockstep/lockstep/core/config"
 )
 
 // SeedKind is a kind of seed: a family of schedules with its own share of a campaign's CPU time.
@@ -150,6 +153,7 @@ func (v Variant) admits(k *SeedKind) bool {
 	}
 	plain := Variant{
 		Kind: v.Kind, Ordinary: v.Ordinary, Strict: v.Strict, Rule: v.Rule, Checkers: v.Checkers,
+		Model: v.Model, Safe: v.Safe,
 	}
 	if v.Kind != "" {
 		plain.Length, plain.Tiered = v.Length, v.Tiered
@@ -159,8 +163,14 @@ func (v Variant) admits(k *SeedKind) bool {
 
 func (v Variant) kindNames() []string { return strings.Split(v.Kind, ",") }
 
-// Check rejects a Kind that names no kind of seed, or one to which the other fields cannot apply.
+// Check rejects a Kind that names no kind of seed, and fields that contradict each other.
 func (v Variant) Check() error {
+	if v.Safe && (v.Unbounded || v.Rule == config.RuleKafka || v.Model == config.RuleKafka) {
+		return errors.New("--safe cannot be combined with --unbounded or with Apache Kafka's rules")
+	}
+	if v.Rule != "" && v.Model != "" && v.Model != config.RuleKafka {
+		return errors.New("--model lockstepd includes the election rule: give only one flag")
+	}
 	if v.Kind == "" {
 		return nil
 	}

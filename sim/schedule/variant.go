@@ -23,10 +23,12 @@ type Variant struct {
 	With      string        `json:"with,omitempty"`         // kinds of fault that all have, not only some: "missing-volume,…"
 	Strict    string        `json:"strict,omitempty"`       // the excuse that does not count
 	Rule      string        `json:"electionRule,omitempty"` // unclean.recovery.rule of all; empty: as drawn
+	Model     string        `json:"model,omitempty"`        // kafka or lockstepd; empty: as drawn
+	Safe      bool          `json:"safe,omitempty"`         // all have the safe settings
 	Checkers  string        `json:"checkers,omitempty"`     // names of custom checkers, with commas between them
 
 	// Availability makes every seed an availability seed: light load, and long or permanent faults.
-	// Of the other fields only Length, Tiered, Strict, Rule and Checkers apply then.
+	// Of the other fields only Length, Tiered, Strict, Rule, Model, Safe and Checkers apply then.
 	Availability bool `json:"availability,omitempty"`
 	Ordinary     bool `json:"ordinary,omitempty"` // no seed is an availability seed
 
@@ -86,6 +88,12 @@ func (v Variant) Flags() (flags string) {
 	}
 	if v.Rule != "" {
 		flags += " --election-rule " + v.Rule
+	}
+	if v.Model != "" {
+		flags += " --model " + v.Model
+	}
+	if v.Safe {
+		flags += " --safe"
 	}
 	if v.Checkers != "" {
 		flags += " --checkers " + v.Checkers

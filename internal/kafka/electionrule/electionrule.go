@@ -1,21 +1,22 @@
 // Package electionrule selects and names the election rule of a simulated cluster
 // (unclean.recovery.rule). Lessons, experiments, verdict and rebuild describe Apache Kafka, so they
-// use its rule unless the user chooses the other one.
+// use its rule unless the user chooses the other one, or all of lockstepd's rules (model.go).
 package electionrule
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/spf13/pflag"
 )
 
 // Key is the broker configuration key.
 const Key = "unclean.recovery.rule"
 
-// Usage is the help text of a flag that defaults to Kafka's rule.
-const Usage = "the `rule` of elections after an outage: kafka (default), or most-complete as in lockstepd"
+var errTwoRules = errors.New("--model lockstepd includes the election rule: give only one flag")
 
 // Check returns an error unless rule is the name of a rule.
 func Check(rule string) error { return config.FindBroker(Key).Check(rule) }
@@ -23,8 +24,18 @@ func Check(rule string) error { return config.FindBroker(Key).Check(rule) }
 // Flag is a command-line flag that holds a rule. It is empty until it is set.
 type Flag string
 
+// AddFlags registers --election-rule and --model, which both set f.
+func (f *Flag) AddFlags(flags *pflag.FlagSet) {
+	flags.Var(f, "election-rule", "the `rule` of elections after an outage: kafka (default), or "+
+		"most-complete as in lockstepd")
+	flags.Var(&modelOfRule{rule: f}, "model", modelUsage)
+}
+
 // Set implements pflag.Value.
 func (f *Flag) Set(rule string) error {
+	if *f == Lockstepd {
+		return errTwoRules
+	}
 	*f = Flag(rule)
 	return Check(rule)
 }
@@ -46,6 +57,9 @@ func Of(properties []string) string {
 
 // With returns the properties with a rule, unless they name one already. An empty rule is Kafka's.
 func With(properties []string, rule string) []string {
+	if rule == Lockstepd {
+		return Model(rule).addTo(properties)
+	}
 	if slices.ContainsFunc(properties, func(p string) bool { return strings.HasPrefix(p, Key+"=") }) {
 		return properties
 	}
@@ -54,14 +68,20 @@ func With(properties []string, rule string) []string {
 
 // OrKafka returns the rule, or Kafka's if it is empty.
 func OrKafka(rule string) string {
-	if rule == "" {
+	switch rule {
+	case "":
 		return config.RuleKafka
+	case Lockstepd:
+		return config.RuleMostComplete
 	}
 	return rule
 }
 
 // Describe names a rule in a sentence.
 func Describe(rule string) string {
+	if rule == Lockstepd {
+		return "Model: lockstepd, with its elections, fail-over and coordination between replicas."
+	}
 	if rule == config.RuleKafka {
 		return fmt.Sprintf("Election rule: %s, as in Apache Kafka. By default lockstepd uses %s.",
 			rule, config.RuleMostComplete)

@@ -134,7 +134,7 @@ var excuses = [NumExcuses]WaiverRow{
 	},
 	ProducerUnknown: {
 		Name: "producer-unknown", Promise: "P5", Checkers: []ID{I8},
-		Text:  "the leader's log start offset was above all of the producer's records",
+		Text:  "the leader's log lacked the producer's last batch, which was deleted or compacted",
 		Scope: "that producer's next batch",
 	},
 	BatchRepeated: {

@@ -175,7 +175,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "that coordinator's responses, until it learns of its successor",
 	},
 	CoordinatorLoading: {
-		Name: "coordinator-loading", Promise: "P7", Checkers: []ID{I12},
+		Name: "coordinator-loading", Promise: "P7", Checkers: []ID{I12, I31},
 		Text: "a coordinator that is loading accepts every classic heartbeat, as Kafka's does: " +
 			"the success does not show that the member's generation is the current one",
 		Scope: "heartbeats that overlap the load of the group's partition",

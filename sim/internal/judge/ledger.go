@@ -42,6 +42,8 @@ type record struct {
 	phases   [numPhases]phaseState
 	stopped  *Gap  // see Stop
 	excluded []Gap // see Exclude
+
+	isCoordinated, isUnsafe bool // see Coordinate
 }
 
 // New starts the ledger of a run. report receives each violation.
@@ -123,7 +125,7 @@ func (l *Ledger) waive(w Waiver, ids ...ID) bool {
 	if w == NoWaiver {
 		return false
 	}
-	if l.strict[w] {
+	if l.forbids(w) {
 		l.deny(w, ids)
 		return false
 	}
@@ -135,6 +137,7 @@ func (l *Ledger) waive(w Waiver, ids ...ID) bool {
 		use.by[id] = true
 	}
 	use.note(l.now())
+	l.isUnsafe = l.isUnsafe || w.Cause() == Unsafe && w != AcksNone && w != AcksLeader
 	if w.IsExcuse() {
 		l.excuses.Taken[w] = true
 	}

@@ -7,6 +7,8 @@ type Promise struct {
 	Holds string `json:"holds"`
 	// Limits are the wrong results that a client may see all the same. Each names its waiver.
 	Limits string `json:"limits,omitempty"`
+	// Unsafe is Limits for those results that need another setting than the SafeSettings.
+	Unsafe string `json:"unsafe,omitempty"`
 }
 
 // Promises returns the table of promises.
@@ -32,9 +34,9 @@ func Promises() []Promise {
 				"replicas only; a response agrees with the node's log and metadata, and " +
 				"each part of a request has its own result; a starting node does not deny " +
 				"what exists",
-			Limits: "A replica that was away for longer than delete.retention.ms may keep a " +
-				"value whose tombstone it never fetched (`tombstone-missed`). After a " +
-				"loss, an offset may have another record (`records-lost`).",
+			Unsafe: "After a loss, an offset may have another record (`records-lost`). With " +
+				"Apache Kafka's rules, a replica that was away for longer than " +
+				"delete.retention.ms may keep a deleted value (`tombstone-missed`).",
 		},
 		{
 			ID: "P4", With: "any",
@@ -46,36 +48,32 @@ func Promises() []Promise {
 		{
 			ID: "P5", With: "idempotent producer",
 			Holds: "no duplicates and no reordering, per partition and session",
-			Limits: "A leader may append a retry twice (`batch-repeated`) if the producer has " +
-				"expired (`producer-expired`) or all its records are deleted " +
-				"(`producer-unknown`). An expired producer's retry may also follow its newer " +
-				"records. A coordinator that lost records may issue an epoch " +
-				"twice (`epoch-forgotten`).",
+			Unsafe: "A retry after producer.id.expiration.ms may be appended twice, or follow " +
+				"newer records (`producer-expired`). A coordinator that lost records may issue " +
+				"an epoch twice (`epoch-forgotten`). With Apache Kafka's rules, a leader may " +
+				"append a retry twice (`batch-repeated`) if the producer's records are deleted " +
+				"(`producer-unknown`).",
 		},
 		{
 			ID: "P6", With: "transactions",
 			Holds: "atomic across partitions; read_committed sees no aborted or open " +
 				"transaction; zombies are fenced; consume-transform-produce is exactly once",
-			Limits: "A replica that was away for longer than delete.retention.ms may miss an " +
-				"abort marker, and treat the aborted records as committed " +
-				"(`abort-marker-compacted`). A replica may not know an open transaction " +
-				"whose first batch is deleted (`transaction-cut-off`, " +
-				"`transaction-compacted`). With transaction.version 1, a delayed request " +
-				"may change the next transaction (`late-request`). A " +
-				"transaction that lost records or its decision may be torn " +
-				"(`records-lost`, `decisions-lost`). Processing may repeat or skip records " +
-				"after a stale offset (`member-misled`) or a commit outside of a " +
-				"transaction (`loose-commits`).",
+			Unsafe: "With transaction.version 1, a delayed request may change the next " +
+				"transaction (`late-request`). A transaction that lost records or its decision " +
+				"may be torn (`records-lost`, `decisions-lost`). Processing may repeat or skip " +
+				"records after a commit outside of a transaction (`loose-commits`). With Apache " +
+				"Kafka's rules it may do so after a stale offset (`member-misled`), and a replica " +
+				"may miss an abort marker (`abort-marker-compacted`) or an open transaction " +
+				"(`transaction-cut-off`, `transaction-compacted`).",
 		},
 		{
 			ID: "P7", With: "groups",
 			Holds: "one owner per partition and generation; committed offsets move only by a " +
 				"live generation or a reset",
-			Limits: "A deposed coordinator may return an old offset or assignment " +
-				"(`coordinator-deposed`), and a loading one accepts every classic " +
-				"heartbeat (`coordinator-loading`). Commits may be lost with " +
-				"__consumer_offsets (`offsets-lost`), and deleted ones may return " +
-				"(`tombstone-missed`).",
+			Unsafe: "Commits may be lost with __consumer_offsets (`offsets-lost`). With Apache " +
+				"Kafka's rules, a deposed coordinator may return an old offset or assignment " +
+				"(`coordinator-deposed`), a loading one accepts every classic heartbeat " +
+				"(`coordinator-loading`), and deleted offsets may return (`tombstone-missed`).",
 		},
 		{
 			ID: "P8", With: "any",

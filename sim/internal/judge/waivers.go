@@ -24,7 +24,7 @@ type WaiverRow struct {
 // be strict about them.
 var retired = []string{
 	"eligible-crashed", "late-transaction", "offset-unknown", "volume-swapped",
-	"batch-retried",
+	"batch-retried", "producer-compacted",
 	"bounds-unknown", "member-searching", "other-writes",
 }
 
@@ -61,6 +61,8 @@ func ParseWaivers(names string) (found []Waiver, err error) {
 		at := slices.IndexFunc(all, func(w Waiver) bool { return w.String() == name })
 		if at >= 0 {
 			found = append(found, all[at])
+		} else if name == UnsafeWaivers {
+			found = append(found, unsafeWaivers()...)
 		} else if !slices.Contains(retired, name) {
 			return nil, unknownWaiver(name)
 		}

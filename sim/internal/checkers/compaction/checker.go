@@ -4,6 +4,7 @@ package compaction
 
 import (
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
@@ -15,15 +16,20 @@ type Checker struct {
 	*logmodel.Cluster
 	ledger     *judge.Ledger
 	tombstones tombstones
+	removable  map[*logmodel.Replica]int64 // when its last compaction began; see removable.go
+	began      map[*logmodel.Replica]scheduler.Instant
 }
 
 // New starts the checkers.
 func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
-	c := &Checker{Cluster: model, ledger: l}
+	c := &Checker{Cluster: model, ledger: l, removable: map[*logmodel.Replica]int64{}}
+	c.began = map[*logmodel.Replica]scheduler.Instant{}
 	c.tombstones.left = map[cleanedBatch][]int64{}
 	c.tombstones.removed = map[*logmodel.Replica]map[int64]bool{}
 	on := &model.On
 	on.After[event.BatchRetained].Add(c.checkRetainedBatch)
+	on.After[event.CleaningBegan].Add(c.noteRemovable)
+	on.Audit.Add(c.checkRemovable)
 	on.Replacing.Add(c.checkReplacement)
 	on.Cleaning.Add(c.checkCleaned)
 	on.Recovering.Add(c.checkInterrupted)

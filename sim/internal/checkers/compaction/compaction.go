@@ -45,7 +45,7 @@ func (c *Checker) checkHorizon(r *logmodel.Replica, i int, k *logmodel.Retained)
 		check.Fail(r.Safety("P3"), c.Did(r.Node.ID, "compacted its log"), "the delete horizon of "+
 			"the tombstones at %s on broker %d changed from %d ms to %d",
 			logmodel.RecordName(r.Partition.ID, k.Base), r.Node.ID, x.Horizon, k.Horizon)
-	case k.Horizon <= r.Cleaning.Began && k.Next <= r.Cleaning.From:
+	case k.Horizon <= r.Cleaning.Began && k.Next <= min(r.Cleaning.From, c.removable[r]):
 		for _, y := range r.Partition.Cleaned.Records[x.Batch] {
 			if check := c.ledger.Compare(judge.I11); y.Tombstone && k.Has(y.Offset) {
 				check.Fail(r.Safety("P3"), c.Did(r.Node.ID, "compacted its log"),
@@ -72,6 +72,7 @@ func (c *Checker) checkReplacement(r *logmodel.Replica, x logmodel.Replacement) 
 }
 
 func (c *Checker) checkCleaned(r *logmodel.Replica, x logmodel.CleanedSlot) {
+	c.checkOthersArePast(r, x)
 	c.tombstones.noteCleaned(r, x)
 	c.checkRemoved(r, x.Slot, x.Left)
 	c.checkMarkerKept(r, x.Slot, x.Left)

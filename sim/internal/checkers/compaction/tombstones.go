@@ -101,10 +101,22 @@ func (c *Checker) checkValueDeleted(
 ) {
 	check, id := c.ledger.Compare(judge.I11), r.Partition.ID
 	value, isBack := values[tombstone.Key]
-	delete(values, tombstone.Key)
-	if isBack && !check.Waives(judge.TombstoneMissed, !c.tombstones.removed[r][tombstone.Offset]) {
+	isMissed := !c.tombstones.removed[r][tombstone.Offset]
+	if isBack && isMissed && isSuperseded(r.Partition, tombstone) {
+		return // the later record replaces the value too
+	}
+	if delete(values, tombstone.Key); isBack && !check.Waives(judge.TombstoneMissed, isMissed) {
 		check.Fail("P3", c.Did(r.Node.ID, "had this log"), "the deleted value %s is back on "+
 			"broker %d, which lacks the tombstone %s", logmodel.RecordName(id, value), r.Node.ID,
 			logmodel.RecordName(id, tombstone.Offset))
 	}
+}
+
+// isSuperseded reports whether a later committed record has the key of k.
+func isSuperseded(p *logmodel.Partition, k logmodel.Keyed) bool {
+	isLater := func(x logmodel.Keyed) bool { return x.Key == k.Key && x.Offset > k.Offset }
+	return slices.ContainsFunc(p.Committed.Batches, func(id int32) bool {
+		return slices.ContainsFunc(p.Cleaned.Records[id], isLater) &&
+			p.Outcome(&p.Batches[id]) == logmodel.Committed
+	})
 }

@@ -27,6 +27,7 @@ type CoordinatorLog struct {
 	groups     map[string]*GroupLog
 	incomplete map[string]*incompleteOwner // by group or transactional id
 	shortened  map[int32]scheduler.Instant // by node: when its log was last compacted or pruned
+	loaded     map[int32]scheduler.Instant // by node: when it last loaded it
 	loadedAt   scheduler.Instant           // when a coordinator last loaded it
 }
 
@@ -53,6 +54,7 @@ func (c *Checker) CoordinatorLog(p *logmodel.Partition) *CoordinatorLog {
 				decoded: map[storedForm]*coordlog.Batch{}, groups: map[string]*GroupLog{},
 				topics:     map[int32]map[string]coordlog.Topic{},
 				incomplete: map[string]*incompleteOwner{}, shortened: map[int32]scheduler.Instant{},
+				loaded: map[int32]scheduler.Instant{},
 			}
 		}
 		c.logs = append(c.logs, l)

@@ -26,9 +26,10 @@ var coordinatorPromises = [...]string{"P7", "P6", "P11"}
 
 // checkLoaded runs when a coordinator has replayed its log, before it does anything else.
 func (c *Checker) checkLoaded(l *CoordinatorLog, r *logmodel.Replica) {
-	if c.FollowCommitted(l); c.ledger.Waives(judge.I30, judge.CoordinatorDeposed,
-		!r.IsNewestLeader()) {
-		return
+	l.loaded[r.Node.ID] = c.Now
+	if c.FollowCommitted(l); !r.IsNewestLeader() &&
+		(c.ledger.IsCoordinated() || c.ledger.Waives(judge.I30, judge.CoordinatorDeposed, true)) {
+		return // with coordination no response may show its state, which I31 checks
 	}
 	c.checkLogComplete(l, r)
 	c.checkCoordinator(l, r, "after it has loaded")

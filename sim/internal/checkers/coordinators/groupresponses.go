@@ -2,11 +2,13 @@ package coordinators
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/coordlog"
 	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
 // I31, the responses of group coordinators (P7): an epoch, an assignment or an offset in a response
@@ -31,7 +33,41 @@ func (c *Checker) GroupResponse(
 	c.Now = now
 	l := c.CoordinatorLog(c.Intern(home))
 	c.FollowCoordinators()
-	return &GroupResponse{c, l, group, broker, sent, now}
+	r := &GroupResponse{c, l, group, broker, sent, now}
+	if c.ledger.IsCoordinated() {
+		r.checkAuthority()
+	}
+	return r
+}
+
+// successorWait is how long a new coordinator waits for the end of its predecessor's lease.
+const successorWait = 60 * time.Millisecond
+
+// checkAuthority requires that the broker has loaded the group, and had no successor at work.
+func (r *GroupResponse) checkAuthority() {
+	c, p := r.checker, r.log.Partition
+	check, cause := c.ledger.Compare(judge.I31), c.Did(r.broker, "sent the response")
+	own := c.Find(r.broker, p)
+	if own != nil && own.Role == logmodel.Leading && own.Since < r.sent &&
+		r.log.loaded[r.broker] < own.Since && !check.Waives(judge.CoordinatorLoading, true) {
+		check.Fail("P7", cause, "broker %d accepted a request of group %s while it loaded %s",
+			r.broker, r.id, p.ID)
+	}
+	epoch := int32(logmodel.None)
+	for _, l := range p.Leaders {
+		if l.Node == r.broker {
+			epoch = max(epoch, l.Epoch)
+		}
+	}
+	for _, l := range p.Leaders {
+		isSuccessor := l.Epoch > epoch && l.T.Add(successorWait) < r.sent
+		if isSuccessor && !check.Waives(judge.CoordinatorDeposed, true) {
+			check.Fail("P7", cause, "broker %d accepted a request of group %s that was sent at %s, "+
+				"though broker %d has led %s from %s on", r.broker, r.id, judge.Seconds(r.sent),
+				l.Node, p.ID, judge.Seconds(l.T))
+			return
+		}
+	}
 }
 
 // IsDeposed reports whether the broker may have had a successor when it handled the request.

@@ -31,6 +31,12 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 			c.checkProducerState(r, log, false)
 		}
 	})
+	on.After[event.BecameLeader].Add(c.checkEarlierProducers)
+	on.After[event.Appended].Add(func(r *logmodel.Replica, e *event.Event) {
+		if len(r.Slots) == 1 {
+			c.checkEarlierProducers(r, e)
+		}
+	})
 	on.Audit.Add(func(r *logmodel.Replica, log inspect.Replica) {
 		c.checkProducerState(r, log, true)
 	})

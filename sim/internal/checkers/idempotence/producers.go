@@ -50,7 +50,9 @@ func (c *Checker) checkSequence(r *logmodel.Replica, _ *event.Event) {
 		// its leader's log was begun after a, or compaction had taken all of the producer from it,
 		// and a truncation what came later
 		return
-	case check.Waives(judge.ProducerCompacted, tookBetween(r.Partition, a, b)):
+	case !isWriter && check.Waives(judge.BatchCompacted, tookBetween(r.Partition, a, b)):
+		return // a follower copies its leader's gaps
+	case check.Waives(judge.ProducerUnknown, tookBetween(r.Partition, a, b)):
 		return
 	}
 	name := logmodel.RecordName(r.Partition.ID, b.Base)

@@ -21,6 +21,11 @@ type Checker struct {
 func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	c := &Checker{Cluster: model, ledger: l}
 	on := &model.On
+	on.Before[event.BecameLeader].Add(func(r *logmodel.Replica, _ *event.Event) {
+		if len(r.Partition.Unclean) > 0 {
+			l.LeaveSafety()
+		}
+	})
 	on.Appending.Add(c.checkAppend)
 	on.Disagreeing.Add(c.onDisagreeing)
 	on.Elected.Add(c.checkElected)

@@ -55,6 +55,10 @@ func (c *Checker) checkStable(r *logmodel.Replica) {
 			"the last stable offset of %s on broker %d is %d, though a transaction is open from "+
 				"offset %d",
 			r.Partition.ID, r.Node.ID, at, want)
+	case at < want && c.ledger.IsCoordinated() &&
+		(at == r.LogStart && isOpenBelow(r.Partition, at) || hasBegunAt(r, at, hw)):
+		// A transaction is open there. The replica knows that from a snapshot, the model only from
+		// the batches that are left.
 	case at < want &&
 		!check.Waives(judge.TransactionCutOff,
 			at == log.LogStartOffset() && isOpenBelow(r.Partition, at)) &&

@@ -1,0 +1,97 @@
+package storage
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/core/record"
+)
+
+// A replica that starts at its leader's log start offset has not seen the batches before it. It
+// gets the producers' state at that offset from the leader.
+
+// snapshotPause delays a result without a snapshot, so that the caller may try again at once.
+const snapshotPause = 5 * time.Millisecond
+
+// LacksProducers reports whether the log is empty after an offset above 0, and has no record of the
+// producers before that offset.
+func (l *Log) LacksProducers() bool {
+	return l.isBare() && !slices.Contains(l.snapshots, l.next)
+}
+
+func (l *Log) isBare() bool {
+	return l.keepProducers && l.next > 0 && l.next == l.segments.first().base &&
+		l.producers.isEmpty() && !l.rebuilding
+}
+
+// AdoptProducers gives an empty log the producers of a snapshot. It ignores a snapshot that does
+// not fit, and does nothing if the log knows producers.
+func (l *Log) AdoptProducers(snapshot []byte) {
+	all, err := parseSnapshot(snapshot)
+	if err != nil || l.down() != nil || !l.isBare() || checkBelow(all, l.next) != nil {
+		return
+	}
+	offset, content := l.next, slices.Clone(snapshot)
+	l.producers.load(all)
+	l.pipeline.queueAlone("adopt producers", func(next func(error)) {
+		steps(next,
+			func(next func(error)) { l.writeSnapshot(offset, content, next) },
+			func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
+			l.manifest.save)
+	}, func(error) {}) // the log reports a failure itself
+}
+
+// StartWithBatch moves the start of an empty log back to the batch that has its log start offset.
+// The log keeps its producers. Otherwise as TruncateFullyAndStartAt.
+func (l *Log) StartWithBatch(base int64, done func(error)) {
+	all := l.Producers()
+	if l.TruncateFullyAndStartAt(base, done); len(all) > 0 {
+		l.AdoptProducers(marshalSnapshot(all))
+	}
+}
+
+// ProducerSnapshotAt derives the producers from the batches that end at or below a committed
+// offset. The snapshot is nil if those batches are remote or corrupt. The error is ErrTruncated
+// while the log is truncated or moved. done runs in a later turn.
+func (l *Log) ProducerSnapshotAt(offset int64, done func(snapshot []byte, err error)) {
+	j, p := newJob(l, nil, steadyLog), producers{states: map[int64]*ProducerState{}}
+	if err := j.checkForCaller(nil); err != nil || offset < l.segments.first().base {
+		l.env.Loop.AfterFunc(snapshotPause, func() { done(nil, err) })
+		return
+	}
+	replay := func(next func(error)) {
+		l.loadSnapshot(offset, func(from int64, all []ProducerState, err error) {
+			p.load(all)
+			if first := l.segments.first().base; from < first {
+				p.forgetOpen()
+				from = first
+			}
+			if p.replayed.from = from; err != nil || j.isStale() || from >= offset {
+				next(err)
+				return
+			}
+			// The offset may lie within a batch, which a walk up to it would take for corrupt.
+			p.replayed.stopAt = offset
+			l.walk(&p.replayed, min(l.segmentEnd(l.segments.floor(offset-1)), l.written),
+				func(b record.Batch) { p.update(b) }, next)
+		})
+	}
+	task := func(next func(error)) {
+		replay(func(err error) {
+			if errors.Is(err, ErrOffline) && j.isStale() {
+				err = nil // the log was closed, which is no failure of its disk
+			}
+			next(err)
+		})
+	}
+	steps(func(err error) {
+		if err = j.checkForCaller(err); err != nil || !p.replayed.isComplete() {
+			done(nil, err)
+			return
+		}
+		done(marshalSnapshot(p.sorted()), nil)
+	},
+		l.pipeline.await, // a snapshot may be on its way to the disk
+		func(next func(error)) { l.upkeep.queue("producer snapshot", task, next) })
+}

@@ -1,0 +1,79 @@
+package electionrule
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lockstep/lockstep/core/config"
+	"github.com/spf13/pflag"
+)
+
+// Lockstepd is the model with all rules in which lockstepd differs from Apache Kafka. The functions
+// of this package take it in place of a rule.
+const Lockstepd = "lockstepd"
+
+// Model is the flag --model. It is empty until it is set.
+type Model string
+
+// Set implements pflag.Value.
+func (m *Model) Set(name string) error {
+	if name != config.RuleKafka && name != Lockstepd {
+		return fmt.Errorf("no model %q; there are: %s, %s", name, config.RuleKafka, Lockstepd)
+	}
+	*m = Model(name)
+	return nil
+}
+
+func (m *Model) String() string { return string(*m) }
+
+// Type implements pflag.Value.
+func (*Model) Type() string { return "broker" }
+
+// AddFlag registers --model.
+func (m *Model) AddFlag(f *pflag.FlagSet) { f.Var(m, "model", modelUsage) }
+
+const modelUsage = "the `broker` whose rules the cluster has unless a key says otherwise, for " +
+	"elections, fail-over, tombstones and coordinators: kafka or lockstepd"
+
+// modelOfRule is --model in a command whose default is Apache Kafka's.
+type modelOfRule struct {
+	Model
+	rule *Flag
+}
+
+func (m *modelOfRule) Set(name string) error {
+	if name == Lockstepd && *m.rule != "" && *m.rule != Lockstepd {
+		return errTwoRules
+	}
+	if name == Lockstepd {
+		*m.rule = Lockstepd
+	} else if *m.rule == Lockstepd {
+		*m.rule = ""
+	}
+	return m.Model.Set(name)
+}
+
+// Properties returns the model's settings as "key=value"; none if the flag is not set.
+func (m Model) Properties() []string {
+	rule, isOn := config.RuleKafka, "=false"
+	switch m {
+	case "":
+		return nil
+	case Lockstepd:
+		rule, isOn = config.RuleMostComplete, "=true"
+	}
+	return []string{Key + "=" + rule, config.KeyCoordination + isOn, config.KeyFastFailover + isOn}
+}
+
+// addTo returns the properties with those of the model's settings whose keys they lack.
+func (m Model) addTo(properties []string) []string {
+	for _, setting := range m.Properties() {
+		key, _, _ := strings.Cut(setting, "=")
+		hasKey := func(p string) bool { return strings.HasPrefix(p, key+"=") }
+		if !slices.ContainsFunc(properties, hasKey) {
+			properties = append(slices.Clip(properties), setting)
+		}
+	}
+	return properties
+}

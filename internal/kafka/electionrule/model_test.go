@@ -1,0 +1,33 @@
+package electionrule
+
+import (
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/pflag"
+)
+
+func TestModelGivesTheKeysThatARunLacks(t *testing.T) {
+	given := "broker.fast.failover.enable=false"
+	for args, want := range map[string][]string{
+		"--model kafka":                 {given, Key + "=kafka"},
+		"--election-rule most-complete": {given, Key + "=most-complete"},
+		"--model lockstepd":             {given, Key + "=most-complete", "replica.coordination.enable=true"},
+
+		"--model redpanda":                        nil,
+		"--model lockstepd --election-rule kafka": nil,
+		"--election-rule kafka --model lockstepd": nil,
+	} {
+		var rule Flag
+		flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+		flags.SetOutput(io.Discard)
+		rule.AddFlags(flags)
+		err := flags.Parse(strings.Fields(args))
+		if got := With([]string{given}, string(rule)); (err != nil) != (want == nil) ||
+			err == nil && !slices.Equal(got, want) {
+			t.Errorf("%s: %v, %v", args, got, err)
+		}
+	}
+}

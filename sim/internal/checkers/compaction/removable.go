@@ -1,0 +1,127 @@
+package compaction
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/sim/internal/inspect"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
+)
+
+// I11, the wait for other replicas: a tombstone may outlast its delete horizon until every replica
+// has compacted past it, and no longer. Until then it must stay, and so must a marker.
+
+func (c *Checker) noteRemovable(r *logmodel.Replica, _ *event.Event) {
+	c.removable[r], c.began[r] = math.MaxInt64, c.Now
+	if log, ok := c.Open(r).(*storage.Log); ok {
+		c.removable[r] = log.RemovableBelow()
+	}
+}
+
+// newsTime is how long a follower's report may take to reach the other followers.
+const newsTime = 3 * time.Second
+
+// checkRemovable runs at the end, unless the replicas have only just met or compacted.
+func (c *Checker) checkRemovable(r *logmodel.Replica, open inspect.Replica) {
+	log, ok := open.(*storage.Log)
+	if !ok || r.Cleaning.From == 0 {
+		return
+	}
+	agreed := r.Cleaning.From
+	for _, id := range c.assigned(r.Partition) {
+		other := c.Find(id, r.Partition)
+		if other == nil || other.Role == logmodel.Idle ||
+			c.Now.Sub(max(other.Since, other.ISRSince, c.began[other])) < newsTime {
+			return
+		}
+		its, isOpen := c.Open(other).(*storage.Log)
+		if !isOpen {
+			return
+		}
+		agreed = min(agreed, other.Cleaning.From, its.CleanedUpTo())
+	}
+	if check := c.ledger.Compare(judge.I11); log.RemovableBelow() < agreed {
+		check.Fail("P9", c.Did(r.Node.ID, "had this log"), "broker %d keeps the tombstones of %s "+
+			"from offset %d on, though every replica has compacted up to %d",
+			r.Node.ID, r.Partition.ID, log.RemovableBelow(), agreed)
+	}
+}
+
+func (c *Checker) assigned(p *logmodel.Partition) []int32 {
+	if img := c.NewestImage(); img != nil && p.In(img) != nil {
+		return p.In(img).Replicas
+	}
+	return nil
+}
+
+// checkOthersArePast runs before the model takes what a cleaner left of a slot. No other replica
+// may still have a record whose tombstone or marker the cleaner has removed.
+func (c *Checker) checkOthersArePast(r *logmodel.Replica, x logmodel.CleanedSlot) {
+	p, slot, b := r.Partition, &r.Slots[x.Slot], r.At(x.Slot)
+	if !c.ledger.IsCoordinated() || slot.Horizon == 0 || slot.Gone || slot.Empty {
+		return
+	}
+	check := c.ledger.Compare(judge.I11)
+	for _, id := range c.assigned(p) {
+		other := c.Find(id, p)
+		if other == nil || other == r || other.Node.IsSpared(c.ledger, judge.I11) {
+			continue
+		}
+		at, why, promise := int64(none), judge.AbortMarkerCompacted, "P6"
+		if b.Marker == logmodel.Open {
+			at, why, promise = c.deletedValue(r, other, x), judge.TombstoneMissed, "P3"
+		} else if x.Left == nil || len(x.Left.Offsets) == 0 {
+			at = endedRecord(r, other, x.Slot)
+		}
+		if at != none && !check.Waives(why, true) {
+			check.Fail(promise, c.Did(r.Node.ID, "compacted its log"),
+				"broker %d removed a tombstone or marker at %s, though broker %d still has %s",
+				r.Node.ID, logmodel.RecordName(p.ID, b.Base), id, logmodel.RecordName(p.ID, at))
+		}
+	}
+}
+
+// deletedValue returns a value in another log whose last tombstone r removes from a slot, or none.
+func (c *Checker) deletedValue(r, other *logmodel.Replica, x logmodel.CleanedSlot) int64 {
+	p := r.Partition
+	for _, t := range p.Cleaned.Records[r.Slots[x.Slot].Batch] {
+		if !t.Tombstone || x.Left != nil && x.Left.Has(t.Offset) ||
+			!c.tombstones.hasRecord(r, x.Slot, t.Offset) || isSuperseded(p, t) {
+			continue
+		}
+		for i := other.First; i < len(other.Slots) && other.At(i).Next <= t.Offset; i++ {
+			id := other.Slots[i].Batch
+			for _, k := range p.Cleaned.Records[id] {
+				if k.Key == t.Key && !k.Tombstone && k.Offset >= other.LogStart &&
+					c.tombstones.hasRecord(other, i, k.Offset) && p.Committed.At(p, k.Offset) == id {
+					return k.Offset
+				}
+			}
+		}
+	}
+	return none
+}
+
+// endedRecord returns a record in another log of the transaction that a marker of r ends, or none.
+func endedRecord(r, other *logmodel.Replica, marker int) int64 {
+	p, m := r.Partition, r.At(marker)
+	for _, id := range slices.Backward(p.Committed.Batches[:p.Committed.After(p, m.Base)]) {
+		b := &p.Batches[id]
+		if b.Producer != m.Producer {
+			continue
+		}
+		if b.Control {
+			break
+		}
+		if i := other.SlotAt(b.Base); i >= other.First && other.Holds(id) && !other.Slots[i].Gone &&
+			other.Slots[i].Form.Size > record.HeaderSize {
+			return b.Base
+		}
+	}
+	return none
+}

@@ -1,0 +1,44 @@
+package idempotence
+
+import (
+	"slices"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/logmodel"
+)
+
+// checkEarlierProducers is I8 for the producers whose batches a replica has never had, because
+// its log began after them. With replica.coordination.enable it must know their last batch and
+// their open transaction, when it appends its first batch and when it begins to lead.
+func (c *Checker) checkEarlierProducers(r *logmodel.Replica, _ *event.Event) {
+	p, log := r.Partition, c.Open(r)
+	if !c.ledger.IsCoordinated() || r.LogStart == 0 || log == nil || log.IsRebuilding() ||
+		p == c.Metadata || r.Node.IsSpared(c.ledger, judge.I8) {
+		return
+	}
+	states, seen := log.Producers(), map[int32]bool{}
+	for _, id := range slices.Backward(p.Committed.Batches[:p.Committed.After(p, r.LogStart)]) {
+		b := &p.Batches[id]
+		if b.Producer < 0 || seen[b.Producer] {
+			continue
+		}
+		seen[b.Producer] = true
+		hasOwn := int(b.Producer) < len(r.LastOf) && r.LastOf[b.Producer] >= 0
+		if hasOwn || b.Sequence < 0 || c.mayHaveExpired(r, b) {
+			continue
+		}
+		isKnown := slices.ContainsFunc(states, func(s storage.ProducerState) bool {
+			return s.ProducerID == c.IDs[b.Producer] && s.LastSequence() == b.LastSequence &&
+				(s.TxnFirstOffset >= 0) == b.Transactional
+		})
+		check := c.ledger.Compare(judge.I8)
+		if !isKnown && !check.Waives(judge.ProducerUnknown, true) {
+			check.Fail("P5", c.Did(r.Node.ID, "had this log"), "broker %d lacks the sequence or "+
+				"the open transaction of producer %d, whose last batch is %s, below its log start",
+				r.Node.ID, c.IDs[b.Producer], logmodel.RecordName(p.ID, b.Base))
+			return
+		}
+	}
+}

@@ -1,0 +1,90 @@
+package judge
+
+import "slices"
+
+// SafeSettings is the one definition of the settings under which P3, P5, P6 and P7 have no limits.
+const SafeSettings = "three replicas, min.insync.replicas=2 and no unclean election, also for " +
+	"the internal topics; acks=all and idempotence; the newest feature levels; brokers that all " +
+	"have lockstepd's defaults for replica.coordination.enable, unclean.recovery.rule and " +
+	"producer.id.expiration.ms; and faults within the budget: one replica at a time loses power " +
+	"or its disk"
+
+// SafeGuarantee says in plain words what the SafeSettings give.
+const SafeGuarantee = "With them, P3, P5, P6 and P7 have no limits. However long a replica is " +
+	"down, a deleted key stays deleted, a retry is appended once, a read_committed consumer gets " +
+	"no aborted record, and a coordinator returns no outdated offset or assignment."
+
+// Cause is why a waiver can apply.
+type Cause string
+
+// The causes. A run with safe settings may use only the last three.
+const (
+	// Unsafe: the user has left the safe settings, or the faults have exceeded the budget.
+	Unsafe Cause = "unsafe-setting"
+	// KafkaRule: replica.coordination.enable is false, or the run is Unsafe too.
+	KafkaRule Cause = "kafka-rule"
+	// Requested: the user has deleted the records, or has a policy or a feature that does so.
+	Requested Cause = "requested"
+	// Delay: a client may have to wait or to retry, and gets no wrong result.
+	Delay Cause = "delay"
+	// Unnoticed: the waiver only makes up for what a checker cannot know.
+	Unnoticed Cause = "unnoticed"
+)
+
+// UnsafeWaivers is the name for all waivers that a run with safe settings must not need.
+const UnsafeWaivers = "unsafe"
+
+var causes = map[Cause][]Waiver{
+	Unsafe: {
+		UncleanElection, EligibleDiedAlone, EligibleDied, PowerLost, DisksLost, AcksNone, AcksLeader,
+		EpochForgotten, LateRequest, RecordsLost, OffsetsLost, DecisionsLost, TransactionHangs,
+		KafkaElection, ReplicaAbsent, LogsDiverged, MetadataForked, LeaderSuperseded,
+		RemoteMetadataLost, ProducerExpired, LooseCommits, BackupSourceLost,
+	},
+	KafkaRule: {
+		TombstoneMissed, AbortMarkerCompacted, CoordinatorDeposed, MemberMisled, CoordinatorLoading,
+		TransactionCutOff, TransactionCompacted, ProducerUnknown, BatchRepeated,
+	},
+	// Share groups deliver at least once, and archive a record after its last delivery.
+	Requested: {
+		Retained, Compacted, TierDisabled, QuorumRecovered, LetterRepeated, LettersLost,
+		LeaderDeposed, FetchUnanswered,
+	},
+	Delay: {
+		FaultActive, FencingExplained, DiskFaulty, FaultLingers, ClusterAltered, TimeoutTight,
+		HeavyLoad, TransactionMayHang, StoreUnavailable,
+	},
+	Unnoticed: {
+		BatchCompacted, CleaningInterrupted, ControllerDeposed, FileCorrupt, FileDamaged,
+		FilesChanging, GroupMigrates, GroupRecreated, JoinUncertain, LatestDeleted, LeaderChanged,
+		MetadataChanged, TopicDeleted, VoterDiskLost, WriteInDoubt,
+	},
+}
+
+var causeOf = func() (all [numWaivers]Cause) {
+	for cause, waivers := range causes { // order: each waiver has one cause
+		for _, w := range waivers {
+			all[w] = cause
+		}
+	}
+	return all
+}()
+
+// Cause returns why the waiver can apply.
+func (w Waiver) Cause() Cause { return causeOf[w] }
+
+func unsafeWaivers() []Waiver { return slices.Concat(causes[Unsafe], causes[KafkaRule]) }
+
+// Coordinate says that the brokers have replica.coordination.enable. The waivers of Apache Kafka's
+// rules then apply only after LeaveSafety.
+func (l *Ledger) Coordinate() { l.isCoordinated = true }
+
+// LeaveSafety says that the run has had an unclean election, or has lost committed records.
+func (l *Ledger) LeaveSafety() { l.isUnsafe = true }
+
+// IsCoordinated reports whether the brokers have replica.coordination.enable.
+func (l *Ledger) IsCoordinated() bool { return l.isCoordinated }
+
+func (l *Ledger) forbids(w Waiver) bool {
+	return l.strict[w] || l.isCoordinated && !l.isUnsafe && w.Cause() == KafkaRule
+}
