@@ -70,3 +70,10 @@ func (p *opener) isAsClosed(g *segment) bool {
 	l.lastSnapshot = snapshotSum{p.expect, uint32(sums)}
 	return true
 }
+
+// reportLateEpochs is for an epoch checkpoint that begins after the log. Only a crash explains it.
+func (p *opener) reportLateEpochs() {
+	if l := p.log; l.home != nil && p.o.Clean && l.home.closedSums[l.partition] != 0 {
+		l.reportFile(l.path(epochFile), errors.New("its epochs begin after the log's first batch"))
+	}
+}

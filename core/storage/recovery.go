@@ -270,6 +270,7 @@ func (p *opener) checkEpochs(next func(error)) {
 	}
 	readHeader(p.all[0].file, func(h record.Header, bad, err error) {
 		if bad != nil || h.LeaderEpoch >= 0 {
+			p.reportLateEpochs()
 			p.distrust()
 		}
 		next(err)

@@ -152,7 +152,7 @@ func (l *Log) takeSnapshot() []byte {
 	if !l.keepProducers || l.rebuilding || l.incomplete.is {
 		return nil
 	}
-	if l.removals.guard != nil && l.LacksProducers() {
+	if l.LacksProducers() {
 		return nil // the next start would take an empty snapshot for the leader's
 	}
 	return marshalSnapshot(l.producers.sorted())

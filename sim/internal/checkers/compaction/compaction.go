@@ -150,7 +150,8 @@ func takesForCommitted(r *logmodel.Replica, i int) bool {
 func (c *Checker) checkRemoved(r *logmodel.Replica, i int, left *logmodel.Retained) {
 	p, now, latest := r.Partition, r.Cleaning.Began, r.Cleaning.Latest
 	for _, k := range p.Cleaned.Records[r.Slots[i].Batch] {
-		if left != nil && left.Has(k.Offset) || p.Cleaned.Superseded.Has(k.Offset) {
+		if left != nil && left.Has(k.Offset) || p.Cleaned.Superseded.Has(k.Offset) ||
+			k.Offset < r.LogStart { // it is deleted, so a repair has left it out
 			continue
 		}
 		check := c.ledger.Compare(judge.I11)
