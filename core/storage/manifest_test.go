@@ -213,7 +213,8 @@ func TestAManifestParsesOnlyUnchangedAndInItsOwnLog(t *testing.T) {
 		m := manifest{generation: rapid.Int64().Draw(t, "generation"), topicID: [16]byte{7}}
 		for _, v := range rapid.SliceOf(rapid.Int64()).Draw(t, "values") {
 			m.segments = append(m.segments, description{v, v + 1, segmentSums{1, 2, 3, 4, uint32(v)}, -1, v})
-			m.epochs = append(m.epochs, EpochEntry{int32(v), v})
+			m.epochs = append(m.epochs, EpochEntry{int32(uint32(v) >> 1), v}) // never negative
+			m.removable = max(v, 0)
 		}
 		b := m.marshal(testPartition)
 		if got, err := parseManifest(b, testPartition); err != nil || !reflect.DeepEqual(got, m) {

@@ -104,7 +104,7 @@ func TestDocsListEveryKindOfSeed(t *testing.T) {
 
 func TestDocsDefineTheSafeSettingsAndWhatOthersGiveUp(t *testing.T) {
 	text := " " + judge.SafeSettings + ".\n\n" + judge.SafeGuarantee +
-		"\n\n| | What other settings give up |\n|---|---|"
+		"\n\n| | What can happen with other settings |\n|---|---|"
 	for _, p := range sim.Promises() {
 		if p.Unsafe != "" {
 			text += fmt.Sprintf("\n| %s | %s |", p.ID, p.Unsafe)

@@ -214,6 +214,10 @@ func (g *scratchGroup) request(
 			}
 			switch err {
 			case nil:
+				if req.Key() == kmsg.JoinGroup.Int16() { // it assigns nothing: SyncGroup is checked
+					succeeded(nil, resp)
+					break
+				}
 				succeeded(g.response(x), resp)
 			case kerr.NonEmptyGroup, kerr.GroupSubscribedToTopic:
 				if g.joins > 0 && g.hasJoinedOnce() { // the run's other groups have other members
