@@ -89,8 +89,9 @@ partition with replication factor 3 and 'min.insync.replicas=2'. Brokers have th
 of Kafka. Clients have 'request.timeout.ms=5000' instead of 30000. Computation takes no simulated time.
 A run has one cluster, so no experiment covers replication to a second site (MirrorMaker).
 
-Elections follow the rule of Apache Kafka. '--election-rule most-complete' selects
-[that of lockstepd](recovery.md#elections-after-an-outage).
+The cluster has the rules of Apache Kafka. '--model lockstepd' selects
+[those of lockstepd](simulator.md#safe-settings), and '--election-rule most-complete' only
+[its elections](recovery.md#elections-after-an-outage).
 
 ## All experiments
 
