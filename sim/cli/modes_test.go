@@ -18,6 +18,7 @@ var modeValues = map[string][]string{
 	"kind":          seedKindNames(),
 	"length":        {"2s"},
 	"election-rule": {config.RuleMostComplete, config.RuleKafka},
+	"model":         {"kafka", "lockstepd"},
 	"with":          strings.Split(sim.ExtraKinds(), ","),
 	"strict":        nil, // it turns an allowed anomaly into a violation, so its seeds may fail
 }

@@ -67,7 +67,7 @@ func witness(k schedule.Kind) *schedule.Schedule {
 		f.File = "t0-0/leader-epoch-checkpoint"
 		s.Options.Properties = append(s.Options.Properties,
 			"log.scrub.bytes.per.second=67108864", "log.scrub.interval.ms=6000")
-	case schedule.NeedlessRecover:
+	case schedule.NeedlessRecover, schedule.ClonedVoter:
 		s.Faults[0].Target = "voter"
 	case schedule.FewFiles: // a segment has to begin
 		s.Options.Topics[0].SegmentBytes = 4096
