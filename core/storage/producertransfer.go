@@ -73,7 +73,7 @@ func (l *Log) ProducerSnapshotAt(offset int64, done func(snapshot []byte, err er
 			}
 			// The offset may lie within a batch, which a walk up to it would take for corrupt.
 			p.replayed.stopAt = offset
-			l.walk(&p.replayed, min(l.segmentEnd(l.segments.floor(offset-1)), l.written),
+			l.walkProducers(&p, min(l.segmentEnd(l.segments.floor(offset-1)), l.written),
 				func(b record.Batch) { p.update(b) }, next)
 		})
 	}

@@ -98,7 +98,7 @@ func (l *Log) loadProducers(start, upTo int64, aborted func(AbortedTxn), done fu
 			p.expire(l.env.Loop.UnixMilli(), l.config.ProducerIDExpirationMs)
 		}
 		p.replayed.from = from
-		l.walk(&p.replayed, upTo, func(b record.Batch) {
+		l.walkProducers(&p, upTo, func(b record.Batch) {
 			t, ok := p.update(b)
 			if ok && aborted != nil {
 				aborted(t)

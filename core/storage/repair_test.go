@@ -621,3 +621,28 @@ func TestRebuiltIndexIsDiscardedAfterATruncation(t *testing.T) {
 		t.Errorf("the rebuild returned %v, and the latest timestamp is %d", err, g.maxTimestamp)
 	}
 }
+
+func TestRepairThatOmitsADeletedMarkerLeavesNoTransactionOpen(t *testing.T) {
+	r := &rotting{node: newNode(t, 1)}
+	r.l = r.smallLog(r.smallManager())
+	r.append(r.l, producerOf(r.node, 7, 0, true, put("a", "1")), 0)
+	r.append(r.l, marker(7, 0, true), 0)
+	r.append(r.l, batch(0, 0, 1, 30, 1000), 0)
+	r.l.SetHighWatermark(3)
+	r.settle(r.l)
+	r.good = r.content(r.l)
+	r.flip(1, 70, 1)
+	r.inspectAll()
+	r.l.AdvanceLogStart(2)
+	if err := r.repair(r.good[2:]); err != nil {
+		t.Fatal(err)
+	}
+	r.must("replay", func(done func(error)) {
+		r.l.loadProducers(0, 3, nil, func(p producers, err error) {
+			if all := p.sorted(); len(all) != 1 || all[0].TxnFirstOffset != -1 {
+				t.Errorf("the producers are %+v", all)
+			}
+			done(err)
+		})
+	})
+}

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -14,6 +15,7 @@ import (
 // replay is one walk through the batches on disk.
 type replay struct {
 	stopAt    int64 // the walk ends before a batch that exceeds this offset; 0: none
+	stoppedAt int64 // the base offset of that batch; 0: it has met none
 	from      int64
 	skippedTo int64        // an offset after all corrupt batches that it has skipped; 0: none
 	aborted   []AbortedTxn // that it has met, if the log's states were incomplete
@@ -35,6 +37,27 @@ type incomplete struct {
 // consumers although its producer states lack corrupt batches. That can duplicate records and expose
 // aborted ones, so it is only for a log that no other replica can repair.
 func (l *Log) AcceptIncompleteProducers(isAccepted bool) { l.incomplete.isAccepted = isAccepted }
+
+// walkProducers is walk for the replay of p. A repair leaves a gap for corrupt batches below the
+// log start offset. A marker may have been there, so no transaction stays open across such a gap.
+// Compaction makes gaps too, but it keeps the markers that a replay needs.
+func (l *Log) walkProducers(p *producers, upTo int64, visit func(record.Batch), done func(error)) {
+	r := &p.replayed
+	next := r.from
+	reach := func(offset int64) {
+		if next < min(offset, l.logStart) && r.isComplete() && !l.config.Compact {
+			p.forgetOpen()
+		}
+	}
+	l.walk(r, upTo, func(b record.Batch) {
+		reach(b.BaseOffset())
+		next = b.NextOffset()
+		visit(b)
+	}, func(err error) {
+		reach(min(cmp.Or(r.stoppedAt, upTo), upTo))
+		done(err)
+	})
+}
 
 // walk visits the valid batches on disk that lie in [r.from, upTo), in order.
 func (l *Log) walk(r *replay, upTo int64, visit func(b record.Batch), done func(error)) {
@@ -83,6 +106,7 @@ func (w *segmentReplay) scan(pos, next int64, done func(error)) {
 	check.identity = g.identity()
 	visit := func(b record.Batch, at int64) bool {
 		if w.release(at); w.replay.stopAt > 0 && b.NextOffset() > w.replay.stopAt {
+			w.replay.stoppedAt = b.BaseOffset()
 			return false
 		}
 		if b.NextOffset() > w.replay.from && b.BaseOffset() > next {
