@@ -77,7 +77,7 @@ func (p *process) onLogEvent(n *logmodel.Node, e *event.Event) {
 func (p *process) onFollowerFetch(
 	r *logmodel.Replica, id int32, offset int64, arrived scheduler.Instant,
 ) {
-	if arrived <= r.ISRSince || !slices.Contains(r.ISR, id) {
+	if !r.ISRKnown || arrived <= r.ISRSince || !slices.Contains(r.ISR, id) {
 		return
 	}
 	all := p.logOf(r).followers

@@ -83,6 +83,7 @@ func (p *process) onFetched(req *kmsg.FetchRequest, f *api.Fetched, arrived sche
 			p.expect(judge.H3, !continuesLog(),
 				"returned a diverging epoch for %s, though its log has epoch %d before that",
 				logmodel.RecordName(ask.Partition, ask.Offset), ask.LastFetchedEpoch)
+		case ask.Coordination.WantsProducers: // without them a follower has not caught up
 		case follower >= 0:
 			p.onFollowerFetch(r, follower, ask.Offset, arrived)
 		case isEmpty && ask.Offset < result.LastStableOffset:
