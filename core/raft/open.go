@@ -32,7 +32,8 @@ func open(e *env.Env, cfg Config, peers sender, l Listener, done func(*Node, err
 		n.written = o.fileVersion
 		log.OnFailure(func(err error) { n.step(func() { n.fail(err) }) })
 		log.OnCorruption(func(int) { n.step(n.onCorruptLog) })
-		n.load(o.found, o.checkLog(func() { o.compare(n) }))
+		run := &epochRun{last: o.found.id.Epoch, isChecked: hasOtherVoters(&o.cfg, o.votersThen)}
+		n.load(o.found, run, o.checkLog(func() { o.compare(n) }))
 	}
 	o.snapshotRead = o.readElection
 	e.Disk.Mkdir(metadataDir, o.check(func() { e.Disk.SyncDir(".", o.check(o.list)) }))
@@ -201,7 +202,7 @@ func newNode(e *env.Env, cfg Config, peers sender, l Listener, log metadataLog, 
 
 // load brings the log in line with the snapshot and syncs what recovery found: a process that was
 // only killed finds bytes that a power loss could still take.
-func (n *Node) load(s snapshotFile, done func(error)) {
+func (n *Node) load(s snapshotFile, run *epochRun, done func(error)) {
 	id := s.id
 	n.snapshots.latest, n.snapshots.size = id, s.size
 	if id == (SnapshotID{}) {
@@ -213,7 +214,7 @@ func (n *Node) load(s snapshotFile, done func(error)) {
 				done(err)
 				return
 			}
-			n.load(s, done)
+			n.load(s, run, done)
 		})
 		return
 	}
@@ -230,7 +231,7 @@ func (n *Node) load(s snapshotFile, done func(error)) {
 			done(err)
 			return
 		}
-		n.readLog(id.EndOffset, done)
+		n.readLog(id.EndOffset, run, done)
 	})
 }
 
@@ -240,7 +241,7 @@ func (n *Node) load(s snapshotFile, done func(error)) {
 //
 // Example 1: a follower has written the record that brings the voters into the log, and its process is killed before quorum-state is of version 1.
 // It fetches from its log end from then on, and never sees that record again.
-func (n *Node) readLog(offset int64, done func(error)) {
+func (n *Node) readLog(offset int64, run *epochRun, done func(error)) {
 	if offset >= n.log.LogEndOffset() {
 		n.adoptVoters()
 		done(nil)
@@ -257,6 +258,9 @@ func (n *Node) readLog(offset int64, done func(error)) {
 			if err == nil && (next <= offset || n.isForeign(whole)) {
 				err = errInvalidAt(offset)
 			}
+			if err == nil {
+				err = run.add(whole)
+			}
 			var f found
 			if err == nil {
 				f, err = findControls(whole, n.cfg.ListenerName)
@@ -267,7 +271,7 @@ func (n *Node) readLog(offset int64, done func(error)) {
 			}
 			n.history.add(f)
 			n.feed.keep(whole)
-			n.readLog(next, done)
+			n.readLog(next, run, done)
 		})
 	}
 	slice, err := n.log.Read(storage.ReadRequest{Offset: offset, MaxBytes: n.readBytes(), UpTo: n.log.LogEndOffset(), MinOneBatch: true}, onRead)

@@ -19,7 +19,6 @@ func (p *Partition) isOutOfSync() bool {
 func (f *following) checkStart() {
 	p := f.p
 	if !p.log.IsStartInDoubt() || f.fetcher == nil {
-		f.checkTail()
 		return
 	}
 	f.state = resetting
@@ -32,30 +31,6 @@ func (f *following) checkStart() {
 			f.startAt(start)
 		}
 		p.log.AcceptStart()
-		f.resume()
-	})
-}
-
-// checkTail precedes the first fetch of a log whose last segment changed while the broker was
-// stopped. Once the leader responds, the follower fetches that segment again.
-//
-// Counter-example without it: a copy of another partition's segment replaces the file, with the same
-// offsets and epoch. Nothing diverges, and the follower joins the ISR with those records.
-func (f *following) checkTail() {
-	p := f.p
-	if _, isChanged := p.log.ChangedTail(); !isChanged || f.fetcher == nil {
-		return
-	}
-	f.state = resetting
-	f.ask(earliestTimestamp, func(start int64) {
-		if from, isChanged := p.log.ChangedTail(); isChanged && from >= start && p.isOutOfSync() {
-			if !f.mayDrop(from) {
-				f.delay(p.m.cfg.FetchBackoff)
-				return
-			}
-			f.truncateTo(from)
-		}
-		p.log.AcceptTail()
 		f.resume()
 	})
 }

@@ -42,7 +42,8 @@ func (l *Log) Close(done func(error)) {
 			func(next func(error)) {
 				l.noteSynced(l.written)
 				l.env.Disk.SyncDir(l.dir, next)
-			})
+			},
+			l.manifest.saveAtClose)
 	}, done)
 }
 

@@ -65,27 +65,11 @@ func (p *opener) isAsClosed(g *segment) bool {
 	sums, isKnown := l.home.closedSums[l.partition]
 	if isKnown && sums>>32 != l.activeSum(g) {
 		l.reportFile(l.pathOf(g.base, logSuffix), errNotAsClosed)
-		l.changedTail = g
 		return false
 	}
 	l.lastSnapshot = snapshotSum{p.expect, uint32(sums)}
 	return true
 }
-
-// ChangedTail returns where the last segment begins, if it was not as the shutdown left it and the
-// log is as it was opened. Its batches are valid, but may be another partition's. A segment with a
-// corrupt range is left to the repair.
-func (l *Log) ChangedTail() (from int64, isChanged bool) {
-	g := l.changedTail
-	if g == nil || len(g.corrupt) > 0 || l.generation > 0 || l.next != l.openedEnd {
-		return 0, false
-	}
-	from = max(g.base, l.logStart)
-	return from, from < l.next
-}
-
-// AcceptTail ends the doubt of ChangedTail.
-func (l *Log) AcceptTail() { l.changedTail = nil }
 
 // reportLateEpochs is for an epoch checkpoint that begins after the log. Only a crash explains it.
 func (p *opener) reportLateEpochs() {

@@ -56,12 +56,11 @@ type Log struct {
 	snapshots     []int64         // offsets of the snapshot files, sorted
 	lastSnapshot  snapshotSum     // of the latest one that was written, or that a clean shutdown left
 
-	setAside    int64    // records that its recovery took out
-	openedEnd   int64    // its end then
-	changedTail *segment // see ChangedTail
-	shortened   bool     // it was opened without the end that it was closed with
-	cleaned     int64    // what lies below was compacted
-	onceCleaned int64    // the same, before a repair lowered it
+	setAside    int64 // records that its recovery took out
+	openedEnd   int64 // its end then
+	shortened   bool  // it was opened without the end that it was closed with
+	cleaned     int64 // what lies below was compacted
+	onceCleaned int64 // the same, before a repair lowered it
 	removals    removals
 	rewriter    rewriter
 	indexBuilds int        // of all segments, under way

@@ -21,6 +21,9 @@ type manifestWriter struct {
 // another replica can tell.
 func (l *Log) IsStartInDoubt() bool { return l.manifest.isLost }
 
+// IsManifestDue reports whether the manifest lacks a change of the last seconds.
+func (l *Log) IsManifestDue() bool { return l.manifest.isDue }
+
 // AcceptStart ends that doubt.
 func (l *Log) AcceptStart() {
 	if l.manifest.isLost {
@@ -108,7 +111,10 @@ func (w *manifestWriter) saveSoon() {
 	w.isDue = true
 	l.home.manifestWriter.add(l.env.Loop, func(done func()) {
 		switch m := w.current(); {
-		case l.down() != nil || m.equals(&w.stored):
+		case l.down() != nil:
+		case l.next > l.active.base && l.written <= l.active.base: // its first batch is under way
+			l.env.Loop.Defer(w.saveSoon)
+		case m.equals(&w.stored):
 		case l.isFull(): // the reserve is for the writes that free space
 			l.env.Loop.AfterFunc(fullDiskDelay, w.saveSoon)
 		default:
@@ -119,6 +125,18 @@ func (w *manifestWriter) saveSoon() {
 		w.isDue = false
 		done()
 	})
+}
+
+// saveAtClose does not wait for the lateWriter. Most manifests are current, and need no write.
+//
+// Counter-example without it: a segment rolls just before the shutdown, and another partition's
+// segment with the same offsets and epoch replaces it. The follower joins the ISR with those records.
+func (w *manifestWriter) saveAtClose(done func(error)) {
+	if w.log.isFull() {
+		done(nil)
+		return
+	}
+	w.save(done)
 }
 
 // remove takes all descriptions back durably, and needs no space on the disk for that.

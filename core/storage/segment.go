@@ -142,12 +142,16 @@ func (s *segment) seal() {
 	}
 }
 
-// certain is how many bytes of it the log has at least.
+// certain is how many bytes of it the log has at least. A corrupt range may be a larger file's.
 func (s *segment) certain() int64 {
 	if s.cuts > 0 {
 		return 0
 	}
-	return s.size
+	size := s.size
+	for _, r := range s.corrupt {
+		size -= r.end - r.pos
+	}
+	return max(size, 0)
 }
 
 func (s *segment) close() {

@@ -41,6 +41,10 @@ type fileDamage struct {
 	sectors []*simdisk.Rot // of an unreadable file
 	record  corruption     // in Chaos.everCorrupt; it has no Rot
 
+	// undescribed are the directories of the logs whose manifest was due at the crash. A foreign
+	// file in place of a new segment there is a limit of the promise.
+	undescribed []string
+
 	checkReport func() // may be nil
 	mustRestart bool
 	mayStop     bool              // the file has the node's identity or its votes
@@ -83,9 +87,13 @@ func (p *procedure) damageFile(n *cluster.Node) bool {
 // those, so a crash then and a damage of just that file are a limit of the promise.
 func (d *fileDamage) isIdle() bool {
 	isIdle := true
+	d.undescribed = nil
 	if d.node.IsServing() && d.node.IsBroker() {
 		d.node.Broker.Replicas().Partitions(func(p *replica.Partition) {
 			isIdle = isIdle && (p.Log() == nil || !p.Log().IsOnline() || p.Log().IsIdle())
+			if p.Log() != nil && p.Log().IsManifestDue() {
+				d.undescribed = append(d.undescribed, p.Log().Partition().String())
+			}
 		})
 	}
 	return isIdle
@@ -93,9 +101,15 @@ func (d *fileDamage) isIdle() bool {
 
 func (d *fileDamage) damage() {
 	f, files := d.strike.Fault, d.listFiles(d.node)
+	for i, x := range files {
+		if cluster.IsSegment(x.path) && x.end == 0 && slices.Contains(d.undescribed, path.Dir(x.path)) {
+			files[i].foreign = nil
+		}
+	}
 	d.strike.Files = files
 	name, damage := f.File, f.Damage
-	if damage == "" || name == "" && damage != schedule.NoDamage {
+	isOpen := name == "" || name == schedule.AnySegment
+	if damage == "" || isOpen && damage != schedule.NoDamage {
 		name, damage = drawDamage(d.stream("file"), files, *f)
 	}
 	if at := slices.IndexFunc(files, func(x File) bool { return x.Name == name }); at >= 0 {

@@ -140,7 +140,7 @@ func drawDamage(r *rand.Rand, all []File, f schedule.Fault) (name, damage string
 		isOfClients := r.IntN(3) > 0 && path.Dir(kind) == "."
 		ofKind := slices.DeleteFunc(slices.Clone(all), func(x File) bool {
 			return kindOf(x) != kind || isOfClients && strings.HasPrefix(x.path, "__") ||
-				f.File != "" && x.Name != f.File
+				f.File != "" && x.Name != f.File && kind != f.File
 		})
 		if damage = cmp.Or(f.Damage, pick(r, schedule.Damages...)); len(ofKind) > 0 {
 			x := pick(r, ofKind...)

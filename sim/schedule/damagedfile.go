@@ -33,6 +33,9 @@ const (
 	PurgedUnnoticed = "purged-unnoticed"
 )
 
+// AnySegment is the file of a DamagedFile that draws one of the partitions' segments.
+const AnySegment = "N.log"
+
 // NodeStates and Damages are what a DamagedFile draws from if its line names none.
 var (
 	NodeStates = []string{NodeRunning, NodeStopped, NodeKilled}
@@ -62,14 +65,29 @@ func (w *smallWorld) damage() {
 	if state == NodeRunning {
 		o.verifyFetches()
 	}
-	for _, at := range []time.Duration{2500 * time.Millisecond, 5 * time.Second, 7500 * time.Millisecond} {
-		w.stage(Fault{
+	for i := range 3 {
+		f := Fault{
 			Kind: DamagedFile, State: state, Size: w.Int64N(1 << 30),
 			Target: of(pick(w.Rand, RoleLeader, RoleFollower), w.focus),
-			At:     at, On: w.drawStep(w.Rand), Delay: drawUpTo(w.Rand, 50*time.Millisecond),
+			At:     time.Duration(i+1) * 2500 * time.Millisecond,
+			On:     w.drawStep(w.Rand), Delay: drawUpTo(w.Rand, 50*time.Millisecond),
 			For: 100 * time.Millisecond,
-		})
+		}
+		if i == 0 && state != NodeRunning && w.IntN(3) == 0 {
+			w.leaveValidBatches(&f)
+		}
+		w.stage(f)
 	}
+}
+
+// leaveValidBatches chooses one of the two damages that pass each CRC, in a form that nearly fits
+// the log: an epoch that another leader may have, or another log's segment while all are young.
+func (w *smallWorld) leaveValidBatches(f *Fault) {
+	if f.State == NodeKilled || w.IntN(2) == 0 {
+		f.Damage, f.Size = WrongEpoch, f.Size%2
+		return
+	}
+	f.Damage, f.File, f.At = ForeignFile, AnySegment, 400*time.Millisecond
 }
 
 func (f *Fault) checkDamage() error {

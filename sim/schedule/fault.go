@@ -160,6 +160,7 @@ type Fault struct {
 	// Every repeats the fault at this interval, from At until the main phase ends. 0: it comes once.
 	Every time.Duration
 	// State, File and Damage of a DamagedFile; see NodeStates and Damages. Empty: it is drawn.
+	// The file may be AnySegment.
 	State, File, Damage string
 }
 
