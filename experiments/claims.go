@@ -63,13 +63,14 @@ func Claims(args []string, out, errOut io.Writer, interrupted func() bool) int {
 	f.SetOutput(errOut)
 	f.Uint64Var(&seeds, "seeds", 50, "maximum number of seeds for each case")
 	f.IntVar(&o.Workers, "workers", runtime.NumCPU(), "number of concurrent runs")
-	f.Usage = func() {
-		fmt.Fprintf(errOut, "usage: lockstep experiment claims >docs/CLAIMS.md\n%s", f.FlagUsages())
-	}
+	f.Usage = func() { present.Help(out, ClaimsDoc, "--seeds 5", f) }
 	switch err := f.Parse(args); {
 	case err == pflag.ErrHelp:
 		return present.ExitOK
-	case err != nil || f.NArg() > 0 || seeds < 1 || o.Workers < 1:
+	case err != nil:
+		fmt.Fprintf(errOut, "lockstep: %v\n", err)
+		return present.ExitUsage
+	case f.NArg() > 0 || seeds < 1 || o.Workers < 1:
 		fmt.Fprintln(errOut,
 			"lockstep: claims accepts only flags; --seeds and --workers must be at least 1")
 		return present.ExitUsage

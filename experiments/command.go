@@ -10,7 +10,6 @@ import (
 	"github.com/lockstep/lockstep/experiments/present"
 	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim"
-	"github.com/lockstep/lockstep/sim/table"
 	"github.com/spf13/pflag"
 )
 
@@ -39,11 +38,7 @@ func (e *Experiment) Main(args []string, out, errOut io.Writer, interrupted func
 	f.BoolVar(&o.schedule, "schedule", false,
 		"only print the first seed's schedules, for lockstep replay FILE")
 	f.StringVar(&o.name, "case", "", "with --schedule: only the case with this `name`")
-	f.Usage = func() {
-		fmt.Fprintf(errOut, "usage: lockstep experiment %s [--seeds N]\n", e.Name)
-		table.Paragraph(errOut, "", e.Question)
-		fmt.Fprint(errOut, f.FlagUsagesWrapped(table.Width(errOut)))
-	}
+	f.Usage = func() { present.Help(out, e.Question, "--seeds 10", f) }
 	err := f.Parse(args)
 	switch {
 	case err == pflag.ErrHelp:

@@ -9,7 +9,6 @@ import (
 	"github.com/lockstep/lockstep/experiments/present"
 	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim"
-	"github.com/lockstep/lockstep/sim/table"
 	"github.com/spf13/pflag"
 )
 
@@ -40,10 +39,7 @@ func Main(args []string, out, errOut io.Writer, interrupted func() bool) int {
 	f.BoolVar(&o.JSON, "json", false, "print the report as JSON")
 	f.StringVar(&o.SVG, "svg", "", "write the picture to this `file`")
 	f.BoolVar(&o.schedule, "schedule", false, "print the first seed's schedule of each row, for lockstep replay FILE, and run nothing")
-	f.Usage = func() {
-		fmt.Fprintf(errOut, "usage: lockstep experiment availability [--seeds N]\n%s",
-			f.FlagUsagesWrapped(table.Width(errOut)))
-	}
+	f.Usage = func() { present.Help(out, Doc, "--seeds 5 --rows ^rf3-isr2-one", f) }
 	switch err := f.Parse(args); {
 	case err == pflag.ErrHelp:
 		return present.ExitOK

@@ -7,7 +7,9 @@ import (
 	"io"
 	"os"
 
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/lockstep/lockstep/sim"
+	"github.com/spf13/pflag"
 )
 
 // The exit codes that are no verdict, as of every command of lockstep.
@@ -17,6 +19,13 @@ const (
 	ExitBroken      = 4
 	ExitInterrupted = 130
 )
+
+// Help prints the help of the experiment that f is named after. example has only the flags.
+func Help(out io.Writer, question, example string, f *pflag.FlagSet) {
+	command := "lockstep experiment " + f.Name()
+	text := terminal.Introduction(question, command+" "+example)
+	terminal.Help(out, text+"usage: "+command+" [--seeds N]", f)
+}
 
 // Answer is what an experiment has found out. It is also what --json prints.
 type Answer interface {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/experiments"
 	"github.com/lockstep/lockstep/experiments/availability"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/lockstep/lockstep/sim/table"
 )
 
@@ -45,7 +46,7 @@ func (p *program) experiment(args []string) int {
 }
 
 func (p *program) listExperiments(out io.Writer) {
-	fmt.Fprintln(out, "usage: lockstep experiment NAME; there are:")
+	terminal.Help(out, introduction("experiment")+"usage: lockstep experiment NAME; there are:", nil)
 	for _, e := range allExperiments() {
 		table.Paragraph(out, fmt.Sprintf("  %-22s ", e.name), e.doc)
 	}

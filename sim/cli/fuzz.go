@@ -17,7 +17,7 @@ func (p *program) flags(name, usage string) *pflag.FlagSet {
 	f := pflag.NewFlagSet(name, pflag.ContinueOnError)
 	f.SetOutput(p.err)
 	f.SortFlags = false
-	f.Usage = func() { terminal.Help(p.out, "usage: lockstep "+usage, f) }
+	f.Usage = func() { terminal.Help(p.out, introduction(name)+"usage: lockstep "+usage, f) }
 	return f
 }
 

@@ -35,7 +35,8 @@ func TestTablesFitTheTerminal(t *testing.T) {
 	const columns = 80
 	t.Setenv("COLUMNS", strconv.Itoa(columns))
 	for _, command := range [][]string{
-		{"help"}, {"promises"}, {"promises", "--excuses"}, {"promises", "--checkers"}, {"faults"},
+		{"help"}, {"help", "all"},
+		{"promises"}, {"promises", "--excuses"}, {"promises", "--checkers"}, {"faults"},
 		{"lesson"}, {"lesson", "--facts"}, {"lesson", "cap"}, {"experiment", "--help"},
 		{"experiment", "racks", "--seeds", "1"},
 		{"experiment", "availability", "--seeds", "1", "--rows", "rf3-isr2-one-clean$"},

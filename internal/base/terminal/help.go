@@ -11,6 +11,11 @@ import (
 // helpColumns is the width of help that does not go to a terminal.
 const helpColumns = 100
 
+// Introduction is how a command's help begins: a sentence, and an example on each line.
+func Introduction(sentence, examples string) string {
+	return sentence + "\n\n  " + strings.ReplaceAll(examples, "\n", "\n  ") + "\n\n"
+}
+
 // Help prints a command's help text and then its flags, if it has any, wrapped to the width of w.
 // It refills paragraphs that are not indented.
 func Help(w io.Writer, text string, flags *pflag.FlagSet) {
