@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/experiments/present"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/words"
 	"github.com/spf13/pflag"
@@ -64,7 +65,7 @@ func Claims(args []string, out, errOut io.Writer, interrupted func() bool) int {
 	f.Uint64Var(&seeds, "seeds", 50, "maximum number of seeds for each case")
 	f.IntVar(&o.Workers, "workers", runtime.NumCPU(), "number of concurrent runs")
 	f.Usage = func() { present.Help(out, ClaimsDoc, "--seeds 5", f) }
-	switch err := f.Parse(args); {
+	switch err := terminal.ParseFlags(f, args); {
 	case err == pflag.ErrHelp:
 		return present.ExitOK
 	case err != nil:

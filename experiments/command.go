@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/experiments/present"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/spf13/pflag"
@@ -39,7 +40,7 @@ func (e *Experiment) Main(args []string, out, errOut io.Writer, interrupted func
 		"only print the first seed's schedules, for lockstep replay FILE")
 	f.StringVar(&o.name, "case", "", "with --schedule: only the case with this `name`")
 	f.Usage = func() { present.Help(out, e.Question, "--seeds 10", f) }
-	err := f.Parse(args)
+	err := terminal.ParseFlags(f, args)
 	switch {
 	case err == pflag.ErrHelp:
 		return present.ExitOK

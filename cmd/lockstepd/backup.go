@@ -48,7 +48,8 @@ func runBackup(args []string, stdout, stderr io.Writer) int {
 			"offsets, to a directory.\n\nUsage: lockstepd backup --bootstrap-server HOST:PORT "+
 			"--out DIR", flags)
 	}
-	err := flags.Parse(args)
+	kafkatools.AllowWrapper(flags, stderr)
+	err := terminal.ParseFlags(flags, args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return exitOK
 	}

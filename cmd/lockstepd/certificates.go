@@ -39,7 +39,7 @@ func runCertificates(args []string, stdout, stderr io.Writer) int {
 			"that signs them (ca.pem). Run it again to renew them. Keep ca.key secret.\n\n"+
 			"Usage: lockstepd certificates [--out DIR] HOST[,OTHER NAME OR ADDRESS...]...", flags)
 	}
-	err := flags.Parse(args)
+	err := terminal.ParseFlags(flags, args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return exitOK
 	}

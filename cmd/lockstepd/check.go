@@ -48,7 +48,7 @@ func runCheck(args []string, stdout, stderr io.Writer) int {
 			"deletes a small object in the object store.\n\nUsage: lockstepd check FILE [--set "+
 			"key=value] [--json]", flags)
 	}
-	err := flags.Parse(args)
+	err := terminal.ParseFlags(flags, args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return exitOK
 	}

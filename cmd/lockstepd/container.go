@@ -101,7 +101,7 @@ func prepareDirectories(node container.Node, arguments string, stderr io.Writer)
 		return nameCluster(cfg, node.ClusterID)
 	}
 	o := &formatOptions{}
-	if err := o.flags(io.Discard).Parse(args); err != nil {
+	if err := terminal.ParseFlags(o.flags(io.Discard), args); err != nil {
 		return fmt.Errorf("STORAGE_FORMAT_ARGS: %w", err)
 	}
 	o.clusterID, o.ignore = node.ClusterID, true

@@ -68,7 +68,7 @@ func parseFlags(args []string, stdout io.Writer) (*options, error) {
 		"logger; may be repeated")
 	version := flags.Bool("version", false, "print the version and exit")
 	flags.Usage = func() { terminal.Help(stdout, fmt.Sprintf(usage, firstPort), flags) }
-	if err := flags.Parse(args); err != nil {
+	if err := terminal.ParseFlags(flags, args); err != nil {
 		return nil, err
 	}
 	if *version {

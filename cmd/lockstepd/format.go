@@ -40,7 +40,7 @@ type formatOptions struct {
 func runFormat(args []string, stdout, stderr io.Writer) int {
 	o := &formatOptions{}
 	flags := o.flags(stdout)
-	err := flags.Parse(args)
+	err := terminal.ParseFlags(flags, args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return exitOK
 	}
@@ -326,7 +326,7 @@ func runRandomUUID(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprint(stdout, "Print a new random cluster id.\n\nUsage: "+
 			"lockstepd random-uuid\n")
 	}
-	err := flags.Parse(args)
+	err := terminal.ParseFlags(flags, args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return exitOK
 	}

@@ -150,7 +150,8 @@ func parseRate(text string) (int64, error) {
 }
 
 func (c *moveCommand) main(args []string, checkOwn func() error, stdout, stderr io.Writer) int {
-	err := c.flags.Parse(args)
+	kafkatools.AllowWrapper(c.flags, stderr)
+	err := terminal.ParseFlags(c.flags, args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return exitOK
 	}

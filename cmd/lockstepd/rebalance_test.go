@@ -271,7 +271,8 @@ func (m *moving) interruptAndResume() {
 	cmd, _ = m.startMoving(slow)
 	m.must(cmd.Process.Kill())
 	_ = cmd.Wait() // killed
-	m.expect(slow+" --throttle 1GiB", exitOK, "reassignments in progress: 3")
+	m.expect(strings.Replace(slow, "--throttle 10", "--throttle 1GiB", 1), exitOK,
+		"reassignments in progress: 3")
 	m.expectThrottles()
 	m.expect("rebalance --topic slow --replication-factor 2", exitOK, "no partition moves")
 	_, err := m.admin.DeleteTopic(deadline(m.t), "slow")
@@ -336,7 +337,7 @@ func TestRebalanceStopsWhenAnotherClientCancelsIt(t *testing.T) {
 	})
 	m.must(err)
 	expectStop(cmd, out, "another client removed the throttle")
-	m.expect(slow+" --throttle 1GiB", exitOK)
+	m.expect(strings.Replace(slow, "--throttle 10", "--throttle 1GiB", 1), exitOK)
 	m.expectThrottles()
 }
 

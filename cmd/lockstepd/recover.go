@@ -58,7 +58,7 @@ func runRecover(args []string, stdout, stderr io.Writer) int {
 	flags.StringArrayVar(&node.set, "set", nil, "override one key: `key=value`; may be repeated")
 	asJSON := flags.Bool("json", false, "print the report as JSON")
 	flags.Usage = func() { terminal.Help(stdout, recoverUsage, flags) }
-	err := flags.Parse(args)
+	err := terminal.ParseFlags(flags, args)
 	switch {
 	case errors.Is(err, pflag.ErrHelp):
 		return exitOK
@@ -204,7 +204,7 @@ func recoverContainer(cfg *config.Config, arguments string, log *daemon.Logger) 
 	o := &recoverOptions{}
 	flags := o.flags()
 	flags.Usage = func() {}
-	err := flags.Parse(splitArguments(arguments))
+	err := terminal.ParseFlags(flags, splitArguments(arguments))
 	if err == nil && flags.NArg() > 0 {
 		err = fmt.Errorf("unexpected argument %q", flags.Arg(0))
 	}

@@ -23,7 +23,7 @@ func runReload(args []string, stdout, stderr io.Writer) int {
 			"which keys have changed, and\nwhich of them need a restart.\n\nUsage: lockstepd "+
 			"reload --config FILE PID", flags)
 	}
-	err := flags.Parse(args)
+	err := terminal.ParseFlags(flags, args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return exitOK
 	}

@@ -48,7 +48,7 @@ func runRestore(args []string, stdout, stderr io.Writer) int {
 			"restore every node before the\nfirst one starts.\n\nUsage: lockstepd restore DIR "+
 			"[--config FILE]", flags)
 	}
-	err := flags.Parse(args)
+	err := terminal.ParseFlags(flags, args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return exitOK
 	}

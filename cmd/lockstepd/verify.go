@@ -39,7 +39,7 @@ func runVerify(args []string, stdout, stderr io.Writer) int {
 	asJSON := flags.Bool("json", false, "print the result as JSON")
 	repair.addFlags(flags)
 	flags.Usage = func() { terminal.Help(stdout, verifyUsage, flags) }
-	err := flags.Parse(args)
+	err := terminal.ParseFlags(flags, args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return exitOK
 	}

@@ -7,6 +7,7 @@ import (
 	"runtime"
 
 	"github.com/lockstep/lockstep/experiments/present"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/spf13/pflag"
@@ -40,7 +41,7 @@ func Main(args []string, out, errOut io.Writer, interrupted func() bool) int {
 	f.StringVar(&o.SVG, "svg", "", "write the picture to this `file`")
 	f.BoolVar(&o.schedule, "schedule", false, "print the first seed's schedule of each row, for lockstep replay FILE, and run nothing")
 	f.Usage = func() { present.Help(out, Doc, "--seeds 5 --rows ^rf3-isr2-one", f) }
-	switch err := f.Parse(args); {
+	switch err := terminal.ParseFlags(f, args); {
 	case err == pflag.ErrHelp:
 		return present.ExitOK
 	case err != nil:

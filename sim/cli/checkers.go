@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/run"
 	schedules "github.com/lockstep/lockstep/sim/schedule"
@@ -16,6 +17,7 @@ import (
 func (p *program) checkersFlag(f *pflag.FlagSet, names *string) {
 	f.StringVar(names, "checkers", p.checkerNames(),
 		"comma-separated list of custom checkers to run")
+	terminal.JoinWithCommas(f, "checkers")
 	f.Lookup("checkers").Hidden = len(p.checkers) == 0
 }
 

@@ -23,7 +23,7 @@ func (p *program) flags(name, usage string) *pflag.FlagSet {
 
 // parse returns the exit code if the program is to end here.
 func parse(f *pflag.FlagSet, args []string) (code int, ended bool) {
-	switch err := f.Parse(args); err {
+	switch err := terminal.ParseFlags(f, args); err {
 	case nil:
 		return 0, false
 	case pflag.ErrHelp:

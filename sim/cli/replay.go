@@ -42,6 +42,7 @@ func (p *program) replay(args []string) int {
 	f.StringVar(&o.metrics, "metrics", "", "write the metrics of each simulated second to this "+
 		"`file`, in OpenMetrics format")
 	f.Var((*nodeList)(&o.nodes), "node", "trace only these nodes, such as 1 or n1,n2")
+	terminal.Accumulate(f, "node")
 	o.until.flags(f)
 	p.pageFlag(f, &o.page)
 	if code, ended := parse(f, args); ended {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim"
@@ -72,6 +73,8 @@ func (p *program) serve(args []string) int {
 	f.BoolVar(&o.attached, "attached", false, "exit when standard input is closed, for example "+
 		"because the parent process exited")
 	f.Bool("json", true, "no effect: the output is always JSON")
+	// The clients for Go and Java put these before the flags of their users.
+	terminal.AllowOverride(f, p.err, "port", "attached")
 	if code, ended := parse(f, args); ended {
 		return code
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/internal/judge"
@@ -46,6 +47,7 @@ func variantFlags(f *pflag.FlagSet, v *sim.Variant) {
 	f.BoolVar(&v.Availability, "availability", false, "each run has a light load and long or permanent faults, not only some; overrides the flags that add features or faults, except --tiered")
 	f.BoolVar(&v.Ordinary, "ordinary", false, "draw no availability runs")
 	f.BoolVar(&v.LogDirs, "log-dirs", false, "each broker has two log directories: one may fail, and replicas move between them")
+	terminal.JoinWithCommas(f, "kind", "with", "strict")
 }
 
 func seedKindNames() (names []string) {

@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/base/safetext"
 	"github.com/spf13/pflag"
 )
 
@@ -16,9 +17,15 @@ func Introduction(sentence, examples string) string {
 	return sentence + "\n\n  " + strings.ReplaceAll(examples, "\n", "\n  ") + "\n\n"
 }
 
+// flagRecorder is a test's writer that gets the flags of a command together with its help.
+type flagRecorder interface{ RecordFlags(*pflag.FlagSet) }
+
 // Help prints a command's help text and then its flags, if it has any, wrapped to the width of w.
 // It refills paragraphs that are not indented.
 func Help(w io.Writer, text string, flags *pflag.FlagSet) {
+	if recorder, ok := safetext.Innermost(w).(flagRecorder); ok {
+		recorder.RecordFlags(flags)
+	}
 	columns := cmp.Or(Columns(w), helpColumns)
 	paragraphs := strings.Split(strings.TrimRight(text, "\n"), "\n\n")
 	for i, p := range paragraphs {

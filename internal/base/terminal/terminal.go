@@ -1,5 +1,5 @@
-// Package terminal fits the help and the reports of both programs to the terminal's width. It
-// also has the exit codes of lockstepd.
+// Package terminal parses the flags of both programs, and fits their help and their reports to the
+// terminal's width. It also has the exit codes of lockstepd.
 package terminal
 
 import (

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -50,7 +51,7 @@ func (s *session) run(t *testing.T, command string) string {
 		return s.shell(t, "make -n test", 0)
 	case command == "make run":
 		recipe := s.shell(t, "make -n --no-print-directory run", 0)
-		return s.shell(t, strings.TrimSpace(recipe)+" --seeds 3", 0)
+		return s.shell(t, regexp.MustCompile(`--seeds \d+`).ReplaceAllString(recipe, "--seeds 3"), 0)
 	case strings.HasPrefix(command, "lockstepd --dev "):
 		return s.startDaemon(t, strings.Fields(command)[1:])
 	case strings.HasPrefix(command, "lockstep experiment "):

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/lockstep/lockstep/internal/base/textfile"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -56,6 +57,8 @@ func runConfigs(args []string, stdout, stderr io.Writer) int {
 		"square brackets, as in SCRAM-SHA-512=[iterations=8192,password=PASSWORD]")
 	f.StringVar(&t.addFile, "add-config-file", "", "properties `file` with configs to set")
 	f.StringVar(&t.deleteConfig, "delete-config", "", "`key,...`")
+	terminal.Accumulate(f, "entity-name", "entity-default")
+	terminal.JoinWithCommas(f, "add-config", "delete-config")
 	return t.main(args, t.check, t.run)
 }
 
@@ -82,6 +85,7 @@ func (t *configsTool) defineShorthands() {
 			}
 			return nil
 		})
+		terminal.Accumulate(t.flags, flag)
 		if hasDefault(kind) {
 			t.flags.BoolFunc(flag+"-defaults", "same as --entity-type "+kind+" --entity-default",
 				func(string) error {

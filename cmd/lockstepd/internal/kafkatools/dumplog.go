@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 )
 
 type dumpTool struct {
@@ -25,6 +26,7 @@ type dumpTool struct {
 func runDumpLog(args []string, stdout, stderr io.Writer) int {
 	t := &dumpTool{tool: newOfflineTool("kafka-dump-log.sh", "--files FILE.log,...", stdout, stderr)}
 	t.flags.StringVar(&t.files, "files", "", "segments: `FILE.log,...`")
+	terminal.JoinWithCommas(t.flags, "files")
 	t.flags.Bool("deep-iteration", false, "also list the records of each batch")
 	t.flags.Bool("print-data-log", false, "also print the records' keys and values")
 	t.flags.Bool("skip-record-metadata", false, "leave out the records' offsets, times and sizes")

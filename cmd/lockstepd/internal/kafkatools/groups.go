@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -52,6 +53,7 @@ func runConsumerGroups(args []string, stdout, stderr io.Writer) int {
 	f.StringVar(&t.types, "type", "",
 		"with --list: print types, and optionally filter by this `list` of classic and consumer")
 	f.Lookup("state").NoOptDefVal, f.Lookup("type").NoOptDefVal = anyValue, anyValue
+	terminal.JoinWithCommas(f, "state", "type")
 	f.Uint32Var(&t.timeoutMs, "timeout", 0, "timeout in `ms`; default: default.api.timeout.ms")
 	f.Bool("json", false, "print a JSON object for each row instead of a table")
 	t.reset.define(f)

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -44,6 +45,7 @@ func runGetOffsets(args []string, stdout, stderr io.Writer) int {
 	t.flags.StringVar(&t.partitions, "partitions", "", "only these partitions: `0,1,...`")
 	t.flags.StringVar(&t.topicPartitions, "topic-partitions", "", "instead of --topic and "+
 		"--partitions: `a:1,b:0-3,c:5-,d`; a range excludes its end")
+	terminal.JoinWithCommas(t.flags, "partitions", "topic-partitions")
 	t.flags.StringVar(&t.time, "time", "latest", "a `time` in Unix milliseconds, or one of "+
 		strings.Join(timeNames, ", ")+" (-1 to -6)")
 	t.flags.Bool("exclude-internal-topics", false, "leave out the internal topics")

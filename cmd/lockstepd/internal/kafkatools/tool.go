@@ -53,13 +53,18 @@ func newTool(name, usage string, stdout, stderr io.Writer) *tool {
 	t.flags.StringVarP(&t.servers, "bootstrap-server", "b", "", "brokers: `host:port,...`")
 	t.flags.StringVarP(&t.commandConfig, "command-config", "c", "",
 		"`file` with client properties, such as TLS and SASL settings")
+	AllowWrapper(t.flags, stderr)
 	return t
+}
+
+// AllowWrapper lets the flags win that lockstep-admin, of the Helm chart, puts after the user's.
+func AllowWrapper(flags *pflag.FlagSet, stderr io.Writer) {
+	terminal.AllowOverride(flags, stderr, "bootstrap-server", "command-config")
 }
 
 // newOfflineTool is for a tool that connects to no server.
 func newOfflineTool(name, usage string, stdout, stderr io.Writer) *tool {
 	t := &tool{flags: pflag.NewFlagSet(name, pflag.ContinueOnError), stdout: stdout, stderr: stderr}
-	t.flags.SetOutput(stdout)
 	t.flags.Usage = func() { terminal.Help(stdout, "Usage: "+name+" "+usage, t.flags) }
 	return t
 }
@@ -84,7 +89,7 @@ func (t *tool) main(
 }
 
 func (t *tool) parseAndRun(args []string, run func() error) int {
-	err := t.flags.Parse(args)
+	err := terminal.ParseFlags(t.flags, args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return terminal.ExitOK
 	}

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -47,6 +48,7 @@ func runTopics(args []string, stdout, stderr io.Writer) int {
 		"`number` of replicas; -1: the broker's default")
 	f.Func("replica-assignment", "broker `ids` of each partition's replicas, as in 1:2,2:3",
 		t.parseAssignment)
+	terminal.Accumulate(f, "replica-assignment")
 	f.StringArrayVar(&t.configs, "config", nil, "with --create: `key=value`; may be repeated")
 	f.Bool("topics-with-overrides", false, "with --describe: only topics with non-default configs")
 	for _, filter := range partitionFilters() {
