@@ -85,8 +85,11 @@ func replayApp(t *testing.T, wantCode int, kind, flags, faults string, more ...s
 		t.Fatal(err)
 	}
 	app := fmt.Sprintf("APPLICATION=%s '%s' -test.run=TestApplicationInstance", kind, os.Args[0])
+	if !slices.Contains(more, "--app") {
+		more = append(more, "--app", app)
+	}
 	return callTest(t, wantCode, slices.Concat([]string{
-		"--app", app, "--records", "10", "--replay", dir + "/a.faults",
+		"--records", "10", "--replay", dir + "/a.faults",
 		"--set", "group.min.session.timeout.ms=100",
 	}, strings.Fields(flags), more)...)
 }
@@ -172,7 +175,7 @@ func TestApplicationThatDoesNotWorkIsNamedSo(t *testing.T) {
 	} {
 		flags := []string{"--app", app, "--input", "in", "--output", "out", "--stuck-after", "20s"}
 		if strings.HasPrefix(app, "sleep") {
-			flags = append(flags, "--stuck-after", "3s")
+			flags[len(flags)-1] = "3s"
 		}
 		reason := callTest(t, 3, flags...).Failure.Reason
 		for part := range strings.SplitSeq(want, ".*") {
