@@ -149,6 +149,9 @@ func (p *program) test(args []string) int {
 	ctx, stop := procgroup.UntilHangUp(p.ctx)
 	defer stop()
 	o.Progress = func(e appfuzz.Event) { fmt.Fprintln(p.err, e.Text) }
+	for _, note := range o.app.Samples.Notes {
+		fmt.Fprintln(p.err, note)
+	}
 	test := (&testCommand{args: f.Args(), cluster: o.cluster}).run
 	if o.RunsApplication {
 		test = (&testApp{&o.app.Options, o.cluster}).run

@@ -15,8 +15,9 @@ import (
 // appFlags are the flags of lockstep test that describe an application.
 type appFlags struct {
 	apprun.Options
-	sample, exits string
-	own           *pflag.FlagSet
+	inputs, outputs, samples, headers []string
+	exits                             string
+	own                               *pflag.FlagSet
 }
 
 func (o *appFlags) define(all *pflag.FlagSet) {
@@ -24,17 +25,23 @@ func (o *appFlags) define(all *pflag.FlagSet) {
 	f.SortFlags = false
 	f.StringVar(&o.App, "app", "", "shell `command` that starts one instance of the application")
 	f.IntVar(&o.Instances, "instances", 1, "number of instances")
-	f.StringVar(&o.Input, "input", "", "`topic` that the application reads, NAME or "+
-		"NAME:PARTITIONS; - is its standard input")
-	f.StringVar(&o.Output, "output", "", "`topic` that the application writes; - is its standard "+
-		"output")
+	f.StringArrayVar(&o.inputs, "input", nil, "`topic` that the application reads, NAME or "+
+		"NAME:PARTITIONS; may be repeated. - is its standard input, and 'POST /orders' is an HTTP "+
+		"request to $PORT, which a 2xx response acknowledges")
+	f.BoolVar(&o.Join, "join", false, "write each id to every input topic, and not to one of them")
+	f.StringArrayVar(&o.headers, "header", nil, "`header` of the HTTP requests, 'Name: value'")
+	f.StringArrayVar(&o.outputs, "output", nil, "`topic` that must get each record; may be "+
+		"repeated. 'a|b' means one of these, and - is the standard output")
+	f.StringSliceVar(&o.Groups, "group", nil, "consumer `groups` whose commits count. Default: all "+
+		"that commit on an input")
 	f.StringVar((*string)(&o.Expect), "expect", string(apprun.AtLeastOnce), "`guarantee` for each "+
 		"input record: exactly-once, at-least-once or at-most-once")
 	f.BoolVar(&o.Ordered, "ordered", false, "the records of an input partition must keep their order")
 	f.StringVar(&o.Check, "check", "", "shell `command` that checks the result after each run; "+
 		"$LOCKSTEP_INPUT is a file with the input")
-	f.StringVar(&o.sample, "sample", "", "`file` with an input record in each line: VALUE, or KEY, "+
-		"a tab and VALUE, with {id} or {number}")
+	f.StringArrayVar(&o.samples, "sample", nil, "`file` or TOPIC=FILE with an input record in each "+
+		"line: the output of kcat -J, or VALUE, or KEY, a tab and VALUE, with {id}, {number} or "+
+		`{uuid}, and \xNN for any byte`)
 	f.IntVar(&o.Records, "records", 100, "number of input records; faults add some")
 	f.StringVar(&o.exits, "exits", "restart", "`effect` of an instance that exits by itself: "+
 		"restart or fail")
@@ -56,21 +63,54 @@ func (o *appFlags) complete(cluster *serveFlags) (err error) {
 		})
 		return err
 	}
-	for _, topic := range []*string{&o.Input, &o.Output} {
-		*topic = cluster.addAppTopic(*topic)
+	if err := o.addInputs(cluster); err != nil {
+		return err
+	}
+	for _, text := range splitAtCommas(o.outputs) {
+		var output apprun.Output
+		for topic := range strings.SplitSeq(text, "|") {
+			output = append(output, cluster.addAppTopic(strings.TrimSpace(topic)))
+		}
+		o.Outputs = append(o.Outputs, output)
 	}
 	switch o.ExitFails = o.exits == "fail"; {
 	case !o.ExitFails && o.exits != "restart":
 		return fmt.Errorf("--exits %s: must be restart or fail", o.exits)
-	case o.Output == "" && (o.own.Changed("expect") || o.Ordered):
+	case o.Outputs == nil && (o.own.Changed("expect") || o.Ordered):
 		return errors.New("--expect and --ordered need --output: a topic, or - for a consumer " +
 			"that prints its records")
-	case o.sample != "":
-		if o.Samples, err = apprun.ReadSamples(o.sample); err != nil {
+	}
+	for _, file := range slices.DeleteFunc(o.samples, func(file string) bool { return file == "" }) {
+		if err := o.Samples.Read(file, o.Inputs); err != nil {
 			return fmt.Errorf("--sample: %w", err)
 		}
 	}
 	return o.Validate()
+}
+
+func (o *appFlags) addInputs(cluster *serveFlags) (err error) {
+	for _, text := range o.inputs {
+		switch {
+		case !apprun.IsRequest(text):
+			for _, topic := range splitAtCommas([]string{text}) {
+				o.Inputs = append(o.Inputs, cluster.addAppTopic(strings.TrimSpace(topic)))
+			}
+		case o.Request != nil:
+			return errors.New("--input takes only one request")
+		default:
+			if o.Request, err = apprun.ParseRequest(text, o.headers); err != nil {
+				return err
+			}
+		}
+	}
+	if o.headers != nil && o.Request == nil {
+		return errors.New("--header needs a request as the input, such as --input 'POST /orders'")
+	}
+	return nil
+}
+
+func splitAtCommas(values []string) []string {
+	return strings.FieldsFunc(strings.Join(values, ","), func(r rune) bool { return r == ',' })
 }
 
 // addAppTopic creates NAME or NAME:PARTITIONS, unless --topic does. It returns the name.

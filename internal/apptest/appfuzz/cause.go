@@ -59,7 +59,8 @@ func (c *cause) explains(r *run) bool {
 	if c.text != "" {
 		return strings.Contains(r.Failure, c.text) || strings.Contains(r.Output, c.text)
 	}
-	return (c.symptom == "" || c.symptom == r.symptom()) &&
+	// Older files have the words of a failed check as their symptom.
+	return slices.Contains([]string{"", r.symptom(), symptomOf(r.Failure)}, c.symptom) &&
 		!slices.ContainsFunc(c.steps, func(needed Step) bool {
 			return !slices.ContainsFunc(r.injected, needed.isLike)
 		})

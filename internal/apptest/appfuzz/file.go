@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -28,9 +27,8 @@ type File struct {
 }
 
 const (
-	extension    = ".faults"
-	maxSavedRuns = 10
-	maxRuns      = 1000
+	extension = ".faults"
+	maxRuns   = 1000
 )
 
 // ReadDir reads the regression files of a directory. A missing directory has none.
@@ -110,7 +108,7 @@ func save(dir, test string, p Plan, f *Failure) (name string, err error) {
 	}
 	text := fmt.Sprintf("# %s\n# %s\nsymptom %s\nseed %d\nruns %d\n%s",
 		safetext.Line(withoutLocalPaths(test+": "+f.Reason)), f.Reproduced,
-		quoteWord(f.cause.symptom), p.Seed, runsFor(f.Reproduced), steps)
+		quoteWord(f.cause.symptom), p.Seed, f.ReplayRuns, steps)
 	sum := sha256.Sum256([]byte(f.cause.symptom + steps))
 	name = filepath.Join(dir, fmt.Sprintf("%s-%x%s", p.Steps[0].kind(), sum[:4], extension))
 	if err = os.MkdirAll(dir, 0o755); err == nil {
@@ -120,10 +118,4 @@ func save(dir, test string, p Plan, f *Failure) (name string, err error) {
 		return "", fmt.Errorf("cannot save the regression file: %w", err)
 	}
 	return name, nil
-}
-
-// runsFor estimates how many runs miss the failure once in twenty replays, up to maxSavedRuns.
-func runsFor(r Rate) int {
-	passes := float64(r.Runs-r.Failed+1) / float64(r.Runs+2) // Laplace's rule of succession
-	return min(int(math.Ceil(math.Log(0.05)/math.Log(passes))), maxSavedRuns)
 }

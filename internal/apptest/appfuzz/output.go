@@ -38,11 +38,20 @@ func WithAssertion(status, output string) string {
 	if m == nil {
 		return status
 	}
-	return WithMessage(status, m[1]+m[2])
+	return withMessage(status, m[1]+m[2])
 }
 
-// WithMessage adds a line of a command's output to its exit status.
-func WithMessage(status, line string) string {
+// WithCause is WithAssertion, or else adds the output's last line.
+func WithCause(status, output string) string {
+	reason := WithAssertion(status, output)
+	if lines := strings.Split(strings.TrimSpace(output), "\n"); reason == status && lines[0] != "" {
+		return withMessage(status, lines[len(lines)-1])
+	}
+	return reason
+}
+
+// withMessage adds a line of a command's output to its exit status.
+func withMessage(status, line string) string {
 	const most = 160
 	message := []rune(strings.TrimSpace(line))
 	if len(message) > most {

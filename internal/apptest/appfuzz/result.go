@@ -37,6 +37,28 @@ type Result struct {
 	// SeedsWithoutFaults passed, but none of their faults began. Seeds does not count them.
 	SeedsWithoutFaults int `json:"seedsWithoutFaults,omitempty"`
 	Restarts           int `json:"restarts,omitempty"` // of instances that exited, in all seeds
+	// Exits counts those exits by their reason. Reasons that differ only in numbers count as one.
+	Exits map[string]int `json:"exitReasons,omitempty"`
+	// Records were the input of all seeds and files. No instance has acknowledged the refused ones.
+	Records int `json:"records,omitempty"`
+	Refused int `json:"refusedRecords,omitempty"`
+	// Missed are faults that did not begin, because no signal would have reached the application.
+	Missed int `json:"missedSignals,omitempty"`
+}
+
+// addRun counts what the application did in the run of a seed or a regression file.
+func (r *Result) addRun(run *run) {
+	r.Restarts, r.Missed = r.Restarts+len(run.Exits), r.Missed+run.Missed
+	r.Records, r.Refused = r.Records+run.Records, r.Refused+run.Refused
+	for _, e := range run.Exits {
+		reason := e.Reason
+		for known := range r.Exits { // order: at most one is alike
+			if symptomOf(known) == symptomOf(reason) {
+				reason = known
+			}
+		}
+		r.Exits[reason]++
+	}
 }
 
 // Failures are the first failure and the further ones.
@@ -63,6 +85,10 @@ type Failure struct {
 	Report       string   `json:"report,omitempty"`     // an HTML file
 	OtherSeeds   []uint64 `json:"otherSeeds,omitempty"` // that failed with the same cause
 	Restarts     int      `json:"restarts,omitempty"`   // of instances that exited by themselves
+	Exits        []Exit   `json:"exits,omitempty"`
+	Refused      int      `json:"refusedRecords,omitempty"`
+	Dir          string   `json:"runDirectory,omitempty"` // with the input
+	ReplayRuns   int      `json:"replayRuns,omitempty"`   // that File asks for
 	// Fate is what happened to the record that Reason names.
 	Fate timeline.Timeline `json:"fate,omitempty"`
 	// Timeline is the lines of the recording's timeline that most likely explain the failure.
@@ -70,6 +96,7 @@ type Failure struct {
 
 	outcome Outcome
 	cause   cause
+	isFlaky bool // the first runs, without faults, have passed
 }
 
 // Rate is how many of some runs failed.
@@ -101,42 +128,58 @@ func (r *Result) String() string {
 		fmt.Fprintf(&b, "warning: no fault began in %s, which did not count as passed\n",
 			count(r.SeedsWithoutFaults, "seed"))
 	}
+	if r.Missed > 0 {
+		fmt.Fprintf(&b, "warning: %s of instances did not begin, because the sender of the request "+
+			"was no process of --app; signals do not reach a container\n", count(r.Missed, "fault"))
+	}
 	for _, name := range slices.Sorted(maps.Keys(r.Known)) {
 		fmt.Fprintf(&b, "known: %s was skipped, and explains %s\n", name,
 			count(r.Known[name], "failed seed"))
 	}
 	if r.Failure != nil {
-		r.Failure.write(&b, r.Verdict)
+		r.Failure.write(&b)
 		for i, f := range r.Further {
 			fmt.Fprintf(&b, "\nFailure %d of %d: ", i+2, len(r.Further)+1)
-			f.write(&b, Failed)
+			f.write(&b)
 		}
 		return b.String()
 	}
+	r.writeCounts(&b)
+	if r.Refused > 0 {
+		fmt.Fprintf(&b, "refused: no instance acknowledged %d of %s\n", r.Refused,
+			count(r.Records, "record"))
+	}
+	if r.Restarts > 0 {
+		fmt.Fprintf(&b, "instances exited by themselves and were restarted: %s\n",
+			count(r.Restarts, "time"))
+	}
+	for _, reason := range slices.Sorted(maps.Keys(r.Exits)) {
+		fmt.Fprintf(&b, "    %d× %s\n", r.Exits[reason], reason)
+	}
+	return b.String()
+}
+
+func (r *Result) writeCounts(b *strings.Builder) {
 	if r.Seeds == 0 && r.Replayed > 0 { // only the faults of seeds are counted
-		fmt.Fprintf(&b, "%s: %s\n", r.Verdict, count(r.Replayed, "regression file"))
-		return b.String()
+		fmt.Fprintf(b, "%s: %s\n", r.Verdict, count(r.Replayed, "regression file"))
+		return
 	}
 	total, kinds := 0, []string{}
 	for _, kind := range slices.Sorted(maps.Keys(r.Injected)) {
 		total += r.Injected[kind]
 		kinds = append(kinds, fmt.Sprintf("%d %s", r.Injected[kind], kind))
 	}
-	fmt.Fprintf(&b, "%s: %s and %s with %s\n", r.Verdict, count(r.Replayed, "regression file"),
+	fmt.Fprintf(b, "%s: %s and %s with %s\n", r.Verdict, count(r.Replayed, "regression file"),
 		count(r.Seeds, "seed"), count(total, "fault"))
 	if total > 0 {
-		fmt.Fprintf(&b, "faults: %s\n", strings.Join(kinds, ", "))
+		fmt.Fprintf(b, "faults: %s\n", strings.Join(kinds, ", "))
 	}
-	if r.Restarts > 0 {
-		fmt.Fprintf(&b, "instances exited by themselves and were restarted: %s\n",
-			count(r.Restarts, "time"))
-	}
-	return b.String()
 }
 
-func (f *Failure) write(b *strings.Builder, v Verdict) {
+func (f *Failure) write(b *strings.Builder) {
+	hasNoFault := len(f.Faults) == 0 && !f.IsRegression
 	switch {
-	case v == FailsWithoutFaults:
+	case hasNoFault:
 		fmt.Fprintf(b, "the test fails without any fault: %s\n", f.Reason)
 	case f.IsRegression:
 		fmt.Fprintf(b, "the test fails with %s: %s\n", f.File, f.Reason)
@@ -160,15 +203,24 @@ func (f *Failure) write(b *strings.Builder, v Verdict) {
 		fmt.Fprintf(b, "Instances exited by themselves and were restarted: %s\n",
 			count(f.Restarts, "time"))
 	}
+	for _, e := range f.Exits[max(len(f.Exits)-shownExits, 0):] {
+		fmt.Fprintf(b, "    %s: %s\n", e.Instance, e.Reason)
+	}
+	if f.Refused > 0 {
+		fmt.Fprintf(b, "No instance acknowledged %s.\n", count(f.Refused, "record"))
+	}
 	if len(f.OtherSeeds) > 0 {
 		fmt.Fprintf(b, "Seeds that failed in the same way with such faults: %s\n",
 			strings.Trim(fmt.Sprint(f.OtherSeeds), "[]"))
 	}
 	switch {
-	case v == FailsWithoutFaults && f.outcome.Reporter != nil:
+	case hasNoFault && f.isFlaky:
+		b.WriteString("Other runs without a fault passed, so this failure depends on timing: the " +
+			"test or the application has a race, or a timeout that is too short for a busy machine.\n")
+	case hasNoFault && f.outcome.Reporter != nil:
 		b.WriteString("The application fails even without a fault, or it does not do what --app " +
 			"expects of it. If its parallel runs share a file or a port, try one worker.\n")
-	case v == FailsWithoutFaults:
+	case hasNoFault:
 		b.WriteString("The test is broken or flaky, or its parallel runs share a file, a port " +
 			"or a variable: try one worker.\n")
 	case !f.IsRegression:
@@ -178,10 +230,13 @@ func (f *Failure) write(b *strings.Builder, v Verdict) {
 		fmt.Fprintln(b, f.Reproduced)
 		if f.File != "" {
 			fmt.Fprintf(b, "Saved as a regression test: %s\n", f.File)
+			fmt.Fprintf(b, "A replay runs it up to %s, to miss the bug at most once in 20 replays.\n",
+				count(f.ReplayRuns, "time"))
 		}
 	}
 	for _, file := range [][2]string{
 		{"All output:", f.OutputFile}, {"Open in a browser:", f.Report},
+		{"The run's directory, with its input:", f.Dir},
 		{"See what happened: lockstep explain", f.Recording},
 	} {
 		if file[1] != "" {
@@ -189,6 +244,9 @@ func (f *Failure) write(b *strings.Builder, v Verdict) {
 		}
 	}
 }
+
+// shownExits is how many of the last exits a summary has. The report and the JSON have all.
+const shownExits = 5
 
 func writeLines(b *strings.Builder, title string, t timeline.Timeline) {
 	if len(t) > 0 {

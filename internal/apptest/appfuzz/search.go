@@ -11,6 +11,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -42,8 +44,17 @@ type Trial struct {
 	Timeout  time.Duration
 	// WaitTimeout is the default timeout of the cluster's waits. It outlasts the faults.
 	WaitTimeout time.Duration
+	Purpose
+	Report func(text string) // tells the user
 
 	injector *injector
+}
+
+// Purpose is why a search does a run. The zero value is for a seed or a regression file.
+type Purpose struct {
+	IsBaseline bool // it has no faults, and the test has not passed yet
+	IsFirst    bool // of the search
+	IsRepeat   bool // another run has failed, and this one shrinks or measures that failure
 }
 
 // Attach has an Application begin the faults of instances. The test calls it before the cluster
@@ -61,8 +72,19 @@ type Outcome struct {
 	Output    string        // up to MaxKept bytes
 	Took      time.Duration // by the test's clock
 	Recording *schedule.Schedule
-	Restarts  int      // of instances that exited by themselves
 	Reporter  Reporter // may be nil
+
+	// The rest is about an application.
+	Dir              string // of the run; the search removes it unless it reports the run
+	Exits            []Exit
+	Records, Refused int // in the input; those of them that no instance has acknowledged
+	Missed           int // faults that did not begin, because no signal would have had an effect
+}
+
+// Exit is the end of an instance that no fault has caused.
+type Exit struct {
+	Instance string `json:"instance"`
+	Reason   string `json:"reason"`
 }
 
 // Options configure a search.
@@ -116,6 +138,9 @@ type search struct {
 	usual  time.Duration // the longest run without faults; 0 if there was none
 	known  []knownCause
 	result Result
+
+	mu   sync.Mutex // for Progress and dirs
+	dirs []string   // of failed runs
 }
 
 // run is a finished run.
@@ -134,9 +159,15 @@ func (r *run) failed() bool { return r.Failure != "" }
 func Search(ctx context.Context, test Test, o Options) (*Result, error) {
 	s := &search{Options: o, test: test}
 	s.result = Result{Verdict: Passed, Injected: map[string]int{}, Known: map[string]int{}}
+	s.result.Exits = map[string]int{}
 	err := o.check()
 	if err == nil {
 		err = s.all(ctx)
+	}
+	for _, dir := range s.dirs {
+		if !slices.ContainsFunc(s.result.Failures(), func(f *Failure) bool { return f.Dir == dir }) {
+			_ = os.RemoveAll(dir) // it is temporary
+		}
 	}
 	if ctx.Err() != nil && (err == nil || errors.Is(err, ctx.Err())) {
 		if err = nil; s.result.Verdict == Passed {
@@ -182,7 +213,10 @@ func (s *search) all(ctx context.Context) error {
 func (s *search) baseline(ctx context.Context) (seen []*activity, err error) {
 	s.report(false, "running the test twice without faults")
 	var usual time.Duration
-	err = s.each(ctx, 2, s.inTurn(Plan{Seed: s.FirstSeed}), func(r *run) bool {
+	do := func(ctx context.Context, i uint64) (*run, error) {
+		return s.once(ctx, Plan{Seed: s.FirstSeed}, Purpose{IsBaseline: true, IsFirst: i == 0})
+	}
+	err = s.each(ctx, 2, do, func(r *run) bool {
 		if r.failed() {
 			s.fail(FailsWithoutFaults, r)
 		}
@@ -195,10 +229,11 @@ func (s *search) baseline(ctx context.Context) (seen []*activity, err error) {
 
 // replay runs a regression file as often as the file says.
 func (s *search) replay(ctx context.Context, f File) error {
-	s.report(false, "replaying %s", f.Name)
+	s.report(false, "replaying %s, up to %s", f.Name, count(f.Runs, "time"))
 	var failure *Failure
 	complete := false
-	err := s.each(ctx, uint64(f.Runs), s.inTurn(f.Plan), func(r *run) bool {
+	err := s.each(ctx, uint64(f.Runs), s.inTurn(Purpose{}, f.Plan), func(r *run) bool {
+		s.result.addRun(r)
 		if complete = complete || len(r.injected) == len(f.Steps); r.failed() {
 			failure = s.fail(Failed, r)
 			failure.File, failure.IsRegression = f.Name, true
@@ -221,9 +256,9 @@ func (s *search) replay(ctx context.Context, f File) error {
 type runner func(ctx context.Context, i uint64) (*run, error)
 
 // inTurn runs some plans in turn.
-func (s *search) inTurn(plans ...Plan) runner {
+func (s *search) inTurn(why Purpose, plans ...Plan) runner {
 	return func(ctx context.Context, i uint64) (*run, error) {
-		return s.once(ctx, plans[i%uint64(len(plans))])
+		return s.once(ctx, plans[i%uint64(len(plans))], why)
 	}
 }
 
@@ -267,15 +302,23 @@ func (s *search) each(ctx context.Context, n uint64, do runner, take func(*run) 
 	return ctx.Err()
 }
 
-func (s *search) once(ctx context.Context, p Plan) (*run, error) {
+func (s *search) once(ctx context.Context, p Plan, why Purpose) (*run, error) {
 	in := newInjector(p)
 	t := Trial{
 		Seed: p.Seed, Observer: in, Timeout: s.timeout(p), WaitTimeout: time.Minute, injector: in,
+		Purpose: why, Report: func(text string) { s.report(false, "%s", text) },
 	}
 	for _, step := range p.Steps {
 		t.WaitTimeout += step.Fault.For
 	}
 	out, err := s.test(ctx, t)
+	if out.Failure == "" && out.Dir != "" {
+		_ = os.RemoveAll(out.Dir) // it is temporary
+	} else if out.Dir != "" {
+		s.mu.Lock()
+		s.dirs = append(s.dirs, out.Dir)
+		s.mu.Unlock()
+	}
 	if err = cmp.Or(err, in.err); err != nil {
 		return nil, err
 	}
@@ -302,7 +345,8 @@ func (s *search) timeout(p Plan) time.Duration {
 func (s *search) fail(v Verdict, r *run) *Failure {
 	f := &Failure{
 		Seed: r.plan.Seed, Reason: r.Failure, Output: tail(r.Output), Faults: []string{},
-		Restarts: r.Restarts, outcome: r.Outcome,
+		Restarts: len(r.Exits), Exits: r.Exits, Refused: r.Refused, Dir: r.Dir,
+		isFlaky: s.usual > 0, outcome: r.Outcome,
 		cause: cause{symptom: r.symptom(), steps: r.injected},
 	}
 	for _, step := range r.injected {
@@ -317,6 +361,8 @@ func (s *search) fail(v Verdict, r *run) *Failure {
 }
 
 func (s *search) report(isDetail bool, format string, args ...any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if s.Progress != nil {
 		s.Progress(Event{fmt.Sprintf(format, args...), isDetail})
 	}

@@ -16,24 +16,39 @@ type knownCause struct {
 	file string
 }
 
+// mostEarlyFailures is how many seeds may fail before their first fault until the search ends.
+const mostEarlyFailures = 3
+
 // seeds runs the seeds, and then shrinks and saves each failure with a new cause. Without KeepGoing
-// the first such failure ends the seeds.
+// the first such failure ends the seeds. A seed that fails before its first fault does not.
 func (s *search) seeds(ctx context.Context, usual *activity, p profile) error {
-	var failed []*run
+	var failed, early []*run
 	done := 0
 	seed := func(ctx context.Context, i uint64) (*run, error) {
 		return s.runSeed(ctx, s.FirstSeed+i, usual, p)
 	}
 	err := s.each(ctx, s.Seeds, seed, func(r *run) bool {
 		done++
-		if isNew := s.countSeed(r, done); isNew {
+		if isNew := s.countSeed(r, done); isNew && len(r.injected) == 0 {
+			early = append(early, r)
+		} else if isNew {
 			failed = append(failed, r)
 		}
-		return s.KeepGoing || failed == nil
+		return (s.KeepGoing || failed == nil) && len(early) < mostEarlyFailures
 	})
 	for _, r := range failed {
 		if s.result.Verdict != FailsWithoutFaults && !s.addToFailure(r) {
 			err = errors.Join(err, s.triage(ctx, r))
+		}
+	}
+	if early != nil && s.result.Verdict != FailsWithoutFaults {
+		verdict := s.result.Verdict
+		if verdict == Passed {
+			verdict = FailsWithoutFaults
+		}
+		f := s.fail(verdict, early[0])
+		for _, r := range early[1:] {
+			f.OtherSeeds = append(f.OtherSeeds, r.plan.Seed)
 		}
 	}
 	if err == nil && uint64(s.result.SeedsWithoutFaults) == s.Seeds {
@@ -49,7 +64,7 @@ func (s *search) seeds(ctx context.Context, usual *activity, p profile) error {
 func (s *search) runSeed(ctx context.Context, seed uint64, usual *activity,
 	p profile) (*run, error) {
 	for attempt := 0; ; attempt++ {
-		r, err := s.once(ctx, p.draw(seed+uint64(attempt)<<32, &s.Options).withSeed(seed))
+		r, err := s.once(ctx, p.draw(seed+uint64(attempt)<<32, &s.Options).withSeed(seed), Purpose{})
 		if err != nil {
 			return nil, err
 		}
@@ -67,7 +82,7 @@ func (s *search) runSeed(ctx context.Context, seed uint64, usual *activity,
 // cause explains that.
 func (s *search) countSeed(r *run, done int) (isNew bool) {
 	s.result.Runs += r.redraws
-	s.result.Restarts += r.Restarts
+	s.result.addRun(r)
 	for _, step := range r.injected {
 		s.result.Injected[step.kind()]++
 	}
@@ -78,6 +93,9 @@ func (s *search) countSeed(r *run, done int) (isNew bool) {
 		s.result.Known[s.known[known].file]++
 		s.report(false, "seed %d failed as known from %s: %s", r.plan.Seed, s.known[known].file,
 			r.Failure)
+	case r.failed() && len(r.injected) == 0:
+		s.report(false, "seed %d failed before its first fault: %s", r.plan.Seed, r.Failure)
+		return true
 	case r.failed():
 		s.report(false, "seed %d failed with %s: %s", r.plan.Seed, faults, r.Failure)
 		return true

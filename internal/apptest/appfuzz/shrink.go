@@ -10,6 +10,8 @@ import (
 // retries is how often a smaller plan must pass before the shrinker rejects it.
 const retries = 3
 
+var repeat = Purpose{IsRepeat: true}
+
 // triage shrinks a failure, measures how often it reproduces, and saves it. An interrupted triage
 // saves the smallest failure so far.
 func (s *search) triage(ctx context.Context, found *run) error {
@@ -29,7 +31,7 @@ func (s *search) triage(ctx context.Context, found *run) error {
 	}
 	var reproduced Rate
 	if err == nil && len(k.best.injected) > 0 {
-		reproduced, err = k.measure(ctx)
+		reproduced, err = k.makeReliable(ctx, found.injected)
 	}
 	if err == nil && len(k.best.injected) > 0 {
 		// The test may be flaky, or may have broken since the first runs.
@@ -42,6 +44,7 @@ func (s *search) triage(ctx context.Context, found *run) error {
 	}
 	f := s.fail(Failed, k.best)
 	f.FaultsBefore, f.Reproduced, f.IsShrunk = len(found.injected), reproduced, !isCutShort
+	f.ReplayRuns = runsFor(reproduced)
 	var saveErr error
 	if f.File, saveErr = save(s.Dir, s.Name, k.plan(k.best.injected), f); saveErr != nil {
 		return saveErr
@@ -107,7 +110,7 @@ func (k *shrinker) try(ctx context.Context, n int, candidates ...[]Step) (ok boo
 	for _, steps := range candidates {
 		plans = append(plans, k.plan(steps))
 	}
-	err = k.each(ctx, uint64(n*len(plans)), k.inTurn(plans...), func(r *run) bool {
+	err = k.each(ctx, uint64(n*len(plans)), k.inTurn(repeat, plans...), func(r *run) bool {
 		if ok = k.isAlike(r) || r.failed() && len(r.injected) == 0; ok {
 			k.best = r
 		}
@@ -144,7 +147,7 @@ func (k *shrinker) shorten(ctx context.Context) error {
 // tryReliably keeps a candidate only if it fails in every retry.
 func (k *shrinker) tryReliably(ctx context.Context, steps []Step) (ok bool, err error) {
 	var last *run
-	err = k.each(ctx, retries, k.inTurn(k.plan(steps)), func(r *run) bool {
+	err = k.each(ctx, retries, k.inTurn(repeat, k.plan(steps)), func(r *run) bool {
 		if last = r; !k.isAlike(r) {
 			last = nil
 		}
@@ -154,20 +157,4 @@ func (k *shrinker) tryReliably(ctx context.Context, steps []Step) (ok bool, err 
 		k.best = last
 	}
 	return ok, err
-}
-
-// measure uses new runs only: the runs of the shrinker were selected for failing.
-func (k *shrinker) measure(ctx context.Context) (rate Rate, err error) {
-	k.report(false, "running the test %s with %s", count(k.Repeats, "time"),
-		count(len(k.best.injected), "fault"))
-	again := k.inTurn(k.plan(k.best.injected))
-	err = k.each(ctx, uint64(k.Repeats), again, func(r *run) bool {
-		if rate.Runs++; k.isAlike(r) {
-			rate.Failed++
-		} else if r.failed() {
-			rate.FailedOtherwise++
-		}
-		return true
-	})
-	return rate, err
 }

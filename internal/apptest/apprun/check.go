@@ -2,6 +2,7 @@ package apprun
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,20 +13,37 @@ import (
 	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
 )
 
-// check runs the user's command. $LOCKSTEP_INPUT has a line for each input record that counts.
-func (r *Run) check(ctx context.Context, dir string, env []string) (*finding, error) {
-	var lines, output strings.Builder
+// writeInput writes a line for each input record that counts, and returns the file's name. With
+// several inputs, each also has a file with its topic as the extension.
+func (r *Run) writeInput(dir string) (name string, err error) {
+	o := r.options
+	name = filepath.Join(dir, "lockstep-input.txt")
+	files := map[string][]byte{name: nil}
+	add := func(file, line string) { files[file] = append(files[file], line+"\n"...) }
 	for _, it := range r.ledger.inputs() {
-		if r.options.readsTopic() || it.consumedAt != 0 {
-			lines.WriteString(r.options.Samples.line(it.id) + "\n")
+		switch {
+		case it.consumedAt != 0 && o.readsLines():
+			add(name, o.Samples.line(it))
+		case it.consumedAt != 0 && o.Request != nil:
+			add(name, o.Samples.format("", it))
+		}
+		for _, p := range it.places {
+			if add(name, o.Samples.format(p.Topic, it)); len(o.Inputs) > 1 {
+				add(name+"."+p.Topic, o.Samples.format(p.Topic, it))
+			}
 		}
 	}
-	file := filepath.Join(dir, "lockstep-input.txt")
-	if err := os.WriteFile(file, []byte(lines.String()), 0o644); err != nil {
-		return nil, err
+	for file, lines := range files {
+		err = errors.Join(err, os.WriteFile(file, lines, 0o644))
 	}
+	return name, err
+}
+
+// check runs the user's command.
+func (r *Run) check(ctx context.Context, env []string) (*finding, error) {
+	var output strings.Builder
 	var mu sync.Mutex
-	p, err := startProcess(r.options.Check, append(env, "LOCKSTEP_INPUT="+file),
+	p, err := startProcess(r.options.Check, env, false,
 		func(text string, _ bool) {
 			r.journal.print("check", text, r.options.Samples.find(nil, []byte(text)), "")
 			mu.Lock()
@@ -37,11 +55,11 @@ func (r *Run) check(ctx context.Context, dir string, env []string) (*finding, er
 	if err != nil {
 		return nil, fmt.Errorf("cannot run --check: %w", err)
 	}
-	close(p.input)
+	p.stdin.Close()
 	limited, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	defer context.AfterFunc(limited, p.Kill)()
-	switch <-p.done; {
+	switch <-p.lifetime.Done(); {
 	case ctx.Err() != nil || p.err == nil:
 		return nil, ctx.Err()
 	case isNotRunnable(p.status()):
@@ -54,14 +72,12 @@ func (r *Run) check(ctx context.Context, dir string, env []string) (*finding, er
 
 const checkTimeout = 10 * time.Minute
 
-// checkFinding takes the reason from a failed assertion, or else from the last line. The first id
-// in it is the record in question.
+// checkFinding takes the first id in the reason for the record in question. The symptom omits the
+// message, because each run may hit another row.
 func (r *Run) checkFinding(status, output string) *finding {
-	reason := appfuzz.WithAssertion(status, output)
-	if lines := strings.Split(strings.TrimSpace(output), "\n"); reason == status && lines[0] != "" {
-		reason = appfuzz.WithMessage(status, lines[len(lines)-1])
-	}
-	f := &finding{reason: "the check fails with " + reason}
+	const fails = "the check fails with "
+	reason := appfuzz.WithCause(status, output)
+	f := &finding{symptom: fails + status, reason: fails + reason}
 	if ids := r.options.Samples.find(nil, []byte(reason)); ids != nil {
 		f.item = r.ledger.item(ids[0])
 	}

@@ -1,6 +1,8 @@
 package apprun
 
 import (
+	"fmt"
+	"math"
 	"slices"
 
 	"github.com/lockstep/lockstep/internal/apptest/timeline"
@@ -35,29 +37,62 @@ func (r *Run) stepsOf(it *item) (steps []timeline.Note, places []timeline.Range)
 	add := func(at scheduler.Instant, text string) {
 		steps = append(steps, timeline.Note{T: at, Actor: it.id.String(), Kind: timeline.Record, Text: text})
 	}
-	place := func(topic string, partition int32, offset int64) {
+	addPlace := func(p place) {
 		places = append(places, timeline.Range{
-			Topic: topic, Partition: partition, First: offset, Last: offset,
+			Topic: p.Topic, Partition: p.Index, First: p.offset, Last: p.offset,
 		})
 	}
-	add(it.writtenAt, "is written to "+r.ledger.placeOf(it))
-	place(r.options.Input, int32(it.lane), it.offset)
-	if it.consumedAt != 0 && r.options.readsTopic() {
-		add(it.consumedAt, "is below the group's committed offset")
-	} else if it.consumedAt != 0 {
-		add(it.consumedAt, "is acknowledged by the application")
+	for _, p := range it.places {
+		add(it.writtenAt, "is written to "+p.String())
+		addPlace(p)
 	}
+	if it.places == nil {
+		add(it.writtenAt, "is written to "+it.lane)
+	}
+	steps = append(steps, r.commitsOf(it)...)
 	states := map[txnState]string{
 		undecided: ", in a transaction that has not ended", aborted: ", in a transaction that aborts",
 	}
 	for _, out := range r.ledger.outputs {
 		if slices.Contains(out.ids, it.id) {
 			add(out.at, "is in "+out.place()+states[out.state])
-			place(r.options.Output, out.partition, out.offset)
+			addPlace(place{out.partition, out.offset})
 		}
 	}
-	if len(it.outputs) == 0 && r.options.Output != "" {
-		add(r.ended, "is not in the output when the run ends")
+	if i := it.lacking(); i >= 0 {
+		add(r.ended, fmt.Sprintf("is not in %s when the run ends", r.options.Outputs[i]))
 	}
 	return steps, places
+}
+
+// commitsOf returns each group's first commit after a record, or its acknowledgement. It marks
+// those that precede the record's output.
+func (r *Run) commitsOf(it *item) (notes []timeline.Note) {
+	outputAt := scheduler.Instant(0)
+	for _, found := range it.outputs {
+		if len(found) == 0 {
+			outputAt = math.MaxInt64
+		} else {
+			outputAt = max(outputAt, r.ledger.outputs[found[0]].at)
+		}
+	}
+	add := func(at scheduler.Instant, text string) {
+		n := timeline.Note{T: at, Actor: it.id.String(), Kind: timeline.Record, Text: text}
+		if at.Add(2*tick) < outputAt { // the run sees both up to a tick late
+			n.Kind, n.Text, n.IsNotable = timeline.EarlyCommit, text+"  <== BEFORE ITS OUTPUT", true
+		}
+		notes = append(notes, n)
+	}
+	if it.places == nil && it.consumedAt != 0 {
+		add(it.consumedAt, "is acknowledged by the application")
+	}
+	for _, p := range it.places {
+		for _, group := range r.ledger.groups.of(p.Topic) {
+			if c := r.ledger.groups.passing(group, p); c != nil {
+				add(c.at, fmt.Sprintf("is committed: group %s commits %s", group,
+					place{p.Partition, c.offset}))
+			}
+		}
+	}
+	return notes
 }

@@ -116,8 +116,9 @@ func addPartitions(l *simrun.Live, topics []string) (hasBegun bool, _ error) {
 }
 
 // sender returns the instance that has sent the current request, or else one without a fault. It
-// returns nil if the sender has a fault already. Where the system does not name a connection's
-// process, the last digits of the client id may be the instance's number.
+// returns nil if the sender has a fault already, or if no signal would reach it, as in a container.
+// Where the system does not name a connection's process, the last digits of the client id may be
+// the instance's number.
 func (o *observer) sender() *instance {
 	var running []*instance
 	var processes []*procgroup.Process
@@ -126,7 +127,12 @@ func (o *observer) sender() *instance {
 			running, processes = append(running, in), append(processes, in.process.Process)
 		}
 	}
-	at := slices.Index(processes, procgroup.Owner(processes, o.client, o.server))
+	owner, isForeign := procgroup.Owner(processes, o.client, o.server)
+	if isForeign {
+		o.supervisor.missed++
+		return nil
+	}
+	at := slices.Index(processes, owner)
 	if at < 0 {
 		at = slices.IndexFunc(running, func(in *instance) bool {
 			return strings.HasSuffix(o.clientID, strconv.Itoa(in.number))

@@ -16,6 +16,8 @@ import (
 // journal has what the instances print and what happens to them, with the times of the cluster's
 // timeline. Any goroutine may use it.
 type journal struct {
+	console *console // may be nil
+
 	mu      sync.Mutex
 	syncAt  time.Time         // by the wall clock
 	synced  scheduler.Instant // the same moment in the simulation
@@ -74,6 +76,9 @@ func (j *journal) print(actor, text string, ids []id, stream string) {
 
 func (j *journal) add(n note) {
 	const overhead = 100 // bytes of a note without its text
+	if j.console != nil && !n.isData && (n.Kind == timeline.Log || n.IsNotable) {
+		j.console.show(&n)
+	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	wasFull := j.size > appfuzz.MaxKept

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // finding is why a run has failed.
@@ -29,12 +30,12 @@ func (l *ledger) judge() *finding { return cmp.Or(l.duplicated(), l.lost(), l.re
 
 // duplicated finds what no later output can mend.
 func (l *ledger) duplicated() *finding {
-	all := l.filter(func(it *item) bool { return len(it.outputs) > 1 })
+	all := l.filter(func(it *item) bool { return it.repeated() != nil })
 	if len(all) == 0 || !l.options.Expect.forbidsDuplicates() {
 		return nil
 	}
 	it := all[0]
-	first, second := l.outputs[it.outputs[0]].place(), l.outputs[it.outputs[1]].place()
+	first, second := l.outputs[it.repeated()[0]].place(), l.outputs[it.repeated()[1]].place()
 	places := "in " + first + " and in " + second
 	if first == second {
 		places = "twice in " + first
@@ -49,27 +50,24 @@ func (l *ledger) reordered() *finding {
 	if !l.options.Ordered {
 		return nil
 	}
-	type path struct {
-		lane   int
-		stream string
-	}
+	type path struct{ lane, stream string }
 	last := map[path]*item{}
 	for _, it := range l.inputs() { // the ids of a lane are in its order
-		if len(it.outputs) == 0 || !l.options.readsTopic() && it.consumedAt == 0 {
+		if !l.options.readsTopic() && it.consumedAt == 0 {
 			continue // the write of a producer that has died or given up may arrive late
 		}
-		first := &l.outputs[it.outputs[0]]
-		if slices.ContainsFunc(it.outputs, func(i int) bool {
-			return l.outputs[i].stream != first.stream
-		}) {
-			continue
+		for output, found := range it.outputs {
+			isElsewhere := func(i int) bool { return l.outputs[i].stream != l.outputs[found[0]].stream }
+			if len(found) == 0 || slices.ContainsFunc(found, isElsewhere) {
+				continue
+			}
+			p := path{it.lane, l.outputs[found[0]].stream}
+			if earlier := last[p]; earlier != nil && earlier.outputs[output][0] > found[0] {
+				return &finding{"reordered", fmt.Sprintf("%s is reordered: it precedes %s in %s, but "+
+					"follows it in %s", earlier.id, it.id, it.lane, p.stream), earlier}
+			}
+			last[p] = it
 		}
-		p := path{it.lane, first.stream}
-		if earlier := last[p]; earlier != nil && earlier.outputs[0] > it.outputs[0] {
-			return &finding{"reordered", fmt.Sprintf("%s is reordered: it precedes %s in %s, but "+
-				"follows it in %s", earlier.id, it.id, l.laneName(it.lane), first.stream), earlier}
-		}
-		last[p] = it
 	}
 	return nil
 }
@@ -80,41 +78,46 @@ func (l *ledger) lost() *finding {
 	if len(all) == 0 {
 		return nil
 	}
-	it, output := all[0], l.options.Output
-	if output == Standard {
-		output = "the standard output"
+	it := all[0]
+	if l.options.Outputs == nil { // a group has appeared that the run did not wait for
+		return &finding{"stuck", fmt.Sprintf("group %s has not committed %s", it.lateGroup, it.id), it}
 	}
-	why := "the application has handled later records of " + l.laneName(it.lane)
+	why := "the application has handled later records of " + it.lane
 	switch {
 	case !l.options.readsTopic():
-		why = fmt.Sprintf("instance-%d has acknowledged it", it.lane+1)
+		why = fmt.Sprintf("instance-%d has acknowledged it", it.instance)
 	case it.consumedAt != 0:
-		why = "the group has committed an offset after " + l.placeOf(it)
+		names := l.groups.of(it.places[0].Topic)
+		why = "group " + strings.Join(names, " and group ") + " committed an offset after " + it.place()
 	}
 	return &finding{"lost", fmt.Sprintf("%s is lost%s: %s, and %s lacks it", it.id,
-		others(len(all)), why, output), it}
+		others(len(all)), why, l.options.Outputs[it.lacking()]), it}
 }
 
-// hint names the usual mistakes in the setup of a run that fails without a fault.
-func (l *ledger) hint(f *finding, seen *observer) string {
+// hint names the usual mistakes in the setup of a run that is stuck or loses records.
+func (l *ledger) hint(seen *observer) string {
 	o := l.options
 	hasIDs := slices.ContainsFunc(l.outputs, func(s sighting) bool { return s.ids != nil })
 	switch {
-	case f.symptom != "lost" && f.symptom != "stuck":
-		return ""
+	case o.Request != nil && l.progress() == 0:
+		return "an instance must listen on 127.0.0.1 at the port in $PORT, and respond with 2xx"
 	case !seen.hasRequests.Load():
 		return "it has sent no request: it must connect to $KAFKA_BOOTSTRAP_SERVERS, with " +
 			"$KAFKA_SECURITY_PROTOCOL if that is set"
 	case o.readsTopic() && !seen.hasFetches.Load():
-		return "it has sent no Fetch: it must read the topic " + o.Input
+		return "it has sent no Fetch: it must read " + strings.Join(o.Inputs, " and ")
 	case len(l.outputs) > 0 && !hasIDs:
 		return "no output record has an id such as id-000001 in its key, value or headers"
-	case !o.readsTopic() && l.progress() == 0:
+	case o.readsLines() && l.progress() == 0:
 		return "an instance must print each line unchanged when the broker has acknowledged it, unbuffered"
-	case o.Output == "":
-		return "without --output, only committed offsets show progress"
-	case o.Output == Standard && !hasIDs:
+	case o.Outputs == nil:
+		return "without --output, only committed offsets show progress; --group names whose"
+	case !o.writesTopic() && !hasIDs:
 		return "an instance must print each record that it has processed, unbuffered"
+	case len(o.Inputs) > 1 && !o.Join && !hasIDs:
+		return "each id is in only one input; --join writes it to all"
+	case len(o.Outputs) > 1 && hasIDs:
+		return "every --output must get each record; with --output 'a|b' one of them is enough"
 	case o.readsTopic():
 		return "the application must start at the earliest offset, and write an output for " +
 			"each record"

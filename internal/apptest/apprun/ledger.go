@@ -4,28 +4,68 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 )
 
 // ledger has the input records of a run, and what has become of each.
 type ledger struct {
 	options *Options
+	groups  *groups
 	items   []*item // by id, from 1; nil for an id that was skipped
-	// outputs are the records of the output topic, or the lines of the standard output.
+	// outputs are the records of the output topics, or the lines of the standard output.
 	outputs []sighting
 }
 
-// item is an input record.
+// item is an input record, or with Options.Join one record in each input.
 type item struct {
-	id        id
-	lane      int
+	id   id
+	turn int // among the records of its topic, from 0
+	// lane names the part of the input that has the record, and has an order: a partition, or what
+	// one instance gets.
+	lane      string
+	places    []place // none for a line or a request
+	instance  int     // from 1, for a line or a request
 	writtenAt scheduler.Instant
-	offset    int64 // in the input topic; -1 until it is there, and for a line
 
-	// consumedAt is when the group's committed offset passed the record, or when an instance
-	// acknowledged the line. It is 0 before.
+	// consumedAt is when the committed offsets of all groups had passed the record, or when an
+	// instance acknowledged it. It is 0 before.
 	consumedAt scheduler.Instant
-	outputs    []int // indexes of the committed outputs that have it
+	lateGroup  string  // that has not committed it, if one is known
+	outputs    [][]int // by Options.Outputs, the indexes of the committed outputs that have it
+}
+
+func newItem(n id, o *Options) *item {
+	return &item{id: n, turn: int(n) - 1, outputs: make([][]int, len(o.Outputs))}
+}
+
+// place is where a record is in a topic.
+type place struct {
+	event.Partition
+	offset int64 // -1 until it is there
+}
+
+func (p place) String() string { return fmt.Sprintf("%s@%d", p.Partition, p.offset) }
+
+// place is where a record is in the input.
+func (it *item) place() string {
+	if it.places == nil {
+		return it.lane
+	}
+	return it.places[0].String()
+}
+
+// lacking returns the first output without the record, or -1.
+func (it *item) lacking() int {
+	return slices.IndexFunc(it.outputs, func(found []int) bool { return len(found) == 0 })
+}
+
+// repeated returns the record's copies in the first output that has several, or nil.
+func (it *item) repeated() []int {
+	if i := slices.IndexFunc(it.outputs, func(found []int) bool { return len(found) > 1 }); i >= 0 {
+		return it.outputs[i]
+	}
+	return nil
 }
 
 func (l *ledger) item(n id) *item {
@@ -38,7 +78,7 @@ func (l *ledger) item(n id) *item {
 // inputs returns the records that have reached the input.
 func (l *ledger) inputs() []*item {
 	return slices.DeleteFunc(slices.Clone(l.items), func(it *item) bool {
-		return it == nil || it.offset < 0 && l.options.readsTopic()
+		return it == nil || slices.ContainsFunc(it.places, func(p place) bool { return p.offset < 0 })
 	})
 }
 
@@ -47,39 +87,43 @@ func (l *ledger) setOutputs(outputs []sighting) {
 	l.outputs = outputs
 	for _, it := range l.items {
 		if it != nil {
-			it.outputs = it.outputs[:0]
+			for i := range it.outputs {
+				it.outputs[i] = it.outputs[i][:0]
+			}
 		}
 	}
 	for i, out := range outputs {
 		for _, n := range out.ids {
 			if it := l.item(n); it != nil && out.state == committed {
-				it.outputs = append(it.outputs, i)
+				it.outputs[out.output] = append(it.outputs[out.output], i)
 			}
 		}
 	}
 }
 
 // isHandled reports whether a record shows that the application works. A producer must acknowledge
-// it. If losses are allowed, a commit alone proves nothing.
+// it. A commit proves nothing if there is an output: that may come from another group, or an outbox.
 func (l *ledger) isHandled(it *item) bool {
-	switch o := l.options; {
-	case !o.readsTopic() || o.Output == "":
+	if o := l.options; !o.readsTopic() || o.Outputs == nil {
 		return it.consumedAt != 0
-	case !o.Expect.forbidsLoss():
-		return len(it.outputs) > 0
 	}
-	return len(it.outputs) > 0 || it.consumedAt != 0
+	return it.lacking() < 0
 }
 
 // isMissing reports whether the guarantee still needs something for a record.
 func (l *ledger) isMissing(it *item) bool {
 	switch o := l.options; {
-	case o.Output == "":
+	case o.Outputs == nil:
 		return it.consumedAt == 0
 	case !o.readsTopic() && it.consumedAt == 0: // the producer has promised nothing
 		return false
 	}
-	return l.options.Expect.forbidsLoss() && len(it.outputs) == 0
+	return l.options.Expect.forbidsLoss() && it.lacking() >= 0
+}
+
+// refused counts the lines or requests that no instance has acknowledged.
+func (l *ledger) refused() int {
+	return len(l.filter(func(it *item) bool { return it.places == nil && it.consumedAt == 0 }))
 }
 
 func (l *ledger) filter(holds func(*item) bool) []*item {
@@ -89,24 +133,11 @@ func (l *ledger) filter(holds func(*item) bool) []*item {
 // progress grows when the application does something for the first time.
 func (l *ledger) progress() (steps int) {
 	for _, it := range l.filter(l.isHandled) {
-		steps += 1 + min(len(it.outputs), 1)
+		if steps++; it.lacking() < 0 {
+			steps++
+		}
 	}
 	return steps
-}
-
-func (l *ledger) laneName(lane int) string {
-	if l.options.readsTopic() {
-		return fmt.Sprintf("%s-%d", l.options.Input, lane)
-	}
-	return fmt.Sprintf("the input of instance-%d", lane+1)
-}
-
-// placeOf is where a record is in the input.
-func (l *ledger) placeOf(it *item) string {
-	if it.offset < 0 {
-		return l.laneName(it.lane)
-	}
-	return fmt.Sprintf("%s@%d", l.laneName(it.lane), it.offset)
 }
 
 func (s *sighting) place() string {

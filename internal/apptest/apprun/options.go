@@ -8,6 +8,7 @@ package apprun
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -28,12 +29,25 @@ func (g Guarantee) forbidsDuplicates() bool { return g != AtLeastOnce }
 // Standard stands for the instances' standard input or output, in place of a topic.
 const Standard = "-"
 
+// Output is the topics of which one must get each record, or only Standard.
+type Output []string
+
+func (o Output) String() string {
+	if o[0] == Standard {
+		return "the standard output"
+	}
+	return strings.Join(o, "|")
+}
+
 // Options describe an application. They have the names of the flags of lockstep test.
 type Options struct {
 	App       string // a line for the shell
 	Instances int
-	Input     string // a topic, or Standard
-	Output    string // a topic, Standard, or empty: only committed offsets show progress
+	Inputs    []string // topics, or only Standard; empty with a Request
+	Request   *Request // that brings each record to an instance; may be nil
+	Join      bool     // each id is written to every input, and not to one of them
+	Outputs   []Output // none: only committed offsets show progress
+	Groups    []string // whose commits count; none: all that commit on an input
 	Expect    Guarantee
 	Ordered   bool
 	Check     string // a line for the shell; may be empty
@@ -63,32 +77,46 @@ func (o *Options) Validate() error {
 	case o.Expect != ExactlyOnce && o.Expect != AtLeastOnce && o.Expect != AtMostOnce:
 		return fmt.Errorf("--expect %s: must be %s, %s or %s", o.Expect, ExactlyOnce, AtLeastOnce,
 			AtMostOnce)
-	case o.Input == "":
-		return errors.New("--app needs --input: the topic that the application reads, or - for " +
-			"a producer that reads lines from its standard input")
-	case o.Input == Standard && !o.writesTopic():
-		return errors.New("--input - needs --output TOPIC, to which the application sends the lines")
-	case strings.Contains(o.Input+o.Output, ","):
-		return errors.New("--input and --output take one topic each; --topic creates further ones")
-	case o.Input == o.Output:
-		return fmt.Errorf("--input and --output are both %s: they must differ", o.Input)
-	case o.Output == "" && o.Check == "":
+	case o.Inputs == nil && o.Request == nil:
+		return errors.New("--app needs --input: the topic that the application reads, - for a " +
+			"producer that reads lines from its standard input, or a request such as 'POST /orders'")
+	case o.Outputs == nil && o.Check == "":
 		return errors.New("--app needs something to check: --output TOPIC, --output - for a " +
 			"consumer that prints its records, or --check COMMAND")
 	}
-	return nil
+	return o.validateTopics()
 }
 
-func (o *Options) readsTopic() bool  { return o.Input != Standard }
-func (o *Options) writesTopic() bool { return o.Output != "" && o.Output != Standard }
+func (o *Options) validateTopics() error {
+	outputs := slices.Concat(o.Outputs...)
+	switch {
+	case o.Request != nil && o.Inputs != nil || o.readsLines() && len(o.Inputs) > 1:
+		return errors.New("only topics can be several inputs: - or a request must be the only --input")
+	case slices.Contains(outputs, Standard) && len(outputs) > 1:
+		return errors.New("only topics can be several outputs: - must be the only --output")
+	case !o.readsTopic() && !o.writesTopic():
+		return errors.New("an input of lines or requests needs --output TOPIC, to which the " +
+			"application sends them")
+	case o.Join && len(o.Inputs) < 2:
+		return errors.New("--join needs at least two --input topics")
+	case o.Groups != nil && !o.readsTopic():
+		return errors.New("--group needs an --input topic")
+	}
+	topics := o.Topics()
+	for i, topic := range topics {
+		if slices.Contains(topics[:i], topic) {
+			return fmt.Errorf("%s is named twice: all inputs and outputs must differ", topic)
+		}
+	}
+	return o.Samples.validate(o)
+}
 
-// Topics are the topics of the input and the output.
-func (o *Options) Topics() (names []string) {
-	if o.readsTopic() {
-		names = append(names, o.Input)
-	}
-	if o.writesTopic() {
-		names = append(names, o.Output)
-	}
-	return names
+func (o *Options) readsLines() bool  { return slices.Contains(o.Inputs, Standard) }
+func (o *Options) readsTopic() bool  { return o.Request == nil && !o.readsLines() }
+func (o *Options) writesTopic() bool { return o.Outputs != nil && o.Outputs[0][0] != Standard }
+
+// Topics are the topics of the inputs and the outputs.
+func (o *Options) Topics() []string {
+	names := slices.Concat(o.Inputs, slices.Concat(o.Outputs...))
+	return slices.DeleteFunc(names, func(name string) bool { return name == Standard })
 }

@@ -18,19 +18,21 @@ const (
 	// basePatience outlasts the default request timeouts of Kafka's clients, of up to a minute.
 	basePatience = 75 * time.Second
 	maxPatience  = 20 * time.Minute
-	// shortPatience is for a record that the application has committed or acknowledged, and for a
-	// group to notice an added partition.
+	// shortPatience is for a record that the application has acknowledged, for a group to notice an
+	// added partition, and for a new group's first commit.
 	shortPatience = 10 * time.Second
 	// startAttempts is how often the application may exit, per instance, before its first record.
 	startAttempts = 3
+	// burstPerPartition records for each output partition hardly ever miss one of them.
+	burstPerPartition = 8
 )
 
 // pacer writes a run's input, and decides when the application has caught up or is stuck.
 //
 // The input begins with a probe, which is one record for each lane. The steady input follows when
 // the application has handled a record. After the last fault the pacer probes again. A lane is
-// alive if the application has handled a record that was written after that fault. The application
-// has caught up when all lanes are alive and no record is missing.
+// alive if the application has handled a burst of records that were written after that fault. The
+// application has caught up when all lanes are alive and no record is missing.
 type pacer struct {
 	*Run
 	view
@@ -39,12 +41,13 @@ type pacer struct {
 	writtenAt time.Time
 	// calmFrom is the first id that was written after the last fault.
 	calmFrom   id
-	probeAfter time.Duration // without progress; it doubles, so that a slow application catches up
-	probed     map[int]bool  // the lanes that have a record from calmFrom on
-	knownLanes int           // when the instances were last started together
+	probeAfter time.Duration   // without progress; it doubles, so that a slow application catches up
+	probed     map[string]bool // the lanes that have a record from calmFrom on
+	knownLanes []string        // when the instances were last started together
 
 	progress int
-	quiet    stopwatch // since the last progress or fault
+	quiet    stopwatch     // since the last progress or fault
+	reported time.Duration // of quiet, when the user was last told what the run waits for
 }
 
 // untilCaughtUp returns nil, nil if the application has done all that it will do.
@@ -75,11 +78,13 @@ func (p *pacer) update() error {
 	if err != nil {
 		return err
 	}
-	if v.isDisturbed || v.begun != p.begun || v.lanes != p.lanes {
+	if v.isDisturbed || v.begun != p.begun || len(v.lanes) != len(p.lanes) {
 		v.isDisturbed = true // also a fault that has ended within one tick
 		p.resetCalm()
 	}
-	p.view, p.knownLanes = v, cmp.Or(p.knownLanes, v.lanes)
+	if p.view = v; p.knownLanes == nil {
+		p.knownLanes = v.lanes
+	}
 	if progress := p.ledger.progress(); progress != p.progress {
 		p.progress = progress
 		p.quiet.reset()
@@ -89,7 +94,7 @@ func (p *pacer) update() error {
 }
 
 func (p *pacer) resetCalm() {
-	p.calmFrom, p.probeAfter, p.probed = id(len(p.ledger.items)+1), 0, map[int]bool{}
+	p.calmFrom, p.probeAfter, p.probed = id(len(p.ledger.items)+1), 0, map[string]bool{}
 	p.quiet.reset()
 }
 
@@ -115,7 +120,7 @@ func (p *pacer) judgeExits() (*finding, error) {
 // feed writes the records that are due, and reports whether the steady input or a probe did.
 func (p *pacer) feed() bool {
 	switch rest := p.options.Records - p.steady; {
-	case p.lanes == 0:
+	case p.lanes == nil:
 	case rest > 0 && p.progress > 0:
 		for range min(rest, (p.options.Records-1)/int(feedTime/tick)+1) {
 			p.write(nil)
@@ -135,33 +140,50 @@ func (p *pacer) feed() bool {
 	return false
 }
 
-// probe writes a record to each lane that is not alive. The samples' keys may never reach a lane.
+// burst is how many records in a row show that a lane is alive. If the application may refuse or
+// drop records, they must reach each partition of the output.
+func (p *pacer) burst() int {
+	o, partitions := p.options, 1
+	if p.steady < o.Records || o.readsTopic() && o.Expect.forbidsLoss() {
+		return 1
+	}
+	for _, t := range p.outputs {
+		partitions = max(partitions, len(t.next))
+	}
+	return burstPerPartition * partitions
+}
+
+// probe writes a burst to each lane that is not alive. The samples' keys may never reach a lane.
 func (p *pacer) probe() (hasWritten bool) {
-	skipped := p.aliveLanes()
-	for tries := 0; tries < 64+4*p.lanes && len(skipped) < p.lanes; tries++ {
+	skipped, written, burst := p.aliveLanes(), map[string]int{}, p.burst()
+	for tries := 0; tries < 64+4*burst*len(p.lanes) && len(skipped) < len(p.lanes); tries++ {
 		if lane, ok := p.write(skipped); ok {
-			skipped[lane], p.probed[lane], hasWritten = true, true, true
+			if written[lane]++; written[lane] == burst {
+				skipped[lane] = true
+			}
+			p.probed[lane], hasWritten = true, true
 		}
 	}
 	return hasWritten
 }
 
 // write takes the next id, and writes its record unless its lane is skipped.
-func (p *pacer) write(skipped map[int]bool) (lane int, isWanted bool) {
-	n := id(len(p.ledger.items) + 1)
-	lane = p.feeder.laneOf(n, p.lanes)
-	var it *item
-	if isWanted = !skipped[lane]; isWanted && p.feeder.write(n, lane) {
-		it, p.writtenAt = &item{id: n, lane: lane, offset: -1, writtenAt: p.journal.now()}, time.Now()
+func (p *pacer) write(skipped map[string]bool) (lane string, isWanted bool) {
+	it := newItem(id(len(p.ledger.items)+1), p.options)
+	p.feeder.route(it)
+	p.ledger.items = append(p.ledger.items, nil)
+	if isWanted = !skipped[it.lane]; isWanted && p.feeder.write(it) {
+		p.ledger.items[it.id-1], it.writtenAt, p.writtenAt = it, p.journal.now(), time.Now()
 	}
-	p.ledger.items = append(p.ledger.items, it)
-	return lane, isWanted
+	return it.lane, isWanted
 }
 
-func (p *pacer) aliveLanes() map[int]bool {
-	alive := map[int]bool{}
-	for _, it := range p.ledger.filter(p.ledger.isHandled) {
-		if it.id >= p.calmFrom {
+func (p *pacer) aliveLanes() map[string]bool {
+	alive, inRow, burst := map[string]bool{}, map[string]int{}, p.burst()
+	for _, it := range p.ledger.filter(func(it *item) bool { return it.id >= p.calmFrom }) {
+		if inRow[it.lane]++; !p.ledger.isHandled(it) {
+			inRow[it.lane] = 0
+		} else if inRow[it.lane] >= burst {
 			alive[it.lane] = true
 		}
 	}
@@ -171,31 +193,60 @@ func (p *pacer) aliveLanes() map[int]bool {
 // judgeWait decides whether to wait on. No fault is active.
 func (p *pacer) judgeWait(isFeederIdle bool) (isOver bool, _ *finding, _ error) {
 	alive := p.aliveLanes()
-	var silent []int
-	for lane := range p.lanes {
-		if p.probed[lane] && !alive[lane] {
-			silent = append(silent, lane)
-		}
-	}
+	silent := slices.DeleteFunc(slices.Clone(p.lanes), func(lane string) bool {
+		return !p.probed[lane] || alive[lane]
+	})
 	waited, patience := p.quiet.counted, p.patience()
 	missing := p.ledger.filter(p.ledger.isMissing)
-	isUnconsumed := func(it *item) bool { return it.consumedAt == 0 }
+	isKnown := func(lane string) bool { return slices.Contains(p.knownLanes, lane) }
 	switch {
-	case len(silent) > 0 && silent[0] >= p.knownLanes && waited >= min(shortPatience, patience):
+	case len(silent) > 0 && !slices.ContainsFunc(silent, isKnown) &&
+		waited >= min(shortPatience, patience):
 		p.restartForNewPartitions()
 		return false, nil, nil
 	case len(silent) > 0 && waited >= patience:
-		found, err := p.stuck(silent[0], patience)
+		found, err := p.stuck(silent[max(slices.IndexFunc(silent, isKnown), 0)], patience)
 		return true, found, err
-	case len(silent) > 0 || len(p.probed) == 0 || !isFeederIdle && waited < patience:
+	case len(silent) > 0:
+		p.reportWait("the application to handle the records of "+silent[0], patience)
 		return false, nil, nil
-	case p.options.Output == "" && len(missing) > 0 && waited >= patience:
+	case len(p.probed) == 0 || !isFeederIdle && waited < patience:
+		return false, nil, nil
+	case len(missing) == 0:
+		mayLag := p.options.Outputs == nil && p.ledger.groups.hasNewcomer
+		return !mayLag || waited >= min(shortPatience, patience), nil, nil
+	case p.options.Outputs == nil && waited >= patience:
 		found, err := p.stuck(missing[0].lane, patience)
 		return true, found, err
-	case slices.ContainsFunc(missing, isUnconsumed):
-		return waited >= patience, nil, nil
+	case !slices.ContainsFunc(missing, func(it *item) bool { return it.consumedAt == 0 }):
+		patience = min(p.patienceForOutput(), patience)
 	}
-	return len(missing) == 0 || waited >= min(shortPatience, patience), nil, nil
+	p.reportWait(fmt.Sprintf("the application to handle %s of %s", missing[0].id, missing[0].lane),
+		patience)
+	return waited >= patience, nil, nil
+}
+
+// patienceForOutput is how long the output may follow the commit or the acknowledgement. An outbox
+// sends after the commit, and may have to wait for a request's timeout. A run that only repeats a
+// failure need not rule that out again.
+func (p *pacer) patienceForOutput() time.Duration {
+	if p.trial.IsRepeat || !p.options.readsTopic() {
+		return shortPatience
+	}
+	return basePatience
+}
+
+// reportWait tells the user what the run waits for: soon in the first run, and rarely in others.
+func (p *pacer) reportWait(what string, patience time.Duration) {
+	every, waited := time.Minute, p.quiet.counted
+	if p.trial.IsFirst {
+		every = shortPatience
+	}
+	if p.reported = min(p.reported, waited); waited >= 2*p.reported+every && !p.trial.IsRepeat {
+		p.reported = waited
+		p.trial.Report(fmt.Sprintf("seed %d has waited %s of %s for %s%s", p.trial.Seed,
+			waited.Truncate(time.Second), patience, what, p.hint()))
+	}
 }
 
 // patience is how long a correct application may show no progress after a fault.
@@ -217,21 +268,45 @@ func (p *pacer) restartForNewPartitions() {
 	p.resetCalm()
 }
 
-func (p *pacer) stuck(lane int, patience time.Duration) (*finding, error) {
+// stuck describes a lane that is not alive. It returns nil, nil if its records are lost instead.
+func (p *pacer) stuck(lane string, patience time.Duration) (*finding, error) {
+	l := &p.ledger
+	all := l.filter(func(it *item) bool { return it.lane == lane })
+	if f := p.refusal(all); f != nil {
+		return f, nil
+	}
 	var waiting []*item // after the lane's last record that was handled
-	for _, it := range p.ledger.filter(func(it *item) bool { return it.lane == lane }) {
-		if waiting = append(waiting, it); p.ledger.isHandled(it) {
+	for _, it := range all {
+		if waiting = append(waiting, it); l.isHandled(it) {
 			waiting = nil
 		}
 	}
-	if waiting == nil && p.options.readsTopic() {
-		return nil, errors.New("the cluster does not accept the input for " + p.ledger.laneName(lane))
-	}
 	f := &finding{symptom: "stuck", reason: fmt.Sprintf("the application is stuck: no fault is "+
-		"active, and for %s it has handled no record of %s", patience, p.ledger.laneName(lane))}
-	if waiting != nil {
-		f.item = waiting[0]
-		f.reason += ", where " + f.item.id.String() + " waits"
+		"active, and for %s it has handled no record of %s", patience, lane)}
+	switch {
+	case waiting == nil && p.options.readsTopic():
+		return nil, errors.New("the cluster does not accept the input for " + lane)
+	case waiting == nil:
+		return f, nil
+	case waiting[0].consumedAt != 0 && l.isMissing(waiting[0]) && p.progress > 0:
+		return nil, nil
+	}
+	f.item = waiting[0]
+	f.reason += ", where " + f.item.id.String() + " waits"
+	if f.item.lateGroup != "" {
+		f.reason += " for group " + f.item.lateGroup
 	}
 	return f, nil
+}
+
+// refusal describes a lane of which the application has handled only a part of the last burst.
+func (p *pacer) refusal(lane []*item) *finding {
+	burst := lane[max(len(lane)-p.burst(), 0):]
+	refused := slices.DeleteFunc(slices.Clone(burst), p.ledger.isHandled)
+	if len(refused) == 0 || len(refused) == len(burst) {
+		return nil
+	}
+	return &finding{"refuses", fmt.Sprintf("the application still refuses records: no fault is "+
+		"active, and it has not handled %d of the last %d records of %s, such as %s", len(refused),
+		len(burst), refused[0].lane, refused[0].id), refused[0]}
 }

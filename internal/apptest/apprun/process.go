@@ -2,6 +2,7 @@ package apprun
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"io"
 	"os"
@@ -16,25 +17,26 @@ import (
 // process is one start of a command. It passes each line of the command's output to a function.
 type process struct {
 	*procgroup.Process
-	input chan string // lines for its standard input, which ends with the channel
+	stdin *os.File
 	// isStopping: the process has got SIGTERM. The shell dies of that at once, so the process ends
-	// only with the last member of its group.
+	// only with its last member.
 	isStopping atomic.Bool
+	mayDetach  bool // see awaitEnd
 
-	done   chan struct{} // closed when it and its descendants have ended
-	err    error         // of its exit; set before done is closed
-	stderr strings.Builder
+	lifetime context.Context // ends after the process and its descendants
+	err      error           // of its exit; set before lifetime ends
+	stderr   strings.Builder
 }
 
 // startProcess starts a line of the shell. Several goroutines call onLine.
-func startProcess(line string, env []string,
+func startProcess(line string, env []string, mayDetach bool,
 	onLine func(text string, isStdout bool)) (*process, error) {
 	var readers, writers [3]*os.File // by file descriptor
 	var err error
 	for fd := 0; fd < len(readers) && err == nil; fd++ {
 		readers[fd], writers[fd], err = os.Pipe()
 	}
-	p := &process{input: make(chan string, maxRecords), done: make(chan struct{})}
+	p := &process{stdin: writers[0], mayDetach: mayDetach}
 	if err == nil {
 		cmd := procgroup.Shell(line)
 		cmd.Env = append(os.Environ(), env...)
@@ -46,8 +48,12 @@ func startProcess(line string, env []string,
 		closeAll(writers[0], readers[1], readers[2])
 		return nil, err
 	}
-	go p.write(writers[0])
-	go p.read(readers[1], readers[2], onLine)
+	var end context.CancelFunc
+	p.lifetime, end = context.WithCancel(context.Background())
+	go func() {
+		defer end()
+		p.read(readers[1], readers[2], onLine)
+	}()
 	return p, nil
 }
 
@@ -57,35 +63,9 @@ func closeAll(files ...*os.File) {
 	}
 }
 
-func (p *process) write(stdin *os.File) {
-	defer stdin.Close()
-	for {
-		select {
-		case line, ok := <-p.input:
-			if !ok {
-				return
-			}
-			_, _ = io.WriteString(stdin, line+"\n") // a dead process acknowledges nothing
-		case <-p.done:
-			return
-		}
-	}
-}
-
-// send queues a line for the standard input, and reports whether there was room.
-func (p *process) send(line string) bool {
-	select {
-	case p.input <- line:
-		return true
-	default:
-		return false
-	}
-}
-
 // read reads the output until the process has ended.
 func (p *process) read(stdout, stderr *os.File, onLine func(text string, isStdout bool)) {
 	const keptStderr = 1 << 20
-	defer close(p.done)
 	var reading sync.WaitGroup
 	reading.Go(func() { eachLine(stdout, func(text string) { onLine(text, true) }) })
 	reading.Go(func() {
@@ -100,15 +80,22 @@ func (p *process) read(stdout, stderr *os.File, onLine func(text string, isStdou
 		reading.Wait()
 		close(isRead)
 	}()
-	<-p.Exited()
-	for limit := time.Now().Add(stopTimeout); p.isStopping.Load() && p.HasMembers() &&
-		time.Now().Before(limit); {
-		time.Sleep(tick) // a process can wait only for its own children
-	}
+	p.awaitEnd()
 	p.err = p.Close()
 	awaitClosed(isRead, stopTimeout) // a descendant that cannot be killed may hold the pipes
-	closeAll(stdout, stderr)
+	closeAll(p.stdin, stdout, stderr)
 	<-isRead
+}
+
+// awaitEnd waits for the command, and for its descendants if it was stopped. It also waits for them
+// if the command has left them behind at once and without an error, as setsid does.
+func (p *process) awaitEnd() {
+	began := time.Now()
+	<-p.Exited()
+	isDetached := p.mayDetach && p.ExitError() == nil && time.Since(began) < 2*time.Second
+	for (isDetached || p.isStopping.Load()) && p.HasMembers() {
+		time.Sleep(tick) // a process can wait only for its own children
+	}
 }
 
 func awaitClosed(c <-chan struct{}, limit time.Duration) {
@@ -132,14 +119,7 @@ func eachLine(r io.Reader, f func(text string)) {
 	}
 }
 
-func (p *process) hasEnded() bool {
-	select {
-	case <-p.done:
-		return true
-	default:
-		return false
-	}
-}
+func (p *process) hasEnded() bool { return p.lifetime.Err() != nil }
 
 // isNotRunnable reports whether an exit status is the shell's for a command that it cannot run.
 func isNotRunnable(status string) bool {

@@ -22,12 +22,13 @@ var reportSource string
 // report is what report.html shows.
 type report struct {
 	*appfuzz.Failure
-	Command   string
-	HasOutput bool
-	Charts    []chart
-	Axis      []mark
-	Lines     timeline.Timeline
-	Omitted   int // lines
+	Command        string
+	HasOutput      bool
+	HasEarlyCommit bool
+	Charts         []chart
+	Axis           []mark
+	Lines          timeline.Timeline
+	Omitted        int // lines
 
 	run *Run
 }
@@ -58,7 +59,7 @@ func (r *Run) WriteHTML(w io.Writer, f *appfuzz.Failure, recording *schedule.Sch
 		return err
 	}
 	p := &report{Failure: f, Command: r.options.App, Lines: merged.Heaviest(mostLines), run: r}
-	p.Omitted, p.HasOutput = len(merged)-len(p.Lines), r.options.Output != ""
+	p.Omitted, p.HasOutput = len(merged)-len(p.Lines), r.options.Outputs != nil
 	p.Charts = slices.DeleteFunc([]chart{
 		{"Faults", p.faultRows(recording)}, {"Instances", p.instanceRows()},
 		{"Input", p.inputRows()}, {"Output", p.outputRows()},
@@ -144,11 +145,11 @@ func (p *report) addDot(rows []row, name string, at scheduler.Instant, it *item,
 
 func (p *report) fateOf(it *item) string {
 	switch l := &p.run.ledger; {
-	case len(it.outputs) > 1:
+	case it.repeated() != nil:
 		return "repeated"
-	case len(it.outputs) == 1:
+	case l.options.Outputs != nil && it.lacking() < 0:
 		return "once"
-	case l.options.Output == "" && it.consumedAt != 0:
+	case l.options.Outputs == nil && it.consumedAt != 0:
 		return "committed"
 	case it.consumedAt != 0 || p.run.finding.symptom == "lost" && l.isMissing(it):
 		return "missing"
@@ -166,7 +167,14 @@ func sortedByName(rows []row) []row {
 func (p *report) inputRows() (rows []row) {
 	l := &p.run.ledger
 	for _, it := range l.inputs() {
-		rows = p.addDot(rows, l.laneName(it.lane), it.writtenAt, it, p.fateOf(it), l.placeOf(it))
+		rows = p.addDot(rows, it.lane, it.writtenAt, it, p.fateOf(it), it.place())
+	}
+	for _, line := range p.Fate {
+		isOwn := func(r row) bool { return r.Name == p.run.finding.item.lane }
+		if i := slices.IndexFunc(rows, isOwn); i >= 0 && line.Kind == timeline.EarlyCommit {
+			rows[i].Marks = append(rows[i].Marks, p.mark(line.T, line.T, "early", line.Text))
+			p.HasEarlyCommit = true
+		}
 	}
 	return sortedByName(rows)
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
@@ -32,12 +33,11 @@ type Run struct {
 	observer   observer
 	ledger     ledger
 
-	server        *serve.Server
-	feeder        feeder
-	input, output *topicReader      // nil without that topic
-	inputsRead    int               // sightings of input that the ledger has
-	began, ended  scheduler.Instant // of the recording
-	finding       *finding
+	server          *serve.Server
+	feeder          feeder
+	inputs, outputs []*topicReader
+	began, ended    scheduler.Instant // of the recording
+	finding         *finding
 }
 
 // Unfit are the kinds of fault that this system lacks, or that break the guarantee by themselves.
@@ -45,7 +45,7 @@ func (o *Options) Unfit() (kinds []string) {
 	if !procgroup.HasSignals {
 		kinds = []string{appfuzz.PauseInstance, appfuzz.StopInstance, appfuzz.RestartInstance}
 	}
-	if o.Ordered { // keys move to other partitions
+	if o.Ordered || o.Join { // keys move to other partitions
 		kinds = append(kinds, appfuzz.MorePartitions)
 	}
 	return kinds
@@ -53,14 +53,19 @@ func (o *Options) Unfit() (kinds []string) {
 
 // New prepares a run. Its cluster must have the run's Observer in place of the trial's.
 func New(o *Options, t appfuzz.Trial) *Run {
-	r := &Run{options: o, trial: t, ledger: ledger{options: o}}
+	r := &Run{options: o, trial: t, ledger: ledger{options: o, groups: newGroups(o.Groups)}}
 	r.supervisor.options, r.supervisor.journal = o, &r.journal
 	r.observer.Observer, r.observer.supervisor = t.Observer, &r.supervisor
-	if o.readsTopic() {
-		r.input = newTopicReader(o.Input, &o.Samples)
+	if t.IsFirst {
+		r.journal.console = &console{report: t.Report}
 	}
-	if o.writesTopic() {
-		r.output = newTopicReader(o.Output, &o.Samples)
+	for _, topic := range o.Topics() {
+		isOwn := func(out Output) bool { return slices.Contains(out, topic) }
+		if i := slices.IndexFunc(o.Outputs, isOwn); i >= 0 {
+			r.outputs = append(r.outputs, newTopicReader(topic, i, &o.Samples))
+		} else {
+			r.inputs = append(r.inputs, newTopicReader(topic, 0, &o.Samples))
+		}
 	}
 	t.Attach(&r.observer)
 	return r
@@ -70,15 +75,13 @@ func New(o *Options, t appfuzz.Trial) *Run {
 func (r *Run) Observer() serve.Observer { return &r.observer }
 
 // Do runs the application until it has caught up or has failed. No process is left when it returns.
-// The caller adds the recording to the outcome.
+// The caller adds the recording to the outcome, and removes its directory.
 func (r *Run) Do(ctx context.Context, c *Cluster) (out appfuzz.Outcome, err error) {
-	dir, err := os.MkdirTemp("", "lockstep_run_")
-	if err != nil {
+	if out.Dir, err = os.MkdirTemp("", "lockstep_run_"); err != nil {
 		return out, err
 	}
-	defer os.RemoveAll(dir)
-	if r.server, r.feeder = c.Server, (lineFeeder{&r.supervisor}); r.options.readsTopic() {
-		if r.feeder, err = newTopicFeeder(c, r.options); err != nil {
+	if r.server, r.feeder = c.Server, (instanceFeeder{&r.supervisor}); r.options.readsTopic() {
+		if r.feeder, err = newTopicFeeder(c, r.options, r.inputs); err != nil {
 			return out, err
 		}
 	}
@@ -89,15 +92,20 @@ func (r *Run) Do(ctx context.Context, c *Cluster) (out appfuzz.Outcome, err erro
 		defer cancel()
 	}
 	start := time.Now()
-	r.finding, err = r.runAndJudge(ctx, dir, c.Env)
+	r.finding, err = r.runAndJudge(ctx, out.Dir, c.Env)
 	r.supervisor.killAll()
 	if errors.Is(err, context.DeadlineExceeded) {
 		r.finding, err = &finding{reason: "timed out after " + r.options.Timeout.String()}, nil
 	}
-	out.Took, out.Restarts, r.ended = time.Since(start), len(r.supervisor.exits), r.journal.now()
-	if f := r.finding; f != nil {
+	out.Took, out.Missed, r.ended = time.Since(start), r.supervisor.missed, r.journal.now()
+	for _, e := range r.supervisor.exits {
+		out.Exits = append(out.Exits, appfuzz.Exit{Instance: e.instance, Reason: e.details})
+	}
+	out.Records, out.Refused = len(r.ledger.inputs()), r.ledger.refused()
+	if f := r.finding; f != nil && err == nil {
 		out.Failure, out.Symptom, out.Output, out.Reporter = f.reason, f.symptom,
 			r.journal.messages(), r
+		_, err = r.writeInput(out.Dir)
 	}
 	return out, err
 }
@@ -105,29 +113,38 @@ func (r *Run) Do(ctx context.Context, c *Cluster) (out appfuzz.Outcome, err erro
 func (r *Run) runAndJudge(ctx context.Context, dir string, env []string) (*finding, error) {
 	env = append(env[:len(env):len(env)], "LOCKSTEP_RUN_DIR="+dir, "PYTHONUNBUFFERED=1")
 	r.supervisor.begin(env)
-	p := &pacer{Run: r}
-	found, err := p.untilCaughtUp(ctx)
+	found, err := (&pacer{Run: r}).untilCaughtUp(ctx)
 	if found == nil && err == nil {
 		if err = r.settle(ctx); err == nil {
 			found = r.ledger.judge()
 		}
 	}
 	if found == nil && err == nil && r.options.Check != "" {
-		return r.check(ctx, dir, env)
-	}
-	if found != nil && p.begun == 0 {
-		if hint := r.ledger.hint(found, &r.observer); hint != "" {
-			found.reason += " (" + hint + ")"
+		file, err := r.writeInput(dir)
+		if err != nil {
+			return nil, err
 		}
+		return r.check(ctx, append(env, "LOCKSTEP_INPUT="+file))
+	}
+	if found != nil && (found.symptom == "lost" || found.symptom == "stuck") {
+		found.reason += r.hint()
 	}
 	return found, err
+}
+
+// hint is empty once the application has passed a run: its setup is right then.
+func (r *Run) hint() string {
+	if text := r.ledger.hint(&r.observer); text != "" && r.trial.IsBaseline {
+		return " (" + text + ")"
+	}
+	return ""
 }
 
 // view is the state of the faults at one moment.
 type view struct {
 	begun       int
 	isDisturbed bool // a fault is active that will end
-	lanes       int
+	lanes       []string
 }
 
 // look updates the ledger.
@@ -144,55 +161,51 @@ func (r *Run) look() (v view, err error) {
 		r.journal.setClock(now)
 		r.began, v.begun = now.Add(-l.Now()), r.trial.Begun()
 		v.isDisturbed = r.supervisor.record(l) || v.isDisturbed
-		for _, t := range []*topicReader{r.input, r.output} {
-			if t != nil {
-				t.read(l.Cluster())
-			}
+		for _, t := range slices.Concat(r.inputs, r.outputs) {
+			t.read(l.Cluster())
 		}
 		return nil
 	})
-	if v.lanes = r.options.Instances; r.input != nil {
-		v.lanes = len(r.input.next)
-		r.noteInputs(state.Groups)
-	}
+	v.lanes = r.feeder.lanes()
+	r.noteInputs(state.Groups)
 	r.noteOutputs()
 	return v, err
 }
 
-// noteInputs enters the records that have reached the input topic, and the commits that pass them.
+// noteInputs enters the records that have reached the input topics, and the commits that pass them.
 func (r *Run) noteInputs(groups []serve.Group) {
-	for _, s := range r.input.sightings[r.inputsRead:] {
-		for _, n := range s.ids {
-			if it := r.ledger.item(n); it != nil && it.offset < 0 && it.lane == int(s.partition) {
-				it.offset = s.offset
+	l, readers := &r.ledger, map[string][]string{}
+	l.groups.note(groups, r.journal.now())
+	for _, t := range r.inputs {
+		for _, s := range t.sightings[t.taken:] {
+			for _, n := range s.ids {
+				if it := l.item(n); it != nil {
+					if i := slices.Index(it.places, place{s.partition, -1}); i >= 0 {
+						it.places[i].offset = s.offset
+					}
+				}
 			}
 		}
+		t.taken, readers[t.name] = len(t.sightings), l.groups.of(t.name)
 	}
-	r.inputsRead = len(r.input.sightings)
-	committed := map[int]int64{} // by lane, of the slowest group
-	for _, g := range groups {
-		for _, c := range g.Committed {
-			lane := int(c.Partition)
-			if least, ok := committed[lane]; c.Topic == r.input.name && (!ok || c.Offset < least) {
-				committed[lane] = c.Offset
-			}
-		}
-	}
-	now := r.journal.now()
-	for _, it := range r.ledger.inputs() {
-		if it.consumedAt == 0 && it.offset < committed[it.lane] {
-			it.consumedAt = now
+	for _, it := range l.items {
+		if it != nil && it.places != nil {
+			it.consumedAt, it.lateGroup = l.groups.consumed(it, readers)
 		}
 	}
 }
 
 func (r *Run) noteOutputs() {
 	printed := r.journal.takePrinted()
-	if r.output == nil {
+	if r.outputs == nil {
 		r.ledger.setOutputs(append(r.ledger.outputs, printed...))
 		return
 	}
-	r.ledger.setOutputs(r.output.sightings)
+	all := r.ledger.outputs[:0]
+	for _, t := range r.outputs {
+		all = append(all, t.sightings...)
+	}
+	r.ledger.setOutputs(all)
 	for _, s := range printed { // a producer's acknowledgements
 		for _, n := range s.ids {
 			if it := r.ledger.item(n); it != nil {
@@ -221,8 +234,8 @@ func (r *Run) settle(ctx context.Context) error {
 		return cmp.Or(ctx.Err(), err)
 	}
 	err := r.server.Do(func(l *simrun.Live) error {
-		if r.output != nil {
-			r.output.reread(l.Cluster())
+		for _, t := range r.outputs {
+			t.reread(l.Cluster())
 		}
 		return nil
 	})

@@ -3,6 +3,7 @@ package apprun
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -25,6 +26,7 @@ type supervisor struct {
 	instances []*instance // by number, from 1
 	exits     []exit      // that no signal caused
 	faults    int         // so far
+	missed    int         // faults whose signal would not have reached the sender
 	// ended are the ends of faults that the recording does not have yet.
 	ended []schedule.Input
 }
@@ -32,7 +34,8 @@ type supervisor struct {
 // instance is one copy of the application, through all its restarts.
 type instance struct {
 	number  int
-	process *process // nil while it is down
+	process *process   // nil while it is down
+	input   chan *item // lines or requests for the process
 	starts  int
 	history []period
 
@@ -57,6 +60,7 @@ type exit struct {
 	instance string
 	status   string
 	reason   string // the status, with the exception or panic
+	details  string // the same, or else the status with the last line of the standard error
 }
 
 func (in *instance) name() string { return fmt.Sprintf("instance-%d", in.number) }
@@ -116,25 +120,41 @@ func (s *supervisor) tend() error {
 
 func (s *supervisor) start(in *instance) (err error) {
 	in.starts++
-	name, stream := in.name(), ""
-	if s.options.Input == Standard || s.options.Output == Standard {
-		stream = fmt.Sprintf("%s, start %d", name, in.starts)
-	}
+	o, name, port := s.options, in.name(), 0
+	stream := fmt.Sprintf("%s, start %d", name, in.starts)
 	env := append(slices.Clone(s.env), fmt.Sprint("LOCKSTEP_INSTANCE=", in.number))
+	if o.Request != nil {
+		if port, err = freePort(); err != nil {
+			return err
+		}
+		env = append(env, fmt.Sprint("PORT=", port))
+	}
 	s.enter(in, "running", "starts", false)
-	in.process, err = startProcess(s.options.App, env, func(text string, isStdout bool) {
-		ids := s.options.Samples.find(nil, []byte(text))
-		// A producer's log may name a record that it has not written.
-		if isStdout && (s.options.readsTopic() || s.options.Samples.isLine(text, ids)) {
+	in.process, err = startProcess(o.App, env, true, func(text string, isStdout bool) {
+		ids := o.Samples.find(nil, []byte(text))
+		if isStdout && s.isResult(text, ids) {
 			s.journal.print(name, text, ids, stream)
 		} else {
 			s.journal.print(name, text, ids, "")
 		}
 	})
+	if err == nil && !o.readsTopic() {
+		in.input = make(chan *item, maxRecords)
+		s.deliver(in, stream, port)
+	}
 	if in.startedAt = time.Now(); in.retireAt.IsZero() {
 		s.endFault(in)
 	}
 	return err
+}
+
+// isResult reports whether a line of the standard output is an output or an acknowledgement. A
+// producer's log may name a record that it has not written.
+func (s *supervisor) isResult(text string, ids []id) bool {
+	if o := s.options; o.readsLines() && len(ids) == 1 {
+		return strings.TrimSpace(text) == strings.TrimSpace(o.Samples.line(newItem(ids[0], o)))
+	}
+	return s.options.Outputs != nil && !s.options.writesTopic()
 }
 
 func (s *supervisor) onEnded(in *instance, now time.Time) {
@@ -154,8 +174,9 @@ func (s *supervisor) onEnded(in *instance, now time.Time) {
 		in.backoff = min(max(2*in.backoff, firstBackoff), lastBackoff)
 		in.startAt = now.Add(in.backoff)
 		reason := appfuzz.WithAssertion(p.status(), p.stderr.String())
-		s.exits = append(s.exits, exit{in.name(), p.status(), reason})
-		s.enter(in, "down", "exits by itself: "+reason, true)
+		details := appfuzz.WithCause(p.status(), p.stderr.String())
+		s.exits = append(s.exits, exit{in.name(), p.status(), reason, details})
+		s.enter(in, "down", "exits by itself: "+details, true)
 	}
 	in.process, in.isSignalled, in.downFor = nil, false, 0
 	in.killAt, in.resumeAt = time.Time{}, time.Time{}
@@ -220,6 +241,6 @@ func (s *supervisor) killAll() {
 	s.each(func(in *instance) { in.isRetired, in.isSignalled = true, true })
 	for _, p := range s.processes() {
 		_ = p.Close() // the run has its verdict
-		<-p.done
+		<-p.lifetime.Done()
 	}
 }

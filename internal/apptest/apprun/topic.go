@@ -13,8 +13,9 @@ import (
 type sighting struct {
 	at        scheduler.Instant // when the run saw it first
 	stream    string            // a partition, or one start of an instance: it has an order
-	partition int32
+	partition event.Partition
 	offset    int64 // -1 for a line
+	output    int   // its index in Options.Outputs
 	ids       []id
 	state     txnState
 }
@@ -31,8 +32,10 @@ const (
 // topicReader reads a topic from the disks of its leaders, up to the high watermarks.
 type topicReader struct {
 	name      string
+	output    int // of its sightings
 	samples   *Samples
 	sightings []sighting // those of a partition are in its order
+	taken     int        // sightings of an input that the ledger has
 	next      []int64    // by partition
 	// open has the indexes of the sightings in each open transaction.
 	open    map[transaction][]int
@@ -44,8 +47,8 @@ type transaction struct {
 	producer  int64
 }
 
-func newTopicReader(name string, samples *Samples) *topicReader {
-	return &topicReader{name: name, samples: samples, open: map[transaction][]int{}}
+func newTopicReader(name string, output int, samples *Samples) *topicReader {
+	return &topicReader{name: name, output: output, samples: samples, open: map[transaction][]int{}}
 }
 
 // read adds what is new. It runs on the simulation's loop.
@@ -102,7 +105,7 @@ func (t *topicReader) add(p event.Partition, batch record.Batch, now scheduler.I
 	}
 	_ = batch.Each(&t.scratch, func(r record.Record) error { // the broker has validated it
 		s := sighting{
-			at: now, stream: p.String(), partition: p.Index,
+			at: now, stream: p.String(), partition: p, output: t.output,
 			offset: batch.BaseOffset() + int64(r.OffsetDelta),
 			ids:    t.samples.find(t.samples.find(nil, r.Key), r.Value),
 		}
@@ -120,15 +123,11 @@ func (t *topicReader) add(p event.Partition, batch record.Batch, now scheduler.I
 // reread reads the topic from its start: an unclean election can remove records that read has
 // seen. The records that are still there keep their times.
 func (t *topicReader) reread(c *cluster.Cluster) {
-	type place struct {
-		partition int32
-		offset    int64
-	}
 	seen := map[place]scheduler.Instant{}
 	for _, s := range t.sightings {
 		seen[place{s.partition, s.offset}] = s.at
 	}
-	*t = *newTopicReader(t.name, t.samples)
+	*t = *newTopicReader(t.name, t.output, t.samples)
 	t.read(c)
 	for i := range t.sightings {
 		s := &t.sightings[i]

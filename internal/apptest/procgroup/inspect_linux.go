@@ -6,28 +6,27 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 )
 
-// Owner returns the process whose group has the client's end of a local TCP connection. It returns
-// nil if none has, or if the system does not tell.
-func Owner(all []*Process, client, server net.Addr) *Process {
+// Owner returns the process with a member that has the client's end of a local TCP connection. It
+// returns nil if the system does not tell, or if the connection is foreign to them all.
+func Owner(all []*Process, client, server net.Addr) (owner *Process, isForeign bool) {
 	socket := socketOf(client, server)
+	isSocket := func(file string) bool {
+		target, err := os.Readlink(file)
+		return err == nil && target == socket
+	}
 	for _, p := range all {
-		for _, dir := range p.members() {
-			files, _ := filepath.Glob(dir + "/fd/*") // the pattern is valid
-			isSocket := func(file string) bool {
-				target, err := os.Readlink(file)
-				return err == nil && target == socket
-			}
+		for _, m := range p.members() {
+			files, _ := filepath.Glob(m.dir() + "/fd/*") // the pattern is valid
 			if slices.ContainsFunc(files, isSocket) {
-				return p
+				return p, false
 			}
 		}
 	}
-	return nil
+	return nil, socket != "" && socket == socketOf(client, server) // it may have closed meanwhile
 }
 
 // socketOf returns the name of a client's socket in /proc/PID/fd; empty if there is none.
@@ -52,24 +51,11 @@ func socketOf(client, server net.Addr) string {
 	return ""
 }
 
-// members returns the directories in /proc of the group's processes.
-func (p *Process) members() (dirs []string) {
-	const group = 2 // the field after the name
-	all, _ := filepath.Glob("/proc/[0-9]*")
-	for _, dir := range all {
-		f := statFields(filepath.Base(dir))
-		if len(f) > group && f[group] == strconv.Itoa(p.pid) {
-			dirs = append(dirs, dir)
-		}
-	}
-	return dirs
-}
-
-// WaitedForCPU is how long the group's living threads have waited for a CPU, in sum. It is 0 if the
+// WaitedForCPU is how long the members' living threads have waited for a CPU, in sum. It is 0 if the
 // system does not tell.
 func (p *Process) WaitedForCPU() (sum time.Duration) {
-	for _, dir := range p.members() {
-		files, _ := filepath.Glob(dir + "/task/*/schedstat")
+	for _, m := range p.members() {
+		files, _ := filepath.Glob(m.dir() + "/task/*/schedstat")
 		for _, file := range files {
 			text, _ := os.ReadFile(file)
 			var ran, waited time.Duration

@@ -9,3 +9,8 @@ import "syscall"
 func dieWithParent(*syscall.SysProcAttr) (release func()) { return func() {} }
 
 func killMarked(string) {}
+
+func (p *Process) outsiders() []int { return nil }
+
+// HasMembers reports whether a process of the group is left.
+func (p *Process) HasMembers() bool { return syscall.Kill(-p.pid, 0) == nil }

@@ -7,7 +7,7 @@ import (
 	"os/exec"
 )
 
-func start(*exec.Cmd) (kill, release func(), err error) {
+func start(*exec.Cmd, string) (kill, release func(), err error) {
 	return nil, nil, errors.New("this system cannot run commands")
 }
 

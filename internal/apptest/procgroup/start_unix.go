@@ -4,7 +4,6 @@ package procgroup
 
 import (
 	"context"
-	"crypto/rand"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -13,8 +12,7 @@ import (
 
 // start gives the command a process group of its own, and a variable that marks descendants which
 // leave the group.
-func start(cmd *exec.Cmd) (kill, release func(), err error) {
-	mark := "LOCKSTEP_RUN_" + rand.Text() + "=1"
+func start(cmd *exec.Cmd, mark string) (kill, release func(), err error) {
 	cmd.Env = append(cmd.Environ(), mark)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	release = dieWithParent(cmd.SysProcAttr)

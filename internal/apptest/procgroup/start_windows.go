@@ -10,7 +10,7 @@ import (
 
 // start puts the command into a job object, which its descendants inherit. Windows kills the job
 // when its handle is closed, also if this process is killed.
-func start(cmd *exec.Cmd) (kill, release func(), err error) {
+func start(cmd *exec.Cmd, _ string) (kill, release func(), err error) {
 	job, err := windows.CreateJobObject(nil, nil)
 	if err != nil {
 		return nil, nil, fmt.Errorf("creating a job object: %w", err)

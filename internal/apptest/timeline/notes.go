@@ -12,6 +12,8 @@ const (
 	Log      Kind = "log"      // an instance of the application has printed it
 	Instance Kind = "instance" // an instance starts, gets a signal or exits
 	Record   Kind = "record"   // a step of the record that a failure names
+	// EarlyCommit is a commit or an acknowledgement of that record that precedes its output.
+	EarlyCommit Kind = "early-commit"
 )
 
 // Note is an event outside of the cluster.
