@@ -35,8 +35,8 @@ type Mark struct {
 
 	Service *Service `json:"service,omitempty"` // of a lab's rule that has passed
 
-	student int                // its place in the class; -1: none
-	answer  *schedule.Schedule // nil: none was read
+	student     int    // its place in the class; -1: none
+	fingerprint string // equal for copies of an answer; empty if it cannot be a copy
 }
 
 // Grade replays what is in the class's folder. The rows are in the order of the list, and then come
@@ -54,7 +54,7 @@ func (c *Class) Grade(folder string, limit lesson.Limit) ([]Mark, error) {
 		if c.Progress != nil {
 			c.Progress(i, len(files))
 		}
-		m := c.mark(folder, file, limit)
+		m := c.gradeFile(folder, file, limit)
 		switch {
 		case limit.Interrupted != nil && limit.Interrupted():
 			return best, nil
@@ -65,27 +65,61 @@ func (c *Class) Grade(folder string, limit lesson.Limit) ([]Mark, error) {
 		}
 	}
 	marks := append(best, strangers...)
-	if c.lab != nil || c.Lesson.Task.HasFaults() {
-		noteCopies(marks)
-	}
+	noteCopies(marks)
 	return marks, nil
 }
 
-// mark grades one file. Whatever is in it harms no other.
-func (c *Class) mark(folder, file string, limit lesson.Limit) (m Mark) {
-	m = Mark{File: file, Outcome: Invalid, student: c.named(file)}
-	content, err := readFile(filepath.Join(folder, file))
-	if err == nil {
-		err = c.read(&m, content)
-	}
-	if err == nil {
-		err = c.claim(&m)
+func (c *Class) gradeFile(folder, file string, limit lesson.Limit) (m Mark) {
+	if c.Child != nil {
+		m = c.markInChild(file, limit)
+	} else {
+		identified, answer := c.identify(folder, file)
+		m = c.mark(identified, answer, limit)
 	}
 	if m.student >= 0 {
 		m.Student = c.Students[m.student].Name
 	}
+	return m
+}
+
+// identify reads a file, and finds its student. The answer is nil if the mark is final.
+func (c *Class) identify(folder, file string) (m Mark, answer *schedule.Schedule) {
+	m = Mark{File: file, Outcome: Invalid, student: c.named(file)}
+	content, err := readFile(filepath.Join(folder, file))
 	if err == nil {
-		err = c.judge(&m, limit)
+		answer, err = c.read(&m, content)
+	}
+	if err == nil {
+		err = c.claim(&m)
+	}
+	if err != nil {
+		m.Why = err.Error()
+		return m, nil
+	}
+	return m, answer
+}
+
+// read returns the answer in a file, and sets the mark's seed.
+func (c *Class) read(m *Mark, content []byte) (answer *schedule.Schedule, err error) {
+	if c.lab != nil {
+		if answer, err = c.readRule(content, m.student); err == nil {
+			m.Seed = uint64(answer.Options.Rule.Task)
+		}
+	} else if answer, err = readAnswer(content, c.Lesson.IsBegun); err == nil {
+		m.Seed = answer.Seed
+	}
+	return answer, err
+}
+
+// mark completes the result of identify: it runs the answer, if there is one.
+func (c *Class) mark(m Mark, answer *schedule.Schedule, limit lesson.Limit) Mark {
+	var err error
+	switch {
+	case answer == nil:
+	case c.lab != nil:
+		err = c.attack(&m, answer, limit)
+	default:
+		err = c.replay(&m, answer, limit)
 	}
 	if err != nil {
 		m.Why = err.Error()
@@ -93,29 +127,20 @@ func (c *Class) mark(folder, file string, limit lesson.Limit) (m Mark) {
 	return m
 }
 
-// read sets a mark's answer and seed.
-func (c *Class) read(m *Mark, content []byte) (err error) {
-	if c.lab != nil {
-		if m.answer, err = c.readRule(content, m.student); err == nil {
-			m.Seed = uint64(m.answer.Options.Rule.Task)
-		}
-	} else if m.answer, err = readAnswer(content, c.Lesson.IsBegun); err == nil {
-		m.Seed = m.answer.Seed
-	}
-	return err
-}
-
-func (c *Class) judge(m *Mark, limit lesson.Limit) error {
-	if c.lab != nil {
-		return c.attack(m, limit)
-	}
-	g, err := c.Lesson.Grade(m.answer, limit)
+func (c *Class) replay(m *Mark, answer *schedule.Schedule, limit lesson.Limit) error {
+	g, err := c.Lesson.Grade(answer, limit)
 	if err != nil {
 		return err
 	}
 	m.Digest, m.Why = g.Digest, strings.Join(g.Why, "; ")
 	if m.Outcome = NotYet; g.Passed {
 		m.Outcome = Passed
+	}
+	if c.Lesson.Task.HasFaults() {
+		for _, f := range answer.Faults {
+			f.Label = "" // programs give the labels
+			m.fingerprint += fmt.Sprintf("%#v", f)
+		}
 	}
 	return nil
 }
@@ -143,30 +168,15 @@ func noteCopies(marks []Mark) {
 	for i := range marks {
 		for j := range marks {
 			a, b := &marks[i], &marks[j]
-			if i == j || a.Outcome == Invalid || b.Outcome == Invalid || !isCopy(a.answer, b.answer) {
+			if i == j || a.fingerprint == "" || a.fingerprint != b.fingerprint {
 				continue
 			}
-			if marks[i].Note != "" {
-				marks[i].Note += ", "
+			if a.Note != "" {
+				a.Note += ", "
 			}
-			marks[i].Note += "same answer as " + marks[j].whose()
+			a.Note += "same answer as " + b.whose()
 		}
 	}
-}
-
-// isCopy reports whether one answer has another one's code, or its faults with a seed of its own.
-func isCopy(a, b *schedule.Schedule) bool {
-	if a != nil && b != nil && a.Options.Rule.On() {
-		return isSameCode(a.Options.Rule.Code, b.Options.Rule.Code)
-	}
-	return a != nil && b != nil && a.Seed != b.Seed && len(a.Faults) > 0 &&
-		slices.EqualFunc(a.Faults, b.Faults, sameFault)
-}
-
-// sameFault compares all but the labels, which programs give.
-func sameFault(a, b schedule.Fault) bool {
-	a.Label, b.Label = "", ""
-	return a == b
 }
 
 func (m *Mark) whose() string {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -61,33 +60,30 @@ func (c *Class) readRule(content []byte, student int) (*schedule.Schedule, error
 }
 
 func (c *Class) isStarter(s *schedule.Schedule) bool {
-	return isSameCode(s.Options.Rule.Code, c.lab.Starter)
+	return plainCode(s.Options.Rule.Code) == plainCode(c.lab.Starter)
 }
 
 var comment = regexp.MustCompile(`#.*`)
 
-// isSameCode ignores comments and white space.
-func isSameCode(a, b string) bool {
-	words := func(code string) []string { return strings.Fields(comment.ReplaceAllString(code, "")) }
-	return slices.Equal(words(a), words(b))
+// plainCode is code without comments and layout.
+func plainCode(code string) string {
+	return strings.Join(strings.Fields(comment.ReplaceAllString(code, "")), " ")
 }
 
 // attack grades a rule. Of the student's schedule, only the code counts.
-func (c *Class) attack(m *Mark, limit lesson.Limit) error {
-	a, began := c.lab.NewAttack(m.answer.Options.Rule.Code, m.Seed), time.Now()
-	a.Interrupted = func() bool {
-		return limit.Interrupted != nil && limit.Interrupted() ||
-			limit.Time > 0 && time.Since(began) > limit.Time
-	}
+func (c *Class) attack(m *Mark, answer *schedule.Schedule, limit lesson.Limit) error {
+	code := answer.Options.Rule.Code
+	a, began := c.lab.NewAttack(code, m.Seed), time.Now()
+	a.Interrupted = func() bool { return checkTime(began, limit) != nil }
 	r := a.GoOn(nil)
 	if !r.Done {
-		return fmt.Errorf("it is too expensive: its runs were stopped at the time limit of %s",
-			limit.Time)
+		return checkTime(began, limit)
 	}
+	m.fingerprint = plainCode(code)
 	m.Outcome, m.Digest, m.Why = NotYet, r.Digest, string(r.Outcome)+": "+r.Message
 	switch {
-	case c.isStarter(m.answer):
-		m.Why, m.answer = "nothing was changed", nil // so it is no copy of another starter
+	case c.isStarter(answer):
+		m.Why, m.fingerprint = "nothing was changed", "" // so it is no copy of another starter
 	case r.Outcome == lab.Passed || r.Outcome == lab.Measured:
 		m.Outcome, m.Why, m.Service = Passed, "", &r.Service
 	}

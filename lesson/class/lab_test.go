@@ -4,6 +4,7 @@ import (
 	"encoding/xml"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -99,5 +100,29 @@ func TestRuleThatExceedsTheLimitIsStopped(t *testing.T) {
 	marks, err := c.Grade(dir, lesson.Limit{Time: time.Nanosecond})
 	if err != nil || marks[0].Outcome != Invalid || !strings.Contains(marks[0].Why, "time limit") {
 		t.Errorf("%v: %+v", err, marks)
+	}
+}
+
+func TestChildThatFailsGetsARowWithTheReason(t *testing.T) {
+	c, dir, handIn := labClass(t, "Ada", "Bob", "Cy")
+	commands := map[string]*exec.Cmd{
+		"ada.py": exec.Command(filepath.Join(dir, "missing")),
+		"bob.py": exec.Command(os.Args[0], "-unknown"),
+		"cy.py":  exec.Command(os.Args[0], "-test.list=none"),
+	}
+	for file := range commands { // order: each alone
+		handIn(file, wholeISR+inSync)
+	}
+	c.Child = func(file string) *exec.Cmd { return commands[file] }
+	marks, err := c.Grade(dir, lesson.Limit{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []string{
+		"did not start", "failed (exit status 2): flag provided but not", "returned no result",
+	} {
+		if m := marks[i]; m.Outcome != Invalid || !strings.Contains(m.Why, want) {
+			t.Errorf("%+v, want %s", m, want)
+		}
 	}
 }

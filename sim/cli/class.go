@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"time"
@@ -26,6 +27,7 @@ type classFlags struct {
 	seed                             uint64
 	limit                            time.Duration
 	json, csv                        bool
+	child                            string
 }
 
 const classUsage = `class new --lesson L | --lab L --students FILE | class grade DIRECTORY
@@ -62,6 +64,8 @@ func (p *program) classFlags(o *classFlags) *pflag.FlagSet {
 	f.Uint64Var(&o.seed, "seed", 0, "new: the first seed. Default: drawn")
 	f.DurationVar(&o.limit, "limit", lesson.DefaultLimit.Time,
 		"grade: how long the runs of one answer may take")
+	f.StringVar(&o.child, "child", "", "grade: only this file, as a child process of class grade")
+	f.Lookup("child").Hidden = true
 	f.BoolVar(&o.csv, "csv", false, "print the table as CSV, for spreadsheets")
 	f.BoolVar(&o.json, "json", false, "print the table as JSON")
 	return f
@@ -139,6 +143,17 @@ func (p *program) gradeClass(folder string, o *classFlags) int {
 	}
 	limit := lesson.DefaultLimit
 	limit.Time, limit.Interrupted = o.limit, p.interrupted
+	if o.child != "" {
+		c.GradeAsChild(folder, o.child, limit.Memory)
+		return exitOK
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return p.failed(err)
+	}
+	c.Child = func(file string) *exec.Cmd {
+		return exec.Command(self, "class", "grade", "--child="+file, "--", folder)
+	}
 	status := newStatus(p.err)
 	c.Progress = func(graded, files int) {
 		status.Progress(fmt.Sprintf("%d of %d files graded", graded, files))
