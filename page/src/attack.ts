@@ -23,6 +23,8 @@ export interface Report {
   /** The shortest failing run. */
   schedule?: string;
   faults?: number;
+  /** Its faults in a sentence. */
+  scene?: string;
   scenes?: Scene[] | null;
 }
 

@@ -76,6 +76,7 @@ function Summary({ report: r }: { report: Report }) {
   return (
     <div>
       {r.outcome !== "measured" && <p role="status">{r.message}</p>}
+      {r.scene && <p>{r.scene}</p>}
       <p class="count">
         {count(r.runs, "run")}, digest <span class="digest">{r.digest}</span>.{" "}
         {failing

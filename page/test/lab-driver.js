@@ -12,7 +12,7 @@ export const labs = JSON.parse(await read("../out/labs.txt"));
 
 const axe = await read("../node_modules/axe-core/axe.min.js");
 const laptop = { width: 1366, height: 768 };
-const phone = { width: 390, height: 844 };
+export const phone = { width: 390, height: 844 };
 
 const browser = await chromium.launch({
   executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import test from "node:test";
-import { labs, linkTo, offline, Student } from "./lab-driver.js";
+import { labs, linkTo, offline, phone, Student } from "./lab-driver.js";
 
 const commit = (...lines) =>
   `def commit(leader, followers, min_isr):\n${lines.map((line) => `    ${line}\n`).join("")}`;
@@ -40,6 +40,22 @@ test("each lab opens from the list with its text, its starter and its hint", asy
   await s.tab.getByText("Kill a broker.").waitFor();
 });
 
+test("on a phone, each lab's first screen has the editor and Attack", async () => {
+  const s = await Student.at(offline, { viewport: phone, isMobile: true, hasTouch: true });
+  const isOnScreen = async (element, name) => {
+    const { y, height } = await element.boundingBox();
+    assert.ok(y >= 0 && y + height <= phone.height, `${name} is at ${y} to ${y + height}`);
+  };
+  for (const lab of labs) {
+    await s.openLab(lab.id);
+    await s.tab.evaluate(() => { window.scrollTo(0, 0); });
+    await isOnScreen(s.editor, `the editor of ${lab.id}`);
+    await isOnScreen(s.button("Attack"), `the button of ${lab.id}`);
+    await isOnScreen(s.tab.locator(".assignment p").first(), `the first paragraph of ${lab.id}`);
+    await s.click("Close the lab");
+  }
+});
+
 test("a right answer is safe and live, and an edit marks the result as outdated", async () => {
   const s = await inLab("1-commit");
   await s.attack(careful);
@@ -60,6 +76,7 @@ test("an unsafe answer opens its run at the wrong call, and so does the link", a
   const s = await inLab("1-commit");
   await s.attack(hasty);
   assert.deepEqual(await s.answers(), ["✗ no", "not decided", "not measured"]);
+  await s.result.getByText("The leader is cut off from the other nodes.").waitFor();
   const shown = await s.call.innerText();
   const [, at] = /Broker \d called commit\(leader, followers, min_isr\) at ([\d.]+)/.exec(shown);
   const [, end] = /leader\s+\d\s+(\d+)/.exec(shown);
