@@ -47,7 +47,7 @@ type Report struct {
 
 	// The shortest failing run, if there is one.
 	Schedule string          `json:"schedule,omitempty"`
-	Scene    string          `json:"scene,omitempty"` // its faults in words, unless some were removed
+	Scene    string          `json:"scene,omitempty"` // its faults in a sentence
 	Faults   int             `json:"faults"`
 	Call     *run.RuleCall   `json:"call,omitempty"`
 	Record   *run.RuleRecord `json:"record,omitempty"`
@@ -154,7 +154,7 @@ func (a *Attack) play(sc scene) bool {
 	fmt.Fprint(a.digest, result.Digest)
 	if failureOf(result) != "" {
 		a.fail(a.shorten(result))
-		if r.Faults == len(s.Faults) && r.Faults > 0 {
+		if r.Faults == len(s.Faults) && r.Faults > 0 && sc.title != "" {
 			r.Scene = sc.title + "."
 		}
 		return true
@@ -230,6 +230,7 @@ func (a *Attack) shorten(failed *run.Result) *run.Result {
 func (a *Attack) fail(result *run.Result) {
 	r := &a.report
 	r.Schedule, r.Faults = result.Schedule.Short(), len(result.Schedule.Faults)
+	r.Scene = describe(result.Schedule.Faults)
 	if result.Verdict() == run.Broken {
 		a.finish(Mistake, "the simulator failed, please show this to your teacher: "+result.Bug)
 		return

@@ -55,7 +55,8 @@ func TestEachWrongAnswerFailsInAShortRunThatReplays(t *testing.T) {
 		for _, name := range answers(word) {
 			count++
 			r := attack(t, name)
-			if r.Outcome != want || r.Faults > maxFaults || r.Call == nil || r.Line == 0 {
+			if r.Outcome != want || r.Faults > maxFaults || r.Call == nil || r.Line == 0 ||
+				!strings.HasSuffix(r.Scene, ".") {
 				t.Errorf("%s: %s with %d faults, line %d: %s", name, r.Outcome, r.Faults, r.Line, r.Message)
 				continue
 			}
@@ -108,8 +109,8 @@ func TestBlamedCallIsTheOneThatLostTheRecord(t *testing.T) {
 				strings.Contains(c.Args[0].Text(), "high_watermark="+itoa(lost.Offset))
 		},
 		"2-elect/unsafe-first-alive": func(c *run.RuleCall, _ *run.RuleRecord) bool {
-			return c.Result == "2" &&
-				strings.Contains(c.Args[0].Text(), "{id=2, alive=True, in_isr=False, in_elr=False}")
+			return c.Result == "3" &&
+				strings.Contains(c.Args[0].Text(), "{id=3, alive=True, in_isr=False, in_elr=False}")
 		},
 		"3-truncate/unsafe-high-watermark": func(c *run.RuleCall, lost *run.RuleRecord) bool {
 			return c.Host == "n3" && c.Result == itoa(lost.Offset)

@@ -12,30 +12,47 @@ import (
 
 // scene is one run of an attack, without the rule.
 type scene struct {
-	title    string
+	title    string // empty if the faults are random
 	schedule *schedule.Schedule
 }
 
 // parseScenes reads a file of scenes. It begins with the schedule that they share. A line such as
 // "== 3 The leader dies" begins a scene that runs with 3 seeds; its lines extend that schedule.
+//
+// $A, $B and $C stand for the three brokers, and $X and $Y for brokers 2 and 3. A scene runs with
+// each assignment of them that changes its title, so a rule gains nothing from an id or a position.
 func parseScenes(text string) (scenes []scene) {
-	parts := strings.Split(text, "\n== ")
-	for _, part := range parts[1:] {
-		heading, lines, _ := strings.Cut(part, "\n")
-		count, title, _ := strings.Cut(heading, " ")
-		var seeds uint64
-		s, err := schedule.ParseSchedule(parts[0] + "\n" + lines)
-		if err == nil {
-			_, err = fmt.Sscan(count, &seeds)
+	seen := map[string]bool{}
+	for _, ids := range []string{"12323", "13232", "21323", "23123", "31223", "32123"} {
+		brokers := strings.NewReplacer(
+			"$A", ids[0:1], "$B", ids[1:2], "$C", ids[2:3], "$X", ids[3:4], "$Y", ids[4:5])
+		parts := strings.Split(brokers.Replace(text), "\n== ")
+		for _, part := range parts[1:] {
+			if heading, lines, _ := strings.Cut(part, "\n"); !seen[heading] {
+				seen[heading] = true
+				scenes = append(scenes, parseScene(heading, parts[0]+"\n"+lines)...)
+			}
 		}
-		if err != nil {
-			panic(fmt.Sprintf("lab: %s: %v", heading, err)) // a test reads all scenes
-		}
-		for seed := range seeds {
-			s = s.Clone()
-			s.Seed = seed + 1
-			scenes = append(scenes, scene{title, s})
-		}
+	}
+	return scenes
+}
+
+// parseScene returns a scene once for each of its seeds, which begin at 1 or at its seed line.
+func parseScene(heading, text string) (scenes []scene) {
+	count, title, _ := strings.Cut(heading, " ")
+	var seeds uint64
+	s, err := schedule.ParseSchedule(text)
+	if err == nil {
+		_, err = fmt.Sscan(count, &seeds)
+	}
+	if err != nil {
+		panic(fmt.Sprintf("lab: %s: %v", heading, err)) // a test reads all scenes
+	}
+	first := max(s.Seed, 1)
+	for seed := range seeds {
+		s = s.Clone()
+		s.Seed = first + seed
+		scenes = append(scenes, scene{title, s})
 	}
 	return scenes
 }
@@ -59,7 +76,7 @@ func (l *Lab) draw(seed uint64) scene {
 		s.Faults = append(s.Faults, drawFault(r, i, &s.Options))
 	}
 	schedule.SortFaults(s.Faults)
-	return scene{fmt.Sprintf("Seed %d", seed), s}
+	return scene{schedule: s}
 }
 
 func drawFault(r *rand.Rand, number int, o *schedule.Options) schedule.Fault {

@@ -18,6 +18,7 @@ func (r *run) startRule() bool {
 		return true
 	}
 	r.rule = labrule.New(&r.schedule.Options, r.cluster, r.Report)
+	r.rule.Called = r.options.Called
 	return !r.rule.HasFailed()
 }
 

@@ -46,6 +46,7 @@ type RunOptions struct {
 	Turn   func(w *virtual.World, node int32) // sees each turn; may be nil
 	Event  func(node int32, e *event.Event)   // sees each event of the core; may be nil
 	Sent   fault.SentFunc                     // sees each message between nodes; may be nil
+	Called func(*RuleCall)                    // sees each call of a student's rule; may be nil
 
 	// Built gets the cluster and its faults before the nodes start. It may be nil.
 	Built func(c *cluster.Cluster, chaos *fault.Chaos)

@@ -2,6 +2,7 @@ package labrule
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -75,6 +76,9 @@ func (n node) call(function string, args ...[]byte) (*Call, json.RawMessage) {
 	n.report.Calls++
 	out := n.program.Call(function, list(args))
 	n.last, c.Result, c.Line, c.Printed = c, out.Text, out.Line, out.Printed
+	if n.Called != nil {
+		n.Called(c)
+	}
 	if out.Error != nil {
 		c.Line = out.Error.Line
 		n.reject(c, out.Error)
@@ -115,7 +119,10 @@ func (n node) commit(leader rules.Log, followers []rules.Follower, minISR int) i
 	return n.offset(c, value, leader.EndOffset, 0)
 }
 
+// elect passes the replicas in the order of their ids. The assignment's order would tell the rule
+// which one has led first.
 func (n node) elect(replicas []rules.Replica) int32 {
+	slices.SortFunc(replicas, func(a, b rules.Replica) int { return cmp.Compare(a.ID, b.ID) })
 	var all [][]byte
 	for _, r := range replicas {
 		all = append(all, fmt.Appendf(nil, `{"id":%d,"alive":%t,"in_isr":%t,"in_elr":%t}`,

@@ -80,6 +80,8 @@ func (c *Call) String() string {
 
 // Runner is a student's code in one run.
 type Runner struct {
+	Called func(*Call) // sees each call; may be nil
+
 	options *schedule.Options
 	cluster *cluster.Cluster
 	violate func(judge.Violation)
