@@ -101,8 +101,8 @@ func (c *coverage) classesIn(t *testing.T, sc scene, code string) map[string]boo
 		classes[c.classOf(t, "["+strings.Join(args, ",")+"]")] = true
 	}
 	r := run.Run(c.lab.withRule(sc.schedule, 0, code), run.RunOptions{World: world, Called: called})
-	if r.Verdict() != run.Passed {
-		t.Errorf("%s: %s\n%s", describe(sc.schedule.Faults), r.Reason(), code)
+	if failureOf(r) != "" {
+		t.Errorf("%s\n%s", r.Reason(), r.Schedule.Short())
 	}
 	return classes
 }
