@@ -121,13 +121,14 @@ func TestEachReachableClassOfArgumentsHasAScene(t *testing.T) {
 			for _, class := range slices.Sorted(maps.Keys(c.examples)) {
 				switch why := m.unreachable.find(class); {
 				case len(c.scenes[class]) == 0 && why == nil:
-					t.Errorf("no scene reaches the class %q, and no reason says that no run does", class)
+					t.Errorf("the class %q has no scene, and no reason to be unreachable", class)
 				case len(c.scenes[class]) > 0 && why != nil:
 					t.Errorf("%q reaches %q, although %s", c.scenes[class][0].title, class,
 						m.unreachable[why[0]])
 				}
 			}
-			t.Logf("%d classes, %d reached in %d runs", len(c.examples), len(c.scenes), len(c.lab.scenes))
+			t.Logf("%d classes, %d reached in %d runs",
+				len(c.examples), len(c.scenes), len(c.lab.scenes))
 		})
 	}
 }
@@ -139,7 +140,8 @@ func TestRandomFaultsReachNoClassWithoutAScene(t *testing.T) {
 			sc, name := c.lab.draw(1000+seed), m.right[int(seed)%len(m.right)]
 			for class := range c.classesIn(t, sc, answer(t, m.lab+"/"+name)) { // order: each alone
 				if len(c.scenes[class]) == 0 {
-					t.Errorf("%s/%s reaches %q: %s", m.lab, name, class, describe(sc.schedule.Faults))
+					t.Errorf("%s/%s reaches %q: %s",
+						m.lab, name, class, describe(sc.schedule.Faults))
 				}
 			}
 		}

@@ -22,8 +22,8 @@ type tally struct {
 	safe                    reasons
 	used                    map[string]bool
 	refused, equal, excused int
-	// lastRefusal has, by title, when each scene last refused an answer. Similar answers follow each
-	// other, so trying the latest scene first saves runs.
+	// lastRefusal has, by title, when each scene last refused an answer. Similar answers follow
+	// each other, so trying the latest scene first saves runs.
 	lastRefusal map[string]int
 }
 

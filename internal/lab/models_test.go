@@ -1,6 +1,9 @@
 package lab
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // model describes a lab's rule to the tests that enumerate its arguments and generate answers.
 // The lab's classes.star names the class of each call.
@@ -70,16 +73,18 @@ var electModel = model{
 	},
 	unreachable: reasons{
 		`isr`: "a broker leaves the ISR when the controller fences it",
-		`(?i)isr.*isr.*elr|isr.*elr.*isr|elr.*isr.*isr`: "the ELR is empty while the ISR has two members",
+		`(?i)isr.*isr.*elr|isr.*elr.*isr|elr.*isr.*isr`: "the ELR is empty while the ISR has " +
+			"two members",
 		`(?i)isr.*elr.*elr|elr.*isr.*elr|elr.*elr.*isr`: "the ELR has two members only if the " +
 			"ISR is empty or has just the leader",
-		`^[A-Z ]*(ISR|ELR[A-Z ]*ELR)[A-Z ]*$`: "brokers " +
-			"return one at a time, so the rule has waited with one broker down, which is not live",
+		`^[A-Z ]*(ISR|ELR[A-Z ]*ELR)[A-Z ]*$`: "brokers return one at a time, so the rule has " +
+			"waited with one broker down, which is not live",
 	},
 	safeResults: reasons{
 		`^(ISR|ELR) \w+ \w+: 1|^\w+ (ISR|ELR) \w+: 2|(ISR|ELR): 3`: "a member of either list has " +
 			"all committed records",
-		`(elr|out) .*(elr|out).*: wait`: "two brokers are down, so one returns and elect is called again",
+		`(elr|out) .*(elr|out).*: wait`: "two brokers are down, so one returns and elect is " +
+			"called again",
 	},
 }
 
@@ -87,13 +92,14 @@ var truncateModel = model{
 	lab: "3-truncate", parameters: "log, leader", right: []string{"right-epochs"},
 	arguments: func() (all []string) {
 		const epoch = `{"epoch":%d,"start_offset":%d,"end_offset":%d}`
-		first, second := fmt.Sprintf(epoch, 1, 0, 2), fmt.Sprintf(epoch, 3, 2, 4)
-		third := fmt.Sprintf(epoch, 5, 4, 6)
-		for i, epochs := range []string{first, first + "," + second, first + "," + second + "," + third} {
-			all = append(all, product(
-				`[{"end_offset":%d,"high_watermark":%d,"epochs":[%s]},{"epoch":%d,"end_offset":%d}]`,
-				[]any{2 * (i + 1)}, []any{0, 1, 2}, []any{epochs}, []any{0, 1, 2, 3, 4},
-				[]any{0, 1, 2, 3, 4, 5})...)
+		const format = `[{"end_offset":%d,"high_watermark":%d,"epochs":[%s]},` +
+			`{"epoch":%d,"end_offset":%d}]`
+		var epochs []string
+		for i := range 3 { // the epochs 1, 3 and 5 have two records each
+			epochs = append(epochs, fmt.Sprintf(epoch, 2*i+1, 2*i, 2*i+2))
+			all = append(all, product(format,
+				[]any{2 * (i + 1)}, []any{0, 1, 2}, []any{strings.Join(epochs, ",")},
+				[]any{0, 1, 2, 3, 4}, []any{0, 1, 2, 3, 4, 5})...)
 		}
 		return all
 	},
@@ -105,7 +111,7 @@ var truncateModel = model{
 		"nothing":        "log.end_offset",
 	},
 	unreachable: reasons{
-		`same (shorter|equal) last`: "the leader has the follower's last record, so nothing diverges",
+		`same (shorter|equal) last`: "the leader has the follower's last record",
 		`earlier .* last`:           "the leader's epoch is not above the follower's last one",
 		`earlier longer .* hw=at`: "the logs diverge before the leader's epoch begins, and no " +
 			"record after that is committed",

@@ -36,8 +36,8 @@ type Class struct {
 	Students []Student
 	// Progress gets the number of files that Grade has graded, and of all. It may be nil.
 	Progress func(graded, files int)
-	// Child returns the command of a process that calls GradeAsChild for a file. If it is nil, Grade
-	// works in this process, and a hostile answer can exceed the limit.
+	// Child returns the command of a process that calls GradeAsChild for a file. If it is nil,
+	// Grade works in this process, and a hostile answer can exceed the limit.
 	Child func(file string) *exec.Cmd
 
 	lab *lab.Lab

@@ -33,8 +33,8 @@ func gradeLab(t *testing.T, limit string, files map[string]string) (marks []clas
 	if err := os.WriteFile(names, []byte("Ada\nBob\nCy\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	wantOutput(t, []string{"class", "new", "--lab=1", "--seed=7", "--students", names, "--out", dir},
-		exitOK, "Ada")
+	args := []string{"class", "new", "--lab=1", "--seed=7", "--students", names, "--out", dir}
+	wantOutput(t, args, exitOK, "Ada")
 	for name, text := range files { // order: each alone
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)

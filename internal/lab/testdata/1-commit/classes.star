@@ -3,7 +3,8 @@
 def class_of(leader, followers, min_isr):
     if leader.high_watermark == leader.end_offset:
         return "idle"
-    kinds = " ".join(["out" if not f.in_isr else "late" if f.lag_ms >= 1000 else "isr" for f in followers])
+    kind = lambda f: "out" if not f.in_isr else "late" if f.lag_ms >= 1000 else "isr"
+    kinds = " ".join([kind(f) for f in followers])
     if "late" in kinds:
         return kinds
     x, y = [f.end_offset for f in followers]
