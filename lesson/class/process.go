@@ -19,11 +19,8 @@ import (
 // An answer can make one step of the interpreter, or the reading of its links, arbitrarily
 // expensive. So a child process grades each file, and ends when it exceeds a limit.
 
-// The exit codes of a child process that ends early.
-const (
-	exitMemory   = 71
-	exitOrphaned = 72
-)
+// exitMemory is the exit code of a child that has exceeded the limit of memory.
+const exitMemory = 71
 
 // limitInterval is the time between two checks of a limit.
 const limitInterval = 5 * time.Millisecond
@@ -112,7 +109,7 @@ func (c *Class) GradeAsChild(folder, file string, memory uint64) {
 	go exitAbove(memory)
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin) // an error also means that the parent has exited
-		os.Exit(exitOrphaned)
+		os.Exit(1)
 	}()
 	report := func(m Mark, isFinal bool) {
 		_ = json.NewEncoder(os.Stdout).Encode(childReport{m, m.student, m.fingerprint, isFinal})
