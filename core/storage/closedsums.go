@@ -23,10 +23,10 @@ type snapshotSum struct {
 }
 
 // activeSum covers the last segment's size, its indexes and the epoch checkpoint. It has 31 bits.
-func (l *Log) activeSum(g *segment) int64 {
+func (l *Log) activeSum(g *segment, size int64) int64 {
 	b := binary.BigEndian.AppendUint64(make([]byte, 0, 32), uint64(g.base))
 	for _, sum := range [...]uint32{
-		uint32(g.size), g.sums.index, g.sums.times, g.sums.aborted, l.checkpoint.sum,
+		uint32(size), g.sums.index, g.sums.times, g.sums.aborted, l.checkpoint.sum,
 	} {
 		b = binary.BigEndian.AppendUint32(b, sum)
 	}
@@ -37,7 +37,7 @@ func (l *Log) activeSum(g *segment) int64 {
 func (d *LogDir) writeClosedSums(closed []*Log, done func(error)) {
 	var entries []partitionOffset
 	for _, l := range closed {
-		if sums := l.activeSum(l.active) << 32; l.home == d {
+		if sums := l.activeSum(l.active, l.active.size) << 32; l.home == d {
 			if l.lastSnapshot.offset == l.next {
 				sums |= int64(l.lastSnapshot.sum)
 			}
@@ -63,8 +63,11 @@ func (p *opener) isAsClosed(g *segment) bool {
 		return true
 	}
 	sums, isKnown := l.home.closedSums[l.partition]
-	if isKnown && sums>>32 != l.activeSum(g) {
+	if isKnown && sums>>32 != l.activeSum(g, g.size) {
 		l.reportFile(l.pathOf(g.base, logSuffix), errNotAsClosed)
+		// The manifest has no first batch to tell an empty segment from another log's.
+		wasEmpty := sums>>32 == l.activeSum(g, 0) && max(p.o.RecoveryPoint, p.o.HighWatermark) <= g.base
+		g.isForeign = g.isForeign || wasEmpty
 		return false
 	}
 	l.lastSnapshot = snapshotSum{p.expect, uint32(sums)}

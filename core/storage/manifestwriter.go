@@ -21,8 +21,8 @@ type manifestWriter struct {
 // another replica can tell.
 func (l *Log) IsStartInDoubt() bool { return l.manifest.isLost }
 
-// IsManifestDue reports whether the manifest lacks a change of the last seconds.
-func (l *Log) IsManifestDue() bool { return l.manifest.isDue }
+// IsDescribed reports whether the manifest can tell each segment from another log's.
+func (l *Log) IsDescribed() bool { return !l.manifest.isDue && l.active.size > 0 }
 
 // AcceptStart ends that doubt.
 func (l *Log) AcceptStart() {

@@ -41,8 +41,8 @@ type fileDamage struct {
 	sectors []*simdisk.Rot // of an unreadable file
 	record  corruption     // in Chaos.everCorrupt; it has no Rot
 
-	// undescribed are the directories of the logs whose manifest was due at the crash. A foreign
-	// file in place of a new segment there is a limit of the promise.
+	// undescribed are the directories of the logs whose manifest lacked the last segment's first
+	// batch at the crash. A foreign file in place of that segment is a limit of the promise.
 	undescribed []string
 
 	checkReport func() // may be nil
@@ -91,7 +91,7 @@ func (d *fileDamage) isIdle() bool {
 	if d.node.IsServing() && d.node.IsBroker() {
 		d.node.Broker.Replicas().Partitions(func(p *replica.Partition) {
 			isIdle = isIdle && (p.Log() == nil || !p.Log().IsOnline() || p.Log().IsIdle())
-			if p.Log() != nil && p.Log().IsManifestDue() {
+			if p.Log() != nil && !p.Log().IsDescribed() {
 				d.undescribed = append(d.undescribed, p.Log().Partition().String())
 			}
 		})

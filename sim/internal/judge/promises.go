@@ -141,9 +141,9 @@ func Promises() []Promise {
 				"identity or its votes. A single replica rebuilds a corrupt derived file, and " +
 				"reports a hole",
 			Limits: "The limits of P8 apply. A node cannot notice a change of a file that no " +
-				"manifest describes: it was changing or seconds old at a crash, or Apache Kafka " +
-				"or an older release wrote it. A node whose active segment is removed while it " +
-				"appends stops, and heals at its next start. A clock error of up to twice " +
+				"manifest describes: it was changing, empty or seconds old at a crash, or Apache " +
+				"Kafka or an older release wrote it. A node whose active segment is removed " +
+				"while it appends stops, and heals at its next start. A clock error of up to twice " +
 				"`clock.max.skew.ms` takes effect.",
 		},
 	}
