@@ -163,7 +163,7 @@ fuzz-examples: ## kafkatest.Fuzz finds seven bugs of an example service, and the
 	LOCKSTEP_SEEDS=500 $(GO) test -tags synctests -count=1 -timeout 30m -v ./examples/billing
 
 .PHONY: fuzz-examples-other
-fuzz-examples-other: ## lockstep test finds six bugs in Python, Java and Kafka Streams, and the fixes pass 30 seeds; skips languages that are not installed
+fuzz-examples-other: ## lockstep test finds seven bugs in Python, Java and Kafka Streams, and the fixes pass 30 seeds; skips languages that are not installed
 	GO=$(GO) scripts/fuzz-examples
 
 .PHONY: differential

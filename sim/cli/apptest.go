@@ -22,9 +22,10 @@ Runs your application once for each seed, against a fresh cluster with that seed
 gets KAFKA_BOOTSTRAP_SERVERS, LOCKSTEP_CONTROL and LOCKSTEP_SEED. The first failure is shrunk and
 saved as a regression file, which later calls replay before their seeds.
 
-With --app, COMMAND is the application itself, and also gets LOCKSTEP_INSTANCE and LOCKSTEP_RUN_DIR.
-lockstep writes its input, kills, pauses, stops and adds instances, and checks the output. An input
-record has an id such as id-000017, which its output must have in the key, the value or a header.
+With --app, COMMAND is the application itself, and also gets LOCKSTEP_INSTANCE, LOCKSTEP_RUN_DIR and,
+for HTTP, PORT. lockstep writes its input, kills, pauses, stops and adds instances, and checks the
+output. An input record has an id such as id-000017, which its output must have in the key, the
+value or a header.
 
 Without --app, COMMAND is your own test. A non-zero exit code or a timeout is a failure. Clusters
 that it starts with lockstep serve, or with Lockstep's clients, get the run's faults.

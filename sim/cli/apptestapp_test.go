@@ -4,8 +4,11 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"os/signal"
 	"slices"
@@ -31,11 +34,18 @@ func TestApplicationInstance(t *testing.T) {
 		kgo.ClientID("app"), kgo.DefaultProduceTopic("out"), kgo.ProducerLinger(0),
 		kgo.MetadataMinAge(100 * time.Millisecond),
 	}
-	if strings.HasSuffix(kind, "producer") {
-		produceLines(ctx, must(kgo.NewClient(options...)), kind == "careless-producer")
+	switch {
+	case strings.HasSuffix(kind, "producer"):
+		produceLines(ctx, must(kgo.NewClient(options...)), kind)
+		return
+	case strings.HasSuffix(kind, "gateway"):
+		serveOrders(ctx, must(kgo.NewClient(options...)), kind == "careless-gateway")
+		return
+	case kind == "join":
+		join(ctx, must(kgo.NewClient(append(options, kgo.ConsumeTopics("a", "b"))...)))
 		return
 	}
-	client := must(kgo.NewClient(append(options, kgo.ConsumeTopics("in"), kgo.ConsumerGroup("g"),
+	client := must(kgo.NewClient(append(options, kgo.ConsumeTopics("in"), kgo.ConsumerGroup(cmp.Or(os.Getenv("GROUP"), "g")),
 		kgo.DisableAutoCommit(), kgo.SessionTimeout(time.Second), kgo.RebalanceTimeout(2*time.Second),
 		kgo.HeartbeatInterval(100*time.Millisecond), kgo.FetchMaxWait(100*time.Millisecond))...))
 	defer client.Close()
@@ -56,18 +66,51 @@ func TestApplicationInstance(t *testing.T) {
 	}
 }
 
-func produceLines(ctx context.Context, client *kgo.Client, isCareless bool) {
+// produceLines is a producer. The broken one refuses every third line after an error.
+func produceLines(ctx context.Context, client *kgo.Client, kind string) {
 	go func() {
-		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		isBroken := false
+		for lines, n := bufio.NewScanner(os.Stdin), 0; lines.Scan(); n++ {
+			if isBroken && n%3 == 0 {
+				continue
+			}
 			err := client.ProduceSync(ctx, kgo.StringRecord(lines.Text())).FirstErr()
-			if err == nil || isCareless && ctx.Err() == nil {
+			if err == nil || kind == "careless-producer" && ctx.Err() == nil {
 				fmt.Println(lines.Text())
 			} else {
+				isBroken = kind == "broken-producer"
 				fmt.Println("cannot send", lines.Text())
 			}
 		}
 	}()
 	<-ctx.Done()
+}
+
+func serveOrders(ctx context.Context, client *kgo.Client, isCareless bool) {
+	mux := http.NewServeMux()
+	mux.HandleFunc("PUT /orders/{id}", func(w http.ResponseWriter, r *http.Request) {
+		body := must(io.ReadAll(r.Body))
+		if !strings.Contains(string(body), r.PathValue("id")) || r.Header.Get("Key") != r.PathValue("id") {
+			http.Error(w, "the id is missing", http.StatusBadRequest)
+		} else if err := client.ProduceSync(ctx, kgo.SliceRecord(body)).FirstErr(); err != nil && !isCareless {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		}
+	})
+	go http.ListenAndServe("127.0.0.1:"+os.Getenv("PORT"), mux)
+	<-ctx.Done()
+}
+
+// join reads both topics from their start, and writes each value that both have to two outputs.
+func join(ctx context.Context, client *kgo.Client) {
+	for seen := map[string]bool{}; ctx.Err() == nil; {
+		for _, r := range client.PollFetches(ctx).Records() {
+			if seen[string(r.Value)] {
+				either := []string{"odd", "even"}[r.Offset%2]
+				client.ProduceSync(ctx, kgo.SliceRecord(r.Value), &kgo.Record{Topic: either, Value: r.Value})
+			}
+			seen[string(r.Value)] = true
+		}
+	}
 }
 
 func must[T any](value T, err error) T {
@@ -111,9 +154,10 @@ func TestCorrectApplicationSurvivesEveryFaultOfAnInstance(t *testing.T) {
 }
 
 func TestKillAfterAnEarlyCommitLosesARecord(t *testing.T) {
-	f := replayApp(t, 1, "commit-first", "--input in --output out --stuck-after 1m", killAtCommit).Failure
+	f := replayApp(t, 1, "commit-first", "--input in --output out --stuck-after 10s", killAtCommit).Failure
 	fate := strings.Join(f.Fate.Strings(), "\n")
-	if !strings.Contains(f.Reason, " is lost") || !strings.Contains(fate, "below the group's committed") {
+	if !strings.Contains(f.Reason, " is lost") || !strings.Contains(fate, "group g commits in-") ||
+		!strings.Contains(fate, "BEFORE ITS OUTPUT") {
 		t.Errorf("%s\n%s", f.Reason, fate)
 	}
 	output := string(must(os.ReadFile(f.OutputFile)))
@@ -137,12 +181,44 @@ func TestKillBeforeACommitRepeatsARecord(t *testing.T) {
 }
 
 func TestProducerAloneMustNotAcknowledgeAFailedWrite(t *testing.T) {
-	const faults = "at Produce 5 fault kind=fail-request client=sender error=INVALID_RECORD for=1m"
+	const faults = failedProduce
 	replayApp(t, exitOK, "producer", "--input - --output out --expect exactly-once", faults)
 	f := replayApp(t, 1, "careless-producer", "--input - --output out", faults).Failure
 	if !strings.Contains(f.Reason, "is lost: instance-1 has acknowledged it") {
 		t.Errorf("%s", f.Reason)
 	}
+}
+
+const failedProduce = "at Produce 5 fault kind=fail-request client=sender error=INVALID_RECORD for=1m"
+
+func TestProducerMustWorkFullyAfterTheLastFault(t *testing.T) {
+	f := replayApp(t, 1, "broken-producer", "--input - --output out --stuck-after 5s", failedProduce).Failure
+	if !strings.Contains(f.Reason, "still refuses records") || f.Refused < 8 {
+		t.Errorf("%s; %d refused", f.Reason, f.Refused)
+	}
+}
+
+func TestResponseOfAGatewayIsItsAcknowledgement(t *testing.T) {
+	request := []string{"--input", "PUT /orders/{id}", "--header", "Key: {id}"}
+	if r := replayApp(t, exitOK, "gateway", "--output out", failedProduce, request...); r.Refused == 0 {
+		t.Errorf("%+v", r)
+	}
+	f := replayApp(t, 1, "careless-gateway", "--output out --stuck-after 5s", failedProduce, request...).Failure
+	if !strings.Contains(f.Reason, "instance-1 has acknowledged it") {
+		t.Errorf("%s", f.Reason)
+	}
+}
+
+func TestJoinGetsEachIdInEveryInput(t *testing.T) {
+	replayApp(t, exitOK, "join", "--input a --input b --join --output out --output odd|even",
+		"at Produce 5 fault kind=kill-instance for=100ms",
+		"--check", `cmp "$LOCKSTEP_INPUT.a" "$LOCKSTEP_INPUT.b"`)
+}
+
+func TestCommitsOfAnotherGroupLoseNoRecord(t *testing.T) {
+	instance := fmt.Sprintf("'%s' -test.run=TestApplicationInstance", os.Args[0])
+	replayApp(t, exitOK, "", "--input in --output out", "at Produce 1 fault kind=move-leaders", "--app",
+		"GROUP=audit APPLICATION=consumer "+instance+" & sleep 12; APPLICATION=relay "+instance)
 }
 
 func TestConsumerAloneIsCheckedByItsLinesOrByACommand(t *testing.T) {
@@ -151,7 +227,8 @@ func TestConsumerAloneIsCheckedByItsLinesOrByACommand(t *testing.T) {
 	f := replayApp(t, 3, "consumer", "--input in", killAtCommit, "--check", check).Failure
 	const want = `the check fails with exit status 4: <b>no row for {"id":"id-000001"}`
 	page := string(must(os.ReadFile(f.Report)))
-	if f.Reason != want || f.Fate == nil || !strings.Contains(page, "&lt;b&gt;no row") || strings.Contains(page, "<b>") {
+	input := string(must(os.ReadFile(f.Dir + "/lockstep-input.txt")))
+	if f.Reason != want || !strings.Contains(input, "id-000001") || f.Fate == nil || !strings.Contains(page, "&lt;b&gt;no row") || strings.Contains(page, "<b>") {
 		t.Errorf("%s\n%s", f.Reason, page)
 	}
 }
@@ -186,6 +263,14 @@ func TestApplicationThatDoesNotWorkIsNamedSo(t *testing.T) {
 	}
 }
 
+func TestFirstRunShowsWhatTheApplicationPrints(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	_, out, stderr := call("test", "--input", "in", "--output", "out", "--app", "echo no such host >&2; exit 7")
+	if !strings.Contains(stderr, "instance-1: no such host") || !strings.Contains(out, "instance-1: exit status 7: no such host") {
+		t.Errorf("%s%s", stderr, out)
+	}
+}
+
 func TestApplicationFlagErrorsNameTheCause(t *testing.T) {
 	for args, want := range map[string]string{
 		"--input in true":                                   "--input needs --app",
@@ -193,7 +278,11 @@ func TestApplicationFlagErrorsNameTheCause(t *testing.T) {
 		"--app a":                                           "needs --input",
 		"--app a --input in":                                "needs something to check",
 		"--app a --input in --output in":                    "must differ",
-		"--app a --input a,b --output c":                    "one topic each",
+		"--app a --input a,- --output c":                    "must be the only --input",
+		"--app a --input a --join --output c":               "at least two",
+		"--app a --input http://localhost/a --output c":     "a method and a path",
+		"--app a --input a --header a:b --output c":         "needs a request",
+		"--app a --input a --output c --sample b=/no/such":  "b is no --input",
 		"--app a --input - --output -":                      "needs --output TOPIC",
 		"--app a --input in --check true --ordered":         "need --output",
 		"--app a --input in --output out --expect once":     "must be exactly-once",

@@ -51,7 +51,7 @@ func TestAnotherFailureNeitherShrinksNorReproducesTheFirst(t *testing.T) {
 		return "the test's producer got an error"
 	}), testOptions(t), Failed).Failure
 	if f.Reason != "order-1 is lost" || len(f.Faults) != f.FaultsBefore ||
-		f.Reproduced != (Rate{Runs: 10, FailedOtherwise: 10}) {
+		f.Reproduced != (Rate{Runs: 40, FailedOtherwise: 40}) {
 		t.Errorf("%+v", f)
 	}
 }

@@ -90,8 +90,70 @@ func TestRareFailureIsShrunkWithRetriesAndReportedAsRare(t *testing.T) {
 		return kills%2 == 0
 	}), o, Failed).Failure
 	file, err := ReadFile(f.File)
-	if err != nil || len(f.Faults) != 1 || f.Reproduced != (Rate{Failed: 5, Runs: 10}) || file.Runs != 5 {
+	if err != nil || len(f.Faults) != 1 || f.Reproduced != (Rate{Failed: 20, Runs: 40}) || file.Runs != 5 {
 		t.Errorf("%+v, %+v, %v", f, file, err)
+	}
+}
+
+func TestRareFailureGetsMoreChancesInARun(t *testing.T) {
+	kills := 0
+	f := mustSearch(t, model(func(steps []Step) (fails bool) {
+		for _, s := range steps {
+			if has([]Step{s}, schedule.Kill, 0) {
+				kills++
+				fails = fails || kills%3 == 0
+			}
+		}
+		return fails
+	}), testOptions(t), Failed).Failure
+	if len(f.Faults) != 3 || f.Reproduced != (Rate{Failed: 10, Runs: 10}) {
+		t.Errorf("%+v", f)
+	}
+}
+
+func TestFileOfAFailureThatStaysRareHasEnoughRuns(t *testing.T) {
+	runs := 0
+	r := mustSearch(t, model(func(steps []Step) bool {
+		if !has(steps, schedule.Kill, 0) {
+			return false
+		}
+		runs++
+		return runs%20 == 1
+	}), testOptions(t), Failed)
+	// Two of 40 runs fail. By Laplace's rule 39 of 42 pass, and 41 in a row once in 20 replays.
+	file, err := ReadFile(r.Failure.File)
+	if err != nil || file.Runs != 41 || !strings.Contains(r.String(), "up to 41 times") {
+		t.Errorf("%s%+v, %v", r, file, err)
+	}
+}
+
+func TestSeedThatFailsBeforeItsFirstFaultDoesNotEndTheSearch(t *testing.T) {
+	for want, hasBug := range map[Verdict]bool{Failed: true, FailsWithoutFaults: false} {
+		rest := model(func(s []Step) bool { return hasBug && has(s, schedule.Kill, 0) })
+		o := testOptions(t)
+		o.Seeds = 30
+		r := mustSearch(t, func(ctx context.Context, trial Trial) (Outcome, error) {
+			if trial.Seed == 1 && trial.Purpose == (Purpose{}) {
+				return Outcome{Failure: "too slow"}, nil
+			}
+			return rest(ctx, trial)
+		}, o, want)
+		if text := r.String(); !hasBug && r.Seeds != 29 || !strings.Contains(text, "depends on timing") ||
+			strings.Contains(text, "one worker") {
+			t.Errorf("%d seeds passed: %s", r.Seeds, text)
+		}
+	}
+}
+
+func TestOnlyTheReportedRunKeepsItsDirectory(t *testing.T) {
+	buggy, parent := model(func(s []Step) bool { return has(s, schedule.Kill, 0) }), t.TempDir()
+	f := mustSearch(t, func(ctx context.Context, trial Trial) (out Outcome, err error) {
+		out, _ = buggy(ctx, trial)
+		out.Dir, err = os.MkdirTemp(parent, "")
+		return out, err
+	}, testOptions(t), Failed).Failure
+	if left, _ := filepath.Glob(parent + "/*"); !slices.Equal(left, []string{f.Dir}) {
+		t.Errorf("%v are left, and the failure names %s", left, f.Dir)
 	}
 }
 

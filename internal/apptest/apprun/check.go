@@ -25,11 +25,11 @@ func (r *Run) writeInput(dir string) (name string, err error) {
 		case it.consumedAt != 0 && o.readsLines():
 			add(name, o.Samples.line(it))
 		case it.consumedAt != 0 && o.Request != nil:
-			add(name, o.Samples.format("", it))
+			add(name, o.Samples.format(place{}, it))
 		}
 		for _, p := range it.places {
-			if add(name, o.Samples.format(p.Topic, it)); len(o.Inputs) > 1 {
-				add(name+"."+p.Topic, o.Samples.format(p.Topic, it))
+			if add(name, o.Samples.format(p, it)); len(o.Inputs) > 1 {
+				add(name+"."+p.Topic, o.Samples.format(p, it))
 			}
 		}
 	}

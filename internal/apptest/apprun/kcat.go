@@ -42,10 +42,12 @@ func showBytes(text string) string {
 
 // kcatRecord has the fields that matter. A key or payload is a string or null.
 type kcatRecord struct {
-	Topic   string `json:"topic"`
-	Headers any    `json:"headers,omitempty"` // names and values in turn, or an object
-	Key     any    `json:"key"`
-	Payload any    `json:"payload"`
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Offset    int64  `json:"offset"`
+	Headers   any    `json:"headers,omitempty"` // names and values in turn, or an object
+	Key       any    `json:"key"`
+	Payload   any    `json:"payload"`
 }
 
 // parseKcat reads a line of kcat -J, if it is one. The sample of a tombstone is nil.
@@ -90,7 +92,8 @@ func kcatHeaders(field any) (headers []string) {
 }
 
 func formatKcat(r *kgo.Record) string {
-	k := kcatRecord{Topic: r.Topic, Payload: hideBytes(string(r.Value))}
+	k := kcatRecord{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset}
+	k.Payload = hideBytes(string(r.Value))
 	if r.Key != nil {
 		k.Key = hideBytes(string(r.Key))
 	}

@@ -201,9 +201,11 @@ func (s *Samples) record(topic string, it *item) *kgo.Record {
 }
 
 // format returns a record as its sample file would have it.
-func (s *Samples) format(topic string, it *item) string {
-	if t := s.template(topic, it); t.line != "" {
+func (s *Samples) format(p place, it *item) string {
+	if t := s.template(p.Topic, it); t.line != "" {
 		return it.id.fill(t.line)
 	}
-	return formatKcat(s.record(topic, it))
+	r := s.record(p.Topic, it)
+	r.Partition, r.Offset = p.Index, p.offset
+	return formatKcat(r)
 }

@@ -1,9 +1,13 @@
 package procgroup
 
 import (
+	"fmt"
 	"net"
 	"os"
+	"os/exec"
+	"syscall"
 	"testing"
+	"time"
 )
 
 func TestOwnerIsTheGroupThatHasTheClientsSocket(t *testing.T) {
@@ -30,10 +34,62 @@ func TestOwnerIsTheGroupThatHasTheClientsSocket(t *testing.T) {
 		defer p.Close()
 		all = append(all, p)
 	}
-	if Owner(all, client.LocalAddr(), client.RemoteAddr()) != all[1] {
+	if owner, _ := Owner(all, client.LocalAddr(), client.RemoteAddr()); owner != all[1] {
 		t.Error("the second process is not the owner")
 	}
-	if Owner(all, client.RemoteAddr(), client.LocalAddr()) != nil {
-		t.Error("a process owns the server's end")
+	if owner, isForeign := Owner(all[:1], client.LocalAddr(), client.RemoteAddr()); owner != nil || !isForeign {
+		t.Error("the socket of another process is not foreign")
+	}
+}
+
+func TestSignalsReachDescendantsThatLeaveTheGroup(t *testing.T) {
+	for _, wrapper := range []string{"", "timeout 600", "setsid", "setsid -f", "env -i setsid"} {
+		cmd := Shell(wrapper + ` sh -c 'echo $$; exec sleep 600'; true`)
+		output, input, err := os.Pipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		cmd.Stdout = input
+		p, err := Start(cmd)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var pid string
+		if _, err := fmt.Fscan(output, &pid); err != nil {
+			t.Fatal(err)
+		}
+		await := func(what string, holds func(state []string) bool) {
+			for limit := time.Now().Add(time.Minute); !holds(statFields(pid)); time.Sleep(time.Millisecond) {
+				if time.Now().After(limit) {
+					t.Fatalf("behind %q the process is not %s", wrapper, what)
+				}
+			}
+		}
+		p.Pause()
+		await("paused", func(f []string) bool { return f[0] == "T" })
+		p.Resume()
+		p.Terminate()
+		await("ended", func(f []string) bool { return (len(f) == 0 || f[0] == "Z") && !p.HasMembers() })
+		_, _, _ = p.Close(), input.Close(), output.Close()
+	}
+}
+
+func TestZombieIsNoMember(t *testing.T) {
+	zombie := exec.Command("true")
+	p, err := Start(Shell("sleep 600"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	zombie.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: p.pid}
+	if err := zombie.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer zombie.Wait()
+	p.Kill()
+	for limit := time.Now().Add(time.Minute); p.HasMembers(); time.Sleep(time.Millisecond) {
+		if time.Now().After(limit) {
+			t.Fatal("the group keeps a member")
+		}
 	}
 }
