@@ -73,36 +73,75 @@ func checkKinds(names []string) error {
 	return nil
 }
 
-const maxSteps = 6
-
 // draw returns the plan of a seed. It depends only on its arguments and on the profile.
+//
+// Of three seeds, one mixes all kinds of fault, one restarts no instance, and one repeats a single
+// kind, as a flapping link or leader does. Every seed also has faults of requests, which take little
+// time.
 func (p profile) draw(seed uint64, o *Options) Plan {
+	const requestFaults = 2
 	r := virtual.Rand(seed, "application/faults")
-	plan := Plan{Seed: seed}
-	for i := range 2 + r.IntN(maxSteps-1) {
-		var place Step
-		if i > 0 && r.IntN(3) == 0 {
-			place = p.drawSequel(r, &plan.Steps[i-1])
-		} else {
-			use := weighted(r, p, func(u apiUse) int { return u.weight })
-			source := use.sources[r.IntN(len(use.sources))]
-			place = Step{Source: source.Source, Number: 1 + int(r.Float64()*float64(source.requests))}
-		}
-		choices := slices.DeleteFunc(slices.Clone(menu), func(c choice) bool {
-			return !isFairAt(place.API, c.Aimed.Kind) || !p.allows(&c.Step, o)
+	only := func(keeps func(c choice) bool) []choice {
+		return slices.DeleteFunc(slices.Clone(menu), func(c choice) bool {
+			return !p.allows(&c.Step, o) || !keeps(c)
 		})
-		if len(choices) == 0 {
-			break
+	}
+	main, count := only(func(choice) bool { return true }), 2+r.IntN(5)
+	switch repeatable := only(choice.isRepeatable); {
+	case seed%3 == 0 && len(repeatable) > 0:
+		main, count = []choice{weighted(r, repeatable, choice.chance)}, count+2
+	case seed%3 == 1: // a restart would hide a client that hangs
+		if calm := only(func(c choice) bool { return !c.restartsInstance() }); len(calm) > 0 {
+			main = calm
 		}
-		step := weighted(r, choices, func(c choice) int { return c.weight }).Step
-		step.Source, step.Number, step.IsSequel = place.Source, place.Number, place.IsSequel
-		if step.isAimed() {
-			step.Aimed = drawAimed(r, step.API, step.Aimed.Kind)
-		}
-		step.Fault.For = step.drawDuration(r, o)
-		plan.Steps = append(plan.Steps, step)
+	}
+	plan := Plan{Seed: seed}
+	for range count {
+		plan.Steps = p.addStep(r, plan.Steps, main, o)
+	}
+	for range requestFaults {
+		plan.Steps = p.addStep(r, plan.Steps, only(choice.isOfRequests), o)
 	}
 	return plan
+}
+
+func (c choice) chance() int { return c.weight }
+
+func (c choice) isRepeatable() bool {
+	return c.Own != Outage && c.Own != BrokerStaysDown && c.Own != MorePartitions
+}
+
+func (c choice) restartsInstance() bool {
+	return c.Own == KillInstance || c.Own == StopInstance || c.Own == RestartInstance
+}
+
+func (c choice) isOfRequests() bool {
+	return c.Aimed.Kind == serve.FailRequest || c.Aimed.Kind == serve.LoseResponse
+}
+
+// addStep draws a request, and one of the choices if any is fair there.
+func (p profile) addStep(r *rand.Rand, steps []Step, choices []choice, o *Options) []Step {
+	var place Step
+	if len(steps) > 0 && r.IntN(3) == 0 {
+		place = p.drawSequel(r, &steps[len(steps)-1])
+	} else {
+		use := weighted(r, p, func(u apiUse) int { return u.weight })
+		source := use.sources[r.IntN(len(use.sources))]
+		place = Step{Source: source.Source, Number: 1 + int(r.Float64()*float64(source.requests))}
+	}
+	choices = slices.DeleteFunc(slices.Clone(choices), func(c choice) bool {
+		return !isFairAt(place.API, c.Aimed.Kind)
+	})
+	if len(choices) == 0 {
+		return steps
+	}
+	step := weighted(r, choices, choice.chance).Step
+	step.Source, step.Number, step.IsSequel = place.Source, place.Number, place.IsSequel
+	if step.isAimed() {
+		step.Aimed = drawAimed(r, step.API, step.Aimed.Kind)
+	}
+	step.Fault.For = step.drawDuration(r, o)
+	return append(steps, step)
 }
 
 // allows reports whether seeds may draw a kind of fault for this application.

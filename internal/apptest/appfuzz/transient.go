@@ -77,7 +77,8 @@ func drawAimed(r *rand.Rand, api kmsg.Key, kind string) serve.Fault {
 		f.Error, f.Applied = e.name, e.isApplied
 	}
 	if kind == serve.FailRequest || kind == serve.LoseResponse {
-		f.Count = []int{0, 0, 3, 10}[r.IntN(4)] // once, or more often than an application retries
+		// Once, more often than an application retries, or for all of the fault's duration.
+		f.Count = []int{0, 3, 10, -1}[r.IntN(4)]
 	}
 	return f
 }

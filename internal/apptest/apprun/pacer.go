@@ -13,7 +13,7 @@ const (
 	tick = 50 * time.Millisecond
 	// feedTime is how long the steady input lasts, unless that takes more than a tick per record.
 	feedTime = 5 * time.Second
-	// trickle is the time between the records that keep the application busy during a fault.
+	// trickle is the time between the records that keep the application busy during a long fault.
 	trickle = 500 * time.Millisecond
 	// basePatience outlasts the default request timeouts of Kafka's clients, of up to a minute.
 	basePatience = 75 * time.Second
@@ -39,6 +39,7 @@ type pacer struct {
 
 	steady    int // records of the steady input so far
 	writtenAt time.Time
+	faultAt   time.Time // when the last fault began
 	// calmFrom is the first id that was written after the last fault.
 	calmFrom   id
 	probeAfter time.Duration   // without progress; it doubles, so that a slow application catches up
@@ -77,6 +78,9 @@ func (p *pacer) update() error {
 	v, err := p.look()
 	if err != nil {
 		return err
+	}
+	if v.begun != p.begun {
+		p.faultAt = time.Now()
 	}
 	if v.isDisturbed || v.begun != p.begun || len(v.lanes) != len(p.lanes) {
 		v.isDisturbed = true // also a fault that has ended within one tick
@@ -129,7 +133,12 @@ func (p *pacer) feed() bool {
 		p.resetCalm()
 		return true
 	case p.isDisturbed:
-		if time.Since(p.writtenAt) >= trickle {
+		// Real input does not slow down for a fault, and a client's retries then meet new batches.
+		pause := trickle
+		if time.Since(p.faultAt) < feedTime {
+			pause = min(pause, feedTime/time.Duration(p.options.Records))
+		}
+		if time.Since(p.writtenAt) >= pause {
 			p.write(nil)
 		}
 		p.resetCalm()
