@@ -63,7 +63,8 @@ func (o *testFlags) define(f *pflag.FlagSet) {
 		"cause")
 	f.Var((*duration)(&o.Timeout), "timeout", "time limit of one run. Default: five times a run "+
 		"without faults, plus a minute, plus each fault's duration and a minute; with --app none")
-	f.Var((*duration)(&o.ShrinkFor), "shrink-for", "time limit for shrinking a failure")
+	f.Var((*duration)(&o.ShrinkFor), "shrink-for", "time limit for shrinking a failure, and "+
+		"again for making a rare one more frequent")
 	f.IntVar(&o.Repeats, "repeats", 5, "number of runs that measure how often a failure reproduces")
 	f.StringVar(&o.Dir, "dir", "lockstep-faults", "directory of this test's regression files")
 	f.StringArrayVar(&o.replay, "replay", nil, "run only this regression file, and no seeds")

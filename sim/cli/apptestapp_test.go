@@ -36,6 +36,7 @@ func TestApplicationInstance(t *testing.T) {
 	}
 	switch {
 	case strings.HasSuffix(kind, "producer"):
+		options = append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 		produceLines(ctx, must(kgo.NewClient(options...)), kind)
 		return
 	case strings.HasSuffix(kind, "gateway"):
@@ -66,15 +67,17 @@ func TestApplicationInstance(t *testing.T) {
 	}
 }
 
-// produceLines is a producer. The broken one refuses every third line after an error.
+// produceLines is a producer. The broken one stays on a partition for 100 lines, and after an error
+// refuses those of the last partition.
 func produceLines(ctx context.Context, client *kgo.Client, kind string) {
 	go func() {
 		isBroken := false
 		for lines, n := bufio.NewScanner(os.Stdin), 0; lines.Scan(); n++ {
-			if isBroken && n%3 == 0 {
+			r := kgo.StringRecord(lines.Text())
+			if r.Partition = int32((n + 297) / 100 % 3); isBroken && r.Partition == 2 {
 				continue
 			}
-			err := client.ProduceSync(ctx, kgo.StringRecord(lines.Text())).FirstErr()
+			err := client.ProduceSync(ctx, r).FirstErr()
 			if err == nil || kind == "careless-producer" && ctx.Err() == nil {
 				fmt.Println(lines.Text())
 			} else {
@@ -193,7 +196,7 @@ const failedProduce = "at Produce 5 fault kind=fail-request client=sender error=
 
 func TestProducerMustWorkFullyAfterTheLastFault(t *testing.T) {
 	f := replayApp(t, 1, "broken-producer", "--input - --output out --stuck-after 5s", failedProduce).Failure
-	if !strings.Contains(f.Reason, "still refuses records") || f.Refused < 8 {
+	if !strings.Contains(f.Reason, "no fault is active") || f.Refused < 8 {
 		t.Errorf("%s; %d refused", f.Reason, f.Refused)
 	}
 }
@@ -272,6 +275,10 @@ func TestFirstRunShowsWhatTheApplicationPrints(t *testing.T) {
 }
 
 func TestApplicationFlagErrorsNameTheCause(t *testing.T) {
+	keyed := t.TempDir() + "/keyed.txt"
+	if err := os.WriteFile(keyed, []byte("{id}\tvalue"), 0o644); err != nil {
+		t.Fatal(err)
+	}
 	for args, want := range map[string]string{
 		"--input in true":                                   "--input needs --app",
 		"--app python app.py":                               "put the whole command in quotes",
@@ -279,6 +286,7 @@ func TestApplicationFlagErrorsNameTheCause(t *testing.T) {
 		"--app a --input in":                                "needs something to check",
 		"--app a --input in --output in":                    "must differ",
 		"--app a --input a,- --output c":                    "must be the only --input",
+		"--app a --input /a --output c --sample " + keyed:   "no place for the id",
 		"--app a --input a --join --output c":               "at least two",
 		"--app a --input http://localhost/a --output c":     "a method and a path",
 		"--app a --input a --header a:b --output c":         "needs a request",

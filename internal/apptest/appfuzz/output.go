@@ -15,6 +15,8 @@ var (
 	// assertion is the message of a failed assertion of JUnit, AssertJ, Python or Node.js.
 	assertion = regexp.MustCompile(`(?m)\b(?:Assertion(?:Failed)?Error|ComparisonFailure)` +
 		`(?: \[ERR_ASSERTION\])?:\s+(\S.*)|^E +(assert .*)`)
+	// unindented is a line with a word that starts in the first column.
+	unindented = regexp.MustCompile(`(?m)^(\S.*)?\pL.*`)
 	// crash is the line of a panic of Go, or of an uncaught exception of Java, Python or Node.js.
 	crash = regexp.MustCompile(`(?m)^(panic: .*)|^(?:Exception in thread ".*?" |E +)?` +
 		`((?:\w+\.)*\w*(?:Error|Exception): .*)`)
@@ -41,13 +43,20 @@ func WithAssertion(status, output string) string {
 	return withMessage(status, m[1]+m[2])
 }
 
-// WithCause is WithAssertion, or else adds the output's last line.
+// WithCause is WithAssertion, or else adds the output's last line. It prefers one that has a word
+// and is not indented, because a stack trace or a dumped object may follow the message.
 func WithCause(status, output string) string {
-	reason := WithAssertion(status, output)
-	if lines := strings.Split(strings.TrimSpace(output), "\n"); reason == status && lines[0] != "" {
-		return withMessage(status, lines[len(lines)-1])
+	if reason := WithAssertion(status, output); reason != status {
+		return reason
 	}
-	return reason
+	lines := unindented.FindAllString(output, -1)
+	if lines == nil {
+		lines = strings.Split(strings.TrimSpace(output), "\n")
+	}
+	if last := lines[len(lines)-1]; last != "" {
+		return withMessage(status, last)
+	}
+	return status
 }
 
 // withMessage adds a line of a command's output to its exit status.

@@ -31,3 +31,15 @@ func TestLongStackTraceLeavesItsMessageInTheReport(t *testing.T) {
 		t.Errorf("got:\n%s", got)
 	}
 }
+
+func TestCauseIsTheLastMessageBeforeADump(t *testing.T) {
+	for output, want := range map[string]string{
+		"starting\nit has stopped: {\n    at main (a.js:1)\n}\n": "exit: it has stopped: {",
+		"  only indented\n": "exit: only indented",
+		"\n":                "exit",
+	} {
+		if got := WithCause("exit", output); got != want {
+			t.Errorf("%q gives %q", output, got)
+		}
+	}
+}

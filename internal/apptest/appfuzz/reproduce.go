@@ -69,7 +69,8 @@ func again(steps []Step) []Step {
 func (k *shrinker) measure(ctx context.Context, steps []Step, n int) (rate Rate, failed *run,
 	_ error) {
 	k.report(false, "running the test %s with %s", count(n, "time"), count(len(steps), "fault"))
-	err := k.each(ctx, uint64(n), k.inTurn(repeat, k.plan(steps)), func(r *run) bool {
+	do := k.inTurn(Purpose{IsRepeat: true}, k.plan(steps))
+	err := k.each(ctx, uint64(n), do, func(r *run) bool {
 		if rate.Runs++; k.isAlike(r) {
 			if rate.Failed++; failed == nil || len(r.injected) > len(failed.injected) {
 				failed = r

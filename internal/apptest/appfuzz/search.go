@@ -52,9 +52,10 @@ type Trial struct {
 
 // Purpose is why a search does a run. The zero value is for a seed or a regression file.
 type Purpose struct {
-	IsBaseline bool // it has no faults, and the test has not passed yet
-	IsFirst    bool // of the search
-	IsRepeat   bool // another run has failed, and this one shrinks or measures that failure
+	IsBaseline  bool // it has no faults, and the test has not passed yet
+	IsFirst     bool // of the search
+	IsRepeat    bool // another run has failed, and this one shrinks or measures that failure
+	IsShrinking bool // it is a repeat, and its failure is no result yet
 }
 
 // Attach has an Application begin the faults of instances. The test calls it before the cluster

@@ -48,7 +48,9 @@ func (s *search) seeds(ctx context.Context, usual *activity, p profile) error {
 		}
 		f := s.fail(verdict, early[0])
 		for _, r := range early[1:] {
-			f.OtherSeeds = append(f.OtherSeeds, r.plan.Seed)
+			if f.cause.explains(r) {
+				f.OtherSeeds = append(f.OtherSeeds, r.plan.Seed)
+			}
 		}
 	}
 	if err == nil && uint64(s.result.SeedsWithoutFaults) == s.Seeds {

@@ -10,7 +10,7 @@ import (
 // retries is how often a smaller plan must pass before the shrinker rejects it.
 const retries = 3
 
-var repeat = Purpose{IsRepeat: true}
+var shrinking = Purpose{IsRepeat: true, IsShrinking: true}
 
 // triage shrinks a failure, measures how often it reproduces, and saves it. An interrupted triage
 // saves the smallest failure so far.
@@ -110,7 +110,9 @@ func (k *shrinker) try(ctx context.Context, n int, candidates ...[]Step) (ok boo
 	for _, steps := range candidates {
 		plans = append(plans, k.plan(steps))
 	}
-	err = k.each(ctx, uint64(n*len(plans)), k.inTurn(repeat, plans...), func(r *run) bool {
+	why := shrinking
+	why.IsShrinking = len(candidates[0]) > 0 // a failure without faults is a result
+	err = k.each(ctx, uint64(n*len(plans)), k.inTurn(why, plans...), func(r *run) bool {
 		if ok = k.isAlike(r) || r.failed() && len(r.injected) == 0; ok {
 			k.best = r
 		}
@@ -147,7 +149,7 @@ func (k *shrinker) shorten(ctx context.Context) error {
 // tryReliably keeps a candidate only if it fails in every retry.
 func (k *shrinker) tryReliably(ctx context.Context, steps []Step) (ok bool, err error) {
 	var last *run
-	err = k.each(ctx, retries, k.inTurn(repeat, k.plan(steps)), func(r *run) bool {
+	err = k.each(ctx, retries, k.inTurn(shrinking, k.plan(steps)), func(r *run) bool {
 		if last = r; !k.isAlike(r) {
 			last = nil
 		}

@@ -153,7 +153,7 @@ func (o *observer) sender() *instance {
 func (s *supervisor) apply(in *instance, kind string, d time.Duration) {
 	switch kind {
 	case appfuzz.KillInstance:
-		in.process.Kill()
+		in.process.kill()
 		in.isSignalled, in.downFor = true, d
 		s.enter(in, "down", "gets SIGKILL", false)
 	case appfuzz.PauseInstance:

@@ -3,10 +3,12 @@ package apprun
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
+
+	"github.com/lockstep/lockstep/core/event"
 )
 
 const (
@@ -18,13 +20,14 @@ const (
 	// basePatience outlasts the default request timeouts of Kafka's clients, of up to a minute.
 	basePatience = 75 * time.Second
 	maxPatience  = 20 * time.Minute
-	// shortPatience is for a record that the application has acknowledged, for a group to notice an
+	// shortPatience is for a line that the application has acknowledged, for a group to notice an
 	// added partition, and for a new group's first commit.
 	shortPatience = 10 * time.Second
 	// startAttempts is how often the application may exit, per instance, before its first record.
 	startAttempts = 3
-	// burstPerPartition records for each output partition hardly ever miss one of them.
-	burstPerPartition = 8
+	// A burst has burstPerPartition records for each output partition. A sticky partitioner sends
+	// them all to one, so up to mostBursts follow while a partition has got none.
+	burstPerPartition, mostBursts = 8, 40
 )
 
 // pacer writes a run's input, and decides when the application has caught up or is stuck.
@@ -144,7 +147,18 @@ func (p *pacer) feed() bool {
 		p.resetCalm()
 	case p.quiet.counted >= p.probeAfter:
 		p.probeAfter = max(2*p.probeAfter, time.Second)
-		return p.probe()
+		alive, _ := p.aliveLanes()
+		return p.probe(alive)
+	default:
+		if _, unproven := p.aliveLanes(); len(unproven) > 0 {
+			skipped := map[string]bool{}
+			for _, lane := range p.lanes {
+				if !unproven[lane] {
+					skipped[lane] = true
+				}
+			}
+			return p.probe(skipped)
+		}
 	}
 	return false
 }
@@ -162,9 +176,9 @@ func (p *pacer) burst() int {
 	return burstPerPartition * partitions
 }
 
-// probe writes a burst to each lane that is not alive. The samples' keys may never reach a lane.
-func (p *pacer) probe() (hasWritten bool) {
-	skipped, written, burst := p.aliveLanes(), map[string]int{}, p.burst()
+// probe writes a burst to each lane that is not skipped. The samples' keys may never reach a lane.
+func (p *pacer) probe(skipped map[string]bool) (hasWritten bool) {
+	written, burst := map[string]int{}, p.burst()
 	for tries := 0; tries < 64+4*burst*len(p.lanes) && len(skipped) < len(p.lanes); tries++ {
 		if lane, ok := p.write(skipped); ok {
 			if written[lane]++; written[lane] == burst {
@@ -187,135 +201,36 @@ func (p *pacer) write(skipped map[string]bool) (lane string, isWanted bool) {
 	return it.lane, isWanted
 }
 
-func (p *pacer) aliveLanes() map[string]bool {
-	alive, inRow, burst := map[string]bool{}, map[string]int{}, p.burst()
+// aliveLanes also returns the lanes that need another burst, although their last one was handled.
+func (p *pacer) aliveLanes() (alive, unproven map[string]bool) {
+	alive, unproven = map[string]bool{}, map[string]bool{}
+	inRow, burst := map[string]int{}, p.burst()
+	needed := burst
+	if burst > 1 && p.hasIdleOutput() {
+		needed *= mostBursts
+	}
 	for _, it := range p.ledger.filter(func(it *item) bool { return it.id >= p.calmFrom }) {
 		if inRow[it.lane]++; !p.ledger.isHandled(it) {
 			inRow[it.lane] = 0
-		} else if inRow[it.lane] >= burst {
+		} else if inRow[it.lane] >= needed {
 			alive[it.lane] = true
 		}
 	}
-	return alive
-}
-
-// judgeWait decides whether to wait on. No fault is active.
-func (p *pacer) judgeWait(isFeederIdle bool) (isOver bool, _ *finding, _ error) {
-	alive := p.aliveLanes()
-	silent := slices.DeleteFunc(slices.Clone(p.lanes), func(lane string) bool {
-		return !p.probed[lane] || alive[lane]
-	})
-	waited, patience := p.quiet.counted, p.patience()
-	missing := p.ledger.filter(p.ledger.isMissing)
-	isKnown := func(lane string) bool { return slices.Contains(p.knownLanes, lane) }
-	switch {
-	case len(silent) > 0 && !slices.ContainsFunc(silent, isKnown) &&
-		waited >= min(shortPatience, patience):
-		p.restartForNewPartitions()
-		return false, nil, nil
-	case len(silent) > 0 && waited >= patience:
-		found, err := p.stuck(silent[max(slices.IndexFunc(silent, isKnown), 0)], patience)
-		return true, found, err
-	case len(silent) > 0:
-		p.reportWait("the application to handle the records of "+silent[0], patience)
-		return false, nil, nil
-	case len(p.probed) == 0 || !isFeederIdle && waited < patience:
-		return false, nil, nil
-	case len(missing) == 0:
-		mayLag := p.options.Outputs == nil && p.ledger.groups.hasNewcomer
-		return !mayLag || waited >= min(shortPatience, patience), nil, nil
-	case p.options.Outputs == nil && waited >= patience:
-		found, err := p.stuck(missing[0].lane, patience)
-		return true, found, err
-	case !slices.ContainsFunc(missing, func(it *item) bool { return it.consumedAt == 0 }):
-		patience = min(p.patienceForOutput(), patience)
-	}
-	p.reportWait(fmt.Sprintf("the application to handle %s of %s", missing[0].id, missing[0].lane),
-		patience)
-	return waited >= patience, nil, nil
-}
-
-// patienceForOutput is how long the output may follow the commit or the acknowledgement. An outbox
-// sends after the commit, and may have to wait for a request's timeout. A run that only repeats a
-// failure need not rule that out again.
-func (p *pacer) patienceForOutput() time.Duration {
-	if p.trial.IsRepeat || !p.options.readsTopic() {
-		return shortPatience
-	}
-	return basePatience
-}
-
-// reportWait tells the user what the run waits for: soon in the first run, and rarely in others.
-func (p *pacer) reportWait(what string, patience time.Duration) {
-	every, waited := time.Minute, p.quiet.counted
-	if p.trial.IsFirst {
-		every = shortPatience
-	}
-	if p.reported = min(p.reported, waited); waited >= 2*p.reported+every && !p.trial.IsRepeat {
-		p.reported = waited
-		p.trial.Report(fmt.Sprintf("seed %d has waited %s of %s for %s%s", p.trial.Seed,
-			waited.Truncate(time.Second), patience, what, p.hint()))
-	}
-}
-
-// patience is how long a correct application may show no progress after a fault.
-func (p *pacer) patience() time.Duration {
-	announced := time.Duration(p.observer.longestTimeout.Load()) * time.Millisecond
-	if p.begun == 0 {
-		announced = 0 // no member has died, and no response was lost
-	}
-	return cmp.Or(p.options.StuckAfter, min(basePatience+announced, maxPatience))
-}
-
-// restartForNewPartitions does what an operator does. Many clients look for new partitions only
-// every five minutes, and some never.
-func (p *pacer) restartForNewPartitions() {
-	p.journal.event("lockstep", "restarts the instances, so that they find the added partition",
-		false)
-	p.supervisor.each(func(in *instance) { p.supervisor.stop(in, 0) })
-	p.knownLanes = p.lanes
-	p.resetCalm()
-}
-
-// stuck describes a lane that is not alive. It returns nil, nil if its records are lost instead.
-func (p *pacer) stuck(lane string, patience time.Duration) (*finding, error) {
-	l := &p.ledger
-	all := l.filter(func(it *item) bool { return it.lane == lane })
-	if f := p.refusal(all); f != nil {
-		return f, nil
-	}
-	var waiting []*item // after the lane's last record that was handled
-	for _, it := range all {
-		if waiting = append(waiting, it); l.isHandled(it) {
-			waiting = nil
+	for lane, count := range inRow { // order: each lane alone
+		if count >= burst && !alive[lane] {
+			unproven[lane] = true
 		}
 	}
-	f := &finding{symptom: "stuck", reason: fmt.Sprintf("the application is stuck: no fault is "+
-		"active, and for %s it has handled no record of %s", patience, lane)}
-	switch {
-	case waiting == nil && p.options.readsTopic():
-		return nil, errors.New("the cluster does not accept the input for " + lane)
-	case waiting == nil:
-		return f, nil
-	case waiting[0].consumedAt != 0 && l.isMissing(waiting[0]) && p.progress > 0:
-		return nil, nil
-	}
-	f.item = waiting[0]
-	f.reason += ", where " + f.item.id.String() + " waits"
-	if f.item.lateGroup != "" {
-		f.reason += " for group " + f.item.lateGroup
-	}
-	return f, nil
+	return alive, unproven
 }
 
-// refusal describes a lane of which the application has handled only a part of the last burst.
-func (p *pacer) refusal(lane []*item) *finding {
-	burst := lane[max(len(lane)-p.burst(), 0):]
-	refused := slices.DeleteFunc(slices.Clone(burst), p.ledger.isHandled)
-	if len(refused) == 0 || len(refused) == len(burst) {
-		return nil
+// hasIdleOutput reports whether a partition of the output has records, but none from calmFrom on.
+func (p *pacer) hasIdleOutput() bool {
+	newest := map[event.Partition]id{}
+	for _, s := range p.ledger.outputs {
+		for _, n := range s.ids {
+			newest[s.partition] = max(newest[s.partition], n)
+		}
 	}
-	return &finding{"refuses", fmt.Sprintf("the application still refuses records: no fault is "+
-		"active, and it has not handled %d of the last %d records of %s, such as %s", len(refused),
-		len(burst), refused[0].lane, refused[0].id), refused[0]}
+	return len(newest) > 0 && slices.Min(slices.Collect(maps.Values(newest))) < p.calmFrom
 }

@@ -21,6 +21,7 @@ type process struct {
 	// isStopping: the process has got SIGTERM. The shell dies of that at once, so the process ends
 	// only with its last member.
 	isStopping atomic.Bool
+	isKilled   atomic.Bool
 	mayDetach  bool // see awaitEnd
 
 	lifetime context.Context // ends after the process and its descendants
@@ -93,9 +94,22 @@ func (p *process) awaitEnd() {
 	began := time.Now()
 	<-p.Exited()
 	isDetached := p.mayDetach && p.ExitError() == nil && time.Since(began) < 2*time.Second
-	for (isDetached || p.isStopping.Load()) && p.HasMembers() {
-		time.Sleep(tick) // a process can wait only for its own children
+	if !isDetached && !p.isStopping.Load() {
+		return
 	}
+	// A process can wait only for its own children. One inside execve seems to be no member, and one
+	// of another user survives SIGKILL.
+	for empty := 0; empty < 3 && !p.isKilled.Load(); time.Sleep(tick) {
+		if empty++; p.HasMembers() {
+			empty = 0
+		}
+	}
+}
+
+// kill ends the process with SIGKILL.
+func (p *process) kill() {
+	p.Kill()
+	p.isKilled.Store(true)
 }
 
 func awaitClosed(c <-chan struct{}, limit time.Duration) {

@@ -97,7 +97,7 @@ func (r *Run) Do(ctx context.Context, c *Cluster) (out appfuzz.Outcome, err erro
 	if errors.Is(err, context.DeadlineExceeded) {
 		r.finding, err = &finding{reason: "timed out after " + r.options.Timeout.String()}, nil
 	}
-	out.Took, out.Missed, r.ended = time.Since(start), r.supervisor.missed, r.journal.now()
+	out.Took, out.Missed, r.ended = time.Since(start), r.supervisor.missedSoFar(), r.journal.now()
 	for _, e := range r.supervisor.exits {
 		out.Exits = append(out.Exits, appfuzz.Exit{Instance: e.instance, Reason: e.details})
 	}

@@ -146,13 +146,18 @@ func unescape(text string) string {
 
 func (s *Samples) validate(o *Options) error {
 	for _, topic := range o.Inputs {
-		switch all := s.of(topic); {
-		case all == nil && s.byTopic != nil:
+		if s.of(topic) == nil && s.byTopic != nil {
 			return fmt.Errorf("no --sample has a record for %s; add --sample %s=FILE", topic, topic)
-		case topic == Standard && slices.ContainsFunc(all, func(t sample) bool {
-			return t.line == "" && strings.Contains(t.value, "\n")
-		}):
+		}
+	}
+	for _, t := range s.of(Standard) {
+		switch {
+		case o.readsLines() && strings.Contains(t.sentLine(), "\n"):
 			return errors.New("--sample: a value has a line break, so it cannot be a line of input")
+		case o.readsLines() && !hasPlaceholder(t.sentLine()),
+			o.Request != nil && !hasPlaceholder(fmt.Sprint(t.value, *o.Request)):
+			return fmt.Errorf("--sample: the application gets only the value of a record, and one "+
+				"has no place for the id: write %s into it", idPlaceholder)
 		}
 	}
 	return nil
@@ -177,11 +182,15 @@ func (s *Samples) template(topic string, it *item) *sample {
 
 // line returns a record as a line of the standard input.
 func (s *Samples) line(it *item) string {
-	t := s.template(Standard, it)
+	return it.id.fill(s.template(Standard, it).sentLine())
+}
+
+// sentLine is the whole line of the file, or the value of kcat's record.
+func (t *sample) sentLine() string {
 	if t.line == "" {
-		return it.id.fill(t.value)
+		return t.value
 	}
-	return it.id.fill(t.line)
+	return unescape(t.line)
 }
 
 // record returns a record for a topic. Lines without a key share some keys, as an application's do.

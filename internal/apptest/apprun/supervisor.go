@@ -105,7 +105,7 @@ func (s *supervisor) tend() error {
 		}
 		if isDue(in.killAt) {
 			in.killAt = time.Time{}
-			in.process.Kill()
+			in.process.kill()
 			s.journal.event(in.name(), "gets SIGKILL: it still runs "+stopTimeout.String()+
 				" after SIGTERM", true)
 		}
@@ -236,10 +236,17 @@ func (s *supervisor) exitsSoFar() []exit {
 	return slices.Clip(s.exits)
 }
 
+func (s *supervisor) missedSoFar() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.missed
+}
+
 // killAll returns when no process of the application is left.
 func (s *supervisor) killAll() {
 	s.each(func(in *instance) { in.isRetired, in.isSignalled = true, true })
 	for _, p := range s.processes() {
+		p.kill()
 		_ = p.Close() // the run has its verdict
 		<-p.lifetime.Done()
 	}

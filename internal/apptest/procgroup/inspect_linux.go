@@ -1,7 +1,9 @@
 package procgroup
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
@@ -18,15 +20,19 @@ func Owner(all []*Process, client, server net.Addr) (owner *Process, isForeign b
 		target, err := os.Readlink(file)
 		return err == nil && target == socket
 	}
+	isHidden := false // a program with capabilities, or of another user, does not show its files
 	for _, p := range all {
 		for _, m := range p.members() {
 			files, _ := filepath.Glob(m.dir() + "/fd/*") // the pattern is valid
+			_, err := os.Readlink(m.dir() + "/cwd")
+			isHidden = isHidden || errors.Is(err, fs.ErrPermission)
 			if slices.ContainsFunc(files, isSocket) {
 				return p, false
 			}
 		}
 	}
-	return nil, socket != "" && socket == socketOf(client, server) // it may have closed meanwhile
+	// The connection may have closed meanwhile.
+	return nil, !isHidden && socket != "" && socket == socketOf(client, server)
 }
 
 // socketOf returns the name of a client's socket in /proc/PID/fd; empty if there is none.
