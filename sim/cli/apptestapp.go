@@ -69,6 +69,9 @@ func (o *appFlags) complete(cluster *serveFlags) (err error) {
 	for _, text := range splitAtCommas(o.outputs) {
 		var output apprun.Output
 		for topic := range strings.SplitSeq(text, "|") {
+			if strings.TrimSpace(topic) == "" {
+				return fmt.Errorf("--output %s: a topic is missing", text)
+			}
 			output = append(output, cluster.addAppTopic(strings.TrimSpace(topic)))
 		}
 		o.Outputs = append(o.Outputs, output)

@@ -159,7 +159,7 @@ func TestCorrectApplicationSurvivesEveryFaultOfAnInstance(t *testing.T) {
 func TestKillAfterAnEarlyCommitLosesARecord(t *testing.T) {
 	f := replayApp(t, 1, "commit-first", "--input in --output out --stuck-after 10s", killAtCommit).Failure
 	fate := strings.Join(f.Fate.Strings(), "\n")
-	if !strings.Contains(f.Reason, " is lost") || !strings.Contains(fate, "group g commits in-") ||
+	if !strings.Contains(f.Reason, " is lost") || !strings.Contains(fate, "group g has committed in-") ||
 		!strings.Contains(fate, "BEFORE ITS OUTPUT") {
 		t.Errorf("%s\n%s", f.Reason, fate)
 	}

@@ -85,7 +85,10 @@ func untilInterrupted() context.Context {
 	go func() {
 		<-signals
 		cancel()
-		<-signals
+		// timeout signals its command and then its group, which must not count as a second Ctrl-C.
+		for first := time.Now(); time.Since(first) < 200*time.Millisecond; {
+			<-signals
+		}
 		os.Exit(exitInterrupted)
 	}()
 	return ctx

@@ -75,9 +75,9 @@ func checkKinds(names []string) error {
 
 // draw returns the plan of a seed. It depends only on its arguments and on the profile.
 //
-// Of three seeds, one mixes all kinds of fault, one restarts no instance, and one repeats a single
-// kind, as a flapping link or leader does. Every seed also has faults of requests, which take little
-// time.
+// Of three seeds, one repeats a single kind of fault, as a flapping link or leader does. The others
+// mix the kinds, one without restarts of instances and one with at least one. Every seed also has
+// faults of requests, which take little time.
 func (p profile) draw(seed uint64, o *Options) Plan {
 	const requestFaults = 2
 	r := virtual.Rand(seed, "application/faults")
@@ -98,6 +98,9 @@ func (p profile) draw(seed uint64, o *Options) Plan {
 	plan := Plan{Seed: seed}
 	for range count {
 		plan.Steps = p.addStep(r, plan.Steps, main, o)
+	}
+	if seed%3 == 2 { // most bugs of applications need one
+		plan.Steps = p.addStep(r, plan.Steps, only(choice.restartsInstance), o)
 	}
 	for range requestFaults {
 		plan.Steps = p.addStep(r, plan.Steps, only(choice.isOfRequests), o)

@@ -78,7 +78,8 @@ func (r *Run) commitsOf(it *item) (notes []timeline.Note) {
 	}
 	add := func(at scheduler.Instant, text string) {
 		n := timeline.Note{T: at, Actor: it.id.String(), Kind: timeline.Record, Text: text}
-		if at.Add(2*tick) < outputAt { // the run sees both up to a tick late
+		// The run sees both up to a tick late. If no output has an id, the setup is wrong instead.
+		if at.Add(2*tick) < outputAt && r.ledger.hasIDs() {
 			n.Kind, n.Text, n.IsNotable = timeline.EarlyCommit, text+"  <== BEFORE ITS OUTPUT", true
 		}
 		notes = append(notes, n)
@@ -89,7 +90,7 @@ func (r *Run) commitsOf(it *item) (notes []timeline.Note) {
 	for _, p := range it.places {
 		for _, group := range r.ledger.groups.of(p.Topic) {
 			if c := r.ledger.groups.passing(group, p); c != nil {
-				add(c.at, fmt.Sprintf("is committed: group %s commits %s", group,
+				add(c.at, fmt.Sprintf("is seen committed: group %s has committed %s", group,
 					place{p.Partition, c.offset}))
 			}
 		}

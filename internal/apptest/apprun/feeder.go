@@ -155,8 +155,9 @@ func (s *supervisor) deliver(in *instance, stream string, port int) {
 	}
 	if o.Request != nil {
 		pass = func(it *item) {
-			text, is2xx := o.Request.send(p.lifetime, port, it.id, o.Samples.record("", it).Value)
-			if is2xx {
+			text, status := o.Request.send(p.lifetime, port, it.id, o.Samples.record("", it).Value)
+			s.hasResponses.CompareAndSwap(false, status != 0)
+			if status/100 == 2 {
 				s.journal.print(name, text, []id{it.id}, stream)
 			} else if text != "" {
 				s.journal.print(name, text, []id{it.id}, "")

@@ -95,19 +95,24 @@ func (l *ledger) lost() *finding {
 }
 
 // hint names the usual mistakes in the setup of a run that is stuck or loses records.
-func (l *ledger) hint(seen *observer) string {
-	o := l.options
-	hasIDs := slices.ContainsFunc(l.outputs, func(s sighting) bool { return s.ids != nil })
+func (l *ledger) hint(seen *observer, hasResponses bool) string {
+	o, hasIDs := l.options, l.hasIDs()
 	switch {
-	case o.Request != nil && l.progress() == 0:
-		return "an instance must listen on 127.0.0.1 at the port in $PORT, and respond with 2xx"
+	case len(l.outputs) == 0 && l.otherTopics != nil:
+		return "it has written to " + strings.Join(l.otherTopics, " and ") + ", and to no --output"
+	case o.Request != nil && l.progress() == 0 && !hasResponses:
+		return "no request has got a response: an instance must listen on 127.0.0.1 at the port in " +
+			"$PORT, and connect to $KAFKA_BOOTSTRAP_SERVERS"
+	case o.Request != nil && l.progress() == 0 && seen.hasRequests.Load():
+		return "no response was 2xx: check the path, --header and --sample"
 	case !seen.hasRequests.Load():
 		return "it has sent no request: it must connect to $KAFKA_BOOTSTRAP_SERVERS, with " +
 			"$KAFKA_SECURITY_PROTOCOL if that is set"
 	case o.readsTopic() && !seen.hasFetches.Load():
 		return "it has sent no Fetch: it must read " + strings.Join(o.Inputs, " and ")
 	case len(l.outputs) > 0 && !hasIDs:
-		return "no output record has an id such as id-000001 in its key, value or headers"
+		return "no output record has an id such as id-000001 in its key, value or headers; " +
+			"write {id} or {number} into a field of the --sample that the output has"
 	case o.readsLines() && l.progress() == 0:
 		return "an instance must print each line unchanged when the broker has acknowledged it, unbuffered"
 	case o.Outputs == nil:

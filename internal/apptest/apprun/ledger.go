@@ -15,6 +15,8 @@ type ledger struct {
 	items   []*item // by id, from 1; nil for an id that was skipped
 	// outputs are the records of the output topics, or the lines of the standard output.
 	outputs []sighting
+	// otherTopics have records, and are neither inputs nor outputs.
+	otherTopics []string
 }
 
 // item is an input record, or with Options.Join one record in each input.
@@ -119,6 +121,10 @@ func (l *ledger) isMissing(it *item) bool {
 		return false
 	}
 	return l.options.Expect.forbidsLoss() && it.lacking() >= 0
+}
+
+func (l *ledger) hasIDs() bool {
+	return slices.ContainsFunc(l.outputs, func(s sighting) bool { return s.ids != nil })
 }
 
 // refused counts the lines or requests that no instance has acknowledged.

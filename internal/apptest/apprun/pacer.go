@@ -119,9 +119,16 @@ func (p *pacer) judgeExits() (*finding, error) {
 		return &finding{reason: last.instance + " exits by itself with " + last.reason}, nil
 	case p.begun == 0 && p.progress == 0 && len(exits) >= startAttempts*p.options.Instances:
 		return &finding{reason: "the application exits before it has handled a record, with " +
-			last.reason}, nil
+			last.reason + p.portHint()}, nil
 	}
 	return nil, nil
+}
+
+func (p *pacer) portHint() string {
+	if p.options.Request == nil {
+		return ""
+	}
+	return " (each instance must listen at the port in $PORT)"
 }
 
 // feed writes the records that are due, and reports whether the steady input or a probe did.

@@ -9,117 +9,146 @@ import (
 )
 
 // A record of a real topic has no placeholder. The id then replaces the texts that identify the
-// record, so that the application treats it as new, and passes the id on.
+// record, so that the application treats it as new, and passes the id on. A replacement keeps the
+// form of the text. In a value that is not JSON it also keeps the length, which the format may record.
 
 var (
 	uuidText = regexp.MustCompile(`(?i)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 	// idField is a JSON field such as id, order_id or orderId, with a string or a whole number.
 	idField = regexp.MustCompile(
-		`"((?:[\w-]*[_-])?(?:id|ID|uuid)|\w*[a-z]I[dD])"\s*:\s*("[^"\\]+"|\d+\b)`)
+		`"((?:[\w-]*[_-])?(?:id|ID|uuid)|\w*[a-z]I[dD])"(\s*:\s*)("[^"\\]+"|\d+\b)`)
+	prefixed = regexp.MustCompile(`^([A-Za-z]+[-_:]).*\d`) // such as ORD-2026-18
 )
 
 const idHeader = "lockstep-id"
 
-// placeIDs adds placeholders to the samples without one, and returns where it has put them.
-func placeIDs(all []sample) (places []string) {
-	field := uniqueField(all)
-	for i := range all {
-		if t := &all[i]; !hasPlaceholder(t.text()) {
-			if place := t.placeID(field); !slices.Contains(places, place) {
-				places = append(places, place)
-			}
-		}
-	}
-	return places
+// placer puts placeholders into the samples of one file.
+type placer struct {
+	// isShared has the id fields, and the UUIDs, with a value that several samples have. Those name
+	// something else, such as a shop.
+	isShared map[string]bool
+	places   []string // in words
 }
 
-// uniqueField returns the first id field of the first sample that has no value twice, or "".
-func uniqueField(all []sample) string {
-	for _, candidate := range idField.FindAllStringSubmatch(all[0].value, -1) {
-		seen, count := map[string]bool{}, 0
-		for _, t := range all {
-			if from, to := findField(t.value, candidate[1]); to > 0 {
-				seen[t.value[from:to]] = true
-				count++
+// placeIDs adds placeholders to the samples without one, and returns where it has put them.
+func placeIDs(all []sample) (places []string) {
+	p, firstIn := placer{isShared: map[string]bool{}}, map[[2]string]int{}
+	for i, t := range all {
+		see := func(name, value string) {
+			if first, isSeen := firstIn[[2]string{name, value}]; !isSeen {
+				firstIn[[2]string{name, value}] = i
+			} else if first != i {
+				p.isShared[name] = true
 			}
 		}
-		if len(seen) == count {
-			return candidate[1]
+		for _, field := range idField.FindAllStringSubmatch(t.value, -1) {
+			see(field[1], field[3])
+		}
+		for _, uuid := range uuidText.FindAllString(t.value, -1) {
+			see(uuid, "")
+		}
+	}
+	for i := range all {
+		if !hasPlaceholder(all[i].text()) {
+			p.place(&all[i])
+		}
+	}
+	return p.places
+}
+
+func (p *placer) note(place string) {
+	if !slices.Contains(p.places, place) {
+		p.places = append(p.places, place)
+	}
+}
+
+func (p *placer) place(t *sample) {
+	key, original := t.keyText(), t.value
+	placeholder := placeholderFor(key)
+	isRepeated := false // the value has the key
+	if json.Valid([]byte(t.value)) {
+		isRepeated = p.placeInJSON(t, key)
+	} else if fitted := fit(key); fitted != "" && strings.Contains(t.value, key) {
+		t.value, placeholder, isRepeated = strings.ReplaceAll(t.value, key, fitted), fitted, true
+	}
+	t.value = uuidText.ReplaceAllStringFunc(t.value, func(uuid string) string {
+		if p.isShared[uuid] {
+			return uuid
+		}
+		p.note("each unique UUID")
+		return uuidPlaceholder
+	})
+	if key != "" && key != *t.key { // the key records the length of its text
+		placeholder = fit(key)
+	}
+	switch {
+	case key != "" && placeholder != "" && (isRepeated || t.value == original):
+		*t.key = strings.TrimSuffix(*t.key, key) + placeholder
+		p.note("the key")
+	case t.value == original:
+		t.headers = append(t.headers, idHeader, idPlaceholder)
+		p.note("the new header " + idHeader + ", which the application must copy")
+	}
+}
+
+// placeInJSON replaces the unique id fields and the copies of the key. It reports whether there
+// was such a copy.
+func (p *placer) placeInJSON(t *sample, key string) (hasKey bool) {
+	t.value = idField.ReplaceAllStringFunc(t.value, func(text string) string {
+		m := idField.FindStringSubmatch(text)
+		name, old := m[1], strings.Trim(m[3], `"`)
+		if p.isShared[name] && old != key {
+			return text
+		}
+		p.note("the field " + name)
+		hasKey = hasKey || old == key
+		return `"` + name + `"` + m[2] + strings.Replace(m[3], old, placeholderFor(old), 1)
+	})
+	if quoted := `"` + key + `"`; key != "" {
+		hasKey = hasKey || strings.Contains(t.value, quoted)
+		t.value = strings.ReplaceAll(t.value, quoted, `"`+placeholderFor(key)+`"`)
+	}
+	return hasKey
+}
+
+// keyText returns the key if it is text, or the string with which a key of Avro or Protobuf ends.
+func (t *sample) keyText() string {
+	isBinary := func(r rune) bool { return r == unicode.ReplacementChar || !unicode.IsPrint(r) }
+	if t.key == nil {
+		return ""
+	}
+	for key, i := *t.key, 0; i < len(key); i++ {
+		size := len(key) - i
+		hasLength := i == 0 || int(key[i-1]) == size || int(key[i-1]) == 2*size
+		if hasLength && !strings.ContainsFunc(key[i:], isBinary) {
+			return key[i:]
 		}
 	}
 	return ""
 }
 
-// findField returns where the value of an id field is, with its quotes; 0, 0 if there is none.
-func findField(value, name string) (from, to int) {
-	for _, at := range idField.FindAllStringSubmatchIndex(value, -1) {
-		if value[at[2]:at[3]] == name {
-			return at[4], at[5]
-		}
-	}
-	return 0, 0
-}
-
-// placeID keeps the length of a value that is not JSON, because its format may record lengths.
-func (t *sample) placeID(field string) string {
-	var places []string
-	isJSON := json.Valid([]byte(t.value))
-	key := t.textKey()
-	isKeyInValue := len(key) >= len(id(1).String()) && strings.Contains(t.value, key) ||
-		isJSON && key != "" && strings.Contains(t.value, `"`+key+`"`)
-	if from, to := findField(t.value, field); isJSON && to > 0 {
-		old := strings.Trim(t.value[from:to], `"`)
-		t.value = t.value[:from] + strings.Replace(t.value[from:to], old, placeholderFor(old), 1) +
-			t.value[to:]
-		places, isKeyInValue = append(places, "the field "+field), isKeyInValue || key == old
-	} else if old := uuidText.FindString(t.value); old != "" && old != key {
-		t.value = strings.ReplaceAll(t.value, old, uuidPlaceholder)
-		places = append(places, "the value's first UUID")
-	}
-	if isKeyInValue || key != "" && places == nil {
-		t.replaceKey(key, isJSON)
-		places = append(places, "the key")
-	}
-	if places == nil {
-		t.headers = append(t.headers, idHeader, idPlaceholder)
-		return "nothing, and is in the new header " + idHeader
-	}
-	return strings.Join(places, " and ")
-}
-
-// textKey returns the key if it is text, or else "".
-func (t *sample) textKey() string {
-	isBinary := func(r rune) bool { return r == unicode.ReplacementChar || !unicode.IsPrint(r) }
-	if t.key == nil || strings.ContainsFunc(*t.key, isBinary) {
-		return ""
-	}
-	return *t.key
-}
-
-// replaceKey replaces the key, and its copies in the value.
-func (t *sample) replaceKey(old string, isJSON bool) {
-	placeholder := placeholderFor(old)
-	switch padding := len(old) - len(id(1).fill(placeholder)); {
-	case isJSON:
-		t.value = strings.ReplaceAll(t.value, `"`+old+`"`, `"`+placeholder+`"`)
-	case padding >= 0:
-		if placeholder == numberPlaceholder {
-			placeholder = strings.Repeat("0", padding) + placeholder
-		} else {
-			placeholder += strings.Repeat("_", padding)
-		}
-		t.value = strings.ReplaceAll(t.value, old, placeholder)
-	}
-	t.key = &placeholder
-}
-
-// placeholderFor returns the placeholder with the form of a text.
+// placeholderFor returns a placeholder with the form of a text.
 func placeholderFor(old string) string {
-	switch {
+	switch m := prefixed.FindStringSubmatch(old); {
 	case numberText.FindString(old) == old:
 		return numberPlaceholder
 	case uuidText.FindString(old) == old:
 		return uuidPlaceholder
+	case m != nil:
+		return m[1] + numberPlaceholder
 	}
 	return idPlaceholder
+}
+
+// fit returns a placeholder with the length of a text, or "" if that is too short. It is never a
+// number, because a digit may follow it in binary data.
+func fit(old string) string {
+	padding := len(old) - len(id(1).String())
+	switch {
+	case old != "" && uuidText.FindString(old) == old:
+		return uuidPlaceholder
+	case padding < 0:
+		return ""
+	}
+	return idPlaceholder + strings.Repeat("_", padding)
 }

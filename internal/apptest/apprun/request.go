@@ -77,33 +77,39 @@ const requestTimeout = 150 * time.Second
 // transport uses no proxy. It also uses no connection twice, and so never repeats a request.
 var transport = &http.Transport{DisableKeepAlives: true}
 
-// send waits until the instance listens, and sends one request. It returns the response in words.
-func (r *Request) send(ctx context.Context, port int, n id, body []byte) (text string, is2xx bool) {
-	const shown = 200 // bytes of the response
-	for ctx.Err() == nil {
-		limited, cancel := context.WithTimeout(ctx, requestTimeout)
-		req, err := r.build(limited, port, n, body)
-		var resp *http.Response
-		if err == nil {
-			resp, err = transport.RoundTrip(req)
-		}
-		if err == nil {
-			start, _ := io.ReadAll(io.LimitReader(resp.Body, shown))
-			resp.Body.Close()
-			text, is2xx = fmt.Sprintf("responds %s to %s", resp.Status, n), resp.StatusCode/100 == 2
-			if start = bytes.TrimSpace(start); !is2xx && len(start) > 0 {
-				text += ": " + string(start)
-			}
-		}
-		cancel()
+// send waits until the instance listens, and sends one request. It returns the response in words,
+// and its status or 0.
+func (r *Request) send(ctx context.Context, port int, n id, body []byte) (text string, status int) {
+	for ; ctx.Err() == nil; _ = sleep(ctx, tick) {
+		text, status, err := r.try(ctx, port, n, body)
 		if op := new(*net.OpError); err == nil {
-			return text, is2xx
+			return text, status
 		} else if !errors.As(err, op) || (*op).Op != "dial" {
-			return fmt.Sprintf("sends no response to %s: %v", n, err), false
+			return fmt.Sprintf("sends no response to %s: %v", n, err), 0
 		}
-		_ = sleep(ctx, tick)
 	}
-	return "", false
+	return "", 0
+}
+
+func (r *Request) try(ctx context.Context, port int, n id, body []byte) (string, int, error) {
+	const shown = 200 // bytes of the response
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	req, err := r.build(ctx, port, n, body)
+	if err != nil {
+		return "", 0, err
+	}
+	resp, err := transport.RoundTrip(req)
+	if err != nil {
+		return "", 0, err
+	}
+	defer resp.Body.Close()
+	text := fmt.Sprintf("responds %s to %s", resp.Status, n)
+	start, _ := io.ReadAll(io.LimitReader(resp.Body, shown))
+	if start = bytes.TrimSpace(start); resp.StatusCode/100 != 2 && len(start) > 0 {
+		text += ": " + string(start)
+	}
+	return text, resp.StatusCode, nil
 }
 
 // Instances get ports below those that systems give to connections, which could take one before the

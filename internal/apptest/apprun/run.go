@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
 	"github.com/lockstep/lockstep/internal/apptest/clustersecurity"
 	"github.com/lockstep/lockstep/internal/apptest/procgroup"
@@ -57,7 +58,7 @@ func New(o *Options, t appfuzz.Trial) *Run {
 	r.supervisor.options, r.supervisor.journal = o, &r.journal
 	r.observer.Observer, r.observer.supervisor = t.Observer, &r.supervisor
 	if t.IsFirst {
-		r.journal.console = &console{report: t.Report}
+		r.journal.console = &console{report: t.Report, seen: map[string]bool{}}
 	}
 	for _, topic := range o.Topics() {
 		isOwn := func(out Output) bool { return slices.Contains(out, topic) }
@@ -119,6 +120,12 @@ func (r *Run) runAndJudge(ctx context.Context, dir string, env []string) (*findi
 			found = r.ledger.judge()
 		}
 	}
+	for _, t := range r.outputs {
+		if r.trial.IsFirst && found == nil && err == nil && t.sightings == nil {
+			r.trial.Report("warning: " + t.name + " has got no record, so its path is not tested; " +
+				"--sample supplies other records")
+		}
+	}
 	if found == nil && err == nil && r.options.Check != "" {
 		file, err := r.writeInput(dir)
 		if err != nil {
@@ -134,7 +141,7 @@ func (r *Run) runAndJudge(ctx context.Context, dir string, env []string) (*findi
 
 // hint is empty once the application has passed a run: its setup is right then.
 func (r *Run) hint() string {
-	if text := r.ledger.hint(&r.observer); text != "" && r.trial.IsBaseline {
+	if text := r.ledger.hint(&r.observer, r.supervisor.hasResponses.Load()); text != "" && r.trial.IsBaseline {
 		return " (" + text + ")"
 	}
 	return ""
@@ -168,6 +175,7 @@ func (r *Run) look() (v view, err error) {
 	})
 	v.lanes = r.feeder.lanes()
 	r.noteInputs(state.Groups)
+	r.noteOtherTopics(state.Topics)
 	r.noteOutputs()
 	return v, err
 }
@@ -191,6 +199,18 @@ func (r *Run) noteInputs(groups []serve.Group) {
 	for _, it := range l.items {
 		if it != nil && it.places != nil {
 			it.consumedAt, it.lateGroup = l.groups.consumed(it, readers)
+		}
+	}
+}
+
+func (r *Run) noteOtherTopics(all []serve.Topic) {
+	r.ledger.otherTopics = nil
+	for _, t := range all {
+		hasRecords := slices.ContainsFunc(t.Partitions, func(p serve.Partition) bool {
+			return p.HighWatermark > 0
+		})
+		if hasRecords && !config.IsInternal(t.Name) && !slices.Contains(r.options.Topics(), t.Name) {
+			r.ledger.otherTopics = append(r.ledger.otherTopics, t.Name)
 		}
 	}
 }

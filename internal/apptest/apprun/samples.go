@@ -57,8 +57,9 @@ func (s *Samples) Read(argument string, inputs []string) error {
 		return err
 	}
 	if places := placeIDs(all); places != nil {
-		s.Notes = append(s.Notes, fmt.Sprintf("%s has no %s, so the id replaces %s", name,
-			idPlaceholder, strings.Join(places, " or ")))
+		s.Notes = append(s.Notes, fmt.Sprintf("%s has no %s, so the id goes into %s. As a "+
+			"number, %s is %s", name, idPlaceholder, strings.Join(places, ", "), id(1),
+			id(1).fill(numberPlaceholder)))
 	}
 	if s.byTopic == nil {
 		s.byTopic = map[string][]sample{}

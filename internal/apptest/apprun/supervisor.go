@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
@@ -20,6 +21,8 @@ const stopTimeout = 10 * time.Second
 type supervisor struct {
 	options *Options
 	journal *journal
+
+	hasResponses atomic.Bool // an instance has responded to an HTTP request
 
 	mu        sync.Mutex
 	env       []string
