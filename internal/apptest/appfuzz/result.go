@@ -146,7 +146,7 @@ func (r *Result) String() string {
 	}
 	r.writeCounts(&b)
 	if r.Refused > 0 {
-		fmt.Fprintf(&b, "refused: no instance acknowledged %d of %s\n", r.Refused,
+		fmt.Fprintf(&b, "rejected: no instance acknowledged %d of %s\n", r.Refused,
 			count(r.Records, "record"))
 	}
 	if r.Restarts > 0 {

@@ -129,7 +129,7 @@ func (p *pacer) refusal(lane []*item) *finding {
 	if len(refused) == 0 || len(refused) == len(burst) {
 		return nil
 	}
-	return &finding{"refuses", fmt.Sprintf("the application still refuses records: no fault is "+
+	return &finding{"refuses", fmt.Sprintf("the application still rejects records: no fault is "+
 		"active, and it has not handled %d of the last %d records of %s, such as %s", len(refused),
 		len(burst), refused[0].lane, refused[0].id), refused[0]}
 }
