@@ -20,7 +20,7 @@ jobs:
     outputs:
       checks: ${{ steps.list.outputs.checks }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - id: list
         run: echo "checks=$(make -s checks | jq -cR 'split(" ")')" >>"$GITHUB_OUTPUT"
 
@@ -34,11 +34,11 @@ jobs:
       matrix:
         check: ${{ fromJSON(needs.list.outputs.checks) }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
       - uses: ./.github/actions/tools
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: |
             ~/.cache
@@ -49,22 +49,33 @@ jobs:
           CHECK: ${{ matrix.check }}
       - run: sudo chown -R "$USER" ~/.cache ~/go
 
-  evidence:
+  # A job may take six hours, and the evidence takes longer. So each step is a job, except that
+  # the parts of the seeds share one.
+  list-evidence:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    outputs:
+      steps: ${{ steps.list.outputs.steps }}
+    steps:
+      - uses: actions/checkout@v7
+      - uses: ./.github/actions/tools
+      - id: list
+        shell: bash # with pipefail
+        run: |
+          steps=$(make -s evidence EVIDENCE="--new --list" | grep -oE '^[a-z][a-z0-9-]*' |
+            sed 's/^seeds-[0-9]*$/seeds/' | uniq | jq -cnR '[inputs]')
+          echo "steps=$steps" >>"$GITHUB_OUTPUT"
+
+  evidence:
+    needs: list-evidence
     name: evidence (${{ matrix.steps }})
     runs-on: ubuntu-24.04
     strategy:
       fail-fast: false
       matrix:
-        steps:
-          - seeds,double-faults,mutants-a
-          - chaos,release,package,cluster,image,engine,kubernetes,rebalance,tiered,kafka-backup
-          - compatibility,scoreboard
-          - bench
-          - mutants-b
-          - mutants-c
+        steps: ${{ fromJSON(needs.list-evidence.outputs.steps) }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
       - uses: ./.github/actions/tools
@@ -74,7 +85,7 @@ jobs:
           EVIDENCE: >-
             --new --only ${{ matrix.steps }} --work ${{ runner.temp }}/evidence
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: evidence-${{ strategy.job-index }}
           path: |
