@@ -5,6 +5,9 @@ GO ?= go
 # Property tests draw the same cases in each run. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 
+# The programs wrap their output at $COLUMNS, and tests compare that output.
+test quick modes interop-test clients-test: export COLUMNS =
+
 .PHONY: help
 help: ## print the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-17s %s\n", $$1, $$2}'

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"syscall"
 	"testing"
 
 	"github.com/lockstep/lockstep/internal/testkit/harness"
@@ -19,6 +20,8 @@ func TestMain(m *testing.M) {
 	// The tests mostly wait. A -parallel on the command line overrides this default.
 	flag.Set("test.parallel", fmt.Sprint(min(4*runtime.GOMAXPROCS(0), 16)))
 	flag.Parse()
+	os.Unsetenv("COLUMNS") // wrapped output would not match
+	syscall.Umask(0o022)   // a stricter one would hide files that other users can read
 	if testing.Short() {
 		os.Exit(m.Run())
 	}

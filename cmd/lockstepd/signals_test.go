@@ -4,14 +4,19 @@ import (
 	"bufio"
 	"io"
 	"net"
+	"os"
+	"os/signal"
 	"strings"
 	"syscall"
 	"testing"
 )
 
 func TestHangupIsAControlledShutdown(t *testing.T) {
-	t.Parallel()
+	// Under nohup a child inherits that SIGHUP is ignored, unless its parent handles the signal.
+	handled := make(chan os.Signal, 1)
+	signal.Notify(handled, syscall.SIGHUP)
 	p := single(t)
+	signal.Stop(handled)
 	p.signal(syscall.SIGHUP)
 	if code := p.awaitExit(); code != exitOK || !strings.Contains(p.logged(), "the shutdown is complete") {
 		t.Errorf("exit code %d, its log:\n%s", code, p.logged())

@@ -22,6 +22,7 @@ func TestMain(m *testing.M) {
 		lesson.DefaultLimit.Memory = 96 << 20 // is reached sooner
 		Main()
 	}
+	os.Unsetenv("COLUMNS") // wrapped output would not match
 	m.Run()
 }
 
