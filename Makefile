@@ -35,7 +35,7 @@ test: ## the tests of the simulator and the broker; Go and make are enough
 
 # In the order in which .ci/run starts them: the longest first.
 CHECKS = page-test test mutants-test reach interop-test determinism lint clients-test modes \
-	tiered-test disk-test bench-test fuzz-short cost-test apidiff alerts-test
+	tiered-test disk-test bench-test fuzz-short cost-test apidiff alerts-test site-test
 
 .PHONY: checks
 checks: ## print the targets that .ci/run and the forge's workflow run
@@ -201,6 +201,14 @@ screenshot: ## regenerate the README's picture of the web UI, docs/images/web-ui
 page-test: page ## type-check, lint and test the web UI in Chromium, which is installed if you are root on Debian
 	@git diff --quiet page/report/page.html || echo "page/report/page.html was older than its sources: commit it"
 	cd page && npm run check && CHROMIUM=$$(../scripts/browser) npm test
+
+.PHONY: site
+site: page ## build the manual with a search and the web UI into dist/site; needs Python and micromamba
+	packaging/site/make
+
+.PHONY: site-test
+site-test: page ## fail on a broken link or a page that the sidebar lacks, and test the site in Chromium
+	packaging/site/make test
 
 .PHONY: bench
 bench: ## lockstepd compared with Apache Kafka and others, and the simulator; BENCH=--page writes docs/figures.md

@@ -31,9 +31,10 @@ func TestEveryPageThatTheCodeMentionsExists(t *testing.T) {
 	if _, err := os.Stat(path.Join(root, ".git")); err != nil {
 		t.Skip("only a git checkout has a list of tracked files")
 	}
-	// The two excluded tests invent pages.
+	// The excluded tests invent pages.
 	grep := exec.Command("git", "grep", "--no-color", "-InF", ".md", "--", ":!*.md",
-		":!internal/dev/manual/links_test.go", ":!internal/dev/manual/mentions_test.go")
+		":!internal/dev/manual/links_test.go", ":!internal/dev/manual/mentions_test.go",
+		":!packaging/site/test_build.py")
 	grep.Dir, grep.Stderr = root, os.Stderr
 	lines, err := grep.Output()
 	if err != nil {

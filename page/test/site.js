@@ -1,0 +1,63 @@
+// The manual's site in a real browser, from a disk. `make site-test` builds it and runs this.
+import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import test from "node:test";
+import { chromium } from "playwright-core";
+
+const site = new URL("../../dist/site/", import.meta.url);
+const browser = await chromium.launch({ executablePath: process.env.CHROMIUM });
+test.after(() => browser.close());
+
+// open returns a tab that fails its test on a script error, a missing file or a network request.
+async function open(t, name, width = 1200) {
+  const context = await browser.newContext({ viewport: { width, height: 844 }, offline: true });
+  context.setDefaultTimeout(120_000); // CI's machines may be busy
+  const tab = await context.newPage();
+  const errors = [];
+  tab.on("pageerror", (error) => errors.push(error.message));
+  tab.on("requestfailed", (request) => {
+    const leftThePage = request.failure().errorText === "net::ERR_ABORTED";
+    if (!leftThePage) errors.push(request.url());
+  });
+  t.after(async () => {
+    await context.close();
+    assert.deepEqual(errors, []);
+  });
+  await tab.goto(site + name);
+  return tab;
+}
+
+test("the search finds a key, and leads to its page", async (t) => {
+  const tab = await open(t, "docs/install.html");
+  await tab.getByRole("button", { name: "Toggle Searchbar" }).click();
+  await tab.getByRole("searchbox").pressSequentially("min.insync.replicas");
+  await tab.locator("#mdbook-searchresults a[href*='configuration.html']").first().click();
+  await tab.locator("main mark", { hasText: "min.insync.replicas" }).first().waitFor();
+});
+
+test("a link into the source shows the file, which links back", async (t) => {
+  const tab = await open(t, "docs/architecture.html");
+  await tab.locator("main a[href$='.go.html']").first().click();
+  await tab.locator(".hljs-keyword", { hasText: "package" }).first().waitFor();
+  await tab.getByRole("link", { name: "Manual" }).click();
+  await tab.getByRole("heading", { name: "Manual" }).waitFor();
+});
+
+test("the sidebar leads to the playground, whose simulator runs", async (t) => {
+  const tab = await open(t, "docs/install.html");
+  await tab.locator("#mdbook-sidebar").getByRole("link", { name: "Playground" }).click();
+  await tab.getByRole("button", { name: "Compare AP and CP" }).click();
+  await tab.locator(".difference", { hasText: /^AP / }).waitFor();
+});
+
+test("no page is wider than a phone", async (t) => {
+  const tab = await open(t, "index.html", 390);
+  const docs = readdirSync(new URL("docs", site)).filter((name) => name.endsWith(".html"));
+  const others = ["index.html", "CONTRIBUTING.html", "source/sim/schedules.go.html"];
+  for (const name of [...others, ...docs.map((name) => "docs/" + name)]) {
+    await tab.goto(site + name);
+    const overflows = await tab.locator("html, .content").evaluateAll((elements) =>
+      elements.some((element) => element.scrollWidth > element.clientWidth));
+    assert.ok(!overflows, name);
+  }
+});
