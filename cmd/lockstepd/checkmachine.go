@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/admin/backup"
 	"github.com/lockstep/lockstep/internal/base/platform"
 )
 
@@ -25,12 +26,10 @@ const (
 // checkMachine looks at the disks, the clock and the limit of open files, and changes nothing. An error is what a start cannot do without.
 func checkMachine(cfg *config.Config, now time.Time) (warnings []string, err error) {
 	seen := map[string]bool{} // disks
-	for _, dir := range append([]string{cfg.LogDir}, cfg.LogDirs...) {
+	for _, dir := range backup.LogDirPaths(cfg) {
 		w, wrong := checkDisk(dir, seen)
 		warnings = append(warnings, w...)
-		if wrong != nil && (err == nil || err.Error() != wrong.Error()) { // the first directory is there twice, mostly
-			err = errors.Join(err, wrong)
-		}
+		err = errors.Join(err, wrong)
 	}
 	warnings = append(warnings, ownerWarnings(cfg)...)
 	warnings = append(warnings, daemon.PlatformWarnings(cfg)...)

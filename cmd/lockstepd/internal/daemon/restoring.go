@@ -12,7 +12,7 @@ import (
 
 // RefuseUnfinished says why a node does not start with a part of a backup.
 func RefuseUnfinished(cfg *config.Config) error {
-	for _, dir := range append([]string{cfg.LogDir}, cfg.LogDirs...) {
+	for _, dir := range backup.LogDirPaths(cfg) {
 		if IsUnfinishedRestore(dir) {
 			return fmt.Errorf("log directory %s: %w", dir, ErrUnfinished)
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/datadir"
 	"github.com/lockstep/lockstep/disk/simstore"
+	"github.com/lockstep/lockstep/internal/admin/backup"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/scheduler/virtual"
@@ -34,10 +35,7 @@ const (
 // Node starts a whole node on copies of its log directories, without other nodes. The error is that
 // of the start, and the warnings name the directories that it would take offline.
 func Node(cfg *config.Config) (warnings []string, err error) {
-	roots := cfg.LogDirs
-	if !slices.Contains(roots, cfg.LogDir) {
-		roots = append([]string{cfg.LogDir}, roots...)
-	}
+	roots := backup.LogDirPaths(cfg)
 	files := map[string]int{} // by subdirectory; those of one name start together
 	for _, root := range roots {
 		if _, isLocked := datadir.User(root); isLocked {
@@ -94,17 +92,15 @@ func (t *nodeTrial) start(roots []string, keep datadir.Keep) (err error) {
 	e := env.Env{Loop: t.loop, Net: t, Event: t}
 	e.Store = simstore.New(world, 0, simstore.Options{}).Client(t.loop)
 	e.Rand = func(purpose string) *rand.Rand { return virtual.Rand(0, purpose) }
+	copies := map[string]disk.Disk{}
 	for _, root := range roots {
-		var d disk.Disk
-		if d, err = loadCopy(t.loop, &files, root, keep); err != nil {
+		if copies[root], err = loadCopy(t.loop, &files, root, keep); err != nil {
 			return err
 		}
-		if root == t.cfg.LogDir {
-			e.Disk = d
-		}
-		if slices.Contains(t.cfg.LogDirs, root) {
-			e.Disks = append(e.Disks, d)
-		}
+	}
+	e.Disk = copies[t.cfg.LogDir]
+	for _, root := range t.cfg.LogDirs {
+		e.Disks = append(e.Disks, copies[root])
 	}
 	t.loop.Post(func() {
 		core.New(e, t.cfg).Start(func(err error) { t.isOver, t.failure = true, cmp.Or(err, t.failure) })
