@@ -148,7 +148,7 @@ func (t *configsTool) readChanges() (err error) {
 			t.add = append(t.add, setting{p.Key, p.Value})
 		}
 	}
-	t.remove = splitList(t.deleteConfig)
+	t.remove = config.SplitList(t.deleteConfig)
 	if t.has("alter") && len(t.add)+len(t.remove) == 0 {
 		return errors.New("--alter requires --add-config, --add-config-file or --delete-config")
 	}

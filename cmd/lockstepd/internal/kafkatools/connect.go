@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/clientconfig"
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -86,23 +87,13 @@ func (t *tool) newClient(servers ...string) (*kgo.Client, error) {
 
 // ParseServers accepts the forms of Kafka's clients: "a:9092, PLAINTEXT://b:9092".
 func ParseServers(list string) (servers []string) {
-	for _, server := range splitList(list) {
+	for _, server := range config.SplitList(list) {
 		if _, address, hasScheme := strings.Cut(server, "://"); hasScheme {
 			server = address
 		}
 		servers = append(servers, server)
 	}
 	return servers
-}
-
-// splitList returns the items of a list with commas, without spaces around them.
-func splitList(list string) (items []string) {
-	for item := range strings.SplitSeq(list, ",") {
-		if item = strings.TrimSpace(item); item != "" {
-			items = append(items, item)
-		}
-	}
-	return items
 }
 
 var errNoBroker = errors.New("the cluster has no active broker")

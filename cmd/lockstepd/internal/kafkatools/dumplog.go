@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/internal/base/terminal"
 )
@@ -36,7 +37,7 @@ func runDumpLog(args []string, stdout, stderr io.Writer) int {
 }
 
 func (t *dumpTool) run() (err error) {
-	names := splitList(t.files)
+	names := config.SplitList(t.files)
 	switch {
 	case t.flags.NArg() > 0:
 		return fmt.Errorf("unexpected argument %q: separate the names in --files with commas",

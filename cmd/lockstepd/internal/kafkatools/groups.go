@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -213,7 +214,7 @@ func parseFilter(flag, list string, valid ...string) (func(string) string, error
 		return "Unknown"
 	}
 	var wanted []string
-	for _, value := range splitList(list) {
+	for _, value := range config.SplitList(list) {
 		if value == anyValue {
 			continue
 		}

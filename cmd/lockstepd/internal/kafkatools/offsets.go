@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -62,7 +63,7 @@ func (t *offsetsTool) check() (err error) {
 	case t.has("topic-partitions") && t.has("topic", "partitions"):
 		return errors.New("--topic-partitions excludes --topic and --partitions")
 	case t.has("topic-partitions"):
-		for _, rule := range splitList(t.topicPartitions) {
+		for _, rule := range config.SplitList(t.topicPartitions) {
 			topic, indexes, _ := strings.Cut(rule, ":")
 			err = errors.Join(err, t.addRule(topic, indexes))
 		}
@@ -70,7 +71,7 @@ func (t *offsetsTool) check() (err error) {
 	case t.partitions == "":
 		return t.addRule(t.topic, "")
 	}
-	for _, index := range splitList(t.partitions) {
+	for _, index := range config.SplitList(t.partitions) {
 		if strings.Contains(index, "-") {
 			return fmt.Errorf("--partitions: %q is not a partition; --topic-partitions takes ranges",
 				index)

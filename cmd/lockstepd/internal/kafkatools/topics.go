@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -190,7 +191,7 @@ func (t *topicsTool) alter(
 // unless it is part of a repetition like {1,3}.
 func topicExpression(pattern string) (*regexp.Regexp, error) {
 	if !strings.Contains(pattern, "{") {
-		pattern = strings.Join(splitList(pattern), "|")
+		pattern = strings.Join(config.SplitList(pattern), "|")
 	}
 	expression, err := regexp.Compile("^(?:" + pattern + ")$")
 	if err != nil {
