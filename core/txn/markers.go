@@ -55,7 +55,7 @@ func (e *ending) send(partitions []event.Partition) {
 }
 
 func (e *ending) settle(p event.Partition) {
-	if at, found := slices.BinarySearchFunc(e.waiting, p, comparePartitions); found {
+	if at, found := slices.BinarySearchFunc(e.waiting, p, event.Partition.Compare); found {
 		e.waiting = slices.Delete(e.waiting, at, at+1)
 	}
 }
@@ -85,7 +85,7 @@ func (e *ending) onAnswer(p event.Partition, code int16) {
 	case kerr.InvalidProducerEpoch.Code:
 		e.settle(p)
 		if e.t.producer.Epoch < math.MaxInt16 { // no epoch is later than that
-			at, _ := slices.BinarySearchFunc(e.ahead, p, comparePartitions)
+			at, _ := slices.BinarySearchFunc(e.ahead, p, event.Partition.Compare)
 			e.ahead = slices.Insert(e.ahead, at, p)
 		}
 	case kerr.TransactionCoordinatorFenced.Code:

@@ -74,6 +74,6 @@ func parse(r coordinator.Record) (id string, t *transaction, err error) {
 			t.partitions = append(t.partitions, event.Partition{Topic: topic.Topic, Index: index})
 		}
 	}
-	slices.SortFunc(t.partitions, comparePartitions)
+	slices.SortFunc(t.partitions, event.Partition.Compare)
 	return t.id, t, nil
 }

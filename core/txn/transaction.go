@@ -3,7 +3,6 @@ package txn
 import (
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/lockstep/lockstep/core/event"
 )
@@ -74,15 +73,8 @@ func (t *transaction) has(partitions []event.Partition) bool {
 }
 
 func (t *transaction) includes(p event.Partition) bool {
-	_, found := slices.BinarySearchFunc(t.partitions, p, comparePartitions)
+	_, found := slices.BinarySearchFunc(t.partitions, p, event.Partition.Compare)
 	return found
-}
-
-func comparePartitions(a, b event.Partition) int {
-	if c := strings.Compare(a.Topic, b.Topic); c != 0 {
-		return c
-	}
-	return int(a.Index) - int(b.Index)
 }
 
 // with is the state in which the partitions are part of the transaction, which begins if it has not.
@@ -92,7 +84,7 @@ func (t *transaction) with(partitions []event.Partition, version int16, nowMs in
 		n.startedMs, n.partitions = nowMs, nil
 	}
 	n.partitions = slices.Concat(n.partitions, partitions)
-	slices.SortFunc(n.partitions, comparePartitions)
+	slices.SortFunc(n.partitions, event.Partition.Compare)
 	n.partitions = slices.Compact(n.partitions)
 	n.version = version
 	return n
