@@ -112,7 +112,6 @@ type isrChange struct {
 	members        []brokerState
 	leaderEpoch    int32
 	partitionEpoch int32
-	inFlight       bool
 	repeatUntil    scheduler.Instant // see repeatsCutOff
 }
 

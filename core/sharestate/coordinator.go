@@ -56,7 +56,6 @@ func IsKey(s string) bool {
 
 // Coordinator keeps the state of the keys whose partition of __share_group_state this broker leads.
 type Coordinator struct {
-	env     *env.Env
 	cfg     Config
 	image   func() *metadata.Image
 	runtime *coordinator.Runtime
@@ -66,7 +65,7 @@ type Coordinator struct {
 func New(
 	e *env.Env, cfg Config, image func() *metadata.Image, replicas *replica.Manager,
 ) *Coordinator {
-	c := &Coordinator{env: e, cfg: cfg, image: image}
+	c := &Coordinator{cfg: cfg, image: image}
 	c.runtime = coordinator.New(e, coordinator.Config{
 		Topic:        cfg.Topic,
 		WriteTimeout: cfg.WriteTimeout,

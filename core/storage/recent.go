@@ -59,7 +59,6 @@ type recentBatch struct {
 	maxTimestamp int64
 	seg          *segment
 	pos, size    int32
-	epoch        int32
 	bytes        []byte // nil: not held. Valid while frame is retained
 	frame        *network.Frame
 }
@@ -85,7 +84,7 @@ func (r *recent) last() *recentBatch { return r.at(r.n - 1) }
 // push adds a batch at the end. Its bytes and frame are kept until they are released.
 func (r *recent) push(b record.Batch, seg *segment, pos int32, frame *network.Frame) {
 	e := r.extend()
-	*e = recentBatch{base: b.BaseOffset(), next: b.NextOffset(), maxTimestamp: b.MaxTimestamp(), seg: seg, pos: pos, size: int32(len(b)), epoch: b.LeaderEpoch()}
+	*e = recentBatch{base: b.BaseOffset(), next: b.NextOffset(), maxTimestamp: b.MaxTimestamp(), seg: seg, pos: pos, size: int32(len(b))}
 	if frame != nil {
 		r.all.pinned += int64(frame.Pin())
 	} else {
@@ -104,7 +103,7 @@ func (r *recent) push(b record.Batch, seg *segment, pos int32, frame *network.Fr
 func (r *recent) pushStored(h *record.Header, seg *segment, pos int32) {
 	*r.extend() = recentBatch{
 		base: h.BaseOffset, next: h.NextOffset(), maxTimestamp: h.MaxTimestamp,
-		seg: seg, pos: pos, size: int32(h.Size), epoch: h.LeaderEpoch,
+		seg: seg, pos: pos, size: int32(h.Size),
 	}
 }
 

@@ -47,7 +47,6 @@ type sticky struct {
 
 // process runs no task twice.
 type process struct {
-	name    string
 	members []*member
 	tasks   int
 	has     TaskSet
@@ -92,7 +91,7 @@ func (s *sticky) addMembers(runners []Runner) {
 		r := &runners[i]
 		p := byName[r.Process]
 		if p == nil {
-			p = &process{name: r.Process, has: TaskSet{}}
+			p = &process{has: TaskSet{}}
 			byName[r.Process], s.processes = p, append(s.processes, p)
 		}
 		m := &member{process: p, id: r.ID, target: NoTasks()}
