@@ -280,7 +280,6 @@ func (t *transactor) unsettled() string {
 // question is what a coordinator is asked until it gives an answer that is one.
 type question struct {
 	unanswered int // attempts that nobody knows the fate of
-	began      scheduler.Instant
 }
 
 // coordinator is that of the transactional id.
@@ -288,7 +287,7 @@ func (t *transactor) coordinator() coordinatorOf { return coordinatorOf{1, t.id}
 
 // insist asks a coordinator, which it finds, until that gives an answer or an error that stays.
 func (t *transactor) insist(of coordinatorOf, build func() kmsg.Request, done func(q *question, resp kmsg.Response, err error), code func(kmsg.Response) int16) {
-	q, turn := &question{began: t.Loop.Now()}, t.turn
+	q, turn := &question{}, t.turn
 	var ask func()
 	again := func() {
 		t.Loop.After(RetryBackoff, func() {

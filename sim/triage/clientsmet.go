@@ -29,7 +29,7 @@ func (c *cone) whatClientsMet() (causes []Cause) {
 			if n.kind == e.Kind {
 				causes = append(causes, Cause{
 					T: e.T, Node: run.HostName(c.options, e.Node), What: e.String(), Why: n.why,
-					seq: e.Seq, order: i, weight: len(noticeable) - at,
+					order: i, weight: len(noticeable) - at,
 				})
 			}
 		}

@@ -31,8 +31,7 @@ type Cause struct {
 	Code string `json:"code,omitempty"`
 
 	until      scheduler.Instant // the last time, if it was repeated
-	seq        uint64
-	order      int // in the trace
+	order      int               // in the trace
 	weight     int
 	isDecisive bool // its code is worth printing
 }
@@ -156,7 +155,7 @@ func (c *cone) collectEvents() (causes []Cause) {
 func (c *cone) causeOf(entry int, what string, weight int, why string) Cause {
 	e := &c.entries[entry]
 	return Cause{T: e.T, Node: run.HostName(c.options, e.Node), What: what, Why: why, until: e.T,
-		seq: e.Seq, order: entry, weight: weight}
+		order: entry, weight: weight}
 }
 
 // diversify lowers the weight of each further cause of one kind, so that no kind displaces all the

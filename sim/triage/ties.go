@@ -40,7 +40,7 @@ type seenMessage struct {
 
 type seenFault struct {
 	hasBegun     bool
-	began, ended time.Duration
+	began        time.Duration
 	before, last int                 // the number of events before its start, and before its end
 	roles        map[string][]string // of each node at its start
 	target, peer string              // nodes or clients
@@ -132,7 +132,7 @@ func (w *watched) onEntry(at time.Duration, e *trace.Entry) {
 		delete(seen.roles, "")
 		w.faults[i] = seen
 	case strings.HasPrefix(e.Note, "ends"):
-		w.faults[i].ended, w.faults[i].last = at, len(w.events)
+		w.faults[i].last = len(w.events)
 	}
 }
 

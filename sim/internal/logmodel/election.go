@@ -81,10 +81,7 @@ func (c *Cluster) AllowLoss(p *Partition, id int32, x judge.Waiver) {
 
 func (c *Cluster) onUncleanElection(n *Node, e *event.Event) {
 	p := c.Incarnation(e.Partition, e.TopicID)
-	u := UncleanElection{
-		Epoch: e.Epoch, leader: e.Peer, seq: c.Seq, t: c.Now, LastKnown: e.Note != "",
-		Allowed: p.Topic.Unclean,
-	}
+	u := UncleanElection{Epoch: e.Epoch, LastKnown: e.Note != "", Allowed: p.Topic.Unclean}
 	if img := c.Inspector.ControllerImage(n.ID); img != nil { // it may know more than is committed
 		u.Allowed = c.Configured(img, p.ID.Topic).Unclean
 	}

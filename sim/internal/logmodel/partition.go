@@ -211,9 +211,6 @@ func (c *Cluster) dense(id int64) int32 {
 // UncleanElection is a leader that was elected though it may miss committed records.
 type UncleanElection struct {
 	Epoch     int32
-	leader    int32
-	seq       uint64
-	t         scheduler.Instant
 	LastKnown bool // KIP-966's last resort, without the topic asking for it
 	Allowed   bool // the topic asked for it then
 	Harmless  bool // a leader since then has had everything
