@@ -78,9 +78,6 @@ func (p *Process) run(started chan<- error) {
 // PID returns the process id.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
 
-// Exited is closed when the process has exited.
-func (p *Process) Exited() <-chan struct{} { return p.exited }
-
 // Running reports whether the process has not exited yet. It is false for nil.
 func (p *Process) Running() bool {
 	if p == nil {

@@ -43,9 +43,6 @@ type Option func(*x509.Certificate)
 // Until is when the certificate ends.
 func Until(t time.Time) Option { return func(c *x509.Certificate) { c.NotAfter = t } }
 
-// Subject replaces the whole name.
-func Subject(name pkix.Name) Option { return func(c *x509.Certificate) { c.Subject = name } }
-
 // Nameless leaves the alternative names out, as keytool does.
 func Nameless(c *x509.Certificate) { c.DNSNames, c.IPAddresses = nil, nil }
 
