@@ -1,6 +1,6 @@
 """A service that joins two Avro topics: it writes a receipt for each order that has its payment.
 
-    lockstep test --app 'python join.py' --instances 2 --input orders --input payments --join \\
+    lockstep test --app 'python join.py' --input orders --input payments --join \\
         --sample orders=orders.txt --sample payments=payments.txt --output receipts
 
 BUG=commit-unmatched plants a common bug: it commits records that wait in memory for their match.

@@ -37,6 +37,7 @@ func (k *shrinker) makeReliable(ctx context.Context, original []Step) (Rate, err
 		other, failed, err = k.measure(limited, steps, k.Repeats)
 		if err == nil && other.Failed > rate.Failed+1 { // one more may be chance
 			rate, k.best = other, failed
+			k.report(false, "keeping %s, which fail more often", count(len(failed.injected), "fault"))
 		}
 	}
 	if err == nil && !rate.isReliable() {
