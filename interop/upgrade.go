@@ -15,16 +15,18 @@ import (
 	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
-// releases are the commits of the releases that a cluster is upgraded from, and goes back to.
-var releases = []string{"50a58d4", "61ac4f1", "f5e87f1", "aff0c4a7"}
+// releases are those that a cluster is upgraded from, and goes back to.
+var releases = []struct{ version, commit string }{
+	{"1.1.0", "50a58d4"}, {"1.2.0", "61ac4f1"}, {"1.3.0", "f5e87f1"}, {"1.4.0", "aff0c4a7"},
+}
 
 // upgrades are lockstepd with itself.
 func upgrades() *suite {
 	s := &suite{client: "lockstepd", isOpen: true, version: func() string { return "" }, patience: 5 * time.Minute}
 	for _, released := range releases {
 		s.cases = append(s.cases, testCase{
-			"upgrade from " + released + " under load, and back",
-			func(ctx context.Context, e *env) error { return rollingUpgrade(ctx, e, released) },
+			"upgrade from " + released.version + " under load, and back",
+			func(ctx context.Context, e *env) error { return rollingUpgrade(ctx, e, released.commit) },
 		})
 	}
 	return s

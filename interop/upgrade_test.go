@@ -18,7 +18,7 @@ func TestRollingUpgradeLosesNothing(t *testing.T) {
 	t.Parallel()
 	binary := needLockstepd(t)
 	for _, released := range releases {
-		t.Run(released, func(t *testing.T) {
+		t.Run(released.version, func(t *testing.T) {
 			t.Parallel()
 			work := t.TempDir()
 			e, err := newEnv(&cluster{nodes: 3}, work, work, "upgrade", 5*time.Minute)
@@ -26,7 +26,7 @@ func TestRollingUpgradeLosesNothing(t *testing.T) {
 				t.Fatal(err)
 			}
 			e.binary = binary
-			err = rollingUpgrade(t.Context(), e, released)
+			err = rollingUpgrade(t.Context(), e, released.commit)
 			if errors.Is(err, errSkip) && os.Getenv("CI") == "" {
 				t.Skip(err)
 			} else if err != nil {
@@ -58,7 +58,7 @@ func TestNoReleaseIgnoresAJournal(t *testing.T) {
 	must(err)
 	var olds []string
 	for _, released := range releases {
-		old, err := harness.BuildCommit(ctx, "lockstepd", released)
+		old, err := harness.BuildCommit(ctx, "lockstepd", released.commit)
 		must(err)
 		olds = append(olds, old)
 	}

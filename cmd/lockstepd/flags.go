@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/kafkatools"
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/base/release"
 	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/lockstep/lockstep/internal/base/textfile"
 	"github.com/lockstep/lockstep/internal/kafka/nodeconfig"
@@ -72,7 +73,7 @@ func parseFlags(args []string, stdout io.Writer) (*options, error) {
 		return nil, err
 	}
 	if *version {
-		fmt.Fprintln(stdout, "lockstepd "+daemon.Version())
+		fmt.Fprintln(stdout, "lockstepd "+release.Version())
 		return nil, pflag.ErrHelp
 	}
 	var err error

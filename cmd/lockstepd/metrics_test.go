@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
+	"github.com/lockstep/lockstep/internal/base/release"
 	"github.com/lockstep/lockstep/internal/testkit/testcerts"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -55,7 +55,7 @@ func TestBrokersAreCountedOnceAlsoWhileOneIsDown(t *testing.T) {
 	for i, p := range nodes {
 		awaitMetric(t, p, fmt.Sprintf(`kafka_broker_info{address=%q,id="%d"}`, p.addr(), i+1), "1")
 		awaitMetric(t, p, "kafka_server_kafkaserver_brokerstate", "3")
-		awaitMetric(t, p, fmt.Sprintf("lockstep_build_info{version=%q}", daemon.Version()), "1")
+		awaitMetric(t, p, fmt.Sprintf("lockstep_build_info{version=%q}", release.Version()), "1")
 	}
 	nodes[2].terminate()
 	awaitBrokers(nodes[:2])

@@ -18,6 +18,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/base/release"
 )
 
 func main() {
@@ -81,7 +83,11 @@ func configOf(arch, layer string, made time.Time) object {
 			"Env":          []string{"PATH=/opt/kafka/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"},
 			"ExposedPorts": object{"9092/tcp": none},
 			"Volumes":      object{"/etc/kafka/secrets": none, "/var/lib/kafka/data": none, "/mnt/shared/config": none},
-			"Labels":       object{"org.opencontainers.image.title": "lockstep", "org.opencontainers.image.licenses": "Apache-2.0"},
+			"Labels": object{
+				"org.opencontainers.image.title":    "lockstep",
+				"org.opencontainers.image.version":  release.Number,
+				"org.opencontainers.image.licenses": "Apache-2.0",
+			},
 		},
 	}
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 
+	"github.com/lockstep/lockstep/internal/base/release"
 	"github.com/lockstep/lockstep/sim"
 )
 
@@ -13,9 +14,9 @@ func (p *program) version(args []string) int {
 		return code
 	}
 	if *asJSON {
-		p.printJSON(map[string]string{"build": sim.Build()})
+		p.printJSON(map[string]string{"version": release.Version(), "build": sim.Build()})
 		return exitOK
 	}
-	fmt.Fprintln(p.out, sim.Build())
+	fmt.Fprintf(p.out, "lockstep %s (%s)\n", release.Number, sim.Build())
 	return exitOK
 }

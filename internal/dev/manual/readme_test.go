@@ -76,6 +76,7 @@ func TestReadmeCommandsWork(t *testing.T) {
 			}
 		})
 	}
+	t.Run("versions", func(t *testing.T) { checkVersions(t, s) })
 }
 
 func TestMakeTargetsOfTheManualExist(t *testing.T) {

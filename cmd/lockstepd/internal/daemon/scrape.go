@@ -12,6 +12,7 @@ import (
 
 	"github.com/lockstep/lockstep/core"
 	"github.com/lockstep/lockstep/core/invariant"
+	"github.com/lockstep/lockstep/internal/base/release"
 	"github.com/lockstep/lockstep/metrics"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -141,7 +142,7 @@ func (s *sampler) sample() *metrics.Sample {
 		Measure: measure, Host: readHost(), Ends: s.endOffsets(measure),
 		Rates:        s.rates.Rates(time.Since(m.began), m.node.loop.Busy(), measure.Raft),
 		MemoryBudget: m.node.budget.Total, NotConnectable: m.node.dials.Failing(),
-		Version: Version(),
+		Version: release.Version(),
 	}
 	for _, share := range m.node.budget.Shares() {
 		u := share.Usage()
