@@ -4,6 +4,27 @@
 // Read makes a Setup of configuration files, a Plan says which runs answer the question, and Play
 // does one of them. The package has no command line, reads no files and starts nothing in parallel,
 // so that a browser can do one run after the other.
+//
+// # Nodes in YAML files
+//
+//   - In a compose file, each service with a broker's or controller's variables is a node. Anchors,
+//     env_file, extends, deploy.replicas, ${NAME} and override files work as in compose. include
+//     and a mounted server.properties are not read. A service with profiles counts only if all
+//     nodes have one. A variable without a value does not count. bitnami's KAFKA_CFG_ variables
+//     imply that image's single replica for internal topics.
+//   - Strimzi's nodes come from KafkaNodePool or Kafka, and the topic from the first KafkaTopic.
+//     With rack, three racks are assumed.
+//   - A StatefulSet or Deployment counts if it has Kafka's image, its start script or a setting
+//     such as node.id. For a Deployment, such a setting in a ConfigMap is not enough. Replicas
+//     beyond controller.quorum.voters are only brokers. It contributes its variables, ConfigMaps
+//     and --override arguments, but not what a script exports.
+//   - The values of Lockstep's chart include its defaults. They need one of its own values, such as
+//     brokers.count, or lockstep in the file's name. With racks.fromZones, three racks are assumed.
+//   - Other Helm values give the numbers of nodes, as in controller.replicaCount,
+//     controller.controllerOnly and broker.replicaCount, and Kafka's keys. They need a sign of
+//     Kafka, such as one of its keys or kafka in the file's name. To include the chart's defaults,
+//     pass the output of helm template.
+//   - Any other document with a broker's variables or keys is one node.
 package verdict
 
 import (

@@ -20,6 +20,10 @@ import (
 //
 // Metadata could list a fenced broker for longer instead. But then admin clients would send it
 // requests, and all clients would keep waiting for a machine that is silent.
+//
+// A hang remains possible if one failed broker was both coordinators, if the disconnect comes
+// within a second of the producer's last lookup, or if the transaction coordinator runs Apache
+// Kafka.
 
 // stallWindow is how long after a change of the brokers a client may have the old coordinator.
 // librdkafka drops a coordinator that it has not used for this long.

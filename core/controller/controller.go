@@ -5,6 +5,16 @@
 // one atomic batch (as several if they are too many and need not be all or nothing), replayed onto the
 // controller's own image, and the response is released when they have committed. The image is therefore
 // ahead of what is committed, and dies with the epoch.
+//
+// # Pauses of fast fail-over
+//
+// The controller waits a session after a demotion before it demotes another broker. If the disk is
+// back within a session, it pauses as after a mistaken fence. For a minute after the resignation of
+// a cut-off leader, it declines that of any other broker. That pause doubles with each episode, up
+// to 32 minutes.
+//
+// A new active controller forgets these pauses. A restarted one may also fence early or elect
+// uncleanly before an earlier fence's session would have expired.
 package controller
 
 import (

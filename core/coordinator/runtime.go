@@ -4,6 +4,11 @@
 // A machine's state is the records of its partition and nothing else. Whoever leads the partition loads them, decides, appends
 // what it decided and applies it in one turn, and answers when it is committed. So an answer never tells of
 // what may yet be lost, and a successor knows all that was ever answered.
+//
+// With replica.coordination.enable, an OffsetFetch or a describe waits for one round of the
+// followers' fetches. Heartbeats rely on the last round for 50 ms of the monotonic clock, and a new
+// coordinator waits for that time. Most errors and a JoinGroup do not wait: they carry no offset or
+// assignment.
 package coordinator
 
 import (

@@ -17,6 +17,17 @@
 //
 // Another type of group with heartbeats would embed modernGroup, and implement modernType and
 // heartbeatSteps.
+//
+// # Limits of the consumer and streams protocols
+//
+// As in Apache Kafka, the coordinator may reassign a partition or task that a heartbeat does not
+// report as owned. A member that starts it late runs it in addition to the new owner, until it acts
+// on a later response. The coordinator rejects its commits for it only if they carry an old member
+// epoch.
+//
+// A heartbeat that arrives after its own retry can receive a partition or task without a new epoch.
+// The member learns of it only when it next reports what it owns, or when its assignment changes.
+// Until then no member works on it.
 package group
 
 import (

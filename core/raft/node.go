@@ -5,6 +5,15 @@
 // answer, a timer or the end of a disk operation is one step, and steps run one at a time. When a step changed what the node must not forget (epoch,
 // leader, vote), everything the step wants to say waits until the quorum-state file is synced, and
 // so does the next step. Nobody ever hears of a vote or an epoch that a power loss could take back.
+//
+// # Copies of a voter
+//
+// A voter is the process that responds at its address. The leader must reach that address once
+// after each election and restart; until then it does not count the voter's fetches, and logs
+// "does not count as voter".
+//
+// With dynamic voters, a copy that keeps running passes for a voter that has moved when the leader
+// neither reaches nor hears the original. A copy of a running process's memory is not detected.
 package raft
 
 import (

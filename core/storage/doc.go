@@ -58,4 +58,7 @@
 //   - lockstepd verify finds a raised epoch in a log's last batch only after a clean shutdown.
 //   - A follower accepts a wrong offset in a response's only batch, so leaders validate what they
 //     read from disk for it. Apache Kafka's leaders and older releases do not.
+//
+// Recovery reads the part above the recovery point from the device, because Linux keeps pages in
+// its cache after their fsync has failed.
 package storage

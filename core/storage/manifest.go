@@ -15,7 +15,8 @@ import (
 //
 // A start takes a segment that differs from its description for corrupt. So the manifest loses a
 // description durably before that segment is deleted, truncated or replaced, and gains one only
-// when the files are durable. A file without a description is trusted.
+// when the files are durable. A file without a description is trusted. After Apache Kafka or an
+// older release has run for some seconds, the broker writes new manifests of the files it finds.
 
 // ManifestFile is the name of the manifest in a log's directory.
 const ManifestFile = "segment-manifest"

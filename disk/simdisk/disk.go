@@ -4,6 +4,15 @@
 // promises no more than the seam does: operations in flight complete in any order, and what was not
 // synced may vanish, tear or land without what went before it. Files survive incarnations: one Disk
 // serves a node through all its deaths.
+//
+// Some faults hide behind the page cache, as on ext4 and XFS, with which internal/disktest compares
+// it:
+//
+//   - A flipped bit is hidden until its page is evicted. A direct read returns it.
+//   - A bad sector is hidden until then. Afterwards reads of its whole folio fail, and so does a
+//     partial write. A direct read fails for that sector.
+//   - The bytes of a failed fsync stay readable until then, and no later fsync writes them. A
+//     direct read returns the old bytes.
 package simdisk
 
 import (

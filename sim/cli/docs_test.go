@@ -60,11 +60,21 @@ func TestDocsListEveryChecker(t *testing.T) {
 }
 
 func TestDocsListEveryPromise(t *testing.T) {
-	var rows strings.Builder
+	var rows, limits strings.Builder
 	for _, p := range sim.Promises() {
-		fmt.Fprintf(&rows, "\n| %s | %s | %s | %s |", p.ID, p.With, p.Holds, p.Limits)
+		fmt.Fprintf(&rows, "\n| %s | %s | %s |", p.ID, p.With, p.Holds)
+		limits.WriteString(sentenceRows(p.ID, p.Limits))
 	}
-	requireGenerated(t, "simulator.md", "Guarantee | Limits |\n|---|---|---|---|", "\n\n", rows.String())
+	requireGenerated(t, "simulator.md", "| Guarantee |\n|---|---|---|", "\n\n", rows.String())
+	requireGenerated(t, "simulator.md", "Its limits |\n|---|---|", "\n\n", limits.String())
+}
+
+// sentenceRows returns a table row for each sentence of a promise's text.
+func sentenceRows(id, text string) string {
+	if text == "" {
+		return ""
+	}
+	return "\n| " + id + " | " + strings.ReplaceAll(text, ". ", ". |\n| | ") + " |"
 }
 
 func TestDocsListEveryCommand(t *testing.T) {
@@ -106,9 +116,7 @@ func TestDocsDefineTheSafeSettingsAndWhatOthersGiveUp(t *testing.T) {
 	text := " " + judge.SafeSettings + ".\n\n" + judge.SafeGuarantee +
 		"\n\n| | What can happen with other settings |\n|---|---|"
 	for _, p := range sim.Promises() {
-		if p.Unsafe != "" {
-			text += fmt.Sprintf("\n| %s | %s |", p.ID, p.Unsafe)
-		}
+		text += sentenceRows(p.ID, p.Unsafe)
 	}
 	requireGenerated(t, "simulator.md", "The *safe settings* are:", "\n\n`lockstep fuzz --safe`", text)
 }

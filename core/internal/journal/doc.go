@@ -26,4 +26,15 @@
 // A broker that ignored the journal would lose records, and a later replay would overwrite its own.
 // So the journal's directory looks like a log that cannot be opened: its first segment is a
 // directory. Apache Kafka and older releases fail on it. A clean shutdown removes the directory.
+//
+// # Limits
+//
+// A broker fsyncs the segments when half of the journal is full. A partition with more than 64 KiB
+// waiting fsyncs its own segment.
+//
+//   - The journal grows with the first writes, up to the smaller of log.journal.max.bytes (64 MiB)
+//     and a sixteenth of the disk. If that is 0 or less than two batches, or the disk is full, each
+//     partition fsyncs its own segment.
+//   - A truncation, deletion or move of a segment with records in the journal waits until all such
+//     segments are fsynced.
 package journal

@@ -1,6 +1,23 @@
 // Package tier is tiered storage (KIP-405). A partition's leader copies closed segments to an
 // object store and deletes them when their retention ends. Each replica learns from the topic
 // __remote_log_metadata which segments are copied, and reads old records from the store.
+//
+// # Limits
+//
+//   - With retention.bytes, a log may keep about one more segment for each change of its leader.
+//   - A leader whose leader-epoch-checkpoint is lost knows only the epochs of its local segments.
+//     It may then take remote records that an unclean election dropped for its own.
+//   - Brokers read blocks of up to 4 MiB ahead of a consumer, and finish a download even if its
+//     fetch has ended.
+//   - Copies can exceed their quota by one segment, plus the unused part of the last 11 s. A
+//     throttled fetch gets an empty response.
+//   - The store serves each byte once for each replica's read-back, and once more if the leader
+//     keeps it beyond a task interval. These reads share remote.log.reader.threads with consumers.
+//   - After its first copy, a cluster marks only a store that has its segments.
+//   - A request to S3 times out only when it makes no progress for
+//     remote.log.storage.request.timeout.ms. After an upload's last byte, the store has one more
+//     timeout for each 32 MiB. After a 503 or a lost connection a request is sent up to three
+//     times, except during an outage.
 package tier
 
 import (

@@ -1,5 +1,12 @@
 // Package budget divides the memory of a node into shares, and counts what connections hold of
 // each. docs/limits.md describes it for operators.
+//
+// Two users have limits of their own:
+//
+//   - Validated reads for consumers hold at most 4/128 of the budget, or 64 MiB. Further fetches
+//     get their first batch and 32 KiB of each partition.
+//   - Fetch sessions have 4/128 of the budget, half of it for consumers, and take 256 bytes for
+//     each partition. Share sessions may have as many partitions as that half.
 package budget
 
 import (

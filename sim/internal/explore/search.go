@@ -5,6 +5,16 @@
 // the start. Its run lists the choices for one more fault. The search keeps no frontier: it runs
 // the shorter combinations again to enumerate the longer ones, so a position is all that it needs
 // to resume. Results count in the order of that enumeration, whatever the number of workers.
+//
+// # Damaged files
+//
+// After the damage, the node starts and leads all its partitions, and consumers read everything
+// again and look up each timestamp. A running node does that before and after a restart, with
+// log.fetch.verify.enable=true. A run passes if clients get right answers, the other nodes keep
+// their records, and the node's logs are whole again within half the time to settle. The node may
+// stop only for meta.properties or quorum-state, with an error that names the file; the operator
+// then restores it. Until the repair, the checkers pass over the node's own files and caches
+// (file-damaged). They do not require it to rewrite an index or a snapshot that harms no client.
 package explore
 
 import (

@@ -1,5 +1,16 @@
 // Package daemon runs nodes of the core on real sockets and disks: their log, metrics, health
 // checks and signals. cmd/lockstepd reads the configuration and calls Serve.
+//
+// # Limits of /healthz/restart-safe
+//
+// On a voter, /healthz/restart-safe waits up to about a second for the other voters' next fetches.
+// If an older release leads the quorum, a voter that stopped half a second ago may still count. Two
+// voters return 503 for 30 seconds after the third was removed, because it may rejoin with a new
+// disk. A voter that restarts meanwhile may forget this wait.
+//
+// Every 10 seconds each node connects and authenticates to each voter, and each broker to each
+// broker. The nodes exchange the results, so the check sees their failure within 20 seconds, or 30
+// on a node that is only a controller. Older releases and Apache Kafka report none of their own.
 package daemon
 
 import (

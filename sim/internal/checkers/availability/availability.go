@@ -8,6 +8,11 @@
 // The bounds read the nodes' configuration and the current metadata, so they also hold after an
 // operator's change. After the recovery, a seed runs without a load for a heartbeat interval and 4
 // s, so that the cluster becomes calm again.
+//
+// A1's bound for a dead broker holds during any fault, but starts again with a new controller. A
+// failing object store exempts only work that needs remote records. The bounds of fast fail-over
+// apply to a run's first fault, or to one after a complete recovery without a false alarm or a
+// hand-over.
 package availability
 
 import (
