@@ -70,8 +70,9 @@ def bill(order: Message, consumer: Consumer, producer: Producer) -> None:
     producer.begin_transaction()
     producer.produce("invoices", key=order.key(), value=order.value())
     if not COMMITS_LATER:
-        producer.send_offsets_to_transaction(offsets, consumer.consumer_group_metadata())
-    producer.commit_transaction()
+        # Without a timeout, librdkafka 2.16 can wait for ever after the coordinator has moved.
+        producer.send_offsets_to_transaction(offsets, consumer.consumer_group_metadata(), 30)
+    producer.commit_transaction(30)
     if COMMITS_LATER:
         consumer.commit(offsets=offsets, asynchronous=False)
 

@@ -41,7 +41,8 @@ def main() -> None:
     consumer = Consumer({
         **CONNECTION,
         "group.id": "shop",
-        "enable.auto.commit": False,
+        "enable.auto.offset.store": False,  # it commits only records that are booked
+        "auto.commit.interval.ms": 1000,
         "auto.offset.reset": "earliest",
         "session.timeout.ms": 6000,
         "heartbeat.interval.ms": 1000,
@@ -52,7 +53,7 @@ def main() -> None:
         record = consumer.poll(0.2)
         if record is not None:
             book(record, db)
-            consumer.commit(message=record, asynchronous=False)
+            consumer.store_offsets(message=record)
         relay(db, producer)
     consumer.close()
 
