@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -73,7 +74,9 @@ func (p *procedure) shorten(n *cluster.Node, id event.Partition) {
 		return
 	}
 	was := bytes.Clone(n.Disk.Peek(name))
-	if len(was) == 0 {
+	// After a crash the journal writes later batches again, and the log has a corrupt range instead.
+	// That is a DamagedFile.
+	if len(was) == 0 || !slices.Contains(n.Disk.Names(), storage.CleanShutdownFile) {
 		return
 	}
 	n.Disk.Lose(name)

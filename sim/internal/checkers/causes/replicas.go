@@ -106,13 +106,14 @@ func (p *process) checkShrink(r *logmodel.Replica, proposed []int32) {
 	}
 }
 
-// checkTruncation (I2) lets a follower that has diverged remove only what its leader lacks. A
-// truncation below the local start offset empties a tiered log.
+// checkTruncation (I2) lets a follower that has diverged remove only what its leader has not
+// written. A truncation below the local start offset empties a tiered log.
 func (p *process) checkTruncation(r *logmodel.Replica, to int64) {
 	first := r.SlotAt(to)
 	for _, leader := range r.Partition.Replicas {
 		if leader.Role == logmodel.Leading && leader.Epoch == r.Epoch && first < len(r.Slots) &&
-			to > leader.LogStart && to >= r.Local() && r.Partition.Cleaned.To == 0 {
+			to > leader.LogStart && to < leader.Written && to >= r.Local() &&
+			r.Partition.Cleaned.To == 0 {
 			p.expect(judge.I2, !leader.Holds(r.Slots[first].Batch),
 				"truncated record %s, which its leader %d has too",
 				logmodel.RecordName(r.Partition.ID, to), leader.Node.ID)
