@@ -45,6 +45,8 @@ def main() -> None:
     })
     consumer.subscribe(["orders"], on_assign=start_at_committed)
     while not stopping.is_set():
+        # librdkafka 2.16 can hang in a transaction, also with a timeout. SIGALRM ends the process.
+        signal.alarm(45)
         order = consumer.poll(0.2)
         if order is not None:
             bill(order, consumer, producer)
@@ -70,9 +72,8 @@ def bill(order: Message, consumer: Consumer, producer: Producer) -> None:
     producer.begin_transaction()
     producer.produce("invoices", key=order.key(), value=order.value())
     if not COMMITS_LATER:
-        # Without a timeout, librdkafka 2.16 can wait for ever after the coordinator has moved.
-        producer.send_offsets_to_transaction(offsets, consumer.consumer_group_metadata(), 30)
-    producer.commit_transaction(30)
+        producer.send_offsets_to_transaction(offsets, consumer.consumer_group_metadata())
+    producer.commit_transaction()
     if COMMITS_LATER:
         consumer.commit(offsets=offsets, asynchronous=False)
 

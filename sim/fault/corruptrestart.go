@@ -20,7 +20,7 @@ func (c *Chaos) OnRestart(node int32) {
 		}
 		isNear := func(y *corruption) bool { return y != x && y.node == x.node && y.partition == x.partition }
 		switch v := x.survey(); {
-		case !x.outlastsRestart || !x.Lasts() || v.hidesLoss():
+		case !x.outlastsRestart || !x.Lasts() || v.hidesLoss() || v.hidesEpoch(x):
 			c.cure(x)
 		case !v.mustBeKept(x) || slices.ContainsFunc(c.corruptions, isNear):
 			c.witness.Damaged(node, x.partition, x.from)
@@ -87,13 +87,23 @@ func (v *surroundings) hidesLoss() bool {
 	return v.isTorn && (n < 2 || v.after[n-2].end()-v.after[0].pos <= blockSize)
 }
 
+// hidesEpoch reports whether recovery may take the only batch that contradicts a wrong epoch for a
+// torn write. The log then ends with that epoch until its first fetch, which the model cannot follow.
+func (v *surroundings) hidesEpoch(x *corruption) bool {
+	_, pos, end := x.Place()
+	b := v.spoiled[0]
+	return end == pos+1 && b.pos+epochPos <= pos && pos < b.pos+magicPos && nearSectorEdge(b.end())
+}
+
+// nearSectorEdge reports whether the few zeros at either end of a batch can fill its share of a
+// sector, so that it looks torn.
+func nearSectorEdge(pos int64) bool { return (pos+magicPos)%sectorSize < 2*magicPos }
+
 func (v *surroundings) mustBeKept(x *corruption) bool {
 	if len(v.before) == 0 || len(v.after) < 2 ||
 		v.before[len(v.before)-1].LeaderEpoch() != v.after[1].LeaderEpoch() {
 		return false
 	}
-	// A batch may have a few zeros at either end, which can fill its share of a sector.
-	nearSectorEdge := func(pos int64) bool { return (pos+magicPos)%sectorSize < 2*magicPos }
 	_, pos, end := x.Place()
 	b := v.spoiled[0]
 	return x.IsUnreadable() || end == pos+1 && pos >= b.pos+record.HeaderSize &&

@@ -34,11 +34,22 @@ func (c *Checker) checkEarlierProducers(r *logmodel.Replica, _ *event.Event) {
 				(s.TxnFirstOffset >= 0) == b.Transactional
 		})
 		check := c.ledger.Compare(judge.I8)
-		if !isKnown && !check.Waives(judge.ProducerUnknown, true) {
+		if !isKnown && !check.Waives(judge.BatchCompacted, isSuperseded(p, b)) &&
+			!check.Waives(judge.ProducerUnknown, true) {
 			check.Fail("P5", c.Did(r.Node.ID, "had this log"), "broker %d lacks the sequence or "+
 				"the open transaction of producer %d, whose last batch is %s, below its log start",
 				r.Node.ID, c.IDs[b.Producer], logmodel.RecordName(p.ID, b.Base))
 			return
 		}
 	}
+}
+
+// isSuperseded reports whether the leader's cleaner may have removed a batch, because its producer
+// has a later committed one. A replica has that one before it may lead.
+func isSuperseded(p *logmodel.Partition, b *logmodel.Batch) bool {
+	later := p.Committed.Batches[p.Committed.After(p, b.Next):]
+	return b.Base < p.Cleaned.To && slices.ContainsFunc(later, func(id int32) bool {
+		x := &p.Batches[id]
+		return x.Base >= b.Next && x.Producer == b.Producer && x.Sequence >= 0
+	})
 }
