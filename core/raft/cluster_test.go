@@ -149,7 +149,7 @@ func (m *machine) startWith(cfg Config) {
 		e.Disk.Mkdir(metadataDir, o.check(func() {
 			e.Disk.SyncDir(".", o.check(func() {
 				o.snapshotRead = func() {
-					p.raft.load(o.found, o.check(func() { p.raft.Start() }))
+					p.raft.load(o.found, &epochRun{}, o.check(func() { p.raft.Start() }))
 				}
 				o.list()
 			}))
