@@ -31,6 +31,7 @@ for (const { id } of labs) {
     const s = await Student.at();
     await s.openLab(id);
     for (const name of readdirSync(answersOf(id))) {
+      if (name === "classes.star") continue; // it sorts the calls of a rule, and is no answer
       const file = join(answersOf(id), name);
       const began = Date.now();
       await s.attackWithoutRun(readFileSync(file, "utf8"));
