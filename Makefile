@@ -80,7 +80,7 @@ race: ## the race detector on the daemon's packages that have goroutines
 	@if [ "$$($(GO) env CGO_ENABLED)" = 1 ] && command -v gcc >/dev/null; then \
 		$(GO) test -race ./network/... ./disk/... ./scheduler/... ./internal/base/budget \
 			./cmd/lockstepd/internal/daemon ./cmd/lockstepd/internal/tokens; \
-	else echo "-race: skipped, it needs cgo and a C compiler"; fi
+	else scripts/skip -race "it needs cgo and a C compiler"; fi
 
 .PHONY: evidence
 evidence: ## run every long check on one commit, and write docs/evidence.md; resumes after an interruption
@@ -241,12 +241,12 @@ cluster-test: package ## follow docs/cluster.md on three Debian systems with sys
 
 .PHONY: kafka-backup-test
 kafka-backup-test: ## back up Apache Kafka, restore it for Lockstep and for Kafka, and rebuild its directories in the simulator; needs Java and Maven
-	KAFKA_LIB=$$(scripts/kafka-jars) $(GO) test -count=1 -run ApacheKafka -v ./cmd/lockstepd
+	GO=$(GO) KAFKA_LIB=$$(scripts/kafka-jars) scripts/go-test -run ApacheKafka ./cmd/lockstepd
 
 .PHONY: rebalance-test
 rebalance-test: ## grow a loaded cluster from three brokers to five and back, on Lockstep and, with Java and Maven, on Apache Kafka
-	REBALANCE_LARGE=1 $(GO) test -count=1 -run GrowsToFive -v ./cmd/lockstepd
-	KAFKA_LIB=$$(scripts/kafka-jars) $(GO) test -count=1 -run KafkaClusterIsRebalanced -v ./cmd/lockstepd
+	GO=$(GO) REBALANCE_LARGE=1 scripts/go-test -run GrowsToFive ./cmd/lockstepd
+	GO=$(GO) KAFKA_LIB=$$(scripts/kafka-jars) scripts/go-test -run KafkaClusterIsRebalanced ./cmd/lockstepd
 
 .PHONY: tiered-test
 tiered-test: ## the S3 store, and three nodes through kill -9 and an outage, on a real S3 server; needs micromamba

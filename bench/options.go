@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/testkit/skips"
 	"github.com/spf13/pflag"
 )
 
@@ -165,7 +166,9 @@ func (o *options) servers(rows []row) ([]server, error) {
 	} else if o.kafkaLib != "" {
 		return nil, fmt.Errorf("KAFKA_LIB is %s, which does not have Kafka's jars", o.kafkaLib)
 	} else if o.names == nil {
-		fmt.Fprintln(o.stdout, "skipping Apache Kafka: KAFKA_LIB does not name the directory of its jars")
+		const reason = "KAFKA_LIB does not name the directory of its jars"
+		fmt.Fprintln(o.stdout, "skipping Apache Kafka:", reason)
+		skips.Record("Apache Kafka", reason)
 	}
 	servers = append(servers, server{name: kfakeProgram, program: kfakeProgram},
 		server{name: ceilingProgram, program: ceilingProgram})

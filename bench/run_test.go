@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/internal/testkit/harness"
+	"github.com/lockstep/lockstep/internal/testkit/skips"
 )
 
 // built is lockstepd, built once.
@@ -22,6 +23,7 @@ func TestMain(m *testing.M) {
 	if runChild(os.Args[1:]) {
 		return
 	}
+	os.Unsetenv(skips.Variable) // the tests leave out servers on purpose
 	dir, err := os.MkdirTemp("", "bench-test-")
 	if err != nil {
 		panic(err)

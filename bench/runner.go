@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/internal/testkit/recorded"
+	"github.com/lockstep/lockstep/internal/testkit/skips"
 )
 
 // runner runs rows and keeps the clusters between them.
@@ -53,6 +54,7 @@ func (r *runner) runRow(ctx context.Context, row *row) error {
 		t := &trial{row: row, server: s, runner: r}
 		if reason := t.lacks(); reason != "" {
 			t.say("skipped: " + reason)
+			skips.Record(row.Name+", "+s.name, reason)
 			continue
 		}
 		r.report.forget(row.Name, s.name)

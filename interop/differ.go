@@ -62,7 +62,7 @@ func (o *options) comparePart(ctx context.Context, work string, p part) (asked i
 			return 0, nil, err
 		}
 		if err := needJava(ctx, e); err != nil {
-			return 0, nil, fmt.Errorf("%w: %w", errSkip, err)
+			return 0, nil, fmt.Errorf("%w: %w", errLacks, err)
 		}
 		addr, stop, err := startKafka(ctx, e, p.settings...)
 		if err != nil {

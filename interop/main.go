@@ -26,6 +26,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/internal/testkit/recorded"
+	"github.com/lockstep/lockstep/internal/testkit/skips"
 	"github.com/lockstep/lockstep/interop/differential"
 	"github.com/spf13/pflag"
 )
@@ -118,6 +119,9 @@ func (o *options) run(ctx context.Context) (failed int, err error) {
 		if r.Outcome == fail {
 			failed++
 		}
+		if r.isLacking {
+			skips.Record(r.Client+", "+r.Feature, r.Detail)
+		}
 		if err := o.write(results); err != nil { // at once: a run takes long, and may be interrupted
 			fmt.Fprintln(os.Stderr, "interop:", err)
 		}
@@ -170,6 +174,7 @@ func (o *options) compare(ctx context.Context, work string) (unexplained int, fo
 		n, differences, err := o.comparePart(ctx, work, part)
 		if errors.Is(err, errSkip) {
 			fmt.Println("differential: skipped:", err)
+			skips.Record("differential", err.Error())
 			return 0, nil, nil
 		}
 		if err != nil {

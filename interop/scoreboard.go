@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
+	"github.com/lockstep/lockstep/internal/testkit/skips"
 	"github.com/lockstep/lockstep/interop/scoreboard"
 )
 
@@ -53,6 +54,7 @@ func (o *options) runScoreboard(ctx context.Context, work string) (failed int, e
 		command, err := one.install(ctx, e)
 		if err != nil {
 			fmt.Printf("%s: skipped: %v\n", one.name, err)
+			skips.Record(one.name, err.Error())
 			continue
 		}
 		c.Clients = append(c.Clients, scoreboard.NewClient(one.name, one.version(), command))

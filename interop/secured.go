@@ -31,7 +31,7 @@ func (e *env) secured(ctx context.Context, storeType string) (*cluster, error) {
 		return nil, err
 	}
 	if err := have("keytool"); err != nil {
-		return nil, fmt.Errorf("%w: %w", errSkip, err)
+		return nil, fmt.Errorf("%w: %w", errLacks, err)
 	}
 	own, trusted, cert := filepath.Join(e.dir, "own."+storeType), filepath.Join(e.dir, "trusted."+storeType), filepath.Join(e.dir, "cert.pem")
 	store := []string{"-storetype", storeType, "-storepass", storePassword, "-noprompt", "-alias", "node"}

@@ -69,10 +69,15 @@ type result struct {
 	Outcome outcome
 	Detail  string        `json:",omitempty"`
 	Took    time.Duration `json:"-"`
+
+	isLacking bool // the case is skipped because this machine lacks something
 }
 
 // errSkip wraps why a case does not apply here.
 var errSkip = errors.New("skipped")
+
+// errLacks is errSkip for a case that applies, but needs something that this machine lacks.
+var errLacks = fmt.Errorf("%w", errSkip)
 
 // run tries all cases and tells report of each.
 func (s *suite) run(ctx context.Context, e *env, only func(feature string) bool, report func(result)) {
@@ -80,6 +85,7 @@ func (s *suite) run(ctx context.Context, e *env, only func(feature string) bool,
 	if s.need != nil {
 		if err := s.need(ctx, e); err != nil {
 			base.Feature, base.Outcome, base.Detail = "all", skip, err.Error()
+			base.isLacking = true
 			report(base)
 			return
 		}
@@ -107,7 +113,7 @@ func (c *testCase) try(ctx context.Context, e *env, r result) result {
 	r.Feature, r.Took, r.Outcome = c.feature, time.Since(began), pass
 	switch {
 	case errors.Is(err, errSkip):
-		r.Outcome, r.Detail = skip, err.Error()
+		r.Outcome, r.Detail, r.isLacking = skip, err.Error(), errors.Is(err, errLacks)
 	case err != nil:
 		r.Outcome, r.Detail = fail, err.Error()
 	}

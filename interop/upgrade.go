@@ -40,7 +40,7 @@ func rollingUpgrade(ctx context.Context, e *env, released string) error {
 	}
 	old, err := harness.BuildCommit(ctx, "lockstepd", released)
 	if errors.Is(err, harness.ErrNoCommit) {
-		return fmt.Errorf("%w: %w", errSkip, err)
+		return fmt.Errorf("%w: %w", errLacks, err)
 	}
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/lockstep/lockstep/internal/testkit/harness"
+	"github.com/lockstep/lockstep/internal/testkit/skips"
 	"github.com/lockstep/lockstep/interop/chaos/internal/netns"
 )
 
@@ -42,6 +43,7 @@ func main() {
 	case err == nil:
 	case errors.Is(err, errSkipped):
 		fmt.Println("chaos:", err)
+		skips.Record("chaos", err.Error())
 		if os.Getenv("CI") != "" {
 			os.Exit(2)
 		}
