@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/internal/apptest/procgroup"
+	"github.com/lockstep/lockstep/internal/testkit/skips"
 )
 
 // progressEvery is the time between two lines about a running command.
@@ -81,29 +82,30 @@ func (c *clone) restore() error {
 // has that error. An error that run returns means that there is no result.
 func (c *clone) run(ctx context.Context, name, command string) (output, error) {
 	log := filepath.Join(c.work, name)
-	cmd := exec.Command("sh", "-c", `exec >"$0.out" 2>"$0.err"; `+command, log)
+	cmd := exec.Command("sh", "-c", `exec >"$0.out" 2>"$0.err"; : >"$0.skips"; `+command, log)
 	cmd.Dir = c.source()
 	// Without $CI a script reports a skip. Without $MAKEFLAGS a step has the Makefile's defaults.
 	cmd.Env = append(cmd.Environ(), "CI=", "MAKEFLAGS=", "MAKELEVEL=", "WORK="+c.work,
+		skips.Variable+"="+log+".skips",
 		"PATH="+filepath.Join(c.work, "bin")+string(os.PathListSeparator)+os.Getenv("PATH"))
 	p, err := procgroup.Start(cmd)
 	if err != nil {
 		return output{}, err
 	}
-	c.follow(ctx, p, name)
-	exit := p.Close()
-	o := c.output(name)
-	o.err = exit
-	return o, ctx.Err()
-}
-
-func (c *clone) output(name string) output {
-	return output{stdout: c.text(name + ".out"), stderr: c.text(name + ".err")}
+	watch := startStopwatch(log + ".time")
+	c.follow(ctx, p, name, watch)
+	o := output{err: p.Close(), took: watch.lap()}
+	if ctx.Err() != nil {
+		return output{}, ctx.Err()
+	}
+	o.stdout, o.stderr = c.text(name+".out"), c.text(name+".err")
+	o.skips, err = skips.Read(log + ".skips")
+	return o, errors.Join(err, watch.reset())
 }
 
 // follow prints progress until the process exits or ctx ends.
-func (c *clone) follow(ctx context.Context, p *procgroup.Process, name string) {
-	for began := time.Now(); ; {
+func (c *clone) follow(ctx context.Context, p *procgroup.Process, name string, watch stopwatch) {
+	for {
 		select {
 		case <-p.Exited():
 			return
@@ -115,7 +117,7 @@ func (c *clone) follow(ctx context.Context, p *procgroup.Process, name string) {
 			return
 		case <-time.After(progressEvery):
 			fmt.Fprintf(c.out, "  %s, %s: %.100s\n",
-				name, time.Since(began).Round(time.Second), c.progress(name))
+				name, watch.lap().Round(time.Second), c.progress(name))
 		}
 	}
 }

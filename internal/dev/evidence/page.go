@@ -17,17 +17,21 @@ var plain = strings.NewReplacer("|", `\|`, "<", "&lt;", "\n", " ", "*", `\*`, "_
 
 func (r *record) page() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n%s\n\n| Step | Result | Machine |\n|---|---|---|\n", r.summary(), r.seeds())
+	fmt.Fprintf(&b, "%s\n%s\n\n| Step | Result | Minutes | Machine |\n|---|---|---|---|\n",
+		r.summary(), r.seeds())
 	var machines []string
 	for _, e := range r.Steps {
-		number := "–"
+		minutes, number := "–", "–"
+		if e.Seconds > 0 {
+			minutes = fmt.Sprint((e.Seconds + 59) / 60)
+		}
 		if e.Hardware != "" {
 			if !slices.Contains(machines, e.Hardware) {
 				machines = append(machines, e.Hardware)
 			}
 			number = fmt.Sprint(slices.Index(machines, e.Hardware) + 1)
 		}
-		fmt.Fprintf(&b, "| %s | %s | %s |\n", e.Name, plain.Replace(e.describe()), number)
+		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", e.Name, plain.Replace(e.describe()), minutes, number)
 	}
 	for i, machine := range machines {
 		fmt.Fprintf(&b, "\nMachine %d has %s.\n", i+1, machine)
@@ -61,8 +65,8 @@ func (r *record) seeds() string {
 	if seeds < seedParts*seedsPerPart {
 		return text
 	}
-	return text + fmt.Sprintf(" Of the last %s, %d failed; the goal is at most %d.",
-		thousands(lastSeeds), lastFailures, allowedViolations)
+	return text + fmt.Sprintf(" Of the last %s, %d failed; the goal is none.",
+		thousands(lastSeeds), lastFailures)
 }
 
 // counted is the first result, or the replay of a step that had failed as a whole.
@@ -74,7 +78,14 @@ func (e *entry) counted() *result {
 }
 
 func (r *result) describe() string {
-	return strings.TrimSuffix(string(r.Outcome)+": "+r.Summary, ": ")
+	var parts []string
+	if r.Summary != "" {
+		parts = append(parts, r.Summary)
+	}
+	for _, s := range r.Skips {
+		parts = append(parts, fmt.Sprintf("%s did not run (%s)", s.Part, s.Reason))
+	}
+	return strings.TrimSuffix(string(r.Outcome)+": "+strings.Join(parts, "; "), ": ")
 }
 
 func (e *entry) describe() string {

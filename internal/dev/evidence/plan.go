@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"strconv"
+	"strings"
 )
 
 // step is one check of the evidence.
@@ -28,27 +29,49 @@ const (
 	// The seeds run in parts, so that another machine need not repeat finished ones.
 	seedParts, seedsPerPart = 10, 5_000
 
-	// The goal is at most allowedViolations in the last lastSeeds seeds.
-	lastSeeds, allowedViolations = 20_000, 1
+	// The goal is no violation in the last lastSeeds seeds.
+	lastSeeds = 20_000
+
+	safeSeeds = 10_000
 
 	// The commit is a part of the program's name for its build, and so of each result.
 	buildSimulator = `go build -buildvcs=true -o "$WORK/bin/" ./cmd/lockstep`
 )
 
+// tier says how the mutants of one tier run.
+type tier struct {
+	name   string
+	budget string // CPU time for each mutant
+	parts  int    // so many that a part fits in a nightly job, even if it misses each mutant
+}
+
+var tiers = []tier{{"A", "1m", 1}, {"B", "15m", 10}, {cutOffTier, "1h", 5}}
+
+// cutOffTier has eight hours for a mutant. A miss in its shorter budget is no failure.
+const cutOffTier = "C"
+
 // fullPlan returns the steps for a commit. The longest come last.
 func fullPlan(commit string) (steps []step) {
+	first := firstSeed(commit)
 	for part := range uint64(seedParts) {
-		steps = append(steps, seedsStep(part+1, firstSeed(commit)+part*seedsPerPart))
+		steps = append(steps, seedsStep(fmt.Sprint("seeds-", part+1), "", readSeeds,
+			first+part*seedsPerPart, seedsPerPart))
 	}
 	steps = append(steps,
+		seedsStep("safe-seeds", "--safe ", readSafeSeeds, first, safeSeeds),
+		step{name: "corrupt-files", read: readDamages,
+			command: `lockstep explore --damage --json --state "$WORK/damage.json" ` +
+				`--out "$WORK/damage-found.txt"`},
 		step{name: "double-faults", read: readScenes,
 			command: `make -s explore RECORD="$WORK" EXPLORE=--json`},
-		mutantsStep("mutants-a", "1m", "--tier A"),
+		scoreStep("blind", "blind, written by a model", 45, "sim/mutant/blind"),
+		scoreStep("mechanical", "mechanical, a new sample", 20,
+			fmt.Sprint("--sample 200 --sample-seed ", first)),
 		step{name: "chaos", command: "make chaos", read: readLines(`^chaos: (.* faults: .*)\.$`)},
 	)
 	for _, name := range []string{
-		"release", "package", "cluster", "image", "engine", "kubernetes", "rebalance", "tiered",
-		"kafka-backup",
+		"disk", "release", "package", "cluster", "image", "engine", "kubernetes", "rebalance",
+		"tiered", "kafka-backup",
 	} {
 		steps = append(steps, step{name: name, command: "make " + name + "-test", read: readLog})
 	}
@@ -63,12 +86,12 @@ func fullPlan(commit string) (steps []step) {
 			again:   `ROW="=%s" make bench BENCH='--page --rows "$$ROW"'`,
 			writes:  "docs/records/figures.json"},
 	)
-	// Tier B takes hours, so it runs in parts as the seeds do: by the first letter of the id.
-	for i, letters := range []string{"A-K", "L-Q", "R", "S-W", "X-Z"} {
-		ids := "$(cd sim/mutant && grep -l '^Tier: B' [" + letters + "]*.patch | cut -d- -f1)"
-		steps = append(steps, mutantsStep(fmt.Sprint("mutants-b-", i+1), "15m", ids))
+	for _, t := range tiers {
+		for part := range t.parts {
+			steps = append(steps, mutantsStep(t, part))
+		}
 	}
-	return append(steps, mutantsStep("mutants-c", "8h", "--tier C"))
+	return steps
 }
 
 // firstSeed derives the seeds from the commit, so the commit cannot have been tuned to them.
@@ -77,29 +100,54 @@ func firstSeed(commit string) uint64 {
 	return (10_000+uint64(crc32.ChecksumIEEE([]byte(commit))%90_000))*spacing + 1
 }
 
-func seedsStep(part, first uint64) step {
-	const fuzz = "lockstep fuzz --json --shard 0/1 --seeds " // a job's index must select no shard
-	name := fmt.Sprint("seeds-", part)
+// seedsStep runs a range of seeds. Its flags are empty, or end with a space.
+func seedsStep(name, flags string, read func(output) result, first, count uint64) step {
+	// A job's index must select no shard.
+	fuzz := "lockstep fuzz " + flags + "--json --shard 0/1 --seeds "
 	return step{
-		name: name, read: readSeeds, again: fuzz + "%[1]s..%[1]s",
-		command: fmt.Sprintf(fuzz+`%d..%d --out "$WORK/%s.ndjson"`, first, first+seedsPerPart-1, name),
+		name: name, read: read, again: fuzz + "%[1]s..%[1]s",
+		command: fmt.Sprintf(fuzz+`%d..%d --out "$WORK/%s.ndjson"`, first, first+count-1, name),
 	}
 }
 
 // replayOf returns the step that repeats a failed case.
 func (s step) replayOf(failedCase string) step {
 	if seed, err := strconv.ParseUint(failedCase, 10, 64); err == nil && s.findsSeeds {
-		s = seedsStep(0, seed)
+		s = seedsStep(s.name, "", readSeeds, seed, 1)
 	}
 	s.command = fmt.Sprintf(s.again, failedCase)
 	return s
 }
 
-// mutantsStep gives each selected mutant its budget of CPU time, and more seeds than fit in it.
-func mutantsStep(name, budget, selection string) step {
-	hunt := "lockstep mutants --json --default-seeds --seeds 100000000 --budget " + budget
+// hunt has more seeds than fit in any budget.
+const hunt = "lockstep mutants --json --default-seeds --seeds 100000000 --budget "
+
+// mutantsStep runs one part of a tier. A replay has the budget of the tier that the mutant has then.
+func mutantsStep(t tier, part int) step {
+	name, selection := "mutants-"+strings.ToLower(t.name), "--tier "+t.name
+	if t.parts > 1 {
+		name += fmt.Sprint("-", part+1)
+		selection = fmt.Sprintf("$(cd sim/mutant && grep -l '^Tier: %s' *.patch | cut -d- -f1 | "+
+			"LC_ALL=C sort | awk 'NR %% %d == %d')", t.name, t.parts, part)
+	}
+	var budgets string
+	for _, t := range tiers {
+		budgets += fmt.Sprintf("s/^Tier: %s$/%s/p;", t.name, t.budget)
+	}
 	return step{
-		name: name, read: readMutants, again: hunt + " %s", findsSeeds: true,
-		command: fmt.Sprintf(`%s %s --out "$WORK/%s.ndjson"`, hunt, selection, name),
+		name: name, read: readMutants, findsSeeds: true,
+		command: fmt.Sprintf(`%s%s %s --out "$WORK/%s.ndjson"`, hunt, t.budget, selection, name),
+		again: hunt + "$(sed -n '" + budgets + "' sim/mutant/%[1]s-*.patch) %[1]s " +
+			`--out "$WORK/` + name + `-%[1]s.ndjson"`,
+	}
+}
+
+// scoreStep measures how many of some bugs default seeds find in so many CPU seconds each.
+func scoreStep(name, bugs string, seconds int, selection string) step {
+	return step{
+		name: name, findsSeeds: true,
+		read: readScore(fmt.Sprintf("%s, %d CPU seconds each", bugs, seconds)),
+		command: fmt.Sprintf(`lockstep mutants --json --budget %ds %s --out "$WORK/%s.ndjson"`,
+			seconds, selection, name),
 	}
 }

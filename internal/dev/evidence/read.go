@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"github.com/lockstep/lockstep/internal/testkit/skips"
 	"github.com/lockstep/lockstep/sim/words"
 )
 
@@ -16,27 +18,8 @@ import (
 type output struct {
 	stdout, stderr string
 	err            error // of its exit
-}
-
-// skipLine matches the lines with which scripts, benchmarks and Go tests skip a check.
-var skipLine = regexp.MustCompile(`: skipped[,:]|^skipping |^ *--- SKIP`)
-
-// lacksProgram matches a skipped row of interop if something is missing: "all" then fills the
-// column of the case. Its other skipped rows are cases that run on another kind of cluster.
-var lacksProgram = regexp.MustCompile(` all {26}|is not installed|does not have the commit`)
-
-// skip returns the first line that reports a skip, or "".
-func (o output) skip() string {
-	for line := range strings.Lines(o.stdout + "\n" + o.stderr) {
-		pattern := skipLine
-		if strings.HasPrefix(line, "skip  ") {
-			pattern = lacksProgram
-		}
-		if pattern.MatchString(line) {
-			return strings.TrimSpace(line)
-		}
-	}
-	return ""
+	skips          []skips.Skip
+	took           time.Duration
 }
 
 // readLog decides by the exit code. A command that skipped a part has not passed.
@@ -44,8 +27,8 @@ func readLog(o output) result {
 	if o.err != nil {
 		return result{Outcome: failed, Summary: o.err.Error()}
 	}
-	if line := o.skip(); line != "" {
-		return result{Outcome: skipped, Summary: line}
+	if len(o.skips) > 0 {
+		return result{Outcome: skipped}
 	}
 	return result{Outcome: passed}
 }
@@ -97,6 +80,13 @@ func readSeeds(o output) result {
 	return r
 }
 
+// readSafeSeeds keeps the seeds out of the count of default ones.
+func readSafeSeeds(o output) result {
+	r := readSeeds(o)
+	r.Seeds = 0
+	return r
+}
+
 var (
 	failedRow    = regexp.MustCompile(`(?m)^\[\d+/\d+ [\d:]+\] (.+?): (\w+): FAILED: (.*)`)
 	completeRows = regexp.MustCompile(`(?ms)^(\d+) of (\d+) rows are complete.*^Wrote `)
@@ -105,7 +95,7 @@ var (
 // readBench lists the rows that failed, if all others are complete and on the page.
 func readBench(o output) result {
 	whole, counts := readLog(o), completeRows.FindStringSubmatch(o.stdout)
-	if whole.Outcome != failed || o.skip() != "" || counts == nil {
+	if whole.Outcome != failed || len(o.skips) > 0 || counts == nil {
 		return whole
 	}
 	r := whole
@@ -126,14 +116,31 @@ func (r *result) addFailure(name, reason string) {
 	}
 }
 
+// exploration is the outcome of lockstep explore.
+type exploration struct {
+	Scene, Verdict string
+	Levels         []struct{ Faults, Schedules, Passed, Refused, Damages int }
+}
+
+// readDamages passes only if each damage has run and passed.
+func readDamages(o output) result {
+	var e exploration
+	if json.Unmarshal([]byte(o.stdout), &e) != nil || len(e.Levels) != 1 {
+		return noResult(o)
+	}
+	r, l := readLog(o), e.Levels[0]
+	if l.Damages == 0 || l.Passed != l.Damages {
+		r.Outcome = failed
+	}
+	r.Summary = fmt.Sprintf("%s of %s damages passed", thousands(l.Passed), thousands(l.Damages))
+	return r
+}
+
 // readScenes reads one JSON document for each scene.
 func readScenes(o output) result {
 	var scenes, schedules, passes, refused int
 	for decoder := json.NewDecoder(strings.NewReader(o.stdout)); decoder.More(); scenes++ {
-		var s struct {
-			Scene, Verdict string
-			Levels         []struct{ Faults, Schedules, Passed, Refused int }
-		}
+		var s exploration
 		if decoder.Decode(&s) != nil {
 			return noResult(o)
 		}
@@ -152,46 +159,4 @@ func readScenes(o output) result {
 	return result{Outcome: readLog(o).Outcome, Summary: fmt.Sprintf(
 		"%s schedules in %d scenes: %s passed, %s had more power losses than the promises tolerate",
 		thousands(schedules), scenes, thousands(passes), thousands(refused))}
-}
-
-// readMutants fails if default seeds have missed a mutant.
-func readMutants(o output) result {
-	var s struct {
-		Mutants, Found, FoundByDefaultSeeds int
-		Missed                              []string
-		Reports                             []struct {
-			ID, Error                  string
-			Flags                      string   // of the seeds after the default ones
-			Dirty                      []uint64 // seeds that fail without the mutant
-			Found, FoundByDefaultSeeds bool
-		}
-	}
-	if json.Unmarshal([]byte(o.stdout), &s) != nil || s.Mutants == 0 {
-		return noResult(o)
-	}
-	r := result{Outcome: readLog(o).Outcome}
-	r.Summary = fmt.Sprintf("%d of %d found, %d by default seeds",
-		s.Found, s.Mutants, s.FoundByDefaultSeeds)
-	var missed []string
-	for _, m := range s.Reports {
-		if !m.Found {
-			missed = append(missed, m.ID)
-		}
-		if slices.Contains(s.Missed, m.ID) || !m.FoundByDefaultSeeds {
-			r.addFailure(m.ID, cmp.Or(m.Error, "default seeds missed the mutant"))
-		}
-		for _, seed := range m.Dirty {
-			r.addFailure(fmt.Sprint(seed), "the seed fails without a mutant")
-			if m.Flags != "" { // the report does not say whether the seed had them
-				r.addFailure(m.ID, fmt.Sprintf("the seeds %v fail without the mutant, too", m.Dirty))
-			}
-		}
-	}
-	if len(r.Failures) > 0 {
-		r.Outcome = failed
-	}
-	if len(missed) > 0 {
-		r.Summary += "; not found: " + strings.Join(missed, " ")
-	}
-	return r
 }

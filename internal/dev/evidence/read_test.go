@@ -14,17 +14,18 @@ func TestExitCodeZeroIsNotEnoughToPass(t *testing.T) {
 		stdout string
 		want   outcome
 	}{
-		{readLog, "ok\n    --- SKIP: TestA (0.00s)\n", skipped},
-		{readLog, "skipping Apache Kafka: no jars", skipped},
-		{readLog, "skip  1  kcat  all                            0.0s  no kcat", skipped},
-		{readLog, "skip  3  kcat  SASL_SSL between all           0.0s  skipped: secured", passed},
-		{readLog, "skip  3  Java  users   0.0s  JKS: skipped: it has a cluster of its own", passed},
-		{readLog, "Java: skipped: no mvn", skipped},
-		{readLog, "skip  1  Java  voters  0.0s  skipped: one node\n1 passed, 1 skipped", passed},
+		{readLog, "Java: skipped, says only the text", passed},
 		{readLines(`^total (.*)`), "something else", failed},
-		{readLog, "skip  1  Java  JKS  0.0s  skipped: keytool is not installed", skipped},
+		{readDamages, `{"levels":[{"damages":3,"passed":3}]}`, passed},
+		{readDamages, `{"levels":[{"damages":3,"passed":2}]}`, failed},
+		{readDamages, `{"levels":[{}]}`, failed},
+		{readScore(""), `{"mutants":1,"reports":[{}]}`, passed},
+		{readScore(""), `{"mutants":1,"reports":[{"dirty":[5]}]}`, failed},
+		{readScore(""), `{"mutants":1,"reports":[{"error":"no build"}]}`, failed},
 		{readMutants, `{"mutants":1,"reports":[{"foundByDefaultSeeds":true,"dirty":[5]}]}`, failed},
-		{readMutants, `{"mutants":1,"reports":[{"tier":"C"}]}`, failed},
+		{readMutants, `{"mutants":1,"reports":[{"tier":"C"}]}`, cutOff},
+		{readMutants, `{"mutants":1,"reports":[{"tier":"C","error":"no build"}]}`, failed},
+		{readMutants, `{"mutants":1,"reports":[{"tier":"C","dirty":[5]}]}`, failed},
 		{readSeeds, "{}", failed},
 		{readScenes, "", failed},
 		{readScenes, scene + scene, passed},
@@ -56,13 +57,13 @@ func TestAFailedRowIsReplayedAloneOnlyIfTheOthersRan(t *testing.T) {
 }
 
 func TestASeedThatFailsWithoutAMutantIsReplayedOnce(t *testing.T) {
-	s := mutantsStep("mutants", "15m", "")
+	s := mutantsStep(tiers[0], 0)
 	r := s.read(output{stdout: `{"mutants":2,"missed":["M"],
 		"reports":[{"id":"M","dirty":[5]},{"id":"N","foundByDefaultSeeds":true,"dirty":[5]}]}`})
 	if len(r.Failures) != 2 {
 		t.Fatalf("failures: %v", r.Failures)
 	}
-	for i, want := range []string{"--budget 15m M", "--seeds 5..5"} {
+	for i, want := range []string{"--seeds 5..5", `M --out "$WORK/mutants-a-M.ndjson"`} {
 		if got := s.replayOf(r.Failures[i].Case).command; !strings.HasSuffix(got, want) {
 			t.Errorf("%q does not end with %q", got, want)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/internal/testkit/recorded"
+	"github.com/lockstep/lockstep/internal/testkit/skips"
 )
 
 // The files that a run writes, below the repository's root.
@@ -18,7 +19,8 @@ type record struct {
 	Steps  []*entry
 	// Earlier sums up each record that this one has replaced, so that a new count hides no failure.
 	Earlier []string `json:",omitempty"`
-	Scores  []score  `json:",omitempty"`
+	// Scores has those of the records that this one has replaced.
+	Scores []score `json:",omitempty"`
 }
 
 // entry is a step in the record.
@@ -35,6 +37,7 @@ type outcome string
 const (
 	passed  outcome = "passed"
 	failed  outcome = "failed"
+	cutOff  outcome = "cut off" // before it had found each mutant
 	skipped outcome = "skipped" // as a whole or in part
 	pending outcome = "not run yet"
 )
@@ -45,8 +48,12 @@ type result struct {
 	// Seeds counts the default seeds that the step ran.
 	Seeds int `json:",omitempty"`
 	// Failures is empty if the step failed as a whole.
-	Failures []failure `json:",omitempty"`
+	Failures []failure    `json:",omitempty"`
+	Skips    []skips.Skip `json:",omitempty"`
+	Score    *score       `json:",omitempty"`
 
+	// Seconds is the elapsed time, with that of interrupted attempts in the same directory.
+	Seconds  int    `json:",omitempty"`
 	Build    string `json:",omitempty"`
 	Hardware string `json:",omitempty"`
 	Date     string `json:",omitempty"`
@@ -89,10 +96,13 @@ func (r *record) split(plan []step) {
 // isOpen reports whether the step has failed or was replayed, and its last replay has not passed.
 func (e *entry) isOpen() bool {
 	if e.Replay != nil {
-		return e.Replay.Outcome != passed
+		return !e.Replay.Outcome.isSettled()
 	}
 	return e.Outcome == failed
 }
+
+// isSettled reports whether the outcome needs no further run.
+func (o outcome) isSettled() bool { return o == passed || o == cutOff }
 
 func (r *record) isFinished() bool {
 	return r.count(pending) == 0 && !slices.ContainsFunc(r.Steps, (*entry).isOpen)
@@ -110,7 +120,7 @@ func (r *record) count(o outcome) (n int) {
 // summary counts the steps by their first outcome.
 func (r *record) summary() string {
 	var counts []string
-	for _, o := range []outcome{passed, failed, skipped, pending} {
+	for _, o := range []outcome{passed, failed, cutOff, skipped, pending} {
 		counts = append(counts, fmt.Sprint(r.count(o), " ", o))
 	}
 	return fmt.Sprintf("Build %.8s, %d steps: %s.", r.Commit, len(r.Steps), strings.Join(counts, ", "))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -73,7 +74,7 @@ func (r *runner) open() error {
 	last := r.record
 	r.record = newRecord(head, r.plan(head))
 	if last != nil {
-		r.record.Earlier, r.record.Scores = last.history(), last.Scores
+		r.record.Earlier, r.record.Scores = last.history(), last.scores()
 	}
 	return nil
 }
@@ -175,7 +176,7 @@ func (r *runner) runStep(ctx context.Context, e *entry) error {
 	if s.writes == "" {
 		return nil
 	}
-	if r.clone.output(s.name).skip() == "" { // a skip would remove rows from the page
+	if len(measured.Skips) == 0 { // a skip would remove rows from the page
 		err = r.clone.publish(ctx, s.writes)
 	}
 	return errors.Join(err, r.clone.restore())
@@ -184,20 +185,41 @@ func (r *runner) runStep(ctx context.Context, e *entry) error {
 // measure runs the step's command, or else each case that has failed.
 func (r *runner) measure(ctx context.Context, s step, e *entry) (result, error) {
 	if len(e.Failures) == 0 {
-		out, err := r.clone.run(ctx, s.name, e.Command)
-		return s.read(out), err
+		return r.measureCommand(ctx, s.name, e.Command, s.read)
 	}
-	all := result{Outcome: passed}
+	all, passes := result{Outcome: passed}, 0
+	var misses []string
 	for _, f := range e.Failures {
 		replay := s.replayOf(f.Case)
-		out, err := r.clone.run(ctx, s.name+"-"+f.Case, replay.command)
+		one, err := r.measureCommand(ctx, s.name+"-"+f.Case, replay.command, replay.read)
 		if err != nil {
 			return result{}, err
 		}
-		if one := replay.read(out); one.Outcome != passed {
-			all.Outcome, all.Failures = failed, append(all.Failures, failure{f.Case, one.Summary})
+		all.Seconds, all.Skips = all.Seconds+one.Seconds, append(all.Skips, one.Skips...)
+		switch one.Outcome {
+		case passed:
+			passes++
+		case cutOff:
+			all.Outcome, misses = cutOff, append(misses, f.Case)
+		default:
+			all.addFailure(f.Case, one.describe())
 		}
 	}
-	all.Summary = fmt.Sprintf("%d of %d cases pass", len(e.Failures)-len(all.Failures), len(e.Failures))
+	if len(all.Failures) > 0 {
+		all.Outcome = failed
+	}
+	all.Summary = fmt.Sprintf("%d of %d cases pass", passes, len(e.Failures))
+	if len(misses) > 0 {
+		all.Summary += "; not found: " + strings.Join(misses, " ")
+	}
 	return all, nil
+}
+
+func (r *runner) measureCommand(
+	ctx context.Context, name, command string, read func(output) result,
+) (result, error) {
+	out, err := r.clone.run(ctx, name, command)
+	measured := read(out)
+	measured.Skips, measured.Seconds = out.skips, int(math.Ceil(out.took.Seconds()))
+	return measured, err
 }

@@ -6,9 +6,12 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lockstep/lockstep/internal/testkit/recorded"
 )
 
 func shell(t *testing.T, command string) string {
@@ -111,16 +114,48 @@ func TestANewRecordKeepsTheEarlierCounts(t *testing.T) {
 	}
 }
 
-func TestScoresCountHarmfulSurvivors(t *testing.T) {
-	r := record{Scores: []score{{
-		Bugs: "blind", Build: "a", Seeds: 1200, Mutants: 8, Survivors: []survivor{{Harmful: true}, {}},
-	}}}
-	expect(t, r.page(), nil, nil, "| blind | a | 6 of 8 | 1 (12.5 %) | 1,200 |")
+func TestAScoreWaitsForItsLabelsAndOutlastsItsRecord(t *testing.T) {
+	run := inRepository(t, step{name: "blind", read: readScore("blind"), command: `echo '{"mutants":8,
+		"found":6,"reports":[{"id":"A","seeds":1200},{"id":"B","seeds":9},{"found":true}]}'; false`})
+	row := "| blind | " + shell(t, "git rev-parse HEAD")[:8] + " | 6 of 8 | "
+	page, err := run(t.Context(), options{})
+	expect(t, page, err, nil, "| blind | passed: 6 of 8 found", row+"not labelled yet | 1,200 |")
+	var r record
+	if err := recorded.Read(recordFile, &r); err != nil {
+		t.Fatal(err)
+	}
+	r.Steps[0].Score.Survivors = []survivor{{Harmful: true, Reason: "a loss"}, {Reason: "a log line"}}
+	expect(t, "", r.save(), nil)
+	commit(t, "new")
+	page, err = run(t.Context(), options{})
+	expect(t, page, err, nil, row+"1 (12.5 %) | 1,200 |", "not labelled yet")
+}
+
+func TestAReplayThatIsCutOffEndsTheFailure(t *testing.T) {
+	run := inRepository(t, step{name: "mutants", read: readMutants,
+		command: `echo '{"mutants":1,"reports":[{"id":"M","tier":"B"}]}'`,
+		again:   `echo '{"mutants":1,"reports":[{"id":"%s","tier":"C"}]}'`})
+	page, err := run(t.Context(), options{})
+	expect(t, page, err, errFailed, "- mutants, M: default seeds missed the mutant")
+	page, err = run(t.Context(), options{replay: true})
+	expect(t, page, err, nil, "1 failed", "cut off: 0 of 1 cases pass; not found: M")
+}
+
+func TestAStopwatchContinuesUntilItIsReset(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "time")
+	stopwatch{file, time.Now().Add(-time.Hour)}.lap()
+	resumed := startStopwatch(file)
+	if took := resumed.lap(); took < time.Hour {
+		t.Errorf("the resumed stopwatch shows %v", took)
+	}
+	if err := resumed.reset(); err != nil || startStopwatch(file).lap() >= time.Hour {
+		t.Errorf("the time outlasted a reset: %v", err)
+	}
 }
 
 func TestSkipsAreRecordedAndCanBeMadeUpFor(t *testing.T) {
 	run := inRepository(t,
-		step{name: "a", read: readLog, command: "echo 'x: skipped, it needs root' >&2"},
+		step{name: "a", read: readLog, command: `printf 'x\tit needs root\n' >>"$LOCKSTEP_SKIPS"`},
 		step{name: "b-1", read: readLog, command: "echo 42 >figure", writes: "figure"})
 	shell(t, `printf 'pages:\n\tcp figure page\n' >Makefile`)
 	for _, o := range []options{{skip: []string{"b"}}, {only: []string{"c"}}} {
@@ -129,7 +164,8 @@ func TestSkipsAreRecordedAndCanBeMadeUpFor(t *testing.T) {
 		}
 	}
 	page, err := run(t.Context(), options{skip: []string{"b"}, why: "too long"})
-	expect(t, page, err, nil, "| a | skipped: x: skipped, it needs root", "| b-1 | skipped: too long")
+	expect(t, page, err, nil, "| a | skipped: x did not run (it needs root) | 1 |",
+		"| b-1 | skipped: too long | – |")
 	page, err = run(t.Context(), options{only: []string{"b"}})
 	expect(t, page, err, nil, "| a | skipped", "| b-1 | passed")
 	expect(t, shell(t, "cat page"), nil, nil, "42")
@@ -165,5 +201,5 @@ func TestOnlyAStepWithoutAResultIsSplit(t *testing.T) {
 	r := newRecord("c", []step{{name: "a"}, {name: "b"}})
 	r.Steps[0].Outcome = failed
 	r.split([]step{{name: "a-1"}, {name: "a-2"}, {name: "b-1"}, {name: "b-2"}})
-	expect(t, r.summary(), nil, nil, "3 steps: 0 passed, 1 failed, 0 skipped, 2 not run yet")
+	expect(t, r.summary(), nil, nil, "3 steps: 0 passed, 1 failed, 0 cut off, 0 skipped, 2 not run yet")
 }

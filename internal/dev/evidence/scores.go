@@ -2,43 +2,61 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
-// score is how default seeds did against bugs that they were not tuned to. A reader has to label
-// the survivors, so no step produces it, and each new record keeps the scores of the last one.
+// score is how default seeds did against bugs that they were not tuned to.
 type score struct {
-	Bugs     string // which ones
-	Command  string
-	Build    string
-	Hardware string
+	Bugs string // which ones
+	// The entry of a step has these three for its score.
+	Command, Build, Hardware string `json:",omitempty"`
 	// Seeds is the median number of seeds that a survivor ran. It shows how fast the machine was.
 	Seeds     int
 	Mutants   int
 	Survivors []survivor
 }
 
-// survivor is a bug that the seeds missed, with a language model's label.
+// survivor is a bug that the seeds missed, with a reader's label if it has a Reason.
 type survivor struct {
 	ID, Title string
 	Harmful   bool
 	Reason    string
 }
 
+// scores returns those of earlier records, and then those of the steps.
+func (r *record) scores() []score {
+	all := slices.Clone(r.Scores)
+	for _, e := range r.Steps {
+		if counted := e.counted(); counted.Score != nil {
+			s := *counted.Score
+			s.Command, s.Build, s.Hardware = e.Command, counted.Build, counted.Hardware
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+func (s score) describeHarmful() string {
+	harmful := 0
+	for _, missed := range s.Survivors {
+		if missed.Reason == "" {
+			return "not labelled yet"
+		}
+		if missed.Harmful {
+			harmful++
+		}
+	}
+	return fmt.Sprintf("%d (%.1f %%)", harmful, 100*float64(harmful)/float64(s.Mutants))
+}
+
 func (r *record) scoreTable() string {
 	var b strings.Builder
 	b.WriteString("| Bugs | Build | Found | Harmful survivors | Seeds for each survivor |\n")
 	b.WriteString("|---|---|---|---|---|\n")
-	for _, s := range r.Scores {
-		harmful := 0
-		for _, missed := range s.Survivors {
-			if missed.Harmful {
-				harmful++
-			}
-		}
-		fmt.Fprintf(&b, "| %s | %s | %d of %d | %d (%.1f %%) | %s |\n", plain.Replace(s.Bugs), s.Build,
-			s.Mutants-len(s.Survivors), s.Mutants, harmful, 100*float64(harmful)/float64(s.Mutants),
-			thousands(s.Seeds))
+	for _, s := range r.scores() {
+		fmt.Fprintf(&b, "| %s | %s | %d of %d | %s | %s |\n", plain.Replace(s.Bugs), s.Build,
+			s.Mutants-len(s.Survivors), s.Mutants, s.describeHarmful(), thousands(s.Seeds))
 	}
 	return b.String()
 }

@@ -1,0 +1,98 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// hunts is the outcome of lockstep mutants.
+type hunts struct {
+	Mutants, Found, FoundByDefaultSeeds int
+	Reports                             []struct {
+		ID, Title, Tier, Error     string
+		Flags                      string // of the seeds after the default ones
+		Seeds                      int
+		Dirty                      []uint64 // seeds that fail without the mutant
+		Found, FoundByDefaultSeeds bool
+	}
+}
+
+func parseHunts(o output) (h hunts, ok bool) {
+	ok = json.Unmarshal([]byte(o.stdout), &h) == nil && h.Mutants > 0
+	return h, ok
+}
+
+// dirtySeeds is a result that fails with each seed that fails without its mutant.
+func (h hunts) dirtySeeds() result {
+	r := result{Outcome: passed}
+	for _, m := range h.Reports {
+		for _, seed := range m.Dirty {
+			r.Outcome = failed
+			r.addFailure(fmt.Sprint(seed), "the seed fails without a mutant")
+			if m.Flags != "" { // the report does not say whether the seed had them
+				r.addFailure(m.ID, fmt.Sprintf("the seeds %v fail without the mutant, too", m.Dirty))
+			}
+		}
+	}
+	return r
+}
+
+// readMutants fails if default seeds have missed a mutant in the whole time of its tier.
+func readMutants(o output) result {
+	h, ok := parseHunts(o)
+	if !ok {
+		return noResult(o)
+	}
+	r := h.dirtySeeds()
+	var missed []string
+	for _, m := range h.Reports {
+		if !m.Found {
+			missed = append(missed, m.ID)
+		}
+		switch {
+		case m.Error == "" && m.FoundByDefaultSeeds:
+		case m.Error == "" && m.Tier == cutOffTier:
+			r.Outcome = cutOff
+		default:
+			r.addFailure(m.ID, cmp.Or(m.Error, "default seeds missed the mutant"))
+		}
+	}
+	if len(r.Failures) > 0 || o.err != nil {
+		r.Outcome = failed
+	}
+	r.Summary = fmt.Sprintf("%d of %d found, %d by default seeds",
+		h.Found, h.Mutants, h.FoundByDefaultSeeds)
+	if len(missed) > 0 {
+		r.Summary += "; not found: " + strings.Join(missed, " ")
+	}
+	return r
+}
+
+// readScore counts the survivors. They do not fail the step, although they set the exit code.
+func readScore(bugs string) func(output) result {
+	return func(o output) result {
+		h, ok := parseHunts(o)
+		if !ok {
+			return noResult(o)
+		}
+		r, s := h.dirtySeeds(), &score{Bugs: bugs, Mutants: h.Mutants}
+		var seeds []int
+		for _, m := range h.Reports {
+			if m.Error != "" {
+				return result{Outcome: failed, Summary: m.ID + ": " + m.Error}
+			}
+			if !m.Found {
+				s.Survivors = append(s.Survivors, survivor{ID: m.ID, Title: m.Title})
+				seeds = append(seeds, m.Seeds)
+			}
+		}
+		if slices.Sort(seeds); len(seeds) > 0 {
+			s.Seeds = seeds[len(seeds)/2]
+		}
+		r.Summary, r.Score = fmt.Sprintf("%d of %d found", h.Found, h.Mutants), s
+		return r
+	}
+}
