@@ -20,8 +20,18 @@ func bank(t *testing.T) []*Mutant {
 	return all
 }
 
+// allPatches returns the suite and the blind bugs.
+func allPatches(t *testing.T) []*Mutant {
+	t.Helper()
+	blind, err := loadOutside("blind")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return append(bank(t), blind...)
+}
+
 func TestEveryPatchApplies(t *testing.T) {
-	for _, m := range bank(t) {
+	for _, m := range allPatches(t) {
 		files, err := m.Apply("../..")
 		if err != nil {
 			t.Error(err)
@@ -45,7 +55,7 @@ func TestEveryMutantCompiles(t *testing.T) {
 		t.Skip(err)
 	}
 	defer w.Close()
-	for _, err := range w.Check(context.Background(), bank(t)) {
+	for _, err := range w.Check(context.Background(), allPatches(t)) {
 		t.Error(err)
 	}
 }
