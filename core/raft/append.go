@@ -163,6 +163,7 @@ func (n *Node) leaderChange(granting []int32) controlRecord {
 	for _, id := range granting {
 		m.GrantingVoters = append(m.GrantingVoters, leaderChangeVoter(id))
 	}
+	m.UnknownTags.Set(epochTag, encodeEpoch(n.election.epoch))
 	return controlRecord{controlLeaderChange, m.AppendTo(nil)}
 }
 

@@ -54,46 +54,6 @@ func (n *Node) isForeign(batches []byte) bool {
 	return false
 }
 
-// epochRun follows the leader epochs of a log from its snapshot on. The CRC does not cover them,
-// but each epoch begins with a LeaderChange record, and has no second one.
-type epochRun struct {
-	last      int32
-	isChecked bool // an only voter has no other copy, and is better off with a wrong epoch
-}
-
-// add checks valid batches.
-//
-// Counter-example without it: a bit raises the epoch of a segment's last batch to the leader's. The
-// log seems not to diverge, and the node rejects the next batch, of the older epoch, for ever.
-func (r *epochRun) add(batches []byte) error {
-	for len(batches) > 0 && r.isChecked {
-		b, rest, _ := record.Parse(batches)
-		begins := false
-		_ = eachControl(b, func(_ int64, kind int16, _ []byte) error { // findControls validates it
-			begins = begins || kind == controlLeaderChange
-			return nil
-		})
-		if epoch := b.LeaderEpoch(); epoch < r.last || begins != (epoch > r.last) {
-			return fmt.Errorf("%w: the batch at offset %d has leader epoch %d, which cannot follow "+
-				"epoch %d there", storage.ErrCorrupt, b.BaseOffset(), epoch, r.last)
-		}
-		r.last, batches = b.LeaderEpoch(), rest
-	}
-	return nil
-}
-
-// checkLastEpoch compares the log with quorum-state, which has each epoch before the log has. The
-// CRC does not cover a batch's epoch, and with one that is too high the node would win elections.
-func (o *opening) checkLastEpoch() error {
-	last, e := o.log.LatestEpoch(), o.election
-	if last <= max(e.epoch, o.found.id.Epoch) || e.memory != remembers || o.fileVersion < 0 ||
-		!hasOtherVoters(&o.cfg, o.votersThen) {
-		return nil
-	}
-	return fmt.Errorf("%w: the log ends with epoch %d, and quorum-state has epoch %d",
-		storage.ErrCorrupt, last, e.epoch)
-}
-
 // hasOtherVoters reports whether a node knows, without its log, that it is not the only voter.
 // recorded are the voters in committedFile.
 func hasOtherVoters(cfg *Config, recorded []int32) bool {
