@@ -135,6 +135,21 @@ func wantReplay(t *testing.T, c *kafkatest.Cluster) {
 
 var commits = kafkatest.Requests{API: "OffsetCommit"}
 
+func TestAFaultEndsAlthoughTheClientRetriesAtOnce(t *testing.T) {
+	withCoordinator(t, func(t *testing.T, c *kafkatest.Cluster) {
+		c.Strike(kafkatest.Fault{Kind: "fail-request", API: "OffsetCommit", Count: -1,
+			Error: "NOT_COORDINATOR", For: kafkatest.Duration(100 * time.Millisecond)})
+		app := dialRaw(t, c, "app")
+		app.wantCode(1, 16)
+		for range 1000 {
+			if codes, err := app.commit(1, "a"); err != nil || codes["a"] == 0 {
+				break
+			}
+		}
+		app.wantCode(2, 0)
+	})
+}
+
 func TestFailedRequestsAreCountedAndNotApplied(t *testing.T) {
 	withCoordinator(t, func(t *testing.T, c *kafkatest.Cluster) {
 		all := c.CountRequests(commits)

@@ -27,6 +27,17 @@ type request struct {
 	body  func() kmsg.Request // nil if the request is malformed
 }
 
+// roundTrip is the time of a response that no broker sends. Without it, a client that retries at
+// once would stop the clock of testing/synctest, and the fault would never end.
+const roundTrip = time.Millisecond
+
+// respond replaces the response. The broker sees the request only if it is applied.
+func (r *request) respond(response kmsg.Response, isApplied bool) {
+	if r.input.Response, r.input.Applied = r.Frame(response), isApplied; !isApplied {
+		r.input.By = roundTrip
+	}
+}
+
 // intercept applies the active faults to a request before it takes effect. Of the faults that
 // change a request, the oldest one that matches hits it.
 func (s *Server) intercept(c *conn, in *schedule.Input) {
@@ -80,7 +91,8 @@ func (s *Server) fail(f *clientFault, r *request, topic errorreply.Topic) bool {
 		// An incremental fetch does not list its partitions. Evict its session, as a broker may at
 		// any time: the client then sends a full fetch.
 		evicted := errorreply.New(fetch, kerr.FetchSessionIDNotFound.Code)
-		r.input.Label, r.input.Response = f.Label, r.Frame(evicted)
+		r.input.Label = f.Label
+		r.respond(evicted, false)
 		return false
 	}
 	if !topic.IsIn(r.body()) || f.isFair && !f.isFairFor(r.body()) {
@@ -98,7 +110,7 @@ func (s *Server) fail(f *clientFault, r *request, topic errorreply.Topic) bool {
 		}
 		s.disconnect(r.conn, f)
 	case rest == nil:
-		r.input.Response, r.input.Applied = r.Frame(failed), f.Applied
+		r.respond(failed, f.Applied)
 	default:
 		if !f.Applied || fetch != nil {
 			r.input.Frame = wire.AppendRequest(nil, rest, r.CorrelationID, r.Client)
