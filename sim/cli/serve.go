@@ -164,7 +164,7 @@ func addTopic(s *sim.Schedule, text string) error {
 	if has {
 		var err error
 		if n, err = strconv.Atoi(count); err != nil || n < 1 {
-			return fmt.Errorf("--topic %s: %q is not a number of partitions", text, count)
+			return fmt.Errorf("topic %s: %q is not a number of partitions", text, count)
 		}
 	}
 	serve.AddTopic(s, name, n)
