@@ -86,6 +86,9 @@ func (f *fetcher) truncateSafely(leader SnapshotID) {
 	switch {
 	case to < max(n.committedEnd(), n.log.LogStartOffset()):
 		n.refuse(n.election.leader, fmt.Sprintf("has this node's records only up to offset %d", to))
+	case leader.Epoch < n.snapshots.latest.Epoch: // the logs diverge within the snapshot
+		n.refuse(n.election.leader, fmt.Sprintf("has this node's records only up to epoch %d",
+			leader.Epoch))
 	case n.election.epoch-n.lastEpoch() >= forgottenEpochs/2:
 		f.setAside(to, func() { f.truncate(to) })
 	default:

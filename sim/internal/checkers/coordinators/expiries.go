@@ -111,7 +111,7 @@ func (c *Causes) producerChores(n *server, now int64) (all []chore) {
 					checker: judge.I8, interval: "log.retention.check.interval.ms",
 					what: "expired producer " + strconv.FormatInt(p.ProducerID, 10) + " of " +
 						r.Partition.ID.String(),
-					written: p.LastTimestamp, since: r.OpenedAt,
+					written: p.LastTimestamp, since: max(r.OpenedAt, r.TruncatedAt), // both replay the log
 				})
 			}
 		}
