@@ -52,7 +52,7 @@ var causes = map[Cause][]Waiver{
 	},
 	Delay: {
 		FaultActive, FencingExplained, DiskFaulty, FaultLingers, ClusterAltered, TimeoutTight,
-		HeavyLoad, TransactionMayHang, StoreUnavailable,
+		HeavyLoad, TransactionMayHang, StoreUnavailable, UploaderStopped,
 	},
 	Unnoticed: {
 		BatchCompacted, CleaningInterrupted, ControllerDeposed, FileCorrupt, FileDamaged,

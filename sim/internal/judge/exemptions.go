@@ -9,6 +9,7 @@ const (
 	TierDisabled
 	RemoteMetadataLost
 	QuorumRecovered
+	UploaderStopped
 	FilesChanging
 	FileCorrupt
 	ProducerExpired
@@ -83,6 +84,12 @@ var exemptions = [numWaivers]WaiverRow{
 		Text: "a topic from before `lockstepd recover` is absent: the recovery may have lost it, " +
 			"so brokers keep its remote segments",
 		Scope: "that topic's remote segments whose deletion has not begun",
+	},
+	UploaderStopped: {
+		Name: "uploader-stopped", Promise: "P13", Checkers: []ID{I43},
+		Text: "an upload arrived after its segment's deletion had begun, and the only process that " +
+			"knew of it has ended",
+		Scope: "that segment's objects",
 	},
 	FilesChanging: {
 		Name: "files-changing", Promise: "P8", Checkers: []ID{I13, I14, I25, H1},

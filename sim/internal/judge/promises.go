@@ -129,7 +129,8 @@ func Promises() []Promise {
 			Limits: "Remote records may be unreadable if __remote_log_metadata has lost " +
 				"records (`remote-metadata-lost`) or tiering was disabled " +
 				"(`tier-disabled`). Objects of a topic that `lockstepd recover` lost stay " +
-				"(`quorum-recovered`). A new leader may reuse remote offsets if " +
+				"(`quorum-recovered`), and so may a late upload (`uploader-stopped`). " +
+				"A new leader may reuse remote offsets if " +
 				"`remote.log.resume.timeout.ms` is set, or if it is the only replica and " +
 				"has lost just a part of its log.",
 		},

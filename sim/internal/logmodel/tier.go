@@ -17,6 +17,10 @@ type RemoteSegment struct {
 	Deleter             int32             // the broker that wrote DELETE_SEGMENT_STARTED; none
 	// IsForfeited says that an operator has disabled tiering since the segment's copy began.
 	IsForfeited bool
+	// Uploader is the incarnation of the broker that began the copy.
+	Uploader int32
+	// HasLateUpload says that an object has arrived after the deletion began.
+	HasLateUpload bool
 }
 
 func (g *RemoteSegment) String() string {

@@ -20,6 +20,7 @@ import (
 
 func (c *Checker) onCopyStarted(g *logmodel.RemoteSegment) {
 	p := g.Source
+	g.Uploader = c.Node(g.Broker).Incarnation
 	if r := c.Find(g.Broker, p); r != nil {
 		c.SampleStable(r)
 	}
@@ -55,6 +56,7 @@ func (c *Checker) ObjectWritten(node int32, key string, content []byte, now sche
 			"the .%s object of %s changed after the copy had finished", k.Suffix, g)
 	}
 	g.Objects[k.Suffix] = content
+	g.HasLateUpload = g.HasLateUpload || g.State >= oracle.DeleteStarted
 }
 
 func (c *Checker) onCopyFinished(g *logmodel.RemoteSegment) {

@@ -49,11 +49,11 @@ func (c *Checker) workOf(
 	case reg == nil &&
 		c.ledger.Waives(judge.I43, judge.QuorumRecovered,
 			img.Offset()-p.Tier.EnabledAt >= recoveryJump):
-		return leftOver(p, "", func(*logmodel.RemoteSegment) bool { return false })
+		return c.leftOver(p, "", func(*logmodel.RemoteSegment) bool { return false })
 	case reg == nil:
-		return leftOver(p, "its topic is deleted", always)
+		return c.leftOver(p, "its topic is deleted", always)
 	case !logmodel.IsSet(img, p, "remote.storage.enable"):
-		return leftOver(p, "tiering is disabled", always)
+		return c.leftOver(p, "tiering is disabled", always)
 	}
 	leader := c.Find(reg.Leader, p)
 	if leader == nil || leader.Role != logmodel.Leading {
@@ -61,11 +61,11 @@ func (c *Checker) workOf(
 	}
 	settings := tierConfigOf(img, p)
 	work := cmp.Or(unreadable(leader), c.uncopied(leader, &settings), c.unexpired(leader),
-		leftOver(p, fmt.Sprintf("the log starts at %d", leader.LogStart),
+		c.leftOver(p, fmt.Sprintf("the log starts at %d", leader.LogStart),
 			func(g *logmodel.RemoteSegment) bool {
 				return g.End <= leader.LogStart
 			}),
-		leftOver(p, "finished segments have its records", func(g *logmodel.RemoteSegment) bool {
+		c.leftOver(p, "finished segments have its records", func(g *logmodel.RemoteSegment) bool {
 			return g.State == oracle.CopyStarted && g.End <= leader.End &&
 				firstUncopied(leader, g.Start, g.End) == none
 		}))
@@ -102,12 +102,14 @@ func tierConfigOf(img *metadata.Image, p *logmodel.Partition) tierConfig {
 }
 
 // leftOver names a segment whose deletion has not ended, or has not begun though it is useless.
-func leftOver(
+func (c *Checker) leftOver(
 	p *logmodel.Partition, why string, isUseless func(*logmodel.RemoteSegment) bool,
 ) string {
 	for _, g := range p.Tier.Segments {
 		switch {
-		case g.State == oracle.DeleteFinished && len(g.Objects) > 0:
+		case g.State == oracle.DeleteFinished && len(g.Objects) > 0 &&
+			!c.ledger.Waives(judge.I43, judge.UploaderStopped,
+				g.HasLateUpload && c.Node(g.Broker).Incarnation != g.Uploader):
 			return fmt.Sprintf("%s is in %s, but the bucket has %d objects of it",
 				g, g.State, len(g.Objects))
 		case g.State == oracle.DeleteStarted:
