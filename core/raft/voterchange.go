@@ -96,6 +96,7 @@ func (s *leader) setVoters(voters []Voter) {
 		r := s.takeReplica(v, &old)
 		if !r.isVoter {
 			r.isVoter, r.heard = true, now // its time begins
+			r.end = -1                     // an observer's fetches may have been those of a copy
 		}
 		r.voterKey, r.addr = v.key(), v
 		s.voters = append(s.voters, r)
