@@ -150,6 +150,21 @@ func TestAFaultEndsAlthoughTheClientRetriesAtOnce(t *testing.T) {
 	})
 }
 
+func TestABrokerReturnsAlthoughTheClientDialsAgainAtOnce(t *testing.T) {
+	withCoordinator(t, func(t *testing.T, c *kafkatest.Cluster) {
+		c.Strike(kafkatest.Fault{Kind: "kill", Target: "n1", For: kafkatest.Duration(time.Second)})
+		for rejections := range 100_000 {
+			if conn, err := c.Dial(t.Context(), "tcp", c.Brokers()[0]); err == nil {
+				if conn.Close(); rejections == 0 {
+					t.Error("the killed broker has accepted a connection")
+				}
+				return
+			}
+		}
+		t.Error("the broker has not returned")
+	})
+}
+
 func TestFailedRequestsAreCountedAndNotApplied(t *testing.T) {
 	withCoordinator(t, func(t *testing.T, c *kafkatest.Cluster) {
 		all := c.CountRequests(commits)

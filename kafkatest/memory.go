@@ -6,6 +6,7 @@ import (
 	"net"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/lockstep/lockstep/serve"
 )
@@ -35,19 +36,25 @@ func (c *Cluster) Dial(ctx context.Context, _, address string) (net.Conn, error)
 	c.network.mu.Lock()
 	l := c.network.open[address]
 	c.network.mu.Unlock()
-	refused := &net.OpError{Op: "dial", Net: "memory", Addr: addr(address), Err: syscall.ECONNREFUSED}
 	if l == nil {
-		return nil, refused
+		return nil, reject(address)
 	}
 	ours, theirs := net.Pipe()
 	select {
 	case l.dialled <- theirs:
 		return ours, nil
 	case <-l.closed:
-		return nil, refused
+		return nil, reject(address)
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+}
+
+// reject fails a dial after a round trip. Without that time, a client that dials again at once
+// would stop the clock of testing/synctest, and the broker would never return.
+func reject(address string) error {
+	time.Sleep(time.Millisecond)
+	return &net.OpError{Op: "dial", Net: "memory", Addr: addr(address), Err: syscall.ECONNREFUSED}
 }
 
 // door implements serve.Door.
