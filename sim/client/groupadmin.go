@@ -220,7 +220,9 @@ func (g *scratchGroup) request(
 				}
 				succeeded(g.response(x), resp)
 			case kerr.NonEmptyGroup, kerr.GroupSubscribedToTopic:
-				if g.joins > 0 && g.hasJoinedOnce() { // the run's other groups have other members
+				// The run's other groups have other members. A deposed coordinator may return errors.
+				leader := g.client.all.cluster.Leader(g.home())
+				if g.joins > 0 && g.hasJoinedOnce() && leader != nil && leader.ID == x.broker {
 					g.response(x).Used()
 				}
 			}

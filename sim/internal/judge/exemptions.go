@@ -97,11 +97,11 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "that log, at that moment",
 	},
 	FileCorrupt: {
-		Name: "file-corrupt", Promise: "P5", Checkers: []ID{I8, I25, I26},
+		Name: "file-corrupt", Promise: "P5", Checkers: []ID{I7, I8, I25, I26},
 		Text: "a segment fails its checksums, a broker suspects it in a run that corrupts " +
 			"segments, or a crash tore a producer snapshot: nothing is rebuilt from that file " +
 			"or compared with it",
-		Scope: "that file",
+		Scope: "that file, and open transactions whose records have all left the log",
 	},
 	FileDamaged: {
 		Name: "file-damaged", Promise: "P8",

@@ -86,6 +86,8 @@ func (c *Cluster) applyToReplica(r *Replica, e *event.Event) bool {
 		c.onRecovered(r, e)
 	case event.LogStartMoved:
 		c.onLogStartMoved(r, e)
+	case event.RecordsCorrupt:
+		r.WasCorrupt = true
 	case event.RecordsRepaired:
 		r.wasRepaired = true
 		if e.Offset <= r.Local() {

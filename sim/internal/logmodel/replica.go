@@ -63,6 +63,7 @@ type Replica struct {
 	PowerLoss   bool  // so
 	Damaged     bool  // so, and its files were damaged meanwhile
 	wasDamaged  bool  // at any time
+	WasCorrupt  bool  // the broker has reported corrupt records in it, at any time
 	Opened      int32 // the node's incarnation that opened the log last
 	OpenedAt    scheduler.Instant
 	TruncatedAt scheduler.Instant // last

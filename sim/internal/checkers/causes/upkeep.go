@@ -8,7 +8,9 @@ import (
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/inspect"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
@@ -111,11 +113,25 @@ func (p *process) dueRetention(r *logmodel.Replica) int64 {
 	if len(all) == 0 || all[0].size == 0 || all[0].end > r.Trusted {
 		return 0
 	}
-	if x := all[0]; len(all) > 1 && x.end <= r.LogStart ||
-		p.isExpired(r, x, c.Long("retention.ms"), c.Long("retention.bytes")) {
+	x := all[0]
+	hasLeft := len(all) > 1 && x.end <= r.LogStart
+	if hasLeft && hasUnsyncedRolls(p.Model.Open(r)) { // the deletion of files waits behind them
+		return 0
+	}
+	if hasLeft || p.isExpired(r, x, c.Long("retention.ms"), c.Long("retention.bytes")) {
 		return x.end
 	}
 	return 0
+}
+
+// hasUnsyncedRolls reports whether a log rolls faster than its disk syncs the closed segments.
+func hasUnsyncedRolls(open inspect.Replica) bool {
+	log, isLog := open.(*storage.Log)
+	if !isLog {
+		return false
+	}
+	all := log.Segments()
+	return len(all) > 2 && !all[len(all)-3].Settled
 }
 
 // dueCleaning accepts the compaction of any log as progress, because the dirtiest one comes first.

@@ -2,7 +2,6 @@ package derived
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -150,7 +149,14 @@ func (c *logCheck) run() *difference {
 		}
 	}
 	c.next = max(c.next, c.open.LogEndOffset())
-	return cmp.Or(c.checkProducers(), c.checkEpochCheckpoint())
+	if found := c.checkProducers(); found != nil {
+		return found
+	}
+	// A truncation leaves the batches that lie within a corrupt range to the repair.
+	c.isCorrupt = slices.ContainsFunc(all, func(x storage.SegmentIndexes) bool {
+		return x.MayBeCorrupt
+	})
+	return c.checkEpochCheckpoint()
 }
 
 func (c *logCheck) file(offset int64, suffix string) []byte {
