@@ -42,7 +42,10 @@ func consumerOptions(c Config, instance string) []kgo.Opt {
 // billExactlyOnce commits the offsets of orders in the transaction that writes their invoices. So
 // the group coordinator rejects the transaction of an instance that has lost its partitions.
 func billExactlyOnce(ctx context.Context, c Config, instance string) error {
-	opts := append(consumerOptions(c, instance), kgo.TransactionalID(instance))
+	// The balancer is eager. With a cooperative one, franz-go 1.22.2 keeps its partitions and their
+	// old offsets if a JoinGroup finds that the group has removed it.
+	opts := append(consumerOptions(c, instance), kgo.TransactionalID(instance),
+		kgo.Balancers(kgo.StickyBalancer()))
 	session, err := kgo.NewGroupTransactSession(opts...)
 	if err != nil {
 		return err
