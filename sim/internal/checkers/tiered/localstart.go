@@ -83,10 +83,13 @@ func (c *Checker) allowTieredStart(r *logmodel.Replica, start int64) {
 	if p.Tier == nil || start <= p.Start {
 		return
 	}
-	c.NoteTierConfig(p, c.Inspector.Image(r.Node.ID))
+	img := c.Inspector.Image(r.Node.ID)
+	c.NoteTierConfig(p, img)
+	isLate := img != nil && !logmodel.IsSet(img, p, "remote.storage.enable") &&
+		r.Role != logmodel.Leading
 	if start <= r.Local() &&
 		(start <= p.Tier.ForfeitedTo || c.ledger.Waives(judge.I39, judge.TopicDeleted, p.Deleted) ||
-			c.lacksMetadata(judge.I39, p)) {
+			c.lacksMetadata(judge.I39, p) || c.ledger.Waives(judge.I39, judge.TierDisabled, isLate)) {
 		p.Start = start
 	}
 }
