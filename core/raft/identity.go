@@ -59,7 +59,8 @@ func (s *leader) counted(k voterKey, incarnation uint64) *replica {
 func (n *Node) Counts(voter int32, tags *kmsg.Tags) bool {
 	s, leads := n.state.(*leader)
 	isSender := func(r *replica) bool {
-		return r.id == voter && (r.claim == nil || r.incarnation == incarnationOf(tags))
+		isUndisputed := r.claim == nil && r.incarnation != 0
+		return r.id == voter && (isUndisputed || r.incarnation == incarnationOf(tags))
 	}
 	return leads && slices.ContainsFunc(s.voters, isSender)
 }

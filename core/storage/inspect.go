@@ -106,7 +106,8 @@ func (x *inspection) visit(s *Span) bool {
 // conclude records the result. If all batches are valid, the index may have misled the reader.
 func (x *inspection) conclude(done func(error)) {
 	l, g := x.log, x.seg
-	if x.isCompacted != l.config.Compact {
+	hasFailed := l.home != nil && l.home.reported != nil // a failed fsync may have dropped pages
+	if x.isCompacted != l.config.Compact || hasFailed {
 		done(errAbandoned)
 		return
 	}
