@@ -71,11 +71,12 @@ func (t *Takeover) checkChores(node int32, p *process) {
 		return true
 	})
 	img.DelegationTokens(func(token *metadata.DelegationTokenRecord) bool {
-		if rules.TokenSweep > 0 && token.Expires < clock.UnixMilli {
+		isDue := rules.TokenSweep > 0 && token.Expires < clock.UnixMilli
+		if isDue {
 			due(chore{token: token.ID, expires: token.Expires, clockSets: clock.Sets},
 				rules.TokenSweep)
 		}
-		return true
+		return !isDue // a sweep goes in this order, and waits for a commit between two batches
 	})
 }
 

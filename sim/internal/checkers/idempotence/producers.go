@@ -54,6 +54,9 @@ func (c *Checker) checkSequence(r *logmodel.Replica, _ *event.Event) {
 		return // a follower copies its leader's gaps
 	case check.Waives(judge.ProducerUnknown, tookBetween(r.Partition, a, b)):
 		return
+	case check.Waives(judge.BatchCompacted, a.Next <= r.Partition.Cleaned.To && b.Sequence > want &&
+		len(r.Partition.Committed.Lost.Offsets) > 0):
+		return // a replica has compacted a away, and then lost the batches that had superseded it
 	}
 	name := logmodel.RecordName(r.Partition.ID, b.Base)
 	switch {
