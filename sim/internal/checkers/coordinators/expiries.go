@@ -24,6 +24,7 @@ type chore struct {
 	interval  string // the task's key
 	what      string
 	written   int64 // tells the states of the same key apart
+	offset    int64 // likewise: an expired producer's retry has the old timestamp
 	since     scheduler.Instant
 	clockSets uint64
 }
@@ -107,11 +108,16 @@ func (c *Causes) producerChores(n *server, now int64) (all []chore) {
 		}
 		for _, p := range c.Open(r).Producers() {
 			if p.TxnFirstOffset < 0 && now-p.LastTimestamp >= expiry {
+				var offset int64
+				for _, b := range p.Batches() {
+					offset = b.LastOffset
+				}
 				all = append(all, chore{
 					checker: judge.I8, interval: "log.retention.check.interval.ms",
 					what: "expired producer " + strconv.FormatInt(p.ProducerID, 10) + " of " +
 						r.Partition.ID.String(),
-					written: p.LastTimestamp, since: max(r.OpenedAt, r.TruncatedAt), // both replay the log
+					written: p.LastTimestamp, offset: offset,
+					since: max(r.OpenedAt, r.TruncatedAt), // both replay the log
 				})
 			}
 		}
