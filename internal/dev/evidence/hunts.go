@@ -3,7 +3,9 @@ package main
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"os/exec"
 	"slices"
 	"strings"
 )
@@ -71,28 +73,36 @@ func readMutants(o output) result {
 	return r
 }
 
-// readScore counts the survivors. They do not fail the step, although they set the exit code.
+// readScore counts the survivors. They do not fail the step, although they set the exit code to 1.
+// A mutant that could not run is left out, and named.
 func readScore(bugs string) func(output) result {
 	return func(o output) result {
 		h, ok := parseHunts(o)
-		if !ok {
+		exit, _ := errors.AsType[*exec.ExitError](o.err)
+		if !ok || o.err != nil && (exit == nil || exit.ExitCode() != 1) {
 			return noResult(o)
 		}
-		r, s := h.dirtySeeds(), &score{Bugs: bugs, Mutants: h.Mutants}
+		r, s := h.dirtySeeds(), &score{Bugs: bugs}
 		var seeds []int
+		var errs string
 		for _, m := range h.Reports {
 			if m.Error != "" {
-				return result{Outcome: failed, Summary: m.ID + ": " + m.Error}
+				errs += fmt.Sprintf("; %s did not run: %.100s", m.ID, m.Error)
+				continue
 			}
-			if !m.Found {
+			if s.Mutants++; !m.Found {
 				s.Survivors = append(s.Survivors, survivor{ID: m.ID, Title: m.Title})
 				seeds = append(seeds, m.Seeds)
 			}
 		}
+		if s.Mutants == 0 {
+			return result{Outcome: failed, Summary: "no mutant ran" + errs}
+		}
 		if slices.Sort(seeds); len(seeds) > 0 {
 			s.Seeds = seeds[len(seeds)/2]
 		}
-		r.Summary, r.Score = fmt.Sprintf("%d of %d found", h.Found, h.Mutants), s
+		r.Summary = fmt.Sprintf("%d of %d found%s", s.Mutants-len(seeds), s.Mutants, errs)
+		r.Score = s
 		return r
 	}
 }

@@ -122,7 +122,7 @@ func (s step) replayOf(failedCase string) step {
 // hunt has more seeds than fit in any budget.
 const hunt = "lockstep mutants --json --default-seeds --seeds 100000000 --budget "
 
-// mutantsStep runs one part of a tier. A replay has the budget of the tier that the mutant has then.
+// mutantsStep runs one part of a tier. A replay has the budget of the mutant's tier on HEAD.
 func mutantsStep(t tier, part int) step {
 	name, selection := "mutants-"+strings.ToLower(t.name), "--tier "+t.name
 	if t.parts > 1 {

@@ -118,15 +118,18 @@ func (r *result) addFailure(name, reason string) {
 
 // exploration is the outcome of lockstep explore.
 type exploration struct {
-	Scene, Verdict string
-	Levels         []struct{ Faults, Schedules, Passed, Refused, Damages int }
+	Scene, Verdict, Reason string
+	Levels                 []struct{ Faults, Schedules, Passed, Refused, Damages int }
 }
 
 // readDamages passes only if each damage has run and passed.
 func readDamages(o output) result {
 	var e exploration
-	if json.Unmarshal([]byte(o.stdout), &e) != nil || len(e.Levels) != 1 {
+	if json.Unmarshal([]byte(o.stdout), &e) != nil {
 		return noResult(o)
+	}
+	if e.Reason != "" || len(e.Levels) != 1 {
+		return result{Outcome: failed, Summary: e.Verdict + ": " + e.Reason}
 	}
 	r, l := readLog(o), e.Levels[0]
 	if l.Damages == 0 || l.Passed != l.Damages {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -38,6 +39,14 @@ func TestExitCodeZeroIsNotEnoughToPass(t *testing.T) {
 		if got := c.read(output{stdout: c.stdout}); got.Outcome != c.want {
 			t.Errorf("%q: %s, want %s", c.stdout, got.describe(), c.want)
 		}
+	}
+}
+
+func TestAnInterruptedScoreDoesNotCount(t *testing.T) {
+	o := output{stdout: `{"mutants":1,"reports":[{}]}`}
+	o.err = exec.Command("sh", "-c", "exit 130").Run()
+	if got := readScore("")(o); got.Outcome != failed || got.Score != nil {
+		t.Errorf("%+v", got)
 	}
 }
 

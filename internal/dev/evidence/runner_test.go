@@ -115,11 +115,13 @@ func TestANewRecordKeepsTheEarlierCounts(t *testing.T) {
 }
 
 func TestAScoreWaitsForItsLabelsAndOutlastsItsRecord(t *testing.T) {
-	run := inRepository(t, step{name: "blind", read: readScore("blind"), command: `echo '{"mutants":8,
-		"found":6,"reports":[{"id":"A","seeds":1200},{"id":"B","seeds":9},{"found":true}]}'; false`})
-	row := "| blind | " + shell(t, "git rev-parse HEAD")[:8] + " | 6 of 8 | "
+	run := inRepository(t, step{name: "blind", read: readScore("blind"), command: `echo '{"mutants":5,
+		"reports":[{"id":"A","seeds":1200},{"id":"B","seeds":9},{"found":true},{"found":true},
+		{"id":"E","error":"no build"}]}'; false`})
+	row := "| blind | " + shell(t, "git rev-parse HEAD")[:8] + " | 2 of 4 | "
 	page, err := run(t.Context(), options{})
-	expect(t, page, err, nil, "| blind | passed: 6 of 8 found", row+"not labelled yet | 1,200 |")
+	expect(t, page, err, nil, "| blind | passed: 2 of 4 found; E did not run: no build",
+		row+"not labelled yet | 1,200 |")
 	var r record
 	if err := recorded.Read(recordFile, &r); err != nil {
 		t.Fatal(err)
@@ -128,7 +130,7 @@ func TestAScoreWaitsForItsLabelsAndOutlastsItsRecord(t *testing.T) {
 	expect(t, "", r.save(), nil)
 	commit(t, "new")
 	page, err = run(t.Context(), options{})
-	expect(t, page, err, nil, row+"1 (12.5 %) | 1,200 |", "not labelled yet")
+	expect(t, page, err, nil, row+"1 (25.0 %) | 1,200 |", "not labelled yet")
 }
 
 func TestAReplayThatIsCutOffEndsTheFailure(t *testing.T) {
@@ -201,5 +203,6 @@ func TestOnlyAStepWithoutAResultIsSplit(t *testing.T) {
 	r := newRecord("c", []step{{name: "a"}, {name: "b"}})
 	r.Steps[0].Outcome = failed
 	r.split([]step{{name: "a-1"}, {name: "a-2"}, {name: "b-1"}, {name: "b-2"}})
-	expect(t, r.summary(), nil, nil, "3 steps: 0 passed, 1 failed, 0 cut off, 0 skipped, 2 not run yet")
+	expect(t, r.summary(), nil, nil,
+		"3 steps: 0 passed, 1 failed, 0 cut off, 0 skipped, 2 not run yet")
 }
