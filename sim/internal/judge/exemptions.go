@@ -89,7 +89,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Name: "uploader-stopped", Promise: "P13", Checkers: []ID{I43},
 		Text: "an upload arrived after its segment's deletion had begun, and the only process that " +
 			"knew of it has ended",
-		Scope: "that segment's objects",
+		Scope: "the objects that arrived late",
 	},
 	FilesChanging: {
 		Name: "files-changing", Promise: "P8", Checkers: []ID{I13, I14, I25, H1},

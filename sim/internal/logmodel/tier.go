@@ -19,8 +19,8 @@ type RemoteSegment struct {
 	IsForfeited bool
 	// Uploader is the incarnation of the broker that began the copy.
 	Uploader int32
-	// HasLateUpload says that an object has arrived after the deletion began.
-	HasLateUpload bool
+	// Late has the suffixes of the objects that arrived after the deletion began.
+	Late []string
 }
 
 func (g *RemoteSegment) String() string {

@@ -129,6 +129,16 @@ type OpenTxn struct {
 	First, last int64 // last: the marker's offset; none
 }
 
+// HasRecordsOf reports whether a transaction has records between the log start and an offset.
+func (r *Replica) HasRecordsOf(t OpenTxn, below int64) bool {
+	for i := r.SlotAt(max(t.First, r.LogStart)); i < len(r.Slots); i++ {
+		if b := r.At(i); b.Producer == t.producer {
+			return !b.Control && b.Base < below
+		}
+	}
+	return false
+}
+
 // noteTxn takes a batch of a transaction, or a marker, that was appended.
 func (r *Replica) noteTxn(b *Batch) {
 	for r.overTxns < len(r.Txns) && r.Txns[r.overTxns].last >= 0 {

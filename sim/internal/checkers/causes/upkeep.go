@@ -113,25 +113,28 @@ func (p *process) dueRetention(r *logmodel.Replica) int64 {
 	if len(all) == 0 || all[0].size == 0 || all[0].end > r.Trusted {
 		return 0
 	}
-	x := all[0]
-	hasLeft := len(all) > 1 && x.end <= r.LogStart
-	if hasLeft && hasUnsyncedRolls(p.Model.Open(r)) { // the deletion of files waits behind them
-		return 0
-	}
-	if hasLeft || p.isExpired(r, x, c.Long("retention.ms"), c.Long("retention.bytes")) {
+	switch x := all[0]; {
+	case len(all) > 1 && x.end <= r.LogStart:
+		// The deletion of files waits behind the fsyncs of earlier rolls, so those are progress.
+		return x.end + syncedRollsEnd(p.Model.Open(r))
+	case p.isExpired(r, x, c.Long("retention.ms"), c.Long("retention.bytes")):
 		return x.end
 	}
 	return 0
 }
 
-// hasUnsyncedRolls reports whether a log rolls faster than its disk syncs the closed segments.
-func hasUnsyncedRolls(open inspect.Replica) bool {
+// syncedRollsEnd returns the offset up to which a log has synced its closed segments, if it is
+// behind with more than one of them. Otherwise it returns 0.
+func syncedRollsEnd(open inspect.Replica) int64 {
 	log, isLog := open.(*storage.Log)
 	if !isLog {
-		return false
+		return 0
 	}
 	all := log.Segments()
-	return len(all) > 2 && !all[len(all)-3].Settled
+	if len(all) < 3 || all[len(all)-3].Settled {
+		return 0
+	}
+	return log.RecoveryPoint()
 }
 
 // dueCleaning accepts the compaction of any log as progress, because the dirtiest one comes first.

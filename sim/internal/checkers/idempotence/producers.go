@@ -54,9 +54,9 @@ func (c *Checker) checkSequence(r *logmodel.Replica, _ *event.Event) {
 		return // a follower copies its leader's gaps
 	case check.Waives(judge.ProducerUnknown, tookBetween(r.Partition, a, b)):
 		return
-	case check.Waives(judge.BatchCompacted, a.Next <= r.Partition.Cleaned.To && b.Sequence > want &&
-		len(r.Partition.Committed.Lost.Offsets) > 0):
-		return // a replica has compacted a away, and then lost the batches that had superseded it
+	case check.Waives(judge.BatchCompacted,
+		b.ProducerEpoch >= a.ProducerEpoch && b.Sequence > want && hasLostSuccessors(r.Partition, a)):
+		return
 	}
 	name := logmodel.RecordName(r.Partition.ID, b.Base)
 	switch {
@@ -74,6 +74,13 @@ func (c *Checker) checkSequence(r *logmodel.Replica, _ *event.Event) {
 			"record %s on broker %d has sequence %d where its producer's next is %d", name,
 			r.Node.ID, b.Sequence, want)
 	}
+}
+
+// hasLostSuccessors reports whether a replica may have compacted a batch away, and then lost the
+// records that had superseded it.
+func hasLostSuccessors(p *logmodel.Partition, a *logmodel.Batch) bool {
+	isLater := func(lost logmodel.OffsetRange) bool { return lost.To > a.Next }
+	return a.Next <= p.Cleaned.To && slices.ContainsFunc(p.Committed.Lost.Offsets, isLater)
 }
 
 // noteUnknownProducer notes that a leader took a batch of a producer of which it knew nothing: the

@@ -56,7 +56,9 @@ func (c *Checker) ObjectWritten(node int32, key string, content []byte, now sche
 			"the .%s object of %s changed after the copy had finished", k.Suffix, g)
 	}
 	g.Objects[k.Suffix] = content
-	g.HasLateUpload = g.HasLateUpload || g.State >= oracle.DeleteStarted
+	if g.State >= oracle.DeleteStarted {
+		g.Late = append(g.Late, k.Suffix)
+	}
 }
 
 func (c *Checker) onCopyFinished(g *logmodel.RemoteSegment) {

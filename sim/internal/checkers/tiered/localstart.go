@@ -2,6 +2,7 @@ package tiered
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/internal/inspect"
@@ -83,15 +84,25 @@ func (c *Checker) allowTieredStart(r *logmodel.Replica, start int64) {
 	if p.Tier == nil || start <= p.Start {
 		return
 	}
-	img := c.Inspector.Image(r.Node.ID)
-	c.NoteTierConfig(p, img)
-	isLate := img != nil && !logmodel.IsSet(img, p, "remote.storage.enable") &&
-		r.Role != logmodel.Leading
+	c.NoteTierConfig(p, c.Inspector.Image(r.Node.ID))
 	if start <= r.Local() &&
 		(start <= p.Tier.ForfeitedTo || c.ledger.Waives(judge.I39, judge.TopicDeleted, p.Deleted) ||
-			c.lacksMetadata(judge.I39, p) || c.ledger.Waives(judge.I39, judge.TierDisabled, isLate)) {
+			c.lacksMetadata(judge.I39, p) ||
+			c.ledger.Waives(judge.I39, judge.TierDisabled, c.disablesLate(r, start))) {
 		p.Start = start
 	}
+}
+
+// disablesLate reports whether a follower disables tiering that is enabled again, and gives up only
+// records that were copied.
+func (c *Checker) disablesLate(r *logmodel.Replica, start int64) bool {
+	const key = "remote.storage.enable"
+	p, own, newest := r.Partition, c.Inspector.Image(r.Node.ID), c.NewestImage()
+	return r.Role != logmodel.Leading && own != nil && newest != nil &&
+		!logmodel.IsSet(own, p, key) && logmodel.IsSet(newest, p, key) &&
+		slices.ContainsFunc(p.Tier.Segments, func(g *logmodel.RemoteSegment) bool {
+			return len(g.Batches) > 0 && g.End >= start
+		})
 }
 
 // checkOpened checks the offsets of a log that its broker has opened.

@@ -101,6 +101,16 @@ func tierConfigOf(img *metadata.Image, p *logmodel.Partition) tierConfig {
 	return c
 }
 
+// isOrphaned reports whether all objects of a segment arrived late, from a process that has ended.
+func (c *Checker) isOrphaned(g *logmodel.RemoteSegment) bool {
+	for suffix := range g.Objects { // order: any
+		if !slices.Contains(g.Late, suffix) {
+			return false
+		}
+	}
+	return c.Node(g.Broker).Incarnation != g.Uploader
+}
+
 // leftOver names a segment whose deletion has not ended, or has not begun though it is useless.
 func (c *Checker) leftOver(
 	p *logmodel.Partition, why string, isUseless func(*logmodel.RemoteSegment) bool,
@@ -108,8 +118,7 @@ func (c *Checker) leftOver(
 	for _, g := range p.Tier.Segments {
 		switch {
 		case g.State == oracle.DeleteFinished && len(g.Objects) > 0 &&
-			!c.ledger.Waives(judge.I43, judge.UploaderStopped,
-				g.HasLateUpload && c.Node(g.Broker).Incarnation != g.Uploader):
+			!c.ledger.Waives(judge.I43, judge.UploaderStopped, c.isOrphaned(g)):
 			return fmt.Sprintf("%s is in %s, but the bucket has %d objects of it",
 				g, g.State, len(g.Objects))
 		case g.State == oracle.DeleteStarted:

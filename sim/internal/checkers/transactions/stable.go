@@ -23,6 +23,14 @@ func isForgotten(r *logmodel.Replica, at, highWatermark int64) bool {
 	return at == end
 }
 
+// passesOnlyDeleted reports whether each transaction that is open below an offset has no record
+// left there.
+func passesOnlyDeleted(r *logmodel.Replica, at int64) bool {
+	return !slices.ContainsFunc(r.Txns, func(t logmodel.OpenTxn) bool {
+		return t.First < at && r.HasRecordsOf(t, at)
+	})
+}
+
 // lacksCompactedTxns reports whether compaction has removed the first batch of each transaction
 // that is open below an offset, in a tiered log. The model adds such batches to a recovered log,
 // whose replica may never have had them, and an unclean election may have lost the marker.
@@ -49,7 +57,7 @@ func (c *Checker) checkStable(r *logmodel.Replica) {
 		check.Fail("P6", c.Did(r.Node.ID, "moved its high watermark"),
 			"the last stable offset of %s on broker %d is %d, above the high watermark %d",
 			r.Partition.ID, r.Node.ID, at, hw)
-	case at > want && !check.Waives(judge.FileCorrupt, r.WasCorrupt && isForgotten(r, at, hw)) &&
+	case at > want && !check.Waives(judge.FileCorrupt, r.WasCorrupt && passesOnlyDeleted(r, at)) &&
 		!check.Waives(judge.TransactionCutOff, isForgotten(r, at, hw)) &&
 		!check.Waives(judge.TransactionCompacted, lacksCompactedTxns(r, at)):
 		check.Fail("P6", c.Did(r.Node.ID, "moved its high watermark"),
