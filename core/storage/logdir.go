@@ -230,7 +230,9 @@ func (l *Log) saved() saved {
 		return l.tier.before
 	}
 	covered := l.checkpoint.covered
-	s := saved{covered(l.recoveryPoint), covered(l.logStart), l.highWatermark, l.cleaned, 0}
+	// Recovery also keeps a corrupt batch whose last offset is the recovery point: see durableEnd.
+	recoveryPoint := min(l.recoveryPoint, max(0, covered(l.recoveryPoint+1)-1))
+	s := saved{recoveryPoint, covered(l.logStart), l.highWatermark, l.cleaned, 0}
 	s.generation = l.manifest.checkpointed()
 	if l.logStart <= l.segments.first().base && !l.tier.isPossible {
 		s.logStart = 0
