@@ -17,6 +17,10 @@ import (
 
 // voter is a process's part in the quorum.
 type voter struct {
+	// firstEpoch is from quorum-state. The previous process may have stored a vote in it, and
+	// crashed before the event.
+	firstEpoch int32
+
 	state       string // as RaftBecame names it
 	knowsLeader bool
 	onProbation bool
@@ -32,6 +36,9 @@ func (p *process) onQuorumEvent(r *logmodel.Replica, e *event.Event) {
 	switch v := &p.voter; e.Kind {
 	case event.RaftBecame:
 		p.checkTransition(r, e.Note)
+		if v.state == "" {
+			v.firstEpoch = e.Epoch
+		}
 		v.state, v.knowsLeader, v.heard = e.Note, e.Peer >= 0, 0
 		v.contacts = map[int32]scheduler.Instant{}
 	case event.RaftProbation:
@@ -107,6 +114,7 @@ func (p *process) onVote(req *kmsg.VoteRequest, resp *kmsg.VoteResponse) {
 		isTaken := r.Role != logmodel.Idle
 		if !ask.PreVote {
 			isTaken = v.knowsLeader || p.hasHad(schedule.SpoilsDisk, 0) ||
+				ask.CandidateEpoch == v.firstEpoch ||
 				vote.Epoch == ask.CandidateEpoch && vote.Candidate != ask.CandidateID
 		}
 		p.expect(judge.I10, isTaken || isBehind(r.At(len(r.Slots)-1)),

@@ -47,12 +47,12 @@ func (t *Takeover) checkChores(node int32, p *process) {
 	}
 	rules, earlier := t.rulesOf(node, p), p.chores
 	p.looked, p.chores = clock.Now, map[chore]*wait{}
-	due := func(c chore, interval time.Duration) {
+	due := func(c chore, interval, rounds time.Duration) {
 		w := earlier[c]
 		if w == nil {
 			w = &wait{since: clock.Now}
 		}
-		if clock.Now.Sub(w.since) > interval {
+		if clock.Now.Sub(w.since) > rounds*interval {
 			w.lateLooks++
 		}
 		p.chores[c] = w
@@ -66,7 +66,7 @@ func (t *Takeover) checkChores(node int32, p *process) {
 			!slices.Contains(p.held, part.Replicas[0]) {
 			c := chore{partition: part.Key(), topicID: part.TopicID}
 			c.partitionEpoch = part.PartitionEpoch
-			due(c, rules.LeaderRebalance)
+			due(c, rules.LeaderRebalance, 1)
 		}
 		return true
 	})
@@ -74,7 +74,7 @@ func (t *Takeover) checkChores(node int32, p *process) {
 		isDue := rules.TokenSweep > 0 && token.Expires < clock.UnixMilli
 		if isDue {
 			due(chore{token: token.ID, expires: token.Expires, clockSets: clock.Sets},
-				rules.TokenSweep)
+				rules.TokenSweep, 2) // a token that has just expired may take the first sweep
 		}
 		return !isDue // a sweep goes in this order, and waits for a commit between two batches
 	})
