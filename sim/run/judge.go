@@ -170,6 +170,7 @@ func promiseRecovery(p *check.Promises, o *schedule.Options) {
 	resume := o.Property(schedule.KeyResumeTimeout)
 	p.LimitsResume = resume != "" && resume != "-1"
 	p.RecoveryTimeout = time.Duration(ms) * time.Millisecond
+	p.StoreTimeout = o.Tier.Timeout
 	p.TruncatedMaxBytes, _ = strconv.ParseInt(o.Property(schedule.KeyTruncatedMaxBytes), 10, 64)
 }
 

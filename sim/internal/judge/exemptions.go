@@ -69,7 +69,7 @@ var exemptions = [numWaivers]WaiverRow{
 	TierDisabled: {
 		Name: "tier-disabled", Promise: "P13", Checkers: []ID{I39, I49},
 		Text: "a leader has deleted remote segments because tiering was disabled: a follower may " +
-			"still rely on them. A follower that learns of it late also gives up newer ones",
+			"still rely on them. A follower that learns of it late also drops newer records",
 		Scope: "the offsets of those segments",
 	},
 	RemoteMetadataLost: {
@@ -87,8 +87,8 @@ var exemptions = [numWaivers]WaiverRow{
 	},
 	UploaderStopped: {
 		Name: "uploader-stopped", Promise: "P13", Checkers: []ID{I43},
-		Text: "an upload arrived after its segment's deletion had begun, and the only process that " +
-			"knew of it has ended",
+		Text: "an upload arrived more than two request timeouts after its segment's deletion had " +
+			"begun, and the only process that knew of it has ended",
 		Scope: "the objects that arrived late",
 	},
 	FilesChanging: {
@@ -112,7 +112,7 @@ var exemptions = [numWaivers]WaiverRow{
 			"snapshots, the file's directory",
 	},
 	ProducerExpired: {
-		Name: "producer-expired", Promise: "P5", Checkers: []ID{I8, I11, I26, I40, H1},
+		Name: "producer-expired", Promise: "P5", Checkers: []ID{I8, I11, I20, I26, I40, H1},
 		Text: "a producer's timestamp is older than producer.id.expiration.ms by the broker's " +
 			"clock: the broker need not know the producer",
 		Scope: "that producer until its next batch, and the order of the batches around that one",

@@ -23,6 +23,7 @@ type Promises struct {
 
 	KafkaRule         bool          // unclean.recovery.rule=kafka: elections do not compare logs
 	RecoveryTimeout   time.Duration // unclean.recovery.timeout.ms; 0: the default
+	StoreTimeout      time.Duration // remote.log.storage.request.timeout.ms
 	LimitsResume      bool          // remote.log.resume.timeout.ms is set
 	HasJournal        bool          // log.journal.max.bytes is not 0
 	TruncatedMaxBytes int64         // log.truncated.max.bytes; 0: the default

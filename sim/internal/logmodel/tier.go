@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
@@ -18,8 +19,9 @@ type RemoteSegment struct {
 	// IsForfeited says that an operator has disabled tiering since the segment's copy began.
 	IsForfeited bool
 	// Uploader is the incarnation of the broker that began the copy.
-	Uploader int32
-	// Late has the suffixes of the objects that arrived after the deletion began.
+	Uploader    int32
+	DeleteBegan scheduler.Instant
+	// Late has the suffixes of the objects that arrived too late for the deletion's second sweep.
 	Late []string
 }
 

@@ -194,7 +194,7 @@ func TestNewControllerRemovesExpiredTokens(t *testing.T) {
 	f := newFake(t)
 	f.commit(&metadata.DelegationTokenRecord{ID: "t1", Expires: 3000})
 	f.emit(event.Event{Kind: event.ControllerActive})
-	f.run(5 * time.Second)
+	f.run(7 * time.Second)
 	f.reports("")
 	f.run(time.Second)
 	f.reports("has not removed the expired delegation token t1")

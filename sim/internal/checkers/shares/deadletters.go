@@ -57,12 +57,21 @@ func (s *Shares) Wrote(
 		return s.violation(check, partition, offset, now, "%s was accepted, and has a dead letter",
 			name)
 	case repeated > 0 && repeated <= successors && check.Waives(judge.LetterRepeated, true):
+	case repeated > 0 && check.Waives(judge.ProducerExpired, s.mayHaveExpired(partition, r, now)):
 	case repeated > 0 && !s.isAppendLost(r):
 		return s.violation(check, partition, offset, now,
 			"%s has %d dead letters, and since its last delivery the leader has changed %d times",
 			name, len(r.letters), successors)
 	}
 	return nil
+}
+
+// mayHaveExpired reports whether the writer of a record's letter may have expired before its retry.
+func (s *Shares) mayHaveExpired(partition int, r *sharedRecord, now scheduler.Instant) bool {
+	leaders := s.state.Intern(s.partitions[partition]).Leaders
+	node := leaders[len(leaders)-1].Node
+	written := s.state.Inspector.UnixMilli(node) - now.Sub(r.lastAsked()).Milliseconds()
+	return s.state.IsBeyondExpiry(node, written)
 }
 
 // lastAsked is when a member asked for what became the last delivery.

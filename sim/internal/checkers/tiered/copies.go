@@ -56,7 +56,7 @@ func (c *Checker) ObjectWritten(node int32, key string, content []byte, now sche
 			"the .%s object of %s changed after the copy had finished", k.Suffix, g)
 	}
 	g.Objects[k.Suffix] = content
-	if g.State >= oracle.DeleteStarted {
+	if g.State >= oracle.DeleteStarted && now.Sub(g.DeleteBegan) > 2*c.Promises.StoreTimeout {
 		g.Late = append(g.Late, k.Suffix)
 	}
 }

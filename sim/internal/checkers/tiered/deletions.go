@@ -12,6 +12,7 @@ import (
 // record, the topic is deleted, or an operator has disabled tiering. I14 checks the log start.
 
 func (c *Checker) onDeleteStarted(g *logmodel.RemoteSegment, was oracle.RemoteState) {
+	g.DeleteBegan = c.Now
 	if was != oracle.CopyFinished {
 		return // no broker has relied on it
 	}
