@@ -69,6 +69,9 @@ func (s *Shares) Wrote(
 // mayHaveExpired reports whether the writer of a record's letter may have expired before its retry.
 func (s *Shares) mayHaveExpired(partition int, r *sharedRecord, now scheduler.Instant) bool {
 	leaders := s.state.Intern(s.partitions[partition]).Leaders
+	if len(leaders) == 0 {
+		return false
+	}
 	node := leaders[len(leaders)-1].Node
 	written := s.state.Inspector.UnixMilli(node) - now.Sub(r.lastAsked()).Milliseconds()
 	return s.state.IsBeyondExpiry(node, written)
