@@ -67,7 +67,8 @@ type inspection struct {
 	size        int64 // of what was written when the inspection began
 
 	found   []corruptRange
-	indexed int // entries of the offset index that point at a batch
+	indexed int        // entries of the offset index that point at a batch
+	early   epochCache // of the valid batches below the log's earliest epoch
 }
 
 // inspect records the corrupt ranges of a segment, which may be nil. isComplete is false if the
@@ -100,7 +101,29 @@ func (x *inspection) visit(s *Span) bool {
 		s.To-1 <= x.seg.base+int64(entries[x.indexed].relative):
 		x.indexed++
 	}
+	first, epoch := x.log.epochs.earliest(), s.Header.LeaderEpoch
+	if s.Kind == SpanValid && s.From < first.Start && 0 <= epoch && epoch <= first.Epoch {
+		x.early.assign(epoch, s.From)
+	}
 	return true
+}
+
+// restoreEarlyEpochs gives the log the epochs of batches that recovery could not read.
+//
+//  1. Retention drops a segment, and the checkpoint drops its epochs. The broker is killed before
+//     the file is deleted, so the segment is back.
+//  2. A read of it fails, so recovery does not learn the epochs from the batches either.
+//  3. A later read succeeds.
+func (x *inspection) restoreEarlyEpochs() {
+	l := x.log
+	if len(x.early.entries) == 0 || l.epochs.earliest().Start <= l.logStart {
+		return
+	}
+	for _, e := range l.epochs.entries {
+		x.early.assign(e.Epoch, e.Start)
+	}
+	l.epochs = x.early
+	l.queueEpochs()
 }
 
 // conclude records the result. If all batches are valid, the index may have misled the reader.
@@ -112,6 +135,7 @@ func (x *inspection) conclude(done func(error)) {
 		return
 	}
 	l.setCorrupt(g, x.found)
+	x.restoreEarlyEpochs()
 	isIndexRight := x.indexed >= len(g.index.entries) && !g.isTimeGuessed
 	if len(x.found) > 0 || isIndexRight || !l.isSettled(g) || g.size != x.size {
 		done(nil)
