@@ -215,10 +215,12 @@ func (v *move) restart() {
 }
 
 // copyProducers gives an empty future log the producers at its start, and reports whether it does.
-// Its snapshots would lack them, and so would the log after a later restart.
+// Its snapshots would lack them, and so would the log after a later restart. A log that still waits
+// for its leader's producers has none to give: an empty snapshot would end that wait.
 func (v *move) copyProducers() bool {
 	future, offset := v.future, v.future.NextOffset()
-	if !v.p.m.cfg.Coordination || v.hasProducers || !future.LacksProducers() {
+	if !v.p.m.cfg.Coordination || v.hasProducers || !future.LacksProducers() ||
+		v.p.log.LacksProducers() {
 		return false
 	}
 	v.busy = true
