@@ -83,7 +83,7 @@ type Disk struct {
 	faults faults
 	lost   Loss
 
-	hasFailedSync bool // in the living incarnation
+	hasFailedSync, hasFailedWrite bool // in the living incarnation
 }
 
 var _ disk.Disk = (*Disk)(nil)

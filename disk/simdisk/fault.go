@@ -64,6 +64,9 @@ func (f *faults) next(o *op) error {
 // may have landed, wholly or in part.
 func (d *Disk) FailWrites(err error) { d.fail(err, OpWrite, OpTruncate) }
 
+// HasFailedWrite reports whether a fault has failed a write of the running process.
+func (d *Disk) HasFailedWrite() bool { return d.hasFailedWrite }
+
 // FailSyncs makes every Sync and SyncDir fail with err until called with nil.
 func (d *Disk) FailSyncs(err error) { d.fail(err, OpSync, OpSyncDir) }
 
@@ -253,7 +256,7 @@ func (d *Disk) endIncarnation(how string) (loss Loss) {
 func (d *Disk) forgetInFlight() {
 	clear(d.inFlight)
 	d.inFlight, d.held = d.inFlight[:0], d.held[:0]
-	d.hasFailedSync = false
+	d.hasFailedSync, d.hasFailedWrite = false, false
 	d.incarnation++
 }
 

@@ -184,7 +184,7 @@ func (o *op) applyToTree() (err error) {
 func (o *op) write(fault error) error {
 	d, n := o.disk, o.n
 	if fault != nil {
-		n = landed(o.pos, o.n, d.faults.random)
+		n, d.hasFailedWrite = landed(o.pos, o.n, d.faults.random), true
 	}
 	node := o.file.node
 	if growth := o.pos + n - node.size(); growth > d.room() {

@@ -107,7 +107,7 @@ func (x *configAdmin) step() {
 func (x *configAdmin) create(n *cluster.Node) {
 	t := schedule.TopicOptions{Name: configTopic, Partitions: 1, RF: min(3, len(x.brokers)), MinISR: 1}
 	if x.all.schedule.Options.IsSafe() {
-		t.MinISR, t.FlushMessages = 2, 1 // the budget of faults knows only the schedule's topics
+		t.MinISR = 2
 	}
 	req, code := CreateRequest(&t, x.Timeout)
 	x.Send(n.ID, req, x.Timeout, AskerFunc(func(resp kmsg.Response, err error) {

@@ -1,6 +1,8 @@
 package fault
 
 import (
+	"cmp"
+
 	"github.com/lockstep/lockstep/core/controller"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/sim/cluster"
@@ -21,7 +23,8 @@ type budget struct {
 
 	// downgrades counts the faults that have turned ELR off, or whose request may still do so.
 	downgrades int
-	corrupt    map[*cluster.Node]int // corruptions that count as a lost disk while they last
+	others     *schedule.TopicOptions // of the topics that clients create; nil: they have no promise
+	corrupt    map[*cluster.Node]int  // corruptions that count as a lost disk while they last
 }
 
 func newBudget(c *cluster.Cluster, o *schedule.Options) budget {
@@ -32,6 +35,9 @@ func newBudget(c *cluster.Cluster, o *schedule.Options) budget {
 	}
 	if o.HasTier() {
 		b.topics[o.Tier.Log.Name] = &o.Tier.Log
+	}
+	if o.IsSafe() {
+		b.others = &schedule.TopicOptions{RF: 3, MinISR: 2}
 	}
 	return b
 }
@@ -76,7 +82,7 @@ func (b *budget) forgive() {
 
 // survives reports whether the promise of a partition survives one more loss.
 func (b *budget) survives(p *metadata.Partition, n *cluster.Node, takes cluster.Loss) bool {
-	t := b.topics[p.Key().Topic]
+	t := cmp.Or(b.topics[p.Key().Topic], b.others)
 	if t == nil {
 		return true
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/client"
@@ -230,6 +231,8 @@ func (c *Chaos) Heal() {
 		n.Repair()
 		if !n.Up() || n.IsOffline() { // one that shuts down comes back when it is done
 			n.Restart()
+		} else if slices.ContainsFunc(n.Disks(), (*simdisk.Disk).HasFailedWrite) {
+			c.restartOnLateFailure(n, n.Incarnation)
 		}
 	}
 	c.cluster.Net.HealAll()

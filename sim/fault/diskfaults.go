@@ -73,6 +73,20 @@ func (c *Chaos) breakDisk(s *Strike, n *cluster.Node) {
 	}
 }
 
+// restartOnLateFailure restarts a process that acts on a failed write only after the heal: it was
+// paused, or its start has waited for other logs.
+func (c *Chaos) restartOnLateFailure(n *cluster.Node, incarnation int) {
+	c.world.After(pollEvery, func() {
+		switch {
+		case n.Incarnation != incarnation || !n.Up():
+		case n.IsOffline():
+			n.Restart()
+		case !n.Ready:
+			c.restartOnLateFailure(n, incarnation)
+		}
+	})
+}
+
 // fillDisk leaves a disk no space. The node is not started again: it is to go on by itself when there is some.
 func (c *Chaos) fillDisk(s *Strike, n *cluster.Node) {
 	if n.Up() && c.claim(s, "disk "+n.Name) {

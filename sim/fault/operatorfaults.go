@@ -184,7 +184,7 @@ func (c *Chaos) scratch() *schedule.TopicOptions {
 	rf := min(3, c.plan.Options.Cluster.Brokers)
 	t := &schedule.TopicOptions{Name: "scratch", Partitions: 2, RF: rf, MinISR: 1, SegmentBytes: 16 << 10}
 	if c.plan.Options.IsSafe() {
-		t.MinISR, c.budget.topics[t.Name] = min(2, rf), t
+		t.MinISR = min(2, rf)
 	}
 	if c.plan.Options.HasTier() {
 		t.Tiered, t.SegmentTime, t.LocalRetention = true, tieredScratchPause, tieredScratchPause

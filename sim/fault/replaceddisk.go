@@ -25,11 +25,12 @@ func (p *procedure) replaceDisk(n *cluster.Node) bool {
 	}
 	stop(n, schedule.OutageCutsPower)
 	p.cluster.NoteClusterID()
-	old := n.Disks()[at].Mount(simdisk.Volume{})
+	n.Disks()[at].Mount(simdisk.Volume{})
 	n.Lost, n.IsNew, n.Command = cluster.LostDisk, true, p.drawFormat()
 	p.Note(n.ID, "wiped", "")
+	// A future log on another disk does not count: the broker cannot know that it is complete.
 	p.witness.Replaced(n.ID, func(id event.Partition) bool {
-		return old.HasDir(id.String()) && !n.HasElsewhere(id, at) || len(n.More) == 0
+		return !n.HasElsewhere(id, at) && (at == 0 || id != event.MetadataPartition)
 	})
 	p.start([]*cluster.Node{n}, []time.Duration{p.left()}, then)
 	return true

@@ -115,8 +115,10 @@ func restoredSchedule(source *schedule.Schedule, r *rand.Rand) *schedule.Schedul
 	o.Live, o.Cluster.RetentionCheck = schedule.LiveOptions{}, firstRetention
 	isRetention := func(p string) bool { return p == schedule.KeepForEver }
 	o.Properties = slices.DeleteFunc(slices.Clone(o.Properties), isRetention)
-	// Transactional ids would rightly expire after so long, and the checker could not look for them.
-	o.Properties = append(o.Properties, "transaction.remove.expired.transaction.cleanup.interval.ms=3600000")
+	// Transactional ids and some offsets would rightly expire after so long, and the checker could
+	// not look for them.
+	o.Properties = append(o.Properties, "offsets.retention.check.interval.ms=3600000",
+		"transaction.remove.expired.transaction.cleanup.interval.ms=3600000")
 	return s
 }
 

@@ -72,7 +72,8 @@ func (c *Checker) noteAssignment(p *logmodel.Partition, reg *metadata.Partition)
 			c.leftBehind[r] = none
 		} else if isLeft && slices.Contains(reg.ISR, id) {
 			delete(c.leftBehind, r)
-			if check := c.ledger.Compare(judge.I11); stale != none && reg.Leader != id {
+			hasStale := stale != none && stale >= r.LogStart
+			if check := c.ledger.Compare(judge.I11); hasStale && reg.Leader != id {
 				check.Fail("P3", c.Did(id, "joined the ISR"), "broker %d joined the ISR with %s, "+
 					"whose tombstone or marker the other replicas have removed",
 					id, logmodel.RecordName(p.ID, stale))
@@ -82,7 +83,7 @@ func (c *Checker) noteAssignment(p *logmodel.Partition, reg *metadata.Partition)
 }
 
 func (c *Checker) onTruncated(r *logmodel.Replica, _ *event.Event) {
-	if stale, isLeft := c.leftBehind[r]; isLeft && (r.End <= stale || r.LogStart > stale) {
+	if stale, isLeft := c.leftBehind[r]; isLeft && r.End <= stale {
 		c.leftBehind[r] = none
 	}
 }

@@ -25,6 +25,9 @@ func (c *Checker) checkFirstSnapshot(r *logmodel.Replica, _ int64) {
 	if len(bases) == 0 || len(r.Slots) == 0 || r.At(0).Base >= bases[0] {
 		return // the log has deleted no batch
 	}
+	if r.Written < bases[0] {
+		return // the log has started again at a lower offset, and its files have yet to follow
+	}
 	node, id, name := r.Node.ID, r.Partition.TopicID, r.Partition.SegmentFile(bases[0], ".snapshot")
 	check := c.ledger.Compare(judge.I13)
 	if c.Inspector.File(node, id, name) != nil && len(c.Inspector.Durable(node, id, name)) == 0 {
