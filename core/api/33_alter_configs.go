@@ -75,16 +75,19 @@ func mergeAlterConfigs(req *kmsg.AlterConfigsRequest, faults []error, answered *
 	resp := kmsg.NewPtrAlterConfigsResponse()
 	resp.ThrottleMillis = answered.ThrottleMillis
 	resp.Resources = slices.Grow(resp.Resources, len(req.Resources))
-	next := 0
+	results := make(configResults, len(answered.Resources))
+	for _, r := range answered.Resources {
+		resource := configResource{r.ResourceType, r.ResourceName}
+		results[resource] = configResult{r.ErrorCode, r.ErrorMessage}
+	}
 	for i := range req.Resources {
 		rr := kmsg.NewAlterConfigsResponseResource()
 		rr.ResourceType, rr.ResourceName = req.Resources[i].ResourceType, req.Resources[i].ResourceName
 		switch {
 		case faults[i] != nil:
 			rr.ErrorCode, rr.ErrorMessage = wire.Code(faults[i]), messageBut(faults[i], kerr.ClusterAuthorizationFailed)
-		case next < len(answered.Resources):
-			rr.ErrorCode, rr.ErrorMessage = answered.Resources[next].ErrorCode, answered.Resources[next].ErrorMessage
-			next++
+		default:
+			rr.ErrorCode, rr.ErrorMessage = results.of(configResource{rr.ResourceType, rr.ResourceName})
 		}
 		resp.Resources = append(resp.Resources, rr)
 	}

@@ -85,7 +85,11 @@ func mergeIncrementalAlterConfigs(req *kmsg.IncrementalAlterConfigsRequest, faul
 	resp := kmsg.NewPtrIncrementalAlterConfigsResponse()
 	resp.ThrottleMillis = answered.ThrottleMillis
 	resp.Resources = slices.Grow(resp.Resources, len(req.Resources))
-	next := 0
+	results := make(configResults, len(answered.Resources))
+	for _, r := range answered.Resources {
+		resource := configResource{r.ResourceType, r.ResourceName}
+		results[resource] = configResult{r.ErrorCode, r.ErrorMessage}
+	}
 	for i := range req.Resources {
 		rr := kmsg.NewIncrementalAlterConfigsResponseResource()
 		rr.ResourceType, rr.ResourceName = req.Resources[i].ResourceType, req.Resources[i].ResourceName
@@ -93,13 +97,28 @@ func mergeIncrementalAlterConfigs(req *kmsg.IncrementalAlterConfigsRequest, faul
 		case faults[i] != nil:
 			rr.ErrorCode, rr.ErrorMessage = wire.Code(faults[i]), messageBut(faults[i], kerr.ClusterAuthorizationFailed)
 		case req.Resources[i].ResourceType == kmsg.ConfigResourceTypeBrokerLogger: // done here
-		case next < len(answered.Resources):
-			rr.ErrorCode, rr.ErrorMessage = answered.Resources[next].ErrorCode, answered.Resources[next].ErrorMessage
-			next++
+		default:
+			rr.ErrorCode, rr.ErrorMessage = results.of(configResource{rr.ResourceType, rr.ResourceName})
 		}
 		resp.Resources = append(resp.Resources, rr)
 	}
 	return resp
+}
+
+// configResults are a controller's results. Apache Kafka's are not in the order of the request.
+type configResults map[configResource]configResult
+
+type configResult struct {
+	code    int16
+	message *string
+}
+
+func (all configResults) of(r configResource) (code int16, message *string) {
+	result, ok := all[r]
+	if !ok {
+		return kerr.UnknownServerError.Code, new("The controller gave no result for this resource.")
+	}
+	return result.code, result.message
 }
 
 // refusals says of each resource why the client may not alter its configs; nil: it may.
