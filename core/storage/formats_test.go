@@ -84,6 +84,16 @@ func TestMetaPropertiesOfJavaAreRead(t *testing.T) {
 	}
 }
 
+func TestADirectoryIDThatHasLostItsKeyIsCorrupt(t *testing.T) {
+	good := marshalMetaProperties(MetaProperties{Version: 1, ClusterID: "x", DirectoryID: [16]byte{1}})
+	for _, first := range []string{"=", ":", "x"} {
+		bad := bytes.Replace(good, []byte("directory.id"), []byte(first+"irectory.id"), 1)
+		if m, err := parseMetaProperties(bad); err == nil {
+			t.Errorf("%q is read as %+v", bad, m)
+		}
+	}
+}
+
 func FuzzParsers(f *testing.F) {
 	f.Add([]byte("0\n1\n0 0\n"))
 	f.Add([]byte("0\n1\nt 0 5\n"))

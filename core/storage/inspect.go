@@ -68,6 +68,7 @@ type inspection struct {
 
 	found   []corruptRange
 	indexed int        // entries of the offset index that point at a batch
+	end     int64      // of the last span
 	early   epochCache // of the valid batches below the log's earliest epoch
 }
 
@@ -103,8 +104,9 @@ func (x *inspection) visit(s *Span) bool {
 	}
 	first, epoch := x.log.epochs.earliest(), s.Header.LeaderEpoch
 	if s.Kind == SpanValid && s.From < first.Start && 0 <= epoch && epoch <= first.Epoch {
-		x.early.assign(epoch, s.From)
+		x.early.assign(epoch, max(x.end, x.seg.base))
 	}
+	x.end = s.To
 	return true
 }
 
@@ -114,9 +116,12 @@ func (x *inspection) visit(s *Span) bool {
 //     the file is deleted, so the segment is back.
 //  2. A read of it fails, so recovery does not learn the epochs from the batches either.
 //  3. A later read succeeds.
+//
+// An epoch would also cover the unread batches that follow it. So the epochs grow backwards, by one
+// whole segment at a time.
 func (x *inspection) restoreEarlyEpochs() {
-	l := x.log
-	if len(x.early.entries) == 0 || l.epochs.earliest().Start <= l.logStart {
+	l, g, known := x.log, x.seg, x.log.epochs.earliest().Start
+	if len(x.early.entries) == 0 || len(x.found) > 0 || known <= l.logStart || l.endOf(g) < known {
 		return
 	}
 	for _, e := range l.epochs.entries {
@@ -124,6 +129,9 @@ func (x *inspection) restoreEarlyEpochs() {
 	}
 	l.epochs = x.early
 	l.queueEpochs()
+	if before := l.segments.floor(g.base - 1); before != nil {
+		l.inspector.suspect(before)
+	}
 }
 
 // conclude records the result. If all batches are valid, the index may have misled the reader.

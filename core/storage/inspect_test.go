@@ -171,3 +171,26 @@ func TestExplainedGapsDoNotWidenACorruptRange(t *testing.T) {
 		check(fmt.Sprint("compacted after ", delay), r)
 	}
 }
+
+// Recovery leaves such a log if it cannot read the two segments that a crash has brought back.
+func TestInspectionsRestoreEarlyEpochsBackwards(t *testing.T) {
+	n := newNode(t, 1)
+	l := n.open(n.options(smallConfig()))
+	for epoch := range int32(3) {
+		n.append(l, batch(0, 0, 2, 10, 0), epoch)
+		l.roll()
+		n.wait(time.Second)
+	}
+	all := l.Epochs()
+	l.epochs.entries = slices.Clone(all[2:])
+
+	l.Suspect(all[0].Start)
+	if n.wait(time.Second); !slices.Equal(l.Epochs(), all[2:]) {
+		t.Fatalf("the epochs are %v before the second segment was read", l.Epochs())
+	}
+	l.Suspect(all[1].Start)
+	if n.wait(time.Second); !slices.Equal(l.Epochs(), all) {
+		t.Fatalf("the epochs are %v, want %v", l.Epochs(), all)
+	}
+	n.wantEpochFile(all...)
+}

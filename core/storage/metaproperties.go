@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -86,7 +87,7 @@ func parseMetaProperties(b []byte) (m MetaProperties, err error) {
 		case siblingsKey:
 			m.Siblings = value
 		default:
-			unknown = key
+			unknown = cmp.Or(key, strings.TrimSpace(line))
 		}
 	}
 	if err == nil && m.Version == 1 && unknown != "" && m.DirectoryID == [16]byte{} {

@@ -2,6 +2,7 @@ package fault
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -25,12 +26,16 @@ func (p *procedure) replaceDisk(n *cluster.Node) bool {
 	}
 	stop(n, schedule.OutageCutsPower)
 	p.cluster.NoteClusterID()
+	names := n.Disks()[at].Names()
 	n.Disks()[at].Mount(simdisk.Volume{})
 	n.Lost, n.IsNew, n.Command = cluster.LostDisk, true, p.drawFormat()
 	p.Note(n.ID, "wiped", "")
 	// A future log on another disk does not count: the broker cannot know that it is complete.
 	p.witness.Replaced(n.ID, func(id event.Partition) bool {
-		return !n.HasElsewhere(id, at) && (at == 0 || id != event.MetadataPartition)
+		had := slices.ContainsFunc(names, func(name string) bool { // also under a swap's names
+			return strings.HasPrefix(name, id.String()+"/") || strings.HasPrefix(name, id.String()+".")
+		})
+		return had && !n.HasElsewhere(id, at) || len(n.More) == 0
 	})
 	p.start([]*cluster.Node{n}, []time.Duration{p.left()}, then)
 	return true
