@@ -91,17 +91,23 @@ func (e *env) serves(ctx context.Context, key kmsg.Key) (bool, error) {
 func judgeKgo(out string, hasNewGroups bool, err error) error {
 	var bad []string
 	passed := false
+	running, lastLine := "", map[string]string{} // by test
 	lines := bufio.NewScanner(strings.NewReader(out))
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
 		f := strings.Fields(lines.Text())
+		if len(f) == 3 && f[0] == "===" {
+			running = f[2]
+		} else if len(f) > 1 && strings.Contains(f[0], "_test.go:") {
+			lastLine[running] = fmt.Sprintf(" (%.300s)", strings.Join(f[1:], " "))
+		}
 		if len(f) < 3 || f[0] != "---" {
 			continue
 		}
 		passed = passed || f[1] == "PASS:"
 		maySkip := kgoMaySkip[f[2]] || !hasNewGroups && strings.Contains(f[2], "848")
 		if f[1] == "FAIL:" || f[1] == "SKIP:" && !maySkip {
-			bad = append(bad, strings.ToLower(f[1])+" "+f[2])
+			bad = append(bad, strings.ToLower(f[1])+" "+f[2]+lastLine[f[2]])
 		}
 	}
 	switch {
