@@ -105,6 +105,9 @@ func TestInternalTopicsRejectWhatLosesTheirRecords(t *testing.T) {
 		if grown[name].Err != kerr.PolicyViolation || deleted[name].Err != kerr.PolicyViolation {
 			t.Errorf("%s: %+v, %+v", name, grown, deleted)
 		}
+		if same, _ := admin.UpdatePartitions(ctx, 1, name); same[name].Err != kerr.InvalidPartitions {
+			t.Errorf("%s, with the number of partitions that it has: %+v", name, same)
+		}
 		change := []kadm.AlterConfig{{Op: kadm.AppendConfig, Name: "cleanup.policy", Value: &policy[1]}}
 		if r, err := admin.AlterTopicConfigs(ctx, change, name); err != nil || r[0].Err != kerr.InvalidConfig {
 			t.Errorf("%s takes the policy %s: %v, %v", name, policy[1], r, err)

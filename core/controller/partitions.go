@@ -72,14 +72,13 @@ func (c *Controller) createPartitions(t *kmsg.CreatePartitionsRequestTopic, time
 	case topic == nil:
 		return nil, refuse(kerr.UnknownTopicOrPartition, "") // as Kafka, which has no words for it
 	}
-	if why := c.neededAsItIs(topic.Name); why != "" {
-		return nil, refuse(kerr.PolicyViolation, why)
-	}
 	now, added := len(topic.Partitions), int(t.Count)-len(topic.Partitions)
-	switch {
+	switch why := c.neededAsItIs(topic.Name); {
 	case added <= 0:
 		return nil, refuse(kerr.InvalidPartitions, fmt.Sprintf(
 			"the topic has %d partitions; the new count must be higher, but is %d", now, t.Count))
+	case why != "":
+		return nil, refuse(kerr.PolicyViolation, why)
 	case added > left:
 		return nil, errTooManyPartitions
 	case t.Assignment != nil && len(t.Assignment) != added:
