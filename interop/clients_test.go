@@ -48,12 +48,6 @@ func TestFranzGoPassesItsOwnTests(t *testing.T) {
 	}, manyDeliveries...)
 }
 
-// manyDeliveries keeps share groups from archiving records. TestShareGroupETL waits for every
-// record, and on a busy machine its dying connections use up the default of five deliveries.
-var manyDeliveries = []string{
-	"group.share.delivery.count.limit=100", "group.share.max.delivery.count.limit=100",
-}
-
 // onClusters runs f beside itself on a cluster of one node and on one of three: clients mostly wait.
 // Only the three nodes get the settings.
 func onClusters(t *testing.T, f func(t *testing.T, c *cluster, work string), ofThree ...string) {

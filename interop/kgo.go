@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -25,9 +26,29 @@ const kgoRecords = "50000"
 func kgoTests() *suite {
 	return &suite{client: "franz-go's broker tests", isOpen: true, patience: 10 * time.Minute, version: moduleVersion(kgoModule), need: func(context.Context, *env) error { return have("go") }, cases: []testCase{
 		{"all tests", func(ctx context.Context, e *env) error { return runKgo(ctx, e, kgoRecords, "KGO_TEST_CHAOS=0") }},
-		{"all tests, connection chaos", func(ctx context.Context, e *env) error { return runKgo(ctx, e, kgoRecords, "KGO_TEST_CHAOS=1") }},
+		{"all tests, connection chaos", kgoUnderChaos},
 		{"share groups, with access control", kgoByCertificate},
 	}}
+}
+
+// manyDeliveries keeps share groups from archiving records. TestShareGroupETL waits for every
+// record, and on a busy machine its dying connections use up the default of five deliveries.
+var manyDeliveries = []string{
+	"group.share.delivery.count.limit=100", "group.share.max.delivery.count.limit=100",
+}
+
+// kgoUnderChaos starts a cluster with manyDeliveries. An external cluster runs as it is.
+func kgoUnderChaos(ctx context.Context, e *env) error {
+	const chaos = "KGO_TEST_CHAOS=1"
+	if e.mayStart() != nil {
+		return runKgo(ctx, e, kgoRecords, chaos)
+	}
+	c, err := startCluster(ctx, e.binary, e.dir, e.nodes, manyDeliveries...)
+	if err != nil {
+		return err
+	}
+	err = e.kgo(ctx, c, ".", true, "KGO_TEST_RECORDS="+kgoRecords, chaos)
+	return errors.Join(err, c.stop())
 }
 
 // kgoMaySkip are tests that need what a plain cluster has not: SASL, or a broker that is very old.
