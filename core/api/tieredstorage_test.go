@@ -181,6 +181,47 @@ func TestFollowerContinuesAfterARemoteSegment(t *testing.T) {
 	}
 }
 
+// The leader's local log starts within the part that every replica has compacted. The marker of a
+// transaction that is open there may be gone.
+func TestFollowerOfAFormerlyCompactedTopicCatchesUp(t *testing.T) {
+	for _, hasTransaction := range []bool{false, true} {
+		w := newTieredWorld(t, 3, "replica.lag.time.max.ms=2000", "transaction.state.log.min.isr=2")
+		w.set("segment.bytes=1024")
+		away := w.nodes[w.leaderNode().id%3]
+		if away.id == 1 {
+			away = w.nodes[1] // the test reads the first node's metadata
+		}
+		w.kill(away)
+		w.wait(15 * time.Second)
+		p := w.initialize("id", 2)
+		leader := w.log(w.leaderNode())
+		if hasTransaction {
+			w.code("produce", p.produce(0, "open").ErrorCode, nil)
+		}
+		if w.append(10); hasTransaction {
+			p.end(true)
+			w.wait(time.Second)
+		}
+		w.append(10)
+		w.set("local.retention.bytes=4000")
+		w.wait(10 * time.Second)
+		segments := leader.Segments()
+		start, compacted := leader.LocalStartOffset(), segments[len(segments)-1].Base
+		if start == 0 || start > 10 {
+			t.Fatalf("the leader's local log starts at %d, not within the transaction", start)
+		}
+		leader.SetRemovable(compacted)
+		w.boot(away, func(error) {})
+		w.until("it is in sync", func() bool {
+			return len(w.leaderNode().broker.Replicas().Partition(tieredPartition).ISR()) == 3
+		})
+		want := map[bool]int64{false: start, true: compacted}[hasTransaction]
+		if got := w.log(away).LocalStartOffset(); got != want {
+			t.Errorf("transaction %v: local start %d, want %d", hasTransaction, got, want)
+		}
+	}
+}
+
 func TestRetentionBytesCountsBothTiersOnce(t *testing.T) {
 	w := newTieredWorld(t, 1)
 	w.set("local.retention.bytes=5000")

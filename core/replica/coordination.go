@@ -19,7 +19,7 @@ import (
 // resetCoordination begins a leader epoch.
 func (f *following) resetCoordination() {
 	f.heardRemovable, f.heardRound, f.checkedEnd = unknownOffset, 0, unknownOffset
-	f.wantsProducers = f.wantsProducers || f.p.log.LacksProducers()
+	f.wantsProducers, f.restartsAfter = f.wantsProducers || f.p.log.LacksProducers(), 0
 }
 
 // report is the tag of the follower's next fetch; zero without coordination.

@@ -47,6 +47,7 @@ type following struct {
 	heardRemovable, heardRound int64
 	checkedEnd                 int64 // a log end whose epoch needs no check; see truncate
 	wantsProducers             bool
+	restartsAfter              int64 // a restored log must not end below it; see takeRemovable
 
 	copy     tailCopy
 	restores int // counts the calls of restore

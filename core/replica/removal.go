@@ -71,12 +71,15 @@ func (p *Partition) RemovalsWait() bool {
 
 // takeRemovable takes the leader's offset, and reports whether the follower continues with its log.
 // A log that ends below that offset may need tombstones or markers that this leader has removed.
-// The follower then fetches the whole log again.
+// The follower then fetches the whole log again. If the topic has become tiered, the follower
+// waits for a remote segment that reaches the offset: it could drop an earlier one again. A leader
+// below min.insync.replicas copies no such segment.
 func (f *following) takeRemovable(offset, leaderLogStart int64) bool {
 	p, end := f.p, f.p.log.LogEndOffset()
 	if offset > end && end > p.log.LogStartOffset() && p.isOutOfSync() && f.mayNeedRemoved(offset) {
 		if f.mayDrop(0) {
 			f.startAt(leaderLogStart)
+			f.restartsAfter = offset
 		}
 		return false
 	}
@@ -88,8 +91,16 @@ func (f *following) takeRemovable(offset, leaderLogStart int64) bool {
 // its replica was reassigned away and back while it was down, or its disk is an old copy. And a new
 // replica may have the empty batch of a transaction from one leader, while the next one has removed
 // that batch and its marker.
+//
+// A log with only remote records shares them with the leader, so it can only lack a marker.
 func (f *following) mayNeedRemoved(offset int64) bool {
+	log := f.p.log
+	isNews := offset > log.Removable()
+	isAllRemote := log.Config().Tiered && log.LocalStartOffset() == log.LogEndOffset()
+	if isNews && !isAllRemote {
+		return true
+	}
 	isOpen := func(s storage.ProducerState) bool { return s.TxnFirstOffset >= 0 }
-	return offset > f.p.log.Removable() ||
-		f.heardRemovable == unknownOffset && slices.ContainsFunc(f.p.log.Producers(), isOpen)
+	isNewLeader := f.heardRemovable == unknownOffset
+	return (isNews || isNewLeader) && slices.ContainsFunc(log.Producers(), isOpen)
 }

@@ -12,6 +12,7 @@ import (
 
 // LeaderLog is a follower's access to its leader while it looks for a remote segment.
 type LeaderLog struct {
+	// LocalStart is the least offset at which the follower's local log may start.
 	LocalStart int64
 	// EndOfEpoch gives where an epoch ends in the leader's log, or -1 if the log lacks its records.
 	// It may not call done if the follower has abandoned this attempt.
@@ -60,7 +61,7 @@ func (f *following) restore() {
 func (f *following) leaderLog(logStart, localStart int64, isCurrent func() bool) LeaderLog {
 	p := f.p
 	return LeaderLog{
-		LocalStart: localStart,
+		LocalStart: max(localStart, f.restartsAfter),
 		EndOfEpoch: func(epoch int32, done func(int64, error)) {
 			if !isCurrent() {
 				done(-1, errOvertaken)

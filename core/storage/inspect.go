@@ -67,9 +67,11 @@ type inspection struct {
 	size        int64 // of what was written when the inspection began
 
 	found   []corruptRange
-	indexed int        // entries of the offset index that point at a batch
-	end     int64      // of the last span
-	early   epochCache // of the valid batches below the log's earliest epoch
+	indexed int   // entries of the offset index that point at a batch
+	end     int64 // of the last span
+
+	early      epochCache // of the batches below the log's earliest epoch
+	isAfterGap bool       // a corrupt range follows the last batch of early
 }
 
 // inspect records the corrupt ranges of a segment, which may be nil. isComplete is false if the
@@ -103,11 +105,24 @@ func (x *inspection) visit(s *Span) bool {
 		x.indexed++
 	}
 	first, epoch := x.log.epochs.earliest(), s.Header.LeaderEpoch
-	if s.Kind == SpanValid && s.From < first.Start && 0 <= epoch && epoch <= first.Epoch {
+	switch {
+	case s.From >= first.Start:
+	case s.Kind != SpanValid:
+		x.isAfterGap = true
+	case 0 <= epoch && epoch <= first.Epoch:
+		x.closeGap(epoch)
 		x.early.assign(epoch, max(x.end, x.seg.base))
 	}
 	x.end = s.To
 	return true
+}
+
+// closeGap drops the early epochs before a corrupt range, unless the same epoch follows the range.
+func (x *inspection) closeGap(next int32) {
+	if x.isAfterGap && x.early.latest().Epoch != next {
+		x.early = epochCache{}
+	}
+	x.isAfterGap = false
 }
 
 // restoreEarlyEpochs gives the log the epochs of batches that recovery could not read.
@@ -117,11 +132,13 @@ func (x *inspection) visit(s *Span) bool {
 //  2. A read of it fails, so recovery does not learn the epochs from the batches either.
 //  3. A later read succeeds.
 //
-// An epoch would also cover the unread batches that follow it. So the epochs grow backwards, by one
-// whole segment at a time.
+// An epoch would also cover the unread batches that follow it. So the epochs grow backwards, and
+// stop at a range whose epoch is uncertain. The batches before it have no epoch until retention
+// drops them again.
 func (x *inspection) restoreEarlyEpochs() {
 	l, g, known := x.log, x.seg, x.log.epochs.earliest().Start
-	if len(x.early.entries) == 0 || len(x.found) > 0 || known <= l.logStart || l.endOf(g) < known {
+	x.closeGap(l.epochs.earliest().Epoch)
+	if len(x.early.entries) == 0 || known <= l.logStart || l.endOf(g) < known {
 		return
 	}
 	for _, e := range l.epochs.entries {

@@ -194,3 +194,25 @@ func TestInspectionsRestoreEarlyEpochsBackwards(t *testing.T) {
 	}
 	n.wantEpochFile(all...)
 }
+
+func TestACorruptBatchWithinAnEarlyEpochIsRepaired(t *testing.T) {
+	r := newRotting(t, 1, 14)
+	all := r.l.Epochs()
+	r.l.epochs.entries[0].Start = r.l.endOf(r.l.segments.first())
+	r.flip(1, recordByte, 1)
+	if r.inspectAll(); !slices.Equal(r.l.Epochs(), all) {
+		t.Fatalf("the epochs are %v, want %v", r.l.Epochs(), all)
+	}
+	if err := r.repair(r.good); err != nil {
+		t.Fatal(err)
+	}
+	r.expectContent(r.good)
+}
+
+func TestEarlyEpochsStopAtACorruptRangeBetweenTwoEpochs(t *testing.T) {
+	x := inspection{isAfterGap: true}
+	x.early.assign(3, 10)
+	if x.closeGap(4); len(x.early.entries) != 0 {
+		t.Errorf("the epochs %v cover a range that may have epoch 4", x.early.entries)
+	}
+}

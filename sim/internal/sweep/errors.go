@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/wire"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 //go:embed errors.txt
@@ -23,11 +25,19 @@ func (x *exchange) checkErrors() string {
 		return ""
 	}
 	for _, r := range append(x.results, part{key: "the request", code: x.code}) {
-		if r.code != 0 && !isPossible(x.Body.Key(), r.code) {
+		if r.code != 0 && !isPossible(x.Body.Key(), r.code) && !x.mayBeOfLaggingNode(r.code) {
 			return "returned " + errorName(r.code) + " for " + r.key + ", which is valid"
 		}
 	}
 	return ""
+}
+
+// mayBeOfLaggingNode reports whether a leader may have passed on the error of a transaction
+// coordinator that has not heard of the topic yet. Producers retry it.
+func (x *exchange) mayBeOfLaggingNode(code int16) bool {
+	return x.Body.Key() == kmsg.Produce.Int16() && code == kerr.UnknownTopicOrPartition.Code &&
+		x.Body.(*kmsg.ProduceRequest).TransactionID != nil &&
+		slices.ContainsFunc(x.sent.Nodes, func(n Node) bool { return n.Offset < x.sent.Offset })
 }
 
 // isPossible reports whether errors.txt has an error for an API.
