@@ -40,10 +40,10 @@ var manyDeliveries = []string{
 // kgoUnderChaos starts a cluster with manyDeliveries. An external cluster runs as it is.
 func kgoUnderChaos(ctx context.Context, e *env) error {
 	const chaos = "KGO_TEST_CHAOS=1"
-	if e.mayStart() != nil {
+	if e.daemon == nil {
 		return runKgo(ctx, e, kgoRecords, chaos)
 	}
-	c, err := startCluster(ctx, e.binary, e.dir, e.nodes, manyDeliveries...)
+	c, err := e.other(ctx, manyDeliveries...)
 	if err != nil {
 		return err
 	}

@@ -269,11 +269,12 @@ func (o *options) runSuites(ctx context.Context, c *cluster, work string, report
 			return err
 		}
 		e.binary = o.binary
-		e.other = func(ctx context.Context) (*cluster, error) {
+		e.other = func(ctx context.Context, more ...string) (*cluster, error) {
 			if o.binary == "" {
 				return nil, fmt.Errorf("%w: the cluster is external, and there is no second one", errSkip)
 			}
-			return place{c.nodes, c.login != nil}.start(ctx, o.binary, work, o.settings)
+			at := place{c.nodes, c.login != nil}
+			return at.start(ctx, o.binary, work, slices.Concat(more, o.settings))
 		}
 		s.run(ctx, e, func(feature string) bool { return strings.Contains(feature, o.features) }, report)
 		if ctx.Err() != nil {

@@ -37,7 +37,7 @@ type env struct {
 	binary string // lockstepd; empty where the cluster is external
 
 	simulator string // lockstep, where a suite runs on lockstep serve
-	other     func(ctx context.Context) (*cluster, error)
+	other     func(ctx context.Context, settings ...string) (*cluster, error)
 	run       int64
 	patience  time.Duration // with one case
 	kafka     string        // the jars of the Apache Kafka that runs, where it is not the usual one
