@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -162,17 +163,10 @@ func TestFollowerThatCannotSeeTheStoreKeepsItsSegments(t *testing.T) {
 func TestFollowerContinuesAfterARemoteSegment(t *testing.T) {
 	w := newTieredWorld(t, 3, "replica.lag.time.max.ms=2000")
 	w.fill(1)
-	away := w.nodes[w.leaderNode().id%3]
-	if away.id == 1 {
-		away = w.nodes[1] // the test reads the first node's metadata
-	}
-	w.kill(away)
-	w.wait(15 * time.Second)
+	away := w.killFollower()
 	w.fill(3)
 	w.boot(away, func(error) {})
-	w.until("it is in sync", func() bool {
-		return len(w.leaderNode().broker.Replicas().Partition(tieredPartition).ISR()) == 3
-	})
+	w.awaitFullISR()
 	log := w.log(away)
 	if away.count(event.RemoteStateRestored) != 1 || log.LogStartOffset() != 0 ||
 		log.LocalStartOffset() != 40 || log.EpochAt(0) != 0 {
@@ -187,12 +181,7 @@ func TestFollowerOfAFormerlyCompactedTopicCatchesUp(t *testing.T) {
 	for _, hasTransaction := range []bool{false, true} {
 		w := newTieredWorld(t, 3, "replica.lag.time.max.ms=2000", "transaction.state.log.min.isr=2")
 		w.set("segment.bytes=1024")
-		away := w.nodes[w.leaderNode().id%3]
-		if away.id == 1 {
-			away = w.nodes[1] // the test reads the first node's metadata
-		}
-		w.kill(away)
-		w.wait(15 * time.Second)
+		away := w.killFollower()
 		p := w.initialize("id", 2)
 		leader := w.log(w.leaderNode())
 		if hasTransaction {
@@ -212,13 +201,48 @@ func TestFollowerOfAFormerlyCompactedTopicCatchesUp(t *testing.T) {
 		}
 		leader.SetRemovable(compacted)
 		w.boot(away, func(error) {})
-		w.until("it is in sync", func() bool {
-			return len(w.leaderNode().broker.Replicas().Partition(tieredPartition).ISR()) == 3
-		})
+		w.awaitFullISR()
 		want := map[bool]int64{false: start, true: compacted}[hasTransaction]
 		if got := w.log(away).LocalStartOffset(); got != want {
 			t.Errorf("transaction %v: local start %d, want %d", hasTransaction, got, want)
 		}
+	}
+}
+
+// The follower keeps its first restored state. Local retention then overtakes it, and the second
+// state has a transaction whose marker may be gone.
+func TestFollowerChecksEveryRestoredState(t *testing.T) {
+	w := newTieredWorld(t, 3, "replica.lag.time.max.ms=2000", "transaction.state.log.min.isr=2",
+		"replica.fetch.max.bytes=1")
+	w.set("segment.bytes=1024")
+	away, p := w.killFollower(), w.initialize("id", 2)
+	w.append(10)
+	w.code("produce", p.produce(0, "open").ErrorCode, nil)
+	w.append(10)
+	p.end(true)
+	w.wait(time.Second)
+	w.append(10)
+	w.set("local.retention.bytes=7000")
+	w.wait(10 * time.Second)
+	leader := w.log(w.leaderNode())
+	segments := leader.Segments()
+	compacted := segments[len(segments)-1].Base
+	leader.SetRemovable(compacted)
+	w.boot(away, func(error) {})
+	w.until("it keeps a restored state", func() bool {
+		return away.count(event.RemoteStateRestored) == 1 && w.log(away).Removable() == compacted
+	})
+	from, to := fmt.Sprint("n", w.leaderNode().id), fmt.Sprint("n", away.id)
+	w.net.Clog(from, to)
+	w.set("local.retention.bytes=4000")
+	w.until("retention has passed it", func() bool { return leader.LocalStartOffset() > 12 })
+	if start, end := leader.LocalStartOffset(), w.log(away).LogEndOffset(); start > 20 || end > 10 {
+		t.Fatalf("the leader's local log starts at %d, and the follower's ends at %d", start, end)
+	}
+	w.net.Unclog(from, to)
+	w.awaitFullISR()
+	if got := w.log(away).LocalStartOffset(); got != compacted {
+		t.Errorf("local start %d, want %d", got, compacted)
 	}
 }
 

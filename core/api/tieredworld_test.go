@@ -52,6 +52,24 @@ func (w *tieredWorld) leaderNode() *node {
 	return w.nodes[w.active().broker.Image().Partition(tieredPartition).Leader-1]
 }
 
+// killFollower returns once the follower has left the ISR.
+func (w *tieredWorld) killFollower() *node {
+	away := w.nodes[w.leaderNode().id%3]
+	if away.id == 1 {
+		away = w.nodes[1] // the tests read the first node's metadata
+	}
+	w.kill(away)
+	w.wait(15 * time.Second)
+	return away
+}
+
+func (w *tieredWorld) awaitFullISR() {
+	w.Helper()
+	w.until("all replicas are in sync", func() bool {
+		return len(w.leaderNode().broker.Replicas().Partition(tieredPartition).ISR()) == len(w.nodes)
+	})
+}
+
 // append produces batches of one record each, whose timestamps are their offsets.
 func (w *tieredWorld) append(count int) {
 	w.Helper()

@@ -24,6 +24,8 @@ type delayedFetch struct {
 	urgent    bool                  // an answer is an error or a divergence: do not wait
 	remote    remoteFetch
 
+	afterFirstRead int // the entry after a disk read that began with all of MaxBytes; 0: none
+
 	expiry expiry
 	waits  []*fetchWait // one per entry, while parked
 	ticket uint64       // Manager.readPass when it was parked
@@ -242,7 +244,10 @@ func (op *delayedFetch) drop() {
 
 // maybeAnswer calls done when no read is under way.
 func (op *delayedFetch) maybeAnswer() {
-	if op.reading > 0 || op.done == nil {
+	if op.done == nil {
+		return
+	}
+	if op.readRest(); op.reading > 0 {
 		return
 	}
 	if f := op.params.session; f != nil && f.session.current == f {

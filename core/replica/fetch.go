@@ -109,8 +109,31 @@ func (op *delayedFetch) beginPass() {
 	op.params.session.sortJoined()
 	n := len(op.params.Entries)
 	op.parts = slices.Grow(op.parts[:0], n)[:n]
-	op.bytes, op.throttled, op.stale = 0, 0, op.isStale()
+	op.bytes, op.throttled, op.stale, op.afterFirstRead = 0, 0, op.isStale(), 0
 	op.m.readPass++
+}
+
+// readRest reads the later entries again if the first disk read has taken their share of MaxBytes,
+// and then no entry got a record. Compaction or local retention may leave that read nothing.
+func (op *delayedFetch) readRest() {
+	hasRecords := func(part wire.FetchPartition) bool { return part.RecordsLen > 0 }
+	from := op.afterFirstRead
+	if from == 0 || op.reading > 0 || slices.ContainsFunc(op.parts, hasRecords) {
+		return
+	}
+	op.bytes, op.afterFirstRead = 0, 0
+	op.m.readPass++
+	op.reading++
+	for i := from; i < len(op.parts); i++ {
+		if op.parts[i].ErrorCode != 0 {
+			continue
+		}
+		if err := op.readPartition(i, false); err != nil {
+			op.fail(i, err)
+		}
+	}
+	op.reading--
+	op.readRest() // a disk read may have ended at once
 }
 
 // readMoved is read for a fetch that was parked and not found urgent meanwhile: nothing but an append or the high watermark
@@ -278,6 +301,9 @@ func (op *delayedFetch) readLog(i int, p *Partition, upTo int64) error {
 	err := p.readInto(slice, read, op.params.ReadCommitted)
 	switch {
 	case err == storage.ErrPending:
+		if read.MinOneBatch {
+			op.afterFirstRead = i + 1
+		}
 		op.readDisk(i, p, read)
 		op.bytes += max(room, 1) // probably; at worst the answer is smaller than it could be
 	case errors.Is(err, ErrNotLoaded):

@@ -71,15 +71,17 @@ func (p *Partition) RemovalsWait() bool {
 
 // takeRemovable takes the leader's offset, and reports whether the follower continues with its log.
 // A log that ends below that offset may need tombstones or markers that this leader has removed.
-// The follower then fetches the whole log again. If the topic has become tiered, the follower
+// The follower then fetches the whole log again. If it drops a log with only remote records, it
 // waits for a remote segment that reaches the offset: it could drop an earlier one again. A leader
 // below min.insync.replicas copies no such segment.
 func (f *following) takeRemovable(offset, leaderLogStart int64) bool {
 	p, end := f.p, f.p.log.LogEndOffset()
 	if offset > end && end > p.log.LogStartOffset() && p.isOutOfSync() && f.mayNeedRemoved(offset) {
 		if f.mayDrop(0) {
+			if p.isAllRemote() {
+				f.restartsAfter = offset
+			}
 			f.startAt(leaderLogStart)
-			f.restartsAfter = offset
 		}
 		return false
 	}
@@ -96,11 +98,14 @@ func (f *following) takeRemovable(offset, leaderLogStart int64) bool {
 func (f *following) mayNeedRemoved(offset int64) bool {
 	log := f.p.log
 	isNews := offset > log.Removable()
-	isAllRemote := log.Config().Tiered && log.LocalStartOffset() == log.LogEndOffset()
-	if isNews && !isAllRemote {
+	if isNews && !f.p.isAllRemote() {
 		return true
 	}
 	isOpen := func(s storage.ProducerState) bool { return s.TxnFirstOffset >= 0 }
-	isNewLeader := f.heardRemovable == unknownOffset
-	return (isNews || isNewLeader) && slices.ContainsFunc(log.Producers(), isOpen)
+	mayHaveOpen := log.IsRebuilding() || slices.ContainsFunc(log.Producers(), isOpen)
+	return mayHaveOpen && (isNews || f.heardRemovable == unknownOffset)
+}
+
+func (p *Partition) isAllRemote() bool {
+	return p.log.Config().Tiered && p.log.LocalStartOffset() == p.log.LogEndOffset()
 }

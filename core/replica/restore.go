@@ -80,6 +80,7 @@ func (f *following) leaderLog(logStart, localStart int64, isCurrent func() bool)
 				return errOvertaken
 			}
 			s.LogStart = min(logStart, s.End)
+			f.heardRemovable = unknownOffset // takeRemovable must see the restored transactions
 			return p.startAfterRemote(s)
 		},
 	}

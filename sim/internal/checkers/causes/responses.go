@@ -57,11 +57,6 @@ func (p *process) onFetched(req *kmsg.FetchRequest, f *api.Fetched, arrived sche
 	follower, isEmpty := max(req.ReplicaID, req.ReplicaState.ID), true
 	for i := range f.Results {
 		isEmpty = isEmpty && f.Results[i].RecordsLen == 0 && f.Results[i].ErrorCode == 0
-		// A read whose segment has left the disk meanwhile has taken the others' share of max.bytes.
-		if x := p.Model.Names[f.Entries[i].Partition]; isEmpty && x != nil && x.Tier != nil {
-			r := p.Model.Find(p.ID, x)
-			isEmpty = r == nil || arrived == p.now() || f.Entries[i].Offset >= r.Local()
-		}
 	}
 	for i := range f.Results {
 		ask, result := &f.Entries[i], &f.Results[i]
