@@ -31,6 +31,11 @@ func (k *call) listOffsets() {
 			return len(req.Topics[i].Partitions), l.listTopic(named, &req.Topics[i])
 		}, l.finish)
 	})
+	// A later fetch would hold cached remote records until this response is sent, and a lookup may
+	// wait for that memory.
+	if l.open > 0 && k.conn != nil && !k.conn.isBlocked() {
+		k.park(&l.replied, blocksRequests, nil)
+	}
 }
 
 func listOffsetsAPI() descriptor {
@@ -70,12 +75,18 @@ type listOffsetsCall struct {
 	req  *kmsg.ListOffsetsRequest
 	resp kmsg.ListOffsetsResponse
 	open int // lookups under way
+
+	replied waitList
 }
 
 func (l *listOffsetsCall) finish() {
-	if l.open--; l.open == 0 {
-		l.reply(&l.resp)
+	if l.open--; l.open > 0 {
+		return
 	}
+	if len(l.replied) > 0 { // a lookup may end in the middle of a partition's change
+		l.server.Env.Loop.Defer(l.replied.wake)
+	}
+	l.reply(&l.resp)
 }
 
 func (l *listOffsetsCall) list(id event.Partition, repeated bool, asked *kmsg.ListOffsetsRequestTopicPartition, told *kmsg.ListOffsetsResponseTopicPartition) {
