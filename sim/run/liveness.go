@@ -54,12 +54,15 @@ func (r runView) Until(end scheduler.Instant, condition func() bool) (bool, bool
 	return outcome == reached, outcome == interrupted
 }
 
-// ClientWork grows while members copy records. In a tiered run it also grows while consumers read:
-// a small cache or a quota makes remote reads slow.
-func (r runView) ClientWork() int64 {
+// Progress grows while members copy records. In a tiered run it also grows while consumers read,
+// which a small cache or a quota makes slow, and while leaders copy segments for the first time.
+func (r runView) Progress() int64 {
 	n := int64(r.clients.Copied)
 	if r.schedule.Options.HasTier() {
 		n += r.clients.Counts.Read
+	}
+	if r.judge.state != nil {
+		n += r.judge.state.Model().CopiedBatches()
 	}
 	return n
 }

@@ -89,7 +89,7 @@ func Promises() []Promise {
 			ID: "P9", With: "any, after all faults or where no fault has an effect",
 			Holds: "liveness: every partition has a leader, full ISRs, every produce " +
 				"acknowledged, consumers at the end, no open transaction, within the time " +
-				"to settle (up to ten times that while clients work off a backlog); during " +
+				"to settle (up to ten times that while a backlog shrinks); during " +
 				"a fault, each reaction of the cluster comes within its bound",
 			Limits: "A transaction that lost records or its decision may stay open " +
 				"(`transaction-hangs`).",

@@ -68,6 +68,21 @@ func (t *Tier) CopyOf(id int32) *RemoteCopy {
 	return &t.copies[id]
 }
 
+// CopiedBatches counts the batches that the remote tier has ever had. A repeated copy adds none.
+func (c *Cluster) CopiedBatches() (n int64) {
+	for _, p := range c.Partitions {
+		if p.Tier == nil {
+			continue
+		}
+		for i := range p.Tier.copies {
+			if p.Tier.copies[i].Last != nil {
+				n++
+			}
+		}
+	}
+	return n
+}
+
 // NoteTierConfig takes a partition's remote.storage.enable from an image of any node.
 func (c *Cluster) NoteTierConfig(p *Partition, img *metadata.Image) {
 	if !c.HasTiering || img == nil || p.In(img) == nil {

@@ -9,15 +9,15 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
-// MaxExtensions is how many times a run gets its time to settle while its clients make progress.
+// MaxExtensions is how many times a run gets its time to settle while it makes progress.
 const MaxExtensions = 10
 
 // Run is what Recovery needs of a run.
 type Run interface {
 	// Until runs the world until a condition holds, at most to end.
 	Until(end scheduler.Instant, condition func() bool) (isReached, isInterrupted bool)
-	// ClientWork grows while clients work off a backlog.
-	ClientWork() int64
+	// Progress grows while clients or brokers work off a backlog.
+	Progress() int64
 	// ExcusesDelay reports whether lost records explain why the cluster has not settled, and if
 	// so, whether the run can continue. state describes what is missing.
 	ExcusesDelay(state string) (isExcused, canContinue bool)
@@ -44,8 +44,8 @@ func (r *Recovery) Await(d time.Duration, when string, ailment func() string) bo
 		return last == ""
 	}
 	isOver, isReached, work := false, false, int64(-1)
-	for tries := 0; !isOver && r.Run.ClientWork() != work && tries < MaxExtensions; tries++ {
-		work = r.Run.ClientWork()
+	for tries := 0; !isOver && r.Run.Progress() != work && tries < MaxExtensions; tries++ {
+		work = r.Run.Progress()
 		var isInterrupted bool
 		isReached, isInterrupted = r.Run.Until(r.World.Now().Add(d), isHealthy)
 		isOver = isReached || isInterrupted
