@@ -33,7 +33,7 @@ func (k *call) listOffsets() {
 	})
 	// A later fetch would hold cached remote records until this response is sent, and a lookup may
 	// wait for that memory.
-	if l.open > 0 && k.conn != nil && !k.conn.isBlocked() {
+	if c := k.conn; l.open > 0 && c != nil && !c.closed && !c.isBlocked() {
 		k.park(&l.replied, blocksRequests, nil)
 	}
 }

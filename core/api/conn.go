@@ -109,6 +109,9 @@ func (c *conn) Closed(_ network.Conn, err error) {
 	if c.blocker != nil && !c.isLoaded() {
 		c.wake() // awaitsStart drops the requests
 	}
+	if c.blocker != nil && c.blocker.resume == nil {
+		c.wake() // run later, the queued requests could overwrite those of a new connection
+	}
 	c.server.remove(c)
 	c.server.admission.leave(c)
 	for _, k := range c.waiting {

@@ -22,7 +22,8 @@ const (
 	blocksResponses blocking = false // later requests run, and only their responses wait
 )
 
-// park calls resume once: when the list is woken, or with blocksRequests at conn.wake.
+// park calls resume once: when the list is woken, or with blocksRequests at conn.wake. A request
+// that is already running has no resume, and only blocks the others until its connection closes.
 func (k *call) park(list *waitList, blocks blocking, resume func()) {
 	invariant.Check(k.state == open, "a request was parked after its response")
 	p := &parked{resume: resume}

@@ -46,3 +46,20 @@ func TestSingle503RepeatsOneRequest(t *testing.T) {
 		t.Errorf("%d uploads, %d failures, %v", uploads, failures, n.remoteEvents)
 	}
 }
+
+func TestRequestsWaitBehindARemoteLookupUntilTheConnectionCloses(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	w.fill(1)
+	w.bucket.Inject(simstore.Fault{Kind: simstore.Hang})
+	x, log := w.client(), w.log(w.leaderNode())
+	x.send(listOffset(11, 5))
+	x.send(listOffset(11, 6))
+	x.send(produceRequest(13, 1, "t", w.topicID, 0, plain("a")))
+	if w.wait(200 * time.Millisecond); log.LogEndOffset() != 10 {
+		t.Fatalf("the produce has overtaken the lookup: the log ends at %d", log.LogEndOffset())
+	}
+	x.loop.After(0, func() { x.conn.Close() })
+	if w.wait(200 * time.Millisecond); log.LogEndOffset() != 11 {
+		t.Errorf("the produce still waits: the log ends at %d", log.LogEndOffset())
+	}
+}

@@ -114,7 +114,8 @@ func (op *delayedFetch) beginPass() {
 }
 
 // readRest reads the later entries again if the first disk read has taken their share of MaxBytes,
-// and then no entry got a record. Compaction or local retention may leave that read nothing.
+// and then no entry got a record. Compaction or local retention may leave that read nothing. It
+// stops at the next disk read, so that many empty ones cost linear time.
 func (op *delayedFetch) readRest() {
 	hasRecords := func(part wire.FetchPartition) bool { return part.RecordsLen > 0 }
 	from := op.afterFirstRead
@@ -124,7 +125,7 @@ func (op *delayedFetch) readRest() {
 	op.bytes, op.afterFirstRead = 0, 0
 	op.m.readPass++
 	op.reading++
-	for i := from; i < len(op.parts); i++ {
+	for i := from; i < len(op.parts) && op.afterFirstRead == 0; i++ {
 		if op.parts[i].ErrorCode != 0 {
 			continue
 		}

@@ -102,8 +102,8 @@ func (f *following) mayNeedRemoved(offset int64) bool {
 		return true
 	}
 	isOpen := func(s storage.ProducerState) bool { return s.TxnFirstOffset >= 0 }
-	mayHaveOpen := log.IsRebuilding() || slices.ContainsFunc(log.Producers(), isOpen)
-	return mayHaveOpen && (isNews || f.heardRemovable == unknownOffset)
+	return (isNews || f.heardRemovable == unknownOffset) &&
+		(log.IsRebuilding() || slices.ContainsFunc(log.Producers(), isOpen))
 }
 
 func (p *Partition) isAllRemote() bool {
