@@ -26,10 +26,11 @@ func (n *Node) becomeFollower(epoch, leader int32) {
 	n.become(n.newFollower())
 }
 
-// canGrantVote refuses while the leader is heard (KIP-996): only before the first fetch can it be
-// that the others know better.
+// canGrantVote rejects a pre-vote while the leader is heard (KIP-996). An observer stays a follower
+// after the fetch timeout, and the candidate's longer log may have made it a voter.
 func (s *follower) canGrantVote(_ voterKey, upToDate, preVote bool) bool {
-	return preVote && !s.fetched && upToDate
+	isHeard := s.fetched && s.n.env.Loop.Now().Sub(s.heardAt) < s.n.cfg.FetchTimeout
+	return preVote && !isHeard && upToDate
 }
 
 func (s *follower) onTimeout() {

@@ -300,6 +300,10 @@ func TestWhoMayVoteInWhichState(t *testing.T) {
 	free := &Node{cfg: Config{NodeID: 0}, election: electionState{epoch: 3, leader: none, voted: none}}
 	voted := &Node{election: electionState{epoch: 3, leader: none, voted: 1}}
 	led := &Node{election: electionState{epoch: 3, leader: 2, voted: none}}
+	c := newCluster(t, 1, 1, 0)
+	c.run(time.Minute)
+	led.env, led.cfg.FetchTimeout = c.leader().raft.env, time.Second
+	now := c.world.Now()
 	for _, c := range []struct {
 		name                        string
 		s                           state
@@ -317,7 +321,10 @@ func TestWhoMayVoteInWhichState(t *testing.T) {
 		{"candidate", &candidate{n: free}, 1, true, false, false},
 		{"candidate, pre-vote", &candidate{n: free}, 1, true, true, true},
 		{"follower before its first fetch, pre-vote", &follower{n: led}, 1, true, true, true},
-		{"follower that hears its leader, pre-vote", &follower{n: led, fetched: true}, 1, true, true, false},
+		{"follower that hears its leader, pre-vote", &follower{n: led, fetched: true, heardAt: now},
+			1, true, true, false},
+		{"observer after the fetch timeout, pre-vote", &follower{n: led, fetched: true},
+			1, true, true, true},
 		{"follower", &follower{n: led}, 1, true, false, false},
 		{"leader, pre-vote", &leader{n: led}, 1, true, true, false},
 		{"resigned", &resigned{n: led}, 1, true, false, false},
