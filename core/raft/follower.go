@@ -29,8 +29,8 @@ func (n *Node) becomeFollower(epoch, leader int32) {
 // canGrantVote rejects a pre-vote while the leader is heard (KIP-996). An observer stays a follower
 // after the fetch timeout, and the candidate's longer log may have made it a voter.
 func (s *follower) canGrantVote(_ voterKey, upToDate, preVote bool) bool {
-	isHeard := s.fetched && s.n.env.Loop.Now().Sub(s.heardAt) < s.n.cfg.FetchTimeout
-	return preVote && !isHeard && upToDate
+	hasTimedOut := !s.n.mayStand() && s.n.env.Loop.Now().Sub(s.heardAt) >= s.n.cfg.FetchTimeout
+	return preVote && (!s.fetched || hasTimedOut) && upToDate
 }
 
 func (s *follower) onTimeout() {
