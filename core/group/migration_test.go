@@ -404,6 +404,19 @@ func TestWhoWaitsInAClassicGroupIsToldOfItsUpgrade(t *testing.T) {
 	}
 }
 
+// A new regular expression bumps no epoch before it is resolved.
+func TestUpgradeInTheFirstRebalanceGivesNoMemberEpochZero(t *testing.T) {
+	w := newWorld(t)
+	a := w.cooperative("")
+	a.id = w.send(a.joinRequest()).now().MemberID
+	w.send(a.joinRequest())
+	n := w.native("n")
+	n.regex = "t"
+	if n.join(); n.epoch < 1 {
+		t.Errorf("the member has joined in epoch %d", n.epoch)
+	}
+}
+
 func TestUpgradeThatIsNotStoredHasNotHappened(t *testing.T) {
 	w := newWorld(t)
 	w.classicPair()

@@ -18,7 +18,9 @@ func (m *machine) upgrade(old *classic, records *[]coordinator.Record) (*consume
 			"to a consumer group: %s", old.group.id, why)}
 	}
 	c := newConsumerGroup(m, &Group{id: old.group.id})
-	c.epoch, c.assignmentEpoch = old.generation, old.generation
+	// One exception: the first rebalance is in generation 0, and member epoch 0 means a join.
+	c.epoch = max(old.generation, c.firstEpoch)
+	c.assignmentEpoch = c.epoch
 	for _, mb := range old.members {
 		upgraded, ok := old.upgraded(mb, c.image())
 		if !ok {
