@@ -81,8 +81,8 @@ var exemptions = [numWaivers]WaiverRow{
 	},
 	QuorumRecovered: {
 		Name: "quorum-recovered", Promise: "P13", Checkers: []ID{I43},
-		Text: "a topic from before `lockstepd recover` is absent: the recovery may have lost it, " +
-			"so brokers keep its remote segments",
+		Text: "a topic from before `lockstepd recover` is absent, or has no tiering settings: " +
+			"the recovery may have lost them, so brokers keep its remote segments",
 		Scope: "that topic's remote segments whose deletion has not begun",
 	},
 	UploaderStopped: {

@@ -75,8 +75,9 @@ func TestTxnIndex(t *testing.T) {
 		ps.Replay(twoTransactions, c.from, 13, &aborts)
 		expect(t, c.name, aborts.CheckTxnIndex(c.index), c.want)
 	}
-	expect(t, "compacted", twoTransactions.CheckCompactedTxnIndex(entry(4, 11)), "")
-	expect(t, "compacted, missing", twoTransactions.CheckCompactedTxnIndex(nil), "lacks")
+	expect(t, "compacted", twoTransactions.CheckCompactedTxnIndex(entry(4, 11), 0), "")
+	expect(t, "compacted, missing", twoTransactions.CheckCompactedTxnIndex(nil, 10), "lacks")
+	expect(t, "before a repair", twoTransactions.CheckCompactedTxnIndex(nil, 11), "")
 }
 
 func TestProducers(t *testing.T) {

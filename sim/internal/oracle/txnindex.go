@@ -78,8 +78,9 @@ func (a *Aborts) matches(got abortedTxn, want expectedAbort) bool {
 
 // CheckCompactedTxnIndex is CheckTxnIndex for a segment that the cleaner may have rewritten. Each
 // entry must belong to a control batch that is no commit marker. An abort marker needs an entry
-// that covers those records of its transaction that are left in the segment.
-func (s Segment) CheckCompactedTxnIndex(index []byte) error {
+// that covers those records of its transaction that are left in the segment. Records below
+// repairedFrom need none: they are deleted, and a repair may have left out their marker.
+func (s Segment) CheckCompactedTxnIndex(index []byte, repairedFrom int64) error {
 	got, err := parseTxnIndex(index)
 	if err != nil {
 		return err
@@ -92,7 +93,7 @@ func (s Segment) CheckCompactedTxnIndex(index []byte) error {
 		id := b.ProducerID()
 		first, isOpen := open[id]
 		if !b.IsControl() {
-			if !isOpen && b.Count() > 0 {
+			if !isOpen && b.Count() > 0 && b.LastOffset() >= repairedFrom {
 				open[id] = b.BaseOffset()
 			}
 			continue

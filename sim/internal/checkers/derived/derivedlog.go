@@ -209,7 +209,8 @@ func (c *logCheck) checkSegment(
 	c.producers.Replay(g, from, end, &aborts)
 	err := aborts.CheckTxnIndex(x.Aborted)
 	if err == nil && g.BaseOffset < c.compactedTo {
-		err = g.CheckCompactedTxnIndex(x.Aborted)
+		repairedFrom := min(c.model.Intern(c.id).RepairedFrom, c.open.LogStartOffset())
+		err = g.CheckCompactedTxnIndex(x.Aborted, repairedFrom)
 	}
 	if err == nil && !bytes.Equal(x.Aborted, c.file(g.BaseOffset, ".txnindex")) {
 		err = fmt.Errorf("differs between memory and the file of segment %d", g.BaseOffset)

@@ -21,7 +21,8 @@ func (c *Checker) checkRemoteState(g *logmodel.RemoteSegment, files *oracle.Remo
 	if len(g.Batches) == 0 || g.Start < p.GaplessFrom() {
 		replay.Producers = nil
 		log := oracle.Segment{BaseOffset: g.Start, Bytes: files.Log}
-		return inFile("a transaction index", log.CheckCompactedTxnIndex(files.Transactions))
+		return inFile("a transaction index",
+			log.CheckCompactedTxnIndex(files.Transactions, min(p.RepairedFrom, p.Start)))
 	}
 	before, last := p.Batches[g.Batches[0]].Parent, replay.Last
 	replay.Last = g.Batches[len(g.Batches)-1]

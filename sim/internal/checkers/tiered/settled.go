@@ -45,8 +45,10 @@ func (c *Checker) workOf(
 	p *logmodel.Partition, img *metadata.Image, withLocalRetention bool,
 ) string {
 	reg, always := p.In(img), func(*logmodel.RemoteSegment) bool { return true }
+	hasTierConfig := reg != nil && (logmodel.IsSet(img, p, "remote.storage.enable") ||
+		logmodel.IsSet(img, p, "remote.log.delete.on.disable"))
 	switch {
-	case reg == nil &&
+	case !hasTierConfig &&
 		c.ledger.Waives(judge.I43, judge.QuorumRecovered,
 			img.Offset()-p.Tier.EnabledAt >= recoveryJump):
 		return c.leftOver(p, "", func(*logmodel.RemoteSegment) bool { return false })
