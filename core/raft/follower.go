@@ -6,7 +6,7 @@ import "github.com/lockstep/lockstep/scheduler"
 // timeout asks for an election.
 type follower struct {
 	n       *Node
-	fetched bool // at least once from this leader
+	fetched bool // from this leader, since the last timeout or vacancy
 	// wasCutOff: a connection to the leader has failed since it was last heard; see vacancy.go.
 	wasCutOff bool
 	heardAt   scheduler.Instant // the leader's last response, if fetched
@@ -35,6 +35,7 @@ func (s *follower) canGrantVote(_ voterKey, upToDate, preVote bool) bool {
 
 func (s *follower) onTimeout() {
 	if !s.n.beginSilentVacancy(s) {
+		s.fetched = false // a voter on probation stays a follower, and must grant pre-votes
 		s.n.stand()
 	}
 }

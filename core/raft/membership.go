@@ -27,7 +27,9 @@ func (n *Node) adoptVoters() {
 	n.voters = n.history.lastVoters()
 	n.isVoter = isVoter(n.voters, n.cfg.key())
 	n.emitVoters()
-	if n.isVoter != was {
+	// One response may have this node's addition and its removal. Only it may have the removal.
+	_, isFollower := n.state.(*follower)
+	if n.isVoter != was || isFollower && n.mayStand() && !n.armed {
 		n.onMembership()
 	}
 	if s, ok := n.state.(*leader); ok {

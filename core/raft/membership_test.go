@@ -300,6 +300,32 @@ func TestRemovedLeaderStandsUntilThatIsCommitted(t *testing.T) {
 	}
 }
 
+// One response has a node's addition and its removal, and then the leader dies. Only that node has
+// the removal, so only it can win.
+func TestNodeThatFetchesItsAdditionWithItsRemovalStands(t *testing.T) {
+	c := newDynamicCluster(t, 14, 3, 1, false)
+	old, x := c.awaitLeader(), c.machines[3]
+	c.awaitCaughtUp()
+	c.run(time.Second)
+	isAdded := false
+	c.change(true, x.id, func(code int16) { isAdded = code == 0 })
+	for len(old.raft.Voters()) < 4 {
+		c.run(10 * time.Microsecond)
+	}
+	c.cutOff(x.id)
+	c.await("addition", func() bool { return isAdded })
+	c.heal()
+	c.cutOff((old.m.id+1)%3, (old.m.id+2)%3)
+	c.change(false, x.id, func(int16) {})
+	c.await("removal", func() bool { return x.proc.raft.mayStand() })
+	if x.proc.raft.isVoter {
+		t.Fatal("the addition has come alone")
+	}
+	old.m.stop(true)
+	c.heal()
+	c.awaitLeader()
+}
+
 func TestStaticVotersDoNotChange(t *testing.T) {
 	c := newCluster(t, 6, 3, 1)
 	c.awaitLeader()

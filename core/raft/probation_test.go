@@ -114,6 +114,35 @@ func TestReplacedDiskDoesNotHelpToElectEither(t *testing.T) {
 	c.awaitCaughtUp()
 }
 
+// The leader goes silent while a voter of four is on probation. The two others need its pre-vote.
+func TestVoterOnProbationGrantsAPreVoteAfterTheFetchTimeout(t *testing.T) {
+	c := newControllers(t, 1, 4, 4, true)
+	c.awaitCaughtUp()
+	old := c.awaitLeader().m
+	m := c.machines[(old.id+1)%4]
+	m.wipe()
+	c.cutOff(m.id) // the others cannot end its probation
+	delete(c.cut, [2]int32{m.id, old.id})
+	delete(c.cut, [2]int32{old.id, m.id})
+	m.start(4)
+	c.await("first fetch", func() bool {
+		if m.proc == nil || m.proc.raft == nil {
+			return false
+		}
+		s, ok := m.proc.raft.state.(*follower)
+		return ok && s.fetched
+	})
+	c.cutOff(m.id)
+	before := c.end
+	c.await("records that it lacks", func() bool { c.append(); return c.end > before+10 })
+	c.heal()
+	c.cutOff(old.id)
+	if c.run(time.Second); !m.proc.raft.onProbation() {
+		t.Fatal("the probation has ended too early for this test")
+	}
+	c.await("successor", func() bool { p := c.leader(); return p != nil && p.m != old })
+}
+
 // Two disks of three are gone for good. The voter that has its own leads on, with the votes of the two others.
 func TestLastDiskOfThreeIsElected(t *testing.T) {
 	for seed := range uint64(10) {

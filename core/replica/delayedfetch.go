@@ -24,7 +24,8 @@ type delayedFetch struct {
 	urgent    bool                  // an answer is an error or a divergence: do not wait
 	remote    remoteFetch
 
-	afterFirstRead int // the entry after a disk read that began with all of MaxBytes; 0: none
+	afterFirstRead int  // the entry after a disk read that began with all of MaxBytes; 0: none
+	hasRecords     bool // an entry has got records in this pass
 
 	expiry expiry
 	waits  []*fetchWait // one per entry, while parked

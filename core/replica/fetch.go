@@ -110,6 +110,7 @@ func (op *delayedFetch) beginPass() {
 	n := len(op.params.Entries)
 	op.parts = slices.Grow(op.parts[:0], n)[:n]
 	op.bytes, op.throttled, op.stale, op.afterFirstRead = 0, 0, op.isStale(), 0
+	op.hasRecords = false
 	op.m.readPass++
 }
 
@@ -117,9 +118,8 @@ func (op *delayedFetch) beginPass() {
 // and then no entry got a record. Compaction or local retention may leave that read nothing. It
 // stops at the next disk read, so that many empty ones cost linear time.
 func (op *delayedFetch) readRest() {
-	hasRecords := func(part wire.FetchPartition) bool { return part.RecordsLen > 0 }
 	from := op.afterFirstRead
-	if from == 0 || op.reading > 0 || slices.ContainsFunc(op.parts, hasRecords) {
+	if from == 0 || op.reading > 0 || op.hasRecords {
 		return
 	}
 	op.bytes, op.afterFirstRead = 0, 0
@@ -348,6 +348,7 @@ var noneAborted = []wire.AbortedTransaction{}
 func (op *delayedFetch) fill(i int, p *Partition, s *Records) {
 	part := &op.parts[i]
 	part.Records, part.RecordsLen = s.Chunks, s.Len
+	op.hasRecords = op.hasRecords || s.Len > 0
 	if p.throttled.leading && op.params.isFollower() {
 		op.throttled += s.Len
 	}
