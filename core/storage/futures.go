@@ -122,7 +122,7 @@ func (m *Manager) CreateFuture(d *LogDir, p event.Partition, start int64, done f
 		id[i] = byte(r.Uint64())
 	}
 	m.makingFuture[p] = true
-	m.openAs(d, futureName(p, id), OpenOptions{Partition: p, TopicID: l.topicID, Config: l.config}, saved{}, true, func(future *Log, err error) {
+	opened := func(future *Log, err error) {
 		delete(m.makingFuture, p)
 		if err == nil && !d.IsOnline() {
 			future.closeFiles()
@@ -138,6 +138,16 @@ func (m *Manager) CreateFuture(d *LogDir, p event.Partition, start int64, done f
 			future.TruncateFullyAndStartAt(start, func(error) {})
 		}
 		done(future, nil)
+	}
+	// The swap needs the partition's name, which the log of an earlier topic may still have there.
+	m.afterDelete(deletion{p, d}, func() {
+		if m.Get(p) != l || !d.IsOnline() {
+			delete(m.makingFuture, p)
+			done(nil, ErrOffline)
+			return
+		}
+		options := OpenOptions{Partition: p, TopicID: l.topicID, Config: l.config}
+		m.openAs(d, futureName(p, id), options, saved{}, true, opened)
 	})
 }
 

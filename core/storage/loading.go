@@ -23,7 +23,7 @@ func OpenManager(e *env.Env, dirs []*LogDir, cfg func(event.Partition) LogConfig
 		held:     heldMemory{maxPinned: e.Memory.RecentBatches, buggify: e.Buggify},
 		creating: map[event.Partition]*LogDir{},
 		strays:   newStrays(),
-		deleting: map[event.Partition][]func(){},
+		deleting: map[deletion][]func(){},
 		logs:     newLogTree(),
 		futures:  newLogTree(),
 

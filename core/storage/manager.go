@@ -18,8 +18,8 @@ type Manager struct {
 	futures  logTree
 	rivals   []*Log // of partitions that have a log, in another directory: one of the two is of a topic that is no more
 	pivot    Log
-	creating map[event.Partition]*LogDir  // where
-	deleting map[event.Partition][]func() // or setting aside: what waits for the end of each
+	creating map[event.Partition]*LogDir // where
+	deleting map[deletion][]func()       // or setting aside: what waits for the end of each
 
 	strays  strays
 	leaving []*Log // that are being set aside
@@ -221,22 +221,39 @@ func (m *Manager) created(d *LogDir, p event.Partition, topicID [16]byte, l *Log
 // be tiered, its log start must have left the checkpoint too: after a crash the new log would begin
 // there. A checkpoint that fails takes the directory offline, which f finds.
 func (m *Manager) afterEarlierLog(d *LogDir, p event.Partition, f func()) {
-	m.afterDelete(p, func() {
+	afterRival := func() {
 		if d.MayBeTiered && d.starts[p] > 0 {
 			d.save(func(error) { f() })
 			return
 		}
 		f()
-	})
+	}
+	m.afterDelete(deletion{p, nil}, func() { m.afterDelete(deletion{p, d}, afterRival) })
 }
 
-// afterDelete runs f when no directory of the partition is being removed.
-func (m *Manager) afterDelete(p event.Partition, f func()) {
-	if waiting, deleting := m.deleting[p]; deleting {
-		m.deleting[p] = append(waiting, f)
+// deletion names a log that is being deleted or set aside, and may still have its partition's name.
+type deletion struct {
+	partition event.Partition
+	rivalIn   *LogDir // nil: it is the partition's own log
+}
+
+// afterDelete runs f when that deletion is not under way.
+func (m *Manager) afterDelete(x deletion, f func()) {
+	if waiting, deleting := m.deleting[x]; deleting {
+		m.deleting[x] = append(waiting, f)
 		return
 	}
 	f()
+}
+
+// endDelete calls done, and then what has waited for the deletion.
+func (m *Manager) endDelete(x deletion, done func()) {
+	waiting := m.deleting[x]
+	delete(m.deleting, x)
+	done()
+	for _, f := range waiting {
+		f()
+	}
 }
 
 // Delete removes a partition's log and its directory; Get forgets it at once. Without such a log it does nothing.
@@ -253,10 +270,8 @@ func (m *Manager) dismiss(p event.Partition, end func(l *Log, done func(error)),
 	}
 	m.logs.Delete(l)
 	delete(m.interrupted, p)
-	m.deleting[p] = nil
+	m.deleting[deletion{p, nil}] = nil
 	end(l, func(err error) {
-		waiting := m.deleting[p]
-		delete(m.deleting, p)
 		if err != nil {
 			l.home.lost[p] = l.topicID
 		}
@@ -264,10 +279,7 @@ func (m *Manager) dismiss(p event.Partition, end func(l *Log, done func(error)),
 			err = nil
 		}
 		m.promoteRival(p)
-		done(err)
-		for _, f := range waiting {
-			f()
-		}
+		m.endDelete(deletion{p, nil}, func() { done(err) })
 	})
 }
 
@@ -291,10 +303,13 @@ func (m *Manager) DismissRivals(p event.Partition, isDeleted func(*Log) bool) {
 		return l.partition == p
 	})
 	for _, l := range gone {
+		x := deletion{p, l.home}
+		m.deleting[x] = nil
+		end := func(error) { m.endDelete(x, func() {}) }
 		if isDeleted(l) {
-			l.Delete(func(error) {})
+			l.Delete(end)
 		} else {
-			m.moveToStray(l, func(error) {})
+			m.moveToStray(l, end)
 		}
 	}
 }
