@@ -24,8 +24,8 @@ var (
 	sustainedSection = section{"sustained", bothBrokers}
 	toolsSection     = section{"tools", bothBrokers}
 	threeNodeSection = section{"three-nodes", bothBrokers}
-	durableSection   = section{"durable", []string{lockstepd, kafka, otherBuild}}
-	everydaySection  = section{"everyday", durableSection.servers}
+	durableSection   = section{"durable", bothBrokers}
+	everydaySection  = section{"everyday", bothBrokers}
 	latencySection   = section{"latency", bothBrokers}
 	mixedSection     = section{"mixed", bothBrokers}
 	sizeSection      = section{"size", []string{lockstepd}}
