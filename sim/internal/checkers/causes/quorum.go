@@ -104,8 +104,10 @@ func (p *process) onVote(req *kmsg.VoteRequest, resp *kmsg.VoteResponse) {
 		p.expect(judge.I10, v.promised == nil || !isBehind(v.promised) ||
 			!r.Holds(r.Partition.Lookup(logmodel.None, v.promised.Epoch, v.promised.Base)),
 			"granted a vote to node %d, whose log lacks acknowledged records", ask.CandidateID)
+		// A node that may not start an election stays a follower after the fetch timeout.
+		hasTimedOut := ask.PreVote && p.now().Sub(v.heard) >= p.Config().QuorumFetchTimeout
 		p.expect(judge.I10, v.state != "leader" &&
-			(v.state != "follower" || v.heard == 0 || p.Config().FastFailover()),
+			(v.state != "follower" || v.heard == 0 || hasTimedOut || p.Config().FastFailover()),
 			"granted a vote to node %d, though its epoch has a live leader", ask.CandidateID)
 	case answer.ErrorCode == kerr.FencedLeaderEpoch.Code:
 		p.expect(judge.I10, ask.CandidateEpoch < r.Epoch,
