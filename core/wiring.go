@@ -37,6 +37,7 @@ func (b *Broker) raftConfig() raft.Config {
 		ClusterID:          b.meta.ClusterID,
 		DirectoryID:        b.meta.DirectoryID,
 		Voters:             b.voters(),
+		IncarnationID:      b.incarnation,
 		Bootstrap:          b.bootstrapServers(),
 		CanBecomeVoter:     b.cfg.Controller,
 		MayRejoin:          func(all int64) bool { return b.mayRejoin(view, all) },

@@ -5,6 +5,7 @@ import (
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/internal/freelist"
 	"github.com/lockstep/lockstep/core/quota"
+	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -19,8 +20,7 @@ func (k *call) fetch() {
 	req := k.req.Body.(*kmsg.FetchRequest)
 	if k.controllerSide {
 		if k.isOnControllerConnection() {
-			k.server.Controller.OnFetchConnection(max(req.ReplicaID, req.ReplicaState.ID), k.conn)
-			k.server.Controller.OnMetadataFetch(max(req.ReplicaID, req.ReplicaState.ID))
+			k.reportSignOfLife(req)
 		}
 		k.server.Quorum.HandleFetch(req, func(resp *wire.FetchResponse, release func()) {
 			k.audit(resp)
@@ -41,6 +41,19 @@ func (k *call) fetch() {
 	params.Entries = f.covered.Entries
 	f.refuseUnauthorized(&params)
 	k.server.Replicas.Fetch(k.server.Replicas.Hurried(params), f.onDone)
+}
+
+// reportSignOfLife tells the active controller that a registered broker fetches the metadata log.
+// A copy of the broker's machine has the same node id, and so has the broker's next process.
+func (k *call) reportSignOfLife(req *kmsg.FetchRequest) {
+	c, id := k.server.Controller, max(req.ReplicaID, req.ReplicaState.ID)
+	if !c.Active() {
+		return
+	}
+	if b := c.Image().Broker(id); b != nil && !raft.IsFromOtherProcess(req, b.IncarnationID) {
+		c.OnFetchConnection(id, k.conn)
+		c.OnMetadataFetch(id)
+	}
 }
 
 func fetchAPI() descriptor {

@@ -111,9 +111,9 @@ func (c *Controller) OnHeartbeatConnection(id int32, epoch int64, conn Connectio
 	}
 }
 
-// OnFetchConnection notes the connection on which a node fetches the metadata log. Every broker
-// has such a fetch under way, and repeats it at once after a reset. Its next heartbeat may be
-// seconds away.
+// OnFetchConnection notes the connection on which a broker's registered process fetches the
+// metadata log. Every broker has such a fetch under way, and repeats it at once after a reset. Its
+// next heartbeat may be seconds away.
 func (c *Controller) OnFetchConnection(id int32, conn Connection) {
 	if k := c.contactOf(id); k != nil {
 		k.fetches = conn
@@ -213,7 +213,7 @@ func (c *Controller) explainWait(k *contact, s *suspicion) {
 	}
 	why := string(k.addr) + " neither accepts nor rejects connections"
 	if s.accepting {
-		why = string(k.addr) + " accepts connections: a proxy or sidecar there hides a crash"
+		why = string(k.addr) + " accepts connections: a proxy, sidecar or restart hides a crash"
 	}
 	if why != s.withheld {
 		s.withheld = why

@@ -149,8 +149,8 @@ func TestIncompleteEvidenceKeepsTheTimeout(t *testing.T) {
 
 func TestProbesThatProveNoCrashAreLoggedOnce(t *testing.T) {
 	for want, err := range map[string]error{
-		"b1:9092 accepts connections: a proxy or sidecar there hides a crash": nil,
-		"b1:9092 neither accepts nor rejects connections":                     network.ErrTimeout,
+		"b1:9092 accepts connections: a proxy, sidecar or restart hides a crash": nil,
+		"b1:9092 neither accepts nor rejects connections":                        network.ErrTimeout,
 	} {
 		s := newSite(t)
 		s.cut(1, err)

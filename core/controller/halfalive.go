@@ -65,7 +65,7 @@ func (b *backoff) begin(now scheduler.Instant) time.Duration {
 	return pause
 }
 
-// OnMetadataFetch notes that a node fetches the metadata log.
+// OnMetadataFetch notes that a broker's registered process fetches the metadata log.
 func (c *Controller) OnMetadataFetch(id int32) {
 	if s := c.sessions.byID[id]; s != nil {
 		s.health.heard = c.env.Loop.Now()

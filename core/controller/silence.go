@@ -173,7 +173,7 @@ func (c *Controller) describeSilence(h hearing) string {
 		return fmt.Sprintf("it went silent as the active controller, and has not reached its "+
 			"successor within %s", c.cfg.FastFailover.Silence/2)
 	}
-	return fmt.Sprintf("it has sent no metadata fetch and no heartbeat for %s",
+	return fmt.Sprintf("its registered process has sent no metadata fetch and no heartbeat for %s",
 		c.env.Loop.Now().Sub(h.at).Round(time.Millisecond))
 }
 

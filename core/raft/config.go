@@ -22,6 +22,8 @@ type Config struct {
 	DirectoryID [16]byte
 	Voters      []Voter // static ones: they hold until the log names others
 
+	// IncarnationID is the id with which this process registers. If it is zero, the node draws one.
+	IncarnationID [16]byte
 	// Bootstrap are controllers that know the leader, for who does not know the voters (controller.quorum.bootstrap.servers).
 	Bootstrap []network.Addr
 	// CanBecomeVoter: the node has the controller's role. What such a node fetches it syncs, whether it votes or not: the leader

@@ -44,7 +44,6 @@ type fetcher struct {
 	// See requestTags.
 	tags       kmsg.Tags
 	tagsOrigin uint64
-	tagsVote   bool
 }
 
 // restart forgets what was under way and starts anew when the state allows.
@@ -185,8 +184,8 @@ func (f *fetcher) requestTags() kmsg.Tags {
 	if n.committedEnd() == 0 {
 		origin = 0
 	}
-	if origin != f.tagsOrigin || n.mayVote() != f.tagsVote {
-		f.tags, f.tagsOrigin, f.tagsVote = kmsg.Tags{}, origin, n.mayVote()
+	if origin != f.tagsOrigin || f.tags.Len() == 0 {
+		f.tags, f.tagsOrigin = kmsg.Tags{}, origin
 		tagOrigin(&f.tags, origin)
 		n.tagProcess(&f.tags)
 	}

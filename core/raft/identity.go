@@ -12,7 +12,7 @@ import (
 )
 
 // processTag has the sender's incarnation, which it draws at its start, and then its own address.
-// It tells a voter from a copy of its machine, which has the same ids. Candidates request votes at
+// It tells a node from a copy of its machine, which has the same ids. Candidates request votes at
 // a voter's address, and the leader counts the process that responds to BeginQuorumEpoch there.
 const processTag = 10857
 
@@ -21,10 +21,28 @@ var ErrDuplicateVoter = errors.New("raft: two processes run as one voter")
 
 const duplicateAdvice = "stop it: a further node needs new log directories and a node.id of its own"
 
-func (n *Node) tagProcess(tags *kmsg.Tags) {
-	if n.mayVote() {
-		tags.Set(processTag, n.process)
+func (n *Node) tagProcess(tags *kmsg.Tags) { tags.Set(processTag, n.process) }
+
+// ownProcess returns the value of this node's processTag.
+func (n *Node) ownProcess() []byte {
+	id := n.cfg.IncarnationID
+	if id == ([16]byte{}) {
+		binary.BigEndian.PutUint64(id[:], n.env.Rand("raft incarnation").Uint64())
 	}
+	return append(binary.BigEndian.AppendUint64(nil, shortIncarnation(id)), n.ownVoter().Addr...)
+}
+
+// shortIncarnation returns the part of an incarnation id that processTag has. It is never 0.
+func shortIncarnation(id [16]byte) uint64 { return binary.BigEndian.Uint64(id[:]) | 1 }
+
+// IsFromOtherProcess reports whether a fetch shows that its sender has another incarnation id.
+// A fetch of Apache Kafka or of an older release does not show that.
+func IsFromOtherProcess(req *kmsg.FetchRequest, incarnationID [16]byte) bool {
+	if !isMetadataFetch(req) {
+		return false
+	}
+	sender := incarnationOf(&req.Topics[0].Partitions[0].UnknownTags)
+	return sender != 0 && sender != shortIncarnation(incarnationID)
 }
 
 // incarnationOf returns 0 for a message of Apache Kafka or of an older release.

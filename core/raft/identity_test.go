@@ -165,3 +165,21 @@ func TestVoterThatStillFetchesHasNotMoved(t *testing.T) {
 		c.fail("a copy counts because the leader cannot reach the original")
 	}
 }
+
+func TestFetchOfAVoterOrAnObserverShowsItsProcess(t *testing.T) {
+	c := newCluster(t, 21, 3, 1)
+	c.awaitCaughtUp()
+	for _, m := range c.machines {
+		var own [16]byte
+		copy(own[:8], m.proc.raft.process)
+		other := [16]byte{0: ^own[0]}
+		req := m.proc.raft.fetchRequest().(*kmsg.FetchRequest)
+		if IsFromOtherProcess(req, own) || !IsFromOtherProcess(req, other) {
+			t.Errorf("the fetch of node %d does not identify its process", m.id)
+		}
+		req.Topics[0].Partitions[0].UnknownTags = kmsg.Tags{}
+		if IsFromOtherProcess(req, other) {
+			t.Error("a fetch without the tag counts as another process's")
+		}
+	}
+}

@@ -1,7 +1,6 @@
 package raft
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"strings"
@@ -188,8 +187,7 @@ func newNode(e *env.Env, cfg Config, peers sender, l Listener, log metadataLog, 
 	if l, ok := peers.(lanes); ok && cfg.FastFailover {
 		n.refusals = l.fetches
 	}
-	n.process = binary.BigEndian.AppendUint64(nil, e.Rand("raft incarnation").Uint64()|1)
-	n.process = append(n.process, n.ownVoter().Addr...)
+	n.process = n.ownProcess()
 	n.fetcher.proceedFunc = n.fetcher.proceed
 	n.feed = feed{n: n, leader: none}
 	n.joiner.n, n.waiting.stranger = n, none

@@ -12,7 +12,7 @@ import (
 const (
 	// clonePause is how often a copy of a voter looks for new records.
 	clonePause = 2 * time.Millisecond
-	// processTag is the tagged field in which a controller sends its incarnation.
+	// processTag is the tagged field in which a node sends its incarnation.
 	processTag = 10857
 )
 
