@@ -206,7 +206,10 @@ func (n *Node) load(s snapshotFile, run *epochRun, done func(error)) {
 	if id == (SnapshotID{}) {
 		n.bootstrap = s.records
 	}
-	if n.isReplacedBy(id) { // it stopped between the two halves of install
+	// A segment of another partition, which recovery has removed, can leave its epoch behind. The
+	// log would then reject the leader's next batch for ever.
+	hasStrayEpoch := n.log.LogEndOffset() == id.EndOffset && n.log.LatestEpoch() > id.Epoch
+	if hasStrayEpoch || n.isReplacedBy(id) { // or it stopped between the two halves of install
 		n.log.TruncateFullyAndStartAt(id.EndOffset, func(err error) {
 			if err != nil {
 				done(err)
