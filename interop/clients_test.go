@@ -49,10 +49,9 @@ func TestFranzGoPassesItsOwnTests(t *testing.T) {
 }
 
 // onClusters runs f beside itself on a cluster of one node and on one of three: clients mostly wait.
-// Only the three nodes get the settings.
-func onClusters(t *testing.T, f func(t *testing.T, c *cluster, work string), ofThree ...string) {
+func onClusters(t *testing.T, f func(t *testing.T, c *cluster, work string), settings ...string) {
 	binary := needLockstepd(t)
-	for nodes, settings := range map[int][]string{1: nil, 3: ofThree} {
+	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			t.Parallel()
 			work := t.TempDir()

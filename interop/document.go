@@ -62,7 +62,7 @@ func documentClients(b *strings.Builder, all []row) {
 	if slices.ContainsFunc(all, func(r row) bool { return r.by[place{3, true}].Outcome == pass }) {
 		b.WriteString("Clients were also tested on three nodes with TLS, SCRAM authentication and ACLs.\n")
 	}
-	b.WriteString("Under connection chaos, franz-go's tests run with " +
+	b.WriteString("franz-go's broker tests run with " +
 		"`group.share.delivery.count.limit=100`:\none of them may need a sixth delivery.\n\n")
 	b.WriteString("| Client | Version | Features that work |\n|---|---|---|\n")
 	for len(all) > 0 {

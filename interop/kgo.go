@@ -25,30 +25,31 @@ const kgoRecords = "50000"
 // kgo runs franz-go's own broker tests, calmly and with connections that die at random. Some of them never log in.
 func kgoTests() *suite {
 	return &suite{client: "franz-go's broker tests", isOpen: true, patience: 10 * time.Minute, version: moduleVersion(kgoModule), need: func(context.Context, *env) error { return have("go") }, cases: []testCase{
-		{"all tests", func(ctx context.Context, e *env) error { return runKgo(ctx, e, kgoRecords, "KGO_TEST_CHAOS=0") }},
-		{"all tests, connection chaos", kgoUnderChaos},
+		{"all tests", allKgoTests("KGO_TEST_CHAOS=0")},
+		{"all tests, connection chaos", allKgoTests("KGO_TEST_CHAOS=1")},
 		{"share groups, with access control", kgoByCertificate},
 	}}
 }
 
 // manyDeliveries keeps share groups from archiving records. TestShareGroupETL waits for every
-// record, and on a busy machine its dying connections use up the default of five deliveries.
+// record, but its consumers may release one five times, which is the default limit.
 var manyDeliveries = []string{
 	"group.share.delivery.count.limit=100", "group.share.max.delivery.count.limit=100",
 }
 
-// kgoUnderChaos starts a cluster with manyDeliveries. An external cluster runs as it is.
-func kgoUnderChaos(ctx context.Context, e *env) error {
-	const chaos = "KGO_TEST_CHAOS=1"
-	if e.daemon == nil {
-		return runKgo(ctx, e, kgoRecords, chaos)
+// allKgoTests starts a cluster with manyDeliveries. An external cluster runs as it is.
+func allKgoTests(chaos string) func(context.Context, *env) error {
+	return func(ctx context.Context, e *env) error {
+		if e.daemon == nil {
+			return runKgo(ctx, e, kgoRecords, chaos)
+		}
+		c, err := e.other(ctx, manyDeliveries...)
+		if err != nil {
+			return err
+		}
+		err = e.kgo(ctx, c, ".", true, "KGO_TEST_RECORDS="+kgoRecords, chaos)
+		return errors.Join(err, c.stop())
 	}
-	c, err := e.other(ctx, manyDeliveries...)
-	if err != nil {
-		return err
-	}
-	err = e.kgo(ctx, c, ".", true, "KGO_TEST_RECORDS="+kgoRecords, chaos)
-	return errors.Join(err, c.stop())
 }
 
 // kgoMaySkip are tests that need what a plain cluster has not: SASL, or a broker that is very old.

@@ -24,8 +24,11 @@ func kgoByCertificate(ctx context.Context, e *env) error {
 	if err := os.WriteFile(client, authority.Issue("client").PEM(), 0o600); err != nil {
 		return err
 	}
-	c, err := startCertified(ctx, authority, e.binary, e.dir, e.nodes,
-		"listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:SSL", "ssl.client.auth=required", "super.users=User:CN=node")
+	settings := append([]string{
+		"listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:SSL",
+		"ssl.client.auth=required", "super.users=User:CN=node",
+	}, manyDeliveries...)
+	c, err := startCertified(ctx, authority, e.binary, e.dir, e.nodes, settings...)
 	if err != nil {
 		return err
 	}
