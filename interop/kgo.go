@@ -108,12 +108,16 @@ func (e *env) serves(ctx context.Context, key kmsg.Key) (bool, error) {
 	return slices.ContainsFunc(resp.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == int16(key) }), nil
 }
 
+// kgoMessages is how many of a failed test's last messages are reported. The cause is seldom the
+// very last one, because the cleanup logs a line for each topic and group.
+const kgoMessages = 20
+
 // judgeKgo names the tests that failed, or that were skipped without a reason that we accept: those of KIP-848 skip themselves where a cluster has
 // no such groups.
 func judgeKgo(out string, hasNewGroups bool, err error) error {
 	var bad []string
 	passed := false
-	running, lastLine := "", map[string]string{} // by test
+	running, messages := "", map[string][]string{} // by test
 	lines := bufio.NewScanner(strings.NewReader(out))
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
@@ -121,7 +125,8 @@ func judgeKgo(out string, hasNewGroups bool, err error) error {
 		if len(f) == 3 && f[0] == "===" {
 			running = f[2]
 		} else if len(f) > 1 && strings.Contains(f[0], "_test.go:") {
-			lastLine[running] = fmt.Sprintf(" (%.300s)", strings.Join(f[1:], " "))
+			message := fmt.Sprintf(" (%.300s)", strings.Join(f[1:], " "))
+			messages[running] = append(messages[running], message)
 		}
 		if len(f) < 3 || f[0] != "---" {
 			continue
@@ -129,7 +134,9 @@ func judgeKgo(out string, hasNewGroups bool, err error) error {
 		passed = passed || f[1] == "PASS:"
 		maySkip := kgoMaySkip[f[2]] || !hasNewGroups && strings.Contains(f[2], "848")
 		if f[1] == "FAIL:" || f[1] == "SKIP:" && !maySkip {
-			bad = append(bad, strings.ToLower(f[1])+" "+f[2]+lastLine[f[2]])
+			last := messages[f[2]]
+			last = last[max(0, len(last)-kgoMessages):]
+			bad = append(bad, strings.ToLower(f[1])+" "+f[2]+strings.Join(last, ""))
 		}
 	}
 	switch {
