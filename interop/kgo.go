@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -31,8 +32,8 @@ func kgoTests() *suite {
 	}}
 }
 
-// manyDeliveries keeps share groups from archiving records. TestShareGroupETL waits for every
-// record, but its consumers may release one five times, which is the default limit.
+// manyDeliveries keeps records below the delivery limit. TestShareGroupETL waits for every record,
+// but its releases, closing consumers and dying connections can use up the default of five.
 var manyDeliveries = []string{
 	"group.share.delivery.count.limit=100", "group.share.max.delivery.count.limit=100",
 }
@@ -108,14 +109,20 @@ func (e *env) serves(ctx context.Context, key kmsg.Key) (bool, error) {
 	return slices.ContainsFunc(resp.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == int16(key) }), nil
 }
 
-// kgoMessages is how many of a failed test's last messages are reported. The cause is seldom the
-// very last one, because the cleanup logs a line for each topic and group.
-const kgoMessages = 20
+// kgoMessages is how many of a failed test's messages are reported. The newest comes first, because
+// the page's record keeps only the start of a report.
+const kgoMessages = 3
+
+var (
+	// kgoCleanup matches what a test logs about its topics and groups after it has ended.
+	kgoCleanup = regexp.MustCompile(`: (FAILED TESTING --|deleting|unable to delete share group) `)
+	kgoCrash   = regexp.MustCompile(`(?m)^(panic|fatal error): .*`)
+)
 
 // judgeKgo names the tests that failed, or that were skipped without a reason that we accept: those of KIP-848 skip themselves where a cluster has
 // no such groups.
 func judgeKgo(out string, hasNewGroups bool, err error) error {
-	var bad []string
+	bad := kgoCrash.FindAllString(out, 1)
 	passed := false
 	running, messages := "", map[string][]string{} // by test
 	lines := bufio.NewScanner(strings.NewReader(out))
@@ -124,9 +131,11 @@ func judgeKgo(out string, hasNewGroups bool, err error) error {
 		f := strings.Fields(lines.Text())
 		if len(f) == 3 && f[0] == "===" {
 			running = f[2]
-		} else if len(f) > 1 && strings.Contains(f[0], "_test.go:") {
+		} else if len(f) > 1 && strings.Contains(f[0], "_test.go:") &&
+			!kgoCleanup.MatchString(lines.Text()) {
 			message := fmt.Sprintf(" (%.300s)", strings.Join(f[1:], " "))
-			messages[running] = append(messages[running], message)
+			newest := slices.Insert(messages[running], 0, message)
+			messages[running] = newest[:min(len(newest), kgoMessages)]
 		}
 		if len(f) < 3 || f[0] != "---" {
 			continue
@@ -134,9 +143,7 @@ func judgeKgo(out string, hasNewGroups bool, err error) error {
 		passed = passed || f[1] == "PASS:"
 		maySkip := kgoMaySkip[f[2]] || !hasNewGroups && strings.Contains(f[2], "848")
 		if f[1] == "FAIL:" || f[1] == "SKIP:" && !maySkip {
-			last := messages[f[2]]
-			last = last[max(0, len(last)-kgoMessages):]
-			bad = append(bad, strings.ToLower(f[1])+" "+f[2]+strings.Join(last, ""))
+			bad = append(bad, strings.ToLower(f[1])+" "+f[2]+strings.Join(messages[f[2]], ""))
 		}
 	}
 	switch {
