@@ -18,6 +18,8 @@ def can_connect(address: str) -> bool:
         socket.create_connection((host, int(port)), 5).close()
     except ConnectionRefusedError:
         return False
+    except ConnectionResetError:  # a listener that closes resets the connections in its queue
+        return can_connect(address)
     return True
 
 

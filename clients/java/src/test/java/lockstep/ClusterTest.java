@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.ConnectException;
 import java.net.Socket;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -59,7 +60,13 @@ class ClusterTest {
         assertEquals(9, program.waitFor());
         assertTimeoutPreemptively(Duration.ofSeconds(10), () -> assertThrows(ConnectException.class, () -> {
             while (true) {
-                new Socket(address[0], Integer.parseInt(address[1])).close();
+                try {
+                    new Socket(address[0], Integer.parseInt(address[1])).close();
+                } catch (ConnectException refused) {
+                    throw refused;
+                } catch (SocketException reset) {
+                    // A listener that closes resets the connections in its queue.
+                }
             }
         }));
     }
