@@ -31,7 +31,7 @@ quick: ## the core's unit tests, the golden traces and 100 seeds; within a minut
 
 .PHONY: test
 test: ## the tests of the simulator and the broker; Go and make are enough
-	$(GOTEST) -skip EveryAPIHasBoundedCost $$($(GO) list ./... | grep -v '/sim/mutant$$')
+	$(GOTEST) -vet=off -skip EveryAPIHasBoundedCost $$($(GO) list ./... | grep -v '/sim/mutant$$')
 
 # In the order in which .ci/run starts them: the longest first.
 CHECKS = page-test test mutants-test reach interop-test determinism lint clients-test modes \
