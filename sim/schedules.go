@@ -118,6 +118,8 @@ const (
 	LoseMessage        = schedule.LoseMessage
 	DamagedFile        = schedule.DamagedFile
 	ClonedVoter        = schedule.ClonedVoter
+	DropLargeFrames    = schedule.DropLargeFrames
+	LossyLink          = schedule.LossyLink
 )
 
 // Build names the program, with its commit if it was built from one.

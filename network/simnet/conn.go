@@ -77,6 +77,8 @@ type segment struct {
 	frame *network.Frame // nil: the end
 	n     uint64         // of the link
 	due   scheduler.Instant
+
+	packetsArrived int // counted only on a link that loses packets
 }
 
 func (s segment) size() int {

@@ -214,7 +214,7 @@ func (d *dial) Run(int64) {
 		return
 	}
 	there := d.from.net.link(d.from, d.to)
-	if there.blocked() || d.to.off {
+	if there.blocked() || d.to.off || there.losesPacket() {
 		d.again()
 		return
 	}
@@ -239,7 +239,7 @@ func (d *dial) again() {
 // arrive is the packet at the other host, whose system answers even while its process stands still.
 func (d *dial) arrive() {
 	back := d.from.net.link(d.to, d.from)
-	if d.to.off || back.blocked() {
+	if d.to.off || back.blocked() || back.losesPacket() {
 		d.again()
 		return
 	}

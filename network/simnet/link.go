@@ -14,6 +14,8 @@ type Affected struct {
 	Reset   int // connections ended by Reset
 
 	Rejected int // dials that Reject refused
+	TooLarge int // frames that DropLargeFrames held back
+	Lost     int // packets that SetLoss lost
 }
 
 // waiter is a connection in one of its waits: it may have given up since.
@@ -33,6 +35,10 @@ type link struct {
 	slowed   bool          // SetDelay changed the delay
 	cut      bool
 	clogged  bool
+
+	frameLimit  int    // see DropLargeFrames
+	lossPercent int    // see SetLoss
+	packets     uint64 // sent while the link lost some; a loss is drawn by the packet's number
 
 	rejecting int               // calls of Reject without their Admit
 	refused   scheduler.Instant // when the process at its start last learned of a refusal
@@ -137,6 +143,7 @@ func (n *Net) HealAll() {
 		for _, l := range from.links {
 			if l != nil {
 				l.cut, l.clogged, l.slowed, l.rejecting = false, false, false, 0
+				l.frameLimit, l.lossPercent = 0, 0
 				l.min, l.max = n.opts.MinDelay, n.opts.MaxDelay
 				l.setBandwidth(0)
 				l.wake()
@@ -178,6 +185,8 @@ func (n *Net) TotalAffected() (sum Affected) {
 				sum.Slowed += l.affected.Slowed
 				sum.Reset += l.affected.Reset
 				sum.Rejected += l.affected.Rejected
+				sum.TooLarge += l.affected.TooLarge
+				sum.Lost += l.affected.Lost
 			}
 		}
 	}

@@ -179,10 +179,17 @@ func closeFiles(chunks []network.Chunk) {
 // emit sends a segment, after all that stalled before it.
 func (c *conn) emit(s segment) {
 	switch {
-	case c.link.blocked() || c.peer.host.off || c.lost.takes() || len(c.stalled) > 0 ||
-		c.holds > 0:
-		c.stalled = append(c.stalled, s)
-		c.waitFor(c.link)
+	case c.link.blocked() || c.peer.host.off || c.lost.takes() || c.holds > 0 ||
+		c.link.dropsAsTooLarge(s):
+		c.stall(s)
+	case c.link.losesPartOf(&s):
+		wasWaiting := c.waiting
+		c.stall(s)
+		if !wasWaiting {
+			c.resume(c.wait) // the link is free, so the next repetition may succeed
+		}
+	case len(c.stalled) > 0:
+		c.stall(s)
 	case c.peer.state == gone:
 		c.drop(s)
 		if s.frame != nil {
@@ -191,6 +198,12 @@ func (c *conn) emit(s segment) {
 	default:
 		c.launch(s)
 	}
+}
+
+// stall keeps a segment until the connection's wait ends.
+func (c *conn) stall(s segment) {
+	c.stalled = append(c.stalled, s)
+	c.waitFor(c.link)
 }
 
 // drop forgets a segment that nobody will receive.
@@ -294,9 +307,13 @@ func (c *conn) resume(wait uint32) {
 	c.net.world.After(next.Sub(now), func() { c.retry(wait) })
 }
 
-// retry ends the wait and repeats what stalled.
+// retry repeats what stalled. That ends the wait, unless the first segment loses a packet again.
 func (c *conn) retry(wait uint32) {
 	if c.crashed || !c.waiting || c.wait != wait {
+		return
+	}
+	if c.mortal && len(c.stalled) > 0 && c.link.losesPartOf(&c.stalled[0]) {
+		c.resume(wait)
 		return
 	}
 	c.waiting = false

@@ -37,6 +37,9 @@ var blows = [schedule.NumKinds]blow{
 	schedule.SlowLink:     {begin: slowed(toAndFromPeer, narrow)},
 	schedule.Clog:         {begin: slowed(toPeer, clogged)},
 
+	schedule.DropLargeFrames: {begin: slowed(toPeer, smallFramesOnly)},
+	schedule.LossyLink:       {begin: slowed(toAndFromPeer, lossy)},
+
 	schedule.HoldMessage: {begin: (*Chaos).takeCaught},
 	schedule.LoseMessage: {begin: (*Chaos).takeCaught},
 

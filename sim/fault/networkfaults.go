@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"math"
 	"time"
 
 	"github.com/lockstep/lockstep/network/simnet"
@@ -170,6 +171,20 @@ var clogged = slowness{
 	begin: func(net *simnet.Net, w direction, _ int64) { net.Clog(w.from, w.to) },
 	end:   func(net *simnet.Net, w direction, _ time.Duration) { net.Unclog(w.from, w.to) },
 	hits:  func(a simnet.Affected) int { return a.Clogged },
+}
+
+var smallFramesOnly = slowness{
+	begin: func(net *simnet.Net, w direction, size int64) {
+		net.DropLargeFrames(w.from, w.to, int(min(size, math.MaxInt32)))
+	},
+	end:  func(net *simnet.Net, w direction, _ time.Duration) { net.DropLargeFrames(w.from, w.to, 0) },
+	hits: func(a simnet.Affected) int { return a.TooLarge },
+}
+
+var lossy = slowness{
+	begin: func(net *simnet.Net, w direction, size int64) { net.SetLoss(w.from, w.to, int(size)) },
+	end:   func(net *simnet.Net, w direction, _ time.Duration) { net.SetLoss(w.from, w.to, 0) },
+	hits:  func(a simnet.Affected) int { return a.Lost },
 }
 
 // slowed delays what goes some ways. A way has one such fault at a time.

@@ -19,7 +19,7 @@ var sizesInTest = map[schedule.Kind]int64{
 	schedule.Delay: 50_000, schedule.SlowLink: 10 << 10, schedule.RestartStorm: 3, schedule.SlowDisk: 100, schedule.Split: 1, schedule.Bridge: 1, schedule.ClockOffset: 60_000, schedule.ClockJump: -60_000,
 	schedule.ClockDrift: -50_000, schedule.AddPartitions: 2, schedule.RecreateTopic: 2, schedule.AlterConfig: 2,
 	schedule.StoreSlow: 300, schedule.ResettingProxy: 40, schedule.OverloadedBroker: 200,
-	schedule.StoreTrickles: 5000,
+	schedule.StoreTrickles: 5000, schedule.DropLargeFrames: 128, schedule.LossyLink: 30,
 }
 
 // witness is a schedule in which a kind of fault strikes where it matters.

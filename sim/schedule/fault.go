@@ -101,6 +101,8 @@ const (
 	StoreTrickles
 	DamagedFile
 	ClonedVoter
+	DropLargeFrames
+	LossyLink
 	NumKinds
 )
 
@@ -189,6 +191,8 @@ func (f *Fault) Check(o *Options) error {
 		return fmt.Errorf("negative time")
 	case f.Size < 0 && !f.Kind.Has(BendsClock):
 		return fmt.Errorf("negative size")
+	case f.Kind == LossyLink && f.Size > 100:
+		return fmt.Errorf("size=%d is a percentage, and must be at most 100", f.Size)
 	case f.Kind == ClockDrift && f.Size < -1_000_000:
 		return fmt.Errorf("a clock that drifts by %d parts per million runs backwards", f.Size)
 	case f.Ended > 0 && !o.Live.On():

@@ -15,7 +15,8 @@ func (k Kind) KeepsLayout() bool {
 	switch k {
 	case Kill, PowerLoss, Blackout, RenameNotDurable, Pause, CleanRestart, RollingRestart,
 		RestartStorm, SlowDisk, FrozenDisk, FailingDisk, FullDisk,
-		RejectingFirewall, ResettingProxy, OverloadedBroker, HoldMessage, LoseMessage:
+		RejectingFirewall, ResettingProxy, OverloadedBroker, HoldMessage, LoseMessage,
+		DropLargeFrames, LossyLink:
 		return true
 	}
 	return k <= Clog || k.Has(BendsClock|FailsStore)

@@ -49,6 +49,20 @@ var rows = [NumKinds]Row{
 		Name: "clog", On: Hosts, Peer: true, weight: 2, traits: LeavesOthers | HoldsMessages,
 		Does: "messages from Target to Peer are held, and delivered at the end",
 	},
+	DropLargeFrames: {
+		Name: "drop-large-frames", On: Hosts, Peer: true, traits: LeavesOthers | HoldsMessages,
+		beside: degradedLink(128, 200, 400, 1400), // heartbeats pass; a batch has 61 bytes and more
+		Does: "an MTU black hole: large frames from Target to Peer are dropped, and later frames " +
+			"of their connection wait; dials and other connections work",
+		Size: "the bytes of the largest frame that arrives",
+	},
+	LossyLink: {
+		Name: "lossy-link", On: Hosts, Peer: true, traits: LeavesOthers | HoldsMessages,
+		beside: degradedLink(5, 20, 40, 70),
+		Does: "packets between Target and Peer are lost, both ways; TCP repeats them after " +
+			"200 ms, and doubles that pause",
+		Size: "the percentage of packets",
+	},
 	HoldMessage: {
 		Name: "hold-message", On: Hosts, Peer: true, traits: LeavesOthers | HoldsMessages,
 		beside: messageFaults(3),
