@@ -21,7 +21,7 @@ var rooms = []string{
 	"internal/checkers/history", "internal/checkers/responses", "internal/checkers/derived",
 	"internal/checkers/backup", "internal/checkers/admin", "internal/checkers/health",
 	"internal/checkers/controller", "internal/checkers/txncoordinator",
-	"words", "table", "internal/settings",
+	"internal/outage", "words", "table", "internal/settings",
 	"schedule", "trace", "check", "cluster", "internal/crashpoint", "client", "fault",
 	"internal/checkers/liveness", "internal/checkers/availability", "internal/checkers/causes",
 	"internal/labrule",

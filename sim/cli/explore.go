@@ -34,13 +34,16 @@ const saveEvery = 5 * time.Second
 func (p *program) explore(args []string) int {
 	var s explore.Search
 	var flags exploreFlags
-	f := p.flags("explore", "explore FILE | SCENE | --damage [FILE] [--faults N] [--state FILE]")
+	f := p.flags("explore", "explore FILE | SCENE | --damage [FILE] | --outages [--faults N] "+
+		"[--state FILE]")
 	f.IntVar(&s.Faults, "faults", 1, "run every combination of up to this many faults")
 	f.StringSliceVar(&flags.choices, "choices", explore.Names(explore.Kinds), "kinds of fault")
 	f.IntVar(&s.Images, "images", explore.DefaultImages, "most disk images per crash point; 0: "+
 		"no crash points")
 	f.BoolVar(&s.Damage, "damage", false, "in place of these faults, run every damage of every file")
-	f.IntVar(&s.Sample, "sample", 0, "with --damage: run only this many, chosen by the seed")
+	f.IntVar(&s.Sample, "sample", 0, "with --damage or --outages: run only this many, chosen by the seed")
+	var failures outageFlags
+	failures.add(f)
 	f.Uint64Var(&flags.seed, "seed", 0, "seed of the delays. Default: that of the scene")
 	f.Var((*duration)(&flags.limit), "for", "stop after this time")
 	f.IntVar(&s.Workers, "workers", runtime.NumCPU(), "number of schedules to run in parallel")
@@ -53,6 +56,13 @@ func (p *program) explore(args []string) int {
 	f.BoolVar(&flags.asJSON, "json", false, "print the outcome as JSON")
 	if code, ended := parse(f, args); ended {
 		return code
+	}
+	if err := failures.check(f); err != nil {
+		return p.failed(err)
+	}
+	if failures.isOn {
+		failures.Sample, failures.Workers, failures.lists, failures.prints = s.Sample, s.Workers, *lists, *prints
+		return p.exploreOutages(&failures, &flags)
 	}
 	if *lists {
 		return p.listScenes(flags.asJSON)
@@ -86,7 +96,7 @@ func (p *program) prepareSearch(s *explore.Search, name string, flags *exploreFl
 	case s.Faults == 0 && s.Images == 0:
 		return errors.New("--faults 0 with --images 0 leaves nothing to run")
 	case s.Sample < 0 || s.Sample > 0 && !s.Damage:
-		return fmt.Errorf("--sample %d must be above 0, and needs --damage", s.Sample)
+		return fmt.Errorf("--sample %d must be above 0, and needs --damage or --outages", s.Sample)
 	case s.Workers < 1:
 		return errors.New("--workers must be above 0")
 	}

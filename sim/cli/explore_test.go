@@ -66,6 +66,29 @@ func TestExploreStatesItsBoundAndResumes(t *testing.T) {
 	}
 }
 
+func TestExploreMeasuresOutagesOfACaseThatReplayRuns(t *testing.T) {
+	command := []string{"explore", "--outages", "--model", "kafka", "--topology", "separate",
+		"--way", "crash", "--place", "n1"}
+	code, out, stderr := call(command...)
+	if code != exitOK || !strings.Contains(out, "model kafka") || !strings.Contains(out, "1 passed") {
+		t.Fatalf("exit code %d:\n%s%s", code, out, stderr)
+	}
+	var e exploredOutages
+	_, out, _ = call(append(command, "--json")...)
+	if err := json.Unmarshal([]byte(out), &e); err != nil || len(e.Rows) != 1 ||
+		e.Rows[0].Operations[0].Longest < e.Rows[0].Goal {
+		t.Errorf("%v:\n%s", err, out)
+	}
+	file := filepath.Join(t.TempDir(), "case.txt")
+	_, out, _ = call(append(command, "--schedule")...)
+	if err := os.WriteFile(file, []byte(out), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if code, _, stderr := call("replay", file, "--json"); code != exitOK {
+		t.Errorf("exit code %d of replay: %s", code, stderr)
+	}
+}
+
 func TestExploreRejectsBadInput(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "late.txt")
 	if err := os.WriteFile(file, []byte("for 1s\nwindow at=2s\n"), 0o644); err != nil {
@@ -76,6 +99,9 @@ func TestExploreRejectsBadInput(t *testing.T) {
 		"specify one": {}, "the scenes are": {"nothing"}, "main phase": {file},
 		"negative": {scene, "--faults", "-1"}, "no choice": {scene, "--choices", "clog"},
 		"--workers": {scene, "--workers", "0"}, "not a state file": {scene, "--state", file},
+		"needs --outages": {scene, "--way", "crash"}, "no file or scene": {"--outages", scene},
+		"cannot be combined": {"--outages", "--damage"}, "no place": {"--outages", "--place", "n7"},
+		"prints one case": {"--outages", "--schedule"},
 	} {
 		code, _, stderr := call(append([]string{"explore"}, args...)...)
 		if code != exitUsage || !strings.Contains(stderr, want) {

@@ -68,6 +68,7 @@ type Clients struct {
 	guest       *guest  // nil: access is not controlled
 	tokens      *tokens // nil: no client logs in by a delegation token
 	prober      *prober // nil: no client queries starting nodes
+	sentry      *sentry // may be nil
 	sweeper     *sweeper
 	responses   responseCounts
 	sharers     []*sharer
@@ -123,6 +124,9 @@ func New(s Setting) *Clients {
 	if s.Probes {
 		a.prober = newProber(a)
 	}
+	if s.Schedule.Options.HasSentry() {
+		a.sentry = newSentry(a)
+	}
 	a.threads = newThreads(a, s.Schedule.Options.Cluster.Threads)
 	a.groupAdmin = newGroupAdmin(a)
 	a.sweeper = newSweeper(a)
@@ -160,6 +164,9 @@ func (a *Clients) Start() {
 	}
 	if a.prober != nil {
 		a.prober.start()
+	}
+	if a.sentry != nil {
+		a.sentry.start()
 	}
 	a.sweeper.start()
 	a.threads.start()
@@ -199,6 +206,9 @@ func (a *Clients) Stop() {
 	if a.prober != nil {
 		a.prober.active = false
 	}
+	if a.sentry != nil {
+		a.sentry.isActive = false
+	}
 	a.sweeper.stop()
 	a.threads.stop()
 	a.groupAdmin.stop()
@@ -226,6 +236,9 @@ func (a *Clients) Unsettled() string {
 		return s
 	}
 	if s := a.sweeper.unsettled(); s != "" {
+		return s
+	}
+	if s := a.sentry.unsettled(); s != "" {
 		return s
 	}
 	return a.membersUnsettled()

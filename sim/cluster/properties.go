@@ -57,6 +57,14 @@ func streamsProperties() (props []config.Property) {
 	})
 }
 
+// sentryProperties let the sentry join a group of each protocol, without a delay.
+func sentryProperties() []config.Property {
+	return schedule.Properties([][2]string{
+		{"group.coordinator.rebalance.protocols", "classic,consumer,streams"},
+		{"group.initial.rebalance.delay.ms", "0"},
+	})
+}
+
 // guestProperties let a client that is called the guest do what ACLs allow, and all others everything. Hosts are known by their certificates.
 func guestProperties(o *schedule.ClusterOptions) (props []config.Property) {
 	protocols := "PLAINTEXT:SSL,CONTROLLER:SSL"
@@ -134,6 +142,9 @@ func (n *Node) properties(o *schedule.ClusterOptions) (props []config.Property) 
 	}
 	if o := &n.Cluster.schedule.Options; o.HasTier() {
 		props = append(props, tierProperties(&o.Tier)...)
+	}
+	if n.Cluster.schedule.Options.HasSentry() {
+		props = append(props, sentryProperties()...)
 	}
 	number("internal.share.version", n.Cluster.schedule.Options.ShareVersion())
 	if n.Cluster.schedule.Options.HasQuotas() {

@@ -28,6 +28,7 @@ func builtIns() []builtIn {
 		{(*monitor).checkFetchSessions, true},
 		{(*monitor).checkHistory, false},
 		{(*monitor).checkProgress, false},
+		{(*monitor).checkOutages, false},
 	}
 }
 
@@ -80,6 +81,12 @@ func (j *monitor) checkProgress(c *Check) {
 		}
 	})
 	c.OnTurn(func(int32) { j.run.progress.Look(j.run.world.Now()) })
+}
+
+func (j *monitor) checkOutages(c *Check) {
+	if a := j.run.availability; a != nil {
+		c.AtEnd(a.CheckOutages)
+	}
 }
 
 func (j *monitor) report(v *Violation) {

@@ -49,6 +49,8 @@ func (r *run) hostID(name string) int32 {
 		return client.LiveNode
 	case client.TokenHost:
 		return client.TokenNode
+	case schedule.Sentry:
+		return client.SentryNode
 	case client.ProberHost:
 		return client.ProberNode
 	case client.StewardHost:
@@ -96,6 +98,8 @@ func HostName(o *schedule.Options, id int32) string {
 		return schedule.Clients
 	case id == client.TokenNode:
 		return client.TokenHost
+	case id == client.SentryNode:
+		return schedule.Sentry
 	case id == client.ProberNode:
 		return client.ProberHost
 	case id == client.StewardNode:

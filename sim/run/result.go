@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/outage"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/words"
 )
@@ -49,8 +50,12 @@ type Result struct {
 	Rule        *RuleReport      // nil unless the schedule has a rule
 	Stats       Stats
 	Behaviours  map[Behaviour]struct{}
-	Unchecked   []Gap // the phases that the run did not finish, and the waivers that it used
+	Unchecked   []Gap    // the phases that the run did not finish, and the waivers that it used
+	Outages     *Outages // nil unless the schedule has a sentry, and its faults are one failure
 }
+
+// Outages are the longest outage of each operation during a failure, and any flapping.
+type Outages = outage.Report
 
 // Gap is something that a run did not check.
 type Gap = judge.Gap

@@ -272,6 +272,9 @@ func (r *run) finish(wall time.Duration) {
 	if r.availability != nil && r.availability.AppliedAfterLastChange() {
 		s.BoundsApplied = 1
 	}
+	if r.availability != nil {
+		r.result.Outages = r.availability.Outages()
+	}
 	r.measure(true)
 	r.result.Digest = r.world.Digest()
 	r.cluster.Release()

@@ -79,6 +79,9 @@ func clientNames(o *Options) (names []string) {
 	for i := range o.Shares.Members {
 		names = append(names, SharerName(i))
 	}
+	if o.HasSentry() {
+		names = append(names, Sentry)
+	}
 	if o.Live.On() {
 		names = append(names, Clients)
 	}

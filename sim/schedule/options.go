@@ -35,6 +35,7 @@ type Options struct {
 	Properties   []string        // of every node's server.properties, as "key=value", above what the other options say
 
 	Thresholds []buggify.Threshold // constants of the core that the run lowers
+	Sentry     SentryOptions       // none if it is zero
 }
 
 // ClusterOptions is the shape of the cluster and the brokers' configuration.

@@ -108,6 +108,9 @@ func (s *Schedule) String() string {
 	if o.HasDeadLetters() {
 		fmt.Fprintf(&b, "letters %s\n", formatFields(given(o.Shares.Letters.fields()[1:])))
 	}
+	if o.HasSentry() {
+		fmt.Fprintf(&b, "sentry %s\n", formatFields(given(o.Sentry.fields())))
+	}
 	if o.Rule.On() {
 		fmt.Fprintf(&b, "rule %s\n", formatFields(newAreGiven(o.Rule.fields(), "lab")))
 	}
@@ -203,6 +206,9 @@ func (s *Schedule) parseLine(verb string, words []string) (err error) {
 	case "shares":
 		o.Shares = PlainShares()
 		return parseFields(words, o.Shares.fields())
+	case "sentry":
+		o.Sentry = plainSentry()
+		return parseFields(words, o.Sentry.fields())
 	case "letters":
 		o.Shares.Letters = PlainLetters()
 		return parseFields(words, o.Shares.Letters.fields()[1:])

@@ -55,6 +55,9 @@ func (o *Options) TopicPointers() (all []*TopicOptions) {
 	if o.HasDeadLetters() {
 		all = append(all, &o.Shares.Letters)
 	}
+	if o.HasSentry() {
+		all = append(all, &o.Sentry.Topic)
+	}
 	return all
 }
 

@@ -22,7 +22,7 @@ func (s *Schedule) Check() error {
 		o.Cluster.check, o.checkSigns, o.checkTopics, o.checkClients, o.checkGroups,
 		o.checkTransactions, o.checkShares, o.checkTier, o.checkFormats, o.Cluster.checkAdmin,
 		o.checkProperties, o.checkPlacements, o.Cluster.checkDistances, s.checkFaults, s.checkLive,
-		s.checkRule,
+		s.checkRule, o.checkSentry,
 	} {
 		if err := check(); err != nil {
 			return fmt.Errorf("schedule: %w", err)

@@ -21,7 +21,7 @@ var layers = [][]string{
 	{"sim/cli", "kafkatest", "clients/go"}, // sim/cli has a released path, so it cannot leave sim
 	{"page", "internal/apptest"},
 	{"lesson", "verdict", "experiments", "rebuild"},
-	{"serve", "internal/lab"},
+	{"serve", "internal/lab", "internal/outages"},
 	{"sim"},
 	{"internal/admin"},
 	{"metrics", "internal/kafka"},

@@ -80,6 +80,7 @@ const (
 	A15
 	A16
 	A17
+	A18
 
 	numCheckers
 )
@@ -289,6 +290,9 @@ var table = [numCheckers]Row{
 	A17: {"A17", "P9", "followers do not wait in dead connections",
 		"the time in which a partition commits, after a fault that broke connections or a " +
 			"network partition that healed, with its bound"},
+	A18: {"A18", "P15", "every operation works again after one failure, and keeps working",
+		"each wait of a client that reacts at once, while a link, a node or a rack fails, with " +
+			"the goal for that failure"},
 }
 
 // Rows returns the table. The index of a row is its ID.

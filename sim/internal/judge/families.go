@@ -19,6 +19,6 @@ func Families() []Family {
 		{"Responses to clients", []ID{H1, H3, I24, I32, I33, I34, Client}},
 		{"Security and administration", []ID{I16, I19, I23, I36, I37, I38}},
 		{"Liveness and availability",
-			[]ID{LV, A1, A2, A3, A4, A5, A6, A7, A8, A9, A10, A11, A12, A13, A14, A15, A16, A17}},
+			[]ID{LV, A1, A2, A3, A4, A5, A6, A7, A8, A9, A10, A11, A12, A13, A14, A15, A16, A17, A18}},
 	}
 }

@@ -147,5 +147,14 @@ func Promises() []Promise {
 				"while it appends stops, and heals at its next start. A clock error of up to twice " +
 				"`clock.max.skew.ms` takes effect.",
 		},
+		{
+			ID: "P15", With: "three racks, each with a voter and a replica of every partition, " +
+				"min.insync.replicas=2, lockstepd's defaults",
+			Holds: "if one link, node or rack fails, in whole or in part, every operation " +
+				"works again and keeps working: 1.5 s after a crash, 5 s after it falls silent " +
+				"or connections are forgotten, and replica.lag.time.max.ms and one decision " +
+				"after it degrades; OffsetFetch waits at most 5 s if its coordinator reaches " +
+				"a follower or the controller",
+		},
 	}
 }

@@ -1,4 +1,4 @@
-// Package availability has the checkers A1 to A17: the cluster reacts to a fault within the bounds
+// Package availability has the checkers A1 to A18: the cluster reacts to a fault within the bounds
 // of its configuration, and then does nothing more.
 //
 // A reaction has steps: the quorum elects a controller, the controller fences the dead broker and
@@ -55,7 +55,7 @@ type Model interface {
 	BuggifyHits(site buggify.Site) uint64
 }
 
-// Checker runs A1 to A17 in one run.
+// Checker runs A1 to A18 in one run.
 type Checker struct {
 	Setting
 	on      bool // from the start of the main phase
@@ -102,6 +102,7 @@ type Checker struct {
 
 	halfAlive     halfAlive
 	corruptLeader corruptLeader
+	outages       *outages // may be nil
 
 	// metadataFailed is by broker: until when it reported that __remote_log_metadata fails.
 	metadataFailed map[int32]metadataOutages
@@ -143,6 +144,7 @@ func (a *Checker) Begin(o *schedule.Options, node *config.Config) {
 	a.on, a.bounds = true, bounds{o, node}
 	a.stretch.restart(a.World.Now())
 	a.groups = watchGroups(a.bounds)
+	a.outages = watchOutages(a.Schedule, a.bounds, a.World.Now())
 }
 
 // Look is called after each turn, and checks a few times a simulated second.
@@ -153,6 +155,7 @@ func (a *Checker) Look(now scheduler.Instant) {
 	a.last, a.now, a.next = a.now, now, now.Add(fault.LookEvery)
 	a.stretch.observe(now)
 	a.observeController()
+	a.countFlapping()
 	a.checkFencing()
 	a.checkPause()
 	a.checkThrottle()

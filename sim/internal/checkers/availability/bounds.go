@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -106,6 +107,9 @@ func (b bounds) abort(hasSilentNode bool) time.Duration {
 	}
 	for i := range b.options.Groups {
 		timeout = max(timeout, b.options.Groups[i].Timeout)
+	}
+	if b.options.HasSentry() {
+		timeout = max(timeout, client.SentryTxnTimeout)
 	}
 	if hasSilentNode {
 		timeout = max(timeout, markerRequest)

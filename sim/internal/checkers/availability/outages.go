@@ -1,0 +1,128 @@
+package availability
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/outage"
+	"github.com/lockstep/lockstep/sim/schedule"
+)
+
+// The goals of P15 that no key changes.
+const (
+	crashGoal   = 1500 * time.Millisecond
+	silenceGoal = 5 * time.Second
+)
+
+// outages is what A18 knows about the one failure of a run with a sentry.
+type outages struct {
+	*singleFailure
+	window outage.Window
+
+	image                    *metadata.Image // at the last look
+	reentries, leaderChanges int             // after the goal
+}
+
+// watchOutages returns nil if the run has no sentry, or its faults are not one failure.
+func watchOutages(s *schedule.Schedule, b bounds, began scheduler.Instant) *outages {
+	x, o := findSingleFailure(s), &s.Options
+	if x == nil || !o.HasSentry() {
+		return nil
+	}
+	// The goal counts from the sentry's next round, because only a request can meet the failure.
+	round := (x.at + o.Sentry.Interval - 1).Truncate(o.Sentry.Interval)
+	goals := [...]time.Duration{
+		crashed: crashGoal, silenced: silenceGoal, degraded: b.node.ReplicaLagTimeMax + b.reaction(),
+	}
+	return &outages{singleFailure: x, window: outage.Window{
+		From: began.Add(round), To: began.Add(min(x.at+x.lasts, o.For)),
+		Goal: goals[x.severity], Timeout: o.Sentry.Timeout,
+	}}
+}
+
+// countFlapping counts the changes of leaders and the ISR expansions after the goal.
+func (a *Checker) countFlapping() {
+	x := a.outages
+	if x == nil || a.now > x.window.To {
+		return
+	}
+	old, img := x.image, a.Cluster.NewestImage()
+	if img == nil || old != nil && img.Offset() <= old.Offset() {
+		return
+	}
+	if x.image = img; old == nil || a.now <= x.window.Deadline() {
+		return
+	}
+	img.Partitions(func(p *metadata.Partition) bool {
+		x.compare(old.Partition(p.Key()), p)
+		return true
+	})
+}
+
+func (x *outages) compare(old, p *metadata.Partition) {
+	if old == nil {
+		return
+	}
+	x.leaderChanges += asInt(p.Leader != old.Leader)
+	for _, id := range p.ISR {
+		x.reentries += asInt(!slices.Contains(old.ISR, id))
+	}
+}
+
+// Outages returns what the sentry saw so far; nil unless the run has one, and a single failure.
+func (a *Checker) Outages() *outage.Report {
+	x := a.outages
+	if x == nil {
+		return nil
+	}
+	w := x.window
+	w.To = min(w.To, a.World.Now())
+	return &outage.Report{
+		Goal: w.Goal, Operations: outage.Measure(a.Clients.SentryWaits(), w),
+		Reentries: x.reentries, LeaderChanges: x.leaderChanges,
+	}
+}
+
+// CheckOutages (A18) requires every operation of the sentry to work again by the goal, and to keep
+// working. It runs at the end, so that a failed run has all its measurements and safety checks.
+func (a *Checker) CheckOutages() {
+	x := a.outages
+	if x == nil || !survivesRacks(a.bounds.options, a.bounds.node) {
+		return
+	}
+	waits := a.Clients.SentryWaits()
+	for i := range waits {
+		w := &waits[i]
+		from, to := x.window.Clip(w)
+		if from == to {
+			continue
+		}
+		check, rule := a.Ledger.Compare(judge.A18).At(to), x.brokenRule(w)
+		if rule != "" {
+			check.Fail("P15", a.stretch.cause(), "the %s did not succeed from %s to %s, but %s (%s)",
+				w.Lane, judge.Seconds(from), judge.Seconds(to), rule,
+				cmp.Or(w.LastError, "no request failed"))
+			return
+		}
+	}
+}
+
+// brokenRule says why a wait is too long; empty if it is not.
+func (x *outages) brokenRule(w *outage.Wait) string {
+	from, to := x.window.Clip(w)
+	isInside := func(id int32) bool { return slices.Contains(x.nodes, schedule.NodeName(id)) }
+	hasWitness := !slices.ContainsFunc(w.Brokers, isInside)
+	switch waited := to.Sub(from); {
+	case w.Operation == outage.OffsetFetch && hasWitness && waited > silenceGoal:
+		return "a coordinator that reaches a witness must respond within " + silenceGoal.String()
+	case waited <= x.window.Timeout || to <= x.window.Deadline():
+		return ""
+	case from > x.window.Deadline():
+		return "operations must keep working after " + judge.Seconds(x.window.Deadline())
+	}
+	return "operations must work again " + x.window.Goal.String() + " after the failure"
+}
