@@ -53,6 +53,9 @@ func (s *Strike) Target() string { return s.target }
 // Peer is the host that the fault's Peer meant; likewise.
 func (s *Strike) Peer() string { return s.peer }
 
+// HasEffect reports whether the fault has changed anything so far.
+func (s *Strike) HasEffect() bool { return s.did() }
+
 // echoes reports whether messages that a delay has held up may still be on their way.
 func (s *Strike) echoes(now scheduler.Instant) bool {
 	return s.Fault.Kind == schedule.Delay && now.Sub(s.EndedAt) <= time.Duration(s.Fault.Size)*time.Microsecond

@@ -100,6 +100,20 @@ func TestEachAvailabilityCheckerFires(t *testing.T) {
 			lines:  slowProducer + "cluster lag=1s\nfault label=f kind=frozen-disk at=1s for=20s target=n2",
 			hidden: "replica.lag.time.max.ms=5000",
 		}, {
+			checker: "A4", says: "has kept broker 2 in the ISR", // the slow link carries no metadata
+			lines: slowProducer + "cluster lag=1s\nfault label=f kind=frozen-disk at=1s for=20s target=n2\n" +
+				"fault label=g kind=slow-link at=1s for=20s target=n1 peer=n3 size=100000",
+			hidden: "replica.lag.time.max.ms=5000",
+		}, {
+			checker: "A5", says: "of p0", // only another client has a fault
+			lines: slowProducer + slowProducer + "fault label=f kind=partition at=1s for=23s target=p1 peer=n1",
+			lie:   secretly(func(r *run) { r.cluster.Net.Clog("n1", "p0") }),
+		}, {
+			checker: "A5", says: "of p0", // no message uses the link
+			lines: slowProducer + "fault label=f kind=partition at=1s for=23s target=n3 peer=n4\n" +
+				"fault label=g kind=kill for=500ms target=n4",
+			lie: secretly(func(r *run) { r.cluster.Net.Clog("n1", "p0") }),
+		}, {
 			checker: "A5", says: "has not acknowledged", lines: slowProducer,
 			lie: secretly(func(r *run) { r.cluster.Net.Clog("n1", "p0") }),
 		}, {

@@ -244,7 +244,9 @@ var exemptions = [numWaivers]WaiverRow{
 		Checkers: []ID{A1, A2, A3, A4, A5, A6, A7, A8, A9, A10, A12, A13, A16},
 		Text: "a node is starting, an operator's procedure or a partial fault is under way, a " +
 			"buggify site delays something, or the network still holds up a message after a " +
-			"fault: only fencing has a bound",
+			"fault: only fencing has a bound. A link's fault pauses nothing until a message " +
+			"meets it, only the bounds of that client and its group if it is a client's link, " +
+			"and only those that need replication if neither end is the active controller",
 		Scope: "while that lasts, and for a message at most until its request times out",
 	},
 	ClusterAltered: {

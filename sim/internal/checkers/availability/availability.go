@@ -10,9 +10,9 @@
 // s, so that the cluster becomes calm again.
 //
 // A1's bound for a dead broker holds during any fault, but starts again with a new controller. A
-// failing object store exempts only work that needs remote records. The bounds of fast fail-over
-// apply to a run's first fault, or to one after a complete recovery without a false alarm or a
-// hand-over.
+// failing object store exempts only work that needs remote records, and a faulty link only the
+// bounds that need it (partial.go). The bounds of fast fail-over apply to a run's first fault, or
+// to one after a complete recovery without a false alarm or a hand-over.
 package availability
 
 import (
@@ -68,12 +68,9 @@ type Checker struct {
 
 	waits map[wait]*waiting
 
-	controller      *cluster.Node // the active one; may be nil or dead
-	predecessor     *cluster.Node // the active controller of the epoch before; may be nil
-	controllerEpoch int32
-	controllerSince scheduler.Instant
-	candidacies     candidacies
-	suspicions      suspicions
+	office
+	candidacies candidacies
+	suspicions  suspicions
 
 	// steadySince is since when the cluster has had nothing left to do, and has done nothing.
 	steadySince scheduler.Instant
@@ -108,6 +105,14 @@ type Checker struct {
 	metadataFailed map[int32]metadataOutages
 }
 
+// office is the active controller at the last look.
+type office struct {
+	controller      *cluster.Node // may be nil or dead
+	predecessor     *cluster.Node // the active controller of the epoch before; may be nil
+	controllerEpoch int32
+	controllerSince scheduler.Instant
+}
+
 // wait names something that a checker waits for.
 type wait struct {
 	checker   judge.ID
@@ -134,7 +139,7 @@ func New(s Setting) *Checker {
 		commitWaits:  map[event.Partition]commitWait{},
 		earlyFences:  map[int32]*earlyFences{}, metadataFailed: map[int32]metadataOutages{},
 	}
-	a.stretch = stretch{Setting: &a.Setting, bounds: &a.bounds}
+	a.stretch = stretch{Setting: &a.Setting, bounds: &a.bounds, office: &a.office}
 	return a
 }
 
@@ -214,7 +219,7 @@ func (a *Checker) HealthySince(node int32) scheduler.Instant {
 	if !a.on || !a.stretch.isHealthy(node) {
 		return a.World.Now()
 	}
-	return a.stretch.start
+	return a.stretch.whole
 }
 
 // Observe takes an event of a node.

@@ -299,7 +299,7 @@ func (a *Checker) canCommit(p *metadata.Partition) bool {
 // its leader. A broker responds in order, so the producer's other partitions there count too.
 func (a *Checker) checkProducers(img *metadata.Image) {
 	for _, p := range a.Clients.Producers {
-		if p.IsLimited() || a.stretch.isCutOff(p.Name) {
+		if p.IsLimited() || a.stretch.excusesClient(judge.A5, p.Name) {
 			continue
 		}
 		for _, l := range p.Lanes {

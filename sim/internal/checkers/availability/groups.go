@@ -119,8 +119,10 @@ func (a *Checker) checkGroups(img *metadata.Image) {
 		view, isLoaded := coordinator.Broker.InspectGroup(g.id)
 		if isLoaded {
 			g.members = view.Members
-			a.checkMembers(check, g, coordinator, view.Members, home.LeaderEpoch)
-			a.checkRebalance(check, g, &view, home.LeaderEpoch)
+			if !a.stretch.excusesGroup(judge.A6, g) {
+				a.checkMembers(check, g, coordinator, view.Members, home.LeaderEpoch)
+				a.checkRebalance(check, g, &view, home.LeaderEpoch)
+			}
 			continue
 		}
 		w := wait{checker: judge.A6, partition: g.home, member: g.id}
@@ -196,6 +198,7 @@ func (a *Checker) onGroupEvent(node int32, e *event.Event, now scheduler.Instant
 	a.catchUp(now)
 	switch {
 	case !a.isCalm(judge.A9, now) || !a.stretch.isHealthy(node):
+	case a.stretch.excusesGroup(judge.A9, g):
 	case e.Kind == event.RebalanceBegan && a.isGroupCalm(g, now) && g.isNeedless(e.Reason) &&
 		!a.mayNoticeChange(now):
 		a.fail(a.Ledger.Compare(judge.A9), "coordinator %d rebalanced group %s (%s), though its members and "+

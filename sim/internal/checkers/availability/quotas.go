@@ -60,7 +60,8 @@ func (a *Checker) checkQuotas(img *metadata.Image) {
 		r.uses = a.Clients.QuotaUses(r.uses, id)
 	}
 	for i := range r.uses {
-		if u := &r.uses[i]; u.Bytes > 0 && a.stretch.isHealthy(u.Broker) && isInForce(img, u) {
+		if u := &r.uses[i]; u.Bytes > 0 && a.stretch.isHealthy(u.Broker) && isInForce(img, u) &&
+			!a.stretch.excusesClient(judge.A10, u.Client) {
 			a.checkQuota(u, r.metersOf(u))
 		}
 	}

@@ -28,16 +28,20 @@ const (
 type stretch struct {
 	*Setting
 	bounds *bounds
+	office *office
 
 	conditions []condition         // by place in the cluster's nodes
 	entered    []scheduler.Instant // when each node came into its condition
 	faults     [2]int              // how many have begun and ended
 	failures   int                 // the sum of both, without what operators do
 	delays     delays
+	partial    partial
 
 	start scheduler.Instant
 	// replicating is the start for bounds that need followers to fetch. It is never before start.
 	replicating scheduler.Instant
+	// whole is since when no partial fault has lasted either. It is never before start.
+	whole scheduler.Instant
 
 	changed   scheduler.Instant // when a fault last began or ended
 	disturbed scheduler.Instant // until when a fault may have lost messages; 0: none has
@@ -55,6 +59,7 @@ func (s *stretch) observe(now scheduler.Instant) {
 		}
 	}
 	isUnclear := c.Unfinished() != "" // an operator stops and starts nodes
+	s.partial = partial{s.partial.clients[:0], s.partial.links[:0]}
 	for _, k := range c.Active {
 		isUnclear = s.observeFault(k, now) || isUnclear
 	}
@@ -65,8 +70,11 @@ func (s *stretch) observe(now scheduler.Instant) {
 	switch b := s.bounds; {
 	case s.lingers(isUnclear || s.isStalled(now, b.staleRequests(), s.areLiveNodes)):
 		s.restart(now)
-	case s.lingers(s.isStalled(now, b.staleFetches(), s.areLiveHosts)):
+	case s.lingers(len(s.partial.links) > 0 || s.isStalled(now, b.staleFetches(), s.areLiveHosts)):
 		s.replicating = now
+	}
+	if len(s.partial.links)+len(s.partial.clients) > 0 {
+		s.whole = now
 	}
 }
 
@@ -91,24 +99,28 @@ func (s *stretch) isStalled(
 	return s.disturbed > 0 && now.Sub(s.disturbed) <= timeout && s.Cluster.Net.Stalled(include)
 }
 
-// areLiveHosts leaves out dead nodes and isolated clients, for which the bounds account.
+// areLiveHosts leaves out dead nodes and clients with a fault, for which the bounds account.
 func (s *stretch) areLiveHosts(a, b string) bool {
 	isDead := func(host string) bool {
 		n := s.Cluster.ByName(host)
-		return n != nil && s.of(n.ID) == dead || s.isCutOff(host)
+		return n != nil && s.of(n.ID) == dead || s.isCutOff(host) ||
+			slices.Contains(s.partial.clients, host)
 	}
 	return !isDead(a) && !isDead(b)
 }
 
+// areLiveNodes also leaves out the faulty links that only replication needs.
 func (s *stretch) areLiveNodes(a, b string) bool {
-	return s.Cluster.ByName(a) != nil && s.Cluster.ByName(b) != nil && s.areLiveHosts(a, b)
+	return s.Cluster.ByName(a) != nil && s.Cluster.ByName(b) != nil && s.areLiveHosts(a, b) &&
+		!s.partial.hasLink(a, b)
 }
 
 func (s *stretch) restart(now scheduler.Instant) {
-	s.start, s.replicating = now, now
+	s.start, s.replicating, s.whole = now, now, now
 }
 
-// observeFault reports whether a fault is active whose effect no node's condition describes.
+// observeFault reports whether a fault is active that may affect all bounds, and whose effect no
+// node's condition describes.
 func (s *stretch) observeFault(k *fault.Strike, now scheduler.Instant) (isUnclear bool) {
 	kind, end := k.Fault.Kind, now
 	if k.Ended {
@@ -123,7 +135,7 @@ func (s *stretch) observeFault(k *fault.Strike, now scheduler.Instant) (isUnclea
 		if s.Cluster.ByName(k.Target()) != nil {
 			s.silent = max(s.silent, end)
 		}
-		if isUnclear = !k.Ended && !s.isModelled(kind); isUnclear || k.Ended {
+		if isUnclear = !k.Ended && !s.isModelled(kind) && !s.confine(k); isUnclear || k.Ended {
 			s.disturbed = max(s.disturbed, end)
 		}
 	}

@@ -26,8 +26,8 @@ func (a *Checker) checkReads(img *metadata.Image) {
 	}
 	a.Clients.Positions(func(x client.Reading) {
 		c, p := &o.Consumers[x.Consumer], img.Partition(x.Partition)
-		if c.Quota > 0 || c.TotalBytes > 0 || a.stretch.isCutOff(x.Host) || !a.canCommit(p) ||
-			p.Leader != x.Leader || p.LeaderEpoch != x.LeaderEpoch {
+		if c.Quota > 0 || c.TotalBytes > 0 || a.stretch.excusesClient(judge.A13, x.Host) ||
+			!a.canCommit(p) || p.Leader != x.Leader || p.LeaderEpoch != x.LeaderEpoch {
 			return
 		}
 		log := a.knownLeader(p).Log()
