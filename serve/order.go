@@ -57,7 +57,7 @@ var (
 	sized = []schedule.Kind{
 		schedule.Delay, schedule.SlowLink, schedule.SlowDisk, schedule.ClockOffset, schedule.ClockDrift,
 		schedule.ClockJump, schedule.AddPartitions, schedule.StoreSlow, schedule.StoreTrickles,
-		schedule.DropLargeFrames, schedule.LossyLink,
+		schedule.DropLargeFrames, schedule.LossyLink, schedule.DelayedLink,
 	}
 	// repeated do the same thing several times while they last.
 	repeated = []schedule.Kind{

@@ -120,6 +120,7 @@ const (
 	ClonedVoter        = schedule.ClonedVoter
 	DropLargeFrames    = schedule.DropLargeFrames
 	LossyLink          = schedule.LossyLink
+	DelayedLink        = schedule.DelayedLink
 )
 
 // Build names the program, with its commit if it was built from one.

@@ -85,30 +85,37 @@ func (s *sentry) addFetch(p *partition) {
 	}
 }
 
-// addAdminChange alters a quota through the leader of a partition. In each round one lane's request
-// and metadata record are large.
+// addAdminChange alters a quota through the leader of a partition. Each request is large, and in
+// each round so is one lane's metadata record.
 func (s *sentry) addAdminChange(via []*partition, index int) {
 	name := schedule.Sentry + "-" + strconv.Itoa(index)
 	l, at, rate := s.addLane(outage.AdminChange, name), index, 1<<30
 	l.attempt = func() {
-		w, client := l.wait(), name
+		w, changed, absent := l.wait(), name, name+strings.Repeat("-", largeName)
 		if l.Loop.Now().Sub(w.From) > adminPatience {
 			at++
 		}
 		if int(time.Duration(w.From)/s.o.Interval)%len(via) == index {
-			client += strings.Repeat("-", largeName)
+			changed = absent + "+"
 		}
 		rate++
 		req := kmsg.NewPtrAlterClientQuotasRequest()
-		req.Version, req.Entries = 1, []kmsg.AlterClientQuotasRequestEntry{{
-			Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "client-id", Name: &client}},
-			Ops: []kmsg.AlterClientQuotasRequestEntryOp{
-				{Key: "consumer_byte_rate", Value: float64(rate)},
-			},
-		}}
+		req.Version, req.Entries = 1, []kmsg.AlterClientQuotasRequestEntry{
+			quotaChange(changed, rate), quotaChange(absent, 0),
+		}
 		request(l, via[at%len(via)], req, func(r *kmsg.AlterClientQuotasResponse) int16 {
 			return r.Entries[0].ErrorCode
 		}, l.succeed)
+	}
+}
+
+// quotaChange sets the quota of a client id, or removes it if the rate is 0.
+func quotaChange(client string, rate int) kmsg.AlterClientQuotasRequestEntry {
+	return kmsg.AlterClientQuotasRequestEntry{
+		Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "client-id", Name: &client}},
+		Ops: []kmsg.AlterClientQuotasRequestEntryOp{
+			{Key: "consumer_byte_rate", Value: float64(rate), Remove: rate == 0},
+		},
 	}
 }
 

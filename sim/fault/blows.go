@@ -39,6 +39,7 @@ var blows = [schedule.NumKinds]blow{
 
 	schedule.DropLargeFrames: {begin: slowed(toPeer, smallFramesOnly)},
 	schedule.LossyLink:       {begin: slowed(toAndFromPeer, lossy)},
+	schedule.DelayedLink:     {begin: slowed(toAndFromPeer, delayed)},
 
 	schedule.HoldMessage: {begin: (*Chaos).takeCaught},
 	schedule.LoseMessage: {begin: (*Chaos).takeCaught},

@@ -58,7 +58,8 @@ func (s *Strike) HasEffect() bool { return s.did() }
 
 // echoes reports whether messages that a delay has held up may still be on their way.
 func (s *Strike) echoes(now scheduler.Instant) bool {
-	return s.Fault.Kind == schedule.Delay && now.Sub(s.EndedAt) <= time.Duration(s.Fault.Size)*time.Microsecond
+	isDelay := s.Fault.Kind == schedule.Delay || s.Fault.Kind == schedule.DelayedLink
+	return isDelay && now.Sub(s.EndedAt) <= time.Duration(s.Fault.Size)*time.Microsecond
 }
 
 // tell traces the begin or end of a fault. target is the host that it strikes, if the schedule does

@@ -20,6 +20,7 @@ var sizesInTest = map[schedule.Kind]int64{
 	schedule.ClockDrift: -50_000, schedule.AddPartitions: 2, schedule.RecreateTopic: 2, schedule.AlterConfig: 2,
 	schedule.StoreSlow: 300, schedule.ResettingProxy: 40, schedule.OverloadedBroker: 200,
 	schedule.StoreTrickles: 5000, schedule.DropLargeFrames: 128, schedule.LossyLink: 30,
+	schedule.DelayedLink: 50_000,
 }
 
 // witness is a schedule in which a kind of fault strikes where it matters.

@@ -48,7 +48,7 @@ var failureWays = []failureWay{
 	{"cut-out", machines | aDirection, outbound(PartitionOne, 0), aDisruption},
 	{"cut-in", machines, inbound(PartitionOne, 0), aDisruption},
 	{"slow", machines | aLink, outbound(SlowLink, 1<<10), aSlowness},
-	{"delay", machines, onEachNode(Delay, 400_000), aSlowness},
+	{"delay", machines | aLink, outbound(DelayedLink, 400_000), aSlowness},
 	{"lossy", machines | aLink, outbound(LossyLink, 40), aSlowness},
 	{"mtu", machines | aLink, inAndOut(DropLargeFrames, smallMTU), aDisruption},
 	{"mtu-out", machines | aDirection, outbound(DropLargeFrames, smallMTU), aDisruption},

@@ -103,6 +103,7 @@ const (
 	ClonedVoter
 	DropLargeFrames
 	LossyLink
+	DelayedLink
 	NumKinds
 )
 

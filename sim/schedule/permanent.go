@@ -16,7 +16,7 @@ func (k Kind) KeepsLayout() bool {
 	case Kill, PowerLoss, Blackout, RenameNotDurable, Pause, CleanRestart, RollingRestart,
 		RestartStorm, SlowDisk, FrozenDisk, FailingDisk, FullDisk,
 		RejectingFirewall, ResettingProxy, OverloadedBroker, HoldMessage, LoseMessage,
-		DropLargeFrames, LossyLink:
+		DropLargeFrames, LossyLink, DelayedLink:
 		return true
 	}
 	return k <= Clog || k.Has(BendsClock|FailsStore)

@@ -63,6 +63,12 @@ var rows = [NumKinds]Row{
 			"200 ms, and doubles that pause",
 		Size: "the percentage of packets",
 	},
+	DelayedLink: {
+		Name: "delayed-link", On: Hosts, Peer: true, traits: LeavesOthers | HoldsMessages,
+		beside: degradedLink(50_000, 400_000, 2_000_000),
+		Does:   "messages between Target and Peer are delayed, both ways",
+		Size:   "the longest delay in µs",
+	},
 	HoldMessage: {
 		Name: "hold-message", On: Hosts, Peer: true, traits: LeavesOthers | HoldsMessages,
 		beside: messageFaults(3),

@@ -20,7 +20,7 @@ type partial struct {
 var linkKinds = []schedule.Kind{
 	schedule.Delay, schedule.PartitionOne, schedule.PartitionTwo, schedule.HalfOpen,
 	schedule.SlowLink, schedule.Clog, schedule.HoldMessage, schedule.RejectingFirewall,
-	schedule.ResettingProxy, schedule.DropLargeFrames, schedule.LossyLink,
+	schedule.ResettingProxy, schedule.DropLargeFrames, schedule.LossyLink, schedule.DelayedLink,
 }
 
 // confine notes which bounds a partial fault pauses. It reports false if that may be all of them.

@@ -69,7 +69,7 @@ func severityOf(k schedule.Kind) (_ severity, isKnown bool) {
 		schedule.Split, schedule.HalfOpen:
 		return silenced, true
 	case schedule.PartitionOne, schedule.PartitionTwo, schedule.RejectingFirewall, schedule.Delay,
-		schedule.SlowLink, schedule.LossyLink, schedule.DropLargeFrames:
+		schedule.SlowLink, schedule.LossyLink, schedule.DelayedLink, schedule.DropLargeFrames:
 		return degraded, true
 	}
 	return 0, false
