@@ -62,6 +62,8 @@ func fullPlan(commit string) (steps []step) {
 		step{name: "corrupt-files", read: readDamages,
 			command: `lockstep explore --damage --json --state "$WORK/damage.json" ` +
 				`--out "$WORK/damage-found.txt"`},
+		step{name: "outages", read: readOutages,
+			command: `lockstep explore --outages --json --out "$WORK/outages-found.txt"`},
 		step{name: "double-faults", read: readScenes,
 			command: `make -s explore RECORD="$WORK" EXPLORE=--json`},
 		scoreStep("blind", "blind, written by a model", 45, "sim/mutant/blind"),

@@ -139,6 +139,24 @@ func readDamages(o output) result {
 	return r
 }
 
+// readOutages passes only if each case has run, and none has failed.
+func readOutages(o output) result {
+	var e struct {
+		Verdict                 string
+		Cases, Failed, NoEffect int
+	}
+	if json.Unmarshal([]byte(o.stdout), &e) != nil {
+		return noResult(o)
+	}
+	r := readLog(o)
+	if e.Verdict != "passed" {
+		r.Outcome = failed
+	}
+	r.Summary = fmt.Sprintf("%s of %s cases failed, and %s changed nothing", thousands(e.Failed),
+		thousands(e.Cases), thousands(e.NoEffect))
+	return r
+}
+
 // readScenes reads one JSON document for each scene.
 func readScenes(o output) result {
 	var scenes, schedules, passes, refused int

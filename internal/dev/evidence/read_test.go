@@ -20,6 +20,8 @@ func TestExitCodeZeroIsNotEnoughToPass(t *testing.T) {
 		{readDamages, `{"levels":[{"damages":3,"passed":3}]}`, passed},
 		{readDamages, `{"levels":[{"damages":3,"passed":2}]}`, failed},
 		{readDamages, `{"levels":[{}]}`, failed},
+		{readOutages, `{"verdict":"passed","cases":3}`, passed},
+		{readOutages, `{"verdict":"inconclusive","cases":3}`, failed},
 		{readScore(""), `{"mutants":1,"reports":[{}]}`, passed},
 		{readScore(""), `{"mutants":1,"reports":[{"dirty":[5]}]}`, failed},
 		{readScore(""), `{"mutants":1,"reports":[{"error":"no build"}]}`, failed},
