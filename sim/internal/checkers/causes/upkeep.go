@@ -116,7 +116,8 @@ func (p *process) dueRetention(r *logmodel.Replica) int64 {
 	switch x := all[0]; {
 	case len(all) > 1 && x.end <= r.LogStart:
 		// The deletion of files waits behind the fsyncs of earlier rolls, so those are progress.
-		return x.end + syncedRollsEnd(p.Model.Open(r))
+		// A sum of the two could equal the end of a later segment, and so hide the progress.
+		return x.end + syncedRollsEnd(p.Model.Open(r))<<32
 	case p.isExpired(r, x, c.Long("retention.ms"), c.Long("retention.bytes")):
 		return x.end
 	}
