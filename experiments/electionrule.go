@@ -26,7 +26,7 @@ func electionRules() *Experiment {
 	}
 	for _, rule := range []string{config.RuleKafka, config.RuleMostComplete} {
 		e.add(rule, func(p *Plan) {
-			p.Options.Properties = electionrule.With(p.Options.Properties, rule)
+			p.Options.Properties = append(p.Options.Properties, electionrule.Key+"="+rule)
 			p.Options.For = 50 * time.Second
 			p.Options.Topics[0].FlushMessages = 1
 			p.write(acksAll)

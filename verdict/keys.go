@@ -33,6 +33,7 @@ var obeyed = map[string]role{
 	"controller.quorum.fetch.timeout.ms":       controllers,
 	config.KeyFastFailover:                     controllers,
 	config.KeyCoordination:                     brokers,
+	config.KeyPipelining:                       brokers,
 	config.KeySilence:                          controllers,
 	electionrule.Key:                           controllers,
 }

@@ -9,17 +9,11 @@ import (
 // other rule, so lockstepd's default does not apply.
 func (a *answer) readRule() error {
 	rule, from := config.RuleKafka, "default"
-	a.out.Setup.Coordination = a.isLockstepd()
 	if a.isLockstepd() {
 		rule, from = config.RuleMostComplete, "--model"
 	}
-	const key = config.KeyCoordination
-	if nodes := a.of(brokers); len(nodes) > 0 && nodes[0].given[key] != "" {
-		a.out.Setup.Coordination = nodes[0].config.Coordination()
-		a.use(key, nodes[0].value(key), nodes[0].given[key])
-	} else if a.isLockstepd() {
-		a.use(key, "true", "--model")
-	}
+	a.out.Setup.Coordination = a.readSwitch(config.KeyCoordination, (*config.Config).Coordination)
+	a.out.Setup.Pipelining = a.readSwitch(config.KeyPipelining, (*config.Config).Pipelining)
 	if nodes := a.of(controllers); len(nodes) > 0 && nodes[0].given[electionrule.Key] != "" {
 		rule, from = nodes[0].value(electionrule.Key), nodes[0].given[electionrule.Key]
 	}
@@ -29,6 +23,18 @@ func (a *answer) readRule() error {
 	a.use(electionrule.Key, rule, from)
 	a.out.Setup.ElectionRule, a.out.ElectionRule = rule, rule
 	return electionrule.Check(rule)
+}
+
+// readSwitch reads a broker key that only lockstepd has. Without it, the model decides.
+func (a *answer) readSwitch(key string, isOn func(*config.Config) bool) bool {
+	if nodes := a.of(brokers); len(nodes) > 0 && nodes[0].given[key] != "" {
+		a.use(key, nodes[0].value(key), nodes[0].given[key])
+		return isOn(nodes[0].config)
+	}
+	if a.isLockstepd() {
+		a.use(key, "true", "--model")
+	}
+	return a.isLockstepd()
 }
 
 func (a *answer) isLockstepd() bool { return a.question.ElectionRule == electionrule.Lockstepd }

@@ -46,7 +46,10 @@ func (s *Setup) Schedule(t Trouble, away time.Duration, seed uint64) *schedule.S
 		Producers: s.producers(at),
 		Consumers: []schedule.ConsumerOptions{{Wait: fetchWait, MaxBytes: 1 << 20, Version: 13}},
 	}
-	o.Properties = electionrule.With(nil, s.ElectionRule)
+	if s.Pipelining {
+		o.Properties = append(o.Properties, config.KeyPipelining+"=true")
+	}
+	o.Properties = electionrule.With(o.Properties, s.ElectionRule)
 	if s.Coordination {
 		o.Properties = append(o.Properties, config.KeyCoordination+"=true")
 	}
@@ -97,6 +100,9 @@ func (s *Setup) producers(at time.Duration) []schedule.ProducerOptions {
 		// A real producer would fill its batches. This one has a record in each, and they would
 		// queue for its five requests in flight.
 		steady.Interval = max(steady.Interval, d.RTT)
+		if !s.Pipelining { // a leader then takes a round trip or two for each, one after the other
+			steady.Interval = max(steady.Interval, 3*d.RTT)
+		}
 	}
 	if steady.Acks == -1 {
 		return []schedule.ProducerOptions{steady}

@@ -19,6 +19,7 @@ type Setup struct {
 
 	ElectionRule string // unclean.recovery.rule, one of its two values; empty: Apache Kafka's
 	Coordination bool   // replica.coordination.enable
+	Pipelining   bool   // socket.request.pipelining.enable
 	FastFailover bool   // broker.fast.failover.enable
 	// Silence is the broker.silence.timeout.ms that applies with FastFailover; 0: none does.
 	Silence time.Duration

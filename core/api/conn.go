@@ -11,12 +11,13 @@ import (
 )
 
 // conn is a client's connection. Requests are taken up as they arrive and answered in their order,
-// whatever finishes first.
+// whatever finishes first. Without pipelining, each waits for the response to the previous one.
 type conn struct {
 	server         *Server
 	net            network.Conn
 	listener       string // name: clients are told of the addresses of the listener they came in on
 	controllerSide bool
+	isSerial       bool // socket.request.pipelining.enable is false
 	arrivedOn      *listener
 	from           *address          // once it was let in
 	client         client            // who its requests come from
@@ -31,7 +32,7 @@ type conn struct {
 	closed         bool              // by either side
 	blocker        *parked           // see blocksRequests; nil: none
 	large          *call             // blocks requests like a blocker; see beginLarge
-	queued         []*call           // came after the blocker, and are not dispatched yet
+	queued         []*call           // the end of waiting that is not dispatched yet
 	login          login
 	offsets        addedOffsets
 	lastUsed       scheduler.Instant
@@ -80,7 +81,7 @@ func (c *conn) Receive(_ network.Conn, msg any, f *network.Frame) {
 	if c.hasTooManyCalls() {
 		c.updateReading()
 	}
-	if c.isBlocked() {
+	if c.isBlocked() || c.isSerial && len(c.waiting) > 1 {
 		c.queued = append(c.queued, k)
 		return
 	}
@@ -112,6 +113,7 @@ func (c *conn) Closed(_ network.Conn, err error) {
 	if c.blocker != nil && c.blocker.resume == nil {
 		c.wake() // run later, the queued requests could overwrite those of a new connection
 	}
+	c.dispatchQueued() // likewise, and a producer with acks=0 has finished with them
 	c.server.remove(c)
 	c.server.admission.leave(c)
 	for _, k := range c.waiting {
@@ -227,6 +229,9 @@ func (c *conn) flush() {
 	}
 	c.lastUsed = c.server.Env.Loop.Now()
 	c.updateReading()
+	if c.isSerial && len(c.queued) > 0 {
+		c.server.Env.Loop.Defer(c.dispatchQueued)
+	}
 	if x := c.server.Env.Buggify; n == 0 && x.Fires(buggify.IdleClose) {
 		c.closeIfIdle(x.Delay(buggify.IdleClose, 100*time.Millisecond))
 	}

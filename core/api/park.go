@@ -67,8 +67,13 @@ func (p *parked) wake() {
 
 func (c *conn) isBlocked() bool { return c.blocker != nil || c.large != nil }
 
+// awaitsResponse reports whether a connection without pipelining has a request under way.
+func (c *conn) awaitsResponse() bool {
+	return c.isSerial && !c.closed && len(c.waiting) > len(c.queued)
+}
+
 func (c *conn) dispatchQueued() {
-	for !c.isBlocked() && len(c.queued) > 0 {
+	for !c.isBlocked() && !c.awaitsResponse() && len(c.queued) > 0 {
 		k := c.queued[0]
 		c.queued[0], c.queued = nil, c.queued[1:]
 		k.dispatch()

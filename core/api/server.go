@@ -153,6 +153,7 @@ func (s *Server) Listen(l config.Listener) (network.Listener, error) {
 	at := s.admission.listener(l.Name)
 	bound, err := s.Env.Net.Listen(network.Addr(l.Addr()), s.firstProtocol(at), func(nc network.Conn) network.Handler {
 		c := &conn{server: s, net: nc, arrivedOn: at, listener: l.Name, controllerSide: at.controllerSide, lastUsed: s.Env.Loop.Now()}
+		c.isSerial = !s.Config.Pipelining()
 		c.client = client{principal: auth.Anonymous, host: config.AddressName(hostOf(nc.Remote()))}
 		c.budget, _ = nc.(network.Budgeted)
 		s.add(c)

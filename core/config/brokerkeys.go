@@ -345,6 +345,11 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "share.coordinator.state.topic.segment.bytes", Type: Int, Default: "104857600", Min: 1, Max: math.MaxInt32, Doc: "Segment size of __share_group_state."},
 	{Name: "share.coordinator.write.timeout.ms", Type: Int, Default: "5000", Min: 1, Max: math.MaxInt32, Doc: "Time that a write to __share_group_state waits for replication."},
 	{Name: "socket.request.max.bytes", Type: Int, Default: "104857600", Min: 1, Max: math.MaxInt32, Doc: "Maximum size of a request."},
+	{
+		Name: KeyPipelining, Type: Boolean, Default: "true",
+		Doc: "Whether a node begins a connection's next request before it has responded to the " +
+			"previous one. false: one request at a time, as in Apache Kafka.",
+	},
 	{Name: "ssl.allow.dn.changes", Type: Boolean, Default: "false", Doc: "Whether a certificate with another distinguished name may replace the current one while the node runs."},
 	{Name: "ssl.allow.san.changes", Type: Boolean, Default: "false", Doc: "Whether a certificate that lacks a subject alternative name of the current one may replace it while the node runs."},
 	{Name: "ssl.cipher.suites", Type: List, Default: "", Doc: "Cipher suites, by their IANA names. Empty: the secure defaults. The TLS 1.3 suites are all enabled if one of them is listed."},

@@ -189,9 +189,11 @@ func (d *drawing) flags(*rand.Rand) {
 		o.setUnlessGiven(KeyRecoveryRule, config.RuleKafka)
 		o.setUnlessGiven(config.KeyCoordination, "false")
 		o.setUnlessGiven(config.KeyJournalBytes, "0")
+		o.setUnlessGiven(config.KeyPipelining, "false")
 	} else if v.Model != "" {
 		o.setUnlessGiven(KeyRecoveryRule, config.RuleMostComplete)
 		o.setUnlessGiven(config.KeyCoordination, "true")
+		o.setUnlessGiven(config.KeyPipelining, "true")
 	}
 }
 

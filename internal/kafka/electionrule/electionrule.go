@@ -56,14 +56,12 @@ func Of(properties []string) string {
 }
 
 // With returns the properties with a rule, unless they name one already. An empty rule is Kafka's.
+// Only the model Lockstepd has request pipelining, unless the properties set that too.
 func With(properties []string, rule string) []string {
 	if rule == Lockstepd {
-		return Model(rule).addTo(properties)
+		return withDefaults(properties, Model(rule).Properties()...)
 	}
-	if slices.ContainsFunc(properties, func(p string) bool { return strings.HasPrefix(p, Key+"=") }) {
-		return properties
-	}
-	return append(slices.Clip(properties), Key+"="+OrKafka(rule))
+	return withDefaults(properties, Key+"="+OrKafka(rule), config.KeyPipelining+"=false")
 }
 
 // OrKafka returns the rule, or Kafka's if it is empty.

@@ -34,7 +34,7 @@ func (*Model) Type() string { return "broker" }
 func (m *Model) AddFlag(f *pflag.FlagSet) { f.Var(m, "model", modelUsage) }
 
 const modelUsage = "the `broker` whose rules the cluster has unless a key says otherwise, for " +
-	"elections, fail-over, tombstones and coordinators: kafka or lockstepd"
+	"elections, fail-over, tombstones, coordinators and pipelining: kafka or lockstepd"
 
 // modelOfRule is --model in a command whose default is Apache Kafka's.
 type modelOfRule struct {
@@ -65,13 +65,13 @@ func (m Model) Properties() []string {
 	}
 	return []string{
 		Key + "=" + rule, config.KeyCoordination + isOn, config.KeyFastFailover + isOn,
-		config.KeyJournalBytes + "=" + journal,
+		config.KeyJournalBytes + "=" + journal, config.KeyPipelining + isOn,
 	}
 }
 
-// addTo returns the properties with those of the model's settings whose keys they lack.
-func (m Model) addTo(properties []string) []string {
-	for _, setting := range m.Properties() {
+// withDefaults returns the properties with those settings whose keys they lack.
+func withDefaults(properties []string, settings ...string) []string {
+	for _, setting := range settings {
 		key, _, _ := strings.Cut(setting, "=")
 		hasKey := func(p string) bool { return strings.HasPrefix(p, key+"=") }
 		if !slices.ContainsFunc(properties, hasKey) {

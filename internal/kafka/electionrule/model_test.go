@@ -11,12 +11,13 @@ import (
 
 func TestModelGivesTheKeysThatARunLacks(t *testing.T) {
 	given := "broker.fast.failover.enable=false"
+	const serial = "socket.request.pipelining.enable=false"
 	for args, want := range map[string][]string{
-		"--model kafka":                 {given, Key + "=kafka"},
-		"--election-rule most-complete": {given, Key + "=most-complete"},
+		"--model kafka":                 {given, Key + "=kafka", serial},
+		"--election-rule most-complete": {given, Key + "=most-complete", serial},
 		"--model lockstepd": {
 			given, Key + "=most-complete", "replica.coordination.enable=true",
-			"log.journal.max.bytes=67108864",
+			"log.journal.max.bytes=67108864", "socket.request.pipelining.enable=true",
 		},
 
 		"--model redpanda":                        nil,

@@ -1,0 +1,7 @@
+package config
+
+// KeyPipelining is the key by which a node works on several requests of a connection at once.
+const KeyPipelining = "socket.request.pipelining.enable"
+
+// Pipelining is socket.request.pipelining.enable.
+func (c *Config) Pipelining() bool { return c.boolean(KeyPipelining) }
