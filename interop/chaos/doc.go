@@ -11,16 +11,22 @@
 //
 // # The run
 //
-// Each node is a broker and a voter, in a network namespace of its own. Partitions have three
-// replicas and min.insync.replicas=2. The franz-go clients are an idempotent producer, two
-// transactional ones, a classic and a KIP-848 group, a group that copies a topic in transactions,
-// many groups with a single commit, and three read_committed consumers. One topic is compacted, and
-// one is tiered to a directory. Both have transactions too.
+// Each node is a broker and a voter, in a network namespace of its own. The nodes form three zones
+// (broker.rack) of two, two and one. Partitions have three replicas and min.insync.replicas=2.
+// The franz-go clients are an idempotent producer, two transactional ones, a classic and a KIP-848
+// group, a group that copies a topic in transactions, many groups with a single commit, and three
+// read_committed consumers. One topic is compacted, and one is tiered to a directory. Both have
+// transactions too.
 //
 // The nodes start as f5e87f1, are upgraded one by one to this tree, and are rolled back near the
 // end. Faults continue throughout, on one or two nodes at a time: kill -9, SIGSTOP, and dropped or
 // rejected packets. The cluster must recover after each round. Only while all nodes run this tree,
-// the run also kills all of them at once, and corrupts one file of one node at a time.
+// the run also injects these:
+//
+//   - All nodes are killed at once.
+//   - A zone of two nodes is killed, or falls silent.
+//   - A link between two nodes drops large packets, loses some, is slow, or works one way.
+//   - One file of one node is corrupted.
 //
 // That can be any file in the log directory. It gets a flipped bit or zeros, or is cut, removed, or
 // replaced by an older version or another partition's file. The node is stopped, killed or, if it

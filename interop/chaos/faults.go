@@ -59,7 +59,7 @@ func (r *run) disturb(ctx context.Context, random *rand.Rand, kind string) (bool
 // inject starts a fault, and ends it after its length.
 func inject(ctx context.Context, n *cluster.Node, f fault) (effective bool, err error) {
 	switch f.kind {
-	case history.Kill:
+	case history.Kill, history.ZoneCrash:
 		if err := n.Kill(); err != nil {
 			return false, err
 		}

@@ -37,12 +37,18 @@ func (f fault) String() string {
 	} else if !f.filter.Out {
 		direction = "from"
 	}
-	return fmt.Sprintf("%s, %d%% of the packets %s hosts %v",
-		text, f.filter.Percent, direction, f.filter.Peers)
+	packets := "packets"
+	if f.filter.AboveBytes > 0 {
+		packets += fmt.Sprintf(" above %d bytes", f.filter.AboveBytes)
+	} else if f.filter.AboveRate > 0 {
+		packets += fmt.Sprintf(" above %d bytes/s", f.filter.AboveRate)
+	}
+	return fmt.Sprintf("%s, %d%% of the %s %s hosts %v",
+		text, f.filter.Percent, packets, direction, f.filter.Peers)
 }
 
 // plan draws the faults of a round, by node. It prefers the active controller, and adds an
-// overlapping fault on another node to one round in three.
+// overlapping fault on another node to one round in three. A zone or a link fails alone.
 func plan(random *rand.Rand, kind string, controller int32) map[int32]fault {
 	faults := map[int32]fault{}
 	if kind == outage {
@@ -51,9 +57,15 @@ func plan(random *rand.Rand, kind string, controller int32) map[int32]fault {
 		}
 		return faults
 	}
+	if slices.Contains(zoneFaults(), kind) {
+		return planZone(random, kind, controller)
+	}
 	node := 1 + random.Int32N(cluster.Size)
 	if random.IntN(4) == 0 {
 		node = controller
+	}
+	if slices.Contains(linkFaults(), kind) {
+		return planLink(random, kind, node)
 	}
 	faults[node] = draw(random, kind, node)
 	if random.IntN(3) == 0 {
@@ -65,10 +77,14 @@ func plan(random *rand.Rand, kind string, controller int32) map[int32]fault {
 	return faults
 }
 
-func draw(random *rand.Rand, kind string, node int32) fault {
-	// Most faults are short. A few outlast the timeouts of sessions, transactions and the ISR.
+// drawLength is mostly short. A few outlast the timeouts of sessions, transactions and the ISR.
+func drawLength(random *rand.Rand) time.Duration {
 	limit := pick(random, []time.Duration{1, 3, 3, 6, 6, 6, 12, 12, 20, 40}) * time.Second
-	f := fault{kind: kind, length: limit/2 + time.Duration(random.Int64N(int64(limit/2)))}
+	return limit/2 + time.Duration(random.Int64N(int64(limit/2)))
+}
+
+func draw(random *rand.Rand, kind string, node int32) fault {
+	f := fault{kind: kind, length: drawLength(random)}
 	if kind == history.Drop || kind == history.Reject {
 		nodes, direction := others(node), random.IntN(4)
 		peers := pick(random, [][]int32{

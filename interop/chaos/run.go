@@ -120,7 +120,8 @@ func (r *run) roll(ctx context.Context, kind string, to cluster.Release) error {
 // afterUpgrade is the main phase. It begins with each kind of fault.
 func (r *run) afterUpgrade(ctx context.Context) error {
 	r.clients.StartConsumer(history.Late)
-	kinds := append(commonFaults(), history.Damage, outage)
+	kinds := slices.Concat(commonFaults(), zoneFaults(), linkFaults())
+	kinds = append(kinds, history.Damage, outage)
 	for _, i := range r.random.Perm(len(kinds)) {
 		for range 10 { // the check fails the run if no attempt has an effect
 			if effective, err := r.round(ctx, kinds[i]); err != nil {
@@ -130,7 +131,7 @@ func (r *run) afterUpgrade(ctx context.Context) error {
 			}
 		}
 	}
-	kinds = slices.Concat(kinds, commonFaults(), slices.Repeat([]string{history.Damage}, 5))
+	kinds = slices.Concat(kinds, commonFaults(), slices.Repeat([]string{history.Damage}, 7))
 	return r.faultsUntil(ctx, 0.85, kinds)
 }
 

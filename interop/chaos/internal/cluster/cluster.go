@@ -24,6 +24,10 @@ const (
 	patience = 3 * time.Minute
 )
 
+// Zone returns a node's rack. Zones 1 and 2 have two nodes, and zone 3 has one. Without any one
+// zone, a majority of the voters and two replicas of each partition remain.
+func Zone(node int32) int32 { return (node + 1) / 2 }
+
 // ErrStalled means that a wait took too long, although no fault was active.
 var ErrStalled = errors.New("timed out")
 

@@ -127,6 +127,7 @@ http.listeners=%[2]s:9094
 controller.quorum.voters=%s
 log.dirs=%s
 rsm.config.dir=%s
+broker.rack=zone-%d
 `, n.ID, netns.Address(n.ID), strings.Join(voters, ","),
-		history.LogDir(n.dir, n.ID), history.StoreDir(n.dir))
+		history.LogDir(n.dir, n.ID), history.StoreDir(n.dir), Zone(n.ID))
 }

@@ -39,6 +39,13 @@ const (
 	Damage   = "damage"
 	Upgrade  = "upgrade"
 	Rollback = "rollback"
+
+	ZoneCrash   = "zone-crash"   // the nodes of a zone are killed
+	ZoneSilence = "zone-silence" // all packets between a zone and the other hosts are dropped
+	LinkMTU     = "link-mtu"     // large packets from one node to another are dropped
+	LinkLoss    = "link-loss"    // some packets between two nodes are dropped
+	LinkSlow    = "link-slow"    // packets between two nodes are dropped above a low rate
+	LinkOneWay  = "link-one-way" // all packets from one node to another are dropped
 )
 
 // Topics returns the topics that the clients write.
@@ -48,7 +55,12 @@ func Topics() []string { return []string{Plain, Compacted, Tiered, Ledger, Copie
 func Groups() []string { return []string{Classic, Consumer, Copier} }
 
 // Faults returns the kinds of fault that each run must have.
-func Faults() []string { return []string{Kill, Pause, Drop, Reject, Damage, Upgrade, Rollback} }
+func Faults() []string {
+	return []string{
+		Kill, Pause, Drop, Reject, Damage, Upgrade, Rollback,
+		ZoneCrash, ZoneSilence, LinkMTU, LinkLoss, LinkSlow, LinkOneWay,
+	}
+}
 
 // Partition names a partition.
 type Partition struct {

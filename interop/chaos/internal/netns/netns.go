@@ -67,6 +67,9 @@ type Filter struct {
 	In, Out bool
 	Percent int
 	Reject  bool // the sender gets a reset
+
+	AboveBytes int // only packets that are longer; 0: all
+	AboveRate  int // only packets beyond so many bytes a second in their direction; 0: all
 }
 
 // Block drops or rejects packets until Unblock.
@@ -78,6 +81,12 @@ func (h *Host) Block(ctx context.Context, f Filter) error {
 	action := "counter name hits drop"
 	if f.Reject { // the resets themselves must pass
 		action = "tcp flags & rst == 0 counter name hits reject with tcp reset"
+	}
+	if f.AboveRate > 0 {
+		action = fmt.Sprintf("limit rate over %d bytes/second %s", f.AboveRate, action)
+	}
+	if f.AboveBytes > 0 {
+		action = fmt.Sprintf("meta length > %d %s", f.AboveBytes, action)
 	}
 	chain := func(wanted bool, hook, field string) string {
 		if !wanted {
