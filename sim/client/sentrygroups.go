@@ -112,12 +112,14 @@ func (c *classicLoop) sync() {
 	req.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{
 		{MemberID: c.member, MemberAssignment: given.AppendTo(nil)},
 	}
-	request(c.lane, c.home, req, func(r *kmsg.SyncGroupResponse) int16 { return r.ErrorCode }, c.leave)
+	code := func(r *kmsg.SyncGroupResponse) int16 { return r.ErrorCode }
+	request(c.lane, c.home, req, code, c.leave)
 }
 
 func (c *classicLoop) leave() {
 	req := kmsg.NewPtrLeaveGroupRequest()
 	req.Version, req.Group = 4, c.group
 	req.Members = []kmsg.LeaveGroupRequestMember{{MemberID: c.member, InstanceID: &c.group}}
-	request(c.lane, c.home, req, func(r *kmsg.LeaveGroupResponse) int16 { return r.ErrorCode }, c.succeed)
+	code := func(r *kmsg.LeaveGroupResponse) int16 { return r.ErrorCode }
+	request(c.lane, c.home, req, code, c.succeed)
 }

@@ -34,12 +34,12 @@ func watchOutages(s *schedule.Schedule, b bounds, began scheduler.Instant) *outa
 		return nil
 	}
 	// The goal counts from the sentry's next round, because only a request can meet the failure.
-	round := (x.at + o.Sentry.Interval - 1).Truncate(o.Sentry.Interval)
+	round := (x.from + o.Sentry.Interval - 1).Truncate(o.Sentry.Interval)
 	goals := [...]time.Duration{
 		crashed: crashGoal, silenced: silenceGoal, degraded: b.node.ReplicaLagTimeMax + b.reaction(),
 	}
 	return &outages{singleFailure: x, window: outage.Window{
-		From: began.Add(round), To: began.Add(min(x.at+x.lasts, o.For)),
+		From: began.Add(round), To: began.Add(x.to),
 		Goal: goals[x.severity], Timeout: o.Sentry.Timeout,
 	}}
 }

@@ -23,7 +23,8 @@ func TestEachFailureCaseIsOneFailureWithTheGoalOfItsWay(t *testing.T) {
 		if x == nil || x.severity != want {
 			t.Fatalf("%s: %+v, want severity %d", c, x, want)
 		}
-		if isLink := strings.ContainsAny(c.Place, "->"); c.Way != "forget" && isLink != (x.nodes == nil) {
+		isLink := strings.ContainsAny(c.Place, "->")
+		if c.Way != "forget" && isLink != (x.nodes == nil) {
 			t.Errorf("%s is at the nodes %v", c, x.nodes)
 		}
 	}
@@ -33,7 +34,7 @@ func TestOtherFaultsAreNoSingleFailure(t *testing.T) {
 	for name, change := range map[string]func(f *schedule.Fault){
 		"two racks":    func(f *schedule.Fault) { f.Target = "n2" },
 		"a role":       func(f *schedule.Fault) { f.Target = schedule.RoleController },
-		"a later one":  func(f *schedule.Fault) { f.At += time.Second },
+		"a later one":  func(f *schedule.Fault) { f.At += f.For },
 		"a repetition": func(f *schedule.Fault) { f.Every = time.Minute },
 		"a disk":       func(f *schedule.Fault) { f.Kind = schedule.FrozenDisk },
 	} {
@@ -45,10 +46,12 @@ func TestOtherFaultsAreNoSingleFailure(t *testing.T) {
 }
 
 func TestWaitBreaksP15IfItIsAnOutageThatEndsAfterTheGoal(t *testing.T) {
-	at := func(seconds time.Duration) scheduler.Instant { return scheduler.Instant(seconds * time.Second) }
+	at := func(s time.Duration) scheduler.Instant { return scheduler.Instant(s * time.Second) }
 	x := outages{
 		singleFailure: &singleFailure{nodes: []string{"n1"}},
-		window:        outage.Window{From: at(10), To: at(100), Goal: 30 * time.Second, Timeout: time.Second},
+		window: outage.Window{
+			From: at(10), To: at(100), Goal: 30 * time.Second, Timeout: time.Second,
+		},
 	}
 	for _, c := range []struct {
 		op       outage.Operation

@@ -51,7 +51,8 @@ func (s *stretch) confine(k *fault.Strike) bool {
 // fault. Two such nodes exchange no metadata, heartbeats or votes.
 func (s *stretch) followsController(n *cluster.Node, k *fault.Strike) bool {
 	o, active := s.office, s.office.controller
-	if active == nil || active == n || s.conditionOf(active) != healthy || s.conditionOf(n) != healthy {
+	isHealthy := func(n *cluster.Node) bool { return n != nil && s.conditionOf(n) == healthy }
+	if active == n || !isHealthy(active) || !isHealthy(n) {
 		return false
 	}
 	leader, epoch := n.Broker.Raft().LeaderAndEpoch()

@@ -21,24 +21,25 @@ const (
 
 // singleFailure is a schedule's faults as one failure of a link, a node or a rack.
 type singleFailure struct {
-	at, lasts time.Duration
-	severity  severity
-	nodes     []string // of the place; none for a link
+	from, to time.Duration // of the main phase, while all faults last
+	severity severity
+	nodes    []string // of the place; none for a link
 }
 
-// findSingleFailure returns nil unless all faults begin and end together, and one place explains
-// them. Forgotten connections need no place, because new ones work.
+// findSingleFailure returns nil unless all faults overlap in time, and one place explains them.
+// Forgotten connections need no place, because new ones work.
 func findSingleFailure(s *schedule.Schedule) *singleFailure {
 	if len(s.Faults) == 0 {
 		return nil
 	}
 	first := &s.Faults[0]
-	x := &singleFailure{at: first.At, lasts: first.For}
+	x := &singleFailure{to: s.Options.For}
 	for i := range s.Faults {
 		f := &s.Faults[i]
 		level, isKnown := severityOf(f.Kind)
 		waits := f.On != "" || f.Until != "" || f.Every > 0 || f.Permanent
-		if !isKnown || waits || f.At != x.at || f.For != x.lasts {
+		x.from, x.to = max(x.from, f.At), min(x.to, f.At+f.For)
+		if !isKnown || waits || x.from >= x.to {
 			return nil
 		}
 		x.severity = max(x.severity, level)
