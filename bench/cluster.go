@@ -16,7 +16,13 @@ import (
 	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
-// cluster is the nodes of one server. Each is a process, and both broker and controller.
+// zones is the number of zones, over which the nodes are spread in the order of their ids.
+const zones = 3
+
+func (n *node) zone() int32 { return (n.id - 1) % zones }
+
+// cluster is the nodes of one server. Each is a process and a broker. The first one of each zone is
+// also a controller.
 type cluster struct {
 	server
 	dir      string
@@ -82,25 +88,32 @@ func (c *cluster) certificateFile() string { return filepath.Join(c.dir, "node.p
 // about speed or fail-over has its default.
 func (c *cluster) properties(n *node) []string {
 	var voters []string
-	for _, voter := range c.nodes {
+	replicas := min(len(c.nodes), zones)
+	for _, voter := range c.nodes[:replicas] {
 		voters = append(voters, fmt.Sprint(voter.id, "@", voter.controllerAddr))
 	}
-	listeners := "listeners=PLAINTEXT://" + n.addr + ",CONTROLLER://" + n.controllerAddr
+	roles, listeners := "process.roles=broker", "listeners=PLAINTEXT://"+n.addr
+	if n.id <= zones {
+		roles, listeners = roles+",controller", listeners+",CONTROLLER://"+n.controllerAddr
+	}
 	lines := []string{
 		fmt.Sprint("node.id=", n.id),
-		"process.roles=broker,controller",
+		roles,
 		"controller.listener.names=CONTROLLER",
 		"controller.quorum.voters=" + strings.Join(voters, ","),
 		"log.dirs=" + n.dataDir(),
-		fmt.Sprint("offsets.topic.replication.factor=", len(c.nodes)),
-		fmt.Sprint("share.coordinator.state.topic.replication.factor=", len(c.nodes)),
+		fmt.Sprint("offsets.topic.replication.factor=", replicas),
+		fmt.Sprint("share.coordinator.state.topic.replication.factor=", replicas),
 		"share.coordinator.state.topic.min.isr=1",
-		fmt.Sprint("transaction.state.log.replication.factor=", len(c.nodes)),
+		fmt.Sprint("transaction.state.log.replication.factor=", replicas),
 		fmt.Sprint("transaction.state.log.min.isr=", min(len(c.nodes), 2)),
 		"log.retention.ms=-1", // the prepared batches have a fixed, old timestamp
 		// Groups form sooner, which no row measures.
 		"group.initial.rebalance.delay.ms=500",
 		"group.share.min.heartbeat.interval.ms=200", "group.share.heartbeat.interval.ms=200",
+	}
+	if len(c.nodes) > zones {
+		lines = append(lines, fmt.Sprint("broker.rack=zone-", n.zone()))
 	}
 	if c.program == kafka { // which keeps the files of a deleted topic for a minute
 		lines = append(lines, "log.segment.delete.delay.ms=50", "log.initial.task.delay.ms=50")
@@ -148,6 +161,16 @@ func (c *cluster) onEach(f func(*node) error) error {
 	}
 	wg.Wait()
 	return errors.Join(errs...)
+}
+
+// onZone is onEach for the nodes of one zone.
+func (c *cluster) onZone(zone int32, f func(*node) error) error {
+	return c.onEach(func(n *node) error {
+		if n.zone() != zone {
+			return nil
+		}
+		return f(n)
+	})
 }
 
 // stop kills the nodes and deletes their data.

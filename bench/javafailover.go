@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -23,27 +24,36 @@ var writerSource []byte
 // shortTimeouts are the settings that docs/failover.md recommends.
 var shortTimeouts = []string{"request.timeout.ms=5000", "socket.connection.setup.timeout.ms=3000"}
 
-// measureJavaFailover kills or pauses a leader, and has the Java client write to its partition.
+// measureJavaFailover kills or pauses the nodes of a zone, which in most rows has only one. A Java
+// client writes to each partition that they led, and the last acknowledgement counts.
 func measureJavaFailover(ctx context.Context, t *trial) ([]result, error) {
 	victim, err := t.chooseVictim(ctx)
 	if err != nil {
 		return nil, err
 	}
+	var partitions []int32
+	for p := range t.row.partitions() {
+		if t.cluster.preferredLeader(p).zone() == victim.zone() {
+			partitions = append(partitions, p)
+		}
+	}
 	settings := [][]string{nil}
 	if t.row.silent {
 		settings = append(settings, shortTimeouts)
 	}
-	var writers []*javaWriter
+	var writers []*javaWriter // by setting, and then by partition
 	for _, s := range settings {
-		w, err := t.startWriter(ctx, t.cluster.ledBy(victim, t.row)[0], s)
-		if err != nil {
-			return nil, err
+		for _, p := range partitions {
+			w, err := t.startWriter(ctx, p, s)
+			if err != nil {
+				return nil, err
+			}
+			defer w.stop()
+			if err := w.write(); err != nil {
+				return nil, err
+			}
+			writers = append(writers, w)
 		}
-		defer w.stop()
-		if err := w.write(); err != nil {
-			return nil, err
-		}
-		writers = append(writers, w)
 	}
 	sleep(ctx, t.row.For) // a client that has just fetched metadata would back off
 	if err := t.settle(ctx); err != nil {
@@ -51,25 +61,41 @@ func measureJavaFailover(ctx context.Context, t *trial) ([]result, error) {
 	}
 	failed := time.Now()
 	if t.row.silent {
-		defer victim.Resume()
-		if err := victim.pause(ctx); err != nil {
-			return nil, err
-		}
-	} else {
-		victim.Kill()
+		defer t.cluster.onZone(victim.zone(), (*node).Resume)
 	}
-	var seconds [2]float64
-	var errs [2]error
+	if err := t.failZone(ctx, victim.zone()); err != nil {
+		return nil, err
+	}
+	seconds, err := writeOnAll(writers, failed)
+	r := result{FailoverSeconds: slices.Max(seconds[:len(partitions)])}
+	if t.row.silent {
+		r.TunedClientSeconds = slices.Max(seconds[len(partitions):])
+	}
+	return []result{r}, err
+}
+
+func (t *trial) failZone(ctx context.Context, zone int32) error {
+	return t.cluster.onZone(zone, func(n *node) error {
+		if t.row.silent {
+			return n.pause(ctx)
+		}
+		n.Kill()
+		return nil
+	})
+}
+
+// writeOnAll returns for each writer the seconds from an instant until its next acknowledgement.
+func writeOnAll(writers []*javaWriter, since time.Time) ([]float64, error) {
+	seconds, errs := make([]float64, len(writers)), make([]error, len(writers))
 	var wg sync.WaitGroup
 	for i, w := range writers {
 		wg.Go(func() {
 			errs[i] = w.write()
-			seconds[i] = time.Since(failed).Seconds()
+			seconds[i] = time.Since(since).Seconds()
 		})
 	}
 	wg.Wait()
-	r := result{FailoverSeconds: seconds[0], TunedClientSeconds: seconds[1]}
-	return []result{r}, errors.Join(errs[:]...)
+	return seconds, errors.Join(errs...)
 }
 
 // javaWriter is a process of Writer.java.

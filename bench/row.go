@@ -87,7 +87,7 @@ func (r *row) replicas() int {
 	if r.unreplicated {
 		return 1
 	}
-	return r.nodeCount()
+	return min(r.nodeCount(), zones)
 }
 
 // written is the most that a measurement adds to the page cache.
@@ -111,6 +111,9 @@ func (r *row) written() int64 {
 func (r *row) limit(timeout time.Duration) time.Duration {
 	if r.Partitions >= 1000 {
 		timeout *= time.Duration(max(3, r.Partitions/2000))
+	}
+	if r.nodeCount() > zones {
+		timeout *= 2 // twice as many JVMs start
 	}
 	if r.Kind == endToEndKind {
 		return timeout + 10*r.For // its windows, and the search

@@ -170,10 +170,14 @@ func failoverRows() []row {
 			unreplicated: true, figures: []figure{servesAgain}},
 		{Name: "fail-over with 5,000 partitions", measure: measureFailover, Partitions: 5000,
 			last: true, figures: []figure{failover}, goals: []goal{below(failover, 1)}},
+		{Name: "Java client, lost zone", measure: measureJavaFailover, nodes: 2 * zones,
+			Partitions: 2 * zones, needsJava: true, For: time.Second, killsController: true,
+			last: true, figures: []figure{failover}, goals: []goal{below(failover, 1.5)}},
 	}
 	for i := range rows {
 		r := &rows[i]
-		r.section, r.peers, r.nodes, r.alone, r.kafkaRounds = &failoverSection, kafkaOnly, 3, true, 1
+		r.section, r.peers, r.alone, r.kafkaRounds = &failoverSection, kafkaOnly, true, 1
+		r.nodes = max(r.nodes, zones)
 		if r.needsJava { // the README shows a range
 			r.kafkaRounds = 2
 		}

@@ -18,7 +18,7 @@ import (
 // topic is the one topic that a cluster has at a time.
 const topic = "bench"
 
-// createTopic creates the topic of a row, with a replica on each node, and waits for its leaders.
+// createTopic creates the topic of a row, with a replica in each zone, and waits for its leaders.
 func (c *cluster) createTopic(ctx context.Context, r *row) error {
 	c.hasTopic = true
 	if c.program == ceilingProgram {
