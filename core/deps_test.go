@@ -126,6 +126,7 @@ var edges = map[string]map[string]string{
 	"core/internal/clock": {
 		"scheduler": "the loop that it wraps", "core/event": "warnings", "core/invariant": "assertions",
 	},
+	"core/internal/barrier":  {kafka + "kmsg": "a tagged field of AlterPartition"},
 	"core/internal/handover": {kafka + "kmsg": "tagged fields of requests to the controller"},
 	"core/internal/loginfo": {
 		kafka + "kmsg": "heartbeats carry queries and reports", kafka + "kbin": "their encoding",
@@ -137,6 +138,7 @@ var edges = map[string]map[string]string{
 		"core/internal/yield": "large requests",
 		"core/internal/probe": "whether a broker's process has ended", "network": "brokers' addresses",
 		"core/internal/handover": "leaders resign",
+		"core/internal/barrier":  "the controller confirms coordinators",
 		"core/internal/loginfo":  "elections by the replicas' logs",
 		"crypto/subtle":          "comparing tokens", "encoding/base64": "ids of tokens",
 		"core/auth":    "ACLs, SCRAM credentials",
@@ -153,6 +155,7 @@ var edges = map[string]map[string]string{
 		"core/rules":             "the decisions that a lab replaces",
 		"core/internal/yield":    "many new logs",
 		"core/internal/handover": "leaders resign",
+		"core/internal/barrier":  "the controller confirms coordinators",
 		"core/internal/freelist": "bounds the structures that are kept for reuse",
 		"core/buggify":           "names of its sites",
 		"core/env":               "timers", "core/event": "leaderships, high watermarks", "core/invariant": "assertions",
@@ -166,8 +169,9 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg":  "requests and responses", kafka + "kerr": "error codes",
 	},
 	"core/coordinator": {
-		"core/buggify": "names of its sites",
-		"core/env":     "timers", "core/event": "what was loaded",
+		"core/invariant": "assertions",
+		"core/buggify":   "names of its sites",
+		"core/env":       "timers", "core/event": "what was loaded",
 		"core/metadata": "how many partitions the topic has",
 		"core/record":   "batches",
 		"core/replica":  "the partitions that this broker leads",

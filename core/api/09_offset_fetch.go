@@ -63,7 +63,11 @@ func (k *call) fetchGroup(req *kmsg.OffsetFetchRequest, asked *kmsg.OffsetFetchR
 	if asked.Topics != nil {
 		known, refused = k.splitFetch(asked, byID)
 	}
-	k.server.Groups.FetchOffsets(known, req.RequireStable, func(told *kmsg.OffsetFetchResponseGroup, err error) {
+	fetch := k.server.Groups.FetchOffsets
+	if k.followsOffsetWrite() {
+		fetch = k.server.Groups.FetchOffsetsAfterWrite
+	}
+	fetch(known, req.RequireStable, func(told *kmsg.OffsetFetchResponseGroup, err error) {
 		switch {
 		case err != nil:
 			done(fetchError(req.Version, asked, err))
@@ -78,6 +82,28 @@ func (k *call) fetchGroup(req *kmsg.OffsetFetchRequest, asked *kmsg.OffsetFetchR
 			done(*told)
 		}
 	})
+}
+
+// followsOffsetWrite reports whether an earlier request of the connection is still changing offsets.
+// Apache Kafka handles one request of a connection at a time, so its clients expect to read that.
+func (k *call) followsOffsetWrite() bool {
+	if k.conn == nil {
+		return false
+	}
+	for _, earlier := range k.conn.waiting {
+		if earlier == k {
+			break
+		}
+		if earlier.state == open && changesOffsets(kmsg.Key(earlier.req.Key)) {
+			return true
+		}
+	}
+	return false
+}
+
+func changesOffsets(key kmsg.Key) bool {
+	return key == kmsg.OffsetCommit || key == kmsg.TxnOffsetCommit || key == kmsg.OffsetDelete ||
+		key == kmsg.DeleteGroups
 }
 
 // identify gives topics their ids: what was committed for a topic before them that had the name is not theirs.

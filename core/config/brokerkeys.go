@@ -279,8 +279,8 @@ var BrokerKeys = withTieredKeys([]Key{
 	{
 		Name: KeyCoordination, Type: Boolean, Default: "true",
 		Doc: "Whether tombstones and markers stay until every replica has compacted past them, " +
-			"coordinators confirm that they lead before they respond, and new replicas get the " +
-			"producers' state. false: Apache Kafka's rules.",
+			"coordinators confirm that they lead before they return an offset or an assignment, " +
+			"and new replicas get the producers' state. false: Apache Kafka's rules.",
 	},
 	{Name: "replica.fetch.backoff.ms", Type: Int, Default: "1000", Max: math.MaxInt32, Doc: "Time that a follower waits after a failed fetch."},
 	{Name: "replica.fetch.max.bytes", Type: Int, Default: "1048576", Max: math.MaxInt32, Doc: "Maximum bytes per partition in a follower's fetch."},

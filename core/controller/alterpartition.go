@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep/lockstep/core/internal/barrier"
 	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/metadata"
 )
@@ -19,6 +20,10 @@ func (c *Controller) AlterPartition(req *kmsg.AlterPartitionRequest, done func(*
 	}
 	if err := c.checkBrokerEpoch(req.BrokerID, req.BrokerEpoch); err != nil {
 		answer(c, nil, alterPartitionError(err), alterPartitionError, done)
+		return
+	}
+	if barrier.IsRequested(req) && len(req.Topics) == 0 {
+		c.writeBarrier(done)
 		return
 	}
 	var records []metadata.Record

@@ -161,6 +161,7 @@ func (s *Shard) replayBatch(b record.Batch, scratch *record.Scratch) {
 func (s *Shard) replayMarker(b record.Batch) {
 	m, ok := record.ParseMarker(b)
 	if (ok || b.Count() == 0) && b.ProducerID() >= 0 && b.BaseOffset() >= s.next {
+		s.applied(b.NextOffset())
 		s.machine.ReplayMarker(b.ProducerID(), b.ProducerEpoch(), m.Commit)
 	}
 }
@@ -177,7 +178,7 @@ func (s *Shard) onLoaded() {
 	s.loaded = true
 	s.runtime.emit(event.CoordinatorLoaded, s.partition, s.next)
 	s.partition.HoldRemovals(false)
-	if len(s.waiting) > 0 {
+	if len(s.reads) > 0 {
 		s.Loop().Defer(s.answerDue)
 	}
 	s.machine.Loaded()

@@ -5,10 +5,9 @@
 // what it decided and applies it in one turn, and answers when it is committed. So an answer never tells of
 // what may yet be lost, and a successor knows all that was ever answered.
 //
-// With replica.coordination.enable, an OffsetFetch or a describe waits for one round of the
-// followers' fetches. Heartbeats rely on the last round for 50 ms of the monotonic clock, and a new
-// coordinator waits for that time. Most errors and a JoinGroup do not wait: they carry no offset or
-// assignment.
+// A coordinator may have a successor without knowing it. With replica.coordination.enable, a
+// response that has an offset or an assignment therefore waits for a Witness, unless it follows a
+// write. No clock takes part in that.
 package coordinator
 
 import (
@@ -152,7 +151,6 @@ func (r *Runtime) OnElected(p *replica.Partition) {
 	s := newShard(r, p)
 	r.shards = slices.Insert(r.shards, at, s)
 	p.HoldRemovals(true)
-	s.awaitPredecessor()
 	s.load()
 }
 
@@ -166,9 +164,9 @@ func (r *Runtime) OnResigned(p *replica.Partition) {
 }
 
 // OnHighWatermark implements replica.Watcher.
-func (r *Runtime) OnHighWatermark(p *replica.Partition, hw int64) {
+func (r *Runtime) OnHighWatermark(p *replica.Partition, _ int64) {
 	if at, found := r.find(p.ID().Index); found {
-		r.shards[at].onCommitted(hw)
+		r.shards[at].answerDue()
 	}
 }
 

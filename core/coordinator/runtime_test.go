@@ -344,3 +344,23 @@ func TestCoordinatorPartitionIsKafkas(t *testing.T) {
 		}
 	}
 }
+
+func TestAnswerDoesNotQueueBehindRecordsThatItDoesNotReveal(t *testing.T) {
+	b := newBroker(t, 1, 2)
+	s := b.shard()
+	write, all, none := b.put(s, "k", "v"), &answer{}, &answer{}
+	b.run(time.Second)
+	b.on(func() {
+		s.WhenCommitted(all.take)
+		s.Await(0, NoWitness, none.take)
+	})
+	if b.run(time.Millisecond); !none.given || none.err != nil || all.given || write.given {
+		t.Fatalf("the answers are %v, %v and %v", none, all, write)
+	}
+	if b.run(4500 * time.Millisecond); !write.given || all.given {
+		t.Errorf("after the write's timeout the answers are %v and %v", write, all)
+	}
+	if b.run(time.Second); all.err != kerr.CoordinatorNotAvailable {
+		t.Errorf("after its timeout the answer is %v", all)
+	}
+}

@@ -21,21 +21,12 @@ type Shard struct {
 	loaded    bool
 	gone      bool
 	next      int64      // the offset after the last record that the machine has applied
-	waiting   []deferred // in the order of their offsets
+	writes    []deferred // in the order of their offsets and deadlines
+	reads     []deferred // in the order of their deadlines; see Await
 	expiry    scheduler.Timer
-	lease     lease
 
 	corruption error         // why the load's last read failed, if that was ErrCorrupt
 	backoff    time.Duration // before its next read
-}
-
-// deferred is an answer that waits until all below offset is committed, and a round has ended.
-type deferred struct {
-	offset   int64
-	round    int64 // see replica.Partition.BeginRound; 0: none
-	confirms bool  // its success shows that the broker led when the wait began
-	deadline scheduler.Instant
-	answer   func(error)
 }
 
 func newShard(r *Runtime, p *replica.Partition) *Shard {
@@ -53,6 +44,12 @@ func (s *Shard) Partition() int32 { return s.partition.ID().Index }
 // Epoch is the leader epoch, which is the coordinator's epoch.
 func (s *Shard) Epoch() int32 { return s.epoch }
 
+// HighWatermark is the offset below which the records are committed.
+func (s *Shard) HighWatermark() int64 { return s.partition.HighWatermark() }
+
+// Applied is the offset after the last applied record. In ReplayMarker that record is the marker.
+func (s *Shard) Applied() int64 { return s.next }
+
 // Loop has the time and timers of the machine.
 func (s *Shard) Loop() scheduler.Loop { return s.runtime.env.Loop }
 
@@ -66,7 +63,7 @@ type Transaction struct {
 // Append appends records as one batch, has the machine apply them at once, and calls answer when they are committed, with nil, or
 // when nobody knows whether they ever will be: NOT_COORDINATOR if the leader epoch ended, COORDINATOR_NOT_AVAILABLE if it took too
 // long; then the machine has applied them all the same, and they may be committed yet. answer never runs within the call; it may be nil.
-// Without records it is WhenCommitted for a heartbeat, which may rely on the lease.
+// Without records it waits for the earlier ones, and for no witness.
 //
 // An error means that nothing was appended nor applied: COORDINATOR_NOT_AVAILABLE while the ISR is below
 // min.insync.replicas, NOT_COORDINATOR, or the log's own: MESSAGE_TOO_LARGE, INVALID_PRODUCER_EPOCH and its like.
@@ -84,7 +81,7 @@ func (s *Shard) append(records []Record, t *Transaction, answer func(error)) err
 		return kerr.NotCoordinator
 	}
 	if len(records) == 0 {
-		s.whenLeased(answer)
+		s.Await(AllApplied, NoWitness, answer)
 		return nil
 	}
 	now := s.Loop().UnixMilli()
@@ -106,7 +103,7 @@ func (s *Shard) append(records []Record, t *Transaction, answer func(error)) err
 		})
 	}
 	s.applied(info.NextOffset)
-	s.wait(deferred{confirms: true, answer: answer})
+	s.awaitWrite(answer)
 	return nil
 }
 
@@ -132,92 +129,15 @@ func (s *Shard) AppendMarker(marker record.Batch, version int16, answer func(err
 	if err != nil {
 		return coordinatorError(err)
 	}
+	s.applied(info.NextOffset)
 	if m, ok := record.ParseMarker(marker); ok {
 		s.machine.ReplayMarker(marker.ProducerID(), marker.ProducerEpoch(), m.Commit)
 	}
-	s.applied(info.NextOffset)
-	s.wait(deferred{confirms: true, answer: answer})
+	s.awaitWrite(answer)
 	return nil
 }
 
 func (s *Shard) applied(next int64) { s.next = next }
-
-// WhenCommitted calls answer when all that the machine has applied so far is committed, and the
-// followers have confirmed that this broker still leads. That is the time for a response about the
-// machine's state. It never runs within the call; see Append for what it gets.
-func (s *Shard) WhenCommitted(answer func(error)) {
-	d := deferred{confirms: true, answer: answer}
-	if answer != nil && !s.gone {
-		d.round = s.partition.BeginRound()
-	}
-	s.wait(d)
-}
-
-// wait queues an answer behind all that the machine has applied.
-func (s *Shard) wait(d deferred) {
-	if d.answer == nil {
-		return
-	}
-	if answer := d.answer; s.gone {
-		s.Loop().Defer(func() { answer(kerr.NotCoordinator) })
-		return
-	}
-	d.offset, d.deadline = s.next, s.Loop().Now().Add(s.runtime.cfg.WriteTimeout)
-	s.waiting = append(s.waiting, d)
-	if len(s.waiting) > 1 {
-		return
-	}
-	s.arm(d.deadline)
-	if s.isDue(s.partition.HighWatermark()) {
-		s.Loop().Defer(s.answerDue)
-	}
-}
-
-// isDue reports whether the first answer that waits may be given.
-func (s *Shard) isDue(hw int64) bool {
-	return len(s.waiting) > 0 && !s.gone && s.loaded && !s.lease.isPredecessors &&
-		s.waiting[0].offset <= hw && s.partition.HasLedThrough(s.waiting[0].round)
-}
-
-func (s *Shard) answerDue() { s.onCommitted(s.partition.HighWatermark()) }
-
-// onCommitted answers what waited for the high watermark or a round. An answer may append more.
-func (s *Shard) onCommitted(hw int64) {
-	for s.isDue(hw) {
-		if d := &s.waiting[0]; d.confirms {
-			s.lease.end = d.deadline.Add(leaseTime - s.runtime.cfg.WriteTimeout)
-		}
-		s.pop()(nil)
-	}
-}
-
-func (s *Shard) pop() (answer func(error)) {
-	answer = s.waiting[0].answer
-	s.waiting[0].answer = nil
-	s.waiting = s.waiting[1:]
-	return answer
-}
-
-func (s *Shard) arm(deadline scheduler.Instant) {
-	d := deadline.Sub(s.Loop().Now())
-	if s.expiry == nil {
-		s.expiry = s.Loop().AfterFunc(d, s.onExpiry)
-		return
-	}
-	s.expiry.Reset(d)
-}
-
-// onExpiry answers those that have waited too long. One timer serves all: deadlines come in order.
-func (s *Shard) onExpiry() {
-	now := s.Loop().Now()
-	for len(s.waiting) > 0 && !s.gone && s.waiting[0].deadline <= now {
-		s.pop()(kerr.CoordinatorNotAvailable)
-	}
-	s.answerDue()
-	if len(s.waiting) > 0 && !s.gone {
-		s.arm(s.waiting[0].deadline)
-	}
-}
 
 func (s *Shard) unload() {
 	s.gone = true
@@ -228,8 +148,8 @@ func (s *Shard) unload() {
 		s.runtime.emit(event.CoordinatorUnloaded, s.partition, -1)
 	}
 	s.machine.Unloaded()
-	for len(s.waiting) > 0 {
-		s.pop()(kerr.NotCoordinator)
+	for q := s.oldest(); q != nil; q = s.oldest() {
+		pop(q)(kerr.NotCoordinator)
 	}
 }
 

@@ -96,6 +96,9 @@ func (j *classicJoin) run(done func(*kmsg.JoinGroupResponse)) error {
 	if err := j.commit(j.answer(done)); err != nil {
 		return err
 	}
+	if len(j.records) == 0 {
+		c.machine.whenStored(req.Group, j.answer(done))
+	}
 	t := c.timers.of(j.is.id)
 	stopAll(t.join, t.sync, t.rebalance)
 	c.resetSession(j.is)
@@ -202,7 +205,7 @@ func (c *consumerGroup) syncGroup(req *kmsg.SyncGroupRequest, done func(*kmsg.Sy
 	resp := kmsg.NewPtrSyncGroupResponse()
 	resp.ProtocolType, resp.Protocol = req.ProtocolType, req.Protocol
 	resp.MemberAssignment = c.writeAssignment(mb.assigned, mb.classic.protocols[0].metadata)
-	c.machine.log.WhenCommitted(func(err error) {
+	c.machine.whenAssigned(c.group.id, func(err error) {
 		if err != nil {
 			resp = syncError(err)
 		}

@@ -130,7 +130,9 @@ func (m *machine) consumerBeat(
 	}
 	b.group = m.consumer(req.Group)
 	b.maybeResolve(from)
-	return b.answer(), nil
+	resp := b.answer()
+	b.release(resp.Assignment != nil, committed)
+	return resp, nil
 }
 
 // consumerFor returns the consumer group of that id; see groupFor. A member that joins a classic

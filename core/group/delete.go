@@ -27,11 +27,11 @@ func (c *Coordinator) DeleteOffsets(req *kmsg.OffsetDeleteRequest, done func(*km
 func (m *machine) deleteOffsets(req *kmsg.OffsetDeleteRequest, done func(*kmsg.OffsetDeleteResponse, error)) {
 	g, fail := m.groups[req.Group], func(err error) { done(nil, err) }
 	if g == nil {
-		m.reject(kerr.GroupIDNotFound, fail)
+		m.reject(req.Group, kerr.GroupIDNotFound, fail)
 		return
 	}
 	if err := g.members.checkDeleteOffsets(); err != nil {
-		m.reject(err, fail)
+		m.reject(req.Group, err, fail)
 		return
 	}
 	resp := kmsg.NewPtrOffsetDeleteResponse()
@@ -52,8 +52,11 @@ func (m *machine) deleteOffsets(req *kmsg.OffsetDeleteRequest, done func(*kmsg.O
 		}
 		resp.Topics = append(resp.Topics, told)
 	}
-	err := m.log.Append(records, func(err error) { done(resp, appendError(err)) })
-	if err != nil {
+	answer := func(err error) { done(resp, appendError(err)) }
+	if len(records) == 0 { // a successor may have the offsets that this response reports as absent
+		end := max(m.endOf(offsetsOf(g.id)), m.endOf(membership(g.id)))
+		m.log.Await(end, coordinator.AnyWitness, answer)
+	} else if err := m.log.Append(records, answer); err != nil {
 		done(nil, appendError(err))
 	}
 }
@@ -72,10 +75,10 @@ func (m *machine) deleteGroup(id string, done func(error)) {
 	g := m.groups[id]
 	switch {
 	case g == nil:
-		m.reject(kerr.GroupIDNotFound, done)
+		m.reject(id, kerr.GroupIDNotFound, done)
 		return
 	case !g.members.isEmpty():
-		m.reject(kerr.NonEmptyGroup, done)
+		m.reject(id, kerr.NonEmptyGroup, done)
 		return
 	}
 	if c := m.share(id); c != nil {
@@ -89,12 +92,12 @@ func (m *machine) deleteGroup(id string, done func(error)) {
 
 // reject returns an error that tells an operator the group's state, which a successor may have
 // changed.
-func (m *machine) reject(why error, done func(error)) {
+func (m *machine) reject(group string, why error, done func(error)) {
 	if !m.coordinator.cfg.Coordination {
 		done(why)
 		return
 	}
-	m.log.WhenCommitted(func(err error) { done(cmp.Or(err, why)) })
+	m.whenAssigned(group, func(err error) { done(cmp.Or(err, why)) })
 }
 
 // offsetTombstones delete all offsets, also those that are pending.
@@ -139,7 +142,7 @@ func (m *machine) appendInPieces(units []unit, done func(error)) {
 			return
 		}
 	}
-	m.log.WhenCommitted(done)
+	m.log.Await(coordinator.AllApplied, coordinator.NoWitness, done)
 }
 
 // pieceOf is how many of the units are one piece: at least one.

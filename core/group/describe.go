@@ -26,7 +26,7 @@ func (c *Coordinator) DescribeGroup(id string, version int16, done func(kmsg.Des
 			told.ErrorCode, told.ErrorMessage = kerr.GroupIDNotFound.Code, kmsg.StringPtr("Group "+id+" not found.")
 		}
 	}
-	m.log.WhenCommitted(func(err error) {
+	m.whenAssigned(id, func(err error) {
 		if err != nil {
 			told = kmsg.NewDescribeGroupsResponseGroup()
 			told.Group, told.ErrorCode = id, codeOf(err)
@@ -49,7 +49,7 @@ func tellCommitted[T any](
 		return
 	}
 	told, refused := tell(m)
-	m.log.WhenCommitted(func(err error) {
+	m.whenAssigned(id, func(err error) {
 		if err == nil {
 			err = refused
 		}
@@ -114,7 +114,7 @@ func (l *listing) list(m *machine, states, types map[string]bool) {
 	at := len(l.groups)
 	l.groups = append(l.groups, m.listed(states, types))
 	l.open++
-	m.log.WhenCommitted(func(err error) {
+	m.log.Await(m.endOfMemberships(), coordinator.NoWitness, func(err error) {
 		switch err {
 		case nil:
 		case kerr.NotCoordinator:

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -9,18 +10,42 @@ import (
 // FetchOffsets tells how far a group has read (key 9), of one group of a request; Topics null asks for all. Topics have both their name and, if it is
 // known, their id. With requireStable a partition for which a transaction is under way answers UNSTABLE_OFFSET_COMMIT. An unknown group or
 // partition has offset -1, which is no error.
+//
+// The offsets are the committed ones, so a commit that is under way does not delay the response.
 func (c *Coordinator) FetchOffsets(req *kmsg.OffsetFetchRequestGroup, requireStable bool, done func(*kmsg.OffsetFetchResponseGroup, error)) {
 	m, err := c.machineOf(req.Group)
 	if err != nil {
 		done(nil, err)
 		return
 	}
-	resp, err := m.fetchOffsets(req, requireStable)
+	m.fetchCommitted(req, requireStable, done)
+}
+
+// FetchOffsetsAfterWrite is FetchOffsets for a client that has pipelined the request behind a
+// change of offsets. The response includes that change unless the change times out.
+func (c *Coordinator) FetchOffsetsAfterWrite(
+	req *kmsg.OffsetFetchRequestGroup, requireStable bool,
+	done func(*kmsg.OffsetFetchResponseGroup, error),
+) {
+	m, err := c.machineOf(req.Group)
 	if err != nil {
 		done(nil, err)
 		return
 	}
-	m.log.WhenCommitted(func(err error) {
+	m.fetchLatest(req, requireStable, done)
+}
+
+func (m *machine) fetchCommitted(
+	req *kmsg.OffsetFetchRequestGroup, requireStable bool,
+	done func(*kmsg.OffsetFetchResponseGroup, error),
+) {
+	resp, err := m.fetchOffsets(req, requireStable, m.undo(req.Group))
+	if err != nil {
+		done(nil, err)
+		return
+	}
+	inherited := m.uncommitted.inherited[offsetsOf(req.Group)]
+	m.log.Await(inherited, coordinator.AnyWitness, func(err error) {
 		if err == kerr.CoordinatorNotAvailable {
 			err = kerr.NotCoordinator // old consumers know what to do then
 		}
@@ -28,7 +53,27 @@ func (c *Coordinator) FetchOffsets(req *kmsg.OffsetFetchRequestGroup, requireSta
 	})
 }
 
-func (m *machine) fetchOffsets(req *kmsg.OffsetFetchRequestGroup, requireStable bool) (*kmsg.OffsetFetchResponseGroup, error) {
+func (m *machine) fetchLatest(
+	req *kmsg.OffsetFetchRequestGroup, requireStable bool,
+	done func(*kmsg.OffsetFetchResponseGroup, error),
+) {
+	resp, err := m.fetchOffsets(req, requireStable, nil)
+	if err != nil {
+		done(nil, err)
+		return
+	}
+	m.log.Await(m.endOf(offsetsOf(req.Group)), coordinator.AnyWitness, func(err error) {
+		if err == kerr.CoordinatorNotAvailable {
+			m.fetchCommitted(req, requireStable, done)
+			return
+		}
+		done(resp, err)
+	})
+}
+
+func (m *machine) fetchOffsets(
+	req *kmsg.OffsetFetchRequestGroup, requireStable bool, undone map[offsetKey]offsetState,
+) (*kmsg.OffsetFetchResponseGroup, error) {
 	resp := kmsg.NewOffsetFetchResponseGroup()
 	resp.Group = req.Group
 	g := m.groups[req.Group]
@@ -39,15 +84,16 @@ func (m *machine) fetchOffsets(req *kmsg.OffsetFetchRequestGroup, requireStable 
 	} else if err != nil {
 		return nil, err
 	}
+	v := offsetView{g, undone}
 	if req.Topics == nil {
-		resp.Topics = g.allOffsets(m.coordinator.image(), requireStable)
+		resp.Topics = v.allOffsets(m.coordinator.image(), requireStable)
 		return &resp, nil
 	}
 	for _, t := range req.Topics {
 		told := kmsg.NewOffsetFetchResponseGroupTopic()
 		told.Topic, told.TopicID = t.Topic, t.TopicID
 		for _, p := range t.Partitions {
-			told.Partitions = append(told.Partitions, g.tellOffset(offsetKey{t.Topic, p}, t.TopicID, requireStable))
+			told.Partitions = append(told.Partitions, v.tellOffset(offsetKey{t.Topic, p}, t.TopicID, requireStable))
 		}
 		resp.Topics = append(resp.Topics, told)
 	}
@@ -55,9 +101,9 @@ func (m *machine) fetchOffsets(req *kmsg.OffsetFetchRequestGroup, requireStable 
 }
 
 // allOffsets leaves out those of a topic that has a successor of its name: a coordinator that has loaded them after the deletion has them still.
-func (g *Group) allOffsets(image *metadata.Image, requireStable bool) (topics []kmsg.OffsetFetchResponseGroupTopic) {
-	for _, at := range g.offsets.sorted() {
-		if topic := image.Topic(at.topic); topic != nil && !g.offsets[at].isOfTopic(topic.ID) {
+func (v offsetView) allOffsets(image *metadata.Image, requireStable bool) (topics []kmsg.OffsetFetchResponseGroupTopic) {
+	for _, at := range v.sorted() {
+		if topic := image.Topic(at.topic); topic != nil && !v.stateOf(at).offset.isOfTopic(topic.ID) {
 			continue
 		}
 		if n := len(topics); n == 0 || topics[n-1].Topic != at.topic {
@@ -66,17 +112,17 @@ func (g *Group) allOffsets(image *metadata.Image, requireStable bool) (topics []
 			topics = append(topics, t)
 		}
 		last := &topics[len(topics)-1]
-		last.Partitions = append(last.Partitions, g.tellOffset(at, [16]byte{}, requireStable))
+		last.Partitions = append(last.Partitions, v.tellOffset(at, [16]byte{}, requireStable))
 	}
 	return topics
 }
 
-func (g *Group) tellOffset(at offsetKey, topicID [16]byte, requireStable bool) kmsg.OffsetFetchResponseGroupTopicPartition {
+func (v offsetView) tellOffset(at offsetKey, topicID [16]byte, requireStable bool) kmsg.OffsetFetchResponseGroupTopicPartition {
 	told := kmsg.NewOffsetFetchResponseGroupTopicPartition()
 	told.Partition, told.Offset, told.LeaderEpoch, told.Metadata = at.partition, -1, -1, kmsg.StringPtr("")
-	o := g.offsets[at]
-	switch {
-	case requireStable && g.isPending(at):
+	state := v.stateOf(at)
+	switch o := state.offset; {
+	case requireStable && state.isPending:
 		told.ErrorCode = kerr.UnstableOffsetCommit.Code
 	case o != nil && o.isOfTopic(topicID):
 		told.Offset, told.LeaderEpoch, told.Metadata = o.offset, o.leaderEpoch, new(o.metadata)

@@ -42,12 +42,7 @@ func (m *machine) heartbeat(req *kmsg.HeartbeatRequest, done func(error)) {
 	} else if c := m.consumer(req.Group); c != nil {
 		err = c.heartbeat(req)
 	}
-	if err == nil {
-		err = m.log.Append(nil, done)
-	}
-	if err != nil {
-		done(err)
-	}
+	done(err) // it reveals no record, and has no assignment
 }
 
 func (c *classic) heartbeat(req *kmsg.HeartbeatRequest) error {

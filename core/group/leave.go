@@ -50,7 +50,7 @@ func (m *machine) leaveGroup(req *kmsg.LeaveGroupRequest, done func(*kmsg.LeaveG
 		c.onLeft(left)
 	}
 	asOldVersion(req.Version, resp)
-	m.log.WhenCommitted(func(err error) {
+	m.whenStored(req.Group, func(err error) {
 		if err != nil {
 			resp = leaveError(err)
 		}

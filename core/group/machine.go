@@ -15,7 +15,9 @@ import (
 type log interface {
 	Append(records []coordinator.Record, answer func(error)) error
 	AppendToTransaction(t coordinator.Transaction, records []coordinator.Record, answer func(error)) error
-	WhenCommitted(answer func(error))
+	Await(upTo int64, w coordinator.Witness, answer func(error))
+	HighWatermark() int64
+	Applied() int64
 	Loop() scheduler.Loop
 }
 
@@ -28,6 +30,7 @@ type machine struct {
 	log          log
 	groups       map[string]*Group
 	transactions transactions
+	uncommitted  uncommitted
 	loaded       bool
 	cleanup      scheduler.Timer
 }
@@ -105,6 +108,7 @@ func (m *machine) replayOffset(r coordinator.Replayed) {
 	g := m.groups[key.Group]
 	if r.Value == nil {
 		if g != nil {
+			m.noteOffset(g, at, r.Offset+1)
 			delete(g.offsets, at)
 			m.transactions.drop(g, at)
 		}
@@ -115,8 +119,10 @@ func (m *machine) replayOffset(r coordinator.Replayed) {
 		return
 	}
 	if g == nil {
+		m.noteMembers(key.Group, r)
 		g = m.create(key.Group) // somebody who manages partitions by itself
 	}
+	m.noteOffset(g, at, r.Offset+1)
 	if r.ProducerID >= 0 {
 		m.transactions.add(r.ProducerID, g, at, o)
 		return
@@ -130,6 +136,7 @@ func (m *machine) replayGroup(r coordinator.Replayed) {
 	if key.ReadFrom(r.Key) != nil {
 		return
 	}
+	m.noteMembers(key.Group, r)
 	if r.Value == nil {
 		if m.classic(key.Group) != nil {
 			m.remove(key.Group)

@@ -45,6 +45,7 @@ type heartbeatSteps[A assignable[A], X memberMetadata[X]] interface {
 }
 
 // run appends what the heartbeat decides. committed runs when that is committed, unless run fails.
+// The caller must then call release.
 func (h *heartbeat[A, X]) run(s heartbeatSteps[A, X], committed func(error)) error {
 	joins := h.memberEpoch == 0
 	if joins {
@@ -75,6 +76,18 @@ func (h *heartbeat[A, X]) run(s heartbeatSteps[A, X], committed func(error)) err
 		h.checkInvariants()
 	}
 	return nil
+}
+
+// release has committed run for a heartbeat that has appended nothing. A response without an
+// assignment only repeats the member's epoch, so it waits for no record and no witness.
+func (h *heartbeat[A, X]) release(hasAssignment bool, committed func(error)) {
+	switch m := h.modern.machine; {
+	case len(h.records) > 0:
+	case hasAssignment || h.is.epoch != h.memberEpoch:
+		m.whenAssigned(h.groupID, committed)
+	default:
+		m.log.Await(0, coordinator.NoWitness, committed)
+	}
 }
 
 // find looks up the member. A static member that is back takes over the records of the old one.
@@ -201,14 +214,17 @@ func (h *heartbeat[A, X]) step(s heartbeatSteps[A, X], epoch int32, target A) er
 	return nil
 }
 
-// commit appends the records. Replaying them creates a new group, so modern may change.
+// commit appends the records. Replaying them creates a new group, so modern may change. Without
+// records committed does not run.
 func (h *heartbeat[A, X]) commit(committed func(error)) error {
 	m := h.modern.machine
 	if old := m.classic(h.groupID); old != nil {
 		old.interrupt()
 	}
-	if err := m.log.Append(h.records, committed); err != nil {
-		return appendError(err)
+	if len(h.records) > 0 {
+		if err := m.log.Append(h.records, committed); err != nil {
+			return appendError(err)
+		}
 	}
 	stored, ok := membersOf[interface{ modern() *modernGroup[A, X] }](m, h.groupID)
 	invariant.Check(ok, "the records of a heartbeat have not created group %q", h.groupID)

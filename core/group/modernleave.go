@@ -28,7 +28,8 @@ func (c *modernGroup[A, X]) remove(
 	gone []*modernMember[A, X], why event.Reason, answer func(error),
 ) error {
 	if len(gone) == 0 {
-		return c.machine.log.Append(nil, answer)
+		c.machine.whenStored(c.group.id, answer)
+		return nil
 	}
 	var records []coordinator.Record
 	for _, mb := range gone {

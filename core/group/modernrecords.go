@@ -74,6 +74,7 @@ func replayModern[G replayer](m *machine, r coordinator.Replayed, create func(*m
 	if !ok {
 		return
 	}
+	m.noteMembers(id, r)
 	g := m.groups[id]
 	if g == nil {
 		if r.Value == nil {

@@ -147,7 +147,7 @@ func TestOffsetsAreToldByTopicIdAsLongAsItIsTheSameTopic(t *testing.T) {
 	for id, want := range map[byte]int64{0: 5, 1: 5, 2: -1} {
 		req := kmsg.NewOffsetFetchRequestGroup()
 		req.Group, req.Topics = "g", []kmsg.OffsetFetchRequestGroupTopic{{Topic: "t", TopicID: [16]byte{id}, Partitions: []int32{0, 9}}}
-		resp, err := w.machine.fetchOffsets(&req, false)
+		resp, err := w.machine.fetchOffsets(&req, false, nil)
 		if err != nil || resp.Topics[0].Partitions[0].Offset != want || resp.Topics[0].Partitions[1].Offset != -1 || resp.Topics[0].Partitions[1].ErrorCode != 0 {
 			t.Errorf("id %d: %+v, %v", id, resp, err)
 		}
@@ -165,7 +165,7 @@ func TestAllOffsetsAreOfTheTopicsThatThereAre(t *testing.T) {
 	}
 	req := kmsg.NewOffsetFetchRequestGroup()
 	req.Group = "g"
-	resp, err := w.machine.fetchOffsets(&req, false)
+	resp, err := w.machine.fetchOffsets(&req, false, nil)
 	if err != nil || len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 2 || resp.Topics[0].Partitions[1].Partition != 1 {
 		t.Errorf("all: %+v, %v", resp, err)
 	}

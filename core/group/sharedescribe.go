@@ -26,7 +26,7 @@ func (c *Coordinator) DescribeShareGroup(id string, done func(kmsg.ShareGroupDes
 		told.ErrorCode = kerr.GroupIDNotFound.Code
 		told.ErrorMessage = kmsg.StringPtr(fmt.Sprintf("Group %s is not a share group.", id))
 	}
-	m.log.WhenCommitted(func(err error) {
+	m.whenAssigned(id, func(err error) {
 		if err != nil {
 			told = kmsg.NewShareGroupDescribeResponseGroup()
 			told.GroupID, told.ErrorCode = id, codeOf(err)

@@ -103,6 +103,7 @@ func (m *machine) shareHeartbeat(
 	b.group = m.share(req.GroupID)
 	b.group.prepare()
 	b.answer(resp)
+	b.release(resp.Assignment != nil, committed)
 	return nil
 }
 

@@ -22,7 +22,7 @@ func (c *Coordinator) SharedPartitions(id string, done func(map[[16]byte][]int32
 			told[topic] = t.partitions
 		}
 	}
-	m.log.WhenCommitted(func(err error) { done(told, err) })
+	m.whenAssigned(id, func(err error) { done(told, err) })
 }
 
 // AlterShareOffsets has a share group without members begin anew at other offsets (key 91), of

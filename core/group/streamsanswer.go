@@ -15,7 +15,7 @@ func (b *streamsBeat) answer(c *streamsGroup) *kmsg.StreamsGroupHeartbeatRespons
 	resp.HeartbeatIntervalMillis = int32(b.settings.Heartbeat.Milliseconds())
 	resp.TaskOffsetIntervalMillis = int32(b.settings.TaskOffsetInterval.Milliseconds())
 	resp.AcceptableRecoveryLag = b.settings.AcceptableRecoveryLag
-	if b.req.MemberEpoch == 0 || !b.is.assigned.equal(b.was.assigned) || b.hasMissed() {
+	if b.tellsTasks() {
 		has := &b.is.assigned
 		resp.ActiveTasks, resp.StandbyTasks, resp.WarmupTasks = has[streams.Active].IDs(),
 			has[streams.Standby].IDs(), has[streams.Warmup].IDs()
@@ -26,6 +26,10 @@ func (b *streamsBeat) answer(c *streamsGroup) *kmsg.StreamsGroupHeartbeatRespons
 	}
 	resp.Status = b.status(c)
 	return resp
+}
+
+func (b *streamsBeat) tellsTasks() bool {
+	return b.req.MemberEpoch == 0 || !b.is.assigned.equal(b.was.assigned) || b.hasMissed()
 }
 
 // hasMissed reports whether the member says that it has other tasks than it was told to have; see

@@ -165,7 +165,9 @@ func (m *machine) streamsBeat(
 	}
 	c = m.streams(req.Group)
 	b.remember(c)
-	return StreamsAnswer{b.answer(c), b.configured.Missing}, nil
+	resp := b.answer(c)
+	b.release(b.tellsTasks() || len(resp.PartitionsByUserEndpoint) > 0, committed)
+	return StreamsAnswer{resp, b.configured.Missing}, nil
 }
 
 // mayBeBehind implements heartbeatSteps. A member that has not heard of its new epoch may name a

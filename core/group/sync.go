@@ -102,7 +102,7 @@ func (c *classic) assigned(mb *member) *kmsg.SyncGroupResponse {
 // answerWhenCommitted tells a member its assignment when a successor would tell it the same.
 func (c *classic) answerWhenCommitted(mb *member, done func(*kmsg.SyncGroupResponse)) {
 	resp := c.assigned(mb)
-	c.machine.log.WhenCommitted(func(err error) {
+	c.machine.whenAssigned(c.group.id, func(err error) {
 		if err != nil {
 			resp = syncError(err)
 		}

@@ -48,6 +48,7 @@ func (m *machine) endTransaction(producer int64, f func(g *Group, at offsetKey, 
 		if g == nil {
 			continue
 		}
+		m.noteOffset(g, key.offsetKey, m.log.Applied())
 		left := slices.DeleteFunc(g.pending[key.offsetKey], func(p int64) bool { return p == producer })
 		if g.pending[key.offsetKey] = left; len(left) == 0 {
 			delete(g.pending, key.offsetKey)

@@ -33,6 +33,10 @@ type world struct {
 	stuck   bool                   // nothing is committed
 	waiting []func(error)
 	events  []event.Event
+
+	applied     int  // offset after the last marker
+	isAlone     bool // no witness confirms
+	unconfirmed int  // answers that wait for a witness then
 }
 
 // Emit implements event.Sink.
@@ -79,6 +83,7 @@ func (w *world) reload() {
 
 func (w *world) replay(i int, r coordinator.Replayed) {
 	if r.Key == nil {
+		w.applied = i + 1
 		w.machine.ReplayMarker(r.ProducerID, r.ProducerEpoch, w.commit[i])
 		return
 	}
@@ -168,6 +173,20 @@ func (s *shard) append(t coordinator.Transaction, records []coordinator.Record, 
 	}
 	s.WhenCommitted(answer)
 	return nil
+}
+
+func (s *shard) HighWatermark() int64 { return int64(s.safe) }
+func (s *shard) Applied() int64       { return int64(s.applied) }
+
+func (s *shard) Await(upTo int64, w coordinator.Witness, answer func(error)) {
+	switch {
+	case w != coordinator.NoWitness && s.isAlone:
+		s.unconfirmed++
+	case s.stuck && min(upTo, int64(len(s.log))) <= s.HighWatermark():
+		s.loop.Post(func() { answer(nil) })
+	default:
+		s.WhenCommitted(answer)
+	}
 }
 
 func (s *shard) WhenCommitted(answer func(error)) {
@@ -310,7 +329,7 @@ func (w *world) committed(stable bool) int64 {
 	w.Helper()
 	req := kmsg.NewOffsetFetchRequestGroup()
 	req.Group, req.Topics = "g", []kmsg.OffsetFetchRequestGroupTopic{{Topic: "t", Partitions: []int32{0}}}
-	resp, err := w.machine.fetchOffsets(&req, stable)
+	resp, err := w.machine.fetchOffsets(&req, stable, nil)
 	if err != nil {
 		w.Fatal(err)
 	}

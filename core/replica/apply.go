@@ -77,6 +77,7 @@ func (m *Manager) goOnWithNews() {
 		p.isAwaitingNews = false
 		p.maybeAdvanceHighWatermark()
 	}
+	m.witness.maybeConfirm()
 }
 
 func (m *Manager) applyDelta(d *metadata.Delta) {

@@ -6,7 +6,9 @@ import "math"
 // round's number to its followers, and they repeat it in their next fetch. A clean election takes
 // its leader from the ISR, and a replica that leads fetches no more.
 //
-// The arrival of any fetch would prove nothing: the follower may have sent it long before.
+// The arrival of any fetch would prove nothing: the follower may have sent it long before. Neither
+// would a part of the ISR: a successor can commit with new replicas, or with a lower
+// min.insync.replicas. If a follower is late, the controller is the witness (witness.go).
 
 // BeginRound returns the number of a new round; 0 without coordination. Watcher.OnHighWatermark
 // runs when HasLedThrough may have changed.
@@ -41,7 +43,8 @@ func (f *follower) owes(round int64) bool {
 }
 
 // dueFrom is the offset that a follower must reach to stay in the ISR. A round counts as a record.
-// Otherwise a silent follower would stay in the ISR of an idle partition, and block its rounds.
+// Otherwise a silent follower would stay in the ISR of an idle partition, and block the rounds that
+// no controller confirms: Apache Kafka's does not.
 func (l *leader) dueFrom(f *follower, leo int64) int64 {
 	if f.owes(l.round) {
 		return math.MaxInt64

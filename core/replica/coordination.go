@@ -9,7 +9,7 @@ import (
 // that Apache Kafka lacks:
 //
 //   - a tombstone or marker stays until every replica has compacted past it (removal.go);
-//   - a coordinator responds only while it knows that it leads (confirm.go);
+//   - a coordinator returns an offset or assignment only if it knows that it leads (confirm.go);
 //   - a follower that starts at the leader's log start offset gets the producers' state there.
 //
 // A follower sends the tag when it changes, and the leader's session keeps it. The leader sends its

@@ -20,6 +20,7 @@ type leader struct {
 	round         int64             // see BeginRound
 	holdsRemovals bool              // see HoldRemovals
 	producers     producersAt
+	witness       witnessing
 }
 
 func (l *leader) follower(id int32) *follower {

@@ -120,6 +120,7 @@ type Manager struct {
 	purgatory  *purgatory
 	alter      alterQueue
 	assign     assignQueue
+	witness    witnessQueue
 	fetchers   []*fetcher // by leader
 	woken      []*delayedFetch
 	produces   []*delayedProduce // free
@@ -177,6 +178,7 @@ func NewManager(e *env.Env, cfg Config, logs *storage.Manager, peers *wire.Peers
 	m.alter.send = alter
 	m.alter.init(m, alterRetry, m.alter.flush)
 	m.assign.init(m, assignRetry, m.assign.flush)
+	m.witness.init(m, witnessPause, m.witness.flush)
 	m.onWoken = m.flushWoken
 	logs.OnDirFailure(m.onFailure)
 	for _, d := range logs.Dirs() {
@@ -245,6 +247,7 @@ func (m *Manager) Shutdown() {
 	}
 	m.alter.stop()
 	m.assign.stop()
+	m.witness.stop()
 	m.flushWoken()
 	m.purgatory.stop()
 }

@@ -10,6 +10,7 @@ import (
 type log interface {
 	Append(records []coordinator.Record, answer func(error)) error
 	WhenCommitted(answer func(error))
+	Await(upTo int64, w coordinator.Witness, answer func(error))
 	Loop() scheduler.Loop
 }
 
@@ -40,13 +41,14 @@ func (m *machine) Replay(r coordinator.Replayed) {
 		delete(m.states, k)
 	case kind == keySnapshot:
 		if s, ok := readSnapshot(r.Value); ok {
-			s.at = r.Offset
+			s.at, s.end = r.Offset, m.end
 			m.states[k] = s
 		}
 	case r.Value != nil && m.states[k] != nil:
 		if w, ok := readUpdate(r.Value, m.states[k].StateEpoch); ok {
 			s := m.states[k].with(w)
 			s.LeaderEpoch, s.updates = max(s.LeaderEpoch, w.LeaderEpoch), s.updates+1
+			s.end = m.end
 			m.states[k] = s
 		}
 	}
@@ -81,7 +83,8 @@ func (m *machine) initialize(k Key, stateEpoch int32, start int64, done func(err
 		case stateEpoch < old.StateEpoch:
 			return kerr.FencedStateEpoch
 		case stateEpoch == old.StateEpoch:
-			m.log.WhenCommitted(done) // the request came twice, and members may have gone on since
+			// The request came twice, and members may have gone on since.
+			m.log.Await(old.end, coordinator.NoWitness, done)
 			return nil
 		}
 		s.SnapshotEpoch = old.SnapshotEpoch + 1
@@ -98,7 +101,7 @@ func (m *machine) read(k Key, leaderEpoch int32, done func(*State, error)) error
 	told := *s
 	answer := func(err error) { done(&told, err) }
 	if s.LeaderEpoch == leaderEpoch {
-		m.log.WhenCommitted(answer)
+		m.log.Await(s.end, coordinator.AnyWitness, answer)
 		return nil
 	}
 	w := &Write{StateEpoch: s.StateEpoch, LeaderEpoch: leaderEpoch, Start: s.Start, Complete: s.Complete}
@@ -161,10 +164,11 @@ func (m *machine) remove(k Key, done func(error)) error {
 }
 
 func (m *machine) summary(k Key, done func(*State, error)) {
-	var told *State
-	if s := m.states[k]; s != nil {
-		copied := *s
-		told = &copied
+	s := m.states[k]
+	if s == nil {
+		m.log.WhenCommitted(func(err error) { done(nil, err) })
+		return
 	}
-	m.log.WhenCommitted(func(err error) { done(told, err) })
+	told := *s
+	m.log.Await(s.end, coordinator.AnyWitness, func(err error) { done(&told, err) })
 }

@@ -37,6 +37,8 @@ func (s *shelf) WhenCommitted(answer func(error)) {
 	}
 }
 
+func (s *shelf) Await(_ int64, _ coordinator.Witness, answer func(error)) { s.WhenCommitted(answer) }
+
 func newShelf() *shelf {
 	s := &shelf{world: virtual.New(1)}
 	s.load(0)

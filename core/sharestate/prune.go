@@ -16,7 +16,7 @@ import (
 func (m *machine) onPrune() {
 	m.pruneTimer.Reset(m.cfg.PruneInterval)
 	if upTo := m.redundant(); upTo > m.pruned {
-		m.log.WhenCommitted(func(err error) {
+		m.log.Await(coordinator.AllApplied, coordinator.NoWitness, func(err error) {
 			if err == nil {
 				if invariant.Costly {
 					m.checkPrunable(upTo)

@@ -33,6 +33,7 @@ type State struct {
 	created       int64 // ms
 	written       int64 // ms; later than created if it is a snapshot of what had long not changed
 	at            int64 // offset of the snapshot's record
+	end           int64 // offset after its last record
 	updates       int   // records since the last snapshot
 }
 

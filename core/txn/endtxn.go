@@ -3,6 +3,7 @@ package txn
 import (
 	"math"
 
+	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -142,8 +143,12 @@ func (m *machine) prepare(n *transaction, answer func(error)) error {
 
 // tellWhenCommitted has the markers of a decision sent once it is certain. A marker that is sent before could contradict what a successor
 // knows.
+//
+// The controller is no sufficient witness here. Counter-example: a follower still has the
+// predecessor's record that completes the transaction. It is elected, and sends no markers that
+// would fence ours. The producer begins its next transaction, and our late marker ends that one.
 func (m *machine) tellWhenCommitted(t *transaction) {
-	m.log.WhenCommitted(func(err error) {
+	m.log.Await(coordinator.AllApplied, coordinator.Followers, func(err error) {
 		switch {
 		case m.gone:
 		case err != nil:

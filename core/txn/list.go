@@ -1,9 +1,11 @@
 package txn
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 
+	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -29,15 +31,15 @@ func (m *machine) describe(t *transaction) Description {
 // Describe is what is known of a transactional id. done may run at once.
 func (c *Coordinator) Describe(id string, done func(Description, error)) {
 	m, t, err := c.find(id)
-	switch {
-	case err != nil:
+	if err != nil {
 		done(Description{}, err)
-	case t == nil:
-		m.answer(kerr.TransactionalIDNotFound, func(err error) { done(Description{}, err) })
-	default:
-		d := m.describe(t)
-		m.answer(nil, func(err error) { done(d, err) })
+		return
 	}
+	d, verdict := Description{}, error(kerr.TransactionalIDNotFound)
+	if t != nil {
+		d, verdict = m.describe(t), nil
+	}
+	m.log.Await(m.endOf(t), coordinator.NoWitness, func(err error) { done(d, cmp.Or(err, verdict)) })
 }
 
 // Filter says which transactional ids to list; what is nil or negative does not matter.

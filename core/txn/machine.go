@@ -12,6 +12,7 @@ import (
 type log interface {
 	Append(records []coordinator.Record, answer func(error)) error
 	WhenCommitted(answer func(error))
+	Await(upTo int64, w coordinator.Witness, answer func(error))
 	Loop() scheduler.Loop
 	Epoch() int32
 }
@@ -46,6 +47,7 @@ func (m *machine) Replay(r coordinator.Replayed) {
 	case t == nil:
 		m.byID.Delete(&transaction{id: id})
 	default:
+		t.recordEnd = r.Offset + 1
 		m.byID.ReplaceOrInsert(t)
 		m.coordinator.watch(t)
 	}
@@ -93,6 +95,14 @@ func (m *machine) write(t *transaction, answer func(error)) error {
 		return kerr.UnknownServerError
 	}
 	return err
+}
+
+// endOf is the offset after the record of a transactional id; t is nil if the id is unknown.
+func (m *machine) endOf(t *transaction) int64 {
+	if t == nil {
+		return coordinator.AllApplied // its tombstone may be uncommitted
+	}
+	return t.recordEnd
 }
 
 // answer gives a verdict once the state that it comes from is committed: a producer that is told that it is fenced gives up for good.

@@ -149,6 +149,8 @@ func (s *stage) WhenCommitted(answer func(error)) {
 	}
 }
 
+func (s *stage) Await(_ int64, _ coordinator.Witness, answer func(error)) { s.WhenCommitted(answer) }
+
 func (s *stage) Loop() scheduler.Loop { return s.loop }
 func (s *stage) Epoch() int32         { return s.epoch }
 

@@ -58,6 +58,8 @@ type transaction struct {
 	lastEpoch int16
 	// abortReason is why the coordinator decided to abort, for the event. No record has it.
 	abortReason event.Reason
+	// recordEnd is the offset after its record.
+	recordEnd int64
 }
 
 // next is a copy to be changed.

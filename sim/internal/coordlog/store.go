@@ -154,6 +154,16 @@ func (s *Store) HasPending(group string) bool {
 	return false
 }
 
+// PendingGroups returns the group of each offset in an open transaction, in no order.
+func (s *Store) PendingGroups() (groups []string) {
+	for _, pending := range s.pending { // order: the caller's concern
+		for key := range pending { // order: likewise
+			groups = append(groups, Owner(key))
+		}
+	}
+	return groups
+}
+
 // Diff returns the changes that turn s into other: deletions first, then by key.
 func (s *Store) Diff(other *Store) []Change { return diff(s.entries, other.entries) }
 

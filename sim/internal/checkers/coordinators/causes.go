@@ -55,6 +55,8 @@ type shard struct {
 	store   *coordlog.Store
 	groups  map[string]*liveGroup
 	txns    map[string]*coordlog.Transaction
+	// pendingUntil is the end of the last batch before which a group had offsets in a transaction.
+	pendingUntil map[string]int64
 }
 
 // NewCauses starts the rules. The caller must pass each request and response to Handle.
@@ -137,6 +139,7 @@ func (c *Causes) onLoaded(r *logmodel.Replica, _ *event.Event) {
 	s := &shard{
 		server: c.server(r.Node.ID), log: l, replica: r, store: l.replay(r, r.End),
 		groups: map[string]*liveGroup{}, txns: map[string]*coordlog.Transaction{},
+		pendingUntil: map[string]int64{},
 	}
 	s.shards[r.Partition.ID] = s
 	for _, change := range coordlog.NewStore(l.kind).Diff(s.store) {
@@ -156,6 +159,9 @@ func (c *Causes) onAppended(r *logmodel.Replica, _ *event.Event) {
 	s := c.server(r.Node.ID).shards[r.Partition.ID]
 	if s == nil {
 		return
+	}
+	for _, group := range s.store.PendingGroups() {
+		s.pendingUntil[group] = r.End
 	}
 	changes := s.store.Apply(s.log.written(r.Last()))
 	if s.log.kind == coordlog.Groups {

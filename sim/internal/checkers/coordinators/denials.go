@@ -75,7 +75,8 @@ func (c *Causes) considerGroup(s *shard, g *liveGroup, q *question) {
 		kerr.IllegalGeneration, kerr.FencedMemberEpoch, kerr.StaleMemberEpoch)
 	q.allow(kind != event.ClassicGroup || g.isRebalancing, kerr.RebalanceInProgress)
 	q.allow(!g.isEmpty(), kerr.NonEmptyGroup, kerr.GroupSubscribedToTopic)
-	q.allow(q.api == kmsg.OffsetFetch && s.store.HasPending(g.id), kerr.UnstableOffsetCommit)
+	isUnstable := s.store.HasPending(g.id) || s.pendingUntil[g.id] > s.replica.Trusted
+	q.allow(q.api == kmsg.OffsetFetch && isUnstable, kerr.UnstableOffsetCommit)
 }
 
 // checkErrors checks the error codes in a part of a response, and returns the part's own. All APIs

@@ -2,7 +2,6 @@ package coordinators
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
@@ -35,16 +34,13 @@ func (c *Checker) GroupResponse(
 	c.FollowCoordinators()
 	r := &GroupResponse{c, l, group, broker, sent, now}
 	if c.ledger.IsCoordinated() {
-		r.checkAuthority()
+		r.checkLoaded()
 	}
 	return r
 }
 
-// successorWait is how long a new coordinator waits for the end of its predecessor's lease.
-const successorWait = 60 * time.Millisecond
-
-// checkAuthority requires that the broker has loaded the group, and had no successor at work.
-func (r *GroupResponse) checkAuthority() {
+// checkLoaded requires that the broker has loaded the group.
+func (r *GroupResponse) checkLoaded() {
 	c, p := r.checker, r.log.Partition
 	check, cause := c.ledger.Compare(judge.I31), c.Did(r.broker, "sent the response")
 	own := c.Find(r.broker, p)
@@ -53,6 +49,12 @@ func (r *GroupResponse) checkAuthority() {
 		check.Fail("P7", cause, "broker %d accepted a request of group %s while it loaded %s",
 			r.broker, r.id, p.ID)
 	}
+}
+
+// checkAuthority requires that the broker had no successor at work.
+func (r *GroupResponse) checkAuthority() {
+	c, p := r.checker, r.log.Partition
+	check, cause := c.ledger.Compare(judge.I31), c.Did(r.broker, "sent the response")
 	epoch := int32(logmodel.None)
 	for _, l := range p.Leaders {
 		if l.Node == r.broker {
@@ -60,7 +62,7 @@ func (r *GroupResponse) checkAuthority() {
 		}
 	}
 	for _, l := range p.Leaders {
-		isSuccessor := l.Epoch > epoch && l.T.Add(successorWait) < r.sent
+		isSuccessor := l.Epoch > epoch && l.T < r.sent
 		if isSuccessor && !check.Waives(judge.CoordinatorDeposed, true) {
 			check.Fail("P7", cause, "broker %d accepted a request of group %s that was sent at %s, "+
 				"though broker %d has led %s from %s on", r.broker, r.id, judge.Seconds(r.sent),
@@ -91,8 +93,18 @@ func (r *GroupResponse) stateSince() scheduler.Instant {
 	return r.sent
 }
 
-// check looks for the response's content in a timeline.
+// check is for content that needs a confirmation of the coordinator's leadership.
 func (r *GroupResponse) check(t timeline, matches func(*version) bool, describe func() string) {
+	if r.checker.ledger.IsCoordinated() {
+		r.checkAuthority()
+	}
+	r.checkContent(t, matches, describe)
+}
+
+// checkContent looks for the response's content in a timeline.
+func (r *GroupResponse) checkContent(
+	t timeline, matches func(*version) bool, describe func() string,
+) {
 	c, p := r.checker, r.log.Partition
 	check := c.ledger.Compare(judge.I31)
 	ever, current := t.find(r.sent, matches)
@@ -112,13 +124,18 @@ func (r *GroupResponse) check(t timeline, matches func(*version) bool, describe 
 	}
 }
 
-// Epoch checks a response that has a member's epoch and no assignment.
+// Epoch checks a response that has a member's epoch and no assignment. P7 lets a deposed
+// coordinator repeat an epoch that the member once had.
 func (r *GroupResponse) Epoch(member string, epoch int32) {
 	if r == nil {
 		return
 	}
-	r.check(r.log.Group(r.id).assignments[member],
-		func(v *version) bool { return v.number == int64(epoch) },
+	t := r.log.Group(r.id).assignments[member]
+	matches := func(v *version) bool { return v.number == int64(epoch) }
+	if ever, _ := t.find(r.sent, matches); ever && r.IsDeposed() {
+		return
+	}
+	r.checkContent(t, matches,
 		func() string { return fmt.Sprintf("%s is in epoch %d", member, epoch) })
 }
 

@@ -262,14 +262,15 @@ func (g *Groups) Owns(
 func (g *Groups) Doubtful(at int, now scheduler.Instant) { g.groups[at].deposedAt = now }
 
 // GoesOn says that a member sent a heartbeat then, in a generation of the classic protocol, and was
-// told now that all is well. So no later generation had begun when it was sent.
+// told now that all is well. So no later generation had begun when it was sent. The response has no
+// assignment, so it proves nothing if it is from a deposed coordinator.
 func (g *Groups) GoesOn(
 	at int, number int32, owner string, sent, now scheduler.Instant,
 ) []judge.Violation {
 	of := g.group(at)
 	check := g.ledger.Compare(judge.I12)
 	over, known := of.over(number)
-	if known && over < sent && !check.Waives(judge.CoordinatorDeposed, of.deposedAt == now) {
+	if known && over < sent && of.deposedAt != now {
 		g.violate(check, of, now,
 			"a member received its assignment in a later generation at "+judge.Seconds(over),
 			"a heartbeat of %s in generation %d of group %s, sent at %s, was accepted, though "+
@@ -307,14 +308,14 @@ func (g *Groups) give(
 
 // Has says that a member that was told to have a partition then, and has had it ever since, sent a
 // heartbeat at another time and was told now that all is well. So nobody else was given the
-// partition in between.
+// partition in between, unless the response is from a deposed coordinator.
 func (g *Groups) Has(
 	at, partition int, owner string, since, sent, now scheduler.Instant,
 ) []judge.Violation {
 	of := g.group(at)
 	check := g.ledger.Compare(judge.I12)
 	for _, x := range slices.Backward(of.given[partition]) {
-		if x.at <= since {
+		if x.at <= since || of.deposedAt == now {
 			break
 		}
 		if x.owner != owner && x.asked > since && x.at < sent && !g.isGiftLost(of, since) {

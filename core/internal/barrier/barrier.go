@@ -1,0 +1,44 @@
+// Package barrier is how a broker learns an offset of the metadata log that covers every decision
+// that was committed before it asked.
+//
+// The request is an AlterPartition without topics and with a tagged field. A controller that does
+// not know the field responds without it.
+package barrier
+
+import (
+	"encoding/binary"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// tag is a tagged field of AlterPartition requests and responses, far from Kafka's own.
+const tag = 0x4c60
+
+// Request marks a request as one for a barrier.
+func Request(req *kmsg.AlterPartitionRequest) { req.UnknownTags.Set(tag, []byte{1}) }
+
+// IsRequested reports whether Request has marked a request.
+func IsRequested(req *kmsg.AlterPartitionRequest) bool { return len(field(&req.UnknownTags)) > 0 }
+
+// SetOffset adds the offset after the barrier's record to a response.
+func SetOffset(resp *kmsg.AlterPartitionResponse, offset int64) {
+	resp.UnknownTags.Set(tag, binary.BigEndian.AppendUint64(nil, uint64(offset)))
+}
+
+// Offset returns the offset of a response, if it has one.
+func Offset(resp *kmsg.AlterPartitionResponse) (offset int64, ok bool) {
+	value := field(&resp.UnknownTags)
+	if resp.ErrorCode != 0 || len(value) != 8 {
+		return 0, false
+	}
+	return int64(binary.BigEndian.Uint64(value)), true
+}
+
+func field(tags *kmsg.Tags) (found []byte) {
+	tags.Each(func(key uint32, value []byte) {
+		if key == tag {
+			found = value
+		}
+	})
+	return found
+}
