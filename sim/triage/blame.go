@@ -75,6 +75,7 @@ func newBlamer(s *schedule.Schedule) *blamer {
 	v := &r.Violations[0]
 	b.promise, b.checker, b.failed = v.Promise, v.Checker, v.T.Sub(b.began)
 	switch {
+	case b.promise == "P15": // a run reports it only after it has settled
 	case b.failed <= s.Options.For:
 		b.schedule.Options.Settle = 0 // who has not failed by then has not failed so
 	case b.promise == "P9":
