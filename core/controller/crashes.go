@@ -56,6 +56,8 @@ type contact struct {
 	heartbeats, fetches Connection
 
 	addr          network.Addr      // accepted a connection of this node; empty if none did
+	isUntried     bool              // addr is only what the broker has registered; see suspectAll
+	hasAccepted   bool              // one of the broker's own listeners did
 	reachAt       scheduler.Instant // no attempt to find addr before
 	reachWait     time.Duration     // from the last attempt to reachAt
 	isUnreachable bool              // the last attempt failed
@@ -96,6 +98,17 @@ func (c *Controller) contactOf(id int32) *contact {
 	return (*all)[at]
 }
 
+// activeContacts returns the contacts of the active brokers.
+func (c *Controller) activeContacts() (all []*contact) {
+	c.img.Brokers(func(b *metadata.Broker) bool {
+		if k := c.contactOf(b.ID); k != nil && b.Active() {
+			all = append(all, k)
+		}
+		return true
+	})
+	return all
+}
+
 // OnHeartbeatConnection notes the connection of a broker's heartbeat. Call it before
 // BrokerHeartbeat.
 func (c *Controller) OnHeartbeatConnection(id int32, epoch int64, conn Connection) {
@@ -106,6 +119,9 @@ func (c *Controller) OnHeartbeatConnection(id int32, epoch int64, conn Connectio
 	k.heartbeats, k.suspicion = conn, nil
 	c.hear(k, c.env.Loop.Now())
 	c.onProofOfLife(id, epoch)
+	if k.isUntried {
+		k.addr, k.isUntried = "", false
+	}
 	if k.addr == "" {
 		c.reach(k)
 	}
@@ -148,14 +164,37 @@ func (c *Controller) OnConnectionClosed(conn Connection) {
 // the previous leader at addr, and was refused there later. If that node was a broker too, the
 // broker's process has probably ended, and no heartbeat connection will show it.
 func (c *Controller) OnPredecessorRefused(id int32, addr network.Addr) {
-	k := c.contactOf(id)
-	if k == nil || k.addr != "" || k.isConnected() {
-		return
+	if k := c.contactOf(id); k != nil && k.addr == "" && !k.isConnected() {
+		k.addr = addr
+		c.reach(k) // if the broker's own listener accepts, the probes go there and find it alive
+		c.suspect(k)
+		k.suspicion.wasRefused = true
 	}
-	k.addr = addr
-	c.reach(k) // if the broker's own listener accepts, the probes go there and find it alive
-	c.suspect(k)
-	k.suspicion.wasRefused = true
+	if c.Active() {
+		c.suspectAll()
+	}
+}
+
+// suspectAll probes the brokers that have not found this new controller yet: they may have crashed
+// together with its predecessor. Their addresses have never accepted a connection of this node, so
+// a refusal counts only if the listener of another broker accepts one.
+func (c *Controller) suspectAll() {
+	for _, k := range c.activeContacts() {
+		candidates := c.listenersOf(k)
+		if k.addr == "" && !k.isConnected() && len(candidates) > 0 {
+			k.addr, k.isUntried = network.Addr(candidates[0].Addr()), true
+			c.suspect(k)
+		}
+	}
+}
+
+// whyUnproven returns why the refusals at a broker's address prove nothing, or "" if they do.
+func (c *Controller) whyUnproven(k *contact) string {
+	hasAccepted := func(other *contact) bool { return other.hasAccepted }
+	if k.isUntried && !slices.ContainsFunc(c.failover.contacts, hasAccepted) {
+		return "no broker's listener has accepted a connection of this new controller"
+	}
+	return ""
 }
 
 func (k *contact) isConnected() bool { return k.heartbeats != nil || k.fetches != nil }
@@ -172,11 +211,16 @@ func (c *Controller) reach(k *contact) {
 	}
 	k.reachWait = min(max(2*k.reachWait, firstReach), longestReach)
 	k.reachAt = now.Add(k.reachWait)
-	candidates := b.Endpoints
+	c.reachFirst(k, c.listenersOf(k))
+}
+
+// listenersOf returns a broker's inter-broker listener, or else all of its listeners.
+func (c *Controller) listenersOf(k *contact) []metadata.Endpoint {
+	b := c.img.Broker(k.id)
 	if own, ok := b.Endpoint(c.cfg.FastFailover.Listener); ok {
-		candidates = []metadata.Endpoint{own}
+		return []metadata.Endpoint{own}
 	}
-	c.reachFirst(k, candidates)
+	return b.Endpoints
 }
 
 func (c *Controller) reachFirst(k *contact, candidates []metadata.Endpoint) {
@@ -188,7 +232,7 @@ func (c *Controller) reachFirst(k *contact, candidates []metadata.Endpoint) {
 		switch {
 		case c.contactOf(k.id) != k:
 		case r == probe.Listening:
-			k.addr = addr
+			k.addr, k.isUntried, k.hasAccepted = addr, false, true
 		default:
 			c.reachFirst(k, candidates[1:])
 		}
@@ -241,6 +285,9 @@ func (c *Controller) probe(k *contact, s *suspicion) {
 			return
 		}
 		s.accepting = r == probe.Listening
+		if s.accepting && k.isUntried {
+			k.isUntried, k.hasAccepted = false, true
+		}
 		if wait, again := c.onProbe(k, s, r); again {
 			c.env.Loop.AfterFunc(wait, func() { c.probe(k, s) })
 		}

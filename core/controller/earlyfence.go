@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -29,11 +30,10 @@ const (
 // failover is the state of fast fail-over. None of it is in the metadata log.
 type failover struct {
 	// Of this controller epoch.
-	contacts    []*contact // by broker id
-	absences    []absence
-	mistakes    int
-	pausedUntil scheduler.Instant
-	watch       silenceWatch
+	contacts []*contact // by broker id
+	absences []absence
+	pause    backoff
+	watch    silenceWatch
 
 	// Of this process: what the committed metadata has shown, also while it was not active.
 	unfenced map[int32]int64 // broker epochs, by broker id
@@ -106,13 +106,14 @@ func (c *Controller) beginFailover() {
 			c.beginAbsence(a)
 		}
 	}
+	c.awaitBrokers()
 }
 
 // endFailover runs when the controller resigns.
 func (c *Controller) endFailover() {
 	f := &c.failover
-	f.contacts, f.absences, f.mistakes, f.pausedUntil = nil, nil, 0, 0
-	f.watch = silenceWatch{}
+	f.contacts, f.absences = nil, nil
+	f.pause, f.watch = backoff{}, silenceWatch{}
 }
 
 // beginAbsence notes an absence. At its end the elections that waited for it take place.
@@ -151,7 +152,7 @@ func (c *Controller) awaitsSession(p *metadata.Partition) bool {
 func (c *Controller) onCrash(k *contact, s *suspicion) {
 	b := c.img.Broker(k.id)
 	invariant.Check(b.Epoch == k.epoch && b.Active(), "broker %d is suspected in a past epoch", k.id)
-	if why := c.whyNotEarly(k); why != "" {
+	if why := cmp.Or(c.whyNotEarly(k), c.whyUnproven(k)); why != "" {
 		if why != s.withheld {
 			s.withheld = why
 			c.emitAbout(event.EarlyFenceWithheld, b, 0, why)
@@ -169,16 +170,17 @@ func (c *Controller) onCrash(k *contact, s *suspicion) {
 
 // whyNotEarly returns the reason to wait for a broker's session timeout, or "" if there is none.
 func (c *Controller) whyNotEarly(k *contact) string {
-	if c.env.Loop.Now() < c.failover.pausedUntil {
+	if c.env.Loop.Now() < c.failover.pause.until {
 		return "a broker that was fenced early has recently proved alive"
 	}
 	for _, a := range c.failover.absences {
-		if a.id != k.id && c.isAway(a) {
+		if c.isAway(a) && !c.isOneFailure(a.id, k.id) {
 			return fmt.Sprintf("broker %d was fenced recently and is not back", a.id)
 		}
 	}
 	for _, other := range slices.Clone(c.failover.contacts) {
-		if other != k && c.isOpen(other, other.suspicion) && other.suspicion.refusing {
+		isRefusing := c.isOpen(other, other.suspicion) && other.suspicion.refusing
+		if isRefusing && !c.isOneFailure(other.id, k.id) {
 			return fmt.Sprintf("broker %d rejects connections too, so the network may be at fault", other.id)
 		}
 	}
@@ -238,10 +240,8 @@ func (c *Controller) onProofOfLife(id int32, epoch int64) {
 		c.onSilenceEnded(was)
 		return
 	}
-	pause := firstPause << min(f.mistakes, pauseDoublings)
-	f.mistakes++
+	pause := f.pause.after(c.env.Loop.Now())
 	f.counts.Mistaken++
-	f.pausedUntil = c.env.Loop.Now().Add(pause)
 	c.emitAbout(event.BrokerProvedAlive, c.img.Broker(id), int(pause/time.Second), "")
 }
 
@@ -282,7 +282,8 @@ func (c *Controller) whyRestarted(old *metadata.Broker, req *kmsg.BrokerRegistra
 	sameDirs := slices.ContainsFunc(req.LogDirs, func(d [16]byte) bool { return slices.Contains(old.Dirs, d) })
 	sameAddrs := len(old.Endpoints) > 0 && slices.Equal(old.Endpoints, endpoints(req.Listeners))
 	away := c.absenceOf(old)
-	wasRefused := away != nil && away.cause != silent || k.suspicion != nil && k.suspicion.wasRefused
+	isRefusing := k.suspicion != nil && k.suspicion.wasRefused && !k.isUntried
+	wasRefused := away != nil && away.cause != silent || isRefusing
 	switch {
 	case wasRefused && sameDirs:
 		return "the old process has closed its sockets, and the new one has its log directory"

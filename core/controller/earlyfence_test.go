@@ -19,6 +19,7 @@ type site struct {
 	*world
 	network.Network                        // only Dial is used
 	errs            map[network.Addr]error // of dials; nil: the address accepts
+	racks           map[int32]string
 }
 
 type closable struct{ network.Conn }
@@ -46,7 +47,11 @@ func newSite(t *testing.T, change ...func(*site)) *site {
 		f(s)
 	}
 	for id := int32(1); id <= 3; id++ {
-		s.register(listening(id, 0))
+		req := listening(id, 0)
+		if rack := s.racks[id]; rack != "" {
+			req.Rack = &rack
+		}
+		s.register(req)
 		s.beat(id)
 	}
 	s.topic("t", 1, 2, 3)

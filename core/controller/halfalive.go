@@ -65,6 +65,15 @@ func (b *backoff) begin(now scheduler.Instant) time.Duration {
 	return pause
 }
 
+// after takes a mistake, and returns the length of the pause that it begins. A mistake during a
+// pause only restarts that: the brokers of a rack prove alive one after the other.
+func (b *backoff) after(now scheduler.Instant) time.Duration {
+	if now < b.until {
+		b.uses--
+	}
+	return b.begin(now)
+}
+
 // OnMetadataFetch notes that a broker's registered process fetches the metadata log.
 func (c *Controller) OnMetadataFetch(id int32) {
 	if s := c.sessions.byID[id]; s != nil {

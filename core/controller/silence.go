@@ -2,6 +2,7 @@ package controller
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -17,7 +18,7 @@ import (
 //
 //   - the controller's own timer is late: their requests may wait in its sockets;
 //   - the metadata log does not commit: fetches wait for disks, and heartbeats for the commit;
-//   - two brokers are quiet at once: the network or a shared host may be at fault.
+//   - brokers of two racks are quiet at once: the network or a shared host may be at fault.
 //
 // The rules of earlyfence.go then apply as they do to a crash.
 
@@ -27,7 +28,7 @@ const looksPerSilence = 8
 
 // hearing is when the controller last heard a broker.
 type hearing struct {
-	isHeard  bool // at all. A broker that has not found this controller yet is not silent
+	isHeard  bool // by this controller; otherwise at is about when it became active
 	at       scheduler.Instant
 	withheld string // why the controller has not acted on the current silence, as last logged
 	// isPredecessor: the node was the active controller, and at only allows it half of the timeout.
@@ -46,13 +47,26 @@ type silenceWatch struct {
 
 	// A stall that looks like silence says nothing about refused connections, so mistakes here do
 	// not pause the reaction to crashes.
-	mistakes    int
-	pausedUntil scheduler.Instant
+	pause backoff
 }
 
 // hear notes a sign of a broker's life.
 func (c *Controller) hear(k *contact, at scheduler.Instant) {
 	k.hearing = hearing{isHeard: true, at: at}
+	c.watchSilence()
+}
+
+// awaitBrokers gives each broker the silence timeout to find a controller that has become active.
+// Some may have failed together with the previous one.
+func (c *Controller) awaitBrokers() {
+	for _, k := range c.activeContacts() {
+		k.hearing.at = c.env.Loop.Now()
+		c.watchSilence()
+	}
+}
+
+// watchSilence starts the looks of this controller epoch, unless they run.
+func (c *Controller) watchSilence() {
 	w, timeout, epoch := &c.failover.watch, c.cfg.FastFailover.Silence, c.epoch
 	if timeout == 0 || w.timer != nil {
 		return
@@ -71,61 +85,39 @@ func (c *Controller) hear(k *contact, at scheduler.Instant) {
 // of the silence timeout to find this controller.
 func (c *Controller) OnPredecessorSilent(id int32, heard scheduler.Instant) {
 	if k := c.contactOf(id); k != nil && !k.hearing.isHeard {
-		c.hear(k, max(heard, c.env.Loop.Now().Add(-c.cfg.FastFailover.Silence/2)))
+		k.hearing.at = max(heard, c.env.Loop.Now().Add(-c.cfg.FastFailover.Silence/2))
 		k.hearing.isPredecessor = true
 	}
 }
 
-// lookForSilence fences a broker that is the only quiet one and has been so for the timeout.
+// lookForSilence fences the brokers that have been quiet for the timeout, if they are one failure.
 func (c *Controller) lookForSilence() {
 	w, timeout, now := &c.failover.watch, c.cfg.FastFailover.Silence, c.env.Loop.Now()
 	wait := timeout / looksPerSilence
-	quiet, unheard := c.quietBrokers()
-	if why := c.whyDeaf(quiet); why != "" {
-		w.doubtedAt = now
-		for _, k := range quiet {
-			if now.Sub(k.hearing.at) >= timeout {
-				c.withhold(k, why)
-			}
-		}
-	} else if len(quiet) == 1 {
-		k := quiet[0]
-		if left := timeout - now.Sub(max(k.hearing.at, w.doubtedAt)); left > 0 {
-			wait = min(wait, left)
-		} else {
-			c.onSilence(k, unheard)
-		}
-	}
-	if c.Active() { // a failed write ends the epoch
-		w.due = now.Add(wait)
-		w.timer.Reset(wait)
-	}
-}
-
-// quietBrokers returns the active brokers that the controller last heard over half of the timeout
-// ago. unheard is a broker that the controller has never heard, or a quiet broker on which the
-// controller has already acted. Without such a broker, unheard is none.
-func (c *Controller) quietBrokers() (quiet []*contact, unheard int32) {
-	unheard = none
-	c.img.Brokers(func(b *metadata.Broker) bool {
-		switch k := c.contactOf(b.ID); {
-		case k == nil || !b.Active():
-		case c.hasActedOn(k): // a broker stays active while it keeps a last in-sync replica
-			if c.isQuiet(k) {
-				unheard = b.ID
-			}
-		case !k.hearing.isHeard:
-			unheard = b.ID
-		case c.isQuiet(k):
-			quiet = append(quiet, k)
-		}
-		return true
+	quiet := slices.DeleteFunc(c.activeContacts(), func(k *contact) bool {
+		return now.Sub(k.hearing.at) <= timeout/2
 	})
-	return quiet, unheard
-}
-
-func (c *Controller) isQuiet(k *contact) bool {
-	return c.env.Loop.Now().Sub(k.hearing.at) > c.cfg.FastFailover.Silence/2
+	doubt := c.whyDeaf(quiet)
+	if doubt != "" {
+		w.doubtedAt = now
+	}
+	for _, k := range quiet {
+		left := timeout - now.Sub(max(k.hearing.at, w.doubtedAt))
+		switch {
+		case c.hasActedOn(k): // a broker stays active while it keeps a last in-sync replica
+		case doubt != "" && now.Sub(k.hearing.at) >= timeout:
+			c.withhold(k, doubt)
+		case left > 0:
+			wait = min(wait, left)
+		default:
+			c.onSilence(k)
+		}
+		if !c.Active() { // a failed write ends the epoch
+			return
+		}
+	}
+	w.due = now.Add(wait)
+	w.timer.Reset(wait)
 }
 
 // whyDeaf returns why the controller may not hear healthy brokers, or "". Each look calls it once.
@@ -134,11 +126,12 @@ func (c *Controller) whyDeaf(quiet []*contact) string {
 	if c.committed >= c.nextOffset || c.committed != w.committed {
 		w.committed, w.committedAt = c.committed, now
 	}
+	isElsewhere := func(k *contact) bool { return !c.isOneFailure(k.id, quiet[0].id) }
 	switch {
 	case now.Sub(w.due) > timeout/looksPerSilence:
 		return "this controller has just stalled itself"
-	case len(quiet) > 1:
-		return "several brokers are silent, so the network or a shared host may be at fault"
+	case slices.ContainsFunc(quiet, isElsewhere):
+		return "several brokers are silent that do not share a rack, so the network may be at fault"
 	case now.Sub(w.committedAt) > timeout/2:
 		return "the metadata log does not commit"
 	}
@@ -146,15 +139,13 @@ func (c *Controller) whyDeaf(quiet []*contact) string {
 }
 
 // onSilence acts on complete evidence, unless a rule withholds that.
-func (c *Controller) onSilence(k *contact, unheard int32) {
+func (c *Controller) onSilence(k *contact) {
 	now, why := c.env.Loop.Now(), c.whyNotEarly(k)
 	switch {
 	case !c.sessions.alive(k.id, k.epoch):
 		return // the session's timer is due
-	case now < c.failover.watch.pausedUntil:
+	case now < c.failover.watch.pause.until:
 		why = "a broker that was fenced for its silence has recently proved alive"
-	case why == "" && unheard != none:
-		why = fmt.Sprintf("broker %d has not reached this controller either", unheard)
 	}
 	if why != "" {
 		c.withhold(k, why)
@@ -172,6 +163,10 @@ func (c *Controller) describeSilence(h hearing) string {
 	if h.isPredecessor {
 		return fmt.Sprintf("it went silent as the active controller, and has not reached its "+
 			"successor within %s", c.cfg.FastFailover.Silence/2)
+	}
+	if !h.isHeard {
+		return fmt.Sprintf("it has not reached this new controller within %s",
+			c.cfg.FastFailover.Silence)
 	}
 	return fmt.Sprintf("its registered process has sent no metadata fetch and no heartbeat for %s",
 		c.env.Loop.Now().Sub(h.at).Round(time.Millisecond))
@@ -191,9 +186,7 @@ func (c *Controller) onSilenceEnded(a absence) {
 	if now >= a.until {
 		return
 	}
-	pause := firstPause << min(w.mistakes, pauseDoublings)
-	w.mistakes++
-	w.pausedUntil = now.Add(pause)
+	pause := w.pause.after(now)
 	c.failover.counts.Mistaken++
 	c.emitSilent(event.BrokerProvedAlive, c.img.Broker(a.id), int(pause/time.Second), "")
 }

@@ -118,12 +118,19 @@ func TestSilenceBeyondTheSessionWasNoMistake(t *testing.T) {
 	}
 }
 
-func TestSuccessorKnowsOnlyOfItsPredecessorsSilence(t *testing.T) {
+func TestSuccessorFencesABrokerThatDoesNotFindIt(t *testing.T) {
 	s := newSilentSite(t)
+	s.hearOnly(time.Second, 2, 3)
 	s.failOver(3)
-	s.hearOnly(5*time.Second, 2, 3)
+	s.hearOnly(1900*time.Millisecond, 2, 3)
 	s.expectFenced()
+	s.hearOnly(100*time.Millisecond, 2, 3)
+	s.expectFenced(1)
+}
 
+func TestSuccessorKnowsOfItsPredecessorsSilence(t *testing.T) {
+	s := newSilentSite(t)
+	s.hearOnly(time.Second, 2, 3)
 	s.failOver(5)
 	s.OnPredecessorSilent(1, 0)
 	s.hearOnly(900*time.Millisecond, 2, 3)

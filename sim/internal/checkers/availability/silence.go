@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
 	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/oracle"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -49,13 +50,13 @@ func (a *Checker) checkSilentFence(
 	}
 }
 
-// otherSilentBroker returns another active broker from which nothing has reached a controller for
-// the silence timeout, or -1.
+// otherSilentBroker returns an active broker of another rack from which nothing has reached a
+// controller for the silence timeout, or -1.
 func (a *Checker) otherSilentBroker(controller *cluster.Node, f earlyFence) int32 {
-	other := int32(-1)
-	a.Cluster.ControllerImage(controller.ID).Brokers(func(b *metadata.Broker) bool {
+	other, img := int32(-1), a.Cluster.ControllerImage(controller.ID)
+	img.Brokers(func(b *metadata.Broker) bool {
 		n := a.Cluster.ByID(b.ID)
-		if b.Active() && b.ID != f.broker && n != nil && n != controller &&
+		if b.Active() && !oracle.ShareRack(img, b.ID, f.broker) && n != nil && n != controller &&
 			f.at.Sub(a.Cluster.Net.LastHeard(n.Name, controller.Name)) > a.bounds.node.SilentFence() {
 			other = b.ID
 		}

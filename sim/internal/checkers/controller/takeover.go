@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
 // Takeover is I46. Some rules of the active controller rest on timers and lists that are not in
@@ -17,8 +18,8 @@ import (
 //   - It returns a partition to its preferred replica within the interval for that.
 //   - It removes an expired delegation token within the interval for that.
 //   - With fast fail-over, a broker that its predecessor fenced may be alive until its session
-//     would have ended. Until then it fences no other broker early, and elects no unclean leader
-//     for that broker's partitions. A12 checks the same for a controller's own fences.
+//     would have ended. Until then it fences no broker of another rack early, and elects no unclean
+//     leader for that broker's partitions. A12 checks the same for a controller's own fences.
 //
 // A1 checks the sessions that a new controller starts, and A3 its elections.
 type Takeover struct {
@@ -99,8 +100,9 @@ func (t *Takeover) Observe(node int32, e *event.Event, now scheduler.Instant) {
 	case event.ControllerResigned:
 		t.process(node).isActive = false
 	case event.BrokerFencedEarly:
+		img := t.nodes.ControllerImage(node)
 		t.checkFences(node, fmt.Sprintf("fenced broker %d early", e.Peer),
-			func(broker int32) bool { return broker != e.Peer })
+			func(broker int32) bool { return !oracle.ShareRack(img, broker, e.Peer) })
 	case event.UncleanElection:
 		// With a note the election did not depend on unclean.leader.election.enable.
 		p := t.nodes.ControllerImage(node).Partition(e.Partition)
