@@ -65,6 +65,7 @@ type Broker struct {
 	listeners    []network.Listener
 	secured      []*secured // listeners that encrypt
 	hangs        hangs
+	links        linkWatch
 	ready        bool
 	stopping     bool
 	failure      error  // why the node cannot go on
@@ -270,6 +271,7 @@ func (b *Broker) join(done func(error)) {
 	b.lifecycle = newLifecycle(b, becomeReady)
 	b.loader.Subscribe(func(*metadata.Image, *metadata.Delta) { b.lifecycle.onImage() })
 	b.lifecycle.start()
+	b.watchLinks()
 }
 
 func (b *Broker) brokerEpoch() int64 {
@@ -303,6 +305,7 @@ func (b *Broker) fail(err error) {
 func (b *Broker) halt() {
 	b.stopping = true
 	b.stopTier()
+	b.stopLinkWatch()
 	if b.clock != nil {
 		b.clock.Stop()
 	}

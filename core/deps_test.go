@@ -128,6 +128,11 @@ var edges = map[string]map[string]string{
 	},
 	"core/internal/barrier":  {kafka + "kmsg": "a tagged field of AlterPartition"},
 	"core/internal/handover": {kafka + "kmsg": "tagged fields of requests to the controller"},
+	"core/internal/links": {
+		"core/env": "timers", "core/event": "stalled links", "core/wire": "overdue requests, probes",
+		"core/internal/handover": "what a heartbeat reports", "network": "addresses",
+		"scheduler": "the time between looks", kafka + "kmsg": "probes are ApiVersions requests",
+	},
 	"core/internal/loginfo": {
 		kafka + "kmsg": "heartbeats carry queries and reports", kafka + "kbin": "their encoding",
 	},
@@ -266,6 +271,7 @@ var edges = map[string]map[string]string{
 		"crypto/subtle": "comparing secrets", "encoding/base64": "SCRAM's messages", "encoding/json": "claims of tokens",
 	},
 	"core/api": {
+		"core/internal/handover": "the mark of a stalled follower", "core/internal/links": "probes",
 		"core/internal/yield":    "large requests",
 		"core/internal/probe":    "whether a leader's process has ended",
 		"core/internal/freelist": "bounds the structures that are kept for reuse",
@@ -288,6 +294,7 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg": "requests and responses", kafka + "kerr": "error codes",
 	},
 	"core": {
+		"core/internal/links":       "links that make no progress",
 		"internal/format/remotelog": "the layout of the object store",
 		"core/internal/tier":        "wiring",
 		"core/quota":                "windows of the quotas of tiered storage",

@@ -82,9 +82,8 @@ func (b *Broker) lookAtDisks(interval time.Duration) {
 				w.waits[event.MetadataPartition].lasted >= timeout/8)
 		}
 	}
-	if l := b.lifecycle; hasNews && l != nil && !l.stopped && b.cfg.FastFailover() {
-		l.urgent = true
-		l.again(0)
+	if hasNews && b.lifecycle != nil && b.cfg.FastFailover() {
+		b.lifecycle.reportNow()
 	}
 	state, _ := b.worstDisk()
 	if b.replicas != nil {

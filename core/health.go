@@ -27,6 +27,9 @@ func (b *Broker) Unready() (reasons []string) {
 	if state, operation := b.worstDisk(); state == handover.Hanging {
 		reasons = append(reasons, "a disk hangs: "+operation+" does not end")
 	}
+	if b.links.isCutOff {
+		reasons = append(reasons, "the broker is cut off: a link to or from it makes no progress")
+	}
 	if leader, _ := b.quorum.LeaderAndEpoch(); leader < 0 {
 		reasons = append(reasons, "this node knows no leader of the metadata quorum")
 	} else if !b.quorum.IsCaughtUp() {

@@ -41,7 +41,7 @@ type lifecycle struct {
 	stopped     bool
 
 	queries []loginfo.Query // of the controller, for the next heartbeat
-	urgent  bool            // a partition lost its leader, or a disk changed its state, after the last heartbeat was sent
+	urgent  bool            // a partition lost its leader, or reportNow ran, after the last heartbeat was sent
 }
 
 func newLifecycle(b *Broker, ready func()) *lifecycle {
@@ -194,9 +194,18 @@ func (l *lifecycle) heartbeat() {
 	loginfo.SetReports(req, l.broker.logReports(l.queries))
 	state, operation := l.broker.reportedDisk()
 	handover.SetDisk(req, state, operation)
+	handover.SetStalledLinks(req, l.broker.stalledLinks())
 	l.urgent = false
 	told := len(req.OfflineLogDirs)
 	l.ask(req, func(resp kmsg.Response, err error) { l.onHeartbeat(resp, err, told) })
+}
+
+// reportNow sends the next heartbeat at once, because a disk or a link has changed its state.
+func (l *lifecycle) reportNow() {
+	if !l.stopped {
+		l.urgent = true
+		l.again(0)
+	}
 }
 
 // onSpaceChange tells the controller at once which directories take new replicas.
@@ -282,6 +291,7 @@ func (l *lifecycle) onHeartbeat(msg kmsg.Response, err error, told int) {
 	if disk == handover.Hanging && handover.IsDemoted(resp) {
 		l.broker.setDemoted(true)
 	}
+	l.broker.setCutOff(handover.IsCutOff(resp))
 	wasUnfenced := l.unfenced
 	l.unfenced = !resp.IsFenced
 	if l.unfenced && !wasUnfenced && l.ready != nil {
@@ -298,7 +308,8 @@ func (l *lifecycle) onHeartbeat(msg kmsg.Response, err error, told int) {
 		l.again(min(hangHeartbeat, l.broker.cfg.HeartbeatInterval))
 		return
 	}
-	if l.unfenced && l.released == nil && !l.untold && len(l.queries) == 0 {
+	isSettled := l.unfenced || len(l.broker.stalledLinks()) > 0 // their recovery is urgent
+	if isSettled && l.released == nil && !l.untold && len(l.queries) == 0 {
 		interval := l.broker.cfg.HeartbeatInterval
 		if x := l.broker.env.Buggify; x.Fires(buggify.HeartbeatLate) {
 			interval += x.Delay(buggify.HeartbeatLate, interval)

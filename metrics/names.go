@@ -202,8 +202,8 @@ var (
 	demotions = counter("lockstep_controller_demotions_total",
 		"Brokers that this controller took out of their ISRs because a disk hung.")
 	handOvers = counter("lockstep_controller_hand_overs_total",
-		"Partitions whose leader resigned, so that this controller elected another. The reason is "+
-			"cut-off (no follower reached the leader), corrupt-log or other.")
+		"Partitions whose live leader this controller replaced. The reason is "+
+			"cut-off (the leader's links made no progress), corrupt-log or other.")
 	raftState = gauge("kafka_server_raftmetrics_current_state",
 		"Always 1. The label is this node's state in the metadata quorum.")
 	raftLeader = gauge("kafka_server_raftmetrics_current_leader",

@@ -214,8 +214,8 @@ groups:
         expr: sum(increase(lockstep_controller_hand_overs_total{reason="cut-off"}[10m])) > 0
         labels: {severity: warning}
         annotations:
-          summary: A leader resigned because no follower reached it
-          action: The controller's log names the broker. Check the network to its inter-broker listener.
+          summary: A leader was replaced because its links make no progress
+          action: The controller's log names the broker and the links. Check their loss, MTU and bandwidth.
       - alert: CertificateExpiresSoon
         expr: (lockstep_certificate_expiry_timestamp_seconds - time()) / 86400 < 14
         labels: {severity: warning}

@@ -4,6 +4,7 @@ import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/internal/freelist"
+	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/quota"
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/replica"
@@ -239,6 +240,7 @@ func (f *fetchCall) params() replica.FetchParams {
 	p := replica.FetchParams{
 		ReplicaID:     req.ReplicaID,
 		ReplicaEpoch:  -1,
+		IsStalled:     handover.IsStalledFetch(req),
 		MaxWait:       f.pollFor(req.MaxWaitMillis, remembered),
 		MinBytes:      min(int(req.MinBytes), f.server.maxFetchBytes),
 		MaxBytes:      min(int(req.MaxBytes), f.server.maxFetchBytes),

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/internal/links"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -32,6 +33,7 @@ func (k *call) apiVersions() {
 		k.addKeys(resp)
 		k.addFeatures(resp)
 		k.addDialCheck(req, resp)
+		links.Echo(req, resp)
 	}
 	k.reply(resp)
 }

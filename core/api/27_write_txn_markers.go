@@ -20,6 +20,9 @@ const markerPatience = 5 * time.Second
 // answered when all markers are committed, or failed. Those of __consumer_offsets go through the group coordinator, which has to know. From
 // version 2 on markers have a transaction.version, by which the partition judges their epoch (KIP-1228).
 func (k *call) writeTxnMarkers() {
+	if k.dropIfSuperseded() {
+		return
+	}
 	w := &markersCall{call: k, req: k.req.Body.(*kmsg.WriteTxnMarkersRequest), open: 1} // until all are on their way
 	w.resp.Markers = make([]kmsg.WriteTxnMarkersResponseMarker, 0, len(w.req.Markers))
 	for i := range w.req.Markers {

@@ -9,6 +9,9 @@ import (
 // InitializeShareGroupState (key 83), version 0: the group coordinator has the share coordinator begin
 // the state of partitions.
 func (k *call) initializeShareGroupState() {
+	if k.dropIfSuperseded() {
+		return
+	}
 	req := k.req.Body.(*kmsg.InitializeShareGroupStateRequest)
 	resp := kmsg.NewPtrInitializeShareGroupStateResponse()
 	w := newWaiter(func() { k.reply(resp) })

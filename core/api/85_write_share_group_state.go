@@ -9,6 +9,9 @@ import (
 // WriteShareGroupState (key 85), versions 0 and 1: a partition's leader has stored what consumers have
 // acknowledged.
 func (k *call) writeShareGroupState() {
+	if k.dropIfSuperseded() {
+		return
+	}
 	req := k.req.Body.(*kmsg.WriteShareGroupStateRequest)
 	resp := kmsg.NewPtrWriteShareGroupStateResponse()
 	w := newWaiter(func() { k.reply(resp) })

@@ -9,6 +9,9 @@ import (
 // DeleteShareGroupState (key 86), version 0: the group coordinator has the share coordinator forget
 // partitions.
 func (k *call) deleteShareGroupState() {
+	if k.dropIfSuperseded() {
+		return
+	}
 	req := k.req.Body.(*kmsg.DeleteShareGroupStateRequest)
 	resp := kmsg.NewPtrDeleteShareGroupStateResponse()
 	w := newWaiter(func() { k.reply(resp) })

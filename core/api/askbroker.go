@@ -31,7 +31,12 @@ func (s *Server) AskBroker(id int32, req kmsg.Request, done func(kmsg.Response, 
 		s.Env.Loop.Defer(func() { done(nil, kerr.BrokerNotAvailable) })
 		return
 	}
-	s.brokerLane(a.Name).Send(addr, req, askBrokerTimeout, func(r *wire.Response, err error) {
+	lane := s.brokerLane(a.Name)
+	if mayBeGivenUp(req) {
+		lane.SetOptions(wire.LaneOptions{Patience: s.Config.Silence() / 2})
+	}
+	s.number(req)
+	lane.Send(addr, req, askBrokerTimeout, func(r *wire.Response, err error) {
 		if err != nil {
 			done(nil, err)
 			return

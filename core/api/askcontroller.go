@@ -16,7 +16,11 @@ const controllerLane = "controller"
 // hears of a request that it does not know.
 const enrolmentLane = "enrolment"
 
-// largeLane carries large Envelopes. Responses keep their order, so a heartbeat would wait for one.
+// heartbeatLane has only small requests and responses, so a broker can report that large ones are
+// lost.
+const heartbeatLane = "heartbeats"
+
+// largeLane carries large Envelopes. Responses keep their order, so other requests would wait for one.
 const largeLane = "large-envelopes"
 
 const askTimeout = 5 * time.Second // longest wait for the controller's answer to this broker's own requests
@@ -47,8 +51,11 @@ func (s *Server) AskControllerAt(addr network.Addr, req kmsg.Request, done func(
 	a, _ := wire.Lookup(req.Key())
 	req.SetVersion(a.Max)
 	lane := controllerLane
-	if req.Key() == int16(kmsg.ControllerRegistration) {
+	switch kmsg.Key(req.Key()) {
+	case kmsg.ControllerRegistration:
 		lane = enrolmentLane
+	case kmsg.BrokerRegistration, kmsg.BrokerHeartbeat:
+		lane = heartbeatLane
 	}
 	s.Peers.ControllerLane(lane).Send(addr, req, askTimeout, func(r *wire.Response, err error) {
 		if err != nil {
@@ -78,8 +85,9 @@ func (s *Server) controllerAddr() (network.Addr, bool) {
 func (s *Server) ControllerChanged() {
 	addr, ok := s.Quorum.LeaderAddr()
 	if ok && s.lastAsked != "" && s.lastAsked != addr {
-		s.Peers.ControllerLane(controllerLane).Abandon(s.lastAsked)
-		s.Peers.ControllerLane(largeLane).Abandon(s.lastAsked)
+		for _, lane := range [...]string{heartbeatLane, controllerLane, largeLane} {
+			s.Peers.ControllerLane(lane).Abandon(s.lastAsked)
+		}
 		s.lastAsked = ""
 	}
 }

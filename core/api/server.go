@@ -89,6 +89,7 @@ type Server struct {
 	news          news
 	deadLeaders   deadLeaders
 	brokerLanes   []*wire.Peers // that AskBroker has used
+	sequences     sequences
 	stalledTxns   stalledTxns
 	telemetry     telemetry
 	quotas        *quota.Manager

@@ -148,9 +148,9 @@ var BrokerKeys = withTieredKeys([]Key{
 	},
 	{
 		Name: KeyCutOffHandOver, Type: Boolean, Default: "true",
-		Doc: "Whether a leader that no follower reaches resigns, instead of shrinking its ISR " +
-			"below min.insync.replicas. Its unreplicated acks=1 records are then lost. Needs " +
-			"broker.fast.failover.enable.",
+		Doc: "Whether a broker reports links that make no progress, so that the controller moves " +
+			"the partitions of the node or rack that is cut off. A leader that cannot commit " +
+			"then loses its unreplicated acks=1 records. Needs broker.fast.failover.enable.",
 	},
 	{Name: "leader.imbalance.check.interval.seconds", Type: Long, Default: "300", Min: 1, Max: math.MaxInt32, Doc: "Interval at which the controller checks for preferred replicas that are not leaders."},
 	{Name: "listener.security.protocol.map", Type: String, Default: "SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT", Doc: "Security protocol of each listener name: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL."},

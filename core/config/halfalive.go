@@ -11,5 +11,5 @@ const (
 // HangTimeout is log.dir.hang.timeout.ms; 0 if the node does not watch its disks.
 func (c *Config) HangTimeout() time.Duration { return c.millis(KeyHangTimeout) }
 
-// CutOffHandOver reports whether a leader resigns when no follower reaches it.
+// CutOffHandOver reports whether a broker reports its stalled links to the controller.
 func (c *Config) CutOffHandOver() bool { return c.boolean(KeyCutOffHandOver) && c.FastFailover() }

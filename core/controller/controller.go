@@ -9,9 +9,9 @@
 // # Pauses of fast fail-over
 //
 // The controller waits a session after a demotion before it demotes another broker. If the disk is
-// back within a session, it pauses as after a mistaken fence. For a minute after the resignation of
-// a cut-off leader, it declines that of any other broker. That pause doubles with each episode, up
-// to 32 minutes.
+// back within a session, it pauses as after a mistaken fence. For a minute after it has called a
+// broker cut off, another one must also explain the links that were stalled then. That pause doubles
+// with each episode, up to 32 minutes.
 //
 // A new active controller forgets these pauses. A restarted one may also fence early or elect
 // uncleanly before an earlier fence's session would have expired.
@@ -135,6 +135,8 @@ type Controller struct {
 	handOvers map[string]int64 // that this node has accepted, by reason
 	demotions int64            // likewise
 	halfAlive halfAlive
+	// resignPause outlasts an epoch; see resignIfCutOff.
+	resignPause backoff
 }
 
 // New returns an inactive controller.

@@ -43,6 +43,9 @@ type FastFailover struct {
 	Listener  string        // inter.broker.listener.name: the listener to probe, if a broker has it
 	Heartbeat time.Duration // broker.heartbeat.interval.ms
 	Silence   time.Duration // broker.silence.timeout.ms; 0: a silent broker keeps its session
+
+	ReplicaLag     time.Duration // replica.lag.time.max.ms
+	HasOtherVoters func() bool   // another controller could take over
 }
 
 // Connection identifies a connection to this node. The controller only compares it.

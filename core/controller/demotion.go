@@ -157,7 +157,9 @@ func (c *Controller) demotionRecords(b *metadata.Broker) (records []metadata.Rec
 // withoutMember returns the change that leaves a partition to a healthy leader, or nil.
 func (c *Controller) withoutMember(p *metadata.Partition, id int32) *metadata.PartitionChangeRecord {
 	if p.Leader == id {
-		return c.succession(p, c.canTakeOver)
+		return c.succession(p, func(other int32) bool {
+			return slices.Contains(p.ISR, other) && c.canTakeOver(other)
+		})
 	}
 	if p.Leader == metadata.NoLeader || !c.canTakeOver(p.Leader) {
 		return nil

@@ -27,8 +27,7 @@ type halfAlive struct {
 	demotedUntil  scheduler.Instant
 	demotionPause backoff
 
-	cutOff      int32 // the only broker that may resign as cut off during cutOffPause
-	cutOffPause backoff
+	review linkReview
 }
 
 // demotion is the start of a demotion by this controller.
@@ -43,10 +42,8 @@ type health struct {
 	operation string            // that waits
 	heard     scheduler.Instant // the last heartbeat or metadata fetch; 0: none in this epoch
 	isDemoted bool
-	withheld  string // why the controller has not acted, as last logged
-
-	// The first and the last request of the current series of cut-off resignations.
-	firstResigned, lastResigned scheduler.Instant
+	withheld  string        // why the controller has not acted, as last logged
+	links     []stalledLink // of the last heartbeat
 }
 
 // backoff is a pause that doubles with each use.

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -168,35 +167,4 @@ func TestEachShortDemotionDoublesThePause(t *testing.T) {
 		w.expectFenced(3, false, false)
 		w.pass(time.Second)
 	}
-}
-
-// resignCutOff resigns twice, with the brokers' heartbeats in between.
-func (w *ward) resignCutOff(topic string, want *kerr.Error, isr ...int32) {
-	w.t.Helper()
-	w.pass(2 * time.Second)
-	w.resignLeader(topic, handover.CutOff, kerr.OperationNotAttempted, isr...)
-	w.pass(time.Second)
-	w.resignLeader(topic, handover.CutOff, want, isr...)
-}
-
-func TestOnlyOneBrokerAtATimeResignsAsCutOff(t *testing.T) {
-	w := newWard(t, 3)
-	w.topic("b", 1, 3, 2)
-	w.resignCutOff("a", kerr.NewLeaderElected, 2, 3)
-	w.resignCutOff("b", kerr.NewLeaderElected, 2, 3)
-	w.alter("a", []int32{1, 2, 3})
-	w.resignCutOff("a", kerr.OperationNotAttempted, 1, 3)
-	w.pass(time.Minute)
-	w.expect("a", 2, []int32{1, 2, 3}, nil)
-	w.resignCutOff("a", kerr.NewLeaderElected, 1, 3)
-}
-
-func TestALeaderStaysIfItsFollowersHaveFailed(t *testing.T) {
-	w := newWard(t, 3)
-	w.disks[3] = handover.Stalled
-	w.resignCutOff("a", kerr.OperationNotAttempted, 2, 3)
-	w.disks[3] = handover.Working
-	w.pass(time.Second)
-	w.disks = w.disks[:3] // broker 3 dies, and its session still runs
-	w.resignCutOff("a", kerr.OperationNotAttempted, 2, 3)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
-// HandOvers counts the resignations of leaders that this node has accepted, by reason.
+// HandOvers counts the live leaders that this node has replaced, by reason.
 func (c *Controller) HandOvers() map[string]int64 {
 	counts := map[string]int64{}
 	for _, why := range handover.Reasons() {
@@ -41,32 +41,51 @@ func (c *Controller) handOver(
 	if !slices.Contains(handover.Reasons(), why) {
 		why = handover.Other
 	}
-	r := c.successionFor(p, why)
+	// A leader of an older release resigns as cut off if it hears no follower. The followers'
+	// reports of stalled links decide that.
+	if why == handover.CutOff {
+		return nil, kerr.OperationNotAttempted
+	}
+	r := c.succession(p, func(id int32) bool {
+		return slices.Contains(p.ISR, id) && c.isResponsive(id) &&
+			c.sessions.byID[id].health.disk == handover.Working
+	})
 	if r == nil {
 		return nil, kerr.OperationNotAttempted
 	}
+	c.noteHandOver(p, r, why)
+	return r, kerr.NewLeaderElected
+}
+
+// noteHandOver counts and logs the replacement of a live leader.
+func (c *Controller) noteHandOver(
+	p *metadata.Partition, r *metadata.PartitionChangeRecord, why string,
+) {
 	if c.handOvers == nil {
 		c.handOvers = map[string]int64{}
 	}
 	c.handOvers[why]++
 	c.env.Event.Emit(&event.Event{
-		Kind: event.LeaderHandedOver, Partition: p.Key(), TopicID: p.TopicID, Peer: sender,
+		Kind: event.LeaderHandedOver, Partition: p.Key(), TopicID: p.TopicID, Peer: p.Leader,
 		Epoch: p.LeaderEpoch, Offset: -1, Len: int64(r.Leader), Note: why,
 	})
-	return r, kerr.NewLeaderElected
 }
 
-// succession returns the change that replaces a partition's leader with a member of the ISR that
-// is fit, or nil if there is none.
+// succession returns the change that replaces a partition's leader with a fit replica that has all
+// committed records, or nil if there is none.
 func (c *Controller) succession(
 	p *metadata.Partition, isFit func(id int32) bool,
 ) *metadata.PartitionChangeRecord {
 	b := c.changeOf(p)
 	b.targetISR, b.election = without(p.ISR, p.Leader), electOnline
-	b.acceptable = func(id int32) bool {
-		return id != p.Leader && slices.Contains(p.ISR, id) && c.mayLead(p, id, false) && isFit(id)
+	complete := b.targetISR
+	if len(complete) == 0 && b.elrEnabled {
+		complete = p.ELR
 	}
-	if !slices.ContainsFunc(b.targetISR, b.acceptable) {
+	b.acceptable = func(id int32) bool {
+		return slices.Contains(complete, id) && c.mayLead(p, id, false) && isFit(id)
+	}
+	if !slices.ContainsFunc(complete, b.acceptable) {
 		return nil
 	}
 	if r := b.build(); r != nil && r.Leader >= 0 {

@@ -39,7 +39,8 @@ func (c *Controller) BrokerHeartbeat(req *kmsg.BrokerHeartbeatRequest, done func
 	s := c.sessions.touch(b.ID, b.Epoch)
 	current, next := c.controlStates(b, s, req)
 	c.noteDisk(b, s, req)
-	if next == stateUnfenced && c.staysFenced(b, s) {
+	c.noteLinks(s, req)
+	if next == stateUnfenced && (c.staysFenced(b, s) || b.Fenced && c.mustBeFenced(b.ID)) {
 		next = stateFenced
 	}
 	records := c.heartbeatRecords(b, current, next)
@@ -59,6 +60,9 @@ func (c *Controller) BrokerHeartbeat(req *kmsg.BrokerHeartbeatRequest, done func
 	loginfo.SetQueries(resp, c.queriesFor(b))
 	if s.health.isDemoted {
 		handover.SetDemoted(resp)
+	}
+	if c.isCutOff(b.ID) {
+		handover.SetCutOff(resp)
 	}
 	answerInParts(c, records, resp, heartbeatError, done)
 	c.noteShutdown(s, next)

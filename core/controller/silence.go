@@ -95,7 +95,7 @@ func (c *Controller) lookForSilence() {
 	w, timeout, now := &c.failover.watch, c.cfg.FastFailover.Silence, c.env.Loop.Now()
 	wait := timeout / looksPerSilence
 	quiet := slices.DeleteFunc(c.activeContacts(), func(k *contact) bool {
-		return now.Sub(k.hearing.at) <= timeout/2
+		return now.Sub(k.hearing.at) < timeout/2
 	})
 	doubt := c.whyDeaf(quiet)
 	if doubt != "" {

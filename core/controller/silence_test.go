@@ -128,6 +128,15 @@ func TestSuccessorFencesABrokerThatDoesNotFindIt(t *testing.T) {
 	s.expectFenced(1)
 }
 
+func TestSuccessorThatHearsNoBrokerDoesNotFenceItsPredecessor(t *testing.T) {
+	s := newSilentSite(t)
+	s.hearOnly(time.Second, 2, 3)
+	s.failOver(3)
+	s.OnPredecessorSilent(1, 0)
+	s.hearOnly(5 * time.Second)
+	s.expectFenced()
+}
+
 func TestSuccessorKnowsOfItsPredecessorsSilence(t *testing.T) {
 	s := newSilentSite(t)
 	s.hearOnly(time.Second, 2, 3)

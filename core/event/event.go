@@ -196,8 +196,8 @@ const (
 	RemoteStoreMismatch
 
 	HandOverRequested // a leader resigns. Offset: partition epoch, Note: the reason
-	// LeaderHandedOver: the controller accepts that, and the record follows. Peer: the old leader,
-	// Len: the new one, Note: the reason
+	// LeaderHandedOver: the controller accepts that, or replaces a leader that is cut off, and the
+	// record follows. Peer: the old leader, Len: the new one, Note: the reason
 	LeaderHandedOver
 	// RecordsCorrupt: a log cannot read Len offsets from Offset on. Note: the file, and why
 	RecordsCorrupt
@@ -232,8 +232,8 @@ const (
 	RemoteLogResumed
 
 	ReplicaOffline // a replica's log directory has failed, or may be one that has
-	// BrokerImpaired: a broker has learned of an impairment of all its replicas, which DiskResponding
-	// ends. Note: "demoted" or "stale-metadata"
+	// BrokerImpaired: a broker has learned of an impairment of all its replicas. Note: "cut-off",
+	// or "demoted" or "stale-metadata", which DiskResponding ends
 	BrokerImpaired
 	// FileCorrupt: a file of a log or of a log directory is corrupt, unreadable or missing, and the
 	// broker makes it again. Note: the file, and why
@@ -249,6 +249,12 @@ const (
 	JournalReplayed
 
 	ClientThrottled // a client has exceeded a quota. Note: the client and its request
+
+	LinkStalled   // a broker's requests to node Peer make no progress. Note: the symptom
+	LinkRecovered // they do again. Peer likewise, Note: the address
+	// NodeCutOff: the controller takes node Peer for the cause of the stalled links. Note: those
+	// links, and what follows. Len: 1 if that node is the controller itself, which resigns
+	NodeCutOff
 
 	numKinds
 )
@@ -320,6 +326,8 @@ var kindNames = [numKinds]string{
 	ClockWrong: "clock-wrong", ClockDisputed: "clock-disputed", ClockRight: "clock-right",
 	FileCorrupt: "file-corrupt", JournalReplayed: "journal-replayed",
 	ClientThrottled: "client-throttled",
+
+	LinkStalled: "link-stalled", LinkRecovered: "link-recovered", NodeCutOff: "node-cut-off",
 }
 
 func (k Kind) String() string { return kindNames[k] }

@@ -45,6 +45,7 @@ type Config struct {
 	FetchMaxWait       time.Duration // 500 ms; of our own long polls
 	FastFailover       bool          // a refused connection to the leader starts a pre-vote
 	Silence            time.Duration // broker.silence.timeout.ms; 0: off. See silence.go
+	FetchPatience      time.Duration // for how long a fetch may be overdue at first; 0: RequestTimeout
 
 	LogConfig          storage.LogConfig
 	SnapshotEveryBytes int64 // 20 MiB; of the log since the latest snapshot, for SnapshotDue

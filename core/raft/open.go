@@ -16,7 +16,9 @@ import (
 // recovered and synced. done gets a node that waits for Start. A corrupt quorum-state is an error:
 // a voter must not guess what it voted. For a corrupt log or snapshot, see discard.go.
 func Open(e *env.Env, cfg Config, peers *wire.Peers, l Listener, done func(*Node, error)) {
-	open(e, cfg, newLanes(e, cfg.ClusterID, peers), l, done)
+	lanes := newLanes(e, cfg.ClusterID, peers)
+	lanes.fetches.SetOptions(wire.LaneOptions{Patience: cfg.FetchPatience, IsPrompt: true})
+	open(e, cfg, lanes, l, done)
 }
 
 func open(e *env.Env, cfg Config, peers sender, l Listener, done func(*Node, error)) {

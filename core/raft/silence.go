@@ -1,6 +1,8 @@
 package raft
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep/lockstep/core/wire"
@@ -44,10 +46,17 @@ func (n *Node) SilentPredecessor() (id int32, heard scheduler.Instant, ok bool) 
 	return v.leader, v.heardAt, true
 }
 
-// beginSearch takes the failure of a fetch. The search lasts long enough for a split vote.
+// beginSearch takes the failure of a fetch. The search lasts long enough for a split vote. It begins
+// at the leader, because a firewall may only have forgotten the connection.
 func (f *fetcher) beginSearch(err error) {
-	if n := f.n; err == wire.ErrTimeout && n.isFollower() && !f.astray {
-		f.searchUntil = n.env.Loop.Now().Add(2 * n.cfg.Silence)
+	n := f.n
+	if err != wire.ErrTimeout || !n.isFollower() || f.astray || n.cfg.Silence == 0 {
+		return
+	}
+	f.searchUntil = n.env.Loop.Now().Add(2 * n.cfg.Silence)
+	known := n.acquaintances()
+	if at := slices.IndexFunc(known, func(v Voter) bool { return v.ID == n.election.leader }); at >= 0 {
+		f.next = at + len(known) - 1
 	}
 }
 

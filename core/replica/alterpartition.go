@@ -153,9 +153,6 @@ func (i alterItem) onAnswer(a *kmsg.AlterPartitionResponseTopicPartition) bool {
 // onRefusal handles an error of one partition. Where it is not known whether the change was applied, by an earlier
 // try perhaps, it stays pending: its expansion must be respected until the metadata log tells.
 func (i alterItem) onRefusal(err *kerr.Error) bool {
-	if err == kerr.OperationNotAttempted && i.p.repeatsCutOff(i.change) {
-		return false
-	}
 	if i.change.handOver != "" && i.p.onHandOverResult(err) {
 		return true
 	}

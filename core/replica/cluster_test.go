@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
@@ -363,6 +364,7 @@ func (x *testConn) serveFetch(conn network.Conn, r *wire.Request, req *kmsg.Fetc
 	s.update(req)
 	params := FetchParams{
 		ReplicaID: req.ReplicaState.ID, ReplicaEpoch: req.ReplicaState.Epoch, ByID: true,
+		IsStalled: handover.IsStalledFetch(req),
 		MaxWait:  time.Duration(req.MaxWaitMillis) * time.Millisecond,
 		MinBytes: int(req.MinBytes), MaxBytes: int(req.MaxBytes), Entries: slices.Clone(s.entries),
 	}

@@ -16,6 +16,7 @@ import (
 type FetchParams struct {
 	ReplicaID     int32 // the follower that fetches; -1: a consumer
 	ReplicaEpoch  int64 // its broker epoch; -1: not said
+	IsStalled     bool  // the follower says that its link is stalled; see mayJoin
 	MaxWait       time.Duration
 	MinBytes      int
 	MaxBytes      int
@@ -60,9 +61,6 @@ func NewFetchEntry(p event.Partition, offset int64, maxBytes int) FetchEntry {
 // are taken note of, once, when it asks. done may run before Fetch returns. The chunks are valid until release
 // is called, which must happen once, when they are no longer in use.
 func (m *Manager) Fetch(params FetchParams, done func(parts []wire.FetchPartition, release func())) {
-	if params.isFollower() && m.cfg.CutOffHandOver {
-		m.noteFetchOf(params.ReplicaID)
-	}
 	op := m.newFetch(params, done)
 	f := params.session
 	if f != nil {
@@ -231,8 +229,10 @@ func (op *delayedFetch) readPartition(i int, first bool) error {
 		return nil // the fetch is not noted: without them the follower is not in sync
 	}
 	if f != nil && first {
-		report := e.Coordination // a coordinator may append, and so move the entries
-		p.onFollowerFetch(f, e.Offset, e.LogStartOffset, op.params.ReplicaEpoch)
+		// A coordinator may append, and so move the entries.
+		offset, start, report := e.Offset, e.LogStartOffset, e.Coordination
+		p.noteStalled(f, op.params.IsStalled)
+		p.onFollowerFetch(f, offset, start, op.params.ReplicaEpoch)
 		p.onReport(f, report)
 	}
 	op.describe(part, p)

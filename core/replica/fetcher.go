@@ -38,8 +38,7 @@ type fetcher struct {
 	backoff   scheduler.Timer
 	backing   bool // off, after a request failed as a whole
 	stopped   bool
-	stall     stall
-	keepAlive keepAlive
+	hasFailed bool // the last fetch got no response
 
 	isThrottled bool // at the last request
 
@@ -76,7 +75,7 @@ func (m *Manager) unfollow(p *Partition) {
 
 func newFetcher(m *Manager, leader int32) *fetcher {
 	f := &fetcher{m: m, leader: leader, byTopicID: map[partitionKey]*following{}, req: kmsg.NewFetchRequest()}
-	f.lane = m.peers.Lane("fetch")
+	f.lane = m.fetchLane()
 	f.onTurnEnd, f.onAnswer = f.send, f.onResponse
 	f.updateAddr()
 	return f
@@ -167,12 +166,11 @@ func (f *fetcher) send() {
 	}
 	if f.members == 0 { // nothing to fetch; touch will tell
 		f.session.restart()
-		f.planKeepAlive()
 		return
 	}
 	f.inFlight = true
-	f.postponeKeepAlive()
-	f.lane.Send(f.addr, &f.req, f.beginWait(), f.onAnswer)
+	f.markStalled()
+	f.lane.Send(f.addr, &f.req, f.m.cfg.FetchTimeout, f.onAnswer)
 }
 
 // build makes f.req: everything, or what changed since the last request of the session.
@@ -307,7 +305,7 @@ func (f *fetcher) onResponse(r *wire.Response, err error) {
 		r.Release()
 		return
 	}
-	f.endWait(err)
+	f.noteOutcome(err)
 	if err != nil {
 		f.backOff(f.retryWait())
 		return
@@ -315,7 +313,6 @@ func (f *fetcher) onResponse(r *wire.Response, err error) {
 	body := r.Body.(*kmsg.FetchResponse)
 	if f.session.onResponse(body.ErrorCode, body.SessionID) {
 		f.deliver(body, r.Frame())
-		f.planKeepAlive()
 		if f.m.env.Buggify.Fires(buggify.FollowerBackoff) {
 			f.onFailure()
 		}

@@ -81,26 +81,3 @@ func TestALeaderContinuesAfterARejectedHandOver(t *testing.T) {
 		t.Error("the leader never repeats the hand-over")
 	}
 }
-
-func TestALeaderResignsAtOnceIfItsLastFollowerFallsSilentDuringAShrink(t *testing.T) {
-	const lag = 10 * time.Second
-	c := newCluster(t, 3, func(c *Config) { c.ReplicaLagTimeMax, c.CutOffHandOver = lag, true })
-	a := c.nodes[1]
-	a.partition().minISR = 2
-	c.alter = func(
-		n *testNode, req *kmsg.AlterPartitionRequest, done func(*kmsg.AlterPartitionResponse, error),
-	) {
-		n.loop.AfterFunc(time.Second, func() { c.answerAlter(n, req, done) })
-	}
-	c.mustProduce(a, -1, "x")
-	c.nodes[3].kill(false)
-	c.run(700 * time.Millisecond)
-	a.produce(1, "y")
-	c.run(10 * time.Millisecond)
-	c.nodes[2].kill(false)
-	a.produce(1, "z")
-	c.run(lag + 500*time.Millisecond)
-	if a.count(event.IsrCommitted) != 1 || a.count(event.HandOverRequested) != 1 {
-		t.Fatal(a.count(event.HandOverRequested), " resignations: ", c.describe())
-	}
-}

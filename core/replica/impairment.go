@@ -5,11 +5,11 @@ import "github.com/lockstep/lockstep/core/internal/handover"
 // Impairment is a condition that makes an online replica unfit to lead. A replica may have several.
 type Impairment uint8
 
-// The impairments. All replicas of a broker have the last three together; see hangingdisk.go.
+// The impairments. All replicas of a broker have the last four together; see hangingdisk.go.
 const (
 	DiskFull      Impairment = iota // the log directory has no space for records; see space.go
 	CorruptLog                      // the log has corrupt records; see repair.go
-	CutOff                          // no follower reaches the leader; see cutoff.go
+	CutOff                          // the controller takes the broker for the cause of stalled links
 	DiskHanging                     // a disk operation does not end
 	Demoted                         // the controller has taken the broker out of its ISRs for that
 	StaleMetadata                   // the demoted broker cannot write the metadata that says so
@@ -23,7 +23,7 @@ type Resignation string
 const (
 	AssignReplicasToDirs Resignation = "AssignReplicasToDirs" // names the lost directory
 	AlterPartition       Resignation = "AlterPartition"       // proposes an ISR without the leader
-	BrokerHeartbeat      Resignation = "BrokerHeartbeat"      // reports the broker's disk
+	BrokerHeartbeat      Resignation = "BrokerHeartbeat"      // reports the broker's disk and links
 )
 
 // reactions says what each impairment does.
@@ -35,7 +35,7 @@ var reactions = [...]struct {
 }{
 	DiskFull:      {"disk-full", true, true, AssignReplicasToDirs},
 	CorruptLog:    {handover.CorruptLog, true, true, AlterPartition},
-	CutOff:        {handover.CutOff, true, true, AlterPartition},
+	CutOff:        {handover.CutOff, true, true, BrokerHeartbeat},
 	DiskHanging:   {"disk-hanging", true, true, BrokerHeartbeat},
 	Demoted:       {"demoted", true, false, ""},
 	StaleMetadata: {"stale-metadata", false, false, ""},
@@ -64,8 +64,6 @@ func (p *Partition) has(i Impairment) bool {
 		return p.log.IsFull()
 	case i == CorruptLog:
 		return len(p.log.CorruptRanges()) > 0
-	case i == CutOff:
-		return p.m.cfg.CutOffHandOver && p.IsLeader() && p.isCutOff()
 	}
 	return p.m.impaired[i]
 }

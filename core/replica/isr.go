@@ -33,6 +33,7 @@ type follower struct {
 	report      wire.Coordination // of its last fetch
 	hasReported bool              // it has fetched, with or without that tag
 
+	isStalled    bool // by its last fetch; see mayJoin
 	inMaximalISR bool // cached from the ISR state
 	eligible     bool // cached from metadata: unfenced, not shutting down, broker epoch as it fetched with (KIP-841, KIP-903)
 }
@@ -112,7 +113,6 @@ type isrChange struct {
 	members        []brokerState
 	leaderEpoch    int32
 	partitionEpoch int32
-	repeatUntil    scheduler.Instant // see repeatsCutOff
 }
 
 // isrState is what the controller is known to have committed, and at most one change under way (KIP-497).

@@ -102,7 +102,6 @@ func (p *Partition) commitISR(isr []int32) {
 	p.lead.isr.commit(isr)
 	p.emit(event.IsrCommitted, -1, int64(p.partitionEpoch), event.IDs(p.lead.isr.committed))
 	p.onISRChanged()
-	p.handsOverIf(CutOff) // the last follower may have fallen silent while the change was pending
 }
 
 // onISRChanged follows every change of the ISR, of a pending one, or of the assignment. The high watermark may be free to go
@@ -131,7 +130,7 @@ func (p *Partition) refreshFollowers() {
 	for i := range l.followers {
 		f := &l.followers[i]
 		f.setInMaximalISR(contains(maximal, f.id))
-		f.eligible = p.isEligible(f.id, f.brokerEpoch)
+		f.eligible = p.mayJoin(f)
 	}
 }
 
@@ -164,7 +163,7 @@ func (p *Partition) onFollowerFetch(f *follower, offset, logStartOffset, brokerE
 	}
 	if f.brokerEpoch != brokerEpoch {
 		f.brokerEpoch = brokerEpoch
-		f.eligible = p.isEligible(f.id, brokerEpoch)
+		f.eligible = p.mayJoin(f)
 	}
 	moved, started := f.logEndOffset != offset, f.logStartOffset != logStartOffset
 	f.fetched(p.m.loop.Now(), offset, logStartOffset, p.log.LogEndOffset())
@@ -244,7 +243,7 @@ func (p *Partition) maybeExpandISR(f *follower) {
 // KIP-16's rule. Runs every half lag; the high watermark advances once the controller agrees.
 func (p *Partition) maybeShrinkISR() {
 	l := p.lead
-	if l.isr.pending != nil || p.handsOverIf(CutOff) {
+	if l.isr.pending != nil {
 		return
 	}
 	var out []int32

@@ -58,9 +58,12 @@ type Config struct {
 	// RetriesAtOnce: after a lost connection only that connection's backoff delays the next fetch.
 	RetriesAtOnce bool
 
+	// IsLinkStalled reports whether this broker cannot follow a leader for a stalled link. Nil: never.
+	IsLinkStalled func(leader int32) bool
+
 	// VerifiesFetches reports whether the log validates what consumers fetch of a topic. Nil: never.
 	VerifiesFetches func(topic string) bool
-	CutOffHandOver  bool // leader.cut.off.handover.enable: see cutoff.go
+	CutOffHandOver  bool // leader.cut.off.handover.enable: see mayJoin
 	Coordination    bool // replica.coordination.enable: see coordination.go
 
 	// IsBehind reports whether newer metadata is committed than was applied here. Nil: never.
@@ -142,7 +145,6 @@ type Manager struct {
 	uncleanEpochs   map[partitionKey]int32 // see noteUncleanElections
 
 	impaired [len(reactions)]bool // the impairments of all its replicas; see hangingdisk.go
-	audience audience
 
 	throttles       throttles
 	past            Traffic // of partitions that are gone

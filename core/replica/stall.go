@@ -3,51 +3,30 @@ package replica
 import (
 	"time"
 
+	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/wire"
-	"github.com/lockstep/lockstep/scheduler"
 )
 
-// A follower that waits for a response sends nothing, so it does not notice that the leader's
-// machine or a firewall has forgotten the connection. Writes with acks=all wait for that follower.
-// With Config.FetchSilence it gives up a fetch soon after the response was due, and connects again.
-//
-// A slow link or a slow disk of the leader looks the same. So each timeout doubles the time that
-// the next fetch gets, up to replica.socket.timeout.ms, and prompt responses shorten it again.
+// What a follower does about fetches without a response. With Config.FetchSilence its lane gives a
+// fetch up soon after the response was due, and the follower connects again.
 
 // reconnectWait is the pause after a lost connection. wire.Peers adds its own, growing backoff.
 const reconnectWait = 50 * time.Millisecond
 
-// stall is what a fetcher remembers of the time that its fetches take.
-type stall struct {
-	patience  time.Duration // for the next response; 0 before the first fetch
-	sentAt    scheduler.Instant
-	hasFailed bool // the last fetch got no response
-}
-
 // StalledFetches counts the fetches of this broker's followers that timed out.
 func (m *Manager) StalledFetches() int64 { return m.stalledFetches }
 
-// beginWait returns the timeout of the fetch that leaves now.
-func (f *fetcher) beginWait() time.Duration {
-	cfg, s := &f.m.cfg, &f.stall
-	if cfg.FetchSilence == 0 {
-		return cfg.FetchTimeout
-	}
-	s.patience = min(max(s.patience, cfg.FetchWaitMax+cfg.FetchSilence/2), cfg.FetchTimeout)
-	s.sentAt = f.m.loop.Now()
-	return s.patience
+func (m *Manager) fetchLane() *wire.Peers {
+	lane := m.peers.Lane("fetch")
+	lane.SetOptions(wire.LaneOptions{Patience: m.cfg.FetchSilence / 2, IsPrompt: true})
+	return lane
 }
 
-// endWait takes the outcome of a fetch.
-func (f *fetcher) endWait(err error) {
-	s := &f.stall
-	s.hasFailed = err != nil
-	switch {
-	case err == wire.ErrTimeout:
+// noteOutcome takes the error of a fetch.
+func (f *fetcher) noteOutcome(err error) {
+	f.hasFailed = err != nil
+	if err == wire.ErrTimeout {
 		f.m.stalledFetches++
-		s.patience *= 2
-	case err == nil && f.m.loop.Now().Sub(s.sentAt) < s.patience/2:
-		s.patience -= s.patience / 8
 	}
 }
 
@@ -63,10 +42,38 @@ func (f *fetcher) retryWait() time.Duration {
 // anything, it has since been elected, and the backoffs of that time would only delay its commits.
 // One of them is the operating system's, between the packets of a connection attempt.
 func (f *fetcher) forgetOutage() {
-	if f.m.cfg.FetchSilence == 0 || len(f.active) > 0 || !f.stall.hasFailed {
+	if f.m.cfg.FetchSilence == 0 || len(f.active) > 0 || !f.hasFailed {
 		return
 	}
 	f.lane.Abandon(f.addr)
 	f.lane.ResetBackoff(f.addr)
-	f.stall.hasFailed = false
+	f.hasFailed = false
 }
+
+// markStalled tells the leader in the next fetch whether this broker's link is stalled.
+func (f *fetcher) markStalled() {
+	isStalled := f.m.cfg.IsLinkStalled
+	handover.SetStalledFetch(&f.req, isStalled != nil && isStalled(f.leader))
+}
+
+// mayJoin reports whether the leader may add a follower to the ISR, and wait for it meanwhile. A
+// follower with a stalled link joins only an ISR that cannot commit without it.
+//
+// Counter-example: B gets no large packets, and leaves the ISR. Its small fetch of an idle partition
+// arrives, and shows that it is caught up. B joins, and the next large write waits for it again.
+func (p *Partition) mayJoin(f *follower) bool {
+	isNeeded := len(p.lead.isr.committed) < p.minISR
+	return p.isEligible(f.id, f.brokerEpoch) && (!f.isStalled || isNeeded)
+}
+
+// noteStalled takes the mark of a follower's fetch.
+func (p *Partition) noteStalled(f *follower, isStalled bool) {
+	if isStalled = isStalled && p.m.cfg.CutOffHandOver; f.isStalled != isStalled {
+		f.isStalled = isStalled
+		f.eligible = p.mayJoin(f)
+		p.maybeAdvanceHighWatermark()
+	}
+}
+
+// SetCutOff follows the controller's decision about a broker that explains the stalled links.
+func (m *Manager) SetCutOff(is bool) { m.setImpaired(CutOff, is) }

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,6 +20,36 @@ func TestFollowerLeavesADeadConnection(t *testing.T) {
 	}
 }
 
+func TestAFollowerWithAStalledLinkJoinsOnlyAnISRThatNeedsIt(t *testing.T) {
+	isStalled := true
+	c := newCluster(t, 3, func(c *Config) {
+		c.CutOffHandOver = true
+		c.IsLinkStalled = func(int32) bool { return isStalled && c.NodeID == 3 }
+	})
+	leader := c.nodes[1]
+	expectISR := func(want ...int32) {
+		t.Helper()
+		if c.run(2 * time.Second); !slices.Equal(leader.partition().ISR(), want) {
+			t.Fatalf("the ISR is %v, want %v", leader.partition().ISR(), want)
+		}
+	}
+	shrink := func() {
+		c.change(0, 1, 2)
+		c.publish(1)
+	}
+	expectISR(1, 2, 3)
+	shrink()
+	expectISR(1, 2)
+	leader.partition().minISR = 3
+	leader.partition().onISRChanged()
+	expectISR(1, 2, 3)
+	leader.partition().minISR = 2
+	shrink()
+	expectISR(1, 2)
+	isStalled = false
+	expectISR(1, 2, 3)
+}
+
 func TestFollowerOnASlowLinkGetsMoreTime(t *testing.T) {
 	c := newCluster(t, 2, withSilence)
 	leader, follower := c.nodes[1], c.nodes[2]
@@ -29,7 +60,9 @@ func TestFollowerOnASlowLinkGetsMoreTime(t *testing.T) {
 		t.Error("no fetch timed out")
 	}
 	c.run(20 * time.Second)
-	if patience := follower.m.fetchers[0].stall.patience; patience != 1500*time.Millisecond {
-		t.Errorf("after many prompt responses the follower still waits for %s", patience)
+	c.net.LoseConnections("n1", "n2")
+	r := leader.produce(-1, "a")
+	if c.run(1700 * time.Millisecond); !r.done {
+		t.Error("after many prompt responses the follower still has the patience of the slow one")
 	}
 }

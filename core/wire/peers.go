@@ -28,7 +28,9 @@ type Peers struct {
 	maxFrame int
 	rand     *rand.Rand
 	name     string // of the lane; empty for the first
+	root     *Peers // the first, which has the others
 	lanes    []*Peers
+	options  LaneOptions
 	byAddr   map[network.Addr]*peer
 	peers    []*peer // in the order of their first use
 	free     []*call
@@ -47,7 +49,9 @@ func (p *Peers) Traffic() Traffic { return p.traffic }
 
 // NewPeers has no connection yet. maxFrame bounds an answer, in bytes.
 func NewPeers(e *env.Env, clientID string, maxFrame int) *Peers {
-	return &Peers{e: e, clientID: clientID, maxFrame: maxFrame, rand: e.Rand("peers/" + clientID), byAddr: map[network.Addr]*peer{}}
+	p := &Peers{e: e, clientID: clientID, maxFrame: maxFrame, rand: e.Rand("peers/" + clientID), byAddr: map[network.Addr]*peer{}}
+	p.root = p
+	return p
 }
 
 // Secure says what brokers ask of those who connect to them, and what controllers do. Before any lane is made.
@@ -67,6 +71,7 @@ func (p *Peers) lane(name string, access Access) *Peers {
 		}
 	}
 	l := &Peers{e: p.e, clientID: p.clientID, maxFrame: p.maxFrame, rand: p.rand, name: name, byAddr: map[network.Addr]*peer{}, closed: p.closed, access: access}
+	l.root = p.root
 	p.lanes = append(p.lanes, l)
 	return l
 }
@@ -91,7 +96,7 @@ func (p *Peers) Send(to network.Addr, req kmsg.Request, timeout time.Duration, d
 	peer := p.peer(to)
 	c := p.call()
 	c.done, c.sentAt = done, p.e.Loop.Now()
-	c.deadline = c.sentAt.Add(timeout)
+	c.deadline, c.wait = c.sentAt.Add(timeout), waitOf(req)
 	c.id = CorrelationID(req.Key(), req.GetVersion(), peer.seq)
 	peer.seq++
 	c.buf = AppendRequest(c.buf[:0], req, c.id, p.clientID)
@@ -134,6 +139,7 @@ type call struct {
 	p        *Peers
 	id       int32 // correlation id
 	sentAt   scheduler.Instant
+	wait     time.Duration // see waitOf
 	deadline scheduler.Instant
 	done     func(*Response, error)
 	buf      []byte
@@ -199,6 +205,7 @@ type peer struct {
 	failure  error             // the last one
 	timer    scheduler.Timer
 	wakeAt   scheduler.Instant // when timer fires; 0: not armed
+	pace
 }
 
 // link is one connection of a peer; a peer that has another takes no notice of it any more.
@@ -214,6 +221,7 @@ func (q *peer) now() scheduler.Instant { return q.p.e.Loop.Now() }
 
 func (q *peer) add(c *call) {
 	q.calls = append(q.calls, c)
+	q.applyPatience()
 	q.wake(c.deadline)
 	if len(q.calls) == 1 && q.link != nil && q.link.hasEnded() {
 		q.link.conn.Close()
@@ -253,6 +261,7 @@ func (l *link) onDialled(conn network.Conn, err error) {
 		return
 	}
 	l.conn = conn
+	q.noteConnected()
 	if q.p.access.Mechanism != "" {
 		l.logIn()
 		return
@@ -282,7 +291,9 @@ func (l *link) Receive(_ network.Conn, msg any, f *network.Frame) {
 		return
 	}
 	c := q.calls[0]
+	q.noteResponse()
 	q.shift()
+	q.applyPatience()
 	q.failures = 0
 	r.frame = f
 	q.p.traffic.Responses++
@@ -313,6 +324,9 @@ func (l *link) Closed(_ network.Conn, err error) {
 // lost gives up the link and fails all that waited for it.
 func (q *peer) lost(err error) {
 	q.giveUp(err)
+	if len(q.calls) > 0 {
+		q.noteFailure()
+	}
 	for _, c := range q.takeCalls() {
 		c.finish(nil, ErrDisconnected)
 	}
@@ -366,6 +380,7 @@ func (q *peer) onTimer() {
 	if q.link == nil {
 		q.dial()
 	}
+	q.applyPatience()
 	for _, c := range q.calls {
 		q.wake(c.deadline)
 	}
@@ -384,10 +399,12 @@ func (q *peer) expired() bool {
 // expire fails the calls that are late, and if they were sent closes the connection and fails the
 // others too.
 func (q *peer) expire() {
-	now, sent := q.now(), q.link != nil && q.link.conn != nil
+	now, sent := q.now(), q.isConnected()
+	q.noteFailure()
 	if sent {
 		q.link.conn.Close()
 		q.giveUp(ErrTimeout)
+		q.losePatience()
 	}
 	calls := q.takeCalls()
 	var late []*call

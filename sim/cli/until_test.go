@@ -151,7 +151,7 @@ fault at=1s for=8s target=n1 kind=`
 	for _, c := range []struct{ fault, moment, want string }{
 		{"full-disk", "4s", "leader,disk-full"},
 		{"corrupt-segment", "hand-over-requested@n1", "leader,corrupt-log"},
-		{"isolate-from-nodes", "hand-over-requested@n1", "leader,cut-off"},
+		{"partition peer=n2", "broker-impaired@n1", "leader,cut-off"},
 		{"frozen-disk", "4s", "leader,disk-hanging,demoted,stale-metadata"},
 		{"failing-disk", "replica-offline@n1", "offline"},
 	} {

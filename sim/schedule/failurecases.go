@@ -134,7 +134,7 @@ func zonedOptions(c *ClusterOptions) Options {
 		Producers: []ProducerOptions{plainProducer()}, Groups: []GroupOptions{PlainGroup()},
 		Txns: []TxnOptions{PlainTxn()},
 		// A schedule sets the session timeout, which turns off the default silence timeout.
-		Properties: []string{config.KeySilence + "=2000"},
+		Properties: []string{config.KeySilence + "=2000", config.KeyCutOffHandOver + "=true"},
 	}
 	o.Producers[0].Idempotent, o.Producers[0].Interval = true, time.Second
 	o.Groups[0].Members, o.Groups[0].Commit = 1, 2*time.Second

@@ -8,7 +8,7 @@ import "github.com/twmb/franz-go/pkg/kmsg"
 // The reasons for which a leader resigns. They are labels of a metric.
 const (
 	CorruptLog = "corrupt-log" // the leader cannot read a part of its log
-	CutOff     = "cut-off"     // no follower reaches the leader
+	CutOff     = "cut-off"     // the leader explains the stalled links
 	Other      = "other"       // a reason that the controller does not know
 )
 

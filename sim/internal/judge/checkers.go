@@ -283,8 +283,8 @@ var table = [numCheckers]Row{
 		"the time until a broker whose disk hangs leaves its ISRs, and until a leader that no " +
 			"follower reaches or that has found corrupt records is replaced, with their bounds"},
 	A15: {"A15", "P9", "demotions and hand-overs have a cause and do no harm",
-		"each demotion and each resignation of a leader with the faults, with those before " +
-			"it, and with the elections after it"},
+		"each demotion, stalled link and hand-over of a leader with the faults, with those " +
+			"before it, and with the elections after it"},
 	A16: {"A16", "P9", "a silent broker leaves its ISRs soon",
 		"the time until a frozen or cut-off broker leaves its ISRs with broker.silence.timeout.ms"},
 	A17: {"A17", "P9", "followers do not wait in dead connections",

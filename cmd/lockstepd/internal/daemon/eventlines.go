@@ -113,6 +113,11 @@ var eventLines = [event.NumKinds]eventLine{
 		"%s: elected broker %d, because its leader %d resigned: %s", partition, length, peer, note),
 	event.HandOverWithheld: says(loggerController, levelWarn,
 		"broker %d keeps its partitions: %s", peer, note),
+	event.LinkStalled: says(loggerStateChange, levelWarn, "the link to node %d is stalled: %s. "+
+		"Check the network's packet loss, MTU and bandwidth", peer, note),
+	event.LinkRecovered: says(loggerStateChange, levelInfo,
+		"the link to node %d at %s has recovered", peer, note),
+	event.NodeCutOff: says(loggerController, levelWarn, "node %d is cut off: %s", peer, note),
 	event.DiskHanging: says(loggerLog, levelError, "a disk hangs: %s has not ended after %d ms, "+
 		"and a log waits for it. Check the device; the node recovers without a restart", note, length),
 	event.DiskResponding: says(loggerLog, levelInfo,

@@ -20,6 +20,10 @@ func becameFollower(_ *node, e *event.Event) string {
 }
 
 func brokerImpaired(_ *node, e *event.Event) string {
+	if e.Note == replica.CutOff.String() {
+		return "this broker is cut off, because a link to or from it makes no progress: it leads " +
+			"only the partitions that no other replica can lead"
+	}
 	if e.Note == replica.StaleMetadata.String() {
 		return "this broker has stale metadata, because its disk hangs: it rejects requests for " +
 			"all partitions that have another in-sync replica"

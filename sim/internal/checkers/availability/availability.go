@@ -233,7 +233,8 @@ func (a *Checker) Observe(node int32, e *event.Event, now scheduler.Instant) {
 	}
 	a.onHalfAliveEvent(node, e, now)
 	a.mayPause = a.mayPause || e.Kind == event.BrokerProvedAlive ||
-		e.Kind == event.DemotionEnded && e.Len > 0 || e.Kind == event.LeaderHandedOver
+		e.Kind == event.DemotionEnded && e.Len > 0 || e.Kind == event.LeaderHandedOver ||
+		e.Kind == event.NodeCutOff
 	switch e.Kind {
 	case event.RaftBecame, event.BrokerFenced, event.BrokerUnfenced, event.PartitionChanged:
 		a.suspicions.observe(node, e, now)

@@ -16,13 +16,13 @@ import (
 
 // halfAlive is what A15 remembers.
 type halfAlive struct {
-	resigned map[int32]resignations    // by broker
-	steps    map[int32]*halfAliveSteps // by controller, of its current epoch
+	steps map[int32]*halfAliveSteps // by controller, of its current epoch
 }
 
 // halfAliveSteps are the decisions of a controller. Their times are by its own clock.
 type halfAliveSteps struct {
 	demotions, handOvers []halfAliveStep
+	cutOffs              []cutOffStep
 	mistake              *halfAliveStep // the last demotion that ended within a session
 }
 
@@ -39,14 +39,18 @@ func (a *Checker) onHalfAliveEvent(node int32, e *event.Event, now scheduler.Ins
 	case event.ControllerActive:
 		delete(h.steps, node)
 	case event.HandOverRequested:
-		a.onResignation(node, e, now)
+		a.onResignation(node, e)
+	case event.LinkStalled:
+		a.onLinkStalled(node, e, now)
+	case event.NodeCutOff:
+		a.onCutOff(node, e)
 	case event.BrokerDemoted:
 		a.onDemotion(node, e.Peer)
 	case event.DemotionEnded:
 		a.onDemotionEnded(node, e.Peer)
 	case event.LeaderHandedOver:
 		if e.Note == cutOffReason {
-			a.onCutOffHandOver(node, e)
+			a.onCutOffHandOver(node, e, now)
 		}
 	case event.PartitionChanged:
 		if steps := h.steps[node]; steps != nil {
@@ -104,31 +108,6 @@ func (a *Checker) onDemotionEnded(node, broker int32) {
 			}
 			return
 		}
-	}
-}
-
-func (a *Checker) onCutOffHandOver(node int32, e *event.Event) {
-	steps, step := a.newStep(node, e.Peer)
-	check, c, successor := a.Ledger.Compare(judge.A15), a.Cluster, int32(e.Len)
-	fail := func(format string, args ...any) {
-		a.fail(check, "controller %d moved %s from broker %d to %d, though %s", node, e.Partition,
-			e.Peer, successor, fmt.Sprintf(format, args...))
-	}
-	other := slices.IndexFunc(steps.handOvers, func(x halfAliveStep) bool {
-		return x.broker != e.Peer && step.at.Sub(x.at) < mistakePause
-	})
-	// A controller that was paused takes old messages for new ones.
-	wasLate := a.punctualSince(c.ByID(node)) > 0
-	heard := c.Net.LastHeard(c.ByID(successor).Name, c.ByID(node).Name)
-	switch {
-	case other >= 0:
-		fail("broker %d has just resigned as cut off too: the leadership circles",
-			steps.handOvers[other].broker)
-	case successor != node && !wasLate && heard < a.halfAlive.resigned[e.Peer].first:
-		fail("it has not heard broker %d since the leader resigned", successor)
-	}
-	if n := len(steps.handOvers); n == 0 || steps.handOvers[n-1].broker != e.Peer {
-		steps.handOvers = append(steps.handOvers, step)
 	}
 }
 

@@ -21,6 +21,21 @@ type term struct {
 	suspected  map[int32]scheduler.Instant
 	partitions map[event.Partition]*metadata.Partition // before their next change
 	proposals  map[*metadata.Partition][]int32         // the valid ISRs that leaders have requested
+
+	cutOff      map[int32]bool // the controller has called the broker so; A15 confirms that
+	isReporting map[int32]bool // the broker's last heartbeat has stalled links
+	hasResigned bool           // the controller has called itself cut off
+}
+
+// stalledLinksTag is the tagged field of a heartbeat that reports stalled links.
+const stalledLinksTag = 0x4c56
+
+// avoidsLink reports whether stalled links allow the controller to drop a member of an ISR.
+func (t *term) avoidsLink(member, leader int32) bool {
+	if member != leader {
+		return t.isReporting[member] && (t.cutOff[member] || t.cutOff[leader])
+	}
+	return t.cutOff[leader] && len(t.isReporting) > 0
 }
 
 func (p *process) onControllerEvent(e *event.Event) {
@@ -31,6 +46,7 @@ func (p *process) onControllerEvent(e *event.Event) {
 			heartbeats: map[int32]scheduler.Instant{}, suspected: map[int32]scheduler.Instant{},
 			partitions: map[event.Partition]*metadata.Partition{},
 			proposals:  map[*metadata.Partition][]int32{},
+			cutOff:     map[int32]bool{}, isReporting: map[int32]bool{},
 		}
 		p.term.img.Partitions(func(x *metadata.Partition) bool {
 			p.term.partitions[x.Key()] = x
@@ -40,6 +56,8 @@ func (p *process) onControllerEvent(e *event.Event) {
 		p.term = nil
 	case event.BrokerFencedEarly, event.BrokerRegistered:
 		t.suspected[e.Peer] = p.now()
+	case event.NodeCutOff:
+		t.cutOff[e.Peer], t.hasResigned = true, e.Len > 0
 	case event.BrokerFenced, event.BrokerUnfenced:
 		p.checkFence(t.img.Broker(e.Peer))
 	case event.PartitionChanged:
@@ -79,6 +97,12 @@ func (p *process) onControllerRequest(request kmsg.Request) {
 	case *kmsg.BrokerHeartbeatRequest:
 		if t.isCurrent(req.BrokerID, req.BrokerEpoch) {
 			t.heartbeats[req.BrokerID] = p.now()
+			delete(t.isReporting, req.BrokerID)
+			req.UnknownTags.Each(func(tag uint32, _ []byte) {
+				if tag == stalledLinksTag {
+					t.isReporting[req.BrokerID] = true
+				}
+			})
 		}
 		if req.UnknownTags.Len() > 0 && p.Config().HangTimeout() > 0 {
 			t.suspected[req.BrokerID] = p.now()
@@ -139,7 +163,7 @@ func (p *process) checkFence(b *metadata.Broker) {
 		return
 	}
 	silence := p.now().Sub(max(t.began, t.heartbeats[b.ID]))
-	isSuspected := t.suspected[b.ID] == p.now()
+	isSuspected := t.suspected[b.ID] == p.now() || t.cutOff[b.ID] && t.isReporting[b.ID]
 	p.expect(judge.A8, leaves || isSuspected || silence >= p.Config().SessionTimeout,
 		"fenced broker %d only %s into its session", b.ID, silence)
 }
@@ -156,6 +180,7 @@ func (p *process) checkChange(before, after *metadata.Partition, request kmsg.Re
 	mayLeave := func(id int32) bool {
 		b := t.img.Broker(id)
 		return b == nil || !b.Active() || !b.HasOnlineDir(after.Dir(id)) || endsEpoch(id) ||
+			t.avoidsLink(id, before.Leader) ||
 			isProposed && !slices.Contains(proposed, id) || after.Leader < 0 && after.Recovering
 	}
 	for _, id := range before.ISR {

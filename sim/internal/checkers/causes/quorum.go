@@ -75,7 +75,7 @@ func (p *process) checkTransition(r *logmodel.Replica, next string) {
 	case next == "resigned" && v.state == "leader":
 		isFit := !p.Stopping && slices.Contains(voters, p.ID) && !p.hasHad(schedule.SpoilsDisk, 0) &&
 			!p.hasHad(schedule.SlowsDisk|schedule.FillsDisk, p.now().Add(-timeout*3/2-p.Margin)) &&
-			p.Rare.Hits(buggify.ResignEarly) == 0
+			p.Rare.Hits(buggify.ResignEarly) == 0 && (p.term == nil || !p.term.hasResigned)
 		p.expect(judge.A8, !isFit || !hasMajority(func(fetched scheduler.Instant) bool {
 			return p.now().Sub(max(fetched, v.stood)) < timeout*3/2
 		}), "resigned, though a majority of %v has fetched within %s", voters, timeout*3/2)

@@ -35,7 +35,8 @@ var actions = []struct {
 	{kinds{event.UncleanElection, event.LogsCompared}, "I6 I21"},
 	{kinds{event.IsrCommitted, event.IsrRejected}, "I45"},
 	{kinds{event.BrokerFencedEarly}, "A12"},
-	{kinds{event.BrokerDemoted, event.HandOverRequested, event.LeaderHandedOver}, "A15"},
+	{kinds{event.BrokerDemoted, event.HandOverRequested, event.LeaderHandedOver,
+		event.LinkStalled, event.NodeCutOff}, "A15"},
 
 	// Replicas and their logs.
 	{kinds{event.BecameLeader, event.BecameFollower}, "I3"},
@@ -86,7 +87,7 @@ var others = map[string]kinds{
 		event.RemoteRecordsMissing, event.RemoteStoreFailing, event.RemoteStoreRecovered,
 		event.RemoteMetadataFailing, event.RemoteMetadataRecovered, event.RemoteStoreMismatch,
 		event.RemoteStoreUnmarked, event.ClockWrong, event.ClockDisputed, event.ClockRight,
-		event.JournalReplayed, event.ClientThrottled,
+		event.JournalReplayed, event.ClientThrottled, event.LinkRecovered,
 	},
 	"it reports that the node waits": {
 		event.RecoveryWaiting, event.EarlyFenceWithheld, event.HandOverWithheld,

@@ -93,10 +93,8 @@ func (t *Takeover) Observe(node int32, e *event.Event, now scheduler.Instant) {
 		p.isActive, p.inherited, p.chores = true, slices.Clone(p.fences), nil
 		p.held = nil
 		p.cause = fmt.Sprintf("controller %d took over at %s", node, judge.Seconds(now))
-	case event.DemotionEnded, event.LeaderHandedOver:
-		if e.Kind == event.DemotionEnded || e.Note == "cut-off" {
-			t.process(node).held = append(t.process(node).held, e.Peer)
-		}
+	case event.DemotionEnded, event.NodeCutOff:
+		t.process(node).held = append(t.process(node).held, e.Peer)
 	case event.ControllerResigned:
 		t.process(node).isActive = false
 	case event.BrokerFencedEarly:

@@ -1,0 +1,211 @@
+package controller
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/handover"
+	"github.com/lockstep/lockstep/core/metadata"
+)
+
+// mesh is a cluster whose brokers send a heartbeat each second, with their stalled links.
+type mesh struct {
+	*world
+	alive   []int32
+	stalled map[int32][]handover.Link
+	told    []int32 // that they are cut off, by the last responses
+}
+
+// newMesh has a broker for each rack in the list, from 1 on, and the topic "a" on the first three.
+func newMesh(t *testing.T, racks ...string) *mesh {
+	m := &mesh{stalled: map[int32][]handover.Link{}}
+	m.world = newWorld(t, func(c *Config) {
+		c.LeaderRebalanceInterval = time.Second
+		c.FastFailover = FastFailover{
+			Enabled: true, ReplicaLag: 30 * time.Second, HasOtherVoters: func() bool { return true },
+		}
+	})
+	for i := range racks {
+		req := registration(int32(i+1), 0)
+		req.Rack = &racks[i]
+		m.register(req)
+		m.alive = append(m.alive, req.BrokerID)
+	}
+	m.pass(time.Second)
+	m.topic("a", 1, 2, 3)
+	return m
+}
+
+func (m *mesh) pass(d time.Duration) {
+	for range d / time.Second {
+		m.loop.advance(time.Second)
+		m.commit()
+		m.told = nil
+		for _, id := range m.alive {
+			if handover.IsCutOff(m.heartbeat(id, func(r *kmsg.BrokerHeartbeatRequest) {
+				handover.SetStalledLinks(r, m.stalled[id])
+			})) {
+				m.told = append(m.told, id)
+			}
+		}
+	}
+}
+
+// cut stalls the links between a broker and some others, in both directions.
+func (m *mesh) cut(id int32, others ...int32) {
+	for _, other := range others {
+		m.stalled[id] = append(m.stalled[id], handover.Link{To: other})
+		m.stalled[other] = append(m.stalled[other], handover.Link{To: id})
+	}
+}
+
+func (m *mesh) cutFromController(ids ...int32) {
+	for _, id := range ids {
+		m.stalled[id] = append(m.stalled[id], handover.Link{To: self, IsController: true})
+	}
+}
+
+func (m *mesh) expectCutOff(want ...int32) {
+	m.t.Helper()
+	if !slices.Equal(m.told, want) {
+		m.t.Fatalf("brokers %v are cut off, want %v", m.told, want)
+	}
+}
+
+const settled = 5 * time.Second
+
+func TestALeaderThatNoFollowerReachesIsReplacedUntilLongAfterItsRecovery(t *testing.T) {
+	m := newMesh(t, "x", "y", "z")
+	m.stalled[2], m.stalled[3] = []handover.Link{{To: 1}}, []handover.Link{{To: 1}}
+	m.pass(3 * time.Second)
+	m.expectCutOff()
+	m.pass(2 * time.Second)
+	m.expectCutOff(1)
+	m.expect("a", 2, []int32{2, 3}, nil)
+	m.alter("a", []int32{1, 2, 3})
+	m.pass(20 * time.Minute)
+	m.expect("a", 2, []int32{1, 2, 3}, nil)
+	clear(m.stalled)
+	m.pass(4 * time.Minute)
+	m.expectCutOff()
+	m.expect("a", 2, []int32{1, 2, 3}, nil)
+	m.pass(2 * time.Minute)
+	m.expect("a", 1, []int32{1, 2, 3}, nil)
+	if n := m.HandOvers()[handover.CutOff]; n != 1 {
+		t.Errorf("counted %d hand-overs", n)
+	}
+}
+
+func TestOneEndOfAStalledLinkLeadsNothingAndLeavesTheOthersISRs(t *testing.T) {
+	m := newMesh(t, "x", "y", "z")
+	m.topic("b", 2, 1, 3)
+	m.topic("c", 3, 1, 2)
+	m.topic("single", 1)
+	m.cut(1, 2)
+	m.pass(settled)
+	m.expectCutOff(1)
+	m.expect("a", 3, []int32{2, 3}, nil) // 2 lacks the last acks=1 records
+	m.expect("b", 2, []int32{2, 3}, nil)
+	m.expect("c", 3, []int32{3, 1, 2}, nil)
+	m.expect("single", 1, []int32{1}, nil)
+}
+
+func TestALeaderStaysIfItsSuccessorCouldNotCommit(t *testing.T) {
+	m := newMesh(t, "x", "y", "z")
+	m.alive = m.alive[:2] // broker 3 dies, and its session still runs
+	m.cut(1, 2)
+	m.pass(settled)
+	m.expectCutOff(1)
+	if leader := m.partition("a").Leader; leader != 1 {
+		t.Errorf("broker %d leads", leader)
+	}
+}
+
+func TestALeaderThatCanCommitAloneKeepsItsUnreplicatedRecords(t *testing.T) {
+	m := newMesh(t, "x", "y", "z")
+	m.write([]metadata.Record{&metadata.ConfigRecord{
+		ResourceType: metadata.ResourceTopic, ResourceName: "a", Name: keyMinInsyncReplicas,
+		Value: new("1"),
+	}}, func(error) {})
+	m.cut(1, 2, 3)
+	m.pass(settled)
+	m.expect("a", 1, []int32{1}, nil)
+}
+
+func TestAnEligibleReplicaReplacesALeaderThatHasShrunkItsISR(t *testing.T) {
+	m := newMesh(t, "x", "y", "z")
+	m.alter("a", []int32{1})
+	m.cut(1, 2, 3)
+	m.pass(settled)
+	m.expect("a", 2, []int32{2}, []int32{1, 3})
+}
+
+func TestARackExplainsTheLinksOfItsBrokers(t *testing.T) {
+	m := newMesh(t, "x", "y", "z", "x")
+	m.cut(1, 2, 3)
+	m.cut(4, 2, 3)
+	m.pass(settled)
+	m.expectCutOff(1, 4)
+}
+
+func TestLinksWithoutACommonCauseMoveNothing(t *testing.T) {
+	m := newMesh(t, "w", "x", "y", "z")
+	m.cut(1, 2)
+	m.cut(3, 4)
+	m.pass(time.Minute)
+	m.expectCutOff()
+	m.expect("a", 1, []int32{1, 2, 3}, nil)
+	if n := m.count(event.HandOverWithheld); n != 1 {
+		t.Errorf("the reason is logged %d times", n)
+	}
+}
+
+func TestAWrongGuessIsCorrectedButLeadershipsDoNotCircle(t *testing.T) {
+	m := newMesh(t, "x", "y", "z")
+	m.cut(1, 2)
+	m.pass(settled)
+	m.cut(2, 3)
+	m.pass(settled)
+	m.expectCutOff(2)
+	clear(m.stalled)
+	m.cut(3, 1, 2)
+	m.pass(50 * time.Second)
+	m.expectCutOff(2)
+	m.pass(15 * time.Second)
+	m.expectCutOff(3)
+}
+
+func TestABrokerThatCannotUseTheControllerIsFencedWhileNoPartitionNeedsIt(t *testing.T) {
+	m := newMesh(t, "x", "y", "z")
+	m.cutFromController(1)
+	m.pass(time.Minute)
+	m.expect("a", 2, []int32{2, 3}, nil)
+	if !m.committed.Broker(1).Fenced || m.count(event.BrokerFenced) != 1 {
+		t.Fatalf("%d fences", m.count(event.BrokerFenced))
+	}
+	m.alter("a", []int32{2})
+	m.pass(time.Minute)
+	if m.committed.Broker(1).Fenced || m.count(event.BrokerFenced) != 1 {
+		t.Errorf("%d fences while the ISR is too small", m.count(event.BrokerFenced))
+	}
+}
+
+func TestAControllerThatTwoRacksCannotUseResignsOnce(t *testing.T) {
+	m := newMesh(t, "x", "y", "z")
+	m.cutFromController(1, 2)
+	m.pass(30 * time.Second)
+	if m.count(event.NodeCutOff) != 1 || m.count(event.BrokerFenced) != 0 || !m.q.resigned {
+		t.Errorf("%d decisions, %d fences, resigned: %v", m.count(event.NodeCutOff),
+			m.count(event.BrokerFenced), m.q.resigned)
+	}
+}
+
+func TestTheResignationOfAnOlderLeaderAsCutOffIsDeclined(t *testing.T) {
+	m := newMesh(t, "x", "y", "z")
+	m.resignLeader("a", handover.CutOff, kerr.OperationNotAttempted, 2, 3)
+}

@@ -1,0 +1,76 @@
+package core
+
+import (
+	"time"
+
+	"github.com/lockstep/lockstep/core/internal/handover"
+	"github.com/lockstep/lockstep/core/internal/links"
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/network"
+)
+
+// linkWatch is a broker's part in the reaction to links that make no progress. It reports them in
+// its heartbeats, and the controller decides which node is cut off.
+type linkWatch struct {
+	watch      *links.Watch // nil if leader.cut.off.handover.enable is off
+	controller links.Target // the last active controller that this node knew
+	isCutOff   bool
+}
+
+func (b *Broker) watchLinks() {
+	if !b.cfg.CutOffHandOver() {
+		return
+	}
+	b.links.watch = links.Start(&b.env, links.Config{
+		Patience:   handover.Patience(b.cfg.ReplicaLagTimeMax),
+		StallAfter: max(b.cfg.ReplicaLagTimeMax/3, time.Second),
+		Targets:    b.linkTargets,
+		OnChange:   b.lifecycle.reportNow,
+	}, b.peers)
+}
+
+func (b *Broker) stopLinkWatch() {
+	if b.links.watch != nil {
+		b.links.watch.Stop()
+	}
+}
+
+// linkTargets keeps the controller while this node knows none. A voter whose link is bad doubts its
+// leader again and again.
+func (b *Broker) linkTargets(all []links.Target) []links.Target {
+	leader, epoch := b.quorum.LeaderAndEpoch()
+	if addr, ok := b.quorum.LeaderAddr(); ok {
+		link := handover.Link{To: leader, IsController: true}
+		b.links.controller = links.Target{Link: link, Epoch: int64(epoch), Addr: addr}
+	}
+	if t := b.links.controller; t.Addr != "" && t.To != b.cfg.NodeID && leader != b.cfg.NodeID {
+		all = append(all, t)
+	}
+	b.Image().Brokers(func(other *metadata.Broker) bool {
+		at, ok := other.Endpoint(b.cfg.InterBrokerListener)
+		if ok && other.Active() && other.ID != b.cfg.NodeID {
+			all = append(all, links.Target{
+				Link: handover.Link{To: other.ID}, Epoch: other.Epoch, Addr: network.Addr(at.Addr()),
+			})
+		}
+		return true
+	})
+	return all
+}
+
+func (b *Broker) stalledLinks() []handover.Link {
+	if b.links.watch == nil {
+		return nil
+	}
+	return b.links.watch.Stalled()
+}
+
+func (b *Broker) isLinkStalled(leader int32) bool {
+	return b.links.watch != nil && b.links.watch.CannotFollow(leader)
+}
+
+// setCutOff takes the controller's decision from the response to a heartbeat.
+func (b *Broker) setCutOff(is bool) {
+	b.links.isCutOff = is
+	b.replicas.SetCutOff(is)
+}
