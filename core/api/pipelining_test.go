@@ -55,3 +55,20 @@ func TestWithoutPipeliningARequestWaitsForThePreviousResponse(t *testing.T) {
 		}
 	}
 }
+
+func TestOffsetFetchReadsTheCommitThatIsPipelinedBeforeIt(t *testing.T) {
+	x := quickGroups(t, 3)
+	x = x.dial(x.awaitCoordinator(0, "g"), clientPort)
+	id := x.topic("t", 1)
+	x.code("commit", x.commit(9, "t", id, 5, nil).ErrorCode, nil)
+	commit, fetch := commitRequest(9, "t", id, 6, nil, 0), kmsg.NewPtrOffsetFetchRequest()
+	fetch.Version, fetch.Group = 7, "g"
+	first := x.sent
+	x.send(commit)
+	x.send(fetch)
+	x.next(commit, first)
+	resp := x.next(fetch, first+1).(*kmsg.OffsetFetchResponse)
+	if got := resp.Topics[0].Partitions[0].Offset; got != 6 {
+		t.Errorf("the offset is %d, want 6", got)
+	}
+}
