@@ -67,6 +67,9 @@ func TestOffsetDoesNotExpireDuringARebalance(t *testing.T) {
 	l.reports("")
 	l.response(1).Rebalanced(orders, 7, -1)
 	l.reports("while group g0 was rebalancing")
+	l.emit(1, event.Event{Kind: event.GroupDeleted, Group: "g0"}) // before its member joined
+	l.response(1).Rebalanced(orders, 7, -1)
+	l.reports("")
 }
 
 func TestAddedSharePartitionHasAStartOffset(t *testing.T) {

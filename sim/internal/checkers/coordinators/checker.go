@@ -24,6 +24,7 @@ type Checker struct {
 	logs       []*CoordinatorLog // by the partition's handle; nil for other partitions
 	shares     map[coordlog.ShareKey]*ShareLog
 	watched    map[string]bool
+	wasDeleted map[string]bool   // groups, by a record that need not be committed yet
 	topicNames map[string]string // by topic id
 }
 
@@ -32,6 +33,7 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	c := &Checker{
 		Cluster: model, ledger: l, shares: map[coordlog.ShareKey]*ShareLog{},
 		watched: map[string]bool{}, topicNames: map[string]string{},
+		wasDeleted: map[string]bool{},
 	}
 	for _, kind := range []event.Kind{
 		event.Appended, event.BatchRetained, event.SegmentsReplaced, event.LogStartMoved,
@@ -39,6 +41,11 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	} {
 		model.On.After[kind].Add(c.observeCoordinatorLog)
 	}
+	model.On.Event.Add(func(_ *logmodel.Node, e *event.Event) {
+		if e.Kind == event.GroupDeleted {
+			c.wasDeleted[e.Group] = true
+		}
+	})
 	model.On.Audit.Add(c.auditCoordinator)
 	return c
 }

@@ -195,8 +195,11 @@ func (r *GroupResponse) Used() {
 
 // Rebalanced compares two offsets that were fetched during the one rebalance of a classic group
 // that this response ends. No client has committed or deleted an offset between them.
+//
+// The group may have expired just before its member joined. The first fetch still returns the
+// offset if that deletion is not committed yet.
 func (r *GroupResponse) Rebalanced(p event.Partition, first, second int64) {
-	if r == nil || first == absent {
+	if r == nil || first == absent || r.checker.wasDeleted[r.id] {
 		return
 	}
 	c := r.checker
