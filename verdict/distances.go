@@ -137,14 +137,19 @@ func (a *answer) findRack(name string) (int, error) {
 	return 0, fmt.Errorf("no rack %q; there are %s", name, strings.Join(known, ", "))
 }
 
-// addDistances puts all hosts of a run into their racks. Without distances the run has no racks:
-// the replicas and the faults are chosen here, so nothing in it would depend on them.
-func (s *Setup) addDistances(o *schedule.Options, l *layout) {
-	if len(s.Distances) == 0 {
-		return
-	}
+// needsRacks reports whether a run depends on racks: for their distances, or because the controller
+// takes the brokers of a lost rack for one failure. Replicas and faults are placed without them.
+func (s *Setup) needsRacks(t Trouble) bool {
+	return len(s.Distances) > 0 || t == Rack && s.RacksAreKnown && s.racks() <= schedule.MaxRacks
+}
+
+// addRacks puts the hosts of a run into their racks, and the distances between those.
+func (s *Setup) addRacks(o *schedule.Options, l *layout) {
 	c := &o.Cluster
 	c.Racks = s.racks()
+	if !s.RacksAreKnown { // only the network has them
+		o.Properties = append(o.Properties, "broker.rack=")
+	}
 	hosts := make([][]string, 1+c.Racks)
 	for i, m := range s.Machines {
 		for _, node := range l.nodes[i] {

@@ -43,11 +43,16 @@ func TestRunsPlaceEveryHostAndHaveNoNameOfARack(t *testing.T) {
 	}
 }
 
-func TestRunsWithoutDistancesHaveNoRacks(t *testing.T) {
+func TestWithoutDistancesOnlyALostRackHasRacks(t *testing.T) {
 	s := read(t, zones("", "")).Setup
-	if text := s.Schedule(Rack, time.Minute, 1).String(); strings.Contains(text, "\nrack ") ||
-		strings.Contains(text, "racks=") {
-		t.Error(text)
+	hasRacks := func(trouble Trouble) bool {
+		return strings.Contains(s.Schedule(trouble, time.Minute, 1).String(), "racks=")
+	}
+	if !hasRacks(Rack) || hasRacks(Host) {
+		t.Errorf("racks for a rack: %t, for a machine: %t", hasRacks(Rack), hasRacks(Host))
+	}
+	if s.RacksAreKnown = false; hasRacks(Rack) {
+		t.Error("the brokers have a broker.rack that no file gives them")
 	}
 }
 

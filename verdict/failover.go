@@ -18,7 +18,7 @@ import (
 // otherTiming is the variant that differs from the configuration only in fast fail-over.
 const otherTiming = 1
 
-// Timing is what a killed broker and a silent machine cost with the other value of
+// Timing is what a killed broker, a silent machine and a silent rack cost with the other value of
 // broker.fast.failover.enable.
 type Timing struct {
 	FastFailover bool   `json:"fastFailover"` // of these runs; the table has the opposite
@@ -29,6 +29,9 @@ type Timing struct {
 	// and in those of the table. 0: in most runs it is not replaced before it is back.
 	Replaced        float64 `json:"replaced"`
 	ReplacedInTable float64 `json:"replacedInTable"`
+	// The same for the leader's whole rack. 0 also if the cluster has no racks.
+	RackReplaced        float64 `json:"rackReplaced"`
+	RackReplacedInTable float64 `json:"rackReplacedInTable"`
 }
 
 // readFailover chooses the timing. A file without the key may be Apache Kafka's, so lockstepd's
@@ -86,10 +89,10 @@ func (c *clients) watchElections(o *run.RunOptions) {
 	}
 }
 
-// replaced is the median of Outcome.Replaced in seconds, for a machine that loses power.
-func (p *Plan) replaced(variant int) float64 {
+// replaced is the median of Outcome.Replaced in seconds, for a machine or a rack that loses power.
+func (p *Plan) replaced(variant int, t Trouble) float64 {
 	var all measure.Sample
-	runs := p.good(variant, Host, len(p.variants[variant].outcomes[Host]))
+	runs := p.good(variant, t, len(p.variants[variant].outcomes[t]))
 	for _, j := range runs {
 		if d := p.outcome(j).Replaced; d > 0 {
 			all = append(all, float64(d.Milliseconds())/1000)
@@ -115,11 +118,16 @@ func (p *Plan) timing() *Timing {
 	t.Text = fmt.Sprintf("The table has %s. With %s (%s=%t) a killed broker stops writes %s.",
 		table, other, config.KeyFastFailover, t.FastFailover, howLong(t.Row.Writes.Text))
 	t.Machine = p.row(otherTiming, Host)
-	t.Replaced, t.ReplacedInTable = p.replaced(otherTiming), p.replaced(0)
+	t.Replaced, t.ReplacedInTable = p.replaced(otherTiming, Host), p.replaced(0, Host)
 	if t.Replaced > 0 && t.ReplacedInTable > 0 {
 		t.Text += fmt.Sprintf(" A machine that loses power is then replaced as the leader after "+
 			"%s, against %s for the table. Its clients also wait for their request.timeout.ms, so "+
 			"writes stop %s.", span(t.Replaced), span(t.ReplacedInTable), howLong(t.Machine.Writes.Text))
+	}
+	t.RackReplaced, t.RackReplacedInTable = p.replaced(otherTiming, Rack), p.replaced(0, Rack)
+	if t.RackReplaced > 0 && t.RackReplacedInTable > 0 {
+		t.Text += fmt.Sprintf(" If its whole rack loses power, it is replaced after %s, against %s "+
+			"for the table.", span(t.RackReplaced), span(t.RackReplacedInTable))
 	}
 	return t
 }

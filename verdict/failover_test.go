@@ -58,6 +58,33 @@ func TestASilentMachineIsReportedWithBothTimings(t *testing.T) {
 	}
 }
 
+func TestALostRackIsReportedWithBothTimings(t *testing.T) {
+	const file = "default.replication.factor=3\nmin.insync.replicas=2\n"
+	for _, c := range []struct {
+		rack, rtt string
+		isEarly   bool
+	}{{"broker.rack=a\n", "", true}, {"", "", false}, {"", "2ms", false}} {
+		r, err := Read(&Question{
+			Files:   []File{{Name: "server.properties", Text: file + c.rack}},
+			Brokers: 6, Racks: 3, RackRTT: c.rtt,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := NewPlan(r, 1)
+		for _, j := range p.Next() {
+			if j.trouble == Process || j.trouble == Rack {
+				p.Add(j, Play(p.Schedule(j), run.RunOptions{}))
+			}
+		}
+		other := p.Report().OtherTiming
+		if other.RackReplacedInTable < 6 || other.RackReplaced == 0 ||
+			c.isEarly != (other.RackReplaced < 5) || !strings.Contains(other.Text, "whole rack") {
+			t.Errorf("%+v: %s", c, other.Text)
+		}
+	}
+}
+
 func TestAPauseBetweenTwoWritesIsNoOutageUntilTheReturn(t *testing.T) {
 	const back = scheduler.Instant(time.Minute)
 	c, pause := &clients{back: back}, 300*time.Millisecond

@@ -1,6 +1,8 @@
 package verdict
 
 import (
+	"slices"
+
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -55,8 +57,11 @@ func (p *Plan) addVariant(s Setup, c change, seeds int) int {
 func (p *Plan) Next() []Job {
 	if len(p.path) == 0 {
 		p.path = []int{0}
-		return append(p.jobs(0, p.variants[0].setup.Troubles(), p.seeds),
-			p.jobs(otherTiming, []Trouble{Process, Host}, p.trials())...)
+		troubles, timed := p.variants[0].setup.Troubles(), []Trouble{Process, Host}
+		if slices.Contains(troubles, Rack) {
+			timed = append(timed, Rack)
+		}
+		return append(p.jobs(0, troubles, p.seeds), p.jobs(otherTiming, timed, p.trials())...)
 	}
 	for {
 		n := len(p.searches)

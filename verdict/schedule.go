@@ -72,7 +72,9 @@ func (s *Setup) Schedule(t Trouble, away time.Duration, seed uint64) *schedule.S
 		o.Transactions.Log = s.State.options(config.TransactionState, l.replicaList(replicas))
 		o.Txns = []schedule.TxnOptions{transactions()}
 	}
-	s.addDistances(&o, &l)
+	if s.needsRacks(t) {
+		s.addRacks(&o, &l)
+	}
 	return &schedule.Schedule{
 		Build: schedule.Build(), Scenario: "verdict/" + t.String(), Seed: seed, Options: o,
 		Faults: s.faults(t, &l, struck, at, away),
