@@ -8,7 +8,7 @@ func All() []*Experiment {
 		// Replication.
 		rf1Outage(), failover(), replicationFactor(), minInsync(), ambiguousError(), isrLag(),
 		acksLevels(), slowestOrMajority(), manyLeaders(), controllerQuorum(), preferredLeader(),
-		autoRebalance(), racks(), sites(),
+		autoRebalance(), racks(), sites(), outageTable(),
 
 		// Partitions, power and clocks.
 		splitBrain(), oneWayCuts(), powerLoss(), syncCost(), pacelc(), clocks(),

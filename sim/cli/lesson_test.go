@@ -42,7 +42,7 @@ func TestALessonIsComparedWithItsRun(t *testing.T) {
 }
 
 func TestLessonsAndTheirFactsAreListed(t *testing.T) {
-	if code, out, _ := call("lesson"); code != exitOK || strings.Count(out, "\n") != 18 || !strings.Contains(out, "01-replicas") {
+	if code, out, _ := call("lesson"); code != exitOK || strings.Count(out, "\n") != 19 || !strings.Contains(out, "01-replicas") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 	if code, out, _ := call("lesson", "--facts"); code != exitOK || !strings.Contains(out, "high watermark") {
