@@ -70,11 +70,12 @@ func request[R kmsg.Response](
 }
 
 func (l *lane) send(s laneStep) {
-	if s.broker, l.step = s.to.Leader, &s; s.broker < 0 {
-		l.wait().LastError = s.to.ID.String() + " has no leader"
+	w := l.wait()
+	if s.broker, l.step, w.Partition = s.to.Leader, &s, s.to.ID; s.broker < 0 {
+		w.LastError = s.to.ID.String() + " has no leader"
 		return // until followLeader
 	}
-	if w := l.wait(); !slices.Contains(w.Brokers, s.broker) {
+	if !slices.Contains(w.Brokers, s.broker) {
 		w.Brokers = append(w.Brokers, s.broker)
 	}
 	if l.links[s.broker] == nil {

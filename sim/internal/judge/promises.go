@@ -154,7 +154,7 @@ func Promises() []Promise {
 				"works again and keeps working: 1.5 s after a crash, 5 s after it falls silent " +
 				"or connections are forgotten, and replica.lag.time.max.ms and one decision " +
 				"after it degrades; OffsetFetch waits at most 5 s if its coordinator reaches " +
-				"a follower or the controller",
+				"the active controller or all its followers",
 		},
 	}
 }

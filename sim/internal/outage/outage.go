@@ -5,6 +5,7 @@ package outage
 import (
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 )
 
@@ -40,6 +41,7 @@ type Wait struct {
 	Operation Operation
 	Lane      string
 	From, To  scheduler.Instant // To is 0 while the lane waits
+	Partition event.Partition   // whose leader got the last request
 	Brokers   []int32           // that got the attempts
 	LastError string            // of the last attempt that failed, with its broker; may be empty
 }

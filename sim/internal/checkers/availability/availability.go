@@ -160,7 +160,7 @@ func (a *Checker) Look(now scheduler.Instant) {
 	a.last, a.now, a.next = a.now, now, now.Add(fault.LookEvery)
 	a.stretch.observe(now)
 	a.observeController()
-	a.countFlapping()
+	a.observeOutages()
 	a.checkFencing()
 	a.checkPause()
 	a.checkThrottle()

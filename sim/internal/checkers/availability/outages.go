@@ -21,7 +21,8 @@ const (
 // outages is what A18 knows about the one failure of a run with a sentry.
 type outages struct {
 	*singleFailure
-	window outage.Window
+	window     outage.Window
+	controller int32 // the active one when the failure began
 
 	image                    *metadata.Image // at the last look
 	reentries, leaderChanges int             // after the goal
@@ -44,11 +45,15 @@ func watchOutages(s *schedule.Schedule, b bounds, began scheduler.Instant) *outa
 	}}
 }
 
-// countFlapping counts the changes of leaders and the ISR expansions after the goal.
-func (a *Checker) countFlapping() {
+// observeOutages follows the controller until the failure, and counts the changes of leaders and
+// the ISR expansions after the goal.
+func (a *Checker) observeOutages() {
 	x := a.outages
 	if x == nil || a.now > x.window.To {
 		return
+	}
+	if a.controller != nil && a.now <= x.window.From {
+		x.controller = a.controller.ID
 	}
 	old, img := x.image, a.Cluster.NewestImage()
 	if img == nil || old != nil && img.Offset() <= old.Offset() {
@@ -101,7 +106,7 @@ func (a *Checker) CheckOutages() {
 		if from == to {
 			continue
 		}
-		check, rule := a.Ledger.Compare(judge.A18).At(to), x.brokenRule(w)
+		check, rule := a.Ledger.Compare(judge.A18).At(to), x.brokenRule(w, a.replicasOf(w))
 		if rule != "" {
 			check.Fail("P15", a.stretch.cause(), "the %s did not succeed from %s to %s, but %s (%s)",
 				w.Lane, judge.Seconds(from), judge.Seconds(to), rule,
@@ -111,11 +116,25 @@ func (a *Checker) CheckOutages() {
 	}
 }
 
-// brokenRule says why a wait is too long; empty if it is not.
-func (x *outages) brokenRule(w *outage.Wait) string {
+func (a *Checker) replicasOf(w *outage.Wait) []int32 {
+	if p := a.Cluster.Registration(w.Partition); p != nil {
+		return p.Replicas
+	}
+	return nil
+}
+
+// lacksWitness reports whether the failure keeps a coordinator from confirming that it still leads.
+// That takes the active controller, or all followers: any one of them may be its successor.
+func (x *outages) lacksWitness(coordinator int32, replicas []int32) bool {
+	isLost := func(id int32) bool { return x.isBetween(coordinator, id) }
+	return isLost(x.controller) && slices.ContainsFunc(replicas, isLost)
+}
+
+// brokenRule says why a wait at a partition with some replicas is too long; empty if it is not.
+func (x *outages) brokenRule(w *outage.Wait, replicas []int32) string {
 	from, to := x.window.Clip(w)
-	isInside := func(id int32) bool { return slices.Contains(x.nodes, schedule.NodeName(id)) }
-	hasWitness := !slices.ContainsFunc(w.Brokers, isInside)
+	lacksWitness := func(id int32) bool { return x.lacksWitness(id, replicas) }
+	hasWitness := !slices.ContainsFunc(w.Brokers, lacksWitness)
 	switch waited := to.Sub(from); {
 	case w.Operation == outage.OffsetFetch && hasWitness && waited > silenceGoal:
 		return "a coordinator that reaches a witness must respond within " + silenceGoal.String()

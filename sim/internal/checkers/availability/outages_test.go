@@ -70,8 +70,28 @@ func TestWaitBreaksP15IfItIsAnOutageThatEndsAfterTheGoal(t *testing.T) {
 		{outage.OffsetFetch, 1, 10, 41, "work again"},
 	} {
 		w := outage.Wait{Operation: c.op, From: at(c.from), To: at(c.to), Brokers: []int32{c.broker}}
-		if got := x.brokenRule(&w); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+		got := x.brokenRule(&w, []int32{1, 2, 3})
+		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
+
+func TestCoordinatorLacksAWitnessWithoutTheControllerAndOneFollower(t *testing.T) {
+	rack := singleFailure{nodes: []string{"n1", "n4"}}
+	link := singleFailure{link: [2]string{"n1", "n2"}}
+	for _, c := range []struct {
+		failure                 *singleFailure
+		controller, coordinator int32
+		want                    bool
+	}{
+		{&rack, 3, 1, true}, {&rack, 3, 2, false}, {&rack, 4, 2, true},
+		{&singleFailure{nodes: []string{"n4"}}, 4, 2, false},
+		{&link, 1, 2, true}, {&link, 3, 2, false}, {&link, 2, 2, false}, {&link, 1, 3, false},
+	} {
+		x := outages{singleFailure: c.failure, controller: c.controller}
+		if x.lacksWitness(c.coordinator, []int32{1, 2, 3}) != c.want {
+			t.Errorf("%+v: controller %d, coordinator %d", c.failure, c.controller, c.coordinator)
 		}
 	}
 }

@@ -23,7 +23,16 @@ const (
 type singleFailure struct {
 	from, to time.Duration // of the main phase, while all faults last
 	severity severity
-	nodes    []string // of the place; none for a link
+	nodes    []string  // of the place; none for a link
+	link     [2]string // its ends
+}
+
+// isBetween reports whether the failure is on the way between two nodes. Within a rack it counts
+// too, because a controller there has no quorum.
+func (x *singleFailure) isBetween(a, b int32) bool {
+	from, to := schedule.NodeName(a), schedule.NodeName(b)
+	return slices.Contains(x.nodes, from) || slices.Contains(x.nodes, to) ||
+		x.link == [2]string{from, to} || x.link == [2]string{to, from}
 }
 
 // findSingleFailure returns nil unless all faults overlap in time, and one place explains them.
@@ -51,7 +60,9 @@ func findSingleFailure(s *schedule.Schedule) *singleFailure {
 		if !all(s.Faults, func(f *schedule.Fault) bool { return isAt(f, nodes) }) {
 			continue
 		}
-		if !all(s.Faults, func(f *schedule.Fault) bool { return isOnLink(f, first) }) {
+		if all(s.Faults, func(f *schedule.Fault) bool { return isOnLink(f, first) }) {
+			x.link = [2]string{first.Target, first.Peer}
+		} else {
 			x.nodes = nodes
 		}
 		if isCutOff(s, nodes) {
