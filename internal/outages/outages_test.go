@@ -1,6 +1,7 @@
 package outages
 
 import (
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -39,6 +40,17 @@ func TestEachCaseSurvivesItsText(t *testing.T) {
 		text := c.Schedule(1).String()
 		if s, err := schedule.ParseSchedule(text); err != nil || s.String() != text {
 			t.Fatalf("%s: %v", c, err)
+		}
+	}
+}
+
+func TestSampleOfTheOutagesKeepsP15(t *testing.T) {
+	s := &Search{Models: []string{"lockstepd"}, Sample: 40, Seed: 1, Workers: runtime.NumCPU()}
+	// Racks have few cases, so a sample would seldom have one.
+	racks := &Search{Models: s.Models, Places: []string{"r?"}, Sample: 12, Seed: 1}
+	for _, o := range s.Run(append(casesOf(t, s), casesOf(t, racks)...)) {
+		if o.HasFailed() {
+			t.Errorf("%s: %s", o.Case, o.Reason)
 		}
 	}
 }

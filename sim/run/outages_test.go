@@ -26,3 +26,12 @@ func TestA18FiresOnlyWithTheSettingsOfP15(t *testing.T) {
 		}
 	}
 }
+
+func TestDrawnFailuresHaveTheSettingsOfP15(t *testing.T) {
+	for seed := range uint64(6) {
+		v := schedule.Variant{Kind: "single-failure", Safe: seed%2 == 0}
+		if r := Run(v.Draw(seed), RunOptions{}); r.Stats.Compared["A18"] == 0 {
+			t.Errorf("seed %d%s: A18 compared nothing: %s", seed, v.Flags(), r.Reason())
+		}
+	}
+}

@@ -43,7 +43,9 @@ var features = []feature{
 	{name: "small", in: smallFamily, oneIn: 1, draw: (*drawing).smallWorld},
 	{name: "availability", in: availabilityFamily | quietFamily, oneIn: 1,
 		draw: (*drawing).availabilityWorld},
-	{name: "flags", in: anyFamily, oneIn: 1, draw: (*drawing).flags},
+	{name: "single-failure", in: failureFamily, oneIn: 1, draw: (*drawing).singleFailure},
+	{name: "flags", in: anyFamily | failureFamily, oneIn: 1, draw: (*drawing).flags},
+	{name: "lockstepd-rules", in: failureFamily, oneIn: 1, draw: (*drawing).lockstepdRules},
 
 	// Clients and setups that only large seeds draw. Small seeds have a kind for each.
 	{name: "groups", in: largeFamily, draw: (*drawing).groups,
@@ -93,7 +95,7 @@ var features = []feature{
 		needs: func(o *Options) bool { return o.Cluster.CleanerBackoff > 0 }},
 	{name: "election-rule", in: ordinary, oneIn: 16, draw: (*drawing).kafkaRule},
 	{name: "coordination", in: anyFamily, oneIn: 1, draw: (*drawing).coordination},
-	{name: "journal", in: anyFamily, oneIn: 1, draw: (*drawing).journal},
+	{name: "journal", in: anyFamily | failureFamily, oneIn: 1, draw: (*drawing).journal},
 	{name: "failover", in: notQuiet, oneIn: 1, draw: ofOptions((*Options).drawFailover)},
 	{name: "scrubber", in: largeFamily | availabilityFamily, oneIn: 1,
 		draw: func(d *drawing, _ *rand.Rand) { d.Options.drawScrubber(d.Seed) }},
@@ -124,7 +126,7 @@ var features = []feature{
 
 	// Every other configuration key, and the core's thresholds. They must come last.
 	{name: "settings", in: anyFamily, oneIn: 1, draw: (*drawing).settings},
-	{name: "safe", in: anyFamily, draw: (*drawing).safe,
+	{name: "safe", in: anyFamily | failureFamily, draw: (*drawing).safe,
 		forced: func(v Variant) bool { return v.Safe }},
 }
 

@@ -29,6 +29,7 @@ const (
 	largeFamily
 	availabilityFamily
 	quietFamily
+	failureFamily // it has only the features that keep the settings of P15
 )
 
 const (
@@ -42,7 +43,7 @@ const (
 // seedKinds is the table from which all seeds are drawn. The shares add up to 100. The first kind
 // has the slots that no other kind takes.
 var seedKinds = []SeedKind{
-	{Name: largeKind, Share: 19, family: largeFamily,
+	{Name: largeKind, Share: 16, family: largeFamily,
 		Has: "two to five brokers, up to nine partitions, any mix of features and faults"},
 	{Name: largeTieredKind, Share: 4, slots: slotRange{0, 8},
 		family: largeFamily, tiered: true,
@@ -123,6 +124,10 @@ var seedKinds = []SeedKind{
 	{Name: "small-damage", Share: 2, slots: slotRange{908, 920},
 		family: smallFamily, world: (*smallWorld).damage,
 		Has: "a file of a node is corrupted, replaced or removed"},
+
+	{Name: "single-failure", Share: 3, slots: slotRange{920, 924},
+		family: failureFamily,
+		Has:    "three racks, a client with every operation, and a link, node or rack that fails"},
 }
 
 // SeedKinds returns the kinds of seed that the variant draws. The zero Variant draws all.
