@@ -64,6 +64,9 @@ func TestCrashOfAnyBrokerReachesEveryOperation(t *testing.T) {
 		if o.Verdict != run.Passed {
 			t.Fatalf("%s: %s", o.Case, o.Reason)
 		}
+		if isLate := o.Model == "kafka"; isLate != (o.LeaderChanges > 0) {
+			t.Errorf("%s: %d leaders changed after the goal", o.Case, o.LeaderChanges)
+		}
 		for _, x := range o.Operations {
 			least, most := 100*time.Millisecond, 1500*time.Millisecond
 			if o.Model == "kafka" {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/judge"
@@ -24,8 +25,16 @@ type outages struct {
 	window     outage.Window
 	controller int32 // the active one when the failure began
 
-	image                    *metadata.Image // at the last look
-	reentries, leaderChanges int             // after the goal
+	// At the last look. The nodes change their images in place, so these are copies.
+	offset     int64
+	placements map[event.Partition]placement
+
+	reentries, leaderChanges int // after the goal
+}
+
+type placement struct {
+	leader int32
+	isr    []int32
 }
 
 // watchOutages returns nil if the run has no sentry, or its faults are not one failure.
@@ -39,10 +48,11 @@ func watchOutages(s *schedule.Schedule, b bounds, began scheduler.Instant) *outa
 	goals := [...]time.Duration{
 		crashed: crashGoal, silenced: silenceGoal, degraded: b.node.ReplicaLagTimeMax + b.reaction(),
 	}
-	return &outages{singleFailure: x, window: outage.Window{
+	window := outage.Window{
 		From: began.Add(round), To: began.Add(x.to),
 		Goal: goals[x.severity], Timeout: o.Sentry.Timeout,
-	}}
+	}
+	return &outages{singleFailure: x, window: window, placements: map[event.Partition]placement{}}
 }
 
 // observeOutages follows the controller until the failure, and counts the changes of leaders and
@@ -55,26 +65,24 @@ func (a *Checker) observeOutages() {
 	if a.controller != nil && a.now <= x.window.From {
 		x.controller = a.controller.ID
 	}
-	old, img := x.image, a.Cluster.NewestImage()
-	if img == nil || old != nil && img.Offset() <= old.Offset() {
+	img := a.Cluster.NewestImage()
+	if img == nil || img.Offset() <= x.offset {
 		return
 	}
-	if x.image = img; old == nil || a.now <= x.window.Deadline() {
-		return
-	}
+	x.offset = img.Offset()
 	img.Partitions(func(p *metadata.Partition) bool {
-		x.compare(old.Partition(p.Key()), p)
+		if old, isKnown := x.placements[p.Key()]; isKnown && a.now > x.window.Deadline() {
+			x.countChanges(old, p)
+		}
+		x.placements[p.Key()] = placement{p.Leader, slices.Clone(p.ISR)}
 		return true
 	})
 }
 
-func (x *outages) compare(old, p *metadata.Partition) {
-	if old == nil {
-		return
-	}
-	x.leaderChanges += asInt(p.Leader != old.Leader)
+func (x *outages) countChanges(old placement, p *metadata.Partition) {
+	x.leaderChanges += asInt(p.Leader != old.leader)
 	for _, id := range p.ISR {
-		x.reentries += asInt(!slices.Contains(old.ISR, id))
+		x.reentries += asInt(!slices.Contains(old.isr, id))
 	}
 }
 
