@@ -205,6 +205,25 @@ func TestAControllerThatTwoRacksCannotUseResignsOnce(t *testing.T) {
 	}
 }
 
+func TestBrokersThatLoadTheMetadataSlowlyDoNotMakeTheControllerResign(t *testing.T) {
+	m := newMesh(t, "x", "y", "z")
+	m.register(registration(4, 0))
+	m.register(registration(5, 0))
+	m.cutFromController(4, 5)
+	for range 30 {
+		m.pass(time.Second)
+		for id := int32(4); id <= 5; id++ {
+			m.heartbeat(id, func(r *kmsg.BrokerHeartbeatRequest) {
+				r.CurrentMetadataOffset = 0
+				handover.SetStalledLinks(r, m.stalled[id])
+			})
+		}
+	}
+	if m.count(event.NodeCutOff) != 0 {
+		t.Error("the controller has acted")
+	}
+}
+
 func TestTheResignationOfAnOlderLeaderAsCutOffIsDeclined(t *testing.T) {
 	m := newMesh(t, "x", "y", "z")
 	m.resignLeader("a", handover.CutOff, kerr.OperationNotAttempted, 2, 3)

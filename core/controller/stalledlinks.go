@@ -104,7 +104,7 @@ func (c *Controller) reviewLinks() {
 }
 
 // stalledLinks returns the reports that matter: those between nodes that serve. A broker that is
-// fenced for its link to the controller still counts with that link.
+// fenced still counts with its link to the controller, unless it is only loading the metadata.
 func (c *Controller) stalledLinks() (all []stalledLink) {
 	c.img.Brokers(func(b *metadata.Broker) bool {
 		s := c.sessions.byID[b.ID]
@@ -114,7 +114,8 @@ func (c *Controller) stalledLinks() (all []stalledLink) {
 		for _, l := range s.health.links {
 			to := c.img.Broker(l.To)
 			isBetweenActive := b.Active() && (l.IsController || to != nil && to.Active())
-			if isBetweenActive || l.IsController && b.Fenced {
+			hasServed := b.Fenced && s.metadataOffset >= b.Epoch
+			if isBetweenActive || l.IsController && hasServed {
 				all = append(all, l)
 			}
 		}

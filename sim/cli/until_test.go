@@ -139,7 +139,7 @@ func TestUntilReportsAViolationAndAMomentThatNeverComes(t *testing.T) {
 func TestUntilShowsTheRoleAndTheImpairmentsOfAReplica(t *testing.T) {
 	const cluster = `seed 1
 for 10s
-cluster brokers=3 voters=3 lag=2s
+cluster brokers=3 voters=3 combined=false lag=2s
 property broker.fast.failover.enable=true
 property leader.cut.off.handover.enable=true
 property log.dir.hang.timeout.ms=1000
@@ -147,13 +147,13 @@ property log.scrub.bytes.per.second=67108864
 property log.scrub.interval.ms=1000
 topic name=t0 partitions=1 rf=3 min.isr=2 replicas=1,2,3
 producer acks=-1 interval=100ms
-fault at=1s for=8s target=n1 kind=`
+fault at=1s for=8s kind=`
 	for _, c := range []struct{ fault, moment, want string }{
-		{"full-disk", "4s", "leader,disk-full"},
-		{"corrupt-segment", "hand-over-requested@n1", "leader,corrupt-log"},
-		{"partition peer=n2", "broker-impaired@n1", "leader,cut-off"},
-		{"frozen-disk", "4s", "leader,disk-hanging,demoted,stale-metadata"},
-		{"failing-disk", "replica-offline@n1", "offline"},
+		{"full-disk target=n1", "4s", "leader,disk-full"},
+		{"corrupt-segment target=n1", "hand-over-requested@n1", "leader,corrupt-log"},
+		{"bridge size=1 target=controller", "broker-impaired@n1", "follower,cut-off"},
+		{"frozen-disk target=n1", "4s", "leader,disk-hanging,demoted,stale-metadata"},
+		{"failing-disk target=n1", "replica-offline@n1", "offline"},
 	} {
 		t.Run(c.fault, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "schedule.txt")

@@ -63,8 +63,11 @@ func IsStalledFetch(req *kmsg.FetchRequest) bool {
 	return req.UnknownTags.Len() > 0 && field(&req.UnknownTags, linksTag) != ""
 }
 
+// LeastPatience allows a round trip between continents.
+const LeastPatience = 250 * time.Millisecond
+
 // Patience returns for how long a fetch or a probe may be overdue on a good link. A short
 // replica.lag.time.max.ms shortens it, so that the controller acts before ISRs shrink.
 func Patience(lag time.Duration) time.Duration {
-	return min(max(lag/8, 250*time.Millisecond), 2*time.Second)
+	return min(max(lag/8, LeastPatience), 2*time.Second)
 }

@@ -2,9 +2,11 @@ package links
 
 import (
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/scheduler"
 )
@@ -16,8 +18,9 @@ const (
 	paddingTag  = 0x4c61
 	paddingSize = 10 << 10 // more than a jumbo frame
 
-	// probesToRecover must succeed in a row. They follow each other at once, so a link that has
-	// healed recovers within moments, and one that loses many packets does not recover by chance.
+	// Probes come in runs, which end at the first failure. They follow each other at once, so a link
+	// that has healed passes within moments, and one that loses many packets does not pass by chance.
+	probesToPass    = 4
 	probesToRecover = 16
 
 	probeLane           = "probes"
@@ -27,9 +30,10 @@ const (
 // probes are those of one link.
 type probes struct {
 	inFlight   bool
-	next       scheduler.Instant // no probe before
-	haveFailed bool              // the last one has
-	passed     int               // in a row, while the link was not bad
+	next       scheduler.Instant // no run before
+	haveFailed bool              // in the last run; a slow probe has failed too
+	isOpen     bool              // the last one had a response, so the next needs no dial
+	passed     int               // in this run
 }
 
 // Echo returns the padding of a probe in its response. It ignores any other request.
@@ -50,6 +54,7 @@ func newProbe() kmsg.Request {
 
 func (w *Watch) probeIfDue(l *link) {
 	if !l.probes.inFlight && w.env.Loop.Now() >= l.probes.next {
+		l.probes.passed = 0
 		w.probe(l)
 	}
 }
@@ -59,7 +64,8 @@ func (w *Watch) probe(l *link) {
 	if l.IsController {
 		lane = w.peers.ControllerLane(controllerProbeLane)
 	}
-	l.probes.inFlight, l.probes.next = true, w.env.Loop.Now().Add(w.cfg.Patience)
+	sentAt := w.env.Loop.Now()
+	l.probes.inFlight, l.probes.next = true, sentAt.Add(w.cfg.Patience)
 	lane.ResetBackoff(l.Addr)
 	lane.Send(l.Addr, newProbe(), w.cfg.Patience, func(r *wire.Response, err error) {
 		r.Release()
@@ -67,22 +73,29 @@ func (w *Watch) probe(l *link) {
 			lane.Abandon(l.Addr) // a dial that has lost packets waits ever longer
 		}
 		if slices.Contains(w.links, l) {
-			w.onProbed(l, err)
+			w.onProbed(l, w.env.Loop.Now().Sub(sentAt), err)
 		}
 	})
 }
 
-func (w *Watch) onProbed(l *link, err error) {
+// onProbed allows half of the patience for a dial and a login. On an open connection, a probe that
+// needs that time has lost packets again and again.
+func (w *Watch) onProbed(l *link, took time.Duration, err error) {
 	p := &l.probes
-	p.inFlight, p.haveFailed = false, err != nil
-	if p.haveFailed || l.isLate || !l.isStalled {
-		p.passed = 0
+	isSlow := p.isOpen && took > max(w.cfg.Patience/2, handover.LeastPatience)
+	p.inFlight, p.isOpen = false, err == nil
+	if err != nil || isSlow {
+		p.haveFailed = true
 		return
 	}
 	p.passed++
-	if p.passed < probesToRecover {
+	mayRecover := l.isStalled && !l.isLate
+	if p.passed < probesToPass || mayRecover && p.passed < probesToRecover {
 		w.probe(l)
 		return
 	}
-	w.onRecovered(l)
+	p.haveFailed = false
+	if mayRecover {
+		w.onRecovered(l)
+	}
 }

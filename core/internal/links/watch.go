@@ -124,13 +124,12 @@ func (w *Watch) lookAt(l *link) {
 	} else {
 		l.bad = max(l.bad-w.interval()/2, 0)
 	}
-	if isOverdue || l.bad > 0 || l.isStalled {
+	if isOverdue || l.probes.haveFailed || l.isStalled {
 		w.probeIfDue(l)
 	}
 }
 
 func (w *Watch) onBad(l *link) {
-	l.probes.passed = 0
 	l.bad = min(l.bad+w.interval(), w.cfg.StallAfter)
 	if l.isStalled {
 		return
@@ -154,6 +153,7 @@ func (w *Watch) survey() {
 	w.nextSurvey = now.Add(3 * w.cfg.StallAfter)
 	for _, l := range w.links {
 		l.bad = max(l.bad, w.cfg.StallAfter/2)
+		w.probeIfDue(l)
 	}
 }
 
@@ -179,7 +179,7 @@ func (w *Watch) publish() {
 
 func (l *link) symptom() string {
 	if l.probes.haveFailed {
-		return "probes of 10 KiB to " + string(l.Addr) + " fail"
+		return "probes of 10 KiB to " + string(l.Addr) + " fail or are slow"
 	}
 	return "fetches from " + string(l.Addr) + " are late"
 }

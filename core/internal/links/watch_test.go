@@ -123,7 +123,6 @@ func TestALinkStallsAfterItsTimeAndRecoversAtOnce(t *testing.T) {
 	r.expectAfter(10 * time.Second)
 	r.expectAfter(2*time.Second, 2)
 	r.expectAfter(time.Minute, 2)
-	r.drop(nothing)
 	r.net.Heal("n2", "n1")
 	r.expectAfter(8 * time.Second)
 }
@@ -146,6 +145,17 @@ func TestALinkThatLosesHalfOfItsProbesDoesNotFlap(t *testing.T) {
 	for range 120 {
 		r.expectAfter(time.Second/2, 2)
 	}
+}
+
+func TestSlowProbesKeepALinkStalled(t *testing.T) {
+	r := newRig(t)
+	r.drop(func(server string, _ bool) bool { return server == "n2" })
+	r.expectAfter(12*time.Second, 2)
+	r.drop(nothing)
+	r.net.SetBandwidth("n1", "n2", 8<<10)
+	r.expectAfter(time.Minute, 2)
+	r.net.SetBandwidth("n1", "n2", 16<<10)
+	r.expectAfter(15 * time.Second)
 }
 
 func TestLateFetchesStallALinkWhoseProbesPass(t *testing.T) {
