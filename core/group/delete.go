@@ -91,9 +91,9 @@ func (m *machine) deleteGroup(id string, done func(error)) {
 }
 
 // reject returns an error that tells an operator the group's state, which a successor may have
-// changed.
+// changed. An error that only makes the client retry needs no witness.
 func (m *machine) reject(group string, why error, done func(error)) {
-	if !m.coordinator.cfg.Coordination {
+	if !m.coordinator.cfg.Coordination || why == kerr.CoordinatorLoadInProgress {
 		done(why)
 		return
 	}

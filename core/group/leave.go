@@ -50,7 +50,8 @@ func (m *machine) leaveGroup(req *kmsg.LeaveGroupRequest, done func(*kmsg.LeaveG
 		c.onLeft(left)
 	}
 	asOldVersion(req.Version, resp)
-	m.whenStored(req.Group, func(err error) {
+	// An operator may have removed the members, and no record need show that.
+	m.whenAssigned(req.Group, func(err error) {
 		if err != nil {
 			resp = leaveError(err)
 		}

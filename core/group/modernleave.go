@@ -28,7 +28,7 @@ func (c *modernGroup[A, X]) remove(
 	gone []*modernMember[A, X], why event.Reason, answer func(error),
 ) error {
 	if len(gone) == 0 {
-		c.machine.whenStored(c.group.id, answer)
+		c.machine.whenAssigned(c.group.id, answer) // a successor may have the members
 		return nil
 	}
 	var records []coordinator.Record

@@ -46,11 +46,12 @@ func (m *machine) alterShareOffsets(
 	req *kmsg.AlterShareGroupOffsetsRequest, done func(*kmsg.AlterShareGroupOffsetsResponse, error),
 ) error {
 	c, err := m.shareFor(req.GroupID, true)
-	if err != nil {
-		return err
+	if err == nil {
+		err = c.checkChange()
 	}
-	if err := c.checkChange(); err != nil {
-		return err
+	if err != nil {
+		m.reject(req.GroupID, err, func(err error) { done(nil, err) })
+		return nil
 	}
 	a := &shareAltering{names: map[[16]byte]string{}, open: 1, done: done}
 	a.resp = kmsg.NewPtrAlterShareGroupOffsetsResponse()
@@ -189,11 +190,12 @@ func (m *machine) deleteShareOffsets(
 	req *kmsg.DeleteShareGroupOffsetsRequest, done func(*kmsg.DeleteShareGroupOffsetsResponse, error),
 ) error {
 	c, err := m.shareFor(req.GroupID, false)
-	if err != nil {
-		return err
+	if err == nil {
+		err = c.checkChange()
 	}
-	if err := c.checkChange(); err != nil {
-		return err
+	if err != nil {
+		m.reject(req.GroupID, err, func(err error) { done(nil, err) })
+		return nil
 	}
 	resp := kmsg.NewPtrDeleteShareGroupOffsetsResponse()
 	gone := map[[16]byte]string{}

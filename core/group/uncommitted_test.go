@@ -131,3 +131,43 @@ func TestAssignmentWaitsOnlyForTheMembersOfItsGroup(t *testing.T) {
 		t.Error("the response reveals a member whose record is not committed")
 	}
 }
+
+func TestOperatorsChangeWithoutARecordWaitsForAWitness(t *testing.T) {
+	alter := func(w *world, done func()) error {
+		return w.machine.alterShareOffsets(&kmsg.AlterShareGroupOffsetsRequest{GroupID: "g"},
+			func(*kmsg.AlterShareGroupOffsetsResponse, error) { done() })
+	}
+	forget := func(w *world, done func()) error {
+		return w.machine.deleteShareOffsets(&kmsg.DeleteShareGroupOffsetsRequest{GroupID: "g"},
+			func(*kmsg.DeleteShareGroupOffsetsResponse, error) { done() })
+	}
+	remove := func(w *world, done func()) error {
+		members := []kmsg.LeaveGroupRequestMember{{InstanceID: new("i")}}
+		w.machine.leaveGroup(&kmsg.LeaveGroupRequest{Version: 5, Group: "g", Members: members},
+			func(*kmsg.LeaveGroupResponse) { done() })
+		return nil
+	}
+	sharer := func(w *world) { w.share("a", 0) }
+	for name, c := range map[string]struct {
+		before func(*world)
+		change func(*world, func()) error
+	}{
+		"alter offsets in use":       {sharer, alter},
+		"delete offsets in use":      {sharer, forget},
+		"delete offsets of no group": {func(*world) {}, forget},
+		"remove from no group":       {func(*world) {}, remove},
+		"remove an absent instance":  {func(w *world) { w.native("a", "t").join() }, remove},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, new(shareStates).configure, func(c *Config) { c.Coordination = true })
+			c.before(w)
+			for _, w.isAlone = range []bool{false, true} {
+				responded := false
+				err := c.change(w, func() { responded = true })
+				if w.pass(0); err != nil || responded == w.isAlone {
+					t.Errorf("alone: %t, responded: %t, error: %v", w.isAlone, responded, err)
+				}
+			}
+		})
+	}
+}

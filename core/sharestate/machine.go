@@ -84,7 +84,8 @@ func (m *machine) initialize(k Key, stateEpoch int32, start int64, done func(err
 			return kerr.FencedStateEpoch
 		case stateEpoch == old.StateEpoch:
 			// The request came twice, and members may have gone on since.
-			m.log.Await(old.end, coordinator.NoWitness, done)
+			// A successor may have deleted the state, and a new group may have reached its epoch.
+			m.log.Await(old.end, coordinator.AnyWitness, done)
 			return nil
 		}
 		s.SnapshotEpoch = old.SnapshotEpoch + 1

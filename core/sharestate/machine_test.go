@@ -18,6 +18,7 @@ type shelf struct {
 	records []coordinator.Record
 	start   int64
 	stuck   bool // nothing is committed
+	isAlone bool // no witness confirms
 }
 
 func (s *shelf) Loop() scheduler.Loop { return s.world.Node(1) }
@@ -37,7 +38,11 @@ func (s *shelf) WhenCommitted(answer func(error)) {
 	}
 }
 
-func (s *shelf) Await(_ int64, _ coordinator.Witness, answer func(error)) { s.WhenCommitted(answer) }
+func (s *shelf) Await(_ int64, w coordinator.Witness, answer func(error)) {
+	if w == coordinator.NoWitness || !s.isAlone {
+		s.WhenCommitted(answer)
+	}
+}
 
 func newShelf() *shelf {
 	s := &shelf{world: virtual.New(1)}
@@ -135,5 +140,17 @@ func TestWhoIsOlderIsFenced(t *testing.T) {
 	s.must(t, s.initialize(key(0), 3, 0, told(t))) // the request came twice
 	if start := s.states[key(0)].Start; start != 9 {
 		t.Errorf("the group begins anew at %d", start)
+	}
+}
+
+func TestRepeatedInitializationWaitsForAWitness(t *testing.T) {
+	s := newShelf()
+	s.must(t, s.initialize(key(0), 1, 0, told(t)))
+	for _, s.isAlone = range []bool{false, true} {
+		responded := false
+		s.must(t, s.initialize(key(0), 1, 7, func(error) { responded = true }))
+		if responded == s.isAlone {
+			t.Errorf("alone: %t, responded: %t", s.isAlone, responded)
+		}
 	}
 }
