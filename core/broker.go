@@ -219,7 +219,7 @@ func (b *Broker) listen(done func(error)) {
 	b.server = api.NewServer(api.Node{
 		Env: &b.env, Config: b.cfg, NoSpace: b.metadataDir.NoSpace, IsStale: b.isStale, ClusterID: b.meta.ClusterID, Quorum: b.quorum, Image: b.loader.Image,
 		Controller: b.controller, Replicas: b.replicas, Groups: b.groups, Transactions: b.transactions, Shares: b.shares, ShareStates: b.shareState, ShareClient: b.shareClient, Peers: b.peers, BrokerEpoch: b.brokerEpoch,
-		MissesDemotion: b.missesDemotion,
+		MissesDemotion: b.missesRemoval,
 	})
 	b.loader.Subscribe(func(img *metadata.Image, d *metadata.Delta) {
 		if d.Features && b.cfg.Broker {

@@ -29,10 +29,10 @@ func (b *Broker) onFullDisk() {
 }
 
 // isStale reports whether the image may be old: other nodes commit metadata for which this one has
-// no space, or that it cannot write because its disk hangs.
+// no space, or that a hanging disk or a stalled link keeps from it.
 func (b *Broker) isStale() bool {
 	leader, _ := b.quorum.LeaderAndEpoch()
-	return b.disk.IsStarving() && leader != b.cfg.NodeID || b.missesDemotion()
+	return b.disk.IsStarving() && leader != b.cfg.NodeID || b.missesRemoval()
 }
 
 // closedDirs are the ids of the log directories that take no new partitions, since they have no space for records or an

@@ -291,7 +291,7 @@ func (l *lifecycle) onHeartbeat(msg kmsg.Response, err error, told int) {
 	if disk == handover.Hanging && handover.IsDemoted(resp) {
 		l.broker.setDemoted(true)
 	}
-	l.broker.setCutOff(handover.IsCutOff(resp))
+	l.broker.setCutOff(handover.IsCutOff(resp), resp.IsFenced)
 	wasUnfenced := l.unfenced
 	l.unfenced = !resp.IsFenced
 	if l.unfenced && !wasUnfenced && l.ready != nil {

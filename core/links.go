@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/internal/handover"
@@ -14,7 +15,11 @@ import (
 type linkWatch struct {
 	watch      *links.Watch // nil if leader.cut.off.handover.enable is off
 	controller links.Target // the last active controller that this node knew
-	isCutOff   bool
+
+	// By the last response to a heartbeat:
+	isCutOff, isFenced bool
+	// missesMoves: the broker is cut off, and may not get the metadata that moves its partitions.
+	missesMoves bool
 }
 
 func (b *Broker) watchLinks() {
@@ -25,7 +30,11 @@ func (b *Broker) watchLinks() {
 		Patience:   handover.Patience(b.cfg.ReplicaLagTimeMax),
 		StallAfter: max(b.cfg.ReplicaLagTimeMax/3, time.Second),
 		Targets:    b.linkTargets,
-		OnChange:   b.lifecycle.reportNow,
+		OnChange: func() {
+			b.noteMissedMoves()
+			b.lifecycle.reportNow()
+		},
+		IsCatchingUp: b.replicas.IsCatchingUp,
 	}, b.peers)
 }
 
@@ -70,7 +79,29 @@ func (b *Broker) isLinkStalled(leader int32) bool {
 }
 
 // setCutOff takes the controller's decision from the response to a heartbeat.
-func (b *Broker) setCutOff(is bool) {
-	b.links.isCutOff = is
+func (b *Broker) setCutOff(is, isFenced bool) {
+	b.links.isCutOff, b.links.isFenced = is, isFenced
 	b.replicas.SetCutOff(is)
+	b.noteMissedMoves()
+}
+
+// noteMissedMoves sends the clients elsewhere if the metadata may not arrive. The broker would
+// otherwise acknowledge acks=1 records as a deposed leader for as long as the fault lasts.
+func (b *Broker) noteMissedMoves() {
+	isToController := func(l handover.Link) bool { return l.IsController }
+	misses := b.links.isCutOff && slices.ContainsFunc(b.stalledLinks(), isToController)
+	if misses == b.links.missesMoves {
+		return
+	}
+	b.links.missesMoves = misses
+	b.replicas.SetMissesMoves(misses)
+	if misses {
+		b.server.DropClients()
+	}
+}
+
+// missesRemoval reports whether the broker has lost all its partitions to the controller's decision,
+// and its metadata may not show that.
+func (b *Broker) missesRemoval() bool {
+	return b.missesDemotion() || b.links.missesMoves && b.links.isFenced
 }

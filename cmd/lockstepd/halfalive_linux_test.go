@@ -135,7 +135,7 @@ replica.lag.time.max.ms=5000
 	w := startWorkload(t, seeds, partitions)
 	w.awaitProgressEverywhere(50)
 	cut()
-	awaitAnyLog(t, nodes, "because its leader 1 resigned: cut-off")
+	awaitAnyLog(t, nodes, "in place of its leader 1: cut-off")
 	w.awaitProgressEverywhere(50)
 	w.stop()
 	w.verify(seeds)

@@ -35,13 +35,18 @@ func (s *Server) AskBroker(id int32, req kmsg.Request, done func(kmsg.Response, 
 	if mayBeGivenUp(req) {
 		lane.SetOptions(wire.LaneOptions{Patience: s.Config.Silence() / 2})
 	}
-	s.number(req)
+	if orderedTags(req) != nil {
+		lane.AllowGivingUp(addr, s.dropsSuperseded(id))
+		s.number(req)
+	}
+	epoch := s.Image().Broker(id).Epoch
 	lane.Send(addr, req, askBrokerTimeout, func(r *wire.Response, err error) {
 		if err != nil {
 			done(nil, err)
 			return
 		}
 		defer r.Release()
+		s.noteOrdering(id, epoch, r.Body)
 		done(r.Body, nil)
 	})
 }

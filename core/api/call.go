@@ -42,6 +42,7 @@ type call struct {
 	state          callState
 	cameAtStart    bool // before the node had loaded its state
 	hangUp         bool // close the connection instead of answering
+	isNumbered     bool // see dropIfSuperseded
 	denials        denials
 	errors         callErrors
 	chunks         []network.Chunk
@@ -111,6 +112,7 @@ const usualAnswer = 128
 
 // reply answers with a response, once.
 func (k *call) reply(resp kmsg.Response) {
+	k.markIfNumbered(resp)
 	k.audit(resp)
 	if k.api().isChange && k.server.Env.OnChange != nil {
 		k.reportChange(resp)

@@ -14,7 +14,8 @@ import (
 //  3. The first marker arrives, and commits a part of that transaction.
 //
 // So a broker numbers such requests. A connection keeps their order, and a lower number than the
-// last one therefore shows a connection that its sender has given up.
+// last one therefore shows a connection that its sender has given up. The receiver marks its
+// responses. A broker that does not, such as Apache Kafka's, gets the whole timeout.
 
 const (
 	sequenceTag  = 0x4c62
@@ -25,6 +26,7 @@ const (
 type sequences struct {
 	sent     uint64
 	received map[sequenceKey]sequence
+	checking map[int32]int64 // the epochs of the brokers whose responses are marked
 }
 
 type sequenceKey struct {
@@ -34,17 +36,26 @@ type sequenceKey struct {
 
 type sequence struct{ brokerEpoch, number uint64 }
 
-// orderedTags returns the tagged fields of a request whose late copy does harm, or nil.
-func orderedTags(req kmsg.Request) *kmsg.Tags {
-	switch req := req.(type) {
+// orderedTags returns the tagged fields of a request whose late copy does harm, or of its response.
+// It returns nil for any other message.
+func orderedTags(msg any) *kmsg.Tags {
+	switch m := msg.(type) {
 	case *kmsg.WriteTxnMarkersRequest:
-		return &req.UnknownTags
+		return &m.UnknownTags
+	case *kmsg.WriteTxnMarkersResponse:
+		return &m.UnknownTags
 	case *kmsg.InitializeShareGroupStateRequest:
-		return &req.UnknownTags
+		return &m.UnknownTags
+	case *kmsg.InitializeShareGroupStateResponse:
+		return &m.UnknownTags
 	case *kmsg.WriteShareGroupStateRequest:
-		return &req.UnknownTags
+		return &m.UnknownTags
+	case *kmsg.WriteShareGroupStateResponse:
+		return &m.UnknownTags
 	case *kmsg.DeleteShareGroupStateRequest:
-		return &req.UnknownTags
+		return &m.UnknownTags
+	case *kmsg.DeleteShareGroupStateResponse:
+		return &m.UnknownTags
 	}
 	return nil
 }
@@ -58,27 +69,54 @@ func mayBeGivenUp(req kmsg.Request) bool {
 	return orderedTags(req) != nil
 }
 
-// number gives a request that leaves now the next number, if it needs one.
+// number gives a request that leaves now the next number.
 func (s *Server) number(req kmsg.Request) {
-	tags := orderedTags(req)
-	if tags == nil {
-		return
-	}
 	s.sequences.sent++
 	b := binary.BigEndian.AppendUint32(make([]byte, 0, sequenceSize), uint32(s.Config.NodeID))
 	b = binary.BigEndian.AppendUint64(b, uint64(s.BrokerEpoch()))
-	tags.Set(sequenceTag, binary.BigEndian.AppendUint64(b, s.sequences.sent))
+	orderedTags(req).Set(sequenceTag, binary.BigEndian.AppendUint64(b, s.sequences.sent))
+}
+
+// sequenceOf returns the value of a message's sequenceTag, or nil.
+func sequenceOf(msg any) (found []byte) {
+	if tags := orderedTags(msg); tags != nil {
+		tags.Each(func(key uint32, value []byte) {
+			if key == sequenceTag {
+				found = value
+			}
+		})
+	}
+	return found
+}
+
+// markIfNumbered tells the sender of a numbered request that this broker has checked the number.
+func (k *call) markIfNumbered(resp kmsg.Response) {
+	if k.isNumbered {
+		orderedTags(resp).Set(sequenceTag, []byte{1})
+	}
+}
+
+// noteOrdering takes a response of a broker in one of its epochs.
+func (s *Server) noteOrdering(id int32, epoch int64, resp kmsg.Response) {
+	if sequenceOf(resp) == nil {
+		return
+	}
+	if s.sequences.checking == nil {
+		s.sequences.checking = map[int32]int64{}
+	}
+	s.sequences.checking[id] = epoch
+}
+
+// dropsSuperseded reports whether a registered broker's current process checks the numbers.
+func (s *Server) dropsSuperseded(id int32) bool {
+	epoch, isKnown := s.sequences.checking[id]
+	return isKnown && epoch == s.Image().Broker(id).Epoch
 }
 
 // dropIfSuperseded closes the connection of a request if a later one of its sender has arrived, and
 // reports whether it did. The sender must be authorized.
 func (k *call) dropIfSuperseded() bool {
-	var tag []byte
-	orderedTags(k.req.Body).Each(func(key uint32, value []byte) {
-		if key == sequenceTag {
-			tag = value
-		}
-	})
+	tag := sequenceOf(k.req.Body)
 	if len(tag) != sequenceSize || k.conn == nil {
 		return false
 	}
@@ -89,6 +127,7 @@ func (k *call) dropIfSuperseded() bool {
 		k.disconnect()
 		return true
 	}
+	k.isNumbered = true
 	if all.received == nil {
 		all.received = map[sequenceKey]sequence{}
 	}

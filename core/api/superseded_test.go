@@ -18,7 +18,10 @@ func numberedMarkers(brokerEpoch, number uint64) kmsg.Request {
 func TestMarkersOnAConnectionThatTheirSenderHasGivenUpAreDropped(t *testing.T) {
 	c := start(t, 1)
 	old, current := c.client(), c.client()
-	ask[*kmsg.WriteTxnMarkersResponse](current, numberedMarkers(7, 2))
+	resp := ask[*kmsg.WriteTxnMarkersResponse](current, numberedMarkers(7, 2))
+	if resp.UnknownTags.Len() != 1 {
+		t.Error("the response does not say that the number was checked")
+	}
 	old.send(numberedMarkers(7, 1))
 	old.expectClosed()
 	ask[*kmsg.WriteTxnMarkersResponse](current, numberedMarkers(7, 3))

@@ -5,16 +5,25 @@ import (
 
 	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/scheduler"
 )
 
 // A broker that is cut off leads no partition that another replica can lead. Transaction markers,
 // verifications and share states pass only between leaders, so none needs a stalled link then. The
 // broker stays a follower wherever its links work.
 
+// scan is what the last look at all partitions knew.
+type scan struct {
+	at     scheduler.Instant
+	offset int64
+	links  []stalledLink
+	cutOff []int32
+}
+
 // avoidCutOff writes the changes that keep the cluster's work off the stalled links.
 func (c *Controller) avoidCutOff() {
 	cutOff := c.halfAlive.review.cutOff
-	if len(cutOff) == 0 {
+	if len(cutOff) == 0 || !c.isScanDue() {
 		return
 	}
 	var records []metadata.Record
@@ -40,28 +49,44 @@ func (c *Controller) avoidCutOff() {
 	}
 }
 
+// isScanDue spares the partitions a look at each review. Without a new record or report, only the
+// brokers' health can have changed.
+func (c *Controller) isScanDue() bool {
+	x, now := &c.halfAlive.review, c.env.Loop.Now()
+	last := x.scanned
+	if last.offset == c.nextOffset && now.Sub(last.at) < c.settleTime() &&
+		slices.Equal(last.links, x.links) && slices.Equal(last.cutOff, x.cutOff) {
+		return false
+	}
+	x.scanned = scan{now, c.nextOffset, x.links, slices.Clone(x.cutOff)}
+	return true
+}
+
 // cutOffSuccession returns the election that replaces a leader which is cut off, or nil.
 //
-// A follower that reaches the leader has all but its last records. Any other one lacks the acks=1
-// records of the whole stall, so it is elected only if the leader cannot commit.
+// A follower that reaches the leader has all but its last records, and is elected if it can commit
+// at once. Any other one lacks the acks=1 records of the whole stall, so it is the last resort.
 func (c *Controller) cutOffSuccession(p *metadata.Partition) *metadata.PartitionChangeRecord {
 	if !c.isCutOff(p.Leader) {
 		return nil
 	}
-	isFit := func(id int32) bool { return !c.isCutOff(id) && c.isAble(id) && c.couldCommit(p, id) }
+	isFit := func(id int32) bool { return !c.isCutOff(id) && c.isAble(id) }
 	r := c.succession(p, func(id int32) bool {
-		return slices.Contains(p.ISR, id) && !c.cannotFollow(id, p.Leader) && isFit(id)
+		isCurrent := slices.Contains(p.ISR, id) && !c.cannotFollow(id, p.Leader)
+		return isCurrent && isFit(id) && c.couldCommit(p, id, p.ISR)
 	})
-	if r == nil && !c.couldCommit(p, p.Leader) {
-		r = c.succession(p, isFit)
+	// A leader without metadata gives up a partition whose ISR can do without it.
+	hasGivenUp := c.lacksController(p.Leader) && len(p.ISR) > c.neededInSync(p)
+	if r == nil && (hasGivenUp || !c.couldCommit(p, p.Leader, p.Replicas)) {
+		r = c.succession(p, func(id int32) bool { return isFit(id) && c.couldCommit(p, id, p.Replicas) })
 	}
 	return r
 }
 
-// couldCommit reports whether enough replicas for min.insync.replicas could follow a leader.
-func (c *Controller) couldCommit(p *metadata.Partition, leader int32) bool {
+// couldCommit reports whether enough of some replicas for min.insync.replicas could follow a leader.
+func (c *Controller) couldCommit(p *metadata.Partition, leader int32, replicas []int32) bool {
 	inSync := 1
-	for _, id := range p.Replicas {
+	for _, id := range replicas {
 		isLinked := !c.cannotFollow(id, leader) && !c.reports(leader, handover.Link{To: id})
 		if id != leader && isLinked && c.mayLead(p, id, false) && c.isAble(id) {
 			inSync++
@@ -83,7 +108,7 @@ func (c *Controller) withoutStalledFollowers(p *metadata.Partition) *metadata.Pa
 	isStalled := func(id int32) bool {
 		return id != p.Leader && (c.isCutOff(id) || c.isCutOff(p.Leader)) && c.cannotFollow(id, p.Leader)
 	}
-	if !slices.ContainsFunc(p.ISR, isStalled) || !c.isAble(p.Leader) {
+	if !slices.ContainsFunc(p.ISR, isStalled) || !c.isAble(p.Leader) || c.lacksController(p.Leader) {
 		return nil
 	}
 	b := c.changeOf(p)
@@ -117,8 +142,8 @@ func (c *Controller) mustBeFenced(id int32) bool {
 	}
 	isNeeded := false
 	c.img.Partitions(func(p *metadata.Partition) bool {
-		isNeeded = p.HasReplica(id) && len(without(p.ISR, id)) < c.neededInSync(p) ||
-			p.HasReplica(id) && p.Leader == metadata.NoLeader
+		isNeeded = p.HasReplica(id) &&
+			(p.Leader == metadata.NoLeader || len(without(p.ISR, id)) < c.neededInSync(p))
 		return !isNeeded
 	})
 	return !isNeeded

@@ -126,6 +126,24 @@ func TestALeaderStaysIfItsSuccessorCouldNotCommit(t *testing.T) {
 	}
 }
 
+func TestALeaderThatCommitsStaysIfItsSuccessorWouldWaitForAReplicaToCatchUp(t *testing.T) {
+	m := newMesh(t, "x", "y", "z")
+	m.alter("a", []int32{1, 2})
+	m.stalled[1] = []handover.Link{{To: 2}}
+	m.pass(settled)
+	m.expectCutOff(1)
+	m.expect("a", 1, []int32{1, 2}, nil)
+}
+
+func TestALeaderWithoutTheControllerKeepsOnlyThePartitionsThatNeedIt(t *testing.T) {
+	m := newMesh(t, "x", "y", "z")
+	m.topic("pair", 1, 2)
+	m.cutFromController(1)
+	m.pass(settled)
+	m.expect("a", 2, []int32{2, 3}, nil)
+	m.expect("pair", 1, []int32{1, 2}, nil)
+}
+
 func TestALeaderThatCanCommitAloneKeepsItsUnreplicatedRecords(t *testing.T) {
 	m := newMesh(t, "x", "y", "z")
 	m.write([]metadata.Record{&metadata.ConfigRecord{

@@ -34,6 +34,7 @@ type linkReview struct {
 	isArmed bool
 	links   []stalledLink // at the last review
 	cutOff  []int32       // brokers of one rack
+	scanned scan
 
 	// evidence led to the last decisions. Until the pause ends, another decision must explain that
 	// too. Otherwise an overload could pass the leaderships from broker to broker.
@@ -242,6 +243,6 @@ func cutOffEvent(id int32, links []stalledLink, consequence string) *event.Event
 	}
 	return &event.Event{
 		Kind: event.NodeCutOff, Peer: id, Epoch: -1, Offset: -1,
-		Note: fmt.Sprintf("requests %s make no progress; %s", strings.Join(names, ", "), consequence),
+		Note: fmt.Sprintf("the links %s are stalled, in either direction; %s", strings.Join(names, ", "), consequence),
 	}
 }

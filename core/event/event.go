@@ -233,7 +233,7 @@ const (
 
 	ReplicaOffline // a replica's log directory has failed, or may be one that has
 	// BrokerImpaired: a broker has learned of an impairment of all its replicas. Note: "cut-off",
-	// or "demoted" or "stale-metadata", which DiskResponding ends
+	// "misses-moves", or "demoted" or "stale-metadata", which DiskResponding ends
 	BrokerImpaired
 	// FileCorrupt: a file of a log or of a log directory is corrupt, unreadable or missing, and the
 	// broker makes it again. Note: the file, and why

@@ -365,8 +365,8 @@ func (x *testConn) serveFetch(conn network.Conn, r *wire.Request, req *kmsg.Fetc
 	params := FetchParams{
 		ReplicaID: req.ReplicaState.ID, ReplicaEpoch: req.ReplicaState.Epoch, ByID: true,
 		IsStalled: handover.IsStalledFetch(req),
-		MaxWait:  time.Duration(req.MaxWaitMillis) * time.Millisecond,
-		MinBytes: int(req.MinBytes), MaxBytes: int(req.MaxBytes), Entries: slices.Clone(s.entries),
+		MaxWait:   time.Duration(req.MaxWaitMillis) * time.Millisecond,
+		MinBytes:  int(req.MinBytes), MaxBytes: int(req.MaxBytes), Entries: slices.Clone(s.entries),
 	}
 	n.m.Fetch(params, func(parts []wire.FetchPartition, release func()) {
 		resp := &wire.FetchResponse{SessionID: id, Topics: []wire.FetchTopic{{TopicID: topicID, Partitions: s.news(parts)}}}

@@ -32,6 +32,11 @@ func (m *Manager) SetDemoted(is, isStale bool) {
 	for _, f := range m.fetchers {
 		f.schedule()
 	}
+	m.failTurnedAway()
+}
+
+// failTurnedAway ends the waiting requests of the leaders that no longer serve.
+func (m *Manager) failTurnedAway() {
 	for _, p := range m.partitions {
 		if p.IsLeader() && p.turnsClientsAway() {
 			p.activateIdle()

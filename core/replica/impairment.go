@@ -70,6 +70,9 @@ func (p *Partition) has(i Impairment) bool {
 
 // turnsClientsAway reports whether an impairment keeps a leader from serving.
 func (p *Partition) turnsClientsAway() bool {
+	if p.m.missesMoves && len(p.lead.isr.committed) > p.minISR {
+		return true
+	}
 	for i := range reactions {
 		if !reactions[i].serves && p.has(Impairment(i)) {
 			return len(p.lead.isr.committed) > 1

@@ -144,7 +144,8 @@ type Manager struct {
 	checkpointDue   bool                   // see noteInheritedCommit
 	uncleanEpochs   map[partitionKey]int32 // see noteUncleanElections
 
-	impaired [len(reactions)]bool // the impairments of all its replicas; see hangingdisk.go
+	impaired    [len(reactions)]bool // the impairments of all its replicas; see hangingdisk.go
+	missesMoves bool                 // see SetMissesMoves
 
 	throttles       throttles
 	past            Traffic // of partitions that are gone

@@ -1,8 +1,10 @@
 package replica
 
 import (
+	"slices"
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/wire"
 )
@@ -77,3 +79,23 @@ func (p *Partition) noteStalled(f *follower, isStalled bool) {
 
 // SetCutOff follows the controller's decision about a broker that explains the stalled links.
 func (m *Manager) SetCutOff(is bool) { m.setImpaired(CutOff, is) }
+
+// SetMissesMoves sets whether the broker is cut off from the metadata too. The controller has then
+// moved each of its partitions whose ISR can do without it, so those leaders reject requests.
+func (m *Manager) SetMissesMoves(is bool) {
+	m.missesMoves = is
+	if is {
+		m.env.Event.Emit(&event.Event{
+			Kind: event.BrokerImpaired, Peer: -1, Epoch: -1, Offset: -1, Note: "misses-moves",
+		})
+	}
+	m.failTurnedAway()
+}
+
+// IsCatchingUp reports whether this broker follows a leader in a partition whose ISR it is not in.
+func (m *Manager) IsCatchingUp(leader int32) bool {
+	isOutside := func(w *following) bool { return !slices.Contains(w.p.reg.ISR, m.cfg.NodeID) }
+	return slices.ContainsFunc(m.fetchers, func(f *fetcher) bool {
+		return f.leader == leader && slices.ContainsFunc(f.active, isOutside)
+	})
+}

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 func withSilence(c *Config) { c.FetchSilence, c.RetriesAtOnce = 2*time.Second, true }
@@ -48,6 +50,17 @@ func TestAFollowerWithAStalledLinkJoinsOnlyAnISRThatNeedsIt(t *testing.T) {
 	expectISR(1, 2)
 	isStalled = false
 	expectISR(1, 2, 3)
+}
+
+func TestALeaderThatMissesItsMovesServesOnlyAnISRThatNeedsIt(t *testing.T) {
+	c := newCluster(t, 3, nil)
+	leader := c.nodes[1]
+	leader.m.SetMissesMoves(true)
+	if err := leader.partition().serving(noEpoch); err != kerr.NotLeaderForPartition {
+		t.Errorf("got %v, want NOT_LEADER_OR_FOLLOWER", err)
+	}
+	leader.partition().minISR = 3
+	c.mustProduce(leader, 1, "a")
 }
 
 func TestFollowerOnASlowLinkGetsMoreTime(t *testing.T) {

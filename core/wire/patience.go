@@ -35,12 +35,18 @@ type LaneOptions struct {
 // SetOptions applies to the requests that are sent afterwards.
 func (p *Peers) SetOptions(o LaneOptions) { p.options = o }
 
+// AllowGivingUp says whether the lane may give up the connection to an address before a request's own
+// timeout. It may by default.
+func (p *Peers) AllowGivingUp(to network.Addr, may bool) { p.peer(to).mustWait = !may }
+
 // pace is what a connection remembers of the times of its responses.
 type pace struct {
 	patience time.Duration     // 0 until the first timeout
 	heardAt  scheduler.Instant // the last response, or the end of the dial
 	endedAt  scheduler.Instant // the last response or failure
 	delay    time.Duration     // for how long that response was overdue, or neverCame
+	lostAt   scheduler.Instant // when a response was due that never came; 0: one has come since
+	mustWait bool              // see AllowGivingUp
 }
 
 // waitOf returns for how long a request allows the other node to hold it.
@@ -56,11 +62,13 @@ func (q *peer) dueAt() scheduler.Instant {
 	return max(q.calls[0].sentAt, q.heardAt).Add(q.calls[0].wait)
 }
 
+func (q *peer) mayGiveUp() bool { return q.p.options.Patience > 0 && !q.mustWait }
+
 func (q *peer) currentPatience() time.Duration { return max(q.patience, q.p.options.Patience) }
 
 // applyPatience shortens the timeout of a request that has become the oldest.
 func (q *peer) applyPatience() {
-	if q.p.options.Patience > 0 && len(q.calls) > 0 {
+	if q.mayGiveUp() && len(q.calls) > 0 {
 		c := q.calls[0]
 		c.deadline = min(c.deadline, q.dueAt().Add(q.currentPatience()))
 		q.wake(c.deadline)
@@ -83,6 +91,14 @@ func (q *peer) noteResponse() {
 	if q.delay < q.patience/2 {
 		q.patience -= q.patience / 8
 	}
+	if due := q.lostAt; due > 0 && q.p.options.IsPrompt {
+		// The other node works, so a connection that stays silent was forgotten. Its requests may
+		// take effect twice, which a mere stall of that node must not cause.
+		q.p.e.Loop.AfterFunc(q.p.options.Patience, func() {
+			q.closeSilent(due, func(other *peer) bool { return !other.mustWait })
+		})
+	}
+	q.lostAt = 0
 }
 
 // noteFailure runs when requests end without a response.
@@ -91,15 +107,20 @@ func (q *peer) noteFailure() { q.endedAt, q.delay = q.now(), neverCame }
 // losePatience runs when a connection is given up, before its requests fail. A firewall forgets all
 // connections to an address at once, so the other lanes need not find that out one after the other.
 func (q *peer) losePatience() {
-	if q.p.options.Patience == 0 {
+	if !q.mayGiveUp() {
 		return
 	}
-	q.patience = min(2*q.currentPatience(), mostPatience)
-	due := q.dueAt()
+	q.patience, q.lostAt = min(2*q.currentPatience(), mostPatience), q.dueAt()
+	q.closeSilent(q.lostAt, func(other *peer) bool { return len(other.calls) == 0 })
+}
+
+// closeSilent closes some connections of other lanes to this address that have had no response
+// after an instant.
+func (q *peer) closeSilent(since scheduler.Instant, mayClose func(*peer) bool) {
 	for _, lane := range q.p.root.lanes {
 		other := lane.byAddr[q.addr]
-		isSilent := other != nil && other != q && other.isConnected() && other.heardAt <= due
-		if isSilent && (len(other.calls) == 0 || q.p.options.IsPrompt) {
+		if other != nil && other != q && other.isConnected() && other.heardAt <= since &&
+			mayClose(other) {
 			other.closeLater()
 		}
 	}

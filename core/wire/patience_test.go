@@ -51,12 +51,29 @@ func TestATimeoutClosesTheOtherSilentConnectionsToItsAddress(t *testing.T) {
 		w.dials[0].answer(0)
 		w.dials[1].answer(0)
 		w.pass(time.Second)
-		send(patientLane(p, "a", isPrompt), "x:1", time.Minute)
-		w.pass(2 * time.Second)
+		lane := patientLane(p, "a", isPrompt)
+		send(lane, "x:1", time.Minute)
+		if w.pass(5 * time.Second); waiting.times != 0 {
+			t.Fatal("a request is given up although the other node may only have stalled")
+		}
+		send(lane, "x:1", time.Minute)
+		w.turn()
+		w.dials[len(w.dials)-1].answer(0)
+		w.pass(time.Second)
 		if !w.dials[0].closed || w.dials[1].closed || (waiting.err == ErrDisconnected) != isPrompt {
 			t.Errorf("prompt %v: closed %v and %v; %+v", isPrompt, w.dials[0].closed,
 				w.dials[1].closed, waiting)
 		}
+	}
+}
+
+func TestALaneWaitsAtAnAddressWhereItMustNotGiveUp(t *testing.T) {
+	w, p := newPeers(t)
+	lane := patientLane(p, "a", false)
+	lane.AllowGivingUp("x:1", false)
+	o := send(lane, "x:1", time.Minute)
+	if w.pass(59 * time.Second); o.times != 0 {
+		t.Error(o.err)
 	}
 }
 

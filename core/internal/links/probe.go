@@ -67,7 +67,7 @@ func (w *Watch) probe(l *link) {
 	sentAt := w.env.Loop.Now()
 	l.probes.inFlight, l.probes.next = true, sentAt.Add(w.cfg.Patience)
 	lane.ResetBackoff(l.Addr)
-	lane.Send(l.Addr, newProbe(), w.cfg.Patience, func(r *wire.Response, err error) {
+	lane.Send(l.Addr, newProbe(), w.probeTimeout(l), func(r *wire.Response, err error) {
 		r.Release()
 		if err == wire.ErrTimeout {
 			lane.Abandon(l.Addr) // a dial that has lost packets waits ever longer
@@ -78,8 +78,17 @@ func (w *Watch) probe(l *link) {
 	})
 }
 
-// onProbed allows half of the patience for a dial and a login. On an open connection, a probe that
-// needs that time has lost packets again and again.
+// probeTimeout gives a second attempt to connect more time, unless the fetches fail too. TLS and
+// SASL take seven round trips.
+func (w *Watch) probeTimeout(l *link) time.Duration {
+	if l.probes.haveFailed && !l.probes.isOpen && !l.isLate {
+		return 3 * w.cfg.Patience
+	}
+	return w.cfg.Patience
+}
+
+// onProbed allows only half of the patience on an open connection. A probe that needs longer there
+// has lost packets again and again.
 func (w *Watch) onProbed(l *link, took time.Duration, err error) {
 	p := &l.probes
 	isSlow := p.isOpen && took > max(w.cfg.Patience/2, handover.LeastPatience)

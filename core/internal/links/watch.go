@@ -39,6 +39,9 @@ type Config struct {
 	// Targets appends the other active brokers and the active controller, in a stable order.
 	Targets  func([]Target) []Target
 	OnChange func() // runs when Stalled has changed
+	// IsCatchingUp reports whether the broker copies a backlog from a leader. Its responses are then
+	// as large as they can be, and late ones stall no link.
+	IsCatchingUp func(leader int32) bool
 }
 
 // Watch follows the links of one broker.
@@ -118,8 +121,8 @@ func (w *Watch) followTargets() {
 
 func (w *Watch) lookAt(l *link) {
 	isOverdue, isLate := w.peers.Overdue(l.Addr, w.cfg.Patience)
-	l.isLate = isLate
-	if isLate || l.probes.haveFailed {
+	l.isLate = isLate && (l.isStalled || l.IsController || !w.cfg.IsCatchingUp(l.To))
+	if l.isLate || l.probes.haveFailed {
 		w.onBad(l)
 	} else {
 		l.bad = max(l.bad-w.interval()/2, 0)

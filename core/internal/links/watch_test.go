@@ -24,6 +24,9 @@ type rig struct {
 	net    *simnet.Net
 	watch  *Watch
 	probes int
+
+	isCatchingUp bool
+	loginTime    time.Duration // delays the first probe of a connection
 	// drops reports whether a server ignores a request, which blocks its connection.
 	drops func(server string, isProbe bool) bool
 }
@@ -33,10 +36,13 @@ func (*rig) Emit(*event.Event) {}
 type server struct {
 	*rig
 	name      string
+	node      *virtual.Node
 	isBlocked bool
+	isClosed  bool
+	isKnown   bool
 }
 
-func (s *server) Closed(network.Conn, error) {}
+func (s *server) Closed(network.Conn, error) { s.isClosed = true }
 
 func (s *server) Receive(c network.Conn, msg any, f *network.Frame) {
 	defer f.Release()
@@ -54,7 +60,15 @@ func (s *server) Receive(c network.Conn, msg any, f *network.Frame) {
 	if isProbe && min(len(b), len(f.Bytes)) < paddingSize {
 		s.t.Errorf("a probe has %d bytes, and its response %d", len(f.Bytes), len(b))
 	}
-	c.Send([]network.Chunk{{Bytes: b}}, nil)
+	delay := time.Duration(0)
+	if isProbe && !s.isKnown {
+		delay, s.isKnown = s.loginTime, true
+	}
+	s.node.AfterFunc(delay, func() {
+		if !s.isClosed {
+			c.Send([]network.Chunk{{Bytes: b}}, nil)
+		}
+	})
 }
 
 func newRig(t *testing.T) *rig {
@@ -62,8 +76,9 @@ func newRig(t *testing.T) *rig {
 	r.net = simnet.New(r.world, 1, simnet.Options{})
 	for i, name := range []string{"n2", "n3"} {
 		proto := network.Protocol{Decode: wire.DecodeRequest, MaxFrame: 1 << 20}
-		accept := func(network.Conn) network.Handler { return &server{rig: r, name: name} }
-		host := r.net.Host(name, r.world.Node(int32(i+2)))
+		node := r.world.Node(int32(i + 2))
+		accept := func(network.Conn) network.Handler { return &server{rig: r, name: name, node: node} }
+		host := r.net.Host(name, node)
 		if _, err := host.Listen(network.Addr(name+":1"), proto, accept); err != nil {
 			t.Fatal(err)
 		}
@@ -86,6 +101,7 @@ func newRig(t *testing.T) *rig {
 	node.AfterFunc(0, fetch)
 	r.watch = Start(e, Config{
 		Patience: 2 * time.Second, StallAfter: 10 * time.Second, OnChange: func() {},
+		IsCatchingUp: func(int32) bool { return r.isCatchingUp },
 		Targets: func(all []Target) []Target {
 			return append(all, Target{Link: handover.Link{To: 2}, Addr: "n2:1"},
 				Target{Link: handover.Link{To: 3}, Addr: "n3:1"})
@@ -134,7 +150,7 @@ func TestALinkStaysStalledWhileOnlySmallRequestsPass(t *testing.T) {
 	r.drop(func(server string, isProbe bool) bool { return server == "n2" && isProbe })
 	r.expectAfter(time.Minute, 2)
 	r.drop(nothing)
-	r.expectAfter(3 * time.Second)
+	r.expectAfter(7 * time.Second)
 }
 
 func TestALinkThatLosesHalfOfItsProbesDoesNotFlap(t *testing.T) {
@@ -163,6 +179,26 @@ func TestLateFetchesStallALinkWhoseProbesPass(t *testing.T) {
 	r.drop(func(_ string, isProbe bool) bool { return !isProbe })
 	r.expectAfter(12*time.Second, 2)
 	r.expectAfter(time.Minute, 2)
+}
+
+func TestLateFetchesOfABacklogNeitherStallALinkNorEndItsStall(t *testing.T) {
+	r := newRig(t)
+	r.drop(func(_ string, isProbe bool) bool { return !isProbe })
+	r.isCatchingUp = true
+	r.expectAfter(time.Minute)
+	r.isCatchingUp = false
+	r.expectAfter(12*time.Second, 2)
+	r.isCatchingUp = true
+	r.expectAfter(time.Minute, 2)
+}
+
+func TestADistantLinkRecoversAlthoughItsFirstProbeIsLate(t *testing.T) {
+	r := newRig(t)
+	r.drop(func(string, bool) bool { return true })
+	r.expectAfter(20*time.Second, 2, 3)
+	r.drop(nothing)
+	r.loginTime = 3 * time.Second
+	r.expectAfter(20 * time.Second)
 }
 
 func TestShortOutagesStallNoLink(t *testing.T) {

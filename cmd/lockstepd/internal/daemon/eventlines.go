@@ -110,7 +110,7 @@ var eventLines = [event.NumKinds]eventLine{
 	event.HandOverRequested: says(loggerStateChange, levelDebug,
 		"%s: requested the election of another leader: %s", partition, note),
 	event.LeaderHandedOver: says(loggerController, levelWarn,
-		"%s: elected broker %d, because its leader %d resigned: %s", partition, length, peer, note),
+		"%s: elected broker %d, in place of its leader %d: %s", partition, length, peer, note),
 	event.HandOverWithheld: says(loggerController, levelWarn,
 		"broker %d keeps its partitions: %s", peer, note),
 	event.LinkStalled: says(loggerStateChange, levelWarn, "the link to node %d is stalled: %s. "+
@@ -364,7 +364,8 @@ func brokerFenced(n *node, e *event.Event) string {
 		return fmt.Sprintf("broker %d began a controlled shutdown", e.Peer)
 	}
 	return fmt.Sprintf("fenced broker %d, which now leads no partition: it is shutting down, "+
-		"has crashed, has a disk that hangs, or sent no heartbeat within broker.session.timeout.ms. "+
+		"has crashed, is cut off, has a disk that hangs, or sent no heartbeat within "+
+		"broker.session.timeout.ms. "+
 		"If it does not return, see its own log", e.Peer)
 }
 
@@ -379,7 +380,7 @@ func brokerFencedEarly(_ *node, e *event.Event) string {
 }
 
 func earlyFenceWithheld(_ *node, e *event.Event) string {
-	seems := "seems to have crashed"
+	seems := "has lost its connections"
 	if e.Reason == event.ReasonSilent {
 		seems = "is silent"
 	}

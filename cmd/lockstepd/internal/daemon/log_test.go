@@ -135,7 +135,7 @@ func TestLinesNameRolesAndImpairments(t *testing.T) {
 		"removed the replica of t-0":          {Kind: event.ReplicaRemoved},
 		"no space left":                       {Kind: event.DiskFull},
 		"t-0 has corrupt records":             {Kind: event.RecordsCorrupt},
-		"resigned: cut-off":                   {Kind: event.LeaderHandedOver, Note: "cut-off"},
+		"this broker is cut off":              {Kind: event.BrokerImpaired, Note: "cut-off"},
 		"a disk hangs":                        {Kind: event.DiskHanging},
 		"is demoted":                          {Kind: event.BrokerImpaired, Note: "demoted"},
 		"has stale metadata":                  {Kind: event.BrokerImpaired, Note: "stale-metadata"},

@@ -73,7 +73,7 @@ func (c *Checker) onEvent(n *logmodel.Node, e *event.Event) {
 	}
 	switch p := c.processes[n.ID]; {
 	case p == nil || !p.Up():
-	case e.Kind == event.BrokerImpaired && e.Note == "cut-off": // its disks work
+	case e.Kind == event.BrokerImpaired && e.Note == "cut-off": // such a broker still serves
 	case slices.Contains(impairments, e.Kind):
 		p.isImpaired, p.impaired = true, c.now()
 		p.isBroken = p.isBroken || e.Kind != event.DiskFull && e.Kind != event.BrokerImpaired

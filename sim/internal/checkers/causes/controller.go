@@ -1,6 +1,7 @@
 package causes
 
 import (
+	"encoding/binary"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -22,20 +23,39 @@ type term struct {
 	partitions map[event.Partition]*metadata.Partition // before their next change
 	proposals  map[*metadata.Partition][]int32         // the valid ISRs that leaders have requested
 
-	cutOff      map[int32]bool // the controller has called the broker so; A15 confirms that
-	isReporting map[int32]bool // the broker's last heartbeat has stalled links
-	hasResigned bool           // the controller has called itself cut off
+	cutOff      map[int32]bool    // the controller has called the broker so; A15 confirms that
+	stalled     map[int32][]int32 // by broker: the far ends of the links in its last heartbeat
+	hasResigned bool              // the controller has called itself cut off
 }
 
-// stalledLinksTag is the tagged field of a heartbeat that reports stalled links.
+// stalledLinksTag is the tagged field of a heartbeat that reports stalled links. Each has a node id
+// and one more byte.
 const stalledLinksTag = 0x4c56
+
+func (t *term) noteLinks(req *kmsg.BrokerHeartbeatRequest) {
+	delete(t.stalled, req.BrokerID)
+	req.UnknownTags.Each(func(tag uint32, b []byte) {
+		for ; tag == stalledLinksTag && len(b) >= 5; b = b[5:] {
+			t.stalled[req.BrokerID] = append(t.stalled[req.BrokerID], int32(binary.BigEndian.Uint32(b)))
+		}
+	})
+}
+
+// isCutOff reports whether the controller has called a broker so, and it still has a stalled link.
+func (t *term) isCutOff(id int32) bool {
+	hasLink := len(t.stalled[id]) > 0
+	for _, ends := range t.stalled { // order: a disjunction
+		hasLink = hasLink || slices.Contains(ends, id)
+	}
+	return t.cutOff[id] && hasLink
+}
 
 // avoidsLink reports whether stalled links allow the controller to drop a member of an ISR.
 func (t *term) avoidsLink(member, leader int32) bool {
 	if member != leader {
-		return t.isReporting[member] && (t.cutOff[member] || t.cutOff[leader])
+		return len(t.stalled[member]) > 0 && (t.isCutOff(member) || t.isCutOff(leader))
 	}
-	return t.cutOff[leader] && len(t.isReporting) > 0
+	return t.isCutOff(leader)
 }
 
 func (p *process) onControllerEvent(e *event.Event) {
@@ -46,7 +66,7 @@ func (p *process) onControllerEvent(e *event.Event) {
 			heartbeats: map[int32]scheduler.Instant{}, suspected: map[int32]scheduler.Instant{},
 			partitions: map[event.Partition]*metadata.Partition{},
 			proposals:  map[*metadata.Partition][]int32{},
-			cutOff:     map[int32]bool{}, isReporting: map[int32]bool{},
+			cutOff:     map[int32]bool{}, stalled: map[int32][]int32{},
 		}
 		p.term.img.Partitions(func(x *metadata.Partition) bool {
 			p.term.partitions[x.Key()] = x
@@ -97,12 +117,7 @@ func (p *process) onControllerRequest(request kmsg.Request) {
 	case *kmsg.BrokerHeartbeatRequest:
 		if t.isCurrent(req.BrokerID, req.BrokerEpoch) {
 			t.heartbeats[req.BrokerID] = p.now()
-			delete(t.isReporting, req.BrokerID)
-			req.UnknownTags.Each(func(tag uint32, _ []byte) {
-				if tag == stalledLinksTag {
-					t.isReporting[req.BrokerID] = true
-				}
-			})
+			t.noteLinks(req)
 		}
 		if req.UnknownTags.Len() > 0 && p.Config().HangTimeout() > 0 {
 			t.suspected[req.BrokerID] = p.now()
@@ -163,7 +178,7 @@ func (p *process) checkFence(b *metadata.Broker) {
 		return
 	}
 	silence := p.now().Sub(max(t.began, t.heartbeats[b.ID]))
-	isSuspected := t.suspected[b.ID] == p.now() || t.cutOff[b.ID] && t.isReporting[b.ID]
+	isSuspected := t.suspected[b.ID] == p.now() || t.cutOff[b.ID] && len(t.stalled[b.ID]) > 0
 	p.expect(judge.A8, leaves || isSuspected || silence >= p.Config().SessionTimeout,
 		"fenced broker %d only %s into its session", b.ID, silence)
 }

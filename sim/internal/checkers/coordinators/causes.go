@@ -117,8 +117,10 @@ func (c *Causes) onEvent(node *logmodel.Node, e *event.Event) {
 		n := c.server(node.ID)
 		n.isFull, n.due = e.Kind == event.DiskFull, nil
 	case event.BrokerImpaired, event.DiskResponding:
-		n := c.server(node.ID)
-		n.isImpaired, n.due = e.Kind == event.BrokerImpaired, nil
+		if e.Note != "cut-off" { // such a broker still serves
+			n := c.server(node.ID)
+			n.isImpaired, n.due = e.Kind == event.BrokerImpaired, nil
+		}
 	}
 	if e.GroupType == 0 {
 		return
