@@ -70,6 +70,12 @@ func TestOffsetDoesNotExpireDuringARebalance(t *testing.T) {
 	l.emit(1, event.Event{Kind: event.GroupDeleted, Group: "g0"}) // before its member joined
 	l.response(1).Rebalanced(orders, 7, -1)
 	l.reports("")
+	l.write(offsetOf(orders, 8, "m")) // the deletion was before this commit
+	l.response(1).Rebalanced(orders, 8, -1)
+	l.reports("while group g0 was rebalancing")
+	l.emit(2, event.Event{Kind: event.GroupDeleted, Group: "g0"}) // by another broker
+	l.response(1).Rebalanced(orders, 8, -1)
+	l.reports("while group g0 was rebalancing")
 }
 
 func TestAddedSharePartitionHasAStartOffset(t *testing.T) {

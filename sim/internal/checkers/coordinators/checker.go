@@ -24,8 +24,8 @@ type Checker struct {
 	logs       []*CoordinatorLog // by the partition's handle; nil for other partitions
 	shares     map[coordlog.ShareKey]*ShareLog
 	watched    map[string]bool
-	wasDeleted map[string]bool   // groups, by a record that need not be committed yet
-	topicNames map[string]string // by topic id
+	deletions  map[deleter]deletion // the last one, which need not be committed
+	topicNames map[string]string    // by topic id
 }
 
 // New starts the checkers.
@@ -33,7 +33,7 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	c := &Checker{
 		Cluster: model, ledger: l, shares: map[coordlog.ShareKey]*ShareLog{},
 		watched: map[string]bool{}, topicNames: map[string]string{},
-		wasDeleted: map[string]bool{},
+		deletions: map[deleter]deletion{},
 	}
 	for _, kind := range []event.Kind{
 		event.Appended, event.BatchRetained, event.SegmentsReplaced, event.LogStartMoved,
@@ -41,11 +41,7 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	} {
 		model.On.After[kind].Add(c.observeCoordinatorLog)
 	}
-	model.On.Event.Add(func(_ *logmodel.Node, e *event.Event) {
-		if e.Kind == event.GroupDeleted {
-			c.wasDeleted[e.Group] = true
-		}
-	})
+	model.On.Event.Add(c.noteDeletion)
 	model.On.Audit.Add(c.auditCoordinator)
 	return c
 }

@@ -197,9 +197,9 @@ func (r *GroupResponse) Used() {
 // that this response ends. No client has committed or deleted an offset between them.
 //
 // The group may have expired just before its member joined. The first fetch still returns the
-// offset if that deletion is not committed yet.
+// offset if that deletion is not committed yet. Offset rejects that fetch if it was committed.
 func (r *GroupResponse) Rebalanced(p event.Partition, first, second int64) {
-	if r == nil || first == absent || r.checker.wasDeleted[r.id] {
+	if r == nil || first == absent || r.wasDeletedWithGroup(p) {
 		return
 	}
 	c := r.checker
