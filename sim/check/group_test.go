@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 var offsetsHome = event.Partition{Topic: "__consumer_offsets"}
@@ -158,4 +159,21 @@ func TestHeartbeatOfAGenerationThatIsOverIsNotAccepted(t *testing.T) {
 	wants(t, g.GoesOn(0, 1, "a", 5, 6), "a heartbeat of a in generation 1")
 	g.Doubtful(0, 8)
 	wants(t, g.GoesOn(0, 1, "a", 7, 8), "")
+}
+
+func TestDeposedCoordinatorNeedsAWaiverOnlyForAnAssignment(t *testing.T) {
+	for want, strict := range map[string]judge.Waiver{
+		"": judge.NoWaiver, "two owners": judge.CoordinatorDeposed,
+	} {
+		state := NewState(&fake{}, Promises{Strict: Excuse(strict)})
+		g := NewGroups(state, []event.Partition{{Topic: "t"}})
+		g.Add("g0", offsetsHome, GroupKind{Native: true})
+		wants(t, g.Owns(0, 1, "a", []int{0}, 1, 1), "")
+		wants(t, g.Owns(0, 2, "b", []int{0}, 5, 5), "")
+		g.Doubtful(0, 7)
+		wants(t, g.Has(0, 0, "a", 1, 6, 7), "")
+		g.Doubtful(0, 9)
+		g.Assigns(0, 9)
+		wants(t, g.Has(0, 0, "a", 1, 8, 9), want)
+	}
 }

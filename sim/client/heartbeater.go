@@ -179,6 +179,9 @@ func (h *heartbeater) onResponse(x exchange, resp heartbeatResponse, err error) 
 func (h *heartbeater) onSuccess(x exchange, resp heartbeatResponse) {
 	if r := h.response(x); resp.assigns {
 		r.Assignment(h.id, resp.epoch, resp.assignment)
+		if h.history != nil {
+			h.history.Assigns(h.group, h.client.all.world.Now())
+		}
 	} else {
 		r.Epoch(h.id, resp.epoch)
 	}

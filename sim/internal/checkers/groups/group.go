@@ -58,9 +58,10 @@ type group struct {
 
 	// beganAt is when the group was last deleted, or lost records. Its generations may be used
 	// again since, so responses to earlier requests are not compared with later ones.
-	beganAt   scheduler.Instant
-	deposedAt scheduler.Instant // when a response last came from a deposed coordinator
-	misledAt  scheduler.Instant // when an assignment last came from one after a loss
+	beganAt    scheduler.Instant
+	deposedAt  scheduler.Instant // when a response last came from a deposed coordinator
+	assignedAt scheduler.Instant // when a heartbeat response last had an assignment
+	misledAt   scheduler.Instant // when an assignment last came from one after a loss
 }
 
 // GroupKind is what a group's members are like.
@@ -261,6 +262,17 @@ func (g *Groups) Owns(
 // successor. It is called before the response is reported.
 func (g *Groups) Doubtful(at int, now scheduler.Instant) { g.groups[at].deposedAt = now }
 
+// Assigns says that the heartbeat response that has come now has an assignment. It is called before
+// the response is reported.
+func (g *Groups) Assigns(at int, now scheduler.Instant) { g.groups[at].assignedAt = now }
+
+// mayBeStale reports whether the heartbeat response that has come now may be out of date. P7 lets a
+// deposed coordinator send one without an assignment. One with an assignment needs the waiver.
+func (of *group) mayBeStale(check judge.Comparison, now scheduler.Instant) bool {
+	return of.deposedAt == now &&
+		(of.assignedAt != now || check.Waives(judge.CoordinatorDeposed, true))
+}
+
 // GoesOn says that a member sent a heartbeat then, in a generation of the classic protocol, and was
 // told now that all is well. So no later generation had begun when it was sent. The response has no
 // assignment, so it proves nothing if it is from a deposed coordinator.
@@ -270,7 +282,7 @@ func (g *Groups) GoesOn(
 	of := g.group(at)
 	check := g.ledger.Compare(judge.I12)
 	over, known := of.over(number)
-	if known && over < sent && of.deposedAt != now {
+	if known && over < sent && !of.mayBeStale(check, now) {
 		g.violate(check, of, now,
 			"a member received its assignment in a later generation at "+judge.Seconds(over),
 			"a heartbeat of %s in generation %d of group %s, sent at %s, was accepted, though "+
@@ -308,17 +320,18 @@ func (g *Groups) give(
 
 // Has says that a member that was told to have a partition then, and has had it ever since, sent a
 // heartbeat at another time and was told now that all is well. So nobody else was given the
-// partition in between, unless the response is from a deposed coordinator.
+// partition in between, unless the response may be stale.
 func (g *Groups) Has(
 	at, partition int, owner string, since, sent, now scheduler.Instant,
 ) []judge.Violation {
 	of := g.group(at)
 	check := g.ledger.Compare(judge.I12)
 	for _, x := range slices.Backward(of.given[partition]) {
-		if x.at <= since || of.deposedAt == now {
+		if x.at <= since {
 			break
 		}
-		if x.owner != owner && x.asked > since && x.at < sent && !g.isGiftLost(of, since) {
+		if x.owner != owner && x.asked > since && x.at < sent &&
+			!of.mayBeStale(check, now) && !g.isGiftLost(of, since) {
 			g.violate(check, of, now,
 				fmt.Sprintf("%s was assigned the partition at %s", x.owner, judge.Seconds(x.at)),
 				"%s had two owners at %s in group %s: %s, which owned it from %s to %s, and %s",
