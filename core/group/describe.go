@@ -114,7 +114,7 @@ func (l *listing) list(m *machine, states, types map[string]bool) {
 	at := len(l.groups)
 	l.groups = append(l.groups, m.listed(states, types))
 	l.open++
-	m.log.Await(m.endOfMemberships(), coordinator.NoWitness, func(err error) {
+	m.log.Await(m.endOfInheritedMembers(), coordinator.NoWitness, func(err error) {
 		switch err {
 		case nil:
 		case kerr.NotCoordinator:
@@ -142,13 +142,15 @@ func (l *listing) close() {
 }
 
 func (m *machine) listed(states, types map[string]bool) (groups []kmsg.ListGroupsResponseGroup) {
-	for _, g := range m.sorted() {
-		kind, state := g.members.kind(), g.members.stateName()
+	all := m.summaries()
+	for _, id := range sortedKeys(all) {
+		kind, state := all[id].kind, all[id].state
 		if len(states) > 0 && !states[strings.ToLower(state)] || len(types) > 0 && !types[kind] {
 			continue
 		}
 		told := kmsg.NewListGroupsResponseGroup()
-		told.Group, told.ProtocolType, told.GroupState, told.GroupType = g.id, g.members.protocolType(), state, kind
+		told.Group, told.GroupState, told.GroupType = id, state, kind
+		told.ProtocolType = all[id].protocolType
 		groups = append(groups, told)
 	}
 	return groups

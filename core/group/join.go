@@ -103,10 +103,10 @@ func (m *machine) createStored(id string, old *Group) error {
 	if old != nil {
 		return m.becomeClassic(old)
 	}
-	g := m.create(id)
-	err := m.log.Append([]coordinator.Record{g.members.(*classic).record()}, nil)
-	if err != nil {
-		delete(m.groups, id)
+	// The record comes first, so that ListGroups omits the group until the record is committed.
+	err := m.log.Append([]coordinator.Record{newClassic(m, &Group{id: id}).record()}, nil)
+	if err == nil {
+		m.create(id)
 	}
 	return err
 }

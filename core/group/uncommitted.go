@@ -9,7 +9,7 @@ import (
 
 // A machine applies a record before it is committed. That takes up to replica.lag.time.max.ms with
 // a degraded follower, and has no end below min.insync.replicas. So a response waits only for the
-// records that it reveals, and OffsetFetch returns the offsets as of the high watermark.
+// records that it reveals, and OffsetFetch and ListGroups respond as of the high watermark.
 
 // subject is the part of a group that a record changes.
 type subject struct {
@@ -20,10 +20,13 @@ type subject struct {
 func membership(group string) subject { return subject{group, false} }
 func offsetsOf(group string) subject  { return subject{group, true} }
 
-// change is a record of this leader epoch.
+// change is a record of this leader epoch, or the adjacent records of a group's members in a batch.
 type change struct {
 	subject
-	end int64 // the offset after the record
+	end int64 // the offset after the last record
+
+	// Only for members:
+	listed *summary // before the change; nil: the group did not exist
 
 	// Only for offsets:
 	at     offsetKey
@@ -61,11 +64,22 @@ func (m *machine) note(c change) {
 }
 
 func (m *machine) noteMembers(group string, r coordinator.Replayed) {
-	m.note(change{subject: membership(group), end: r.Offset + 1})
+	c, changes := change{subject: membership(group), end: r.Offset + 1}, m.uncommitted.changes
+	// A batch is committed as a whole, and a summary may cost a look at each member.
+	if n := len(changes); n > 0 && changes[n-1].subject == c.subject {
+		if isOfThisBatch := changes[n-1].end > m.log.Applied(); isOfThisBatch {
+			changes[n-1].end = c.end
+			return
+		}
+	}
+	if g := m.groups[group]; g != nil && m.loaded {
+		c.listed = g.summary()
+	}
+	m.note(c)
 }
 
 func (m *machine) noteOffset(g *Group, at offsetKey, end int64) {
-	m.note(change{offsetsOf(g.id), end, at, g.stateOf(at)})
+	m.note(change{subject: offsetsOf(g.id), end: end, at: at, before: g.stateOf(at)})
 }
 
 func (g *Group) stateOf(at offsetKey) offsetState {
@@ -94,14 +108,9 @@ func (m *machine) endOf(s subject) int64 {
 	return m.uncommitted.inherited[s]
 }
 
-// endOfMemberships is endOf for the members of all groups.
-func (m *machine) endOfMemberships() (end int64) {
+// endOfInheritedMembers returns the end of the last loaded record of any group's members.
+func (m *machine) endOfInheritedMembers() (end int64) {
 	m.forgetCommitted()
-	for _, c := range slices.Backward(m.uncommitted.changes) {
-		if !c.ofOffsets {
-			return c.end
-		}
-	}
 	for s, inherited := range m.uncommitted.inherited { // order: a maximum
 		if !s.ofOffsets {
 			end = max(end, inherited)
@@ -118,6 +127,32 @@ func (m *machine) whenAssigned(group string, answer func(error)) {
 // whenStored is whenAssigned for a response that has no assignment.
 func (m *machine) whenStored(group string, answer func(error)) {
 	m.log.Await(m.endOf(membership(group)), coordinator.NoWitness, answer)
+}
+
+// summary is what ListGroups returns of a group.
+type summary struct{ kind, state, protocolType string }
+
+func (g *Group) summary() *summary {
+	return &summary{g.members.kind(), g.members.stateName(), g.members.protocolType()}
+}
+
+// summaries returns the groups as they were before the uncommitted changes of this leader epoch.
+func (m *machine) summaries() map[string]*summary {
+	m.forgetCommitted()
+	all := make(map[string]*summary, len(m.groups))
+	for id, g := range m.groups { // order: a map
+		all[id] = g.summary()
+	}
+	for _, c := range slices.Backward(m.uncommitted.changes) {
+		switch {
+		case c.ofOffsets:
+		case c.listed == nil:
+			delete(all, c.group)
+		default:
+			all[c.group] = c.listed
+		}
+	}
+	return all
 }
 
 // offsetView is the offsets of a group at some place in the log.

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -170,4 +171,60 @@ func TestOperatorsChangeWithoutARecordWaitsForAWitness(t *testing.T) {
 			}
 		})
 	}
+}
+
+type listCall = call[[]kmsg.ListGroupsResponseGroup]
+
+func (w *world) list() *listCall {
+	c := &listCall{w: w, what: "list"}
+	l := &listing{done: c.takeBoth, open: 1}
+	l.list(w.machine, nil, nil)
+	l.close()
+	w.pass(0)
+	return c
+}
+
+func (w *world) expectListed(c *listCall, want string) {
+	w.Helper()
+	var got []string
+	for _, g := range c.now() {
+		got = append(got, g.Group+":"+g.GroupType+":"+g.GroupState)
+	}
+	if strings.Join(got, " ") != want || c.err != nil {
+		w.Errorf("the groups are %v (%v), want %s", got, c.err, want)
+	}
+}
+
+func TestListGroupsReturnsTheCommittedGroupsWhileChangesAreStuck(t *testing.T) {
+	w := stuckAt5(t)
+	w.setTopic("t", 2)
+	w.machine.deleteGroup("g", func(error) {})
+	deleted := len(w.log)
+	w.heartbeatOf(w.native("a", "t").request(true))
+	joined := len(w.log)
+	w.heartbeatOf(w.native("b", "t").request(true))
+	w.send(joinRequest("h", "", "range"))
+	w.expectListed(w.list(), "g:classic:Empty")
+	w.safe = deleted
+	w.expectListed(w.list(), "")
+	w.safe = joined
+	w.expectListed(w.list(), "g:consumer:Stable")
+	w.answer(nil)
+	w.expectListed(w.list(), "g:consumer:Assigning h:classic:Empty")
+}
+
+func TestListGroupsWaitsForAGroupThatThePredecessorMayHaveAcknowledged(t *testing.T) {
+	w := newWorld(t)
+	w.stuck = true
+	w.appendCommit(5)
+	w.safe = 0
+	w.machine = newMachine(w.machine.coordinator, w.machine.log)
+	w.replay(0, w.log[0])
+	w.machine.Loaded()
+	c := w.list()
+	if !c.pending() {
+		t.Fatalf("the response is %+v", c.answer)
+	}
+	w.answer(nil)
+	w.expectListed(c, "g:classic:Empty")
 }

@@ -34,7 +34,7 @@ type world struct {
 	waiting []func(error)
 	events  []event.Event
 
-	applied     int  // offset after the last marker
+	applied     int  // offset after the last marker, or at which the last batch begins
 	isAlone     bool // no witness confirms
 	unconfirmed int  // answers that wait for a witness then
 }
@@ -166,6 +166,7 @@ func (s *shard) append(t coordinator.Transaction, records []coordinator.Record, 
 	if s.most > 0 && len(records) > s.most {
 		return kerr.MessageTooLarge
 	}
+	s.applied = len(s.log)
 	for _, r := range records {
 		re := coordinator.Replayed{Record: r, Offset: int64(len(s.log)), Timestamp: s.loop.UnixMilli(), ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch}
 		s.write(re, false)

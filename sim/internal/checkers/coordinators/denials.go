@@ -69,6 +69,7 @@ func (c *Causes) considerGroup(s *shard, g *liveGroup, q *question) {
 		return o.joins && o.member == "" && o.instance == q.instance
 	}
 	q.allow(!g.isPresent() || !fits, kerr.GroupIDNotFound)
+	q.allow(q.api == kmsg.ListGroups && g.createdBelow > s.replica.Trusted, kerr.GroupIDNotFound)
 	q.allow(!isMember, kerr.UnknownMemberID)
 	q.allow(q.instance != "" && (!isMember || s.isAsked(g.id, replaces)), kerr.FencedInstanceID)
 	q.allow(!isMember || !g.isInEpoch(q.member, q.epoch),

@@ -120,6 +120,9 @@ func (c *Causes) checkGroupRecords(s *shard, changes []coordlog.Change) {
 	var inUse []*liveGroup
 	for _, change := range changes {
 		g := s.group(coordlog.Owner(change.Key))
+		if !g.isPresent() {
+			g.createdBelow = s.replica.End
+		}
 		if change.New == nil && change.Old != nil {
 			if k := coordlog.ParseKey(change.Key); k.Part == coordlog.OffsetPart {
 				c.checkOffsetCause(s, g, k, change)

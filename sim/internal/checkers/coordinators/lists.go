@@ -9,7 +9,7 @@ import (
 )
 
 // A list without a filter has all groups (I31) or transactional ids (I44) of its node. To omit one
-// is to deny that it exists.
+// is to deny that it exists. A list may omit a group whose creation is not committed.
 
 // listQuestions asks for each group or id that the node has now. An authorizer may hide any.
 func (c *Causes) listQuestions(n *server, request kmsg.Request) (all questions) {

@@ -20,6 +20,7 @@ type liveGroup struct {
 	generation    int32
 	isRebalancing bool
 	emptied       int64 // ms, when the last member left; 0: the group has had none
+	createdBelow  int64 // the end of the batch that created it; 0: it was loaded
 
 	// By member, the earliest start of its session timeout and of its rebalance timeout.
 	heard, moved map[string]scheduler.Instant
