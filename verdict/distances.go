@@ -140,7 +140,8 @@ func (a *answer) findRack(name string) (int, error) {
 // needsRacks reports whether a run depends on racks: for their distances, or because the controller
 // takes the brokers of a lost rack for one failure. Replicas and faults are placed without them.
 func (s *Setup) needsRacks(t Trouble) bool {
-	return len(s.Distances) > 0 || t == Rack && s.RacksAreKnown && s.racks() <= schedule.MaxRacks
+	hasRacks := s.RacksAreKnown && s.racks() <= schedule.MaxRacks
+	return len(s.Distances) > 0 || t.strikesRack() && hasRacks
 }
 
 // addRacks puts the hosts of a run into their racks, and the distances between those.

@@ -32,6 +32,22 @@ type Timing struct {
 	// The same for the leader's whole rack. 0 also if the cluster has no racks.
 	RackReplaced        float64 `json:"rackReplaced"`
 	RackReplacedInTable float64 `json:"rackReplacedInTable"`
+
+	Elections []Election `json:"elections,omitempty"`
+	Summary   string     `json:"-"` // Text without the elections
+}
+
+// Election is when the partition has a new leader after a trouble, with each timing.
+type Election struct {
+	Trouble   Trouble `json:"trouble"`
+	Kafka     Delay   `json:"kafka"`
+	Lockstepd Delay   `json:"lockstepd"`
+}
+
+// Delay is the time until an election.
+type Delay struct {
+	Text   string  `json:"text"`   // for people
+	Median float64 `json:"median"` // in seconds; 0: most runs have none before the failed nodes return
 }
 
 // readFailover chooses the timing. A file without the key may be Apache Kafka's, so lockstepd's
@@ -89,7 +105,7 @@ func (c *clients) watchElections(o *run.RunOptions) {
 	}
 }
 
-// replaced is the median of Outcome.Replaced in seconds, for a machine or a rack that loses power.
+// replaced is the median of Outcome.Replaced in seconds; 0 if most runs have no new leader.
 func (p *Plan) replaced(variant int, t Trouble) float64 {
 	var all measure.Sample
 	runs := p.good(variant, t, len(p.variants[variant].outcomes[t]))
@@ -115,19 +131,56 @@ func (p *Plan) timing() *Timing {
 	if t.FastFailover {
 		table, other = other, table
 	}
-	t.Text = fmt.Sprintf("The table has %s. With %s (%s=%t) a killed broker stops writes %s.",
-		table, other, config.KeyFastFailover, t.FastFailover, howLong(t.Row.Writes.Text))
 	t.Machine = p.row(otherTiming, Host)
 	t.Replaced, t.ReplacedInTable = p.replaced(otherTiming, Host), p.replaced(0, Host)
-	if t.Replaced > 0 && t.ReplacedInTable > 0 {
-		t.Text += fmt.Sprintf(" A machine that loses power is then replaced as the leader after "+
-			"%s, against %s for the table. Its clients also wait for their request.timeout.ms, so "+
-			"writes stop %s.", span(t.Replaced), span(t.ReplacedInTable), howLong(t.Machine.Writes.Text))
-	}
 	t.RackReplaced, t.RackReplacedInTable = p.replaced(otherTiming, Rack), p.replaced(0, Rack)
-	if t.RackReplaced > 0 && t.RackReplacedInTable > 0 {
-		t.Text += fmt.Sprintf(" If its whole rack loses power, it is replaced after %s, against %s "+
-			"for the table.", span(t.RackReplaced), span(t.RackReplacedInTable))
+	t.Summary = fmt.Sprintf("The table of failures has %s. With %s (%s=%t) a killed broker "+
+		"stops writes %s.", table, other, config.KeyFastFailover, t.FastFailover,
+		howLong(t.Row.Writes.Text))
+	if t.Machine.Runs > 0 {
+		t.Summary += fmt.Sprintf(" A machine that loses power stops them %s: clients also wait for "+
+			"their request.timeout.ms, even if there is a new leader.", howLong(t.Machine.Writes.Text))
+	}
+	t.Text, t.Elections = t.Summary, p.elections()
+	for _, e := range t.Elections {
+		t.Text += fmt.Sprintf(" When %s, there is a new leader %s with Kafka's timing, and %s with "+
+			"lockstepd's.", e.Trouble.Title(), e.Kafka.Text, e.Lockstepd.Text)
 	}
 	return t
+}
+
+// timed returns the troubles that run with both timings.
+func (s *Setup) timed() []Trouble {
+	if s.racks() == 0 {
+		return []Trouble{Process, Host}
+	}
+	return []Trouble{Process, Host, rackCrash, Rack}
+}
+
+// elections leaves out the troubles after which neither timing elects a leader.
+func (p *Plan) elections() (all []Election) {
+	kafka, lockstepd := 0, otherTiming
+	if p.variants[0].setup.FastFailover {
+		kafka, lockstepd = lockstepd, kafka
+	}
+	for _, t := range p.variants[0].setup.timed() {
+		e := Election{t, p.delay(kafka, t), p.delay(lockstepd, t)}
+		if e.Kafka.Median > 0 || e.Lockstepd.Median > 0 {
+			all = append(all, e)
+		}
+	}
+	return all
+}
+
+func (p *Plan) delay(variant int, t Trouble) Delay {
+	switch seconds := p.replaced(variant, t); {
+	case len(p.good(variant, t, p.trials())) == 0:
+		return Delay{Text: "at an unknown time"}
+	case seconds == 0:
+		return Delay{Text: "only after the return"}
+	case seconds < 0.1:
+		return Delay{"within 0.1 s", seconds}
+	default:
+		return Delay{"after " + span(seconds), seconds}
+	}
 }

@@ -52,7 +52,7 @@ func TestASilentMachineIsReportedWithBothTimings(t *testing.T) {
 		}
 		other := p.Report().OtherTiming
 		if other.ReplacedInTable < 6 || other.Replaced == 0 || isEarly != (other.Replaced < 5) ||
-			!strings.Contains(other.Text, "replaced as the leader") {
+			!strings.Contains(other.Text, "When a machine loses power, there is a new leader after") {
 			t.Errorf("%q: %s", file, other.Text)
 		}
 	}
@@ -73,13 +73,20 @@ func TestALostRackIsReportedWithBothTimings(t *testing.T) {
 		}
 		p := NewPlan(r, 1)
 		for _, j := range p.Next() {
-			if j.trouble == Process || j.trouble == Rack {
+			if j.trouble == Process || j.trouble.strikesRack() {
 				p.Add(j, Play(p.Schedule(j), run.RunOptions{}))
 			}
 		}
 		other := p.Report().OtherTiming
 		if other.RackReplacedInTable < 6 || other.RackReplaced == 0 ||
-			c.isEarly != (other.RackReplaced < 5) || !strings.Contains(other.Text, "whole rack") {
+			c.isEarly != (other.RackReplaced < 5) || len(other.Elections) != 3 {
+			t.Fatalf("%+v: %s", c, other.Text)
+		}
+		crash, loss := other.Elections[1], other.Elections[2]
+		if loss.Kafka.Median != other.RackReplacedInTable ||
+			loss.Lockstepd.Median != other.RackReplaced ||
+			crash.Trouble != rackCrash || crash.Kafka.Median < 6 ||
+			c.isEarly && crash.Lockstepd.Median > 1.5 {
 			t.Errorf("%+v: %s", c, other.Text)
 		}
 	}

@@ -77,7 +77,7 @@ func (s *Setup) place(r *rand.Rand, factor int) (machines []int) {
 
 // sharing are the machines that a trouble strikes if it strikes one of them.
 func (s *Setup) sharing(t Trouble, struck int) []int {
-	if t != Rack {
+	if !t.strikesRack() {
 		return []int{struck}
 	}
 	var all []int

@@ -57,11 +57,12 @@ func (p *Plan) addVariant(s Setup, c change, seeds int) int {
 func (p *Plan) Next() []Job {
 	if len(p.path) == 0 {
 		p.path = []int{0}
-		troubles, timed := p.variants[0].setup.Troubles(), []Trouble{Process, Host}
-		if slices.Contains(troubles, Rack) {
-			timed = append(timed, Rack)
+		s := &p.variants[0].setup
+		jobs := p.jobs(0, s.Troubles(), p.seeds)
+		if slices.Contains(s.timed(), rackCrash) {
+			jobs = append(jobs, p.jobs(0, []Trouble{rackCrash}, p.trials())...)
 		}
-		return append(p.jobs(0, troubles, p.seeds), p.jobs(otherTiming, timed, p.trials())...)
+		return append(jobs, p.jobs(otherTiming, s.timed(), p.trials())...)
 	}
 	for {
 		n := len(p.searches)

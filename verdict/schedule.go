@@ -165,7 +165,7 @@ func (s *Setup) faults(t Trouble, l *layout, struck int, at, away time.Duration)
 // part of it keeps its own.
 func (t Trouble) kind(node int32) schedule.Kind {
 	switch {
-	case t == Process:
+	case t == Process || t == rackCrash:
 		return schedule.Kill
 	case t == Disk && node < schedule.FirstVoter:
 		return schedule.WipedDisk

@@ -17,11 +17,14 @@ const (
 	Power                  // all machines lose their power at once
 	Offsets                // a machine loses its power that leads __consumer_offsets
 	State                  // likewise __transaction_state
+
+	// All processes of a rack are killed. It has no Row: its runs only time the next election.
+	rackCrash
 	numTroubles
 )
 
 var troubleNames = [numTroubles]string{
-	"process", "machine", "disk", "rack", "power", "offsets", "transactions",
+	"process", "machine", "disk", "rack", "power", "offsets", "transactions", "rack-crash",
 }
 
 // String is the trouble's name in JSON and in links.
@@ -50,13 +53,17 @@ func (t Trouble) Title() string {
 		"all power goes",
 		"a group's coordinator loses power",
 		"a transaction coordinator loses power",
+		"a rack's processes are killed",
 	}[t]
 }
+
+func (t Trouble) strikesRack() bool { return t == Rack || t == rackCrash }
 
 // Troubles are those that can happen to a cluster, and that a client would notice.
 func (s *Setup) Troubles() (all []Trouble) {
 	for t := range numTroubles {
 		switch {
+		case t == rackCrash:
 		case t == Rack && s.racks() == 0:
 		case t == Offsets && s.Offsets.RF > s.brokers():
 		case t == State && (!s.Producer.Transactional || s.State.RF > s.brokers()):

@@ -44,8 +44,22 @@ func printTroubles(w io.Writer, r *verdict.Report) {
 	}
 	table.Paragraph(w, "", electionrule.Describe(r.ElectionRule))
 	if r.OtherTiming != nil {
-		table.Paragraph(w, "", r.OtherTiming.Text)
+		table.Paragraph(w, "", r.OtherTiming.Summary)
+		printElections(w, r.OtherTiming.Elections)
 	}
+}
+
+// printElections prints when there is a new leader, with both timings side by side.
+func printElections(w io.Writer, elections []verdict.Election) {
+	if len(elections) == 0 {
+		return
+	}
+	fmt.Fprintln(w)
+	t := newLeftTable(w, "when", "new leader, Kafka's timing", "new leader, lockstepd's timing")
+	for _, e := range elections {
+		_ = t.Append(e.Trouble.Title(), e.Kafka.Text, e.Lockstepd.Text)
+	}
+	_ = t.Render()
 }
 
 // printRest prints what would help, the links, and what the runs know of the configuration.
