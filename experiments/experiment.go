@@ -24,6 +24,10 @@ type Experiment struct {
 	ownRules  bool // each case chooses its election rule
 	ownTiming bool // and whether it has fast fail-over
 
+	// neverEnds is set if all columns are outages in seconds, which then share one scale. It reports
+	// whether the outage of a column ended only with the fault.
+	neverEnds func(r *Run, column int) bool
+
 	notes     string     // printed below the table and the picture
 	scenarios []scenario // group the cases; none: one group
 	plot      *plot      // what Points shows instead of the first two columns; may be nil
@@ -57,6 +61,8 @@ func Find(name string) *Experiment {
 	}
 	return nil
 }
+
+func (e *Experiment) hasOutages() bool { return e.neverEnds != nil }
 
 func (e *Experiment) add(name string, change func(p *Plan)) {
 	e.Cases = append(e.Cases, Case{name, change})

@@ -23,31 +23,40 @@ const (
 // The prefixes of its cases.
 const kafkaCase, ownCase = "kafka: ", "lockstepd: "
 
+// outageColumns are the sentry's operations in each column.
+var outageColumns = []struct {
+	name       string
+	operations []string
+}{
+	{"write", []string{"write", "large-write"}},
+	{"fetch", []string{"fetch"}},
+	{"commit", []string{"commit"}},
+	{"offsets", []string{"offset-fetch"}},
+	{"join", []string{"classic-join", "consumer-join", "share-join", "streams-join"}},
+	{"txn", []string{"transaction"}},
+	{"share", []string{"share-ack"}},
+	{"admin", []string{"admin"}},
+}
+
 // outageTable runs a few cases of lockstep explore --outages, each with both models.
 func outageTable() *Experiment {
 	e := &Experiment{
 		Name: "outages", Varies: "the failure", Mutant: "J77", Seeds: 3, Quick: 1, ownRules: true,
 		Question: "One zone, node or link fails, in whole or in part. For how many seconds does " +
 			"each operation stop?",
-		Columns: []Column{
-			longestOutage("write", "write", "large-write"),
-			longestOutage("fetch", "fetch"),
-			longestOutage("commit", "commit"),
-			longestOutage("offsets", "offset-fetch"),
-			longestOutage("join", "classic-join", "consumer-join", "share-join", "streams-join"),
-			longestOutage("txn", "transaction"),
-			longestOutage("share", "share-ack"),
-			longestOutage("admin", "admin"),
-		},
-		Shape: outageClaims(),
+		Shape: outageClaims(), neverEnds: outageLasts,
 		scenarios: []scenario{
 			{kafkaCase, "With Apache Kafka's rules"}, {ownCase, "With lockstepd's rules"},
 		},
 		notes: "Each figure is the longest wait at any of six brokers in three zones, for a client " +
 			"that reacts at once. The columns are a write with acks=all, a fetch, OffsetCommit, " +
 			"OffsetFetch, a join in any group protocol, a transaction, a share acknowledgement and " +
-			"an admin change. A zone is lost for 18 s, connections for 40 s, and the other faults " +
-			"last 92 s. lockstep explore --outages runs all places and ways to fail.",
+			"an admin change. A crash lasts 18 s, a power loss or forgotten connections 40 s, and " +
+			"the other faults 92 s. With \"never\" the operation did not resume before the fault " +
+			"ended. lockstep explore --outages runs all places and ways to fail.",
+	}
+	for _, c := range outageColumns {
+		e.Columns = append(e.Columns, longestOutage(c.name, c.operations))
 	}
 	for _, model := range []string{config.RuleKafka, electionrule.Lockstepd} {
 		for _, x := range []struct{ name, way, place string }{
@@ -69,7 +78,7 @@ func outageTable() *Experiment {
 }
 
 // longestOutage is the longest outage of some of the sentry's operations, in seconds.
-func longestOutage(name string, operations ...string) Column {
+func longestOutage(name string, operations []string) Column {
 	return Column{name, func(r *Run) float64 {
 		var longest time.Duration
 		for _, x := range r.Outages.Operations {
@@ -79,6 +88,17 @@ func longestOutage(name string, operations ...string) Column {
 		}
 		return longest.Seconds()
 	}, Median}
+}
+
+// outageLasts reports whether an operation of a column missed its goal, and waited until the end.
+func outageLasts(r *Run, column int) bool {
+	for _, x := range r.Outages.Operations {
+		isOfColumn := slices.Contains(outageColumns[column].operations, string(x.Operation))
+		if isOfColumn && x.Lasts && x.Longest > r.Outages.Goal {
+			return true
+		}
+	}
+	return false
 }
 
 // recoverWithin reports whether some cases have runs, and no outage longer than a limit in seconds.
@@ -109,8 +129,8 @@ func outageClaims() []Claim {
 		{"With Kafka's rules a leader that cannot send large frames keeps its partitions, and " +
 			"writes stop for as long as the fault lasts.",
 			func(t *Table) bool { return t.At(kafkaCase+muteBroker, "write") > 80 }},
-		{"With lockstepd's a degraded node or link costs replica.lag.time.max.ms, which is 30 s, " +
-			"and one decision.",
+		{"With lockstepd's a degraded node or link costs at most replica.lag.time.max.ms, which " +
+			"is 30 s, and one decision.",
 			func(t *Table) bool {
 				return recoverWithin(t, 32, ownCase+oneWayLink, ownCase+deafBroker, ownCase+muteBroker)
 			}},

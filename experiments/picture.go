@@ -18,6 +18,8 @@ const (
 	panelWidth = 190 // of a column's bars
 	valueWidth = 90  // for the number behind a bar
 	letter     = 7   // the width of one, about
+
+	outageWidth, outageValueWidth = 110, 50 // narrower, because there are many such columns
 )
 
 const (
@@ -63,17 +65,38 @@ func (p *picture) bars(t *Table) {
 	}
 	tops, bottom := p.rowLabels(t, x-8)
 	for j, c := range t.experiment.Columns {
-		most := 0.0
-		for _, row := range t.Rows {
-			most = max(most, row.Cells[j].High)
-		}
+		s := t.scaleOf(j)
 		p.text(x, headHeight, 12, "start", grey, labelOf(c.Name))
 		for _, row := range t.Rows {
-			p.bar(x, tops[row], most, &row.Cells[j])
+			p.bar(x, tops[row], s, &row.Cells[j])
 		}
-		x += max(panelWidth+valueWidth, letter*len(labelOf(c.Name))+margin)
+		x += max(s.width+s.labelWidth, letter*len(labelOf(c.Name))+margin)
 	}
 	p.width, p.height = x+margin, bottom+margin
+}
+
+// scale is how a panel draws its numbers.
+type scale struct {
+	most              float64 // the number of a bar with the whole width
+	width, labelWidth int
+	label             func(c *Cell) string
+}
+
+// scaleOf returns a column's own scale, or the one that all outages share.
+func (t *Table) scaleOf(column int) scale {
+	s := scale{0, panelWidth, valueWidth, func(c *Cell) string { return measure.Number(c.Value) }}
+	isShared := t.experiment.hasOutages()
+	if isShared {
+		s.width, s.labelWidth, s.label = outageWidth, outageValueWidth, (*Cell).outage
+	}
+	for _, row := range t.Rows {
+		for j := range row.Cells {
+			if j == column || isShared {
+				s.most = max(s.most, row.Cells[j].High)
+			}
+		}
+	}
+	return s
 }
 
 // rowLabels writes the labels so that they end at x, under the titles of their scenarios. It
@@ -94,13 +117,12 @@ func (p *picture) rowLabels(t *Table, x int) (tops map[*Row]int, y int) {
 	return tops, y
 }
 
-// bar is a number from 0 to most, with its bounds.
-func (p *picture) bar(x, y int, most float64, c *Cell) {
-	at := func(value float64) int { return int(panelWidth * value / max(most, 1e-9)) }
+// bar is a number, with its bounds.
+func (p *picture) bar(x, y int, s scale, c *Cell) {
+	at := func(value float64) int { return int(float64(s.width) * value / max(s.most, 1e-9)) }
 	p.rect(x, y, max(at(c.Value), 1), blue)
 	p.line(x+at(c.Low), y+barHeight/2, x+at(c.High), y+barHeight/2, black)
-	p.text(x+max(at(c.High), at(c.Value))+6, y+barHeight-1, 11, "start", black,
-		measure.Number(c.Value))
+	p.text(x+max(at(c.High), at(c.Value))+6, y+barHeight-1, 11, "start", black, s.label(c))
 }
 
 func (p *picture) rect(x, y, width int, colour string) {

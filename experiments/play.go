@@ -88,6 +88,9 @@ func (row *Row) take(t *Table, seed uint64, r *Run) {
 	row.Seeds++
 	for i, c := range t.experiment.Columns {
 		row.values[i][seed] = c.Of(r)
+		if t.experiment.hasOutages() && t.experiment.neverEnds(r, i) {
+			row.Cells[i].Never++
+		}
 	}
 	row.played[seed] = true
 }

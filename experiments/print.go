@@ -22,6 +22,9 @@ func (t *Table) Print(w io.Writer) {
 	if len(t.experiment.Columns) > mostWithIntervals {
 		format, brackets = (*Cell).rounded, "--json has the 95 % confidence intervals."
 	}
+	if t.experiment.hasOutages() {
+		format = (*Cell).outage
+	}
 	table.Paragraph(w, "", t.Question)
 	for _, rows := range t.byScenario() {
 		fmt.Fprintln(w)
@@ -80,9 +83,12 @@ func (t *Table) footnote(brackets string) string {
 	if t.Interrupted {
 		seeds = fmt.Sprintf("Interrupted after %d of %s", fewest, seeds)
 	}
-	return fmt.Sprintf("%s of each case in %.1f s. %s A 0 occurred in every run; "+
-		"another value may still occur in up to %s %% of runs.",
-		seeds, t.WallSeconds, brackets, measure.Number(100*most))
+	text := fmt.Sprintf("%s of each case in %.1f s. %s", seeds, t.WallSeconds, brackets)
+	if t.experiment.hasOutages() { // no outage is 0
+		return text
+	}
+	return fmt.Sprintf("%s A 0 occurred in every run; another value may still occur in up to "+
+		"%s %% of runs.", text, measure.Number(100*most))
 }
 
 // withInterval is String without the bound of a zero, which the footnote gives once.
@@ -102,6 +108,19 @@ func (c *Cell) rounded() string {
 		return "<1"
 	}
 	return fmt.Sprintf("%.0f", c.Value)
+}
+
+// outage is the number as the seconds of an outage.
+func (c *Cell) outage() string {
+	switch {
+	case c.Runs.Of == 0:
+		return "no run"
+	case 2*c.Never > c.Runs.Of:
+		return "never"
+	case c.Value < 0.1:
+		return "<0.1"
+	}
+	return fmt.Sprintf("%.1f", c.Value)
 }
 
 // mostFailures is how many are listed one by one.

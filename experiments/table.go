@@ -50,6 +50,8 @@ type Cell struct {
 	Runs measure.Rate `json:"runs"`
 	// Label is the column's heading in tables and pictures.
 	Label string `json:"label"`
+	// Never counts the runs in which an outage ended only with the fault.
+	Never int `json:"never,omitempty"`
 }
 
 // Judged is a claim, and whether the numbers bear it out.
