@@ -37,6 +37,7 @@ func (c Case) Schedule(seed uint64) *schedule.Schedule {
 // Search is what to run. Each filter is a list of patterns for path.Match; an empty one allows all.
 type Search struct {
 	Models, Topologies, Ways, Places []string
+	Names                            []string // as Case.String returns them; in place of the filters
 
 	Sample int    // of the failures that the filters leave, each in all models; 0: all
 	Seed   uint64 // of the runs and of the sample
@@ -48,6 +49,9 @@ type Search struct {
 
 // Cases returns the cases that the filters and the sample leave, ordered by model and way.
 func (s *Search) Cases() ([]Case, error) {
+	if len(s.Names) > 0 {
+		return s.named()
+	}
 	failures, models := schedule.FailureCases(), []string{config.RuleKafka, electionrule.Lockstepd}
 	models, err := keep(models, "model", s.Models, func(m string) string { return m })
 	for _, f := range []struct {
@@ -57,7 +61,7 @@ func (s *Search) Cases() ([]Case, error) {
 	}{
 		{"topology", s.Topologies, func(c schedule.FailureCase) string { return c.Topology }},
 		{"way", s.Ways, func(c schedule.FailureCase) string { return c.Way }},
-		{"place", s.Places, func(c schedule.FailureCase) string { return c.Place }},
+		{"place", inOrder(s.Places), func(c schedule.FailureCase) string { return c.Place }},
 	} {
 		if err == nil {
 			failures, err = keep(failures, f.name, f.patterns, f.of)
@@ -78,6 +82,53 @@ func (s *Search) Cases() ([]Case, error) {
 	return cases, nil
 }
 
+// named returns the cases of Names, each once.
+func (s *Search) named() (all []Case, err error) {
+	for _, name := range s.Names {
+		p := strings.Split(name, "/")
+		if len(p) != 4 {
+			return nil, fmt.Errorf("%q is not MODEL/TOPOLOGY/WAY/PLACE, as --list prints it", name)
+		}
+		one := Search{Models: p[:1], Topologies: p[1:2], Ways: p[2:3], Places: p[3:]}
+		cases, err := one.Cases()
+		if err != nil {
+			return nil, err
+		}
+		isRepeated := func(c Case) bool { return slices.Contains(all, c) }
+		all = append(all, slices.DeleteFunc(cases, isRepeated)...)
+	}
+	return all, nil
+}
+
+// inOrder writes each link with the lower node first, as the cases do.
+func inOrder(places []string) []string {
+	places = slices.Clone(places)
+	for i, place := range places {
+		var a, b int
+		_, err := fmt.Sscanf(place, "n%d-n%d", &a, &b)
+		if err == nil && place == fmt.Sprintf("n%d-n%d", a, b) {
+			places[i] = fmt.Sprintf("n%d-n%d", min(a, b), max(a, b))
+		}
+	}
+	return places
+}
+
+// choices lists names for an error. Of the many links and directions it keeps the first of each.
+func choices(names []string) string {
+	var kept []string
+	seen := map[string]bool{}
+	for _, name := range names {
+		sign := strings.Trim(name, "n0123456789")
+		switch {
+		case sign != "-" && sign != ">":
+			kept = append(kept, name)
+		case !seen[sign]:
+			kept, seen[sign] = append(kept, name+" and the like"), true
+		}
+	}
+	return strings.Join(kept, ", ")
+}
+
 // keep returns the items whose name matches a pattern. Each pattern must match one.
 func keep[T any](all []T, what string, patterns []string, nameOf func(T) string) ([]T, error) {
 	var names []string
@@ -88,7 +139,7 @@ func keep[T any](all []T, what string, patterns []string, nameOf func(T) string)
 	}
 	for _, pattern := range patterns {
 		if !slices.ContainsFunc(names, func(name string) bool { return matches(pattern, name) }) {
-			return nil, fmt.Errorf("no %s %q; there are: %s", what, pattern, strings.Join(names, ", "))
+			return nil, fmt.Errorf("no %s %q; there are: %s", what, pattern, choices(names))
 		}
 	}
 	return slices.DeleteFunc(all, func(x T) bool {

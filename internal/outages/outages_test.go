@@ -35,6 +35,18 @@ func TestCasesHaveEveryLinkNodeAndRack(t *testing.T) {
 	}
 }
 
+func TestNamesAndReversedLinksSelectCases(t *testing.T) {
+	const name = "kafka/separate/cut/n2-n101"
+	names := []string{name, "kafka/separate/cut/n101-n2"}
+	if cases := casesOf(t, &Search{Names: names}); len(cases) != 1 || cases[0].String() != name {
+		t.Errorf("%v select %v", names, cases)
+	}
+	_, err := (&Search{Places: []string{"n1-n7"}}).Cases()
+	if err == nil || len(err.Error()) > 200 || !strings.Contains(err.Error(), "n1-n2 and the like") {
+		t.Errorf("an unknown place: %v", err)
+	}
+}
+
 func TestEachCaseSurvivesItsText(t *testing.T) {
 	for _, c := range casesOf(t, &Search{Models: []string{"lockstepd"}}) {
 		text := c.Schedule(1).String()

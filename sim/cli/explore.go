@@ -34,8 +34,8 @@ const saveEvery = 5 * time.Second
 func (p *program) explore(args []string) int {
 	var s explore.Search
 	var flags exploreFlags
-	f := p.flags("explore", "explore FILE | SCENE | --damage [FILE] | --outages [--faults N] "+
-		"[--state FILE]")
+	f := p.flags("explore", "explore FILE | SCENE | --damage [FILE] | --outages [CASE...] "+
+		"[--faults N] [--state FILE]")
 	f.IntVar(&s.Faults, "faults", 1, "run every combination of up to this many faults")
 	f.StringSliceVar(&flags.choices, "choices", explore.Names(explore.Kinds), "kinds of fault")
 	f.IntVar(&s.Images, "images", explore.DefaultImages, "most disk images per crash point; 0: "+
@@ -95,8 +95,10 @@ func (p *program) prepareSearch(s *explore.Search, name string, flags *exploreFl
 		return fmt.Errorf("--images %d must be 0 to %d", s.Images, maxImages)
 	case s.Faults == 0 && s.Images == 0:
 		return errors.New("--faults 0 with --images 0 leaves nothing to run")
-	case s.Sample < 0 || s.Sample > 0 && !s.Damage:
-		return fmt.Errorf("--sample %d must be above 0, and needs --damage or --outages", s.Sample)
+	case s.Sample < 0:
+		return fmt.Errorf("--sample %d must not be negative; 0 runs all", s.Sample)
+	case s.Sample > 0 && !s.Damage:
+		return fmt.Errorf("--sample %d needs --damage or --outages", s.Sample)
 	case s.Workers < 1:
 		return errors.New("--workers must be above 0")
 	}

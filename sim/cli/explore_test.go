@@ -67,10 +67,10 @@ func TestExploreStatesItsBoundAndResumes(t *testing.T) {
 }
 
 func TestExploreMeasuresOutagesOfACaseThatReplayRuns(t *testing.T) {
-	command := []string{"explore", "--outages", "--model", "kafka", "--topology", "separate",
-		"--way", "crash", "--place", "n1"}
+	command := []string{"explore", "--outages", "kafka/separate/crash/n1"}
 	code, out, stderr := call(command...)
-	if code != exitOK || !strings.Contains(out, "model kafka") || !strings.Contains(out, "1 passed") {
+	if code != exitOK || !strings.Contains(out, "only measured") || strings.Contains(out, " 0/1") ||
+		!strings.Contains(out, "1 passed") {
 		t.Fatalf("exit code %d:\n%s%s", code, out, stderr)
 	}
 	var e exploredOutages
@@ -101,7 +101,9 @@ func TestExploreRejectsBadInput(t *testing.T) {
 		"--workers": {scene, "--workers", "0"}, "not a state file": {scene, "--state", file},
 		"needs --outages": {scene, "--way", "crash"}, "no file or scene": {"--outages", scene},
 		"cannot be combined": {"--outages", "--damage"}, "no place": {"--outages", "--place", "n7"},
-		"prints one case": {"--outages", "--schedule"},
+		"prints one case": {"--outages", "--schedule"}, "0 runs all": {"--outages", "--sample", "-1"},
+		"the name of a case": {"--outages", "kafka/separate/crash/n1", "--way", "cut"},
+		"MODEL/TOPOLOGY":     {"--outages", "crash/n1"},
 	} {
 		code, _, stderr := call(append([]string{"explore"}, args...)...)
 		if code != exitUsage || !strings.Contains(stderr, want) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/outages"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/table"
@@ -44,9 +45,17 @@ func (o *outageFlags) check(f *pflag.FlagSet) error {
 	if i := slices.IndexFunc(wrong, f.Changed); i >= 0 {
 		return fmt.Errorf("--%s %s --outages", wrong[i], problem)
 	}
-	if o.isOn && f.NArg() > 0 {
-		return errors.New("--outages has its own clusters, and takes no file or scene")
+	if !o.isOn || f.NArg() == 0 {
+		return nil
 	}
+	if !strings.Contains(f.Arg(0), "/") {
+		return errors.New("--outages takes no file or scene, only names of cases; see --list")
+	}
+	filters := []string{"model", "topology", "way", "place", "sample"}
+	if i := slices.IndexFunc(filters, f.Changed); i >= 0 {
+		return fmt.Errorf("--%s cannot be combined with the name of a case", filters[i])
+	}
+	o.Names = f.Args()
 	return nil
 }
 
@@ -65,8 +74,11 @@ type exploredOutages struct {
 
 func (p *program) exploreOutages(o *outageFlags, flags *exploreFlags) int {
 	o.Seed = cmp.Or(flags.seed, 1)
-	if o.Sample < 0 || o.Workers < 1 {
-		return p.failed(errors.New("--sample and --workers must be above 0"))
+	if o.Sample < 0 {
+		return p.failed(fmt.Errorf("--sample %d must not be negative; 0 runs all", o.Sample))
+	}
+	if o.Workers < 1 {
+		return p.failed(errors.New("--workers must be above 0"))
 	}
 	cases, err := o.Cases()
 	if err = cmp.Or(err, checkWritable(flags.out)); err != nil {
@@ -80,8 +92,8 @@ func (p *program) exploreOutages(o *outageFlags, flags *exploreFlags) int {
 			fmt.Fprintln(p.out, c)
 		}
 	case o.prints && len(cases) > 1:
-		return p.failed(fmt.Errorf("--schedule prints one case, but --model, --topology, --way "+
-			"and --place leave %d", len(cases)))
+		return p.failed(fmt.Errorf("--schedule prints one case, but %d are selected; give "+
+			"one name from --list", len(cases)))
 	case o.prints:
 		fmt.Fprint(p.out, cases[0].Schedule(o.Seed))
 	default:
@@ -141,6 +153,9 @@ func (p *program) printOutageRows(rows []outages.Row) {
 	for len(rows) > 0 {
 		model, t := rows[0].Model, table.New(p.out)
 		fmt.Fprintf(p.out, "model %s: the longest outage in seconds, at the worst place\n", model)
+		if isOnlyMeasured(model) {
+			fmt.Fprintln(p.out, "It is only measured: an outage beyond the goal does not fail a case.")
+		}
 		t.Header("way", "goal", "write", "fetch", "commit", "offs", "join", "txn", "ack", "admin",
 			"flaps", "failed")
 		for ; len(rows) > 0 && rows[0].Model == model; rows = rows[1:] {
@@ -150,8 +165,12 @@ func (p *program) printOutageRows(rows []outages.Row) {
 		fmt.Fprintln(p.out)
 	}
 	fmt.Fprint(p.out, "never: not before the fault ended. flaps: outages that came again or "+
-		"late; and after the\ngoal, ISR re-entries and changes of leaders\n\n")
+		"late; and after the\ngoal, ISR re-entries and changes of leaders. "+
+		"offs: OffsetFetch, which may wait until the goal\n"+
+		"at a coordinator that reaches neither the active controller nor all its followers\n\n")
 }
+
+func isOnlyMeasured(model string) bool { return model == config.RuleKafka }
 
 // outageColumns are the operations of each column, by the end of their names.
 var outageColumns = []string{
@@ -174,8 +193,11 @@ func outageCells(r *outages.Row) []any {
 			cells = append(cells, cell)
 		}
 	}
-	return append(cells, fmt.Sprintf("%d/%d/%d", flaps, r.Reentries, r.LeaderChanges),
-		fmt.Sprintf("%d/%d", r.Failed, r.Cases))
+	failed := fmt.Sprintf("%d/%d", r.Failed, r.Cases)
+	if isOnlyMeasured(r.Model) && r.Failed == 0 { // another checker can still fail a case
+		failed = "-"
+	}
+	return append(cells, fmt.Sprintf("%d/%d/%d", flaps, r.Reentries, r.LeaderChanges), failed)
 }
 
 func (p *program) printOutageGroups(groups []outages.Group) {
