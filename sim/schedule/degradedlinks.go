@@ -27,3 +27,6 @@ func degradedLink(sizes ...int64) *Beside {
 		}
 	}}
 }
+
+// usualSizes has an example for each kind that needs a size.
+var usualSizes = map[Kind]int64{DropLargeFrames: 1500, LossyLink: 40, DelayedLink: 400_000}

@@ -192,6 +192,9 @@ func (f *Fault) Check(o *Options) error {
 		return fmt.Errorf("negative time")
 	case f.Size < 0 && !f.Kind.Has(BendsClock):
 		return fmt.Errorf("negative size")
+	case f.Size == 0 && usualSizes[f.Kind] > 0:
+		return fmt.Errorf("%s needs a size: %s, as in size=%d", f.Kind, f.Kind.Row().Size,
+			usualSizes[f.Kind])
 	case f.Kind == LossyLink && f.Size > 100:
 		return fmt.Errorf("size=%d is a percentage, and must be at most 100", f.Size)
 	case f.Kind == ClockDrift && f.Size < -1_000_000:

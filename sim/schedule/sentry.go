@@ -40,10 +40,10 @@ func (o *Options) checkSentry() error {
 	case s.Interval < time.Millisecond || s.Timeout < time.Millisecond:
 		return errors.New("sentry: interval and timeout must be at least 1ms")
 	case s.Topic.Partitions <= o.Cluster.Brokers:
-		return fmt.Errorf("sentry: partitions=%d must be above the number of brokers, %d",
-			s.Topic.Partitions, o.Cluster.Brokers)
+		return fmt.Errorf("sentry: it needs more partitions than brokers, as in partitions=%d",
+			2*o.Cluster.Brokers)
 	case !o.HasShares() || !o.HasTransactions() || o.Transactions.Version != NewestTxnVersion:
-		return errors.New("sentry: it needs a shares line, and a transactions line with version=2")
+		return errors.New("sentry: it needs the lines offsets, shares, and transactions with version=2")
 	case o.Live.On() || o.Cluster.IsRebuilt():
 		return errors.New("sentry: it needs a new cluster without live clients")
 	}

@@ -19,10 +19,10 @@ import (
 func (s *Schedule) Check() error {
 	o := &s.Options
 	for _, check := range []func() error{
-		o.Cluster.check, o.checkSigns, o.checkTopics, o.checkClients, o.checkGroups,
+		o.Cluster.check, o.checkSigns, o.checkSentry, o.checkTopics, o.checkClients, o.checkGroups,
 		o.checkTransactions, o.checkShares, o.checkTier, o.checkFormats, o.Cluster.checkAdmin,
 		o.checkProperties, o.checkPlacements, o.Cluster.checkDistances, s.checkFaults, s.checkLive,
-		s.checkRule, o.checkSentry,
+		s.checkRule,
 	} {
 		if err := check(); err != nil {
 			return fmt.Errorf("schedule: %w", err)
