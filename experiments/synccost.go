@@ -3,10 +3,13 @@ package experiments
 import (
 	"fmt"
 	"time"
+
+	"github.com/lockstep/lockstep/core/config"
 )
 
 // syncCost has producers write a thousand records a second each, to disks that take up to 4 ms for
-// a sync. Lone writes come fifty a second, so that none waits for another.
+// a sync. Lone writes come fifty a second, so that none waits for another. The brokers pipeline
+// the requests of busy producers, as lockstepd does.
 func syncCost() *Experiment {
 	e := &Experiment{
 		Name: "sync-cost", Varies: "producers, and flush.messages", Mutant: "X46", Seeds: 10, Quick: 1,
@@ -39,6 +42,7 @@ func syncCost() *Experiment {
 			e.add(fmt.Sprintf("%d, %s", n, how), func(p *Plan) {
 				p.Options.For = 3 * time.Second
 				p.Options.Topics[0].FlushMessages = int64(flush)
+				p.Options.Properties = append(p.Options.Properties, config.KeyPipelining+"=true")
 				for range n {
 					p.write(acksAll).Interval = time.Millisecond
 				}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 	"strconv"
@@ -30,13 +31,15 @@ func TestScheduleSurvivesItsText(t *testing.T) {
 }
 
 func TestScheduleNamesTheLineThatIsWrong(t *testing.T) {
-	good := schedule.Draw(7).String()
+	drawn := schedule.Draw(7)
+	good := drawn.String()
+	onBrokers := fmt.Sprintf("topic x: 9 replicas on %d brokers", drawn.Options.Cluster.Brokers)
 	for _, c := range []struct{ name, line, want string }{
 		{"unknown line", "frobnicate 3", `unknown line "frobnicate"`},
 		{"unknown key", "cluster brokres=3", `unknown key "brokres"`},
 		{"unknown fault", "fault label=x kind=earthquake target=n1", `no fault kind "earthquake"`},
 		{"unknown host", "fault label=x kind=kill target=n77", `no host "n77"`},
-		{"impossible topic", "topic name=x partitions=1 rf=9 min.isr=1", `topic x: 9 replicas on 3 brokers`},
+		{"impossible topic", "topic name=x partitions=1 rf=9 min.isr=1", onBrokers},
 		{"topic without a partition", "topic name=x partitions=0 rf=1 min.isr=1", `topic x: 0 partitions; all topics have 1 to 10000`},
 		{"topic that no broker creates", "topic name=x/y partitions=1 rf=1 min.isr=1", `topic "x/y": the topic name contains a character other than`},
 	} {

@@ -52,7 +52,7 @@ func (s *Shard) Await(upTo int64, w Witness, answer func(error)) {
 	if w == AnyWitness {
 		s.partition.SeekWitness(d.deadline)
 	}
-	s.enqueue(&s.reads, d)
+	s.enqueue(&s.reading, d)
 }
 
 // WhenCommitted is Await for a response that may reveal any of the machine's state.
@@ -74,7 +74,7 @@ func (s *Shard) awaitWrite(answer func(error)) {
 		return
 	}
 	invariant.Check(s.next > s.HighWatermark(), "a record is committed before it is written")
-	s.enqueue(&s.writes, deferred{offset: s.next, deadline: s.deadline(), answer: answer})
+	s.enqueue(&s.writing, deferred{offset: s.next, deadline: s.deadline(), answer: answer})
 }
 
 // dismisses reports whether an answer cannot wait, because it is nil or the leader epoch has ended.
@@ -97,7 +97,7 @@ func (s *Shard) deadline() scheduler.Instant {
 }
 
 func (s *Shard) enqueue(queue *[]deferred, d deferred) {
-	if len(s.writes)+len(s.reads) == 0 {
+	if len(s.writing)+len(s.reading) == 0 {
 		s.arm(d.deadline)
 	}
 	*queue = append(*queue, d)
@@ -115,11 +115,11 @@ func (s *Shard) isDue(d *deferred) bool {
 
 // answerDue gives the answers that need not wait any longer. An answer may append more.
 func (s *Shard) answerDue() {
-	for len(s.writes) > 0 && s.isDue(&s.writes[0]) {
-		pop(&s.writes)(nil)
+	for len(s.writing) > 0 && s.isDue(&s.writing[0]) {
+		pop(&s.writing)(nil)
 	}
 	var due []func(error)
-	s.reads = slices.DeleteFunc(s.reads, func(d deferred) bool {
+	s.reading = slices.DeleteFunc(s.reading, func(d deferred) bool {
 		isDue := s.isDue(&d)
 		if isDue {
 			due = append(due, d.answer)
@@ -141,12 +141,12 @@ func pop(queue *[]deferred) (answer func(error)) {
 // oldest returns the queue whose first answer has waited longest; nil if both are empty.
 func (s *Shard) oldest() *[]deferred {
 	switch {
-	case len(s.writes) == 0 && len(s.reads) == 0:
+	case len(s.writing) == 0 && len(s.reading) == 0:
 		return nil
-	case len(s.writes) == 0, len(s.reads) > 0 && s.reads[0].deadline < s.writes[0].deadline:
-		return &s.reads
+	case len(s.writing) == 0, len(s.reading) > 0 && s.reading[0].deadline < s.writing[0].deadline:
+		return &s.reading
 	}
-	return &s.writes
+	return &s.writing
 }
 
 func (s *Shard) arm(deadline scheduler.Instant) {

@@ -178,7 +178,7 @@ func (s *Shard) onLoaded() {
 	s.loaded = true
 	s.runtime.emit(event.CoordinatorLoaded, s.partition, s.next)
 	s.partition.HoldRemovals(false)
-	if len(s.reads) > 0 {
+	if len(s.reading) > 0 {
 		s.Loop().Defer(s.answerDue)
 	}
 	s.machine.Loaded()

@@ -21,8 +21,8 @@ type Shard struct {
 	loaded    bool
 	gone      bool
 	next      int64      // the offset after the last record that the machine has applied
-	writes    []deferred // in the order of their offsets and deadlines
-	reads     []deferred // in the order of their deadlines; see Await
+	writing   []deferred // in the order of their offsets and deadlines
+	reading   []deferred // in the order of their deadlines; see Await
 	expiry    scheduler.Timer
 
 	corruption error         // why the load's last read failed, if that was ErrCorrupt

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The round trip is too long for the timeouts, so a leader takes itself for cut off.
+// The round trip is too long for the timeouts, so links stall for a while, and must recover.
 const resignsWithoutAFault = `seed 72
 for 7.2s
 settle 90s

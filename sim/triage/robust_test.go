@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -120,6 +121,14 @@ func TestAClogBecomesAHeldMessageThatEndsAtAnEvent(t *testing.T) {
 		"fault label=cut kind=partition at=100ms for=3s target=follower:t0/0 peer=leader:t0/0",
 		"fault label=clog kind=clog at=500ms for=1.3s target=leader:t0/0 peer=controller")
 	w := watchOf(s)
+	// A leader sends the request within the clog only if an earlier one has opened its connection.
+	isProposal := func(m seenMessage) bool {
+		return m.name == "AlterPartition" && m.at < 1800*time.Millisecond
+	}
+	for s.Seed < 20 && !slices.ContainsFunc(w.messages, isProposal) {
+		s.Seed++
+		w = watchOf(s)
+	}
 	w.holdMessage(1)(s)
 	w.endAtEvent(0)(s)
 	if f := s.Faults[1]; f.Kind != schedule.HoldMessage || f.Message != "AlterPartition" ||

@@ -64,7 +64,7 @@ func IsStalledFetch(req *kmsg.FetchRequest) bool {
 }
 
 // LeastPatience allows a round trip between continents.
-const LeastPatience = 250 * time.Millisecond
+const LeastPatience = 500 * time.Millisecond
 
 // Patience returns for how long a fetch or a probe may be overdue on a good link. A short
 // replica.lag.time.max.ms shortens it, so that the controller acts before ISRs shrink.

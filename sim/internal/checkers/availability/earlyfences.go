@@ -9,8 +9,8 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/inspect"
 	"github.com/lockstep/lockstep/sim/internal/judge"
-	"github.com/lockstep/lockstep/sim/internal/oracle"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -119,7 +119,7 @@ func (a *Checker) onEarlyFence(node int32, e *event.Event, now scheduler.Instant
 	check := a.Ledger.Compare(judge.A12)
 	refused := c.Net.LastRefused(c.ByID(node).Name, c.ByID(f.broker).Name)
 	away := slices.IndexFunc(of.all, func(x earlyFence) bool {
-		return !oracle.ShareRack(img, x.broker, f.broker) && x.isAway(img, now)
+		return !inspect.ShareRack(img, x.broker, f.broker) && x.isAway(img, now)
 	})
 	switch {
 	case !a.Schedule.Options.HasFastFailover():

@@ -8,8 +8,8 @@ import (
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
+	"github.com/lockstep/lockstep/sim/internal/inspect"
 	"github.com/lockstep/lockstep/sim/internal/judge"
-	"github.com/lockstep/lockstep/sim/internal/oracle"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -56,7 +56,7 @@ func (a *Checker) otherSilentBroker(controller *cluster.Node, f earlyFence) int3
 	other, img := int32(-1), a.Cluster.ControllerImage(controller.ID)
 	img.Brokers(func(b *metadata.Broker) bool {
 		n := a.Cluster.ByID(b.ID)
-		if b.Active() && !oracle.ShareRack(img, b.ID, f.broker) && n != nil && n != controller &&
+		if b.Active() && !inspect.ShareRack(img, b.ID, f.broker) && n != nil && n != controller &&
 			f.at.Sub(a.Cluster.Net.LastHeard(n.Name, controller.Name)) > a.bounds.node.SilentFence() {
 			other = b.ID
 		}

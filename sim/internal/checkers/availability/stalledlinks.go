@@ -8,8 +8,8 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/fault"
+	"github.com/lockstep/lockstep/sim/internal/inspect"
 	"github.com/lockstep/lockstep/sim/internal/judge"
-	"github.com/lockstep/lockstep/sim/internal/oracle"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -57,7 +57,7 @@ func (a *Checker) onCutOff(node int32, e *event.Event) {
 	}
 	for _, earlier := range steps.cutOffs {
 		for _, ends := range earlier.links {
-			isExplained := oracle.ShareRack(img, ends[0], e.Peer) || oracle.ShareRack(img, ends[1], e.Peer)
+			isExplained := inspect.ShareRack(img, ends[0], e.Peer) || inspect.ShareRack(img, ends[1], e.Peer)
 			if !isExplained && now.at.Sub(earlier.at) < mistakePause {
 				a.fail(check, "controller %d calls broker %d cut off, though it has just called "+
 					"broker %d so for other links: the leadership circles", node, e.Peer, earlier.broker)

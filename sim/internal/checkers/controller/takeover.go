@@ -8,8 +8,8 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/inspect"
 	"github.com/lockstep/lockstep/sim/internal/judge"
-	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
 
 // Takeover is I46. Some rules of the active controller rest on timers and lists that are not in
@@ -100,7 +100,7 @@ func (t *Takeover) Observe(node int32, e *event.Event, now scheduler.Instant) {
 	case event.BrokerFencedEarly:
 		img := t.nodes.ControllerImage(node)
 		t.checkFences(node, fmt.Sprintf("fenced broker %d early", e.Peer),
-			func(broker int32) bool { return !oracle.ShareRack(img, broker, e.Peer) })
+			func(broker int32) bool { return !inspect.ShareRack(img, broker, e.Peer) })
 	case event.UncleanElection:
 		// With a note the election did not depend on unclean.leader.election.enable.
 		p := t.nodes.ControllerImage(node).Partition(e.Partition)

@@ -20,7 +20,7 @@ func TestSearchReachesTheWorkOfEachPartOfTheCore(t *testing.T) {
 		}
 	}
 	for _, want := range []string{
-		"controller.Controller.waiting", "coordinator.Shard.waiting",
+		"controller.Controller.waiting", "coordinator.Shard.writing", "coordinator.Shard.reading",
 		"core.Broker.snapshotting", "raft.snapshots.writing", "replica.controllerQueue.inFlight",
 		"replica.Manager.afterDirWork", "share.writer.busy", "storage.Log.afterMove",
 		"storage.rewriter.running", "tier.copier.busy",

@@ -1,4 +1,4 @@
-package oracle
+package inspect
 
 import "github.com/lockstep/lockstep/core/metadata"
 
