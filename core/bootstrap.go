@@ -18,8 +18,8 @@ func (b *Broker) openController(done func(error)) {
 		cfg.FastFailover = controller.FastFailover{
 			Enabled: b.cfg.FastFailover(), Listener: b.cfg.InterBrokerListener, Heartbeat: b.cfg.HeartbeatInterval,
 			Silence: b.cfg.SilentFence(), ReplicaLag: b.cfg.ReplicaLagTimeMax,
-			HasOtherVoters: func() bool { return len(b.quorum.Voters()) > 1 },
 		}
+		cfg.HasOtherVoters = func() bool { return len(b.quorum.Voters()) > 1 }
 		if err == nil {
 			cfg.Bootstrap, err = parseBootstrap(raw)
 		}

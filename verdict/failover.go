@@ -33,8 +33,8 @@ type Timing struct {
 	RackReplaced        float64 `json:"rackReplaced"`
 	RackReplacedInTable float64 `json:"rackReplacedInTable"`
 
-	Elections []Election `json:"elections,omitempty"`
-	Summary   string     `json:"-"` // Text without the elections
+	Elections *[]Election `json:"elections,omitempty"` // a pointer keeps Timing comparable
+	Summary   string      `json:"-"`                   // Text without the elections
 }
 
 // Election is when the partition has a new leader after a trouble, with each timing.
@@ -141,8 +141,8 @@ func (p *Plan) timing() *Timing {
 		t.Summary += fmt.Sprintf(" A machine that loses power stops them %s: clients also wait for "+
 			"their request.timeout.ms, even if there is a new leader.", howLong(t.Machine.Writes.Text))
 	}
-	t.Text, t.Elections = t.Summary, p.elections()
-	for _, e := range t.Elections {
+	t.Text, t.Elections = t.Summary, new(p.elections())
+	for _, e := range *t.Elections {
 		t.Text += fmt.Sprintf(" When %s, there is a new leader %s with Kafka's timing, and %s with "+
 			"lockstepd's.", e.Trouble.Title(), e.Kafka.Text, e.Lockstepd.Text)
 	}

@@ -79,10 +79,10 @@ func TestALostRackIsReportedWithBothTimings(t *testing.T) {
 		}
 		other := p.Report().OtherTiming
 		if other.RackReplacedInTable < 6 || other.RackReplaced == 0 ||
-			c.isEarly != (other.RackReplaced < 5) || len(other.Elections) != 3 {
+			c.isEarly != (other.RackReplaced < 5) || len(*other.Elections) != 3 {
 			t.Fatalf("%+v: %s", c, other.Text)
 		}
-		crash, loss := other.Elections[1], other.Elections[2]
+		crash, loss := (*other.Elections)[1], (*other.Elections)[2]
 		if loss.Kafka.Median != other.RackReplacedInTable ||
 			loss.Lockstepd.Median != other.RackReplaced ||
 			crash.Trouble != rackCrash || crash.Kafka.Median < 6 ||

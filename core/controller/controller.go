@@ -79,6 +79,8 @@ type Config struct {
 	RecoveryTimeout time.Duration
 
 	FastFailover FastFailover
+	// HasOtherVoters reports whether another controller could take over. nil: none could.
+	HasOtherVoters func() bool
 }
 
 // FeatureELR is the feature that turns on eligible leader replicas (KIP-966).

@@ -44,8 +44,7 @@ type FastFailover struct {
 	Heartbeat time.Duration // broker.heartbeat.interval.ms
 	Silence   time.Duration // broker.silence.timeout.ms; 0: a silent broker keeps its session
 
-	ReplicaLag     time.Duration // replica.lag.time.max.ms
-	HasOtherVoters func() bool   // another controller could take over
+	ReplicaLag time.Duration // replica.lag.time.max.ms
 }
 
 // Connection identifies a connection to this node. The controller only compares it.

@@ -26,9 +26,8 @@ func newMesh(t *testing.T, racks ...string) *mesh {
 	m := &mesh{stalled: map[int32][]handover.Link{}}
 	m.world = newWorld(t, func(c *Config) {
 		c.LeaderRebalanceInterval = time.Second
-		c.FastFailover = FastFailover{
-			Enabled: true, ReplicaLag: 30 * time.Second, HasOtherVoters: func() bool { return true },
-		}
+		c.FastFailover = FastFailover{Enabled: true, ReplicaLag: 30 * time.Second}
+		c.HasOtherVoters = func() bool { return true }
 	})
 	for i := range racks {
 		req := registration(int32(i+1), 0)

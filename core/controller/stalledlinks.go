@@ -152,8 +152,8 @@ func (c *Controller) resignIfCutOff() bool {
 		return !l.IsController
 	})
 	isElsewhere := func(l stalledLink) bool { return !c.isOneFailure(l.from, links[0].from) }
-	now, hasOthers := c.env.Loop.Now(), c.cfg.FastFailover.HasOtherVoters
-	if !slices.ContainsFunc(links, isElsewhere) || now < c.resignPause.until || !hasOthers() {
+	now, hasOthers := c.env.Loop.Now(), c.cfg.HasOtherVoters != nil && c.cfg.HasOtherVoters()
+	if !slices.ContainsFunc(links, isElsewhere) || now < c.resignPause.until || !hasOthers {
 		return false
 	}
 	c.resignPause.begin(now)

@@ -45,7 +45,7 @@ func printTroubles(w io.Writer, r *verdict.Report) {
 	table.Paragraph(w, "", electionrule.Describe(r.ElectionRule))
 	if r.OtherTiming != nil {
 		table.Paragraph(w, "", r.OtherTiming.Summary)
-		printElections(w, r.OtherTiming.Elections)
+		printElections(w, *r.OtherTiming.Elections)
 	}
 }
 
