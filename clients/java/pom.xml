@@ -2,7 +2,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.github.lockstep</groupId>
   <artifactId>lockstep-kafka</artifactId>
-  <version>1.5.0</version>
+  <version>1.6.0</version>
   <description>A simulated Kafka cluster for tests</description>
   <properties>
     <maven.compiler.release>17</maven.compiler.release>

@@ -5,9 +5,9 @@ import "runtime/debug"
 
 // Number is the source of the version number. The packages' own files repeat it, and
 // TestEveryPlaceHasTheSameVersion names each file that differs.
-const Number = "1.5.0"
+const Number = "1.6.0"
 
-// Version returns Number with the build's commit, as in "1.5.0+a8cb356ab993".
+// Version returns Number with the build's commit, as in "1.6.0+a8cb356ab993".
 func Version() string { return Number + CommitSuffix() }
 
 // CommitSuffix returns "+" and the commit that the program was built from, with "-modified" if
