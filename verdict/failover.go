@@ -29,9 +29,6 @@ type Timing struct {
 	// and in those of the table. 0: in most runs it is not replaced before it is back.
 	Replaced        float64 `json:"replaced"`
 	ReplacedInTable float64 `json:"replacedInTable"`
-	// The same for the leader's whole rack. 0 also if the cluster has no racks.
-	RackReplaced        float64 `json:"rackReplaced"`
-	RackReplacedInTable float64 `json:"rackReplacedInTable"`
 
 	Elections *[]Election `json:"elections,omitempty"` // a pointer keeps Timing comparable
 	Summary   string      `json:"-"`                   // Text without the elections
@@ -133,7 +130,6 @@ func (p *Plan) timing() *Timing {
 	}
 	t.Machine = p.row(otherTiming, Host)
 	t.Replaced, t.ReplacedInTable = p.replaced(otherTiming, Host), p.replaced(0, Host)
-	t.RackReplaced, t.RackReplacedInTable = p.replaced(otherTiming, Rack), p.replaced(0, Rack)
 	t.Summary = fmt.Sprintf("The table of failures has %s. With %s (%s=%t) a killed broker "+
 		"stops writes %s.", table, other, config.KeyFastFailover, t.FastFailover,
 		howLong(t.Row.Writes.Text))

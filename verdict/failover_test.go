@@ -78,13 +78,12 @@ func TestALostRackIsReportedWithBothTimings(t *testing.T) {
 			}
 		}
 		other := p.Report().OtherTiming
-		if other.RackReplacedInTable < 6 || other.RackReplaced == 0 ||
-			c.isEarly != (other.RackReplaced < 5) || len(*other.Elections) != 3 {
+		if len(*other.Elections) != 3 {
 			t.Fatalf("%+v: %s", c, other.Text)
 		}
 		crash, loss := (*other.Elections)[1], (*other.Elections)[2]
-		if loss.Kafka.Median != other.RackReplacedInTable ||
-			loss.Lockstepd.Median != other.RackReplaced ||
+		if loss.Trouble != Rack || loss.Kafka.Median < 6 || loss.Lockstepd.Median == 0 ||
+			c.isEarly != (loss.Lockstepd.Median < 5) ||
 			crash.Trouble != rackCrash || crash.Kafka.Median < 6 ||
 			c.isEarly && crash.Lockstepd.Median > 1.5 {
 			t.Errorf("%+v: %s", c, other.Text)
