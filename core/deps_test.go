@@ -107,10 +107,11 @@ var edges = map[string]map[string]string{
 		kafka + "kbin":            "metadata records are written by hand",
 	},
 	"core/raft": {
-		"core/rules":          "the decisions that a lab replaces",
-		"core/internal/async": "disk operations in order",
-		"core/buggify":        "names of its sites",
-		"core/env":            "all three seams", "core/event": "elections, commits", "core/invariant": "assertions",
+		"core/internal/tagged": "our tagged fields",
+		"core/rules":           "the decisions that a lab replaces",
+		"core/internal/async":  "disk operations in order",
+		"core/buggify":         "names of its sites",
+		"core/env":             "all three seams", "core/event": "elections, commits", "core/invariant": "assertions",
 		"core/record":  "control records: leader change, voters",
 		"core/storage": "the metadata log is a log like any other",
 		"core/wire":    "peers",
@@ -126,10 +127,16 @@ var edges = map[string]map[string]string{
 	"core/internal/clock": {
 		"scheduler": "the loop that it wraps", "core/event": "warnings", "core/invariant": "assertions",
 	},
-	"core/internal/barrier":  {kafka + "kmsg": "a tagged field of AlterPartition"},
-	"core/internal/handover": {kafka + "kmsg": "tagged fields of requests to the controller"},
+	"core/internal/tagged": {kafka + "kmsg": "tagged fields"},
+	"core/internal/barrier": {
+		"core/internal/tagged": "our tagged fields", kafka + "kmsg": "a tagged field of AlterPartition",
+	},
+	"core/internal/handover": {
+		"core/internal/tagged": "our tagged fields", kafka + "kmsg": "requests to the controller",
+	},
 	"core/internal/links": {
-		"core/env": "timers", "core/event": "stalled links", "core/wire": "overdue requests, probes",
+		"core/internal/tagged": "our tagged fields",
+		"core/env":             "timers", "core/event": "stalled links", "core/wire": "overdue requests, probes",
 		"core/internal/handover": "what a heartbeat reports", "network": "addresses",
 		"scheduler": "the time between looks", kafka + "kmsg": "probes are ApiVersions requests",
 	},
@@ -271,6 +278,7 @@ var edges = map[string]map[string]string{
 		"crypto/subtle": "comparing secrets", "encoding/base64": "SCRAM's messages", "encoding/json": "claims of tokens",
 	},
 	"core/api": {
+		"core/internal/tagged":   "our tagged fields",
 		"core/internal/handover": "the mark of a stalled follower", "core/internal/links": "probes",
 		"core/internal/yield":    "large requests",
 		"core/internal/probe":    "whether a leader's process has ended",

@@ -41,7 +41,7 @@ type lifecycle struct {
 	stopped     bool
 
 	queries []loginfo.Query // of the controller, for the next heartbeat
-	urgent  bool            // a partition lost its leader, or reportNow ran, after the last heartbeat was sent
+	urgent  bool            // after the last heartbeat, a partition lost its leader or reportNow ran
 }
 
 func newLifecycle(b *Broker, ready func()) *lifecycle {

@@ -100,8 +100,8 @@ func (b *Broker) noteMissedMoves() {
 	}
 }
 
-// missesRemoval reports whether the broker has lost all its partitions to the controller's decision,
-// and its metadata may not show that.
+// missesRemoval reports whether the broker has lost all its partitions to the controller's
+// decision, and its metadata may not show that.
 func (b *Broker) missesRemoval() bool {
 	return b.missesDemotion() || b.links.missesMoves && b.links.isFenced
 }

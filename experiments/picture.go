@@ -82,7 +82,7 @@ type scale struct {
 	label             func(c *Cell) string
 }
 
-// scaleOf returns a column's own scale, or the one that all outages share.
+// scaleOf returns a column's own scale, or the common scale of all outages.
 func (t *Table) scaleOf(column int) scale {
 	s := scale{0, panelWidth, valueWidth, func(c *Cell) string { return measure.Number(c.Value) }}
 	isShared := t.experiment.hasOutages()

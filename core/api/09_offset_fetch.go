@@ -84,7 +84,7 @@ func (k *call) fetchGroup(req *kmsg.OffsetFetchRequest, asked *kmsg.OffsetFetchR
 	})
 }
 
-// followsOffsetWrite reports whether an earlier request of the connection is still changing offsets.
+// followsOffsetWrite reports whether an earlier request of the connection still changes offsets.
 // Apache Kafka handles one request of a connection at a time, so its clients expect to read that.
 func (k *call) followsOffsetWrite() bool {
 	if k.conn == nil {

@@ -20,7 +20,7 @@ const enrolmentLane = "enrolment"
 // lost.
 const heartbeatLane = "heartbeats"
 
-// largeLane carries large Envelopes. Responses keep their order, so other requests would wait for one.
+// largeLane carries large Envelopes. Responses keep their order, so one would delay the rest.
 const largeLane = "large-envelopes"
 
 const askTimeout = 5 * time.Second // longest wait for the controller's answer to this broker's own requests

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/core/internal/tagged"
 )
 
 // A broker gives up a connection whose response is overdue, and sends its requests again on a new
@@ -22,7 +24,7 @@ const (
 	sequenceSize = 4 + 8 + 8 // node id, broker epoch, number
 )
 
-// sequences are the numbers of this broker's requests, and of those that it has received.
+// sequences are the numbers of the requests that this broker has sent and received.
 type sequences struct {
 	sent     uint64
 	received map[sequenceKey]sequence
@@ -78,15 +80,11 @@ func (s *Server) number(req kmsg.Request) {
 }
 
 // sequenceOf returns the value of a message's sequenceTag, or nil.
-func sequenceOf(msg any) (found []byte) {
+func sequenceOf(msg any) []byte {
 	if tags := orderedTags(msg); tags != nil {
-		tags.Each(func(key uint32, value []byte) {
-			if key == sequenceTag {
-				found = value
-			}
-		})
+		return tagged.Find(tags, sequenceTag)
 	}
-	return found
+	return nil
 }
 
 // markIfNumbered tells the sender of a numbered request that this broker has checked the number.

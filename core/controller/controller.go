@@ -10,8 +10,8 @@
 //
 // The controller waits a session after a demotion before it demotes another broker. If the disk is
 // back within a session, it pauses as after a mistaken fence. For a minute after it has called a
-// broker cut off, another one must also explain the links that were stalled then. That pause doubles
-// with each episode, up to 32 minutes.
+// broker cut off, another one must also explain the links that were stalled then. That pause
+// doubles with each episode, up to 32 minutes.
 //
 // A new active controller forgets these pauses. A restarted one may also fence early or elect
 // uncleanly before an earlier fence's session would have expired.

@@ -83,7 +83,7 @@ func (c *Controller) cutOffSuccession(p *metadata.Partition) *metadata.Partition
 	return r
 }
 
-// couldCommit reports whether enough of some replicas for min.insync.replicas could follow a leader.
+// couldCommit reports whether the replicas that could follow a leader meet min.insync.replicas.
 func (c *Controller) couldCommit(p *metadata.Partition, leader int32, replicas []int32) bool {
 	inSync := 1
 	for _, id := range replicas {
@@ -104,7 +104,9 @@ func (c *Controller) isAble(id int32) bool { return c.canTakeOver(id) && c.isHea
 // withoutStalledFollowers returns the change that drops the members of an ISR which cannot follow
 // its leader, or nil. The leader would wait for the lag time, and for a write to an idle partition.
 // They do not rejoin, because their fetches say that their links are stalled.
-func (c *Controller) withoutStalledFollowers(p *metadata.Partition) *metadata.PartitionChangeRecord {
+func (c *Controller) withoutStalledFollowers(
+	p *metadata.Partition,
+) *metadata.PartitionChangeRecord {
 	isStalled := func(id int32) bool {
 		return id != p.Leader && (c.isCutOff(id) || c.isCutOff(p.Leader)) && c.cannotFollow(id, p.Leader)
 	}

@@ -41,9 +41,7 @@ func newMesh(t *testing.T, racks ...string) *mesh {
 }
 
 func (m *mesh) pass(d time.Duration) {
-	for range d / time.Second {
-		m.loop.advance(time.Second)
-		m.commit()
+	m.eachSecond(d, func() {
 		m.told = nil
 		for _, id := range m.alive {
 			if handover.IsCutOff(m.heartbeat(id, func(r *kmsg.BrokerHeartbeatRequest) {
@@ -52,7 +50,7 @@ func (m *mesh) pass(d time.Duration) {
 				m.told = append(m.told, id)
 			}
 		}
-	}
+	})
 }
 
 // cut stalls the links between a broker and some others, in both directions.

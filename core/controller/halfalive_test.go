@@ -30,16 +30,23 @@ func newWard(t *testing.T, brokers int32) *ward {
 	return w
 }
 
-func (w *ward) pass(d time.Duration) {
+// eachSecond lets some time pass, and has the brokers send their heartbeats each second.
+func (w *world) eachSecond(d time.Duration, heartbeats func()) {
 	for range d / time.Second {
 		w.loop.advance(time.Second)
 		w.commit()
+		heartbeats()
+	}
+}
+
+func (w *ward) pass(d time.Duration) {
+	w.eachSecond(d, func() {
 		for id := int32(len(w.disks)) - 1; id > 0; id-- {
 			w.demoted[id] = handover.IsDemoted(w.heartbeat(id, func(r *kmsg.BrokerHeartbeatRequest) {
 				handover.SetDisk(r, w.disks[id], "the fsync of a file")
 			}))
 		}
-	}
+	})
 }
 
 func (w *ward) expectFenced(id int32, fenced, demoted bool) {

@@ -205,7 +205,8 @@ func (c *Controller) causeOf(links []stalledLink, one stalledLink) []int32 {
 		}
 	}
 	for _, id := range suspects {
-		if cause := explain(links, func(end int32) bool { return c.isOneFailure(end, id) }); cause != nil {
+		isInRack := func(end int32) bool { return c.isOneFailure(end, id) }
+		if cause := explain(links, isInRack); cause != nil {
 			return cause
 		}
 	}
@@ -243,6 +244,7 @@ func cutOffEvent(id int32, links []stalledLink, consequence string) *event.Event
 	}
 	return &event.Event{
 		Kind: event.NodeCutOff, Peer: id, Epoch: -1, Offset: -1,
-		Note: fmt.Sprintf("the links %s are stalled, in either direction; %s", strings.Join(names, ", "), consequence),
+		Note: fmt.Sprintf("the links %s are stalled, in either direction; %s",
+			strings.Join(names, ", "), consequence),
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// Witness says who must confirm that the broker still led after a request had arrived. Without
+// Witness names the nodes that must confirm that the broker led after a request arrived. Without
 // replica.coordination.enable no response waits for a witness.
 type Witness int8
 

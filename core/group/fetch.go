@@ -13,12 +13,7 @@ import (
 //
 // The offsets are the committed ones, so a commit that is under way does not delay the response.
 func (c *Coordinator) FetchOffsets(req *kmsg.OffsetFetchRequestGroup, requireStable bool, done func(*kmsg.OffsetFetchResponseGroup, error)) {
-	m, err := c.machineOf(req.Group)
-	if err != nil {
-		done(nil, err)
-		return
-	}
-	m.fetchCommitted(req, requireStable, done)
+	c.fetchBy((*machine).fetchCommitted, req, requireStable, done)
 }
 
 // FetchOffsetsAfterWrite is FetchOffsets for a client that has pipelined the request behind a
@@ -27,12 +22,21 @@ func (c *Coordinator) FetchOffsetsAfterWrite(
 	req *kmsg.OffsetFetchRequestGroup, requireStable bool,
 	done func(*kmsg.OffsetFetchResponseGroup, error),
 ) {
+	c.fetchBy((*machine).fetchLatest, req, requireStable, done)
+}
+
+type onOffsets = func(*kmsg.OffsetFetchResponseGroup, error)
+
+func (c *Coordinator) fetchBy(
+	fetch func(*machine, *kmsg.OffsetFetchRequestGroup, bool, onOffsets),
+	req *kmsg.OffsetFetchRequestGroup, requireStable bool, done onOffsets,
+) {
 	m, err := c.machineOf(req.Group)
 	if err != nil {
 		done(nil, err)
 		return
 	}
-	m.fetchLatest(req, requireStable, done)
+	fetch(m, req, requireStable, done)
 }
 
 func (m *machine) fetchCommitted(
@@ -93,7 +97,8 @@ func (m *machine) fetchOffsets(
 		told := kmsg.NewOffsetFetchResponseGroupTopic()
 		told.Topic, told.TopicID = t.Topic, t.TopicID
 		for _, p := range t.Partitions {
-			told.Partitions = append(told.Partitions, v.tellOffset(offsetKey{t.Topic, p}, t.TopicID, requireStable))
+			offset := v.tellOffset(offsetKey{t.Topic, p}, t.TopicID, requireStable)
+			told.Partitions = append(told.Partitions, offset)
 		}
 		resp.Topics = append(resp.Topics, told)
 	}
@@ -101,7 +106,9 @@ func (m *machine) fetchOffsets(
 }
 
 // allOffsets leaves out those of a topic that has a successor of its name: a coordinator that has loaded them after the deletion has them still.
-func (v offsetView) allOffsets(image *metadata.Image, requireStable bool) (topics []kmsg.OffsetFetchResponseGroupTopic) {
+func (v offsetView) allOffsets(
+	image *metadata.Image, requireStable bool,
+) (topics []kmsg.OffsetFetchResponseGroupTopic) {
 	for _, at := range v.sorted() {
 		if topic := image.Topic(at.topic); topic != nil && !v.stateOf(at).offset.isOfTopic(topic.ID) {
 			continue
@@ -117,7 +124,9 @@ func (v offsetView) allOffsets(image *metadata.Image, requireStable bool) (topic
 	return topics
 }
 
-func (v offsetView) tellOffset(at offsetKey, topicID [16]byte, requireStable bool) kmsg.OffsetFetchResponseGroupTopicPartition {
+func (v offsetView) tellOffset(
+	at offsetKey, topicID [16]byte, requireStable bool,
+) kmsg.OffsetFetchResponseGroupTopicPartition {
 	told := kmsg.NewOffsetFetchResponseGroupTopicPartition()
 	told.Partition, told.Offset, told.LeaderEpoch, told.Metadata = at.partition, -1, -1, kmsg.StringPtr("")
 	state := v.stateOf(at)

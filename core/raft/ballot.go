@@ -5,6 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/core/internal/tagged"
 )
 
 // ballot counts the answers of one election, or of one pre-vote.
@@ -77,7 +79,7 @@ func (b *ballot) onAnswer(v *Voter, resp *kmsg.VoteResponse) {
 	if b.n.learn(p.LeaderID, p.LeaderEpoch, p.ErrorCode, nodeAt(resp.NodeEndpoints, p.LeaderID, voteNode)) || p.ErrorCode != 0 || b.closed {
 		return
 	}
-	b.isForgetful = b.isForgetful || findTag(&p.UnknownTags, forgottenTag) != nil
+	b.isForgetful = b.isForgetful || tagged.Find(&p.UnknownTags, forgottenTag) != nil
 	b.record(v.ID, p.VoteGranted)
 	b.decide()
 }

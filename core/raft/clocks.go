@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"github.com/lockstep/lockstep/core/internal/tagged"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -28,7 +29,7 @@ func (n *Node) reportClock(req *kmsg.FetchRequest) {
 
 // takeClockReport runs on the leader, and adds the verdict to the response.
 func (f *fetch) takeClockReport(req *kmsg.FetchRequest) {
-	clocks, field, done := f.n.cfg.Clocks, findTag(&req.UnknownTags, wire.ClockTag), f.done
+	clocks, field, done := f.n.cfg.Clocks, tagged.Find(&req.UnknownTags, wire.ClockTag), f.done
 	if clocks == nil || field == nil {
 		return
 	}
@@ -41,6 +42,6 @@ func (f *fetch) takeClockReport(req *kmsg.FetchRequest) {
 
 func (n *Node) takeClockVerdict(resp *kmsg.FetchResponse) {
 	if n.cfg.Clocks != nil {
-		n.cfg.Clocks.OnVerdict(findTag(&resp.UnknownTags, wire.ClockTag))
+		n.cfg.Clocks.OnVerdict(tagged.Find(&resp.UnknownTags, wire.ClockTag))
 	}
 }

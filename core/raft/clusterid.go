@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/tagged"
 	"github.com/lockstep/lockstep/network"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -30,7 +31,7 @@ func (f *fetcher) checkClusterID(from network.Addr, resp kmsg.Response) {
 		}
 		defer r.release()
 		if s, err := readStanding(resp); err == nil {
-			theirs := findTag(&resp.Topics[0].Partitions[0].UnknownTags, lineageTag)
+			theirs := tagged.Find(&resp.Topics[0].Partitions[0].UnknownTags, lineageTag)
 			if len(theirs) == 8 && binary.BigEndian.Uint64(theirs) == origin {
 				n.step(func() { f.onRejectedBy(s.NodeID, generation) })
 			}

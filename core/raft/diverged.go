@@ -56,16 +56,6 @@ func (n *Node) hasOtherOrigin(offset int64, theirs []byte) bool {
 		binary.BigEndian.Uint64(theirs) != own.origin && offset >= own.lastForced().forcedAt
 }
 
-// findTag returns the value of a tagged field, or nil.
-func findTag(tags *kmsg.Tags, want uint32) (value []byte) {
-	tags.Each(func(tag uint32, b []byte) {
-		if tag == want {
-			value = b
-		}
-	})
-	return value
-}
-
 // onOtherOrigin handles the response of a leader whose log has another origin. The node stops if
 // that is its leader, or a voter that leads the same epoch. A leader of an older epoch only makes
 // it unready: a stray new cluster must not stop the nodes of a healthy one.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/tagged"
 	"github.com/lockstep/lockstep/network"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -46,7 +47,7 @@ func IsFromOtherProcess(req *kmsg.FetchRequest, incarnationID [16]byte) bool {
 }
 
 // incarnationOf returns 0 for a message of Apache Kafka or of an older release.
-func incarnationOf(tags *kmsg.Tags) uint64 { return incarnationIn(findTag(tags, processTag)) }
+func incarnationOf(tags *kmsg.Tags) uint64 { return incarnationIn(tagged.Find(tags, processTag)) }
 
 func incarnationIn(tag []byte) uint64 {
 	if len(tag) >= 8 {
@@ -149,7 +150,7 @@ func (n *Node) probeOwnAddress() {
 		}
 		defer r.release()
 		if s, err := readStanding(resp); err == nil && s.NodeID == v.ID &&
-			!slices.Equal(findTag(&resp.Topics[0].Partitions[0].UnknownTags, processTag), n.process) {
+			!slices.Equal(tagged.Find(&resp.Topics[0].Partitions[0].UnknownTags, processTag), n.process) {
 			err = fmt.Errorf("%w: meta.properties identifies this node, at %s, as voter %d, "+
 				"which runs at %s. If this node is a copy, %s",
 				ErrDuplicateVoter, n.ownVoter().Addr, v.ID, v.Addr, duplicateAdvice)

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"github.com/lockstep/lockstep/core/internal/tagged"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -22,7 +23,7 @@ func mayBegin(leaderChange []byte, epoch int32) bool {
 	if m.ReadFrom(leaderChange) != nil {
 		return true // of a newer version
 	}
-	own := findTag(&m.UnknownTags, epochTag)
+	own := tagged.Find(&m.UnknownTags, epochTag)
 	return own == nil || bytes.Equal(own, encodeEpoch(epoch))
 }
 

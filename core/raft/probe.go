@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lockstep/lockstep/core/internal/tagged"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/network"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -99,7 +100,7 @@ func readStanding(resp *kmsg.VoteResponse) (Standing, error) {
 	p := &resp.Topics[0].Partitions[0]
 	s := Standing{NodeID: none, Epoch: p.LeaderEpoch,
 		LeaderAddr: nodeAt(resp.NodeEndpoints, p.LeaderID, voteNode)}
-	if b := findTag(&p.UnknownTags, standingTag); len(b) == standingSize {
+	if b := tagged.Find(&p.UnknownTags, standingTag); len(b) == standingSize {
 		s.NodeID, s.End, s.Votes = int32(binary.BigEndian.Uint32(b)), parseSnapshotID(b[4:]), b[16] == 1
 	}
 	return s, nil

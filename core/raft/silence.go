@@ -46,8 +46,8 @@ func (n *Node) SilentPredecessor() (id int32, heard scheduler.Instant, ok bool) 
 	return v.leader, v.heardAt, true
 }
 
-// beginSearch takes the failure of a fetch. The search lasts long enough for a split vote. It begins
-// at the leader, because a firewall may only have forgotten the connection.
+// beginSearch takes the failure of a fetch. The search lasts long enough for a split vote. It
+// begins at the leader, because a firewall may only have forgotten the connection.
 func (f *fetcher) beginSearch(err error) {
 	n := f.n
 	if err != wire.ErrTimeout || !n.isFollower() || f.astray || n.cfg.Silence == 0 {
@@ -55,7 +55,8 @@ func (f *fetcher) beginSearch(err error) {
 	}
 	f.searchUntil = n.env.Loop.Now().Add(2 * n.cfg.Silence)
 	known := n.acquaintances()
-	if at := slices.IndexFunc(known, func(v Voter) bool { return v.ID == n.election.leader }); at >= 0 {
+	isLeader := func(v Voter) bool { return v.ID == n.election.leader }
+	if at := slices.IndexFunc(known, isLeader); at >= 0 {
 		f.next = at + len(known) - 1
 	}
 }

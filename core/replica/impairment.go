@@ -5,14 +5,15 @@ import "github.com/lockstep/lockstep/core/internal/handover"
 // Impairment is a condition that makes an online replica unfit to lead. A replica may have several.
 type Impairment uint8
 
-// The impairments. All replicas of a broker have the last four together; see hangingdisk.go.
+// The impairments. All replicas of a broker have the last five together; see hangingdisk.go.
 const (
 	DiskFull      Impairment = iota // the log directory has no space for records; see space.go
 	CorruptLog                      // the log has corrupt records; see repair.go
-	CutOff                          // the controller takes the broker for the cause of stalled links
+	CutOff                          // the controller blames the broker for the stalled links
 	DiskHanging                     // a disk operation does not end
 	Demoted                         // the controller has taken the broker out of its ISRs for that
 	StaleMetadata                   // the demoted broker cannot write the metadata that says so
+	MissesMoves                     // the cut-off broker may not get the metadata that moves it
 )
 
 // Resignation is the request with which a broker asks the controller for another leader. Nodes of
@@ -26,19 +27,29 @@ const (
 	BrokerHeartbeat      Resignation = "BrokerHeartbeat"      // reports the broker's disk and links
 )
 
+// service says when an impaired leader still serves clients.
+type service uint8
+
+const (
+	always   service = iota
+	ifNeeded         // the ISR would be below min.insync.replicas without the leader
+	ifAlone          // the ISR has no other member
+)
+
 // reactions says what each impairment does.
 var reactions = [...]struct {
 	name      string      // AlterPartition carries it as the reason
-	serves    bool        // false: a leader rejects requests, unless it is alone in the ISR
+	serves    service     // at other times a leader rejects requests
 	fetches   bool        // false: the broker's fetchers stop, so it joins no ISR
 	resignsBy Resignation // empty: the controller has already decided
 }{
-	DiskFull:      {"disk-full", true, true, AssignReplicasToDirs},
-	CorruptLog:    {handover.CorruptLog, true, true, AlterPartition},
-	CutOff:        {handover.CutOff, true, true, BrokerHeartbeat},
-	DiskHanging:   {"disk-hanging", true, true, BrokerHeartbeat},
-	Demoted:       {"demoted", true, false, ""},
-	StaleMetadata: {"stale-metadata", false, false, ""},
+	DiskFull:      {"disk-full", always, true, AssignReplicasToDirs},
+	CorruptLog:    {handover.CorruptLog, always, true, AlterPartition},
+	CutOff:        {handover.CutOff, always, true, BrokerHeartbeat},
+	DiskHanging:   {"disk-hanging", always, true, BrokerHeartbeat},
+	Demoted:       {"demoted", always, false, ""},
+	StaleMetadata: {"stale-metadata", ifAlone, false, ""},
+	MissesMoves:   {"misses-moves", ifNeeded, true, ""},
 }
 
 func (i Impairment) String() string { return reactions[i].name }
@@ -70,12 +81,12 @@ func (p *Partition) has(i Impairment) bool {
 
 // turnsClientsAway reports whether an impairment keeps a leader from serving.
 func (p *Partition) turnsClientsAway() bool {
-	if p.m.missesMoves && len(p.lead.isr.committed) > p.minISR {
-		return true
-	}
+	inSync := len(p.lead.isr.committed)
 	for i := range reactions {
-		if !reactions[i].serves && p.has(Impairment(i)) {
-			return len(p.lead.isr.committed) > 1
+		serves := reactions[i].serves
+		isSpare := serves == ifAlone && inSync > 1 || serves == ifNeeded && inSync > p.minISR
+		if isSpare && p.has(Impairment(i)) {
+			return true
 		}
 	}
 	return false

@@ -144,8 +144,7 @@ type Manager struct {
 	checkpointDue   bool                   // see noteInheritedCommit
 	uncleanEpochs   map[partitionKey]int32 // see noteUncleanElections
 
-	impaired    [len(reactions)]bool // the impairments of all its replicas; see hangingdisk.go
-	missesMoves bool                 // see SetMissesMoves
+	impaired [len(reactions)]bool // the impairments of all its replicas; see hangingdisk.go
 
 	throttles       throttles
 	past            Traffic // of partitions that are gone

@@ -41,9 +41,12 @@ func TestManualShowsTheTransitions(t *testing.T) {
 
 func TestManualShowsTheReactions(t *testing.T) {
 	word := map[bool]string{true: "yes", false: "no"}
+	when := [...]string{
+		always: "yes", ifNeeded: "if the minimum ISR needs it", ifAlone: "if alone in the ISR",
+	}
 	var want []string
 	for _, r := range reactions {
-		row := fmt.Sprintln(r.name, word[r.serves], word[r.fetches], r.resignsBy)
+		row := fmt.Sprintln(r.name, when[r.serves], word[r.fetches], r.resignsBy)
 		want = append(want, strings.TrimSpace(row))
 	}
 	got := shownTable(t, "| Impairment | Leader serves | Broker fetches | Resigns by |", 4)

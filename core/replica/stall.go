@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/wire"
 )
@@ -61,8 +60,8 @@ func (f *fetcher) markStalled() {
 // mayJoin reports whether the leader may add a follower to the ISR, and wait for it meanwhile. A
 // follower with a stalled link joins only an ISR that cannot commit without it.
 //
-// Counter-example: B gets no large packets, and leaves the ISR. Its small fetch of an idle partition
-// arrives, and shows that it is caught up. B joins, and the next large write waits for it again.
+// Counter-example: B gets no large packets, and leaves the ISR. Its small fetch of an idle
+// partition shows that it is caught up. B joins, and the next large write waits for it again.
 func (p *Partition) mayJoin(f *follower) bool {
 	isNeeded := len(p.lead.isr.committed) < p.minISR
 	return p.isEligible(f.id, f.brokerEpoch) && (!f.isStalled || isNeeded)
@@ -83,12 +82,7 @@ func (m *Manager) SetCutOff(is bool) { m.setImpaired(CutOff, is) }
 // SetMissesMoves sets whether the broker is cut off from the metadata too. The controller has then
 // moved each of its partitions whose ISR can do without it, so those leaders reject requests.
 func (m *Manager) SetMissesMoves(is bool) {
-	m.missesMoves = is
-	if is {
-		m.env.Event.Emit(&event.Event{
-			Kind: event.BrokerImpaired, Peer: -1, Epoch: -1, Offset: -1, Note: "misses-moves",
-		})
-	}
+	m.setImpaired(MissesMoves, is)
 	m.failTurnedAway()
 }
 

@@ -35,8 +35,8 @@ type LaneOptions struct {
 // SetOptions applies to the requests that are sent afterwards.
 func (p *Peers) SetOptions(o LaneOptions) { p.options = o }
 
-// AllowGivingUp says whether the lane may give up the connection to an address before a request's own
-// timeout. It may by default.
+// AllowGivingUp says whether the lane may give up the connection to an address before a request's
+// own timeout. It may by default.
 func (p *Peers) AllowGivingUp(to network.Addr, may bool) { p.peer(to).mustWait = !may }
 
 // pace is what a connection remembers of the times of its responses.
@@ -75,8 +75,8 @@ func (q *peer) applyPatience() {
 	}
 }
 
-// noteConnected runs when a dial has succeeded. That ends an outage, but not one of timeouts: a link
-// that loses large packets passes those of a dial.
+// noteConnected runs when a dial has succeeded. That ends an outage, but not one of timeouts: a
+// link that loses large packets passes those of a dial.
 func (q *peer) noteConnected() {
 	q.heardAt = q.now()
 	if q.failure != ErrTimeout {

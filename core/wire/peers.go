@@ -49,7 +49,10 @@ func (p *Peers) Traffic() Traffic { return p.traffic }
 
 // NewPeers has no connection yet. maxFrame bounds an answer, in bytes.
 func NewPeers(e *env.Env, clientID string, maxFrame int) *Peers {
-	p := &Peers{e: e, clientID: clientID, maxFrame: maxFrame, rand: e.Rand("peers/" + clientID), byAddr: map[network.Addr]*peer{}}
+	p := &Peers{
+		e: e, clientID: clientID, maxFrame: maxFrame,
+		rand: e.Rand("peers/" + clientID), byAddr: map[network.Addr]*peer{},
+	}
 	p.root = p
 	return p
 }

@@ -167,8 +167,8 @@ type Outcome struct {
 // HasFailed reports whether the run has broken a promise, or the simulator.
 func (o *Outcome) HasFailed() bool { return o.Verdict == run.Violated || o.Verdict == run.Broken }
 
-// Run runs some cases, and returns their outcomes in the same order. It leaves out those that an
-// interruption has prevented.
+// Run runs some cases, and returns their outcomes in the same order. After an interruption it omits
+// the cases that did not run.
 func (s *Search) Run(cases []Case) []Outcome {
 	all := make([]Outcome, len(cases))
 	many := run.Many{

@@ -126,7 +126,7 @@ type txnLoop struct {
 	id         string
 	partitions []*partition
 	who        identity
-	isClean    bool // the last transaction has ended, so who is valid
+	isClean    bool // the last transaction has ended, so the identity is valid
 }
 
 // SentryTxnTimeout is the transaction.timeout.ms of the sentry.

@@ -9,6 +9,8 @@ import (
 	"encoding/binary"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/core/internal/tagged"
 )
 
 // tag is a tagged field of AlterPartition requests and responses, far from Kafka's own.
@@ -18,7 +20,9 @@ const tag = 0x4c60
 func Request(req *kmsg.AlterPartitionRequest) { req.UnknownTags.Set(tag, []byte{1}) }
 
 // IsRequested reports whether Request has marked a request.
-func IsRequested(req *kmsg.AlterPartitionRequest) bool { return len(field(&req.UnknownTags)) > 0 }
+func IsRequested(req *kmsg.AlterPartitionRequest) bool {
+	return len(tagged.Find(&req.UnknownTags, tag)) > 0
+}
 
 // SetOffset adds the offset after the barrier's record to a response.
 func SetOffset(resp *kmsg.AlterPartitionResponse, offset int64) {
@@ -27,18 +31,9 @@ func SetOffset(resp *kmsg.AlterPartitionResponse, offset int64) {
 
 // Offset returns the offset of a response, if it has one.
 func Offset(resp *kmsg.AlterPartitionResponse) (offset int64, ok bool) {
-	value := field(&resp.UnknownTags)
+	value := tagged.Find(&resp.UnknownTags, tag)
 	if resp.ErrorCode != 0 || len(value) != 8 {
 		return 0, false
 	}
 	return int64(binary.BigEndian.Uint64(value)), true
-}
-
-func field(tags *kmsg.Tags) (found []byte) {
-	tags.Each(func(key uint32, value []byte) {
-		if key == tag {
-			found = value
-		}
-	})
-	return found
 }

@@ -1,6 +1,10 @@
 package handover
 
-import "github.com/twmb/franz-go/pkg/kmsg"
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/core/internal/tagged"
+)
 
 // diskTag is a tagged field of BrokerHeartbeat requests and responses.
 const diskTag = 0x4c55
@@ -24,7 +28,7 @@ func SetDisk(req *kmsg.BrokerHeartbeatRequest, state DiskState, what string) {
 
 // Disk returns the report of a heartbeat.
 func Disk(req *kmsg.BrokerHeartbeatRequest) (state DiskState, what string) {
-	report := field(&req.UnknownTags, diskTag)
+	report := string(tagged.Find(&req.UnknownTags, diskTag))
 	if report == "" || DiskState(report[0]) > Hanging {
 		return Working, ""
 	}
@@ -37,5 +41,5 @@ func SetDemoted(resp *kmsg.BrokerHeartbeatResponse) { resp.UnknownTags.Set(diskT
 
 // IsDemoted reports whether SetDemoted has marked a response.
 func IsDemoted(resp *kmsg.BrokerHeartbeatResponse) bool {
-	return field(&resp.UnknownTags, diskTag) != ""
+	return len(tagged.Find(&resp.UnknownTags, diskTag)) > 0
 }

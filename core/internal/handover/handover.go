@@ -3,7 +3,11 @@
 // It uses tagged fields of existing requests, so a node that does not know them ignores them.
 package handover
 
-import "github.com/twmb/franz-go/pkg/kmsg"
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/core/internal/tagged"
+)
 
 // The reasons for which a leader resigns. They are labels of a metric.
 const (
@@ -26,14 +30,5 @@ func SetReason(p *kmsg.AlterPartitionRequestTopicPartition, why string) {
 
 // Reason returns why the leader resigns, or "" if the request is an ordinary ISR change.
 func Reason(p *kmsg.AlterPartitionRequestTopicPartition) string {
-	return field(&p.UnknownTags, reasonTag)
-}
-
-func field(tags *kmsg.Tags, tag uint32) (found string) {
-	tags.Each(func(key uint32, value []byte) {
-		if key == tag {
-			found = string(value)
-		}
-	})
-	return found
+	return string(tagged.Find(&p.UnknownTags, reasonTag))
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/core/internal/tagged"
 )
 
 // linksTag is a tagged field of BrokerHeartbeat requests and responses, and of a follower's Fetch.
@@ -35,7 +37,7 @@ func SetStalledLinks(req *kmsg.BrokerHeartbeatRequest, links []Link) {
 
 // StalledLinks returns the links that a heartbeat reports.
 func StalledLinks(req *kmsg.BrokerHeartbeatRequest) (links []Link) {
-	for b := []byte(field(&req.UnknownTags, linksTag)); len(b) >= linkSize; b = b[linkSize:] {
+	for b := tagged.Find(&req.UnknownTags, linksTag); len(b) >= linkSize; b = b[linkSize:] {
 		links = append(links, Link{To: int32(binary.BigEndian.Uint32(b)), IsController: b[4] == 1})
 	}
 	return links
@@ -46,7 +48,7 @@ func SetCutOff(resp *kmsg.BrokerHeartbeatResponse) { resp.UnknownTags.Set(linksT
 
 // IsCutOff reports whether SetCutOff has marked a response.
 func IsCutOff(resp *kmsg.BrokerHeartbeatResponse) bool {
-	return field(&resp.UnknownTags, linksTag) != ""
+	return len(tagged.Find(&resp.UnknownTags, linksTag)) > 0
 }
 
 // SetStalledFetch sets whether a follower's fetch says that its link is stalled. The request must
@@ -60,7 +62,7 @@ func SetStalledFetch(req *kmsg.FetchRequest, isStalled bool) {
 
 // IsStalledFetch reports whether SetStalledFetch has marked a request.
 func IsStalledFetch(req *kmsg.FetchRequest) bool {
-	return req.UnknownTags.Len() > 0 && field(&req.UnknownTags, linksTag) != ""
+	return req.UnknownTags.Len() > 0 && len(tagged.Find(&req.UnknownTags, linksTag)) > 0
 }
 
 // LeastPatience allows a round trip between continents.

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep/lockstep/core/internal/handover"
+	"github.com/lockstep/lockstep/core/internal/tagged"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/scheduler"
 )
@@ -18,8 +19,8 @@ const (
 	paddingTag  = 0x4c61
 	paddingSize = 10 << 10 // more than a jumbo frame
 
-	// Probes come in runs, which end at the first failure. They follow each other at once, so a link
-	// that has healed passes within moments, and one that loses many packets does not pass by chance.
+	// Probes come in runs, which end at the first failure. They follow each other at once, so a
+	// healed link passes within moments. A link that loses many packets does not pass by chance.
 	probesToPass    = 4
 	probesToRecover = 16
 
@@ -38,11 +39,10 @@ type probes struct {
 
 // Echo returns the padding of a probe in its response. It ignores any other request.
 func Echo(req *kmsg.ApiVersionsRequest, resp *kmsg.ApiVersionsResponse) {
-	req.UnknownTags.Each(func(tag uint32, padding []byte) {
-		if tag == paddingTag && len(padding) <= paddingSize {
-			resp.UnknownTags.Set(tag, padding)
-		}
-	})
+	padding := tagged.Find(&req.UnknownTags, paddingTag)
+	if padding != nil && len(padding) <= paddingSize {
+		resp.UnknownTags.Set(paddingTag, padding)
+	}
 }
 
 func newProbe() kmsg.Request {

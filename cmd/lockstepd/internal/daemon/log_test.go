@@ -139,6 +139,7 @@ func TestLinesNameRolesAndImpairments(t *testing.T) {
 		"a disk hangs":                        {Kind: event.DiskHanging},
 		"is demoted":                          {Kind: event.BrokerImpaired, Note: "demoted"},
 		"has stale metadata":                  {Kind: event.BrokerImpaired, Note: "stale-metadata"},
+		"may have stale metadata":             {Kind: event.BrokerImpaired, Note: "misses-moves"},
 	} {
 		e.Partition.Topic = "t"
 		if text := eventLines[e.Kind].text(n, &e); !strings.Contains(text, want) {

@@ -24,7 +24,7 @@ func brokerImpaired(_ *node, e *event.Event) string {
 		return "this broker is cut off, because a link to or from it makes no progress: it leads " +
 			"only the partitions that no other replica can lead"
 	}
-	if e.Note == "misses-moves" {
+	if e.Note == replica.MissesMoves.String() {
 		return "this broker may have stale metadata, because its link to the controller is " +
 			"stalled: it rejects requests for all partitions whose ISR can do without it"
 	}

@@ -273,8 +273,8 @@ func (of *group) mayBeStale(check judge.Comparison, now scheduler.Instant) bool 
 		(of.assignedAt != now || check.Waives(judge.CoordinatorDeposed, true))
 }
 
-// GoesOn says that a member sent a heartbeat then, in a generation of the classic protocol, and was
-// told now that all is well. So no later generation had begun when it was sent. The response has no
+// GoesOn says that a member sent a heartbeat then, in a generation of the classic protocol, and has
+// now got no error. So no later generation had begun when it was sent. The response has no
 // assignment, so it proves nothing if it is from a deposed coordinator.
 func (g *Groups) GoesOn(
 	at int, number int32, owner string, sent, now scheduler.Instant,
