@@ -133,6 +133,7 @@ var edges = map[string]map[string]string{
 	},
 	"core/internal/handover": {
 		"core/internal/tagged": "our tagged fields", kafka + "kmsg": "requests to the controller",
+		"hash/crc32": "the places of kept partitions",
 	},
 	"core/internal/links": {
 		"core/internal/tagged": "our tagged fields",

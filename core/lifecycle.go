@@ -291,7 +291,7 @@ func (l *lifecycle) onHeartbeat(msg kmsg.Response, err error, told int) {
 	if disk == handover.Hanging && handover.IsDemoted(resp) {
 		l.broker.setDemoted(true)
 	}
-	l.broker.setCutOff(handover.IsCutOff(resp), resp.IsFenced)
+	l.broker.noteCutOff(resp)
 	wasUnfenced := l.unfenced
 	l.unfenced = !resp.IsFenced
 	if l.unfenced && !wasUnfenced && l.ready != nil {

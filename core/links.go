@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/internal/links"
 	"github.com/lockstep/lockstep/core/metadata"
@@ -18,6 +20,8 @@ type linkWatch struct {
 
 	// By the last response to a heartbeat:
 	isCutOff, isFenced bool
+	kept               *handover.Kept // nil unless the broker is cut off from the controller
+
 	// missesMoves: the broker is cut off, and may not get the metadata that moves its partitions.
 	missesMoves bool
 }
@@ -78,10 +82,11 @@ func (b *Broker) isLinkStalled(leader int32) bool {
 	return b.links.watch != nil && b.links.watch.CannotFollow(leader)
 }
 
-// setCutOff takes the controller's decision from the response to a heartbeat.
-func (b *Broker) setCutOff(is, isFenced bool) {
-	b.links.isCutOff, b.links.isFenced = is, isFenced
-	b.replicas.SetCutOff(is)
+// noteCutOff takes the controller's decision from the response to a heartbeat.
+func (b *Broker) noteCutOff(resp *kmsg.BrokerHeartbeatResponse) {
+	b.links.kept, b.links.isFenced = handover.KeptOf(resp), resp.IsFenced
+	b.links.isCutOff = handover.IsCutOff(resp)
+	b.replicas.SetCutOff(b.links.isCutOff)
 	b.noteMissedMoves()
 }
 
@@ -89,13 +94,13 @@ func (b *Broker) setCutOff(is, isFenced bool) {
 // otherwise acknowledge acks=1 records as a deposed leader for as long as the fault lasts.
 func (b *Broker) noteMissedMoves() {
 	isToController := func(l handover.Link) bool { return l.IsController }
-	misses := b.links.isCutOff && slices.ContainsFunc(b.stalledLinks(), isToController)
-	if misses == b.links.missesMoves {
-		return
+	kept, missed := b.links.kept, b.links.missesMoves
+	if !slices.ContainsFunc(b.stalledLinks(), isToController) {
+		kept = nil
 	}
-	b.links.missesMoves = misses
-	b.replicas.SetMissesMoves(misses)
-	if misses {
+	b.links.missesMoves = kept != nil
+	b.replicas.SetKept(kept)
+	if b.links.missesMoves && !missed {
 		b.server.DropClients()
 	}
 }

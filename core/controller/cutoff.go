@@ -3,6 +3,8 @@ package controller
 import (
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
@@ -49,6 +51,22 @@ func (c *Controller) avoidCutOff() {
 	}
 }
 
+// tellCutOff adds the decision to the response to a heartbeat. That may be all that the broker gets.
+func (c *Controller) tellCutOff(id int32, resp *kmsg.BrokerHeartbeatResponse) {
+	handover.SetCutOff(resp)
+	if !c.lacksController(id) {
+		return
+	}
+	var kept handover.Kept
+	c.img.Partitions(func(p *metadata.Partition) bool {
+		if p.Leader == id {
+			kept.Add(p.TopicID, p.Index)
+		}
+		return true
+	})
+	handover.SetKept(resp, &kept)
+}
+
 // isScanDue spares the partitions a look at each review. Without a new record or report, only the
 // brokers' health can have changed.
 func (c *Controller) isScanDue() bool {
@@ -75,9 +93,9 @@ func (c *Controller) cutOffSuccession(p *metadata.Partition) *metadata.Partition
 		isCurrent := slices.Contains(p.ISR, id) && !c.cannotFollow(id, p.Leader)
 		return isCurrent && isFit(id) && c.couldCommit(p, id, p.ISR)
 	})
-	// A leader without metadata gives up a partition whose ISR can do without it.
-	hasGivenUp := c.lacksController(p.Leader) && len(p.ISR) > c.neededInSync(p)
-	if r == nil && (hasGivenUp || !c.couldCommit(p, p.Leader, p.Replicas)) {
+	// A leader without metadata loses a partition whose ISR can do without it.
+	isSpare := c.lacksController(p.Leader) && len(p.ISR) > c.neededInSync(p)
+	if r == nil && (isSpare || !c.couldCommit(p, p.Leader, p.Replicas)) {
 		r = c.succession(p, func(id int32) bool { return isFit(id) && c.couldCommit(p, id, p.Replicas) })
 	}
 	return r
@@ -138,14 +156,20 @@ func (c *Controller) cannotFollow(id, leader int32) bool {
 
 // mustBeFenced reports whether a broker's link to the controller is stalled, and no partition needs
 // the broker. Its metadata may be stale and it cannot forward requests, so clients must avoid it.
+//
+// Counter-example: A and B of the ISR {A, B, C} get no metadata. If B counted, the fence of A would
+// elect B, which never learns that it leads.
 func (c *Controller) mustBeFenced(id int32) bool {
 	if !c.lacksController(id) {
 		return false
 	}
 	isNeeded := false
 	c.img.Partitions(func(p *metadata.Partition) bool {
-		isNeeded = p.HasReplica(id) &&
-			(p.Leader == metadata.NoLeader || len(without(p.ISR, id)) < c.neededInSync(p))
+		if !p.HasReplica(id) {
+			return true
+		}
+		others := slices.DeleteFunc(slices.Clone(p.ISR), c.lacksController)
+		isNeeded = p.Leader == metadata.NoLeader || len(others) < c.neededInSync(p)
 		return !isNeeded
 	})
 	return !isNeeded

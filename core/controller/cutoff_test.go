@@ -139,6 +139,20 @@ func TestALeaderWithoutTheControllerKeepsOnlyThePartitionsThatNeedIt(t *testing.
 	m.pass(settled)
 	m.expect("a", 2, []int32{2, 3}, nil)
 	m.expect("pair", 1, []int32{1, 2}, nil)
+	kept := handover.KeptOf(m.heartbeat(1, func(r *kmsg.BrokerHeartbeatRequest) {
+		handover.SetStalledLinks(r, m.stalled[1])
+	}))
+	if kept.MayHave(m.committed.Topic("a").ID, 0) || !kept.MayHave(m.committed.Topic("pair").ID, 0) {
+		t.Error("the response does not say that broker 1 has kept only the pair")
+	}
+}
+
+func TestTwoReplicasWithoutTheControllerKeepAPartitionThatNeedsThem(t *testing.T) {
+	m := newMesh(t, "x", "x", "y")
+	m.cutFromController(1, 2)
+	m.pass(time.Minute)
+	m.expectCutOff(1, 2)
+	m.expect("a", 1, []int32{1, 2, 3}, nil)
 }
 
 func TestALeaderThatCanCommitAloneKeepsItsUnreplicatedRecords(t *testing.T) {

@@ -62,7 +62,7 @@ func (c *Controller) BrokerHeartbeat(req *kmsg.BrokerHeartbeatRequest, done func
 		handover.SetDemoted(resp)
 	}
 	if c.isCutOff(b.ID) {
-		handover.SetCutOff(resp)
+		c.tellCutOff(b.ID, resp)
 	}
 	answerInParts(c, records, resp, heartbeatError, done)
 	c.noteShutdown(s, next)

@@ -31,9 +31,9 @@ const (
 type service uint8
 
 const (
-	always   service = iota
-	ifNeeded         // the ISR would be below min.insync.replicas without the leader
-	ifAlone          // the ISR has no other member
+	always  service = iota
+	ifKept          // the controller has not moved the partition
+	ifAlone         // the ISR has no other member
 )
 
 // reactions says what each impairment does.
@@ -49,7 +49,7 @@ var reactions = [...]struct {
 	DiskHanging:   {"disk-hanging", always, true, BrokerHeartbeat},
 	Demoted:       {"demoted", always, false, ""},
 	StaleMetadata: {"stale-metadata", ifAlone, false, ""},
-	MissesMoves:   {"misses-moves", ifNeeded, true, ""},
+	MissesMoves:   {"misses-moves", ifKept, true, ""},
 }
 
 func (i Impairment) String() string { return reactions[i].name }
@@ -81,15 +81,20 @@ func (p *Partition) has(i Impairment) bool {
 
 // turnsClientsAway reports whether an impairment keeps a leader from serving.
 func (p *Partition) turnsClientsAway() bool {
-	inSync := len(p.lead.isr.committed)
 	for i := range reactions {
 		serves := reactions[i].serves
-		isSpare := serves == ifAlone && inSync > 1 || serves == ifNeeded && inSync > p.minISR
-		if isSpare && p.has(Impairment(i)) {
+		if serves != always && p.has(Impairment(i)) && !p.meets(serves) {
 			return true
 		}
 	}
 	return false
+}
+
+func (p *Partition) meets(s service) bool {
+	if s == ifKept {
+		return p.m.kept.MayHave(p.TopicID(), p.ID().Index)
+	}
+	return len(p.lead.isr.committed) <= 1
 }
 
 // mayFetch reports whether the broker's impairments let its fetchers send requests.

@@ -15,6 +15,7 @@ import (
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/wire"
@@ -145,6 +146,7 @@ type Manager struct {
 	uncleanEpochs   map[partitionKey]int32 // see noteUncleanElections
 
 	impaired [len(reactions)]bool // the impairments of all its replicas; see hangingdisk.go
+	kept     *handover.Kept       // see SetKept
 
 	throttles       throttles
 	past            Traffic // of partitions that are gone

@@ -42,7 +42,7 @@ func TestManualShowsTheTransitions(t *testing.T) {
 func TestManualShowsTheReactions(t *testing.T) {
 	word := map[bool]string{true: "yes", false: "no"}
 	when := [...]string{
-		always: "yes", ifNeeded: "if the minimum ISR needs it", ifAlone: "if alone in the ISR",
+		always: "yes", ifKept: "if the controller says so", ifAlone: "if alone in the ISR",
 	}
 	var want []string
 	for _, r := range reactions {

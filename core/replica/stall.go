@@ -79,11 +79,14 @@ func (p *Partition) noteStalled(f *follower, isStalled bool) {
 // SetCutOff follows the controller's decision about a broker that explains the stalled links.
 func (m *Manager) SetCutOff(is bool) { m.setImpaired(CutOff, is) }
 
-// SetMissesMoves sets whether the broker is cut off from the metadata too. The controller has then
-// moved each of its partitions whose ISR can do without it, so those leaders reject requests.
-func (m *Manager) SetMissesMoves(is bool) {
-	m.setImpaired(MissesMoves, is)
-	m.failTurnedAway()
+// SetKept sets the partitions that a broker without metadata still leads. Its other leaders reject
+// requests. Nil: the broker gets the metadata.
+func (m *Manager) SetKept(kept *handover.Kept) {
+	m.kept = kept
+	m.setImpaired(MissesMoves, kept != nil)
+	if kept != nil {
+		m.failTurnedAway()
+	}
 }
 
 // IsCatchingUp reports whether this broker follows a leader in a partition whose ISR it is not in.

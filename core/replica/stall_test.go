@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/lockstep/lockstep/core/internal/handover"
 )
 
 func withSilence(c *Config) { c.FetchSilence, c.RetriesAtOnce = 2*time.Second, true }
@@ -52,14 +54,18 @@ func TestAFollowerWithAStalledLinkJoinsOnlyAnISRThatNeedsIt(t *testing.T) {
 	expectISR(1, 2, 3)
 }
 
-func TestALeaderThatMissesItsMovesServesOnlyAnISRThatNeedsIt(t *testing.T) {
+func TestALeaderThatMissesItsMovesServesOnlyWhatItHasKept(t *testing.T) {
 	c := newCluster(t, 3, nil)
-	leader := c.nodes[1]
-	leader.m.SetMissesMoves(true)
-	if err := leader.partition().serving(noEpoch); err != kerr.NotLeaderForPartition {
+	leader, kept := c.nodes[1], &handover.Kept{}
+	p := leader.partition()
+	p.minISR = 3
+	kept.Add(p.TopicID(), p.ID().Index+1)
+	leader.m.SetKept(kept)
+	if err := p.serving(noEpoch); err != kerr.NotLeaderForPartition {
 		t.Errorf("got %v, want NOT_LEADER_OR_FOLLOWER", err)
 	}
-	leader.partition().minISR = 3
+	p.minISR = 2
+	kept.Add(p.TopicID(), p.ID().Index)
 	c.mustProduce(leader, 1, "a")
 }
 

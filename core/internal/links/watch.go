@@ -64,6 +64,7 @@ type link struct {
 	// broker adds nothing. Invariant: 0 <= bad <= StallAfter.
 	bad       time.Duration
 	isLate    bool // a fetch was late at the last look
+	isBusy    bool // a fetch of a backlog was late at the last look
 	isStalled bool
 	probes    probes
 }
@@ -85,11 +86,12 @@ func (w *Watch) Stop() {
 func (w *Watch) Stalled() []handover.Link { return w.stalled }
 
 // CannotFollow reports whether the link to a leader is stalled, or that to the controller. A broker
-// without the latter would not learn of the next leader.
+// without the latter would not learn of the next leader. Late fetches of a backlog count too: the
+// writes to any other partition of that leader would wait for them.
 func (w *Watch) CannotFollow(leader int32) bool {
 	return slices.ContainsFunc(w.stalled, func(l handover.Link) bool {
 		return l.IsController || l.To == leader
-	})
+	}) || slices.ContainsFunc(w.links, func(l *link) bool { return l.isBusy && l.To == leader })
 }
 
 func (w *Watch) interval() time.Duration { return w.cfg.Patience / looksPerPatience }
@@ -121,7 +123,8 @@ func (w *Watch) followTargets() {
 
 func (w *Watch) lookAt(l *link) {
 	isOverdue, isLate := w.peers.Overdue(l.Addr, w.cfg.Patience)
-	l.isLate = isLate && (l.isStalled || l.IsController || !w.cfg.IsCatchingUp(l.To))
+	l.isBusy = isLate && !l.isStalled && !l.IsController && w.cfg.IsCatchingUp(l.To)
+	l.isLate = isLate && !l.isBusy
 	if l.isLate || l.probes.haveFailed {
 		w.onBad(l)
 	} else {

@@ -186,6 +186,9 @@ func TestLateFetchesOfABacklogNeitherStallALinkNorEndItsStall(t *testing.T) {
 	r.drop(func(_ string, isProbe bool) bool { return !isProbe })
 	r.isCatchingUp = true
 	r.expectAfter(time.Minute)
+	if !r.watch.CannotFollow(2) || r.watch.CannotFollow(3) {
+		t.Error("the broker must stay out of the ISRs of node 2, and only of those")
+	}
 	r.isCatchingUp = false
 	r.expectAfter(12*time.Second, 2)
 	r.isCatchingUp = true

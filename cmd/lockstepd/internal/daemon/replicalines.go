@@ -26,7 +26,7 @@ func brokerImpaired(_ *node, e *event.Event) string {
 	}
 	if e.Note == replica.MissesMoves.String() {
 		return "this broker may have stale metadata, because its link to the controller is " +
-			"stalled: it rejects requests for all partitions whose ISR can do without it"
+			"stalled: it rejects requests for the partitions that the controller has moved"
 	}
 	if e.Note == replica.StaleMetadata.String() {
 		return "this broker has stale metadata, because its disk hangs: it rejects requests for " +

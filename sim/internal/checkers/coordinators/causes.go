@@ -40,6 +40,7 @@ type server struct {
 	calls  []*call                    // that it has not responded to yet
 
 	isFull, isImpaired bool // its logs may reject appends
+	missedMoves        bool // its deposed leaders may reject appends
 	hasFailedDir       bool // some of its logs are offline
 	isStopping         bool // its periodic tasks may have ended
 	looked             scheduler.Instant
@@ -117,8 +118,11 @@ func (c *Causes) onEvent(node *logmodel.Node, e *event.Event) {
 		n := c.server(node.ID)
 		n.isFull, n.due = e.Kind == event.DiskFull, nil
 	case event.BrokerImpaired, event.DiskResponding:
-		if e.Note != "cut-off" { // such a broker still serves
-			n := c.server(node.ID)
+		switch n := c.server(node.ID); e.Note {
+		case "cut-off": // such a broker still serves
+		case "misses-moves":
+			n.missedMoves = true
+		default:
 			n.isImpaired, n.due = e.Kind == event.BrokerImpaired, nil
 		}
 	}

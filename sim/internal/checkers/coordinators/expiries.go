@@ -59,7 +59,8 @@ func (c *Causes) chores(n *server) (all []chore) {
 	for _, s := range n.shards { // order: sorted below
 		r := s.replica
 		isUnderMinISR := !r.ISRKnown || len(r.ISR) < r.Partition.Topic.EffectiveMinISR()
-		if n.isFull || n.isImpaired || isUnderMinISR {
+		isMoved := n.missedMoves && r.Partition.Registration.Leader != n.id
+		if n.isFull || n.isImpaired || isMoved || isUnderMinISR {
 			continue
 		}
 		for _, x := range append(c.groupChores(s, now), c.txnChores(s, now)...) {
