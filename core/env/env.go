@@ -51,6 +51,7 @@ type Memory struct {
 	FetchSessions int64
 	WaitingPolls  int64 // Fetch and ShareFetch requests of consumers that wait for records
 	CleanerKeys   int64 // lowers log.cleaner.dedupe.buffer.size
+	State         int64 // that clients create; the default of memory.state.max.bytes
 	RemoteReads   int64 // records and indexes that were read from the object store
 	// LimitsConnections says that Env.MaxConnections comes from the budget, not from open files.
 	LimitsConnections bool

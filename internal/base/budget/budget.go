@@ -19,10 +19,7 @@ const Minimum = 64 << 20
 
 // Budget is the memory of one node.
 //
-// The shares, the caches and the connections add up to less than HeapLimit. What they do not use
-// is for the state of partitions, groups and metadata, for compaction, and for garbage.
-// It also covers decompression, responses from leaders, TLS state, and up to 7 MiB of buffers in
-// the object store's client.
+// Its parts add up to less than Total. They are rarely all full, so HeapLimit is below their sum.
 type Budget struct {
 	Total int64
 
@@ -37,6 +34,8 @@ type Budget struct {
 	FetchSessions int64
 	WaitingPolls  int64
 	CleanerKeys   int64
+	State         int64 // that clients create: producers, groups, topics and the like
+	Decompression int64 // all work on decompressed records
 	RemoteReads   int64 // 0 without tiered storage
 	Connections   int
 }
@@ -96,7 +95,9 @@ func divide(total, maxQueued int64, p parts) *Budget {
 		RecentBatches: part(8),
 		FetchSessions: part(4),
 		WaitingPolls:  min(clients.Received.limit, clients.Decoded.limit) / 2,
-		CleanerKeys:   part(8),
+		CleanerKeys:   part(4),
+		State:         part(16),
+		Decompression: part(12),
 		RemoteReads:   part(p.remoteReads),
 		Connections:   int(part(p.connections) / connectionCost),
 	}

@@ -56,7 +56,7 @@ func (m processMemory) describe(b *budget.Budget, connections int) string {
 func coreMemory(b *budget.Budget, connections int) env.Memory {
 	return env.Memory{
 		RecentBatches: b.RecentBatches, FetchSessions: b.FetchSessions, WaitingPolls: b.WaitingPolls,
-		CleanerKeys: b.CleanerKeys, RemoteReads: b.RemoteReads,
+		CleanerKeys: b.CleanerKeys, RemoteReads: b.RemoteReads, State: b.State,
 		LimitsConnections: b.Connections == connections,
 	}
 }
