@@ -35,7 +35,7 @@ test: ## the tests of the simulator and the broker; Go and make are enough
 
 # In the order in which .ci/run starts them: the longest first.
 CHECKS = page-test test mutants-test reach interop-test determinism lint clients-test modes \
-	tiered-test disk-test bench-test fuzz-short cost-test apidiff alerts-test site-test
+	memory-test tiered-test disk-test bench-test fuzz-short cost-test apidiff alerts-test site-test
 
 .PHONY: checks
 checks: ## print the targets that .ci/run and the forge's workflow run
@@ -48,11 +48,17 @@ test-more: vet cost-test bench-test interop-test fuzz-short determinism mutants-
 vet: ## gofmt, and go vet in all modules
 	@files=$$(find . \( -name node_modules -o -name target -o -name dist \) -prune -o -name '*.go' \
 		-exec gofmt -l {} +) && test -z "$$files" || { echo "not formatted: $$files"; exit 1; }
-	for module in . bench interop; do $(GO) -C $$module vet ./... || exit; done
+	for module in . bench interop; do $(GO) -C $$module vet -tags memory ./... || exit; done
 
 .PHONY: cost-test
 cost-test: ## every API has a bounded cost, in a core that counts its steps
 	$(GO) test ./core/api -run EveryAPIHasBoundedCost
+
+# These tests are named TestMemory..., and their files have the build tag memory.
+.PHONY: memory-test
+memory-test: ## real nodes under a memory cap, with clients that try to exceed it; needs Linux
+	$(GO) test -tags memory -count=1 -v -p 1 -run '^TestMemory' ./internal/testkit/harness \
+		$$(grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build.*memory' . | sed 's,/[^/]*$$,,' | sort -u)
 
 .PHONY: bench-test
 bench-test: ## the tests of the benchmarks
