@@ -135,6 +135,11 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "group.streams.session.timeout.ms", Type: Int, Default: "45000", Min: 1, Max: math.MaxInt32, Doc: "Time without a heartbeat after which a member of a streams group expires."},
 	{Name: "group.streams.task.offset.interval.ms", Type: Int, Default: "60000", Min: 1, Max: math.MaxInt32, Doc: "Interval at which members of streams groups report their task offsets.", Hidden: true},
 	{Name: "http.listeners", Type: String, Null: true, Doc: "host:port of the HTTP server for metrics and health checks, which has no authentication. Default: none; without a configuration file, the next loopback port after the listeners."},
+	{
+		Name: keyProfiles, Type: Boolean, Default: "false",
+		Doc: "Whether http.listeners serves CPU and memory profiles and goroutine dumps. " +
+			"A reload of the file applies it; clients cannot set it.",
+	},
 	{Name: "inter.broker.listener.name", Type: String, Null: true, Doc: "Listener for traffic between brokers. Default: the first one that is not a controller listener."},
 	{Name: "internal.metadata.log.segment.bytes", Type: Int, Null: true, Min: 1, Max: math.MaxInt32, Doc: "Size of a metadata log segment, for tests: it wins over metadata.log.segment.bytes and may be small."},
 	{

@@ -16,7 +16,7 @@ func (c *Config) Reload(from *Config) (changed, waiting []string) {
 		value, isNew := from.values[key]
 		switch {
 		case isOld == isNew && was == value:
-		case !IsDynamic(key) || CheckDynamic(key, value) != nil:
+		case !isReloadable(key, value):
 			waiting = append(waiting, key)
 		case isNew:
 			c.values[key] = value
@@ -27,4 +27,8 @@ func (c *Config) Reload(from *Config) (changed, waiting []string) {
 		}
 	}
 	return changed, waiting
+}
+
+func isReloadable(key, value string) bool {
+	return key == keyProfiles || IsDynamic(key) && CheckDynamic(key, value) == nil
 }

@@ -30,11 +30,14 @@ type monitor struct {
 	started atomic.Bool
 	opened  atomic.Int64 // logs, in percent, while the node starts
 	stop    chan struct{}
+
+	profiles profiles
 }
 
 // newMonitor listens where http.listeners says. A node runs without it, too: what cannot be is a line in the log.
 func newMonitor(n *node, address string) *monitor {
 	m := &monitor{node: n, began: time.Now(), stop: make(chan struct{})}
+	m.profiles.isEnabled.Store(n.cfg.Profiles())
 	if address == "" {
 		return m
 	}
@@ -83,6 +86,7 @@ func (m *monitor) handler() http.Handler {
 	mux.HandleFunc("GET /startupz", answerHealth(m.starting))
 	mux.HandleFunc("GET /readyz", answerHealth(m.probe((*core.Broker).Unready)))
 	mux.HandleFunc("GET /healthz/restart-safe", answerHealth(m.restartProbe()))
+	m.profiles.register(mux)
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, "node %d of Lockstep\n\n/metrics\n/livez\n/startupz\n/readyz\n/healthz/restart-safe\n", m.node.cfg.NodeID)
 	})

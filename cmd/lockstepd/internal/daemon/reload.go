@@ -20,6 +20,7 @@ func reloadAll(nodes []*node, again func() ([]*config.Config, error), log *Logge
 
 func (n *node) reload(newer *config.Config) {
 	changed, waiting := n.broker.Reload(newer)
+	n.monitor.profiles.isEnabled.Store(n.cfg.Profiles())
 	switch {
 	case len(changed) > 0:
 		n.logf(levelInfo, "reloaded: %s", strings.Join(changed, ", "))
