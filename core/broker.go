@@ -79,6 +79,7 @@ type Broker struct {
 func New(e env.Env, cfg *config.Config) *Broker {
 	b := &Broker{cfg: cfg}
 	b.checkClock(&e)
+	b.limitState(&e)
 	b.env = e
 	for i, random := 0, e.Rand("broker lifecycle"); i < len(b.incarnation); i++ {
 		b.incarnation[i] = byte(random.Uint32())
@@ -130,6 +131,7 @@ func (b *Broker) Start(done func(error)) {
 	b.peers = wire.NewPeers(&b.env, fmt.Sprintf("node-%d", b.cfg.NodeID), maxPeerFrame)
 	b.loader = metadata.NewLoader(&b.env)
 	b.loader.OnFailure(b.onUnreadableMetadata)
+	b.countMetadata()
 	steps := []func(func(error)){b.secure, b.openLogDirs, b.keepReserves, b.openQuorum, b.openLogs, b.listen}
 	async.InOrder(steps, func(err error) {
 		switch {

@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/internal/loginfo"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -195,6 +196,9 @@ func (l *lifecycle) heartbeat() {
 	state, operation := l.broker.reportedDisk()
 	handover.SetDisk(req, state, operation)
 	handover.SetStalledLinks(req, l.broker.stalledLinks())
+	if room := l.broker.env.State.Room(statelimit.Metadata); room.Limit > 0 {
+		statelimit.SetRoom(&req.UnknownTags, room)
+	}
 	l.urgent = false
 	told := len(req.OfflineLogDirs)
 	l.ask(req, func(resp kmsg.Response, err error) { l.onHeartbeat(resp, err, told) })

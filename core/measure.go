@@ -52,6 +52,7 @@ type Measure struct {
 	HandOvers      map[string]int64 // that this controller accepted, by reason
 	Demotions      int64            // of brokers whose disk hung, by this controller
 	Disks          []DiskMeasure
+	ClientState    []StateUsage // nil if the node has no limit
 
 	FailedAuthentications map[string]int64 // by listener
 	CertificateExpiry     map[string]int64 // Unix ms, by listener with TLS
@@ -146,6 +147,7 @@ func (b *Broker) measureNode() *Measure {
 	if b.clock != nil {
 		m.ClockSkewMs, m.IsClockWrong = b.clock.Skew(), b.clock.IsWrong()
 	}
+	m.ClientState = b.env.State.Usage()
 	m.Disks, m.BrokerState = b.measureDisks(), b.brokerState()
 	m.CertificateExpiry, m.TruststoreExpiry = b.certificateExpiry()
 	if b.controller != nil {

@@ -289,6 +289,15 @@ var (
 		"Connections that the node does not read until the share has room.")
 	memoryClosed = counter("lockstep_memory_share_closed_connections_total",
 		"Connections that the node closed because of the share's limit.")
+	stateUsed = gauge("lockstep_memory_state_used_bytes",
+		"Estimated memory of a kind of state that clients have created.")
+	stateLimit = gauge("lockstep_memory_state_limit_bytes",
+		"What memory.state.max.bytes leaves to a kind of state, next to the other kinds.")
+	stateRejections = counter("lockstep_memory_state_rejections_total",
+		"Times that the node had no room for a client's state.")
+	stateHolder = gauge("lockstep_memory_state_largest_holder_bytes",
+		"Estimated bytes of the client that has created most of a kind on this node. "+
+			"An anonymous client has its host as the principal.")
 )
 
 // As in kafka_exporter. One node reports each series, so sums over all nodes are right.

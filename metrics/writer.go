@@ -201,6 +201,16 @@ func (w *writer) memory() {
 		w.count(memoryWaiting, int64(s.Waiting), of)
 		w.count(memoryClosed, s.Closed, of)
 	}
+	for _, s := range w.ClientState {
+		of := w.label("kind", s.Kind)
+		w.count(stateUsed, s.Used, of)
+		w.count(stateLimit, s.Limit, of)
+		w.count(stateRejections, s.Rejections, of)
+		if s.Held > 0 {
+			client, principal := w.pair("client_id", s.ClientID), w.pair("principal", s.Origin)
+			w.count(stateHolder, s.Held, labels{client, w.pair("kind", s.Kind), principal})
+		}
+	}
 }
 
 func (w *writer) disks() {

@@ -40,6 +40,7 @@ func fullSample() *Sample {
 		CertificateExpiry:     map[string]int64{"SSL": 86_400_999},
 		HandOvers:             map[string]int64{"cut-off": 1},
 		Disks:                 []core.DiskMeasure{{Path: "/a", IsHanging: true}},
+		ClientState:           []core.StateUsage{{Kind: "groups", Origin: "User:a", ClientID: "b", Held: 7}},
 		APIs:                  []api.Meter{{API: "Produce", Requests: 1, Throttled: time.Minute}},
 		LogDirs:               []core.LogDirMeasure{{Path: "/a", Full: true, Scrub: scrub}, {Path: "/b", Offline: true}},
 		Partitions: []core.PartitionMeasure{{
@@ -86,6 +87,7 @@ func TestMetricsForAlertsHaveTheMeasuredValues(t *testing.T) {
 		`kafka_server_replicamanager_partitionswithlatetransactionscount 1`,
 		`kafka_cluster_partition_laststableoffsetlag{partition="0",topic="orders"} 4`,
 		`kafka_sharegroup_lag{group="workers",partition="0",topic="orders"} 7`,
+		`lockstep_memory_state_largest_holder_bytes{client_id="b",kind="groups",principal="User:a"} 7`,
 		`lockstep_memory_share_used_bytes{share="buffers"} 5`,
 		`lockstep_memory_share_waiting_connections{share="buffers"} 2`,
 		`lockstep_truststore_expiry_timestamp_seconds{listener="SSL"} 172800`,

@@ -56,6 +56,8 @@ type produceCall struct {
 	topics  []kmsg.ProduceResponseTopic
 	parts   []kmsg.ProduceResponseTopicPartition
 	onDone  func([]replica.ProduceResult) // complete, bound once
+
+	mustHangUp bool // see admitProducer
 }
 
 func (s *Server) newProduceCall(k *call) *produceCall {
@@ -77,6 +79,7 @@ func (p *produceCall) free() {
 	clear(p.results)
 	clear(p.entries)
 	p.call, p.results, p.entries, p.slots = nil, p.results[:0], p.entries[:0], p.slots[:0]
+	p.mustHangUp = false
 	s.produces = freelist.Put(s.produces, p, cap(p.results))
 }
 
@@ -120,8 +123,13 @@ func (p *produceCall) admitPartition(t *metadata.Topic, part *wire.ProducePartit
 	case part.Err != nil:
 		result = p.refuseBatch(t, part, part.Err)
 	default:
+		id := event.Partition{Topic: t.Name, Index: part.Index}
+		if err := p.admitProducer(id, part.Batch); err != nil {
+			result = p.refuseBatch(t, part, err)
+			break
+		}
 		p.slots = append(p.slots, len(p.results))
-		p.entries = append(p.entries, replica.ProduceEntry{Partition: event.Partition{Topic: t.Name, Index: part.Index}, TopicID: t.ID, Batch: part.Batch, Facts: part.Facts})
+		p.entries = append(p.entries, replica.ProduceEntry{Partition: id, TopicID: t.ID, Batch: part.Batch, Facts: part.Facts})
 	}
 	p.results = append(p.results, result)
 }
@@ -176,6 +184,11 @@ func (p *produceCall) answer() {
 	k := p.call
 	p.countErrors()
 	ms := k.record(quota.Produce, int64(k.bytes))
+	if p.mustHangUp {
+		p.free()
+		k.disconnect()
+		return
+	}
 	if k.req.Produce.Acks == 0 {
 		if ms > 0 {
 			k.mute(ms) // who gets no answer is not told

@@ -5,6 +5,7 @@ import (
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/internal/freelist"
 	"github.com/lockstep/lockstep/core/internal/handover"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/quota"
 	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/replica"
@@ -241,6 +242,7 @@ func (f *fetchCall) params() replica.FetchParams {
 		ReplicaID:     req.ReplicaID,
 		ReplicaEpoch:  -1,
 		IsStalled:     handover.IsStalledFetch(req),
+		Room:          statelimit.RoomOf(&req.UnknownTags),
 		MaxWait:       f.pollFor(req.MaxWaitMillis, remembered),
 		MinBytes:      min(int(req.MinBytes), f.server.maxFetchBytes),
 		MaxBytes:      min(int(req.MaxBytes), f.server.maxFetchBytes),

@@ -60,7 +60,7 @@ func (k *call) serveCreateTopics(
 		told.Topic, told.ErrorCode, told.ErrorMessage = t.Topic, kerr.TopicAuthorizationFailed.Code, messageOf(kerr.TopicAuthorizationFailed)
 		told.Configs = []kmsg.CreateTopicsResponseTopicConfig{}
 		refused = append(refused, told)
-	}, create)
+	}, func() { k.asItsClient(create) })
 }
 
 // addConfigs fills in the configuration of the topics that were created, or would have been, for who may see it.

@@ -109,7 +109,7 @@ func (k *call) addValidToTxn(
 	}
 	p := txn.Producer{ID: t.ProducerID, Epoch: t.ProducerEpoch}
 	if !t.VerifyOnly {
-		k.server.Transactions.AddPartitions(t.TransactionalID, p, partitions, k.spokenInTxn(4), func(err error) {
+		k.addToCoordinator(t.TransactionalID, p, partitions, k.spokenInTxn(4), func(err error) {
 			set(err)
 			answer()
 		})
@@ -123,6 +123,22 @@ func (k *call) addValidToTxn(
 			}
 		}
 		answer()
+	})
+}
+
+// addToCoordinator adds partitions to a transaction, unless a local replica has no room for the
+// producer. The marker will create that entry even if the producer writes nothing.
+func (k *call) addToCoordinator(
+	id string, p txn.Producer, partitions []event.Partition, version int16, done func(error),
+) {
+	k.asItsClient(func() {
+		for _, partition := range partitions {
+			if _, err := k.server.Replicas.AdmitProducer(partition, p.ID); err != nil {
+				done(err)
+				return
+			}
+		}
+		k.server.Transactions.AddPartitions(id, p, partitions, version, done)
 	})
 }
 

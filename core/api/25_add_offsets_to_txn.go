@@ -28,7 +28,7 @@ func (k *call) addOffsetsToTxn() {
 		return
 	}
 	p := txn.Producer{ID: req.ProducerID, Epoch: req.ProducerEpoch}
-	k.server.Transactions.AddPartitions(req.TransactionalID, p, []event.Partition{offsets}, 0, reply)
+	k.addToCoordinator(req.TransactionalID, p, []event.Partition{offsets}, 0, reply)
 }
 
 func addOffsetsToTxnAPI() descriptor {

@@ -39,7 +39,11 @@ func (k *call) txnOffsetCommit() {
 		id: req.TransactionalID, producer: txn.Producer{ID: req.ProducerID, Epoch: req.ProducerEpoch}, mode: modeOf(req.Version, 4, 5),
 		parts: []verified{{partition: event.Partition{Topic: config.ConsumerOffsets, Index: groups.PartitionFor(req.Group)}, sequence: -1}},
 	}
-	v.done = func() {
+	if _, err := k.server.Replicas.AdmitProducer(v.parts[0].partition, req.ProducerID); err != nil {
+		refuse(err)
+		return
+	}
+	commit := func() {
 		if err := v.parts[0].err; err != nil {
 			refuse(coordinatorsWord(err))
 			return
@@ -53,6 +57,7 @@ func (k *call) txnOffsetCommit() {
 			k.reply(resp)
 		})
 	}
+	v.done = func() { k.asItsClient(commit) }
 	k.server.verify(v)
 }
 

@@ -17,6 +17,13 @@ func createPartitions() controllerAPI {
 			allowed := *req
 			allowed.Topics = nil
 			var refused []kmsg.CreatePartitionsResponseTopic
+			create := func() {
+				k.server.Controller.CreatePartitions(&allowed, charged.take, func(resp *kmsg.CreatePartitionsResponse) {
+					resp.Topics = append(resp.Topics, refused...)
+					charged.tell(resp)
+					done(resp)
+				})
+			}
 			k.pace.Each(len(req.Topics), func(i int) {
 				t := req.Topics[i]
 				if k.mayWithTopic(t.Topic) {
@@ -26,13 +33,7 @@ func createPartitions() controllerAPI {
 				told := kmsg.NewCreatePartitionsResponseTopic()
 				told.Topic, told.ErrorCode = t.Topic, kerr.TopicAuthorizationFailed.Code
 				refused = append(refused, told)
-			}, func() {
-				k.server.Controller.CreatePartitions(&allowed, charged.take, func(resp *kmsg.CreatePartitionsResponse) {
-					resp.Topics = append(resp.Topics, refused...)
-					charged.tell(resp)
-					done(resp)
-				})
-			})
+			}, func() { k.asItsClient(create) })
 		},
 		refuse: func(req *kmsg.CreatePartitionsRequest, resp *kmsg.CreatePartitionsResponse, f failure) {
 			for _, t := range req.Topics {

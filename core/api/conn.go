@@ -38,6 +38,9 @@ type conn struct {
 	lastUsed       scheduler.Instant
 	asked          bool // a whole request came
 	index          int  // in server.conns
+
+	hasRejectedProducer bool // see admitProducer
+
 	// What the client said of itself in ApiVersions.
 	softwareName, softwareVersion string
 

@@ -56,6 +56,9 @@ type Began struct{}
 func (k *call) runHandler() {
 	k.audit(Began{})
 	k.beginWork()
+	ledger := k.server.Env.State
+	was := ledger.Serve(k)
 	k.server.handlers[k.req.Key](k)
+	ledger.Serve(was)
 	k.endWork()
 }

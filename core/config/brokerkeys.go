@@ -246,6 +246,11 @@ var BrokerKeys = withTieredKeys([]Key{
 		Doc: "Memory budget of the process, in bytes. " +
 			"Default: the cgroup's memory limit, or else the machine's memory.",
 	},
+	{
+		Name: "memory.state.max.bytes", Type: Long, Null: true, Min: 64 << 10, Max: 1 << 50,
+		Doc: "Memory for the state that clients create, in bytes: producers, transactional ids, " +
+			"groups, offsets, share-partitions and metadata. Default: 1/8 of memory.max.bytes.",
+	},
 	{Name: "message.max.bytes", Type: Int, Default: "1048588", Max: math.MaxInt32, Doc: "Default for the topic config max.message.bytes."},
 	{Name: "metadata.log.dir", Type: String, Null: true, Doc: "Directory of the metadata log. Default: the first of log.dirs."},
 	{Name: "metadata.log.max.record.bytes.between.snapshots", Type: Long, Default: "20971520", Min: 1, Max: anyLong, Doc: "Bytes of new metadata records after which the node writes a snapshot."},

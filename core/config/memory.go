@@ -8,6 +8,14 @@ func (c *Config) MemoryMaxBytes() int64 {
 	return c.long("memory.max.bytes")
 }
 
+// StateMaxBytes is memory.state.max.bytes, or 0 if it is not set.
+func (c *Config) StateMaxBytes() int64 {
+	if _, ok := c.Value("memory.state.max.bytes"); !ok {
+		return 0
+	}
+	return c.long("memory.state.max.bytes")
+}
+
 // QueuedMaxRequestBytes is queued.max.request.bytes. A value below 1 sets no limit.
 func (c *Config) QueuedMaxRequestBytes() int64 { return c.long("queued.max.request.bytes") }
 

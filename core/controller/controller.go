@@ -137,6 +137,7 @@ type Controller struct {
 	handOvers map[string]int64 // that this node has accepted, by reason
 	demotions int64            // likewise
 	halfAlive halfAlive
+	weight    weight
 	// resignPause outlasts an epoch; see resignIfCutOff.
 	resignPause backoff
 }

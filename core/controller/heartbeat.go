@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/internal/loginfo"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
@@ -40,6 +41,7 @@ func (c *Controller) BrokerHeartbeat(req *kmsg.BrokerHeartbeatRequest, done func
 	current, next := c.controlStates(b, s, req)
 	c.noteDisk(b, s, req)
 	c.noteLinks(s, req)
+	s.metadataLimit = statelimit.RoomOf(&req.UnknownTags).Limit
 	if next == stateUnfenced && (c.staysFenced(b, s) || b.Fenced && c.mustBeFenced(b.ID)) {
 		next = stateFenced
 	}

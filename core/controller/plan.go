@@ -49,6 +49,7 @@ type verdict[E any] struct {
 // run checks the elements, writes their records, and responds when those have committed.
 func (p plan[R, E]) run(c *Controller, done func(R)) {
 	pace, epoch, offset := yield.For(c.env, p.elements), c.epoch, c.nextOffset
+	asClient := c.env.State.Serving()
 	respond := func(err error) {
 		if err == nil {
 			done(p.resp)
@@ -82,7 +83,7 @@ func (p plan[R, E]) run(c *Controller, done func(R)) {
 		if c.nextOffset != offset || c.env.Buggify.Fires(buggify.CheckAgain) {
 			records = p.checkAgain(accepted)
 		}
-		p.write(records, respond)
+		asClient(func() { p.write(records, respond) })
 	}
 	pace.Aside(func() {
 		*p.results = make([]E, 0, p.elements)

@@ -22,6 +22,8 @@ type session struct {
 	// isStarting: the last heartbeat left the broker fenced, and it is not shutting down.
 	isStarting bool
 	health     health
+	// metadataLimit is the bytes that the broker has for metadata; 0: it has reported none.
+	metadataLimit int64
 }
 
 // sessions tracks who was heard of when, with one timer for the first to expire.

@@ -65,6 +65,9 @@ func (c *Controller) append(records []metadata.Record, most int) error {
 	if len(batches) == 0 || len(batches) > most {
 		return errTooLarge
 	}
+	if err := c.admit(records); err != nil {
+		return err
+	}
 	for _, b := range batches {
 		if !c.appendBatch(records[:len(b)], b) {
 			return kerr.NotController

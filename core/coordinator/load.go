@@ -182,4 +182,7 @@ func (s *Shard) onLoaded() {
 		s.Loop().Defer(s.answerDue)
 	}
 	s.machine.Loaded()
+	for _, g := range s.gauges {
+		g.Recount()
+	}
 }

@@ -69,6 +69,7 @@ type Runtime struct {
 	image    func() *metadata.Image
 	replicas *replica.Manager
 	shards   []*Shard // by partition: led here, loading or loaded
+	self     int32    // the broker's id, once it has a shard
 }
 
 // New makes the runtime of a topic. It must be called before the first replicas.Apply.
@@ -150,6 +151,8 @@ func (r *Runtime) OnElected(p *replica.Partition) {
 	at, _ := r.find(p.ID().Index)
 	s := newShard(r, p)
 	r.shards = slices.Insert(r.shards, at, s)
+	r.self = p.Leader()
+	r.rescale()
 	p.HoldRemovals(true)
 	s.load()
 }
@@ -160,6 +163,7 @@ func (r *Runtime) OnResigned(p *replica.Partition) {
 		s := r.shards[at]
 		r.shards = slices.Delete(r.shards, at, at+1)
 		s.unload()
+		r.rescale()
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/storage"
@@ -24,6 +25,7 @@ type Shard struct {
 	writing   []deferred // in the order of their offsets and deadlines
 	reading   []deferred // in the order of their deadlines; see Await
 	expiry    scheduler.Timer
+	gauges    []*statelimit.Gauge
 
 	corruption error         // why the load's last read failed, if that was ErrCorrupt
 	backoff    time.Duration // before its next read
@@ -137,7 +139,12 @@ func (s *Shard) AppendMarker(marker record.Batch, version int16, answer func(err
 	return nil
 }
 
-func (s *Shard) applied(next int64) { s.next = next }
+func (s *Shard) applied(next int64) {
+	s.next = next
+	for _, g := range s.gauges {
+		g.Touch()
+	}
+}
 
 func (s *Shard) unload() {
 	s.gone = true
@@ -148,6 +155,9 @@ func (s *Shard) unload() {
 		s.runtime.emit(event.CoordinatorUnloaded, s.partition, -1)
 	}
 	s.machine.Unloaded()
+	for _, g := range s.gauges {
+		g.Close()
+	}
 	for q := s.oldest(); q != nil; q = s.oldest() {
 		pop(q)(kerr.NotCoordinator)
 	}

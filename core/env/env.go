@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/rules"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/network"
@@ -70,6 +71,8 @@ type Env struct {
 	// MaxConnections is how many connections the node can carry, as the limit of open files has it; 0: any number.
 	MaxConnections int
 	Memory         Memory
+	// State counts what clients create. The node sets it itself; nil: there is no limit.
+	State *statelimit.Ledger
 	// Rand returns the stream of random numbers for a purpose: independent of all others, so that
 	// a new draw in one place shifts no other. Each call restarts the purpose's stream's numbering
 	// at a new incarnation of the broker only; keep what it returns. Nobody can guess what is drawn for

@@ -256,6 +256,11 @@ const (
 	// links, and what follows. Len: 1 if that node is the controller itself, which resigns
 	NodeCutOff
 
+	// StateGrown: a kind of the clients' state has filled another eighth of its room, from the half
+	// on. Epoch: the kind, Offset: its bytes, Len: its limit, Note: a sentence
+	StateGrown
+	StateRejected // a request got no room; once a minute for each kind. The fields likewise
+
 	numKinds
 )
 
@@ -328,6 +333,8 @@ var kindNames = [numKinds]string{
 	ClientThrottled: "client-throttled",
 
 	LinkStalled: "link-stalled", LinkRecovered: "link-recovered", NodeCutOff: "node-cut-off",
+
+	StateGrown: "state-grown", StateRejected: "state-rejected",
 }
 
 func (k Kind) String() string { return kindNames[k] }

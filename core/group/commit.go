@@ -1,6 +1,8 @@
 package group
 
 import (
+	"slices"
+
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/storage"
@@ -34,14 +36,21 @@ func (m *machine) commitOffsets(req *kmsg.OffsetCommitRequest, done func(*kmsg.O
 		t := &req.Topics[i]
 		told := kmsg.NewOffsetCommitResponseTopic()
 		told.Topic, told.TopicID = t.Topic, t.TopicID
-		for _, p := range t.Partitions {
-			part := kmsg.NewOffsetCommitResponseTopicPartition()
+		told.Partitions = slices.Grow(told.Partitions, len(t.Partitions)) // the commit refers to them
+		for j, p := range t.Partitions {
+			told.Partitions = append(told.Partitions, kmsg.NewOffsetCommitResponseTopicPartition())
+			part := &told.Partitions[j]
 			part.Partition = p.Partition
-			part.ErrorCode = codeOf(b.add(offsetKey{t.Topic, p.Partition}, t.TopicID, p.Offset, p.LeaderEpoch, p.Metadata))
-			told.Partitions = append(told.Partitions, part)
+			at := offsetKey{t.Topic, p.Partition}
+			if err := b.add(at, t.TopicID, p.Offset, p.LeaderEpoch, p.Metadata); err != nil {
+				part.ErrorCode = codeOf(err)
+			} else {
+				b.note(at, p.Metadata, &part.ErrorCode)
+			}
 		}
 		resp.Topics = append(resp.Topics, told)
 	}
+	b.admit(m.gauges.offsets)
 	err := m.log.Append(b.records, func(err error) { done(resp, appendError(err)) })
 	if err != nil {
 		done(nil, appendError(err))
@@ -66,24 +75,24 @@ func (m *machine) checkCommit(id string, by committer) error {
 type commit struct {
 	group     string
 	by        committer
-	members   members // nil: there is no group yet
+	of        *Group // nil: there is none yet
+	producer  int64  // of a transaction
 	now       int64
 	expiresAt int64 // -1: as the broker's retention says
 	maxBytes  int   // of metadata
 	records   []coordinator.Record
+	demands   [2]demand // by statelimit.Want
 }
 
 func (m *machine) newCommit(group string, by committer) *commit {
 	b := &commit{group: group, by: by, now: m.now(), expiresAt: -1, maxBytes: m.coordinator.cfg.OffsetMetadataMaxBytes}
-	if g := m.groups[group]; g != nil {
-		b.members = g.members
-	}
+	b.of = m.groups[group]
 	return b
 }
 
 func (b *commit) add(at offsetKey, topicID [16]byte, next int64, leaderEpoch int32, metadata *string) error {
-	if b.members != nil {
-		if err := b.members.checkCommitOf(b.by, topicPartition{topicID, at.partition}); err != nil {
+	if b.of != nil {
+		if err := b.of.members.checkCommitOf(b.by, topicPartition{topicID, at.partition}); err != nil {
 			return err
 		}
 	}
@@ -158,19 +167,27 @@ func (m *machine) commitTransactional(req *kmsg.TxnOffsetCommitRequest, guard st
 		return
 	}
 	b := m.newCommit(req.Group, by)
+	b.producer = req.ProducerID
 	resp := kmsg.NewPtrTxnOffsetCommitResponse()
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		told := kmsg.NewTxnOffsetCommitResponseTopic()
 		told.Topic, told.TopicID = t.Topic, t.TopicID
-		for _, p := range t.Partitions {
-			part := kmsg.NewTxnOffsetCommitResponseTopicPartition()
+		told.Partitions = slices.Grow(told.Partitions, len(t.Partitions)) // the commit refers to them
+		for j, p := range t.Partitions {
+			told.Partitions = append(told.Partitions, kmsg.NewTxnOffsetCommitResponseTopicPartition())
+			part := &told.Partitions[j]
 			part.Partition = p.Partition
-			part.ErrorCode = codeOf(b.add(offsetKey{t.Topic, p.Partition}, t.TopicID, p.Offset, p.LeaderEpoch, p.Metadata))
-			told.Partitions = append(told.Partitions, part)
+			at := offsetKey{t.Topic, p.Partition}
+			if err := b.add(at, t.TopicID, p.Offset, p.LeaderEpoch, p.Metadata); err != nil {
+				part.ErrorCode = codeOf(err)
+			} else {
+				b.note(at, p.Metadata, &part.ErrorCode)
+			}
 		}
 		resp.Topics = append(resp.Topics, told)
 	}
+	b.admit(m.gauges.offsets)
 	tx := coordinator.Transaction{ProducerID: req.ProducerID, ProducerEpoch: req.ProducerEpoch, Guard: guard}
 	err := m.log.AppendToTransaction(tx, b.records, func(err error) { done(resp, appendError(err)) })
 	if err != nil {

@@ -38,6 +38,7 @@ import (
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/replica"
@@ -108,7 +109,15 @@ func New(e *env.Env, cfg Config, image func() *metadata.Image, replicas *replica
 	c := &Coordinator{cfg: cfg, rand: e.Rand("group"), image: image, events: e.Event, buggify: e.Buggify}
 	c.runtime = coordinator.New(e, coordinator.Config{
 		Topic: cfg.Topic, WriteTimeout: cfg.CommitTimeout, LoadBytes: cfg.LoadBufferSize, Codec: cfg.Codec, IsStale: cfg.IsStale,
-		NewMachine: func(s *coordinator.Shard) coordinator.Machine { return newMachine(c, s) },
+		NewMachine: func(s *coordinator.Shard) coordinator.Machine {
+			m := newMachine(c, s)
+			m.gauges = gauges{
+				groups:  s.NewGauge(statelimit.Groups, m.weighGroups),
+				offsets: s.NewGauge(statelimit.Offsets, m.weighOffsets),
+				ledger:  e.State,
+			}
+			return m
+		},
 	}, image, replicas)
 	return c
 }

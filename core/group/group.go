@@ -11,6 +11,7 @@ type Group struct {
 	offsets offsetTable
 	pending map[offsetKey][]int64 // producers with a transaction under way that has an offset for the partition
 	members members
+	size    size
 
 	lastCommit int64 // Unix ms of the latest offset commit; only metrics read it
 }
@@ -29,6 +30,8 @@ type members interface {
 	isEmpty() bool
 	// size is how many are.
 	size() int
+	// weight is about how many bytes of memory they take.
+	weight() int64
 	// checkCommit is why a commit by that member is refused, or nil; for a good one the member's session goes on.
 	checkCommit(c committer) error
 	// checkCommitOf is why a good one is refused for a partition, or nil.

@@ -57,6 +57,11 @@ func (m *machine) joinGroup(req *kmsg.JoinGroupRequest, from Sender, done func(*
 		consumers.joinGroup(req, from, done)
 		return
 	}
+	protocols := protocolsOf(req)
+	if err := m.admitJoin(req, from.Client, protocols); err != nil {
+		done(joinError(req.MemberID, err))
+		return
+	}
 	old := m.groups[req.Group]
 	if old == nil || old.isAbandoned() {
 		if req.MemberID != "" {
@@ -73,7 +78,7 @@ func (m *machine) joinGroup(req *kmsg.JoinGroupRequest, from Sender, done func(*
 		done(joinError("", kerr.InconsistentGroupProtocol))
 		return
 	}
-	j := &joiner{classic: c, req: req, client: from.Client, protocols: protocolsOf(req), done: done}
+	j := &joiner{classic: c, req: req, client: from.Client, protocols: protocols, done: done}
 	switch {
 	case !c.hasRoomFor(req.MemberID):
 		c.forget(req.MemberID)

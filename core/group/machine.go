@@ -33,6 +33,7 @@ type machine struct {
 	uncommitted  uncommitted
 	loaded       bool
 	cleanup      scheduler.Timer
+	gauges       gauges
 }
 
 func newMachine(c *Coordinator, l log) *machine {
@@ -42,7 +43,10 @@ func newMachine(c *Coordinator, l log) *machine {
 func (m *machine) now() int64 { return m.log.Loop().UnixMilli() }
 
 func (m *machine) after(d time.Duration, f func()) scheduler.Timer {
-	return m.log.Loop().AfterFunc(max(d, 0), f)
+	return m.log.Loop().AfterFunc(max(d, 0), func() {
+		f()
+		m.gauges.groups.Touch() // a member may have expired without a record
+	})
 }
 
 // sorted are the groups by id.

@@ -27,6 +27,8 @@ type heartbeat[A assignable[A], X memberMetadata[X]] struct {
 	isThrottled bool         // an assignment is due, but the last one is too recent
 	hasAssigned bool
 	hasMoved    bool
+
+	extraBytes int64 // of memory that the type of group adds with this heartbeat
 }
 
 // heartbeatSteps is what a type of group decides in a heartbeat, in the order of the calls.
@@ -60,6 +62,9 @@ func (h *heartbeat[A, X]) run(s heartbeatSteps[A, X], committed func(error)) err
 		return err
 	}
 	if err := h.subscribe(s); err != nil {
+		return err
+	}
+	if err := h.admitMember(); err != nil {
 		return err
 	}
 	if err := h.follow(s); err != nil {
@@ -161,7 +166,14 @@ func (h *heartbeat[A, X]) follow(s heartbeatSteps[A, X]) error {
 		return h.step(s, c.assignmentEpoch, none)
 	case c.assignmentEpoch >= h.epoch:
 	case c.mayAssign():
-		return h.step(s, h.epoch, h.storeTargets(s)[h.is.id])
+		targets, err := h.storeTargets(s)
+		if err == nil {
+			return h.step(s, h.epoch, targets[h.is.id])
+		}
+		if h.isNew {
+			return err
+		}
+		h.isThrottled = true // the members keep what they have until there is room
 	default:
 		h.isThrottled = true
 	}
@@ -178,11 +190,14 @@ func (h *heartbeat[A, X]) oldTarget(id string) A {
 }
 
 // storeTargets computes the target assignment of the group epoch, and stores what has changed.
-func (h *heartbeat[A, X]) storeTargets(s heartbeatSteps[A, X]) map[string]A {
+func (h *heartbeat[A, X]) storeTargets(s heartbeatSteps[A, X]) (map[string]A, error) {
 	c := h.modern
 	members := c.membersAfter(h.is, h.replaces)
 	targets := s.assign(members)
 	invariant.Check(len(targets) <= len(members), "group %q: a target is for no member", h.groupID)
+	if err := h.admitTargets(targets); err != nil {
+		return nil, err
+	}
 	for _, mb := range members {
 		_, isStored := c.target[mb.id]
 		isStored = isStored || h.replaces != nil && mb == h.is // by find
@@ -192,7 +207,7 @@ func (h *heartbeat[A, X]) storeTargets(s heartbeatSteps[A, X]) map[string]A {
 	}
 	h.add(c.targetMetadataRecord(h.epoch, c.machine.now()))
 	h.hasAssigned = true
-	return targets
+	return targets, nil
 }
 
 // step moves the member towards a target.

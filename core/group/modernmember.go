@@ -6,10 +6,14 @@ type assignable[A any] interface {
 	equal(A) bool
 	samePartitions(A) bool // equal apart from the epochs
 	sinceZero() A
+	size() int
 }
 
 // memberMetadata is what members of one type of group report about themselves.
-type memberMetadata[X any] interface{ equal(X) bool }
+type memberMetadata[X any] interface {
+	equal(X) bool
+	weight() int64
+}
 
 // memberState is how far a member has followed its target assignment, as Kafka numbers it in the
 // records of consumer groups.

@@ -130,6 +130,7 @@ func (c *consumerGroup) resolve(regexes []string, sees func(topic string) bool) 
 	version, at := image.Offset(), c.machine.now()
 	found := make([][]string, len(regexes))
 	c.resolving = true
+	asClient := c.machine.gauges.ledger.Serving()
 	c.machine.log.Loop().Offload(func() {
 		for i, regex := range regexes {
 			found[i] = matching(regex, names)
@@ -142,7 +143,11 @@ func (c *consumerGroup) resolve(regexes []string, sees func(topic string) bool) 
 		for i, regex := range regexes {
 			resolved[regex] = &resolvedRegex{topics: found[i], version: version, at: at}
 		}
-		c.onResolved(resolved)
+		asClient(func() {
+			if c.admitResolved(resolved) == nil { // else a later heartbeat tries again
+				c.onResolved(resolved)
+			}
+		})
 	})
 }
 

@@ -3,6 +3,7 @@ package group
 import (
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -58,6 +59,9 @@ func (m *machine) alterShareOffsets(
 	a.resp.Topics = make([]kmsg.AlterShareGroupOffsetsResponseTopic, len(req.Topics))
 	for i := range req.Topics {
 		a.check(c.image(), &req.Topics[i], &a.resp.Topics[i])
+	}
+	if err := a.admit(c); err != nil {
+		return err
 	}
 	// With the epoch the states' epochs rise: a leader that still writes what was before is fenced.
 	records := []coordinator.Record{
@@ -122,6 +126,23 @@ func (a *shareAltering) check(
 		}
 		a.starts = append(a.starts, shareStart{topicPartition{t.ID, p.Partition}, p.StartOffset, answer})
 	}
+}
+
+// admit asks for the memory of the group and of the states that it does not have yet.
+func (a *shareAltering) admit(c *shareGroup) error {
+	m, id, missing := c.machine, c.group.id, 0
+	for _, s := range a.starts {
+		if !c.ready.has(s.at) {
+			missing++
+		}
+	}
+	if err := m.admitShareStates(id, missing); err != nil {
+		return err
+	}
+	if m.groups[id] == nil {
+		return m.admit(id, statelimit.New, 1)
+	}
+	return nil
 }
 
 func (a *shareAltering) partitions() (all []topicPartition) {

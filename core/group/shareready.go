@@ -128,7 +128,7 @@ func (c *shareGroup) prepare() {
 		return
 	}
 	missing, names := c.missing()
-	if len(missing) == 0 {
+	if len(missing) == 0 || c.machine.admitShareStates(c.group.id, len(missing)) != nil {
 		return
 	}
 	c.preparing = true

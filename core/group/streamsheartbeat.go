@@ -190,6 +190,7 @@ func (b *streamsBeat) update() error {
 		b.delayedUntil = now.Add(b.settings.InitialDelay)
 	}
 	b.isDelayed = now < b.delayedUntil
+	b.extraBytes += b.offsetsOf(b.is.id).weight() - b.group.offsets[b.is.id].weight()
 	return nil
 }
 
@@ -222,6 +223,7 @@ func (b *streamsBeat) agree() error {
 	switch {
 	case b.topology == nil:
 		b.topology = said
+		b.extraBytes += weighTopology(said)
 		b.add(b.group.topologyRecord(said))
 	case said.Epoch >= b.topology.Epoch && !said.Equal(b.topology):
 		return invalid("the group runs another topology, and topology updates are not supported")

@@ -70,6 +70,12 @@ func (c *classic) syncGroup(req *kmsg.SyncGroupRequest, done func(*kmsg.SyncGrou
 		return
 	}
 	mb := c.byID[req.MemberID]
+	if c.state != stable && c.leader == mb.id {
+		if err := c.admitAssignments(req.GroupAssignment); err != nil {
+			done(syncError(err))
+			return
+		}
+	}
 	c.synced(mb)
 	if c.state == stable {
 		c.answerWhenCommitted(mb, done)

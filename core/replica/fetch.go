@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -14,9 +15,10 @@ import (
 
 // FetchParams is a fetch request, its session (if any) resolved to the partitions.
 type FetchParams struct {
-	ReplicaID     int32 // the follower that fetches; -1: a consumer
-	ReplicaEpoch  int64 // its broker epoch; -1: not said
-	IsStalled     bool  // the follower says that its link is stalled; see mayJoin
+	ReplicaID     int32           // the follower that fetches; -1: a consumer
+	ReplicaEpoch  int64           // its broker epoch; -1: not said
+	IsStalled     bool            // the follower says that its link is stalled; see mayJoin
+	Room          statelimit.Room // the follower's room for producers, if that is tight
 	MaxWait       time.Duration
 	MinBytes      int
 	MaxBytes      int
@@ -61,6 +63,7 @@ func NewFetchEntry(p event.Partition, offset int64, maxBytes int) FetchEntry {
 // are taken note of, once, when it asks. done may run before Fetch returns. The chunks are valid until release
 // is called, which must happen once, when they are no longer in use.
 func (m *Manager) Fetch(params FetchParams, done func(parts []wire.FetchPartition, release func())) {
+	m.noteRoom(params.ReplicaID, params.Room)
 	op := m.newFetch(params, done)
 	f := params.session
 	if f != nil {

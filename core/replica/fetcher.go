@@ -170,6 +170,7 @@ func (f *fetcher) send() {
 	}
 	f.inFlight = true
 	f.markStalled()
+	f.reportRoom()
 	f.lane.Send(f.addr, &f.req, f.m.cfg.FetchTimeout, f.onAnswer)
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/handover"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/wire"
@@ -148,6 +149,8 @@ type Manager struct {
 	impaired [len(reactions)]bool // the impairments of all its replicas; see hangingdisk.go
 	kept     *handover.Kept       // see SetKept
 
+	rooms map[int32]statelimit.Room // of followers; see AdmitProducer
+
 	throttles       throttles
 	past            Traffic // of partitions that are gone
 	changes         ISRChanges
@@ -170,7 +173,8 @@ type brokerInfo struct {
 // NewManager takes over the logs that are open. Nothing is led or followed before Apply.
 func NewManager(e *env.Env, cfg Config, logs *storage.Manager, peers *wire.Peers, alter AlterPartitionSender) *Manager {
 	m := &Manager{
-		env: e, loop: e.Loop, cfg: cfg, logs: logs, peers: peers, brokerEpoch: -1,
+		rooms: map[int32]statelimit.Room{},
+		env:   e, loop: e.Loop, cfg: cfg, logs: logs, peers: peers, brokerEpoch: -1,
 		busy:          map[event.Partition]bool{},
 		preferred:     map[event.Partition]*storage.LogDir{},
 		deletedTopics: map[[16]byte]deletedTopic{},

@@ -67,6 +67,7 @@ func New(
 		members:    map[string]int{},
 	}
 	replicas.OnReadable(m.onReadable)
+	m.gauge().Watch(m.weight)
 	return m
 }
 
@@ -111,6 +112,9 @@ func (m *Manager) partition(k sharestate.Key) (*Partition, error) {
 		old.end(kerr.NotLeaderForPartition)
 	}
 	p := &Partition{m: m, key: k, id: id, epoch: leads.LeaderEpoch(), loading: true}
+	if err := m.admit(p); err != nil {
+		return nil, err
+	}
 	m.partitions[k] = p
 	m.byID[id] = append(m.byID[id], p)
 	p.load()
@@ -118,6 +122,7 @@ func (m *Manager) partition(k sharestate.Key) (*Partition, error) {
 }
 
 func (m *Manager) forget(p *Partition) {
+	m.gauge().Touch()
 	if m.partitions[p.key] == p {
 		delete(m.partitions, p.key)
 	}

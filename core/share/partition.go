@@ -44,8 +44,6 @@ type limits struct {
 	deadLetters bool
 }
 
-func (p *Partition) limits() limits { return p.m.limits(p.key.Group) }
-
 // Ack is what a consumer says of consecutive offsets: one type for all, or one for each.
 type Ack struct {
 	First, Last int64

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -73,9 +74,11 @@ func New(
 		IsStale:      cfg.IsStale,
 		NewMachine: func(s *coordinator.Shard) coordinator.Machine {
 			id := event.Partition{Topic: cfg.Topic, Index: s.Partition()}
-			return newMachine(s, &c.cfg, func(upTo int64) {
+			m := newMachine(s, &c.cfg, func(upTo int64) {
 				replicas.DeleteRecords(id, upTo, cfg.WriteTimeout, func(replica.DeleteRecordsResult) {})
 			})
+			m.gauge = s.NewGauge(statelimit.ShareState, m.weight)
+			return m
 		},
 	}, image, replicas)
 	return c

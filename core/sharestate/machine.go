@@ -2,6 +2,7 @@ package sharestate
 
 import (
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -20,6 +21,7 @@ type machine struct {
 	cfg    *Config
 	states map[Key]*State
 	end    int64 // the offset after the last record
+	gauge  *statelimit.Gauge
 
 	prune       func(upTo int64) // deletes the partition's records below an offset
 	pruned      int64
@@ -72,6 +74,18 @@ func (m *machine) Unloaded() {
 	}
 }
 
+// weigh estimates the bytes of a state in memory.
+func weigh(k Key, s *State) int64 {
+	return statelimit.SharePartitionBytes/4 + int64(len(k.Group)+24*cap(s.Batches))
+}
+
+func (m *machine) weight() (bytes int64) {
+	for k, s := range m.states { // order: a sum
+		bytes += weigh(k, s)
+	}
+	return bytes
+}
+
 func (m *machine) initialize(k Key, stateEpoch int32, start int64, done func(error)) error {
 	now := m.log.Loop().UnixMilli()
 	s := &State{StateEpoch: stateEpoch, Start: start, Complete: -1, created: now, written: now}
@@ -89,6 +103,8 @@ func (m *machine) initialize(k Key, stateEpoch int32, start int64, done func(err
 			return nil
 		}
 		s.SnapshotEpoch = old.SnapshotEpoch + 1
+	} else if r := m.gauge.Admit(statelimit.New, weigh(k, s)); r != nil {
+		return r.As(kerr.GroupMaxSizeReached)
 	}
 	return m.log.Append([]coordinator.Record{snapshotRecord(k, s)}, done)
 }

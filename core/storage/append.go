@@ -228,9 +228,11 @@ func (l *Log) updateProducers(b record.Batch) {
 
 // applyToProducers takes a batch that is in the log, or about to be, into the producer states and the transaction index.
 func (l *Log) applyToProducers(b record.Batch) {
+	was := l.producers.weight()
 	if t, aborted := l.producers.update(b); aborted {
 		l.noteAborted(t)
 	}
+	l.countProducers(was)
 }
 
 // producerPart is a copy of what producers.update reads of a batch.

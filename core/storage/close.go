@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/disk"
 )
 
@@ -80,6 +81,8 @@ func (l *Log) closeFiles() {
 	l.generation++
 	l.stopTimer()
 	l.recent.releaseAll()
+	l.noteSnapshot()
+	l.env.State.Main(statelimit.Producers).Touch()
 	for _, g := range slices.Concat(l.segments.all(), l.retention.leaving, l.segments.dropped) {
 		g.close()
 	}

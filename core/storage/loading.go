@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/async"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 )
 
 // ErrTwice is wrapped by OpenManager's error if a partition's log is in two directories.
@@ -32,6 +33,7 @@ func OpenManager(e *env.Env, dirs []*LogDir, cfg func(event.Partition) LogConfig
 
 		checkpointing: true, // Checkpoint waits until all logs are known
 	}
+	e.State.Main(statelimit.Producers).Watch(m.weighProducers)
 	sequence(len(dirs), func(i int, next func(error)) {
 		d := dirs[i]
 		d.save = func(done func(error)) { m.Checkpoint(func(error) { done(d.unsaved) }) }

@@ -123,6 +123,8 @@ type producers struct {
 	verifications map[int64]*verification // by producer id; nil until the first
 	guards        Guard                   // the last one given
 
+	forgotten int64 // bytes that have expired after the last snapshot; see expireProducers
+
 	replayed replay // how they were derived from the disk
 }
 
@@ -292,7 +294,7 @@ func (s *producers) sorted() []ProducerState {
 // load takes states from a snapshot.
 func (s *producers) load(all []ProducerState) {
 	for i := range all {
-		p := &all[i]
+		p := new(all[i]) // a copy, so that the last one to expire does not keep all
 		s.states[p.ProducerID] = p
 		if p.TxnFirstOffset >= 0 {
 			s.txns = append(s.txns, openTxn{p.ProducerID, p.TxnFirstOffset, -1})

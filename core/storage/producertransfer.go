@@ -34,6 +34,7 @@ func (l *Log) AdoptProducers(snapshot []byte) {
 	}
 	offset, content := l.next, slices.Clone(snapshot)
 	l.producers.load(all)
+	l.countProducers(0)
 	l.pipeline.queueAlone("adopt producers", func(next func(error)) {
 		steps(next,
 			func(next func(error)) { l.writeSnapshot(offset, content, next) },

@@ -3,6 +3,7 @@ package storage
 import (
 	"math"
 
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/record"
 )
@@ -68,6 +69,8 @@ func (l *Log) queueRebuild(done func(error)) {
 
 func (l *Log) adoptProducers(p producers) {
 	p.guards = l.producers.guards // none is given twice
+	p.forgotten = l.producers.forgotten
+	l.env.State.Main(statelimit.Producers).Touch()
 	l.producers, l.rebuilding = p, false
 	for _, b := range l.missed {
 		l.applyToProducers(b)

@@ -517,6 +517,7 @@ func (p *opener) loadProducers(next func(error)) {
 			next(err)
 			return
 		}
+		l.countProducers(0)
 		l.settleSnapshots(p.reindex, next)
 	})
 }

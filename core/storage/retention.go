@@ -57,7 +57,7 @@ func (r *retention) run(done func(error)) {
 	if l.config.Tiered {
 		done = r.thenDeleteCopied(done)
 	}
-	l.producers.expire(l.env.Loop.UnixMilli(), l.config.ProducerIDExpirationMs)
+	l.expireProducers()
 	gone := r.deletable()
 	stored := r.storedOf(slices.Concat(r.leaving, gone))
 	if l.isFull() && len(stored) > len(r.leaving) {

@@ -32,6 +32,7 @@ func (l *Log) roll() {
 	old.stored = false
 	l.activate(newSegment(l.next, l.env.Loop.UnixMilli()))
 	seg, snapshot := l.active, l.takeSnapshot()
+	l.noteSnapshot()
 	l.unsettled = append(l.unsettled, settling{old, seg.base, snapshot != nil})
 	l.pipeline.queueTask("roll", func(done func(error)) {
 		l.openNext(seg, func(err error) {

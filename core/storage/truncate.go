@@ -332,8 +332,10 @@ func (l *Log) forgetAll(o origin) cut {
 	l.pipeline.dropAll()
 	l.recent.releaseAll()
 	l.epochs.entries = append(l.epochs.entries[:0], o.epochs...)
+	was := l.producers.weight()
 	l.producers.clear()
 	l.producers.load(o.producers)
+	l.countProducers(was)
 	l.rebuilding, l.missed, l.incomplete.is, l.onceCleaned = false, nil, false, 0
 	l.truncating++
 	c := cut{offset: offset, removed: l.dropSegments(0), fresh: newSegment(offset, l.env.Loop.UnixMilli())}

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -43,6 +44,7 @@ func (l *Log) StartVerification(id int64, epoch int16, sequence int32, addsParti
 			s.verifications = map[int64]*verification{}
 		}
 		s.verifications[id] = v
+		l.countProducers(s.weight() - statelimit.ProducerBytes)
 	}
 	v.note(epoch, sequence)
 	return v.guard, nil

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/env"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/scheduler"
@@ -55,7 +56,11 @@ func New(e *env.Env, cfg Config, needs Needs, replicas *replica.Manager) *Coordi
 	c := &Coordinator{env: e, cfg: cfg, needs: needs}
 	c.runtime = coordinator.New(e, coordinator.Config{
 		Topic: cfg.Topic, WriteTimeout: cfg.WriteTimeout, LoadBytes: cfg.LoadBufferSize, IsStale: cfg.IsStale,
-		NewMachine: func(s *coordinator.Shard) coordinator.Machine { return newMachine(c, s) },
+		NewMachine: func(s *coordinator.Shard) coordinator.Machine {
+			m := newMachine(c, s)
+			m.gauge = s.NewGauge(statelimit.Transactions, m.weight)
+			return m
+		},
 	}, needs.Image, replicas)
 	c.shards = (*running)(c)
 	return c

@@ -39,13 +39,14 @@ func (i *initialization) refuse(err error) { i.done(noProducer, err) }
 
 // needsID goes on when there is a spare producer id; the state may be another by then.
 func (i *initialization) needsID() {
+	asClient := i.c.env.State.Serving()
 	i.c.needs.NewProducerID(func(id int64, err error) {
 		if err != nil {
 			i.refuse(err)
 			return
 		}
 		i.spare = id
-		i.try()
+		asClient(i.try)
 	})
 }
 

@@ -3,6 +3,7 @@ package txn
 import (
 	"github.com/google/btree"
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -24,6 +25,7 @@ type machine struct {
 	byID        *btree.BTreeG[*transaction]
 	endings     map[string]*ending // markers under way, by transactional id
 	gone        bool
+	gauge       *statelimit.Gauge
 }
 
 func newMachine(c *Coordinator, l log) *machine {
@@ -48,7 +50,8 @@ func (m *machine) Replay(r coordinator.Replayed) {
 		m.byID.Delete(&transaction{id: id})
 	default:
 		t.recordEnd = r.Offset + 1
-		m.byID.ReplaceOrInsert(t)
+		was, _ := m.byID.ReplaceOrInsert(t)
+		t.room = t.roomAfter(was)
 		m.coordinator.watch(t)
 	}
 }
@@ -79,6 +82,9 @@ func (m *machine) nowMs() int64 { return m.log.Loop().UnixMilli() }
 func (m *machine) write(t *transaction, answer func(error)) error {
 	was := m.get(t.id)
 	checkChange(was, t)
+	if err := m.admit(was, t); err != nil {
+		return err
+	}
 	if invariant.Costly {
 		m.checkEndings()
 	}

@@ -60,6 +60,8 @@ type transaction struct {
 	abortReason event.Reason
 	// recordEnd is the offset after its record.
 	recordEnd int64
+	// room is the bytes that the id keeps for its partitions. No record has it.
+	room int64
 }
 
 // next is a copy to be changed.

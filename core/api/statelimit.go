@@ -1,0 +1,59 @@
+package api
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/lockstep/lockstep/core/auth"
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/record"
+)
+
+// The owners of state ask the node's ledger before they add any. This file tells the ledger whose
+// request that is, and has the part of the producers' admission that depends on a connection.
+
+// Identity implements statelimit.Client.
+func (k *call) Identity() (origin, clientID string) {
+	switch {
+	case k.client.isNode, isNodeID(k.req.ClientID) && k.isBroker():
+		return "", ""
+	case k.client.principal == auth.Anonymous:
+		return k.client.host, string(k.req.ClientID)
+	}
+	return k.client.principal.String(), string(k.req.ClientID)
+}
+
+// asItsClient runs a part of a handler that may add state, also in a later turn.
+func (k *call) asItsClient(work func()) {
+	ledger := k.server.Env.State
+	was := ledger.Serve(k)
+	work()
+	ledger.Serve(was)
+}
+
+var errSkipsRejected = fmt.Errorf("the batch may follow one that was rejected: %w",
+	kerr.ThrottlingQuotaExceeded)
+
+// admitProducer returns why the producer of a batch gets no entry in a partition, or nil.
+//
+// A log accepts any first sequence of an unknown producer. After a rejection, such a batch closes
+// the connection, and the client sends all its open batches again in their order.
+//
+// Counter-example without that:
+//
+//  1. A new producer pipelines the sequences 0 and 1. The broker rejects 0.
+//  2. Another producer expires, and the broker appends 1.
+//  3. The retry of 0 is out of order. The client loses it, or sends it after 1.
+func (p *produceCall) admitProducer(id event.Partition, b record.Batch) error {
+	isNew, err := p.server.Replicas.AdmitProducer(id, b.ProducerID())
+	switch {
+	case !isNew || p.conn == nil:
+	case err != nil:
+		p.conn.hasRejectedProducer = true
+	case p.conn.hasRejectedProducer && b.BaseSequence() != 0:
+		p.mustHangUp = true
+		return errSkipsRejected
+	}
+	return err
+}

@@ -1,0 +1,211 @@
+package group
+
+import (
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
+)
+
+// gauges count a machine's state; they are nil if the node has no limit.
+type gauges struct {
+	groups, offsets *statelimit.Gauge
+	ledger          *statelimit.Ledger
+}
+
+// size is what the members of a group take. A group keeps the room of its recent peak, so that its
+// members can rebalance and restart while the node rejects new state.
+type size struct {
+	bytes  int64 // at the last count, with what was admitted after it
+	peak   int64
+	peakAt int64 // ms
+}
+
+// peakTime is for how long a group keeps the room of its peak.
+const peakTime = 5 * time.Minute
+
+// quickWeight is the size of a group that is counted again for each admission, in bytes.
+const quickWeight = 256 << 10
+
+// recount weighs the members of a group, and returns the room that they keep.
+func (g *Group) recount(now int64) int64 {
+	s := &g.size
+	s.bytes = g.members.weight()
+	if _, isClassic := g.members.(*classic); !isClassic || !g.hasOffsets() {
+		s.bytes += weighGroup(g.id)
+	}
+	if s.bytes >= s.peak || now-s.peakAt > peakTime.Milliseconds() {
+		s.peak, s.peakAt = s.bytes, now
+	}
+	return s.peak
+}
+
+func (m *machine) weighGroups() (bytes int64) {
+	now := m.now()
+	for _, g := range m.groups { // order: a sum
+		bytes += g.recount(now)
+	}
+	return bytes
+}
+
+// admit decides whether the present client may add bytes to a group, which need not exist. The
+// error is GROUP_MAX_SIZE_REACHED.
+func (m *machine) admit(id string, want statelimit.Want, bytes int64) error {
+	if m.gauges.groups == nil || bytes <= 0 {
+		return nil
+	}
+	s := &size{}
+	if g := m.groups[id]; g == nil {
+		bytes += weighGroup(id)
+	} else if s = &g.size; s.bytes <= quickWeight {
+		g.recount(m.now())
+	}
+	after := s.bytes + bytes
+	if r := m.gauges.groups.Admit(want, min(bytes, after-s.peak)); r != nil {
+		return r.As(kerr.GroupMaxSizeReached)
+	}
+	if s.bytes = after; after >= s.peak {
+		s.peak, s.peakAt = after, m.now()
+	}
+	return nil
+}
+
+// admitJoin is admit for the JoinGroup of a classic group.
+func (m *machine) admitJoin(req *kmsg.JoinGroupRequest, from Client, protocols []protocol) error {
+	id := req.MemberID
+	if id == "" {
+		id = from.ID // a new id begins with it
+	}
+	bytes := weighMember(id, req.InstanceID, from, protocols) + weighTexts(req.ProtocolType)
+	c := m.classic(req.Group)
+	var old *member
+	if c != nil {
+		old = c.byID[req.MemberID]
+		if req.InstanceID != nil {
+			old = c.byIns[*req.InstanceID]
+		}
+	}
+	switch {
+	case old != nil:
+		was := old.weight() - weighAssignment(old.assignment) + weighTexts(c.typ)
+		return m.admit(req.Group, statelimit.Growth, bytes-was)
+	case req.MemberID == "":
+		return m.admit(req.Group, statelimit.New, bytes+usualBytes)
+	case c != nil && c.pending[id] != nil:
+		return m.admit(req.Group, statelimit.Growth, bytes+usualBytes-pendingBytes)
+	}
+	return nil // the member is unknown
+}
+
+// admitAssignments is admit for the SyncGroup of a classic group's leader.
+func (c *classic) admitAssignments(all []kmsg.SyncGroupRequestGroupAssignment) error {
+	var bytes int64
+	for _, a := range all {
+		if mb := c.byID[a.MemberID]; mb != nil {
+			bytes += max(weighAssignment(a.MemberAssignment)-weighAssignment(mb.assignment), 0)
+		}
+	}
+	return c.machine.admit(c.group.id, statelimit.Growth, bytes)
+}
+
+// admit is machine.admit for a heartbeat.
+func (h *heartbeat[A, X]) admit(bytes int64) error {
+	want := statelimit.Growth
+	if h.isNew {
+		want = statelimit.New
+	}
+	return h.modern.machine.admit(h.groupID, want, bytes)
+}
+
+// admitMember admits what the member has reported.
+func (h *heartbeat[A, X]) admitMember() error {
+	bytes := h.extraBytes
+	switch {
+	case h.isNew:
+		bytes += h.is.weight()
+	case len(h.records) > 0:
+		bytes += h.is.weight() - h.was.weight()
+	}
+	return h.admit(bytes)
+}
+
+// admitTargets admits a new target assignment.
+func (h *heartbeat[A, X]) admitTargets(targets map[string]A) error {
+	var bytes int64
+	for _, t := range targets { // order: a sum
+		bytes += weighTarget(t)
+	}
+	for _, t := range h.modern.target { // order: a sum
+		bytes -= weighTarget(t)
+	}
+	return h.admit(bytes)
+}
+
+// admitResolved admits the topics that the group's regular expressions match.
+func (c *consumerGroup) admitResolved(all map[string]*resolvedRegex) error {
+	return c.machine.admit(c.group.id, statelimit.Growth, weighRegexes(all)-weighRegexes(c.regexes))
+}
+
+// admitShareStates decides whether the present client may have the states of some partitions begun.
+// Their coordinators count them.
+func (m *machine) admitShareStates(group string, partitions int) error {
+	bytes := int64(partitions) * (statelimit.SharePartitionBytes + int64(len(group)))
+	if r := m.gauges.ledger.Admit(statelimit.ShareState, statelimit.New, bytes); r != nil {
+		return r.As(kerr.GroupMaxSizeReached)
+	}
+	return nil
+}
+
+// demand is the records of a commit that need memory.
+type demand struct {
+	bytes int64
+	of    []demander
+}
+
+// demander is the index of a record, and its partition's error code in the response.
+type demander struct {
+	record int
+	code   *int16
+}
+
+// note adds the last record of a commit to the demands, if it needs memory.
+func (b *commit) note(at offsetKey, metadata *string, code *int16) {
+	want, bytes := statelimit.New, weighOffset(at, "")
+	if metadata != nil {
+		bytes = weighOffset(at, *metadata)
+	}
+	if g := b.of; g != nil {
+		isOther := func(producer int64) bool { return producer != b.producer }
+		switch old, pending := g.offsets[at], g.pending[at]; {
+		case b.by.transactional && slices.ContainsFunc(pending, isOther):
+			want, bytes = statelimit.Growth, 2*bytes
+		case old != nil:
+			want, bytes = statelimit.Growth, bytes-weighOffset(at, old.metadata)
+		}
+	}
+	if d := &b.demands[want]; bytes > 0 {
+		d.bytes += bytes
+		d.of = append(d.of, demander{len(b.records) - 1, code})
+	}
+}
+
+// admit takes the offsets out of a commit for which the node has no room. Their partitions get
+// INVALID_COMMIT_OFFSET_SIZE, and the others are committed.
+func (b *commit) admit(gauge *statelimit.Gauge) {
+	if d := &b.demands[statelimit.New]; d.bytes > 0 && (b.of == nil || !b.of.hasOffsets()) {
+		d.bytes += offsetsBytes + weighTexts(b.group)
+	}
+	for want, d := range b.demands {
+		if gauge.Admit(statelimit.Want(want), d.bytes) == nil {
+			continue
+		}
+		for _, x := range d.of {
+			b.records[x.record].Key, *x.code = nil, kerr.InvalidCommitOffsetSize.Code
+		}
+	}
+	b.records = slices.DeleteFunc(b.records, func(r coordinator.Record) bool { return r.Key == nil })
+}

@@ -1,0 +1,213 @@
+// Package statelimit counts the memory of the state that clients create on a node, and decides
+// whether a client may create more.
+//
+// It never removes state. A follower, a coordinator that loads its partition and a node that starts
+// keep all that their logs have, also above the limit. Only requests are rejected.
+//
+// All kinds of state share one limit, but each keeps a small part that no other can take. The last
+// quarter of a kind's room is reserved, so that the client that has filled it fails first:
+//
+//	full to    from there on, the node rejects
+//	 8/16      nothing, but it warns
+//	12/16      new state of the client ids that have created most
+//	13/16      new state of the principals that have created most, or of such hosts if anonymous
+//	14/16      all new state
+//
+// The last 2/16 are for existing state that grows, again with the largest holders first. A node
+// that has loaded more than 14/16 allows as much growth on top of that.
+//
+// The methods of a nil Ledger and a nil Gauge count nothing, and admit everything.
+package statelimit
+
+import (
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/invariant"
+	"github.com/lockstep/lockstep/scheduler"
+)
+
+// Kind is a kind of state.
+type Kind uint8
+
+// The kinds.
+const (
+	Producers    Kind = iota // an entry for each producer id in each replica
+	Transactions             // transactional ids, with their partitions
+	Groups                   // groups of all types, with their members and assignments
+	Offsets                  // committed offsets
+	ShareState               // share-partitions, at their leaders and coordinators
+	Metadata                 // topics, hosted replicas, configs, ACLs, quotas and credentials
+	numKinds
+)
+
+var kindNames = [numKinds]string{
+	"producers", "transactions", "groups", "offsets", "share_state", "metadata",
+}
+
+func (k Kind) String() string { return kindNames[k] }
+
+// The bytes of items that one package admits and another counts.
+const (
+	ProducerBytes       = 256  // an entry in one replica, with its part of a snapshot
+	SharePartitionBytes = 1000 // at its leader and its coordinator together
+)
+
+// Want says what a request needs memory for.
+type Want uint8
+
+// The wants.
+const (
+	New    Want = iota // a producer, member, offset or topic that does not exist
+	Growth             // of one that exists
+)
+
+// Room is the bytes that a kind takes on a node, and may take there.
+type Room struct{ Used, Limit int64 }
+
+// Fill returns how full the room is with some more bytes, in 1024ths.
+func (r Room) Fill(bytes int64) int64 { return (r.Used + bytes) << 10 / max(r.Limit, 1) }
+
+// IsTight reports whether the room is full enough for a warning.
+func (r Room) IsTight() bool { return r.Limit > 0 && r.Used >= r.Limit/2 }
+
+// Ledger is the count of one node.
+type Ledger struct {
+	loop   scheduler.Loop
+	events event.Sink
+	limit  int64
+	kinds  [numKinds]account
+	client Client
+	// forgotten is the bytes of expired producers that a replay of the logs would create again.
+	forgotten int64
+}
+
+// account is the count of one kind.
+type account struct {
+	main    *Gauge
+	used    int64
+	grown   int64 // the net growth above 14/16
+	holders holders
+	notices notices
+}
+
+// NewLedger returns a ledger with a limit in bytes, or nil if that is 0.
+func NewLedger(loop scheduler.Loop, events event.Sink, limit int64) *Ledger {
+	if limit == 0 {
+		return nil
+	}
+	l := &Ledger{loop: loop, events: events, limit: limit}
+	for kind := range numKinds {
+		l.kinds[kind].main = l.NewGauge(kind, func() int64 { return 0 })
+	}
+	return l
+}
+
+// Serve makes a client the one that asks, and returns its predecessor. Nil is the node itself.
+func (l *Ledger) Serve(c Client) (was Client) {
+	if l != nil {
+		was, l.client = l.client, c
+	}
+	return was
+}
+
+// Serving returns a function that runs work for the present client, also in a later turn.
+func (l *Ledger) Serving() func(work func()) {
+	c := l.Serve(nil)
+	l.Serve(c)
+	return func(work func()) {
+		was := l.Serve(c)
+		work()
+		l.Serve(was)
+	}
+}
+
+// IsServing reports whether a client asks, and no node of the cluster.
+func (l *Ledger) IsServing() bool { return l != nil && holderOf(l.client) != holder{} }
+
+// Room returns the room of a kind on this node. Its limit falls when the other kinds grow.
+func (l *Ledger) Room(kind Kind) Room {
+	if l == nil {
+		return Room{}
+	}
+	reserved, limit := l.limit/32, l.limit
+	for other := range numKinds {
+		if other != kind {
+			limit -= max(l.kinds[other].used, reserved)
+		}
+	}
+	return Room{l.kinds[kind].used, max(limit, reserved, 1)}
+}
+
+// Admit decides whether the present client may add bytes to a kind. A Gauge must count them.
+func (l *Ledger) Admit(kind Kind, want Want, bytes int64) *Rejection {
+	return l.AdmitOn(ThisNode, l.Room(kind), kind, want, bytes)
+}
+
+// ThisNode stands for the id of the ledger's own node.
+const ThisNode = -1
+
+// AdmitOn is Admit for state that takes the room of some node, such as a follower.
+func (l *Ledger) AdmitOn(node int32, room Room, kind Kind, want Want, bytes int64) *Rejection {
+	if l == nil || bytes <= 0 {
+		return nil
+	}
+	a, by := &l.kinds[kind], holderOf(l.client)
+	excess := min(room.Used+bytes-room.Limit*14/16, bytes)
+	if want == New && !a.admitsNew(by, room, bytes) ||
+		want == Growth && excess > 0 && !a.admitsGrowth(by, room, excess) {
+		return l.reject(kind, by, node, room, bytes)
+	}
+	if want == Growth {
+		a.grown += max(excess, 0)
+	}
+	a.holders.add(by, bytes)
+	return nil
+}
+
+func (a *account) admitsNew(by holder, room Room, bytes int64) bool {
+	least := a.used / 32
+	upTo := int64(14)
+	switch {
+	case a.holders.clients.isAmongLargest(by, bytes, least):
+		upTo = 12
+	case a.holders.origins.isAmongLargest(by.origin(), bytes, least):
+		upTo = 13
+	}
+	return room.Used+bytes <= room.Limit*upTo/16
+}
+
+// admitsGrowth always admits the request of a node, which follows from one that was admitted.
+func (a *account) admitsGrowth(by holder, room Room, excess int64) bool {
+	least := min(a.used, room.Limit) / 32
+	upTo := int64(4)
+	switch {
+	case by == holder{}:
+		return true
+	case a.holders.clients.of(by)+excess >= least:
+		upTo = 2
+	case a.holders.origins.of(by.origin())+excess >= least:
+		upTo = 3
+	}
+	return a.grown+excess <= room.Limit*upTo/32
+}
+
+// change takes the news of a gauge.
+func (l *Ledger) change(kind Kind, bytes int64) {
+	a := &l.kinds[kind]
+	a.used += bytes
+	invariant.Check(a.used >= 0, "the state of %s has %d bytes", kind, a.used)
+	if bytes < 0 {
+		a.grown = max(a.grown+bytes, 0)
+		a.holders.shrinkTo(a.used)
+	}
+	l.warnIfDue(kind)
+}
+
+// Forget counts bytes of producers that have expired and are still in a log after its last
+// snapshot; negative ones end that. It reports whether a restart would need too much for them.
+func (l *Ledger) Forget(bytes int64) (isTooMuch bool) {
+	if l == nil {
+		return false
+	}
+	l.forgotten += bytes
+	return l.forgotten > l.limit/16
+}

@@ -1,0 +1,28 @@
+package core
+
+import (
+	"cmp"
+
+	"github.com/lockstep/lockstep/core/env"
+	"github.com/lockstep/lockstep/core/internal/metaweight"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
+	"github.com/lockstep/lockstep/core/metadata"
+)
+
+// limitState gives the node its ledger of the state that clients create.
+func (b *Broker) limitState(e *env.Env) {
+	e.State = statelimit.NewLedger(e.Loop, e.Event, cmp.Or(b.cfg.StateMaxBytes(), e.Memory.State))
+}
+
+// countMetadata has the ledger follow the image.
+func (b *Broker) countMetadata() {
+	if b.env.State == nil {
+		return
+	}
+	gauge := b.env.State.Main(statelimit.Metadata)
+	gauge.Watch(func() int64 { return metaweight.OfImage(b.Image()).On(b.cfg.NodeID) })
+	b.loader.Subscribe(func(*metadata.Image, *metadata.Delta) { gauge.Touch() })
+}
+
+// StateUsage is the memory that one kind of the clients' state takes on a node.
+type StateUsage = statelimit.Usage

@@ -1,0 +1,89 @@
+package storage
+
+import (
+	"maps"
+
+	"github.com/lockstep/lockstep/core/internal/statelimit"
+)
+
+// A log keeps every producer that its batches name until that expires. It only counts them; the
+// leader decides whether a new one may write.
+
+// KnowsProducer reports whether a batch of a producer takes no further entry.
+func (l *Log) KnowsProducer(id int64) bool {
+	return l.producers.states[id] != nil || l.producers.verifications[id] != nil || l.rebuilding
+}
+
+func (s *producers) weight() int64 {
+	return int64(len(s.states)+len(s.verifications)) * statelimit.ProducerBytes
+}
+
+// weighProducers returns the bytes of the producers in all logs.
+func (m *Manager) weighProducers() (bytes int64) {
+	for _, tree := range []logTree{m.logs, m.futures} {
+		tree.Ascend(func(l *Log) bool {
+			bytes += l.producers.weight() + int64(len(l.remembered))*statelimit.ProducerBytes
+			return true
+		})
+	}
+	return bytes
+}
+
+// countProducers follows a change of the log's producers, which had the given weight before.
+func (l *Log) countProducers(was int64) {
+	gauge := l.env.State.Main(statelimit.Producers)
+	switch is := l.producers.weight(); {
+	case is > was:
+		gauge.Add(is - was)
+	case is < was:
+		gauge.Touch()
+	}
+}
+
+// expireProducers forgets the idle producers.
+//
+// A restart derives the producers from the last snapshot and the batches after it, expired ones
+// too. So the log takes a new snapshot when the node has forgotten too many.
+func (l *Log) expireProducers() {
+	s := &l.producers
+	was, count := s.weight(), len(s.states)
+	s.expire(l.env.Loop.UnixMilli(), l.config.ProducerIDExpirationMs)
+	if len(s.states) < count/2 {
+		s.states = maps.Collect(maps.All(s.states)) // order: a copy, because a map never shrinks
+	}
+	l.countProducers(was)
+	expired := was - s.weight()
+	s.forgotten += expired
+	if l.env.State.Forget(expired) && s.forgotten > 0 && l.isSteady() && !l.isFull() {
+		l.renewSnapshot()
+	}
+}
+
+// renewSnapshot replaces the producer states from which a restart would begin.
+func (l *Log) renewSnapshot() {
+	if l.active.size > 0 {
+		l.roll()
+		return
+	}
+	if len(l.unsettled) > 0 {
+		return // the last roll has not written its snapshot yet
+	}
+	j, offset, content := newJob(l, nil, samePositions), l.active.base, l.takeSnapshot()
+	l.noteSnapshot()
+	l.upkeep.queue("renew snapshot", func(done func(error)) {
+		if j.isStale() {
+			done(nil)
+			return
+		}
+		steps(done,
+			func(next func(error)) { l.writeSnapshot(offset, content, next) },
+			func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
+			l.manifest.save)
+	}, nil)
+}
+
+// noteSnapshot says that a restart will not meet the producers that have expired so far.
+func (l *Log) noteSnapshot() {
+	l.env.State.Forget(-l.producers.forgotten)
+	l.producers.forgotten = 0
+}
