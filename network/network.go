@@ -175,6 +175,13 @@ type Handler interface {
 	Closed(c Conn, err error)
 }
 
+// HangUpHandler is a Handler that wants to know of the peer's close before the frames that are held
+// back, by SetReading or by the network, have been delivered.
+type HangUpHandler interface {
+	// HungUp is called at most once. The remaining frames and Closed follow as they would without it.
+	HungUp(c Conn)
+}
+
 // Listener accepts connections until closed.
 type Listener interface {
 	Addr() Addr // the bound address, with the real port

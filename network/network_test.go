@@ -20,6 +20,7 @@ type side struct {
 	frames   []*network.Frame
 	keep     bool // do not release
 	closed   int
+	hungUp   int
 	err      error
 	inCall   bool // a call into the seam is running: nothing may be called back
 	received func(msg any)

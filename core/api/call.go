@@ -190,6 +190,9 @@ func (k *call) answer() {
 	invariant.Check(k.state == open, "a request was answered twice")
 	k.state = answered
 	k.server.measure(k)
+	if k.chunks != nil && !k.conn.closed && k.conn.waiting[0] == k {
+		k.conn.doubtAfterLongPause()
+	}
 	k.letGoOfFrame()
 	k.endPoll()
 	if k.conn.large == k {

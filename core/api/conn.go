@@ -29,7 +29,11 @@ type conn struct {
 	bytesInFlight  int               // of requests that wait for their answer
 	mutedUntil     scheduler.Instant // a quota is used up
 	paused         bool              // what SetReading was told
+	pausedAt       scheduler.Instant // see doubtAfterLongPause
+	isInDoubt      bool              // likewise
 	closed         bool              // by either side
+	isDraining     bool              // closed by the client, whose acks=0 writes are still read
+	isTooLate      bool              // see dropIfTooLate
 	blocker        *parked           // see blocksRequests; nil: none
 	large          *call             // blocks requests like a blocker; see beginLarge
 	queued         []*call           // the end of waiting that is not dispatched yet
@@ -53,11 +57,11 @@ type conn struct {
 
 // Receive implements network.Handler.
 func (c *conn) Receive(_ network.Conn, msg any, f *network.Frame) {
-	if c.closed { // by us: what was under way is not worked on
+	req := msg.(*wire.Request)
+	if c.closed && (!c.isDraining || expectsResponse(req)) {
 		f.Release()
 		return
 	}
-	req := msg.(*wire.Request)
 	if c.inLine {
 		c.early = append(c.early, earlyRequest{req, f})
 		return
@@ -75,7 +79,9 @@ func (c *conn) Receive(_ network.Conn, msg any, f *network.Frame) {
 	k := c.server.newCall(req)
 	k.conn, k.frame, k.bytes, k.listener, k.controllerSide = c, f, len(f.Bytes), c.listener, c.controllerSide
 	k.client, k.came, k.cameAtStart = &c.client, c.lastUsed, !c.isLoaded()
-	c.waiting = append(c.waiting, k)
+	if !c.closed {
+		c.waiting = append(c.waiting, k)
+	}
 	k.classify()
 	c.server.admit(k)
 	if x := c.server.Env.Buggify; x.Fires(buggify.Mute) {
@@ -108,23 +114,11 @@ func (c *conn) receiveEarly() {
 
 // Closed implements network.Handler. What is still being worked on ends in call.answer.
 func (c *conn) Closed(_ network.Conn, err error) {
-	c.closed = true
-	c.receiveEarly()
-	if c.blocker != nil && !c.isLoaded() {
-		c.wake() // awaitsStart drops the requests
-	}
-	if c.blocker != nil && c.blocker.resume == nil {
-		c.wake() // run later, the queued requests could overwrite those of a new connection
-	}
-	c.dispatchQueued() // likewise, and a producer with acks=0 has finished with them
+	c.isDraining = false
+	c.isTooLate = c.isTooLate || c.paused // the client may have closed it long ago
+	c.abandon()
 	c.server.remove(c)
 	c.server.admission.leave(c)
-	for _, k := range c.waiting {
-		if k.state == answered {
-			k.finish()
-		}
-	}
-	c.waiting = nil
 	c.server.sessions.closed(c)
 	if c.controllerSide && c.server.Controller != nil && !c.server.closing {
 		c.server.Controller.OnConnectionClosed(c)
@@ -205,7 +199,7 @@ func (c *conn) hasTooManyCalls() bool {
 func (c *conn) updateReading() {
 	pause := c.inLine || c.stalled || c.isMuted() || c.hasTooManyCalls()
 	if pause != c.paused && !c.closed {
-		c.paused = pause
+		c.paused, c.pausedAt = pause, c.server.Env.Loop.Now()
 		c.net.SetReading(!pause)
 	}
 }
@@ -266,8 +260,8 @@ func (c *conn) send(k *call) {
 
 // close ends the connection from this side; nothing is sent on it any more.
 func (c *conn) close() {
-	if !c.closed {
-		c.closed = true
+	if !c.closed || c.isDraining {
+		c.closed, c.isDraining = true, false
 		c.net.Close()
 	}
 }

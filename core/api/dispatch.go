@@ -54,6 +54,9 @@ func (k *call) runWithTopics() {
 type Began struct{}
 
 func (k *call) runHandler() {
+	if k.dropIfTooLate() {
+		return
+	}
 	k.audit(Began{})
 	k.beginWork()
 	ledger := k.server.Env.State

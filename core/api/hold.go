@@ -50,7 +50,7 @@ func (k *call) awaitsTopics() bool {
 // check parks the request for what the broker lacks, or serves it.
 func (h *hold) check() {
 	k, s := h.call, h.call.server
-	mayWait := s.Env.Loop.Now() < h.until && !k.conn.closed
+	mayWait := s.Env.Loop.Now() < h.until && (!k.conn.closed || !expectsResponse(k.req))
 	switch lack := k.lacks(); {
 	case mayWait && lack == lacksNews && !h.asked:
 		h.asked = true

@@ -12,6 +12,8 @@ type waitList []*parked
 type parked struct {
 	resume  func()
 	blocked *conn // nil with blocksResponses
+
+	outlivesClose bool // it is a write with acks=0
 }
 
 // blocking is what a parked request holds up on its connection.
@@ -26,7 +28,7 @@ const (
 // that is already running has no resume, and only blocks the others until its connection closes.
 func (k *call) park(list *waitList, blocks blocking, resume func()) {
 	invariant.Check(k.state == open, "a request was parked after its response")
-	p := &parked{resume: resume}
+	p := &parked{resume: resume, outlivesClose: !expectsResponse(k.req)}
 	if blocks == blocksRequests {
 		invariant.Check(k.conn.blocker == nil, "two parked requests block one connection")
 		p.blocked, k.conn.blocker = k.conn, p
@@ -65,7 +67,9 @@ func (p *parked) wake() {
 	}
 }
 
-func (c *conn) isBlocked() bool { return c.blocker != nil || c.large != nil }
+func (c *conn) isBlocked() bool {
+	return c.blocker != nil || c.large != nil || c.isInDoubt && !c.closed
+}
 
 // awaitsResponse reports whether a connection without pipelining has a request under way.
 func (c *conn) awaitsResponse() bool {

@@ -63,6 +63,8 @@ type conn struct {
 	paused   bool // SetReading(false)
 	grace    int  // frames that may come although paused
 	pauses   uint64
+
+	hasHungUp bool // HungUp was called
 }
 
 // send is one frame of the process.
@@ -306,6 +308,19 @@ func (c *conn) deliver() {
 	for c.state == open && c.taken < len(c.arriving) && c.arriving[c.taken].due <= now && c.mayRead() {
 		c.receive(c.take())
 	}
+	if h, ok := c.handler.(network.HangUpHandler); ok && !c.hasHungUp && c.isEndHeldBack(now) {
+		c.hasHungUp = true
+		h.HungUp(c)
+	}
+}
+
+// isEndHeldBack reports whether the peer's close has arrived, but was not delivered.
+func (c *conn) isEndHeldBack(now scheduler.Instant) bool {
+	if c.state != open || c.taken == len(c.arriving) {
+		return false
+	}
+	last := c.arriving[len(c.arriving)-1]
+	return last.frame == nil && last.due <= now
 }
 
 func (c *conn) mayRead() bool {

@@ -139,6 +139,8 @@ func (r *reservation) take(h *budget.Holding, n int64) error {
 		return nil
 	}
 	r.deliver()
+	r.conn.beginWait()
+	defer r.conn.endWait()
 	ctx, cancel := context.WithTimeout(r.conn.ctx, maxMemoryWait)
 	defer cancel()
 	switch {

@@ -59,6 +59,8 @@ type conn struct {
 	unfinished *batch // flush wrote a part of it; it leaves before out
 	direct     direct // belongs to the goroutine that set writing
 
+	watch hangUpWatch // the reader's own
+
 	responses responses
 	pausedFor int // checks of the watchdog that found it paused, since it was last read
 
@@ -68,6 +70,7 @@ type conn struct {
 	heldNext  int
 	closing   bool // Close was called
 	gone      bool // Closed was called
+	hasHungUp bool // HungUp was called
 	deliverFn func()
 	finishFn  func()
 	flushFn   func() (done func())
@@ -210,12 +213,21 @@ func (c *conn) put(frames []received, lone bool, err error) bool {
 			c.net.loop.Post(c.deliverFn)
 		}
 	}
+	return err == nil && c.awaitRoom()
+}
+
+// awaitRoom waits until the reader may continue; false if the connection ended.
+func (c *conn) awaitRoom() bool {
 	c.mu.Lock()
+	if !c.ended && c.isTooFarAhead() {
+		c.beginWait()
+		defer c.endWait()
+	}
 	defer c.mu.Unlock()
-	for !c.ended && err == nil && c.isTooFarAhead() {
+	for !c.ended && c.isTooFarAhead() {
 		c.room.Wait()
 	}
-	return !c.ended && err == nil
+	return !c.ended
 }
 
 // isTooFarAhead reports whether the reader must wait: for the loop, or for the peer to read. Holds mu.
@@ -244,6 +256,7 @@ func (c *conn) queue(frames []received, err error) bool {
 // ended, so does the connection. On the loop.
 func (c *conn) deliver() {
 	if c.isBlocked() {
+		c.noteHeldBack()
 		return // without take, so that the reader stops too
 	}
 	readErr := c.take()
@@ -254,6 +267,7 @@ func (c *conn) deliver() {
 		c.handler.Receive(c, r.msg, r.frame)
 	}
 	if c.heldNext < len(c.held) {
+		c.noteHeldBack()
 		return
 	}
 	c.held, c.heldNext = c.held[:0], 0
