@@ -67,6 +67,9 @@ func (e *RegionError) Unwrap() error { return e.Err }
 type Chunk struct {
 	Bytes  []byte
 	Region disk.Region
+	// Pinned is the memory that Bytes keep from other uses until they are sent, beyond what a copy
+	// of them would take. Networks ignore it.
+	Pinned int
 }
 
 // Len is the chunk's size in bytes.

@@ -75,7 +75,7 @@ func fetchAPI() descriptor {
 func (k *call) replyFetched(resp *wire.FetchResponse, release func()) {
 	k.countFetchErrors(resp)
 	k.head, k.sending = wire.AppendFetch(k.head, k.sending, resp, k.req.Version, k.req.CorrelationID)
-	k.replyChunks(k.sending, release)
+	k.replyRecords(k.sending, release)
 }
 
 // fetchCall is one Fetch on its way. It is used again for another.

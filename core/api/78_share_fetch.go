@@ -114,7 +114,7 @@ func (k *call) replyShareFetched(answers []share.Answer, err error) {
 	if isEmpty {
 		k.pauseEmptyPoll()
 	}
-	k.replyChunks(wire.EncodeShareFetch(resp, k.req.Version, k.req.CorrelationID), func() {
+	k.replyRecords(wire.EncodeShareFetch(resp, k.req.Version, k.req.CorrelationID), func() {
 		for i := range answers {
 			answers[i].Slice.Release()
 		}

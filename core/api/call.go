@@ -32,6 +32,7 @@ type call struct {
 	frame          *network.Frame
 	bytes          int
 	held           int           // see holdResponse
+	pinned         int64         // see replyRecords
 	polling        int64         // see pollFor
 	notWaited      time.Duration // see pauseEmptyPoll
 	came           scheduler.Instant
@@ -43,6 +44,7 @@ type call struct {
 	cameAtStart    bool // before the node had loaded its state
 	hangUp         bool // close the connection instead of answering
 	isNumbered     bool // see dropIfSuperseded
+	isCopied       bool // see replyCopy
 	denials        denials
 	errors         callErrors
 	chunks         []network.Chunk
@@ -203,7 +205,9 @@ func (k *call) answer() {
 		return
 	}
 	k.classify() // this may be the response that ends the authentication
-	k.holdResponse()
+	if k.conn.waiting[0] != k {
+		k.holdResponse()
+	}
 	if x := k.server.Env.Buggify; x.Fires(buggify.AnswerLate) {
 		k.server.Env.Loop.AfterFunc(x.Delay(buggify.AnswerLate, 100*time.Millisecond), k.conn.flush)
 		return
@@ -227,6 +231,9 @@ func (k *call) letGoOfFrame() {
 
 func (k *call) finish() {
 	k.state = done
+	if k.pinned > 0 {
+		k.unpin()
+	}
 	if k.release != nil {
 		k.release()
 	}

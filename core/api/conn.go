@@ -37,6 +37,7 @@ type conn struct {
 	blocker        *parked           // see blocksRequests; nil: none
 	large          *call             // blocks requests like a blocker; see beginLarge
 	queued         []*call           // the end of waiting that is not dispatched yet
+	pins           connPins
 	login          login
 	offsets        addedOffsets
 	lastUsed       scheduler.Instant
@@ -244,7 +245,7 @@ func (c *conn) send(k *call) {
 		c.close()
 	case k.chunks == nil: // acks=0: no answer at all
 		k.finish()
-	case k.release == nil:
+	case k.release == nil || k.isCopied: // the network retains the files of regions
 		c.net.Send(k.chunks, nil)
 		k.finish()
 		if k.req.Produce != nil { // its answer is not in the call's memory

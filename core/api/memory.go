@@ -71,17 +71,12 @@ func (a *admission) hasPlaceForBroker(l *listener) bool {
 		s.Image().NumBrokers() > 1 && a.open[0]+a.open[1] < most-most/16
 }
 
-// holdResponse counts a response that waits behind an earlier request of its connection.
+// holdResponse counts a response that waits for its copy, or behind an earlier request.
 func (k *call) holdResponse() {
-	c := k.conn
-	if c.budget == nil || c.waiting[0] == k {
-		return
+	if budget := k.conn.budget; budget != nil {
+		k.held = k.req.Cost + bytesInMemory(k.chunks)
+		budget.HoldResponse(k.held)
 	}
-	k.held = k.req.Cost
-	for i := range k.chunks {
-		k.held += len(k.chunks[i].Bytes)
-	}
-	c.budget.HoldResponse(k.held)
 }
 
 // releaseResponse ends holdResponse.

@@ -73,6 +73,7 @@ type Server struct {
 	conns         []*conn       // in no order but a repeatable one
 	stalled       []*conn       // not read until bytes in flight fall; in order of stalling
 	bytesInFlight int
+	pins          pins
 	polling       int64 // see pollFor
 	maxFetchBytes int   // fetch.max.bytes; the first batch of a response may exceed it (KIP-74)
 	sessions      sessions

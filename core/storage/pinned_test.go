@@ -30,3 +30,14 @@ func TestRecentBatchesCountTheFramesThatTheyKeep(t *testing.T) {
 		t.Errorf("%d frames and %d bytes are left", frames, all.pinned)
 	}
 }
+
+func TestChunkReportsTheRestOfItsFrameAsPinned(t *testing.T) {
+	f := network.NewFrame(make([]byte, 1000), nil)
+	var s Slice
+	for _, at := range []int{100, 200} {
+		s.addBytes(&recentBatch{bytes: f.Bytes[at : at+100], frame: f})
+	}
+	if len(s.Chunks) != 1 || s.Chunks[0].Pinned != 800 {
+		t.Errorf("%d chunks; the first pins %d bytes, want 800", len(s.Chunks), s.Chunks[0].Pinned)
+	}
+}

@@ -151,12 +151,21 @@ func (s *Slice) addBytes(e *recentBatch) {
 	n, k := len(s.Chunks), len(s.frames)
 	if n > 0 && k > 0 && e.frame != nil && s.frames[k-1] == e.frame && neighbours(s.Chunks[n-1].Bytes, e.bytes) {
 		before := s.Chunks[n-1].Bytes
-		s.Chunks[n-1].Bytes = before[:len(before)+len(e.bytes)]
+		s.Chunks[n-1] = partOf(e.frame.Bytes, before[:len(before)+len(e.bytes)])
 		return
 	}
 	e.frame.Retain()
 	s.frames = append(s.frames, e.frame)
-	s.Chunks = append(s.Chunks, network.Chunk{Bytes: e.bytes})
+	whole := e.bytes
+	if e.frame != nil {
+		whole = e.frame.Bytes
+	}
+	s.Chunks = append(s.Chunks, partOf(whole, e.bytes))
+}
+
+// partOf returns a chunk of bytes that keep a whole buffer in memory.
+func partOf(whole, part []byte) network.Chunk {
+	return network.Chunk{Bytes: part, Pinned: max(cap(whole)-len(part), 0)}
 }
 
 // neighbours says whether b begins where a ends in the same array.

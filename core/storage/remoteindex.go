@@ -93,11 +93,12 @@ func EndOfUnmarked(aborted []AbortedTxn, upTo int64) int64 {
 	return upTo
 }
 
-// AddFrame adds whole batches that lie in a frame. The slice retains the frame.
+// AddFrame adds whole batches that lie in a cache's frame. The slice retains the frame, and so
+// pins all of it.
 func (s *Slice) AddFrame(f *network.Frame, batches []byte) {
 	f.Retain()
 	s.frames = append(s.frames, f)
-	s.Chunks = append(s.Chunks, network.Chunk{Bytes: batches})
+	s.Chunks = append(s.Chunks, network.Chunk{Bytes: batches, Pinned: cap(f.Bytes)})
 	s.Len += len(batches)
 }
 

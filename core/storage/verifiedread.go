@@ -102,7 +102,7 @@ func (c *coldRead) onVerified(batches []byte, found scanResult) {
 			c.log.inspector.suspect(c.seg)
 		}
 		c.finish(Slice{
-			Chunks: []network.Chunk{{Bytes: batches}}, Len: len(batches),
+			Chunks: []network.Chunk{partOf(batches, batches)}, Len: len(batches),
 			FirstOffset: c.first, NextOffset: found.next, UpperBound: found.next,
 		}, nil)
 	case found.err != nil:

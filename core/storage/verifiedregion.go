@@ -32,7 +32,7 @@ func (c *coldRead) verifyRegion() {
 			return
 		}
 		c.finish(Slice{
-			Chunks: []network.Chunk{{Bytes: frame.Bytes[:size]}}, Len: size,
+			Chunks: []network.Chunk{partOf(frame.Bytes, frame.Bytes[:size])}, Len: size,
 			FirstOffset: c.first, NextOffset: c.next, UpperBound: c.next,
 			frames: []*network.Frame{frame},
 		}, nil)
