@@ -52,7 +52,7 @@ type Measure struct {
 	HandOvers      map[string]int64 // that this controller accepted, by reason
 	Demotions      int64            // of brokers whose disk hung, by this controller
 	Disks          []DiskMeasure
-	ClientState    []StateUsage // nil if the node has no limit
+	ClientState    StateUsage // zero if the node has no limit
 
 	FailedAuthentications map[string]int64 // by listener
 	CertificateExpiry     map[string]int64 // Unix ms, by listener with TLS

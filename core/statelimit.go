@@ -24,5 +24,8 @@ func (b *Broker) countMetadata() {
 	b.loader.Subscribe(func(*metadata.Image, *metadata.Delta) { gauge.Touch() })
 }
 
-// StateUsage is the memory that one kind of the clients' state takes on a node.
+// StateUsage is the memory that the clients' state takes on a node.
 type StateUsage = statelimit.Usage
+
+// StateKindUsage is the part of that for one kind.
+type StateKindUsage = statelimit.KindUsage

@@ -292,11 +292,11 @@ var (
 	stateUsed = gauge("lockstep_memory_state_used_bytes",
 		"Estimated memory of a kind of state that clients have created.")
 	stateLimit = gauge("lockstep_memory_state_limit_bytes",
-		"What memory.state.max.bytes leaves to a kind of state, next to the other kinds.")
+		"memory.state.max.bytes: the limit for all kinds together.")
 	stateRejections = counter("lockstep_memory_state_rejections_total",
 		"Times that the node had no room for a client's state.")
 	stateHolder = gauge("lockstep_memory_state_largest_holder_bytes",
-		"Estimated bytes of the client that has created most of a kind on this node. "+
+		"Estimated bytes of the client that has created most state on this node. "+
 			"An anonymous client has its host as the principal.")
 )
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/lockstep/lockstep/core"
 	"github.com/lockstep/lockstep/core/api"
 	dto "github.com/prometheus/client_model/go"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -201,15 +202,21 @@ func (w *writer) memory() {
 		w.count(memoryWaiting, int64(s.Waiting), of)
 		w.count(memoryClosed, s.Closed, of)
 	}
-	for _, s := range w.ClientState {
-		of := w.label("kind", s.Kind)
-		w.count(stateUsed, s.Used, of)
-		w.count(stateLimit, s.Limit, of)
-		w.count(stateRejections, s.Rejections, of)
-		if s.Held > 0 {
-			client, principal := w.pair("client_id", s.ClientID), w.pair("principal", s.Origin)
-			w.count(stateHolder, s.Held, labels{client, w.pair("kind", s.Kind), principal})
-		}
+	w.clientState(&w.ClientState)
+}
+
+func (w *writer) clientState(s *core.StateUsage) {
+	if s.Limit > 0 {
+		w.count(stateLimit, s.Limit, nil)
+	}
+	for _, k := range s.Kinds {
+		of := w.label("kind", k.Name)
+		w.count(stateUsed, k.Used, of)
+		w.count(stateRejections, k.Rejections, of)
+	}
+	if s.Held > 0 {
+		of := labels{w.pair("client_id", s.ClientID), w.pair("principal", s.Origin)}
+		w.count(stateHolder, s.Held, of)
 	}
 }
 

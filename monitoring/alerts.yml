@@ -357,14 +357,14 @@ groups:
       - alert: ClientStateNearLimit
         # The holder's labels are added if the node knows one.
         expr: >-
-          (lockstep_memory_state_used_bytes / lockstep_memory_state_limit_bytes > 0.5)
-          * on (job, instance, kind) group_left (principal, client_id)
+          (sum without (kind) (lockstep_memory_state_used_bytes) / lockstep_memory_state_limit_bytes > 0.5)
+          * on (job, instance) group_left (principal, client_id)
           (lockstep_memory_state_largest_holder_bytes ^ 0
-          or on (job, instance, kind) lockstep_memory_state_limit_bytes ^ 0)
+          or on (job, instance) lockstep_memory_state_limit_bytes ^ 0)
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.kind }} fill {{ $value | humanizePercentage }} of their memory on {{ $labels.instance }}{{ if $labels.principal }}, most for client {{ $labels.client_id }} of {{ $labels.principal }}{{ end }}"
+          summary: "The clients' state fills {{ $value | humanizePercentage }} of its memory on {{ $labels.instance }}{{ if $labels.principal }}, most for client {{ $labels.client_id }} of {{ $labels.principal }}{{ end }}"
           action: Fix the client, or give the node more memory. It rejects new state from 75 % on. See docs/limits.md.
       - alert: MetricsOmitted
         expr: lockstep_metrics_omitted > 0

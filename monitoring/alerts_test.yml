@@ -422,20 +422,21 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="lockstep",instance="a"}', values: '1x30'}
-      - {series: 'lockstep_memory_state_limit_bytes{job="lockstep",instance="a",kind="producers"}', values: '100x30'}
-      - {series: 'lockstep_memory_state_used_bytes{job="lockstep",instance="a",kind="producers"}', values: '40x9 60x20'}
-      - {series: 'lockstep_memory_state_largest_holder_bytes{job="lockstep",instance="a",kind="producers",principal="User:app",client_id="producer-*"}', values: '30x30'}
-      - {series: 'lockstep_memory_state_limit_bytes{job="lockstep",instance="a",kind="groups"}', values: '100x30'}
-      - {series: 'lockstep_memory_state_used_bytes{job="lockstep",instance="a",kind="groups"}', values: '40x9 60x20'}
+      - {series: 'lockstep_memory_state_limit_bytes{job="lockstep",instance="a"}', values: '100x30'}
+      - {series: 'lockstep_memory_state_used_bytes{job="lockstep",instance="a",kind="producers"}', values: '10x9 30x20'}
+      - {series: 'lockstep_memory_state_used_bytes{job="lockstep",instance="a",kind="groups"}', values: '30x30'}
+      - {series: 'lockstep_memory_state_largest_holder_bytes{job="lockstep",instance="a",principal="User:app",client_id="producer-*"}', values: '30x30'}
+      - {series: 'lockstep_memory_state_limit_bytes{job="lockstep",instance="b"}', values: '100x30'}
+      - {series: 'lockstep_memory_state_used_bytes{job="lockstep",instance="b",kind="groups"}', values: '40x9 60x20'}
     promql_expr_test:
       - eval_time: 9m
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples: []
       - eval_time: 13m
-        expr: count by (alertname, kind, client_id) (ALERTS{alertstate="firing"})
+        expr: count by (alertname, instance, client_id) (ALERTS{alertstate="firing"})
         exp_samples:
-          - {labels: '{alertname="ClientStateNearLimit",kind="producers",client_id="producer-*"}', value: 1}
-          - {labels: '{alertname="ClientStateNearLimit",kind="groups"}', value: 1}
+          - {labels: '{alertname="ClientStateNearLimit",instance="a",client_id="producer-*"}', value: 1}
+          - {labels: '{alertname="ClientStateNearLimit",instance="b"}', value: 1}
   - name: the object store and its metadata fail and recover; a single failure does not alert
     interval: 1m
     input_series:

@@ -41,7 +41,7 @@ func (c *Controller) BrokerHeartbeat(req *kmsg.BrokerHeartbeatRequest, done func
 	current, next := c.controlStates(b, s, req)
 	c.noteDisk(b, s, req)
 	c.noteLinks(s, req)
-	s.metadataLimit = statelimit.RoomOf(&req.UnknownTags).Limit
+	s.room = statelimit.RoomOf(&req.UnknownTags)
 	if next == stateUnfenced && (c.staysFenced(b, s) || b.Fenced && c.mustBeFenced(b.ID)) {
 		next = stateFenced
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/google/btree"
 
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/scheduler"
 )
 
@@ -22,8 +23,7 @@ type session struct {
 	// isStarting: the last heartbeat left the broker fenced, and it is not shutting down.
 	isStarting bool
 	health     health
-	// metadataLimit is the bytes that the broker has for metadata; 0: it has reported none.
-	metadataLimit int64
+	room       statelimit.Room // by its last heartbeat; zero if it has no limit
 }
 
 // sessions tracks who was heard of when, with one timer for the first to expire.

@@ -12,7 +12,7 @@ import (
 )
 
 // Every node holds all metadata, so a client's change must fit the node that has the least room.
-// Brokers report their limits in heartbeats. The controller computes their use itself, because the
+// Brokers report their room in heartbeats. The controller counts their metadata itself, because the
 // reports would lag behind its own writes.
 
 // weight is the count of the image at some time, with the changes that were admitted after that.
@@ -60,17 +60,18 @@ func (c *Controller) admit(records []metadata.Record) error {
 // tightestFor returns the node that is fullest after a change, of those on which it takes room.
 func (c *Controller) tightestFor(change *metaweight.Count) (node int32, room statelimit.Room) {
 	count, fill := c.weigh(), int64(-1)
-	consider := func(id int32, limit int64) {
-		r := statelimit.Room{Used: count.On(id), Limit: limit}
-		if more := change.On(id); limit > 0 && more > 0 && r.Fill(more) > fill {
+	consider := func(id int32, r statelimit.Room) {
+		r.Used += count.On(id) - r.OfKind
+		r.OfKind = count.On(id)
+		if more := change.On(id); r.Limit > 0 && more > 0 && r.Fill(more) > fill {
 			node, room, fill = id, r, r.Fill(more)
 		}
 	}
 	node, room = c.cfg.NodeID, c.env.State.Room(statelimit.Metadata)
-	consider(node, room.Limit)
+	consider(node, room)
 	c.img.Brokers(func(b *metadata.Broker) bool {
 		if s := c.sessions.byID[b.ID]; s != nil {
-			consider(b.ID, s.metadataLimit)
+			consider(b.ID, s.room)
 		}
 		return true
 	})

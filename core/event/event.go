@@ -256,8 +256,8 @@ const (
 	// links, and what follows. Len: 1 if that node is the controller itself, which resigns
 	NodeCutOff
 
-	// StateGrown: a kind of the clients' state has filled another eighth of its room, from the half
-	// on. Epoch: the kind, Offset: its bytes, Len: its limit, Note: a sentence
+	// StateGrown: the clients' state has filled another eighth of its limit, from the half on.
+	// Offset: its bytes, Len: its limit, Note: a sentence
 	StateGrown
 	StateRejected // a request got no room; once a minute for each kind. The fields likewise
 

@@ -49,7 +49,7 @@ func (h holder) String() string {
 	return fmt.Sprintf("client id %q of %q", h.clientID, h.from)
 }
 
-// holders estimates which clients hold a kind of state. No entry of the state names its creator, so
+// holders estimates which clients hold the state. No entry of the state names its creator, so
 // this counts what each client has created on this node, and takes removals from all in proportion.
 type holders struct{ clients, origins ranking }
 

@@ -4,8 +4,8 @@
 // It never removes state. A follower, a coordinator that loads its partition and a node that starts
 // keep all that their logs have, also above the limit. Only requests are rejected.
 //
-// All kinds of state share one limit, but each keeps a small part that no other can take. The last
-// quarter of a kind's room is reserved, so that the client that has filled it fails first:
+// All kinds of state share one limit. Its last quarter is reserved, so that the client that has
+// filled it fails first:
 //
 //	full to    from there on, the node rejects
 //	 8/16      nothing, but it warns
@@ -14,7 +14,8 @@
 //	14/16      all new state
 //
 // The last 2/16 are for existing state that grows, again with the largest holders first. A node
-// that has loaded more than 14/16 allows as much growth on top of that.
+// that has loaded more than 14/16 allows as much growth on top of that. Small clients may always bring
+// a kind up to 1/32, so that a node with too many partitions still accepts some producers.
 //
 // The methods of a nil Ledger and a nil Gauge count nothing, and admit everything.
 package statelimit
@@ -60,8 +61,11 @@ const (
 	Growth             // of one that exists
 )
 
-// Room is the bytes that a kind takes on a node, and may take there.
-type Room struct{ Used, Limit int64 }
+// Room is the bytes of state that a node holds, and may hold.
+type Room struct {
+	Used, Limit int64
+	OfKind      int64 // the part of Used that is of the kind in question
+}
 
 // Fill returns how full the room is with some more bytes, in 1024ths.
 func (r Room) Fill(bytes int64) int64 { return (r.Used + bytes) << 10 / max(r.Limit, 1) }
@@ -75,18 +79,22 @@ type Ledger struct {
 	events event.Sink
 	limit  int64
 	kinds  [numKinds]account
-	client Client
+	used   int64 // Invariant: it is the sum over the kinds
+	grown  int64 // the net growth above 14/16
 	// forgotten is the bytes of expired producers that a replay of the logs would create again.
 	forgotten int64
+
+	client   Client
+	holders  holders
+	warnedAt int64 // eighths of the limit
 }
 
 // account is the count of one kind.
 type account struct {
-	main    *Gauge
-	used    int64
-	grown   int64 // the net growth above 14/16
-	holders holders
-	notices notices
+	main       *Gauge
+	used       int64
+	rejections int64
+	quietUntil scheduler.Instant // no rejection is reported before
 }
 
 // NewLedger returns a ledger with a limit in bytes, or nil if that is 0.
@@ -123,18 +131,12 @@ func (l *Ledger) Serving() func(work func()) {
 // IsServing reports whether a client asks, and no node of the cluster.
 func (l *Ledger) IsServing() bool { return l != nil && holderOf(l.client) != holder{} }
 
-// Room returns the room of a kind on this node. Its limit falls when the other kinds grow.
+// Room returns the room of this node for a kind.
 func (l *Ledger) Room(kind Kind) Room {
 	if l == nil {
 		return Room{}
 	}
-	reserved, limit := l.limit/32, l.limit
-	for other := range numKinds {
-		if other != kind {
-			limit -= max(l.kinds[other].used, reserved)
-		}
-	}
-	return Room{l.kinds[kind].used, max(limit, reserved, 1)}
+	return Room{Used: l.used, Limit: l.limit, OfKind: l.kinds[kind].used}
 }
 
 // Admit decides whether the present client may add bytes to a kind. A Gauge must count them.
@@ -150,56 +152,55 @@ func (l *Ledger) AdmitOn(node int32, room Room, kind Kind, want Want, bytes int6
 	if l == nil || bytes <= 0 {
 		return nil
 	}
-	a, by := &l.kinds[kind], holderOf(l.client)
+	by := holderOf(l.client)
 	excess := min(room.Used+bytes-room.Limit*14/16, bytes)
-	if want == New && !a.admitsNew(by, room, bytes) ||
-		want == Growth && excess > 0 && !a.admitsGrowth(by, room, excess) {
+	if want == New && !l.admitsNew(by, room, bytes) ||
+		want == Growth && excess > 0 && !l.admitsGrowth(by, room, excess) {
 		return l.reject(kind, by, node, room, bytes)
 	}
 	if want == Growth {
-		a.grown += max(excess, 0)
+		l.grown += max(excess, 0)
 	}
-	a.holders.add(by, bytes)
+	l.holders.add(by, bytes)
 	return nil
 }
 
-func (a *account) admitsNew(by holder, room Room, bytes int64) bool {
-	least := a.used / 32
-	upTo := int64(14)
+func (l *Ledger) admitsNew(by holder, room Room, bytes int64) bool {
+	least, after := min(l.used, room.Limit)/32, room.Used+bytes
 	switch {
-	case a.holders.clients.isAmongLargest(by, bytes, least):
-		upTo = 12
-	case a.holders.origins.isAmongLargest(by.origin(), bytes, least):
-		upTo = 13
+	case l.holders.clients.isAmongLargest(by, bytes, least):
+		return after <= room.Limit*12/16
+	case l.holders.origins.isAmongLargest(by.origin(), bytes, least):
+		return after <= room.Limit*13/16
 	}
-	return room.Used+bytes <= room.Limit*upTo/16
+	return after <= room.Limit*14/16 || room.OfKind+bytes <= room.Limit/32
 }
 
 // admitsGrowth always admits the request of a node, which follows from one that was admitted.
-func (a *account) admitsGrowth(by holder, room Room, excess int64) bool {
-	least := min(a.used, room.Limit) / 32
-	upTo := int64(4)
+func (l *Ledger) admitsGrowth(by holder, room Room, excess int64) bool {
+	least, after := min(l.used, room.Limit)/32, l.grown+excess
 	switch {
 	case by == holder{}:
 		return true
-	case a.holders.clients.of(by)+excess >= least:
-		upTo = 2
-	case a.holders.origins.of(by.origin())+excess >= least:
-		upTo = 3
+	case l.holders.clients.of(by)+excess >= least:
+		return after <= room.Limit*2/32
+	case l.holders.origins.of(by.origin())+excess >= least:
+		return after <= room.Limit*3/32
 	}
-	return a.grown+excess <= room.Limit*upTo/32
+	return after <= room.Limit*4/32
 }
 
 // change takes the news of a gauge.
 func (l *Ledger) change(kind Kind, bytes int64) {
 	a := &l.kinds[kind]
 	a.used += bytes
+	l.used += bytes
 	invariant.Check(a.used >= 0, "the state of %s has %d bytes", kind, a.used)
 	if bytes < 0 {
-		a.grown = max(a.grown+bytes, 0)
-		a.holders.shrinkTo(a.used)
+		l.grown = max(l.grown+bytes, 0)
+		l.holders.shrinkTo(l.used)
 	}
-	l.warnIfDue(kind)
+	l.warnIfDue()
 }
 
 // Forget counts bytes of producers that have expired and are still in a log after its last

@@ -12,10 +12,15 @@ import (
 // metadata. A node that does not know it ignores it.
 const roomTag = 0x4c64
 
+const roomSize = 3 * 8
+
 // SetRoom reports a broker's room to the node that admits its state.
 func SetRoom(tags *kmsg.Tags, r Room) {
-	value := binary.BigEndian.AppendUint64(make([]byte, 0, 16), uint64(r.Used))
-	tags.Set(roomTag, binary.BigEndian.AppendUint64(value, uint64(r.Limit)))
+	value := make([]byte, 0, roomSize)
+	for _, n := range []int64{r.Used, r.Limit, r.OfKind} {
+		value = binary.BigEndian.AppendUint64(value, uint64(n))
+	}
+	tags.Set(roomTag, value)
 }
 
 // RoomOf returns what SetRoom has reported, or the zero Room.
@@ -24,10 +29,10 @@ func RoomOf(tags *kmsg.Tags) Room {
 		return Room{}
 	}
 	value := tagged.Find(tags, roomTag)
-	if len(value) != 16 {
+	if len(value) != roomSize {
 		return Room{}
 	}
 	const petabyte = 1 << 50 // keeps the arithmetic from overflowing
-	used, limit := binary.BigEndian.Uint64(value), binary.BigEndian.Uint64(value[8:])
-	return Room{int64(min(used, petabyte)), int64(min(limit, petabyte))}
+	at := func(i int) int64 { return int64(min(binary.BigEndian.Uint64(value[8*i:]), petabyte)) }
+	return Room{Used: at(0), Limit: at(1), OfKind: at(2)}
 }
