@@ -8,14 +8,15 @@
 // filled it fails first:
 //
 //	full to    from there on, the node rejects
-//	 8/16      nothing, but it warns
-//	12/16      new state of the client ids that have created most
-//	13/16      new state of the principals that have created most, or of such hosts if anonymous
-//	14/16      all new state
+//	16/32      nothing, but it warns
+//	24/32      new state of the client ids that have created most
+//	25/32      new state of the principals that have created most, or of such hosts if anonymous
+//	29/32      all new state
 //
-// The last 2/16 are for existing state that grows, again with the largest holders first. A node
-// that has loaded more than 14/16 allows as much growth on top of that. Small clients may always bring
-// a kind up to 1/32, so that a node with too many partitions still accepts some producers.
+// Above 24/32, existing state may grow by 3/32 in all, even if the node has loaded more than its
+// limit. The largest client ids may use a third of that, and the largest principals two thirds.
+// Small clients may always bring a kind up to 1/32, so that a node with too many partitions still
+// accepts some producers.
 //
 // The methods of a nil Ledger and a nil Gauge count nothing, and admit everything.
 package statelimit
@@ -80,7 +81,7 @@ type Ledger struct {
 	limit  int64
 	kinds  [numKinds]account
 	used   int64 // Invariant: it is the sum over the kinds
-	grown  int64 // the net growth above 14/16
+	grown  int64 // the net growth above 24/32
 	// forgotten is the bytes of expired producers that a replay of the logs would create again.
 	forgotten int64
 
@@ -153,9 +154,8 @@ func (l *Ledger) AdmitOn(node int32, room Room, kind Kind, want Want, bytes int6
 		return nil
 	}
 	by := holderOf(l.client)
-	excess := min(room.Used+bytes-room.Limit*14/16, bytes)
-	if want == New && !l.admitsNew(by, room, bytes) ||
-		want == Growth && excess > 0 && !l.admitsGrowth(by, room, excess) {
+	excess := min(room.Used+bytes-room.Limit*24/32, bytes)
+	if excess > 0 && !l.admitsInReserve(by, room, want, bytes, excess) {
 		return l.reject(kind, by, node, room, bytes)
 	}
 	if want == Growth {
@@ -165,29 +165,32 @@ func (l *Ledger) AdmitOn(node int32, room Room, kind Kind, want Want, bytes int6
 	return nil
 }
 
-func (l *Ledger) admitsNew(by holder, room Room, bytes int64) bool {
-	least, after := min(l.used, room.Limit)/32, room.Used+bytes
-	switch {
-	case l.holders.clients.isAmongLargest(by, bytes, least):
-		return after <= room.Limit*12/16
-	case l.holders.origins.isAmongLargest(by.origin(), bytes, least):
-		return after <= room.Limit*13/16
-	}
-	return after <= room.Limit*14/16 || room.OfKind+bytes <= room.Limit/32
+// allowance is for one size of holder, in 32nds of the limit.
+type allowance struct {
+	fill   int64 // up to which it may add new state
+	growth int64 // of all existing state above 24/32
 }
 
-// admitsGrowth always admits the request of a node, which follows from one that was admitted.
-func (l *Ledger) admitsGrowth(by holder, room Room, excess int64) bool {
-	least, after := min(l.used, room.Limit)/32, l.grown+excess
+var (
+	ofLargeClient = allowance{fill: 24, growth: 1}
+	ofLargeOrigin = allowance{fill: 25, growth: 2}
+	ofSmallHolder = allowance{fill: 29, growth: 3}
+)
+
+// admitsInReserve decides about a request that would take excess bytes of the last quarter.
+func (l *Ledger) admitsInReserve(by holder, room Room, want Want, bytes, excess int64) bool {
+	may, least := ofSmallHolder, min(l.used, room.Limit)/32
 	switch {
-	case by == holder{}:
-		return true
-	case l.holders.clients.of(by)+excess >= least:
-		return after <= room.Limit*2/32
-	case l.holders.origins.of(by.origin())+excess >= least:
-		return after <= room.Limit*3/32
+	case l.holders.clients.isAmongLargest(by, bytes, least):
+		may = ofLargeClient
+	case l.holders.origins.isAmongLargest(by.origin(), bytes, least):
+		may = ofLargeOrigin
 	}
-	return after <= room.Limit*4/32
+	if want == Growth { // a node's request follows from one that was admitted
+		return by == holder{} || l.grown+excess <= room.Limit*may.growth/32
+	}
+	isRareKind := may == ofSmallHolder && room.OfKind+bytes <= room.Limit/32
+	return isRareKind || room.Used+bytes <= room.Limit*may.fill/32
 }
 
 // change takes the news of a gauge.

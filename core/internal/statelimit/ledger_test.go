@@ -67,18 +67,19 @@ func TestTheLargestHolderIsRejectedFirst(t *testing.T) {
 	r := newRig(t)
 	r.flood(leaking, Producers, New, 24)
 	r.flood(leaking, Groups, New, 24)
-	r.flood(renaming, Producers, New, 26)
-	r.flood(crowd, Producers, New, 28)
+	r.flood(renaming, Producers, New, 25)
+	r.flood(crowd, Producers, New, 29)
 	if !r.add(client{"User:small", ""}, Groups, New) {
 		t.Error("a kind without any state got no room")
 	}
 }
 
-func TestExistingStateGrowsIntoTheLastEighth(t *testing.T) {
+func TestExistingStateGrowsIntoTheReserve(t *testing.T) {
 	r := newRig(t)
-	r.flood(leaking, Groups, Growth, 30)
-	r.flood(renaming, Groups, Growth, 31)
-	r.flood(crowd, Groups, Growth, 32)
+	r.flood(leaking, Groups, Growth, 25)
+	r.flood(renaming, Groups, Growth, 26)
+	r.flood(crowd, Groups, Growth, 27)
+	r.flood(crowd, Groups, New, 29)
 	if !r.add(nil, Groups, Growth) {
 		t.Error("a node's own request was rejected")
 	}
