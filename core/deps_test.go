@@ -57,7 +57,8 @@ var edges = map[string]map[string]string{
 	"core/record": {
 		"hash/crc32":                "CRC-32C of a batch",
 		"io":                        "the codecs' readers and writers",
-		"sync":                      "pools of codecs: validation runs on many goroutines, off the loop",
+		"sync":                      "validation runs on many goroutines, off the loop",
+		"crypto/sha256":             "stands for the end of a long key",
 		compress + "gzip":           "codec 1",
 		compress + "s2":             "codec 2; the decoder only: the encoder differs between machines",
 		"github.com/golang/snappy":  "codec 2; the encoder only",

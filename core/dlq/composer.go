@@ -69,7 +69,7 @@ func (c *composer) add(p *part) (next int64, isFull bool) {
 		if log = rest; b.IsControl() {
 			continue
 		}
-		err = b.Each(&c.scratch, func(r record.Record) error {
+		err = b.Skim(&c.scratch, c.maxBytes, func(r record.Record) error {
 			offset := b.BaseOffset() + int64(r.OffsetDelta)
 			if offset < next || offset > x.Last {
 				return nil

@@ -51,6 +51,7 @@ type Memory struct {
 	RecentBatches int64 // frames that logs keep for their followers
 	FetchSessions int64
 	WaitingPolls  int64 // Fetch and ShareFetch requests of consumers that wait for records
+	Rebuilt       int64 // batches that a leader has recompressed, and not yet written
 	CleanerKeys   int64 // lowers log.cleaner.dedupe.buffer.size
 	State         int64 // that clients create; the default of memory.state.max.bytes
 	RemoteReads   int64 // records and indexes that were read from the object store

@@ -261,6 +261,10 @@ const (
 	StateGrown
 	StateRejected // a request got no room; once a minute for each kind. The fields likewise
 
+	// BatchOversized: a stored batch needs more memory to decompress than the node allows its
+	// producers. Offset: its first, Note: the sizes, and what the node does
+	BatchOversized
+
 	numKinds
 )
 
@@ -335,6 +339,8 @@ var kindNames = [numKinds]string{
 	LinkStalled: "link-stalled", LinkRecovered: "link-recovered", NodeCutOff: "node-cut-off",
 
 	StateGrown: "state-grown", StateRejected: "state-rejected",
+
+	BatchOversized: "batch-oversized",
 }
 
 func (k Kind) String() string { return kindNames[k] }

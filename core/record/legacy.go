@@ -25,9 +25,6 @@ const (
 	legacyFieldSizes    = 4 + 4
 )
 
-// maxLegacySet bounds what one compressed message set may decompress to. No client can send a new one.
-const maxLegacySet = 256 << 20
-
 // IsLegacy says that the batch is a message of version 0 or 1.
 func (b Batch) IsLegacy() bool { return b[posMagic] < magicV2 }
 
@@ -58,14 +55,16 @@ func (b Batch) legacyTimestamp() int64 {
 	return int64(binary.BigEndian.Uint64(b[posLegacyTimestamp:]))
 }
 
-// legacyFields are the key and the value; false if their sizes do not fit.
-func (b Batch) legacyFields() (key, value []byte, ok bool) {
-	rest := b[leastSize(b[posMagic])-legacyFieldSizes:]
-	if key, rest, ok = cutSized(rest); ok {
-		value, _, ok = cutSized(rest)
+// parseLegacyFields returns the key and the value of a message; false if their sizes do not fit.
+func parseLegacyFields(p []byte) (key, value []byte, ok bool) {
+	if key, p, ok = cutSized(p); ok {
+		value, _, ok = cutSized(p)
 	}
 	return key, value, ok
 }
+
+// legacyHeadSize is the size of what precedes the key of a message.
+func legacyHeadSize(magic byte) int { return leastSize(magic) - legacyFieldSizes }
 
 // cutSized cuts a size and that many bytes off p; nil for a size of -1.
 func cutSized(p []byte) (field, rest []byte, ok bool) {
@@ -82,78 +81,74 @@ func cutSized(p []byte) (field, rest []byte, ok bool) {
 	return p[:n:n], p[n:], true
 }
 
-// eachLegacy is Each. Offset deltas are not above 0: they count from the last offset.
-func (b Batch) eachLegacy(scratch *Scratch, f func(Record) error) error {
-	key, value, ok := b.legacyFields()
-	if !ok {
-		return errRecord
+// openSet opens the messages of a legacy batch. Without compression it is its own only message.
+func (b Batch) openSet(u *unpacker) {
+	_, value, ok := parseLegacyFields(b[legacyHeadSize(b[posMagic]):])
+	switch codec := b.Codec(); {
+	case !ok:
+		u.fail(errRecord)
+	case codec == None:
+		u.open(None, b)
+	case value == nil || codec > Lz4:
+		u.fail(errCodec)
+	case codec == Lz4:
+		u.open(codec, withLz4Checksum(value))
+	default:
+		u.open(codec, value)
 	}
+}
+
+// walkSet is walk. Offset deltas are not above 0: they count from the last offset.
+func (b Batch) walkSet(u *unpacker, f func(head) error) error {
+	first, err := b.firstOfSet(u)
+	if err != nil {
+		return err
+	}
+	for u.rewind(); u.fill(); {
+		offset, timestamp, end := u.messageHead()
+		delta := int32(first + offset - b.BaseOffset())
+		u.visit(head{offsetDelta: delta, timestampDelta: timestamp - b.BaseTimestamp(), end: end}, f)
+	}
+	return u.err
+}
+
+// messageHead reads a message up to its key. It fails if the message holds a set of its own.
+func (u *unpacker) messageHead() (offset, timestamp, end int64) {
+	var buf [posLegacyTimestamp + legacyTimestampSize]byte
+	start, m := u.pos(), Batch(buf[:])
+	u.appendTo(buf[:0], posLegacyTimestamp)
+	size, err := batchSize(m)
+	if err != nil || !m.IsLegacy() || m.Codec() != None {
+		u.fail(errRecord)
+		return 0, 0, 0
+	}
+	u.appendTo(buf[:posLegacyTimestamp], legacyHeadSize(m[posMagic])-posLegacyTimestamp)
+	return m.BaseOffset(), m.legacyTimestamp(), start + int64(size)
+}
+
+// firstOfSet checks that the messages of a set are whole, and that their offsets rise to the
+// batch's. It returns what their offsets count from.
+func (b Batch) firstOfSet(u *unpacker) (int64, error) {
 	if b.Codec() == None {
-		return f(Record{Key: key, Value: value})
-	}
-	set, err := b.decompressSet(scratch, value)
-	if err != nil {
-		return err
-	}
-	first, err := b.firstOfSet(set)
-	if err != nil {
-		return err
-	}
-	for len(set) > 0 {
-		m, rest, _ := Parse(set) // firstOfSet has
-		key, value, ok := m.legacyFields()
-		if !ok {
-			return errRecord
-		}
-		r := Record{
-			OffsetDelta: int32(first + m.BaseOffset() - b.BaseOffset()), TimestampDelta: m.legacyTimestamp() - b.BaseTimestamp(),
-			Key: key, Value: value,
-		}
-		if err := f(r); err != nil {
-			return err
-		}
-		set = rest
-	}
-	return nil
-}
-
-func (b Batch) decompressSet(scratch *Scratch, value []byte) ([]byte, error) {
-	codec := b.Codec()
-	if value == nil || codec > Lz4 {
-		return nil, errCodec
-	}
-	if codec == Lz4 {
-		value = withLz4Checksum(value)
-	}
-	set, err := codec.Decompress(scratch.payload[:0], value, maxLegacySet)
-	if cap(set) > cap(scratch.payload) {
-		scratch.payload = set[:0]
-	}
-	return set, err
-}
-
-// firstOfSet checks that the messages of a set are whole, that none holds a set of its own, and that their offsets
-// rise to the batch's. It returns what their offsets count from.
-func (b Batch) firstOfSet(set []byte) (int64, error) {
-	if len(set) == 0 {
-		return 0, errRecord
+		return 0, u.err
 	}
 	least, last := int64(math.MaxInt64), int64(-1)
-	for rest := set; len(rest) > 0; {
-		m, after, err := Parse(rest)
-		if err != nil || !m.IsLegacy() || m.Codec() != None || m.BaseOffset() <= last {
-			return 0, errRecord
+	for u.fill() {
+		offset, _, end := u.messageHead()
+		if offset <= last {
+			u.fail(errRecord)
 		}
-		least, last, rest = min(least, m.BaseOffset()), m.BaseOffset(), after
+		u.skip(int(end - u.pos()))
+		least, last = min(least, offset), offset
 	}
 	first := int64(0)
 	if b[posMagic] == magicV1 {
 		first = b.BaseOffset() - last
 	}
-	if first < 0 || first+last != b.BaseOffset() || last-least > math.MaxInt32 {
-		return 0, errRecord
+	if last < 0 || first < 0 || first+last != b.BaseOffset() || last-least > math.MaxInt32 {
+		u.fail(errRecord)
 	}
-	return first, nil
+	return first, u.err
 }
 
 // appendUpgraded appends a header of version 2 for the end of a legacy batch: the records from the

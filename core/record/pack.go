@@ -1,110 +1,107 @@
 package record
 
-import (
-	"encoding/binary"
-	"io"
+import "encoding/binary"
 
-	"github.com/klauspost/compress/gzip"
-	"github.com/klauspost/compress/zstd"
-	"github.com/pierrec/lz4/v4"
-)
-
-// packer compresses records that come one after the other. What is small is compressed at once, by Codec.CompressLevel;
-// more than that piece by piece, so that it is never in memory whole.
+// packer compresses records that come in pieces, and appends them to a slice.
 type packer struct {
-	codec Codec
-	level int
-	out   appender
-	buf   []byte // not compressed yet
-	w     io.WriteCloser
+	out     appender
+	encoder encoder // nil for no compression
+	limit   int     // of the length of out; 0: none
+	head    [4*binary.MaxVarintLen64 + 1]byte
 }
 
-// add appends to the records by f, which appends to what it gets.
-func (p *packer) add(f func(dst []byte) []byte) {
-	if p.codec == None {
-		p.out.b = f(p.out.b)
-		return
-	}
-	if p.buf = f(p.buf); len(p.buf) > wholeLimit {
-		if p.w == nil {
-			p.w = p.codec.writer(&p.out, p.level)
-		}
-		p.flush()
-	}
-}
+// appender is an io.Writer onto a slice.
+type appender struct{ b []byte }
 
-func (p *packer) flush() {
-	p.w.Write(p.buf) // cannot fail: an appender does not
-	p.buf = p.buf[:0]
-}
-
-// end returns all that is compressed, behind what out began with.
-func (p *packer) end() []byte {
-	switch {
-	case p.codec == None:
-	case p.w == nil:
-		p.out.b = p.codec.CompressLevel(p.out.b, p.buf, p.level)
-	default:
-		p.flush()
-		p.w.Close()
-	}
-	return p.out.b
-}
-
-// writer compresses what is written to it. None of the encoders starts a goroutine.
-func (c Codec) writer(to io.Writer, level int) io.WriteCloser {
-	switch c {
-	case Gzip:
-		if level < gzip.BestSpeed || level > gzip.BestCompression {
-			level = gzip.DefaultCompression
-		}
-		w, _ := gzip.NewWriterLevel(to, level) // the level is one
-		return w
-	case Lz4:
-		if level == DefaultLevel || level == lz4Default {
-			return lz4.NewWriter(to)
-		}
-		return newLz4Writer(to, max(1, min(level, 9)))
-	case Snappy:
-		return &snappyWriter{to: to}
-	case Zstd:
-		options := []zstd.EOption{zstd.WithEncoderConcurrency(1), zstd.WithLowerEncoderMem(true), zstd.WithWindowSize(usualWindow)}
-		if level != DefaultLevel {
-			options = append(options, zstd.WithEncoderLevel(zstd.EncoderLevelFromZstd(level)))
-		}
-		w, err := zstd.NewWriter(to, options...)
-		if err != nil {
-			panic(err) // the options are wrong
-		}
-		return w
-	}
-	panic("record: compress with " + c.String())
-}
-
-// snappyWriter writes blocks as Java's snappy streams do.
-type snappyWriter struct {
-	to    io.Writer
-	begun bool
-}
-
-const (
-	snappyBlock    = 32 << 10
-	xerialVersions = "\x00\x00\x00\x01\x00\x00\x00\x01" // its own, and the least that can read it
-)
-
-func (w *snappyWriter) Write(p []byte) (int, error) {
-	if !w.begun {
-		w.begun = true
-		w.to.Write(append(xerialMagic[:len(xerialMagic):len(xerialMagic)], xerialVersions...))
-	}
-	for rest := p; len(rest) > 0; {
-		n := min(len(rest), snappyBlock)
-		block := appendSnappy(nil, rest[:n])
-		w.to.Write(binary.BigEndian.AppendUint32(nil, uint32(len(block))))
-		w.to.Write(block)
-		rest = rest[n:]
-	}
+func (a *appender) Write(p []byte) (int, error) {
+	a.b = append(a.b, p...)
 	return len(p), nil
 }
 
-func (w *snappyWriter) Close() error { return nil }
+func newPacker(dst []byte, e encoder) *packer {
+	p := &packer{out: appender{dst}, encoder: e}
+	if e != nil {
+		e.Reset(&p.out)
+	}
+	return p
+}
+
+func (p *packer) fits() bool { return p.limit == 0 || len(p.out.b) <= p.limit }
+
+// write reports whether the output is still within its limit.
+func (p *packer) write(piece []byte) bool {
+	if p.encoder == nil {
+		p.out.Write(piece)
+	} else {
+		p.encoder.Write(piece) // cannot fail: an appender does not
+	}
+	return p.fits()
+}
+
+// end returns all that is compressed, after what out began with.
+func (p *packer) end() []byte {
+	if p.encoder != nil {
+		p.encoder.Close()
+	}
+	out := p.out.b
+	p.out.b = nil // an idle encoder must not keep it alive
+	return out
+}
+
+// writeHead begins a record whose key, value and headers take size bytes.
+func (p *packer) writeHead(h head, size int) {
+	size += 1 + varlongSize(h.timestampDelta) + varintSize(h.offsetDelta)
+	dst := append(appendVarint(p.head[:0], int32(size)), 0)
+	p.write(appendVarint(appendVarlong(dst, h.timestampDelta), h.offsetDelta))
+}
+
+// copyRecord writes the record of b that u is at, with the deltas of h. It fails with ErrTooLarge
+// if the output exceeds its limit.
+func (p *packer) copyRecord(b Batch, u *unpacker, h head) error {
+	if b.IsLegacy() {
+		return p.copyMessage(u, h)
+	}
+	p.writeHead(h, u.left(h))
+	return p.copyBytes(u, u.left(h))
+}
+
+// copyMessage is copyRecord of a message of version 0 or 1.
+func (p *packer) copyMessage(u *unpacker, h head) error {
+	const sizeField, noHeaders = 4, 1
+	keySize := u.legacyFieldSize()
+	room := u.left(h) - max(keySize, 0) - sizeField // for the value
+	sizes := varintSize(int32(keySize)) + varintSize(int32(room))
+	p.writeHead(h, sizes+max(keySize, 0)+room+noHeaders)
+	p.write(appendVarint(p.head[:0], int32(keySize)))
+	if err := p.copyBytes(u, keySize); err != nil {
+		return err
+	}
+	valueSize := u.legacyFieldSize()
+	if max(valueSize, 0) != room {
+		return errRecord // Kafka writes no bytes after the value
+	}
+	p.write(appendVarint(p.head[:0], int32(valueSize)))
+	err := p.copyBytes(u, valueSize)
+	p.write(appendVarint(p.head[:0], 0))
+	return err
+}
+
+func (p *packer) copyBytes(u *unpacker, n int) error {
+	if u.feed(n, p.write); !p.fits() {
+		return ErrTooLarge
+	}
+	return u.err
+}
+
+// repack appends to dst what copy writes of the batch's records. n is what a first pass over them
+// has needed. limit bounds the length of the result; 0 is none.
+func (b Batch) repack(dst []byte, n need, to toolKind, limit int,
+	copy func(*unpacker, *packer) error) ([]byte, error) {
+	u := unpacker{who: worker, need: n, encoder: to}
+	b.openRecords(&u)
+	defer u.close()
+	p := newPacker(dst, u.lease.encoder.encoder)
+	p.limit = limit
+	err := copy(&u, p)
+	return p.end(), err
+}

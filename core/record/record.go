@@ -1,6 +1,9 @@
 package record
 
-import "errors"
+import (
+	"errors"
+	"math"
+)
 
 // errRecord says that the payload is not the records that the header claims.
 var errRecord = errors.New("record: the records do not fit their batch")
@@ -18,11 +21,24 @@ type RecordHeader struct {
 	Key, Value []byte
 }
 
-// Scratch is memory that Each and ValidateProduce use again. The zero value is ready; one user at
-// a time.
+// Scratch is memory that Each and Skim use again. The zero value is ready; one user at a time.
 type Scratch struct {
 	payload []byte
+	key     []byte
 	headers []RecordHeader
+	need    need // of the last batch
+}
+
+// Excess returns the window, in bytes, that the last Skim needed, if that was above the limit for
+// producers. Else both are 0.
+func (s *Scratch) Excess() (window, limit int) {
+	if s.need.window <= usualWindow {
+		return 0, 0
+	}
+	if limit = shared.currentLimits().window; s.need.window <= limit {
+		return 0, 0
+	}
+	return s.need.window, limit
 }
 
 // Each calls f with the batch's records in order and decompresses first if needed. What f gets is
@@ -31,30 +47,23 @@ type Scratch struct {
 //
 // It stops at the first error of f and returns it. Other errors: the payload does not decompress,
 // or is not exactly Count records.
+//
+// It holds each record whole, so a broker calls it only for batches that brokers have written.
 func (b Batch) Each(scratch *Scratch, f func(Record) error) error {
 	if scratch == nil {
 		scratch = new(Scratch)
 	}
-	if b.IsLegacy() {
-		return b.eachLegacy(scratch, f)
+	if b.IsLegacy() || b.Codec() != None {
+		return b.eachWalked(scratch, f)
 	}
-	payload, err := b.decompress(scratch)
-	if err == ErrTooLarge {
-		return b.eachPiece(scratch, f)
-	}
-	if err != nil {
-		return err
-	}
+	payload := b.Payload()
 	var r Record
 	for n := b.Count(); n > 0; n-- {
-		r.Headers = scratch.headers[:0]
-		if payload, err = r.parse(payload); err != nil {
-			return err
+		body, rest, ok := cutRecord(payload)
+		if !ok || !r.parseBody(body, scratch) {
+			return errRecord
 		}
-		scratch.headers = r.Headers
-		if len(r.Headers) == 0 {
-			r.Headers = nil
-		}
+		payload = rest
 		if err := f(r); err != nil {
 			return err
 		}
@@ -70,47 +79,35 @@ func (b Batch) Records() (n int64) {
 	if !b.IsLegacy() || b.Codec() == None {
 		return int64(b.Count())
 	}
-	if b.Each(nil, func(Record) error { n++; return nil }) != nil {
+	u := unpacker{who: trusted} // the reach of the legacy codecs is small
+	b.openRecords(&u)
+	defer u.close()
+	if b.walk(&u, func(head) error { n++; return nil }) != nil {
 		return 0
 	}
 	return n
 }
 
-// decompress returns the records' bytes: the payload itself, or in scratch. ErrTooLarge asks to read them piece by piece.
-func (b Batch) decompress(scratch *Scratch) ([]byte, error) {
-	codec := b.Codec()
-	if codec == None {
-		return b.Payload(), nil
-	}
-	payload, err := codec.Decompress(scratch.payload[:0], b.Payload(), wholeLimit)
-	if cap(payload) > cap(scratch.payload) {
-		scratch.payload = payload[:0]
-	}
-	return payload, err
-}
-
-// parse reads one record off p into r, appending its headers, and returns what follows it.
-func (r *Record) parse(p []byte) (rest []byte, err error) {
-	body, rest, ok := cutRecord(p)
-	if !ok || !r.parseBody(body) {
-		return nil, errRecord
-	}
-	return rest, nil
-}
-
 // parseBody reads a record without its length; false if it is none.
-func (r *Record) parseBody(body []byte) bool {
+func (r *Record) parseBody(body []byte, s *Scratch) bool {
 	c := cursor{p: body[1:]} // the record's attributes are unused
 	r.TimestampDelta, r.OffsetDelta = c.varlong(), c.varint()
-	r.Key, r.Value = c.nullable(), c.nullable()
+	return r.parseFields(&c, s, math.MaxInt)
+}
+
+// parseFields reads the key, the value and the headers, of which it keeps at most maxHeaders.
+func (r *Record) parseFields(c *cursor, s *Scratch, maxHeaders int) bool {
+	r.Key, r.Value, r.Headers = c.nullable(), c.nullable(), nil
 	n := c.varint()
 	if n < 0 || int(n) > len(c.p) {
 		return false
 	}
-	for ; n > 0 && !c.bad; n-- {
+	for s.headers = s.headers[:0]; n > 0 && !c.bad; n-- {
 		h := RecordHeader{Key: c.nullable(), Value: c.nullable()}
-		c.bad = c.bad || h.Key == nil
-		r.Headers = append(r.Headers, h)
+		if c.bad = c.bad || h.Key == nil; len(s.headers) < maxHeaders {
+			s.headers = append(s.headers, h)
+			r.Headers = s.headers
+		}
 	}
 	return !c.bad && len(c.p) == 0
 }

@@ -9,13 +9,13 @@ import (
 
 // withDeltas returns a copy of a batch in which all records have one offset delta.
 func withDeltas(b Batch, delta int32) Batch {
-	p := packer{codec: b.Codec(), level: DefaultLevel, out: appender{clone(b)[:HeaderSize]}}
+	var records []byte
 	b.Each(nil, func(r Record) error {
 		r.OffsetDelta = delta
-		p.add(func(dst []byte) []byte { return appendRecord(dst, &r) })
+		records = appendRecord(records, &r)
 		return nil
 	})
-	out := Batch(p.end())
+	out := Batch(b.Codec().Compress(clone(b)[:HeaderSize], records))
 	out.seal(b.Attributes(), b.BaseTimestamp(), b.MaxTimestamp(), b.Count())
 	return out
 }

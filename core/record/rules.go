@@ -1,6 +1,8 @@
 package record
 
 import (
+	"cmp"
+	"encoding/binary"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -51,6 +53,19 @@ func (r *ProduceRules) isTooLarge(f ProduceFacts) bool {
 	return f.IsCompressed && r.MaxRecord > 0 && f.Largest > r.MaxRecord
 }
 
+// MaxRebuilt bounds the size of the new batch that Apply returns; 0 if it makes none.
+func (r *ProduceRules) MaxRebuilt(b Batch, f ProduceFacts) int64 {
+	if b.IsControl() || !f.Misnumbered && (!r.Recompress || b.Codec() == r.Codec) {
+		return 0
+	}
+	const growth = 2 * binary.MaxVarintLen32 // of a record: its size, and a new offset delta
+	size := HeaderSize + int64(b.Count())*(int64(f.Largest)+growth)
+	if r.MaxBatch > 0 {
+		size = min(size, int64(r.MaxBatch))
+	}
+	return size
+}
+
 // outOfRange is as Kafka's, whose differences do not overflow either for what a clock says.
 func (r *ProduceRules) outOfRange(timestamp, nowMs int64) bool {
 	if r.LogAppendTime || timestamp == -1 || !r.TimeLimits {
@@ -69,16 +84,17 @@ func (r *ProduceRules) Apply(b Batch, f ProduceFacts, nowMs int64, partition str
 	if r.isTooLarge(f) {
 		return nil, nil, fmt.Errorf("A record of %d bytes exceeds the topic's max.decompressed.message.bytes, %d%w", f.Largest, r.MaxRecord, silent{kerr.InvalidRecord})
 	}
-	if wrong, err := r.judge(b, f, nowMs, partition); err != nil {
+	u := unpacker{who: worker}
+	if wrong, err := r.judge(b, &u, f, nowMs, partition); err != nil {
 		return nil, wrong, err
 	}
 	if f.Misnumbered {
-		if b = r.renumber(b); b == nil {
+		if b = r.renumber(b, u.need); b == nil {
 			return nil, nil, kerr.MessageTooLarge
 		}
 	}
 	if r.Recompress && b.Codec() != r.Codec {
-		if b = r.recompress(b); b == nil {
+		if b = r.recompress(b, u.need); b == nil {
 			return nil, nil, kerr.MessageTooLarge
 		}
 	}
@@ -88,35 +104,52 @@ func (r *ProduceRules) Apply(b Batch, f ProduceFacts, nowMs int64, partition str
 	return b, nil, nil
 }
 
-// judge lists the records that the topic does not take: Kafka's LogValidator, with its words.
-func (r *ProduceRules) judge(b Batch, f ProduceFacts, nowMs int64, partition string) (wrong []RecordError, err error) {
-	timestamps, index := false, int32(-1)
-	err = b.Each(nil, func(x Record) error {
+// A response lists minListed rejected records, and one more for each listedSize bytes of the batch.
+const minListed, listedSize = 8, 128
+
+// judge lists the records that the topic does not take: Kafka's LogValidator, with its words. A few
+// bytes can hold millions of them, so the list is not much larger than the batch.
+func (r *ProduceRules) judge(b Batch, u *unpacker, f ProduceFacts, nowMs int64,
+	partition string) (wrong []RecordError, err error) {
+	timestamps, index, total := false, int32(-1), 0
+	isListed := func() bool { total++; return total <= minListed+len(b)/listedSize }
+	b.openRecords(u)
+	defer u.close()
+	err = b.walk(u, func(h head) error {
 		index++
-		timestamp := b.BaseTimestamp() + x.TimestampDelta
+		timestamp := b.BaseTimestamp() + h.timestampDelta
 		switch {
-		case r.Compacted && x.Key == nil:
-			wrong = append(wrong, RecordError{index, "Compacted topic cannot accept message without key in topic partition " + partition})
+		case r.Compacted && u.fieldSize() < 0:
+			if isListed() {
+				wrong = append(wrong, RecordError{index,
+					"Compacted topic cannot accept message without key in topic partition " +
+						partition})
+			}
 		case r.LogAppendTime && f.SaysLogAppendTime:
-			timestamps = true
-			wrong = append(wrong, RecordError{index, "Invalid timestamp type in message. Producer should not set timestamp type to LogAppendTime."})
+			if timestamps = true; isListed() {
+				wrong = append(wrong, RecordError{index, "Invalid timestamp type in message. " +
+					"Producer should not set timestamp type to LogAppendTime."})
+			}
 		case r.outOfRange(timestamp, nowMs):
-			timestamps = true
-			wrong = append(wrong, RecordError{index, fmt.Sprintf("Timestamp %d of message with offset %d is out of range. The timestamp should be within [%d, %d]",
-				timestamp, b.BaseOffset()+int64(x.OffsetDelta), nowMs-r.BeforeMaxMs, nowMs+r.AfterMaxMs)})
+			if timestamps = true; isListed() {
+				wrong = append(wrong, RecordError{index, fmt.Sprintf("Timestamp %d of message "+
+					"with offset %d is out of range. The timestamp should be within [%d, %d]",
+					timestamp, b.BaseOffset()+int64(h.offsetDelta),
+					nowMs-r.BeforeMaxMs, nowMs+r.AfterMaxMs)})
+			}
 		}
 		return nil
 	})
 	switch {
 	case err != nil:
-		return nil, kerr.MessageTooLarge // ValidateProduce has read it, but no record was in memory whole
-	case len(wrong) == 0:
+		return nil, kerr.InvalidRecord // the batch has not passed ValidateProduce
+	case total == 0:
 		return nil, nil
 	case timestamps:
 		return wrong, fmt.Errorf("One or more records have been rejected due to invalid timestamp%w", silent{kerr.InvalidTimestamp})
 	}
 	return wrong, fmt.Errorf("One or more records have been rejected due to %d record errors in total, and only showing the first three errors at most: %s%w",
-		len(wrong), shown(wrong), silent{kerr.InvalidRecord})
+		total, shown(wrong), silent{kerr.InvalidRecord})
 }
 
 // silent is an error that is there to be found by its type, and says nothing.
@@ -139,18 +172,18 @@ func shown(wrong []RecordError) string {
 
 // recompress builds the batch anew with the topic's codec. Its records, offsets and producer are the same. nil says that it is
 // too large.
-func (r *ProduceRules) recompress(b Batch) Batch {
-	records := packer{codec: r.Codec, level: r.Level, out: appender{append(make([]byte, 0, 2*len(b)), b[:HeaderSize]...)}}
-	fits := true
-	b.pieces(func(p []byte) bool {
-		records.add(func(dst []byte) []byte { return append(dst, p...) })
-		fits = r.MaxBatch == 0 || len(records.out.b) <= r.MaxBatch
-		return fits
+func (r *ProduceRules) recompress(b Batch, n need) Batch {
+	header, to := append(make([]byte, 0, len(b)), b[:HeaderSize]...), encoderOf(r.Codec, r.Level)
+	packed, err := b.repack(header, n, to, r.MaxBatch, func(u *unpacker, p *packer) (err error) {
+		for err == nil && u.fill() {
+			err = p.copyBytes(u, len(u.piece))
+		}
+		return cmp.Or(err, u.err)
 	})
-	if !fits {
+	if err != nil {
 		return nil
 	}
-	out := Batch(records.end())
+	out := fitted(packed)
 	out.seal(b.Attributes()&^attrCodec|int16(r.Codec), b.BaseTimestamp(), b.MaxTimestamp(), b.Count())
 	return out
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"io"
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
@@ -15,11 +16,15 @@ var compressing = []Codec{Gzip, Snappy, Lz4, Zstd}
 // largeBatch has records of a mebibyte each, key, value and header, and compresses well.
 func largeBatch(codec Codec, records int) Batch {
 	value := bytes.Repeat([]byte("0123456789abcdef"), 1<<16)
-	p := packer{codec: codec, level: DefaultLevel, out: appender{clone(sample(codec))[:HeaderSize]}}
+	var plain []byte
 	for i := range records {
 		r := Record{OffsetDelta: int32(i), TimestampDelta: int64(i), Key: []byte{byte(i)}, Value: value, Headers: []RecordHeader{{Key: []byte("h")}}}
-		p.add(func(dst []byte) []byte { return appendRecord(dst, &r) })
+		plain = appendRecord(plain, &r)
 	}
+	l := shared.acquire(trusted, false, toolKind{}, encoderOf(codec, DefaultLevel))
+	defer shared.release(&l)
+	p := newPacker(clone(sample(None))[:HeaderSize], l.encoder.encoder)
+	p.write(plain)
 	b := Batch(p.end())
 	binary.BigEndian.PutUint32(b[posLastOffsetDelta:], uint32(records-1))
 	b.seal(int16(codec), 100, 100+int64(records)-1, int32(records))
@@ -107,9 +112,7 @@ func TestZstdWindowsOfAllLevelsAreTaken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if payload, err := sample(None).decompress(nil); err != nil {
-		t.Fatal(err)
-	} else if _, err = e.Write(payload); err != nil || e.Flush() != nil || e.Close() != nil {
+	if _, err = e.Write(sample(None).Payload()); err != nil || e.Flush() != nil || e.Close() != nil {
 		t.Fatal(err)
 	}
 	b := append(clone(sample(Zstd))[:HeaderSize], packed.Bytes()...)
@@ -118,6 +121,23 @@ func TestZstdWindowsOfAllLevelsAreTaken(t *testing.T) {
 	if err != nil || took > 1<<20 {
 		t.Errorf("%v, %d KiB were taken", err, took>>10)
 	}
+}
+
+// crumbs is a decoder that returns its input in pieces of one size.
+type crumbs struct {
+	rest []byte
+	size int
+}
+
+func (c *crumbs) reset(src []byte) { c.rest = src }
+
+func (c *crumbs) next() (piece []byte, err error) {
+	if len(c.rest) == 0 {
+		return nil, io.EOF
+	}
+	n := min(c.size, len(c.rest))
+	piece, c.rest = c.rest[:n], c.rest[n:]
+	return piece, nil
 }
 
 // What is read piece by piece is judged as what is read whole.
@@ -130,7 +150,8 @@ func FuzzPieces(f *testing.F) {
 		b := append(clone(sample(c))[:HeaderSize], c.Compress(nil, records)...)
 		b.seal(int16(c), 100, 100, count%100)
 		whole, err := b.inspectRecords(records)
-		pieces, other := b.inspectPieces()
+		u := unpacker{lease: lease{decoder: tool{decoder: &crumbs{records, 1 + int(codec)/4}}}}
+		pieces, other := b.inspectPieces(&u)
 		if (err == nil) != (other == nil) || err == nil && whole != pieces {
 			t.Fatalf("%v: %+v, %v; piece by piece %+v, %v", c, whole, err, pieces, other)
 		}
@@ -138,7 +159,7 @@ func FuzzPieces(f *testing.F) {
 			return
 		}
 		n, want := 0, int(max(b.Count(), 0)) // a batch whose header counts below 0 is refused before its records are read
-		if err := b.eachPiece(new(Scratch), func(Record) error { n++; return nil }); err != nil || n != want {
+		if err := b.Each(nil, func(Record) error { n++; return nil }); err != nil || n != want {
 			t.Fatalf("%v: %d of %d records, %v", c, n, want, err)
 		}
 	})

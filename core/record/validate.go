@@ -1,18 +1,15 @@
 package record
 
 import (
+	"errors"
+	"fmt"
 	"math"
-	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// scratches is for ValidateProduce, which runs on many connections' goroutines in the daemon.
-// What it yields does not depend on what it had.
-var scratches = sync.Pool{New: func() any { return new(Scratch) }}
-
-// maxPooled is the largest decompression buffer that is kept.
-const maxPooled = 4 << 20
+// maxRecords bounds the records of a compressed batch. Compaction holds a bit for each.
+const maxRecords = 1 << 24
 
 // ValidateProduce is what a leader checks of a producer's batch before it may enter a log. It
 // costs a CRC, a decompression and a walk: call it off the loop. nil, or as Kafka's LogValidator:
@@ -23,7 +20,7 @@ const maxPooled = 4 << 20
 //	                              fill the batch exactly at consecutive offsets
 //	INVALID_TIMESTAMP             the producer says LogAppendTime, and not which
 //	UNSUPPORTED_COMPRESSION_TYPE  the codec is unknown
-//	MESSAGE_TOO_LARGE             it decompresses to gigabytes, or a single block of snappy to more than MaxUncompressed
+//	MESSAGE_TOO_LARGE             gigabytes, millions of records, or too large a window
 func ValidateProduce(b Batch) error {
 	f, err := InspectProduce(b)
 	if err == nil && f.Misnumbered {
@@ -68,40 +65,61 @@ func inspectProduce(b Batch) (f ProduceFacts, err error) {
 	if b.Codec() == None {
 		return b.inspectRecords(b.Payload())
 	}
-	if f, err = b.inspectWhole(); err == ErrTooLarge {
-		largeBatches.enter()
-		defer largeBatches.leave()
-		f, err = b.inspectPieces()
+	if b.Count() > maxRecords {
+		return f, fmt.Errorf("the compressed batch has %d records, and the limit is %d%w",
+			b.Count(), maxRecords, silent{kerr.MessageTooLarge})
 	}
-	switch err {
-	case nil:
-	case ErrTooLarge:
-		return f, kerr.MessageTooLarge
-	default:
+	u := unpacker{who: producer}
+	b.openRecords(&u)
+	defer u.close()
+	switch f, err = b.inspectPieces(&u); {
+	case errors.Is(err, ErrMemory), errors.Is(err, ErrTooLarge):
+		return f, fmt.Errorf("%v%w", err, silent{kerr.MessageTooLarge})
+	case err != nil:
 		return f, kerr.InvalidRecord
 	}
 	f.IsCompressed = true
 	return f, nil
 }
 
-// inspectWhole is inspectRecords of a compressed batch; ErrTooLarge if that exceeds wholeLimit.
-func (b Batch) inspectWhole() (ProduceFacts, error) {
-	wholeBatches.enter()
-	defer wholeBatches.leave()
-	s := scratches.Get().(*Scratch)
-	defer s.put()
-	payload, err := b.decompress(s)
-	if err != nil {
-		return ProduceFacts{}, err
+// inspectPieces is inspectRecords of records that come in pieces.
+func (b Batch) inspectPieces(u *unpacker) (f ProduceFacts, err error) {
+	base, count := b.BaseTimestamp(), b.Count()
+	f.begin()
+	for delta := int32(0); delta < count && u.err == nil; delta++ {
+		u.fill()
+		body, rest, ok := cutRecord(u.piece)
+		if ok {
+			u.piece, ok = rest, f.take(body, delta, base)
+		} else {
+			ok = f.takePieces(u, delta, base)
+		}
+		if !ok {
+			u.fail(errRecord)
+		}
 	}
-	return b.inspectRecords(payload)
+	return f, u.checkEnd()
 }
 
-func (s *Scratch) put() {
-	if cap(s.payload) > maxPooled {
-		s.payload = nil
+// takePieces is take of a record that lies in several pieces.
+func (f *ProduceFacts) takePieces(u *unpacker, delta int32, base int64) bool {
+	size := u.varint()
+	end := u.pos() + int64(size)
+	u.skip(1)
+	f.see(base+u.varlong(), size)
+	if u.varint() != delta {
+		f.Misnumbered = true
 	}
-	scratches.Put(s)
+	f.Keyless = u.skipField() || f.Keyless
+	u.skipField()
+	headers := u.varint()
+	for ; headers > 0 && u.err == nil && u.pos() < end; headers-- {
+		if u.skipField() {
+			return false // a header's key cannot be null
+		}
+		u.skipField()
+	}
+	return headers == 0 && u.pos() == end
 }
 
 // validProduceHeader checks what UnifiedLog and LogValidator.validateBatch do. The last sequence may wrap.

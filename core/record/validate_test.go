@@ -140,7 +140,7 @@ func FuzzValidate(f *testing.F) {
 		b.setCRC()
 		var valid error
 		took := allocated(func() { valid = ValidateProduce(b) })
-		if took > 8<<20+4*uint64(len(p))*maxBlock/minBlock {
+		if took > 8<<20+4*uint64(len(p))*maxBlock/(blockHeader+1) {
 			t.Fatalf("%d bytes taken for %d", took, len(p))
 		}
 		n := int32(0)

@@ -1,14 +1,11 @@
 package record
 
 import (
-	"slices"
-	"sync"
+	"io"
+	"math/bits"
 
 	"github.com/klauspost/compress/zstd"
 )
-
-// maxWindow is the largest window accepted: what zstd's own tools accept by default.
-const maxWindow = 128 << 20
 
 // Zstd's frames (RFC 8878): after a frame's header come blocks, each after three bytes that hold
 // whether it is the last, its kind and its size; a checksum may end the frame.
@@ -17,97 +14,121 @@ const (
 	blockRLE    = 1         // one byte, to be repeated size times
 	blockCoded  = 2         // size bytes, compressed
 	maxBlock    = 128 << 10 // what a block may hold
-	minBlock    = 4         // and the least bytes that takes
 )
 
-var (
-	zstdEncoders = sync.Pool{New: func() any { return newEncoder() }}
-	zstdDecoders = sync.Pool{New: func() any { return newDecoder() }}
-)
+// zstdDecoder reads frames with at most its own window, whatever they ask for. Producers ask for
+// the window of their level, up to 128 MiB, also if no match reaches that far.
+type zstdDecoder struct {
+	z      *zstd.Decoder
+	window int
+	buf    []byte
+	rest   []byte // the frames after this one
 
-// newEncoder returns an encoder for EncodeAll, which with a concurrency of one starts no goroutine.
-func newEncoder() *zstd.Encoder {
-	e, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithLowerEncoderMem(true), zstd.WithZeroFrames(true))
+	frame    zstdFrame
+	inFrame  bool
+	produced uint64 // by this frame
+}
+
+func newZstdDecoder(window int) *zstdDecoder {
+	z, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
+		zstd.WithDecoderMaxWindow(uint64(window)))
 	if err != nil {
 		panic(err) // the options are wrong
 	}
-	return e
+	return &zstdDecoder{z: z, window: window, buf: make([]byte, pieceSize)}
 }
 
-// newDecoder returns a decoder for DecodeAll, which with a concurrency of one starts no goroutine. It fills the capacity
-// that it is given and takes no more.
-func newDecoder() *zstd.Decoder {
-	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
-		zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxWindow(maxWindow))
-	if err != nil {
-		panic(err) // the options are wrong
+func (d *zstdDecoder) reset(src []byte) { d.rest, d.frame, d.inFrame = src, zstdFrame{}, false }
+
+func (d *zstdDecoder) next() ([]byte, error) {
+	if !d.inFrame {
+		return nil, d.beginFrame()
 	}
-	return d
+	n, err := d.z.Read(d.buf)
+	d.produced += uint64(n)
+	h := &d.frame.Header
+	switch {
+	case err == nil:
+	case err == io.EOF && (!h.HasFCS || h.FrameContentSize == d.produced):
+		d.inFrame = false
+	case d.frame.window() > uint64(d.window) && d.produced+maxBlock > uint64(d.window):
+		return nil, errWindow // or the frame is corrupt, which a larger window will show
+	default:
+		return nil, errCodec
+	}
+	return d.buf[:n], nil
 }
 
-func appendZstd(dst, src []byte) []byte {
-	e := zstdEncoders.Get().(*zstd.Encoder)
-	dst = e.EncodeAll(src, dst)
-	zstdEncoders.Put(e)
-	return dst
+func (d *zstdDecoder) beginFrame() error {
+	if len(d.rest) == 0 {
+		return io.EOF
+	}
+	var ok bool
+	if d.frame, d.rest, ok = cutZstdFrame(d.rest); !ok {
+		return errCodec
+	}
+	if max(d.frame.WindowSize, d.frame.window()) > uint64(d.window) {
+		d.frame.narrow(d.window)
+	}
+	d.inFrame, d.produced = true, 0
+	if d.z.Reset(&d.frame) != nil {
+		return errCodec
+	}
+	return nil
 }
 
-// readZstd decompresses what surveyZstd finds believable.
-func readZstd(dst, src []byte, limit int) ([]byte, error) {
-	frames, ok := surveyZstd(src)
-	if !ok {
-		return dst, errCodec
-	}
-	dst = slices.Grow(dst, int(min(frames.held, uint64(limit))))
-	d := zstdDecoders.Get().(*zstd.Decoder)
-	got, err := d.DecodeAll(src, dst)
-	zstdDecoders.Put(d)
-	if err != nil && frames.held > uint64(limit) || err == nil && len(got)-len(dst) > limit {
-		return dst, ErrTooLarge // or it is damaged: a second look, piece by piece, will tell
-	}
-	if err != nil {
-		return dst, errCodec
-	}
-	return got, nil
+// zstdFrame is one frame, and a reader of its bytes.
+type zstdFrame struct {
+	zstd.Header
+	held       uint64 // the most bytes that it can decompress to
+	head, body []byte
+	narrowed   [6]byte // memory for another head
 }
 
-// zstdFrames is what the frames of a payload say of themselves.
-type zstdFrames struct {
-	held   uint64 // bytes that they hold at most
-	window uint64 // the largest one that a frame asks for
+// cutZstdFrame cuts the first frame off src. It is not ok if it claims more than its blocks hold.
+func cutZstdFrame(src []byte) (f zstdFrame, rest []byte, ok bool) {
+	if f.Decode(src) != nil || f.Skippable || f.DictionaryID != 0 || f.WindowSize > maxWindow {
+		return f, nil, false
+	}
+	f.head, src = src[:f.HeaderSize], src[f.HeaderSize:]
+	held, size, ok := frameBounds(src)
+	if f.HasCheckSum {
+		size += 4
+	}
+	if !ok || size > len(src) || f.HasFCS && f.FrameContentSize > held {
+		return f, nil, false
+	}
+	if f.held = held; f.HasFCS {
+		f.held = f.FrameContentSize
+	}
+	f.body = src[:size]
+	return f, src[size:], f.window() <= maxWindow
 }
 
-// surveyZstd looks at all frames. It is ok if none claims to hold more than its blocks can: the decoder takes memory for
-// the claim before it looks at the blocks.
-func surveyZstd(src []byte) (f zstdFrames, ok bool) {
-	for {
-		var h zstd.Header
-		if len(src) == 0 || h.Decode(src) != nil || h.Skippable {
-			return f, false
-		}
-		held, size, ok := frameBounds(src[h.HeaderSize:])
-		if !ok || h.HasFCS && h.FrameContentSize > held {
-			return f, false
-		}
-		if h.HasFCS {
-			held = h.FrameContentSize
-		}
-		f.held += held
-		f.window = max(f.window, h.WindowSize)
-		if h.SingleSegment {
-			f.window = max(f.window, held)
-		}
-		src = src[h.HeaderSize+size:]
-		if h.HasCheckSum {
-			if len(src) < 4 {
-				return f, false
-			}
-			src = src[4:]
-		}
-		if len(src) == 0 {
-			return f, true
-		}
+// window is the farthest that a match of the frame can reach.
+func (f *zstdFrame) window() uint64 {
+	if f.SingleSegment {
+		return f.held
 	}
+	return min(f.WindowSize, f.held)
+}
+
+// narrow gives the frame a header that asks for a window, a power of two, and has no content size.
+func (f *zstdFrame) narrow(window int) {
+	const magicSize, checksumFlag, leastWindowBits = 4, 1 << 2, 10
+	exponent := bits.TrailingZeros(uint(window)) - leastWindowBits
+	flags := f.head[magicSize] & checksumFlag
+	f.head = append(append(f.narrowed[:0], f.head[:magicSize]...), flags, byte(exponent<<3))
+}
+
+func (f *zstdFrame) Read(p []byte) (int, error) {
+	if len(f.head)+len(f.body) == 0 {
+		return 0, io.EOF
+	}
+	n := copy(p, f.head)
+	m := copy(p[n:], f.body)
+	f.head, f.body = f.head[n:], f.body[m:]
+	return n + m, nil
 }
 
 // frameBounds walks a frame's blocks: they hold at most held bytes and take size.

@@ -111,6 +111,7 @@ type Manager struct {
 	hasUnread   bool         // a log directory could not be read at the start: nobody knows which logs it has
 	brokers     []brokerInfo
 	corruption  Corruption
+	rebuilds    rebuilds
 
 	byID          hosted
 	partitions    []*Partition             // by id; the same as byID

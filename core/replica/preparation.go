@@ -15,6 +15,9 @@ type preparation struct {
 	entry   ProduceEntry
 	frame   *network.Frame // of the batch as it came
 	epoch   int32          // the leader epoch then
+	rules   record.ProduceRules
+	nowMs   int64
+	size    int64 // bounds the batch that the rules rebuild; 0: they rebuild none
 	ready   bool
 	changed bool // the batch is in memory of its own
 	wrong   []record.RecordError
@@ -39,13 +42,25 @@ func (w *produceWait) prepare(e *ProduceEntry, frame *network.Frame) {
 		x.ready = true
 		return
 	}
+	x.rules, x.nowMs = rules, now
+	if x.size = rules.MaxRebuilt(e.Batch, e.Facts); x.size == 0 {
+		x.apply()
+		return
+	}
+	p.m.rebuilds.waiting = append(p.m.rebuilds.waiting, x)
+	p.m.admitRebuilds()
+}
+
+// apply changes the batch off the loop.
+func (x *preparation) apply() {
+	p := x.w.p
 	name, stopwatch := p.id.String(), p.m.env.Stopwatch
 	if stopwatch == nil {
 		stopwatch = func() time.Duration { return 0 }
 	}
 	p.m.loop.Offload(func() {
 		b, began := x.entry.Batch, stopwatch()
-		x.entry.Batch, x.wrong, x.err = rules.Apply(b, x.entry.Facts, now, name)
+		x.entry.Batch, x.wrong, x.err = x.rules.Apply(b, x.entry.Facts, x.nowMs, name)
 		x.changed = x.err == nil && &x.entry.Batch[0] != &b[0]
 		x.work = stopwatch() - began
 	}, func() {
@@ -66,7 +81,7 @@ func (p *Partition) appendPrepared() {
 func (x *preparation) append() {
 	w := x.w
 	op, p := w.op, w.p
-	frame := x.frame
+	frame, isAppended := x.frame, false
 	if x.changed {
 		frame = nil
 	}
@@ -83,7 +98,11 @@ func (x *preparation) append() {
 	case op.acks == acksAll && p.IsUnderMinISR():
 		w.settle(kerr.NotEnoughReplicas)
 	default:
+		isAppended = true
 		w.append(&x.entry, frame)
+	}
+	if !isAppended {
+		w.unreserve()
 	}
 	x.frame.Release()
 	op.writing--

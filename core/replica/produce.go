@@ -108,6 +108,7 @@ type produceWait struct {
 	p        *Partition
 	required int64 // the high watermark that commits the batch: its last offset + 1
 	settled  bool
+	reserved int64 // of Manager.rebuilds, until the batch is written
 
 	onWritten  func(error) // made once, used again
 	listed     bool        // in p.produces
@@ -216,6 +217,7 @@ func (w *produceWait) append(e *ProduceEntry, frame *network.Frame) {
 	info, err := w.p.append(e, frame, w.onWritten)
 	if err != nil {
 		op.writing--
+		w.unreserve()
 		w.settle(err)
 		return
 	}
@@ -261,6 +263,7 @@ func (w *produceWait) written(err error) {
 	op, p := w.op, w.p
 	p.assert(op.writing > 0 && !op.free, "a produce is reused while its batch is being written")
 	p.onAppended()
+	w.unreserve()
 	switch {
 	case w.settled:
 	case err != nil:

@@ -20,7 +20,7 @@ var errUnreadable = fmt.Errorf("%w after a read error", errAbandoned)
 // Then it writes all segments again, group by group, without the superseded records. The log goes
 // on meanwhile: only the swap of a group waits in its queue.
 //
-// It holds at most the offset map, a chunk, what the chunk decompresses to and what is left of it.
+// It holds at most the offset map, a chunk and what is left of it.
 type cleaning struct {
 	*rewrite
 	cfg        *CleanerConfig
@@ -31,6 +31,8 @@ type cleaning struct {
 	txns  *cleanTxns
 	buf   []byte
 	chunk int // bytes to read at a time
+
+	oversized oversized // the first batch that a sieve has skipped
 }
 
 // clean compacts the range, and calls done at the end. A corrupt log is not tried again before its
@@ -50,9 +52,13 @@ func (d dirtyRange) clean(cfg *CleanerConfig, done func()) {
 
 func (c *cleaning) conclude(err error) {
 	l := c.log
+	l.report(c.keys.oversized)
+	l.report(c.oversized)
 	switch {
+	case err == nil && c.keys.isWithinBatch:
+		l.rewriter.resumeAt = c.keys.keys.latest + 1
 	case err == nil:
-		if end := c.keys.keys.latest + 1; end > c.from { // else the first batch has too many keys
+		if end := c.keys.keys.latest + 1; end > c.from {
 			l.cleaned = end
 		}
 		if l.removals.guard != nil {
@@ -77,7 +83,8 @@ func (c *cleaning) mapKeys(done func(error)) {
 		memory = int64(mapSlotSize * (1 + x.Pick(buggify.CleanMapFull, 20)))
 	}
 	m := &c.keys
-	m.from, m.end, m.txns = c.from, c.upTo, newCleanTxns(l.AbortedTxns(c.from, c.upTo))
+	m.from, m.end = max(c.from, l.rewriter.resumeAt), c.upTo
+	m.txns = newCleanTxns(l.AbortedTxns(c.from, c.upTo))
 	m.keys.init(memory, c.cfg.LoadPercent, l.env.Rand(env.Secret+"storage/cleaner"))
 	dirty := l.segments.overlapping(c.from, c.upTo)
 	sequence(len(dirty), func(i int, next func(error)) {
@@ -274,7 +281,7 @@ func (c *cleaning) writeGroup(old []*segment, done func(error)) {
 	w.sieve = sieve{
 		keys: &c.keys.keys, txns: c.txns, producers: l.producers.lastRecords(l.highWatermark),
 		bounds: bounds{base, w.upTo}, nowMs: c.nowMs, retentionMs: l.config.DeleteRetentionMs,
-		limit: c.limit,
+		limit: c.limit, skipped: l.rewriter.skipped,
 	}
 	steps(func(err error) { w.cleanUp(err, done) }, w.create, w.copy, w.store)
 }
@@ -309,6 +316,9 @@ func (w *groupWriter) write(next func(error)) {
 // store puts the new segment in the place of the old ones, unless it equals the only old one.
 func (w *groupWriter) store(done func(error)) {
 	w.made.aborted.entries = w.cleaning.txns.takeKept()
+	if w.log.rewriter.skipped != w.sieve.skipped {
+		w.log.rewriter.skipped, w.cleaning.oversized = w.sieve.skipped, w.sieve.oversized
+	}
 	if len(w.old) == 1 && !w.sieve.changed {
 		w.made.removed = true
 		done(nil)

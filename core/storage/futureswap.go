@@ -52,7 +52,7 @@ func (s *futureSwap) takeOver() {
 	l.SetHighWatermark(old.highWatermark)
 	l.AdvanceLogStart(old.logStart)
 	l.takeTiering(old)
-	l.config, l.cleaned, l.moving = old.config, old.cleaned, true
+	l.config, l.cleaned, l.moving = old.config, old.CleanedUpTo(), true
 	l.removals.offset = old.removals.offset
 	l.env.Event = l.home.env.Event // the Env is the future log's own
 	old.closed = true

@@ -25,8 +25,9 @@ type LogDir struct {
 	// OpenManager.
 	JournalBytes int64
 
-	env       *env.Env             // the broker's, with this disk
-	failure   error                // why it is offline
+	env       *env.Env // the broker's, with this disk
+	failure   error    // why it is offline
+	lookups   lookups
 	reported  error                // the first error that Report got
 	onFailure func(*LogDir, error) // see Manager.OnDirFailure; nil while OpenManager runs
 	journal   *journal.Journal     // nil until a log needs it
@@ -232,7 +233,7 @@ func (l *Log) saved() saved {
 	covered := l.checkpoint.covered
 	// Recovery also keeps a corrupt batch whose last offset is the recovery point: see durableEnd.
 	recoveryPoint := min(l.recoveryPoint, max(0, covered(l.recoveryPoint+1)-1))
-	s := saved{recoveryPoint, covered(l.logStart), l.highWatermark, l.cleaned, 0}
+	s := saved{recoveryPoint, covered(l.logStart), l.highWatermark, l.CleanedUpTo(), 0}
 	s.generation = l.manifest.checkpointed()
 	if l.logStart <= l.segments.first().base && !l.tier.isPossible {
 		s.logStart = 0

@@ -114,7 +114,7 @@ func (s *Slice) FindTimestamp(ts, from int64) (offset, timestamp int64, epoch in
 			if b.MaxTimestamp() < ts || b.Count() == 0 {
 				continue
 			}
-			if hit, err := firstRecord(b, ts, from); err != nil || hit.offset >= 0 {
+			if hit, err := firstRecord(b, ts, from, new(oversized)); err != nil || hit.offset >= 0 {
 				return hit.offset, hit.timestamp, hit.epoch, err
 			}
 		}

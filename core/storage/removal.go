@@ -45,7 +45,7 @@ type removalLimit struct {
 func (l *Log) GuardRemovals(g RemovalGuard) { l.removals.guard = g }
 
 // CleanedUpTo is the offset below which no record supersedes another one of the log, durably.
-func (l *Log) CleanedUpTo() int64 { return l.cleaned }
+func (l *Log) CleanedUpTo() int64 { return l.rewriter.skipped.bound(l.cleaned) }
 
 // Removable is an offset below which every replica has compacted its log. The manifest has it
 // before a compaction removes a tombstone below it.

@@ -304,7 +304,7 @@ func (r *repair) saveLogStart(done func(error)) {
 func (r *repair) onRepaired() {
 	l := r.log
 	// A replica that is less compacted may have brought superseded records back.
-	l.onceCleaned = max(l.onceCleaned, l.cleaned)
+	l.onceCleaned, l.rewriter.resumeAt = max(l.onceCleaned, l.cleaned), 0
 	l.cleaned, l.rewriter.isUncleanable = min(l.cleaned, r.seg.base), false
 	for _, bad := range r.ranges {
 		bad.from = min(max(bad.from, l.logStart), bad.to) // deleted records got no copy

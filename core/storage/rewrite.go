@@ -21,6 +21,10 @@ type rewriter struct {
 	running       *rewrite // nil: none
 	isPaused      bool     // see PauseCleaning
 	isUncleanable bool     // a compaction has met a corrupt batch, and no repair has followed
+	skipped       skipped
+	// resumeAt is where the next compaction goes on in a batch that has more keys than the offset
+	// map holds; 0: none. Whatever lowers Log.cleaned or truncates the log resets it.
+	resumeAt int64
 }
 
 // beginRewrite registers a rewrite with a log that has none.

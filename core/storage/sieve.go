@@ -14,7 +14,9 @@ type cleanMap struct {
 	txns *cleanTxns
 	full bool
 	bounds
-	scratch record.Scratch
+	scratch       record.Scratch
+	isWithinBatch bool // the first batch has filled the map, and keys.latest lies in it
+	oversized     oversized
 }
 
 // take looks at the whole batches that a chunk begins with and says how many bytes they are.
@@ -50,10 +52,11 @@ func (s *bounds) next(b []byte) (record.Batch, error) {
 
 func (m *cleanMap) note(b record.Batch) error {
 	if !m.txns.canDiscard(b) && !b.IsControl() {
-		err := b.Each(&m.scratch, func(r record.Record) error {
+		err := b.Skim(&m.scratch, skimmedKey, func(r record.Record) error {
 			offset := b.BaseOffset() + int64(r.OffsetDelta)
 			if r.Key != nil && offset >= m.from && !m.keys.put(m.keys.hash(r.Key), offset) {
 				m.full = true
+				m.endBefore(offset)
 				return errStop
 			}
 			return nil
@@ -61,7 +64,9 @@ func (m *cleanMap) note(b record.Batch) error {
 		if m.full {
 			return nil
 		}
-		if err != nil {
+		if err == nil {
+			m.oversized.noteExcess(b, &m.scratch)
+		} else if !lacksMemory(err) { // else the sieve skips the batch
 			return fmt.Errorf("%w: the batch at offset %d: %v", ErrCorrupt, b.BaseOffset(), err)
 		}
 	}
@@ -69,6 +74,13 @@ func (m *cleanMap) note(b record.Batch) error {
 		m.keys.latest = max(m.keys.latest, b.LastOffset())
 	}
 	return nil
+}
+
+// endBefore ends a full map within a batch, if it would cover no batch otherwise.
+func (m *cleanMap) endBefore(offset int64) {
+	if m.keys.latest < m.from {
+		m.keys.latest, m.isWithinBatch = offset-1, true
+	}
 }
 
 // lastRecord is the end of what a producer wrote: Kafka's LastRecord.
@@ -104,6 +116,8 @@ type sieve struct {
 	retentionMs int64 // delete.retention.ms
 	limit       removalLimit
 	record      record.Sieve
+	skipped     skipped
+	oversized   oversized
 
 	out     []byte // what the last chunk left
 	changed bool   // something was not copied as it was
@@ -111,21 +125,31 @@ type sieve struct {
 
 // take sifts the whole batches that a chunk begins with and says how many bytes they are.
 func (s *sieve) take(chunk []byte) (n int, err error) {
-	s.out = s.out[:0]
-	for {
+	const maxGrowth = 1 << 20 // the producer may have compressed each batch better
+	for s.out = s.out[:0]; len(s.out) <= n+maxGrowth; {
 		b, err := s.next(chunk[n:])
 		if b == nil {
 			return n, err
 		}
-		if err := s.sift(b); err != nil {
+		if err := s.sift(b); lacksMemory(err) {
+			s.skip(b, err)
+		} else if err != nil {
 			return n, fmt.Errorf("%w: the batch at offset %d: %v", ErrCorrupt, b.BaseOffset(), err)
 		}
 		n += len(b)
 	}
+	return n, nil
+}
+
+// skip keeps a batch as it is.
+func (s *sieve) skip(b record.Batch, why error) {
+	s.out = append(s.out, b...)
+	s.skipped.add(b.BaseOffset())
+	s.oversized.set(b, "%v. The cleaner keeps it whole, and keeps all later tombstones", why)
 }
 
 // sift is what Kafka's Cleaner.checkBatchRetention and MemoryRecords.filterTo do.
-func (s *sieve) sift(b record.Batch) error {
+func (s *sieve) sift(b record.Batch) (err error) {
 	canDiscard := s.txns.canDiscard(b)
 	discard := canDiscard
 	if b.IsControl() { // a marker stays for a while after the last of its transaction's data (KIP-534)
@@ -133,8 +157,8 @@ func (s *sieve) sift(b record.Batch) error {
 	}
 	kept, tombstones := 0, false
 	if !discard {
-		var err error
-		if kept, tombstones, err = s.record.Sift(b, func(r record.Record) bool { return b.IsControl() || s.stays(b, r) }); err != nil {
+		stays := func(r record.Record) bool { return b.IsControl() || s.stays(b, r) }
+		if kept, tombstones, err = s.record.Skim(b, skimmedKey, stays); err != nil {
 			return err
 		}
 	}
@@ -152,10 +176,10 @@ func (s *sieve) sift(b record.Batch) error {
 		if mustSet {
 			horizon = config.Later(s.nowMs, s.retentionMs)
 		}
-		s.changed = true
-		s.out = s.record.AppendKept(s.out, b, horizon)
+		s.out, err = s.record.Rewrite(s.out, b, horizon)
+		s.changed = s.changed || err == nil
 	}
-	return nil
+	return err
 }
 
 // stays reports whether a record is the last of its key and, if it is a tombstone, not yet due.
@@ -168,7 +192,7 @@ func (s *sieve) stays(b record.Batch, r record.Record) bool {
 		return false
 	case offset < s.keys.get(s.keys.hash(r.Key)):
 		return false
-	case offset >= s.limit.offset:
+	case offset >= s.skipped.bound(s.limit.offset):
 		return true
 	}
 	return r.Value != nil || !b.HasDeleteHorizon() || s.nowMs < b.DeleteHorizon()

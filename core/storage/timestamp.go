@@ -19,6 +19,21 @@ var errStop = errors.New("storage: stop")
 // (ListOffsets). It answers offset -1, timestamp -1, epoch -1 if there is none. It searches only the
 // disk, and may miss records that local retention deletes meanwhile: the local start shows that.
 func (l *Log) OffsetForTimestamp(ts, upTo int64, done func(offset, timestamp int64, epoch int32, err error)) {
+	if l.home == nil {
+		l.searchSegments(ts, upTo, done)
+		return
+	}
+	q := &l.home.lookups
+	q.add(func() {
+		l.searchSegments(ts, upTo, func(offset, timestamp int64, epoch int32, err error) {
+			done(offset, timestamp, epoch, err)
+			q.end()
+		})
+	})
+}
+
+func (l *Log) searchSegments(ts, upTo int64,
+	done func(offset, timestamp int64, epoch int32, err error)) {
 	if err := l.down(); err != nil {
 		done(-1, -1, -1, err)
 		return
@@ -42,7 +57,7 @@ func (l *Log) OffsetForTimestamp(ts, upTo int64, done func(offset, timestamp int
 		case l.down() != nil:
 			done(-1, -1, -1, ErrOffline)
 		case err == nil && (j.isStale() || layout != l.layout):
-			l.OffsetForTimestamp(ts, upTo, done)
+			l.searchSegments(ts, upTo, done)
 		default:
 			done(hit.offset, hit.timestamp, hit.epoch, err)
 		}
@@ -143,8 +158,10 @@ func (s *search) scan(pos int64) {
 // goes on behind the batch, as FileRecords.searchForTimestamp does.
 func (s *search) look(b record.Batch, behind int64) {
 	var err error
+	var unread oversized
 	result := found{-1, -1, -1}
-	s.log.env.Loop.Offload(func() { result, err = firstRecord(b, s.ts, s.from) }, func() {
+	s.log.env.Loop.Offload(func() { result, err = firstRecord(b, s.ts, s.from, &unread) }, func() {
+		s.log.report(unread)
 		if err == nil && result.offset < 0 {
 			s.scan(behind)
 			return
@@ -155,10 +172,10 @@ func (s *search) look(b record.Batch, behind int64) {
 }
 
 // firstRecord is the first record of b at or after offset from whose timestamp is ts or later.
-func firstRecord(b record.Batch, ts, from int64) (found, error) {
+// If memory does not suffice to read b, it is b's first offset: a consumer misses nothing there.
+func firstRecord(b record.Batch, ts, from int64, unread *oversized) (found, error) {
 	hit := found{-1, -1, -1}
-	var scratch record.Scratch
-	err := b.Each(&scratch, func(r record.Record) error {
+	err := b.Skim(nil, skimmedKey, func(r record.Record) error {
 		at, stamp := b.BaseOffset()+int64(r.OffsetDelta), b.BaseTimestamp()+r.TimestampDelta
 		if b.IsLogAppendTime() {
 			stamp = b.MaxTimestamp()
@@ -169,7 +186,11 @@ func firstRecord(b record.Batch, ts, from int64) (found, error) {
 		hit = found{at, stamp, b.LeaderEpoch()}
 		return errStop
 	})
-	if errors.Is(err, errStop) {
+	if lacksMemory(err) && b.LastOffset() >= from {
+		unread.set(b, "%v. A lookup by timestamp returns its first offset", err)
+		hit = found{max(b.BaseOffset(), from), b.MaxTimestamp(), b.LeaderEpoch()}
+	}
+	if errors.Is(err, errStop) || lacksMemory(err) {
 		err = nil
 	}
 	return hit, err

@@ -104,6 +104,7 @@ func (l *Log) forgetFrom(offset, pos int64) {
 	l.highWatermark = min(l.highWatermark, offset)
 	l.recoveryPoint, l.synced = min(l.recoveryPoint, offset), min(l.synced, offset)
 	l.onceCleaned = min(l.onceCleaned, offset)
+	l.rewriter.resumeAt = 0
 	l.cleaned, l.tier.copiedUpTo = min(l.cleaned, offset), min(l.tier.copiedUpTo, offset)
 	l.epochs.truncateFromEnd(offset)
 }
@@ -345,6 +346,7 @@ func (l *Log) forgetAll(o origin) cut {
 	l.highWatermark, l.next, l.recoveryPoint, l.cleaned = offset, offset, offset, 0
 	l.endAt(offset)
 	l.emit(event.Truncated, offset)
+	l.rewriter.resumeAt, l.rewriter.skipped = 0, skipped{}
 	l.env.Event.Emit(&event.Event{Kind: event.LogStartMoved, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: -1, Offset: o.logStart, Note: "emptied"})
 	l.changed()
 	return c

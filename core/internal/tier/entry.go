@@ -48,6 +48,9 @@ type entries struct {
 	skipped   error // why the last unreadable record was skipped
 }
 
+// maxRecord is more than the record of any segment takes. Clients can write to the topic too.
+const maxRecord = 1 << 20
+
 // decodeEntries decodes the records from offset on. It runs off the loop.
 func decodeEntries(batches []byte, offset int64) (entries, error) {
 	d := entries{next: offset, lastEpoch: -1}
@@ -61,7 +64,7 @@ func decodeEntries(batches []byte, offset int64) (entries, error) {
 			return entries{}, fmt.Errorf("the batch at offset %d is corrupt", d.next)
 		}
 		if !b.IsControl() {
-			err = b.Each(&scratch, func(r record.Record) error {
+			err = b.Skim(&scratch, maxRecord, func(r record.Record) error {
 				d.add(b.BaseOffset()+int64(r.OffsetDelta), &r)
 				return nil
 			})

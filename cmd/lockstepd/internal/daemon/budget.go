@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/env"
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/internal/base/budget"
 )
 
@@ -15,6 +16,10 @@ type processMemory struct {
 	budget.Limit
 	nodes int
 }
+
+// rebuiltParts: one such part of Budget.Decompression is for the batches that a leader has
+// recompressed, and the rest is for decoders and encoders.
+const rebuiltParts = 6
 
 // limitMemory finds the budget and sets Go's memory limit, unless GOMEMLIMIT has set that.
 func limitMemory(configs []*config.Config, log *Logger) processMemory {
@@ -31,6 +36,12 @@ func limitMemory(configs []*config.Config, log *Logger) processMemory {
 		debug.SetMemoryLimit(budget.HeapLimit(m.Bytes))
 	}
 	return m
+}
+
+// limitDecompression gives the decoders and encoders of the process the shares of all its nodes.
+func (m processMemory) limitDecompression(cfg *config.Config) {
+	share := m.budgetOf(cfg).Decompression * int64(m.nodes)
+	record.SetMemory(share - share/rebuiltParts)
 }
 
 // budgetOf returns the budget of one node.
@@ -57,6 +68,7 @@ func coreMemory(b *budget.Budget, connections int) env.Memory {
 	return env.Memory{
 		RecentBatches: b.RecentBatches, FetchSessions: b.FetchSessions, WaitingPolls: b.WaitingPolls,
 		CleanerKeys: b.CleanerKeys, RemoteReads: b.RemoteReads, State: b.State,
+		Rebuilt:           b.Decompression / rebuiltParts,
 		LimitsConnections: b.Connections == connections,
 	}
 }

@@ -256,6 +256,9 @@ var eventLines = [event.NumKinds]eventLine{
 	event.SendFailed: says(loggerLog, levelError,
 		"cannot send records of %s: %s. The broker checks the segment, and no longer uses sendfile "+
 			"for it", partition, note),
+	event.BatchOversized: repeating(says(loggerLog, levelWarn,
+		"the batch of %s at offset %d exceeds this node's limit for decompression: %s. No record "+
+			"is lost; raise memory.max.bytes", partition, offset, note)),
 	event.Uncleanable: says(loggerCleaner, levelError,
 		"cannot compact %s from offset %d: %s. The log keeps all its records; the cleaner "+
 			"retries after a repair or a restart",

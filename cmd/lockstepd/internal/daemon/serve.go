@@ -49,6 +49,7 @@ func Serve(s Service, log *Logger) int {
 	var nodes []*node
 	files := shareFiles(platform.OpenFileLimit(), len(s.Configs), log)
 	memory := limitMemory(s.Configs, log)
+	memory.limitDecompression(s.Configs[0])
 	for _, cfg := range s.Configs {
 		n, err := newNode(cfg, log, files, memory, ended)
 		if err != nil {

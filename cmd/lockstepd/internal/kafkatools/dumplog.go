@@ -2,6 +2,8 @@ package kafkatools
 
 import (
 	"bufio"
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -117,16 +119,25 @@ func (t *dumpTool) printBatch(b record.Batch, position int64) error {
 	if !printsData && !t.has("deep-iteration") {
 		return nil
 	}
-	return b.Each(nil, func(r record.Record) error {
+	return t.printRecords(b, printsData && !b.IsControl())
+}
+
+// printRecords holds no record, which may have gigabytes. A line has the sizes and the headers
+// before the key, so two readers go through the batch.
+func (t *dumpTool) printRecords(b record.Batch, printsData bool) error {
+	metadata, data := record.NewReader(b), record.NewReader(b)
+	for r, ok := metadata.Next(); ok; r, ok = metadata.Next() {
 		t.out.WriteByte('|')
 		if !t.has("skip-record-metadata") {
-			t.printRecordMetadata(b, r)
+			t.printRecordMetadata(b, r, metadata)
 		}
-		if printsData && !b.IsControl() {
-			t.printData(b.BaseOffset()+int64(r.OffsetDelta), r)
+		if printsData {
+			data.Next()
+			t.printData(b.BaseOffset()+int64(r.OffsetDelta), data)
 		}
-		return t.out.WriteByte('\n')
-	})
+		t.out.WriteByte('\n')
+	}
+	return cmp.Or(metadata.Close(), data.Close())
 }
 
 func timestampType(b record.Batch) string {
@@ -136,7 +147,7 @@ func timestampType(b record.Batch) string {
 	return "CreateTime"
 }
 
-func (t *dumpTool) printRecordMetadata(b record.Batch, r record.Record) {
+func (t *dumpTool) printRecordMetadata(b record.Batch, r record.Record, fields *record.Reader) {
 	timestamp, sequence := b.BaseTimestamp()+r.TimestampDelta, int64(b.BaseSequence())
 	if b.IsLogAppendTime() {
 		timestamp = b.MaxTimestamp()
@@ -144,13 +155,17 @@ func (t *dumpTool) printRecordMetadata(b record.Batch, r record.Record) {
 	if sequence >= 0 {
 		sequence = (sequence + int64(r.OffsetDelta)) & math.MaxInt32
 	}
-	var headers []string
-	for _, h := range r.Headers {
-		headers = append(headers, string(h.Key))
+	printf(t.out, " offset: %d %s: %d keySize: %d valueSize: %d sequence: %d headerKeys: [",
+		b.BaseOffset()+int64(r.OffsetDelta), timestampType(b), timestamp,
+		fields.CopyField(io.Discard), fields.CopyField(io.Discard), sequence)
+	for i := range fields.Headers() {
+		if i > 0 {
+			t.out.WriteByte(',')
+		}
+		fields.CopyField(t.out)
+		fields.CopyField(io.Discard)
 	}
-	printf(t.out, " offset: %d %s: %d keySize: %d valueSize: %d sequence: %d headerKeys: [%s]",
-		b.BaseOffset()+int64(r.OffsetDelta), timestampType(b), timestamp, sizeOf(r.Key),
-		sizeOf(r.Value), sequence, strings.Join(headers, ","))
+	t.out.WriteByte(']')
 	if !b.IsControl() {
 		return
 	}
@@ -160,22 +175,18 @@ func (t *dumpTool) printRecordMetadata(b record.Batch, r record.Record) {
 	}
 }
 
-func sizeOf(field []byte) int {
-	if field == nil {
-		return -1
-	}
-	return len(field)
-}
-
-func (t *dumpTool) printData(offset int64, r record.Record) {
+func (t *dumpTool) printData(offset int64, fields *record.Reader) {
 	if t.has("remote-log-metadata-decoder") {
-		printf(t.out, " payload: %s", describeRemoteRecord(offset, r.Value))
+		var value bytes.Buffer
+		fields.CopyField(io.Discard)
+		fields.CopyField(&value)
+		printf(t.out, " payload: %s", describeRemoteRecord(offset, value.Bytes()))
 		return
 	}
-	if r.Key != nil {
-		printf(t.out, " key: %s", string(r.Key))
-	}
-	if r.Value != nil {
-		printf(t.out, " payload: %s", string(r.Value))
+	for _, label := range []string{" key: ", " payload: "} {
+		if !fields.IsNull() {
+			t.out.WriteString(label)
+		}
+		fields.CopyField(t.out)
 	}
 }

@@ -81,7 +81,7 @@ var others = map[string]kinds{
 	"it reports a fault, or its end": {
 		event.BadRequest, event.ConnectionLost, event.ConnectionsLimited, event.Certificate,
 		event.DiskFull, event.DiskHasRoom, event.DiskHanging, event.DiskResponding,
-		event.SendFailed, event.FileCorrupt,
+		event.SendFailed, event.FileCorrupt, event.BatchOversized,
 		event.StraysFound, event.Uncleanable, event.RepairFailed, event.FeaturesUnserved,
 		event.InternalTopicFailed, event.LocalSegmentCorrupt, event.RemoteSegmentCorrupt,
 		event.RemoteRecordsMissing, event.RemoteStoreFailing, event.RemoteStoreRecovered,
