@@ -25,19 +25,31 @@ func (k *call) writeTxnMarkers() {
 	}
 	w := &markersCall{call: k, req: k.req.Body.(*kmsg.WriteTxnMarkersRequest), open: 1} // until all are on their way
 	w.resp.Markers = make([]kmsg.WriteTxnMarkersResponseMarker, 0, len(w.req.Markers))
+	origin, _ := k.Identity()
+	w.needsAdmission = origin != "" && k.server.Env.State != nil
 	for i := range w.req.Markers {
 		w.resp.Markers = append(w.resp.Markers, w.markers(&w.req.Markers[i]))
+		if w.needsAdmission { // the next admission must see these producers
+			w.appendEntries()
+		}
 	}
-	if len(w.entries) > 0 {
-		w.open++
-		w.server.Replicas.Produce(-1, markerPatience, w.entries, nil, func(results []replica.ProduceResult) {
-			for i := range results {
-				*w.codes[i] = wire.Code(results[i].Err)
-			}
-			w.finish()
-		})
-	}
+	w.appendEntries()
 	w.finish()
+}
+
+func (w *markersCall) appendEntries() {
+	entries, codes := w.entries, w.codes
+	if len(entries) == 0 {
+		return
+	}
+	w.entries, w.codes = nil, nil
+	w.open++
+	w.server.Replicas.Produce(-1, markerPatience, entries, nil, func(results []replica.ProduceResult) {
+		for i := range results {
+			*codes[i] = wire.Code(results[i].Err)
+		}
+		w.finish()
+	})
 }
 
 func writeTxnMarkersAPI() descriptor {
@@ -74,6 +86,9 @@ type markersCall struct {
 	entries []replica.ProduceEntry
 	codes   []*int16 // where the result of each entry goes
 	open    int
+	// needsAdmission is set for an administrator's markers, which may name any producer. A
+	// coordinator has admitted the producers of its own.
+	needsAdmission bool
 }
 
 func (w *markersCall) finish() {
@@ -108,6 +123,12 @@ func (w *markersCall) markers(asked *kmsg.WriteTxnMarkersRequestMarker) kmsg.Wri
 }
 
 func (w *markersCall) marker(asked *kmsg.WriteTxnMarkersRequestMarker, id event.Partition, code *int16) {
+	if w.needsAdmission {
+		if _, err := w.server.Replicas.AdmitProducer(id, asked.ProducerID); err != nil {
+			*code = wire.Code(err)
+			return
+		}
+	}
 	m := record.Marker{Commit: asked.Committed, CoordinatorEpoch: asked.CoordinatorEpoch}
 	b := record.BuildMarker(asked.ProducerID, asked.ProducerEpoch, m, w.server.Env.Loop.UnixMilli())
 	version := int16(asked.TransactionVersion)
