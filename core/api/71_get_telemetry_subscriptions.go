@@ -20,10 +20,10 @@ func (k *call) getTelemetrySubscriptions() {
 		k.reply(resp)
 		return
 	}
+	resp.RequestedMetrics = t.subscribe(i, id, k)
 	resp.ClientInstanceID, resp.SubscriptionID = id, i.subscriptionID
 	resp.AcceptedCompressionTypes = []int8{4, 3, 1, 2} // zstd, lz4, gzip, snappy
 	resp.PushIntervalMillis, resp.TelemetryMaxBytes, resp.DeltaTemporality = i.intervalMs, k.server.Config.TelemetryMaxBytes, true
-	resp.RequestedMetrics = i.metrics
 	k.reply(resp)
 }
 

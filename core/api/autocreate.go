@@ -12,6 +12,10 @@ import (
 // maxAutoCreate bounds the topics that one Metadata request creates.
 const maxAutoCreate = 1000
 
+// maxCreating bounds the topics of clients that are being created, and those whose failure the
+// broker remembers. No client waits for either, so nothing else slows it down.
+const maxCreating = 2 * maxAutoCreate
+
 // autoCreate asks the controller for topics with the broker's defaults, unless that is under way.
 // It does not wait for the result: the client asks again, also for the topics beyond maxAutoCreate.
 // The controller creates topics with the client's rights, and those of coordinators with this
@@ -47,7 +51,8 @@ func (s *Server) createTopics(
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.TimeoutMillis = int32(forwardPatience / time.Millisecond)
 	for i := range topics {
-		if name := topics[i].Topic; !s.creating[name] {
+		name := topics[i].Topic
+		if hasRoom := len(s.creating) < maxCreating || from == &s.itself; hasRoom && !s.creating[name] {
 			s.creating[name] = true
 			req.Topics = append(req.Topics, topics[i])
 		}
@@ -58,7 +63,7 @@ func (s *Server) createTopics(
 	a, _ := wire.Lookup(req.Key())
 	req.SetVersion(a.Max)
 	f := &forwarding{
-		server: s, from: from, clientID: clientID, req: req,
+		server: s, from: from, clientID: shortened(clientID), req: req,
 		deadline: s.Env.Loop.Now().Add(forwardPatience),
 	}
 	f.done = func(resp kmsg.Response, err error) {
@@ -84,11 +89,15 @@ func (s *Server) noteUncreated(resp *kmsg.CreateTopicsResponse) {
 		if t.ErrorMessage != nil {
 			why = *t.ErrorMessage
 		}
-		if _, isReported := s.uncreated[name]; !isReported && s.internalTopic(name) != nil {
-			s.reportInternalTopic(name, err, why)
+		if _, isKnown := s.uncreated[name]; !isKnown {
+			if s.internalTopic(name) != nil {
+				s.reportInternalTopic(name, err, why)
+			} else if len(s.uncreated) >= maxCreating || len(name) > longestTopicName {
+				continue
+			}
+			s.Env.Loop.AfterFunc(forwardPatience, func() { delete(s.uncreated, name) })
 		}
-		s.uncreated[name] = why
-		s.Env.Loop.AfterFunc(forwardPatience, func() { delete(s.uncreated, name) })
+		s.uncreated[name] = shortened(why)
 	}
 }
 

@@ -30,7 +30,6 @@ type telemetry struct {
 
 // instance is a client. What it is told to push is settled when it comes, and again when the subscriptions change.
 type instance struct {
-	metrics        []string
 	intervalMs     int32
 	subscriptionID int32
 	basis          uint64 // of the subscriptions it was told of
@@ -85,9 +84,10 @@ func (t *telemetry) makeRoom() {
 	}
 }
 
-// subscribe gathers the subscriptions that a client matches: all their metrics, at the shortest of their intervals.
-func (t *telemetry) subscribe(i *instance, id [16]byte, k *call) {
-	i.metrics, i.intervalMs = []string{}, 300_000
+// subscribe gathers the subscriptions that a client matches: all their metrics, at the shortest of
+// their intervals. The instance does not keep the metrics, because their list can be long.
+func (t *telemetry) subscribe(i *instance, id [16]byte, k *call) (all []string) {
+	all, i.intervalMs = []string{}, 300_000
 	image := t.server.Image()
 	image.ConfigResources(metadata.ResourceClientMetrics, func(name string) {
 		match, _ := image.ConfigValue(metadata.ResourceClientMetrics, name, "match")
@@ -95,20 +95,21 @@ func (t *telemetry) subscribe(i *instance, id [16]byte, k *call) {
 			return
 		}
 		if metrics, isSet := image.ConfigValue(metadata.ResourceClientMetrics, name, "metrics"); isSet {
-			i.metrics = append(i.metrics, config.SplitList(metrics)...)
+			all = append(all, config.SplitList(metrics)...)
 		}
 		interval, isSet := image.ConfigValue(metadata.ResourceClientMetrics, name, "interval.ms")
 		if ms, err := strconv.ParseInt(strings.TrimSpace(interval), 10, 32); isSet && err == nil {
 			i.intervalMs = min(i.intervalMs, int32(ms))
 		}
 	})
-	slices.Sort(i.metrics)
-	i.metrics = slices.Compact(i.metrics)
-	if slices.Contains(i.metrics, "*") {
-		i.metrics = []string{"*"}
+	slices.Sort(all)
+	all = slices.Compact(all)
+	if slices.Contains(all, "*") {
+		all = []string{"*"}
 	}
-	text := strings.Join(i.metrics, ", ") + strconv.Itoa(int(i.intervalMs))
+	text := strings.Join(all, ", ") + strconv.Itoa(int(i.intervalMs))
 	i.subscriptionID = int32(crc32.Checksum([]byte(text), crc32.MakeTable(crc32.Castagnoli)) ^ crc32.ChecksumIEEE(id[:]))
+	return all
 }
 
 // matches reports whether the client that speaks through k is one that a subscription is for.
