@@ -106,3 +106,16 @@ func TestShareSessionsFollowTheMemoryBudget(t *testing.T) {
 		x.code("open", ask[*kmsg.ShareFetchResponse](x, req).ErrorCode, want)
 	}
 }
+
+func TestLongGroupIDsCountTowardTheLimitOfShareSessions(t *testing.T) {
+	x := quickShares(t, 1)
+	x.memory = env.Memory{FetchSessions: 100 << 10}
+	if err := x.restart(1); err != nil {
+		t.Fatal(err)
+	}
+	x = x.beside(1, clientPort)
+	for i, want := range []*kerr.Error{nil, kerr.ShareSessionLimitReached} {
+		req := shared(0, strings.Repeat("s", 30_000+i), [16]byte{1})
+		x.code("open", ask[*kmsg.ShareFetchResponse](x, req).ErrorCode, want)
+	}
+}

@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"maps"
+
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
@@ -90,6 +92,15 @@ func (s *Session) Forget(id event.Partition, topicID [16]byte) {
 	s.swap(x.slot, last)
 	s.members[last], s.members = nil, s.members[:last]
 	delete(s.index, key)
+	if len(s.members) < cap(s.members)/4 {
+		s.shrink()
+	}
+}
+
+// shrink frees the memory of forgotten partitions, which no limit counts. A map never does.
+func (s *Session) shrink() {
+	s.members = append([]*member(nil), s.members...)
+	s.index = maps.Collect(maps.All(s.index)) // order: a copy
 }
 
 // ActivateAll has the next request look at every partition, and lets a request that is under way

@@ -49,7 +49,7 @@ type Manager struct {
 	partitions  map[sharestate.Key]*Partition
 	byID        map[event.Partition][]*Partition
 	sessions    map[sessionKey]*session
-	sessionKeys int                 // partitions in all sessions
+	sessionKeys int                 // the weight of all sessions
 	members     map[string]int      // sessions of a group
 	acked       [ackRenew + 1]int64 // records, by type of acknowledgement
 }

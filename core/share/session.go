@@ -22,6 +22,7 @@ func (k sessionKey) compare(o sessionKey) int {
 // session is the partitions that a member fetches from this broker.
 type session struct {
 	conn  any
+	group string           // all keys share its bytes
 	epoch int32            // of the next request
 	keys  []sharestate.Key // the first is served first, and then goes to the end
 	// untold are the partitions that no answer has named yet. The next one does, also if it has no records of them.
@@ -31,10 +32,14 @@ type session struct {
 // maxSessionKeys bounds the partitions in all share sessions of a broker.
 const maxSessionKeys = 500_000
 
+const bytesPerKey = 512
+
+// weight is the partitions of a session. A long group id counts as further ones.
+func (s *session) weight() int { return len(s.keys) + 2*len(s.group)/bytesPerKey }
+
 // sessionKeyLimit is maxSessionKeys, or as many partitions as the memory budget allows the fetch
 // sessions of consumers, if those are fewer.
 func (m *Manager) sessionKeyLimit() int {
-	const bytesPerKey = 512
 	if bytes := m.env.Memory.FetchSessions; bytes > 0 {
 		return int(min(bytes/bytesPerKey, maxSessionKeys))
 	}
@@ -64,10 +69,11 @@ func (m *Manager) enter(r *Request) (*session, error) {
 		if s == nil {
 			m.members[r.Group]++
 		} else {
-			m.sessionKeys -= len(s.keys)
+			m.sessionKeys -= s.weight()
 		}
-		s = &session{conn: r.Conn}
+		s = &session{conn: r.Conn, group: r.Group}
 		m.sessions[k] = s
+		m.sessionKeys += s.weight()
 	}
 	switch {
 	case s == nil:
@@ -101,7 +107,7 @@ func (s *session) update(r *Request) {
 		has := setOf(s.keys)
 		for i := range r.Parts {
 			if k := r.Parts[i].Key; !has[partitionOf(k)] {
-				has[partitionOf(k)] = true
+				has[partitionOf(k)], k.Group = true, s.group
 				s.keys, s.untold = append(s.keys, k), append(s.untold, k)
 			}
 		}
@@ -111,7 +117,9 @@ func (s *session) update(r *Request) {
 	}
 	forgotten := setOf(r.Forgotten)
 	isForgotten := func(k sharestate.Key) bool { return forgotten[partitionOf(k)] }
-	s.keys, s.untold = slices.DeleteFunc(s.keys, isForgotten), slices.DeleteFunc(s.untold, isForgotten)
+	// The copies free the memory of the forgotten partitions, which no limit counts.
+	s.keys = append([]sharestate.Key(nil), slices.DeleteFunc(s.keys, isForgotten)...)
+	s.untold = append([]sharestate.Key(nil), slices.DeleteFunc(s.untold, isForgotten)...)
 }
 
 // topicPartition is a key without its group, which is the same throughout a session.
@@ -142,7 +150,7 @@ func (m *Manager) release(k sessionKey, told func(sharestate.Key, error)) {
 	s := m.sessions[k]
 	invariant.Check(s != nil && m.members[k.group] > 0, "a share session of group %q ends twice", k.group)
 	delete(m.sessions, k)
-	m.sessionKeys -= len(s.keys)
+	m.sessionKeys -= s.weight()
 	if m.members[k.group]--; m.members[k.group] == 0 {
 		delete(m.members, k.group)
 	}
