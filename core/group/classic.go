@@ -61,6 +61,7 @@ type classic struct {
 	supported map[string]int             // how many members know a protocol
 	joining   int                        // members whose JoinGroup waits
 	topics    map[string]bool            // that the members subscribe to; nil: nobody knows
+	removals  removals
 
 	isDue     bool // members have to join again, and have not been told; a record says so by naming no leader
 	newcomers bool // somebody came during the initial delay
@@ -198,6 +199,7 @@ func (c *classic) drop(mb *member, why event.Reason) {
 		delete(c.byIns, *mb.instanceID)
 	}
 	c.support(mb, -1)
+	c.noteRemoval()
 	if c.leader == mb.id {
 		c.leader = ""
 		if len(c.members) > 0 {
@@ -210,6 +212,7 @@ func (c *classic) drop(mb *member, why event.Reason) {
 func (c *classic) dropPending(id string) {
 	c.pending[id].Stop()
 	delete(c.pending, id)
+	c.noteRemoval()
 }
 
 // supports reports whether a member that knows these protocols can be in the group.

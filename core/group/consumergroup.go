@@ -17,7 +17,9 @@ type consumerGroup struct {
 	regexes     map[string]*resolvedRegex
 	owners      map[topicPartition]int // members; during a load, stale records may make it more than 1
 	matched     map[string]int         // members by the regular expression that they subscribe to
-	resolving   bool                   // regular expressions are being resolved; in no record
+
+	ownerRemovals removals
+	resolving     bool // regular expressions are being resolved; in no record
 }
 
 func newConsumerGroup(m *machine, g *Group) *consumerGroup {
@@ -51,6 +53,7 @@ func (c *consumerGroup) index(mb *consumerMember, delta int) {
 	own := func(p topicPartition) {
 		if c.owners[p] += delta; c.owners[p] == 0 {
 			delete(c.owners, p)
+			c.noteRemovedOwner()
 		}
 	}
 	for p := range mb.assigned { // order: sums

@@ -13,6 +13,8 @@ type Group struct {
 	members members
 	size    size
 
+	offsetRemovals, pendingRemovals removals
+
 	lastCommit int64 // Unix ms of the latest offset commit; only metrics read it
 }
 

@@ -114,6 +114,7 @@ func (m *machine) replayOffset(r coordinator.Replayed) {
 		if g != nil {
 			m.noteOffset(g, at, r.Offset+1)
 			delete(g.offsets, at)
+			g.noteRemovedOffset()
 			m.transactions.drop(g, at)
 		}
 		return

@@ -32,6 +32,8 @@ type modernGroup[A assignable[A], X memberMetadata[X]] struct {
 	static  map[string]string // member ids by instance id
 	target  map[string]A      // by member id
 
+	removals removals // of members
+
 	// No record has the fields below.
 	timers      memberTimers
 	checkedAt   int64 // the version of the topics with which metadataHash was last compared
@@ -165,6 +167,7 @@ func (c *modernGroup[A, X]) drop(id string) {
 	delete(c.members, id)
 	c.timers.stop(id)
 	c.typ.onDropped(id)
+	c.noteRemoval()
 }
 
 // sorted returns the members by id.

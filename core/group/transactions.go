@@ -37,6 +37,7 @@ func (t transactions) drop(g *Group, at offsetKey) {
 		delete(t[producer], pendingKey{g.id, at})
 	}
 	delete(g.pending, at)
+	g.noteRemovedPending()
 }
 
 // end gives what a producer's transaction has sent, in no order, and forgets it.
@@ -52,6 +53,7 @@ func (m *machine) endTransaction(producer int64, f func(g *Group, at offsetKey, 
 		left := slices.DeleteFunc(g.pending[key.offsetKey], func(p int64) bool { return p == producer })
 		if g.pending[key.offsetKey] = left; len(left) == 0 {
 			delete(g.pending, key.offsetKey)
+			g.noteRemovedPending()
 		}
 		f(g, key.offsetKey, o)
 	}
