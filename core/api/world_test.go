@@ -58,6 +58,7 @@ type node struct {
 	broker       *core.Broker
 	events       []event.Event
 	remoteEvents []event.Event // of tiered storage
+	warnings     []string      // about the clients' state
 	levels       levels
 
 	accepted []*budgetedConn // if the cluster hasBudget
@@ -75,6 +76,9 @@ func (l levels) SetLevel(name, level string) { l[name] = level }
 func (n *node) Emit(e *event.Event) {
 	if e.Kind == event.BadRequest || e.Kind == event.ConnectionsLimited || e.Kind == event.Certificate || e.Kind == event.AccessDenied || e.Kind == event.RequestAnswered {
 		n.events = append(n.events, *e)
+	}
+	if e.Kind == event.StateGrown {
+		n.warnings = append(n.warnings, e.Note)
 	}
 	if strings.HasPrefix(e.Kind.String(), "remote-") {
 		n.remoteEvents = append(n.remoteEvents, *e)

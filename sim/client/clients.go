@@ -70,6 +70,7 @@ type Clients struct {
 	prober      *prober // nil: no client queries starting nodes
 	sentry      *sentry // may be nil
 	sweeper     *sweeper
+	hoarder     *hoarder
 	responses   responseCounts
 	sharers     []*sharer
 	isStopping  bool // the faults have ended
@@ -130,6 +131,7 @@ func New(s Setting) *Clients {
 	a.threads = newThreads(a, s.Schedule.Options.Cluster.Threads)
 	a.groupAdmin = newGroupAdmin(a)
 	a.sweeper = newSweeper(a)
+	a.hoarder = newHoarder(a)
 	if s.Schedule.Options.Live.On() {
 		a.Live = newLive(a)
 	}
@@ -169,6 +171,7 @@ func (a *Clients) Start() {
 		a.sentry.start()
 	}
 	a.sweeper.start()
+	a.hoarder.start()
 	a.threads.start()
 	a.groupAdmin.start()
 }
@@ -210,6 +213,7 @@ func (a *Clients) Stop() {
 		a.sentry.isActive = false
 	}
 	a.sweeper.stop()
+	a.hoarder.stop()
 	a.threads.stop()
 	a.groupAdmin.stop()
 }

@@ -76,6 +76,7 @@ var features = []feature{
 	{name: "busy-scrubber", in: ordinary, oneIn: 10, needs: hasShortLogs,
 		draw: (*drawing).busyScrubber},
 	{name: "early-end", in: notQuiet, oneIn: 5, needs: hasFreeLoad, draw: (*drawing).earlyEnd},
+	{name: "hoard", in: ordinary, oneIn: 3, needs: mayHoard, draw: (*drawing).hoard},
 
 	// Faults.
 	{name: "large-faults", in: largeFamily, oneIn: 1, draw: (*drawing).largeFaults},
@@ -101,7 +102,8 @@ var features = []feature{
 		draw: func(d *drawing, _ *rand.Rand) { d.Options.drawScrubber(d.Seed) }},
 	{name: "half-alive", in: notQuiet, oneIn: 1,
 		draw: func(d *drawing, _ *rand.Rand) { d.Options.drawHalfAlive(d.Seed) }},
-	{name: "sweep", in: largeFamily, oneIn: 1, draw: ofOptions((*Options).drawSweep)},
+	{name: "sweep", in: largeFamily, oneIn: 1, draw: ofOptions((*Options).drawSweep),
+		needs: func(o *Options) bool { return o.Cluster.Hoard == 0 }},
 	{name: "group-features", in: ordinary, oneIn: 1, draw: ofOptions((*Options).drawGroupFeatures)},
 	{name: "shared-topic-growth", in: ordinary, oneIn: 3, needs: (*Options).HasShares,
 		draw: (*drawing).sharedTopicGrowth},

@@ -67,6 +67,7 @@ type ClusterOptions struct {
 	Probes         int           // 1: a client queries each node while it starts
 	Sweep          time.Duration // mean pause of a client that sends every API in every version; 0: none
 	ReadSweep      time.Duration // without Sweep, that of such a client that only reads; 0: none
+	Hoard          time.Duration // mean pause of a client that creates state until it is rejected; 0: none
 	Threads        int           // members of a streams group, which come and go
 	StaticThreads  int           // how many of them, the first ones, are static members
 	ThreadCommits  int           // 1: they commit offsets

@@ -133,7 +133,8 @@ func (c *ClusterOptions) fields() []field {
 		{"threads.static", &c.StaticThreads}, {"threads.commit", &c.ThreadCommits},
 		{"threads.state", &c.ThreadState}, {"group.admin", &c.GroupAdmin},
 		{"threads.revoke", &c.ThreadRevoke}, {"threads.stale", &c.ThreadStale},
-	}, append(c.Admin.fields(), field{"racks", &c.Racks}, field{"sweep.reads", &c.ReadSweep})...)
+	}, append(c.Admin.fields(), field{"racks", &c.Racks}, field{"sweep.reads", &c.ReadSweep},
+		field{"hoard", &c.Hoard})...)
 }
 
 func (t *TopicOptions) fields() []field {

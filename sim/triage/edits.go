@@ -105,6 +105,7 @@ var pauses = map[string]time.Duration{
 	"features": 50 * time.Millisecond, "configs": 20 * time.Millisecond,
 	"group.admin": 20 * time.Millisecond, "retention.check": 100 * time.Millisecond,
 	"cleaner.backoff": 100 * time.Millisecond, "sweep.reads": 5 * time.Millisecond,
+	"hoard": 5 * time.Millisecond,
 }
 
 // busier has all clients act more often.

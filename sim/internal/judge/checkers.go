@@ -55,6 +55,7 @@ const (
 	I48
 	I49
 	I50
+	I51
 
 	H1
 	H2
@@ -232,6 +233,9 @@ var table = [numCheckers]Row{
 	I50: {"I50", "P9", "an incremental fetch response omits no news",
 		"each partition that a fetch session skips as idle with a full fetch of it; the eviction " +
 			"of a session with its causes"},
+	I51: {"I51", "P5 P9", "state that exists keeps working at the memory limit",
+		"the response to a repeated write, commit or InitProducerId of the client that fills " +
+			"memory.state.max.bytes with the first response"},
 	H1: {"H1", "P1 P3 P5 P6", "clients' histories match the final logs",
 		"the responses to clients with the final logs"},
 	H2: {"H2", "P6", "transactions have no dependency cycle",

@@ -16,7 +16,7 @@ func Families() []Family {
 		{"Groups and coordinators", []ID{I12, I28, I30, I31}},
 		{"Share groups", []ID{I18, I20, I29}},
 		{"Tiered storage", []ID{I39, I40, I41, I42, I43, I49}},
-		{"Responses to clients", []ID{H1, H3, I24, I32, I33, I34, Client}},
+		{"Responses to clients", []ID{H1, H3, I24, I32, I33, I34, I51, Client}},
 		{"Security and administration", []ID{I16, I19, I23, I36, I37, I38}},
 		{"Liveness and availability",
 			[]ID{LV, A1, A2, A3, A4, A5, A6, A7, A8, A9, A10, A11, A12, A13, A14, A15, A16, A17, A18}},
