@@ -6,7 +6,7 @@ import "errors"
 // names the limit.
 var ErrMemory = errors.New("connection closed to stay within the memory budget")
 
-// Class is the part of a node's memory budget that an accepted connection uses.
+// Class is the part of a node's memory budget that a connection uses.
 type Class uint8
 
 // The classes of connections.
@@ -14,6 +14,9 @@ const (
 	Client          Class = iota
 	Unauthenticated       // has not completed SASL authentication
 	Node                  // of another broker or controller: replication and the quorum
+	// Leader is a dialed connection on which a follower fetches. Only its received frames count,
+	// and no other dialed connection does.
+	Leader
 )
 
 // Budgeted is an accepted Conn of a network that may have a memory budget. The network counts

@@ -42,6 +42,9 @@ type fetcher struct {
 
 	isThrottled bool // at the last request
 
+	response     *network.Frame // see keep
+	reportedSize int            // see reportLarge
+
 	// Bound once, so that a request allocates no closure.
 	onTurnEnd func()
 	onAnswer  func(*wire.Response, error)
@@ -187,7 +190,7 @@ func (f *fetcher) build() {
 	cfg, r := &f.m.cfg, &f.req
 	r.Version = fetchVersion
 	r.ReplicaState.ID, r.ReplicaState.Epoch = cfg.NodeID, f.m.brokerEpoch
-	r.MaxWaitMillis, r.MinBytes, r.MaxBytes = int32(cfg.FetchWaitMax.Milliseconds()), cfg.FetchMinBytes, cfg.FetchMaxBytes
+	r.MaxWaitMillis, r.MinBytes, r.MaxBytes = int32(cfg.FetchWaitMax.Milliseconds()), cfg.FetchMinBytes, f.maxBytes()
 	r.SessionID, r.SessionEpoch = f.session.id, f.session.epoch
 	r.Topics, r.ForgottenTopics = r.Topics[:0], r.ForgottenTopics[:0]
 	slices.SortFunc(f.dirty, func(a, b *following) int { return a.p.id.Compare(b.p.id) })
@@ -313,7 +316,9 @@ func (f *fetcher) onResponse(r *wire.Response, err error) {
 	}
 	body := r.Body.(*kmsg.FetchResponse)
 	if f.session.onResponse(body.ErrorCode, body.SessionID) {
+		f.keep(r.Frame())
 		f.deliver(body, r.Frame())
+		f.settle()
 		if f.m.env.Buggify.Fires(buggify.FollowerBackoff) {
 			f.onFailure()
 		}
@@ -382,5 +387,6 @@ func (f *fetcher) onBackoff() {
 func (f *fetcher) onWritten() {
 	f.assert(f.writing > 0, "an append ends twice")
 	f.writing--
+	f.settle()
 	f.schedule()
 }

@@ -19,7 +19,9 @@ func (m *Manager) StalledFetches() int64 { return m.stalledFetches }
 
 func (m *Manager) fetchLane() *wire.Peers {
 	lane := m.peers.Lane("fetch")
-	lane.SetOptions(wire.LaneOptions{Patience: m.cfg.FetchSilence / 2, IsPrompt: true})
+	lane.SetOptions(wire.LaneOptions{
+		Patience: m.cfg.FetchSilence / 2, IsPrompt: true, Replicates: true,
+	})
 	return lane
 }
 

@@ -30,6 +30,8 @@ type LaneOptions struct {
 	// IsPrompt: the other node waits for no third one, and responds when a fetch's wait is over.
 	// So a late response shows that this node or the link to it does not work.
 	IsPrompt bool
+	// Replicates: the responses have a leader's records, and count in the memory budget.
+	Replicates bool
 }
 
 // SetOptions applies to the requests that are sent afterwards.

@@ -248,6 +248,9 @@ func (q *peer) dial() {
 	l := &link{peer: q}
 	q.link = l
 	proto := network.Protocol{Decode: DecodeResponse, MaxFrame: q.p.maxFrame, TLS: q.p.access.TLS}
+	if q.p.options.Replicates {
+		proto.Classify = func([]byte) network.Class { return network.Leader }
+	}
 	q.p.e.Net.Dial(q.addr, proto, l, l.onDialled)
 }
 

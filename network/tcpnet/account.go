@@ -21,7 +21,7 @@ const maxMemoryWait = 30 * time.Second
 type account struct {
 	class             network.Class
 	received, decoded budget.Holding
-	responses         *budget.Share
+	responses         *budget.Share // nil: sent frames do not count
 }
 
 var _ network.Budgeted = (*conn)(nil)
@@ -30,6 +30,7 @@ var _ network.Budgeted = (*conn)(nil)
 func sharesOf(b *budget.Budget, class network.Class) budget.Class {
 	return [...]budget.Class{
 		network.Client: b.Client, network.Unauthenticated: b.Unauthenticated, network.Node: b.Node,
+		network.Leader: {Received: b.LeaderResponses, Decoded: b.Node.Decoded},
 	}[class]
 }
 
@@ -57,7 +58,8 @@ func (c *conn) SetClass(class network.Class) {
 // openAccount moves the connection to a class, with its unsent responses. Holds mu.
 func (c *conn) openAccount(class network.Class) {
 	old := c.account.Load()
-	if c.dialed || c.net.opts.Budget == nil || old != nil && old.class == class {
+	isCounted := c.net.opts.Budget != nil && c.dialed == (class == network.Leader)
+	if !isCounted || old != nil && old.class == class {
 		return
 	}
 	shares := sharesOf(c.net.opts.Budget, class)
@@ -203,7 +205,7 @@ func (b *buffers) take(n int) bool {
 	if b.conn == nil {
 		return true
 	}
-	if a := b.conn.account.Load(); a == nil || a.class == network.Node {
+	if a := b.conn.account.Load(); a == nil || a.class == network.Node || b.conn.dialed {
 		return true
 	}
 	share := b.conn.net.opts.Budget.Buffers

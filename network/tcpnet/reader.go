@@ -28,6 +28,8 @@ const maxLone = 16 << 10
 func (c *conn) read() {
 	defer c.leave()
 	if c.sealed != nil && !c.dialed {
+		c.sealed.input.memory.conn = c
+		defer c.sealed.input.memory.release()
 		if err := c.shakeHands(); err != nil {
 			c.put(nil, false, err)
 			return

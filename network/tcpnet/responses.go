@@ -29,7 +29,7 @@ func (c *conn) HoldResponse(n int) {
 // the caller must end the connection. On the loop; holds mu.
 func (c *conn) chargeResponse(n int) (err error) {
 	a := c.account.Load()
-	if a == nil {
+	if a == nil || a.responses == nil {
 		return nil
 	}
 	if n > responseUnit && !c.ended && !a.responses.Admits(int64(n)) {
@@ -45,7 +45,7 @@ func (c *conn) chargeResponse(n int) (err error) {
 func (c *conn) dischargeResponses(n int) {
 	c.responses.sent -= n
 	a := c.account.Load()
-	if a == nil {
+	if a == nil || a.responses == nil {
 		return
 	}
 	c.recharge(a)

@@ -32,7 +32,7 @@ type Options struct {
 	MaxStuck int64
 	// FilesCheck is how often the files of keys and certificates are looked at: a stat of each. 10 s.
 	FilesCheck time.Duration
-	// Budget bounds the memory of accepted connections. Nil: nothing does.
+	// Budget bounds the memory of accepted connections, and of those to leaders. Nil: nothing does.
 	Budget *budget.Budget
 	// StallTimeout is how long a connection may hold memory without progress while other
 	// connections need that memory. 2 s.

@@ -176,9 +176,12 @@ type sealed struct {
 	*net.TCPConn
 	tls *tls.Conn // nil: there is nothing to encrypt with
 
-	mu     sync.Mutex
-	shaken bool
-	out    []byte // encrypted, in order, for the connection's writer
+	input tlsInput
+
+	mu      sync.Mutex
+	shaken  bool
+	out     []byte // encrypted, in order, for the connection's writer
+	records int    // written since the last take
 }
 
 // Write is for TLS.
@@ -187,6 +190,9 @@ func (s *sealed) Write(p []byte) (int, error) {
 	defer s.mu.Unlock()
 	if !s.shaken {
 		return s.TCPConn.Write(p)
+	}
+	if s.records++; s.records > maxUnsentRecords {
+		return 0, errKeyUpdates
 	}
 	s.out = append(s.out, p...)
 	return len(p), nil
@@ -214,6 +220,9 @@ func (s *sealed) handshake(ctx context.Context, patience time.Duration) error {
 
 // handshakeError says what a peer that does not speak TLS began with.
 func handshakeError(err error) error {
+	if errors.Is(err, network.ErrMemory) {
+		return err
+	}
 	if known := connError(err); known != err {
 		return fmt.Errorf("TLS handshake: %w", known)
 	}
@@ -250,7 +259,7 @@ func (s *sealed) take() []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := s.out
-	s.out = nil
+	s.out, s.records = nil, 0
 	return out
 }
 
@@ -265,7 +274,7 @@ func (s *sealed) putBack(taken []byte, written int) {
 // input is where the reader reads.
 func (c *conn) input() io.Reader {
 	if c.sealed != nil {
-		return c.sealed.tls
+		return plaintext{c.sealed}
 	}
 	return c.sock
 }

@@ -84,7 +84,7 @@ func (c *conn) stalledIn(now int64) (share *budget.Share, why string) {
 		switch {
 		case !h.HasWaiters() || h.Held() == 0:
 		case due != 0 && now > due:
-			return h.Share, "the client sends its request too slowly while other requests wait"
+			return h.Share, c.tooSlow()
 		case isUnread && (c.responses.blocked || c.isUnread()):
 			return h.Share, unread
 		case c.paused:
@@ -94,4 +94,11 @@ func (c *conn) stalledIn(now int64) (share *budget.Share, why string) {
 		}
 	}
 	return nil, ""
+}
+
+func (c *conn) tooSlow() string {
+	if c.dialed {
+		return "the leader sends its response too slowly while other responses wait"
+	}
+	return "the client sends its request too slowly while other requests wait"
 }

@@ -26,6 +26,9 @@ type Budget struct {
 	// One for each network.Class.
 	Client, Unauthenticated, Node Class
 
+	// LeaderResponses counts what a follower has fetched and not yet written.
+	LeaderResponses *Share
+
 	// Buffers counts the large read and write buffers, without which a connection is only slower.
 	Buffers *Share
 
@@ -46,6 +49,12 @@ type Class struct{ Received, Decoded, Responses *Share }
 
 // connectionCost is about what an idle connection takes: two stacks and a read buffer.
 const connectionCost = 16 << 10
+
+// TLSConnectionCost adds the keys, the peer's certificates and a buffer for the largest record.
+const TLSConnectionCost = 64 << 10
+
+// CountTLS lowers Connections for a node that has a listener with TLS.
+func (b *Budget) CountTLS() { b.Connections = b.Connections * connectionCost / TLSConnectionCost }
 
 // minQueued is the least that queued.max.request.bytes leaves to clients. Waiting fetch requests
 // hold part of that share.
@@ -77,7 +86,8 @@ func divide(total, maxQueued int64, p parts) *Budget {
 			Responses: share(name+"_responses", responses),
 		}
 	}
-	clients, nodes := class("client", p.clientRequests, 8, 8), class("node", 4, 4, 8)
+	clients, nodes := class("client", p.clientRequests, 8, 8), class("node", 2, 4, 6)
+	leaders := share("leader_responses", 4)
 	if maxQueued > 0 && maxQueued < clients.Received.limit {
 		clients.Received = newShare("client_requests", max(maxQueued, minQueued),
 			"queued.max.request.bytes")
@@ -85,8 +95,9 @@ func divide(total, maxQueued int64, p parts) *Budget {
 	// That key and tiered storage bound the queue, not the size of a request.
 	clients.Received.largest = part(plain.clientRequests)
 	clients.Decoded.largest = part(24)
-	// A broker forwards requests of any legal size, and has no way to make them smaller.
-	for _, s := range []*Share{nodes.Received, nodes.Decoded, nodes.Responses} {
+	// A broker forwards requests of any legal size, and has no way to make them smaller. A follower
+	// must take any batch that its leader has.
+	for _, s := range []*Share{nodes.Received, nodes.Decoded, nodes.Responses, leaders} {
 		s.largest = math.MaxInt64
 	}
 	b := &Budget{
@@ -101,7 +112,7 @@ func divide(total, maxQueued int64, p parts) *Budget {
 		RemoteReads:   part(p.remoteReads),
 		Connections:   int(part(p.connections) / connectionCost),
 	}
-	b.Client, b.Node = clients, nodes
+	b.Client, b.Node, b.LeaderResponses = clients, nodes, leaders
 	b.Unauthenticated = class("unauthenticated", 1, 1, 1)
 	return b
 }
@@ -116,5 +127,5 @@ func (b *Budget) Shares() []*Share {
 	for _, c := range []Class{b.Client, b.Unauthenticated, b.Node} {
 		all = append(all, c.Received, c.Decoded, c.Responses)
 	}
-	return append(all, b.Buffers)
+	return append(all, b.Buffers, b.LeaderResponses)
 }

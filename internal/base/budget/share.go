@@ -65,6 +65,9 @@ func (s *Share) Usage() Usage {
 // Limit is the size of the share in bytes.
 func (s *Share) Limit() int64 { return s.limit }
 
+// Largest is the size of the largest request that is admitted.
+func (s *Share) Largest() int64 { return s.largest }
+
 // CanEverTake reports whether a request of n bytes is admitted when there is room.
 func (s *Share) CanEverTake(n int64) bool { return n <= s.largest }
 

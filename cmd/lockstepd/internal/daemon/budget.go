@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"runtime/debug"
+	"slices"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/env"
@@ -47,10 +48,17 @@ func (m processMemory) limitDecompression(cfg *config.Config) {
 // budgetOf returns the budget of one node.
 func (m processMemory) budgetOf(cfg *config.Config) *budget.Budget {
 	total := max(m.Bytes/int64(m.nodes), budget.Minimum)
+	divide := budget.New
 	if HasStore(cfg) {
-		return budget.NewTiered(total, cfg.QueuedMaxRequestBytes())
+		divide = budget.NewTiered
 	}
-	return budget.New(total, cfg.QueuedMaxRequestBytes())
+	b := divide(total, cfg.QueuedMaxRequestBytes())
+	if slices.ContainsFunc(cfg.Listeners, func(l config.Listener) bool {
+		return cfg.Protocol(l.Name).TLS()
+	}) {
+		b.CountTLS()
+	}
+	return b
 }
 
 // describe is the log line about the budget of a node.
@@ -68,7 +76,8 @@ func coreMemory(b *budget.Budget, connections int) env.Memory {
 	return env.Memory{
 		RecentBatches: b.RecentBatches, FetchSessions: b.FetchSessions, WaitingPolls: b.WaitingPolls,
 		CleanerKeys: b.CleanerKeys, RemoteReads: b.RemoteReads, State: b.State,
-		Rebuilt:           b.Decompression / rebuiltParts,
+		Rebuilt:         b.Decompression / rebuiltParts,
+		LeaderResponses: b.LeaderResponses.Limit(), LargestRequest: b.Client.Received.Largest(),
 		LimitsConnections: b.Connections == connections,
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/base/budget"
 )
 
 func TestBudgetSetsGosMemoryLimitUnlessTheEnvironmentDoes(t *testing.T) {
@@ -23,6 +24,23 @@ func TestBudgetSetsGosMemoryLimitUnlessTheEnvironmentDoes(t *testing.T) {
 		}
 		if got := m.budgetOf(cfg).Total; got != 128<<20 {
 			t.Errorf("each of two nodes has %d bytes", got)
+		}
+	}
+}
+
+func TestListenerWithTLSLowersTheConnectionsOfTheBudget(t *testing.T) {
+	for protocol, want := range map[string]int{"PLAINTEXT": 2048, "SSL": 512} {
+		cfg, _, err := config.Parse([]config.Property{
+			{Key: "listeners", Value: "A://127.0.0.1:1,CONTROLLER://127.0.0.1:2"},
+			{Key: "listener.security.protocol.map", Value: "CONTROLLER:PLAINTEXT,A:" + protocol},
+			{Key: "ssl.keystore.location", Value: "node.pem"},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		m := processMemory{budget.Limit{Bytes: 256 << 20}, 1}
+		if got := m.budgetOf(cfg).Connections; got != want {
+			t.Errorf("%s: %d connections, want %d", protocol, got, want)
 		}
 	}
 }
