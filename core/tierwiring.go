@@ -14,6 +14,7 @@ func (b *Broker) openTier() {
 	b.tier = tier.New(&b.env, b.tierConfig(), tier.Needs{
 		Image:         b.loader.Image,
 		Replicas:      b.replicas,
+		SetSegments:   b.logs.SetRemoteSegments,
 		MetadataTopic: config.RemoteLogMetadata,
 		Create:        func() { b.server.CreateInternal(config.RemoteLogMetadata) },
 		Send: func(id int32, req kmsg.Request, done func(kmsg.Response, error)) {

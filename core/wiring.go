@@ -368,10 +368,11 @@ func (b *Broker) logConfig(p event.Partition) storage.LogConfig {
 // localLogConfig is logConfig without tiered storage. It depends on configs, not on the name.
 func (b *Broker) localLogConfig(topic string) storage.LogConfig {
 	c := b.topicConfig(topic)
+	leastInterval := storage.LeastIndexInterval(b.env.Memory.Indexes)
 	log := storage.LogConfig{
 		SegmentBytes:           int32(c.Long("segment.bytes")),
 		SegmentMs:              c.Long("segment.ms"),
-		IndexIntervalBytes:     int32(c.Long("index.interval.bytes")),
+		IndexIntervalBytes:     int32(max(c.Long("index.interval.bytes"), leastInterval)),
 		SegmentIndexBytes:      int32(c.Long("segment.index.bytes")),
 		FlushMessages:          c.Long("flush.messages"),
 		FlushMs:                c.Long("flush.ms"),

@@ -36,7 +36,7 @@ type connPins struct {
 
 func (s *Server) pinAllowance() int64 {
 	if recent := s.Env.Memory.RecentBatches; recent > 0 {
-		return recent / 4 // also less than a quarter of the remote cache's blocks
+		return recent / 3 // also less than a quarter of the remote cache's blocks
 	}
 	return int64(s.Env.Buggify.Threshold("api/pinned-bytes", maxPinned))
 }

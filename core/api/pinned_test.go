@@ -12,9 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-func (c *cluster) namesHungConsumer() bool {
+// logged reports whether node 1 emitted an event of any kind with that text.
+func (c *cluster) logged(text string) bool {
 	return slices.ContainsFunc(c.nodes[0].events, func(e event.Event) bool {
-		return strings.Contains(e.Note, "does not read its responses")
+		return strings.Contains(e.Note, text)
 	})
 }
 
@@ -22,7 +23,7 @@ func TestHungConsumerLeavesTheRemoteCacheToOthers(t *testing.T) {
 	w := newTieredWorld(t, 1)
 	w.fill(6)
 	idle := w.client().topic("idle", 1)
-	w.memory = env.Memory{RemoteReads: 16 << 10, RecentBatches: 12 << 10} // blocks of two batches
+	w.memory = env.Memory{RemoteReads: 16 << 10, RecentBatches: 8 << 10} // blocks of two batches
 	if err := w.restart(1); err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +42,7 @@ func TestHungConsumerLeavesTheRemoteCacheToOthers(t *testing.T) {
 		w.wait(time.Second)
 	}
 	w.expectAll()
-	if !w.namesHungConsumer() {
+	if !w.logged("does not read its responses") {
 		t.Errorf("the log does not name the consumer: %v", w.nodes[0].events)
 	}
 	w.client().produce(13, 1, "idle", idle, plain("x"))

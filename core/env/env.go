@@ -55,6 +55,8 @@ type Memory struct {
 	CleanerKeys   int64 // lowers log.cleaner.dedupe.buffer.size
 	State         int64 // that clients create; the default of memory.state.max.bytes
 	RemoteReads   int64 // records and indexes that were read from the object store
+	Indexes       int64 // the offset and time indexes of all logs
+	Segments      int64 // the number, local and remote, from which logs roll less often
 	// LeaderResponses is for the responses to this broker's replica fetches.
 	LeaderResponses int64
 	// LargestRequest is the size up to which the network admits a client's request.

@@ -190,7 +190,8 @@ func (f *fetcher) build() {
 	cfg, r := &f.m.cfg, &f.req
 	r.Version = fetchVersion
 	r.ReplicaState.ID, r.ReplicaState.Epoch = cfg.NodeID, f.m.brokerEpoch
-	r.MaxWaitMillis, r.MinBytes, r.MaxBytes = int32(cfg.FetchWaitMax.Milliseconds()), cfg.FetchMinBytes, f.maxBytes()
+	r.MaxWaitMillis, r.MaxBytes = int32(cfg.FetchWaitMax.Milliseconds()), f.maxBytes()
+	r.MinBytes = min(cfg.FetchMinBytes, r.MaxBytes)
 	r.SessionID, r.SessionEpoch = f.session.id, f.session.epoch
 	r.Topics, r.ForgottenTopics = r.Topics[:0], r.ForgottenTopics[:0]
 	slices.SortFunc(f.dirty, func(a, b *following) int { return a.p.id.Compare(b.p.id) })

@@ -17,7 +17,7 @@ func TestFetchersDivideTheShareOfLeaderResponses(t *testing.T) {
 	} {
 		m.env.Memory.LeaderResponses = share
 		if f.build(); f.req.MaxBytes != want {
-			t.Errorf("a share of %d bytes: the fetch requests %d, want %d", share, f.req.MaxBytes, want)
+			t.Errorf("share %d: the fetch requests %d bytes, want %d", share, f.req.MaxBytes, want)
 		}
 	}
 }

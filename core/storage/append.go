@@ -189,6 +189,9 @@ func (l *Log) add(b record.Batch, frame *network.Frame) {
 		l.manifest.saveSoon()
 	}
 	seg.add(next-1, maxTimestamp, int64(len(b)), b.CRC(), l.indexInterval())
+	if seg.since == int64(len(b)) { // the batch has an index entry
+		l.countIndex(seg)
+	}
 	l.fresh.onAppend(l.next, l.env.Loop.Now())
 	l.next = next
 	l.changed()
@@ -251,12 +254,13 @@ func (l *Log) indexInterval() int32 {
 	case x.Fires(buggify.IndexSparse):
 		return math.MaxInt32
 	}
-	return l.config.IndexIntervalBytes
+	return max(l.config.IndexIntervalBytes, l.active.spacing)
 }
 
 func (l *Log) mustRoll(b record.Batch) bool {
 	return l.active.limit > 0 && l.active.size >= l.active.limit ||
-		l.active.shouldRoll(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), l.env.Loop.UnixMilli(), &l.config)
+		l.active.shouldRoll(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), l.env.Loop.UnixMilli(), &l.config) &&
+			!l.postponesRoll(b)
 }
 
 func (l *Log) queueBytes(b []byte, frame *network.Frame) {

@@ -81,6 +81,8 @@ func (l *Log) closeFiles() {
 	l.generation++
 	l.stopTimer()
 	l.recent.releaseAll()
+	l.isCounted = false
+	l.countSegments()
 	l.noteSnapshot()
 	l.env.State.Main(statelimit.Producers).Touch()
 	for _, g := range slices.Concat(l.segments.all(), l.retention.leaving, l.segments.dropped) {

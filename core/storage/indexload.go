@@ -14,20 +14,29 @@ import (
 // A truncation needs the indexes too, so a load is no job that another truncation could end.
 func (l *Log) withIndex(g *segment, done func(error)) {
 	if g.indexed {
+		l.useIndex(g)
 		done(nil)
 		return
 	}
+	retry := func() {
+		if err := l.down(); err != nil || g.removed { // it has failed, or is deleted
+			done(err)
+			return
+		}
+		l.withIndex(g, done)
+	}
 	if l.moving {
-		l.afterMove = append(l.afterMove, func() {
-			if err := l.down(); err != nil { // it has failed, or is deleted
-				done(err)
-				return
-			}
-			l.withIndex(g, done)
-		})
+		l.afterMove = append(l.afterMove, retry)
 		return
 	}
+	if queue := l.loadQueueOf(g); queue.begin(retry) {
+		l.loadIndex(g, queue, func(err error) { l.useIndex(g); done(err) })
+	}
+}
+
+func (l *Log) loadIndex(g *segment, queue *loadQueue, done func(error)) {
 	readIndexes(l, g, func(made *segment, name string, err error) {
+		defer queue.end()
 		switch {
 		case g.removed:
 			removeOpenedIndexes(l, g, done)
@@ -43,6 +52,7 @@ func (l *Log) withIndex(g *segment, done func(error)) {
 		default:
 			g.sums.index, g.sums.times = made.sums.index, made.sums.times
 			g.adoptIndex(made.index, made.times)
+			l.useIndex(g)
 			l.checkIdentity(g, done)
 		}
 	})

@@ -33,6 +33,7 @@ func OpenManager(e *env.Env, dirs []*LogDir, cfg func(event.Partition) LogConfig
 
 		checkpointing: true, // Checkpoint waits until all logs are known
 	}
+	m.held.indexes.limit, m.held.segments.limit = e.Memory.Indexes, e.Memory.Segments
 	e.State.Main(statelimit.Producers).Watch(m.weighProducers)
 	sequence(len(dirs), func(i int, next func(error)) {
 		d := dirs[i]

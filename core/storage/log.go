@@ -30,6 +30,9 @@ type Log struct {
 	active   *segment
 	recent   recent
 
+	isCounted       bool // it is open; see beginCounting
+	countedSegments int64
+
 	logStart      int64
 	localStart    int64 // see LocalStartOffset
 	highWatermark int64

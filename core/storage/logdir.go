@@ -32,6 +32,9 @@ type LogDir struct {
 	onFailure func(*LogDir, error) // see Manager.OnDirFailure; nil while OpenManager runs
 	journal   *journal.Journal     // nil until a log needs it
 	noSpace   error                // a noSpaceError
+
+	indexLoads loadQueue
+
 	// What lay in it when it failed, or was being made or removed: it may come back with the next incarnation, and there must not be another log of
 	// those until then.
 	lost map[event.Partition][16]byte

@@ -26,6 +26,8 @@ type heldMemory struct {
 	verifying         int64    // the bytes that verified reads under way may return
 	spare             [][]byte // of verified reads that are over, oldest first
 	spareBytes        int
+	indexes           indexMemory
+	segments          segmentCount
 	buggify           *buggify.Sites
 }
 

@@ -87,6 +87,7 @@ func (p *opener) finish(err error, done func(*Log, error)) {
 	l.setAside, l.shortened = p.aside.records, p.lacksItsEnd()
 	p.aside.tell(l)
 	l.suspectGuessedTimes()
+	l.beginCounting()
 	for _, g := range p.suspects {
 		l.inspector.suspect(g)
 	}

@@ -186,6 +186,7 @@ func (r *replacement) finishSwap(done func(error)) {
 		r.syncDir,
 		func(next func(error)) {
 			r.made.stored, r.made.named = true, true
+			l.countIndex(r.made)
 			l.dropOldIndexes()
 			l.removeSnapshots(isInner, next)
 		},

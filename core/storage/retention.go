@@ -50,6 +50,7 @@ func (r *retention) run(done func(error)) {
 		done(err)
 		return
 	}
+	l.countSegments()
 	if l.rebuilding && !l.isFull() {
 		r.deleteWhenRebuilt(done)
 		return

@@ -102,6 +102,7 @@ func (l *Log) activate(seg *segment) {
 		seg.limit = int64(l.env.Buggify.Pick(buggify.TinySegment, 4096))
 	}
 	l.dropOldIndexes()
+	l.countSegments()
 }
 
 // drawJitter is by how much earlier than segment.ms a new segment rolls.
@@ -125,7 +126,7 @@ func (l *Log) dropOldIndexes() {
 	l.segments.tree.Descend(func(g *segment) bool {
 		if g != l.active && g.indexed && g.stored {
 			if kept++; kept > most {
-				g.indexed, g.index.entries, g.times.entries = false, nil, nil
+				g.evictIndex()
 			}
 		}
 		return kept <= most

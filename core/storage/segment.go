@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/btree"
 	"github.com/lockstep/lockstep/disk"
+	"github.com/lockstep/lockstep/scheduler"
 )
 
 // Suffixes of the files of a segment, after 20 digits of its base offset.
@@ -60,6 +61,12 @@ type segment struct {
 	jitterMs           int64 // of segment.ms
 
 	seen sighting // by local retention
+
+	// See indexmemory.go.
+	countedIn   *indexMemory // nil: its indexes are not counted
+	countedAt   int
+	indexUsedAt scheduler.Instant
+	spacing     int32 // the least index.interval.bytes for its next batches
 }
 
 func newSegment(base, nowMs int64) *segment {
@@ -155,6 +162,7 @@ func (s *segment) certain() int64 {
 }
 
 func (s *segment) close() {
+	s.uncountIndex()
 	if s.file != nil {
 		s.file.Close()
 		s.file = nil

@@ -20,6 +20,8 @@ import (
 type Needs struct {
 	Image    func() *metadata.Image
 	Replicas *replica.Manager
+	// SetSegments gets the number of segments whose metadata is in memory.
+	SetSegments func(count int)
 	// MetadataTopic is the name of the topic with the segments' metadata. Create has it created.
 	MetadataTopic string
 	Create        func()
@@ -113,10 +115,13 @@ func (m *Manager) tick() {
 	for _, t := range m.partitions {
 		t.onTick()
 	}
+	segments := 0
 	for _, s := range m.shards {
 		s.writes.expire(s)
 		s.table.forgetEmpty(m.needs.Image())
+		segments += len(s.table.segments)
 	}
+	m.needs.SetSegments(segments)
 	m.janitor.sweep()
 	m.cache.dropIdle()
 	if len(m.partitions) > 0 || m.store.isFailing() || m.marker.isWrongStore() {

@@ -3,7 +3,7 @@
 //
 // Two users have limits of their own:
 //
-//   - Validated reads for consumers hold at most 4/128 of the budget, or 64 MiB. Further fetches
+//   - Validated reads for consumers hold at most 3/128 of the budget, or 64 MiB. Further fetches
 //     get their first batch and 32 KiB of each partition.
 //   - Fetch sessions have 4/128 of the budget, half of it for consumers, and take 256 bytes for
 //     each partition. Share sessions may have as many partitions as that half.
@@ -32,7 +32,7 @@ type Budget struct {
 	// Buffers counts the large read and write buffers, without which a connection is only slower.
 	Buffers *Share
 
-	// The core enforces these limits itself. All but Connections are in bytes.
+	// The core enforces these limits itself. All but Segments and Connections are in bytes.
 	RecentBatches int64
 	FetchSessions int64
 	WaitingPolls  int64
@@ -40,6 +40,8 @@ type Budget struct {
 	State         int64 // that clients create: producers, groups, topics and the like
 	Decompression int64 // all work on decompressed records
 	RemoteReads   int64 // 0 without tiered storage
+	Indexes       int64
+	Segments      int64
 	Connections   int
 }
 
@@ -55,6 +57,9 @@ const TLSConnectionCost = 64 << 10
 
 // CountTLS lowers Connections for a node that has a listener with TLS.
 func (b *Budget) CountTLS() { b.Connections = b.Connections * connectionCost / TLSConnectionCost }
+
+// segmentCost is about what a local or remote segment takes without its indexes.
+const segmentCost = 1536
 
 // minQueued is the least that queued.max.request.bytes leaves to clients. Waiting fetch requests
 // hold part of that share.
@@ -86,7 +91,7 @@ func divide(total, maxQueued int64, p parts) *Budget {
 			Responses: share(name+"_responses", responses),
 		}
 	}
-	clients, nodes := class("client", p.clientRequests, 8, 8), class("node", 2, 4, 6)
+	clients, nodes := class("client", p.clientRequests, 8, 8), class("node", 2, 4, 5)
 	leaders := share("leader_responses", 4)
 	if maxQueued > 0 && maxQueued < clients.Received.limit {
 		clients.Received = newShare("client_requests", max(maxQueued, minQueued),
@@ -103,7 +108,9 @@ func divide(total, maxQueued int64, p parts) *Budget {
 	b := &Budget{
 		Total:         total,
 		Buffers:       share("buffers", 4),
-		RecentBatches: part(8),
+		RecentBatches: part(6),
+		Indexes:       part(2),
+		Segments:      part(1) / segmentCost,
 		FetchSessions: part(4),
 		WaitingPolls:  min(clients.Received.limit, clients.Decoded.limit) / 2,
 		CleanerKeys:   part(4),

@@ -97,6 +97,7 @@ func TestSharesFitIntoTheHeapLimit(t *testing.T) {
 func checkFit(t *testing.T, b *Budget) {
 	t.Helper()
 	sum := b.RemoteReads + b.RecentBatches + b.FetchSessions + int64(b.Connections)*connectionCost
+	sum += b.Indexes + b.Segments*segmentCost
 	for _, s := range b.Shares() {
 		sum += s.Limit()
 	}

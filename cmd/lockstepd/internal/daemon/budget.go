@@ -76,7 +76,8 @@ func coreMemory(b *budget.Budget, connections int) env.Memory {
 	return env.Memory{
 		RecentBatches: b.RecentBatches, FetchSessions: b.FetchSessions, WaitingPolls: b.WaitingPolls,
 		CleanerKeys: b.CleanerKeys, RemoteReads: b.RemoteReads, State: b.State,
-		Rebuilt:         b.Decompression / rebuiltParts,
+		Rebuilt: b.Decompression / rebuiltParts,
+		Indexes: b.Indexes, Segments: b.Segments,
 		LeaderResponses: b.LeaderResponses.Limit(), LargestRequest: b.Client.Received.Largest(),
 		LimitsConnections: b.Connections == connections,
 	}
