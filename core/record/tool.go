@@ -47,7 +47,7 @@ const (
 	pieceSize = 32 << 10
 	// leastWindow holds a block of zstd, and the reach of lz4 with a block of Java's.
 	leastWindow = 128 << 10
-	// firstWindow is the largest that is tried first: the window of zstd's default level.
+	// firstWindow is tried first with any budget: the window of zstd's default level.
 	firstWindow = 2 << 20
 	// encoderWindow holds a whole batch of the default size.
 	encoderWindow = 1 << 20
@@ -76,19 +76,23 @@ func (k toolKind) cost() int {
 
 // decoderOf is the first decoder to try for src. Its window is small, whatever src claims.
 func decoderOf(c Codec, src []byte) toolKind {
-	var wanted uint64
+	wanted, most := 0, encoderWindow
 	switch c {
 	case Snappy:
-		_, _, size, _ := cutSnappyBlock(unframeSnappy(src))
-		wanted = uint64(min(size, encoderWindow))
+		if _, _, size, ok := cutSnappyBlock(unframeSnappy(src)); ok {
+			wanted = size
+		}
 	case Lz4:
 		f, _, _ := cutLz4Header(src)
-		wanted = uint64(min(f.blockSize, maxLz4Ratio*min(len(src), encoderWindow), encoderWindow))
+		wanted = min(f.blockSize, maxLz4Ratio*min(len(src), most))
 	case Zstd:
 		f, _, _ := cutZstdFrame(src)
-		wanted = min(f.window(), firstWindow)
+		wanted, most = int(min(f.window(), maxWindow)), firstWindow
 	}
-	return toolKind{codec: c, window: powerOfTwo(max(int(wanted), leastWindow))}
+	if wanted > most {
+		wanted = min(wanted, max(most, shared.currentLimits().first))
+	}
+	return toolKind{codec: c, window: powerOfTwo(max(wanted, leastWindow))}
 }
 
 // powerOfTwo rounds n up.

@@ -165,7 +165,7 @@ func (u *unpacker) checkEnd() error {
 
 // next returns between 1 and n of the next bytes, valid until the next read; nil after an error.
 func (u *unpacker) next(n int) []byte {
-	if !u.fill() {
+	if len(u.piece) == 0 && !u.fill() {
 		u.fail(errRecord)
 		return nil
 	}

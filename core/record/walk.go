@@ -42,6 +42,15 @@ func (b Batch) walk(u *unpacker, f func(head) error) error {
 
 // recordHead reads a record of version 2 up to its key.
 func (u *unpacker) recordHead() head {
+	if body, rest, ok := cutRecord(u.piece); ok { // as most are
+		c := cursor{p: body[1:]}
+		h := head{timestampDelta: c.varlong(), offsetDelta: c.varint()}
+		h.end = u.end - int64(len(rest))
+		if u.piece = u.piece[len(u.piece)-len(rest)-len(c.p):]; len(c.p) == 0 {
+			u.fail(errRecord)
+		}
+		return h
+	}
 	size := u.varint()
 	end := u.pos() + int64(size)
 	u.skip(1) // the record's attributes are unused
@@ -64,10 +73,11 @@ func (u *unpacker) visit(h head, f func(head) error) {
 }
 
 func (u *unpacker) endRecord(h head) {
-	if u.left(h) < 0 {
+	if left := u.left(h); left < 0 {
 		u.fail(errRecord)
+	} else if left > 0 {
+		u.skip(left)
 	}
-	u.skip(u.left(h))
 }
 
 // left is the number of unread bytes of a record.

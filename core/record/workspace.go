@@ -30,6 +30,7 @@ type workspace struct {
 
 // limits are what follows from the size of a workspace.
 type limits struct {
+	first        int // the largest window that is tried first, if that is above the codec's own
 	window       int // that a producer's batch may need
 	storedWindow int // that a stored batch may need
 	encoder      int // bytes for an encoder above the default level
@@ -58,6 +59,7 @@ func (w *workspace) resize(bytes int64) {
 	w.quick.limit, w.slow.limit = size/5, size-size/5
 	fitting := func(n int) int { return min(1<<(bits.Len(uint(max(n, usualWindow)))-1), maxWindow) }
 	w.limits = limits{
+		first:        min(1<<bits.Len(uint(w.quick.limit/16)), usualWindow),
 		window:       fitting(w.slow.limit - decoderState - zstdEncoder.cost()),
 		storedWindow: fitting(4 * w.slow.limit),
 		encoder:      w.quick.limit,
