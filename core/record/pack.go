@@ -8,6 +8,8 @@ type packer struct {
 	encoder encoder // nil for no compression
 	limit   int     // of the length of out; 0: none
 	head    [4*binary.MaxVarintLen64 + 1]byte
+
+	fields, record []byte // of a message, before and after its conversion
 }
 
 // appender is an io.Writer onto a slice.
@@ -58,14 +60,27 @@ func (p *packer) writeHead(h head, size int) {
 // copyRecord writes the record of b that u is at, with the deltas of h. It fails with ErrTooLarge
 // if the output exceeds its limit.
 func (p *packer) copyRecord(b Batch, u *unpacker, h head) error {
-	if b.IsLegacy() {
+	switch {
+	case !b.IsLegacy():
+		p.writeHead(h, u.left(h))
+		return p.copyBytes(u, u.left(h))
+	case u.left(h) > wholeMessage:
 		return p.copyMessage(u, h)
 	}
-	p.writeHead(h, u.left(h))
-	return p.copyBytes(u, u.left(h))
+	r := h.record()
+	p.fields = u.appendTo(p.fields[:0], u.left(h))
+	r.Key, r.Value, _ = parseLegacyFields(p.fields) // the first pass has checked them
+	if p.record = appendRecord(p.record[:0], &r); !p.write(p.record) {
+		return ErrTooLarge
+	}
+	return u.err
 }
 
-// copyMessage is copyRecord of a message of version 0 or 1.
+// wholeMessage is the size up to which a message of version 0 or 1 is converted in one piece.
+// Only then may it have unused bytes after its value.
+const wholeMessage = 256 << 10
+
+// copyMessage is copyRecord of a larger message.
 func (p *packer) copyMessage(u *unpacker, h head) error {
 	const sizeField, noHeaders = 4, 1
 	keySize := u.legacyFieldSize()
