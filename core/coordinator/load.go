@@ -11,6 +11,29 @@ import (
 	"github.com/lockstep/lockstep/core/storage"
 )
 
+// statePerLoad is the part of the budget for state, in bytes, that allows one load at a time.
+const statePerLoad = 8 << 20
+
+// startLoads begins as many loads as the memory budget allows. A load holds a whole batch, and all
+// that its log has created and not yet deleted. A load that waits for a repair blocks no other.
+func (r *Runtime) startLoads() {
+	free := len(r.shards)
+	if bytes := r.env.Memory.State; bytes > 0 {
+		free = int(max(bytes/statePerLoad, 2))
+	}
+	for _, s := range r.shards {
+		if s.started && !s.loaded && s.corruption == nil {
+			free--
+		}
+	}
+	for _, s := range r.shards {
+		if free > 0 && !s.started {
+			s.started, free = true, free-1
+			s.load()
+		}
+	}
+}
+
 // load reads the partition's log from its start to its end and has the machine apply it, a piece at a turn.
 //
 // The end is the log's, not the high watermark: what lies between may be committed, and answered, by the leader before. Answers
@@ -93,6 +116,7 @@ func (s *Shard) awaitRepair(err error) {
 	}
 	s.corruption, s.backoff = err, min(2*s.backoff, time.Second)
 	s.Loop().AfterFunc(s.backoff, s.read)
+	s.runtime.startLoads()
 }
 
 // Stalled returns a sentence for each partition whose load waits for a repair.
@@ -182,6 +206,7 @@ func (s *Shard) onLoaded() {
 		s.Loop().Defer(s.answerDue)
 	}
 	s.machine.Loaded()
+	s.runtime.startLoads()
 	for _, g := range s.gauges {
 		g.Recount()
 	}

@@ -154,7 +154,7 @@ func (r *Runtime) OnElected(p *replica.Partition) {
 	r.self = p.Leader()
 	r.rescale()
 	p.HoldRemovals(true)
-	s.load()
+	r.startLoads()
 }
 
 // OnResigned implements replica.Watcher.
@@ -163,6 +163,7 @@ func (r *Runtime) OnResigned(p *replica.Partition) {
 		s := r.shards[at]
 		r.shards = slices.Delete(r.shards, at, at+1)
 		s.unload()
+		r.startLoads()
 		r.rescale()
 	}
 }

@@ -19,6 +19,7 @@ type Shard struct {
 	partition *replica.Partition
 	machine   Machine
 	epoch     int32
+	started   bool // its load has begun; see startLoads
 	loaded    bool
 	gone      bool
 	next      int64      // the offset after the last record that the machine has applied
