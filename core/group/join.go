@@ -152,7 +152,10 @@ func (j *joiner) joinNew() {
 		j.enter(id)
 		return
 	}
-	j.pending[id] = j.machine.after(millis(j.req.SessionTimeoutMillis), func() { j.classic.onPendingExpired(id) })
+	c := j.classic // the timer must not keep the request alive
+	c.pending[id] = c.machine.after(millis(j.req.SessionTimeoutMillis), func() {
+		c.onPendingExpired(id)
+	})
 	j.done(joinError(id, kerr.MemberIDRequired))
 }
 
