@@ -102,7 +102,8 @@ func (c *cluster) prepare() error {
 		withVersion(a.Request)
 	}
 	for _, p := range access.Preparations(c.topicIDs["t"]) {
-		if err := harness.Poll(ctx, p.What, func() error { return c.tryPreparation(p) }); err != nil {
+		err := harness.Poll(ctx, p.What, func() error { return c.tryPreparation(p) })
+		if err != nil {
 			return err
 		}
 	}

@@ -178,7 +178,8 @@ func (c *cluster) readAllState() {
 	c.repeat(flood{run: func(c *cluster, s *step) {
 		for _, a := range c.cases {
 			name := kmsg.NameForKey(a.Request.Key())
-			if a.Lists != "" || strings.Contains(name, "Describe") || strings.Contains(name, "List") {
+			isRead := strings.Contains(name, "Describe") || strings.Contains(name, "List")
+			if isRead || a.Lists != "" {
 				s.send(clone(a.Request))
 				s.err = nil
 			}

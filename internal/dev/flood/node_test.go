@@ -143,7 +143,8 @@ func (n *node) get(path string) ([]byte, error) {
 func sumOf(page, metric string) (sum int64) {
 	for line := range strings.Lines(page) {
 		if strings.HasPrefix(line, metric+" ") || strings.HasPrefix(line, metric+"{") {
-			value, _ := strconv.ParseFloat(strings.TrimSpace(line[strings.LastIndex(line, " "):]), 64)
+			words := strings.Fields(line)
+			value, _ := strconv.ParseFloat(words[len(words)-1], 64)
 			sum += int64(value)
 		}
 	}

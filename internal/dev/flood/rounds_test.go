@@ -64,8 +64,8 @@ func (c *cluster) variantsOf(f flood) (v variants) {
 	allShort, allLong := variant{}, variant{}
 	for _, name := range slices.Compact(names) {
 		v.short, v.long = append(v.short, variant{name: short}), append(v.long, variant{name: long})
-		at := slices.IndexFunc(lengths, func(n int) bool { return c.try(f, variant{name: n}, nil) == nil })
-		if at >= 0 {
+		isAccepted := func(length int) bool { return c.try(f, variant{name: length}, nil) == nil }
+		if at := slices.IndexFunc(lengths, isAccepted); at >= 0 {
 			allShort[name], allLong[name] = short, lengths[at]
 			v.accepted = append(v.accepted, variant{name: lengths[at]})
 		}

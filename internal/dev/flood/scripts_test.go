@@ -24,7 +24,8 @@ var scripts = []flood{
 	{name: "offsets", api: kmsg.OffsetCommit, run: offsets(1)},
 	{name: "offsets times partitions", run: offsets(widePartitions), weight: 10},
 	{name: "deleted offsets", api: kmsg.OffsetDelete, run: deletedOffsets, weight: 10},
-	{name: "transactional offsets", api: kmsg.TxnOffsetCommit, run: transactionalOffsets, weight: 10},
+	{name: "transactional offsets", api: kmsg.TxnOffsetCommit, run: transactionalOffsets,
+		weight: 10},
 
 	{name: "classic groups", api: kmsg.SyncGroup, run: classicGroups},
 	{name: "classic members", api: kmsg.JoinGroup, run: classicMembers, weight: 4},
@@ -60,7 +61,8 @@ var scripts = []flood{
 	{name: "deleted topics", api: kmsg.DeleteTopics, run: deletedTopics, weight: 8,
 		isNeverRejected: true},
 	{name: "group configs", api: kmsg.AlterConfigs, run: groupConfigs, weight: 4},
-	{name: "metrics subscriptions", api: kmsg.IncrementalAlterConfigs, run: subscriptions, weight: 4},
+	{name: "metrics subscriptions", api: kmsg.IncrementalAlterConfigs, run: subscriptions,
+		weight: 4},
 	{name: "ACLs", api: kmsg.CreateACLs, run: acls, weight: 4},
 	{name: "quotas", api: kmsg.AlterClientQuotas, run: quotas, weight: 4},
 	{name: "credentials", api: kmsg.AlterUserSCRAMCredentials, run: credentials, weight: 4},
@@ -156,8 +158,9 @@ func transactionalOffsets(_ *cluster, s *step) {
 		ProducerID: p.ProducerID, ProducerEpoch: p.ProducerEpoch})
 	s.send(&kmsg.TxnOffsetCommitRequest{Version: 4, TransactionalID: s.id, Group: "offsets",
 		ProducerID: p.ProducerID, ProducerEpoch: p.ProducerEpoch, Generation: -1,
-		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: wide, Partitions: elements(widePartitions,
-			func(i int32) partition { return partition{Partition: i} })}}})
+		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: wide,
+			Partitions: elements(widePartitions,
+				func(i int32) partition { return partition{Partition: i} })}}})
 }
 
 // classicJoin is of a static member, which needs no second request for its member id.
@@ -192,7 +195,7 @@ func classicMembers(_ *cluster, s *step) {
 
 func pendingMembers(_ *cluster, s *step) {
 	join := classicJoin("pending", "", nil)
-	join.InstanceID = nil
+	join.InstanceID, join.RebalanceTimeoutMillis = nil, 5
 	s.send(join)
 	s.tolerate(kerr.MemberIDRequired)
 }
@@ -292,12 +295,12 @@ func shareStates(c *cluster, s *step) {
 	s.send(&kmsg.InitializeShareGroupStateRequest{GroupID: s.id,
 		Topics: []kmsg.InitializeShareGroupStateRequestTopic{{TopicID: c.topicIDs[wide],
 			Partitions: make([]kmsg.InitializeShareGroupStateRequestTopicPartition, 1)}}})
-	batches := elements(100, func(i int32) run {
+	runs := elements(100, func(i int32) run {
 		return run{FirstOffset: 2 * int64(i), LastOffset: 2 * int64(i), DeliveryCount: 1}
 	})
 	s.send(&kmsg.WriteShareGroupStateRequest{GroupID: s.id,
 		Topics: []kmsg.WriteShareGroupStateRequestTopic{{TopicID: c.topicIDs[wide],
-			Partitions: []kmsg.WriteShareGroupStateRequestTopicPartition{{StateBatches: batches}}}}})
+			Partitions: []kmsg.WriteShareGroupStateRequestTopicPartition{{StateBatches: runs}}}}})
 }
 
 func shareFetch(group string, topicID [16]byte, partitions int) *kmsg.ShareFetchRequest {
