@@ -247,3 +247,32 @@ func TestALeaderHeedsItsFollowersRoomForProducers(t *testing.T) {
 		t.Error("the follower has not warned")
 	}
 }
+
+func TestAProducerThatKeepsAbortingIsThrottledAndThenCommits(t *testing.T) {
+	w := newTxnWorld(t, 1, "memory.state.max.bytes=131072")
+	p := w.initialize("aborting", 2)
+	write := func(*client, int) int16 {
+		for {
+			p.seqs[0] = 0 // each transaction has a new epoch
+			if code := p.produce(0, "v").ErrorCode; code != kerr.ConcurrentTransactions.Code {
+				return code
+			}
+		}
+	}
+	w.clients[0].hoard(kerr.ThrottlingQuotaExceeded, func(x *client, i int) int16 {
+		code := write(x, i)
+		if code == 0 {
+			p.end(false)
+			w.wait(50 * time.Millisecond)
+		}
+		return code
+	})
+	if held := w.nodes[0].stateBytes(); held > 131072*13/16 {
+		t.Errorf("the state has %d bytes", held)
+	}
+	w.wait(time.Minute)
+	for i := range 10 {
+		w.code("a write after the pause", write(nil, i), nil)
+		p.end(true)
+	}
+}

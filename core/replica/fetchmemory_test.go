@@ -12,7 +12,7 @@ func TestFetchersDivideTheShareOfLeaderResponses(t *testing.T) {
 	m := newCluster(t, 2, nil).nodes[2].m
 	f := m.fetchers[0]
 	m.fetchers = append(m.fetchers, &fetcher{active: f.active}, &fetcher{}) // a second leader
-	for share, want := range map[int64]int32{ // order: each alone
+	for share, want := range map[int64]int32{                               // order: each alone
 		0: m.cfg.FetchMaxBytes, 1 << 30: m.cfg.FetchMaxBytes, 8 << 20: 2 << 20, 1: minFetchBytes,
 	} {
 		m.env.Memory.LeaderResponses = share

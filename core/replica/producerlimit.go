@@ -10,30 +10,44 @@ import (
 // Each replica keeps an entry for each producer, and a follower cannot reject one. So a follower
 // whose room for producers is tight says so in its fetches, and its leaders take that into account.
 
-// AdmitProducer decides whether the present client may add a producer to the local replica of a
-// partition, and reports whether the producer is new there. The error is THROTTLING_QUOTA_EXCEEDED.
+// AdmitProducer decides whether the present client may have a producer write to the local replica
+// of a partition, and reports whether the producer is new there.
+// The error is THROTTLING_QUOTA_EXCEEDED.
 func (m *Manager) AdmitProducer(id event.Partition, producer int64) (isNew bool, err error) {
 	ledger := m.env.State
 	if ledger == nil || producer < 0 {
 		return false, nil
 	}
 	p := m.Partition(id)
-	if p == nil || !p.isOnline() || p.log.KnowsProducer(producer) || !ledger.IsServing() {
+	if p == nil || !p.isOnline() {
 		return false, nil
+	}
+	if p.log.KnowsProducer(producer) {
+		return false, p.log.SettleAbort(producer, func() error {
+			return p.admit(statelimit.Transactions, statelimit.Growth, statelimit.AbortBytes)
+		})
+	}
+	return true, p.admit(statelimit.Producers, statelimit.New, statelimit.ProducerBytes)
+}
+
+// admit asks for the room of the fullest in-sync replica. It always admits a node's own producer.
+func (p *Partition) admit(kind statelimit.Kind, want statelimit.Want, bytes int64) error {
+	ledger := p.m.env.State
+	if !ledger.IsServing() {
+		return nil
 	}
 	node, room := int32(statelimit.ThisNode), ledger.Room(statelimit.Producers)
 	if p.IsLeader() {
 		for _, follower := range p.ISR() {
-			if theirs := m.rooms[follower]; theirs.Fill(0) > room.Fill(0) {
+			if theirs := p.m.rooms[follower]; theirs.Fill(0) > room.Fill(0) {
 				node, room = follower, theirs
 			}
 		}
 	}
-	r := ledger.AdmitOn(node, room, statelimit.Producers, statelimit.New, statelimit.ProducerBytes)
-	if r != nil {
-		return true, r.As(kerr.ThrottlingQuotaExceeded)
+	if r := ledger.AdmitOn(node, room, kind, want, bytes); r != nil {
+		return r.As(kerr.ThrottlingQuotaExceeded)
 	}
-	return true, nil
+	return nil
 }
 
 // reportRoom adds this broker's room to the next fetch, if it is tight.

@@ -234,6 +234,7 @@ func (l *Log) applyToProducers(b record.Batch) {
 	was := l.producers.weight()
 	if t, aborted := l.producers.update(b); aborted {
 		l.noteAborted(t)
+		l.countAborted(t)
 	}
 	l.countProducers(was)
 }

@@ -85,6 +85,7 @@ func (l *Log) closeFiles() {
 	l.countSegments()
 	l.noteSnapshot()
 	l.env.State.Main(statelimit.Producers).Touch()
+	l.env.State.Main(statelimit.Transactions).Touch()
 	for _, g := range slices.Concat(l.segments.all(), l.retention.leaving, l.segments.dropped) {
 		g.close()
 	}

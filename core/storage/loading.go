@@ -35,6 +35,7 @@ func OpenManager(e *env.Env, dirs []*LogDir, cfg func(event.Partition) LogConfig
 	}
 	m.held.indexes.limit, m.held.segments.limit = e.Memory.Indexes, e.Memory.Segments
 	e.State.Main(statelimit.Producers).Watch(m.weighProducers)
+	e.State.Main(statelimit.Transactions).Watch(m.weighAborts)
 	sequence(len(dirs), func(i int, next func(error)) {
 		d := dirs[i]
 		d.save = func(done func(error)) { m.Checkpoint(func(error) { done(d.unsaved) }) }

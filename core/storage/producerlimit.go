@@ -52,6 +52,7 @@ func (l *Log) expireProducers() {
 		s.states = maps.Collect(maps.All(s.states)) // order: a copy, because a map never shrinks
 	}
 	l.countProducers(was)
+	l.expireAborts()
 	expired := was - s.weight()
 	s.forgotten += expired
 	if l.env.State.Forget(expired) && s.forgotten > 0 && l.isSteady() && !l.isFull() {

@@ -519,6 +519,7 @@ func (p *opener) loadProducers(next func(error)) {
 			return
 		}
 		l.countProducers(0)
+		l.expireAborts()
 		l.settleSnapshots(p.reindex, next)
 	})
 }

@@ -22,6 +22,8 @@
 package statelimit
 
 import (
+	"time"
+
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/scheduler"
@@ -33,7 +35,7 @@ type Kind uint8
 // The kinds.
 const (
 	Producers    Kind = iota // an entry for each producer id in each replica
-	Transactions             // transactional ids, with their partitions
+	Transactions             // transactional ids, and the aborted transactions in each replica
 	Groups                   // groups of all types, with their members and assignments
 	Offsets                  // committed offsets
 	ShareState               // share-partitions, at their leaders and coordinators
@@ -50,6 +52,7 @@ func (k Kind) String() string { return kindNames[k] }
 // The bytes of items that one package admits and another counts.
 const (
 	ProducerBytes       = 256  // an entry in one replica, with its part of a snapshot
+	AbortBytes          = 48   // an entry of a transaction index, with the spare room of its slice
 	SharePartitionBytes = 1000 // at its leader and its coordinator together
 )
 
@@ -81,9 +84,10 @@ type Ledger struct {
 	limit  int64
 	kinds  [numKinds]account
 	used   int64 // Invariant: it is the sum over the kinds
-	grown  int64 // the net growth above 24/32
 	// forgotten is the bytes of expired producers that a replay of the logs would create again.
 	forgotten int64
+
+	inReserveAt scheduler.Instant // the last request that needed the last quarter
 
 	client   Client
 	holders  holders
@@ -92,8 +96,11 @@ type Ledger struct {
 
 // account is the count of one kind.
 type account struct {
-	main       *Gauge
-	used       int64
+	main *Gauge
+	used int64
+	// grown is the net growth above 24/32. Only a decrease of the same kind lowers it, because the
+	// producers rise without an admission and fall again with each transaction.
+	grown      int64
 	rejections int64
 	quietUntil scheduler.Instant // no rejection is reported before
 }
@@ -155,11 +162,12 @@ func (l *Ledger) AdmitOn(node int32, room Room, kind Kind, want Want, bytes int6
 	}
 	by := holderOf(l.client)
 	excess := min(room.Used+bytes-room.Limit*24/32, bytes)
+	l.forgetOldGrowth(excess > 0)
 	if excess > 0 && !l.admitsInReserve(by, room, want, bytes, excess) {
 		return l.reject(kind, by, node, room, bytes)
 	}
 	if want == Growth {
-		l.grown += max(excess, 0)
+		l.kinds[kind].grown += max(excess, 0)
 	}
 	l.holders.add(by, bytes)
 	return nil
@@ -187,10 +195,32 @@ func (l *Ledger) admitsInReserve(by holder, room Room, want Want, bytes, excess 
 		may = ofLargeOrigin
 	}
 	if want == Growth { // a node's request follows from one that was admitted
-		return by == holder{} || l.grown+excess <= room.Limit*may.growth/32
+		return by == holder{} || l.grown()+excess <= room.Limit*may.growth/32
 	}
 	isRareKind := may == ofSmallHolder && room.OfKind+bytes <= room.Limit/32
 	return isRareKind || room.Used+bytes <= room.Limit*may.fill/32
+}
+
+func (l *Ledger) grown() (bytes int64) {
+	for kind := range l.kinds {
+		bytes += l.kinds[kind].grown
+	}
+	return bytes
+}
+
+// forgetOldGrowth gives the allowance back when the state has left the reserve. It waits a minute,
+// because other requests may be for a node whose state has not.
+func (l *Ledger) forgetOldGrowth(isInReserve bool) {
+	now := l.loop.Now()
+	if isInReserve {
+		l.inReserveAt = now
+	}
+	if now.Sub(l.inReserveAt) < time.Minute {
+		return
+	}
+	for kind := range l.kinds {
+		l.kinds[kind].grown = 0
+	}
 }
 
 // change takes the news of a gauge.
@@ -200,7 +230,7 @@ func (l *Ledger) change(kind Kind, bytes int64) {
 	l.used += bytes
 	invariant.Check(a.used >= 0, "the state of %s has %d bytes", kind, a.used)
 	if bytes < 0 {
-		l.grown = max(l.grown+bytes, 0)
+		a.grown = max(a.grown+bytes, 0)
 		l.holders.shrinkTo(l.used)
 	}
 	l.warnIfDue()

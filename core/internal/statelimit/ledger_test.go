@@ -150,3 +150,16 @@ func TestARoomSurvivesTheWire(t *testing.T) {
 		t.Errorf("got %+v", RoomOf(&tags))
 	}
 }
+
+func TestOnlyItsOwnKindOrALongReliefGivesGrowthBack(t *testing.T) {
+	r := newRig(t)
+	r.flood(leaking, Offsets, New, 24)
+	r.flood(leaking, Groups, Growth, 25)
+	r.Main(Producers).Add(limit / 8)
+	r.Main(Producers).Recount()
+	r.flood(leaking, Groups, Growth, 25)
+
+	r.state[Offsets] = 0
+	r.world.RunUntil(r.world.Now().Add(2 * time.Minute))
+	r.flood(leaking, Groups, Growth, 25)
+}
