@@ -233,7 +233,7 @@ func TestMemoryOfARestartHoldsLargeBatchesOfAllCoordinators(t *testing.T) {
 	defer c.close()
 	c.must(err)
 	for i := range rune(defaultCoordinators) {
-		group := string('A' + i) // consecutive hashes, so each is in another partition
+		group := "group-" + string('A'+i) // consecutive hashes give different partitions
 		// The records of a deleted group stay in the log until it is compacted.
 		c.awaitAcceptance(flood{run: func(_ *cluster, s *step) {
 			member := s.joinAndSync(classicJoin(group, "i", nil), make([]byte, 1_000_000))
