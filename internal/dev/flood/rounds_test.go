@@ -160,6 +160,7 @@ func (c *cluster) probe(f flood, variants []variant, steps int) {
 // fill floods until the node is full, its heap is flat, and the neighbour has run since then.
 func (c *cluster) fill(f flood, variants []variant) {
 	var goal int64
+	c.heapGrowth() // the sessions of earlier connections have ended
 	all := c.repeat(f, variants, roundSteps, func(last tally) bool {
 		if !f.isNeverRejected && !last.hasFailures() || c.heapGrowth() >= noise {
 			return false

@@ -318,7 +318,7 @@ func shareSessions(c *cluster, s *step) {
 }
 
 // emptiedPartitions fit into a session, but mostly do not exist.
-const emptiedPartitions = 200
+const emptiedPartitions = 250
 
 func emptiedShareSessions(c *cluster, s *step) {
 	s.send(shareFetch(s.id, c.topicIDs["t"], emptiedPartitions))
