@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/event"
@@ -16,12 +17,24 @@ import (
 // Identity implements statelimit.Client.
 func (k *call) Identity() (origin, clientID string) {
 	switch {
-	case k.client.isNode, isNodeID(k.req.ClientID) && k.isBroker():
+	case k.client.isNode, k.isOfAnotherNode():
 		return "", ""
 	case k.client.principal == auth.Anonymous:
 		return k.client.host, string(k.req.ClientID)
 	}
 	return k.client.principal.String(), string(k.req.ClientID)
+}
+
+// isOfAnotherNode does not trust the client id alone: a client may be named after its host.
+func (k *call) isOfAnotherNode() bool {
+	if k.conn == nil || !isNodeID(k.req.ClientID) || !k.server.servesNodes(k.conn.arrivedOn) {
+		return false
+	}
+	isNodesAPI := k.api().needs[auth.ClusterResource] == auth.ClusterAction
+	if k.req.Key == int16(kmsg.AddPartitionsToTxn) {
+		isNodesAPI = k.req.Version >= 4
+	}
+	return (k.controllerSide || isNodesAPI) && k.isBroker()
 }
 
 // asItsClient runs a part of a handler that may add state, also in a later turn.

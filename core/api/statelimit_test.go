@@ -63,6 +63,18 @@ func joinClassic(x *client, i int) int16 {
 	return ask[*kmsg.SyncGroupResponse](x, sync).ErrorCode
 }
 
+func joinConsumers(x *client, i int) int16 {
+	native := kmsg.NewPtrConsumerGroupHeartbeatRequest()
+	native.Version, native.Group, native.MemberID = 1, "mixed", "m"
+	native.RebalanceTimeoutMillis, native.SubscribedTopicNames = 60_000, []string{"t"}
+	native.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
+	ask[*kmsg.ConsumerGroupHeartbeatResponse](x, native)
+	req := joinRequest(5, "")
+	req.Group, req.InstanceID = "mixed", new(named(i))
+	req.Protocols[0].Metadata = (&kmsg.ConsumerMemberMetadata{Topics: []string{"t"}}).AppendTo(nil)
+	return ask[*kmsg.JoinGroupResponse](x, req).ErrorCode
+}
+
 func createNamed(x *client, i int) int16 {
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.Version, req.TimeoutMillis = 7, 10_000
@@ -98,6 +110,7 @@ var hoards = map[string]struct {
 		req.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 		return ask[*kmsg.ConsumerGroupHeartbeatResponse](x, req).ErrorCode
 	}},
+	"classic members of a consumer group": {kerr.GroupMaxSizeReached, joinConsumers},
 	"share groups": {kerr.GroupMaxSizeReached, func(x *client, i int) int16 {
 		req := kmsg.NewPtrShareGroupHeartbeatRequest()
 		req.Version, req.GroupID, req.MemberID = 1, named(i), "m"
@@ -275,4 +288,36 @@ func TestAProducerThatKeepsAbortingIsThrottledAndThenCommits(t *testing.T) {
 		w.code("a write after the pause", write(nil, i), nil)
 		p.end(true)
 	}
+}
+
+func TestAClientThatIsNamedLikeANodeHasNoPrivilege(t *testing.T) {
+	x := withCoordinators(t)
+	named := kmsg.NewRequestFormatter(kmsg.FormatterClientID("node-1"))
+	x.hoard(kerr.ThrottlingQuotaExceeded, func(x *client, i int) int16 {
+		records := batch(record.BatchOptions{ProducerID: int64(i)}, "v")
+		req := produceRequest(9, 1, "t", [16]byte{}, 0, records)
+		x.sendBytes(named.AppendRequest(nil, req, int32(i))[4:])
+		return x.next(req, int32(i)).(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode
+	})
+}
+
+func TestAQuietGroupKeepsItsRoomWhileItsMemberRestarts(t *testing.T) {
+	x := withCoordinators(t)
+	beat := func(epoch int32) *kmsg.ConsumerGroupHeartbeatResponse {
+		req := kmsg.NewPtrConsumerGroupHeartbeatRequest()
+		req.Version, req.Group, req.MemberID, req.MemberEpoch = 1, "quiet", "m", epoch
+		if epoch == 0 {
+			req.RebalanceTimeoutMillis, req.SubscribedTopicNames = 60_000, []string{"t"}
+			req.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
+		}
+		return ask[*kmsg.ConsumerGroupHeartbeatResponse](x, req)
+	}
+	for epoch, i := int32(0), 0; i < 13; i++ {
+		epoch = beat(epoch).MemberEpoch
+		x.wait(30 * time.Second)
+	}
+	beat(-1)
+	x.wait(2 * time.Second)
+	x.hoard(kerr.ThrottlingQuotaExceeded, hoards["producers"].create)
+	x.code("the member's return", beat(0).ErrorCode, nil)
 }

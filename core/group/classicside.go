@@ -87,6 +87,9 @@ func (j *classicJoin) run(done func(*kmsg.JoinGroupResponse)) error {
 	if err := j.subscribe(j); err != nil {
 		return err
 	}
+	if err := j.admitMember(); err != nil {
+		return err
+	}
 	if c.mayDowngradeFor(j.replaces) {
 		return j.joinAndDowngrade(done)
 	}

@@ -120,7 +120,7 @@ func (v *consumerSteps) reconcile(epoch int32, target partitionSet) (*consumerMe
 
 // maybeResolve starts to resolve regular expressions, with the permissions of the sender.
 func (v *consumerSteps) maybeResolve(from Sender) {
-	if len(v.regex.resolve) > 0 && !v.group.resolving {
+	if len(v.regex.resolve) > 0 && !v.group.resolving && !v.group.waitsForRoom() {
 		v.group.resolve(v.regex.resolve, from.Sees)
 	}
 }

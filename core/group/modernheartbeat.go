@@ -165,7 +165,7 @@ func (h *heartbeat[A, X]) follow(s heartbeatSteps[A, X]) error {
 		var none A
 		return h.step(s, c.assignmentEpoch, none)
 	case c.assignmentEpoch >= h.epoch:
-	case c.mayAssign():
+	case c.mayAssign() && !c.waitsForRoom():
 		targets, err := h.storeTargets(s)
 		if err == nil {
 			return h.step(s, h.epoch, targets[h.is.id])

@@ -23,6 +23,8 @@ type size struct {
 	bytes  int64 // at the last count, with what was admitted after it
 	peak   int64
 	peakAt int64 // ms
+	// rejectedAt is when an assignment or a regular expression last found no room, in ms.
+	rejectedAt int64
 }
 
 // peakTime is for how long a group keeps the room of its peak.
@@ -34,11 +36,14 @@ const quickWeight = 256 << 10
 // recount weighs the members of a group, and returns the room that they keep.
 func (g *Group) recount(now int64) int64 {
 	s := &g.size
+	if s.bytes >= s.peak {
+		s.peakAt = now // it may have had that size until now
+	}
 	s.bytes = g.members.weight()
 	if _, isClassic := g.members.(*classic); !isClassic || !g.hasOffsets() {
 		s.bytes += weighGroup(g.id)
 	}
-	if s.bytes >= s.peak || now-s.peakAt > peakTime.Milliseconds() {
+	if s.bytes > s.peak || now-s.peakAt > peakTime.Milliseconds() {
 		s.peak, s.peakAt = s.bytes, now
 	}
 	return s.peak
@@ -48,6 +53,11 @@ func (m *machine) weighGroups() (bytes int64) {
 	now := m.now()
 	for _, g := range m.groups { // order: a sum
 		bytes += g.recount(now)
+		if c, isShare := g.members.(*shareGroup); isShare {
+			for _, t := range c.ready.beginning { // order: a sum
+				bytes += weighShareStates(g.id, len(t.partitions))
+			}
+		}
 	}
 	return bytes
 }
@@ -142,22 +152,45 @@ func (h *heartbeat[A, X]) admitTargets(targets map[string]A) error {
 	for _, t := range h.modern.target { // order: a sum
 		bytes -= weighTarget(t)
 	}
-	return h.admit(bytes)
+	return h.modern.noteRejection(h.admit(bytes), h.isNew)
+}
+
+// retryTime spares the loop an assignment for each heartbeat while the node has no room.
+const retryTime = 5 * time.Second
+
+func (c *modernGroup[A, X]) noteRejection(err error, isOfNewMember bool) error {
+	if err != nil && !isOfNewMember {
+		c.group.size.rejectedAt = c.machine.now()
+	}
+	return err
+}
+
+// waitsForRoom reports whether the group's last growth has just been rejected.
+func (c *modernGroup[A, X]) waitsForRoom() bool {
+	at := c.group.size.rejectedAt
+	age := c.machine.now() - at
+	return at != 0 && age >= 0 && age < retryTime.Milliseconds()
 }
 
 // admitResolved admits the topics that the group's regular expressions match.
 func (c *consumerGroup) admitResolved(all map[string]*resolvedRegex) error {
-	return c.machine.admit(c.group.id, statelimit.Growth, weighRegexes(all)-weighRegexes(c.regexes))
+	bytes := weighRegexes(all) - weighRegexes(c.regexes)
+	return c.noteRejection(c.machine.admit(c.group.id, statelimit.Growth, bytes), false)
 }
 
 // admitShareStates decides whether the present client may have the states of some partitions begun.
-// Their coordinators count them.
+// The group counts them until their coordinators do.
 func (m *machine) admitShareStates(group string, partitions int) error {
-	bytes := int64(partitions) * (statelimit.SharePartitionBytes + int64(len(group)))
+	bytes := weighShareStates(group, partitions)
 	if r := m.gauges.ledger.Admit(statelimit.ShareState, statelimit.New, bytes); r != nil {
 		return r.As(kerr.GroupMaxSizeReached)
 	}
+	m.gauges.groups.Add(bytes)
 	return nil
+}
+
+func weighShareStates(group string, partitions int) int64 {
+	return int64(partitions) * (statelimit.SharePartitionBytes + 2*int64(len(group)))
 }
 
 // demand is the records of a commit that need memory.

@@ -30,7 +30,7 @@ func (m *Manager) AdmitProducer(id event.Partition, producer int64) (isNew bool,
 	return true, p.admit(statelimit.Producers, statelimit.New, statelimit.ProducerBytes)
 }
 
-// admit asks for the room of the fullest in-sync replica. It always admits a node's own producer.
+// admit asks for the room of the fullest in-sync replica. It always admits what a node asks for.
 func (p *Partition) admit(kind statelimit.Kind, want statelimit.Want, bytes int64) error {
 	ledger := p.m.env.State
 	if !ledger.IsServing() {

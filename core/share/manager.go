@@ -48,6 +48,7 @@ type Manager struct {
 	letters     *dlq.Writer
 	partitions  map[sharestate.Key]*Partition
 	byID        map[event.Partition][]*Partition
+	loads       int64 // bytes of the partitions that were loading within the last second or so
 	sessions    map[sessionKey]*session
 	sessionKeys int                 // the weight of all sessions
 	members     map[string]int      // sessions of a group

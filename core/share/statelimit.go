@@ -11,13 +11,22 @@ const runBytes = 100
 
 func (m *Manager) gauge() *statelimit.Gauge { return m.env.State.Main(statelimit.ShareState) }
 
+// weight leaves the partition itself to its coordinator, once that has confirmed it.
 func (p *Partition) weight() int64 {
-	return statelimit.SharePartitionBytes*3/4 + int64(len(p.key.Group)+runBytes*cap(p.runs.all))
+	if p.loading {
+		return statelimit.SharePartitionBytes + int64(len(p.key.Group))
+	}
+	return runBytes * int64(cap(p.runs.all))
 }
 
+// weight also corrects Manager.loads.
 func (m *Manager) weight() (bytes int64) {
-	for _, p := range m.partitions { // order: a sum
+	m.loads = 0
+	for _, p := range m.partitions { // order: sums
 		bytes += p.weight()
+		if p.loading {
+			m.loads += p.weight()
+		}
 	}
 	return bytes
 }
@@ -36,11 +45,16 @@ func (p *Partition) limits() limits {
 	return l
 }
 
-// admit decides whether the present client may have a share-partition loaded. That is growth,
-// because each new leader loads the share-partitions of existing groups.
+// admit decides whether the present client may have a share-partition loaded. Each new leader loads
+// those of existing groups, and cannot tell them from invented ones. So it always admits a few at a
+// time. Clients retry the error.
 func (m *Manager) admit(p *Partition) error {
-	if r := m.gauge().Admit(statelimit.Growth, p.weight()); r != nil {
-		return r.As(kerr.ThrottlingQuotaExceeded)
+	bytes := p.weight()
+	if m.loads+bytes <= m.env.State.Room(statelimit.ShareState).Limit/32 {
+		m.gauge().Add(bytes)
+	} else if r := m.gauge().Admit(statelimit.Growth, bytes); r != nil {
+		return r.As(kerr.ReplicaNotAvailable)
 	}
+	m.loads += bytes
 	return nil
 }

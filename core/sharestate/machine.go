@@ -74,9 +74,9 @@ func (m *machine) Unloaded() {
 	}
 }
 
-// weigh estimates the bytes of a state in memory.
+// weigh estimates the bytes of a state in memory, with those at the partition's leader.
 func weigh(k Key, s *State) int64 {
-	return statelimit.SharePartitionBytes/4 + int64(len(k.Group)+24*cap(s.Batches))
+	return statelimit.SharePartitionBytes + int64(2*len(k.Group)+24*cap(s.Batches))
 }
 
 func (m *machine) weight() (bytes int64) {

@@ -11,8 +11,18 @@ import (
 // reject a marker. So a producer answers for an abort when it begins its next transaction.
 
 // abortDebtTime is for how long that is demanded. It is the longest pause of a producer that the
-// node has no room for.
+// node has no room for. One abort in that time is ordinary, and free.
 const abortDebtTime = time.Minute
+
+// lastAbort is of one producer in one log.
+type lastAbort struct {
+	at     int64 // Unix ms
+	isOwed bool
+}
+
+func (a lastAbort) isRecent(now int64) bool {
+	return now >= a.at && now-a.at < abortDebtTime.Milliseconds()
+}
 
 // countAborted follows a new entry of the transaction index.
 func (l *Log) countAborted(t AbortedTxn) {
@@ -20,35 +30,33 @@ func (l *Log) countAborted(t AbortedTxn) {
 		return
 	}
 	l.env.State.Main(statelimit.Transactions).Add(statelimit.AbortBytes)
-	if l.producers.abortedAt == nil {
-		l.producers.abortedAt = map[int64]int64{}
+	s, now := &l.producers, l.env.Loop.UnixMilli()
+	if s.aborts == nil {
+		s.aborts = map[int64]lastAbort{}
 	}
-	l.producers.abortedAt[t.ProducerID] = l.env.Loop.UnixMilli()
+	s.aborts[t.ProducerID] = lastAbort{at: now, isOwed: s.aborts[t.ProducerID].isRecent(now)}
 }
 
-// SettleAbort returns the error of admit if a producer has just aborted a transaction, and no call
-// has succeeded since.
+// SettleAbort returns the error of admit if a producer owes an abort. Success pays for it.
 func (l *Log) SettleAbort(producer int64, admit func() error) error {
-	at, isOwed := l.producers.abortedAt[producer]
-	if !isOwed {
+	a := l.producers.aborts[producer]
+	if !a.isOwed || !a.isRecent(l.env.Loop.UnixMilli()) {
 		return nil
 	}
-	if age := l.env.Loop.UnixMilli() - at; age >= 0 && age < abortDebtTime.Milliseconds() {
-		if err := admit(); err != nil {
-			return err
-		}
+	if err := admit(); err != nil {
+		return err
 	}
-	delete(l.producers.abortedAt, producer)
+	l.producers.aborts[producer] = lastAbort{at: a.at}
 	return nil
 }
 
 // expireAborts runs with the retention, which may also remove entries.
 func (l *Log) expireAborts() {
-	oldest := l.env.Loop.UnixMilli() - abortDebtTime.Milliseconds()
-	isOld := func(_, at int64) bool { return at < oldest }
-	maps.DeleteFunc(l.producers.abortedAt, isOld) // order: independent deletions
-	if len(l.producers.abortedAt) == 0 {
-		l.producers.abortedAt = nil
+	s, now := &l.producers, l.env.Loop.UnixMilli()
+	isOld := func(_ int64, a lastAbort) bool { return !a.isRecent(now) }
+	maps.DeleteFunc(s.aborts, isOld) // order: independent deletions
+	if len(s.aborts) == 0 {
+		s.aborts = nil
 	}
 	l.env.State.Main(statelimit.Transactions).Touch()
 }

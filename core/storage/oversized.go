@@ -19,9 +19,15 @@ const skimmedKey = 4 << 10
 type skipped struct {
 	is     bool
 	offset int64
+	last   int64 // the offset of the last such batch
 }
 
-func (s *skipped) add(offset int64) { *s = skipped{true, s.bound(offset)} }
+func (s *skipped) add(offset int64) { *s = skipped{true, s.bound(offset), max(s.last, offset)} }
+
+// dropBelow forgets the batches that have left the log.
+func (s *skipped) dropBelow(start int64) {
+	s.is, s.offset = s.is && s.last >= start, max(s.offset, start)
+}
 
 // bound returns the lower of offset and the skipped batch's.
 func (s skipped) bound(offset int64) int64 {

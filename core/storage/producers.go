@@ -123,8 +123,8 @@ type producers struct {
 	verifications map[int64]*verification // by producer id; nil until the first
 	guards        Guard                   // the last one given
 
-	forgotten int64           // bytes that have expired after the last snapshot; see expireProducers
-	abortedAt map[int64]int64 // Unix ms by producer id; see SettleAbort
+	forgotten int64               // bytes that have expired after the last snapshot; see expireProducers
+	aborts    map[int64]lastAbort // by producer id; see SettleAbort
 
 	replayed replay // how they were derived from the disk
 }

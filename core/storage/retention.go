@@ -59,6 +59,7 @@ func (r *retention) run(done func(error)) {
 		done = r.thenDeleteCopied(done)
 	}
 	l.expireProducers()
+	l.rewriter.skipped.dropBelow(l.segments.first().base)
 	gone := r.deletable()
 	stored := r.storedOf(slices.Concat(r.leaving, gone))
 	if l.isFull() && len(stored) > len(r.leaving) {

@@ -24,7 +24,7 @@ type Gauge struct {
 	isClosed bool
 }
 
-// NewGauge returns a gauge of no bytes. measure returns the bytes of the state, and changes nothing.
+// NewGauge returns a gauge of no bytes. measure returns the bytes of the state.
 func (l *Ledger) NewGauge(kind Kind, measure func() int64) *Gauge {
 	if l == nil {
 		return nil

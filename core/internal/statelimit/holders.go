@@ -40,6 +40,9 @@ func shortened(name string) string {
 	return strings.ToValidUTF8(name, "?")
 }
 
+// Identity implements Client.
+func (h holder) Identity() (origin, clientID string) { return h.from, h.clientID }
+
 func (h holder) origin() holder { return holder{from: h.from} }
 
 func (h holder) String() string {

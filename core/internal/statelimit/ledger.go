@@ -127,8 +127,10 @@ func (l *Ledger) Serve(c Client) (was Client) {
 
 // Serving returns a function that runs work for the present client, also in a later turn.
 func (l *Ledger) Serving() func(work func()) {
-	c := l.Serve(nil)
-	l.Serve(c)
+	var c Client
+	if l != nil {
+		c = holderOf(l.client) // the request may be over by then
+	}
 	return func(work func()) {
 		was := l.Serve(c)
 		work()
