@@ -9,7 +9,8 @@ type history struct {
 	hasSlid  bool
 	block    []byte // what is not parsed yet
 	current  sequence
-	produced int // by this block
+	produced int  // by this block
+	inPieces bool // no block goes to a library; see Scratch.InPieces
 }
 
 // sequence is a literal, and then a copy of length bytes from offset bytes back.
@@ -27,7 +28,9 @@ func newHistory(window int) history {
 	return history{buf: make([]byte, historySize(window)), window: window}
 }
 
-func (h *history) reset() { *h = history{buf: h.buf, window: h.window} }
+func (h *history) reset() { *h = history{buf: h.buf, window: h.window, inPieces: h.inPieces} }
+
+func (h *history) setInPieces(is bool) { h.inPieces = is }
 
 func (h *history) beginBlock(block []byte) { h.block, h.produced = block, 0 }
 

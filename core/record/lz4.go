@@ -186,6 +186,10 @@ func (d *lz4Decoder) nextBlock() ([]byte, error) {
 		d.current.literal = block
 		return nil, nil
 	}
+	if d.inPieces {
+		d.beginBlock(block)
+		return nil, nil
+	}
 	room := d.buf[d.end:min(len(d.buf), d.end+d.frame.blockSize)]
 	n, err := lz4.UncompressBlockWithDict(block, slices.Clip(room), d.buf[:d.end])
 	if err != nil { // too large, or corrupt: expand will tell

@@ -115,7 +115,7 @@ func (d *snappyDecoder) next() ([]byte, error) {
 		return nil, errCodec
 	}
 	d.rest, d.size = rest, size
-	if size > len(d.buf) {
+	if size > len(d.buf) || d.inPieces && size > 0 {
 		_, n := binary.Uvarint(block)
 		d.history.reset()
 		d.beginBlock(block[n:])

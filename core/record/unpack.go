@@ -26,9 +26,10 @@ type need struct {
 // waits for a better one, and decompresses again up to where it was.
 type unpacker struct {
 	// The fields that a caller sets before open:
-	who     caller
-	need    need
-	encoder toolKind // to lease too. Then need is final, because an encoder cannot begin again
+	who      caller
+	need     need
+	encoder  toolKind // to lease too. Then need is final, because an encoder cannot begin again
+	inPieces bool     // see Scratch.InPieces
 
 	codec Codec
 	src   []byte
@@ -58,6 +59,9 @@ func (u *unpacker) acquire() {
 	if u.codec != None || u.encoder.codec != None {
 		decoder := toolKind{codec: u.codec, window: u.need.window}
 		u.lease = shared.acquire(u.who, u.need.isSlow, decoder, u.encoder)
+	}
+	if d, hasBlocks := u.lease.decoder.decoder.(interface{ setInPieces(bool) }); hasBlocks {
+		d.setInPieces(u.inPieces)
 	}
 }
 

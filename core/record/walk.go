@@ -140,7 +140,7 @@ func (b Batch) Skim(scratch *Scratch, limit int, f func(Record) error) error {
 	if scratch == nil {
 		scratch = new(Scratch)
 	}
-	s, u := scratch, unpacker{who: worker}
+	s, u := scratch, unpacker{who: worker, inPieces: scratch.InPieces}
 	b.openRecords(&u)
 	defer u.close()
 	abridged := func(r Record) error {
@@ -153,6 +153,7 @@ func (b Batch) Skim(scratch *Scratch, limit int, f func(Record) error) error {
 	}
 	err := b.walk(&u, func(h head) error {
 		switch size := u.left(h); {
+		case s.InPieces:
 		case size <= len(u.piece):
 			return b.deliver(s, h, u.next(size), skimmedHeaders, abridged)
 		case size <= limit:

@@ -83,6 +83,7 @@ func (c *cleaning) mapKeys(done func(error)) {
 		memory = int64(mapSlotSize * (1 + x.Pick(buggify.CleanMapFull, 20)))
 	}
 	m := &c.keys
+	m.scratch.InPieces = c.log.env.Buggify.Threshold("storage/skimmed-whole", 1) == 0
 	m.from, m.end = max(c.from, l.rewriter.resumeAt), c.upTo
 	m.txns = newCleanTxns(l.AbortedTxns(c.from, c.upTo))
 	m.keys.init(memory, c.cfg.LoadPercent, l.env.Rand(env.Secret+"storage/cleaner"))
