@@ -262,6 +262,7 @@ func (b *Broker) join(done func(error)) {
 	}
 	becomeReady := func() {
 		b.ready = true
+		b.recountMetadata()
 		b.emit(event.NodeReady, "")
 		done(nil)
 	}

@@ -24,6 +24,9 @@ func (b *Broker) countMetadata() {
 	b.loader.Subscribe(func(*metadata.Image, *metadata.Delta) { gauge.Touch() })
 }
 
+// recountMetadata runs when the node becomes ready, so that no client uses the room of its image.
+func (b *Broker) recountMetadata() { b.env.State.Main(statelimit.Metadata).Recount() }
+
 // StateUsage is the memory that the clients' state takes on a node.
 type StateUsage = statelimit.Usage
 

@@ -170,6 +170,9 @@ func TestAHoarderIsRejectedWhileItsStateAndItsNeighbourWork(t *testing.T) {
 			if err := x.restart(1); err != nil {
 				t.Fatal(err)
 			}
+			if n.stateBytes() == 0 {
+				t.Error("the node is ready, and has not counted its metadata")
+			}
 			x.wait(2 * time.Second)
 			if again := n.stateBytes(); again < held*7/8 || again > held*9/8 {
 				t.Errorf("the state has %d bytes after a restart, and had %d", again, held)
@@ -320,4 +323,12 @@ func TestAQuietGroupKeepsItsRoomWhileItsMemberRestarts(t *testing.T) {
 	x.wait(2 * time.Second)
 	x.hoard(kerr.ThrottlingQuotaExceeded, hoards["producers"].create)
 	x.code("the member's return", beat(0).ErrorCode, nil)
+}
+
+func TestAStoppedGroupWithOffsetsReturnsToAFullNode(t *testing.T) {
+	x, h := withCoordinators(t), hoards["offsets"]
+	x.hoard(h.err, h.create)
+	x.hoard(kerr.ThrottlingQuotaExceeded, hoards["producers"].create)
+	x.code("a new group", joinClassic(x, 4000), kerr.GroupMaxSizeReached)
+	x.code("the group with offsets", joinClassic(x, 0), nil)
 }

@@ -54,6 +54,7 @@ func (c *Controller) admit(records []metadata.Record) error {
 		return &err
 	}
 	c.weigh().Add(change)
+	ledger.Main(statelimit.Metadata).Add(change.On(c.cfg.NodeID))
 	return nil
 }
 

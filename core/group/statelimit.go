@@ -71,8 +71,13 @@ func (m *machine) admit(id string, want statelimit.Want, bytes int64) error {
 	s := &size{}
 	if g := m.groups[id]; g == nil {
 		bytes += weighGroup(id)
-	} else if s = &g.size; s.bytes <= quickWeight {
-		g.recount(m.now())
+	} else {
+		if s = &g.size; s.bytes <= quickWeight {
+			g.recount(m.now())
+		}
+		if want == statelimit.New && g.hasOffsets() {
+			want = statelimit.Return
+		}
 	}
 	after := s.bytes + bytes
 	if r := m.gauges.groups.Admit(want, min(bytes, after-s.peak)); r != nil {

@@ -63,6 +63,8 @@ type Want uint8
 const (
 	New    Want = iota // a producer, member, offset or topic that does not exist
 	Growth             // of one that exists
+	// Return is of a member to a group that has offsets. It passes as either of the two.
+	Return
 )
 
 // Room is the bytes of state that a node holds, and may hold.
@@ -165,6 +167,12 @@ func (l *Ledger) AdmitOn(node int32, room Room, kind Kind, want Want, bytes int6
 	by := holderOf(l.client)
 	excess := min(room.Used+bytes-room.Limit*24/32, bytes)
 	l.forgetOldGrowth(excess > 0)
+	if want == Return {
+		want = Growth
+		if l.admitsInReserve(by, room, New, bytes, excess) {
+			want = New
+		}
+	}
 	if excess > 0 && !l.admitsInReserve(by, room, want, bytes, excess) {
 		return l.reject(kind, by, node, room, bytes)
 	}
