@@ -85,6 +85,9 @@ func TestNoReleaseIgnoresAJournal(t *testing.T) {
 	n.daemon.Kill()
 	must(os.Truncate(segment, synced))
 	for i, old := range olds {
+		if releases[i].version == "1.5.0" {
+			break // from that release on, a node replays the journal
+		}
 		if err := n.run(ctx, old); err == nil || !strings.Contains(err.Error(), "lockstep+journal-0") {
 			t.Fatalf("%s starts with the error %v", releases[i], err)
 		}
