@@ -112,6 +112,10 @@ func commitError(req *kmsg.OffsetCommitRequest, err error) *kmsg.OffsetCommitRes
 
 // merge adds the coordinator's answers, to those for the same topic where there are such.
 func merge(resp, more *kmsg.OffsetCommitResponse) {
+	if len(resp.Topics) == 0 {
+		resp.Topics = more.Topics
+		return
+	}
 	at := make(map[topicRef]int, len(resp.Topics))
 	for i := range resp.Topics {
 		at[topicRef{id: resp.Topics[i].TopicID, name: resp.Topics[i].Topic}] = i

@@ -115,7 +115,12 @@ func build(records []Record, t *Transaction, now int64, codec record.Codec) reco
 	if t != nil {
 		o.ProducerID, o.ProducerEpoch, o.BaseSequence, o.Transactional = t.ProducerID, t.ProducerEpoch, -1, true
 	}
-	b := record.NewBuilder(nil, o)
+	const usualOverhead = 12 // of a record; the batch grows if that is too little
+	size := record.HeaderSize
+	for _, r := range records {
+		size += usualOverhead + len(r.Key) + len(r.Value)
+	}
+	b := record.NewBuilder(make([]byte, 0, size), o)
 	for _, r := range records {
 		b.Append(now, r.Key, r.Value)
 	}

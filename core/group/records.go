@@ -42,7 +42,8 @@ func groupRecord(id string, v *kmsg.GroupMetadataValue) coordinator.Record {
 func offsetTombstone(group string, at offsetKey) coordinator.Record {
 	k := kmsg.NewOffsetCommitKey()
 	k.Version, k.Group, k.Topic, k.Partition = keyOffset, group, at.topic, at.partition
-	return coordinator.Record{Key: k.AppendTo(nil)}
+	const fixedSize = 10
+	return coordinator.Record{Key: k.AppendTo(make([]byte, 0, fixedSize+len(group)+len(at.topic)))}
 }
 
 func offsetRecord(group string, at offsetKey, o *offset) coordinator.Record {
@@ -52,7 +53,8 @@ func offsetRecord(group string, at offsetKey, o *offset) coordinator.Record {
 	if o.expiresAt >= 0 {
 		v.Version, v.ExpireTimestamp = valueOffsetExpires, o.expiresAt
 	}
-	r.Value = v.AppendTo(nil)
+	const fixedSize = 48 // at most
+	r.Value = v.AppendTo(make([]byte, 0, fixedSize+len(o.metadata)))
 	return r
 }
 
