@@ -487,3 +487,29 @@ func TestARemovedMemberShutsDownOnlyARunningApplication(t *testing.T) {
 		t.Errorf("a member of the next start has the status %v", b.status)
 	}
 }
+
+func TestStreamsGroupKeepsNoUnknownTaggedFields(t *testing.T) {
+	w := newStreamsWorld(t)
+	a := w.thread("a", "p")
+	var tags kmsg.Tags
+	tags.Set(100, []byte("padding"))
+	s := &a.topology.Subtopologies[0]
+	s.UnknownTags = tags
+	s.StateChangelogTopics[0].UnknownTags = tags
+	s.StateChangelogTopics[0].Configs = []kmsg.TopicInfoConfig{{Key: "k", UnknownTags: tags}}
+	s.CopartitionGroups = []kmsg.StreamsGroupHeartbeatRequestTopologySubtopologyCopartitionGroup{
+		{SourceTopics: []int16{0}, UnknownTags: tags},
+	}
+	req := a.request()
+	req.TaskOffsets = []kmsg.TaskOffset{{SubtopologyID: "0", UnknownTags: tags}}
+	req.TaskEndOffsets = req.TaskOffsets
+	w.fails("the join", kerr.ErrorForCode(a.send(req).ErrorCode), nil)
+
+	c := w.machine.streams("g")
+	if strings.Contains(string(c.topology.AppendTo(nil)), "padding") {
+		t.Error("the topology has a tagged field")
+	}
+	if o := c.offsets["a"]; o.has[0].UnknownTags.Len()+o.end[0].UnknownTags.Len() > 0 {
+		t.Error("the task offsets have a tagged field")
+	}
+}

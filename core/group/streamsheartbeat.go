@@ -330,10 +330,10 @@ func (b *streamsBeat) assign(members []*streamsMember) map[string]roleTasks {
 func (b *streamsBeat) offsetsOf(id string) taskOffsets {
 	o := b.group.offsets[id]
 	if id == b.is.id && b.req.TaskOffsets != nil {
-		o.has = b.req.TaskOffsets
+		o.has = withoutTags(b.req.TaskOffsets)
 	}
 	if id == b.is.id && b.req.TaskEndOffsets != nil {
-		o.end = b.req.TaskEndOffsets
+		o.end = withoutTags(b.req.TaskEndOffsets)
 	}
 	return o
 }

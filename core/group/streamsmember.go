@@ -97,6 +97,15 @@ func (x streamsMetadata) hasTag(key string) bool {
 // taskOffsets is how much of its tasks' state a member says that it has, and how much there is.
 type taskOffsets struct{ has, end []kmsg.TaskOffset }
 
+// withoutTags returns a copy without unknown tagged fields, which would keep the request in memory.
+func withoutTags(offsets []kmsg.TaskOffset) []kmsg.TaskOffset {
+	offsets = slices.Clone(offsets)
+	for i := range offsets {
+		offsets[i].UnknownTags = kmsg.Tags{}
+	}
+	return offsets
+}
+
 // byTask is how much it has, by task.
 func (o taskOffsets) byTask() map[streams.Task]int64 {
 	by := make(map[streams.Task]int64, len(o.has))

@@ -158,7 +158,8 @@ func weighTopology(t *streams.Topology) (bytes int64) {
 		bytes += 300 + weighTexts(s.SubtopologyID) + weighTexts(s.SourceTopics...) +
 			weighTexts(s.RepartitionSinkTopics...)
 		for _, g := range s.CopartitionGroups {
-			bytes += 80 + 2*int64(len(g.SourceTopics)+len(g.RepartitionSourceTopics))
+			indexes := len(g.SourceTopics) + len(g.SourceTopicRegex) + len(g.RepartitionSourceTopics)
+			bytes += 80 + 2*int64(indexes)
 		}
 		bytes += weighInternalTopics(s.StateChangelogTopics) +
 			weighInternalTopics(s.RepartitionSourceTopics)

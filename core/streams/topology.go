@@ -24,7 +24,7 @@ type Subtopology = kmsg.StreamsGroupHeartbeatRequestTopologySubtopology
 
 // TopologyOf is the topology that a request names, or why it makes no sense.
 func TopologyOf(said *kmsg.StreamsGroupHeartbeatRequestTopology) (*Topology, error) {
-	t := &Topology{Epoch: said.Epoch, Subtopologies: slices.Clone(said.Subtopologies)}
+	t := &Topology{Epoch: said.Epoch, Subtopologies: withoutTags(said.Subtopologies)}
 	slices.SortFunc(t.Subtopologies, compareSubtopologies)
 	for i := range t.Subtopologies {
 		s := &t.Subtopologies[i]
@@ -36,6 +36,36 @@ func TopologyOf(said *kmsg.StreamsGroupHeartbeatRequestTopology) (*Topology, err
 		}
 	}
 	return t, nil
+}
+
+// withoutTags returns a copy without unknown tagged fields. They have no meaning here, and each
+// would keep its whole message in memory.
+func withoutTags(all []Subtopology) []Subtopology {
+	all = slices.Clone(all)
+	for i := range all {
+		s := &all[i]
+		s.UnknownTags = kmsg.Tags{}
+		s.StateChangelogTopics = topicsWithoutTags(s.StateChangelogTopics)
+		s.RepartitionSourceTopics = topicsWithoutTags(s.RepartitionSourceTopics)
+		s.CopartitionGroups = slices.Clone(s.CopartitionGroups)
+		for j := range s.CopartitionGroups {
+			s.CopartitionGroups[j].UnknownTags = kmsg.Tags{}
+		}
+	}
+	return all
+}
+
+func topicsWithoutTags(all []kmsg.TopicInfo) []kmsg.TopicInfo {
+	all = slices.Clone(all)
+	for i := range all {
+		t := &all[i]
+		t.UnknownTags = kmsg.Tags{}
+		t.Configs = slices.Clone(t.Configs)
+		for j := range t.Configs {
+			t.Configs[j].UnknownTags = kmsg.Tags{}
+		}
+	}
+	return all
 }
 
 func compareSubtopologies(a, b Subtopology) int {
@@ -135,7 +165,8 @@ func ReadTopology(value []byte) (t *Topology, ok bool) {
 	if req.ReadFrom(slices.Concat(before, isThere, value, after)) != nil || req.Topology == nil {
 		return nil, false
 	}
-	return &Topology{Epoch: req.Topology.Epoch, Subtopologies: req.Topology.Subtopologies}, true
+	subtopologies := withoutTags(req.Topology.Subtopologies)
+	return &Topology{Epoch: req.Topology.Epoch, Subtopologies: subtopologies}, true
 }
 
 // bytesAfterTopology are those of an empty request behind its topology: eight fields that are null,

@@ -268,6 +268,7 @@ func streamsJoin(group, member string) *kmsg.StreamsGroupHeartbeatRequest {
 		ActiveTasks: none, StandbyTasks: none, WarmupTasks: none,
 		UserEndpoint: &kmsg.StreamsGroupHeartbeatRequestUserEndpoint{Host: "h", Port: 1},
 		ClientTags:   []kmsg.StreamsGroupHeartbeatRequestClientTag{{Key: "k", Value: "v"}},
+		TaskOffsets:  []kmsg.TaskOffset{{SubtopologyID: "0"}},
 		Topology: &kmsg.StreamsGroupHeartbeatRequestTopology{
 			Subtopologies: []kmsg.StreamsGroupHeartbeatRequestTopologySubtopology{
 				{SubtopologyID: "0", SourceTopics: []string{wide}},
