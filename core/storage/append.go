@@ -157,6 +157,9 @@ func (l *Log) addAll(batches []byte, frame *network.Frame, info *AppendInfo) {
 	for pos := 0; pos < len(batches); {
 		b, _, _ := record.Parse(batches[pos:])
 		b = batches[pos : pos+len(b)] // with its capacity, by which neighbours are told
+		if differInOneBit(b.BaseOffset(), l.next) && !b.IsLegacy() {
+			l.manifest.noteGap()
+		}
 		if seg := l.active; l.mustRoll(b) && pos > start {
 			l.queueBytesTo(seg, batches[start:pos], frame)
 			start = pos

@@ -40,7 +40,8 @@
 //     wrong offset in a last batch of version 0 or 1. A raised epoch stays unnoticed only if a
 //     leader has used it, and either a later epoch has begun or the batch was not committed.
 //   - It misses a wrong offset in the last batch of a compacted log, if the broker crashed before
-//     it checkpointed that batch's high watermark. It may then also take a gap for a flipped bit.
+//     it checkpointed that batch's high watermark. It may then also take a gap for a flipped bit,
+//     if the log has no manifest or a checkpoint shows the end that it would have without the gap.
 //   - Recovery and verified reads can miss wrong offsets in two batches in a row.
 //   - In a compacted topic, and in a compressed batch of version 0 or 1, a wrong offset next to a
 //     corrupt batch counts as a gap until the repair compares it with the other replicas. The

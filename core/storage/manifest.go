@@ -23,7 +23,8 @@ const ManifestFile = "segment-manifest"
 
 const manifestVersion = 0
 
-// removableEntry stands in the place of an epoch, before manifest.removable.
+// removableEntry stands in the place of an epoch, before manifest.removable. An entry of 0 comes
+// first and stands for manifest.hasGap: release 1.5.0 writes none, and reads it without effect.
 const removableEntry = -2
 
 // manifest is the content of a ManifestFile.
@@ -33,6 +34,7 @@ type manifest struct {
 	segments   []description // in order
 	epochs     []EpochEntry  // that start before the last of these segments
 	removable  int64         // see Log.Removable
+	hasGap     bool          // see manifestWriter.noteGap
 }
 
 // description is what a manifest has of one segment.
@@ -59,7 +61,8 @@ func checksum(b []byte) uint32 { return crc32.Update(1, castagnoli, b) }
 
 func (m *manifest) equals(other *manifest) bool {
 	return m.topicID == other.topicID && slices.Equal(m.segments, other.segments) &&
-		slices.Equal(m.epochs, other.epochs) && m.removable == other.removable
+		slices.Equal(m.epochs, other.epochs) && m.removable == other.removable &&
+		m.hasGap == other.hasGap
 }
 
 // find returns the description of the segment at a base offset, or nil.
@@ -89,6 +92,9 @@ func (m *manifest) marshal(p event.Partition) []byte {
 	}
 	for _, e := range m.epochs {
 		put(int64(e.Epoch), e.Start)
+	}
+	if m.hasGap {
+		put(removableEntry, 0)
 	}
 	if m.removable > 0 {
 		put(removableEntry, m.removable)
@@ -127,7 +133,7 @@ func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
 	}
 	for len(b) > 0 {
 		if key, offset := next(), next(); key == removableEntry {
-			m.removable = offset
+			m.removable, m.hasGap = offset, m.hasGap || offset == 0
 		} else {
 			m.epochs = append(m.epochs, EpochEntry{int32(key), offset})
 		}

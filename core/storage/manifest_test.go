@@ -229,3 +229,15 @@ func TestAManifestParsesOnlyUnchangedAndInItsOwnLog(t *testing.T) {
 		}
 	})
 }
+
+func TestAFollowerKeepsALastBatchAfterAGapOfOneBit(t *testing.T) {
+	s := describedScene(t, false)
+	end := s.log.LogEndOffset()
+	b := batch(end|(end+1), s.log.LatestEpoch(), 1, 1, 1)
+	s.must("append", func(done func(error)) { s.log.AppendAsFollower(b, nil, done) })
+	for range 2 {
+		if s.restart(); s.log.LogEndOffset() != b.NextOffset() {
+			t.Fatalf("the log ends at %d, want %d", s.log.LogEndOffset(), b.NextOffset())
+		}
+	}
+}

@@ -28,6 +28,7 @@ func (p *opener) readManifest(next func(error)) {
 			}
 			if err == nil {
 				w.stored, w.isLost, l.removals.offset = m, false, m.removable
+				w.hasGap = m.hasGap
 			}
 			return err
 		}, func(err error) {

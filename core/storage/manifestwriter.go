@@ -15,6 +15,7 @@ type manifestWriter struct {
 	// starts. It writes no new manifest until AcceptStart, so the next start has the same doubt.
 	isLost   bool
 	removals int
+	hasGap   bool // see noteGap
 }
 
 // IsStartInDoubt reports whether the log may have lost its oldest segments with its manifest. Only
@@ -44,6 +45,7 @@ func (w *manifestWriter) checkpointed() int64 {
 func (w *manifestWriter) current() manifest {
 	l := w.log
 	m := manifest{generation: w.stored.generation + 1, topicID: l.topicID, removable: l.Removable()}
+	m.hasGap = w.hasGap
 	m.segments = make([]description, 0, l.segments.tree.Len())
 	l.segments.tree.Ascend(func(g *segment) bool {
 		d := description{g.base, g.size, g.sums, g.maxTimestamp, g.maxTimestampOffset}
@@ -95,11 +97,21 @@ func (w *manifestWriter) save(done func(error)) {
 		unlessOutdated(func(next func(error)) { d.Rename(name+".tmp", name, next) }),
 		unlessOutdated(func(next func(error)) {
 			w.stored.segments, w.stored.epochs, w.stored.topicID = m.segments, m.epochs, m.topicID
-			w.stored.removable = m.removable
+			w.stored.removable, w.stored.hasGap = m.removable, m.hasGap
 			next(nil)
 		}),
 		func(next func(error)) { d.SyncDir(l.dir, next) },
 		func(next func(error)) { w.stored.generation = m.generation; next(nil) })
+}
+
+// noteGap records durably that the log has a gap from its leader, before the next write. Recovery
+// would otherwise take the gap for a flipped bit if the log ended after it: see checkLast.
+func (w *manifestWriter) noteGap() {
+	if w.log.home == nil || w.hasGap {
+		return
+	}
+	w.hasGap = true
+	w.log.pipeline.queueAlone("manifest", w.save, nil)
 }
 
 // saveSoon is save for a change that only adds to what the manifest knows.

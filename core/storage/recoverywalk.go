@@ -128,7 +128,7 @@ func (p *opener) recover(g *segment, next func(error)) {
 	r, o := &segmentRecovery{opener: p, seg: g}, p.walkOptions(g, size)
 	o.recovery = &p.rules
 	p.rules.stored, p.rules.ends = epochCache{p.stored}, p.knownEnds()
-	p.rules.epoch = l.epochs.latest().Epoch
+	p.rules.epoch, p.rules.hasGap = l.epochs.latest().Epoch, l.manifest.hasGap
 	steps(next,
 		func(next func(error)) { p.walk(g, o, r.visit, next) },
 		func(next func(error)) { r.conclude(size, latestMs, next) })

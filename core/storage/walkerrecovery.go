@@ -15,6 +15,7 @@ type recoveryRules struct {
 	// So it can confirm a batch's epoch, but not refute it.
 	stored epochCache
 	ends   []int64 // offsets at which a checkpoint or a producer snapshot shows a batch's end
+	hasGap bool    // the manifest says that the log has copied a gap
 
 	epoch int32 // the highest of the valid batches so far
 	gaps  int   // before the valid batches so far
@@ -70,8 +71,8 @@ func (r *recoveryRules) checkLast(w *Walker) error {
 	case n == 1 && w.open != nil:
 		isWrong = w.open.Kind == SpanCorrupt && w.open.claimedEnd(last.Pos) != last.From
 	case last.expected < last.From:
-		isOneBit := bits.OnesCount64(uint64(last.From^last.expected)) == 1
-		looksCompacted := r.gaps > 0 || w.o.CompactedBelow > 0 ||
+		isOneBit := differInOneBit(last.From, last.expected)
+		looksCompacted := r.hasGap || r.gaps > 0 || w.o.CompactedBelow > 0 ||
 			n > 1 && w.run[0].expected < w.run[0].From && w.open == nil
 		isWrong = isOneBit && !looksCompacted ||
 			slices.Contains(r.ends, last.expected+last.To-last.From)
@@ -82,6 +83,8 @@ func (r *recoveryRules) checkLast(w *Walker) error {
 	return fmt.Errorf("%w: the log's last batch has offset %d, and %d was expected", ErrCorrupt,
 		last.From, last.expected)
 }
+
+func differInOneBit(a, b int64) bool { return bits.OnesCount64(uint64(a^b)) == 1 }
 
 // claimedEnd is the offset after an invalid range that ends at a position, if the range is a single
 // batch whose header agrees with itself. Otherwise it is -1.
