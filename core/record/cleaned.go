@@ -70,7 +70,7 @@ func (s *Sieve) All() bool { return s.kept == s.count }
 func (s *Sieve) AppendKept(dst []byte, b Batch, deleteHorizon int64) []byte {
 	out, err := s.appendKept(dst, b, deleteHorizon, encoderOf(b.Codec(), DefaultLevel), 0)
 	if err != nil {
-		return append(dst, b...) // a large message has bytes after its value
+		return append(dst, b...) // Sift has failed too
 	}
 	return out
 }

@@ -287,3 +287,28 @@ func FuzzMessageSets(f *testing.F) {
 		}
 	})
 }
+
+func TestCompactionDropsTheBytesAfterALargeMessagesValue(t *testing.T) {
+	const unused, posAttributes = 300 << 10, 17
+	set := legacytest.Set{Magic: 1}
+	for _, value := range [][]byte{nil, {}, bytes.Repeat([]byte("v"), 300<<10)} {
+		plain := set.Append(nil, legacytest.Message{Key: []byte("k"), Value: value})
+		plain = sized(append(plain, make([]byte, unused)...), 8, int32(len(plain)+unused-12))
+		packed := set.Append(nil, legacytest.Message{Value: Gzip.Compress(nil, plain)})
+		packed[posAttributes] = byte(Gzip)
+		for _, b := range []Batch{plain, packed} {
+			var s Sieve
+			if _, _, err := s.Skim(b, 10, func(Record) bool { return true }); err != nil {
+				t.Fatal(err)
+			}
+			out, err := s.Rewrite(nil, b, NoDeleteHorizon)
+			if err != nil {
+				t.Fatalf("%v, a value of %d bytes: %v", b.Codec(), len(value), err)
+			}
+			got := messages(t, out)[0].Value
+			if !bytes.Equal(got, value) || (got == nil) != (value == nil) {
+				t.Errorf("%v: a value of %d bytes has changed", b.Codec(), len(value))
+			}
+		}
+	}
+}

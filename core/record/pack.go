@@ -9,7 +9,8 @@ type packer struct {
 	limit   int     // of the length of out; 0: none
 	head    [4*binary.MaxVarintLen64 + 1]byte
 
-	fields, record []byte // of a message, before and after its conversion
+	fields, record []byte        // of a message, before and after its conversion
+	valueSizes     map[int64]int // of the large messages, by the position of their end
 }
 
 // appender is an io.Writer onto a slice.
@@ -77,24 +78,36 @@ func (p *packer) copyRecord(b Batch, u *unpacker, h head) error {
 }
 
 // wholeMessage is the size up to which a message of version 0 or 1 is converted in one piece.
-// Only then may it have unused bytes after its value.
 const wholeMessage = 256 << 10
+
+// measureMessages reads the sizes of the large messages' values, and rewinds u. A record begins
+// with its size, and that of a message may include unused bytes after the value.
+func (p *packer) measureMessages(u *unpacker) {
+	p.valueSizes = map[int64]int{}
+	for u.fill() {
+		var h head
+		if _, _, h.end = u.messageHead(); u.left(h) > wholeMessage {
+			u.skip(u.legacyFieldSize())
+			p.valueSizes[h.end] = u.legacyFieldSize()
+		}
+		u.endRecord(h)
+	}
+	if u.err == nil {
+		u.rewind()
+	}
+}
 
 // copyMessage is copyRecord of a larger message.
 func (p *packer) copyMessage(u *unpacker, h head) error {
 	const sizeField, noHeaders = 4, 1
-	keySize := u.legacyFieldSize()
-	room := u.left(h) - max(keySize, 0) - sizeField // for the value
-	sizes := varintSize(int32(keySize)) + varintSize(int32(room))
-	p.writeHead(h, sizes+max(keySize, 0)+room+noHeaders)
+	keySize, valueSize := u.legacyFieldSize(), p.valueSizes[h.end]
+	sizes := varintSize(int32(keySize)) + varintSize(int32(valueSize))
+	p.writeHead(h, sizes+max(keySize, 0)+max(valueSize, 0)+noHeaders)
 	p.write(appendVarint(p.head[:0], int32(keySize)))
 	if err := p.copyBytes(u, keySize); err != nil {
 		return err
 	}
-	valueSize := u.legacyFieldSize()
-	if max(valueSize, 0) != room {
-		return errRecord // Kafka writes no bytes after the value
-	}
+	u.skip(sizeField)
 	p.write(appendVarint(p.head[:0], int32(valueSize)))
 	err := p.copyBytes(u, valueSize)
 	p.write(appendVarint(p.head[:0], 0))
@@ -117,6 +130,9 @@ func (b Batch) repack(dst []byte, n need, to toolKind, limit int,
 	defer u.close()
 	p := newPacker(dst, u.lease.encoder.encoder)
 	p.limit = limit
+	if b.IsLegacy() {
+		p.measureMessages(&u)
+	}
 	err := copy(&u, p)
 	return p.end(), err
 }
