@@ -10,7 +10,7 @@ type history struct {
 	block    []byte // what is not parsed yet
 	current  sequence
 	produced int  // by this block
-	inPieces bool // no block goes to a library; see Scratch.InPieces
+	inPieces bool // no block goes to a library
 }
 
 // sequence is a literal, and then a copy of length bytes from offset bytes back.

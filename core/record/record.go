@@ -23,10 +23,6 @@ type RecordHeader struct {
 
 // Scratch is memory that Each and Skim use again. The zero value is ready; one user at a time.
 type Scratch struct {
-	// InPieces has Skim treat every block and record as one that exceeds its buffers. That only
-	// takes longer. The simulator sets it, because its records are small.
-	InPieces bool
-
 	payload []byte
 	key     []byte
 	headers []RecordHeader

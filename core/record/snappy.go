@@ -118,7 +118,9 @@ func (d *snappyDecoder) next() ([]byte, error) {
 	if size > len(d.buf) || d.inPieces && size > 0 {
 		_, n := binary.Uvarint(block)
 		d.history.reset()
-		d.beginBlock(block[n:])
+		if d.beginBlock(block[n:]); !d.inBlock() {
+			return nil, errCodec
+		}
 		return nil, nil
 	}
 	piece, err := s2.Decode(d.buf[:size:size], block)

@@ -29,7 +29,7 @@ type unpacker struct {
 	who      caller
 	need     need
 	encoder  toolKind // to lease too. Then need is final, because an encoder cannot begin again
-	inPieces bool     // see Scratch.InPieces
+	inPieces bool     // treats every block and record as one that exceeds the buffers
 
 	codec Codec
 	src   []byte
@@ -109,6 +109,9 @@ func (u *unpacker) decode() {
 	switch {
 	case err == io.EOF:
 		u.isEOF = true
+	case err == errWindow && u.inPieces: // a block of s2 must go to its library
+		u.inPieces = false
+		u.restart()
 	case err == errWindow:
 		u.widen()
 	case err != nil:

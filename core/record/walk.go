@@ -136,11 +136,13 @@ const skimmedHeaders = 16
 //   - A key of more than limit bytes becomes its first limit bytes and the SHA-256 of the rest.
 //   - A value of more than limit bytes may be cut to limit+1 bytes.
 //   - A record has at most its first 16 headers. One of more than limit bytes may have none.
+//
+// With a limit of 0, every record and every compressed block counts as large.
 func (b Batch) Skim(scratch *Scratch, limit int, f func(Record) error) error {
 	if scratch == nil {
 		scratch = new(Scratch)
 	}
-	s, u := scratch, unpacker{who: worker, inPieces: scratch.InPieces}
+	s, u := scratch, unpacker{who: worker, inPieces: limit == 0}
 	b.openRecords(&u)
 	defer u.close()
 	abridged := func(r Record) error {
@@ -153,7 +155,7 @@ func (b Batch) Skim(scratch *Scratch, limit int, f func(Record) error) error {
 	}
 	err := b.walk(&u, func(h head) error {
 		switch size := u.left(h); {
-		case s.InPieces:
+		case u.inPieces:
 		case size <= len(u.piece):
 			return b.deliver(s, h, u.next(size), skimmedHeaders, abridged)
 		case size <= limit:

@@ -152,12 +152,13 @@ func TestLargeBlocksDecompressAsInTheLibraries(t *testing.T) {
 		if rapid.Bool().Draw(t, "corrupt") {
 			packed[rapid.IntRange(0, len(packed)-1).Draw(t, "at")] ^= rapid.Byte().Draw(t, "bits")
 		}
-		compareWithLibrary(t, codec, packed)
+		compareWithLibrary(t, codec, packed, rapid.Bool().Draw(t, "in pieces"))
 	})
 }
 
 // compareWithLibrary decompresses with the smallest window, so that large blocks come in pieces.
-func compareWithLibrary(t interface{ Fatalf(string, ...any) }, c Codec, packed []byte) {
+func compareWithLibrary(t interface{ Fatalf(string, ...any) }, c Codec, packed []byte,
+	inPieces bool) {
 	var want, got []byte
 	var err error
 	if c == Lz4 {
@@ -167,7 +168,7 @@ func compareWithLibrary(t interface{ Fatalf(string, ...any) }, c Codec, packed [
 	} else {
 		return
 	}
-	u := unpacker{who: trusted, need: need{window: leastWindow}}
+	u := unpacker{who: trusted, need: need{window: leastWindow}, inPieces: inPieces}
 	u.open(c, packed)
 	defer u.close()
 	for u.fill() {
@@ -196,7 +197,7 @@ func TestLz4ReadsLinkedBlocksAndUnusualFrames(t *testing.T) {
 	if got, err := Lz4.Decompress(nil, frame, 1<<20); err != nil || len(got) < 800_000 {
 		t.Fatalf("%d bytes, %v", len(got), err)
 	}
-	compareWithLibrary(t, Lz4, frame)
+	compareWithLibrary(t, Lz4, frame, false)
 }
 
 func TestAToolCostsWhatItAllocates(t *testing.T) {

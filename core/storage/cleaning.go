@@ -83,7 +83,7 @@ func (c *cleaning) mapKeys(done func(error)) {
 		memory = int64(mapSlotSize * (1 + x.Pick(buggify.CleanMapFull, 20)))
 	}
 	m := &c.keys
-	m.scratch.InPieces = c.log.env.Buggify.Threshold("storage/skimmed-whole", 1) == 0
+	m.keyLimit = l.env.Buggify.Threshold("storage/skimmed-whole", skimmedKey)
 	m.from, m.end = max(c.from, l.rewriter.resumeAt), c.upTo
 	m.txns = newCleanTxns(l.AbortedTxns(c.from, c.upTo))
 	m.keys.init(memory, c.cfg.LoadPercent, l.env.Rand(env.Secret+"storage/cleaner"))
@@ -280,7 +280,8 @@ func (c *cleaning) writeGroup(old []*segment, done func(error)) {
 	base := w.made.base
 	w.onAdopted = func() { l.emitBatch(event.SegmentsReplaced, -1, base, w.upTo-base, nil) }
 	w.sieve = sieve{
-		keys: &c.keys.keys, txns: c.txns, producers: l.producers.lastRecords(l.highWatermark),
+		keyLimit: c.keys.keyLimit,
+		keys:     &c.keys.keys, txns: c.txns, producers: l.producers.lastRecords(l.highWatermark),
 		bounds: bounds{base, w.upTo}, nowMs: c.nowMs, retentionMs: l.config.DeleteRetentionMs,
 		limit: c.limit, skipped: l.rewriter.skipped,
 	}

@@ -15,6 +15,7 @@ type cleanMap struct {
 	full bool
 	bounds
 	scratch       record.Scratch
+	keyLimit      int  // see skimmedKey
 	isWithinBatch bool // the first batch has filled the map, and keys.latest lies in it
 	oversized     oversized
 }
@@ -52,7 +53,7 @@ func (s *bounds) next(b []byte) (record.Batch, error) {
 
 func (m *cleanMap) note(b record.Batch) error {
 	if !m.txns.canDiscard(b) && !b.IsControl() {
-		err := b.Skim(&m.scratch, skimmedKey, func(r record.Record) error {
+		err := b.Skim(&m.scratch, m.keyLimit, func(r record.Record) error {
 			offset := b.BaseOffset() + int64(r.OffsetDelta)
 			if r.Key != nil && offset >= m.from && !m.keys.put(m.keys.hash(r.Key), offset) {
 				m.full = true
@@ -109,6 +110,7 @@ func (s *producers) lastRecords(highWatermark int64) map[int64]lastRecord {
 // sieve writes what stays of a log's batches. It runs off the loop, one chunk at a time.
 type sieve struct {
 	keys        *offsetMap
+	keyLimit    int // with which keys was filled
 	txns        *cleanTxns
 	producers   map[int64]lastRecord
 	bounds      // of the segments that are written as one: the batch that ends at their end stays, if empty, so that the log has its end
@@ -158,7 +160,7 @@ func (s *sieve) sift(b record.Batch) (err error) {
 	kept, tombstones := 0, false
 	if !discard {
 		stays := func(r record.Record) bool { return b.IsControl() || s.stays(b, r) }
-		if kept, tombstones, err = s.record.Skim(b, skimmedKey, stays); err != nil {
+		if kept, tombstones, err = s.record.Skim(b, s.keyLimit, stays); err != nil {
 			return err
 		}
 	}
