@@ -29,14 +29,14 @@ func (l *Log) withIndex(g *segment, done func(error)) {
 		l.afterMove = append(l.afterMove, retry)
 		return
 	}
-	if queue := l.loadQueueOf(g); queue.begin(retry) {
+	if queue := l.loadQueueOf(g); queue.begin(indexLoads, retry) {
 		l.loadIndex(g, queue, func(err error) { l.useIndex(g); done(err) })
 	}
 }
 
 func (l *Log) loadIndex(g *segment, queue *loadQueue, done func(error)) {
 	readIndexes(l, g, func(made *segment, name string, err error) {
-		defer queue.end()
+		defer queue.end(indexLoads)
 		switch {
 		case g.removed:
 			removeOpenedIndexes(l, g, done)

@@ -27,7 +27,7 @@ type LogDir struct {
 
 	env       *env.Env // the broker's, with this disk
 	failure   error    // why it is offline
-	lookups   lookups
+	lookups   loadQueue
 	reported  error                // the first error that Report got
 	onFailure func(*LogDir, error) // see Manager.OnDirFailure; nil while OpenManager runs
 	journal   *journal.Journal     // nil until a log needs it

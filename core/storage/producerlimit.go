@@ -76,10 +76,7 @@ func (l *Log) renewSnapshot() {
 			done(nil)
 			return
 		}
-		steps(done,
-			func(next func(error)) { l.writeSnapshot(offset, content, next) },
-			func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
-			l.manifest.save)
+		l.saveSnapshot(offset, content, done)
 	}, nil)
 }
 

@@ -36,10 +36,7 @@ func (l *Log) AdoptProducers(snapshot []byte) {
 	l.producers.load(all)
 	l.countProducers(0)
 	l.pipeline.queueAlone("adopt producers", func(next func(error)) {
-		steps(next,
-			func(next func(error)) { l.writeSnapshot(offset, content, next) },
-			func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
-			l.manifest.save)
+		l.saveSnapshot(offset, content, next)
 	}, func(error) {}) // the log reports a failure itself
 }
 

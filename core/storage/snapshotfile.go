@@ -71,3 +71,11 @@ func (l *Log) readSnapshot(offset int64, done func(content []byte, all []Produce
 			func(err error) { done(nil, nil, err) })
 	})
 }
+
+// saveSnapshot makes a snapshot durable, with its name and its checksum in the manifest.
+func (l *Log) saveSnapshot(offset int64, content []byte, done func(error)) {
+	steps(done,
+		func(next func(error)) { l.writeSnapshot(offset, content, next) },
+		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
+		l.manifest.save)
+}

@@ -23,13 +23,17 @@ func (l *Log) OffsetForTimestamp(ts, upTo int64, done func(offset, timestamp int
 		l.searchSegments(ts, upTo, done)
 		return
 	}
-	q := &l.home.lookups
-	q.add(func() {
+	retry := func() { l.OffsetForTimestamp(ts, upTo, done) }
+	if l.moving { // the move waits for the old log directory
+		l.afterMove = append(l.afterMove, retry)
+		return
+	}
+	if q := &l.home.lookups; q.begin(maxLookups, retry) {
 		l.searchSegments(ts, upTo, func(offset, timestamp int64, epoch int32, err error) {
 			done(offset, timestamp, epoch, err)
-			q.end()
+			q.end(maxLookups)
 		})
-	})
+	}
 }
 
 func (l *Log) searchSegments(ts, upTo int64,

@@ -78,3 +78,26 @@ func TestASearchByAppendTimeFindsARecordThatIsThere(t *testing.T) {
 		t.Errorf("offset %d, where no record is", got)
 	}
 }
+
+func TestLookupsThatWaitForAMoveLeaveTheDirectoryToOthers(t *testing.T) {
+	s := describedScene(t, true)
+	s.restart() // so the lookups need to load an index
+	l, ended := s.log, 0
+	l.moving = true
+	for range 3 * maxLookups {
+		l.OffsetForTimestamp(0, l.LogEndOffset(), func(int64, int64, int32, error) { ended++ })
+	}
+	if s.wait(lateWriteDelay); ended > 0 || l.home.lookups.running > 0 {
+		t.Fatalf("%d lookups have ended, and %d hold a slot", ended, l.home.lookups.running)
+	}
+	l.moving = false
+	for _, resume := range l.afterMove {
+		resume()
+	}
+	if running := l.home.lookups.running; running != maxLookups {
+		t.Errorf("%d lookups run after the move, want %d", running, maxLookups)
+	}
+	if s.wait(lateWriteDelay); ended != 3*maxLookups {
+		t.Errorf("%d lookups have ended after the move", ended)
+	}
+}

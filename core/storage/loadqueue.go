@@ -6,12 +6,17 @@ const (
 	indexLoads = 2
 	// largeSegment is the size from which a segment's indexes wait for that.
 	largeSegment = 1 << 20
+	// maxLookups bounds the lookups by timestamp that read one log directory at a time. Each holds
+	// up to two batches, and one request may name every partition.
+	maxLookups = 4
 )
 
-// loadQueue is the loads of indexes in one log directory.
+// loadQueue bounds the loads of indexes, or of batches for lookups, in one log directory. A running
+// load must not wait for another directory, which may hang.
 type loadQueue struct {
-	running int
-	waiting []func()
+	running  int
+	waiting  []func()
+	isWaking bool
 }
 
 // loadQueueOf returns nil if the segment's indexes need not wait.
@@ -24,10 +29,10 @@ func (l *Log) loadQueueOf(g *segment) *loadQueue {
 }
 
 // begin reports whether a load may run now, until end. Otherwise it calls retry later.
-func (q *loadQueue) begin(retry func()) bool {
+func (q *loadQueue) begin(limit int, retry func()) bool {
 	switch {
 	case q == nil:
-	case q.running < indexLoads:
+	case q.running < limit:
 		q.running++
 	default:
 		q.waiting = append(q.waiting, retry)
@@ -36,13 +41,17 @@ func (q *loadQueue) begin(retry func()) bool {
 	return true
 }
 
-func (q *loadQueue) end() {
+func (q *loadQueue) end(limit int) {
 	if q == nil {
 		return
 	}
-	for q.running--; q.running < indexLoads && len(q.waiting) > 0; {
+	if q.running--; q.isWaking { // a load has ended within its retry
+		return
+	}
+	for q.isWaking = true; q.running < limit && len(q.waiting) > 0; {
 		retry := q.waiting[0]
 		q.waiting[0], q.waiting = nil, q.waiting[1:]
 		retry()
 	}
+	q.isWaking = false
 }
