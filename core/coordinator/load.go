@@ -16,18 +16,22 @@ const statePerLoad = 8 << 20
 
 // startLoads begins as many loads as the memory budget allows. A load holds a whole batch, and all
 // that its log has created and not yet deleted. A load that waits for a repair blocks no other.
+// Each log directory may always run one load, because the other directories may hang.
 func (r *Runtime) startLoads() {
 	free := len(r.shards)
 	if bytes := r.env.Memory.State; bytes > 0 {
 		free = int(max(bytes/statePerLoad, 2))
 	}
+	isBusy := map[*storage.LogDir]bool{}
 	for _, s := range r.shards {
 		if s.started && !s.loaded && s.corruption == nil {
+			isBusy[s.partition.Log().LogDir()] = true
 			free--
 		}
 	}
 	for _, s := range r.shards {
-		if free > 0 && !s.started {
+		if !s.started && (free > 0 || !isBusy[s.partition.Log().LogDir()]) {
+			isBusy[s.partition.Log().LogDir()] = true
 			s.started, free = true, free-1
 			s.load()
 		}

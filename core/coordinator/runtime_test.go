@@ -64,6 +64,7 @@ type broker struct {
 	world   *virtual.World
 	loop    *virtual.Node
 	disk    *simdisk.Disk
+	second  *simdisk.Disk // another log directory, or nil
 	net     *simnet.Host
 	image   *metadata.Image
 	runtime *Runtime
@@ -93,9 +94,15 @@ func (b *broker) start() {
 	}
 	cfg := replica.DefaultConfig(1)
 	cfg.DefaultMinISR, cfg.RetentionCheckInterval, cfg.TransactionVerification = 1, 0, func() bool { return false }
+	dirs := []*storage.LogDir{storage.NewLogDir(e, "d", [16]byte{1})}
+	if b.second != nil {
+		other := *e
+		other.Disk = b.second
+		dirs = append(dirs, storage.NewLogDir(&other, "e", [16]byte{2}))
+	}
 	b.m = nil
 	b.loop.Post(func() {
-		storage.OpenManager(e, []*storage.LogDir{storage.NewLogDir(e, "d", [16]byte{1})}, cfg.LogConfig, func(logs *storage.Manager, err error) {
+		storage.OpenManager(e, dirs, cfg.LogConfig, func(logs *storage.Manager, err error) {
 			if err != nil {
 				b.Fatal(err)
 			}
