@@ -176,6 +176,7 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg":            "requests and responses", kafka + "kerr": "error codes",
 	},
 	"core/replica": {
+		"core/internal/async":      "decompression off the loop",
 		"core/internal/statelimit": "admits producers",
 		"core/rules":               "the decisions that a lab replaces",
 		"core/internal/yield":      "many new logs",
@@ -250,7 +251,8 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg":    "requests to the coordinator", kafka + "kerr": "error codes", kafka + "kbin": "records that kmsg does not have",
 	},
 	"core/dlq": {
-		"core/env": "timers", "core/event": "names of partitions, letters that are lost",
+		"core/internal/async": "decompression off the loop",
+		"core/env":            "timers", "core/event": "names of partitions, letters that are lost",
 		"core/metadata": "who leads a dead-letter topic",
 		"core/record":   "batches of dead letters",
 		"core/replica":  "the partitions that have the records",

@@ -39,7 +39,7 @@ var (
 		"s": int64(time.Second), "min": int64(time.Minute), "h": int64(time.Hour),
 	}
 	daemonDirs = []string{
-		"core", "network/tcpnet", "network/certificates", "metrics",
+		"core", "network/tcpnet", "network/certificates", "metrics", "scheduler/wall/loop.go",
 		"internal/base/budget", "cmd/lockstepd/internal/daemon", "cmd/lockstepd/internal/tokens",
 	}
 )

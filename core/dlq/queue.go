@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -74,7 +75,7 @@ func (q *queue) compose(parts []part) {
 		options: record.BatchOptions{ProducerID: q.producerID, BaseSequence: q.sequence, LeaderEpoch: -1},
 	}
 	var s sent
-	q.w.env.Loop.Offload(func() { s.batch, s.reached = c.compose(parts) }, func() {
+	async.OffloadSlow(q.w.env.Loop, func() { s.batch, s.reached = c.compose(parts) }, func() {
 		for i := range parts {
 			s.letters = append(s.letters, parts[i].letter)
 		}

@@ -3,6 +3,7 @@ package replica
 import (
 	"time"
 
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/network"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -58,15 +59,21 @@ func (x *preparation) apply() {
 	if stopwatch == nil {
 		stopwatch = func() time.Duration { return 0 }
 	}
-	p.m.loop.Offload(func() {
+	work := func() {
 		b, began := x.entry.Batch, stopwatch()
 		x.entry.Batch, x.wrong, x.err = x.rules.Apply(b, x.entry.Facts, x.nowMs, name)
 		x.changed = x.err == nil && &x.entry.Batch[0] != &b[0]
 		x.work = stopwatch() - began
-	}, func() {
+	}
+	done := func() {
 		x.ready = true
 		p.appendPrepared()
-	})
+	}
+	if x.entry.Facts.IsCompressed || x.size > 0 {
+		async.OffloadSlow(p.m.loop, work, done)
+		return
+	}
+	p.m.loop.Offload(work, done)
 }
 
 func (p *Partition) appendPrepared() {

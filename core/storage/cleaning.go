@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk"
 )
@@ -209,7 +210,7 @@ func (f *feed) offer(chunk []byte) {
 			err = f.checkHeaders(chunk[:used])
 		}
 	}
-	f.log.env.Loop.Offload(work, func() {
+	async.OffloadSlow(f.log.env.Loop, work, func() {
 		f.pos += int64(used)
 		if err = f.check(err); err == nil && used == 0 && !f.isEnough() {
 			err = f.widen(chunk)

@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/record"
 )
 
@@ -164,7 +165,8 @@ func (s *search) look(b record.Batch, behind int64) {
 	var err error
 	var unread oversized
 	result := found{-1, -1, -1}
-	s.log.env.Loop.Offload(func() { result, err = firstRecord(b, s.ts, s.from, &unread) }, func() {
+	work := func() { result, err = firstRecord(b, s.ts, s.from, &unread) }
+	async.OffloadSlow(s.log.env.Loop, work, func() {
 		s.log.report(unread)
 		if err == nil && result.offset < 0 {
 			s.scan(behind)

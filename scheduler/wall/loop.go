@@ -22,7 +22,7 @@ import (
 
 // Options of a Loop.
 type Options struct {
-	// Workers is how many goroutines at most run offloaded work; 0 means GOMAXPROCS.
+	// Workers is how many goroutines at most run the work of Offload; 0 means GOMAXPROCS.
 	Workers int
 	// IOPatience is how long a job of RunIO may block before the turns stop; at least 5 seconds.
 	IOPatience time.Duration
@@ -48,6 +48,7 @@ type Loop struct {
 	newIO    []ioJob  // of the running batch
 
 	workers  workers
+	slow     workers // of OffloadSlow
 	stopped  atomic.Bool
 	stopOnce sync.Once
 	stop     chan struct{} // closed by Stop
@@ -75,6 +76,7 @@ func New(clk clock.Clock, o Options) *Loop {
 	l.alarm.ring = l.onAlarm
 	l.runners.wake.L, l.runners.left.L = &l.mu, &l.mu
 	l.workers.init(o.Workers, l.Post)
+	l.slow.init(l.workers.most+spareSlowWorkers, l.Post)
 	return l
 }
 
@@ -82,6 +84,7 @@ func New(clk clock.Clock, o Options) *Loop {
 // of RunIO and the offloaded work under way; queued turns are dropped. It is called once.
 func (l *Loop) Run(ctx context.Context) {
 	defer context.AfterFunc(ctx, l.Stop)()
+	defer l.slow.stop()
 	defer l.workers.stop()
 	defer l.alarm.stop()
 	l.mu.Lock()
@@ -117,9 +120,18 @@ func (l *Loop) Defer(f func()) {
 }
 
 // Offload implements scheduler.Loop.
-func (l *Loop) Offload(work, done func()) {
+func (l *Loop) Offload(work, done func()) { l.offload(&l.workers, work, done) }
+
+// spareSlowWorkers is how many jobs of OffloadSlow may wait while others still use all cores.
+const spareSlowWorkers = 8
+
+// OffloadSlow is Offload for work that may take seconds, or wait for memory. It has its own
+// workers, so the work of Offload never waits for it.
+func (l *Loop) OffloadSlow(work, done func()) { l.offload(&l.slow, work, done) }
+
+func (l *Loop) offload(to *workers, work, done func()) {
 	l.offloads++
-	l.workers.add(job{work, func() {
+	to.add(job{work, func() {
 		l.offloads--
 		done()
 	}})

@@ -273,3 +273,17 @@ func TestStopWaitsForTheTurnOnALentGoroutine(t *testing.T) {
 		t.Error("Run returned within a turn")
 	}
 }
+
+func TestOffloadsPassSlowWorkThatWaits(t *testing.T) {
+	l := start(t, clock.NewMock(), wall.Options{Workers: 1})
+	passed, ended := make(chan struct{}), 0
+	l.Do(func() {
+		for range 100 {
+			l.OffloadSlow(func() { <-passed }, func() { ended++ })
+		}
+		l.Offload(func() {}, func() { close(passed) })
+	})
+	if ended != 100 {
+		t.Errorf("%d slow jobs have ended, want 100", ended)
+	}
+}

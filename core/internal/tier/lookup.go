@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/scheduler"
@@ -159,7 +160,7 @@ func (s *search) examine(seg *cachedSegment, end int64) error {
 	s.working = true
 	var r replica.ListOffsetResult
 	timestamp, from := s.timestamp, s.offset
-	s.t.m.env.Loop.Offload(func() {
+	async.OffloadSlow(s.t.m.env.Loop, func() {
 		r.Offset, r.Timestamp, r.LeaderEpoch, err = got.FindTimestamp(timestamp, from)
 	}, func() {
 		s.working, s.offset = false, got.NextOffset

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/internal/format/remotelog"
 	"github.com/lockstep/lockstep/scheduler"
@@ -159,7 +160,7 @@ func (s *shard) take(reg *metadata.Partition, end int64, batches []byte) {
 	var d entries
 	var err error
 	from := s.next
-	s.m.env.Loop.Offload(func() { d, err = decodeEntries(batches, from) }, func() {
+	async.OffloadSlow(s.m.env.Loop, func() { d, err = decodeEntries(batches, from) }, func() {
 		if err == nil && d.next == from && from < end {
 			err = kerr.OffsetNotAvailable
 		}
