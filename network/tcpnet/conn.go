@@ -61,6 +61,7 @@ type conn struct {
 
 	watch hangUpWatch // the reader's own
 
+	socket    socketUse
 	responses responses
 	pausedFor int // checks of the watchdog that found it paused, since it was last read
 
@@ -93,6 +94,7 @@ func newConn(n *Net, sock *net.TCPConn, s *sealed, p network.Protocol, dialed bo
 	c.room.L, c.work.L = &c.mu, &c.mu
 	c.deliverFn, c.finishFn, c.flushFn = c.deliver, c.finish, c.flush
 	c.direct.init(sock)
+	c.limitSocket()
 	return c
 }
 
@@ -180,7 +182,7 @@ func (c *conn) endLocked(err error) {
 	if c.sealed != nil && !c.writing {
 		c.sayGoodbye()
 	}
-	c.sock.Close()
+	c.closeSocket()
 	c.room.Signal()
 	c.work.Signal()
 }

@@ -18,6 +18,7 @@ type hangUpWatch struct {
 
 // beginWait is called by the reader before it waits for anything but the socket.
 func (c *conn) beginWait() {
+	c.socket.readerWaits.Store(true)
 	w := &c.watch
 	if w.timer != nil {
 		w.timer.Reset(watchAfter)
@@ -34,6 +35,7 @@ func (c *conn) beginWait() {
 
 // endWait gives the socket back to the reader.
 func (c *conn) endWait() {
+	c.socket.readerWaits.Store(false)
 	if c.watch.timer.Stop() {
 		return
 	}

@@ -44,6 +44,7 @@ func (c *conn) chargeResponse(n int) (err error) {
 // dischargeResponses is for n bytes that were written or dropped. Holds mu.
 func (c *conn) dischargeResponses(n int) {
 	c.responses.sent -= n
+	c.socket.hasSent.Store(true)
 	a := c.account.Load()
 	if a == nil || a.responses == nil {
 		return

@@ -93,6 +93,7 @@ func New(loop scheduler.Poster, o Options) *Net {
 	n.watchdog = watchdog{net: n, began: time.Now(), wake: make(chan struct{}, 1)}
 	if o.Budget != nil {
 		n.wg.Go(n.watchdog.run)
+		n.wg.Go(n.watchSockets)
 	}
 	return n
 }

@@ -66,7 +66,9 @@ func (c *conn) write() {
 		if b == nil {
 			return
 		}
+		c.socket.isWriting.Store(true)
 		err := w.writeBatch(b)
+		c.socket.isWriting.Store(false)
 		if err != nil {
 			c.end(connError(err))
 			err = c.whyEnded()

@@ -19,7 +19,8 @@ const Minimum = 64 << 20
 
 // Budget is the memory of one node.
 //
-// Its parts add up to less than Total. They are rarely all full, so HeapLimit is below their sum.
+// Its parts on the heap add up to less than Total. They are rarely all full, so HeapLimit is below
+// their sum.
 type Budget struct {
 	Total int64
 
@@ -31,6 +32,9 @@ type Budget struct {
 
 	// Buffers counts the large read and write buffers, without which a connection is only slower.
 	Buffers *Share
+
+	// Sockets counts what the kernel holds for accepted connections. It lies outside HeapLimit.
+	Sockets *Share
 
 	// The core enforces these limits itself. All but Segments and Connections are in bytes.
 	RecentBatches int64
@@ -108,6 +112,7 @@ func divide(total, maxQueued int64, p parts) *Budget {
 	b := &Budget{
 		Total:         total,
 		Buffers:       share("buffers", 4),
+		Sockets:       share("sockets", 16),
 		RecentBatches: part(6),
 		Indexes:       part(2),
 		Segments:      part(1) / segmentCost,
@@ -134,5 +139,5 @@ func (b *Budget) Shares() []*Share {
 	for _, c := range []Class{b.Client, b.Unauthenticated, b.Node} {
 		all = append(all, c.Received, c.Decoded, c.Responses)
 	}
-	return append(all, b.Buffers, b.LeaderResponses)
+	return append(all, b.Buffers, b.LeaderResponses, b.Sockets)
 }

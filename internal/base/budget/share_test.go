@@ -101,6 +101,7 @@ func checkFit(t *testing.T, b *Budget) {
 	for _, s := range b.Shares() {
 		sum += s.Limit()
 	}
+	sum -= b.Sockets.Limit() // the kernel's memory
 	if sum > HeapLimit(b.Total) {
 		t.Errorf("the shares have %d bytes, the heap %d", sum, HeapLimit(b.Total))
 	}
