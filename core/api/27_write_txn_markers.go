@@ -6,6 +6,7 @@ import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/wire"
@@ -87,7 +88,7 @@ type markersCall struct {
 	codes   []*int16 // where the result of each entry goes
 	open    int
 	// needsAdmission is set for an administrator's markers, which may name any producer. A
-	// coordinator has admitted the producers of its own.
+	// coordinator's markers are never rejected: it charges their producers to the transactional id.
 	needsAdmission bool
 }
 
@@ -115,6 +116,9 @@ func (w *markersCall) markers(asked *kmsg.WriteTxnMarkersRequestMarker) kmsg.Wri
 				p.ErrorCode = kerr.InvalidRequest.Code
 			default:
 				seen[id] = true
+				if !w.needsAdmission && w.server.Replicas.IsTightFor(id, asked.ProducerID) {
+					statelimit.SetUnadmitted(&p.UnknownTags)
+				}
 				w.marker(asked, id, &p.ErrorCode)
 			}
 		}

@@ -36,7 +36,15 @@ func (p *Partition) admit(kind statelimit.Kind, want statelimit.Want, bytes int6
 	if !ledger.IsServing() {
 		return nil
 	}
-	node, room := int32(statelimit.ThisNode), ledger.Room(statelimit.Producers)
+	node, room := p.tightestRoom()
+	if r := ledger.AdmitOn(node, room, kind, want, bytes); r != nil {
+		return r.As(kerr.ThrottlingQuotaExceeded)
+	}
+	return nil
+}
+
+func (p *Partition) tightestRoom() (node int32, room statelimit.Room) {
+	node, room = statelimit.ThisNode, p.m.env.State.Room(statelimit.Producers)
 	if p.IsLeader() {
 		for _, follower := range p.ISR() {
 			if theirs := p.m.rooms[follower]; theirs.Fill(0) > room.Fill(0) {
@@ -44,10 +52,18 @@ func (p *Partition) admit(kind statelimit.Kind, want statelimit.Want, bytes int6
 			}
 		}
 	}
-	if r := ledger.AdmitOn(node, room, kind, want, bytes); r != nil {
-		return r.As(kerr.ThrottlingQuotaExceeded)
+	return node, room
+}
+
+// IsTightFor reports whether a producer is new in a partition that has an in-sync replica with
+// little room.
+func (m *Manager) IsTightFor(id event.Partition, producer int64) bool {
+	p := m.Partition(id)
+	if p == nil || !p.isOnline() || p.log.KnowsProducer(producer) {
+		return false
 	}
-	return nil
+	_, room := p.tightestRoom()
+	return room.IsTight()
 }
 
 // reportRoom adds this broker's room to the next fetch, if it is tight.

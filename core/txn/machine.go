@@ -52,6 +52,9 @@ func (m *machine) Replay(r coordinator.Replayed) {
 		t.recordEnd = r.Offset + 1
 		was, _ := m.byID.ReplaceOrInsert(t)
 		t.room = t.roomAfter(was)
+		if was != nil {
+			t.entries = was.entries
+		}
 		m.coordinator.watch(t)
 	}
 }

@@ -231,6 +231,7 @@ func (p *parcel) onAnswer(resp kmsg.Response, err error) {
 	var codes map[event.Partition]int16
 	if err == nil {
 		codes = codesOf(resp.(*kmsg.WriteTxnMarkersResponse), p.e.t.producer.ID)
+		p.e.m.chargeEntries(p.e.t, resp.(*kmsg.WriteTxnMarkersResponse))
 	}
 	for _, partition := range p.partitions {
 		code, ok := codes[partition]

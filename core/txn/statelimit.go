@@ -2,6 +2,7 @@ package txn
 
 import (
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep/lockstep/core/internal/statelimit"
 )
@@ -33,7 +34,7 @@ func weigh(id string, room int64) int64 { return idBytes + int64(len(id)) + room
 
 func (m *machine) weight() (bytes int64) {
 	m.byID.Ascend(func(t *transaction) bool {
-		bytes += weigh(t.id, t.room)
+		bytes += weigh(t.id, t.room) + t.entries.admitted
 		return true
 	})
 	return bytes
@@ -45,6 +46,11 @@ func (m *machine) admit(was, t *transaction) error {
 	if m.gauge == nil {
 		return nil
 	}
+	if was != nil && was.state != Ongoing && t.state == Ongoing {
+		if err := m.admitEntries(was); err != nil {
+			return err
+		}
+	}
 	want, bytes := statelimit.New, weigh(t.id, t.roomAfter(was))
 	if was != nil {
 		want, bytes = statelimit.Growth, bytes-weigh(was.id, was.room)
@@ -52,5 +58,39 @@ func (m *machine) admit(was, t *transaction) error {
 	if r := m.gauge.Admit(want, bytes); r != nil {
 		return r.As(kerr.ThrottlingQuotaExceeded)
 	}
+	return nil
+}
+
+// entryCharge is in bytes. A marker creates the producer's entry in a partition that the producer
+// did not write to, and the leader cannot reject it. An id's room covers that for one transaction,
+// but each further one may name other partitions. So a leader with little room reports such
+// entries, and the coordinator must admit them before the id's next transaction.
+type entryCharge struct{ owed, admitted int64 }
+
+// chargeEntries takes a leader's report. Each entry counts once for every broker, because all
+// coordinators may fill the same leader.
+func (m *machine) chargeEntries(t *transaction, resp *kmsg.WriteTxnMarkersResponse) {
+	brokers := int64(max(m.coordinator.needs.Image().NumBrokers(), 1))
+	for _, marker := range resp.Markers {
+		if marker.ProducerID != t.producer.ID {
+			continue
+		}
+		for _, topic := range marker.Topics {
+			for i := range topic.Partitions {
+				p := &topic.Partitions[i]
+				if p.ErrorCode == 0 && statelimit.IsUnadmitted(&p.UnknownTags) {
+					m.get(t.id).entries.owed += brokers * statelimit.ProducerBytes
+				}
+			}
+		}
+	}
+}
+
+// admitEntries admits what an id owes. The error is THROTTLING_QUOTA_EXCEEDED.
+func (m *machine) admitEntries(t *transaction) error {
+	if r := m.gauge.Admit(statelimit.Growth, t.entries.owed); r != nil {
+		return r.As(kerr.ThrottlingQuotaExceeded)
+	}
+	t.entries = entryCharge{admitted: t.entries.admitted + t.entries.owed}
 	return nil
 }

@@ -62,6 +62,8 @@ type transaction struct {
 	recordEnd int64
 	// room is the bytes that the id keeps for its partitions. No record has it.
 	room int64
+	// entries is the charge for the producer entries that its markers created. No record has it.
+	entries entryCharge
 }
 
 // next is a copy to be changed.
