@@ -138,6 +138,8 @@ type Controller struct {
 	demotions int64            // likewise
 	halfAlive halfAlive
 	weight    weight
+	// nextNodeWarning is when admitNode may report a rejection again.
+	nextNodeWarning scheduler.Instant
 	// resignPause outlasts an epoch; see resignIfCutOff.
 	resignPause backoff
 }

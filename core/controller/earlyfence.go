@@ -88,6 +88,9 @@ func (c *Controller) OnBrokersChanged(img *metadata.Image, ids []int32) {
 			continue
 		}
 		delete(f.unfenced, id)
+		if b == nil {
+			f.fences = absencesExcept(f.fences, id)
+		}
 		if wasUnfenced && b != nil && !b.InControlledShutdown {
 			f.fences = with(f.fences, absence{id, epoch, now.Add(c.cfg.SessionTimeout), inherited})
 		}
@@ -96,7 +99,11 @@ func (c *Controller) OnBrokersChanged(img *metadata.Image, ids []int32) {
 
 // with returns the absences with a, in place of another one of the same broker.
 func with(all []absence, a absence) []absence {
-	return append(slices.DeleteFunc(all, func(x absence) bool { return x.id == a.id }), a)
+	return append(absencesExcept(all, a.id), a)
+}
+
+func absencesExcept(all []absence, id int32) []absence {
+	return slices.DeleteFunc(all, func(x absence) bool { return x.id == id })
 }
 
 // beginFailover runs when the controller becomes active.

@@ -163,10 +163,14 @@ func (c *Controller) offlineRecords(b *metadata.Broker, req *kmsg.BrokerHeartbea
 // cordonRecords add what a broker says of directories that take no new replicas (KIP-1066). That comes with the record
 // that unfences it: it would get some until its next heartbeat else.
 func (c *Controller) cordonRecords(records []metadata.Record, b *metadata.Broker, req *kmsg.BrokerHeartbeatRequest) []metadata.Record {
-	if c.img.MetadataVersion() < metadata.VersionCordoned || req.CordonedLogDirs == nil || slices.Equal(req.CordonedLogDirs, b.CordonedDirs) {
+	cordoned := cordonedAmong(b.Dirs, req.CordonedLogDirs)
+	isNews := cordoned != nil && !slices.Equal(cordoned, b.CordonedDirs)
+	if c.img.MetadataVersion() < metadata.VersionCordoned || !isNews {
 		return records
 	}
-	return append(records, &metadata.BrokerRegistrationChangeRecord{BrokerID: b.ID, BrokerEpoch: b.Epoch, CordonedLogDirs: req.CordonedLogDirs})
+	return append(records, &metadata.BrokerRegistrationChangeRecord{
+		BrokerID: b.ID, BrokerEpoch: b.Epoch, CordonedLogDirs: cordoned,
+	})
 }
 
 // hasLeaderships reports whether a broker leads a partition.

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -117,8 +118,14 @@ func (c *Controller) takeReports(req *kmsg.BrokerHeartbeatRequest) {
 		if topic == nil || topic.Partition(report.Partition) == nil {
 			continue
 		}
+		if !topic.Partition(report.Partition).HasReplica(req.BrokerID) {
+			continue
+		}
 		r := c.recoveryOf(topic.Partition(report.Partition))
 		if r != nil && r.leaderEpoch == report.LeaderEpoch {
+			maps.DeleteFunc(r.reports, func(of incarnation, _ *loginfo.Log) bool { // order: none
+				return of.broker == req.BrokerID // only its last incarnation counts
+			})
 			r.reports[incarnation{req.BrokerID, req.BrokerEpoch}] = &report.Log
 			c.recoverSoon()
 		}

@@ -32,6 +32,10 @@ func (c *Controller) RegisterController(
 		}
 		r.Features = append(r.Features, can)
 	}
+	if err := c.admitController(r); err != nil {
+		answer(c, nil, registerControllerError(err), registerControllerError, done)
+		return
+	}
 	resp := kmsg.NewPtrControllerRegistrationResponse()
 	answer(c, []metadata.Record{r}, resp, registerControllerError, done)
 }

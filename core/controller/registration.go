@@ -24,6 +24,9 @@ func (c *Controller) RegisterBroker(req *kmsg.BrokerRegistrationRequest, done fu
 		return
 	}
 	r, err := c.checkRegistration(req)
+	if err == nil {
+		err = c.admitBroker(r)
+	}
 	if err != nil {
 		answer(c, nil, registrationError(err), registrationError, done)
 		return
@@ -32,7 +35,7 @@ func (c *Controller) RegisterBroker(req *kmsg.BrokerRegistrationRequest, done fu
 	old := c.img.Broker(req.BrokerID)
 	if old != nil && old.IncarnationID == req.IncarnationID {
 		r.BrokerEpoch, r.Fenced, r.InControlledShutdown = old.Epoch, old.Fenced, old.InControlledShutdown
-		r.CordonedLogDirs = old.CordonedDirs
+		r.CordonedLogDirs = cordonedAmong(r.LogDirs, old.CordonedDirs)
 	} else {
 		c.noteRestart(old, req)
 		records = c.endIncarnation(old, req)
@@ -187,6 +190,7 @@ func (c *Controller) UnregisterBroker(req *kmsg.UnregisterBrokerRequest, done fu
 	records := c.leaderUpdates(nil, leaderUpdate{remove: none, add: none, uncleanShutdown: b.ID})
 	records = append(records, &metadata.UnregisterBrokerRecord{BrokerID: b.ID, BrokerEpoch: b.Epoch})
 	c.sessions.remove(b.ID)
+	c.forgetBroker(b.ID)
 	answerInParts(c, records, kmsg.NewPtrUnregisterBrokerResponse(), unregisterError, done)
 }
 

@@ -183,3 +183,13 @@ func TestFetchOfAVoterOrAnObserverShowsItsProcess(t *testing.T) {
 		}
 	}
 }
+
+func TestLeaderKeepsABoundedNumberOfObservers(t *testing.T) {
+	c, p, _, _ := withCopy(t, true)
+	s := p.raft.state.(*leader)
+	for id := range int32(maxObservers + 10) {
+		if r := s.replica(voterKey{id: 100 + id}); r.id != 100+id || len(s.observers) > maxObservers {
+			c.fail("the leader has too many observers, or not the new one")
+		}
+	}
+}

@@ -191,10 +191,28 @@ func (s *leader) replica(k voterKey) *replica {
 		}
 	}
 	i, found := s.findObserver(k)
+	if !found && len(s.observers) >= maxObservers {
+		s.evictObserver()
+		i, _ = s.findObserver(k)
+	}
 	if !found {
 		s.observers = slices.Insert(s.observers, i, &replica{voterKey: k, end: -1, fetchedMs: -1, caughtUpMs: -1})
 	}
 	return s.observers[i]
+}
+
+// maxObservers bounds what fetches with ever new replica ids leave behind.
+const maxObservers = 4096
+
+// evictObserver forgets the observer whose last fetch is oldest. Its next fetch adds it again.
+func (s *leader) evictObserver() {
+	oldest := -1
+	for i, r := range s.observers {
+		if r.id != s.n.cfg.NodeID && (oldest < 0 || r.heard < s.observers[oldest].heard) {
+			oldest = i
+		}
+	}
+	s.observers = slices.Delete(s.observers, oldest, oldest+1)
 }
 
 func (s *leader) findObserver(k voterKey) (i int, found bool) {

@@ -35,9 +35,13 @@ func SetStalledLinks(req *kmsg.BrokerHeartbeatRequest, links []Link) {
 	}
 }
 
+// maxLinks bounds what the controller keeps of one heartbeat.
+const maxLinks = 256
+
 // StalledLinks returns the links that a heartbeat reports.
 func StalledLinks(req *kmsg.BrokerHeartbeatRequest) (links []Link) {
-	for b := tagged.Find(&req.UnknownTags, linksTag); len(b) >= linkSize; b = b[linkSize:] {
+	all := tagged.Find(&req.UnknownTags, linksTag)
+	for b := all[:min(len(all), maxLinks*linkSize)]; len(b) >= linkSize; b = b[linkSize:] {
 		links = append(links, Link{To: int32(binary.BigEndian.Uint32(b)), IsController: b[4] == 1})
 	}
 	return links

@@ -70,7 +70,7 @@ func OfImage(img *metadata.Image) *Count {
 			}
 		})
 	}
-	c.Shared += ofSecurity(img)
+	c.Shared += ofSecurity(img) + OfNodes(img, 0)
 	return c
 }
 
