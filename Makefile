@@ -57,7 +57,7 @@ cost-test: ## every API has a bounded cost, in a core that counts its steps
 # These tests are named TestMemory..., and their files have the build tag memory.
 .PHONY: memory-test
 memory-test: ## real nodes under a memory cap, with clients that try to exceed it; needs Linux
-	$(GO) test -tags memory -count=1 -v -p 1 -run '^TestMemory' ./internal/testkit/harness \
+	$(GOTEST) -tags memory -count=1 -p 1 -run '^TestMemory' ./internal/testkit/harness \
 		$$(grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build.*memory' . | sed 's,/[^/]*$$,,' | sort -u)
 
 .PHONY: bench-test

@@ -141,19 +141,19 @@ func (c *cluster) heapGrowth() int64 {
 	return c.lastHeap - before
 }
 
-// countedGrowth is heapGrowth for the nodes' own count, which takes longer to read.
-func (c *cluster) countedGrowth() int64 {
-	before := c.lastCounted
-	c.lastCounted = c.sum((*node).counted)
-	return c.lastCounted - before
-}
-
 // probe floods until the heap grows no faster than the node's count of it. The node limits what it
 // counts, so further rounds would show nothing new.
+//
+// A freed buffer can hide the growth of one round, so the whole last third must be flat.
 func (c *cluster) probe(f flood, variants []variant, steps int) {
+	uncounted := []int64{c.lastHeap - c.lastCounted} // before the first round, and after each
 	c.repeat(f, variants, steps, func(tally) bool {
-		growth := c.heapGrowth()
-		return growth < noise || growth-c.countedGrowth() < noise
+		if c.heapGrowth() >= noise {
+			c.lastCounted = c.sum((*node).counted) // it takes longer to read
+		}
+		rounds := len(uncounted)
+		uncounted = append(uncounted, c.lastHeap-c.lastCounted)
+		return uncounted[rounds]-uncounted[rounds*2/3] < noise
 	})
 }
 
