@@ -264,6 +264,7 @@ const (
 	// BatchOversized: a stored batch needs more memory to decompress than the node allows its
 	// producers. Offset: its first, Note: the sizes, and what the node does
 	BatchOversized
+	MemoryShort // the budget is too small for the segments or a leader's batch. Note: a sentence
 
 	numKinds
 )
@@ -340,7 +341,7 @@ var kindNames = [numKinds]string{
 
 	StateGrown: "state-grown", StateRejected: "state-rejected",
 
-	BatchOversized: "batch-oversized",
+	BatchOversized: "batch-oversized", MemoryShort: "memory-short",
 }
 
 func (k Kind) String() string { return kindNames[k] }

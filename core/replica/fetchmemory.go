@@ -59,7 +59,7 @@ func (f *fetcher) reportLarge(size int, limit int64) {
 	}
 	f.reportedSize = size
 	f.m.env.Event.Emit(&event.Event{
-		Kind: event.ConnectionsLimited, Peer: f.leader, Epoch: -1, Offset: -1,
+		Kind: event.MemoryShort, Peer: f.leader, Epoch: -1, Offset: -1,
 		Note: fmt.Sprintf("replicated a response of %d bytes from broker %d, although "+
 			"memory.max.bytes allows only %d for a request; raise it to the leader's value",
 			size, f.leader, limit),

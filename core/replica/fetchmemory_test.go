@@ -48,7 +48,7 @@ func TestFollowerWithASmallBudgetReplicatesALargeBatchAndWarns(t *testing.T) {
 	for range 2 {
 		c.mustProduce(c.nodes[1], -1, strings.Repeat("x", 200_000))
 	}
-	if warnings := follower.count(event.ConnectionsLimited); follower.leo() != 2 || warnings != 1 {
+	if warnings := follower.count(event.MemoryShort); follower.leo() != 2 || warnings != 1 {
 		t.Errorf("the follower has %d records, and warned %d times", follower.leo(), warnings)
 	}
 }

@@ -72,7 +72,7 @@ func (l *Log) postponesRoll(b record.Batch) bool {
 	if multiple > c.reported {
 		c.reported = multiple
 		l.env.Event.Emit(&event.Event{
-			Kind: event.ConnectionsLimited, Peer: -1, Epoch: -1, Offset: -1,
+			Kind: event.MemoryShort, Peer: -1, Epoch: -1, Offset: -1,
 			Note: fmt.Sprintf("the broker has %d segments, and memory.max.bytes allows %d: logs "+
 				"such as %s now roll only after %d MiB or %v; raise their segment.bytes and "+
 				"segment.ms", count, c.limit, l.partition, bytes>>20, age),

@@ -113,6 +113,7 @@ var eventLines = [event.NumKinds]eventLine{
 		"%s: elected broker %d, in place of its leader %d: %s", partition, length, peer, note),
 	event.HandOverWithheld: says(loggerController, levelWarn,
 		"broker %d keeps its partitions: %s", peer, note),
+	event.MemoryShort:   says(loggerServer, levelWarn, "%s", note),
 	event.StateGrown:    says(loggerServer, levelWarn, "%s", note),
 	event.StateRejected: says(loggerServer, levelWarn, "%s", note),
 	event.LinkStalled: says(loggerStateChange, levelWarn, "the link to node %d is stalled: %s. "+

@@ -88,7 +88,7 @@ var others = map[string]kinds{
 		event.RemoteMetadataFailing, event.RemoteMetadataRecovered, event.RemoteStoreMismatch,
 		event.RemoteStoreUnmarked, event.ClockWrong, event.ClockDisputed, event.ClockRight,
 		event.JournalReplayed, event.ClientThrottled, event.LinkRecovered,
-		event.StateGrown, event.StateRejected,
+		event.StateGrown, event.StateRejected, event.MemoryShort,
 	},
 	"it reports that the node waits": {
 		event.RecoveryWaiting, event.EarlyFenceWithheld, event.HandOverWithheld,
