@@ -70,6 +70,10 @@ type entryCharge struct{ owed, admitted int64 }
 // chargeEntries takes a leader's report. Each entry counts once for every broker, because all
 // coordinators may fill the same leader.
 func (m *machine) chargeEntries(t *transaction, resp *kmsg.WriteTxnMarkersResponse) {
+	latest := m.get(t.id)
+	if latest == nil {
+		return // the response is late, and the id has expired
+	}
 	brokers := int64(max(m.coordinator.needs.Image().NumBrokers(), 1))
 	for _, marker := range resp.Markers {
 		if marker.ProducerID != t.producer.ID {
@@ -79,7 +83,7 @@ func (m *machine) chargeEntries(t *transaction, resp *kmsg.WriteTxnMarkersRespon
 			for i := range topic.Partitions {
 				p := &topic.Partitions[i]
 				if p.ErrorCode == 0 && statelimit.IsUnadmitted(&p.UnknownTags) {
-					m.get(t.id).entries.owed += brokers * statelimit.ProducerBytes
+					latest.entries.owed += brokers * statelimit.ProducerBytes
 				}
 			}
 		}
