@@ -129,6 +129,7 @@ var edges = map[string]map[string]string{
 	"core/internal/async": {},
 	"core/internal/clock": {
 		"scheduler": "the loop that it wraps", "core/event": "warnings", "core/invariant": "assertions",
+		"core/internal/async": "the loop's slow workers",
 	},
 	"core/internal/tagged": {kafka + "kmsg": "tagged fields"},
 	"core/internal/barrier": {

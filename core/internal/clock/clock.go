@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/scheduler"
 )
@@ -64,6 +65,9 @@ func New(loop scheduler.Loop, events event.Sink, node int32, maxSkew time.Durati
 		cluster: cluster, events: events, emitted: event.ClockRight,
 	}
 }
+
+// OffloadSlow forwards an optional method of the loop, which the embedded interface would hide.
+func (c *Clock) OffloadSlow(work, done func()) { async.OffloadSlow(c.Loop, work, done) }
 
 // Start makes the clock look at itself regularly.
 func (c *Clock) Start() { c.timer = c.AfterFunc(tickInterval, c.tick) }

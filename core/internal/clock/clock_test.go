@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
@@ -134,4 +135,19 @@ func TestOwnClockCountsWithoutOthersToCompare(t *testing.T) {
 	}
 	run(3, nodes[0])
 	expect(t, day, nodes[0])
+}
+
+type loopWithSlowWorkers struct {
+	*virtual.Node
+	slowJobs int
+}
+
+func (l *loopWithSlowWorkers) OffloadSlow(_, _ func()) { l.slowJobs++ }
+
+func TestSlowWorkReachesTheSlowWorkersOfTheWrappedLoop(t *testing.T) {
+	loop := &loopWithSlowWorkers{Node: virtual.New(1).Node(0)}
+	async.OffloadSlow(New(loop, event.Discard, 0, time.Minute, nil), func() {}, func() {})
+	if loop.slowJobs != 1 {
+		t.Errorf("the slow workers got %d jobs, want 1", loop.slowJobs)
+	}
 }
