@@ -23,8 +23,6 @@ const (
 	fixedReceiveBuffer = 64 << 10
 	// minTunedBudget is the least budget with which receive buffers grow. One can reach 32 MiB.
 	minTunedBudget = 256 << 20
-	// maxLingering is how many bytes a closed socket may keep for its peer.
-	maxLingering = 16 << 10
 )
 
 // socketUse is the kernel's memory for one connection.
@@ -51,17 +49,6 @@ func (c *conn) limitSocket() {
 	if total < minTunedBudget {
 		c.sock.SetReadBuffer(fixedReceiveBuffer)
 	}
-}
-
-// closeSocket resets a connection with a backlog of responses. After an ordinary close the kernel
-// would keep them for minutes, uncounted.
-func (c *conn) closeSocket() {
-	if c.isSocketCounted() {
-		if _, sent := socketMemory(c.sock); sent > maxLingering {
-			c.sock.SetLinger(0)
-		}
-	}
-	c.sock.Close()
 }
 
 // watchSockets keeps the share up to date. While the share is full it shrinks buffers, and

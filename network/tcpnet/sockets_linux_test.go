@@ -3,6 +3,8 @@ package tcpnet_test
 import (
 	"bytes"
 	"fmt"
+	"io"
+	"net"
 	"net/netip"
 	"os"
 	"strings"
@@ -50,4 +52,15 @@ func TestSocketsThatTheServerDoesNotReadReturnToTheirShare(t *testing.T) {
 	s.expectClosed("its socket holds", "the limit of sockets")
 	s.await("room in the kernel", func() bool { return s.queued() <= s.Sockets.Limit() })
 	s.expectResponse(order{response: 100})
+}
+
+func TestClosedSocketDeliversItsBacklogWhileTheShareHasRoom(t *testing.T) {
+	s := startBudgeted(t, 0, never)
+	c := s.send(order{response: mib, isRegion: true}.frame())
+	s.await("a backlog", func() bool { return s.queued() >= 32<<10 })
+	c.(*net.TCPConn).CloseWrite()
+	<-s.closed
+	if n, err := io.Copy(io.Discard, c); err != nil {
+		t.Errorf("after %d bytes: %v", n, err)
+	}
 }

@@ -72,7 +72,8 @@ type Net struct {
 	wg     sync.WaitGroup // every goroutine of this Net
 	stuck  atomic.Int64   // see patience
 
-	watchdog watchdog
+	watchdog  watchdog
+	lingering lingering
 
 	mu        sync.Mutex
 	closed    bool
