@@ -332,6 +332,7 @@ func (b *Broker) txnNeeds() txn.Needs {
 		Send: func(id int32, req kmsg.Request, done func(kmsg.Response, error)) {
 			b.server.AskBroker(id, req, done)
 		},
+		ProducerExpirationMs: func() int64 { return b.dynamicLong("producer.id.expiration.ms") },
 	}
 }
 

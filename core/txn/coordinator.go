@@ -37,6 +37,8 @@ type Needs struct {
 	NewProducerID func(done func(int64, error))
 	// Send sends a request to a broker, this one perhaps, and gives its answer, in a later turn, or that there is none.
 	Send func(broker int32, req kmsg.Request, done func(kmsg.Response, error))
+	// ProducerExpirationMs returns producer.id.expiration.ms. Only a node with a state limit asks.
+	ProducerExpirationMs func() int64
 }
 
 // Coordinator coordinates the transactions of the ids whose partition of __transaction_state this broker leads.

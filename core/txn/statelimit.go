@@ -1,6 +1,8 @@
 package txn
 
 import (
+	"cmp"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -34,6 +36,7 @@ func weigh(id string, room int64) int64 { return idBytes + int64(len(id)) + room
 
 func (m *machine) weight() (bytes int64) {
 	m.byID.Ascend(func(t *transaction) bool {
+		m.expireEntries(t)
 		bytes += weigh(t.id, t.room) + t.entries.admitted
 		return true
 	})
@@ -65,14 +68,27 @@ func (m *machine) admit(was, t *transaction) error {
 // did not write to, and the leader cannot reject it. An id's room covers that for one transaction,
 // but each further one may name other partitions. So a leader with little room reports such
 // entries, and the coordinator must admit them before the id's next transaction.
-type entryCharge struct{ owed, admitted int64 }
+type entryCharge struct {
+	owed, admitted int64
+	sinceMs        int64 // the first report
+}
+
+// expireEntries ends an id's charge when its first entries have expired.
+func (m *machine) expireEntries(t *transaction) {
+	if t.entries == (entryCharge{}) {
+		return
+	}
+	if m.nowMs()-t.entries.sinceMs >= m.coordinator.needs.ProducerExpirationMs() {
+		t.entries = entryCharge{}
+	}
+}
 
 // chargeEntries takes a leader's report. Each entry counts once for every broker, because all
 // coordinators may fill the same leader.
 func (m *machine) chargeEntries(t *transaction, resp *kmsg.WriteTxnMarkersResponse) {
 	latest := m.get(t.id)
-	if latest == nil {
-		return // the response is late, and the id has expired
+	if latest == nil || m.gauge == nil {
+		return // the id has expired before the response, or this node has no limit
 	}
 	brokers := int64(max(m.coordinator.needs.Image().NumBrokers(), 1))
 	for _, marker := range resp.Markers {
@@ -83,6 +99,7 @@ func (m *machine) chargeEntries(t *transaction, resp *kmsg.WriteTxnMarkersRespon
 			for i := range topic.Partitions {
 				p := &topic.Partitions[i]
 				if p.ErrorCode == 0 && statelimit.IsUnadmitted(&p.UnknownTags) {
+					latest.entries.sinceMs = cmp.Or(latest.entries.sinceMs, m.nowMs())
 					latest.entries.owed += brokers * statelimit.ProducerBytes
 				}
 			}
@@ -92,9 +109,11 @@ func (m *machine) chargeEntries(t *transaction, resp *kmsg.WriteTxnMarkersRespon
 
 // admitEntries admits what an id owes. The error is THROTTLING_QUOTA_EXCEEDED.
 func (m *machine) admitEntries(t *transaction) error {
+	m.expireEntries(t)
 	if r := m.gauge.Admit(statelimit.Growth, t.entries.owed); r != nil {
 		return r.As(kerr.ThrottlingQuotaExceeded)
 	}
-	t.entries = entryCharge{admitted: t.entries.admitted + t.entries.owed}
+	t.entries.admitted += t.entries.owed
+	t.entries.owed = 0
 	return nil
 }
