@@ -111,7 +111,7 @@ reach: ## fail if 2,000 default seeds cover too little of the core, or miss a fe
 .PHONY: modes
 modes: ## run every mode of fuzz, and the tests with the expensive invariants enabled
 	$(GO) test -tags invariants ./sim/cli -run EveryModeOfFuzz -mode-seeds 36
-	$(GO) test -tags invariants $$(grep -rl --include='*.go' --exclude-dir=node_modules 'invariant\.Costly' . | sed 's,/[^/]*$$,,' | sort -u)
+	$(GO) test -tags invariants $$(grep -rl --include='*.go' --exclude-dir=node_modules '\.Costly\>' . | sed 's,/[^/]*$$,,' | sort -u)
 
 .PHONY: mutants
 mutants: ## build each bug of the mutant suite into the core and check that the simulator finds it

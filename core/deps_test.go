@@ -30,7 +30,8 @@ var edges = map[string]map[string]string{
 	"core/invariant":         {"internal/base/invariant": "the seams assert in the same way"},
 	"core/internal/freelist": {},
 	"core/buggify": {
-		"math/rand/v2": "streams of random numbers, one a site",
+		"core/invariant": "the build tag of costly assertions",
+		"math/rand/v2":   "streams of random numbers, one a site",
 	},
 	"core/rules": {},
 	"core/env": {

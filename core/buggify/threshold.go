@@ -1,5 +1,7 @@
 package buggify
 
+import "github.com/lockstep/lockstep/core/invariant"
+
 // Threshold is a lower value for a constant of the core that separates the path for few things from
 // the path for many, or splits work into pieces. It holds for a whole run, and on all nodes.
 type Threshold struct {
@@ -38,6 +40,12 @@ func (x *Sites) Threshold(name string, constant int) int {
 		return constant
 	}
 	return x.plan.lowered.threshold(name, constant)
+}
+
+// Costly reports whether the assertions that walk whole structures run. They do in one of eight
+// default seeds, and always with -tags invariants. They must not change the run.
+func (x *Sites) Costly() bool {
+	return x.Threshold("invariant/cheap-only", 1) == 0 || invariant.Costly
 }
 
 func (l *lowered) threshold(name string, constant int) int {

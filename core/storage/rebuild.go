@@ -76,7 +76,7 @@ func (l *Log) adoptProducers(p producers) {
 		l.applyToProducers(b)
 	}
 	l.missed, l.remembered = nil, nil
-	if invariant.Costly {
+	if l.env.Buggify.Costly() {
 		l.checkDerived()
 	}
 }

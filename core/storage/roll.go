@@ -5,7 +5,6 @@ import (
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/disk"
 )
 
@@ -23,7 +22,7 @@ type settling struct {
 // roll begins a new segment at the next offset. Appends go on as soon as its file is there: the old one is settled behind them, so the
 // last segments, not the last alone, may have bytes that a power loss takes away.
 func (l *Log) roll() {
-	if invariant.Costly {
+	if l.env.Buggify.Costly() {
 		l.checkDerived()
 	}
 	l.queueDeferredEpochs(nil)
