@@ -124,6 +124,9 @@ func replayCommand() string {
 		return "lockstep replay"
 	}
 	command := words.ForShell(os.Args[0]) + " replay"
+	if value := os.Getenv(schemata.AssertionsVariable); value != "" {
+		command = schemata.AssertionsVariable + "=" + words.ForShell(value) + " " + command
+	}
 	if id, _ := schemata.Active(); id != "" {
 		command = schemata.Variable + "=" + words.ForShell(id) + " " + command
 	}

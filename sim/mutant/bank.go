@@ -9,8 +9,8 @@
 // The header "Run: NAME" gives each seed the flag --NAME of lockstep fuzz. With --default-seeds,
 // With, Share and Run apply only after default seeds have missed the mutant.
 //
-// A bug that an assertion of the core stops counts as found, but tests no checker. So the patch
-// should remove that assertion too.
+// A search counts an assertion of the core as a find. A stored schedule tests the checkers, so it
+// runs with the assertions off, unless the first of the mutant's Checkers is "invariant".
 //
 // Patches that change function bodies share one build, in which LOCKSTEP_MUTANT selects the mutant.
 // A run there has the same digest as in a build with only that patch. Such a patch may also add

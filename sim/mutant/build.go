@@ -83,9 +83,10 @@ func findRoot(dir string) (string, error) {
 }
 
 // Build builds the simulator with some mutants in its core, or none, and returns the program's path.
+// With a mutant that tests a checker, the core's assertions are off.
 func (w *Workshop) Build(ctx context.Context, name string, mutants ...*Mutant) (program string, err error) {
 	program = filepath.Join(w.Dir, name)
-	return program, w.compile(ctx, name, mutants, "-o", program, "./cmd/lockstep")
+	return program, w.compile(ctx, name, mutants, offByDefault, "-o", program, "./cmd/lockstep")
 }
 
 // BuildInto builds the simulator with a mutant in its core into a file, for people to play with.
@@ -94,7 +95,7 @@ func (w *Workshop) BuildInto(ctx context.Context, file string, m *Mutant) error 
 	if err != nil {
 		return err
 	}
-	return w.compile(ctx, m.ID, []*Mutant{m}, "-o", file, "./cmd/lockstep")
+	return w.compile(ctx, m.ID, []*Mutant{m}, offByDefault, "-o", file, "./cmd/lockstep")
 }
 
 // Compile proves that the core and the clients compile with some mutants in it.
@@ -110,6 +111,9 @@ func (w *Workshop) compile(ctx context.Context, name string, mutants []*Mutant, 
 			return err
 		}
 		maps.Copy(files, patched)
+	}
+	if err := w.addAssertionSwitch(files, mutants...); err != nil {
+		return err
 	}
 	return w.compileFiles(ctx, name, files, args...)
 }

@@ -102,6 +102,9 @@ func (h *hunt) keep(ctx context.Context, dir string) error {
 		return err
 	}
 	h.report.Schedule, h.report.Repro = schedule, words.ForShell(program)+" replay "+words.ForShell(schedule)
+	if h.program.noAssertions {
+		h.report.Repro = schemata.AssertionsVariable + "=off " + h.report.Repro
+	}
 	if h.program.active != "" {
 		h.report.Repro = schemata.Variable + "=" + words.ForShell(h.program.active) + " " + h.report.Repro
 	}

@@ -72,7 +72,7 @@ func smallTree(t *testing.T, main string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	root := plant(t, "go.mod", "module "+modulePath+"\n")
+	root := plant(t, "go.mod", "module "+modulePath+"\ngo 1.26\n")
 	for name, text := range map[string]string{"cmd/lockstep/main.go": main, probeFile: string(probe),
 		"core/c.go": "package core", "sim/s.go": "package sim"} {
 		if err := write(filepath.Join(root, name), []byte(text)); err != nil {

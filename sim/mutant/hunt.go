@@ -16,7 +16,6 @@ import (
 	"github.com/lockstep/lockstep/internal/base/probe"
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/internal/judge"
-	"github.com/lockstep/lockstep/sim/internal/schemata"
 )
 
 // Hunt is how long to look for a mutant, and what to do with what is found.
@@ -109,6 +108,7 @@ type hunt struct {
 func (w *Workshop) Run(ctx context.Context, m *Mutant, o Hunt) *Report {
 	r := &Report{ID: m.ID, Title: m.Title, Tier: m.Tier}
 	program, err := w.simulator(ctx, m)
+	program.noAssertions = o.Store && m.testsChecker()
 	r.OwnBuild = program.active == ""
 	if err == nil {
 		h := hunt{Hunt: o, mutant: m, program: program, report: r, dir: w.Dir}
@@ -218,7 +218,7 @@ func (h *hunt) search(ctx context.Context) error {
 			h.limit = min(h.limit, h.used+h.Budget/10)
 			n = min(n, 16)
 		}
-		if !h.report.Found || h.mutant.Expects(failure.checker()) {
+		if !h.report.Found || h.endsSearch(failure) {
 			h.take(failure)
 		}
 		if h.report.Expected {
@@ -229,6 +229,11 @@ func (h *hunt) search(ctx context.Context) error {
 		h.report.Seeds = h.report.Seed - h.From + 1
 	}
 	return nil
+}
+
+// endsSearch reports whether an assertion or one of the mutant's own checkers has fired.
+func (h *hunt) endsSearch(f *failure) bool {
+	return f.checker() == assertion || h.mutant.Expects(f.checker())
 }
 
 // pace is how many seeds to run next, after n took so long: some seconds' worth, within the budget.
@@ -322,7 +327,7 @@ func (h *hunt) take(f *failure) {
 	r := h.report
 	r.Found, r.Seed, r.Promise, r.Checker, r.Reason = true, f.Seed, f.Promise, f.checker(), f.Reason
 	r.CoreSeconds = h.used.Seconds()
-	r.Expected = h.mutant.Expects(r.Checker)
+	r.Expected = h.endsSearch(f)
 	r.CheckerTitle = judge.Title(r.Checker)
 }
 
@@ -356,7 +361,8 @@ func (h *hunt) exec(ctx context.Context, program simulator, limit time.Duration,
 	ctx, cancel := context.WithTimeout(ctx, max(limit, 5*time.Minute)) // of a busy machine; a mutant may also hang
 	defer cancel()
 	c := exec.CommandContext(ctx, program.path, args...)
-	c.Env = append(os.Environ(), "GOMAXPROCS=1", schemata.Variable+"="+program.active, probe.Variable+"="+h.log)
+	c.Env = append(os.Environ(), "GOMAXPROCS=1", probe.Variable+"="+h.log)
+	c.Env = append(c.Env, program.environment()...)
 	var stdout, stderr bytes.Buffer
 	c.Stdout, c.Stderr = &stdout, &stderr
 	if err = c.Start(); err != nil {

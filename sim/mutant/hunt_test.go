@@ -131,8 +131,8 @@ func newHunt(t *testing.T, checkers ...string) *hunt {
 	t.Helper()
 	t.Setenv("LOCKSTEP_FAKE", "1")
 	o := Hunt{Budget: 10 * time.Second, From: 1, Seeds: 100, Shrink: true, Clean: os.Args[0]}
-	return &hunt{Hunt: o, mutant: &Mutant{Checkers: checkers}, program: simulator{os.Args[0], "M99"}, report: &Report{},
-		dir: t.TempDir()}
+	return &hunt{Hunt: o, mutant: &Mutant{Checkers: checkers}, program: simulator{path: os.Args[0], active: "M99"},
+		report: &Report{}, dir: t.TempDir()}
 }
 
 func TestSeedThatFailsWithoutTheMutantDoesNotCount(t *testing.T) {

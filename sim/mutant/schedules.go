@@ -37,6 +37,7 @@ func (w *Workshop) Replay(ctx context.Context, m *Mutant, clean string) *Replaye
 		return r
 	}
 	program, err := w.simulator(ctx, m)
+	program.noAssertions = m.testsChecker()
 	if program.active == "" {
 		defer os.Remove(program.path)
 	}
@@ -69,7 +70,7 @@ func (h *hunt) replay(ctx context.Context, s *sim.Schedule, r *Replayed) error {
 		if err != nil {
 			return err
 		}
-		if with == nil {
+		if !h.shows(with) {
 			continue
 		}
 		without, err := h.play(ctx, simulator{path: h.Clean}, c)
@@ -80,7 +81,13 @@ func (h *hunt) replay(ctx context.Context, s *sim.Schedule, r *Replayed) error {
 		r.Checker, r.Seed = with.checker(), c.Seed
 		return err
 	}
-	return fmt.Errorf("its schedule passes with the mutant, under %d seed values", r.Runs)
+	return fmt.Errorf("its schedule passes with the mutant, or crashes, under %d seed values", r.Runs)
+}
+
+// shows reports whether a run's failure, which may be nil, shows the mutant. Code that continues
+// after a broken assertion may crash, and that says nothing about the checkers.
+func (h *hunt) shows(f *failure) bool {
+	return f != nil && (f.checker() != crash || h.mutant.Expects(crash))
 }
 
 // scratch writes a schedule to the hunt's temporary file.
@@ -142,7 +149,7 @@ func (h *hunt) rate(ctx context.Context, s *sim.Schedule) (*rated, error) {
 	r := &rated{schedule: s}
 	for i, c := range append([]*sim.Schedule{s}, otherseeds.Of(s, otherseeds.Reported)...) {
 		with, err := h.play(ctx, h.program, c)
-		if err != nil || with == nil && i == 0 {
+		if err != nil || !h.shows(with) && i == 0 {
 			return nil, err
 		}
 		if with == nil {

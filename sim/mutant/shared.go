@@ -15,6 +15,17 @@ const sharedName = "shared build"
 type simulator struct {
 	path   string
 	active string // empty: none, or the build has no switch
+
+	noAssertions bool
+}
+
+// environment sets the switches of the build.
+func (s simulator) environment() []string {
+	assertions := "on"
+	if s.noAssertions {
+		assertions = "off"
+	}
+	return []string{schemata.Variable + "=" + s.active, schemata.AssertionsVariable + "=" + assertions}
 }
 
 // BuildShared builds one simulator that contains many mutants, each behind a switch. With no mutant
@@ -45,6 +56,9 @@ func (w *Workshop) BuildShared(ctx context.Context, mutants []*Mutant) (program 
 
 func (w *Workshop) buildShared(ctx context.Context, program string, mutants []*Mutant) error {
 	files, merged := w.merge(mutants)
+	if err := w.addAssertionSwitch(files, merged...); err != nil {
+		return err
+	}
 	var ids []string
 	for _, m := range merged {
 		ids = append(ids, m.ID)
@@ -73,11 +87,14 @@ func (w *Workshop) merge(mutants []*Mutant) (files map[string][]byte, merged []*
 // simulator returns the shared build if it has the mutant, and otherwise makes a separate build.
 func (w *Workshop) simulator(ctx context.Context, m *Mutant) (simulator, error) {
 	if w.shared != nil && slices.Contains(*w.shared, m) {
-		return simulator{filepath.Join(w.Dir, sharedName), m.ID}, nil
+		return simulator{path: filepath.Join(w.Dir, sharedName), active: m.ID}, nil
 	}
 	w.tell("building the simulator with %s", m.ID)
 	program := filepath.Join(w.Dir, m.ID)
 	files, _, err := m.instrument(w.Root)
+	if err == nil {
+		err = w.addAssertionSwitch(files, m)
+	}
 	if err == nil {
 		err = w.compileFiles(ctx, m.ID, files, "-o", program, "./cmd/lockstep")
 	}

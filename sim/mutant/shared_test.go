@@ -82,7 +82,7 @@ func TestSharedBuildOfTheSuiteRunsLikeSeparateBuilds(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, m := range chosen {
-		got, want := digestOf(t, simulator{shared, m.ID}), separate(m.ID, m)
+		got, want := digestOf(t, simulator{path: shared, active: m.ID}), separate(m.ID, m)
 		if got != want || got == clean {
 			t.Errorf("%s: digest %s, in its own build %s, without it %s", m.ID, got, want, clean)
 		}

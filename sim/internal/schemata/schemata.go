@@ -17,6 +17,9 @@ import (
 // Variable is the environment variable with the id of the active mutant. Empty means none.
 const Variable = "LOCKSTEP_MUTANT"
 
+// AssertionsVariable is "on" or "off" for the core's assertions, in a build with suite mutants.
+const AssertionsVariable = "LOCKSTEP_ASSERTIONS"
+
 // switchFile is added to each changed package. Its name sorts first, so that Go initializes the
 // switch before any other variable, whose initializer may call a guarded function.
 const (
