@@ -38,7 +38,7 @@ func (p *program) mutants(args []string) int {
 	f.IntVar(&o.sample, "sample", 0, "test this many mechanical mutants of the core in place of "+
 		"the suite: negated conditions, dropped statements and boundaries that are off by one")
 	f.Uint64Var(&o.seed, "sample-seed", 1, "seed that chooses the mutants of --sample")
-	f.DurationVar(&o.hunt.Budget, "budget", time.Minute, "CPU time to spend on each mutant")
+	f.DurationVar(&o.hunt.Budget, "budget", time.Minute, "CPU time for the seeds of each mutant")
 	f.Uint64Var(&o.hunt.Seeds, "seeds", 100_000, "maximum number of seeds to run for each mutant")
 	f.Uint64Var(&o.hunt.From, "seed-from", 1, "first seed")
 	f.IntVar(&o.jobs, "jobs", runtime.NumCPU(), "number of mutants to test in parallel")
@@ -49,6 +49,8 @@ func (p *program) mutants(args []string) int {
 		"mutant and passes without it")
 	f.BoolVar(&o.hunt.DefaultSeeds, "default-seeds", false,
 		"use a patch's With, Share and Run only after default seeds miss it")
+	f.BoolVar(&o.hunt.NoUnitTests, "no-unit-tests", false,
+		"for patch files and --sample: run only seeds, not the unit tests of the changed packages")
 	f.BoolVar(&o.check, "check", false, "only check that every patch applies and compiles")
 	f.StringVar(&o.build, "build", "", "only build the simulator with one mutant, and write it "+
 		"to this file")

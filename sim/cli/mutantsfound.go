@@ -35,6 +35,8 @@ func (o *mutantOptions) namesFew() bool {
 // printEvidence prints how to reproduce a mutant's violation, or how near the seeds came to it.
 func (p *program) printEvidence(r *mutant.Report) {
 	switch {
+	case r.Test != "":
+		fmt.Fprintf(p.out, "\n%s: %s fails only with the mutant\n", r.ID, r.Test)
 	case r.Repro != "":
 		fmt.Fprintln(p.out)
 		p.printFound(r.ID+": ", cmp.Or(r.ShrunkReason, r.Reason), r.Schedule, r.Repro)

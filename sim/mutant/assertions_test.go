@@ -87,7 +87,7 @@ func TestNeitherAnAssertionNorACrashHidesABlindChecker(t *testing.T) {
 func TestASearchEndsAtAnAssertion(t *testing.T) {
 	w, m, clean := guardedSuite(t, "1", "I1")
 	r := w.Run(t.Context(), m, Hunt{Budget: hangTime, From: 1, Seeds: 1, Clean: clean})
-	if !r.Found || !r.Expected || r.Checker != assertion {
+	if !r.Found || !r.Expected || r.FoundBy != byAssertion {
 		t.Errorf("%+v", r)
 	}
 }

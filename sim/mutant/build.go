@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"github.com/lockstep/lockstep/sim/internal/schemata"
 )
@@ -27,6 +28,8 @@ type Workshop struct {
 	tool string
 	// shared are the mutants in the program of BuildShared. The pointer keeps Workshop comparable.
 	shared *[]*Mutant
+	// testPackages has a *testPackage for each directory whose tests have run.
+	testPackages *sync.Map
 }
 
 // ErrNoSource says that mutants cannot be built here.
@@ -42,7 +45,7 @@ func NewWorkshop(dir string) (*Workshop, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: no go command in the PATH", ErrNoSource)
 	}
-	w := &Workshop{Root: root, tool: tool}
+	w := &Workshop{Root: root, tool: tool, testPackages: new(sync.Map)}
 	w.Dir, err = os.MkdirTemp("", "lockstep-mutants-")
 	return w, err
 }
@@ -124,11 +127,17 @@ func (w *Workshop) compileFiles(ctx context.Context, name string, files map[stri
 	if stamp, text := schemata.Stamp(nil); len(files) > 0 && files[stamp] == nil {
 		files[stamp] = text
 	}
+	return w.runGo(ctx, "build", name, files, args...)
+}
+
+// runGo runs a command of go on the tree with some files replaced.
+func (w *Workshop) runGo(ctx context.Context, command, name string, files map[string][]byte,
+	args ...string) error {
 	overlay, err := w.overlay(name, files)
 	if err != nil {
 		return err
 	}
-	c := exec.CommandContext(ctx, w.tool, append([]string{"build", "-overlay", overlay}, args...)...)
+	c := exec.CommandContext(ctx, w.tool, append([]string{command, "-overlay", overlay}, args...)...)
 	c.Dir = w.Root
 	if out, err := c.CombinedOutput(); ctx.Err() != nil {
 		return ctx.Err()

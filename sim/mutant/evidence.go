@@ -74,7 +74,7 @@ func (w *Workshop) follow(ctx context.Context, h *hunt, schedule string) error {
 		return err
 	case !h.report.Found:
 		h.report.Reach = &Reach{probes.Seeds, probes.Reaching, append([]changed.Line{}, probes.Lines...)}
-	case w.Keep != "":
+	case w.Keep != "" && h.report.FoundBy != byUnitTest:
 		return h.keep(ctx, w.Keep)
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -30,6 +31,8 @@ type Hunt struct {
 	DefaultSeeds bool `json:"defaultSeeds,omitempty"`
 	// Store writes a schedule for Workshop.Replay, unless the mutant has a robust one.
 	Store bool `json:"store,omitempty"`
+	// NoUnitTests leaves patch files and sampled mutants to the seeds, like those of the suite.
+	NoUnitTests bool `json:"noUnitTests,omitempty"`
 }
 
 // String is the hunt as flags of lockstep mutants.
@@ -43,6 +46,9 @@ func (h Hunt) String() string {
 	}
 	if h.Store {
 		text += " --store"
+	}
+	if h.NoUnitTests {
+		text += " --no-unit-tests"
 	}
 	return text
 }
@@ -68,6 +74,12 @@ type Report struct {
 	Shrinking    *float64 `json:"shrinkingCoreSeconds,omitempty"`
 	Error        string   `json:"error,omitempty"`
 
+	// FoundBy is the first to find the mutant: "seeds", "assertion" (in a seed) or "unit test".
+	FoundBy string `json:"foundBy,omitempty"`
+	Test    string `json:"test,omitempty"` // that unit test, as "core/raft.TestName"
+	// TestSeconds is the CPU time of the unit tests, which is not a part of CoreSeconds.
+	TestSeconds float64 `json:"testCoreSeconds,omitempty"`
+
 	ByDefault bool   `json:"foundByDefaultSeeds"`
 	Flags     string `json:"flags,omitempty"` // of lockstep fuzz, if the seeds were not default ones
 	// MissedSeeds is the number of default seeds that missed the mutant before Flags were tried.
@@ -88,6 +100,9 @@ type Report struct {
 	Unsound []string `json:"failWithoutMutant,omitempty"`
 }
 
+// The values of Report.FoundBy.
+const bySeeds, byAssertion, byUnitTest = "seeds", "assertion", "unit test"
+
 // hunt is a hunt under way.
 type hunt struct {
 	Hunt
@@ -102,6 +117,8 @@ type hunt struct {
 	onSeeds func()   // called after each batch of seeds; may be nil
 	shrunk  string   // the schedule
 	dir     string   // for temporary files
+
+	unitTests func() error // nil if only seeds may find the mutant
 }
 
 // Run builds a mutant and looks for a seed that shows it.
@@ -112,6 +129,9 @@ func (w *Workshop) Run(ctx context.Context, m *Mutant, o Hunt) *Report {
 	r.OwnBuild = program.active == ""
 	if err == nil {
 		h := hunt{Hunt: o, mutant: m, program: program, report: r, dir: w.Dir}
+		if m.outside && !o.NoUnitTests {
+			h.unitTests = func() error { return w.runUnitTests(ctx, &h) }
+		}
 		err = w.follow(ctx, &h, w.Schedule(m))
 	}
 	if r.OwnBuild {
@@ -131,11 +151,14 @@ func (h *hunt) run(ctx context.Context, schedule string) error {
 			return err
 		}
 	}
-	err := h.search(ctx)
+	err := h.searchAndTest(ctx)
+	if h.report.FoundBy == byUnitTest {
+		return err
+	}
 	if err == nil && !h.report.Found && h.DefaultSeeds && len(h.mutant.flags()) > 0 {
 		h.report.MissedSeeds = h.report.Seeds
-		h.DefaultSeeds, h.used = false, 0
-		err = h.search(ctx)
+		h.DefaultSeeds, h.used, h.report.Seeds = false, 0, 0
+		err = h.search(ctx, h.Budget)
 	}
 	h.report.Flags = strings.Join(h.with(), " ")
 	h.report.ByDefault = h.report.Found && h.report.Flags == ""
@@ -146,6 +169,26 @@ func (h *hunt) run(ctx context.Context, schedule string) error {
 		return h.shrinkFound(ctx)
 	}
 	return nil
+}
+
+// searchAndTest does the cheapest work first. The first seeds find most of the mutants that seeds
+// find at all, so the unit tests run after a tenth of the budget. They run last if the caller wants
+// a shrunk schedule.
+func (h *hunt) searchAndTest(ctx context.Context) error {
+	if h.unitTests == nil {
+		return h.search(ctx, h.Budget)
+	}
+	first := h.Budget / 10
+	if h.Shrink || h.Store {
+		first = h.Budget
+	}
+	if err := h.search(ctx, first); err != nil || h.report.Found {
+		return err
+	}
+	if err := h.unitTests(); err != nil || h.report.Found {
+		return err
+	}
+	return h.search(ctx, h.Budget)
 }
 
 // shrinkFound shrinks the seed that found the mutant. The shrinker sees only the program with the
@@ -186,9 +229,10 @@ func (h *hunt) direct(ctx context.Context, schedule string) error {
 // search runs seeds, some at a time, until one fails that does not without the mutant, by a checker that is to notice. The
 // first that fails otherwise counts if no such comes: a mutant also moves what happens, into another bug perhaps.
 // The search waits for the expected checker for at most a tenth of the budget.
-func (h *hunt) search(ctx context.Context) error {
-	next, end, n := h.From, h.From+h.Seeds, uint64(16)
-	h.limit = h.Budget
+// It continues after the seeds of the report, until the hunt has used the CPU time limit.
+func (h *hunt) search(ctx context.Context, limit time.Duration) error {
+	next, end, n := h.From+h.report.Seeds, h.From+h.Seeds, uint64(16)
+	h.limit = limit
 	for next < end && h.used < h.limit {
 		n = min(n, end-next)
 		before := h.used
@@ -215,7 +259,7 @@ func (h *hunt) search(ctx context.Context) error {
 			continue
 		}
 		if !h.report.Found {
-			h.limit = min(h.limit, h.used+h.Budget/10)
+			h.limit = min(h.Budget, h.used+h.Budget/10)
 			n = min(n, 16)
 		}
 		if !h.report.Found || h.endsSearch(failure) {
@@ -329,6 +373,10 @@ func (h *hunt) take(f *failure) {
 	r.CoreSeconds = h.used.Seconds()
 	r.Expected = h.endsSearch(f)
 	r.CheckerTitle = judge.Title(r.Checker)
+	r.FoundBy = bySeeds
+	if r.Checker == assertion {
+		r.FoundBy = byAssertion
+	}
 }
 
 func (h *hunt) shrinkSeed(ctx context.Context, seed uint64) string {
@@ -362,7 +410,8 @@ func (h *hunt) exec(ctx context.Context, program simulator, limit time.Duration,
 	defer cancel()
 	c := exec.CommandContext(ctx, program.path, args...)
 	c.Env = append(os.Environ(), "GOMAXPROCS=1", probe.Variable+"="+h.log)
-	c.Env = append(c.Env, program.environment()...)
+	c.Env = slices.Concat(c.Env, program.environment(), testEnvironment)
+	c.Dir = program.dir
 	var stdout, stderr bytes.Buffer
 	c.Stdout, c.Stderr = &stdout, &stderr
 	if err = c.Start(); err != nil {

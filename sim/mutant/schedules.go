@@ -245,7 +245,7 @@ func (h *hunt) sources(ctx context.Context, file string) (all []func() string) {
 		next := *h // its search must not change the report
 		next.report, next.used, next.onSeeds = &Report{}, 0, nil
 		next.From, next.Budget = h.report.Seed+1, h.Budget/3
-		if next.search(ctx) != nil || !next.report.Found {
+		if next.search(ctx, next.Budget) != nil || !next.report.Found {
 			return ""
 		}
 		return h.shrinkSeed(ctx, next.report.Seed)

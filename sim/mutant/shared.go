@@ -11,10 +11,11 @@ import (
 // sharedName is the file name of the shared build. No mutant has it as its id.
 const sharedName = "shared build"
 
-// simulator is a build of lockstep, and the mutant to switch on in it.
+// simulator is a build of lockstep or of unit tests, and the mutant to switch on in it.
 type simulator struct {
 	path   string
 	active string // empty: none, or the build has no switch
+	dir    string // in which unit tests run
 
 	noAssertions bool
 }
@@ -67,6 +68,7 @@ func (w *Workshop) buildShared(ctx context.Context, program string, mutants []*M
 		files[stamp] = text
 	}
 	err := w.compileFiles(ctx, sharedName, files, "-o", program, "./cmd/lockstep")
+	w.testPackages.Clear()
 	if w.shared = nil; err == nil {
 		w.shared = &merged
 	}

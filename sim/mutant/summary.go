@@ -22,6 +22,9 @@ type Summary struct {
 	Longest     *float64  `json:"longestShrinkingCoreSeconds,omitempty"`
 	Reports     []*Report `json:"reports"`
 
+	// FoundBy counts the reports by their FoundBy.
+	FoundBy map[string]int `json:"foundBy,omitempty"`
+
 	// Rated counts the schedules that were run under five other seed values, and Robust those that
 	// failed under at least four.
 	Rated  int `json:"rated,omitempty"`
@@ -31,11 +34,13 @@ type Summary struct {
 // Summarize sums reports up.
 func Summarize(reports []*Report) *Summary {
 	s := &Summary{Build: sim.Build(), Mutants: len(reports), Missed: Missed(reports), Reports: reports}
+	s.FoundBy = map[string]int{}
 	var faults, operations []int
 	var shrinking []float64
 	for _, r := range reports {
 		if r.Found {
 			s.Found++
+			s.FoundBy[cmp.Or(r.FoundBy, bySeeds)]++
 		}
 		if r.ByDefault {
 			s.ByDefault++
@@ -77,6 +82,10 @@ func (s *Summary) String() string {
 	line := fmt.Sprintf("%d of %d found", s.Found, s.Mutants)
 	if s.ByDefault > 0 {
 		line += fmt.Sprintf(", %d by default seeds", s.ByDefault)
+	}
+	if s.FoundBy[byAssertion]+s.FoundBy[byUnitTest] > 0 {
+		line += fmt.Sprintf("; first by a checker or crash %d, an assertion %d, a unit test %d",
+			s.FoundBy[bySeeds], s.FoundBy[byAssertion], s.FoundBy[byUnitTest])
 	}
 	if s.Faults != nil {
 		line += "; the median schedule has " + sim.Count(*s.Faults, "fault") + " and " + sim.Count(*s.Operations, "operation")

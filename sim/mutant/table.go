@@ -24,7 +24,7 @@ func Print(w io.Writer, reports []*Report) {
 
 func (r *Report) cells() []string {
 	seed := "-"
-	if r.Found {
+	if r.Found && r.FoundBy != byUnitTest {
 		seed = strconv.FormatUint(r.Seed, 10)
 	}
 	return []string{
@@ -40,6 +40,8 @@ func (r *Report) outcome() string {
 		return "error"
 	case r.Found && r.Flags != "":
 		return "with " + r.Flags
+	case r.FoundBy == byAssertion || r.FoundBy == byUnitTest:
+		return "by " + r.FoundBy
 	case r.Found:
 		return "yes"
 	case r.Directed == "fails":
@@ -51,7 +53,7 @@ func (r *Report) outcome() string {
 // noticed names the checker, in brackets one that was not expected to notice.
 func (r *Report) noticed() string {
 	switch {
-	case !r.Found:
+	case !r.Found || r.FoundBy == byUnitTest:
 		return "-"
 	case !r.Expected:
 		return "(" + r.Checker + ")"
