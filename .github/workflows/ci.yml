@@ -49,8 +49,8 @@ jobs:
           CHECK: ${{ matrix.check }}
       - run: sudo chown -R "$USER" ~/.cache ~/go
 
-  # A job may take six hours, and the evidence takes longer. So each step is a job, except that
-  # the parts of the seeds share one.
+  # A job may take six hours, which a slow runner could need for the evidence. So each step is a
+  # job, except that the parts of the seeds share one. The two scores are no steps.
   list-evidence:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04

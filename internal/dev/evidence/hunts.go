@@ -16,6 +16,7 @@ type hunts struct {
 	Reports                             []struct {
 		ID, Title, Tier, Error     string
 		Flags                      string // of the seeds after the default ones
+		FoundBy                    string
 		Seeds                      int
 		Dirty                      []uint64 // seeds that fail without the mutant
 		Found, FoundByDefaultSeeds bool
@@ -73,6 +74,24 @@ func readMutants(o output) result {
 	return r
 }
 
+// readReplays fails if a stored schedule does not show its mutant.
+func readReplays(o output) result {
+	var all struct {
+		Mutants int
+		Failed  []string
+	}
+	if json.Unmarshal([]byte(o.stdout), &all) != nil || all.Mutants == 0 {
+		return noResult(o)
+	}
+	r := readLog(o)
+	r.Summary = fmt.Sprintf("stored schedules show %d of %d", all.Mutants-len(all.Failed), all.Mutants)
+	if len(all.Failed) > 0 {
+		r.Outcome = failed
+		r.Summary += "; not shown: " + strings.Join(all.Failed, " ")
+	}
+	return r
+}
+
 // readScore counts the survivors. They do not fail the step, although they set the exit code to 1.
 // A mutant that could not run is left out, and named.
 func readScore(bugs string) func(output) result {
@@ -82,7 +101,7 @@ func readScore(bugs string) func(output) result {
 		if !ok || o.err != nil && (exit == nil || exit.ExitCode() != 1) {
 			return noResult(o)
 		}
-		r, s := h.dirtySeeds(), &score{Bugs: bugs}
+		r, s := h.dirtySeeds(), &score{Bugs: bugs, FoundBy: map[string]int{}}
 		var seeds []int
 		var errs string
 		for _, m := range h.Reports {
@@ -93,6 +112,8 @@ func readScore(bugs string) func(output) result {
 			if s.Mutants++; !m.Found {
 				s.Survivors = append(s.Survivors, survivor{ID: m.ID, Title: m.Title})
 				seeds = append(seeds, m.Seeds)
+			} else {
+				s.FoundBy[m.FoundBy]++
 			}
 		}
 		if s.Mutants == 0 {

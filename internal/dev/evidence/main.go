@@ -20,6 +20,7 @@ import (
 
 type options struct {
 	only, skip            []string // patterns of steps' names
+	scores                []string // their names
 	why                   string
 	isNew, replay, isList bool
 	work                  string
@@ -37,6 +38,8 @@ func main() {
 	pflag.StringVar(&o.why, "why", "", "the `reason` of --skip, for the record")
 	pflag.BoolVar(&o.replay, "replay", false,
 		"run the failed cases on HEAD, and record that result next to the first one")
+	pflag.StringSliceVar(&o.scores, "score", nil,
+		"only measure these `scores` on HEAD, and add them to the record: blind, mechanical")
 	pflag.StringVar(&o.work, "work", filepath.Join(cache, "lockstep-evidence"),
 		"`directory` for the clone, the logs and the progress within a step")
 	pflag.Parse()
@@ -47,7 +50,8 @@ func main() {
 	defer stop()
 	ctx, stopHangUp := procgroup.UntilHangUp(ctx)
 	defer stopHangUp()
-	r := runner{options: o, plan: fullPlan, prepare: buildSimulator, out: os.Stdout}
+	r := runner{options: o, plan: fullPlan, scorePlan: scorePlan, prepare: buildSimulator,
+		out: os.Stdout}
 	if err := r.run(ctx); err != nil {
 		exit(err)
 	}

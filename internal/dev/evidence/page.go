@@ -47,26 +47,16 @@ func (r *record) page() string {
 	return strings.NewReplacer("RESULTS\n", b.String(), "SCORES\n", r.scoreTable()).Replace(pageText)
 }
 
-// seeds sums up the default seeds, and compares the last ones with the goal.
+// seeds sums up the default seeds.
 func (r *record) seeds() string {
-	var seeds, failures, lastFailures int
-	for _, e := range slices.Backward(r.Steps) {
-		e := e.counted()
-		if e.Seeds == 0 {
-			continue
+	var seeds, failures int
+	for _, e := range r.Steps {
+		if e := e.counted(); e.Seeds > 0 {
+			seeds, failures = seeds+e.Seeds, failures+len(e.Failures)
 		}
-		if seeds < lastSeeds {
-			lastFailures += len(e.Failures)
-		}
-		seeds, failures = seeds+e.Seeds, failures+len(e.Failures)
 	}
-	text := fmt.Sprintf("%s of %s default seeds have run, and %d failed.",
+	return fmt.Sprintf("%s of %s default seeds have run, and %d failed.",
 		thousands(seeds), thousands(seedParts*seedsPerPart), failures)
-	if seeds < seedParts*seedsPerPart {
-		return text
-	}
-	return text + fmt.Sprintf(" Of the last %s, %d failed; the goal is none.",
-		thousands(lastSeeds), lastFailures)
 }
 
 // counted is the first result, or the replay of a step that had failed as a whole.

@@ -20,12 +20,12 @@ func TestPageMatchesItsRecord(t *testing.T) {
 	}
 }
 
-func TestTheGoalCountsOnlyTheLastSeeds(t *testing.T) {
+func TestOnlyFailuresOfDefaultSeedsAreSummedUp(t *testing.T) {
 	r := newRecord("a", fullPlan("a"))
 	for i, e := range r.Steps {
 		if e.Failures = make([]failure, 1); i < seedParts {
 			e.Seeds = seedsPerPart
 		}
 	}
-	expect(t, r.seeds(), nil, nil, "and 10 failed. Of the last 20,000, 4 failed")
+	expect(t, r.seeds(), nil, nil, "and 10 failed.")
 }

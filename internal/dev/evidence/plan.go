@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"strconv"
-	"strings"
 )
 
 // step is one check of the evidence.
@@ -29,23 +28,14 @@ const (
 	// The seeds run in parts, so that another machine need not repeat finished ones.
 	seedParts, seedsPerPart = 10, 5_000
 
-	// The goal is no violation in the last lastSeeds seeds.
-	lastSeeds = 20_000
-
 	safeSeeds = 10_000
 
 	// The commit is a part of the program's name for its build, and so of each result.
 	buildSimulator = `go build -buildvcs=true -o "$WORK/bin/" ./cmd/lockstep`
 )
 
-// tier says how the mutants of one tier run.
-type tier struct {
-	name   string
-	budget string // CPU time for each mutant
-	parts  int    // so many that a part fits in a nightly job, even if it misses each mutant
-}
-
-var tiers = []tier{{"A", "1m", 1}, {"B", "15m", 10}, {cutOffTier, "1h", 5}}
+// The record searches for so many mutants of the tiers B and C, each for the CPU minutes of tier B.
+const sampledMutants, sampleMinutes = 8, 15
 
 // cutOffTier has eight hours for a mutant. A miss in its shorter budget is no failure.
 const cutOffTier = "C"
@@ -66,9 +56,6 @@ func fullPlan(commit string) (steps []step) {
 			command: `lockstep explore --outages --json --out "$WORK/outages-found.txt"`},
 		step{name: "double-faults", read: readScenes,
 			command: `make -s explore RECORD="$WORK" EXPLORE=--json`},
-		scoreStep("blind", "blind, written by a model", 45, "sim/mutant/blind"),
-		scoreStep("mechanical", "mechanical, a new sample", 20,
-			fmt.Sprint("--sample 200 --sample-seed ", first)),
 		step{name: "chaos", command: "make chaos", read: readLines(`^chaos: (.* faults: .*)\.$`)},
 	)
 	for _, name := range []string{
@@ -88,12 +75,20 @@ func fullPlan(commit string) (steps []step) {
 			again:   `ROW="=%s" make bench BENCH='--page --rows "$$ROW"'`,
 			writes:  "docs/records/figures.json"},
 	)
-	for _, t := range tiers {
-		for part := range t.parts {
-			steps = append(steps, mutantsStep(t, part))
-		}
+	return append(steps,
+		step{name: "mutants-replay", read: readReplays, command: "lockstep mutants --json --replay"},
+		mutantsStep("mutants-a", "1m", "--tier A"),
+		mutantsStep("mutants-sample", fmt.Sprint(sampleMinutes, "m"), sampleOfMutants(commit)),
+	)
+}
+
+// scorePlan returns the steps of --score for a commit.
+func scorePlan(commit string) []step {
+	return []step{
+		scoreStep("blind", "blind, written by a model", 120, "sim/mutant/blind"),
+		scoreStep("mechanical", "mechanical, a new sample", 20,
+			fmt.Sprint("--sample 200 --sample-seed ", firstSeed(commit))),
 	}
-	return steps
 }
 
 // firstSeed derives the seeds from the commit, so the commit cannot have been tuned to them.
@@ -124,30 +119,28 @@ func (s step) replayOf(failedCase string) step {
 // hunt has more seeds than fit in any budget.
 const hunt = "lockstep mutants --json --default-seeds --seeds 100000000 --budget "
 
-// mutantsStep runs one part of a tier. A replay has the budget of the mutant's tier on HEAD.
-func mutantsStep(t tier, part int) step {
-	name, selection := "mutants-"+strings.ToLower(t.name), "--tier "+t.name
-	if t.parts > 1 {
-		name += fmt.Sprint("-", part+1)
-		selection = fmt.Sprintf("$(cd sim/mutant && grep -l '^Tier: %s' *.patch | cut -d- -f1 | "+
-			"LC_ALL=C sort | awk 'NR %% %d == %d')", t.name, t.parts, part)
-	}
-	var budgets string
-	for _, t := range tiers {
-		budgets += fmt.Sprintf("s/^Tier: %s$/%s/p;", t.name, t.budget)
-	}
+// sampleOfMutants is for sh. It ranks the ids of the tiers B and C by their hash with the commit.
+func sampleOfMutants(commit string) string {
+	return fmt.Sprintf("$(cd sim/mutant && grep -l '^Tier: [BC]$' *.patch | cut -d- -f1 | "+
+		"while read id; do echo $(echo %.8s $id | git hash-object --stdin) $id; done | "+
+		"LC_ALL=C sort | head -n %d | cut -d' ' -f2)", commit, sampledMutants)
+}
+
+// mutantsStep searches for some mutants. A replay has the budget of the mutant's tier on HEAD.
+func mutantsStep(name, budget, selection string) step {
+	budgets := fmt.Sprintf("s/^Tier: A$/1m/p;s/^Tier: [BC]$/%dm/p", sampleMinutes)
 	return step{
 		name: name, read: readMutants, findsSeeds: true,
-		command: fmt.Sprintf(`%s%s %s --out "$WORK/%s.ndjson"`, hunt, t.budget, selection, name),
+		command: fmt.Sprintf(`%s%s %s --out "$WORK/%s.ndjson"`, hunt, budget, selection, name),
 		again: hunt + "$(sed -n '" + budgets + "' sim/mutant/%[1]s-*.patch) %[1]s " +
 			`--out "$WORK/` + name + `-%[1]s.ndjson"`,
 	}
 }
 
-// scoreStep measures how many of some bugs default seeds find in so many CPU seconds each.
+// scoreStep measures how many of some bugs are found, with so many CPU seconds of seeds each.
 func scoreStep(name, bugs string, seconds int, selection string) step {
 	return step{
-		name: name, findsSeeds: true,
+		name: name,
 		read: readScore(fmt.Sprintf("%s, %d CPU seconds each", bugs, seconds)),
 		command: fmt.Sprintf(`lockstep mutants --json --budget %ds %s --out "$WORK/%s.ndjson"`,
 			seconds, selection, name),

@@ -2,7 +2,6 @@ package main
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -47,33 +46,45 @@ func dryRun(t *testing.T, command string) []string {
 	return strings.Fields(shell(t, `lockstep() { echo "$@"; }; `+command))
 }
 
-func TestThePartsOfATierHaveEachMutantOnceAndFitInAJob(t *testing.T) {
+func TestTheCommitSelectsTheSampleOfMutants(t *testing.T) {
 	t.Chdir("../../..")
+	sample := dryRun(t, "lockstep "+sampleOfMutants("a"))
+	other := dryRun(t, "lockstep "+sampleOfMutants("b"))
+	if len(sample) != sampledMutants || slices.Equal(sample, other) {
+		t.Errorf("two commits select %v and %v", sample, other)
+	}
+	budgets := map[string]string{"M01": "1m"}
+	for _, id := range sample {
+		budgets[id] = "15m"
+	}
+	for id, budget := range budgets {
+		replay := dryRun(t, mutantsStep("mutants", "", "").replayOf(id).command)
+		expect(t, strings.Join(replay, " "), nil, nil, "--budget "+budget+" "+id)
+	}
+}
+
+// A step counts with its recorded time, or with an estimate until it has one. The sample's estimate
+// assumes that default seeds miss each mutant.
+func TestThePlanFitsInFiveHours(t *testing.T) {
+	t.Chdir("../../..")
+	var r record
+	if err := recorded.Read(recordFile, &r); err != nil {
+		t.Fatal(err)
+	}
 	const cores = 2
-	for _, tier := range tiers {
-		budget, _ := time.ParseDuration(tier.budget)
-		var want, got []string
-		for _, name := range strings.Fields(shell(t,
-			"grep -l '^Tier: "+tier.name+"$' sim/mutant/*.patch")) {
-			id, _, _ := strings.Cut(filepath.Base(name), "-")
-			want = append(want, id)
+	seconds := map[string]int{"outages": 15 * 60, "mutants-replay": 5 * 60,
+		"mutants-sample": sampledMutants * sampleMinutes * 60 / cores}
+	for _, e := range r.Steps {
+		seconds[e.Name] = max(e.Seconds, 1)
+	}
+	var total time.Duration
+	for _, s := range fullPlan(r.Commit) {
+		if seconds[s.name] == 0 {
+			t.Errorf("the step %s is not on record: give it an estimate", s.name)
 		}
-		perPart := (len(want) + tier.parts - 1) / tier.parts
-		if most := time.Duration((perPart+cores-1)/cores) * budget; most > nightlyLimit(t) {
-			t.Errorf("a part of tier %s may take %v: the tier needs more parts", tier.name, most)
-		}
-		replay := dryRun(t, mutantsStep(tier, 0).replayOf(want[0]).command)
-		expect(t, strings.Join(replay, " "), nil, nil, "--budget "+tier.budget+" "+want[0])
-		if tier.parts == 1 {
-			continue
-		}
-		for part := range tier.parts {
-			words := dryRun(t, mutantsStep(tier, part).command)
-			got = append(got, words[slices.Index(words, tier.budget)+1:slices.Index(words, "--out")]...)
-		}
-		slices.Sort(want)
-		if slices.Sort(got); !slices.Equal(got, want) {
-			t.Errorf("the parts of tier %s have %v, want %v", tier.name, got, want)
-		}
+		total += time.Duration(seconds[s.name]) * time.Second
+	}
+	if t.Logf("the plan takes %v", total); total > 5*time.Hour {
+		t.Error("the plan takes more than five hours")
 	}
 }

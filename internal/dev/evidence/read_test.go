@@ -29,6 +29,9 @@ func TestExitCodeZeroIsNotEnoughToPass(t *testing.T) {
 		{readMutants, `{"mutants":1,"reports":[{"tier":"C"}]}`, cutOff},
 		{readMutants, `{"mutants":1,"reports":[{"tier":"C","error":"no build"}]}`, failed},
 		{readMutants, `{"mutants":1,"reports":[{"tier":"C","dirty":[5]}]}`, failed},
+		{readReplays, `{"mutants":2}`, passed},
+		{readReplays, `{"mutants":2,"failed":["M"]}`, failed},
+		{readReplays, "{}", failed},
 		{readSeeds, "{}", failed},
 		{readScenes, "", failed},
 		{readScenes, scene + scene, passed},
@@ -68,7 +71,7 @@ func TestAFailedRowIsReplayedAloneOnlyIfTheOthersRan(t *testing.T) {
 }
 
 func TestASeedThatFailsWithoutAMutantIsReplayedOnce(t *testing.T) {
-	s := mutantsStep(tiers[0], 0)
+	s := mutantsStep("mutants-a", "1m", "--tier A")
 	r := s.read(output{stdout: `{"mutants":2,"missed":["M"],
 		"reports":[{"id":"M","dirty":[5]},{"id":"N","foundByDefaultSeeds":true,"dirty":[5]}]}`})
 	if len(r.Failures) != 2 {

@@ -21,6 +21,8 @@ type record struct {
 	Earlier []string `json:",omitempty"`
 	// Scores has those of the records that this one has replaced.
 	Scores []score `json:",omitempty"`
+	// NewScores has those that --score has added since this record began.
+	NewScores []score `json:",omitempty"`
 }
 
 // entry is a step in the record.
@@ -76,21 +78,6 @@ func (r *record) history() []string {
 		return r.Earlier
 	}
 	return append([]string{r.summary() + " " + r.seeds()}, r.Earlier...)
-}
-
-// split replaces each step that has not run with its parts, if the plan now has those.
-func (r *record) split(plan []step) {
-	var steps []*entry
-	for _, e := range r.Steps {
-		parts := slices.DeleteFunc(newRecord(r.Commit, plan).Steps, func(part *entry) bool {
-			return !strings.HasPrefix(part.Name, e.Name+"-")
-		})
-		if e.Outcome != pending || len(parts) == 0 {
-			parts = []*entry{e}
-		}
-		steps = append(steps, parts...)
-	}
-	r.Steps = steps
 }
 
 // isOpen reports whether the step has failed or was replayed, and its last replay has not passed.

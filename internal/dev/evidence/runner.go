@@ -22,9 +22,10 @@ var (
 // runner continues the record of the repository in the working directory.
 type runner struct {
 	options
-	plan    func(commit string) []step
-	prepare string // a command that runs once in each clone
-	out     io.Writer
+	plan      func(commit string) []step
+	scorePlan func(commit string) []step
+	prepare   string // a command that runs once in each clone
+	out       io.Writer
 
 	record     *record
 	clone      *clone // nil until a step needs it
@@ -32,10 +33,12 @@ type runner struct {
 }
 
 func (r *runner) run(ctx context.Context) error {
+	if len(r.scores) > 0 {
+		return r.runScores(ctx)
+	}
 	if err := r.open(); err != nil {
 		return err
 	}
-	r.record.split(r.plan(r.record.Commit))
 	if err := r.checkOptions(); err != nil {
 		return err
 	}

@@ -116,9 +116,11 @@ func TestANewRecordKeepsTheEarlierCounts(t *testing.T) {
 
 func TestAScoreWaitsForItsLabelsAndOutlastsItsRecord(t *testing.T) {
 	run := inRepository(t, step{name: "blind", read: readScore("blind"), command: `echo '{"mutants":5,
-		"reports":[{"id":"A","seeds":1200},{"id":"B","seeds":9},{"found":true},{"found":true},
+		"reports":[{"id":"A","seeds":1200},{"id":"B","seeds":9},
+		{"found":true,"foundBy":"seeds"},{"found":true,"foundBy":"assertion"},
 		{"id":"E","error":"no build"}]}'; false`})
-	row := "| blind | " + shell(t, "git rev-parse HEAD")[:8] + " | 2 of 4 | "
+	row := "| blind | " + shell(t, "git rev-parse HEAD")[:8] +
+		" | 2 of 4 | seeds 1, assertions 1, unit tests 0 | "
 	page, err := run(t.Context(), options{})
 	expect(t, page, err, nil, "| blind | passed: 2 of 4 found; E did not run: no build",
 		row+"not labelled yet | 1,200 |")
@@ -199,10 +201,26 @@ func TestTwoCallsKeepEachOthersResults(t *testing.T) {
 	}
 }
 
-func TestOnlyAStepWithoutAResultIsSplit(t *testing.T) {
-	r := newRecord("c", []step{{name: "a"}, {name: "b"}})
-	r.Steps[0].Outcome = failed
-	r.split([]step{{name: "a-1"}, {name: "a-2"}, {name: "b-1"}, {name: "b-2"}})
-	expect(t, r.summary(), nil, nil,
-		"3 steps: 0 passed, 1 failed, 0 cut off, 0 skipped, 2 not run yet")
+func TestAScoreRunsByItselfOnHEAD(t *testing.T) {
+	run := inRepository(t, step{name: "a", read: readLog, command: "true"})
+	page, err := run(t.Context(), options{})
+	expect(t, page, err, nil, "1 passed")
+	commit(t, "new")
+	score := func(name string) error {
+		r := runner{options: options{scores: []string{name}, work: t.TempDir()}, out: io.Discard}
+		r.scorePlan = func(string) []step {
+			return []step{{name: "blind", read: readScore("blind"), command: `grep -q new version &&
+				echo '{"mutants":2,"reports":[{},{"found":true,"foundBy":"unit test"}]}'`}}
+		}
+		return r.run(t.Context())
+	}
+	if score("other") == nil {
+		t.Error("an unknown score was accepted")
+	}
+	row := shell(t, "git rev-parse HEAD")[:8] + " | 1 of 2 | seeds 0, assertions 0, unit tests 1 |"
+	err = errors.Join(score("blind"), score("blind"))
+	expect(t, shell(t, "cat "+pageFile), err, nil, "1 passed", row)
+	if page, err = run(t.Context(), options{}); err != nil || strings.Count(page, row) != 1 {
+		t.Errorf("the next record must have the score once: %v\n%s", err, page)
+	}
 }

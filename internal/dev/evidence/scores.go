@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// score is how default seeds did against bugs that they were not tuned to.
+// score is how the checks did against bugs that they were not tuned to.
 type score struct {
 	Bugs string // which ones
 	// The entry of a step has these three for its score.
@@ -15,16 +15,21 @@ type score struct {
 	Seeds     int
 	Mutants   int
 	Survivors []survivor
+	// FoundBy counts the bugs by what found them first. It is empty if only seeds ran.
+	FoundBy map[string]int `json:",omitempty"`
+	// Summary names the mutants that did not run, and Failures the seeds that need no mutant to fail.
+	Summary  string    `json:",omitempty"`
+	Failures []failure `json:",omitempty"`
 }
 
-// survivor is a bug that the seeds missed, with a reader's label if it has a Reason.
+// survivor is a bug that was not found, with a reader's label if it has a Reason.
 type survivor struct {
 	ID, Title string
 	Harmful   bool
 	Reason    string
 }
 
-// scores returns those of earlier records, and then those of the steps.
+// scores returns those of earlier records, those of the steps, and the new ones.
 func (r *record) scores() []score {
 	all := slices.Clone(r.Scores)
 	for _, e := range r.Steps {
@@ -34,7 +39,15 @@ func (r *record) scores() []score {
 			all = append(all, s)
 		}
 	}
-	return all
+	return append(all, r.NewScores...)
+}
+
+func (s score) describeFinders() string {
+	if len(s.FoundBy) == 0 {
+		return "only seeds ran"
+	}
+	return fmt.Sprintf("seeds %d, assertions %d, unit tests %d",
+		s.FoundBy["seeds"], s.FoundBy["assertion"], s.FoundBy["unit test"])
 }
 
 func (s score) describeHarmful() string {
@@ -52,11 +65,12 @@ func (s score) describeHarmful() string {
 
 func (r *record) scoreTable() string {
 	var b strings.Builder
-	b.WriteString("| Bugs | Build | Found | Harmful survivors | Seeds for each survivor |\n")
-	b.WriteString("|---|---|---|---|---|\n")
+	b.WriteString("| Bugs | Build | Found | First by | Harmful survivors | Seeds for each survivor |\n")
+	b.WriteString("|---|---|---|---|---|---|\n")
 	for _, s := range r.scores() {
-		fmt.Fprintf(&b, "| %s | %s | %d of %d | %s | %s |\n", plain.Replace(s.Bugs), s.Build,
-			s.Mutants-len(s.Survivors), s.Mutants, s.describeHarmful(), thousands(s.Seeds))
+		fmt.Fprintf(&b, "| %s | %s | %d of %d | %s | %s | %s |\n", plain.Replace(s.Bugs), s.Build,
+			s.Mutants-len(s.Survivors), s.Mutants, s.describeFinders(), s.describeHarmful(),
+			thousands(s.Seeds))
 	}
 	return b.String()
 }
