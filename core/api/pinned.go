@@ -143,7 +143,7 @@ func (k *call) replyCopy(copied []network.Chunk) {
 	})
 }
 
-// reportHungClient names the client that pins most, among those that have stopped reading.
+// reportHungClient names the client that pins most, among the clients that have stopped reading.
 func (s *Server) reportHungClient() {
 	now := s.Env.Loop.Now()
 	if now.Sub(s.pins.checkedAt) < hangsAfter {

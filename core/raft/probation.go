@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/tagged"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -178,9 +179,8 @@ func (n *Node) inquiry(to *Voter) kmsg.Request {
 	return r
 }
 
-func isInquiry(p *kmsg.VoteRequestTopicPartition) (is bool) {
-	p.UnknownTags.Each(func(tag uint32, _ []byte) { is = is || tag == inquiryTag })
-	return is && p.PreVote
+func isInquiry(p *kmsg.VoteRequestTopicPartition) bool {
+	return p.PreVote && tagged.Find(&p.UnknownTags, inquiryTag) != nil
 }
 
 // onAnswer takes what a voter says of its epoch, and whether its log goes beyond the end that it was asked about.

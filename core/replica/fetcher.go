@@ -172,6 +172,7 @@ func (f *fetcher) send() {
 		return
 	}
 	f.inFlight = true
+	f.req.UnknownTags = kmsg.Tags{} // the last request's
 	f.markStalled()
 	f.reportRoom()
 	f.lane.Send(f.addr, &f.req, f.m.cfg.FetchTimeout, f.onAnswer)

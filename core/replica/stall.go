@@ -55,8 +55,9 @@ func (f *fetcher) forgetOutage() {
 
 // markStalled tells the leader in the next fetch whether this broker's link is stalled.
 func (f *fetcher) markStalled() {
-	isStalled := f.m.cfg.IsLinkStalled
-	handover.SetStalledFetch(&f.req, isStalled != nil && isStalled(f.leader))
+	if isStalled := f.m.cfg.IsLinkStalled; isStalled != nil && isStalled(f.leader) {
+		handover.SetStalledFetch(&f.req)
+	}
 }
 
 // mayJoin reports whether the leader may add a follower to the ISR, and wait for it meanwhile. A

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A thin index equals the one that fewer entries would have made in the first place.
+// A thinned index equals an index that was built with fewer entries.
 func TestThinIndexKeepsTheLargestTimestampUpToEachEntry(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		timestamps := rapid.SliceOfN(rapid.Int64Range(0, 30), 1, 40).Draw(t, "timestamps")

@@ -55,18 +55,12 @@ func IsCutOff(resp *kmsg.BrokerHeartbeatResponse) bool {
 	return len(tagged.Find(&resp.UnknownTags, linksTag)) > 0
 }
 
-// SetStalledFetch sets whether a follower's fetch says that its link is stalled. The request must
-// have no other unknown tag.
-func SetStalledFetch(req *kmsg.FetchRequest, isStalled bool) {
-	req.UnknownTags = kmsg.Tags{}
-	if isStalled {
-		req.UnknownTags.Set(linksTag, []byte{1})
-	}
-}
+// SetStalledFetch makes a follower's fetch say that its link is stalled.
+func SetStalledFetch(req *kmsg.FetchRequest) { req.UnknownTags.Set(linksTag, []byte{1}) }
 
 // IsStalledFetch reports whether SetStalledFetch has marked a request.
 func IsStalledFetch(req *kmsg.FetchRequest) bool {
-	return req.UnknownTags.Len() > 0 && len(tagged.Find(&req.UnknownTags, linksTag)) > 0
+	return len(tagged.Find(&req.UnknownTags, linksTag)) > 0
 }
 
 // LeastPatience allows a round trip between continents.

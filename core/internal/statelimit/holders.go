@@ -26,6 +26,9 @@ func holderOf(c Client) holder {
 	if c == nil {
 		return holder{}
 	}
+	if h, isCut := c.(holder); isCut {
+		return h
+	}
 	from, id := c.Identity()
 	if at := strings.IndexAny(id, "0123456789"); at >= 0 {
 		id = id[:at] + "*"

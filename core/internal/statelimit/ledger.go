@@ -62,7 +62,7 @@ type Want uint8
 // The wants.
 const (
 	New    Want = iota // a producer, member, offset or topic that does not exist
-	Growth             // of one that exists
+	Growth             // of an existing producer, member, offset or topic
 	// Return is of a member to a group that has offsets. It passes as either of the two.
 	Return
 )
@@ -119,7 +119,7 @@ func NewLedger(loop scheduler.Loop, events event.Sink, limit int64) *Ledger {
 	return l
 }
 
-// Serve makes a client the one that asks, and returns its predecessor. Nil is the node itself.
+// Serve sets the present client, and returns its predecessor. Nil is the node itself.
 func (l *Ledger) Serve(c Client) (was Client) {
 	if l != nil {
 		was, l.client = l.client, c
@@ -204,7 +204,7 @@ func (l *Ledger) admitsInReserve(by holder, room Room, want Want, bytes, excess 
 	case l.holders.origins.isAmongLargest(by.origin(), bytes, least):
 		may = ofLargeOrigin
 	}
-	if want == Growth { // a node's request follows from one that was admitted
+	if want == Growth { // a node's request follows from an admitted request of a client
 		return by == holder{} || l.grown()+excess <= room.Limit*may.growth/32
 	}
 	isRareKind := may == ofSmallHolder && room.OfKind+bytes <= room.Limit/32

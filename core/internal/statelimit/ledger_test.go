@@ -163,3 +163,14 @@ func TestOnlyItsOwnKindOrALongReliefGivesGrowthBack(t *testing.T) {
 	r.world.RunUntil(r.world.Now().Add(2 * time.Minute))
 	r.flood(leaking, Groups, Growth, 25)
 }
+
+func TestALaterTurnServesTheSameHolder(t *testing.T) {
+	r := newRig(t)
+	c := client{"User:a", "x" + strings.Repeat("ü", longestName)} // the cut splits a character
+	r.Serve(c)
+	r.Serving()(func() {
+		if got, want := holderOf(r.client), holderOf(c); got != want {
+			t.Errorf("the holder is %v, want %v", got, want)
+		}
+	})
+}

@@ -11,6 +11,4 @@ import (
 func SetUnadmitted(tags *kmsg.Tags) { tags.Set(roomTag, []byte{1}) }
 
 // IsUnadmitted reports whether SetUnadmitted has marked a partition.
-func IsUnadmitted(tags *kmsg.Tags) bool {
-	return tags.Len() > 0 && len(tagged.Find(tags, roomTag)) > 0
-}
+func IsUnadmitted(tags *kmsg.Tags) bool { return len(tagged.Find(tags, roomTag)) > 0 }

@@ -25,9 +25,6 @@ func SetRoom(tags *kmsg.Tags, r Room) {
 
 // RoomOf returns what SetRoom has reported, or the zero Room.
 func RoomOf(tags *kmsg.Tags) Room {
-	if tags.Len() == 0 {
-		return Room{}
-	}
 	value := tagged.Find(tags, roomTag)
 	if len(value) != roomSize {
 		return Room{}
