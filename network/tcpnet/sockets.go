@@ -1,14 +1,6 @@
 package tcpnet
 
-import (
-	"cmp"
-	"fmt"
-	"slices"
-	"sync/atomic"
-
-	"github.com/lockstep/lockstep/internal/base/budget"
-	"github.com/lockstep/lockstep/network"
-)
+import "sync/atomic"
 
 // The kernel's buffers of accepted connections count against Budget.Sockets. Fixed sizes that fit
 // all connections would be too small for a long-distance link. So the kernel sizes the buffers, and
@@ -18,11 +10,12 @@ const (
 	// unsentParts: a socket takes one such part of the budget beyond what it can send at once.
 	// Bytes in flight are not limited.
 	unsentParts = 2048
-	minUnsent   = budget.Minimum / unsentParts
 	// fixedReceiveBuffer keeps a receive buffer at the size that it starts with on Linux.
 	fixedReceiveBuffer = 64 << 10
 	// minTunedBudget is the least budget with which receive buffers grow. One can reach 32 MiB.
 	minTunedBudget = 256 << 20
+	// overdueChecks is for how long the share may be full before any socket may be closed.
+	overdueChecks = 3 * checksPerStall
 )
 
 // socketUse is the kernel's memory for one connection.
@@ -51,8 +44,8 @@ func (c *conn) limitSocket() {
 	}
 }
 
-// watchSockets keeps the share up to date. While the share is full it shrinks buffers, and
-// after Options.StallTimeout it closes connections.
+// watchSockets keeps the share up to date, and frees memory once the share has been full for
+// Options.StallTimeout, or holds twice its limit.
 func (n *Net) watchSockets() {
 	share := n.opts.Budget.Sockets
 	var counted int64
@@ -65,15 +58,15 @@ func (n *Net) watchSockets() {
 			fullFor = max(fullFor-1, 0)
 			continue
 		}
-		shrinkBuffers(holders)
-		if fullFor = min(fullFor+1, checksPerStall); fullFor == checksPerStall {
-			n.closeHolders(holders, bytes-share.Limit())
+		fullFor = min(fullFor+1, overdueChecks)
+		if fullFor >= checksPerStall || bytes >= 2*share.Limit() {
+			freeSockets(share, holders, bytes-share.Limit(), fullFor == overdueChecks)
 		}
 	}
 }
 
 // measureSockets returns the connections whose sockets hold memory, and its sum.
-func (n *Net) measureSockets() (holders []*conn, bytes int64) {
+func (n *Net) measureSockets() (holders []holder, bytes int64) {
 	for _, c := range n.usedSockets() {
 		u := &c.socket
 		received, sent := socketMemory(c.sock)
@@ -82,7 +75,7 @@ func (n *Net) measureSockets() (holders []*conn, bytes int64) {
 			u.received, u.sent, u.unchangedFor = received, sent, 0
 		}
 		if u.bytes() > 0 {
-			holders = append(holders, c)
+			holders = append(holders, holder{c, u.bytes(), c.standing()})
 			bytes += u.bytes()
 		}
 	}
@@ -92,47 +85,16 @@ func (n *Net) measureSockets() (holders []*conn, bytes int64) {
 func (n *Net) usedSockets() (used []*conn) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for c := range n.conns { // order: closeHolders sorts them
+	for c := range n.conns { // order: choose sorts them
 		u := &c.socket
-		mayHaveFilled := u.hasSent.Swap(false) || u.isWriting.Load() || u.readerWaits.Load()
+		hasSent := u.hasSent.Swap(false)
+		if hasSent {
+			u.unchangedFor = 0
+		}
+		mayHaveFilled := hasSent || u.isWriting.Load() || u.readerWaits.Load()
 		if c.isSocketCounted() && (mayHaveFilled || u.bytes() > 0) {
 			used = append(used, c)
 		}
 	}
 	return used
-}
-
-// shrinkBuffers gives sockets with a backlog the buffers of the smallest budget. It drops nothing.
-func shrinkBuffers(holders []*conn) {
-	for _, c := range holders {
-		if c.socket.sent > 4*minUnsent {
-			limitUnsent(c.sock, minUnsent)
-		}
-		if c.socket.received > 4*fixedReceiveBuffer {
-			c.sock.SetReadBuffer(fixedReceiveBuffer)
-		}
-	}
-}
-
-// closeHolders frees excess bytes. It begins with the clients that have left most bytes untouched
-// for longest, and ends with other nodes.
-func (n *Net) closeHolders(holders []*conn, excess int64) {
-	blame := func(c *conn) int64 {
-		if c.account.Load().class == network.Node {
-			return 0
-		}
-		return c.socket.bytes() * int64(1+c.socket.unchangedFor)
-	}
-	slices.SortFunc(holders, func(a, b *conn) int {
-		return cmp.Or(cmp.Compare(blame(b), blame(a)), cmp.Compare(b.socket.bytes(), a.socket.bytes()))
-	})
-	for _, c := range holders {
-		if excess < 0 {
-			return
-		}
-		excess -= c.socket.bytes()
-		c.end(closing(n.opts.Budget.Sockets, fmt.Sprintf(
-			"its socket holds %d bytes of requests and %d bytes of responses",
-			c.socket.received, c.socket.sent)))
-	}
 }
