@@ -22,6 +22,8 @@ func (b *Broker) rejected(what string, err error) {
 	switch {
 	case errors.Is(err, kerr.DuplicateBrokerRegistration):
 		reason += " If that was this node before a crash, its session expires soon."
+	case errors.Is(err, kerr.PolicyViolation):
+		reason += " The active controller has no memory for it; see its log."
 	case errors.Is(err, kerr.UnsupportedVersion) && b.Image().IsEmpty():
 		return // which features the cluster runs is in the metadata that is still to come
 	case errors.Is(err, kerr.UnsupportedVersion):

@@ -2,6 +2,7 @@ package api
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
@@ -44,7 +45,8 @@ type conn struct {
 	asked          bool // a whole request came
 	index          int  // in server.conns
 
-	hasRejectedProducer bool // see admitProducer
+	hasRejectedProducer bool   // see admitProducer
+	firstClientID       string // for the log
 
 	// What the client said of itself in ApiVersions.
 	softwareName, softwareVersion string
@@ -68,6 +70,7 @@ func (c *conn) Receive(_ network.Conn, msg any, f *network.Frame) {
 		return
 	}
 	if !c.asked {
+		c.firstClientID = shortened(string(req.ClientID))
 		if err := c.identify(); err != nil {
 			c.arrivedOn.failedAuth++
 			c.complain(err.Error())
@@ -139,6 +142,11 @@ func (c *conn) Closed(_ network.Conn, err error) {
 	if isAuthenticationFailure(err) {
 		c.arrivedOn.failedAuth++
 	}
+	if errors.Is(err, network.ErrMemory) {
+		c.complain(fmt.Sprintf("%v; the client id is %.100q, of %.249q",
+			err, c.firstClientID, c.client.principal))
+		return
+	}
 	if why := misunderstood(err); why != "" {
 		c.complain(why)
 		return
@@ -163,8 +171,7 @@ func misunderstood(err error) string {
 		return foreign + " arrived on a port with TLS"
 	case errors.As(err, &handshake):
 		return err.Error()
-	case errors.Is(err, wire.ErrTooEarly), errors.Is(err, wire.ErrUnsupported),
-		errors.Is(err, network.ErrMemory):
+	case errors.Is(err, wire.ErrTooEarly), errors.Is(err, wire.ErrUnsupported):
 		return err.Error()
 	}
 	return ""

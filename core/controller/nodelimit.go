@@ -56,8 +56,8 @@ func (c *Controller) admitNode(id int32, bytes, reserved int64) *kerr.Error {
 	}
 	err := *kerr.PolicyViolation
 	err.Description = fmt.Sprintf("rejected the registration of node %d, which needs %d more bytes: "+
-		"registrations take %d of %d bytes; unregister unused nodes, or raise memory.state.max.bytes",
-		id, growth, used, limit)
+		"registrations take %d of %d bytes; raise memory.state.max.bytes, or unregister unused "+
+		"nodes (%s)", id, growth, used, limit, c.describeSpareNodes())
 	if now := c.env.Loop.Now(); now >= c.nextNodeWarning {
 		c.nextNodeWarning = now.Add(time.Minute)
 		c.env.Event.Emit(&event.Event{
@@ -66,6 +66,24 @@ func (c *Controller) admitNode(id int32, bytes, reserved int64) *kerr.Error {
 		})
 	}
 	return &err
+}
+
+// describeSpareNodes names some nodes that may no longer exist. No request lists the registered
+// controllers that are not voters.
+func (c *Controller) describeSpareNodes() string {
+	const most = 20
+	var brokers, controllers []int32
+	c.img.Brokers(func(b *metadata.Broker) bool {
+		if b.Fenced {
+			brokers = append(brokers, b.ID)
+		}
+		return len(brokers) < most
+	})
+	c.img.Controllers(func(r *metadata.Controller) bool {
+		controllers = append(controllers, r.ID)
+		return len(controllers) < most
+	})
+	return fmt.Sprintf("fenced brokers: %v, controllers: %v", brokers, controllers)
 }
 
 // forgetBroker drops what the controller keeps about an unregistered broker outside the image.
