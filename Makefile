@@ -296,7 +296,7 @@ lint: vet chart-test ## also staticcheck on files that are newer than it, and ac
 	GO=$(GO) scripts/lint
 
 .PHONY: apidiff
-apidiff: ## fail if the exported Go API is incompatible with that of the last release; apidiff is downloaded
+apidiff: ## fail if the exported Go API breaks that of the last release, or has an unlisted addition; apidiff is downloaded
 	GO=$(GO) scripts/apidiff
 
 .PHONY: fmt
