@@ -74,7 +74,8 @@ func (l levels) Level(name string) string { return cmp.Or(l[name], l["root"]) }
 func (l levels) SetLevel(name, level string) { l[name] = level }
 
 func (n *node) Emit(e *event.Event) {
-	if e.Kind == event.BadRequest || e.Kind == event.ConnectionsLimited || e.Kind == event.Certificate || e.Kind == event.AccessDenied || e.Kind == event.RequestAnswered {
+	isLimit := e.Kind == event.ConnectionsLimited || e.Kind == event.MemoryShort
+	if e.Kind == event.BadRequest || isLimit || e.Kind == event.Certificate || e.Kind == event.AccessDenied || e.Kind == event.RequestAnswered {
 		n.events = append(n.events, *e)
 	}
 	if e.Kind == event.StateGrown {
