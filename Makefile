@@ -6,7 +6,7 @@ GO ?= go
 export RAPID_SEED ?= 1
 
 # The programs wrap their output at $COLUMNS, and tests compare that output.
-test quick modes interop-test clients-test: export COLUMNS =
+test test-all quick modes interop-test clients-test: export COLUMNS =
 
 .PHONY: help
 help: ## print the targets
@@ -26,16 +26,38 @@ GOTEST = $(TOOL) gotestsum --format-hide-empty-pkg --raw-command -- $(GO) test -
 
 .PHONY: quick
 quick: ## the core's unit tests, the golden traces and 100 seeds; within a minute on a warm cache
-	$(GO) test -short -vet=off -skip EveryAPIHasBoundedCost ./core/... ./sim/script
+	$(GO) test -vet=off -skip "$(COST)|$(SLOW)" ./core/... ./sim/script
 	$(GO) run ./cmd/lockstep fuzz --seeds 100
 
+# make test runs the packages in BASIC without the tests in SLOW, and KILL.
+BASIC = ./core/... ./scheduler/... ./disk/... ./network/... ./sim ./sim/script
+SLOW = $$(grep '^[^\#]' scripts/slow-tests.txt | paste -sd'|' -)
+KILL = ^TestNothingAcknowledgedIsLostWhileNodesAreKilledInTurn$$
+# These two have targets of their own.
+COST = EveryAPIHasBoundedCost
+NOT_MUTANT = grep -v '/sim/mutant$$'
+
+# Most of the time goes to the compiler and the linker, which collect garbage often.
+test test-all: export GOGC ?= 400
+
 .PHONY: test
-test: ## the tests of the simulator and the broker; Go and make are enough
-	$(GOTEST) -vet=off -skip EveryAPIHasBoundedCost $$($(GO) list ./... | grep -v '/sim/mutant$$')
+test: ## the core, its seams, 200 seeds, and a kill test on real processes; Go and make are enough
+	$(GOTEST) -vet=off -skip "$(COST)|$(SLOW)" $(BASIC)
+	$(GO) run ./cmd/lockstep fuzz --seeds 200
+	$(GOTEST) -vet=off -run '$(KILL)' ./cmd/lockstepd
+
+.PHONY: test-all
+test-all: ## all tests of the simulator and the broker; with AFTER_TEST=1 only those that make test omits
+ifdef AFTER_TEST
+	$(GOTEST) -vet=off -run "$(SLOW)" $(BASIC)
+	$(GOTEST) -vet=off -skip '$(KILL)' $$($(GO) list ./... | $(NOT_MUTANT) | grep -vxF "$$($(GO) list $(BASIC))")
+else
+	$(GOTEST) -vet=off -skip $(COST) $$($(GO) list ./... | $(NOT_MUTANT))
+endif
 
 # In the order in which .ci/run starts them: the longest first.
-CHECKS = page-test test mutants-test reach interop-test determinism lint clients-test modes \
-	memory-test tiered-test disk-test bench-test fuzz-short cost-test apidiff alerts-test site-test
+CHECKS = page-test test-all mutants-test test reach interop-test determinism lint clients-test \
+	modes memory-test tiered-test disk-test bench-test fuzz-short cost-test apidiff alerts-test site-test
 
 .PHONY: checks
 checks: ## print the targets that .ci/run and the forge's workflow run
@@ -52,7 +74,7 @@ vet: ## gofmt, and go vet in all modules
 
 .PHONY: cost-test
 cost-test: ## every API has a bounded cost, in a core that counts its steps
-	$(GO) test ./core/api -run EveryAPIHasBoundedCost
+	$(GO) test ./core/api -run $(COST)
 
 # These tests are named TestMemory..., and their files have the build tag memory.
 .PHONY: memory-test

@@ -47,7 +47,7 @@ func digestOf(t *testing.T, s simulator) string {
 
 func TestSharedBuildOfTheSuiteRunsLikeSeparateBuilds(t *testing.T) {
 	if *compared == "" {
-		t.Skip("builds the core several times: make test runs it with -compare")
+		t.Skip("builds the core several times: make mutants-test runs it with -compare")
 	}
 	w, all := workshop(t, "."), bank(t)
 	shared, err := w.BuildShared(t.Context(), all)
