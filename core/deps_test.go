@@ -17,6 +17,8 @@ var pure = []string{
 	"bytes", "cmp", "encoding/binary", "errors", "fmt", "iter", "maps", "math", "math/bits", "slices", "sort", "strconv", "strings",
 	"time",         // Duration
 	"unicode/utf8", // of names
+
+	module + "internal/base/periodic", // declarations of tasks, for the simulator
 }
 
 const (

@@ -25,6 +25,7 @@ import (
 	"github.com/lockstep/lockstep/core/txn"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/network"
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -73,6 +74,7 @@ type Server struct {
 	conns         []*conn       // in no order but a repeatable one
 	stalled       []*conn       // not read until bytes in flight fall; in order of stalling
 	bytesInFlight int
+	idleSweep     scheduler.Timer
 	pins          pins
 	polling       int64 // see pollFor
 	maxFetchBytes int   // fetch.max.bytes; the first batch of a response may exceed it (KIP-74)
@@ -130,6 +132,7 @@ func NewServer(n Node) *Server {
 	s.initQuotas()
 	s.admission.init(s)
 	s.meters = make([]Meter, len(s.handlers))
+	s.declareTasks()
 	s.sweepIdle()
 	s.watchLeaders()
 	return s
@@ -147,7 +150,7 @@ func (s *Server) sweepIdle() {
 			c.close()
 		}
 	}
-	s.Env.Loop.AfterFunc(s.Config.ConnectionsMaxIdle/4, s.sweepIdle)
+	s.idleSweep = s.Env.Loop.AfterFunc(s.Config.ConnectionsMaxIdle/4, s.sweepIdle)
 }
 
 // Listen serves a listener at its host and port; the bound address is returned by the listener.

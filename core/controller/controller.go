@@ -129,6 +129,8 @@ type Controller struct {
 
 	sessions   *sessions
 	rebalance  scheduler.Timer
+	leaderless scheduler.Timer
+	tokenSweep scheduler.Timer
 	recoveries *recoveries // nil while inactive
 	failover   failover
 
@@ -148,6 +150,7 @@ type Controller struct {
 func New(e *env.Env, cfg Config, q Quorum) *Controller {
 	c := &Controller{env: e, cfg: cfg.withDefaults(), nodeName: strconv.Itoa(int(cfg.NodeID)), quorum: q, rand: e.Rand("controller"), epoch: -1}
 	c.sessions = newSessions(e.Loop, c.cfg.SessionTimeout, c.onSessionExpired)
+	c.declareTasks()
 	return c
 }
 

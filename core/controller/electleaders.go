@@ -242,7 +242,7 @@ const leaderlessInterval = 5 * time.Minute
 // them. No broker comes or goes, so that nothing else would have a leader elected.
 func (c *Controller) scheduleLeaderless() {
 	epoch := c.epoch
-	c.env.Loop.AfterFunc(leaderlessInterval, func() {
+	c.leaderless = c.env.Loop.AfterFunc(leaderlessInterval, func() {
 		if c.epoch == epoch {
 			c.electLeaderless()
 		}

@@ -154,7 +154,7 @@ func (c *Controller) scheduleSweep() {
 		return
 	}
 	epoch := c.epoch
-	c.env.Loop.AfterFunc(c.cfg.Tokens.Sweep, func() {
+	c.tokenSweep = c.env.Loop.AfterFunc(c.cfg.Tokens.Sweep, func() {
 		if c.epoch != epoch {
 			return
 		}

@@ -32,6 +32,7 @@ type machine struct {
 	transactions transactions
 	uncommitted  uncommitted
 	loaded       bool
+	unloaded     bool
 	cleanup      scheduler.Timer
 	gauges       gauges
 }
@@ -171,6 +172,7 @@ func (m *machine) ReplayMarker(producerID int64, _ int16, commit bool) {
 // Loaded implements coordinator.Machine.
 func (m *machine) Loaded() {
 	m.loaded = true
+	m.declareTasks()
 	for _, g := range m.sorted() {
 		g.members.load()
 	}
@@ -179,6 +181,7 @@ func (m *machine) Loaded() {
 
 // Unloaded implements coordinator.Machine.
 func (m *machine) Unloaded() {
+	m.unloaded = true
 	if m.cleanup != nil {
 		m.cleanup.Stop()
 	}

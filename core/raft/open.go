@@ -195,6 +195,7 @@ func newNode(e *env.Env, cfg Config, peers sender, l Listener, log metadataLog, 
 	n.joiner.n, n.waiting.stranger = n, none
 	n.probation.n, n.committed.n = n, n
 	n.scrubber = scrubber{n: n, began: e.Loop.Now()}
+	n.declareTasks()
 	n.voters = n.history.lastVoters()
 	n.isVoter = isVoter(n.voters, n.cfg.key())
 	return n

@@ -211,6 +211,7 @@ func (m *Manager) every(i int, d time.Duration, f func()) {
 	if d <= 0 {
 		return
 	}
+	m.declareTick(i)
 	m.ticks[i] = m.loop.AfterFunc(d, func() {
 		m.ticks[i].Reset(d)
 		f()

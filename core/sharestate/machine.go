@@ -27,6 +27,7 @@ type machine struct {
 	pruned      int64
 	pruneTimer  scheduler.Timer
 	freezeTimer scheduler.Timer
+	unloaded    bool
 }
 
 func newMachine(l log, cfg *Config, prune func(int64)) *machine {
@@ -61,12 +62,14 @@ func (m *machine) ReplayMarker(int64, int16, bool) {}
 
 // Loaded implements coordinator.Machine.
 func (m *machine) Loaded() {
+	m.declareTasks()
 	m.pruneTimer = m.log.Loop().AfterFunc(m.cfg.PruneInterval, m.onPrune)
 	m.freezeTimer = m.log.Loop().AfterFunc(m.cfg.ColdInterval, m.onCold)
 }
 
 // Unloaded implements coordinator.Machine.
 func (m *machine) Unloaded() {
+	m.unloaded = true
 	for _, t := range []scheduler.Timer{m.pruneTimer, m.freezeTimer} {
 		if t != nil {
 			t.Stop()

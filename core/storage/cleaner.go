@@ -25,11 +25,14 @@ type Cleaner struct {
 	cfg     CleanerConfig
 	timer   scheduler.Timer
 	stopped bool
+
+	isRunning bool // it waits for the disk, and not for its timer
 }
 
 // NewCleaner begins to compact. Without a backoff it does nothing.
 func NewCleaner(m *Manager, cfg CleanerConfig) *Cleaner {
 	c := &Cleaner{manager: m, cfg: cfg}
+	c.declareTask()
 	if cfg.Backoff > 0 {
 		c.timer = m.env.Loop.AfterFunc(cfg.Backoff, c.next)
 	}
@@ -61,7 +64,9 @@ func (c *Cleaner) next() {
 	if c.stopped {
 		return
 	}
+	c.isRunning = true
 	c.learnAges(func() {
+		c.isRunning = false
 		dirty := c.dirtiest()
 		l := dirty.log
 		if l == nil || c.stopped || !l.env.MayExpire() {
@@ -69,7 +74,9 @@ func (c *Cleaner) next() {
 			return
 		}
 		before, cfg := l.cleaned, c.cfg
+		c.isRunning = true
 		dirty.clean(&cfg, func() {
+			c.isRunning = l.cleaned != before
 			if l.cleaned == before { // given up: not at once again
 				c.timer.Reset(c.cfg.Backoff)
 				return

@@ -55,6 +55,7 @@ func (m *Manager) StartScrubbing(cfg ScrubConfig) {
 			continue
 		}
 		s := &scrubber{manager: m, dir: d, cfg: cfg, savedAt: m.env.Loop.Now()}
+		s.declareTask()
 		if old != nil {
 			old.stop()
 			s.bytes = old.bytes

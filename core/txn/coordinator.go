@@ -65,6 +65,7 @@ func New(e *env.Env, cfg Config, needs Needs, replicas *replica.Manager) *Coordi
 		},
 	}, needs.Image, replicas)
 	c.shards = (*running)(c)
+	c.declareTasks()
 	return c
 }
 

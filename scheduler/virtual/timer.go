@@ -21,6 +21,12 @@ func (t *timer) queued() *slot {
 	return &q.slots[t.slot]
 }
 
+// IsArmed reports whether the timer's function is still to run. The simulator's checkers use it.
+func (t *timer) IsArmed() bool {
+	s := t.queued()
+	return s != nil && !s.stopped
+}
+
 // Stop implements scheduler.Timer.
 func (t *timer) Stop() bool {
 	s := t.queued()

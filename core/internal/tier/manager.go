@@ -68,6 +68,7 @@ func New(e *env.Env, cfg Config, needs Needs) *Manager {
 	}
 	m.store, m.cache, m.janitor = &store{m: m}, newCache(m), newJanitor(m)
 	m.marker = &marker{m: m}
+	m.declareTasks()
 	m.configure()
 	needs.Replicas.OnPartitionChange(m.track)
 	needs.Replicas.SetResumes(m.resumes)
