@@ -77,7 +77,10 @@ func TestTxnIndex(t *testing.T) {
 	}
 	expect(t, "compacted", twoTransactions.CheckCompactedTxnIndex(entry(4, 11), 0), "")
 	expect(t, "compacted, missing", twoTransactions.CheckCompactedTxnIndex(nil, 10), "lacks")
-	expect(t, "before a repair", twoTransactions.CheckCompactedTxnIndex(nil, 11), "")
+	expect(t, "repaired without a gap", twoTransactions.CheckCompactedTxnIndex(nil, 12), "lacks")
+	gap := Segment{10, slices.Concat(data(10, 50, 1), abort(12, 60, 1))}
+	expect(t, "gap of a repair", gap.CheckCompactedTxnIndex(nil, 12), "")
+	expect(t, "gap after the repair", gap.CheckCompactedTxnIndex(nil, 11), "lacks")
 }
 
 func TestProducers(t *testing.T) {

@@ -78,22 +78,27 @@ func (a *Aborts) matches(got abortedTxn, want expectedAbort) bool {
 
 // CheckCompactedTxnIndex is CheckTxnIndex for a segment that the cleaner may have rewritten. Each
 // entry must belong to a control batch that is no commit marker. An abort marker needs an entry
-// that covers those records of its transaction that are left in the segment. Records below
-// repairedFrom need none: they are deleted, and a repair may have left out their marker.
+// that covers those records of its transaction that are left in the segment. Records before a
+// gap that begins below repairedFrom need none: they are deleted, and a repair may have left their
+// marker out there.
 func (s Segment) CheckCompactedTxnIndex(index []byte, repairedFrom int64) error {
 	got, err := parseTxnIndex(index)
 	if err != nil {
 		return err
 	}
 	open := map[int64]int64{} // by producer: the first offset that still has records
+	next := s.BaseOffset
 	for _, b := range Batches(s.Bytes) {
-		if !b.IsTransactional() {
+		if next < min(b.BaseOffset(), repairedFrom) {
+			clear(open)
+		}
+		if next = b.LastOffset() + 1; !b.IsTransactional() {
 			continue
 		}
 		id := b.ProducerID()
 		first, isOpen := open[id]
 		if !b.IsControl() {
-			if !isOpen && b.Count() > 0 && b.LastOffset() >= repairedFrom {
+			if !isOpen && b.Count() > 0 {
 				open[id] = b.BaseOffset()
 			}
 			continue
