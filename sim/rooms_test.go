@@ -20,7 +20,7 @@ var rooms = []string{
 	"internal/checkers/coordinators", "internal/checkers/groups", "internal/checkers/shares",
 	"internal/checkers/history", "internal/checkers/responses", "internal/checkers/derived",
 	"internal/checkers/backup", "internal/checkers/admin", "internal/checkers/health",
-	"internal/checkers/controller", "internal/checkers/txncoordinator",
+	"internal/checkers/controller", "internal/checkers/txncoordinator", "internal/checkers/rest",
 	"internal/outage", "words", "table", "internal/settings",
 	"schedule", "trace", "check", "cluster", "internal/crashpoint", "client", "fault",
 	"internal/checkers/liveness", "internal/checkers/availability", "internal/checkers/causes",

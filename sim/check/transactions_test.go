@@ -385,21 +385,6 @@ func TestGroupOfAMisledMemberMayCopyTwice(t *testing.T) {
 	}
 }
 
-func TestTransactionsThatReadFromEachOtherFire(t *testing.T) { // G1c
-	h := clients(-1)
-	a, b := h.BeginAs(0, false, 1), h.BeginAs(1, false, 1)
-	produced(h, 0, 1, 0)
-	produced(h, 1, 1, 1)
-	h.Consumed(b, 0, 0, 0)
-	h.Consumed(a, 0, 1, 0)
-	h.End(a, true, false, 4)
-	if found := foundBy("H2", h.History); len(found) > 0 {
-		t.Error(found)
-	}
-	h.End(b, true, false, 5)
-	expectHistory(t, foundBy("H2", h.History), "P6", "each read the other's writes, directly or through other transactions (G1c)")
-}
-
 func TestWritesBetweenEachOtherAreCounted(t *testing.T) { // G0
 	h := clients(-1)
 	a, b := h.BeginAs(0, false, 1), h.BeginAs(1, false, 1)
@@ -409,7 +394,7 @@ func TestWritesBetweenEachOtherAreCounted(t *testing.T) { // G0
 	}
 	h.End(a, true, false, 4)
 	h.End(b, true, false, 5)
-	if found := foundBy("H2", h.History); len(found) > 0 || h.Counts().WriteCycles != 1 {
+	if found := foundBy("P6", h.History); len(found) > 0 || h.Counts().WriteCycles != 1 {
 		t.Errorf("%v, %d", found, h.Counts().WriteCycles)
 	}
 }

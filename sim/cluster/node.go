@@ -141,10 +141,21 @@ func (n *Node) onStarted(broker *core.Broker, err error) {
 func (n *Node) env() env.Env {
 	seed, prefix := n.Cluster.schedule.Seed, n.Name+"/"+strconv.Itoa(n.Incarnation)+"/"
 	stream := func(purpose string) *rand.Rand { return n.Cluster.World.Stream(seed, prefix+purpose) }
-	return env.Env{Loop: n.Loop, Disk: n.Disk, Disks: n.envDisks(), Net: n.host, Rand: stream, Event: n, Buggify: n.Cluster.sites(stream), Stopwatch: newStopwatch(),
+	return env.Env{Loop: n.newLoop(), Disk: n.Disk, Disks: n.envDisks(), Net: n.host, Rand: stream, Event: n, Buggify: n.Cluster.sites(stream), Stopwatch: newStopwatch(),
 		Tokens: oauthVerifier{n.Loop}, Store: n.Store, AuditFetch: n.auditFetch, Rules: n.rules(),
 		AuditCall: n.auditCall,
 		Memory:    env.Memory{RemoteReads: n.Cluster.schedule.Options.Tier.CacheBytes}}
+}
+
+// newLoop lets the observer wrap the loop of a new process.
+func (n *Node) newLoop() scheduler.Loop {
+	type wrapper interface {
+		NewLoop(*virtual.Node) scheduler.Loop
+	}
+	if w, ok := n.Cluster.observer.(wrapper); ok {
+		return w.NewLoop(n.Loop)
+	}
+	return n.Loop
 }
 
 // ReplaceRules gives the nodes that start from now on the rules that f returns for them.

@@ -29,6 +29,7 @@ func builtIns() []builtIn {
 		{(*monitor).checkHistory, false},
 		{(*monitor).checkProgress, false},
 		{(*monitor).checkOutages, false},
+		{(*monitor).checkTasks, false},
 	}
 }
 

@@ -1,7 +1,6 @@
 package run
 
 import (
-	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/api"
@@ -14,7 +13,6 @@ import (
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/internal/checkers/controller"
 	"github.com/lockstep/lockstep/sim/internal/checkers/txncoordinator"
-	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -74,41 +72,5 @@ func (c coordinatorNodes) BrokerEpochs(node int32) (epochs []int64) {
 }
 
 func (j *monitor) checkController(c *Check) {
-	s := j.run.schedule
-	elects := func(f schedule.Fault) bool { return f.Kind == schedule.ElectLeader }
-	hasForcedElections := s.Options.Live.On() || s.Options.Cluster.Sweep > 0 ||
-		len(s.Checkers) > 0 || slices.ContainsFunc(s.Faults, elects)
-	nodes := controllerNodes{j.run.cluster, &s.Options}
-	takeover := controller.NewTakeover(j.ledger, nodes, hasForcedElections)
-	c.onObservation(func(o *check.Observation) {
-		j.controller.Observe(o.Node, o.Event, o.T)
-		takeover.Observe(o.Node, o.Event, o.T)
-	})
-	c.OnTurn(takeover.AfterTurn)
-}
-
-// controllerNodes implements controller.Nodes.
-type controllerNodes struct {
-	*cluster.Cluster
-	options *schedule.Options
-}
-
-func (c controllerNodes) Clock(node int32) controller.Clock {
-	n := c.ByID(node)
-	return controller.Clock{Now: n.Loop.Now(), UnixMilli: n.UnixMilli(), Sets: n.ClockSets()}
-}
-
-func (c controllerNodes) Rules(node int32) controller.Rules {
-	cfg := c.ByID(node).Config()
-	rules := controller.Rules{
-		Session: cfg.SessionTimeout, FastFailover: c.options.HasFastFailover(),
-		KafkaElections: c.options.Property(schedule.KeyRecoveryRule) == config.RuleKafka,
-	}
-	if cfg.AutoLeaderRebalance {
-		rules.LeaderRebalance = cfg.LeaderImbalanceCheck
-	}
-	if cfg.TokenSecret() != "" {
-		_, _, rules.TokenSweep = cfg.TokenTimes()
-	}
-	return rules
+	c.onObservation(func(o *check.Observation) { j.controller.Observe(o.Node, o.Event, o.T) })
 }

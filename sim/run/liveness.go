@@ -25,7 +25,7 @@ func (r *run) startLiveness() {
 			Ledger: s.Ledger, World: s.World, Schedule: s.Schedule, Cluster: s.Cluster,
 			Clients: s.Clients, Chaos: s.Chaos, Model: runView{r},
 		})
-		r.causes = causes.New(causes.Setting{
+		causes.New(causes.Setting{
 			Ledger: s.Ledger, Cluster: s.Cluster, Chaos: s.Chaos, Model: r.judge.state.Model(),
 			HealthySince: r.availability.HealthySince, IsForked: r.judge.isForked,
 			Margin: 2500*time.Millisecond + 50*s.Schedule.Options.Cluster.DiskSync,

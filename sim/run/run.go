@@ -22,8 +22,8 @@ import (
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/fault"
 	"github.com/lockstep/lockstep/sim/internal/checkers/availability"
-	"github.com/lockstep/lockstep/sim/internal/checkers/causes"
 	"github.com/lockstep/lockstep/sim/internal/checkers/liveness"
+	"github.com/lockstep/lockstep/sim/internal/checkers/rest"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/labrule"
 	"github.com/lockstep/lockstep/sim/schedule"
@@ -83,7 +83,7 @@ type run struct {
 	recovery     liveness.Recovery
 	latency      liveness.Latency
 	availability *availability.Checker // nil in an unchecked run, and with live clients
-	causes       *causes.Checker       // likewise
+	loops        map[int32]*rest.Loop  // of each node's latest process
 
 	remoteMetadata remoteMetadataEnds
 	tape           *tape             // nil: nothing comes from outside
@@ -321,7 +321,6 @@ func (r *run) Observe(node int32, e *event.Event) {
 func (r *run) afterTurn(node int32) {
 	if r.availability != nil {
 		r.availability.Look(r.world.Now())
-		r.causes.Look()
 	}
 	r.judge.afterTurn(node)
 }

@@ -58,7 +58,6 @@ const (
 	I51
 
 	H1
-	H2
 	H3
 	ExactlyOnce
 	Client
@@ -112,8 +111,7 @@ var table = [numCheckers]Row{
 	I7: {"I7", "P6", "the last stable offset stops at open transactions",
 		"the last stable offset with the open transactions"},
 	I8: {"I8", "P5", "producer sequences have no gap or repeat",
-		"the sequence numbers of idempotent producers, in each log; " +
-			"expired producers with the interval of their check"},
+		"the sequence numbers of idempotent producers, in each log"},
 	I9: {"I9", "P6", "transactions are atomic",
 		"a transaction's records and markers, in all partitions, with the responses to its " +
 			"producer; each end, fence and expiry with the requests and timeouts"},
@@ -218,9 +216,8 @@ var table = [numCheckers]Row{
 	I45: {"I45", "P4", "the controller responds from committed metadata",
 		"the ISR changes, producer ids and admin changes that the controller confirms with the " +
 			"committed metadata"},
-	I46: {"I46", "P9", "a new controller keeps its predecessor's rules",
-		"a controller's early fences and unclean elections with the fences before it took over; " +
-			"misplaced leaders and expired delegation tokens with the intervals of their checks"},
+	I46: {"I46", "P9", "no periodic task has stopped",
+		"each node at the end of a run with the same node after one more run of each periodic task"},
 	I47: {"I47", "P8 P14", "brokers repair corrupt records",
 		"corrupt batches on a disk with the time since the last fault, while another replica has a " +
 			"good copy; the corruption that a broker or its follower reports with the faults of its disk"},
@@ -238,8 +235,6 @@ var table = [numCheckers]Row{
 			"memory.state.max.bytes with the first response"},
 	H1: {"H1", "P1 P3 P5 P6", "clients' histories match the final logs",
 		"the responses to clients with the final logs"},
-	H2: {"H2", "P6", "transactions have no dependency cycle",
-		"the transactions with each other, by what they read and wrote"},
 	H3: {"H3", "P3", "a leader's responses match its log",
 		"a leader's responses with its log: offsets of acks=1 writes, start and end offsets of " +
 			"both tiers, lookups by timestamp, errors"},

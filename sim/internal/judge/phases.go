@@ -29,7 +29,7 @@ var phases = [numPhases]struct {
 	Latency:      {"encore", "the latency of a healthy cluster", []ID{LV}},
 	Tiering:      {"tier", "the remaining work of tiered storage", []ID{I43}},
 	Audit: {"audit", "the final checks of all logs and clients' histories",
-		[]ID{I4, I8, I9, I13, I14, I15, I22, I25, I26, I27, I30, H1, H2, ExactlyOnce, LV}},
+		[]ID{I4, I8, I9, I13, I14, I15, I22, I25, I26, I27, I30, I46, H1, ExactlyOnce, LV}},
 	Restoring: {"restore", "the restore of the backups", []ID{I23}},
 }
 

@@ -66,8 +66,7 @@ type Replica struct {
 	WasCorrupt  bool  // the broker has reported corrupt records in it, at any time
 	Opened      int32 // the node's incarnation that opened the log last
 	OpenedAt    scheduler.Instant
-	TruncatedAt scheduler.Instant // last
-	OpenedEnd   int64             // the log end offset then
+	OpenedEnd   int64 // the log end offset then
 
 	// the log on a volume that the node does not have at the moment; nil if there is none
 	Away *Replica
@@ -198,7 +197,6 @@ func (r *Replica) cut(n int, offset int64) {
 
 // onTruncated takes a log's new end.
 func (c *Cluster) onTruncated(r *Replica, e *event.Event) {
-	r.TruncatedAt = c.Now
 	c.mark(r, dirtyEpochs)
 	if e.Offset > r.End { // everything goes: the next event says so
 		r.End, r.Written = e.Offset, e.Offset

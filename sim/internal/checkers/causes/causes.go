@@ -1,6 +1,6 @@
 // Package causes confirms the cause of what a node does on its own, and of its negative responses.
 // It compares them with the model of the logs, the requests that the node has received, and its
-// configuration, also during faults. It also requires background work to continue.
+// configuration, also during faults.
 //
 // table_test.go names the checker that confirms the cause of each kind of event.
 package causes
@@ -31,27 +31,24 @@ type Setting struct {
 	Model        *logmodel.Cluster
 	HealthySince func(node int32) scheduler.Instant // and without a change of the faults
 	IsForked     func() bool                        // the model no longer follows the run
-	Margin       time.Duration                      // for background work, after its timer
+	Margin       time.Duration                      // how long the effects of a fault may outlast it
 }
 
 // Checker has the package's rules for one run.
 type Checker struct {
 	Setting
 	processes map[int32]*process
-	nextLook  scheduler.Instant
 }
 
 // process is what the checker knows of one incarnation of a node.
 type process struct {
 	*Checker
 	*cluster.Node
-	isImpaired bool              // by a fault of its disks; another checker confirms the cause
-	isBroken   bool              // one of those faults has lasting effects
-	impaired   scheduler.Instant // when it last reported one
-	voter      voter
-	term       *term // nil until its controller is active
-	logs       map[*logmodel.Replica]*log
-	upkeep     upkeep
+	impaired scheduler.Instant // when it last reported a fault of its disks; 0: never
+	isBroken bool              // one of those faults has lasting effects
+	voter    voter
+	term     *term // nil until its controller is active
+	logs     map[*logmodel.Replica]*log
 }
 
 // New starts the checker.
@@ -75,7 +72,7 @@ func (c *Checker) onEvent(n *logmodel.Node, e *event.Event) {
 	case p == nil || !p.Up():
 	case e.Kind == event.BrokerImpaired && e.Note == "cut-off": // such a broker still serves
 	case slices.Contains(impairments, e.Kind):
-		p.isImpaired, p.impaired = true, c.now()
+		p.impaired = c.now()
 		p.isBroken = p.isBroken || e.Kind != event.DiskFull && e.Kind != event.BrokerImpaired
 	case e.Partition == event.MetadataPartition:
 		p.onQuorumEvent(c.Model.Replica(n, c.Model.Metadata), e)
@@ -100,6 +97,13 @@ func (p *process) checkClock(e *event.Event) {
 var impairments = []event.Kind{
 	event.LogDirFailed, event.LogDirOffline, event.DiskFull, event.RecordsCorrupt,
 	event.Uncleanable, event.BrokerImpaired,
+}
+
+// isImpaired reports whether a fault of the process's disks may still have effects. Another checker
+// confirms their cause.
+func (p *process) isImpaired() bool {
+	return p.isBroken ||
+		p.impaired > 0 && p.now().Sub(max(p.HealthySince(p.ID), p.impaired)) < p.Margin
 }
 
 func (c *Checker) onCall(n *cluster.Node, request, response any, arrived scheduler.Instant) {
@@ -131,7 +135,7 @@ func (c *Checker) onCall(n *cluster.Node, request, response any, arrived schedul
 
 // expect counts a comparison, and reports the process's act if it has no cause.
 func (p *process) expect(id judge.ID, hasCause bool, format string, args ...any) {
-	readsFiles := id == judge.I2 || id == judge.I11 || id == judge.I13 || id == judge.I39
+	readsFiles := id == judge.I2 || id == judge.I13 || id == judge.I39
 	if readsFiles && p.Model.Node(p.ID).IsSpared(p.Ledger, id) {
 		return
 	}

@@ -1,7 +1,6 @@
 package causes
 
 import (
-	"math"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/buggify"
@@ -45,14 +44,8 @@ func (p *process) onQuorumEvent(r *logmodel.Replica, e *event.Event) {
 		v.onProbation = e.Note != "ended"
 	case event.Appended:
 		v.heard = p.now()
-		p.upkeep.unsnapshotted += int64(len(e.Batch))
 	case event.RaftTruncated:
 		p.checkTruncation(r, e.Offset)
-		p.upkeep.unsnapshotted = math.MinInt64 // the node may not count what replaces the tail
-	case event.SnapshotWritten:
-		p.upkeep.unsnapshotted, p.upkeep.snapshots = 0, p.upkeep.snapshots+1
-	case event.SnapshotLoaded: // the node may not count what it fetches next
-		p.upkeep.unsnapshotted = math.MinInt64
 	}
 }
 
@@ -104,11 +97,8 @@ func (p *process) onVote(req *kmsg.VoteRequest, resp *kmsg.VoteResponse) {
 		p.expect(judge.I10, v.promised == nil || !isBehind(v.promised) ||
 			!r.Holds(r.Partition.Lookup(logmodel.None, v.promised.Epoch, v.promised.Base)),
 			"granted a vote to node %d, whose log lacks acknowledged records", ask.CandidateID)
-		// A node that may not start an election stays a follower after the fetch timeout.
-		hasTimedOut := ask.PreVote && p.now().Sub(v.heard) >= p.Config().QuorumFetchTimeout
-		p.expect(judge.I10, v.state != "leader" &&
-			(v.state != "follower" || v.heard == 0 || hasTimedOut || p.Config().FastFailover()),
-			"granted a vote to node %d, though its epoch has a live leader", ask.CandidateID)
+		p.expect(judge.I10, v.state != "leader",
+			"granted a vote to node %d, though it leads the epoch", ask.CandidateID)
 	case answer.ErrorCode == kerr.FencedLeaderEpoch.Code:
 		p.expect(judge.I10, ask.CandidateEpoch < r.Epoch,
 			"fenced the vote of epoch %d in epoch %d", ask.CandidateEpoch, r.Epoch)

@@ -16,7 +16,6 @@ type log struct {
 	isReopened bool                // it has recovered the log, and not changed it
 	// The active segment begins at base, and the one before it at oldBase; -1: not known.
 	base, oldBase int64
-	due           [duties]int64 // see duty
 }
 
 // follower is what a leader's responses prove about a follower.
@@ -62,11 +61,6 @@ func (p *process) onLogEvent(n *logmodel.Node, e *event.Event) {
 		x := p.Broker.Image().Partition(e.Partition)
 		p.expect(judge.I21, x == nil || x.TopicID != e.TopicID || !x.HasReplica(p.ID),
 			"removed its replica of %s, which its metadata assigns to it", e.Partition)
-	case event.CleaningBegan:
-		p.checkCleaning(replica(), e.Offset, e.Offset+e.Len)
-		fallthrough
-	case event.BatchRetained, event.SegmentsReplaced:
-		p.upkeep.cleaned++
 	case event.LocalStartMoved:
 		p.checkLocalRetention(replica(), e.Offset)
 	}

@@ -22,7 +22,7 @@ func (p *process) leading(
 ) *logmodel.Replica {
 	x := p.Model.Names[id]
 	if x == nil || x == p.Model.Metadata || topicID != x.TopicID && topicID != [16]byte{} ||
-		p.Stopping || p.isImpaired {
+		p.Stopping || p.isImpaired() {
 		return nil
 	}
 	if r := p.Model.Find(p.ID, x); r != nil && r.Role == logmodel.Leading && r.Since < arrived {

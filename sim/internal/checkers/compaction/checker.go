@@ -4,7 +4,6 @@ package compaction
 
 import (
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
@@ -17,14 +16,12 @@ type Checker struct {
 	ledger     *judge.Ledger
 	tombstones tombstones
 	removable  map[*logmodel.Replica]int64 // when its last compaction began; see removable.go
-	began      map[*logmodel.Replica]scheduler.Instant
 	leftBehind map[*logmodel.Replica]int64 // see noteAssignment
 }
 
 // New starts the checkers.
 func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	c := &Checker{Cluster: model, ledger: l, removable: map[*logmodel.Replica]int64{}}
-	c.began = map[*logmodel.Replica]scheduler.Instant{}
 	c.leftBehind = map[*logmodel.Replica]int64{}
 	c.tombstones.left = map[cleanedBatch][]int64{}
 	c.tombstones.removed = map[*logmodel.Replica]map[int64]bool{}
@@ -36,7 +33,6 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	on.Before[event.ReplicaRemoved].Add(func(r *logmodel.Replica, _ *event.Event) {
 		delete(c.leftBehind, r)
 	})
-	on.Audit.Add(c.checkRemovable)
 	on.Replacing.Add(c.checkReplacement)
 	on.Cleaning.Add(c.checkCleaned)
 	on.Recovering.Add(c.checkInterrupted)

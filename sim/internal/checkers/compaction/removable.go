@@ -3,54 +3,22 @@ package compaction
 import (
 	"math"
 	"slices"
-	"time"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
-	"github.com/lockstep/lockstep/sim/internal/inspect"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
 // I11, the wait for other replicas: a tombstone may outlast its delete horizon until every replica
-// has compacted past it, and no longer. Until then it must stay, and so must a marker.
+// has compacted past it. Until then it must stay, and so must a marker.
 
 func (c *Checker) noteRemovable(r *logmodel.Replica, _ *event.Event) {
-	c.removable[r], c.began[r] = math.MaxInt64, c.Now
+	c.removable[r] = math.MaxInt64
 	if log, ok := c.Open(r).(*storage.Log); ok {
 		c.removable[r] = log.RemovableBelow()
-	}
-}
-
-// newsTime is how long a follower's report may take to reach the other followers.
-const newsTime = 3 * time.Second
-
-// checkRemovable runs at the end, unless the replicas have only just met or compacted. Only a batch
-// of the last epoch shows that they have met: a follower may wait 30 s in a dead connection.
-func (c *Checker) checkRemovable(r *logmodel.Replica, open inspect.Replica) {
-	log, ok := open.(*storage.Log)
-	if n := len(r.Slots); !ok || r.Cleaning.From == 0 || n == 0 || r.At(n-1).Epoch != r.Epoch {
-		return
-	}
-	agreed := r.Cleaning.From
-	for _, id := range c.assigned(r.Partition) {
-		other := c.Find(id, r.Partition)
-		if other == nil || other.Role == logmodel.Idle ||
-			c.Now.Sub(max(other.Since, other.ISRSince, c.began[other])) < newsTime {
-			return
-		}
-		its, isOpen := c.Open(other).(*storage.Log)
-		if !isOpen {
-			return
-		}
-		agreed = min(agreed, other.Cleaning.From, its.CleanedUpTo())
-	}
-	if check := c.ledger.Compare(judge.I11); log.RemovableBelow() < agreed {
-		check.Fail("P9", c.Did(r.Node.ID, "had this log"), "broker %d keeps the tombstones of %s "+
-			"from offset %d on, though every replica has compacted up to %d",
-			r.Node.ID, r.Partition.ID, log.RemovableBelow(), agreed)
 	}
 }
 

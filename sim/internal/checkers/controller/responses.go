@@ -1,5 +1,4 @@
-// Package controller checks that the active controller responds only from committed metadata (I45),
-// and that it keeps the rules which it has to rebuild when it takes over (I46).
+// Package controller checks that the active controller responds only from committed metadata (I45).
 package controller
 
 import (

@@ -15,7 +15,7 @@ import (
 )
 
 // Causes confirms the cause of a coordinator's own actions (groupcauses.go, txncauses.go) and of
-// its negative responses (denials.go), and that state expires when it is due (expiries.go).
+// its negative responses (denials.go).
 //
 // Its model of a node is the requests that the node handles, the node's own logs, and its clock.
 // A deposed coordinator decides from the same facts, so the rules hold during any fault.
@@ -39,13 +39,8 @@ type server struct {
 	shards map[event.Partition]*shard // that it has loaded
 	calls  []*call                    // that it has not responded to yet
 
-	isFull, isImpaired bool // its logs may reject appends
-	missedMoves        bool // its deposed leaders may reject appends
-	hasFailedDir       bool // some of its logs are offline
-	isStopping         bool // its periodic tasks may have ended
-	looked             scheduler.Instant
-	due                map[chore]scheduler.Instant
-	tokens             []token
+	tokens []token
+	looked scheduler.Instant // at the tokens
 }
 
 // shard is the state that a coordinator's own log gives, with the records that are not committed.
@@ -110,21 +105,6 @@ func (c *Causes) onEvent(node *logmodel.Node, e *event.Event) {
 	case event.CoordinatorUnloaded:
 		delete(c.server(node.ID).shards, e.Partition)
 		c.reconsider(c.server(node.ID))
-	case event.LogDirFailed, event.LogDirOffline, event.ReplicaOffline:
-		c.server(node.ID).hasFailedDir = true
-	case event.NodeStopping:
-		c.server(node.ID).isStopping = true
-	case event.DiskFull, event.DiskHasRoom:
-		n := c.server(node.ID)
-		n.isFull, n.due = e.Kind == event.DiskFull, nil
-	case event.BrokerImpaired, event.DiskResponding:
-		switch n := c.server(node.ID); e.Note {
-		case "cut-off": // such a broker still serves
-		case "misses-moves":
-			n.missedMoves = true
-		default:
-			n.isImpaired, n.due = e.Kind == event.BrokerImpaired, nil
-		}
 	}
 	if e.GroupType == 0 {
 		return

@@ -157,28 +157,3 @@ func (c *Causes) checkOffsetCause(s *shard, g *liveGroup, k coordlog.Key, change
 func (c *Causes) retention(n *server) time.Duration {
 	return config.Duration(c.number(n, "offsets.retention.minutes"), time.Minute)
 }
-
-// groupChores lists the expired offsets of empty groups, and the groups that have nothing left.
-func (c *Causes) groupChores(s *shard, now int64) (all []chore) {
-	add := func(what string, written int64) {
-		all = append(all, chore{
-			checker: judge.I28, interval: "offsets.retention.check.interval.ms", what: what,
-			written: written,
-		})
-	}
-	for id, g := range s.groups { // order: chores sorts them
-		if !g.isPresent() || !g.isEmpty() || g.groupType() == event.ShareGroup ||
-			s.log.incomplete[id] != nil || s.store.HasPending(id) {
-			continue
-		}
-		if len(g.offsets) == 0 { // the wait begins again when the group becomes empty again
-			add("deleted the empty group "+id, g.emptied+g.Changed)
-		}
-		for key, e := range g.offsets { // order: likewise
-			if now >= g.expiry(e, c.retention(s.server)) {
-				add("expired "+coordlog.ParseKey(key).String(), e.Offset+g.emptied)
-			}
-		}
-	}
-	return all
-}

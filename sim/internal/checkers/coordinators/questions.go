@@ -39,7 +39,7 @@ func (c *Causes) Handle(node int32, req kmsg.Request, resp kmsg.Response, now sc
 	c.Now = now
 	n := c.server(node)
 	if resp == nil {
-		c.checkExpiries(n)
+		c.checkTokens(n)
 		n.noteTokenRequest(req)
 		c.onRequest(n, req)
 		return

@@ -1,12 +1,16 @@
 package coordinators
 
 import (
+	"time"
+
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A delegation token lasts as long as its settings say (I19). I46 requires its removal.
+// A delegation token lasts as long as its settings say (I19).
+
+const lookEvery = 200 * time.Millisecond
 
 // token is a delegation token that an active controller had in a term.
 type token struct {
@@ -26,6 +30,10 @@ func (n *server) noteTokenRequest(req kmsg.Request) {
 
 // checkTokens requires that a token has expired if the controller removed it without a request.
 func (c *Causes) checkTokens(n *server) {
+	if c.Now.Sub(n.looked) < lookEvery {
+		return
+	}
+	n.looked = c.Now
 	earlier, img := n.tokens, c.Inspector.ControllerImage(n.id)
 	if n.tokens = nil; img == nil {
 		return

@@ -29,13 +29,10 @@ func TestCyclesAreFound(t *testing.T) {
 		}
 		want := false
 		for i := range n {
-			for j := range i {
-				want = want || reach[i][j] && reach[j][i]
-			}
+			want = want || reach[i][i]
 		}
-		got := firstCycle(n, edges)
-		if (got != nil) != want || got != nil && !(reach[got[0]][got[1]] && reach[got[1]][got[0]]) {
-			t.Fatalf("%v: %v, want %t", edges, got, want)
+		if got := hasCycle(edges); got != want {
+			t.Fatalf("%v: %t, want %t", edges, got, want)
 		}
 	})
 }

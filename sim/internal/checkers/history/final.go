@@ -19,7 +19,7 @@ func (h *History) Judge(now scheduler.Instant) []judge.Violation {
 	}
 	h.judgeOutcomes()
 	h.judgeCopies(now)
-	h.judgeCycles(now)
+	h.countCycles()
 	return h.Found()
 }
 

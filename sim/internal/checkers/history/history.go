@@ -1,4 +1,4 @@
-// Package history checks what producers and consumers saw (H1, H2), that transactions are atomic
+// Package history checks what producers and consumers saw (H1), that transactions are atomic
 // (I9), and exactly-once processing (P6).
 package history
 
