@@ -169,11 +169,11 @@ func (l *Ledger) AdmitOn(node int32, room Room, kind Kind, want Want, bytes int6
 	l.forgetOldGrowth(excess > 0)
 	if want == Return {
 		want = Growth
-		if l.admitsInReserve(by, room, New, bytes, excess) {
+		if l.admitsInReserve(by, room, kind, New, bytes, excess) {
 			want = New
 		}
 	}
-	if excess > 0 && !l.admitsInReserve(by, room, want, bytes, excess) {
+	if excess > 0 && !l.admitsInReserve(by, room, kind, want, bytes, excess) {
 		return l.reject(kind, by, node, room, bytes)
 	}
 	if want == Growth {
@@ -196,8 +196,9 @@ var (
 )
 
 // admitsInReserve decides about a request that would take excess bytes of the last quarter.
-func (l *Ledger) admitsInReserve(by holder, room Room, want Want, bytes, excess int64) bool {
-	may, least := ofSmallHolder, min(l.used, room.Limit)/32
+func (l *Ledger) admitsInReserve(by holder, room Room, kind Kind, want Want,
+	bytes, excess int64) bool {
+	may, least := ofSmallHolder, l.leastOfLarge(room, kind)
 	switch {
 	case l.holders.clients.isAmongLargest(by, bytes, least):
 		may = ofLargeClient
@@ -209,6 +210,16 @@ func (l *Ledger) admitsInReserve(by holder, room Room, want Want, bytes, excess 
 	}
 	isRareKind := may == ofSmallHolder && room.OfKind+bytes <= room.Limit/32
 	return isRareKind || room.Used+bytes <= room.Limit*may.fill/32
+}
+
+// leastOfLarge returns the bytes below which a holder is small, even if it is the largest one here.
+// Clients of other nodes may have filled the room of a follower or a broker.
+func (l *Ledger) leastOfLarge(room Room, kind Kind) int64 {
+	used := room.Used
+	if kind == Metadata { // the controller admits all of it, but its own count lacks the replicas
+		used = max(l.used, room.Used-room.OfKind)
+	}
+	return min(used, room.Limit) / 32
 }
 
 func (l *Ledger) grown() (bytes int64) {

@@ -174,3 +174,26 @@ func TestALaterTurnServesTheSameHolder(t *testing.T) {
 		}
 	})
 }
+
+func TestAClientIsNotBlamedForWhatOthersHaveCreatedOnAnotherNode(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		kind       Kind
+		ofKind     int64
+		isAdmitted bool
+	}{
+		{"a follower with many groups", Producers, 0, true},
+		{"a follower with the producers of another leader", Producers, limit * 3 / 4, true},
+		{"a broker with many groups", Metadata, limit / 16, true},
+		{"a broker with this client's topics", Metadata, limit * 3 / 4, false},
+	} {
+		r, only := newRig(t), client{"User:a", "a"}
+		for range 8 {
+			r.add(only, c.kind, New)
+		}
+		theirs := Room{Used: limit * 3 / 4, Limit: limit, OfKind: c.ofKind}
+		if rejection := r.AdmitOn(2, theirs, c.kind, New, item); c.isAdmitted != (rejection == nil) {
+			t.Errorf("%s: the rejection is %v", c.name, rejection)
+		}
+	}
+}
