@@ -1,0 +1,162 @@
+package tier
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/core/replica"
+	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/disk/simstore"
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+func (r *rig) spoilSnapshot(segment int) {
+	r.bucket.Spoil(strings.TrimSuffix(r.logKeys()[segment], ".log")+".snapshot", simstore.Removed)
+}
+
+func TestFollowerContinuesAfterTheFirstUsableSegmentThatReachesTheLeadersDisk(t *testing.T) {
+	for name, c := range map[string]struct {
+		localStart, epochEnd int64
+		arrange              func(*rig)
+		want                 int64 // -1: none
+	}{
+		"at a segment's end":      {20, 31, func(*rig) {}, 20},
+		"within a segment":        {11, 31, func(*rig) {}, 20},
+		"after all segments":      {31, 31, func(*rig) {}, -1},
+		"the epoch ends with it":  {20, 20, func(*rig) {}, 20},
+		"the epoch ends within":   {20, 19, func(*rig) {}, -1},
+		"its snapshot is missing": {20, 31, func(r *rig) { r.spoilSnapshot(1) }, 30},
+		"the last tiered offset":  {10, 31, func(r *rig) { r.dynamic.FetchLastTiered = true }, 30},
+		"an empty follower":       {10, 31, func(*rig) {}, 10},
+	} {
+		r := filled(t, 3)
+		c.arrange(r)
+		r.restartUnder(2, "t-0")
+		got, result := int64(-1), storage.ErrPending
+		r.partition().Restore(replica.LeaderLog{
+			LocalStart: c.localStart,
+			EndOfEpoch: func(_ int32, done func(int64, error)) { done(c.epochEnd, nil) },
+			StartAfter: func(s storage.RemoteState) error { got = s.End; return nil },
+		}, func(err error) { result = err })
+		r.settle()
+		if got != c.want || c.want >= 0 && result != nil || c.want < 0 && !errors.Is(result, errNoSegment) {
+			t.Errorf("%s: continues at %d, want %d; %v", name, got, c.want, result)
+		}
+		if m := r.meter(); m.AuxStateRequests == 0 || (m.AuxStateErrors > 0) != (c.want < 0) || r.m.restorers.used > 0 {
+			t.Errorf("%s: %+v, %d slots in use", name, m, r.m.restorers.used)
+		}
+	}
+}
+
+func TestLeaderRestoresFollowersOnlyFromASegmentThatReachesItsDisk(t *testing.T) {
+	r := filled(t, 2)
+	if !r.partition().CanRestoreFollowers() {
+		t.Error("not with all segments")
+	}
+	r.restart(metadataTopic + "-0")
+	if r.settle(); r.partition().CanRestoreFollowers() {
+		t.Error("also without any")
+	}
+}
+
+func (r *rig) expectLeads(logStart, logEnd int64) {
+	r.Helper()
+	p, log := r.replicas.Partition(tiered), r.log()
+	if !p.IsLeader() || log.LogStartOffset() != logStart || log.LogEndOffset() != logEnd {
+		r.Fatalf("%v with offsets %d to %d, want the leader with %d to %d", p.Role(),
+			log.LogStartOffset(), log.LogEndOffset(), logStart, logEnd)
+	}
+}
+
+func TestLeaderThatLostItsLogContinuesAfterTheStoreWithItsProducers(t *testing.T) {
+	r := newRig(t)
+	r.produce(15)
+	r.elect(topicID, 1)
+	r.append(r.batch(record.BatchOptions{ProducerID: 7}, batchSize))
+	r.produce(15)
+	r.settle()
+	r.deleteRecords(10)
+	r.settle()
+	r.restart("t-0")
+	r.expectLeads(10, 30)
+	r.expectEvents(event.RemoteLogResumed, 1, "continues after the last remote segment")
+	r.expectRead(10, 30)
+	if producers, err := r.replicas.Producers(tiered); len(producers) != 1 || r.log().EpochAt(14) != 0 {
+		t.Errorf("producers %v, %v; epochs %v", producers, err, r.log().Epochs())
+	}
+}
+
+func TestEmptyLeaderSkipsTheOffsetsOfDeletedSegments(t *testing.T) {
+	r := filled(t, 2)
+	r.deleteRecords(20)
+	r.run(3 * r.m.grace())
+	r.restart("t-0")
+	r.expectLeads(20, 20)
+	r.expectEvents(event.RemoteLogResumed, 1, "are deleted")
+}
+
+func TestElectedReplicaWaitsForTheStoreUntilItsTimeout(t *testing.T) {
+	for name, c := range map[string]struct {
+		obstruct         func(*rig) (remedy func())
+		obstacle, caveat string
+		end              int64 // after the timeout
+	}{
+		"the store": {
+			func(r *rig) func() { return r.bucket.Inject(simstore.Fault{Kind: simstore.Reject}).Heal },
+			"segment ", "producers and open transactions are unknown", 20},
+		"the metadata": {
+			func(r *rig) func() {
+				r.metadataErr = kerr.NetworkException
+				return func() { r.metadataErr = nil }
+			}, "is unavailable", "may be used again", 0},
+	} {
+		for _, isRemedied := range []bool{true, false} {
+			t.Run(name, func(t *testing.T) {
+				r := filled(t, 2)
+				remedy := c.obstruct(r)
+				r.restart("t-0")
+				if r.run(r.dynamic.ResumeTimeout - 4*time.Second); !r.replicas.Partition(tiered).IsResuming() {
+					t.Fatal("the replica does not wait")
+				}
+				r.expectEvents(event.RemoteResumeWaiting, 1, c.obstacle)
+				if isRemedied {
+					remedy()
+					r.settle()
+					r.expectLeads(0, 20)
+					return
+				}
+				r.run(5 * time.Second)
+				r.expectLeads(0, c.end)
+				r.expectEvents(event.RemoteLogResumed, 1, c.caveat)
+			})
+		}
+	}
+}
+
+func TestUncleanLeaderContinuesAfterTheStoreOnlyIfItsLogEndsEarlier(t *testing.T) {
+	for end, want := range map[int64]int64{15: 30, 29: 30, 30: 30, 31: 31} {
+		r := newRig(t, keepsLocalSegments)
+		r.produce(31)
+		r.settle()
+		r.elect(topicID, 2)
+		r.log().TruncateTo(end, r.must)
+		r.settle()
+		r.electUncleanly()
+		r.settle()
+		r.expectLeads(0, want)
+		if keepsLog := r.log().LocalStartOffset() == 0; keepsLog != (end >= 30) {
+			t.Errorf("a log up to %d has local start %d", end, r.log().LocalStartOffset())
+		}
+	}
+}
+
+func (r *rig) electUncleanly() {
+	change := metadata.NewPartitionChange(topicID, 0)
+	change.Leader, change.LeaderRecoveryState = 1, 1
+	r.apply(change)
+}
