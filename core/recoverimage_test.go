@@ -50,3 +50,20 @@ func TestRecoveryTrustsNoISR(t *testing.T) {
 		}
 	}
 }
+
+func TestRecoveryNamesAReplicaAsTheLastLeaderOfALeaderlessPartition(t *testing.T) {
+	for want, r := range map[string]metadata.PartitionRecord{
+		"[2]": {LastKnownElr: []int32{2}, EligibleLeaderReplicas: []int32{3}},
+		"[3]": {LastKnownElr: []int32{9}, EligibleLeaderReplicas: []int32{3}}, // 9 was reassigned away
+		"[1]": {Isr: []int32{1}},
+		"[]":  {},
+	} {
+		r.Replicas, r.Leader = []int32{1, 2, 3}, metadata.NoLeader
+		withELR, without := r, r
+		depose(&withELR, false, true)
+		depose(&without, false, false)
+		if fmt.Sprint(withELR.LastKnownElr) != want || fmt.Sprint(without.Isr) != want {
+			t.Errorf("last known ELR %v, ISR %v, want %s", withELR.LastKnownElr, without.Isr, want)
+		}
+	}
+}

@@ -60,3 +60,22 @@ func TestIdleConnectionsMakePlaceInTheEnd(t *testing.T) {
 		t.Error("more are closed than wait")
 	}
 }
+
+func TestConnectionsThatWaitOnTwoListenersCostNoMoreOverTime(t *testing.T) {
+	c := startCrowded(t)
+	for _, dial := range []func() *client{c.client, c.controllerClient} {
+		for open := 0; dial().isServed(); open++ {
+			if open > c.most {
+				t.Fatal("there is no limit")
+			}
+		}
+	}
+	eventsIn := func(d time.Duration) uint64 {
+		before := c.world.Stats()
+		c.wait(d)
+		return c.world.Stats() - before
+	}
+	if first, next := eventsIn(6*time.Second), eventsIn(6*time.Second); next > 2*first {
+		t.Errorf("%d events in six seconds, and %d in the next six", first, next)
+	}
+}

@@ -3,6 +3,7 @@ package api_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -110,6 +111,27 @@ func TestInternalTopicsAreMadeWithTheClientsRights(t *testing.T) {
 		c.code(topic, resp.ErrorCode, kerr.StreamsInvalidTopology)
 		if !strings.Contains(*resp.ErrorMessage, topic) {
 			t.Errorf("the client is not told that it cannot use %s: %s", topic, *resp.ErrorMessage)
+		}
+	}
+}
+
+func TestMemberLearnsWhyATopicWasNotCreatedButNoStaleReason(t *testing.T) {
+	x := start(t, 1, "offsets.topic.replication.factor=1").client()
+	x.topic("lines", 1)
+	join := streamsJoin("m", "lines", "mine")
+	join.Topology.Subtopologies[0].StateChangelogTopics[0].ReplicationFactor = 3
+	find := &kmsg.FindCoordinatorRequest{Version: 4, CoordinatorKeys: []string{"app"}}
+	isTold := func() (is bool) {
+		ask[*kmsg.FindCoordinatorResponse](x, find)
+		for _, s := range ask[*kmsg.StreamsGroupHeartbeatResponse](x, join).Status {
+			is = is || strings.Contains(s.StatusDetail, "could not be created: mine (")
+		}
+		return is
+	}
+	for range 2 {
+		x.until("the member learns the reason", func() bool { x.wait(time.Second); return isTold() })
+		if x.wait(time.Minute); isTold() {
+			t.Fatal("the reason outlasts a minute")
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 
@@ -145,5 +146,21 @@ func TestADeltaNamesWhatARecordTouches(t *testing.T) {
 	if !slices.Equal(d.Topics, []string{"a"}) || !slices.Equal(d.Partitions, []event.Partition{{Topic: "a", Index: 0}}) || !slices.Equal(d.Brokers, []int32{4}) ||
 		!d.Features || !d.ProducerIDs || !slices.Equal(d.Deleted, []TopicRef{{"a", idA}}) || len(d.Configs) != 1 {
 		t.Errorf("delta %+v", d)
+	}
+}
+
+func TestAMetadataTransactionPublishesTheDeltaOfItsRecords(t *testing.T) {
+	records := []Record{
+		&RegisterBrokerRecord{BrokerID: 1}, &TopicRecord{"a", idA},
+		&PartitionRecord{TopicID: idA, Replicas: []int32{1}, Isr: []int32{1}, Directories: make([][16]byte, 1)},
+		&ConfigRecord{ResourceTopic, "a", "k", text("v")},
+	}
+	plain, within := newLoaderTest(t), newLoaderTest(t)
+	plain.OnCommit(plain.batch(false, records...), plain.next)
+	within.OnCommit(within.batch(false, append([]Record{&BeginTransactionRecord{}}, records...)...), within.next)
+	within.OnCommit(within.batch(false, &EndTransactionRecord{}), within.next)
+	got, want := within.published[len(within.published)-1].delta, plain.published[0].delta
+	if !reflect.DeepEqual(got, want) || len(want.Partitions) != 1 {
+		t.Errorf("delta %+v, want %+v", got, want)
 	}
 }

@@ -406,3 +406,14 @@ func TestSettingALogAsideSucceedsIfItsSwapFails(t *testing.T) {
 		t.Error("the partition could get a second log")
 	}
 }
+
+func TestAFutureLogOfAFailedDirectoryCostsNoCleanShutdown(t *testing.T) {
+	n := newTwoDirs(t)
+	n.mustOpen()
+	n.append(n.create(n.dirs[0], testPartition, 1), batch(0, 0, 1, 100, 1), 0)
+	n.copied(n.dirs[1])
+	if n.m.Fail(n.dirs[1], disk.ErrIO); n.m.Future(testPartition) != nil {
+		t.Error("the future log is still registered")
+	}
+	n.must("shutdown", n.m.Shutdown)
+}

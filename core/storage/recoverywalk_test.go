@@ -310,3 +310,24 @@ func TestAFlippedBitAboveTheRecoveryPointIsNoTornWrite(t *testing.T) {
 		r.expectWholeAfterRepair()
 	}
 }
+
+// A follower of a compacted topic has gaps that its own cleaner does not explain.
+func TestATornTailTakesNoValidBatchWhereverAGapIs(t *testing.T) {
+	for _, bases := range [][]int64{{0, 1, 2, 3}, {0, 1, 2, 13}, {0, 1, 12, 13}, {0, 11, 12, 13}} {
+		var file []byte
+		for _, base := range bases {
+			file = append(file, batch(base, 0, 1, 30, 1)...)
+		}
+		valid := int64(len(file))
+		file = append(file, batch(bases[3]+1, 0, 1, 30, 1)[:record.HeaderSize+5]...)
+		w := NewWalker(WalkOptions{Size: int64(len(file)), End: NoEnd})
+		var spans []Span
+		for r, more := w.Next(); more; r, more = w.Next() {
+			spans = append(spans, w.Feed(copy(r.Buf, file[r.Pos:]), nil)...)
+		}
+		if last := spans[len(spans)-1]; len(spans) != 5 || last.Kind != SpanTorn || last.Pos != valid {
+			t.Errorf("offsets %v: %d spans, the last from byte %d instead of %d", bases, len(spans),
+				last.Pos, valid)
+		}
+	}
+}

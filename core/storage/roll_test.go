@@ -177,3 +177,22 @@ func TestUnsettledSegmentsAreFew(t *testing.T) {
 		t.Errorf("%d of 100 appends are done; up to %d segments were not settled", acked, most)
 	}
 }
+
+func TestARollThatWaitsForTheBacklogEndsWithItsLog(t *testing.T) {
+	for name, end := range map[string]func(*Log){
+		"deleted": func(l *Log) { l.Delete(func(error) {}) },
+		"failed":  func(l *Log) { l.stop("log directory", disk.ErrIO) },
+	} {
+		n := newNode(t, 1)
+		l := n.open(n.options(smallConfig()))
+		for range mostBehind + 1 { // none begins in this turn
+			l.upkeep.queue("test", func(done func(error)) { done(nil) }, nil)
+		}
+		caughtUp := false
+		if l.upkeep.catchUp(func() { caughtUp = true }); caughtUp {
+			t.Fatal("the roll does not wait")
+		}
+		end(l)
+		n.run("the roll of a log that is "+name, &caughtUp)
+	}
+}
