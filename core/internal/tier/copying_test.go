@@ -2,10 +2,12 @@ package tier
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk/simstore"
 	"github.com/lockstep/lockstep/internal/format/remotelog"
@@ -27,7 +29,8 @@ func TestClosedSegmentsAreCopiedOnceAndThenLeaveTheDisk(t *testing.T) {
 			r.expect(0, 30, 0, 10, 20)
 			r.expectEvents(event.RemoteCopyFinished, 3, "")
 			want := TopicMeter{
-				Topic: "t", CopyBytes: 3 * segmentSize, CopyRequests: 3, SizeBytes: 3 * segmentSize, Segments: 3,
+				Topic: "t", CopyBytes: 3 * segmentSize, CopyRequests: 3, SizeBytes: 3 * segmentSize,
+				Segments: 3,
 			}
 			if got := r.meter(); got != want || r.segments != 3 {
 				t.Errorf("%+v, and %d segments in memory", got, r.segments)
@@ -196,7 +199,9 @@ func TestAbandonedCopyLeavesNoObjectEvenIfItsUploadLandsLate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := filled(t, 1)
-			late := r.bucket.Inject(simstore.Fault{Kind: simstore.LandLate, Ops: simstore.OpPut, Delay: timeout})
+			late := r.bucket.Inject(simstore.Fault{
+				Kind: simstore.LandLate, Ops: simstore.OpPut, Delay: timeout,
+			})
 			r.produce(10)
 			r.until("the upload has begun", func() bool { return late.Effects() > 0 })
 			abandon(r)
@@ -296,7 +301,8 @@ func TestNewLeaderCopiesNothingIntoAStoreThatLacksItsEarlierSegments(t *testing.
 		r.produce(10)
 		r.settle()
 		isReport := func(e event.Event) bool { return e.Kind == event.RemoteStoreMismatch }
-		if got := r.log().LocalStartOffset(); got != want || slices.ContainsFunc(r.events, isReport) != (removed == 2) {
+		got := r.log().LocalStartOffset()
+		if got != want || slices.ContainsFunc(r.events, isReport) != (removed == 2) {
 			t.Errorf("without %d of 2 segments: local start %d", removed, got)
 		}
 	}
@@ -312,5 +318,98 @@ func TestStopCancelsRequestsAndBeginsNoOthers(t *testing.T) {
 	before, open := r.bucket.Stats(), len(r.m.store.requests)
 	if r.run(time.Minute); r.bucket.Stats() != before || open > 0 {
 		t.Errorf("%d requests were open; %+v, then %+v", open, before, r.bucket.Stats())
+	}
+}
+
+func TestBacklogIsCopiedAndDeletedWithoutWaitingForTheNextTick(t *testing.T) {
+	r := newRig(t, func(r *rig) { r.cfg.TaskInterval, r.topic.CopyDisabled = time.Hour, true })
+	r.produce(10*(removalBatch+2) + 1)
+	r.topic.CopyDisabled = false
+	r.reconfigure()
+	end := r.log().LogEndOffset() - 1
+	if got := r.log().LocalStartOffset(); got != end {
+		t.Fatalf("local start %d", got)
+	}
+	r.deleteRecords(end)
+	r.elect(topicID, 1)
+	r.settle()
+	r.expect(end, end)
+}
+
+func TestCopyWhoseRecordsExpireDuringAnOutageIsAbandoned(t *testing.T) {
+	r := filled(t, 1)
+	outage := r.bucket.Inject(simstore.Fault{Kind: simstore.LoseResponse, Ops: simstore.OpPut})
+	r.produce(10)
+	r.settle()
+	r.deleteRecords(20)
+	outage.Heal()
+	r.run(4 * r.m.grace())
+	if r.expectOnlyMarker(); r.partition().copier.attempt != nil || len(r.m.janitor.abandoned) > 0 {
+		t.Error("the broker still knows the copy")
+	}
+}
+
+func TestMetadataTopicIsRequestedUntilItExists(t *testing.T) {
+	r := newRig(t, func(r *rig) { r.metadataErr = kerr.NotController })
+	r.produce(11)
+	if r.settle(); !r.m.Measure().MetadataFailing {
+		t.Error("the meter shows no outage")
+	}
+	r.expect(0, 0)
+	r.metadataErr = nil
+	r.settle()
+	r.expect(0, 10, 0)
+}
+
+func TestCopyContinuesAsSoonAsTheMetadataTopicHasALeaderAgain(t *testing.T) {
+	r := filled(t, 1)
+	slow := r.bucket.Inject(simstore.Fault{
+		Kind: simstore.Slow, Ops: simstore.OpPut, Delay: interval / 2,
+	})
+	r.produce(10)
+	r.until("the upload has begun", func() bool { return slow.Effects() > 0 })
+	r.elect(metadataID, metadata.NoLeader)
+	r.run(10 * interval)
+	r.expect(0, 10, 0, 10)
+	r.elect(metadataID, 1)
+	r.m.Apply(r.image, &metadata.Delta{Topics: []string{metadataTopic}})
+	if r.run(50 * time.Millisecond); r.m.shards[0].reads.failures > 0 {
+		t.Error("the shard waits for the end of its backoff")
+	}
+	r.settle()
+	if r.expect(0, 20, 0, 10); r.meter().CopyRequests != 2 {
+		t.Errorf("%+v", r.meter())
+	}
+}
+
+func TestInterruptedReadBackContinuesWhereItWas(t *testing.T) {
+	for _, isFollower := range []bool{false, true} {
+		r := filled(t, 1, func(r *rig) { r.cfg.TaskInterval = 2 * interval })
+		if isFollower {
+			keepsLocalSegments(r)
+			r.reconfigure()
+			r.produce(10)
+			r.settle()
+			r.elect(topicID, 2)
+			r.settle()
+		}
+		var positions []int64
+		r.bucket.ObserveDownloads(func(d simstore.Download) {
+			if !strings.HasSuffix(d.Key, ".log") || len(d.Bytes) < batchSize {
+				return
+			}
+			if positions = append(positions, d.Pos/batchSize); len(positions) == 2 {
+				r.loop.After(interval/2, r.bucket.Inject(simstore.Fault{Kind: simstore.Reject}).Heal)
+			}
+		})
+		if r.logConfig.LocalRetentionBytes = 1; !isFollower {
+			r.produce(10)
+		}
+		r.reconfigure()
+		r.run(10 * interval)
+		if r.expect(0, 20, 0, 10); len(positions) < 5 ||
+			!slices.Equal(positions[:5], []int64{0, 2, 4, 6, 8}) {
+			t.Errorf("follower %t: downloads at the batches %v", isFollower, positions)
+		}
 	}
 }

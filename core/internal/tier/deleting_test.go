@@ -27,6 +27,11 @@ func TestRetentionBytesCountsEachByteOfBothTiersOnce(t *testing.T) {
 		r.reconfigure()
 		r.expect(stored[0], 30, stored...)
 		r.expectRead(stored[0], 30)
+		r.logConfig.RetentionBytes = 0
+		r.reconfigure()
+		if len(r.logKeys()) > 0 {
+			t.Errorf("retention.bytes=0 keeps %v", r.logKeys())
+		}
 	}
 }
 
@@ -150,4 +155,73 @@ func TestLogStartPassesAGapOnlyIfTheStoreLacksItsRecords(t *testing.T) {
 			t.Errorf("%+v: log start %d", c, got)
 		}
 	}
+}
+
+// Apache Kafka's records lack the offset at which their topic existed.
+func TestSegmentsOfKafkaGoAtOnceIfTheBrokerSeesTheirTopicDeleted(t *testing.T) {
+	r := newRig(t)
+	r.image.SetOffset(0, 1)
+	r.produce(11)
+	r.settle()
+	r.image.SetOffset(200, 1)
+	r.apply(&metadata.RemoveTopicRecord{TopicID: topicID})
+	if r.settle(); len(r.logKeys()) != 1 {
+		t.Fatal("the segment is deleted without evidence")
+	}
+	r.m.ticker.Stop()
+	r.m.Apply(r.image, &metadata.Delta{Deleted: []metadata.TopicRef{{Name: "t", ID: topicID}}})
+	if r.settle(); len(r.logKeys()) > 0 {
+		t.Error("the segment is kept")
+	}
+}
+
+func TestTopicThatIsDeletedDuringACopyAndAnOutageLeavesNoObject(t *testing.T) {
+	r := filled(t, 1)
+	lost := r.bucket.Inject(simstore.Fault{Kind: simstore.LoseResponse, Ops: simstore.OpPut})
+	denied := r.bucket.Inject(simstore.Fault{Kind: simstore.Reject, Ops: simstore.OpDelete})
+	r.produce(10)
+	r.until("the upload has begun", func() bool { return lost.Effects() > 0 })
+	if r.apply(&metadata.RemoveTopicRecord{TopicID: topicID}); r.isUploading() {
+		t.Error("the upload is not canceled")
+	}
+	r.settle()
+	denied.Heal()
+	r.run(4 * r.m.grace())
+	if r.expectOnlyMarker(); r.m.Measure().Deleted.DeleteErrors == 0 ||
+		len(r.m.janitor.abandoned) > 0 {
+		t.Errorf("%+v, abandoned %v", r.m.Measure().Deleted, r.m.janitor.abandoned)
+	}
+}
+
+func (r *rig) isUploading() bool {
+	return slices.ContainsFunc(r.m.store.requests, func(q *request) bool { return q.op == opWrite })
+}
+
+func TestDeposedLeaderDeletesNothingThatWaitedForASlot(t *testing.T) {
+	r := filled(t, 2)
+	r.m.expirers.acquire(func() {})
+	r.deleteRecords(10)
+	r.settle()
+	r.elect(topicID, 2)
+	r.m.expirers.release()
+	r.settle()
+	r.expect(10, 20, 0, 10)
+	r.elect(topicID, 1)
+	r.settle()
+	r.expect(10, 20, 10)
+}
+
+func TestGapIsClosedOnceTheStoreCanBeListed(t *testing.T) {
+	r := filled(t, 1)
+	for _, key := range r.bucket.Keys(r.cfg.Layout.Prefix(r.partition().id)) {
+		r.bucket.RemoveObject(key)
+	}
+	denied := r.bucket.Inject(simstore.Fault{Kind: simstore.Reject, Ops: simstore.OpList})
+	r.restart(metadataTopic + "-0")
+	r.produce(10) // its copy begins where the gap ends
+	r.settle()
+	r.expectEvents(event.RemoteRecordsMissing, 0, "")
+	denied.Heal()
+	r.settle()
+	r.expect(10, 20, 10)
 }

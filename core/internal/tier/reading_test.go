@@ -3,6 +3,7 @@ package tier
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -17,8 +18,8 @@ import (
 )
 
 // unevenLog has 60 remote batches or more, of which some are larger than a block.
-func unevenLog(t *testing.T) *rig {
-	r := newRig(t)
+func unevenLog(t *testing.T, changes ...func(*rig)) *rig {
+	r := newRig(t, changes...)
 	for i := range 80 {
 		size := []int{150, 256, 1400, 150, 400, 512, 200}[i%7]
 		r.append(r.batch(record.BatchOptions{ProducerID: record.NoProducerID}, size))
@@ -29,10 +30,12 @@ func unevenLog(t *testing.T) *rig {
 }
 
 func TestRemoteReadReturnsTheLogsBatchesWithinItsLimits(t *testing.T) {
-	r := unevenLog(t)
+	rigs := []*rig{unevenLog(t), unevenLog(t, hasSparseIndexes)}
 	rapid.Check(t, func(t *rapid.T) {
+		r := rigs[rapid.IntRange(0, 1).Draw(t, "sparse")]
 		q := storage.ReadRequest{
-			Offset: rapid.Int64Range(0, 59).Draw(t, "offset"), MaxBytes: rapid.IntRange(1, 2000).Draw(t, "bytes"),
+			Offset: rapid.Int64Range(0, 59).Draw(t, "offset"), MaxBytes: rapid.IntRange(1, 2000).Draw(t,
+				"bytes"),
 			MinOneBatch: rapid.Bool().Draw(t, "at least one"),
 		}
 		q.UpTo = q.Offset + rapid.Int64Range(0, 10).Draw(t, "records")
@@ -51,8 +54,11 @@ func TestRemoteReadReturnsTheLogsBatchesWithinItsLimits(t *testing.T) {
 			t.Fatalf("the cache has %d bytes", m.CacheBytes)
 		}
 	})
-	if r.run(dropAfter + 2*interval); r.m.Measure().CacheBytes != 0 || len(r.m.cache.segments) > 0 {
-		t.Errorf("an idle cache keeps %d bytes", r.m.Measure().CacheBytes)
+	for _, r := range slices.Repeat(rigs, 2) { // the second read follows an idle time
+		r.expectRead(0, 60)
+		if r.run(dropAfter + 2*interval); r.m.Measure().CacheBytes != 0 || len(r.m.cache.segments) > 0 {
+			t.Errorf("an idle cache keeps %d bytes", r.m.Measure().CacheBytes)
+		}
 	}
 }
 
@@ -204,7 +210,7 @@ func (r *rig) findTimestamp(timestamp int64, limit time.Duration) *replica.ListO
 }
 
 func TestSearchByTimestampFindsTheFirstRemoteRecordThatIsNotOlder(t *testing.T) {
-	r := filled(t, 3)
+	r := filled(t, 3, hasSparseIndexes)
 	r.deleteRecords(3)
 	for offset, b := range r.batches {
 		want := replica.ListOffsetResult{Offset: max(int64(offset), 3)}
@@ -268,4 +274,113 @@ func TestReadFailsOnceTheMetadataTopicIsReportedAsUnavailable(t *testing.T) {
 		t.Errorf("a read returns %v", err)
 	}
 	r.expectEvents(event.RemoteMetadataFailing, 1, "NETWORK_EXCEPTION")
+}
+
+func TestSearchFailsIfItsSegmentCannotBeRead(t *testing.T) {
+	for _, suffix := range []string{".log", ".timeindex"} {
+		r := filled(t, 1)
+		r.bucket.RemoveObject(strings.TrimSuffix(r.logKeys()[0], ".log") + suffix)
+		got := r.findTimestamp(0, 0)
+		if r.run(interval); got.Err != kerr.KafkaStorageError {
+			t.Errorf("without %s: %+v", suffix, *got)
+		}
+	}
+}
+
+func TestIndexCacheKeepsTheMostRecentlyUsedThatFit(t *testing.T) {
+	r := filled(t, 4, func(r *rig) { r.dynamic.Readers = 1 })
+	r.expectRead(0, 1)
+	r.dynamic.IndexCacheBytes = 2 * r.m.cache.indexBytes
+	r.reconfigure()
+	for _, offset := range []int64{10, 0, 20} {
+		r.run(time.Millisecond)
+		r.expectRead(offset, offset+1)
+	}
+	var kept []int64
+	for _, s := range r.m.cache.segments {
+		if s.index != nil {
+			kept = append(kept, s.Start)
+		}
+	}
+	if !slices.Equal(kept, []int64{0, 20}) || r.m.cache.indexBytes != r.dynamic.IndexCacheBytes {
+		t.Errorf("%d bytes, of the segments at %v", r.m.cache.indexBytes, kept)
+	}
+}
+
+func TestFullCacheServesANewReaderOnceMemoryIsFree(t *testing.T) {
+	for name, c := range map[string]struct {
+		holds bool // responses keep the blocks; else their readers never come back
+		waits time.Duration
+	}{"responses": {true, 5 * time.Second}, "unread blocks": {false, unreadGrace / 2}} {
+		r := filled(t, 6, func(r *rig) { r.dynamic.Readers = 1 })
+		var held []replica.RemoteRecords
+		for o := int64(0); o < 60; o += 10 { // loads the indexes
+			r.m.cache.needIndex(r.m.cache.open(r.partition().view().chain[o/10].segment, r.partition()))
+		}
+		r.run(interval)
+		offset := int64(-2)
+		for r.m.Measure().PendingReads == 0 && offset < 58 {
+			offset += 2
+			r.partition().Read(from(offset), false)
+			if r.run(5 * time.Millisecond); c.holds {
+				got, _ := r.partition().Read(from(offset), false)
+				held = append(held, got)
+			}
+		}
+		r.run(c.waits)
+		if m := r.m.Measure(); m.PendingReads != 1 || m.CacheBytes > m.CacheLimit {
+			t.Fatalf("%s: at offset %d: %+v", name, offset, m)
+		}
+		for i := range held {
+			held[i].Release()
+		}
+		r.run(map[bool]time.Duration{true: 10 * time.Millisecond, false: unreadGrace}[c.holds])
+		if got, err := r.partition().Read(from(offset), false); err != nil || got.Len != batchSize {
+			t.Errorf("%s: %d bytes, %v", name, got.Len, err)
+		}
+	}
+}
+
+// refetch replaces the log from an offset on with later batches, as a follower of a compacted topic
+// gets them.
+func (r *rig) refetch(end int64, batches []record.Batch) {
+	r.elect(topicID, 2)
+	r.log().TruncateTo(end, r.must)
+	r.settle()
+	for _, b := range batches {
+		_, err := r.log().AppendAsFollower(slices.Clone(b), nil, r.must)
+		r.must(err)
+	}
+	r.settle()
+}
+
+func TestFollowerOfACompactedLogLearnsItsEpochsFromTheStore(t *testing.T) {
+	r := newRig(t, keepsLocalSegments)
+	r.produce(25)
+	r.elect(topicID, 1)
+	r.produce(16)
+	r.settle()
+	outage := r.bucket.Inject(simstore.Fault{Kind: simstore.Unavailable})
+	r.refetch(5, r.batches[25:])
+	if epoch := r.log().EpochAt(15); epoch != 1 {
+		t.Fatalf("the follower knows that offset 15 has epoch %d", epoch)
+	}
+	outage.Heal()
+	r.settle()
+	before := r.bucket.Stats().Gets
+	r.settle()
+	if covered := r.partition().currentView().coveredFrom(0, anySpan); covered != 40 ||
+		r.log().EpochAt(24) != 0 || r.bucket.Stats().Gets > before+3 { // the marker, once a tick
+		t.Errorf("epochs %v, copied up to %d", r.log().Epochs(), covered)
+	}
+}
+
+func TestReadAheadGrowsFromOneBlockToFour(t *testing.T) {
+	r := filled(t, 2, func(r *rig) { r.dynamic.Readers = 8 })
+	for _, step := range []struct{ offset, blocks int64 }{{0, 2}, {2, 5}, {4, 7}} {
+		r.expectRead(step.offset, step.offset+1)
+		if r.run(interval); int64(len(r.m.cache.blocks)) != step.blocks {
+			t.Errorf("after offset %d the cache has %d blocks", step.offset, len(r.m.cache.blocks))
+		}
+	}
 }

@@ -31,7 +31,8 @@ func TestOnlyATransientErrorIsRetriedAndNoneDuringAnOutage(t *testing.T) {
 		tries     []int64 // after each request
 		isFailing []bool
 	}{
-		{simstore.Unavailable, disk.ErrStoreUnavailable, []int64{3, 6, 9, 10}, []bool{false, false, true, true}},
+		{simstore.Unavailable, disk.ErrStoreUnavailable, []int64{3, 6, 9, 10}, []bool{false, false,
+			true, true}},
 		{simstore.Reject, disk.ErrStoreRejected, []int64{1, 2}, []bool{true, true}},
 		{simstore.Hang, errTimedOut, []int64{1, 2}, []bool{true, true}},
 	} {
@@ -39,7 +40,8 @@ func TestOnlyATransientErrorIsRetriedAndNoneDuringAnOutage(t *testing.T) {
 		fault := r.bucket.Inject(simstore.Fault{Kind: c.kind})
 		for i := range c.tries {
 			err := r.put(1)
-			if !errors.Is(err, c.want) || fault.Effects() != c.tries[i] || r.m.store.isFailing() != c.isFailing[i] {
+			if !errors.Is(err, c.want) || fault.Effects() != c.tries[i] ||
+				r.m.store.isFailing() != c.isFailing[i] {
 				t.Errorf("%v, request %d: %v after %d tries", c.kind, i, err, fault.Effects())
 			}
 		}
@@ -125,5 +127,43 @@ func TestTableFollowsAMetadataTopicThatLosesOrDeletesRecords(t *testing.T) {
 		if r.settle(); r.segments != 1 || r.partition().remote().segments[0].Start != 20 {
 			t.Errorf("node %d: %d segments after retention", nodeID, r.segments)
 		}
+	}
+}
+
+func TestLargeUploadHasAFurtherTimeoutForEach32MiB(t *testing.T) {
+	r := idleRig(t)
+	r.bucket.Inject(simstore.Fault{Kind: simstore.LoseResponse})
+	var err error
+	r.m.store.begin(opWrite, "k", 2*bytesPerTimeout, func(to disk.Store,
+		done func(error)) disk.Cancel {
+		return to.Put("k", disk.Body{Bytes: []byte{1}}, done)
+	}, func(e error) { err = e })
+	if r.run(3*timeout - interval); err != nil {
+		t.Errorf("too early: %v", err)
+	}
+	if r.run(2 * interval); !errors.Is(err, errTimedOut) {
+		t.Errorf("after three timeouts: %v", err)
+	}
+}
+
+func TestRequestThatIsCanceledBetweenTwoTriesIsNotSentAgain(t *testing.T) {
+	r := idleRig(t)
+	fault := r.bucket.Inject(simstore.Fault{Kind: simstore.Unavailable})
+	var err error
+	cancel := r.m.store.put("k", disk.Body{Bytes: []byte{1}}, func(e error) { err = e })
+	r.run(firstBackoff / 2)
+	cancel()
+	if r.settle(); !errors.Is(err, disk.ErrCanceled) || fault.Effects() != 1 {
+		t.Errorf("%v after %d tries", err, fault.Effects())
+	}
+}
+
+func TestCountersOfDeletedTopicsAreSummedWithoutTheirGauges(t *testing.T) {
+	counters := TopicMeter{"", 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 0, 0, 0, 0, 0, 0}
+	all := counters
+	all.SizeBytes, all.CopyLagBytes = 12, 13
+	var sum TopicMeter
+	if sum.addCounters(&all); sum != counters {
+		t.Errorf("%+v", sum)
 	}
 }

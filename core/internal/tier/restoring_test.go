@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/simstore"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -44,11 +45,29 @@ func TestFollowerContinuesAfterTheFirstUsableSegmentThatReachesTheLeadersDisk(t 
 			StartAfter: func(s storage.RemoteState) error { got = s.End; return nil },
 		}, func(err error) { result = err })
 		r.settle()
-		if got != c.want || c.want >= 0 && result != nil || c.want < 0 && !errors.Is(result, errNoSegment) {
+		if got != c.want || c.want >= 0 && result != nil ||
+			c.want < 0 && !errors.Is(result, errNoSegment) {
 			t.Errorf("%s: continues at %d, want %d; %v", name, got, c.want, result)
 		}
-		if m := r.meter(); m.AuxStateRequests == 0 || (m.AuxStateErrors > 0) != (c.want < 0) || r.m.restorers.used > 0 {
+		m := r.meter()
+		if m.AuxStateRequests == 0 || (m.AuxStateErrors > 0) != (c.want < 0) || r.m.restorers.used > 0 {
 			t.Errorf("%s: %+v, %d slots in use", name, m, r.m.restorers.used)
+		}
+	}
+}
+
+func TestRestorationEndsWithTheErrorOfTheLeaderOrOfTheStore(t *testing.T) {
+	for leaderErr, want := range map[error]error{
+		kerr.FencedLeaderEpoch: kerr.FencedLeaderEpoch, nil: disk.ErrStoreRejected,
+	} {
+		r := filled(t, 1)
+		r.bucket.Inject(simstore.Fault{Kind: simstore.Reject})
+		var got error
+		r.partition().Restore(replica.LeaderLog{
+			EndOfEpoch: func(_ int32, done func(int64, error)) { done(11, leaderErr) },
+		}, func(err error) { got = err })
+		if r.settle(); !errors.Is(got, want) {
+			t.Errorf("%v, want %v", got, want)
 		}
 	}
 }
@@ -86,9 +105,21 @@ func TestLeaderThatLostItsLogContinuesAfterTheStoreWithItsProducers(t *testing.T
 	r.expectLeads(10, 30)
 	r.expectEvents(event.RemoteLogResumed, 1, "continues after the last remote segment")
 	r.expectRead(10, 30)
-	if producers, err := r.replicas.Producers(tiered); len(producers) != 1 || r.log().EpochAt(14) != 0 {
+	if producers, err := r.replicas.Producers(tiered); len(producers) != 1 ||
+		r.log().EpochAt(14) != 0 {
 		t.Errorf("producers %v, %v; epochs %v", producers, err, r.log().Epochs())
 	}
+}
+
+func TestResumedLeaderReportsATransactionThatLostItsMarker(t *testing.T) {
+	r := newRig(t)
+	r.append(r.batch(record.BatchOptions{ProducerID: 7, Transactional: true}, batchSize))
+	r.produce(10)
+	r.append(record.BuildMarker(7, 0, record.Marker{Commit: true}, r.loop.UnixMilli()))
+	r.settle()
+	r.restart("t-0")
+	r.expectLeads(0, 10)
+	r.expectEvents(event.RemoteLogResumed, 1, "the transaction at offset 0 has lost its marker")
 }
 
 func TestEmptyLeaderSkipsTheOffsetsOfDeletedSegments(t *testing.T) {

@@ -80,6 +80,7 @@ func newRig(t fataler, changes ...func(*rig)) *rig {
 	return r
 }
 
+func hasSparseIndexes(r *rig)   { r.logConfig.IndexIntervalBytes = 1500 }
 func keepsLocalSegments(r *rig) { r.logConfig.LocalRetentionBytes = -1 }
 
 func (r *rig) start() {
@@ -97,6 +98,9 @@ func (r *rig) start() {
 		Image: func() *metadata.Image { return r.image }, Replicas: r.replicas, Send: r.serve,
 		SetSegments: func(n int) { r.segments = n }, MetadataTopic: metadataTopic,
 		Create: func() {
+			if r.metadataErr != nil || r.image.Topic(metadataTopic) != nil {
+				return
+			}
 			r.must(r.image.Apply(&metadata.TopicRecord{Name: metadataTopic, TopicID: metadataID}))
 			r.must(r.image.Apply(&metadata.PartitionRecord{
 				TopicID: metadataID, Replicas: []int32{1}, Isr: []int32{1}, Leader: 1,
@@ -159,8 +163,11 @@ func (r *rig) serve(_ int32, request kmsg.Request, done func(kmsg.Response, erro
 			Timestamp: p.Timestamp, CurrentLeaderEpoch: p.CurrentLeaderEpoch, ReplicaID: req.ReplicaID,
 		}
 		r.replicas.ListOffset(id, q, func(got replica.ListOffsetResult) {
-			parts := []kmsg.ListOffsetsResponseTopicPartition{{ErrorCode: wire.Code(got.Err), Offset: got.Offset}}
-			respond(&kmsg.ListOffsetsResponse{Topics: []kmsg.ListOffsetsResponseTopic{{Partitions: parts}}}, nil)
+			parts := []kmsg.ListOffsetsResponseTopicPartition{{
+				ErrorCode: wire.Code(got.Err), Offset: got.Offset,
+			}}
+			topics := []kmsg.ListOffsetsResponseTopic{{Partitions: parts}}
+			respond(&kmsg.ListOffsetsResponse{Topics: topics}, nil)
 		})
 	case *kmsg.FetchRequest:
 		p := req.Topics[0].Partitions[0]
@@ -210,14 +217,18 @@ func filled(t fataler, segments int, changes ...func(*rig)) *rig {
 	t.Helper()
 	r := newRig(t, changes...)
 	r.produce(10*segments + 1)
-	r.until("the segments are remote", func() bool { return r.log().LocalStartOffset() == int64(10*segments) })
+	r.until("the segments are remote", func() bool {
+		return r.log().LocalStartOffset() == int64(10*segments)
+	})
 	r.settle()
 	return r
 }
 
 // logKeys returns the keys of the log objects, by offset.
 func (r *rig) logKeys() []string {
-	return slices.DeleteFunc(r.bucket.Keys(""), func(k string) bool { return !strings.HasSuffix(k, ".log") })
+	return slices.DeleteFunc(r.bucket.Keys(""), func(k string) bool {
+		return !strings.HasSuffix(k, ".log")
+	})
 }
 
 func (r *rig) markerKey() string { return r.cfg.Layout.MarkerKey("c") }
@@ -252,11 +263,15 @@ func (r *rig) expectEvents(kind event.Kind, count int, note string) {
 }
 
 func from(offset int64) storage.ReadRequest {
-	return storage.ReadRequest{Offset: offset, MaxBytes: batchSize, UpTo: math.MaxInt64, MinOneBatch: true}
+	return storage.ReadRequest{
+		Offset: offset, MaxBytes: batchSize, UpTo: math.MaxInt64, MinOneBatch: true,
+	}
 }
 
 // read repeats a remote read for as long as it is pending.
-func (r *rig) read(q storage.ReadRequest) (content []byte, aborted []storage.AbortedTxn, err error) {
+func (r *rig) read(
+	q storage.ReadRequest,
+) (content []byte, aborted []storage.AbortedTxn, err error) {
 	r.Helper()
 	r.until("the read ends", func() bool {
 		var got replica.RemoteRecords
@@ -284,5 +299,7 @@ func (r *rig) expectRead(first, end int64) {
 }
 
 func (r *rig) deleteRecords(upTo int64) {
-	r.replicas.DeleteRecords(tiered, upTo, time.Second, func(d replica.DeleteRecordsResult) { r.must(d.Err) })
+	r.replicas.DeleteRecords(tiered, upTo, time.Second, func(d replica.DeleteRecordsResult) {
+		r.must(d.Err)
+	})
 }
