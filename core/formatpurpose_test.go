@@ -14,7 +14,7 @@ import (
 	"github.com/lockstep/lockstep/scheduler/virtual"
 )
 
-// quorumStateAfter returns the quorum-state that a write to an empty disk leaves after a power loss.
+// quorumStateAfter returns the durable quorum-state after a write to an empty disk.
 func quorumStateAfter(t *testing.T, write func(*env.Env, func(error))) []byte {
 	t.Helper()
 	w := virtual.New(1)
@@ -39,7 +39,7 @@ func TestFormatRecordsWhetherTheDiskMayReplaceALostOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	for f, mark := range map[*Formatting]func(*env.Env, func(error)){
-		{Purpose: ForNewCluster}:                     func(e *env.Env, done func(error)) { raft.WriteFormatted(e.Disk, done) },
+		{Purpose: ForNewCluster}:                     markNew,
 		{Purpose: ForAnyCluster}:                     markReplaced(false),
 		{Purpose: ForAnyCluster, Dynamic: true}:      markReplaced(false),
 		{Purpose: ForExistingCluster}:                markReplaced(true),
@@ -53,6 +53,8 @@ func TestFormatRecordsWhetherTheDiskMayReplaceALostOne(t *testing.T) {
 		}
 	}
 }
+
+func markNew(e *env.Env, done func(error)) { raft.WriteFormatted(e.Disk, done) }
 
 func markReplaced(mustJoin bool) func(*env.Env, func(error)) {
 	return func(e *env.Env, done func(error)) { raft.WriteReplaced(e.Disk, mustJoin, done) }

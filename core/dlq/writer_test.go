@@ -59,7 +59,7 @@ func newRig(t fataler) *rig {
 		BrokerConfig:  func(key string) string { return r.settings[key] },
 		MaxBytes:      func(string) int { return r.maxBytes },
 		Create:        func(topic string) { r.created = append(r.created, topic) },
-		NewProducerID: func(done func(int64, error)) { r.producers++; done(r.producers, r.idErr) },
+		NewProducerID: func(done func(int64, error)) { r.producers++; done(r.producers-1, r.idErr) },
 	})
 	return r
 }
@@ -201,7 +201,8 @@ func TestDeadLetterSaysWhereItsRecordIsFromAndWhy(t *testing.T) {
 		want := "[{__dlq.errors.topic elsewhere} {__dlq.errors.partition 3} {__dlq.errors.offset 7} " +
 			"{__dlq.errors.group g} {__dlq.errors.delivery.count 5} {__dlq.errors.message " + why + "}]"
 		to := r.requests[len(r.requests)-1].Topics[0]
-		if r.headers != want || to.Topic != "dead" || to.TopicID != deadID || to.Partitions[0].Partition != 1 {
+		if r.headers != want || to.Topic != "dead" || to.TopicID != deadID ||
+			to.Partitions[0].Partition != 1 {
 			t.Errorf("%s to partition %d of %s", r.headers, to.Partitions[0].Partition, to.Topic)
 		}
 	}
@@ -260,13 +261,13 @@ func TestUndecodableBatchGetsADeadLetterForEachOffset(t *testing.T) {
 func TestWaitingLettersShareARequest(t *testing.T) {
 	r := newRig(t)
 	r.produce("a", "b", "c", "d")
-	r.errs = []error{kerr.NotLeaderForPartition}
+	r.errs = []error{kerr.NotLeaderForPartition, kerr.RequestTimedOut}
 	r.write(0, 0)
 	r.write(1, 1)
 	r.write(2, 2, func(l *Letter) { l.Group = "h" })
 	r.must(r.await(r.write(3, 3)))
-	want := []Meter{{"g", 3, 2, 1}, {"h", 1, 2, 1}}
-	if got := r.w.Meters(); !slices.Equal(got, want) || len(r.requests) != 2 {
+	want := []Meter{{"g", 3, 3, 2}, {"h", 1, 3, 2}}
+	if got := r.w.Meters(); !slices.Equal(got, want) || len(r.requests) != 3 {
 		t.Errorf("%+v after %d requests, want %+v", got, len(r.requests), want)
 	}
 }
@@ -327,7 +328,7 @@ var obstacles = map[string]func(*rig) func(){
 	},
 	"no leader": func(r *rig) func() {
 		r.elect(deadID, metadata.NoLeader)
-		return func() { r.elect(deadID, 2) }
+		return func() { r.elect(deadID, 0) }
 	},
 	"no producer id": func(r *rig) func() {
 		r.idErr = kerr.CoordinatorLoadInProgress
@@ -395,5 +396,7 @@ func TestProgressRenewsTheTimeOfALongLetter(t *testing.T) {
 	slow := append(slices.Repeat([]error{kerr.NotEnoughReplicas}, 8), nil) // 21 s
 	r.errs = slices.Repeat(slow, 3)
 	r.must(r.await(r.write(0, 2)))
-	r.expectWritten("0:k=a", "1:k=b", "2:k=c")
+	if r.expectWritten("0:k=a", "1:k=b", "2:k=c"); r.producers != 1 {
+		t.Errorf("%d producer ids for three batches", r.producers)
+	}
 }

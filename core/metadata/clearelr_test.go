@@ -21,7 +21,8 @@ func TestClearElrRecordEmptiesTheELROfItsTopicOrOfAll(t *testing.T) {
 		var kept []string
 		for _, name := range []string{"a", "b"} {
 			for i := range int32(2) {
-				if p := img.Partition(event.Partition{Topic: name, Index: i}); len(p.ELR)+len(p.LastKnownELR) > 0 {
+				p := img.Partition(event.Partition{Topic: name, Index: i})
+				if len(p.ELR)+len(p.LastKnownELR) > 0 {
 					kept = append(kept, name)
 				}
 			}

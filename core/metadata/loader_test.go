@@ -152,12 +152,13 @@ func TestADeltaNamesWhatARecordTouches(t *testing.T) {
 func TestAMetadataTransactionPublishesTheDeltaOfItsRecords(t *testing.T) {
 	records := []Record{
 		&RegisterBrokerRecord{BrokerID: 1}, &TopicRecord{"a", idA},
-		&PartitionRecord{TopicID: idA, Replicas: []int32{1}, Isr: []int32{1}, Directories: make([][16]byte, 1)},
+		&PartitionRecord{TopicID: idA, Replicas: []int32{1}, Directories: make([][16]byte, 1)},
 		&ConfigRecord{ResourceTopic, "a", "k", text("v")},
 	}
 	plain, within := newLoaderTest(t), newLoaderTest(t)
 	plain.OnCommit(plain.batch(false, records...), plain.next)
-	within.OnCommit(within.batch(false, append([]Record{&BeginTransactionRecord{}}, records...)...), within.next)
+	within.OnCommit(within.batch(false, &BeginTransactionRecord{}), within.next)
+	within.OnCommit(within.batch(false, records...), within.next)
 	within.OnCommit(within.batch(false, &EndTransactionRecord{}), within.next)
 	got, want := within.published[len(within.published)-1].delta, plain.published[0].delta
 	if !reflect.DeepEqual(got, want) || len(want.Partitions) != 1 {

@@ -23,7 +23,9 @@ func TestDeleteRecordsThatWaitsGetsOneResponse(t *testing.T) {
 		c := newCluster(t, 2, nil)
 		c.mustProduce(c.nodes[1], acksAll, "m1", "m2")
 		var got []DeleteRecordsResult
-		c.nodes[1].m.DeleteRecords(tp, 1, 5*time.Second, func(r DeleteRecordsResult) { got = append(got, r) })
+		c.nodes[1].m.DeleteRecords(tp, 1, 5*time.Second, func(r DeleteRecordsResult) {
+			got = append(got, r)
+		})
 		x.event(c)
 		if c.run(10 * time.Second); !slices.Equal(got, []DeleteRecordsResult{x.want}) {
 			t.Errorf("%s: %v, want %v", name, got, x.want)

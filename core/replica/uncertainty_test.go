@@ -18,7 +18,8 @@ func TestExpansionThatMayBeCommittedHoldsTheHighWatermark(t *testing.T) {
 		c := newCluster(t, 2, func(cfg *Config) { cfg.DefaultMinISR = 1 })
 		leader := c.nodes[1]
 		var respond func(*kmsg.AlterPartitionResponse, error)
-		c.alter = func(_ *testNode, _ *kmsg.AlterPartitionRequest, done func(*kmsg.AlterPartitionResponse, error)) {
+		c.alter = func(_ *testNode, _ *kmsg.AlterPartitionRequest,
+			done func(*kmsg.AlterPartitionResponse, error)) {
 			respond = done
 		}
 		c.change(0, 1)

@@ -163,7 +163,8 @@ func TestEachOffsetMayHaveItsOwnAcknowledgement(t *testing.T) {
 	r := newRig(t)
 	r.produce(key0, 7)
 	r.fetch("a")
-	r.expect("ack", r.ack("a", 1, 6, ackRenew, ackAccept, ackRelease, ackReject, ackGap, ackAccept), "")
+	r.expect("ack", r.ack("a", 1, 6, ackRenew, ackAccept, ackRelease, ackReject, ackGap,
+		ackAccept), "")
 	r.expect("fetch", r.fetch("b"), "3-3#2")
 	if m := r.m.Meter(); m.Accepted != 2 || m.Released != 1 || m.Rejected != 1 || m.Renewed != 1 {
 		t.Errorf("%+v", m)
@@ -301,6 +302,9 @@ func TestIsolationLevelDecidesWhetherAbortedRecordsAreDelivered(t *testing.T) {
 		end(7, false)
 		end(8, true)
 		r.expect(level, r.fetch("a"), want[1])
+		if start := r.state(key0).Start; (start == 2) != (level == "read_committed") {
+			t.Errorf("%s: the coordinator has start offset %d", level, start)
+		}
 	}
 }
 
@@ -327,7 +331,7 @@ func TestStartOffsetFollowsTheLogStart(t *testing.T) {
 	r.produce(key0, 2, 2, 2)
 	r.fetch("a", atMost(3))
 	r.deleteRecords(4)
-	r.expect("fetch", r.fetch("b"), "4-5#1")
+	r.expect("a fetch that does not wait", r.ask("b"), "4-5#1")
 	r.expect("an acknowledgement of deleted records", r.ack("a", 0, 2, ackAccept), "")
 	if start := r.state(key0).Start; start != 4 {
 		t.Errorf("the coordinator has start offset %d", start)
@@ -358,14 +362,18 @@ func TestNewGroupBeginsWhereItsSettingSaysAndStoresThat(t *testing.T) {
 // unreachableStore is a remote tier whose searches fail.
 type unreachableStore struct{ replica.RemoteLog }
 
-func (unreachableStore) FindTimestamp(_ int64, _ time.Duration, done func(replica.ListOffsetResult)) {
+func (unreachableStore) FindTimestamp(
+	_ int64, _ time.Duration, done func(replica.ListOffsetResult),
+) {
 	done(replica.ListOffsetResult{Err: kerr.RequestTimedOut})
 }
 
 func TestFailedLoadIsReportedAndRepeated(t *testing.T) {
 	for name, fail := range map[string]func(*rig){
 		"the coordinator": func(r *rig) { r.readErr = kerr.RequestTimedOut },
-		"the search":      func(r *rig) { r.replicas.Partition(partition0).SetRemoteLog(unreachableStore{}) },
+		"the search": func(r *rig) {
+			r.replicas.Partition(partition0).SetRemoteLog(unreachableStore{})
+		},
 	} {
 		r := newRig(t, "share.auto.offset.reset=by_duration:PT1M")
 		r.produce(key0, 2)
@@ -387,7 +395,31 @@ func TestRecordsThatWereDeliveredOftenGoInEverSmallerParts(t *testing.T) {
 		r.expect("fetch", got, want)
 		r.ack("a", 0, got.answers[0].Acquired[0].Last, ackRelease)
 	}
-	if s := r.state(key0); s.Start != 1 || s.Batches[0] != (sharestate.Batch{First: 1, Last: 1, Count: 5}) {
+	s := r.state(key0)
+	if s.Start != 1 || s.Batches[0] != (sharestate.Batch{First: 1, Last: 1, Count: 5}) {
 		t.Errorf("the coordinator has %+v", s)
 	}
+}
+
+func TestRecordsThatWereReadForALostMemberGoToTheNext(t *testing.T) {
+	r := newRig(t)
+	r.m.cfg.Verify = true
+	r.fetch("loader")
+	r.produce(key0, 2)
+	r.run(time.Minute) // the batch leaves the log's memory
+	a, b := r.send("a", waits(time.Minute)), r.send("b", waits(time.Minute))
+	r.m.Close("a")
+	r.run(moment)
+	r.expect("a", a, "")
+	r.expect("b", b, "0-1#1")
+}
+
+func TestFetchReadsOnAfterBatchesThatWereAllAborted(t *testing.T) {
+	r := newRig(t, "share.isolation.level=read_committed")
+	r.fetch("loader")
+	r.produceBatch(partition0, r.batch(record.BatchOptions{ProducerID: 7, Transactional: true}, 2))
+	r.produce(key0, 2)
+	r.produceBatch(partition0, record.BuildMarker(7, 0, record.Marker{}, r.loop.UnixMilli()))
+	r.delay = time.Second
+	r.expect("fetch", r.ask("a", atMost(2), waits(time.Minute)), "2-3#1")
 }

@@ -24,7 +24,8 @@ const (
 
 var (
 	topicID    = [16]byte{1}
-	key0, key1 = sharestate.Key{Group: "g", Topic: topicID}, sharestate.Key{Group: "g", Topic: topicID, Partition: 1}
+	key0       = sharestate.Key{Group: "g", Topic: topicID}
+	key1       = sharestate.Key{Group: "g", Topic: topicID, Partition: 1}
 	partition0 = event.Partition{Topic: "t"}
 )
 
@@ -180,7 +181,7 @@ func (r *rig) expect(what string, got *reply, want string) {
 	}
 }
 
-// send begins a fetch of partition 0 that does not wait, unless the changes make it another request.
+// send begins a fetch of partition 0 that does not wait, unless the changes say otherwise.
 func (r *rig) send(member string, changes ...func(*Request)) *reply {
 	req := &Request{
 		Group: "g", Member: member, Conn: member, Epoch: r.epochs[member], MaxBytes: 1 << 20,

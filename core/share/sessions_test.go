@@ -3,6 +3,7 @@ package share
 import (
 	"errors"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -64,6 +65,9 @@ func TestSessionRemembersItsPartitionsUntilTheyAreForgotten(t *testing.T) {
 	r.produce(key1, 1)
 	forget := func(q *Request) { q.Forgotten = []sharestate.Key{key0} }
 	r.expect("fetch", r.fetch("a", names(), forget), "p1:0-0#1")
+	if got := r.fetch("a", names(key0), forget); len(got.answers) > 0 {
+		t.Errorf("the response names a partition that its request forgets: %+v", got.answers)
+	}
 }
 
 func TestPartitionThatCannotBeServedHasItsOwnError(t *testing.T) {
@@ -118,4 +122,37 @@ func TestBrokerWithoutRoomForStateNarrowsTheWindow(t *testing.T) {
 	r.m.gauge().Watch(func() int64 { return 2 * limit })
 	r.m.gauge().Recount()
 	r.expect("without room", r.fetch("a", atMost(300)), "10-99#1")
+}
+
+func TestPartitionThatARequestNamesTwiceCountsOnce(t *testing.T) {
+	r := newRig(t)
+	r.env.Memory.FetchSessions = bytesPerKey
+	r.expect("fetch", r.fetch("a", names(key0, key0)), "")
+}
+
+type testClient struct{}
+
+func (testClient) Identity() (origin, clientID string) { return "User:app", "c" }
+
+func TestBrokerWithoutRoomForStateLoadsAFewPartitionsAtATime(t *testing.T) {
+	const limit = 32 * (statelimit.SharePartitionBytes + 100) // one partition may load
+	r := newRig(t)
+	r.createTopic("wide", [16]byte{2}, 20)
+	r.env.State = statelimit.NewLedger(r.loop, r, limit)
+	r.m.gauge().Watch(r.m.weight)
+	r.env.State.NewGauge(statelimit.ShareState, func() int64 { return 2 * limit }).Recount()
+	r.env.State.Serve(testClient{})
+	r.delay = time.Second
+	var keys []sharestate.Key
+	for i := range int32(20) {
+		keys = append(keys, sharestate.Key{Group: "g", Topic: [16]byte{2}, Partition: i})
+	}
+	for loaded := 0; loaded < len(keys); loaded = len(r.m.partitions) {
+		got := r.fetch("a", names(keys...))
+		isRejected := func(a Answer) bool { return errors.Is(a.Err, kerr.ReplicaNotAvailable) }
+		if len(r.m.partitions) == loaded || loaded == 0 && !slices.ContainsFunc(got.answers, isRejected) {
+			t.Fatalf("%d partitions, and then %d: %v", loaded, len(r.m.partitions), got)
+		}
+		r.run(lockTime)
+	}
 }

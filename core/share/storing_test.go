@@ -158,3 +158,37 @@ func TestDeposedLeaderLeavesItsDeadLettersToTheNext(t *testing.T) {
 		t.Error("the partition is kept")
 	}
 }
+
+func TestRenewalRestartsTheLockOfOnlyItsRecordsAndIsNotStored(t *testing.T) {
+	r := holding(t)
+	r.run(lockTime / 2)
+	writes := r.writes
+	if r.expect("renewal", r.ack("a", 0, 1, ackRenew), ""); r.writes != writes {
+		t.Error("the renewal is stored")
+	}
+	r.run(lockTime / 2)
+	r.expect("after the first lock", r.fetch("b"), "2-3#2")
+	r.run(lockTime / 2)
+	r.expect("after the renewed lock", r.fetch("b"), "0-1#2")
+}
+
+func TestExpiredRecordsAreDeliveredAgainOnlyOnceThatIsStored(t *testing.T) {
+	r := holding(t)
+	r.delay = time.Second
+	r.run(lockTime)
+	r.expect("during the write", r.fetch("b"), "")
+	r.run(time.Second)
+	r.expect("after it", r.fetch("b"), "0-3#2")
+}
+
+func TestRecordsBelowTheLogStartGetNoDeadLetterFromTheNextLeader(t *testing.T) {
+	r := newRig(t, dlq.TopicName+"=dead")
+	r.createTopic("dead", [16]byte{2}, 1)
+	r.produce(key0, 2, 2)
+	r.deleteRecords(2)
+	r.states[key0] = &sharestate.State{Batches: []sharestate.Batch{
+		{First: 0, Last: 2, Delivery: sharestate.Archiving, Count: 1},
+	}}
+	r.expect("fetch", r.fetch("a"), "3-3#1")
+	r.expectLetters("[2#1 rejected]", 3)
+}

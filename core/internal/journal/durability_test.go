@@ -212,11 +212,43 @@ func TestFailedFsyncOfAMemberKeepsItsEntriesForTheReplay(t *testing.T) {
 		r := newRig(t, 1, 4000).opened()
 		r.append(r.files[0], 10)
 		r.settle()
-		r.disk.FailNextOf(func(n string) bool { return !isOfJournal(n) }, simdisk.OpSync, disk.ErrIO)
+		r.disk.FailNextOf(isOfMember, simdisk.OpSync, disk.ErrIO)
 		if err := end(r); !errors.Is(err, disk.ErrIO) || len(r.failures) != 1 {
 			t.Errorf("%s: %v, failures %v", name, err, r.failures)
 		}
 		r.losePower()
 		r.recover()
+	}
+}
+
+func TestCheckpointThatFailsDuringAFrameEndsEachAppendOnce(t *testing.T) {
+	for seed := range uint64(30) {
+		r := newRig(t, seed, 4000).opened()
+		r.disk.FailNextOf(isOfMember, simdisk.OpSync, disk.ErrIO)
+		var commits []func()
+		for i := range 20 {
+			commits = append(commits, r.write(r.files[i%3], 400))
+		}
+		for _, commit := range commits {
+			commit()
+		}
+		if r.settle(); len(r.failures) != 1 {
+			t.Fatalf("seed %d: failures %v", seed, r.failures)
+		}
+		r.losePower()
+		r.recover()
+	}
+}
+
+func TestJournalKeepsAMemberOpenOnlyUntilItIsDurable(t *testing.T) {
+	r := newRig(t, 1, 4000).opened()
+	for i := range 7 { // both files of the journal get members
+		r.append(r.files[i%3], 400)
+	}
+	for _, f := range r.files {
+		f.Close()
+	}
+	if r.must(r.Close); r.disk.OpenFiles() > 0 || len(r.members) > 0 {
+		t.Errorf("%d files are open", r.disk.OpenFiles())
 	}
 }

@@ -74,7 +74,6 @@ func TestReplayRestoresWhatAFaultHasSpared(t *testing.T) {
 
 func TestFailedReplayKeepsTheJournalForTheNextOne(t *testing.T) {
 	errDisk := errors.New("the disk has failed")
-	isOfMember := func(name string) bool { return !isOfJournal(name) }
 	for _, c := range []struct {
 		names func(string) bool
 		ops   []simdisk.Op

@@ -177,6 +177,7 @@ func (r *rig) recover() {
 }
 
 func isOfJournal(name string) bool { return strings.HasPrefix(name, Dir) }
+func isOfMember(name string) bool  { return !isOfJournal(name) }
 
 // journalFiles returns the older file first.
 func (r *rig) journalFiles() []string {
