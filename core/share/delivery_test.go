@@ -91,7 +91,7 @@ func TestSharePartitionIsAQueueWithLocks(t *testing.T) {
 			switch rapid.IntRange(0, 9).Draw(t, "action") {
 			case 0, 1, 2:
 				fetch(member, rapid.IntRange(1, 6).Draw(t, "most"))
-			default:
+			case 3, 4, 5, 6:
 				first := min(model.start()+rapid.IntRange(0, 5).Draw(t, "first"), size-1)
 				last := min(first+rapid.IntRange(0, 2).Draw(t, "more"), size-1)
 				kind := int8(rapid.IntRange(ackGap, ackRenew).Draw(t, "type"))

@@ -95,6 +95,9 @@ func TestPartitionThatCannotBeServedHasItsOwnError(t *testing.T) {
 func TestAcknowledgementNeedsALoadedPartitionOnItsLeader(t *testing.T) {
 	r := newRig(t)
 	r.fetch("a", names(key1))
+	r.elect(topicID, 2)
+	r.expect("never fetched, on a follower", r.ack("a", 0, 0, ackAccept), "NOT_LEADER_FOR_PARTITION")
+	r.elect(topicID, 1)
 	r.expect("never fetched", r.ack("a", 0, 0, ackAccept), "INVALID_RECORD_STATE")
 	r.delay = time.Second
 	r.fetch("a")

@@ -92,6 +92,13 @@ func TestPartitionIsDroppedWithItsLastMember(t *testing.T) {
 	r.expect("the next member", r.fetch("c"), "2-3#2")
 }
 
+func TestIdlePartitionIsDroppedWhenAnotherBrokerLeads(t *testing.T) {
+	r := holding(t)
+	if r.elect(topicID, 2); len(r.m.partitions) > 0 {
+		t.Error("the partition is kept")
+	}
+}
+
 func withDeadLetters(t *testing.T) *rig {
 	r := holding(t, dlq.TopicName+"=dead")
 	r.createTopic("dead", [16]byte{2}, 1)

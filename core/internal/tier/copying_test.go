@@ -291,6 +291,18 @@ func TestStoreGetsItsMarkerBackOnlyIfItHasASegment(t *testing.T) {
 	}
 }
 
+func TestEmptyStoreGetsNoMarkerEvenAfterAllSegmentsAreDeleted(t *testing.T) {
+	r := filled(t, 1)
+	r.deleteRecords(10)
+	r.run(3 * r.m.grace())
+	r.bucket.RemoveObject(r.markerKey())
+	r.restart()
+	r.produce(10)
+	if r.settle(); r.bucket.Len() > 0 || !r.m.Measure().StoreFailing {
+		t.Errorf("the store has %v", r.bucket.Keys(""))
+	}
+}
+
 func TestNewLeaderCopiesNothingIntoAStoreThatLacksItsEarlierSegments(t *testing.T) {
 	for removed, want := range map[int]int64{1: 30, 2: 20} {
 		r := filled(t, 2)
