@@ -283,6 +283,7 @@ func (c *Controller) recover(r *recovery, p *metadata.Partition, k *contest) met
 		c.remind(r, k, slices.Concat(completeReplicas(p), waitsFor))
 		return nil
 	}
+	c.checkContest(r, p, k.forced)
 	change.recovered, r.passedOver = []int32{leader}, k.passesOver(leader)
 	election := change.build()
 	invariant.Check(election != nil && election.Leader == leader,

@@ -46,6 +46,9 @@ func (c *Controller) RegisterBroker(req *kmsg.BrokerRegistrationRequest, done fu
 	resp := kmsg.NewPtrBrokerRegistrationResponse()
 	resp.BrokerEpoch = r.BrokerEpoch
 	answerInParts(c, append(records, r), resp, registrationError, done)
+	if c.env.Buggify.Costly() {
+		c.checkRestart(old, req)
+	}
 }
 
 func registrationError(err *kerr.Error) *kmsg.BrokerRegistrationResponse {

@@ -56,6 +56,7 @@ func (c *Controller) writeBatches(records []metadata.Record, most int, done func
 
 // append puts the records into the log and the image: all, or with an error none that anybody is told of.
 func (c *Controller) append(records []metadata.Record, most int) error {
+	c.checkRecords(records)
 	v := c.img.MetadataVersion()
 	for _, r := range records {
 		invariant.Check(v.Has(r.Key()), "metadata.version %s has no records of key %d", v, r.Key())
@@ -110,6 +111,9 @@ func (c *Controller) appendBatch(records []metadata.Record, marshalled [][]byte)
 	}
 	topics := c.topicEvents(records)
 	for _, r := range records {
+		if c.env.Buggify.Costly() {
+			c.checkDeparture(r)
+		}
 		c.replay(r)
 	}
 	for i := range topics {
