@@ -52,6 +52,7 @@ func newTestLeader() *leader {
 
 func TestNothingCommitsBeforeARecordOfTheEpoch(t *testing.T) {
 	s := newTestLeader()
+	s.n.snapshots.latest = SnapshotID{EndOffset: 11, Epoch: 3} // the log has no records
 	s.n.synced, s.voters[1].end = 11, 10
 	if s.maybeAdvanceHighWatermark() || s.n.hw != 0 {
 		t.Fatalf("records of earlier epochs committed by counting: high watermark %d", s.n.hw)

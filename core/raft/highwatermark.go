@@ -32,6 +32,7 @@ func (s *leader) maybeAdvanceHighWatermark() bool {
 	if hw <= s.epochStart || hw <= s.hw {
 		return false
 	}
+	s.checkCommit(hw)
 	s.hw = hw
 	s.n.setHighWatermark(hw)
 	s.purgatory.onHighWatermark(hw)

@@ -69,6 +69,37 @@ func (n *Node) checkElection(e electionState) {
 	n.assert(was.leader == none || e.leader == was.leader, "the leader changes within an epoch")
 }
 
+// checkDurable runs before the messages of a step leave the node.
+func (n *Node) checkDurable() {
+	e, d := n.election, n.durable
+	n.assert(e.epoch == d.epoch && e.voted == d.voted && e.leader == d.leader,
+		"a message leaves before the election state is durable")
+}
+
+// checkVote runs before the node grants a vote or a pre-vote to a log with that end.
+func (n *Node) checkVote(candidate SnapshotID) {
+	own := max(0, n.epochBefore(n.synced))
+	isAhead := candidate.Epoch > own || candidate.Epoch == own && candidate.EndOffset >= n.synced
+	n.assert(isAhead || n.env.Rules.Vote != nil, "a node votes for a log that is behind its own")
+}
+
+// checkCommit runs before the leader commits the records below hw.
+func (s *leader) checkCommit(hw int64) {
+	n, copies := s.n, 0
+	for _, r := range s.voters {
+		end := r.end
+		if r.id == n.cfg.NodeID {
+			end = n.synced
+		}
+		if end >= hw {
+			copies++
+		}
+	}
+	n.assert(2*copies > len(s.voters), "the leader commits what no majority has synced")
+	n.assert(n.epochBefore(hw) == n.election.epoch || n.election.epoch < 0,
+		"the leader commits by a record of another epoch")
+}
+
 func (n *Node) isLeader() bool {
 	_, ok := n.state.(*leader)
 	return ok

@@ -249,6 +249,7 @@ func (n *Node) adoptSnapshot(id SnapshotID, size int64) {
 // cleanLog drops the log below the latest snapshot, and nothing else (KAFKA-14238).
 func (n *Node) cleanLog() {
 	if to := n.snapshots.latest.EndOffset; to > n.log.LogStartOffset() {
+		n.assert(to <= n.feed.next, "the log loses records that the listener lacks")
 		n.log.AdvanceLogStart(to)
 		n.deleteOldSegments()
 	}

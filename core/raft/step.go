@@ -59,6 +59,7 @@ func (n *Node) emitVote(e electionState) {
 
 // release lets out what the step said and goes on with the next one.
 func (n *Node) release() {
+	n.checkDurable()
 	for i := 0; i < len(n.outbox) && !n.gone; i++ {
 		n.outbox[i]()
 	}

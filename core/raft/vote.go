@@ -76,6 +76,7 @@ func (n *Node) vote(voterID int32, version int16, p *kmsg.VoteRequestTopicPartit
 		n.onPreVoteGranted()
 	}
 	n.assert(p.PreVote || n.election.voted == p.CandidateID, "a granted vote is not recorded")
+	n.checkVote(end)
 	return true, 0
 }
 
