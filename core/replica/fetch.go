@@ -298,6 +298,7 @@ func (op *delayedFetch) readLog(i int, p *Partition, upTo int64) error {
 		return nil // the request repeats the partition, and an earlier entry has its records
 	}
 	p.readPass = op.m.readPass
+	p.checkVisible(&op.params, upTo)
 	read := storage.ReadRequest{Offset: e.Offset, MaxBytes: max(room, 0), UpTo: upTo, MinOneBatch: op.bytes == 0}
 	read.Verify = op.params.isFollower() || op.params.IsRepair() || p.verifiesFetches()
 	read.ForConsumer = !op.params.isFollower()

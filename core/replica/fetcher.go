@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/scheduler"
@@ -164,7 +163,7 @@ func (f *fetcher) send() {
 		return
 	}
 	f.build()
-	if invariant.Costly {
+	if f.m.env.Buggify.Costly() {
 		f.checkSession()
 	}
 	if f.members == 0 { // nothing to fetch; touch will tell

@@ -309,6 +309,7 @@ func (f *following) truncate(leader wire.EpochEnd, leaderLogStart int64) {
 	if p.m.env.Rules.Truncate != nil {
 		offset = p.truncationByRule(leader)
 	}
+	p.checkTruncation(offset, leader)
 	isForgotten := leaderLogStart > 0 && leader.EndOffset <= leaderLogStart
 	if isForgotten {
 		offset = leaderLogStart

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/invariant"
+	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/core/wire"
 )
 
 // The assertions of this package check what a broker derives or decides. They do not check what
@@ -73,6 +75,73 @@ func (p *Partition) checkReplicated(hw int64) {
 	}
 }
 
+// checkCommit runs before the leader commits the records below hw.
+func (p *Partition) checkCommit(hw int64) {
+	p.checkReplicated(hw)
+	p.assert(p.reg.Leader == p.m.cfg.NodeID && p.reg.LeaderEpoch == p.leaderEpoch,
+		"the leader commits in an epoch that the metadata has ended")
+	p.assert(!p.m.applying, "the leader commits while it applies metadata")
+	if p.m.env.Buggify.Costly() { // it reads the topic's configuration
+		least := min(p.m.MinISROf(p.id.Topic), len(p.reg.Replicas)-len(p.reg.Adding))
+		p.assert(len(p.lead.isr.committed) >= least, "the leader commits below min.insync.replicas")
+	}
+}
+
+// checkAcknowledged runs before a produce succeeds. With acks=1 the replica may follow by now.
+func (w *produceWait) checkAcknowledged() {
+	p := w.p
+	if w.op.acks == acksAll {
+		p.assert(w.required <= p.log.HighWatermark(), "acks=all succeeds before the commit")
+		p.assert(p.IsLeader(), "acks=all succeeds at a replica that does not lead")
+	} else if p.IsLeader() {
+		p.assert(w.required <= p.log.LogEndOffset(), "a produce succeeds before its batch is written")
+	}
+}
+
+// checkJoins runs before the leader proposes to add a follower to the ISR. It reads the image and
+// the log's epochs, not what the leader has cached of them.
+func (p *Partition) checkJoins(f *follower) {
+	b := p.m.image.Broker(f.id)
+	p.assert(b != nil && b.Active() && (f.brokerEpoch == -1 || f.brokerEpoch == b.Epoch),
+		"an inactive or restarted broker joins the ISR")
+	p.assert(f.logEndOffset >= p.log.HighWatermark(), "a follower joins the ISR below the high watermark")
+	if p.m.env.Buggify.Costly() && p.remote == nil { // a remote segment may refine the epochs
+		p.assert(f.logEndOffset >= p.log.NextOffset() || p.log.EpochAt(f.logEndOffset) >= p.leaderEpoch,
+			"a follower joins the ISR without the records of earlier epochs")
+	}
+}
+
+// checkTruncation runs before a follower cuts its log where the leader's diverges. Whatever the
+// leader has sent, the cut keeps each record that both have, and no record of a later epoch.
+func (p *Partition) checkTruncation(offset int64, leader wire.EpochEnd) {
+	if p.m.env.Rules.Truncate != nil || p.log.LatestEpoch() < leader.Epoch {
+		return
+	}
+	last := p.log.EpochAt(offset - 1)
+	p.assert(last < leader.Epoch || last == leader.Epoch && offset <= leader.EndOffset,
+		"a truncation keeps records that the leader lacks")
+	if first := p.log.EpochAt(offset); offset < p.log.LogEndOffset() && first >= 0 {
+		p.assert(first > leader.Epoch || offset >= leader.EndOffset,
+			"a truncation removes records that the leader has")
+	}
+}
+
+// checkVisible runs before a fetch reads the records below upTo.
+func (p *Partition) checkVisible(params *FetchParams, upTo int64) {
+	if params.isFollower() || params.IsRepair() {
+		return
+	}
+	p.assert(upTo <= p.log.HighWatermark(), "a consumer reads uncommitted records")
+	p.assert(!params.ReadCommitted || upTo <= p.log.LastStableOffset(),
+		"a read_committed consumer reads an open transaction")
+}
+
+// checkDismissed runs before the broker deletes a log.
+func (m *Manager) checkDismissed(l *storage.Log) {
+	invariant.Check(l.NextOffset() == 0 || !m.hosts(l.Partition(), l.TopicID()),
+		"%s: the broker deletes a log that the metadata assigns to it", l.Partition())
+}
+
 // checkOffsets runs after the replica has moved its high watermark or its log start offset.
 func (p *Partition) checkOffsets() {
 	hw := p.log.HighWatermark()
@@ -81,7 +150,7 @@ func (p *Partition) checkOffsets() {
 }
 
 // checkSession compares the size of the fetch session with its partitions. It walks all of them, so
-// callers run it under invariant.Costly.
+// it is costly.
 func (f *fetcher) checkSession() {
 	members := 0
 	for _, w := range f.active {

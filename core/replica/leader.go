@@ -197,7 +197,7 @@ func (p *Partition) maybeAdvanceHighWatermark() {
 		p.m.loop.AfterFunc(x.Delay(buggify.HWLate, 100*time.Millisecond), p.maybeAdvanceHighWatermark)
 		return
 	}
-	p.checkReplicated(hw)
+	p.checkCommit(hw)
 	p.advanceHighWatermark(hw)
 }
 
@@ -235,6 +235,7 @@ func (p *Partition) maybeExpandISR(f *follower) {
 	case l.isr.pending != nil || !f.eligible || contains(l.isr.committed, f.id):
 	case f.logEndOffset < p.log.HighWatermark() || f.logEndOffset < l.epochStart:
 	default:
+		p.checkJoins(f)
 		p.proposeISR(l.isr.with(f.id), true)
 	}
 }

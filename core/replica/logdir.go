@@ -73,6 +73,7 @@ func (m *Manager) dismissLog(id event.Partition) {
 	m.busy[id] = true
 	end := m.logs.SetAside
 	if m.isDeleted(l) {
+		m.checkDismissed(l)
 		end = m.logs.Delete
 	}
 	end(id, func(error) { m.onDirDone(id) })

@@ -293,8 +293,8 @@ func (w *produceWait) settle(err error) {
 		return
 	}
 	op := w.op
-	if err == nil && op.acks == acksAll {
-		w.p.assert(w.required <= w.p.log.HighWatermark(), "acks=all succeeds before the commit")
+	if err == nil {
+		w.checkAcknowledged()
 	}
 	w.settled = true
 	if w.p != nil {
