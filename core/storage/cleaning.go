@@ -33,6 +33,7 @@ type cleaning struct {
 	buf   []byte
 	chunk int // bytes to read at a time
 
+	audit     *audit    // nil: none
 	oversized oversized // the first batch that a sieve has skipped
 }
 
@@ -40,6 +41,7 @@ type cleaning struct {
 // repair. A log without space is.
 func (d dirtyRange) clean(cfg *CleanerConfig, done func()) {
 	l := d.log
+	l.checkCleanable(d.upTo)
 	c := &cleaning{
 		rewrite: beginRewrite(l), cfg: cfg, from: d.from, upTo: d.upTo, chunk: cfg.IOBufferBytes,
 	}
@@ -47,6 +49,7 @@ func (d dirtyRange) clean(cfg *CleanerConfig, done func()) {
 		c.chunk = record.HeaderSize + x.Pick(buggify.CleanChunk, 500)
 	}
 	c.onEnd, c.limit = append(c.onEnd, done), l.removals.limit(l, c.nowMs)
+	c.audit = newAudit(c)
 	l.emitBatch(event.CleaningBegan, -1, c.from, c.upTo-c.from, nil)
 	steps(c.conclude, c.mapKeys, c.writeGroups)
 }
@@ -59,6 +62,11 @@ func (c *cleaning) conclude(err error) {
 	case err == nil && c.keys.isWithinBatch:
 		l.rewriter.resumeAt = c.keys.keys.latest + 1
 	case err == nil:
+		l.assert(c.keys.keys.latest < max(c.upTo, l.segments.first().base), // retention may be faster
+			"the cleaned offset passes the compacted range")
+		if !c.keys.full {
+			c.audit.conclude()
+		}
 		if end := c.keys.keys.latest + 1; end > c.from {
 			l.cleaned = end
 		}
@@ -284,7 +292,7 @@ func (c *cleaning) writeGroup(old []*segment, done func(error)) {
 		keyLimit: c.keys.keyLimit,
 		keys:     &c.keys.keys, txns: c.txns, producers: l.producers.lastRecords(l.highWatermark),
 		bounds: bounds{base, w.upTo}, nowMs: c.nowMs, retentionMs: l.config.DeleteRetentionMs,
-		limit: c.limit, skipped: l.rewriter.skipped,
+		limit: c.limit, skipped: l.rewriter.skipped, audit: c.audit,
 	}
 	steps(func(err error) { w.cleanUp(err, done) }, w.create, w.copy, w.store)
 }

@@ -3,7 +3,7 @@ package storage
 import "github.com/lockstep/lockstep/core/invariant"
 
 // checkDerived asserts that the active segment's indexes and the producer state describe only
-// batches that the log has. It walks all of them, so callers run it under invariant.Costly.
+// batches that the log has. It walks all of them, so it is costly.
 func (l *Log) checkDerived() {
 	l.checkIndexes(l.active)
 	open := 0

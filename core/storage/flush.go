@@ -124,6 +124,7 @@ func (l *Log) syncNames(all []*segment, done func(error)) {
 
 // noteSynced takes note that all below end is durable, and has the recovery point follow.
 func (l *Log) noteSynced(end int64) {
+	l.assert(end <= l.commit.filed, "more is synced than the files have")
 	l.synced = max(l.synced, end)
 	l.recoveryPoint = max(l.recoveryPoint, l.settledTo())
 }

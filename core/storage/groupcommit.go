@@ -103,6 +103,7 @@ func (c *groupCommit) finish(end int64) {
 	if end <= l.written || l.failure != nil {
 		return
 	}
+	l.checkDurable(end)
 	l.written, l.fetchable = end, max(l.fetchable, end)
 	keep := l.recent.all.keptBatches()
 	if l.env.Buggify.Fires(buggify.ForgetRecent) {

@@ -48,6 +48,9 @@ func (l *Log) expireProducers() {
 	s := &l.producers
 	was, count := s.weight(), len(s.states)
 	s.expire(l.env.Loop.UnixMilli(), l.config.ProducerIDExpirationMs)
+	if l.env.Buggify.Costly() {
+		l.checkOpenProducers()
+	}
 	if len(s.states) < count/2 {
 		s.states = maps.Collect(maps.All(s.states)) // order: a copy, because a map never shrinks
 	}

@@ -165,6 +165,7 @@ func (r *retention) deleteWhenRebuilt(done func(error)) {
 
 // dropOldest takes the oldest segments out of the log, which starts behind them from here on.
 func (r *retention) dropOldest(gone []*segment) (start int64) {
+	r.checkExpired(gone)
 	start = r.detach(gone)
 	r.log.AdvanceLogStart(start)
 	return start
@@ -172,6 +173,7 @@ func (r *retention) dropOldest(gone []*segment) (start int64) {
 
 // detach takes the oldest segments out of the log and returns where they end.
 func (r *retention) detach(gone []*segment) (end int64) {
+	r.checkDetached(gone)
 	end = r.log.segmentEnd(gone[len(gone)-1])
 	for _, g := range gone {
 		r.log.segments.tree.Delete(g)

@@ -120,6 +120,7 @@ type sieve struct {
 	record      record.Sieve
 	skipped     skipped
 	oversized   oversized
+	audit       *audit // nil: none
 
 	out     []byte // what the last chunk left
 	changed bool   // something was not copied as it was
@@ -133,11 +134,13 @@ func (s *sieve) take(chunk []byte) (n int, err error) {
 		if b == nil {
 			return n, err
 		}
+		from := len(s.out)
 		if err := s.sift(b); lacksMemory(err) {
 			s.skip(b, err)
 		} else if err != nil {
 			return n, fmt.Errorf("%w: the batch at offset %d: %v", ErrCorrupt, b.BaseOffset(), err)
 		}
+		s.audit.compare(b, s.out[from:], s.keyLimit)
 		n += len(b)
 	}
 	return n, nil
@@ -146,6 +149,7 @@ func (s *sieve) take(chunk []byte) (n int, err error) {
 // skip keeps a batch as it is.
 func (s *sieve) skip(b record.Batch, why error) {
 	s.out = append(s.out, b...)
+	s.audit.skip()
 	s.skipped.add(b.BaseOffset())
 	s.oversized.set(b, "%v. The cleaner keeps it whole, and keeps all later tombstones", why)
 }

@@ -356,6 +356,7 @@ func (l *Log) forgetAll(o origin) cut {
 // next: what a power loss leaves has no hole.
 func (l *Log) removeSegments(all []*segment, done func(error)) {
 	sequence(len(all), func(i int, next func(error)) {
+		l.assert(l.segments.floor(all[i].base) != all[i], "a segment of the log loses its files")
 		all[i].close()
 		base := all[i].base
 		steps(next,

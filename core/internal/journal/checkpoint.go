@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/lockstep/lockstep/core/internal/async"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/disk"
 )
 
@@ -106,6 +107,9 @@ func (j *Journal) create(f *file, done func(error)) {
 // Counter-example to a release before the rename is durable: 1. The log is truncated, and takes
 // other records. 2. A power loss restores the old name. 3. The replay overwrites those records.
 func (j *Journal) checkpoint() {
+	invariant.Check(len(j.frame.entries) == 0, "journal: a checkpoint begins during a write")
+	invariant.Check(j.other.end == 0 && len(j.other.members) == 0,
+		"journal: a file with entries takes new frames")
 	full := j.active
 	j.active, j.other, j.isCheckpointing = j.other, full, true
 	async.Steps(func(err error) {
@@ -120,13 +124,29 @@ func (j *Journal) checkpoint() {
 	},
 		func(next func(error)) { j.syncAll(full.members, next) },
 		func(next func(error)) {
+			j.checkSynced(full)
 			j.Disk.Rename(nameOf(full.generation), nameOf(full.generation+2), next)
 		},
 		func(next func(error)) { j.Disk.SyncDir(Dir, next) })
 }
 
 func (j *Journal) syncAll(all []*member, done func(error)) {
-	async.Several(len(all), syncsAtOnce, func(i int, next func(error)) { all[i].file.Sync(next) }, done)
+	j.round++
+	async.Several(len(all), syncsAtOnce, func(i int, next func(error)) {
+		all[i].file.Sync(func(err error) {
+			if err == nil {
+				all[i].syncedIn = j.round
+			}
+			next(err)
+		})
+	}, done)
+}
+
+// checkSynced runs before the journal discards the entries of a file.
+func (j *Journal) checkSynced(f *file) {
+	for _, m := range f.members {
+		invariant.Check(m.syncedIn == j.round, "journal: %s loses its entries before its fsync", m.name)
+	}
 }
 
 func (j *Journal) dropMembers(f *file) {
@@ -164,6 +184,7 @@ func (j *Journal) close() {
 		},
 		func(next func(error)) {
 			for _, f := range []*file{j.active, j.other} {
+				j.checkSynced(f)
 				if f.File != nil {
 					f.Close()
 				}

@@ -54,6 +54,7 @@ type Journal struct {
 	frame           frame // has entries while it is written
 	isWoken         bool
 	isCheckpointing bool
+	round           int // counts the calls of syncAll
 	zeros           []byte
 
 	members members

@@ -14,6 +14,7 @@ type member struct {
 	end        int64  // of its last entry
 	holds      int    // its unfinished entries, and the journal's files that list it
 	generation uint64 // of the last file that has listed it
+	syncedIn   int    // the last Journal.round that has fsynced it
 }
 
 // members has the members by their directory.
