@@ -69,6 +69,9 @@ func (t *partition) publishConfirmed() int64 {
 			}
 		}
 	}
+	if t.m.env.Buggify.Costly() {
+		t.checkCopied(upTo)
+	}
 	log.SetCopiedUpTo(upTo)
 	return upTo
 }

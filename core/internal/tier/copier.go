@@ -290,6 +290,7 @@ func (c *copier) start(done func(error)) {
 // begun to delete the segment before.
 func (c *copier) finish() {
 	m, a := c.t.m, c.attempt
+	c.checkUploaded(a)
 	r := m.update(&a.segment, remotelog.CopyFinished)
 	m.write(c.t.id, []remotelog.Record{r}, func(err error) {
 		if err != nil {

@@ -47,7 +47,9 @@ func (e *expirer) next() {
 			e.busy = false
 			return
 		}
-		t.m.shardOf(t.id).remove(e.due(start), func() bool { return r == t.role }, func(err error) {
+		due := e.due(start)
+		e.checkDue(due)
+		t.m.shardOf(t.id).remove(due, func() bool { return r == t.role }, func(err error) {
 			e.busy = false
 			if err != nil {
 				t.refreshSoon()
