@@ -256,6 +256,7 @@ var edges = map[string]map[string]string{
 	},
 	"core/dlq": {
 		"core/internal/async": "decompression off the loop",
+		"core/invariant":      "assertions",
 		"core/env":            "timers", "core/event": "names of partitions, letters that are lost",
 		"core/metadata": "who leads a dead-letter topic",
 		"core/record":   "batches of dead letters",

@@ -46,6 +46,7 @@ func (s *Shard) Await(upTo int64, w Witness, answer func(error)) {
 		d.round = s.partition.BeginRound()
 	}
 	if s.isDue(&d) {
+		s.checkAnswer(d.offset)
 		s.Loop().Defer(func() { answer(s.errIfGone()) })
 		return
 	}
@@ -74,6 +75,7 @@ func (s *Shard) awaitWrite(answer func(error)) {
 		return
 	}
 	invariant.Check(s.next > s.HighWatermark(), "a record is committed before it is written")
+	s.assert(s.next == s.partition.Log().NextOffset(), "a response does not wait for its records")
 	s.enqueue(&s.writing, deferred{offset: s.next, deadline: s.deadline(), answer: answer})
 }
 
@@ -116,12 +118,14 @@ func (s *Shard) isDue(d *deferred) bool {
 // answerDue gives the answers that need not wait any longer. An answer may append more.
 func (s *Shard) answerDue() {
 	for len(s.writing) > 0 && s.isDue(&s.writing[0]) {
+		s.checkAnswer(s.writing[0].offset)
 		pop(&s.writing)(nil)
 	}
 	var due []func(error)
 	s.reading = slices.DeleteFunc(s.reading, func(d deferred) bool {
 		isDue := s.isDue(&d)
 		if isDue {
+			s.checkAnswer(d.offset)
 			due = append(due, d.answer)
 		}
 		return isDue

@@ -87,6 +87,7 @@ func (s *Shard) append(records []Record, t *Transaction, answer func(error)) err
 		s.Await(AllApplied, NoWitness, answer)
 		return nil
 	}
+	s.checkAppend()
 	now := s.Loop().UnixMilli()
 	entry := replica.ProduceEntry{Batch: build(records, t, now, s.runtime.cfg.Codec)}
 	if t != nil {
@@ -133,6 +134,7 @@ func (s *Shard) AppendMarker(marker record.Batch, version int16, answer func(err
 	if s.gone {
 		return kerr.NotCoordinator
 	}
+	s.checkAppend()
 	info, err := s.partition.Append(replica.ProduceEntry{Batch: marker, TransactionVersion: version})
 	if err != nil {
 		return coordinatorError(err)

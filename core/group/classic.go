@@ -154,7 +154,7 @@ func (c *classic) become(s state) {
 			"group %q is %s without a protocol or a leader", c.group.id, s)
 	}
 	invariant.Check(s != stable || c.joining == 0, "group %q is stable while members join", c.group.id)
-	if invariant.Costly {
+	if c.machine.isCostly() {
 		c.checkInvariants()
 	}
 	c.previous, c.state, c.since = c.state, s, c.machine.now()

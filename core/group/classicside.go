@@ -2,7 +2,6 @@ package group
 
 import (
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -106,7 +105,7 @@ func (j *classicJoin) run(done func(*kmsg.JoinGroupResponse)) error {
 	stopAll(t.join, t.sync, t.rebalance)
 	c.resetSession(j.is)
 	t.join, t.sync = nil, c.fenceAfter(millis(j.is.rebalanceTimeout), j.is.id, event.ReasonSyncTimeout)
-	if invariant.Costly {
+	if c.machine.isCostly() {
 		j.checkInvariants()
 	}
 	j.maybeResolve(j.from)

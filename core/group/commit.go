@@ -51,6 +51,7 @@ func (m *machine) commitOffsets(req *kmsg.OffsetCommitRequest, done func(*kmsg.O
 		resp.Topics = append(resp.Topics, told)
 	}
 	b.admit(m.gauges.offsets)
+	b.checkCommitter()
 	err := m.log.Append(b.records, func(err error) { done(resp, appendError(err)) })
 	if err != nil {
 		done(nil, appendError(err))
@@ -188,6 +189,7 @@ func (m *machine) commitTransactional(req *kmsg.TxnOffsetCommitRequest, guard st
 		resp.Topics = append(resp.Topics, told)
 	}
 	b.admit(m.gauges.offsets)
+	b.checkCommitter()
 	tx := coordinator.Transaction{ProducerID: req.ProducerID, ProducerEpoch: req.ProducerEpoch, Guard: guard}
 	err := m.log.AppendToTransaction(tx, b.records, func(err error) { done(resp, appendError(err)) })
 	if err != nil {

@@ -86,6 +86,7 @@ func (m *machine) deleteGroup(id string, done func(error)) {
 		return
 	}
 	units := append(singly(g.offsetTombstones()), g.members.tombstones())
+	g.checkDeleted(len(units) - 1)
 	m.appendInPieces(units, func(err error) { done(appendError(err)) })
 	m.reportIfDeleted(g, event.ReasonRequested)
 }

@@ -15,10 +15,14 @@ func (m *machine) onCleanup() {
 	groups := m.sorted()
 	for _, g := range groups {
 		expired, all := m.expired(g)
+		if m.isCostly() {
+			m.checkExpired(g, expired)
+		}
 		for _, at := range expired {
 			units = append(units, unit{offsetTombstone(g.id, at)})
 		}
 		if all && g.members.isEmpty() && g.members.groupType() != event.ShareGroup { // a share group has no offsets here
+			g.checkDeleted(len(expired))
 			units = append(units, g.members.tombstones())
 		}
 	}

@@ -8,9 +8,64 @@ import (
 	"github.com/lockstep/lockstep/core/streams"
 )
 
-// The functions of this file walk whole groups, so callers run them under invariant.Costly. They
-// check what the coordinator derives or decides. They do not check what a log may contain: after
-// a loss of records, two members may well have one partition.
+// The functions of this file check what the coordinator derives or decides. They do not check what
+// a log may contain: after a loss of records, two members may well have one partition.
+
+// isCostly reports whether the assertions run that walk whole groups: checkInvariants and
+// checkPending.
+func (m *machine) isCostly() bool { return m.coordinator.buggify.Costly() }
+
+// checkCommitter runs before the offsets of a commit are appended. A zombie must not overwrite
+// those of its successor.
+func (b *commit) checkCommitter() {
+	if len(b.records) == 0 || b.by.generation < 0 {
+		return
+	}
+	isCurrent := b.of != nil
+	if isCurrent {
+		switch c := b.of.members.(type) {
+		case *classic:
+			isCurrent = b.by.generation == c.generation
+		case *consumerGroup:
+			isCurrent = c.hasReached(b.by)
+		case *streamsGroup:
+			isCurrent = c.hasReached(b.by)
+		}
+	}
+	if !isCurrent {
+		invariant.Check(false, "group %q: %q commits offsets in generation %d, which is not its own",
+			b.group, b.by.memberID, b.by.generation)
+	}
+}
+
+func (c *modernGroup[A, X]) hasReached(by committer) bool {
+	mb := c.members[by.memberID]
+	return mb != nil && by.generation <= mb.epoch
+}
+
+// checkAssigned runs before a member of a classic group gets its assignment.
+func (c *classic) checkAssigned(mb *member) {
+	invariant.Check(c.state == stable && c.byID[mb.id] == mb,
+		"group %q: %q gets an assignment while the group is %s", c.group.id, mb.id, c.state)
+}
+
+// checkDeleted runs before the tombstones of a group and of some of its offsets are written.
+func (g *Group) checkDeleted(offsets int) {
+	invariant.Check(g.members.size() == 0, "group %q is deleted with its members", g.id)
+	invariant.Check(offsets >= max(len(g.offsets), len(g.pending)),
+		"group %q is deleted without its offsets", g.id)
+}
+
+// checkExpired runs before offsets expire. It walks the open transactions, so it is costly.
+func (m *machine) checkExpired(g *Group, expired []offsetKey) {
+	isPending := false
+	for _, offsets := range m.transactions { // order: whether there is any
+		for _, at := range expired {
+			isPending = isPending || offsets[pendingKey{g.id, at}] != nil
+		}
+	}
+	invariant.Check(!isPending, "group %q: an offset expires within a transaction", g.id)
+}
 
 // checkInvariants compares what a group derives from its members with the members.
 func (c *modernGroup[A, X]) checkInvariants() {

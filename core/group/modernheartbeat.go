@@ -77,7 +77,7 @@ func (h *heartbeat[A, X]) run(s heartbeatSteps[A, X], committed func(error)) err
 	if h.hasMoved {
 		h.modern.resetRevocation(h.is)
 	}
-	if invariant.Costly {
+	if h.modern.machine.isCostly() {
 		h.checkInvariants()
 	}
 	return nil

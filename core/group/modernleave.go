@@ -52,7 +52,7 @@ func (c *modernGroup[A, X]) remove(
 	if c.isEmpty() {
 		r.reached(event.GroupEmpty, c.epoch, 0)
 	}
-	if invariant.Costly {
+	if c.machine.isCostly() {
 		c.checkInvariants()
 	}
 	return nil

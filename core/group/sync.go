@@ -107,6 +107,7 @@ func (c *classic) assigned(mb *member) *kmsg.SyncGroupResponse {
 
 // answerWhenCommitted tells a member its assignment when a successor would tell it the same.
 func (c *classic) answerWhenCommitted(mb *member, done func(*kmsg.SyncGroupResponse)) {
+	c.checkAssigned(mb)
 	resp := c.assigned(mb)
 	c.machine.whenAssigned(c.group.id, func(err error) {
 		if err != nil {

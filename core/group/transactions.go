@@ -3,8 +3,6 @@ package group
 import (
 	"maps"
 	"slices"
-
-	"github.com/lockstep/lockstep/core/invariant"
 )
 
 // transactions are the offsets that producers have sent and not yet committed, by producer id. They do not count until the
@@ -57,7 +55,7 @@ func (m *machine) endTransaction(producer int64, f func(g *Group, at offsetKey, 
 		}
 		f(g, key.offsetKey, o)
 	}
-	if invariant.Costly && len(sent) > 0 {
+	if m.isCostly() && len(sent) > 0 {
 		m.checkPending()
 	}
 }

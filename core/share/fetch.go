@@ -143,6 +143,7 @@ func (f *fetch) read(k sharestate.Key) (waits bool) {
 	}
 	// withhold archives records by what it reads, so that must be valid.
 	q.Verify = f.m.cfg.Verify || l.committed && len(leads.Log().AbortedTxns(offset, q.UpTo)) > 0
+	p.checkVisible(leads.Log(), q.UpTo, &l)
 	p.reading = true
 	within, taken := true, false
 	take := func(s storage.Slice, err error) {

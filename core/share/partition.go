@@ -96,6 +96,7 @@ func (p *Partition) acknowledge(member string, acks []Ack, done func(error)) {
 	}
 	var changes []sharestate.Batch
 	for _, a := range acks {
+		p.checkHolder(member, a)
 		for offset := a.First; offset <= a.Last; {
 			t, last := a.Types[0], a.Last
 			if len(a.Types) > 1 {
@@ -206,8 +207,13 @@ func (p *Partition) acquire(r *Request, from, to, most int64) []sharestate.Batch
 		}
 	}
 	to = p.reach(from, to, &l)
+	var before []run
+	if p.m.env.Buggify.Costly() {
+		before = slices.Clone(p.runs.all)
+	}
 	got := p.runs.acquire(r.Member, p.m.now().Add(l.lock), from, to, most)
-	if invariant.Costly {
+	if p.m.env.Buggify.Costly() {
+		p.checkAcquired(before, got)
 		p.checkInvariants()
 	}
 	p.arm()

@@ -33,7 +33,7 @@ func (p *Partition) store(changes []sharestate.Batch, done func(error)) {
 
 // storeStart has the start stored, and the changes so far.
 func (p *Partition) storeStart() {
-	if invariant.Costly {
+	if p.m.env.Buggify.Costly() {
 		p.checkInvariants()
 	}
 	p.writer.due = true
@@ -55,6 +55,7 @@ func (p *Partition) write() {
 	w.sent, w.changes = w.changes, nil
 	w.waiting, w.told = w.told, nil
 	start, complete := p.runs.progress()
+	p.checkStart(start)
 	answered := func(err error) {
 		if err == nil {
 			w.start = start
@@ -86,7 +87,7 @@ func (p *Partition) written(err error) {
 	stored, waiting := w.sent, w.waiting
 	p.runs.stored(stored, err != nil)
 	w.busy, w.sent, w.waiting = false, nil, nil
-	if invariant.Costly {
+	if p.m.env.Buggify.Costly() {
 		p.checkInvariants()
 	}
 	if err == nil {

@@ -78,6 +78,7 @@ func New(
 				replicas.DeleteRecords(id, upTo, cfg.WriteTimeout, func(replica.DeleteRecordsResult) {})
 			})
 			m.gauge = s.NewGauge(statelimit.ShareState, m.weight)
+			m.isCostly = e.Buggify.Costly()
 			return m
 		},
 	}, image, replicas)

@@ -10,10 +10,11 @@ func checkChange(was, is *State, w *Write) {
 		w.LeaderEpoch)
 	invariant.Check(is.Start == max(was.Start, w.Start),
 		"start offset %d after %d and a write of %d", is.Start, was.Start, w.Start)
-	if invariant.Costly { // a snapshot of another implementation may be in any order
-		invariant.Check(is.isOrdered() || !was.isOrdered(),
-			"batches %v after %v", is.Batches, was.Batches)
-	}
+}
+
+// checkOrder walks the batches. A snapshot of another implementation may have them in any order.
+func checkOrder(was, is *State) {
+	invariant.Check(is.isOrdered() || !was.isOrdered(), "batches %v after %v", is.Batches, was.Batches)
 }
 
 // isOrdered reports whether the batches are in order, without overlaps and not below the start.

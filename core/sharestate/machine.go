@@ -3,6 +3,7 @@ package sharestate
 import (
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/internal/statelimit"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -23,6 +24,8 @@ type machine struct {
 	end    int64 // the offset after the last record
 	gauge  *statelimit.Gauge
 
+	isCostly bool // the assertions run that walk whole states
+
 	prune       func(upTo int64) // deletes the partition's records below an offset
 	pruned      int64
 	pruneTimer  scheduler.Timer
@@ -31,7 +34,7 @@ type machine struct {
 }
 
 func newMachine(l log, cfg *Config, prune func(int64)) *machine {
-	return &machine{log: l, cfg: cfg, states: map[Key]*State{}, prune: prune}
+	return &machine{log: l, cfg: cfg, states: map[Key]*State{}, prune: prune, isCostly: invariant.Costly}
 }
 
 // Replay implements coordinator.Machine.
@@ -146,6 +149,9 @@ func (m *machine) change(k Key, s *State, w *Write, done func(error)) error {
 	err := m.log.Append([]coordinator.Record{m.record(k, s, w)}, done)
 	if err == nil {
 		checkChange(s, m.states[k], w)
+		if m.isCostly {
+			checkOrder(s, m.states[k])
+		}
 	}
 	return err
 }

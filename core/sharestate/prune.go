@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/coordinator"
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
@@ -18,7 +17,7 @@ func (m *machine) onPrune() {
 	if upTo := m.redundant(); upTo > m.pruned {
 		m.log.Await(coordinator.AllApplied, coordinator.NoWitness, func(err error) {
 			if err == nil {
-				if invariant.Costly {
+				if m.isCostly {
 					m.checkPrunable(upTo)
 				}
 				m.pruned = upTo

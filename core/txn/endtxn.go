@@ -67,6 +67,7 @@ func (e *end) needsID() {
 }
 
 func (e *end) decide(m *machine, t *transaction) {
+	t.assert(t.producer == e.p, "a fenced producer ends its transaction")
 	next := int64(-1)
 	if isLast(t.producer.Epoch) {
 		next = e.spare

@@ -56,6 +56,7 @@ func (m *machine) isUnused(t *transaction) bool {
 
 // forget writes tombstones, in batches that the log takes: ids can be long.
 func (m *machine) forget(all []*transaction) {
+	m.checkUnused(all)
 	n := m.coordinator.env.Buggify.Threshold("txn/tombstones", maxTombstones)
 	for len(all) > 0 {
 		n = min(n, len(all))

@@ -114,6 +114,7 @@ func (i *initialization) take(m *machine, t *transaction) {
 		m.answer(kerr.ProducerFenced, i.refuse)
 		return
 	}
+	n.assert(n.producer != t.producer || e != nil, "a new producer gets the epoch of the last one")
 	err := m.write(n, func(err error) {
 		if err != nil {
 			i.refuse(err)

@@ -1,8 +1,11 @@
 package txn
 
 import (
+	"math"
 	"slices"
 
+	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/invariant"
 )
 
@@ -36,12 +39,55 @@ func checkChange(was, is *transaction) {
 	case was.state == Ongoing:
 		invariant.Check(is.startedMs == was.startedMs,
 			"transactional id %q: its timeout restarts", is.id)
-		if invariant.Costly {
-			invariant.Check(is.has(was.partitions), "transactional id %q loses partitions", is.id)
-		}
 	case is.state != Ongoing && !is.state.isPrepared():
 		invariant.Check(len(is.partitions) == 0,
 			"transactional id %q is %s with partitions", is.id, is.state)
+	}
+}
+
+// checkWrite runs before the coordinator writes the state that follows was.
+func (m *machine) checkWrite(was, is *transaction) {
+	checkChange(was, is)
+	if m.coordinator.env.Buggify.Costly() {
+		m.checkEndings()
+		is.assert(was == nil || was.state != Ongoing || is.has(was.partitions), "it loses partitions")
+	}
+	switch {
+	case was == nil:
+	case was.state.isPrepared() && is.state.isPrepared():
+		is.assert(is.producer.Epoch == math.MaxInt16, "a decision changes, and the producer id stays")
+	case was.state.isPrepared():
+		e := m.endings[is.id]
+		is.assert(e != nil && len(e.waiting)+len(e.ahead) == 0, "it completes without all markers")
+	case is.state.isPrepared() && (is.version >= 2 || is.abortReason != event.ReasonRequested):
+		is.assert(is.producer.Epoch > was.producer.Epoch || was.producer.Epoch == math.MaxInt16,
+			"its markers do not fence the producer's epoch")
+	}
+}
+
+// checkDecided runs before the first marker of a decision leaves.
+func (m *machine) checkDecided(t *transaction) {
+	stored := m.get(t.id)
+	t.assert(stored != nil && stored.state == t.state && stored.producer == t.producer,
+		"its markers contradict the transaction log")
+	if s, ok := m.log.(*coordinator.Shard); ok {
+		t.assert(m.endOf(stored) <= s.HighWatermark(), "its markers precede the commit of the decision")
+	}
+}
+
+// checkUnused runs before the tombstones of transactional ids are written.
+func (m *machine) checkUnused(all []*transaction) {
+	for _, t := range all {
+		t.assert(m.get(t.id) == t, "it expires by an outdated state")
+		isOpen := t.state == Ongoing || t.state.isPrepared() || m.endings[t.id] != nil
+		t.assert(!isOpen, "it expires within a transaction")
+	}
+}
+
+// assert stops the broker unless ok. The text is a constant, so a call allocates nothing.
+func (t *transaction) assert(ok bool, broken string) {
+	if !ok {
+		invariant.Check(false, "transactional id %q (%s, %v): %s", t.id, t.state, t.producer, broken)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"github.com/google/btree"
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/internal/statelimit"
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -84,12 +83,9 @@ func (m *machine) nowMs() int64 { return m.log.Loop().UnixMilli() }
 // write makes t what is known of its id; see coordinator.Shard.Append.
 func (m *machine) write(t *transaction, answer func(error)) error {
 	was := m.get(t.id)
-	checkChange(was, t)
+	m.checkWrite(was, t)
 	if err := m.admit(was, t); err != nil {
 		return err
-	}
-	if invariant.Costly {
-		m.checkEndings()
 	}
 	version := m.coordinator.version()
 	err := m.log.Append([]coordinator.Record{t.record(version)}, answer)

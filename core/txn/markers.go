@@ -29,6 +29,7 @@ type ending struct {
 // tell sends the markers of a decision that is committed.
 func (m *machine) tell(t *transaction) {
 	invariant.Check(t.state.isPrepared(), "markers for transactional id %q, which is %s", t.id, t.state)
+	m.checkDecided(t)
 	e := &ending{m: m, t: t, waiting: slices.Clone(t.partitions)}
 	m.endings[t.id] = e
 	e.send(t.partitions)
