@@ -119,7 +119,8 @@ func (t transition) elects() bool { return t.is.Leader >= 0 && t.is.Leader != t.
 // reassignment removes it.
 func (t transition) isProposed() bool {
 	id := t.was.Leader
-	return slices.Contains(t.is.ISR, id) || slices.Contains(t.was.Removing, id) && !t.is.HasReplica(id)
+	return slices.Contains(t.is.ISR, id) ||
+		slices.Contains(t.was.Removing, id) && !t.is.HasReplica(id)
 }
 
 // isUnclean reports whether the partition is marked as one that may have lost records.

@@ -91,7 +91,8 @@ func (q *queue) compose(parts []part) {
 // send sends the batch, perhaps not for the first time.
 func (q *queue) send() {
 	b := q.sent.batch // the leader would take another sequence for a duplicate, and drop the letters
-	invariant.Check(q.producerID < 0 || b.ProducerID() == q.producerID && b.BaseSequence() == q.sequence,
+	invariant.Check(
+		q.producerID < 0 || b.ProducerID() == q.producerID && b.BaseSequence() == q.sequence,
 		"dead letters for %s have sequence %d, not %d", q.topic, b.BaseSequence(), q.sequence)
 	leader := int32(-1)
 	if t := q.w.needs.Image().TopicByID(q.to.topic); t == nil {

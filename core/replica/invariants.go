@@ -104,7 +104,8 @@ func (p *Partition) checkJoins(f *follower) {
 	b := p.m.image.Broker(f.id)
 	p.assert(b != nil && b.Active() && (f.brokerEpoch == -1 || f.brokerEpoch == b.Epoch),
 		"an inactive or restarted broker joins the ISR")
-	p.assert(f.logEndOffset >= p.log.HighWatermark(), "a follower joins the ISR below the high watermark")
+	p.assert(f.logEndOffset >= p.log.HighWatermark(),
+		"a follower joins the ISR below the high watermark")
 	if p.m.env.Buggify.Costly() && p.remote == nil { // a remote segment may refine the epochs
 		p.assert(f.logEndOffset >= p.log.NextOffset() || p.log.EpochAt(f.logEndOffset) >= p.leaderEpoch,
 			"a follower joins the ISR without the records of earlier epochs")

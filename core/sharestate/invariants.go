@@ -14,7 +14,8 @@ func checkChange(was, is *State, w *Write) {
 
 // checkOrder walks the batches. A snapshot of another implementation may have them in any order.
 func checkOrder(was, is *State) {
-	invariant.Check(is.isOrdered() || !was.isOrdered(), "batches %v after %v", is.Batches, was.Batches)
+	invariant.Check(is.isOrdered() || !was.isOrdered(),
+		"batches %v after %v", is.Batches, was.Batches)
 }
 
 // isOrdered reports whether the batches are in order, without overlaps and not below the start.

@@ -34,7 +34,9 @@ type machine struct {
 }
 
 func newMachine(l log, cfg *Config, prune func(int64)) *machine {
-	return &machine{log: l, cfg: cfg, states: map[Key]*State{}, prune: prune, isCostly: invariant.Costly}
+	return &machine{
+		log: l, cfg: cfg, states: map[Key]*State{}, prune: prune, isCostly: invariant.Costly,
+	}
 }
 
 // Replay implements coordinator.Machine.
