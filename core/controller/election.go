@@ -54,7 +54,8 @@ func (b *partitionChange) build() *metadata.PartitionChangeRecord {
 	p := b.partition
 	r := metadata.NewPartitionChange(p.TopicID, p.Index)
 	b.distrustLastMember()
-	if done, isr, ok := b.target.completed(b.targetISR); ok {
+	// The end of a reassignment could remove the winner of a contest.
+	if done, isr, ok := b.target.completed(b.targetISR); ok && len(b.recovered) == 0 {
 		b.target, b.targetISR = done, isr
 	}
 	b.targetELR = b.nextELR()

@@ -340,6 +340,28 @@ func TestAReassignmentDropsNoReplicaBeforeTheLogsAreCompared(t *testing.T) {
 	}
 }
 
+func TestAReassignmentDoesNotRemoveTheWinnerOfAContest(t *testing.T) {
+	w := newWorld(t, nil)
+	w.up(1, 2)
+	w.topic("a", 1, 2)
+	w.setConfig(kmsg.ConfigResourceTypeTopic, "a", keyMinInsyncReplicas,
+		kmsg.IncrementalAlterConfigOpSet, "1")
+	w.expire(2)
+	w.crashed(2, 5)
+	w.expire(1)
+	w.mustReassign("a", 1) // it cannot end without an ISR
+	w.heartbeat(1)
+	w.write([]metadata.Record{&metadata.FeatureLevelRecord{Name: FeatureELR}}, func(error) {})
+	w.expire(1)
+	w.electUncleanly(60_000)
+	w.heartbeat(2)
+	w.heartbeat(2)
+	w.loop.advance(reportPoll)
+	w.commit()
+	w.expectLeader(2)
+	w.expectReplicas("a", []int32{1, 2}, nil, []int32{2})
+}
+
 // The leader commits alone once min.insync.replicas is 1, so broker 2 is not eligible any more.
 func TestTheELREndsWithMinISRAlsoWhileTheFeatureIsOff(t *testing.T) {
 	w := newWorld(t, nil)
