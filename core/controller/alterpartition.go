@@ -27,15 +27,26 @@ func (c *Controller) AlterPartition(req *kmsg.AlterPartitionRequest, done func(*
 		return
 	}
 	var records []metadata.Record
+	type key struct {
+		topic *metadata.Topic
+		index int32
+	}
+	isChanged := map[key]bool{}
 	resp := kmsg.NewPtrAlterPartitionResponse()
 	for _, t := range req.Topics {
 		rt := kmsg.NewAlterPartitionResponseTopic()
 		rt.TopidID = t.TopicID // so kmsg spells it
 		topic := c.img.TopicByID(t.TopicID)
 		for n := range t.Partitions {
-			rp, record := c.alterPartition(req, topic, &t.Partitions[n])
+			want := &t.Partitions[n]
+			if isChanged[key{topic, want.Partition}] { // the image lacks the first change
+				rt.Partitions = append(rt.Partitions, alterPartitionRefused(want, kerr.InvalidUpdateVersion))
+				continue
+			}
+			rp, record := c.alterPartition(req, topic, want)
 			rt.Partitions = append(rt.Partitions, rp)
 			if record != nil {
+				isChanged[key{topic, want.Partition}] = true
 				records = append(records, record)
 			}
 		}
