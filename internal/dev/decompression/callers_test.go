@@ -16,6 +16,9 @@ import (
 // notByClients marks a caller that only gets batches that brokers have built.
 const notByClients = ""
 
+// notInDaemon marks a caller among the costly assertions.
+const notInDaemon = ""
+
 // callers maps each call of a function that decompresses or compresses to the place that tests it.
 var callers = map[string]string{
 	"core/wire/produce.go InspectProduce":                    "produce",
@@ -36,6 +39,8 @@ var callers = map[string]string{
 	"internal/admin/backup/tail.go Each":            notByClients,
 	"internal/admin/backup/txnlog.go Each":          notByClients,
 	"internal/kafka/listing/listing.go Each":        notByClients,
+
+	"core/storage/audit.go Skim": notInDaemon,
 }
 
 // arguments has the functions of package record that run a codec, with their number of arguments.
