@@ -8,7 +8,10 @@ func TestDeleteClosesTheSegmentsOfAbortedWork(t *testing.T) {
 			l.TruncateTo(3, func(error) {}) // it keeps the next one waiting
 			l.TruncateTo(1, func(error) {})
 		},
-		"retention": func(l *Log) { l.retention.dropOldest(l.segments.all()[:2]) },
+		"retention": func(l *Log) {
+			l.config.RetentionBytes = 0
+			l.retention.dropOldest(l.segments.all()[:2])
+		},
 	} {
 		n := newNode(t, 1)
 		before := n.disk.OpenFiles()
