@@ -123,7 +123,7 @@ func (t transition) isProposed() bool {
 		slices.Contains(t.was.Removing, id) && !t.is.HasReplica(id)
 }
 
-// isUnclean reports whether the partition is marked as one that may have lost records.
+// isUnclean reports whether the metadata says that the partition may have lost records.
 func (t transition) isUnclean() bool { return t.is.Recovering && len(t.is.ISR) == 1 }
 
 // wasComplete reports whether the metadata knew a replica to have all committed records.

@@ -19,7 +19,7 @@ import (
 type queued struct {
 	owner         string
 	age           int // of the lock, in pauses of 0.6 lock times
-	count, stored int // deliveries, and those that the coordinator knows
+	count, stored int // all deliveries, and the deliveries that the coordinator has stored
 	isDone        bool
 }
 
