@@ -8,8 +8,9 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"go/types"
+	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -29,7 +30,7 @@ type change struct {
 
 // Sample returns n mechanical mutants of the core, which the seed chooses among all that there are.
 // Each negates a condition, drops a statement or moves a boundary by one. Assertions stay as they
-// are, because no run can notice that one is missing.
+// are.
 //
 // A change elsewhere in the core leaves the sample almost the same.
 func (w *Workshop) Sample(ctx context.Context, seed uint64, n int) ([]*Mutant, error) {
@@ -37,20 +38,19 @@ func (w *Workshop) Sample(ctx context.Context, seed uint64, n int) ([]*Mutant, e
 	if err != nil {
 		return nil, err
 	}
-	var all []change
+	files := map[string][]byte{}
 	for _, name := range compiled {
 		if name = strings.TrimPrefix(name, modulePath+"/"); !strings.HasPrefix(name, "core/") {
 			continue
 		}
-		source, err := os.ReadFile(filepath.Join(w.Root, filepath.FromSlash(name)))
+		files[name], err = os.ReadFile(filepath.Join(w.Root, filepath.FromSlash(name)))
 		if err != nil {
 			return nil, err
 		}
-		changes, err := findChanges(name, source, seed)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, changes...)
+	}
+	all, err := findChanges(files, seed)
+	if err != nil {
+		return nil, err
 	}
 	if n < 1 || n > len(all) {
 		return nil, fmt.Errorf("--sample is %d, but must be from 1 to %d", n, len(all))
@@ -69,27 +69,50 @@ func (w *Workshop) Sample(ctx context.Context, seed uint64, n int) ([]*Mutant, e
 type changeFinder struct {
 	file    string
 	source  []byte
+	syntax  *ast.File
+	checks  checks // of the file's package
 	ranks   func() uint64
 	changes []change
 }
 
-// findChanges returns all mechanical mutations of a file. Each of them compiles.
-func findChanges(name string, source []byte, seed uint64) ([]change, error) {
-	mode := parser.ParseComments | parser.SkipObjectResolution
-	syntax, err := parser.ParseFile(token.NewFileSet(), name, source, mode)
-	if err != nil || ast.IsGenerated(syntax) {
-		return nil, err
+// findChanges returns all mechanical mutations of some files. Each of them compiles.
+func findChanges(files map[string][]byte, seed uint64) ([]change, error) {
+	var finders []*changeFinder
+	checksOf := map[string]checks{}
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		mode := parser.ParseComments | parser.SkipObjectResolution
+		syntax, err := parser.ParseFile(token.NewFileSet(), name, files[name], mode)
+		if err != nil {
+			return nil, err
+		}
+		dir := path.Dir(name)
+		if checksOf[dir] == nil {
+			checksOf[dir] = checks{}
+		}
+		isChecking := onlyChecks(name, syntax)
+		checksOf[dir].add(syntax, isChecking)
+		if !isChecking && !ast.IsGenerated(syntax) {
+			finders = append(finders,
+				&changeFinder{file: name, source: files[name], syntax: syntax, checks: checksOf[dir]})
+		}
 	}
-	c := &changeFinder{file: name, source: source}
-	for _, d := range syntax.Decls {
+	var all []change
+	for _, c := range finders {
+		c.inspectFile(seed)
+		all = append(all, c.changes...)
+	}
+	return all, nil
+}
+
+func (c *changeFinder) inspectFile(seed uint64) {
+	for _, d := range c.syntax.Decls {
 		f, isFunction := d.(*ast.FuncDecl)
 		if !isFunction || f.Body == nil {
 			continue
 		}
-		c.ranks = virtual.Rand(seed, name+" "+c.textOf(f.Pos(), f.Name.End())).Uint64
+		c.ranks = virtual.Rand(seed, c.file+" "+c.textOf(f.Pos(), f.Name.End())).Uint64
 		c.inspect(f.Type, f.Body)
 	}
-	return c.changes, nil
 }
 
 func (c *changeFinder) inspect(function *ast.FuncType, body *ast.BlockStmt) {
@@ -99,9 +122,9 @@ func (c *changeFinder) inspect(function *ast.FuncType, body *ast.BlockStmt) {
 			c.inspect(n.Type, n.Body)
 			return false
 		case *ast.CallExpr:
-			return !isAssertion(n)
+			return !c.checks.covers(n)
 		case *ast.IfStmt:
-			if isAssertion(n.Cond) {
+			if c.checks.covers(n.Cond) {
 				return false
 			}
 			c.negate(n.Cond)
@@ -116,12 +139,6 @@ func (c *changeFinder) inspect(function *ast.FuncType, body *ast.BlockStmt) {
 		}
 		return true
 	})
-}
-
-func isAssertion(e ast.Expr) bool {
-	text := types.ExprString(e)
-	return strings.HasPrefix(text, "invariant.") || strings.HasPrefix(text, "panic(") ||
-		strings.Contains(text, ".assert(")
 }
 
 func (c *changeFinder) negate(condition ast.Expr) {
@@ -154,17 +171,17 @@ func (c *changeFinder) moveBoundary(e *ast.BinaryExpr) {
 // drop puts each statement behind a false condition, so that its variables are still used.
 func (c *changeFinder) drop(function *ast.FuncType, statements []ast.Stmt) {
 	for _, s := range statements {
-		if canDrop(function, s) {
+		if c.canDrop(function, s) {
 			text := c.textOf(s.Pos(), s.End())
 			c.add(s.Pos(), s.End(), "if false { "+text+" }", "drop "+text)
 		}
 	}
 }
 
-func canDrop(function *ast.FuncType, statement ast.Stmt) bool {
+func (c *changeFinder) canDrop(function *ast.FuncType, statement ast.Stmt) bool {
 	switch s := statement.(type) {
 	case *ast.ExprStmt:
-		return !isAssertion(s.X)
+		return !c.checks.covers(s.X)
 	case *ast.AssignStmt:
 		return s.Tok != token.DEFINE
 	case *ast.ReturnStmt:

@@ -16,12 +16,23 @@ func f(a, b int, done func()) {
 		return
 	}
 	n++
+	p.checkOrder(a < b)
+	p.declareTasks()
+	if p.env.Buggify.Costly() {
+		n--
+	}
 	g(func() bool { return true })
 }
 `
 
 func TestEachOperatorAppliesOutsideOfAssertions(t *testing.T) {
-	changes, err := findChanges("core/p.go", []byte(sampled), 1)
+	changes, err := findChanges(map[string][]byte{
+		"core/p/f.go":          []byte(sampled),
+		"core/p/invariants.go": []byte("package p\nfunc (p *P) checkOrder(ok bool) { p.n++ }"),
+		"core/p/tasks.go": []byte(`package p; import "m/internal/base/periodic"
+			func (p *P) declareTasks() { p.n++ }`),
+		"core/q/tasks.go": []byte("package q\nfunc assign() { checkOrder() }"),
+	}, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +42,7 @@ func TestEachOperatorAppliesOutsideOfAssertions(t *testing.T) {
 	}
 	want := []string{
 		"drop n++", "drop g(func() bool { return true })", "negate n >= b", "use > in n >= b",
-		"drop return",
+		"drop return", "drop checkOrder()",
 	}
 	if !slices.Equal(titles, want) {
 		t.Errorf("got %q, want %q", titles, want)
