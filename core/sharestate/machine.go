@@ -148,7 +148,12 @@ func (m *machine) write(k Key, w *Write, done func(error)) error {
 
 // change appends a write to the state s of a key.
 func (m *machine) change(k Key, s *State, w *Write, done func(error)) error {
-	err := m.log.Append([]coordinator.Record{m.record(k, s, w)}, done)
+	isSnapshotDue := s.updates >= m.cfg.UpdatesPerSnapshot
+	err := m.log.Append([]coordinator.Record{m.record(k, s, w, isSnapshotDue)}, done)
+	if isSnapshotDue && (err == kerr.MessageTooLarge || err == kerr.RecordListTooLarge) {
+		// Only further writes can make the state smaller, so they must not wait for a snapshot.
+		err = m.log.Append([]coordinator.Record{m.record(k, s, w, false)}, done)
+	}
 	if err == nil {
 		checkChange(s, m.states[k], w)
 		if m.isCostly {
@@ -170,11 +175,11 @@ func (m *machine) of(k Key, leaderEpoch int32) (*State, error) {
 	return s, nil
 }
 
-// record tells of a change: what has changed or, once in a while, all.
-func (m *machine) record(k Key, s *State, w *Write) coordinator.Record {
+// record returns the update for a write, or a snapshot of the state after it.
+func (m *machine) record(k Key, s *State, w *Write, isSnapshot bool) coordinator.Record {
 	u := s.with(w)
 	u.LeaderEpoch = max(s.LeaderEpoch, w.LeaderEpoch)
-	if s.updates >= m.cfg.UpdatesPerSnapshot {
+	if isSnapshot {
 		u.SnapshotEpoch++
 		u.created = m.log.Loop().UnixMilli()
 		u.written = u.created

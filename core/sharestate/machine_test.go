@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -19,11 +20,19 @@ type shelf struct {
 	start   int64
 	stuck   bool // nothing is committed
 	isAlone bool // no witness confirms
+	limit   int  // for the keys and values of a batch; 0: none
 }
 
 func (s *shelf) Loop() scheduler.Loop { return s.world.Node(1) }
 
 func (s *shelf) Append(records []coordinator.Record, answer func(error)) error {
+	size := 0
+	for _, r := range records {
+		size += len(r.Key) + len(r.Value)
+	}
+	if s.limit > 0 && size > s.limit {
+		return kerr.MessageTooLarge
+	}
 	for _, r := range records {
 		s.machine.Replay(coordinator.Replayed{Record: r, Offset: int64(len(s.records))})
 		s.records = append(s.records, r)
@@ -152,5 +161,40 @@ func TestRepeatedInitializationWaitsForAWitness(t *testing.T) {
 		if responded == s.isAlone {
 			t.Errorf("alone: %t, responded: %t", s.isAlone, responded)
 		}
+	}
+}
+
+func TestWritesContinueWhileTheSnapshotIsTooLarge(t *testing.T) {
+	s := newShelf()
+	s.limit = 200
+	s.must(t, s.initialize(key(0), 1, 0, told(t)))
+	for i := range int64(20) {
+		odd := 2*i + 1
+		w := &Write{StateEpoch: 1, Batches: []Batch{{odd, odd, Acknowledged, 1}}}
+		s.must(t, s.write(key(0), w, told(t)))
+	}
+	s.load(0)
+	if n := len(s.states[key(0)].Batches); n != 20 {
+		t.Errorf("a successor has %d of 20 batches", n)
+	}
+	s.must(t, s.write(key(0), &Write{StateEpoch: 1, Start: 40}, told(t)))
+	if at := s.states[key(0)].at; at != s.end-1 {
+		t.Errorf("the state is small again, and its last snapshot is at %d of %d", at, s.end)
+	}
+}
+
+func TestSnapshotsAndTombstonesOfManyStatesNeedNotFitOneBatch(t *testing.T) {
+	s := newShelf()
+	s.limit = 200
+	for i := range int32(20) {
+		s.must(t, s.initialize(key(i), 1, 0, told(t)))
+	}
+	s.wait(30 * time.Second)
+	if s.start != 20 {
+		t.Errorf("the log begins at %d, want 20", s.start)
+	}
+	s.forgetTopics([]metadata.TopicRef{{ID: key(0).Topic}})
+	if len(s.states) > 0 {
+		t.Errorf("%d states of a deleted topic remain", len(s.states))
 	}
 }

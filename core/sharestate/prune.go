@@ -51,8 +51,16 @@ func (m *machine) onCold() {
 			records = append(records, snapshotRecord(k, &s))
 		}
 	}
-	if !allCold && len(records) > 0 {
-		_ = m.log.Append(records, nil) // what could not be written is found again next time
+	if !allCold {
+		m.appendEach(records) // what could not be written is found again next time
+	}
+}
+
+// appendEach gives each record its own batch. One batch of all could exceed max.message.bytes at
+// every attempt.
+func (m *machine) appendEach(records []coordinator.Record) {
+	for one := range slices.Chunk(records, 1) {
+		_ = m.log.Append(one, nil)
 	}
 }
 
@@ -83,7 +91,5 @@ func (m *machine) forgetTopics(deleted []metadata.TopicRef) {
 	for _, k := range keys {
 		records = append(records, tombstone(k))
 	}
-	if len(records) > 0 {
-		_ = m.log.Append(records, nil) // what stays is in nobody's way
-	}
+	m.appendEach(records) // what stays is in nobody's way
 }
