@@ -76,7 +76,10 @@ test("without storage a lab works, and the browser warns before it discards code
   await s.openLab(id);
   assert.equal(await s.editor.inputValue(), "# unsaved");
   const asked = s.tab.waitForEvent("dialog");
-  await s.tab.close({ runBeforeUnload: true });
+  // Chromium may exit if a context closes just after its tab has refused to close. So this reloads.
+  const reloaded = s.tab.evaluate(() => location.reload());
   assert.equal((await asked).type(), "beforeunload");
   await (await asked).dismiss();
+  await reloaded;
+  assert.equal(await s.editor.inputValue(), "# unsaved");
 });
