@@ -29,6 +29,9 @@ func (b *Broker) maybeSnapshot() {
 	}
 	image := b.loader.Image()
 	id := raft.SnapshotID{EndOffset: image.Offset(), Epoch: image.Epoch()}
+	if b.env.Buggify.Costly() {
+		image.CheckSnapshot()
+	}
 	b.snapshotting = true
 	b.quorum.Snapshot(id, metadata.MarshalAll(image.Records(), image.MetadataVersion()), func(err error) {
 		b.snapshotting = false // a failure is tried again at the next commit

@@ -9,11 +9,9 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
-// violationOfChange returns the assertion that a change of one partition breaks, or "". Brokers 1
-// to 3 are active, broker 4 is fenced, and min.insync.replicas is 2.
-func violationOfChange(
-	t *testing.T, p metadata.PartitionRecord, edit func(*metadata.PartitionChangeRecord),
-) (text string) {
+// violationOf returns the assertion that a step breaks, or "". The image has one partition. Brokers
+// 1 to 3 are active, broker 4 is fenced, and min.insync.replicas is 2.
+func violationOf(t *testing.T, p metadata.PartitionRecord, step func(*Controller)) (text string) {
 	c := &Controller{env: &env.Env{}, cfg: Config{MinInsyncReplicas: 2}, img: metadata.NewImage()}
 	p.TopicID, p.Replicas = [16]byte{1}, []int32{1, 2, 3, 4}
 	records := []metadata.Record{
@@ -34,9 +32,7 @@ func violationOfChange(
 			text = v.(invariant.Violation).Text
 		}
 	}()
-	r := metadata.NewPartitionChange(p.TopicID, 0)
-	edit(r)
-	c.checkRecords([]metadata.Record{r})
+	step(c)
 	return ""
 }
 
@@ -77,7 +73,57 @@ func TestAssertionsRejectAnUnsafePartitionChange(t *testing.T) {
 		{"removes every replica", healthy,
 			func(r *change) { r.Leader, r.Isr, r.Replicas = -1, ids{}, ids{3, 4} }},
 	} {
-		got := violationOfChange(t, c.was, c.edit)
+		r := metadata.NewPartitionChange([16]byte{1}, 0)
+		c.edit(r)
+		got := violationOf(t, c.was, func(c *Controller) { c.checkRecords([]metadata.Record{r}) })
+		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+			t.Errorf("got violation %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestAssertionsRejectAnUnsafeBrokerChangeOrContest(t *testing.T) {
+	type step = func(*Controller)
+	register := func(epoch int64, isFenced bool) step {
+		r := &metadata.RegisterBrokerRecord{BrokerID: 5, BrokerEpoch: epoch, Fenced: isFenced}
+		return func(c *Controller) { c.checkRecords([]metadata.Record{r}) }
+	}
+	unfence := func(hasRead int64) step {
+		r := &metadata.BrokerRegistrationChangeRecord{BrokerID: 4, Fenced: metadata.Unfence}
+		return func(c *Controller) {
+			c.sessions = &sessions{byID: map[int32]*session{4: {metadataOffset: hasRead}}}
+			c.checkRecords([]metadata.Record{r})
+		}
+	}
+	fence := func(id int32) step {
+		r := &metadata.BrokerRegistrationChangeRecord{BrokerID: id, Fenced: metadata.Fence}
+		return func(c *Controller) { c.checkDeparture(r) }
+	}
+	contest := func(isForced bool) step {
+		return func(c *Controller) {
+			c.recoveries = &recoveries{}
+			c.checkContest(&recovery{}, c.img.Topic("t").Partition(0), isForced)
+		}
+	}
+	healthy := metadata.PartitionRecord{Leader: 1, Isr: []int32{1, 2}}
+	leaderless := metadata.PartitionRecord{Leader: -1}
+	for _, c := range []struct {
+		want string
+		was  metadata.PartitionRecord
+		step step
+	}{
+		{"", healthy, register(0, true)},
+		{"with epoch 7", healthy, register(7, true)},
+		{"fenced=false", healthy, register(0, false)},
+		{"", healthy, unfence(0)},
+		{"before it has read its registration", healthy, unfence(-1)},
+		{"", healthy, fence(3)},
+		{"broker 2 departs", healthy, fence(2)},
+		{"", leaderless, contest(true)},
+		{"passes over ISR", healthy, contest(false)},
+		{"before broker 1 has reported", leaderless, contest(false)},
+	} {
+		got := violationOf(t, c.was, c.step)
 		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("got violation %q, want %q", got, c.want)
 		}

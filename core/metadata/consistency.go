@@ -2,11 +2,11 @@ package metadata
 
 import "github.com/lockstep/lockstep/core/invariant"
 
-// checkSnapshot asserts that replaying the image's records gives the same image, which is what a
-// node that loads a snapshot relies on. Callers run it under invariant.Costly.
-func (i *Image) checkSnapshot(records []Record) {
+// CheckSnapshot asserts that replaying the image's records gives the same image, which is what a
+// node that loads a snapshot relies on. It is costly.
+func (i *Image) CheckSnapshot() {
 	replayed := NewImage()
-	for _, r := range records {
+	for _, r := range i.stateRecords() {
 		err := replayed.Apply(r)
 		invariant.Check(err == nil, "metadata: the image at %d has a record that it cannot replay: %v",
 			i.offset, err)

@@ -12,9 +12,6 @@ func (i *Image) Records() []Record {
 	invariant.Check(i.topics.Len() == i.topicIDs.Len(), "metadata: %d topic names for %d topic ids",
 		i.topics.Len(), i.topicIDs.Len())
 	out := i.stateRecords()
-	if invariant.Costly {
-		i.checkSnapshot(out)
-	}
 	v := i.MetadataVersion()
 	for _, r := range out {
 		v.Fit(r)

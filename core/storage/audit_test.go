@@ -39,6 +39,11 @@ func TestAuditRejectsAnUnsafeCompaction(t *testing.T) {
 		return b.Build()
 	}
 	value, commit := []byte("value"), record.BuildMarker(1, 0, record.Marker{Commit: true}, 1)
+	var sieve record.Sieve
+	if _, _, err := sieve.Sift(commit, func(record.Record) bool { return true }); err != nil {
+		t.Fatal(err)
+	}
+	dueCommit := record.Batch(sieve.AppendKept(nil, commit, 0))
 	for _, c := range []struct {
 		want, fates string
 		batches     []record.Batch
@@ -49,6 +54,8 @@ func TestAuditRejectsAnUnsafeCompaction(t *testing.T) {
 		{"last record of a key", "--", []record.Batch{batch(1, value), batch(2, value)}},
 		{"keeps an aborted record", "k", []record.Batch{batch(2, value)}},
 		{"marker too early", "-", []record.Batch{commit}},
+		{"", "-", []record.Batch{dueCommit}},
+		{"marker before its records", "k-", []record.Batch{batch(1, value), dueCommit}},
 	} {
 		got := violationOfAudit(c.batches, c.fates)
 		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {

@@ -21,6 +21,13 @@ func (l *Log) checkDurable(end int64) {
 		"an append ends before the fsync that flush.messages requires")
 }
 
+// checkSaved runs before a checkpoint takes the log's offsets. Recovery trusts them.
+func (l *Log) checkSaved(s saved) {
+	l.assert(s.recoveryPoint <= l.synced, "the recovery point covers records without an fsync")
+	l.assert(s.logStart <= l.logStart, "a checkpoint deletes records")
+	l.assert(s.highWatermark <= l.highWatermark, "a checkpoint commits records")
+}
+
 // checkDetached runs before segments leave the log at its start.
 func (r *retention) checkDetached(gone []*segment) {
 	l := r.log

@@ -241,6 +241,7 @@ func (l *Log) saved() saved {
 	if l.logStart <= l.segments.first().base && !l.tier.isPossible {
 		s.logStart = 0
 	}
+	l.checkSaved(s)
 	return s
 }
 

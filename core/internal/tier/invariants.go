@@ -23,6 +23,20 @@ func (e *expirer) checkDue(due []verdict) {
 	}
 }
 
+// checkOrphaned runs before the janitor deletes segments of a topic. It reads the image by name.
+func (j *janitor) checkOrphaned(due []verdict, topicID [16]byte) {
+	t := j.m.needs.Image().Topic(due[0].Partition.Topic)
+	invariant.Check(t == nil || t.ID != topicID,
+		"the janitor deletes remote segments of topic %s, which exists", due[0].Partition.Topic)
+}
+
+// checkUnfinished runs before the janitor deletes an abandoned copy. The state comes from a topic
+// that others may write, so the daemon does not check it.
+func checkUnfinished(s *segment) {
+	invariant.Check(s.State != remotelog.CopyFinished,
+		"the janitor deletes the finished copy of topic %s from offset %d", s.Partition.Topic, s.Start)
+}
+
 // checkUploaded runs before the record that lets all replicas rely on a copy.
 func (c *copier) checkUploaded(a *attempt) {
 	invariant.Check(a.started && a.stored && a.uploaded,

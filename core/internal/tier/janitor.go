@@ -112,6 +112,7 @@ func (j *janitor) sweepShard(s *shard, keys []partitionKey) {
 		if len(due) == 0 {
 			continue
 		}
+		j.checkOrphaned(due, keys[0].topicID)
 		s.remove(due, always, func(err error) {
 			if err != nil {
 				keys = keys[1:]
@@ -179,6 +180,9 @@ func (j *janitor) clean(a *abandonedCopy) {
 		case a.uploaded && seg.State < remotelog.DeleteStarted:
 			forget(nil) // it is finished or may become so, and the partition's leader decides
 		case m.isRemovable(seg):
+			if m.env.Buggify.Costly() {
+				checkUnfinished(seg)
+			}
 			s.remove([]verdict{{seg, unfinished}}, always, func(err error) {
 				if a.busy = false; seg.State == remotelog.DeleteFinished && isSettled {
 					forget(err)
