@@ -24,7 +24,7 @@ func (l *lifecycle) stayAudible() {
 			l.again(0)
 			wait = gap / 4 // an earlier request may still be under way
 		}
-		b.env.Loop.AfterFunc(wait, look)
+		l.audibleTimer = b.env.Loop.AfterFunc(wait, look)
 	}
 	look()
 }

@@ -41,6 +41,8 @@ type lifecycle struct {
 	cordons     bool // a directory takes new partitions or does not any more, of which the controller has not heard
 	stopped     bool
 
+	audibleTimer scheduler.Timer // see stayAudible
+
 	queries []loginfo.Query // of the controller, for the next heartbeat
 	urgent  bool            // after the last heartbeat, a partition lost its leader or reportNow ran
 }
@@ -53,6 +55,7 @@ func (l *lifecycle) start() {
 	for _, d := range l.broker.dirs {
 		d.OnSpaceChange(l.onSpaceChange)
 	}
+	l.declareTasks()
 	l.timer = l.broker.env.Loop.AfterFunc(0, l.tick)
 	l.broker.loader.Subscribe(l.onLeaderless)
 	l.stayAudible()

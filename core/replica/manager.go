@@ -193,6 +193,7 @@ func NewManager(e *env.Env, cfg Config, logs *storage.Manager, peers *wire.Peers
 	for _, d := range logs.Dirs() {
 		d.OnSpaceChange(func() { m.onSpaceChange(d) })
 	}
+	m.declareTasks()
 	m.every(0, cfg.ReplicaLagTimeMax/2, m.checkISRs)
 	m.every(1, cfg.CheckpointInterval, func() {
 		if !m.env.Buggify.Fires(buggify.CheckpointSkip) {
@@ -211,7 +212,6 @@ func (m *Manager) every(i int, d time.Duration, f func()) {
 	if d <= 0 {
 		return
 	}
-	m.declareTick(i)
 	m.ticks[i] = m.loop.AfterFunc(d, func() {
 		m.ticks[i].Reset(d)
 		f()

@@ -1,9 +1,16 @@
 package replica
 
-import "github.com/lockstep/lockstep/internal/base/periodic"
+import (
+	"time"
 
-// declareTick declares the task that has the timer m.ticks[i].
-func (m *Manager) declareTick(i int) {
-	names := [len(m.ticks)]string{"ISR check", "checkpoint", "retention check"}
-	periodic.Declare(m.loop, names[i], &m.ticks[i], func() bool { return !m.stopped })
+	"github.com/lockstep/lockstep/internal/base/periodic"
+)
+
+func (m *Manager) declareTasks() {
+	isOn := func(interval time.Duration) func() bool {
+		return func() bool { return interval > 0 && !m.stopped }
+	}
+	periodic.Declare(m.loop, "ISR check", &m.ticks[0], isOn(m.cfg.ReplicaLagTimeMax/2))
+	periodic.Declare(m.loop, "checkpoint", &m.ticks[1], isOn(m.cfg.CheckpointInterval))
+	periodic.Declare(m.loop, "retention check", &m.ticks[2], isOn(m.cfg.RetentionCheckInterval))
 }

@@ -44,6 +44,8 @@ type scrubber struct {
 	log     *Log  // of mark.partition; nil: not looked up yet
 	upTo    int64 // its high watermark when the pass reached it: producers may outrun the scrubber
 	segment *segmentScrub
+
+	isReading bool
 }
 
 // StartScrubbing starts the scrubbers of all log directories. Each continues at its checkpoint.
@@ -110,7 +112,7 @@ func (s *scrubber) step() {
 	switch {
 	case !s.dir.IsOnline():
 	case s.segment != nil:
-		s.segment.read(s.onChunk)
+		s.readChunk()
 	case s.log != nil:
 		s.nextSegment()
 	case s.mark.isInPass():
@@ -176,10 +178,16 @@ func (s *scrubber) nextSegment() {
 		return
 	}
 	s.segment = newSegmentScrub(l, l.segments.floorOrFirst(s.mark.offset), s.cfg.BytesPerSecond)
+	s.readChunk()
+}
+
+func (s *scrubber) readChunk() {
+	s.isReading = true
 	s.segment.read(s.onChunk)
 }
 
 func (s *scrubber) onChunk(bytes int64, result scrubResult) {
+	s.isReading = false
 	if s.stopped {
 		return
 	}

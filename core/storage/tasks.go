@@ -10,6 +10,6 @@ func (c *Cleaner) declareTask() {
 
 func (s *scrubber) declareTask() {
 	periodic.Declare(s.manager.env.Loop, "log scrubber", &s.timer, func() bool {
-		return s.cfg.BytesPerSecond > 0 && !s.stopped && s.dir.IsOnline() && s.segment == nil
+		return s.cfg.BytesPerSecond > 0 && !s.stopped && s.dir.IsOnline() && !s.isReading
 	})
 }

@@ -217,7 +217,7 @@ var table = [numCheckers]Row{
 		"the ISR changes, producer ids and admin changes that the controller confirms with the " +
 			"committed metadata"},
 	I46: {"I46", "P9", "no periodic task has stopped",
-		"each node at the end of a run with the same node after one more run of each periodic task"},
+		"the periodic tasks of each node at the end of a run with the timers that are armed"},
 	I47: {"I47", "P8 P14", "brokers repair corrupt records",
 		"corrupt batches on a disk with the time since the last fault, while another replica has a " +
 			"good copy; the corruption that a broker or its follower reports with the faults of its disk"},

@@ -1,9 +1,8 @@
-// Package rest checks background work at the end of a run (I46): if every periodic task runs once
-// more, nothing changes.
+// Package rest checks background work at the end of a run (I46): no periodic task has stopped.
 //
-// A task with an armed timer will run once more by itself. That run does the work that has become
-// due since the last one, so an extra run adds nothing to it. The extra run of any other task must
-// change nothing, not even a timer. The rule needs no deadline, and it holds after any fault.
+// A task with an armed timer passes without a run, which would rightly do the work that has become
+// due since the last one. One more run of any other task must change nothing, not even a timer.
+// The rule needs no deadline, and it holds after any fault.
 //
 // It cannot see a task that is late or skips a part of its work. The core's unit tests cover those.
 package rest
