@@ -47,6 +47,7 @@ jobs:
       - run: sudo -E env "PATH=$PATH" "HOME=$HOME" .ci/run "$CHECK"
         env:
           CHECK: ${{ matrix.check }}
+          AFTER_TEST: 1 # the job "test" runs the tests that test-all then omits
       - run: sudo chown -R "$USER" ~/.cache ~/go
 
   # A job may take six hours, which a slow runner could need for the evidence. So each step is a

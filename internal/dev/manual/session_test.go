@@ -47,7 +47,7 @@ func newSession(t *testing.T) *session {
 // run runs a command of the README, or a cheaper one with the same flags, and returns its output.
 func (s *session) run(t *testing.T, command string) string {
 	switch {
-	case command == "make test": // this test is a part of it
+	case command == "make test": // CI runs it anyway
 		return s.shell(t, "make -n test", 0)
 	case command == "make run":
 		recipe := s.shell(t, "make -n --no-print-directory run", 0)
