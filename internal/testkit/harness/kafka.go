@@ -42,3 +42,14 @@ func (k Kafka) Start(ctx context.Context, properties, logFile string) (*Process,
 	cmd.Dir = filepath.Dir(properties)
 	return Start(cmd, logFile)
 }
+
+func (k Kafka) storageTool(ctx context.Context, args []string) *exec.Cmd {
+	k.JVM = SmallJVM // a broker's options may reserve a large heap
+	return k.Tool(ctx, "kafka.tools.StorageTool", args...)
+}
+
+func (k Kafka) server(ctx context.Context, properties string) *exec.Cmd {
+	return k.Tool(ctx, "kafka.Kafka", properties)
+}
+
+func (Kafka) awaitStart(ctx context.Context, n *Node) error { return n.AwaitListener(ctx, n.Addr) }

@@ -1,5 +1,6 @@
 // Package harness runs real processes for tests and benchmarks. It reserves their ports, builds
-// the programs of this repository, and starts and stops them and Apache Kafka.
+// the programs of this repository, and starts and stops them. A Cluster configures, formats and
+// starts nodes of lockstepd and Apache Kafka.
 package harness
 
 import (
