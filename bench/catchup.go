@@ -73,7 +73,7 @@ var remoteFetchBytes = regexp.MustCompile(
 func (n *node) checkServedFromStore(ctx context.Context, bytes int64) error {
 	return n.await(ctx, "to count its remote reads", func() error {
 		var page strings.Builder
-		if err := get(ctx, "http://"+n.httpAddr+"/metrics", &page); err != nil {
+		if err := get(ctx, "http://"+n.HTTPAddr+"/metrics", &page); err != nil {
 			return err
 		}
 		m := remoteFetchBytes.FindStringSubmatch(page.String())

@@ -2,12 +2,10 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -19,14 +17,15 @@ import (
 // zones is the number of zones, over which the nodes are spread in the order of their ids.
 const zones = 3
 
-func (n *node) zone() int32 { return (n.id - 1) % zones }
+func (n *node) zone() int32 { return (n.ID - 1) % zones }
 
 // cluster is the nodes of one server. Each is a process and a broker. The first one of each zone is
 // also a controller.
 type cluster struct {
 	server
+	members  *harness.Cluster
 	dir      string
-	nodes    []*node       // node i has the id i+1
+	nodes    []*node       // the members, with the methods of the benchmarks
 	startup  time.Duration // from the start of the processes until all were ready
 	remote   store         // nil without tiered storage
 	hasTopic bool
@@ -59,49 +58,29 @@ func (s server) startCluster(
 	return c, nil
 }
 
-func (c *cluster) configure(nodes int, settings []string) error {
-	for id := int32(1); id <= int32(nodes); id++ {
-		n := &node{server: c.server, id: id, dir: filepath.Join(c.dir, fmt.Sprint(id))}
-		c.nodes = append(c.nodes, n)
-		port, err := harness.Ports(nodePorts)
-		if err = errors.Join(err, os.Mkdir(n.dir, 0o755)); err != nil {
-			return err
-		}
-		n.firstPort, n.addr, n.secureAddr = port, harness.Addr(port), harness.Addr(port+1)
-		n.controllerAddr, n.httpAddr = harness.Addr(port+2), harness.Addr(port+3)
-	}
-	if err := writeCertificate(c.certificateFile()); err != nil {
+func (c *cluster) configure(nodes int, settings []string) (err error) {
+	// The nodes run until stop is called.
+	c.members, err = harness.NewCluster(
+		context.Background(), c.dir, c.broker(), nodes, min(nodes, zones))
+	if err != nil {
 		return err
 	}
-	for _, n := range c.nodes {
-		text := strings.Join(append(c.properties(n), settings...), "\n") + "\n"
-		if err := os.WriteFile(n.propertiesFile(), []byte(text), 0o644); err != nil {
-			return err
-		}
+	for _, member := range c.members.Nodes {
+		c.nodes = append(c.nodes, &node{c.server, member})
 	}
-	return nil
+	for _, n := range c.nodes {
+		n.SecondListener, n.Settings = c.secondListener(), append(c.properties(n), settings...)
+	}
+	return writeCertificate(c.certificateFile())
 }
 
 func (c *cluster) certificateFile() string { return filepath.Join(c.dir, "node.pem") }
 
-// properties is the configuration of a node, the same for lockstepd and Kafka. All that decides
-// about speed or fail-over has its default.
+// properties is what a node gets in addition to its addresses and roles. All that decides about
+// speed or fail-over has its default, in lockstepd and in Kafka.
 func (c *cluster) properties(n *node) []string {
-	var voters []string
 	replicas := min(len(c.nodes), zones)
-	for _, voter := range c.nodes[:replicas] {
-		voters = append(voters, fmt.Sprint(voter.id, "@", voter.controllerAddr))
-	}
-	roles, listeners := "process.roles=broker", "listeners=PLAINTEXT://"+n.addr
-	if n.id <= zones {
-		roles, listeners = roles+",controller", listeners+",CONTROLLER://"+n.controllerAddr
-	}
 	lines := []string{
-		fmt.Sprint("node.id=", n.id),
-		roles,
-		"controller.listener.names=CONTROLLER",
-		"controller.quorum.voters=" + strings.Join(voters, ","),
-		"log.dirs=" + n.dataDir(),
 		fmt.Sprint("offsets.topic.replication.factor=", replicas),
 		fmt.Sprint("share.coordinator.state.topic.replication.factor=", replicas),
 		"share.coordinator.state.topic.min.isr=1",
@@ -118,50 +97,40 @@ func (c *cluster) properties(n *node) []string {
 	if c.program == kafka { // which keeps the files of a deleted topic for a minute
 		lines = append(lines, "log.segment.delete.delay.ms=50", "log.initial.task.delay.ms=50")
 	} else if !c.noMetrics {
-		lines = append(lines, "http.listeners="+n.httpAddr)
+		lines = append(lines, "http.listeners="+n.HTTPAddr)
 	}
 	if c.remote != nil {
 		lines = append(lines, tieredProperties(c.remote, len(c.nodes))...)
 	}
 	const protocols = "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,"
 	if c.tls {
-		listeners += ",SSL://" + n.secureAddr
 		lines = append(lines, protocols+"SSL:SSL",
 			"ssl.keystore.type=PEM", "ssl.keystore.location="+c.certificateFile())
 	}
 	if c.sasl {
-		listeners += ",SASL://" + n.secureAddr
 		lines = append(lines, protocols+"SASL:SASL_PLAINTEXT")
 	}
-	return append(lines, listeners)
+	return lines
 }
 
 func (c *cluster) start(ctx context.Context) error {
 	if !c.isBroker() {
 		return c.nodes[0].start()
 	}
-	if err := c.onEach(func(n *node) error { return n.format(ctx) }); err != nil {
+	if err := c.members.Format(); err != nil {
 		return err
 	}
 	began := time.Now()
 	err := c.onEach((*node).start)
 	if err == nil {
-		err = c.onEach(func(n *node) error { return n.awaitBrokers(ctx, len(c.nodes)) })
+		err = c.onEach(func(n *node) error { return n.AwaitBrokers(ctx) })
 	}
 	c.startup = time.Since(began)
 	return err
 }
 
 // onEach calls f for all nodes at the same time.
-func (c *cluster) onEach(f func(*node) error) error {
-	errs := make([]error, len(c.nodes))
-	var wg sync.WaitGroup
-	for i, n := range c.nodes {
-		wg.Go(func() { errs[i] = f(n) })
-	}
-	wg.Wait()
-	return errors.Join(errs...)
-}
+func (c *cluster) onEach(f func(*node) error) error { return harness.Each(c.nodes, f) }
 
 // onZone is onEach for the nodes of one zone.
 func (c *cluster) onZone(zone int32, f func(*node) error) error {
@@ -175,23 +144,22 @@ func (c *cluster) onZone(zone int32, f func(*node) error) error {
 
 // stop kills the nodes and deletes their data.
 func (c *cluster) stop() {
-	for _, n := range c.nodes {
-		n.Kill()
-		harness.ReleasePorts(n.firstPort, nodePorts)
+	if c.members != nil {
+		c.members.Close()
 	}
 	if c.remote != nil {
 		c.remote.stop()
 	}
-	c.onEach(func(n *node) error { return os.RemoveAll(n.dir) })
+	c.onEach(func(n *node) error { return os.RemoveAll(n.Dir) })
 	os.RemoveAll(c.dir)
 }
 
 // withLogs adds the end of each node's log to an error that does not have it yet.
 func (c *cluster) withLogs(err error) error {
 	for _, n := range c.nodes {
-		log, _ := os.ReadFile(n.logFile())
+		log, _ := os.ReadFile(n.LogFile())
 		if end := harness.Tail(string(log)); !strings.Contains(err.Error(), end) {
-			err = fmt.Errorf("%w\nthe log of node %d ends:\n%s", err, n.id, end)
+			err = fmt.Errorf("%w\nthe log of node %d ends:\n%s", err, n.ID, end)
 		}
 	}
 	return err
@@ -225,7 +193,7 @@ func (c *cluster) cpuFor(f func() error) (time.Duration, error) {
 func (c *cluster) addrs() (addrs []string) {
 	for _, n := range c.nodes {
 		if n.Running() {
-			addrs = append(addrs, n.addr)
+			addrs = append(addrs, n.Addr)
 		}
 	}
 	return addrs

@@ -84,7 +84,7 @@ func measureReturn(ctx context.Context, t *trial) ([]result, error) {
 	killed := time.Now()
 	victim.Kill()
 	if err = victim.start(); err == nil {
-		err = victim.AwaitListener(ctx, victim.addr)
+		err = victim.AwaitListener(ctx, victim.Addr)
 	}
 	if err != nil {
 		return nil, err
@@ -132,7 +132,7 @@ func (c *cluster) revive(ctx context.Context) error {
 				return err
 			}
 		}
-		return n.awaitBrokers(ctx, len(c.nodes))
+		return n.AwaitBrokers(ctx)
 	})
 }
 

@@ -97,18 +97,18 @@ func (t *trial) join(ctx context.Context, tail localLog) (seconds float64, err e
 	}
 	defer stop()
 	began := time.Now()
-	if err := leader.reassign(ctx, leader.id, follower.id); err != nil {
+	if err := leader.reassign(ctx, leader.ID, follower.ID); err != nil {
 		return 0, err
 	}
 	seconds = time.Since(began).Seconds()
 	if err := follower.checkHas(tail); err != nil {
 		return 0, err
 	}
-	if err := leader.reassign(ctx, leader.id); err != nil {
+	if err := leader.reassign(ctx, leader.ID); err != nil {
 		return 0, err
 	}
 	return seconds, follower.await(ctx, "to delete its replica", func() error {
-		if left, _ := filepath.Glob(filepath.Join(follower.dataDir(), topic+"-*")); len(left) > 0 {
+		if left, _ := filepath.Glob(filepath.Join(follower.DataDir, topic+"-*")); len(left) > 0 {
 			return fmt.Errorf("%s: %w", left[0], os.ErrExist)
 		}
 		return nil
@@ -122,14 +122,14 @@ func (n *node) checkHas(tail localLog) error {
 	if err == nil && (own.start < tail.start || own.bytes > tail.bytes ||
 		own.bytes <= tail.bytes-tail.oldest) {
 		err = fmt.Errorf("node %d is in the ISR with %d bytes from offset %d; the leader has %d from %d",
-			n.id, own.bytes, own.start, tail.bytes, tail.start)
+			n.ID, own.bytes, own.start, tail.bytes, tail.start)
 	}
 	return err
 }
 
 // reassign returns when the node reports these replicas of the first partition, all in sync.
 func (n *node) reassign(ctx context.Context, replicas ...int32) error {
-	client, err := pollingClient(n.addr)
+	client, err := pollingClient(n.Addr)
 	if err != nil {
 		return err
 	}

@@ -36,7 +36,7 @@ func measureLongestTurn(ctx context.Context, t *trial) ([]result, error) {
 	}
 	var conns [2]net.Conn
 	for i := range conns {
-		c, err := net.Dial("tcp", t.cluster.nodes[0].addr)
+		c, err := net.Dial("tcp", t.cluster.nodes[0].Addr)
 		if err != nil {
 			return nil, err
 		}

@@ -126,7 +126,7 @@ func startWithBudget(ctx context.Context, program, dir string, mib int) (*cluste
 	if err != nil {
 		return nil, target{}, err
 	}
-	return c, target{c.nodes[0].addr, c.nodes[0].secureAddr}, nil
+	return c, target{c.nodes[0].Addr, c.nodes[0].SecondAddr}, nil
 }
 
 // connect dials a connection that is closed when ctx ends.

@@ -65,7 +65,7 @@ func measureRestart(ctx context.Context, t *trial) ([]result, error) {
 // restart starts a node again, and returns the time until it leads and serves its partitions.
 func (t *trial) restart(ctx context.Context, n *node) (seconds float64, err error) {
 	if err = n.start(); err == nil {
-		err = n.AwaitListener(ctx, n.addr)
+		err = n.AwaitListener(ctx, n.Addr)
 	}
 	if err == nil {
 		err = t.cluster.awaitTopic(ctx, t.row)

@@ -34,6 +34,24 @@ type server struct {
 
 func (s server) isBroker() bool { return s.program == lockstepd || s.program == kafka }
 
+// broker is the program of the server's nodes. It is not used for kfake and the ceiling.
+func (s server) broker() harness.Broker {
+	if s.program == kafka {
+		return harness.Kafka{Lib: s.binary, JVM: brokerJVM()}
+	}
+	return harness.Lockstepd{Binary: s.binary}
+}
+
+func (s server) secondListener() string {
+	switch {
+	case s.tls:
+		return "SSL"
+	case s.sasl:
+		return "SASL"
+	}
+	return ""
+}
+
 // serveKfake runs kfake with one broker on a free port, which it prints.
 func serveKfake() {
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1))

@@ -8,6 +8,8 @@ import (
 
 	"github.com/lockstep/lockstep/internal/testkit/s3server"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 func TestConsumerRejectsAnyOtherRecordThanTheNext(t *testing.T) {
@@ -29,8 +31,8 @@ func TestConsumerRejectsAnyOtherRecordThanTheNext(t *testing.T) {
 
 // nodeWith is a node that has segments of 1,000 bytes with these names.
 func nodeWith(t *testing.T, segments ...string) *node {
-	n := &node{dir: t.TempDir()}
-	writeSegments(t, filepath.Join(n.dataDir(), topic+"-0"), segments)
+	n := &node{Node: &harness.Node{DataDir: t.TempDir()}}
+	writeSegments(t, filepath.Join(n.DataDir, topic+"-0"), segments)
 	return n
 }
 

@@ -66,12 +66,12 @@ type localLog struct {
 }
 
 func (n *node) localLog() (localLog, error) {
-	files, err := logFiles(filepath.Join(n.dataDir(), topic+"-0"))
+	files, err := logFiles(filepath.Join(n.DataDir, topic+"-0"))
 	if err != nil {
 		return localLog{}, err
 	}
 	if len(files) == 0 {
-		return localLog{}, fmt.Errorf("node %d has no segment", n.id)
+		return localLog{}, fmt.Errorf("node %d has no segment", n.ID)
 	}
 	start, err1 := baseOffset(files[0])
 	active, err2 := baseOffset(files[len(files)-1])

@@ -77,7 +77,7 @@ func (c *cluster) preferredLeader(partition int32) *node {
 
 func (c *cluster) replicasOf(r *row, partition int32) (ids []int32) {
 	for i := range int32(r.replicas()) {
-		ids = append(ids, c.preferredLeader(partition+i).id)
+		ids = append(ids, c.preferredLeader(partition+i).ID)
 	}
 	return ids
 }
@@ -109,7 +109,7 @@ func awaitLeaders(ctx context.Context, admin *kadm.Client, partitions int, topic
 }
 
 func (c *cluster) awaitMetadata(ctx context.Context, r *row, n *node) error {
-	client, err := pollingClient(n.addr)
+	client, err := pollingClient(n.Addr)
 	if err != nil {
 		return err
 	}
@@ -185,6 +185,6 @@ func (c *cluster) files(pattern string) []string {
 
 // segments is the number of segments of the topic's first partition; 0 but for brokers.
 func (c *cluster) segments() int {
-	files, _ := filepath.Glob(filepath.Join(c.preferredLeader(0).dataDir(), topic+"-0", "*.log"))
+	files, _ := filepath.Glob(filepath.Join(c.preferredLeader(0).DataDir, topic+"-0", "*.log"))
 	return len(files)
 }

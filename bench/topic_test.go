@@ -17,8 +17,8 @@ func TestATopicRequestMayArriveTwice(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer broker.Close()
-	running := &node{addr: broker.ListenAddrs()[0], Process: &harness.Process{}}
-	c := &cluster{dir: t.TempDir(), nodes: []*node{running}}
+	running := &harness.Node{Addr: broker.ListenAddrs()[0], Process: &harness.Process{}}
+	c := &cluster{dir: t.TempDir(), nodes: []*node{{Node: running}}}
 	for range 2 {
 		if err := c.createTopics(t.Context(), []string{topic}, 0); err != nil {
 			t.Fatal(err)
@@ -35,7 +35,7 @@ func TestATopicRequestMayArriveTwice(t *testing.T) {
 
 func TestARowDoesNotReuseAnEarlierTopic(t *testing.T) {
 	c := &cluster{dir: t.TempDir()}
-	left := filepath.Join(c.dir, "1", "data", topic+"-0")
+	left := filepath.Join(c.dir, "node-1", "data", topic+"-0")
 	if err := os.MkdirAll(left, 0o755); err != nil {
 		t.Fatal(err)
 	}

@@ -99,9 +99,9 @@ func (t *trial) job(r *row) job {
 	}
 	for _, n := range c.nodes {
 		if r.TLS {
-			j.Addrs = append(j.Addrs, n.secureAddr)
+			j.Addrs = append(j.Addrs, n.SecondAddr)
 		} else {
-			j.Addrs = append(j.Addrs, n.addr)
+			j.Addrs = append(j.Addrs, n.Addr)
 		}
 	}
 	return j
@@ -174,7 +174,7 @@ func (c *cluster) scrape(ctx context.Context) (stop context.CancelFunc) {
 	for _, n := range c.nodes {
 		go func() {
 			for ; ctx.Err() == nil; sleep(ctx, time.Second) {
-				err := get(ctx, "http://"+n.httpAddr+"/metrics", io.Discard)
+				err := get(ctx, "http://"+n.HTTPAddr+"/metrics", io.Discard)
 				if err != nil && ctx.Err() == nil {
 					fmt.Fprintln(os.Stderr, "bench: metrics:", err)
 				}
