@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -18,14 +15,8 @@ import (
 	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
-// kafkaNode is the configuration of an Apache Kafka as lockstep serve has it, where that matters.
-const kafkaNode = `process.roles=broker,controller
-node.id=%d
-listeners=PLAINTEXT://%s,CONTROLLER://%s
-controller.listener.names=CONTROLLER
-controller.quorum.voters=%s
-log.dirs=%s
-broker.session.timeout.ms=3000
+// kafkaSettings make Apache Kafka behave as lockstep serve does, where that matters.
+const kafkaSettings = `broker.session.timeout.ms=3000
 broker.heartbeat.interval.ms=500
 initial.broker.registration.timeout.ms=900000
 replica.lag.time.max.ms=10000
@@ -33,77 +24,38 @@ default.replication.factor=3
 min.insync.replicas=2
 offsets.topic.num.partitions=3
 transaction.state.log.num.partitions=3
-group.initial.rebalance.delay.ms=0
-`
+group.initial.rebalance.delay.ms=0`
 
 // Kafka is a cluster of Apache Kafka, which runs can follow each other on. Each has a topic of its own.
 type Kafka struct {
-	installed harness.Kafka
-	dir       string
-	nodes     []string // addresses, by id - 1
-	client    *kadm.Client
-	topic     string // of the run
+	cluster *harness.Cluster
+	client  *kadm.Client
+	topic   string // of the run
 
-	processes [3]atomic.Pointer[harness.Process] // by id - 1: the latest of each node
-	starting  sync.Mutex
+	processes sync.Mutex // guards each node's Process, because faults overlap
 	healing   sync.WaitGroup
 }
 
-// StartKafka formats and starts three nodes with the jars of a folder, and returns when all are well.
+// StartKafka formats and starts three nodes with the jars of a folder. Begin waits for them.
 func StartKafka(jars, dir string) (*Kafka, error) {
-	port, err := harness.Ports(6)
+	broker := harness.Kafka{Lib: jars, LogLevel: "warn"}
+	c, err := harness.NewCluster(context.Background(), dir, broker, 3, 3)
 	if err != nil {
 		return nil, err
 	}
-	k := &Kafka{installed: harness.Kafka{Lib: jars, LogLevel: "warn"}, dir: dir}
-	var voters []string
-	for i := range 3 {
-		k.nodes = append(k.nodes, harness.Addr(port+i))
-		voters = append(voters, fmt.Sprintf("%d@%s", i+1, harness.Addr(port+3+i)))
-	}
-	errs := make([]error, len(k.nodes))
-	var all sync.WaitGroup
-	for i := range k.nodes {
-		config := fmt.Appendf(nil, kafkaNode, i+1, k.nodes[i], harness.Addr(port+3+i),
-			strings.Join(voters, ","), k.path(i, "data"))
-		all.Go(func() { errs[i] = k.formatAndStart(i, config) })
-	}
-	all.Wait()
-	if err := errors.Join(errs...); err != nil {
-		k.Stop()
-		return nil, err
-	}
-	client, err := kgo.NewClient(kgo.SeedBrokers(k.nodes...))
-	if err != nil {
-		k.Stop()
-		return nil, err
-	}
-	k.client = kadm.NewClient(client)
-	return k, nil
-}
-
-func (k *Kafka) formatAndStart(node int, config []byte) error {
-	if err := os.WriteFile(k.path(node, "properties"), config, 0o644); err != nil {
-		return err
-	}
-	const id = "c2NvcmVib2FyZC1rYWZrYQ"
-	if err := k.installed.Format(context.Background(), k.path(node, "properties"), id); err != nil {
-		return err
-	}
-	return k.start(node)
-}
-
-func (k *Kafka) path(node int, what string) string {
-	return filepath.Join(k.dir, fmt.Sprintf("%d.%s", node+1, what))
-}
-
-func (k *Kafka) start(node int) error {
-	properties, log := k.path(node, "properties"), k.path(node, "log")
-	p, err := k.installed.Start(context.Background(), properties, log)
+	c.Settings = []string{kafkaSettings}
+	client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...))
 	if err == nil {
-		k.processes[node].Store(p)
+		err = c.Format()
 	}
-	return err
+	if err == nil {
+		err = harness.Each(c.Nodes, (*harness.Node).Launch)
+	}
+	if err != nil {
+		c.Close()
+		return nil, err
+	}
+	return &Kafka{cluster: c, client: kadm.NewClient(client)}, nil
 }
 
 // Begin creates a topic for a run.
@@ -133,7 +85,7 @@ func (k *Kafka) CanStrike(o Outage) bool {
 }
 
 // Brokers implements Cluster.
-func (k *Kafka) Brokers() string { return strings.Join(k.nodes, ",") }
+func (k *Kafka) Brokers() string { return strings.Join(k.cluster.Addrs(), ",") }
 
 // Strike implements Cluster.
 func (k *Kafka) Strike(ctx context.Context, f Fault) error {
@@ -141,8 +93,11 @@ func (k *Kafka) Strike(ctx context.Context, f Fault) error {
 	if err != nil || node < 0 {
 		return err
 	}
+	n := k.cluster.Nodes[node]
 	k.healing.Go(func() {
-		p := k.processes[node].Load()
+		k.processes.Lock()
+		p := n.Process
+		k.processes.Unlock()
 		switch f.Kind {
 		case "pause":
 			if p.Pause() == nil {
@@ -156,10 +111,10 @@ func (k *Kafka) Strike(ctx context.Context, f Fault) error {
 			_ = p.Stop(context.Background()) // the run checks the clients only
 		}
 		time.Sleep(f.For)
-		k.starting.Lock()
-		defer k.starting.Unlock()
-		if k.processes[node].Load() == p { // else another fault has already restarted the node
-			_ = k.start(node) // one that does not start keeps the cluster from being healthy
+		k.processes.Lock()
+		defer k.processes.Unlock()
+		if n.Process == p { // else another fault has already restarted the node
+			_ = n.Launch() // one that does not start keeps the cluster from being healthy
 		}
 	})
 	return nil
@@ -190,7 +145,7 @@ func (k *Kafka) Ailment(ctx context.Context) (string, error) {
 	if err != nil {
 		return "no answer", err
 	}
-	if len(m.Brokers) != len(k.nodes) || len(m.Topics[k.topic].Partitions) != partitions {
+	if len(m.Brokers) != len(k.cluster.Nodes) || len(m.Topics[k.topic].Partitions) != partitions {
 		return "a broker or a partition is missing", nil
 	}
 	for _, p := range m.Topics[k.topic].Partitions { // order: the first that is found is enough
@@ -210,7 +165,5 @@ func (runOnKafka) Stop(context.Context) error { return nil }
 // Stop ends all nodes.
 func (k *Kafka) Stop() {
 	k.healing.Wait()
-	for i := range k.nodes {
-		k.processes[i].Load().Kill()
-	}
+	k.cluster.Close()
 }
