@@ -60,10 +60,10 @@ func (r *run) damage(ctx context.Context, random *rand.Rand) (effective bool, er
 	case n.Crashed() == nil || !strings.Contains(n.Process.Log(), name):
 	case name == "meta.properties" || name == "quorum-state":
 		r.logf("node %d has stopped; restoring %s", n.ID, name)
-		err = cmp.Or(os.WriteFile(d.path, d.before, 0o644), n.Start(ctx))
+		err = cmp.Or(os.WriteFile(d.path, d.before, 0o644), n.Start())
 	case state == "running" && d.kind == "removed" && filepath.Ext(name) == ".log": // a limit of P14
 		r.logf("node %d has stopped, because it was writing to %s", n.ID, name)
-		err = cmp.Or(n.Start(ctx), r.awaitRepair(ctx, d))
+		err = cmp.Or(n.Start(), r.awaitRepair(ctx, d))
 	}
 	return true, err
 }
@@ -75,7 +75,7 @@ func (r *run) outlive(ctx context.Context, n *cluster.Node, d fileDamage) error 
 			return err
 		}
 	}
-	return cmp.Or(n.Start(ctx), r.awaitRepair(ctx, d))
+	return cmp.Or(n.Start(), r.awaitRepair(ctx, d))
 }
 
 // awaitRepair waits for a healthy cluster, and until a log's segment has lost the wrong bytes. Only

@@ -64,7 +64,7 @@ func inject(ctx context.Context, n *cluster.Node, f fault) (effective bool, err 
 			return false, err
 		}
 		sleep(ctx, f.length)
-		return true, n.Start(ctx)
+		return true, n.Start()
 	case history.Pause:
 		if err := n.Process.Pause(); err != nil {
 			return false, err

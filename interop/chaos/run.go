@@ -81,7 +81,7 @@ func (r *run) phases(ctx context.Context) error {
 }
 
 func (r *run) startCluster(ctx context.Context) error {
-	if err := r.Each(func(n *cluster.Node) error { return n.Start(ctx) }); err != nil {
+	if err := r.Each((*cluster.Node).Start); err != nil {
 		return err
 	}
 	if err := r.Await(ctx, "the nodes to start", r.Healthy); err != nil {
@@ -106,7 +106,7 @@ func (r *run) roll(ctx context.Context, kind string, to cluster.Release) error {
 		if n.Release = to; to == r.current && checksAllReads(n) {
 			n.Release.Settings += "log.fetch.verify.enable=true\n"
 		}
-		if err := n.Start(ctx); err != nil {
+		if err := n.Start(); err != nil {
 			return err
 		}
 		r.count(kind, n)

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 	"github.com/lockstep/lockstep/interop/chaos/internal/history"
 	"github.com/lockstep/lockstep/interop/chaos/internal/netns"
 )
@@ -37,26 +37,32 @@ type Cluster struct {
 	Brokers []string
 	Admin   *kadm.Client
 
-	client *kgo.Client
+	members *harness.Cluster
+	client  *kgo.Client
 }
 
 // New creates the network of the run in dir. It starts no node.
-func New(ctx context.Context, dir string, release Release) (_ *Cluster, err error) {
+func New(ctx context.Context, dir string, release Release) (*Cluster, error) {
 	if err := os.MkdirAll(history.StoreDir(dir), 0o755); err != nil {
 		return nil, err
 	}
 	if err := netns.CreateBridge(ctx); err != nil {
 		return nil, err
 	}
-	c := &Cluster{}
-	for id := int32(1); id <= Size; id++ {
-		host, err := netns.NewHost(ctx, id)
+	members, err := harness.NewCluster(ctx, dir, nil, Size, Size)
+	if err != nil {
+		return nil, err
+	}
+	members.Settings = []string{settings, "rsm.config.dir=" + history.StoreDir(dir)}
+	c := &Cluster{members: members}
+	for _, member := range members.Nodes {
+		n, err := isolate(ctx, member, dir, release)
 		if err != nil {
 			return nil, err
 		}
-		c.Nodes = append(c.Nodes, &Node{ID: id, Host: host, Release: release, dir: dir})
-		c.Brokers = append(c.Brokers, netns.Address(id)+":9092")
+		c.Nodes = append(c.Nodes, n)
 	}
+	c.Brokers = members.Addrs()
 	c.client, err = kgo.NewClient(kgo.SeedBrokers(c.Brokers...), kgo.MetadataMinAge(time.Second/4))
 	c.Admin = kadm.NewClient(c.client)
 	return c, err
@@ -65,21 +71,11 @@ func New(ctx context.Context, dir string, release Release) (_ *Cluster, err erro
 // Close kills the nodes that still run.
 func (c *Cluster) Close() {
 	c.client.Close()
-	for _, n := range c.Nodes {
-		n.Process.Kill()
-	}
+	c.members.Close()
 }
 
 // Each calls do for all nodes at once.
-func (c *Cluster) Each(do func(*Node) error) error {
-	errs := make([]error, len(c.Nodes))
-	var all sync.WaitGroup
-	for i, n := range c.Nodes {
-		all.Go(func() { errs[i] = do(n) })
-	}
-	all.Wait()
-	return errors.Join(errs...)
-}
+func (c *Cluster) Each(do func(*Node) error) error { return harness.Each(c.Nodes, do) }
 
 // Await repeats try until it succeeds. It fails with ErrCrashed or ErrStalled, or when ctx ends.
 func (c *Cluster) Await(ctx context.Context, what string, try func(context.Context) error) error {

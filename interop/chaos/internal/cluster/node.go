@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
-	"path/filepath"
-	"strings"
+	"os/exec"
 
 	"github.com/lockstep/lockstep/internal/testkit/harness"
 	"github.com/lockstep/lockstep/interop/chaos/internal/history"
@@ -16,9 +14,7 @@ import (
 )
 
 // settings make the background tasks frequent. They weaken no guarantee.
-const settings = `process.roles=broker,controller
-controller.listener.names=CONTROLLER
-min.insync.replicas=2
+const settings = `min.insync.replicas=2
 offsets.topic.num.partitions=3
 offsets.topic.segment.bytes=65536
 transaction.state.log.num.partitions=3
@@ -30,8 +26,7 @@ log.cleaner.backoff.ms=3000
 log.retention.check.interval.ms=2000
 remote.log.storage.system.enable=true
 remote.log.manager.task.interval.ms=2000
-rlmm.config.remote.log.metadata.topic.num.partitions=3
-`
+rlmm.config.remote.log.metadata.topic.num.partitions=3`
 
 // ErrCrashed means that a node exited by itself, or did not shut down cleanly.
 var ErrCrashed = errors.New("unexpected exit")
@@ -42,24 +37,37 @@ type Release struct {
 	Settings string // lines with keys that only this release knows
 }
 
-// Node is a broker and controller. Only one goroutine at a time may use it.
+// Node is a broker and controller. Its Process is nil while it is meant to be down. Only one
+// goroutine at a time may use it.
 type Node struct {
-	ID      int32
+	*harness.Node
 	Host    *netns.Host
-	Release Release          // of the next start
-	Process *harness.Process // nil while the node is meant to be down
-
-	dir string // of the run
+	Release Release // of the next start
 }
 
-// Start starts the process, and does not wait until it is ready.
-func (n *Node) Start(ctx context.Context) (err error) {
-	if err := os.WriteFile(n.file("properties"), []byte(n.config()), 0o644); err != nil {
-		return err
+// isolate moves a node into a network namespace of its own. The run's directory is dir.
+func isolate(ctx context.Context, n *harness.Node, dir string, release Release) (*Node, error) {
+	host, err := netns.NewHost(ctx, n.ID)
+	if err != nil {
+		return nil, err
 	}
-	cmd := n.Host.Command(ctx, n.Release.Binary, "--config", n.file("properties"))
-	n.Process, err = harness.Start(cmd, n.file("log"))
-	return err
+	ip := netns.Address(n.ID)
+	n.Addr, n.ControllerAddr, n.HTTPAddr = ip+":9092", ip+":9093", ip+":9094"
+	n.DataDir = history.LogDir(dir, n.ID)
+	n.Spawn = func(cmd *exec.Cmd, logFile string) (*harness.Process, error) {
+		return harness.Start(host.Command(ctx, cmd.Args...), logFile)
+	}
+	return &Node{n, host, release}, nil
+}
+
+// Start starts the node's release, and does not wait until it is ready.
+func (n *Node) Start() error {
+	n.Broker = harness.Lockstepd{Binary: n.Release.Binary}
+	n.Settings = []string{
+		"http.listeners=" + n.HTTPAddr, fmt.Sprint("broker.rack=zone-", Zone(n.ID)),
+		n.Release.Settings,
+	}
+	return n.Launch()
 }
 
 // Kill is kill -9.
@@ -78,7 +86,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	if err := n.Process.Stop(ctx); err != nil {
-		return fmt.Errorf("%w after SIGTERM (%w): see %s", ErrCrashed, err, n.file("log"))
+		return fmt.Errorf("%w after SIGTERM (%w): see %s", ErrCrashed, err, n.LogFile())
 	}
 	n.Process = nil
 	return nil
@@ -89,12 +97,12 @@ func (n *Node) Crashed() error {
 	if n.Process == nil || n.Process.Running() {
 		return nil
 	}
-	return fmt.Errorf("%w with code %d: see %s", ErrCrashed, n.Process.ExitCode(), n.file("log"))
+	return fmt.Errorf("%w with code %d: see %s", ErrCrashed, n.Process.ExitCode(), n.LogFile())
 }
 
 // probe returns an error unless a health check of the node returns 200.
 func (n *Node) probe(ctx context.Context, path string) error {
-	url := "http://" + netns.Address(n.ID) + ":9094" + path
+	url := "http://" + n.HTTPAddr + path
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err
@@ -110,24 +118,4 @@ func (n *Node) probe(ctx context.Context, path string) error {
 		return fmt.Errorf("%s returned %s: %q", url, response.Status, body)
 	}
 	return err
-}
-
-func (n *Node) file(suffix string) string {
-	return filepath.Join(n.dir, fmt.Sprintf("node-%d.%s", n.ID, suffix))
-}
-
-func (n *Node) config() string {
-	var voters []string
-	for id := int32(1); id <= Size; id++ {
-		voters = append(voters, fmt.Sprintf("%d@%s:9093", id, netns.Address(id)))
-	}
-	return settings + n.Release.Settings + fmt.Sprintf(`node.id=%d
-listeners=PLAINTEXT://%[2]s:9092,CONTROLLER://%[2]s:9093
-http.listeners=%[2]s:9094
-controller.quorum.voters=%s
-log.dirs=%s
-rsm.config.dir=%s
-broker.rack=zone-%d
-`, n.ID, netns.Address(n.ID), strings.Join(voters, ","),
-		history.LogDir(n.dir, n.ID), history.StoreDir(n.dir), Zone(n.ID))
 }
