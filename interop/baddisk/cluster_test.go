@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"strings"
 	"sync"
 	"testing"
@@ -33,63 +34,36 @@ type cluster struct {
 	*testing.T
 	ctx    context.Context
 	device *baddevice.Device
-	binary string
-	dir    string
-	port   int
-	nodes  []*harness.Process
+	nodes  []*harness.Node
 	client *kgo.Client
 	acked  map[int64][]byte // values by offset
 }
 
-const properties = `node.id=%d
-process.roles=broker,controller
-listeners=PLAINTEXT://%s,CONTROLLER://%s
-listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
-controller.listener.names=CONTROLLER
-controller.quorum.voters=%s
-log.dirs=%s
-metadata.log.dir=%s
+const properties = `listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
 broker.session.timeout.ms=4000
-broker.heartbeat.interval.ms=500
-`
+broker.heartbeat.interval.ms=500`
 
 func newCluster(t *testing.T, fileSystem string, nodes int, settings ...string) *cluster {
-	c := &cluster{T: t, device: baddevice.New(t, fileSystem), dir: t.TempDir()}
-	c.nodes, c.acked = make([]*harness.Process, nodes), map[int64][]byte{}
-	var err error
-	c.binary, err = lockstepd()
-	c.check(err)
-	c.port, err = harness.Ports(2 * nodes)
+	c := &cluster{T: t, device: baddevice.New(t, fileSystem), acked: map[int64][]byte{}}
+	binary, err := lockstepd()
 	c.check(err)
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
-	c.ctx = ctx
+	t.Cleanup(cancel)
+	broker := harness.Lockstepd{Binary: binary}
+	members, err := harness.NewCluster(ctx, t.TempDir(), broker, nodes, nodes)
+	c.check(err)
+	c.ctx, c.nodes = ctx, members.Nodes
 	t.Cleanup(func() {
-		if t.Failed() && c.nodes[0] != nil {
+		if members.Close(); t.Failed() && c.nodes[0].Process != nil {
 			t.Logf("node 1:\n%s", c.nodes[0].Log())
 		}
-		for _, n := range c.nodes {
-			n.Kill()
-		}
-		cancel()
 	})
-	var brokers, voters []string
-	for i := range nodes {
-		brokers = append(brokers, harness.Addr(c.port+i))
-		voters = append(voters, fmt.Sprintf("%d@%s", i+1, harness.Addr(c.port+nodes+i)))
-	}
-	for i := range nodes {
-		data := fmt.Sprintf("%s/data-%d", c.dir, i)
-		if i == 0 {
-			data = c.device.Path + "/data"
-		}
-		text := fmt.Sprintf(properties, i+1, brokers[i], harness.Addr(c.port+nodes+i),
-			strings.Join(voters, ","), data, fmt.Sprintf("%s/metadata-%d", c.dir, i))
-		c.check(os.WriteFile(c.config(i), []byte(text+strings.Join(settings, "\n")), 0o644))
-		c.launch(i)
-	}
+	members.Settings = append([]string{properties}, settings...)
+	c.nodes[0].DataDir = c.device.Path + "/data"
 	for _, n := range c.nodes {
-		c.check(n.AwaitReady(c.ctx, 1))
+		n.Settings, n.Spawn = []string{"metadata.log.dir=" + n.Dir + "/metadata"}, spawn
 	}
+	c.check(members.Start(ctx))
 	c.client = c.newClient(kgo.DefaultProduceTopic(topic), kgo.DisableIdempotentWrite(),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(0))
 	c.createTopic()
@@ -102,25 +76,17 @@ func (c *cluster) check(err error) {
 	}
 }
 
-func (c *cluster) config(i int) string { return fmt.Sprintf("%s/%d.properties", c.dir, i) }
-
-func (c *cluster) launch(i int) {
-	cmd := harness.Command(c.ctx, c.binary, "--config", c.config(i))
-	cmd.Dir, cmd.Env = c.dir, []string{"CLUSTER_ID=3WJxn9OSRL-Qr8Zu7PFllQ", "LOG_FORMAT=text"}
-	var err error
-	c.nodes[i], err = harness.Start(cmd, fmt.Sprintf("%s/%d.log", c.dir, i))
-	c.check(err)
+func spawn(cmd *exec.Cmd, logFile string) (*harness.Process, error) {
+	cmd.Env = []string{"CLUSTER_ID=3WJxn9OSRL-Qr8Zu7PFllQ", "LOG_FORMAT=text"}
+	return harness.Start(cmd, logFile)
 }
 
 // start starts node 1 again.
-func (c *cluster) start() {
-	c.launch(0)
-	c.check(c.nodes[0].AwaitReady(c.ctx, 1))
-}
+func (c *cluster) start() { c.check(c.nodes[0].Start(c.ctx)) }
 
 func (c *cluster) newClient(options ...kgo.Opt) *kgo.Client {
-	for i := range c.nodes {
-		options = append(options, kgo.SeedBrokers(harness.Addr(c.port+i)))
+	for _, n := range c.nodes {
+		options = append(options, kgo.SeedBrokers(n.Addr))
 	}
 	client, err := kgo.NewClient(append(options, kgo.MetadataMinAge(100*time.Millisecond))...)
 	c.check(err)

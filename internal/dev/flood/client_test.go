@@ -60,7 +60,7 @@ func (c *client) connect(addr string) (net.Conn, error) {
 		return nil, err
 	}
 	c.conns[addr] = conn
-	if addr != c.node.addr(floodPort) {
+	if addr != c.node.member.SecondAddr {
 		return conn, nil
 	}
 	handshake := &kmsg.SASLHandshakeRequest{Version: 1, Mechanism: "PLAIN"}
@@ -107,12 +107,12 @@ type step struct {
 // send applies the step's variant to a request, and sends it to a listener that serves it.
 func (s *step) send(req kmsg.Request) kmsg.Response {
 	if api, _ := wire.Lookup(req.Key()); !api.Broker {
-		return s.sendTo(controllerPort, req)
+		return s.sendTo(s.node.member.ControllerAddr, req)
 	}
-	return s.sendTo(floodPort, req)
+	return s.sendTo(s.node.member.SecondAddr, req)
 }
 
-func (s *step) sendTo(port int, req kmsg.Request) (resp kmsg.Response) {
+func (s *step) sendTo(addr string, req kmsg.Request) (resp kmsg.Response) {
 	if withVersion(req); s.observe != nil {
 		s.observe(req)
 	}
@@ -124,7 +124,7 @@ func (s *step) sendTo(port int, req kmsg.Request) (resp kmsg.Response) {
 		id = newName(s.serial, length)
 	}
 	s.variant.apply(req, s.serial)
-	resp, s.err = s.request(s.node.addr(port), id, req)
+	resp, s.err = s.request(addr, id, req)
 	return resp
 }
 

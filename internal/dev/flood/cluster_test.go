@@ -34,6 +34,8 @@ const (
 // cluster is nodes with the floods' topics, all coordinators and a running neighbour.
 type cluster struct {
 	t         *testing.T // the present test
+	members   *harness.Cluster
+	dir       string
 	nodes     []*node
 	neighbour *neighbour
 	topicIDs  map[string][16]byte
@@ -45,17 +47,15 @@ type cluster struct {
 // newCluster starts a cluster. The caller must close it, also after an error.
 func newCluster(t *testing.T, size, coordinators int) (*cluster, error) {
 	c := &cluster{t: t, topicIDs: map[string][16]byte{}}
-	var voters []string
-	for i := range size {
-		dir, err := os.MkdirTemp("", "lockstep-flood-")
-		c.must(err)
-		port, err := harness.Ports(portsPerNode)
-		c.must(err)
-		c.nodes = append(c.nodes, &node{dir: dir, firstPort: port})
-		voters = append(voters, fmt.Sprintf("%d@%s", i+1, c.nodes[i].addr(controllerPort)))
-	}
-	for i, n := range c.nodes {
-		c.must(n.configure(i+1, voters, coordinators))
+	var err error
+	c.dir, err = os.MkdirTemp("", "lockstep-flood-")
+	c.must(err)
+	broker := harness.Lockstepd{Binary: *program}
+	c.members, err = harness.NewCluster(context.Background(), c.dir, broker, size, size)
+	c.must(err)
+	c.members.Settings = append(sizedSettings(size, coordinators), settings)
+	for _, member := range c.members.Nodes {
+		c.nodes = append(c.nodes, newNode(member))
 	}
 	if err := c.start(c.nodes...); err != nil {
 		return c, err
@@ -65,7 +65,7 @@ func newCluster(t *testing.T, size, coordinators int) (*cluster, error) {
 
 func (c *cluster) start(nodes ...*node) error {
 	for _, n := range nodes {
-		c.must(n.start())
+		c.must(n.member.Launch())
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -80,10 +80,7 @@ func (c *cluster) start(nodes ...*node) error {
 func (c *cluster) prepare() error {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	var addrs []string
-	for _, n := range c.nodes {
-		addrs = append(addrs, n.addr(plainPort))
-	}
+	addrs := c.members.Addrs()
 	client, err := kgo.NewClient(kgo.SeedBrokers(addrs...), kgo.MetadataMinAge(pause),
 		kgo.RetryBackoffFn(func(int) time.Duration { return pause }),
 		kgo.ProducerBatchCompression(kgo.NoCompression()))
@@ -125,7 +122,7 @@ func (c *cluster) tryPreparation(p access.Preparation) error {
 	var errs []error
 	for _, n := range c.nodes {
 		client := newClient(n)
-		resp, err := client.request(n.addr(plainPort), "admin", p.Request)
+		resp, err := client.request(n.member.Addr, "admin", p.Request)
 		client.close()
 		if err == nil && p.Done(resp) {
 			return nil
@@ -141,9 +138,9 @@ func (c *cluster) close() {
 	}
 	for _, n := range c.nodes {
 		n.Kill()
-		harness.ReleasePorts(n.firstPort, portsPerNode)
-		os.RemoveAll(n.dir)
 	}
+	c.members.Close()
+	os.RemoveAll(c.dir)
 }
 
 // running returns the nodes that the test has not killed.

@@ -101,7 +101,7 @@ func requestFloods() (floods []flood) {
 			floods = append(floods, flood{name: api.Name, api: kmsg.Key(api.Key),
 				run: func(c *cluster, s *step) {
 					if req := clone(c.cases[i].Request); a.AtController {
-						s.sendTo(controllerPort, req)
+						s.sendTo(s.node.member.ControllerAddr, req)
 					} else {
 						s.send(req)
 					}

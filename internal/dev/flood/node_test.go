@@ -4,13 +4,11 @@ package flood
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"os"
-	"path/filepath"
+	"os/exec"
 	"strconv"
 	"strings"
 
@@ -18,19 +16,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The ports of a node, counted from its first.
-const (
-	plainPort = iota // for the neighbour and other nodes
-	floodPort
-	controllerPort
-	httpPort
-	portsPerNode
-)
-
 // settings let the flood's user do everything, and shorten waits. They change no limit.
 const settings = `
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,FLOOD:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT
-controller.listener.names=CONTROLLER
 sasl.enabled.mechanisms=PLAIN
 listener.name.flood.plain.sasl.jaas.config=\
   org.apache.kafka.common.security.plain.PlainLoginModule required user_flood="secret";
@@ -49,38 +37,42 @@ group.share.assignment.interval.ms=0
 group.streams.assignment.interval.ms=0
 `
 
-// node is a lockstepd whose cap is its memory.max.bytes.
-type node struct {
-	*harness.Capped // the latest start
-	dir             string
-	firstPort       int
-	isKilled        bool // by the test
-}
-
-func (n *node) addr(port int) string { return harness.Addr(n.firstPort + port) }
-
-func (n *node) configure(id int, voters []string, coordinators int) error {
-	text := settings + fmt.Sprintf("node.id=%d\nmemory.max.bytes=%d\n", id, memoryCap) +
-		fmt.Sprintf("listeners=PLAINTEXT://%s,FLOOD://%s,CONTROLLER://%s\nhttp.listeners=%s\n",
-			n.addr(plainPort), n.addr(floodPort), n.addr(controllerPort), n.addr(httpPort)) +
-		fmt.Sprintf("controller.quorum.voters=%s\n", strings.Join(voters, ","))
+// sizedSettings are those that depend on the number of nodes and coordinators.
+func sizedSettings(nodes, coordinators int) (lines []string) {
 	for _, topic := range []string{
 		"offsets.topic", "transaction.state.log", "share.coordinator.state.topic",
 	} {
-		text += fmt.Sprintf("%s.replication.factor=%d\n", topic, len(voters))
-		text += fmt.Sprintf("%s.num.partitions=%d\n", topic, coordinators)
+		lines = append(lines, fmt.Sprint(topic, ".replication.factor=", nodes),
+			fmt.Sprint(topic, ".num.partitions=", coordinators))
 	}
-	text += fmt.Sprintf("default.replication.factor=%d\n", len(voters))
-	text += fmt.Sprintf("transaction.state.log.min.isr=%d\n", len(voters)/2+1)
-	text += fmt.Sprintf("share.coordinator.state.topic.min.isr=%d\n", len(voters)/2+1)
-	return os.WriteFile(filepath.Join(n.dir, "server.properties"), []byte(text), 0o600)
+	return append(lines, fmt.Sprint("default.replication.factor=", nodes),
+		fmt.Sprint("transaction.state.log.min.isr=", nodes/2+1),
+		fmt.Sprint("share.coordinator.state.topic.min.isr=", nodes/2+1))
 }
 
-func (n *node) start() (err error) {
-	cmd := harness.Command(context.Background(), *program, "--config", "server.properties")
-	cmd.Dir, n.isKilled = n.dir, false
-	n.Capped, err = harness.StartCapped(cmd, filepath.Join(n.dir, "log"), memoryCap)
-	return err
+// node is a lockstepd whose cap is its memory.max.bytes. The floods use its second listener, and
+// the neighbour and other nodes the first.
+type node struct {
+	*harness.Capped // the latest start
+	member          *harness.Node
+	isKilled        bool // by the test
+}
+
+func newNode(member *harness.Node) *node {
+	n := &node{member: member}
+	member.SecondListener, member.Spawn = "FLOOD", n.spawn
+	member.Settings = []string{
+		fmt.Sprint("memory.max.bytes=", memoryCap), "http.listeners=" + member.HTTPAddr,
+	}
+	return n
+}
+
+func (n *node) spawn(cmd *exec.Cmd, logFile string) (_ *harness.Process, err error) {
+	if n.Capped, err = harness.StartCapped(cmd, logFile, memoryCap); err != nil {
+		return nil, err
+	}
+	n.isKilled = false
+	return n.Process, nil
 }
 
 func (n *node) kill() {
@@ -92,9 +84,9 @@ func (n *node) kill() {
 func (n *node) askCoordinators() error {
 	c := newClient(n)
 	defer c.close()
-	_, groups := c.request(n.addr(plainPort), "admin",
+	_, groups := c.request(n.member.Addr, "admin",
 		&kmsg.ListGroupsRequest{StatesFilter: []string{"Dead"}})
-	_, transactions := c.request(n.addr(plainPort), "admin",
+	_, transactions := c.request(n.member.Addr, "admin",
 		&kmsg.ListTransactionsRequest{StateFilters: []string{"Dead"}})
 	return errors.Join(groups, transactions)
 }
@@ -131,7 +123,7 @@ func (n *node) counted() (int64, error) {
 }
 
 func (n *node) get(path string) ([]byte, error) {
-	resp, err := (&http.Client{Timeout: patience}).Get("http://" + n.addr(httpPort) + path)
+	resp, err := (&http.Client{Timeout: patience}).Get("http://" + n.member.HTTPAddr + path)
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ func controllerRegistrations(_ *cluster, s *step) {
 }
 
 func brokerRegistrations(_ *cluster, s *step) {
-	at := s.node.addr(plainPort)
+	at := s.node.member.Addr
 	described, _ := s.request(at, "admin", &kmsg.DescribeClusterRequest{EndpointType: 1})
 	versions, _ := s.request(at, "admin",
 		&kmsg.ApiVersionsRequest{Version: 4, ClientSoftwareName: "a", ClientSoftwareVersion: "1"})
