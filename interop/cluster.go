@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -56,56 +55,29 @@ func startCluster(
 	if err != nil {
 		return nil, err
 	}
-	c := newCluster(dir, port, nodes)
-	c.metrics = addresses(port+2*nodes, nodes)
-	return c, c.start(ctx, binary, settings, "--dev", strconv.Itoa(nodes), "--port", strconv.Itoa(port))
-}
-
-func newCluster(dir string, port, nodes int) *cluster {
-	return &cluster{nodes: nodes, dir: dir, log: filepath.Join(dir, "log"), bootstrap: addresses(port, nodes), controllers: addresses(port+nodes, nodes)}
-}
-
-// start returns when all nodes are ready.
-func (c *cluster) start(ctx context.Context, binary string, settings []string, args ...string) error {
-	for _, s := range settings {
-		args = append(args, "--set", s)
+	c := &cluster{
+		nodes: nodes, dir: dir, log: filepath.Join(dir, "log"), bootstrap: addresses(port, nodes),
+		controllers: addresses(port+nodes, nodes), metrics: addresses(port+2*nodes, nodes),
 	}
+	args := append([]string{"--dev", strconv.Itoa(nodes), "--port", strconv.Itoa(port)},
+		setFlags(settings)...)
 	cmd := exec.CommandContext(ctx, binary, args...)
 	cmd.Dir, cmd.WaitDelay = c.dir, 20*time.Second
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	var err error
 	if c.daemon, err = harness.Start(cmd, c.log); err != nil {
-		return err
+		return nil, err
 	}
-	if err = c.daemon.AwaitReady(ctx, c.nodes); err != nil {
+	if err = c.daemon.AwaitReady(ctx, nodes); err != nil {
 		c.stop()
 	}
-	return err
+	return c, err
 }
 
-// startLikeKafka formats and runs one node with the file that startKafka gives to Kafka.
-func startLikeKafka(ctx context.Context, binary, parent string, settings []string) (*cluster, error) {
-	port, err := harness.Ports(nodePorts)
-	if err != nil {
-		return nil, err
+func setFlags(settings []string) (flags []string) {
+	for _, s := range settings {
+		flags = append(flags, "--set", s)
 	}
-	dir, err := os.MkdirTemp(parent, "like-kafka-")
-	if err != nil {
-		return nil, err
-	}
-	config := filepath.Join(dir, "server.properties")
-	if err := os.WriteFile(config, fmt.Appendf(nil, kafkaProperties, port, port+1, filepath.Join(dir, "data")), 0o644); err != nil {
-		return nil, err
-	}
-	id, err := exec.CommandContext(ctx, binary, "random-uuid").Output()
-	if err != nil {
-		return nil, err
-	}
-	if err := quiet(ctx, dir, binary, "format", "--standalone", "-c", config, "-t", strings.TrimSpace(string(id))); err != nil {
-		return nil, err
-	}
-	c := newCluster(dir, port, 1)
-	return c, c.start(ctx, binary, atPorts(port, settings), "--config", config)
+	return flags
 }
 
 func addresses(port, n int) string {

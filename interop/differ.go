@@ -4,14 +4,19 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 	"github.com/lockstep/lockstep/internal/testkit/recorded"
 	"github.com/lockstep/lockstep/interop/differential"
 )
 
 const knownDifferences = "differential/known.txt"
+
+// kafkaRelease is the metadata.version that a new cluster of lockstepd has, too.
+const kafkaRelease = "4.3-IV0"
 
 // part is a comparison on a pair of clusters of its own.
 type part struct {
@@ -41,22 +46,28 @@ func (o *options) parts() (all []part) {
 func (o *options) comparePart(ctx context.Context, work string, p part) (asked int, found []differential.Difference, err error) {
 	differ := o.differ
 	differ.Kafka, differ.Lockstep = o.kafka, o.bootstrap
+	own, err := os.MkdirTemp(work, "like-kafka-") // known.txt has patterns of both log directories
+	if err != nil {
+		return 0, nil, err
+	}
 	if o.bootstrap == "" {
 		if err := o.findBinary(ctx, work); err != nil {
 			return 0, nil, err
 		}
-		c, err := startLikeKafka(ctx, o.binary, work, append(slices.Clone(o.settings), p.settings...))
+		c, err := formatOne(ctx, own, harness.Lockstepd{Binary: o.binary})
 		if err != nil {
 			return 0, nil, err
 		}
-		defer c.stop()
-		differ.Lockstep = c.bootstrap
+		defer c.Close()
+		n := c.Nodes[0]
+		flags := setFlags(withAddrs(n, slices.Concat(o.settings, p.settings)))
+		n.Broker = harness.Lockstepd{Binary: o.binary, Flags: flags}
+		if err := n.Start(ctx); err != nil {
+			return 0, nil, err
+		}
+		differ.Lockstep = n.Addr
 	}
 	if o.kafka == "new" {
-		own, err := os.MkdirTemp(work, "compared-")
-		if err != nil {
-			return 0, nil, err
-		}
 		e, err := scratch(own, o.cache)
 		if err != nil {
 			return 0, nil, err
@@ -64,14 +75,36 @@ func (o *options) comparePart(ctx context.Context, work string, p part) (asked i
 		if err := needJava(ctx, e); err != nil {
 			return 0, nil, fmt.Errorf("%w: %w", errLacks, err)
 		}
-		addr, stop, err := startKafka(ctx, e, p.settings...)
+		c, err := formatOne(ctx, e.newDir(), e.apacheKafka(), "-r", kafkaRelease)
 		if err != nil {
 			return 0, nil, err
 		}
-		defer stop()
-		differ.Kafka = addr
+		defer c.Close()
+		n := c.Nodes[0]
+		n.Settings = slices.Concat(n.Settings, withAddrs(n, p.settings))
+		starting, cancel := context.WithTimeout(ctx, withServers/2)
+		defer cancel()
+		if err := n.Start(starting); err != nil {
+			return 0, nil, err
+		}
+		differ.Kafka = n.Addr
 	}
 	return p.run(differ)
+}
+
+// withAddrs fills in a node's addresses for {0}, {1} and {2}.
+func withAddrs(n *harness.Node, settings []string) (filled []string) {
+	addrs := strings.NewReplacer("{0}", n.Addr, "{1}", n.ControllerAddr, "{2}", n.SecondAddr)
+	for _, s := range settings {
+		filled = append(filled, addrs.Replace(s))
+	}
+	return filled
+}
+
+// scratch is an env of nothing but a folder.
+func scratch(work, cache string) (*env, error) {
+	e := &env{cluster: &cluster{}, dir: filepath.Join(work, "kafka"), cache: cache, names: new(int)}
+	return e, os.MkdirAll(e.dir, 0o755)
 }
 
 // accessSettings have both brokers ask who their clients are, and control access. Brokers have a listener of their own without

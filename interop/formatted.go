@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -15,16 +14,18 @@ func javaFormatted(ctx context.Context, e *env) error {
 	if e.nodes > 1 || e.binary == "" {
 		return fmt.Errorf("%w: the directory is one node's", errSkip)
 	}
-	config, port, err := formatKafka(ctx, e, "-r", "4.0-IV3", "-f", "transaction.version=1", "-S", "SCRAM-SHA-256=[name=alice,password=secret]")
+	c, err := formatOne(ctx, e.newDir(), e.apacheKafka(), "-r", "4.0-IV3",
+		"-f", "transaction.version=1", "-S", "SCRAM-SHA-256=[name=alice,password=secret]")
 	if err != nil {
 		return err
 	}
-	c := &cluster{nodes: 1, bootstrap: addresses(port, 1), log: filepath.Join(e.dir, "formatted.log")}
-	if err := c.start(ctx, e.binary, nil, "--config", config); err != nil {
-		return err
-	}
-	defer c.stop()
-	client, err := e.at(c).franz()
+	defer c.Close()
+	check := func(e *env) error { return isAsFormatted(ctx, e) }
+	return e.runWith(ctx, c.Nodes[0], e.lockstepd(), check)
+}
+
+func isAsFormatted(ctx context.Context, e *env) error {
+	client, err := e.franz()
 	if err != nil {
 		return err
 	}

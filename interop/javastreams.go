@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 const streamsGroupCommand = "org.apache.kafka.tools.streams.StreamsGroupCommand"
@@ -153,30 +155,23 @@ func javaStreamsOutage(ctx context.Context, e *env) error {
 	if e.nodes != 3 || e.binary == "" || e.login != nil {
 		return fmt.Errorf("%w: it takes three open nodes of its own", errSkip)
 	}
-	nodes, err := threeNodes(e)
+	c, err := e.startThree(ctx, e.lockstepd())
 	if err != nil {
 		return err
 	}
-	defer func() {
-		for _, n := range nodes {
-			n.stop()
-		}
-	}()
-	if err := startAll(ctx, nodes, e.binary); err != nil {
-		return err
-	}
-	e = e.at(&cluster{
-		nodes: 3, bootstrap: nodes[0].bootstrap + "," + nodes[1].bootstrap + "," + nodes[2].bootstrap,
-	})
+	defer c.Close()
+	e = e.on(c.Nodes...)
 	for _, guarantee := range []string{"exactly_once_v2", "at_least_once"} {
-		if err := e.countThroughOutages(ctx, nodes, guarantee); err != nil {
+		if err := e.countThroughOutages(ctx, c.Nodes, guarantee); err != nil {
 			return fmt.Errorf("%s: %w", guarantee, err)
 		}
 	}
 	return nil
 }
 
-func (e *env) countThroughOutages(ctx context.Context, nodes []*fileNode, guarantee string) error {
+func (e *env) countThroughOutages(
+	ctx context.Context, nodes []*harness.Node, guarantee string,
+) error {
 	c, err := e.startCounting(ctx, guarantee)
 	if err != nil {
 		return err
@@ -186,11 +181,11 @@ func (e *env) countThroughOutages(ctx context.Context, nodes []*fileNode, guaran
 		return err
 	}
 	for i, n := range nodes {
-		n.daemon.Kill()
+		n.Kill()
 		if err := c.count(ctx, 5); err != nil {
 			return fmt.Errorf("without node %d: %w", i+1, err)
 		}
-		if err := n.run(ctx, e.binary); err != nil {
+		if err := n.Start(ctx); err != nil {
 			return err
 		}
 		if err := c.count(ctx, 5); err != nil {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // load is a producer that writes "0", "1", … to the partitions of a topic in turn, all the time.
@@ -55,11 +57,12 @@ func (w *load) run(ctx context.Context, partitions int32) {
 }
 
 // replace stops a node as an operator does and starts it with another binary. It returns when records are acknowledged again.
-func (w *load) replace(ctx context.Context, n *fileNode, binary string) error {
-	if err := n.stop(); err != nil {
+func (w *load) replace(ctx context.Context, n *harness.Node, binary string) error {
+	if err := n.Stop(ctx); err != nil {
 		return fmt.Errorf("controlled shutdown: %w", err)
 	}
-	if err := n.run(ctx, binary); err != nil {
+	n.Broker = harness.Lockstepd{Binary: binary}
+	if err := n.Start(ctx); err != nil {
 		return err
 	}
 	before := w.acked.Load()

@@ -3,9 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
-	"regexp"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -14,91 +11,32 @@ import (
 	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
-// brokerProperties are those of a broker that joins the cluster of another node.
-const brokerProperties = `process.roles=broker
-node.id=2
-listeners=PLAINTEXT://127.0.0.1:%d
-controller.listener.names=CONTROLLER
-controller.quorum.bootstrap.servers=127.0.0.1:%d
-log.dirs=%s
-`
-
 // javaMixedUnderKafka has a lockstepd join a Kafka of one node, which is the controller.
 func javaMixedUnderKafka(ctx context.Context, e *env) error {
-	if e.nodes > 1 || e.binary == "" {
-		return fmt.Errorf("%w: it takes two nodes of its own", errSkip)
-	}
-	config, port, err := formatKafka(ctx, e)
-	if err != nil {
-		return err
-	}
-	first, stop, err := runKafka(ctx, e, config, port)
-	if err != nil {
-		return err
-	}
-	defer stop()
-	joining, addr, err := joiningBroker(e, filepath.Join(filepath.Dir(config), "data"), port+1, func(config, cluster string) error {
-		return quiet(ctx, e.dir, e.binary, "format", "--no-initial-controllers", "-c", config, "-t", cluster)
-	})
-	if err != nil {
-		return err
-	}
-	c := &cluster{nodes: 1, log: filepath.Join(e.dir, "joined.log")}
-	if err := c.start(ctx, e.binary, nil, "--config", joining); err != nil {
-		return err
-	}
-	defer c.stop()
-	return shareTopic(ctx, e.at(&cluster{nodes: 2, bootstrap: first + "," + addr}))
+	return mixed(ctx, e, e.apacheKafka(), e.lockstepd())
 }
 
 // javaMixedUnderLockstepd has a Kafka join a lockstepd of one node, which is the controller.
 func javaMixedUnderLockstepd(ctx context.Context, e *env) error {
+	return mixed(ctx, e, e.lockstepd(), e.apacheKafka())
+}
+
+func mixed(ctx context.Context, e *env, controller, joining harness.Broker) error {
 	if e.nodes > 1 || e.binary == "" {
 		return fmt.Errorf("%w: it takes two nodes of its own", errSkip)
 	}
-	c, err := startLikeKafka(ctx, e.binary, e.dir, nil)
+	c, err := formatOne(ctx, e.newDir(), controller)
 	if err != nil {
 		return err
 	}
-	defer c.stop()
-	var port, controller int
-	if _, err := fmt.Sscanf(c.bootstrap+" "+c.controllers, "127.0.0.1:%d 127.0.0.1:%d", &port, &controller); err != nil {
+	defer c.Close()
+	if err := c.Start(ctx); err != nil {
 		return err
 	}
-	joining, addr, err := joiningBroker(e, filepath.Join(c.dir, "data"), controller, func(config, cluster string) error {
-		return e.apacheKafka().Format(ctx, config, cluster, "--no-initial-controllers")
-	})
-	if err != nil {
+	if _, err := join(ctx, c, joining); err != nil {
 		return err
 	}
-	_, stop, err := runKafkaAt(ctx, e, joining, addr)
-	if err != nil {
-		return err
-	}
-	defer stop()
-	return shareTopic(ctx, e.at(&cluster{nodes: 2, bootstrap: c.bootstrap + "," + addr}))
-}
-
-// joiningBroker writes the file of node 2, and has its directory formatted for the cluster that data is of.
-func joiningBroker(e *env, data string, controller int, format func(config, cluster string) error) (config, addr string, err error) {
-	text, err := os.ReadFile(filepath.Join(data, "meta.properties"))
-	if err != nil {
-		return "", "", err
-	}
-	id := regexp.MustCompile(`(?m)^cluster\.id=(\S+)$`).FindSubmatch(text)
-	if id == nil {
-		return "", "", fmt.Errorf("no cluster.id in %s", data)
-	}
-	port, err := harness.Ports(1)
-	if err != nil {
-		return "", "", err
-	}
-	name := e.name("joining")
-	config, err = e.file(name+".properties", fmt.Sprintf(brokerProperties, port, controller, filepath.Join(e.dir, name)))
-	if err != nil {
-		return "", "", err
-	}
-	return config, addresses(port, 1), format(config, string(id[1]))
+	return shareTopic(ctx, e.on(c.Nodes...))
 }
 
 // shareTopic makes a topic by way of the second broker, which forwards that to the controller. Both brokers lead a partition of it and

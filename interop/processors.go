@@ -58,19 +58,12 @@ func (p *processor) copyThroughKills(ctx context.Context, e *env) error {
 	if e.nodes != 3 || e.binary == "" {
 		return fmt.Errorf("%w: it takes three nodes of its own", errSkip)
 	}
-	nodes, err := threeNodes(e)
+	c, err := e.startThree(ctx, e.lockstepd())
 	if err != nil {
 		return err
 	}
-	var brokers []string
-	for _, n := range nodes {
-		defer n.stop()
-		brokers = append(brokers, n.bootstrap)
-	}
-	if err := startAll(ctx, nodes, e.binary); err != nil {
-		return err
-	}
-	e = e.at(&cluster{nodes: 3, bootstrap: strings.Join(brokers, ",")})
+	defer c.Close()
+	e = e.on(c.Nodes...)
 	minISR := map[string]*string{"min.insync.replicas": kadm.StringPtr("2")}
 	from, to := e.name("from"), e.name("to")
 	for _, topic := range []string{from, to} {
@@ -83,11 +76,11 @@ func (p *processor) copyThroughKills(ctx context.Context, e *env) error {
 		return err
 	}
 	defer stopJob()
-	return p.killEach(whileRunning, e, nodes, from, to)
+	return p.killEach(whileRunning, e, c.Nodes, from, to)
 }
 
 func (p *processor) killEach(
-	ctx context.Context, e *env, nodes []*fileNode, from, to string,
+	ctx context.Context, e *env, nodes []*harness.Node, from, to string,
 ) error {
 	input, err := e.startLoad(ctx, from, 3)
 	if err != nil {
@@ -104,12 +97,11 @@ func (p *processor) killEach(
 		return fmt.Errorf("before the first kill: %w", err)
 	}
 	for i, n := range nodes {
-		n.daemon.Kill()
+		n.Kill()
 		if err := progress(); err != nil {
 			return fmt.Errorf("without node %d: %w", i+1, err)
 		}
-		// The node must outlive a job that exits, for the controlled shutdown at the end.
-		if err := n.run(context.WithoutCancel(ctx), e.binary); err != nil {
+		if err := n.Start(ctx); err != nil {
 			return err
 		}
 		if err := awaitFullISRs(ctx, kadm.NewClient(output.client)); err != nil {

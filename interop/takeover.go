@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -52,42 +51,33 @@ func takeOver(ctx context.Context, e *env, unserved ...string) error {
 	if e.nodes > 1 || e.binary == "" {
 		return fmt.Errorf("%w: the data is one node's", errSkip)
 	}
-	config, port, err := formatKafka(ctx, e)
+	c, err := formatOne(ctx, e.newDir(), e.apacheKafka())
 	if err != nil {
 		return err
 	}
-	topic, group := e.name("t"), e.name("g")
-	onKafka := func(use func(*env) error) error {
-		addr, stop, err := runKafka(ctx, e, config, port)
-		if err != nil {
-			return err
-		}
-		defer stop()
-		return use(e.at(&cluster{nodes: 1, bootstrap: addr}))
-	}
-	if err := onKafka(func(e *env) error { return writeToTakeOver(ctx, e, topic, group) }); err != nil {
+	defer c.Close()
+	n, topic, group := c.Nodes[0], e.name("t"), e.name("g")
+	write := func(e *env) error { return writeToTakeOver(ctx, e, topic, group) }
+	if err := e.runWith(ctx, n, e.apacheKafka(), write); err != nil {
 		return fmt.Errorf("Kafka: %w", err)
 	}
-	c := &cluster{nodes: 1, bootstrap: addresses(port, 1), log: filepath.Join(e.dir, "lockstepd.log")}
-	if err := c.start(ctx, e.binary, nil, "--config", config); err != nil {
-		return err
-	}
-	err = isTakenOver(ctx, e.at(c), topic, group, 200)
-	if err == nil {
-		err = e.at(c).send(ctx, topic, 1, 50)
-	}
-	for _, feature := range unserved {
+	err = e.runWith(ctx, n, e.lockstepd(), func(e *env) error {
+		err := isTakenOver(ctx, e, topic, group, 200)
 		if err == nil {
-			err = e.at(c).turnOff(ctx, feature)
+			err = e.send(ctx, topic, 1, 50)
 		}
-	}
-	if stopped := c.stop(); err == nil {
-		err = stopped
-	}
+		for _, feature := range unserved {
+			if err == nil {
+				err = e.turnOff(ctx, feature)
+			}
+		}
+		return err
+	})
 	if err != nil {
 		return fmt.Errorf("lockstepd: %w", err)
 	}
-	if err := onKafka(func(e *env) error { return isTakenOver(ctx, e, topic, group, 250) }); err != nil {
+	check := func(e *env) error { return isTakenOver(ctx, e, topic, group, 250) }
+	if err := e.runWith(ctx, n, e.apacheKafka(), check); err != nil {
 		return fmt.Errorf("Kafka after lockstepd: %w", err)
 	}
 	return nil

@@ -7,92 +7,56 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
 // tieredUnderKafka has Kafka as the controller and as the leader of __remote_log_metadata.
 func tieredUnderKafka(ctx context.Context, e *env) error {
-	if e.nodes > 1 || e.binary == "" {
-		return fmt.Errorf("%w: it takes two nodes of its own", errSkip)
-	}
-	store := filepath.Join(e.dir, e.name("store"))
-	config, port, err := formatKafka(ctx, e)
-	if err == nil {
-		err = addLines(config, tieredSettings(store))
-	}
-	if err != nil {
-		return err
-	}
-	first, stop, err := runKafka(ctx, e, config, port)
-	if err != nil {
-		return err
-	}
-	defer stop()
-	data := filepath.Join(filepath.Dir(config), "data")
-	t, err := filledTopic(ctx, e.at(&cluster{nodes: 1, bootstrap: first}), store, data)
-	if err != nil {
-		return err
-	}
-	joining, _, err := joiningBroker(e, data, port+1, func(config, cluster string) error {
-		return quiet(ctx, e.dir, e.binary,
-			"format", "--no-initial-controllers", "-c", config, "-t", cluster)
-	})
-	if err != nil {
-		return err
-	}
-	c := &cluster{nodes: 1, log: filepath.Join(e.dir, "tiered-joined.log")}
-	if err := c.start(ctx, e.binary, tieredSettings(store), "--config", joining); err != nil {
-		return err
-	}
-	both := e.at(&cluster{nodes: 2, bootstrap: first})
-	if err = t.moveToLockstepd(ctx, both, 2, dataOf(joining)); err == nil {
-		err = t.moveToKafka(ctx, both, 1, data)
-	}
-	return errors.Join(err, c.stop())
+	return tieredMixed(ctx, e, e.apacheKafka(), e.lockstepd())
 }
 
 // tieredUnderLockstepd has lockstepd as the controller and as the leader of __remote_log_metadata.
 func tieredUnderLockstepd(ctx context.Context, e *env) error {
+	return tieredMixed(ctx, e, e.lockstepd(), e.apacheKafka())
+}
+
+// tieredMixed moves a tiered partition to a broker that joins the cluster, and back.
+func tieredMixed(ctx context.Context, e *env, controller, joining harness.Broker) error {
 	if e.nodes > 1 || e.binary == "" {
 		return fmt.Errorf("%w: it takes two nodes of its own", errSkip)
 	}
-	store := filepath.Join(e.dir, e.name("store"))
-	c, err := startLikeKafka(ctx, e.binary, e.dir, tieredSettings(store))
+	c, err := formatOne(ctx, e.newDir(), controller)
 	if err != nil {
 		return err
 	}
-	defer c.stop()
-	data := filepath.Join(c.dir, "data")
-	t, err := filledTopic(ctx, e.at(c), store, data)
+	defer c.Close()
+	first, store := c.Nodes[0], filepath.Join(e.dir, e.name("store"))
+	c.Settings, e = tieredSettings(store), e.on(first)
+	if err := c.Start(ctx); err != nil {
+		return err
+	}
+	t, err := filledTopic(ctx, e, store, first.DataDir)
 	if err != nil {
 		return err
 	}
-	var controller int
-	if _, err := fmt.Sscanf(c.controllers, "127.0.0.1:%d", &controller); err != nil {
-		return err
-	}
-	joining, addr, err := joiningBroker(e, data, controller, func(config, cluster string) error {
-		err := e.apacheKafka().Format(ctx, config, cluster, "--no-initial-controllers")
-		return errors.Join(err, addLines(config, tieredSettings(store)))
-	})
+	second, err := join(ctx, c, joining)
 	if err != nil {
 		return err
 	}
-	_, stop, err := runKafkaAt(ctx, e, joining, addr)
-	if err != nil {
-		return err
+	for _, n := range []*harness.Node{second, first} {
+		move := t.moveToLockstepd
+		if _, isKafka := n.Broker.(harness.Kafka); isKafka {
+			move = t.moveToKafka
+		}
+		if err := move(ctx, e, n.ID, n.DataDir); err != nil {
+			return err
+		}
 	}
-	defer stop()
-	if err := t.moveToKafka(ctx, e.at(c), 2, dataOf(joining)); err != nil {
-		return err
-	}
-	return t.moveToLockstepd(ctx, e.at(c), 1, data)
+	return second.Stop(ctx)
 }
-
-// dataOf returns the log directory of a file that joiningBroker has written.
-func dataOf(config string) string { return strings.TrimSuffix(config, ".properties") }
 
 func filledTopic(ctx context.Context, e *env, store, data string) (*tieredTopic, error) {
 	t := newTieredTopic(e, store, data)

@@ -2,20 +2,18 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
-// tieredNode is one node's properties file, log directory and store, on which Apache Kafka and
-// lockstepd run in turns.
+// tieredNode is the topics of one node, on which Apache Kafka and lockstepd run in turns.
 type tieredNode struct {
-	config      string
-	port        int
 	kept        *tieredTopic
 	dropped     *tieredTopic           // Kafka tiers it, lockstepd deletes it
 	listed      map[int64]listedOffset // by the previous server
@@ -28,30 +26,30 @@ func tieredTakeOver(ctx context.Context, e *env) error {
 	if e.nodes > 1 || e.binary == "" {
 		return fmt.Errorf("%w: the data is one node's", errSkip)
 	}
-	config, port, err := formatKafka(ctx, e)
+	kafka, lockstepd := e.apacheKafka(), e.lockstepd()
+	c, err := formatOne(ctx, e.newDir(), kafka)
 	if err != nil {
 		return err
 	}
-	dir := filepath.Dir(config)
-	store, data := filepath.Join(dir, "store"), filepath.Join(dir, "data")
-	if err := addLines(config, tieredSettings(store)); err != nil {
-		return err
-	}
-	n := &tieredNode{config: config, port: port,
-		kept: newTieredTopic(e, store, data), dropped: newTieredTopic(e, store, data)}
+	defer c.Close()
+	node := c.Nodes[0]
+	store, data := filepath.Join(node.Dir, "store"), node.DataDir
+	c.Settings = tieredSettings(store)
+	n := &tieredNode{kept: newTieredTopic(e, store, data), dropped: newTieredTopic(e, store, data)}
 	for _, turn := range []struct {
-		name string
-		on   func(context.Context, *env, tieredStep) error
-		step tieredStep
+		name   string
+		broker harness.Broker
+		step   tieredStep
 	}{
-		{"Kafka", n.onKafka, n.begin},
-		{"Kafka after a restart", n.onKafka, n.extend},
-		{"lockstepd", n.onLockstepd, n.takeOver},
-		{"lockstepd after a restart", n.onLockstepd, n.extendAndExpire},
-		{"Kafka after lockstepd", n.onKafka, n.takeBack},
-		{"lockstepd at the end", n.onLockstepd, n.agree},
+		{"Kafka", kafka, n.begin},
+		{"Kafka after a restart", kafka, n.extend},
+		{"lockstepd", lockstepd, n.takeOver},
+		{"lockstepd after a restart", lockstepd, n.extendAndExpire},
+		{"Kafka after lockstepd", kafka, n.takeBack},
+		{"lockstepd at the end", lockstepd, n.agree},
 	} {
-		if err := turn.on(ctx, e, turn.step); err != nil {
+		run := func(e *env) error { return n.run(ctx, e, turn.step) }
+		if err := e.runWith(ctx, node, turn.broker, run); err != nil {
 			return fmt.Errorf("%s: %w", turn.name, err)
 		}
 	}
@@ -59,23 +57,6 @@ func tieredTakeOver(ctx context.Context, e *env) error {
 }
 
 type tieredStep func(context.Context, *env) error
-
-func (n *tieredNode) onKafka(ctx context.Context, e *env, step tieredStep) error {
-	addr, stop, err := runKafka(ctx, e, n.config, n.port)
-	if err != nil {
-		return err
-	}
-	defer stop()
-	return n.run(ctx, e.at(&cluster{nodes: 1, bootstrap: addr}), step)
-}
-
-func (n *tieredNode) onLockstepd(ctx context.Context, e *env, step tieredStep) error {
-	c := &cluster{nodes: 1, bootstrap: addresses(n.port, 1), log: filepath.Join(e.dir, "tiered.log")}
-	if err := c.start(ctx, e.binary, nil, "--config", n.config); err != nil {
-		return err
-	}
-	return errors.Join(n.run(ctx, e.at(c), step), c.stop())
-}
 
 // run runs a step and checks the records. It leaves closed segments that the next server must copy,
 // and the offsets that it must return.

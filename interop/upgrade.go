@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -46,19 +43,12 @@ func rollingUpgrade(ctx context.Context, e *env, released string) error {
 	if err != nil {
 		return err
 	}
-	nodes, err := threeNodes(e)
+	c, err := e.startThree(ctx, harness.Lockstepd{Binary: old})
 	if err != nil {
 		return err
 	}
-	defer func() {
-		for _, n := range nodes {
-			n.stop()
-		}
-	}()
-	if err := startAll(ctx, nodes, old); err != nil {
-		return err
-	}
-	e = e.at(&cluster{nodes: 3, bootstrap: nodes[0].bootstrap + "," + nodes[1].bootstrap + "," + nodes[2].bootstrap})
+	defer c.Close()
+	e = e.on(c.Nodes...)
 	topic, err := e.topic(ctx, 3, map[string]*string{"min.insync.replicas": kadm.StringPtr("2")})
 	if err != nil {
 		return err
@@ -69,7 +59,7 @@ func rollingUpgrade(ctx context.Context, e *env, released string) error {
 	}
 	defer w.stop()
 	for _, binary := range []string{e.binary, old} {
-		for i, n := range nodes {
+		for i, n := range c.Nodes {
 			if err := w.replace(ctx, n, binary); err != nil {
 				return fmt.Errorf("node %d with %s: %w", i+1, filepath.Base(filepath.Dir(binary)), err)
 			}
@@ -84,62 +74,4 @@ func rollingUpgrade(ctx context.Context, e *env, released string) error {
 		err = inOrder(got, 3)
 	}
 	return err
-}
-
-// fileNode is a node with a configuration file.
-type fileNode struct {
-	*cluster
-	config string
-}
-
-func (n *fileNode) run(ctx context.Context, binary string) error {
-	return n.start(ctx, binary, nil, "--config", n.config)
-}
-
-// threeNodes writes the files of three combined nodes with static voters.
-func threeNodes(e *env) ([]*fileNode, error) {
-	port, err := harness.Ports(6)
-	if err != nil {
-		return nil, err
-	}
-	var voters []string
-	for i := range 3 {
-		voters = append(voters, fmt.Sprintf("%d@127.0.0.1:%d", i+1, port+3+i))
-	}
-	var nodes []*fileNode
-	for i := range 3 {
-		dir := filepath.Join(e.dir, fmt.Sprint("upgraded-", i+1))
-		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return nil, err
-		}
-		text := fmt.Sprintf(`process.roles=broker,controller
-node.id=%d
-listeners=PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d
-controller.listener.names=CONTROLLER
-controller.quorum.voters=%s
-log.dirs=%s
-`, i+1, port+i, port+3+i, strings.Join(voters, ","), filepath.Join(dir, "data"))
-		n := &fileNode{newCluster(dir, port+i, 1), filepath.Join(dir, "server.properties")}
-		if err := os.WriteFile(n.config, []byte(text), 0o644); err != nil {
-			return nil, err
-		}
-		nodes = append(nodes, n)
-	}
-	return nodes, nil
-}
-
-// startAll starts nodes at once: none is ready without a quorum.
-func startAll(ctx context.Context, nodes []*fileNode, binary string) error {
-	errs := make([]error, len(nodes))
-	var all sync.WaitGroup
-	for i, n := range nodes {
-		all.Go(func() { errs[i] = n.run(ctx, binary) })
-	}
-	all.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -48,13 +47,15 @@ func TestNoReleaseIgnoresAJournal(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	port, err := harness.Ports(2)
+	c, err := harness.NewCluster(ctx, work, nil, 1, 1)
 	must(err)
-	n, data := &fileNode{newCluster(work, port, 1), filepath.Join(work, "server.properties")}, filepath.Join(work, "data")
-	must(os.WriteFile(n.config, fmt.Appendf(nil, "process.roles=broker,controller\nnode.id=1\n"+
-		"listeners=PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d\ncontroller.listener.names=CONTROLLER\n"+
-		"controller.quorum.voters=1@127.0.0.1:%[2]d\nlog.dirs=%s\n", port, port+1, data), 0o644))
-	e, err := newEnv(n.cluster, work, work, "journal", time.Minute)
+	defer c.Close()
+	n, data := c.Nodes[0], c.Nodes[0].DataDir
+	run := func(binary string) error {
+		n.Broker = harness.Lockstepd{Binary: binary}
+		return n.Start(ctx)
+	}
+	e, err := newEnv(&cluster{nodes: 1, bootstrap: n.Addr}, work, work, "journal", time.Minute)
 	must(err)
 	var olds []string
 	for _, released := range releases {
@@ -62,9 +63,9 @@ func TestNoReleaseIgnoresAJournal(t *testing.T) {
 		must(err)
 		olds = append(olds, old)
 	}
-	must(n.run(ctx, olds[0])) // it formats the directory with levels that all releases know
-	must(n.stop())
-	must(n.run(ctx, binary))
+	must(run(olds[0])) // it formats the directory with levels that all releases know
+	must(n.Stop(ctx))
+	must(run(binary))
 	topic, err := e.topic(ctx, 1, map[string]*string{"flush.messages": new("1")})
 	must(err)
 	must(e.send(ctx, topic, 1, 10))
@@ -82,20 +83,20 @@ func TestNoReleaseIgnoresAJournal(t *testing.T) {
 		synced = info.Size()
 		must(e.send(ctx, topic, 1, 10))
 	}
-	n.daemon.Kill()
+	n.Kill()
 	must(os.Truncate(segment, synced))
 	for i, old := range olds {
 		if releases[i].version == "1.5.0" {
 			break // from that release on, a node replays the journal
 		}
-		if err := n.run(ctx, old); err == nil || !strings.Contains(err.Error(), "lockstep+journal-0") {
+		if err := run(old); err == nil || !strings.Contains(err.Error(), "lockstep+journal-0") {
 			t.Fatalf("%s starts with the error %v", releases[i], err)
 		}
 	}
 	for _, b := range append([]string{binary}, olds...) {
-		must(n.run(ctx, b))
+		must(run(b))
 		_, err := e.read(ctx, topic, sent)
-		must(errors.Join(err, n.stop()))
+		must(errors.Join(err, n.Stop(ctx)))
 	}
 }
 
