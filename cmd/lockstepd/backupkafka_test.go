@@ -14,15 +14,6 @@ import (
 	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
-// kafka is an Apache Kafka of one node, with its data in a folder.
-type kafka struct {
-	t          *testing.T
-	installed  harness.Kafka
-	dir        string
-	properties string
-	addr       string
-}
-
 // installedKafka skips the test if Apache Kafka's jars are missing.
 func installedKafka(t *testing.T) harness.Kafka {
 	t.Helper()
@@ -33,54 +24,61 @@ func installedKafka(t *testing.T) harness.Kafka {
 	return harness.Kafka{Lib: lib}
 }
 
-// newKafka is a node that is not formatted yet.
-func newKafka(t *testing.T, quorum, data string) *kafka {
+// newKafkas prepares nodes of Apache Kafka, of which node 1 is the only controller. They run until
+// the test ends. Their logs are shown if it fails.
+func newKafkas(t *testing.T, nodes int, settings ...string) *harness.Cluster {
 	t.Helper()
-	ports := freePorts(t, 2)
-	k := &kafka{t: t, installed: installedKafka(t), dir: t.TempDir(), addr: harness.Addr(ports[0])}
-	k.properties = filepath.Join(k.dir, "server.properties")
-	write(t, k.properties, fmt.Sprintf("process.roles=broker,controller\nnode.id=1\nlisteners=PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d\ncontroller.listener.names=CONTROLLER\n"+
-		"%s127.0.0.1:%d\nlog.dirs=%s\noffsets.topic.replication.factor=1\ntransaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\ngroup.initial.rebalance.delay.ms=0\n",
-		ports[0], ports[1], quorum, ports[1], data))
-	return k
-}
-
-func (k *kafka) format(options ...string) error {
-	return k.installed.Format(k.t.Context(), k.properties, "4L6g3nShT-eMCtK--X86sw", options...)
-}
-
-// launch runs the node until the test ends. The log is shown if the test fails.
-func (k *kafka) launch() *harness.Process {
-	k.t.Helper()
-	node, err := k.installed.Start(context.Background(), k.properties, filepath.Join(k.dir, "log"))
-	mustSucceed(k.t, err)
-	k.t.Cleanup(func() {
-		if node.Kill(); k.t.Failed() {
-			k.t.Logf("the log of %s:\n%s", k.addr, node.Log())
+	c, err := harness.NewCluster(context.Background(), t.TempDir(), installedKafka(t), nodes, 1)
+	mustSucceed(t, err)
+	c.Settings = settings
+	t.Cleanup(func() {
+		c.Close()
+		for _, n := range c.Nodes {
+			if t.Failed() && n.Process != nil {
+				t.Logf("the log of Apache Kafka's node %d:\n%s", n.ID, n.Log())
+			}
 		}
 	})
-	return node
+	return c
 }
 
-// start launches the node and waits until it serves. stop shuts it down cleanly.
-func (k *kafka) start() (stop func()) {
-	k.t.Helper()
-	node := k.launch()
-	admin := kadm.NewClient(newClient(k.t, []string{k.addr}))
-	eventually(k.t, "Apache Kafka serves", func() bool {
-		_, err := admin.ListTopics(deadline(k.t))
-		return err == nil
-	})
-	return func() { mustSucceed(k.t, node.Stop(k.t.Context())) }
+// newKafka prepares a cluster of one node, whose log directory is data.
+func newKafka(t *testing.T, data string) *harness.Cluster {
+	t.Helper()
+	c := newKafkas(t, 1, "offsets.topic.replication.factor=1", "group.initial.rebalance.delay.ms=0",
+		"transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1")
+	c.Nodes[0].DataDir = data
+	return c
+}
+
+// startKafkas starts nodes, and waits until each lists all brokers. Several JVMs may take minutes
+// to start on a busy machine.
+func startKafkas(t *testing.T, nodes ...*harness.Node) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 10*patience)
+	defer cancel()
+	mustSucceed(t, harness.Each(nodes, (*harness.Node).Launch))
+	mustSucceed(t, harness.Each(nodes, func(n *harness.Node) error { return n.AwaitBrokers(ctx) }))
+}
+
+// standaloneKafka formats and starts one node with a dynamic quorum. stop shuts it down cleanly.
+func standaloneKafka(t *testing.T, data string, settings ...string) (addr string, stop func()) {
+	t.Helper()
+	c := newKafka(t, data)
+	n := c.Nodes[0]
+	c.Dynamic, n.Settings = true, settings
+	mustSucceed(t, c.Format("--standalone"))
+	startKafkas(t, n)
+	return n.Addr, func() { mustSucceed(t, n.Stop(t.Context())) }
 }
 
 // filledKafka runs a new node whose topic has records in three partitions. stop ends it.
-func filledKafka(t *testing.T, data string, records int) (source *kafka, client *kgo.Client, stop func()) {
+func filledKafka(
+	t *testing.T, data string, records int,
+) (source string, client *kgo.Client, stop func()) {
 	t.Helper()
-	source = newKafka(t, "controller.quorum.bootstrap.servers=", data)
-	mustSucceed(t, source.format("--standalone"))
-	stop = source.start()
-	client = newClient(t, []string{source.addr})
+	source, stop = standaloneKafka(t, data)
+	client = newClient(t, []string{source})
 	createTopic(t, client, 3, 1, "1")
 	for i := range records {
 		client.Produce(deadline(t), &kgo.Record{Topic: topic, Partition: int32(i % 3), Value: fmt.Append(nil, i)}, nil)
@@ -100,7 +98,7 @@ func TestBackupsMoveBetweenApacheKafkaAndLockstep(t *testing.T) {
 	if err := kadm.NewClient(client).CommitAllOffsets(deadline(t), groupID, offsets); err != nil {
 		t.Fatal(err)
 	}
-	dir := backUp(t, []string{source.addr})
+	dir := backUp(t, []string{source})
 	stop()
 
 	verify := func(who, addr string) {
@@ -125,10 +123,10 @@ func TestBackupsMoveBetweenApacheKafkaAndLockstep(t *testing.T) {
 	if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {
 		t.Fatal(err)
 	}
-	served := newKafka(t, "controller.quorum.voters=1@", copied)
-	served.start()
-	verify("Apache Kafka", served.addr)
-	if log := read(t, filepath.Join(served.dir, "log")); strings.Contains(log, "stray") {
+	served := newKafka(t, copied).Nodes[0]
+	startKafkas(t, served)
+	verify("Apache Kafka", served.Addr)
+	if log := served.Log(); strings.Contains(log, "stray") {
 		t.Errorf("Apache Kafka does not know all logs:\n%s", log)
 	}
 }

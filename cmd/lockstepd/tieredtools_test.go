@@ -313,11 +313,8 @@ func TestTieredNodeIsRebuiltAndRecovered(t *testing.T) {
 
 func TestTieredTopicOfApacheKafkaIsBackedUpAndRebuilt(t *testing.T) {
 	data, store := filepath.Join(t.TempDir(), "data"), t.TempDir()
-	source := newKafka(t, "controller.quorum.bootstrap.servers=", data)
-	write(t, source.properties, read(t, source.properties)+quickTiering(store)+archiveLocal)
-	mustSucceed(t, source.format("--standalone"))
-	stop := source.start()
-	a := fillArchive(t, source.addr, store)
+	source, stop := standaloneKafka(t, data, quickTiering(store)+archiveLocal)
+	a := fillArchive(t, source, store)
 	dir := backUp(t, a.seeds)
 	stop()
 	a.expectRebuilt(data)
