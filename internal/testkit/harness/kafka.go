@@ -29,20 +29,6 @@ func (k Kafka) Tool(ctx context.Context, class string, args ...string) *exec.Cmd
 	return Command(ctx, "java", slices.Concat(options, classes, args)...)
 }
 
-// Format runs kafka-storage format for a server.properties, with options such as --standalone.
-func (k Kafka) Format(ctx context.Context, properties, clusterID string, options ...string) error {
-	args := append([]string{"format", "-t", clusterID, "-c", properties}, options...)
-	return Run(k.Tool(ctx, "kafka.tools.StorageTool", args...))
-}
-
-// Start starts a formatted node, which is killed when ctx ends. The node does not listen yet.
-// It runs in the directory of its properties, so both that path and Lib must be absolute.
-func (k Kafka) Start(ctx context.Context, properties, logFile string) (*Process, error) {
-	cmd := k.Tool(ctx, "kafka.Kafka", properties)
-	cmd.Dir = filepath.Dir(properties)
-	return Start(cmd, logFile)
-}
-
 func (k Kafka) storageTool(ctx context.Context, args []string) *exec.Cmd {
 	k.JVM = SmallJVM // a broker's options may reserve a large heap
 	return k.Tool(ctx, "kafka.tools.StorageTool", args...)
