@@ -12,6 +12,7 @@ import (
 
 // rooms are the packages of the simulator. Each may import those before it.
 var rooms = []string{
+	"internal/harm",
 	"internal/judge", "internal/oracle", "internal/coordlog", "internal/model", "internal/sweep",
 	"internal/simseam", "internal/inspect", "internal/logmodel",
 	"internal/checkers/replication", "internal/checkers/elections", "internal/checkers/quorum",
@@ -22,7 +23,8 @@ var rooms = []string{
 	"internal/checkers/backup", "internal/checkers/admin", "internal/checkers/health",
 	"internal/checkers/controller", "internal/checkers/txncoordinator", "internal/checkers/rest",
 	"internal/outage", "words", "table", "internal/settings",
-	"schedule", "trace", "check", "cluster", "internal/crashpoint", "client", "fault",
+	"schedule", "trace", "check", "cluster", "internal/crashpoint", "client",
+	"internal/checkers/repair", "fault",
 	"internal/checkers/liveness", "internal/checkers/availability", "internal/checkers/causes",
 	"internal/labrule",
 	"run", "measure",

@@ -3,6 +3,7 @@ package check
 import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 )
 
 // Faults tell the model what they do to nodes and disks.
@@ -27,7 +28,8 @@ func (s *State) Replaced(node int32, had func(p event.Partition) bool, now sched
 // Damaged says that records on the disk of a node that is down were spoiled: of its log nothing
 // need be left from offset on.
 func (s *State) Damaged(node int32, p event.Partition, offset int64, now scheduler.Instant) {
-	s.model.Damaged(node, p, offset, now)
+	s.model.Now = now
+	s.model.Harms.Begin(harm.CutAt(node, p, offset))
 }
 
 // Restored says that the metadata log of a node that is down is as it was before Damaged; or that

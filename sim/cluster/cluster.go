@@ -21,6 +21,7 @@ import (
 	"github.com/lockstep/lockstep/network/simnet"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/scheduler/virtual"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -42,8 +43,12 @@ type Observer interface {
 	Wiped(node int32)     // a node that is down lost its whole disk
 }
 
+type harmKeeper = harm.Keeper
+
 // Cluster is all machines of one world.
 type Cluster struct {
+	harmKeeper
+
 	sites    func(stream func(purpose string) *rand.Rand) *buggify.Sites // see Setting
 	World    *virtual.World
 	schedule *schedule.Schedule
@@ -70,6 +75,9 @@ type Cluster struct {
 func New(s Setting) (*Cluster, error) {
 	o := &s.Schedule.Options.Cluster
 	c := &Cluster{sites: s.Sites, World: s.World, schedule: s.Schedule, observer: s.Observer}
+	harms := harm.New(s.World.Now)
+	harms.OnLoss = func(node int32, lost harm.Loss) { c.ByID(node).Lost = Loss(lost) }
+	c.harmKeeper = harm.Keep(harms)
 	c.Net = simnet.New(s.World, s.Schedule.Seed, simnet.Options{
 		ReadRegion:  readRegion,
 		RegionLen:   simdisk.RegionLen,

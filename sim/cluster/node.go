@@ -20,6 +20,7 @@ import (
 	"github.com/lockstep/lockstep/network/simnet"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/scheduler/virtual"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -55,7 +56,7 @@ type Node struct {
 	Filled      uint64 // times the disk had no space, in all incarnations
 	Written     uint64 // log end offsets moved so far, in all incarnations
 	Stopping    bool   // a controlled shutdown is under way or over
-	Lost        Loss   // what its machine lost without having been seen in every ISR since
+	Lost        Loss   // what it lost and has not caught up on; the record of harms fills it
 
 	maxClockError time.Duration // 0: unlimited
 	failedFormats int
@@ -256,7 +257,8 @@ func (n *Node) CrashAndWipe() {
 	for _, d := range n.Disks() {
 		d.Wipe()
 	}
-	n.Lost, n.IsNew = LostDisk, true
+	n.IsNew = true
+	harm.Of(n.Cluster).Lose(n.ID, harm.Synced)
 	n.Cluster.observer.Note(n.ID, "wiped", "")
 	n.Cluster.observer.Wiped(n.ID)
 }
@@ -268,7 +270,7 @@ func (n *Node) end(power bool) {
 	n.host.Crash(power)
 	n.Broker, n.Ready, n.Stopping = nil, false, false
 	if power {
-		n.Lost = max(n.Lost, LostPower)
+		harm.Of(n.Cluster).Lose(n.ID, harm.Unsynced)
 	}
 }
 

@@ -2,10 +2,12 @@ package fault
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/lockstep/lockstep/core/controller"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -18,18 +20,18 @@ import (
 // own. Without ELR (KIP-966) no machine may die.
 type budget struct {
 	cluster   *cluster.Cluster
+	harms     *harm.Record
 	topics    map[string]*schedule.TopicOptions
 	unbounded bool
 
 	// downgrades counts the faults that have turned ELR off, or whose request may still do so.
 	downgrades int
 	others     *schedule.TopicOptions // of the topics that clients create; nil: they have no promise
-	corrupt    map[*cluster.Node]int  // corruptions that count as a lost disk while they last
 }
 
 func newBudget(c *cluster.Cluster, o *schedule.Options) budget {
 	b := budget{cluster: c, topics: map[string]*schedule.TopicOptions{}, unbounded: o.Unbounded}
-	b.corrupt = map[*cluster.Node]int{}
+	b.harms = harm.Of(c)
 	for _, t := range o.TopicPointers() {
 		b.topics[t.Name] = t
 	}
@@ -73,9 +75,8 @@ func (b *budget) allows(n *cluster.Node, k schedule.Kind) bool {
 // forgive forgets the losses of those that have caught up, and whose disk does not forget.
 func (b *budget) forgive() {
 	for _, n := range b.cluster.Machines {
-		if n.Lost != cluster.LostNothing && !n.Forgetful && !n.Held && b.corrupt[n] == 0 &&
-			b.cluster.CaughtUp(n) {
-			n.Lost = cluster.LostNothing
+		if b.hasLost(n) && !n.Forgetful && !n.Held && b.cluster.CaughtUp(n) {
+			b.harms.CaughtUp(n.ID)
 		}
 	}
 }
@@ -89,7 +90,7 @@ func (b *budget) survives(p *metadata.Partition, n *cluster.Node, takes cluster.
 	lost := []cluster.Loss{takes}
 	for _, id := range p.Replicas {
 		if other := b.cluster.ByID(id); other != nil && other != n {
-			lost = append(lost, other.Lost)
+			lost = append(lost, cluster.Loss(b.harms.Lost(id)))
 		}
 	}
 	return Survives(t, lost)
@@ -113,13 +114,10 @@ func Survives(t *schedule.TopicOptions, lost []cluster.Loss) bool {
 // anyLost reports whether a machine that died has not caught up yet.
 func (b *budget) anyLost() bool {
 	b.forgive()
-	for _, n := range b.cluster.Machines {
-		if n.Lost != cluster.LostNothing {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(b.cluster.Machines, b.hasLost)
 }
+
+func (b *budget) hasLost(n *cluster.Node) bool { return b.harms.Lost(n.ID) != harm.Nothing }
 
 // mayRelyOnELR reports whether ELR is on, and no request that was sent can still turn it off.
 func (b *budget) mayRelyOnELR(img *metadata.Image) bool { return b.downgrades == 0 && hasELR(img) }

@@ -14,6 +14,8 @@ import (
 	"github.com/lockstep/lockstep/sim/check"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/checkers/repair"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/trace"
@@ -50,9 +52,9 @@ type Chaos struct {
 
 	messages messages
 
-	corruptions []*corruption // that last
-	everCorrupt []*corruption
-	reports     map[int32]int          // how often each node has reported corruption
+	harms       *harm.Record
+	repairs     *repair.Checker
+	corruptions []*corruption          // the bytes of each harm.Corrupt
 	versions    map[[2]string][][]byte // the contents that files have had, by node and name
 
 	Backups       []*Backup      // in the order they began
@@ -69,9 +71,13 @@ func New(s Setting) *Chaos {
 	c := &Chaos{
 		Reporter: s.Reporter, world: s.World, plan: s.Schedule, cluster: s.Cluster, clients: s.Clients, health: s.Health, witness: s.Witness, trace: s.Trace, end: s.End,
 		claims: map[string]*Strike{}, cuts: map[direction]int{}, series: map[string]*series{},
-		versions: map[[2]string][][]byte{}, reports: map[int32]int{},
+		versions: map[[2]string][][]byte{}, harms: harm.Of(s.Cluster),
 	}
 	c.checks = s.Clients.Checks().To(func(v judge.Violation) { c.Report(v) })
+	c.repairs = &repair.Checker{
+		Ledger: c.checks, Cluster: c.cluster, Harms: c.harms, Options: &c.plan.Options,
+		IsHealed: func() bool { return c.Healing },
+	}
 	if c.end == nil {
 		c.end = func(s *Strike, d time.Duration) { c.world.After(d, func() { c.End(s) }) }
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 )
 
 // I13 (P8): log recovery keeps the records after a corrupt batch. The checker excuses their loss
@@ -14,13 +15,15 @@ const sectorSize, blockSize = 512, 4096
 
 // OnRestart runs before a node opens its logs again.
 func (c *Chaos) OnRestart(node int32) {
-	for _, x := range slices.Clone(c.corruptions) {
-		if x.node.ID != node {
+	for _, x := range c.corruptions {
+		if x.node.ID != node || !x.harm.Lasts() {
 			continue
 		}
-		isNear := func(y *corruption) bool { return y != x && y.node == x.node && y.partition == x.partition }
+		isNear := func(y *corruption) bool {
+			return y != x && y.harm.Lasts() && y.node == x.node && y.partition == x.partition
+		}
 		switch v := x.survey(); {
-		case !x.outlastsRestart || !x.Lasts() || v.hidesLoss() || v.hidesEpoch(x):
+		case x.harm.Takes == harm.Nothing || !x.Lasts() || v.hidesLoss() || v.hidesEpoch(x):
 			c.cure(x)
 		case !v.mustBeKept(x) || slices.ContainsFunc(c.corruptions, isNear):
 			c.witness.Damaged(node, x.partition, x.from)

@@ -1,28 +1,20 @@
 package fault
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
 
-	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
-
-// I47 (P8): while another replica has a good copy of a corrupt batch, its broker finds the
-// corruption and repairs it. A broker reports corruption only in a log that has had some.
-
-// repairWithin is the time after the last fault in which a scrubber makes a pass, and the repair
-// follows.
-const repairWithin = 45 * time.Second
 
 // corruption is a corrupt place in a segment of a running broker. It outlasts its fault.
 type corruption struct {
@@ -31,14 +23,8 @@ type corruption struct {
 	partition  event.Partition
 	topicID    [16]byte
 	from, next int64 // the offsets of the batches that it may spoil
-	// outlastsRestart is false if a restart cures it. Recovery may have to cut a log at a corrupt
-	// batch, which the budget counts as a lost disk.
-	outlastsRestart bool
-	began           scheduler.Instant
-	dueAt           scheduler.Instant // of the repair; 0 while there are faults
-	ended           scheduler.Instant // 0 while it lasts
-	failedIn        int               // the incarnation that was restarted because it failed a write, or 0
-	foundIn         int               // the incarnation that reported it last, or 0
+	harm       *harm.Harm
+	failedIn   int // the incarnation that was restarted because it failed a write, or 0
 }
 
 // storedBatch is a batch in a file.
@@ -112,8 +98,8 @@ func (c *Chaos) drawCorruptible(r *rand.Rand, s *Strike, n *cluster.Node) *metad
 	switch {
 	case len(all) == 0:
 		return nil
-	case slices.Contains(all, named) && (r.IntN(2) == 0 || !c.scrubs()): // else nothing reads it
-		return named
+	case slices.Contains(all, named) && (r.IntN(2) == 0 || !c.repairs.Scrubs()):
+		return named // only a scrubber is sure to read another one
 	}
 	return all[r.IntN(len(all))]
 }
@@ -140,10 +126,8 @@ func (c *Chaos) corrupt(
 		i = len(all) - 1 // no successor may contradict it
 	}
 	b, at := all[i], drawByte(r, all, i, how)
-	x := &corruption{
-		node: n, partition: p.Key(), topicID: p.TopicID, from: b.BaseOffset(), next: b.NextOffset(),
-		outlastsRestart: mayLoseDisk, began: c.world.Now(),
-	}
+	x := &corruption{node: n, partition: p.Key(), topicID: p.TopicID}
+	x.from, x.next = b.BaseOffset(), b.NextOffset()
 	if how == schedule.CorruptSector {
 		x.widenToSector(stored, b.name, b.pos+at) // it may have uncommitted batches too
 	}
@@ -156,18 +140,20 @@ func (c *Chaos) corrupt(
 		x.Rot = b.disk.RotBit(b.name, b.pos+at, uint(r.IntN(8)))
 	}
 	c.putInFolio(s, x)
-	c.addCorruption(x)
+	c.addCorruption(x, mayLoseDisk)
 	return true
 }
 
-// addCorruption follows a new corruption.
-func (c *Chaos) addCorruption(x *corruption) {
-	if x.outlastsRestart {
-		x.node.Lost = cluster.LostDisk
-		c.budget.corrupt[x.node]++
+// addCorruption follows a new corruption. Recovery may have to cut a log at a corrupt batch, which
+// the budget counts as a lost disk. Without mayLoseDisk, a restart cures the corruption.
+func (c *Chaos) addCorruption(x *corruption, mayLoseDisk bool) {
+	h := harm.Harm{Kind: harm.Corrupt, Place: harm.Log(x.node.ID, x.partition)}
+	h.From, h.To = x.from, x.next
+	if mayLoseDisk {
+		h.Takes = harm.Synced
 	}
-	c.corruptions, c.everCorrupt = append(c.corruptions, x), append(c.everCorrupt, x)
-	c.world.After(LookEvery, func() { c.watchCorruption(x) })
+	x.harm, c.corruptions = c.harms.Begin(h), append(c.corruptions, x)
+	c.watchCorruption(x, c.repairs.Follow(x.harm, LookEvery))
 }
 
 // The CRC does not cover the bytes of a batch before magicPos. The epoch begins at epochPos.
@@ -201,9 +187,9 @@ func (x *corruption) widenToSector(all []storedBatch, name string, pos int64) {
 	}
 }
 
-// overlaps reports whether two corruptions spoil the same or adjacent batches.
+// overlaps reports whether a corruption spoils batches of y or adjacent ones, while y lasts.
 func (x *corruption) overlaps(y *corruption) bool {
-	return x.topicID == y.topicID && x.partition == y.partition &&
+	return y.harm.Lasts() && x.topicID == y.topicID && x.partition == y.partition &&
 		x.from <= y.next && y.from <= x.next
 }
 
@@ -228,96 +214,57 @@ func (c *Chaos) hasGoodCopy(x *corruption) bool {
 
 // watchCorruption follows a corruption until it ends. If other faults have taken its last good
 // copy, an operator restores the file.
-func (c *Chaos) watchCorruption(x *corruption) {
-	now := c.world.Now()
-	if c.Healing && x.dueAt == 0 {
-		x.dueAt = now.Add(repairWithin)
-	}
-	c.restartAfterFailedWrite(x)
-	check := c.checks.Compare(judge.I47)
-	switch {
-	case !x.Lasts() || !c.hasGoodCopy(x):
-		c.cure(x)
-	case c.Healing && now > x.dueAt && c.mustRepair(x):
-		check.Fail("P8", "the disk was corrupted at "+judge.Seconds(x.began),
-			"%s passed without a fault, and %s, though another replica has a good copy",
-			repairWithin, x)
-	default:
-		c.world.After(LookEvery, func() { c.watchCorruption(x) })
-	}
-}
-
-func (c *Chaos) scrubs() bool { return c.plan.Options.Property(config.KeyScrubRate) != "" }
-
-// mustRepair reports whether a broker knows of a corruption, or will find it.
-func (c *Chaos) mustRepair(x *corruption) bool {
-	return c.scrubs() || x.node.Up() && x.foundIn == x.node.Incarnation
-}
-
-func (x *corruption) String() string {
-	return fmt.Sprintf("broker %d has not repaired %s@%d", x.node.ID, x.partition, x.from)
+func (c *Chaos) watchCorruption(x *corruption, isInTime func(judge.Comparison) bool) {
+	c.world.After(LookEvery, func() {
+		c.restartAfterFailedWrite(x)
+		if check := c.checks.Compare(judge.I47); !x.Lasts() || !c.hasGoodCopy(x) {
+			c.cure(x)
+		} else if isInTime(check) {
+			c.watchCorruption(x, isInTime)
+		}
+	})
 }
 
 func (c *Chaos) cure(x *corruption) {
-	if at := slices.Index(c.corruptions, x); at >= 0 {
-		x.Cure()
-		x.ended = c.world.Now()
-		if c.corruptions = slices.Delete(c.corruptions, at, at+1); x.outlastsRestart {
-			c.budget.corrupt[x.node]--
-		}
-	}
+	x.Cure()
+	c.harms.End(x.harm)
 }
 
 // unrepaired names a corruption that the brokers have yet to repair, or is empty.
-func (c *Chaos) unrepaired() string {
-	if at := slices.IndexFunc(c.corruptions, c.mustRepair); at >= 0 {
-		return c.corruptions[at].String()
+func (c *Chaos) unrepaired() (first string) {
+	for _, x := range c.corruptions {
+		if first == "" && x.harm.Lasts() {
+			first = c.repairs.Unrepaired(x.harm)
+		}
 	}
-	return ""
+	return first
 }
 
 // HadCorruption reports whether a node has had a corrupt segment at any time from since on.
 func (c *Chaos) HadCorruption(node int32, since scheduler.Instant) bool {
-	return slices.ContainsFunc(c.everCorrupt, func(x *corruption) bool {
-		return x.node.ID == node && (x.ended == 0 || x.ended >= since)
-	})
+	return c.harms.Covering(harm.Corrupt|harm.DamagedFile, harm.Node(node), since) != nil
 }
+
+// OnReport notes that a node has reported a corrupt file or corrupt records.
+func (c *Chaos) OnReport(node int32) { c.repairs.OnReport(node) }
 
 // OnCorruptionReported checks that a broker has a reason for a RecordsCorrupt event.
 func (c *Chaos) OnCorruptionReported(node int32, e *event.Event) {
-	check := c.checks.Compare(judge.I47)
-	isThere := func(x *corruption) bool { return x.node.ID == node && x.partition == e.Partition }
-	for _, x := range c.corruptions {
-		if isThere(x) && x.from <= e.Offset && e.Offset < x.next {
-			x.foundIn = x.node.Incarnation
-		}
-	}
 	spoils := func(s *Strike) bool {
 		return s.Fault.Kind != schedule.CorruptSegment &&
 			(s.Fault.Kind != schedule.DamagedFile || s.target == schedule.NodeName(node)) &&
 			s.Fault.Kind.Has(schedule.TakesDisk|schedule.TakesMetadata)
 	}
-	if !slices.ContainsFunc(c.everCorrupt, isThere) && !slices.ContainsFunc(c.Active, spoils) {
-		check.Fail("P8", fmt.Sprintf("broker %d inspected the segment", node),
-			"broker %d does not serve %s@%d, which is not corrupt: %s", node, e.Partition, e.Offset,
-			e.Note)
-	}
+	c.repairs.OnRecordsCorrupt(node, e, slices.ContainsFunc(c.Active, spoils))
 }
 
 // OnFetchRejected checks that a leader has not sent its corrupt batch to a follower. Faults that
 // change no log or leader leave the follower no other reason to reject a response.
 func (c *Chaos) OnFetchRejected(node int32, e *event.Event) {
-	isAhead := func(x *corruption) bool {
-		return x.node.ID == e.Peer && x.partition == e.Partition && x.next > e.Offset
-	}
 	isOther := func(s *Strike) bool {
 		return s.Fault.Kind != schedule.CorruptSegment && s.Fault.Kind != schedule.Reassign
 	}
-	if at := slices.IndexFunc(c.corruptions, isAhead); at >= 0 &&
-		!slices.ContainsFunc(c.Active, isOther) {
-		c.checks.Compare(judge.I47).Fail("P8",
-			"the disk was corrupted at "+judge.Seconds(c.corruptions[at].began),
-			"broker %d has sent corrupt records of %s to its follower %d: %s", e.Peer, e.Partition,
-			node, e.Note)
+	if !slices.ContainsFunc(c.Active, isOther) {
+		c.repairs.OnFetchRejected(node, e)
 	}
 }

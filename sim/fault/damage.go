@@ -39,10 +39,7 @@ func (c *Chaos) damage(s *Strike, n *cluster.Node) bool {
 		}
 	}
 	n.ShowDamage(f.Name, was)
-	x := &corruption{
-		Rot: n.Disk.AsRot(f.Name, was), node: n, partition: f.Partition, topicID: p.TopicID,
-		outlastsRestart: true, began: c.world.Now(),
-	}
+	x := &corruption{Rot: n.Disk.AsRot(f.Name, was), node: n, partition: p.Key(), topicID: p.TopicID}
 	spoiled := x.spoiledOf(storedBatches(n, x.partition, x.topicID))
 	if len(spoiled) > 0 {
 		x.from, x.next = spoiled[0].BaseOffset(), spoiled[len(spoiled)-1].NextOffset()
@@ -51,6 +48,6 @@ func (c *Chaos) damage(s *Strike, n *cluster.Node) bool {
 		x.Cure()
 		return false
 	}
-	c.addCorruption(x)
+	c.addCorruption(x, true)
 	return true
 }

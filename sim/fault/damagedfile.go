@@ -2,31 +2,26 @@ package fault
 
 import (
 	"cmp"
-	"fmt"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/storage"
-	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"
-	"github.com/lockstep/lockstep/sim/internal/judge"
+	"github.com/lockstep/lockstep/sim/internal/checkers/repair"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // fileWitness is a Witness that can follow a node with a damaged file.
 type fileWitness interface {
-	FileDamaged(node int32, name string)
-	RecordsRemoved(node int32, dir string, upTo int64)
 	Unrepaired(node int32) string
-	FileDamageEnded(node int32)
 }
 
 // fileDamage damages one file of a node, and then brings out what the node makes of it: the node
@@ -35,37 +30,34 @@ type fileWitness interface {
 // whole.
 type fileDamage struct {
 	*procedure
-	witness fileWitness
-	node    *cluster.Node
-	file    File           // as it was
-	sectors []*simdisk.Rot // of an unreadable file
-	record  corruption     // in Chaos.everCorrupt; it has no Rot
+	node  *cluster.Node
+	file  File // as it was
+	check repair.File
 
 	// undescribed are the directories of the logs whose manifest lacked the last segment's first
 	// batch at the crash. A foreign file in place of that segment is a limit of the promise.
 	undescribed []string
 
-	checkReport func() // may be nil
 	mustRestart bool
-	mayStop     bool              // the file has the node's identity or its votes
 	nextAsk     scheduler.Instant // for the leaderships
 }
 
 func (p *procedure) damageFile(n *cluster.Node) bool {
 	witness, ok := p.Chaos.witness.(fileWitness)
-	d := &fileDamage{procedure: p, witness: witness, node: n}
+	d := &fileDamage{procedure: p, node: n}
 	hasFewCopies := func(x *metadata.Partition) bool { return len(x.ISR) < 3 }
 	o := &p.plan.Options
 	state := cmp.Or(p.strike.Fault.State, pick(p.stream("state"), schedule.NodeStates...))
-	isNoticed := p.scrubs() &&
+	isNoticed := p.repairs.Scrubs() &&
 		(state != schedule.NodeRunning || o.Property(config.KeyVerifyFetches) == "true")
 	if !ok || !isNoticed || !n.IsServing() || !p.allows(p.strike, n) || !p.mayReplace(n) ||
 		slices.ContainsFunc(d.partitions(), hasFewCopies) || !p.claim(p.strike, "disk "+n.Name) {
 		return false
 	}
 	p.callOperator()
-	n.Lost = cluster.LostDisk
-	p.budget.corrupt[n]++
+	p.harms.Begin(harm.Harm{Kind: harm.DiskLost, Place: harm.Node(n.ID), Takes: harm.Synced})
+	d.check = repair.File{Checker: p.repairs, Node: n, Harm: &harm.Harm{}}
+	d.check.WrongLog = func() string { return witness.Unrepaired(n.ID) }
 	whileDown := func() { d.damage(); d.startAfter(p.left()) }
 	switch state {
 	case schedule.NodeRunning:
@@ -115,18 +107,20 @@ func (d *fileDamage) damage() {
 	if at := slices.IndexFunc(files, func(x File) bool { return x.Name == name }); at >= 0 {
 		d.file = files[at]
 	}
+	d.check.Disk, d.check.Path = d.file.disk, d.file.path
 	content, applies := d.file.Damaged(damage, f.Size)
 	if d.file.disk == nil || !applies {
 		d.strike.did = func() bool { return damage == schedule.NoDamage }
 		return
 	}
-	d.mayStop = d.file.path == storage.MetaPropertiesFile || path.Base(name) == "quorum-state"
+	dir := harm.Dir(d.node.ID, path.Dir(d.file.path)+"/")
+	d.check.MayStop = d.file.path == storage.MetaPropertiesFile || path.Base(name) == "quorum-state"
 	switch disk, name := d.file.disk, d.file.path; damage {
 	case schedule.RemovedFile:
 		disk.Lose(name)
 	case schedule.PurgedUnnoticed:
 		disk.Lose("manifest-checkpoint")
-		d.witness.RecordsRemoved(d.node.ID, path.Dir(name)+"/", d.file.end)
+		d.harms.Add(harm.Harm{Kind: harm.Purged, Place: dir.Offsets(0, d.file.end)})
 		fallthrough
 	case schedule.Purged:
 		for _, name := range d.file.purged {
@@ -134,16 +128,14 @@ func (d *fileDamage) damage() {
 		}
 	case schedule.Unreadable:
 		for pos := 0; pos < len(content); pos += sectorSize {
-			d.sectors = append(d.sectors, disk.RotSector(name, int64(pos)))
+			d.check.Sectors = append(d.check.Sectors, disk.RotSector(name, int64(pos)))
 		}
 	default:
 		disk.Overwrite(name, content)
-		d.checkReport = d.expectReport(damage)
+		d.check.ExpectReport(damage, d.file.Content)
 	}
 	d.Note(d.node.ID, "file-damaged", name+": "+damage)
-	d.witness.FileDamaged(d.node.ID, d.file.path)
-	d.record = corruption{node: d.node, began: d.world.Now()}
-	d.everCorrupt = append(d.everCorrupt, &d.record)
+	d.check.Harm = d.harms.Begin(harm.Harm{Kind: harm.DamagedFile, Place: dir, File: d.file.Name})
 }
 
 func (d *fileDamage) startAfter(delay time.Duration) {
@@ -161,7 +153,8 @@ func (d *fileDamage) lead() {
 				d.lead()
 			case d.mustRestart:
 				d.mustRestart = false
-				d.awaitMetadataScrub(func() {
+				what := d.node.Name + " to repair its metadata log"
+				d.watch(what, d.check.MetadataRepaired(), func() {
 					d.shutDown([]*cluster.Node{d.node}, func() {
 						d.watch("", happened, func() { d.startAfter(0) }) // the shutdown may fail
 					})
@@ -213,25 +206,8 @@ func (d *fileDamage) takeLeaderships() bool {
 }
 
 func (d *fileDamage) awaitRepair() {
-	since, unrepaired := d.world.Now(), ""
-	d.watch(d.node.Name+" to repair its logs", func() bool {
-		if !d.Healing {
-			since = d.world.Now()
-		}
-		unrepaired = d.witness.Unrepaired(d.node.ID)
-		if cluster.IsSegment(d.file.path) && slices.ContainsFunc(d.sectors, (*simdisk.Rot).Lasts) {
-			unrepaired = "the unreadable segment" // the checkers read past a bad sector
-		}
-		return unrepaired == "" || d.world.Now().Sub(since) > d.plan.Options.Settle/2
-	}, func() {
-		if unrepaired != "" {
-			d.fail("has not repaired " + unrepaired)
-		} else if d.checkReport != nil {
-			d.checkReport()
-		}
-		d.witness.FileDamageEnded(d.node.ID)
-		d.record.ended = d.world.Now()
-		d.budget.corrupt[d.node]--
+	d.watch(d.node.Name+" to repair its logs", d.check.LogsRepaired(), func() {
+		d.harms.EndAll(harm.DamagedFile|harm.DiskLost, harm.Node(d.node.ID))
 		d.finish()
 	})
 }
@@ -243,12 +219,8 @@ func (d *fileDamage) watch(what string, holds func() bool, then func()) {
 		switch why, f := d.failure(), &d.file; {
 		case why == "":
 			then()
-		case !d.mayStop:
-			d.fail("stopped: " + why)
-		case !strings.Contains(why, path.Base(f.path)):
-			d.fail("stopped without naming the file: " + why)
-		default:
-			d.mayStop, d.mustRestart = false, false
+		case d.check.AllowsStop(why):
+			d.check.MayStop, d.mustRestart = false, false
 			stop(d.node, schedule.OutageKills)
 			f.disk.Lose(f.path)
 			if err := f.disk.Put(f.path, f.Content); err != nil {
@@ -267,9 +239,4 @@ func (d *fileDamage) failure() string {
 		return ""
 	}
 	return d.node.Failure()
-}
-
-func (d *fileDamage) fail(what string) {
-	cause := fmt.Sprintf("the fault hit %s at %s", d.file.Name, judge.Seconds(d.record.began))
-	d.checks.Compare(judge.I47).Fail("P14", cause, "node %d %s", d.node.ID, what)
 }

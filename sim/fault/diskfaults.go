@@ -7,6 +7,7 @@ import (
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -107,7 +108,8 @@ func (c *Chaos) fill(s *Strike, n *cluster.Node) {
 func (c *Chaos) forgetFailedSyncs(s *Strike, n *cluster.Node, d *simdisk.Disk) {
 	if c.budget.allows(n, s.Fault.Kind) {
 		d.ForgetFailedSyncs(true)
-		n.Forgetful, n.Lost = true, max(n.Lost, cluster.LostPower)
+		n.Forgetful = true
+		c.harms.Lose(n.ID, harm.Unsynced)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -25,7 +26,7 @@ func (p *procedure) loseLog(n *cluster.Node) bool {
 	if reg == nil || !reg.HasReplica(n.ID) {
 		return false
 	}
-	n.Lost = cluster.LostDisk
+	p.harms.Lose(n.ID, harm.Synced)
 	nodes := []*cluster.Node{n}
 	for _, id := range reg.Replicas {
 		if other := p.cluster.ByID(id); other != nil && other != n {

@@ -2,9 +2,11 @@ package fault
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -46,11 +48,9 @@ func (c *Chaos) restartAfterFailedWrite(x *corruption) {
 // HasFailedWrite reports whether a bad sector has failed a write of a node's running process.
 // A damaged file counts too, because fileDamage checks why its node stops.
 func (c *Chaos) HasFailedWrite(n *cluster.Node) bool {
-	for _, x := range c.everCorrupt {
-		isDamagedFile := x.Rot == nil && x.ended == 0
-		if x.node == n && (isDamagedFile || x.Rot != nil && x.HasFailedWrite() && x.failedIn == 0) {
-			return true
-		}
+	hasFailed := func(x *corruption) bool {
+		return x.node == n && x.HasFailedWrite() && x.failedIn == 0
 	}
-	return false
+	return slices.ContainsFunc(c.corruptions, hasFailed) ||
+		c.harms.Covering(harm.DamagedFile, harm.Node(n.ID), harm.Now) != nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -28,7 +29,8 @@ func (p *procedure) replaceDisk(n *cluster.Node) bool {
 	p.cluster.NoteClusterID()
 	names := n.Disks()[at].Names()
 	n.Disks()[at].Mount(simdisk.Volume{})
-	n.Lost, n.IsNew, n.Command = cluster.LostDisk, true, p.drawFormat()
+	n.IsNew, n.Command = true, p.drawFormat()
+	p.harms.Lose(n.ID, harm.Synced)
 	p.Note(n.ID, "wiped", "")
 	// A future log on another disk does not count: the broker cannot know that it is complete.
 	p.witness.Replaced(n.ID, func(id event.Partition) bool {

@@ -4,6 +4,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
@@ -15,7 +16,7 @@ func (c *Chaos) loseVolume(s *Strike, n *cluster.Node) {
 		return
 	}
 	n.Crash(s.Fault.Size%2 == 1)
-	n.Lost = cluster.LostDisk
+	c.harms.Lose(n.ID, harm.Synced)
 	isNew := n.IsNew
 	n.IsNew = false // the operator does not know
 	volume := disks[at].Mount(simdisk.Volume{})

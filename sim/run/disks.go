@@ -2,7 +2,6 @@ package run
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/lockstep/lockstep/core"
 	"github.com/lockstep/lockstep/core/event"
@@ -17,22 +16,6 @@ var _ fault.RecoveryWitness = (*monitor)(nil)
 func (j *monitor) Replaced(node int32, had func(p event.Partition) bool) {
 	if j.state != nil {
 		j.state.Replaced(node, had, j.run.world.Now())
-		j.onDiskLost(node, had(event.MetadataPartition))
-	}
-}
-
-// FileDamaged says that a fault has changed a file of a node, which may be running.
-func (j *monitor) FileDamaged(node int32, name string) {
-	if j.state != nil {
-		j.state.Model().Node(node).FileDamaged(name)
-		j.onDiskLost(node, strings.HasPrefix(name, event.MetadataPartition.String()))
-	}
-}
-
-// RecordsRemoved says that an operator has deleted the oldest records of a node's log.
-func (j *monitor) RecordsRemoved(node int32, dir string, upTo int64) {
-	if j.state != nil {
-		j.state.Model().Node(node).RecordsRemoved(dir, upTo)
 	}
 }
 
@@ -48,19 +31,6 @@ func (j *monitor) Unrepaired(node int32) string {
 		return r != nil && model.Names[r.Partition.ID] != r.Partition
 	})
 	return model.Unrepaired(&n)
-}
-
-// FileDamageEnded says that a node has had its time to repair a damaged file.
-func (j *monitor) FileDamageEnded(node int32) {
-	if j.state != nil {
-		j.state.Model().Node(node).HasDamagedFile = false
-	}
-}
-
-func (j *monitor) onDiskLost(node int32, withMetadata bool) {
-	if withMetadata {
-		j.copies.DiskLost(node)
-	}
 }
 
 // MajorityLost says that the disks of a majority of the voters were just replaced.

@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/internal/checkers/controller"
 	"github.com/lockstep/lockstep/sim/internal/checkers/txncoordinator"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -233,7 +234,6 @@ func (j *monitor) restarted(node int32) {
 func (j *monitor) wiped(node int32) {
 	if j.state != nil {
 		j.state.Wiped(node, j.run.world.Now())
-		j.copies.DiskLost(node)
 	}
 }
 
@@ -241,7 +241,6 @@ func (j *monitor) wiped(node int32) {
 func (j *monitor) Unmounted(node int32, has func(p event.Partition) bool) {
 	if j.state != nil {
 		j.state.Unmounted(node, has, j.run.world.Now())
-		j.onDiskLost(node, has(event.MetadataPartition))
 	}
 }
 
@@ -268,10 +267,7 @@ func (j *monitor) Restored(node int32, asItWas bool) {
 
 // Damaged says that a record on the disk of a node that is down was spoiled: of that log nothing need be left from offset on.
 func (j *monitor) Damaged(node int32, p event.Partition, offset int64) {
-	if j.state != nil {
-		j.state.Damaged(node, p, offset, j.run.world.Now())
-		j.onDiskLost(node, p == event.MetadataPartition)
-	}
+	harm.Of(j.run.cluster).Begin(harm.CutAt(node, p, offset))
 }
 
 // atEnd audits what is left when everything is well again.

@@ -23,6 +23,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 )
 
 // Ledger is a checker's access to the record of one run. All ledgers of a run share that record,
@@ -114,6 +115,11 @@ func (c Comparison) FailAs(anomaly, promise, cause, format string, args ...any) 
 // the waiver does not apply, is NoWaiver, or is forbidden. The waiver's row must name the checker.
 func (l *Ledger) Waives(id ID, w Waiver, applies bool) bool {
 	return applies && l.waive(w, id)
+}
+
+// WaivesFor is Waives for a waiver that applies if there is a harm.
+func (l *Ledger) WaivesFor(id ID, w Waiver, h *harm.Harm) bool {
+	return l.Waives(id, w, h != nil)
 }
 
 // WaivesAll is Waives for all checkers in the waiver's row.

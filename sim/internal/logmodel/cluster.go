@@ -4,12 +4,14 @@
 package logmodel
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/inspect"
 )
 
@@ -20,6 +22,7 @@ type Cluster struct {
 	Inspector inspect.Inspector
 	Promises  Promises
 	Outside   Allowances
+	Harms     *harm.Record // the inspector's, if that is a simulated cluster
 
 	nodes      []*Node // by id; nil between
 	Partitions []*Partition
@@ -65,6 +68,8 @@ func New(in inspect.Inspector, p Promises) *Cluster {
 		Names: map[event.Partition]*Partition{}, Topics: map[Incarnation]*Partition{},
 		Producers: map[int64]int32{}, Ignores: func(p *Partition) bool { return p.Deleted },
 	}
+	c.Harms = cmp.Or(harm.Of(in), harm.New(func() scheduler.Instant { return c.Now }))
+	c.Harms.Watch(c.onHarm)
 	c.Metadata = c.Intern(event.MetadataPartition)
 	return c
 }

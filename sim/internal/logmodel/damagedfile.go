@@ -3,12 +3,11 @@ package logmodel
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
-	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
@@ -16,29 +15,22 @@ import (
 // compare its responses and the other nodes with those logs as ever. They do not compare its own
 // files and caches, until it has had its time to repair them.
 
-// FileDamaged says that a fault has changed a file of a node, which may be running.
-func (n *Node) FileDamaged(name string) {
-	n.HasDamagedFile, n.DamagedDirs = true, append(n.DamagedDirs, path.Dir(name)+"/")
+// Damage returns the node's damaged file, or nil.
+func (n *Node) Damage() *harm.Harm {
+	return n.harms.Covering(harm.DamagedFile, harm.Node(n.ID), harm.Now)
 }
 
-// RecordsRemoved lets the log in a directory start at an offset, as DeleteRecords does.
-func (n *Node) RecordsRemoved(dir string, upTo int64) {
-	for _, r := range n.Replicas {
-		if r != nil && r.Partition.Dir == dir {
-			r.Partition.Start = max(r.Partition.Start, upTo)
-			r.startAt(upTo)
-		}
+// MetadataDamage is Damage for a node whose metadata log has had a damaged file.
+func (c *Cluster) MetadataDamage(node int32) *harm.Harm {
+	if c.Harms.Covering(harm.DamagedFile, harm.Dir(node, c.Metadata.Dir), harm.Ever) == nil {
+		return nil
 	}
-}
-
-// HasDamagedMetadata is HasDamagedFile for the directory of the metadata log.
-func (n *Node) HasDamagedMetadata() bool {
-	return n.HasDamagedFile && slices.Contains(n.DamagedDirs, event.MetadataPartition.String()+"/")
+	return c.Node(node).Damage()
 }
 
 // IsSpared reports whether a checker passes over the files and caches of a node.
 func (n *Node) IsSpared(l *judge.Ledger, id judge.ID) bool {
-	return l.Waives(id, judge.FileDamaged, n.HasDamagedFile)
+	return l.WaivesFor(id, judge.FileDamaged, n.Damage())
 }
 
 // UnlessSpared returns a function for a hook, which calls check unless the node IsSpared.

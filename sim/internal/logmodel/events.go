@@ -87,14 +87,14 @@ func (c *Cluster) applyToReplica(r *Replica, e *event.Event) bool {
 	case event.LogStartMoved:
 		c.onLogStartMoved(r, e)
 	case event.RecordsCorrupt:
-		r.WasCorrupt = true
+		r.Reported = c.Harms.Corrupting(r.Place())
 	case event.RecordsRepaired:
 		r.wasRepaired = true
 		if e.Offset <= r.Local() {
 			r.repairedFrom = max(r.repairedFrom, e.Offset)
 			r.Partition.RepairedFrom = max(r.Partition.RepairedFrom, e.Offset)
 		}
-		if r.Node.HasDamagedFile && r.Partition.Cleaned.To > 0 {
+		if r.Node.Damage() != nil && r.Partition.Cleaned.To > 0 {
 			c.adoptRepair(r, e.Offset, e.Offset+e.Len)
 		}
 	case event.LocalStartMoved:

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 )
 
 // LogBatch is a batch as a file has it.
@@ -60,7 +61,7 @@ func (c *Cluster) WalkLog(r *Replica, read Reader, visit func(record.Batch)) (ba
 // A corrupt range at its end may have had more batches than recovery could account for. They stay in
 // the file until the repair.
 func (c *Cluster) endOfDamaged(r *Replica, base int64) int64 {
-	if r.wasDamaged {
+	if r.Harm(harm.Cut, harm.Ever) != nil {
 		for _, next := range c.SegmentBases(r) {
 			if next > base {
 				return next

@@ -7,17 +7,18 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // Node is one node as its events tell.
 type Node struct {
-	HasOthersDisk bool // it was started with the volume of another node
-	ID            int32
-	up            bool
-	powerLoss     bool // how it went down last
-	Incarnation   int32
-	fresh         bool // its first event is still to come
+	harms       *harm.Record
+	ID          int32
+	up          bool
+	powerLoss   bool // how it went down last
+	Incarnation int32
+	fresh       bool // its first event is still to come
 	// the broker epoch of the current incarnation; none: no controller has seen it
 	Registered   int64
 	RegisteredAt uint64 // by the last controller that wrote it
@@ -28,7 +29,6 @@ type Node struct {
 	// the broker epoch of the one that ended, then of the later one when it was registered; none
 	Returned     int64
 	began, Ended scheduler.Instant // of the last incarnation that did
-	Replaced     scheduler.Instant // when it last lost the disk with its metadata log; 0: never
 	Fenced       scheduler.Instant // when a controller fenced it, or saw it begin to shut down
 	last         *Partition        // the last event's
 	Voters       Voters            // as its log has them
@@ -38,9 +38,6 @@ type Node struct {
 	// the vote was given while the volume was missing, and is gone with the mount point
 	VotedAway bool
 	Term      int32 // in which its controller was active last
-
-	HasDamagedFile bool     // and has not had its time to repair it
-	DamagedDirs    []string // the directories of all files that were damaged
 }
 
 // Node returns a node, and creates it if it is new.
@@ -51,7 +48,7 @@ func (c *Cluster) Node(id int32) *Node {
 	n := c.nodes[id]
 	if n == nil {
 		n = &Node{
-			ID: id, up: true, Registered: None, Returned: None,
+			harms: c.Harms, ID: id, up: true, Registered: None, Returned: None,
 			Vote: Vote{Epoch: -1, Candidate: -1},
 		}
 		c.nodes[id] = n

@@ -108,8 +108,7 @@ func (c *Cluster) onRecovered(r *Replica, e *event.Event) {
 		c.recoverVoters(r, e.Offset)
 	}
 	found, bad := c.ReadLog(r, c.Inspector.File)
-	r.Damaged = r.Damaged || r.Node.HasDamagedFile
-	if r.Node.HasDamagedFile && !r.isWhole(found, bad, e.Offset) {
+	if r.Node.Damage() != nil && !r.isWhole(found, bad, e.Offset) {
 		found, bad = r.expectedBatches(), ""
 	}
 	n := 0
@@ -220,10 +219,10 @@ func (c *Cluster) adopt(r *Replica, ids []int32, found []LogBatch, end int64) {
 		same++
 	}
 	kind := Killed
-	switch {
-	case r.Damaged && r.Partition == c.Metadata:
+	switch isDamaged := r.endCuts() || r.Node.Damage() != nil; {
+	case isDamaged && r.Partition == c.Metadata:
 		kind = Spoiled
-	case r.Damaged:
+	case isDamaged:
 		kind = Damaged
 	case r.PowerLoss:
 		kind = PowerLost
@@ -241,6 +240,6 @@ func (c *Cluster) adopt(r *Replica, ids []int32, found []LogBatch, end int64) {
 	r.End, r.Written = end, end
 	r.startAt(max(first, logStart))
 	c.adoptRemote(r, logStart, localStart, before)
-	r.Crashed, r.PowerLoss, r.Damaged, r.Required = false, false, false, 0
+	r.Crashed, r.PowerLoss, r.Required = false, false, 0
 	r.Opened, r.OpenedAt, r.OpenedEnd = r.Node.Incarnation, c.Now, end
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 )
 
 // Role is what a replica is, by its last event.
@@ -49,6 +50,7 @@ type Replica struct {
 
 	repairedFrom int64 // Partition.RepairedFrom for the repairs of this replica
 	wasRepaired  bool
+	Reported     *harm.Harm // behind the broker's last report of corrupt records; nil: none
 
 	// The log is known to be the committed one as far as Agreed slots, which are the committed
 	// batches up to AgreedCommit.
@@ -61,9 +63,6 @@ type Replica struct {
 	RequiredWhy string
 	Crashed     bool  // the node went down and the log was not opened since
 	PowerLoss   bool  // so
-	Damaged     bool  // so, and its files were damaged meanwhile
-	wasDamaged  bool  // at any time
-	WasCorrupt  bool  // the broker has reported corrupt records in it, at any time
 	Opened      int32 // the node's incarnation that opened the log last
 	OpenedAt    scheduler.Instant
 	OpenedEnd   int64 // the log end offset then

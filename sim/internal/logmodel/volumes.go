@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 )
 
 // A volume that is missing at start and comes back later takes nothing away for good: no loss is
@@ -27,6 +28,7 @@ func (c *Cluster) Unmounted(node int32, has func(p event.Partition) bool, now sc
 			n.votersAway, n.Voters = n.Voters, Voters{}
 		}
 	}
+	c.harmLogs(c.Harms.Begin, harm.Unmounted, node, has)
 }
 
 // keep remembers a log as it is, for the time that its files are back.
@@ -43,6 +45,10 @@ func (c *Cluster) keep(r *Replica) {
 // it stays as the node has made it.
 func (c *Cluster) Restored(node int32, asItWas bool, now scheduler.Instant) {
 	c.Now = now
+	c.Harms.EndAll(harm.Unmounted, harm.Node(node))
+	if asItWas {
+		c.Harms.EndAll(harm.Cut, harm.Dir(node, c.Metadata.Dir))
+	}
 	r := c.Find(node, c.Metadata)
 	switch {
 	case r == nil || r.Away == nil:
@@ -65,7 +71,12 @@ func (r *Replica) comeBack() {
 }
 
 // Swapped says that a node has the disk of another one from now on, or its own again.
-func (c *Cluster) Swapped(node int32, isOthers bool) { c.Node(node).HasOthersDisk = isOthers }
+func (c *Cluster) Swapped(node int32, isOthers bool) {
+	c.Harms.EndAll(harm.Swapped, harm.Node(node))
+	if isOthers {
+		c.Harms.Begin(harm.Harm{Kind: harm.Swapped, Place: harm.Node(node)})
+	}
+}
 
 // Mounted says that the volume is back before the node's next start. The logs that it has are again
 // what they were; of those that are elsewhere by now, too, the node has to find out which is the
@@ -74,8 +85,8 @@ func (c *Cluster) Mounted(
 	node int32, elsewhere func(p event.Partition) bool, now scheduler.Instant,
 ) {
 	c.Now = now
-	n := c.Node(node)
-	for _, r := range n.Replicas {
+	c.Harms.EndAll(harm.Unmounted, harm.Node(node))
+	for _, r := range c.Node(node).Replicas {
 		switch {
 		case r == nil || elsewhere(r.Partition.ID):
 			continue
@@ -107,26 +118,12 @@ func (c *Cluster) Replaced(node int32, had func(p event.Partition) bool, now sch
 		}
 	}
 	if had(event.MetadataPartition) {
-		n.Vote, n.Voters, n.Replaced = Vote{Epoch: -1, Candidate: -1}, Voters{}, now
+		n.Vote, n.Voters = Vote{Epoch: -1, Candidate: -1}, Voters{}
 	}
+	c.harmLogs(c.Harms.Add, harm.Wiped, node, had)
 }
 
 // Wiped says that a node that is down lost its whole disk.
 func (c *Cluster) Wiped(node int32, now scheduler.Instant) {
 	c.Replaced(node, func(event.Partition) bool { return true }, now)
-}
-
-// Damaged says that records on the disk of a node that is down were spoiled: of its log nothing
-// need be left from offset on. A replica that loses them so has lost its disk, as far as they go.
-func (c *Cluster) Damaged(node int32, p event.Partition, offset int64, now scheduler.Instant) {
-	c.Now = now
-	if r := c.Find(node, c.Intern(p)); r != nil {
-		if r.Partition == c.Metadata {
-			c.keep(r)
-		}
-		if r.Partition == c.Metadata && offset == 0 {
-			r.Node.Voters = Voters{} // they may have been in what is lost
-		}
-		r.Required, r.Damaged, r.wasDamaged = min(r.Required, r.endBelow(offset)), true, true
-	}
 }

@@ -76,7 +76,7 @@ func (d *Derived) metadataFile(n *derivedNode, name string) []byte {
 // returns false if the node's files no longer reach there: a snapshot from the leader has just
 // replaced them.
 func (d *Derived) replayTo(n *derivedNode, offset, trusted int64) bool {
-	if d.ledger.Waives(judge.I27, judge.FileDamaged, d.model.Node(n.id).HasDamagedMetadata()) {
+	if d.ledger.WaivesFor(judge.I27, judge.FileDamaged, d.model.MetadataDamage(n.id)) {
 		n.replay = nil
 		return false
 	}

@@ -2,6 +2,7 @@ package derived
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -12,6 +13,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/inspect"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
@@ -107,9 +109,9 @@ func (d *Derived) checkLog(l *derivedLog) {
 		return
 	}
 	l.producers = nil
-	n := d.model.Node(l.node)
-	isDamaged := n.HasDamagedFile || slices.Contains(n.DamagedDirs, l.dir)
-	if d.ledger.Waives(found.checker, judge.FileDamaged, isDamaged) {
+	damage := d.model.Harms.Covering(harm.DamagedFile, harm.Dir(l.node, l.dir), harm.Ever)
+	damage = cmp.Or(damage, d.model.Node(l.node).Damage())
+	if d.ledger.WaivesFor(found.checker, judge.FileDamaged, damage) {
 		return
 	}
 	if d.ledger.Waives(found.checker, judge.FileCorrupt,

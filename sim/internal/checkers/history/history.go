@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
@@ -230,7 +231,9 @@ func (h *History) Reset(consumer, partition int, offset int64, t scheduler.Insta
 func (h *History) checkStart(
 	consumer int, p *logmodel.Partition, start int64, t scheduler.Instant,
 ) {
-	isDamaged := func(r *logmodel.Replica) bool { return len(r.Node.DamagedDirs) > 0 }
+	isDamaged := func(r *logmodel.Replica) bool {
+		return h.model.Harms.Covering(harm.DamagedFile, harm.Node(r.Node.ID), harm.Ever) != nil
+	}
 	if start > p.Start && slices.ContainsFunc(p.Replicas, isDamaged) {
 		h.prompt.Compare(judge.H1).Fail("P1", readAt(consumer, t), "consumer %d received the log "+
 			"start offset %d of %s, though only the records below %d were deleted", consumer, start,

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/inspect"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
@@ -43,7 +45,13 @@ type MetadataCopies struct {
 func (c *Checker) NewMetadataCopies(
 	found *judge.Violations, files func(node int32) [][]byte,
 ) *MetadataCopies {
-	return &MetadataCopies{checker: c, found: found, files: files}
+	m := &MetadataCopies{checker: c, found: found, files: files}
+	c.Harms.Watch(func(h *harm.Harm) {
+		if h.Kind&harm.TakesFiles != 0 && strings.HasPrefix(h.Dir, c.Metadata.Dir) {
+			m.DiskLost(h.Node)
+		}
+	})
+	return m
 }
 
 // Forked reports whether the quorum went on without committed metadata, and without a recovery.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
@@ -93,7 +94,7 @@ func (c *Checker) checkMajority(r *logmodel.Replica) {
 		if m := c.Find(id, c.Metadata); m != nil &&
 			(c.durableEnd(m) >= r.HighWatermark || m.IsAway(r.HighWatermark) ||
 				c.ledger.Waives(judge.I10, judge.VoterDiskLost,
-					m.Node.HasOthersDisk || m.Node.HasDamagedMetadata() || m.Damaged ||
+					m.Harm(harm.Swapped|harm.Cut, harm.Now) != nil || c.MetadataDamage(id) != nil ||
 						c.lostWithDisk(id, r))) {
 			synced++
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/scheduler"
-
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
@@ -43,8 +43,9 @@ func (c *Checker) checkVotes(r *logmodel.Replica, epoch int32) {
 
 // hasLostDiskSince reports whether a voter's disk was replaced or corrupted after an instant.
 func (c *Checker) hasLostDiskSince(id int32, t scheduler.Instant) bool {
-	m := c.Find(id, c.Metadata)
-	return c.Node(id).Replaced > t || c.Node(id).HasDamagedMetadata() || m != nil && m.Damaged ||
+	log := harm.Dir(id, c.Metadata.Dir)
+	return c.Harms.Covering(harm.Wiped, log, t+1) != nil ||
+		c.Harms.Covering(harm.Cut, log, harm.Now) != nil || c.MetadataDamage(id) != nil ||
 		slices.ContainsFunc(c.Metadata.Removals, func(x logmodel.Removal) bool {
 			return x.Node == id && x.Kind == logmodel.Spoiled && x.T > t
 		})
@@ -56,7 +57,7 @@ func (c *Checker) hasVolumeAway(voters []int32, epoch int32) bool {
 	return slices.ContainsFunc(voters, func(id int32) bool {
 		r := c.Find(id, c.Metadata)
 		return r != nil &&
-			(r.Away != nil || r.Node.HasOthersDisk ||
+			(r.Away != nil || r.Harm(harm.Swapped, harm.Now) != nil ||
 				r.Node.VotedAway && r.Node.Vote.Epoch == epoch)
 	})
 }

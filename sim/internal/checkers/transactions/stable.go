@@ -57,7 +57,8 @@ func (c *Checker) checkStable(r *logmodel.Replica) {
 		check.Fail("P6", c.Did(r.Node.ID, "moved its high watermark"),
 			"the last stable offset of %s on broker %d is %d, above the high watermark %d",
 			r.Partition.ID, r.Node.ID, at, hw)
-	case at > want && !check.Waives(judge.FileCorrupt, r.WasCorrupt && passesOnlyDeleted(r, at)) &&
+	case at > want &&
+		!(passesOnlyDeleted(r, at) && c.ledger.WaivesFor(judge.I7, judge.FileCorrupt, r.Reported)) &&
 		!check.Waives(judge.TransactionCutOff, isForgotten(r, at, hw)) &&
 		!check.Waives(judge.TransactionCompacted, lacksCompactedTxns(r, at)):
 		check.Fail("P6", c.Did(r.Node.ID, "moved its high watermark"),
