@@ -20,6 +20,8 @@ type explained struct {
 	Repro     string         `json:"repro"`
 	Link      string         `json:"link"` // to the page
 
+	Harms map[string][]string `json:"harms,omitempty"` // behind the waivers used, by waiver
+
 	Timeline timeline.Timeline `json:"timeline,omitempty"` // of a recording's real clients
 	// TestFailure is what the recording says of its test. Verdict is only about the cluster.
 	TestFailure string `json:"testFailure,omitempty"`
@@ -121,6 +123,12 @@ func (p *program) printExplained(x *sim.Explanation, lines timeline.Timeline, ro
 	out := explained{Verdict: x.Result.Verdict().String(), Reason: x.Verdict(), Causes: x.Causes, Left: x.Left, Odds: row, Repro: repro, Link: x.Result.Link(page)}
 	out.Timeline, out.Warning = lines, replayWarning(x.Result)
 	out.TestFailure = x.Result.Schedule.Expected.TestFailure
+	out.Harms = map[string][]string{}
+	for _, g := range x.Result.Unchecked {
+		if len(g.Harms) > 0 {
+			out.Harms[g.Waiver] = g.Harms
+		}
+	}
 	if len(x.Result.Violations) > 0 {
 		out.Violation = &x.Result.Violations[0]
 	}

@@ -43,6 +43,26 @@ func TestExplanationEndsWithTheViolationAndNamesTheFault(t *testing.T) {
 	}
 }
 
+func TestExplanationNamesTheHarmBehindAWaiver(t *testing.T) {
+	text, err := os.ReadFile("../testdata/excuses/file-damaged.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const harm = "harm behind file-damaged: corrupt or missing file on node 1, " +
+		"t0-0/00000000000000000000.log, "
+	for strict, times := range map[string]string{"": "from ", "file-damaged": "since "} {
+		s, err := schedule.ParseSchedule(string(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Options.Strict = strict
+		var printed wideTerminal
+		if Explain(s, nil).Print(&printed); strings.Count(printed.String(), harm+times) != 1 {
+			t.Errorf("strict about %q:\n%s", strict, printed.String())
+		}
+	}
+}
+
 func TestManualStatesHowManyEventsAnExplanationHas(t *testing.T) {
 	text, err := os.ReadFile("../../docs/simulator.md")
 	want := fmt.Sprintf("at most %d events", explainCauses)

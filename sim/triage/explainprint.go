@@ -38,10 +38,23 @@ func (x *Explanation) Print(w io.Writer) {
 	}
 	x.printCode(w)
 	fmt.Fprintln(w)
+	x.printHarms(w)
 	if found := x.Result.Violations; len(found) > 0 && found[0].Title != "" {
 		table.Paragraph(w, "checker: ", judge.Describe(found[0].Checker))
 	}
 	table.Paragraph(w, "", x.Verdict())
+}
+
+// printHarms prints the harms behind the waivers that the run has used, or was denied.
+func (x *Explanation) printHarms(w io.Writer) {
+	for _, g := range x.Result.Unchecked {
+		for _, h := range g.Harms {
+			table.Paragraph(w, "harm behind "+g.Waiver+": ", h)
+		}
+	}
+	if found := x.Result.Violations; len(found) > 0 && found[0].Harm != "" {
+		table.Paragraph(w, "harm behind "+found[0].Waiver+": ", found[0].Harm)
+	}
 }
 
 // printCode prints where the core was at the most relevant events, one of each kind.

@@ -2,8 +2,10 @@ package judge
 
 import (
 	"cmp"
+	"fmt"
 
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 )
 
 // Gap is something that a run did not check: a phase that it did not finish, or the comparisons
@@ -20,6 +22,8 @@ type Gap struct {
 	Times int64             `json:"times,omitempty"`
 	From  scheduler.Instant `json:"from,omitempty"`
 	To    scheduler.Instant `json:"to,omitempty"`
+	// Harms describes what faults have done to disks, if that is why the waiver applied.
+	Harms []string `json:"harms,omitempty"`
 }
 
 // Exclude says why a run cannot check something. Such a run can pass.
@@ -61,5 +65,21 @@ func (u *use) gap(w Waiver) Gap {
 			g.Checkers = append(g.Checkers, id.String())
 		}
 	}
+	for _, h := range u.harms {
+		g.Harms = append(g.Harms, describeHarm(h))
+	}
 	return g
+}
+
+// describeHarm is a harm with its times; empty for nil.
+func describeHarm(h *harm.Harm) string {
+	switch {
+	case h == nil:
+		return ""
+	case h.Lasts():
+		return fmt.Sprintf("%s, since %s", h, Seconds(h.Began))
+	case h.Ended == h.Began:
+		return fmt.Sprintf("%s, at %s", h, Seconds(h.Began))
+	}
+	return fmt.Sprintf("%s, from %s to %s", h, Seconds(h.Began), Seconds(h.Ended))
 }

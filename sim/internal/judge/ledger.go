@@ -11,7 +11,7 @@
 //
 // Fail takes the promise, the first cause, and a sentence that names the record and the broker.
 // "make reach" fails if no seed reaches a call of Compare. A checker passes over a comparison only
-// with Waives, and tests require of each waiver:
+// with Waives or WaivesFor, and tests require of each waiver:
 //
 //   - a row in excuses.go or exemptions.go, with its checkers and its scope;
 //   - a schedule in sim/testdata/excuses that needs it, which "lockstep fuzz --strict NAME" finds;
@@ -104,35 +104,36 @@ func (c Comparison) FailAs(anomaly, promise, cause, format string, args ...any) 
 	if c.at == 0 {
 		c.at = c.ledger.now()
 	}
+	denied := c.ledger.deniedTo(c.id)
 	c.ledger.report(Violation{
 		Promise: promise, Checker: c.id.String(), Anomaly: anomaly, T: c.at, FirstCause: cause,
 		Text:   promise + " broken: " + fmt.Sprintf(format, args...),
-		Waiver: c.ledger.deniedTo(c.id),
+		Waiver: denied.waiver.String(), Harm: describeHarm(denied.harm),
 	})
 }
 
 // Waives reports whether a checker may use a waiver now, and records the use. It returns false if
 // the waiver does not apply, is NoWaiver, or is forbidden. The waiver's row must name the checker.
 func (l *Ledger) Waives(id ID, w Waiver, applies bool) bool {
-	return applies && l.waive(w, id)
+	return applies && l.waive(w, nil, id)
 }
 
-// WaivesFor is Waives for a waiver that applies if there is a harm.
+// WaivesFor is Waives for a waiver that applies if there is a harm. It records the harm too.
 func (l *Ledger) WaivesFor(id ID, w Waiver, h *harm.Harm) bool {
-	return l.Waives(id, w, h != nil)
+	return h != nil && l.waive(w, h, id)
 }
 
 // WaivesAll is Waives for all checkers in the waiver's row.
 func (l *Ledger) WaivesAll(w Waiver, applies bool) bool {
-	return applies && l.waive(w, w.Row().Checkers...)
+	return applies && l.waive(w, nil, w.Row().Checkers...)
 }
 
-func (l *Ledger) waive(w Waiver, ids ...ID) bool {
+func (l *Ledger) waive(w Waiver, h *harm.Harm, ids ...ID) bool {
 	if w == NoWaiver {
 		return false
 	}
 	if l.forbids(w) {
-		l.deny(w, ids)
+		l.deny(w, h, ids)
 		return false
 	}
 	use := &l.uses[w]
@@ -142,7 +143,7 @@ func (l *Ledger) waive(w Waiver, ids ...ID) bool {
 		}
 		use.by[id] = true
 	}
-	use.note(l.now())
+	use.note(l.now(), h)
 	l.isUnsafe = l.isUnsafe || w.Cause() == Unsafe && w != AcksNone && w != AcksLeader
 	if w.IsExcuse() {
 		l.excuses.Taken[w] = true

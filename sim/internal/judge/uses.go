@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 )
 
 // use is what one run has done with one waiver.
@@ -15,13 +16,17 @@ type use struct {
 	by          [numCheckers]bool
 	times       int64
 	first, last scheduler.Instant
+	harms       []*harm.Harm // behind the uses
 }
 
-func (u *use) note(now scheduler.Instant) {
+func (u *use) note(now scheduler.Instant, h *harm.Harm) {
 	if u.times++; u.times == 1 {
 		u.first = now
 	}
 	u.last = now
+	if h != nil && !slices.Contains(u.harms, h) {
+		u.harms = append(u.harms, h)
+	}
 }
 
 // Excuse is an excuse as package check exports it. It has the number of its Waiver.

@@ -19,6 +19,7 @@ type Violation struct {
 	FirstCause string            `json:"firstCause,omitempty"` // empty if it is the event itself
 	// Waiver is the name of the waiver that would have applied, if the run were not strict about it.
 	Waiver string `json:"waiver,omitempty"`
+	Harm   string `json:"harm,omitempty"` // what a fault has done, if that is the waiver's reason
 }
 
 // Error is the verdict's sentence.
