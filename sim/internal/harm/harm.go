@@ -29,13 +29,19 @@ const (
 	Purged      // an operator has removed the records below To, and the broker cannot notice
 	Wiped       // the log is gone
 	Unmounted   // the node runs without the log's volume
+	Reverted    // the log has its files of an earlier time again
 	Swapped     // the node runs with the volume of another node or log directory
 
 	endOfKinds
 )
 
-// TakesFiles are the kinds after which a log's files may lack what was fsynced.
-const TakesFiles = DamagedFile | Cut | Wiped | Unmounted
+// The sets of kinds that checkers ask for.
+const (
+	// TakesFiles are the kinds after which a log's files may lack what was fsynced.
+	TakesFiles = DamagedFile | Cut | Wiped | Unmounted
+	// HidesFiles adds the kinds that put other valid files in their place.
+	HidesFiles = TakesFiles | Reverted | Swapped
+)
 
 var texts = map[Kind]string{
 	PowerLost:   "loss of unsynced writes",
@@ -46,6 +52,7 @@ var texts = map[Kind]string{
 	Purged:      "removed segments",
 	Wiped:       "lost log",
 	Unmounted:   "missing volume",
+	Reverted:    "restored files",
 	Swapped:     "swapped volume",
 }
 

@@ -57,9 +57,9 @@ var exemptions = [numWaivers]WaiverRow{
 	},
 	VoterDiskLost: {
 		Name: "voter-disk-lost", Promise: "P4", Checkers: []ID{I10},
-		Text: "a voter's metadata disk was corrupted, replaced or not mounted: a majority of " +
-			"fsynced votes is not required",
-		Scope: "the votes and records that the voter had before",
+		Text: "a voter's metadata disk was corrupted, replaced or not mounted: its files need not " +
+			"have a vote that it has fsynced, or a record that it has appended",
+		Scope: "those votes and records, from before the harm ended",
 	},
 	TopicDeleted: {
 		Name: "topic-deleted", Promise: "P13", Checkers: []ID{I4, I5, I7, I8, I13, I14, I39, I40},

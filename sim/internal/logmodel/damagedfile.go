@@ -20,14 +20,6 @@ func (n *Node) Damage() *harm.Harm {
 	return n.harms.Covering(harm.DamagedFile, harm.Node(n.ID), harm.Now)
 }
 
-// MetadataDamage is Damage for a node whose metadata log has had a damaged file.
-func (c *Cluster) MetadataDamage(node int32) *harm.Harm {
-	if c.Harms.Covering(harm.DamagedFile, harm.Dir(node, c.Metadata.Dir), harm.Ever) == nil {
-		return nil
-	}
-	return c.Node(node).Damage()
-}
-
 // IsSpared reports whether a checker passes over the files and caches of a node.
 func (n *Node) IsSpared(l *judge.Ledger, id judge.ID) bool {
 	return l.WaivesFor(id, judge.FileDamaged, n.Damage())

@@ -138,7 +138,7 @@ func (c *Cluster) applyToRole(r *Replica, e *event.Event) {
 	case event.RaftHighWatermark:
 		c.onRaftHighWatermark(r, e)
 	case event.RaftVoted:
-		r.Node.Vote, r.Node.VotedAway = Vote{e.Epoch, e.Peer, c.Now}, false
+		r.Node.Vote = Vote{e.Epoch, e.Peer, c.Now}
 	case event.RaftTruncated:
 		r.Node.Voters.cut(e.Offset)
 	case event.RaftVoters:

@@ -35,9 +35,7 @@ type Node struct {
 	votersAway   Voters            // as the log on a volume has them that is not there
 	Replicas     []*Replica        // by Partition.Handle
 	Vote         Vote
-	// the vote was given while the volume was missing, and is gone with the mount point
-	VotedAway bool
-	Term      int32 // in which its controller was active last
+	Term         int32 // in which its controller was active last
 }
 
 // Node returns a node, and creates it if it is new.

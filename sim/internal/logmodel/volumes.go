@@ -47,7 +47,9 @@ func (c *Cluster) Restored(node int32, asItWas bool, now scheduler.Instant) {
 	c.Now = now
 	c.Harms.EndAll(harm.Unmounted, harm.Node(node))
 	if asItWas {
-		c.Harms.EndAll(harm.Cut, harm.Dir(node, c.Metadata.Dir))
+		log := harm.Dir(node, c.Metadata.Dir)
+		c.Harms.EndAll(harm.Cut, log)
+		c.Harms.Add(harm.Harm{Kind: harm.Reverted, Place: log})
 	}
 	r := c.Find(node, c.Metadata)
 	switch {
@@ -66,7 +68,7 @@ func (r *Replica) comeBack() {
 	r.dirty, r.Away, r.Agreed = last.dirty, nil, 0
 	r.HadEnd, r.HadEpoch = last.HadEnd, last.HadEpoch
 	if r.Partition.ID == event.MetadataPartition {
-		r.Node.Voters, r.Node.VotedAway = r.Node.votersAway, true
+		r.Node.Voters = r.Node.votersAway
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
 )
@@ -76,7 +77,9 @@ func (d *Derived) metadataFile(n *derivedNode, name string) []byte {
 // returns false if the node's files no longer reach there: a snapshot from the leader has just
 // replaced them.
 func (d *Derived) replayTo(n *derivedNode, offset, trusted int64) bool {
-	if d.ledger.WaivesFor(judge.I27, judge.FileDamaged, d.model.MetadataDamage(n.id)) {
+	log := harm.Dir(n.id, d.model.Metadata.Dir)
+	damage := d.model.Harms.Covering(harm.DamagedFile, log, harm.Now)
+	if d.ledger.WaivesFor(judge.I27, judge.FileDamaged, damage) {
 		n.replay = nil
 		return false
 	}

@@ -17,6 +17,7 @@ type Checker struct {
 	ledger   *judge.Ledger
 	images   imageHashes
 	ledUntil map[int32]scheduler.Instant // by node: when it last stopped leading the quorum
+	ballots  map[ballot]scheduler.Instant
 	strays   []stray
 }
 
@@ -24,6 +25,7 @@ type Checker struct {
 func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	c := &Checker{
 		Cluster: model, ledger: l, ledUntil: map[int32]scheduler.Instant{},
+		ballots: map[ballot]scheduler.Instant{},
 	}
 	on := &model.On
 	on.Before[event.RaftBecame].Add(c.checkRole)

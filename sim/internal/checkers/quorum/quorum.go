@@ -30,6 +30,7 @@ func (c *Checker) checkRole(r *logmodel.Replica, e *event.Event) {
 
 func (c *Checker) checkVote(r *logmodel.Replica, e *event.Event) {
 	n := r.Node
+	c.ballots[ballot{n.ID, e.Peer, e.Epoch}] = c.Now
 	check := c.ledger.Compare(judge.I10)
 	if n.Vote.Epoch == e.Epoch && n.Vote.Candidate != e.Peer {
 		check.Fail("P4", n.Vote.String(n.ID), "node %d voted for both %d and %d in epoch %d", n.ID,
@@ -88,14 +89,13 @@ func (c *Checker) checkMajority(r *logmodel.Replica) {
 	have, synced := 0, 0
 	voters := c.VotersOf(r.Node)
 	for _, id := range voters {
-		if id == r.Node.ID || c.reachedInAnyEpoch(id, r) >= r.HighWatermark {
+		hasIt := id == r.Node.ID || c.reachedInAnyEpoch(id, r) >= r.HighWatermark
+		if hasIt {
 			have++
 		}
 		if m := c.Find(id, c.Metadata); m != nil &&
 			(c.durableEnd(m) >= r.HighWatermark || m.IsAway(r.HighWatermark) ||
-				c.ledger.Waives(judge.I10, judge.VoterDiskLost,
-					m.Harm(harm.Swapped|harm.Cut, harm.Now) != nil || c.MetadataDamage(id) != nil ||
-						c.lostWithDisk(id, r))) {
+				c.ledger.WaivesFor(judge.I10, judge.VoterDiskLost, c.tookBatch(m, r, hasIt))) {
 			synced++
 		}
 	}
@@ -113,15 +113,19 @@ func (c *Checker) checkMajority(r *logmodel.Replica) {
 	}
 }
 
-// lostWithDisk reports whether a voter had the leader's last committed batch
-// when its disk was replaced or corrupted.
-func (c *Checker) lostWithDisk(id int32, leader *logmodel.Replica) bool {
-	at := leader.SlotAt(leader.HighWatermark - 1)
-	if at == len(leader.Slots) {
-		return false
+// tookBatch returns a harm that may have taken the leader's last committed batch from a voter's
+// files, or nil. hasIt is whether the model has the batch in the voter's log.
+func (c *Checker) tookBatch(voter, leader *logmodel.Replica, hasIt bool) *harm.Harm {
+	if h := voter.Harm(harm.Swapped|harm.Cut|harm.DamagedFile, harm.Now); h != nil && hasIt {
+		return h
 	}
-	m := c.LastRemoval(c.Metadata, id, leader.Slots[at].Batch)
-	return m != nil && (m.Kind == logmodel.Wiped || m.Kind == logmodel.Spoiled)
+	if at := leader.SlotAt(leader.HighWatermark - 1); at < len(leader.Slots) {
+		m := c.LastRemoval(c.Metadata, voter.Node.ID, leader.Slots[at].Batch)
+		if m != nil && (m.Kind == logmodel.Wiped || m.Kind == logmodel.Spoiled) {
+			return c.Harms.Covering(harm.TakesFiles, harm.Node(voter.Node.ID), m.T)
+		}
+	}
+	return nil
 }
 
 // reachedInAnyEpoch is how far a voter's log is the leader's, or was before its last crash.

@@ -2,9 +2,7 @@ package quorum
 
 import (
 	"encoding/json"
-	"slices"
 
-	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
@@ -21,19 +19,20 @@ type quorumState struct {
 	VotedID     int32 `json:"votedId"`
 }
 
+// ballot is a vote that a voter has fsynced.
+type ballot struct{ voter, candidate, epoch int32 }
+
 // checkVotes judges the votes for a new leader of the quorum.
 func (c *Checker) checkVotes(r *logmodel.Replica, epoch int32) {
 	voters := c.VotersOf(r.Node)
 	votes, n := 0, len(voters)
 	for _, id := range voters {
-		if c.hasVoted(id, r, epoch) ||
-			c.ledger.Waives(judge.I10, judge.VoterDiskLost, c.hasLostDiskSince(id, r.Node.Vote.T)) {
+		if b := (ballot{id, r.Node.ID, epoch}); c.hasVoted(id, r, epoch) ||
+			c.ledger.WaivesFor(judge.I10, judge.VoterDiskLost, c.tookVote(b)) {
 			votes++
 		}
 	}
-	check := c.ledger.Compare(judge.I10)
-	if 2*votes <= n && n > 0 &&
-		!check.Waives(judge.VoterDiskLost, c.hasVolumeAway(voters, epoch)) {
+	if check := c.ledger.Compare(judge.I10); 2*votes <= n && n > 0 {
 		check.Fail("P4", c.Did(r.Node.ID, "became leader"),
 			"node %d leads the quorum in epoch %d, but only %d of %d voters have fsynced their "+
 				"votes",
@@ -41,25 +40,13 @@ func (c *Checker) checkVotes(r *logmodel.Replica, epoch int32) {
 	}
 }
 
-// hasLostDiskSince reports whether a voter's disk was replaced or corrupted after an instant.
-func (c *Checker) hasLostDiskSince(id int32, t scheduler.Instant) bool {
-	log := harm.Dir(id, c.Metadata.Dir)
-	return c.Harms.Covering(harm.Wiped, log, t+1) != nil ||
-		c.Harms.Covering(harm.Cut, log, harm.Now) != nil || c.MetadataDamage(id) != nil ||
-		slices.ContainsFunc(c.Metadata.Removals, func(x logmodel.Removal) bool {
-			return x.Node == id && x.Kind == logmodel.Spoiled && x.T > t
-		})
-}
-
-// hasVolumeAway reports whether one of the voters is without the volume on which it has voted
-// before, or voted in that epoch where its volume was not: the answer may still be on its way.
-func (c *Checker) hasVolumeAway(voters []int32, epoch int32) bool {
-	return slices.ContainsFunc(voters, func(id int32) bool {
-		r := c.Find(id, c.Metadata)
-		return r != nil &&
-			(r.Away != nil || r.Harm(harm.Swapped, harm.Now) != nil ||
-				r.Node.VotedAway && r.Node.Vote.Epoch == epoch)
-	})
+// tookVote returns a harm that may have taken a vote from the voter's disk, or nil.
+func (c *Checker) tookVote(b ballot) *harm.Harm {
+	at, wasCast := c.ballots[b]
+	if !wasCast {
+		return nil
+	}
+	return c.Harms.Covering(harm.HidesFiles, harm.Dir(b.voter, c.Metadata.Dir), at)
 }
 
 // hasVoted reports whether a voter will not vote for anybody else in an epoch.

@@ -1,0 +1,58 @@
+package check
+
+import (
+	"testing"
+
+	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/sim/internal/harm"
+)
+
+// damage begins a damaged file in a node's log of a partition.
+func (f *fake) damage(node int32, p event.Partition) *harm.Harm {
+	return f.s.model.Harms.Begin(harm.Harm{Kind: harm.DamagedFile, Place: harm.Log(node, p)})
+}
+
+func TestOnlyAHarmSinceAVoteWaivesIt(t *testing.T) {
+	vote := func(f *fake) {
+		f.emit(3, event.Event{Kind: event.RaftVoted, Partition: meta, Peer: 2, Epoch: 2})
+	}
+	for _, c := range []struct {
+		name     string
+		do       func(f *fake)
+		isWaived bool
+	}{
+		{"wiped after", func(f *fake) { vote(f); f.s.Wiped(3, f.now) }, true},
+		{"unmounted after", func(f *fake) { vote(f); f.s.Unmounted(3, every, f.now) }, true},
+		{"damaged meanwhile", func(f *fake) { f.damage(3, meta); vote(f) }, true},
+		{"wiped before", func(f *fake) { f.s.Wiped(3, f.now); vote(f) }, false},
+		{"no vote", func(f *fake) { f.damage(3, meta) }, false},
+		{"another log", func(f *fake) { vote(f); f.damage(3, orders) }, false},
+		{"another voter", func(f *fake) { vote(f); f.s.Unmounted(1, every, f.now) }, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			f := quorumOf(t)
+			f.votes = false
+			f.vote(2, 2, 2)
+			c.do(f)
+			if f.raft(2, "leader", 2); c.isWaived {
+				f.silent()
+			} else {
+				f.fires("I10", "P4", "only 1 of 3 voters have fsynced their votes")
+			}
+		})
+	}
+}
+
+func TestDamagedVoterCountsOnlyForRecordsThatItHas(t *testing.T) {
+	for _, damaged := range []int32{2, 3} {
+		f := quorumOf(t)
+		f.metadata(write(1, 2, "c"), 1, 2)
+		f.synced[2] = map[string][]byte{}
+		f.damage(damaged, meta)
+		if f.raftCommit(3, 1); damaged == 2 {
+			f.silent()
+		} else {
+			f.fires("I10", "P4", "which only 1 of 3 voters have fsynced")
+		}
+	}
+}
