@@ -1,6 +1,7 @@
 package check
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -53,6 +54,27 @@ func TestDamagedVoterCountsOnlyForRecordsThatItHas(t *testing.T) {
 			f.silent()
 		} else {
 			f.fires("I10", "P4", "which only 1 of 3 voters have fsynced")
+		}
+	}
+}
+
+func TestOnlyAHarmOfItsLogWaivesACorruptSegment(t *testing.T) {
+	suspect := func(f *derivedFake) { f.log.segment.MayBeCorrupt = true; f.log.segment.Size++ }
+	tear := func(f *derivedFake) {
+		name := fmt.Sprintf("%s/%020d.log", orders, 0)
+		f.disks[1][name] = append(f.disks[1][name], 0)
+	}
+	own := harm.Log(1, orders)
+	for _, corrupt := range []func(*derivedFake){suspect, tear} {
+		for _, place := range []harm.Place{own, harm.Log(2, orders), harm.Log(1, meta)} {
+			f := newDerivedFake(t, write(0, 0, "m"))
+			f.s.model.Harms.Begin(harm.Harm{Kind: harm.Corrupt, Place: place})
+			corrupt(f)
+			if f.tell(truncation); place == own {
+				f.silent()
+			} else {
+				f.fires("I25", "P3", "has size")
+			}
 		}
 	}
 }

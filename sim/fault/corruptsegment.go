@@ -250,12 +250,7 @@ func (c *Chaos) OnReport(node int32) { c.repairs.OnReport(node) }
 
 // OnCorruptionReported checks that a broker has a reason for a RecordsCorrupt event.
 func (c *Chaos) OnCorruptionReported(node int32, e *event.Event) {
-	spoils := func(s *Strike) bool {
-		return s.Fault.Kind != schedule.CorruptSegment &&
-			(s.Fault.Kind != schedule.DamagedFile || s.target == schedule.NodeName(node)) &&
-			s.Fault.Kind.Has(schedule.TakesDisk|schedule.TakesMetadata)
-	}
-	c.repairs.OnRecordsCorrupt(node, e, slices.ContainsFunc(c.Active, spoils))
+	c.repairs.OnRecordsCorrupt(node, e)
 }
 
 // OnFetchRejected checks that a leader has not sent its corrupt batch to a follower. Faults that

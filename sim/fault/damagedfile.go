@@ -136,6 +136,11 @@ func (d *fileDamage) damage() {
 	}
 	d.Note(d.node.ID, "file-damaged", name+": "+damage)
 	d.check.Harm = d.harms.Begin(harm.Harm{Kind: harm.DamagedFile, Place: dir, File: d.file.Name})
+	hasIt := func(p *metadata.Partition) bool { return p.Key().String()+"/" == dir.Dir }
+	if damage == schedule.PurgedUnnoticed || !slices.ContainsFunc(d.partitions(), hasIt) {
+		all := harm.Node(d.node.ID)
+		d.harms.Begin(harm.Harm{Kind: harm.DamagedShared, Place: all, File: d.file.Name})
+	}
 }
 
 func (d *fileDamage) startAfter(delay time.Duration) {
@@ -207,7 +212,7 @@ func (d *fileDamage) takeLeaderships() bool {
 
 func (d *fileDamage) awaitRepair() {
 	d.watch(d.node.Name+" to repair its logs", d.check.LogsRepaired(), func() {
-		d.harms.EndAll(harm.DamagedFile|harm.DiskLost, harm.Node(d.node.ID))
+		d.harms.EndAll(harm.DamagedFile|harm.DamagedShared|harm.DiskLost, harm.Node(d.node.ID))
 		d.finish()
 	})
 }

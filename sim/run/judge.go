@@ -65,10 +65,6 @@ func (j *monitor) init(r *run) {
 	j.initResponses()
 	j.copies = check.NewMetadataCopies(j.state, r.cluster.MetadataDiskFiles)
 	j.derived = check.NewDerived(j.state)
-	j.derived.HasCorruption = slices.ContainsFunc(r.schedule.Faults, func(f schedule.Fault) bool {
-		return f.Kind == schedule.CorruptSegment || f.Kind == schedule.BitRot ||
-			f.Kind == schedule.MisdirectedWrite
-	})
 	var partitions []event.Partition
 	for _, t := range o.Topics {
 		for i := range t.Partitions {

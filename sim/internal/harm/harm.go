@@ -23,14 +23,15 @@ const (
 	PowerLost Kind = 1 << iota
 	DiskLost
 
-	Corrupt     // batches read wrongly, until the broker repairs them
-	DamagedFile // a file is changed or removed, until the node has had its time to repair it
-	Cut         // recovery may cut the log at From; the harm ends when the node opens the log
-	Purged      // an operator has removed the records below To, and the broker cannot notice
-	Wiped       // the log is gone
-	Unmounted   // the node runs without the log's volume
-	Reverted    // the log has its files of an earlier time again
-	Swapped     // the node runs with the volume of another node or log directory
+	Corrupt       // batches read wrongly, until the broker repairs them
+	DamagedFile   // a file is changed or removed, until the node has had its time to repair it
+	DamagedShared // all logs of the node depend on that file, as on a checkpoint or the metadata
+	Cut           // recovery may cut the log at From; the harm ends when the node opens the log
+	Purged        // an operator has removed the records below To, and the broker cannot notice
+	Wiped         // the log is gone
+	Unmounted     // the node runs without the log's volume
+	Reverted      // the log has its files of an earlier time again
+	Swapped       // the node runs with the volume of another node or log directory
 
 	endOfKinds
 )
@@ -41,19 +42,22 @@ const (
 	TakesFiles = DamagedFile | Cut | Wiped | Unmounted
 	// HidesFiles adds the kinds that put other valid files in their place.
 	HidesFiles = TakesFiles | Reverted | Swapped
+	// Corrupts are the kinds after which a broker may find corrupt records in a log.
+	Corrupts = Corrupt | TakesFiles | DamagedShared
 )
 
 var texts = map[Kind]string{
-	PowerLost:   "loss of unsynced writes",
-	DiskLost:    "loss of fsynced writes",
-	Corrupt:     "corrupt records",
-	DamagedFile: "corrupt or missing file",
-	Cut:         "corruption before a start",
-	Purged:      "removed segments",
-	Wiped:       "lost log",
-	Unmounted:   "missing volume",
-	Reverted:    "restored files",
-	Swapped:     "swapped volume",
+	PowerLost:     "loss of unsynced writes",
+	DiskLost:      "loss of fsynced writes",
+	Corrupt:       "corrupt records",
+	DamagedFile:   "corrupt or missing file",
+	DamagedShared: "corrupt or missing file for all logs",
+	Cut:           "corruption before a start",
+	Purged:        "removed segments",
+	Wiped:         "lost log",
+	Unmounted:     "missing volume",
+	Reverted:      "restored files",
+	Swapped:       "swapped volume",
 }
 
 // Loss is what the fault budget counts a harm as. It has the values of cluster.Loss.

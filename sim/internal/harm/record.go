@@ -71,16 +71,6 @@ func (r *Record) Covering(kinds Kind, p Place, since scheduler.Instant) *Harm {
 	return nil
 }
 
-// Corrupting returns a harm for which a log may have corrupt records now, or nil. A harm that has
-// ended counts: a broker may still know of it. So does any damaged file of the node, because
-// checkpoints and the journal decide what recovery makes of a log.
-func (r *Record) Corrupting(log Place) *Harm {
-	if h := r.Covering(Corrupt|TakesFiles, log, Ever); h != nil {
-		return h
-	}
-	return r.Covering(DamagedFile|DiskLost, Node(log.Node), Ever)
-}
-
 // Lose adds the harm for which the budget counts a whole node as lost until it has caught up.
 func (r *Record) Lose(node int32, what Loss) {
 	kind := PowerLost

@@ -98,27 +98,6 @@ func TestNodeCatchesUpOnlyAfterItsHarmsHaveEnded(t *testing.T) {
 	expect(1, Unsynced)
 }
 
-func TestCorruptRecordsNeedAHarmOfTheirLogOrAFileOfTheirNode(t *testing.T) {
-	log, other := Dir(1, "t-0/"), Dir(1, "t-1/")
-	for _, c := range []struct {
-		harm     Harm
-		corrupts bool
-	}{
-		{Harm{Kind: Corrupt, Place: log.Offsets(3, 4)}, true},
-		{Harm{Kind: Cut, Place: log}, true},
-		{Harm{Kind: DamagedFile, Place: Dir(1, "./")}, true},
-		{Harm{Kind: Corrupt, Place: other}, false},
-		{Harm{Kind: PowerLost, Place: Node(1)}, false},
-		{Harm{Kind: DamagedFile, Place: Dir(2, "t-0/")}, false},
-	} {
-		r, now := newRecord()
-		h := r.Add(c.harm)
-		if *now++; (r.Corrupting(log) == h) != c.corrupts {
-			t.Errorf("%s: got %v", h, r.Corrupting(log))
-		}
-	}
-}
-
 func TestWatcherSeesAHarmInTheRecord(t *testing.T) {
 	r, _ := newRecord()
 	var seen []*Harm

@@ -98,9 +98,9 @@ var exemptions = [numWaivers]WaiverRow{
 	},
 	FileCorrupt: {
 		Name: "file-corrupt", Promise: "P5", Checkers: []ID{I7, I8, I25, I26},
-		Text: "a segment fails its checksums, a broker suspects it in a run that corrupts " +
-			"segments, or a crash tore a producer snapshot: nothing is rebuilt from that file " +
-			"or compared with it",
+		Text: "a segment of a log that a fault has corrupted fails its checksums or is suspected " +
+			"by its broker, or a crash tore a producer snapshot: nothing is rebuilt from that " +
+			"file or compared with it",
 		Scope: "that file, and open transactions whose records have all left the log",
 	},
 	FileDamaged: {

@@ -2,6 +2,7 @@ package logmodel
 
 import (
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/inspect"
 )
 
@@ -87,7 +88,7 @@ func (c *Cluster) applyToReplica(r *Replica, e *event.Event) bool {
 	case event.LogStartMoved:
 		c.onLogStartMoved(r, e)
 	case event.RecordsCorrupt:
-		r.Reported = c.Harms.Corrupting(r.Place())
+		r.Reported = r.Harm(harm.Corrupts, harm.Ever)
 	case event.RecordsRepaired:
 		r.wasRepaired = true
 		if e.Offset <= r.Local() {

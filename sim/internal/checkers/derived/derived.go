@@ -33,9 +33,6 @@ type Derived struct {
 	nodes   []*derivedNode
 	decoder oracle.Decoder
 	sampled int64 // the offset of the last image that was sampled
-	// HasCorruption is whether the run has a fault that corrupts segments. Otherwise a broker's
-	// suspicion of a segment excuses nothing.
-	HasCorruption bool
 }
 
 // The limits that keep the comparisons cheap.

@@ -114,14 +114,24 @@ func (d *Derived) checkLog(l *derivedLog) {
 	if d.ledger.WaivesFor(found.checker, judge.FileDamaged, damage) {
 		return
 	}
-	if d.ledger.Waives(found.checker, judge.FileCorrupt,
-		c.isCorrupt && d.HasCorruption ||
-			slices.ContainsFunc(c.segments, oracle.Segment.IsCorrupt)) {
+	if d.ledger.WaivesFor(found.checker, judge.FileCorrupt, c.corruption()) {
 		return
 	}
 	d.ledger.Compare(found.checker).Fail(found.promise,
 		fmt.Sprintf("broker %d %s at %s", l.node, l.act, judge.Seconds(l.actedAt)),
 		"the %s of %s on broker %d %v", found.piece, l.id, l.node, found.err)
+}
+
+// corruption returns the harm for which a segment has wrong bytes, or the broker suspects it, or
+// nil. A broker also suspects the segments next to corrupt records, so the offsets do not count.
+func (c *logCheck) corruption() *harm.Harm {
+	var kinds harm.Kind
+	if slices.ContainsFunc(c.segments, oracle.Segment.IsCorrupt) {
+		kinds = harm.Corrupts
+	} else if c.isCorrupt {
+		kinds = harm.Corrupt
+	}
+	return c.model.Harms.Covering(kinds, harm.Dir(c.node, c.dir), harm.Ever)
 }
 
 func (c *logCheck) run() *difference {

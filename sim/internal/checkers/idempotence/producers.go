@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/inspect"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
@@ -145,7 +146,8 @@ func (c *Checker) checkProducerState(r *logmodel.Replica, log inspect.Replica, s
 	}
 	// A single replica serves its producers without a corrupt batch. I47 checks that it is one.
 	stored, isLog := log.(*storage.Log)
-	if c.ledger.Waives(judge.I8, judge.FileCorrupt, isLog && len(stored.CorruptRanges()) > 0) {
+	if isLog && len(stored.CorruptRanges()) > 0 &&
+		c.ledger.WaivesFor(judge.I8, judge.FileCorrupt, r.Harm(harm.Corrupts, harm.Ever)) {
 		return
 	}
 	known := 0

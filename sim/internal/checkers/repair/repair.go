@@ -80,12 +80,13 @@ func (c *Checker) found(h *harm.Harm) {
 	}
 }
 
-// OnRecordsCorrupt checks that a broker has a reason for its report.
-func (c *Checker) OnRecordsCorrupt(node int32, e *event.Event, hasOtherReason bool) {
+// OnRecordsCorrupt checks that a broker has a reason for its report. A lost disk counts for all
+// logs, because a run without the model does not record which of them it had.
+func (c *Checker) OnRecordsCorrupt(node int32, e *event.Event) {
 	log := harm.Log(node, e.Partition)
 	c.found(c.Harms.Covering(harm.Corrupt, log.Offsets(e.Offset, e.Offset+1), harm.Now))
 	check := c.Ledger.Compare(judge.I47)
-	if c.Harms.Covering(harm.Corrupt, log, harm.Ever) == nil && !hasOtherReason {
+	if c.Harms.Covering(harm.Corrupts|harm.DiskLost, log, harm.Ever) == nil {
 		check.Fail("P8", fmt.Sprintf("broker %d inspected the segment", node),
 			"broker %d does not serve %s@%d, which is not corrupt: %s", node, e.Partition, e.Offset,
 			e.Note)
