@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/internal/harm"
+	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // damage begins a damaged file in a node's log of a partition.
@@ -75,6 +76,36 @@ func TestOnlyAHarmOfItsLogWaivesACorruptSegment(t *testing.T) {
 			} else {
 				f.fires("I25", "P3", "has size")
 			}
+		}
+	}
+}
+
+func TestDamagedFileWaivesOnlyWhatDependsOnIt(t *testing.T) {
+	log := harm.Log(1, orders)
+	for i, c := range []struct {
+		kind            harm.Kind
+		place           harm.Place
+		lasts, isWaived bool
+	}{
+		{harm.DamagedFile, log.Offsets(7, 8), true, true},
+		{harm.DamagedFile, log.Offsets(7, 8), false, false},
+		{harm.DamagedFile, log.Offsets(0, 1), false, true},
+		{harm.DamagedFile, harm.Dir(1, "other-0/"), true, false},
+		{harm.DamagedShared, harm.Node(1), true, true},
+		{harm.DamagedShared, harm.Node(1), false, false},
+	} {
+		f := newDerivedFake(t, write(0, 0, "m"))
+		m := f.s.model
+		if h := m.Harms.Begin(harm.Harm{Kind: c.kind, Place: c.place}); !c.lasts {
+			m.Harms.End(h)
+		}
+		f.log.segment.Size++
+		if f.tell(truncation); (len(f.s.found) == 0) != c.isWaived {
+			t.Errorf("case %d: I25 has found %v", i, f.s.found)
+		}
+		isSpared := m.Replica(m.Node(1), m.Intern(orders)).IsSpared(f.s.ledger, judge.I13)
+		if isSpared != (c.lasts && c.isWaived) {
+			t.Errorf("case %d: spared: %t", i, isSpared)
 		}
 	}
 }

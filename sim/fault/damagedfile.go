@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"path"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
@@ -135,6 +136,10 @@ func (d *fileDamage) damage() {
 		d.check.ExpectReport(damage, d.file.Content)
 	}
 	d.Note(d.node.ID, "file-damaged", name+": "+damage)
+	if ext := path.Ext(name); ext == ".index" || ext == ".timeindex" { // of one segment
+		dir.From, _ = strconv.ParseInt(digits.FindString(path.Base(name)), 10, 64)
+		dir.To = dir.From + 1
+	}
 	d.check.Harm = d.harms.Begin(harm.Harm{Kind: harm.DamagedFile, Place: dir, File: d.file.Name})
 	hasIt := func(p *metadata.Partition) bool { return p.Key().String()+"/" == dir.Dir }
 	if damage == schedule.PurgedUnnoticed || !slices.ContainsFunc(d.partitions(), hasIt) {
@@ -212,7 +217,7 @@ func (d *fileDamage) takeLeaderships() bool {
 
 func (d *fileDamage) awaitRepair() {
 	d.watch(d.node.Name+" to repair its logs", d.check.LogsRepaired(), func() {
-		d.harms.EndAll(harm.DamagedFile|harm.DamagedShared|harm.DiskLost, harm.Node(d.node.ID))
+		d.harms.EndAll(harm.Damages|harm.DiskLost, harm.Node(d.node.ID))
 		d.finish()
 	})
 }

@@ -42,8 +42,10 @@ const (
 	TakesFiles = DamagedFile | Cut | Wiped | Unmounted
 	// HidesFiles adds the kinds that put other valid files in their place.
 	HidesFiles = TakesFiles | Reverted | Swapped
+	// Damages are the kinds during which checkers do not compare a log's files and caches.
+	Damages = DamagedFile | DamagedShared
 	// Corrupts are the kinds after which a broker may find corrupt records in a log.
-	Corrupts = Corrupt | TakesFiles | DamagedShared
+	Corrupts = Corrupt | TakesFiles | Damages
 )
 
 var texts = map[Kind]string{
@@ -117,10 +119,10 @@ func (h *Harm) Lasts() bool { return h.Ended == Now }
 // String describes the harm without its times.
 func (h *Harm) String() string {
 	text := fmt.Sprintf("%s on node %d", texts[h.Kind], h.Node)
-	switch {
-	case h.File != "":
-		text += ", " + h.File
-	case h.Dir != "":
+	if h.File != "" {
+		return text + ", " + h.File
+	}
+	if h.Dir != "" {
 		text += ", " + h.Dir
 	}
 	if h.To != math.MaxInt64 {

@@ -108,8 +108,9 @@ var exemptions = [numWaivers]WaiverRow{
 		Checkers: []ID{I2, I4, I7, I8, I10, I11, I13, I14, I21, I25, I26, I27, I39},
 		Text: "a fault has corrupted a node's file: its own files and caches are not compared " +
 			"with its logs, but its responses and the other nodes are",
-		Scope: "that node, until it has had its time to repair them; for indexes and producer " +
-			"snapshots, the file's directory",
+		Scope: "the file's log, or all logs for another file, until the node has had its time to " +
+			"repair them; afterwards that log's indexes and producer state, or for an offset or " +
+			"time index only its segment",
 	},
 	ProducerExpired: {
 		Name: "producer-expired", Promise: "P5", Checkers: []ID{I8, I11, I20, I26, I40, H1},

@@ -11,24 +11,22 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
-// While a node has a damaged file, the model keeps the logs that the node should have. Checkers
-// compare its responses and the other nodes with those logs as ever. They do not compare its own
-// files and caches, until it has had its time to repair them.
+// While a log has a damaged file, the model keeps the log that the node should have. Checkers
+// compare its responses and the other nodes with that log as ever. They do not compare its own
+// files and caches, until the node has had its time to repair them.
 
-// Damage returns the node's damaged file, or nil.
-func (n *Node) Damage() *harm.Harm {
-	return n.harms.Covering(harm.DamagedFile, harm.Node(n.ID), harm.Now)
+// Damage returns the damaged file that the log has or depends on, or nil.
+func (r *Replica) Damage() *harm.Harm { return r.Harm(harm.Damages, harm.Now) }
+
+// IsSpared reports whether a checker passes over the files and caches of a log.
+func (r *Replica) IsSpared(l *judge.Ledger, id judge.ID) bool {
+	return l.WaivesFor(id, judge.FileDamaged, r.Damage())
 }
 
-// IsSpared reports whether a checker passes over the files and caches of a node.
-func (n *Node) IsSpared(l *judge.Ledger, id judge.ID) bool {
-	return l.WaivesFor(id, judge.FileDamaged, n.Damage())
-}
-
-// UnlessSpared returns a function for a hook, which calls check unless the node IsSpared.
+// UnlessSpared returns a function for a hook, which calls check unless the log IsSpared.
 func UnlessSpared[D any](l *judge.Ledger, id judge.ID, check func(*Replica, D)) func(*Replica, D) {
 	return func(r *Replica, detail D) {
-		if !r.Node.IsSpared(l, id) {
+		if !r.IsSpared(l, id) {
 			check(r, detail)
 		}
 	}

@@ -95,7 +95,7 @@ func (c *Cluster) applyToReplica(r *Replica, e *event.Event) bool {
 			r.repairedFrom = max(r.repairedFrom, e.Offset)
 			r.Partition.RepairedFrom = max(r.Partition.RepairedFrom, e.Offset)
 		}
-		if r.Node.Damage() != nil && r.Partition.Cleaned.To > 0 {
+		if r.Damage() != nil && r.Partition.Cleaned.To > 0 {
 			c.adoptRepair(r, e.Offset, e.Offset+e.Len)
 		}
 	case event.LocalStartMoved:

@@ -108,7 +108,7 @@ func (c *Cluster) onRecovered(r *Replica, e *event.Event) {
 		c.recoverVoters(r, e.Offset)
 	}
 	found, bad := c.ReadLog(r, c.Inspector.File)
-	if r.Node.Damage() != nil && !r.isWhole(found, bad, e.Offset) {
+	if r.Damage() != nil && !r.isWhole(found, bad, e.Offset) {
 		found, bad = r.expectedBatches(), ""
 	}
 	n := 0
@@ -219,7 +219,7 @@ func (c *Cluster) adopt(r *Replica, ids []int32, found []LogBatch, end int64) {
 		same++
 	}
 	kind := Killed
-	switch isDamaged := r.endCuts() || r.Node.Damage() != nil; {
+	switch isDamaged := r.endCuts() || r.Damage() != nil; {
 	case isDamaged && r.Partition == c.Metadata:
 		kind = Spoiled
 	case isDamaged:

@@ -135,10 +135,6 @@ func (c *Checker) onCall(n *cluster.Node, request, response any, arrived schedul
 
 // expect counts a comparison, and reports the process's act if it has no cause.
 func (p *process) expect(id judge.ID, hasCause bool, format string, args ...any) {
-	readsFiles := id == judge.I2 || id == judge.I13 || id == judge.I39
-	if readsFiles && p.Model.Node(p.ID).IsSpared(p.Ledger, id) {
-		return
-	}
 	if check := p.Ledger.Compare(id); !hasCause {
 		promises := strings.Fields(judge.Rows()[id].Promises)
 		promise := promises[len(promises)-1]

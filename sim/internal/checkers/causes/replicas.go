@@ -107,7 +107,7 @@ func (p *process) checkTruncation(r *logmodel.Replica, to int64) {
 	for _, leader := range r.Partition.Replicas {
 		if leader.Role == logmodel.Leading && leader.Epoch == r.Epoch && first < len(r.Slots) &&
 			to > leader.LogStart && to < leader.Written && to >= r.Local() &&
-			r.Partition.Cleaned.To == 0 {
+			r.Partition.Cleaned.To == 0 && !r.IsSpared(p.Ledger, judge.I2) {
 			p.expect(judge.I2, !leader.Holds(r.Slots[first].Batch),
 				"truncated record %s, which its leader %d has too",
 				logmodel.RecordName(r.Partition.ID, to), leader.Node.ID)

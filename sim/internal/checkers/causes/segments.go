@@ -43,7 +43,7 @@ func (p *process) checkRoll(r *logmodel.Replica, e *event.Event) {
 	}
 	l.isReopened = false
 	if !isSampled || base < r.Local() || r.Role != logmodel.Leading || len(p.More) > 0 ||
-		p.isImpaired() {
+		p.isImpaired() || r.IsSpared(p.Ledger, judge.I13) {
 		return
 	}
 	c, x := p.configOf(r), extentOf(r, base, e.Offset)
@@ -75,7 +75,8 @@ func (p *process) isExpired(r *logmodel.Replica, x extent, ms, bytes int64) bool
 // A broker does not trust a timestamp in the future, and deletes all that it can from a full disk.
 func (p *process) checkLocalRetention(r *logmodel.Replica, start int64) {
 	t, x := p.configOf(r).Tiering(), extentOf(r, r.Local(), start)
-	if x.size > 0 && !p.isImpaired() && !p.hasHad(schedule.BendsClock, 0) {
+	if x.size > 0 && !p.isImpaired() && !p.hasHad(schedule.BendsClock, 0) &&
+		!r.IsSpared(p.Ledger, judge.I39) {
 		p.expect(judge.I39, p.isExpired(r, x, t.LocalRetentionMs, t.LocalRetentionBytes),
 			"deleted the local record %s within its retention of %d ms and %d bytes",
 			logmodel.RecordName(r.Partition.ID, start-1), t.LocalRetentionMs, t.LocalRetentionBytes)

@@ -66,7 +66,7 @@ func (c *Checker) checkOthersArePast(r *logmodel.Replica, x logmodel.CleanedSlot
 	check := c.ledger.Compare(judge.I11)
 	for _, id := range c.assigned(p) {
 		other := c.Find(id, p)
-		if other == nil || other == r || other.Node.IsSpared(c.ledger, judge.I11) {
+		if other == nil || other == r || other.IsSpared(c.ledger, judge.I11) {
 			continue
 		}
 		at, why, promise := int64(none), judge.AbortMarkerCompacted, "P6"

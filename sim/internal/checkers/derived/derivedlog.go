@@ -109,9 +109,7 @@ func (d *Derived) checkLog(l *derivedLog) {
 		return
 	}
 	l.producers = nil
-	damage := d.model.Harms.Covering(harm.DamagedFile, harm.Dir(l.node, l.dir), harm.Ever)
-	damage = cmp.Or(damage, d.model.Node(l.node).Damage())
-	if d.ledger.WaivesFor(found.checker, judge.FileDamaged, damage) {
+	if d.ledger.WaivesFor(found.checker, judge.FileDamaged, c.damage()) {
 		return
 	}
 	if d.ledger.WaivesFor(found.checker, judge.FileCorrupt, c.corruption()) {
@@ -120,6 +118,15 @@ func (d *Derived) checkLog(l *derivedLog) {
 	d.ledger.Compare(found.checker).Fail(found.promise,
 		fmt.Sprintf("broker %d %s at %s", l.node, l.act, judge.Seconds(l.actedAt)),
 		"the %s of %s on broker %d %v", found.piece, l.id, l.node, found.err)
+}
+
+// damage returns the damaged file behind a difference, or nil. A broker need not repair an index or
+// a producer snapshot that it does not read, so those count for the rest of the run.
+func (c *logCheck) damage() *harm.Harm {
+	harms, log := c.model.Harms, harm.Dir(c.node, c.dir)
+	last := c.segments[len(c.segments)-1].BaseOffset // the comparison has ended there
+	return cmp.Or(harms.Covering(harm.Damages, log, harm.Now),
+		harms.Covering(harm.DamagedFile, log.Offsets(last, last+1), harm.Ever))
 }
 
 // corruption returns the harm for which a segment has wrong bytes, or the broker suspects it, or

@@ -27,7 +27,7 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 		c.checkProducerState(r, log, !log.IsRebuilding())
 	})
 	on.ProducersChanged.Add(func(r *logmodel.Replica, log inspect.Replica) {
-		if !r.Node.IsSpared(l, judge.I8) {
+		if !r.IsSpared(l, judge.I8) {
 			c.checkProducerState(r, log, false)
 		}
 	})

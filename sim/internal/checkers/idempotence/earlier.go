@@ -15,7 +15,7 @@ import (
 func (c *Checker) checkEarlierProducers(r *logmodel.Replica, _ *event.Event) {
 	p, log := r.Partition, c.Open(r)
 	if !c.ledger.IsCoordinated() || r.LogStart == 0 || log == nil || log.IsRebuilding() ||
-		p == c.Metadata || r.Node.IsSpared(c.ledger, judge.I8) {
+		p == c.Metadata || r.IsSpared(c.ledger, judge.I8) {
 		return
 	}
 	states, seen := log.Producers(), map[int32]bool{}

@@ -40,7 +40,7 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	on.After[event.Written].Add(logmodel.UnlessSpared(l, judge.I13, c.checkCheckpoints))
 	on.After[event.SegmentsReplaced].Add(c.checkSwap)
 	on.Opened.Add(func(r *logmodel.Replica, log inspect.Replica) {
-		if r.Partition.Tier != nil && !r.Node.IsSpared(l, judge.I14) {
+		if r.Partition.Tier != nil && !r.IsSpared(l, judge.I14) {
 			c.checkFirstSegment(r, log)
 		}
 	})

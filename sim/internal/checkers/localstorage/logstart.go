@@ -23,7 +23,7 @@ func (c *Checker) checkLogStart(r *logmodel.Replica, log inspect.Replica) {
 	}
 	check := c.ledger.Compare(judge.I10)
 	if r.Partition.ID == event.MetadataPartition && start > 0 && c.newestSnapshot(r) < start &&
-		!r.Node.IsSpared(c.ledger, judge.I10) {
+		!r.IsSpared(c.ledger, judge.I10) {
 		check.Fail("P4", c.Did(r.Node.ID, fmt.Sprintf("moved its log start offset to %d", start)),
 			"the metadata log of node %d starts at %d, but no snapshot covers the offsets below",
 			r.Node.ID, start)

@@ -34,7 +34,7 @@ func (c *Checker) checkRetention(r *logmodel.Replica, start int64) {
 		}
 		check := c.ledger.Compare(judge.I14)
 		if b.Next > p.Start && b.Next <= start && !keep.Drops(r.Slots[i].Newest, now, size) {
-			if r.Node.IsSpared(c.ledger, judge.I14) {
+			if r.IsSpared(c.ledger, judge.I14) {
 				return // the others must keep the records, and this replica must fetch them again
 			}
 			check.Fail(r.Safety(p.Topic.Promise()),

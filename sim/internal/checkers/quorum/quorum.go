@@ -122,7 +122,7 @@ func (c *Checker) tookBatch(voter, leader *logmodel.Replica, hasIt bool) *harm.H
 	if at := leader.SlotAt(leader.HighWatermark - 1); at < len(leader.Slots) {
 		m := c.LastRemoval(c.Metadata, voter.Node.ID, leader.Slots[at].Batch)
 		if m != nil && (m.Kind == logmodel.Wiped || m.Kind == logmodel.Spoiled) {
-			return c.Harms.Covering(harm.TakesFiles, harm.Node(voter.Node.ID), m.T)
+			return voter.Harm(harm.TakesFiles|harm.Damages, m.T)
 		}
 	}
 	return nil

@@ -43,7 +43,7 @@ func lacksCompactedTxns(r *logmodel.Replica, below int64) bool {
 
 // checkStable compares a broker's last stable offset with its log.
 func (c *Checker) checkStable(r *logmodel.Replica) {
-	if !r.Partition.HasTxns || r.Role != logmodel.Leading && r.Node.IsSpared(c.ledger, judge.I7) {
+	if !r.Partition.HasTxns || r.Role != logmodel.Leading && r.IsSpared(c.ledger, judge.I7) {
 		return
 	}
 	log := c.Open(r)
