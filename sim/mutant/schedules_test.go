@@ -119,8 +119,19 @@ func TestStoreReplacesOnlyByABetterSchedule(t *testing.T) {
 	}
 }
 
-// make mutants-replay needs both, to replay all of tier A in one build.
-func TestEveryMutantOfTierAHasAScheduleAndSharesTheBuild(t *testing.T) {
+// make mutants-replay skips a mutant of tier B or C without a schedule, and the record searches for
+// only a sample of those.
+func TestEveryMutantHasASchedule(t *testing.T) {
+	w := &Workshop{Root: "../.."}
+	for _, m := range bank(t) {
+		if m.Tier != Equivalent && w.Schedule(m) == "" {
+			t.Errorf("%s has no schedule: run lockstep mutants --store %[1]s, or write one", m.ID)
+		}
+	}
+}
+
+// make mutants-replay replays all of tier A in one build.
+func TestEveryMutantOfTierASharesTheBuild(t *testing.T) {
 	tierA, err := Select(bank(t), nil, TierA)
 	if err != nil {
 		t.Fatal(err)
@@ -128,9 +139,6 @@ func TestEveryMutantOfTierAHasAScheduleAndSharesTheBuild(t *testing.T) {
 	w := &Workshop{Root: "../.."}
 	_, merged := w.merge(tierA)
 	for _, m := range tierA {
-		if w.Schedule(m) == "" {
-			t.Errorf("%s has no schedule: run lockstep mutants --store %[1]s", m.ID)
-		}
 		if !slices.Contains(merged, m) {
 			t.Errorf("%s needs a build of its own: let its patch change only function bodies", m.ID)
 		}
