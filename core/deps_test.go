@@ -72,6 +72,13 @@ var edges = map[string]map[string]string{
 	"core/record/legacytest": {
 		"core/record": "codecs", "hash/crc32": "CRC-32 of a message",
 	},
+	"core/internal/testbroker": { // only tests import it
+		"core/env": "the broker's seams", "core/event": "what it emits", "math/rand/v2": "its streams",
+		"core/metadata": "the test is the controller", "core/record": "batches to produce",
+		"core/replica": "what it is for", "core/storage": "their logs", "core/wire": "their peers",
+		"disk/simdisk": "its disk", "network/simnet": "its network", "scheduler/virtual": "its time",
+		kafka + "kmsg": "AlterPartition, which gets no response",
+	},
 	"core/wire": {
 		"core/auth": "logins to other nodes",
 		"core/env":  "connections, timers", "core/event": "lost connections", "core/invariant": "assertions",

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/testbroker"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/replica"
@@ -26,7 +27,7 @@ var (
 
 // rig is a Writer on the leader of topic t. It plays the leader of the dead-letter topic.
 type rig struct {
-	*testBroker
+	*testbroker.Broker
 	w        *Writer
 	settings map[string]string // of the group, the topic and the broker
 	maxBytes int
@@ -42,19 +43,19 @@ type rig struct {
 	headers   string          // of the last record
 }
 
-func newRig(t fataler) *rig {
+func newRig(t testbroker.T) *rig {
 	r := &rig{
-		testBroker: newTestBroker(t), maxBytes: 1 << 20, isMine: true, sequences: map[int64]int32{},
+		Broker: testbroker.New(t), maxBytes: 1 << 20, isMine: true, sequences: map[int64]int32{},
 		settings: map[string]string{TopicName: "dead", Enable: "true", CopyRecord: "true"},
 	}
 	cfg := replica.DefaultConfig(1)
 	cfg.TransactionVerification = func() bool { return false }
-	r.open(cfg)
-	r.createTopic("t", sourceID, 4)
-	r.createTopic("dead", deadID, 2)
+	r.Open(cfg)
+	r.CreateTopic("t", sourceID, 4)
+	r.CreateTopic("dead", deadID, 2)
 	setting := func(_, key string) string { return r.settings[key] }
-	r.w = NewWriter(r.env, Needs{
-		Image: func() *metadata.Image { return r.image }, Replicas: r.replicas, Send: r.onProduce,
+	r.w = NewWriter(r.Env, Needs{
+		Image: func() *metadata.Image { return r.Image }, Replicas: r.Replicas, Send: r.onProduce,
 		GroupConfig: setting, TopicConfig: setting,
 		BrokerConfig:  func(key string) string { return r.settings[key] },
 		MaxBytes:      func(string) int { return r.maxBytes },
@@ -81,7 +82,7 @@ func (r *rig) onProduce(_ int32, request kmsg.Request, done func(kmsg.Response, 
 		part.ErrorCode, err = known.Code, nil
 	}
 	topics := []kmsg.ProduceResponseTopic{{Partitions: []kmsg.ProduceResponseTopicPartition{part}}}
-	r.loop.After(time.Millisecond, func() { done(&kmsg.ProduceResponse{Topics: topics}, err) })
+	r.Loop.After(time.Millisecond, func() { done(&kmsg.ProduceResponse{Topics: topics}, err) })
 }
 
 // append checks sequence numbers as a leader does.
@@ -107,9 +108,9 @@ func (r *rig) append(req *kmsg.ProduceRequest) error {
 func (r *rig) produce(values ...string) {
 	b := record.NewBuilder(nil, record.BatchOptions{ProducerID: record.NoProducerID})
 	for _, v := range values {
-		b.Append(r.loop.UnixMilli(), []byte("k"), []byte(v))
+		b.Append(r.Loop.UnixMilli(), []byte("k"), []byte(v))
 	}
-	r.produceBatch(source, b.Build())
+	r.ProduceBatch(source, b.Build())
 }
 
 func (r *rig) write(first, last int64, changes ...func(*Letter)) (result *error) {
@@ -130,7 +131,7 @@ func (r *rig) write(first, last int64, changes ...func(*Letter)) (result *error)
 
 func (r *rig) await(result *error) error {
 	r.Helper()
-	r.until("the letter ends", func() bool { return *result != errUnfinished })
+	r.Until("the letter ends", func() bool { return *result != errUnfinished })
 	return *result
 }
 
@@ -143,7 +144,7 @@ func (r *rig) expectWritten(want ...string) {
 
 // lost describes the reports of records without a dead letter.
 func (r *rig) lost() (all []string) {
-	for _, e := range r.events {
+	for _, e := range r.Events {
 		if e.Kind == event.DeadLettersLost {
 			all = append(all, fmt.Sprintf("%d+%d %s", e.Offset, e.Len, e.Note))
 		}
@@ -170,7 +171,7 @@ func TestEachRecordGetsOneDeadLetterDespitePassingErrors(t *testing.T) {
 			r.produce(values...)
 		}
 		start := rapid.IntRange(0, len(model)).Draw(t, "log start")
-		r.replicas.DeleteRecords(source, int64(start), time.Second, func(replica.DeleteRecordsResult) {})
+		r.Replicas.DeleteRecords(source, int64(start), time.Second, func(replica.DeleteRecordsResult) {})
 		for o := range start {
 			model[o] = fmt.Sprint(o, ":=")
 		}
@@ -183,7 +184,7 @@ func TestEachRecordGetsOneDeadLetterDespitePassingErrors(t *testing.T) {
 			results = append(results, r.write(int64(first), int64(last)))
 		}
 		for _, result := range results {
-			r.must(r.await(result))
+			r.Must(r.await(result))
 		}
 		r.expectWritten(want...)
 		if m := r.w.Meters()[0]; m.Records != int64(len(want)) || m.Produces != int64(len(r.requests)) {
@@ -195,7 +196,7 @@ func TestEachRecordGetsOneDeadLetterDespitePassingErrors(t *testing.T) {
 func TestDeadLetterSaysWhereItsRecordIsFromAndWhy(t *testing.T) {
 	r := newRig(t)
 	for isRejected, why := range map[bool]string{true: rejected, false: exhausted} {
-		r.must(r.await(r.write(7, 7, func(l *Letter) {
+		r.Must(r.await(r.write(7, 7, func(l *Letter) {
 			l.Source, l.Rejected = event.Partition{Topic: "elsewhere", Index: 3}, isRejected
 		})))
 		want := "[{__dlq.errors.topic elsewhere} {__dlq.errors.partition 3} {__dlq.errors.offset 7} " +
@@ -213,17 +214,17 @@ func TestDeadLetterLacksARecordThatMayNotOrCannotBeCopied(t *testing.T) {
 	for name, arrange := range map[string]func(*rig){
 		"the group copies none": func(r *rig) { r.settings[CopyRecord] = "false" },
 		"it is too large":       func(r *rig) { r.maxBytes = 1000 },
-		"another broker leads":  func(r *rig) { r.elect(sourceID, 2) },
+		"another broker leads":  func(r *rig) { r.Elect(sourceID, 2) },
 		"it stays corrupt": func(r *rig) {
-			r.run(time.Minute) // the batch leaves the log's memory
-			r.disk.CorruptBit(segment, 500, 1)
+			r.Run(time.Minute) // the batch leaves the log's memory
+			r.Disk.CorruptBit(segment, 500, 1)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
 			r.produce(strings.Repeat("v", 1000))
 			arrange(r)
-			r.must(r.await(r.write(0, 0)))
+			r.Must(r.await(r.write(0, 0)))
 			r.expectWritten("0:=")
 		})
 	}
@@ -232,14 +233,14 @@ func TestDeadLetterLacksARecordThatMayNotOrCannotBeCopied(t *testing.T) {
 func TestOffsetsWithoutARecordGetNoDeadLetter(t *testing.T) {
 	r := newRig(t)
 	r.produce("a")
-	r.produceBatch(source, record.BuildMarker(7, 0, record.Marker{}, r.loop.UnixMilli()))
+	r.ProduceBatch(source, record.BuildMarker(7, 0, record.Marker{}, r.Loop.UnixMilli()))
 	r.produce("b")
-	r.must(r.await(r.write(1, 1)))
-	r.must(r.await(r.write(3, 5)))
+	r.Must(r.await(r.write(1, 1)))
+	r.Must(r.await(r.write(3, 5)))
 	if len(r.requests) > 0 {
 		t.Error("an empty batch was sent")
 	}
-	r.must(r.await(r.write(0, 2)))
+	r.Must(r.await(r.write(0, 2)))
 	r.expectWritten("0:k=a", "2:k=b")
 }
 
@@ -265,7 +266,7 @@ func TestWaitingLettersShareARequest(t *testing.T) {
 	r.write(0, 0)
 	r.write(1, 1)
 	r.write(2, 2, func(l *Letter) { l.Group = "h" })
-	r.must(r.await(r.write(3, 3)))
+	r.Must(r.await(r.write(3, 3)))
 	want := []Meter{{"g", 3, 3, 2}, {"h", 1, 3, 2}}
 	if got := r.w.Meters(); !slices.Equal(got, want) || len(r.requests) != 3 {
 		t.Errorf("%+v after %d requests, want %+v", got, len(r.requests), want)
@@ -299,7 +300,7 @@ func TestErrorOfTheLeaderDecidesHowALetterIsRetried(t *testing.T) {
 		r := newRig(t)
 		r.produce("a")
 		r.errs = []error{err}
-		r.must(r.await(r.write(0, 0)))
+		r.Must(r.await(r.write(0, 0)))
 		if r.expectWritten("0:k=a"); r.producers != producers {
 			t.Errorf("%s: %d producer ids, want %d", err.Message, r.producers, producers)
 		}
@@ -312,7 +313,7 @@ func TestFatalErrorFailsOnlyTheLettersOfItsBatch(t *testing.T) {
 	r.produce("a", "b")
 	r.errs = []error{errLostResponse, kerr.TopicAuthorizationFailed}
 	first := r.write(0, 0)
-	r.until("the batch is sent", func() bool { return len(r.requests) > 0 })
+	r.Until("the batch is sent", func() bool { return len(r.requests) > 0 })
 	second := r.write(1, 1)
 	if r.await(second) != nil || *first != kerr.TopicAuthorizationFailed || len(r.lost()) != 1 {
 		t.Errorf("%v and %v, reported as %q", *first, *second, r.lost())
@@ -327,8 +328,8 @@ var obstacles = map[string]func(*rig) func(){
 		return func() { r.errs = nil }
 	},
 	"no leader": func(r *rig) func() {
-		r.elect(deadID, metadata.NoLeader)
-		return func() { r.elect(deadID, 0) }
+		r.Elect(deadID, metadata.NoLeader)
+		return func() { r.Elect(deadID, 0) }
 	},
 	"no producer id": func(r *rig) func() {
 		r.idErr = kerr.CoordinatorLoadInProgress
@@ -336,14 +337,14 @@ var obstacles = map[string]func(*rig) func(){
 	},
 	"no topic": func(r *rig) func() {
 		r.settings[TopicName], r.settings[AutoCreate] = "new", "true"
-		return func() { r.createTopic(r.created[0], [16]byte{3}, 1) }
+		return func() { r.CreateTopic(r.created[0], [16]byte{3}, 1) }
 	},
 	"a topic that is deleted during the retries": func(r *rig) func() {
 		r.settings[AutoCreate], r.errs = "true", []error{kerr.UnknownTopicID}
-		r.loop.After(firstBackoff/2, func() {
-			r.must(r.image.Apply(&metadata.RemoveTopicRecord{TopicID: deadID}))
+		r.Loop.After(firstBackoff/2, func() {
+			r.Must(r.Image.Apply(&metadata.RemoveTopicRecord{TopicID: deadID}))
 		})
-		return func() { r.createTopic("dead", [16]byte{3}, 1) }
+		return func() { r.CreateTopic("dead", [16]byte{3}, 1) }
 	},
 }
 
@@ -355,13 +356,13 @@ func TestLetterOutlastsAnObstacleFor30Seconds(t *testing.T) {
 				r.produce("a")
 				remedy := obstruct(r)
 				result := r.write(0, 0)
-				if r.run(leastPatience - time.Second); *result != errUnfinished || len(r.requests) > 12 {
+				if r.Run(leastPatience - time.Second); *result != errUnfinished || len(r.requests) > 12 {
 					t.Fatalf("%v after %d requests", *result, len(r.requests))
 				}
 				if r.isMine = outcome != "deposed"; outcome == "remedied" {
 					remedy()
 				}
-				r.run(lastBackoff + time.Second)
+				r.Run(lastBackoff + time.Second)
 				isAsExpected := map[string]bool{
 					"remedied": *result == nil && len(r.written) == 1,
 					"lasting":  *result != nil && *result != errUnfinished && len(r.lost()) == 1,
@@ -380,7 +381,7 @@ func TestLetterAfterAnAbandonedBatchHasAnotherProducer(t *testing.T) {
 	r.produce("a", "b")
 	r.errs = []error{errLostResponse}
 	first := r.write(0, 0)
-	r.until("the batch is sent", func() bool { return len(r.requests) > 0 })
+	r.Until("the batch is sent", func() bool { return len(r.requests) > 0 })
 	r.isMine = false
 	second := r.write(1, 1, func(l *Letter) { l.IsMine = func() bool { return true } })
 	if r.await(second) != nil || *first != ErrNotMine {
@@ -395,7 +396,7 @@ func TestProgressRenewsTheTimeOfALongLetter(t *testing.T) {
 	r.maxBytes = 500                                                       // one dead letter
 	slow := append(slices.Repeat([]error{kerr.NotEnoughReplicas}, 8), nil) // 21 s
 	r.errs = slices.Repeat(slow, 3)
-	r.must(r.await(r.write(0, 2)))
+	r.Must(r.await(r.write(0, 2)))
 	if r.expectWritten("0:k=a", "1:k=b", "2:k=c"); r.producers != 1 {
 		t.Errorf("%d producer ids for three batches", r.producers)
 	}

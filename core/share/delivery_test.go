@@ -98,16 +98,16 @@ func TestSharePartitionIsAQueueWithLocks(t *testing.T) {
 				r.expect("ack", r.ack(member, int64(first), int64(last), kind),
 					model.ack(member, first, last, kind))
 			case 7:
-				r.run(lockTime * 6 / 10)
+				r.Run(lockTime * 6 / 10)
 				model.releaseIf(func(q *queued) bool { q.age++; return q.age == 2 })
 			case 8:
 				r.m.Close(member)
-				r.run(moment)
+				r.Run(moment)
 				r.epochs[member] = epochOpens
 				model.releaseIf(func(q *queued) bool { return q.owner == member })
 				fetch(member, 1)
 			case 9:
-				r.elect(topicID, 1)
+				r.Elect(topicID, 1)
 				for o, q := range model {
 					model[o] = queued{count: q.stored, stored: q.stored, isDone: q.isDone}
 				}
@@ -224,11 +224,11 @@ func TestWaitingFetchEndsAsSoonAsItCan(t *testing.T) {
 		"a release":        {2, func(r *rig) { r.ack("a", 1, 1, ackRelease) }, "1-1#2"},
 		"a freed window":   {5, func(r *rig) { r.ack("a", 0, 0, ackAccept) }, "3-3#1"},
 		"a full window":    {5, func(r *rig) { r.ack("a", 1, 2, ackAccept) }, "waits"},
-		"an expired lock":  {2, func(r *rig) { r.run(lockTime) }, "0-1#2"},
+		"an expired lock":  {2, func(r *rig) { r.Run(lockTime) }, "0-1#2"},
 		"a lost member":    {2, func(r *rig) { r.m.Close("a") }, "0-1#2"},
 		"a closed session": {2, func(r *rig) { r.ask("a", inEpoch(epochCloses)) }, "0-1#2"},
-		"another leader":   {2, func(r *rig) { r.elect(topicID, 2) }, "NOT_LEADER_FOR_PARTITION"},
-		"its deadline":     {0, func(r *rig) { r.run(time.Minute) }, ""},
+		"another leader":   {2, func(r *rig) { r.Elect(topicID, 2) }, "NOT_LEADER_FOR_PARTITION"},
+		"its deadline":     {0, func(r *rig) { r.Run(time.Minute) }, ""},
 	} {
 		r := newRig(t, "share.partition.max.record.locks=3")
 		r.produce(key0, slices.Repeat([]int{1}, c.records)...)
@@ -236,7 +236,7 @@ func TestWaitingFetchEndsAsSoonAsItCan(t *testing.T) {
 		got := r.ask("b", waits(time.Minute))
 		r.expect("before "+name, got, "waits")
 		c.event(r)
-		r.run(moment)
+		r.Run(moment)
 		r.expect("after "+name, got, c.want)
 		if p := r.m.partitions[key0]; got.isDone && p != nil && len(p.waiting) > 0 {
 			t.Errorf("after %s the partition still lists the fetch", name)
@@ -250,12 +250,12 @@ func TestFetchWaitsForItsMinimumOfBytesUntilItsDeadline(t *testing.T) {
 	got := r.ask("a", two, waits(time.Second))
 	for _, want := range []string{"waits", "0-1#1"} {
 		r.produce(key0, 1)
-		r.run(moment)
+		r.Run(moment)
 		r.expect("fetch", got, want)
 	}
 	r.produce(key0, 1)
 	got = r.ask("a", two, waits(time.Second))
-	r.run(time.Second)
+	r.Run(time.Second)
 	r.expect("at the deadline", got, "2-2#1")
 }
 
@@ -264,10 +264,10 @@ func TestConcurrentReadsFromDiskGetDifferentRecords(t *testing.T) {
 	r.m.cfg.Verify = true
 	r.fetch("loader")
 	r.produce(key0, 2, 2)
-	r.run(time.Minute) // the batches leave the log's memory
+	r.Run(time.Minute) // the batches leave the log's memory
 	a, b := r.send("a", atMost(2), waits(time.Minute)), r.send("b", waits(time.Minute))
 	r.expect("during the read", a, "waits")
-	r.run(moment)
+	r.Run(moment)
 	r.expect("a", a, "0-1#1")
 	r.expect("b", b, "2-3#1")
 }
@@ -276,8 +276,8 @@ func TestCorruptBatchIsAStorageError(t *testing.T) {
 	r := newRig(t)
 	r.m.cfg.Verify = true
 	r.produce(key0, 2)
-	r.run(time.Minute)
-	r.disk.CorruptBit("t-0/00000000000000000000.log", record.HeaderSize+5, 1)
+	r.Run(time.Minute)
+	r.Disk.CorruptBit("t-0/00000000000000000000.log", record.HeaderSize+5, 1)
 	r.expect("fetch", r.fetch("a"), "KAFKA_STORAGE_ERROR")
 }
 
@@ -289,11 +289,11 @@ func TestIsolationLevelDecidesWhetherAbortedRecordsAreDelivered(t *testing.T) {
 		r := newRig(t, "share.isolation.level="+level)
 		write := func(producer int64, sequence int32) {
 			o := record.BatchOptions{ProducerID: producer, BaseSequence: sequence, Transactional: true}
-			r.produceBatch(partition0, r.batch(o, 2))
+			r.ProduceBatch(partition0, r.batch(o, 2))
 		}
 		end := func(producer int64, commit bool) {
 			marker := record.Marker{Commit: commit}
-			r.produceBatch(partition0, record.BuildMarker(producer, 0, marker, r.loop.UnixMilli()))
+			r.ProduceBatch(partition0, record.BuildMarker(producer, 0, marker, r.Loop.UnixMilli()))
 		}
 		write(7, 0)
 		write(8, 0)
@@ -350,9 +350,9 @@ func TestNewGroupBeginsWhereItsSettingSaysAndStoresThat(t *testing.T) {
 		r := newRig(t, "share.auto.offset.reset="+c.reset)
 		r.produce(key0, 1, 1)
 		r.deleteRecords(1)
-		r.world.JumpWallClocks(time.Hour)
+		r.World.JumpWallClocks(time.Hour)
 		r.produce(key0, 2)
-		r.world.JumpWallClocks(c.age)
+		r.World.JumpWallClocks(c.age)
 		if r.fetch("a"); r.state(key0).Start != c.want {
 			t.Errorf("%+v: start offset %d", c, r.state(key0).Start)
 		}
@@ -372,7 +372,7 @@ func TestFailedLoadIsReportedAndRepeated(t *testing.T) {
 	for name, fail := range map[string]func(*rig){
 		"the coordinator": func(r *rig) { r.readErr = kerr.RequestTimedOut },
 		"the search": func(r *rig) {
-			r.replicas.Partition(partition0).SetRemoteLog(unreachableStore{})
+			r.Replicas.Partition(partition0).SetRemoteLog(unreachableStore{})
 		},
 	} {
 		r := newRig(t, "share.auto.offset.reset=by_duration:PT1M")
@@ -380,8 +380,8 @@ func TestFailedLoadIsReportedAndRepeated(t *testing.T) {
 		fail(r)
 		got := r.ask("a", waits(time.Minute))
 		r.readErr = nil
-		r.replicas.Partition(partition0).SetRemoteLog(nil)
-		r.run(loadAgainAfter)
+		r.Replicas.Partition(partition0).SetRemoteLog(nil)
+		r.Run(loadAgainAfter)
 		r.expect(name, got, "REQUEST_TIMED_OUT")
 		r.expect(name+" has recovered", r.fetch("a"), "0-1#1")
 	}
@@ -406,10 +406,10 @@ func TestRecordsThatWereReadForALostMemberGoToTheNext(t *testing.T) {
 	r.m.cfg.Verify = true
 	r.fetch("loader")
 	r.produce(key0, 2)
-	r.run(time.Minute) // the batch leaves the log's memory
+	r.Run(time.Minute) // the batch leaves the log's memory
 	a, b := r.send("a", waits(time.Minute)), r.send("b", waits(time.Minute))
 	r.m.Close("a")
-	r.run(moment)
+	r.Run(moment)
 	r.expect("a", a, "")
 	r.expect("b", b, "0-1#1")
 }
@@ -417,9 +417,9 @@ func TestRecordsThatWereReadForALostMemberGoToTheNext(t *testing.T) {
 func TestFetchReadsOnAfterBatchesThatWereAllAborted(t *testing.T) {
 	r := newRig(t, "share.isolation.level=read_committed")
 	r.fetch("loader")
-	r.produceBatch(partition0, r.batch(record.BatchOptions{ProducerID: 7, Transactional: true}, 2))
+	r.ProduceBatch(partition0, r.batch(record.BatchOptions{ProducerID: 7, Transactional: true}, 2))
 	r.produce(key0, 2)
-	r.produceBatch(partition0, record.BuildMarker(7, 0, record.Marker{}, r.loop.UnixMilli()))
+	r.ProduceBatch(partition0, record.BuildMarker(7, 0, record.Marker{}, r.Loop.UnixMilli()))
 	r.delay = time.Second
 	r.expect("fetch", r.ask("a", atMost(2), waits(time.Minute)), "2-3#1")
 }

@@ -164,7 +164,7 @@ func (p *Partition) arm() {
 		}
 		return
 	}
-	wait := max(until.Sub(p.m.now()), 0)
+	wait := max(max(until, p.writer.retryAt).Sub(p.m.now()), 0)
 	if p.lock == nil {
 		p.lock = p.m.env.Loop.AfterFunc(wait, p.onLock)
 		return

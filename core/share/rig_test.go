@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/dlq"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/testbroker"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/replica"
@@ -41,7 +42,7 @@ func (s groupSettings) Long(key string) int64 {
 // rig is a Manager on the leader of a topic with two partitions. It plays the share coordinator,
 // the leader of the dead-letter topic, and the members of group g.
 type rig struct {
-	*testBroker
+	*testbroker.Broker
 	m        *Manager
 	settings groupSettings
 	epochs   map[string]int32 // of each member's next request
@@ -55,9 +56,9 @@ type rig struct {
 	letterDelay time.Duration
 }
 
-func newRig(t fataler, settings ...string) *rig {
+func newRig(t testbroker.T, settings ...string) *rig {
 	r := &rig{
-		testBroker: newTestBroker(t), epochs: map[string]int32{},
+		Broker: testbroker.New(t), epochs: map[string]int32{},
 		states: map[sharestate.Key]*sharestate.State{},
 		settings: groupSettings{
 			"share.record.lock.duration.ms": "10000", "share.delivery.count.limit": "2",
@@ -71,21 +72,21 @@ func newRig(t fataler, settings ...string) *rig {
 	}
 	cfg := replica.DefaultConfig(1)
 	cfg.TransactionVerification = func() bool { return false }
-	r.open(cfg)
-	image := func() *metadata.Image { return r.image }
-	r.m = New(r.env, Config{
+	r.Open(cfg)
+	image := func() *metadata.Image { return r.Image }
+	r.m = New(r.Env, Config{
 		MaxSessions: 3, Settings: func(string) Values { return r.settings },
 		HasDeadLetters: func() bool { return true },
 		ParseSpan:      func(s string) (time.Duration, bool) { return time.Minute, s == "PT1M" },
-	}, image, r.replicas, r, dlq.NewWriter(r.env, dlq.Needs{
-		Image: image, Replicas: r.replicas, Send: r.takeLetters,
+	}, image, r.Replicas, r, dlq.NewWriter(r.Env, dlq.Needs{
+		Image: image, Replicas: r.Replicas, Send: r.takeLetters,
 		GroupConfig:   func(_, key string) string { return r.settings[key] },
 		TopicConfig:   func(_, _ string) string { return "true" },
 		BrokerConfig:  func(string) string { return "" },
 		MaxBytes:      func(string) int { return 1 << 20 },
 		NewProducerID: func(done func(int64, error)) { done(1, nil) },
 	}))
-	r.createTopic("t", topicID, 2)
+	r.CreateTopic("t", topicID, 2)
 	return r
 }
 
@@ -96,13 +97,13 @@ func (r *rig) state(k sharestate.Key) *sharestate.State {
 
 // Read implements Persister.
 func (r *rig) Read(k sharestate.Key, _ int32, done func(*sharestate.State, error)) {
-	r.loop.After(r.delay, func() { done(new(*r.state(k)), r.readErr) })
+	r.Loop.After(r.delay, func() { done(new(*r.state(k)), r.readErr) })
 }
 
 // Write implements Persister.
 func (r *rig) Write(k sharestate.Key, w *sharestate.Write, done func(error)) {
 	r.writes++
-	r.loop.After(r.delay, func() {
+	r.Loop.After(r.delay, func() {
 		if s := r.state(k); r.writeErr == nil {
 			s.Start, s.Complete = w.Start, w.Complete
 			s.Batches = sharestate.Merge(s.Batches, w.Batches, w.Start)
@@ -113,7 +114,7 @@ func (r *rig) Write(k sharestate.Key, w *sharestate.Write, done func(error)) {
 
 func (r *rig) takeLetters(_ int32, req kmsg.Request, done func(kmsg.Response, error)) {
 	batch := record.Batch(req.(*kmsg.ProduceRequest).Topics[0].Partitions[0].Records)
-	r.must(batch.Each(nil, func(x record.Record) error {
+	r.Must(batch.Each(nil, func(x record.Record) error {
 		h, reason := x.Headers, "exhausted"
 		if strings.Contains(string(h[5].Value), "rejected") {
 			reason = "rejected"
@@ -122,13 +123,13 @@ func (r *rig) takeLetters(_ int32, req kmsg.Request, done func(kmsg.Response, er
 		return nil
 	}))
 	topics := []kmsg.ProduceResponseTopic{{Partitions: make([]kmsg.ProduceResponseTopicPartition, 1)}}
-	r.loop.After(r.letterDelay, func() { done(&kmsg.ProduceResponse{Topics: topics}, nil) })
+	r.Loop.After(r.letterDelay, func() { done(&kmsg.ProduceResponse{Topics: topics}, nil) })
 }
 
 func (r *rig) batch(o record.BatchOptions, records int) record.Batch {
 	b := record.NewBuilder(nil, o)
 	for range records {
-		b.Append(r.loop.UnixMilli(), nil, []byte("value"))
+		b.Append(r.Loop.UnixMilli(), nil, []byte("value"))
 	}
 	return b.Build()
 }
@@ -137,7 +138,7 @@ func (r *rig) batch(o record.BatchOptions, records int) record.Batch {
 func (r *rig) produce(k sharestate.Key, sizes ...int) {
 	for _, n := range sizes {
 		p := event.Partition{Topic: "t", Index: k.Partition}
-		r.produceBatch(p, r.batch(record.BatchOptions{ProducerID: record.NoProducerID}, n))
+		r.ProduceBatch(p, r.batch(record.BatchOptions{ProducerID: record.NoProducerID}, n))
 	}
 }
 
@@ -202,7 +203,7 @@ func (r *rig) send(member string, changes ...func(*Request)) *reply {
 }
 
 func (r *rig) ask(member string, changes ...func(*Request)) *reply {
-	defer r.run(moment)
+	defer r.Run(moment)
 	return r.send(member, changes...)
 }
 
@@ -235,7 +236,7 @@ func names(keys ...sharestate.Key) func(*Request) {
 }
 
 func (r *rig) deleteRecords(upTo int64) {
-	r.replicas.DeleteRecords(partition0, upTo, time.Second, func(d replica.DeleteRecordsResult) {
-		r.must(d.Err)
+	r.Replicas.DeleteRecords(partition0, upTo, time.Second, func(d replica.DeleteRecordsResult) {
+		r.Must(d.Err)
 	})
 }

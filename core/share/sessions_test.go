@@ -36,13 +36,13 @@ func TestSessionBeyondTheLimitIsRejectedAfterItsWait(t *testing.T) {
 	}
 	got := r.ask("d", waits(time.Second))
 	r.expect("at first", got, "waits")
-	r.run(time.Second)
+	r.Run(time.Second)
 	r.expect("after the wait", got, "SHARE_SESSION_LIMIT_REACHED")
 }
 
 func TestPartitionsOfAllSessionsFitTheMemoryBudget(t *testing.T) {
 	r := newRig(t)
-	r.env.Memory.FetchSessions = 3 * bytesPerKey
+	r.Env.Memory.FetchSessions = 3 * bytesPerKey
 	r.expect("two", r.fetch("a", names(key0, key1)), "")
 	r.expect("a new session for them", r.fetch("a", names(key0, key1), inEpoch(epochOpens)), "")
 	r.expect("the third", r.fetch("b"), "")
@@ -95,14 +95,14 @@ func TestPartitionThatCannotBeServedHasItsOwnError(t *testing.T) {
 func TestAcknowledgementNeedsALoadedPartitionOnItsLeader(t *testing.T) {
 	r := newRig(t)
 	r.fetch("a", names(key1))
-	r.elect(topicID, 2)
+	r.Elect(topicID, 2)
 	r.expect("never fetched, on a follower", r.ack("a", 0, 0, ackAccept), "NOT_LEADER_FOR_PARTITION")
-	r.elect(topicID, 1)
+	r.Elect(topicID, 1)
 	r.expect("never fetched", r.ack("a", 0, 0, ackAccept), "INVALID_RECORD_STATE")
 	r.delay = time.Second
 	r.fetch("a")
 	r.expect("loading", r.ack("a", 0, 0, ackAccept), "INVALID_RECORD_STATE")
-	r.elect(topicID, 2)
+	r.Elect(topicID, 2)
 	r.expect("on a follower", r.ack("a", 0, 0, ackAccept), "NOT_LEADER_FOR_PARTITION")
 }
 
@@ -119,7 +119,7 @@ func TestResponseToValidAcknowledgementsNamesEachPartitionOfTheRequest(t *testin
 func TestBrokerWithoutRoomForStateNarrowsTheWindow(t *testing.T) {
 	const limit = 1 << 20
 	r := newRig(t, "share.partition.max.record.locks=2000")
-	r.env.State = statelimit.NewLedger(r.loop, r, limit)
+	r.Env.State = statelimit.NewLedger(r.Loop, r, limit)
 	r.produce(key0, 300)
 	r.expect("with room", r.fetch("a", atMost(10)), "0-9#1")
 	r.m.gauge().Watch(func() int64 { return 2 * limit })
@@ -129,7 +129,7 @@ func TestBrokerWithoutRoomForStateNarrowsTheWindow(t *testing.T) {
 
 func TestPartitionThatARequestNamesTwiceCountsOnce(t *testing.T) {
 	r := newRig(t)
-	r.env.Memory.FetchSessions = bytesPerKey
+	r.Env.Memory.FetchSessions = bytesPerKey
 	r.expect("fetch", r.fetch("a", names(key0, key0)), "")
 }
 
@@ -140,11 +140,11 @@ func (testClient) Identity() (origin, clientID string) { return "User:app", "c" 
 func TestBrokerWithoutRoomForStateLoadsAFewPartitionsAtATime(t *testing.T) {
 	const limit = 32 * (statelimit.SharePartitionBytes + 100) // one partition may load
 	r := newRig(t)
-	r.createTopic("wide", [16]byte{2}, 20)
-	r.env.State = statelimit.NewLedger(r.loop, r, limit)
+	r.CreateTopic("wide", [16]byte{2}, 20)
+	r.Env.State = statelimit.NewLedger(r.Loop, r, limit)
 	r.m.gauge().Watch(r.m.weight)
-	r.env.State.NewGauge(statelimit.ShareState, func() int64 { return 2 * limit }).Recount()
-	r.env.State.Serve(testClient{})
+	r.Env.State.NewGauge(statelimit.ShareState, func() int64 { return 2 * limit }).Recount()
+	r.Env.State.Serve(testClient{})
 	r.delay = time.Second
 	var keys []sharestate.Key
 	for i := range int32(20) {
@@ -156,6 +156,6 @@ func TestBrokerWithoutRoomForStateLoadsAFewPartitionsAtATime(t *testing.T) {
 		if len(r.m.partitions) == loaded || loaded == 0 && !slices.ContainsFunc(got.answers, isRejected) {
 			t.Fatalf("%d partitions, and then %d: %v", loaded, len(r.m.partitions), got)
 		}
-		r.run(lockTime)
+		r.Run(lockTime)
 	}
 }

@@ -25,11 +25,11 @@ func TestAcknowledgementsCountOnlyOnceStoredAndShareAWrite(t *testing.T) {
 	second, third := r.ack("a", 1, 1, ackRelease), r.ack("a", 2, 2, ackAccept)
 	r.expect("a fetch during the write", r.fetch("b"), "")
 	r.expect("the first", first, "waits")
-	r.run(time.Second)
+	r.Run(time.Second)
 	r.expect("the first", first, "")
 	r.expect("the second", second, "waits")
 	r.expect("a fetch between the writes", r.fetch("b"), "0-0#2")
-	r.run(time.Second)
+	r.Run(time.Second)
 	if !second.isDone || !third.isDone || r.writes != 2 {
 		t.Errorf("%v and %v after %d writes", second, third, r.writes)
 	}
@@ -45,8 +45,19 @@ func TestFailedWriteLeavesTheRecordsWithTheirMember(t *testing.T) {
 	r.writeErr = kerr.CoordinatorNotAvailable
 	r.ack("a", 2, 3, ackAccept)
 	r.writeErr = nil
-	r.run(lockTime)
+	r.Run(lockTime)
 	r.expect("after the lock", r.fetch("b"), "2-3#2")
+}
+
+func TestReleaseOfExpiredLocksPausesBetweenFailedWrites(t *testing.T) {
+	r := holding(t)
+	r.delay, r.writeErr, r.writes = time.Millisecond, kerr.RecordListTooLarge, 0
+	if r.Run(lockTime + 3*storeAgainAfter); r.writes < 3 || r.writes > 4 {
+		t.Errorf("%d writes in three pauses", r.writes)
+	}
+	r.writeErr = nil
+	r.Run(storeAgainAfter)
+	r.expect("after the failures", r.fetch("b"), "0-3#2")
 }
 
 func TestStartOffsetIsStoredAgainAfterAFailure(t *testing.T) {
@@ -54,7 +65,7 @@ func TestStartOffsetIsStoredAgainAfterAFailure(t *testing.T) {
 	r.writeErr = kerr.CoordinatorNotAvailable
 	r.fetch("a")
 	r.writeErr = nil
-	if r.run(5 * storeAgainAfter); r.state(key0).Start != 0 || r.writes != 2 {
+	if r.Run(5 * storeAgainAfter); r.state(key0).Start != 0 || r.writes != 2 {
 		t.Errorf("start offset %d after %d writes", r.state(key0).Start, r.writes)
 	}
 }
@@ -69,7 +80,7 @@ func TestFencedPartitionFailsAllThatWaitsAndIsLoadedAgain(t *testing.T) {
 			r.ack("a", 0, 0, ackAccept), r.ack("a", 1, 1, ackAccept), r.ask("b", waits(time.Minute)),
 		}
 		r.delay, r.state(key0).Start = 0, 2 // an administrator has reset the group
-		r.run(time.Second)
+		r.Run(time.Second)
 		for _, got := range all {
 			r.expect("a waiting request", got, err.Message)
 		}
@@ -82,7 +93,7 @@ func TestPartitionIsDroppedWithItsLastMember(t *testing.T) {
 	r := holding(t)
 	r.fetch("b", names(key0, key1))
 	r.m.Close("b")
-	if r.run(moment); len(r.m.partitions) != 2 {
+	if r.Run(moment); len(r.m.partitions) != 2 {
 		t.Fatalf("%d partitions are left while a member fetches", len(r.m.partitions))
 	}
 	r.expect("the last request", r.ask("a", acks(0, 1, ackAccept), inEpoch(epochCloses)), "")
@@ -94,14 +105,14 @@ func TestPartitionIsDroppedWithItsLastMember(t *testing.T) {
 
 func TestIdlePartitionIsDroppedWhenAnotherBrokerLeads(t *testing.T) {
 	r := holding(t)
-	if r.elect(topicID, 2); len(r.m.partitions) > 0 {
+	if r.Elect(topicID, 2); len(r.m.partitions) > 0 {
 		t.Error("the partition is kept")
 	}
 }
 
 func withDeadLetters(t *testing.T) *rig {
 	r := holding(t, dlq.TopicName+"=dead")
-	r.createTopic("dead", [16]byte{2}, 1)
+	r.CreateTopic("dead", [16]byte{2}, 1)
 	return r
 }
 
@@ -118,11 +129,11 @@ func TestRecordsAreArchivedOnlyAfterTheirDeadLetters(t *testing.T) {
 	r.letterDelay = time.Second
 	r.expect("ack", r.ack("a", 0, 3, ackReject, ackAccept, ackRelease, ackAccept), "")
 	r.expectLetters("[0#1 rejected]", 0)
-	r.run(time.Second)
+	r.Run(time.Second)
 	r.expectLetters("[0#1 rejected]", 2)
 	r.fetch("a")
 	r.m.Close("a") // the partition outlasts its last member
-	r.run(2 * time.Second)
+	r.Run(2 * time.Second)
 	if r.expectLetters("[0#1 rejected 2#2 exhausted]", 4); len(r.m.partitions) > 0 {
 		t.Error("the partition outlasts its last dead letter")
 	}
@@ -136,16 +147,16 @@ func TestNoDeadLetterIsWrittenBeforeItsStateIsStoredOrTwiceAfterIt(t *testing.T)
 	r.writeErr = nil
 	r.ack("a", 0, 0, ackReject)
 	r.writeErr = kerr.CoordinatorNotAvailable
-	r.run(3 * time.Second)
+	r.Run(3 * time.Second)
 	r.expectLetters("[0#1 rejected]", 0)
 	r.writeErr = nil
-	r.run(storeAgainAfter)
+	r.Run(storeAgainAfter)
 	r.expectLetters("[0#1 rejected]", 1)
 }
 
 func TestNextLeaderWritesTheDeadLettersThatWereUnderWay(t *testing.T) {
 	r := newRig(t, dlq.TopicName+"=dead")
-	r.createTopic("dead", [16]byte{2}, 1)
+	r.CreateTopic("dead", [16]byte{2}, 1)
 	r.produce(key0, 4)
 	r.states[key0] = &sharestate.State{Batches: []sharestate.Batch{
 		{First: 0, Last: 0, Delivery: sharestate.Archiving, Count: 1},
@@ -159,8 +170,8 @@ func TestDeposedLeaderLeavesItsDeadLettersToTheNext(t *testing.T) {
 	r := withDeadLetters(t)
 	r.delay = time.Second
 	r.ack("a", 0, 0, ackReject)
-	r.elect(topicID, 2)
-	r.run(3 * time.Second)
+	r.Elect(topicID, 2)
+	r.Run(3 * time.Second)
 	if r.expectLetters("[]", 0); len(r.m.partitions) > 0 {
 		t.Error("the partition is kept")
 	}
@@ -168,29 +179,29 @@ func TestDeposedLeaderLeavesItsDeadLettersToTheNext(t *testing.T) {
 
 func TestRenewalRestartsTheLockOfOnlyItsRecordsAndIsNotStored(t *testing.T) {
 	r := holding(t)
-	r.run(lockTime / 2)
+	r.Run(lockTime / 2)
 	writes := r.writes
 	if r.expect("renewal", r.ack("a", 0, 1, ackRenew), ""); r.writes != writes {
 		t.Error("the renewal is stored")
 	}
-	r.run(lockTime / 2)
+	r.Run(lockTime / 2)
 	r.expect("after the first lock", r.fetch("b"), "2-3#2")
-	r.run(lockTime / 2)
+	r.Run(lockTime / 2)
 	r.expect("after the renewed lock", r.fetch("b"), "0-1#2")
 }
 
 func TestExpiredRecordsAreDeliveredAgainOnlyOnceThatIsStored(t *testing.T) {
 	r := holding(t)
 	r.delay = time.Second
-	r.run(lockTime)
+	r.Run(lockTime)
 	r.expect("during the write", r.fetch("b"), "")
-	r.run(time.Second)
+	r.Run(time.Second)
 	r.expect("after it", r.fetch("b"), "0-3#2")
 }
 
 func TestRecordsBelowTheLogStartGetNoDeadLetterFromTheNextLeader(t *testing.T) {
 	r := newRig(t, dlq.TopicName+"=dead")
-	r.createTopic("dead", [16]byte{2}, 1)
+	r.CreateTopic("dead", [16]byte{2}, 1)
 	r.produce(key0, 2, 2)
 	r.deleteRecords(2)
 	r.states[key0] = &sharestate.State{Batches: []sharestate.Batch{

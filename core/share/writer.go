@@ -3,6 +3,7 @@ package share
 import (
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/sharestate"
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -16,6 +17,9 @@ type writer struct {
 	told    []func(error) // who waits for these changes
 	sent    []sharestate.Batch
 	waiting []func(error) // who waits for those that were sent
+
+	// retryAt delays the release of expired locks after a failed write, which has restored them.
+	retryAt scheduler.Instant
 }
 
 // store has changes stored, if there are any; done may be nil.
@@ -92,6 +96,8 @@ func (p *Partition) written(err error) {
 	}
 	if err == nil {
 		p.writeDeadLetters(stored)
+	} else {
+		w.retryAt = p.m.now().Add(storeAgainAfter)
 	}
 	for _, done := range waiting {
 		done(err)

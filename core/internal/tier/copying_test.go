@@ -60,7 +60,7 @@ func TestCopyLagHoldsSegmentsBackByAgeOrSize(t *testing.T) {
 		r.produce(31)
 		r.settle()
 		early, m := len(r.logKeys()), r.meter()
-		if r.run(time.Minute); early != c.early || len(r.logKeys()) != c.later {
+		if r.Run(time.Minute); early != c.early || len(r.logKeys()) != c.later {
 			t.Errorf("%+v: %d copies, and later %d", c, early, len(r.logKeys()))
 		}
 		lag := int64(3 - early)
@@ -77,7 +77,7 @@ func TestSegmentWithAnOpenTransactionIsNotCopied(t *testing.T) {
 	r.produce(10)
 	r.settle()
 	r.expect(0, 10, 0)
-	r.append(record.BuildMarker(7, 0, record.Marker{Commit: true}, r.loop.UnixMilli()))
+	r.append(record.BuildMarker(7, 0, record.Marker{Commit: true}, r.Loop.UnixMilli()))
 	r.settle()
 	r.expect(0, 20, 0, 10)
 }
@@ -88,10 +88,10 @@ func TestCopyQuotaSpacesTheUploads(t *testing.T) {
 	r.reconfigure()
 	r.produce(31)
 	for want := 1; want <= 3; want++ {
-		if r.run(5 * time.Second); len(r.logKeys()) != want {
+		if r.Run(5 * time.Second); len(r.logKeys()) != want {
 			t.Fatalf("%d copies, want %d", len(r.logKeys()), want)
 		}
-		r.run(5 * time.Second)
+		r.Run(5 * time.Second)
 	}
 }
 
@@ -107,7 +107,7 @@ func TestFailedCopyKeepsTheLocalSegmentAndIsRepeatedUnderItsID(t *testing.T) {
 			r := filled(t, 1)
 			injected := r.bucket.Inject(fault)
 			r.produce(10)
-			r.run(20 * interval)
+			r.Run(20 * interval)
 			r.expectEvents(event.RemoteStoreFailing, 1, "")
 			m := r.m.Measure()
 			if r.log().LocalStartOffset() != 10 || !m.StoreFailing || m.Topics[0].CopyErrors == 0 ||
@@ -115,7 +115,7 @@ func TestFailedCopyKeepsTheLocalSegmentAndIsRepeatedUnderItsID(t *testing.T) {
 				t.Fatalf("local start %d, %d requests, %+v", r.log().LocalStartOffset(), injected.Effects(), m)
 			}
 			injected.Heal()
-			r.run(10 * interval)
+			r.Run(10 * interval)
 			r.expect(0, 20, 0, 10)
 			r.expectEvents(event.RemoteStoreRecovered, 1, "")
 			r.expectEvents(event.RemoteSegmentDeleted, 0, "")
@@ -133,7 +133,7 @@ func TestCopyCountsOnlyOnceItWasReadBack(t *testing.T) {
 		}
 	})
 	r.produce(10)
-	r.run(5 * interval)
+	r.Run(5 * interval)
 	r.expect(0, 10, 0, 10)
 	r.expectEvents(event.RemoteCopyFinished, 1, "")
 	if m := r.meter(); m.CorruptReads == 0 || m.CopyRequests > 7 {
@@ -164,7 +164,7 @@ func TestFollowerDeletesOnlyWhatItHasJustReadBack(t *testing.T) {
 	r := newRig(t, keepsLocalSegments)
 	r.produce(21)
 	r.settle()
-	r.elect(topicID, 2)
+	r.Elect(topicID, 2)
 	outage := r.bucket.Inject(simstore.Fault{Kind: simstore.Unavailable})
 	r.bucket.Spoil(r.logKeys()[1], simstore.Removed)
 	r.logConfig.LocalRetentionBytes = 1
@@ -174,7 +174,7 @@ func TestFollowerDeletesOnlyWhatItHasJustReadBack(t *testing.T) {
 	r.settle()
 	r.expect(0, 10, 0, 10)
 	r.bucket.Restore(r.logKeys()[1])
-	r.run(10 * interval)
+	r.Run(10 * interval)
 	r.expect(0, 20, 0, 10)
 }
 
@@ -182,19 +182,19 @@ func TestCorruptLocalSegmentIsNotCopied(t *testing.T) {
 	r := newRig(t, func(r *rig) { r.topic.CopyDisabled = true })
 	r.produce(11)
 	r.settle()
-	r.disk.CorruptBit("t-0/00000000000000000000.log", 5*batchSize+100, 1)
+	r.Disk.CorruptBit("t-0/00000000000000000000.log", 5*batchSize+100, 1)
 	r.topic.CopyDisabled = false
 	r.reconfigure()
 	r.expectEvents(event.RemoteCopyFinished, 0, "")
 	isReport := func(e event.Event) bool { return e.Kind == event.LocalSegmentCorrupt }
-	if !slices.ContainsFunc(r.events, isReport) || r.meter().CopyErrors == 0 {
+	if !slices.ContainsFunc(r.Events, isReport) || r.meter().CopyErrors == 0 {
 		t.Errorf("no report: %+v", r.meter())
 	}
 }
 
 func TestAbandonedCopyLeavesNoObjectEvenIfItsUploadLandsLate(t *testing.T) {
 	for name, abandon := range map[string]func(*rig){
-		"another broker leads": func(r *rig) { r.elect(topicID, 2) },
+		"another broker leads": func(r *rig) { r.Elect(topicID, 2) },
 		"copies are disabled":  func(r *rig) { r.topic.CopyDisabled = true; r.reconfigure() },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -203,9 +203,9 @@ func TestAbandonedCopyLeavesNoObjectEvenIfItsUploadLandsLate(t *testing.T) {
 				Kind: simstore.LandLate, Ops: simstore.OpPut, Delay: timeout,
 			})
 			r.produce(10)
-			r.until("the upload has begun", func() bool { return late.Effects() > 0 })
+			r.Until("the upload has begun", func() bool { return late.Effects() > 0 })
 			abandon(r)
-			r.run(3 * r.m.grace())
+			r.Run(3 * r.m.grace())
 			r.expect(0, 10, 0)
 			r.expectEvents(event.RemoteSegmentDeleted, 1, unfinished)
 			r.expectEvents(event.RemoteStoreFailing, 0, "")
@@ -220,7 +220,7 @@ func TestUnfinishedCopyOfACrashedLeaderGoesOnceItIsReplaced(t *testing.T) {
 	r := filled(t, 1)
 	lost := r.bucket.Inject(simstore.Fault{Kind: simstore.LoseResponse, Ops: simstore.OpPut})
 	r.produce(10)
-	r.until("the log object is stored", func() bool { return len(r.logKeys()) == 2 })
+	r.Until("the log object is stored", func() bool { return len(r.logKeys()) == 2 })
 	r.topic.CopyDisabled = true
 	r.restart()
 	r.settle()
@@ -241,9 +241,9 @@ func TestOutageOfTheMetadataTopicIsReportedOnceAndDelaysCopies(t *testing.T) {
 			r := filled(t, 1)
 			*errOf(r) = kerr.NotEnoughReplicas
 			r.produce(10)
-			r.run(timeout / 2)
+			r.Run(timeout / 2)
 			r.expectEvents(event.RemoteMetadataFailing, 0, "")
-			r.run(5 * timeout)
+			r.Run(5 * timeout)
 			r.expectEvents(event.RemoteMetadataFailing, 1, "NOT_ENOUGH_REPLICAS")
 			if r.expect(0, 10, 0); !r.m.Measure().MetadataFailing {
 				t.Error("the meter shows no outage")
@@ -264,15 +264,15 @@ func TestWrongStoreIsReportedAndGetsNoCopyAndNoDeletion(t *testing.T) {
 	r.settle()
 	r.deleteRecords(10)
 	r.produce(10)
-	r.run(5 * interval)
+	r.Run(5 * interval)
 	r.expect(10, 20, 0, 10)
 	r.expectEvents(event.RemoteSegmentDeleted, 0, "")
 	isReport := func(e event.Event) bool { return e.Kind == event.RemoteStoreUnmarked }
-	if !slices.ContainsFunc(r.events, isReport) || !r.m.Measure().StoreFailing {
+	if !slices.ContainsFunc(r.Events, isReport) || !r.m.Measure().StoreFailing {
 		t.Error("the store is not reported")
 	}
 	mount()
-	r.run(5 * interval)
+	r.Run(5 * interval)
 	if r.expect(10, 30, 10, 20); r.m.Measure().StoreFailing {
 		t.Error("the right store is reported")
 	}
@@ -294,7 +294,7 @@ func TestStoreGetsItsMarkerBackOnlyIfItHasASegment(t *testing.T) {
 func TestEmptyStoreGetsNoMarkerEvenAfterAllSegmentsAreDeleted(t *testing.T) {
 	r := filled(t, 1)
 	r.deleteRecords(10)
-	r.run(3 * r.m.grace())
+	r.Run(3 * r.m.grace())
 	r.bucket.RemoveObject(r.markerKey())
 	r.restart()
 	r.produce(10)
@@ -314,7 +314,7 @@ func TestNewLeaderCopiesNothingIntoAStoreThatLacksItsEarlierSegments(t *testing.
 		r.settle()
 		isReport := func(e event.Event) bool { return e.Kind == event.RemoteStoreMismatch }
 		got := r.log().LocalStartOffset()
-		if got != want || slices.ContainsFunc(r.events, isReport) != (removed == 2) {
+		if got != want || slices.ContainsFunc(r.Events, isReport) != (removed == 2) {
 			t.Errorf("without %d of 2 segments: local start %d", removed, got)
 		}
 	}
@@ -324,11 +324,11 @@ func TestStopCancelsRequestsAndBeginsNoOthers(t *testing.T) {
 	r := filled(t, 1)
 	hang := r.bucket.Inject(simstore.Fault{Kind: simstore.Hang, Ops: simstore.OpPut})
 	r.produce(10)
-	r.until("the upload has begun", func() bool { return hang.Effects() > 0 })
+	r.Until("the upload has begun", func() bool { return hang.Effects() > 0 })
 	r.m.Stop()
-	r.run(timeout / 2)
+	r.Run(timeout / 2)
 	before, open := r.bucket.Stats(), len(r.m.store.requests)
-	if r.run(time.Minute); r.bucket.Stats() != before || open > 0 {
+	if r.Run(time.Minute); r.bucket.Stats() != before || open > 0 {
 		t.Errorf("%d requests were open; %+v, then %+v", open, before, r.bucket.Stats())
 	}
 }
@@ -343,7 +343,7 @@ func TestBacklogIsCopiedAndDeletedWithoutWaitingForTheNextTick(t *testing.T) {
 		t.Fatalf("local start %d", got)
 	}
 	r.deleteRecords(end)
-	r.elect(topicID, 1)
+	r.Elect(topicID, 1)
 	r.settle()
 	r.expect(end, end)
 }
@@ -355,7 +355,7 @@ func TestCopyWhoseRecordsExpireDuringAnOutageIsAbandoned(t *testing.T) {
 	r.settle()
 	r.deleteRecords(20)
 	outage.Heal()
-	r.run(4 * r.m.grace())
+	r.Run(4 * r.m.grace())
 	if r.expectOnlyMarker(); r.partition().copier.attempt != nil || len(r.m.janitor.abandoned) > 0 {
 		t.Error("the broker still knows the copy")
 	}
@@ -379,13 +379,13 @@ func TestCopyContinuesAsSoonAsTheMetadataTopicHasALeaderAgain(t *testing.T) {
 		Kind: simstore.Slow, Ops: simstore.OpPut, Delay: interval / 2,
 	})
 	r.produce(10)
-	r.until("the upload has begun", func() bool { return slow.Effects() > 0 })
-	r.elect(metadataID, metadata.NoLeader)
-	r.run(10 * interval)
+	r.Until("the upload has begun", func() bool { return slow.Effects() > 0 })
+	r.Elect(metadataID, metadata.NoLeader)
+	r.Run(10 * interval)
 	r.expect(0, 10, 0, 10)
-	r.elect(metadataID, 1)
-	r.m.Apply(r.image, &metadata.Delta{Topics: []string{metadataTopic}})
-	if r.run(50 * time.Millisecond); r.m.shards[0].reads.failures > 0 {
+	r.Elect(metadataID, 1)
+	r.m.Apply(r.Image, &metadata.Delta{Topics: []string{metadataTopic}})
+	if r.Run(50 * time.Millisecond); r.m.shards[0].reads.failures > 0 {
 		t.Error("the shard waits for the end of its backoff")
 	}
 	r.settle()
@@ -402,7 +402,7 @@ func TestInterruptedReadBackContinuesWhereItWas(t *testing.T) {
 			r.reconfigure()
 			r.produce(10)
 			r.settle()
-			r.elect(topicID, 2)
+			r.Elect(topicID, 2)
 			r.settle()
 		}
 		var positions []int64
@@ -411,14 +411,14 @@ func TestInterruptedReadBackContinuesWhereItWas(t *testing.T) {
 				return
 			}
 			if positions = append(positions, d.Pos/batchSize); len(positions) == 2 {
-				r.loop.After(interval/2, r.bucket.Inject(simstore.Fault{Kind: simstore.Reject}).Heal)
+				r.Loop.After(interval/2, r.bucket.Inject(simstore.Fault{Kind: simstore.Reject}).Heal)
 			}
 		})
 		if r.logConfig.LocalRetentionBytes = 1; !isFollower {
 			r.produce(10)
 		}
 		r.reconfigure()
-		r.run(10 * interval)
+		r.Run(10 * interval)
 		if r.expect(0, 20, 0, 10); len(positions) < 5 ||
 			!slices.Equal(positions[:5], []int64{0, 2, 4, 6, 8}) {
 			t.Errorf("follower %t: downloads at the batches %v", isFollower, positions)

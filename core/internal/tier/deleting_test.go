@@ -37,7 +37,7 @@ func TestRetentionBytesCountsEachByteOfBothTiersOnce(t *testing.T) {
 
 func TestRetentionMsDeletesTheSegmentsWhoseNewestRecordIsOlder(t *testing.T) {
 	r := filled(t, 1)
-	r.world.JumpWallClocks(time.Hour)
+	r.World.JumpWallClocks(time.Hour)
 	r.produce(10)
 	r.logConfig.RetentionMs = time.Minute.Milliseconds()
 	r.reconfigure()
@@ -52,7 +52,7 @@ func TestSegmentIsDeletedOnlyIfAllOfItIsBelowTheLogStart(t *testing.T) {
 	r.expect(9, 20, 0, 10)
 	r.expectRead(9, 20)
 	r.deleteRecords(20)
-	r.run(3 * r.m.grace())
+	r.Run(3 * r.m.grace())
 	r.expectOnlyMarker()
 }
 
@@ -61,11 +61,11 @@ func TestObjectsOfARecentCopyAreDeletedTwice(t *testing.T) {
 	for age, want := range map[time.Duration]int64{0: 2, time.Minute: 1} {
 		r := newRig(t)
 		r.produce(11)
-		r.until("the segment is remote", func() bool { return r.log().LocalStartOffset() == 10 })
-		r.run(age)
+		r.Until("the segment is remote", func() bool { return r.log().LocalStartOffset() == 10 })
+		r.Run(age)
 		r.deleteRecords(10)
-		r.until("it is deleted", func() bool { return len(r.logKeys()) == 0 })
-		if r.run(r.m.grace() - interval); r.meter().DeleteRequests != 1 {
+		r.Until("it is deleted", func() bool { return len(r.logKeys()) == 0 })
+		if r.Run(r.m.grace() - interval); r.meter().DeleteRequests != 1 {
 			t.Errorf("age %v: the second deletion does not wait", age)
 		}
 		r.settle()
@@ -98,7 +98,7 @@ func TestDisabledTieringDeletesTheRemoteSegmentsOnlyIfTheTopicSaysSo(t *testing.
 		r := filled(t, 2)
 		r.logConfig.Tiered, r.topic.DeleteOnDisable = false, deletes
 		r.reconfigure()
-		r.run(2 * r.m.grace())
+		r.Run(2 * r.m.grace())
 		if deletes {
 			r.expectOnlyMarker()
 			r.expectEvents(event.RemoteSegmentDeleted, 2, turnedOff)
@@ -112,8 +112,8 @@ func TestDeletedTopicLeavesNoObjectAndKeepsItsCounters(t *testing.T) {
 	r := filled(t, 2)
 	r.expectRead(0, 1)
 	before := r.meter()
-	r.apply(&metadata.RemoveTopicRecord{TopicID: topicID})
-	r.run(3 * r.m.grace())
+	r.Apply(&metadata.RemoveTopicRecord{TopicID: topicID})
+	r.Run(3 * r.m.grace())
 	r.expectOnlyMarker()
 	r.expectEvents(event.RemoteSegmentDeleted, 2, topicDeleted)
 	m := r.m.Measure()
@@ -127,8 +127,8 @@ func TestDeletedTopicLeavesNoObjectAndKeepsItsCounters(t *testing.T) {
 func TestImageThatLacksATopicProvesItsDeletionOnlyIfItIsNewer(t *testing.T) {
 	for offset, isDeleted := range map[int64]bool{99: false, 100: true, 1 << 60: false} {
 		r := filled(t, 1) // its records were written at offset 100
-		r.image.SetOffset(offset, 1)
-		r.must(r.image.Apply(&metadata.RemoveTopicRecord{TopicID: topicID}))
+		r.Image.SetOffset(offset, 1)
+		r.Must(r.Image.Apply(&metadata.RemoveTopicRecord{TopicID: topicID}))
 		r.restart()
 		if r.settle(); (len(r.logKeys()) == 0) != isDeleted {
 			t.Errorf("at offset %d the store has %v", offset, r.logKeys())
@@ -160,16 +160,16 @@ func TestLogStartPassesAGapOnlyIfTheStoreLacksItsRecords(t *testing.T) {
 // Apache Kafka's records lack the offset at which their topic existed.
 func TestSegmentsOfKafkaGoAtOnceIfTheBrokerSeesTheirTopicDeleted(t *testing.T) {
 	r := newRig(t)
-	r.image.SetOffset(0, 1)
+	r.Image.SetOffset(0, 1)
 	r.produce(11)
 	r.settle()
-	r.image.SetOffset(200, 1)
-	r.apply(&metadata.RemoveTopicRecord{TopicID: topicID})
+	r.Image.SetOffset(200, 1)
+	r.Apply(&metadata.RemoveTopicRecord{TopicID: topicID})
 	if r.settle(); len(r.logKeys()) != 1 {
 		t.Fatal("the segment is deleted without evidence")
 	}
 	r.m.ticker.Stop()
-	r.m.Apply(r.image, &metadata.Delta{Deleted: []metadata.TopicRef{{Name: "t", ID: topicID}}})
+	r.m.Apply(r.Image, &metadata.Delta{Deleted: []metadata.TopicRef{{Name: "t", ID: topicID}}})
 	if r.settle(); len(r.logKeys()) > 0 {
 		t.Error("the segment is kept")
 	}
@@ -180,13 +180,13 @@ func TestTopicThatIsDeletedDuringACopyAndAnOutageLeavesNoObject(t *testing.T) {
 	lost := r.bucket.Inject(simstore.Fault{Kind: simstore.LoseResponse, Ops: simstore.OpPut})
 	denied := r.bucket.Inject(simstore.Fault{Kind: simstore.Reject, Ops: simstore.OpDelete})
 	r.produce(10)
-	r.until("the upload has begun", func() bool { return lost.Effects() > 0 })
-	if r.apply(&metadata.RemoveTopicRecord{TopicID: topicID}); r.isUploading() {
+	r.Until("the upload has begun", func() bool { return lost.Effects() > 0 })
+	if r.Apply(&metadata.RemoveTopicRecord{TopicID: topicID}); r.isUploading() {
 		t.Error("the upload is not canceled")
 	}
 	r.settle()
 	denied.Heal()
-	r.run(4 * r.m.grace())
+	r.Run(4 * r.m.grace())
 	if r.expectOnlyMarker(); r.m.Measure().Deleted.DeleteErrors == 0 ||
 		len(r.m.janitor.abandoned) > 0 {
 		t.Errorf("%+v, abandoned %v", r.m.Measure().Deleted, r.m.janitor.abandoned)
@@ -202,11 +202,11 @@ func TestDeposedLeaderDeletesNothingThatWaitedForASlot(t *testing.T) {
 	r.m.expirers.acquire(func() {})
 	r.deleteRecords(10)
 	r.settle()
-	r.elect(topicID, 2)
+	r.Elect(topicID, 2)
 	r.m.expirers.release()
 	r.settle()
 	r.expect(10, 20, 0, 10)
-	r.elect(topicID, 1)
+	r.Elect(topicID, 1)
 	r.settle()
 	r.expect(10, 20, 10)
 }

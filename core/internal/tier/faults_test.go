@@ -51,11 +51,11 @@ func TestNoFaultOrElectionDuringATaskLosesARecordOrLeavesAnObject(t *testing.T) 
 			}
 			r.partition().refresh()
 			for range rapid.IntRange(0, 100).Draw(t, "steps") {
-				r.world.Step()
+				r.World.Step()
 			}
 			switch rapid.IntRange(0, 3).Draw(t, "fault") {
 			case 0:
-				r.elect(topicID, 2)
+				r.Elect(topicID, 2)
 			case 1:
 				r.metadataErr = kerr.NetworkException
 			case 2:
@@ -63,14 +63,14 @@ func TestNoFaultOrElectionDuringATaskLosesARecordOrLeavesAnObject(t *testing.T) 
 			case 3:
 				r.bucket.Inject(simstore.Fault{Kind: rapid.SampledFrom(kinds).Draw(t, "kind")})
 			}
-			r.run(time.Duration(rapid.IntRange(0, 30).Draw(t, "lasts")) * interval / 10)
+			r.Run(time.Duration(rapid.IntRange(0, 30).Draw(t, "lasts")) * interval / 10)
 			r.bucket.HealAll()
 			r.metadataErr, r.writeErr = nil, nil
-			if !r.replicas.Partition(tiered).IsLeader() {
-				r.elect(topicID, 1)
+			if !r.Replicas.Partition(tiered).IsLeader() {
+				r.Elect(topicID, 1)
 			}
 		}
-		r.run(4 * r.m.grace())
+		r.Run(4 * r.m.grace())
 		r.expectAtRest()
 	})
 }
@@ -83,7 +83,7 @@ func TestCopySurvivesABadResponseToAnyRequestForItsMetadata(t *testing.T) {
 			requests := 0
 			r.m.needs.Send = func(to int32, req kmsg.Request, done func(kmsg.Response, error)) {
 				if requests++; requests == bad+1 {
-					r.loop.After(0, func() { done(req.ResponseKind(), err) })
+					r.Loop.After(0, func() { done(req.ResponseKind(), err) })
 					return
 				}
 				r.serve(to, req, done)
@@ -98,7 +98,7 @@ func TestCopySurvivesABadResponseToAnyRequestForItsMetadata(t *testing.T) {
 func TestForeignRecordInTheMetadataTopicIsReportedAndStopsNoCopy(t *testing.T) {
 	r := filled(t, 1)
 	foreign := r.batch(record.BatchOptions{ProducerID: record.NoProducerID}, batchSize)
-	r.produceBatch(event.Partition{Topic: metadataTopic}, foreign)
+	r.ProduceBatch(event.Partition{Topic: metadataTopic}, foreign)
 	r.produce(10)
 	r.settle()
 	r.expect(0, 20, 0, 10)

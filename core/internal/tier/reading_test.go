@@ -24,7 +24,7 @@ func unevenLog(t *testing.T, changes ...func(*rig)) *rig {
 		size := []int{150, 256, 1400, 150, 400, 512, 200}[i%7]
 		r.append(r.batch(record.BatchOptions{ProducerID: record.NoProducerID}, size))
 	}
-	r.until("the segments are remote", func() bool { return r.log().LocalStartOffset() >= 70 })
+	r.Until("the segments are remote", func() bool { return r.log().LocalStartOffset() >= 70 })
 	r.settle()
 	return r
 }
@@ -56,7 +56,7 @@ func TestRemoteReadReturnsTheLogsBatchesWithinItsLimits(t *testing.T) {
 	})
 	for _, r := range slices.Repeat(rigs, 2) { // the second read follows an idle time
 		r.expectRead(0, 60)
-		if r.run(dropAfter + 2*interval); r.m.Measure().CacheBytes != 0 || len(r.m.cache.segments) > 0 {
+		if r.Run(dropAfter + 2*interval); r.m.Measure().CacheBytes != 0 || len(r.m.cache.segments) > 0 {
 			t.Errorf("an idle cache keeps %d bytes", r.m.Measure().CacheBytes)
 		}
 	}
@@ -86,7 +86,7 @@ func TestSequentialReaderWaitsOnlyForItsFirstBlockIfAReaderThreadIsIdle(t *testi
 		})
 		r.expectRead(0, 1)
 		for o := int64(1); o < 30; o++ {
-			r.run(50 * time.Millisecond)
+			r.Run(50 * time.Millisecond)
 			got, err := r.partition().Read(from(o), false)
 			if got.Release(); err != nil {
 				waits++
@@ -106,7 +106,7 @@ func TestLoadsAreBoundedByTheReadersAndTheQueue(t *testing.T) {
 		if _, err := r.partition().Read(from(offset), false); err != storage.ErrPending {
 			t.Errorf("offset %d: %v", offset, err)
 		}
-		r.run(time.Millisecond)
+		r.Run(time.Millisecond)
 	}
 	if m := r.m.Measure(); m.PendingReads != 2 || m.Topics[0].FetchRequests != 1 {
 		t.Errorf("%+v", m)
@@ -116,11 +116,11 @@ func TestLoadsAreBoundedByTheReadersAndTheQueue(t *testing.T) {
 func TestWaitingFetchEndsWithItsLoad(t *testing.T) {
 	r := filled(t, 1, func(r *rig) { r.dynamic.FetchWait = time.Minute })
 	size := -1
-	r.replicas.Fetch(replica.FetchParams{
+	r.Replicas.Fetch(replica.FetchParams{
 		ReplicaID: -1, MinBytes: 1, MaxBytes: batchSize,
 		Entries: []replica.FetchEntry{replica.NewFetchEntry(tiered, 3, batchSize)},
 	}, func(parts []wire.FetchPartition, release func()) { size = parts[0].RecordsLen; release() })
-	if r.run(50 * time.Millisecond); size != batchSize {
+	if r.Run(50 * time.Millisecond); size != batchSize {
 		t.Errorf("the response has %d bytes", size)
 	}
 }
@@ -172,7 +172,7 @@ func TestRemoteReadListsTheAbortedTransactionsWhereverTheirMarkersAre(t *testing
 		r.append(r.batch(record.BatchOptions{ProducerID: producer, Transactional: true}, batchSize))
 	}
 	end := func(producer int64, commit bool) {
-		r.append(record.BuildMarker(producer, 0, record.Marker{Commit: commit}, r.loop.UnixMilli()))
+		r.append(record.BuildMarker(producer, 0, record.Marker{Commit: commit}, r.Loop.UnixMilli()))
 	}
 	r.produce(1)
 	begin(1)
@@ -192,7 +192,7 @@ func TestRemoteReadListsTheAbortedTransactionsWhereverTheirMarkersAre(t *testing
 		for _, a := range aborted {
 			got = append(got, a.ProducerID)
 		}
-		if err != nil || !slices.Equal(got, want) || !r.replicas.Partition(tiered).IsRemote(offset) {
+		if err != nil || !slices.Equal(got, want) || !r.Replicas.Partition(tiered).IsRemote(offset) {
 			t.Errorf("offset %d: producers %v, want %v; %v", offset, got, want, err)
 		}
 	}
@@ -218,11 +218,11 @@ func TestSearchByTimestampFindsTheFirstRemoteRecordThatIsNotOlder(t *testing.T) 
 			want = replica.ListOffsetResult{Timestamp: -1, Offset: -1, LeaderEpoch: -1}
 		}
 		got := r.findTimestamp(b.MaxTimestamp(), 0)
-		if r.run(50 * time.Millisecond); *got != want {
+		if r.Run(50 * time.Millisecond); *got != want {
 			t.Errorf("the timestamp of offset %d: %+v, want %+v", offset, *got, want)
 		}
 	}
-	if r.run(time.Minute); len(r.partition().waiters) > 0 {
+	if r.Run(time.Minute); len(r.partition().waiters) > 0 {
 		t.Error("a search is still listed")
 	}
 }
@@ -241,13 +241,13 @@ func TestSearchThatWaitsForTheStoreEndsWithItsTimeoutOrItsRole(t *testing.T) {
 		r.bucket.Inject(simstore.Fault{Kind: simstore.Hang})
 		r.m.cfg.RequestTimeout = time.Hour
 		got := r.findTimestamp(0, c.limit)
-		if r.run(c.lasts - time.Millisecond); got.Err != storage.ErrPending {
+		if r.Run(c.lasts - time.Millisecond); got.Err != storage.ErrPending {
 			t.Errorf("%+v: ends early with %v", c, got.Err)
 		}
 		if c.leader != 1 {
-			r.elect(topicID, c.leader)
+			r.Elect(topicID, c.leader)
 		}
-		if r.run(time.Millisecond); got.Err != c.want {
+		if r.Run(time.Millisecond); got.Err != c.want {
 			t.Errorf("%+v: %v", c, got.Err)
 		}
 	}
@@ -259,9 +259,9 @@ func TestRestartedLeaderTellsNoCopiedEndBeforeItHasReadTheMetadata(t *testing.T)
 	r.restart()
 	var ends []int64
 	r.partition().CopiedEnd(time.Minute, func(end int64, _ error) { ends = append(ends, end) })
-	r.run(timeout / 2)
+	r.Run(timeout / 2)
 	r.metadataErr = nil
-	if r.run(2 * time.Minute); !slices.Equal(ends, []int64{20}) {
+	if r.Run(2 * time.Minute); !slices.Equal(ends, []int64{20}) {
 		t.Errorf("the copied end is %v", ends)
 	}
 }
@@ -281,7 +281,7 @@ func TestSearchFailsIfItsSegmentCannotBeRead(t *testing.T) {
 		r := filled(t, 1)
 		r.bucket.RemoveObject(strings.TrimSuffix(r.logKeys()[0], ".log") + suffix)
 		got := r.findTimestamp(0, 0)
-		if r.run(interval); got.Err != kerr.KafkaStorageError {
+		if r.Run(interval); got.Err != kerr.KafkaStorageError {
 			t.Errorf("without %s: %+v", suffix, *got)
 		}
 	}
@@ -293,7 +293,7 @@ func TestIndexCacheKeepsTheMostRecentlyUsedThatFit(t *testing.T) {
 	r.dynamic.IndexCacheBytes = 2 * r.m.cache.indexBytes
 	r.reconfigure()
 	for _, offset := range []int64{10, 0, 20} {
-		r.run(time.Millisecond)
+		r.Run(time.Millisecond)
 		r.expectRead(offset, offset+1)
 	}
 	var kept []int64
@@ -317,24 +317,24 @@ func TestFullCacheServesANewReaderOnceMemoryIsFree(t *testing.T) {
 		for o := int64(0); o < 60; o += 10 { // loads the indexes
 			r.m.cache.needIndex(r.m.cache.open(r.partition().view().chain[o/10].segment, r.partition()))
 		}
-		r.run(interval)
+		r.Run(interval)
 		offset := int64(-2)
 		for r.m.Measure().PendingReads == 0 && offset < 58 {
 			offset += 2
 			r.partition().Read(from(offset), false)
-			if r.run(5 * time.Millisecond); c.holds {
+			if r.Run(5 * time.Millisecond); c.holds {
 				got, _ := r.partition().Read(from(offset), false)
 				held = append(held, got)
 			}
 		}
-		r.run(c.waits)
+		r.Run(c.waits)
 		if m := r.m.Measure(); m.PendingReads != 1 || m.CacheBytes > m.CacheLimit {
 			t.Fatalf("%s: at offset %d: %+v", name, offset, m)
 		}
 		for i := range held {
 			held[i].Release()
 		}
-		r.run(map[bool]time.Duration{true: 10 * time.Millisecond, false: unreadGrace}[c.holds])
+		r.Run(map[bool]time.Duration{true: 10 * time.Millisecond, false: unreadGrace}[c.holds])
 		if got, err := r.partition().Read(from(offset), false); err != nil || got.Len != batchSize {
 			t.Errorf("%s: %d bytes, %v", name, got.Len, err)
 		}
@@ -344,12 +344,12 @@ func TestFullCacheServesANewReaderOnceMemoryIsFree(t *testing.T) {
 // refetch replaces the log from an offset on with later batches, as a follower of a compacted topic
 // gets them.
 func (r *rig) refetch(end int64, batches []record.Batch) {
-	r.elect(topicID, 2)
-	r.log().TruncateTo(end, r.must)
+	r.Elect(topicID, 2)
+	r.log().TruncateTo(end, r.Must)
 	r.settle()
 	for _, b := range batches {
-		_, err := r.log().AppendAsFollower(slices.Clone(b), nil, r.must)
-		r.must(err)
+		_, err := r.log().AppendAsFollower(slices.Clone(b), nil, r.Must)
+		r.Must(err)
 	}
 	r.settle()
 }
@@ -357,7 +357,7 @@ func (r *rig) refetch(end int64, batches []record.Batch) {
 func TestFollowerOfACompactedLogLearnsItsEpochsFromTheStore(t *testing.T) {
 	r := newRig(t, keepsLocalSegments)
 	r.produce(25)
-	r.elect(topicID, 1)
+	r.Elect(topicID, 1)
 	r.produce(16)
 	r.settle()
 	outage := r.bucket.Inject(simstore.Fault{Kind: simstore.Unavailable})
@@ -379,7 +379,7 @@ func TestReadAheadGrowsFromOneBlockToFour(t *testing.T) {
 	r := filled(t, 2, func(r *rig) { r.dynamic.Readers = 8 })
 	for _, step := range []struct{ offset, blocks int64 }{{0, 2}, {2, 5}, {4, 7}} {
 		r.expectRead(step.offset, step.offset+1)
-		if r.run(interval); int64(len(r.m.cache.blocks)) != step.blocks {
+		if r.Run(interval); int64(len(r.m.cache.blocks)) != step.blocks {
 			t.Errorf("after offset %d the cache has %d blocks", step.offset, len(r.m.cache.blocks))
 		}
 	}

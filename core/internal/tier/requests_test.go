@@ -20,7 +20,7 @@ func idleRig(t *testing.T) *rig {
 func (r *rig) put(size int) (err error) {
 	ended := false
 	r.m.store.put("k", disk.Body{Bytes: make([]byte, size)}, func(e error) { err, ended = e, true })
-	r.until("the request ends", func() bool { return ended })
+	r.Until("the request ends", func() bool { return ended })
 	return err
 }
 
@@ -46,7 +46,7 @@ func TestOnlyATransientErrorIsRetriedAndNoneDuringAnOutage(t *testing.T) {
 			}
 		}
 		fault.Heal()
-		r.must(r.put(1))
+		r.Must(r.put(1))
 		r.expectEvents(event.RemoteStoreFailing, 1, "writing k")
 		r.expectEvents(event.RemoteStoreRecovered, 1, "")
 	}
@@ -55,7 +55,7 @@ func TestOnlyATransientErrorIsRetriedAndNoneDuringAnOutage(t *testing.T) {
 func TestRequestThatMakesProgressDoesNotTimeOut(t *testing.T) {
 	r := idleRig(t)
 	r.bucket.Inject(simstore.Fault{Kind: simstore.Trickle, BytesPerSecond: 1000})
-	r.must(r.put(10_000))
+	r.Must(r.put(10_000))
 	r.bucket.Inject(simstore.Fault{Kind: simstore.Hang})
 	if err := r.put(10_000); !errors.Is(err, errTimedOut) {
 		t.Errorf("a request that stalls in the end: %v", err)
@@ -68,7 +68,7 @@ func TestWholeObjectIsReadWhateverItsSize(t *testing.T) {
 		want := bytes.Repeat([]byte("abcdefg"), size)[:size]
 		r.bucket.SetObject("k", want)
 		got := []byte("no result")
-		r.m.store.getAll("k", func(b []byte, err error) { got = b; r.must(err) })
+		r.m.store.getAll("k", func(b []byte, err error) { got = b; r.Must(err) })
 		if r.settle(); !bytes.Equal(got, want) {
 			t.Errorf("%d of %d bytes", len(got), size)
 		}
@@ -81,7 +81,7 @@ func TestOutageOfAnOperationThatIsNotRepeatedEnds(t *testing.T) {
 		r.bucket.Inject(simstore.Fault{Kind: simstore.Reject, Ops: op})
 		r.m.store.delete("k", func(error) {})
 		_ = r.put(1) // one of the two fails
-		r.run(interval)
+		r.Run(interval)
 		r.expectEvents(event.RemoteStoreRecovered, 0, "")
 		r.settle()
 		r.expectEvents(event.RemoteStoreRecovered, 1, "")
@@ -111,18 +111,18 @@ func TestSlotsStartJobsInOrderUpToTheirSize(t *testing.T) {
 func TestTableFollowsAMetadataTopicThatLosesOrDeletesRecords(t *testing.T) {
 	for _, nodeID := range []int32{1, 3} { // it reads locally, or through requests
 		r := filled(t, 2, func(r *rig) { r.cfg.NodeID = nodeID })
-		log := r.replicas.Partition(event.Partition{Topic: metadataTopic}).Log()
-		r.elect(metadataID, 2)
-		log.TruncateTo(2, r.must)
+		log := r.Replicas.Partition(event.Partition{Topic: metadataTopic}).Log()
+		r.Elect(metadataID, 2)
+		log.TruncateTo(2, r.Must)
 		r.settle()
-		r.elect(metadataID, 1)
+		r.Elect(metadataID, 1)
 		if r.settle(); r.segments != 1 {
 			t.Errorf("node %d: %d segments after a truncation", nodeID, r.segments)
 		}
 		r.produce(10)
 		r.settle()
-		r.replicas.Partition(event.Partition{Topic: metadataTopic}).AdvanceLogStart(2)
-		r.run(10 * time.Second) // for the checkpoint
+		r.Replicas.Partition(event.Partition{Topic: metadataTopic}).AdvanceLogStart(2)
+		r.Run(10 * time.Second) // for the checkpoint
 		r.restart()
 		if r.settle(); r.segments != 1 || r.partition().remote().segments[0].Start != 20 {
 			t.Errorf("node %d: %d segments after retention", nodeID, r.segments)
@@ -138,10 +138,10 @@ func TestLargeUploadHasAFurtherTimeoutForEach32MiB(t *testing.T) {
 		done func(error)) disk.Cancel {
 		return to.Put("k", disk.Body{Bytes: []byte{1}}, done)
 	}, func(e error) { err = e })
-	if r.run(3*timeout - interval); err != nil {
+	if r.Run(3*timeout - interval); err != nil {
 		t.Errorf("too early: %v", err)
 	}
-	if r.run(2 * interval); !errors.Is(err, errTimedOut) {
+	if r.Run(2 * interval); !errors.Is(err, errTimedOut) {
 		t.Errorf("after three timeouts: %v", err)
 	}
 }
@@ -151,7 +151,7 @@ func TestRequestThatIsCanceledBetweenTwoTriesIsNotSentAgain(t *testing.T) {
 	fault := r.bucket.Inject(simstore.Fault{Kind: simstore.Unavailable})
 	var err error
 	cancel := r.m.store.put("k", disk.Body{Bytes: []byte{1}}, func(e error) { err = e })
-	r.run(firstBackoff / 2)
+	r.Run(firstBackoff / 2)
 	cancel()
 	if r.settle(); !errors.Is(err, disk.ErrCanceled) || fault.Effects() != 1 {
 		t.Errorf("%v after %d tries", err, fault.Effects())

@@ -85,7 +85,7 @@ func TestLeaderRestoresFollowersOnlyFromASegmentThatReachesItsDisk(t *testing.T)
 
 func (r *rig) expectLeads(logStart, logEnd int64) {
 	r.Helper()
-	p, log := r.replicas.Partition(tiered), r.log()
+	p, log := r.Replicas.Partition(tiered), r.log()
 	if !p.IsLeader() || log.LogStartOffset() != logStart || log.LogEndOffset() != logEnd {
 		r.Fatalf("%v with offsets %d to %d, want the leader with %d to %d", p.Role(),
 			log.LogStartOffset(), log.LogEndOffset(), logStart, logEnd)
@@ -95,7 +95,7 @@ func (r *rig) expectLeads(logStart, logEnd int64) {
 func TestLeaderThatLostItsLogContinuesAfterTheStoreWithItsProducers(t *testing.T) {
 	r := newRig(t)
 	r.produce(15)
-	r.elect(topicID, 1)
+	r.Elect(topicID, 1)
 	r.append(r.batch(record.BatchOptions{ProducerID: 7}, batchSize))
 	r.produce(15)
 	r.settle()
@@ -105,7 +105,7 @@ func TestLeaderThatLostItsLogContinuesAfterTheStoreWithItsProducers(t *testing.T
 	r.expectLeads(10, 30)
 	r.expectEvents(event.RemoteLogResumed, 1, "continues after the last remote segment")
 	r.expectRead(10, 30)
-	if producers, err := r.replicas.Producers(tiered); len(producers) != 1 ||
+	if producers, err := r.Replicas.Producers(tiered); len(producers) != 1 ||
 		r.log().EpochAt(14) != 0 {
 		t.Errorf("producers %v, %v; epochs %v", producers, err, r.log().Epochs())
 	}
@@ -115,7 +115,7 @@ func TestResumedLeaderReportsATransactionThatLostItsMarker(t *testing.T) {
 	r := newRig(t)
 	r.append(r.batch(record.BatchOptions{ProducerID: 7, Transactional: true}, batchSize))
 	r.produce(10)
-	r.append(record.BuildMarker(7, 0, record.Marker{Commit: true}, r.loop.UnixMilli()))
+	r.append(record.BuildMarker(7, 0, record.Marker{Commit: true}, r.Loop.UnixMilli()))
 	r.settle()
 	r.restart("t-0")
 	r.expectLeads(0, 10)
@@ -125,7 +125,7 @@ func TestResumedLeaderReportsATransactionThatLostItsMarker(t *testing.T) {
 func TestEmptyLeaderSkipsTheOffsetsOfDeletedSegments(t *testing.T) {
 	r := filled(t, 2)
 	r.deleteRecords(20)
-	r.run(3 * r.m.grace())
+	r.Run(3 * r.m.grace())
 	r.restart("t-0")
 	r.expectLeads(20, 20)
 	r.expectEvents(event.RemoteLogResumed, 1, "are deleted")
@@ -151,7 +151,7 @@ func TestElectedReplicaWaitsForTheStoreUntilItsTimeout(t *testing.T) {
 				r := filled(t, 2)
 				remedy := c.obstruct(r)
 				r.restart("t-0")
-				if r.run(r.dynamic.ResumeTimeout - 4*time.Second); !r.replicas.Partition(tiered).IsResuming() {
+				if r.Run(r.dynamic.ResumeTimeout - 4*time.Second); !r.Replicas.Partition(tiered).IsResuming() {
 					t.Fatal("the replica does not wait")
 				}
 				r.expectEvents(event.RemoteResumeWaiting, 1, c.obstacle)
@@ -161,7 +161,7 @@ func TestElectedReplicaWaitsForTheStoreUntilItsTimeout(t *testing.T) {
 					r.expectLeads(0, 20)
 					return
 				}
-				r.run(5 * time.Second)
+				r.Run(5 * time.Second)
 				r.expectLeads(0, c.end)
 				r.expectEvents(event.RemoteLogResumed, 1, c.caveat)
 			})
@@ -174,8 +174,8 @@ func TestUncleanLeaderContinuesAfterTheStoreOnlyIfItsLogEndsEarlier(t *testing.T
 		r := newRig(t, keepsLocalSegments)
 		r.produce(31)
 		r.settle()
-		r.elect(topicID, 2)
-		r.log().TruncateTo(end, r.must)
+		r.Elect(topicID, 2)
+		r.log().TruncateTo(end, r.Must)
 		r.settle()
 		r.electUncleanly()
 		r.settle()
@@ -189,5 +189,5 @@ func TestUncleanLeaderContinuesAfterTheStoreOnlyIfItsLogEndsEarlier(t *testing.T
 func (r *rig) electUncleanly() {
 	change := metadata.NewPartitionChange(topicID, 0)
 	change.Leader, change.LeaderRecoveryState = 1, 1
-	r.apply(change)
+	r.Apply(change)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/testbroker"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/quota"
 	"github.com/lockstep/lockstep/core/record"
@@ -37,7 +38,7 @@ var (
 // rig is a Manager on the leader of the tiered topic t and of the metadata topic. A segment has ten
 // batches of one record, and local retention keeps only the active segment.
 type rig struct {
-	*testBroker
+	*testbroker.Broker
 	m      *Manager
 	bucket *simstore.Bucket
 	cfg    Config
@@ -51,10 +52,10 @@ type rig struct {
 	batches     []record.Batch
 }
 
-func newRig(t fataler, changes ...func(*rig)) *rig {
-	r := &rig{testBroker: newTestBroker(t), logConfig: storage.DefaultLogConfig()}
-	r.bucket = simstore.New(r.world, 1, simstore.Options{MaxLatency: 2 * time.Millisecond})
-	r.env.Store, r.env.Memory.RemoteReads = r.bucket.Client(r.loop), cacheBytes
+func newRig(t testbroker.T, changes ...func(*rig)) *rig {
+	r := &rig{Broker: testbroker.New(t), logConfig: storage.DefaultLogConfig()}
+	r.bucket = simstore.New(r.World, 1, simstore.Options{MaxLatency: 2 * time.Millisecond})
+	r.Env.Store, r.Env.Memory.RemoteReads = r.bucket.Client(r.Loop), cacheBytes
 	c := &r.logConfig
 	c.Tiered, c.SegmentBytes, c.IndexIntervalBytes, c.RetentionMs = true, segmentSize, 1, -1
 	c.LocalRetentionBytes, c.LocalRetentionMs = 1, -1
@@ -73,10 +74,10 @@ func newRig(t fataler, changes ...func(*rig)) *rig {
 	for _, change := range changes {
 		change(r)
 	}
-	r.image.SetOffset(100, 1)
+	r.Image.SetOffset(100, 1)
 	r.start()
-	r.createTopic("t", topicID, 1)
-	r.run(interval)
+	r.CreateTopic("t", topicID, 1)
+	r.Run(interval)
 	return r
 }
 
@@ -93,19 +94,19 @@ func (r *rig) start() {
 		}
 		return r.logConfig
 	}
-	r.open(cfg)
-	r.m = New(r.env, r.cfg, Needs{
-		Image: func() *metadata.Image { return r.image }, Replicas: r.replicas, Send: r.serve,
+	r.Open(cfg)
+	r.m = New(r.Env, r.cfg, Needs{
+		Image: func() *metadata.Image { return r.Image }, Replicas: r.Replicas, Send: r.serve,
 		SetSegments: func(n int) { r.segments = n }, MetadataTopic: metadataTopic,
 		Create: func() {
-			if r.metadataErr != nil || r.image.Topic(metadataTopic) != nil {
+			if r.metadataErr != nil || r.Image.Topic(metadataTopic) != nil {
 				return
 			}
-			r.must(r.image.Apply(&metadata.TopicRecord{Name: metadataTopic, TopicID: metadataID}))
-			r.must(r.image.Apply(&metadata.PartitionRecord{
+			r.Must(r.Image.Apply(&metadata.TopicRecord{Name: metadataTopic, TopicID: metadataID}))
+			r.Must(r.Image.Apply(&metadata.PartitionRecord{
 				TopicID: metadataID, Replicas: []int32{1}, Isr: []int32{1}, Leader: 1,
 			}))
-			r.replicas.Apply(r.image.Clone(), nil)
+			r.Replicas.Apply(r.Image.Clone(), nil)
 		},
 	})
 }
@@ -114,15 +115,15 @@ func (r *rig) start() {
 func (r *rig) restart(lost ...string) { r.restartUnder(1, lost...) }
 
 func (r *rig) restartUnder(leader int32, lost ...string) {
-	r.loop.Kill()
-	r.disk.Kill()
+	r.Loop.Kill()
+	r.Disk.Kill()
 	for _, dir := range lost {
-		r.disk.Lose(dir)
+		r.Disk.Lose(dir)
 	}
-	if r.start(); r.image.TopicByID(topicID) != nil {
-		r.elect(topicID, leader)
+	if r.start(); r.Image.TopicByID(topicID) != nil {
+		r.Elect(topicID, leader)
 	}
-	r.elect(metadataID, 1)
+	r.Elect(metadataID, 1)
 }
 
 // reconfigure applies the rig's settings, and lets the tasks run.
@@ -130,17 +131,17 @@ func (r *rig) reconfigure() {
 	d := &metadata.Delta{Configs: []metadata.ResourceKey{
 		{Type: metadata.ResourceBroker}, {Type: metadata.ResourceTopic, Name: "t"},
 	}}
-	r.replicas.Apply(r.image.Clone(), d)
-	r.m.Apply(r.image, d)
+	r.Replicas.Apply(r.Image.Clone(), d)
+	r.m.Apply(r.Image, d)
 	r.settle()
 }
 
-func (r *rig) settle() { r.run(3 * interval) }
+func (r *rig) settle() { r.Run(3 * interval) }
 
 // serve answers the requests for the metadata topic, as core/api does.
 func (r *rig) serve(_ int32, request kmsg.Request, done func(kmsg.Response, error)) {
 	id := event.Partition{Topic: metadataTopic}
-	respond := func(resp kmsg.Response, err error) { r.loop.After(0, func() { done(resp, err) }) }
+	respond := func(resp kmsg.Response, err error) { r.Loop.After(0, func() { done(resp, err) }) }
 	if r.metadataErr != nil {
 		respond(nil, r.metadataErr)
 		return
@@ -156,13 +157,13 @@ func (r *rig) serve(_ int32, request kmsg.Request, done func(kmsg.Response, erro
 			return
 		}
 		entries := []replica.ProduceEntry{{Partition: id, Batch: req.Topics[0].Partitions[0].Records}}
-		r.replicas.Produce(req.Acks, time.Second, entries, nil, finish)
+		r.Replicas.Produce(req.Acks, time.Second, entries, nil, finish)
 	case *kmsg.ListOffsetsRequest:
 		p := req.Topics[0].Partitions[0]
 		q := replica.ListOffsetQuery{
 			Timestamp: p.Timestamp, CurrentLeaderEpoch: p.CurrentLeaderEpoch, ReplicaID: req.ReplicaID,
 		}
-		r.replicas.ListOffset(id, q, func(got replica.ListOffsetResult) {
+		r.Replicas.ListOffset(id, q, func(got replica.ListOffsetResult) {
 			parts := []kmsg.ListOffsetsResponseTopicPartition{{
 				ErrorCode: wire.Code(got.Err), Offset: got.Offset,
 			}}
@@ -176,7 +177,7 @@ func (r *rig) serve(_ int32, request kmsg.Request, done func(kmsg.Response, erro
 		params := replica.FetchParams{
 			ReplicaID: req.ReplicaID, MaxBytes: int(req.MaxBytes), Entries: []replica.FetchEntry{e},
 		}
-		r.replicas.Fetch(params, func(got []wire.FetchPartition, release func()) {
+		r.Replicas.Fetch(params, func(got []wire.FetchPartition, release func()) {
 			part := kmsg.NewFetchResponseTopicPartition()
 			part.ErrorCode, part.DivergingEpoch.EndOffset = got[0].ErrorCode, got[0].DivergingEpoch.EndOffset
 			slice := storage.Slice{Chunks: got[0].Records, Len: got[0].RecordsLen}
@@ -191,18 +192,18 @@ func (r *rig) serve(_ int32, request kmsg.Request, done func(kmsg.Response, erro
 }
 
 func (r *rig) partition() *partition { return r.m.partitions[0] }
-func (r *rig) log() *storage.Log     { return r.replicas.Partition(tiered).Log() }
+func (r *rig) log() *storage.Log     { return r.Replicas.Partition(tiered).Log() }
 func (r *rig) meter() TopicMeter     { return r.m.Measure().Topics[0] }
 
 func (r *rig) append(b record.Batch) {
-	r.produceBatch(tiered, b)
+	r.ProduceBatch(tiered, b)
 	r.batches = append(r.batches, b) // the log has set its offset and epoch
-	r.run(time.Millisecond)          // so each record has its own timestamp
+	r.Run(time.Millisecond)          // so each record has its own timestamp
 }
 
 func (r *rig) batch(o record.BatchOptions, size int) record.Batch {
 	b := record.NewBuilder(nil, o)
-	b.Append(r.loop.UnixMilli(), nil, bytes.Repeat([]byte("v"), size-record.HeaderSize-9))
+	b.Append(r.Loop.UnixMilli(), nil, bytes.Repeat([]byte("v"), size-record.HeaderSize-9))
 	return b.Build()
 }
 
@@ -213,11 +214,11 @@ func (r *rig) produce(batches int) {
 }
 
 // filled has so many segments only in the store, and one record on disk.
-func filled(t fataler, segments int, changes ...func(*rig)) *rig {
+func filled(t testbroker.T, segments int, changes ...func(*rig)) *rig {
 	t.Helper()
 	r := newRig(t, changes...)
 	r.produce(10*segments + 1)
-	r.until("the segments are remote", func() bool {
+	r.Until("the segments are remote", func() bool {
 		return r.log().LocalStartOffset() == int64(10*segments)
 	})
 	r.settle()
@@ -252,7 +253,7 @@ func (r *rig) expect(logStart, localStart int64, stored ...int64) {
 func (r *rig) expectEvents(kind event.Kind, count int, note string) {
 	r.Helper()
 	var notes []string
-	for _, e := range r.events {
+	for _, e := range r.Events {
 		if e.Kind == kind {
 			notes = append(notes, e.Note)
 		}
@@ -273,7 +274,7 @@ func (r *rig) read(
 	q storage.ReadRequest,
 ) (content []byte, aborted []storage.AbortedTxn, err error) {
 	r.Helper()
-	r.until("the read ends", func() bool {
+	r.Until("the read ends", func() bool {
 		var got replica.RemoteRecords
 		got, err = r.partition().Read(q, true)
 		for _, c := range got.Chunks {
@@ -299,7 +300,7 @@ func (r *rig) expectRead(first, end int64) {
 }
 
 func (r *rig) deleteRecords(upTo int64) {
-	r.replicas.DeleteRecords(tiered, upTo, time.Second, func(d replica.DeleteRecordsResult) {
-		r.must(d.Err)
+	r.Replicas.DeleteRecords(tiered, upTo, time.Second, func(d replica.DeleteRecordsResult) {
+		r.Must(d.Err)
 	})
 }
