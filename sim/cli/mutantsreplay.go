@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -28,13 +27,6 @@ func (p *program) replayMutants(w *mutant.Workshop, bank []*mutant.Mutant, o *mu
 	if err != nil {
 		progress.close()
 		return p.exitCode(p.failed(err))
-	}
-	// Only tier A must have schedules. The build has the other mutants too, so that it is the one
-	// that a run of the whole suite has left in Go's cache.
-	if len(o.ids) == 0 {
-		bank = slices.DeleteFunc(bank, func(m *mutant.Mutant) bool {
-			return m.Tier != mutant.TierA && w.Schedule(m) == ""
-		})
 	}
 	all := &replayedMutants{len(bank), []string{}, make([]*mutant.Replayed, len(bank))}
 	var next atomic.Int64
