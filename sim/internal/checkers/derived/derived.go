@@ -33,6 +33,9 @@ type Derived struct {
 	nodes   []*derivedNode
 	decoder oracle.Decoder
 	sampled int64 // the offset of the last image that was sampled
+
+	// Deprecated: HasCorruption has no effect. The run's record of harms has each corrupt log.
+	HasCorruption bool
 }
 
 // The limits that keep the comparisons cheap.
