@@ -198,3 +198,21 @@ func TestSnapshotsAndTombstonesOfManyStatesNeedNotFitOneBatch(t *testing.T) {
 		t.Errorf("%d states of a deleted topic remain", len(s.states))
 	}
 }
+
+func TestIdleLogDoesNotGrowBehindASnapshotThatIsTooLarge(t *testing.T) {
+	s := newShelf()
+	s.limit = 200
+	s.must(t, s.initialize(key(9), 1, 0, told(t)))
+	for i := range int64(20) {
+		odd := 2*i + 1
+		w := &Write{StateEpoch: 1, Batches: []Batch{{odd, odd, Acknowledged, 1}}}
+		s.must(t, s.write(key(9), w, told(t)))
+	}
+	for i := range int32(3) {
+		s.must(t, s.initialize(key(i), 1, 0, told(t)))
+	}
+	end := s.end
+	if s.wait(5 * time.Minute); s.end != end {
+		t.Errorf("the log has grown from %d to %d records", end, s.end)
+	}
+}

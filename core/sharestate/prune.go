@@ -43,7 +43,11 @@ func (m *machine) onCold() {
 	now := m.log.Loop().UnixMilli()
 	var records []coordinator.Record
 	allCold := true
-	for _, k := range m.keys() {
+	keys := m.keys()
+	slices.SortStableFunc(keys, func(a, b Key) int {
+		return cmp.Compare(m.states[a].at, m.states[b].at)
+	})
+	for _, k := range keys {
 		s := *m.states[k]
 		allCold = allCold && s.written != s.created
 		if now-s.written >= m.cfg.ColdInterval.Milliseconds() {
@@ -52,15 +56,18 @@ func (m *machine) onCold() {
 		}
 	}
 	if !allCold {
-		m.appendEach(records) // what could not be written is found again next time
+		// The oldest snapshot comes first. If it does not fit, the later ones would free nothing.
+		m.appendEach(records)
 	}
 }
 
 // appendEach gives each record its own batch. One batch of all could exceed max.message.bytes at
-// every attempt.
+// every attempt. It stops at the first error.
 func (m *machine) appendEach(records []coordinator.Record) {
 	for one := range slices.Chunk(records, 1) {
-		_ = m.log.Append(one, nil)
+		if m.log.Append(one, nil) != nil {
+			return
+		}
 	}
 }
 
