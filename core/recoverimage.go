@@ -6,6 +6,7 @@ import (
 	"github.com/lockstep/lockstep/core/controller"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/raft"
 )
@@ -30,6 +31,9 @@ func replay(e *env.Env, id raft.SnapshotID, records [][]byte, batches []byte) (i
 // recoveredRecords returns the metadata that follows a recovery from img, whose last changes may be
 // lost. All brokers are fenced and all partitions are without a leader.
 func recoveredRecords(img *metadata.Image, comparesLogs bool) []metadata.Record {
+	if invariant.Costly {
+		img.CheckSnapshot()
+	}
 	records := img.Records()
 	ids := &metadata.ProducerIdsRecord{BrokerID: -1, BrokerEpoch: -1,
 		NextProducerID: img.NextProducerID() + skippedProducerIDs}
