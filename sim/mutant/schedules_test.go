@@ -119,8 +119,7 @@ func TestStoreReplacesOnlyByABetterSchedule(t *testing.T) {
 	}
 }
 
-// make mutants-replay skips a mutant of tier B or C without a schedule, and the record searches for
-// only a sample of those.
+// make mutants-replay fails for such a mutant too, but takes minutes.
 func TestEveryMutantHasASchedule(t *testing.T) {
 	w := &Workshop{Root: "../.."}
 	for _, m := range bank(t) {

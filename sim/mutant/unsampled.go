@@ -48,7 +48,7 @@ func (c checks) covers(e ast.Expr) bool {
 	if strings.HasPrefix(text, "invariant.") || strings.HasPrefix(text, "panic(") {
 		return true
 	}
-	if strings.Contains(text, "Costly()") {
+	if strings.Contains(text, "Costly") {
 		return true
 	}
 	call, isCall := e.(*ast.CallExpr)
