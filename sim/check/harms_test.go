@@ -82,21 +82,26 @@ func TestOnlyAHarmOfItsLogWaivesACorruptSegment(t *testing.T) {
 
 func TestDamagedFileWaivesOnlyWhatDependsOnIt(t *testing.T) {
 	log := harm.Log(1, orders)
+	first, seventh := log.Dir+"00000000000000000000", log.Dir+"00000000000000000007"
 	for i, c := range []struct {
 		kind            harm.Kind
 		place           harm.Place
+		file            string
 		lasts, isWaived bool
 	}{
-		{harm.DamagedFile, log.Offsets(7, 8), true, true},
-		{harm.DamagedFile, log.Offsets(7, 8), false, false},
-		{harm.DamagedFile, log.Offsets(0, 1), false, true},
-		{harm.DamagedFile, harm.Dir(1, "other-0/"), true, false},
-		{harm.DamagedShared, harm.Node(1), true, true},
-		{harm.DamagedShared, harm.Node(1), false, false},
+		{harm.DamagedFile, log.Offsets(7, 8), seventh + ".index", true, true},
+		{harm.DamagedFile, log.Offsets(7, 8), seventh + ".index", false, false},
+		{harm.DamagedFile, log.Offsets(0, 1), first + ".index", false, true},
+		{harm.DamagedFile, log.Offsets(0, 1), "1:" + first + ".timeindex", false, true},
+		{harm.DamagedFile, log, first + ".log", false, false},
+		{harm.DamagedFile, log, first + ".snapshot", false, false},
+		{harm.DamagedFile, harm.Dir(1, "other-0/"), "", true, false},
+		{harm.DamagedShared, harm.Node(1), "", true, true},
+		{harm.DamagedShared, harm.Node(1), "", false, false},
 	} {
 		f := newDerivedFake(t, write(0, 0, "m"))
 		m := f.s.model
-		if h := m.Harms.Begin(harm.Harm{Kind: c.kind, Place: c.place}); !c.lasts {
+		if h := m.Harms.Begin(harm.Harm{Kind: c.kind, Place: c.place, File: c.file}); !c.lasts {
 			m.Harms.End(h)
 		}
 		f.log.segment.Size++

@@ -56,7 +56,7 @@ type Node struct {
 	Filled      uint64 // times the disk had no space, in all incarnations
 	Written     uint64 // log end offsets moved so far, in all incarnations
 	Stopping    bool   // a controlled shutdown is under way or over
-	Lost        Loss   // what it lost and has not caught up on; the record of harms fills it
+	Lost        Loss   // what it lost and has not caught up on; a read-only copy
 
 	maxClockError time.Duration // 0: unlimited
 	failedFormats int

@@ -127,6 +127,8 @@ func (h *Harm) String() string {
 	}
 	if h.To != math.MaxInt64 {
 		text += fmt.Sprintf(", offsets %d to %d", h.From, h.To-1)
+	} else if h.From > 0 {
+		text += fmt.Sprintf(", from offset %d", h.From)
 	}
 	return text
 }

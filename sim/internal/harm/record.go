@@ -3,6 +3,7 @@ package harm
 import (
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/lockstep/lockstep/scheduler"
 )
@@ -65,6 +66,18 @@ func (r *Record) Covering(kinds Kind, p Place, since scheduler.Instant) *Harm {
 	}
 	for _, h := range slices.Backward(r.all) {
 		if h.Kind&kinds != 0 && h.Ended >= since && h.overlaps(p) {
+			return h
+		}
+	}
+	return nil
+}
+
+// OfFile returns the newest harm of some kinds that a node's file has ever had, or nil. The path
+// leaves out the log directory.
+func (r *Record) OfFile(kinds Kind, node int32, path string) *Harm {
+	for _, h := range slices.Backward(r.all) {
+		isIt := h.File == path || strings.HasSuffix(h.File, ":"+path)
+		if h.Kind&kinds != 0 && h.Node == node && isIt {
 			return h
 		}
 	}

@@ -109,8 +109,8 @@ var exemptions = [numWaivers]WaiverRow{
 		Text: "a fault has corrupted a node's file: its own files and caches are not compared " +
 			"with its logs, but its responses and the other nodes are",
 		Scope: "the file's log, or all logs for another file, until the node has had its time to " +
-			"repair them; afterwards that log's indexes and producer state, or for an offset or " +
-			"time index only its segment",
+			"repair them; afterwards only a producer snapshot itself, or the offset and time " +
+			"index of an index's segment",
 	},
 	ProducerExpired: {
 		Name: "producer-expired", Promise: "P5", Checkers: []ID{I8, I11, I20, I26, I40, H1},

@@ -79,13 +79,22 @@ type difference struct {
 	promise string
 	piece   string
 	err     error
+	files   []string // the indexes or the producer snapshot that the piece is read from
 }
 
 func differs(checker judge.ID, promise, piece string, err error) *difference {
 	if err == nil {
 		return nil
 	}
-	return &difference{checker, promise, piece, err}
+	return &difference{checker: checker, promise: promise, piece: piece, err: err}
+}
+
+// in names the files of a difference.
+func (d *difference) in(offset int64, suffixes ...string) *difference {
+	for _, suffix := range suffixes {
+		d.files = append(d.files, fileName(offset, suffix))
+	}
+	return d
 }
 
 // logCheck is one comparison of an idle log with its files.
@@ -109,7 +118,7 @@ func (d *Derived) checkLog(l *derivedLog) {
 		return
 	}
 	l.producers = nil
-	if d.ledger.WaivesFor(found.checker, judge.FileDamaged, c.damage()) {
+	if d.ledger.WaivesFor(found.checker, judge.FileDamaged, c.damage(found)) {
 		return
 	}
 	if d.ledger.WaivesFor(found.checker, judge.FileCorrupt, c.corruption()) {
@@ -122,11 +131,12 @@ func (d *Derived) checkLog(l *derivedLog) {
 
 // damage returns the damaged file behind a difference, or nil. A broker need not repair an index or
 // a producer snapshot that it does not read, so those count for the rest of the run.
-func (c *logCheck) damage() *harm.Harm {
-	harms, log := c.model.Harms, harm.Dir(c.node, c.dir)
-	last := c.segments[len(c.segments)-1].BaseOffset // the comparison has ended there
-	return cmp.Or(harms.Covering(harm.Damages, log, harm.Now),
-		harms.Covering(harm.DamagedFile, log.Offsets(last, last+1), harm.Ever))
+func (c *logCheck) damage(found *difference) *harm.Harm {
+	h := c.model.Harms.Covering(harm.Damages, harm.Dir(c.node, c.dir), harm.Now)
+	for _, name := range found.files {
+		h = cmp.Or(h, c.model.Harms.OfFile(harm.DamagedFile, c.node, c.dir+name))
+	}
+	return h
 }
 
 // corruption returns the harm for which a segment has wrong bytes, or the broker suspects it, or
@@ -179,9 +189,13 @@ func (c *logCheck) run() *difference {
 }
 
 func (c *logCheck) file(offset int64, suffix string) []byte {
+	return c.model.Inspector.File(c.node, c.topicID, c.dir+fileName(offset, suffix))
+}
+
+func fileName(offset int64, suffix string) string {
 	const zeros = "00000000000000000000"
 	digits := strconv.FormatInt(offset, 10)
-	return c.model.Inspector.File(c.node, c.topicID, c.dir+zeros[len(digits):]+digits+suffix)
+	return zeros[len(digits):] + digits + suffix
 }
 
 // listSnapshots finds the producer snapshots that the replay has yet to pass.
@@ -215,14 +229,14 @@ func (c *logCheck) checkSegment(
 ) *difference {
 	c.ledger.Compare(judge.I25) // checkLog reports the first difference
 	if found := c.checkIndexes(g, x); found != nil {
-		return found
+		return found.in(g.BaseOffset, ".index", ".timeindex")
 	}
 	aborts, from := c.producers.NewAborts(c.next), c.next
 	for ; len(c.snapshots) > 0 && c.snapshots[0] <= end; c.snapshots = c.snapshots[1:] {
 		c.producers.Replay(g, from, c.snapshots[0], &aborts)
 		from = c.snapshots[0]
 		if found := c.checkProducerSnapshot(from); found != nil {
-			return found
+			return found.in(from, ".snapshot")
 		}
 	}
 	c.producers.Replay(g, from, end, &aborts)
