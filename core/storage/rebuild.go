@@ -67,6 +67,22 @@ func (l *Log) queueRebuild(done func(error)) {
 	}, done)
 }
 
+// reindexMissed has the next rebuild index the abort markers that were appended during an
+// unfinished one, if a truncation keeps any batch of that time.
+//
+// Counter-example without it: 1. A cut at 2 begins a rebuild. 2. An abort marker is appended at 3,
+// and waits in missed. 3. A cut at 4 begins another rebuild, which replays the marker but takes it
+// for indexed. 4. read_committed consumers get the aborted records.
+func (l *Log) reindexMissed() {
+	if len(l.missed) == 0 {
+		return
+	}
+	x, from := &l.incomplete, record.Batch(l.missed[0]).BaseOffset()
+	if from < l.next && (!x.is || from < x.from) {
+		x.is, x.from = true, from
+	}
+}
+
 func (l *Log) adoptProducers(p producers) {
 	p.guards = l.producers.guards // none is given twice
 	p.forgotten = l.producers.forgotten

@@ -73,6 +73,7 @@ func (l *Log) findCut(offset int64) cut {
 func (l *Log) truncate(c cut, done func(error)) {
 	l.queueDeferredEpochs(nil)
 	l.forgetFrom(c.offset, c.pos)
+	l.reindexMissed()
 	c.removed = l.dropSegments(c.offset + 1)
 	slices.Reverse(c.removed)
 	if c.seg != nil {
