@@ -207,3 +207,43 @@ func TestAnAbortedTransactionEndsWithoutItsMarker(t *testing.T) {
 		}
 	}
 }
+
+// The cleaner rewrites a whole segment, also the part after the end of a full offset map.
+func TestCleaningExposesNoAbortedRecordWhereverTheOffsetMapFills(t *testing.T) {
+	const want = "[0:a=1 1:b=1 3:c=1 4:d=1 7:e=1]"
+	for _, isMarkerInNextSegment := range []bool{false, true} {
+		for keys := int64(1); keys <= 6; keys++ {
+			m := &cleanTxnModel{node: newNode(t, 1), cfg: DefaultCleanerConfig()}
+			m.cfg.DedupeBufferBytes, m.cfg.LoadPercent = keys*mapSlotSize, 100
+			c := compactConfig()
+			c.SegmentBytes = 10_000
+			m.log = m.open(m.options(c))
+			abort := func(producer int64) {
+				m.append(m.log, record.BuildMarker(producer, 0, record.Marker{}, 1), 0)
+			}
+			m.put(m.log, put("a", "1"))
+			m.put(m.log, put("b", "1"))
+			m.append(m.log, producerOf(m.node, 7, 0, true, put("a", "aborted")), 0)
+			m.put(m.log, put("c", "1"))
+			m.put(m.log, put("d", "1"))
+			abort(7)
+			m.append(m.log, producerOf(m.node, 8, 0, true, put("b", "aborted")), 0)
+			m.put(m.log, put("e", "1"))
+			if isMarkerInNextSegment {
+				m.roll(m.log)
+			}
+			abort(8)
+			m.roll(m.log)
+			m.log.SetHighWatermark(m.log.LogEndOffset())
+			for pass := range 6 {
+				m.cleanAs(m.log, &m.cfg)
+				if got := fmt.Sprint(m.committed()); got != want {
+					t.Fatalf("map of %d keys, pass %d: read_committed reads %s", keys, pass, got)
+				}
+			}
+			if m.log.cleaned != m.log.LogEndOffset() {
+				t.Errorf("map of %d keys: cleaned up to %d", keys, m.log.cleaned)
+			}
+		}
+	}
+}
