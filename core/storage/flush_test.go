@@ -40,3 +40,23 @@ func TestWriteBackOfASteadyLoadIsSmallAndPrompt(t *testing.T) {
 		t.Error("a small burst after a pause is written back")
 	}
 }
+
+func TestCleanCloseMakesEveryAppendDurableWithAnyFlushSetting(t *testing.T) {
+	const appends = 5
+	for _, messages := range []int64{1, 2, 3, 1000, Never} {
+		for _, ms := range []int64{0, 1, 60_000, Never} {
+			n, c := newNode(t, 1), smallConfig()
+			c.FlushMessages, c.FlushMs = messages, ms
+			l := n.open(n.options(c))
+			for range appends {
+				n.append(l, batch(0, 0, 1, 10, 1), 0)
+			}
+			n.must("close", l.Close)
+			n.losePower()
+			if got := len(split(t, n.disk.Peek(l.pathOf(0, logSuffix)))); got != appends {
+				t.Errorf("flush.messages %d, flush.ms %d: %d of %d batches survive a power loss",
+					messages, ms, got, appends)
+			}
+		}
+	}
+}
