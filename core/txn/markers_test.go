@@ -1,6 +1,7 @@
 package txn
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/lockstep/lockstep/core/metadata"
@@ -60,6 +61,45 @@ func TestNoMarkerIsSentHoweverOftenTheWaitForItsDecisionTimesOut(t *testing.T) {
 		}
 		if s.commit(); len(s.markers) != 1 {
 			t.Errorf("%s: %d requests once the decision is committed", name, len(s.markers))
+		}
+	}
+}
+
+// A transaction that completes without a marker stays open in that partition, and the producer's
+// next marker decides it.
+func TestEveryErrorOfAMarkerIsRetriedUnlessItIsFinal(t *testing.T) {
+	type outcome struct {
+		isComplete bool
+		resent     string // the partitions of the next markers
+	}
+	final := map[int16]outcome{
+		0:                                      {true, "[]"},
+		kerr.UnsupportedForMessageFormat.Code:  {true, "[]"},
+		kerr.UnsupportedVersion.Code:           {true, "[]"},
+		kerr.TransactionCoordinatorFenced.Code: {false, "[]"}, // the successor sends them
+	}
+	for _, commit := range []bool{true, false} {
+		for code := int16(-1); code < 200; code++ { // Kafka has not assigned the last ones
+			s := newStage(t, 2)
+			p := s.must("init", s.init(nil), nil)
+			s.must("add", s.add(p, 2, 0, 1), nil)
+			s.must("end", s.end(p, commit, 2), nil)
+			s.answerMarkersBy(func(p int32) int16 { return map[int32]int16{1: code}[p] })
+			s.world.RunUntil(s.world.Now().Add(3 * retryBackoff))
+			s.commit()
+			isComplete := !s.state().isPrepared()
+			var resent []int32
+			s.answerMarkersBy(func(p int32) int16 { resent = append(resent, p); return 0 })
+			want, isFinal := final[code]
+			if !isFinal {
+				want = outcome{false, "[1]"}
+			}
+			if got := (outcome{isComplete, fmt.Sprint(resent)}); got != want {
+				t.Errorf("commit %t, error %d: %+v, want %+v", commit, code, got, want)
+			}
+			if s.commit(); !isFinal && s.state().isPrepared() {
+				t.Errorf("commit %t, error %d: %v after a successful retry", commit, code, s.state())
+			}
 		}
 	}
 }
