@@ -423,3 +423,36 @@ func TestFetchReadsOnAfterBatchesThatWereAllAborted(t *testing.T) {
 	r.delay = time.Second
 	r.expect("fetch", r.ask("a", atMost(2), waits(time.Minute)), "2-3#1")
 }
+
+// A fetch that may take only a part of the next batch reads that batch alone.
+func TestAbortedBatchIsWithheldUnderEveryLimitOfAFetch(t *testing.T) {
+	whole := func(q *Request) { q.WholeBatches = true }
+	oneByte := func(q *Request) { q.MaxBytes = 1 }
+	for _, c := range []struct {
+		window             string
+		changes            []func(*Request)
+		committed, aborted string
+	}{
+		{"100", []func(*Request){atMost(1)}, "0-0#1", "4-4#1"},
+		{"100", []func(*Request){atMost(3)}, "0-2#1", "4-6#1"},
+		{"100", []func(*Request){atMost(4)}, "0-3#1", "4-7#1"},
+		{"100", []func(*Request){atMost(3), whole}, "0-3#1", "4-7#1"},
+		{"100", []func(*Request){oneByte}, "0-3#1", "4-7#1"},
+		{"3", nil, "0-2#1", "4-6#1"},
+		{"3", []func(*Request){whole}, "0-3#1", "4-7#1"},
+	} {
+		for commit, want := range map[bool]string{true: c.committed, false: c.aborted} {
+			r := newRig(t, "share.isolation.level=read_committed",
+				"share.partition.max.record.locks="+c.window)
+			r.fetch("loader")
+			o := record.BatchOptions{ProducerID: 7, Transactional: true}
+			r.ProduceBatch(partition0, r.batch(o, 4))
+			r.produce(key0, 4)
+			marker := record.Marker{Commit: commit}
+			r.ProduceBatch(partition0, record.BuildMarker(7, 0, marker, r.Loop.UnixMilli()))
+			if got := r.fetch("a", c.changes...); got.String() != want {
+				t.Errorf("window %s, commit %t: %q, want %q", c.window, commit, got, want)
+			}
+		}
+	}
+}
