@@ -144,3 +144,35 @@ func TestAMemberKeepsTheStateWhenItsRoleChanges(t *testing.T) {
 		t.Errorf("in the end: %+v", next)
 	}
 }
+
+// A heartbeat leaves out the task lists that have not changed.
+func TestAMemberHoldsATaskUntilItReportsThatItHasRevokedIt(t *testing.T) {
+	for role := range numRoles {
+		task, none := NoTasks(), NoTasks()
+		task[role] = setOf("1_0")
+		for _, from := range []Place{
+			{1, Stable, task, none}, {1, Unreleased, task, none}, {1, Unrevoked, none, task},
+		} {
+			for _, c := range []struct {
+				report string
+				owned  *Tasks
+				want   Place
+			}{
+				{"nothing", nil, Place{1, Unrevoked, none, task}},
+				{"the task", &task, Place{1, Unrevoked, none, task}},
+				{"no tasks", &none, Place{2, Stable, none, none}},
+			} {
+				alone := &walkers{places: []Place{from}, processes: []string{"A"}}
+				r := &Reconciliation{
+					From: from, Process: "A", Epoch: 2, Target: none, Owned: c.owned,
+					Holders: alone.holders,
+				}
+				got, err := r.Next()
+				if err != nil || got.Epoch != c.want.Epoch || got.State != c.want.State ||
+					!got.Assigned.IsEmpty() || !got.Revoking.SameTasks(&c.want.Revoking) {
+					t.Errorf("%+v reports %s: %+v, %v; want %+v", from, c.report, got, err, c.want)
+				}
+			}
+		}
+	}
+}
