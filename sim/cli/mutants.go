@@ -188,6 +188,9 @@ func (p *program) buildMutant(w *mutant.Workshop, bank []*mutant.Mutant, o *muta
 		fmt.Fprintln(p.err, "lockstep: --build takes one mutant; see lockstep mutants --help")
 		return exitUsage
 	}
+	if !o.json {
+		fmt.Fprintf(p.err, "building the simulator with %s\n", bank[0].ID)
+	}
 	if err := w.BuildInto(p.ctx, o.build, bank[0]); err != nil {
 		return p.exitCode(p.failed(err))
 	}
@@ -251,9 +254,12 @@ func (p *program) printMutants(reports []*mutant.Report, asJSON bool) {
 		}
 	}
 	fmt.Fprintln(p.out, s)
+	missed := s.Missed
 	for _, r := range reports {
 		if r.Error != "" {
-			fmt.Fprintf(p.err, "%s: %s\n", r.ID, r.Error)
+			why := strings.TrimPrefix(r.Error, "mutant "+r.ID+": ")
+			fmt.Fprintf(p.err, "%s was not tested: %s\n", r.ID, why)
+			missed = slices.DeleteFunc(missed, func(id string) bool { return id == r.ID })
 		}
 		if len(r.Unsound) > 0 {
 			fmt.Fprintf(p.err, "%s: a shrunk schedule fails without the mutant, too; "+
@@ -263,7 +269,7 @@ func (p *program) printMutants(reports []*mutant.Report, asJSON bool) {
 			fmt.Fprintf(p.err, "%s: these seeds fail without the mutant, too: %v\n", r.ID, r.Dirty)
 		}
 	}
-	if len(s.Missed) > 0 {
-		fmt.Fprintf(p.out, "not found: %s\n", strings.Join(s.Missed, " "))
+	if len(missed) > 0 {
+		fmt.Fprintf(p.out, "not found: %s\n", strings.Join(missed, " "))
 	}
 }

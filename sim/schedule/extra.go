@@ -60,7 +60,8 @@ func ExtraKinds() string {
 func CheckExtras(list string) error {
 	for _, name := range strings.Split(list, ",") {
 		if !slices.ContainsFunc(besides(), func(k Kind) bool { return k.String() == name }) {
-			return fmt.Errorf("%q is not one of %s", name, ExtraKinds())
+			return fmt.Errorf("%q is not one of %s; for other faults, choose a kind of seed with "+
+				"--kind, or write a schedule", name, ExtraKinds())
 		}
 	}
 	return nil
