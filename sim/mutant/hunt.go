@@ -430,7 +430,7 @@ func (h *hunt) exec(ctx context.Context, program simulator, limit time.Duration,
 		err = fmt.Errorf("%s: %w", args[0], ctx.Err())
 	case c.ProcessState.Exited():
 		err = crashOf(code, stderr.String()) // otherwise the code says it all
-	case used > most-time.Second:
+	case used > most*3/4: // on a busy machine, the limit counts some seconds more than the report
 		err = errHung
 	}
 	return stdout.Bytes(), code, err
