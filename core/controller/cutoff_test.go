@@ -257,3 +257,21 @@ func TestTheResignationOfAnOlderLeaderAsCutOffIsDeclined(t *testing.T) {
 	m := newMesh(t, "x", "y", "z")
 	m.resignLeader("a", handover.CutOff, kerr.OperationNotAttempted, 2, 3)
 }
+
+// No follower reaches broker 1, and its heartbeats are late.
+func TestAMetadataFetchShowsThatTheEndOfAStalledLinkIsAlive(t *testing.T) {
+	for _, fetches := range []bool{true, false} {
+		m := newMesh(t, "x", "y", "z")
+		m.alive = m.alive[1:]
+		m.stalled[2], m.stalled[3] = []handover.Link{{To: 1}}, []handover.Link{{To: 1}}
+		for range settled / time.Second {
+			if fetches {
+				m.OnMetadataFetch(1)
+			}
+			m.pass(time.Second)
+		}
+		if leader := m.partition("a").Leader; m.isCutOff(1) != fetches || (leader != 1) != fetches {
+			t.Errorf("fetches: %t, cut off: %t, leader %d", fetches, m.isCutOff(1), leader)
+		}
+	}
+}

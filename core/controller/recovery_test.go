@@ -373,3 +373,27 @@ func TestTheELREndsWithMinISRAlsoWhileTheFeatureIsOff(t *testing.T) {
 	w.setConfig(kmsg.ConfigResourceTypeTopic, "a", keyMinInsyncReplicas, kmsg.IncrementalAlterConfigOpSet, "1")
 	w.expect("a", 1, []int32{1}, nil)
 }
+
+func TestAWaitingUncleanElectionFailsWhenItsEpochOrItsTimeEnds(t *testing.T) {
+	for name, c := range map[string]struct {
+		end  func(*world)
+		want *kerr.Error
+	}{
+		"resigned":  {func(w *world) { w.OnLeader(self+1, 4, w.committed, false) }, kerr.NotController},
+		"reelected": {func(w *world) { w.failOver(5) }, kerr.NotController},
+		"timed out": {func(w *world) { w.loop.advance(time.Second) }, kerr.RequestTimedOut},
+	} {
+		w := outage(t, nil)
+		w.crashed(2, 5)
+		w.failOver(3) // which has no reports yet
+		code := w.electUncleanly(1000)
+		if *code != -1 {
+			t.Fatalf("%s: the election does not wait: error %d", name, *code)
+		}
+		c.end(w)
+		w.loop.advance(reportPoll)
+		if w.commit(); *code != c.want.Code {
+			t.Errorf("%s: error %d, want %v", name, *code, c.want)
+		}
+	}
+}
