@@ -56,10 +56,14 @@ func (c *thread) send(req *kmsg.StreamsGroupHeartbeatRequest) *kmsg.StreamsGroup
 	c.Helper()
 	answer := &call[StreamsAnswer]{w: c.world, what: "heartbeat of " + c.id}
 	if err := checkStreamsHeartbeat(req); err != nil {
-		return streamsError(err).Response
+		answer.answer = streamsError(err)
+	} else {
+		c.machine.streamsHeartbeat(req, Client{"client", "/host"}, answer.take)
+		c.create = answer.now().Create
 	}
-	c.machine.streamsHeartbeat(req, Client{"client", "/host"}, answer.take)
-	c.create = answer.now().Create
+	if resp := answer.answer.Response; resp.Status == nil { // Kafka never sends null
+		c.Fatalf("%s: Status is null in a response with error %d", answer.what, resp.ErrorCode)
+	}
 	return answer.answer.Response
 }
 
