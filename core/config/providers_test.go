@@ -60,3 +60,14 @@ func TestUnknownProviderStopsTheStart(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestTheFileProviderFindsAKeyOnAnyLine(t *testing.T) {
+	from := Readers{File: func(string) ([]Property, error) {
+		return []Property{{Key: "a", Value: "1"}, {Key: "b", Value: "2"}, {Key: "c", Value: "3"}}, nil
+	}}
+	for key, want := range map[string]string{"a": "1", "b": "2", "c": "3", "d": ""} {
+		if got, err := fromFile(from, "f", key); got != want || (err == errAbsent) != (want == "") {
+			t.Errorf("%s: %q, %v; want %q", key, got, err, want)
+		}
+	}
+}
