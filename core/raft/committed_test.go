@@ -95,3 +95,24 @@ func TestCommittedFileIsReadBackWholeOrNotAtAll(t *testing.T) {
 		t.Errorf("offset %d of another directory", offset)
 	}
 }
+
+// The last records commit while the file is being written for earlier ones.
+func TestCleanShutdownRecordsAllThatIsCommitted(t *testing.T) {
+	c := newControllers(t, 1, 1, 1, false)
+	c.awaitCaughtUp()
+	c.run(time.Second)
+	m := c.machines[0]
+	n := m.proc.raft
+	n.committed.isWriting = true
+	c.commitSome(false)
+	if n.committed.offset >= c.end {
+		t.Fatalf("the mark is at %d already", n.committed.offset)
+	}
+	ended := false
+	m.node.Post(func() { n.Shutdown(func() { ended = true }) })
+	c.await("shutdown", func() bool { return ended })
+	offset, _ := parseCommitted(m.disk.PeekDurable(committedFile), n.cfg.DirectoryID)
+	if offset != c.end {
+		t.Errorf("the file has offset %d, and %d is committed", offset, c.end)
+	}
+}
