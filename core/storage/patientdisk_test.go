@@ -199,3 +199,22 @@ func TestGivingUpEndsTheWaiting(t *testing.T) {
 		t.Errorf("close: %v, %v", err, l.failure)
 	}
 }
+
+func TestAFullLogDirectoryThatGivesUpLetsTheShutdownEnd(t *testing.T) {
+	n := newTwoDirs(t)
+	n.isPatient = true
+	n.mustOpen()
+	l := n.create(n.dirs[0], testPartition, 1)
+	n.disks[0].SetCapacity(n.disks[0].Used())
+	n.lead(l, batch(0, 0, 1, 10, 1), 0, nil)
+	n.wait(time.Second)
+	ended := false
+	n.m.Shutdown(func(error) { ended = true })
+	if n.wait(time.Second); ended || !n.dirs[0].IsFull() {
+		t.Fatal("the shutdown does not wait for space")
+	}
+	n.dirs[0].GiveUp()
+	if n.wait(time.Second); !ended {
+		t.Error("the shutdown still waits")
+	}
+}

@@ -196,3 +196,27 @@ func TestARollThatWaitsForTheBacklogEndsWithItsLog(t *testing.T) {
 		n.run("the roll of a log that is "+name, &caughtUp)
 	}
 }
+
+func TestANewSegmentEmptiesAFileThatHasItsName(t *testing.T) {
+	for name, begin := range map[string]func(*node, *Log){
+		"roll": func(_ *node, l *Log) { l.roll() },
+		"truncation": func(n *node, l *Log) {
+			n.must("truncate", func(done func(error)) { l.TruncateFullyAndStartAt(1, done) })
+		},
+	} {
+		n := newNode(t, 1)
+		l := n.open(n.options(smallConfig()))
+		n.append(l, batch(0, 0, 1, 10, 1), 0)
+		file := l.pathOf(1, logSuffix)
+		if err := n.disk.Put(file, batch(1, 0, 5, 100, 1)); err != nil {
+			t.Fatal(err)
+		}
+		begin(n, l)
+		b, written := batch(0, 0, 1, 10, 2), false
+		size := len(b)
+		n.lead(l, b, 0, func(err error) { written = err == nil })
+		if n.wait(time.Second); !written || len(n.disk.Peek(file)) != size {
+			t.Errorf("%s: written: %t, %d bytes, want %d", name, written, len(n.disk.Peek(file)), size)
+		}
+	}
+}

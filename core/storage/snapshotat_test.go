@@ -1,6 +1,9 @@
 package storage
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // expectProducer fails unless a log that is opened after a power loss knows producer 7, though
 // retention has deleted its only batch.
@@ -74,6 +77,37 @@ func TestARollDuringARebuildGetsItsSnapshot(t *testing.T) {
 	l.SetHighWatermark(3)
 	n.must("retention", l.DeleteOldSegments)
 	n.expectProducer(o, 0)
+}
+
+func TestRetentionThatWaitsForASnapshotEndsOnceWhateverInterruptsIt(t *testing.T) {
+	for name, interrupt := range map[string]func(*Log, func(error)){
+		"close":    (*Log).Close,
+		"delete":   (*Log).Delete,
+		"truncate": func(l *Log, done func(error)) { l.TruncateTo(1, done) },
+	} {
+		for step, more := 0, true; more; step++ {
+			n, _, l := logWithExpiredBatch(t)
+			n.append(l, batch(0, 0, 2, 300, n.loop.UnixMilli()), 0)
+			n.settle(l)
+			n.must("lose the snapshots", func(done func(error)) {
+				l.removeSnapshots(func(int64) bool { return true }, done)
+			})
+			l.SetHighWatermark(1)
+			if len(l.retention.missingSnapshots(l.retention.deletable())) == 0 {
+				t.Fatal("retention needs no snapshot")
+			}
+			calls := 0
+			l.DeleteOldSegments(func(error) { calls++ })
+			for range step {
+				n.world.Step()
+			}
+			more = calls == 0
+			n.must(name, func(done func(error)) { interrupt(l, done) })
+			if n.wait(time.Minute); calls != 1 {
+				t.Fatalf("%s after %d steps: retention has ended %d times", name, step, calls)
+			}
+		}
+	}
 }
 
 // The close writes a shorter snapshot at the same offset, because producer 8 has expired.

@@ -149,3 +149,27 @@ func TestAStrayIsLostWithItsDirectory(t *testing.T) {
 		t.Error("it may be made in the other directory")
 	}
 }
+
+// Another program may have changed the stray's segments, and has left its manifest as it was.
+func TestAStrayLosesItsManifestOnlyIfAnotherProgramHasRun(t *testing.T) {
+	for _, isInherited := range []bool{false, true} {
+		n := newTwoDirs(t)
+		n.mustOpen()
+		l, d := n.create(n.dirs[0], testPartition, 1), n.disks[0]
+		for i := range 8 {
+			n.append(l, batch(0, 0, 1, 500, int64(i)), 0)
+		}
+		n.wait(3 * lateWriteDelay)
+		n.must("set aside", func(done func(error)) { n.m.SetAside(testPartition, done) })
+		n.must("shutdown", n.m.Shutdown)
+		if isInherited {
+			d.Overwrite(replicationFile, []byte("0\n0\n"))
+		}
+		n.mustOpen()
+		n.loop.Kill()
+		d.WorstPowerLoss()
+		if has := d.Peek(n.straysOf(0)[0]+"/"+ManifestFile) != nil; has == isInherited {
+			t.Errorf("another program has run: %t; the stray has a manifest: %t", isInherited, has)
+		}
+	}
+}
