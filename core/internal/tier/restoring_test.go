@@ -111,6 +111,24 @@ func TestLeaderThatLostItsLogContinuesAfterTheStoreWithItsProducers(t *testing.T
 	}
 }
 
+func TestLeaderThatCannotLoadTheLastCheckpointTakesItsEpochsFromTheSegments(t *testing.T) {
+	r := newRig(t)
+	for _, batches := range []int{5, 10, 16} {
+		r.produce(batches)
+		r.Elect(topicID, 1)
+	}
+	r.settle()
+	r.bucket.Inject(simstore.Fault{Kind: simstore.Reject})
+	r.restart("t-0")
+	r.Run(r.dynamic.ResumeTimeout + interval)
+	r.expectLeads(0, 30)
+	for offset, b := range r.batches[:30] {
+		if got := r.log().EpochAt(int64(offset)); got != b.LeaderEpoch() {
+			t.Fatalf("offset %d: epoch %d, want %d", offset, got, b.LeaderEpoch())
+		}
+	}
+}
+
 func TestResumedLeaderReportsATransactionThatLostItsMarker(t *testing.T) {
 	r := newRig(t)
 	r.append(r.batch(record.BatchOptions{ProducerID: 7, Transactional: true}, batchSize))
