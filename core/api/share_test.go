@@ -482,6 +482,42 @@ func TestShareGroupsAreSwitchedByTheirFeature(t *testing.T) {
 	s.gets("", acked(accept, 0, 2))
 }
 
+func TestOffsetsOfAShareGroupStayWhileTheFeatureIsOff(t *testing.T) {
+	s := sharing(quickShares(t, 1), 3)
+	s.gets("0-2 x1")
+	s.quits("s", "m")
+	setLevel := func(level int16, way int8) {
+		update := updateFeature("share.version", level, way)
+		s.code("update", ask[*kmsg.UpdateFeaturesResponse](s.client, update).ErrorCode, nil)
+		s.until("the level", func() bool {
+			return s.nodes[0].broker.Image().Feature("share.version") == level
+		})
+	}
+	before := s.shareOffset()
+	setLevel(0, 2)
+	alter := &kmsg.AlterShareGroupOffsetsRequest{GroupID: "s"}
+	alter.Topics = []kmsg.AlterShareGroupOffsetsRequestTopic{{
+		Topic: "t", Partitions: []kmsg.AlterShareGroupOffsetsRequestTopicPartition{{StartOffset: 2}},
+	}}
+	remove := &kmsg.DeleteShareGroupOffsetsRequest{GroupID: "s"}
+	remove.Topics = []kmsg.DeleteShareGroupOffsetsRequestTopic{{Topic: "t"}}
+	describe := &kmsg.DescribeShareGroupOffsetsRequest{}
+	describe.Groups = []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: "s"}}
+	join := &kmsg.ShareGroupHeartbeatRequest{
+		Version: 1, GroupID: "s", MemberID: "n", SubscribedTopicNames: []string{"t"},
+	}
+	x, off := s.client, kerr.UnsupportedVersion
+	s.code("alter", ask[*kmsg.AlterShareGroupOffsetsResponse](x, alter).ErrorCode, off)
+	s.code("delete", ask[*kmsg.DeleteShareGroupOffsetsResponse](x, remove).ErrorCode, off)
+	described := ask[*kmsg.DescribeShareGroupOffsetsResponse](x, describe)
+	s.code("describe", described.Groups[0].ErrorCode, off)
+	s.code("join", ask[*kmsg.ShareGroupHeartbeatResponse](x, join).ErrorCode, off)
+	setLevel(1, 1)
+	if after := s.shareOffset(); after != before {
+		t.Errorf("start/lag %s, want %s", after, before)
+	}
+}
+
 // Kafka 4.4 has a second level of the feature, and its data is taken over.
 func TestShareGroupsGoOnInAClusterWithDeadLetters(t *testing.T) {
 	c := startWith(t, 1, map[string]int16{"metadata.version": 33, "share.version": 2})
