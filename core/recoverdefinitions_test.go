@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/raft"
+	"github.com/lockstep/lockstep/core/record"
 )
 
 func TestSnapshotAfterAForkMayHideADeletion(t *testing.T) {
@@ -15,6 +16,42 @@ func TestSnapshotAfterAForkMayHideADeletion(t *testing.T) {
 	p := &RecoveryPlan{env: &env.Env{}}
 	if !p.hasDeletedAny(source, &raft.Copy{}, make([]definition, 1)) {
 		t.Error("a copy that shares no batch with the source may bring back a revoked ACL")
+	}
+}
+
+func TestOnlyADefinitionFromBeforeAForkCountsAsDeleted(t *testing.T) {
+	logOf := func(records ...metadata.Record) *raft.Copy {
+		c := &raft.Copy{End: raft.SnapshotID{EndOffset: int64(len(records)), Epoch: 1}}
+		for i, r := range records {
+			b := record.NewBuilder(nil, record.BatchOptions{
+				BaseOffset: int64(i), LeaderEpoch: 1, ProducerID: record.NoProducerID,
+			})
+			b.Append(0, nil, metadata.Marshal(nil, r, metadata.DefaultVersion))
+			c.Batches = append(c.Batches, b.Build()...)
+		}
+		return c
+	}
+	topic := func(name string) *metadata.TopicRecord {
+		return &metadata.TopicRecord{Name: name, TopicID: [16]byte{name[0]}}
+	}
+	old, other := topic("old"), logOf(topic("old"), topic("new"))
+	p := &RecoveryPlan{env: &env.Env{}}
+	for name, c := range map[string]struct {
+		source *raft.Copy
+		want   bool
+	}{
+		"the source has missed a creation": {logOf(old), false},
+		"the source has its own topic":     {logOf(old, topic("its own")), false},
+		"the source has deleted a topic": {
+			logOf(old, &metadata.RemoveTopicRecord{TopicID: old.TopicID}), true,
+		},
+		"the copies share no batch": {logOf(topic("its own")), true},
+	} {
+		x := p.compare(other, c.source)
+		got := p.hasDeletedAny(c.source, other, missingFrom(x.own, x.chosen))
+		if x.err != nil || got != c.want {
+			t.Errorf("%s: %t, %v", name, got, x.err)
+		}
 	}
 }
 
