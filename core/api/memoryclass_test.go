@@ -43,6 +43,9 @@ func (c *cluster) networkOf(n *node) network.Network {
 	if c.hasBudget {
 		return budgetedHost{n.host, n}
 	}
+	if c.validatesStores {
+		return validatingHost{n.host, n}
+	}
 	return n.host
 }
 

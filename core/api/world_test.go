@@ -42,6 +42,8 @@ type cluster struct {
 	most      int        // Env.MaxConnections of nodes that start from now on
 	memory    env.Memory // likewise
 	hasBudget bool       // likewise: their connections are network.Budgeted
+	// validatesStores is likewise: their networks are a network.StoreValidator.
+	validatesStores bool
 	// What nodes find at their stopwatches, and how much more at the next look; 0: 20 µs.
 	worked, slowness time.Duration
 	skipped          int // idle partitions in all responses of fetch sessions
