@@ -217,3 +217,13 @@ func TestABadLinkHasTheIdleOnesProbed(t *testing.T) {
 	r.drop(func(string, bool) bool { return true })
 	r.expectAfter(15*time.Second, 2, 3)
 }
+
+func TestAStoppedWatchSendsNoProbeAndReportsNoChange(t *testing.T) {
+	r := newRig(t)
+	r.expectAfter(time.Second)
+	r.watch.Stop()
+	r.drop(func(_ string, isProbe bool) bool { return !isProbe })
+	if r.expectAfter(time.Minute); r.probes != 0 {
+		t.Errorf("%d probes", r.probes)
+	}
+}
