@@ -17,7 +17,16 @@ func TestClearElrRecordEmptiesTheELROfItsTopicOrOfAll(t *testing.T) {
 			second.PartitionID, second.LastKnownElr = 1, []int32{2}
 			mustApply(t, img, &TopicRecord{name, id}, &first, &second)
 		}
+		isKept := func(p *Partition) bool {
+			return slices.Contains(want, img.TopicByID(p.TopicID).Name)
+		}
+		if got := img.WithELR(topic); len(got) != 4-len(want) || slices.ContainsFunc(got, isKept) {
+			t.Errorf("WithELR(%q) does not return what the record changes: %v", topic, got)
+		}
 		mustApply(t, img, &ClearElrRecord{TopicName: topic})
+		if left := img.WithELR(""); len(left) != len(want) {
+			t.Errorf("after a record for %q, WithELR returns %d partitions", topic, len(left))
+		}
 		var kept []string
 		for _, name := range []string{"a", "b"} {
 			for i := range int32(2) {
