@@ -1,4 +1,4 @@
-// Package testbroker gives the unit tests of share, dlq and tier the replicas of one broker.
+// Package testbroker gives unit tests the replicas of one broker.
 package testbroker
 
 import (
