@@ -119,3 +119,27 @@ func TestSilentFollowerLeavesTheISROfAnIdlePartitionThatAwaitsARound(t *testing.
 	round := a.beginRound()
 	c.until("the round ends", func() bool { return a.partition().HasLedThrough(round) })
 }
+
+// A follower repeats its request with each fetch, and a derivation may read most of a segment.
+func TestLeaderDerivesOneProducerSnapshotAtATime(t *testing.T) {
+	c := newCluster(t, 1, coordinated)
+	n := c.nodes[1]
+	c.mustProduce(n, -1, "a")
+	c.mustProduce(n, -1, "b")
+	p := n.partition()
+	derive := func(offsets ...int64) int64 {
+		n.loop.Post(func() {
+			for _, offset := range offsets {
+				p.deriveProducers(offset)
+			}
+		})
+		c.run(time.Second)
+		return p.lead.producers.offset
+	}
+	if got := derive(1, 2); got != 1 {
+		t.Errorf("a request during a derivation has begun another: the snapshot is at %d", got)
+	}
+	if got := derive(2); got != 2 {
+		t.Errorf("a later request gets no snapshot: it is at %d", got)
+	}
+}
