@@ -55,6 +55,8 @@ func TestWhatFitsIsWhatIsWritten(t *testing.T) {
 				Directories: [][16]byte{idA, idB}, EligibleLeaderReplicas: []int32{2}},
 			&PartitionChangeRecord{TopicID: idA, Leader: NoLeader, Replicas: []int32{1, 2, 3}, LastKnownElr: []int32{1}, Directories: [][16]byte{idB, idB, idB}},
 			&BrokerRegistrationChangeRecord{BrokerID: 1, LogDirs: [][16]byte{idB}, CordonedLogDirs: [][16]byte{}},
+			&BrokerRegistrationChangeRecord{BrokerID: 1, Fenced: Fence},
+			&BrokerRegistrationChangeRecord{BrokerID: 1, InControlledShutdown: EnterShutdown},
 		} {
 			v.Fit(r)
 			if err := direct.Apply(r); err != nil {
