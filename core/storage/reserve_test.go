@@ -77,6 +77,39 @@ func TestAFullDiskTakesMetadataAndNoRecords(t *testing.T) {
 	}
 }
 
+func TestMetadataGetsTheReserveWithoutWaitingForARetry(t *testing.T) {
+	n := newNode(t, 1)
+	p := n.sized(4 << 20)
+	meta := n.metadataLog()
+	n.append(meta, batch(0, 0, 1, 100, 1), 0)
+	n.fill()
+	written := false
+	n.lead(meta, batch(0, 0, 1, 10_000, 1), 0, func(err error) { written = err == nil })
+	if n.wait(roomRetry / 2); !written || !p.IsFull() {
+		t.Errorf("written: %t; full: %t", written, p.IsFull())
+	}
+}
+
+func TestADiskStarvesOnlyWhileMetadataWaits(t *testing.T) {
+	for _, size := range []int64{0, 4 << 20} { // without a reserve, and with one
+		n := newNode(t, 1)
+		p := n.sized(size)
+		meta := n.metadataLog()
+		for range 2 {
+			n.fill()
+			written := false
+			n.lead(meta, batch(0, 0, 1, 2*reserveMin, 1), 0, func(err error) { written = err == nil })
+			if n.wait(5 * time.Second); written || !p.IsStarving() {
+				t.Fatalf("size %d, full: written: %t; starving: %t", size, written, p.IsStarving())
+			}
+			n.disk.SetCapacity(0)
+			if n.wait(5 * time.Second); !written || p.IsStarving() {
+				t.Fatalf("size %d, with space: written: %t; starving: %t", size, written, p.IsStarving())
+			}
+		}
+	}
+}
+
 func TestADiskThatIsFullAtTheStartTakesNoRecords(t *testing.T) {
 	n := newNode(t, 1)
 	n.disk.SetSize(4 << 20)
