@@ -91,6 +91,32 @@ func TestViewFindsEachOffsetThatASegmentHas(t *testing.T) {
 	})
 }
 
+func TestChainHasNoContainedSpanAndTheLaterOfTwoEqualCopies(t *testing.T) {
+	for _, c := range []struct {
+		ends []int64 // of segments that begin at the same offset
+		want int
+	}{{[]int64{5, 5}, 1}, {[]int64{5, 8}, 1}, {[]int64{8, 5}, 0}, {[]int64{5, 8, 8, 6}, 2}} {
+		for before := range 3 {
+			var v view
+			add := func(start, end int64) *segment {
+				s := &segment{Segment: remotelog.Segment{Start: start, End: end - 1}}
+				v.add(span{s, end})
+				return s
+			}
+			for i := range int64(before) {
+				add(i, i+1)
+			}
+			var copies []*segment
+			for _, end := range c.ends {
+				copies = append(copies, add(int64(before), end))
+			}
+			if len(v.chain) != before+1 || v.chain[before].segment != copies[c.want] {
+				t.Errorf("%v after %d segments: the chain is %v", c.ends, before, v.chain)
+			}
+		}
+	}
+}
+
 func TestSizeIndexCountsNoByteTwiceAndTakesTheBestChoice(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pieces := drawPieces(t)
