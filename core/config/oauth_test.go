@@ -3,6 +3,8 @@ package config
 import (
 	"strings"
 	"testing"
+
+	"github.com/lockstep/lockstep/core/auth"
 )
 
 const withOAuth = secured + `
@@ -32,6 +34,20 @@ func TestOAuthSettingsOfAListener(t *testing.T) {
 		if got[key] != want {
 			t.Errorf("%s is %q, want %q", key, got[key], want)
 		}
+	}
+}
+
+func TestABrokerRequestsItsTokenWithTheSettingsOfItsListener(t *testing.T) {
+	c, _, err := parse(t, withOAuth+tokenScope+"=brokers")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := auth.TokenRequest{
+		URL: "https://s3cret@id.test/token", Client: "option", Secret: "s3cret", Scope: "brokers",
+		Listener: "BROKER",
+	}
+	if got := c.BrokerLogin().Tokens; got != want {
+		t.Errorf("%+v, want %+v", got, want)
 	}
 }
 
