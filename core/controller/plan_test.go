@@ -81,3 +81,31 @@ func TestLargeDeletionNeedsPermissionForATopicCreatedMeanwhile(t *testing.T) {
 		t.Errorf("code %d, topic %v", code, w.committed.Topic("t0"))
 	}
 }
+
+func TestLargeDeletionSucceedsAfterAnotherWrite(t *testing.T) {
+	for _, byID := range []bool{false, true} {
+		w := newWorld(t, nil)
+		w.up(1)
+		created, _ := w.createMany(func() {})
+		req := &kmsg.DeleteTopicsRequest{}
+		for _, r := range created.Topics {
+			ref := kmsg.DeleteTopicsRequestTopic{Topic: &r.Topic}
+			if byID {
+				ref = kmsg.DeleteTopicsRequestTopic{TopicID: r.TopicID}
+			}
+			req.Topics = append(req.Topics, ref)
+		}
+		var results []kmsg.DeleteTopicsResponseTopic
+		w.DeleteTopics(req, nil, func(r *kmsg.DeleteTopicsResponse) { results = r.Topics })
+		w.beginCreation("other")
+		w.loop.advance(0)
+		if w.commit(); len(results) != manyTopics {
+			t.Fatalf("by id: %t; %d results", byID, len(results))
+		}
+		for i, r := range results {
+			if name := created.Topics[i].Topic; r.ErrorCode != 0 || w.committed.Topic(name) != nil {
+				t.Fatalf("by id: %t; %s is not deleted: error %d", byID, name, r.ErrorCode)
+			}
+		}
+	}
+}
