@@ -19,11 +19,12 @@ import (
 
 // rig is a broker that fetches from node 2 all the time, and sends nothing to node 3.
 type rig struct {
-	t      *testing.T
-	world  *virtual.World
-	net    *simnet.Net
-	watch  *Watch
-	probes int
+	t       *testing.T
+	world   *virtual.World
+	net     *simnet.Net
+	watch   *Watch
+	probes  int
+	reports []event.Kind
 
 	isCatchingUp bool
 	loginTime    time.Duration // delays the first probe of a connection
@@ -31,7 +32,11 @@ type rig struct {
 	drops func(server string, isProbe bool) bool
 }
 
-func (*rig) Emit(*event.Event) {}
+func (r *rig) Emit(e *event.Event) {
+	if e.Kind == event.LinkStalled || e.Kind == event.LinkRecovered {
+		r.reports = append(r.reports, e.Kind)
+	}
+}
 
 type server struct {
 	*rig
@@ -141,6 +146,9 @@ func TestALinkStallsAfterItsTimeAndRecoversAtOnce(t *testing.T) {
 	r.expectAfter(time.Minute, 2)
 	r.net.Heal("n2", "n1")
 	r.expectAfter(8 * time.Second)
+	if want := []event.Kind{event.LinkStalled, event.LinkRecovered}; !slices.Equal(r.reports, want) {
+		t.Errorf("the events are %v, want %v", r.reports, want)
+	}
 }
 
 func TestALinkStaysStalledWhileOnlySmallRequestsPass(t *testing.T) {
