@@ -77,7 +77,7 @@ test("without storage a lab works, and the browser warns before it discards code
   assert.equal(await s.editor.inputValue(), "# unsaved");
   const asked = s.tab.waitForEvent("dialog");
   // Chromium may exit if a context closes just after its tab has refused to close. So this reloads.
-  const reloaded = s.tab.evaluate(() => location.reload());
+  const reloaded = s.tab.evaluate(() => window.location.reload());
   assert.equal((await asked).type(), "beforeunload");
   await (await asked).dismiss();
   await reloaded;
