@@ -210,6 +210,7 @@ func (c *Cluster) onTruncated(r *Replica, e *event.Event) {
 // on there.
 func (c *Cluster) onLogStartMoved(r *Replica, e *event.Event) {
 	if e.Note != "" {
+		c.SampleTier(r) // the log start may move back, while a deletion is still under way
 		c.remove(r, 0, Truncated, fmt.Sprintf("dropped its log to start at %d", e.Offset))
 		r.clear(e.Offset)
 		r.HighWatermark = max(r.HighWatermark, e.Offset)
