@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -57,7 +58,7 @@ func newHoarder(a *Clients) *hoarder {
 	if o := &a.schedule.Options; o.Cluster.Hoard == 0 || len(o.Groups) == 0 {
 		return nil
 	}
-	return &hoarder{Client: a.NewPlain("hoarder", hoarderNode)}
+	return &hoarder{Client: a.NewPlain(cluster.Hoarder, hoarderNode)}
 }
 
 func (h *hoarder) start() {

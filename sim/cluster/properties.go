@@ -65,6 +65,13 @@ func sentryProperties() []config.Property {
 	})
 }
 
+// Hoarder is the host of the client that fills memory.state.max.bytes, and with guests its user.
+// A node rejects the new state of the hoarder's whole principal, so no other client may share it.
+const Hoarder = "hoarder"
+
+// ownUserRule maps the certificate of a host to a user of the same name.
+func ownUserRule(host string) string { return "RULE:^CN=" + host + "$/" + host + "/," }
+
 // guestProperties let a client that is called the guest do what ACLs allow, and all others everything. Hosts are known by their certificates.
 func guestProperties(o *schedule.ClusterOptions) (props []config.Property) {
 	protocols := "PLAINTEXT:SSL,CONTROLLER:SSL"
@@ -74,12 +81,16 @@ func guestProperties(o *schedule.ClusterOptions) (props []config.Property) {
 	if o.HasLoginListener() {
 		protocols += ",LOGIN:SASL_PLAINTEXT"
 	}
+	rules, superUsers := auditorRule+ownUserRule(schedule.Guest), "User:family;User:node"
+	if o.Hoard > 0 {
+		rules, superUsers = rules+ownUserRule(Hoarder), superUsers+";User:"+Hoarder
+	}
 	return schedule.Properties([][2]string{
 		{"listener.security.protocol.map", protocols},
 		{"ssl.keystore.location", "own.pem"},
-		{"ssl.principal.mapping.rules", auditorRule + "RULE:^CN=" + schedule.Guest + "$/" + schedule.Guest + "/,RULE:^.*$/family/"},
+		{"ssl.principal.mapping.rules", rules + "RULE:^.*$/family/"},
 		{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
-		{"super.users", "User:family;User:node"},
+		{"super.users", superUsers},
 	})
 }
 

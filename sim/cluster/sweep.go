@@ -30,7 +30,7 @@ func withSweep(props []config.Property, o *schedule.Options) []config.Property {
 		case p.Key == "group.coordinator.rebalance.protocols" && o.Cluster.Metadata == 0:
 			p.Value = "classic,consumer,streams"
 		case p.Key == "ssl.principal.mapping.rules":
-			p.Value = "RULE:^CN=" + DeniedHost + "$/" + DeniedHost + "/," + p.Value
+			p.Value = ownUserRule(DeniedHost) + p.Value
 		}
 	}
 	return append(defaults, props...)
