@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -172,4 +173,52 @@ func TestABrokerThatDiesWithItsCleanMarkFires(t *testing.T) {
 	f.emit(2, event.Event{Kind: event.NodeReady})
 	f.crash(2, false, 3)
 	f.fires("I13", "P8", "broker 2 crashed, but its log directory has the marker of a clean shutdown")
+}
+
+func TestRecoveryWithAWrongEpochBelowTheLogStart(t *testing.T) {
+	name := fmt.Sprintf("%s/%020d.log", orders, 0)
+	wrongEpoch := func(f *fake, offset int) {
+		f.disks[2][name] = slices.Clone(f.disks[2][name])
+		f.disks[2][name][offset*len(write(0, 0, "m0"))+15] ^= 1
+	}
+	restart := func(f *fake) {
+		f.crash(2, false, 3)
+		f.s.Restarted(2, f.now)
+		f.emit(2, event.Event{Kind: event.NodeStarting})
+		f.logs[2][orders] = &fakeLog{
+			start: 2, hw: 2, end: 3, stable: none, epochs: []storage.EpochEntry{{Epoch: 0, Start: 2}},
+		}
+		f.emit(2, event.Event{Kind: event.Recovered, Partition: orders, Peer: -1, Epoch: -1, Offset: 3})
+		f.turn()
+	}
+	// repaired restarts broker 2 with a corrupt batch, which it then repairs.
+	repaired := func(f *fake) {
+		h, whole := f.damage(2, orders), f.disks[2][name]
+		wrongEpoch(f, 2)
+		restart(f)
+		f.disks[2][name] = whole
+		f.s.model.Harms.End(h)
+	}
+	for _, c := range []struct {
+		name  string
+		do    func(f *fake)
+		fires string
+	}{
+		{"repaired", repaired, ""},
+		{"not repaired", func(f *fake) { repaired(f); wrongEpoch(f, 0) }, ""},
+		{"above the start", func(f *fake) { repaired(f); wrongEpoch(f, 2) }, "orders-2@2 of epoch 1"},
+		{"no damage", func(f *fake) { wrongEpoch(f, 0) }, "orders-2@0 of epoch 1"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			f := cluster(t, safe)
+			f.s.model.Deleted(orders, 2)
+			f.started(2, 2)
+			c.do(f)
+			if restart(f); c.fires == "" {
+				f.silent()
+			} else {
+				f.fires("I13", "P8", "recovered record "+c.fires)
+			}
+		})
+	}
 }

@@ -63,9 +63,29 @@ func (r *Replica) isWhole(found []LogBatch, bad string, end int64) bool {
 		!slices.ContainsFunc(r.Slots[r.FirstLocal():], isMissing)
 }
 
-// expectedBatches returns what ReadLog would return without a damage.
-func (r *Replica) expectedBatches() (all []LogBatch) {
-	for _, x := range r.Slots[r.FirstLocal():] {
+// restoreDeletedEpochs gives the batches below the log start the epochs that they had before a
+// damage. Unrepaired accepts a wrong epoch there, so any later start may find it.
+func (r *Replica) restoreDeletedEpochs(found []LogBatch) {
+	if r.Harm(harm.DamagedFile, harm.Ever) == nil {
+		return
+	}
+	for i, f := range found {
+		if at := r.SlotAt(f.Base); f.Next <= r.LogStart && at < len(r.Slots) {
+			if f.Epoch = r.At(at).Epoch; r.At(at).Same(f) {
+				found[i] = f
+			}
+		}
+	}
+}
+
+// expectedBatches returns what ReadLog would return without a damage. That includes the batches
+// below the log start whose segments are still there, because the next start finds them again.
+func (c *Cluster) expectedBatches(r *Replica) (all []LogBatch) {
+	first := r.FirstLocal()
+	if bases := c.SegmentBases(r); len(bases) > 0 {
+		first = min(first, r.FirstAt(bases[0]))
+	}
+	for _, x := range r.Slots[first:] {
 		if b := &r.Partition.Batches[x.Batch]; !x.Gone {
 			all = append(all,
 				LogBatch{b.Base, b.Next, b.Epoch, x.Form.CRC, x.Form.Size, x.Horizon, x.Newest})

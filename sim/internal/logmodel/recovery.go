@@ -108,8 +108,9 @@ func (c *Cluster) onRecovered(r *Replica, e *event.Event) {
 		c.recoverVoters(r, e.Offset)
 	}
 	found, bad := c.ReadLog(r, c.Inspector.File)
+	r.restoreDeletedEpochs(found)
 	if r.Damage() != nil && !r.isWhole(found, bad, e.Offset) {
-		found, bad = r.expectedBatches(), ""
+		found, bad = c.expectedBatches(r), ""
 	}
 	n := 0
 	for n < len(found) && found[n].Next <= e.Offset {
