@@ -13,7 +13,7 @@ import (
 //
 //  1. before another segment follows, by a roll or a truncation;
 //  2. before the log is closed cleanly;
-//  3. before a checkpointed log start passes the batch, which a power loss may still take;
+//  3. before a checkpointed log start passes the batch, which recovery may then drop as corrupt;
 //  4. before a checkpointed recovery point passes it, because recovery keeps it if it is corrupt.
 //
 // Otherwise the directory's epochWriter writes it: recovery and `lockstepd verify` use the

@@ -177,6 +177,7 @@ func TestCheckpointedLogStartDoesNotPassADeferredEpoch(t *testing.T) {
 	n.append(l, batch(0, 0, 2, 10, 0), 0)
 	n.wait(2 * lateWriteDelay)
 	n.append(l, batch(0, 1, 4, 10, 0), 1)
+	n.must("flush", l.Flush)
 	l.SetHighWatermark(6)
 	l.AdvanceLogStart(5)
 	if start := l.saved().logStart; start != 2 {
@@ -185,7 +186,7 @@ func TestCheckpointedLogStartDoesNotPassADeferredEpoch(t *testing.T) {
 	n.wait(lateWriteDelay / 2)
 	n.must("checkpoint", m.Checkpoint)
 	n.losePower()
-	if l = n.smallManager().Get(testPartition); l.LogEndOffset() != 5 || l.LatestEpoch() != 1 {
+	if l = n.smallManager().Get(testPartition); l.LogStartOffset() != 5 || l.LatestEpoch() != 1 {
 		t.Errorf("the log ends at %d with the epochs %v", l.LogEndOffset(), l.Epochs())
 	}
 }

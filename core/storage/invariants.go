@@ -25,6 +25,7 @@ func (l *Log) checkDurable(end int64) {
 func (l *Log) checkSaved(s saved) {
 	l.assert(s.recoveryPoint <= l.synced, "the recovery point covers records without an fsync")
 	l.assert(s.logStart <= l.logStart, "a checkpoint deletes records")
+	l.assert(s.logStart <= max(l.synced, l.active.base), "the log start is ahead of the fsync")
 	l.assert(s.highWatermark <= l.highWatermark, "a checkpoint commits records")
 }
 

@@ -43,6 +43,7 @@ type Log struct {
 	synced        int64 // all below is synced, or durable in the journal
 	unwritten     int64 // bytes written since the last sync
 	writingBack   bool  // a sync behind the appends is under way, or its timer runs
+	syncingStart  bool  // see syncStart
 
 	epochs       epochCache
 	checkpoint   epochCheckpoint

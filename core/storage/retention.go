@@ -23,6 +23,7 @@ func (l *Log) AdvanceLogStart(offset int64) {
 	l.epochs.truncateFromStart(offset)
 	l.emit(event.LogStartMoved, offset)
 	l.changed()
+	l.syncStart()
 }
 
 // DeleteOldSegments removes the segments that retention or the log start offset no longer keep: whole ones, oldest

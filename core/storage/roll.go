@@ -82,6 +82,7 @@ func (l *Log) onSettled(old, seg *segment, isStale bool) {
 	old.named, seg.named = true, seg.file != nil
 	if isStale { // then what lies there now was written since
 		l.noteSynced(l.synced)
+		l.syncStart() // old may be the active segment again
 		return
 	}
 	l.noteSynced(min(seg.base, l.written))

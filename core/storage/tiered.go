@@ -114,6 +114,14 @@ func (l *Log) SaveLogStart(done func(error)) {
 		l.pipeline.await(func(error) {
 			l.SaveLogStart(done)
 		})
+	case l.home != nil && l.durableStart() < l.logStart:
+		l.Flush(func(err error) {
+			if err != nil {
+				done(offlineIf(err))
+				return
+			}
+			l.SaveLogStart(done)
+		})
 	default:
 		l.saveStart(func(err error) {
 			if err == nil {
@@ -124,7 +132,8 @@ func (l *Log) SaveLogStart(done func(error)) {
 	}
 }
 
-// saveStart writes the checkpoints, unless they are known to have the log start.
+// saveStart writes the checkpoints, unless they are known to have the log start. They get
+// it only as far as durableStart allows.
 func (l *Log) saveStart(done func(error)) {
 	if l.home == nil || l.tier.savedStart == l.logStart {
 		done(nil)
@@ -138,7 +147,7 @@ func (l *Log) saveCheckpoints(done func(error)) {
 		done(nil)
 		return
 	}
-	j, start, isCurrent := newJob(l, nil, samePositions), l.logStart, l.tier.restarts == 0
+	j, start, isCurrent := newJob(l, nil, samePositions), l.durableStart(), l.tier.restarts == 0
 	l.home.save(func(err error) {
 		if isCurrent && j.check(err) == nil {
 			l.tier.savedStart = max(l.tier.savedStart, start)
