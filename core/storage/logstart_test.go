@@ -26,7 +26,8 @@ func TestPowerLossAfterDeleteRecordsKeepsTheProducersOfTheLogsEnd(t *testing.T) 
 		n.losePower()
 		l = n.smallManager().Get(testPartition)
 		if got := l.Producers(); l.LogEndOffset() > 0 && !reflect.DeepEqual(got, want) {
-			t.Errorf("after %v: the log ends at %d with the producers %+v", pause, l.LogEndOffset(), got)
+			t.Errorf("after %v: the log ends at %d with the producers %+v",
+				pause, l.LogEndOffset(), got)
 		}
 		if pause > 0 && l.LogStartOffset() != 2 {
 			t.Errorf("after %v: the log starts at %d", pause, l.LogStartOffset())
@@ -43,6 +44,7 @@ func TestSaveLogStartWaitsForTheBatchesBelowIt(t *testing.T) {
 	s.must("save", s.log.SaveLogStart)
 	s.crash()
 	if got := s.log.Producers(); s.log.LogStartOffset() != end || !reflect.DeepEqual(got, want) {
-		t.Errorf("the log starts at %d of %d with the producers %+v", s.log.LogStartOffset(), end, got)
+		t.Errorf("the log starts at %d of %d with the producers %+v",
+			s.log.LogStartOffset(), end, got)
 	}
 }

@@ -186,9 +186,11 @@ func TestRecoveryWithAWrongEpochBelowTheLogStart(t *testing.T) {
 		f.s.Restarted(2, f.now)
 		f.emit(2, event.Event{Kind: event.NodeStarting})
 		f.logs[2][orders] = &fakeLog{
-			start: 2, hw: 2, end: 3, stable: none, epochs: []storage.EpochEntry{{Epoch: 0, Start: 2}},
+			start: 2, hw: 2, end: 3, stable: none,
+			epochs: []storage.EpochEntry{{Epoch: 0, Start: 2}},
 		}
-		f.emit(2, event.Event{Kind: event.Recovered, Partition: orders, Peer: -1, Epoch: -1, Offset: 3})
+		f.emit(2,
+			event.Event{Kind: event.Recovered, Partition: orders, Peer: -1, Epoch: -1, Offset: 3})
 		f.turn()
 	}
 	// repaired restarts broker 2 with a corrupt batch, which it then repairs.
@@ -206,7 +208,7 @@ func TestRecoveryWithAWrongEpochBelowTheLogStart(t *testing.T) {
 	}{
 		{"repaired", repaired, ""},
 		{"not repaired", func(f *fake) { repaired(f); wrongEpoch(f, 0) }, ""},
-		{"above the start", func(f *fake) { repaired(f); wrongEpoch(f, 2) }, "orders-2@2 of epoch 1"},
+		{"not deleted", func(f *fake) { repaired(f); wrongEpoch(f, 2) }, "orders-2@2 of epoch 1"},
 		{"no damage", func(f *fake) { wrongEpoch(f, 0) }, "orders-2@0 of epoch 1"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
