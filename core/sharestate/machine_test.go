@@ -164,15 +164,22 @@ func TestRepeatedInitializationWaitsForAWitness(t *testing.T) {
 	}
 }
 
-func TestWritesContinueWhileTheSnapshotIsTooLarge(t *testing.T) {
+// shelfWithOversizedState has one state of 20 batches, whose snapshot does not fit the log.
+func shelfWithOversizedState(t *testing.T, k Key) *shelf {
+	t.Helper()
 	s := newShelf()
 	s.limit = 200
-	s.must(t, s.initialize(key(0), 1, 0, told(t)))
+	s.must(t, s.initialize(k, 1, 0, told(t)))
 	for i := range int64(20) {
 		odd := 2*i + 1
 		w := &Write{StateEpoch: 1, Batches: []Batch{{odd, odd, Acknowledged, 1}}}
-		s.must(t, s.write(key(0), w, told(t)))
+		s.must(t, s.write(k, w, told(t)))
 	}
+	return s
+}
+
+func TestWritesContinueWhileTheSnapshotIsTooLarge(t *testing.T) {
+	s := shelfWithOversizedState(t, key(0))
 	s.load(0)
 	if n := len(s.states[key(0)].Batches); n != 20 {
 		t.Errorf("a successor has %d of 20 batches", n)
@@ -200,14 +207,7 @@ func TestSnapshotsAndTombstonesOfManyStatesNeedNotFitOneBatch(t *testing.T) {
 }
 
 func TestIdleLogDoesNotGrowBehindASnapshotThatIsTooLarge(t *testing.T) {
-	s := newShelf()
-	s.limit = 200
-	s.must(t, s.initialize(key(9), 1, 0, told(t)))
-	for i := range int64(20) {
-		odd := 2*i + 1
-		w := &Write{StateEpoch: 1, Batches: []Batch{{odd, odd, Acknowledged, 1}}}
-		s.must(t, s.write(key(9), w, told(t)))
-	}
+	s := shelfWithOversizedState(t, key(9))
 	for i := range int32(3) {
 		s.must(t, s.initialize(key(i), 1, 0, told(t)))
 	}
