@@ -186,7 +186,9 @@ func TestCheckpointedLogStartDoesNotPassADeferredEpoch(t *testing.T) {
 	n.wait(lateWriteDelay / 2)
 	n.must("checkpoint", m.Checkpoint)
 	n.losePower()
-	if l = n.smallManager().Get(testPartition); l.LogStartOffset() != 5 || l.LatestEpoch() != 1 {
-		t.Errorf("the log ends at %d with the epochs %v", l.LogEndOffset(), l.Epochs())
+	l = n.smallManager().Get(testPartition)
+	if l.LogStartOffset() != 5 || l.LogEndOffset() != 6 || l.LatestEpoch() != 1 {
+		t.Errorf("the log goes from %d to %d with the epochs %v",
+			l.LogStartOffset(), l.LogEndOffset(), l.Epochs())
 	}
 }
