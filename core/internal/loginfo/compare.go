@@ -18,6 +18,10 @@ import (
 //
 // So a log loses if it contradicts the last leader's log, or another log's committed records.
 func MostComplete(logs []*Log, lastLeader *Log, lastEpoch int32) []*Log {
+	// After an unclean election, the last leader may have written below another log's start offset.
+	if lastLeader != nil && lastEpoch > 0 && lastLeader.LastEpoch() == lastEpoch {
+		logs = slices.DeleteFunc(slices.Clone(logs), (*Log).isRestarted)
+	}
 	logs = slices.DeleteFunc(slices.Clone(logs), func(l *Log) bool {
 		return lastLeader != nil && divergence(l, lastLeader) >= 0 || isExpired(l, logs)
 	})
@@ -44,9 +48,12 @@ func compare(a, b *Log) int {
 // that at its leader's log start offset, so retention has deleted all records of l.
 func isExpired(l *Log, all []*Log) bool {
 	return slices.ContainsFunc(all, func(other *Log) bool {
-		return other.LastEpoch() == noEpoch && other.EndOffset > l.EndOffset
+		return other.isRestarted() && other.EndOffset > l.EndOffset
 	})
 }
+
+// isRestarted reports whether a log is empty and has forgotten its epochs.
+func (l *Log) isRestarted() bool { return l.LastEpoch() == noEpoch }
 
 // divergence is the first offset at which two logs are known to differ; -1 if one of them
 // continues the other.

@@ -35,6 +35,10 @@ func TestMostComplete(t *testing.T) {
 		"the committed branch":         {[]*Log{logOf(2, 1, 1), logOf(1, 1, 2)}, unknown, 0, 3},
 		"the last epoch's own records": {[]*Log{logOf(2, 1, 1), logOf(1, 1, 2)}, unknown, 1, 2},
 		"a log restarted later":        {[]*Log{logOf(2, 1, 1), {EndOffset: 9}}, unknown, 1, 1},
+		"records after that restart":   {[]*Log{logOf(2, 1, 3), {EndOffset: 9}}, 0, 0, 3},
+		"a copy of those records":      {[]*Log{logOf(1, 3), {EndOffset: 9}, logOf(1, 3, 3)}, 0, 2, 3},
+		"a last leader without them":   {[]*Log{logOf(2, 1, 1), {EndOffset: 9}}, 0, 1, 3},
+		"a partition's first leader":   {[]*Log{logOf(2, 0, 0), {EndOffset: 9}}, 0, 1, 0},
 		"the last leader's checkpoint": {[]*Log{logOf(3, 1, 1, 1), logOf(1, 1, 2)}, 0, 0, 3},
 		"an epoch lost to compaction":  {[]*Log{logOf(0, 1, 2), logOf(3, 1, 1, 3)}, 0, 1, 3},
 	} {
