@@ -104,7 +104,7 @@ func (c *cluster) change(leader int32, isr ...int32) {
 		r.Leader = leader
 	}
 	if len(isr) > 0 {
-		r.Isr = isr
+		r.Isr, r.LeaderRecoveryState = isr, metadata.Recovered
 	}
 	c.apply(r)
 }

@@ -57,7 +57,10 @@ func (p *Partition) checkPending() {
 	}
 	p.assert(c.leaderEpoch == p.leaderEpoch && c.partitionEpoch == p.partitionEpoch,
 		"the pending ISR change has outlived its epochs")
-	p.assert(c.expand && len(c.isr) == len(committed)+1 || !c.expand && len(c.isr) < len(committed),
+	adds := c.expand && len(c.isr) == len(committed)+1
+	removes := !c.expand && len(c.isr) < len(committed)
+	endsRecovery := !c.expand && p.reg.Recovering && len(c.isr) == len(committed)
+	p.assert(adds || removes || endsRecovery,
 		"the pending ISR change neither adds one replica nor removes any")
 }
 

@@ -78,6 +78,7 @@ func (p *Partition) becomeLeader(reg *metadata.Partition) {
 	p.consumerFetches.wakeAll() // they named an older epoch, or none: let them look again
 	p.followerFetches.wakeAll()
 	p.onISRChanged()
+	p.reportRecovered()
 }
 
 // updateISR takes what the metadata log says within the leader epoch. A newer partition epoch supersedes a change of ours
@@ -94,6 +95,25 @@ func (p *Partition) updateISR(reg *metadata.Partition) {
 	}
 	p.partitionEpoch = reg.PartitionEpoch
 	p.commitISR(reg.ISR)
+	p.reportRecovered()
+}
+
+// reportRecovered ends the recovering state that an unclean election has left (KIP-704). Until then
+// the controller does not trust this replica to have all committed records.
+//
+// Any change of the ISR ends that state, so the leader proposes the ISR that it has. It first
+// flushes the log, which may have just been moved after the last remote segment.
+func (p *Partition) reportRecovered() {
+	if !p.reg.Recovering {
+		return
+	}
+	l, epoch := p.lead, p.partitionEpoch
+	p.log.Flush(func(err error) {
+		isCurrent := p.lead == l && p.partitionEpoch == epoch && !p.m.stopped
+		if err == nil && isCurrent && l.isr.pending == nil {
+			p.proposeISR(l.isr.committed, false)
+		}
+	})
 }
 
 // commitISR takes what the controller committed as of p.partitionEpoch.
