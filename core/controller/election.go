@@ -175,12 +175,17 @@ func (b *partitionChange) onlyELRKnows() bool {
 // nextELR is the ELR that goes with the target ISR (KIP-966): none when the ISR is at least min ISR,
 // else those who left the ISR since it fell below, since nothing can have been committed without
 // them. Sorted. Who has no replica any more is no leader to wait for.
+//
+// A replica that is still recovering may lack committed records, so it does not join:
+//  1. B wins an unclean election while A, which has more records, is down.
+//  2. B is fenced before it has led. A returns.
+//  3. B returns and leads from the ELR. A truncates records that a second contest would keep.
 func (b *partitionChange) nextELR() []int32 {
 	candidates := [][]int32{b.partition.ELR, b.partition.ISR}
 	switch {
 	case !b.mayHaveELR():
 		return nil
-	case !b.elrEnabled, b.comparesLogs() && isSuspect(b.partition):
+	case !b.elrEnabled, b.comparesLogs() && b.partition.Recovering:
 		candidates = candidates[:1]
 	}
 	var elr []int32

@@ -171,7 +171,7 @@ func (d *decisions) checkELR(t transition) {
 		t.assert(len(t.is.ELR) == 0, "the ELR stays, although the ISR commits without it")
 		return
 	}
-	if !d.elrEnabled() || d.minISR(t.was.Topic) < 1 || isSuspect(t.was) || t.isUnclean() {
+	if !d.elrEnabled() || d.minISR(t.was.Topic) < 1 || t.was.Recovering || t.isUnclean() {
 		return
 	}
 	for _, id := range t.is.Replicas {

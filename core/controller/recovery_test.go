@@ -397,3 +397,20 @@ func TestAWaitingUncleanElectionFailsWhenItsEpochOrItsTimeEnds(t *testing.T) {
 		}
 	}
 }
+
+func TestAWinnerThatIsFencedBeforeItHasRecoveredDoesNotLeadUnchallenged(t *testing.T) {
+	for name, change := range map[string]func(*Config){"ELR": nil, "no ELR": withoutELR} {
+		t.Run(name, func(t *testing.T) {
+			w := outage(t, change)
+			w.crashed(1, 5)
+			w.crashed(2, 7)
+			w.wait(5 * time.Minute)
+			w.expectLeader(2)
+			w.expire(2, 3)
+			w.crashed(3, 9)
+			w.expectLeader(metadata.NoLeader)
+			w.heartbeat(2)
+			w.expectLeader(3)
+		})
+	}
+}

@@ -148,7 +148,11 @@ func (c *Checker) checkStillEligible(
 	if electedUncleanly(p, reg.LeaderEpoch) {
 		return
 	}
-	for _, id := range slices.Concat(before.isr, before.elr) {
+	eligible := slices.Concat(before.isr, before.elr)
+	if reg.Recovering && reg.Leader < 0 && !c.Promises.KafkaRule {
+		eligible = before.elr // a leader that has not recovered may lack committed records
+	}
+	for _, id := range eligible {
 		if !slices.Contains(now.isr, id) && !slices.Contains(now.elr, id) && reg.HasReplica(id) {
 			text := fmt.Sprintf("controller %d dropped broker %d, which was in ISR %v and ELR "+
 				"%v of %s, from the eligible replicas, though the ISR %v is below "+
