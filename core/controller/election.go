@@ -37,6 +37,7 @@ type partitionChange struct {
 	// byLogs leaves each election that could lose records to a contest of the replicas' logs.
 	byLogs    bool
 	recovered []int32 // the winner of that contest, if there is one
+	hasNotLed bool    // the leader won an earlier contest, and has not recovered
 	// isWiped: the broker in uncleanShutdown has a new directory in place of the replica's.
 	isWiped    bool
 	emptiesISR bool // even without eligible leader replicas
@@ -176,7 +177,7 @@ func (b *partitionChange) onlyELRKnows() bool {
 // else those who left the ISR since it fell below, since nothing can have been committed without
 // them. Sorted. Who has no replica any more is no leader to wait for.
 //
-// A replica that is still recovering may lack committed records, so it does not join:
+// A winner that has not led yet may lack committed records, so it does not join:
 //  1. B wins an unclean election while A, which has more records, is down.
 //  2. B is fenced before it has led. A returns.
 //  3. B returns and leads from the ELR. A truncates records that a second contest would keep.
@@ -185,7 +186,7 @@ func (b *partitionChange) nextELR() []int32 {
 	switch {
 	case !b.mayHaveELR():
 		return nil
-	case !b.elrEnabled, b.comparesLogs() && b.partition.Recovering:
+	case !b.elrEnabled, b.comparesLogs() && (isSuspect(b.partition) || b.hasNotLed):
 		candidates = candidates[:1]
 	}
 	var elr []int32

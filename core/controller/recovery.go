@@ -52,6 +52,7 @@ type incarnation struct {
 type recoveries struct {
 	all        *btree.BTreeG[*recovery]
 	mute       map[int32]int64             // by broker: the broker epoch whose heartbeats have no reports
+	prompt     map[int32]int64             // by broker: the broker epoch with loginfo.IsPrompt
 	replaced   map[int32]bool              // brokers that registered a new directory in place of another
 	registered map[int32]scheduler.Instant // by broker: when its last process registered
 	due        bool                        // a turn of its own will look at all recoveries
@@ -62,7 +63,7 @@ func newRecoveries() *recoveries {
 	less := func(a, b *recovery) bool { return a.id.Compare(b.id) < 0 }
 	return &recoveries{
 		all: btree.NewG(16, less), mute: map[int32]int64{}, replaced: map[int32]bool{},
-		registered: map[int32]scheduler.Instant{},
+		registered: map[int32]scheduler.Instant{}, prompt: map[int32]int64{},
 	}
 }
 
@@ -112,6 +113,9 @@ func (c *Controller) takeReports(req *kmsg.BrokerHeartbeatRequest) {
 		c.recoveries.mute[req.BrokerID] = req.BrokerEpoch
 		c.recoverSoon()
 	}
+	if loginfo.IsPrompt(req) {
+		c.recoveries.prompt[req.BrokerID] = req.BrokerEpoch
+	}
 	for i := range reports {
 		report := &reports[i]
 		topic := c.img.TopicByID(report.TopicID)
@@ -152,6 +156,18 @@ func (c *Controller) queriesFor(b *metadata.Broker) (queries []loginfo.Query) {
 func (c *Controller) isMute(b *metadata.Broker) bool {
 	epoch, known := c.recoveries.mute[b.ID]
 	return known && epoch == b.Epoch
+}
+
+// hasNotLed reports whether the winner of an unclean election is known not to have recovered. The
+// recovering state alone does not show that: an older broker or Apache Kafka stays in it for as
+// long as it is alone in the ISR.
+func (c *Controller) hasNotLed(p *metadata.Partition) bool {
+	if !p.Recovering || p.Leader == metadata.NoLeader {
+		return false
+	}
+	epoch, known := c.recoveries.prompt[p.Leader]
+	b := c.img.Broker(p.Leader)
+	return known && b != nil && b.Epoch == epoch
 }
 
 // recoverSoon runs the contests in a turn of their own, after the change that is being written.

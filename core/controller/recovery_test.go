@@ -414,3 +414,15 @@ func TestAWinnerThatIsFencedBeforeItHasRecoveredDoesNotLeadUnchallenged(t *testi
 		})
 	}
 }
+
+func TestAnOlderWinnerStaysEligibleAlthoughItNeverReportsItsRecovery(t *testing.T) {
+	w := outage(t, nil)
+	w.hasOldBrokers = true
+	w.crashed(1, 5)
+	w.crashed(2, 7)
+	w.wait(5 * time.Minute)
+	w.expectLeader(2)
+	w.expire(1, 2, 3)
+	w.heartbeat(2)
+	w.expectLeader(2)
+}

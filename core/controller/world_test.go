@@ -113,6 +113,8 @@ func (q *fakeQuorum) UpgradeKRaftVersion(_ int32, version int16, _ bool, done fu
 
 // world is a controller, its quorum, and what has committed.
 type world struct {
+	hasOldBrokers bool // they report their logs, and the end of a recovery only with an ISR change
+
 	*Controller
 	t         fataler
 	loop      manualLoop
@@ -231,6 +233,9 @@ func (w *world) heartbeat(id int32, change ...func(*kmsg.BrokerHeartbeatRequest)
 		return resp
 	}
 	loginfo.SetReports(req, all)
+	if !w.hasOldBrokers {
+		loginfo.SetPrompt(req)
+	}
 	return got(w, w.BrokerHeartbeat, req)
 }
 

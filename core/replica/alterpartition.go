@@ -163,6 +163,9 @@ func (i alterItem) onRefusal(err *kerr.Error) bool {
 		// controller ever did or will.
 		i.p.lead.isr.revert()
 		i.p.onISRChanged()
+		if i.change.expand { // it would have ended a recovery too
+			i.p.reportRecovered()
+		}
 		return true
 	case kerr.UnknownTopicOrPartition, kerr.UnknownTopicID, kerr.FencedLeaderEpoch, kerr.InvalidUpdateVersion,
 		kerr.InvalidRequest, kerr.NewLeaderElected:

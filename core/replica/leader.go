@@ -104,7 +104,7 @@ func (p *Partition) updateISR(reg *metadata.Partition) {
 // Any change of the ISR ends that state, so the leader proposes the ISR that it has. It first
 // flushes the log, which may have just been moved after the last remote segment.
 func (p *Partition) reportRecovered() {
-	if !p.reg.Recovering {
+	if !p.reg.Recovering || p.reg.PartitionEpoch < p.partitionEpoch {
 		return
 	}
 	l, epoch := p.lead, p.partitionEpoch

@@ -15,6 +15,19 @@ import (
 // queries.
 const tag = 0x4c53
 
+// promptTag is an empty field next to a broker's reports. With it the broker promises to report the
+// end of its recovery as soon as it leads. Other brokers do that with their next ISR change.
+const promptTag = 0x4c5f
+
+// SetPrompt marks a heartbeat of a broker that reports the end of a recovery at once.
+func SetPrompt(req *kmsg.BrokerHeartbeatRequest) { req.UnknownTags.Set(promptTag, nil) }
+
+// IsPrompt reports whether a heartbeat has the mark of SetPrompt.
+func IsPrompt(req *kmsg.BrokerHeartbeatRequest) (isPrompt bool) {
+	req.UnknownTags.Each(func(key uint32, _ []byte) { isPrompt = isPrompt || key == promptTag })
+	return isPrompt
+}
+
 // MaxQueries bounds the queries in one response, and so the reports in one request.
 const MaxQueries = 1000
 
