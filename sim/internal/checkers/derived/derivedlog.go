@@ -90,9 +90,9 @@ func differs(checker judge.ID, promise, piece string, err error) *difference {
 }
 
 // in names the files of a difference.
-func (d *difference) in(offset int64, suffixes ...string) *difference {
+func (d *difference) in(p *logmodel.Partition, offset int64, suffixes ...string) *difference {
 	for _, suffix := range suffixes {
-		d.files = append(d.files, fileName(offset, suffix))
+		d.files = append(d.files, p.SegmentFile(offset, suffix))
 	}
 	return d
 }
@@ -100,18 +100,22 @@ func (d *difference) in(offset int64, suffixes ...string) *difference {
 // logCheck is one comparison of an idle log with its files.
 type logCheck struct {
 	*derivedLog
-	model    *logmodel.Cluster
-	ledger   *judge.Ledger
-	topicID  [16]byte
-	segments []oracle.Segment
+	model     *logmodel.Cluster
+	partition *logmodel.Partition
+	ledger    *judge.Ledger
+	topicID   [16]byte
+	segments  []oracle.Segment
 	// isCorrupt: the broker has found the segment that differs corrupt, or suspects it.
 	isCorrupt bool
 	snapshots []int64 // the offsets of the producer snapshots that are still to be compared
 }
 
 func (d *Derived) checkLog(l *derivedLog) {
-	l.compactedTo = max(l.compactedTo, d.model.Intern(l.id).RepairedFrom)
-	c := logCheck{derivedLog: l, model: d.model, ledger: d.ledger, topicID: l.open.TopicID()}
+	p := d.model.Intern(l.id)
+	l.compactedTo = max(l.compactedTo, p.RepairedFrom)
+	c := logCheck{
+		derivedLog: l, model: d.model, partition: p, ledger: d.ledger, topicID: l.open.TopicID(),
+	}
 	found := c.run()
 	l.dueFrom = notDue
 	if found == nil {
@@ -134,7 +138,7 @@ func (d *Derived) checkLog(l *derivedLog) {
 func (c *logCheck) damage(found *difference) *harm.Harm {
 	h := c.model.Harms.Covering(harm.Damages, harm.Dir(c.node, c.dir), harm.Now)
 	for _, name := range found.files {
-		h = cmp.Or(h, c.model.Harms.OfFile(harm.DamagedFile, c.node, c.dir+name))
+		h = cmp.Or(h, c.model.Harms.OfFile(harm.DamagedFile, c.node, name))
 	}
 	return h
 }
@@ -189,13 +193,7 @@ func (c *logCheck) run() *difference {
 }
 
 func (c *logCheck) file(offset int64, suffix string) []byte {
-	return c.model.Inspector.File(c.node, c.topicID, c.dir+fileName(offset, suffix))
-}
-
-func fileName(offset int64, suffix string) string {
-	const zeros = "00000000000000000000"
-	digits := strconv.FormatInt(offset, 10)
-	return zeros[len(digits):] + digits + suffix
+	return c.model.Inspector.File(c.node, c.topicID, c.partition.SegmentFile(offset, suffix))
 }
 
 // listSnapshots finds the producer snapshots that the replay has yet to pass.
@@ -229,20 +227,20 @@ func (c *logCheck) checkSegment(
 ) *difference {
 	c.ledger.Compare(judge.I25) // checkLog reports the first difference
 	if found := c.checkIndexes(g, x); found != nil {
-		return found.in(g.BaseOffset, ".index", ".timeindex")
+		return found.in(c.partition, g.BaseOffset, ".index", ".timeindex")
 	}
 	aborts, from := c.producers.NewAborts(c.next), c.next
 	for ; len(c.snapshots) > 0 && c.snapshots[0] <= end; c.snapshots = c.snapshots[1:] {
 		c.producers.Replay(g, from, c.snapshots[0], &aborts)
 		from = c.snapshots[0]
 		if found := c.checkProducerSnapshot(from); found != nil {
-			return found.in(from, ".snapshot")
+			return found.in(c.partition, from, ".snapshot")
 		}
 	}
 	c.producers.Replay(g, from, end, &aborts)
 	err := aborts.CheckTxnIndex(x.Aborted)
 	if err == nil && g.BaseOffset < c.compactedTo {
-		repairedFrom := min(c.model.Intern(c.id).RepairedFrom, c.open.LogStartOffset())
+		repairedFrom := min(c.partition.RepairedFrom, c.open.LogStartOffset())
 		err = g.CheckCompactedTxnIndex(x.Aborted, repairedFrom)
 	}
 	if err == nil && !bytes.Equal(x.Aborted, c.file(g.BaseOffset, ".txnindex")) {
