@@ -263,3 +263,50 @@ func TestALogCanEndWhileTheSyncOfItsStartHangs(t *testing.T) {
 		})
 	}
 }
+
+func TestSaveLogStartSharesTheSyncOfTheLogStart(t *testing.T) {
+	var syncs [2]int
+	for i, pause := range []time.Duration{time.Second, 0} {
+		s := newStartScene(t)
+		s.log.AdvanceLogStart(4)
+		if pause > 0 {
+			s.wait(pause)
+		}
+		s.must("save", s.log.SaveLogStart)
+		syncs[i] = s.counter.syncs
+		s.expectAfterPowerLoss(4)
+	}
+	if syncs[0] != syncs[1] {
+		t.Errorf("%d fsyncs with a pause before SaveLogStart, and %d without", syncs[0], syncs[1])
+	}
+}
+
+// The deletion of remote segments waits for SaveLogStart.
+func TestSaveLogStartDoesNotWaitForAnAppendThatFindsNoSpace(t *testing.T) {
+	s := newStartScene(t)
+	s.addReserve()
+	s.fill()
+	s.lead(s.log, batch(0, 0, 1, 500, 1), 0, nil)
+	s.idle()
+	s.log.AdvanceLogStart(4)
+	results := s.save()
+	if s.idle(); !s.log.IsFull() {
+		t.Fatal("the disk is not full")
+	}
+	s.expectOnce(results, nil)
+}
+
+func TestSaveLogStartEndsWhileTheLogStartKeepsMoving(t *testing.T) {
+	s := newStartScene(t)
+	s.log.AdvanceLogStart(4)
+	results := s.save()
+	for i := 0; i < 2000 && len(*results) == 0; i++ {
+		s.add()
+		s.log.AdvanceLogStart(s.log.LogEndOffset())
+	}
+	s.expectOnce(results, nil)
+	s.losePower()
+	if start := s.smallManager().Get(testPartition).LogStartOffset(); start < 4 {
+		t.Errorf("the log starts at %d after a power loss", start)
+	}
+}

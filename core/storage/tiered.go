@@ -106,7 +106,18 @@ func (l *Log) isSettled(g *segment) bool {
 
 // SaveLogStart calls done when the current log start offset is durable. It may call done before it
 // returns. A log that no Manager opened has no checkpoint, and saves nothing.
-func (l *Log) SaveLogStart(done func(error)) {
+func (l *Log) SaveLogStart(done func(error)) { l.saveStartUpTo(l.logStart, done) }
+
+// saveStartUpTo waits only for the batches below start: the log start may keep moving meanwhile.
+func (l *Log) saveStartUpTo(start int64, done func(error)) {
+	resume := func(err error) {
+		if err != nil {
+			done(offlineIf(err))
+			return
+		}
+		l.saveStartUpTo(start, done)
+	}
+	isUnsynced := l.home != nil && l.durableStart() < min(start, l.logStart)
 	switch {
 	case l.down() != nil:
 		done(ErrOffline)
@@ -114,14 +125,10 @@ func (l *Log) SaveLogStart(done func(error)) {
 		l.pipeline.await(func(error) {
 			l.SaveLogStart(done)
 		})
-	case l.home != nil && l.durableStart() < l.logStart:
-		l.Flush(func(err error) {
-			if err != nil {
-				done(offlineIf(err))
-				return
-			}
-			l.SaveLogStart(done)
-		})
+	case isUnsynced && l.syncingStart && !l.HasDeferredEpochs():
+		l.upkeep.await(resume)
+	case isUnsynced: // Flush also waits for a roll, and for deferred epochs
+		l.Flush(resume)
 	default:
 		l.saveStart(func(err error) {
 			if err == nil {

@@ -55,6 +55,11 @@ func (u *upkeep) queue(what string, run func(done func(error)), done func(error)
 	u.wake()
 }
 
+// await calls done after all tasks so far.
+func (u *upkeep) await(done func(error)) {
+	u.queue("await", func(next func(error)) { next(nil) }, done)
+}
+
 func (u *upkeep) wake() {
 	if u.woken && !u.isAwaited() { // else UpkeepLate may have put the pump off
 		return
