@@ -74,6 +74,10 @@ func (c *Checker) onEvent(n *logmodel.Node, e *event.Event) {
 	case slices.Contains(impairments, e.Kind):
 		p.impaired = c.now()
 		p.isBroken = p.isBroken || e.Kind != event.DiskFull && e.Kind != event.BrokerImpaired
+	case e.Kind == event.MetadataApplied:
+		for r := range p.logs { // order: each is noted by itself
+			p.noteAssignment(r)
+		}
 	case e.Partition == event.MetadataPartition:
 		p.onQuorumEvent(c.Model.Replica(n, c.Model.Metadata), e)
 	default:

@@ -12,6 +12,7 @@ import (
 // log is what a process has done with one of its replicas.
 type log struct {
 	followers  map[int32]*follower // of a leader: the members of its ISR
+	assigned   assignment          // by the process's metadata
 	diverged   bool                // the next truncation follows the leader's response
 	isReopened bool                // it has recovered the log, and not changed it
 	// The active segment begins at base, and the one before it at oldBase; -1: not known.
@@ -54,7 +55,9 @@ func (p *process) onLogEvent(n *logmodel.Node, e *event.Event) {
 	case event.Diverged:
 		p.logOf(replica()).diverged = true
 	case event.BecameLeader, event.BecameFollower, event.IsrCommitted:
-		clear(p.logOf(replica()).followers)
+		r := replica()
+		clear(p.logOf(r).followers)
+		p.noteAssignment(r)
 	case event.IsrProposed:
 		p.checkShrink(replica(), logmodel.ParseIDs(nil, e.Note))
 	case event.ReplicaRemoved:

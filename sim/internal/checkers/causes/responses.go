@@ -70,7 +70,8 @@ func (p *process) onFetched(req *kmsg.FetchRequest, f *api.Fetched, arrived sche
 					batchBefore(r, ask.Offset, ask.LastFetchedEpoch) != nil)
 		}
 		switch code := result.ErrorCode; {
-		case code == kerr.UnknownLeaderEpoch.Code && follower >= 0 && arrived < p.now():
+		case code == kerr.UnknownLeaderEpoch.Code && follower >= 0 &&
+			p.logOf(r).assigned.isNewTo(follower, arrived, p.now()):
 			// The leader may have learned of the replica while another partition's read took time.
 		case code != 0 && (follower < 0 || p.knowsFollower(r, follower, req.ReplicaState.Epoch)):
 			p.checkError(r, code, ask.CurrentLeaderEpoch,
