@@ -32,7 +32,7 @@ func (r *retention) deleteAtOnce(start int64, gone []*segment, done func(error))
 			next(l.failure)
 		}
 	}
-	steps(end, l.manifest.remove, remove)
+	steps(end, l.manifest.withdraw, remove)
 }
 
 // await calls done when no deletion runs. A closed log begins no more.

@@ -21,6 +21,11 @@ import (
 // ManifestFile is the name of the manifest in a log's directory.
 const ManifestFile = "segment-manifest"
 
+// withdrawnManifestFile is the name of a manifest that the log has taken back, until it writes the
+// next one. It shows a start that the manifest is not lost, although the generationFile still
+// requires one. Its content means nothing.
+const withdrawnManifestFile = ManifestFile + ".withdrawn"
+
 const manifestVersion = 0
 
 // removableEntry stands in the place of an epoch, before manifest.removable. An entry of 0 comes

@@ -15,11 +15,13 @@ func (p *opener) readManifest(next func(error)) {
 	l, w := p.log, &p.log.manifest
 	w.stored.generation = p.o.generation
 	w.isLost = p.o.generation > 0 && !l.home.isInherited && !p.isNew()
+	w.isWithdrawn = p.has(withdrawnManifestFile)
 	switch {
 	case !p.has(ManifestFile) || l.home == nil:
+		w.isLost = w.isLost && !w.isWithdrawn
 		next(nil)
 	case l.home.isInherited:
-		w.remove(next)
+		w.withdraw(next)
 	default:
 		l.readDerived(l.path(ManifestFile), func(b []byte) error {
 			m, err := parseManifest(b, l.partition)
@@ -32,11 +34,14 @@ func (p *opener) readManifest(next func(error)) {
 			}
 			return err
 		}, func(err error) {
-			if errors.Is(err, ErrCorrupt) {
-				w.remove(next)
-				return
+			switch {
+			case errors.Is(err, ErrCorrupt):
+				w.removeCorrupt(next)
+			case err != nil:
+				next(err)
+			default:
+				w.clearWithdrawn(next)
 			}
-			next(err)
 		})
 	}
 }
@@ -127,7 +132,7 @@ func (p *opener) withdrawManifest(next func(error)) {
 		next(nil)
 		return
 	}
-	p.log.manifest.remove(next)
+	p.log.manifest.withdraw(next)
 }
 
 // updateManifest ends the opening. A manifest may describe what recovery has changed, so it must

@@ -1,6 +1,11 @@
 package storage
 
-import "time"
+import (
+	"errors"
+	"time"
+
+	"github.com/lockstep/lockstep/disk"
+)
 
 // fullDiskDelay is how long a write that can wait does so on a full disk.
 const fullDiskDelay = 10 * time.Second
@@ -16,6 +21,10 @@ type manifestWriter struct {
 	isLost   bool
 	removals int
 	hasGap   bool // see noteGap
+
+	isWithdrawn bool     // the directory may have a withdrawnManifestFile
+	isClearing  bool     // that file is being removed
+	afterClear  []func() // withdrawals that wait for it
 }
 
 // IsStartInDoubt reports whether the log may have lost its oldest segments with its manifest. Only
@@ -78,7 +87,7 @@ func (w *manifestWriter) save(done func(error)) {
 		return
 	}
 	if len(m.segments) == 0 {
-		w.remove(done)
+		w.withdraw(done)
 		return
 	}
 	d, name := l.env.Disk, l.path(ManifestFile)
@@ -86,7 +95,7 @@ func (w *manifestWriter) save(done func(error)) {
 	unlessOutdated := func(step func(func(error))) func(func(error)) {
 		return func(next func(error)) {
 			if w.removals != removals {
-				removeFile(d, name, next)
+				w.rename(next)
 				return
 			}
 			step(next)
@@ -101,7 +110,8 @@ func (w *manifestWriter) save(done func(error)) {
 			next(nil)
 		}),
 		func(next func(error)) { d.SyncDir(l.dir, next) },
-		func(next func(error)) { w.stored.generation = m.generation; next(nil) })
+		func(next func(error)) { w.stored.generation = m.generation; next(nil) },
+		unlessOutdated(w.clearWithdrawn))
 }
 
 // noteGap records durably that the log has a gap from its leader, before the next write. Recovery
@@ -151,8 +161,8 @@ func (w *manifestWriter) saveAtClose(done func(error)) {
 	w.save(done)
 }
 
-// remove takes all descriptions back durably, and needs no space on the disk for that.
-func (w *manifestWriter) remove(done func(error)) {
+// withdraw takes all descriptions back durably, and does not wait for space on the disk.
+func (w *manifestWriter) withdraw(done func(error)) {
 	l := w.log
 	if l.home == nil {
 		done(nil)
@@ -160,7 +170,54 @@ func (w *manifestWriter) remove(done func(error)) {
 	}
 	w.removals++
 	w.stored = manifest{generation: w.stored.generation}
+	steps(done, w.rename, func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
+}
+
+// rename makes the manifest the withdrawnManifestFile. If the file system has no space even for
+// that name, it removes the manifest: the deletion that frees space must not wait.
+func (w *manifestWriter) rename(done func(error)) {
+	if w.isClearing {
+		w.afterClear = append(w.afterClear, func() { w.rename(done) })
+		return
+	}
+	l := w.log
+	d, name := l.env.Disk, l.path(ManifestFile)
+	if l.patient != nil {
+		d = &checkedDisk{Disk: l.patient.Disk, dir: l.home}
+	}
+	w.isWithdrawn = true
+	renameFile(d, name, l.path(withdrawnManifestFile), func(err error) {
+		if errors.Is(err, disk.ErrNoSpace) {
+			removeFile(d, name, done)
+			return
+		}
+		done(err)
+	})
+}
+
+// clearWithdrawn removes the withdrawnManifestFile when a manifest is durable. If a crash brings it
+// back, the opener removes it again.
+func (w *manifestWriter) clearWithdrawn(done func(error)) {
+	if !w.isWithdrawn {
+		done(nil)
+		return
+	}
+	w.isWithdrawn, w.isClearing = false, true
+	removeFile(w.log.env.Disk, w.log.path(withdrawnManifestFile), func(err error) {
+		waiting := w.afterClear
+		w.isClearing, w.afterClear = false, nil
+		for _, resume := range waiting {
+			resume()
+		}
+		done(err)
+	})
+}
+
+// removeCorrupt removes a manifest that the opener has rejected. It counts as lost.
+func (w *manifestWriter) removeCorrupt(done func(error)) {
+	l := w.log
 	steps(done,
+		w.clearWithdrawn,
 		func(next func(error)) { removeFile(l.env.Disk, l.path(ManifestFile), next) },
 		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
 }

@@ -82,6 +82,7 @@ func checkBelow(all []ProducerState, end int64) error {
 // A segment says that the log has everything from the checkpoint's log start up to its base. So the
 // old segments go first, and the new one comes last, when its epochs, producers and log start are
 // durable. A crash in between leaves an empty log at the old or the new log start.
+// A higher old log start keeps the old epochs: see saveLoweredStart.
 func (l *Log) restart(o origin, done func(error)) {
 	invariant.Check(l.tier.isPossible && o.logStart <= o.end,
 		"%s: restart at %d with log start %d", l.partition, o.end, o.logStart)
@@ -95,6 +96,7 @@ func (l *Log) restart(o origin, done func(error)) {
 			func(next func(error)) { l.removeSegments(c.removed, next) },
 			func(next func(error)) { l.removeSnapshots(func(int64) bool { return true }, next) },
 			func(next func(error)) { l.incomplete.removeMarks(l, next) },
+			l.lowerStartOfRestart,
 			l.writeEpochsOfRestart,
 			func(next func(error)) { l.writeSnapshot(o.end, o.snapshot, next) },
 			func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
@@ -102,6 +104,17 @@ func (l *Log) restart(o origin, done func(error)) {
 			func(next func(error)) { l.openFresh(c.fresh, next) },
 			l.manifest.save)
 	}, done)
+}
+
+// lowerStartOfRestart is saveLoweredStart for a restart, when no segment is left. A later restart
+// may lower the log start again meanwhile.
+func (l *Log) lowerStartOfRestart(done func(error)) {
+	if l.home == nil || l.tier.before.logStart <= l.logStart {
+		done(nil)
+		return
+	}
+	l.tier.before.logStart = l.logStart
+	steps(done, l.home.save, l.lowerStartOfRestart)
 }
 
 // writeEpochsOfRestart writes the epochs when no segment is left. A later restart has replaced

@@ -193,7 +193,7 @@ func (s *tieredScene) eachCrash(start func(done func(error)), check func(*node, 
 	found, seen, ended := map[[3]int64]int{}, map[[2]uint64]bool{}, false
 	try := func(a, b *simdisk.Image) {
 		c := newTwoDirs(s.t, a, b)
-		c.hasTier = true
+		c.hasTier = s.hasTier
 		c.mustOpen()
 		l := c.m.Get(testPartition)
 		l.SetConfig(s.config)

@@ -187,7 +187,23 @@ func (l *Log) runCut(c *cut, done func(error)) {
 		func(next func(error)) { l.cutAborted(c, next) },
 		func(next func(error)) { l.openFresh(c.fresh, next) },
 		func(next func(error)) { l.removeSnapshots(func(at int64) bool { return at > c.offset }, next) },
-		l.writeEpochs, l.manifest.save)
+		l.saveLoweredStart, l.writeEpochs, l.manifest.save)
+}
+
+// saveLoweredStart writes the checkpoints if they have a higher log start than the log. That must
+// precede the write of the epochs.
+//
+// Counter-example:
+//
+//  1. B's log starts at 7 and has diverged at 4. Its leader's starts at 6, so B starts again there.
+//  2. B replaces its epochs, and the power goes before the checkpoint has the new log start.
+//  3. B's log is empty at 7, and no epoch shows the divergence. B joins the ISR without record 6.
+func (l *Log) saveLoweredStart(done func(error)) {
+	if l.home == nil || l.tier.isPossible || l.home.starts[l.partition] <= l.logStart {
+		done(nil)
+		return
+	}
+	l.home.save(done)
 }
 
 func (l *Log) endTruncation(err error) {
