@@ -229,6 +229,10 @@ func (c *Cluster) adopt(r *Replica, ids []int32, found []LogBatch, end int64) {
 		kind = PowerLost
 	}
 	before, localStart := r.lastBelow(first), r.Local()
+	if end < r.restoredAt {
+		before = None // the files never had the restored state, and may still have the old epochs
+	}
+	r.restoredAt = 0
 	c.remove(r, from+same, kind, "")
 	r.clear(first)
 	for i, id := range ids {

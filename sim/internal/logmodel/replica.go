@@ -36,6 +36,7 @@ type Replica struct {
 	LastOf        []int32 // by producer: the place of its last batch in Slots; none
 
 	LocalStart int64 // where the files of a tiered log begin; see Local
+	restoredAt int64 // the end of the remote state that it restored last since it was opened
 	copied     copiedBy
 
 	Role     Role

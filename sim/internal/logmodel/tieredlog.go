@@ -132,6 +132,7 @@ func (c *Cluster) onRemoteStateRestored(r *Replica, e *event.Event) bool {
 	}
 	r.clear(c.Open(r).LogStartOffset())
 	r.End, r.Written, r.LocalStart = e.Offset, e.Offset, e.Offset
+	r.restoredAt = e.Offset
 	r.HighWatermark, r.Trusted = max(r.HighWatermark, e.Offset), e.Offset
 	r.addRemote(r.LogStart, r.LocalStart, last)
 	c.mark(r, dirtyLogStart|dirtyEpochs|dirtyHighWatermark)
