@@ -94,7 +94,9 @@ var edges = map[string]map[string]string{
 		"disk": "its files, and those that it makes durable", "scheduler": "one frame for a turn",
 		"hash/crc32": "frames carry one", "math/rand/v2": "the first generation", "path": "names",
 	},
+	"core/internal/recovery": {"core/invariant": "assertions"},
 	"core/storage": {
+		"core/internal/recovery":   "decides what a start does with a log",
 		"core/internal/statelimit": "counts producers",
 		"core/internal/async":      "steps on the disk", "core/internal/journal": "shared fsyncs",
 		"core/buggify": "names of its sites", "core/config": "how long a configured time is at most",

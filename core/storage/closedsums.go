@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
+
+	"github.com/lockstep/lockstep/core/internal/recovery"
 )
 
 // A start after a clean shutdown trusts the files of each active segment, which no manifest has the
@@ -79,4 +81,22 @@ func (p *opener) reportLateEpochs() {
 	if l := p.log; l.home != nil && p.o.Clean && l.home.closedSums[l.partition] != 0 {
 		l.reportFile(l.path(epochFile), errors.New("its epochs begin after the log's first batch"))
 	}
+}
+
+// compareClosedSums notes whether the last segment of a cleanly closed log has changed, as far as
+// that is known. If it has not, the snapshot at its end must be unchanged too.
+func (r *logReader) compareClosedSums(g *segment, tail *recovery.Tail) {
+	l := r.log
+	if l.home == nil {
+		return
+	}
+	sums, isKnown := l.home.closedSums[l.partition]
+	if tail.HasChanged = isKnown && sums>>32 != l.activeSum(g, g.size); !tail.HasChanged {
+		l.lastSnapshot = snapshotSum{int64(tail.End), uint32(sums)}
+		return
+	}
+	l.reportFile(l.pathOf(g.base, logSuffix), errNotAsClosed)
+	// The manifest has no first batch to tell an empty segment from another log's.
+	wasEmpty := sums>>32 == l.activeSum(g, 0) && max(r.o.RecoveryPoint, r.o.HighWatermark) <= g.base
+	g.isForeign = g.isForeign || wasEmpty
 }

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
@@ -42,6 +41,10 @@ type opener struct {
 	aside   setAside
 	rules   recoveryRules
 
+	shadow shadow
+	given  OpenOptions
+	env    *env.Env
+
 	durableEnd int64      // see the function
 	suspects   []*segment // whose files differ from the manifest
 	loadedLast *segment   // whose transaction index loadLast has read
@@ -52,19 +55,18 @@ type opener struct {
 func Open(e *env.Env, o OpenOptions, done func(*Log, error)) {
 	l := newLog(e, &o)
 	p := &opener{job: newJob(l, nil, samePositions), o: o, reindex: math.MaxInt64}
+	p.given, p.env = o, e
+	l.env.Event = reportSink{l.env.Event, &p.shadow.reports[1]}
 	p.durableEnd = durableEnd(&o)
 	l.cleaned, p.synced = o.CleanedUpTo, max(o.RecoveryPoint, o.CleanedUpTo)
 	if o.Clean {
 		p.synced = math.MaxInt64
 	}
-	if e.Buggify.Fires(buggify.DistrustClean) {
-		p.o.Clean = false
-	}
 	steps(func(err error) { p.finish(err, done) },
 		func(next func(error)) { l.env.Disk.Mkdir(o.Dir, next) },
-		p.list, p.readManifest, p.dropSplits, p.sweep, p.finishSwaps, p.readTopicID, p.readEpochs,
-		p.openSegments, p.restoreEpochs, p.checkEpochs, p.load, p.withdrawManifest, p.removeRest, p.cutTail,
-		p.begin, p.learnAge, p.bound, p.settle, p.readReindexMarks, p.readAborted, p.loadProducers,
+		p.list, p.dropSplits, p.finishSwaps, p.runShadow, p.readManifest, p.sweep, p.readTopicID, p.readEpochs,
+		p.openSegments, p.restoreEpochs, p.checkEpochs, p.load, p.noteLoaded, p.withdrawManifest, p.removeRest, p.cutTail,
+		p.begin, p.learnAge, p.bound, p.settle, p.readReindexMarks, p.readAborted, p.compareShadow, p.loadProducers,
 		func(next func(error)) { l.incomplete.saveMark(l, next) },
 		p.writeAborted,
 		func(next func(error)) { l.incomplete.removeMarks(l, next) },
@@ -73,6 +75,7 @@ func Open(e *env.Env, o OpenOptions, done func(*Log, error)) {
 
 func (p *opener) finish(err error, done func(*Log, error)) {
 	l := p.log
+	l.env.Event = p.env.Event
 	if err != nil {
 		for _, g := range l.segments.all() {
 			g.close()
@@ -207,7 +210,7 @@ func (p *opener) writeTopicID(next func(error)) {
 
 // readEpochs takes the epoch checkpoint. Without a good one the whole log is walked for its epochs.
 func (p *opener) readEpochs(next func(error)) {
-	if !p.has(epochFile) || p.log.env.Buggify.Fires(buggify.DistrustEpochs) {
+	if !p.has(epochFile) || p.shadow.reader.found.IgnoresEpochs {
 		p.distrust()
 	}
 	if !p.has(epochFile) {
@@ -316,7 +319,7 @@ func (p *opener) recoverFrom() int {
 	if p.o.Clean {
 		return last
 	}
-	if p.log.env.Buggify.Fires(buggify.RecoverAll) {
+	if p.shadow.reader.found.IgnoresRecoveryPoint {
 		return 0
 	}
 	for i := last; i > 0; i-- {

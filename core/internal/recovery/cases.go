@@ -1,0 +1,158 @@
+package recovery
+
+import "strings"
+
+// question is what a row of the table answers.
+type question uint8
+
+const (
+	whatToWalk     question = iota // once for the log
+	keepSegment                    // for each walked segment but the first
+	keepRun                        // for each invalid run
+	keepWhatIsLeft                 // once, when the end of the batches is known
+)
+
+// action is the answer to a question.
+type action uint8
+
+const (
+	walkNothing           action = iota // trust the indexes and the tail
+	walkLast                            // the last segment
+	walkFromRecoveryPoint               // and the last segment in any case
+	walkFromManifestEnd                 // or from the recovery point, if that is lower
+	walkAll
+
+	keepCorrupt // the run stays in the log until a repair replaces it
+	cut         // the log ends before it. All that follows is set aside, unless it is only torn
+
+	removeAll   // the log begins again at its log start
+	setAllAside // likewise, and keeps a copy
+)
+
+// Proof is the evidence for the offset at which a log ends.
+type Proof string
+
+// The proofs.
+const (
+	ByShutdown   Proof = "shutdown"   // the files are as a clean shutdown left them
+	ByBatches    Proof = "batches"    // the last valid batch ends there
+	BySuccessor  Proof = "successor"  // a valid batch or a segment begins there
+	BySnapshot   Proof = "snapshot"   // a producer snapshot has that offset
+	ByCheckpoint Proof = "checkpoint" // the checkpoints have that offset
+	ByGuess      Proof = "guess"      // the header of a corrupt batch has that many records
+)
+
+// row is one case. Of the rows for a question, the first one that applies decides. A segment or a
+// log to which none applies is kept.
+type row struct {
+	name     string
+	question question
+	action   action
+	proof    Proof
+	applies  func(*facts) bool
+}
+
+// facts is all that the rows look at. Each question has its own group.
+type facts struct {
+	// whatToWalk
+	isNew          bool
+	hasLateEpochs  bool // the epochs begin after the first batch
+	lacksEpochs    bool // the epoch checkpoint is missing or corrupt
+	hasOtherEpochs bool // than the manifest
+	isClean        bool
+	lacksActive    bool // the manifest has an unsettled segment whose file is missing
+	hasOddTail     bool // see isAsClosed
+
+	// keepSegment
+	overlaps    bool // it begins before the end of its predecessor
+	followsHole bool // see Scope.followsHole
+
+	// keepRun
+	isTorn, isMetadata bool
+	precedesBatch      bool  // a valid batch follows in its segment
+	endsLog            bool  // no valid batch and no segment of the log follows
+	isShort            bool  // the file ends within its first batch
+	knowsEpochs        bool  // see decision.knowsEpochs
+	proof              Proof // that the log had durable offsets in it; empty if there is none
+
+	// keepWhatIsLeft
+	endsBeforeStart bool
+	isTrusted       bool // the case is clean-shutdown
+}
+
+// table has all cases. docs/corruption.md lists them for operators.
+var table = [...]row{
+	{"new-log", whatToWalk, walkAll, ByBatches, func(f *facts) bool { return f.isNew }},
+	// 1. The log start moves to 100, and the checkpoint drops the epochs before it. 2. The power
+	// fails before the log start is checkpointed and the segments are deleted. 3. The log starts at
+	// 0 again, with batches of no known epoch.
+	{"late-epochs", whatToWalk, walkAll, ByBatches, func(f *facts) bool { return f.hasLateEpochs }},
+	{"no-epochs", whatToWalk, walkAll, ByBatches, func(f *facts) bool { return f.lacksEpochs }},
+	{"other-epochs", whatToWalk, walkFromManifestEnd, ByBatches,
+		func(f *facts) bool { return f.hasOtherEpochs }},
+	{"crash", whatToWalk, walkFromRecoveryPoint, ByBatches,
+		func(f *facts) bool { return !f.isClean }},
+	{"missing-active-segment", whatToWalk, walkFromRecoveryPoint, ByBatches,
+		func(f *facts) bool { return f.lacksActive }},
+	{"changed-after-shutdown", whatToWalk, walkLast, ByBatches,
+		func(f *facts) bool { return f.hasOddTail }},
+	{"clean-shutdown", whatToWalk, walkNothing, ByShutdown, func(*facts) bool { return true }},
+
+	{"overlapping-segment", keepSegment, cut, ByBatches, func(f *facts) bool { return f.overlaps }},
+	{"hole-before-segment", keepSegment, cut, ByBatches,
+		func(f *facts) bool { return f.followsHole }},
+
+	{"torn-write", keepRun, cut, ByBatches, func(f *facts) bool { return f.isTorn }},
+	// The quorum sends the rest again.
+	{"corrupt-metadata", keepRun, cut, ByBatches, func(f *facts) bool { return f.isMetadata }},
+	// A guessed epoch could leave a follower diverged, or make the repair reject every copy.
+	{"corrupt-unknown-epoch", keepRun, cut, ByBatches,
+		func(f *facts) bool { return !f.knowsEpochs }},
+	{"corrupt-range", keepRun, keepCorrupt, BySuccessor,
+		func(f *facts) bool { return f.precedesBatch }},
+	{"corrupt-segment-end", keepRun, keepCorrupt, BySuccessor,
+		func(f *facts) bool { return !f.endsLog }},
+	{"short-file", keepRun, cut, ByBatches, func(f *facts) bool { return f.isShort }},
+	{"corrupt-end-by-snapshot", keepRun, keepCorrupt, BySnapshot,
+		func(f *facts) bool { return f.proof == BySnapshot }},
+	{"corrupt-end-by-checkpoint", keepRun, keepCorrupt, ByCheckpoint,
+		func(f *facts) bool { return f.proof == ByCheckpoint }},
+	{"corrupt-end-by-header", keepRun, keepCorrupt, ByGuess,
+		func(f *facts) bool { return f.proof == ByGuess }},
+	{"corrupt-end-unproven", keepRun, cut, ByBatches, func(*facts) bool { return true }},
+
+	// After a clean shutdown only a wrong checkpoint explains this.
+	{"wrong-log-start", keepWhatIsLeft, setAllAside, ByCheckpoint,
+		func(f *facts) bool { return f.endsBeforeStart && f.isTrusted }},
+	// The log's end was not fsynced, or the log was being emptied.
+	{"ends-before-log-start", keepWhatIsLeft, removeAll, ByCheckpoint,
+		func(f *facts) bool { return f.endsBeforeStart }},
+}
+
+// Cases is a set of rows of the table.
+type Cases uint32
+
+// All has every case.
+const All Cases = 1<<len(table) - 1
+
+// match returns the row that answers a question, or nil. It adds that row to the set.
+func (c *Cases) match(q question, f *facts) *row {
+	for i := range table {
+		if r := &table[i]; r.question == q && r.applies(f) {
+			*c |= 1 << i
+			return r
+		}
+	}
+	return nil
+}
+
+// String lists the names in the order of the table, such as "crash, torn-write".
+func (c Cases) String() string {
+	var names []string
+	for i := range table {
+		if c&(1<<i) != 0 {
+			names = append(names, table[i].name)
+		}
+	}
+	return strings.Join(names, ", ")
+}
